@@ -66,7 +66,7 @@ pub(crate) enum Command {
     #[command(about = "help-args-failover")]
     Failover(failover::FailoverArgs),
     #[command(about = "help-args-pause")]
-    Pause(leadership::UntilArgs),
+    Pause(leadership::TimedChangeArgs),
     #[command(about = "help-args-resume")]
     Resume(leadership::ConfirmationArgs),
     #[command(subcommand, about = "help-args-node")]
@@ -163,7 +163,7 @@ impl Command {
     /// Updates the context's addresses and the state of backup disks where the command depends on them, then runs the command.
     pub(crate) async fn run(self, session: &Session) -> Result<Exit, Failure> {
         if !matches!(self, Self::Context(_) | Self::Completion(_) | Self::Man(_) | Self::Explain(_) | Self::Version) {
-            crate::session::context::follow_members(&session.global).await;
+            crate::session::context::sync_context_with_members(&session.global).await;
         }
         if matches!(
             self,
@@ -213,7 +213,7 @@ impl Command {
             Self::Gateway(command) => Box::pin(gateway::run(command, session)),
             Self::Outbox(args) => Box::pin(outbox::run(args, session)),
             Self::Pending(args) => Box::pin(pending::run(args, session)),
-            Self::Status(args) => Box::pin(status::run(args, session, todo::summary(session))),
+            Self::Status(args) => Box::pin(status::run(args, session, todo::fetch_summary_line(session))),
             Self::Top => Box::pin(top::run(session)),
             Self::Health => Box::pin(health::run(session)),
             Self::Doctor(args) => Box::pin(doctor::run(args, session)),
@@ -222,10 +222,10 @@ impl Command {
             Self::Switchover(args) => Box::pin(switchover::run(args, session)),
             Self::Failback(args) => Box::pin(switchover::failback(args, session)),
             Self::Failover(args) => Box::pin(failover::run(args, session)),
-            Self::Pause(args) => Box::pin(leadership::pause(args, session)),
-            Self::Resume(consent) => Box::pin(leadership::resume(consent, session)),
+            Self::Pause(args) => Box::pin(leadership::pause_automation(args, session)),
+            Self::Resume(consent) => Box::pin(leadership::resume_automation(consent, session)),
             Self::Node(command) => Box::pin(leadership::node(command, session)),
-            Self::Maintenance(command) => Box::pin(leadership::maintenance(command, session)),
+            Self::Maintenance(command) => Box::pin(leadership::run_maintenance_command(command, session)),
             Self::History(args) => Box::pin(history::run(args, session)),
             Self::Digest(args) => Box::pin(digest::run(args, session)),
             Self::Quorum(command) => Box::pin(quorum::run(command, session)),
@@ -240,9 +240,9 @@ impl Command {
             Self::Consent(command) => Box::pin(consent::run(command, session)),
             Self::Image(command) => Box::pin(image::run(command, session)),
             Self::File(command) => Box::pin(file::run(command, session)),
-            Self::Unit(command) => Box::pin(directory::units(command, session)),
-            Self::Practitioner(command) => Box::pin(directory::practitioners(command, session)),
-            Self::Room(command) => Box::pin(directory::rooms(command, session)),
+            Self::Unit(command) => Box::pin(directory::run_unit_command(command, session)),
+            Self::Practitioner(command) => Box::pin(directory::run_practitioner_command(command, session)),
+            Self::Room(command) => Box::pin(directory::run_room_command(command, session)),
             Self::Undo(command) => Box::pin(undo::run(command, session)),
             Self::Backup(command) => Box::pin(backup::run(command, session)),
             Self::Computer(command) => Box::pin(computer::run(command, session)),

@@ -155,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_code_has_a_meaning_in_both_languages() {
+    fn every_exit_code_is_described_in_both_languages() {
         for exit in Exit::ALL {
             assert!(!exit.meaning(Lang::PtBr).is_empty() && !exit.meaning(Lang::En).is_empty(), "{exit:?}");
         }
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_never_looks_like_success() {
+    fn no_error_code_maps_to_the_success_exit_code() {
         for code in 0..10_000 {
             assert_ne!(Exit::from_error_code(code), Exit::Done, "PLT-{code:04}");
         }

@@ -6,7 +6,7 @@ use crate::exit::Exit;
 use plantao_client::error::{Error, ErrorStatus, Refusal};
 use plantao_net::archive;
 use plantao_net::id::Id;
-use plantao_net::transport::Distrust;
+use plantao_net::transport::CertificateFailure;
 use plantao_text::{Phrase, Text, code};
 use std::io;
 use std::path::PathBuf;
@@ -311,7 +311,7 @@ pub(crate) enum Failure {
     InvitationExpired,
     /// A certificate, ours or the nodes', is not accepted.
     Distrusted {
-        distrust: Distrust,
+        distrust: CertificateFailure,
         why: String,
     },
     /// Our certificate's lease has lapsed, or never began.
@@ -394,11 +394,11 @@ impl Failure {
             Self::RecoveryUnderWay => code::RECOVERY_UNDER_WAY,
             Self::InvitationExpired => code::INVITATION_OVER,
             Self::LeaseNotActive { .. } => code::NOT_ADMITTED,
-            Self::Distrusted { distrust: Distrust::Expired, .. } => code::OWN_CERTIFICATE_EXPIRED,
-            Self::Distrusted { distrust: Distrust::Revoked, .. } => code::OWN_CERTIFICATE_REVOKED,
-            Self::Distrusted { distrust: Distrust::NodeExpired, .. } => code::NODE_EXPIRED,
-            Self::Distrusted { distrust: Distrust::Clock, .. } => code::CLOCKS_DISAGREE,
-            Self::Distrusted { distrust: Distrust::OtherCluster, .. } => code::CERTIFICATE_OF_OTHER_CLUSTER,
+            Self::Distrusted { distrust: CertificateFailure::Expired, .. } => code::OWN_CERTIFICATE_EXPIRED,
+            Self::Distrusted { distrust: CertificateFailure::Revoked, .. } => code::OWN_CERTIFICATE_REVOKED,
+            Self::Distrusted { distrust: CertificateFailure::NodeExpired, .. } => code::NODE_EXPIRED,
+            Self::Distrusted { distrust: CertificateFailure::Clock, .. } => code::CLOCKS_DISAGREE,
+            Self::Distrusted { distrust: CertificateFailure::OtherCluster, .. } => code::CERTIFICATE_OF_OTHER_CLUSTER,
             Self::ClusterNotHealthy { .. } => code::CLUSTER_UNHEALTHY,
             Self::InstallIncomplete { .. } => code::NOT_ALL_NODES,
             Self::RotationStepOutOfOrder { .. } => code::CA_ROTATION_NOT_READY,
@@ -480,7 +480,7 @@ impl Failure {
                     code: answer.code.unwrap_or_default(),
                     message: answer.message,
                     help: answer.help.unwrap_or_default(),
-                    held: None,
+                    slot_conflict: None,
                     current_version: None,
                     existing_patient: None,
                     index: 0,

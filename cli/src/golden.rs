@@ -14,7 +14,7 @@ use crate::output::{Format, Output, Report, Style, format_failure};
 use crate::time::{FormattedSlot, ZONE_DEFAULT, Zone};
 use clap::Command;
 use clap::CommandFactory;
-use plantao_client::error::{Held, Refusal};
+use plantao_client::error::{Refusal, SlotConflict};
 use plantao_messages::Lang;
 use plantao_messages::alerts::ALERTS;
 use plantao_net::id::Id;
@@ -57,21 +57,21 @@ pub(crate) fn localized(error: impl std::fmt::Display) -> String {
 }
 
 /// The cause of a connection that a stopped node has refused.
-pub(crate) fn connection_refused() -> String {
+pub(crate) fn connection_refused_cause() -> String {
     localized(Phrase("system-connection-refused"))
 }
 
 /// The cause of a call that a frozen node has not answered.
-pub(crate) fn timed_out() -> String {
+pub(crate) fn timeout_cause() -> String {
     localized(Phrase("service-no-answer-in-time"))
 }
 
 /// Runs `make` as a process of this language would.
 pub(crate) fn in_language<T>(lang: Lang, make: impl FnOnce() -> T) -> T {
-    let before = LOCAL.replace(lang);
-    let made = make();
-    LOCAL.set(before);
-    made
+    let previous = LOCAL.replace(lang);
+    let value = make();
+    LOCAL.set(previous);
+    value
 }
 
 fn check_golden_file(name: &str, actual: &str) {
@@ -111,71 +111,89 @@ fn render_every_format(report: impl Fn(Lang) -> Report) -> String {
 
 #[test]
 fn reports_match_golden_files() {
-    check_golden_file("status-good.txt", &render_every_format(samples::good));
-    check_golden_file("status-attention.txt", &render_every_format(samples::attention));
+    check_golden_file("status-good.txt", &render_every_format(samples::healthy_report));
+    check_golden_file("status-attention.txt", &render_every_format(samples::degraded_report));
     check_golden_file("status-link-cut.txt", &render_every_format(samples::link_cut));
     check_golden_file("status-no-quorum.txt", &render_every_format(samples::no_quorum));
     check_golden_file("health.txt", &render_every_format(crate::monitoring::health::samples::list));
-    check_golden_file("doctor-good.txt", &render_every_format(crate::monitoring::doctor::samples::good));
-    check_golden_file("doctor-attention.txt", &render_every_format(crate::monitoring::doctor::samples::attention));
+    check_golden_file("doctor-good.txt", &render_every_format(crate::monitoring::doctor::samples::healthy_report));
+    check_golden_file("doctor-attention.txt", &render_every_format(crate::monitoring::doctor::samples::faulty_report));
     check_golden_file("top.txt", &top::screens());
     check_golden_file("events.txt", &crate::monitoring::events::samples::lines());
-    check_golden_file("history.txt", &render_every_format(crate::monitoring::history::samples::some));
-    check_golden_file("lead-policy.txt", &render_every_format(crate::cluster::leadership::samples::paused));
+    check_golden_file("history.txt", &render_every_format(crate::monitoring::history::samples::sample_report));
+    check_golden_file("lead-policy.txt", &render_every_format(crate::cluster::leadership::samples::paused_report));
     check_golden_file("failover.txt", &render_every_format(crate::cluster::failover::samples::elected));
     check_golden_file("switchover.txt", &render_every_format(crate::cluster::switchover::samples::done));
-    check_golden_file("digest-equal.txt", &render_every_format(|_| crate::monitoring::digest::samples::equal()));
-    check_golden_file("digest-differ.txt", &render_every_format(|_| crate::monitoring::digest::samples::differ()));
-    check_golden_file("compliance-321-holds.txt", &render_every_format(crate::backup::compliance::samples::holds));
+    check_golden_file("digest-equal.txt", &render_every_format(|_| crate::monitoring::digest::samples::equal_report()));
+    check_golden_file(
+        "digest-differ.txt",
+        &render_every_format(|_| crate::monitoring::digest::samples::differing_report()),
+    );
+    check_golden_file(
+        "compliance-321-holds.txt",
+        &render_every_format(crate::backup::compliance::samples::rule_met_report),
+    );
     check_golden_file(
         "compliance-321-does-not-hold.txt",
-        &render_every_format(crate::backup::compliance::samples::does_not_hold),
+        &render_every_format(crate::backup::compliance::samples::rule_violated_report),
     );
     check_golden_file("quorum-lost.txt", &render_every_format(crate::cluster::quorum::samples::lost));
     check_golden_file(
         "quorum-recovered.txt",
-        &render_every_format(crate::cluster::quorum::recover::samples::recovered),
+        &render_every_format(crate::cluster::quorum::recover::samples::recovered_report),
     );
     check_golden_file("copies.txt", &render_every_format(crate::backup::copies::samples::list));
     check_golden_file("agenda-list.txt", &render_every_format(crate::clinic::agenda::samples::list));
-    check_golden_file("agenda-list-named.txt", &render_every_format(crate::clinic::agenda::samples::named));
-    check_golden_file("agenda-history.txt", &render_every_format(crate::clinic::agenda::history::samples::some));
+    check_golden_file("agenda-list-named.txt", &render_every_format(crate::clinic::agenda::samples::named_list_report));
+    check_golden_file(
+        "agenda-history.txt",
+        &render_every_format(crate::clinic::agenda::history::samples::sample_report),
+    );
     check_golden_file("restore-plan.txt", &render_every_format(crate::clinic::undo::view::samples::plan));
-    check_golden_file("restore-plan-nothing.txt", &render_every_format(crate::clinic::undo::view::samples::nothing));
-    check_golden_file("restore-apply.txt", &render_every_format(crate::clinic::undo::view::samples::applied));
-    check_golden_file("archive-status.txt", &render_every_format(crate::backup::view::samples::status));
+    check_golden_file(
+        "restore-plan-nothing.txt",
+        &render_every_format(crate::clinic::undo::view::samples::empty_plan_report),
+    );
+    check_golden_file("restore-apply.txt", &render_every_format(crate::clinic::undo::view::samples::applied_report));
+    check_golden_file("archive-status.txt", &render_every_format(crate::backup::view::samples::status_report));
     check_golden_file("archive-attach.txt", &render_every_format(crate::backup::view::samples::backup_report));
     check_golden_file("archive-forget.txt", &render_every_format(crate::backup::view::samples::forget_report));
     let returned =
         restore_images::RestoredChunks { chunks: 4_210, bytes: 3_900_000_000, missing: 2, is_loss_accepted: false };
-    let images = |lang| restore_images::report(lang, "centro", "/media/backup", returned);
+    let images = |lang| restore_images::restore_report(lang, "centro", "/media/backup", returned);
     check_golden_file("archive-restore-images.txt", &render_every_format(images));
     let amount = |chunks| plantao_net::archive::ChunkAmount { chunks, bytes: chunks << 20 };
-    let fates =
-        plantao_net::archive::ChunkTotals { named: amount(20_480), waiting: amount(12_000), dead: amount(6_100) };
+    let fates = plantao_net::archive::ChunkTotals {
+        referenced: amount(20_480),
+        waiting: amount(12_000),
+        deletable: amount(6_100),
+    };
     check_golden_file(
         "archive-prune.txt",
-        &render_every_format(|lang| prune::report(lang, "/media/backup", fates, false)),
+        &render_every_format(|lang| prune::prune_report(lang, "/media/backup", fates, false)),
     );
     check_golden_file("archive-verify.txt", &render_every_format(crate::backup::view::samples::damaged));
     check_golden_file("protect-list.txt", &render_every_format(crate::backup::computer::samples::list));
-    check_golden_file("protect-prune.txt", &render_every_format(crate::backup::computer::samples::pruning));
-    check_golden_file("protect-repair.txt", &render_every_format(crate::backup::computer::samples::repair));
-    check_golden_file("protect-undelete.txt", &render_every_format(crate::backup::computer::samples::undeleted));
-    check_golden_file("protect-add.txt", &render_every_format(crate::backup::computer::samples::added));
-    check_golden_file("status-computers.txt", &render_every_format(crate::backup::computer::samples::status));
-    check_golden_file("drill-run.txt", &render_every_format(crate::backup::drill::view::samples::late));
-    check_golden_file("drill-list.txt", &render_every_format(crate::backup::drill::view::samples::all));
+    check_golden_file("protect-prune.txt", &render_every_format(crate::backup::computer::samples::pruning_report));
+    check_golden_file("protect-repair.txt", &render_every_format(crate::backup::computer::samples::repair_report));
+    check_golden_file("protect-undelete.txt", &render_every_format(crate::backup::computer::samples::undeleted_report));
+    check_golden_file("protect-add.txt", &render_every_format(crate::backup::computer::samples::added_report));
+    check_golden_file("status-computers.txt", &render_every_format(crate::backup::computer::samples::status_report));
+    check_golden_file("drill-run.txt", &render_every_format(crate::backup::drill::view::samples::late_drill_report));
+    check_golden_file("drill-list.txt", &render_every_format(crate::backup::drill::view::samples::all_drills_report));
     check_golden_file("drill-list-overdue.txt", &render_every_format(crate::backup::drill::view::samples::due));
     check_golden_file("drill-report.txt", &render_every_format(crate::backup::drill::view::samples::report));
     check_golden_file(
         "keys-awaits-manager.txt",
-        &render_every_format(crate::security::keys::view::samples::awaits_manager),
+        &render_every_format(crate::security::keys::view::samples::awaiting_manager_report),
     );
-    check_golden_file("keys-done.txt", &render_every_format(crate::security::keys::view::samples::done));
+    check_golden_file(
+        "keys-done.txt",
+        &render_every_format(crate::security::keys::view::samples::finished_rotation_report),
+    );
     check_golden_file("lock-status.txt", &render_every_format(crate::security::lock::samples::status));
-    check_golden_file("lock-block.txt", &render_every_format(crate::security::lock::samples::block_missed));
-    check_golden_file("lock-allow.txt", &render_every_format(crate::security::lock::samples::allowed));
+    check_golden_file("lock-block.txt", &render_every_format(crate::security::lock::samples::incomplete_block_report));
+    check_golden_file("lock-allow.txt", &render_every_format(crate::security::lock::samples::allow_report));
     check_golden_file("erasure-list.txt", &render_every_format(crate::privacy::erasure::view::samples::all));
     check_golden_file("erasure-report.txt", &render_every_format(crate::privacy::erasure::view::samples::waiting));
     check_golden_file(
@@ -187,64 +205,79 @@ fn reports_match_golden_files() {
         &render_every_format(crate::privacy::erasure::view::samples::list_unverified),
     );
     check_golden_file("erasure-cancel.txt", &render_every_format(crate::privacy::erasure::view::samples::cancelled));
-    check_golden_file("retention-expired.txt", &render_every_format(crate::privacy::retention::samples::over));
-    check_golden_file("retention-show.txt", &render_every_format(crate::privacy::retention::samples::one));
-    check_golden_file("retention-holds.txt", &render_every_format(crate::privacy::retention::samples::held));
+    check_golden_file(
+        "retention-expired.txt",
+        &render_every_format(crate::privacy::retention::samples::sample_expired_report),
+    );
+    check_golden_file(
+        "retention-show.txt",
+        &render_every_format(crate::privacy::retention::samples::sample_retention_report),
+    );
+    check_golden_file(
+        "retention-holds.txt",
+        &render_every_format(crate::privacy::retention::samples::sample_holds_report),
+    );
     for (name, sample) in crate::privacy::samples::ALL {
         check_golden_file(&format!("privacy-{name}.txt"), &render_every_format(sample));
     }
     check_golden_file("patient-get.txt", &render_every_format(crate::clinic::patient::samples::get));
-    check_golden_file("patient-find.txt", &render_every_format(crate::clinic::patient::samples::find));
-    check_golden_file("image-list.txt", &render_every_format(crate::clinic::image::view::samples::list));
-    check_golden_file("image-show.txt", &render_every_format(crate::clinic::image::view::samples::show));
+    check_golden_file("patient-find.txt", &render_every_format(crate::clinic::patient::samples::find_patients));
+    check_golden_file("image-list.txt", &render_every_format(crate::clinic::image::view::samples::list_report));
+    check_golden_file("image-show.txt", &render_every_format(crate::clinic::image::view::samples::image_report));
     check_golden_file("image-put.txt", &render_every_format(crate::clinic::image::view::samples::put));
     check_golden_file("image-get.txt", &render_every_format(crate::clinic::image::view::samples::get));
-    check_golden_file("image-verify.txt", &render_every_format(crate::clinic::image::view::samples::verify));
-    check_golden_file("file-list.txt", &render_every_format(crate::clinic::file::view::samples::removed));
-    check_golden_file("file-put.txt", &render_every_format(crate::clinic::file::view::samples::put));
+    check_golden_file("image-verify.txt", &render_every_format(crate::clinic::image::view::samples::verify_report));
+    check_golden_file("file-list.txt", &render_every_format(crate::clinic::file::view::samples::removed_files_report));
+    check_golden_file("file-put.txt", &render_every_format(crate::clinic::file::view::samples::put_report));
     check_golden_file("file-get.txt", &render_every_format(crate::clinic::file::view::samples::get));
-    check_golden_file("record-list.txt", &render_every_format(crate::clinic::record::samples::list));
+    check_golden_file("record-list.txt", &render_every_format(crate::clinic::record::samples::list_records));
     check_golden_file("record-get.txt", &render_every_format(crate::clinic::record::samples::get));
     check_golden_file("consent-list.txt", &render_every_format(crate::clinic::consent::samples::list));
     check_golden_file("audit-list.txt", &render_every_format(crate::clinic::audit::samples::list));
-    check_golden_file("audit-list-named.txt", &render_every_format(crate::clinic::audit::samples::named));
-    check_golden_file("audit-verify.txt", &render_every_format(crate::clinic::audit::samples::verify));
-    check_golden_file("unit-list.txt", &render_every_format(crate::clinic::directory::samples::units));
-    check_golden_file("room-list.txt", &render_every_format(crate::clinic::directory::samples::rooms));
+    check_golden_file("audit-list-named.txt", &render_every_format(crate::clinic::audit::samples::named_list_report));
+    check_golden_file("audit-verify.txt", &render_every_format(crate::clinic::audit::samples::verify_report));
+    check_golden_file("unit-list.txt", &render_every_format(crate::clinic::directory::samples::run_unit_command));
+    check_golden_file("room-list.txt", &render_every_format(crate::clinic::directory::samples::run_room_command));
     check_golden_file("pki-list.txt", &render_every_format(crate::security::pki::samples::list));
-    check_golden_file("pki-push.txt", &render_every_format(crate::security::pki::samples::pushed));
-    check_golden_file("import.txt", &render_every_format(crate::clinic::import::samples::some_refused));
+    check_golden_file("pki-push.txt", &render_every_format(crate::security::pki::samples::install_results_sample));
+    check_golden_file("import.txt", &render_every_format(crate::clinic::import::samples::partly_refused_report));
     check_golden_file("import-conflicting.txt", &render_every_format(crate::clinic::import::samples::conflicting));
     check_golden_file("import-story.txt", &crate::clinic::import::samples::explanations());
-    check_golden_file("import-list.txt", &render_every_format(crate::clinic::import::samples::listed));
-    check_golden_file("import-undo.txt", &render_every_format(crate::clinic::import::samples::undone));
+    check_golden_file("import-list.txt", &render_every_format(crate::clinic::import::samples::import_list_report));
+    check_golden_file("import-undo.txt", &render_every_format(crate::clinic::import::samples::undo_report));
     check_golden_file("bench.txt", &render_every_format(crate::utilities::bench::samples::write));
     check_golden_file("bench-image.txt", &render_every_format(crate::utilities::bench::samples::image_put));
     check_golden_file("member-list.txt", &render_every_format(crate::cluster::member::samples::list));
     check_golden_file(
         "member-list-under-way.txt",
-        &render_every_format(crate::cluster::member::samples::list_under_way),
+        &render_every_format(crate::cluster::member::samples::list_during_change),
     );
     check_golden_file("member-show.txt", &render_every_format(crate::cluster::member::samples::show));
     check_golden_file("member-diff.txt", &render_every_format(crate::cluster::member::samples::diff));
+    check_golden_file("member-diff-nothing.txt", &render_every_format(crate::cluster::member::samples::empty_diff));
     check_golden_file(
-        "member-diff-nothing.txt",
-        &render_every_format(crate::cluster::member::samples::diff_of_nothing),
+        "upgrade-under-way.txt",
+        &render_every_format(crate::cluster::upgrade::samples::under_way_report),
     );
-    check_golden_file("upgrade-under-way.txt", &render_every_format(crate::cluster::upgrade::samples::under_way));
-    check_golden_file("upgrade-can-end.txt", &render_every_format(crate::cluster::upgrade::samples::can_end));
-    check_golden_file("upgrade-ended.txt", &render_every_format(crate::cluster::upgrade::samples::ended));
-    check_golden_file("upgrade-finalize.txt", &render_every_format(crate::cluster::upgrade::samples::finalized));
-    check_golden_file("agenda-list-forecast.txt", &render_every_format(crate::clinic::agenda::samples::forecast));
-    check_golden_file("outbox.txt", &render_every_format(crate::clinic::outbox::samples::nodes));
-    check_golden_file("outbox-entries.txt", &render_every_format(crate::clinic::outbox::samples::entries));
+    check_golden_file(
+        "upgrade-can-end.txt",
+        &render_every_format(crate::cluster::upgrade::samples::finalizable_report),
+    );
+    check_golden_file("upgrade-ended.txt", &render_every_format(crate::cluster::upgrade::samples::ended_report));
+    check_golden_file("upgrade-finalize.txt", &render_every_format(crate::cluster::upgrade::samples::finalized_report));
+    check_golden_file(
+        "agenda-list-forecast.txt",
+        &render_every_format(crate::clinic::agenda::samples::forecast_list_report),
+    );
+    check_golden_file("outbox.txt", &render_every_format(crate::clinic::outbox::samples::node_list_report));
+    check_golden_file("outbox-entries.txt", &render_every_format(crate::clinic::outbox::samples::entry_list_report));
     check_golden_file("outbox-result.txt", &render_every_format(crate::clinic::outbox::samples::results));
-    check_golden_file("outbox-import.txt", &render_every_format(crate::clinic::outbox::samples::imported));
+    check_golden_file("outbox-import.txt", &render_every_format(crate::clinic::outbox::samples::import_report));
     check_golden_file("pending-list.txt", &render_every_format(crate::clinic::pending::samples::list));
     check_golden_file("pending-show.txt", &render_every_format(crate::clinic::pending::samples::show));
     check_golden_file("explain.txt", &render_every_format(crate::utilities::explain::samples::slot_taken));
     check_golden_file("explain-alert.txt", &render_every_format(crate::utilities::explain::samples::no_leader));
-    check_golden_file("runbook.txt", &crate::utilities::runbook::samples::clinic());
+    check_golden_file("runbook.txt", &crate::utilities::runbook::samples::sample_runbook());
     check_golden_file("watch.txt", &crate::clinic::watch::samples::lines());
 }
 
@@ -254,21 +287,21 @@ fn no_report_prints_control_characters() {
     for report in [
         crate::clinic::patient::samples::get,
         crate::clinic::record::samples::get,
-        samples::attention,
+        samples::degraded_report,
         crate::monitoring::health::samples::list,
-        crate::monitoring::doctor::samples::attention,
-        crate::monitoring::history::samples::some,
-        crate::clinic::image::view::samples::list,
-        crate::clinic::image::view::samples::show,
-        crate::clinic::file::view::samples::removed,
+        crate::monitoring::doctor::samples::faulty_report,
+        crate::monitoring::history::samples::sample_report,
+        crate::clinic::image::view::samples::list_report,
+        crate::clinic::image::view::samples::image_report,
+        crate::clinic::file::view::samples::removed_files_report,
         crate::clinic::image::view::samples::put,
         crate::cluster::member::samples::show,
-        crate::cluster::upgrade::samples::under_way,
-        crate::clinic::agenda::history::samples::some,
+        crate::cluster::upgrade::samples::under_way_report,
+        crate::clinic::agenda::history::samples::sample_report,
         crate::clinic::undo::view::samples::plan,
-        crate::backup::view::samples::status,
-        crate::privacy::retention::samples::held,
-        crate::clinic::outbox::samples::imported,
+        crate::backup::view::samples::status_report,
+        crate::privacy::retention::samples::sample_holds_report,
+        crate::clinic::outbox::samples::import_report,
         crate::clinic::pending::samples::show,
     ]
     .into_iter()
@@ -284,29 +317,29 @@ fn no_report_prints_control_characters() {
 #[test]
 fn json_is_the_same_in_every_language() {
     for report in [
-        samples::attention as fn(Lang) -> Report,
+        samples::degraded_report as fn(Lang) -> Report,
         crate::monitoring::health::samples::list,
-        crate::monitoring::doctor::samples::attention,
+        crate::monitoring::doctor::samples::faulty_report,
         crate::clinic::agenda::samples::list,
         crate::clinic::record::samples::get,
         crate::clinic::image::view::samples::put,
-        crate::clinic::image::view::samples::verify,
-        crate::monitoring::history::samples::some,
+        crate::clinic::image::view::samples::verify_report,
+        crate::monitoring::history::samples::sample_report,
         crate::cluster::switchover::samples::done,
         crate::utilities::explain::samples::slot_taken,
         crate::utilities::explain::samples::no_leader,
         crate::cluster::member::samples::diff,
-        crate::cluster::upgrade::samples::under_way,
+        crate::cluster::upgrade::samples::under_way_report,
         crate::clinic::undo::view::samples::plan,
-        crate::clinic::undo::view::samples::applied,
-        crate::security::keys::view::samples::done,
+        crate::clinic::undo::view::samples::applied_report,
+        crate::security::keys::view::samples::finished_rotation_report,
         crate::security::lock::samples::status,
-        crate::security::lock::samples::block_missed,
+        crate::security::lock::samples::incomplete_block_report,
         crate::backup::computer::samples::list,
-        crate::backup::computer::samples::pruning,
+        crate::backup::computer::samples::pruning_report,
         crate::privacy::erasure::view::samples::waiting,
-        crate::clinic::outbox::samples::nodes,
-        crate::clinic::outbox::samples::imported,
+        crate::clinic::outbox::samples::node_list_report,
+        crate::clinic::outbox::samples::import_report,
         crate::clinic::pending::samples::show,
     ]
     .into_iter()
@@ -328,7 +361,7 @@ fn failure_messages_match_golden_file() {
         code,
         message: "the slot is taken\u{1b}[2J".into(),
         help: "choose another time".into(),
-        held: Some(Held { kind: ResourceKind::Room, id: id(6), holder: id(3) }),
+        slot_conflict: Some(SlotConflict { kind: ResourceKind::Room, id: id(6), holder: id(3) }),
         current_version: None,
         existing_patient: None,
         index: 41,
@@ -337,7 +370,7 @@ fn failure_messages_match_golden_file() {
         is_provisional: false,
     };
     let unknown =
-        |not_after_ms| Failure::UnknownOutcome { request_id: id(88).to_string(), not_after_ms, why: timed_out() };
+        |not_after_ms| Failure::UnknownOutcome { request_id: id(88).to_string(), not_after_ms, why: timeout_cause() };
     let failures = || {
         [
             Failure::NoContext { missing: "--cluster" },
@@ -346,7 +379,7 @@ fn failure_messages_match_golden_file() {
             Failure::Rejected(Box::new(refusal(8999))),
             unknown(SAMPLE_TIME_MS - 100 * 365 * 86_400_000),
             unknown(253_402_300_799_000),
-            Failure::Connect { why: format!("127.0.0.1:7101: {}", connection_refused()) },
+            Failure::Connect { why: format!("127.0.0.1:7101: {}", connection_refused_cause()) },
             Failure::AmbiguousId {
                 what: Phrase("patient"),
                 text: "875a\u{1b}".into(),
@@ -361,10 +394,14 @@ fn failure_messages_match_golden_file() {
     for (failure, portuguese) in failures().iter().zip(&in_language(Lang::PtBr, failures)) {
         text.push_str(&format!("== exit {}\n", failure.exit().code()));
         for (failure, lang) in [(portuguese, Lang::PtBr), (failure, Lang::En)] {
-            text.push_str(&crate::output::escape::lines(&format_failure(failure, lang, &RefusalSubject::default())));
+            text.push_str(&crate::output::escape::sanitize_lines(&format_failure(
+                failure,
+                lang,
+                &RefusalSubject::default(),
+            )));
             text.push('\n');
         }
-        text.push_str(&crate::output::json::failure(failure));
+        text.push_str(&crate::output::json::render_failure(failure));
         text.push('\n');
     }
     check_golden_file("failures.txt", &text);
@@ -380,16 +417,16 @@ fn failure_messages_match_golden_file() {
         told.chain([self::format_failure(&Failure::Invalid { why: unread }, Lang::PtBr, &RefusalSubject::default())]);
     check_golden_file(
         "failures-named.txt",
-        &told.map(|text| crate::output::escape::lines(&text) + "\n").collect::<String>(),
+        &told.map(|text| crate::output::escape::sanitize_lines(&text) + "\n").collect::<String>(),
     );
 }
 
 /// Visits every command from the root down, with its path.
-fn walk(command: &Command, path: &mut Vec<String>, visit: &mut dyn FnMut(&Command, &str)) {
+fn visit_commands(command: &Command, path: &mut Vec<String>, visit: &mut dyn FnMut(&Command, &str)) {
     visit(command, &path.join(" "));
     for sub in command.get_subcommands() {
         path.push(sub.get_name().to_owned());
-        walk(sub, path, visit);
+        visit_commands(sub, path, visit);
         path.pop();
     }
 }
@@ -399,7 +436,7 @@ fn help_pages_match_golden_files() {
     for (lang, name) in [(Lang::PtBr, "help.pt-br.txt"), (Lang::En, "help.en.txt")] {
         let pages = help::help_tree(Cli::command(), lang);
         let mut text = String::new();
-        walk(&pages, &mut Vec::new(), &mut |command, path| {
+        visit_commands(&pages, &mut Vec::new(), &mut |command, path| {
             let page = command.clone().term_width(100).render_help();
             text.push_str(&format!("== plantao {path}\n{page}\n"));
         });
@@ -412,14 +449,14 @@ fn help_pages_match_golden_files() {
 fn every_command_has_examples_and_portuguese_help() {
     let english = Cli::command();
     let mut missing = Vec::new();
-    walk(&english, &mut Vec::new(), &mut |command, path| {
-        if !examples::all().any(|examples| examples.path == path) {
+    visit_commands(&english, &mut Vec::new(), &mut |command, path| {
+        if !examples::all_examples().any(|examples| examples.path == path) {
             missing.push(format!("examples of {path}"));
         }
         let about = command.get_about().map(ToString::to_string).unwrap_or_default();
         let helps = command.get_arguments().map(|arg| arg.get_help().map(ToString::to_string).unwrap_or_default());
         for text in std::iter::once(about).chain(helps) {
-            if Lang::PtBr.find(&text).is_none() {
+            if Lang::PtBr.find_phrase(&text).is_none() {
                 missing.push(text);
             }
         }
@@ -431,7 +468,7 @@ fn every_command_has_examples_and_portuguese_help() {
 
 #[test]
 fn every_help_example_parses() {
-    for examples in examples::all() {
+    for examples in examples::all_examples() {
         for line in examples.lines {
             let words = shell_words(line);
             let parsed = help::help_tree(Cli::command(), Lang::En).try_get_matches_from(&words);
@@ -442,17 +479,17 @@ fn every_help_example_parses() {
 }
 
 #[test]
-fn a_narrow_terminal_breaks_no_example() {
-    walk(&help::help_tree(Cli::command(), Lang::En), &mut Vec::new(), &mut |command, path| {
+fn help_examples_are_not_wrapped_on_a_narrow_terminal() {
+    visit_commands(&help::help_tree(Cli::command(), Lang::En), &mut Vec::new(), &mut |command, path| {
         let page = command.clone().term_width(40).render_help().to_string();
-        for line in examples::all().find(|examples| examples.path == path).unwrap().lines {
+        for line in examples::all_examples().find(|examples| examples.path == path).unwrap().lines {
             assert!(page.contains(line), "{page}");
         }
     });
 }
 
 /// Extracts the CLI's commands from a page: after `$ ` at the beginning of a line, and between backquotes.
-pub(crate) fn commands_in(page: &str) -> Vec<String> {
+pub(crate) fn extract_commands(page: &str) -> Vec<String> {
     let lines = page.lines().filter_map(|line| line.strip_prefix("$ "));
     let quoted = page.split('`').skip(1).step_by(2);
     let ours = lines.chain(quoted).filter(|text| text.starts_with("plantao ") && !text.contains('\n'));
@@ -465,7 +502,7 @@ fn every_alert_command_parses() {
     let mut count = 0;
     for alert in ALERTS {
         for page in [Lang::En, Lang::PtBr].map(|lang| alert.page(lang)) {
-            for command in commands_in(page) {
+            for command in extract_commands(page) {
                 let parsed = help::help_tree(Cli::command(), Lang::En).try_get_matches_from(shell_words(&command));
                 assert!(parsed.is_ok(), "{}: {command}\n{}", alert.name, parsed.unwrap_err());
                 count += 1;

@@ -31,7 +31,7 @@ pub(crate) fn read_file(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure>
 /// As [`read_file`], for a text in any encoding that Notepad writes.
 pub(crate) fn read_text_file(path: &Path, bytes_max: u64) -> Result<String, Failure> {
     let bytes = read_file(path, bytes_max)?;
-    let text = plantao_formats::text_file::decode(&bytes);
+    let text = plantao_formats::text_file::decode_unicode(&bytes);
     Ok(text.map_or_else(|| String::from_utf8_lossy(&bytes).into_owned(), |text| text.to_string()))
 }
 

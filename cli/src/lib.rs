@@ -42,9 +42,9 @@ use std::process::ExitCode;
 
 /// Parses the command line, runs the command, and returns its exit code.
 pub fn main() -> ExitCode {
-    plantao_net::system::process::program::forbid_dumps();
+    plantao_net::system::process::program::disable_core_dumps();
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    let lang = plantao_messages_help::language(&arguments);
+    let lang = plantao_messages_help::choose_language(&arguments);
     // Documents for programs are the same in every language.
     if !plantao_messages_help::wants_json(&arguments) {
         lang.set_process_language();
@@ -57,7 +57,7 @@ pub fn main() -> ExitCode {
 
 fn parse_command_line(arguments: &[OsString], lang: Lang) -> Result<Cli, clap::Error> {
     // `plantao import list` imports the folder `list` if that folder exists.
-    for (rewritten, path) in import::interpretations_with_folder_as_path(arguments) {
+    for (rewritten, path) in import::folder_interpretations(arguments) {
         if let Ok(cli) = parse_with_clap(&rewritten, lang)
             && matches!(&cli.command, Command::Import(args) if args.imports_only(&path))
         {
@@ -92,7 +92,7 @@ fn report_parse_result(error: &clap::Error, lang: Lang, arguments: &[OsString]) 
             out.write_raw(page.as_bytes()).map_or_else(|failure| failure.exit(), |()| Exit::Done)
         }
         _ if plantao_messages_help::wants_json(arguments) => {
-            out.print_stderr(&output::json::usage(error));
+            out.print_stderr(&output::json::render_usage_error(error));
             USAGE_EXIT
         }
         // A user who names only a group of commands wants to see its subcommands.
@@ -101,7 +101,7 @@ fn report_parse_result(error: &clap::Error, lang: Lang, arguments: &[OsString]) 
             USAGE_EXIT
         }
         _ => {
-            out.print_stderr(&help::usage_error(error, lang));
+            out.print_stderr(&help::format_usage_error(error, lang));
             USAGE_EXIT
         }
     }
@@ -133,7 +133,7 @@ fn run(cli: Cli, lang: Lang) -> Exit {
             _ = tokio::signal::ctrl_c() => Err(Failure::Interrupted),
         };
         if let Err(failure) = &result {
-            session.out.print_failure_about(failure, &refusal_subject(&session, failure).await);
+            session.out.print_failure_with_subject(failure, &refusal_subject(&session, failure).await);
         }
         result
     });

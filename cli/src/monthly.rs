@@ -87,7 +87,7 @@ pub(crate) async fn run(args: MonthlyArgs, session: &Session) -> Result<Exit, Fa
         todo::run(todo::TodoArgs::default(), session).await?;
         session.out.print_remark("");
     }
-    session.out.print_report(&summary(&routine.steps, is_done, session.out.lang))?;
+    session.out.print_report(&summary_report(&routine.steps, is_done, session.out.lang))?;
     Ok(if is_done { Exit::Done } else { Exit::GoalNotMet })
 }
 
@@ -108,14 +108,14 @@ impl MonthlyRoutine {
         let session = &self.session;
         let line = format!("plantao {}", Vec::from_iter(words.iter().map(|word| shell_word(word))).join(" "));
         session.out.print_remark(&format!("\n$ {line}"));
-        let ended = match MonthlyStep::try_parse_from(words) {
+        let result = match MonthlyStep::try_parse_from(words) {
             Ok(MonthlyStep::Backup(command)) => Box::pin(backup::run(command, session)).await,
             Ok(MonthlyStep::Keys(command)) => Box::pin(super::security::keys::run(command, session)).await,
             Ok(MonthlyStep::Drill(command)) => Box::pin(drill::run(command, session)).await,
             Ok(MonthlyStep::Compliance(command)) => Box::pin(compliance::run(command, session)).await,
             Err(error) => Err(Failure::Other { why: error.to_string() }),
         };
-        let exit = ended.unwrap_or_else(|failure| {
+        let exit = result.unwrap_or_else(|failure| {
             session.out.print_failure(&failure);
             // A closed pipe may have hidden a bad result.
             if failure.exit() == Exit::Done { Exit::Failed } else { failure.exit() }
@@ -134,10 +134,10 @@ async fn overdue_drills(session: &Session) -> Result<Vec<String>, Failure> {
         DrillScenario::Ransomware => false,
         scenario => due.overdue || (is_listed && scenario == DrillScenario::NetworkLoss),
     });
-    Ok(due.map(|due| drill::view::scenario(due.scenario())).collect())
+    Ok(due.map(|due| drill::view::scenario_name(due.scenario())).collect())
 }
 
-fn summary(steps: &[(String, Exit)], is_done: bool, lang: Lang) -> Report {
+fn summary_report(steps: &[(String, Exit)], is_done: bool, lang: Lang) -> Report {
     let row = |(line, exit): &(String, Exit)| match exit {
         Exit::Done => vec![line.as_str().into(), Cell { text: say!(lang, "todo-step-passed"), tone: Tone::Good }],
         _ => vec![line.as_str().into(), Cell { text: say!(lang, "todo-step-failed"), tone: Tone::Bad }],

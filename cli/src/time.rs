@@ -45,15 +45,15 @@ impl Zone {
     }
 
     /// Returns a unit's own zone, or this zone if the unit has none.
-    pub(crate) fn of_unit(&self, unit: &[u8]) -> Self {
+    pub(crate) fn unit_zone(&self, unit: &[u8]) -> Self {
         Self { own: self.units.get(unit).unwrap_or(&self.own).clone(), units: BTreeMap::new() }
     }
 
     /// Returns the zone that all of these units share, or this zone if they differ.
-    pub(crate) fn shared_by(&self, units: &[impl AsRef<[u8]>]) -> Self {
-        let mut zones = units.iter().map(|unit| self.of_unit(unit.as_ref()));
+    pub(crate) fn common_zone_of(&self, units: &[impl AsRef<[u8]>]) -> Self {
+        let mut zones = units.iter().map(|unit| self.unit_zone(unit.as_ref()));
         let shared = zones.next().filter(|first| zones.all(|other| other.name() == first.name()));
-        shared.unwrap_or_else(|| self.of_unit(&[]))
+        shared.unwrap_or_else(|| self.unit_zone(&[]))
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -76,7 +76,7 @@ impl Zone {
     }
 
     /// The zone's name and its short name at that time: `America/Manaus (-04)`.
-    pub(crate) fn names_at(&self, ms: i64) -> String {
+    pub(crate) fn describe_at(&self, ms: i64) -> String {
         format!("{} ({})", self.name(), self.format_with(ms, "%Z"))
     }
 
@@ -87,9 +87,9 @@ impl Zone {
     }
 
     pub(crate) fn format_slot(&self, start_ms: i64, end_ms: i64, lang: Lang) -> FormattedSlot {
-        let day = if lang == Lang::PtBr { "%d/%m/%Y" } else { "%Y-%m-%d" };
+        let pattern = if lang == Lang::PtBr { "%d/%m/%Y" } else { "%Y-%m-%d" };
         FormattedSlot {
-            day: self.format_with(start_ms, day),
+            day: self.format_with(start_ms, pattern),
             from: self.format_with(start_ms, "%H:%M"),
             to: self.format_with(end_ms, "%H:%M"),
         }
@@ -135,7 +135,7 @@ impl Zone {
     }
 
     /// The day that contains `ms`, as [`Zone::parse_day_range`] takes it.
-    pub(crate) fn day_of(&self, ms: i64) -> String {
+    pub(crate) fn format_day(&self, ms: i64) -> String {
         self.format_with(ms, "%Y-%m-%d")
     }
 }
@@ -226,7 +226,7 @@ mod tests {
         let zone = Zone::from_name(ZONE_DEFAULT).unwrap();
         let (from, to) = zone.parse_day_range("2026-11-24").unwrap();
         assert_eq!(to - from, 24 * 3_600_000);
-        assert_eq!(zone.day_of(from), "2026-11-24");
+        assert_eq!(zone.format_day(from), "2026-11-24");
         assert_eq!(zone.parse_day_range("24/11/2026").unwrap(), (from, to));
         let (from, to) = zone.parse_day_range("2018-11-04").unwrap();
         assert_eq!(to - from, 23 * 3_600_000);
@@ -234,10 +234,10 @@ mod tests {
     }
 
     #[test]
-    fn units_in_one_zone_share_it_and_others_get_the_default() {
+    fn common_zone_falls_back_to_the_default_if_units_differ() {
         let manaus = |unit: u8| UnitZone { unit_id: vec![unit].into(), name: "America/Manaus".into() };
         let zone = Zone::from_name(ZONE_DEFAULT).unwrap().with_units(&[manaus(1), manaus(2)]);
-        let shared = |units: &[[u8; 1]]| zone.shared_by(units).name().to_owned();
+        let shared = |units: &[[u8; 1]]| zone.common_zone_of(units).name().to_owned();
         assert_eq!(
             [shared(&[[1], [2]]), shared(&[[1], [3]]), shared(&[])],
             ["America/Manaus", ZONE_DEFAULT, ZONE_DEFAULT]
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn a_span_is_counted_from_now() {
+    fn relative_time_is_parsed_as_an_offset_from_now() {
         let zone = Zone::from_name(ZONE_DEFAULT).unwrap();
         for (text, ms) in [("90s", 90_000), ("30min", 1_800_000), ("2h", 7_200_000), ("3d", 259_200_000)] {
             let (ahead, ago) = (zone.parse_future(text).unwrap() - now_ms(), now_ms() - zone.parse_past(text).unwrap());

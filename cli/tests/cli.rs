@@ -121,7 +121,7 @@ fn help_and_version_go_to_the_standard_output() {
 }
 
 #[test]
-fn the_flag_wins_over_the_environment_which_wins_over_the_context() {
+fn flag_overrides_environment_and_environment_overrides_context() {
     let home = unreachable_cluster();
     let show = |environment: &[(&str, &str)], flags: &[&str]| {
         let mut command = plantao(home.path());
@@ -284,7 +284,7 @@ fn ca_lists_its_certificates_and_refuses_a_second_init() {
 }
 
 #[test]
-fn completion_knows_the_commands() {
+fn shell_completion_lists_the_commands() {
     let home = tempfile::tempdir().unwrap();
     for shell in ["bash", "zsh", "fish"] {
         let script = run(home.path(), &["completion", shell]);
@@ -296,7 +296,7 @@ fn completion_knows_the_commands() {
 }
 
 #[test]
-fn explain_knows_the_codes_in_both_languages() {
+fn explain_describes_error_codes_in_both_languages() {
     let home = tempfile::tempdir().unwrap();
     assert!(stdout_of(&run(home.path(), &["explain", "PLT-1204"])).contains("o horário está ocupado"));
     assert!(stdout_of(&run(home.path(), &["explain", "1204", "--lang", "en"])).contains("the slot is taken"));
@@ -307,7 +307,7 @@ fn explain_knows_the_codes_in_both_languages() {
 
 /// `plantao … | head -1` must neither panic nor complain.
 #[test]
-fn a_closed_pipe_is_quiet() {
+fn closed_stdout_pipe_prints_no_error() {
     let home = tempfile::tempdir().unwrap();
     let mut child =
         plantao(home.path()).args(["completion", "zsh"]).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -318,7 +318,7 @@ fn a_closed_pipe_is_quiet() {
 }
 
 #[test]
-fn nothing_is_coloured_unless_it_is_asked_for() {
+fn piped_output_has_no_colour_codes() {
     let home = unreachable_cluster();
     let list =
         |flags: &[&str]| stdout_of(&plantao(home.path()).args(["context", "list"]).args(flags).output().unwrap());
@@ -329,7 +329,7 @@ fn nothing_is_coloured_unless_it_is_asked_for() {
 }
 
 #[test]
-fn table_columns_are_printed_and_corrected_without_a_cluster() {
+fn import_prints_and_corrects_column_mapping_without_a_cluster() {
     let home = tempfile::tempdir().unwrap();
     let at = home.path();
     std::fs::write(at.join("pacientes.csv"), "Nome;Zap da família\nAna Souza;11 98888-0101\n").unwrap();

@@ -16,7 +16,7 @@ fn main() -> io::Result<()> {
         println!("cargo::rerun-if-changed={DOCS}/{path}");
     }
     let entry = |path: &String| format!("({path:?}, include_bytes!(concat!($docs, \"/\", {path:?})).as_slice()),\n");
-    let entries = String::from_iter(paths("")?.iter().map(entry));
+    let entries = String::from_iter(list_files("")?.iter().map(entry));
     let code = format!(
         "/// The manual as [`Embedded`]. The argument is the path from the calling file to `docs`.\n\
          #[macro_export]\nmacro_rules! embed {{ ($docs:literal) => {{ const {{ &[\n{entries}] }} }} }}\n"
@@ -24,7 +24,7 @@ fn main() -> io::Result<()> {
     fs::write(Path::new(&env::var_os("OUT_DIR").expect("Cargo sets it")).join("embed.rs"), code)
 }
 
-fn paths(folder: &str) -> io::Result<Vec<String>> {
+fn list_files(folder: &str) -> io::Result<Vec<String>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(Path::new(DOCS).join(folder))? {
         let entry = entry?;
@@ -33,7 +33,7 @@ fn paths(folder: &str) -> io::Result<Vec<String>> {
             continue;
         }
         if entry.file_type()?.is_dir() {
-            found.extend(paths(&format!("{folder}{name}/"))?);
+            found.extend(list_files(&format!("{folder}{name}/"))?);
         } else if ENDINGS.iter().any(|ending| name.ends_with(ending)) {
             found.push(format!("{folder}{name}"));
         }

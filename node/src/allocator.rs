@@ -7,7 +7,7 @@ use std::time::Duration;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Free memory is returned to the system at this interval.
-const EVERY: Duration = Duration::from_secs(10);
+const RELEASE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Turns off huge pages, and starts a thread that returns free memory for as long as the process runs.
 pub(crate) fn limit_resident_memory() {
@@ -16,7 +16,7 @@ pub(crate) fn limit_resident_memory() {
     let _ = rustix::thread::disable_transparent_huge_pages(true);
     let _ = std::thread::Builder::new().name("memory".to_owned()).spawn(|| {
         loop {
-            std::thread::sleep(EVERY);
+            std::thread::sleep(RELEASE_INTERVAL);
             release_free_memory();
         }
     });

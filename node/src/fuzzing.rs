@@ -17,83 +17,83 @@ use plantao_node_store::storage::{snapshot, two_slot_file, wal};
 pub use plantao_node_store::storage::snapshot::SnapshotId;
 
 /// Round-trips the node's identity file.
-pub fn identity(bytes: &[u8]) -> Option<Vec<u8>> {
-    identities::reencode(bytes)
+pub fn round_trip_identity(bytes: &[u8]) -> Option<Vec<u8>> {
+    identities::reencode_identity_file(bytes)
 }
 
 /// Round-trips the file `recovery` or `superseded`.
-pub fn mark(bytes: &[u8]) -> Option<Vec<u8>> {
-    recovery_markers::reencode(bytes)
+pub fn round_trip_marker(bytes: &[u8]) -> Option<Vec<u8>> {
+    recovery_markers::reencode_marker(bytes)
 }
 
 /// Round-trips both slots of the node's watermark file.
-pub fn watermark(file: &[u8]) -> [Option<Vec<u8>>; 2] {
-    watermarks::reencode(file)
+pub fn round_trip_watermark(file: &[u8]) -> [Option<Vec<u8>>; 2] {
+    watermarks::reencode_watermark(file)
 }
 
 /// Round-trips both slots of the node's starts file.
-pub fn starts(file: &[u8]) -> [Option<Vec<u8>>; 2] {
-    two_slot_file::reencode::<storage::metadata::starts::StartsRecord>(file)
+pub fn round_trip_starts(file: &[u8]) -> [Option<Vec<u8>>; 2] {
+    two_slot_file::reencode_slots::<storage::metadata::starts::StartsRecord>(file)
 }
 
 /// Round-trips both slots of the node's peers file.
-pub fn peers(file: &[u8]) -> [Option<Vec<u8>>; 2] {
-    two_slot_file::reencode::<consensus::peer_memory::PeersRecord>(file)
+pub fn round_trip_peers(file: &[u8]) -> [Option<Vec<u8>>; 2] {
+    two_slot_file::reencode_slots::<consensus::peer_memory::PeersRecord>(file)
 }
 
 /// Round-trips one slot of the file `CHECKPOINT`.
-pub fn checkpoint(slot: &[u8]) -> Option<Vec<u8>> {
-    checkpoint::reencode(slot)
+pub fn round_trip_checkpoint(slot: &[u8]) -> Option<Vec<u8>> {
+    checkpoint::reencode_checkpoint_slot(slot)
 }
 
 /// Round-trips the meta row together with its membership.
-pub fn meta_row(bytes: &[u8], membership: &[u8]) -> Option<Vec<u8>> {
-    meta::reencode(bytes, membership)
+pub fn round_trip_meta_row(bytes: &[u8], membership: &[u8]) -> Option<Vec<u8>> {
+    meta::reencode_meta(bytes, membership)
 }
 
 /// Decodes the start of `bytes` in three ways: as the log's end position, as a vote, and as a run of entries.
-pub fn log_values(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
-    wal::reencode(bytes)
+pub fn round_trip_log_values(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
+    wal::reencode_log_values(bytes)
 }
 
 /// Encodes one encrypted entry as a run in the log's format.
-pub fn log_run(sealed: &[u8]) -> Vec<u8> {
+pub fn encode_log_run(sealed: &[u8]) -> Vec<u8> {
     wal::encode_run(sealed)
 }
 
 /// Decodes a snapshot's parts up to the first rejected one, and also returns whether the last part was among them.
-pub fn snapshot_parts(id: &SnapshotId, parts: &[&[u8]]) -> (Vec<Vec<u8>>, bool) {
-    snapshot::reencode(id, parts)
+pub fn decode_snapshot_parts(id: &SnapshotId, parts: &[&[u8]]) -> (Vec<Vec<u8>>, bool) {
+    snapshot::reencode_parts(id, parts)
 }
 
 /// Encodes these rows as a snapshot.
-pub fn snapshot_of(rows: &[Row], applied: EntryId) -> (SnapshotId, Vec<Vec<u8>>) {
-    snapshot::parts_of(rows, applied)
+pub fn encode_snapshot(rows: &[Row], applied: EntryId) -> (SnapshotId, Vec<Vec<u8>>) {
+    snapshot::encode_snapshot_parts(rows, applied)
 }
 
 /// Decodes the notes at the start of a segment of the journal of reads, and returns them with their length in bytes.
-pub fn journal_segment(bytes: &[u8], first: u64, seal: JournalCipher) -> (Vec<ReadNote>, usize) {
-    journal::segment::reencode(bytes, first, seal)
+pub fn decode_journal_segment(bytes: &[u8], first: u64, seal: JournalCipher) -> (Vec<ReadNote>, usize) {
+    journal::segment::decode_for_fuzzing(bytes, first, seal)
 }
 
 /// Encodes a note as it is stored in a journal segment.
-pub fn journal_entry(note: &ReadNote, seal: &JournalCipher) -> Vec<u8> {
+pub fn encode_journal_entry(note: &ReadNote, seal: &JournalCipher) -> Vec<u8> {
     journal::segment::encode_record(note, seal)
 }
 
 /// Round-trips the file `incarnation` of a chunk directory.
-pub fn chunk_incarnation(bytes: &[u8]) -> Option<Vec<u8>> {
-    layout::reencode(bytes)
+pub fn round_trip_chunk_incarnation(bytes: &[u8]) -> Option<Vec<u8>> {
+    layout::reencode_incarnation(bytes)
 }
 
 /// Round-trips the file of a partition's checks.
-pub fn chunk_checks(partition: u8, bytes: &[u8]) -> Option<Vec<u8>> {
-    check_times::reencode(partition, bytes)
+pub fn round_trip_chunk_checks(partition: u8, bytes: &[u8]) -> Option<Vec<u8>> {
+    check_times::reencode_check_file(partition, bytes)
 }
 
 /// Round-trips the bytes as a peer's append request and as its vote request.
-pub fn peer_calls(bytes: &[u8]) -> [Option<Vec<u8>>; 2] {
-    consensus::convert::reencode(bytes)
+pub fn round_trip_peer_requests(bytes: &[u8]) -> [Option<Vec<u8>>; 2] {
+    consensus::convert::reencode_for_fuzzing(bytes)
 }
 
 /// Decodes a public request of this kind, 0 to 11, and returns its typed texts and its documents.
@@ -102,11 +102,11 @@ pub fn parse_request_texts(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<V
 }
 
 /// Normalises `text` as a CPF, as a telephone number and as a day.
-pub fn normalize(text: &str) -> [Option<String>; 3] {
-    plantao_node_clinic::fuzzing::normalize(text)
+pub fn normalize_cpf_phone_date(text: &str) -> [Option<String>; 3] {
+    plantao_node_clinic::fuzzing::parse_cpf_phone_and_date(text)
 }
 
 /// Decodes a pagination token. The inner `None` means the first page.
-pub fn page_token(bytes: &[u8]) -> Option<Option<bytes::Bytes>> {
+pub fn decode_page_token(bytes: &[u8]) -> Option<Option<bytes::Bytes>> {
     plantao_node_clinic::fuzzing::round_trip_page_token(bytes)
 }

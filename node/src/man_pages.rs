@@ -10,7 +10,7 @@ use std::path::PathBuf;
 
 /// Writes a manual page for each command.
 #[derive(Debug, clap::Args)]
-pub struct WriteManual {
+pub struct ManArguments {
     #[arg(long, value_name = "DIR", help = "help-man-out")]
     out: PathBuf,
     #[arg(long, help = "help-man-force")]
@@ -19,7 +19,7 @@ pub struct WriteManual {
 
 /// Prints the completion of a shell.
 #[derive(Debug, clap::Args)]
-pub struct Completion {
+pub struct CompletionArguments {
     #[arg(value_enum, help = "help-completion-shell")]
     shell: Shell,
 }
@@ -39,10 +39,10 @@ pub enum Shell {
 ///
 /// # Errors
 /// A page exists and must not be replaced (nothing is written then), or a write fails.
-pub fn man(arguments: &WriteManual, command: Command) -> anyhow::Result<()> {
+pub fn write_man_pages(arguments: &ManArguments, command: Command) -> anyhow::Result<()> {
     let out = &arguments.out;
     std::fs::create_dir_all(out).with_context(|| text!("server-cannot-make", folder = out.display()))?;
-    let pages = pages(command).context(Phrase("server-cannot-generate-man-pages"))?;
+    let pages = render_man_pages(command).context(Phrase("server-cannot-generate-man-pages"))?;
     let paths: Vec<PathBuf> = pages.iter().map(|page| out.join(&page.file)).collect();
     if let Some(path) = paths.iter().find(|path| !arguments.force && path.symlink_metadata().is_ok()) {
         anyhow::bail!(text!("server-already-exists-nothing-written-force-replaces", path));
@@ -57,8 +57,8 @@ pub fn man(arguments: &WriteManual, command: Command) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// Writing to standard output fails.
-pub fn completion(arguments: &Completion, command: Command) -> anyhow::Result<()> {
-    match io::stdout().lock().write_all(&script(arguments.shell, command)) {
+pub fn print_completion(arguments: &CompletionArguments, command: Command) -> anyhow::Result<()> {
+    match io::stdout().lock().write_all(&completion_script(arguments.shell, command)) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
             Err(error).context(Phrase("server-cannot-write-script"))
         }
@@ -66,7 +66,7 @@ pub fn completion(arguments: &Completion, command: Command) -> anyhow::Result<()
     }
 }
 
-fn script(shell: Shell, command: Command) -> Vec<u8> {
+fn completion_script(shell: Shell, command: Command) -> Vec<u8> {
     let shell = match shell {
         Shell::Bash => clap_complete::Shell::Bash,
         Shell::Zsh => clap_complete::Shell::Zsh,
@@ -78,7 +78,7 @@ fn script(shell: Shell, command: Command) -> Vec<u8> {
 }
 
 /// One man page.
-struct Page {
+struct ManPage {
     file: String,
     text: String,
 }
@@ -88,19 +88,19 @@ fn without_help(command: Command) -> Command {
     command.disable_help_subcommand(true).mut_subcommands(without_help)
 }
 
-fn pages(command: Command) -> io::Result<Vec<Page>> {
+fn render_man_pages(command: Command) -> io::Result<Vec<ManPage>> {
     let mut root = without_help(command);
     root.build();
     let mut found = Vec::new();
     let mut waiting = vec![&root];
     while let Some(command) = waiting.pop() {
-        found.push(page(command)?);
+        found.push(render_man_page(command)?);
         waiting.extend(command.get_subcommands().filter(|below| !below.is_hide_set()));
     }
     Ok(found)
 }
 
-fn page(command: &Command) -> io::Result<Page> {
+fn render_man_page(command: &Command) -> io::Result<ManPage> {
     let man = Man::new(command.clone()).source(concat!("plantaod ", env!("CARGO_PKG_VERSION"))).manual("Plantão");
     let mut bytes = Vec::new();
     man.render_title(&mut bytes)?;
@@ -113,7 +113,7 @@ fn page(command: &Command) -> io::Result<Page> {
     }
     let mut text = String::from_utf8_lossy(&bytes).into_owned();
     text.push_str(&format_examples(&command.get_after_help().map(ToString::to_string).unwrap_or_default()));
-    Ok(Page { file: man.get_filename(), text })
+    Ok(ManPage { file: man.get_filename(), text })
 }
 
 /// Formats a text of [`super::examples`] for a man page: `Examples:` with verbatim indented lines, and a line `Exit codes: …`.
@@ -144,7 +144,7 @@ mod tests {
 
     #[test]
     fn every_command_has_a_man_page_and_no_text_is_read_as_a_roff_command() {
-        let mut pages = pages(tree()).unwrap();
+        let mut pages = render_man_pages(tree()).unwrap();
         pages.sort_by(|a, b| a.file.cmp(&b.file));
         let files: Vec<&str> = pages.iter().map(|page| page.file.as_str()).collect();
         assert_eq!(files, ["plantaod-quorum-show.1", "plantaod-quorum.1", "plantaod.1"]);
@@ -162,22 +162,23 @@ mod tests {
     #[test]
     fn every_shell_completes_nested_subcommands() {
         for shell in [Shell::Bash, Shell::Zsh, Shell::Fish] {
-            let text = String::from_utf8(script(shell, tree())).unwrap();
+            let text = String::from_utf8(completion_script(shell, tree())).unwrap();
             assert!(["quorum", "show", "against"].iter().all(|word| text.contains(word)), "{shell:?}: {text}");
         }
     }
 
     /// An existing page may come from somebody else.
     #[test]
-    fn a_page_that_is_there_is_replaced_only_when_asked_and_else_nothing_is_written() {
+    fn existing_man_page_blocks_all_writes_without_force() {
         let directory = tempfile::tempdir().unwrap();
         let out = directory.path().join("man1");
         std::fs::create_dir(&out).unwrap();
         std::fs::write(out.join("plantaod.1"), "other").unwrap();
-        let refused = man(&WriteManual { out: out.clone(), force: false }, tree()).unwrap_err().to_string();
+        let refused =
+            write_man_pages(&ManArguments { out: out.clone(), force: false }, tree()).unwrap_err().to_string();
         assert!(refused.contains("plantaod.1 already exists") && refused.contains("--force"), "{refused}");
         assert_eq!(std::fs::read_dir(&out).unwrap().count(), 1);
-        man(&WriteManual { out: out.clone(), force: true }, tree()).unwrap();
+        write_man_pages(&ManArguments { out: out.clone(), force: true }, tree()).unwrap();
         assert_eq!(std::fs::read_dir(&out).unwrap().count(), 3);
         assert!(std::fs::read_to_string(out.join("plantaod.1")).unwrap().starts_with(".ie"), "a page");
     }

@@ -10,7 +10,7 @@ use super::setup::join;
 use super::{drill, extract, lock, man_pages, quorum, restore, setup, unlock};
 use clap::{CommandFactory as _, Parser, Subcommand};
 use plantao_messages::{Lang, say};
-use plantao_messages_help::{LangOption, language};
+use plantao_messages_help::{LangOption, choose_language};
 use plantao_node_ops::backup::archive::ReadError;
 use plantao_text::Phrase;
 use std::ffi::OsString;
@@ -29,45 +29,45 @@ struct Arguments {
 #[derive(Subcommand)]
 enum Command {
     #[command(after_help = examples::SETUP, about = "help-server-program-setup")]
-    Setup(setup::Setup),
+    Setup(setup::SetupArguments),
     #[command(after_help = examples::RUN, about = "help-server-program-run")]
-    Run(daemon::Run),
+    Run(daemon::RunArguments),
     #[command(after_help = examples::INIT, about = "help-server-program-init")]
-    Init(init::Init),
+    Init(init::InitArguments),
     #[command(after_help = examples::JOIN, about = "help-server-program-join")]
-    Join(join::Join),
+    Join(join::JoinArguments),
     #[command(after_help = examples::RELAY, about = "help-server-program-relay")]
-    Relay(setup::Relay),
+    Relay(setup::RelayArguments),
     #[command(after_help = examples::LOCK, about = "help-server-program-lock")]
-    Lock(lock::Lock),
+    Lock(lock::LockCommandArguments),
     #[command(after_help = examples::MOVE, about = "help-server-program-move")]
-    Move(setup::Move),
+    Move(setup::MoveArguments),
     #[command(after_help = examples::UNLOCK, about = "help-server-program-unlock")]
-    Unlock(unlock::Unlock),
+    Unlock(unlock::UnlockArguments),
     #[command(after_help = examples::CHECK_CONFIG, about = "help-server-program-check-config")]
-    CheckConfig(check_config::CheckConfig),
+    CheckConfig(check_config::CheckConfigArguments),
     #[command(after_help = examples::PROBE, about = "help-server-program-probe")]
-    Probe(probe::Probe),
+    Probe(probe::ProbeArguments),
     #[command(after_help = examples::INSPECT, about = "help-server-program-inspect")]
-    Inspect(directory::Inspect),
+    Inspect(directory::InspectArguments),
     #[command(after_help = examples::VERIFY, about = "help-server-program-verify")]
-    Verify(directory::Verify),
+    Verify(directory::VerifyArguments),
     #[command(after_help = examples::LOG_COPIES, about = "help-server-program-log-copies")]
-    LogCopies(log_copies::LogCopies),
+    LogCopies(log_copies::LogCopiesArguments),
     #[command(after_help = examples::RESTORE, about = "help-server-program-restore")]
-    Restore(restore::Restore),
+    Restore(restore::RestoreArguments),
     #[command(after_help = examples::EXTRACT, about = "help-server-program-extract")]
-    Extract(extract::Extract),
+    Extract(extract::ExtractArguments),
     #[command(about = "help-server-program-unseal")]
-    Unseal(unseal::Unseal),
+    Unseal(unseal::UnsealArguments),
     #[command(after_help = examples::QUORUM, about = "help-server-program-quorum")]
-    Quorum(quorum::Quorum),
+    Quorum(quorum::QuorumArguments),
     #[command(after_help = examples::DEMO, about = "help-server-program-demo")]
     Demo(plantao_node_demo::DemoOptions),
     #[command(after_help = examples::COMPLETION, about = "help-server-program-completion")]
-    Completion(man_pages::Completion),
+    Completion(man_pages::CompletionArguments),
     #[command(after_help = examples::MAN, about = "help-server-program-man")]
-    Man(man_pages::WriteManual),
+    Man(man_pages::ManArguments),
     /// The sandbox of a drill; a node starts it.
     #[command(hide = true)]
     DrillSandbox,
@@ -78,12 +78,12 @@ enum Command {
 
 /// Returns half the number of CPUs. Work that waits for a sync or computes for long (log, apply, images) has its own threads, and
 /// waking tasks across threads costs more than the tasks' own work (docs/decisions/replication.md).
-fn async_threads() -> usize {
+fn async_thread_count() -> usize {
     std::thread::available_parallelism().map_or(1, |processors| processors.get().div_ceil(2))
 }
 
 /// At exit, the program waits at most this long for abandoned blocking tasks.
-const LEFT_OVER_TIME_MAX: Duration = Duration::from_secs(5);
+const RUNTIME_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 /// An idle blocking thread exits after this time. The pool wakes idle threads in rotation, so with a longer time ordinary load
 /// keeps all threads of a burst alive, each with a heap of about 2 MiB. Starting a thread takes far less time than this.
 const IDLE_THREAD_TIME_MAX: Duration = Duration::from_millis(20);
@@ -91,12 +91,12 @@ const IDLE_THREAD_TIME_MAX: Duration = Duration::from_millis(20);
 /// Parses the command line and runs the command.
 pub fn main() -> ExitCode {
     let words = Vec::from_iter(std::env::args_os());
-    let console = Console::install(language(&words));
-    let arguments: Arguments = super::common::help::parse(&words, console.lang);
+    let console = Console::install(choose_language(&words));
+    let arguments: Arguments = super::common::help::parse_command_line(&words, console.lang);
     set_language_and_zone(&arguments.command, &words, console);
     let report = |error: &anyhow::Error| print_error(error, &arguments.command, console);
     let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(async_threads())
+        .worker_threads(async_thread_count())
         .thread_keep_alive(IDLE_THREAD_TIME_MAX)
         .enable_all()
         .build();
@@ -109,10 +109,10 @@ pub fn main() -> ExitCode {
         Command::Run(arguments) => runtime.block_on(daemon::run(arguments)),
         Command::Init(arguments) => runtime.block_on(init::run(arguments)),
         Command::Join(arguments) => runtime.block_on(join::run(arguments, console)),
-        Command::Relay(arguments) => runtime.block_on(setup::relay(arguments, console)),
+        Command::Relay(arguments) => runtime.block_on(setup::run_temporary_relay(arguments, console)),
         Command::Setup(arguments) => setup::setup(arguments, console, runtime.handle()),
         Command::Lock(arguments) => runtime.block_on(lock::run(arguments, console)),
-        Command::Move(arguments) => setup::move_to(arguments, console),
+        Command::Move(arguments) => setup::move_to_address(arguments, console),
         Command::Unlock(arguments) => runtime.block_on(unlock::run(arguments)),
         Command::Probe(arguments) => probe::run(arguments),
         Command::Inspect(arguments) => directory::inspect(arguments),
@@ -121,14 +121,14 @@ pub fn main() -> ExitCode {
         Command::Extract(arguments) => extract::run(arguments, runtime.handle()),
         Command::Restore(arguments) => restore::run(arguments, runtime.handle()),
         Command::DrillSandbox => drill::run(runtime.handle()),
-        Command::Thumbnail => plantao_node_store::chunks::thumbnail::serve().map_err(Into::into),
+        Command::Thumbnail => plantao_node_store::chunks::thumbnail::run_thumbnail_child().map_err(Into::into),
         Command::Unseal(arguments) => unseal::run(arguments),
         Command::Quorum(arguments) => return quorum::run(arguments).unwrap_or_else(|error| report(&error)),
         Command::Completion(arguments) => {
-            man_pages::completion(arguments, super::common::help::pages(Arguments::command(), Lang::En))
+            man_pages::print_completion(arguments, super::common::help::localize_help(Arguments::command(), Lang::En))
         }
         Command::Man(arguments) => {
-            man_pages::man(arguments, super::common::help::pages(Arguments::command(), Lang::En))
+            man_pages::write_man_pages(arguments, super::common::help::localize_help(Arguments::command(), Lang::En))
         }
         Command::Demo(options) => {
             return runtime
@@ -137,7 +137,7 @@ pub fn main() -> ExitCode {
         }
     };
     // A node that stops or fails while it reads its rows must not linger until that read has finished.
-    runtime.shutdown_timeout(LEFT_OVER_TIME_MAX);
+    runtime.shutdown_timeout(RUNTIME_SHUTDOWN_TIMEOUT);
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => report(&error),
@@ -152,7 +152,7 @@ fn set_language_and_zone(command: &Command, words: &[OsString], console: Console
         console.lang.set_process_language();
     }
     if matches!(command, Command::Setup(_) | Command::Extract(_) | Command::Restore(_) | Command::Verify(_))
-        && let Ok(zone) = super::archive::arguments::zone()
+        && let Ok(zone) = super::archive::arguments::display_time_zone()
     {
         plantao_messages::show_times_in(zone);
     }
@@ -198,7 +198,7 @@ mod tests {
         words
     }
 
-    fn walk(command: &clap::Command, path: &str, seen: &mut usize) {
+    fn assert_examples_parse(command: &clap::Command, path: &str, seen: &mut usize) {
         let after = command.get_after_help().map(ToString::to_string).unwrap_or_default();
         let mut lines = after.lines();
         assert_eq!(lines.next(), Some("Examples:"), "{path} has no examples");
@@ -218,33 +218,36 @@ mod tests {
         assert!(after.lines().last().unwrap().starts_with("Exit codes: 0 "), "{path}: {after}");
         *seen += 1;
         for below in command.get_subcommands().filter(|below| below.get_name() != "help" && !below.is_hide_set()) {
-            walk(below, &format!("{path} {}", below.get_name()), seen);
+            assert_examples_parse(below, &format!("{path} {}", below.get_name()), seen);
         }
     }
 
     /// Collects the help texts of a command and its subcommands that are not ids in the message catalogue.
-    fn untranslated(command: &clap::Command, found: &mut Vec<String>) {
+    fn collect_untranslated(command: &clap::Command, found: &mut Vec<String>) {
         let helps = command.get_arguments().filter_map(clap::Arg::get_help);
         let mut texts: Vec<String> = command.get_about().into_iter().chain(helps).map(ToString::to_string).collect();
         let after = command.get_after_help().map(ToString::to_string).unwrap_or_default();
         texts.extend(after.lines().filter(|line| !line.is_empty() && !line.starts_with(' ')).map(str::to_owned));
-        found.extend(texts.into_iter().filter(|text| Lang::PtBr.find(text).is_none()));
-        command.get_subcommands().filter(|below| !below.is_hide_set()).for_each(|below| untranslated(below, found));
+        found.extend(texts.into_iter().filter(|text| Lang::PtBr.find_phrase(text).is_none()));
+        command
+            .get_subcommands()
+            .filter(|below| !below.is_hide_set())
+            .for_each(|below| collect_untranslated(below, found));
     }
 
     #[test]
     fn every_help_page_is_translated_to_portuguese() {
         let mut found = Vec::new();
-        untranslated(&Arguments::command(), &mut found);
+        collect_untranslated(&Arguments::command(), &mut found);
         assert!(found.is_empty(), "help.ftl lacks:\n{}", found.join("\n"));
-        let pages = crate::common::help::pages(Arguments::command(), Lang::PtBr);
+        let pages = crate::common::help::localize_help(Arguments::command(), Lang::PtBr);
         let page = pages.try_get_matches_from(["plantaod", "restore", "--help"]).unwrap_err().to_string();
         assert!(["Uso: plantaod restore", "recuperação", "Exemplos:"].iter().all(|it| page.contains(it)), "{page}");
         assert!(![" the ", "Usage", "Options", "default", "Print"].iter().any(|it| page.contains(it)), "{page}");
     }
 
     #[test]
-    fn each_command_is_in_one_group() {
+    fn each_subcommand_appears_in_exactly_one_help_group() {
         let root = Arguments::command();
         let mut grouped = Vec::from_iter(crate::common::help::GROUPS.iter().flat_map(|(_, names)| names.split(' ')));
         let mut all =
@@ -257,7 +260,11 @@ mod tests {
     #[test]
     fn every_command_has_two_examples_that_parse_and_lists_its_exit_codes() {
         let mut seen = 0;
-        walk(&crate::common::help::pages(Arguments::command(), Lang::En), "plantaod", &mut seen);
+        assert_examples_parse(
+            &crate::common::help::localize_help(Arguments::command(), Lang::En),
+            "plantaod",
+            &mut seen,
+        );
         assert!(seen > 10, "{seen} commands were walked");
     }
 }

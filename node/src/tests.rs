@@ -2,12 +2,12 @@
 
 use crate::bootstrap::init::create_cluster;
 use plantao_net::identity::{Identity, Slug};
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec};
 use plantao_node_app::app::{App, Platform};
-use plantao_node_app::config::{self, Config, Sources};
+use plantao_node_app::config::{self, Config, ConfigSources};
 use plantao_node_base::entropy::random;
 use plantao_node_clinic::pipeline::propose_as_node;
-use plantao_node_ops::tasks::{FailurePolicy, PanicSwitch, Task, TaskReport};
+use plantao_node_ops::tasks::{FailurePolicy, PanicSwitch, Task, TaskFailures};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::members::{CreateJoinToken, RedeemJoinToken};
 use plantao_node_rules::ops::upgrade::LEVEL_NEWEST;
@@ -31,7 +31,7 @@ fn config(directory: &Path) -> Config {
     let now = SystemTime::now();
     let ca = CertificateAuthority::create(&cluster, &directory.join("authority"), now).unwrap();
     let request =
-        Request { identity: Identity::Node { cluster, id: 1 }, names: Vec::new(), terms: CertificateTerms::default() };
+        LeafSpec { identity: Identity::Node { cluster, id: 1 }, names: Vec::new(), terms: CertificateTerms::default() };
     ca.issue(&request, directory, &"node".parse().unwrap(), now).unwrap();
     for key in ["storage.key", "root.key"] {
         write_private(&directory.join(key), &random::<32>(&plantao_node_base::entropy::SystemEntropy));
@@ -51,8 +51,8 @@ fn config(directory: &Path) -> Config {
         at("root.key"),
     );
     write_private(&directory.join("config.toml"), text.as_bytes());
-    let sources = Sources { file: &directory.join("config.toml"), environment: &BTreeMap::new(), flags: &[] };
-    config::load(&sources).unwrap()
+    let sources = ConfigSources { file: &directory.join("config.toml"), environment: &BTreeMap::new(), flags: &[] };
+    config::load_config(&sources).unwrap()
 }
 
 async fn wait_until(what: &str, is_so: impl Fn() -> bool) {
@@ -66,7 +66,7 @@ async fn wait_until(what: &str, is_so: impl Fn() -> bool) {
 }
 
 /// Starts a node that leads a cluster of one.
-async fn start_single_node(config: &Config, report: TaskReport) -> App {
+async fn start_single_node(config: &Config, report: TaskFailures) -> App {
     let app = App::start_with_report(config, &Platform::default(), report).await.unwrap();
     wait_until("the node does not lead", || app.consensus().is_leader()).await;
     app
@@ -74,14 +74,15 @@ async fn start_single_node(config: &Config, report: TaskReport) -> App {
 
 /// Node ids are never reused, so the list of nodes that may receive the root key must be able to hold all of them.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_two_hundred_and_first_node_is_known_like_the_first() {
+async fn node_list_holds_more_than_two_hundred_nodes() {
     let directory = tempfile::tempdir().unwrap();
     let config = config(directory.path());
     create_cluster(&config, "sozinho", &directory.path().join("recovery.txt"), &Platform::default()).await.unwrap();
-    let app = start_single_node(&config, TaskReport::default()).await;
+    let app = start_single_node(&config, TaskFailures::default()).await;
     let identity = Identity::Node { cluster: "sozinho".parse().unwrap(), id: 1 };
-    let operator = app.requests().operator(&"spiffe://sozinho/unit/rede/operator/plantao".parse().unwrap()).unwrap();
-    let node = app.requests().nodes().unwrap().remove(0).1.description;
+    let operator =
+        app.requests().authorize_operator(&"spiffe://sozinho/unit/rede/operator/plantao".parse().unwrap()).unwrap();
+    let node = app.requests().all_nodes().unwrap().remove(0).1.description;
     for n in 2..=201_u64 {
         let token = Tag(*blake3::hash(&n.to_be_bytes()).as_bytes());
         let not_after = ClusterTime::saturating_from_millis(app.consensus().cluster_time().millis() + 60_000);
@@ -91,7 +92,7 @@ async fn the_two_hundred_and_first_node_is_known_like_the_first() {
         let joined = propose_as_node(app.requests(), &identity, joins).await.unwrap();
         assert!(matches!(joined.outcome, Outcome::Confirmed { node: Some(NodeId(id)), .. } if id == n), "{joined:?}");
     }
-    let nodes = app.requests().nodes().unwrap();
+    let nodes = app.requests().all_nodes().unwrap();
     assert_eq!(nodes.last().map(|(id, row)| (id.0, row.description.keyed)), Some((201, true)));
     app.stop().await;
 }
@@ -104,33 +105,33 @@ async fn a_task_that_panics_is_reported_and_restarts_or_stops_the_node() {
     create_cluster(&config, "sozinho", &directory.path().join("recovery.txt"), &platform).await.unwrap();
     // Without its slot the node has to ask for the root key, which is a task too.
     for copy in ["root.slot", "root.slot2"] {
-        std::fs::remove_file(DataDir::new(&config.node.data_dir).slots().join(copy)).unwrap();
+        std::fs::remove_file(DataDir::new(&config.node.data_dir).slots_dir().join(copy)).unwrap();
     }
     let switch = PanicSwitch::default();
-    let report = switch.report();
+    let report = switch.task_failures();
     let app = start_single_node(&config, report.clone()).await;
 
     for task in Task::ALL {
-        wait_until(task.name(), || switch.starts(*task) == 1).await;
+        wait_until(task.name(), || switch.start_count(*task) == 1).await;
     }
 
     let tasks = |policy| Task::ALL.iter().copied().filter(move |task| task.policy() == policy);
     for task in tasks(FailurePolicy::Restart).chain(tasks(FailurePolicy::RunWithout)) {
-        switch.kill(task);
+        switch.panic_task(task);
     }
-    let failed = || report.failed_lately().into_iter().map(|(task, _)| task).collect::<BTreeSet<Task>>();
+    let failed = || report.recent_failures().into_iter().map(|(task, _)| task).collect::<BTreeSet<Task>>();
     let expected: BTreeSet<Task> = tasks(FailurePolicy::Restart).chain(tasks(FailurePolicy::RunWithout)).collect();
     wait_until("a failure was not noticed", || failed() == expected).await;
     for task in tasks(FailurePolicy::Restart) {
-        wait_until(task.name(), || switch.starts(task) == 2).await;
+        wait_until(task.name(), || switch.start_count(task) == 2).await;
     }
-    assert!(timeout(Duration::from_millis(200), app.fatal()).await.is_err(), "the node can go on");
+    assert!(timeout(Duration::from_millis(200), app.wait_for_fatal_error()).await.is_err(), "the node can go on");
     let done = app.requests().catch_up_committed().await;
     assert!(done.is_ok(), "{done:?}");
 
     for task in tasks(FailurePolicy::StopNode) {
-        switch.kill(task);
-        let stopped = timeout(Duration::from_secs(60), app.fatal()).await.unwrap();
+        switch.panic_task(task);
+        let stopped = timeout(Duration::from_secs(60), app.wait_for_fatal_error()).await.unwrap();
         assert!(stopped.reason.contains("failed"), "{stopped}");
         wait_until(task.name(), || failed().contains(&task)).await;
     }

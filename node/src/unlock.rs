@@ -41,7 +41,7 @@ const CALLERS_MAX: usize = 16;
 const CALLER_TIME_MAX: Duration = Duration::from_secs(5);
 
 #[derive(Debug, clap::Args)]
-pub(super) struct Unlock {
+pub(super) struct UnlockArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[arg(long, help = "help-server-unlock-mount")]
@@ -51,15 +51,15 @@ pub(super) struct Unlock {
 struct UnlockService {
     config: Config,
     key_store: KeyStore,
-    closure: watch::Sender<LockReason>,
+    lock_reason: watch::Sender<LockReason>,
 }
 
 /// Runs until the lock is turned off.
-pub(super) async fn run(arguments: &Unlock) -> anyhow::Result<()> {
+pub(super) async fn run(arguments: &UnlockArguments) -> anyhow::Result<()> {
     plantao_node_store::crypto::process_protection::protect_process_memory()
         .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let key_store = KeyStore::find(&arguments.config.config)?.context(NOT_LOCKED)?;
-    key_store.prepare_memory()?;
+    key_store.create_memory_folder()?;
     if arguments.mount {
         return Ok(());
     }
@@ -72,11 +72,11 @@ pub(super) async fn run(arguments: &Unlock) -> anyhow::Result<()> {
     let _ = std::fs::remove_file(&socket);
     let listener = UnixListener::bind(&socket)?;
     std::fs::set_permissions(&socket, std::fs::Permissions::from_mode(0o666))?;
-    let service = &UnlockService { config, key_store, closure: watch::Sender::new(LockReason::NoAnswer) };
+    let service = &UnlockService { config, key_store, lock_reason: watch::Sender::new(LockReason::NoAnswer) };
     let callers = stream::repeat(()).then(|()| listener.accept());
     let serving = callers.for_each_concurrent(CALLERS_MAX, |caller| async move {
         match caller {
-            Ok((stream, _)) => drop(service.serve(stream).await),
+            Ok((stream, _)) => drop(service.serve_connection(stream).await),
             Err(_) => sleep(ASK_EVERY).await,
         }
     });
@@ -94,39 +94,39 @@ impl UnlockService {
     async fn keep_unlocked(&self) {
         let attempt = u64::from_be_bytes(random(&SystemEntropy));
         let mut logged = None;
-        dns_cache::load_cache(&DataDir::new(&self.config.node.data_dir).resolved_names());
+        dns_cache::load_cache(&DataDir::new(&self.config.node.data_dir).resolved_names_file());
         while self.key_store.exists() && self.key_store.folder.socket().exists() {
-            let closure =
+            let lock_reason =
                 if self.key_store.is_unlocked() { None } else { self.ask_unlock_servers(attempt).await.err() };
-            if logged.replace(closure) != Some(closure) {
-                match closure {
-                    Some(closure) => warn!(
-                        why = closure.why(Lang::En),
-                        what_now = closure.remedy(Lang::En),
+            if logged.replace(lock_reason) != Some(lock_reason) {
+                match lock_reason {
+                    Some(lock_reason) => warn!(
+                        why = lock_reason.why(Lang::En),
+                        what_now = lock_reason.remedy(Lang::En),
                         "this computer is locked"
                     ),
                     None => info!("the keys of this computer are in memory"),
                 }
             }
-            self.closure.send_replace(closure.unwrap_or(LockReason::NoAnswer));
-            sleep(if closure > Some(LockReason::NoRouter) { ASK_AFTER_REFUSAL } else { ASK_EVERY }).await;
+            self.lock_reason.send_replace(lock_reason.unwrap_or(LockReason::NoAnswer));
+            sleep(if lock_reason > Some(LockReason::NoRouter) { ASK_AFTER_REFUSAL } else { ASK_EVERY }).await;
         }
     }
 
     async fn ask_unlock_servers(&self, attempt: u64) -> Result<(), LockReason> {
         // Check the local marker, because an unlock server that lags may not know that this node was removed.
-        if self.config.node.data_dir.join(super::run::daemon::REMOVED).exists() {
+        if self.config.node.data_dir.join(super::run::daemon::REMOVED_MARKER).exists() {
             return Err(LockReason::Removed);
         }
         let failed = |error: anyhow::Error| {
             warn!(error = format!("{error:#}"), "no unlock server can unlock this server");
             LockReason::NoAnswer
         };
-        let sealed = self.key_store.read().map_err(|_| LockReason::Damaged)?;
-        let mut closure = LockReason::NoUnlockServer;
+        let sealed = self.key_store.read_encrypted().map_err(|_| LockReason::Damaged)?;
+        let mut lock_reason = LockReason::NoUnlockServer;
         let unlock_client = unlock_client(&self.config, &sealed.seed).map_err(failed)?;
         for unlock_server in &sealed.unlock_servers {
-            match unlock_client.request_secret(unlock_server, self.key_store.routers(), attempt).await {
+            match unlock_client.request_secret(unlock_server, self.key_store.router_mac_addresses(), attempt).await {
                 Ok(secret)
                     if self
                         .key_store
@@ -141,32 +141,32 @@ impl UnlockService {
                 Err(_) if self.key_store.is_unlocked() => return Ok(()),
                 // Stop here: the other unlock servers would refuse too, and each would send an e-mail.
                 Err(refusal) if refusal > LockReason::SilentTooLong => return Err(refusal),
-                Err(other) => closure = closure.max(other),
+                Err(other) => lock_reason = lock_reason.max(other),
             }
         }
-        Err(closure)
+        Err(lock_reason)
     }
 
-    async fn serve(&self, mut stream: UnixStream) -> anyhow::Result<()> {
+    async fn serve_connection(&self, mut stream: UnixStream) -> anyhow::Result<()> {
         let user = stream.peer_cred()?.uid();
         let mut line = Zeroizing::new(String::new());
         timeout(CALLER_TIME_MAX, BufReader::new((&mut stream).take(MESSAGE_BYTES_MAX)).read_line(&mut line)).await??;
         let request = serde_json::from_str(&line)?;
-        let answer = may_block(|| self.answer(request, user)).map_err(|error| format!("{error:#}"));
+        let answer = may_block(|| self.answer_request(request, user)).map_err(|error| format!("{error:#}"));
         Ok(timeout(CALLER_TIME_MAX, stream.write_all(&serde_json::to_vec(&answer)?)).await??)
     }
 
-    fn answer(&self, request: UnlockRequest, user: u32) -> anyhow::Result<Value> {
+    fn answer_request(&self, request: UnlockRequest, user: u32) -> anyhow::Result<Value> {
         Ok(match request {
             UnlockRequest::Closure => {
-                serde_json::to_value((!self.key_store.is_unlocked()).then(|| self.closure.borrow().word()))?
+                serde_json::to_value((!self.key_store.is_unlocked()).then(|| self.lock_reason.borrow().word()))?
             }
             UnlockRequest::UnlockCode(typed) => {
                 serde_json::to_value(self.key_store.try_unlock_code(&Zeroizing::new(typed), now_ms(&self.config))?)?
             }
             UnlockRequest::Save => self.key_store.unlocked()?.save().map(|()| Value::Null)?,
             UnlockRequest::UnlockServers(_) | UnlockRequest::Close
-                if user != DataDir::new(&self.config.node.data_dir).identity().metadata()?.uid() =>
+                if user != DataDir::new(&self.config.node.data_dir).identity_file().metadata()?.uid() =>
             {
                 anyhow::bail!(Phrase("server-only-node-may-ask"))
             }
@@ -176,22 +176,22 @@ impl UnlockService {
                 if let Some(unlock_servers) = unlock_servers {
                     open.sealed.set_unlock_servers(&mut open.contents, serde_json::from_str(&unlock_servers)?)?;
                     open.save()?;
-                } else if open.is_edited() {
+                } else if open.has_edited_file() {
                     open.save()?;
                 }
-                let fault = check(&open).err().map(|fault| fault.to_string());
+                let fault = check_no_key_on_disk(&open).err().map(|fault| fault.to_string());
                 // A key that has reached the disk once may remain recoverable there, so the key store records that permanently.
                 let KeyStoreContents { stage, may_hold_old_keys, had_key_drive, .. } = &mut open.contents;
                 if fault.is_some() && *stage == LockingStage::Done && (*had_key_drive || !*may_hold_old_keys) {
                     (*may_hold_old_keys, *had_key_drive) = (true, false);
                     open.save()?;
                 }
-                serde_json::to_value(self.state(&open, fault))?
+                serde_json::to_value(self.key_store_state(&open, fault))?
             }
         })
     }
 
-    fn state(&self, open: &UnlockedKeyStore<'_>, fault: Option<String>) -> KeyStoreState {
+    fn key_store_state(&self, open: &UnlockedKeyStore<'_>, fault: Option<String>) -> KeyStoreState {
         let UnlockedKeyStore { sealed, contents, .. } = open;
         let unlock_servers = sealed
             .unlock_servers
@@ -200,44 +200,44 @@ impl UnlockService {
         KeyStoreState {
             seed: sealed.seed,
             unlock_servers: unlock_servers.collect(),
-            routers: self.key_store.routers(),
+            routers: self.key_store.router_mac_addresses(),
             has_portable_router: KeyStore::has_portable_router(),
             unlock_id: open.unlock_id,
             unlock_code_uses: contents.unlock_code_uses,
             unlock_code_checked_ms: contents.unlock_code_checked_ms,
             may_hold_old_keys: contents.may_hold_old_keys,
-            operators: contents.files.keys().filter_map(|key| operator_of(key)).collect(),
+            operators: contents.files.keys().filter_map(|key| operator_identity_of(key)).collect(),
             fault,
         }
     }
 }
 
 /// Fails if a key may be on the disk.
-fn check(open: &UnlockedKeyStore<'_>) -> anyhow::Result<()> {
+fn check_no_key_on_disk(open: &UnlockedKeyStore<'_>) -> anyhow::Result<()> {
     ensure!(open.contents.stage == LockingStage::Done, Phrase("server-locking-of-server-not-finished-2"));
     ensure!(open.files_on_disk().is_empty(), Phrase("server-key-of-locked-server-lies"));
     check_active_swap()
 }
 
 /// The identity in the certificate beside this key, if it is an operator's.
-fn operator_of(key: &Path) -> Option<String> {
+fn operator_identity_of(key: &Path) -> Option<String> {
     let identity = Leaf::read(&key.with_extension("crt")).ok()?.identity;
     (identity.kind() == Some(Kind::Operator)).then(|| identity.to_string())
 }
 
 /// Builds the client that asks the unlock servers. It needs nothing from inside the key store.
 pub(super) fn unlock_client(config: &Config, seed: &[u8; 32]) -> anyhow::Result<UnlockClient> {
-    let cluster = NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity())?.cluster_name;
-    Ok(UnlockClient(plantao_net::pki::locked_tls(seed, &cluster, &config.tls.roots, time_floor(config))?))
+    let cluster = NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity_file())?.cluster_name;
+    Ok(UnlockClient(plantao_net::pki::locked_server_tls(seed, &cluster, &config.tls.roots, time_floor(config))?))
 }
 
 pub(super) fn now_ms(config: &Config) -> i64 {
-    plantao_net::time::unix_ms(time_floor(config).raise(SystemTime::now()))
+    plantao_net::time::unix_ms(time_floor(config).raise_to_floor(SystemTime::now()))
 }
 
 /// The last known time, for a server whose clock battery is empty.
 fn time_floor(config: &Config) -> TimeFloor {
     let time_floor = TimeFloor::default();
-    time_floor.set(time_floor::load(&DataDir::new(&config.node.data_dir)));
+    time_floor.set(time_floor::load_time_floor(&DataDir::new(&config.node.data_dir)));
     time_floor
 }

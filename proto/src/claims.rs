@@ -18,7 +18,7 @@ impl Claim {
 
     /// Returns why the claim does not hold. A cause without a sentence is shown by its name.
     #[must_use]
-    pub fn why(&self) -> Text {
+    pub fn cause_text(&self) -> Text {
         match &self.what {
             Some(what) => what.into(),
             None => Text::Literal(self.cause.clone()),
@@ -27,7 +27,7 @@ impl Claim {
 
     /// Returns what to do about the cause, which may be nothing.
     #[must_use]
-    pub fn help(&self) -> Text {
+    pub fn help_text(&self) -> Text {
         self.remedy.as_ref().map(Text::from).unwrap_or_default()
     }
 

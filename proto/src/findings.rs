@@ -9,13 +9,13 @@ impl Warning {
     /// Returns what is wrong.
     #[must_use]
     pub fn problem(&self) -> Text {
-        received(self.what.as_ref(), &self.message)
+        text_or_english(self.what.as_ref(), &self.message)
     }
 
     /// Returns what to do.
     #[must_use]
     pub fn fix(&self) -> Text {
-        received(self.remedy.as_ref(), &self.help)
+        text_or_english(self.remedy.as_ref(), &self.help)
     }
 
     /// Returns the name of the node that the sentence calls "this node". Other sentences name their subject themselves.
@@ -39,7 +39,7 @@ impl Warning {
     /// Joins reports, each with the id and the name of its node. `source` is the leader, or else the best-informed node.
     /// Each finding appears once, from the node that knows best. Symptoms are still there.
     #[must_use]
-    pub fn join<'a>(source: u64, reports: impl IntoIterator<Item = (u64, &'a str, Vec<Self>)>) -> Vec<Self> {
+    pub fn merge_reports<'a>(source: u64, reports: impl IntoIterator<Item = (u64, &'a str, Vec<Self>)>) -> Vec<Self> {
         let mut reported = Vec::new();
         for (node, name, findings) in reports {
             for mut one in findings {
@@ -68,7 +68,7 @@ impl Warning {
         let is_explained = |at: usize, symptom: &Self| {
             // Of several symptoms of one unknown cause, the first one stays.
             let mut others = all.iter().enumerate().filter(|(other, one)| !one.is_symptom || *other < at);
-            others.any(|(_, one)| one.explains(symptom))
+            others.any(|(_, one)| one.explains_symptom(symptom))
         };
         let left = all.iter().enumerate().filter(|(at, one)| !one.is_symptom || !is_explained(*at, one));
         let mut left = Vec::from_iter(left.map(|(_, one)| one.clone()));
@@ -76,7 +76,7 @@ impl Warning {
         left
     }
 
-    fn explains(&self, symptom: &Self) -> bool {
+    fn explains_symptom(&self, symptom: &Self) -> bool {
         let is_about = self.subject == symptom.subject || (self.subject.is_empty() && self.stops_work());
         !self.is_task && self.claim == symptom.claim && is_about
     }
@@ -96,7 +96,7 @@ impl Warning {
     }
 }
 
-fn received(text: Option<&v1::Text>, english: &str) -> Text {
+fn text_or_english(text: Option<&v1::Text>, english: &str) -> Text {
     let english = english.to_owned();
     match text {
         Some(text) => Text::Received { text: Box::new(text.into()), english },
@@ -118,36 +118,36 @@ mod tests {
     }
 
     /// Node 1 is the source.
-    fn listed(reports: [Vec<Warning>; 3]) -> Vec<String> {
-        let joined = Warning::join(1, (1..).zip(reports).map(|(node, findings)| (node, "", findings)));
+    fn merged_ids(reports: [Vec<Warning>; 3]) -> Vec<String> {
+        let joined = Warning::merge_reports(1, (1..).zip(reports).map(|(node, findings)| (node, "", findings)));
         Warning::without_symptoms(&joined).into_iter().map(|one| one.id).collect()
     }
 
     #[test]
     fn a_fault_that_every_node_reports_is_listed_once() {
         let disk = || vec![finding("disk", Scope::Anyone, 3)];
-        assert_eq!(listed([disk(), disk(), disk()]), ["disk"]);
-        assert_eq!(listed([vec![], disk(), vec![]]), ["disk"]);
+        assert_eq!(merged_ids([disk(), disk(), disk()]), ["disk"]);
+        assert_eq!(merged_ids([vec![], disk(), vec![]]), ["disk"]);
     }
 
     #[test]
     fn cut_off_node_is_trusted_only_about_itself() {
         let cut_off = vec![symptom("no-leader", 2), symptom("provisional", 2), finding("silent-1", Scope::Leader, 1)];
-        assert_eq!(listed([vec![], cut_off, vec![]]), ["no-leader"]);
+        assert_eq!(merged_ids([vec![], cut_off, vec![]]), ["no-leader"]);
     }
 
     #[test]
-    fn nodes_own_cause_replaces_the_leaders_observation() {
+    fn nodes_own_report_replaces_the_leaders_report_about_it() {
         let heard = || vec![finding("sealed", Scope::Unspecified, 2), symptom("not-current", 3)];
         let own = vec![finding("missed-rotation", Scope::Unspecified, 2)];
-        assert_eq!(listed([heard(), own, vec![]]), ["missed-rotation", "not-current"]);
-        assert_eq!(listed([heard(), vec![], vec![finding("disk", Scope::Anyone, 3)]]), ["sealed", "disk"]);
+        assert_eq!(merged_ids([heard(), own, vec![]]), ["missed-rotation", "not-current"]);
+        assert_eq!(merged_ids([heard(), vec![], vec![finding("disk", Scope::Anyone, 3)]]), ["sealed", "disk"]);
     }
 
     #[test]
     fn a_lost_majority_explains_the_symptoms_of_all_nodes_and_comes_first() {
         let lost = Warning { urgency: Urgency::Unconfirmed.into(), ..finding("no-majority", Scope::Leader, 0) };
         let source = vec![symptom("no-leader", 1), finding("silent-3", Scope::Leader, 3), lost];
-        assert_eq!(listed([source, vec![symptom("no-leader", 2)], vec![]]), ["no-majority", "silent-3"]);
+        assert_eq!(merged_ids([source, vec![symptom("no-leader", 2)], vec![]]), ["no-majority", "silent-3"]);
     }
 }

@@ -76,7 +76,7 @@ pub fn decode_text(bytes: &[u8]) -> Option<v1::Text> {
 
 impl crate::admin::v1::Drill {
     /// Returns why the drill failed or stopped, for a reader of any language.
-    pub fn why(&self) -> Text {
+    pub fn failure_text(&self) -> Text {
         received_text(self.finding_text.as_ref(), &self.finding)
     }
 }

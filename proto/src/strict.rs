@@ -56,7 +56,7 @@ include!(concat!(env!("OUT_DIR"), "/forms.rs"));
 
 /// Why a request could not be decoded. The error never includes the request's content.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum Fault {
+pub enum DecodeFault {
     /// The request has an unknown field, which decoding would drop.
     #[error("{}", text!("code-UNKNOWN_FIELD.unknown-field", number, message))]
     UnknownField {
@@ -86,7 +86,7 @@ pub enum Fault {
     Decode(#[source] prost::DecodeError),
 }
 
-impl Fault {
+impl DecodeFault {
     /// The number in `PLT-nnnn`.
     pub const fn code(&self) -> u32 {
         match self {
@@ -96,49 +96,49 @@ impl Fault {
     }
 }
 
-impl From<Fault> for Status {
-    fn from(fault: Fault) -> Self {
+impl From<DecodeFault> for Status {
+    fn from(fault: DecodeFault) -> Self {
         coded_status(Code::InvalidArgument, plantao_text::error_chain_text(&fault), fault.code(), true)
     }
 }
 
 /// Checks `bytes` against the form. It terminates without a panic on any input.
-fn check(form: &Form, mut bytes: &[u8], depth: u32) -> Result<(), Fault> {
-    let malformed = |why| Fault::Malformed { message: form.name, why };
+fn check_against_schema(form: &Form, mut bytes: &[u8], depth: u32) -> Result<(), DecodeFault> {
+    let malformed = |why| DecodeFault::Malformed { message: form.name, why };
     while !bytes.is_empty() {
-        let key = varint(&mut bytes).and_then(|key| u32::try_from(key).ok());
+        let key = read_varint(&mut bytes).and_then(|key| u32::try_from(key).ok());
         let key = key.filter(|key| key >> 3 != 0).ok_or(malformed("a field has no valid number"))?;
         let number = key >> 3;
         let at = form.fields.binary_search_by_key(&number, |field| field.number);
         let Some(field) = at.ok().and_then(|at| form.fields.get(at)) else {
-            return Err(Fault::UnknownField { message: form.name, number });
+            return Err(DecodeFault::UnknownField { message: form.name, number });
         };
-        let known = |value: u64, values: &[i32]| match values.contains(&int32(value)) {
+        let known = |value: u64, values: &[i32]| match values.contains(&enum_value_of(value)) {
             true => Ok(()),
-            false => Err(Fault::UnknownValue { message: form.name, number }),
+            false => Err(DecodeFault::UnknownValue { message: form.name, number }),
         };
         let cut_short = || malformed("it is cut short");
         match key & 7 {
             0 => {
-                let value = varint(&mut bytes).ok_or(malformed("a number is cut short or too long"))?;
+                let value = read_varint(&mut bytes).ok_or(malformed("a number is cut short or too long"))?;
                 if let Content::Enum(values) = field.content {
                     known(value, values)?;
                 }
             }
             1 => bytes = bytes.get(8..).ok_or_else(cut_short)?,
             2 => {
-                let length = varint(&mut bytes).and_then(|length| usize::try_from(length).ok());
+                let length = read_varint(&mut bytes).and_then(|length| usize::try_from(length).ok());
                 let parts = length.and_then(|length| bytes.split_at_checked(length));
                 let (mut body, rest) = parts.ok_or_else(cut_short)?;
                 bytes = rest;
                 match field.content {
                     Content::Plain => {}
                     Content::Message(_) if depth == 0 => return Err(malformed("it is nested too deeply")),
-                    Content::Message(inner) => check(inner, body, depth - 1)?,
+                    Content::Message(inner) => check_against_schema(inner, body, depth - 1)?,
                     // A packed list.
                     Content::Enum(values) => {
                         while !body.is_empty() {
-                            known(varint(&mut body).ok_or_else(cut_short)?, values)?;
+                            known(read_varint(&mut body).ok_or_else(cut_short)?, values)?;
                         }
                     }
                 }
@@ -153,12 +153,12 @@ fn check(form: &Form, mut bytes: &[u8], depth: u32) -> Result<(), Fault> {
 
 /// Converts an enum value as prost does: the lower 32 bits, as a signed number.
 #[allow(clippy::cast_possible_truncation, reason = "protobuf truncates here, and the two readers must agree")]
-const fn int32(value: u64) -> i32 {
+const fn enum_value_of(value: u64) -> i32 {
     value as i32
 }
 
 /// Reads a varint and advances `bytes` past it. Returns `None` if the varint is truncated or longer than 64 bits.
-fn varint(bytes: &mut &[u8]) -> Option<u64> {
+fn read_varint(bytes: &mut &[u8]) -> Option<u64> {
     let mut value = 0;
     for place in 0..10 {
         let (byte, rest) = bytes.split_first()?;
@@ -179,8 +179,8 @@ pub(crate) fn read<U: Received>(bytes: Bytes) -> Result<U, Status> {
     let Some(form) = U::FORM else {
         return U::decode(bytes).map_err(|error| Status::internal(error.to_string()));
     };
-    check(form, &bytes, DEPTH_MAX)?;
-    Ok(U::decode(bytes).map_err(Fault::Decode)?)
+    check_against_schema(form, &bytes, DEPTH_MAX)?;
+    Ok(U::decode(bytes).map_err(DecodeFault::Decode)?)
 }
 
 /// Decodes a message as a method would, and encodes it again. Only the fuzz targets use this.

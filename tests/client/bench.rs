@@ -2,7 +2,7 @@
 
 use crate::fake_node::FakeNode;
 use crate::transport::{TestCluster, generous_policy};
-use plantao_synthetic::bench::{BenchKind, BenchOptions, run};
+use plantao_synthetic::bench::{BenchKind, BenchOptions, run_benchmark};
 use std::time::Duration;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -28,7 +28,7 @@ async fn every_benchmark_kind_completes_operations_without_errors() {
         // The host may stall for the whole measurement.
         let mut runs = 0;
         let report = loop {
-            let report = run(&cluster, &options).await.unwrap();
+            let report = run_benchmark(&cluster, &options).await.unwrap();
             assert!(report.errors == 0 && report.unknown == 0, "{report:?}");
             runs += 1;
             if report.ops > 0 || runs == 60 {

@@ -48,7 +48,7 @@ pub struct FakeImageStore {
 
 type Answer<T> = Result<Response<T>, Status>;
 
-fn resume(code: u32) -> Status {
+fn resume_status(code: u32) -> Status {
     let mut status = Status::failed_precondition("go on from somewhere else");
     status.metadata_mut().insert(CODE_KEY, code.into());
     status
@@ -58,16 +58,16 @@ fn rejection(code: u32) -> v1::Rejection {
     v1::Rejection { code, message: "because".into(), help: "do so".into(), ..Default::default() }
 }
 
-fn outcome(outcome: Outcome) -> Option<v1::WriteOutcome> {
+fn some_outcome(outcome: Outcome) -> Option<v1::WriteOutcome> {
     Some(v1::WriteOutcome { outcome: Some(outcome), index: 1 })
 }
 
 impl FakeImageStore {
-    fn cut(&mut self) -> TransferFault {
+    fn next_fault(&mut self) -> TransferFault {
         self.script.pop_front().unwrap_or(TransferFault::None)
     }
 
-    fn view(&self, id: &Bytes) -> Result<v1::Upload, Status> {
+    fn upload_status_of(&self, id: &Bytes) -> Result<v1::Upload, Status> {
         let upload = self.uploads.get(id).ok_or_else(|| Status::not_found("no such upload"))?;
         Ok(v1::Upload {
             id: id.clone(),
@@ -82,18 +82,18 @@ impl FakeImageStore {
 
     fn begin(&mut self, begin: &v1::BeginUploadRequest) -> Option<v1::WriteOutcome> {
         let confirmed =
-            |changed| outcome(Outcome::Confirmed(v1::Confirmed { version: 1, changed, ..Default::default() }));
+            |changed| some_outcome(Outcome::Confirmed(v1::Confirmed { version: 1, changed, ..Default::default() }));
         if let Some(upload) = self.uploads.get(&begin.upload_id) {
             return match upload.state {
-                UploadState::Closed => outcome(Outcome::Rejection(rejection(1601))),
+                UploadState::Closed => some_outcome(Outcome::Rejection(rejection(1601))),
                 _ => confirmed(false),
             };
         }
         if self.images.contains_key(&begin.image_id) {
-            return outcome(Outcome::Rejection(rejection(1202)));
+            return some_outcome(Outcome::Rejection(rejection(1202)));
         }
         if begin.kind == "refused" {
-            return outcome(Outcome::Rejection(rejection(1302)));
+            return some_outcome(Outcome::Rejection(rejection(1302)));
         }
         let upload = Upload { begin: begin.clone(), chunks: Vec::new(), state: UploadState::Open };
         self.uploads.insert(begin.upload_id.clone(), upload);
@@ -104,11 +104,11 @@ impl FakeImageStore {
         let upload = self.uploads.get_mut(id).ok_or_else(|| Status::not_found("no such upload"))?;
         match upload.state {
             UploadState::Open => {}
-            _ => return Err(resume(1601)),
+            _ => return Err(resume_status(1601)),
         }
         let next = upload.chunks.len() as u32;
         if sequence > next {
-            return Err(resume(1620));
+            return Err(resume_status(1620));
         }
         if sequence == next {
             upload.chunks.push(data);
@@ -120,7 +120,7 @@ impl FakeImageStore {
     fn finish(&mut self, finish: &v1::FinishUploadRequest) -> Result<v1::FinishUploadResponse, Status> {
         use v1::finish_upload_response::Result as Finish;
         let id = &finish.upload_id;
-        let before = self.view(id)?;
+        let before = self.upload_status_of(id)?;
         let upload = self.uploads.get_mut(id).unwrap();
         let digest = Sha256::digest(upload.chunks.concat());
         let state = upload.state;
@@ -128,7 +128,7 @@ impl FakeImageStore {
             return Ok(v1::FinishUploadResponse { result: Some(Finish::Rejection(rejection(1601))) });
         }
         if before.next_sequence < before.chunk_count {
-            return Err(resume(1626));
+            return Err(resume_status(1626));
         }
         if digest.as_slice() != finish.sha256 || upload.begin.bytes != finish.bytes {
             return Err(Status::invalid_argument("another digest"));
@@ -139,7 +139,7 @@ impl FakeImageStore {
         let confirmed = v1::Confirmed { version: 1, changed: state == UploadState::Open, ..Default::default() };
         let committed = v1::ImageCommitted {
             as_of: None,
-            outcome: outcome(Outcome::Confirmed(confirmed)),
+            outcome: some_outcome(Outcome::Confirmed(confirmed)),
             image: Some(self.image(&image_id)?),
         };
         Ok(v1::FinishUploadResponse { result: Some(Finish::Committed(committed)) })
@@ -188,7 +188,7 @@ impl FakeNode {
         use v1::finish_upload_response::Result as Finish;
         match cut {
             TransferFault::Waits => {
-                let upload = self.with_images(|with_images| with_images.view(&finish.upload_id))?;
+                let upload = self.with_images(|with_images| with_images.upload_status_of(&finish.upload_id))?;
                 let upload = Some(v1::Upload { waiting_for_off_site: true, ..upload });
                 let message = "waiting for off-site".into();
                 let waiting = v1::ImageWaiting { upload, retry_after_ms: 1, message };
@@ -214,14 +214,14 @@ impl v1::image_service_server::ImageService for FakeNode {
         let request = request.into_inner();
         self.with_images(|with_images| {
             let outcome = with_images.begin(&request);
-            let upload = with_images.view(&request.upload_id).ok();
+            let upload = with_images.upload_status_of(&request.upload_id).ok();
             Ok(Response::new(v1::BeginUploadResponse { outcome, upload }))
         })
     }
 
     async fn upload(&self, request: Request<Streaming<v1::UploadRequest>>) -> Answer<v1::UploadResponse> {
         let mut chunks = request.into_inner();
-        let cut = self.with_images(FakeImageStore::cut);
+        let cut = self.with_images(FakeImageStore::next_fault);
         let (mut id, mut taken) = (Bytes::new(), 0);
         while let Some(chunk) = chunks.next().await {
             let chunk = chunk?;
@@ -233,17 +233,17 @@ impl v1::image_service_server::ImageService for FakeNode {
             taken += 1;
         }
         self.apply_fault(cut, &id, taken)?;
-        let upload = self.with_images(|with_images| with_images.view(&id))?;
+        let upload = self.with_images(|with_images| with_images.upload_status_of(&id))?;
         Ok(Response::new(v1::UploadResponse { upload: Some(upload) }))
     }
 
     async fn upload_status(&self, request: Request<v1::UploadStatusRequest>) -> Answer<v1::UploadStatusResponse> {
-        let upload = self.with_images(|with_images| with_images.view(&request.into_inner().upload_id))?;
+        let upload = self.with_images(|with_images| with_images.upload_status_of(&request.into_inner().upload_id))?;
         Ok(Response::new(v1::UploadStatusResponse { upload: Some(upload) }))
     }
 
     async fn finish_upload(&self, request: Request<v1::FinishUploadRequest>) -> Answer<v1::FinishUploadResponse> {
-        let cut = self.with_images(FakeImageStore::cut);
+        let cut = self.with_images(FakeImageStore::next_fault);
         Ok(Response::new(self.finish(cut, &request.into_inner())?))
     }
 
@@ -254,14 +254,15 @@ impl v1::image_service_server::ImageService for FakeNode {
                 upload.state = UploadState::Closed;
             }
         });
-        let outcome = outcome(Outcome::Confirmed(v1::Confirmed { version: 1, changed: true, ..Default::default() }));
+        let outcome =
+            some_outcome(Outcome::Confirmed(v1::Confirmed { version: 1, changed: true, ..Default::default() }));
         Ok(Response::new(v1::AbandonUploadResponse { outcome }))
     }
 
     async fn put_image(&self, request: Request<Streaming<v1::PutImageRequest>>) -> Answer<v1::PutImageResponse> {
         use v1::put_image_request::Part;
         let mut parts = request.into_inner();
-        let cut = self.with_images(FakeImageStore::cut);
+        let cut = self.with_images(FakeImageStore::next_fault);
         let (mut id, mut taken, mut begun) = (Bytes::new(), 0, None);
         while let Some(part) = parts.next().await {
             match part?.part.unwrap() {
@@ -285,7 +286,7 @@ impl v1::image_service_server::ImageService for FakeNode {
                 }
             }
         }
-        Err(resume(1626))
+        Err(resume_status(1626))
     }
 
     async fn get_image(&self, request: Request<v1::GetImageRequest>) -> Answer<v1::GetImageResponse> {
@@ -308,7 +309,11 @@ impl v1::image_service_server::ImageService for FakeNode {
         let request = request.into_inner();
         let (image, content, cut) = self.with_images(|with_images| {
             let image = with_images.image(&request.image_id)?;
-            Ok::<_, Status>((image.clone(), with_images.uploads[&image.upload_id].chunks.concat(), with_images.cut()))
+            Ok::<_, Status>((
+                image.clone(),
+                with_images.uploads[&image.upload_id].chunks.concat(),
+                with_images.next_fault(),
+            ))
         })?;
         let from = request.offset as usize;
         if from >= content.len() {

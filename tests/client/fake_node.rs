@@ -56,7 +56,7 @@ pub struct FakeState {
 #[derive(Clone, Default)]
 pub struct FakeNode(pub Arc<Mutex<FakeState>>);
 
-fn confirmed(changed: bool) -> Outcome {
+fn confirmed_outcome(changed: bool) -> Outcome {
     Outcome::Confirmed(v1::Confirmed { version: 1, changed, ..Default::default() })
 }
 
@@ -71,7 +71,7 @@ fn already_stored(is_same: bool) -> Outcome {
     })
 }
 
-fn rejected(code: u32) -> Outcome {
+fn rejected_outcome(code: u32) -> Outcome {
     Outcome::Rejection(v1::Rejection { code, message: "because".into(), help: "do so".into(), ..Default::default() })
 }
 
@@ -88,7 +88,7 @@ impl FakeNode {
     }
 
     #[allow(clippy::result_large_err)]
-    fn write(
+    fn apply_write(
         &self,
         header: Option<v1::RequestHeader>,
         id: &Bytes,
@@ -112,7 +112,7 @@ impl FakeNode {
             }
             WriteFault::Refuse(code) => return Err(Status::new(code, "no")),
             WriteFault::Reject(code) => {
-                return Ok(Some(v1::WriteOutcome { outcome: Some(rejected(code)), index: 1 }));
+                return Ok(Some(v1::WriteOutcome { outcome: Some(rejected_outcome(code)), index: 1 }));
             }
         }
         let outcome = match state.outcomes.get(&header.request_id) {
@@ -122,7 +122,7 @@ impl FakeNode {
                     Some(there) => already_stored(*there == content),
                     None => apply(state).unwrap_or_else(|| {
                         state.objects.insert(id.clone(), content);
-                        confirmed(true)
+                        confirmed_outcome(true)
                     }),
                 };
                 let outcome = v1::WriteOutcome { outcome: Some(outcome), index: state.outcomes.len() as u64 + 1 };
@@ -138,7 +138,7 @@ impl FakeNode {
     }
 
     #[allow(clippy::result_large_err)]
-    fn document(&self, id: &Bytes) -> Result<Bytes, Status> {
+    fn stored_document(&self, id: &Bytes) -> Result<Bytes, Status> {
         self.0.lock().unwrap().objects.get(id).cloned().ok_or_else(|| Status::not_found("no such object"))
     }
 }
@@ -171,7 +171,7 @@ impl v1::directory_service_server::DirectoryService for FakeNode {
     async fn register_unit(&self, request: Request<v1::RegisterUnitRequest>) -> Answer<v1::RegisterUnitResponse> {
         let request = request.into_inner();
         let unit = request.unit.unwrap();
-        let outcome = self.write(request.header, &unit.id.clone(), unit.document.clone(), |state| {
+        let outcome = self.apply_write(request.header, &unit.id.clone(), unit.document.clone(), |state| {
             state.units.push(unit);
             None
         })?;
@@ -183,7 +183,7 @@ impl v1::directory_service_server::DirectoryService for FakeNode {
     ) -> Answer<v1::RegisterPractitionerResponse> {
         let request = request.into_inner();
         let it = request.practitioner.unwrap();
-        let outcome = self.write(request.header, &it.id.clone(), it.document.clone(), |state| {
+        let outcome = self.apply_write(request.header, &it.id.clone(), it.document.clone(), |state| {
             state.practitioners.push(it);
             None
         })?;
@@ -192,7 +192,7 @@ impl v1::directory_service_server::DirectoryService for FakeNode {
     async fn register_room(&self, request: Request<v1::RegisterRoomRequest>) -> Answer<v1::RegisterRoomResponse> {
         let request = request.into_inner();
         let room = request.room.unwrap();
-        let outcome = self.write(request.header, &room.id.clone(), room.document.clone(), |state| {
+        let outcome = self.apply_write(request.header, &room.id.clone(), room.document.clone(), |state| {
             state.rooms.push(room);
             None
         })?;
@@ -234,11 +234,11 @@ impl v1::patient_service_server::PatientService for FakeNode {
             there.unit_id != request.unit_id || cpf != Some(demographics.cpf.clone())
         });
         if is_other {
-            let outcome = Some(v1::WriteOutcome { outcome: Some(rejected(1202)), index: 1 });
+            let outcome = Some(v1::WriteOutcome { outcome: Some(rejected_outcome(1202)), index: 1 });
             return Ok(Response::new(v1::RegisterPatientResponse { outcome }));
         }
         let document = demographics.document.clone();
-        let outcome = self.write(request.header, &request.patient_id, document, |state| {
+        let outcome = self.apply_write(request.header, &request.patient_id, document, |state| {
             let patient = v1::Patient {
                 id: request.patient_id.clone(),
                 unit_id: request.unit_id.clone(),
@@ -289,10 +289,10 @@ impl v1::record_service_server::RecordService for FakeNode {
         let it = request.into_inner();
         let there = self.0.lock().unwrap().records.get(&it.record_id).map(|there| there.authored_ms);
         if there.is_some_and(|authored_ms| authored_ms != it.authored_ms) {
-            let outcome = Some(v1::WriteOutcome { outcome: Some(rejected(1202)), index: 1 });
+            let outcome = Some(v1::WriteOutcome { outcome: Some(rejected_outcome(1202)), index: 1 });
             return Ok(Response::new(v1::AddRecordResponse { outcome }));
         }
-        let outcome = self.write(it.header.clone(), &it.record_id, it.document.clone(), |state| {
+        let outcome = self.apply_write(it.header.clone(), &it.record_id, it.document.clone(), |state| {
             state.records.insert(it.record_id.clone(), it.clone());
             None
         })?;
@@ -303,7 +303,7 @@ impl v1::record_service_server::RecordService for FakeNode {
         open_chart(OpenChartRequest) -> OpenChartResponse;
     }
     async fn get_record(&self, request: Request<v1::GetRecordRequest>) -> Answer<v1::GetRecordResponse> {
-        let document = self.document(&request.into_inner().record_id)?;
+        let document = self.stored_document(&request.into_inner().record_id)?;
         Ok(Response::new(v1::GetRecordResponse { document, ..Default::default() }))
     }
     async fn read_records(&self, _: Request<v1::ReadRecordsRequest>) -> Answer<Self::ReadRecordsStream> {
@@ -327,14 +327,14 @@ impl v1::consent_service_server::ConsentService for FakeNode {
             valid_until_ms: it.valid_until_ms,
             ..Default::default()
         };
-        let outcome = self.write(it.header, &it.consent_id, it.document, |state| {
+        let outcome = self.apply_write(it.header, &it.consent_id, it.document, |state| {
             state.consents.push(consent);
             None
         })?;
         Ok(Response::new(v1::GrantConsentResponse { outcome }))
     }
     async fn get_consent(&self, request: Request<v1::GetConsentRequest>) -> Answer<v1::GetConsentResponse> {
-        let document = self.document(&request.into_inner().consent_id)?;
+        let document = self.stored_document(&request.into_inner().consent_id)?;
         let consent = Some(v1::Consent { document, ..Default::default() });
         Ok(Response::new(v1::GetConsentResponse { as_of: None, consent }))
     }
@@ -354,34 +354,35 @@ impl v1::agenda_service_server::AgendaService for FakeNode {
     async fn book(&self, request: Request<v1::BookRequest>) -> Answer<v1::BookResponse> {
         let it = request.into_inner();
         let slot = it.slot.clone().unwrap();
-        let outcome = self.write(it.header.clone(), &it.appointment_id.clone(), it.document.clone(), |state| {
-            let taken = state.bookings.iter().find_map(|(other, theirs)| {
-                if slot.start_ms >= theirs.end_ms || theirs.start_ms >= slot.end_ms {
-                    return None;
+        let outcome =
+            self.apply_write(it.header.clone(), &it.appointment_id.clone(), it.document.clone(), |state| {
+                let taken = state.bookings.iter().find_map(|(other, theirs)| {
+                    if slot.start_ms >= theirs.end_ms || theirs.start_ms >= slot.end_ms {
+                        return None;
+                    }
+                    let (kind, id) = if slot.practitioner_id == theirs.practitioner_id {
+                        (v1::ResourceKind::Practitioner, &slot.practitioner_id)
+                    } else if slot.room_id == theirs.room_id {
+                        (v1::ResourceKind::Room, &slot.room_id)
+                    } else if it.patient_id == other.patient_id {
+                        (v1::ResourceKind::Patient, &it.patient_id)
+                    } else {
+                        return None;
+                    };
+                    Some(v1::Rejection {
+                        code: 1204,
+                        message: "the slot is taken".into(),
+                        help: "choose another time".into(),
+                        resource: Some(v1::Resource { kind: kind as i32, id: id.clone() }),
+                        holder_appointment_id: other.appointment_id.clone(),
+                        ..Default::default()
+                    })
+                });
+                if taken.is_none() {
+                    state.bookings.push((it, slot));
                 }
-                let (kind, id) = if slot.practitioner_id == theirs.practitioner_id {
-                    (v1::ResourceKind::Practitioner, &slot.practitioner_id)
-                } else if slot.room_id == theirs.room_id {
-                    (v1::ResourceKind::Room, &slot.room_id)
-                } else if it.patient_id == other.patient_id {
-                    (v1::ResourceKind::Patient, &it.patient_id)
-                } else {
-                    return None;
-                };
-                Some(v1::Rejection {
-                    code: 1204,
-                    message: "the slot is taken".into(),
-                    help: "choose another time".into(),
-                    resource: Some(v1::Resource { kind: kind as i32, id: id.clone() }),
-                    holder_appointment_id: other.appointment_id.clone(),
-                    ..Default::default()
-                })
-            });
-            if taken.is_none() {
-                state.bookings.push((it, slot));
-            }
-            taken.map(Outcome::Rejection)
-        })?;
+                taken.map(Outcome::Rejection)
+            })?;
         Ok(Response::new(v1::BookResponse { outcome }))
     }
     not_here! {
@@ -400,7 +401,7 @@ impl v1::agenda_service_server::AgendaService for FakeNode {
 
 impl FakeState {
     /// No item has a second version, and every item is of the asking source.
-    fn find(&self, query: &v1::ItemQuery) -> v1::ItemFinding {
+    fn compare_item(&self, query: &v1::ItemQuery) -> v1::ItemFinding {
         let mut finding = v1::ItemFinding { id: query.id.clone(), ..Default::default() };
         let has_digest = |document: &Bytes| Sha256::digest(document)[..] == query.sha256[..];
         finding.is_same = self.objects.get(&query.id).is_some_and(has_digest);
@@ -427,7 +428,7 @@ impl FakeState {
 
 /// The outcome of a note that this node accepts and forgets.
 fn accepted_note() -> Option<v1::WriteOutcome> {
-    Some(v1::WriteOutcome { outcome: Some(confirmed(true)), index: 1 })
+    Some(v1::WriteOutcome { outcome: Some(confirmed_outcome(true)), index: 1 })
 }
 
 /// The node has no batches, so the importer sends each write alone.
@@ -435,7 +436,7 @@ fn accepted_note() -> Option<v1::WriteOutcome> {
 impl v1::import_service_server::ImportService for FakeNode {
     async fn compare_items(&self, request: Request<v1::CompareItemsRequest>) -> Answer<v1::CompareItemsResponse> {
         let state = self.0.lock().unwrap();
-        let findings = request.into_inner().items.iter().map(|query| state.find(query)).collect();
+        let findings = request.into_inner().items.iter().map(|query| state.compare_item(query)).collect();
         Ok(Response::new(v1::CompareItemsResponse { findings, may_register_places: true, ..Default::default() }))
     }
     async fn put_appointment(&self, request: Request<v1::PutAppointmentRequest>) -> Answer<v1::PutAppointmentResponse> {

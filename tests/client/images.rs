@@ -5,8 +5,8 @@ use crate::fake_node::FakeNode;
 use crate::transport::{TestCluster, dead_address, generous_policy, short_policy};
 use bytes::Bytes;
 use plantao_client::images::{
-    FileSource, NewImage, Progress, PutError, PutOptions, ReadError, Replace, SourceError, image_id, is_new, sha256_of,
-    upload_id,
+    FileSource, NewImage, OverwritePolicy, PutError, PutOptions, ReadError, SourceError, UploadProgress,
+    first_upload_id, image_id, is_new_image, sha256_of,
 };
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, Error, Id};
@@ -20,18 +20,18 @@ use tokio::net::{TcpListener, TcpStream};
 
 const MIB: usize = 1 << 20;
 
-fn content(bytes: usize) -> Bytes {
+fn image_bytes(bytes: usize) -> Bytes {
     let mut content: Vec<u8> = (0..bytes).map(|at| (at / 7 % 251) as u8).collect();
     content[..3].copy_from_slice(b"\xff\xd8\xff");
     content[bytes - 2..].copy_from_slice(b"\xff\xd9");
     content.into()
 }
 
-fn new(nth: u8) -> NewImage {
+fn new_image(nth: u8) -> NewImage {
     let id = |byte| Id::from_bytes([byte; 16]);
     let image_id = image_id(id(9), "before", 1, 2, nth.into());
     NewImage {
-        upload_id: upload_id(image_id),
+        upload_id: first_upload_id(image_id),
         image_id,
         patient_id: id(9),
         unit_id: id(1),
@@ -45,13 +45,13 @@ fn new(nth: u8) -> NewImage {
     }
 }
 
-async fn put(cluster: &Cluster, new: &NewImage, content: &Bytes) -> Result<ImageCommitted, PutError> {
+async fn put_image(cluster: &Cluster, new: &NewImage, content: &Bytes) -> Result<ImageCommitted, PutError> {
     let mut last = None;
     let tell = |progress| match progress {
-        Progress::Sent { bytes } | Progress::Resumed { bytes } => last = Some(bytes),
-        Progress::Waiting { message } => assert_eq!(message, "waiting for off-site"),
+        UploadProgress::Sent { bytes } | UploadProgress::Resumed { bytes } => last = Some(bytes),
+        UploadProgress::Waiting { message } => assert_eq!(message, "waiting for off-site"),
     };
-    let options = PutOptions { patience: Duration::from_secs(30), ..PutOptions::default() };
+    let options = PutOptions { stall_timeout: Duration::from_secs(30), ..PutOptions::default() };
     let put = cluster.put_image_with(new, Arc::new(content.clone()), &options, tell).await;
     if put.is_ok() {
         assert_eq!(last, Some(content.len() as u64));
@@ -59,7 +59,7 @@ async fn put(cluster: &Cluster, new: &NewImage, content: &Bytes) -> Result<Image
     put
 }
 
-fn script(clinic: &FakeNode, cuts: &[TransferFault]) {
+fn inject_faults(clinic: &FakeNode, cuts: &[TransferFault]) {
     clinic.0.lock().unwrap().images.script = cuts.iter().copied().collect();
 }
 
@@ -76,10 +76,10 @@ async fn an_upload_is_stored_once_despite_any_interruption() {
     // One node is down, and two nodes share their state.
     let addresses = [dead_address().await, test_cluster.serve(1, &clinic).await, test_cluster.serve(2, &clinic).await];
     let cluster = test_cluster.client("a", &addresses, generous_policy());
-    let small = content(2 * MIB + 17);
-    let large = content(9 * MIB + 1);
+    let small = image_bytes(2 * MIB + 17);
+    let large = image_bytes(9 * MIB + 1);
     let send = |_: &dyn Send| {};
-    send(&cluster.put_image(&new(0), Arc::new(small.clone()), |_| {}));
+    send(&cluster.put_image(&new_image(0), Arc::new(small.clone()), |_| {}));
     send(&cluster.read_image(ReadImageRequest::default(), |_| Ok(())));
     for (nth, (content, cuts)) in [
         (&small, vec![]),
@@ -99,17 +99,17 @@ async fn an_upload_is_stored_once_despite_any_interruption() {
     .into_iter()
     .enumerate()
     {
-        let new = new(nth as u8);
-        script(&clinic, &cuts);
-        let put_now = put(&cluster, &new, content).await.unwrap_or_else(|error| panic!("{cuts:?}: {error}"));
+        let new = new_image(nth as u8);
+        inject_faults(&clinic, &cuts);
+        let put_now = put_image(&cluster, &new, content).await.unwrap_or_else(|error| panic!("{cuts:?}: {error}"));
         assert!(clinic.0.lock().unwrap().images.script.is_empty(), "{cuts:?}");
         assert_eq!(put_now.image.as_ref().unwrap().sha256, sha256_of(content).as_slice());
         let lost = cuts.iter().any(|cut| matches!(cut, TransferFault::LostAnswer));
-        assert_eq!(is_new(&put_now), !lost, "{cuts:?}");
+        assert_eq!(is_new_image(&put_now), !lost, "{cuts:?}");
         assert!(stored_bytes(&clinic, new.image_id) == *content, "{cuts:?}");
         // A repeated upload finds the image, and sends no chunk twice.
         let taken = clinic.0.lock().unwrap().images.chunks_received;
-        assert!(!is_new(&put(&cluster, &new, content).await.unwrap()));
+        assert!(!is_new_image(&put_image(&cluster, &new, content).await.unwrap()));
         assert_eq!(clinic.0.lock().unwrap().images.chunks_received, taken);
     }
 }
@@ -119,14 +119,14 @@ async fn an_upload_is_stored_once_despite_any_interruption() {
 async fn a_second_client_resumes_an_interrupted_upload() {
     let (test_cluster, clinic) = (TestCluster::new(), FakeNode::default());
     let address = test_cluster.serve(1, &clinic).await;
-    let (new, content) = (new(0), content(9 * MIB));
-    script(&clinic, &[TransferFault::After(5)]);
+    let (new, content) = (new_image(0), image_bytes(9 * MIB));
+    inject_faults(&clinic, &[TransferFault::After(5)]);
     let killed = test_cluster.client("a", std::slice::from_ref(&address), generous_policy());
-    let options = PutOptions { patience: Duration::ZERO, ..PutOptions::default() };
+    let options = PutOptions { stall_timeout: Duration::ZERO, ..PutOptions::default() };
     killed.put_image_with(&new, Arc::new(content.clone()), &options, |_| {}).await.unwrap_err();
     assert_eq!(clinic.0.lock().unwrap().images.chunks_received, 5);
-    let put = put(&test_cluster.client("b", &[address], generous_policy()), &new, &content).await.unwrap();
-    assert!(is_new(&put) && stored_bytes(&clinic, new.image_id) == content);
+    let put = put_image(&test_cluster.client("b", &[address], generous_policy()), &new, &content).await.unwrap();
+    assert!(is_new_image(&put) && stored_bytes(&clinic, new.image_id) == content);
     assert_eq!(clinic.0.lock().unwrap().images.chunks_received, 9);
 }
 
@@ -135,35 +135,38 @@ async fn a_failed_upload_is_reported_and_commits_nothing() {
     let (test_cluster, clinic) = (TestCluster::new(), FakeNode::default());
     let address = test_cluster.serve(1, &clinic).await;
     let cluster = test_cluster.client("a", &[address], generous_policy());
-    let good = content(MIB + 1);
-    assert!(matches!(put(&cluster, &new(0), &Bytes::new()).await, Err(PutError::Empty)));
-    assert!(matches!(put(&cluster, &new(0), &Bytes::from_static(b"%PDF-1.7")).await, Err(PutError::UnknownType)));
+    let good = image_bytes(MIB + 1);
+    assert!(matches!(put_image(&cluster, &new_image(0), &Bytes::new()).await, Err(PutError::Empty)));
+    assert!(matches!(
+        put_image(&cluster, &new_image(0), &Bytes::from_static(b"%PDF-1.7")).await,
+        Err(PutError::UnknownType)
+    ));
     let file = tempfile::tempfile().unwrap();
     file.set_len((2 << 30) + 1).unwrap();
-    let large = cluster.put_image(&new(0), Arc::new(FileSource::new(file).unwrap()), |_| {}).await;
+    let large = cluster.put_image(&new_image(0), Arc::new(FileSource::new(file).unwrap()), |_| {}).await;
     assert!(matches!(large, Err(PutError::TooLarge { bytes: 0x8000_0001 })));
-    for bytes in [good.clone(), content(9 * MIB)] {
+    for bytes in [good.clone(), image_bytes(9 * MIB)] {
         let options = PutOptions { sha256: Some([7; 32]), ..PutOptions::default() };
-        let other = cluster.put_image_with(&new(0), Arc::new(bytes), &options, |_| {}).await;
+        let other = cluster.put_image_with(&new_image(0), Arc::new(bytes), &options, |_| {}).await;
         assert!(matches!(other, Err(PutError::OtherDigest)), "{other:?}");
         let state = clinic.0.lock().unwrap();
         assert!(state.images.uploads.values().all(|upload| upload.state == UploadState::Closed));
     }
-    let refused = NewImage { kind: "refused".into(), ..new(1) };
-    let error = put(&cluster, &refused, &good).await.unwrap_err();
+    let refused = NewImage { kind: "refused".into(), ..new_image(1) };
+    let error = put_image(&cluster, &refused, &good).await.unwrap_err();
     assert!(matches!(&error, PutError::Call(Error::Refused(_))) && error.code() == Some(1302), "{error:?}");
     // Another image under an id that is taken.
-    put(&cluster, &new(2), &good).await.unwrap();
+    put_image(&cluster, &new_image(2), &good).await.unwrap();
     let mut other = good.to_vec();
     other[MIB] ^= 1;
-    assert!(put(&cluster, &new(2), &other.into()).await.is_err());
-    assert!(stored_bytes(&clinic, new(2).image_id) == good);
+    assert!(put_image(&cluster, &new_image(2), &other.into()).await.is_err());
+    assert!(stored_bytes(&clinic, new_image(2).image_id) == good);
     // A file that is cut short while it is sent.
     let path = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(path.path(), content(9 * MIB)).unwrap();
+    std::fs::write(path.path(), image_bytes(9 * MIB)).unwrap();
     let file = FileSource::new(File::open(path.path()).unwrap()).unwrap();
     let shrink = |_| path.as_file().set_len(MIB as u64).unwrap();
-    let shrunk = cluster.put_image(&new(3), Arc::new(file), shrink).await;
+    let shrunk = cluster.put_image(&new_image(3), Arc::new(file), shrink).await;
     assert!(matches!(shrunk, Err(PutError::Source(SourceError::Changed))), "{shrunk:?}");
 }
 
@@ -172,27 +175,27 @@ async fn an_upload_that_times_out_reports_whether_its_outcome_is_known() {
     let (test_cluster, clinic) = (TestCluster::new(), FakeNode::default());
     let address = test_cluster.serve(1, &clinic).await;
     let cluster = test_cluster.client("a", &[address], generous_policy());
-    let good = content(MIB);
-    let options = PutOptions { patience: Duration::from_millis(300), ..PutOptions::default() };
+    let good = image_bytes(MIB);
+    let options = PutOptions { stall_timeout: Duration::from_millis(300), ..PutOptions::default() };
     let mut waited = false;
-    let tell = |progress| waited |= matches!(progress, Progress::Waiting { .. });
-    script(&clinic, &[TransferFault::Waits; 1_000]);
-    let put = cluster.put_image_with(&new(0), Arc::new(good.clone()), &options, tell).await;
+    let tell = |progress| waited |= matches!(progress, UploadProgress::Waiting { .. });
+    inject_faults(&clinic, &[TransferFault::Waits; 1_000]);
+    let put = cluster.put_image_with(&new_image(0), Arc::new(good.clone()), &options, tell).await;
     assert!(matches!(put, Err(PutError::Waiting { .. })) && waited, "{put:?}");
     // The upload commits, but every response is lost.
-    script(&clinic, &[TransferFault::LostAnswer; 1_000]);
+    inject_faults(&clinic, &[TransferFault::LostAnswer; 1_000]);
     let alone = test_cluster.client("b", &[dead_address().await], short_policy());
-    let mut put = alone.put_image_with(&new(1), Arc::new(good.clone()), &options, |_| {}).await;
+    let mut put = alone.put_image_with(&new_image(1), Arc::new(good.clone()), &options, |_| {}).await;
     // An attempt that hits its deadline, as on a stalled host, is rightly unknown. But not every one of many attempts
     // is cut off.
     for _ in 0..20 {
         if !matches!(put, Err(PutError::Call(Error::Unknown { .. }))) {
             break;
         }
-        put = alone.put_image_with(&new(1), Arc::new(good.clone()), &options, |_| {}).await;
+        put = alone.put_image_with(&new_image(1), Arc::new(good.clone()), &options, |_| {}).await;
     }
     assert!(matches!(put, Err(PutError::Call(Error::Unavailable(_)))), "{put:?}");
-    let put = cluster.put_image_with(&new(1), Arc::new(good), &options, |_| {}).await;
+    let put = cluster.put_image_with(&new_image(1), Arc::new(good), &options, |_| {}).await;
     assert!(matches!(put, Err(PutError::Call(Error::Unknown { .. }))), "{put:?}");
 }
 
@@ -203,22 +206,22 @@ async fn a_possibly_committed_upload_is_never_reported_as_failed() {
     let (test_cluster, clinic) = (TestCluster::new(), FakeNode::default());
     let address = test_cluster.serve(1, &clinic).await;
     let cluster = test_cluster.client("a", &[address], generous_policy());
-    let options = PutOptions { patience: Duration::from_millis(300), ..PutOptions::default() };
+    let options = PutOptions { stall_timeout: Duration::from_millis(300), ..PutOptions::default() };
     let unknown = |put: &Result<_, PutError>| matches!(put, Err(PutError::Call(Error::Unknown { .. })));
-    script(&clinic, &[TransferFault::After(0); 1_000]);
-    let put = cluster.put_image_with(&new(0), Arc::new(content(MIB)), &options, |_| {}).await;
+    inject_faults(&clinic, &[TransferFault::After(0); 1_000]);
+    let put = cluster.put_image_with(&new_image(0), Arc::new(image_bytes(MIB)), &options, |_| {}).await;
     assert!(unknown(&put), "{put:?}");
-    let options = PutOptions { patience: Duration::from_secs(30), ..PutOptions::default() };
+    let options = PutOptions { stall_timeout: Duration::from_secs(30), ..PutOptions::default() };
     let path = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(path.path(), content(3 * MIB)).unwrap();
+    std::fs::write(path.path(), image_bytes(3 * MIB)).unwrap();
     let file = FileSource::new(File::open(path.path()).unwrap()).unwrap();
-    script(&clinic, &[TransferFault::LosesAllBut(3, 0)]);
+    inject_faults(&clinic, &[TransferFault::LosesAllBut(3, 0)]);
     let shrink = |progress| {
-        if matches!(progress, Progress::Sent { bytes } if bytes == 3 * MIB as u64) {
+        if matches!(progress, UploadProgress::Sent { bytes } if bytes == 3 * MIB as u64) {
             path.as_file().set_len(MIB as u64).unwrap();
         }
     };
-    let put = cluster.put_image_with(&new(1), Arc::new(file), &options, shrink).await;
+    let put = cluster.put_image_with(&new_image(1), Arc::new(file), &options, shrink).await;
     assert!(unknown(&put), "{put:?}");
 }
 
@@ -227,8 +230,8 @@ async fn a_full_or_partial_download_is_kept_only_if_it_verifies() {
     let (test_cluster, clinic) = (TestCluster::new(), FakeNode::default());
     let addresses = [test_cluster.serve(1, &clinic).await, test_cluster.serve(2, &clinic).await];
     let cluster = test_cluster.client("a", &addresses, generous_policy());
-    let (new, content) = (new(0), content(2 * MIB + 5));
-    put(&cluster, &new, &content).await.unwrap();
+    let (new, content) = (new_image(0), image_bytes(2 * MIB + 5));
+    put_image(&cluster, &new, &content).await.unwrap();
     let what = |offset: usize, length: usize| ReadImageRequest {
         image_id: new.image_id.to_wire(),
         offset: offset as u64,
@@ -250,11 +253,11 @@ async fn a_full_or_partial_download_is_kept_only_if_it_verifies() {
         vec![TransferFault::After(0)],
         vec![TransferFault::After(2), TransferFault::After(1), TransferFault::After(0)],
     ] {
-        script(&clinic, &cuts);
-        assert_eq!(save(Replace::Always).await.unwrap().0, path);
+        inject_faults(&clinic, &cuts);
+        assert_eq!(save(OverwritePolicy::Always).await.unwrap().0, path);
         assert!(std::fs::read(&path).unwrap() == content);
         assert_eq!(names(), 1);
-        script(&clinic, &cuts);
+        inject_faults(&clinic, &cuts);
         let mut part = Vec::new();
         let take = |piece: Bytes| {
             part.extend_from_slice(&piece);
@@ -263,7 +266,7 @@ async fn a_full_or_partial_download_is_kept_only_if_it_verifies() {
         cluster.read_image(what(MIB - 1, 900_000), take).await.unwrap();
         assert!(part == content[MIB - 1..MIB - 1 + 900_000]);
     }
-    let again = save(Replace::Never).await;
+    let again = save(OverwritePolicy::Never).await;
     assert!(
         matches!(&again, Err(ReadError::Sink(error)) if error.kind() == std::io::ErrorKind::AlreadyExists),
         "{again:?}"
@@ -271,13 +274,13 @@ async fn a_full_or_partial_download_is_kept_only_if_it_verifies() {
     assert_eq!(names(), 1);
     std::fs::remove_file(&path).unwrap();
     for cuts in [vec![TransferFault::CorruptsChunk], vec![TransferFault::After(3), TransferFault::CorruptsChunk]] {
-        script(&clinic, &cuts);
-        let read = save(Replace::Never).await;
+        inject_faults(&clinic, &cuts);
+        let read = save(OverwritePolicy::Never).await;
         assert!(matches!(read, Err(ReadError::OtherDigest)), "{read:?}");
         assert_eq!(names(), 0, "nothing is left of a read that went wrong");
     }
-    script(&clinic, &[]);
-    save(Replace::Never).await.unwrap();
+    inject_faults(&clinic, &[]);
+    save(OverwritePolicy::Never).await.unwrap();
     assert!(std::fs::read(&path).unwrap() == content);
     assert_eq!(names(), 1);
     let beyond = cluster.read_image(what(content.len(), 1), |_| Ok(())).await;
@@ -317,8 +320,8 @@ async fn a_slow_uplink_is_not_mistaken_for_an_unresponsive_node() {
     let (test_cluster, far, near) = (TestCluster::new(), FakeNode::default(), FakeNode::default());
     let (slow, connections) = slow_uplink(test_cluster.serve(1, &far).await).await;
     let cluster = test_cluster.client("a", &[slow, test_cluster.serve(2, &near).await], RetryPolicy::default());
-    let (new, content) = (new(1), content(MIB));
-    put(&cluster, &new, &content).await.unwrap();
+    let (new, content) = (new_image(1), image_bytes(MIB));
+    put_image(&cluster, &new, &content).await.unwrap();
     assert!(near.0.lock().unwrap().images.uploads.is_empty(), "the upload left its node");
     assert!(stored_bytes(&far, new.image_id) == content);
     assert_eq!(connections.load(Ordering::Relaxed), 2, "a health check waits behind the image, so the spare opens");

@@ -12,12 +12,12 @@ use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_clinic_is_imported_once_read_back_and_books_nobody_twice() {
+async fn synthetic_clinic_imports_once_reads_back_and_refuses_conflicts() {
     let (test_cluster, clinic) = (TestCluster::new(), FakeNode::default());
     let address = test_cluster.serve(1, &clinic).await;
     let cluster = test_cluster.client("a", &[address], generous_policy());
     let directory = tempfile::tempdir().unwrap();
-    plantao_synthetic::write(directory.path(), &SyntheticOptions::default()).unwrap();
+    plantao_synthetic::write_clinic(directory.path(), &SyntheticOptions::default()).unwrap();
     let told = AtomicU64::new(0);
     let on_progress = |progress: plantao_import::ImportProgress| {
         assert!(progress.done <= progress.total);
@@ -31,7 +31,7 @@ async fn a_clinic_is_imported_once_read_back_and_books_nobody_twice() {
     send(&Importer::new(&cluster).run(directory.path(), &on_progress));
     send(&read_back(&cluster, directory.path(), LOCAL, &on_progress));
     send(&submit_conflicting(&cluster, directory.path()));
-    send(&plantao_synthetic::bench::run(&cluster, &BenchOptions::new(BenchKind::Write)));
+    send(&plantao_synthetic::bench::run_benchmark(&cluster, &BenchOptions::new(BenchKind::Write)));
     send(&cluster.add_record(Default::default()));
     send(&cluster.patients(Default::default()));
     assert!(report.is_clean(), "{:?}", report.issues.first());
@@ -78,7 +78,7 @@ async fn a_clinic_is_imported_once_read_back_and_books_nobody_twice() {
     assert!(!back.all_identical() && back.missing == 1, "{back:?}");
 }
 
-fn write(directory: &Path, file: &str, lines: &[&[u8]]) {
+fn write_lines(directory: &Path, file: &str, lines: &[&[u8]]) {
     fs::write(directory.join(file), lines.concat()).unwrap();
 }
 
@@ -91,7 +91,11 @@ async fn bad_lines_are_reported_and_good_lines_are_imported() {
     let cluster = test_cluster.client("a", &[address], generous_policy());
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
-    write(path, "organizations.ndjson", &[br#"{"resourceType":"Organization","id":"centro","name":"Centro"}"#, b"\n"]);
+    write_lines(
+        path,
+        "organizations.ndjson",
+        &[br#"{"resourceType":"Organization","id":"centro","name":"Centro"}"#, b"\n"],
+    );
     let patient = |id: &str, name: &str| {
         format!(
             "{{\"resourceType\":\"Patient\",\"id\":\"{id}\",\"name\":[{{\"text\":\"{name}\"}}],\
@@ -106,7 +110,7 @@ async fn bad_lines_are_reported_and_good_lines_are_imported() {
     let shape = good.replace("[{\"text\"", "{\"text\"").replace("}]", "}").replace("p-1", "p-6");
     let other = good.replace("\"Patient\"", "\"Group\"");
     let name: &[u8] = SECRET.as_bytes();
-    write(
+    write_lines(
         path,
         "patients.ndjson",
         &[
@@ -141,7 +145,7 @@ async fn bad_lines_are_reported_and_good_lines_are_imported() {
         )
     };
     let huge = record("r-3", &format!(",\"valueString\":\"{}\"", "x".repeat(50 << 10)));
-    write(
+    write_lines(
         path,
         "records.ndjson",
         &[
@@ -186,13 +190,13 @@ async fn bad_lines_are_reported_and_good_lines_are_imported() {
 #[tokio::test]
 async fn an_import_stops_and_reports_an_unreachable_cluster() {
     let directory = tempfile::tempdir().unwrap();
-    plantao_synthetic::write(directory.path(), &SyntheticOptions::default()).unwrap();
+    plantao_synthetic::write_clinic(directory.path(), &SyntheticOptions::default()).unwrap();
     let cluster = TestCluster::new().client("a", &[dead_address().await], short_policy());
     let report = Importer::new(&cluster).run(directory.path(), &|_| {}).await.unwrap();
     assert!(report.stopped.is_some() && !report.is_clean() && report.organizations.read == 0, "{report:?}");
 }
 
-fn photograph(directory: &Path, path: &str, bytes: usize, tint: u8) -> String {
+fn write_photograph(directory: &Path, path: &str, bytes: usize, tint: u8) -> String {
     let mut content = vec![tint; bytes];
     content[..3].copy_from_slice(b"\xff\xd8\xff");
     content[bytes - 2..].copy_from_slice(b"\xff\xd9");
@@ -209,14 +213,18 @@ async fn images_are_imported_once_with_their_consents_and_bad_rows_are_reported(
     let cluster = test_cluster.client("a", &addresses, generous_policy());
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
-    write(path, "organizations.ndjson", &[br#"{"resourceType":"Organization","id":"centro","name":"Centro"}"#, b"\n"]);
+    write_lines(
+        path,
+        "organizations.ndjson",
+        &[br#"{"resourceType":"Organization","id":"centro","name":"Centro"}"#, b"\n"],
+    );
     let someone = |id: &str| {
         format!(
             "{{\"resourceType\":\"Patient\",\"id\":\"{id}\",\"name\":[{{\"text\":\"A\"}}],\
              \"managingOrganization\":{{\"reference\":\"Organization/centro\"}}}}\n"
         )
     };
-    write(path, "patients.ndjson", &[someone("p-1").as_bytes(), someone("p-2").as_bytes()]);
+    write_lines(path, "patients.ndjson", &[someone("p-1").as_bytes(), someone("p-2").as_bytes()]);
     let consent = |id: &str, patient: &str, category: &str, date: &str| {
         format!(
             "{{\"resourceType\":\"Consent\",\"id\":\"{id}\",\"status\":\"active\",\
@@ -231,20 +239,20 @@ async fn images_are_imported_once_with_their_consents_and_bad_rows_are_reported(
         // Not valid yet.
         consent("c-4", "p-2", "clinical-images", "9000-01-01"),
     ];
-    write(path, "records.ndjson", &[consents.concat().as_bytes()]);
+    write_lines(path, "records.ndjson", &[consents.concat().as_bytes()]);
     let outside = tempfile::NamedTempFile::new().unwrap();
     fs::create_dir_all(path.join("images/directory")).unwrap();
     std::os::unix::fs::symlink(outside.path(), path.join("images/link.jpg")).unwrap();
     let of = |row: String, patient: &str| row.replace("PATIENT", patient);
     let good = [
-        of(photograph(path, "images/0.jpg", 3_000_000, 1), "p-1"),
-        of(photograph(path, "images/1.jpg", 500, 2), "p-1"),
+        of(write_photograph(path, "images/0.jpg", 3_000_000, 1), "p-1"),
+        of(write_photograph(path, "images/1.jpg", 500, 2), "p-1"),
         // This row equals the previous one in every value from which an id is derived.
-        of(photograph(path, "images/2.jpg", 500, 3), "p-1"),
+        of(write_photograph(path, "images/2.jpg", 500, 3), "p-1"),
     ];
-    let spoiled = of(photograph(path, "images/4.jpg", 500, 4), "p-1");
+    let spoiled = of(write_photograph(path, "images/4.jpg", 500, 4), "p-1");
     fs::write(path.join("images/4.jpg"), vec![9; 500]).unwrap();
-    let short = of(photograph(path, "images/5.jpg", 500, 5), "p-1");
+    let short = of(write_photograph(path, "images/5.jpg", 500, 5), "p-1");
     fs::write(path.join("images/5.jpg"), b"cut").unwrap();
     // The export itself listed a file that was half copied.
     let half = b"\xff\xd8\xff\xda\0\x02 half";
@@ -253,14 +261,14 @@ async fn images_are_imported_once_with_their_consents_and_bad_rows_are_reported(
     let half = format!("images/8.jpg,p-1,before,image/jpeg,{},{digest},2026-04-12T08:00:00-03:00\n", half.len());
     let bad: Vec<(String, &str)> = vec![
         (half, "its end is missing"),
-        (of(photograph(path, "images/3.jpg", 500, 3), "p-2"), "none that covers this image"),
+        (of(write_photograph(path, "images/3.jpg", 500, 3), "p-2"), "none that covers this image"),
         (spoiled, "the size or the SHA-256"),
         (short, "the size or the SHA-256"),
         (good[1].replace("1.jpg", "none.jpg"), "not there"),
         (good[1].replace("1.jpg", "directory"), "not there"),
         (good[1].replace("1.jpg", "link.jpg"), "out of the folder"),
         (good[1].replace("images/1.jpg", "../images/1.jpg"), "out of the folder"),
-        (of(photograph(path, "images/6.jpg", 500, 6), "p-404"), "refers to something"),
+        (of(write_photograph(path, "images/6.jpg", 500, 6), "p-404"), "refers to something"),
         (good[1].clone(), "seen before, on line 3"),
         ("images/7.jpg,p-1\n".to_owned(), "not there"),
     ];
@@ -269,7 +277,7 @@ async fn images_are_imported_once_with_their_consents_and_bad_rows_are_reported(
         let bad: String = bad.iter().map(|(row, _)| row.as_str()).collect();
         format!("{head}{}{bad}", good.concat())
     };
-    write(path, "images.csv", &[rows(&bad).as_bytes()]);
+    write_lines(path, "images.csv", &[rows(&bad).as_bytes()]);
     let report = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
     assert_eq!((report.images.read, report.images.new), (14, 3), "{report:?}");
     assert_eq!((report.issues[0].file.as_str(), report.issues[0].what), ("images/link.jpg", IssueKind::Unread));
@@ -282,21 +290,21 @@ async fn images_are_imported_once_with_their_consents_and_bad_rows_are_reported(
     for bad in ["3", "4", "5", "6", "8", "link"] {
         fs::remove_file(path.join(format!("images/{bad}.jpg"))).unwrap();
     }
-    write(path, "images.csv", &[rows(&[]).as_bytes()]);
+    write_lines(path, "images.csv", &[rows(&[]).as_bytes()]);
     let again = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
     assert!(again.nothing_changed() && again.images.unchanged == 3, "{again:?}");
     let back = read_back_images(&cluster, path, LOCAL, &|_| {}).await.unwrap();
     assert!(back.all_identical() && back.identical == 3 && back.bytes == 3_001_000, "{back:?}");
 
     // The file's content has changed. The import neither treats it as the old image nor overwrites that image.
-    let other = of(photograph(path, "images/1.jpg", 500, 77), "p-1");
-    write(path, "images.csv", &[format!("{head}{}{other}{}", good[0], good[2]).as_bytes()]);
+    let other = of(write_photograph(path, "images/1.jpg", 500, 77), "p-1");
+    write_lines(path, "images.csv", &[format!("{head}{}{other}{}", good[0], good[2]).as_bytes()]);
     let changed = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
     assert_eq!((changed.images.unchanged, changed.images.different, changed.issue_count), (2, 1, 1), "{changed:?}");
     let back = read_back_images(&cluster, path, LOCAL, &|_| {}).await.unwrap();
     assert_eq!((back.identical, back.different), (2, 1), "{back:?}");
     // A table without a header cannot be imported.
-    write(path, "images.csv", &[good[0].as_bytes(), good[1].as_bytes()]);
+    write_lines(path, "images.csv", &[good[0].as_bytes(), good[1].as_bytes()]);
     let nameless = Importer::new(&cluster).run(path, &|_| {}).await.unwrap();
     assert!(nameless.images.new == 0 && nameless.issues[0].what == IssueKind::Unread, "{nameless:?}");
 }

@@ -13,14 +13,14 @@ use std::fs;
 use tempfile::TempDir;
 
 /// Starts a fake node without data, and returns it with a client.
-async fn empty() -> (FakeNode, Cluster) {
+async fn start_empty_node() -> (FakeNode, Cluster) {
     let (test_cluster, clinic) = (TestCluster::new(), FakeNode::default());
     let address = test_cluster.serve(1, &clinic).await;
     (clinic, test_cluster.client("a", &[address], generous_policy()))
 }
 
 /// A directory of files, each a list of resources.
-fn files(files: &[(&str, Vec<Value>)]) -> TempDir {
+fn export_folder(files: &[(&str, Vec<Value>)]) -> TempDir {
     let directory = tempfile::tempdir().unwrap();
     for (name, resources) in files {
         let lines: String = resources.iter().map(|resource| format!("{resource}\n")).collect();
@@ -33,31 +33,31 @@ async fn import(cluster: &Cluster, directory: &TempDir) -> ImportReport {
     Importer::new(cluster).run(directory.path(), &|_| {}).await.unwrap()
 }
 
-fn unit(id: &str) -> Value {
+fn organization_resource(id: &str) -> Value {
     json!({"resourceType": "Organization", "id": id, "name": id})
 }
 
-fn someone(id: &str, unit: &str, rest: Value) -> Value {
+fn patient_resource(id: &str, unit: &str, rest: Value) -> Value {
     let mut patient = json!({"resourceType": "Patient", "id": id, "name": [{"text": "Fulana"}],
         "managingOrganization": {"reference": format!("Organization/{unit}")}});
     patient.as_object_mut().unwrap().extend(rest.as_object().unwrap().clone());
     patient
 }
 
-fn finding(id: &str, patient: &str, text: &str) -> Value {
+fn finding_resource(id: &str, patient: &str, text: &str) -> Value {
     json!({"resourceType": "Observation", "id": id, "status": "final", "valueString": text,
         "subject": {"reference": format!("Patient/{patient}")}, "effectiveDateTime": "2025-02-03T10:00:00-03:00"})
 }
 
 /// A clinic that numbers its patients from 1, with a record and a booking of patient 1.
-fn numbered(unit_id: &str, who: Value) -> TempDir {
+fn numbered_export(unit_id: &str, who: Value) -> TempDir {
     let organization = json!({"reference": format!("Organization/{unit_id}")});
     let actor = |reference: String| json!({"actor": {"reference": reference}});
     let (professional, room) = (format!("{unit_id}-p"), format!("{unit_id}-s"));
     // One person may have a booking in each.
     let day = if unit_id == "norte" { "2030-01-07" } else { "2030-01-08" };
-    files(&[
-        ("organizations", vec![unit(unit_id)]),
+    export_folder(&[
+        ("organizations", vec![organization_resource(unit_id)]),
         (
             "practitioners",
             vec![json!({"resourceType": "Practitioner", "id": professional, "name": [{"text": "Dra."}]})],
@@ -66,8 +66,8 @@ fn numbered(unit_id: &str, who: Value) -> TempDir {
             "locations",
             vec![json!({"resourceType": "Location", "id": room, "name": "1", "managingOrganization": organization})],
         ),
-        ("patients", vec![someone("1", unit_id, who)]),
-        ("records", vec![finding(&format!("{unit_id}-r"), "1", unit_id)]),
+        ("patients", vec![patient_resource("1", unit_id, who)]),
+        ("records", vec![finding_resource(&format!("{unit_id}-r"), "1", unit_id)]),
         (
             "appointments",
             vec![json!({"resourceType": "Appointment", "id": format!("{unit_id}-a"), "status": "booked",
@@ -92,10 +92,10 @@ async fn colliding_ids_of_a_second_source_never_reach_another_patients_chart() {
         // No value distinguishes the two patients, and none proves that they are one person.
         (json!({}), json!({"name": [{"text": "Beltrana"}]}), false),
     ] {
-        let (clinic, cluster) = empty().await;
-        let north = import(&cluster, &numbered("norte", first.clone())).await;
+        let (clinic, cluster) = start_empty_node().await;
+        let north = import(&cluster, &numbered_export("norte", first.clone())).await;
         assert!(north.is_clean() && north.appointments.new == 1, "{north:?}");
-        let south = import(&cluster, &numbered("sul", second.clone())).await;
+        let south = import(&cluster, &numbered_export("sul", second.clone())).await;
         let what = format!("{first} {second}: {south:?}");
         assert!(!south.is_clean(), "{what}");
         let brought = [south.records.new, south.appointments.new];
@@ -112,10 +112,10 @@ async fn colliding_ids_of_a_second_source_never_reach_another_patients_chart() {
 
 #[tokio::test]
 async fn a_named_source_has_its_own_id_space() {
-    let (clinic, cluster) = empty().await;
+    let (clinic, cluster) = start_empty_node().await;
     let who = |name: &str| json!({"name": [{"text": name}]});
-    import(&cluster, &numbered("norte", who("Ana"))).await;
-    let south = numbered("sul", who("Rui"));
+    import(&cluster, &numbered_export("norte", who("Ana"))).await;
+    let south = numbered_export("sul", who("Rui"));
     let importer = Importer::new(&cluster).with_source(Some("sul".to_owned()));
     let report = importer.run(south.path(), &|_| {}).await.unwrap();
     assert!(report.is_clean() && report.records.new == 1 && report.patients.new == 1, "{report:?}");
@@ -125,14 +125,15 @@ async fn a_named_source_has_its_own_id_space() {
 
 #[tokio::test]
 async fn records_of_an_id_that_two_patients_share_are_not_imported() {
-    let (_, cluster) = empty().await;
+    let (_, cluster) = start_empty_node().await;
     let named = |name: &str| json!({"name": [{"text": name}], "birthDate": "1990-05-01"});
     let both = |second: &str| {
-        let patients = vec![someone("1", "norte", named("Ana")), someone("1", "norte", named(second))];
-        files(&[
-            ("organizations", vec![unit("norte")]),
+        let patients =
+            vec![patient_resource("1", "norte", named("Ana")), patient_resource("1", "norte", named(second))];
+        export_folder(&[
+            ("organizations", vec![organization_resource("norte")]),
             ("patients", patients),
-            ("records", vec![finding("r", "1", "x")]),
+            ("records", vec![finding_resource("r", "1", "x")]),
         ])
     };
     let report = import(&cluster, &both("Rui")).await;
@@ -143,15 +144,15 @@ async fn records_of_an_id_that_two_patients_share_are_not_imported() {
 }
 
 #[tokio::test]
-async fn the_number_of_an_unlisted_patient_is_not_trusted() {
-    let (_, cluster) = empty().await;
-    import(&cluster, &numbered("norte", json!({"birthDate": "1990-05-01"}))).await;
-    let other = vec![someone("2", "norte", json!({}))];
-    let listed = files(&[("patients", other), ("records", vec![finding("r", "1", "x")])]);
+async fn patient_number_missing_from_the_patient_file_matches_no_chart() {
+    let (_, cluster) = start_empty_node().await;
+    import(&cluster, &numbered_export("norte", json!({"birthDate": "1990-05-01"}))).await;
+    let other = vec![patient_resource("2", "norte", json!({}))];
+    let listed = export_folder(&[("patients", other), ("records", vec![finding_resource("r", "1", "x")])]);
     let report = import(&cluster, &listed).await;
     assert_eq!((report.records.held_back, report.issues[0].code), (1, Some(9073)), "{report:?}");
     // Files without patients continue the earlier import.
-    let more = files(&[("records", vec![finding("r", "1", "x")])]);
+    let more = export_folder(&[("records", vec![finding_resource("r", "1", "x")])]);
     assert_eq!(import(&cluster, &more).await.records.new, 1);
     assert!(read_back(&cluster, more.path(), LOCAL, &|_| {}).await.unwrap().all_identical());
 }
@@ -171,10 +172,10 @@ async fn a_refused_consent_grants_nothing_and_blocks_photographs() {
         Sha256::digest(&image).iter().map(|byte| format!("{byte:02x}")).collect()
     };
     let run_naming = async |consents: Vec<Value>, named: &str| {
-        let (clinic, cluster) = empty().await;
-        let directory = files(&[
-            ("organizations", vec![unit("norte")]),
-            ("patients", vec![someone("1", "norte", json!({}))]),
+        let (clinic, cluster) = start_empty_node().await;
+        let directory = export_folder(&[
+            ("organizations", vec![organization_resource("norte")]),
+            ("patients", vec![patient_resource("1", "norte", json!({}))]),
             ("records", consents),
         ]);
         fs::write(directory.path().join("a.jpg"), &image).unwrap();
@@ -232,12 +233,12 @@ async fn a_refused_consent_grants_nothing_and_blocks_photographs() {
 
 #[tokio::test]
 async fn a_changed_export_is_reported_as_different_and_replaces_nothing() {
-    let (clinic, cluster) = empty().await;
+    let (clinic, cluster) = start_empty_node().await;
     let export = |name: &str, birth: &str, text: &str| {
-        files(&[
-            ("organizations", vec![unit("norte")]),
-            ("patients", vec![someone("1", "norte", json!({"name": [{"text": name}], "birthDate": birth}))]),
-            ("records", vec![finding("r", "1", text)]),
+        export_folder(&[
+            ("organizations", vec![organization_resource("norte")]),
+            ("patients", vec![patient_resource("1", "norte", json!({"name": [{"text": name}], "birthDate": birth}))]),
+            ("records", vec![finding_resource("r", "1", text)]),
         ])
     };
     let first = export("Concei\u{fffd}\u{fffd}o Lima", "1990-05-01", "press\u{fffd}o 12x8");
@@ -287,12 +288,12 @@ async fn record_dates_are_read_in_the_clinics_time_zone() {
             "verificationStatus": {"coding": [{"code": "entered-in-error"}]}}),
     ];
     let all = records.iter().chain(&wrong).cloned().collect();
-    let directory = files(&[
-        ("organizations", vec![unit("norte")]),
-        ("patients", vec![someone("1", "norte", json!({}))]),
+    let directory = export_folder(&[
+        ("organizations", vec![organization_resource("norte")]),
+        ("patients", vec![patient_resource("1", "norte", json!({}))]),
         ("records", all),
     ]);
-    let (clinic, cluster) = empty().await;
+    let (clinic, cluster) = start_empty_node().await;
     let report = import(&cluster, &directory).await;
     assert_eq!((report.records.new, report.records.refused), (cases.len() as u64, 2), "{report:?}");
     for (nth, (kind, field, _, authored_ms)) in cases.iter().enumerate() {
@@ -327,12 +328,15 @@ async fn a_patient_is_imported_with_the_current_name_and_cpf() {
         (system("https://saude.gov.br/fhir/sid/cpf"), "Fulana", "52998224725"),
         (names, "Ana Souza", ""),
     ] {
-        let (clinic, cluster) = empty().await;
+        let (clinic, cluster) = start_empty_node().await;
         let record =
             json!({"resourceType": "Observation", "id": "r", "subject": {"reference": "Patient/1/_history/2"}});
-        let patients = vec![someone("1", "norte", rest.clone())];
-        let directory =
-            files(&[("organizations", vec![unit("norte")]), ("patients", patients), ("records", vec![record])]);
+        let patients = vec![patient_resource("1", "norte", rest.clone())];
+        let directory = export_folder(&[
+            ("organizations", vec![organization_resource("norte")]),
+            ("patients", patients),
+            ("records", vec![record]),
+        ]);
         let report = import(&cluster, &directory).await;
         assert!(report.is_clean() && report.records.new == 1, "{report:?}");
         let who = clinic.0.lock().unwrap().people[&secret_id("1").to_wire()].demographics.clone().unwrap();

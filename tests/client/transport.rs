@@ -4,7 +4,7 @@ use crate::fake_node::FakeNode;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::identity::Slug;
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec};
 use plantao_net::transport::{ALPN_H2, ClientTls, Credentials, CredentialsPaths, TlsVersions, provider};
 use plantao_proto::public::v1;
 use rustls::ServerConfig;
@@ -35,7 +35,7 @@ impl TestCluster {
     fn credentials(&self, identity: &str, name: &str) -> Credentials {
         let into = self.directory.path().join(name);
         let request =
-            Request { identity: identity.parse().unwrap(), names: Vec::new(), terms: CertificateTerms::default() };
+            LeafSpec { identity: identity.parse().unwrap(), names: Vec::new(), terms: CertificateTerms::default() };
         self.ca.issue(&request, &into, &name.parse().unwrap(), SystemTime::now()).unwrap();
         Credentials::load(&CredentialsPaths::in_directory(&into, name), SystemTime::now()).unwrap()
     }

@@ -9,11 +9,11 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::{Command, Output};
 
-fn daemon(arguments: &[&str]) -> Output {
-    Command::new(programs::daemon()).env("LC_ALL", "C").args(arguments).output().unwrap()
+fn run_daemon(arguments: &[&str]) -> Output {
+    Command::new(programs::daemon_path()).env("LC_ALL", "C").args(arguments).output().unwrap()
 }
 
-fn good(directory: &Path) -> String {
+fn valid_config(directory: &Path) -> String {
     let at = |name: &str| directory.join(name).display().to_string();
     format!(
         "[node]\ndata_dir = \"{}\"\nname = \"centro\"\nsite = \"centro\"\nmedium = \"ssd\"\npeer_address = \"127.0.0.1:7402\"\n\
@@ -30,8 +30,8 @@ fn good(directory: &Path) -> String {
 }
 
 #[test]
-fn the_reference_configuration_is_the_one_in_the_repository() {
-    let printed = daemon(&["check-config", "--reference"]);
+fn committed_reference_configuration_is_current() {
+    let printed = run_daemon(&["check-config", "--reference"]);
     assert!(printed.status.success());
     let path = root().join("deploy/reference.toml");
     if std::env::var_os("PLANTAO_UPDATE_GOLDEN").is_some() {
@@ -40,7 +40,7 @@ fn the_reference_configuration_is_the_one_in_the_repository() {
     let kept = fs::read_to_string(&path).unwrap();
     assert_eq!(String::from_utf8(printed.stdout).unwrap(), kept, "PLANTAO_UPDATE_GOLDEN=1 writes it");
     // The reference is also a valid configuration.
-    let checked = daemon(&["check-config", "--config", path.to_str().unwrap()]);
+    let checked = run_daemon(&["check-config", "--config", path.to_str().unwrap()]);
     assert!(checked.status.success(), "{}", String::from_utf8_lossy(&checked.stderr));
     // The systemd unit starts the daemon with the paths that the daemon's defaults expect.
     let unit = fs::read_to_string(root().join("deploy/systemd/plantaod.service")).unwrap();
@@ -52,10 +52,10 @@ fn the_reference_configuration_is_the_one_in_the_repository() {
 fn each_error_names_its_key_line_and_valid_values() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("plantaod.toml");
-    let whole = good(directory.path());
+    let whole = valid_config(directory.path());
     let check = |text: &str| {
         fs::write(&file, text).unwrap();
-        daemon(&["check-config", "--config", file.to_str().unwrap()])
+        run_daemon(&["check-config", "--config", file.to_str().unwrap()])
     };
     assert!(check(&whole).status.success());
     let inside = directory.path().join("data/storage.key").display().to_string();
@@ -77,7 +77,7 @@ fn each_error_names_its_key_line_and_valid_values() {
             assert!(expected_text.contains(word), "{what} does not say {word:?}: {expected_text}");
         }
         assert!(!expected_text.contains("segredo"), "{what} repeats a secret: {expected_text}");
-        let run = daemon(&["run", "--config", file.to_str().unwrap()]);
+        let run = run_daemon(&["run", "--config", file.to_str().unwrap()]);
         assert_eq!(run.status.code(), Some(2), "{what}: run goes further than check-config");
         assert!(!directory.path().join("data").exists(), "{what}: a directory was made");
     }
@@ -88,31 +88,31 @@ fn each_error_names_its_key_line_and_valid_values() {
         expected_text.contains("node.colour") && expected_text.contains("tls.reload_interval"),
         "all at once: {expected_text}"
     );
-    let none = daemon(&["check-config", "--config", directory.path().join("none").to_str().unwrap()]);
+    let none = run_daemon(&["check-config", "--config", directory.path().join("none").to_str().unwrap()]);
     assert_eq!(none.status.code(), Some(2));
 }
 
 #[test]
 fn key_file_readable_by_others_is_refused() {
-    use plantao_net::pki::{CertificateAuthority, Request};
+    use plantao_net::pki::{CertificateAuthority, LeafSpec};
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("plantaod.toml");
-    fs::write(&file, good(directory.path())).unwrap();
+    fs::write(&file, valid_config(directory.path())).unwrap();
     let now = std::time::SystemTime::now();
     let ca = CertificateAuthority::create(&"rede".parse().unwrap(), &directory.path().join("ca"), now).unwrap();
-    let request = Request {
+    let request = LeafSpec {
         identity: "spiffe://rede/node/1".parse().unwrap(),
         names: Vec::new(),
         terms: CertificateTerms::default(),
     };
     ca.issue(&request, directory.path(), &"node".parse().unwrap(), now).unwrap();
     for key in ["storage.key", "root.key"] {
-        plantao_test_harness::cluster::write_key(&directory.path().join(key));
+        plantao_test_harness::cluster::write_random_key(&directory.path().join(key));
     }
     let (recovery, readable) = (directory.path().join("papel"), directory.path().join("root.key"));
     let init = || {
         let arguments = ["init", "--config", file.to_str().unwrap(), "--cluster", "rede", "--recovery-file"];
-        daemon(&[&arguments[..], &[recovery.to_str().unwrap()]].concat())
+        run_daemon(&[&arguments[..], &[recovery.to_str().unwrap()]].concat())
     };
     for (path, mode) in [(&readable, 0o644), (&directory.path().join("node.key"), 0o640)] {
         fs::set_permissions(path, fs::Permissions::from_mode(mode)).unwrap();
@@ -122,7 +122,7 @@ fn key_file_readable_by_others_is_refused() {
         fs::set_permissions(path, fs::Permissions::from_mode(0o600)).unwrap();
     }
     let output = init();
-    assert!(output.status.success(), "{}", plantao_test_harness::cluster::text(&output));
+    assert!(output.status.success(), "{}", plantao_test_harness::cluster::output_text(&output));
     // The recovery key is written once, readable only by its owner, and a second `init` does not overwrite it.
     assert_eq!(fs::metadata(&recovery).unwrap().permissions().mode() & 0o777, 0o600);
     let phrase = fs::read(&recovery).unwrap();

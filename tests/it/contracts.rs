@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 /// The parts of a contract that must not change: each path, such as `plantao.public.v1.Slot.start_ms = 4`, with its type.
 type Contract = BTreeMap<String, String>;
 
-fn contract(bytes: &[u8]) -> Contract {
+fn parse_contract(bytes: &[u8]) -> Contract {
     let mut lines = Contract::new();
     for file in FileDescriptorSet::decode(bytes).unwrap().file {
         let package = file.package().to_owned();
@@ -60,7 +60,7 @@ fn add_enum(scope: &str, values: &prost_types::EnumDescriptorProto, lines: &mut 
     }
 }
 
-fn broken(golden: &Contract, now: &Contract) -> Vec<String> {
+fn breaking_changes(golden: &Contract, now: &Contract) -> Vec<String> {
     golden
         .iter()
         .filter(|(path, kind)| now.get(*path) != Some(*kind))
@@ -71,10 +71,10 @@ fn broken(golden: &Contract, now: &Contract) -> Vec<String> {
 #[test]
 fn nothing_of_the_golden_contract_is_removed_renumbered_or_retyped() {
     let path = root().join("proto/golden/v1.binpb");
-    let golden = contract(&std::fs::read(&path).unwrap());
-    let now = contract(plantao_proto::DESCRIPTORS);
+    let golden = parse_contract(&std::fs::read(&path).unwrap());
+    let now = parse_contract(plantao_proto::DESCRIPTORS);
     assert!(golden.len() > 300, "only {} lines: the golden copy is not whole", golden.len());
-    let broken = broken(&golden, &now);
+    let broken = breaking_changes(&golden, &now);
     assert!(broken.is_empty(), "a program or a node of another version would break:\n  {}", broken.join("\n  "));
     let new: Vec<&String> = now.keys().filter(|path| !golden.contains_key(*path)).collect();
     if !new.is_empty() && std::env::var_os("PLANTAO_UPDATE_GOLDEN").is_some() {
@@ -86,31 +86,31 @@ fn nothing_of_the_golden_contract_is_removed_renumbered_or_retyped() {
 
 // The test above is only as good as its comparison, so this one makes each kind of breaking change once.
 #[test]
-fn the_comparison_finds_each_kind_of_break() {
-    let golden = contract(plantao_proto::DESCRIPTORS);
+fn contract_comparison_detects_each_kind_of_breaking_change() {
+    let golden = parse_contract(plantao_proto::DESCRIPTORS);
     let changed = |change: fn(&mut FileDescriptorSet)| {
         let mut set = FileDescriptorSet::decode(plantao_proto::DESCRIPTORS).unwrap();
         change(&mut set);
-        broken(&golden, &contract(&set.encode_to_vec())).len()
+        breaking_changes(&golden, &parse_contract(&set.encode_to_vec())).len()
     };
     assert_eq!(changed(|_| {}), 0);
-    fn first(set: &mut FileDescriptorSet) -> &mut DescriptorProto {
+    fn first_message(set: &mut FileDescriptorSet) -> &mut DescriptorProto {
         set.file.iter_mut().flat_map(|file| &mut file.message_type).find(|m| m.field.len() > 1).unwrap()
     }
-    assert_eq!(changed(|set| drop(first(set).field.remove(0))), 1);
-    assert_eq!(changed(|set| first(set).field[0].number = Some(99)), 1);
-    assert_eq!(changed(|set| first(set).field[0].set_type(Type::Double)), 1);
-    assert_eq!(changed(|set| first(set).field[0].name = Some("other".to_owned())), 1);
-    fn service(set: &mut FileDescriptorSet) -> &mut prost_types::ServiceDescriptorProto {
+    assert_eq!(changed(|set| drop(first_message(set).field.remove(0))), 1);
+    assert_eq!(changed(|set| first_message(set).field[0].number = Some(99)), 1);
+    assert_eq!(changed(|set| first_message(set).field[0].set_type(Type::Double)), 1);
+    assert_eq!(changed(|set| first_message(set).field[0].name = Some("other".to_owned())), 1);
+    fn first_service(set: &mut FileDescriptorSet) -> &mut prost_types::ServiceDescriptorProto {
         set.file.iter_mut().flat_map(|file| &mut file.service).next().unwrap()
     }
-    assert_eq!(changed(|set| drop(service(set).method.remove(0))), 1);
-    assert_eq!(changed(|set| service(set).method[0].server_streaming = Some(true)), 1);
+    assert_eq!(changed(|set| drop(first_service(set).method.remove(0))), 1);
+    assert_eq!(changed(|set| first_service(set).method[0].server_streaming = Some(true)), 1);
 }
 
 /// The limits that the contract's comments state must be those that nodes enforce.
 #[test]
-fn the_contract_names_the_limits_that_nodes_keep() {
+fn proto_comments_state_the_limits_that_nodes_enforce() {
     use plantao_proto::limits::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, IMAGE_BYTES_MAX};
     let (documents, booked) =
         (format!("{} KiB", DOCUMENT_BYTES_MAX >> 10), format!("{} KiB", APPOINTMENT_DOCUMENT_BYTES_MAX >> 10));

@@ -1,11 +1,11 @@
 //! Tests `plantaod demo` as a visitor uses it. `.ci/run demo` runs all its scenarios.
 
 use plantao_test_harness::browser;
-use plantao_test_harness::site::{OFFICE, Site};
+use plantao_test_harness::site::{OFFICE, SimulatedSite};
 
 #[test]
-fn a_node_that_ends_by_itself_ends_the_demo_with_its_reason() {
-    let site = Site::new();
+fn demo_exits_with_the_reason_when_a_node_exits_unexpectedly() {
+    let site = SimulatedSite::new();
     let mut demo = site.spawn(OFFICE, "echo demo: $$; exec plantaod demo --once --dir rede");
     demo.word_after("no ar em");
     let children =
@@ -14,7 +14,7 @@ fn a_node_that_ends_by_itself_ends_the_demo_with_its_reason() {
     let off_site = nodes.find(|pid| std::fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap().contains("cofre"));
     site.run(OFFICE, &format!("kill -9 {}", off_site.unwrap()));
 
-    let (code, expected_text) = demo.end();
+    let (code, expected_text) = demo.wait_for_exit_code();
     assert!(
         code == 1 && expected_text.contains("cofre parou sozinho") && expected_text.contains("SIGKILL"),
         "{code}: {expected_text}"
@@ -22,16 +22,16 @@ fn a_node_that_ends_by_itself_ends_the_demo_with_its_reason() {
 }
 
 #[test]
-fn into_a_pipe_the_demo_prints_english_logins_and_commands_that_work() {
-    let site = Site::new();
+fn piped_demo_prints_working_logins_and_commands_in_english() {
+    let site = SimulatedSite::new();
     // The demo stops when this test closes its input, also after a failure.
     let line = "{ env -u PLANTAO_LANG LC_ALL=C plantaod demo --dir 'a b' & cat; kill -INT $!; } | tee demo.txt";
     let mut demo = site.spawn(OFFICE, line);
     demo.word_after("Press Ctrl-C");
     // The demo prints the path of the CLI beside its own program, but a test build gives the CLI another name.
-    site.until(OFFICE, r#"eval "$(grep 'export PLANTAO_CONFIG=' demo.txt)" && plantao status"#, 0, "jardins");
+    site.repeat_until(OFFICE, r#"eval "$(grep 'export PLANTAO_CONFIG=' demo.txt)" && plantao status"#, 0, "jardins");
 
-    let expected_text = demo.succeed();
+    let expected_text = demo.expect_success();
     for words in ["Agenda: https://127.0.0.1:", "Senha: sexta de plantao", "kill -9", "Stopping the nodes"] {
         assert!(expected_text.contains(words), "no {words}: {expected_text}");
     }
@@ -41,8 +41,8 @@ fn into_a_pipe_the_demo_prints_english_logins_and_commands_that_work() {
 
 #[test]
 #[ignore = "tier long"]
-fn each_button_of_the_control_room_does_to_the_nodes_what_it_says() {
+fn each_demo_control_button_affects_the_nodes_as_labelled() {
     if plantao_test_needs::has_tools("node chromium playwright-core script curl ps") {
-        browser::launch(&Site::new(), "control_room.js");
+        browser::launch_scenario(&SimulatedSite::new(), "control_room.js");
     }
 }

@@ -2,7 +2,7 @@
 //! manifests; packages. Standard tools (promtool, systemd-analyze) are used if installed, or the skip is reported.
 
 use plantao_node_clinic::metrics;
-use plantao_test_harness::clinic::world::World;
+use plantao_test_harness::clinic::world::ClinicFixture;
 use plantao_test_harness::programs;
 use plantao_test_harness::wait::until;
 use plantao_test_needs::has_tools;
@@ -34,7 +34,7 @@ fn unknown_metrics(text: &str) -> Vec<String> {
     metric_names(text).into_iter().filter(|name| !declared.contains(name.as_str())).collect()
 }
 
-fn alerts() -> BTreeSet<String> {
+fn alert_names() -> BTreeSet<String> {
     let rules = read("deploy/prometheus/rules.yml");
     let found: BTreeSet<String> =
         rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).map(str::to_owned).collect();
@@ -54,7 +54,7 @@ fn assert_succeeds(name: &str, arguments: &[&str], directory: &Path) {
 
 #[test]
 fn every_alert_has_a_page_in_both_languages_and_every_page_its_alert() {
-    let alerts = alerts();
+    let alerts = alert_names();
     let pages = |directory: &str| -> BTreeSet<String> {
         let entries = fs::read_dir(root().join(directory)).unwrap();
         let names = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap());
@@ -114,14 +114,14 @@ fn dashboard_is_well_formed() {
             assert!(expression.contains("network=~\"$network\""), "{title} shows every network: {expression}");
         }
         if let Some(alert) = panel["description"].as_str().and_then(|text| text.strip_prefix("plantao explain ")) {
-            assert!(alerts().contains(alert), "{title} names {alert}");
+            assert!(alert_names().contains(alert), "{title} names {alert}");
         }
     }
     assert!(charts > 10, "only {charts} charts");
 }
 
 #[test]
-fn prometheus_takes_the_rules_and_they_fire_when_they_should() {
+fn alert_rules_pass_promtool_checks_and_tests() {
     let directory = root().join("deploy/prometheus");
     assert_succeeds("promtool", &["check", "rules", "rules.yml"], &directory);
     assert_succeeds("promtool", &["test", "rules", "rules_test.yml"], &directory);
@@ -132,30 +132,30 @@ fn prometheus_takes_the_rules_and_they_fire_when_they_should() {
 fn the_node_starts_the_backup_service_and_serves_its_socket() {
     let (node, unit) = (read("deploy/systemd/plantaod.service"), read("deploy/systemd/plantao-backup.service"));
     assert!(node.contains("\nWants=plantao-backup.service\n"));
-    assert!(assets("cli").iter().any(|asset| asset.ends_with("plantao-backup.service")));
+    assert!(package_assets("cli").iter().any(|asset| asset.ends_with("plantao-backup.service")));
     let socket = node.lines().find_map(|line| line.strip_prefix("Environment=PLANTAO_ARCHIVE_SOCKET=")).unwrap();
-    let help = Command::new(programs::cli()).args(["backup", "auto", "--help"]).output().unwrap();
+    let help = Command::new(programs::cli_path()).args(["backup", "auto", "--help"]).output().unwrap();
     assert!(String::from_utf8_lossy(&help.stdout).contains(socket));
     let directory = tempfile::tempdir().unwrap();
-    let installed = unit.replace("/usr/bin/plantao ", &format!("{} ", programs::cli()));
+    let installed = unit.replace("/usr/bin/plantao ", &format!("{} ", programs::cli_path()));
     fs::write(directory.path().join("plantao-backup.service"), installed).unwrap();
     assert_succeeds("systemd-analyze", &["verify", "./plantao-backup.service"], directory.path());
 }
 
 #[test]
-fn the_services_of_the_cli_speak_portuguese_without_a_locale() {
+fn cli_systemd_services_use_portuguese_without_a_locale() {
     for unit in ["backup", "renew"].map(|name| read(&format!("deploy/systemd/plantao-{name}.service"))) {
         assert!(unit.contains("\nEnvironment=PLANTAO_LANG=pt-br\n"), "{unit}");
     }
 }
 
 #[test]
-fn systemd_takes_the_nightly_renewal() {
+fn certificate_renewal_units_pass_systemd_verify() {
     let unit = read("deploy/systemd/plantao-renew.service");
     assert!(unit.contains("\nUser=plantao-authority\n"));
     assert!(read("deploy/sysusers/plantao-authority.conf").contains("\nu plantao-authority "));
     let directory = tempfile::tempdir().unwrap();
-    let installed = unit.replace("/usr/bin/plantao ", &format!("{} ", programs::cli()));
+    let installed = unit.replace("/usr/bin/plantao ", &format!("{} ", programs::cli_path()));
     assert_ne!(unit, installed);
     fs::write(directory.path().join("plantao-renew.service"), installed).unwrap();
     let timer = read("deploy/systemd/plantao-renew.timer");
@@ -172,7 +172,7 @@ fn systemd_takes_the_nightly_renewal() {
 
 /// Every object must match Kubernetes' own schemas, with no unknown field.
 #[test]
-fn kubernetes_takes_the_manifests() {
+fn kubernetes_manifests_match_their_schemas() {
     for file in ["deploy/kubernetes/offsite.yaml", "deploy/kubernetes/offsite-join.yaml"] {
         assert_succeeds("kubernetes-validate", &["--strict", file], &root());
     }
@@ -185,7 +185,7 @@ fn a_pod_keeps_the_tls_files_that_its_node_wrote_until_the_secret_changes() {
         Vec::from_iter(manifest.lines().map(str::trim).filter(|line| line.contains("mountPath: /run/plantao")));
     assert_eq!(mounts, ["- { name: data, mountPath: /run/plantao, subPath: tls }"; 2]);
     let (secret, volume) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let script = between(&manifest, "- |", "          securityContext: &locked")
+    let script = lines_between(&manifest, "- |", "          securityContext: &locked")
         .replace("cd /secret", &format!("cd {}", secret.path().display()))
         .replace("/run/plantao", volume.path().to_str().unwrap());
     let files = ["node.crt", "node.key", "ca.crt"];
@@ -204,10 +204,10 @@ fn a_pod_keeps_the_tls_files_that_its_node_wrote_until_the_secret_changes() {
 }
 
 #[test]
-fn systemd_takes_the_unit() {
+fn service_unit_passes_systemd_verify() {
     let unit = read("deploy/systemd/plantaod.service");
     // Point the unit at a program that exists, so that any error comes from the unit itself.
-    let installed = unit.replace("/usr/bin/plantaod", programs::daemon());
+    let installed = unit.replace("/usr/bin/plantaod", programs::daemon_path());
     assert_ne!(unit, installed);
     let directory = tempfile::tempdir().unwrap();
     fs::write(directory.path().join("plantaod.service"), &installed).unwrap();
@@ -239,7 +239,7 @@ fn version() -> String {
 }
 
 #[test]
-fn the_image_is_empty_but_for_the_programs_and_every_manifest_names_it() {
+fn container_image_has_only_the_programs_and_manifests_use_it() {
     let dockerfile = read("deploy/container/Dockerfile");
     let of = |word: &str| -> Vec<&str> {
         dockerfile.lines().filter_map(|line| line.strip_prefix(word)?.strip_prefix(' ')).collect()
@@ -270,7 +270,7 @@ fn the_image_is_empty_but_for_the_programs_and_every_manifest_names_it() {
     let egress = kubernetes.split_once("  egress:").unwrap().1;
     assert!(egress.contains("port: 465 }") && egress.contains("port: 587 }"), "the off-site node sends e-mail");
     assert!(egress.contains("port: 443 }"), "the off-site node calls the outside monitor");
-    let ingress = between(&kubernetes, "  ingress:", "  egress:");
+    let ingress = lines_between(&kubernetes, "  ingress:", "  egress:");
     let from_anywhere = ingress.split_once("- ports:").unwrap().1;
     for (name, port) in [("gateway", 443), ("acme", 80), ("programs", 7404)] {
         assert!(kubernetes.contains(&format!("port: {port}, targetPort: {name} }}")), "the service lacks {name}");
@@ -288,7 +288,7 @@ fn the_image_is_empty_but_for_the_programs_and_every_manifest_names_it() {
 }
 
 /// The lines of `text` between two lines, without the indentation of the first.
-fn between(text: &str, from: &str, to: &str) -> String {
+fn lines_between(text: &str, from: &str, to: &str) -> String {
     let lines: Vec<&str> = text.lines().skip_while(|line| !line.contains(from)).skip(1).collect();
     let lines = lines.into_iter().take_while(|line| *line != to);
     let lines: Vec<&str> = lines.collect();
@@ -298,8 +298,8 @@ fn between(text: &str, from: &str, to: &str) -> String {
 
 #[test]
 fn configurations_in_manifests_are_valid() {
-    let kubernetes = between(&read("deploy/kubernetes/offsite.yaml"), "plantaod.toml: |", "---");
-    let compose = between(&read("deploy/compose/up.sh"), "<<END", "END");
+    let kubernetes = lines_between(&read("deploy/kubernetes/offsite.yaml"), "plantaod.toml: |", "---");
+    let compose = lines_between(&read("deploy/compose/up.sh"), "<<END", "END");
     let unit = compose
         .replace("$name", "centro")
         .replace("$medium", "ssd")
@@ -320,7 +320,7 @@ fn configurations_in_manifests_are_valid() {
         let text = text.replace("peer_address = \"centro:", "peer_address = \"centro.example:");
         let text = text.replace("peer_address = \"cofre:", "peer_address = \"cofre.example:");
         fs::write(&file, &text).unwrap();
-        let checked = Command::new(programs::daemon())
+        let checked = Command::new(programs::daemon_path())
             .args(["check-config", "--config", file.to_str().unwrap()])
             .output()
             .unwrap();
@@ -331,7 +331,7 @@ fn configurations_in_manifests_are_valid() {
 }
 
 /// Returns the files that a package takes from the source tree, without build outputs, which do not exist yet.
-fn assets(manifest: &str) -> Vec<PathBuf> {
+fn package_assets(manifest: &str) -> Vec<PathBuf> {
     let parsed: toml::Table = read(&format!("{manifest}/Cargo.toml")).parse().unwrap();
     let assets = parsed["package"]["metadata"]["deb"]["assets"].as_array().unwrap().clone();
     let sources = assets.iter().map(|asset| asset.as_array().unwrap()[0].as_str().unwrap().to_owned());
@@ -342,8 +342,8 @@ fn assets(manifest: &str) -> Vec<PathBuf> {
 }
 
 #[test]
-fn packages_take_files_that_are_there_and_start_nothing() {
-    let (node, program) = (assets("node"), assets("cli"));
+fn package_assets_exist_and_packages_start_no_service() {
+    let (node, program) = (package_assets("node"), package_assets("cli"));
     assert!(node.len() > 5);
     // Only the nightly renewal's files come from the tree. The rest of the CLI's package is built.
     for unit in ["plantao-renew.service", "plantao-renew.timer", "plantao-authority.conf"] {
@@ -384,7 +384,7 @@ fn packages_take_files_that_are_there_and_start_nothing() {
 }
 
 /// Some systems give huge pages to every program, and a node uses a third more memory with them.
-pub(crate) fn no_node_takes_huge_pages(world: &World) {
+pub(crate) fn no_node_uses_huge_pages(world: &ClinicFixture) {
     for node in world.cluster.nodes() {
         let status = std::fs::read_to_string(format!("/proc/{}/status", node.pid().unwrap())).unwrap();
         assert!(!status.contains("THP_enabled:\t1"), "{}", node.name());
@@ -392,23 +392,23 @@ pub(crate) fn no_node_takes_huge_pages(world: &World) {
 }
 
 /// Checks the result of `plantaod probe` for a running and a stopped node, as a health check or supervisor sees it.
-pub(crate) async fn a_probe_tells_a_node_that_runs_from_one_that_does_not(world: &World) {
+pub(crate) async fn probe_succeeds_only_for_a_running_node(world: &ClinicFixture) {
     let probe = |configuration: &Path, more: &[&str]| {
         let arguments = ["probe", "--config", configuration.to_str().unwrap()];
-        Command::new(programs::daemon()).env("LC_ALL", "C").args([&arguments[..], more].concat()).output().unwrap()
+        Command::new(programs::daemon_path()).env("LC_ALL", "C").args([&arguments[..], more].concat()).output().unwrap()
     };
     for node in world.cluster.nodes() {
         for more in [[].as_slice(), &["--leader"]] {
             // A leader may be lost for a moment on a machine that is slow enough.
             until("a node that runs is found", || async {
-                let output = probe(node.config(), more);
+                let output = probe(node.config_file(), more);
                 let printed = || format!("{} {more:?}: {}", node.name(), String::from_utf8_lossy(&output.stderr));
                 if output.status.success() { Ok(()) } else { Err(printed()) }
             })
             .await;
         }
         // Nothing listens on port 1.
-        let elsewhere = probe(node.config(), &["--set", "listen.metrics=127.0.0.1:1"]);
+        let elsewhere = probe(node.config_file(), &["--set", "listen.metrics=127.0.0.1:1"]);
         assert_eq!(elsewhere.status.code(), Some(1), "{}", String::from_utf8_lossy(&elsewhere.stderr));
     }
 }

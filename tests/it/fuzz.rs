@@ -3,7 +3,7 @@
 
 #![allow(clippy::print_stdout, reason = "how much was tried")]
 
-use plantao_tests::fuzz::{Mutations, TARGETS, Target, corpus};
+use plantao_tests::fuzz::{Mutations, TARGETS, Target, corpus_directory};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
 
@@ -15,7 +15,7 @@ const TIME_MAX: Duration = Duration::from_secs(3);
 const CORPUS_BYTES_MAX: usize = 2 << 20;
 
 fn stored_corpus(target: &Target) -> Vec<(String, Vec<u8>)> {
-    let mut stored_corpus: Vec<(String, Vec<u8>)> = std::fs::read_dir(corpus(target.name))
+    let mut stored_corpus: Vec<(String, Vec<u8>)> = std::fs::read_dir(corpus_directory(target.name))
         .unwrap_or_else(|error| panic!("the corpus of {}: {error}", target.name))
         .map(|entry| entry.unwrap())
         .map(|entry| (entry.file_name().into_string().unwrap(), std::fs::read(entry.path()).unwrap()))
@@ -25,7 +25,7 @@ fn stored_corpus(target: &Target) -> Vec<(String, Vec<u8>)> {
 }
 
 /// Whether the target passes on `input`. A failure is added to `broken` with the input's bytes.
-fn holds(target: &Target, name: &str, input: &[u8], broken: &mut Vec<String>) -> bool {
+fn target_passes(target: &Target, name: &str, input: &[u8], broken: &mut Vec<String>) -> bool {
     let held = catch_unwind(AssertUnwindSafe(|| (target.run)(input))).is_ok();
     if !held {
         let shown: String = input.iter().map(|byte| format!("{byte:02x}")).collect();
@@ -46,7 +46,7 @@ fn every_target_passes_on_its_corpus_and_mutations() {
         let named = seeds.into_iter().enumerate().map(|(n, seed)| (format!("seed {n}"), seed));
         let inputs: Vec<(String, Vec<u8>)> = stored_corpus.into_iter().chain(named).collect();
         for (name, input) in &inputs {
-            if !holds(target, name, input, &mut broken) {
+            if !target_passes(target, name, input, &mut broken) {
                 continue 'targets;
             }
         }
@@ -59,7 +59,7 @@ fn every_target_passes_on_its_corpus_and_mutations() {
                 if started.elapsed() > TIME_MAX {
                     break;
                 }
-                if !holds(target, &format!("mutation {m} of {name}"), &mutation, &mut broken) {
+                if !target_passes(target, &format!("mutation {m} of {name}"), &mutation, &mut broken) {
                     continue 'targets;
                 }
                 tried += 1;
@@ -73,13 +73,13 @@ fn every_target_passes_on_its_corpus_and_mutations() {
 }
 
 #[test]
-fn targets_have_names_of_their_own_and_no_corpus_is_left_over() {
+fn fuzz_target_names_are_unique_and_every_corpus_has_a_target() {
     let mut names: Vec<&str> = TARGETS.iter().map(|target| target.name).collect();
     names.sort_unstable();
     names.dedup();
     assert_eq!(names.len(), TARGETS.len());
     assert!(names.len() >= 12);
-    let mut directories: Vec<String> = std::fs::read_dir(corpus("x").parent().unwrap())
+    let mut directories: Vec<String> = std::fs::read_dir(corpus_directory("x").parent().unwrap())
         .unwrap()
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
         .collect();

@@ -2,12 +2,12 @@
 //! every example program. Their commands run against a real cluster, also when the first node of their list is lost.
 //! `.ci/run` puts the tools of each language on `PATH`; if one is missing, the test says so.
 
-use plantao_test_harness::clinic::gallery::png;
-use plantao_test_harness::clinic::world::World;
-use plantao_test_harness::cluster::text;
-use plantao_test_harness::manual::commands;
+use plantao_test_harness::clinic::gallery::sample_png;
+use plantao_test_harness::clinic::world::ClinicFixture;
+use plantao_test_harness::cluster::output_text;
+use plantao_test_harness::manual::parse_commands;
 use plantao_test_harness::programs;
-use plantao_test_harness::wait::PATIENCE;
+use plantao_test_harness::wait::DEFAULT_TIMEOUT;
 use plantao_test_needs::{has_python, has_tools, skip};
 use plantao_tidy::root;
 use std::collections::BTreeSet;
@@ -28,7 +28,7 @@ const PAGES: &str = concat!(
 );
 
 /// The files in `docs/integrate`, by name: the programs and the pages beside them.
-fn programs() -> Vec<(String, String)> {
+fn example_files() -> Vec<(String, String)> {
     let entries = fs::read_dir(root().join("docs/integrate")).unwrap().map(|entry| entry.unwrap().path());
     entries
         .map(|path| (path.file_name().unwrap().to_str().unwrap().to_owned(), fs::read_to_string(&path).unwrap()))
@@ -36,9 +36,9 @@ fn programs() -> Vec<(String, String)> {
 }
 
 #[test]
-fn the_page_shows_every_program_word_for_word_or_links_it() {
+fn integration_guide_quotes_or_links_every_example_program() {
     let mut shown = 0;
-    for (name, program) in programs() {
+    for (name, program) in example_files() {
         let language = match Path::new(&name).extension().unwrap().to_str().unwrap() {
             "py" => "python",
             "ts" => "typescript",
@@ -58,7 +58,7 @@ fn the_page_shows_every_program_word_for_word_or_links_it() {
 }
 
 #[test]
-fn the_page_lists_every_role_that_a_certificate_can_have() {
+fn integration_guide_lists_every_certificate_role() {
     let golden = fs::read_to_string(root().join("node/rules/tests/access.golden")).unwrap();
     let roles: BTreeSet<String> =
         golden.lines().skip(1).map(|line| line.split(' ').next().unwrap().to_lowercase()).collect();
@@ -78,17 +78,17 @@ struct ExamplesFolder {
 }
 
 impl ExamplesFolder {
-    fn new(world: &World) -> Self {
+    fn new(world: &ClinicFixture) -> Self {
         let directory = world.cluster.directory().join("integrator");
         fs::create_dir_all(directory.join("bin")).unwrap();
-        for (name, program) in programs() {
+        for (name, program) in example_files() {
             fs::write(directory.join(name), program).unwrap();
         }
-        fs::write(directory.join("photo.png"), png(900)).unwrap();
+        fs::write(directory.join("photo.png"), sample_png(900)).unwrap();
         // The watch example starts at the beginning of the log, so it need not be running when a change happens.
         fs::write(directory.join("position"), "0 1").unwrap();
         symlink(root().join("proto"), directory.join("proto")).unwrap();
-        symlink(programs::cli(), directory.join("bin/plantao")).unwrap();
+        symlink(programs::cli_path(), directory.join("bin/plantao")).unwrap();
         symlink(world.cluster.directory().join("network/authority"), directory.join("autoridade")).unwrap();
         // The test's cluster has the same files as the one that `plantaod demo --dir demo` makes.
         symlink(world.cluster.directory().join("network"), directory.join("demo")).unwrap();
@@ -104,7 +104,7 @@ impl ExamplesFolder {
         }
         installed.extend(has_python("grpc, grpc_tools").then_some("python3"));
         installed.extend(has_tools("grpcurl").then_some("sh"));
-        let address = |name: &str| world.cluster.node(name).public();
+        let address = |name: &str| world.cluster.node(name).public_address();
         let addresses = [
             ("centro.example:7400", address("centro")),
             ("jardins.example:7400", address("jardins")),
@@ -131,12 +131,12 @@ impl ExamplesFolder {
 
     fn run(&self, command: &str, expected: &str) {
         let output = self.shell(command).output().unwrap();
-        let expected_text = text(&output);
+        let expected_text = output_text(&output);
         assert!(output.status.success() && expected_text.contains(expected), "{command}: {expected_text}");
     }
 
-    /// Runs a command that never exits, until it has printed a line with each `expected` text, in order.
-    async fn follow(&self, command: &str, expected: &[&str]) {
+    /// Runs a command that never exits, until it has printed a line with each `expected_output` text, in order.
+    async fn run_until_output(&self, command: &str, expected: &[&str]) {
         let mut shell = tokio::process::Command::from(self.shell(command));
         let mut child = shell.stdout(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
@@ -145,12 +145,12 @@ impl ExamplesFolder {
                 while !lines.next_line().await.unwrap().unwrap_or_else(|| panic!("no {wanted}")).contains(wanted) {}
             }
         };
-        timeout(PATIENCE, read).await.unwrap_or_else(|_| panic!("{command} does not print {expected:?}"));
+        timeout(DEFAULT_TIMEOUT, read).await.unwrap_or_else(|_| panic!("{command} does not print {expected:?}"));
     }
 }
 
 /// Returns the text that a command prints on success.
-fn expected(command: &str) -> &'static str {
+fn expected_output(command: &str) -> &'static str {
     let expected_text = [(" book.", "booked"), (" image.py ", "read back whole"), (" room.sh ", "confirmed")];
     expected_text
         .into_iter()
@@ -160,9 +160,9 @@ fn expected(command: &str) -> &'static str {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_examples_for_integrators_run_as_written() {
-    let mut world = World::start(&[]).await;
+    let mut world = ClinicFixture::start(&[]).await;
     let folder = ExamplesFolder::new(&world);
-    let mut written = commands(PAGES);
+    let mut written = parse_commands(PAGES);
     assert!(written.len() > 8, "{written:?}");
     // What the pages install is on `PATH` already.
     // `clinic::fhir` runs the examples for FHIR.
@@ -172,9 +172,9 @@ async fn the_examples_for_integrators_run_as_written() {
     });
     for command in &written {
         if command.contains(" watch.py ") {
-            folder.follow(command, &["practitioner", "appointment", "image"]).await;
+            folder.run_until_output(command, &["practitioner", "appointment", "image"]).await;
         } else {
-            folder.run(command, expected(command));
+            folder.run(command, expected_output(command));
         }
     }
     world.cluster.kill("centro").await;
@@ -182,6 +182,6 @@ async fn the_examples_for_integrators_run_as_written() {
         folder.run(command, "booked");
     }
     for command in written.iter().filter(|command| command.contains(" watch.py ")) {
-        folder.follow(command, &["appointment"]).await;
+        folder.run_until_output(command, &["appointment"]).await;
     }
 }

@@ -10,7 +10,7 @@ use std::process::Command;
 const CLI: &str = env!("CARGO_BIN_EXE_plantao-under-test");
 
 /// Returns the JSON documents in a golden file of the CLI: those below `== json` and `== jsonl`, and single-line documents.
-fn documents(text: &str) -> Vec<Value> {
+fn json_documents(text: &str) -> Vec<Value> {
     let (mut found, mut block) = (Vec::new(), String::new());
     for line in text.lines().chain(["=="]) {
         if block.is_empty() && (!line.starts_with('{') || line.ends_with('}')) {
@@ -31,13 +31,13 @@ fn kind_of(document: &Value) -> Option<&str> {
 }
 
 #[test]
-fn every_golden_document_is_as_the_schema_says() {
+fn every_golden_json_document_matches_the_schema() {
     let (schema, mut kinds, mut wrong) = (JsonSchema::read(), BTreeSet::new(), Vec::new());
     for (path, text) in texts() {
         if !path.starts_with("cli/tests/golden/") || path.contains("/help.") {
             continue;
         }
-        for document in documents(&text) {
+        for document in json_documents(&text) {
             kinds.insert(kind_of(&document).unwrap_or("?").to_owned());
             wrong.extend(schema.violations(&document).into_iter().map(|fault| format!("{path}: {fault}")));
         }
@@ -68,7 +68,7 @@ fn words_of_sources() -> (String, BTreeSet<String>) {
 }
 
 #[test]
-fn every_kind_and_every_key_of_the_schema_is_in_the_sources_and_every_kind_of_the_sources_in_the_schema() {
+fn json_schema_and_sources_agree_on_kinds_and_keys() {
     let (schema, (sources, words)) = (JsonSchema::read(), words_of_sources());
     let kinds: BTreeSet<&str> = schema.kinds().collect();
     let gone: Vec<&&str> = kinds.iter().filter(|kind| !words.contains(**kind)).collect();
@@ -82,14 +82,14 @@ fn every_kind_and_every_key_of_the_schema_is_in_the_sources_and_every_kind_of_th
     assert!(made.len() > 40, "{made:?}");
     let undescribed: Vec<&&str> = made.iter().filter(|kind| !kinds.contains(**kind)).collect();
     assert!(undescribed.is_empty(), "these kinds are not in tests/json/schema.txt: {undescribed:?}");
-    let names = schema.names();
+    let names = schema.key_names();
     assert!(names.len() > 200, "{}", names.len());
     let gone: Vec<&&str> = names.iter().filter(|name| !words.contains(**name)).collect();
     assert!(gone.is_empty(), "no program writes these keys: {gone:?}");
 }
 
 #[test]
-fn every_command_with_a_document_is_in_the_schema() {
+fn every_command_with_json_output_is_in_the_schema() {
     let schema = JsonSchema::read();
     let described: BTreeSet<&str> = schema.commands().collect();
     let all = texts();
@@ -113,7 +113,7 @@ fn every_command_with_a_document_is_in_the_schema() {
 
 /// Covers the commands that need no cluster.
 #[test]
-fn what_commands_without_a_cluster_print_is_as_the_schema_says() {
+fn json_output_of_offline_commands_matches_the_schema() {
     let place = tempfile::tempdir().unwrap();
     let mut seen = BTreeSet::new();
     for line in [
@@ -139,7 +139,7 @@ fn what_commands_without_a_cluster_print_is_as_the_schema_says() {
         let mut cli = Command::new(CLI);
         cli.env_clear().env("XDG_CONFIG_HOME", place.path()).args(["-o", "json", "--no-input"]);
         let output = cli.args(line.replace('@', place.path().to_str().unwrap()).split(' ')).output().unwrap();
-        assert!(output.status.success(), "{line}: {}", plantao_test_harness::cluster::text(&output));
+        assert!(output.status.success(), "{line}: {}", plantao_test_harness::cluster::output_text(&output));
         let document: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{line}: {error}"));
         assert_matches_schema(&document);
         seen.insert(document["kind"].as_str().unwrap().to_owned());

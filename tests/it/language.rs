@@ -1,6 +1,6 @@
 //! Both programs choose their language by `--lang`, then `PLANTAO_LANG`, then the locale, also into a pipe.
 
-use plantao_test_harness::cluster::text;
+use plantao_test_harness::cluster::output_text;
 use plantao_test_harness::programs;
 use std::process::Command;
 
@@ -25,21 +25,21 @@ const CASES: [(&str, &str, bool); 16] = [
 ];
 
 #[test]
-fn help_usage_errors_and_errors_follow_the_flag_then_the_variable_then_the_locale() {
+fn output_language_follows_flag_then_environment_then_locale() {
     let empty = tempfile::tempdir().unwrap();
     for (program, line, english, portuguese) in [
-        (programs::cli(), "--help", "Usage:", "Uso:"),
-        (programs::cli(), "statsu", "unrecognized subcommand", "comando desconhecido"),
-        (programs::cli(), "status", "error PLT-", "erro PLT-"),
-        (programs::daemon(), "--help", "Usage:", "Uso:"),
-        (programs::daemon(), "statsu", "unrecognized subcommand", "comando desconhecido"),
-        (programs::daemon(), "demo --dir /dev/null/demo", "cannot ", "não foi possível "),
+        (programs::cli_path(), "--help", "Usage:", "Uso:"),
+        (programs::cli_path(), "statsu", "unrecognized subcommand", "comando desconhecido"),
+        (programs::cli_path(), "status", "error PLT-", "erro PLT-"),
+        (programs::daemon_path(), "--help", "Usage:", "Uso:"),
+        (programs::daemon_path(), "statsu", "unrecognized subcommand", "comando desconhecido"),
+        (programs::daemon_path(), "demo --dir /dev/null/demo", "cannot ", "não foi possível "),
     ] {
         for (environment, flag, is_portuguese) in CASES {
             let mut command = Command::new(program);
             command.env_clear().env("HOME", empty.path()).args(flag.split_whitespace()).args(line.split(' '));
             command.envs(environment.split_whitespace().filter_map(|setting| setting.split_once('=')));
-            let expected_text = text(&command.output().unwrap());
+            let expected_text = output_text(&command.output().unwrap());
             let found = (expected_text.contains(english), expected_text.contains(portuguese));
             assert_eq!(
                 found,

@@ -13,7 +13,7 @@ fn has_planted_bugs(program: &Path) -> bool {
 fn no_shipped_program_has_planted_bugs() {
     let this = std::env::current_exe().unwrap();
     assert!(has_planted_bugs(&this), "this test names the mark, so it has to be found here");
-    for program in [programs::daemon(), programs::cli()] {
+    for program in [programs::daemon_path(), programs::cli_path()] {
         assert!(!has_planted_bugs(Path::new(program)), "{program} was built with the feature `planted`");
     }
 }

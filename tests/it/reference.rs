@@ -3,7 +3,7 @@
 
 use plantao_messages::{Lang, gateway};
 use plantao_node_clinic::metrics;
-use plantao_node_ops::health::todo::table;
+use plantao_node_ops::health::todo::all_finding_kinds;
 use plantao_node_ops::signals::finding::{FindingKind, MailRule, Severity};
 use plantao_test_harness::programs;
 use plantao_tests::json_tables::{JsonSchema, SCHEMA};
@@ -31,7 +31,7 @@ fn table_head(titles: &[&str]) -> String {
 }
 
 /// Runs `program` and returns its output. The first word of `line` is the name under which the program is installed.
-fn output(program: &str, line: &str) -> String {
+fn program_output(program: &str, line: &str) -> String {
     let (name, arguments) = line.split_once(' ').unwrap();
     let mut command = Command::new(program);
     command.arg0(name).args(arguments.split(' ')).env_clear().env("PLANTAO_LANG", "en").env("COLUMNS", "100");
@@ -42,7 +42,7 @@ fn output(program: &str, line: &str) -> String {
 
 /// The help of `command` and of all commands below it, in the format of the CLI's golden file.
 fn help_pages(program: &str, command: &str) -> String {
-    let help = output(program, &format!("{command} --help"));
+    let help = program_output(program, &format!("{command} --help"));
     let listed = help.lines().skip_while(|line| *line != "Commands:").take_while(|line| !line.is_empty());
     let names = listed.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
     let below = names.filter(|name| !["", "help"].contains(name));
@@ -51,13 +51,13 @@ fn help_pages(program: &str, command: &str) -> String {
 }
 
 #[test]
-fn the_page_of_commands_is_current() {
+fn command_reference_is_current() {
     // The CLI's own test keeps its golden file current, which saves starting it for each command.
     let all = format!(
         "\n{}{}{}",
         read("cli/tests/golden/help.en.txt"),
-        help_pages(programs::daemon(), "plantaod"),
-        help_pages(programs::web_app(), "plantao-web")
+        help_pages(programs::daemon_path(), "plantaod"),
+        help_pages(programs::web_app_path(), "plantao-web")
     );
     assert!(all.contains("\n== plantaod restore\n"), "the list of commands was not understood");
     let mut body =
@@ -82,9 +82,9 @@ The column *value* shows the default, or an example if the setting has no defaul
 ";
 
 #[test]
-fn the_page_of_settings_is_current() {
+fn settings_reference_is_current() {
     let mut body = SETTINGS.to_owned();
-    for part in output(programs::daemon(), "plantaod check-config --reference").split("\n\n[").skip(1) {
+    for part in program_output(programs::daemon_path(), "plantaod check-config --reference").split("\n\n[").skip(1) {
         let (section, keys) = part.split_once("]\n").unwrap();
         body += &format!("\n## {section}\n{}", table_head(&["setting", "value", "meaning"]));
         for pair in Vec::from_iter(keys.lines()).chunks(2) {
@@ -100,21 +100,21 @@ fn the_page_of_settings_is_current() {
 fn lost_keys(tables: &JsonSchema, promised: &str) -> Vec<String> {
     let mut lost = Vec::new();
     for (kind, keys) in promised.lines().filter_map(|line| line.split_once(": ")) {
-        let paths = tables.paths(kind);
+        let paths = tables.key_paths(kind);
         lost.extend(keys.split_whitespace().filter(|key| !paths.contains(*key)).map(|key| format!("{kind}: {key}")));
     }
     lost
 }
 
 #[test]
-fn the_page_of_json_is_current_and_has_lost_no_key() {
+fn json_reference_is_current_and_has_lost_no_key() {
     const KEYS: &str = "tests/json/keys.txt";
     let tables = JsonSchema::read();
     assert_eq!(lost_keys(&tables, "exit_error: code gone\ngone: id"), ["exit_error: gone", "gone: id"]);
     // This comes before any file is written, so that regenerating cannot hide a loss.
     assert_none("scripts rely on these keys, which the schema has lost", &lost_keys(&tables, &read(KEYS)));
     let mut keys = "# tests/it/reference.rs adds each new key. Never remove a key that was released.\n".to_owned();
-    keys.extend(tables.kinds().map(|kind| format!("{kind}: {}\n", Vec::from_iter(tables.paths(kind)).join(" "))));
+    keys.extend(tables.kinds().map(|kind| format!("{kind}: {}\n", Vec::from_iter(tables.key_paths(kind)).join(" "))));
     assert_current(KEYS, &keys);
 
     let (mut body, mut is_in_table) = (String::new(), false);
@@ -152,7 +152,7 @@ A [*claim*](../operations/monitoring.md#claims-and-their-evidence) is a statemen
 ";
 
 #[test]
-fn the_page_of_metrics_is_current() {
+fn metrics_reference_is_current() {
     let mut body = format!("{METRICS}{}", table_head(&["name", "kind", "meaning"]));
     body.extend(metrics::ALL.iter().map(|&(name, kind, help)| row(&[&format!("`{name}`"), kind, help])));
     assert_page("metrics", "Metrics", "`node/clinic/src/metrics.rs`", &body);
@@ -190,9 +190,9 @@ fn with_remedy([what, remedy]: [String; 2]) -> String {
 }
 
 #[test]
-fn the_page_of_checks_is_current() {
+fn checks_reference_is_current() {
     let (languages, mut checks) = ([Lang::En, Lang::PtBr], BTreeMap::<String, String>::new());
-    for kind in table().filter(|kind| kind.check != "D38 {key}") {
+    for kind in all_finding_kinds().filter(|kind| kind.check != "D38 {key}") {
         *checks.entry(kind.check.split(' ').next().unwrap().to_owned()).or_default() += &row_of_kind(kind);
     }
     let mut add = |id: &str, case: &str, severity: &str, [en, pt]: [String; 2]| {
@@ -230,7 +230,7 @@ An alert fires once its condition has held for the time in the column *after*.
 ";
 
 #[test]
-fn the_page_of_alerts_is_current() {
+fn alerts_reference_is_current() {
     let mut rows = BTreeSet::new();
     for rule in read("deploy/prometheus/rules.yml").split("- alert: ").skip(1) {
         let of = |key: &str| rule.split_once(key).and_then(|(_, rest)| rest.lines().next());

@@ -19,7 +19,7 @@ const ALL_TOOLS: &str = "PLANTAO_ALL_TOOLS";
 #[track_caller]
 pub fn skip(why: &str) {
     assert!(std::env::var_os(ALL_TOOLS).is_none(), "no check may be left out here, but {why}; run `.ci/run tools`");
-    announce(why);
+    print_skip(why);
 }
 
 /// Whether all these programs, separated by spaces, are on `PATH`. Otherwise it calls [`skip`].
@@ -28,19 +28,19 @@ pub fn has_tools(programs: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let is_missing = |program: &&str| !std::env::split_paths(&path).any(|folder| folder.join(program).is_file());
     let missing: Vec<&str> = programs.split(' ').filter(is_missing).collect();
-    has(&missing.join(", "), missing.is_empty())
+    require(&missing.join(", "), missing.is_empty())
 }
 
 /// Whether Python can import these modules, separated by commas. Otherwise it calls [`skip`].
 #[track_caller]
 pub fn has_python(modules: &str) -> bool {
     let imported = Command::new("python3").args(["-c", &format!("import {modules}")]).output();
-    has(&format!("python3 with {modules}"), imported.is_ok_and(|output| output.status.success()))
+    require(&format!("python3 with {modules}"), imported.is_ok_and(|output| output.status.success()))
 }
 
-/// Returns `is_there`, and calls [`skip`] if it is false.
+/// Returns `is_already_stored`, and calls [`skip`] if it is false.
 #[track_caller]
-pub fn has(what: &str, is_there: bool) -> bool {
+pub fn require(what: &str, is_there: bool) -> bool {
     if !is_there {
         skip(&format!("it needs {what}"));
     }
@@ -48,7 +48,7 @@ pub fn has(what: &str, is_there: bool) -> bool {
 }
 
 #[track_caller]
-fn announce(why: &str) {
+fn print_skip(why: &str) {
     let (test, why) = (std::thread::current(), why.trim().replace('\n', "; "));
     let line = format!("left out: {}: {why} ({})\n", test.name().unwrap_or("a test"), Location::caller());
     std::io::stderr().write_all(line.as_bytes()).expect("a test has a standard error");
@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_tool_is_named_past_the_capture_and_fails_in_ci() {
+    fn missing_tool_prints_a_skip_line_and_fails_in_ci() {
         let mut test = Command::new(std::env::current_exe().unwrap());
         let output = test.arg("the_shell_is_found").env_clear().output().unwrap();
         let said = String::from_utf8(output.stderr).unwrap();

@@ -70,11 +70,11 @@ targets! {
 }
 
 /// The target with this name.
-pub fn target(name: &str) -> Option<&'static Target> {
+pub fn find_target(name: &str) -> Option<&'static Target> {
     TARGETS.iter().find(|target| target.name == name)
 }
 
 /// Returns the directory of a target's stored corpus, which has one file for each input.
-pub fn corpus(name: &str) -> PathBuf {
+pub fn corpus_directory(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus").join(name)
 }

@@ -42,7 +42,7 @@ impl JsonSchema {
                 }
                 name = Some(title);
             } else if let Some(section) = name.as_ref().and_then(|name| sections.get_mut(name)) {
-                section.line(line);
+                section.parse_line(line);
             }
         }
         Self { sections, shared }
@@ -60,21 +60,21 @@ impl JsonSchema {
 
     /// Every name of a key.
     #[must_use]
-    pub fn names(&self) -> BTreeSet<&str> {
+    pub fn key_names(&self) -> BTreeSet<&str> {
         let paths = self.sections.values().flat_map(|section| section.keys.keys());
         paths.filter_map(|path| path.trim_end_matches("[]").rsplit('.').next()).collect()
     }
 
     /// The path of every key of a kind, including those inside shared shapes.
     #[must_use]
-    pub fn paths(&self, kind: &str) -> BTreeSet<String> {
+    pub fn key_paths(&self, kind: &str) -> BTreeSet<String> {
         let mut paths = BTreeSet::new();
         for (path, types) in self.sections.get(kind).into_iter().flat_map(|section| &section.keys) {
             paths.insert(path.trim_end_matches("[]").to_owned());
             for name in types {
                 let (shape, list) = name.strip_prefix("list of ").map_or((name.as_str(), ""), |shape| (shape, "[]"));
                 if self.shared.contains(shape) {
-                    paths.extend(self.paths(shape).iter().map(|below| format!("{path}{list}.{below}")));
+                    paths.extend(self.key_paths(shape).iter().map(|below| format!("{path}{list}.{below}")));
                 }
             }
         }
@@ -94,12 +94,12 @@ impl JsonSchema {
         if document.remove("schema_version") != Some(1.into()) {
             violations.push(format!("{kind}: schema_version is not 1"));
         }
-        plural(section, &mut document);
-        self.object(section, "", &document, &kind, &mut violations);
+        wrap_jsonl_line(section, &mut document);
+        self.check_object(section, "", &document, &kind, &mut violations);
         violations
     }
 
-    fn object(
+    fn check_object(
         &self,
         section: &Section,
         path: &str,
@@ -109,7 +109,7 @@ impl JsonSchema {
     ) {
         for (key, value) in object {
             let below = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
-            self.value(section, &below, value, &format!("{at}.{key}"), violations);
+            self.check_value(section, &below, value, &format!("{at}.{key}"), violations);
         }
         for (key, types) in section.children(path) {
             if !object.contains_key(key) && !types.iter().any(|one| one == "absent") {
@@ -118,27 +118,27 @@ impl JsonSchema {
         }
     }
 
-    fn value(&self, section: &Section, path: &str, value: &Value, at: &str, violations: &mut Vec<String>) {
+    fn check_value(&self, section: &Section, path: &str, value: &Value, at: &str, violations: &mut Vec<String>) {
         let Some(types) = section.keys.get(path) else {
             violations.push(format!("{at} is not described"));
             return;
         };
-        if !types.iter().any(|one| self.is(one, value)) {
+        if !types.iter().any(|one| self.has_type(one, value)) {
             violations.push(format!("{at} is not {}", types.join(" or ")));
             return;
         }
         match value {
-            Value::Object(object) => match types.iter().find_map(|one| self.shape(one)) {
-                Some(shape) => self.object(shape, "", object, at, violations),
-                None => self.object(section, path, object, at, violations),
+            Value::Object(object) => match types.iter().find_map(|one| self.shared_shape(one)) {
+                Some(shape) => self.check_object(shape, "", object, at, violations),
+                None => self.check_object(section, path, object, at, violations),
             },
             Value::Array(elements) if types.iter().any(|one| one == "list") => {
                 let path = format!("{path}[]");
                 for element in elements {
                     if section.keys.contains_key(&path) {
-                        self.value(section, &path, element, at, violations);
+                        self.check_value(section, &path, element, at, violations);
                     } else if let Value::Object(object) = element {
-                        self.object(section, &path, object, at, violations);
+                        self.check_object(section, &path, object, at, violations);
                     } else {
                         violations.push(format!("{at} has an element that is no object"));
                     }
@@ -148,11 +148,11 @@ impl JsonSchema {
         }
     }
 
-    fn shape(&self, name: &str) -> Option<&Section> {
+    fn shared_shape(&self, name: &str) -> Option<&Section> {
         self.shared.contains(name).then(|| &self.sections[name])
     }
 
-    fn is(&self, kind: &str, value: &Value) -> bool {
+    fn has_type(&self, kind: &str, value: &Value) -> bool {
         let hex = |text: &str| text.bytes().all(|c| c.is_ascii_digit() || (b'a'..=b'f').contains(&c));
         let text = |matches_kind: &dyn Fn(&str) -> bool| value.as_str().is_some_and(matches_kind);
         match kind {
@@ -176,7 +176,7 @@ impl JsonSchema {
                 form == "0000-00-00T00:00:00.000Z"
             }),
             kind => match kind.strip_prefix("list of ") {
-                Some(kind) => value.as_array().is_some_and(|all| all.iter().all(|one| self.is(kind, one))),
+                Some(kind) => value.as_array().is_some_and(|all| all.iter().all(|one| self.has_type(kind, one))),
                 None => {
                     assert!(self.shared.contains(kind), "tests/json/schema.txt: {kind} is no type");
                     value.is_object()
@@ -187,7 +187,7 @@ impl JsonSchema {
 }
 
 impl Section {
-    fn line(&mut self, line: &str) {
+    fn parse_line(&mut self, line: &str) {
         if let Some(row) = line.strip_prefix("  ") {
             let cells: Vec<&str> = row.split(" | ").collect();
             assert!(cells.len() == 3 && !cells[2].is_empty(), "tests/json/schema.txt: {line}");
@@ -210,7 +210,7 @@ impl Section {
 }
 
 /// Converts a line of `jsonl` to the equivalent document with a one-element list.
-fn plural(section: &Section, document: &mut Map<String, Value>) {
+fn wrap_jsonl_line(section: &Section, document: &mut Map<String, Value>) {
     let unknown = document.keys().find(|key| !section.keys.contains_key(*key)).cloned();
     let Some(singular) = unknown else { return };
     let plural = match singular.strip_suffix('y') {

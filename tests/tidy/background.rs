@@ -25,20 +25,20 @@ const SHORT_LIVED_SPAWNS: &[(&str, &str)] = &[
 ];
 
 /// Calls of `tokio::spawn` and `work::spawn` in `code`, without those of its tests.
-fn spawns(code: &str) -> usize {
+fn count_spawns(code: &str) -> usize {
     let code = code.split("mod tests {").next().unwrap_or_default();
     code.matches("tokio::spawn(").chain(code.matches("work::spawn(")).count()
 }
 
 #[test]
 fn every_long_lived_task_has_a_name_and_restart_policy() {
-    assert_eq!(spawns("tokio::spawn(a); work::spawn(b);\nmod tests { tokio::spawn(c); }"), 2);
+    assert_eq!(count_spawns("tokio::spawn(a); work::spawn(b);\nmod tests { tokio::spawn(c); }"), 2);
     let mut unused: BTreeMap<&str, &str> = SHORT_LIVED_SPAWNS.iter().copied().collect();
     let mut found = Vec::new();
     for (path, code) in sources() {
         // `node/local` runs clusters for tests and the demo, and is not part of a node.
         let of_node = path.starts_with("node/") && !path.contains("tests") && !path.starts_with("node/local/");
-        if !of_node || spawns(&code) == 0 {
+        if !of_node || count_spawns(&code) == 0 {
             continue;
         }
         match SHORT_LIVED_SPAWNS.iter().find(|(place, _)| path.starts_with(place) || path.ends_with(place)) {

@@ -14,7 +14,7 @@ step_three() { act three; }
 "#;
 
 #[test]
-fn the_release_gate_goes_on_after_a_failure_and_resumes_on_the_same_tree_only() {
+fn release_gate_continues_after_a_failure_and_resumes_only_on_the_same_tree() {
     if !plantao_test_needs::has_tools("git awk") {
         return;
     }

@@ -21,7 +21,7 @@ fn pages(folder: &str) -> BTreeMap<String, String> {
 }
 
 /// The words of `text` that are not code.
-fn prose(text: &str) -> Vec<String> {
+fn prose_words(text: &str) -> Vec<String> {
     let text = outside_fences(text);
     let parts = text.lines().flat_map(|line| line.split('`').step_by(2));
     let words = parts.flat_map(str::split_whitespace).filter(|word| word.chars().any(char::is_alphabetic));
@@ -36,14 +36,14 @@ fn every_page_is_in_a_table_of_contents() {
     for index in CONTENTS.into_iter().chain(["reference/alerts.md"]) {
         let links = pages[index].split("](").skip(1).filter_map(|rest| rest.split([')', '#']).next());
         let may_list = |path: &String| CONTENTS.contains(&index) || path.contains("/Plantao");
-        listed.extend(links.map(|link| resolve(index, link)).filter(may_list));
+        listed.extend(links.map(|link| resolve_link(index, link)).filter(may_list));
     }
     let missing: Vec<String> = pages.into_keys().filter(|path| !listed.contains(path)).collect();
     assert_none("add these pages to docs/SUMMARY.md, docs/SUMARIO.md or docs/internals.md", &missing);
 }
 
 /// The path that `link` leads to from the page at `path`.
-fn resolve(path: &str, link: &str) -> String {
+fn resolve_link(path: &str, link: &str) -> String {
     let mut parts: Vec<&str> = path.split('/').collect();
     parts.pop();
     for part in link.split('/') {
@@ -57,7 +57,7 @@ fn resolve(path: &str, link: &str) -> String {
 }
 
 /// The commands that a page tells its reader to type, without the choice of a language.
-fn commands(page: &str) -> Vec<String> {
+fn shell_commands(page: &str) -> Vec<String> {
     let command = |line: &str| {
         let (prompt, command) = line.trim_start().split_once(' ')?;
         let machine = prompt.strip_suffix(['$', '#'])?;
@@ -73,8 +73,8 @@ fn translation<'a>(page: &'a str, link: &str) -> Option<&'a str> {
 }
 
 #[test]
-fn every_page_for_operators_has_a_twin_with_the_same_commands() {
-    assert_eq!(commands("# Title\n$ a --lang en  # why\ncentro# b\nsaid"), ["a", "b"]);
+fn every_operator_page_has_a_translation_with_the_same_commands() {
+    assert_eq!(shell_commands("# Title\n$ a --lang en  # why\ncentro# b\nsaid"), ["a", "b"]);
     let mut pages = pages("docs/");
     // The pages of the alerts are in two folders, which `deploy.rs` compares.
     pages.retain(|name, _| matches!(name.rsplit_once('/'), Some(("operations" | "operacao", _))));
@@ -83,11 +83,11 @@ fn every_page_for_operators_has_a_twin_with_the_same_commands() {
     for (name, page) in &pages {
         let (there, back) =
             if name.starts_with("operations/") { (TO_PORTUGUESE, TO_ENGLISH) } else { (TO_ENGLISH, TO_PORTUGUESE) };
-        let other = translation(page, there).and_then(|link| pages.get(&resolve(name, link)));
+        let other = translation(page, there).and_then(|link| pages.get(&resolve_link(name, link)));
         let other = other.filter(|other| translation(other, back) == Some(&format!("../{name}")));
         match other {
             None => found.push(format!("{name}: the line below the title links no twin that links back")),
-            Some(other) if commands(other) != commands(page) => {
+            Some(other) if shell_commands(other) != shell_commands(page) => {
                 found.push(format!("{name}: other commands than its twin"))
             }
             Some(_) => {}
@@ -97,13 +97,13 @@ fn every_page_for_operators_has_a_twin_with_the_same_commands() {
 }
 
 #[test]
-fn no_page_changes_its_language() {
+fn no_manual_page_mixes_languages() {
     const ENGLISH: &[&str] = &["the", "and", "that", "with", "is", "of", "you"];
     const PORTUGUESE: &[&str] = &["que", "não", "uma", "para", "com", "você", "é"];
-    assert_eq!(prose("One `a b` two | -- |\n```\nthree\n```"), ["one", "two"]);
+    assert_eq!(prose_words("One `a b` two | -- |\n```\nthree\n```"), ["one", "two"]);
     // Labels and messages may be quoted in the other language. A whole sentence has more than two of its function words.
     let speaks =
-        |words: &[&str], line: &str| prose(line).iter().filter(|word| words.contains(&word.as_str())).count() > 2;
+        |words: &[&str], line: &str| prose_words(line).iter().filter(|word| words.contains(&word.as_str())).count() > 2;
     assert!(speaks(ENGLISH, "The node is the leader.") && !speaks(PORTUGUESE, "The page says *não é*."));
     let mut found = Vec::new();
     for (path, page) in pages("docs/").into_iter().filter(|(path, _)| !REFERENCES.contains(&&*format!("docs/{path}"))) {
@@ -150,7 +150,7 @@ fn every_test_that_a_clinical_hazard_names_exists() {
 
 /// The content security policy of `/ajuda` forbids scripts and style elements, and a printable file can load no other file.
 #[test]
-fn every_diagram_stands_alone_and_is_shown() {
+fn every_diagram_is_self_contained_and_used_by_a_page() {
     let pages = pages("docs/");
     for (path, svg) in texts().into_iter().filter(|(path, _)| path.starts_with("docs/diagrams/")) {
         assert!(svg.contains("xmlns=\"http://www.w3.org/2000/svg\""), "{path} is no SVG image");

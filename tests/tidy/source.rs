@@ -16,7 +16,7 @@ fn has_word(code: &str, word: &str) -> bool {
 }
 
 /// Whether `code` reaches into the crate `name`: by a path, or by `use name as …`.
-fn names_crate(code: &str, name: &str) -> bool {
+fn uses_crate(code: &str, name: &str) -> bool {
     has_word(code, &format!("{name}::"))
         || code.contains(&format!("{name}::"))
             && code.match_indices(&format!("{name}::")).any(|(at, _)| at == 0 || !is_word(code.as_bytes()[at - 1]))
@@ -27,13 +27,13 @@ fn names_crate(code: &str, name: &str) -> bool {
 fn code_of_strips_comments_and_strings() {
     let text = "use sled::Db; // sled::a\n/* fjall:: /* x */ */ let a = \"rustls::\\\"b\"; r#\"tokio::\"#; '\"'; b'\\n'; x::<'a>";
     let code = code_of(text);
-    assert!(names_crate(&code, "sled"), "{code}");
+    assert!(uses_crate(&code, "sled"), "{code}");
     for gone in ["sled::a", "fjall", "rustls", "tokio"] {
         assert!(!code.contains(gone), "{gone}: {code}");
     }
     assert!(code.contains("x::<'a>"), "{code}");
-    assert!(!names_crate("unsled::Db", "sled") && !names_crate("use sledge;", "sled"));
-    assert!(names_crate("use sled;", "sled") && names_crate("(openraft::Raft", "openraft"));
+    assert!(!uses_crate("unsled::Db", "sled") && !uses_crate("use sledge;", "sled"));
+    assert!(uses_crate("use sled;", "sled") && uses_crate("(openraft::Raft", "openraft"));
 }
 
 /// Each third-party crate, with the only places that may name it, as path prefixes (`/name/` matches anywhere in the path).
@@ -84,7 +84,7 @@ fn third_party_crates_are_used_only_where_allowed() {
                 true => path.contains(*owner),
                 false => path.starts_with(owner),
             });
-            if !owned && names_crate(&code, name) {
+            if !owned && uses_crate(&code, name) {
                 found.push(format!("{path} names {name}"));
             }
         }
@@ -102,15 +102,15 @@ const NAME_BOTH: &[&str] = &[
 ];
 
 #[test]
-fn only_services_and_convert_files_name_both_the_wire_and_the_rules() {
+fn only_services_and_converters_use_both_proto_and_rules_types() {
     let both: BTreeSet<String> = sources()
         .into_iter()
         .filter(|(path, _)| path.starts_with("node/") || path.starts_with("lib/") || path.starts_with("cli/"))
         .filter(|(path, _)| !path.contains("convert") && !path.ends_with("service.rs"))
         .filter(|(path, _)| !path.contains("/tests") && !path.ends_with("_tests.rs"))
         .filter(|(_, code)| {
-            names_crate(&code.replace("plantao_proto::refusal", "").replace("plantao_proto::fhir", ""), "plantao_proto")
-                && names_crate(code, "plantao_node_rules")
+            uses_crate(&code.replace("plantao_proto::refusal", "").replace("plantao_proto::fhir", ""), "plantao_proto")
+                && uses_crate(code, "plantao_node_rules")
         })
         .map(|(path, _)| path)
         .collect();
@@ -119,7 +119,7 @@ fn only_services_and_convert_files_name_both_the_wire_and_the_rules() {
 }
 
 #[test]
-fn the_rules_are_pure() {
+fn rules_crate_uses_no_io_clock_or_randomness() {
     let foreign = [
         "SystemTime",
         "Instant",
@@ -148,7 +148,7 @@ fn the_rules_are_pure() {
 
 /// Each block of the page begins with the file that it is from; a line `// …` stands for what is left out.
 #[test]
-fn add_a_command_shows_the_code_as_it_is() {
+fn add_a_command_guide_quotes_the_current_code() {
     let page = std::fs::read_to_string(root().join("docs/contributing.md")).unwrap();
     let blocks: Vec<&str> = page.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
     assert!(!blocks.is_empty(), "the page has no example");
@@ -192,7 +192,7 @@ fn code_has_no_unfinished_markers() {
 
 /// An ignored test must name the gate that runs it, and only `tests/it` may have ignored tests.
 #[test]
-fn a_gate_runs_every_test_that_cargo_leaves_out() {
+fn every_ignored_test_names_the_ci_gate_that_runs_it() {
     let marks = ["tier long", "step computer-backups", "step upgrade"].map(|gate| format!(" = \"{gate}\"]"));
     let mut found = Vec::new();
     for (path, text) in texts().into_iter().filter(|(path, _)| path.ends_with(".rs")) {
@@ -242,7 +242,7 @@ fn anchor(heading: &str) -> String {
 }
 
 #[test]
-fn links_of_the_documents_lead_somewhere() {
+fn documentation_links_resolve() {
     assert_eq!(anchor("PLT-1204: the slot is taken"), "plt-1204-the-slot-is-taken");
     let pages: BTreeMap<String, String> = texts()
         .into_iter()

@@ -22,7 +22,7 @@ fn passages(path: &str, text: &str) -> Vec<String> {
         // Ids, keys and selectors are names in the code.
         Some("ftl") => {
             let sentence =
-                |line: &str| without(line.split_once(" = ").map_or(line, |(_, sentence)| sentence), "[", "]");
+                |line: &str| without_spans(line.split_once(" = ").map_or(line, |(_, sentence)| sentence), "[", "]");
             lines_except(text, "#")
                 .iter()
                 .filter(|line| !line.ends_with(['=', '>']))
@@ -32,7 +32,7 @@ fn passages(path: &str, text: &str) -> Vec<String> {
         Some("md") if is_manual => outside_fences(text).lines().map(str::to_owned).collect(),
         Some("txt") if is_product => lines_except(text, "#"),
         Some("html" | "svg") if is_product || is_manual => {
-            without(&without(text, "{", "}"), "<", ">").lines().map(str::to_owned).collect()
+            without_spans(&without_spans(text, "{", "}"), "<", ">").lines().map(str::to_owned).collect()
         }
         Some("rs") if is_product => {
             let strings = strings_of(text.split("mod tests {").next().unwrap());
@@ -44,7 +44,7 @@ fn passages(path: &str, text: &str) -> Vec<String> {
 }
 
 /// `text` with a comma in place of each part from `open` to `close`.
-fn without(mut text: &str, open: &str, close: &str) -> String {
+fn without_spans(mut text: &str, open: &str, close: &str) -> String {
     let mut kept = String::new();
     while let Some((before, rest)) = text.split_once(open)
         && let Some((_, after)) = rest.split_once(close)
@@ -57,12 +57,12 @@ fn without(mut text: &str, open: &str, close: &str) -> String {
 
 /// Returns the passage in lower case, without code, placeholders and link targets.
 fn prose(passage: &str) -> String {
-    let text = without(&without(&without(passage, "`", "`"), "{", "}"), "](", ")");
+    let text = without_spans(&without_spans(&without_spans(passage, "`", "`"), "{", "}"), "](", ")");
     Vec::from_iter(text.replace("\\n", " ").replace('\\', " ").split_whitespace()).join(" ").to_lowercase()
 }
 
 /// Whether `prose` contains `phrase`. A match inside a longer word, a flag, a path or a setting does not count.
-fn has(prose: &str, phrase: &str) -> bool {
+fn contains_phrase(prose: &str, phrase: &str) -> bool {
     let joins = |c: char| c.is_alphanumeric() || "-_/=".contains(c);
     prose.contains(phrase)
         && prose.match_indices(phrase).any(|(at, _)| {
@@ -72,8 +72,9 @@ fn has(prose: &str, phrase: &str) -> bool {
 }
 
 #[test]
-fn only_prose_counts() {
-    let finds = |path: &str, text: &str| passages(path, text).iter().any(|passage| has(&prose(passage), "door"));
+fn term_check_ignores_code_placeholders_and_links() {
+    let finds =
+        |path: &str, text: &str| passages(path, text).iter().any(|passage| contains_phrase(&prose(passage), "door"));
     assert!(finds("docs/a.md", "Open the Door.") && finds("cli/src/a.rs", "f(\"open the \\\n door\")"));
     assert!(
         finds("web/templates/a.html", "<p>door</p>") && !finds("web/templates/a.html", "<p id=\"door\">{{ door }}")
@@ -83,7 +84,7 @@ fn only_prose_counts() {
 }
 
 #[test]
-fn one_concept_has_one_word() {
+fn user_facing_text_uses_no_banned_synonym() {
     let texts = texts();
     let mut former = Vec::new();
     for row in texts["lib/messages/terms.md"].lines().filter(|line| line.starts_with("| ")).skip(1) {
@@ -100,7 +101,7 @@ fn one_concept_has_one_word() {
                 Some('²') => FOR_OPERATORS.iter().any(|start| path.starts_with(start)),
                 _ => true,
             };
-            if applies && has(&all, word.trim_end_matches(['¹', '²'])) {
+            if applies && contains_phrase(&all, word.trim_end_matches(['¹', '²'])) {
                 found.push(format!("{path}: “{word}”: say “{term}”"));
             }
         }

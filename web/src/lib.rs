@@ -48,7 +48,7 @@ struct App {
     cluster_view: watch::Receiver<cluster::view::ClusterView>,
     unlocked_sessions: server::unlocked::UnlockedSessions,
     gateway: gateway::Gateway,
-    address: cluster::own_address::OwnAddress,
+    address: cluster::own_address::AddressChecker,
     fhir: fhir::AccessControl,
     attempts: server::middleware::PasswordAttempts,
     agenda_permits: Semaphore,
@@ -77,7 +77,7 @@ impl App {
         Arc::new(Self {
             unlocked_sessions: server::unlocked::UnlockedSessions::new(options.idle_timeout()),
             gateway: gateway::Gateway::default(),
-            address: cluster::own_address::OwnAddress::new(&options, root_pem.as_deref()),
+            address: cluster::own_address::AddressChecker::new(&options, root_pem.as_deref()),
             fhir: fhir::AccessControl::default(),
             attempts: server::middleware::PasswordAttempts::default(),
             agenda_permits: Semaphore::new(AGENDAS_AT_ONCE),
@@ -101,9 +101,9 @@ impl App {
 
 /// Runs `plantao-web` until a signal ends it.
 /// The program passes [`embed_manual!`], so that an edit of the manual does not recompile this library.
-pub fn main(manual: plantao_manual::Embedded) -> ExitCode {
-    plantao_net::system::process::program::forbid_dumps();
-    help::set_files(manual);
+pub fn main(manual: plantao_manual::EmbeddedFiles) -> ExitCode {
+    plantao_net::system::process::program::disable_core_dumps();
+    help::set_manual_files(manual);
     let options = server::options::Options::parse();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     match runtime.map_err(Into::into).and_then(|runtime| runtime.block_on(serve(options))) {
@@ -125,11 +125,11 @@ async fn serve(options: server::options::Options) -> anyhow::Result<()> {
     let options = Arc::new(options);
     let lock = lock::ServerLock::new(Arc::clone(&options));
     // The certificate needs the cluster time, which the monitor learns. A locked server cannot ask, and uses the saved time.
-    let started = if lock.is_locked() { None } else { Some(cluster::monitor::Monitor::start(&options).await?) };
+    let started = if lock.is_locked() { None } else { Some(cluster::monitor::ClusterMonitor::start(&options).await?) };
     if started.is_none() {
         cluster::saved_time::load_while_locked(&options);
     }
-    let certificate = server::listener::Certificate::open(&options)?;
+    let certificate = server::listener::ListenerCertificate::open(&options)?;
     let (http_listener, https_listener) =
         (server::listener::bind(options.http).await?, server::listener::bind(options.https).await?);
     log(format_args!("ready http={} https={}", options.http, options.https));
@@ -149,7 +149,7 @@ async fn serve(options: server::options::Options) -> anyhow::Result<()> {
 /// Runs the web app until an operator orders a restart, then replaces this process with the installed program.
 /// `started` is `None` on a locked server, where the monitor can start only after the key has appeared.
 async fn run_app(
-    started: Option<(cluster::monitor::Monitor, watch::Receiver<cluster::view::ClusterView>)>,
+    started: Option<(cluster::monitor::ClusterMonitor, watch::Receiver<cluster::view::ClusterView>)>,
     options: &Arc<server::options::Options>,
     lock: &Arc<lock::ServerLock>,
     root_pem: Option<String>,
@@ -158,7 +158,7 @@ async fn run_app(
         Some(started) => started,
         None => {
             lock.wait_for_key().await;
-            cluster::monitor::Monitor::start(options).await?
+            cluster::monitor::ClusterMonitor::start(options).await?
         }
     };
     let app = App::new(Arc::clone(options), cluster_view, root_pem);
@@ -172,7 +172,7 @@ async fn run_app(
 }
 
 /// Runs all tasks that need the web app's private key. Never returns.
-async fn run_tasks(app: &Arc<App>, monitor: cluster::monitor::Monitor, lock: &Arc<lock::ServerLock>) {
+async fn run_tasks(app: &Arc<App>, monitor: cluster::monitor::ClusterMonitor, lock: &Arc<lock::ServerLock>) {
     /// Discards all import jobs when dropped, so that no upload remains when the process ends.
     struct DiscardImportsOnDrop<'a>(&'a import_jobs::ImportJobs);
     impl Drop for DiscardImportsOnDrop<'_> {
@@ -181,23 +181,23 @@ async fn run_tasks(app: &Arc<App>, monitor: cluster::monitor::Monitor, lock: &Ar
         }
     }
     let imports = DiscardImportsOnDrop(&app.imports);
-    let http_router = routes::http(app, lock);
-    let https_router = routes::https(app, lock);
+    let http_router = routes::http_routes(app, lock);
+    let https_router = routes::https_routes(app, lock);
     tokio::join!(
         lock.install_routers(app.cluster_view.clone(), http_router, https_router),
-        cluster::other_web_app::follow(monitor.cluster_view(), &app.options),
+        cluster::other_web_app::track_other_web_app(monitor.cluster_view(), &app.options),
         monitor.run(),
-        imports.0.sweep(),
-        restic::announce(app),
+        imports.0.drop_idle_jobs(),
+        restic::announce_address(app),
         routes::gateway_listener::run(app),
-        app.address.follow(app),
+        app.address.check_and_report(app),
     );
 }
 
 /// Writes a line to the log. Requests are never logged, because their URLs contain names and invitation tokens.
 fn log(line: std::fmt::Arguments<'_>) {
     use std::io::Write as _;
-    recent_log::push(&format!(
+    recent_log::push_lines(&format!(
         "{} {line}",
         plantao_net::time::format_rfc3339(common::time::now_ms()).unwrap_or_default()
     ));

@@ -28,18 +28,18 @@ const GROUP_ENTRIES: usize = 16;
 
 fn main() -> anyhow::Result<()> {
     let directory = tempfile::tempdir()?;
-    let log = visits::log();
-    let store = open(directory.path())?;
+    let log = visits::build_visit_log();
+    let store = open_state_store(directory.path())?;
     apply_log(&*store, &log)?;
     println!("{} {}", log.len(), data_encoding::HEXLOWER.encode(&store.meta().content));
     Ok(())
 }
 
-fn open(directory: &Path) -> anyhow::Result<Arc<dyn StateStore>> {
-    let levels = Arc::new(FormatLevels::unmarked(LEVEL_NEWEST));
+fn open_state_store(directory: &Path) -> anyhow::Result<Arc<dyn StateStore>> {
+    let levels = Arc::new(FormatLevels::without_directory(LEVEL_NEWEST));
     levels.mark_reached(LEVEL_NEWEST)?;
     let seal = StorageCipher::new(StorageKey::generate(&SystemEntropy), CLUSTER, NODE, &SystemEntropy);
-    let seal = Arc::new(seal.with_levels(levels));
+    let seal = Arc::new(seal.with_format_levels(levels));
     let owner = StateOwner { cluster: CLUSTER, incarnation: 1, node: NODE };
     let snapshots = SnapshotStore::open(&directory.join("snapshots"), seal.clone())?;
     let options = open_state::StateOptions {
@@ -62,7 +62,7 @@ fn apply_log(store: &dyn StateStore, log: &[Vec<u8>]) -> anyhow::Result<()> {
             at.index += 1;
             let done = plantao_node_rules::apply(&rows, at, &codec::decode_envelope(entry)?)?;
             ensure!(matches!(done.outcome, Outcome::Confirmed { changed: true, .. }), "{at:?}: {:?}", done.outcome);
-            chain = digest::chain(&chain, at, entry, &codec::encode_outcome(&done.outcome));
+            chain = digest::extend_chain(&chain, at, entry, &codec::encode_outcome(&done.outcome));
             rows.write(done.changes);
         }
         let applied = EntryId { term: at.term, node: NODE.0, index: at.index };

@@ -26,7 +26,7 @@ const START_MS: i64 = 1_800_000_000_000;
 const ENTRY_EVERY_MS: i64 = 200;
 const SLOT_MS: i64 = 30 * 60 * 1_000;
 
-pub(crate) fn log() -> Vec<Vec<u8>> {
+pub(crate) fn build_visit_log() -> Vec<Vec<u8>> {
     let mut log = LogBuilder::default();
     log.create_cluster();
     let columns = [(); COLUMNS].map(|()| log.register_column());
@@ -34,7 +34,8 @@ pub(crate) fn log() -> Vec<Vec<u8>> {
     for (round, patients) in (0..).zip(patients.chunks(COLUMNS).cycle().take(VISITS / COLUMNS)) {
         let [start, end] = [round, round + 1].map(|nth| ClusterTime::saturating_from_millis(START_MS + nth * SLOT_MS));
         let mut visits = Vec::from_iter(columns.into_iter().zip(patients).map(|((practitioner, room), patient)| {
-            log.visit(*patient, Slot { unit: UNIT, practitioner, room, interval: Interval { start, end } }).into_iter()
+            log.visit_commands(*patient, Slot { unit: UNIT, practitioner, room, interval: Interval { start, end } })
+                .into_iter()
         }));
         while let Some(steps) = visits.iter_mut().map(Iterator::next).collect::<Option<Vec<_>>>() {
             steps.into_iter().for_each(|(role, command)| log.append(role, command));
@@ -59,8 +60,8 @@ impl LogBuilder {
             name: "clinica".into(),
             recovery_slot: fake_ciphertext(32),
             epoch_key: fake_ciphertext(32),
-            search_key: self.key(),
-            tag_key: self.key(),
+            search_key: self.next_wrapped_key(),
+            tag_key: self.next_wrapped_key(),
             first_node: NodeDescription { name, site, country, medium, peer_address, keyed: true, voter: true },
             level: Some(LEVEL_NEWEST),
         });
@@ -68,14 +69,14 @@ impl LogBuilder {
         let unit = Command::RegisterUnit(RegisterUnit {
             unit: UNIT,
             slug: "centro".into(),
-            key: self.key(),
+            key: self.next_wrapped_key(),
             content: fake_ciphertext(256),
         });
         self.append(Role::Manager, unit);
     }
 
     fn register_column(&mut self) -> (PractitionerId, RoomId) {
-        let (practitioner, room) = (PractitionerId::from_bytes(self.id()), RoomId::from_bytes(self.id()));
+        let (practitioner, room) = (PractitionerId::from_bytes(self.next_id()), RoomId::from_bytes(self.next_id()));
         self.append(
             Role::Manager,
             Command::RegisterPractitioner(RegisterPractitioner {
@@ -92,8 +93,8 @@ impl LogBuilder {
     }
 
     fn register_patient(&mut self) -> PatientId {
-        let patient = PatientId::from_bytes(self.id());
-        let key = self.key();
+        let patient = PatientId::from_bytes(self.next_id());
+        let key = self.next_wrapped_key();
         let tokens = vec![Tag(base::digest::of_bytes(patient.as_bytes()))];
         self.append(
             Role::Reception,
@@ -109,8 +110,8 @@ impl LogBuilder {
     }
 
     /// Returns the commands of one visit: booking, arrival, chart reads, a note, and closing.
-    fn visit(&mut self, patient: PatientId, slot: Slot) -> [(Role, Command); 5] {
-        let (appointment, record) = (AppointmentId::from_bytes(self.id()), RecordId::from_bytes(self.id()));
+    fn visit_commands(&mut self, patient: PatientId, slot: Slot) -> [(Role, Command); 5] {
+        let (appointment, record) = (AppointmentId::from_bytes(self.next_id()), RecordId::from_bytes(self.next_id()));
         let change = |seen_version, state| {
             Command::ChangeAppointmentState(ChangeAppointmentState {
                 appointment,
@@ -119,7 +120,7 @@ impl LogBuilder {
                 reason: Sealed::default(),
             })
         };
-        let reads = [(); READS_OF_VISIT].map(|()| self.read(patient)).into();
+        let reads = [(); READS_OF_VISIT].map(|()| self.read_note(patient)).into();
         let kind = "Observation".into();
         let authored_at = self.now();
         let overlap = Overlap::Refuse;
@@ -152,17 +153,17 @@ impl LogBuilder {
         ]
     }
 
-    fn read(&mut self, patient: PatientId) -> ReadNote {
+    fn read_note(&mut self, patient: PatientId) -> ReadNote {
         self.reads += 1;
         let actor = actor(Role::Clinician);
         let at = self.now();
-        let object = Object::Record(RecordId::from_bytes(self.id()));
+        let object = Object::Record(RecordId::from_bytes(self.next_id()));
         ReadNote { sequence: self.reads, actor, at, object, patient: Some(patient), allowed: true, version: Some(1) }
     }
 
     fn append(&mut self, role: Role, command: Command) {
         let envelope = Envelope {
-            request_id: RequestId::from_bytes(self.id()),
+            request_id: RequestId::from_bytes(self.next_id()),
             content_tag: Tag::default(),
             actor: actor(role),
             via: NODE,
@@ -178,14 +179,14 @@ impl LogBuilder {
     }
 
     /// Returns an id in the client library's layout: a timestamp, then pseudo-random bits.
-    fn id(&mut self) -> [u8; 16] {
+    fn next_id(&mut self) -> [u8; 16] {
         self.ids += 1;
         let scattered = self.ids.wrapping_mul(0x9e37_79b9_7f4a_7c15);
         ((self.now().millis() as u128) << 80 | u128::from(scattered) << 16).to_be_bytes()
     }
 
-    fn key(&mut self) -> WrappedKey {
-        WrappedKey { key_id: KeyId::from_bytes(self.id()), epoch: 1, frame: fake_ciphertext(32) }
+    fn next_wrapped_key(&mut self) -> WrappedKey {
+        WrappedKey { key_id: KeyId::from_bytes(self.next_id()), epoch: 1, frame: fake_ciphertext(32) }
     }
 }
 

@@ -28,7 +28,7 @@ pub(crate) enum ClientTarget {
 
 impl ClientTarget {
     /// Whether clients connect to a node with this role.
-    pub(crate) const fn takes(self, is_leader: bool) -> bool {
+    pub(crate) const fn includes_node(self, is_leader: bool) -> bool {
         match self {
             Self::All => true,
             Self::Leader => is_leader,
@@ -62,33 +62,33 @@ pub(crate) struct SystemMedians {
 /// Runs one turn on a Plantão cluster. Also returns how many entries the slowest node had not applied when the clients stopped.
 pub(crate) async fn run_plantao_turn(
     cluster: &LocalCluster,
-    place: ClientTarget,
+    target: ClientTarget,
     kind: BenchKind,
     clients: usize,
     duration: Duration,
 ) -> anyhow::Result<(RunResult, u64)> {
     let options =
         BenchOptions { clients, duration, warmup: WARMUP, connections_max: CONNECTIONS, ..BenchOptions::new(kind) };
-    let leader = cluster.leader().await?;
+    let leader = cluster.wait_for_leader().await?;
     let mut context = cluster.context("sistema");
     let nodes = cluster.nodes().iter().enumerate();
-    let places = nodes.filter(|(at, node)| node.spec().keyed && place.takes(*at == leader));
-    context.endpoints = places.map(|(_, node)| node.public()).collect();
+    let places = nodes.filter(|(at, node)| node.spec().keyed && target.includes_node(*at == leader));
+    context.endpoints = places.map(|(_, node)| node.public_address()).collect();
     let connections = options.connections_per_endpoint(context.endpoints.len());
     let client = Cluster::open(&context, &ConnectOptions { connections, ..ConnectOptions::default() })?;
     let servers: Vec<u32> = cluster.nodes().iter().filter_map(Node::pid).collect();
-    let before = processor_seconds(&servers)?;
-    let report = bench::run(&client, &options).await?;
-    let behind = cluster.lags().await?.into_values().max().unwrap_or(0);
+    let before = cpu_seconds(&servers)?;
+    let report = bench::run_benchmark(&client, &options).await?;
+    let behind = cluster.lag_by_node().await?.into_values().max().unwrap_or(0);
     // Waits for the nodes to catch up, because that CPU time belongs to this turn's operations.
-    cluster.settle().await?;
+    cluster.wait_until_settled().await?;
     let turn = RunResult {
         ops_per_second: report.ops_per_second,
         p50_ms: report.p50,
         p99_ms: report.p99,
         ops: report.ops,
         errors: report.errors,
-        server_seconds: processor_seconds(&servers)? - before,
+        server_seconds: cpu_seconds(&servers)? - before,
     };
     Ok((turn, behind))
 }
@@ -113,7 +113,7 @@ pub(crate) fn medians(turns: &[RunResult], duration: Duration) -> SystemMedians 
 }
 
 /// Returns the throughput of `medians` divided by that of `than`, or 0 if `than` has no throughput.
-pub(crate) fn ratio(side: &SystemMedians, than: &SystemMedians) -> f64 {
+pub(crate) fn throughput_ratio(side: &SystemMedians, than: &SystemMedians) -> f64 {
     if than.ops_per_second > 0.0 { side.ops_per_second / than.ops_per_second } else { 0.0 }
 }
 
@@ -127,7 +127,7 @@ pub(crate) const fn kind_label(kind: BenchKind) -> &'static str {
 }
 
 /// Returns the total user and system CPU time of `processes`, in seconds.
-pub(crate) fn processor_seconds(processes: &[u32]) -> anyhow::Result<f64> {
+pub(crate) fn cpu_seconds(processes: &[u32]) -> anyhow::Result<f64> {
     let mut ticks = 0;
     for process in processes {
         let stat = Stat::from_file(format!("/proc/{process}/stat"))?;
@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn system_result_is_the_median_of_its_runs() {
+    fn benchmark_result_is_the_median_of_its_turns() {
         let turn = |ops: u64, server_seconds: f64| RunResult {
             ops_per_second: ops as f64,
             p50_ms: 1.0,

@@ -44,28 +44,28 @@ impl Cgroup {
         if group.directory.join(limit).is_file() { Ok(group) } else { Err(CgroupsUnavailable { source: None }.into()) }
     }
 
-    fn write(&self, file: &str, text: &str) -> anyhow::Result<()> {
+    fn write_control_file(&self, file: &str, text: &str) -> anyhow::Result<()> {
         let path = self.directory.join(file);
         fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))
     }
 
     pub(crate) fn add_process(&self, pid: u32) -> anyhow::Result<()> {
-        self.write("cgroup.procs", &pid.to_string())
+        self.write_control_file("cgroup.procs", &pid.to_string())
     }
 
     /// Returns the command prefix that starts a program inside the cgroup.
-    pub(crate) fn launcher(&self) -> Vec<String> {
+    pub(crate) fn launch_prefix(&self) -> Vec<String> {
         let processes = self.directory.join("cgroup.procs").display().to_string();
         ["sh", "-c", r#"echo $$ >"$0" && exec "$@""#, &processes].map(String::from).into()
     }
 
     pub(crate) fn set_limit(&self, most: u64) -> anyhow::Result<()> {
-        self.write(self.limit, &most.to_string())
+        self.write_control_file(self.limit, &most.to_string())
     }
 
     /// Lifts the limit and moves the process out of the cgroup.
     pub(crate) fn release(self) -> anyhow::Result<()> {
-        self.write(self.limit, if self.limit == "memory.limit_in_bytes" { "-1" } else { "max" })
+        self.write_control_file(self.limit, if self.limit == "memory.limit_in_bytes" { "-1" } else { "max" })
     }
 }
 

@@ -9,13 +9,13 @@
 
 use crate::alternation;
 use crate::alternation::{
-    CONNECTIONS, ClientTarget, RunResult, SystemMedians, WARMUP, kind_label, medians, processor_seconds, ratio,
+    CONNECTIONS, ClientTarget, RunResult, SystemMedians, WARMUP, cpu_seconds, kind_label, medians, throughput_ratio,
 };
 use crate::etcd::{BenchOperation, Etcd};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_synthetic::bench::{BenchKind, BenchOptions};
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, run_until_signal,
 };
 use serde::Serialize;
 use std::path::PathBuf;
@@ -49,7 +49,7 @@ pub struct Compare {
 }
 
 #[derive(Debug, Serialize)]
-struct Row {
+struct ComparisonRow {
     kind: BenchKind,
     clients: u16,
     place: ClientTarget,
@@ -67,7 +67,7 @@ struct Figures {
     seconds: u64,
     runs: u8,
     value_bytes: usize,
-    rows: Vec<Row>,
+    rows: Vec<ComparisonRow>,
     /// Whether no node was further behind than [`BEHIND_MAX`].
     held: bool,
 }
@@ -75,7 +75,7 @@ struct Figures {
 pub fn run(arguments: &Compare) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
-        until_signal(measure(arguments, &workspace)).await
+        run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -84,8 +84,8 @@ async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<E
     let options = ClusterOptions::clinic(workspace.program.clone(), cluster_name, arguments.timers);
     let mut cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let etcd = Etcd::start(&arguments.etcd, &workspace.directory.join("etcd"), &cluster).await?;
-    etcd.fill().await?;
-    let theirs = etcd.processes();
+    etcd.fill_keys().await?;
+    let theirs = etcd.process_ids();
     let duration = Duration::from_secs(arguments.seconds);
     print_line(&format!(
         "three nodes each, mutual TLS, fsync, {} runs of {} s in turn, medians",
@@ -102,34 +102,42 @@ async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<E
         (BenchKind::Book, BenchOperation::Book),
         (BenchKind::Read, BenchOperation::Get),
     ] {
-        for (clients, place) in places(&arguments.clients) {
+        for (clients, place) in client_targets(&arguments.clients) {
             let programs = usize::from(clients);
             let mut of_etcd = Vec::new();
             let mut of_ours = Vec::new();
             let mut behind = 0;
             for _ in 0..arguments.runs {
-                let before = processor_seconds(&theirs)?;
-                let answers = etcd.run(place, deed, programs, CONNECTIONS, WARMUP, duration).await?;
+                let before = cpu_seconds(&theirs)?;
+                let answers = etcd.run_benchmark(place, deed, programs, CONNECTIONS, WARMUP, duration).await?;
                 of_etcd.push(RunResult {
                     ops_per_second: answers.ops_per_second,
                     p50_ms: answers.p50_us as f64 / 1_000.0,
                     p99_ms: answers.p99_us as f64 / 1_000.0,
                     ops: answers.ops,
                     errors: answers.errors,
-                    server_seconds: processor_seconds(&theirs)? - before,
+                    server_seconds: cpu_seconds(&theirs)? - before,
                 });
                 let (turn, left) = alternation::run_plantao_turn(&cluster, place, kind, programs, duration).await?;
                 behind = behind.max(left);
                 of_ours.push(turn);
             }
             let (etcd, plantao) = (medians(&of_etcd, duration), medians(&of_ours, duration));
-            let row = Row { kind, clients, place, etcd, plantao, rate_ratio: ratio(&plantao, &etcd), behind };
+            let row = ComparisonRow {
+                kind,
+                clients,
+                place,
+                etcd,
+                plantao,
+                rate_ratio: throughput_ratio(&plantao, &etcd),
+                behind,
+            };
             print_line(&format_row(&row));
-            held &= row.keeps_up();
+            held &= row.replicas_keep_up();
             rows.push(row);
         }
     }
-    arguments.common.write(&Figures {
+    arguments.common.write_json(&Figures {
         schema_version: 1,
         seconds: arguments.seconds,
         runs: arguments.runs,
@@ -143,14 +151,14 @@ async fn measure(arguments: &Compare, workspace: &Workspace) -> anyhow::Result<E
     Ok(exit_code(held))
 }
 
-impl Row {
-    fn keeps_up(&self) -> bool {
+impl ComparisonRow {
+    fn replicas_keep_up(&self) -> bool {
         self.behind as f64 <= self.plantao.ops_per_second * BEHIND_MAX.as_secs_f64()
     }
 }
 
 /// A single client talks to one node, so it is measured at the leader and at a follower. Several clients talk to all nodes.
-fn places(clients: &[u16]) -> Vec<(u16, ClientTarget)> {
+fn client_targets(clients: &[u16]) -> Vec<(u16, ClientTarget)> {
     let of = |clients: &u16| match clients {
         1 => vec![(1, ClientTarget::Leader), (1, ClientTarget::Follower)],
         more => vec![(*more, ClientTarget::All)],
@@ -158,7 +166,7 @@ fn places(clients: &[u16]) -> Vec<(u16, ClientTarget)> {
     clients.iter().flat_map(of).collect()
 }
 
-fn format_row(row: &Row) -> String {
+fn format_row(row: &ComparisonRow) -> String {
     let side = |side: &SystemMedians| {
         format!(
             "{:>8.0} {:>7.2} {:>7.2} {:>11.2}",
@@ -168,7 +176,7 @@ fn format_row(row: &Row) -> String {
     let kind = kind_label(row.kind);
     let failed = row.etcd.errors + row.plantao.errors;
     let failed = if failed == 0 { String::new() } else { format!("   {failed} errors") };
-    let behind = if row.keeps_up() { String::new() } else { format!("   {} entries behind", row.behind) };
+    let behind = if row.replicas_keep_up() { String::new() } else { format!("   {} entries behind", row.behind) };
     let place = match row.place {
         ClientTarget::All => "all",
         ClientTarget::Leader => "leader",

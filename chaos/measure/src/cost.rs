@@ -7,10 +7,10 @@ use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_test_harness::clinic::booking_client::BookingClient;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, run_until_signal,
 };
-use plantao_test_harness::machine::usage::resident_peak;
-use plantao_test_harness::programs::prefixed;
+use plantao_test_harness::machine::usage::peak_resident_bytes;
+use plantao_test_harness::programs::prefixed_command;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -38,7 +38,7 @@ pub struct Cost {
 }
 
 pub fn run(arguments: &Cost) -> CommandRun<'_> {
-    Box::pin(async move { until_signal(measure(arguments, &arguments.common.workspace()?)).await })
+    Box::pin(async move { run_until_signal(measure(arguments, &arguments.common.workspace()?)).await })
 }
 
 async fn measure(arguments: &Cost, workspace: &Workspace) -> anyhow::Result<ExitCode> {
@@ -46,11 +46,11 @@ async fn measure(arguments: &Cost, workspace: &Workspace) -> anyhow::Result<Exit
     let figures = BTreeMap::from([
         ("instructions_of_entry", instructions_per_entry(workspace).await?),
         ("instructions_of_call", Box::pin(instructions_per_call(workspace)).await?),
-        ("peak_mebibytes", Box::pin(peak_bytes(workspace)).await? >> 20),
+        ("peak_mebibytes", Box::pin(peak_memory_bytes(workspace)).await? >> 20),
     ]);
     figures.iter().for_each(|(name, value)| print_line(&format!("{name}: {value}")));
     let held = arguments.against.as_deref().map_or(Ok(true), |path| is_within_budget(&figures, path))?;
-    arguments.common.write(&figures)?;
+    arguments.common.write_json(&figures)?;
     Ok(exit_code(held))
 }
 
@@ -70,41 +70,43 @@ fn is_within_budget(figures: &BTreeMap<&str, u64>, path: &Path) -> anyhow::Resul
 async fn instructions_per_entry(workspace: &Workspace) -> anyhow::Result<u64> {
     let profile = workspace.directory.join("entry.callgrind");
     let output =
-        prefixed(&callgrind(APPLY_FUNCTION, &profile), workspace.program.with_file_name("chaos-apply")).output().await;
+        prefixed_command(&callgrind_prefix(APPLY_FUNCTION, &profile), workspace.program.with_file_name("chaos-apply"))
+            .output()
+            .await;
     let output = output.context("cannot start valgrind; install it")?;
     ensure!(output.status.success(), "chaos-apply failed: {}", String::from_utf8_lossy(&output.stderr));
     let entries: u64 = String::from_utf8(output.stdout)?.split(' ').next().unwrap_or_default().parse()?;
-    Ok(instructions(&profile)? / entries)
+    Ok(instructions_in_profile(&profile)? / entries)
 }
 
 async fn instructions_per_call(workspace: &Workspace) -> anyhow::Result<u64> {
     let profile = workspace.directory.join("call.callgrind");
-    let mut cluster = one_node(workspace, "calls", callgrind(RPC_FUNCTION, &profile)).await?;
-    let booking_client = BookingClient::open(cluster.connect(&ConnectOptions::default())?).await?;
+    let mut cluster = start_single_node(workspace, "calls", callgrind_prefix(RPC_FUNCTION, &profile)).await?;
+    let booking_client = BookingClient::register(cluster.connect(&ConnectOptions::default())?).await?;
     for _ in 0..CALLS / 2 {
-        booking_client.book().await?;
+        booking_client.book_next_slot().await?;
         booking_client.add_record(NOTE_BYTES).await?;
     }
     cluster.stop_all().await?;
-    Ok(instructions(&profile)? / CALLS)
+    Ok(instructions_in_profile(&profile)? / CALLS)
 }
 
-async fn peak_bytes(workspace: &Workspace) -> anyhow::Result<u64> {
+async fn peak_memory_bytes(workspace: &Workspace) -> anyhow::Result<u64> {
     // Pins the node to one CPU: the CPU count sets the number of threads, and each thread has its own heap.
     let one_processor = ["taskset", "--cpu-list", &rustix::thread::sched_getcpu().to_string()].map(String::from);
-    let cluster = one_node(workspace, "memory", one_processor.into()).await?;
+    let cluster = start_single_node(workspace, "memory", one_processor.into()).await?;
     let work = async |_| {
-        let booking_client = BookingClient::open(cluster.connect(&ConnectOptions::default())?).await?;
+        let booking_client = BookingClient::register(cluster.connect(&ConnectOptions::default())?).await?;
         for _ in 0..VISITS_PER_CLIENT {
-            booking_client.visit(0, REPORT_BYTES).await?;
+            booking_client.run_visit(0, REPORT_BYTES).await?;
         }
         anyhow::Ok(())
     };
     try_join_all((0..CLIENTS).map(work)).await?;
-    resident_peak(&cluster.nodes()[0])
+    peak_resident_bytes(&cluster.nodes()[0])
 }
 
-async fn one_node(workspace: &Workspace, name: &str, launcher: Vec<String>) -> anyhow::Result<LocalCluster> {
+async fn start_single_node(workspace: &Workspace, name: &str, launcher: Vec<String>) -> anyhow::Result<LocalCluster> {
     let mut options = ClusterOptions::clinic(workspace.program.clone(), name.parse()?, Timers::Wan);
     options.nodes.truncate(1);
     let mut cluster = LocalCluster::create(&workspace.directory.join(name), &options).await?;
@@ -115,13 +117,13 @@ async fn one_node(workspace: &Workspace, name: &str, launcher: Vec<String>) -> a
 }
 
 /// Returns the command prefix that counts a program's instructions inside `function`.
-fn callgrind(function: &str, profile: &Path) -> Vec<String> {
+fn callgrind_prefix(function: &str, profile: &Path) -> Vec<String> {
     let only = format!("--toggle-collect={function}");
     let to = format!("--callgrind-out-file={}", profile.display());
     ["valgrind", "--quiet", "--tool=callgrind", &only, &to].map(String::from).into()
 }
 
-fn instructions(profile: &Path) -> anyhow::Result<u64> {
+fn instructions_in_profile(profile: &Path) -> anyhow::Result<u64> {
     let text = fs::read_to_string(profile).with_context(|| format!("cannot read {}", profile.display()))?;
     let total = text.lines().find_map(|line| line.strip_prefix("totals: ")?.parse().ok());
     total.filter(|total| *total > 0).context("valgrind counted nothing: the measured function has another name now")

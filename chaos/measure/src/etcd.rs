@@ -8,7 +8,7 @@ use anyhow::{Context, bail};
 use bytes::Bytes;
 use http::uri::PathAndQuery;
 use plantao_net::transport::{
-    ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
+    ChannelOptions, ClientTls, ConnectTarget, Credentials, CredentialsPaths, ExpectedServer, TlsVersions, channel,
 };
 use plantao_node_local::local_cluster::{LocalCluster, Node};
 use plantao_test_harness::command::{micros, percentile};
@@ -121,11 +121,11 @@ impl Etcd {
         }
         let clients = ports.iter().map(|(public, _)| *public).collect();
         let mut etcd = Self { members, directory: directory.to_owned(), clients, tls, next: Arc::default() };
-        etcd.ready().await?;
+        etcd.wait_until_ready().await?;
         Ok(etcd)
     }
 
-    async fn ready(&mut self) -> anyhow::Result<()> {
+    async fn wait_until_ready(&mut self) -> anyhow::Result<()> {
         let deadline = Instant::now() + START_MAX;
         let directory = &self.directory;
         let channels = self.channels(&self.clients, self.clients.len())?;
@@ -148,7 +148,7 @@ impl Etcd {
     }
 
     /// Returns the members' process ids.
-    pub(crate) fn processes(&self) -> Vec<u32> {
+    pub(crate) fn process_ids(&self) -> Vec<u32> {
         self.members.iter().filter_map(|(member, _)| member.id()).collect()
     }
 
@@ -158,14 +158,14 @@ impl Etcd {
         ports
             .map(|port| {
                 let address = format!("127.0.0.1:{port}");
-                let target = Target { address, expected: ExpectedServer::AnyNode };
+                let target = ConnectTarget { address, expected: ExpectedServer::AnyNode };
                 channel(&self.tls, &target, &options).context("a channel to etcd")
             })
             .collect()
     }
 
     /// Fills all keys, so that every get finds one.
-    pub(crate) async fn fill(&self) -> anyhow::Result<()> {
+    pub(crate) async fn fill_keys(&self) -> anyhow::Result<()> {
         let channels = self.channels(&self.clients, 16)?;
         let next = Arc::new(AtomicU64::new(0));
         let mut programs = JoinSet::new();
@@ -189,13 +189,13 @@ impl Etcd {
     }
 
     /// The ports of the members in `place`.
-    async fn ports(&self, place: ClientTarget) -> anyhow::Result<Vec<u16>> {
+    async fn client_ports(&self, target: ClientTarget) -> anyhow::Result<Vec<u16>> {
         let mut ports = Vec::new();
         for (port, channel) in self.clients.iter().zip(self.channels(&self.clients, self.clients.len())?) {
             let status: StatusResponse =
                 call(&channel, "/etcdserverpb.Maintenance/Status", StatusRequest {}).await.context("etcd's leader")?;
             let is_leader = status.header.is_some_and(|header| header.member == status.leader);
-            if place.takes(is_leader) {
+            if target.includes_node(is_leader) {
                 ports.push(*port);
             }
         }
@@ -206,46 +206,46 @@ impl Etcd {
     }
 
     /// Sends `signal` to the leader, starts a put at a follower once per `every`, and returns the time until one succeeds.
-    pub(crate) async fn interrupt(&mut self, signal: Signal, every: Duration) -> anyhow::Result<Duration> {
-        let leader = self.ports(ClientTarget::Leader).await?[0];
-        let followers = self.ports(ClientTarget::Follower).await?;
+    pub(crate) async fn time_leader_fault(&mut self, signal: Signal, every: Duration) -> anyhow::Result<Duration> {
+        let leader = self.client_ports(ClientTarget::Leader).await?[0];
+        let followers = self.client_ports(ClientTarget::Follower).await?;
         let channels = self.channels(&followers, followers.len())?;
         let nth = self.clients.iter().position(|port| *port == leader).context("etcd has no leader")?;
         let (member, command) = &mut self.members[nth];
         kill_process(member.id().and_then(|pid| Pid::from_raw(pid.cast_signed())).context("etcd has ended")?, signal)?;
-        let began = Instant::now();
+        let started_at = Instant::now();
         let mut puts = JoinSet::new();
         for channel in channels.into_iter().cycle() {
-            anyhow::ensure!(began.elapsed() < START_MAX, "etcd has no leader after {START_MAX:?}");
+            anyhow::ensure!(started_at.elapsed() < START_MAX, "etcd has no leader after {START_MAX:?}");
             puts.spawn(async move { put(&channel, 0).await });
             tokio::time::sleep(every).await;
             if std::iter::from_fn(|| puts.try_join_next()).any(|put| matches!(put, Ok(Ok(())))) {
                 break;
             }
         }
-        let took = began.elapsed();
+        let took = started_at.elapsed();
         member.kill().await?;
         *member = command.spawn()?;
-        self.ready().await.map(|()| took)
+        self.wait_until_ready().await.map(|()| took)
     }
 
     /// Runs `programs` clients for `duration` after `warmup`, over at most `connections` connections to the members in `place`.
-    pub(crate) async fn run(
+    pub(crate) async fn run_benchmark(
         &self,
-        place: ClientTarget,
+        target: ClientTarget,
         operation: BenchOperation,
         programs: usize,
         connections: usize,
         warmup: Duration,
         duration: Duration,
     ) -> anyhow::Result<BenchResults> {
-        let channels = self.channels(&self.ports(place).await?, connections.min(programs).max(1))?;
+        let channels = self.channels(&self.client_ports(target).await?, connections.min(programs).max(1))?;
         let begin = Instant::now() + warmup;
         let end = begin + duration;
         let mut running = JoinSet::new();
         for nth in 0..programs {
             let (channel, next) = (channels[nth % channels.len()].clone(), Arc::clone(&self.next));
-            running.spawn(async move { work(operation, &channel, &next, begin, end).await });
+            running.spawn(async move { run_client(operation, &channel, &next, begin, end).await });
         }
         let mut times = Vec::new();
         let mut errors = 0;
@@ -265,7 +265,7 @@ impl Etcd {
     }
 }
 
-async fn work(
+async fn run_client(
     operation: BenchOperation,
     channel: &Channel,
     next: &AtomicU64,
@@ -281,8 +281,8 @@ async fn work(
         }
         let nth = next.fetch_add(1, Ordering::Relaxed);
         let done = match operation {
-            BenchOperation::Put => put(channel, scattered(nth)).await,
-            BenchOperation::Get => get(channel, scattered(nth)).await,
+            BenchOperation::Put => put(channel, scattered_key_index(nth)).await,
+            BenchOperation::Get => get(channel, scattered_key_index(nth)).await,
             BenchOperation::Book => book(channel, nth).await,
         };
         let finished = Instant::now();
@@ -298,7 +298,7 @@ async fn work(
 }
 
 /// Spreads consecutive operations over the key space.
-const fn scattered(nth: u64) -> u64 {
+const fn scattered_key_index(nth: u64) -> u64 {
     nth.wrapping_mul(0x9e37_79b9_7f4a_7c15) % KEYS
 }
 
@@ -311,7 +311,7 @@ fn value() -> Bytes {
     Bytes::from_static(&VALUE)
 }
 
-async fn call<Q, A>(channel: &Channel, path: &'static str, question: Q) -> Result<A, Status>
+async fn call<Q, A>(channel: &Channel, path: &'static str, request: Q) -> Result<A, Status>
 where
     Q: prost::Message + Default + 'static,
     A: prost::Message + Default + 'static,
@@ -319,24 +319,24 @@ where
     let mut grpc = Grpc::new(channel.clone());
     grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
     let codec = ProstCodec::<Q, A>::default();
-    let answer = grpc.unary(Request::new(question), PathAndQuery::from_static(path), codec).await?;
+    let answer = grpc.unary(Request::new(request), PathAndQuery::from_static(path), codec).await?;
     Ok(answer.into_inner())
 }
 
 async fn put(channel: &Channel, nth: u64) -> Result<(), Status> {
-    let question = PutRequest { key: key(nth), value: value() };
-    call::<_, PutResponse>(channel, "/etcdserverpb.KV/Put", question).await.map(drop)
+    let request = PutRequest { key: key(nth), value: value() };
+    call::<_, PutResponse>(channel, "/etcdserverpb.KV/Put", request).await.map(drop)
 }
 
 async fn get(channel: &Channel, nth: u64) -> Result<(), Status> {
-    let question = RangeRequest { key: key(nth) };
-    call::<_, RangeResponse>(channel, "/etcdserverpb.KV/Range", question).await.map(drop)
+    let request = RangeRequest { key: key(nth) };
+    call::<_, RangeResponse>(channel, "/etcdserverpb.KV/Range", request).await.map(drop)
 }
 
 async fn book(channel: &Channel, nth: u64) -> Result<(), Status> {
     let slot = Bytes::from(format!("horario/{nth:016x}"));
     let put = |key, value| RequestOp { operation: Some(Operation::Put(PutRequest { key, value })) };
-    let question = TxnRequest {
+    let request = TxnRequest {
         compare: vec![Compare { key: slot.clone(), target: Some(wire::Target::Version(0)) }],
         success: vec![
             put(slot.clone(), Bytes::from_static(b"1")),
@@ -344,7 +344,7 @@ async fn book(channel: &Channel, nth: u64) -> Result<(), Status> {
         ],
         failure: vec![RequestOp { operation: Some(Operation::Range(RangeRequest { key: slot })) }],
     };
-    match call::<_, TxnResponse>(channel, "/etcdserverpb.KV/Txn", question).await? {
+    match call::<_, TxnResponse>(channel, "/etcdserverpb.KV/Txn", request).await? {
         TxnResponse { succeeded: true } => Ok(()),
         TxnResponse { succeeded: false } => Err(Status::already_exists("the slot was taken")),
     }

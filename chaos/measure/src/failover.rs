@@ -6,11 +6,12 @@
 use crate::etcd::{Etcd, NoEtcd};
 use anyhow::Context;
 use plantao_client::ConnectOptions;
-use plantao_node_local::local_cluster::load::{Load, LoadOptions};
+use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_test_harness::clinic::final_checks::FinalChecks;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, pass_or_fail, print_line, until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, pass_or_fail, print_line,
+    run_until_signal,
 };
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Serialize;
@@ -50,7 +51,7 @@ pub struct Failover {
 
 /// The result of one fault of the leader.
 #[derive(Debug, Serialize)]
-struct Round {
+struct FailoverRound {
     killed: String,
     took_over: String,
     /// The time from the last acknowledged write before the fault to the first one after it.
@@ -63,7 +64,7 @@ struct Round {
 struct Figures {
     schema_version: u32,
     timers: &'static str,
-    rounds: Vec<Round>,
+    rounds: Vec<FailoverRound>,
     median_ms: u64,
     worst_ms: u64,
     median_max_ms: u64,
@@ -76,7 +77,7 @@ struct Figures {
 pub fn run(arguments: &Failover) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
-        until_signal(measure(arguments, &workspace)).await
+        run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -90,7 +91,7 @@ async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<
         started => Some(started?),
     };
     // The final check looks for the writes of this load.
-    let load = Load::start(&cluster, &LoadOptions { every: CHECKED_EVERY, ..LoadOptions::default() }).await?;
+    let load = WriteLoad::start(&cluster, &LoadOptions { every: CHECKED_EVERY, ..LoadOptions::default() }).await?;
     let signal = if arguments.freeze { Signal::STOP } else { Signal::KILL };
     let (fault, median_max) = if arguments.freeze { ("freeze", FROZEN_MEDIAN_MAX) } else { ("kill -9", MEDIAN_MAX) };
     print_line(&format!("{} times {fault} of the leader, {} timers", arguments.times, arguments.timers.as_str()));
@@ -100,11 +101,11 @@ async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<
         tokio::time::sleep(SETTLING).await;
         // A client stays with the node that answered last, so with a frozen node it would measure its own timeout. New clients
         // start out spread over both units.
-        let fresh = Load::start(&cluster, &LoadOptions::default()).await?;
-        let round = round(&mut local_cluster, &fresh, arguments.freeze).await?;
+        let fresh = WriteLoad::start(&cluster, &LoadOptions::default()).await?;
+        let round = run_round(&mut local_cluster, &fresh, arguments.freeze).await?;
         fresh.stop().await?;
         if let Some(etcd) = &mut etcd {
-            theirs.push(millis(etcd.interrupt(signal, LoadOptions::default().every).await?));
+            theirs.push(millis(etcd.time_leader_fault(signal, LoadOptions::default().every).await?));
         }
         print_line(&format!(
             "{nth:>4}  {:<8}  {:<9}  {:>10} ms  {:>6} ms  {:>6} ms",
@@ -116,8 +117,8 @@ async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<
         ));
         rounds.push(round);
     }
-    let (stage, ledger) = load.stop().await?;
-    let aftermath = FinalChecks::of(&local_cluster, &cluster, &stage, ledger).await?;
+    let (fixture, ledger) = load.stop().await?;
+    let aftermath = FinalChecks::run(&local_cluster, &cluster, &fixture, ledger).await?;
     let (median_ms, worst_ms) = median_and_worst(rounds.iter().map(|round| round.writes_failed_ms));
     let median_max_ms = millis(median_max);
     let figures = Figures {
@@ -132,28 +133,28 @@ async fn measure(arguments: &Failover, workspace: &Workspace) -> anyhow::Result<
         aftermath,
     };
     print_summary(&figures);
-    arguments.common.write(&figures)?;
+    arguments.common.write_json(&figures)?;
     local_cluster.stop_all().await?;
     Ok(exit_code(figures.held))
 }
 
 /// Runs one round: kills or freezes the leader under load, waits for writes to resume, restarts the node and lets it catch up.
-async fn round(cluster: &mut LocalCluster, load: &Load, freeze: bool) -> anyhow::Result<Round> {
-    load.acknowledged_after(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
-    let leader = cluster.leader().await?;
+async fn run_round(cluster: &mut LocalCluster, load: &WriteLoad, freeze: bool) -> anyhow::Result<FailoverRound> {
+    load.wait_for_acknowledged(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
+    let leader = cluster.wait_for_leader().await?;
     let killed_at = Instant::now();
     if freeze {
         let pid = cluster.nodes()[leader].pid().and_then(|pid| Pid::from_raw(pid.cast_signed()));
         kill_process(pid.context("the leader does not run")?, Signal::STOP)?;
-        load.acknowledged_after(killed_at, WRITES_BETWEEN_FAULTS).await?;
+        load.wait_for_acknowledged(killed_at, WRITES_BETWEEN_FAULTS).await?;
     }
     cluster.kill(leader).await?;
-    load.acknowledged_after(killed_at, WRITES_BETWEEN_FAULTS).await?;
-    let gap = load.ledger().interruption(killed_at).context("no writes around the kill")?;
-    let next = cluster.leader().await?;
+    load.wait_for_acknowledged(killed_at, WRITES_BETWEEN_FAULTS).await?;
+    let gap = load.ledger().longest_interruption(killed_at).context("no writes around the kill")?;
+    let next = cluster.wait_for_leader().await?;
     let restart = cluster.start(leader).await?;
-    cluster.settle().await?;
-    Ok(Round {
+    cluster.wait_until_settled().await?;
+    Ok(FailoverRound {
         killed: cluster.nodes()[leader].name().to_owned(),
         took_over: cluster.nodes()[next].name().to_owned(),
         writes_failed_ms: millis(gap.length()),

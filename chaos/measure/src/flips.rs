@@ -12,13 +12,13 @@
 use anyhow::{Context, bail, ensure};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, ConnectOptions, Id};
-use plantao_node_local::local_cluster::checks::check_acknowledged;
-use plantao_node_local::local_cluster::load::{Load, LoadFixture, LoadOptions, WriteLedger, WriteMix};
+use plantao_node_local::local_cluster::checks::check_acknowledged_writes;
+use plantao_node_local::local_cluster::load::{LoadFixture, LoadOptions, WriteLedger, WriteLoad, WriteMix};
 use plantao_node_local::local_cluster::{ClusterOptions, Error, LocalCluster, Timers};
 use plantao_proto::public::v1;
 use plantao_synthetic::bench::ImageGenerator;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, run_until_signal,
 };
 use plantao_test_harness::seed::SeededRng;
 use serde::Serialize;
@@ -88,7 +88,7 @@ struct Figures {
 pub fn run(arguments: &Flips) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
-        until_signal(measure(arguments, &workspace)).await
+        run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -96,7 +96,7 @@ pub fn run(arguments: &Flips) -> CommandRun<'_> {
 struct PopulatedCluster {
     cluster: LocalCluster,
     client: Cluster,
-    stage: LoadFixture,
+    fixture: LoadFixture,
     ledger: WriteLedger,
     images: Vec<Id>,
 }
@@ -111,22 +111,25 @@ async fn make(workspace: &Workspace) -> anyhow::Result<PopulatedCluster> {
     let cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let client = cluster.connect(&ConnectOptions::default())?;
     let load = LoadOptions { work: WriteMix::Ordinary, every: Duration::from_millis(4), in_flight_max: 64 };
-    let load = Load::start(&client, &load).await?;
-    load.acknowledged_after(Instant::now(), WRITES).await?;
-    let (stage, ledger) = load.stop().await?;
+    let load = WriteLoad::start(&client, &load).await?;
+    load.wait_for_acknowledged(Instant::now(), WRITES).await?;
+    let (fixture, ledger) = load.stop().await?;
     ensure!(ledger.failed == 0, "writes failed without any fault: {:?}", ledger.first_failure);
-    let patient = *stage.patients().first().context("a stage without patients")?;
-    let gallery = ImageGenerator::prepare(&client, stage.unit(), patient, IMAGE_BYTES).await?;
+    let patient = *fixture.patients().first().context("a stage without patients")?;
+    let gallery = ImageGenerator::prepare(&client, fixture.unit(), patient, IMAGE_BYTES).await?;
     let mut images = Vec::new();
     for _ in 0..IMAGES {
-        images.push(gallery.put(&client).await?);
+        images.push(gallery.put_image(&client).await?);
     }
     // Reads fill the nodes' read journals.
     for node in cluster.nodes().iter().filter(|node| node.spec().keyed) {
-        let only = client.only(&node.public()).context("a unit is not among the endpoints")?;
-        ensure!(check_acknowledged(&only, &stage, &ledger).await?.passed(), "a write is lost without any fault");
+        let only = client.with_only_endpoint(&node.public_address()).context("a unit is not among the endpoints")?;
+        ensure!(
+            check_acknowledged_writes(&only, &fixture, &ledger).await?.passed(),
+            "a write is lost without any fault"
+        );
     }
-    Ok(PopulatedCluster { cluster, client, stage, ledger, images })
+    Ok(PopulatedCluster { cluster, client, fixture, ledger, images })
 }
 
 async fn measure(arguments: &Flips, workspace: &Workspace) -> anyhow::Result<ExitCode> {
@@ -136,7 +139,7 @@ async fn measure(arguments: &Flips, workspace: &Workspace) -> anyhow::Result<Exi
     populated.check_intact(&before).await?;
     populated.cluster.kill_all().await?;
     let kept = workspace.directory.with_extension("kept");
-    copy(&workspace.directory.join("nodes"), &kept.join("nodes"))?;
+    copy_directory(&workspace.directory.join("nodes"), &kept.join("nodes"))?;
     print_line(&format!(
         "a network of {} nodes, {} writes, {} images, killed and kept",
         3,
@@ -148,24 +151,24 @@ async fn measure(arguments: &Flips, workspace: &Workspace) -> anyhow::Result<Exi
     let mut figures = Figures { schema_version: 1, seed: arguments.seed, ..Figures::default() };
     let mut untouched = BTreeMap::new();
     for at in 0..populated.cluster.nodes().len() {
-        let output = verify(&populated, workspace, at).await?;
+        let output = run_verify(&populated, workspace, at).await?;
         let VerifyVerdict::Intact(report) = output else { bail!("a directory that nobody touched: {output:?}") };
         untouched.insert(at, report);
-        restore(&populated, &kept, at)?;
+        restore_data_dir(&populated, &kept, at)?;
     }
     for nth in 0..arguments.count {
         let at = usize::try_from(rng.below(3))?;
-        let Some(flip) = draw_flip(&mut rng, populated.cluster.nodes()[at].data_dir())? else {
+        let Some(flip) = random_bit_flip(&mut rng, populated.cluster.nodes()[at].data_dir())? else {
             bail!("a directory without files")
         };
         flip.make()?;
         let verdicts = figures.stopped.entry(flip.kind.to_owned()).or_default();
         verdicts.flips += 1;
-        match verify(&populated, workspace, at).await? {
+        match run_verify(&populated, workspace, at).await? {
             VerifyVerdict::Intact(report) if report == untouched[&at] => verdicts.same += 1,
             // The damage was truncated like a tail torn by a crash, and reported.
             VerifyVerdict::Intact(report) if report.contains("as a crash leaves them") => verdicts.told += 1,
-            VerifyVerdict::Intact(report) if is_older(&report, &untouched[&at]) => verdicts.older += 1,
+            VerifyVerdict::Intact(report) if differs_only_in_row_lag(&report, &untouched[&at]) => verdicts.older += 1,
             VerifyVerdict::Intact(report) => {
                 verdicts.silent += 1;
                 figures.bad.push(format!("flip {nth}, {flip:?}: {report} and not {}", untouched[&at]));
@@ -179,7 +182,7 @@ async fn measure(arguments: &Flips, workspace: &Workspace) -> anyhow::Result<Exi
                 figures.bad.push(format!("flip {nth}, {flip:?}: {text}"));
             }
         }
-        restore(&populated, &kept, at)?;
+        restore_data_dir(&populated, &kept, at)?;
         if nth % 200 == 199 {
             print_line(&format!("{} flips in stopped directories", nth + 1));
         }
@@ -195,7 +198,7 @@ async fn measure(arguments: &Flips, workspace: &Workspace) -> anyhow::Result<Exi
     let all = || figures.stopped.values().chain(figures.running.values());
     figures.held = all().all(|verdicts| verdicts.silent + verdicts.panics == 0);
     print_summary(&figures);
-    arguments.common.write(&figures)?;
+    arguments.common.write_json(&figures)?;
     Ok(exit_code(figures.held))
 }
 
@@ -210,11 +213,11 @@ async fn flip_on_running_cluster(
     let at = usize::try_from(rng.below(3))?;
     populated.cluster.kill(at).await?;
     let data = populated.cluster.nodes()[at].data_dir().to_owned();
-    let log = populated.cluster.nodes()[at].log().to_owned();
+    let log = populated.cluster.nodes()[at].log_file().to_owned();
     let aside = workspace.directory.with_extension("aside");
-    copy(&data, &aside)?;
+    copy_directory(&data, &aside)?;
     let log_offset = fs::read_to_string(&log)?.len();
-    let Some(flip) = draw_flip(rng, &data)? else { bail!("a directory without files") };
+    let Some(flip) = random_bit_flip(rng, &data)? else { bail!("a directory without files") };
     flip.make()?;
     let started = populated.cluster.start(at).await;
     let refused = match started {
@@ -225,11 +228,11 @@ async fn flip_on_running_cluster(
     if refused.is_some() {
         // A node that refused to start sent nothing to its peers, so its directory from before the flip is still current.
         fs::remove_dir_all(&data)?;
-        copy(&aside, &data)?;
+        copy_directory(&aside, &data)?;
         populated.cluster.start(at).await?;
     }
     fs::remove_dir_all(&aside)?;
-    populated.cluster.settle().await?;
+    populated.cluster.wait_until_settled().await?;
     let digests = digests(&populated.cluster).await?;
     let intact = populated.check_intact(&digests).await;
     let output = fs::read_to_string(&log)?.split_off(log_offset);
@@ -258,7 +261,7 @@ async fn flip_on_running_cluster(
 }
 
 async fn digests(cluster: &LocalCluster) -> anyhow::Result<Vec<(u64, Vec<u8>, Vec<u8>)>> {
-    cluster.settle().await?;
+    cluster.wait_until_settled().await?;
     Ok(cluster.digests().await?.into_iter().map(|of| (of.rows, of.content, of.chain)).collect())
 }
 
@@ -267,8 +270,9 @@ impl PopulatedCluster {
     async fn check_intact(&self, digests: &[(u64, Vec<u8>, Vec<u8>)]) -> anyhow::Result<()> {
         ensure!(digests.len() == 3 && digests.windows(2).all(|pair| pair[0] == pair[1]), "the nodes' rows differ");
         for node in self.cluster.nodes().iter().filter(|node| node.spec().keyed) {
-            let only = self.client.only(&node.public()).context("a unit is not among the endpoints")?;
-            let found = check_acknowledged(&only, &self.stage, &self.ledger).await?;
+            let only =
+                self.client.with_only_endpoint(&node.public_address()).context("a unit is not among the endpoints")?;
+            let found = check_acknowledged_writes(&only, &self.fixture, &self.ledger).await?;
             ensure!(found.passed(), "through {}: {found:?}", node.name());
         }
         let deadline = Instant::now() + HEALED_MAX;
@@ -332,9 +336,9 @@ fn file_kind(place: &Path) -> Option<&'static str> {
 }
 
 /// Picks a random kind of file, then a file of that kind, then a bit in that file.
-fn draw_flip(rng: &mut SeededRng, data: &Path) -> anyhow::Result<Option<BitFlip>> {
+fn random_bit_flip(rng: &mut SeededRng, data: &Path) -> anyhow::Result<Option<BitFlip>> {
     let mut kinds: BTreeMap<&'static str, Vec<(PathBuf, u64)>> = BTreeMap::new();
-    for path in files(data)? {
+    for path in files_below(data)? {
         let length = fs::metadata(&path)?.len();
         if let (Some(kind), 1..) = (file_kind(path.strip_prefix(data)?), length) {
             kinds.entry(kind).or_default().push((path, length));
@@ -346,17 +350,17 @@ fn draw_flip(rng: &mut SeededRng, data: &Path) -> anyhow::Result<Option<BitFlip>
     // Some files are mostly unwritten space, so four of five flips target only the written part.
     let bytes = fs::read(&path)?;
     let used = bytes.iter().rposition(|byte| *byte != 0).map_or(length, |last| last as u64 + 1);
-    let within = if rng.percent(80) { used } else { length };
+    let within = if rng.with_probability(80) { used } else { length };
     let byte = rng.below(within);
     Ok(Some(BitFlip { kind, path, byte, bit: u32::try_from(rng.below(8))? }))
 }
 
-fn files(directory: &Path) -> anyhow::Result<Vec<PathBuf>> {
+fn files_below(directory: &Path) -> anyhow::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(directory).with_context(|| format!("cannot read {}", directory.display()))? {
         let path = entry?.path();
         if path.is_dir() {
-            found.extend(files(&path)?);
+            found.extend(files_below(&path)?);
         } else {
             found.push(path);
         }
@@ -365,14 +369,14 @@ fn files(directory: &Path) -> anyhow::Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
+fn copy_directory(from: &Path, to: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(to)?;
     fs::set_permissions(to, fs::metadata(from)?.permissions())?;
     for entry in fs::read_dir(from).with_context(|| format!("cannot read {}", from.display()))? {
         let entry = entry?;
         let target = to.join(entry.file_name());
         if entry.file_type()?.is_dir() {
-            copy(&entry.path(), &target)?;
+            copy_directory(&entry.path(), &target)?;
         } else {
             fs::copy(entry.path(), target)?;
         }
@@ -380,11 +384,11 @@ fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn restore(populated: &PopulatedCluster, kept: &Path, at: usize) -> anyhow::Result<()> {
-    let node = &populated.cluster.nodes()[at];
+fn restore_data_dir(populated: &PopulatedCluster, kept: &Path, position: usize) -> anyhow::Result<()> {
+    let node = &populated.cluster.nodes()[position];
     fs::remove_dir_all(node.data_dir())?;
     let below = node.data_dir().strip_prefix(populated.cluster.directory())?;
-    copy(&kept.join(below), node.data_dir())
+    copy_directory(&kept.join(below), node.data_dir())
 }
 
 /// The verdict of `plantaod verify` on a data directory.
@@ -398,10 +402,14 @@ enum VerifyVerdict {
     Panic(String),
 }
 
-async fn verify(populated: &PopulatedCluster, workspace: &Workspace, at: usize) -> anyhow::Result<VerifyVerdict> {
-    let node = &populated.cluster.nodes()[at];
+async fn run_verify(
+    populated: &PopulatedCluster,
+    workspace: &Workspace,
+    position: usize,
+) -> anyhow::Result<VerifyVerdict> {
+    let node = &populated.cluster.nodes()[position];
     let mut command = tokio::process::Command::new(&workspace.program);
-    command.arg("verify").arg("-o").arg("json").arg("--config").arg(node.config()).kill_on_drop(true);
+    command.arg("verify").arg("-o").arg("json").arg("--config").arg(node.config_file()).kill_on_drop(true);
     let output = tokio::time::timeout(HEALED_MAX, command.output()).await.context("verify does not end")??;
     let (out, error) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     Ok(match output.status.code() {
@@ -434,7 +442,7 @@ fn split_row_lag(report: &str) -> Option<(u64, serde_json::Value)> {
 }
 
 /// Whether the reports differ only in that the rows lag further behind the log.
-fn is_older(report: &str, untouched: &str) -> bool {
+fn differs_only_in_row_lag(report: &str, untouched: &str) -> bool {
     match (split_row_lag(report), split_row_lag(untouched)) {
         (Some((more, rest)), Some((less, rest_of_untouched))) => more > less && rest == rest_of_untouched,
         _ => false,
@@ -478,17 +486,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn report_is_older_only_if_rows_lag_the_log_and_nothing_else_differs() {
+    fn verify_report_counts_as_older_only_if_row_lag_alone_differs() {
         let report = |log: &str, rows: &str| {
             serde_json::json!({ "checks": [{ "part": "log", "found": log }, { "part": "state", "found": rows }] })
                 .to_string()
         };
         let behind = |more: u64| report("entries 1 to 9", &format!("5 rows; the log has {more} more entries, which"));
-        assert!(is_older(&behind(4), &behind(1)) && is_older(&behind(4), &report("entries 1 to 9", "6 rows")));
-        assert!(!is_older(&behind(1), &behind(1)) && !is_older(&behind(1), &behind(4)));
-        assert!(!is_older(&behind(4), &report("entries 1 to 7", "6 rows")));
-        assert!(!is_older(&report("entries 1 to 9", "5 rows"), &behind(1)), "rows that are other and say nothing");
-        assert!(!is_older("", &behind(1)));
+        assert!(
+            differs_only_in_row_lag(&behind(4), &behind(1))
+                && differs_only_in_row_lag(&behind(4), &report("entries 1 to 9", "6 rows"))
+        );
+        assert!(!differs_only_in_row_lag(&behind(1), &behind(1)) && !differs_only_in_row_lag(&behind(1), &behind(4)));
+        assert!(!differs_only_in_row_lag(&behind(4), &report("entries 1 to 7", "6 rows")));
+        assert!(
+            !differs_only_in_row_lag(&report("entries 1 to 9", "5 rows"), &behind(1)),
+            "rows that are other and say nothing"
+        );
+        assert!(!differs_only_in_row_lag("", &behind(1)));
     }
 
     #[test]

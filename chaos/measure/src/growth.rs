@@ -8,7 +8,7 @@
 //! The small cluster is not empty, because a new cluster has no stored responses to expire and no tables to compact. Later every
 //! write pays for both, whatever the amount of data. A snapshot reads everything and is rare, so it is measured separately.
 
-use crate::alternation::{ClientTarget, RunResult, SystemMedians, kind_label, medians, ratio};
+use crate::alternation::{ClientTarget, RunResult, SystemMedians, kind_label, medians, throughput_ratio};
 use crate::restarts::RestartReport;
 use crate::{alternation, restarts};
 use anyhow::Context;
@@ -18,9 +18,9 @@ use plantao_node_store::storage::fs::DataDir;
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions, BenchReport};
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, pass_or_fail, print_line, run_until_signal,
 };
-use plantao_test_harness::machine::usage::resident_peak;
+use plantao_test_harness::machine::usage::peak_resident_bytes;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs;
@@ -76,7 +76,7 @@ pub struct Growth {
 }
 
 #[derive(Debug, Serialize)]
-struct Row {
+struct GrowthRow {
     kind: BenchKind,
     small: SystemMedians,
     large: SystemMedians,
@@ -94,7 +94,7 @@ struct DuringSnapshot {
 
 /// Resident bytes of a node.
 #[derive(Clone, Copy, Debug, Serialize)]
-struct Memory {
+struct PeakMemory {
     /// The peak during the measurement.
     most: u64,
     /// The peak since the node started, including filling at full speed and snapshots.
@@ -108,11 +108,11 @@ struct Figures {
     records: u64,
     bookings: u64,
     clients: u16,
-    rows: Vec<Row>,
+    rows: Vec<GrowthRow>,
     /// `None` if no snapshot lasted long enough for a run.
     during_snapshot: Option<DuringSnapshot>,
     /// The memory of each node of the large cluster.
-    memory: BTreeMap<String, Memory>,
+    memory: BTreeMap<String, PeakMemory>,
     memory_goal_bytes: u64,
     starts: RestartReport,
     held: bool,
@@ -132,8 +132,8 @@ pub fn run(arguments: &Growth) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
         match arguments.starts_only {
-            true => until_signal(measure_starts(arguments, &workspace)).await,
-            false => until_signal(measure(arguments, &workspace)).await,
+            true => run_until_signal(measure_starts(arguments, &workspace)).await,
+            false => run_until_signal(measure(arguments, &workspace)).await,
         }
     })
 }
@@ -141,10 +141,10 @@ pub fn run(arguments: &Growth) -> CommandRun<'_> {
 async fn measure_starts(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     fs::create_dir_all(&workspace.directory)?;
     let mut large = create_cluster(workspace, "large").await?;
-    let records = fill(&large, BenchKind::Write, arguments.records).await?;
-    let bookings = fill(&large, BenchKind::Book, arguments.bookings).await?;
+    let records = fill_cluster(&large, BenchKind::Write, arguments.records).await?;
+    let bookings = fill_cluster(&large, BenchKind::Book, arguments.bookings).await?;
     let starts = restarts::measure(&mut large).await?;
-    arguments.common.write(&StartFigures { schema_version: 2, records, bookings, starts, held: starts.held })?;
+    arguments.common.write_json(&StartFigures { schema_version: 2, records, bookings, starts, held: starts.held })?;
     large.stop_all().await?;
     Ok(exit_code(starts.held))
 }
@@ -153,10 +153,10 @@ async fn measure(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<Ex
     fs::create_dir_all(&workspace.directory)?;
     let mut small = create_cluster(workspace, "small").await?;
     let mut large = create_cluster(workspace, "large").await?;
-    fill(&small, BenchKind::Write, arguments.records / SMALL_SHARE).await?;
-    fill(&small, BenchKind::Book, arguments.bookings / SMALL_SHARE).await?;
-    let records = fill(&large, BenchKind::Write, arguments.records).await?;
-    let bookings = fill(&large, BenchKind::Book, arguments.bookings).await?;
+    fill_cluster(&small, BenchKind::Write, arguments.records / SMALL_SHARE).await?;
+    fill_cluster(&small, BenchKind::Book, arguments.bookings / SMALL_SHARE).await?;
+    let records = fill_cluster(&large, BenchKind::Write, arguments.records).await?;
+    let bookings = fill_cluster(&large, BenchKind::Book, arguments.bookings).await?;
     // The memory used for filling at full speed is reported separately, so the nodes get time to release it.
     wait_for_no_snapshot([&small, &large]).await?;
     sleep(REST).await;
@@ -166,10 +166,10 @@ async fn measure(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<Ex
     ));
     print_line("           small                           large");
     print_line("kind       ops/s   p99 ms  CPU s/1000      ops/s   p99 ms  CPU s/1000   ratio");
-    let filled = peaks(&large)?;
-    let rows = compare(arguments, [&small, &large]).await?;
+    let filled = peak_memory_by_node(&large)?;
+    let rows = compare_clusters(arguments, [&small, &large]).await?;
     rows.iter().for_each(|row| print_line(&format_row(row)));
-    let measured = peaks(&large)?;
+    let measured = peak_memory_by_node(&large)?;
     let during_snapshot = during_snapshot(arguments, &large, &rows[0].large).await?;
     match &during_snapshot {
         Some(DuringSnapshot { write, p99_ratio }) => print_line(&format!(
@@ -178,8 +178,8 @@ async fn measure(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<Ex
         )),
         None => print_line("no snapshot took as long as a turn"),
     }
-    let memory = memory(&measured, &[filled, peaks(&large)?]);
-    for (node, Memory { most, ever }) in &memory {
+    let memory = memory(&measured, &[filled, peak_memory_by_node(&large)?]);
+    for (node, PeakMemory { most, ever }) in &memory {
         print_line(&format!("{node:<10} at most {:>4} MiB meanwhile, {:>4} MiB ever", most >> 20, ever >> 20));
     }
     let is_fast = rows.iter().all(|row| row.rate_ratio >= RATE_MIN && row.large.errors == 0);
@@ -196,7 +196,7 @@ async fn measure(arguments: &Growth, workspace: &Workspace) -> anyhow::Result<Ex
     let starts = restarts::measure(&mut large).await?;
     let held = is_fast && is_even && is_small && starts.held;
     let (clients, memory_goal_bytes) = (arguments.clients, MEMORY_MAX);
-    arguments.common.write(&Figures {
+    arguments.common.write_json(&Figures {
         schema_version: 2,
         records,
         bookings,
@@ -219,29 +219,29 @@ async fn create_cluster(workspace: &Workspace, name: &str) -> anyhow::Result<Loc
 }
 
 /// Runs operations of `kind` until at least `count` succeeded, and returns their number.
-async fn fill(create_cluster: &LocalCluster, kind: BenchKind, count: u64) -> anyhow::Result<u64> {
+async fn fill_cluster(cluster: &LocalCluster, kind: BenchKind, count: u64) -> anyhow::Result<u64> {
     let mut held = 0;
     while held < count {
         let seconds = ((count - held) / FILL_RATE).clamp(1, FILL_SECONDS_MAX);
-        let report = work(create_cluster, kind, seconds).await?;
+        let report = run_benchmark(cluster, kind, seconds).await?;
         held += report.ops;
         print_line(&format!("{}: {held:>9} of {count}, {:>6.0} a second", kind_label(kind), report.ops_per_second));
     }
-    create_cluster.settle().await?;
+    cluster.wait_until_settled().await?;
     Ok(held)
 }
 
 /// Runs operations of `kind` at full speed for `seconds`.
-async fn work(create_cluster: &LocalCluster, kind: BenchKind, seconds: u64) -> anyhow::Result<BenchReport> {
+async fn run_benchmark(cluster: &LocalCluster, kind: BenchKind, seconds: u64) -> anyhow::Result<BenchReport> {
     let duration = Duration::from_secs(seconds);
     let options = BenchOptions { clients: FILLERS, duration, warmup: Duration::ZERO, ..BenchOptions::new(kind) };
-    Ok(bench::run(&create_cluster.connect(&ConnectOptions::default())?, &options).await?)
+    Ok(bench::run_benchmark(&cluster.connect(&ConnectOptions::default())?, &options).await?)
 }
 
 /// Whether any node is writing a snapshot.
-fn makes_snapshot(create_cluster: &LocalCluster) -> bool {
-    create_cluster.nodes().iter().any(|node| {
-        let files = fs::read_dir(DataDir::new(node.data_dir()).snapshots()).into_iter().flatten().flatten();
+fn is_writing_snapshot(cluster: &LocalCluster) -> bool {
+    cluster.nodes().iter().any(|node| {
+        let files = fs::read_dir(DataDir::new(node.data_dir()).snapshots_dir()).into_iter().flatten().flatten();
         files.into_iter().any(|file| file.file_name().to_string_lossy().contains(".building"))
     })
 }
@@ -249,7 +249,7 @@ fn makes_snapshot(create_cluster: &LocalCluster) -> bool {
 /// Waits until no node is writing a snapshot.
 async fn wait_for_no_snapshot(clusters: [&LocalCluster; 2]) -> anyhow::Result<()> {
     let ended = async {
-        while clusters.into_iter().any(makes_snapshot) {
+        while clusters.into_iter().any(is_writing_snapshot) {
             sleep(Duration::from_millis(200)).await;
         }
     };
@@ -263,13 +263,13 @@ async fn during_snapshot(
     usual: &SystemMedians,
 ) -> anyhow::Result<Option<DuringSnapshot>> {
     let mut written = 0;
-    while !makes_snapshot(large) && written < SNAPSHOT_WRITES_MAX {
-        written += work(large, BenchKind::Write, 2).await?.ops;
+    while !is_writing_snapshot(large) && written < SNAPSHOT_WRITES_MAX {
+        written += run_benchmark(large, BenchKind::Write, 2).await?.ops;
     }
     let duration = Duration::from_secs(arguments.seconds);
     let clients = usize::from(arguments.clients);
     let mut taken = Vec::new();
-    while makes_snapshot(large) && taken.len() < usize::from(arguments.runs) {
+    while is_writing_snapshot(large) && taken.len() < usize::from(arguments.runs) {
         let (turn, _) =
             alternation::run_plantao_turn(large, ClientTarget::All, BenchKind::Write, clients, duration).await?;
         taken.push(turn);
@@ -279,9 +279,9 @@ async fn during_snapshot(
 }
 
 /// Returns each node's peak resident bytes since the previous call.
-fn peaks(create_cluster: &LocalCluster) -> anyhow::Result<BTreeMap<String, u64>> {
-    let nodes = create_cluster.nodes().iter().map(|node| {
-        let peak = resident_peak(node)?;
+fn peak_memory_by_node(cluster: &LocalCluster) -> anyhow::Result<BTreeMap<String, u64>> {
+    let nodes = cluster.nodes().iter().map(|node| {
+        let peak = peak_resident_bytes(node)?;
         let pid = node.pid().context("a node does not run")?;
         fs::write(format!("/proc/{pid}/clear_refs"), "5").context("the peak cannot be set back")?;
         Ok((node.name().to_owned(), peak))
@@ -290,16 +290,16 @@ fn peaks(create_cluster: &LocalCluster) -> anyhow::Result<BTreeMap<String, u64>>
 }
 
 /// Combines each node's peak during the measurement with its peaks before and after.
-fn memory(measured: &BTreeMap<String, u64>, others: &[BTreeMap<String, u64>]) -> BTreeMap<String, Memory> {
+fn memory(measured: &BTreeMap<String, u64>, others: &[BTreeMap<String, u64>]) -> BTreeMap<String, PeakMemory> {
     let nodes = measured.iter().map(|(name, most)| {
         let ever = others.iter().filter_map(|peaks| peaks.get(name)).fold(*most, |ever, peak| ever.max(*peak));
-        (name.clone(), Memory { most: *most, ever })
+        (name.clone(), PeakMemory { most: *most, ever })
     });
     nodes.collect()
 }
 
 /// Each round runs every kind of operation, so that drift affects all kinds alike. The cluster that goes first alternates.
-async fn compare(arguments: &Growth, clusters: [&LocalCluster; 2]) -> anyhow::Result<Vec<Row>> {
+async fn compare_clusters(arguments: &Growth, clusters: [&LocalCluster; 2]) -> anyhow::Result<Vec<GrowthRow>> {
     let duration = Duration::from_secs(arguments.seconds);
     let clients = usize::from(arguments.clients);
     let mut taken = KINDS.map(|_| [Vec::new(), Vec::new()]);
@@ -315,12 +315,12 @@ async fn compare(arguments: &Growth, clusters: [&LocalCluster; 2]) -> anyhow::Re
     }
     let row = |(kind, [small, large]): (BenchKind, [Vec<RunResult>; 2])| {
         let (small, large) = (medians(&small, duration), medians(&large, duration));
-        Row { kind, small, large, rate_ratio: ratio(&large, &small) }
+        GrowthRow { kind, small, large, rate_ratio: throughput_ratio(&large, &small) }
     };
     Ok(KINDS.into_iter().zip(taken).map(row).collect())
 }
 
-fn format_row(row: &Row) -> String {
+fn format_row(row: &GrowthRow) -> String {
     let side = |side: &SystemMedians| {
         format!("{:>8.0} {:>8.2} {:>11.2}", side.ops_per_second, side.p99_ms, side.server_cpu_seconds_per_1000)
     };

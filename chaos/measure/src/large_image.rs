@@ -10,9 +10,9 @@ use plantao_synthetic::bench::ImageGenerator;
 use plantao_test_harness::cli::CliRunner;
 use plantao_test_harness::command::{
     CommandRun, CommonOptions, Workspace, exit_code, find_program, millis, parse_bytes, pass_or_fail, print_line,
-    until_signal,
+    run_until_signal,
 };
-use plantao_test_harness::machine::usage::resident_peak;
+use plantao_test_harness::machine::usage::peak_resident_bytes;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -64,7 +64,7 @@ pub fn run(arguments: &LargeImage) -> CommandRun<'_> {
             bail!("--bytes is from 1MiB to 2GiB");
         }
         let workspace = arguments.common.workspace()?;
-        until_signal(measure(arguments, &workspace)).await
+        run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -74,15 +74,15 @@ async fn measure(arguments: &LargeImage, workspace: &Workspace) -> anyhow::Resul
     let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
     let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let cluster = local_cluster.connect(&ConnectOptions::default())?;
-    let stage = LoadFixture::prepare(&cluster, WriteMix::Ordinary).await?;
-    let patient = *stage.patients().first().context("a stage without patients")?;
-    let consent = ImageGenerator::prepare(&cluster, stage.unit(), patient, SMALL).await?.consent();
-    let before = peaks(&local_cluster)?;
+    let fixture = LoadFixture::register(&cluster, WriteMix::Ordinary).await?;
+    let patient = *fixture.patients().first().context("a stage without patients")?;
+    let consent = ImageGenerator::prepare(&cluster, fixture.unit(), patient, SMALL).await?.consent();
+    let before = peak_memory_by_node(&local_cluster)?;
 
     let (sent, received) = (workspace.directory.join("sent.dcm"), workspace.directory.join("received"));
     write_test_image(&sent, arguments.bytes).with_context(|| format!("cannot make {}", sent.display()))?;
     std::fs::create_dir(&received)?;
-    let operator = CliRunner::of(&local_cluster, &program);
+    let operator = CliRunner::for_cluster(&local_cluster, &program);
     let id = Id::random()?.to_string();
     let (patient, consent) = (patient.to_string(), consent.to_string());
     let path = |path: &Path| path.to_str().map(ToOwned::to_owned).context("a path that is not UTF-8");
@@ -91,7 +91,7 @@ async fn measure(arguments: &LargeImage, workspace: &Workspace) -> anyhow::Resul
     let get = operator.run_ok(&["image", "get", &id, "--out", &path(&received)?]).await?;
     let found = std::fs::read_dir(&received)?.next().context("nothing was written")??.path();
     let same_sha256 = sha256(&sent).await? == sha256(&found).await?;
-    let after = peaks(&local_cluster)?;
+    let after = peak_memory_by_node(&local_cluster)?;
 
     let rate = |took: Duration| arguments.bytes as f64 / took.as_secs_f64() / 1e6;
     let figures = Figures {
@@ -108,13 +108,13 @@ async fn measure(arguments: &LargeImage, workspace: &Workspace) -> anyhow::Resul
         memory_goal_bytes: MEMORY_MAX,
     };
     print_summary(&figures);
-    arguments.common.write(&figures)?;
+    arguments.common.write_json(&figures)?;
     local_cluster.stop_all().await?;
     Ok(exit_code(figures.held))
 }
 
-fn peaks(cluster: &LocalCluster) -> anyhow::Result<BTreeMap<String, u64>> {
-    cluster.nodes().iter().map(|node| Ok((node.name().to_owned(), resident_peak(node)?))).collect()
+fn peak_memory_by_node(cluster: &LocalCluster) -> anyhow::Result<BTreeMap<String, u64>> {
+    cluster.nodes().iter().map(|node| Ok((node.name().to_owned(), peak_resident_bytes(node)?))).collect()
 }
 
 /// Writes a file with a DICOM header and pseudo-random, incompressible content.

@@ -10,9 +10,9 @@ use plantao_synthetic::bench::ImageGenerator;
 use plantao_test_harness::cli::CliRunner;
 use plantao_test_harness::command::{
     CommandRun, CommonOptions, Workspace, exit_code, find_program, median_and_worst, millis, parse_bytes, pass_or_fail,
-    print_line, until_signal,
+    print_line, run_until_signal,
 };
-use plantao_test_harness::machine::usage::{read_bytes, resident_peak};
+use plantao_test_harness::machine::usage::{bytes_read_so_far, peak_resident_bytes};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -107,7 +107,7 @@ pub fn run(arguments: &ManyChunks) -> CommandRun<'_> {
             bail!("--bytes is from 140 to 1MiB: an image is to be one chunk");
         }
         let workspace = arguments.common.workspace()?;
-        until_signal(measure(arguments, &workspace)).await
+        run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -117,7 +117,7 @@ async fn measure(arguments: &ManyChunks, workspace: &Workspace) -> anyhow::Resul
     let mut local_cluster = if LocalCluster::exists(&workspace.directory) {
         let mut local_cluster = LocalCluster::open(&workspace.directory, workspace.program.clone(), vec![simulated()])?;
         local_cluster.start_all().await?;
-        local_cluster.settle().await?;
+        local_cluster.wait_until_settled().await?;
         local_cluster
     } else {
         let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
@@ -127,40 +127,41 @@ async fn measure(arguments: &ManyChunks, workspace: &Workspace) -> anyhow::Resul
     };
     let connections = usize::try_from(arguments.clients)?.div_ceil(8);
     let cluster = local_cluster.connect(&ConnectOptions { connections, ..ConnectOptions::default() })?;
-    let (there, _) = copies(&cluster).await?;
+    let (there, _) = chunk_and_backlog_counts(&cluster).await?;
     let lacking = arguments.chunks.saturating_sub(there);
     let started = Instant::now();
     if lacking > 0 {
-        store(&cluster, arguments, lacking).await?;
+        upload_images(&cluster, arguments, lacking).await?;
     }
     let storing = started.elapsed();
     let copying = Instant::now();
     let deadline = copying + COPIES_MAX;
-    let mut backlog = copies(&cluster).await?.1;
+    let mut backlog = chunk_and_backlog_counts(&cluster).await?.1;
     while backlog > 0 {
         if Instant::now() > deadline {
             bail!("{backlog} copies are still missing after {} s", COPIES_MAX.as_secs());
         }
         tokio::time::sleep(POLL_INTERVAL).await;
-        backlog = copies(&cluster).await?.1;
+        backlog = chunk_and_backlog_counts(&cluster).await?.1;
     }
     let copying = copying.elapsed();
-    let held = copies(&cluster).await?.0;
+    let held = chunk_and_backlog_counts(&cluster).await?.0;
     print_line(&format!(
         "{held} chunks on every node; {lacking} stored in {:.1} s, copied {:.1} s later",
         storing.as_secs_f64(),
         copying.as_secs_f64()
     ));
-    let while_storing: Vec<u64> = local_cluster.nodes().iter().map(resident_peak).collect::<anyhow::Result<_>>()?;
+    let while_storing: Vec<u64> =
+        local_cluster.nodes().iter().map(peak_resident_bytes).collect::<anyhow::Result<_>>()?;
     // After the restart a scrubbed copy is due again at once, so that the scrub always has work.
     let rate = format!("chunks.scrub_rate={} B", arguments.scrub_rate);
     local_cluster.stop_all().await?;
     local_cluster.set_settings(vec![simulated(), rate, "chunks.scrub_interval=1s".to_owned()]);
     let starts = local_cluster.start_all().await?;
-    local_cluster.settle().await?;
-    let (scrub, calm_after) = scrub(&local_cluster, arguments.scrub_rate).await?;
+    local_cluster.wait_until_settled().await?;
+    let (scrub, calm_after) = measure_scrub_rates(&local_cluster, arguments.scrub_rate).await?;
     print_line(&format!("reads are those of the scrub alone {} s after the start", calm_after.as_secs()));
-    let operator = CliRunner::of(&local_cluster, &program);
+    let operator = CliRunner::for_cluster(&local_cluster, &program);
     let (mut status_ms, mut proof_ms, mut proof_codes) = (Vec::new(), Vec::new(), Vec::new());
     for _ in 0..STATUSES {
         status_ms.push(millis(operator.run_ok(&["-o", "json", "status"]).await?.took));
@@ -182,7 +183,7 @@ async fn measure(arguments: &ManyChunks, workspace: &Workspace) -> anyhow::Resul
             start_ms: millis(start),
             scrub_bytes_per_second,
             resident_storing_bytes: while_storing,
-            resident_peak_bytes: resident_peak(node)?,
+            resident_peak_bytes: peak_resident_bytes(node)?,
         };
         nodes.insert(node.name().to_owned(), figures);
     }
@@ -205,13 +206,13 @@ async fn measure(arguments: &ManyChunks, workspace: &Workspace) -> anyhow::Resul
         held: false,
     };
     figures.held = print_summary(&figures);
-    arguments.common.write(&figures)?;
+    arguments.common.write_json(&figures)?;
     local_cluster.stop_all().await?;
     Ok(exit_code(figures.held))
 }
 
 /// Asks a unit for the smallest number of chunks that any node should hold, and for the missing receipts summed over all nodes.
-async fn copies(client: &Cluster) -> anyhow::Result<(u64, u64)> {
+async fn chunk_and_backlog_counts(client: &Cluster) -> anyhow::Result<(u64, u64)> {
     let status = client.admin_nodes().first().context("no admin plane")?.get_status().await?;
     let images = status.images.as_ref().context("a unit knows nothing of images")?;
     let expected = images.nodes.iter().map(|node| node.expected_chunks).min().unwrap_or(0);
@@ -219,19 +220,19 @@ async fn copies(client: &Cluster) -> anyhow::Result<(u64, u64)> {
 }
 
 /// Uploads `count` images through both units, as clients do.
-async fn store(cluster: &Cluster, arguments: &ManyChunks, count: u64) -> anyhow::Result<()> {
-    let stage = LoadFixture::prepare(cluster, WriteMix::Ordinary).await?;
+async fn upload_images(cluster: &Cluster, arguments: &ManyChunks, count: u64) -> anyhow::Result<()> {
+    let fixture = LoadFixture::register(cluster, WriteMix::Ordinary).await?;
     let size = usize::try_from(arguments.bytes)?;
     let mut galleries = Vec::new();
-    for patient in stage.patients() {
-        galleries.push(ImageGenerator::prepare(cluster, stage.unit(), *patient, size).await?);
+    for patient in fixture.patients() {
+        galleries.push(ImageGenerator::prepare(cluster, fixture.unit(), *patient, size).await?);
     }
     let galleries = Arc::new(galleries);
     let next = Arc::new(AtomicU64::new(0));
     let started = Instant::now();
     let mut clients = JoinSet::new();
     for nth in 0..usize::try_from(arguments.clients)? {
-        let cluster = cluster.spread(nth);
+        let cluster = cluster.for_nth_caller(nth);
         let (galleries, next) = (Arc::clone(&galleries), Arc::clone(&next));
         clients.spawn(async move {
             let gallery = &galleries[nth % galleries.len()];
@@ -240,7 +241,7 @@ async fn store(cluster: &Cluster, arguments: &ManyChunks, count: u64) -> anyhow:
                 if at >= count {
                     return Ok(());
                 }
-                gallery.put(&cluster).await?;
+                gallery.put_image(&cluster).await?;
                 if (at + 1).is_multiple_of(PROGRESS_EVERY) {
                     let per_second = (at + 1) as f64 / started.elapsed().as_secs_f64();
                     print_line(&format!("{} of {count} images, {per_second:.0} a second", at + 1));
@@ -256,10 +257,10 @@ async fn store(cluster: &Cluster, arguments: &ManyChunks, count: u64) -> anyhow:
 }
 
 /// Returns each idle node's read rate in bytes per second, and the time until the extra reads after a start had ended.
-async fn scrub(cluster: &LocalCluster, budget: u64) -> anyhow::Result<(Vec<u64>, Duration)> {
-    let read = || cluster.nodes().iter().map(read_bytes).collect::<anyhow::Result<Vec<u64>>>();
+async fn measure_scrub_rates(cluster: &LocalCluster, budget: u64) -> anyhow::Result<(Vec<u64>, Duration)> {
+    let read = || cluster.nodes().iter().map(bytes_read_so_far).collect::<anyhow::Result<Vec<u64>>>();
     let mut rates = Vec::new();
-    let began = Instant::now();
+    let started_at = Instant::now();
     for _ in 0..SCRUB_SAMPLES_MAX {
         let before = read()?;
         let started = Instant::now();
@@ -269,10 +270,10 @@ async fn scrub(cluster: &LocalCluster, budget: u64) -> anyhow::Result<(Vec<u64>,
         let rate = |(after, before): (u64, u64)| (after.saturating_sub(before) as f64 / took.as_secs_f64()) as u64;
         rates = after.into_iter().zip(before).map(rate).collect();
         if rates.iter().all(|rate| is_within_budget(*rate, budget)) {
-            return Ok((rates, started.duration_since(began)));
+            return Ok((rates, started.duration_since(started_at)));
         }
     }
-    Ok((rates, began.elapsed()))
+    Ok((rates, started_at.elapsed()))
 }
 
 /// Whether the scrub is reading, and stays within its budget.

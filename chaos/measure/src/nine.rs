@@ -10,13 +10,15 @@
 
 use anyhow::{Context, bail, ensure};
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
-use plantao_node_local::local_cluster::checks::{AcknowledgedReport, OverlapReport, check_acknowledged, find_overlaps};
-use plantao_node_local::local_cluster::load::{Load, LoadFixture, LoadOptions, WriteLedger, WriteMix};
+use plantao_node_local::local_cluster::checks::{
+    AcknowledgedReport, OverlapReport, check_acknowledged_writes, find_overlaps,
+};
+use plantao_node_local::local_cluster::load::{LoadFixture, LoadOptions, WriteLedger, WriteLoad, WriteMix};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, NodeSpec, Timers};
 use plantao_proto::admin::v1::{self as admin, MemberChange};
 use plantao_test_harness::cli::CliRunner;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, find_program, millis, pass_or_fail, print_line, until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, find_program, millis, pass_or_fail, print_line, run_until_signal,
 };
 use serde::Serialize;
 use serde_json::Value;
@@ -99,7 +101,7 @@ struct Figures {
 pub fn run(arguments: &Nine) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
-        until_signal(measure(arguments, &workspace)).await
+        run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -110,24 +112,24 @@ async fn measure(arguments: &Nine, workspace: &Workspace) -> anyhow::Result<Exit
     let cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let every = Duration::from_millis(arguments.every);
     let options = LoadOptions { work: WriteMix::Contended, every, in_flight_max: 512 };
-    let load = Load::start(&cluster.connect(&ConnectOptions::default())?, &options).await?;
-    let operator = CliRunner::of(&cluster, &cli);
-    let leaders = LeaderPoller::watch(&cluster)?;
+    let load = WriteLoad::start(&cluster.connect(&ConnectOptions::default())?, &options).await?;
+    let operator = CliRunner::for_cluster(&cluster, &cli);
+    let leaders = LeaderPoller::start(&cluster)?;
     let mut growing = ResizeRun { cluster, load, operator, leaders, gone: BTreeSet::new(), steps: Vec::new() };
     print_line("step                                  killed     led  took      no write for");
     let at_nine = growing.grow().await?;
     growing.shrink().await?;
     let ResizeRun { cluster, load, leaders, steps, .. } = growing;
-    let (stage, ledger) = load.stop().await?;
-    let at_three = found(&cluster, &stage, &ledger, VOTERS_FIRST).await?;
+    let (fixture, ledger) = load.stop().await?;
+    let at_three = check_all_nodes(&cluster, &fixture, &ledger, VOTERS_FIRST).await?;
     let overlaps = find_overlaps(&cluster.connect(&ConnectOptions::default())?).await?;
-    let terms = leaders.end(&cluster)?;
+    let terms = leaders.finish(&cluster)?;
     let two: Vec<u64> = terms.iter().filter(|(_, nodes)| nodes.len() > 1).map(|(term, _)| *term).collect();
     let figures = Figures {
         schema_version: 1,
         timers: arguments.timers.as_str(),
-        held: at_nine.holds()
-            && at_three.holds()
+        held: at_nine.passed()
+            && at_three.passed()
             && ledger.undecided.is_empty()
             && ledger.failed == 0
             && overlaps.passed()
@@ -146,13 +148,13 @@ async fn measure(arguments: &Nine, workspace: &Workspace) -> anyhow::Result<Exit
         terms_with_two_leaders: two,
     };
     print_summary(&figures);
-    arguments.common.write(&figures)?;
+    arguments.common.write_json(&figures)?;
     Ok(exit_code(figures.held))
 }
 
 struct ResizeRun {
     cluster: LocalCluster,
-    load: Load,
+    load: WriteLoad,
     operator: CliRunner,
     leaders: LeaderPoller,
     /// The positions of removed nodes, which are not restarted.
@@ -163,15 +165,15 @@ struct ResizeRun {
 impl ResizeRun {
     async fn grow(&mut self) -> anyhow::Result<NodeChecks> {
         for name in &NAMES[VOTERS_FIRST..] {
-            self.join(name).await?;
+            self.join_and_kill_leader(name).await?;
         }
         let votes: Vec<_> =
             NAMES[VOTERS_FIRST..VOTERS_MOST].iter().map(|name| (*name, admin::Standing::Voter)).collect();
-        self.change("two get votes", &votes, true, (NAMES.len(), VOTERS_MOST)).await?;
+        self.change_members_and_kill("two get votes", &votes, true, (NAMES.len(), VOTERS_MOST)).await?;
         // Pauses the load and lets requests in flight finish, so that only replication goes on during the check.
         self.load.set_paused(true);
         let ledger = wait_for_idle_load(&self.load).await?;
-        let found = found(&self.cluster, self.load.stage(), &ledger, VOTERS_MOST).await?;
+        let found = check_all_nodes(&self.cluster, self.load.fixture(), &ledger, VOTERS_MOST).await?;
         self.load.set_paused(false);
         Ok(found)
     }
@@ -179,39 +181,39 @@ impl ResizeRun {
     async fn shrink(&mut self) -> anyhow::Result<()> {
         let fewer: Vec<_> =
             NAMES[VOTERS_FIRST..VOTERS_MOST].iter().map(|name| (*name, admin::Standing::Removed)).collect();
-        self.change("both go, votes and all", &fewer, true, (NAMES.len() - 2, VOTERS_FIRST)).await?;
+        self.change_members_and_kill("both go, votes and all", &fewer, true, (NAMES.len() - 2, VOTERS_FIRST)).await?;
         let rest: Vec<_> = NAMES[VOTERS_MOST..].iter().map(|name| (*name, admin::Standing::Removed)).collect();
-        self.change("the other four go", &rest, false, (VOTERS_FIRST, VOTERS_FIRST)).await
+        self.change_members_and_kill("the other four go", &rest, false, (VOTERS_FIRST, VOTERS_FIRST)).await
     }
 
     /// Adds a node with `plantao member add` and `plantaod join`, and kills the leader while the node is admitted.
-    async fn join(&mut self, name: &str) -> anyhow::Result<()> {
-        let started = self.begin().await?;
+    async fn join_and_kill_leader(&mut self, name: &str) -> anyhow::Result<()> {
+        let started = self.begin_step().await?;
         let spec = NodeSpec { voter: false, prefer_leader: false, ..NodeSpec::unit(name) };
         let at = self.cluster.prepare_on_loopback(spec)?;
         let token = self.run_with_retries(&["member", "add", "--yes", "-o", "json"]).await?;
         let token: Value = serde_json::from_str(&token)?;
         let token = token["join_token"]["token"].as_str().context("`member add` printed no token")?.to_owned();
-        self.cluster.join(at, &token).await?;
+        self.cluster.join_with_token(at, &token).await?;
         // The node has an id and is registered in the log, but no leader replicates to it yet.
-        let (killed, led) = self.kill(true).await?;
+        let (killed, led) = self.kill_leader_or_follower(true).await?;
         self.cluster.start(at).await?;
         self.cluster.write_node_list()?;
         self.leaders.update_nodes(&self.cluster)?;
         let voters = VOTERS_FIRST;
-        self.until_members(at + 1, voters).await?;
-        self.end(started, format!("{name} joins"), killed, led).await
+        self.wait_for_members(at + 1, voters).await?;
+        self.finish(started, format!("{name} joins"), killed, led).await
     }
 
     /// Requests a membership change through the admin API, and kills a node before the change completes.
-    async fn change(
+    async fn change_members_and_kill(
         &mut self,
         what: &str,
         changes: &[(&str, admin::Standing)],
         leader_dies: bool,
         (members, voters): (usize, usize),
     ) -> anyhow::Result<()> {
-        let started = self.begin().await?;
+        let started = self.begin_step().await?;
         let change = |(name, to): &(&str, admin::Standing)| {
             let node = self.cluster.nodes().iter().find(|node| node.name() == *name).context("no such node")?;
             Ok(MemberChange { node_id: node.id(), to: (*to).into() })
@@ -224,7 +226,7 @@ impl ResizeRun {
         let deadline = Instant::now() + STEP_MAX;
         loop {
             // Retrying is safe: a change that is already decided stays decided.
-            let answer = match self.admins()?.leader().await {
+            let answer = match self.admin_client()?.find_leader().await {
                 Some((leader, _)) => leader.change_members(request.clone()).await.map_err(anyhow::Error::new),
                 None => Err(anyhow::anyhow!("nobody leads")),
             };
@@ -234,8 +236,8 @@ impl ResizeRun {
                 Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
-        let (killed, led) = self.kill(leader_dies).await?;
-        self.until_members(members, voters).await?;
+        let (killed, led) = self.kill_leader_or_follower(leader_dies).await?;
+        self.wait_for_members(members, voters).await?;
         for (name, to) in changes {
             if *to == admin::Standing::Removed {
                 let at = self.cluster.nodes().iter().position(|node| node.name() == *name).context("no such node")?;
@@ -243,20 +245,20 @@ impl ResizeRun {
                 self.gone.insert(at);
             }
         }
-        self.end(started, what.to_owned(), killed, led).await
+        self.finish(started, what.to_owned(), killed, led).await
     }
 
     /// Waits until writes succeed, and returns the step's start time.
-    async fn begin(&self) -> anyhow::Result<Instant> {
-        self.load.acknowledged_after(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
+    async fn begin_step(&self) -> anyhow::Result<Instant> {
+        self.load.wait_for_acknowledged(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
         Ok(Instant::now())
     }
 
     /// Waits until writes succeed again, restarts the killed node, and records the step.
-    async fn end(&mut self, started: Instant, what: String, killed: usize, killed_led: bool) -> anyhow::Result<()> {
+    async fn finish(&mut self, started: Instant, what: String, killed: usize, killed_led: bool) -> anyhow::Result<()> {
         let took_ms = millis(started.elapsed());
-        self.load.acknowledged_after(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
-        let gap = self.load.ledger().interruption(started).context("no writes around the step")?;
+        self.load.wait_for_acknowledged(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
+        let gap = self.load.ledger().longest_interruption(started).context("no writes around the step")?;
         if !self.gone.contains(&killed) {
             self.cluster.start(killed).await?;
         }
@@ -269,8 +271,8 @@ impl ResizeRun {
     }
 
     /// Kills the leader if `leads`, and otherwise a follower among the first three voters.
-    async fn kill(&mut self, leads: bool) -> anyhow::Result<(usize, bool)> {
-        let leader = self.cluster.leader().await?;
+    async fn kill_leader_or_follower(&mut self, leads: bool) -> anyhow::Result<(usize, bool)> {
+        let leader = self.cluster.wait_for_leader().await?;
         let follows = (0..VOTERS_FIRST).find(|at| *at != leader && self.cluster.nodes()[*at].pid().is_some());
         let at = if leads { leader } else { follows.context("no follower runs")? };
         self.cluster.kill(at).await?;
@@ -291,17 +293,17 @@ impl ResizeRun {
         }
     }
 
-    fn admins(&self) -> anyhow::Result<Cluster> {
+    fn admin_client(&self) -> anyhow::Result<Cluster> {
         Ok(self.cluster.connect(&ConnectOptions::default())?)
     }
 
     /// Waits until the leader reports `members` members, `voters` voters and no pending membership step.
-    async fn until_members(&self, members: usize, voters: usize) -> anyhow::Result<()> {
+    async fn wait_for_members(&self, members: usize, voters: usize) -> anyhow::Result<()> {
         let deadline = Instant::now() + STEP_MAX;
-        let admins = self.admins()?;
+        let admins = self.admin_client()?;
         loop {
             let mut last = "nobody leads".to_owned();
-            if let Some((leader, _)) = admins.leader().await
+            if let Some((leader, _)) = admins.find_leader().await
                 && let Ok(output) = leader.get_members().await
                 && output.leader_id == output.node_id
             {
@@ -321,7 +323,7 @@ impl ResizeRun {
 }
 
 /// Waits until no write has completed for two seconds, which means that none is in flight.
-async fn wait_for_idle_load(load: &Load) -> anyhow::Result<WriteLedger> {
+async fn wait_for_idle_load(load: &WriteLoad) -> anyhow::Result<WriteLedger> {
     let mut seen = usize::MAX;
     for _ in 0..600 {
         tokio::time::sleep(Duration::from_secs(2)).await;
@@ -335,9 +337,9 @@ async fn wait_for_idle_load(load: &Load) -> anyhow::Result<WriteLedger> {
     bail!("writes are answered though none begins")
 }
 
-async fn found(
+async fn check_all_nodes(
     cluster: &LocalCluster,
-    stage: &LoadFixture,
+    fixture: &LoadFixture,
     ledger: &WriteLedger,
     voters: usize,
 ) -> anyhow::Result<NodeChecks> {
@@ -345,8 +347,8 @@ async fn found(
     let mut acknowledged = BTreeMap::new();
     let running: Vec<_> = cluster.nodes().iter().filter(|node| node.pid().is_some()).collect();
     for node in running.iter().filter(|node| node.spec().keyed) {
-        let only = client.only(&node.public()).context("a unit is not among the endpoints")?;
-        acknowledged.insert(node.name().to_owned(), check_acknowledged(&only, stage, ledger).await?);
+        let only = client.with_only_endpoint(&node.public_address()).context("a unit is not among the endpoints")?;
+        acknowledged.insert(node.name().to_owned(), check_acknowledged_writes(&only, fixture, ledger).await?);
     }
     let digests = cluster.digests().await?;
     let digests_equal = digests.len() == running.len()
@@ -355,19 +357,19 @@ async fn found(
 }
 
 impl NodeChecks {
-    fn holds(&self) -> bool {
+    fn passed(&self) -> bool {
         self.digests_equal
             && !self.acknowledged.is_empty()
             && self.acknowledged.values().all(AcknowledgedReport::passed)
     }
 }
 
-type Terms = BTreeMap<u64, BTreeSet<u64>>;
+type LeadersByTerm = BTreeMap<u64, BTreeSet<u64>>;
 
 /// Polls all nodes, and records the leaders seen in each term.
 struct LeaderPoller {
     nodes: Arc<Mutex<Vec<AdminNode>>>,
-    seen: Arc<Mutex<Terms>>,
+    seen: Arc<Mutex<LeadersByTerm>>,
     task: JoinHandle<()>,
 }
 
@@ -378,9 +380,9 @@ impl Drop for LeaderPoller {
 }
 
 impl LeaderPoller {
-    fn watch(cluster: &LocalCluster) -> anyhow::Result<Self> {
+    fn start(cluster: &LocalCluster) -> anyhow::Result<Self> {
         let nodes: Arc<Mutex<Vec<AdminNode>>> = Arc::default();
-        let seen: Arc<Mutex<Terms>> = Arc::default();
+        let seen: Arc<Mutex<LeadersByTerm>> = Arc::default();
         let (asked, noted) = (Arc::clone(&nodes), Arc::clone(&seen));
         let task = tokio::spawn(async move {
             loop {
@@ -406,11 +408,11 @@ impl LeaderPoller {
     }
 
     /// Returns the leaders by term, from the polling and from the nodes' own logs.
-    fn end(&self, cluster: &LocalCluster) -> anyhow::Result<Terms> {
+    fn finish(&self, cluster: &LocalCluster) -> anyhow::Result<LeadersByTerm> {
         let mut output = 0;
         let mut terms = self.seen.lock().unwrap_or_else(PoisonError::into_inner).clone();
         for node in cluster.nodes() {
-            let log = std::fs::read_to_string(node.log())
+            let log = std::fs::read_to_string(node.log_file())
                 .with_context(|| format!("cannot read what {} logged", node.name()))?;
             for term in log.lines().filter_map(parse_leader_term) {
                 output += 1;
@@ -441,7 +443,7 @@ fn print_summary(figures: &Figures) {
             of(|one| one.missing),
             of(|one| one.different),
             of(|one| one.unexpected),
-            pass_or_fail(found.holds()),
+            pass_or_fail(found.passed()),
         ));
     }
     let first = figures.first_failure.as_deref().map(|first| format!(", first: {first}")).unwrap_or_default();

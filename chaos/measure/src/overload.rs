@@ -13,14 +13,14 @@ use hostile::TargetNode;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_net::transport::{ClientConnection, ClientTls, Credentials, CredentialsPaths, TlsVersions};
-use plantao_node_local::local_cluster::load::{Load, LoadOptions};
+use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_proto::public::v1;
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions, ImageGenerator};
 use plantao_test_harness::clinic::final_checks::FinalChecks;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, run_until_signal,
 };
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -85,7 +85,7 @@ impl OverloadKind {
     const ALL: [Self; 7] =
         [Self::Nothing, Self::Programs, Self::Silent, Self::Idle, Self::SlowReaders, Self::Resets, Self::EmptyFrames];
 
-    fn words(self) -> String {
+    fn description(self) -> String {
         match self {
             Self::Nothing => "nothing else".to_owned(),
             Self::Programs => format!("{PROGRAMS} programs that write"),
@@ -130,7 +130,7 @@ struct Figures {
 pub fn run(arguments: &Overload) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
-        until_signal(measure(arguments, &workspace)).await
+        run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -139,22 +139,23 @@ async fn measure(arguments: &Overload, workspace: &Workspace) -> anyhow::Result<
     let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
     let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let cluster = local_cluster.connect(&ConnectOptions::default())?;
-    let load = Load::start(&cluster, &LoadOptions::default()).await?;
-    let stage = load.stage();
-    let patient = *stage.patients().first().context("a stage without patients")?;
-    let image = ImageGenerator::prepare(&cluster, stage.unit(), patient, IMAGE_BYTES).await?.put(&cluster).await?;
+    let load = WriteLoad::start(&cluster, &LoadOptions::default()).await?;
+    let fixture = load.fixture();
+    let patient = *fixture.patients().first().context("a stage without patients")?;
+    let image =
+        ImageGenerator::prepare(&cluster, fixture.unit(), patient, IMAGE_BYTES).await?.put_image(&cluster).await?;
     print_line(&format!("phases of {} s, wan timers; all of it comes to the leader's public port", arguments.seconds));
     print_line(
         "on top of the ordinary load                         made  turned away  acknowledged  longest silence  MiB",
     );
     let mut phases = Vec::new();
     for burden in OverloadKind::ALL {
-        let phase = phase(&local_cluster, &load, burden, image, Duration::from_secs(arguments.seconds)).await?;
+        let phase = run_phase(&local_cluster, &load, burden, image, Duration::from_secs(arguments.seconds)).await?;
         print_line(&format_phase(&phase));
         phases.push(phase);
     }
-    let (stage, ledger) = load.stop().await?;
-    let aftermath = FinalChecks::of(&local_cluster, &cluster, &stage, ledger).await?;
+    let (fixture, ledger) = load.stop().await?;
+    let aftermath = FinalChecks::run(&local_cluster, &cluster, &fixture, ledger).await?;
     let figures = Figures {
         schema_version: 1,
         seconds: arguments.seconds,
@@ -165,7 +166,7 @@ async fn measure(arguments: &Overload, workspace: &Workspace) -> anyhow::Result<
     };
     figures.aftermath.print();
     print_line(&format!("it led on, writes went on, within {} MiB: {}", MEMORY_MAX >> 20, pass_or_fail(figures.held)));
-    arguments.common.write(&figures)?;
+    arguments.common.write_json(&figures)?;
     local_cluster.stop_all().await?;
     Ok(exit_code(figures.held))
 }
@@ -176,26 +177,26 @@ struct Leadership {
     term: u64,
 }
 
-async fn leadership(cluster: &LocalCluster, client: &Cluster) -> anyhow::Result<Leadership> {
-    let at = cluster.leader().await?;
+async fn current_leadership(cluster: &LocalCluster, client: &Cluster) -> anyhow::Result<Leadership> {
+    let at = cluster.wait_for_leader().await?;
     let admin = client.admin_nodes().get(at).context("a node without an admin plane")?;
     Ok(Leadership { at, term: admin.get_status().await?.term })
 }
 
-async fn phase(
+async fn run_phase(
     cluster: &LocalCluster,
-    load: &Load,
+    load: &WriteLoad,
     burden: OverloadKind,
     image: Id,
     length: Duration,
 ) -> anyhow::Result<Phase> {
-    load.acknowledged_after(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
+    load.wait_for_acknowledged(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
     let client = cluster.connect(&ConnectOptions::default())?;
-    let before = leadership(cluster, &client).await?;
-    let began = Instant::now();
+    let before = current_leadership(cluster, &client).await?;
+    let started_at = Instant::now();
     let mut resident_bytes = BTreeMap::new();
     let mut looks = tokio::time::interval(POLL_INTERVAL);
-    let mut pressing = Box::pin(apply_overload(cluster, before.at, burden, image, began + length));
+    let mut pressing = Box::pin(apply_overload(cluster, before.at, burden, image, started_at + length));
     let pressed = loop {
         tokio::select! {
             pressed = &mut pressing => break pressed?,
@@ -203,11 +204,12 @@ async fn phase(
         }
     };
     let ended = Instant::now();
-    load.acknowledged_after(ended, WRITES_BETWEEN_FAULTS).await?;
-    let elections = leadership(cluster, &client).await?.term.saturating_sub(before.term);
+    load.wait_for_acknowledged(ended, WRITES_BETWEEN_FAULTS).await?;
+    let elections = current_leadership(cluster, &client).await?.term.saturating_sub(before.term);
     let ledger = load.ledger();
-    let silence = ledger.interruption(began).context("no writes around the phase")?.length();
-    let acknowledged = ledger.acknowledged.iter().filter(|done| done.at > began && done.at <= ended).count() as u64;
+    let silence = ledger.longest_interruption(started_at).context("no writes around the phase")?.length();
+    let acknowledged =
+        ledger.acknowledged.iter().filter(|done| done.at > started_at && done.at <= ended).count() as u64;
     let all_run = resident_bytes.len() == cluster.nodes().len() && resident_bytes.values().all(|bytes| *bytes > 0);
     Ok(Phase {
         burden,
@@ -243,13 +245,13 @@ struct OverloadCounts {
 
 /// Counters that the client tasks share.
 #[derive(Debug, Default)]
-struct Counts {
+struct SharedCounts {
     made: AtomicU64,
     turned_away: AtomicU64,
 }
 
-impl Counts {
-    fn note(&self, is_in: bool, count: u64) {
+impl SharedCounts {
+    fn record(&self, is_in: bool, count: u64) {
         let counter = if is_in { &self.made } else { &self.turned_away };
         counter.fetch_add(count, Ordering::Relaxed);
     }
@@ -269,14 +271,14 @@ async fn apply_overload(
         return Ok(OverloadCounts::default());
     }
     if burden == OverloadKind::Programs {
-        return programs(cluster, leader, length).await;
+        return run_many_clients(cluster, leader, length).await;
     }
     let context = cluster.context("sistema");
     let paths = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
     let credentials = Arc::new(Credentials::load(&paths, SystemTime::now())?);
-    let address = cluster.nodes().get(leader).context("no leader")?.public();
+    let address = cluster.nodes().get(leader).context("no leader")?.public_address();
     let target = TargetNode { tls: ClientTls::new(credentials, TlsVersions::Only13), address };
-    let counts = Arc::new(Counts::default());
+    let counts = Arc::new(SharedCounts::default());
     let mut callers = JoinSet::new();
     let gates = Arc::new(tokio::sync::Semaphore::new(IDLE_AT_ONCE));
     let callers_of = match burden {
@@ -289,11 +291,11 @@ async fn apply_overload(
         let (target, counts, gates) = (target.clone(), Arc::clone(&counts), Arc::clone(&gates));
         callers.spawn(async move {
             match burden {
-                OverloadKind::Silent => silent(&target, &counts).await,
-                OverloadKind::Idle => idle(&target, &counts, &gates).await,
-                OverloadKind::SlowReaders => slow_reader(&target, &counts, image).await,
-                OverloadKind::Resets => resets(&target, &counts).await,
-                _ => empty_frames(&target, &counts).await,
+                OverloadKind::Silent => run_silent_client(&target, &counts).await,
+                OverloadKind::Idle => run_idle_client(&target, &counts, &gates).await,
+                OverloadKind::SlowReaders => run_slow_reader(&target, &counts, image).await,
+                OverloadKind::Resets => send_stream_resets(&target, &counts).await,
+                _ => send_empty_frames(&target, &counts).await,
             }
         });
     }
@@ -306,7 +308,7 @@ async fn apply_overload(
     })
 }
 
-async fn programs(cluster: &LocalCluster, leader: usize, duration: Duration) -> anyhow::Result<OverloadCounts> {
+async fn run_many_clients(cluster: &LocalCluster, leader: usize, duration: Duration) -> anyhow::Result<OverloadCounts> {
     let options = BenchOptions {
         clients: PROGRAMS,
         duration,
@@ -316,43 +318,43 @@ async fn programs(cluster: &LocalCluster, leader: usize, duration: Duration) -> 
     };
     let connect = ConnectOptions { connections: options.connections_per_endpoint(1), ..ConnectOptions::default() };
     let client = cluster.connect(&connect)?;
-    let address = cluster.nodes().get(leader).context("no leader")?.public();
-    let report = bench::run(&client.only(&address).unwrap_or(client), &options).await?;
+    let address = cluster.nodes().get(leader).context("no leader")?.public_address();
+    let report = bench::run_benchmark(&client.with_only_endpoint(&address).unwrap_or(client), &options).await?;
     Ok(OverloadCounts { made: report.ops, turned_away: report.errors })
 }
 
 /// Connects, sends nothing, and reconnects after the node closes the connection.
-async fn silent(target: &TargetNode, counts: &Counts) {
+async fn run_silent_client(target: &TargetNode, counts: &SharedCounts) {
     loop {
         if let Ok(mut stream) = TcpStream::connect(&target.address).await {
-            counts.note(true, 1);
+            counts.record(true, 1);
             let mut nothing = [0];
             while stream.read(&mut nothing).await.is_ok_and(|read| read > 0) {}
         }
-        counts.note(false, 1);
+        counts.record(false, 1);
         tokio::time::sleep(RECONNECT_DELAY).await;
     }
 }
 
 /// Completes the TLS handshake with a valid certificate, and sends no request.
-async fn idle(target: &TargetNode, counts: &Counts, gates: &tokio::sync::Semaphore) {
+async fn run_idle_client(target: &TargetNode, counts: &SharedCounts, gates: &tokio::sync::Semaphore) {
     loop {
         let opened = {
             let _gate = gates.acquire().await;
-            target.open().await
+            target.connect_tls().await
         };
         if let Ok(mut connection) = opened {
-            counts.note(true, 1);
+            counts.record(true, 1);
             let mut answers = [0; 64];
             while connection.read(&mut answers).await.is_ok_and(|read| read > 0) {}
         }
-        counts.note(false, 1);
+        counts.record(false, 1);
         tokio::time::sleep(RECONNECT_DELAY).await;
     }
 }
 
 /// Requests a large image many times, and never reads the responses.
-async fn slow_reader(target: &TargetNode, counts: &Counts, image: Id) {
+async fn run_slow_reader(target: &TargetNode, counts: &SharedCounts, image: Id) {
     let asked = async {
         let mut writer = target.open_http2_write_only().await?;
         let request = v1::ReadImageRequest { read: Some(LOCAL), image_id: image.to_wire(), ..Default::default() };
@@ -360,7 +362,7 @@ async fn slow_reader(target: &TargetNode, counts: &Counts, image: Id) {
         Ok::<_, hostile::ConnectionError>(writer)
     };
     let asked = asked.await;
-    counts.note(asked.is_ok(), u64::from(READS));
+    counts.record(asked.is_ok(), u64::from(READS));
     // Keeps the connection open until the phase ends.
     std::future::pending::<()>().await;
 }
@@ -368,35 +370,35 @@ async fn slow_reader(target: &TargetNode, counts: &Counts, image: Id) {
 /// Opens a connection. On failure it counts a rejection, pauses briefly and returns `None`.
 async fn connect_writer(
     target: &TargetNode,
-    counts: &Counts,
+    counts: &SharedCounts,
 ) -> Option<hostile::FrameWriter<tokio::io::WriteHalf<ClientConnection>>> {
     let writer = target.open_http2().await.ok();
     if writer.is_none() {
-        counts.note(false, 1);
+        counts.record(false, 1);
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     writer
 }
 
-async fn resets(target: &TargetNode, counts: &Counts) {
+async fn send_stream_resets(target: &TargetNode, counts: &SharedCounts) {
     loop {
         let Some(mut writer) = connect_writer(target, counts).await else { continue };
-        while writer.reset(RESETS_AT_ONCE).await.is_ok() {
-            counts.note(true, u64::from(RESETS_AT_ONCE));
+        while writer.open_and_reset_streams(RESETS_AT_ONCE).await.is_ok() {
+            counts.record(true, u64::from(RESETS_AT_ONCE));
         }
-        counts.note(false, 1);
+        counts.record(false, 1);
     }
 }
 
-async fn empty_frames(target: &TargetNode, counts: &Counts) {
+async fn send_empty_frames(target: &TargetNode, counts: &SharedCounts) {
     loop {
         let Some(mut writer) = connect_writer(target, counts).await else { continue };
-        if let Ok(stream) = writer.begin_empty() {
-            while writer.empty(stream, EMPTY_AT_ONCE).await.is_ok() {
-                counts.note(true, u64::from(EMPTY_AT_ONCE));
+        if let Ok(stream) = writer.open_empty_stream() {
+            while writer.send_empty_frames(stream, EMPTY_AT_ONCE).await.is_ok() {
+                counts.record(true, u64::from(EMPTY_AT_ONCE));
             }
         }
-        counts.note(false, 1);
+        counts.record(false, 1);
     }
 }
 
@@ -408,7 +410,7 @@ fn format_phase(phase: &Phase) -> String {
     };
     format!(
         "{:<46} {:>9} {:>12} {:>13} {:>13} ms {:>4}{elections}{}",
-        phase.burden.words(),
+        phase.burden.description(),
         phase.made,
         phase.turned_away,
         phase.acknowledged,

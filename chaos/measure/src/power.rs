@@ -6,13 +6,13 @@
 
 use anyhow::Context;
 use plantao_client::ConnectOptions;
-use plantao_node_local::local_cluster::load::{Load, LoadOptions, WriteMix};
+use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad, WriteMix};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
-use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, replay, scratch_state};
+use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, create_scratch_store, replay};
 use plantao_node_store::crypto::RecoveryKey;
 use plantao_test_harness::clinic::final_checks::{self, FinalChecks};
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, print_line, until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, millis, print_line, run_until_signal,
 };
 use plantao_test_harness::machine::disks::{LossyDisk, missing_prerequisite};
 use plantao_test_harness::network::namespace::SetupError;
@@ -90,7 +90,7 @@ struct Figures {
 pub fn run(arguments: &Power) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
-        until_signal(measure(arguments, &workspace)).await
+        run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -101,7 +101,7 @@ struct LossyDiskCluster {
 }
 
 impl LossyDiskCluster {
-    async fn make(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Self> {
+    async fn create(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Self> {
         if let Some(lack) = missing_prerequisite() {
             return Err(
                 SetupError::Refused { command: "chaos power".to_owned(), stderr: format!("it needs {lack}") }.into()
@@ -111,7 +111,7 @@ impl LossyDiskCluster {
         let mut options = ClusterOptions::clinic(workspace.program.clone(), name, arguments.timers);
         // Makes snapshots and archive runs small and frequent, so that cuts interrupt them too.
         options.settings = vec!["raft.snapshot_entries=700".to_owned(), "archive.interval=1s".to_owned()];
-        let cluster = LocalCluster::begin(&workspace.directory, &options)?;
+        let cluster = LocalCluster::create_empty(&workspace.directory, &options)?;
         let mut testbed = Self { cluster, disks: Vec::new() };
         for spec in options.nodes {
             let at = testbed.cluster.prepare_on_loopback(spec)?;
@@ -119,16 +119,16 @@ impl LossyDiskCluster {
             let mut disk = LossyDisk::mount(&data, arguments.seed.wrapping_mul(31).wrapping_add(at as u64))?;
             disk.send_command(&format!("sync-ms 0 {}", arguments.sync_ms))?;
             testbed.disks.push(disk);
-            testbed.cluster.admit(at).await?;
+            testbed.cluster.admit_node(at).await?;
             testbed.cluster.start(at).await?;
-            testbed.cluster.settle().await?;
+            testbed.cluster.wait_until_settled().await?;
         }
         testbed.cluster.write_node_list()?;
         Ok(testbed)
     }
 
     /// Kills every process, then makes every disk lose power.
-    async fn cut(
+    async fn cut_power(
         &mut self,
         arguments: &Power,
         rng: &mut SeededRng,
@@ -154,7 +154,8 @@ impl LossyDiskCluster {
     fn set_aside(&self) -> anyhow::Result<BTreeMap<String, u64>> {
         let nodes = self.cluster.nodes().iter();
         let counted = nodes.map(|node| {
-            let log = fs::read(node.log()).with_context(|| format!("cannot read {}", node.log().display()))?;
+            let log =
+                fs::read(node.log_file()).with_context(|| format!("cannot read {}", node.log_file().display()))?;
             let count = String::from_utf8_lossy(&log).lines().filter(|line| line.contains(SET_ASIDE)).count();
             Ok((node.name().to_owned(), count as u64))
         });
@@ -163,12 +164,12 @@ impl LossyDiskCluster {
 }
 
 async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<ExitCode> {
-    let began = Instant::now();
-    let mut testbed = LossyDiskCluster::make(arguments, workspace).await?;
+    let started_at = Instant::now();
+    let mut testbed = LossyDiskCluster::create(arguments, workspace).await?;
     let client = testbed.cluster.connect(&ConnectOptions::default())?;
     let load =
         LoadOptions { work: WriteMix::Contended, every: Duration::from_millis(arguments.every_ms), in_flight_max: 64 };
-    let load = Load::start(&client, &load).await?;
+    let load = WriteLoad::start(&client, &load).await?;
     let (seed, lie) = (arguments.seed, arguments.lie);
     print_line(&format!(
         "{} times no power on any node, {} timers, seed {seed}{}",
@@ -183,9 +184,9 @@ async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Exi
         if lie {
             testbed.disks.iter_mut().try_for_each(|disk| disk.send_command("lie").map(drop))?;
         }
-        load.acknowledged_after(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
-        tokio::time::sleep(rng.between(Duration::ZERO, CUT_DELAY_MAX)).await;
-        testbed.cut(arguments, &mut rng, &mut figures.unsynced).await?;
+        load.wait_for_acknowledged(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
+        tokio::time::sleep(rng.duration_between(Duration::ZERO, CUT_DELAY_MAX)).await;
+        testbed.cut_power(arguments, &mut rng, &mut figures.unsynced).await?;
         figures.cuts += 1;
         match testbed.cluster.start_all().await {
             Ok(took) => restarts.extend(took.into_iter().max().map(millis)),
@@ -195,11 +196,11 @@ async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Exi
             }
         }
         let started = Instant::now();
-        load.acknowledged_after(started, 1).await?;
+        load.wait_for_acknowledged(started, 1).await?;
         firsts.push(millis(started.elapsed()));
         if nth % PROGRESS_EVERY == 0 {
             let ledger = load.ledger();
-            let seconds = began.elapsed().as_secs();
+            let seconds = started_at.elapsed().as_secs();
             let (restart, first) = (restarts.last().unwrap_or(&0), firsts.last().unwrap_or(&0));
             let acknowledged = ledger.acknowledged.len();
             print_line(&format!(
@@ -210,7 +211,7 @@ async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Exi
             let ledger = load.ledger();
             load.set_paused(true);
             let found =
-                final_checks::check_writes_on_each_node(&testbed.cluster, &client, load.stage(), &ledger).await?;
+                final_checks::check_writes_on_each_node(&testbed.cluster, &client, load.fixture(), &ledger).await?;
             load.set_paused(false);
             if found.values().any(|report| report.missing + report.different > 0) {
                 print_line(&format!("{nth:>4}  writes are lost: no further cut"));
@@ -221,8 +222,8 @@ async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Exi
     (figures.restart_ms, figures.first_write_ms) =
         (median_and_worst(restarts.into_iter()), median_and_worst(firsts.into_iter()));
     if figures.not_started.is_none() {
-        let (stage, ledger) = load.stop().await?;
-        figures.aftermath = FinalChecks::of(&testbed.cluster, &client, &stage, ledger).await?;
+        let (fixture, ledger) = load.stop().await?;
+        figures.aftermath = FinalChecks::run(&testbed.cluster, &client, &fixture, ledger).await?;
         let index = testbed.cluster.digests().await?.iter().map(|one| one.applied_index).min().unwrap_or(0);
         testbed.cluster.stop_all().await?;
         for node in testbed.cluster.nodes() {
@@ -235,10 +236,10 @@ async fn measure(arguments: &Power, workspace: &Workspace) -> anyhow::Result<Exi
         }
     }
     figures.set_aside = testbed.set_aside()?;
-    figures.took_ms = millis(began.elapsed());
+    figures.took_ms = millis(started_at.elapsed());
     figures.held = figures.not_started.is_none() && figures.aftermath.passed() && figures.archive_faults.is_empty();
     print_summary(&figures);
-    arguments.common.write(&figures)?;
+    arguments.common.write_json(&figures)?;
     Ok(exit_code(figures.held))
 }
 
@@ -251,7 +252,7 @@ fn replay_archive(data: &Path, recovery_key: &Path, scratch: &Path, index: u64) 
         secret,
         LossPolicy::Refuse,
     )?;
-    let state = scratch_state(scratch, sources.cluster()).map_err(anyhow::Error::from_boxed)?;
+    let state = create_scratch_store(scratch, sources.cluster()).map_err(anyhow::Error::from_boxed)?;
     let replayed = replay(&sources, None, &*state, &|_| ())?;
     sources.check_loss()?;
     anyhow::ensure!(

@@ -40,21 +40,21 @@ pub(crate) struct RestartReport {
 
 /// Kills and restarts nodes to measure both cases. All nodes are running again at the end.
 pub(crate) async fn measure(cluster: &mut LocalCluster) -> anyhow::Result<RestartReport> {
-    let leader = cluster.leader().await?;
+    let leader = cluster.wait_for_leader().await?;
     let others: Vec<usize> = (0..cluster.nodes().len()).filter(|at| *at != leader).collect();
     let is_unit = |at: &usize| cluster.nodes()[*at].spec().keyed;
     let back = others.iter().copied().find(is_unit).context("no unit follows")?;
     for at in &others {
         cluster.kill(*at).await?;
     }
-    let one = start(cluster, &[back]).await?;
+    let one = time_start(cluster, &[back]).await?;
     for at in others {
         cluster.start(at).await?;
     }
-    cluster.settle().await?;
+    cluster.wait_until_settled().await?;
     cluster.kill_all().await?;
     let every: Vec<usize> = (0..cluster.nodes().len()).collect();
-    let all = start(cluster, &every).await?;
+    let all = time_start(cluster, &every).await?;
     let held = one.write_ms <= millis(WRITE_TIME_MAX);
     print_line(&format!("one node starts: a write after {} ms, ready after {} ms", one.write_ms, one.ready_ms));
     print_line(&format!("all nodes start: a write after {} ms, ready after {} ms", all.write_ms, all.ready_ms));
@@ -62,7 +62,7 @@ pub(crate) async fn measure(cluster: &mut LocalCluster) -> anyhow::Result<Restar
     Ok(RestartReport { one, all, write_max_ms: millis(WRITE_TIME_MAX), held })
 }
 
-async fn start(cluster: &mut LocalCluster, which: &[usize]) -> anyhow::Result<RestartTimes> {
+async fn time_start(cluster: &mut LocalCluster, which: &[usize]) -> anyhow::Result<RestartTimes> {
     let started = Instant::now();
     let mut writes = JoinSet::new();
     for at in which {
@@ -72,17 +72,17 @@ async fn start(cluster: &mut LocalCluster, which: &[usize]) -> anyhow::Result<Re
             continue;
         }
         let mut context = cluster.context("sistema");
-        context.endpoints = vec![node.public()];
+        context.endpoints = vec![node.public_address()];
         let retry = RetryPolicy { attempt_timeout: Duration::from_secs(1), pause_max: PAUSE, ..RetryPolicy::default() };
         let through = Cluster::open(&context, &ConnectOptions { retry, ..ConnectOptions::default() })?;
         writes.spawn(async move {
-            let written = timeout(START_TIME_MAX, write(through)).await;
+            let written = timeout(START_TIME_MAX, write_until_acknowledged(through)).await;
             written.context("nothing can be written through a node that was started")??;
             anyhow::Ok(started.elapsed())
         });
     }
     for at in which {
-        cluster.ready(*at).await?;
+        cluster.wait_until_ready(*at).await?;
     }
     let ready_ms = millis(started.elapsed());
     let mut write_ms = 0;
@@ -93,7 +93,7 @@ async fn start(cluster: &mut LocalCluster, which: &[usize]) -> anyhow::Result<Re
 }
 
 /// Retries a write until it is acknowledged.
-async fn write(through: Cluster) -> anyhow::Result<()> {
+async fn write_until_acknowledged(through: Cluster) -> anyhow::Result<()> {
     loop {
         let id = Id::random()?;
         let unit = Unit {

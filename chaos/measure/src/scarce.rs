@@ -11,13 +11,13 @@ pub use crate::cgroup::CgroupsUnavailable;
 use crate::cgroup::Cgroup;
 use anyhow::Context;
 use plantao_client::ConnectOptions;
-use plantao_node_local::local_cluster::load::{Load, LoadOptions};
+use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad};
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Timers};
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions};
 use plantao_test_harness::clinic::final_checks::FinalChecks;
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, run_until_signal,
 };
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 use serde::Serialize;
@@ -65,7 +65,7 @@ enum Shortage {
 impl Shortage {
     const ALL: [Self; 3] = [Self::Descriptors, Self::Threads, Self::Memory];
 
-    const fn word(self) -> &'static str {
+    const fn label(self) -> &'static str {
         match self {
             Self::Descriptors => "descriptors",
             Self::Threads => "threads",
@@ -107,7 +107,7 @@ struct Figures {
 pub fn run(arguments: &Scarce) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
-        until_signal(measure(arguments, &workspace)).await
+        run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -118,20 +118,20 @@ async fn measure(arguments: &Scarce, workspace: &Workspace) -> anyhow::Result<Ex
     let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
     let mut local_cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let cluster = local_cluster.connect(&ConnectOptions::default())?;
-    let load = Load::start(&cluster, &LoadOptions::default()).await?;
+    let load = WriteLoad::start(&cluster, &LoadOptions::default()).await?;
     print_line(&format!("phases of {} s, wan timers", arguments.seconds));
     print_line("nothing left of   node       role      acknowledged  longest silence  the node");
     let mut phases = Vec::new();
     for shortage in Shortage::ALL {
         for leads in [true, false] {
             let phase =
-                phase(&mut local_cluster, &load, shortage, leads, Duration::from_secs(arguments.seconds)).await?;
+                run_phase(&mut local_cluster, &load, shortage, leads, Duration::from_secs(arguments.seconds)).await?;
             print_line(&format_phase(&phase));
             phases.push(phase);
         }
     }
-    let (stage, ledger) = load.stop().await?;
-    let aftermath = FinalChecks::of(&local_cluster, &cluster, &stage, ledger).await?;
+    let (fixture, ledger) = load.stop().await?;
+    let aftermath = FinalChecks::run(&local_cluster, &cluster, &fixture, ledger).await?;
     let figures = Figures {
         schema_version: 1,
         seconds: arguments.seconds,
@@ -141,49 +141,49 @@ async fn measure(arguments: &Scarce, workspace: &Workspace) -> anyhow::Result<Ex
     };
     figures.aftermath.print();
     print_line(&format!("the others went on, and it came back by itself: {}", pass_or_fail(figures.held)));
-    arguments.common.write(&figures)?;
+    arguments.common.write_json(&figures)?;
     local_cluster.stop_all().await?;
     Ok(exit_code(figures.held))
 }
 
-async fn phase(
+async fn run_phase(
     cluster: &mut LocalCluster,
-    load: &Load,
+    load: &WriteLoad,
     shortage: Shortage,
     leads: bool,
     length: Duration,
 ) -> anyhow::Result<Phase> {
-    load.acknowledged_after(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
-    let leader = cluster.leader().await?;
+    load.wait_for_acknowledged(Instant::now(), WRITES_BETWEEN_FAULTS).await?;
+    let leader = cluster.wait_for_leader().await?;
     let units = cluster.nodes().iter().enumerate().filter(|(_, node)| node.spec().keyed);
     let other = units.map(|(at, _)| at).find(|at| *at != leader).context("a network of one unit")?;
     let at = if leads { leader } else { other };
     let node = &cluster.nodes()[at];
     let name = node.name().to_owned();
     let pid = pid_of(node)?;
-    let log = node.log().to_owned();
+    let log = node.log_file().to_owned();
     let log_offset = fs::metadata(&log)?.len();
-    let began = Instant::now();
-    let squeeze = ResourceLimit::begin(shortage, pid)?;
+    let started_at = Instant::now();
+    let squeeze = ResourceLimit::impose(shortage, pid)?;
     let mut wanting = start_load(cluster, node)?;
     let mut fallen = Vec::new();
-    while began.elapsed() < length {
+    while started_at.elapsed() < length {
         tokio::time::sleep(POLL_INTERVAL).await;
         fallen.extend(cluster.crashed_nodes());
     }
     wanting.shutdown().await;
-    squeeze.end()?;
+    squeeze.lift()?;
     fallen.extend(cluster.crashed_nodes());
     let ended = fallen.contains(&at);
     let others_ended = fallen.iter().filter(|it| **it != at).count();
     let said = if ended { last_error_line(&log, log_offset)? } else { None };
     let restart_ms = if ended { Some(millis(cluster.start(at).await?)) } else { None };
     let over = Instant::now();
-    load.acknowledged_after(over, WRITES_BETWEEN_FAULTS).await?;
-    cluster.settle().await?;
+    load.wait_for_acknowledged(over, WRITES_BETWEEN_FAULTS).await?;
+    cluster.wait_until_settled().await?;
     let ledger = load.ledger();
-    let silence = ledger.interruption(began).context("no writes around the phase")?.length();
-    let acknowledged = ledger.acknowledged.iter().filter(|done| done.at > began && done.at <= over).count() as u64;
+    let silence = ledger.longest_interruption(started_at).context("no writes around the phase")?.length();
+    let acknowledged = ledger.acknowledged.iter().filter(|done| done.at > started_at && done.at <= over).count() as u64;
     Ok(Phase {
         shortage,
         node: name,
@@ -202,7 +202,7 @@ async fn phase(
 fn start_load(cluster: &LocalCluster, node: &Node) -> anyhow::Result<JoinSet<()>> {
     let mut wanting = JoinSet::new();
     for _ in 0..CALLERS {
-        let address = node.public();
+        let address = node.public_address();
         wanting.spawn(async move {
             loop {
                 if let Ok(mut stream) = TcpStream::connect(&address).await {
@@ -214,7 +214,7 @@ fn start_load(cluster: &LocalCluster, node: &Node) -> anyhow::Result<JoinSet<()>
         });
     }
     let client = cluster.connect(&ConnectOptions::default())?;
-    let client = client.only(&node.public()).context("the node is none that programs call")?;
+    let client = client.with_only_endpoint(&node.public_address()).context("the node is none that programs call")?;
     let options = BenchOptions {
         clients: PROGRAMS,
         duration: Duration::from_secs(600),
@@ -223,7 +223,7 @@ fn start_load(cluster: &LocalCluster, node: &Node) -> anyhow::Result<JoinSet<()>
     };
     wanting.spawn(async move {
         // The benchmark runs until it fails or the phase ends.
-        let _ = bench::run(&client, &options).await;
+        let _ = bench::run_benchmark(&client, &options).await;
     });
     Ok(wanting)
 }
@@ -242,14 +242,14 @@ fn pid_of(node: &Node) -> anyhow::Result<u32> {
     node.pid().with_context(|| format!("{} does not run", node.name()))
 }
 
-/// A resource limit on a node, in force until `end` lifts it.
+/// A resource limit on a node, in force until `lift` lifts it.
 enum ResourceLimit {
     Descriptors { pid: Pid, before: Rlimit },
     Group(Cgroup),
 }
 
 impl ResourceLimit {
-    fn begin(shortage: Shortage, pid: u32) -> anyhow::Result<Self> {
+    fn impose(shortage: Shortage, pid: u32) -> anyhow::Result<Self> {
         let entries = |what: &str| anyhow::Ok(fs::read_dir(format!("/proc/{pid}/{what}"))?.count() as u64);
         if shortage == Shortage::Descriptors {
             let number = Pid::from_raw(i32::try_from(pid)?).context("no process has the number 0")?;
@@ -267,7 +267,7 @@ impl ResourceLimit {
         Ok(Self::Group(group))
     }
 
-    fn end(self) -> anyhow::Result<()> {
+    fn lift(self) -> anyhow::Result<()> {
         match self {
             Self::Descriptors { pid, before } => match prlimit(Some(pid), Resource::Nofile, before) {
                 // `SRCH` means that the process has exited, so no limit is left to restore.
@@ -289,7 +289,7 @@ fn format_phase(phase: &Phase) -> String {
     };
     format!(
         "{:<17} {:<10} {:<9} {:>12} {:>13} ms  {ended}{}",
-        phase.shortage.word(),
+        phase.shortage.label(),
         phase.node,
         if phase.led { "leader" } else { "follower" },
         phase.acknowledged,

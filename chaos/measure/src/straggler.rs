@@ -11,7 +11,7 @@ use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Time
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions};
 use plantao_test_harness::command::{
-    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
+    CommandRun, CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, run_until_signal,
 };
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -58,12 +58,12 @@ impl DiskUsage {
         Self { log: bytes("log"), state: bytes("state"), snapshots: bytes("snapshots") }
     }
 
-    const fn all(&self) -> u64 {
+    const fn total_bytes(&self) -> u64 {
         self.log + self.state + self.snapshots
     }
 
     const fn is_bounded(&self, live: u64) -> bool {
-        self.all() <= DISK_FACTOR_MAX * live + DISK_SLACK_BYTES
+        self.total_bytes() <= DISK_FACTOR_MAX * live + DISK_SLACK_BYTES
     }
 }
 
@@ -88,7 +88,7 @@ struct Figures {
 pub fn run(arguments: &Straggler) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
-        until_signal(measure(arguments, &workspace)).await
+        run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -98,34 +98,34 @@ async fn measure(arguments: &Straggler, workspace: &Workspace) -> anyhow::Result
     let mut cluster = LocalCluster::create(&workspace.directory, &options).await?;
     let away =
         cluster.nodes().iter().position(|node| !node.spec().keyed).context("a network without an off-site node")?;
-    let begun_at = committed(&cluster).await?;
+    let begun_at = committed_index(&cluster).await?;
     cluster.stop(away).await?;
     print_line(&format!("{} is away while {PROGRAMS} programs write", cluster.nodes()[away].name()));
-    let began = Instant::now();
+    let started_at = Instant::now();
     let mut behind = 0;
     while behind < arguments.entries {
-        let run = BenchOptions { duration: RUN, warmup: Duration::ZERO, ..options_of(PROGRAMS) };
-        let report = bench::run(&cluster.connect(&ConnectOptions::default())?, &run).await?;
-        behind = committed(&cluster).await?.saturating_sub(begun_at);
+        let run = BenchOptions { duration: RUN, warmup: Duration::ZERO, ..bench_options(PROGRAMS) };
+        let report = bench::run_benchmark(&cluster.connect(&ConnectOptions::default())?, &run).await?;
+        behind = committed_index(&cluster).await?.saturating_sub(begun_at);
         print_line(&format!(
             "{behind:>9} of {} entries, {:>6.0} writes a second",
             arguments.entries, report.ops_per_second
         ));
     }
-    let writes_per_second = behind as f64 / began.elapsed().as_secs_f64();
-    let disk_before = disks(&cluster);
+    let writes_per_second = behind as f64 / started_at.elapsed().as_secs_f64();
+    let disk_before = disk_usage_by_node(&cluster);
     print_disks("it comes back", &disk_before);
     let start_ms = millis(cluster.start(away).await?);
     let returned = Instant::now();
     let client = cluster.connect(&ConnectOptions::default())?;
-    let later = BenchOptions { duration: CATCH_UP_MAX, warmup: Duration::ZERO, ..options_of(PROGRAMS_LATER) };
-    let ordinary = tokio::spawn(async move { bench::run(&client, &later).await });
-    let written_before = committed(&cluster).await?;
+    let later = BenchOptions { duration: CATCH_UP_MAX, warmup: Duration::ZERO, ..bench_options(PROGRAMS_LATER) };
+    let ordinary = tokio::spawn(async move { bench::run_benchmark(&client, &later).await });
+    let written_before = committed_index(&cluster).await?;
     let name = cluster.nodes()[away].name().to_owned();
     let mut told = Instant::now();
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
-        let left = cluster.lags().await?.get(&name).copied();
+        let left = cluster.lag_by_node().await?.get(&name).copied();
         if left.is_some_and(|left| left <= CAUGHT_UP) {
             break;
         }
@@ -137,13 +137,13 @@ async fn measure(arguments: &Straggler, workspace: &Workspace) -> anyhow::Result
         }
     }
     let catch_up_ms = millis(returned.elapsed());
-    let writes_meanwhile = committed(&cluster).await?.saturating_sub(written_before);
+    let writes_meanwhile = committed_index(&cluster).await?.saturating_sub(written_before);
     ordinary.abort();
-    cluster.settle().await?;
+    cluster.wait_until_settled().await?;
     let digests = cluster.digests().await?;
     let digests_equal =
         digests.windows(2).all(|pair| pair[0].content == pair[1].content && pair[0].chain == pair[1].chain);
-    let disk_after = disks(&cluster);
+    let disk_after = disk_usage_by_node(&cluster);
     print_disks("it has caught up", &disk_after);
     // All nodes hold the same rows, in two different engines, so the smallest size is the baseline.
     let live = disk_after.values().map(|disk| disk.state + disk.snapshots).min().unwrap_or(0);
@@ -169,23 +169,23 @@ async fn measure(arguments: &Straggler, workspace: &Workspace) -> anyhow::Result
         pass_or_fail(figures.digests_equal),
         pass_or_fail(figures.held)
     ));
-    arguments.common.write(&figures)?;
+    arguments.common.write_json(&figures)?;
     cluster.stop_all().await?;
     Ok(exit_code(figures.held))
 }
 
-fn options_of(clients: usize) -> BenchOptions {
+fn bench_options(clients: usize) -> BenchOptions {
     BenchOptions { clients, ..BenchOptions::new(BenchKind::Write) }
 }
 
-async fn committed(cluster: &LocalCluster) -> anyhow::Result<u64> {
-    let leader = cluster.leader().await?;
+async fn committed_index(cluster: &LocalCluster) -> anyhow::Result<u64> {
+    let leader = cluster.wait_for_leader().await?;
     let client = cluster.connect(&ConnectOptions::default())?;
     let admin = client.admin_nodes().get(leader).context("a node without an admin plane")?;
     Ok(admin.get_status().await?.committed_index)
 }
 
-fn disks(cluster: &LocalCluster) -> BTreeMap<String, DiskUsage> {
+fn disk_usage_by_node(cluster: &LocalCluster) -> BTreeMap<String, DiskUsage> {
     cluster.nodes().iter().map(|node| (node.name().to_owned(), DiskUsage::of(node))).collect()
 }
 

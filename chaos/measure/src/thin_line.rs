@@ -13,13 +13,13 @@
 use anyhow::{Context, bail};
 use plantao_client::{AdminNode, Cluster, ConnectOptions};
 use plantao_node_local::local_cluster::load::{
-    AcknowledgedWrite, Load, LoadFixture, LoadOptions, ObjectKind, WriteLedger, WriteMix,
+    AcknowledgedWrite, LoadFixture, LoadOptions, ObjectKind, WriteLedger, WriteLoad, WriteMix,
 };
 use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Timers};
 use plantao_synthetic::bench::ImageGenerator;
 use plantao_test_harness::command::{
     CommandRun, CommonOptions, Workspace, exit_code, median_and_worst, micros, millis, parse_bytes, pass_or_fail,
-    percentile, print_line, until_signal,
+    percentile, print_line, run_until_signal,
 };
 use plantao_test_harness::network::virtual_network::{LinkShape, VirtualNetwork};
 use serde::Serialize;
@@ -140,16 +140,16 @@ struct ShapedCluster {
 pub fn run(arguments: &ThinLine) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
-        until_signal(measure(arguments, &workspace)).await
+        run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
 async fn measure(arguments: &ThinLine, workspace: &Workspace) -> anyhow::Result<ExitCode> {
-    let mut without = ShapedCluster::make(arguments, workspace, 0, "without").await?;
-    let mut with = ShapedCluster::make(arguments, workspace, 1, "with").await?;
+    let mut without = ShapedCluster::create(arguments, workspace, 0, "without").await?;
+    let mut with = ShapedCluster::create(arguments, workspace, 1, "with").await?;
     // Adds the most that the link can transfer during all runs, so that the last run still has the full backlog.
     let whole = (WARM_UP + Duration::from_secs(arguments.seconds)) * 4 * arguments.pairs;
-    let stored = with.fill(arguments.backlog + whole.as_secs() * 125_000).await?;
+    let stored = with.store_images(arguments.backlog + whole.as_secs() * 125_000).await?;
     print_line(&format!(
         "{stored} images of {IMAGE_BYTES} bytes are on both units and wait for a line of {}",
         arguments.rate
@@ -163,21 +163,21 @@ async fn measure(arguments: &ThinLine, workspace: &Workspace) -> anyhow::Result<
         let begin = Instant::now();
         alternate_load(&a.load, &b.load, Duration::from_secs(arguments.seconds)).await;
         for (running, with_backlog) in [(a, false), (b, true)] {
-            let run = running.end(pair, with_backlog, begin).await?;
-            show(&run);
+            let run = running.finish(pair, with_backlog, begin).await?;
+            print_run(&run);
             runs.push(run);
         }
     }
     let figures = Figures::of(arguments, runs);
     print_summary(&figures);
-    arguments.common.write(&figures)?;
+    arguments.common.write_json(&figures)?;
     with.cluster.stop_all().await?;
     without.cluster.stop_all().await?;
     Ok(exit_code(figures.held))
 }
 
 /// Alternates the load between the two clusters until each has had it for `each`.
-async fn alternate_load(a: &Load, b: &Load, each: Duration) {
+async fn alternate_load(a: &WriteLoad, b: &WriteLoad, each: Duration) {
     let turns = each.as_millis().div_ceil(TURN.as_millis());
     for turn in 0..turns {
         let order = if turn % 2 == 0 { [a, b] } else { [b, a] };
@@ -191,7 +191,7 @@ async fn alternate_load(a: &Load, b: &Load, each: Duration) {
 }
 
 impl ShapedCluster {
-    async fn make(arguments: &ThinLine, workspace: &Workspace, nth: u8, name: &str) -> anyhow::Result<Self> {
+    async fn create(arguments: &ThinLine, workspace: &Workspace, nth: u8, name: &str) -> anyhow::Result<Self> {
         let line = LinkShape {
             rate: arguments.rate.clone(),
             burst: arguments.burst.clone(),
@@ -200,31 +200,31 @@ impl ShapedCluster {
         let cluster = "chaos".parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
         let options = ClusterOptions::clinic(workspace.program.clone(), cluster, Timers::Wan);
         let virtual_network = VirtualNetwork::create(nth, 3, Some(&line))?;
-        let mut local_cluster = LocalCluster::begin(&workspace.directory.join(name), &options)?;
+        let mut local_cluster = LocalCluster::create_empty(&workspace.directory.join(name), &options)?;
         for (at, spec) in options.nodes.into_iter().enumerate() {
-            local_cluster.prepare(spec, virtual_network.endpoints(at))?;
+            local_cluster.prepare_node(spec, virtual_network.endpoints(at))?;
             local_cluster.set_wrapper(at, virtual_network.command_prefix(at))?;
             // The nodes at both ends of the slow link need its bandwidth cap.
             let whom = if at == OFF_SITE { "*" } else { "cofre" };
             let caps = format!("\n[links]\nbulk = \"{whom} = else {}\"\n", arguments.bulk);
-            let config = local_cluster.nodes()[at].config();
+            let config = local_cluster.nodes()[at].config_file();
             let written =
                 OpenOptions::new().append(true).open(config).and_then(|mut file| file.write_all(caps.as_bytes()));
             written.with_context(|| format!("cannot write {}", config.display()))?;
-            local_cluster.admit(at).await?;
+            local_cluster.admit_node(at).await?;
             local_cluster.start(at).await?;
-            local_cluster.settle().await?;
+            local_cluster.wait_until_settled().await?;
         }
         let cluster = local_cluster.connect(&ConnectOptions::default())?;
         Ok(Self { cluster: local_cluster, client: cluster, _virtual_network: virtual_network })
     }
 
     /// Stores images that total at least `bytes`, and returns their number.
-    async fn fill(&self, bytes: u64) -> anyhow::Result<u64> {
-        let stage = LoadFixture::prepare(&self.client, WriteMix::Ordinary).await?;
-        let patient = *stage.patients().first().context("a stage without patients")?;
+    async fn store_images(&self, bytes: u64) -> anyhow::Result<u64> {
+        let fixture = LoadFixture::register(&self.client, WriteMix::Ordinary).await?;
+        let patient = *fixture.patients().first().context("a stage without patients")?;
         let size = usize::try_from(IMAGE_BYTES)?;
-        let gallery = Arc::new(ImageGenerator::prepare(&self.client, stage.unit(), patient, size).await?);
+        let gallery = Arc::new(ImageGenerator::prepare(&self.client, fixture.unit(), patient, size).await?);
         let count = bytes.div_ceil(IMAGE_BYTES);
         let mut storing = JoinSet::new();
         for nth in 0..count {
@@ -232,9 +232,9 @@ impl ShapedCluster {
                 storing.join_next().await.context("nothing was being stored")???;
             }
             let endpoint = usize::try_from(nth % 2)?;
-            let client = self.client.spread(endpoint);
+            let client = self.client.for_nth_caller(endpoint);
             let gallery = Arc::clone(&gallery);
-            storing.spawn(async move { gallery.put(&client).await.map(drop) });
+            storing.spawn(async move { gallery.put_image(&client).await.map(drop) });
         }
         while let Some(stored) = storing.join_next().await {
             stored??;
@@ -276,7 +276,7 @@ impl ShapedCluster {
 /// A load on one cluster, and the progress that its off-site node reports during the load.
 struct ActiveLoad<'a> {
     site: &'a ShapedCluster,
-    load: Load,
+    load: WriteLoad,
     applied: AppliedIndexPoller,
     backlog_before: u64,
     term: u64,
@@ -292,25 +292,25 @@ impl<'a> ActiveLoad<'a> {
         };
         let backlog_before = site.backlog_bytes().await?;
         let term = site.term().await?;
-        let applied = AppliedIndexPoller::watch(site.admin(OFF_SITE)?.clone());
-        let load = Load::start(&site.client, &options).await?;
+        let applied = AppliedIndexPoller::start(site.admin(OFF_SITE)?.clone());
+        let load = WriteLoad::start(&site.client, &options).await?;
         load.set_paused(true);
         Ok(Self { site, load, applied, backlog_before, term })
     }
 
     /// Stops the load and waits for the off-site node. Only writes sent from `begin` on are measured.
-    async fn end(self, pair: u32, with_backlog: bool, begin: Instant) -> anyhow::Result<RunResult> {
+    async fn finish(self, pair: u32, with_backlog: bool, begin: Instant) -> anyhow::Result<RunResult> {
         let (_, ledger) = self.load.stop().await?;
         let last = ledger.acknowledged.iter().map(|write| write.index).max().context("nothing was acknowledged")?;
-        self.applied.reach(last).await;
+        self.applied.wait_for_index(last).await;
         let backlog_after = self.site.backlog_bytes().await?;
         let term = self.site.term().await?;
         let seen = self.applied.stop();
         let counted: Vec<&AcknowledgedWrite> = ledger.acknowledged.iter().filter(|write| write.sent >= begin).collect();
-        let bookings = counted.iter().filter(|write| write.object == ObjectKind::Booking);
+        let bookings = counted.iter().filter(|write| write.object_kind == ObjectKind::Booking);
         let mut times: Vec<u64> = bookings.map(|write| micros(write.at.duration_since(write.sent))).collect();
         times.sort_unstable();
-        let lags = counted.iter().map(|write| millis(lag(&seen, write.index, write.at)));
+        let lags = counted.iter().map(|write| millis(apply_lag(&seen, write.index, write.at)));
         let (lag_median_ms, lag_max_ms) = median_and_worst(lags);
         Ok(RunResult {
             pair,
@@ -350,7 +350,7 @@ impl Drop for AppliedIndexPoller {
 }
 
 impl AppliedIndexPoller {
-    fn watch(node: AdminNode) -> Self {
+    fn start(node: AdminNode) -> Self {
         let seen: Arc<Mutex<AppliedSamples>> = Arc::default();
         let into = Arc::clone(&seen);
         let task = tokio::spawn(async move {
@@ -371,7 +371,7 @@ impl AppliedIndexPoller {
     }
 
     /// Waits until the node has applied `index`, for at most `LAG_WAIT_MAX`.
-    async fn reach(&self, index: u64) {
+    async fn wait_for_index(&self, index: u64) {
         let deadline = Instant::now() + LAG_WAIT_MAX;
         while Instant::now() < deadline {
             let reached = self.seen.lock().unwrap_or_else(PoisonError::into_inner).last().map(|(_, index)| *index);
@@ -388,7 +388,7 @@ impl AppliedIndexPoller {
 }
 
 /// Returns the time from a write's acknowledgement until a poll showed it applied, or [`LAG_WAIT_MAX`] if none did.
-fn lag(seen: &AppliedSamples, index: u64, acknowledged: Instant) -> Duration {
+fn apply_lag(seen: &AppliedSamples, index: u64, acknowledged: Instant) -> Duration {
     let at = seen.partition_point(|(_, applied)| *applied < index);
     seen.get(at).map_or(LAG_WAIT_MAX, |(at, _)| at.saturating_duration_since(acknowledged))
 }
@@ -435,20 +435,20 @@ impl Figures {
     }
 }
 
-fn ms(us: u64) -> f64 {
+fn micros_to_ms(us: u64) -> f64 {
     us as f64 / 1_000.0
 }
 
-fn show(run: &RunResult) {
+fn print_run(run: &RunResult) {
     let moved = run.terms.0 != run.terms.1;
     print_line(&format!(
         "{:>4}  {:<7}  {:>8}  {:>7.2}  {:>7.2}  {:>7.2}  {:>7} ms, worst {:>6} ms  {:>8.1} MB{}{}",
         run.pair,
         if run.with_backlog { "with" } else { "without" },
         run.bookings,
-        ms(run.p50_us),
-        ms(run.p99_us),
-        ms(run.max_us),
+        micros_to_ms(run.p50_us),
+        micros_to_ms(run.p99_us),
+        micros_to_ms(run.max_us),
         run.lag_median_ms,
         run.lag_max_ms,
         run.backlog_after as f64 / 1e6,
@@ -460,8 +460,8 @@ fn show(run: &RunResult) {
 fn print_summary(figures: &Figures) {
     print_line(&format!(
         "p99 of bookings, median of the runs: {:.2} ms without, {:.2} ms with a backlog: {:+.1} % (below {:.0} %: {})",
-        ms(figures.p99_without_us),
-        ms(figures.p99_with_us),
+        micros_to_ms(figures.p99_without_us),
+        micros_to_ms(figures.p99_with_us),
         figures.change_percent,
         figures.change_max_percent,
         pass_or_fail(figures.change_percent < figures.change_max_percent),
@@ -487,13 +487,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lag_ends_at_the_first_poll_that_shows_the_write_and_is_never_negative() {
+    fn apply_lag_runs_until_the_first_poll_that_shows_the_write() {
         let start = Instant::now();
         let at = |ms: u64| start + Duration::from_millis(ms);
         let seen: AppliedSamples = [(at(100), 10), (at(200), 20)].to_vec();
-        assert_eq!(lag(&seen, 10, at(50)), Duration::from_millis(50));
-        assert_eq!(lag(&seen, 11, at(50)), Duration::from_millis(150));
-        assert_eq!(lag(&seen, 5, at(150)), Duration::ZERO);
-        assert_eq!(lag(&seen, 21, at(150)), LAG_WAIT_MAX);
+        assert_eq!(apply_lag(&seen, 10, at(50)), Duration::from_millis(50));
+        assert_eq!(apply_lag(&seen, 11, at(50)), Duration::from_millis(150));
+        assert_eq!(apply_lag(&seen, 5, at(150)), Duration::ZERO);
+        assert_eq!(apply_lag(&seen, 21, at(150)), LAG_WAIT_MAX);
     }
 }

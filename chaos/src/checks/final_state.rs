@@ -1,12 +1,12 @@
 //! The final checks of a run: replays the audit trail through the rules, and compares the result and every node's data with the
 //! history. The checks use only the client API, so they work with real processes and in the simulation.
 
-use super::replay::{AuditedRecordReads, AuditedRequest, FinalState, Replay};
+use super::replay::{AuditedRecordReads, AuditedRequest, NodeFinalState, Replay};
 use super::watch::WatchedChange;
-use super::{FinalCheck, Findings, images, provisional, replay, watch};
+use super::{FinalCheckInput, Findings, images, provisional, replay, watch};
 use crate::workload::history::{Call, Outcome};
 use crate::workload::refusal;
-use crate::workload::{agenda_of, record_of};
+use crate::workload::{read_full_agenda, read_record_version};
 use anyhow::Context;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use plantao_client::services::LINEARIZABLE;
@@ -26,7 +26,7 @@ const NODES_AT_ONCE: usize = 10;
 ///
 /// # Errors
 /// The cluster does not respond.
-pub(crate) async fn check_final_state(end: &FinalCheck<'_>, findings: &mut Findings) -> anyhow::Result<Vec<Call>> {
+pub(crate) async fn check_final_state(end: &FinalCheckInput<'_>, findings: &mut Findings) -> anyhow::Result<Vec<Call>> {
     // The last reads may not have reached the audit trail yet.
     tokio::time::sleep(AUDIT_DELAY_MAX).await;
     let AuditTrail { entries: audit_trail, record_reads, image_reads, changes } =
@@ -35,60 +35,60 @@ pub(crate) async fn check_final_state(end: &FinalCheck<'_>, findings: &mut Findi
         let is_invalid = matches!(call.outcome, Outcome::Refused { code: refusal::INVALID, .. });
         findings.require(!is_invalid, "fit", || format!("{:?} was refused as invalid", call.operation));
     }
-    let settled = provisional::resolve_calls(end.calls, &audit_trail);
-    let replay = Replay::of(&settled, &audit_trail, findings);
-    replay.check_writes(&settled, findings);
-    replay.check_reads(&settled, findings);
-    provisional::check(end.calls, &settled, &replay, &end.breaks, findings);
+    let resolved = provisional::resolve_calls(end.calls, &audit_trail);
+    let replay = Replay::from_audit_trail(&resolved, &audit_trail, findings);
+    replay.check_writes(&resolved, findings);
+    replay.check_reads(&resolved, findings);
+    provisional::check_provisional_calls(end.calls, &resolved, &replay, &end.breaks, findings);
     replay::check_reads_are_audited(end.calls, &record_reads, &end.faked_syncs, findings);
     images::check_image_reads(&end.image_ledger, &image_reads, &end.faked_syncs, findings);
-    images::check_all(end, findings).await?;
-    end.watcher.compare(&changes, findings).await;
+    images::check_final_images(end, findings).await?;
+    end.watcher.wait_and_compare(&changes, findings).await;
     let records: Vec<Id> = replay.record_ids().collect();
     let reads = end.nodes.iter().map(|node| read_node_data(end, node, &records));
     let mut reads = pin!(stream::iter(reads).buffered(NODES_AT_ONCE));
     while let Some(data) = reads.next().await {
         let NodeData { final_state, failed_reads, audit_trail } = data?;
         let name = &final_state.node;
-        failed_reads.into_iter().for_each(|what| findings.add("end", format!("{name} does not show {what}")));
+        failed_reads.into_iter().for_each(|what| findings.add_violation("end", format!("{name} does not show {what}")));
         replay.check_final_state(&final_state, findings);
         findings.require(audit_trail.whole && audit_trail.entries > 0, "trail", || {
             format!("{name}: the trail is broken at {}", audit_trail.broken_at)
         });
     }
-    Ok(settled)
+    Ok(resolved)
 }
 
 /// The data that one node returned at the end.
 struct NodeData {
-    final_state: FinalState,
+    final_state: NodeFinalState,
     /// The reads that failed on this node, each with its error.
     failed_reads: Vec<String>,
     audit_trail: v1::VerifyTrailResponse,
 }
 
 async fn read_node_data(
-    end: &FinalCheck<'_>,
+    end: &FinalCheckInput<'_>,
     (name, address): &(String, String),
     records: &[Id],
 ) -> anyhow::Result<NodeData> {
-    let only = end.client.only(address).context("a node is not among the endpoints")?;
-    let mut final_state = FinalState { node: name.clone(), bookings: BTreeMap::new(), records: BTreeMap::new() };
+    let node_client = end.client.with_only_endpoint(address).context("a node is not among the endpoints")?;
+    let mut final_state = NodeFinalState { node: name.clone(), bookings: BTreeMap::new(), records: BTreeMap::new() };
     let mut failed_reads = Vec::new();
     for unit in end.clinic.units() {
-        match agenda_of(&only, *unit, end.booking_period).await {
+        match read_full_agenda(&node_client, *unit, end.booking_period).await {
             Ok(mut agenda) => final_state.bookings.append(&mut agenda),
             Err(error) => failed_reads.push(format!("an agenda: {error}")),
         }
     }
     for record in records {
-        match record_of(&only, *record).await {
-            Ok(Some(found)) => drop(final_state.records.insert(*record, found)),
+        match read_record_version(&node_client, *record).await {
+            Ok(Some(version)) => drop(final_state.records.insert(*record, version)),
             Ok(None) => {}
             Err(error) => failed_reads.push(format!("record {record}: {error}")),
         }
     }
-    let check = end.auditor.only(address).context("a node is not among the endpoints")?;
+    let check = end.auditor.with_only_endpoint(address).context("a node is not among the endpoints")?;
     let check = check.verify_trail(v1::VerifyTrailRequest { read: Some(LINEARIZABLE) }).await;
     Ok(NodeData {
         final_state,
@@ -112,10 +112,10 @@ struct AuditTrail {
 
 async fn read_audit_trail(auditor: &Cluster, calls: &[Call]) -> Result<AuditTrail, plantao_client::Error> {
     let request = v1::ListEntriesRequest { read: Some(LINEARIZABLE), from_sequence: 1, ..Default::default() };
-    let mut entries = pin!(auditor.entries(request));
+    let mut entries = pin!(auditor.audit_entries(request));
     let mut audit_trail = AuditTrail::default();
     let sent_requests: BTreeSet<Id> = calls.iter().filter_map(|call| call.request).collect();
-    let mut repeated = RepeatedRegistrations::default();
+    let mut refused_registrations = RefusedRegistrations::default();
     while let Some(entry) = entries.try_next().await? {
         // A pending item only says that a request waits for a person; it decides nothing.
         if entry.module() == v1::Module::Pending {
@@ -130,11 +130,13 @@ async fn read_audit_trail(auditor: &Cluster, calls: &[Call]) -> Result<AuditTrai
         if let Ok(mut request) = Id::from_wire(&entry.request_id) {
             if (entry.object_kind.as_str(), entry.action.as_str()) == ("patient", "create") {
                 if entry.refusal == refusal::INVALID {
-                    repeated.note_refusal(&entry.object_id, entry.via_node_id, request);
+                    refused_registrations.add_refusal(&entry.object_id, entry.via_node_id, request);
                     continue;
                 }
                 if !sent_requests.contains(&request) {
-                    request = repeated.take_first(&entry.object_id, entry.via_node_id).unwrap_or(request);
+                    request = refused_registrations
+                        .take_retried_request(&entry.object_id, entry.via_node_id)
+                        .unwrap_or(request);
                 }
             }
             let v1::AuditEntry { index, at_ms, version, refusal, made_ms, .. } = entry;
@@ -162,19 +164,19 @@ async fn read_audit_trail(auditor: &Cluster, calls: &[Call]) -> Result<AuditTrai
 /// The refused patient registrations whose retry has not appeared in the audit trail yet, by patient, each with the proposing
 /// node. A node retries a registration under a new request id if a key rotation has ended the epoch of the patient's key.
 #[derive(Default)]
-struct RepeatedRegistrations(BTreeMap<Vec<u8>, Vec<(u64, Id)>>);
+struct RefusedRegistrations(BTreeMap<Vec<u8>, Vec<(u64, Id)>>);
 
-impl RepeatedRegistrations {
-    fn note_refusal(&mut self, patient: &[u8], node: u64, request: Id) {
+impl RefusedRegistrations {
+    fn add_refusal(&mut self, patient: &[u8], node: u64, request: Id) {
         self.0.entry(patient.to_vec()).or_default().push((node, request));
     }
 
     /// Removes and returns the refused request that `node` retries. Another node may have proposed that request, because a client
     /// that gets no response retries elsewhere.
-    fn take_first(&mut self, patient: &[u8], node: u64) -> Option<Id> {
+    fn take_retried_request(&mut self, patient: &[u8], node: u64) -> Option<Id> {
         let refused = self.0.get_mut(patient).filter(|refused| !refused.is_empty())?;
-        let at = refused.iter().position(|(proposer, _)| *proposer == node).unwrap_or(0);
-        Some(refused.remove(at).1)
+        let position = refused.iter().position(|(proposer, _)| *proposer == node).unwrap_or(0);
+        Some(refused.remove(position).1)
     }
 }
 
@@ -184,10 +186,14 @@ mod tests {
 
     #[test]
     fn retried_registration_matches_a_refused_request_of_the_patient_from_any_node() {
-        let (mut repeated, [one, other]) = (RepeatedRegistrations::default(), [1, 2].map(|n| Id::from_bytes([n; 16])));
-        repeated.note_refusal(b"ana", 1, one);
-        repeated.note_refusal(b"ana", 3, other);
-        assert_eq!(repeated.take_first(b"bia", 1), None);
-        assert_eq!([3, 6, 1].map(|node| repeated.take_first(b"ana", node)), [Some(other), Some(one), None]);
+        let (mut refused_registrations, [one, other]) =
+            (RefusedRegistrations::default(), [1, 2].map(|n| Id::from_bytes([n; 16])));
+        refused_registrations.add_refusal(b"ana", 1, one);
+        refused_registrations.add_refusal(b"ana", 3, other);
+        assert_eq!(refused_registrations.take_retried_request(b"bia", 1), None);
+        assert_eq!(
+            [3, 6, 1].map(|node| refused_registrations.take_retried_request(b"ana", node)),
+            [Some(other), Some(one), None]
+        );
     }
 }

@@ -4,9 +4,9 @@
 //! A provisional call is checked once [`super::provisional::resolve_calls`] has resolved it. Until then its object is undecided.
 
 use super::linearizability::{SearchResult, Specification, TimedCall};
-use super::model::{AgendaDayModel, RecordModel, double_booking};
+use super::model::{AgendaDayModel, RecordModel, find_double_booking};
 use super::{Findings, linearizability};
-use crate::workload::day_of;
+use crate::workload::agenda_day_of;
 use crate::workload::history::{Booking, Call, Operation, Outcome};
 use crate::workload::refusal;
 use plantao_client::Id;
@@ -22,16 +22,16 @@ const LIFETIME_MS_MIN: i64 = 8_000;
 type TimedOutcome = TimedCall<(Operation, Outcome)>;
 
 /// Checks every object of a history.
-pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
-    let days = days_of_bookings(calls);
+pub(crate) fn check_linearizability(calls: &[Call], findings: &mut Findings) {
+    let days = day_by_booking(calls);
     let mut records: BTreeMap<Id, Vec<TimedOutcome>> = BTreeMap::new();
     let mut agendas: BTreeMap<i64, Vec<TimedOutcome>> = BTreeMap::new();
     for call in calls {
         if let Some((one, other)) = double_booking_in(&call.outcome, calls) {
-            findings.add("double booking", format!("an agenda showed {} and {} together", one.id, other.id));
+            findings.add_violation("double booking", format!("an agenda showed {} and {} together", one.id, other.id));
         }
         // A repeated request is not another write, and a local read may be stale.
-        if call.again || call.operation.is_local() || matches!(call.outcome, Outcome::Unfit { .. }) {
+        if call.again || call.operation.is_local_read() || matches!(call.outcome, Outcome::Unfit { .. }) {
             continue;
         }
         if is_irrelevant_to_linearizability(call) {
@@ -39,7 +39,7 @@ pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
         }
         let (invoked_ns, returned_ns) = match call.outcome {
             Outcome::Unknown => (call.invoked_ns, None),
-            Outcome::Delivered { index, .. } => time_of_delivery(calls, call, index),
+            Outcome::Delivered { index, .. } => delivery_interval(calls, call, index),
             _ => (call.invoked_ns, call.returned_ns),
         };
         if returned_ns.is_none() && call.operation.is_read() {
@@ -51,13 +51,13 @@ pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
             Operation::AddRecord { record, .. }
             | Operation::AmendRecord { record, .. }
             | Operation::ReadRecord { record, .. } => records.entry(*record).or_default().push(timed),
-            Operation::Book { slot, .. } => agendas.entry(day_of(slot.start_ms)).or_default().push(timed),
+            Operation::Book { slot, .. } => agendas.entry(agenda_day_of(slot.start_ms)).or_default().push(timed),
             Operation::Move { appointment, .. } | Operation::Change { appointment, .. } => {
                 if let Some(day) = days.get(appointment) {
                     agendas.entry(*day).or_default().push(timed);
                 }
             }
-            Operation::ListAgenda { from_ms, .. } => agendas.entry(day_of(*from_ms)).or_default().push(timed),
+            Operation::ListAgenda { from_ms, .. } => agendas.entry(agenda_day_of(*from_ms)).or_default().push(timed),
             Operation::RegisterUnit { .. }
             | Operation::RegisterPractitioner { .. }
             | Operation::RegisterRoom { .. }
@@ -77,13 +77,13 @@ pub(crate) fn check(calls: &[Call], findings: &mut Findings) {
 /// counts only between two confirmed bookings, or between two that still wait for their slots.
 fn double_booking_in(outcome: &Outcome, calls: &[Call]) -> Option<(Booking, Booking)> {
     match outcome {
-        Outcome::Agenda { bookings, .. } => double_booking(bookings),
+        Outcome::Agenda { bookings, .. } => find_double_booking(bookings),
         Outcome::Forecast(forecast) => {
             let Outcome::Agenda { bookings, as_of } = &**forecast else { return None };
             let (mut provisional, confirmed): (Vec<_>, Vec<_>) =
                 bookings.iter().copied().partition(|it| is_provisional(it.version));
             provisional.retain(|booking| waits_for_its_slot(booking, as_of.index, calls));
-            double_booking(&provisional).or_else(|| double_booking(&confirmed))
+            find_double_booking(&provisional).or_else(|| find_double_booking(&confirmed))
         }
         _ => None,
     }
@@ -111,17 +111,19 @@ fn waits_for_its_slot(booking: &Booking, index: u64, calls: &[Call]) -> bool {
 fn is_irrelevant_to_linearizability(call: &Call) -> bool {
     match (&call.operation, &call.outcome) {
         (_, Outcome::Forecast(_) | Outcome::WithoutEffect) => true,
-        (Operation::AddRecord { .. }, Outcome::Refused { code: refusal::UNKNOWN, .. }) => call.accepts_provisional,
+        (Operation::AddRecord { .. }, Outcome::Refused { code: refusal::UNKNOWN_OBJECT, .. }) => {
+            call.accepts_provisional
+        }
         _ => false,
     }
 }
 
 /// Returns the interval in which a delivered request took effect: after every earlier write in the log had begun, and before any
 /// later write was acknowledged. An interval that stayed open until the end of the run would make the search try far more orders.
-fn time_of_delivery(calls: &[Call], delivered: &Call, index: u64) -> (u64, Option<u64>) {
+fn delivery_interval(calls: &[Call], delivered: &Call, index: u64) -> (u64, Option<u64>) {
     let (mut from_ns, mut to_ns) = (delivered.invoked_ns, u64::MAX - 1);
     for call in calls {
-        match call.confirmed_at() {
+        match call.confirmed_index() {
             Some(other) if other < index => from_ns = from_ns.max(call.invoked_ns),
             Some(other) if other > index => to_ns = to_ns.min(call.returned_ns.unwrap_or(u64::MAX)),
             _ => {}
@@ -132,26 +134,28 @@ fn time_of_delivery(calls: &[Call], delivered: &Call, index: u64) -> (u64, Optio
 
 /// Checks that no timely write is refused as expired after healing. A clock that was wrong once must have no lasting effect.
 pub(crate) fn check_no_false_expiry(calls: &[Call], healed_ns: u64, findings: &mut Findings) {
-    let in_time = |call: &&Call| {
-        let took = call.returned_ns.map(|returned| returned.saturating_sub(call.invoked_ns));
-        let half = call
+    let is_timely = |call: &&Call| {
+        let took_ns = call.returned_ns.map(|returned| returned.saturating_sub(call.invoked_ns));
+        let half_lifetime_ns = call
             .deadline
-            .filter(|life| life.lifetime_ms >= LIFETIME_MS_MIN)
-            .map(|life| life.lifetime_ms.unsigned_abs() * 500_000);
-        !call.again && call.invoked_ns > healed_ns && took.zip(half).is_some_and(|(took, half)| took < half)
+            .filter(|deadline| deadline.lifetime_ms >= LIFETIME_MS_MIN)
+            .map(|deadline| deadline.lifetime_ms.unsigned_abs() * 500_000);
+        !call.again
+            && call.invoked_ns > healed_ns
+            && took_ns.zip(half_lifetime_ns).is_some_and(|(took_ns, half_lifetime_ns)| took_ns < half_lifetime_ns)
     };
     let is_late = |call: &&Call| matches!(call.outcome, Outcome::Refused { code: refusal::EXPIRED, .. });
-    let count = calls.iter().filter(in_time).filter(is_late).count();
+    let count = calls.iter().filter(is_timely).filter(is_late).count();
     findings
         .require(count == 0, "expired", || format!("{count} writes sent in time were refused as late after healing"));
 }
 
-fn days_of_bookings(calls: &[Call]) -> BTreeMap<Id, i64> {
-    let booked = calls.iter().filter_map(|call| match &call.operation {
-        Operation::Book { appointment, slot, .. } => Some((*appointment, day_of(slot.start_ms))),
+fn day_by_booking(calls: &[Call]) -> BTreeMap<Id, i64> {
+    let days = calls.iter().filter_map(|call| match &call.operation {
+        Operation::Book { appointment, slot, .. } => Some((*appointment, agenda_day_of(slot.start_ms))),
         _ => None,
     });
-    booked.collect()
+    days.collect()
 }
 
 fn check_object<S>(specification: &S, calls: &[TimedOutcome], object: impl Fn() -> String, findings: &mut Findings)
@@ -161,7 +165,7 @@ where
     if calls.iter().any(|call| matches!(call.action.1, Outcome::Provisional { .. })) {
         return findings.undecided.push(object());
     }
-    match linearizability::check(specification, calls, STEPS_MAX) {
+    match linearizability::find_linearization(specification, calls, STEPS_MAX) {
         SearchResult::Linearizable => {
             findings.linearizable += 1;
             findings.ordered_calls += calls.len() as u64;
@@ -174,7 +178,8 @@ where
                 format!("at {} ns: {json}", call.invoked_ns)
             });
             let call = call.unwrap_or_default();
-            findings.add("linearizable", format!("{} ({} calls); no order has {call}", object(), calls.len()));
+            findings
+                .add_violation("linearizable", format!("{} ({} calls); no order has {call}", object(), calls.len()));
         }
     }
 }
@@ -185,9 +190,9 @@ mod tests {
     use crate::workload::history::tests::{call, id};
     use crate::workload::history::{AsOf, BookingState, Slot};
 
-    fn found(calls: &[Call]) -> (u64, u64) {
+    fn count_verdicts(calls: &[Call]) -> (u64, u64) {
         let mut findings = Findings::default();
-        check(calls, &mut findings);
+        check_linearizability(calls, &mut findings);
         (findings.linearizable, findings.count)
     }
 
@@ -203,11 +208,11 @@ mod tests {
         let read = |local| Operation::ReadRecord { record: id(1), local };
         let written = [call(1, Some(2), add, yes(1)), call(3, Some(4), amend, yes(2))];
         let with = |last| [&written[..], &[last]].concat();
-        assert_eq!(found(&with(call(5, Some(6), read(false), record(2, 8)))), (1, 0));
-        assert_eq!(found(&with(call(5, Some(6), read(false), record(1, 7)))), (0, 1));
-        assert_eq!(found(&with(call(5, Some(6), read(true), record(1, 7)))), (1, 0));
-        assert_eq!(found(&with(call(5, Some(6), read(false), Outcome::NotDone { code: None }))), (1, 0));
-        assert_eq!(found(&with(call(5, None, read(false), Outcome::Unknown))), (1, 0));
+        assert_eq!(count_verdicts(&with(call(5, Some(6), read(false), record(2, 8)))), (1, 0));
+        assert_eq!(count_verdicts(&with(call(5, Some(6), read(false), record(1, 7)))), (0, 1));
+        assert_eq!(count_verdicts(&with(call(5, Some(6), read(true), record(1, 7)))), (1, 0));
+        assert_eq!(count_verdicts(&with(call(5, Some(6), read(false), Outcome::NotDone { code: None }))), (1, 0));
+        assert_eq!(count_verdicts(&with(call(5, None, read(false), Outcome::Unknown))), (1, 0));
     }
 
     #[test]
@@ -217,11 +222,11 @@ mod tests {
             let operation = Operation::Book { appointment: id(n), patient: id(n), slot: slot(n) };
             call(from, Some(from + 1), operation, Outcome::Confirmed { version: 1, changed: true, index: from })
         };
-        assert_eq!(found(&[book(1, 1), book(2, 1)]), (0, 1));
+        assert_eq!(count_verdicts(&[book(1, 1), book(2, 1)]), (0, 1));
         let booking = |n| Booking { id: id(n), patient: id(n), slot: slot(n), stage: BookingState::Booked, version: 1 };
         let list = Operation::ListAgenda { unit: id(1), from_ms: 0, to_ms: 100, local: true };
         let shown = Outcome::Agenda { bookings: [booking(1), booking(2)].to_vec(), as_of: AsOf { index: 1, node: 1 } };
-        assert_eq!(found(&[book(1, 1), call(5, Some(6), list, shown)]), (1, 1));
+        assert_eq!(count_verdicts(&[book(1, 1), call(5, Some(6), list, shown)]), (1, 1));
     }
 
     #[test]

@@ -18,10 +18,10 @@ pub(crate) trait Specification {
     type Action;
 
     /// Returns the state before the first call.
-    fn initial(&self) -> Self::State;
+    fn initial_state(&self) -> Self::State;
 
     /// Returns the state after `action`, or `None` if the action's response is impossible in `state`.
-    fn step(&self, state: &Self::State, action: &Self::Action) -> Option<Self::State>;
+    fn next_state(&self, state: &Self::State, action: &Self::Action) -> Option<Self::State>;
 }
 
 /// A call on one object.
@@ -50,62 +50,62 @@ pub(crate) enum SearchResult {
 struct PlacedCalls(Vec<u64>);
 
 impl PlacedCalls {
-    fn contains(&self, at: usize) -> bool {
-        self.0[at / 64] >> (at % 64) & 1 == 1
+    fn contains(&self, index: usize) -> bool {
+        self.0[index / 64] >> (index % 64) & 1 == 1
     }
 
-    fn flip(&mut self, at: usize) {
-        self.0[at / 64] ^= 1 << (at % 64);
+    fn toggle_call(&mut self, index: usize) {
+        self.0[index / 64] ^= 1 << (index % 64);
     }
 }
 
 /// Searches for a valid order of `calls`, and gives up after `steps_max` attempts to place a call.
-pub(crate) fn check<S: Specification>(
+pub(crate) fn find_linearization<S: Specification>(
     specification: &S,
     calls: &[TimedCall<S::Action>],
     steps_max: usize,
 ) -> SearchResult {
     let mut order: Vec<usize> = (0..calls.len()).collect();
-    order.sort_by_key(|at| (calls[*at].invoked_ns, *at));
-    let sorted: Vec<&TimedCall<S::Action>> = order.iter().map(|at| &calls[*at]).collect();
-    let known = sorted.iter().filter(|call| call.returned_ns.is_some()).count();
-    let mut search = Search {
+    order.sort_by_key(|index| (calls[*index].invoked_ns, *index));
+    let sorted: Vec<&TimedCall<S::Action>> = order.iter().map(|index| &calls[*index]).collect();
+    let known_count = sorted.iter().filter(|call| call.returned_ns.is_some()).count();
+    let mut search = OrderSearch {
         placed: PlacedCalls(vec![0; sorted.len().div_ceil(64)]),
-        first: 0,
-        seen: HashSet::new(),
+        first_unplaced: 0,
+        visited: HashSet::new(),
         steps: 0,
         sorted,
     };
-    let mut state = specification.initial();
+    let mut state = specification.initial_state();
     // The placed calls in order, each with the state before that call.
     let mut path: Vec<(usize, S::State)> = Vec::new();
     let mut placed_known = 0;
     let (mut farthest, mut stuck) = (0, None);
-    let mut tries = search.candidates();
-    let mut open: Vec<std::vec::IntoIter<usize>> = Vec::new();
+    let mut tries = search.next_candidates();
+    let mut backtrack_stack: Vec<std::vec::IntoIter<usize>> = Vec::new();
     loop {
-        if placed_known == known {
+        if placed_known == known_count {
             return SearchResult::Linearizable;
         }
         if stuck.is_none() || placed_known > farthest {
             farthest = placed_known;
-            stuck = search.earliest_missing();
+            stuck = search.earliest_unplaced();
         }
-        match search.next(specification, &state, &mut tries) {
-            Some((at, after)) => {
-                path.push((at, std::mem::replace(&mut state, after)));
-                search.place(at);
-                placed_known += usize::from(search.sorted[at].returned_ns.is_some());
-                open.push(std::mem::replace(&mut tries, search.candidates()));
+        match search.try_candidates(specification, &state, &mut tries) {
+            Some((index, next_state)) => {
+                path.push((index, std::mem::replace(&mut state, next_state)));
+                search.place_call(index);
+                placed_known += usize::from(search.sorted[index].returned_ns.is_some());
+                backtrack_stack.push(std::mem::replace(&mut tries, search.next_candidates()));
             }
             None if search.steps >= steps_max => return SearchResult::Undecided,
             None => {
-                let (Some((at, before)), Some(rest)) = (path.pop(), open.pop()) else {
-                    return SearchResult::NotLinearizable { stuck: stuck.map_or(0, |at| order[at]) };
+                let (Some((index, previous_state)), Some(rest)) = (path.pop(), backtrack_stack.pop()) else {
+                    return SearchResult::NotLinearizable { stuck: stuck.map_or(0, |index| order[index]) };
                 };
-                search.remove(at);
-                placed_known -= usize::from(search.sorted[at].returned_ns.is_some());
-                (state, tries) = (before, rest);
+                search.unplace_call(index);
+                placed_known -= usize::from(search.sorted[index].returned_ns.is_some());
+                (state, tries) = (previous_state, rest);
             }
         }
         if search.steps >= steps_max {
@@ -114,81 +114,84 @@ pub(crate) fn check<S: Specification>(
     }
 }
 
-struct Search<'a, A> {
+struct OrderSearch<'a, A> {
     /// The calls, sorted by start time.
     sorted: Vec<&'a TimedCall<A>>,
     placed: PlacedCalls,
     /// All calls before this index are placed.
-    first: usize,
+    first_unplaced: usize,
     /// Digests of the visited pairs of placed calls and resulting state. With 128 bits, collisions are negligible.
-    seen: HashSet<(u64, u64)>,
+    visited: HashSet<(u64, u64)>,
     steps: usize,
 }
 
-impl<A> Search<'_, A> {
+impl<A> OrderSearch<'_, A> {
     /// Returns the calls that may come next: those that began before any other unplaced call ended. They are sorted by end time,
     /// because the call that ended first is most likely next. Calls with an unknown outcome come last.
-    fn candidates(&self) -> std::vec::IntoIter<usize> {
+    fn next_candidates(&self) -> std::vec::IntoIter<usize> {
         let mut limit = u64::MAX;
-        let mut found = Vec::new();
-        for (at, call) in self.sorted.iter().enumerate().skip(self.first) {
+        let mut candidates = Vec::new();
+        for (index, call) in self.sorted.iter().enumerate().skip(self.first_unplaced) {
             if call.invoked_ns > limit {
                 break;
             }
-            if !self.placed.contains(at) {
+            if !self.placed.contains(index) {
                 limit = limit.min(call.returned_ns.unwrap_or(u64::MAX));
-                found.push(at);
+                candidates.push(index);
             }
         }
-        found.retain(|at| self.sorted[*at].invoked_ns <= limit);
-        found.sort_by_key(|at| (self.sorted[*at].returned_ns.unwrap_or(u64::MAX), *at));
-        found.into_iter()
+        candidates.retain(|index| self.sorted[*index].invoked_ns <= limit);
+        candidates.sort_by_key(|index| (self.sorted[*index].returned_ns.unwrap_or(u64::MAX), *index));
+        candidates.into_iter()
     }
 
-    fn next<S: Specification<Action = A>>(
+    fn try_candidates<S: Specification<Action = A>>(
         &mut self,
         specification: &S,
         state: &S::State,
         tries: &mut std::vec::IntoIter<usize>,
     ) -> Option<(usize, S::State)> {
-        for at in tries {
+        for index in tries {
             self.steps += 1;
-            let call = self.sorted[at];
-            let Some(after) = specification.step(state, &call.action) else { continue };
+            let call = self.sorted[index];
+            let Some(next_state) = specification.next_state(state, &call.action) else { continue };
             // A call with an unknown outcome that changes nothing can be left out of the order.
-            if call.returned_ns.is_none() && after == *state {
+            if call.returned_ns.is_none() && next_state == *state {
                 continue;
             }
-            self.placed.flip(at);
-            let is_new = self.seen.insert((digest(&self.placed, &after, 1), digest(&self.placed, &after, 2)));
-            self.placed.flip(at);
+            self.placed.toggle_call(index);
+            let is_new = self.visited.insert((
+                search_state_digest(&self.placed, &next_state, 1),
+                search_state_digest(&self.placed, &next_state, 2),
+            ));
+            self.placed.toggle_call(index);
             if is_new {
-                return Some((at, after));
+                return Some((index, next_state));
             }
         }
         None
     }
 
-    fn place(&mut self, at: usize) {
-        self.placed.flip(at);
-        while self.first < self.sorted.len() && self.placed.contains(self.first) {
-            self.first += 1;
+    fn place_call(&mut self, index: usize) {
+        self.placed.toggle_call(index);
+        while self.first_unplaced < self.sorted.len() && self.placed.contains(self.first_unplaced) {
+            self.first_unplaced += 1;
         }
     }
 
-    fn remove(&mut self, at: usize) {
-        self.placed.flip(at);
-        self.first = self.first.min(at);
+    fn unplace_call(&mut self, index: usize) {
+        self.placed.toggle_call(index);
+        self.first_unplaced = self.first_unplaced.min(index);
     }
 
     /// Returns the unplaced call with a known outcome that ended first.
-    fn earliest_missing(&self) -> Option<usize> {
-        let missing = (self.first..self.sorted.len()).filter(|at| !self.placed.contains(*at));
-        missing.filter_map(|at| Some((self.sorted[at].returned_ns?, at))).min().map(|(_, at)| at)
+    fn earliest_unplaced(&self) -> Option<usize> {
+        let missing = (self.first_unplaced..self.sorted.len()).filter(|index| !self.placed.contains(*index));
+        missing.filter_map(|index| Some((self.sorted[index].returned_ns?, index))).min().map(|(_, index)| index)
     }
 }
 
-fn digest(placed: &PlacedCalls, state: &impl Hash, salt: u64) -> u64 {
+fn search_state_digest(placed: &PlacedCalls, state: &impl Hash, salt: u64) -> u64 {
     let mut hasher = DefaultHasher::new();
     (salt, placed, state).hash(&mut hasher);
     hasher.finish()
@@ -199,24 +202,24 @@ mod tests {
     use super::*;
 
     #[derive(Clone, Copy, Debug)]
-    enum Register {
+    enum RegisterCall {
         Write(u8),
         Read(u8),
     }
-    use Register::{Read, Write};
+    use RegisterCall::{Read, Write};
 
     /// A register that begins with 0.
     struct RegisterModel;
 
     impl Specification for RegisterModel {
         type State = u8;
-        type Action = Register;
+        type Action = RegisterCall;
 
-        fn initial(&self) -> u8 {
+        fn initial_state(&self) -> u8 {
             0
         }
 
-        fn step(&self, state: &u8, action: &Register) -> Option<u8> {
+        fn next_state(&self, state: &u8, action: &RegisterCall) -> Option<u8> {
             match *action {
                 Write(value) => Some(value),
                 Read(value) => (value == *state).then_some(value),
@@ -224,17 +227,17 @@ mod tests {
         }
     }
 
-    fn run(calls: &[(u64, Option<u64>, Register)]) -> SearchResult {
-        let timed = |(invoked_ns, returned_ns, action): &(u64, Option<u64>, Register)| TimedCall {
+    fn search_register(calls: &[(u64, Option<u64>, RegisterCall)]) -> SearchResult {
+        let timed = |(invoked_ns, returned_ns, action): &(u64, Option<u64>, RegisterCall)| TimedCall {
             invoked_ns: *invoked_ns,
             returned_ns: *returned_ns,
             action: *action,
         };
-        check(&RegisterModel, &calls.iter().map(timed).collect::<Vec<_>>(), 100_000)
+        find_linearization(&RegisterModel, &calls.iter().map(timed).collect::<Vec<_>>(), 100_000)
     }
 
-    fn is_linearizable(calls: &[(u64, Option<u64>, Register)]) -> bool {
-        run(calls) == SearchResult::Linearizable
+    fn is_linearizable(calls: &[(u64, Option<u64>, RegisterCall)]) -> bool {
+        search_register(calls) == SearchResult::Linearizable
     }
 
     #[test]
@@ -246,7 +249,7 @@ mod tests {
     fn read_must_see_an_earlier_write_and_may_see_a_concurrent_one() {
         let write = (10, Some(20), Write(7));
         assert!(is_linearizable(&[write, (30, Some(40), Read(7))]));
-        assert_eq!(run(&[write, (30, Some(40), Read(0))]), SearchResult::NotLinearizable { stuck: 1 });
+        assert_eq!(search_register(&[write, (30, Some(40), Read(0))]), SearchResult::NotLinearizable { stuck: 1 });
         assert!(
             is_linearizable(&[write, (15, Some(40), Read(0))]) && is_linearizable(&[write, (15, Some(40), Read(7))])
         );
@@ -254,10 +257,13 @@ mod tests {
 
     // Models the stale read of a paused leader (etcd 20418): each response was right at some moment, but not at its own.
     #[test]
-    fn reads_that_overlap_agree_on_one_order() {
+    fn overlapping_reads_must_agree_on_one_order() {
         let two = [(1, Some(9), Write(1)), (2, Some(9), Write(2)), (3, Some(4), Read(1)), (5, Some(6), Read(2))];
         assert!(is_linearizable(&[&two[..], &[(7, Some(8), Read(2))]].concat()));
-        assert_eq!(run(&[&two[..], &[(7, Some(8), Read(1))]].concat()), SearchResult::NotLinearizable { stuck: 4 });
+        assert_eq!(
+            search_register(&[&two[..], &[(7, Some(8), Read(1))]].concat()),
+            SearchResult::NotLinearizable { stuck: 4 }
+        );
     }
 
     #[test]
@@ -267,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_write_may_come_late_or_never_but_not_twice_nor_before_it_began() {
+    fn unknown_write_takes_effect_at_most_once_and_only_after_it_began() {
         let unknown = (1, None, Write(1));
         assert!(is_linearizable(&[unknown, (2, Some(3), Read(0))]));
         assert!(is_linearizable(&[unknown, (2, Some(3), Read(0)), (40, Some(50), Read(1))]));
@@ -275,8 +281,8 @@ mod tests {
         assert!(!is_linearizable(&[(10, None, Write(1)), (2, Some(3), Read(1))]));
         // The unknown write cannot take effect both before and after another write.
         let other = (6, Some(7), Write(2));
-        let (seen, again) = ((4, Some(5), Read(1)), (8, Some(9), Read(1)));
-        assert!(!is_linearizable(&[unknown, seen, other, again]));
+        let (first_read, again) = ((4, Some(5), Read(1)), (8, Some(9), Read(1)));
+        assert!(!is_linearizable(&[unknown, first_read, other, again]));
     }
 
     #[test]
@@ -294,9 +300,9 @@ mod tests {
     fn search_stops_at_its_step_limit() {
         let mut calls: Vec<_> = (1..=20).map(|value| (1, Some(1_000), Write(value))).collect();
         calls.push((2_000, Some(2_001), Read(99)));
-        assert_eq!(run(&calls), SearchResult::Undecided);
+        assert_eq!(search_register(&calls), SearchResult::Undecided);
         calls.pop();
-        assert_eq!(run(&calls), SearchResult::Linearizable);
+        assert_eq!(search_register(&calls), SearchResult::Linearizable);
     }
 
     // Every history that a real object produced is accepted, however its calls overlap. With one response changed, the verdict
@@ -318,28 +324,28 @@ mod tests {
                     }
                 })
                 .collect();
-            let expected = some_order(&calls, 0, &mut vec![false; 5]);
+            let expected = has_valid_order(&calls, 0, &mut vec![false; 5]);
             assert_eq!(is_linearizable(&calls), expected, "{calls:?}");
             if expected { yes += 1 } else { no += 1 }
         }
         assert!(yes > 300 && no > 300, "{yes} {no}");
     }
 
-    fn some_order(calls: &[(u64, Option<u64>, Register)], state: u8, placed: &mut Vec<bool>) -> bool {
-        let missing = |placed: &[bool]| (0..calls.len()).filter(|at| !placed[*at]).collect::<Vec<_>>();
+    fn has_valid_order(calls: &[(u64, Option<u64>, RegisterCall)], state: u8, placed: &mut Vec<bool>) -> bool {
+        let missing = |placed: &[bool]| (0..calls.len()).filter(|index| !placed[*index]).collect::<Vec<_>>();
         let left = missing(placed);
-        if left.iter().all(|at| calls[*at].1.is_none()) {
+        if left.iter().all(|index| calls[*index].1.is_none()) {
             return true;
         }
-        for at in left.iter().copied() {
-            let is_first = left.iter().all(|other| calls[*other].1.is_none_or(|end| end >= calls[at].0));
-            let after = if is_first { RegisterModel.step(&state, &calls[at].2) } else { None };
-            if let Some(after) = after {
-                placed[at] = true;
-                if some_order(calls, after, placed) {
+        for index in left.iter().copied() {
+            let is_first = left.iter().all(|other| calls[*other].1.is_none_or(|end| end >= calls[index].0));
+            let next_state = if is_first { RegisterModel.next_state(&state, &calls[index].2) } else { None };
+            if let Some(next_state) = next_state {
+                placed[index] = true;
+                if has_valid_order(calls, next_state, placed) {
                     return true;
                 }
-                placed[at] = false;
+                placed[index] = false;
             }
         }
         false

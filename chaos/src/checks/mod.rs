@@ -12,7 +12,7 @@ pub(crate) mod provisional;
 pub(crate) mod replay;
 pub(crate) mod watch;
 
-pub(crate) use histories::{check, check_no_false_expiry};
+pub(crate) use histories::{check_linearizability, check_no_false_expiry};
 
 use crate::workload::history::Call;
 use crate::workload::{ImageLedger, WorkloadClinic};
@@ -36,7 +36,7 @@ pub(crate) struct FakedSyncPeriod {
 
 impl FakedSyncPeriod {
     /// Whether the audit entry of a read that ended at `ns` may be lost. `node` is the node that served the read, if known.
-    fn covers(&self, node: Option<u64>, ns: u64) -> bool {
+    fn may_lose_read(&self, node: Option<u64>, ns: u64) -> bool {
         node.is_none_or(|node| node == self.node) && (self.from_ns..=self.to_ns).contains(&ns)
     }
 }
@@ -83,7 +83,7 @@ pub(crate) struct Findings {
 
 impl Findings {
     /// Records a violation.
-    pub(crate) fn add(&mut self, check: &'static str, what: impl Into<String>) {
+    pub(crate) fn add_violation(&mut self, check: &'static str, what: impl Into<String>) {
         self.count += 1;
         if self.violations.len() < REPORTED_MAX || !self.has_violation(check) {
             self.violations.push(Violation { check, what: what.into() });
@@ -98,13 +98,13 @@ impl Findings {
     /// Records a violation unless `holds` is true.
     pub(crate) fn require(&mut self, holds: bool, check: &'static str, what: impl FnOnce() -> String) {
         if !holds {
-            self.add(check, what());
+            self.add_violation(check, what());
         }
     }
 }
 
 /// The cluster at the end of a run, and everything that the workload recorded.
-pub(crate) struct FinalCheck<'a> {
+pub(crate) struct FinalCheckInput<'a> {
     /// A client with the auditor's role, which reads the audit trail.
     pub(crate) auditor: Cluster,
     /// The client for all other reads.

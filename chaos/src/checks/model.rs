@@ -17,30 +17,30 @@ pub(crate) const fn is_request_level_refusal(code: u32) -> bool {
 }
 
 /// The model's result for a write: the next state, or a refusal code.
-enum Decision<S> {
+enum ModelDecision<S> {
     Applied { version: u32, changed: bool, after: S },
     Refused(u32),
 }
 
 /// Returns the next state if the client's response matches the model's decision. An unknown outcome matches any decision.
-fn next_state_if_consistent<S>(decision: Decision<S>, before: &S, observed: &Outcome) -> Option<S>
+fn next_state_if_consistent<S>(decision: ModelDecision<S>, state: &S, observed: &Outcome) -> Option<S>
 where
     S: Clone,
 {
     match (decision, observed) {
-        (Decision::Applied { after, .. }, Outcome::Unknown) => Some(after),
-        (Decision::Refused(_), Outcome::Unknown) => Some(before.clone()),
+        (ModelDecision::Applied { after, .. }, Outcome::Unknown) => Some(after),
+        (ModelDecision::Refused(_), Outcome::Unknown) => Some(state.clone()),
         (
-            Decision::Applied { version, changed, after },
-            Outcome::Confirmed { version: observed, changed: also, .. },
-        ) => (version == *observed && changed == *also).then_some(after),
-        (Decision::Applied { version, after, .. }, Outcome::Delivered { version: observed, .. }) => {
+            ModelDecision::Applied { version, changed, after },
+            Outcome::Confirmed { version: observed, changed: observed_changed, .. },
+        ) => (version == *observed && changed == *observed_changed).then_some(after),
+        (ModelDecision::Applied { version, after, .. }, Outcome::Delivered { version: observed, .. }) => {
             (version == *observed).then_some(after)
         }
-        (_, Outcome::Refused { code, .. }) if is_request_level_refusal(*code) => Some(before.clone()),
-        (Decision::Refused(decided), Outcome::Refused { code, .. }) => (decided == *code).then(|| before.clone()),
+        (_, Outcome::Refused { code, .. }) if is_request_level_refusal(*code) => Some(state.clone()),
+        (ModelDecision::Refused(decided), Outcome::Refused { code, .. }) => (decided == *code).then(|| state.clone()),
         // The write was certainly not applied, so the state stays the same.
-        (_, Outcome::NotDone { .. }) => Some(before.clone()),
+        (_, Outcome::NotDone { .. }) => Some(state.clone()),
         _ => None,
     }
 }
@@ -52,32 +52,32 @@ impl Specification for RecordModel {
     type State = Option<(u32, u64)>;
     type Action = (Operation, Outcome);
 
-    fn initial(&self) -> Self::State {
+    fn initial_state(&self) -> Self::State {
         None
     }
 
-    fn step(&self, state: &Self::State, (operation, observed): &(Operation, Outcome)) -> Option<Self::State> {
+    fn next_state(&self, state: &Self::State, (operation, observed): &(Operation, Outcome)) -> Option<Self::State> {
         let decision = match (operation, state) {
-            (Operation::ReadRecord { .. }, _) => return record_read(state, observed),
+            (Operation::ReadRecord { .. }, _) => return check_record_read(state, observed),
             (Operation::AddRecord { value, .. }, None) => {
-                Decision::Applied { version: 1, changed: true, after: Some((1, *value)) }
+                ModelDecision::Applied { version: 1, changed: true, after: Some((1, *value)) }
             }
             // The workload gives records with equal ids equal metadata, so this request adds the same record again.
             (Operation::AddRecord { .. }, Some((version, _))) => {
-                Decision::Applied { version: *version, changed: false, after: *state }
+                ModelDecision::Applied { version: *version, changed: false, after: *state }
             }
-            (Operation::AmendRecord { .. }, None) => Decision::Refused(refusal::UNKNOWN),
+            (Operation::AmendRecord { .. }, None) => ModelDecision::Refused(refusal::UNKNOWN_OBJECT),
             (Operation::AmendRecord { seen, value, .. }, Some((version, _))) if seen == version => {
-                Decision::Applied { version: version + 1, changed: true, after: Some((version + 1, *value)) }
+                ModelDecision::Applied { version: version + 1, changed: true, after: Some((version + 1, *value)) }
             }
-            (Operation::AmendRecord { .. }, Some(_)) => Decision::Refused(refusal::STALE_VERSION),
+            (Operation::AmendRecord { .. }, Some(_)) => ModelDecision::Refused(refusal::STALE_VERSION),
             _ => return None,
         };
         next_state_if_consistent(decision, state, observed)
     }
 }
 
-fn record_read(state: &Option<(u32, u64)>, observed: &Outcome) -> Option<Option<(u32, u64)>> {
+fn check_record_read(state: &Option<(u32, u64)>, observed: &Outcome) -> Option<Option<(u32, u64)>> {
     let fits = match (observed, state) {
         (Outcome::Record { version, value, .. }, Some((current, number))) => {
             version == current && *value == Some(*number)
@@ -99,22 +99,24 @@ impl Specification for AgendaDayModel {
     type State = Bookings;
     type Action = (Operation, Outcome);
 
-    fn initial(&self) -> Bookings {
+    fn initial_state(&self) -> Bookings {
         Rc::default()
     }
 
-    fn step(&self, state: &Bookings, (operation, observed): &(Operation, Outcome)) -> Option<Bookings> {
+    fn next_state(&self, state: &Bookings, (operation, observed): &(Operation, Outcome)) -> Option<Bookings> {
         let decision = match operation {
             Operation::Book { appointment, patient, slot } => decide_booking(state, *appointment, *patient, *slot),
             Operation::Move { appointment, seen, slot } => {
-                with_booking(state, *appointment, *seen, |booking| move_booking(state, booking, *slot))
+                decide_if_version_matches(state, *appointment, *seen, |booking| decide_move(state, booking, *slot))
             }
             Operation::Change { appointment, seen, to } => {
-                with_booking(state, *appointment, *seen, |booking| change_state(state, booking, *to))
+                decide_if_version_matches(state, *appointment, *seen, |booking| {
+                    decide_state_change(state, booking, *to)
+                })
             }
             Operation::ListAgenda { unit, .. } => {
                 let fits = match observed {
-                    Outcome::Agenda { bookings, .. } => agenda(state, *unit) == *bookings,
+                    Outcome::Agenda { bookings, .. } => bookings_of_unit(state, *unit) == *bookings,
                     Outcome::Unknown | Outcome::NotDone { .. } => true,
                     _ => false,
                 };
@@ -127,90 +129,90 @@ impl Specification for AgendaDayModel {
 }
 
 /// The bookings of one unit, sorted by id.
-pub(crate) fn agenda(bookings: &BTreeMap<Id, Booking>, unit: Id) -> Vec<Booking> {
+pub(crate) fn bookings_of_unit(bookings: &BTreeMap<Id, Booking>, unit: Id) -> Vec<Booking> {
     bookings.values().filter(|booking| booking.slot.unit == unit).copied().collect()
 }
 
 /// Finds the first two bookings that occupy the same professional, room or patient at the same time.
-pub(crate) fn double_booking(bookings: &[Booking]) -> Option<(Booking, Booking)> {
-    let holding: Vec<&Booking> = bookings.iter().filter(|booking| booking.stage.occupies_slot()).collect();
-    holding.iter().enumerate().find_map(|(at, one)| {
-        let other = holding.iter().skip(at + 1).find(|other| collide(one, other))?;
+pub(crate) fn find_double_booking(bookings: &[Booking]) -> Option<(Booking, Booking)> {
+    let occupying: Vec<&Booking> = bookings.iter().filter(|booking| booking.stage.occupies_slot()).collect();
+    occupying.iter().enumerate().find_map(|(index, one)| {
+        let other = occupying.iter().skip(index + 1).find(|other| bookings_conflict(one, other))?;
         Some((**one, **other))
     })
 }
 
-fn collide(one: &Booking, other: &Booking) -> bool {
+fn bookings_conflict(one: &Booking, other: &Booking) -> bool {
     let shared = one.slot.practitioner == other.slot.practitioner
         || one.slot.room == other.slot.room
         || one.patient == other.patient;
     shared && one.id != other.id && one.slot.overlaps(&other.slot)
 }
 
-fn is_taken(bookings: &Bookings, wanted: &Booking) -> bool {
-    bookings.values().any(|booking| booking.stage.occupies_slot() && collide(booking, wanted))
+fn is_slot_taken(bookings: &Bookings, wanted: &Booking) -> bool {
+    bookings.values().any(|booking| booking.stage.occupies_slot() && bookings_conflict(booking, wanted))
 }
 
-fn put(bookings: &Bookings, booking: Booking) -> Bookings {
+fn with_booking_stored(bookings: &Bookings, booking: Booking) -> Bookings {
     let mut bookings = BTreeMap::clone(bookings);
     bookings.insert(booking.id, booking);
     Rc::new(bookings)
 }
 
-fn decide_booking(bookings: &Bookings, id: Id, patient: Id, slot: Slot) -> Decision<Bookings> {
-    if let Some(there) = bookings.get(&id) {
-        let same = there.patient == patient && there.slot == slot && there.stage.occupies_slot();
+fn decide_booking(bookings: &Bookings, id: Id, patient: Id, slot: Slot) -> ModelDecision<Bookings> {
+    if let Some(existing) = bookings.get(&id) {
+        let same = existing.patient == patient && existing.slot == slot && existing.stage.occupies_slot();
         return match same {
-            true => Decision::Applied { version: there.version, changed: false, after: bookings.clone() },
-            false => Decision::Refused(refusal::EXISTS),
+            true => ModelDecision::Applied { version: existing.version, changed: false, after: bookings.clone() },
+            false => ModelDecision::Refused(refusal::EXISTS),
         };
     }
     let wanted = Booking { id, patient, slot, stage: BookingState::Booked, version: 1 };
-    if is_taken(bookings, &wanted) {
-        return Decision::Refused(refusal::SLOT_TAKEN);
+    if is_slot_taken(bookings, &wanted) {
+        return ModelDecision::Refused(refusal::SLOT_TAKEN);
     }
-    Decision::Applied { version: 1, changed: true, after: put(bookings, wanted) }
+    ModelDecision::Applied { version: 1, changed: true, after: with_booking_stored(bookings, wanted) }
 }
 
-fn with_booking(
+fn decide_if_version_matches(
     bookings: &Bookings,
     id: Id,
     seen: u32,
-    decide: impl FnOnce(&Booking) -> Decision<Bookings>,
-) -> Decision<Bookings> {
+    decide: impl FnOnce(&Booking) -> ModelDecision<Bookings>,
+) -> ModelDecision<Bookings> {
     match bookings.get(&id) {
-        None => Decision::Refused(refusal::UNKNOWN),
-        Some(booking) if booking.version != seen => Decision::Refused(refusal::STALE_VERSION),
+        None => ModelDecision::Refused(refusal::UNKNOWN_OBJECT),
+        Some(booking) if booking.version != seen => ModelDecision::Refused(refusal::STALE_VERSION),
         Some(booking) => decide(booking),
     }
 }
 
-fn move_booking(bookings: &Bookings, booking: &Booking, slot: Slot) -> Decision<Bookings> {
+fn decide_move(bookings: &Bookings, booking: &Booking, slot: Slot) -> ModelDecision<Bookings> {
     if !matches!(booking.stage, BookingState::Booked | BookingState::Arrived) {
-        return Decision::Refused(refusal::NOT_A_STEP);
+        return ModelDecision::Refused(refusal::INVALID_TRANSITION);
     }
     if booking.slot == slot {
-        return Decision::Applied { version: booking.version, changed: false, after: bookings.clone() };
+        return ModelDecision::Applied { version: booking.version, changed: false, after: bookings.clone() };
     }
     let wanted = Booking { slot, version: booking.version + 1, ..*booking };
-    if is_taken(bookings, &wanted) {
-        return Decision::Refused(refusal::SLOT_TAKEN);
+    if is_slot_taken(bookings, &wanted) {
+        return ModelDecision::Refused(refusal::SLOT_TAKEN);
     }
-    Decision::Applied { version: wanted.version, changed: true, after: put(bookings, wanted) }
+    ModelDecision::Applied { version: wanted.version, changed: true, after: with_booking_stored(bookings, wanted) }
 }
 
-fn change_state(bookings: &Bookings, booking: &Booking, to: BookingState) -> Decision<Bookings> {
+fn decide_state_change(bookings: &Bookings, booking: &Booking, to: BookingState) -> ModelDecision<Bookings> {
     use BookingState::{Arrived, Booked, Cancelled, Closed, NoShow};
     if booking.stage == to {
-        return Decision::Applied { version: booking.version, changed: false, after: bookings.clone() };
+        return ModelDecision::Applied { version: booking.version, changed: false, after: bookings.clone() };
     }
-    let is_step =
+    let is_allowed =
         matches!((booking.stage, to), (Booked, Arrived) | (Arrived, Closed) | (Booked | Arrived, Cancelled | NoShow));
-    if !is_step {
-        return Decision::Refused(refusal::NOT_A_STEP);
+    if !is_allowed {
+        return ModelDecision::Refused(refusal::INVALID_TRANSITION);
     }
     let after = Booking { stage: to, version: booking.version + 1, ..*booking };
-    Decision::Applied { version: after.version, changed: true, after: put(bookings, after) }
+    ModelDecision::Applied { version: after.version, changed: true, after: with_booking_stored(bookings, after) }
 }
 
 #[cfg(test)]
@@ -228,22 +230,22 @@ mod tests {
         Operation::Book { appointment: id(n), patient: id(patient), slot }
     }
 
-    fn yes(version: u32) -> Outcome {
+    fn confirmed(version: u32) -> Outcome {
         Outcome::Confirmed { version, changed: true, index: 1 }
     }
 
-    fn no(code: u32) -> Outcome {
+    fn refused(code: u32) -> Outcome {
         Outcome::Refused { code, current_version: None, holder: None, index: 1 }
     }
 
     /// Applies the calls in order. Returns `None` if the model rejects one of them.
-    fn day(calls: &[(Operation, Outcome)]) -> Option<Bookings> {
-        calls.iter().try_fold(AgendaDayModel.initial(), |state, call| AgendaDayModel.step(&state, call))
+    fn replay_day(calls: &[(Operation, Outcome)]) -> Option<Bookings> {
+        calls.iter().try_fold(AgendaDayModel.initial_state(), |state, call| AgendaDayModel.next_state(&state, call))
     }
 
     #[test]
     fn professional_room_and_patient_conflict_across_units_but_adjacent_slots_do_not() {
-        let first = (book(1, 1, slot(1, 1, 1, 0, 10)), yes(1));
+        let first = (book(1, 1, slot(1, 1, 1, 0, 10)), confirmed(1));
         for (second, taken) in [
             (book(2, 2, slot(1, 2, 2, 0, 10)), false),
             (book(2, 2, slot(2, 1, 2, 9, 12)), true),
@@ -251,8 +253,8 @@ mod tests {
             (book(2, 1, slot(2, 2, 2, 9, 12)), true),
             (book(2, 1, slot(1, 1, 1, 10, 12)), false),
         ] {
-            let observed = |outcome| day(&[first.clone(), (second.clone(), outcome)]).is_some();
-            assert_eq!((observed(yes(1)), observed(no(refusal::SLOT_TAKEN))), (!taken, taken), "{second:?}");
+            let observed = |outcome| replay_day(&[first.clone(), (second.clone(), outcome)]).is_some();
+            assert_eq!((observed(confirmed(1)), observed(refused(refusal::SLOT_TAKEN))), (!taken, taken), "{second:?}");
         }
     }
 
@@ -261,37 +263,37 @@ mod tests {
         let here = slot(1, 1, 1, 0, 10);
         let cancel = Operation::Change { appointment: id(1), seen: 1, to: BookingState::Cancelled };
         let calls = [
-            (book(1, 1, here), yes(1)),
-            (book(2, 2, here), no(refusal::SLOT_TAKEN)),
-            (cancel, yes(2)),
-            (book(3, 3, here), yes(1)),
+            (book(1, 1, here), confirmed(1)),
+            (book(2, 2, here), refused(refusal::SLOT_TAKEN)),
+            (cancel, confirmed(2)),
+            (book(3, 3, here), confirmed(1)),
         ];
-        let bookings = day(&calls).unwrap();
+        let bookings = replay_day(&calls).unwrap();
         assert_eq!(bookings.keys().copied().collect::<Vec<_>>(), [id(1), id(3)]);
         let list = Operation::ListAgenda { unit: id(1), from_ms: 0, to_ms: 10, local: false };
         let as_of = AsOf { index: 1, node: 1 };
-        let shown = agenda(&bookings, id(1));
+        let shown = bookings_of_unit(&bookings, id(1));
         assert!(
             AgendaDayModel
-                .step(&bookings, &(list.clone(), Outcome::Agenda { bookings: shown.clone(), as_of }))
+                .next_state(&bookings, &(list.clone(), Outcome::Agenda { bookings: shown.clone(), as_of }))
                 .is_some()
         );
         let half = shown[..1].to_vec();
-        assert!(AgendaDayModel.step(&bookings, &(list, Outcome::Agenda { bookings: half, as_of })).is_none());
-        assert_eq!(double_booking(&shown), None);
+        assert!(AgendaDayModel.next_state(&bookings, &(list, Outcome::Agenda { bookings: half, as_of })).is_none());
+        assert_eq!(find_double_booking(&shown), None);
     }
 
     #[test]
     fn double_booking_is_detected() {
         let booking = |n, slot| Booking { id: id(n), patient: id(n), slot, stage: BookingState::Booked, version: 1 };
         let (one, other) = (booking(1, slot(1, 1, 1, 0, 10)), booking(2, slot(2, 1, 2, 5, 6)));
-        assert_eq!(double_booking(&[one, other]), Some((one, other)));
-        assert_eq!(double_booking(&[one, Booking { stage: BookingState::NoShow, ..other }]), None);
-        assert_eq!(double_booking(&[one, one]), None);
+        assert_eq!(find_double_booking(&[one, other]), Some((one, other)));
+        assert_eq!(find_double_booking(&[one, Booking { stage: BookingState::NoShow, ..other }]), None);
+        assert_eq!(find_double_booking(&[one, one]), None);
     }
 
     #[test]
-    fn a_record_has_one_writer_for_each_version() {
+    fn only_one_amendment_of_a_record_version_succeeds() {
         let amend = |seen, value| Operation::AmendRecord { record: id(1), seen, value };
         let read = |version, value| {
             let observed = Outcome::Record { version, value: Some(value), as_of: AsOf { index: 1, node: 1 } };
@@ -299,18 +301,18 @@ mod tests {
         };
         let add = |value| Operation::AddRecord { record: id(1), patient: id(2), unit: id(3), value };
         let run = |calls: &[(Operation, Outcome)]| {
-            calls.iter().try_fold(None, |state, call| RecordModel.step(&state, call)).is_some()
+            calls.iter().try_fold(None, |state, call| RecordModel.next_state(&state, call)).is_some()
         };
-        assert!(run(&[(add(5), yes(1)), read(1, 5), (amend(1, 6), yes(2)), read(2, 6)]));
+        assert!(run(&[(add(5), confirmed(1)), read(1, 5), (amend(1, 6), confirmed(2)), read(2, 6)]));
         assert!(run(&[
-            (amend(1, 6), no(refusal::UNKNOWN)),
-            (add(5), yes(1)),
-            (amend(2, 6), no(refusal::STALE_VERSION))
+            (amend(1, 6), refused(refusal::UNKNOWN_OBJECT)),
+            (add(5), confirmed(1)),
+            (amend(2, 6), refused(refusal::STALE_VERSION))
         ]));
-        assert!(!run(&[(add(5), yes(1)), (amend(1, 6), yes(2)), (amend(1, 7), yes(3))]));
-        assert!(!run(&[(add(5), yes(1)), read(1, 6)]));
+        assert!(!run(&[(add(5), confirmed(1)), (amend(1, 6), confirmed(2)), (amend(1, 7), confirmed(3))]));
+        assert!(!run(&[(add(5), confirmed(1)), read(1, 6)]));
         // Adding the same record again keeps the first document.
         let again = Outcome::Confirmed { version: 1, changed: false, index: 2 };
-        assert!(run(&[(add(5), yes(1)), (add(8), again), read(1, 5)]));
+        assert!(run(&[(add(5), confirmed(1)), (add(8), again), read(1, 5)]));
     }
 }

@@ -2,8 +2,8 @@
 //! each result, and verifies the content: a note must be readable on another node, or in the pending item that holds it.
 
 use super::Findings;
-use super::provisional::{OutboxBreak, may_be_lost};
-use crate::workload::history::{Call, Operation, OutboxResult, Outcome, Recorder};
+use super::provisional::{OutboxBreak, may_be_lost_to_rollback};
+use crate::workload::history::{Call, HistoryRecorder, Operation, OutboxResult, Outcome};
 use crate::workload::{ImageLedger, OutboxFile, document_number, node_of_clerk};
 use anyhow::Context;
 use futures_util::future::join_all;
@@ -37,38 +37,40 @@ impl OutboxCheck<'_> {
     /// The cluster does not respond.
     pub(crate) async fn collect_results(
         &self,
-        recorder: &Recorder,
+        recorder: &HistoryRecorder,
         image_ledger: &ImageLedger,
         now_ns: impl Fn() -> u64,
         findings: &mut Findings,
     ) -> anyhow::Result<()> {
-        self.wait_until_empty(findings).await;
-        let of_clerks =
+        self.wait_until_outboxes_empty(findings).await;
+        let clerk_requests =
             recorder.calls().into_iter().filter(|call| call.accepts_provisional).filter_map(|call| call.request);
-        let of_files = image_ledger.outbox_files().into_iter().map(|kept| provisional_request_id(kept.image));
-        let requests: Vec<Id> = of_clerks.chain(of_files).collect();
+        let file_requests = image_ledger.outbox_files().into_iter().map(|file| provisional_request_id(file.image));
+        let requests: Vec<Id> = clerk_requests.chain(file_requests).collect();
         let results = self.fetch_results(&requests, findings).await.context("cannot get the results")?;
         recorder.record_outbox_results(&results);
-        self.check_files(image_ledger, &results, now_ns(), findings);
+        self.check_outbox_files(image_ledger, &results, now_ns(), findings);
         let calls = recorder.calls();
-        self.check_items(&calls, findings).await.context("cannot list the pending items")?;
-        self.check_notes(&calls, findings).await;
+        self.check_pending_items(&calls, findings).await.context("cannot list the pending items")?;
+        self.check_confirmed_notes(&calls, findings).await;
         Ok(())
     }
 
-    async fn wait_until_empty(&self, findings: &mut Findings) {
-        let mut least = u32::MAX;
-        let mut since = Instant::now();
+    async fn wait_until_outboxes_empty(&self, findings: &mut Findings) {
+        let mut fewest = u32::MAX;
+        let mut shrank_at = Instant::now();
         loop {
             let answers = join_all(self.operator.admin_nodes().iter().map(|node| node.outbox())).await;
             let waiting: Vec<Option<u32>> =
                 answers.iter().map(|response| response.as_ref().ok().map(|it| it.requests + it.files)).collect();
             match waiting.iter().copied().sum::<Option<u32>>() {
                 Some(0) => return,
-                Some(all) if all < least => (least, since) = (all, Instant::now()),
-                _ if since.elapsed() > STUCK_AFTER => {
-                    return findings
-                        .add("outbox stuck", format!("for {STUCK_AFTER:?} the nodes have had {waiting:?} requests"));
+                Some(all) if all < fewest => (fewest, shrank_at) = (all, Instant::now()),
+                _ if shrank_at.elapsed() > STUCK_AFTER => {
+                    return findings.add_violation(
+                        "outbox stuck",
+                        format!("for {STUCK_AFTER:?} the nodes have had {waiting:?} requests"),
+                    );
                 }
                 _ => {}
             }
@@ -82,11 +84,11 @@ impl OutboxCheck<'_> {
         findings: &mut Findings,
     ) -> anyhow::Result<BTreeMap<Id, OutboxResult>> {
         let mut results = BTreeMap::new();
-        for some in requests.chunks(RESULTS_MAX) {
-            let request_ids = some.iter().map(|request| request.to_wire()).collect();
+        for batch in requests.chunks(RESULTS_MAX) {
+            let request_ids = batch.iter().map(|request| request.to_wire()).collect();
             let response =
                 self.client.get_results(v1::GetResultsRequest { read: Some(LINEARIZABLE), request_ids }).await?;
-            for (request, result) in some.iter().zip(response.results) {
+            for (request, result) in batch.iter().zip(response.results) {
                 let outbox_result = match result.state() {
                     v1::ResultState::Unspecified => continue,
                     v1::ResultState::Confirmed => OutboxResult::Confirmed { version: result.version },
@@ -95,7 +97,7 @@ impl OutboxCheck<'_> {
                     }
                     // No other state is valid, because the outboxes are empty and nobody has resolved a pending item.
                     other => {
-                        findings.add("result", format!("request {request} is {other:?} at the end"));
+                        findings.add_violation("result", format!("request {request} is {other:?} at the end"));
                         continue;
                     }
                 };
@@ -106,7 +108,7 @@ impl OutboxCheck<'_> {
     }
 
     /// No consent ends in this workload, so nothing can refuse a file.
-    fn check_files(
+    fn check_outbox_files(
         &self,
         image_ledger: &ImageLedger,
         results: &BTreeMap<Id, OutboxResult>,
@@ -116,19 +118,19 @@ impl OutboxCheck<'_> {
         for OutboxFile { image, client, started_ns, answered_ns } in image_ledger.outbox_files() {
             findings.provisional.files += 1;
             match results.get(&provisional_request_id(image)) {
-                Some(OutboxResult::Confirmed { .. }) => image_ledger.acknowledged(image, now_ns),
-                Some(held) => findings.add("pending", format!("file {image} is {held:?}")),
-                None => {
-                    findings.require(may_be_lost(self.breaks, client, started_ns, answered_ns), "outbox lost", || {
-                        format!("file {image}, kept at {answered_ns} ns, has no result")
-                    })
-                }
+                Some(OutboxResult::Confirmed { .. }) => image_ledger.mark_acknowledged(image, now_ns),
+                Some(result) => findings.add_violation("pending", format!("file {image} is {result:?}")),
+                None => findings.require(
+                    may_be_lost_to_rollback(self.breaks, client, started_ns, answered_ns),
+                    "outbox lost",
+                    || format!("file {image}, kept at {answered_ns} ns, has no result"),
+                ),
             }
         }
     }
 
     /// Checks that the open pending items hold exactly the pending requests, each with its content.
-    async fn check_items(&self, calls: &[Call], findings: &mut Findings) -> anyhow::Result<()> {
+    async fn check_pending_items(&self, calls: &[Call], findings: &mut Findings) -> anyhow::Result<()> {
         let request = v1::ListPendingRequest { read: Some(LINEARIZABLE), content: true, ..Default::default() };
         let items: Vec<v1::Pending> = self.client.pending(request).try_collect().await?;
         let mut steps = BTreeMap::new();
@@ -150,16 +152,16 @@ impl OutboxCheck<'_> {
                 }
                 _ => None,
             };
-            let found = steps.get(&request).copied();
-            findings.require(found == expected, "pending", || {
-                format!("item and note of request {request} are {found:?}, not {expected:?}")
+            let actual = steps.get(&request).copied();
+            findings.require(actual == expected, "pending", || {
+                format!("item and note of request {request} are {actual:?}, not {expected:?}")
             });
         }
         Ok(())
     }
 
     /// Reads each confirmed note, at the version that it created, through the node after the one that accepted it.
-    async fn check_notes(&self, calls: &[Call], findings: &mut Findings) {
+    async fn check_confirmed_notes(&self, calls: &[Call], findings: &mut Findings) {
         let addresses = self.client.addresses();
         let notes = calls.iter().filter_map(|call| {
             let (Outcome::Provisional { changed: true, .. }, Some(OutboxResult::Confirmed { version })) =
@@ -167,7 +169,7 @@ impl OutboxCheck<'_> {
             else {
                 return None;
             };
-            let other = self.client.only(addresses.get(node_of_clerk(call.client) % addresses.len())?)?;
+            let other = self.client.with_only_endpoint(addresses.get(node_of_clerk(call.client) % addresses.len())?)?;
             Some((other, written_note(&call.operation)?, version))
         });
         let reads = notes.map(|(other, (record, value), version)| async move {
@@ -179,8 +181,8 @@ impl OutboxCheck<'_> {
                 }
             }
         });
-        let wrong: Vec<Option<String>> = stream::iter(reads).buffered(READS_AT_ONCE).collect().await;
-        wrong.into_iter().flatten().for_each(|what| findings.add("notes", what));
+        let problems: Vec<Option<String>> = stream::iter(reads).buffered(READS_AT_ONCE).collect().await;
+        problems.into_iter().flatten().for_each(|what| findings.add_violation("notes", what));
     }
 }
 

@@ -11,32 +11,32 @@ const BLOCK_BYTES: usize = 1 << 20;
 
 /// A text to search for, as plain bytes, UTF-16, hex and base64.
 #[derive(Clone, Debug)]
-pub(crate) struct Needle(Vec<Finder<'static>>);
+pub(crate) struct PlaintextPattern(Vec<Finder<'static>>);
 
-impl Needle {
+impl PlaintextPattern {
     /// `text` must be plain ASCII and at least 12 bytes long, so that it never occurs by chance.
     pub(crate) fn new(text: &str) -> Self {
         let bytes = text.as_bytes();
         let wide: Vec<u8> = bytes.iter().flat_map(|byte| [*byte, 0]).collect();
         let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
         let mut encodings = vec![bytes.to_vec(), wide, hex.to_uppercase().into_bytes(), hex.into_bytes()];
-        encodings.extend((0..3).map(|skipped| base64_middle(bytes, skipped)));
-        Self(encodings.iter().map(|shape| Finder::new(shape).into_owned()).collect())
+        encodings.extend((0..3).map(|skipped| stable_base64_part(bytes, skipped)));
+        Self(encodings.iter().map(|encoding| Finder::new(encoding).into_owned()).collect())
     }
 
-    fn longest_encoding(&self) -> usize {
-        self.0.iter().map(|shape| shape.needle().len()).max().unwrap_or(0)
+    fn longest_encoding_bytes(&self) -> usize {
+        self.0.iter().map(|encoding| encoding.needle().len()).max().unwrap_or(0)
     }
 
     /// Whether `block` contains the text in any encoding.
-    pub(crate) fn is_in(&self, block: &[u8]) -> bool {
-        self.0.iter().any(|shape| shape.find(block).is_some())
+    pub(crate) fn occurs_in(&self, block: &[u8]) -> bool {
+        self.0.iter().any(|encoding| encoding.find(block).is_some())
     }
 }
 
 /// Returns the part of a text's base64 encoding that does not depend on the surrounding bytes, if the first `skipped` bytes
 /// belong to the previous 3-byte group.
-fn base64_middle(bytes: &[u8], skipped: usize) -> Vec<u8> {
+fn stable_base64_part(bytes: &[u8], skipped: usize) -> Vec<u8> {
     const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let groups = bytes.get(skipped..).unwrap_or_default().as_chunks::<3>().0.iter();
     let letters = groups.flat_map(|group| {
@@ -48,8 +48,8 @@ fn base64_middle(bytes: &[u8], skipped: usize) -> Vec<u8> {
 
 /// Searches every file below `directory`. Returns the files that contain the needle, and the number of bytes searched. A file
 /// that vanishes during the search is skipped.
-pub(crate) fn search(directory: &Path, needle: &Needle) -> io::Result<(Vec<PathBuf>, u64)> {
-    let mut found = Vec::new();
+pub(crate) fn search_directory(directory: &Path, needle: &PlaintextPattern) -> io::Result<(Vec<PathBuf>, u64)> {
+    let mut matching_files = Vec::new();
     let mut bytes = 0;
     let mut directories = vec![directory.to_owned()];
     while let Some(directory) = directories.pop() {
@@ -63,17 +63,17 @@ pub(crate) fn search(directory: &Path, needle: &Needle) -> io::Result<(Vec<PathB
                 let (hit, read) = search_file(file, needle)?;
                 bytes += read;
                 if hit {
-                    found.push(path);
+                    matching_files.push(path);
                 }
             }
         }
     }
-    found.sort();
-    Ok((found, bytes))
+    matching_files.sort();
+    Ok((matching_files, bytes))
 }
 
-fn search_file(mut file: impl Read, needle: &Needle) -> io::Result<(bool, u64)> {
-    let overlap = needle.longest_encoding().saturating_sub(1);
+fn search_file(mut file: impl Read, needle: &PlaintextPattern) -> io::Result<(bool, u64)> {
+    let overlap = needle.longest_encoding_bytes().saturating_sub(1);
     let mut block = Vec::new();
     let mut read = 0;
     loop {
@@ -85,7 +85,7 @@ fn search_file(mut file: impl Read, needle: &Needle) -> io::Result<(bool, u64)> 
             return Ok((false, read));
         }
         read += more as u64;
-        if needle.is_in(&block) {
+        if needle.occurs_in(&block) {
             return Ok((true, read));
         }
     }
@@ -101,18 +101,18 @@ mod tests {
     #[test]
     fn every_encoding_is_found_at_any_offset() {
         let dir = tempfile::tempdir().unwrap();
-        let needle = Needle::new(TEXT);
+        let needle = PlaintextPattern::new(TEXT);
         let base64 = "eHhBR1VMSEEtY2Fvcy03MWYweHg="; // "xx" TEXT "xx"
         let hex: String = TEXT.bytes().map(|byte| format!("{byte:02x}")).collect();
         let wide: Vec<u8> = TEXT.bytes().flat_map(|byte| [byte, 0]).collect();
-        for shape in [TEXT.as_bytes(), base64.as_bytes(), hex.as_bytes(), &wide] {
+        for encoding in [TEXT.as_bytes(), base64.as_bytes(), hex.as_bytes(), &wide] {
             for before in [0, 1, BLOCK_BYTES - 5, 2 * BLOCK_BYTES] {
                 let below = dir.path().join("below");
                 fs::create_dir_all(&below).unwrap();
                 let file = below.join("file");
-                fs::write(&file, [&vec![b'A'; before][..], shape, b"AAAA"].concat()).unwrap();
-                let (found, bytes) = search(dir.path(), &needle).unwrap();
-                assert_eq!(found, [file], "{before}");
+                fs::write(&file, [&vec![b'A'; before][..], encoding, b"AAAA"].concat()).unwrap();
+                let (matching_files, bytes) = search_directory(dir.path(), &needle).unwrap();
+                assert_eq!(matching_files, [file], "{before}");
                 assert!(bytes > 0);
             }
         }
@@ -124,7 +124,7 @@ mod tests {
         let mut text = TEXT.as_bytes().to_vec();
         text[5] ^= 1;
         fs::write(dir.path().join("file"), text.repeat(100_000)).unwrap();
-        let (found, bytes) = search(dir.path(), &Needle::new(TEXT)).unwrap();
-        assert_eq!((found.len(), bytes), (0, 1_600_000));
+        let (matching_files, bytes) = search_directory(dir.path(), &PlaintextPattern::new(TEXT)).unwrap();
+        assert_eq!((matching_files.len(), bytes), (0, 1_600_000));
     }
 }

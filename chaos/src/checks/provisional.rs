@@ -45,16 +45,16 @@ pub(crate) enum BreakCause {
 }
 
 /// Whether work that a clerk sent between `from_ns` and `to_ns` may be lost to a rollback.
-pub(super) fn may_be_lost(breaks: &[OutboxBreak], client: u32, from_ns: u64, to_ns: u64) -> bool {
-    let mut since = breaks.iter().filter(|it| it.client == client && from_ns <= it.at_ns);
-    since.any(|it| matches!(it.cause, BreakCause::RolledBack { copied_ns } if copied_ns <= to_ns))
+pub(super) fn may_be_lost_to_rollback(breaks: &[OutboxBreak], client: u32, from_ns: u64, to_ns: u64) -> bool {
+    let mut later_breaks = breaks.iter().filter(|it| it.client == client && from_ns <= it.at_ns);
+    later_breaks.any(|it| matches!(it.cause, BreakCause::RolledBack { copied_ns } if copied_ns <= to_ns))
 }
 
 /// Whether a call may take effect before an earlier one of the same clerk.
 fn may_overtake(breaks: &[OutboxBreak], earlier: &Call, later: &Call) -> bool {
     let answered_ns = later.returned_ns.unwrap_or(u64::MAX);
-    let mut since = breaks.iter().filter(|it| it.client == later.client && earlier.invoked_ns <= it.at_ns);
-    since.any(|it| match (it.cause, &later.outcome) {
+    let mut later_breaks = breaks.iter().filter(|it| it.client == later.client && earlier.invoked_ns <= it.at_ns);
+    later_breaks.any(|it| match (it.cause, &later.outcome) {
         (BreakCause::SetAside { old_since_ns }, Outcome::Confirmed { .. }) => old_since_ns <= answered_ns,
         _ => it.at_ns <= answered_ns,
     })
@@ -98,22 +98,22 @@ pub(crate) fn resolve_calls(calls: &[Call], audit_trail: &[AuditedRequest]) -> V
     }
     // The result of the request that created each provisional version, by clerk, object and version. A replaced node reuses
     // versions, so the latest request counts.
-    let mut makers: BTreeMap<(u32, Option<Id>, u32), Option<OutboxResult>> = BTreeMap::new();
+    let mut version_origins: BTreeMap<(u32, Option<Id>, u32), Option<OutboxResult>> = BTreeMap::new();
     let mut settled = calls.to_vec();
     for call in settled.iter_mut().filter(|call| call.accepts_provisional) {
         let client = call.client;
-        let object = call.operation.object();
+        let object = call.operation.object_id();
         let decision = call.request.and_then(|request| decisions.get(&request).copied());
         if !is_stale_outside_an_outbox(call, decision)
-            && let Some(seen) = call.operation.seen_mut()
-            && let Some(Some(OutboxResult::Confirmed { version })) = makers.get(&(client, object, *seen))
+            && let Some(seen) = call.operation.seen_version_mut()
+            && let Some(Some(OutboxResult::Confirmed { version })) = version_origins.get(&(client, object, *seen))
         {
             *seen = *version;
         }
         let was_in_outbox = match call.outcome {
             Outcome::Provisional { version, changed } => {
                 if changed {
-                    makers.insert((client, object, version), call.fate);
+                    version_origins.insert((client, object, version), call.fate);
                 }
                 true
             }
@@ -141,7 +141,7 @@ fn is_stale_outside_an_outbox(call: &Call, decision: Option<&AuditedRequest>) ->
 }
 
 /// Checks the result of each request against the log. `settled` is what [`resolve_calls`] made of `calls`.
-pub(crate) fn check(
+pub(crate) fn check_provisional_calls(
     calls: &[Call],
     settled: &[Call],
     replay: &Replay,
@@ -152,15 +152,15 @@ pub(crate) fn check(
         if !call.accepts_provisional {
             findings.require(!shows_provisional_work(call), "opt in", || format!("{call:?} did not opt in"));
         } else if let Some(request) = call.request {
-            count(call, replay, request, &mut findings.provisional);
-            if let Err((check, why)) = check_result(call, &settled.operation, request, replay, breaks) {
+            count_provisional_call(call, replay, request, &mut findings.provisional);
+            if let Err((check, reason)) = check_outbox_result(call, &settled.operation, request, replay, breaks) {
                 let Call { operation, outcome, fate, invoked_ns, .. } = call;
                 let json = serde_json::to_string(&(operation, outcome, fate)).unwrap_or_default();
-                findings.add(check, format!("request {request} at {invoked_ns} ns {why}: {json}"));
+                findings.add_violation(check, format!("request {request} at {invoked_ns} ns {reason}: {json}"));
             }
         }
     }
-    check_order(calls, replay, breaks, findings);
+    check_outbox_order(calls, replay, breaks, findings);
 }
 
 fn shows_provisional_work(call: &Call) -> bool {
@@ -171,33 +171,33 @@ fn shows_provisional_work(call: &Call) -> bool {
     }
 }
 
-fn count(call: &Call, replay: &Replay, request: Id, tally: &mut ProvisionalCounts) {
+fn count_provisional_call(call: &Call, replay: &Replay, request: Id, counts: &mut ProvisionalCounts) {
     if !matches!(call.outcome, Outcome::Provisional { .. }) {
         return;
     }
-    tally.requests += 1;
-    tally.decided_before += u64::from(replay.is_decided_without_delivery(request));
+    counts.requests += 1;
+    counts.decided_before += u64::from(replay.is_decided_bypassing_outbox(request));
     match call.fate {
-        Some(OutboxResult::Confirmed { .. }) => tally.confirmed += 1,
-        Some(OutboxResult::Pending { .. }) => tally.pending += 1,
-        None => tally.lost += 1,
+        Some(OutboxResult::Confirmed { .. }) => counts.confirmed += 1,
+        Some(OutboxResult::Pending { .. }) => counts.pending += 1,
+        None => counts.lost += 1,
     }
 }
 
 /// Checks one request's result; an error names the check and the reason. `requested` is the operation with real versions.
-fn check_result(
+fn check_outbox_result(
     call: &Call,
     requested: &Operation,
     request: Id,
     replay: &Replay,
     breaks: &[OutboxBreak],
 ) -> Result<(), (&'static str, &'static str)> {
-    let has_effect = replay.effect_of(request).is_some();
+    let has_effect = replay.effect_position(request).is_some();
     match (&call.outcome, call.fate) {
         (Outcome::NotDone { .. } | Outcome::Forecast(_), Some(_)) => Err(("honest", "was not done, and has a result")),
         (Outcome::Provisional { .. }, None) => {
             let answered_ns = call.returned_ns.unwrap_or(call.invoked_ns);
-            if may_be_lost(breaks, call.client, call.invoked_ns, answered_ns) {
+            if may_be_lost_to_rollback(breaks, call.client, call.invoked_ns, answered_ns) {
                 Ok(())
             } else {
                 Err(("outbox lost", "has no result"))
@@ -221,7 +221,9 @@ fn check_result(
         (_, Some(OutboxResult::Pending { .. })) if has_effect => {
             Err(("pending", "took effect, and waits for a person"))
         }
-        (_, Some(OutboxResult::Pending { code, .. })) if has_reason(requested, code, replay.refusal_of(request)) => {
+        (_, Some(OutboxResult::Pending { code, .. }))
+            if has_reason_to_be_pending(requested, code, replay.refusal_code(request)) =>
+        {
             Ok(())
         }
         (_, Some(OutboxResult::Pending { .. })) => Err(("pending", "waits for a person without a reason")),
@@ -231,29 +233,29 @@ fn check_result(
 /// Whether a request has a valid reason to be pending. A refusal in the audit trail is one, and the replay has checked it. A node
 /// also holds requests that build on a failed request, whose object it does not know, or that create an id which exists with
 /// other content.
-fn has_reason(requested: &Operation, code: u32, refusal: Option<u32>) -> bool {
-    let builds_on_a_failure = requested.clone().seen_mut().is_some_and(|seen| is_provisional(*seen));
-    refusal.is_some() || builds_on_a_failure || matches!(code, refusal::EXISTS | refusal::UNKNOWN)
+fn has_reason_to_be_pending(requested: &Operation, code: u32, refusal: Option<u32>) -> bool {
+    let builds_on_a_failure = requested.clone().seen_version_mut().is_some_and(|seen| is_provisional(*seen));
+    refusal.is_some() || builds_on_a_failure || matches!(code, refusal::EXISTS | refusal::UNKNOWN_OBJECT)
 }
 
 /// Checks that each clerk's requests take effect in outbox order, which is the order of its calls because a clerk makes one call
 /// at a time. A new booking always belongs to the clerk's own unit, so it queues behind the outbox even if its response is not
 /// provisional.
-fn check_order(calls: &[Call], replay: &Replay, breaks: &[OutboxBreak], findings: &mut Findings) {
+fn check_outbox_order(calls: &[Call], replay: &Replay, breaks: &[OutboxBreak], findings: &mut Findings) {
     let mut last: BTreeMap<u32, (&Call, (u64, usize))> = BTreeMap::new();
     for call in calls.iter().filter(|call| call.accepts_provisional) {
-        let has_its_place = matches!(
+        let is_queued = matches!(
             (&call.operation, &call.outcome),
             (_, Outcome::Provisional { .. }) | (Operation::Book { .. }, Outcome::Confirmed { .. })
         );
-        let Some(index) = call.request.and_then(|request| replay.effect_of(request)).filter(|_| has_its_place) else {
+        let Some(index) = call.request.and_then(|request| replay.effect_position(request)).filter(|_| is_queued) else {
             continue;
         };
-        if let Some((before, earlier)) = last.insert(call.client, (call, index))
-            && !may_overtake(breaks, before, call)
+        if let Some((previous_call, earlier)) = last.insert(call.client, (call, index))
+            && !may_overtake(breaks, previous_call, call)
         {
             findings.require(earlier < index, "outbox order", || {
-                let (first, second) = (before.request, call.request);
+                let (first, second) = (previous_call.request, call.request);
                 format!("{first:?} took effect at {earlier:?}, and the later {second:?} at {index:?}")
             });
         }

@@ -44,7 +44,7 @@ pub(crate) struct AuditedRequest {
 
 /// The data that one node returns at the end of a run.
 #[derive(Clone, Debug)]
-pub(crate) struct FinalState {
+pub(crate) struct NodeFinalState {
     /// The node's name.
     pub(crate) node: String,
     /// Every booking of the workload's units, by id.
@@ -82,24 +82,27 @@ pub(crate) struct Replay {
 
 impl Replay {
     /// Replays every request of the workload through the rules. `audit_trail` must be in log order.
-    pub(crate) fn of(calls: &[Call], audit_trail: &[AuditedRequest], findings: &mut Findings) -> Self {
+    pub(crate) fn from_audit_trail(calls: &[Call], audit_trail: &[AuditedRequest], findings: &mut Findings) -> Self {
         let operations: BTreeMap<Id, &Operation> =
             calls.iter().filter_map(|call| Some((call.request?, &call.operation))).collect();
         let mut replay = Self::default();
         let mut rules = ModelCluster::new();
         for entry in audit_trail {
             let Some(operation) = operations.get(&entry.request) else { continue };
-            if let Some(before) = replay.decided.get(&entry.request) {
+            if let Some(previous) = replay.decided.get(&entry.request) {
                 // A second entry is valid for a duplicate that was refused as late, and for a booking that changes units.
-                let is_same_entry = before.index == entry.index && before.refusal == entry.refusal;
+                let is_same_entry = previous.index == entry.index && previous.refusal == entry.refusal;
                 if !is_same_entry
                     && !is_request_level_refusal(entry.refusal)
-                    && !is_request_level_refusal(before.refusal)
+                    && !is_request_level_refusal(previous.refusal)
                 {
-                    let (one, other) = (before.index, entry.index);
-                    findings.add("once", format!("request {} was applied at {one} and at {other}", entry.request));
+                    let (one, other) = (previous.index, entry.index);
+                    findings.add_violation(
+                        "once",
+                        format!("request {} was applied at {one} and at {other}", entry.request),
+                    );
                 }
-                if !is_request_level_refusal(before.refusal) {
+                if !is_request_level_refusal(previous.refusal) {
                     continue;
                 }
             }
@@ -108,39 +111,39 @@ impl Replay {
                 continue;
             }
             findings.replayed += 1;
-            match rules.decide(entry, operation) {
+            match rules.decide_request(entry, operation) {
                 Ok(RuleDecision { refusal, version, changed })
                     if refusal == entry.refusal && (refusal > 0 || version == entry.version) =>
                 {
-                    let place = (entry.index, replay.effects.len());
-                    replay.effects.extend(changed.then_some((entry.request, place)));
+                    let position = (entry.index, replay.effects.len());
+                    replay.effects.extend(changed.then_some((entry.request, position)));
                 }
-                Ok(RuleDecision { refusal, version, .. }) => findings.add(
+                Ok(RuleDecision { refusal, version, .. }) => findings.add_violation(
                     "rules",
                     format!(
                         "at {}: the network says refusal {} version {}, the rules say {refusal} and {version}",
                         entry.index, entry.refusal, entry.version
                     ),
                 ),
-                Err(why) => findings.add("rules", format!("at {}: {why}", entry.index)),
+                Err(reason) => findings.add_violation("rules", format!("at {}: {reason}", entry.index)),
             }
-            replay.record_version(entry, operation, &rules, findings);
+            replay.store_object_version(entry, operation, &rules, findings);
         }
         replay
     }
 
-    fn record_version(
+    fn store_object_version(
         &mut self,
         entry: &AuditedRequest,
         operation: &Operation,
         rules: &ModelCluster,
         findings: &mut Findings,
     ) {
-        let noted = match operation {
+        let result = match operation {
             Operation::AddRecord { record, .. } | Operation::AmendRecord { record, .. } => {
-                rules.record(*record).map(|found| {
+                rules.read_record(*record).map(|row| {
                     let versions = self.records.entry(*record).or_default();
-                    match found {
+                    match row {
                         Some((version, value)) if versions.last().map(|last| last.version) != Some(version) => {
                             versions.push(RecordVersion { index: entry.index, version, value });
                         }
@@ -150,15 +153,15 @@ impl Replay {
             }
             Operation::Book { appointment, .. }
             | Operation::Move { appointment, .. }
-            | Operation::Change { appointment, .. } => rules.booking(*appointment).map(|found| {
-                if let Some(booking) = found.filter(|_| entry.refusal == 0) {
+            | Operation::Change { appointment, .. } => rules.read_booking(*appointment).map(|row| {
+                if let Some(booking) = row.filter(|_| entry.refusal == 0) {
                     self.bookings.push((entry.index, booking));
                 }
             }),
             _ => Ok(()),
         };
-        if let Err(why) = noted {
-            findings.add("rules", format!("at {}: {why}", entry.index));
+        if let Err(reason) = result {
+            findings.add_violation("rules", format!("at {}: {reason}", entry.index));
         }
     }
 
@@ -170,67 +173,73 @@ impl Replay {
             let entry = self.decided.get(&request);
             // After a clock jump the trail's timestamps are ahead of the clients' clock, so a timely response outweighs a late
             // timestamp. Only the first call of a request is checked, not its repetitions.
-            if let (Some(entry), Some(life)) = (entry, call.deadline)
+            if let (Some(entry), Some(deadline)) = (entry, call.deadline)
                 && !is_request_level_refusal(entry.refusal)
                 && !call.again
                 && !entry.is_delivery
-                && !got_decision_in_time(call, life)
-                && !is_from_clock_jump(entry.at_ms, life)
+                && !got_decision_in_time(call, deadline)
+                && !is_from_clock_jump(entry.at_ms, deadline)
             {
-                findings.require(entry.at_ms <= life.not_after_ms, "late", || {
-                    format!("{} was decided {} ms after its time", describe(), entry.at_ms - life.not_after_ms)
+                findings.require(entry.at_ms <= deadline.not_after_ms, "late", || {
+                    format!("{} was decided {} ms after its time", describe(), entry.at_ms - deadline.not_after_ms)
                 });
             }
             match (&call.outcome, entry) {
-                (Outcome::Confirmed { .. }, None) => findings.add("acknowledged", format!("{}: lost", describe())),
+                (Outcome::Confirmed { .. }, None) => {
+                    findings.add_violation("acknowledged", format!("{}: lost", describe()))
+                }
                 (Outcome::Confirmed { version, index, .. }, Some(entry)) => {
                     let fits = entry.refusal == 0 && entry.version == *version && entry.index <= *index;
                     findings.require(fits, "acknowledged", || format!("{}: the trail says {entry:?}", describe()));
                 }
-                // `check_repetitions` compares a repetition's response with the first response.
+                // `check_repeated_requests` compares a repetition's response with the first response.
                 (Outcome::Refused { .. } | Outcome::NotDone { .. }, Some(_)) if call.again => {}
                 (Outcome::Refused { code, .. }, Some(entry)) => {
                     let fits = entry.refusal == *code || entry.refusal > 0 && is_request_level_refusal(*code);
                     findings.require(fits, "honest", || format!("{}: the trail says {entry:?}", describe()));
                 }
                 (Outcome::NotDone { .. } | Outcome::Forecast(_), Some(entry)) => {
-                    findings.add("honest", format!("{}: the trail says {entry:?}", describe()));
+                    findings.add_violation("honest", format!("{}: the trail says {entry:?}", describe()));
                 }
-                (Outcome::Unfit { .. }, _) => findings.add("fit", format!("{}: a fault of the workload", describe())),
+                (Outcome::Unfit { .. }, _) => {
+                    findings.add_violation("fit", format!("{}: a fault of the workload", describe()))
+                }
                 _ => {}
             }
         }
-        self.check_order(calls, findings);
-        check_repetitions(calls, findings);
+        self.check_real_time_order(calls, findings);
+        check_repeated_requests(calls, findings);
     }
 
     /// Checks real-time order: a write that ended before another began precedes it in the log, and a read sees every write that
     /// ended before the read began.
-    fn check_order(&self, calls: &[Call], findings: &mut Findings) {
-        let place = |call: &Call| {
+    fn check_real_time_order(&self, calls: &[Call], findings: &mut Findings) {
+        let log_index = |call: &Call| {
             let confirmed =
                 matches!(call.outcome, Outcome::Confirmed { .. } | Outcome::Delivered { .. }) && !call.again;
             self.decided.get(&call.request?).filter(|_| confirmed).map(|entry| entry.index)
         };
-        let mut over: Vec<(u64, u64)> =
-            calls.iter().filter_map(|call| Some((call.returned_ns?, place(call)?))).collect();
-        over.sort_unstable();
+        let mut ended_writes: Vec<(u64, u64)> =
+            calls.iter().filter_map(|call| Some((call.returned_ns?, log_index(call)?))).collect();
+        ended_writes.sort_unstable();
         let mut highest = 0;
-        for (_, index) in &mut over {
+        for (_, index) in &mut ended_writes {
             highest = highest.max(*index);
             *index = highest;
         }
         for call in calls {
-            let before = over.partition_point(|(returned, _)| *returned < call.invoked_ns);
-            let Some((_, least)) = before.checked_sub(1).and_then(|at| over.get(at)) else { continue };
+            let ended_count = ended_writes.partition_point(|(returned, _)| *returned < call.invoked_ns);
+            let Some((_, index_min)) = ended_count.checked_sub(1).and_then(|last| ended_writes.get(last)) else {
+                continue;
+            };
             let reflects = match &call.outcome {
-                Outcome::Record { as_of, .. } | Outcome::Agenda { as_of, .. } if !call.operation.is_local() => {
-                    as_of.index >= *least
+                Outcome::Record { as_of, .. } | Outcome::Agenda { as_of, .. } if !call.operation.is_local_read() => {
+                    as_of.index >= *index_min
                 }
-                _ => place(call).is_none_or(|index| index > *least),
+                _ => log_index(call).is_none_or(|index| index > *index_min),
             };
             findings.require(reflects, "order", || {
-                format!("{:?} came after {least} was acknowledged, and was told {:?}", call.operation, call.outcome)
+                format!("{:?} came after {index_min} was acknowledged, and was told {:?}", call.operation, call.outcome)
             });
         }
     }
@@ -239,24 +248,26 @@ impl Replay {
     pub(crate) fn check_reads(&self, calls: &[Call], findings: &mut Findings) {
         let mut agendas: BTreeMap<(Id, i64, i64), Vec<AgendaAtIndex>> = BTreeMap::new();
         for call in calls {
-            let found = match (&call.operation, &call.outcome) {
+            let is_in_log = match (&call.operation, &call.outcome) {
                 (Operation::ReadRecord { record, .. }, Outcome::Record { version, value, as_of }) => {
                     let versions = self.records.get(record).map(Vec::as_slice).unwrap_or_default();
-                    let shown = versions.iter().position(|it| it.version == *version && Some(it.value) == *value);
+                    let shown_position =
+                        versions.iter().position(|it| it.version == *version && Some(it.value) == *value);
                     // The next version must not have existed yet at the index that the response names.
-                    shown.is_some_and(|at| versions.get(at + 1).is_none_or(|next| next.index > as_of.index))
+                    shown_position
+                        .is_some_and(|position| versions.get(position + 1).is_none_or(|next| next.index > as_of.index))
                 }
                 (Operation::ListAgenda { unit, from_ms, to_ms, .. }, Outcome::Agenda { bookings, as_of }) => {
                     let states = agendas
                         .entry((*unit, *from_ms, *to_ms))
-                        .or_insert_with(|| self.agenda(*unit, *from_ms, *to_ms));
+                        .or_insert_with(|| self.agenda_history(*unit, *from_ms, *to_ms));
                     let from = states.partition_point(|(index, _)| *index <= as_of.index).saturating_sub(1);
                     states.get(from..).unwrap_or_default().iter().any(|(_, state)| state == bookings)
                 }
                 _ => continue,
             };
-            findings.reads_found += u64::from(found);
-            findings.require(found, "reads", || {
+            findings.reads_found += u64::from(is_in_log);
+            findings.require(is_in_log, "reads", || {
                 let (operation, outcome) = (&call.operation, &call.outcome);
                 let answer = serde_json::to_string(&(operation, outcome)).unwrap_or_default();
                 format!("at {} ns, never so in the log: {answer}", call.invoked_ns)
@@ -265,25 +276,25 @@ impl Replay {
     }
 
     /// Returns an agenda's state after each change, with the change's log index. The first state is empty, at index 0.
-    fn agenda(&self, unit: Id, from_ms: i64, to_ms: i64) -> Vec<AgendaAtIndex> {
+    fn agenda_history(&self, unit: Id, from_ms: i64, to_ms: i64) -> Vec<AgendaAtIndex> {
         let shows = |slot: &Slot| slot.unit == unit && slot.start_ms < to_ms && from_ms < slot.end_ms;
-        let mut now: BTreeMap<Id, Booking> = BTreeMap::new();
+        let mut current: BTreeMap<Id, Booking> = BTreeMap::new();
         let mut states = vec![(0, Vec::new())];
         for (index, booking) in &self.bookings {
             let changed = if shows(&booking.slot) {
-                now.insert(booking.id, *booking) != Some(*booking)
+                current.insert(booking.id, *booking) != Some(*booking)
             } else {
-                now.remove(&booking.id).is_some()
+                current.remove(&booking.id).is_some()
             };
             if changed {
-                states.push((*index, now.values().copied().collect()));
+                states.push((*index, current.values().copied().collect()));
             }
         }
         states
     }
 
     /// Checks that a node's final data equals the replay: every acknowledged write is present, and no refused one.
-    pub(crate) fn check_final_state(&self, state: &FinalState, findings: &mut Findings) {
+    pub(crate) fn check_final_state(&self, state: &NodeFinalState, findings: &mut Findings) {
         findings.compared += 1;
         let expected: BTreeMap<Id, Booking> = self.bookings.iter().map(|(_, booking)| (booking.id, *booking)).collect();
         compare_rows(&state.node, "booking", &expected, &state.bookings, findings);
@@ -291,23 +302,23 @@ impl Replay {
         let expected = self.records.iter().filter_map(|(record, versions)| Some((*record, last(versions)?))).collect();
         compare_rows(&state.node, "record", &expected, &state.records, findings);
         let bookings: Vec<Booking> = state.bookings.values().copied().collect();
-        if let Some((one, other)) = super::model::double_booking(&bookings) {
-            findings.add("double booking", format!("{} has {} and {}", state.node, one.id, other.id));
+        if let Some((one, other)) = super::model::find_double_booking(&bookings) {
+            findings.add_violation("double booking", format!("{} has {} and {}", state.node, one.id, other.id));
         }
     }
 
     /// The log index at which a request changed something, and a number that orders the requests of one batch.
-    pub(crate) fn effect_of(&self, request: Id) -> Option<(u64, usize)> {
+    pub(crate) fn effect_position(&self, request: Id) -> Option<(u64, usize)> {
         self.effects.get(&request).copied()
     }
 
     /// Whether the rules decided a request as its client sent it, and not from an outbox.
-    pub(crate) fn is_decided_without_delivery(&self, request: Id) -> bool {
+    pub(crate) fn is_decided_bypassing_outbox(&self, request: Id) -> bool {
         self.decided.get(&request).is_some_and(|entry| !entry.is_delivery && !is_request_level_refusal(entry.refusal))
     }
 
     /// Returns the code with which the rules refused a request.
-    pub(crate) fn refusal_of(&self, request: Id) -> Option<u32> {
+    pub(crate) fn refusal_code(&self, request: Id) -> Option<u32> {
         let refusal = self.decided.get(&request)?.refusal;
         (refusal > 0 && !is_request_level_refusal(refusal)).then_some(refusal)
     }
@@ -315,7 +326,7 @@ impl Replay {
     /// Whether the object of a write has what the write asked for, at one of these versions.
     pub(crate) fn has_requested_state(&self, operation: &Operation, versions: &RangeInclusive<u32>) -> bool {
         let bookings = self.bookings.iter().map(|(_, booking)| booking);
-        let mut bookings = bookings.filter(|it| Some(it.id) == operation.object() && versions.contains(&it.version));
+        let mut bookings = bookings.filter(|it| Some(it.id) == operation.object_id() && versions.contains(&it.version));
         match operation {
             Operation::AddRecord { record, value, .. } | Operation::AmendRecord { record, value, .. } => {
                 let mut all = self.records.get(record).into_iter().flatten();
@@ -341,20 +352,21 @@ fn compare_rows<T: PartialEq + std::fmt::Debug>(
     node: &str,
     what: &str,
     expected: &BTreeMap<Id, T>,
-    found: &BTreeMap<Id, T>,
+    actual: &BTreeMap<Id, T>,
     findings: &mut Findings,
 ) {
     for (id, row) in expected {
-        let there = found.get(id);
-        findings.require(there == Some(row), "end", || format!("{node}: {what} {id} is {there:?}, not {row:?}"));
+        let actual_row = actual.get(id);
+        findings
+            .require(actual_row == Some(row), "end", || format!("{node}: {what} {id} is {actual_row:?}, not {row:?}"));
     }
-    for id in found.keys().filter(|id| !expected.contains_key(*id)) {
-        findings.add("end", format!("{node}: {what} {id} is there, and was never written"));
+    for id in actual.keys().filter(|id| !expected.contains_key(*id)) {
+        findings.add_violation("end", format!("{node}: {what} {id} is there, and was never written"));
     }
 }
 
 /// Checks that a repeated request gets the same response as the first time.
-fn check_repetitions(calls: &[Call], findings: &mut Findings) {
+fn check_repeated_requests(calls: &[Call], findings: &mut Findings) {
     let mut first: BTreeMap<Id, &Outcome> = BTreeMap::new();
     for call in calls {
         let Some(request) = call.request else { continue };
@@ -381,20 +393,20 @@ fn check_repetitions(calls: &[Call], findings: &mut Findings) {
 
 /// Whether a timestamp comes from a clock jump. After all clocks have jumped ahead and returned, cluster time stands still for
 /// the rest of the run, so such a timestamp does not tell when a request was decided.
-fn is_from_clock_jump(at_ms: i64, life: WriteDeadline) -> bool {
-    const STANDS_MS_MAX: i64 = 600_000;
-    crate::faults::schedule::JUMPS_MS
+fn is_from_clock_jump(at_ms: i64, deadline: WriteDeadline) -> bool {
+    const TIME_FROZEN_MS_MAX: i64 = 600_000;
+    crate::faults::schedule::CLOCK_JUMPS_MS
         .iter()
-        .any(|jump| (jump - STANDS_MS_MAX..=*jump).contains(&(at_ms - life.not_after_ms)))
+        .any(|jump| (jump - TIME_FROZEN_MS_MAX..=*jump).contains(&(at_ms - deadline.not_after_ms)))
 }
 
-fn got_decision_in_time(call: &Call, life: WriteDeadline) -> bool {
+fn got_decision_in_time(call: &Call, deadline: WriteDeadline) -> bool {
     let is_decision = match call.outcome {
         Outcome::Confirmed { .. } => true,
         Outcome::Refused { code, .. } => !is_request_level_refusal(code),
         _ => false,
     };
-    let end_ns = call.invoked_ns + life.lifetime_ms.unsigned_abs() * 1_000_000;
+    let end_ns = call.invoked_ns + deadline.lifetime_ms.unsigned_abs() * 1_000_000;
     is_decision && call.returned_ns.is_some_and(|returned_ns| returned_ns <= end_ns)
 }
 
@@ -404,25 +416,25 @@ pub(crate) type AuditedRecordReads = BTreeMap<(Id, u32), u64>;
 /// Checks that every read of a record is in the audit trail, unless the serving node's disk faked its syncs at that time.
 pub(crate) fn check_reads_are_audited(
     calls: &[Call],
-    noted: &AuditedRecordReads,
+    audited: &AuditedRecordReads,
     faked_syncs: &[FakedSyncPeriod],
     findings: &mut Findings,
 ) {
-    let mut shown = AuditedRecordReads::new();
+    let mut read_counts = AuditedRecordReads::new();
     for call in calls {
         if let (Operation::ReadRecord { record, .. }, Outcome::Record { version, as_of, .. }) =
             (&call.operation, &call.outcome)
             && !faked_syncs
                 .iter()
-                .any(|period| period.covers(Some(as_of.node), call.returned_ns.unwrap_or(call.invoked_ns)))
+                .any(|period| period.may_lose_read(Some(as_of.node), call.returned_ns.unwrap_or(call.invoked_ns)))
         {
-            *shown.entry((*record, *version)).or_default() += 1;
+            *read_counts.entry((*record, *version)).or_default() += 1;
         }
     }
-    for ((record, version), count) in shown {
-        let noted = noted.get(&(record, version)).copied().unwrap_or(0);
-        findings.require(noted >= count, "noted", || {
-            format!("record {record} was shown in version {version} {count} times, and the trail knows of {noted}")
+    for ((record, version), count) in read_counts {
+        let audited = audited.get(&(record, version)).copied().unwrap_or(0);
+        findings.require(audited >= count, "noted", || {
+            format!("record {record} was shown in version {version} {count} times, and the trail knows of {audited}")
         });
     }
 }
@@ -463,7 +475,7 @@ impl ModelCluster {
             first_node: node,
             level: None,
         });
-        let beginning = AuditedRequest {
+        let first_entry = AuditedRequest {
             index: Self::FIRST_INDEX,
             at_ms: 0,
             request: Id::from_bytes([1; 16]),
@@ -472,11 +484,11 @@ impl ModelCluster {
             is_delivery: false,
         };
         // The result is ignored: if the creation failed, every later request would be refused and reported.
-        let _ = rules.apply(&beginning, Role::Node, command);
+        let _ = rules.apply(&first_entry, Role::Node, command);
         rules
     }
 
-    fn decide(&mut self, entry: &AuditedRequest, operation: &Operation) -> Result<RuleDecision, String> {
+    fn decide_request(&mut self, entry: &AuditedRequest, operation: &Operation) -> Result<RuleDecision, String> {
         let command = to_command(operation).ok_or_else(|| "a read has no place in the log".to_owned())?;
         self.apply(entry, Role::Integration, command)
     }
@@ -504,7 +516,7 @@ impl ModelCluster {
         })
     }
 
-    fn record(&self, record: Id) -> Result<Option<(u32, u64)>, String> {
+    fn read_record(&self, record: Id) -> Result<Option<(u32, u64)>, String> {
         let id = RecordId::from_bytes(*record.as_bytes());
         let Some(row) = rows::record(&self.0, id).map_err(|fault| fault.to_string())? else { return Ok(None) };
         let version = rows::record_version(&self.0, id, row.version).map_err(|fault| fault.to_string())?;
@@ -512,7 +524,7 @@ impl ModelCluster {
         Ok(number.map(|number| (row.version, number)))
     }
 
-    fn booking(&self, appointment: Id) -> Result<Option<Booking>, String> {
+    fn read_booking(&self, appointment: Id) -> Result<Option<Booking>, String> {
         let id = AppointmentId::from_bytes(*appointment.as_bytes());
         let row = rows::appointment(&self.0, id).map_err(|fault| fault.to_string())?;
         Ok(row.map(|row| Booking {
@@ -545,7 +557,7 @@ fn fake_wrapped_key(n: u8) -> WrappedKey {
     WrappedKey { key_id: KeyId::from_bytes([n; 16]), epoch: 1, frame: fake_ciphertext() }
 }
 
-fn place(slot: &Slot) -> plantao_node_rules::clinic::agenda::Slot {
+fn to_rules_slot(slot: &Slot) -> plantao_node_rules::clinic::agenda::Slot {
     plantao_node_rules::clinic::agenda::Slot {
         unit: UnitId::from_bytes(*slot.unit.as_bytes()),
         practitioner: PractitionerId::from_bytes(*slot.practitioner.as_bytes()),
@@ -603,7 +615,7 @@ fn to_command(operation: &Operation) -> Option<Command> {
         Operation::Book { appointment, patient, slot } => Command::Book(Book {
             appointment: AppointmentId::from_bytes(*appointment.as_bytes()),
             patient: PatientId::from_bytes(*patient.as_bytes()),
-            slot: place(slot),
+            slot: to_rules_slot(slot),
             overlap: Overlap::Refuse,
             content: fake_ciphertext(),
             tokens: None,
@@ -611,7 +623,7 @@ fn to_command(operation: &Operation) -> Option<Command> {
         Operation::Move { appointment, seen, slot } => Command::MoveAppointment(MoveAppointment {
             appointment: AppointmentId::from_bytes(*appointment.as_bytes()),
             seen_version: *seen,
-            slot: place(slot),
+            slot: to_rules_slot(slot),
             overlap: Overlap::Refuse,
         }),
         Operation::Change { appointment, seen, to } => Command::ChangeAppointmentState(ChangeAppointmentState {

@@ -126,11 +126,11 @@ pub async fn main() -> ExitCode {
         Command::Relay(arguments) => Box::pin(delay_proxy::serve(arguments)),
         Command::LargeImage(arguments) => large_image::run(arguments),
     };
-    running.await.unwrap_or_else(|error| report(&error))
+    running.await.unwrap_or_else(|error| report_error(&error))
 }
 
 #[expect(clippy::print_stderr, reason = "the last word of a command")]
-fn report(error: &anyhow::Error) -> ExitCode {
+fn report_error(error: &anyhow::Error) -> ExitCode {
     eprintln!("chaos: {error:#}");
     if error.is::<SetupError>() || error.is::<etcd::NoEtcd>() || error.is::<scarce::CgroupsUnavailable>() {
         ExitCode::from(command::EXIT_CANNOT_RUN)

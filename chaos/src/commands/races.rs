@@ -10,7 +10,7 @@ use crate::process::link_faults::LinkFaults;
 use crate::process::testbed::Testbed;
 use crate::workload::history::{Booking, Operation, Outcome, Slot};
 use crate::workload::refusal;
-use crate::workload::{AGENDA_START_MS, agenda_of, write};
+use crate::workload::{AGENDA_START_MS, read_full_agenda, send_write};
 use anyhow::{Context, bail};
 use futures_util::stream::{self, StreamExt};
 use plantao_client::{Cluster, ConnectOptions, Id};
@@ -18,7 +18,7 @@ use plantao_node_local::local_cluster::checks::{OverlapReport, find_overlaps};
 use plantao_proto::public::v1;
 use plantao_test_harness::clinic::final_checks::{print_replica_checks, replicas_are_equal};
 use plantao_test_harness::command::{
-    CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, until_signal,
+    CommonOptions, Workspace, exit_code, millis, pass_or_fail, print_line, run_until_signal,
 };
 use plantao_test_harness::seed::SeededRng;
 use serde::Serialize;
@@ -64,7 +64,7 @@ pub(crate) struct RacesArgs {
 }
 
 #[derive(Debug, Default, Serialize)]
-struct Figures {
+struct RacesReport {
     schema_version: u32,
     seed: u64,
     races: u64,
@@ -86,8 +86,8 @@ struct Figures {
     held: bool,
 }
 
-impl Figures {
-    fn fault(&mut self, what: String) {
+impl RacesReport {
+    fn add_violation(&mut self, what: String) {
         self.faults += 1;
         if self.first_faults.len() < 10 {
             self.first_faults.push(what);
@@ -97,15 +97,15 @@ impl Figures {
 
 pub(crate) async fn run(arguments: &RacesArgs) -> anyhow::Result<ExitCode> {
     let workspace = arguments.common.workspace()?;
-    until_signal(measure(arguments, &workspace)).await
+    run_until_signal(run_races(arguments, &workspace)).await
 }
 
-async fn measure(arguments: &RacesArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn run_races(arguments: &RacesArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let started = Instant::now();
     let mut testbed = Testbed::start_with_link_faults(workspace, "chaos races").await?;
     let client = testbed.cluster.connect(&ConnectOptions::default())?;
-    let people = Arc::new(RaceResources::of(arguments.seed));
-    people.register(&client).await?;
+    let resources = Arc::new(RaceResources::from_seed(arguments.seed));
+    resources.register_all(&client).await?;
     print_line(&format!(
         "{} races of 2 to {} programs for one slot, links cut and healed, seed {}",
         arguments.races, arguments.clients, arguments.seed
@@ -114,9 +114,9 @@ async fn measure(arguments: &RacesArgs, workspace: &Workspace) -> anyhow::Result
     let racing = async {
         let numbers = stream::iter(0..arguments.races);
         let races = numbers.map(|nth| {
-            let (client, people, done) = (&client, &people, &done);
+            let (client, resources, done) = (&client, &resources, &done);
             async move {
-                let race = Race::draw(arguments, people, nth);
+                let race = Race::draw_random(arguments, resources, nth);
                 let responses = race.run(client).await;
                 let count = done.fetch_add(1, Ordering::Relaxed) + 1;
                 if count.is_multiple_of(PROGRESS_EVERY) {
@@ -127,22 +127,22 @@ async fn measure(arguments: &RacesArgs, workspace: &Workspace) -> anyhow::Result
         });
         races.buffer_unordered(usize::try_from(arguments.at_once).unwrap_or(1)).collect::<Vec<_>>().await
     };
-    let mut figures = Figures { schema_version: 1, seed: arguments.seed, ..Figures::default() };
+    let mut figures = RacesReport { schema_version: 1, seed: arguments.seed, ..RacesReport::default() };
     let responses = tokio::select! {
         responses = racing => responses,
         // `cut_links_randomly` returns only on an error.
-        ended = cut_links_randomly(&mut testbed, arguments.seed, &mut figures.cuts) => return ended,
+        result = cut_links_randomly(&mut testbed, arguments.seed, &mut figures.cuts) => return result,
     };
     testbed.set_link_faults(&LinkFaults::default())?;
-    testbed.cluster.settle().await?;
-    check_responses(&client, &people, responses, &mut figures).await?;
+    testbed.cluster.wait_until_settled().await?;
+    check_responses(&client, &resources, responses, &mut figures).await?;
     figures.overlaps = find_overlaps(&client).await?;
     figures.digests_equal = replicas_are_equal(&testbed.cluster).await?;
     testbed.cluster.stop_all().await?;
     figures.took_ms = millis(started.elapsed());
     figures.held = figures.faults == 0 && figures.overlaps.passed() && figures.digests_equal;
     print_summary(&figures);
-    arguments.common.write(&figures)?;
+    arguments.common.write_json(&figures)?;
     Ok(exit_code(figures.held))
 }
 
@@ -151,18 +151,18 @@ async fn cut_links_randomly(testbed: &mut Testbed, seed: u64, count: &mut u64) -
     let mut rng = SeededRng::new(seed, 2);
     let nodes = testbed.cluster.nodes().len();
     loop {
-        tokio::time::sleep(rng.between(HEALED_DURATION[0], HEALED_DURATION[1])).await;
+        tokio::time::sleep(rng.duration_between(HEALED_DURATION[0], HEALED_DURATION[1])).await;
         let mut cuts = LinkFaults::default();
         let one = usize::try_from(rng.below(nodes as u64))?;
         let other = (one + 1 + usize::try_from(rng.below(nodes as u64 - 1))?) % nodes;
         match rng.below(3) {
-            0 => cuts.isolate(one, nodes),
-            1 => cuts.pairs.extend([(one, other), (other, one)]),
-            _ => drop(cuts.pairs.insert((one, other))),
+            0 => cuts.isolate_node(one, nodes),
+            1 => cuts.blocked_pairs.extend([(one, other), (other, one)]),
+            _ => drop(cuts.blocked_pairs.insert((one, other))),
         }
         testbed.set_link_faults(&cuts)?;
         *count += 1;
-        tokio::time::sleep(rng.between(CUT_DURATION[0], CUT_DURATION[1])).await;
+        tokio::time::sleep(rng.duration_between(CUT_DURATION[0], CUT_DURATION[1])).await;
         testbed.set_link_faults(&LinkFaults::default())?;
     }
 }
@@ -177,7 +177,7 @@ struct RaceResources {
 }
 
 impl RaceResources {
-    fn of(seed: u64) -> Self {
+    fn from_seed(seed: u64) -> Self {
         let mut rng = SeededRng::new(seed, 0);
         let mut ids = |count: u64| (0..count).map(|_| rng.id()).collect::<Vec<_>>();
         Self {
@@ -188,25 +188,28 @@ impl RaceResources {
         }
     }
 
-    fn unit(&self, nth: usize) -> Id {
+    fn nth_unit(&self, nth: usize) -> Id {
         self.units[nth % self.units.len()]
     }
 
-    async fn register(&self, client: &Cluster) -> anyhow::Result<()> {
+    async fn register_all(&self, client: &Cluster) -> anyhow::Result<()> {
         let units = self
             .units
             .iter()
             .enumerate()
             .map(|(nth, unit)| Operation::RegisterUnit { unit: *unit, slug: format!("corrida-{nth}") });
-        let of = |ids: &[Id], make: fn(Id, Id) -> Operation| -> Vec<Operation> {
-            ids.iter().enumerate().map(|(nth, id)| make(*id, self.unit(nth))).collect()
+        let operations_for = |ids: &[Id], make: fn(Id, Id) -> Operation| -> Vec<Operation> {
+            ids.iter().enumerate().map(|(nth, id)| make(*id, self.nth_unit(nth))).collect()
         };
         let all = units
-            .chain(of(&self.practitioners, |practitioner, unit| Operation::RegisterPractitioner { practitioner, unit }))
-            .chain(of(&self.rooms, |room, unit| Operation::RegisterRoom { room, unit }))
-            .chain(of(&self.patients, |patient, unit| Operation::RegisterPatient { patient, unit }));
+            .chain(operations_for(&self.practitioners, |practitioner, unit| Operation::RegisterPractitioner {
+                practitioner,
+                unit,
+            }))
+            .chain(operations_for(&self.rooms, |room, unit| Operation::RegisterRoom { room, unit }))
+            .chain(operations_for(&self.patients, |patient, unit| Operation::RegisterPatient { patient, unit }));
         for operation in all {
-            let outcome = write(client, &operation, &header(Id::random()?, REGISTRATION_LIFETIME)).await;
+            let outcome = send_write(client, &operation, &request_header(Id::random()?, REGISTRATION_LIFETIME)).await;
             if !matches!(outcome, Outcome::Confirmed { .. }) {
                 bail!("races cannot be prepared: {operation:?} was told {outcome:?}");
             }
@@ -215,15 +218,15 @@ impl RaceResources {
     }
 }
 
-fn header(request: Id, life: Duration) -> v1::RequestHeader {
-    let until = SystemTime::now() + life;
-    v1::RequestHeader { request_id: request.to_wire(), not_after_ms: plantao_net::time::unix_ms(until) }
+fn request_header(request: Id, lifetime: Duration) -> v1::RequestHeader {
+    let deadline = SystemTime::now() + lifetime;
+    v1::RequestHeader { request_id: request.to_wire(), not_after_ms: plantao_net::time::unix_ms(deadline) }
 }
 
 /// The competing requests for one slot.
 struct Race {
     nth: u64,
-    wanted: Vec<(Id, Operation)>,
+    requests: Vec<(Id, Operation)>,
 }
 
 /// The responses in one race, by booking id.
@@ -233,41 +236,42 @@ struct RaceResponses {
 }
 
 impl Race {
-    fn draw(arguments: &RacesArgs, people: &RaceResources, nth: u64) -> Self {
+    fn draw_random(arguments: &RacesArgs, resources: &RaceResources, nth: u64) -> Self {
         let mut rng = SeededRng::new(arguments.seed, (1 << 32) + nth);
         let count = usize::try_from(2 + rng.below(arguments.clients - 1)).unwrap_or(2);
-        let from = usize::try_from(rng.below(CONTENDERS_MAX)).unwrap_or(0);
+        let first = usize::try_from(rng.below(CONTENDERS_MAX)).unwrap_or(0);
         // Chooses what all contenders share: the professional, the room or the patient.
         let shared = rng.below(3);
-        let wanted = (0..count).map(|contender| {
-            let own = |ids: &[Id], kind: u64| {
-                let at = if kind == shared { from } else { from + contender };
-                (ids[at % ids.len()], at % ids.len())
+        let requests = (0..count).map(|contender| {
+            let pick_resource = |ids: &[Id], kind: u64| {
+                let index = if kind == shared { first } else { first + contender };
+                (ids[index % ids.len()], index % ids.len())
             };
-            let ((room, of), (practitioner, _)) = (own(&people.rooms, 1), own(&people.practitioners, 0));
-            let (patient, _) = own(&people.patients, 2);
+            let ((room, of), (practitioner, _)) =
+                (pick_resource(&resources.rooms, 1), pick_resource(&resources.practitioners, 0));
+            let (patient, _) = pick_resource(&resources.patients, 2);
             // Every booking covers minute 30 of the race's hour, so any two of them overlap.
             let hour = AGENDA_START_MS + i64::try_from(nth).unwrap_or(0) * HOUR_MS;
             let minutes = |rng: &mut SeededRng| i64::try_from(rng.below(30)).unwrap_or(0) * MINUTE_MS;
             let start_ms = hour + minutes(&mut rng);
             let end_ms = hour + 31 * MINUTE_MS + minutes(&mut rng);
-            let slot = Slot { unit: people.unit(of), practitioner, room, start_ms, end_ms };
+            let slot = Slot { unit: resources.nth_unit(of), practitioner, room, start_ms, end_ms };
             let appointment = rng.id();
             (rng.id(), Operation::Book { appointment, patient, slot })
         });
-        Self { nth, wanted: wanted.collect() }
+        Self { nth, requests: requests.collect() }
     }
 
     /// Sends all requests at the same moment.
     async fn run(self, client: &Cluster) -> RaceResponses {
-        let line = Arc::new(Barrier::new(self.wanted.len()));
+        let barrier = Arc::new(Barrier::new(self.requests.len()));
         let mut programs = JoinSet::new();
-        for (nth, (request, operation)) in self.wanted.into_iter().enumerate() {
-            let client = client.spread(nth);
-            let line = Arc::clone(&line);
+        for (nth, (request, operation)) in self.requests.into_iter().enumerate() {
+            let client = client.for_nth_caller(nth);
+            let barrier = Arc::clone(&barrier);
             programs.spawn(async move {
-                line.wait().await;
-                let outcome = write(&client, &operation, &header(request, BOOKING_LIFETIME)).await;
+                barrier.wait().await;
+                let outcome = send_write(&client, &operation, &request_header(request, BOOKING_LIFETIME)).await;
                 let Operation::Book { appointment, .. } = operation else { return None };
                 Some((appointment, outcome))
             });
@@ -280,28 +284,32 @@ impl Race {
 /// Compares the responses with the final agenda.
 async fn check_responses(
     client: &Cluster,
-    people: &RaceResources,
-    all: Vec<RaceResponses>,
-    figures: &mut Figures,
+    resources: &RaceResources,
+    responses: Vec<RaceResponses>,
+    figures: &mut RacesReport,
 ) -> anyhow::Result<()> {
-    let hours = i64::try_from(all.len()).context("too many races")?;
-    let whole = (AGENDA_START_MS, AGENDA_START_MS + hours * HOUR_MS);
-    let mut held: BTreeMap<i64, Vec<Booking>> = BTreeMap::new();
-    for unit in &people.units {
-        for booking in agenda_of(client, *unit, whole).await?.into_values() {
-            held.entry((booking.slot.start_ms - AGENDA_START_MS).div_euclid(HOUR_MS)).or_default().push(booking);
+    let hours = i64::try_from(responses.len()).context("too many races")?;
+    let period = (AGENDA_START_MS, AGENDA_START_MS + hours * HOUR_MS);
+    let mut bookings_by_hour: BTreeMap<i64, Vec<Booking>> = BTreeMap::new();
+    for unit in &resources.units {
+        for booking in read_full_agenda(client, *unit, period).await?.into_values() {
+            bookings_by_hour
+                .entry((booking.slot.start_ms - AGENDA_START_MS).div_euclid(HOUR_MS))
+                .or_default()
+                .push(booking);
         }
     }
-    for RaceResponses { nth, answers } in all {
+    for RaceResponses { nth, answers } in responses {
         figures.races += 1;
         figures.bookings_wanted += answers.len() as u64;
         let hour = i64::try_from(nth).unwrap_or(i64::MAX);
-        let holders: Vec<Id> = held.remove(&hour).unwrap_or_default().iter().map(|booking| booking.id).collect();
+        let holders: Vec<Id> =
+            bookings_by_hour.remove(&hour).unwrap_or_default().iter().map(|booking| booking.id).collect();
         if holders.len() > 1 {
-            figures.fault(format!("race {nth}: {} bookings hold the slot", holders.len()));
+            figures.add_violation(format!("race {nth}: {} bookings hold the slot", holders.len()));
         }
         if holders.iter().any(|holder| !answers.contains_key(holder)) {
-            figures.fault(format!("race {nth}: a booking that nobody asked for"));
+            figures.add_violation(format!("race {nth}: a booking that nobody asked for"));
         }
         let mut is_decided = false;
         for (booking, outcome) in &answers {
@@ -310,17 +318,17 @@ async fn check_responses(
                     figures.confirmed += 1;
                     is_decided = true;
                     if !holders.contains(booking) {
-                        figures.fault(format!("race {nth}: a booking was confirmed and is not there"));
+                        figures.add_violation(format!("race {nth}: a booking was confirmed and is not there"));
                     }
                 }
                 Outcome::Refused { code: refusal::SLOT_TAKEN, holder, .. } => {
                     figures.taken += 1;
                     is_decided = true;
                     if holders.contains(booking) {
-                        figures.fault(format!("race {nth}: a booking was refused and is there"));
+                        figures.add_violation(format!("race {nth}: a booking was refused and is there"));
                     }
                     if holder.is_none_or(|holder| !holders.contains(&holder)) {
-                        figures.fault(format!("race {nth}: refused for a booking that does not hold the slot"));
+                        figures.add_violation(format!("race {nth}: refused for a booking that does not hold the slot"));
                     }
                 }
                 // A cut outlasted the request's deadline.
@@ -328,27 +336,27 @@ async fn check_responses(
                 Outcome::NotDone { .. } => {
                     figures.not_done += 1;
                     if holders.contains(booking) {
-                        figures.fault(format!("race {nth}: a booking that was not done is there"));
+                        figures.add_violation(format!("race {nth}: a booking that was not done is there"));
                     }
                 }
-                other => figures.fault(format!("race {nth}: {other:?}")),
+                other => figures.add_violation(format!("race {nth}: {other:?}")),
             }
         }
         if holders.is_empty() {
             figures.without_winner += 1;
             if is_decided {
-                figures.fault(format!("race {nth}: it was decided, and nobody holds the slot"));
+                figures.add_violation(format!("race {nth}: it was decided, and nobody holds the slot"));
             }
         }
     }
-    if !held.is_empty() {
-        figures.fault(format!("{} hours without a race have bookings", held.len()));
+    if !bookings_by_hour.is_empty() {
+        figures.add_violation(format!("{} hours without a race have bookings", bookings_by_hour.len()));
     }
     Ok(())
 }
 
-fn print_summary(figures: &Figures) {
-    let Figures { races, bookings_wanted, confirmed, taken, unknown, not_done, cuts, without_winner, .. } = figures;
+fn print_summary(figures: &RacesReport) {
+    let RacesReport { races, bookings_wanted, confirmed, taken, unknown, not_done, cuts, without_winner, .. } = figures;
     print_line(&format!(
         "{races} races, {bookings_wanted} bookings wanted, {cuts} cuts in {} s: {confirmed} confirmed, {taken} told who holds the slot, \
          {unknown} unknown, {not_done} not done; {without_winner} races that the network could not decide in time",
@@ -381,15 +389,15 @@ mod tests {
 
     #[test]
     fn bookings_overlap_within_a_race_and_never_across_races() {
-        let (arguments, people) = (arguments(200), RaceResources::of(1));
+        let (arguments, resources) = (arguments(200), RaceResources::from_seed(1));
         let mut kinds = std::collections::BTreeSet::new();
         for nth in 0..200 {
-            let race = Race::draw(&arguments, &people, nth);
-            assert!((2..=64).contains(&race.wanted.len()));
+            let race = Race::draw_random(&arguments, &resources, nth);
+            assert!((2..=64).contains(&race.requests.len()));
             let slots: Vec<(Id, Slot)> = race
-                .wanted
+                .requests
                 .iter()
-                .filter_map(|(_, wanted)| match wanted {
+                .filter_map(|(_, operation)| match operation {
                     Operation::Book { patient, slot, .. } => Some((*patient, *slot)),
                     _ => None,
                 })

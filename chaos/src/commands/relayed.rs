@@ -15,7 +15,7 @@ use plantao_node_local::local_cluster::load::{LoadFixture, WriteMix};
 use plantao_proto::public::v1::ReadImageRequest;
 use plantao_synthetic::bench::ImageGenerator;
 use plantao_test_harness::command::{
-    CommonOptions, Workspace, exit_code, parse_bytes, pass_or_fail, print_line, until_signal,
+    CommonOptions, Workspace, exit_code, parse_bytes, pass_or_fail, print_line, run_until_signal,
 };
 use plantao_test_harness::network::delay_proxy::DelayProxy;
 use serde::Serialize;
@@ -24,7 +24,7 @@ use std::process::ExitCode;
 use std::time::Instant;
 
 /// The relayed rate must be at least this share of the direct one.
-const SHARE_MIN: f64 = 0.5;
+const RELAYED_SHARE_MIN: f64 = 0.5;
 /// The port of the delay proxy in front of the unit's public port.
 const PROXY_PORT: u16 = 7_600;
 /// A port on which nothing listens, so that the client can reach the unit only through the relay.
@@ -47,7 +47,7 @@ pub(crate) struct RelayedArgs {
 }
 
 #[derive(Debug, Serialize)]
-struct Figures {
+struct RelayedReport {
     schema_version: u32,
     direct_mbit: f64,
     relayed_mbit: f64,
@@ -58,63 +58,68 @@ struct Figures {
 
 pub(crate) async fn run(arguments: &RelayedArgs) -> anyhow::Result<ExitCode> {
     let workspace = arguments.common.workspace()?;
-    until_signal(measure(arguments, &workspace)).await
+    run_until_signal(compare_download_rates(arguments, &workspace)).await
 }
 
-async fn measure(arguments: &RelayedArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn compare_download_rates(arguments: &RelayedArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     let mut testbed = Testbed::start_with_link_faults(workspace, "chaos relayed").await?;
     let client = testbed.cluster.connect(&ConnectOptions::default())?;
-    let stage = LoadFixture::prepare(&client, WriteMix::Ordinary).await?;
-    let patient = *stage.patients().first().context("a stage without patients")?;
-    let gallery = ImageGenerator::prepare(&client, stage.unit(), patient, usize::try_from(arguments.bytes)?).await?;
-    let image = gallery.put(&client).await?;
+    let fixture = LoadFixture::register(&client, WriteMix::Ordinary).await?;
+    let patient = *fixture.patients().first().context("a stage without patients")?;
+    let images = ImageGenerator::prepare(&client, fixture.unit(), patient, usize::try_from(arguments.bytes)?).await?;
+    let image = images.put_image(&client).await?;
 
-    let late_ms = [arguments.delay_ms; 2];
-    testbed.set_link_faults(&LinkFaults { delay_ms: late_ms, ..LinkFaults::default() })?;
+    let delay_ms = [arguments.delay_ms; 2];
+    testbed.set_link_faults(&LinkFaults { delay_ms, ..LinkFaults::default() })?;
     let virtual_network = testbed.virtual_network()?;
-    (0..=RELAY_NODE).try_for_each(|at| virtual_network.limit_rate(at, Some(arguments.mbit * 1_000)))?;
+    (0..=RELAY_NODE).try_for_each(|node| virtual_network.limit_rate(node, Some(arguments.mbit * 1_000)))?;
     let of_unit = |port| SocketAddr::from((virtual_network.address(0), port));
-    let late = of_unit(PROXY_PORT);
-    let closed = of_unit(CLOSED_PORT).to_string();
+    let proxy_address = of_unit(PROXY_PORT);
+    let closed_address = of_unit(CLOSED_PORT).to_string();
     let mut proxy =
-        DelayProxy::start(&virtual_network.command_prefix(0), late, virtual_network.endpoints(0).public, 0)?;
-    proxy.delay(late_ms)?;
-    let known = |at: usize, endpoint: String| KnownNode {
-        id: testbed.cluster.nodes()[at].id(),
+        DelayProxy::start(&virtual_network.command_prefix(0), proxy_address, virtual_network.endpoints(0).public, 0)?;
+    proxy.set_delay(delay_ms)?;
+    let known_node = |node: usize, endpoint: String| KnownNode {
+        id: testbed.cluster.nodes()[node].id(),
         endpoint,
-        peer_address: virtual_network.endpoints(at).called_at.to_string(),
-        behind_nat: at != RELAY_NODE,
+        peer_address: virtual_network.endpoints(node).called_at.to_string(),
+        behind_nat: node != RELAY_NODE,
     };
-    let nodes =
-        vec![known(0, closed.clone()), known(RELAY_NODE, virtual_network.endpoints(RELAY_NODE).public.to_string())];
+    let nodes = vec![
+        known_node(0, closed_address.clone()),
+        known_node(RELAY_NODE, virtual_network.endpoints(RELAY_NODE).public.to_string()),
+    ];
 
     let context = testbed.cluster.context("sistema");
-    let direct_mbit = download_mbit(&Context { endpoints: vec![late.to_string()], ..context.clone() }, image).await?;
+    let direct_mbit =
+        measure_download_mbit(&Context { endpoints: vec![proxy_address.to_string()], ..context.clone() }, image)
+            .await?;
     testbed.move_behind_nat().await?;
-    let before = term(&client).await?;
-    let relayed_mbit = download_mbit(&Context { endpoints: vec![closed], nodes, ..context }, image).await?;
-    let elections = term(&client).await? - before;
+    let first_term = current_term(&client).await?;
+    let relayed_mbit =
+        measure_download_mbit(&Context { endpoints: vec![closed_address], nodes, ..context }, image).await?;
+    let elections = current_term(&client).await? - first_term;
 
-    let held = relayed_mbit >= direct_mbit * SHARE_MIN && elections == 0;
+    let held = relayed_mbit >= direct_mbit * RELAYED_SHARE_MIN && elections == 0;
     print_line(&format!("lines of {} Mbit/s with {} ms each way", arguments.mbit, arguments.delay_ms));
     print_line(&format!(
         "direct: {direct_mbit:.1} Mbit/s; relayed: {relayed_mbit:.1} Mbit/s; elections meanwhile: {elections}"
     ));
     print_line(&format!("at least half as fast, without an election: {}", pass_or_fail(held)));
-    arguments.common.write(&Figures { schema_version: 1, direct_mbit, relayed_mbit, elections, held })?;
+    arguments.common.write_json(&RelayedReport { schema_version: 1, direct_mbit, relayed_mbit, elections, held })?;
     testbed.cluster.stop_all().await?;
     Ok(exit_code(held))
 }
 
 /// Downloads the image and returns the rate in Mbit/s, including the time to connect.
-async fn download_mbit(context: &Context, image: Id) -> anyhow::Result<f64> {
+async fn measure_download_mbit(context: &Context, image: Id) -> anyhow::Result<f64> {
     let client = Cluster::open(context, &ConnectOptions::default())?;
-    let began = Instant::now();
+    let started_at = Instant::now();
     let request = ReadImageRequest { image_id: image.to_wire(), ..ReadImageRequest::default() };
     let header = client.read_image(request, |_| Ok(())).await?;
-    Ok(header.length as f64 * 8.0 / 1e6 / began.elapsed().as_secs_f64())
+    Ok(header.length as f64 * 8.0 / 1e6 / started_at.elapsed().as_secs_f64())
 }
 
-async fn term(client: &Cluster) -> anyhow::Result<u64> {
+async fn current_term(client: &Cluster) -> anyhow::Result<u64> {
     Ok(client.admin_nodes().get(RELAY_NODE).context("no off-site node")?.get_status().await?.term)
 }

@@ -8,26 +8,26 @@
 
 use crate::faults::schedule::FaultProfile;
 use crate::process;
-use crate::run::{RunArgs, SeedResult, SeedVerdict, WorldName, report, simulated};
-use plantao_test_harness::command::{EXIT_CANNOT_RUN, exit_code, print_line, until_signal};
+use crate::run::{RunArgs, SeedResult, SeedVerdict, WorldKind, report, simulated};
+use plantao_test_harness::command::{EXIT_CANNOT_RUN, exit_code, print_line, run_until_signal};
 use std::process::ExitCode;
 
 pub(super) async fn run(arguments: &RunArgs) -> anyhow::Result<ExitCode> {
     match arguments.world {
-        WorldName::Process if arguments.profile == FaultProfile::Members => {
+        WorldKind::Process if arguments.profile == FaultProfile::Members => {
             anyhow::bail!("the profile members needs --world sim")
         }
-        WorldName::Process => until_signal(seeds(arguments)).await,
-        WorldName::Sim => until_signal(simulated::run_simulated_seeds(arguments)).await,
+        WorldKind::Process => run_until_signal(run_process_seeds(arguments)).await,
+        WorldKind::Sim => run_until_signal(simulated::run_simulated_seeds(arguments)).await,
     }
 }
 
-async fn seeds(arguments: &RunArgs) -> anyhow::Result<ExitCode> {
+async fn run_process_seeds(arguments: &RunArgs) -> anyhow::Result<ExitCode> {
     let mut reports = Vec::new();
     for seed in (arguments.seed..).take(usize::try_from(arguments.seeds)?) {
         let seed_report = match run_seed(arguments, seed).await {
-            Ok(result) => report::ProcessReport::of(arguments, seed, &result),
-            Err(error) => report::ProcessReport::failed(arguments, seed, format!("{error:#}")),
+            Ok(result) => report::ProcessReport::from_result(arguments, seed, &result),
+            Err(error) => report::ProcessReport::from_harness_failure(arguments, seed, format!("{error:#}")),
         };
         seed_report.print();
         reports.push(seed_report);
@@ -39,16 +39,21 @@ async fn seeds(arguments: &RunArgs) -> anyhow::Result<ExitCode> {
         "{all} seeds: {} pass, {violations} violations, {failures} harness failures",
         count(SeedVerdict::Pass)
     ));
-    arguments.common.write(&reports)?;
+    arguments.common.write_json(&reports)?;
     // For the exit code, a violation takes precedence over a harness failure in another seed.
     Ok(if violations == 0 && failures > 0 { ExitCode::from(EXIT_CANNOT_RUN) } else { exit_code(violations == 0) })
 }
 
 async fn run_seed(arguments: &RunArgs, seed: u64) -> anyhow::Result<SeedResult> {
     let workspace = arguments.common.workspace()?;
-    let result = Box::pin(process::run(arguments, seed, &workspace)).await?;
-    if let Some(directory) = arguments.directory(seed) {
-        report::write(&directory, seed, &report::ProcessReport::of(arguments, seed, &result), &result.timeline)?;
+    let result = Box::pin(process::run_seed(arguments, seed, &workspace)).await?;
+    if let Some(directory) = arguments.seed_directory(seed) {
+        report::write_seed_files(
+            &directory,
+            seed,
+            &report::ProcessReport::from_result(arguments, seed, &result),
+            &result.timeline,
+        )?;
         report::write_logs(&directory, &result.logs)?;
     }
     Ok(result)

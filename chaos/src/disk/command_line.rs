@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 /// The threads that serve FUSE requests. Each stalled call occupies one thread.
 const THREADS: usize = 12;
 /// How long requests in flight may take to finish after the unmount.
-const END_MAX: Duration = Duration::from_secs(5);
+const UNMOUNT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A disk for one node, steered by lines from its input.
 #[derive(Debug, Parser)]
@@ -31,7 +31,7 @@ struct Arguments {
 
 /// Parses the command line and serves one disk.
 pub fn main() -> ExitCode {
-    match run(&Arguments::parse()) {
+    match serve_disk(&Arguments::parse()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             // The parent process reads this line in place of `ready`.
@@ -41,7 +41,7 @@ pub fn main() -> ExitCode {
     }
 }
 
-fn run(arguments: &Arguments) -> anyhow::Result<()> {
+fn serve_disk(arguments: &Arguments) -> anyhow::Result<()> {
     std::fs::create_dir(&arguments.objects).with_context(|| format!("cannot make {}", arguments.objects.display()))?;
     let disk = Arc::new(Disk::new(&arguments.objects, arguments.seed));
     let mut config = fuser::Config::default();
@@ -53,22 +53,22 @@ fn run(arguments: &Arguments) -> anyhow::Result<()> {
     print_line("ready")?;
     for line in std::io::stdin().lock().lines() {
         let Ok(line) = line else { break };
-        if print_line(&disk.execute(&line)).is_err() {
+        if print_line(&disk.execute_line(&line)).is_err() {
             break;
         }
     }
-    disk.execute("heal");
+    disk.execute_line("heal");
     unmount(&arguments.mount, UnmountFlags::DETACH).context("cannot unmount")?;
-    let until = Instant::now() + END_MAX;
+    let deadline = Instant::now() + UNMOUNT_TIMEOUT;
     while !serving.is_finished() {
-        if Instant::now() > until {
+        if Instant::now() > deadline {
             bail!("somebody still uses the disk");
         }
         std::thread::sleep(Duration::from_millis(5));
     }
     let _ = serving.join();
     let Some(disk) = Arc::into_inner(disk) else { bail!("the disk is still in use") };
-    disk.into_store().export(&arguments.mount).context("cannot leave what it held")
+    disk.into_file_tree().export_to(&arguments.mount).context("cannot leave what it held")
 }
 
 fn print_line(line: &str) -> std::io::Result<()> {

@@ -26,7 +26,7 @@ const UNSYNCED_CHANGES_MAX: usize = 8_192;
 /// One file's bytes.
 #[derive(Debug)]
 pub(super) struct FileContent {
-    object: PathBuf,
+    backing_path: PathBuf,
     /// The length that programs see, including unsynced changes.
     length: u64,
     /// The length of the backing file.
@@ -44,12 +44,12 @@ struct UnsyncedChange {
 
 #[derive(Debug)]
 enum ContentChange {
-    Write { at: u64, bytes: Vec<u8> },
+    Write { offset: u64, bytes: Vec<u8> },
     Length(u64),
 }
 
 impl ContentChange {
-    fn size(&self) -> u64 {
+    fn written_bytes(&self) -> u64 {
         match self {
             Self::Write { bytes, .. } => bytes.len() as u64,
             Self::Length(_) => 0,
@@ -63,10 +63,10 @@ fn to_errno(_: io::Error) -> Errno {
 }
 
 impl FileContent {
-    /// Creates an empty file, backed by the new file `object`.
-    pub(super) fn create(object: PathBuf) -> Result<Self, Errno> {
-        File::create_new(&object).map_err(to_errno)?;
-        Ok(Self { object, length: 0, synced_length: 0, unsynced: Vec::new(), unsynced_bytes: 0 })
+    /// Creates an empty file, backed by the new file `backing_path`.
+    pub(super) fn create(backing_path: PathBuf) -> Result<Self, Errno> {
+        File::create_new(&backing_path).map_err(to_errno)?;
+        Ok(Self { backing_path, length: 0, synced_length: 0, unsynced: Vec::new(), unsynced_bytes: 0 })
     }
 
     /// Returns the length that programs see, including unsynced changes.
@@ -84,39 +84,41 @@ impl FileContent {
     }
 
     /// Returns the path of the backing file, which holds the bytes that are certain to survive a power cut.
-    pub(super) fn object(&self) -> &Path {
-        &self.object
+    pub(super) fn backing_path(&self) -> &Path {
+        &self.backing_path
     }
 
     /// Deletes the backing file, once nothing refers to this file.
-    pub(super) fn remove(&self) {
+    pub(super) fn delete_backing_file(&self) {
         // A failure only leaves a stray file on the underlying disk.
-        let _ = fs::remove_file(&self.object);
+        let _ = fs::remove_file(&self.backing_path);
     }
 
-    /// Reads at most `count` bytes from offset `at`.
-    pub(super) fn read(&self, at: u64, count: u64) -> Result<Vec<u8>, Errno> {
-        let end = at.saturating_add(count).min(self.length);
-        let Some(count) = end.checked_sub(at).filter(|count| *count > 0) else { return Ok(Vec::new()) };
+    /// Reads at most `count` bytes from offset `offset`.
+    pub(super) fn read(&self, offset: u64, count: u64) -> Result<Vec<u8>, Errno> {
+        let end = offset.saturating_add(count).min(self.length);
+        let Some(count) = end.checked_sub(offset).filter(|count| *count > 0) else { return Ok(Vec::new()) };
         let mut bytes = vec![0; usize::try_from(count).map_err(|_| Errno::INVAL)?];
-        let below_end = end.min(self.synced_length);
-        if below_end > at {
-            let part = &mut bytes[..usize::try_from(below_end - at).map_err(|_| Errno::INVAL)?];
-            File::open(&self.object).and_then(|file| file.read_exact_at(part, at)).map_err(to_errno)?;
+        let synced_end = end.min(self.synced_length);
+        if synced_end > offset {
+            let part = &mut bytes[..usize::try_from(synced_end - offset).map_err(|_| Errno::INVAL)?];
+            File::open(&self.backing_path).and_then(|file| file.read_exact_at(part, offset)).map_err(to_errno)?;
         }
         for UnsyncedChange { change, .. } in &self.unsynced {
             match change {
-                ContentChange::Write { at: from, bytes: new } => {
-                    let first = (*from).max(at);
+                ContentChange::Write { offset: from, bytes: new } => {
+                    let first = (*from).max(offset);
                     let last = (from + new.len() as u64).min(end);
                     if first < last {
-                        let of = |place: u64, origin: u64| usize::try_from(place - origin).unwrap_or(usize::MAX);
-                        bytes[of(first, at)..of(last, at)].copy_from_slice(&new[of(first, *from)..of(last, *from)]);
+                        let index_of =
+                            |position: u64, origin: u64| usize::try_from(position - origin).unwrap_or(usize::MAX);
+                        bytes[index_of(first, offset)..index_of(last, offset)]
+                            .copy_from_slice(&new[index_of(first, *from)..index_of(last, *from)]);
                     }
                 }
                 // A range that was truncated and then extended again reads as zeros.
                 ContentChange::Length(length) if *length < end => {
-                    let first = usize::try_from(length.saturating_sub(at)).unwrap_or(usize::MAX);
+                    let first = usize::try_from(length.saturating_sub(offset)).unwrap_or(usize::MAX);
                     bytes.iter_mut().skip(first).for_each(|byte| *byte = 0);
                 }
                 ContentChange::Length(_) => {}
@@ -125,11 +127,11 @@ impl FileContent {
         Ok(bytes)
     }
 
-    /// Writes `bytes` at offset `at`, unsynced.
-    pub(super) fn write(&mut self, at: u64, bytes: &[u8]) -> Result<(), Errno> {
-        let end = at.checked_add(bytes.len() as u64).ok_or(Errno::FBIG)?;
+    /// Writes `bytes` at offset `offset`, unsynced.
+    pub(super) fn write(&mut self, offset: u64, bytes: &[u8]) -> Result<(), Errno> {
+        let end = offset.checked_add(bytes.len() as u64).ok_or(Errno::FBIG)?;
         self.length = self.length.max(end);
-        self.push_unsynced(ContentChange::Write { at, bytes: bytes.to_owned() })
+        self.push_unsynced(ContentChange::Write { offset, bytes: bytes.to_owned() })
     }
 
     /// Truncates or extends the file, unsynced.
@@ -142,7 +144,7 @@ impl FileContent {
     }
 
     fn push_unsynced(&mut self, change: ContentChange) -> Result<(), Errno> {
-        self.unsynced_bytes += change.size();
+        self.unsynced_bytes += change.written_bytes();
         let is_dropped = false;
         self.unsynced.push(UnsyncedChange { change, is_dropped });
         if self.unsynced_bytes > UNSYNCED_BYTES_MAX || self.unsynced.len() > UNSYNCED_CHANGES_MAX {
@@ -157,29 +159,29 @@ impl FileContent {
     }
 
     fn write_back(&mut self, count: usize) -> Result<(), Errno> {
-        let mut object = BackingFile::open(&self.object, self.synced_length)?;
-        let mut gone = 0;
+        let mut backing = BackingFile::open(&self.backing_path, self.synced_length)?;
+        let mut drained_bytes = 0;
         for unsynced in self.unsynced.iter_mut().take(count) {
             if !unsynced.is_dropped {
-                object.apply(&unsynced.change)?;
+                backing.apply_change(&unsynced.change)?;
             }
         }
-        self.synced_length = object.length;
+        self.synced_length = backing.length;
         // Changes dropped by a failed sync stay readable, as from the page cache. Later changes stay in the list too, because
         // they overlay those.
         let keep_from = self.unsynced.iter().position(|unsynced| unsynced.is_dropped).unwrap_or(count).min(count);
         for unsynced in self.unsynced.drain(..keep_from) {
-            gone += unsynced.change.size();
+            drained_bytes += unsynced.change.written_bytes();
         }
         for unsynced in self.unsynced.iter_mut().take(count - keep_from) {
             unsynced.is_dropped = true;
         }
-        self.unsynced_bytes -= gone;
+        self.unsynced_bytes -= drained_bytes;
         Ok(())
     }
 
     /// Models a failed sync: the unsynced changes are never written, and the next sync reports success.
-    pub(super) fn drop_unsynced(&mut self) {
+    pub(super) fn abandon_unsynced(&mut self) {
         for unsynced in &mut self.unsynced {
             unsynced.is_dropped = true;
         }
@@ -190,23 +192,23 @@ impl FileContent {
         &mut self,
         policy: SurvivalPolicy,
         rng: &mut SeededRng,
-        cut: &mut PowerCutReport,
+        report: &mut PowerCutReport,
     ) -> Result<(), Errno> {
         let unsynced = std::mem::take(&mut self.unsynced);
         self.unsynced_bytes = 0;
-        let given_up = unsynced.iter().filter(|unsynced| unsynced.is_dropped).count() as u64;
-        cut.lost += given_up;
+        let dropped_count = unsynced.iter().filter(|unsynced| unsynced.is_dropped).count() as u64;
+        report.lost += dropped_count;
         let changes: Vec<ContentChange> =
             unsynced.into_iter().filter(|unsynced| !unsynced.is_dropped).map(|unsynced| unsynced.change).collect();
         if !changes.is_empty() {
-            let mut object = BackingFile::open(&self.object, self.synced_length)?;
+            let mut backing = BackingFile::open(&self.backing_path, self.synced_length)?;
             match policy {
-                SurvivalPolicy::Nothing => cut.lost += changes.len() as u64,
-                SurvivalPolicy::Prefix => object.apply_random_prefix(&changes, rng, cut)?,
-                SurvivalPolicy::Any => object.apply_random_sectors(&changes, false, rng, cut)?,
-                SurvivalPolicy::Holes => object.apply_random_sectors(&changes, true, rng, cut)?,
+                SurvivalPolicy::Nothing => report.lost += changes.len() as u64,
+                SurvivalPolicy::Prefix => backing.apply_random_prefix(&changes, rng, report)?,
+                SurvivalPolicy::Any => backing.apply_random_sectors(&changes, false, rng, report)?,
+                SurvivalPolicy::Holes => backing.apply_random_sectors(&changes, true, rng, report)?,
             }
-            self.synced_length = object.length;
+            self.synced_length = backing.length;
         }
         self.length = self.synced_length;
         Ok(())
@@ -217,12 +219,12 @@ impl FileContent {
         if self.synced_length == 0 {
             return Ok(false);
         }
-        let at = rng.below(self.synced_length);
-        let file = OpenOptions::new().read(true).write(true).open(&self.object).map_err(to_errno)?;
+        let offset = rng.below(self.synced_length);
+        let file = OpenOptions::new().read(true).write(true).open(&self.backing_path).map_err(to_errno)?;
         let mut byte = [0];
-        file.read_exact_at(&mut byte, at).map_err(to_errno)?;
+        file.read_exact_at(&mut byte, offset).map_err(to_errno)?;
         byte[0] ^= 1 << rng.below(8);
-        file.write_all_at(&byte, at).map_err(to_errno)?;
+        file.write_all_at(&byte, offset).map_err(to_errno)?;
         Ok(true)
     }
 }
@@ -238,9 +240,9 @@ impl BackingFile {
         Ok(Self { file: OpenOptions::new().write(true).open(path).map_err(to_errno)?, length })
     }
 
-    fn apply(&mut self, change: &ContentChange) -> Result<(), Errno> {
+    fn apply_change(&mut self, change: &ContentChange) -> Result<(), Errno> {
         match change {
-            ContentChange::Write { at, bytes } => self.put(*at, bytes),
+            ContentChange::Write { offset, bytes } => self.write_at(*offset, bytes),
             ContentChange::Length(length) => {
                 self.file.set_len(*length).map_err(to_errno)?;
                 self.length = *length;
@@ -249,9 +251,9 @@ impl BackingFile {
         }
     }
 
-    fn put(&mut self, at: u64, bytes: &[u8]) -> Result<(), Errno> {
-        self.file.write_all_at(bytes, at).map_err(to_errno)?;
-        self.length = self.length.max(at + bytes.len() as u64);
+    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> Result<(), Errno> {
+        self.file.write_all_at(bytes, offset).map_err(to_errno)?;
+        self.length = self.length.max(offset + bytes.len() as u64);
         Ok(())
     }
 
@@ -260,19 +262,19 @@ impl BackingFile {
         &mut self,
         changes: &[ContentChange],
         rng: &mut SeededRng,
-        cut: &mut PowerCutReport,
+        report: &mut PowerCutReport,
     ) -> Result<(), Errno> {
-        let whole = usize::try_from(rng.below(changes.len() as u64 + 1)).unwrap_or(0);
-        for change in &changes[..whole] {
-            self.apply(change)?;
+        let whole_count = usize::try_from(rng.below(changes.len() as u64 + 1)).unwrap_or(0);
+        for change in &changes[..whole_count] {
+            self.apply_change(change)?;
         }
-        cut.kept += whole as u64;
-        cut.lost += (changes.len() - whole) as u64;
-        if let Some(ContentChange::Write { at, bytes }) = changes.get(whole) {
-            let end = (at + rng.below(bytes.len() as u64 + 1)) / SECTOR * SECTOR;
-            if let Some(part) = end.checked_sub(*at).filter(|part| *part > 0) {
-                self.put(*at, &bytes[..usize::try_from(part).map_err(|_| Errno::INVAL)?])?;
-                cut.torn += 1;
+        report.kept += whole_count as u64;
+        report.lost += (changes.len() - whole_count) as u64;
+        if let Some(ContentChange::Write { offset, bytes }) = changes.get(whole_count) {
+            let end = (offset + rng.below(bytes.len() as u64 + 1)) / SECTOR * SECTOR;
+            if let Some(part) = end.checked_sub(*offset).filter(|part| *part > 0) {
+                self.write_at(*offset, &bytes[..usize::try_from(part).map_err(|_| Errno::INVAL)?])?;
+                report.torn += 1;
             }
         }
         Ok(())
@@ -284,53 +286,58 @@ impl BackingFile {
         changes: &[ContentChange],
         with_holes: bool,
         rng: &mut SeededRng,
-        cut: &mut PowerCutReport,
+        report: &mut PowerCutReport,
     ) -> Result<(), Errno> {
-        let unit = if rng.percent(50) { SECTOR } else { PAGE };
-        let was = self.length;
+        let unit = if rng.with_probability(50) { SECTOR } else { PAGE };
+        let old_length = self.length;
         let ends = changes.iter().map(|change| match change {
-            ContentChange::Write { at, bytes } => at + bytes.len() as u64,
+            ContentChange::Write { offset, bytes } => offset + bytes.len() as u64,
             ContentChange::Length(_) => 0,
         });
-        let farthest = ends.max().unwrap_or(0).max(was);
+        let farthest = ends.max().unwrap_or(0).max(old_length);
         // Appended data survives up to a sector or page boundary, or to its end.
-        let reached = was + rng.below(farthest - was + unit);
-        let reached = if reached >= farthest { farthest } else { (reached / unit * unit).max(was) };
+        let surviving_end = old_length + rng.below(farthest - old_length + unit);
+        let surviving_end =
+            if surviving_end >= farthest { farthest } else { (surviving_end / unit * unit).max(old_length) };
         for change in changes {
             let (mut kept, mut lost) = (false, false);
             match change {
-                ContentChange::Length(_) if rng.percent(50) => {
-                    self.apply(change)?;
+                ContentChange::Length(_) if rng.with_probability(50) => {
+                    self.apply_change(change)?;
                     kept = true;
                 }
                 ContentChange::Length(_) => lost = true,
-                ContentChange::Write { at, bytes } => {
-                    let mut place = *at;
-                    let end = at + bytes.len() as u64;
-                    while place < end {
-                        let border = if place < was { was } else { u64::MAX };
-                        let next = ((place / unit + 1) * unit).min(end).min(border);
-                        let of = |place: u64| usize::try_from(place - at).unwrap_or(usize::MAX);
-                        let is_kept = if place < was || with_holes { rng.percent(50) } else { next <= reached };
+                ContentChange::Write { offset, bytes } => {
+                    let mut position = *offset;
+                    let end = offset + bytes.len() as u64;
+                    while position < end {
+                        let border = if position < old_length { old_length } else { u64::MAX };
+                        let next = ((position / unit + 1) * unit).min(end).min(border);
+                        let index_of = |position: u64| usize::try_from(position - offset).unwrap_or(usize::MAX);
+                        let is_kept = if position < old_length || with_holes {
+                            rng.with_probability(50)
+                        } else {
+                            next <= surviving_end
+                        };
                         if is_kept {
-                            self.put(place, &bytes[of(place)..of(next)])?;
+                            self.write_at(position, &bytes[index_of(position)..index_of(next)])?;
                             kept = true;
                         } else {
                             lost = true;
                         }
-                        place = next;
+                        position = next;
                     }
                 }
             }
             match (kept, lost) {
-                (true, true) => cut.torn += 1,
-                (true, false) => cut.kept += 1,
-                _ => cut.lost += 1,
+                (true, true) => report.torn += 1,
+                (true, false) => report.kept += 1,
+                _ => report.lost += 1,
             }
         }
-        if self.length < farthest && rng.percent(30) {
+        if self.length < farthest && rng.with_probability(30) {
             let length = self.length + 1 + rng.below(farthest - self.length);
-            self.apply(&ContentChange::Length(length))?;
+            self.apply_change(&ContentChange::Length(length))?;
         }
         Ok(())
     }

@@ -22,31 +22,31 @@ show                           how many files, names and bytes wait, and how man
 
 impl Disk {
     /// Executes one command line, and returns the response line.
-    pub(super) fn execute(&self, line: &str) -> String {
+    pub(super) fn execute_line(&self, line: &str) -> String {
         let words: Vec<&str> = line.split_ascii_whitespace().collect();
         match self.run_command(&words) {
             Ok(response) => format!("ok {response}").trim_end().to_owned(),
-            Err(why) => format!("no {why}"),
+            Err(reason) => format!("no {reason}"),
         }
     }
 
     fn run_command(&self, words: &[&str]) -> Result<String, String> {
         let number = |text: &str| text.parse::<u64>().map_err(|_| format!("{text:?} is no number"));
         match words {
-            ["lose-power", keep] => {
-                let keep = match *keep {
+            ["lose-power", policy] => {
+                let policy = match *policy {
                     "nothing" => SurvivalPolicy::Nothing,
                     "first" => SurvivalPolicy::Prefix,
                     "any" => SurvivalPolicy::Any,
                     "holes" => SurvivalPolicy::Holes,
                     other => return Err(format!("{other:?} is none of nothing, first, any, holes")),
                 };
-                let cut = self.state().store.lose_power(keep).map_err(|errno| errno.to_string())?;
+                let cut = self.state().tree.lose_power(policy).map_err(|errno| errno.to_string())?;
                 let (lost, kept, torn) = (cut.lost, cut.kept, cut.torn);
                 let (names_lost, names_kept) = (cut.names_lost, cut.names_kept);
                 Ok(format!("lost={lost} kept={kept} torn={torn} names_lost={names_lost} names_kept={names_kept}"))
             }
-            ["sync-all"] => self.state().store.sync_all().map(|()| String::new()).map_err(|errno| errno.to_string()),
+            ["sync-all"] => self.state().tree.sync_all().map(|()| String::new()).map_err(|errno| errno.to_string()),
             ["fail", call, nth] => {
                 let call = match *call {
                     "read" => CallKind::Read,
@@ -56,46 +56,46 @@ impl Disk {
                     other => return Err(format!("{other:?} is none of read, write, sync, name")),
                 };
                 let nth = number(nth)?.max(1);
-                self.set_faults(|faults| faults.fail = Some((call, nth)));
+                self.with_faults(|faults| faults.failing_call = Some((call, nth)));
                 Ok(String::new())
             }
             ["room", bytes] => {
                 let bytes = number(bytes)?;
-                self.set_faults(|faults| faults.free_bytes = Some(bytes));
+                self.with_faults(|faults| faults.free_bytes = Some(bytes));
                 Ok(String::new())
             }
             ["stall", ms, which @ ("all" | "sync")] => {
                 let most = Duration::from_millis(number(ms)?);
-                self.set_faults(|faults| faults.stall = Some((most, *which == "sync")));
+                self.with_faults(|faults| faults.stall = Some((most, *which == "sync")));
                 Ok(String::new())
             }
             ["lie"] => {
-                self.set_faults(|faults| faults.fakes_syncs = true);
+                self.with_faults(|faults| faults.fakes_syncs = true);
                 Ok(String::new())
             }
             ["spoil", nth] => {
                 let nth = number(nth)?.max(1);
-                self.set_faults(|faults| faults.corrupt_read_in = Some(nth));
+                self.with_faults(|faults| faults.corrupt_read_in = Some(nth));
                 Ok(String::new())
             }
             ["flip"] => {
-                let flipped = self.state().store.flip_bit().map_err(|errno| errno.to_string())?;
+                let flipped = self.state().tree.flip_bit().map_err(|errno| errno.to_string())?;
                 Ok(format!("flipped={}", u8::from(flipped)))
             }
             ["read-only"] => {
-                self.set_faults(|faults| faults.is_read_only = true);
+                self.with_faults(|faults| faults.is_read_only = true);
                 Ok(String::new())
             }
             ["sync-ms", least, most] => {
                 let (least, most) = (number(least)?, number(most)?);
-                self.set_faults(|faults| faults.sync_ms = (most > 0).then_some((least.min(most), most)));
+                self.with_faults(|faults| faults.sync_ms = (most > 0).then_some((least.min(most), most)));
                 Ok(String::new())
             }
-            ["heal"] => Ok(format!("met={}", self.set_faults(super::faults::DiskFaults::heal))),
+            ["heal"] => Ok(format!("met={}", self.with_faults(super::faults::DiskFaults::clear_faults))),
             ["show"] => {
                 let state = self.state();
-                let (files, names, bytes) = state.store.count_unsynced();
-                Ok(format!("files={files} names={names} bytes={bytes} met={}", state.faults.hits()))
+                let (files, names, bytes) = state.tree.count_unsynced();
+                Ok(format!("files={files} names={names} bytes={bytes} met={}", state.faults.affected_calls()))
             }
             _ => Err("it is no order".to_owned()),
         }

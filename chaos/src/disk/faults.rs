@@ -30,7 +30,7 @@ pub(super) enum CallEffect {
 #[derive(Debug, Default)]
 pub(super) struct DiskFaults {
     /// A kind of call, and a countdown to the call of that kind that fails.
-    pub(super) fail: Option<(CallKind, u64)>,
+    pub(super) failing_call: Option<(CallKind, u64)>,
     /// A countdown to the read that returns a flipped bit.
     pub(super) corrupt_read_in: Option<u64>,
     /// Bytes that may still be written.
@@ -41,61 +41,61 @@ pub(super) struct DiskFaults {
     pub(super) is_read_only: bool,
     /// The minimum and maximum latency of a sync on the healthy disk, in milliseconds.
     pub(super) sync_ms: Option<(u64, u64)>,
-    /// Calls that met a fault since the last [`Self::heal`].
-    hits: u64,
-    epoch: u64,
+    /// Calls that met a fault since the last [`Self::clear_faults`].
+    affected_calls: u64,
+    heal_count: u64,
 }
 
 impl DiskFaults {
     /// Ends every fault, and returns how many calls met one. The sync latency stays, because it is not a fault.
-    pub(super) fn heal(&mut self) -> u64 {
+    pub(super) fn clear_faults(&mut self) -> u64 {
         let sync_ms = self.sync_ms;
-        let epoch = self.epoch + 1;
-        let hits = self.hits;
-        *self = Self { sync_ms, epoch, ..Self::default() };
-        hits
+        let heal_count = self.heal_count + 1;
+        let affected_calls = self.affected_calls;
+        *self = Self { sync_ms, heal_count, ..Self::default() };
+        affected_calls
     }
 
-    /// Returns a counter that grows with each [`Self::heal`].
-    pub(super) const fn epoch(&self) -> u64 {
-        self.epoch
+    /// Returns a counter that grows with each [`Self::clear_faults`].
+    pub(super) const fn heal_count(&self) -> u64 {
+        self.heal_count
     }
 
-    /// Calls that met a fault since the last [`Self::heal`].
-    pub(super) const fn hits(&self) -> u64 {
-        self.hits
+    /// Calls that met a fault since the last [`Self::clear_faults`].
+    pub(super) const fn affected_calls(&self) -> u64 {
+        self.affected_calls
     }
 
     /// Returns the longest time that `call` stalls, if a stall applies to it.
     pub(super) fn begin_stall(&mut self, call: CallKind) -> Option<Duration> {
-        let (most, syncs_only) = self.stall?;
+        let (duration, syncs_only) = self.stall?;
         (!syncs_only || call == CallKind::Sync).then(|| {
-            self.hits += 1;
-            most
+            self.affected_calls += 1;
+            duration
         })
     }
 
     /// Returns the minimum and maximum latency of `call` on the healthy disk, in milliseconds.
-    pub(super) fn latency(&self, call: CallKind) -> Option<(u64, u64)> {
+    pub(super) fn latency_range_ms(&self, call: CallKind) -> Option<(u64, u64)> {
         self.sync_ms.filter(|_| call == CallKind::Sync)
     }
 
     /// Decides whether a call that writes `size` bytes fails, misbehaves or runs normally.
-    pub(super) fn apply_to_call(&mut self, call: CallKind, size: u64) -> Result<CallEffect, Errno> {
-        let judged = self.decide(call, size);
-        if judged != Ok(CallEffect::Normal) {
-            self.hits += 1;
+    pub(super) fn decide_and_count(&mut self, call: CallKind, size: u64) -> Result<CallEffect, Errno> {
+        let effect = self.decide_call_effect(call, size);
+        if effect != Ok(CallEffect::Normal) {
+            self.affected_calls += 1;
         }
-        judged
+        effect
     }
 
-    fn decide(&mut self, call: CallKind, size: u64) -> Result<CallEffect, Errno> {
-        if let Some((of, left)) = &mut self.fail
-            && *of == call
+    fn decide_call_effect(&mut self, call: CallKind, size: u64) -> Result<CallEffect, Errno> {
+        if let Some((failing_kind, countdown)) = &mut self.failing_call
+            && *failing_kind == call
         {
-            *left = left.saturating_sub(1);
-            if *left == 0 {
-                self.fail = None;
+            *countdown = countdown.saturating_sub(1);
+            if *countdown == 0 {
+                self.failing_call = None;
                 return Err(Errno::IO);
             }
         }
@@ -107,9 +107,9 @@ impl DiskFaults {
                 *free_bytes = free_bytes.checked_sub(size).ok_or(Errno::NOSPC)?;
             }
             (CallKind::ChangeMetadata, Some(0), _) => return Err(Errno::NOSPC),
-            (CallKind::Read, _, Some(left)) => {
-                *left = left.saturating_sub(1);
-                if *left == 0 {
+            (CallKind::Read, _, Some(countdown)) => {
+                *countdown = countdown.saturating_sub(1);
+                if *countdown == 0 {
                     self.corrupt_read_in = None;
                     return Ok(CallEffect::CorruptRead);
                 }

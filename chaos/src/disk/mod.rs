@@ -57,21 +57,21 @@ pub(crate) struct PowerCutReport {
 pub(crate) struct Disk {
     state: Mutex<DiskState>,
     /// Notified when the faults change, so that stalled calls can resume.
-    healed: Condvar,
-    objects: PathBuf,
+    faults_changed: Condvar,
+    backing_dir: PathBuf,
 }
 
 #[derive(Debug)]
 struct DiskState {
-    store: FileTree,
+    tree: FileTree,
     faults: DiskFaults,
 }
 
 impl Disk {
-    /// Creates an empty disk backed by the directory `objects`, which must exist and be empty.
-    pub(crate) fn new(objects: &Path, seed: u64) -> Self {
-        let state = DiskState { store: FileTree::new(objects.to_owned(), seed), faults: DiskFaults::default() };
-        Self { state: Mutex::new(state), healed: Condvar::new(), objects: objects.to_owned() }
+    /// Creates an empty disk backed by the directory `backing_dir`, which must exist and be empty.
+    pub(crate) fn new(backing_dir: &Path, seed: u64) -> Self {
+        let state = DiskState { tree: FileTree::new(backing_dir.to_owned(), seed), faults: DiskFaults::default() };
+        Self { state: Mutex::new(state), faults_changed: Condvar::new(), backing_dir: backing_dir.to_owned() }
     }
 
     fn state(&self) -> MutexGuard<'_, DiskState> {
@@ -80,93 +80,93 @@ impl Disk {
     }
 
     /// Applies the active faults to a call: delays it, fails it, or returns the locked state and the call's effect.
-    fn admit(&self, call: CallKind, size: u64) -> Result<(MutexGuard<'_, DiskState>, CallEffect), Errno> {
+    fn apply_faults(&self, call: CallKind, size: u64) -> Result<(MutexGuard<'_, DiskState>, CallEffect), Errno> {
         let mut state = self.state();
         if let Some(most) = state.faults.begin_stall(call) {
-            let until = Instant::now() + most;
-            let epoch = state.faults.epoch();
+            let deadline = Instant::now() + most;
+            let epoch = state.faults.heal_count();
             // A stall ends when the disk is healed or when its time is up.
-            while state.faults.epoch() == epoch {
-                let Some(left) = until.checked_duration_since(Instant::now()).filter(|left| !left.is_zero()) else {
+            while state.faults.heal_count() == epoch {
+                let Some(left) = deadline.checked_duration_since(Instant::now()).filter(|left| !left.is_zero()) else {
                     break;
                 };
-                let waited = self.healed.wait_timeout(state, left);
+                let waited = self.faults_changed.wait_timeout(state, left);
                 state = waited.unwrap_or_else(PoisonError::into_inner).0;
             }
         }
-        if let Some((least, most)) = state.faults.latency(call) {
-            let delay = state.store.delay_ms(least, most);
+        if let Some((least, most)) = state.faults.latency_range_ms(call) {
+            let delay = state.tree.draw_delay_ms(least, most);
             drop(state);
             std::thread::sleep(Duration::from_millis(delay));
             state = self.state();
         }
-        let verdict = state.faults.apply_to_call(call, size)?;
-        Ok((state, verdict))
+        let effect = state.faults.decide_and_count(call, size)?;
+        Ok((state, effect))
     }
 
     /// Reads from an open file.
-    fn read(&self, handle: u64, at: u64, count: u64) -> Result<Vec<u8>, Errno> {
-        let (mut state, verdict) = self.admit(CallKind::Read, 0)?;
-        let mut bytes = state.store.read(handle, at, count)?;
-        if verdict == CallEffect::CorruptRead {
-            state.store.corrupt_buffer(&mut bytes);
+    fn read(&self, handle: u64, offset: u64, count: u64) -> Result<Vec<u8>, Errno> {
+        let (mut state, effect) = self.apply_faults(CallKind::Read, 0)?;
+        let mut bytes = state.tree.read(handle, offset, count)?;
+        if effect == CallEffect::CorruptRead {
+            state.tree.corrupt_buffer(&mut bytes);
         }
         Ok(bytes)
     }
 
-    fn write(&self, handle: u64, at: u64, bytes: &[u8]) -> Result<(), Errno> {
-        let (mut state, _) = self.admit(CallKind::Write, bytes.len() as u64)?;
-        state.store.write(handle, at, bytes)
+    fn write(&self, handle: u64, offset: u64, bytes: &[u8]) -> Result<(), Errno> {
+        let (mut state, _) = self.apply_faults(CallKind::Write, bytes.len() as u64)?;
+        state.tree.write(handle, offset, bytes)
     }
 
     fn sync(&self, handle: u64) -> Result<(), Errno> {
-        match self.admit(CallKind::Sync, 0) {
+        match self.apply_faults(CallKind::Sync, 0) {
             Ok((_, CallEffect::FakeSync)) => Ok(()),
-            Ok((mut state, _)) => state.store.sync(handle),
+            Ok((mut state, _)) => state.tree.sync(handle),
             Err(error) => {
                 // As in real operating systems, a failed sync drops the unsynced changes, and the next sync reports success.
-                self.state().store.drop_unsynced(handle);
+                self.state().tree.abandon_unsynced(handle);
                 Err(error)
             }
         }
     }
 
     fn sync_directory(&self, directory: u64) -> Result<(), Errno> {
-        let (mut state, verdict) = self.admit(CallKind::Sync, 0)?;
-        if verdict != CallEffect::FakeSync {
-            state.store.sync_directory(directory);
+        let (mut state, effect) = self.apply_faults(CallKind::Sync, 0)?;
+        if effect != CallEffect::FakeSync {
+            state.tree.sync_directory(directory);
         }
         Ok(())
     }
 
     /// Runs a call that changes metadata: names, lengths or permissions.
     fn change_metadata<T>(&self, change: impl FnOnce(&mut FileTree) -> Result<T, Errno>) -> Result<T, Errno> {
-        let (mut state, _) = self.admit(CallKind::ChangeMetadata, 0)?;
-        change(&mut state.store)
+        let (mut state, _) = self.apply_faults(CallKind::ChangeMetadata, 0)?;
+        change(&mut state.tree)
     }
 
     /// Runs a call that only reads metadata.
     fn read_metadata<T>(&self, read: impl FnOnce(&mut FileTree) -> Result<T, Errno>) -> Result<T, Errno> {
-        let (mut state, _) = self.admit(CallKind::ReadMetadata, 0)?;
-        read(&mut state.store)
+        let (mut state, _) = self.apply_faults(CallKind::ReadMetadata, 0)?;
+        read(&mut state.tree)
     }
 
     /// Closes a file. This never stalls or fails, because the kernel itself closes files.
     fn close(&self, handle: u64) {
-        self.state().store.close(handle);
+        self.state().tree.close(handle);
     }
 
     /// Changes the faults, and wakes stalled calls so that they check again.
-    fn set_faults<T>(&self, change: impl FnOnce(&mut DiskFaults) -> T) -> T {
+    fn with_faults<T>(&self, change: impl FnOnce(&mut DiskFaults) -> T) -> T {
         let result = change(&mut self.state().faults);
-        self.healed.notify_all();
+        self.faults_changed.notify_all();
         result
     }
 }
 
 impl Disk {
     /// Returns the disk's files, once nothing uses the disk.
-    fn into_store(self) -> FileTree {
-        self.state.into_inner().unwrap_or_else(PoisonError::into_inner).store
+    fn into_file_tree(self) -> FileTree {
+        self.state.into_inner().unwrap_or_else(PoisonError::into_inner).tree
     }
 }

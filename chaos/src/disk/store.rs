@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 /// The inode number of the root directory.
-pub(super) const ROOT: u64 = 1;
+pub(super) const ROOT_INODE: u64 = 1;
 
 /// A directory entry: the inode number, whether it is a directory, and the name.
 pub(super) type DirectoryEntry = (u64, bool, OsString);
@@ -26,7 +26,7 @@ pub(super) type DirectoryEntry = (u64, bool, OsString);
 /// The files and directories of one disk.
 #[derive(Debug)]
 pub(super) struct FileTree {
-    objects: PathBuf,
+    backing_dir: PathBuf,
     inodes: BTreeMap<u64, Inode>,
     /// The unsynced directory changes, in order.
     unsynced: Vec<DirectoryChange>,
@@ -40,17 +40,17 @@ pub(super) struct FileTree {
 #[derive(Debug)]
 struct Inode {
     mode: u32,
-    changed: SystemTime,
-    body: Body,
+    modified_at: SystemTime,
+    body: InodeBody,
 }
 
 #[derive(Debug)]
-enum Body {
+enum InodeBody {
     File(FileContent),
-    Directory { live: Names, durable: Names },
+    Directory { live: DirectoryEntries, durable: DirectoryEntries },
 }
 
-type Names = BTreeMap<OsString, u64>;
+type DirectoryEntries = BTreeMap<OsString, u64>;
 
 /// The attributes of a file or a directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -59,7 +59,7 @@ pub(super) struct Attributes {
     pub(super) is_directory: bool,
     pub(super) mode: u32,
     pub(super) length: u64,
-    pub(super) changed: SystemTime,
+    pub(super) modified_at: SystemTime,
 }
 
 /// A change to directory entries.
@@ -87,13 +87,13 @@ impl DirectoryChange {
 }
 
 impl FileTree {
-    /// Creates an empty store that keeps its backing files in `objects`, which must exist and be empty.
-    pub(super) fn new(objects: PathBuf, seed: u64) -> Self {
-        let body = Body::Directory { live: Names::new(), durable: Names::new() };
-        let root = Inode { mode: 0o700, changed: SystemTime::now(), body };
-        let inodes = BTreeMap::from([(ROOT, root)]);
+    /// Creates an empty store that keeps its backing files in `backing_dir`, which must exist and be empty.
+    pub(super) fn new(backing_dir: PathBuf, seed: u64) -> Self {
+        let body = InodeBody::Directory { live: DirectoryEntries::new(), durable: DirectoryEntries::new() };
+        let root = Inode { mode: 0o700, modified_at: SystemTime::now(), body };
+        let inodes = BTreeMap::from([(ROOT_INODE, root)]);
         let rng = SeededRng::new(seed, 0x00d1_5c00);
-        Self { objects, inodes, unsynced: Vec::new(), open: BTreeMap::new(), next: ROOT + 1, rng }
+        Self { backing_dir, inodes, unsynced: Vec::new(), open: BTreeMap::new(), next: ROOT_INODE + 1, rng }
     }
 
     fn next_number(&mut self) -> u64 {
@@ -105,21 +105,21 @@ impl FileTree {
         self.inodes.get(&inode).ok_or(Errno::NOENT)
     }
 
-    fn names(&self, directory: u64) -> Result<&Names, Errno> {
+    fn live_entries(&self, directory: u64) -> Result<&DirectoryEntries, Errno> {
         match &self.inode(directory)?.body {
-            Body::Directory { live, .. } => Ok(live),
-            Body::File(_) => Err(Errno::NOTDIR),
+            InodeBody::Directory { live, .. } => Ok(live),
+            InodeBody::File(_) => Err(Errno::NOTDIR),
         }
     }
 
-    fn content(&mut self, inode: u64) -> Result<&mut FileContent, Errno> {
-        let found = self.inodes.get_mut(&inode).ok_or(Errno::NOENT)?;
-        match &mut found.body {
-            Body::File(content) => {
-                found.changed = SystemTime::now();
+    fn content_mut(&mut self, inode: u64) -> Result<&mut FileContent, Errno> {
+        let entry = self.inodes.get_mut(&inode).ok_or(Errno::NOENT)?;
+        match &mut entry.body {
+            InodeBody::File(content) => {
+                entry.modified_at = SystemTime::now();
                 Ok(content)
             }
-            Body::Directory { .. } => Err(Errno::ISDIR),
+            InodeBody::Directory { .. } => Err(Errno::ISDIR),
         }
     }
 
@@ -129,21 +129,21 @@ impl FileTree {
     }
 
     /// Looks up `name` in `directory`.
-    pub(super) fn find(&self, directory: u64, name: &OsStr) -> Result<Attributes, Errno> {
-        self.attributes(*self.names(directory)?.get(name).ok_or(Errno::NOENT)?)
+    pub(super) fn look_up(&self, directory: u64, name: &OsStr) -> Result<Attributes, Errno> {
+        self.attributes(*self.live_entries(directory)?.get(name).ok_or(Errno::NOENT)?)
     }
 
     pub(super) fn attributes(&self, inode: u64) -> Result<Attributes, Errno> {
-        let found = self.inode(inode)?;
-        let (is_directory, length) = match &found.body {
-            Body::File(content) => (false, content.length()),
-            Body::Directory { .. } => (true, 0),
+        let entry = self.inode(inode)?;
+        let (is_directory, length) = match &entry.body {
+            InodeBody::File(content) => (false, content.length()),
+            InodeBody::Directory { .. } => (true, 0),
         };
-        Ok(Attributes { inode, is_directory, mode: found.mode, length, changed: found.changed })
+        Ok(Attributes { inode, is_directory, mode: entry.mode, length, modified_at: entry.modified_at })
     }
 
-    pub(super) fn list(&self, directory: u64) -> Result<Vec<DirectoryEntry>, Errno> {
-        let names = self.names(directory)?.iter();
+    pub(super) fn list_directory(&self, directory: u64) -> Result<Vec<DirectoryEntry>, Errno> {
+        let names = self.live_entries(directory)?.iter();
         names.map(|(name, inode)| Ok((*inode, self.attributes(*inode)?.is_directory, name.clone()))).collect()
     }
 
@@ -154,14 +154,14 @@ impl FileTree {
     }
 
     /// Makes a directory change visible to programs. The change is not durable until a sync.
-    fn change(&mut self, change: DirectoryChange) {
-        self.apply(&change, false);
+    fn stage_change(&mut self, change: DirectoryChange) {
+        self.apply_change(&change, false);
         self.unsynced.push(change);
     }
 
-    fn apply(&mut self, change: &DirectoryChange, is_durable: bool) {
-        let mut with = |directory: u64, apply: &dyn Fn(&mut Names)| {
-            if let Some(Inode { body: Body::Directory { live, durable }, .. }) = self.inodes.get_mut(&directory) {
+    fn apply_change(&mut self, change: &DirectoryChange, is_durable: bool) {
+        let mut with = |directory: u64, apply: &dyn Fn(&mut DirectoryEntries)| {
+            if let Some(Inode { body: InodeBody::Directory { live, durable }, .. }) = self.inodes.get_mut(&directory) {
                 apply(if is_durable { durable } else { live });
             }
         };
@@ -193,17 +193,17 @@ impl FileTree {
         mode: u32,
         is_directory: bool,
     ) -> Result<Attributes, Errno> {
-        if self.names(directory)?.contains_key(name) {
+        if self.live_entries(directory)?.contains_key(name) {
             return Err(Errno::EXIST);
         }
         let inode = self.next_number();
         let body = if is_directory {
-            Body::Directory { live: Names::new(), durable: Names::new() }
+            InodeBody::Directory { live: DirectoryEntries::new(), durable: DirectoryEntries::new() }
         } else {
-            Body::File(FileContent::create(self.objects.join(inode.to_string()))?)
+            InodeBody::File(FileContent::create(self.backing_dir.join(inode.to_string()))?)
         };
-        self.inodes.insert(inode, Inode { mode: mode & 0o7777, changed: SystemTime::now(), body });
-        self.change(DirectoryChange::Set { directory, name: name.to_owned(), inode });
+        self.inodes.insert(inode, Inode { mode: mode & 0o7777, modified_at: SystemTime::now(), body });
+        self.stage_change(DirectoryChange::Set { directory, name: name.to_owned(), inode });
         self.attributes(inode)
     }
 
@@ -212,27 +212,27 @@ impl FileTree {
         if self.attributes(inode)?.is_directory {
             return Err(Errno::PERM);
         }
-        if self.names(directory)?.contains_key(name) {
+        if self.live_entries(directory)?.contains_key(name) {
             return Err(Errno::EXIST);
         }
-        self.change(DirectoryChange::Set { directory, name: name.to_owned(), inode });
+        self.stage_change(DirectoryChange::Set { directory, name: name.to_owned(), inode });
         self.attributes(inode)
     }
 
     /// Unlinks a file or removes an empty directory.
     pub(super) fn remove(&mut self, directory: u64, name: &OsStr, is_directory: bool) -> Result<(), Errno> {
-        let found = self.find(directory, name)?;
-        self.is_replaceable(found, is_directory)?;
-        self.change(DirectoryChange::Remove { directory, name: name.to_owned() });
+        let entry = self.look_up(directory, name)?;
+        self.check_replaceable(entry, is_directory)?;
+        self.stage_change(DirectoryChange::Remove { directory, name: name.to_owned() });
         self.delete_unreferenced();
         Ok(())
     }
 
-    fn is_replaceable(&self, found: Attributes, by_directory: bool) -> Result<(), Errno> {
-        match (found.is_directory, by_directory) {
+    fn check_replaceable(&self, entry: Attributes, by_directory: bool) -> Result<(), Errno> {
+        match (entry.is_directory, by_directory) {
             (true, false) => Err(Errno::ISDIR),
             (false, true) => Err(Errno::NOTDIR),
-            (true, true) if !self.names(found.inode)?.is_empty() => Err(Errno::NOTEMPTY),
+            (true, true) if !self.live_entries(entry.inode)?.is_empty() => Err(Errno::NOTEMPTY),
             _ => Ok(()),
         }
     }
@@ -244,16 +244,16 @@ impl FileTree {
         (to, new_name): (u64, &OsStr),
         may_replace: bool,
     ) -> Result<(), Errno> {
-        let moved = self.find(from, name)?;
-        match self.find(to, new_name) {
+        let moved = self.look_up(from, name)?;
+        match self.look_up(to, new_name) {
             Ok(_) if !may_replace => return Err(Errno::EXIST),
-            Ok(found) if found.inode == moved.inode => return Ok(()),
-            Ok(found) => self.is_replaceable(found, moved.is_directory)?,
+            Ok(entry) if entry.inode == moved.inode => return Ok(()),
+            Ok(entry) => self.check_replaceable(entry, moved.is_directory)?,
             Err(Errno::NOENT) => {}
             Err(error) => return Err(error),
         }
         let (name, new_name) = (name.to_owned(), new_name.to_owned());
-        self.change(DirectoryChange::Move { from, name, to, new_name, inode: moved.inode });
+        self.stage_change(DirectoryChange::Move { from, name, to, new_name, inode: moved.inode });
         self.delete_unreferenced();
         Ok(())
     }
@@ -273,40 +273,40 @@ impl FileTree {
         }
     }
 
-    pub(super) fn read(&self, handle: u64, at: u64, count: u64) -> Result<Vec<u8>, Errno> {
+    pub(super) fn read(&self, handle: u64, offset: u64, count: u64) -> Result<Vec<u8>, Errno> {
         let inode = self.inode_of_handle(handle)?;
         match &self.inode(inode)?.body {
-            Body::File(content) => content.read(at, count),
-            Body::Directory { .. } => Err(Errno::ISDIR),
+            InodeBody::File(content) => content.read(offset, count),
+            InodeBody::Directory { .. } => Err(Errno::ISDIR),
         }
     }
 
-    pub(super) fn write(&mut self, handle: u64, at: u64, bytes: &[u8]) -> Result<(), Errno> {
+    pub(super) fn write(&mut self, handle: u64, offset: u64, bytes: &[u8]) -> Result<(), Errno> {
         let inode = self.inode_of_handle(handle)?;
-        self.content(inode)?.write(at, bytes)
+        self.content_mut(inode)?.write(offset, bytes)
     }
 
     pub(super) fn resize(&mut self, inode: u64, length: u64) -> Result<(), Errno> {
-        self.content(inode)?.resize(length)
+        self.content_mut(inode)?.resize(length)
     }
 
     /// Extends the file to at least `end` bytes.
     pub(super) fn allocate(&mut self, handle: u64, end: u64) -> Result<(), Errno> {
         let inode = self.inode_of_handle(handle)?;
-        let content = self.content(inode)?;
+        let content = self.content_mut(inode)?;
         content.resize(end.max(content.length()))
     }
 
     /// Makes a file's bytes survive a power cut. The file's name may still be lost.
     pub(super) fn sync(&mut self, handle: u64) -> Result<(), Errno> {
         let inode = self.inode_of_handle(handle)?;
-        self.content(inode)?.sync()
+        self.content_mut(inode)?.sync()
     }
 
     /// Models a failed sync: the file's unsynced changes are never written.
-    pub(super) fn drop_unsynced(&mut self, handle: u64) {
-        if let Ok(content) = self.inode_of_handle(handle).and_then(|inode| self.content(inode)) {
-            content.drop_unsynced();
+    pub(super) fn abandon_unsynced(&mut self, handle: u64) {
+        if let Ok(content) = self.inode_of_handle(handle).and_then(|inode| self.content_mut(inode)) {
+            content.abandon_unsynced();
         }
     }
 
@@ -314,22 +314,22 @@ impl FileTree {
     pub(super) fn sync_directory(&mut self, directory: u64) {
         let mut touched = BTreeSet::from([directory]);
         let mut chosen = Vec::new();
-        for (at, change) in self.unsynced.iter().enumerate().rev() {
+        for (index, change) in self.unsynced.iter().enumerate().rev() {
             if change.directories().iter().any(|directory| touched.contains(directory)) {
                 touched.extend(change.directories());
-                chosen.push(at);
+                chosen.push(index);
             }
         }
         // A move pulls in only the older changes of its other directory. That directory's newer changes stay unsynced.
         chosen.reverse();
-        for at in &chosen {
-            let change = self.unsynced[*at].clone();
-            self.apply(&change, true);
+        for index in &chosen {
+            let change = self.unsynced[*index].clone();
+            self.apply_change(&change, true);
         }
-        let mut at = 0;
+        let mut index = 0;
         self.unsynced.retain(|_| {
-            at += 1;
-            chosen.binary_search(&(at - 1)).is_err()
+            index += 1;
+            chosen.binary_search(&(index - 1)).is_err()
         });
         self.delete_unreferenced();
     }
@@ -337,10 +337,10 @@ impl FileTree {
     /// Makes all changes so far survive a power cut.
     pub(super) fn sync_all(&mut self) -> Result<(), Errno> {
         for change in std::mem::take(&mut self.unsynced) {
-            self.apply(&change, true);
+            self.apply_change(&change, true);
         }
         for inode in self.inodes.values_mut() {
-            if let Body::File(content) = &mut inode.body {
+            if let InodeBody::File(content) = &mut inode.body {
                 content.sync()?;
             }
         }
@@ -352,8 +352,8 @@ impl FileTree {
     pub(super) fn count_unsynced(&self) -> (usize, usize, u64) {
         let files = || {
             self.inodes.values().filter_map(|inode| match &inode.body {
-                Body::File(content) => Some(content),
-                Body::Directory { .. } => None,
+                InodeBody::File(content) => Some(content),
+                InodeBody::Directory { .. } => None,
             })
         };
         let unsynced = files().filter(|content| !content.is_synced()).count();
@@ -362,23 +362,23 @@ impl FileTree {
 
     /// Discards the unsynced changes, except those that `policy` lets survive, and closes all open files.
     pub(super) fn lose_power(&mut self, policy: SurvivalPolicy) -> Result<PowerCutReport, Errno> {
-        let mut cut = PowerCutReport::default();
+        let mut report = PowerCutReport::default();
         self.open.clear();
-        for change in self.names_that_survive(policy, &mut cut) {
-            self.apply(&change, true);
+        for change in self.draw_surviving_changes(policy, &mut report) {
+            self.apply_change(&change, true);
         }
         let rng = &mut self.rng;
         for inode in self.inodes.values_mut() {
             match &mut inode.body {
-                Body::File(content) => content.lose_power(policy, rng, &mut cut)?,
-                Body::Directory { live, durable } => live.clone_from(durable),
+                InodeBody::File(content) => content.lose_power(policy, rng, &mut report)?,
+                InodeBody::Directory { live, durable } => live.clone_from(durable),
             }
         }
         self.delete_unreferenced();
-        Ok(cut)
+        Ok(report)
     }
 
-    fn names_that_survive(&mut self, policy: SurvivalPolicy, cut: &mut PowerCutReport) -> Vec<DirectoryChange> {
+    fn draw_surviving_changes(&mut self, policy: SurvivalPolicy, report: &mut PowerCutReport) -> Vec<DirectoryChange> {
         let mut unsynced = std::mem::take(&mut self.unsynced);
         let all = unsynced.len() as u64;
         match policy {
@@ -388,19 +388,20 @@ impl FileTree {
                 unsynced.truncate(usize::try_from(count).unwrap_or(0));
             }
             SurvivalPolicy::Any | SurvivalPolicy::Holes => {
-                let mut ended: BTreeSet<u64> = BTreeSet::new();
+                let mut closed_directories: BTreeSet<u64> = BTreeSet::new();
                 unsynced.retain(|change| {
                     let directories = change.directories();
-                    let is_kept = !directories.iter().any(|at| ended.contains(at)) && self.rng.percent(70);
+                    let is_kept = !directories.iter().any(|directory| closed_directories.contains(directory))
+                        && self.rng.with_probability(70);
                     if !is_kept {
-                        ended.extend(directories);
+                        closed_directories.extend(directories);
                     }
                     is_kept
                 });
             }
         }
-        cut.names_kept = unsynced.len() as u64;
-        cut.names_lost = all - cut.names_kept;
+        report.names_kept = unsynced.len() as u64;
+        report.names_lost = all - report.names_kept;
         unsynced
     }
 
@@ -409,13 +410,13 @@ impl FileTree {
         let mut needed: BTreeSet<u64> = self.open.values().copied().collect();
         needed.extend(self.unsynced.iter().filter_map(DirectoryChange::inode));
         for inode in self.inodes.values() {
-            if let Body::Directory { live, durable } = &inode.body {
+            if let InodeBody::Directory { live, durable } = &inode.body {
                 needed.extend(live.values().chain(durable.values()));
             }
         }
-        self.inodes.retain(|inode, found| match &found.body {
-            Body::File(content) if !needed.contains(inode) => {
-                content.remove();
+        self.inodes.retain(|inode, entry| match &entry.body {
+            InodeBody::File(content) if !needed.contains(inode) => {
+                content.delete_backing_file();
                 false
             }
             _ => true,
@@ -424,11 +425,12 @@ impl FileTree {
 
     /// Flips one bit in a random, fully synced file. Returns `false` if there is no such file with content.
     pub(super) fn flip_bit(&mut self) -> Result<bool, Errno> {
-        let cold = self.inodes.iter().filter(|(_, inode)| matches!(&inode.body, Body::File(it) if it.is_synced()));
-        let cold: Vec<u64> = cold.map(|(inode, _)| *inode).collect();
-        for _ in 0..cold.len() {
-            let Some(inode) = self.rng.one_of(&cold) else { return Ok(false) };
-            if let Some(Inode { body: Body::File(content), .. }) = self.inodes.get(inode)
+        let synced_files =
+            self.inodes.iter().filter(|(_, inode)| matches!(&inode.body, InodeBody::File(it) if it.is_synced()));
+        let synced_files: Vec<u64> = synced_files.map(|(inode, _)| *inode).collect();
+        for _ in 0..synced_files.len() {
+            let Some(inode) = self.rng.one_of(&synced_files) else { return Ok(false) };
+            if let Some(Inode { body: InodeBody::File(content), .. }) = self.inodes.get(inode)
                 && content.flip_bit(&mut self.rng)?
             {
                 return Ok(true);
@@ -439,29 +441,29 @@ impl FileTree {
 
     /// Flips one bit in a read buffer. The stored data stays intact.
     pub(super) fn corrupt_buffer(&mut self, bytes: &mut [u8]) {
-        let at = self.rng.below(bytes.len() as u64);
-        if let Some(byte) = usize::try_from(at).ok().and_then(|at| bytes.get_mut(at)) {
+        let offset = self.rng.below(bytes.len() as u64);
+        if let Some(byte) = usize::try_from(offset).ok().and_then(|offset| bytes.get_mut(offset)) {
             *byte ^= 1 << self.rng.below(8);
         }
     }
 
     /// Returns a random delay from `least` to `most` milliseconds.
-    pub(super) fn delay_ms(&mut self, least: u64, most: u64) -> u64 {
+    pub(super) fn draw_delay_ms(&mut self, least: u64, most: u64) -> u64 {
         least + self.rng.below(most.saturating_sub(least) + 1)
     }
 
     /// Exports everything that programs see into `directory` as plain files, and consumes the store.
-    pub(super) fn export(mut self, directory: &Path) -> Result<(), Errno> {
+    pub(super) fn export_to(mut self, directory: &Path) -> Result<(), Errno> {
         self.sync_all()?;
-        self.export_directory(ROOT, directory)
+        self.export_directory(ROOT_INODE, directory)
     }
 
     fn export_directory(&self, from: u64, to: &Path) -> Result<(), Errno> {
-        for (inode, is_directory, name) in self.list(from)? {
+        for (inode, is_directory, name) in self.list_directory(from)? {
             let path = to.join(name);
             match &self.inode(inode)?.body {
-                Body::File(content) => fs::hard_link(content.object(), &path).map_err(|_| Errno::IO)?,
-                Body::Directory { .. } => {
+                InodeBody::File(content) => fs::hard_link(content.backing_path(), &path).map_err(|_| Errno::IO)?,
+                InodeBody::Directory { .. } => {
                     debug_assert!(is_directory);
                     fs::create_dir(&path).map_err(|_| Errno::IO)?;
                     self.export_directory(inode, &path)?;

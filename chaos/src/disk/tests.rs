@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 use super::mount::FuseDisk;
-use super::store::ROOT;
+use super::store::ROOT_INODE;
 use super::{Disk, PowerCutReport, SurvivalPolicy};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_clinic::journal::{self, Journal, JournalWriteError};
@@ -30,7 +30,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-const ALL: [SurvivalPolicy; 4] =
+const ALL_POLICIES: [SurvivalPolicy; 4] =
     [SurvivalPolicy::Nothing, SurvivalPolicy::Prefix, SurvivalPolicy::Any, SurvivalPolicy::Holes];
 
 /// Returns an empty disk and the directory of its backing files.
@@ -40,7 +40,7 @@ fn disk(seed: u64) -> (Disk, tempfile::TempDir) {
 }
 
 impl Disk {
-    fn make(&self, directory: u64, name: &str) -> u64 {
+    fn create_file(&self, directory: u64, name: &str) -> u64 {
         self.change_metadata(|store| store.create(directory, OsStr::new(name), 0o600, false)).unwrap().inode
     }
 
@@ -50,7 +50,7 @@ impl Disk {
 
     fn open_at(&self, directory: u64, name: &str) -> Result<u64, Errno> {
         self.read_metadata(|store| {
-            let found = store.find(directory, OsStr::new(name))?;
+            let found = store.look_up(directory, OsStr::new(name))?;
             store.open(found.inode)
         })
     }
@@ -63,15 +63,15 @@ impl Disk {
         bytes
     }
 
-    fn put(&self, directory: u64, name: &str, bytes: &[u8]) -> u64 {
-        self.make(directory, name);
+    fn write_file(&self, directory: u64, name: &str, bytes: &[u8]) -> u64 {
+        self.create_file(directory, name);
         let handle = self.open_at(directory, name).unwrap();
         self.write(handle, 0, bytes).unwrap();
         handle
     }
 
     fn put_durably(&self, directory: u64, name: &str, bytes: &[u8]) {
-        let handle = self.put(directory, name, bytes);
+        let handle = self.write_file(directory, name, bytes);
         self.sync(handle).unwrap();
         self.close(handle);
         self.sync_directory(directory).unwrap();
@@ -82,27 +82,27 @@ impl Disk {
             .unwrap();
     }
 
-    fn cut(&self, keep: SurvivalPolicy) -> PowerCutReport {
-        self.state().store.lose_power(keep).unwrap()
+    fn cut_power(&self, keep: SurvivalPolicy) -> PowerCutReport {
+        self.state().tree.lose_power(keep).unwrap()
     }
 }
 
 #[test]
 fn file_data_and_names_need_separate_syncs() {
     let (disk, objects) = disk(1);
-    disk.put_durably(ROOT, "both", b"both");
-    let bytes_only = disk.put(ROOT, "bytes only", b"bytes");
+    disk.put_durably(ROOT_INODE, "both", b"both");
+    let bytes_only = disk.write_file(ROOT_INODE, "bytes only", b"bytes");
     disk.sync(bytes_only).unwrap();
-    disk.cut(SurvivalPolicy::Nothing);
-    assert_eq!(disk.read_all(ROOT, "both").unwrap(), b"both");
-    assert_eq!(disk.read_all(ROOT, "bytes only"), Err(Errno::NOENT));
+    disk.cut_power(SurvivalPolicy::Nothing);
+    assert_eq!(disk.read_all(ROOT_INODE, "both").unwrap(), b"both");
+    assert_eq!(disk.read_all(ROOT_INODE, "bytes only"), Err(Errno::NOENT));
     assert_eq!(disk.read(bytes_only, 0, 9), Err(Errno::IO), "what was open before is not afterwards");
 
-    disk.put(ROOT, "name only", b"bytes");
-    disk.sync_directory(ROOT).unwrap();
-    assert_eq!(disk.read_all(ROOT, "name only").unwrap(), b"bytes");
-    let cut = disk.cut(SurvivalPolicy::Nothing);
-    assert_eq!((disk.read_all(ROOT, "name only").unwrap().len(), cut.lost), (0, 1));
+    disk.write_file(ROOT_INODE, "name only", b"bytes");
+    disk.sync_directory(ROOT_INODE).unwrap();
+    assert_eq!(disk.read_all(ROOT_INODE, "name only").unwrap(), b"bytes");
+    let cut = disk.cut_power(SurvivalPolicy::Nothing);
+    assert_eq!((disk.read_all(ROOT_INODE, "name only").unwrap().len(), cut.lost), (0, 1));
     // The backing directory holds exactly the surviving files.
     let mut left: Vec<Vec<u8>> =
         fs::read_dir(objects.path()).unwrap().map(|entry| fs::read(entry.unwrap().path()).unwrap()).collect();
@@ -114,16 +114,16 @@ fn file_data_and_names_need_separate_syncs() {
 fn unsynced_rename_may_be_undone_but_is_atomic() {
     let mut seen = BTreeMap::new();
     for seed in 0..40 {
-        for keep in ALL {
+        for keep in ALL_POLICIES {
             let (disk, _objects) = disk(seed);
-            disk.put_durably(ROOT, "now", b"old");
-            let handle = disk.put(ROOT, "next", b"new");
+            disk.put_durably(ROOT_INODE, "now", b"old");
+            let handle = disk.write_file(ROOT_INODE, "next", b"new");
             disk.sync(handle).unwrap();
-            disk.rename((ROOT, "next"), (ROOT, "now"));
-            assert_eq!(disk.read_all(ROOT, "now").unwrap(), b"new");
-            disk.cut(keep);
-            let now = disk.read_all(ROOT, "now").unwrap();
-            let next = disk.read_all(ROOT, "next").is_ok();
+            disk.rename((ROOT_INODE, "next"), (ROOT_INODE, "now"));
+            assert_eq!(disk.read_all(ROOT_INODE, "now").unwrap(), b"new");
+            disk.cut_power(keep);
+            let now = disk.read_all(ROOT_INODE, "now").unwrap();
+            let next = disk.read_all(ROOT_INODE, "next").is_ok();
             assert!((now == b"old") || (now == b"new" && !next), "seed {seed} {keep:?}: {now:?} {next}");
             *seen.entry((keep == SurvivalPolicy::Nothing, now)).or_insert(0) += 1;
         }
@@ -132,76 +132,79 @@ fn unsynced_rename_may_be_undone_but_is_atomic() {
     assert!(seen.len() == 3 && seen.values().all(|times| *times > 5), "{seen:?}");
 
     let (disk, _objects) = disk(1);
-    disk.put_durably(ROOT, "now", b"old");
-    disk.put_durably(ROOT, "next", b"new");
-    disk.rename((ROOT, "next"), (ROOT, "now"));
-    disk.sync_directory(ROOT).unwrap();
-    disk.cut(SurvivalPolicy::Nothing);
+    disk.put_durably(ROOT_INODE, "now", b"old");
+    disk.put_durably(ROOT_INODE, "next", b"new");
+    disk.rename((ROOT_INODE, "next"), (ROOT_INODE, "now"));
+    disk.sync_directory(ROOT_INODE).unwrap();
+    disk.cut_power(SurvivalPolicy::Nothing);
     assert_eq!(
-        (disk.read_all(ROOT, "now").unwrap(), disk.read_all(ROOT, "next")),
+        (disk.read_all(ROOT_INODE, "now").unwrap(), disk.read_all(ROOT_INODE, "next")),
         (b"new".to_vec(), Err(Errno::NOENT))
     );
 }
 
 // No real file system loses a file that moves between two directories, so the model must not either.
 #[test]
-fn moved_file_survives_in_one_directory_whatever_is_synced() {
+fn moved_file_is_in_exactly_one_directory_after_a_power_cut() {
     for seed in 0..100 {
-        for keep in ALL {
+        for keep in ALL_POLICIES {
             let (disk, _objects) = disk(seed);
-            let (left, right) = (disk.make_directory(ROOT, "left"), disk.make_directory(ROOT, "right"));
-            disk.sync_directory(ROOT).unwrap();
+            let (left, right) = (disk.make_directory(ROOT_INODE, "left"), disk.make_directory(ROOT_INODE, "right"));
+            disk.sync_directory(ROOT_INODE).unwrap();
             disk.put_durably(left, "file", b"bytes");
-            let other = disk.make(right, "other");
+            let other = disk.create_file(right, "other");
             disk.rename((left, "file"), (right, "file"));
             match seed % 3 {
                 0 => disk.sync_directory(left).unwrap(),
                 1 => disk.sync_directory(right).unwrap(),
                 _ => {}
             }
-            disk.cut(keep);
-            let places = [left, right].map(|at| disk.read_all(at, "file").ok());
-            let there = places.iter().flatten().count();
+            disk.cut_power(keep);
+            let copies = [left, right].map(|location| disk.read_all(location, "file").ok());
+            let there = copies.iter().flatten().count();
             assert_eq!(there, 1, "seed {seed}, {keep:?}");
             if seed % 3 < 2 {
-                assert!(places[1].is_some(), "seed {seed}: it was synced");
+                assert!(copies[1].is_some(), "seed {seed}: it was synced");
                 // The older changes of both directories survive together with the move.
-                assert_eq!(disk.read_metadata(|store| store.find(right, OsStr::new("other"))).unwrap().inode, other);
+                assert_eq!(disk.read_metadata(|store| store.look_up(right, OsStr::new("other"))).unwrap().inode, other);
             }
         }
     }
 }
 
 #[test]
-fn writes_tear_at_sector_boundaries_and_prefixes_keep_their_order() {
+fn power_cut_tears_writes_only_at_sector_boundaries() {
     let (mut torn, mut holes, mut tails) = (0, 0, 0);
     for seed in 0..200 {
         let (disk, _objects) = disk(seed);
-        disk.put_durably(ROOT, "log", &[1; 700]);
-        let handle = disk.open_at(ROOT, "log").unwrap();
+        disk.put_durably(ROOT_INODE, "log", &[1; 700]);
+        let handle = disk.open_at(ROOT_INODE, "log").unwrap();
         for part in 0..4_u64 {
             disk.write(handle, 700 + part * 3_000, &[2 + part as u8; 3_000]).unwrap();
         }
         // The unsynced writes partly overwrite existing bytes and partly append.
         disk.write(handle, 0, &[9; 700]).unwrap();
         let keep = [SurvivalPolicy::Prefix, SurvivalPolicy::Any, SurvivalPolicy::Holes][seed as usize % 3];
-        let cut = disk.cut(keep);
+        let cut = disk.cut_power(keep);
         assert_eq!(cut.kept + cut.torn + cut.lost, if keep == SurvivalPolicy::Prefix { 5 + cut.torn } else { 5 });
-        let left = disk.read_all(ROOT, "log").unwrap();
+        let left = disk.read_all(ROOT_INODE, "log").unwrap();
         assert!(
             left[..700].iter().all(|byte| [1, 9].contains(byte)),
             "seed {seed}: what was synced, or is there again"
         );
         assert_eq!(left[..512], [left[0]; 512], "seed {seed}: a sector");
         let zeros_from = left.iter().position(|byte| *byte == 0).unwrap_or(left.len());
-        for (at, byte) in left.iter().enumerate().skip(700) {
-            let written = 2 + ((at - 700) / 3_000) as u8;
-            assert!(*byte == written || (*byte == 0 && keep != SurvivalPolicy::Prefix), "seed {seed}: {byte} at {at}");
+        for (offset, byte) in left.iter().enumerate().skip(700) {
+            let written = 2 + ((offset - 700) / 3_000) as u8;
+            assert!(
+                *byte == written || (*byte == 0 && keep != SurvivalPolicy::Prefix),
+                "seed {seed}: {byte} at {offset}"
+            );
             // Appended data survives as a prefix followed by zeros, except with `SurvivalPolicy::Holes`.
-            assert!(keep == SurvivalPolicy::Holes || at < zeros_from || *byte == 0, "seed {seed}: {at}");
+            assert!(keep == SurvivalPolicy::Holes || offset < zeros_from || *byte == 0, "seed {seed}: {offset}");
             // Each sector of a write survives entirely or not at all.
-            if at > 700 && at % 512 != 0 && (at - 700) % 3_000 != 0 {
-                assert_eq!(left[at - 1] == 0, *byte == 0, "seed {seed}: {at}");
+            if offset > 700 && offset % 512 != 0 && (offset - 700) % 3_000 != 0 {
+                assert_eq!(left[offset - 1] == 0, *byte == 0, "seed {seed}: {offset}");
             }
         }
         if keep == SurvivalPolicy::Prefix {
@@ -218,103 +221,103 @@ fn writes_tear_at_sector_boundaries_and_prefixes_keep_their_order() {
 #[test]
 fn failed_sync_drops_unsynced_writes_and_the_next_sync_succeeds() {
     let (disk, _objects) = disk(1);
-    disk.put_durably(ROOT, "log", b"one");
-    let handle = disk.open_at(ROOT, "log").unwrap();
+    disk.put_durably(ROOT_INODE, "log", b"one");
+    let handle = disk.open_at(ROOT_INODE, "log").unwrap();
     disk.write(handle, 3, b"two").unwrap();
-    assert_eq!(disk.execute("fail sync 1"), "ok");
+    assert_eq!(disk.execute_line("fail sync 1"), "ok");
     assert_eq!(disk.sync(handle), Err(Errno::IO));
     disk.write(handle, 6, b"three").unwrap();
     disk.sync(handle).unwrap();
-    assert_eq!(disk.read_all(ROOT, "log").unwrap(), b"onetwothree");
-    for keep in ALL {
-        disk.cut(keep);
-        assert_eq!(disk.read_all(ROOT, "log").unwrap(), b"one\0\0\0three");
+    assert_eq!(disk.read_all(ROOT_INODE, "log").unwrap(), b"onetwothree");
+    for keep in ALL_POLICIES {
+        disk.cut_power(keep);
+        assert_eq!(disk.read_all(ROOT_INODE, "log").unwrap(), b"one\0\0\0three");
     }
 }
 
 #[test]
 fn injected_disk_fault_fails_only_the_nth_call_of_its_kind() {
     let (disk, _objects) = disk(1);
-    let handle = disk.put(ROOT, "file", b"12345");
-    disk.execute("fail write 2");
+    let handle = disk.write_file(ROOT_INODE, "file", b"12345");
+    disk.execute_line("fail write 2");
     disk.write(handle, 0, b"a").unwrap();
     disk.sync(handle).unwrap();
     assert_eq!(disk.write(handle, 0, b"b"), Err(Errno::IO));
     disk.write(handle, 0, b"c").unwrap();
-    assert_eq!(disk.read_all(ROOT, "file").unwrap(), b"c2345");
-    disk.execute("fail read 1");
+    assert_eq!(disk.read_all(ROOT_INODE, "file").unwrap(), b"c2345");
+    disk.execute_line("fail read 1");
     assert_eq!((disk.read(handle, 0, 9), disk.read(handle, 0, 1)), (Err(Errno::IO), Ok(b"c".to_vec())));
-    disk.execute("fail name 1");
+    disk.execute_line("fail name 1");
     assert_eq!(disk.change_metadata(|store| store.resize(1, 0)), Err(Errno::IO));
-    assert_eq!(disk.execute("heal"), "ok met=3");
+    assert_eq!(disk.execute_line("heal"), "ok met=3");
     assert!(
         ["fail", "fail sleep 1", "lose-power all", "stall 1", "room x", ""]
             .iter()
-            .all(|it| { disk.execute(it).starts_with("no ") })
+            .all(|it| { disk.execute_line(it).starts_with("no ") })
     );
 }
 
 #[test]
 fn faked_sync_succeeds_and_loses_data_at_the_power_cut() {
     let (disk, _objects) = disk(1);
-    disk.put_durably(ROOT, "before", b"honest");
-    disk.execute("lie");
-    disk.put_durably(ROOT, "after", b"lied");
-    assert_eq!(disk.read_all(ROOT, "after").unwrap(), b"lied");
-    disk.cut(SurvivalPolicy::Nothing);
-    assert_eq!(disk.read_all(ROOT, "before").unwrap(), b"honest");
-    assert_eq!(disk.read_all(ROOT, "after"), Err(Errno::NOENT));
-    disk.execute("heal");
-    disk.put_durably(ROOT, "after", b"kept");
-    disk.cut(SurvivalPolicy::Nothing);
-    assert_eq!(disk.read_all(ROOT, "after").unwrap(), b"kept");
+    disk.put_durably(ROOT_INODE, "before", b"honest");
+    disk.execute_line("lie");
+    disk.put_durably(ROOT_INODE, "after", b"lied");
+    assert_eq!(disk.read_all(ROOT_INODE, "after").unwrap(), b"lied");
+    disk.cut_power(SurvivalPolicy::Nothing);
+    assert_eq!(disk.read_all(ROOT_INODE, "before").unwrap(), b"honest");
+    assert_eq!(disk.read_all(ROOT_INODE, "after"), Err(Errno::NOENT));
+    disk.execute_line("heal");
+    disk.put_durably(ROOT_INODE, "after", b"kept");
+    disk.cut_power(SurvivalPolicy::Nothing);
+    assert_eq!(disk.read_all(ROOT_INODE, "after").unwrap(), b"kept");
 }
 
 #[test]
 fn full_and_read_only_disks_refuse_changes() {
     let (disk, _objects) = disk(1);
-    let handle = disk.put(ROOT, "file", b"12345");
-    disk.execute("room 4");
+    let handle = disk.write_file(ROOT_INODE, "file", b"12345");
+    disk.execute_line("room 4");
     disk.write(handle, 5, b"6789").unwrap();
     assert_eq!(disk.write(handle, 9, b"0"), Err(Errno::NOSPC));
-    assert_eq!(disk.change_metadata(|store| store.create(ROOT, OsStr::new("x"), 0, false)), Err(Errno::NOSPC));
+    assert_eq!(disk.change_metadata(|store| store.create(ROOT_INODE, OsStr::new("x"), 0, false)), Err(Errno::NOSPC));
     disk.sync(handle).unwrap();
-    disk.execute("heal");
-    disk.execute("read-only");
+    disk.execute_line("heal");
+    disk.execute_line("read-only");
     assert_eq!(disk.write(handle, 0, b"x"), Err(Errno::ROFS));
-    assert_eq!(disk.change_metadata(|store| store.remove(ROOT, OsStr::new("file"), false)), Err(Errno::ROFS));
-    assert_eq!(disk.read_all(ROOT, "file").unwrap(), b"123456789");
-    assert_eq!(disk.execute("heal"), "ok met=2");
+    assert_eq!(disk.change_metadata(|store| store.remove(ROOT_INODE, OsStr::new("file"), false)), Err(Errno::ROFS));
+    assert_eq!(disk.read_all(ROOT_INODE, "file").unwrap(), b"123456789");
+    assert_eq!(disk.execute_line("heal"), "ok met=2");
 }
 
 #[test]
-fn spoil_corrupts_one_read_and_flip_corrupts_the_file() {
+fn corrupt_read_is_transient_and_flipped_file_bit_is_permanent() {
     let (disk, _objects) = disk(3);
-    disk.put_durably(ROOT, "file", &[0; 100]);
+    disk.put_durably(ROOT_INODE, "file", &[0; 100]);
     let ones = |bytes: &[u8]| bytes.iter().map(|byte| byte.count_ones()).sum::<u32>();
-    disk.execute("spoil 2");
-    let read = |_| ones(&disk.read_all(ROOT, "file").unwrap());
+    disk.execute_line("spoil 2");
+    let read = |_| ones(&disk.read_all(ROOT_INODE, "file").unwrap());
     assert_eq!([0, 1, 2].map(read), [0, 1, 0]);
-    assert_eq!(disk.execute("flip"), "ok flipped=1");
+    assert_eq!(disk.execute_line("flip"), "ok flipped=1");
     assert_eq!([0, 1, 2].map(read), [1, 1, 1]);
 }
 
 #[test]
 fn stalled_call_resumes_when_the_disk_is_healed() {
     let (disk, _objects) = disk(1);
-    let handle = disk.put(ROOT, "file", b"12345");
-    disk.execute("stall 600000 sync");
+    let handle = disk.write_file(ROOT_INODE, "file", b"12345");
+    disk.execute_line("stall 600000 sync");
     disk.write(handle, 0, b"x").unwrap();
     std::thread::scope(|scope| {
         let syncing = scope.spawn(|| disk.sync(handle));
-        while disk.execute("show") != "ok files=1 names=1 bytes=6 met=1" {
+        while disk.execute_line("show") != "ok files=1 names=1 bytes=6 met=1" {
             std::thread::sleep(Duration::from_millis(1));
         }
         assert!(!syncing.is_finished());
-        disk.execute("heal");
+        disk.execute_line("heal");
         syncing.join().unwrap().unwrap();
     });
-    disk.execute("stall 1 all");
+    disk.execute_line("stall 1 all");
     let begun = Instant::now();
     disk.sync(handle).unwrap();
     assert!(begun.elapsed() >= Duration::from_millis(1));
@@ -324,20 +327,20 @@ fn stalled_call_resumes_when_the_disk_is_healed() {
 fn unlinked_file_lives_until_closed_and_then_its_backing_file_is_deleted() {
     let (disk, objects) = disk(1);
     let count = || fs::read_dir(objects.path()).unwrap().count();
-    disk.put_durably(ROOT, "file", b"bytes");
-    let handle = disk.open_at(ROOT, "file").unwrap();
-    disk.change_metadata(|store| store.remove(ROOT, OsStr::new("file"), false)).unwrap();
+    disk.put_durably(ROOT_INODE, "file", b"bytes");
+    let handle = disk.open_at(ROOT_INODE, "file").unwrap();
+    disk.change_metadata(|store| store.remove(ROOT_INODE, OsStr::new("file"), false)).unwrap();
     assert_eq!(disk.read(handle, 0, 9).unwrap(), b"bytes");
     disk.close(handle);
     assert_eq!(count(), 1, "a power cut may still undo it");
-    disk.sync_directory(ROOT).unwrap();
+    disk.sync_directory(ROOT_INODE).unwrap();
     assert_eq!(count(), 0);
 }
 
 /// Returns the contents of a directory tree, by path.
-fn read_tree(at: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
-    fn walk(at: &Path, root: &Path, into: &mut BTreeMap<PathBuf, Option<Vec<u8>>>) {
-        for entry in fs::read_dir(at).unwrap() {
+fn read_tree(location: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
+    fn walk(location: &Path, root: &Path, into: &mut BTreeMap<PathBuf, Option<Vec<u8>>>) {
+        for entry in fs::read_dir(location).unwrap() {
             let path = entry.unwrap().path();
             let name = path.strip_prefix(root).unwrap().to_owned();
             if path.is_dir() {
@@ -349,19 +352,19 @@ fn read_tree(at: &Path) -> BTreeMap<PathBuf, Option<Vec<u8>>> {
         }
     }
     let mut found = BTreeMap::new();
-    walk(at, at, &mut found);
+    walk(location, location, &mut found);
     found
 }
 
 /// Makes one random change in `at`. The same generator state makes the same change in any directory.
-fn change_randomly(at: &Path, rng: &mut SeededRng) {
+fn change_randomly(location: &Path, rng: &mut SeededRng) {
     let names = ["a", "b", "c", "d/a", "d/b", "e/a", "e/b"];
-    let path = at.join(rng.one_of(&names).unwrap());
+    let path = location.join(rng.one_of(&names).unwrap());
     let place = rng.below(9_000);
     let bytes = vec![1 + rng.below(255) as u8; rng.below(5_000) as usize];
-    let other = at.join(rng.one_of(&names).unwrap());
+    let other = location.join(rng.one_of(&names).unwrap());
     match rng.below(7) {
-        0 => drop(fs::create_dir(at.join(if place.is_multiple_of(2) { "d" } else { "e" }))),
+        0 => drop(fs::create_dir(location.join(if place.is_multiple_of(2) { "d" } else { "e" }))),
         1 => drop(fs::remove_file(path)),
         2 => drop(fs::rename(path, other)),
         3 => drop(File::options().write(true).open(path).and_then(|file| file.set_len(place))),
@@ -374,8 +377,8 @@ fn change_randomly(at: &Path, rng: &mut SeededRng) {
     }
 }
 
-fn sync_everything(at: &Path) {
-    for entry in fs::read_dir(at).unwrap() {
+fn sync_everything(location: &Path) {
+    for entry in fs::read_dir(location).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
             sync_everything(&path);
@@ -383,7 +386,7 @@ fn sync_everything(at: &Path) {
             File::open(&path).unwrap().sync_all().unwrap();
         }
     }
-    File::open(at).unwrap().sync_all().unwrap();
+    File::open(location).unwrap().sync_all().unwrap();
 }
 
 /// Unmounts without waiting for the serving thread. A process that has created a mount namespace since the mount, such as another
@@ -393,12 +396,12 @@ fn unmount(serving: fuser::BackgroundSession) {
 }
 
 /// Mounts a disk below `places`. Reports the test as skipped and returns `None` if this machine does not allow the mount.
-fn mount(places: &Path, seed: u64) -> Option<(Arc<Disk>, PathBuf, fuser::BackgroundSession)> {
-    let [at, objects] = ["mounted", "objects"].map(|name| places.join(name));
-    [&at, &objects].iter().for_each(|path| fs::create_dir(path).unwrap());
+fn mount(parent: &Path, seed: u64) -> Option<(Arc<Disk>, PathBuf, fuser::BackgroundSession)> {
+    let [location, objects] = ["mounted", "objects"].map(|name| parent.join(name));
+    [&location, &objects].iter().for_each(|path| fs::create_dir(path).unwrap());
     let disk = Arc::new(Disk::new(&objects, seed));
-    match fuser::Session::new(FuseDisk(Arc::clone(&disk)), &at, &fuser::Config::default()) {
-        Ok(session) => Some((disk, at, session.spawn().unwrap())),
+    match fuser::Session::new(FuseDisk(Arc::clone(&disk)), &location, &fuser::Config::default()) {
+        Ok(session) => Some((disk, location, session.spawn().unwrap())),
         Err(error) if rustix::process::geteuid().is_root() && Path::new("/dev/fuse").exists() => panic!("{error}"),
         Err(error) => {
             plantao_test_needs::skip(&format!("no FUSE file system can be mounted here: {error}"));
@@ -410,67 +413,67 @@ fn mount(places: &Path, seed: u64) -> Option<(Arc<Disk>, PathBuf, fuser::Backgro
 // The kernel's FUSE requests differ from its manual, so this test uses a real mount, with a plain directory as reference.
 #[test]
 fn mounted_disk_behaves_like_a_plain_directory_until_a_power_cut() {
-    let places = tempfile::tempdir().unwrap();
-    let plain_at = places.path().join("plain");
+    let parent = tempfile::tempdir().unwrap();
+    let plain_at = parent.path().join("plain");
     fs::create_dir(&plain_at).unwrap();
-    let Some((disk, at, serving)) = mount(places.path(), 1) else { return };
+    let Some((disk, location, serving)) = mount(parent.path(), 1) else { return };
 
     let mut rng = SeededRng::new(1, 33);
     for round in 0..6 {
         for _ in 0..120 {
             let mut same = rng.clone();
             change_randomly(&plain_at, &mut rng);
-            change_randomly(&at, &mut same);
+            change_randomly(&location, &mut same);
         }
         let before = read_tree(&plain_at);
-        assert_eq!(read_tree(&at), before, "round {round}");
-        sync_everything(&at);
+        assert_eq!(read_tree(&location), before, "round {round}");
+        sync_everything(&location);
         for _ in 0..20 {
-            change_randomly(&at, &mut rng);
+            change_randomly(&location, &mut rng);
         }
-        assert_ne!(read_tree(&at), before, "round {round}");
-        disk.cut(SurvivalPolicy::Nothing);
-        assert_eq!(read_tree(&at), before, "round {round}: a power cut leaves what was synced");
+        assert_ne!(read_tree(&location), before, "round {round}");
+        disk.cut_power(SurvivalPolicy::Nothing);
+        assert_eq!(read_tree(&location), before, "round {round}: a power cut leaves what was synced");
     }
 
     // Errors reach the program unchanged, and append mode works.
-    let mut file = File::options().append(true).create(true).open(at.join("appended")).unwrap();
+    let mut file = File::options().append(true).create(true).open(location.join("appended")).unwrap();
     file.write_all(b"one").unwrap();
     file.write_all(b"two").unwrap();
-    assert_eq!(fs::read(at.join("appended")).unwrap(), b"onetwo");
+    assert_eq!(fs::read(location.join("appended")).unwrap(), b"onetwo");
     file.lock().unwrap();
-    let other = File::open(at.join("appended")).unwrap();
+    let other = File::open(location.join("appended")).unwrap();
     assert!(matches!(other.try_lock(), Err(std::fs::TryLockError::WouldBlock)));
-    disk.execute("room 0");
+    disk.execute_line("room 0");
     assert_eq!(file.write_all(b"x").unwrap_err().kind(), ErrorKind::StorageFull);
-    assert_eq!(rustix::fs::statvfs(&at).unwrap().f_bavail, 0);
-    disk.execute("heal");
-    disk.execute("fail sync 1");
+    assert_eq!(rustix::fs::statvfs(&location).unwrap().f_bavail, 0);
+    disk.execute_line("heal");
+    disk.execute_line("fail sync 1");
     assert_eq!(file.sync_data().unwrap_err().raw_os_error(), Some(Errno::IO.raw_os_error()));
-    disk.execute("heal");
+    disk.execute_line("heal");
     rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, 5_000).unwrap();
     assert_eq!(file.metadata().unwrap().len(), 5_000);
     // A handle that was opened before a power cut no longer works.
-    disk.cut(SurvivalPolicy::Nothing);
+    disk.cut_power(SurvivalPolicy::Nothing);
     let mut read = Vec::new();
     assert!((&file).write_all(b"x").is_err() && (&other).read_to_end(&mut read).is_err());
     drop((file, other));
     unmount(serving);
-    assert_eq!(read_tree(&at), BTreeMap::new());
+    assert_eq!(read_tree(&location), BTreeMap::new());
 }
 
 #[test]
 fn disk_contents_are_exported_to_a_plain_directory_at_the_end() {
     let ((disk, _objects), left) = (disk(2), tempfile::tempdir().unwrap());
-    disk.put(ROOT, "left", b"bytes");
-    disk.into_store().export(left.path()).unwrap();
+    disk.write_file(ROOT_INODE, "left", b"bytes");
+    disk.into_file_tree().export_to(left.path()).unwrap();
     assert_eq!(read_tree(left.path()), BTreeMap::from([(PathBuf::from("left"), Some(b"bytes".to_vec()))]));
 }
 
 /// A fake cipher that only prefixes each row with its key. These tests check durability, not confidentiality.
-struct PlainSeal;
+struct PlainRowCipher;
 
-impl RowCipher for PlainSeal {
+impl RowCipher for PlainRowCipher {
     fn checksum_key(&self) -> [u8; 16] {
         [0; 16]
     }
@@ -494,18 +497,18 @@ fn checkpointed_rows_survive_a_power_cut_in_both_engines() {
         (EngineKind::Sled, &[SurvivalPolicy::Nothing, SurvivalPolicy::Nothing]),
     ] {
         for (seed, keep) in (0..12).zip(keeps.iter().cycle()) {
-            let places = tempfile::tempdir().unwrap();
-            let Some((disk, at, serving)) = mount(places.path(), seed) else { return };
+            let parent = tempfile::tempdir().unwrap();
+            let Some((disk, location, serving)) = mount(parent.path(), seed) else { return };
             let owner = StateOwner { cluster: ClusterId::from_bytes([9; 16]), incarnation: 1, node: NodeId(3) };
             let options = StateOptions {
-                dir: at.join("state"),
+                dir: location.join("state"),
                 owner,
                 engine,
-                cipher: Arc::new(PlainSeal),
+                cipher: Arc::new(PlainRowCipher),
                 schema: rows::SCHEMA,
             };
             let open = || {
-                let snapshots = SnapshotStore::open(&at.join("snapshots"), Arc::new(PlainSeal)).unwrap();
+                let snapshots = SnapshotStore::open(&location.join("snapshots"), Arc::new(PlainRowCipher)).unwrap();
                 open_state::open(&options, &snapshots).unwrap()
             };
             let apply = |store: &dyn StateStore, index: u64| {
@@ -521,18 +524,18 @@ fn checkpointed_rows_survive_a_power_cut_in_both_engines() {
             (1..=durable).for_each(|index| apply(&*opened.store, index));
             opened.store.checkpoint().unwrap();
             (durable + 1..=durable + 30).for_each(|index| apply(&*opened.store, index));
-            disk.cut(*keep);
+            disk.cut_power(*keep);
             drop(opened);
             let opened = open();
             assert_eq!(opened.origin, StateOrigin::Verified, "{engine:?}, seed {seed}, {keep:?}");
-            assert!(opened.store.count() >= durable);
+            assert!(opened.store.row_count() >= durable);
             drop(opened);
             unmount(serving);
         }
     }
 }
 
-fn storage_seal() -> Arc<StorageCipher> {
+fn storage_cipher() -> Arc<StorageCipher> {
     let key = StorageKey::generate(&SystemEntropy);
     Arc::new(StorageCipher::new(key, ClusterId::from_bytes([9; 16]), NodeId(3), &SystemEntropy))
 }
@@ -549,17 +552,17 @@ async fn append(log: &Wal, index: u64) -> Result<(), WalError> {
 // acknowledges later entries on top of it. That data must be on the disk by then, or the next power cut leaves a hole.
 #[tokio::test]
 async fn log_persists_data_of_a_failed_sync_before_appending_more() {
-    for (seed, keep) in (1..).zip(ALL) {
-        let places = tempfile::tempdir().unwrap();
-        let Some((disk, at, serving)) = mount(places.path(), seed) else { return };
-        let (data, seal) = (DataDir::new(&at), storage_seal());
+    for (seed, keep) in (1..).zip(ALL_POLICIES) {
+        let parent = tempfile::tempdir().unwrap();
+        let Some((disk, location, serving)) = mount(parent.path(), seed) else { return };
+        let (data, seal) = (DataDir::new(&location), storage_cipher());
         let identity = LogIdentity { cluster: ClusterId::from_bytes([9; 16]), node: NodeId(3) };
         let open = || Wal::open(&data, identity, seal.clone(), WalOptions::default()).unwrap();
         let log = Wal::create(&data, identity, seal.clone(), WalOptions::default()).unwrap();
         for index in 0..10 {
             append(&log, index).await.unwrap();
         }
-        assert_eq!(disk.execute("fail sync 1"), "ok");
+        assert_eq!(disk.execute_line("fail sync 1"), "ok");
         assert!(append(&log, 10).await.is_err());
         drop(log);
         let log = open();
@@ -567,13 +570,13 @@ async fn log_persists_data_of_a_failed_sync_before_appending_more() {
         for index in 11..20 {
             append(&log, index).await.unwrap();
         }
-        assert_eq!(disk.execute("fail sync 1"), "ok");
+        assert_eq!(disk.execute_line("fail sync 1"), "ok");
         let vote = StoredVote { term: 3, node: 1, committed: false };
         assert!(log.save_vote(vote).await.is_err());
         drop(log);
         let log = open();
         assert_eq!(log.state().vote, Some(vote), "so is a vote, and whoever asks for it again gets it");
-        disk.cut(keep);
+        disk.cut_power(keep);
         drop(log);
         let log = open();
         assert_eq!((log.state().last.unwrap().index, log.state().vote), (19, Some(vote)), "{keep:?}");
@@ -585,13 +588,13 @@ async fn log_persists_data_of_a_failed_sync_before_appending_more() {
 
 #[tokio::test]
 async fn journal_persists_data_of_a_failed_sync_before_appending_more() {
-    let places = tempfile::tempdir().unwrap();
-    let Some((disk, at, serving)) = mount(places.path(), 1) else { return };
-    let seal = storage_seal();
+    let parent = tempfile::tempdir().unwrap();
+    let Some((disk, location, serving)) = mount(parent.path(), 1) else { return };
+    let seal = storage_cipher();
     let open = || {
         let seal = seal.clone();
         Journal::open(journal::JournalOptions {
-            directory: at.join("journal"),
+            directory: location.join("journal"),
             bytes_max: 1 << 30,
             fresh_id: JournalId::from_bytes([4; 16]),
             cipher: Box::new(move |id| JournalCipher::new(seal, id)),
@@ -607,13 +610,13 @@ async fn journal_persists_data_of_a_failed_sync_before_appending_more() {
     };
     let journal = open();
     journal.record_read(read()).await.unwrap();
-    assert_eq!(disk.execute("fail sync 1"), "ok");
+    assert_eq!(disk.execute_line("fail sync 1"), "ok");
     assert_eq!(journal.record_read(read()).await, Err(JournalWriteError::Broken));
     drop(journal);
     let journal = open();
-    assert_eq!(journal.backlog().borrow().written, 2, "it is read from memory");
+    assert_eq!(journal.progress().borrow().written, 2, "it is read from memory");
     journal.record_read(read()).await.unwrap();
-    disk.cut(SurvivalPolicy::Nothing);
+    disk.cut_power(SurvivalPolicy::Nothing);
     drop(journal);
     let journal = open();
     assert_eq!(journal.entries_after(0, 10).unwrap().len(), 3);

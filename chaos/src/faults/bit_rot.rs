@@ -7,7 +7,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 /// Lists the chunk files in a directory's partitions, sorted so that the order does not depend on the file system.
-pub(crate) fn chunk_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
+pub(crate) fn list_chunk_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for partition in fs::read_dir(directory).into_iter().flatten() {
         let partition = partition?.path();
@@ -22,36 +22,36 @@ pub(crate) fn chunk_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
 }
 
 /// Whether the file's digest matches its name.
-fn is_good(path: &Path) -> bool {
+fn is_chunk_intact(path: &Path) -> bool {
     let name = path.file_name().and_then(|name| name.to_str());
     fs::read(path).is_ok_and(|bytes| Some(chunk_id(&bytes).to_string().as_str()) == name)
 }
 
 /// Lists the chunk files whose digests do not match their names.
-pub(crate) fn corrupt_chunks(directory: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut files = chunk_files(directory)?;
-    files.retain(|path| !is_good(path));
+pub(crate) fn list_corrupt_chunks(directory: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut files = list_chunk_files(directory)?;
+    files.retain(|path| !is_chunk_intact(path));
     Ok(files)
 }
 
 /// Whether one of these chunk directories has a good copy at the relative path `place`.
-pub(crate) fn has_good_copy_in(directories: &[PathBuf], place: &Path) -> bool {
-    directories.iter().any(|directory| is_good(&directory.join(place)))
+pub(crate) fn has_good_copy_in(directories: &[PathBuf], relative_path: &Path) -> bool {
+    directories.iter().any(|directory| is_chunk_intact(&directory.join(relative_path)))
 }
 
 /// Flips a bit in a chunk below `directory` that has a good copy in one of `others`, because nothing could repair the last copy.
 /// Returns `false` if there is no such chunk.
-pub(crate) fn flip_bit(directory: &Path, others: &[PathBuf], rng: &mut SeededRng) -> io::Result<bool> {
-    let mut files = chunk_files(directory)?;
+pub(crate) fn flip_bit_in_chunk(directory: &Path, others: &[PathBuf], rng: &mut SeededRng) -> io::Result<bool> {
+    let mut files = list_chunk_files(directory)?;
     while !files.is_empty() {
         let path = files.swap_remove(usize::try_from(rng.below(files.len() as u64)).unwrap_or(0));
-        let Ok(place) = path.strip_prefix(directory) else { continue };
-        if !has_good_copy_in(others, place) {
+        let Ok(relative_path) = path.strip_prefix(directory) else { continue };
+        if !has_good_copy_in(others, relative_path) {
             continue;
         }
         let mut bytes = fs::read(&path)?;
-        let at = usize::try_from(rng.below(bytes.len() as u64)).unwrap_or(0);
-        let Some(byte) = bytes.get_mut(at) else { continue };
+        let offset = usize::try_from(rng.below(bytes.len() as u64)).unwrap_or(0);
+        let Some(byte) = bytes.get_mut(offset) else { continue };
         *byte ^= 1 << rng.below(8);
         fs::write(path, bytes)?;
         return Ok(true);
@@ -74,14 +74,14 @@ mod tests {
         let mut rng = SeededRng::new(1, 1);
         fs::create_dir_all(file(&here).parent().unwrap()).unwrap();
         fs::write(file(&here), &bytes).unwrap();
-        assert!(!flip_bit(&here, std::slice::from_ref(&there), &mut rng).unwrap());
-        assert_eq!(corrupt_chunks(&here).unwrap(), [] as [PathBuf; 0]);
+        assert!(!flip_bit_in_chunk(&here, std::slice::from_ref(&there), &mut rng).unwrap());
+        assert_eq!(list_corrupt_chunks(&here).unwrap(), [] as [PathBuf; 0]);
         fs::create_dir_all(file(&there).parent().unwrap()).unwrap();
         fs::write(file(&there), &bytes).unwrap();
-        assert!(flip_bit(&here, std::slice::from_ref(&there), &mut rng).unwrap());
-        assert_eq!(corrupt_chunks(&here).unwrap(), [file(&here)]);
+        assert!(flip_bit_in_chunk(&here, std::slice::from_ref(&there), &mut rng).unwrap());
+        assert_eq!(list_corrupt_chunks(&here).unwrap(), [file(&here)]);
         let flipped: u32 = fs::read(file(&here)).unwrap().iter().map(|byte| (byte ^ 7).count_ones()).sum();
         assert_eq!(flipped, 1);
-        assert!(!flip_bit(&there, std::slice::from_ref(&here), &mut rng).unwrap());
+        assert!(!flip_bit_in_chunk(&there, std::slice::from_ref(&here), &mut rng).unwrap());
     }
 }

@@ -6,13 +6,13 @@ use std::path::Path;
 
 /// Copies the contents of `from` into `to`, with permissions and modification times. `to` may exist, and may be a mount point. If
 /// `from` is in use, a file that vanishes before it is read is skipped, as in any backup.
-pub(crate) fn copy(from: &Path, to: &Path) -> io::Result<()> {
+pub(crate) fn copy_directory(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
         match copy_entry(&entry, &to.join(entry.file_name())) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            done => done?,
+            result => result?,
         }
     }
     fs::set_permissions(to, fs::metadata(from)?.permissions())
@@ -21,7 +21,7 @@ pub(crate) fn copy(from: &Path, to: &Path) -> io::Result<()> {
 fn copy_entry(entry: &fs::DirEntry, to: &Path) -> io::Result<()> {
     let metadata = entry.metadata()?;
     if metadata.is_dir() {
-        return copy(&entry.path(), to);
+        return copy_directory(&entry.path(), to);
     }
     fs::copy(entry.path(), to)?;
     // The copy of a read-only file cannot be opened for writing, so its modification time is not set.
@@ -32,7 +32,7 @@ fn copy_entry(entry: &fs::DirEntry, to: &Path) -> io::Result<()> {
 }
 
 /// Removes the contents of a directory but keeps the directory, which may be a mount point.
-pub(crate) fn clear(directory: &Path) -> io::Result<()> {
+pub(crate) fn clear_directory(directory: &Path) -> io::Result<()> {
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
         if entry.file_type()?.is_dir() { fs::remove_dir_all(entry.path())? } else { fs::remove_file(entry.path())? }
@@ -56,8 +56,8 @@ mod tests {
         fs::File::open(from.join("rows").join("one")).unwrap().set_modified(old).unwrap();
         fs::create_dir_all(to.join("log")).unwrap();
         fs::write(to.join("newer"), b"newer").unwrap();
-        clear(&to).unwrap();
-        copy(&from, &to).unwrap();
+        clear_directory(&to).unwrap();
+        copy_directory(&from, &to).unwrap();
         let names: Vec<_> = fs::read_dir(&to).unwrap().map(|entry| entry.unwrap().file_name()).collect();
         assert_eq!(names, ["rows"]);
         let copied = to.join("rows").join("one");

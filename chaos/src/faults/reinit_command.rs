@@ -14,10 +14,10 @@ pub(crate) struct ReinitCommand {
 impl ReinitCommand {
     /// Finds the command that a node prints about itself. Commands about other nodes are ignored: those nodes print them too.
     pub(crate) fn from_status(status: &GetStatusResponse) -> Option<Self> {
-        status.warnings.iter().find_map(|warning| Self::parse(&warning.help, &status.node_name))
+        status.warnings.iter().find_map(|warning| Self::find_in_help(&warning.help, &status.node_name))
     }
 
-    fn parse(help: &str, node: &str) -> Option<Self> {
+    fn find_in_help(help: &str, node: &str) -> Option<Self> {
         let begin = help.find(&format!("plantao member reinit {node} "))?;
         // The text after the command is an explanation for people.
         let words = words(help[begin..].split([';', '\n']).next()?);

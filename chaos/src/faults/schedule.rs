@@ -11,7 +11,7 @@ use serde::Serialize;
 use std::time::Duration;
 
 /// How far [`Fault::Clocks`] sets the clocks.
-pub(crate) const JUMPS_MS: [i64; 2] = [3_600_000, 86_400_000];
+pub(crate) const CLOCK_JUMPS_MS: [i64; 2] = [3_600_000, 86_400_000];
 
 /// The target node of a fault, resolved when the fault begins.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
@@ -258,7 +258,7 @@ impl FaultKind {
     }
 
     /// Returns the rows of the fault matrix that this kind covers, fully or in part.
-    pub(crate) const fn matrix_rows(self) -> &'static [u8] {
+    pub(crate) const fn fault_matrix_rows(self) -> &'static [u8] {
         match self {
             Self::Kill => &[1, 2],
             Self::KillAll => &[2],
@@ -330,10 +330,11 @@ impl FaultKind {
         }
     }
 
-    fn draw(self, rng: &mut SeededRng, nodes: usize) -> Fault {
+    fn draw_fault(self, rng: &mut SeededRng, nodes: usize) -> Fault {
         let node = |rng: &mut SeededRng| usize::try_from(rng.below(nodes as u64)).unwrap_or(0);
-        let whom =
-            |rng: &mut SeededRng| if rng.percent(50) { FaultTarget::Leader } else { FaultTarget::Node(node(rng)) };
+        let whom = |rng: &mut SeededRng| {
+            if rng.with_probability(50) { FaultTarget::Leader } else { FaultTarget::Node(node(rng)) }
+        };
         let pair = |rng: &mut SeededRng| {
             let one = node(rng);
             let step = 1 + usize::try_from(rng.below(nodes.saturating_sub(1) as u64)).unwrap_or(0);
@@ -342,8 +343,9 @@ impl FaultKind {
         let number = |rng: &mut SeededRng, least: u32, most: u32| {
             least + u32::try_from(rng.below(u64::from(most - least) + 1)).unwrap_or(0)
         };
-        let kept =
-            |rng: &mut SeededRng| if rng.percent(50) { SurvivingWrites::Nothing } else { SurvivingWrites::First };
+        let surviving = |rng: &mut SeededRng| {
+            if rng.with_probability(50) { SurvivingWrites::Nothing } else { SurvivingWrites::First }
+        };
         match self {
             Self::Kill => Fault::Kill(whom(rng)),
             Self::KillAll => Fault::KillAll,
@@ -378,22 +380,22 @@ impl FaultKind {
                 // The offsets range from a second to ten years, as on a clinic's server with a dead clock battery.
                 let sizes = [1_000, 30_000, 600_000, 86_400_000, 315_360_000_000_i64];
                 let size = rng.one_of(&sizes).copied().unwrap_or(1_000);
-                Fault::Clock { whom, offset_ms: if rng.percent(50) { size } else { -size } }
+                Fault::Clock { whom, offset_ms: if rng.with_probability(50) { size } else { -size } }
             }
             Self::Rot => Fault::Rot(whom(rng)),
             Self::Switchover => Fault::Switchover,
             Self::NatFlush => Fault::NatFlush,
-            Self::PowerCut => Fault::PowerCut { whom: whom(rng), keep: kept(rng) },
-            Self::PowerCutAll => Fault::PowerCutAll { keep: kept(rng) },
+            Self::PowerCut => Fault::PowerCut { whom: whom(rng), keep: surviving(rng) },
+            Self::PowerCutAll => Fault::PowerCutAll { keep: surviving(rng) },
             Self::Torn => Fault::PowerCut { whom: whom(rng), keep: SurvivingWrites::Any },
             Self::SyncError => {
-                let call = if rng.percent(70) { DiskCall::Sync } else { DiskCall::Write };
+                let call = if rng.with_probability(70) { DiskCall::Sync } else { DiskCall::Write };
                 Fault::DiskError { whom: whom(rng), call, nth: 1 + rng.below(40) }
             }
             Self::ReadError => Fault::DiskError { whom: whom(rng), call: DiskCall::Read, nth: 1 + rng.below(60) },
             Self::DiskStall => {
                 let whom = whom(rng);
-                let syncs_only = rng.percent(50);
+                let syncs_only = rng.with_probability(50);
                 Fault::DiskStall { whom, syncs_only, most_ms: 500 + rng.below(4_500) }
             }
             Self::LyingSync => Fault::LyingSync(whom(rng)),
@@ -409,8 +411,8 @@ impl FaultKind {
                 let first = node(rng);
                 let count = rng.one_of(&[1, 2, nodes]).copied().unwrap_or(nodes);
                 // An hour models daylight saving time or a wrong time zone; a day models a wrong date.
-                let size = rng.one_of(&JUMPS_MS).copied().unwrap_or(JUMPS_MS[0]);
-                Fault::Clocks { first, count, offset_ms: if rng.percent(50) { size } else { -size } }
+                let size = rng.one_of(&CLOCK_JUMPS_MS).copied().unwrap_or(CLOCK_JUMPS_MS[0]);
+                Fault::Clocks { first, count, offset_ms: if rng.with_probability(50) { size } else { -size } }
             }
             Self::NewAddress => Fault::NewAddress(whom(rng)),
             Self::SwappedAddresses => {
@@ -496,8 +498,8 @@ impl Fault {
     }
 
     /// Returns the positions of the affected nodes, out of `count`. `found` is the position that [`target`](Self::target) names.
-    pub(crate) fn nodes(&self, found: Option<usize>, count: usize) -> Vec<usize> {
-        match (*self, found) {
+    pub(crate) fn affected_nodes(&self, target: Option<usize>, count: usize) -> Vec<usize> {
+        match (*self, target) {
             (_, Some(at)) => vec![at],
             (Self::OneWay { from, to }, None) => vec![from, to],
             (
@@ -588,7 +590,7 @@ impl FaultProfile {
 
     /// Returns two ranges in milliseconds: the gap between the starts of two faults, and a fault's duration. `None` means that
     /// the profile draws no random faults.
-    const fn spans(self) -> Option<[(u64, u64); 2]> {
+    const fn timing_ranges_ms(self) -> Option<[(u64, u64); 2]> {
         match self {
             Self::Calm => Some([(8_000, 12_000), (1_000, 5_000)]),
             Self::Standard => Some([(2_500, 7_000), (800, 6_000)]),
@@ -601,9 +603,9 @@ impl FaultProfile {
 /// The delay before the first fault, which lets the clients get to work.
 const FIRST_FAULT_DELAY: Duration = Duration::from_secs(2);
 
-/// Returns the fault schedule of one seed for `nodes` nodes, within `length`. Every kind occurs once before any kind repeats, so
+/// Returns the fault schedule of one seed for `affected_nodes` nodes, within `length`. Every kind occurs once before any kind repeats, so
 /// that a short run covers as many kinds as it can.
-pub(crate) fn schedule(
+pub(crate) fn draw_schedule(
     seed: u64,
     profile: FaultProfile,
     kinds: &[FaultKind],
@@ -612,30 +614,30 @@ pub(crate) fn schedule(
 ) -> Vec<PlannedFault> {
     let mut rng = SeededRng::new(seed, 0x00fa_0175);
     let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
-    let Some(spans) = profile.spans() else {
+    let Some(spans) = profile.timing_ranges_ms() else {
         let fault = Fault::Isolate(FaultTarget::Node(nodes.saturating_sub(1)));
-        let is_made = kinds.contains(&fault.kind()) && length > FIRST_FAULT_DELAY;
-        return is_made
+        let is_planned = kinds.contains(&fault.kind()) && length > FIRST_FAULT_DELAY;
+        return is_planned
             .then(|| PlannedFault { from_ms: millis(FIRST_FAULT_DELAY), to_ms: millis(length), fault })
             .into_iter()
             .collect();
     };
-    let [gap, lasting] = spans.map(|(least, most)| [least, most].map(Duration::from_millis));
+    let [gap, duration_range] = spans.map(|(least, most)| [least, most].map(Duration::from_millis));
     let mut at = FIRST_FAULT_DELAY;
-    let mut bag = Vec::new();
+    let mut unused_kinds = Vec::new();
     let mut planned = Vec::new();
     loop {
-        if bag.is_empty() {
-            bag = kinds.to_vec();
+        if unused_kinds.is_empty() {
+            unused_kinds = kinds.to_vec();
         }
-        if bag.is_empty() || at >= length {
+        if unused_kinds.is_empty() || at >= length {
             return planned;
         }
-        let kind = bag.swap_remove(usize::try_from(rng.below(bag.len() as u64)).unwrap_or(0));
-        let fault = kind.draw(&mut rng, nodes);
-        let to = (at + rng.between(lasting[0], lasting[1])).min(length);
+        let kind = unused_kinds.swap_remove(usize::try_from(rng.below(unused_kinds.len() as u64)).unwrap_or(0));
+        let fault = kind.draw_fault(&mut rng, nodes);
+        let to = (at + rng.duration_between(duration_range[0], duration_range[1])).min(length);
         planned.push(PlannedFault { from_ms: millis(at), to_ms: millis(to), fault });
-        at += rng.between(gap[0], gap[1]);
+        at += rng.duration_between(gap[0], gap[1]);
     }
 }
 
@@ -649,28 +651,28 @@ mod tests {
     #[test]
     fn fault_schedule_is_deterministic_and_uses_every_kind_before_repeating_one() {
         for profile in [FaultProfile::Calm, FaultProfile::Standard, FaultProfile::Storm] {
-            let planned = schedule(7, profile, &FaultKind::ALL, 3, LENGTH);
-            assert_eq!(planned, schedule(7, profile, &FaultKind::ALL, 3, LENGTH));
-            assert_ne!(planned, schedule(8, profile, &FaultKind::ALL, 3, LENGTH));
+            let planned = draw_schedule(7, profile, &FaultKind::ALL, 3, LENGTH);
+            assert_eq!(planned, draw_schedule(7, profile, &FaultKind::ALL, 3, LENGTH));
+            assert_ne!(planned, draw_schedule(8, profile, &FaultKind::ALL, 3, LENGTH));
             let first: BTreeSet<FaultKind> =
                 planned.iter().take(FaultKind::ALL.len()).map(|it| it.fault.kind()).collect();
             assert_eq!(first.len(), planned.len().min(FaultKind::ALL.len()), "{profile:?}");
         }
-        assert_eq!(schedule(7, FaultProfile::Storm, &[], 3, LENGTH), []);
+        assert_eq!(draw_schedule(7, FaultProfile::Storm, &[], 3, LENGTH), []);
     }
 
     #[test]
     fn away_profile_isolates_a_node_until_the_end() {
         let fault = Fault::Isolate(FaultTarget::Node(2));
         let planned = PlannedFault { from_ms: 2_000, to_ms: 120_000, fault };
-        assert_eq!(schedule(7, FaultProfile::Away, &FaultKind::ALL, 3, LENGTH), [planned]);
-        assert_eq!(schedule(7, FaultProfile::Away, &[FaultKind::Kill], 3, LENGTH), []);
+        assert_eq!(draw_schedule(7, FaultProfile::Away, &FaultKind::ALL, 3, LENGTH), [planned]);
+        assert_eq!(draw_schedule(7, FaultProfile::Away, &[FaultKind::Kill], 3, LENGTH), []);
     }
 
     #[test]
-    fn faults_target_existing_nodes_and_stay_within_the_safety_phase() {
+    fn faults_target_existing_nodes_and_end_within_the_schedule() {
         for seed in 0..200 {
-            for planned in schedule(seed, FaultProfile::Storm, &FaultKind::ALL, 3, LENGTH) {
+            for planned in draw_schedule(seed, FaultProfile::Storm, &FaultKind::ALL, 3, LENGTH) {
                 assert!(planned.from_ms < planned.to_ms && planned.to_ms <= 120_000, "{planned:?}");
                 match planned.fault {
                     Fault::OneWay { from, to } => assert!(from != to && from < 3 && to < 3),
@@ -686,12 +688,15 @@ mod tests {
     }
 
     #[test]
-    fn every_kind_has_a_row_of_the_matrix_and_a_name_of_its_own() {
+    fn every_fault_kind_has_a_fault_matrix_row_and_a_unique_name() {
         let names: BTreeSet<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).collect();
         assert_eq!(names.len(), FaultKind::ALL.len());
         for kind in FaultKind::ALL {
-            assert!(kind.matrix_rows().iter().all(|row| (1..=41).contains(row)) && !kind.matrix_rows().is_empty());
-            assert_eq!(kind.draw(&mut SeededRng::new(1, 1), 3).kind(), kind);
+            assert!(
+                kind.fault_matrix_rows().iter().all(|row| (1..=41).contains(row))
+                    && !kind.fault_matrix_rows().is_empty()
+            );
+            assert_eq!(kind.draw_fault(&mut SeededRng::new(1, 1), 3).kind(), kind);
         }
     }
 }

@@ -1,9 +1,9 @@
 //! Compares the cluster's final state with the history of the run.
 
 use super::testbed::Testbed;
-use crate::checks::plaintext::{Needle, search};
+use crate::checks::plaintext::{PlaintextPattern, search_directory};
 use crate::checks::watch::WatchedChanges;
-use crate::checks::{FakedSyncPeriod, FinalCheck, Findings, final_state};
+use crate::checks::{FakedSyncPeriod, FinalCheckInput, Findings, final_state};
 use crate::workload::history::{Call, Outcome};
 use crate::workload::{ImageLedger, PLAINTEXT_MARKER, WorkloadClinic};
 use anyhow::Context;
@@ -20,7 +20,7 @@ const LOG_BYTES_A_SECOND_MAX: u64 = 512;
 const COMPARE_TIMEOUT: Duration = Duration::from_secs(5 * 60);
 
 /// Everything that the clients did and saw.
-pub(super) struct ClientRecords<'a> {
+pub(super) struct ClientObservations<'a> {
     pub(super) clinic: &'a WorkloadClinic,
     pub(super) calls: &'a [Call],
     pub(super) seed: u64,
@@ -34,27 +34,27 @@ pub(super) struct ClientRecords<'a> {
 /// Compares the audit trail, each node's rows and the digests with the responses that clients received.
 pub(super) async fn check_final_state(
     testbed: &Testbed,
-    records: ClientRecords<'_>,
-    write_life: Duration,
+    observations: ClientObservations<'_>,
+    write_lifetime: Duration,
     findings: &mut Findings,
 ) -> anyhow::Result<()> {
-    let ClientRecords { clinic, calls, seed, image_ledger, watcher, booking_period, faked_syncs } = records;
+    let ClientObservations { clinic, calls, seed, image_ledger, watcher, booking_period, faked_syncs } = observations;
     if calls.iter().any(|call| call.outcome == Outcome::Unknown) {
         // Let all writes with unknown outcome expire, so that none is applied after the audit trail is read.
-        tokio::time::sleep(write_life + Duration::from_secs(1)).await;
+        tokio::time::sleep(write_lifetime + Duration::from_secs(1)).await;
     }
     let cluster = &testbed.cluster;
-    if let Err(error) = cluster.settle().await {
-        findings.add("settle", format!("the nodes do not agree after everything was healed: {error}"));
+    if let Err(error) = cluster.wait_until_settled().await {
+        findings.add_violation("settle", format!("the nodes do not agree after everything was healed: {error}"));
         return Ok(());
     }
     let options = ConnectOptions::default();
     let auditor = Cluster::open(&cluster.context("auditor"), &options).context("cannot open the audit trail")?;
     let client = cluster.connect(&options)?;
     let nodes = cluster.nodes().iter().filter(|node| node.spec().keyed);
-    let nodes = nodes.map(|node| (node.name().to_owned(), node.public())).collect();
+    let nodes = nodes.map(|node| (node.name().to_owned(), node.public_address())).collect();
     let holders = cluster.nodes().len();
-    let end = FinalCheck {
+    let end = FinalCheckInput {
         auditor,
         client,
         nodes,
@@ -70,7 +70,10 @@ pub(super) async fn check_final_state(
     };
     let Ok(compared) = tokio::time::timeout(COMPARE_TIMEOUT, final_state::check_final_state(&end, findings)).await
     else {
-        findings.add("answers", format!("the healed network did not answer everything within {COMPARE_TIMEOUT:?}"));
+        findings.add_violation(
+            "answers",
+            format!("the healed network did not answer everything within {COMPARE_TIMEOUT:?}"),
+        );
         return Ok(());
     };
     compared?;
@@ -85,13 +88,14 @@ pub(super) async fn check_final_state(
 
 /// Searches the data and logs of all nodes for plaintext that clients sent. The nodes must be stopped.
 pub(super) fn search_plaintext(testbed: &Testbed, findings: &mut Findings) -> anyhow::Result<()> {
-    let needle = Needle::new(PLAINTEXT_MARKER);
+    let needle = PlaintextPattern::new(PLAINTEXT_MARKER);
     for node in testbed.cluster.nodes() {
-        let (found, bytes) = search(node.directory(), &needle).context("cannot search the files of a node")?;
+        let (files, bytes) =
+            search_directory(node.directory(), &needle).context("cannot search the files of a node")?;
         findings.searched_bytes += bytes;
-        for file in found {
+        for file in files {
             let file = file.strip_prefix(node.directory()).unwrap_or(&file).to_owned();
-            findings.add("plaintext", format!("{}: {}", node.name(), file.display()));
+            findings.add_violation("plaintext", format!("{}: {}", node.name(), file.display()));
         }
     }
     Ok(())
@@ -100,7 +104,7 @@ pub(super) fn search_plaintext(testbed: &Testbed, findings: &mut Findings) -> an
 /// Checks that no node has logged more than the limit for a run of `seconds`.
 pub(super) fn check_log_sizes(testbed: &Testbed, seconds: u64, findings: &mut Findings) -> anyhow::Result<()> {
     for node in testbed.cluster.nodes() {
-        let bytes = fs::metadata(node.log()).context("a node has no log")?.len();
+        let bytes = fs::metadata(node.log_file()).context("a node has no log")?.len();
         findings.require(bytes <= LOG_BYTES_A_SECOND_MAX * seconds, "log", || {
             format!("{}: {bytes} bytes in {seconds} s", node.name())
         });
@@ -109,10 +113,10 @@ pub(super) fn check_log_sizes(testbed: &Testbed, seconds: u64, findings: &mut Fi
 }
 
 /// Returns each node's name and the tail of its log file.
-pub(super) fn log_tails(testbed: &Testbed) -> anyhow::Result<Vec<(String, Vec<u8>)>> {
+pub(super) fn read_log_tails(testbed: &Testbed) -> anyhow::Result<Vec<(String, Vec<u8>)>> {
     let nodes = testbed.cluster.nodes().iter();
     let tails = nodes.map(|node| {
-        let mut file = File::open(node.log())?;
+        let mut file = File::open(node.log_file())?;
         let length = file.metadata()?.len();
         file.seek(SeekFrom::Start(length.saturating_sub(LOG_BYTES_MAX)))?;
         let mut bytes = Vec::new();

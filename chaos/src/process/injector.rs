@@ -3,11 +3,11 @@
 use super::link_faults::LinkFaults;
 use super::server_faults::{ClonedNode, PeerEndpoint};
 use super::testbed::Testbed;
-use super::{RealWorld, STATUS_TIMEOUT, nat, short_timeout_options, signal};
+use super::{RealWorld, STATUS_TIMEOUT, nat, short_timeout_options, signal_process};
 use crate::checks::{FakedSyncPeriod, Findings};
 use crate::faults::schedule::{DiskCall, Fault, FaultTarget, PlannedFault, SurvivingWrites};
 use crate::run::{FaultSpan, NetworkLayout};
-use crate::workload::World;
+use crate::workload::WorkloadWorld;
 use plantao_proto::admin::v1 as admin;
 use plantao_test_harness::seed::SeededRng;
 use rustix::process::Signal;
@@ -37,7 +37,7 @@ enum ScheduleEvent {
 }
 
 /// Begins and ends the faults of one run against real processes.
-pub(super) struct Injector<'a> {
+pub(super) struct FaultInjector<'a> {
     pub(super) testbed: &'a mut Testbed,
     pub(super) world: &'a RealWorld,
     began_ns: u64,
@@ -50,15 +50,15 @@ pub(super) struct Injector<'a> {
     down: BTreeSet<usize>,
     paused: BTreeSet<usize>,
     /// Counters for the report: the fate of unsynced changes at power cuts, and the disk calls that hit a fault.
-    pub(super) disks: BTreeMap<String, u64>,
-    cuts: LinkFaults,
+    pub(super) disk_counters: BTreeMap<String, u64>,
+    link_faults: LinkFaults,
     pub(super) repair: RepairState,
     cloned_node: Option<ClonedNode>,
     /// Describes each time that the cluster had no leader although the fault was over.
     pub(super) leaderless: Vec<String>,
     /// Random source for details of faults, such as the bit that flips.
     rng: SeededRng,
-    memory_bytes: u64,
+    peak_memory_bytes: u64,
 }
 
 /// The repair work that remains after a fault that must run alone.
@@ -77,8 +77,8 @@ pub(super) struct RepairState {
 
 /// An older copy of a node's data directory.
 pub(super) struct DirectoryCopy {
-    pub(super) at: usize,
-    pub(super) made_ns: u64,
+    pub(super) node: usize,
+    pub(super) copied_ns: u64,
     pub(super) files: PathBuf,
 }
 
@@ -88,12 +88,12 @@ pub(super) struct InjectorResults {
     /// The periods in which a node's disk lost durable data.
     pub(super) faked_syncs: Vec<FakedSyncPeriod>,
     /// The peak resident memory of any node.
-    pub(super) memory_bytes: u64,
+    pub(super) peak_memory_bytes: u64,
     /// Counters of disk faults.
-    pub(super) disks: BTreeMap<String, u64>,
+    pub(super) disk_counters: BTreeMap<String, u64>,
 }
 
-impl<'a> Injector<'a> {
+impl<'a> FaultInjector<'a> {
     pub(super) fn new(
         testbed: &'a mut Testbed,
         world: &'a RealWorld,
@@ -109,34 +109,36 @@ impl<'a> Injector<'a> {
             active: BTreeMap::new(),
             down: BTreeSet::new(),
             paused: BTreeSet::new(),
-            disks: BTreeMap::new(),
-            cuts: LinkFaults::default(),
+            disk_counters: BTreeMap::new(),
+            link_faults: LinkFaults::default(),
             repair: RepairState::default(),
             cloned_node: None,
             leaderless: Vec::new(),
             rng,
-            memory_bytes: 0,
+            peak_memory_bytes: 0,
         }
     }
 
     /// Begins and ends each planned fault at its scheduled time.
     pub(super) async fn run_schedule(&mut self, findings: &mut Findings) -> anyhow::Result<()> {
-        let mut steps = Vec::new();
+        let mut events = Vec::new();
         for (nth, PlannedFault { from_ms, to_ms, fault }) in self.planned.iter().enumerate() {
-            steps.extend([(*from_ms, ScheduleEvent::Begin(nth)), (*to_ms, ScheduleEvent::End(nth))]);
+            events.extend([(*from_ms, ScheduleEvent::Begin(nth)), (*to_ms, ScheduleEvent::End(nth))]);
             if let Fault::Flap { every_ms, .. } = fault {
                 let times = (from_ms + every_ms..*to_ms).step_by(usize::try_from(*every_ms)?);
-                steps.extend(
-                    times.enumerate().map(|(flip, at)| (at, ScheduleEvent::Flip { nth, is_cut: flip % 2 == 1 })),
+                events.extend(
+                    times
+                        .enumerate()
+                        .map(|(flip, time_ms)| (time_ms, ScheduleEvent::Flip { nth, is_cut: flip % 2 == 1 })),
                 );
             }
         }
-        steps.sort_by_key(|(at, _)| *at);
-        for (at_ms, step) in steps {
-            self.wait(at_ms, findings).await?;
-            match step {
-                ScheduleEvent::Begin(nth) => self.begin(nth).await?,
-                ScheduleEvent::End(nth) => self.end(nth).await?,
+        events.sort_by_key(|(time_ms, _)| *time_ms);
+        for (at_ms, event) in events {
+            self.supervise_until(at_ms, findings).await?;
+            match event {
+                ScheduleEvent::Begin(nth) => self.begin_fault(nth).await?,
+                ScheduleEvent::End(nth) => self.end_fault(nth).await?,
                 ScheduleEvent::Flip { nth, is_cut } => {
                     if let Some(cut) = self.active.get_mut(&nth) {
                         *cut = is_cut;
@@ -149,50 +151,55 @@ impl<'a> Injector<'a> {
     }
 
     /// Ends the remaining faults, and waits until every node is ready.
-    pub(super) async fn heal(&mut self, findings: &mut Findings) -> anyhow::Result<()> {
+    pub(super) async fn heal_all(&mut self, findings: &mut Findings) -> anyhow::Result<()> {
         let left: Vec<usize> = self.active.keys().copied().collect();
         for nth in left {
-            self.end(nth).await?;
+            self.end_fault(nth).await?;
         }
-        let mended = Instant::now() + REPAIR_TIME_MAX;
-        let failed = "members";
+        let deadline = Instant::now() + REPAIR_TIME_MAX;
+        let check = "members";
         while self.repair.is_under_way {
-            self.check_processes(findings).await;
+            self.check_node_processes(findings).await;
             if let Err(error) = self.repair_step().await {
-                findings.add(failed, format!("{error:#}"));
+                findings.add_violation(check, format!("{error:#}"));
                 break;
             }
-            if Instant::now() > mended {
-                findings.add(
-                    failed,
+            if Instant::now() > deadline {
+                findings.add_violation(
+                    check,
                     format!("{REPAIR_TIME_MAX:?} after the last fault not every node is what it is to be"),
                 );
                 break;
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
-        self.check_processes(findings).await;
-        self.leaderless.drain(..).for_each(|what| findings.add("leaderless", what));
-        for at in 0..self.testbed.cluster.nodes().len() {
-            if self.testbed.cluster.start(at).await.is_err() {
+        self.check_node_processes(findings).await;
+        self.leaderless.drain(..).for_each(|what| findings.add_violation("leaderless", what));
+        for node in 0..self.testbed.cluster.nodes().len() {
+            if self.testbed.cluster.start(node).await.is_err() {
                 // Retry once, because the first start may have overlapped with the end of a fault.
-                let again = self.testbed.cluster.start(at).await;
-                let name = self.testbed.cluster.nodes()[at].name();
-                findings.require(again.is_ok(), "start", || format!("{name} does not start: {again:?}"));
+                let retry = self.testbed.cluster.start(node).await;
+                let name = self.testbed.cluster.nodes()[node].name();
+                findings.require(retry.is_ok(), "start", || format!("{name} does not start: {retry:?}"));
             }
         }
         Ok(())
     }
 
     pub(super) fn into_results(self) -> InjectorResults {
-        let Self { spans, repair, memory_bytes, disks, .. } = self;
-        InjectorResults { spans: spans.into_values().collect(), faked_syncs: repair.faked_syncs, memory_bytes, disks }
+        let Self { spans, repair, peak_memory_bytes, disk_counters, .. } = self;
+        InjectorResults {
+            spans: spans.into_values().collect(),
+            faked_syncs: repair.faked_syncs,
+            peak_memory_bytes,
+            disk_counters,
+        }
     }
 
-    async fn wait(&mut self, at_ms: u64, findings: &mut Findings) -> anyhow::Result<()> {
+    async fn supervise_until(&mut self, at_ms: u64, findings: &mut Findings) -> anyhow::Result<()> {
         let until_ns = self.began_ns + at_ms * 1_000_000;
         loop {
-            self.check_processes(findings).await;
+            self.check_node_processes(findings).await;
             self.repair_step().await?;
             let left = Duration::from_nanos(until_ns.saturating_sub(self.world.now_ns()));
             if left.is_zero() {
@@ -203,48 +210,48 @@ impl<'a> Injector<'a> {
     }
 
     /// Tracks peak memory, and reports a node that exited although no fault explains it.
-    async fn check_processes(&mut self, findings: &mut Findings) {
+    async fn check_node_processes(&mut self, findings: &mut Findings) {
         let resident = self.testbed.cluster.nodes().iter().filter_map(|node| node.resident_bytes());
-        self.memory_bytes = resident.max().unwrap_or(0).max(self.memory_bytes);
-        for at in self.testbed.cluster.crashed_nodes() {
+        self.peak_memory_bytes = resident.max().unwrap_or(0).max(self.peak_memory_bytes);
+        for position in self.testbed.cluster.crashed_nodes() {
             let now_ns = self.world.now_ns();
             // A node may need a moment to notice that it cannot continue.
             let is_recent = |nth: &usize, span: &FaultSpan| {
                 let ago_ns = u128::from(now_ns.saturating_sub(span.to_ns));
                 self.active.contains_key(nth) || ago_ns < FAULT_EFFECT_MAX.as_nanos()
             };
-            let met = |(nth, span): (&usize, &FaultSpan)| {
+            let explains_exit = |(nth, span): (&usize, &FaultSpan)| {
                 let may_end = span.fault.is_disk_fault() || span.fault.is_clock_fault();
-                span.left_out.is_none() && may_end && span.nodes.contains(&at) && is_recent(nth, span)
+                span.left_out.is_none() && may_end && span.nodes.contains(&position) && is_recent(nth, span)
             };
-            let is_expected = self.spans.iter().any(met);
+            let is_expected = self.spans.iter().any(explains_exit);
             let is_over =
-                !self.active.keys().filter_map(|nth| self.spans.get(nth)).any(|span| span.nodes.contains(&at));
-            let node = &self.testbed.cluster.nodes()[at];
-            findings.require(is_expected || self.down.contains(&at), "ended", || {
-                format!("{} ended by itself; its log: {}", node.name(), node.log().display())
+                !self.active.keys().filter_map(|nth| self.spans.get(nth)).any(|span| span.nodes.contains(&position));
+            let node = &self.testbed.cluster.nodes()[position];
+            findings.require(is_expected || self.down.contains(&position), "ended", || {
+                format!("{} ended by itself; its log: {}", node.name(), node.log_file().display())
             });
-            self.down.insert(at);
+            self.down.insert(position);
             if !is_expected || is_over {
                 // No active fault would restart this node when it ends.
-                let _ = self.testbed.cluster.spawn(at);
-                self.down.remove(&at);
+                let _ = self.testbed.cluster.spawn(position);
+                self.down.remove(&position);
             }
         }
     }
 
-    async fn begin(&mut self, nth: usize) -> anyhow::Result<()> {
+    async fn begin_fault(&mut self, nth: usize) -> anyhow::Result<()> {
         let fault = self.planned[nth].fault;
         let count = self.testbed.cluster.nodes().len();
-        let found = match fault.target() {
-            Some(whom) => Some(self.resolve_target(whom).await),
+        let target_node = match fault.target() {
+            Some(target) => Some(self.resolve_target(target).await),
             None => None,
         };
-        let nodes = fault.nodes(found, count);
-        let left_out = self.inject(nth, fault, &nodes).await?;
+        let nodes = fault.affected_nodes(target_node, count);
+        let skip_reason = self.inject_fault(nth, fault, &nodes).await?;
         let from_ns = self.world.now_ns();
-        self.spans.insert(nth, FaultSpan { from_ns, to_ns: from_ns, fault, nodes, left_out });
-        if left_out.is_none() {
+        self.spans.insert(nth, FaultSpan { from_ns, to_ns: from_ns, fault, nodes, left_out: skip_reason });
+        if skip_reason.is_none() {
             self.active.insert(nth, true);
             self.update_link_faults()?;
         }
@@ -265,7 +272,7 @@ impl<'a> Injector<'a> {
             _ if fault.must_run_alone() && (active().next().is_some() || !self.down.is_empty()) => {
                 "something else is wrong"
             }
-            _ if self.testbed.layout == NetworkLayout::Nat && nat::removes_the_relay(&fault, nodes) => {
+            _ if self.testbed.layout == NetworkLayout::Nat && nat::removes_relay_for_good(&fault, nodes) => {
                 "the units would lose each other for good"
             }
             _ if fault.is_disk_fault() && is_under_fault(&Fault::is_disk_fault) => {
@@ -295,16 +302,21 @@ impl<'a> Injector<'a> {
     }
 
     /// Injects a fault, or returns the reason for skipping it.
-    async fn inject(&mut self, nth: usize, fault: Fault, nodes: &[usize]) -> anyhow::Result<Option<&'static str>> {
+    async fn inject_fault(
+        &mut self,
+        nth: usize,
+        fault: Fault,
+        nodes: &[usize],
+    ) -> anyhow::Result<Option<&'static str>> {
         if let Some(reason) = self.reason_to_skip(fault, nodes) {
             return Ok(Some(reason));
         }
         let cluster = &mut self.testbed.cluster;
         match fault {
             Fault::Kill(_) => {
-                for at in nodes {
-                    cluster.kill(*at).await?;
-                    self.down.insert(*at);
+                for node in nodes {
+                    cluster.kill(*node).await?;
+                    self.down.insert(*node);
                 }
             }
             Fault::KillAll => {
@@ -312,15 +324,15 @@ impl<'a> Injector<'a> {
                 self.down.extend(nodes);
             }
             Fault::Pause(_) => {
-                for at in nodes {
-                    signal(cluster.nodes()[*at].pid(), Signal::STOP)?;
-                    self.paused.insert(*at);
+                for node in nodes {
+                    signal_process(cluster.nodes()[*node].pid(), Signal::STOP)?;
+                    self.paused.insert(*node);
                 }
             }
             Fault::PowerCut { keep, .. } => {
-                for at in nodes {
-                    cluster.kill(*at).await?;
-                    self.down.insert(*at);
+                for node in nodes {
+                    cluster.kill(*node).await?;
+                    self.down.insert(*node);
                 }
                 self.discard_unsynced(nodes, keep)?;
             }
@@ -331,90 +343,94 @@ impl<'a> Injector<'a> {
             }
             Fault::DiskError { call, nth, .. } => {
                 let command = format!("fail {} {nth}", call.name());
-                for at in nodes {
+                for node in nodes {
                     if call == DiskCall::Read {
-                        self.testbed.cluster.kill(*at).await?;
-                        self.start_with_disk_fault(*at, &command).await?;
+                        self.testbed.cluster.kill(*node).await?;
+                        self.start_with_disk_fault(*node, &command).await?;
                     } else {
-                        self.testbed.command_disk(*at, &command)?;
+                        self.testbed.send_disk_command(*node, &command)?;
                     }
                 }
             }
             Fault::DiskStall { syncs_only, most_ms, .. } => {
-                for at in nodes {
+                for node in nodes {
                     let which = if syncs_only { "sync" } else { "all" };
-                    self.testbed.command_disk(*at, &format!("stall {most_ms} {which}"))?;
+                    self.testbed.send_disk_command(*node, &format!("stall {most_ms} {which}"))?;
                 }
             }
             Fault::LyingSync(_) => {
-                for at in nodes {
-                    self.testbed.command_disk(*at, "lie")?;
+                for node in nodes {
+                    self.testbed.send_disk_command(*node, "lie")?;
                 }
             }
             Fault::BitFlip { nth, .. } => {
-                for at in nodes {
-                    self.testbed.cluster.kill(*at).await?;
+                for node in nodes {
+                    self.testbed.cluster.kill(*node).await?;
                     tokio::time::sleep(DOWNTIME).await;
-                    self.start_with_disk_fault(*at, &format!("spoil {nth}")).await?;
+                    self.start_with_disk_fault(*node, &format!("spoil {nth}")).await?;
                 }
             }
             Fault::ReadOnly(_) => {
-                for at in nodes {
-                    self.testbed.command_disk(*at, "read-only")?;
+                for node in nodes {
+                    self.testbed.send_disk_command(*node, "read-only")?;
                 }
             }
             Fault::DiskFull(_) => {
-                for at in nodes {
-                    self.testbed.fill(*at, 0)?;
+                for node in nodes {
+                    self.testbed.fill_disk(*node, 0)?;
                 }
             }
             Fault::DiskLow { left_mib, .. } => {
-                for at in nodes {
-                    self.testbed.fill(*at, u64::from(left_mib) << 20)?;
+                for node in nodes {
+                    self.testbed.fill_disk(*node, u64::from(left_mib) << 20)?;
                 }
             }
             Fault::Clock { offset_ms, .. } | Fault::Clocks { offset_ms, .. } => {
-                for at in nodes {
-                    self.testbed.set_clock(*at, offset_ms)?;
+                for node in nodes {
+                    self.testbed.set_clock_offset(*node, offset_ms)?;
                 }
             }
             Fault::RolledBack(_) | Fault::RolledBackPair { .. } => {
                 // Half of all copies are made while the node runs.
-                let is_stopped = self.rng.percent(50);
-                for at in nodes {
+                let is_stopped = self.rng.with_probability(50);
+                for node in nodes {
                     if is_stopped {
-                        self.testbed.cluster.stop(*at).await?;
+                        self.testbed.cluster.stop(*node).await?;
                     }
-                    let made_ns = self.world.now_ns();
-                    let files = self.testbed.copy_data_dir(*at)?;
-                    self.testbed.cluster.spawn(*at)?;
-                    self.repair.copies.push(DirectoryCopy { at: *at, made_ns, files });
+                    let copied_ns = self.world.now_ns();
+                    let files = self.testbed.copy_data_dir(*node)?;
+                    self.testbed.cluster.spawn(*node)?;
+                    self.repair.copies.push(DirectoryCopy { node: *node, copied_ns, files });
                 }
             }
             Fault::Clone(_) => {
-                for at in nodes {
-                    self.cloned_node = Some(self.testbed.start_clone(*at)?);
+                for node in nodes {
+                    self.cloned_node = Some(self.testbed.start_clone(*node)?);
                 }
             }
             Fault::NewAddress(_) => {
-                for at in nodes {
-                    self.testbed.relocate(&[(*at, PeerEndpoint::moved(*at))]).await?;
+                for node in nodes {
+                    self.testbed.move_to_endpoints(&[(*node, PeerEndpoint::relocated(*node))]).await?;
                 }
             }
             Fault::SwappedAddresses { one, other } => {
-                self.testbed.relocate(&[(one, PeerEndpoint::of(other)), (other, PeerEndpoint::of(one))]).await?;
+                self.testbed
+                    .move_to_endpoints(&[(one, PeerEndpoint::original(other)), (other, PeerEndpoint::original(one))])
+                    .await?;
             }
-            Fault::StalledTransfer { stall_ms } => self.stalled_transfer(Duration::from_millis(stall_ms)).await?,
+            Fault::StalledTransfer { stall_ms } => {
+                self.transfer_to_stalled_node(Duration::from_millis(stall_ms)).await?
+            }
             Fault::Rot(_) => {
-                for at in nodes {
-                    if !self.testbed.flip_chunk_bit(*at, &mut self.rng)? {
+                for node in nodes {
+                    if !self.testbed.flip_chunk_bit(*node, &mut self.rng)? {
                         return Ok(Some("no chunk yet"));
                     }
                 }
             }
             Fault::Thin { kbit, .. } => {
-                for at in nodes {
-                    self.testbed.virtual_network()?.limit_rate(*at, Some(kbit))?;
+                for node in nodes {
+                    self.testbed.virtual_network()?.limit_rate(*node, Some(kbit))?;
                 }
             }
             Fault::NatFlush => self.testbed.flush_nat()?,
@@ -443,26 +459,26 @@ impl<'a> Injector<'a> {
 
     /// Discards unsynced changes from the disks of these nodes, which must be dead.
     fn discard_unsynced(&mut self, nodes: &[usize], keep: SurvivingWrites) -> anyhow::Result<()> {
-        for at in nodes {
-            for (name, count) in self.testbed.command_disk(*at, &format!("lose-power {}", keep.name()))? {
-                *self.disks.entry(name).or_default() += count;
+        for node in nodes {
+            for (name, count) in self.testbed.send_disk_command(*node, &format!("lose-power {}", keep.name()))? {
+                *self.disk_counters.entry(name).or_default() += count;
             }
         }
         Ok(())
     }
 
     /// Starts a dead node on a faulty disk. The node may refuse to start.
-    async fn start_with_disk_fault(&mut self, at: usize, command: &str) -> anyhow::Result<()> {
-        self.testbed.command_disk(at, command)?;
-        self.testbed.cluster.spawn(at)?;
-        if self.testbed.cluster.ready(at).await.is_err() {
-            *self.disks.entry("refused".to_owned()).or_default() += 1;
-            self.down.insert(at);
+    async fn start_with_disk_fault(&mut self, node: usize, command: &str) -> anyhow::Result<()> {
+        self.testbed.send_disk_command(node, command)?;
+        self.testbed.cluster.spawn(node)?;
+        if self.testbed.cluster.wait_until_ready(node).await.is_err() {
+            *self.disk_counters.entry("refused".to_owned()).or_default() += 1;
+            self.down.insert(node);
         }
         Ok(())
     }
 
-    async fn end(&mut self, nth: usize) -> anyhow::Result<()> {
+    async fn end_fault(&mut self, nth: usize) -> anyhow::Result<()> {
         if self.active.remove(&nth).is_none() {
             return Ok(());
         }
@@ -475,39 +491,40 @@ impl<'a> Injector<'a> {
         match fault {
             Fault::Clone(_) => {
                 if let Some(cloned_node) = self.cloned_node.take() {
-                    cloned_node.end().await?;
+                    cloned_node.kill_and_delete().await?;
                 }
             }
             Fault::NewAddress(_) | Fault::SwappedAddresses { .. } => {
-                let homes: Vec<_> = nodes.iter().map(|at| (*at, PeerEndpoint::of(*at))).collect();
-                self.testbed.relocate(&homes).await?;
+                let original_endpoints: Vec<_> =
+                    nodes.iter().map(|node| (*node, PeerEndpoint::original(*node))).collect();
+                self.testbed.move_to_endpoints(&original_endpoints).await?;
             }
             _ => {}
         }
-        for at in nodes {
+        for node in nodes {
             match fault {
                 Fault::Pause(_) => {
-                    signal(self.testbed.cluster.nodes()[at].pid(), Signal::CONT)?;
-                    self.paused.remove(&at);
+                    signal_process(self.testbed.cluster.nodes()[node].pid(), Signal::CONT)?;
+                    self.paused.remove(&node);
                 }
-                Fault::DiskFull(_) | Fault::DiskLow { .. } => self.testbed.make_room(at)?,
+                Fault::DiskFull(_) | Fault::DiskLow { .. } => self.testbed.free_disk_space(node)?,
                 Fault::LyingSync(_) => {
-                    self.testbed.cluster.kill(at).await?;
-                    self.record_lost_writes(at, from_ns);
-                    self.discard_unsynced(&[at], SurvivingWrites::Nothing)?;
-                    self.testbed.command_disk(at, "heal")?;
-                    self.down.insert(at);
+                    self.testbed.cluster.kill(node).await?;
+                    self.record_lost_writes(node, from_ns);
+                    self.discard_unsynced(&[node], SurvivingWrites::Nothing)?;
+                    self.testbed.send_disk_command(node, "heal")?;
+                    self.down.insert(node);
                     tokio::time::sleep(DOWNTIME).await;
                 }
                 Fault::DiskError { .. } | Fault::DiskStall { .. } | Fault::BitFlip { .. } | Fault::ReadOnly(_) => {
-                    *self.disks.entry("met".to_owned()).or_default() +=
-                        self.testbed.command_disk(at, "heal")?.get("met").copied().unwrap_or(0);
+                    *self.disk_counters.entry("met".to_owned()).or_default() +=
+                        self.testbed.send_disk_command(node, "heal")?.get("met").copied().unwrap_or(0);
                 }
-                Fault::Clock { .. } | Fault::Clocks { .. } => self.testbed.set_clock(at, 0)?,
-                Fault::Thin { .. } => self.testbed.virtual_network()?.limit_rate(at, None)?,
+                Fault::Clock { .. } | Fault::Clocks { .. } => self.testbed.set_clock_offset(node, 0)?,
+                Fault::Thin { .. } => self.testbed.virtual_network()?.limit_rate(node, None)?,
                 _ => {}
             }
-            let stops = fault.is_disk_fault()
+            let may_stop_node = fault.is_disk_fault()
                 || matches!(
                     fault,
                     Fault::Kill(_)
@@ -517,12 +534,12 @@ impl<'a> Injector<'a> {
                         | Fault::PowerCut { .. }
                         | Fault::PowerCutAll { .. }
                 );
-            if stops && self.down.remove(&at) {
-                self.testbed.cluster.spawn(at)?;
+            if may_stop_node && self.down.remove(&node) {
+                self.testbed.cluster.spawn(node)?;
             }
         }
         if fault.must_run_alone() {
-            self.repair.begin();
+            self.repair.begin_repair();
         }
         self.update_link_faults()
     }
@@ -530,28 +547,28 @@ impl<'a> Injector<'a> {
     /// Updates the packet filters of all nodes to match the active faults.
     fn update_link_faults(&mut self) -> anyhow::Result<()> {
         let count = self.testbed.cluster.nodes().len();
-        let mut cuts = LinkFaults::default();
+        let mut link_faults = LinkFaults::default();
         for (nth, is_cut) in &self.active {
             let Some(span) = self.spans.get(nth).filter(|_| *is_cut) else { continue };
-            cuts.add(&span.fault, &span.nodes, count);
+            link_faults.add_fault(&span.fault, &span.nodes, count);
         }
-        if cuts != self.cuts {
-            self.testbed.set_link_faults(&cuts)?;
-            self.cuts = cuts;
+        if link_faults != self.link_faults {
+            self.testbed.set_link_faults(&link_faults)?;
+            self.link_faults = link_faults;
         }
         Ok(())
     }
 
     /// Returns the position of the node that a fault targets, or 0 if no leader is found.
-    pub(super) async fn resolve_target(&self, whom: FaultTarget) -> usize {
-        if let FaultTarget::Node(at) = whom {
-            return at;
+    pub(super) async fn resolve_target(&self, target: FaultTarget) -> usize {
+        if let FaultTarget::Node(position) = target {
+            return position;
         }
         let Ok(client) = self.testbed.cluster.connect(&short_timeout_options()) else { return 0 };
         let requests = client.admin_nodes().iter().map(|node| tokio::time::timeout(STATUS_TIMEOUT, node.get_status()));
         let responses = futures_util::future::join_all(requests).await.into_iter().flatten().flatten();
         let leading = responses.filter(|status| status.role() == admin::NodeRole::Leader);
         let leader = leading.max_by_key(|status| status.term).map(|status| status.node_id);
-        leader.and_then(|id| self.testbed.cluster.position(id).ok()).unwrap_or(0)
+        leader.and_then(|id| self.testbed.cluster.position_of(id).ok()).unwrap_or(0)
     }
 }

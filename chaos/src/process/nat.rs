@@ -13,27 +13,27 @@ use std::time::{Duration, Instant};
 /// The position of the off-site node.
 pub(crate) const RELAY_NODE: usize = 2;
 /// Timeout for the nodes to establish their reverse and relayed connections.
-const SETTLED_MAX: Duration = Duration::from_secs(60);
+const RECONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Testbed {
     /// Moves both units and the spare server behind NAT, and waits until the units reach each other again.
     pub(crate) async fn move_behind_nat(&mut self) -> anyhow::Result<()> {
         let hosts = self.cluster.nodes().len() + 1;
         let virtual_network = self.virtual_network()?;
-        for at in (0..hosts).filter(|at| *at != RELAY_NODE) {
-            virtual_network.set_filter_rules(at, &rules(virtual_network, at, hosts))?;
+        for node in (0..hosts).filter(|node| *node != RELAY_NODE) {
+            virtual_network.set_filter_rules(node, &nat_rules(virtual_network, node, hosts))?;
         }
         self.flush_nat()?;
-        self.cluster.join_through(RELAY_NODE);
+        self.cluster.set_relay_node(RELAY_NODE);
         let client = self.cluster.connect(&super::short_timeout_options())?;
-        let until = Instant::now() + SETTLED_MAX;
+        let deadline = Instant::now() + RECONNECT_TIMEOUT;
         let relay = client.admin_nodes().get(RELAY_NODE).context("no off-site node")?;
         let is_settled = |links: &[Link]| {
             let count = |fits: fn(&&Link) -> bool| links.iter().filter(|link| link.reachable).filter(fits).count();
             (count(|link| link.reverse), count(|link| link.relay_node_id != 0)) == (2, 2)
         };
         while !relay.get_status().await.is_ok_and(|status| is_settled(&status.links)) {
-            anyhow::ensure!(Instant::now() < until, "behind NAT, the units do not find each other");
+            anyhow::ensure!(Instant::now() < deadline, "behind NAT, the units do not find each other");
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
         Ok(())
@@ -42,18 +42,18 @@ impl Testbed {
     /// Both NATs forget every connection.
     pub(super) fn flush_nat(&self) -> anyhow::Result<()> {
         let virtual_network = self.virtual_network()?;
-        Ok((0..RELAY_NODE).try_for_each(|at| virtual_network.forget_connections(at))?)
+        Ok((0..RELAY_NODE).try_for_each(|node| virtual_network.forget_connections(node))?)
     }
 }
 
 /// Whether the fault permanently removes the only reachable node. No software could reconnect the units after that.
-pub(super) fn removes_the_relay(fault: &Fault, nodes: &[usize]) -> bool {
+pub(super) fn removes_relay_for_good(fault: &Fault, nodes: &[usize]) -> bool {
     fault.must_run_alone() && !matches!(fault, Fault::Clone(_)) && nodes.contains(&RELAY_NODE)
 }
 
-fn rules(virtual_network: &VirtualNetwork, at: usize, hosts: usize) -> String {
+fn nat_rules(virtual_network: &VirtualNetwork, node: usize, hosts: usize) -> String {
     let others: Vec<String> =
-        (0..hosts).filter(|other| *other != at).map(|other| virtual_network.address(other).to_string()).collect();
+        (0..hosts).filter(|other| *other != node).map(|other| virtual_network.address(other).to_string()).collect();
     let others = others.join(", ");
     format!(
         "table ip provider {{

@@ -65,7 +65,7 @@ pub(super) struct FaultCapabilities {
     has_filter: bool,
     clock: Option<PathBuf>,
     /// The missing prerequisite, if any, for disks that lose unsynced data.
-    lacks_lossy: Option<&'static str>,
+    lossy_disk_obstacle: Option<&'static str>,
 }
 
 impl FaultCapabilities {
@@ -80,7 +80,7 @@ impl FaultCapabilities {
             run.status().is_ok_and(|status| status.success())
         };
         let is_root = rustix::process::geteuid().is_root();
-        let clock = clocks::library().map(Path::to_owned);
+        let clock = clocks::faketime_library().map(Path::to_owned);
         if layout == NetworkLayout::Nat && !(is_root && runs("nft") && runs("conntrack")) {
             bail!("--layout nat needs root, nft and conntrack (Debian's nftables and conntrack)");
         }
@@ -90,7 +90,7 @@ impl FaultCapabilities {
             is_root,
             has_filter: runs("nft"),
             clock,
-            lacks_lossy: disks::missing_prerequisite(),
+            lossy_disk_obstacle: disks::missing_prerequisite(),
         };
         match capabilities.wanted.iter().find_map(|kind| Some((kind, capabilities.missing_prerequisite(*kind)?))) {
             Some((kind, lack)) => bail!("faults of kind {} need {lack}", kind.name()),
@@ -107,7 +107,7 @@ impl FaultCapabilities {
         } else if kind == FaultKind::NatFlush {
             (self.layout != NetworkLayout::Nat).then_some("--layout nat")
         } else if kind.needs_lossy_disk() {
-            self.lacks_lossy
+            self.lossy_disk_obstacle
         } else if FILTER_KINDS.contains(&kind) && !self.has_filter {
             Some("nft (Debian's nftables)")
         } else if matches!(kind, FaultKind::Clock | FaultKind::Clocks) && self.clock.is_none() {
@@ -118,7 +118,7 @@ impl FaultCapabilities {
     }
 
     /// The requested kinds of fault, or all available kinds if none was requested.
-    pub(super) fn kinds(&self) -> Vec<FaultKind> {
+    pub(super) fn usable_kinds(&self) -> Vec<FaultKind> {
         let possible = FaultKind::ALL.into_iter().filter(|kind| self.missing_prerequisite(*kind).is_none());
         possible.filter(|kind| self.wanted.is_empty() || self.wanted.contains(kind)).collect()
     }
@@ -139,7 +139,7 @@ pub(crate) struct Testbed {
     pub(super) proxies: Vec<Option<DelayProxy>>,
     virtual_network: Option<VirtualNetwork>,
     /// Disks that can lose unsynced data, mounted on top of `disks`. Empty if no kind of fault needs them.
-    lossy: Vec<LossyDisk>,
+    lossy_disks: Vec<LossyDisk>,
     disks: Vec<Tmpfs>,
     /// For each node, the file that sets the offset of its clock.
     clocks: Vec<Option<PathBuf>>,
@@ -152,8 +152,8 @@ impl Testbed {
     ///
     /// # Errors
     /// [`SetupError`] if namespaces or packet filters are unavailable.
-    pub(crate) async fn start_with_link_faults(workspace: &Workspace, what: &str) -> anyhow::Result<Self> {
-        Self::start_for_faults(FILTER_KINDS, workspace, what).await
+    pub(crate) async fn start_with_link_faults(workspace: &Workspace, command_name: &str) -> anyhow::Result<Self> {
+        Self::start_for_faults(FILTER_KINDS, workspace, command_name).await
     }
 
     /// Starts a cluster equipped for exactly these kinds of fault. `what` names the command in error messages.
@@ -163,11 +163,13 @@ impl Testbed {
     pub(crate) async fn start_for_faults(
         kinds: &[FaultKind],
         workspace: &Workspace,
-        what: &str,
+        command_name: &str,
     ) -> anyhow::Result<Self> {
         let capabilities = FaultCapabilities::detect(&[], NetworkLayout::Direct)?;
         if let Some(lack) = kinds.iter().find_map(|kind| capabilities.missing_prerequisite(*kind)) {
-            return Err(SetupError::Refused { command: what.to_owned(), stderr: format!("it needs {lack}") }.into());
+            return Err(
+                SetupError::Refused { command: command_name.to_owned(), stderr: format!("it needs {lack}") }.into()
+            );
         }
         let clock = capabilities.clock.clone().filter(|_| kinds.contains(&FaultKind::Clock));
         Self::create(workspace, &FaultCapabilities { wanted: kinds.to_vec(), clock, ..capabilities }, 0).await
@@ -188,7 +190,7 @@ impl Testbed {
             layout: capabilities.layout,
             proxies: Vec::new(),
             virtual_network,
-            lossy: Vec::new(),
+            lossy_disks: Vec::new(),
             disks: Vec::new(),
             clocks: Vec::new(),
             command_prefixes: Vec::new(),
@@ -199,48 +201,51 @@ impl Testbed {
         let count = u8::try_from(options.nodes.len())?;
         // The extra namespace is for a clone of a node, or for the operator.
         let virtual_network = VirtualNetwork::create(0, count + 1, None)?;
-        let mut testbed = empty(LocalCluster::begin(directory, &options)?, Some(virtual_network));
-        let is_lossy = capabilities.kinds().into_iter().any(FaultKind::needs_lossy_disk);
-        for (at, spec) in options.nodes.into_iter().enumerate() {
+        let mut testbed = empty(LocalCluster::create_empty(directory, &options)?, Some(virtual_network));
+        let is_lossy = capabilities.usable_kinds().into_iter().any(FaultKind::needs_lossy_disk);
+        for (node, spec) in options.nodes.into_iter().enumerate() {
             if is_lossy
-                || capabilities.kinds().iter().any(|kind| matches!(kind, FaultKind::DiskFull | FaultKind::DiskLow))
+                || capabilities
+                    .usable_kinds()
+                    .iter()
+                    .any(|kind| matches!(kind, FaultKind::DiskFull | FaultKind::DiskLow))
             {
                 testbed.disks.push(Tmpfs::mount(&testbed.cluster.directory().join("nodes").join(&spec.name))?);
             }
             let virtual_network = testbed.virtual_network.as_ref().context("no wires")?;
-            let mut endpoints = virtual_network.endpoints(at);
+            let mut endpoints = virtual_network.endpoints(node);
             endpoints.peer.set_port(PORT_BEHIND_PROXY);
             let (called_at, peer) = (endpoints.called_at, endpoints.peer);
             testbed.proxies.push(Some(DelayProxy::start(
-                &virtual_network.command_prefix(at),
+                &virtual_network.command_prefix(node),
                 called_at,
                 peer,
-                seed.wrapping_add(at as u64),
+                seed.wrapping_add(node as u64),
             )?));
-            testbed.cluster.prepare(spec, endpoints)?;
+            testbed.cluster.prepare_node(spec, endpoints)?;
             if is_lossy {
-                let data = testbed.cluster.nodes()[at].data_dir();
-                let mut disk = LossyDisk::mount(data, seed.wrapping_mul(31).wrapping_add(at as u64))?;
+                let data = testbed.cluster.nodes()[node].data_dir();
+                let mut disk = LossyDisk::mount(data, seed.wrapping_mul(31).wrapping_add(node as u64))?;
                 disk.send_command(HEALTHY_DISK_COMMAND)?;
-                testbed.lossy.push(disk);
+                testbed.lossy_disks.push(disk);
             }
-            let mut prefix = virtual_network.command_prefix(at);
+            let mut prefix = virtual_network.command_prefix(node);
             prefix.push("env".to_owned());
             prefix.extend(SETTINGS.map(str::to_owned));
             let clock = capabilities.clock.as_ref().map(|library| {
-                let file = testbed.cluster.directory().join(format!("clock-{at}"));
+                let file = testbed.cluster.directory().join(format!("clock-{node}"));
                 prefix.extend(clocks::command_prefix(library, &file));
                 file
             });
             testbed.clocks.push(clock);
-            if testbed.clocks[at].is_some() {
-                testbed.set_clock(at, 0)?;
+            if testbed.clocks[node].is_some() {
+                testbed.set_clock_offset(node, 0)?;
             }
             testbed.command_prefixes.push(prefix.clone());
-            testbed.cluster.set_wrapper(at, prefix)?;
-            testbed.cluster.admit(at).await?;
-            testbed.cluster.start(at).await?;
-            testbed.cluster.settle().await?;
+            testbed.cluster.set_wrapper(node, prefix)?;
+            testbed.cluster.admit_node(node).await?;
+            testbed.cluster.start(node).await?;
+            testbed.cluster.wait_until_settled().await?;
         }
         if capabilities.layout == NetworkLayout::Nat {
             testbed.move_behind_nat().await?;
@@ -249,20 +254,20 @@ impl Testbed {
     }
 
     /// Returns each node's address in the virtual network.
-    fn addresses(&self) -> Vec<Ipv4Addr> {
+    fn node_addresses(&self) -> Vec<Ipv4Addr> {
         let count = self.cluster.nodes().len();
         self.virtual_network
             .iter()
-            .flat_map(|virtual_network| (0..count).map(|at| virtual_network.address(at)))
+            .flat_map(|virtual_network| (0..count).map(|node| virtual_network.address(node)))
             .collect()
     }
 
     /// Replaces all current link faults with `cuts`.
-    pub(crate) fn set_link_faults(&mut self, cuts: &LinkFaults) -> anyhow::Result<()> {
-        self.proxies.iter_mut().flatten().try_for_each(|relay| relay.delay(cuts.delay_ms))?;
-        let addresses = self.addresses();
-        for at in 0..addresses.len() {
-            self.virtual_network()?.set_filter_rules(at, &cuts.rules(at, &addresses))?;
+    pub(crate) fn set_link_faults(&mut self, link_faults: &LinkFaults) -> anyhow::Result<()> {
+        self.proxies.iter_mut().flatten().try_for_each(|relay| relay.set_delay(link_faults.delay_ms))?;
+        let addresses = self.node_addresses();
+        for node in 0..addresses.len() {
+            self.virtual_network()?.set_filter_rules(node, &link_faults.nftables_script(node, &addresses))?;
         }
         Ok(())
     }
@@ -273,52 +278,52 @@ impl Testbed {
     }
 
     /// Sends a command to a node's lossy disk, and returns the counters in its response.
-    pub(crate) fn command_disk(&mut self, at: usize, line: &str) -> anyhow::Result<BTreeMap<String, u64>> {
-        self.lossy.get_mut(at).context("no disk that takes orders")?.send_command(line)
+    pub(crate) fn send_disk_command(&mut self, node: usize, line: &str) -> anyhow::Result<BTreeMap<String, u64>> {
+        self.lossy_disks.get_mut(node).context("no disk that takes orders")?.send_command(line)
     }
 
     /// Fills a node's disk until `left` bytes are free.
-    pub(super) fn fill(&mut self, at: usize, left: u64) -> anyhow::Result<()> {
-        if !self.lossy.is_empty() {
-            return self.command_disk(at, &format!("room {left}")).map(drop);
+    pub(super) fn fill_disk(&mut self, node: usize, free_bytes: u64) -> anyhow::Result<()> {
+        if !self.lossy_disks.is_empty() {
+            return self.send_disk_command(node, &format!("room {free_bytes}")).map(drop);
         }
-        self.disks.get(at).context("no disk")?.fill(left).map(drop)
+        self.disks.get(node).context("no disk")?.fill_free_space(free_bytes).map(drop)
     }
 
     /// Frees the space that `fill` took on a node's disk.
-    pub(super) fn make_room(&mut self, at: usize) -> anyhow::Result<()> {
-        if !self.lossy.is_empty() {
-            return self.command_disk(at, "heal").map(drop);
+    pub(super) fn free_disk_space(&mut self, node: usize) -> anyhow::Result<()> {
+        if !self.lossy_disks.is_empty() {
+            return self.send_disk_command(node, "heal").map(drop);
         }
-        self.disks.get(at).context("no disk")?.empty()
+        self.disks.get(node).context("no disk")?.remove_ballast()
     }
 
     /// Returns the chunk directory of this node, and those of all other nodes.
-    fn chunks(&self, at: usize) -> (PathBuf, Vec<PathBuf>) {
+    fn chunk_directories(&self, position: usize) -> (PathBuf, Vec<PathBuf>) {
         let chunks = |node: &Node| node.data_dir().join("chunks");
         let nodes = self.cluster.nodes().iter().enumerate();
-        let others = nodes.filter(|(other, _)| *other != at).map(|(_, node)| chunks(node)).collect();
-        (chunks(&self.cluster.nodes()[at]), others)
+        let others = nodes.filter(|(other, _)| *other != position).map(|(_, node)| chunks(node)).collect();
+        (chunks(&self.cluster.nodes()[position]), others)
     }
 
     /// Flips a bit in one of a node's chunks. Returns `false` if none of its chunks has a good copy on another node.
-    pub(super) fn flip_chunk_bit(&self, at: usize, rng: &mut SeededRng) -> anyhow::Result<bool> {
-        let (own, others) = self.chunks(at);
-        bit_rot::flip_bit(&own, &others, rng).context("cannot flip a bit of a chunk")
+    pub(super) fn flip_chunk_bit(&self, node: usize, rng: &mut SeededRng) -> anyhow::Result<bool> {
+        let (directory, others) = self.chunk_directories(node);
+        bit_rot::flip_bit_in_chunk(&directory, &others, rng).context("cannot flip a bit of a chunk")
     }
 
     /// Whether any other node has a corrupt chunk.
-    pub(super) fn has_corrupt_chunk_elsewhere(&self, at: usize) -> anyhow::Result<bool> {
-        let mut rotten = Vec::new();
-        for directory in self.chunks(at).1 {
-            rotten.extend(bit_rot::corrupt_chunks(&directory).context("cannot read the chunks of a node")?);
+    pub(super) fn has_corrupt_chunk_elsewhere(&self, node: usize) -> anyhow::Result<bool> {
+        let mut corrupt = Vec::new();
+        for directory in self.chunk_directories(node).1 {
+            corrupt.extend(bit_rot::list_corrupt_chunks(&directory).context("cannot read the chunks of a node")?);
         }
-        Ok(!rotten.is_empty())
+        Ok(!corrupt.is_empty())
     }
 
     /// Sets a node's clock ahead by `offset_ms`. The process sees the change within a second.
-    pub(crate) fn set_clock(&self, at: usize, offset_ms: i64) -> anyhow::Result<()> {
-        let file = self.clocks.get(at).and_then(Option::as_ref).context("no clock")?;
+    pub(crate) fn set_clock_offset(&self, node: usize, offset_ms: i64) -> anyhow::Result<()> {
+        let file = self.clocks.get(node).and_then(Option::as_ref).context("no clock")?;
         clocks::set_offset(file, offset_ms)
     }
 }
@@ -336,23 +341,24 @@ mod tests {
             is_root,
             has_filter,
             clock: None,
-            lacks_lossy: None,
+            lossy_disk_obstacle: None,
         };
         let user = capabilities(&[], false, true);
-        assert_eq!(user.kinds(), UNPRIVILEGED_KINDS);
+        assert_eq!(user.usable_kinds(), UNPRIVILEGED_KINDS);
         assert_eq!(user.unavailable_faults().len(), FaultKind::ALL.len() - UNPRIVILEGED_KINDS.len());
         let root = capabilities(&[], true, true);
         let needs = |kind| format!("{kind}: needs libfaketime (Debian's libfaketime)");
         assert_eq!(root.unavailable_faults(), [needs("clock"), needs("clocks")]);
-        assert_eq!(capabilities(&[FaultKind::Loss], true, true).kinds(), [FaultKind::Loss]);
+        assert_eq!(capabilities(&[FaultKind::Loss], true, true).usable_kinds(), [FaultKind::Loss]);
         assert!(
             capabilities(&[FaultKind::Loss], true, false)
                 .missing_prerequisite(FaultKind::Loss)
                 .unwrap()
                 .contains("nft")
         );
-        let unavailable_faults = FaultCapabilities { lacks_lossy: Some("/dev/fuse"), ..capabilities(&[], true, true) };
+        let unavailable_faults =
+            FaultCapabilities { lossy_disk_obstacle: Some("/dev/fuse"), ..capabilities(&[], true, true) };
         assert!(unavailable_faults.unavailable_faults().contains(&"torn: needs /dev/fuse".to_owned()));
-        assert!(!unavailable_faults.kinds().into_iter().any(FaultKind::needs_lossy_disk));
+        assert!(!unavailable_faults.usable_kinds().into_iter().any(FaultKind::needs_lossy_disk));
     }
 }

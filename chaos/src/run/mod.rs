@@ -14,7 +14,7 @@ use std::path::PathBuf;
 
 /// Whether the cluster is real or simulated.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
-pub(crate) enum WorldName {
+pub(crate) enum WorldKind {
     /// Real processes; with the rights of root in network namespaces of their own.
     Process,
     /// Simulated network, time and disks: the seed decides everything.
@@ -35,8 +35,8 @@ pub(crate) enum NetworkLayout {
 #[derive(Debug, clap::Args)]
 pub(crate) struct RunArgs {
     /// Whether the cluster is real or simulated.
-    #[arg(long, value_enum, default_value_t = WorldName::Process)]
-    pub(crate) world: WorldName,
+    #[arg(long, value_enum, default_value_t = WorldKind::Process)]
+    pub(crate) world: WorldKind,
     /// The first seed; it decides faults and workload.
     #[arg(long, default_value_t = 1)]
     pub(crate) seed: u64,
@@ -69,7 +69,7 @@ pub(crate) struct RunArgs {
 
 impl RunArgs {
     /// The directory for a seed's output files, if `--out` was given.
-    pub(crate) fn directory(&self, seed: u64) -> Option<PathBuf> {
+    pub(crate) fn seed_directory(&self, seed: u64) -> Option<PathBuf> {
         self.out.as_ref().map(|out| out.join(format!("seed-{seed}")))
     }
 
@@ -151,6 +151,6 @@ pub(crate) fn repeat_command(arguments: &RunArgs, seed: u64) -> String {
 }
 
 /// Returns the faults that were injected, without the skipped ones.
-fn injected(spans: &[FaultSpan]) -> impl Iterator<Item = &FaultSpan> {
+fn injected_faults(spans: &[FaultSpan]) -> impl Iterator<Item = &FaultSpan> {
     spans.iter().filter(|span| span.left_out.is_none())
 }

@@ -1,7 +1,7 @@
 //! The outputs of one seed: a text summary, a JSON report, the history and a plot.
 
 use crate::checks::Findings;
-use crate::run::{FaultSpan, RunArgs, RunTimeline, SeedResult, SeedVerdict, injected, plot, repeat_command};
+use crate::run::{FaultSpan, RunArgs, RunTimeline, SeedResult, SeedVerdict, injected_faults, plot, repeat_command};
 use crate::workload::history;
 use crate::workload::history::{Call, Outcome};
 use anyhow::Context;
@@ -54,9 +54,10 @@ pub(crate) struct ProcessReport {
 
 impl ProcessReport {
     /// Builds the report of a seed that ran to its end.
-    pub(crate) fn of(arguments: &RunArgs, seed: u64, result: &SeedResult) -> Self {
+    pub(crate) fn from_result(arguments: &RunArgs, seed: u64, result: &SeedResult) -> Self {
         let RunTimeline { spans, began_ns, healed_ns, ended_ns, .. } = &result.timeline;
-        let mut rows: Vec<u8> = injected(spans).flat_map(|span| span.fault.kind().matrix_rows()).copied().collect();
+        let mut rows: Vec<u8> =
+            injected_faults(spans).flat_map(|span| span.fault.kind().fault_matrix_rows()).copied().collect();
         rows.sort_unstable();
         rows.dedup();
         let ms = |ns: u64| ns / 1_000_000;
@@ -80,7 +81,7 @@ impl ProcessReport {
     }
 
     /// Builds the report of a seed in which the harness failed.
-    pub(crate) fn failed(arguments: &RunArgs, seed: u64, failure: String) -> Self {
+    pub(crate) fn from_harness_failure(arguments: &RunArgs, seed: u64, failure: String) -> Self {
         Self {
             schema_version: 1,
             seed,
@@ -150,7 +151,7 @@ impl ProcessReport {
 /// Counts the injected faults by the name of their kind.
 pub(crate) fn count_faults(spans: &[FaultSpan]) -> BTreeMap<&'static str, u64> {
     let mut counts = BTreeMap::new();
-    injected(spans).for_each(|span| *counts.entry(span.fault.kind().name()).or_default() += 1);
+    injected_faults(spans).for_each(|span| *counts.entry(span.fault.kind().name()).or_default() += 1);
     counts
 }
 
@@ -176,7 +177,7 @@ fn count_outcomes(calls: &[Call]) -> OutcomeCounts {
 
 /// The longest time without a confirmed write between two instants, in nanoseconds.
 fn longest_write_gap_ns(calls: &[Call], from_ns: u64, to_ns: u64) -> u64 {
-    let confirmed = calls.iter().filter(|call| call.confirmed_at().is_some());
+    let confirmed = calls.iter().filter(|call| call.confirmed_index().is_some());
     let mut times: Vec<u64> =
         confirmed.filter_map(|call| call.returned_ns).filter(|at| (from_ns..to_ns).contains(at)).collect();
     times.extend([from_ns, to_ns]);
@@ -185,7 +186,7 @@ fn longest_write_gap_ns(calls: &[Call], from_ns: u64, to_ns: u64) -> u64 {
 }
 
 /// Writes `report.json`, `history.jsonl`, `faults.json` and `plot.svg` into a directory, and creates it if necessary.
-pub(crate) fn write(
+pub(crate) fn write_seed_files(
     directory: &Path,
     seed: u64,
     report: &impl Serialize,
@@ -193,9 +194,9 @@ pub(crate) fn write(
 ) -> anyhow::Result<()> {
     write_file(directory, "report.json", &serde_json::to_vec_pretty(report)?)?;
     write_file(directory, "faults.json", &serde_json::to_vec_pretty(&timeline.spans)?)?;
-    write_file(directory, "plot.svg", plot::draw(seed, timeline).as_bytes())?;
+    write_file(directory, "plot.svg", plot::draw_svg(seed, timeline).as_bytes())?;
     let mut history = Vec::new();
-    history::write(&timeline.calls, &mut history)?;
+    history::write_history(&timeline.calls, &mut history)?;
     write_file(directory, "history.jsonl", &history)
 }
 

@@ -18,7 +18,7 @@ pub(crate) const SEED_TIME_MAX: Duration = Duration::from_secs(900);
 const NODE_TIME_MAX: Duration = Duration::from_secs(180);
 /// This many seeds with all kinds of fault cut a unit off many times. If they include no provisional work, no rotation or no
 /// erasure, they prove nothing about that feature, which counts as a harness failure.
-const SEEDS_WITH_ALL_WORK: u64 = 10;
+const FULL_COVERAGE_SEEDS_MIN: u64 = 10;
 /// The text summary shows at most this many violations.
 const SHOWN_MAX: usize = 8;
 
@@ -51,33 +51,33 @@ pub(crate) struct SeedReport {
 /// Runs all seeds.
 pub(crate) async fn run_simulated_seeds(arguments: &RunArgs) -> anyhow::Result<ExitCode> {
     if let Some(other) = arguments.faults.iter().find(|kind| !SIMULATED_KINDS.contains(kind)) {
-        let made: Vec<&str> = SIMULATED_KINDS.iter().map(|kind| kind.name()).collect();
-        bail!("the simulated world does not make {}; it makes {}", other.name(), made.join(", "));
+        let supported: Vec<&str> = SIMULATED_KINDS.iter().map(|kind| kind.name()).collect();
+        bail!("the simulated world does not make {}; it makes {}", other.name(), supported.join(", "));
     }
     let program = find_program(None, "chaos-sim", "building the whole workspace")?;
     // Only the first run of a seed writes output files.
-    let first = (arguments.seed..).take(usize::try_from(arguments.seeds)?);
-    let mut waiting: Vec<_> = first.map(|seed| (seed, arguments.directory(seed))).collect();
+    let first_seeds = (arguments.seed..).take(usize::try_from(arguments.seeds)?);
+    let mut waiting: Vec<_> = first_seeds.map(|seed| (seed, arguments.seed_directory(seed))).collect();
     let again: Vec<_> =
         waiting.iter().take(usize::try_from(arguments.simulated.twice)?).map(|(seed, _)| (*seed, None)).collect();
     waiting.extend(again.iter().cloned());
     waiting.reverse();
-    let all = waiting.len();
+    let run_count = waiting.len();
     let mut seconds = 0;
-    let (mut under_way, mut reports): (JoinSet<anyhow::Result<SeedReport>>, Vec<SeedReport>) =
+    let (mut running, mut reports): (JoinSet<anyhow::Result<SeedReport>>, Vec<SeedReport>) =
         (JoinSet::new(), Vec::new());
     let mut harness_failures = 0;
     loop {
-        while under_way.len() < usize::try_from(arguments.simulated.jobs)?
+        while running.len() < usize::try_from(arguments.simulated.jobs)?
             && let Some((seed, out)) = waiting.pop()
         {
             let sim_arguments = sim_arguments(arguments, seed, out.as_deref());
-            under_way.spawn(run_seed(program.clone(), sim_arguments, seed, time_max(arguments, seed)));
+            running.spawn(run_seed_process(program.clone(), sim_arguments, seed, seed_timeout(arguments, seed)));
         }
-        match under_way.join_next().await {
+        match running.join_next().await {
             None => break,
             Some(Ok(Ok(seed))) => {
-                seed.print(arguments, reports.len() + 1, all);
+                seed.print(arguments, reports.len() + 1, run_count);
                 seconds += seed.report["simulated_seconds"].as_u64().unwrap_or(0);
                 reports.push(seed);
             }
@@ -96,10 +96,10 @@ pub(crate) async fn run_simulated_seeds(arguments: &RunArgs) -> anyhow::Result<E
     }
     let count = |verdict: &str| reports.iter().filter(|it| it.verdict == verdict).count();
     let (passes, violations) = (count("pass"), count("violation"));
-    let provisional: u64 = reports.iter().map(|it| it.provisional("requests")).sum();
+    let provisional: u64 = reports.iter().map(|it| it.provisional_count("requests")).sum();
     let is_broad = arguments.faults.is_empty()
         && arguments.profile != FaultProfile::Members
-        && arguments.seeds >= SEEDS_WITH_ALL_WORK;
+        && arguments.seeds >= FULL_COVERAGE_SEEDS_MIN;
     let lacks_work = provisional == 0 && is_broad;
     if lacks_work {
         print_line("harness failure: no seed had provisional work; check that the nodes have a home unit");
@@ -119,18 +119,18 @@ pub(crate) async fn run_simulated_seeds(arguments: &RunArgs) -> anyhow::Result<E
         again.len(),
         seconds / 60
     ));
-    arguments.common.write(&reports.iter().map(|it| &it.report).collect::<Vec<_>>())?;
+    arguments.common.write_json(&reports.iter().map(|it| &it.report).collect::<Vec<_>>())?;
     Ok(if violations == 0 && failures > 0 { ExitCode::from(EXIT_CANNOT_RUN) } else { exit_code(violations == 0) })
 }
 
 /// Picks a seed's number of nodes from `all`. The seed's lowest bit selects the timers, so this uses the other bits.
-pub(crate) fn node_count(all: &[u64], seed: u64) -> u64 {
+pub(crate) fn node_count_for_seed(all: &[u64], seed: u64) -> u64 {
     let nth = (seed / 2).checked_rem(all.len() as u64).unwrap_or(0);
     usize::try_from(nth).ok().and_then(|nth| all.get(nth)).copied().unwrap_or(3)
 }
 
 fn sim_arguments(arguments: &RunArgs, seed: u64, out: Option<&Path>) -> Vec<OsString> {
-    let nodes = node_count(&arguments.simulated.nodes, seed).to_string();
+    let nodes = node_count_for_seed(&arguments.simulated.nodes, seed).to_string();
     let profile = arguments.profile.name();
     let [seed, seconds, pace] = [seed, arguments.duration, arguments.simulated.pace.into()].map(|it| it.to_string());
     let sim_arguments =
@@ -142,10 +142,11 @@ fn sim_arguments(arguments: &RunArgs, seed: u64, out: Option<&Path>) -> Vec<OsSt
 }
 
 /// The real-time limit of a seed: the limit for one simulated minute, times the duration in minutes, rounded up.
-fn time_max(arguments: &RunArgs, seed: u64) -> Duration {
-    let beyond = u32::try_from(node_count(&arguments.simulated.nodes, seed).saturating_sub(10)).unwrap_or(0);
+fn seed_timeout(arguments: &RunArgs, seed: u64) -> Duration {
+    let extra_nodes =
+        u32::try_from(node_count_for_seed(&arguments.simulated.nodes, seed).saturating_sub(10)).unwrap_or(0);
     let minutes = u32::try_from(arguments.duration.div_ceil(60)).unwrap_or(u32::MAX);
-    (SEED_TIME_MAX + NODE_TIME_MAX * beyond).saturating_mul(minutes.max(1))
+    (SEED_TIME_MAX + NODE_TIME_MAX * extra_nodes).saturating_mul(minutes.max(1))
 }
 
 /// Returns the seeds whose repeated runs gave different traces.
@@ -161,24 +162,24 @@ fn nondeterministic_seeds(reports: &[SeedReport]) -> Vec<u64> {
 }
 
 /// Creates a directory in memory if possible. Nodes sync real files, mainly journals, and a seed runs ten times faster there.
-fn memory_directory() -> std::io::Result<tempfile::TempDir> {
+fn in_memory_tempdir() -> std::io::Result<tempfile::TempDir> {
     let mut builder = tempfile::Builder::new();
     let builder = builder.prefix("plantao-sim-");
     builder.tempdir_in("/dev/shm").or_else(|_| builder.tempdir())
 }
 
 /// Runs one seed in its own process.
-pub(crate) async fn run_seed(
+pub(crate) async fn run_seed_process(
     program: PathBuf,
     sim_arguments: Vec<impl AsRef<OsStr>>,
     seed: u64,
-    time_max: Duration,
+    timeout: Duration,
 ) -> anyhow::Result<SeedReport> {
-    let directory = memory_directory()?;
+    let directory = in_memory_tempdir()?;
     let mut command = Command::new(&program);
     command.args(sim_arguments).arg("--dir").arg(directory.path()).stdin(Stdio::null()).kill_on_drop(true);
-    let output = tokio::time::timeout(time_max, command.output()).await;
-    let output = output.with_context(|| format!("seed {seed} did not end within {time_max:?}"))??;
+    let output = tokio::time::timeout(timeout, command.output()).await;
+    let output = output.with_context(|| format!("seed {seed} did not end within {timeout:?}"))??;
     let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(!output.stdout.is_empty(), "seed {seed} ended with {}: {}", output.status, errors.trim());
     let report: Value = serde_json::from_slice(&output.stdout).with_context(|| format!("seed {seed} said no JSON"))?;
@@ -188,62 +189,62 @@ pub(crate) async fn run_seed(
 
 impl SeedReport {
     /// Reads one counter of provisional work from the report.
-    fn provisional(&self, name: &str) -> u64 {
+    fn provisional_count(&self, name: &str) -> u64 {
         self.report["findings"]["provisional"][name].as_u64().unwrap_or(0)
     }
 
-    fn print(&self, arguments: &RunArgs, nth: usize, all: usize) {
-        let it = &self.report;
-        let faults = it["faults"].as_object().map_or_else(String::new, |faults| {
+    fn print(&self, arguments: &RunArgs, nth: usize, run_count: usize) {
+        let report = &self.report;
+        let faults = report["faults"].as_object().map_or_else(String::new, |faults| {
             faults.iter().map(|(name, count)| format!("{name} {count}")).collect::<Vec<_>>().join(", ")
         });
-        let caught_up = it["caught_up_ms"].as_u64().map_or_else(
+        let caught_up = report["caught_up_ms"].as_u64().map_or_else(
             || "not caught up while looked for".to_owned(),
             |after| format!("caught up after {:.1} s", Duration::from_millis(after).as_secs_f64()),
         );
         if arguments.profile == FaultProfile::Members {
             let Self { seed, verdict, .. } = self;
-            let images = &it["findings"]["images_kept"];
+            let images = &report["findings"]["images_kept"];
             print_line(&format!(
-                "{nth} of {all}: seed {seed}: {verdict}; {} s, {images} images; steps: {faults}",
-                it["simulated_seconds"]
+                "{nth} of {run_count}: seed {seed}: {verdict}; {} s, {images} images; steps: {faults}",
+                report["simulated_seconds"]
             ));
         } else {
             print_line(&format!(
-                "{nth} of {all}: seed {}: {}; {} nodes, {} s, {} calls, {} confirmed, {} leaders; ordered {}, decided {} again; {caught_up}; faults: {faults}; trace {}",
+                "{nth} of {run_count}: seed {}: {}; {} nodes, {} s, {} calls, {} confirmed, {} leaders; ordered {}, decided {} again; {caught_up}; faults: {faults}; trace {}",
                 self.seed,
                 self.verdict,
-                it["nodes"],
-                it["simulated_seconds"],
-                it["calls"],
-                it["confirmed"],
-                it["leaderships"],
-                it["findings"]["ordered_calls"],
-                it["findings"]["replayed"],
+                report["nodes"],
+                report["simulated_seconds"],
+                report["calls"],
+                report["confirmed"],
+                report["leaderships"],
+                report["findings"]["ordered_calls"],
+                report["findings"]["replayed"],
                 self.trace,
             ));
             let names = ["requests", "confirmed", "pending", "lost", "decided_before", "imported", "files"];
-            let counts = names.map(|name| format!("{} {}", self.provisional(name), name.replace('_', " ")));
+            let counts = names.map(|name| format!("{} {}", self.provisional_count(name), name.replace('_', " ")));
             print_line(&format!("  provisional: {}", counts.join(", ")));
-            print_line(&format!("  privacy: {} key rotations, {} erasures", it["rotations"], it["erasures"]));
+            print_line(&format!("  privacy: {} key rotations, {} erasures", report["rotations"], report["erasures"]));
         }
-        if let Some(why) = it["why"].as_str() {
+        if let Some(why) = report["why"].as_str() {
             print_line(&format!("  {why}"));
         }
-        for violation in it["findings"]["violations"].as_array().into_iter().flatten().take(SHOWN_MAX) {
+        for violation in report["findings"]["violations"].as_array().into_iter().flatten().take(SHOWN_MAX) {
             let text = |key: &str| violation[key].as_str().unwrap_or_default();
             print_line(&format!("  {}: {}", text("check"), text("what")));
         }
         if self.verdict != "pass" {
-            print_line(&format!("  again: {}", again(arguments, self.seed)));
+            print_line(&format!("  again: {}", repeat_command(arguments, self.seed)));
         }
     }
 }
 
-fn again(arguments: &RunArgs, seed: u64) -> String {
+fn repeat_command(arguments: &RunArgs, seed: u64) -> String {
     let profile = arguments.profile.name();
     let duration = arguments.duration;
-    let nodes = node_count(&arguments.simulated.nodes, seed);
+    let nodes = node_count_for_seed(&arguments.simulated.nodes, seed);
     let faults = arguments.faults_option();
     let pace = match arguments.simulated.pace {
         1 => String::new(),
@@ -268,7 +269,7 @@ mod tests {
     #[test]
     fn seed_process_receives_the_faults_and_the_output_directory() {
         let Line { run } = Line::parse_from(["", "--faults", "kill,pause", "--out", "out"]);
-        let sim_arguments = sim_arguments(&run, 7, run.directory(7).as_deref());
+        let sim_arguments = sim_arguments(&run, 7, run.seed_directory(7).as_deref());
         assert_eq!(sim_arguments[sim_arguments.len() - 4..], ["--faults", "kill,pause", "--out", "out/seed-7"]);
     }
 

@@ -75,8 +75,9 @@ impl FileObserver for ChunkDisk {
 
     fn directory_synced(&self, path: &Path) {
         let mut files = self.lock();
-        let within: Vec<PathBuf> = files.unsynced.keys().filter(|file| file.parent() == Some(path)).cloned().collect();
-        for file in within {
+        let children: Vec<PathBuf> =
+            files.unsynced.keys().filter(|file| file.parent() == Some(path)).cloned().collect();
+        for file in children {
             if let Some(unsynced) = files.unsynced.get_mut(&file) {
                 unsynced.name = false;
             }
@@ -107,8 +108,8 @@ impl ChunkDisk {
     /// Records that the directory was rolled back to a copy with these files, which all count as durable.
     pub(crate) fn roll_back(&self, files: BTreeSet<PathBuf>) {
         let mut all = self.lock();
-        let before = std::mem::replace(&mut all.durable, files);
-        all.destroyed.extend(before.iter().filter_map(|path| path.file_name()).map(ToOwned::to_owned));
+        let previous = std::mem::replace(&mut all.durable, files);
+        all.destroyed.extend(previous.iter().filter_map(|path| path.file_name()).map(ToOwned::to_owned));
         all.unsynced.clear();
     }
 
@@ -120,7 +121,7 @@ impl ChunkDisk {
     }
 
     /// Whether the file with this name is durable, or was durable until an injected fault destroyed it.
-    pub(super) fn holds(&self, name: &str) -> bool {
+    pub(super) fn was_durable(&self, name: &str) -> bool {
         let files = self.lock();
         // The observer is not notified of deletions, so check that the file exists.
         files.durable.iter().any(|path| path.file_name().is_some_and(|it| it == name) && path.exists())
@@ -128,7 +129,7 @@ impl ChunkDisk {
     }
 
     /// The names of the durable files that the node has deleted.
-    pub(super) fn deleted(&self) -> Vec<String> {
+    pub(super) fn deleted_durable_files(&self) -> Vec<String> {
         let files = self.lock();
         let names = files.durable.iter().filter(|path| !path.exists()).filter_map(|path| path.file_name());
         names.filter(|name| !files.destroyed.contains(*name)).map(|name| name.to_string_lossy().into_owned()).collect()
@@ -138,7 +139,7 @@ impl ChunkDisk {
 /// Every chunk of an image must be durable on this many sites when the image becomes visible.
 pub(super) const SITES_MIN: usize = 2;
 
-pub(super) fn chunks_of(view: &dyn View, image: &ImageRow) -> BTreeSet<ChunkId> {
+pub(super) fn chunks_of_image(view: &dyn View, image: &ImageRow) -> BTreeSet<ChunkId> {
     let parts = rows::parts(view, image.upload, None, usize::MAX).unwrap_or_default();
     parts.iter().flat_map(|(_, part)| part.chunks.iter().map(|entry| entry.chunk)).collect()
 }

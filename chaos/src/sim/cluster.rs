@@ -14,10 +14,10 @@ use crate::workload::WorkloadClinic;
 use anyhow::Context;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::identity::{Identity, Kind, Scope, Slug};
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec};
 use plantao_net::transport::{ClientTls, Credentials, CredentialsPaths, Network, TlsVersions};
-use plantao_node_app::app::{App, Platform, Storage, Store};
-use plantao_node_app::config::{self, Config, Sources};
+use plantao_node_app::app::{App, ExternalStore, Platform, StorageBackend};
+use plantao_node_app::config::{self, Config, ConfigSources};
 use plantao_node_base::clock::{Clock, SystemClock};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_raft::consensus::status::RaftStatus;
@@ -43,14 +43,14 @@ use std::time::{Duration, SystemTime};
 use tokio::runtime::Handle;
 use turmoil::Sim;
 
-const PUBLIC: u16 = 7400;
-const ADMIN: u16 = 7401;
-pub(super) const PEER: u16 = 7402;
+const PUBLIC_PORT: u16 = 7400;
+const ADMIN_PORT: u16 = 7401;
+pub(super) const PEER_PORT: u16 = 7402;
 
 /// More voters would make every write wait for more disks, and would not help against any likely failure.
 const VOTERS_MAX: u64 = 5;
 /// The setting `members.replace_silent_after` in runs that change the members.
-pub(super) const SILENCE_MAX: Duration = Duration::from_secs(8);
+pub(super) const REPLACE_SILENT_AFTER: Duration = Duration::from_secs(8);
 
 /// Returns the `[chunks]` settings. Intervals that are days in a clinic are seconds here, multiplied by `pace`.
 fn chunk_settings(pace: u32) -> String {
@@ -62,12 +62,12 @@ fn chunk_settings(pace: u32) -> String {
 }
 
 /// The id of the optional spare host, which starts empty. A node can move there, or a clone can run there.
-pub(crate) const SPARE: u64 = 0;
+pub(crate) const SPARE_HOST: u64 = 0;
 
 /// The delay before a failed start is retried, as by the service manager.
 const RESTART_DELAY: Duration = Duration::from_secs(5);
 /// Simulated time begins in 1970, and certificates are dated back by an hour, which must not be before it.
-pub(super) fn issued_at() -> SystemTime {
+pub(super) fn certificate_issue_time() -> SystemTime {
     SystemTime::UNIX_EPOCH + Duration::from_secs(60 * 60)
 }
 
@@ -86,17 +86,17 @@ pub(crate) struct SimServer {
     stall_probability: f64,
 }
 
-impl Store for SimServer {
+impl ExternalStore for SimServer {
     fn log(&self) -> Arc<dyn ExternalLog> {
         let start = self.starts.fetch_add(1, Ordering::Relaxed);
         self.log.open(self.seed ^ start << 48, self.stall_probability)
     }
 
-    fn engines(&self) -> EngineOpener {
-        self.engine.engines()
+    fn engine_opener(&self) -> EngineOpener {
+        self.engine.engine_opener()
     }
 
-    fn chunks(&self) -> Arc<dyn FileObserver> {
+    fn chunk_observer(&self) -> Arc<dyn FileObserver> {
         Arc::new(self.chunks.clone())
     }
 }
@@ -130,12 +130,12 @@ impl SimServer {
         self.node_id.store(node_id, Ordering::Relaxed);
     }
 
-    pub(super) fn platform(&self, server: &Arc<Self>, network: Network) -> Platform {
+    pub(super) fn build_platform(&self, server: &Arc<Self>, network: Network) -> Platform {
         Platform {
             clock: Arc::new(SkewedClock(Arc::clone(&self.skew_ms))),
             entropy: Arc::new(SystemEntropy),
             network,
-            storage: Storage::Foreign(server.clone()),
+            storage: StorageBackend::Foreign(server.clone()),
             thumbnailer: plantao_node_store::chunks::thumbnail::Thumbnailer::disabled(),
             is_trial: true,
         }
@@ -148,7 +148,7 @@ impl SimServer {
         self.chunks.lose_power(random).expect("the files of a node are this process's own");
     }
 
-    pub(crate) fn set_clock(&self, ahead_ms: i64) {
+    pub(crate) fn set_clock_offset(&self, ahead_ms: i64) {
         self.skew_ms.store(ahead_ms, Ordering::Relaxed);
     }
 }
@@ -171,7 +171,7 @@ pub(crate) struct RunningNode {
     /// The runtime of the node's host for this start.
     runtime: Handle,
     /// The simulated time of this start.
-    since: Duration,
+    started_at: Duration,
 }
 
 impl RunningNode {
@@ -185,7 +185,7 @@ impl RunningNode {
     /// The status by the node's own clock, in which a leader needs recent contact with a majority. Any host may call this. Each
     /// start of a host begins a new clock, so by another host's clock a restarted leader would seem to have had no contact for
     /// minutes.
-    pub(super) fn status_now(&self) -> RaftStatus {
+    pub(super) fn status_by_own_clock(&self) -> RaftStatus {
         let _own_time = self.runtime.enter();
         self.consensus.status()
     }
@@ -194,12 +194,12 @@ impl RunningNode {
     pub(super) fn reports_divergence(&self) -> bool {
         let _own_time = self.runtime.enter();
         self.consensus.rollback_detector().suspension() == Some(Suspension::Outvoted)
-            || !self.consensus.digest_comparer().undecided_peers().is_empty()
+            || !self.consensus.digest_comparer().peers_with_undecided_difference().is_empty()
     }
 
     /// The timestamp of the last applied entry, since 1970.
     pub(super) fn last_timestamp(&self) -> Duration {
-        Duration::from_millis(self.consensus.progress().time.millis().try_into().unwrap_or(0))
+        Duration::from_millis(self.consensus.applied_progress().time.millis().try_into().unwrap_or(0))
     }
 
     /// The node's applied state.
@@ -208,15 +208,15 @@ impl RunningNode {
     }
 
     /// The index up to which the node says that its rows are durable.
-    pub(super) fn checkpointed(&self) -> u64 {
-        self.state.checkpointed().map_or(0, |id| id.index)
+    pub(super) fn checkpoint_index(&self) -> u64 {
+        self.state.last_checkpoint().map_or(0, |id| id.index)
     }
 
     pub(crate) fn applied_index(&self) -> u64 {
         self.state.meta().applied.map_or(0, |id| id.index)
     }
 
-    pub(crate) fn digests(&self) -> AppliedDigests {
+    pub(crate) fn applied_digests(&self) -> AppliedDigests {
         let meta = self.state.meta();
         AppliedDigests { index: meta.applied.map_or(0, |id| id.index), rows: meta.content, responses: meta.chain }
     }
@@ -230,16 +230,16 @@ pub(crate) struct AppliedDigests {
     pub(crate) responses: [u8; 32],
 }
 
-type AllRunning = Rc<RefCell<BTreeMap<u64, RunningNode>>>;
+type RunningNodes = Rc<RefCell<BTreeMap<u64, RunningNode>>>;
 
 /// A guard that lists a node as running until this start ends, for whatever reason.
 struct RunningGuard {
-    running: AllRunning,
+    running: RunningNodes,
     id: u64,
 }
 
 impl RunningGuard {
-    fn new(running: &AllRunning, id: u64, node: RunningNode) -> Self {
+    fn new(running: &RunningNodes, id: u64, node: RunningNode) -> Self {
         running.borrow_mut().insert(id, node);
         Self { running: Rc::clone(running), id }
     }
@@ -260,7 +260,7 @@ pub(crate) struct SimOptions {
     pub(crate) founders: u64,
     pub(crate) lan: bool,
     /// Whether every image client leaves most uploads unfinished.
-    pub(crate) all_careless: bool,
+    pub(crate) abandons_uploads: bool,
     /// Whether there is a spare host, which some faults need.
     pub(crate) has_spare: bool,
     /// The slowdown factor: the work of one second is spread over this many seconds.
@@ -305,7 +305,7 @@ pub(super) struct NodeClone {
 pub(crate) struct SimCluster {
     pub(crate) options: SimOptions,
     pub(crate) servers: Rc<BTreeMap<u64, Arc<SimServer>>>,
-    pub(crate) running: AllRunning,
+    pub(crate) running: RunningNodes,
     /// Nodes that stopped by themselves, with the reason.
     pub(crate) stopped: Rc<RefCell<Vec<(u64, String)>>>,
     /// Nodes whose disks were replaced since the last tick. The invariant checks must forget what they knew about these disks.
@@ -325,7 +325,7 @@ pub(crate) struct SimCluster {
     pub(super) ca: Rc<CertificateAuthority>,
     pub(super) name: Slug,
     /// The number of nodes that have joined. They join one after another, so a node's id equals its host's id.
-    pub(super) joined: Rc<Cell<u64>>,
+    pub(super) joined_count: Rc<Cell<u64>>,
     /// The join token for the next node that is not a founder.
     pub(super) token: Rc<RefCell<Option<String>>>,
     /// The site of each host that does not use its default site.
@@ -333,11 +333,11 @@ pub(crate) struct SimCluster {
 }
 
 /// The name of a host, which also names the directory of the node that starts there.
-pub(crate) fn host(id: u64) -> String {
+pub(crate) fn host_name(id: u64) -> String {
     format!("n{id}")
 }
 
-pub(crate) fn simulation(options: &SimOptions, tick: Duration) -> Sim<'static> {
+pub(crate) fn build_simulation(options: &SimOptions, tick: Duration) -> Sim<'static> {
     turmoil::Builder::new()
         // Each phase of a run has its own limit.
         .simulation_duration(Duration::MAX)
@@ -354,9 +354,9 @@ impl SimCluster {
     /// Creates all files and registers the hosts. The nodes form the cluster once the simulation runs.
     pub(crate) fn start(sim: &mut Sim<'static>, options: &SimOptions) -> anyhow::Result<Self> {
         let name: Slug = "simulado".parse()?;
-        let ca = CertificateAuthority::create(&name, &options.directory.join("authority"), issued_at())?;
+        let ca = CertificateAuthority::create(&name, &options.directory.join("authority"), certificate_issue_time())?;
         let ids = 1..=options.nodes;
-        let hosts = ids.clone().chain(options.has_spare.then_some(SPARE));
+        let hosts = ids.clone().chain(options.has_spare.then_some(SPARE_HOST));
         let cluster = Self {
             options: options.clone(),
             servers: Rc::new(ids.clone().map(|id| (id, Arc::new(SimServer::new(id, options)))).collect()),
@@ -370,12 +370,12 @@ impl SimCluster {
                 (1..=options.founders).map(|id| (id, HostProcess::Node(id))).collect(),
             )),
             node_clone: Rc::default(),
-            addresses: Rc::new(hosts.clone().map(|id| (id, sim.lookup(host(id)))).collect()),
+            addresses: Rc::new(hosts.clone().map(|id| (id, sim.lookup(host_name(id)))).collect()),
             blackholed: BlackholedLinks::default(),
             links: Rc::new(hosts.clone().map(|id| (id, Uplink::default())).collect()),
             ca: Rc::new(ca),
             name,
-            joined: Rc::default(),
+            joined_count: Rc::default(),
             token: Rc::default(),
             sites: Rc::default(),
         };
@@ -383,15 +383,19 @@ impl SimCluster {
             let file: Slug = kind.as_str().parse()?;
             let unit = Scope::Cluster;
             let name = file.clone();
-            cluster.issue(Identity::Unit { cluster: cluster.name.clone(), unit, kind, name }, "identities", &file)?;
+            cluster.issue_certificate(
+                Identity::Unit { cluster: cluster.name.clone(), unit, kind, name },
+                "identities",
+                &file,
+            )?;
         }
         for id in ids {
-            cluster.write_keys(id)?;
-            cluster.configure(id, id)?;
+            cluster.write_key_files(id)?;
+            cluster.write_config(id, id)?;
         }
         for id in hosts {
             let on_host = cluster.clone();
-            sim.host(host(id), move || {
+            sim.host(host_name(id), move || {
                 let cluster = on_host.clone();
                 async move { Box::pin(cluster.run(id)).await.map_err(|error| format!("{error:#}").into()) }
             });
@@ -399,15 +403,15 @@ impl SimCluster {
         Ok(cluster)
     }
 
-    pub(super) fn issue(&self, identity: Identity, into: &str, file: &Slug) -> anyhow::Result<()> {
-        let request = Request { identity, names: Vec::new(), terms: CertificateTerms::default() };
-        self.ca.issue(&request, &self.options.directory.join(into), file, issued_at())?;
+    pub(super) fn issue_certificate(&self, identity: Identity, into: &str, file: &Slug) -> anyhow::Result<()> {
+        let request = LeafSpec { identity, names: Vec::new(), terms: CertificateTerms::default() };
+        self.ca.issue(&request, &self.options.directory.join(into), file, certificate_issue_time())?;
         Ok(())
     }
 
     /// The directory with the files of this server's node.
     pub(super) fn directory(&self, id: u64) -> PathBuf {
-        self.options.directory.join(host(id))
+        self.options.directory.join(host_name(id))
     }
 
     pub(super) fn site(&self, id: u64) -> String {
@@ -417,11 +421,14 @@ impl SimCluster {
     /// The host on which this server's node runs.
     pub(super) fn host_id(&self, id: u64) -> u64 {
         let host_processes = self.host_processes.borrow();
-        host_processes.iter().find(|(_, tenant)| **tenant == HostProcess::Node(id)).map_or(id, |(host_id, _)| *host_id)
+        host_processes
+            .iter()
+            .find(|(_, process)| **process == HostProcess::Node(id))
+            .map_or(id, |(host_id, _)| *host_id)
     }
 
     /// The server whose node currently has this node id, if any.
-    pub(crate) fn server_of(&self, node_id: u64) -> Option<u64> {
+    pub(crate) fn server_of_node(&self, node_id: u64) -> Option<u64> {
         self.servers.iter().find(|(_, server)| server.node_id() == node_id).map(|(id, _)| *id)
     }
 
@@ -429,44 +436,44 @@ impl SimCluster {
         format!("{}:{port}", self.addresses[&id])
     }
 
-    fn network_at(&self, host_id: u64) -> Network {
-        sockets::network_of(self.addresses[&host_id], self.blackholed.clone(), self.links[&host_id].clone())
+    fn network_of_host(&self, host_id: u64) -> Network {
+        sockets::node_network(self.addresses[&host_id], self.blackholed.clone(), self.links[&host_id].clone())
     }
 
-    fn write_keys(&self, id: u64) -> anyhow::Result<()> {
+    fn write_key_files(&self, id: u64) -> anyhow::Result<()> {
         let directory = self.directory(id);
         fs::create_dir_all(&directory)?;
         for key in ["storage.key", "root.key"] {
-            write_private(&directory.join(key), &random::<32>(&SystemEntropy))?;
+            write_private_file(&directory.join(key), &random::<32>(&SystemEntropy))?;
         }
         Ok(())
     }
 
     /// Writes a node's configuration, with the host `host_id` as its peer address.
-    pub(super) fn configure(&self, id: u64, host_id: u64) -> io::Result<()> {
+    pub(super) fn write_config(&self, id: u64, host_id: u64) -> io::Result<()> {
         let directory = self.directory(id);
-        let at = |file: &str| directory.join(file).display().to_string();
+        let path_of = |file: &str| directory.join(file).display().to_string();
         let any = Ipv4Addr::UNSPECIFIED;
-        let clinic = WorkloadClinic::of(self.options.seed);
+        let clinic = WorkloadClinic::from_seed(self.options.seed);
         let site = self.site(id);
-        let silence_ms = if self.options.founders < self.options.nodes { SILENCE_MAX.as_millis() } else { 0 };
+        let silence_ms = if self.options.founders < self.options.nodes { REPLACE_SILENT_AFTER.as_millis() } else { 0 };
         let text = format!(
             "[node]\ndata_dir = {:?}\nname = \"n{id}\"\nsite = \"{site}\"\ncountry = \"BR\"\nmedium = \"ssd\"\n\
-             peer_address = {:?}\n[listen]\npublic = \"{any}:{PUBLIC}\"\nadmin = \"{any}:{ADMIN}\"\npeer = \"{any}:{PEER}\"\n\
+             peer_address = {:?}\n[listen]\npublic = \"{any}:{PUBLIC_PORT}\"\nadmin = \"{any}:{ADMIN_PORT}\"\npeer = \"{any}:{PEER_PORT}\"\n\
              [tls]\ncertificate = {:?}\nkey = {:?}\nroots = {:?}\n[slots]\nstorage = {{ key_file = {:?} }}\n\
              root = {{ key_file = {:?} }}\n[storage]\nreserve = \"0 B\"\n[archive]\nenabled = false\n\
              [members]\nreplace_silent_after = \"{silence_ms}ms\"\n\
              [privacy]\nminute = \"{}ms\"\n[outbox]\nunit = {:?}\nafter = \"1s\"\n[chunks]\n{}[raft]\ntimers = {:?}\nsnapshot_entries = {}\n",
-            at("data"),
-            self.address(host_id, PEER),
-            at("node.crt"),
-            at("node.key"),
-            at("ca.crt"),
-            at("storage.key"),
-            at("root.key"),
+            path_of("data"),
+            self.address(host_id, PEER_PORT),
+            path_of("node.crt"),
+            path_of("node.key"),
+            path_of("ca.crt"),
+            path_of("storage.key"),
+            path_of("root.key"),
             // With this length of a minute, seven days last ten seconds at pace 1.
             self.options.pace,
-            clinic.slug(clinic.home_of(usize::try_from(id).unwrap_or(0))),
+            clinic.unit_slug(clinic.home_unit_index(usize::try_from(id).unwrap_or(0))),
             chunk_settings(self.options.pace),
             if self.options.lan { "lan" } else { "wan" },
             // Half of the seeds take frequent snapshots, so that even a briefly absent node receives one.
@@ -475,16 +482,16 @@ impl SimCluster {
         fs::write(directory.join("config.toml"), text)
     }
 
-    fn config(directory: &Path) -> anyhow::Result<Config> {
+    fn load_config(directory: &Path) -> anyhow::Result<Config> {
         let file = directory.join("config.toml");
-        let sources = Sources { file: &file, environment: &BTreeMap::new(), flags: &[] };
-        Ok(config::load(&sources)?)
+        let sources = ConfigSources { file: &file, environment: &BTreeMap::new(), flags: &[] };
+        Ok(config::load_config(&sources)?)
     }
 
     /// Runs the node or clone that is assigned to this host, until it stops.
     async fn run(self, host_id: u64) -> anyhow::Result<()> {
-        let tenant = self.host_processes.borrow().get(&host_id).copied();
-        match tenant {
+        let process = self.host_processes.borrow().get(&host_id).copied();
+        match process {
             Some(HostProcess::Node(id)) => self.run_node(id, host_id).await,
             Some(HostProcess::NodeClone) => self.run_clone(host_id).await,
             None => Ok(()),
@@ -493,10 +500,10 @@ impl SimCluster {
 
     async fn run_node(&self, id: u64, host_id: u64) -> anyhow::Result<()> {
         let server = &self.servers[&id];
-        let platform = server.platform(server, self.network_at(host_id));
-        let config = Self::config(&self.directory(id))?;
-        if self.joined.get() < id {
-            self.join(id, &config, &platform).await?;
+        let platform = server.build_platform(server, self.network_of_host(host_id));
+        let config = Self::load_config(&self.directory(id))?;
+        if self.joined_count.get() < id {
+            self.add_to_cluster(id, &config, &platform).await?;
         } else if !config.node.data_dir.exists() {
             self.rejoin(id, &config, &platform).await?;
         }
@@ -515,10 +522,10 @@ impl SimCluster {
             consensus: app.consensus().clone(),
             state: Arc::clone(app.state()),
             runtime: Handle::current(),
-            since: turmoil::sim_elapsed().unwrap_or_default(),
+            started_at: turmoil::sim_elapsed().unwrap_or_default(),
         };
         let listed = RunningGuard::new(&self.running, id, running);
-        let reason = app.fatal().await.to_string();
+        let reason = app.wait_for_fatal_error().await.to_string();
         drop(listed);
         self.stopped.borrow_mut().push((id, reason));
         Ok(())
@@ -532,19 +539,19 @@ impl SimCluster {
             .as_ref()
             .map(|node_clone| (Arc::clone(&node_clone.server), node_clone.directory.clone()));
         let (server, directory) = node_clone.context("nobody made a copy")?;
-        let platform = server.platform(&server, self.network_at(host_id));
-        if let Ok(app) = App::start(&Self::config(&directory)?, &platform).await {
-            let _ = app.fatal().await;
+        let platform = server.build_platform(&server, self.network_of_host(host_id));
+        if let Ok(app) = App::start(&Self::load_config(&directory)?, &platform).await {
+            let _ = app.wait_for_fatal_error().await;
         }
         Ok(())
     }
 
     /// Whether a leader lists the node as a member, and as a voter if it is meant to vote.
-    pub(super) fn is_settled(&self, id: u64) -> bool {
+    pub(super) fn has_intended_role(&self, id: u64) -> bool {
         let votes = id <= self.options.voters();
         let running = self.running.borrow();
         running.values().any(|node| {
-            let status = node.status_now();
+            let status = node.status_by_own_clock();
             let node_id = self.servers[&id].node_id();
             status.is_leader()
                 && !status.is_membership_changing
@@ -555,14 +562,15 @@ impl SimCluster {
     /// Whether every node has its intended role, and there is no other member.
     pub(crate) fn is_fully_formed(&self) -> bool {
         let running = self.running.borrow();
-        let leaders = running.values().map(RunningNode::status_now).filter(RaftStatus::is_leader);
+        let leaders = running.values().map(RunningNode::status_by_own_clock).filter(RaftStatus::is_leader);
         let members = leaders.max_by_key(|status| status.term).map_or(0, |status| status.members.len());
         drop(running);
-        u64::try_from(members) == Ok(self.options.nodes) && (1..=self.options.nodes).all(|id| self.is_settled(id))
+        u64::try_from(members) == Ok(self.options.nodes)
+            && (1..=self.options.nodes).all(|id| self.has_intended_role(id))
     }
 
     /// Creates a client for all nodes; `nth` selects the node that it tries first. Must be called on a simulated host.
-    pub(crate) fn client(&self, kind: Kind, nth: u64) -> anyhow::Result<Cluster> {
+    pub(crate) fn connect_as(&self, kind: Kind, nth: u64) -> anyhow::Result<Cluster> {
         let directory = self.options.directory.join("identities");
         let paths = CredentialsPaths {
             certificate: directory.join(format!("{}.crt", kind.as_str())),
@@ -570,30 +578,31 @@ impl SimCluster {
             roots: directory.join("ca.crt"),
         };
         let credentials = Credentials::load(&paths, SystemTime::now())?;
-        let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_network(sockets::network());
+        let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_network(sockets::client_network());
         let hosts = || self.servers.keys();
-        let at = |port| -> Vec<String> { hosts().map(|id| self.address(*id, port)).collect() };
-        let client = Cluster::with_tls(&tls, &at(PUBLIC), &tls, &at(ADMIN), &client_options())?;
-        Ok(client.spread(usize::try_from(nth).unwrap_or(0)))
+        let addresses_at = |port| -> Vec<String> { hosts().map(|id| self.address(*id, port)).collect() };
+        let client =
+            Cluster::with_tls(&tls, &addresses_at(PUBLIC_PORT), &tls, &addresses_at(ADMIN_PORT), &client_options())?;
+        Ok(client.for_nth_caller(usize::try_from(nth).unwrap_or(0)))
     }
 
     /// The server whose node leads the highest term, even if it is cut off. Must be called outside all hosts.
     pub(crate) fn leader(&self) -> Option<u64> {
-        self.leader_by(RunningNode::status)
+        self.find_leader_by(RunningNode::status)
     }
 
     /// The server whose node leads and is in contact with a majority.
-    pub(super) fn leader_now(&self) -> Option<u64> {
-        self.leader_by(RunningNode::status_now)
+    pub(super) fn leader_with_majority(&self) -> Option<u64> {
+        self.find_leader_by(RunningNode::status_by_own_clock)
     }
 
     /// The time at which the leader's process started.
-    pub(super) fn leader_since(&self) -> Option<Duration> {
+    pub(super) fn leader_started_at(&self) -> Option<Duration> {
         let running = self.running.borrow();
-        self.leader_now().and_then(|id| running.get(&id)).map(|node| node.since)
+        self.leader_with_majority().and_then(|id| running.get(&id)).map(|node| node.started_at)
     }
 
-    fn leader_by(&self, status: impl Fn(&RunningNode) -> RaftStatus) -> Option<u64> {
+    fn find_leader_by(&self, status: impl Fn(&RunningNode) -> RaftStatus) -> Option<u64> {
         let running = self.running.borrow();
         let leaders = running.iter().map(|(id, node)| (*id, status(node))).filter(|(_, status)| status.is_leader());
         leaders.max_by_key(|(_, status)| status.term).map(|(id, _)| id)
@@ -606,24 +615,25 @@ impl SimCluster {
     }
 
     /// Drops all traffic from the first node of each pair to the second.
-    pub(crate) fn cut(&self, sim: &Sim<'static>, links: &BTreeSet<(u64, u64)>) {
+    pub(crate) fn cut_links(&self, sim: &Sim<'static>, links: &BTreeSet<(u64, u64)>) {
         let links: Vec<(u64, u64)> = links.iter().map(|(from, to)| (self.host_id(*from), self.host_id(*to))).collect();
         for (from, to) in &links {
-            sim.partition_oneway(host(*from), host(*to));
+            sim.partition_oneway(host_name(*from), host_name(*to));
         }
         if self.options.cuts_are_silent() {
-            self.blackholed.set(links.iter().map(|(from, to)| (self.addresses[from], self.addresses[to])).collect());
+            self.blackholed
+                .replace_all(links.iter().map(|(from, to)| (self.addresses[from], self.addresses[to])).collect());
         }
     }
 
     /// Holds back the messages between two nodes, in both directions, until the links are reset.
-    pub(crate) fn hold(&self, sim: &Sim<'static>, one: u64, other: u64) {
-        sim.hold(host(self.host_id(one)), host(self.host_id(other)));
+    pub(crate) fn hold_messages(&self, sim: &Sim<'static>, one: u64, other: u64) {
+        sim.hold(host_name(self.host_id(one)), host_name(self.host_id(other)));
     }
 
     /// Cuts a node's power.
-    pub(crate) fn crash(&self, sim: &mut Sim<'static>, id: u64, random: &mut StdRng) {
-        sim.crash(host(self.host_id(id)));
+    pub(crate) fn cut_power(&self, sim: &mut Sim<'static>, id: u64, random: &mut StdRng) {
+        sim.crash(host_name(self.host_id(id)));
         self.servers[&id].lose_power(random);
     }
 
@@ -640,16 +650,17 @@ impl SimCluster {
         let others: Vec<PathBuf> =
             self.servers.keys().filter(|it| **it != id).map(|it| self.chunk_directory(*it)).collect();
         let directory = self.chunk_directory(id);
-        let is_flipped = bit_rot::flip_bit(&directory, &others, rng).expect("a chunk file is whole or not there");
+        let is_flipped =
+            bit_rot::flip_bit_in_chunk(&directory, &others, rng).expect("a chunk file is whole or not there");
         self.servers[&id]
             .chunks
-            .record_corrupt(&bit_rot::corrupt_chunks(&directory).expect("the directory was just read"));
+            .record_corrupt(&bit_rot::list_corrupt_chunks(&directory).expect("the directory was just read"));
         is_flipped
     }
 
     /// Restarts a node.
     pub(crate) fn restart(&self, sim: &mut Sim<'static>, id: u64) {
-        sim.bounce(host(self.host_id(id)));
+        sim.bounce(host_name(self.host_id(id)));
     }
 
     /// Returns an independent random generator for this seed and stream.
@@ -668,7 +679,7 @@ fn client_options() -> ConnectOptions {
     options
 }
 
-fn write_private(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+fn write_private_file(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     let mut file = fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
     file.write_all(bytes)?;
     Ok(())

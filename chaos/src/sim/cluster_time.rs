@@ -27,7 +27,7 @@ pub(crate) struct ClusterTimeCheck(BTreeMap<(u64, u64), LeaderClockState>);
 
 impl ClusterTimeCheck {
     /// Checks the latest timestamp of each leader. `now` is the true simulated time since 1970.
-    pub(crate) fn check(&mut self, cluster: &SimCluster, now: Duration, findings: &mut Findings) {
+    pub(crate) fn check_leader_timestamps(&mut self, cluster: &SimCluster, now: Duration, findings: &mut Findings) {
         let running = cluster.running.borrow();
         self.0.retain(|(_, id), _| running.contains_key(id));
         for (id, node) in running.iter() {
@@ -37,17 +37,19 @@ impl ClusterTimeCheck {
             }
             let stamp = node.last_timestamp();
             let ahead = stamp.saturating_sub(now);
-            let known = self.0.entry((status.term, *id)).or_insert(LeaderClockState::Unverified(now.max(stamp)));
-            match *known {
+            let state = self.0.entry((status.term, *id)).or_insert(LeaderClockState::Unverified(now.max(stamp)));
+            match *state {
                 LeaderClockState::Correct if ahead > AHEAD_MAX => {
-                    findings.add(
+                    findings.add_violation(
                         "steady time",
                         format!("n{id} stamps {} s ahead in term {}", ahead.as_secs(), status.term),
                     );
-                    *known = LeaderClockState::Ahead;
+                    *state = LeaderClockState::Ahead;
                 }
-                LeaderClockState::Unverified(_) if ahead > AHEAD_MAX => *known = LeaderClockState::Ahead,
-                LeaderClockState::Unverified(begun) if stamp > begun => *known = LeaderClockState::Correct,
+                LeaderClockState::Unverified(_) if ahead > AHEAD_MAX => *state = LeaderClockState::Ahead,
+                LeaderClockState::Unverified(unverified_until) if stamp > unverified_until => {
+                    *state = LeaderClockState::Correct
+                }
                 _ => {}
             }
         }

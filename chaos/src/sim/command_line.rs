@@ -2,11 +2,9 @@
 
 use super::cluster::SimOptions;
 use super::members::{self, STEP_SECONDS};
-use super::run::{SimPlan, run};
+use super::run::{SimPlan, run_simulation};
 use crate::faults::schedule::{FaultKind, FaultProfile, SIMULATED_KINDS};
 use clap::Parser;
-#[cfg(feature = "planted")]
-use plantao_node_rules::base::planted::Bug;
 use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -62,21 +60,16 @@ struct Arguments {
     logs: bool,
     /// The planted bug to enable.
     #[cfg(feature = "planted")]
-    #[arg(long, value_name = "BUG", value_parser = parse_bug)]
-    bug: Option<Bug>,
-}
-
-#[cfg(feature = "planted")]
-fn parse_bug(name: &str) -> Result<Bug, String> {
-    Bug::from_name(name).ok_or_else(|| format!("no bug has the name {name}"))
+    #[arg(long, value_name = "BUG")]
+    bug: Option<plantao_node_rules::base::planted::Bug>,
 }
 
 /// Runs the seed that the command line names. `replace` installs that seed's simulated clocks and entropy in this process, and
 /// returns a guard that keeps them installed.
-pub fn main<Guard>(replace: impl FnOnce(u64) -> Guard) -> ExitCode {
+pub fn main<Guard>(install_sim_clocks: impl FnOnce(u64) -> Guard) -> ExitCode {
     let arguments = Arguments::parse();
     #[cfg(feature = "planted")]
-    arguments.bug.into_iter().for_each(plantao_node_rules::base::planted::choose);
+    arguments.bug.into_iter().for_each(plantao_node_rules::base::planted::enable_bug);
     if arguments.logs {
         tracing_subscriber::fmt().with_writer(std::io::stderr).with_ansi(false).init();
     }
@@ -96,7 +89,7 @@ pub fn main<Guard>(replace: impl FnOnce(u64) -> Guard) -> ExitCode {
             3
         });
     }));
-    let _replaced = replace(seed);
+    let _replaced = install_sim_clocks(seed);
     plantao_net::system::work::run_inline();
     let (founders, spares) = match arguments.profile {
         // A clinic with one unit has two servers.
@@ -109,7 +102,7 @@ pub fn main<Guard>(replace: impl FnOnce(u64) -> Guard) -> ExitCode {
             nodes: founders + spares,
             founders,
             lan: seed % 2 == 1 || arguments.careless,
-            all_careless: arguments.careless,
+            abandons_uploads: arguments.careless,
             has_spare: arguments.faults.iter().any(|kind| matches!(kind, FaultKind::Clone | FaultKind::NewAddress)),
             pace: arguments.pace,
             directory: arguments.dir,
@@ -123,7 +116,7 @@ pub fn main<Guard>(replace: impl FnOnce(u64) -> Guard) -> ExitCode {
         until: arguments.until,
     };
     if let Some(line_kbit) = arguments.uplink {
-        return match super::uplink::run(&plan.options, line_kbit) {
+        return match super::uplink::run_uplink_measurement(&plan.options, line_kbit) {
             Ok(figures) => {
                 let _ = writeln!(std::io::stdout(), "{}", serde_json::json!(figures));
                 ExitCode::SUCCESS
@@ -136,7 +129,7 @@ pub fn main<Guard>(replace: impl FnOnce(u64) -> Guard) -> ExitCode {
     }
     let report = match plan.profile {
         FaultProfile::Members => members::run(&plan.options),
-        _ => run(&plan).map(|report| serde_json::json!(report)),
+        _ => run_simulation(&plan).map(|report| serde_json::json!(report)),
     };
     let report = match report {
         Ok(report) => report,

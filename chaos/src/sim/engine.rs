@@ -3,7 +3,7 @@
 
 use plantao_node_rules::base::view::Order;
 use plantao_node_store::storage::state::EngineOpener;
-use plantao_node_store::storage::state::engine::{Engine, EngineError, RawBatch, RawView, RowVisitor};
+use plantao_node_store::storage::state::engine::{Engine, EngineError, RawBatch, RawRowView, RowVisitor};
 use rand::RngExt;
 use rand::rngs::StdRng;
 use std::collections::BTreeMap;
@@ -12,12 +12,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// A marker file in each opened directory. If the directory is deleted, its simulated rows are discarded like real files.
-const MARK: &str = "SIMULATED";
+const MARKER_FILE: &str = "SIMULATED";
 
 pub(crate) type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
 
 #[derive(Debug, Default)]
-struct Contents {
+struct EngineContents {
     rows: Arc<Rows>,
     synced: Arc<Rows>,
     /// The batches written since the last sync.
@@ -25,12 +25,12 @@ struct Contents {
 }
 
 #[derive(Debug, Default)]
-struct Disk {
-    directories: Mutex<BTreeMap<PathBuf, Shared>>,
+struct EngineDiskState {
+    directories: Mutex<BTreeMap<PathBuf, SharedContents>>,
     syncs: AtomicU64,
 }
 
-fn write(rows: &mut Rows, batch: &RawBatch) {
+fn apply_raw_batch(rows: &mut Rows, batch: &RawBatch) {
     for (key, value) in batch {
         match value {
             Some(value) => drop(rows.insert(key.clone(), value.clone())),
@@ -39,18 +39,18 @@ fn write(rows: &mut Rows, batch: &RawBatch) {
     }
 }
 
-type Shared = Arc<Mutex<Contents>>;
+type SharedContents = Arc<Mutex<EngineContents>>;
 
-fn lock(shared: &Shared) -> MutexGuard<'_, Contents> {
+fn lock(shared: &SharedContents) -> MutexGuard<'_, EngineContents> {
     shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The engine directories of one node. They survive the node's restarts.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct EngineDisk(Arc<Disk>);
+pub(crate) struct EngineDisk(Arc<EngineDiskState>);
 
 impl EngineDisk {
-    fn directories(&self) -> MutexGuard<'_, BTreeMap<PathBuf, Shared>> {
+    fn directories(&self) -> MutexGuard<'_, BTreeMap<PathBuf, SharedContents>> {
         self.0.directories.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -62,9 +62,9 @@ impl EngineDisk {
     pub(crate) fn lose_power(&self, random: &mut StdRng) {
         for shared in self.directories().values() {
             let mut contents = lock(shared);
-            let reached = random.random_range(0..=contents.unsynced.len());
+            let surviving_count = random.random_range(0..=contents.unsynced.len());
             let mut rows = (*contents.synced).clone();
-            contents.unsynced.iter().take(reached).for_each(|batch| write(&mut rows, batch));
+            contents.unsynced.iter().take(surviving_count).for_each(|batch| apply_raw_batch(&mut rows, batch));
             contents.rows = Arc::new(rows);
             contents.synced = Arc::clone(&contents.rows);
             contents.unsynced.clear();
@@ -72,7 +72,7 @@ impl EngineDisk {
     }
 
     /// Returns the synced rows of each engine, by the engine's path within `data`.
-    pub(crate) fn synced_rows(&self, data: &Path) -> BTreeMap<PathBuf, Arc<Rows>> {
+    pub(crate) fn synced_rows_by_engine(&self, data: &Path) -> BTreeMap<PathBuf, Arc<Rows>> {
         let within = |path: &Path| path.strip_prefix(data).ok().map(Path::to_owned);
         let directories = self.directories();
         directories
@@ -83,8 +83,12 @@ impl EngineDisk {
 
     /// Replaces all engines with these, at their paths within `data`.
     pub(crate) fn roll_back(&self, data: &Path, engines: &BTreeMap<PathBuf, Arc<Rows>>) {
-        let of = |rows: &Arc<Rows>| Contents { rows: Arc::clone(rows), synced: Arc::clone(rows), unsynced: Vec::new() };
-        let engines = engines.iter().map(|(place, rows)| (data.join(place), Arc::new(Mutex::new(of(rows)))));
+        let contents_of = |rows: &Arc<Rows>| EngineContents {
+            rows: Arc::clone(rows),
+            synced: Arc::clone(rows),
+            unsynced: Vec::new(),
+        };
+        let engines = engines.iter().map(|(path, rows)| (data.join(path), Arc::new(Mutex::new(contents_of(rows)))));
         *self.directories() = engines.collect();
     }
 
@@ -98,19 +102,19 @@ impl EngineDisk {
         }
     }
 
-    pub(crate) fn engines(&self) -> EngineOpener {
+    pub(crate) fn engine_opener(&self) -> EngineOpener {
         let disk = self.clone();
         Arc::new(move |_, directory| Ok(Box::new(disk.open(directory)?) as Box<dyn Engine>))
     }
 
     fn open(&self, directory: &Path) -> Result<SimulatedEngine, EngineError> {
-        let mark = directory.join(MARK);
+        let mark = directory.join(MARKER_FILE);
         let mut directories = self.directories();
         // Each purge deletes a directory. Drop its rows, which would otherwise stay in memory.
         directories.retain(|directory, _| directory.exists());
         if !mark.exists() {
             std::fs::write(&mark, b"").map_err(EngineError::fault)?;
-            directories.insert(directory.to_owned(), Shared::default());
+            directories.insert(directory.to_owned(), SharedContents::default());
         }
         let contents = Arc::clone(directories.entry(directory.to_owned()).or_default());
         Ok(SimulatedEngine { contents, disk: Arc::clone(&self.0) })
@@ -118,13 +122,13 @@ impl EngineDisk {
 }
 
 struct SimulatedEngine {
-    contents: Shared,
-    disk: Arc<Disk>,
+    contents: SharedContents,
+    disk: Arc<EngineDiskState>,
 }
 
-struct View(Arc<Rows>);
+struct RowsView(Arc<Rows>);
 
-impl RawView for View {
+impl RawRowView for RowsView {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
         Ok(self.0.get(key).cloned())
     }
@@ -141,12 +145,12 @@ impl RawView for View {
 }
 
 impl SimulatedEngine {
-    fn view(&self) -> View {
-        View(Arc::clone(&lock(&self.contents).rows))
+    fn view(&self) -> RowsView {
+        RowsView(Arc::clone(&lock(&self.contents).rows))
     }
 }
 
-impl RawView for SimulatedEngine {
+impl RawRowView for SimulatedEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
         self.view().get(key)
     }
@@ -159,7 +163,7 @@ impl RawView for SimulatedEngine {
 impl Engine for SimulatedEngine {
     fn write(&self, batch: RawBatch) -> Result<(), EngineError> {
         let mut contents = lock(&self.contents);
-        write(Arc::make_mut(&mut contents.rows), &batch);
+        apply_raw_batch(Arc::make_mut(&mut contents.rows), &batch);
         contents.unsynced.push(batch);
         Ok(())
     }
@@ -172,7 +176,7 @@ impl Engine for SimulatedEngine {
         Ok(())
     }
 
-    fn health(&self) -> Result<(), EngineError> {
+    fn check_health(&self) -> Result<(), EngineError> {
         Ok(())
     }
 }

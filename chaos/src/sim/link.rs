@@ -12,7 +12,7 @@ const HEADER_BYTES: usize = 52;
 /// The most bytes that a rate-limited link accepts from one socket in one write.
 const BURST_BYTES: usize = 4 * SEGMENT_BYTES;
 /// The router's queue length. Senders wait while the queue is longer.
-const QUEUE: Duration = Duration::from_millis(50);
+const QUEUE_DELAY_MAX: Duration = Duration::from_millis(50);
 
 /// A host's link to the network. Clones share the same link.
 #[derive(Clone, Default)]
@@ -27,7 +27,7 @@ struct UplinkState {
 }
 
 impl Uplink {
-    pub(crate) fn limit(&self, bits_per_second: u64) {
+    pub(crate) fn limit_rate(&self, bits_per_second: u64) {
         self.state().bits_per_second = Some(bits_per_second);
     }
 
@@ -36,8 +36,8 @@ impl Uplink {
         self.state().sent_bytes
     }
 
-    pub(super) fn sender(&self) -> Sender {
-        Sender { link: self.clone(), pause: None }
+    pub(super) fn sender(&self) -> UplinkSender {
+        UplinkSender { link: self.clone(), pause: None }
     }
 
     fn state(&self) -> MutexGuard<'_, UplinkState> {
@@ -46,18 +46,18 @@ impl Uplink {
 }
 
 /// One socket's handle for sending on a link.
-pub(super) struct Sender {
+pub(super) struct UplinkSender {
     link: Uplink,
     pause: Option<Pin<Box<Sleep>>>,
 }
 
-impl Sender {
+impl UplinkSender {
     /// Returns how many of `bytes` may be sent now. A socket that has waited once always sends next, so no socket starves.
     pub(super) fn poll_capacity(&mut self, cx: &mut Context<'_>, bytes: usize) -> Poll<usize> {
         let UplinkState { bits_per_second: Some(_), free_at, .. } = *self.link.state() else {
             return Poll::Ready(bytes);
         };
-        let wait = free_at.saturating_sub(now() + QUEUE);
+        let wait = free_at.saturating_sub(now() + QUEUE_DELAY_MAX);
         if self.pause.is_some() || !wait.is_zero() {
             ready!(self.pause.get_or_insert_with(|| Box::pin(sleep(wait))).as_mut().poll(cx));
             self.pause = None;

@@ -26,28 +26,28 @@ pub(crate) struct LogContents {
 }
 
 impl LogContents {
-    fn last(&self) -> Option<EntryId> {
+    fn last_entry_id(&self) -> Option<EntryId> {
         self.entries.last_key_value().map(|(_, entry)| entry.id).max(self.purged)
     }
 
     fn state(&self) -> WalState {
-        WalState { vote: self.vote, last: self.last(), purged: self.purged, committed: self.committed }
+        WalState { vote: self.vote, last: self.last_entry_id(), purged: self.purged, committed: self.committed }
     }
 
     /// Whether the log holds the entry, or has purged its index after a snapshot.
-    pub(crate) fn holds(&self, id: EntryId) -> bool {
+    pub(crate) fn holds_or_purged(&self, id: EntryId) -> bool {
         self.purged.is_some_and(|purged| purged.index >= id.index)
             || self.entries.get(&id.index).is_some_and(|entry| entry.id == id)
     }
 
-    fn write(&mut self, operation: &LogOperation) {
+    fn apply_operation(&mut self, operation: &LogOperation) {
         match operation {
             LogOperation::Append(entries) => {
                 self.entries.extend(entries.iter().map(|entry| (entry.id.index, entry.clone())));
             }
-            LogOperation::Vote(ballot) => self.vote = Some(*ballot),
+            LogOperation::Vote(vote) => self.vote = Some(*vote),
             LogOperation::Committed(id) => self.committed = self.committed.max(Some(*id)),
-            LogOperation::Truncate(keep) => drop(self.entries.split_off(&keep.map_or(0, |id| id.index + 1))),
+            LogOperation::Truncate(last_kept) => drop(self.entries.split_off(&last_kept.map_or(0, |id| id.index + 1))),
             LogOperation::Purge(upto) => {
                 self.entries = self.entries.split_off(&(upto.index + 1));
                 self.purged = self.purged.max(Some(*upto));
@@ -72,7 +72,7 @@ pub(crate) struct LogDiskState {
     /// The contents that certainly survive a power cut.
     pub(crate) durable: LogContents,
     /// The durable contents before each of the last two replacements: a rolled-back directory is set aside moments later.
-    before: [LogContents; 2],
+    before_rollbacks: [LogContents; 2],
     /// Unflushed operations with sequence numbers. A log that closes during a flush leaves some, which the disk's next flush
     /// writes.
     pending: VecDeque<(u64, LogOperation)>,
@@ -83,7 +83,7 @@ impl LogDiskState {
     /// Whether the entry is durable, or was durable before a rollback. The leader may commit an entry a moment after the node
     /// that acknowledged it was rolled back.
     pub(crate) fn was_durable(&self, id: EntryId) -> bool {
-        self.durable.holds(id) || self.before.iter().any(|visible| visible.holds(id))
+        self.durable.holds_or_purged(id) || self.before_rollbacks.iter().any(|visible| visible.holds_or_purged(id))
     }
 }
 
@@ -97,7 +97,7 @@ impl LogDisk {
     }
 
     /// Calls `visit` with the payload of every entry in the log.
-    pub(crate) fn contents(&self, mut visit: impl FnMut(&[u8])) {
+    pub(crate) fn for_each_payload(&self, mut visit: impl FnMut(&[u8])) {
         self.lock().visible.entries.values().for_each(|entry| visit(&entry.payload));
     }
 
@@ -110,22 +110,22 @@ impl LogDisk {
     pub(crate) fn roll_back(&self, visible: &LogContents) {
         let mut contents = self.lock();
         contents.pending.clear();
-        contents.before.swap(0, 1);
-        contents.before[0] = std::mem::replace(&mut contents.durable, visible.clone());
+        contents.before_rollbacks.swap(0, 1);
+        contents.before_rollbacks[0] = std::mem::replace(&mut contents.durable, visible.clone());
         contents.visible = visible.clone();
     }
 
     /// Simulates a power cut: a random prefix of the unflushed operations survives, and may end in the middle of an append.
     pub(crate) fn lose_power(&self, random: &mut StdRng) {
         let mut contents = self.lock();
-        let reached = random.random_range(0..=contents.pending.len());
+        let surviving_count = random.random_range(0..=contents.pending.len());
         let pending = std::mem::take(&mut contents.pending);
         for (nth, (_, operation)) in pending.into_iter().enumerate() {
             match operation {
-                operation if nth < reached => contents.durable.write(&operation),
-                LogOperation::Append(mut entries) if nth == reached => {
+                operation if nth < surviving_count => contents.durable.apply_operation(&operation),
+                LogOperation::Append(mut entries) if nth == surviving_count => {
                     entries.truncate(random.random_range(0..=entries.len()));
-                    contents.durable.write(&LogOperation::Append(entries));
+                    contents.durable.apply_operation(&LogOperation::Append(entries));
                 }
                 _ => break,
             }
@@ -133,10 +133,10 @@ impl LogDisk {
         contents.visible = contents.durable.clone();
     }
 
-    /// Opens the log, and spawns its flush task on the current host's runtime. `stalls` is the probability that a flush stalls.
-    pub(crate) fn open(&self, seed: u64, stalls: f64) -> Arc<dyn ExternalLog> {
+    /// Opens the log, and spawns its flush task on the current host's runtime. `stall_probability` is the probability that a flush stalls.
+    pub(crate) fn open(&self, seed: u64, stall_probability: f64) -> Arc<dyn ExternalLog> {
         let (queue, callbacks) = mpsc::unbounded_channel();
-        tokio::spawn(flush(self.clone(), StdRng::seed_from_u64(seed), stalls, callbacks));
+        tokio::spawn(run_flush_task(self.clone(), StdRng::seed_from_u64(seed), stall_probability, callbacks));
         Arc::new(SimulatedLog { disk: self.clone(), queue })
     }
 }
@@ -147,22 +147,22 @@ struct SimulatedLog {
 }
 
 impl SimulatedLog {
-    fn submit(&self, operation: LogOperation, synced: Option<SyncCallback>) -> Result<(), WalError> {
+    fn submit(&self, operation: LogOperation, on_synced: Option<SyncCallback>) -> Result<(), WalError> {
         let mut contents = self.disk.lock();
-        contents.visible.write(&operation);
+        contents.visible.apply_operation(&operation);
         contents.submitted += 1;
         let number = contents.submitted;
         contents.pending.push_back((number, operation));
-        self.queue.send((number, synced)).map_err(|_| WalError::Closed)
+        self.queue.send((number, on_synced)).map_err(|_| WalError::Closed)
     }
 }
 
 /// Group commit: the operations that queue up during one flush share the next flush. Flush times vary widely and sometimes stall,
 /// because constant times would hide whole classes of bugs.
-async fn flush(
+async fn run_flush_task(
     disk: LogDisk,
     mut random: StdRng,
-    stalls: f64,
+    stall_probability: f64,
     mut callbacks: mpsc::UnboundedReceiver<(u64, Option<SyncCallback>)>,
 ) {
     while let Some(first) = callbacks.recv().await {
@@ -170,7 +170,7 @@ async fn flush(
         while let Ok(next) = callbacks.try_recv() {
             group.push(next);
         }
-        let micros = if random.random_bool(stalls) {
+        let micros = if random.random_bool(stall_probability) {
             random.random_range(20_000..150_000)
         } else {
             random.random_range(100..8_000)
@@ -180,11 +180,11 @@ async fn flush(
             let mut contents = disk.lock();
             let upto = group.last().map_or(0, |(number, _)| *number);
             while let Some((_, operation)) = contents.pending.pop_front_if(|(number, _)| *number <= upto) {
-                contents.durable.write(&operation);
+                contents.durable.apply_operation(&operation);
             }
         }
-        for synced in group.into_iter().filter_map(|(_, synced)| synced) {
-            synced(Ok(()));
+        for on_synced in group.into_iter().filter_map(|(_, on_synced)| on_synced) {
+            on_synced(Ok(()));
         }
     }
 }
@@ -199,18 +199,18 @@ impl ExternalLog for SimulatedLog {
             return Ok(Vec::new());
         }
         let mut bytes = 0;
-        let mut found = Vec::new();
+        let mut entries = Vec::new();
         for entry in self.disk.lock().visible.entries.range(range).map(|(_, entry)| entry) {
             bytes += entry.payload.len();
-            if bytes > bytes_max.unwrap_or(usize::MAX) && !found.is_empty() {
+            if bytes > bytes_max.unwrap_or(usize::MAX) && !entries.is_empty() {
                 break;
             }
-            found.push(entry.clone());
+            entries.push(entry.clone());
         }
-        Ok(found)
+        Ok(entries)
     }
 
-    fn append(&self, entries: Vec<LogEntry>, synced: SyncCallback) -> Result<(), WalError> {
+    fn append(&self, entries: Vec<LogEntry>, on_synced: SyncCallback) -> Result<(), WalError> {
         let mut last = self.state().last;
         for LogEntry { id, .. } in &entries {
             let expected = last.map_or(id.index, |last| last.index + 1);
@@ -219,14 +219,14 @@ impl ExternalLog for SimulatedLog {
             }
             last = Some(*id);
         }
-        self.submit(LogOperation::Append(entries), Some(synced))
+        self.submit(LogOperation::Append(entries), Some(on_synced))
     }
 
-    fn save_vote(&self, ballot: StoredVote, synced: SyncCallback) -> Result<(), WalError> {
-        if Some(ballot) < self.state().vote {
+    fn save_vote(&self, vote: StoredVote, on_synced: SyncCallback) -> Result<(), WalError> {
+        if Some(vote) < self.state().vote {
             return Err(WalError::VoteGoesBack);
         }
-        self.submit(LogOperation::Vote(ballot), Some(synced))
+        self.submit(LogOperation::Vote(vote), Some(on_synced))
     }
 
     fn save_committed(&self, committed: EntryId) {
@@ -234,8 +234,8 @@ impl ExternalLog for SimulatedLog {
         let _ = self.submit(LogOperation::Committed(committed), None);
     }
 
-    fn truncate_after(&self, keep: Option<EntryId>) {
-        let _ = self.submit(LogOperation::Truncate(keep), None);
+    fn truncate_after(&self, last_kept: Option<EntryId>) {
+        let _ = self.submit(LogOperation::Truncate(last_kept), None);
     }
 
     fn purge(&self, upto: EntryId) {

@@ -5,13 +5,15 @@
 //! ( images are stored ─► one drawn step ─► the members settle ─► checks )* ─► rollback ─► checks
 //! ```
 
-use super::chunks::{SITES_MIN, chunks_of};
-use super::cluster::{HostProcess, RunningNode, SILENCE_MAX, SimCluster, SimOptions, host, simulation};
+use super::chunks::{SITES_MIN, chunks_of_image};
+use super::cluster::{
+    HostProcess, REPLACE_SILENT_AFTER, RunningNode, SimCluster, SimOptions, build_simulation, host_name,
+};
 use super::run::SimulatedWorld;
 use crate::checks::Findings;
 use crate::faults::bit_rot;
-use crate::workload::history::Recorder;
-use crate::workload::{ImageClient, ImageLedger, ReadResult, WorkloadClinic, look};
+use crate::workload::history::HistoryRecorder;
+use crate::workload::{ImageClient, ImageLedger, ImageReadResult, WorkloadClinic, read_and_compare};
 use anyhow::{Context as _, anyhow, ensure};
 use futures_util::future::LocalBoxFuture;
 use plantao_client::{AdminNode, Error};
@@ -43,15 +45,15 @@ const THIN_BITS_PER_SECOND: u64 = 2_000_000;
 const FAST_BITS_PER_SECOND: u64 = 1_000_000_000;
 const UPLOAD_TIME: Duration = Duration::from_secs(2);
 /// The manual promises that a node with other data is suspended within this time.
-const NOTICED_WITHIN: Duration = Duration::from_secs(10);
+const SUSPENSION_DELAY_MAX: Duration = Duration::from_secs(10);
 /// A rollback is repeated until the same node wins the same term as before, because only then do the ids of the entries agree.
 const ROLLBACKS_MAX: u32 = 8;
 /// The random stream that chooses the steps.
-const STREAM: u64 = 1 << 38;
+const STEP_STREAM: u64 = 1 << 38;
 
 type OperatorTasks = Rc<RefCell<VecDeque<LocalBoxFuture<'static, ()>>>>;
 
-struct Scenario {
+struct MembersScenario {
     sim: Sim<'static>,
     cluster: SimCluster,
     /// A queue of tasks that the operator's host runs one after another.
@@ -68,7 +70,7 @@ struct Scenario {
 
 /// Runs a seed, and returns its report.
 pub(super) fn run(options: &SimOptions) -> anyhow::Result<Value> {
-    let mut sim = simulation(options, TICK);
+    let mut sim = build_simulation(options, TICK);
     let cluster = SimCluster::start(&mut sim, options)?;
     let tasks = OperatorTasks::default();
     let waiting = Rc::clone(&tasks);
@@ -78,76 +80,76 @@ pub(super) fn run(options: &SimOptions) -> anyhow::Result<Value> {
             next.unwrap_or_else(|| Box::pin(sleep(TICK))).await;
         }
     });
-    let mut scenario = Scenario {
+    let mut scenario = MembersScenario {
         sim,
         tasks,
-        rng: SeededRng::new(options.seed, STREAM),
+        rng: SeededRng::new(options.seed, STEP_STREAM),
         random: cluster.random(7),
-        clinic: Arc::new(WorkloadClinic::of(options.seed)),
+        clinic: Arc::new(WorkloadClinic::from_seed(options.seed)),
         image_ledger: ImageLedger::default(),
         members: (1..=options.founders).collect(),
         steps: BTreeMap::new(),
         findings: Findings::default(),
         cluster,
     };
-    let why = scenario.run().err().map(|error| format!("{error:#}"));
-    let verdict = match (&why, scenario.findings.count) {
+    let failure = scenario.run().err().map(|error| format!("{error:#}"));
+    let verdict = match (&failure, scenario.findings.count) {
         (_, 1..) => "violation",
         (Some(_), 0) => "harness-failure",
         (None, 0) => "pass",
     };
-    let Scenario { sim, steps, findings, .. } = scenario;
+    let MembersScenario { sim, steps, findings, .. } = scenario;
     Ok(json!({
         "schema_version": 1, "world": "sim", "profile": "members", "seed": options.seed, "nodes": options.founders,
-        "simulated_seconds": sim.elapsed().as_secs(), "faults": steps, "findings": findings, "verdict": verdict, "why": why,
+        "simulated_seconds": sim.elapsed().as_secs(), "faults": steps, "findings": findings, "verdict": verdict, "why": failure,
         "trace": format!("{:016x}", sim.elapsed().as_millis()),
     }))
 }
 
-impl Scenario {
+impl MembersScenario {
     fn run(&mut self) -> anyhow::Result<()> {
-        self.settle()?;
+        self.wait_until_settled()?;
         let world = SimulatedWorld(self.cluster.clone());
         let clinic = Arc::clone(&self.clinic);
         self.run_as_operator(async move {
-            clinic.prepare(&world, &Recorder::default()).await?;
-            ImageClient::prepare(&world, &clinic).await
+            clinic.register_all(&world, &HistoryRecorder::default()).await?;
+            ImageClient::grant_consents(&world, &clinic).await
         })??;
         for spare in self.cluster.options.founders + 1..=self.cluster.options.nodes {
             self.store_images(spare)?;
-            let rate = if self.rng.percent(60) { THIN_BITS_PER_SECOND } else { FAST_BITS_PER_SECOND };
-            self.cluster.links.values().for_each(|link| link.limit(rate));
-            let step = self.step()?;
+            let rate = if self.rng.with_probability(60) { THIN_BITS_PER_SECOND } else { FAST_BITS_PER_SECOND };
+            self.cluster.links.values().for_each(|link| link.limit_rate(rate));
+            let step = self.take_random_step()?;
             *self.steps.entry(step).or_default() += 1;
-            self.check_copies()?;
-            self.cluster.links.values().for_each(|link| link.limit(FAST_BITS_PER_SECOND));
-            self.check_readable()?;
-            self.check_votes()?;
-            self.check_agreement(&BTreeSet::new())?;
+            self.check_chunk_sites()?;
+            self.cluster.links.values().for_each(|link| link.limit_rate(FAST_BITS_PER_SECOND));
+            self.check_images_readable()?;
+            self.check_votes_span_sites()?;
+            self.check_data_agreement(&BTreeSet::new())?;
             ensure!(self.findings.count == 0, "the step `{step}` has broken a promise");
         }
-        self.roll_back()
+        self.roll_back_majority()
     }
 
     /// Makes one random membership change or outage, and returns its name once the membership has settled.
-    fn step(&mut self) -> anyhow::Result<&'static str> {
+    fn take_random_step(&mut self) -> anyhow::Result<&'static str> {
         let members = Vec::from_iter(self.members.iter().copied());
         let node = *self.rng.one_of(&members).context("no member")?;
         let voters = self.voters();
         let name = match self.rng.below(8) {
             0..=2 if voters.len() >= 3 && members.len() > voters.len() => {
                 let voter = *self.rng.one_of(&voters).context("no voter")?;
-                self.cluster.crash(&mut self.sim, voter, &mut self.random);
-                self.advance(SILENCE_MAX * 2)?;
+                self.cluster.cut_power(&mut self.sim, voter, &mut self.random);
+                self.advance(REPLACE_SILENT_AFTER * 2)?;
                 self.cluster.restart(&mut self.sim, voter);
                 "outage"
             }
             0..=2 => {
                 // Half of the new servers share the site of an existing server.
-                let site = self.rng.percent(50).then(|| self.cluster.site(node));
+                let site = self.rng.with_probability(50).then(|| self.cluster.site(node));
                 let request = admin::CreateJoinTokenRequest { keyed: true, voter: voters.len() < 3, lifetime_ms: 0 };
-                let made = self.request_from_leader(move |leader| Box::pin(leader.create_join_token(request)))?;
-                self.join(made.token, site)?;
+                let response = self.request_from_leader(move |leader| Box::pin(leader.create_join_token(request)))?;
+                self.join_spare_server(response.token, site)?;
                 "add"
             }
             3 | 4 if members.len() > 1 => {
@@ -168,52 +170,52 @@ impl Scenario {
             _ => {
                 let request =
                     admin::PlanReplacementRequest { node_id: node, reason: "caos".to_owned(), lifetime_ms: 0 };
-                let made =
+                let response =
                     self.request_from_leader(move |leader| Box::pin(leader.plan_replacement(request.clone())))?;
-                self.join(made.token, Some(self.cluster.site(node)))?;
+                self.join_spare_server(response.token, Some(self.cluster.site(node)))?;
                 self.members.remove(&node);
                 "replace"
             }
         };
-        self.settle()?;
+        self.wait_until_settled()?;
         if !self.members.contains(&node) {
-            self.cluster.crash(&mut self.sim, node, &mut self.random);
+            self.cluster.cut_power(&mut self.sim, node, &mut self.random);
         }
         Ok(name)
     }
 
-    fn join(&mut self, token: String, site: Option<String>) -> anyhow::Result<()> {
-        let id = self.cluster.joined.get() + 1;
+    fn join_spare_server(&mut self, token: String, site: Option<String>) -> anyhow::Result<()> {
+        let id = self.cluster.joined_count.get() + 1;
         self.cluster.sites.borrow_mut().extend(site.map(|site| (id, site)));
-        self.cluster.configure(id, id)?;
+        self.cluster.write_config(id, id)?;
         self.cluster.token.replace(Some(token));
         self.cluster.host_processes.borrow_mut().insert(id, HostProcess::Node(id));
-        self.sim.bounce(host(id));
+        self.sim.bounce(host_name(id));
         self.members.insert(id);
         Ok(())
     }
 
     /// Rolls a majority of the voters back while the other members, which hold later writes, are stopped. Then starts those
     /// members.
-    fn roll_back(&mut self) -> anyhow::Result<()> {
+    fn roll_back_majority(&mut self) -> anyhow::Result<()> {
         let mut majority = self.voters();
         majority.truncate(majority.len() / 2 + 1);
         let others = BTreeSet::from_iter(self.members.iter().copied().filter(|id| !majority.contains(id)));
         if others.is_empty() {
             return Ok(());
         }
-        self.stop(&self.members.clone());
-        let mut copies = self.copy(&majority)?;
+        self.crash_nodes(&self.members.clone());
+        let mut copies = self.snapshot_nodes(&majority)?;
         let first = self.start_and_write(&majority)?;
         others.iter().for_each(|id| self.cluster.restart(&mut self.sim, *id));
         self.write_once()?;
-        self.check_agreement(&BTreeSet::new())?;
+        self.check_data_agreement(&BTreeSet::new())?;
         for _ in 0..ROLLBACKS_MAX {
-            self.stop(&self.members.clone());
+            self.crash_nodes(&self.members.clone());
             for (id, copy) in majority.iter().zip(&copies) {
                 self.cluster.roll_back(&self.sim, *id, copy)?;
             }
-            copies = self.copy(&majority)?;
+            copies = self.snapshot_nodes(&majority)?;
             if self.start_and_write(&majority)? == first {
                 self.steps.insert("rollback to the same term", 1);
                 break;
@@ -224,17 +226,17 @@ impl Scenario {
             self.write_once()?;
         }
         others.iter().for_each(|id| self.cluster.restart(&mut self.sim, *id));
-        self.advance(NOTICED_WITHIN)?;
+        self.advance(SUSPENSION_DELAY_MAX)?;
         self.write_once()?;
-        self.check_agreement(&others)
+        self.check_data_agreement(&others)
     }
 
-    fn stop(&mut self, nodes: &BTreeSet<u64>) {
-        nodes.iter().for_each(|id| self.cluster.crash(&mut self.sim, *id, &mut self.random));
+    fn crash_nodes(&mut self, nodes: &BTreeSet<u64>) {
+        nodes.iter().for_each(|id| self.cluster.cut_power(&mut self.sim, *id, &mut self.random));
     }
 
-    fn copy(&self, nodes: &[u64]) -> std::io::Result<Vec<super::server_faults::ServerSnapshot>> {
-        nodes.iter().map(|id| self.cluster.copy(&self.sim, *id)).collect()
+    fn snapshot_nodes(&self, nodes: &[u64]) -> std::io::Result<Vec<super::server_faults::ServerSnapshot>> {
+        nodes.iter().map(|id| self.cluster.snapshot_server(&self.sim, *id)).collect()
     }
 
     /// Starts these nodes, writes through them, and returns the leader and its term.
@@ -245,13 +247,15 @@ impl Scenario {
             self.advance(RETRY_PAUSE * 4)?;
         }
         self.write_once()?;
-        let status = self.leader()?.status_now();
+        let status = self.leader()?.status_by_own_clock();
         Ok((status.node, status.term))
     }
 
     fn write_once(&mut self) -> anyhow::Result<()> {
         let cluster = self.cluster.clone();
-        self.run_as_operator(async move { BookingClient::open(cluster.client(Kind::Integration, 0)?).await.map(drop) })?
+        self.run_as_operator(async move {
+            BookingClient::register(cluster.connect_as(Kind::Integration, 0)?).await.map(drop)
+        })?
     }
 
     fn store_images(&mut self, number: u64) -> anyhow::Result<()> {
@@ -272,10 +276,10 @@ impl Scenario {
     }
 
     /// Checks that the members' disks hold every chunk of every file on two sites, or on one if there is only one site.
-    fn check_copies(&mut self) -> anyhow::Result<()> {
+    fn check_chunk_sites(&mut self) -> anyhow::Result<()> {
         let mut sites_of = BTreeMap::<String, BTreeSet<String>>::new();
         for id in &self.members {
-            for file in bit_rot::chunk_files(&self.cluster.chunk_directory(*id))? {
+            for file in bit_rot::list_chunk_files(&self.cluster.chunk_directory(*id))? {
                 let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
                 sites_of.entry(name).or_default().insert(self.cluster.site(*id));
             }
@@ -289,35 +293,35 @@ impl Scenario {
         let leader = self.leader()?;
         for (image, row) in rows::images(leader.view(), None, usize::MAX)? {
             let sites = |chunk: &plantao_node_rules::ChunkId| sites_of.get(&chunk.to_string()).map_or(0, BTreeSet::len);
-            let least = chunks_of(leader.view(), &row).iter().map(sites).min().unwrap_or(0);
+            let least = chunks_of_image(leader.view(), &row).iter().map(sites).min().unwrap_or(0);
             self.findings.require(least >= wanted, "readable", || format!("image {image} is left on {least} sites"));
         }
         Ok(())
     }
 
-    fn check_readable(&mut self) -> anyhow::Result<()> {
+    fn check_images_readable(&mut self) -> anyhow::Result<()> {
         let cluster = self.cluster.clone();
-        let mut stored = self.image_ledger.stored();
+        let mut stored = self.image_ledger.stored_images();
         stored.retain(|_, stored| stored.acknowledged_ns.is_some());
         self.findings.images_kept = stored.len() as u64;
         let unread = self.run_as_operator(async move {
-            let programs = cluster.client(Kind::Integration, 0)?;
+            let programs = cluster.connect_as(Kind::Integration, 0)?;
             let mut unread = Vec::new();
             for (image, stored) in stored {
                 let bytes = stored.bytes(cluster.options.seed);
-                let result = look(&programs, image, &bytes, 0..bytes.len()).await;
-                unread.extend((result != ReadResult::Intact).then(|| format!("image {image} is {result:?}")));
+                let result = read_and_compare(&programs, image, &bytes, 0..bytes.len()).await;
+                unread.extend((result != ImageReadResult::Intact).then(|| format!("image {image} is {result:?}")));
             }
             anyhow::Ok(unread)
         })??;
-        unread.into_iter().for_each(|what| self.findings.add("readable", what));
+        unread.into_iter().for_each(|what| self.findings.add_violation("readable", what));
         Ok(())
     }
 
     /// Checks that no site keeps a majority of the votes if a learner at another site could take one of them.
-    fn check_votes(&mut self) -> anyhow::Result<()> {
+    fn check_votes_span_sites(&mut self) -> anyhow::Result<()> {
         self.advance(RETRY_PAUSE * 6)?;
-        self.settle()?;
+        self.wait_until_settled()?;
         let voters = self.voters();
         let site = |id: &u64| self.cluster.site(*id);
         let votes = |of: &u64| voters.iter().filter(|voter| site(voter) == site(of)).count();
@@ -330,13 +334,14 @@ impl Scenario {
     }
 
     /// Checks that only nodes in `forked` are suspended, and that all nodes that still serve converge on the same data.
-    fn check_agreement(&mut self, forked: &BTreeSet<u64>) -> anyhow::Result<()> {
+    fn check_data_agreement(&mut self, forked: &BTreeSet<u64>) -> anyhow::Result<()> {
         let agree = |scenario: &Self| {
             let running = scenario.cluster.running.borrow();
             let serving = running.values().filter(|node| !node.reports_divergence());
-            running.len() == scenario.members.len() && BTreeSet::from_iter(serving.map(RunningNode::digests)).len() == 1
+            running.len() == scenario.members.len()
+                && BTreeSet::from_iter(serving.map(RunningNode::applied_digests)).len() == 1
         };
-        let agrees = self.until(NOTICED_WITHIN * 3, agree)?;
+        let agrees = self.advance_until(SUSPENSION_DELAY_MAX * 3, agree)?;
         self.findings.require(agrees, "forked", || "nodes that serve hold different data".to_owned());
         for (id, node) in self.cluster.running.borrow().iter().filter(|(id, _)| !forked.contains(id)) {
             self.findings.require(!node.reports_divergence(), "accused", || format!("n{id} is accused of other data"));
@@ -345,35 +350,35 @@ impl Scenario {
     }
 
     /// Waits until the applied state and Raft agree on the members and their roles, and every member has caught up.
-    fn settle(&mut self) -> anyhow::Result<()> {
+    fn wait_until_settled(&mut self) -> anyhow::Result<()> {
         let is_settled = |scenario: &Self| {
             let Ok(leader) = scenario.leader() else { return false };
-            let status = leader.status_now();
-            let mut standings = layout::effective_roles(leader.view()).unwrap_or_default();
-            standings.retain(|_, role| *role != DesiredRole::Removed);
-            let is_so = |(id, role): (&plantao_node_rules::NodeId, &DesiredRole)| {
+            let status = leader.status_by_own_clock();
+            let mut roles = layout::effective_roles(leader.view()).unwrap_or_default();
+            roles.retain(|_, role| *role != DesiredRole::Removed);
+            let has_role = |(id, role): (&plantao_node_rules::NodeId, &DesiredRole)| {
                 let is_voter = status.member(id.0).map(|member| member.voter);
-                is_voter == Some(*role == DesiredRole::Voter) && status.lag(id.0) == Some(0)
+                is_voter == Some(*role == DesiredRole::Voter) && status.entries_behind(id.0) == Some(0)
             };
-            let ids = BTreeSet::from_iter(standings.keys().map(|id| id.0));
+            let ids = BTreeSet::from_iter(roles.keys().map(|id| id.0));
             ids == scenario.members
                 && status.members.len() == ids.len()
                 && !status.is_membership_changing
-                && standings.iter().all(is_so)
+                && roles.iter().all(has_role)
         };
-        let has_settled = self.until(SETTLING_MAX, is_settled)?;
+        let has_settled = self.advance_until(SETTLING_MAX, is_settled)?;
         self.findings.require(has_settled, "members", || format!("the members do not settle in {SETTLING_MAX:?}"));
         ensure!(has_settled, "the members do not settle");
         Ok(())
     }
 
     fn leader(&self) -> anyhow::Result<RunningNode> {
-        let id = self.cluster.leader_now().context("nobody leads")?;
+        let id = self.cluster.leader_with_majority().context("nobody leads")?;
         Ok(self.cluster.running.borrow()[&id].clone())
     }
 
     fn voters(&self) -> Vec<u64> {
-        let members = self.leader().map(|leader| leader.status_now().members).unwrap_or_default();
+        let members = self.leader().map(|leader| leader.status_by_own_clock().members).unwrap_or_default();
         members.iter().filter(|member| member.voter).map(|member| member.id).collect()
     }
 
@@ -384,9 +389,9 @@ impl Scenario {
     ) -> anyhow::Result<T> {
         let cluster = self.cluster.clone();
         self.run_as_operator(async move {
-            let operator = cluster.client(Kind::Operator, 0)?;
+            let operator = cluster.connect_as(Kind::Operator, 0)?;
             loop {
-                if let Some((leader, _)) = operator.leader().await
+                if let Some((leader, _)) = operator.find_leader().await
                     && let Ok(answer) = call(&leader).await
                 {
                     return Ok(answer);
@@ -400,20 +405,20 @@ impl Scenario {
         let result = Rc::new(RefCell::new(None));
         let done = Rc::clone(&result);
         self.tasks.borrow_mut().push_back(Box::pin(async move { drop(done.replace(Some(task.await))) }));
-        self.until(SETTLING_MAX, |_| result.borrow().is_some())?;
+        self.advance_until(SETTLING_MAX, |_| result.borrow().is_some())?;
         result.take().context("the operator's work does not end")
     }
 
     fn advance(&mut self, time: Duration) -> anyhow::Result<()> {
-        self.until(time, |_| false).map(drop)
+        self.advance_until(time, |_| false).map(drop)
     }
 
-    /// Runs the simulation until the condition holds or `time_max` has passed, and returns whether the condition holds.
-    fn until(&mut self, time_max: Duration, holds: impl Fn(&Self) -> bool) -> anyhow::Result<bool> {
+    /// Runs the simulation until the condition holds or `seed_timeout` has passed, and returns whether the condition holds.
+    fn advance_until(&mut self, time_max: Duration, condition: impl Fn(&Self) -> bool) -> anyhow::Result<bool> {
         let end = self.sim.elapsed() + time_max;
-        while !holds(self) && self.sim.elapsed() < end {
+        while !condition(self) && self.sim.elapsed() < end {
             self.sim.step().map_err(|error| anyhow!("a host failed: {error}"))?;
         }
-        Ok(holds(self))
+        Ok(condition(self))
     }
 }

@@ -1,7 +1,7 @@
 //! Plays the operator: forms a cluster with `init`, tokens and `join`, runs the repair that a rolled-back node asks for, and
 //! transfers leadership at a bad moment.
 
-use super::cluster::{PEER, SimCluster, host};
+use super::cluster::{PEER_PORT, SimCluster, host_name};
 use crate::checks::Findings;
 use crate::faults::reinit_command::ReinitCommand;
 use anyhow::Context;
@@ -28,9 +28,9 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// How often to check whether a leadership transfer is announced. This is shorter than the latency of any message.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 /// Timeout of the status request to each node.
-const STATUS_MAX: Duration = Duration::from_secs(1);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long automatic leader changes are paused: longer than any run with faults.
-const PAUSE: Duration = Duration::from_secs(60 * 60);
+const POLICY_PAUSE: Duration = Duration::from_secs(60 * 60);
 /// After a failed leadership transfer, the cluster must have a leader again within this time.
 const LEADERLESS_MAX: Duration = Duration::from_secs(10);
 /// A leader that hears from no peer believes in its leadership for at most this long.
@@ -67,7 +67,7 @@ impl OperatorQueue {
     }
 
     /// Sets whether the operator reads the nodes' warnings.
-    pub(crate) fn watch(&self, is_watching: bool) {
+    pub(crate) fn set_watching(&self, is_watching: bool) {
         self.0.borrow_mut().is_watching = is_watching;
     }
 
@@ -83,24 +83,29 @@ impl OperatorQueue {
     }
 
     /// Runs the queued tasks. Must be called on a simulated host.
-    pub(super) async fn work(&self, cluster: &SimCluster, operator: &Cluster, findings: &RefCell<Findings>) {
+    pub(super) async fn run_queued_tasks(
+        &self,
+        cluster: &SimCluster,
+        operator: &Cluster,
+        findings: &RefCell<Findings>,
+    ) {
         if self.0.borrow().is_watching {
-            cluster.read_warnings(operator, findings).await;
+            cluster.collect_rollback_reports(operator, findings).await;
         }
-        while let Some(task) = self.next() {
+        while let Some(task) = self.take_next_task() {
             match task {
                 // The cluster refuses a switchover while it has no leader or no suitable successor. That is not a violation.
                 OperatorTask::Switchover => {
                     let _ = Box::pin(operator.transfer_leadership(admin::TransferLeadershipRequest::default())).await;
                 }
                 OperatorTask::Import(outbox) => {
-                    if let Err(error) = Box::pin(cluster.import(operator, &outbox, findings)).await {
-                        findings.borrow_mut().add("import", format!("{error:#}"));
+                    if let Err(error) = Box::pin(cluster.import_outbox(operator, &outbox, findings)).await {
+                        findings.borrow_mut().add_violation("import", format!("{error:#}"));
                     }
                 }
                 OperatorTask::StalledTransfer(stall) => {
-                    if !Box::pin(cluster.stalled_transfer(operator, stall)).await {
-                        findings.borrow_mut().add("leaderless", format!("nobody leads {LEADERLESS_MAX:?} after a transfer whose target stalled for {stall:?}, in a pause"));
+                    if !Box::pin(cluster.transfer_to_stalled_node(operator, stall)).await {
+                        findings.borrow_mut().add_violation("leaderless", format!("nobody leads {LEADERLESS_MAX:?} after a transfer whose target stalled for {stall:?}, in a pause"));
                     }
                 }
             }
@@ -108,7 +113,7 @@ impl OperatorQueue {
         }
     }
 
-    fn next(&self) -> Option<OperatorTask> {
+    fn take_next_task(&self) -> Option<OperatorTask> {
         let mut waiting = self.0.borrow_mut();
         let next = waiting.tasks.pop_front();
         waiting.is_busy = next.is_some();
@@ -123,21 +128,22 @@ impl SimCluster {
     }
 
     /// Adds a node to the cluster: `init` for the first node, and a token and `join` for each further node.
-    pub(super) async fn join(&self, id: u64, config: &Config, platform: &Platform) -> anyhow::Result<()> {
+    pub(super) async fn add_to_cluster(&self, id: u64, config: &Config, platform: &Platform) -> anyhow::Result<()> {
         if id == 1 {
             let cluster = self.name.clone();
-            self.issue(Identity::Node { cluster, id }, &host(id), &"node".parse()?)?;
+            self.issue_certificate(Identity::Node { cluster, id }, &host_name(id), &"node".parse()?)?;
             init::create_cluster(config, self.name.as_str(), &self.recovery_key_file(), platform)
                 .await
                 .context("init")?;
         } else if id > self.options.founders {
-            let (token, leader) = self.token.take().zip(self.leader_now()).context("no token, or no leader")?;
+            let (token, leader) =
+                self.token.take().zip(self.leader_with_majority()).context("no token, or no leader")?;
             self.join_with_token(id, token, leader, config, platform).await?;
         } else {
-            while self.joined.get() + 1 < id || !self.is_settled(id - 1) {
+            while self.joined_count.get() + 1 < id || !self.has_intended_role(id - 1) {
                 tokio::time::sleep(RETRY_PAUSE).await;
             }
-            let operator = self.client(Kind::Operator, id)?;
+            let operator = self.connect_as(Kind::Operator, id)?;
             let admin = operator.admin_nodes().first().context("no node to ask")?.clone();
             let token = loop {
                 let request =
@@ -150,17 +156,18 @@ impl SimCluster {
             let number = self.join_with_token(id, token, 1, config, platform).await?;
             anyhow::ensure!(number == id, "node {number} on host {id}");
         }
-        self.joined.set(id);
+        self.joined_count.set(id);
         Ok(())
     }
 
     /// Records which nodes report being rolled back, with the commands that they print.
-    async fn read_warnings(&self, operator: &Cluster, findings: &RefCell<Findings>) {
-        let asked = operator.admin_nodes().iter().map(|admin| tokio::time::timeout(STATUS_MAX, admin.get_status()));
-        for status in join_all(asked).await.into_iter().flatten().flatten() {
+    async fn collect_rollback_reports(&self, operator: &Cluster, findings: &RefCell<Findings>) {
+        let requests =
+            operator.admin_nodes().iter().map(|admin| tokio::time::timeout(STATUS_TIMEOUT, admin.get_status()));
+        for status in join_all(requests).await.into_iter().flatten().flatten() {
             let Some(reinit) = ReinitCommand::from_status(&status) else { continue };
             // Ignore a response from before the node rejoined.
-            let id = self.server_of(status.node_id).filter(|id| self.running.borrow().contains_key(id));
+            let id = self.server_of_node(status.node_id).filter(|id| self.running.borrow().contains_key(id));
             if let Some(id) = id
                 && self.rolled_back.borrow_mut().insert(id, reinit).is_none()
             {
@@ -175,7 +182,7 @@ impl SimCluster {
     /// replaces its former membership.
     pub(super) async fn rejoin(&self, id: u64, config: &Config, platform: &Platform) -> anyhow::Result<()> {
         let node_id = self.servers[&id].node_id();
-        let operator = self.client(Kind::Operator, id)?;
+        let operator = self.connect_as(Kind::Operator, id)?;
         let reason = self.rolled_back.borrow().get(&id).context("a directory is gone")?.reason.clone();
         let token = 'asked: loop {
             // Only the leader accepts a request to plan a replacement.
@@ -196,7 +203,7 @@ impl SimCluster {
         }
         // Join through the leader, because any other node may be rolled back too.
         let peer = loop {
-            match self.leader_now() {
+            match self.leader_with_majority() {
                 Some(leader) => break leader,
                 None => tokio::time::sleep(RETRY_PAUSE).await,
             }
@@ -216,37 +223,37 @@ impl SimCluster {
         config: &Config,
         platform: &Platform,
     ) -> anyhow::Result<u64> {
-        let (cluster, name): (_, Slug) = (self.name.clone(), host(id).parse()?);
-        self.issue(Identity::NewNode { cluster: cluster.clone(), name }, &host(id), &"new".parse()?)?;
+        let (cluster, name): (_, Slug) = (self.name.clone(), host_name(id).parse()?);
+        self.issue_certificate(Identity::NewNode { cluster: cluster.clone(), name }, &host_name(id), &"new".parse()?)?;
         let directory = self.directory(id);
         let paths = CredentialsPaths {
             certificate: directory.join("new.crt"),
             key: directory.join("new.key"),
             roots: directory.join("ca.crt"),
         };
-        let ticket = join::JoinInputs { paths, peer: self.address(self.host_id(peer), PEER), token, phrase: None };
-        let joined = join::join(config, ticket, platform).await.context("join")?;
-        let id_of = joined.identity.node.0;
-        self.issue(Identity::Node { cluster, id: id_of }, &host(id), &"node".parse()?)?;
-        Ok(id_of)
+        let ticket = join::JoinInputs { paths, peer: self.address(self.host_id(peer), PEER_PORT), token, phrase: None };
+        let joined = join::join_with_token(config, ticket, platform).await.context("join")?;
+        let node_id = joined.identity.node.0;
+        self.issue_certificate(Identity::Node { cluster, id: node_id }, &host_name(id), &"node".parse()?)?;
+        Ok(node_id)
     }
 
     /// Pauses automatic leader changes and transfers leadership to a node that stalls. The stall begins once the log announces
     /// the transfer, because a leader never chooses a silent node. Returns `false` if the cluster has no leader afterwards.
-    async fn stalled_transfer(&self, operator: &Cluster, stall: Duration) -> bool {
+    async fn transfer_to_stalled_node(&self, operator: &Cluster, stall: Duration) -> bool {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        let until = i64::try_from((now + PAUSE).as_millis()).unwrap_or(i64::MAX);
-        if !set_policy(operator, Change::PauseUntilMs(until)).await {
+        let until = i64::try_from((now + POLICY_PAUSE).as_millis()).unwrap_or(i64::MAX);
+        if !set_leader_policy(operator, Change::PauseUntilMs(until)).await {
             return true;
         }
         // Give every node time to learn of the pause.
         tokio::time::sleep(RETRY_PAUSE * 4).await;
         let mut leads = true;
-        if let Some(leader) = self.leader_now() {
+        if let Some(leader) = self.leader_with_majority() {
             let voters = (1..=self.options.voters()).filter(|id| *id != leader);
             let target = voters.max().unwrap_or(leader);
-            let others = || self.servers.keys().filter(|id| **id != target).map(|id| host(self.host_id(*id)));
-            let stalled = host(self.host_id(target));
+            let others = || self.servers.keys().filter(|id| **id != target).map(|id| host_name(self.host_id(*id)));
+            let stalled = host_name(self.host_id(target));
             let to_node_id = self.servers[&target].node_id();
             let request = admin::TransferLeadershipRequest { to_node_id, ..Default::default() };
             let is_over = Cell::new(false);
@@ -255,7 +262,7 @@ impl SimCluster {
                 is_over.set(true);
             };
             let stall = async {
-                while !self.is_announced(leader, to_node_id) {
+                while !self.is_transfer_announced(leader, to_node_id) {
                     if is_over.get() {
                         return;
                     }
@@ -268,12 +275,12 @@ impl SimCluster {
             Box::pin(async { tokio::join!(transfer, stall) }).await;
             leads = self.wait_for_leader().await;
         }
-        set_policy(operator, Change::Resume(admin::Nothing {})).await;
+        set_leader_policy(operator, Change::Resume(admin::Nothing {})).await;
         leads
     }
 
     /// Whether the applied state of `leader` announces a transfer to node `to`.
-    fn is_announced(&self, leader: u64, to: u64) -> bool {
+    fn is_transfer_announced(&self, leader: u64, to: u64) -> bool {
         let running = self.running.borrow();
         let announced = running.get(&leader).and_then(|node| rows::handover(node.view()).ok().flatten());
         announced.is_some_and(|handover| handover.to.0 == to)
@@ -282,7 +289,7 @@ impl SimCluster {
     async fn wait_for_leader(&self) -> bool {
         let led = async {
             tokio::time::sleep(STALE_LEADERSHIP_MAX).await;
-            while self.leader_now().is_none() {
+            while self.leader_with_majority().is_none() {
                 tokio::time::sleep(RETRY_PAUSE / 5).await;
             }
         };
@@ -291,7 +298,7 @@ impl SimCluster {
 }
 
 /// Changes the leadership policy, with retries. Returns `false` if no node accepted the change.
-async fn set_policy(operator: &Cluster, change: Change) -> bool {
+async fn set_leader_policy(operator: &Cluster, change: Change) -> bool {
     for _ in 0..POLICY_ATTEMPTS_MAX {
         for admin in operator.admin_nodes() {
             let request = admin::SetLeadPolicyRequest { change: Some(change), reason: "caos".to_owned() };

@@ -1,25 +1,26 @@
 //! One simulated run: the cluster forms, clients work under faults, all faults are healed, and the final checks run.
 
-use super::cluster::{SimCluster, SimOptions, simulation};
+use super::cluster::{SimCluster, SimOptions, build_simulation};
 use super::cluster_time::ClusterTimeCheck;
-use super::injector::Injector;
+use super::injector::FaultInjector;
 use super::invariants::Invariants;
 use super::operator::OperatorQueue;
-use super::privacy::{KeyCheck, PrivacyCounts, PrivacyWorkload};
-use super::trace::Trace;
+use super::privacy::{KeyRowCheck, PrivacyCounts, PrivacyWorkload};
+use super::trace::RunTrace;
 use super::two_sites::TwoSitesCheck;
 use crate::checks;
 use crate::checks::outboxes::OutboxCheck;
-use crate::checks::plaintext::{Needle, search};
+use crate::checks::plaintext::{PlaintextPattern, search_directory};
 use crate::checks::watch::WatchedChanges;
-use crate::checks::{FinalCheck, Findings, final_state};
-use crate::faults::schedule::{FaultProfile, schedule};
+use crate::checks::{FinalCheckInput, Findings, final_state};
+use crate::faults::schedule::{FaultProfile, draw_schedule};
 use crate::faults::{bit_rot, schedule};
 use crate::run::RunTimeline;
-use crate::run::report::{count_faults, write};
-use crate::workload::history::{Call, Outcome, Recorder};
+use crate::run::report::{count_faults, write_seed_files};
+use crate::workload::history::{Call, HistoryRecorder, Outcome};
 use crate::workload::{
-    Clerk, ImageClient, ImageLedger, PLAINTEXT_MARKER, WorkloadClient, WorkloadClinic, WorkloadShape, World, clerk_at,
+    Clerk, ImageClient, ImageLedger, PLAINTEXT_MARKER, WorkloadClient, WorkloadClinic, WorkloadShape, WorkloadWorld,
+    clerk_number_of_node,
 };
 use anyhow::Context;
 use futures_util::future::{join_all, select};
@@ -41,7 +42,7 @@ const TICK: Duration = Duration::from_millis(5);
 /// With more nodes than this, ticks are twice as long. Otherwise the per-node work at each tick would dominate the run time.
 const TICK_NODES_MAX: u64 = 10;
 /// Ticks are this many times longer in slow-paced runs. A tick is then still a fifth of the shortest heartbeat interval.
-const TICK_SLOW: u32 = 4;
+const SLOW_TICK_FACTOR: u32 = 4;
 /// Timeout for forming the cluster and registering a clinic. Nodes join one by one, so each node adds `JOINING_MAX`.
 const FORMATION_TIME_MAX: Duration = Duration::from_secs(180);
 const JOINING_MAX: Duration = Duration::from_secs(20);
@@ -50,11 +51,11 @@ const CONVERGENCE_TIME_MAX: Duration = Duration::from_secs(20);
 /// How often the slower checks run: images, outboxes, keys and cluster time.
 const SLOW_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Within this time after the last fault, every node must have scrubbed its chunks and repaired the corrupt ones.
-const SCRUBBED_MAX: Duration = Duration::from_secs(90);
+const SCRUB_TIME_MAX: Duration = Duration::from_secs(90);
 /// Minimum confirmed writes per second in the second half of the healing phase. The clients start about ten per second.
-const CONFIRMED_MIN: u64 = 3;
+const WRITES_PER_SECOND_MIN: u64 = 3;
 /// Every node must catch up within this time after the last fault, however long it was away.
-const BEHIND_MAX: Duration = Duration::from_secs(60);
+const CATCH_UP_TIME_MAX: Duration = Duration::from_secs(60);
 /// A node that rejoins must be a voter again within this time after the healing phase.
 const REJOIN_TIME_MAX: Duration = Duration::from_secs(60);
 /// Timeout for the clients to finish. A call in flight may last until its write or read deadline.
@@ -65,8 +66,8 @@ const CLERKS: u64 = 3;
 
 /// The number of clients that store images. Every third seed adds a careless one, which stores as much as the other two. This
 /// happens only with LAN latency, because the final check reads every image from every node.
-const fn photographers(options: &SimOptions) -> u32 {
-    if options.all_careless || (options.lan && options.seed.is_multiple_of(3)) { 3 } else { 2 }
+const fn image_client_count(options: &SimOptions) -> u32 {
+    if options.abandons_uploads || (options.lan && options.seed.is_multiple_of(3)) { 3 } else { 2 }
 }
 
 /// The result of a run, printed as one line of JSON.
@@ -121,34 +122,36 @@ pub(crate) struct SimPlan {
 #[derive(Clone)]
 pub(super) struct SimulatedWorld(pub(super) SimCluster);
 
-impl World for SimulatedWorld {
+impl WorkloadWorld for SimulatedWorld {
     fn now_ns(&self) -> u64 {
         nanos(turmoil::sim_elapsed().unwrap_or_default())
     }
 
     fn unix_ms(&self) -> i64 {
-        let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
+        let since_epoch = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        i64::try_from(since_epoch.as_millis()).unwrap_or(i64::MAX)
     }
 
     fn cluster(&self, number: u32) -> Cluster {
-        self.0.client(Kind::Integration, u64::from(number)).expect("the identity was issued when the hosts were made")
+        self.0
+            .connect_as(Kind::Integration, u64::from(number))
+            .expect("the identity was issued when the hosts were made")
     }
 }
 
 struct SimRun {
     sim: Sim<'static>,
     cluster: SimCluster,
-    recorder: Recorder,
+    recorder: HistoryRecorder,
     ready: Rc<Cell<bool>>,
     /// Set once the last fault has ended.
     is_healed: Rc<Cell<bool>>,
     stop: Arc<AtomicBool>,
     operator_queue: OperatorQueue,
     /// The findings of the operator's host, including the final comparison with the cluster.
-    end: Rc<RefCell<Findings>>,
+    final_findings: Rc<RefCell<Findings>>,
     /// The history with the final outcomes of provisional calls; `None` if the run did not get that far.
-    settled: Rc<RefCell<Option<Vec<Call>>>>,
+    resolved_calls: Rc<RefCell<Option<Vec<Call>>>>,
     until: Option<String>,
     /// The times at which faults began, the last fault ended, and the clients stopped. Each is 0 if the run did not get that far.
     began_ns: u64,
@@ -158,25 +161,25 @@ struct SimRun {
     invariants: Invariants,
     two_sites: TwoSitesCheck,
     steady_time: ClusterTimeCheck,
-    keys: KeyCheck,
+    keys: KeyRowCheck,
     image_ledger: ImageLedger,
-    trace: Trace,
+    trace: RunTrace,
     findings: Findings,
 }
 
 /// Runs a seed.
-pub(crate) fn run(plan: &SimPlan) -> anyhow::Result<SimReport> {
-    let mut sim = simulation(&plan.options, tick(&plan.options));
+pub(crate) fn run_simulation(plan: &SimPlan) -> anyhow::Result<SimReport> {
+    let mut sim = build_simulation(&plan.options, tick_duration(&plan.options));
     let cluster = SimCluster::start(&mut sim, &plan.options)?;
     let mut run = SimRun {
         sim,
-        recorder: Recorder::default(),
+        recorder: HistoryRecorder::default(),
         ready: Rc::default(),
         is_healed: Rc::default(),
         stop: Arc::default(),
         operator_queue: OperatorQueue::default(),
-        end: Rc::default(),
-        settled: Rc::default(),
+        final_findings: Rc::default(),
+        resolved_calls: Rc::default(),
         until: plan.until.clone(),
         began_ns: 0,
         healed_ns: 0,
@@ -185,26 +188,26 @@ pub(crate) fn run(plan: &SimPlan) -> anyhow::Result<SimReport> {
         invariants: Invariants::default(),
         two_sites: TwoSitesCheck::default(),
         steady_time: ClusterTimeCheck::default(),
-        keys: KeyCheck::default(),
+        keys: KeyRowCheck::default(),
         image_ledger: ImageLedger::default(),
-        trace: Trace::new(plan.trace.as_deref())?,
+        trace: RunTrace::new(plan.trace.as_deref())?,
         findings: Findings::default(),
         cluster,
     };
     run.spawn_clients();
-    let planned = schedule(plan.options.seed, plan.profile, &plan.kinds, nodes_of(&plan.options), plan.faults);
-    let mut faults = Injector::new(&run.cluster, planned, run.operator_queue.clone(), run.recorder.clone());
-    let failure = run.drive(plan, &mut faults).err().map(|error| format!("{error:#}"));
+    let planned = draw_schedule(plan.options.seed, plan.profile, &plan.kinds, node_count(&plan.options), plan.faults);
+    let mut faults = FaultInjector::new(&run.cluster, planned, run.operator_queue.clone(), run.recorder.clone());
+    let failure = run.run_phases(plan, &mut faults).err().map(|error| format!("{error:#}"));
     let calls = run.recorder.calls();
-    checks::check(run.settled.take().as_ref().unwrap_or(&calls), &mut run.findings);
+    checks::check_linearizability(run.resolved_calls.take().as_ref().unwrap_or(&calls), &mut run.findings);
     if run.healed_ns > 0 {
         checks::check_no_false_expiry(&calls, run.healed_ns, &mut run.findings);
     }
-    merge_findings(&mut run.findings, run.end.take());
+    merge_findings(&mut run.findings, run.final_findings.take());
     run.check_no_plaintext(&plan.options.directory)?;
-    run.check_no_state_set_aside(&plan.options.directory)?;
-    run.trace.history(&calls);
-    let (begun, confirmed) = run.recorder.progress();
+    run.check_no_state_was_discarded(&plan.options.directory)?;
+    run.trace.add_calls(&calls);
+    let (call_count, confirmed) = run.recorder.started_and_confirmed();
     let verdict = match (&failure, run.findings.count) {
         (_, 1..) => "violation",
         (Some(_), 0) => "harness-failure",
@@ -219,13 +222,13 @@ pub(crate) fn run(plan: &SimPlan) -> anyhow::Result<SimReport> {
         profile: plan.profile,
         fault_seconds: plan.faults.as_secs(),
         simulated_seconds: run.sim.elapsed().as_secs(),
-        calls: begun,
+        calls: call_count,
         confirmed,
         committed_index: run.invariants.committed_index(),
-        leaderships: run.invariants.leaderships(),
+        leaderships: run.invariants.leadership_count(),
         caught_up_ms: run.caught_up.and_then(|after| u64::try_from(after.as_millis()).ok()),
         burials: run.cluster.gc_epochs(),
-        privacy: run.keys.tally(),
+        privacy: run.keys.counts(),
         faults: count_faults(&faults.spans),
         findings: run.findings,
         trace: format!("{:016x}", run.trace.hash()),
@@ -236,14 +239,14 @@ pub(crate) fn run(plan: &SimPlan) -> anyhow::Result<SimReport> {
         let SimRun { began_ns, healed_ns, .. } = run;
         let ended_ns = if run.ended_ns > 0 { run.ended_ns } else { nanos(run.sim.elapsed()) };
         let timeline = RunTimeline { calls, spans: faults.spans, began_ns, healed_ns, ended_ns };
-        write(directory, plan.options.seed, &report, &timeline)?;
+        write_seed_files(directory, plan.options.seed, &report, &timeline)?;
     }
     Ok(report)
 }
 
-fn tick(options: &SimOptions) -> Duration {
+fn tick_duration(options: &SimOptions) -> Duration {
     if options.pace > 1 {
-        TICK * TICK_SLOW
+        TICK * SLOW_TICK_FACTOR
     } else if options.nodes > TICK_NODES_MAX {
         TICK * 2
     } else {
@@ -252,17 +255,17 @@ fn tick(options: &SimOptions) -> Duration {
 }
 
 /// Merges the findings of the final checks into `findings`.
-fn merge_findings(findings: &mut Findings, end: Findings) {
-    let reported = end.violations.len() as u64;
-    end.violations.into_iter().for_each(|violation| findings.add(violation.check, violation.what));
-    findings.count += end.count - reported;
-    findings.replayed += end.replayed;
-    findings.reads_found += end.reads_found;
-    findings.compared += end.compared;
-    findings.watched += end.watched;
-    findings.images_seen += end.images_seen;
-    findings.images_kept += end.images_kept;
-    findings.provisional += end.provisional;
+fn merge_findings(findings: &mut Findings, final_findings: Findings) {
+    let reported = final_findings.violations.len() as u64;
+    final_findings.violations.into_iter().for_each(|violation| findings.add_violation(violation.check, violation.what));
+    findings.count += final_findings.count - reported;
+    findings.replayed += final_findings.replayed;
+    findings.reads_found += final_findings.reads_found;
+    findings.compared += final_findings.compared;
+    findings.watched += final_findings.watched;
+    findings.images_seen += final_findings.images_seen;
+    findings.images_kept += final_findings.images_kept;
+    findings.provisional += final_findings.provisional;
 }
 
 async fn wait_for_flag(flag: &Cell<bool>) {
@@ -271,15 +274,15 @@ async fn wait_for_flag(flag: &Cell<bool>) {
     }
 }
 
-fn nodes_of(options: &SimOptions) -> usize {
+fn node_count(options: &SimOptions) -> usize {
     usize::try_from(options.nodes).unwrap_or(0)
 }
 
 impl SimRun {
     /// Registers the hosts of all clients. Their order is part of what a seed determines.
     fn spawn_clients(&mut self) {
-        let shape = WorkloadShape::of(5).slower(self.cluster.options.pace);
-        let clinic = Arc::new(WorkloadClinic::of(self.cluster.options.seed));
+        let shape = WorkloadShape::for_clients(5).slowed_by(self.cluster.options.pace);
+        let clinic = Arc::new(WorkloadClinic::from_seed(self.cluster.options.seed));
         let watcher = WatchedChanges::default();
         let is_over = Rc::new(Cell::new(false));
         let ended = Rc::new(Cell::new(0));
@@ -305,31 +308,34 @@ impl SimRun {
         let stop = Arc::clone(&self.stop);
         let operator_queue = self.operator_queue.clone();
         let recorder = self.recorder.clone();
-        let end = Rc::clone(&self.end);
-        let settled = Rc::clone(&self.settled);
+        let final_findings = Rc::clone(&self.final_findings);
+        let resolved_calls = Rc::clone(&self.resolved_calls);
         let image_ledger = self.image_ledger.clone();
         let keys = self.keys.clone();
         let is_healed = Rc::clone(&self.is_healed);
         let WorkloadShape { day, write_lifetime, .. } = *shape;
         // The clerks count as one client.
-        let client_hosts = shape.programs + photographers(&self.cluster.options) + 1;
+        let client_hosts = shape.client_count + image_client_count(&self.cluster.options) + 1;
         self.sim.client("desk", async move {
             while !world.0.is_fully_formed() {
                 tokio::time::sleep(Duration::from_millis(200)).await;
             }
-            Box::pin(clinic.prepare(&world, &recorder)).await?;
-            Box::pin(ImageClient::prepare(&world, &clinic)).await?;
+            Box::pin(clinic.register_all(&world, &recorder)).await?;
+            Box::pin(ImageClient::grant_consents(&world, &clinic)).await?;
             let mut privacy = Box::pin(PrivacyWorkload::prepare(&world.0, clinic.units()[0], keys)).await?;
             ready.set(true);
-            let operator = world.0.client(Kind::Operator, 0)?;
+            let operator = world.0.connect_as(Kind::Operator, 0)?;
             let tasks = async {
                 while !stop.load(Ordering::Relaxed) {
-                    Box::pin(operator_queue.work(&world.0, &operator, &end)).await;
+                    Box::pin(operator_queue.run_queued_tasks(&world.0, &operator, &final_findings)).await;
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
             };
             // No rotation or erasure begins after the last fault, so that their waiting periods end during the healing phase.
-            let work = select(Box::pin(privacy.work(&operator_queue, &end)), Box::pin(wait_for_flag(&is_healed)));
+            let work = select(
+                Box::pin(privacy.run_forever(&operator_queue, &final_findings)),
+                Box::pin(wait_for_flag(&is_healed)),
+            );
             tokio::join!(tasks, async { drop(work.await) });
             while ended.get() < client_hosts {
                 tokio::time::sleep(Duration::from_millis(100)).await;
@@ -338,21 +344,22 @@ impl SimRun {
                 // Let all writes with unknown outcome expire, so that none is applied after the audit trail is read.
                 tokio::time::sleep(write_lifetime + Duration::from_secs(1)).await;
             }
-            let (auditor, programs) = (world.0.client(Kind::Auditor, 0)?, world.0.client(Kind::Integration, 0)?);
+            let (auditor, programs) =
+                (world.0.connect_as(Kind::Auditor, 0)?, world.0.connect_as(Kind::Integration, 0)?);
             let breaks = world.0.breaks.borrow().clone();
-            let mut found = Findings::default();
+            let mut findings = Findings::default();
             let outboxes = OutboxCheck { operator: &operator, client: &programs, breaks: &breaks };
-            let closed =
-                Box::pin(outboxes.collect_results(&recorder, &image_ledger, || world.now_ns(), &mut found)).await;
-            merge_findings(&mut end.borrow_mut(), found);
-            closed.map_err(|error| format!("{error:#}"))?;
-            Box::pin(privacy.finish(&end)).await.map_err(|error| format!("{error:#}"))?;
+            let collected =
+                Box::pin(outboxes.collect_results(&recorder, &image_ledger, || world.now_ns(), &mut findings)).await;
+            merge_findings(&mut final_findings.borrow_mut(), findings);
+            collected.map_err(|error| format!("{error:#}"))?;
+            Box::pin(privacy.finish_and_check(&final_findings)).await.map_err(|error| format!("{error:#}"))?;
             let calls = recorder.calls();
-            let names = (1..).map(super::cluster::host);
-            let nodes = names.zip(programs.addresses()).map(|(name, at)| (name, at.to_owned())).collect();
+            let names = (1..).map(super::cluster::host_name);
+            let nodes = names.zip(programs.addresses()).map(|(name, address)| (name, address.to_owned())).collect();
             let booking_period = WorkloadClinic::booking_period(day, world.now_ns());
             let faked_syncs = world.0.faked_syncs.borrow().clone();
-            let at_end = FinalCheck {
+            let at_end = FinalCheckInput {
                 auditor,
                 client: programs,
                 nodes,
@@ -360,18 +367,18 @@ impl SimRun {
                 calls: &calls,
                 seed: world.0.options.seed,
                 image_ledger,
-                holder_count: nodes_of(&world.0.options),
+                holder_count: node_count(&world.0.options),
                 watcher,
                 booking_period,
                 faked_syncs,
                 breaks,
             };
-            let mut found = Findings::default();
-            let compared = Box::pin(final_state::check_final_state(&at_end, &mut found))
+            let mut findings = Findings::default();
+            let calls_resolved = Box::pin(final_state::check_final_state(&at_end, &mut findings))
                 .await
                 .map_err(|error| format!("{error:#}"))?;
-            settled.replace(Some(compared));
-            merge_findings(&mut end.borrow_mut(), found);
+            resolved_calls.replace(Some(calls_resolved));
+            merge_findings(&mut final_findings.borrow_mut(), findings);
             is_over.set(true);
             Ok(())
         });
@@ -383,9 +390,9 @@ impl SimRun {
         let ready = Rc::clone(&self.ready);
         self.sim.client("screen", async move {
             wait_for_flag(&ready).await;
-            let cluster = world.0.client(Kind::Integration, 1)?;
+            let cluster = world.0.connect_as(Kind::Integration, 1)?;
             tokio::select! {
-                () = watcher.follow(&cluster) => {}
+                () = watcher.watch_forever(&cluster) => {}
                 () = wait_for_flag(&is_over) => {}
             }
             Ok(())
@@ -394,7 +401,7 @@ impl SimRun {
 
     fn spawn_workload_clients(&mut self, shape: &WorkloadShape, clinic: &Arc<WorkloadClinic>, ended: &Rc<Cell<u32>>) {
         let seed = self.cluster.options.seed;
-        for number in 1..=shape.programs {
+        for number in 1..=shape.client_count {
             let world = SimulatedWorld(self.cluster.clone());
             let shape = shape.clone();
             let clinic = Arc::clone(clinic);
@@ -413,7 +420,7 @@ impl SimRun {
 
     fn spawn_image_clients(&mut self, clinic: &Arc<WorkloadClinic>, ended: &Rc<Cell<u32>>) {
         let SimOptions { seed, pace, .. } = self.cluster.options;
-        for number in 1..=photographers(&self.cluster.options) {
+        for number in 1..=image_client_count(&self.cluster.options) {
             let world = SimulatedWorld(self.cluster.clone());
             let clinic = Arc::clone(clinic);
             let image_ledger = self.image_ledger.clone();
@@ -422,11 +429,11 @@ impl SimRun {
             let ended = Rc::clone(ended);
             self.sim.client(format!("f{number}"), async move {
                 wait_for_flag(&ready).await;
-                let mut photographer = ImageClient::new(&world, number, seed, &clinic, &image_ledger).slower(pace);
-                if world.0.options.all_careless {
-                    photographer = photographer.careless();
+                let mut image_client = ImageClient::new(&world, number, seed, &clinic, &image_ledger).slowed_by(pace);
+                if world.0.options.abandons_uploads {
+                    image_client = image_client.abandoning_uploads();
                 }
-                Box::pin(photographer.run(stop)).await;
+                Box::pin(image_client.run(stop)).await;
                 ended.set(ended.get() + 1);
                 Ok(())
             });
@@ -444,7 +451,7 @@ impl SimRun {
             wait_for_flag(&ready).await;
             let mut clerks = Vec::new();
             for node in 1..=CLERKS {
-                let program = WorkloadClient::new(&world, clerk_at(node), seed, &shape, &clinic, &recorder);
+                let program = WorkloadClient::new(&world, clerk_number_of_node(node), seed, &shape, &clinic, &recorder);
                 let clerk = Clerk::new(program, seed, &image_ledger).ok_or("a clerk has no node")?;
                 clerks.push(Box::pin(clerk.run(pace, Arc::clone(&stop))));
             }
@@ -455,81 +462,91 @@ impl SimRun {
     }
 
     /// Advances the simulation by one tick, and runs the checks. Returns `true` once all clients have ended.
-    fn step(&mut self) -> anyhow::Result<bool> {
+    fn step_and_check(&mut self) -> anyhow::Result<bool> {
         let ended = match self.sim.step() {
             Ok(ended) => ended,
             Err(error) => {
                 // No fault is active while the cluster forms or after healing. A host's request that fails then is the cluster's
                 // fault, so it counts as a violation.
-                self.findings.add("ended", error.to_string());
+                self.findings.add_violation("ended", error.to_string());
                 anyhow::bail!("a host failed: {error}");
             }
         };
-        self.invariants.tick(&self.cluster, &mut self.findings);
+        self.invariants.check_all(&self.cluster, &mut self.findings);
         if self.sim.elapsed().as_millis().is_multiple_of((SLOW_CHECK_INTERVAL * self.cluster.options.pace).as_millis())
         {
-            self.two_sites.check(&self.cluster, &mut self.findings);
-            self.cluster.search_outboxes(&mut self.findings).context("an outbox cannot be read")?;
-            self.keys.check(&self.cluster, &mut self.findings).context("the keys cannot be read")?;
-            self.steady_time.check(&self.cluster, self.sim.elapsed(), &mut self.findings);
+            self.two_sites.check_image_durability(&self.cluster, &mut self.findings);
+            self.cluster.search_outboxes_for_plaintext(&mut self.findings).context("an outbox cannot be read")?;
+            self.keys.check_key_rows(&self.cluster, &mut self.findings).context("the keys cannot be read")?;
+            self.steady_time.check_leader_timestamps(&self.cluster, self.sim.elapsed(), &mut self.findings);
         }
-        self.trace.tick(self.sim.elapsed(), self.invariants.nodes()).context("the trace cannot be written")?;
+        self.trace
+            .add_statuses(self.sim.elapsed(), self.invariants.node_statuses())
+            .context("the trace cannot be written")?;
         let is_found = self.until.as_ref().is_some_and(|check| self.findings.has_violation(check));
         anyhow::ensure!(!is_found, "the check that was waited for has found a violation");
         Ok(ended)
     }
 
-    fn drive(&mut self, plan: &SimPlan, faults: &mut Injector) -> anyhow::Result<()> {
-        let making_max = FORMATION_TIME_MAX + JOINING_MAX * u32::try_from(plan.options.nodes).unwrap_or(u32::MAX);
+    fn run_phases(&mut self, plan: &SimPlan, faults: &mut FaultInjector) -> anyhow::Result<()> {
+        let formation_max = FORMATION_TIME_MAX + JOINING_MAX * u32::try_from(plan.options.nodes).unwrap_or(u32::MAX);
         while !self.ready.get() {
-            self.step()?;
-            if self.sim.elapsed() > making_max {
+            self.step_and_check()?;
+            if self.sim.elapsed() > formation_max {
                 let nodes = plan.options.nodes;
-                self.findings.add("liveness", format!("no network of {nodes} nodes was made in {making_max:?}"));
+                self.findings
+                    .add_violation("liveness", format!("no network of {nodes} nodes was made in {formation_max:?}"));
                 anyhow::bail!("there is no network");
             }
         }
-        let begun = self.sim.elapsed();
-        self.began_ns = nanos(begun);
-        while self.sim.elapsed() < begun + plan.faults {
-            let now = self.sim.elapsed() - begun;
-            faults.tick(&mut self.sim, now);
-            self.step()?;
+        let started_at = self.sim.elapsed();
+        self.began_ns = nanos(started_at);
+        while self.sim.elapsed() < started_at + plan.faults {
+            let now = self.sim.elapsed() - started_at;
+            faults.run_due_faults(&mut self.sim, now);
+            self.step_and_check()?;
         }
-        faults.heal(&mut self.sim);
+        faults.heal_all(&mut self.sim);
         self.is_healed.set(true);
         let healed = self.sim.elapsed();
         let committed = self.invariants.committed_index();
-        while self.sim.elapsed() < healed + plan.healing || !faults.is_done() {
-            faults.repair(&mut self.sim);
-            self.step()?;
-            let whole_max = REJOIN_TIME_MAX * self.cluster.options.pace;
-            if self.sim.elapsed() > healed + plan.healing + whole_max {
-                self.findings.add("members", format!("{whole_max:?} after healing not every node is what it is to be"));
+        while self.sim.elapsed() < healed + plan.healing || !faults.is_recovery_done() {
+            faults.advance_repairs(&mut self.sim);
+            self.step_and_check()?;
+            let rejoin_max = REJOIN_TIME_MAX * self.cluster.options.pace;
+            if self.sim.elapsed() > healed + plan.healing + rejoin_max {
+                self.findings.add_violation(
+                    "members",
+                    format!("{rejoin_max:?} after healing not every node is what it is to be"),
+                );
                 break;
             }
             if self.caught_up.is_none() && self.all_have_applied(committed) {
                 self.caught_up = Some(self.sim.elapsed() - healed);
             }
         }
-        let in_time = plan.healing < BEHIND_MAX || self.caught_up.is_some_and(|after| after <= BEHIND_MAX);
+        let in_time =
+            plan.healing < CATCH_UP_TIME_MAX || self.caught_up.is_some_and(|after| after <= CATCH_UP_TIME_MAX);
         let after = self.caught_up.map_or_else(|| "not at all".to_owned(), |after| format!("after {after:?}"));
         self.findings.require(in_time, "behind", || {
             format!("what was committed when the last fault was over came to every node {after}")
         });
         self.healed_ns = nanos(healed);
         let late = nanos(healed + plan.healing / 2);
-        let confirmed = self.recorder.confirmed_since(late);
-        let least = CONFIRMED_MIN * plan.healing.as_secs() / 2 / u64::from(plan.options.pace);
+        let confirmed = self.recorder.count_confirmed_since(late);
+        let least = WRITES_PER_SECOND_MIN * plan.healing.as_secs() / 2 / u64::from(plan.options.pace);
         self.findings.require(u64::try_from(confirmed).unwrap_or(0) >= least, "liveness", || {
             format!("{confirmed} writes were confirmed in the second half of {:?} without faults", plan.healing)
         });
         self.stop.store(true, Ordering::Relaxed);
         let stopped = self.sim.elapsed();
-        let ending_max = SHUTDOWN_TIME_MAX * plan.options.pace;
-        while !self.step()? {
-            if self.sim.elapsed() > stopped + ending_max {
-                self.findings.add("liveness", format!("a program has no answer {ending_max:?} after the last fault"));
+        let shutdown_max = SHUTDOWN_TIME_MAX * plan.options.pace;
+        while !self.step_and_check()? {
+            if self.sim.elapsed() > stopped + shutdown_max {
+                self.findings.add_violation(
+                    "liveness",
+                    format!("a program has no answer {shutdown_max:?} after the last fault"),
+                );
                 anyhow::bail!("a program does not end");
             }
         }
@@ -541,49 +558,52 @@ impl SimRun {
     /// Whether every node has applied the entry at `index`.
     fn all_have_applied(&self, index: u64) -> bool {
         let running = self.cluster.running.borrow();
-        running.len() == nodes_of(&self.cluster.options) && running.values().all(|node| node.applied_index() >= index)
+        running.len() == node_count(&self.cluster.options) && running.values().all(|node| node.applied_index() >= index)
     }
 
     /// Checks that every node finds and replaces its corrupt chunks in time.
     fn check_chunks_repaired(&mut self) -> anyhow::Result<()> {
-        let since = self.sim.elapsed();
-        let scrubbed_max = SCRUBBED_MAX * self.cluster.options.pace;
+        let started_at = self.sim.elapsed();
+        let scrubbed_max = SCRUB_TIME_MAX * self.cluster.options.pace;
         loop {
             let mut bad = Vec::new();
             for id in self.cluster.servers.keys() {
                 bad.extend(
-                    bit_rot::corrupt_chunks(&self.cluster.chunk_directory(*id)).context("chunks cannot be read")?,
+                    bit_rot::list_corrupt_chunks(&self.cluster.chunk_directory(*id))
+                        .context("chunks cannot be read")?,
                 );
             }
             if bad.is_empty() {
                 return Ok(());
             }
-            if self.sim.elapsed() > since + scrubbed_max {
-                self.findings
-                    .add("rot", format!("{scrubbed_max:?} after the last fault {} chunks are rotten", bad.len()));
+            if self.sim.elapsed() > started_at + scrubbed_max {
+                self.findings.add_violation(
+                    "rot",
+                    format!("{scrubbed_max:?} after the last fault {} chunks are rotten", bad.len()),
+                );
                 return Ok(());
             }
             let next = self.sim.elapsed() + Duration::from_secs(5);
             while self.sim.elapsed() < next {
-                self.step()?;
+                self.step_and_check()?;
             }
         }
     }
 
     /// Checks that no file, log entry or row contains the clients' plaintext.
     fn check_no_plaintext(&mut self, directory: &Path) -> anyhow::Result<()> {
-        let needle = Needle::new(PLAINTEXT_MARKER);
-        let (found, mut bytes) = search(directory, &needle)?;
-        for file in found {
-            self.findings.add("plaintext", file.display().to_string());
+        let needle = PlaintextPattern::new(PLAINTEXT_MARKER);
+        let (matches, mut bytes) = search_directory(directory, &needle)?;
+        for file in matches {
+            self.findings.add_violation("plaintext", file.display().to_string());
         }
         for (id, server) in self.cluster.servers.iter() {
             let (mut in_log, mut in_rows) = (0_u64, 0_u64);
-            let mut check = |found: &mut u64, block: &[u8]| {
+            let mut check = |matches: &mut u64, block: &[u8]| {
                 bytes += block.len() as u64;
-                *found += u64::from(needle.is_in(block));
+                *matches += u64::from(needle.occurs_in(block));
             };
-            server.log.contents(|payload| check(&mut in_log, payload));
+            server.log.for_each_payload(|payload| check(&mut in_log, payload));
             server.engine.for_each_key_and_value(|row| check(&mut in_rows, row));
             self.findings.require(in_log + in_rows == 0, "plaintext", || {
                 format!("n{id}: in {in_log} entries of the log and {in_rows} rows")
@@ -594,9 +614,9 @@ impl SimRun {
     }
 
     /// Checks that no node has set its state aside as corrupt: no power cut may lose durable rows or break their digests.
-    fn check_no_state_set_aside(&mut self, directory: &Path) -> anyhow::Result<()> {
+    fn check_no_state_was_discarded(&mut self, directory: &Path) -> anyhow::Result<()> {
         for id in self.cluster.servers.keys() {
-            let state = directory.join(super::cluster::host(*id)).join("data").join("state");
+            let state = directory.join(super::cluster::host_name(*id)).join("data").join("state");
             for entry in fs::read_dir(&state).into_iter().flatten() {
                 let name = entry?.file_name();
                 let is_bad = name.to_string_lossy().starts_with("bad-");
@@ -608,22 +628,24 @@ impl SimRun {
 
     /// Checks that all nodes converge on the same rows.
     fn check_convergence(&mut self) -> anyhow::Result<()> {
-        let since = self.sim.elapsed();
+        let started_at = self.sim.elapsed();
         loop {
             let running = self.cluster.running.borrow();
-            let digests: Vec<_> = running.values().map(super::cluster::RunningNode::digests).collect();
+            let digests: Vec<_> = running.values().map(super::cluster::RunningNode::applied_digests).collect();
             drop(running);
             let agree = digests.windows(2).all(|pair| pair[0] == pair[1]);
             if agree && u64::try_from(digests.len()).unwrap_or(0) == self.cluster.options.nodes {
                 return Ok(());
             }
-            if self.sim.elapsed() > since + CONVERGENCE_TIME_MAX {
+            if self.sim.elapsed() > started_at + CONVERGENCE_TIME_MAX {
                 let at: Vec<u64> = digests.iter().map(|digests| digests.index).collect();
-                self.findings
-                    .add("copies", format!("{CONVERGENCE_TIME_MAX:?} after the last write the nodes are at {at:?}"));
+                self.findings.add_violation(
+                    "copies",
+                    format!("{CONVERGENCE_TIME_MAX:?} after the last write the nodes are at {at:?}"),
+                );
                 return Ok(());
             }
-            self.step()?;
+            self.step_and_check()?;
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Implements the product's socket traits on the simulated network. TLS and all layers above it are the product's real code.
 
-use super::link::{Sender, Uplink};
+use super::link::{Uplink, UplinkSender};
 use plantao_net::transport::{BoxedFuture, Network, Port, Socket, SocketProvider};
 use std::collections::BTreeSet;
 use std::io;
@@ -22,28 +22,28 @@ pub(crate) struct BlackholedLinks(Arc<Mutex<BTreeSet<(IpAddr, IpAddr)>>>);
 
 impl BlackholedLinks {
     /// Replaces the set. Each pair is a source address and a destination address.
-    pub(crate) fn set(&self, links: BTreeSet<(IpAddr, IpAddr)>) {
+    pub(crate) fn replace_all(&self, links: BTreeSet<(IpAddr, IpAddr)>) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = links;
     }
 
-    fn has(&self, from: IpAddr, to: &str) -> bool {
+    fn contains(&self, from: IpAddr, to: &str) -> bool {
         let links = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         to.parse::<SocketAddr>().is_ok_and(|to| links.contains(&(from, to.ip())))
     }
 }
 
 /// The simulated network for clients. Must be used on a simulated host.
-pub(crate) fn network() -> Network {
-    network_of(IpAddr::V4(Ipv4Addr::UNSPECIFIED), BlackholedLinks::default(), Uplink::default())
+pub(crate) fn client_network() -> Network {
+    node_network(IpAddr::V4(Ipv4Addr::UNSPECIFIED), BlackholedLinks::default(), Uplink::default())
 }
 
-/// The simulated network for the node at the address `own`.
-pub(crate) fn network_of(own: IpAddr, blackholed: BlackholedLinks, link: Uplink) -> Network {
-    Network::Foreign(Arc::new(SimSockets { own, blackholed, link }))
+/// The simulated network for the node at the address `own_address`.
+pub(crate) fn node_network(own_address: IpAddr, blackholed: BlackholedLinks, link: Uplink) -> Network {
+    Network::Foreign(Arc::new(SimSockets { own_address, blackholed, link }))
 }
 
 struct SimSockets {
-    own: IpAddr,
+    own_address: IpAddr,
     blackholed: BlackholedLinks,
     link: Uplink,
 }
@@ -51,11 +51,11 @@ struct SimSockets {
 impl SocketProvider for SimSockets {
     fn connect<'a>(&'a self, address: &'a str) -> BoxedFuture<'a, io::Result<Box<dyn Socket>>> {
         Box::pin(async move {
-            while self.blackholed.has(self.own, address) {
+            while self.blackholed.contains(self.own_address, address) {
                 tokio::time::sleep(CONNECT_RETRY_INTERVAL).await;
             }
             let stream = TcpStream::connect(address).await?;
-            Ok(Box::new(Connection(stream, self.link.sender())) as Box<dyn Socket>)
+            Ok(Box::new(SimConnection(stream, self.link.sender())) as Box<dyn Socket>)
         })
     }
 
@@ -63,14 +63,14 @@ impl SocketProvider for SimSockets {
         Box::pin(async move {
             // A host has one address, and the simulator can bind only to the wildcard address.
             let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, address.port())).await?;
-            Ok(Box::new(OpenPort(listener, self.link.clone())) as Box<dyn Port>)
+            Ok(Box::new(SimListener(listener, self.link.clone())) as Box<dyn Port>)
         })
     }
 }
 
-struct OpenPort(TcpListener, Uplink);
+struct SimListener(TcpListener, Uplink);
 
-impl Port for OpenPort {
+impl Port for SimListener {
     fn local_addr(&self) -> io::Result<SocketAddr> {
         self.0.local_addr()
     }
@@ -78,26 +78,26 @@ impl Port for OpenPort {
     fn accept(&self) -> BoxedFuture<'_, io::Result<(Box<dyn Socket>, SocketAddr)>> {
         Box::pin(async move {
             let (stream, from) = self.0.accept().await?;
-            Ok((Box::new(Connection(stream, self.1.sender())) as Box<dyn Socket>, from))
+            Ok((Box::new(SimConnection(stream, self.1.sender())) as Box<dyn Socket>, from))
         })
     }
 }
 
-struct Connection(TcpStream, Sender);
+struct SimConnection(TcpStream, UplinkSender);
 
-impl Socket for Connection {
+impl Socket for SimConnection {
     fn peer_addr(&self) -> io::Result<SocketAddr> {
         self.0.peer_addr()
     }
 }
 
-impl AsyncRead for Connection {
+impl AsyncRead for SimConnection {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.0).poll_read(cx, buf)
     }
 }
 
-impl AsyncWrite for Connection {
+impl AsyncWrite for SimConnection {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         let bytes = ready!(self.1.poll_capacity(cx, buf.len()));
         let sent = ready!(Pin::new(&mut self.0).poll_write(cx, &buf[..bytes]))?;

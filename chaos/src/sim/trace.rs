@@ -9,23 +9,23 @@ use std::io::{self, BufWriter, Write};
 use std::path::Path;
 use std::time::Duration;
 
-pub(crate) struct Trace {
+pub(crate) struct RunTrace {
     hash: u64,
     /// An optional text log of the hashed status. A diff of two such files shows where two runs diverge.
     file: Option<BufWriter<File>>,
 }
 
-impl Trace {
-    pub(crate) fn new(into: Option<&Path>) -> io::Result<Self> {
-        let file = into.map(File::create).transpose()?.map(BufWriter::new);
+impl RunTrace {
+    pub(crate) fn new(path: Option<&Path>) -> io::Result<Self> {
+        let file = path.map(File::create).transpose()?.map(BufWriter::new);
         Ok(Self { hash: 0xcbf2_9ce4_8422_2325, file })
     }
 
     /// Adds every node's status after a tick to the trace.
-    pub(crate) fn tick(&mut self, at: Duration, nodes: &BTreeMap<u64, RaftStatus>) -> io::Result<()> {
+    pub(crate) fn add_statuses(&mut self, time: Duration, nodes: &BTreeMap<u64, RaftStatus>) -> io::Result<()> {
         for (&id, status) in nodes {
             let words = [
-                u64::try_from(at.as_millis()).unwrap_or(u64::MAX),
+                u64::try_from(time.as_millis()).unwrap_or(u64::MAX),
                 id,
                 status.term,
                 status.last_index,
@@ -33,7 +33,7 @@ impl Trace {
                 status.applied_index,
                 status.leader.unwrap_or(0),
             ];
-            self.mix(&words);
+            self.hash_words(&words);
             if let Some(file) = &mut self.file {
                 writeln!(file, "{words:?}")?;
             }
@@ -42,10 +42,10 @@ impl Trace {
     }
 
     /// Adds the clients' calls to the trace.
-    pub(crate) fn history(&mut self, calls: &[Call]) {
+    pub(crate) fn add_calls(&mut self, calls: &[Call]) {
         for call in calls {
-            self.mix(&[u64::from(call.client), call.invoked_ns, call.returned_ns.unwrap_or(0)]);
-            self.mix(&[call.confirmed_at().unwrap_or(0)]);
+            self.hash_words(&[u64::from(call.client), call.invoked_ns, call.returned_ns.unwrap_or(0)]);
+            self.hash_words(&[call.confirmed_index().unwrap_or(0)]);
         }
     }
 
@@ -53,7 +53,7 @@ impl Trace {
         self.hash
     }
 
-    fn mix(&mut self, words: &[u64]) {
+    fn hash_words(&mut self, words: &[u64]) {
         for word in words {
             self.hash = (self.hash ^ word).wrapping_mul(0x0100_0000_01b3);
         }

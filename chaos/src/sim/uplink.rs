@@ -4,7 +4,7 @@
 //! the cluster forms ─► every link is limited ─► count idle traffic ─► count traffic while one client adds records
 //! ```
 
-use super::cluster::{SimCluster, SimOptions, simulation};
+use super::cluster::{SimCluster, SimOptions, build_simulation};
 use anyhow::{Context as _, anyhow};
 use plantao_net::identity::Kind;
 use plantao_test_harness::clinic::booking_client::BookingClient;
@@ -26,7 +26,7 @@ const WRITE_EVERY: Duration = Duration::from_millis(500);
 const DOCUMENT_BYTES: usize = 500;
 
 #[derive(Debug, Serialize)]
-pub(super) struct Figures {
+pub(super) struct UplinkReport {
     nodes: u64,
     line_kbit: u64,
     /// The leader's sending rate when idle, and (below) while a client adds records.
@@ -40,20 +40,20 @@ pub(super) struct Figures {
     is_same_leader: bool,
 }
 
-pub(super) fn run(options: &SimOptions, line_kbit: u64) -> anyhow::Result<Figures> {
-    let mut sim = simulation(options, TICK);
+pub(super) fn run_uplink_measurement(options: &SimOptions, line_kbit: u64) -> anyhow::Result<UplinkReport> {
+    let mut sim = build_simulation(options, TICK);
     let cluster = SimCluster::start(&mut sim, options)?;
     let figures = Rc::new(RefCell::new(None));
     let measured = Rc::clone(&figures);
     sim.client("desk", async move {
-        measured.replace(Some(Box::pin(measure(&cluster, line_kbit)).await));
+        measured.replace(Some(Box::pin(measure_uplink(&cluster, line_kbit)).await));
         Ok(())
     });
     sim.run().map_err(|error| anyhow!("{error}"))?;
     figures.take().context("the measurement did not end")?
 }
 
-async fn measure(cluster: &SimCluster, line_kbit: u64) -> anyhow::Result<Figures> {
+async fn measure_uplink(cluster: &SimCluster, line_kbit: u64) -> anyhow::Result<UplinkReport> {
     let nodes = cluster.options.nodes;
     let joining = async {
         while !cluster.is_fully_formed() {
@@ -61,38 +61,38 @@ async fn measure(cluster: &SimCluster, line_kbit: u64) -> anyhow::Result<Figures
         }
     };
     timeout(JOINING_MAX * u32::try_from(nodes)?, joining).await.context("the network does not make itself")?;
-    let leader = cluster.leader_now().context("nobody leads")?;
+    let leader = cluster.leader_with_majority().context("nobody leads")?;
     // Connect through another node, so that the leader sends nothing to the client.
-    let booking_client = BookingClient::open(cluster.client(Kind::Integration, leader)?).await?;
-    cluster.links.values().for_each(|link| link.limit(line_kbit * 1_000));
+    let booking_client = BookingClient::register(cluster.connect_as(Kind::Integration, leader)?).await?;
+    cluster.links.values().for_each(|link| link.limit_rate(line_kbit * 1_000));
     sleep(WARM_UP_TIME).await;
 
     let link = &cluster.links[&leader];
     let kbit = |bytes: u64, time: Duration| bytes * 8 / millis(time);
-    let before = link.sent_bytes();
+    let initial_bytes = link.sent_bytes();
     sleep(MEASURED_TIME).await;
-    let idle = link.sent_bytes() - before;
+    let idle = link.sent_bytes() - initial_bytes;
 
-    let began = Instant::now();
+    let started_at = Instant::now();
     let mut turns = interval(WRITE_EVERY);
     let mut times = Vec::new();
-    while began.elapsed() < MEASURED_TIME {
+    while started_at.elapsed() < MEASURED_TIME {
         let sent = turns.tick().await;
         booking_client.add_record(DOCUMENT_BYTES).await?;
         times.push(millis(sent.elapsed()));
     }
-    let busy = link.sent_bytes() - before - idle;
-    let time = began.elapsed();
-    let of_writes = busy.saturating_sub(idle * millis(time) / millis(MEASURED_TIME));
+    let busy = link.sent_bytes() - initial_bytes - idle;
+    let time = started_at.elapsed();
+    let write_bytes = busy.saturating_sub(idle * millis(time) / millis(MEASURED_TIME));
     let (write_median_ms, write_worst_ms) = median_and_worst(times.iter().copied());
-    Ok(Figures {
+    Ok(UplinkReport {
         nodes,
         line_kbit,
         idle_kbit: kbit(idle, MEASURED_TIME),
         busy_kbit: kbit(busy, time),
-        bytes_per_write_and_node: of_writes / times.len() as u64 / (nodes - 1),
+        bytes_per_write_and_node: write_bytes / times.len() as u64 / (nodes - 1),
         write_median_ms,
         write_worst_ms,
-        is_same_leader: cluster.leader_now() == Some(leader),
+        is_same_leader: cluster.leader_with_majority() == Some(leader),
     })
 }

@@ -7,7 +7,7 @@
 //! - It retries soon, and its requests expire soon. So a request whose response was lost enters the outbox, and the cluster has
 //!   forgotten the response when the link returns.
 
-use super::{ImageClient, ImageLedger, WorkloadClient, WorkloadClinic, World, day_of, requests};
+use super::{ImageClient, ImageLedger, WorkloadClient, WorkloadClinic, WorkloadWorld, agenda_day_of, requests};
 use crate::workload::history::{Booking, BookingState, Operation, Outcome, WriteDeadline};
 use plantao_client::Id;
 use plantao_client::retry::RetryPolicy;
@@ -19,182 +19,192 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// A clerk's client number is this plus the number of its node.
-const NUMBERS_FROM: u32 = 1_000;
+const CLERK_NUMBER_BASE: u32 = 1_000;
 /// A write's lifetime is longer than a node needs to notice a cut, and shorter than most cuts.
 const WRITE_LIFETIME_MS: i64 = 2_500;
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(700);
 /// Ordinary responses test little that other clients do not cover, so a clerk takes a long pause after each.
 const PAUSE: [Duration; 2] = [Duration::from_millis(200), Duration::from_millis(600)];
-const HURRY: [Duration; 2] = [Duration::from_millis(5), Duration::from_millis(50)];
+const SHORT_PAUSE: [Duration; 2] = [Duration::from_millis(5), Duration::from_millis(50)];
 /// After this many provisional responses in a row, the clerk slows down. Otherwise its outbox would never empty, and the next cut
 /// could not interrupt an ordinary request.
-const HURRIED_MAX: u32 = 30;
-const REST: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(2)];
+const SHORT_PAUSES_MAX: u32 = 30;
+const LONG_PAUSE: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(2)];
 /// A clerk remembers the bookings of this many days before the current day.
 const DAYS_BACK: u64 = 1;
 
 /// Returns the client number of a node's clerk. Nodes count from 1, in the order of their addresses.
-pub(crate) fn clerk_at(node: u64) -> u32 {
-    NUMBERS_FROM + u32::try_from(node).unwrap_or(0)
+pub(crate) fn clerk_number_of_node(node: u64) -> u32 {
+    CLERK_NUMBER_BASE + u32::try_from(node).unwrap_or(0)
 }
 
 /// The node of the clerk with this number.
 pub(crate) fn node_of_clerk(number: u32) -> usize {
-    usize::try_from(number.saturating_sub(NUMBERS_FROM)).unwrap_or(0)
+    usize::try_from(number.saturating_sub(CLERK_NUMBER_BASE)).unwrap_or(0)
 }
 
 /// A client that uses one node and accepts provisional work.
 pub(crate) struct Clerk<W> {
-    program: WorkloadClient<W>,
-    photographer: ImageClient<W>,
+    client: WorkloadClient<W>,
+    image_client: ImageClient<W>,
     /// The position of the clerk's unit.
     home: usize,
     /// The number of provisional responses since the cluster last decided one of the clerk's requests.
-    waiting: u32,
+    provisional_count: u32,
     /// The ids of the new patients that the clerk has registered, and of the first notes that it has sent.
     registered: BTreeSet<Id>,
 }
 
-impl<W: World> Clerk<W> {
-    /// Makes a clerk from a client whose number comes from [`clerk_at`]. Returns `None` if the cluster has no such node.
-    pub(crate) fn new(mut program: WorkloadClient<W>, seed: u64, image_ledger: &ImageLedger) -> Option<Self> {
-        let node = node_of_clerk(program.number);
-        let all = program.world.cluster(program.number);
-        let own = all.only(all.addresses().get(node.checked_sub(1)?)?)?;
-        let policy =
-            RetryPolicy { attempt_timeout: ATTEMPT_TIMEOUT, read_deadline: ATTEMPT_TIMEOUT, ..own.policy().clone() };
-        program.cluster = own.with_policy(policy).accepting_provisional();
-        let photographer = ImageClient::new(&program.world, program.number, seed, &program.clinic, image_ledger);
-        let photographer = photographer.through(own.accepting_provisional());
-        let home = program.clinic.home_of(node);
-        Some(Self { program, photographer, home, waiting: 0, registered: BTreeSet::new() })
+impl<W: WorkloadWorld> Clerk<W> {
+    /// Makes a clerk from a client whose number comes from [`clerk_number_of_node`]. Returns `None` if the cluster has no such node.
+    pub(crate) fn new(mut client: WorkloadClient<W>, seed: u64, image_ledger: &ImageLedger) -> Option<Self> {
+        let node = node_of_clerk(client.number);
+        let all = client.world.cluster(client.number);
+        let node_client = all.with_only_endpoint(all.addresses().get(node.checked_sub(1)?)?)?;
+        let policy = RetryPolicy {
+            attempt_timeout: ATTEMPT_TIMEOUT,
+            read_deadline: ATTEMPT_TIMEOUT,
+            ..node_client.policy().clone()
+        };
+        client.cluster = node_client.with_policy(policy).accepting_provisional();
+        let image_client = ImageClient::new(&client.world, client.number, seed, &client.clinic, image_ledger);
+        let image_client = image_client.with_cluster(node_client.accepting_provisional());
+        let home = client.clinic.home_unit_index(node);
+        Some(Self { client, image_client, home, provisional_count: 0, registered: BTreeSet::new() })
     }
 
     /// Runs until `stop` is set, and finishes the call in flight. Pauses are multiplied by `pace`.
     pub(crate) async fn run(mut self, pace: u32, stop: Arc<AtomicBool>) {
         while !stop.load(Ordering::Relaxed) {
             self.advance_period();
-            if self.waiting > 0 && self.program.rng.percent(4) {
-                let unit = self.unit();
-                Box::pin(self.photographer.store_once(self.program.number, unit)).await;
+            if self.provisional_count > 0 && self.client.rng.with_probability(4) {
+                let unit = self.home_unit();
+                Box::pin(self.image_client.store_once(self.client.number, unit)).await;
             }
             let operation = self.choose_operation();
-            if !self.call(&operation).await {
+            if !self.send_and_record(&operation).await {
                 return;
             }
-            let [least, most] = match self.waiting {
+            let [least, most] = match self.provisional_count {
                 0 => PAUSE,
-                1..HURRIED_MAX => HURRY,
-                _ => REST,
+                1..SHORT_PAUSES_MAX => SHORT_PAUSE,
+                _ => LONG_PAUSE,
             };
-            tokio::time::sleep(self.program.rng.between(least, most) * pace).await;
+            tokio::time::sleep(self.client.rng.duration_between(least, most) * pace).await;
         }
     }
 
-    fn unit(&self) -> Id {
-        self.program.clinic.units()[self.home]
+    fn home_unit(&self) -> Id {
+        self.client.clinic.units()[self.home]
     }
 
     /// A cut outlasts an agenda day, so a clerk remembers its bookings for longer than other clients do.
     fn advance_period(&mut self) {
-        let mut bookings = std::mem::take(&mut self.program.bookings);
-        self.program.advance_period();
-        bookings.retain(|_, booking| day_of_booking(booking) + DAYS_BACK >= self.program.day);
-        self.program.bookings = bookings;
+        let mut bookings = std::mem::take(&mut self.client.bookings);
+        self.client.advance_period();
+        bookings.retain(|_, booking| day_of_booking(booking) + DAYS_BACK >= self.client.day);
+        self.client.bookings = bookings;
     }
 
     fn choose_operation(&mut self) -> Operation {
         // A connected clerk also registers the other unit's new patients, to conflict with that unit's clerk during a cut.
-        let units = self.program.clinic.units();
-        let in_turn = usize::try_from(self.program.day + u64::from(self.program.number)).unwrap_or(0) % units.len();
-        let nth = if self.waiting > 0 { self.home } else { in_turn };
+        let units = self.client.clinic.units();
+        let in_turn = usize::try_from(self.client.day + u64::from(self.client.number)).unwrap_or(0) % units.len();
+        let nth = if self.provisional_count > 0 { self.home } else { in_turn };
         let unit = units[nth];
-        let (patient, note) = self.program.clinic.new_patient(self.program.day, nth);
+        let (patient, note) = self.client.clinic.new_patient_and_note(self.client.day, nth);
         if !self.registered.contains(&patient) {
             return Operation::RegisterPatient { patient, unit };
         }
         if self.registered.insert(note) {
-            return Operation::AddRecord { record: note, patient, unit, value: self.program.next_value() };
+            return Operation::AddRecord { record: note, patient, unit, value: self.client.next_document_number() };
         }
-        match self.program.rng.below(100) {
-            0..15 => self.amend_or_read(note),
+        match self.client.rng.below(100) {
+            0..15 => self.draw_amend_or_read(note),
             15..25 => {
-                let record = self.program.rng.id();
-                Operation::AddRecord { record, patient, unit, value: self.program.next_value() }
+                let record = self.client.rng.id();
+                Operation::AddRecord { record, patient, unit, value: self.client.next_document_number() }
             }
             25..40 => {
-                let record = self.hot_record();
-                self.amend_or_read(record)
+                let record = self.pick_hot_record();
+                self.draw_amend_or_read(record)
             }
-            40..45 => Operation::ReadRecord { record: self.hot_record(), local: self.program.rng.percent(30) },
-            45..65 => self.book(),
-            65..78 => self.change_or_book(),
-            78..91 => self.move_or_book(),
+            40..45 => {
+                Operation::ReadRecord { record: self.pick_hot_record(), local: self.client.rng.with_probability(30) }
+            }
+            45..65 => self.draw_booking(),
+            65..78 => self.draw_change_or_booking(),
+            78..91 => self.draw_move_or_booking(),
             _ => {
-                let (from_ms, to_ms) = WorkloadClinic::day(self.program.day);
-                Operation::ListAgenda { unit: self.unit(), from_ms, to_ms, local: self.program.rng.percent(30) }
+                let (from_ms, to_ms) = WorkloadClinic::day_range_ms(self.client.day);
+                Operation::ListAgenda {
+                    unit: self.home_unit(),
+                    from_ms,
+                    to_ms,
+                    local: self.client.rng.with_probability(30),
+                }
             }
         }
     }
 
     /// Picks a record of the clerk's unit that all clients contend for.
-    fn hot_record(&mut self) -> Id {
+    fn pick_hot_record(&mut self) -> Id {
         loop {
-            let (record, _, unit) = self.program.pick_hot_record();
-            if unit == self.unit() {
+            let (record, _, unit) = self.client.pick_hot_record();
+            if unit == self.home_unit() {
                 return record;
             }
         }
     }
 
-    fn amend_or_read(&mut self, record: Id) -> Operation {
-        match self.program.records.get(&record).copied() {
-            Some(seen) => Operation::AmendRecord { record, seen, value: self.program.next_value() },
+    fn draw_amend_or_read(&mut self, record: Id) -> Operation {
+        match self.client.records.get(&record).copied() {
+            Some(seen) => Operation::AmendRecord { record, seen, value: self.client.next_document_number() },
             None => Operation::ReadRecord { record, local: false },
         }
     }
 
-    fn book(&mut self) -> Operation {
-        let unit = self.unit();
-        let WorkloadClient { clinic, rng, day, .. } = &mut self.program;
-        let patient = clinic.patient(rng);
-        let slot = clinic.slot_in(unit, *day, rng);
+    fn draw_booking(&mut self) -> Operation {
+        let unit = self.home_unit();
+        let WorkloadClient { clinic, rng, day, .. } = &mut self.client;
+        let patient = clinic.random_patient(rng);
+        let slot = clinic.random_slot_in_unit(unit, *day, rng);
         Operation::Book { appointment: rng.id(), patient, slot }
     }
 
-    fn change_or_book(&mut self) -> Operation {
-        let Some(Booking { id, version, .. }) = self.program.pick_known_booking() else { return self.book() };
-        let to = if self.program.rng.percent(50) { BookingState::Arrived } else { BookingState::Cancelled };
+    fn draw_change_or_booking(&mut self) -> Operation {
+        let Some(Booking { id, version, .. }) = self.client.pick_known_booking() else { return self.draw_booking() };
+        let to = if self.client.rng.with_probability(50) { BookingState::Arrived } else { BookingState::Cancelled };
         Operation::Change { appointment: id, seen: version, to }
     }
 
-    fn move_or_book(&mut self) -> Operation {
-        let Some(booking) = self.program.pick_known_booking() else { return self.book() };
-        let unit = self.unit();
-        let slot = self.program.clinic.slot_in(unit, day_of_booking(&booking), &mut self.program.rng);
+    fn draw_move_or_booking(&mut self) -> Operation {
+        let Some(booking) = self.client.pick_known_booking() else { return self.draw_booking() };
+        let unit = self.home_unit();
+        let slot = self.client.clinic.random_slot_in_unit(unit, day_of_booking(&booking), &mut self.client.rng);
         Operation::Move { appointment: booking.id, seen: booking.version, slot }
     }
 
     /// Makes a call and learns from its response. Returns `false` if the history is full.
-    async fn call(&mut self, operation: &Operation) -> bool {
-        let not_after_ms = self.program.world.unix_ms().saturating_add(WRITE_LIFETIME_MS);
-        let header = v1::RequestHeader { request_id: self.program.rng.id().to_wire(), not_after_ms };
+    async fn send_and_record(&mut self, operation: &Operation) -> bool {
+        let not_after_ms = self.client.world.unix_ms().saturating_add(WRITE_LIFETIME_MS);
+        let header = v1::RequestHeader { request_id: self.client.rng.id().to_wire(), not_after_ms };
         let sent =
             (!operation.is_read()).then_some((&header, WriteDeadline { not_after_ms, lifetime_ms: WRITE_LIFETIME_MS }));
-        let Some(begun) = self.program.begin(operation, sent, false) else { return false };
+        let Some(pending) = self.client.begin_call(operation, sent, false) else { return false };
         let outcome = match sent {
-            Some(_) => Box::pin(requests::write(&self.program.cluster, operation, &header)).await,
-            None => Box::pin(requests::read(&self.program.cluster, operation)).await,
+            Some(_) => Box::pin(requests::send_write(&self.client.cluster, operation, &header)).await,
+            None => Box::pin(requests::send_read(&self.client.cluster, operation)).await,
         };
-        self.learn(operation, &outcome);
-        self.program.recorder.end(begun, outcome, self.program.world.now_ns());
+        self.learn_from_outcome(operation, &outcome);
+        self.client.recorder.end_call(pending, outcome, self.client.world.now_ns());
         true
     }
 
-    fn learn(&mut self, operation: &Operation, outcome: &Outcome) {
+    fn learn_from_outcome(&mut self, operation: &Operation, outcome: &Outcome) {
         match outcome {
-            Outcome::Provisional { .. } => self.waiting += 1,
-            Outcome::Confirmed { .. } | Outcome::Refused { .. } => self.waiting = 0,
+            Outcome::Provisional { .. } => self.provisional_count += 1,
+            Outcome::Confirmed { .. } | Outcome::Refused { .. } => self.provisional_count = 0,
             _ => {}
         }
         if let Operation::RegisterPatient { patient, .. } = operation
@@ -203,7 +213,7 @@ impl<W: World> Clerk<W> {
             self.registered.insert(*patient);
         }
         if let Some(ordinary) = as_ordinary_outcome(outcome) {
-            self.program.learn(operation, &ordinary);
+            self.client.learn_from_outcome(operation, &ordinary);
         }
     }
 }
@@ -230,5 +240,5 @@ fn as_ordinary_outcome(outcome: &Outcome) -> Option<Outcome> {
 }
 
 fn day_of_booking(booking: &Booking) -> u64 {
-    u64::try_from(day_of(booking.slot.start_ms)).unwrap_or(0)
+    u64::try_from(agenda_day_of(booking.slot.start_ms)).unwrap_or(0)
 }

@@ -87,7 +87,7 @@ impl Operation {
     }
 
     /// The record or booking that the operation writes.
-    pub(crate) const fn object(&self) -> Option<Id> {
+    pub(crate) const fn object_id(&self) -> Option<Id> {
         match self {
             Self::AddRecord { record, .. } | Self::AmendRecord { record, .. } => Some(*record),
             Self::Book { appointment, .. } | Self::Move { appointment, .. } | Self::Change { appointment, .. } => {
@@ -98,7 +98,7 @@ impl Operation {
     }
 
     /// The version that a change expects its object to have.
-    pub(crate) const fn seen_mut(&mut self) -> Option<&mut u32> {
+    pub(crate) const fn seen_version_mut(&mut self) -> Option<&mut u32> {
         match self {
             Self::AmendRecord { seen, .. } | Self::Move { seen, .. } | Self::Change { seen, .. } => Some(seen),
             _ => None,
@@ -106,7 +106,7 @@ impl Operation {
     }
 
     /// Whether this is a local read, whose response may be stale.
-    pub(crate) const fn is_local(&self) -> bool {
+    pub(crate) const fn is_local_read(&self) -> bool {
         matches!(self, Self::ReadRecord { local: true, .. } | Self::ListAgenda { local: true, .. })
     }
 }
@@ -190,7 +190,7 @@ pub(crate) struct Call {
 
 impl Call {
     /// The log index in the call's confirmation, if the call was confirmed.
-    pub(crate) const fn confirmed_at(&self) -> Option<u64> {
+    pub(crate) const fn confirmed_index(&self) -> Option<u64> {
         match self.outcome {
             Outcome::Confirmed { index, .. } => Some(index),
             _ => None,
@@ -200,25 +200,25 @@ impl Call {
 
 /// Records the calls of all clients. Clones write into the same history.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Recorder(Arc<Mutex<Vec<Call>>>);
+pub(crate) struct HistoryRecorder(Arc<Mutex<Vec<Call>>>);
 
 /// A handle to a recorded call that still awaits its response.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PendingCall(usize);
 
-impl Recorder {
+impl HistoryRecorder {
     /// Records the start of a call. Returns `None` if the history is full; the client must then not make the call.
-    pub(crate) fn begin(&self, call: Call) -> Option<PendingCall> {
-        self.with(|calls| {
-            let at = calls.len();
-            (at < CALLS_MAX).then(|| calls.push(call))?;
-            Some(PendingCall(at))
+    pub(crate) fn begin_call(&self, call: Call) -> Option<PendingCall> {
+        self.with_calls(|calls| {
+            let index = calls.len();
+            (index < CALLS_MAX).then(|| calls.push(call))?;
+            Some(PendingCall(index))
         })
     }
 
     /// Records the response to a call.
-    pub(crate) fn end(&self, pending: PendingCall, outcome: Outcome, now_ns: u64) {
-        self.with(|calls| {
+    pub(crate) fn end_call(&self, pending: PendingCall, outcome: Outcome, now_ns: u64) {
+        self.with_calls(|calls| {
             if let Some(call) = calls.get_mut(pending.0) {
                 call.outcome = outcome;
                 call.returned_ns = Some(now_ns);
@@ -228,7 +228,7 @@ impl Recorder {
 
     /// Records the final results of requests that were in outboxes.
     pub(crate) fn record_outbox_results(&self, results: &BTreeMap<Id, OutboxResult>) {
-        self.with(|calls| {
+        self.with_calls(|calls| {
             for call in calls {
                 call.fate = call.request.and_then(|request| results.get(&request).copied());
             }
@@ -236,24 +236,24 @@ impl Recorder {
     }
 
     /// Returns the numbers of started calls and of confirmed writes.
-    pub(crate) fn progress(&self) -> (usize, usize) {
-        self.with(|calls| {
-            let confirmed = calls.iter().filter(|call| call.confirmed_at().is_some()).count();
+    pub(crate) fn started_and_confirmed(&self) -> (usize, usize) {
+        self.with_calls(|calls| {
+            let confirmed = calls.iter().filter(|call| call.confirmed_index().is_some()).count();
             (calls.len(), confirmed)
         })
     }
 
     /// Counts the confirmed writes that began at `since_ns` or later.
-    pub(crate) fn confirmed_since(&self, since_ns: u64) -> usize {
-        self.with(|calls| {
+    pub(crate) fn count_confirmed_since(&self, since_ns: u64) -> usize {
+        self.with_calls(|calls| {
             let since = calls.partition_point(|call| call.invoked_ns < since_ns);
-            calls.get(since..).unwrap_or_default().iter().filter(|call| call.confirmed_at().is_some()).count()
+            calls.get(since..).unwrap_or_default().iter().filter(|call| call.confirmed_index().is_some()).count()
         })
     }
 
     /// The id of the write that this client has in flight, if any.
     pub(crate) fn request_in_flight(&self, client: u32) -> Option<Id> {
-        self.with(|calls| {
+        self.with_calls(|calls| {
             let last = calls.iter().rfind(|call| call.client == client)?;
             last.request.filter(|_| last.returned_ns.is_none())
         })
@@ -261,12 +261,12 @@ impl Recorder {
 
     /// All calls so far, in the order in which they began.
     pub(crate) fn calls(&self) -> Vec<Call> {
-        self.with(|calls| calls.clone())
+        self.with_calls(|calls| calls.clone())
     }
 
-    fn with<T>(&self, look: impl FnOnce(&mut Vec<Call>) -> T) -> T {
+    fn with_calls<T>(&self, action: impl FnOnce(&mut Vec<Call>) -> T) -> T {
         // Each change pushes or completes one call, so the history is consistent even if the lock is poisoned.
-        look(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        action(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
@@ -288,7 +288,7 @@ struct HistoryEvent<'a> {
 }
 
 /// Writes one JSON line per event, ordered by time and then by call.
-pub(crate) fn write(calls: &[Call], mut into: impl Write) -> io::Result<()> {
+pub(crate) fn write_history(calls: &[Call], mut writer: impl Write) -> io::Result<()> {
     let mut lines = Vec::new();
     for (nth, call) in calls.iter().enumerate() {
         let line = HistoryEvent {
@@ -310,10 +310,10 @@ pub(crate) fn write(calls: &[Call], mut into: impl Write) -> io::Result<()> {
     }
     lines.sort_by_key(|line| (line.at_ns, line.call, line.returned.is_some()));
     for line in lines {
-        serde_json::to_writer(&mut into, &line)?;
-        into.write_all(b"\n")?;
+        serde_json::to_writer(&mut writer, &line)?;
+        writer.write_all(b"\n")?;
     }
-    into.flush()
+    writer.flush()
 }
 
 #[cfg(test)]
@@ -344,30 +344,30 @@ pub(crate) mod tests {
     #[test]
     fn events_are_written_in_the_order_of_time() {
         let read = || Operation::ReadRecord { record: id(1), local: false };
-        let recorder = Recorder::default();
-        let first = recorder.begin(call(10, None, read(), Outcome::Unknown)).unwrap();
-        let second = recorder.begin(call(20, None, read(), Outcome::Unknown)).unwrap();
-        recorder.end(second, Outcome::Absent, 30);
-        recorder.end(first, Outcome::NotDone { code: Some(2101) }, 40);
+        let recorder = HistoryRecorder::default();
+        let first = recorder.begin_call(call(10, None, read(), Outcome::Unknown)).unwrap();
+        let second = recorder.begin_call(call(20, None, read(), Outcome::Unknown)).unwrap();
+        recorder.end_call(second, Outcome::Absent, 30);
+        recorder.end_call(first, Outcome::NotDone { code: Some(2101) }, 40);
         let mut text = Vec::new();
-        write(&recorder.calls(), &mut text).unwrap();
+        write_history(&recorder.calls(), &mut text).unwrap();
         let lines: Vec<serde_json::Value> =
             text.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()).collect();
         let order: Vec<_> = lines.iter().map(|line| (line["at_ns"].as_u64(), line["call"].as_u64())).collect();
-        assert_eq!(order, [(10, 0), (20, 1), (30, 1), (40, 0)].map(|(at, call)| (Some(at), Some(call))));
+        assert_eq!(order, [(10, 0), (20, 1), (30, 1), (40, 0)].map(|(time_ns, call)| (Some(time_ns), Some(call))));
         assert_eq!(lines[2]["returned"], "absent");
         assert_eq!(lines[3]["returned"]["not_done"]["code"], 2101);
-        assert_eq!(recorder.progress(), (2, 0));
+        assert_eq!(recorder.started_and_confirmed(), (2, 0));
     }
 
     #[test]
     fn confirmed_writes_are_counted_from_a_given_time() {
-        let recorder = Recorder::default();
+        let recorder = HistoryRecorder::default();
         let confirmed = || Outcome::Confirmed { version: 1, changed: true, index: 9 };
         let write = || Operation::RegisterRoom { room: id(1), unit: id(2) };
         for from in [5, 10, 15] {
-            recorder.begin(call(from, Some(from + 1), write(), confirmed())).unwrap();
+            recorder.begin_call(call(from, Some(from + 1), write(), confirmed())).unwrap();
         }
-        assert_eq!((recorder.confirmed_since(10), recorder.confirmed_since(16)), (2, 0));
+        assert_eq!((recorder.count_confirmed_since(10), recorder.count_confirmed_since(16)), (2, 0));
     }
 }

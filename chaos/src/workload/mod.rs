@@ -13,12 +13,14 @@ mod images;
 pub(crate) mod refusal;
 mod requests;
 
-pub(crate) use clerk::{Clerk, clerk_at, node_of_clerk};
-pub(crate) use clinic::{AGENDA_START_MS, WorkloadClinic, day_of};
-pub(crate) use images::{ImageClient, ImageLedger, ImageRead, OutboxFile, ReadResult, look};
-pub(crate) use requests::{agenda_of, document_number, record_of, write};
+pub(crate) use clerk::{Clerk, clerk_number_of_node, node_of_clerk};
+pub(crate) use clinic::{AGENDA_START_MS, WorkloadClinic, agenda_day_of};
+pub(crate) use images::{ImageClient, ImageLedger, ImageRead, ImageReadResult, OutboxFile, read_and_compare};
+pub(crate) use requests::{document_number, read_full_agenda, read_record_version, send_write};
 
-use crate::workload::history::{Booking, BookingState, Call, Operation, Outcome, PendingCall, Recorder, WriteDeadline};
+use crate::workload::history::{
+    Booking, BookingState, Call, HistoryRecorder, Operation, Outcome, PendingCall, WriteDeadline,
+};
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1;
@@ -34,7 +36,7 @@ use std::time::Duration;
 pub(crate) const PLAINTEXT_MARKER: &str = "AGULHA0do0caos05e1f";
 
 /// This long after its deadline, a repeated request is expired by every correct clock.
-const LATE_MS: i64 = 1_000;
+const EXPIRY_MARGIN_MS: i64 = 1_000;
 
 /// One client in this many knows only one node and never retries, so it sees exactly that node's first response.
 const SINGLE_NODE_EVERY: u32 = 3;
@@ -42,7 +44,7 @@ const SINGLE_NODE_EVERY: u32 = 3;
 const NEVER: Duration = Duration::from_secs(3_600);
 
 /// The environment of the clients: real or simulated. Both use tokio for sleeps and timeouts.
-pub(crate) trait World: Clone {
+pub(crate) trait WorkloadWorld: Clone {
     /// Nanoseconds since the world began. This clock is monotonic and shared by all clients.
     fn now_ns(&self) -> u64;
 
@@ -57,7 +59,7 @@ pub(crate) trait World: Clone {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct WorkloadShape {
     /// The number of clients.
-    pub(crate) programs: u32,
+    pub(crate) client_count: u32,
     /// The minimum and maximum pause between two calls of a client.
     pub(crate) pause: [Duration; 2],
     /// How long after its first attempt a write may still be applied.
@@ -74,11 +76,11 @@ impl WorkloadShape {
     /// Sizes the workload for this many clients. Up to eight make a few hundred calls per second on a healthy cluster, and about
     /// a hundred per object: enough to collide, and few enough for the linearizability search. More clients pause less and change
     /// objects sooner, to provoke races within a node.
-    pub(crate) fn of(programs: u32) -> Self {
-        let is_few = programs <= 8;
+    pub(crate) fn for_clients(client_count: u32) -> Self {
+        let is_few = client_count <= 8;
         let millis = |few, many| Duration::from_millis(if is_few { few } else { many });
         Self {
-            programs,
+            client_count,
             pause: [millis(5, 0), millis(60, 5)],
             write_lifetime: Duration::from_secs(8),
             short_lifetime: [Duration::from_millis(700), Duration::from_millis(2_500)],
@@ -88,7 +90,7 @@ impl WorkloadShape {
     }
 
     /// Spreads the same work over `pace` times the time. The calls per object and the timeouts of single calls stay the same.
-    pub(crate) fn slower(self, pace: u32) -> Self {
+    pub(crate) fn slowed_by(self, pace: u32) -> Self {
         let pause = self.pause.map(|pause| pause * pace);
         let day = self.day * pace;
         let epoch = self.epoch * pace;
@@ -105,10 +107,11 @@ struct LateRetry {
 }
 
 /// Returns a client that uses only one node and never retries.
-fn one_node(cluster: &Cluster, nth: u64) -> Cluster {
+fn single_node_client(cluster: &Cluster, nth: u64) -> Cluster {
     let addresses = cluster.addresses();
     let nth = usize::try_from(nth % addresses.len().max(1) as u64).unwrap_or(0);
-    let one = addresses.get(nth).and_then(|address| cluster.only(address)).unwrap_or_else(|| cluster.clone());
+    let one =
+        addresses.get(nth).and_then(|address| cluster.with_only_endpoint(address)).unwrap_or_else(|| cluster.clone());
     let policy = RetryPolicy { pause_min: NEVER, pause_max: NEVER, ..one.policy().clone() };
     one.with_policy(policy)
 }
@@ -120,9 +123,9 @@ pub(crate) struct WorkloadClient<W> {
     number: u32,
     shape: WorkloadShape,
     clinic: Arc<WorkloadClinic>,
-    recorder: Recorder,
+    recorder: HistoryRecorder,
     rng: SeededRng,
-    values: u64,
+    document_count: u64,
     /// The last seen version of each record in this epoch.
     records: BTreeMap<Id, u32>,
     epoch: u64,
@@ -133,7 +136,7 @@ pub(crate) struct WorkloadClient<W> {
     late_retries: VecDeque<LateRetry>,
 }
 
-impl<W: World> WorkloadClient<W> {
+impl<W: WorkloadWorld> WorkloadClient<W> {
     /// Creates the client `number` for a seed. Numbers start at 1.
     pub(crate) fn new(
         world: &W,
@@ -141,19 +144,23 @@ impl<W: World> WorkloadClient<W> {
         seed: u64,
         shape: &WorkloadShape,
         clinic: &Arc<WorkloadClinic>,
-        recorder: &Recorder,
+        recorder: &HistoryRecorder,
     ) -> Self {
         let cluster = world.cluster(number);
         let is_alone = number.is_multiple_of(SINGLE_NODE_EVERY);
         Self {
-            cluster: if is_alone { one_node(&cluster, seed.wrapping_add(u64::from(number))) } else { cluster },
+            cluster: if is_alone {
+                single_node_client(&cluster, seed.wrapping_add(u64::from(number)))
+            } else {
+                cluster
+            },
             world: world.clone(),
             number,
             shape: shape.clone(),
             clinic: Arc::clone(clinic),
             recorder: recorder.clone(),
             rng: SeededRng::new(seed, u64::from(number)),
-            values: 0,
+            document_count: 0,
             records: BTreeMap::new(),
             epoch: 0,
             bookings: BTreeMap::new(),
@@ -167,19 +174,19 @@ impl<W: World> WorkloadClient<W> {
         while !stop.load(Ordering::Relaxed) {
             self.advance_period();
             let now_ms = self.world.unix_ms();
-            let is_over = |copy: &mut LateRetry| now_ms > copy.deadline.not_after_ms + LATE_MS;
+            let is_over = |retry: &mut LateRetry| now_ms > retry.deadline.not_after_ms + EXPIRY_MARGIN_MS;
             let has_capacity = match self.late_retries.pop_front_if(is_over) {
-                Some(copy) => self.repeat(&copy).await,
+                Some(retry) => self.repeat_request(&retry).await,
                 None => {
                     let operation = self.choose_operation();
-                    self.call(operation).await
+                    self.send_and_record(operation).await
                 }
             };
             if !has_capacity {
                 return;
             }
             let [least, most] = self.shape.pause;
-            tokio::time::sleep(self.rng.between(least, most)).await;
+            tokio::time::sleep(self.rng.duration_between(least, most)).await;
         }
     }
 
@@ -198,22 +205,22 @@ impl<W: World> WorkloadClient<W> {
         }
     }
 
-    fn next_value(&mut self) -> u64 {
-        self.values += 1;
-        u64::from(self.number) << 40 | self.values
+    fn next_document_number(&mut self) -> u64 {
+        self.document_count += 1;
+        u64::from(self.number) << 40 | self.document_count
     }
 
     fn choose_operation(&mut self) -> Operation {
         match self.rng.below(100) {
             0..25 => Operation::ReadRecord { record: self.pick_hot_record().0, local: false },
             25..31 => Operation::ReadRecord { record: self.pick_hot_record().0, local: true },
-            31..50 => self.amend(),
-            50..58 => self.add(),
-            58..76 => self.book(),
-            76..82 => self.change_or_book(),
-            82..88 => self.move_or_book(),
-            88..97 => self.list(false),
-            _ => self.list(true),
+            31..50 => self.draw_amendment(),
+            50..58 => self.draw_new_record(),
+            58..76 => self.draw_booking(),
+            76..82 => self.draw_change_or_booking(),
+            82..88 => self.draw_move_or_booking(),
+            88..97 => self.draw_agenda_read(false),
+            _ => self.draw_agenda_read(true),
         }
     }
 
@@ -223,29 +230,29 @@ impl<W: World> WorkloadClient<W> {
         self.clinic.hot_record(self.epoch, nth)
     }
 
-    fn add(&mut self) -> Operation {
+    fn draw_new_record(&mut self) -> Operation {
         let (mut record, patient, unit) = self.pick_hot_record();
-        if self.rng.percent(30) {
+        if self.rng.with_probability(30) {
             record = self.rng.id();
         }
-        Operation::AddRecord { record, patient, unit, value: self.next_value() }
+        Operation::AddRecord { record, patient, unit, value: self.next_document_number() }
     }
 
-    fn amend(&mut self) -> Operation {
+    fn draw_amendment(&mut self) -> Operation {
         let (record, ..) = self.pick_hot_record();
         let seen = match self.records.get(&record).copied() {
             // Sometimes guess the next version, which another client may or may not have written.
-            Some(seen) if !self.rng.percent(10) => seen,
+            Some(seen) if !self.rng.with_probability(10) => seen,
             Some(seen) => seen.saturating_add(1),
-            None if self.rng.percent(20) => 1,
-            None => return self.add(),
+            None if self.rng.with_probability(20) => 1,
+            None => return self.draw_new_record(),
         };
-        Operation::AmendRecord { record, seen, value: self.next_value() }
+        Operation::AmendRecord { record, seen, value: self.next_document_number() }
     }
 
-    fn book(&mut self) -> Operation {
-        let patient = self.clinic.patient(&mut self.rng);
-        let slot = self.clinic.slot(self.day, &mut self.rng);
+    fn draw_booking(&mut self) -> Operation {
+        let patient = self.clinic.random_patient(&mut self.rng);
+        let slot = self.clinic.random_slot(self.day, &mut self.rng);
         Operation::Book { appointment: self.rng.id(), patient, slot }
     }
 
@@ -254,8 +261,8 @@ impl<W: World> WorkloadClient<W> {
         self.bookings.values().nth(usize::try_from(nth).ok()?).copied()
     }
 
-    fn change_or_book(&mut self) -> Operation {
-        let Some(Booking { id, version, .. }) = self.pick_known_booking() else { return self.book() };
+    fn draw_change_or_booking(&mut self) -> Operation {
+        let Some(Booking { id, version, .. }) = self.pick_known_booking() else { return self.draw_booking() };
         let all = [
             BookingState::Arrived,
             BookingState::Closed,
@@ -268,90 +275,101 @@ impl<W: World> WorkloadClient<W> {
         Operation::Change { appointment: id, seen: version, to }
     }
 
-    fn move_or_book(&mut self) -> Operation {
-        let Some(Booking { id, version, .. }) = self.pick_known_booking() else { return self.book() };
-        Operation::Move { appointment: id, seen: version, slot: self.clinic.slot(self.day, &mut self.rng) }
+    fn draw_move_or_booking(&mut self) -> Operation {
+        let Some(Booking { id, version, .. }) = self.pick_known_booking() else { return self.draw_booking() };
+        Operation::Move { appointment: id, seen: version, slot: self.clinic.random_slot(self.day, &mut self.rng) }
     }
 
-    fn list(&mut self, local: bool) -> Operation {
-        let (from_ms, to_ms) = WorkloadClinic::day(self.day);
-        Operation::ListAgenda { unit: self.clinic.unit(&mut self.rng), from_ms, to_ms, local }
+    fn draw_agenda_read(&mut self, local: bool) -> Operation {
+        let (from_ms, to_ms) = WorkloadClinic::day_range_ms(self.day);
+        Operation::ListAgenda { unit: self.clinic.random_unit(&mut self.rng), from_ms, to_ms, local }
     }
 
     /// Makes a call and learns from its response. Returns `false` if the history is full.
-    async fn call(&mut self, operation: Operation) -> bool {
+    async fn send_and_record(&mut self, operation: Operation) -> bool {
         if operation.is_read() {
-            let Some(begun) = self.begin(&operation, None, false) else { return false };
-            let outcome = requests::read(&self.cluster, &operation).await;
-            self.end(begun, &operation, outcome);
+            let Some(pending) = self.begin_call(&operation, None, false) else { return false };
+            let outcome = requests::send_read(&self.cluster, &operation).await;
+            self.end_call(pending, &operation, outcome);
             return true;
         }
         let (header, deadline) = self.draw_header();
         let sent = Some((&header, deadline));
-        let Some(begun) = self.begin(&operation, sent, false) else { return false };
-        let outcome = self.write(&operation, &header, deadline).await;
+        let Some(pending) = self.begin_call(&operation, sent, false) else { return false };
+        let outcome = self.write_with_one_retry(&operation, &header, deadline).await;
         // A refusal for an unknown object comes from a read and is not stored, so a repeat would count as a new request.
-        let is_kept = match &outcome {
+        let is_outcome_stored = match &outcome {
             Outcome::Confirmed { .. } => true,
-            Outcome::Refused { code, .. } => *code != refusal::UNKNOWN,
+            Outcome::Refused { code, .. } => *code != refusal::UNKNOWN_OBJECT,
             _ => false,
         };
         // An "expired" refusal is not stored either. Before the deadline, a node that finds cluster time ahead may still accept a
         // repeat.
         let is_expired = matches!(outcome, Outcome::Refused { code: refusal::EXPIRED, .. });
-        self.end(begun, &operation, outcome);
-        let copy = LateRetry { operation, header, deadline };
+        self.end_call(pending, &operation, outcome);
+        let retry = LateRetry { operation, header, deadline };
         match self.rng.below(100) {
-            0..4 if is_kept && !is_expired => return self.repeat(&copy).await,
-            4..8 if is_kept => self.late_retries.push_back(copy),
+            0..4 if is_outcome_stored && !is_expired => return self.repeat_request(&retry).await,
+            4..8 if is_outcome_stored => self.late_retries.push_back(retry),
             _ => {}
         }
         true
     }
 
     /// Repeats an answered request unchanged. The client learns nothing from the response, which may concern an earlier day.
-    async fn repeat(&mut self, LateRetry { operation, header, deadline }: &LateRetry) -> bool {
-        let Some(begun) = self.begin(operation, Some((header, *deadline)), true) else { return false };
-        let outcome = self.write(operation, header, *deadline).await;
-        self.recorder.end(begun, outcome, self.world.now_ns());
+    async fn repeat_request(&mut self, LateRetry { operation, header, deadline }: &LateRetry) -> bool {
+        let Some(pending) = self.begin_call(operation, Some((header, *deadline)), true) else { return false };
+        let outcome = self.write_with_one_retry(operation, header, *deadline).await;
+        self.recorder.end_call(pending, outcome, self.world.now_ns());
         true
     }
 
     fn draw_header(&mut self) -> (v1::RequestHeader, WriteDeadline) {
         let [least, most] = self.shape.short_lifetime;
-        let deadline = if self.rng.percent(15) { self.rng.between(least, most) } else { self.shape.write_lifetime };
-        let for_ms = i64::try_from(deadline.as_millis()).unwrap_or(0);
-        let not_after_ms = self.world.unix_ms().saturating_add(for_ms);
+        let deadline = if self.rng.with_probability(15) {
+            self.rng.duration_between(least, most)
+        } else {
+            self.shape.write_lifetime
+        };
+        let lifetime_ms = i64::try_from(deadline.as_millis()).unwrap_or(0);
+        let not_after_ms = self.world.unix_ms().saturating_add(lifetime_ms);
         (
             v1::RequestHeader { request_id: self.rng.id().to_wire(), not_after_ms },
-            WriteDeadline { not_after_ms, lifetime_ms: for_ms },
+            WriteDeadline { not_after_ms, lifetime_ms },
         )
     }
 
     /// Sends a write. Like a client that times out or restarts, it may drop the call and retry once with the same request id.
-    async fn write(&mut self, operation: &Operation, header: &v1::RequestHeader, deadline: WriteDeadline) -> Outcome {
-        let patience = self.rng.between(Duration::from_millis(200), Duration::from_secs(3));
-        let first = requests::write(&self.cluster, operation, header);
-        if u128::try_from(deadline.lifetime_ms).is_ok_and(|for_ms| for_ms < self.shape.write_lifetime.as_millis()) {
+    async fn write_with_one_retry(
+        &mut self,
+        operation: &Operation,
+        header: &v1::RequestHeader,
+        deadline: WriteDeadline,
+    ) -> Outcome {
+        let timeout = self.rng.duration_between(Duration::from_millis(200), Duration::from_secs(3));
+        let first = requests::send_write(&self.cluster, operation, header);
+        if u128::try_from(deadline.lifetime_ms)
+            .is_ok_and(|lifetime_ms| lifetime_ms < self.shape.write_lifetime.as_millis())
+        {
             return Box::pin(first).await;
         }
-        if let Ok(outcome) = tokio::time::timeout(patience, Box::pin(first)).await {
+        if let Ok(outcome) = tokio::time::timeout(timeout, Box::pin(first)).await {
             return outcome;
         }
-        match requests::write(&self.cluster, operation, header).await {
+        match requests::send_write(&self.cluster, operation, header).await {
             // These outcomes describe only the second attempt. The first attempt may still have been applied.
             Outcome::NotDone { .. } | Outcome::Refused { code: refusal::EXPIRED, .. } => Outcome::Unknown,
             outcome => outcome,
         }
     }
 
-    fn begin(
+    fn begin_call(
         &self,
         operation: &Operation,
         sent: Option<(&v1::RequestHeader, WriteDeadline)>,
         again: bool,
     ) -> Option<PendingCall> {
-        self.recorder.begin(Call {
+        self.recorder.begin_call(Call {
             client: self.number,
             request: sent.and_then(|(header, _)| Id::from_wire(&header.request_id).ok()),
             deadline: sent.map(|(_, deadline)| deadline),
@@ -365,12 +383,12 @@ impl<W: World> WorkloadClient<W> {
         })
     }
 
-    fn end(&mut self, begun: PendingCall, operation: &Operation, outcome: Outcome) {
-        self.learn(operation, &outcome);
-        self.recorder.end(begun, outcome, self.world.now_ns());
+    fn end_call(&mut self, pending: PendingCall, operation: &Operation, outcome: Outcome) {
+        self.learn_from_outcome(operation, &outcome);
+        self.recorder.end_call(pending, outcome, self.world.now_ns());
     }
 
-    fn learn(&mut self, operation: &Operation, outcome: &Outcome) {
+    fn learn_from_outcome(&mut self, operation: &Operation, outcome: &Outcome) {
         match (operation, outcome) {
             (
                 Operation::AddRecord { record, .. } | Operation::AmendRecord { record, .. },

@@ -4,27 +4,29 @@ use super::PLAINTEXT_MARKER;
 use crate::workload::history::{AsOf, Booking, BookingState, Operation, Outcome, Slot};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
-use plantao_client::services::{FRESHEST, LINEARIZABLE, LOCAL, Written};
+use plantao_client::services::{FRESHEST, LINEARIZABLE, LOCAL, WriteConfirmation};
 use plantao_client::{Cluster, Error, Id};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_proto::public::v1;
 use std::collections::BTreeMap;
 
 /// The prefix of the number in a document.
-const MARK: &str = "caos-";
+const NUMBER_PREFIX: &str = "caos-";
 
 /// Sends a write and waits for its outcome, at most until the deadline in its header.
-pub(crate) async fn write(cluster: &Cluster, operation: &Operation, header: &v1::RequestHeader) -> Outcome {
-    match Box::pin(send(cluster, operation, Some(header.clone()))).await {
-        Some(Ok(Written { version, changed, is_provisional: true, .. })) => Outcome::Provisional { version, changed },
-        Some(Ok(Written { version, changed, index, conflict: None, .. })) => {
+pub(crate) async fn send_write(cluster: &Cluster, operation: &Operation, header: &v1::RequestHeader) -> Outcome {
+    match Box::pin(call_write_rpc(cluster, operation, Some(header.clone()))).await {
+        Some(Ok(WriteConfirmation { version, changed, is_provisional: true, .. })) => {
+            Outcome::Provisional { version, changed }
+        }
+        Some(Ok(WriteConfirmation { version, changed, index, conflict: None, .. })) => {
             Outcome::Confirmed { version, changed, index }
         }
         Some(Err(Error::Refused(refusal))) => {
             let refused = Outcome::Refused {
                 code: refusal.code,
                 current_version: refusal.current_version,
-                holder: refusal.held.map(|held| held.holder),
+                holder: refusal.slot_conflict.map(|held| held.holder),
                 index: refusal.index,
             };
             if refusal.is_provisional { Outcome::Forecast(Box::new(refused)) } else { refused }
@@ -42,11 +44,11 @@ pub(crate) async fn write(cluster: &Cluster, operation: &Operation, header: &v1:
 }
 
 /// Calls the operation's RPC. Returns `None` if the operation is a read.
-async fn send(
+async fn call_write_rpc(
     cluster: &Cluster,
     operation: &Operation,
     header: Option<v1::RequestHeader>,
-) -> Option<Result<Written, Error>> {
+) -> Option<Result<WriteConfirmation, Error>> {
     let name = || PLAINTEXT_MARKER.to_owned();
     Some(match operation {
         Operation::RegisterUnit { unit, slug } => {
@@ -83,9 +85,9 @@ async fn send(
                 record_id: record.to_wire(),
                 patient_id: patient.to_wire(),
                 unit_id: unit.to_wire(),
-                kind: kind().to_owned(),
+                kind: document_kind().to_owned(),
                 authored_ms: 0,
-                document: document(*value),
+                document: encode_document(*value),
             };
             cluster.add_record(request).await
         }
@@ -95,7 +97,7 @@ async fn send(
                 record_id: record.to_wire(),
                 seen_version: *seen,
                 reason: name(),
-                document: document(*value),
+                document: encode_document(*value),
                 authored_ms: None,
             };
             cluster.amend_record(request).await
@@ -143,15 +145,15 @@ async fn send(
 }
 
 /// Sends a read, and converts the response to an outcome.
-pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
-    let how = match (operation.is_local(), cluster.accepts_provisional()) {
+pub(super) async fn send_read(cluster: &Cluster, operation: &Operation) -> Outcome {
+    let consistency = match (operation.is_local_read(), cluster.accepts_provisional()) {
         (true, _) => LOCAL,
         (false, true) => FRESHEST,
         (false, false) => LINEARIZABLE,
     };
-    let answered = match operation {
+    let result = match operation {
         Operation::ReadRecord { record, .. } => {
-            let request = v1::GetRecordRequest { read: Some(how), record_id: record.to_wire(), version: 0 };
+            let request = v1::GetRecordRequest { read: Some(consistency), record_id: record.to_wire(), version: 0 };
             cluster.get_record(request).await.map(|response| {
                 let version = response.head.map_or(0, |head| head.version);
                 read_outcome(response.as_of, |as_of| Outcome::Record {
@@ -163,7 +165,7 @@ pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
         }
         Operation::ListAgenda { unit, from_ms, to_ms, .. } => {
             let request = v1::ListAppointmentsRequest {
-                read: Some(how),
+                read: Some(consistency),
                 of: Some(v1::list_appointments_request::Of::UnitId(unit.to_wire())),
                 from_ms: *from_ms,
                 to_ms: *to_ms,
@@ -171,7 +173,7 @@ pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
             };
             cluster.list_appointments(request).await.map(|response| {
                 // A day's bookings fit on one page. Two pages would reflect two different moments.
-                let bookings = response.appointments.iter().map(booking).collect::<Option<Vec<_>>>();
+                let bookings = response.appointments.iter().map(booking_from_wire).collect::<Option<Vec<_>>>();
                 let mut bookings = bookings.filter(|_| response.next_page_token.is_empty())?;
                 bookings.sort_unstable();
                 read_outcome(response.as_of, |as_of| Outcome::Agenda { bookings, as_of })
@@ -179,7 +181,7 @@ pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
         }
         _ => return Outcome::Unfit { code: None },
     };
-    match answered {
+    match result {
         Ok(Some(outcome)) => outcome,
         // An error does not say whether it comes from the node's provisional state.
         Err(Error::NotFound(_)) if cluster.accepts_provisional() => Outcome::Forecast(Box::new(Outcome::Absent)),
@@ -192,7 +194,7 @@ pub(super) async fn read(cluster: &Cluster, operation: &Operation) -> Outcome {
 }
 
 /// Reads all of a unit's bookings between two times. This takes several pages, so the cluster must be idle.
-pub(crate) async fn agenda_of(
+pub(crate) async fn read_full_agenda(
     cluster: &Cluster,
     unit: Id,
     (from_ms, to_ms): (i64, i64),
@@ -205,12 +207,12 @@ pub(crate) async fn agenda_of(
         page: None,
     };
     let all: Vec<v1::Appointment> = cluster.appointments(request).try_collect().await?;
-    let bookings = all.iter().map(|it| booking(it).map(|booking| (booking.id, booking)));
+    let bookings = all.iter().map(|it| booking_from_wire(it).map(|booking| (booking.id, booking)));
     bookings.collect::<Option<_>>().ok_or(Error::Protocol("a booking without a slot"))
 }
 
 /// Reads a record's version and the number in its document. Returns `None` if the record does not exist.
-pub(crate) async fn record_of(cluster: &Cluster, record: Id) -> Result<Option<(u32, Option<u64>)>, Error> {
+pub(crate) async fn read_record_version(cluster: &Cluster, record: Id) -> Result<Option<(u32, Option<u64>)>, Error> {
     let request = v1::GetRecordRequest { read: Some(LINEARIZABLE), record_id: record.to_wire(), version: 0 };
     match cluster.get_record(request).await {
         Ok(response) => Ok(response.head.map(|head| (head.version, document_number(&response.document)))),
@@ -236,7 +238,7 @@ fn slot_to_wire(slot: &Slot) -> v1::Slot {
     }
 }
 
-fn booking(wire_value: &v1::Appointment) -> Option<Booking> {
+fn booking_from_wire(wire_value: &v1::Appointment) -> Option<Booking> {
     let id = |bytes: &Bytes| Id::from_wire(bytes).ok();
     let slot = wire_value.slot.as_ref()?;
     let slot = Slot {
@@ -265,13 +267,13 @@ fn booking(wire_value: &v1::Appointment) -> Option<Booking> {
 
 /// The kind of every document. The rules read this field, so it is never encrypted. A planted bug puts patient data here, to
 /// prove that the checks find plaintext in the log.
-fn kind() -> &'static str {
+fn document_kind() -> &'static str {
     if planted(Bug::ContentNotSealed) { PLAINTEXT_MARKER } else { "Observation" }
 }
 
-fn document(value: u64) -> Bytes {
+fn encode_document(value: u64) -> Bytes {
     Bytes::from(format!(
-        "{{\"resourceType\":\"Observation\",\"id\":\"{MARK}{value:016x}\",\"note\":\"{PLAINTEXT_MARKER} {}\"}}",
+        "{{\"resourceType\":\"Observation\",\"id\":\"{NUMBER_PREFIX}{value:016x}\",\"note\":\"{PLAINTEXT_MARKER} {}\"}}",
         "sem intercorrências; ".repeat(6)
     ))
 }
@@ -279,9 +281,9 @@ fn document(value: u64) -> Bytes {
 /// The number in a document of this workload; `None` for any other bytes.
 pub(crate) fn document_number(document: &[u8]) -> Option<u64> {
     let text = std::str::from_utf8(document).ok()?;
-    let digits = text.split_once(MARK)?.1.get(..16)?;
+    let digits = text.split_once(NUMBER_PREFIX)?.1.get(..16)?;
     let value = u64::from_str_radix(digits, 16).ok()?;
-    (*document == *self::document(value)).then_some(value)
+    (*document == *self::encode_document(value)).then_some(value)
 }
 
 #[cfg(test)]
@@ -291,7 +293,7 @@ mod tests {
     #[test]
     fn document_yields_its_number_unless_a_byte_is_changed() {
         for value in [0, 7, u64::MAX] {
-            let bytes = document(value);
+            let bytes = encode_document(value);
             assert_eq!(document_number(&bytes), Some(value));
             for at in 0..bytes.len() {
                 let mut other = bytes.to_vec();

@@ -13,7 +13,7 @@ use crate::time;
 use clap::{Args, Subcommand};
 use indicatif::{ProgressBar, ProgressStyle};
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, say, size, span};
+use plantao_messages::{Lang, format_size, format_span, say};
 use plantao_net::pki::ReportKey;
 use plantao_proto::admin::v1::{
     ArchiveCopy, FindingKind, HolderAnswer, Proof, ProofFinding, ProofHolder, ProofProgress, ProofStep, ProveRequest,
@@ -28,11 +28,11 @@ const DAY_MS: u64 = 24 * 3_600 * 1_000;
 #[derive(Debug, Subcommand)]
 pub(crate) enum ComplianceCommand {
     #[command(name = "321", about = "help-compliance-three-two-one")]
-    ThreeTwoOne(ProofArgs),
+    ThreeTwoOne(CopyProofArgs),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct ProofArgs {
+pub(crate) struct CopyProofArgs {
     #[arg(long, value_name = "N", default_value_t = 460, value_parser = clap::value_parser!(u32).range(1..=4_096), help = "help-compliance-proof-challenge")]
     challenge: u32,
     #[arg(long, value_name = "DAYS", default_value_t = 45, value_parser = clap::value_parser!(u64).range(1..=3_660), help = "help-compliance-proof-check-age")]
@@ -48,19 +48,20 @@ pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result
     // Loads the key first, so that an unusable key is reported before the work.
     let key = args.sign.as_deref().map(ReportKey::read).transpose();
     let key = key.map_err(|error| Failure::CaError { why: error_chain(&error) })?;
-    let proof = prove(&args, session).await?;
-    let report = view(&proof, &NodeArchives::fetch(session).await?.newest_response().copies, &session.formatter());
+    let proof = request_copy_proof(&args, session).await?;
+    let report =
+        proof_report(&proof, &NodeArchives::fetch(session).await?.newest_response().copies, &session.formatter());
     if let Some(path) = &args.report {
         let lang = session.out.lang;
         let out = Output { format: Format::Json, lang, style: session.out.style, quiet: true };
         let document = out.render(&report);
-        write(path, document.as_bytes())?;
+        write_file(path, document.as_bytes())?;
         if let Some(key) = &key {
             let signature = key.sign(document.as_bytes());
             let signature = signature.map_err(|error| Failure::CaError { why: error_chain(&error) })?;
             let mut name = path.as_os_str().to_owned();
             name.push(".sig");
-            write(Path::new(&name), &signature)?;
+            write_file(Path::new(&name), &signature)?;
         }
     }
     session.out.print_report(&report)?;
@@ -73,12 +74,12 @@ pub(crate) async fn run(command: ComplianceCommand, session: &Session) -> Result
     })
 }
 
-fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
+fn write_file(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
     std::fs::write(path, bytes).map_err(|source| Failure::Other { why: format!("{}: {source}", path.display()) })
 }
 
-async fn prove(args: &ProofArgs, session: &Session) -> Result<Proof, Failure> {
-    let (cluster, _) = session.admin()?;
+async fn request_copy_proof(args: &CopyProofArgs, session: &Session) -> Result<Proof, Failure> {
+    let (cluster, _) = session.admin_cluster()?;
     let request =
         ProveRequest { challenge_chunks: args.challenge, check_age_ms_max: args.check_age.saturating_mul(DAY_MS) };
     let bar = if session.out.quiet { ProgressBar::hidden() } else { ProgressBar::new(0) };
@@ -86,7 +87,7 @@ async fn prove(args: &ProofArgs, session: &Session) -> Result<Proof, Failure> {
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
     let mut failure = None;
     for node in Session::admin_nodes(&cluster) {
-        match node.prove(request, |progress| show_progress(&bar, &progress, session.out.lang)).await {
+        match node.prove_backup_rule(request, |progress| show_progress(&bar, &progress, session.out.lang)).await {
             Ok(proof) => {
                 bar.finish_and_clear();
                 return Ok(proof);
@@ -110,7 +111,7 @@ fn show_progress(bar: &ProgressBar, progress: &ProofProgress, lang: Lang) {
 }
 
 /// The name of a verdict in documents.
-pub(crate) fn verdict_key(verdict: Verdict) -> &'static str {
+pub(crate) fn verdict_json_key(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Holds => "holds",
         Verdict::HoldsSimulated => "holds (simulated media)",
@@ -126,7 +127,7 @@ pub(crate) fn verdict_word(verdict: Verdict) -> (Phrase, Tone) {
     }
 }
 
-pub(crate) fn answer_key(answer: HolderAnswer) -> &'static str {
+pub(crate) fn answer_json_key(answer: HolderAnswer) -> &'static str {
     match answer {
         HolderAnswer::Answered => "answered",
         HolderAnswer::Silent | HolderAnswer::Unspecified => "silent",
@@ -155,7 +156,7 @@ pub(crate) fn format_age(ms: u64) -> String {
     }
 }
 
-fn finding_key(kind: FindingKind) -> &'static str {
+fn finding_json_key(kind: FindingKind) -> &'static str {
     match kind {
         FindingKind::Lost => "lost",
         FindingKind::Awaited => "awaited",
@@ -177,7 +178,7 @@ fn holder_json(holder: &ProofHolder) -> Object {
         disk: String = ids::hex(&holder.disk_id),
         simulated_media: bool = holder.simulated_media,
         off_site: bool = holder.off_site,
-        answer: &str = answer_key(holder.answer()),
+        answer: &str = answer_json_key(holder.answer()),
         expected_chunks: u64 = holder.expected_chunks,
         expected_bytes: u64 = holder.expected_bytes,
         lost_chunks: u64 = holder.lost_chunks,
@@ -209,7 +210,7 @@ fn group_findings(findings: &[ProofFinding]) -> Vec<(&ProofFinding, u64)> {
     alike
 }
 
-fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) -> Report {
+fn proof_report(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) -> Report {
     let lang = reader.lang;
     let rows = proof.holders.iter().map(|holder| {
         let missing = holder.lost_chunks + holder.awaited_chunks;
@@ -226,7 +227,7 @@ fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) -> Repor
             lang.word(if holder.off_site { Phrase("yes") } else { Phrase("no") }).into(),
             answer_cell(holder.answer(), lang),
             holder.held_chunks.to_string().into(),
-            size(lang, holder.held_bytes).into(),
+            format_size(lang, holder.held_bytes).into(),
             Cell { text: missing.to_string(), tone: if missing > 0 { Tone::Bad } else { Tone::Plain } },
             proved,
             format_age(holder.check_age_ms).into(),
@@ -249,7 +250,7 @@ fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) -> Repor
     });
     let findings = proof.findings.iter().map(|finding| {
         object! {
-            kind: &str = finding_key(finding.kind()),
+            kind: &str = finding_json_key(finding.kind()),
             node_id: u64 = finding.node_id,
             image_id: String = ids::format_id(&finding.image_id),
             chunk_id: String = ids::hex(&finding.chunk_id),
@@ -280,14 +281,14 @@ fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) -> Repor
         holder.map_or_else(|| id.to_string(), |holder| holder.name.clone())
     };
     let alike = group_findings(&proof.findings);
-    let told: u64 = alike.iter().take(FINDINGS_SHOWN_MAX).map(|(_, count)| count).sum();
+    let shown_count: u64 = alike.iter().take(FINDINGS_SHOWN_MAX).map(|(_, count)| count).sum();
     for (finding, count) in alike.into_iter().take(FINDINGS_SHOWN_MAX) {
         let image = Some(ids::format_id(&finding.image_id)).filter(|id| !id.is_empty());
         let kind = finding.kind().as_str_name().trim_start_matches("FINDING_KIND_").to_lowercase();
         footer.push(say!(lang, "cli-proof-finding", kind, node = named(finding.node_id), image, count));
     }
-    if proof.findings_total > told {
-        footer.push(say!(lang, "cli-more-findings", count = proof.findings_total - told));
+    if proof.findings_total > shown_count {
+        footer.push(say!(lang, "cli-more-findings", count = proof.findings_total - shown_count));
     }
     if proof.verdict() == Verdict::DoesNotHold && proof.findings.is_empty() {
         let has_nodes = proof.holders.len() >= 3 && proof.holders.iter().any(|holder| holder.off_site);
@@ -305,14 +306,16 @@ fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) -> Repor
     let loss_ms = |copy| u64::try_from(proof.made_ms - until_ms(copy)).unwrap_or(0);
     footer.extend(backups.iter().map(|copy| reader.describe_last_checks(copy)));
     footer.push(match offline {
-        Some(copy) => say!(lang, "backup-total-loss", age = span(loss_ms(copy)), until = reader.time(until_ms(copy))),
+        Some(copy) => {
+            say!(lang, "backup-total-loss", age = format_span(loss_ms(copy)), until = reader.time(until_ms(copy)))
+        }
         None => say!(lang, "backup-total-loss-of-all"),
     });
     footer.push(format!("3-2-1: {}", lang.word(word)));
     Report {
         kind: "compliance_321",
         head: object! {
-            verdict: &str = verdict_key(proof.verdict()),
+            verdict: &str = verdict_json_key(proof.verdict()),
             cluster: &str = proof.cluster_name.as_str(),
             cluster_id: String = ids::format_id(&proof.cluster_id),
             made_at: Option<String> = time::rfc3339(proof.made_ms),
@@ -359,7 +362,7 @@ fn view(proof: &Proof, backups: &[ArchiveCopy], reader: &Formatter<'_>) -> Repor
 pub(crate) mod samples {
     //! Fixed proofs for golden files.
     use super::*;
-    use crate::backup::view::samples::disk;
+    use crate::backup::view::samples::sample_disk;
     use crate::golden::zone;
     use crate::golden::{SAMPLE_TIME_MS, id};
     use plantao_proto::admin::v1::ProofObjects;
@@ -416,11 +419,11 @@ pub(crate) mod samples {
         }
     }
 
-    pub(crate) fn holds(lang: Lang) -> Report {
-        view(&proof(), &[disk(3)], &Formatter { lang, zone: &zone() })
+    pub(crate) fn rule_met_report(lang: Lang) -> Report {
+        proof_report(&proof(), &[sample_disk(3)], &Formatter { lang, zone: &zone() })
     }
 
-    pub(crate) fn does_not_hold(lang: Lang) -> Report {
+    pub(crate) fn rule_violated_report(lang: Lang) -> Report {
         let mut proof = proof();
         proof.objects.push(ProofObjects { kind: "backups".into(), objects: 740, ..proof.objects[0].clone() });
         proof.verdict = Verdict::DoesNotHold.into();
@@ -439,6 +442,6 @@ pub(crate) mod samples {
         proof.findings = vec![finding(FindingKind::Lost, 2, id(4))];
         proof.findings.extend((0..12).map(|_| finding(FindingKind::Refuted, 3, Default::default())));
         proof.findings_total = 13;
-        view(&proof, &[disk(0)], &Formatter { lang, zone: &zone() })
+        proof_report(&proof, &[sample_disk(0)], &Formatter { lang, zone: &zone() })
     }
 }

@@ -1,7 +1,7 @@
 //! `plantao copies`: lists where the copies of an image, of a patient's images, of all images or of the records are, as their
 //! holders report. `plantao compliance 321` verifies the copies.
 
-use super::compliance::{answer_cell, answer_key, format_age, verdict_key, verdict_word};
+use super::compliance::{answer_cell, answer_json_key, format_age, verdict_json_key, verdict_word};
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
 use crate::output::{Cell, Column, Items, Report, Table};
@@ -16,7 +16,7 @@ use plantao_text::Phrase;
 
 /// The most objects that one command lists.
 const OBJECTS_MAX: usize = 10_000;
-const PAGE: u32 = 100;
+const PAGE_ITEMS: u32 = 100;
 
 #[derive(Debug, Args)]
 #[group(id = "whose", required = true, multiple = false, args = ["patient", "image", "module"])]
@@ -49,19 +49,19 @@ async fn patient_id(text: &str, session: &Session) -> Result<Id, Failure> {
 }
 
 pub(crate) async fn run(args: CopiesArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin()?;
+    let (cluster, _) = session.admin_cluster()?;
     let of = match (&args.image, &args.patient, args.module) {
         (Some(image), ..) => Of::ImageId(image.to_wire()),
         (_, Some(patient), _) => Of::PatientId(patient_id(patient, session).await?.to_wire()),
         (.., Some(CopiesModule::State)) => Of::Kind("state".to_owned()),
         (.., Some(CopiesModule::Images) | None) => Of::Kind("images".to_owned()),
     };
-    let mut found = ListCopiesResponse::default();
+    let mut response = ListCopiesResponse::default();
     loop {
         let request = ListCopiesRequest {
             of: Some(of.clone()),
-            page_size: PAGE,
-            page_token: std::mem::take(&mut found.next_page_token),
+            page_size: PAGE_ITEMS,
+            page_token: std::mem::take(&mut response.next_page_token),
         };
         let mut why = None;
         let mut page = None;
@@ -80,15 +80,15 @@ pub(crate) async fn run(args: CopiesArgs, session: &Session) -> Result<Exit, Fai
         let Some(page) = page else {
             return Err(why.unwrap_or(Failure::Connect { why: String::new() }));
         };
-        found.applied_index = page.applied_index;
-        found.objects.extend(page.objects);
-        found.next_page_token = page.next_page_token;
-        if found.next_page_token.is_empty() || found.objects.len() >= OBJECTS_MAX {
+        response.applied_index = page.applied_index;
+        response.objects.extend(page.objects);
+        response.next_page_token = page.next_page_token;
+        if response.next_page_token.is_empty() || response.objects.len() >= OBJECTS_MAX {
             break;
         }
     }
-    let short = found.objects.iter().any(|object| object.verdict() == Verdict::DoesNotHold);
-    session.print_list(&view(&found, session.out.lang))?;
+    let short = response.objects.iter().any(|object| object.verdict() == Verdict::DoesNotHold);
+    session.print_list(&copies_report(&response, session.out.lang))?;
     Ok(if short { Exit::GoalNotMet } else { Exit::Done })
 }
 
@@ -101,7 +101,7 @@ fn to_json(object: &ObjectCopies) -> Object {
             country: &str = &copy.country,
             medium: &str = &copy.medium,
             off_site: bool = copy.off_site,
-            answer: &str = answer_key(copy.answer()),
+            answer: &str = answer_json_key(copy.answer()),
             chunks: u32 = copy.chunks,
             held: u32 = copy.held,
             check_age_ms_max: u64 = copy.check_age_ms,
@@ -116,12 +116,12 @@ fn to_json(object: &ObjectCopies) -> Object {
         two: u32 = object.two,
         one: u32 = object.one,
         errors: u32 = object.errors,
-        verdict: &str = verdict_key(object.verdict()),
+        verdict: &str = verdict_json_key(object.verdict()),
     }
 }
 
-fn view(found: &ListCopiesResponse, lang: Lang) -> Report {
-    let rows = found.objects.iter().flat_map(|object| {
+fn copies_report(response: &ListCopiesResponse, lang: Lang) -> Report {
+    let rows = response.objects.iter().flat_map(|object| {
         let (word, tone) = verdict_word(object.verdict());
         object.copies.iter().enumerate().map(move |(number, copy)| {
             // Only an object's first row shows its name.
@@ -144,8 +144,8 @@ fn view(found: &ListCopiesResponse, lang: Lang) -> Report {
     });
     Report {
         kind: "copies",
-        head: object! { applied_index: u64 = found.applied_index },
-        items: Items::Many("objects", found.objects.iter().map(to_json).collect()),
+        head: object! { applied_index: u64 = response.applied_index },
+        items: Items::Many("objects", response.objects.iter().map(to_json).collect()),
         table: Table::new(
             vec![
                 Column::left(Phrase("object")),
@@ -196,6 +196,6 @@ pub(crate) mod samples {
             verdict: verdict.into(),
         };
         let objects = vec![image(4, 4, Verdict::Holds), image(5, 3, Verdict::DoesNotHold)];
-        view(&ListCopiesResponse { applied_index: 918_204, objects, ..ListCopiesResponse::default() }, lang)
+        copies_report(&ListCopiesResponse { applied_index: 918_204, objects, ..ListCopiesResponse::default() }, lang)
     }
 }

@@ -35,13 +35,13 @@ pub(super) async fn identify_location(
     // Reads only the heads' file names, because a damaged head does not make this another disk.
     let files = place.list("archive").await?;
     let newest_ms =
-        files.keys().filter(|path| path.contains("/heads/")).filter_map(|path| Head::until_ms_of(path)).max();
-    let is_duplicate = is_another_copy(recorded, target, newest_ms) || is_also_elsewhere(recorded, target);
+        files.keys().filter(|path| path.contains("/heads/")).filter_map(|path| Head::time_in_path(path)).max();
+    let is_duplicate = is_another_copy(recorded, target, newest_ms) || is_id_in_another_folder(recorded, target);
     Ok(if is_duplicate { LocationIdentity::Duplicate } else { LocationIdentity::Same(id) })
 }
 
 /// Returns the cluster's records of the medium at `place`, even if it lost its id or files. Damage is reported on these records.
-pub(super) async fn records_of_medium<'a>(
+pub(super) async fn recorded_copies_of_medium<'a>(
     place: &ArchiveLocation,
     target: &ArchiveCopy,
     known: &'a [ArchiveCopy],
@@ -52,7 +52,7 @@ pub(super) async fn records_of_medium<'a>(
         !recorded.volume.is_empty() && (&recorded.volume, &recorded.folder) == (&target.volume, &target.folder)
     };
     match by_id {
-        Some(recorded) if is_other_medium(recorded, target) || is_also_elsewhere(recorded, target) => Vec::new(),
+        Some(recorded) if is_other_medium(recorded, target) || is_id_in_another_folder(recorded, target) => Vec::new(),
         Some(recorded) => vec![recorded],
         None => known.iter().filter(is_here).collect(),
     }
@@ -81,7 +81,7 @@ fn is_other_medium(recorded: &ArchiveCopy, target: &ArchiveCopy) -> bool {
 }
 
 /// Whether the recorded location is another folder of this computer that still has the id.
-fn is_also_elsewhere(recorded: &ArchiveCopy, target: &ArchiveCopy) -> bool {
+fn is_id_in_another_folder(recorded: &ArchiveCopy, target: &ArchiveCopy) -> bool {
     let folder = |copy: &ArchiveCopy| Path::new(&copy.place).metadata().ok().map(|found| (found.dev(), found.ino()));
     holds_copy(Path::new(&recorded.place), recorded) && folder(recorded) != folder(target)
 }

@@ -27,7 +27,7 @@ use crate::failure::Failure;
 use crate::session::{Session, ids};
 use clap::{Args, Subcommand};
 use plantao_client::AdminNode;
-use plantao_net::archive::{ArchiveCopy, ArchiveLocation, Recheck};
+use plantao_net::archive::{ArchiveCopy, ArchiveLocation, RecheckDepth};
 use plantao_proto::admin::v1::{self, GetArchiveRequest, GetArchiveResponse};
 use plantao_text::Phrase;
 
@@ -66,20 +66,20 @@ pub(crate) async fn run(command: BackupCommand, session: &Session) -> Result<Exi
         BackupCommand::Status => {
             let archives = NodeArchives::fetch(session).await?;
             let nodes: Vec<_> = archives.nodes.iter().map(|(_, archive)| archive).collect();
-            session.print_list(&session.formatter().status(&nodes, &archives.silent_addresses))
+            session.print_list(&session.formatter().status_report(&nodes, &archives.silent_addresses))
         }
         BackupCommand::Attach(args) => Box::pin(job::run(args, session)).await,
         BackupCommand::Auto(args) => Box::pin(auto::run(args, session)).await,
         BackupCommand::Detach(args) => {
             let place = ArchiveLocation::open(&args.place)?;
             // Each file was synced when it was written, so only a run that still writes keeps the disk in use.
-            let _unused = ArchiveCopy::open(place.clone(), Recheck::Names).await?;
+            let _unused = ArchiveCopy::open(place.clone(), RecheckDepth::Names).await?;
             verify::check_before_unplugging(&place, session).await
         }
         BackupCommand::Verify(args) => verify::run(args, session).await,
         BackupCommand::RestoreImages(args) => Box::pin(restore_images::run(args, session)).await,
         BackupCommand::Prune(args) => prune::run(args, session).await,
-        BackupCommand::Forget { id } => forget(id, session).await,
+        BackupCommand::Forget { id } => forget_copy(id, session).await,
     }
 }
 
@@ -99,7 +99,7 @@ pub(crate) struct NodeArchives {
 impl NodeArchives {
     /// Asks all nodes concurrently.
     pub(crate) async fn fetch(session: &Session) -> Result<Self, Failure> {
-        let nodes = Session::admin_nodes(&session.admin()?.0);
+        let nodes = Session::admin_nodes(&session.admin_cluster()?.0);
         let answers =
             futures_util::future::join_all(nodes.iter().map(|node| node.get_archive(GetArchiveRequest {}))).await;
         let mut archives = Self { nodes: Vec::new(), silent_addresses: Vec::new() };
@@ -107,7 +107,7 @@ impl NodeArchives {
         for (node, answer) in nodes.into_iter().zip(answers) {
             match answer {
                 Ok(mut archive) => {
-                    archive.copies.iter_mut().for_each(record::infer_kind);
+                    archive.copies.iter_mut().for_each(record::infer_copy_kind);
                     archives.nodes.push((node, archive));
                 }
                 Err(error) => {
@@ -126,7 +126,7 @@ impl NodeArchives {
     }
 
     /// Keeps only the node with this name or number, if `wanted` is given.
-    pub(crate) fn only_node(mut self, wanted: Option<&str>) -> Result<Self, Failure> {
+    pub(crate) fn retain_node(mut self, wanted: Option<&str>) -> Result<Self, Failure> {
         let Some(wanted) = wanted else { return Ok(self) };
         self.nodes.retain(|(_, one)| one.node_name == wanted || one.node_id.to_string() == wanted);
         if self.nodes.is_empty() && !self.silent_addresses.is_empty() {
@@ -145,21 +145,21 @@ impl NodeArchives {
     }
 }
 
-async fn forget(text: String, session: &Session) -> Result<Exit, Failure> {
+async fn forget_copy(text: String, session: &Session) -> Result<Exit, Failure> {
     let (node, archive) = NodeArchives::fetch(session).await?.most_up_to_date_unit();
     let digits = text.replace('-', "").to_lowercase();
-    let is_meant = |copy: &&v1::ArchiveCopy| {
+    let is_match = |copy: &&v1::ArchiveCopy| {
         ids::hex(&copy.id).starts_with(&digits) || copy.name.to_lowercase() == text.to_lowercase()
     };
-    let found: Vec<_> = archive.copies.iter().filter(|copy| !digits.is_empty() && is_meant(copy)).collect();
-    let copy = match found[..] {
+    let matches: Vec<_> = archive.copies.iter().filter(|copy| !digits.is_empty() && is_match(copy)).collect();
+    let copy = match matches[..] {
         [copy] => copy,
         [] => return Err(Failure::NotFound { what: Phrase("id"), text }),
         _ => {
             return Err(Failure::AmbiguousId {
                 what: Phrase("id"),
                 text,
-                matches: found.iter().map(|copy| ids::hex(&copy.id)).collect(),
+                matches: matches.iter().map(|copy| ids::hex(&copy.id)).collect(),
             });
         }
     };
@@ -167,6 +167,6 @@ async fn forget(text: String, session: &Session) -> Result<Exit, Failure> {
     node.note_copy(v1::NoteCopyRequest { copy: Some(only_id), forget: true })
         .await
         .map_err(Failure::from_admin_error)?;
-    target::RememberedDisks::load(session).remove(|disk| disk.id == copy.id);
+    target::RememberedDisks::load(session).forget_matching(|disk| disk.id == copy.id);
     session.print_list(&session.formatter().forget_report(copy))
 }

@@ -16,11 +16,16 @@ pub(crate) enum MountMode {
 }
 
 /// Whether a file system of this type can be inspected without writing to it.
-pub(crate) fn is_supported(kind: &str) -> bool {
-    matches!(kind, "ext4" | "ext3" | "exfat" | "vfat")
+pub(crate) fn is_file_system_supported(file_system: &str) -> bool {
+    matches!(file_system, "ext4" | "ext3" | "exfat" | "vfat")
 }
 
-pub(crate) async fn mount(device: &Path, kind: &str, at: &Path, access: MountMode) -> Result<(), Failure> {
+pub(crate) async fn mount(
+    device: &Path,
+    file_system: &str,
+    mount_point: &Path,
+    access: MountMode,
+) -> Result<(), Failure> {
     let access = match access {
         // `ro` still replays the journal. Without the replay, a disk that was pulled out would show none of its last files.
         MountMode::Read => "ro",
@@ -28,23 +33,26 @@ pub(crate) async fn mount(device: &Path, kind: &str, at: &Path, access: MountMod
     };
     let options = format!("{access},{SAFE_MOUNT_OPTIONS}");
     run_command(
-        Command::new("mount").args(["--no-mtab", "--internal-only", "-t", kind, "-o", &options]).arg(device).arg(at),
+        Command::new("mount")
+            .args(["--no-mtab", "--internal-only", "-t", file_system, "-o", &options])
+            .arg(device)
+            .arg(mount_point),
     )
     .await
 }
 
 /// Returns after all data has been flushed to the disk.
-pub(super) async fn unmount(at: &Path) -> Result<(), Failure> {
-    run_command(Command::new("umount").arg("--no-mtab").arg(at)).await
+pub(super) async fn unmount(mount_point: &Path) -> Result<(), Failure> {
+    run_command(Command::new("umount").arg("--no-mtab").arg(mount_point)).await
 }
 
 /// Returns the user and group that created the copy in `folder`, unless that was root.
-pub(super) fn owner(folder: &Path) -> Option<String> {
-    let found = folder.join(COPY_ID_FILE).metadata().ok().filter(|found| found.uid() != 0)?;
-    Some(format!("+{}:+{}", found.uid(), found.gid()))
+pub(super) fn folder_owner(folder: &Path) -> Option<String> {
+    let metadata = folder.join(COPY_ID_FILE).metadata().ok().filter(|metadata| metadata.uid() != 0)?;
+    Some(format!("+{}:+{}", metadata.uid(), metadata.gid()))
 }
 
-/// Gives root's new files to `owner`, who could not continue the copy otherwise.
+/// Gives root's new files to `folder_owner`, who could not continue the copy otherwise.
 pub(super) async fn chown_to_owner(folder: &Path, owner: &str) -> Result<(), Failure> {
     let paths =
         ["archive", "chunks", "outbox", "sums", "label.json", "reads.json", COPY_ID_FILE].map(|name| folder.join(name));

@@ -14,8 +14,10 @@ use std::path::Path;
 const LABEL_CHARS_MAX: usize = 14;
 
 /// Validates a name from the command line.
-pub(super) fn parse_name(text: &str) -> Result<String, &'static str> {
-    CopyLabel::is_name(text.trim()).then(|| text.trim().to_owned()).ok_or(Phrase("cli-name-1-to-64-bytes").local())
+pub(super) fn parse_copy_name(text: &str) -> Result<String, &'static str> {
+    CopyLabel::is_valid_name(text.trim())
+        .then(|| text.trim().to_owned())
+        .ok_or(Phrase("cli-name-1-to-64-bytes").local())
 }
 
 /// Returns the name that messages use for a copy.
@@ -24,24 +26,25 @@ pub(super) fn display_name(name: &str, id: &[u8]) -> String {
 }
 
 /// Chooses a copy's name. `id` is `None` before the first backup. Folders and buckets need no name, because their paths differ.
-pub(super) fn choose_name(
+pub(super) fn choose_copy_name(
     (id, target): (Option<Id>, &ArchiveCopy),
     (wanted, stored): (Option<&str>, Option<String>),
     known: &[ArchiveCopy],
 ) -> Result<Option<String>, Failure> {
-    let (own, others): (Vec<_>, Vec<_>) = known.iter().partition(|copy| id.is_some_and(|id| copy.id == id.to_wire()));
+    let (own_record, others): (Vec<_>, Vec<_>) =
+        known.iter().partition(|copy| id.is_some_and(|id| copy.id == id.to_wire()));
     let is_free = |name: &String| others.iter().all(|copy| copy.name.to_lowercase() != name.to_lowercase());
     if let Some(name) = wanted.map(str::to_owned) {
         let why = Phrase("cli-another-copy-name").to_string();
         return if is_free(&name) { Ok(Some(name)) } else { Err(Failure::BadValue { field: "--name", why }) };
     }
-    let recorded = own.first().map(|copy| copy.name.clone()).filter(|name| !name.is_empty());
-    let kept = recorded.or(stored.filter(is_free));
-    if kept.is_some() || target.kind() != CopyKind::Disk {
-        return Ok(kept);
+    let recorded = own_record.first().map(|copy| copy.name.clone()).filter(|name| !name.is_empty());
+    let existing_name = recorded.or(stored.filter(is_free));
+    if existing_name.is_some() || target.kind() != CopyKind::Disk {
+        return Ok(existing_name);
     }
-    let label = Volume::of(Path::new(&target.place)).device.as_ref().and_then(BlockDevice::label);
-    let label = label.filter(|label| CopyLabel::is_name(label));
+    let label = Volume::containing(Path::new(&target.place)).device.as_ref().and_then(BlockDevice::label);
+    let label = label.filter(|label| CopyLabel::is_valid_name(label));
     let stem: String = label.as_deref().unwrap_or("backup").chars().take(LABEL_CHARS_MAX).collect();
     let numbered = (1 + usize::from(label.is_some())..=known.len() + 2).map(|number| format!("{stem} {number}"));
     Ok(label.into_iter().chain(numbered).find(is_free))
@@ -63,8 +66,9 @@ mod tests {
             ..ArchiveCopy::default()
         };
         let (known, target) = ([disk(1, "Azul"), disk(2, "backup 1")], disk(0, ""));
-        let name =
-            |id, wanted, stored: Option<&str>| choose_name((id, &target), (wanted, stored.map(str::to_owned)), &known);
+        let name = |id, wanted, stored: Option<&str>| {
+            choose_copy_name((id, &target), (wanted, stored.map(str::to_owned)), &known)
+        };
         assert_eq!(name(Some(id(1)), None, Some("Verde")).unwrap().unwrap(), "Azul");
         assert_eq!(
             name(Some(id(3)), None, Some("Verde")).unwrap().unwrap(),

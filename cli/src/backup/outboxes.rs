@@ -17,13 +17,13 @@ const REQUESTS_MAX: usize = 200_000;
 pub(super) async fn list_delivered_files(place: &ArchiveLocation, nodes: &[AdminNode]) -> Result<Vec<String>, Failure> {
     let paths = if place.is_bucket() { Default::default() } else { place.list(FOLDER).await? };
     // A deleted file may have left its checksum behind.
-    let paths = BTreeSet::from_iter(paths.into_keys().chain(place.paths_with_sum().await?));
+    let paths = BTreeSet::from_iter(paths.into_keys().chain(place.paths_with_checksum().await?));
     let all = Vec::from_iter(paths.iter().filter_map(|path| path.strip_prefix("outbox/")).map(str::to_owned));
     let mut delivered = BTreeSet::new();
     for mut names in all.chunks(NAMES_AT_ONCE).map(<[String]>::to_vec) {
         for node in nodes {
-            let found = node.find_delivered(FindDeliveredRequest { names: names.clone() }).await.unwrap_or_default();
-            names.retain(|name| found.names.contains(name));
+            let response = node.find_delivered(FindDeliveredRequest { names: names.clone() }).await.unwrap_or_default();
+            names.retain(|name| response.names.contains(name));
         }
         delivered.extend(names);
     }
@@ -44,19 +44,20 @@ pub(super) struct OutboxBackup {
 }
 
 impl OutboxBackup {
-    pub(super) async fn update(
+    pub(super) async fn copy_outboxes(
         place: &ArchiveLocation,
         nodes: &[AdminNode],
         delivered: &[String],
         lang: Lang,
     ) -> Result<Self, Failure> {
         for name in delivered {
-            place.remove_with_sum(&format!("{FOLDER}/{name}")).await?;
+            place.remove_with_checksum(&format!("{FOLDER}/{name}")).await?;
         }
         let answers = nodes.iter().zip(join_all(nodes.iter().map(AdminNode::outbox)).await);
         let answers = Vec::from_iter(answers.filter_map(|(node, answer)| Some((node, answer.ok()?))));
-        let elsewhere = answers.iter().flat_map(|(_, outbox)| &outbox.waiting_elsewhere);
-        let incomplete_nodes = elsewhere.filter(|name| answers.iter().all(|(_, outbox)| outbox.node_name != **name));
+        let nodes_with_work = answers.iter().flat_map(|(_, outbox)| &outbox.waiting_elsewhere);
+        let incomplete_nodes =
+            nodes_with_work.filter(|name| answers.iter().all(|(_, outbox)| outbox.node_name != **name));
         let mut all = Self { incomplete_nodes: incomplete_nodes.cloned().collect(), ..Self::default() };
         let silent =
             nodes.iter().map(AdminNode::address).filter(|it| answers.iter().all(|(node, _)| node.address() != *it));
@@ -68,7 +69,7 @@ impl OutboxBackup {
             if count == 0 {
                 continue;
             }
-            if !place.is_bucket() && copy(place, node).await? {
+            if !place.is_bucket() && copy_node_outbox(place, node).await? {
                 all.copied += count;
                 all.lines.push(say!(lang, "outbox-copied", count, node = node_name));
             } else {
@@ -76,7 +77,7 @@ impl OutboxBackup {
                 all.is_partial |= all.incomplete_nodes.insert(node_name);
             }
         }
-        if all.copied == 0 && place.waiting_requests().await? > 0 {
+        if all.copied == 0 && place.count_outbox_requests().await? > 0 {
             all.lines.push(say!(lang, "outbox-still-on-copy", place));
         }
         Ok(all)
@@ -84,27 +85,28 @@ impl OutboxBackup {
 }
 
 /// Copies a node's outbox, and returns whether every file arrived. Parts come before their request, as in the outbox itself.
-async fn copy(place: &ArchiveLocation, node: &AdminNode) -> Result<bool, Failure> {
+async fn copy_node_outbox(place: &ArchiveLocation, node: &AdminNode) -> Result<bool, Failure> {
     let mut name = String::new();
-    let mut is_whole = true;
+    let mut is_complete = true;
     for _ in 0..REQUESTS_MAX {
         let Ok(next) = node.export_outbox(ExportOutboxRequest { name }).await else { break };
         if next.name.is_empty() {
-            return Ok(is_whole);
+            return Ok(is_complete);
         }
         for name in next.part_names.clone() {
-            is_whole &=
-                write(place, &node.export_outbox(ExportOutboxRequest { name }).await.unwrap_or_default()).await?;
+            is_complete &=
+                write_outbox_file(place, &node.export_outbox(ExportOutboxRequest { name }).await.unwrap_or_default())
+                    .await?;
         }
-        is_whole &= write(place, &next).await?;
+        is_complete &= write_outbox_file(place, &next).await?;
         name = next.name;
     }
     Ok(false)
 }
 
-async fn write(
+async fn write_outbox_file(
     place: &ArchiveLocation,
     ExportOutboxResponse { name, content, .. }: &ExportOutboxResponse,
 ) -> Result<bool, Failure> {
-    Ok(!content.is_empty() && place.write_with_sum(&format!("{FOLDER}/{name}"), content.clone()).await?)
+    Ok(!content.is_empty() && place.write_with_checksum(&format!("{FOLDER}/{name}"), content.clone()).await?)
 }

@@ -22,7 +22,7 @@ impl<'a> ProgressDisplay<'a> {
         }
     }
 
-    pub(super) fn show(&self, step: Step, done: u64, total: u64) {
+    pub(super) fn show_progress(&self, step: Step, done: u64, total: u64) {
         let total = total.max(done);
         self.bar.set_length(total);
         self.bar.set_position(done);

@@ -7,9 +7,9 @@ use crate::session::Session;
 use crate::time;
 use clap::Args;
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, say, size};
+use plantao_messages::{Lang, format_size, say};
 use plantao_net::archive;
-use plantao_net::archive::{ArchiveLocation, ChunkPruning, ChunkTotals, Error, Recheck, UNREFERENCED_DAYS_MIN};
+use plantao_net::archive::{ArchiveLocation, ChunkPruning, ChunkTotals, Error, RecheckDepth, UNREFERENCED_DAYS_MIN};
 use plantao_text::Phrase;
 
 #[derive(Debug, Args)]
@@ -26,53 +26,63 @@ pub(super) async fn run(args: PruneArgs, session: &Session) -> Result<Exit, Fail
     let place = ArchiveLocation::open(&args.place)?;
     let lang = session.out.lang;
     let forgetting = ChunkPruning::plan(place.clone(), time::now_ms()).await?;
-    let fates = forgetting.totals();
-    let is_removed = !args.dry_run && fates.dead.chunks > 0;
+    let totals = forgetting.totals();
+    let is_removed = !args.dry_run && totals.deletable.chunks > 0;
     if is_removed {
-        let question = [preview(lang, fates), vec![say!(lang, "backup-remove-chunks")]].concat().join("\n");
+        let question = [preview_lines(lang, totals), vec![say!(lang, "backup-remove-chunks")]].concat().join("\n");
         session.confirm_text(args.yes, &question)?;
-        let bar = session.out.progress_bar(fates.dead.chunks, "{wide_bar} {pos}/{len} {eta}");
+        let bar = session.out.progress_bar(totals.deletable.chunks, "{wide_bar} {pos}/{len} {eta}");
         let removed = forgetting.execute(&|| bar.inc(1)).await;
         bar.finish_and_clear();
         removed?;
-        if let Some(path) = archive::verify(&place, Recheck::Names, &|_, _| ()).await?.damaged.pop() {
+        if let Some(path) = archive::verify(&place, RecheckDepth::Names, &|_, _| ()).await?.damaged.pop() {
             return Err(Error::Damaged { path }.into());
         }
     }
-    session.out.print_report(&report(lang, &args.place, fates, is_removed))?;
+    session.out.print_report(&prune_report(lang, &args.place, totals, is_removed))?;
     Ok(Exit::Done)
 }
 
-fn describe_kept_chunks(lang: Lang, ChunkTotals { named, waiting, .. }: ChunkTotals) -> Vec<String> {
+fn describe_kept_chunks(lang: Lang, ChunkTotals { referenced: named, waiting, .. }: ChunkTotals) -> Vec<String> {
     vec![
-        say!(lang, "backup-chunks-in-use", chunks = named.chunks, size = size(lang, named.bytes)),
+        say!(lang, "backup-chunks-in-use", chunks = named.chunks, size = format_size(lang, named.bytes)),
         say!(
             lang,
             "backup-chunks-waiting",
             chunks = waiting.chunks,
-            size = size(lang, waiting.bytes),
+            size = format_size(lang, waiting.bytes),
             days = UNREFERENCED_DAYS_MIN
         ),
     ]
 }
 
-fn preview(lang: Lang, fates: ChunkTotals) -> Vec<String> {
-    let mut lines = describe_kept_chunks(lang, fates);
-    lines.push(say!(lang, "backup-chunks-dead", chunks = fates.dead.chunks, size = size(lang, fates.dead.bytes)));
-    lines.extend((fates.dead.bytes > fates.named.bytes).then(|| say!(lang, "backup-most-chunks-dead")));
+fn preview_lines(lang: Lang, totals: ChunkTotals) -> Vec<String> {
+    let mut lines = describe_kept_chunks(lang, totals);
+    lines.push(say!(
+        lang,
+        "backup-chunks-dead",
+        chunks = totals.deletable.chunks,
+        size = format_size(lang, totals.deletable.bytes)
+    ));
+    lines.extend((totals.deletable.bytes > totals.referenced.bytes).then(|| say!(lang, "backup-most-chunks-dead")));
     lines
 }
 
-pub(crate) fn report(lang: Lang, place: &str, fates: ChunkTotals, is_removed: bool) -> Report {
+pub(crate) fn prune_report(lang: Lang, place: &str, totals: ChunkTotals, is_removed: bool) -> Report {
     let footer = match is_removed {
         true => [
-            describe_kept_chunks(lang, fates),
-            vec![say!(lang, "backup-chunks-removed", chunks = fates.dead.chunks, size = size(lang, fates.dead.bytes))],
+            describe_kept_chunks(lang, totals),
+            vec![say!(
+                lang,
+                "backup-chunks-removed",
+                chunks = totals.deletable.chunks,
+                size = format_size(lang, totals.deletable.bytes)
+            )],
         ]
         .concat(),
-        false => [preview(lang, fates), vec![say!(lang, "backup-no-chunk-removed")]].concat(),
+        false => [preview_lines(lang, totals), vec![say!(lang, "backup-no-chunk-removed")]].concat(),
     };
-    let ChunkTotals { named, waiting, dead } = fates;
+    let ChunkTotals { referenced: named, waiting, deletable: dead } = totals;
     let value = object! {
         place: &str = place,
         removed: bool = is_removed,

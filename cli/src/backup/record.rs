@@ -13,7 +13,7 @@ use plantao_proto::admin::v1::{self, ArchiveCopy, CopyKind};
 const FOLDER_MARK: &str = "/.";
 
 /// Infers a copy's kind from its path, because its stored row may have no kind.
-pub(super) fn infer_kind(copy: &mut ArchiveCopy) {
+pub(super) fn infer_copy_kind(copy: &mut ArchiveCopy) {
     if is_bucket_url(&copy.place) {
         copy.set_kind(CopyKind::Bucket);
     } else if let Some(place) = copy.place.strip_suffix(FOLDER_MARK) {
@@ -23,19 +23,19 @@ pub(super) fn infer_kind(copy: &mut ArchiveCopy) {
 }
 
 /// Records that the copy is up to date.
-pub(super) async fn record_backup(node: &AdminNode, held: &ArchiveCopy) -> Result<(), Failure> {
-    let request = v1::NoteCopyRequest { copy: Some(held.clone()), forget: false };
+pub(super) async fn record_backup(node: &AdminNode, copy: &ArchiveCopy) -> Result<(), Failure> {
+    let request = v1::NoteCopyRequest { copy: Some(copy.clone()), forget: false };
     node.note_copy(request).await.map(drop).map_err(Failure::from_admin_error)
 }
 
 /// Returns the copy with the cluster's assessment of it, such as whether it is offline.
-pub(super) async fn with_cluster_assessment(node: &AdminNode, held: ArchiveCopy) -> ArchiveCopy {
+pub(super) async fn with_cluster_assessment(node: &AdminNode, local_copy: ArchiveCopy) -> ArchiveCopy {
     let copies = node.get_archive(v1::GetArchiveRequest {}).await.unwrap_or_default().copies;
-    copies.into_iter().find(|copy| copy.id == held.id).unwrap_or(held)
+    copies.into_iter().find(|copy| copy.id == local_copy.id).unwrap_or(local_copy)
 }
 
 /// Records a check that found no damage. Every file was read since `read_since_ms`.
-pub(super) async fn record_check(
+pub(super) async fn record_passed_check(
     node: &AdminNode,
     copy: &ArchiveCopy,
     event: v1::CopyEvent,
@@ -56,7 +56,12 @@ pub(super) async fn record_check(
 }
 
 /// Records a `verify` that began at `began_ms` and found no damage. Does nothing if the cluster is unreachable.
-pub(super) async fn record_intact(place: &ArchiveLocation, event: v1::CopyEvent, began_ms: i64, session: &Session) {
+pub(super) async fn record_intact_copy(
+    place: &ArchiveLocation,
+    event: v1::CopyEvent,
+    began_ms: i64,
+    session: &Session,
+) {
     let Ok(archives) = super::NodeArchives::fetch(session).await else { return };
     let (node, archive) = archives.most_up_to_date_unit();
     // The check of a clone says nothing about its original.
@@ -65,7 +70,7 @@ pub(super) async fn record_intact(place: &ArchiveLocation, event: v1::CopyEvent,
             .await;
     let is_this = |copy: &&ArchiveCopy| matches!(identity, Ok(LocationIdentity::Same(id)) if id.to_wire() == copy.id);
     if let Some(copy) = archive.copies.iter().find(is_this).filter(|_| archive.has_leader) {
-        record_check(&node, copy, event, (began_ms, false), session).await;
+        record_passed_check(&node, copy, event, (began_ms, false), session).await;
     }
 }
 
@@ -73,8 +78,12 @@ pub(super) async fn record_intact(place: &ArchiveLocation, event: v1::CopyEvent,
 pub(super) async fn record_damage(place: &ArchiveLocation, failure: &Failure, session: &Session) {
     let Ok(archives) = super::NodeArchives::fetch(session).await else { return };
     let (node, archive) = archives.most_up_to_date_unit();
-    for copy in
-        identity::records_of_medium(place, &super::target::describe_location(&place.to_string()), &archive.copies).await
+    for copy in identity::recorded_copies_of_medium(
+        place,
+        &super::target::describe_location(&place.to_string()),
+        &archive.copies,
+    )
+    .await
     {
         record_failure(std::slice::from_ref(&node), copy, failure, session).await;
     }
@@ -113,7 +122,7 @@ mod tests {
     fn a_folder_that_was_recorded_without_a_kind_is_a_folder() {
         let folder = ArchiveCopy { place: "/srv/pasta".into(), kind: CopyKind::Folder.into(), ..Default::default() };
         let mut recorded = ArchiveCopy { place: "/srv/pasta/.".into(), ..Default::default() };
-        infer_kind(&mut recorded);
+        infer_copy_kind(&mut recorded);
         assert_eq!(recorded, folder);
     }
 }

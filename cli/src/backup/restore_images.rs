@@ -16,7 +16,7 @@ use plantao_client::AdminNode;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::archive;
-use plantao_net::archive::{ArchiveLocation, ArchiveSource as _, Survey, chunk_path};
+use plantao_net::archive::{ArchiveLocation, ArchiveSource as _, SeriesListing, chunk_path};
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::{GiveUpChunksRequest, ListMissingChunksRequest, MissingChunk, ReturnChunkRequest};
 use plantao_text::Phrase;
@@ -50,11 +50,11 @@ pub(crate) struct RestoredChunks {
 
 pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Exit, Failure> {
     let places = args.places.iter().map(|name| ArchiveLocation::open(name)).collect::<Result<Vec<_>, _>>()?;
-    let mut nodes = NodeArchives::fetch(session).await?.only_node(args.node.as_deref())?.nodes;
+    let mut nodes = NodeArchives::fetch(session).await?.retain_node(args.node.as_deref())?.nodes;
     nodes.sort_by_key(|(_, one)| (!one.unsealed, std::cmp::Reverse(one.image_backlog_bytes), one.node_id));
     let (node, about) = nodes.swap_remove(0);
     for place in &places {
-        check_location(place, &about.first_network_key).await?;
+        check_copy_of_this_cluster(place, &about.first_network_key).await?;
     }
     let (chunks, booked) = missing(&node).await?;
     let bar = session.out.progress_bar(
@@ -62,39 +62,44 @@ pub(super) async fn run(args: RestoreImagesArgs, session: &Session) -> Result<Ex
         "{wide_bar} {bytes}/{total_bytes} {eta}",
     );
     let mut sent = stream::iter(&chunks).map(|chunk| send_chunk(&node, &places, chunk)).buffered(CHUNKS_AT_ONCE);
-    let mut returned = RestoredChunks { is_loss_accepted: args.accept_loss, ..RestoredChunks::default() };
+    let mut restored = RestoredChunks { is_loss_accepted: args.accept_loss, ..RestoredChunks::default() };
     let mut lost = Vec::new();
     for chunk in &chunks {
         match sent.next().await.transpose()?.flatten() {
-            Some(bytes) => (returned.chunks, returned.bytes) = (returned.chunks + 1, returned.bytes + bytes),
+            Some(bytes) => (restored.chunks, restored.bytes) = (restored.chunks + 1, restored.bytes + bytes),
             None => lost.push(chunk.id.clone()),
         }
-        returned.missing = lost.len() as u64;
-        bar.set_position(returned.bytes);
-        if returned.chunks == booked && returned.missing == 0 {
+        restored.missing = lost.len() as u64;
+        bar.set_position(restored.bytes);
+        if restored.chunks == booked && restored.missing == 0 {
             bar.suspend(|| session.out.print_remark(&say!(session.out.lang, "backup-booked-images-here")));
         }
     }
     bar.finish_and_clear();
-    let is_done = returned.missing == 0 || args.accept_loss;
+    let is_done = restored.missing == 0 || args.accept_loss;
     for ids in lost.chunks(LOST_CHUNKS_PER_REQUEST).filter(|_| args.accept_loss) {
         node.give_up_chunks(GiveUpChunksRequest { ids: ids.to_vec() }).await.map_err(Failure::from_admin_error)?;
     }
     if is_done && about.awaits_images {
         node.end_image_wait().await.map_err(Failure::from_admin_error)?;
     }
-    session.out.print_report(&report(session.out.lang, &about.node_name, &args.places[0], returned))?;
+    session.out.print_report(&restore_report(session.out.lang, &about.node_name, &args.places[0], restored))?;
     Ok(if is_done { Exit::Done } else { Exit::Integrity })
 }
 
 /// Refuses an empty mount point and another cluster's copy, which would look like a copy that has lost everything.
-async fn check_location(place: &ArchiveLocation, first_key: &str) -> Result<(), archive::Error> {
+async fn check_copy_of_this_cluster(place: &ArchiveLocation, first_key: &str) -> Result<(), archive::Error> {
     if place.list("archive").await?.is_empty() {
         return Err(place.no_archive_error());
     }
     // A node that is still preparing its archive names no key.
     let is_foreign = |key: String| !first_key.is_empty() && key != first_key;
-    if Survey::of(place).await?.catalogs.iter().any(|catalog| is_foreign(catalog.head.first_key().to_string())) {
+    if SeriesListing::read_from(place)
+        .await?
+        .catalogs
+        .iter()
+        .any(|catalog| is_foreign(catalog.head.original_cluster_key().to_string()))
+    {
         return Err(archive::Error::Foreign { location: place.to_string() });
     }
     Ok(())
@@ -138,8 +143,8 @@ async fn send_chunk(
     Ok(None)
 }
 
-pub(crate) fn report(lang: Lang, node: &str, place: &str, returned: RestoredChunks) -> Report {
-    let RestoredChunks { chunks, bytes, missing, is_loss_accepted } = returned;
+pub(crate) fn restore_report(lang: Lang, node: &str, place: &str, restored: RestoredChunks) -> Report {
+    let RestoredChunks { chunks, bytes, missing, is_loss_accepted } = restored;
     let verdict = match missing {
         0 => say!(lang, "backup-all-images-here", node),
         chunks if is_loss_accepted => say!(lang, "backup-images-given-up", chunks),

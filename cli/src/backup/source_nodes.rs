@@ -11,7 +11,7 @@ use crate::session::Session;
 use plantao_client::AdminNode;
 use plantao_messages::say;
 use plantao_net::archive::{
-    ArchiveCopy, ArchiveLocation, BackupProgress, Catalog, Error, Head, OtherTimelines, Timeline, Verification,
+    ArchiveCopy, ArchiveLocation, BackupProgress, Catalog, CopyVerification, Error, Head, OtherTimelinePolicy, Timeline,
 };
 use plantao_proto::admin::v1::{self, ArchiveState, GetArchiveResponse};
 use plantao_proto::public::v1::backup_progress::Step;
@@ -43,13 +43,13 @@ pub(super) struct BackupResult {
 pub(super) async fn copy_from_any_node(
     copy: &mut ArchiveCopy,
     mut nodes: Vec<(AdminNode, GetArchiveResponse)>,
-    others: OtherTimelines,
+    others: OtherTimelinePolicy,
     progress_display: &ProgressDisplay<'_>,
     session: &Session,
 ) -> Result<BackupResult, Failure> {
-    let last = copy.newest().map(|catalog| catalog.head.grant.node);
+    let last = copy.newest_catalog().map(|catalog| catalog.head.grant.node);
     nodes.sort_by_key(|(_, one)| (!one.has_leader, Some(one.node_id) != last, !one.unsealed));
-    let mut run = CopyRun { copy, others, progress_display, session };
+    let mut run = ArchiveTransfer { copy, others, progress_display, session };
     let mut first_error = None;
     for (nth, (node, archive)) in nodes.iter().enumerate() {
         match run.copy_with_retries(node, archive).await {
@@ -89,14 +89,14 @@ fn may_cover_gap(archive: &GetArchiveResponse, gap: &v1::ArchivePeriod) -> bool 
     archive.periods.iter().any(|period| period.from_ms < gap.to_ms && overlaps(period))
 }
 
-struct CopyRun<'a> {
+struct ArchiveTransfer<'a> {
     copy: &'a mut ArchiveCopy,
-    others: OtherTimelines,
+    others: OtherTimelinePolicy,
     progress_display: &'a ProgressDisplay<'a>,
     session: &'a Session,
 }
 
-impl CopyRun<'_> {
+impl ArchiveTransfer<'_> {
     /// Fills gaps from other nodes. A node has no archived entries from before it joined, or from a time when it was far behind.
     async fn fill_gaps(
         &mut self,
@@ -104,25 +104,25 @@ impl CopyRun<'_> {
         nodes: &[(AdminNode, GetArchiveResponse)],
     ) -> Result<BackupResult, Error> {
         // The first node has determined which timeline the copy holds.
-        self.others = OtherTimelines::Refuse;
-        let mut found = None;
+        self.others = OtherTimelinePolicy::Refuse;
+        let mut verification = None;
         for (node, archive) in nodes {
-            let (holding, damaged) = match &found {
-                Some(found) => found,
-                None => &*found.insert(restorable_timeline(
+            let (timeline, damaged) = match &verification {
+                Some(verification) => verification,
+                None => &*verification.insert(restorable_timeline(
                     self.copy.location(),
-                    self.copy.check().await?,
+                    self.copy.verify_copy().await?,
                     &backup_result.catalog,
                 )?),
             };
-            let fills_a_gap = holding.gaps.iter().any(|gap| may_cover_gap(archive, gap));
+            let fills_a_gap = timeline.gaps.iter().any(|gap| may_cover_gap(archive, gap));
             let has_damage = damaged.iter().any(|path| path.starts_with(&format!("archive/node-{}-", archive.node_id)));
             if !(fills_a_gap || has_damage) {
                 continue;
             }
             match self.copy_with_retries(node, archive).await {
                 Ok(Some((catalog, progress))) => {
-                    (backup_result.catalog, backup_result.progress, found) = (catalog, progress, None);
+                    (backup_result.catalog, backup_result.progress, verification) = (catalog, progress, None);
                     let filled = text!("backup-filled", node = archive.node_name);
                     backup_result.remarks.extend(fills_a_gap.then(|| self.session.out.lang.say(filled)));
                 }
@@ -161,11 +161,12 @@ impl CopyRun<'_> {
         node: &AdminNode,
         archive: &GetArchiveResponse,
     ) -> Result<Option<(Catalog, BackupProgress)>, Error> {
-        let Some(flushed) = flush(node, &archive.node_name, self.session).await? else { return Ok(None) };
+        let Some(flushed) = flush_node_archive(node, &archive.node_name, self.session).await? else { return Ok(None) };
         let catalog = Catalog::load(node, &flushed.series, &flushed.head).await?;
-        self.copy.check_continues(&catalog, self.others)?;
+        self.copy.check_same_timeline(&catalog, self.others)?;
         let (progress_display, total) = (self.progress_display, archive.bytes + archive.image_bytes);
-        let on_progress = |progress: BackupProgress| progress_display.show(Step::Copying, progress.held_bytes, total);
+        let on_progress =
+            |progress: BackupProgress| progress_display.show_progress(Step::Copying, progress.held_bytes, total);
         self.copy.add_files(&catalog, node, &on_progress).await?;
         // The chunks are listed after the head was written, so they include every image that the head's rows refer to.
         let mut request = v1::ListImageChunksRequest::default();
@@ -187,13 +188,16 @@ impl CopyRun<'_> {
             request = v1::ListImageChunksRequest { page_token: page.next_page_token };
         }
         let total = total + of_backups.len() as u64 * CHUNK_BYTES;
-        let on_progress = |progress: BackupProgress| progress_display.show(Step::Copying, progress.held_bytes, total);
+        let on_progress =
+            |progress: BackupProgress| progress_display.show_progress(Step::Copying, progress.held_bytes, total);
         self.copy.add_chunks_after_head(&catalog, &of_backups, node, &on_progress).await?;
-        let progress =
-            self.copy.commit(&catalog, &|done, total| progress_display.show(Step::ReadingBack, done, total)).await?;
-        self.copy.note_unreferenced(&named, crate::time::now_ms()).await?;
-        if self.others == OtherTimelines::SetAside {
-            self.copy.set_others_aside(&catalog).await?;
+        let progress = self
+            .copy
+            .commit(&catalog, &|done, total| progress_display.show_progress(Step::ReadingBack, done, total))
+            .await?;
+        self.copy.record_unreferenced_chunks(&named, crate::time::now_ms()).await?;
+        if self.others == OtherTimelinePolicy::SetAside {
+            self.copy.set_other_timelines_aside(&catalog).await?;
         }
         Ok(Some((catalog, progress)))
     }
@@ -202,26 +206,31 @@ impl CopyRun<'_> {
 /// Returns the restorable periods of the copy, and the damaged files that the rows of `catalog` do not need.
 pub(super) fn restorable_timeline(
     place: &ArchiveLocation,
-    found: Verification,
+    verification: CopyVerification,
     catalog: &Catalog,
 ) -> Result<(RestorableTimeline, Vec<String>), Error> {
     let series = catalog.head.series();
     let is_ours = |one: &&Timeline| one.catalogs.iter().any(|ours| ours.head == catalog.head);
     let lost_head = || Error::Damaged { path: format!("{series}/{}", catalog.head.path()) };
-    let ours = found.timelines.all().iter().find(is_ours).ok_or_else(lost_head)?;
-    if !found.timelines.choose(None).is_ok_and(|chosen| chosen.id == ours.id) {
-        let timelines = found.timelines.others(ours).into_iter().cloned().collect();
+    let ours = verification.timelines.all().iter().find(is_ours).ok_or_else(lost_head)?;
+    if !verification.timelines.choose(None).is_ok_and(|chosen| chosen.id == ours.id) {
+        let timelines = verification.timelines.not_continued_by(ours).into_iter().cloned().collect();
         return Err(Error::OtherTimeline { location: place.to_string(), timelines });
     }
     // A restore refuses to go past a damaged head that claims to be newer.
-    let is_needed = |path: &&String| path.starts_with(&series) || Head::until_ms_of(path) > Some(catalog.head.until_ms);
-    match found.damaged.iter().find(is_needed) {
+    let is_needed =
+        |path: &&String| path.starts_with(&series) || Head::time_in_path(path) > Some(catalog.head.until_ms);
+    match verification.damaged.iter().find(is_needed) {
         Some(path) => Err(Error::Damaged { path: path.clone() }),
-        None => Ok((RestorableTimeline::new(&found.timelines, ours), found.damaged)),
+        None => Ok((RestorableTimeline::new(&verification.timelines, ours), verification.damaged)),
     }
 }
 
-async fn flush(node: &AdminNode, name: &str, session: &Session) -> Result<Option<v1::FlushArchiveResponse>, Error> {
+async fn flush_node_archive(
+    node: &AdminNode,
+    name: &str,
+    session: &Session,
+) -> Result<Option<v1::FlushArchiveResponse>, Error> {
     for nth in 0..FLUSHES_MAX {
         let flushed = node.flush_archive(v1::FlushArchiveRequest {}).await?;
         if flushed.complete || !matches!(flushed.state(), ArchiveState::Starting | ArchiveState::Running) {

@@ -6,7 +6,7 @@
 use crate::failure::Failure;
 use crate::session::{Session, context, ids};
 use plantao_client::Id;
-use plantao_net::archive::{COPY_ID_FILE, Error, enclosing_copy, is_bucket_url};
+use plantao_net::archive::{COPY_ID_FILE, Error, enclosing_copy_folder, is_bucket_url};
 use plantao_net::system::volume::{BlockDevice, Volume, VolumeKind, configured_mount_points};
 use plantao_proto::admin::v1::{ArchiveCopy, CopyKind};
 use plantao_text::text;
@@ -21,7 +21,7 @@ pub(super) fn describe_location(name: &str) -> ArchiveCopy {
     if is_bucket_url(name) {
         return ArchiveCopy { place: name.to_owned(), kind: CopyKind::Bucket.into(), ..ArchiveCopy::default() };
     }
-    let volume = Volume::of(Path::new(name));
+    let volume = Volume::containing(Path::new(name));
     let text = |path: &Path| path.display().to_string();
     let mut copy = ArchiveCopy { place: text(&volume.path), ..ArchiveCopy::default() };
     copy.set_kind(match volume.kind {
@@ -32,9 +32,9 @@ pub(super) fn describe_location(name: &str) -> ArchiveCopy {
     });
     if copy.kind() != CopyKind::Folder {
         copy.mount_point = text(&volume.mount_point);
-        copy.connection = volume.device.as_ref().map_or(0, BlockDevice::connection);
+        copy.connection = volume.device.as_ref().map_or(0, BlockDevice::attachment_id);
         let file_system = volume.device.as_ref().and_then(BlockDevice::file_system);
-        if let Some((uuid, _)) = file_system.filter(|(_, kind)| super::mount::is_supported(kind)) {
+        if let Some((uuid, _)) = file_system.filter(|(_, kind)| super::mount::is_file_system_supported(kind)) {
             (copy.volume, copy.folder) = (uuid, text(&volume.folder));
         }
     }
@@ -44,8 +44,8 @@ pub(super) fn describe_location(name: &str) -> ArchiveCopy {
 /// Refuses to create a copy inside another copy. A nested copy that already exists can still be updated.
 pub(super) fn check_not_nested(target: &ArchiveCopy) -> Result<(), Failure> {
     let path = Path::new(&target.place);
-    match enclosing_copy(path) {
-        Some(folder) if target.kind() != CopyKind::Bucket && stored_id(path).is_none() => {
+    match enclosing_copy_folder(path) {
+        Some(folder) if target.kind() != CopyKind::Bucket && read_copy_id(path).is_none() => {
             Err(Error::WrongFolder { location: target.place.clone(), folder: folder.display().to_string() }.into())
         }
         _ => Ok(()),
@@ -59,7 +59,7 @@ pub(super) fn check_mounted(target: &ArchiveCopy, known: &[ArchiveCopy]) -> Resu
     }
     let why = if known.iter().any(|copy| is_disk_missing(copy, target, known)) {
         text!("cli-held-backup-disk", place = target.place).to_string()
-    } else if is_meant_for_a_disk(target, known, &configured_mount_points()) {
+    } else if path_suggests_disk(target, known, &configured_mount_points()) {
         format!("{} is a place for a backup disk, and no disk is mounted there", target.place)
     } else {
         return Ok(());
@@ -81,8 +81,8 @@ fn is_disk_missing(copy: &ArchiveCopy, target: &ArchiveCopy, known: &[ArchiveCop
         // A copy without a kind may have been a disk or a folder. A folder would still hold its copy.
         CopyKind::Unspecified => {
             let place = Path::new(&copy.place);
-            let is_gone =
-                stored_id(place).is_none() || (!holds_copy(place, copy) && place.ancestors().any(is_for_media));
+            let is_gone = read_copy_id(place).is_none()
+                || (!holds_copy(place, copy) && place.ancestors().any(is_media_mount_folder));
             let is_accepted = known.iter().any(|one| one.kind() == CopyKind::Folder && one.place == target.place);
             is_folder && path.starts_with(place) && is_gone && !is_accepted
         }
@@ -91,12 +91,12 @@ fn is_disk_missing(copy: &ArchiveCopy, target: &ArchiveCopy, known: &[ArchiveCop
 }
 
 /// Guesses from the path that a disk is expected. This catches a first backup and a mistyped path, which have no record.
-fn is_meant_for_a_disk(target: &ArchiveCopy, known: &[ArchiveCopy], configured: &[PathBuf]) -> bool {
+fn path_suggests_disk(target: &ArchiveCopy, known: &[ArchiveCopy], configured: &[PathBuf]) -> bool {
     let path = Path::new(&target.place);
-    if target.kind() != CopyKind::Folder || stored_id(path).is_some() {
+    if target.kind() != CopyKind::Folder || read_copy_id(path).is_some() {
         return false;
     }
-    let mounted_at = Volume::of(path).mount_point;
+    let mounted_at = Volume::containing(path).mount_point;
     let is_configured = configured.iter().any(|point| path.starts_with(point) && !mounted_at.starts_with(point));
     let disks = known.iter().filter(|copy| matches!(copy.kind(), CopyKind::Disk | CopyKind::Unspecified));
     let mut neighbours = disks.filter_map(|copy| {
@@ -106,20 +106,20 @@ fn is_meant_for_a_disk(target: &ArchiveCopy, known: &[ArchiveCopy], configured: 
         Path::new(point).parent().filter(|_| !(is_plain_folder && holds_copy(Path::new(point), copy)))
     });
     let is_beside_a_disk =
-        !path.exists() && neighbours.any(|above| is_for_media(above) && path.parent() == Some(above));
+        !path.exists() && neighbours.any(|above| is_media_mount_folder(above) && path.parent() == Some(above));
     is_configured || is_beside_a_disk || path.starts_with("/media") || path.starts_with("/run/media")
 }
 
-fn is_for_media(folder: &Path) -> bool {
+fn is_media_mount_folder(folder: &Path) -> bool {
     folder.ends_with("media") || folder.ends_with("mnt")
 }
 
 /// Whether the folder has the id of `copy`.
 pub(super) fn holds_copy(folder: &Path, copy: &ArchiveCopy) -> bool {
-    stored_id(folder).is_some_and(|id| id.to_wire() == copy.id)
+    read_copy_id(folder).is_some_and(|id| id.to_wire() == copy.id)
 }
 
-fn stored_id(folder: &Path) -> Option<Id> {
+fn read_copy_id(folder: &Path) -> Option<Id> {
     let file = folder.join(COPY_ID_FILE);
     // Opening a named pipe would block forever.
     file.metadata().ok().filter(|found| found.is_file() && found.len() < 100)?;
@@ -146,7 +146,7 @@ impl RememberedDisks {
         Self { file, disks: text.lines().filter_map(disk).take(REMEMBERED_MAX).collect() }
     }
 
-    pub(super) fn add(mut self, copy: &ArchiveCopy) {
+    pub(super) fn remember(mut self, copy: &ArchiveCopy) {
         if !copy.mount_point.is_empty() {
             self.disks.retain(|disk| disk.id != copy.id);
             self.disks.insert(0, copy.clone());
@@ -154,9 +154,9 @@ impl RememberedDisks {
         }
     }
 
-    pub(super) fn remove(mut self, is_meant: impl Fn(&ArchiveCopy) -> bool) {
-        if self.disks.iter().any(&is_meant) {
-            self.disks.retain(|disk| !is_meant(disk));
+    pub(super) fn forget_matching(mut self, is_match: impl Fn(&ArchiveCopy) -> bool) {
+        if self.disks.iter().any(&is_match) {
+            self.disks.retain(|disk| !is_match(disk));
             self.save();
         }
     }
@@ -206,6 +206,6 @@ mod tests {
         }
         assert!(check_mounted(&copy(7, CopyKind::Disk, "media/cofre", "media/cofre"), &known).is_ok(), "a second disk");
         assert!(check_mounted(&copy(7, CopyKind::Disk, "media/cofre", "media"), &known).is_err(), "the disk below");
-        assert!(is_meant_for_a_disk(&describe_location(&at("fstab/plantao")), &[], &[at("fstab").into()]));
+        assert!(path_suggests_disk(&describe_location(&at("fstab/plantao")), &[], &[at("fstab").into()]));
     }
 }

@@ -30,14 +30,14 @@ impl RestorableTimeline {
             timeline: chosen.id.to_string(),
             periods: periods.map(|one| ArchivePeriod { from_ms: one.from_ms, to_ms: one.to_ms }).collect(),
             gaps: gaps.map(|one| ArchivePeriod { from_ms: one.from_ms, to_ms: one.to_ms }).collect(),
-            others: timelines.others(chosen).into_iter().cloned().collect(),
+            others: timelines.not_continued_by(chosen).into_iter().cloned().collect(),
             origin: chosen.began_ms().map(|began_ms| (began_ms, timelines.ancestors_end_ms(chosen))),
             remarks: Vec::new(),
         }
     }
 
     /// Returns the sentences about gaps and other timelines.
-    pub(super) fn lines(&self, reader: &Formatter<'_>) -> Vec<String> {
+    pub(super) fn describe_gaps_and_timelines(&self, reader: &Formatter<'_>) -> Vec<String> {
         let gaps = self.gaps.iter().map(|gap| {
             say!(reader.lang, "backup-gap-line", from = &reader.time(gap.from_ms), to = &reader.time(gap.to_ms))
         });
@@ -69,7 +69,7 @@ impl RestorableTimeline {
         report.head.extend(object! { restore: Object = self.to_json() });
         // Shown only while the copy holds the parent timeline, because only then can a rehearsal hide the clinic's own data.
         let origin = self.origin_line(reader).filter(|_| self.origin.is_some_and(|(_, before_ms)| before_ms.is_some()));
-        report.table.footer.splice(..0, self.lines(reader).into_iter().chain(origin));
+        report.table.footer.splice(..0, self.describe_gaps_and_timelines(reader).into_iter().chain(origin));
         report
     }
 }

@@ -52,7 +52,8 @@ impl ObservedDisks {
 
 /// Remembers the device of a disk whose backup has just been recorded.
 pub(super) fn remember_disk(copy: &ArchiveCopy, session: &Session) {
-    let Some((mut disks, device)) = ObservedDisks::load(session).zip(Volume::of(Path::new(&copy.place)).device) else {
+    let Some((mut disks, device)) = ObservedDisks::load(session).zip(Volume::containing(Path::new(&copy.place)).device)
+    else {
         return;
     };
     let seen = ObservedCopy { fingerprint: device.fingerprint(), connection: copy.connection, is_here: true };
@@ -65,14 +66,14 @@ pub(crate) async fn report_disk_changes(session: &Session) -> Option<()> {
     let mut disks = ObservedDisks::load(session)?;
     let moved = disks.seen.iter().filter(|(_, seen)| seen.is_here != BlockDevice::is_plugged_in(&seen.fingerprint));
     let moved = Some(Vec::from_iter(moved.map(|(id, _)| id.clone()))).filter(|moved| !moved.is_empty())?;
-    let nodes = Some(Session::admin_nodes(&session.admin().ok()?.0)).filter(|nodes| !nodes.is_empty())?;
-    let asked = nodes.iter().map(|node| {
+    let nodes = Some(Session::admin_nodes(&session.admin_cluster().ok()?.0)).filter(|nodes| !nodes.is_empty())?;
+    let requests = nodes.iter().map(|node| {
         Box::pin(async move {
             let archive = node.get_archive(GetArchiveRequest {}).await.ok();
             archive.filter(|archive| archive.has_leader).map(|archive| (node, archive.copies)).ok_or(())
         })
     });
-    let ((node, copies), _) = tokio::time::timeout(SEARCH_TIME_MAX, select_ok(asked)).await.ok()?.ok()?;
+    let ((node, copies), _) = tokio::time::timeout(SEARCH_TIME_MAX, select_ok(requests)).await.ok()?.ok()?;
     for copy in copies.into_iter().filter(|copy| moved.contains(&ids::hex(&copy.id))) {
         let seen = disks.seen.get_mut(&ids::hex(&copy.id))?;
         // If another computer has made a backup since the disk was last seen here, only that computer knows where the disk is.

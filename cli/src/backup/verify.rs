@@ -14,7 +14,9 @@ use clap::Args;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_net::archive;
-use plantao_net::archive::{ArchiveLocation, CopyLabel, Recheck, Timeline, TimelineChoiceError, Unfit, Verification};
+use plantao_net::archive::{
+    ArchiveLocation, CopyLabel, CopyVerification, RecheckDepth, Timeline, TimelineChoiceError, UnsuitableLocation,
+};
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::CopyEvent;
 use plantao_text::{Phrase, text};
@@ -23,7 +25,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 /// The most damaged files that a table names. JSON lists all of them.
-const NAMED_MAX: usize = 20;
+const DAMAGED_FILES_SHOWN_MAX: usize = 20;
 
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArgs {
@@ -52,27 +54,27 @@ pub(super) enum CheckDepth {
 /// The result of verifying a backup copy.
 pub(super) struct CopyCheck<'a> {
     pub(super) place: String,
-    pub(super) found: &'a Verification,
+    pub(super) verification: &'a CopyVerification,
     /// The timeline that a restore would use. `None` if a person must choose.
     pub(super) chosen: Option<&'a Timeline>,
     pub(super) depth: CheckDepth,
-    pub(super) extras: CopyExtras,
+    pub(super) metadata: CopyMetadata,
 }
 
 /// The data that a backup copy holds besides its archive.
 #[derive(Default)]
-pub(super) struct CopyExtras {
+pub(super) struct CopyMetadata {
     id: Option<plantao_client::Id>,
     label: CopyLabel,
     waiting_requests: usize,
 }
 
-impl CopyExtras {
+impl CopyMetadata {
     async fn load(place: &ArchiveLocation) -> Result<Self, Failure> {
         Ok(Self {
             id: place.copy_id().await?,
             label: place.label().await?,
-            waiting_requests: place.waiting_requests().await?,
+            waiting_requests: place.count_outbox_requests().await?,
         })
     }
 }
@@ -80,69 +82,82 @@ impl CopyExtras {
 pub(super) async fn run(args: VerifyArgs, session: &Session) -> Result<Exit, Failure> {
     let place = ArchiveLocation::open(&args.copy.place)?;
     let began_ms = crate::time::now_ms();
-    let found = verify_files(&place, Recheck::Content, session).await;
-    match &found {
-        Err(failure @ Failure::Archive(archive::Error::Unfit { why: Unfit::ColdStorage, .. })) => {
+    let verification = verify_files(&place, RecheckDepth::Content, session).await;
+    match &verification {
+        Err(
+            failure @ Failure::Archive(archive::Error::UnsuitableLocation {
+                why: UnsuitableLocation::ColdStorage, ..
+            }),
+        ) => {
             Box::pin(record::record_damage(&place, failure, session)).await;
         }
         Err(Failure::Archive(archive::Error::Empty { .. })) => {
             Box::pin(record::record_damage(&place, &record::damage_failure(), session)).await
         }
         Err(failure) if failure.exit() != Exit::Integrity => {}
-        Ok(found) if found.damaged.is_empty() => {}
+        Ok(verification) if verification.damaged.is_empty() => {}
         _ => Box::pin(record::record_damage(&place, &record::damage_failure(), session)).await,
     }
-    let found = found?;
-    let chosen = match found.timelines.choose(args.history.as_deref()) {
+    let verification = verification?;
+    let chosen = match verification.timelines.choose(args.history.as_deref()) {
         Err(TimelineChoiceError::NoSuchId) => {
             return Err(Failure::NotFound { what: Phrase("id"), text: args.history.unwrap_or_default() });
         }
         chosen => chosen.ok(),
     };
     let depth = match chosen.filter(|_| args.ask_recovery_key || args.recovery_file.is_some()) {
-        Some(history) => replay(&place, args.recovery_file.as_deref(), history, session.out.lang).await?,
+        Some(history) => replay_with_plantaod(&place, args.recovery_file.as_deref(), history, session.out.lang).await?,
         None => CheckDepth::Content,
     };
     // Only the default timeline is the cluster's, so the replay of another timeline is no trial restore.
     let is_trial = matches!(depth, CheckDepth::Replayed(_)) && args.history.is_none();
-    let check =
-        CopyCheck { place: place.to_string(), found: &found, chosen, depth, extras: CopyExtras::load(&place).await? };
-    let exit = check.finish(session)?;
+    let check = CopyCheck {
+        place: place.to_string(),
+        verification: &verification,
+        chosen,
+        depth,
+        metadata: CopyMetadata::load(&place).await?,
+    };
+    let exit = check.print_report(session)?;
     if exit == Exit::Done {
         let event = if is_trial { CopyEvent::TriedWithKey } else { CopyEvent::Read };
-        Box::pin(record::record_intact(&place, event, began_ms, session)).await;
+        Box::pin(record::record_intact_copy(&place, event, began_ms, session)).await;
     }
     Ok(exit)
 }
 
 /// Checks names and lengths only.
 pub(super) async fn check_before_unplugging(place: &ArchiveLocation, session: &Session) -> Result<Exit, Failure> {
-    let found = verify_files(place, Recheck::Names, session).await?;
-    let chosen = found.timelines.choose(None).ok();
+    let verification = verify_files(place, RecheckDepth::Names, session).await?;
+    let chosen = verification.timelines.choose(None).ok();
     CopyCheck {
         place: place.to_string(),
-        found: &found,
+        verification: &verification,
         chosen,
         depth: CheckDepth::Names,
-        extras: CopyExtras::load(place).await?,
+        metadata: CopyMetadata::load(place).await?,
     }
-    .finish(session)
+    .print_report(session)
 }
 
-async fn verify_files(place: &ArchiveLocation, recheck: Recheck, session: &Session) -> Result<Verification, Failure> {
+async fn verify_files(
+    place: &ArchiveLocation,
+    recheck: RecheckDepth,
+    session: &Session,
+) -> Result<CopyVerification, Failure> {
     let bar = session.out.progress_bar(0, "{wide_bar} {pos}/{len} {eta}");
     let on_file = |done, total| {
         bar.set_length(total);
         bar.set_position(done);
     };
-    let found = archive::verify(place, recheck, &on_file).await;
+    let verification = archive::verify(place, recheck, &on_file).await;
     bar.finish_and_clear();
-    super::job::bucket_warnings::warn(&place.read_warnings(), session);
-    Ok(found?)
+    super::job::bucket_warnings::print_bucket_warnings(&place.read_warnings(), session);
+    Ok(verification?)
 }
 
 /// `plantaod` writes its progress and its errors to our standard error.
-async fn replay(
+async fn replay_with_plantaod(
     place: &ArchiveLocation,
     recovery_key: Option<&Path>,
     timeline: &Timeline,
@@ -159,10 +174,10 @@ async fn replay(
         None => command.arg("--ask-paper"),
     };
     let running = command.stdout(Stdio::piped()).kill_on_drop(true).spawn().map_err(Failure::ReplayUnavailable)?;
-    let ended = running.wait_with_output().await.map_err(Failure::ReplayUnavailable)?;
-    Ok(match ended.status.code() {
+    let output = running.wait_with_output().await.map_err(Failure::ReplayUnavailable)?;
+    Ok(match output.status.code() {
         Some(0) => CheckDepth::Replayed(
-            serde_json::from_slice(&ended.stdout).map_err(|error| Failure::ReplayUnavailable(error.into()))?,
+            serde_json::from_slice(&output.stdout).map_err(|error| Failure::ReplayUnavailable(error.into()))?,
         ),
         Some(code) if code == i32::from(Exit::Integrity.code()) => CheckDepth::ReplayFailed(Exit::Integrity),
         _ => CheckDepth::ReplayFailed(Exit::Failed),
@@ -170,13 +185,13 @@ async fn replay(
 }
 
 impl CopyCheck<'_> {
-    fn finish(&self, session: &Session) -> Result<Exit, Failure> {
+    fn print_report(&self, session: &Session) -> Result<Exit, Failure> {
         let reader = session.formatter();
         let mut report = self.report(&reader);
         reader.adapt_footer_to_location(&mut report, &super::target::describe_location(&self.place));
         session.out.print_report(&report)?;
         Ok(match self.depth {
-            _ if !self.found.damaged.is_empty() || self.missing_chunks() > 0 => Exit::Integrity,
+            _ if !self.verification.damaged.is_empty() || self.missing_chunks() > 0 => Exit::Integrity,
             CheckDepth::ReplayFailed(exit) => exit,
             CheckDepth::Content if self.chosen.is_none() => Exit::Degraded,
             CheckDepth::Names | CheckDepth::Content | CheckDepth::Replayed(_) => Exit::Done,
@@ -185,19 +200,19 @@ impl CopyCheck<'_> {
 
     fn missing_chunks(&self) -> u64 {
         let newest = self.chosen.map(|history| history.catalogs[0].head.series());
-        newest.and_then(|series| self.found.missing_chunks.get(&series).copied()).unwrap_or_default()
+        newest.and_then(|series| self.verification.missing_chunks.get(&series).copied()).unwrap_or_default()
     }
 
     pub(super) fn report(&self, reader: &Formatter<'_>) -> Report {
-        let Verification { newest, files, damaged, timelines, .. } = self.found;
-        let holding = self.chosen.map(|chosen| RestorableTimeline::new(timelines, chosen));
-        let held = holding.as_ref().map_or(&[][..], |holding| &holding.periods);
-        let (grant, CopyExtras { id, label, waiting_requests }) = (&newest.head.grant, &self.extras);
+        let CopyVerification { newest, files, damaged, timelines, .. } = self.verification;
+        let timeline = self.chosen.map(|chosen| RestorableTimeline::new(timelines, chosen));
+        let held = timeline.as_ref().map_or(&[][..], |timeline| &timeline.periods);
+        let (grant, CopyMetadata { id, label, waiting_requests }) = (&newest.head.grant, &self.metadata);
         let recovery_key = self.chosen.map_or(newest, |chosen| &chosen.catalogs[0]).head.recovery_key_number();
         let replay = match &self.depth {
-            CheckDepth::Replayed(told) => {
-                Some(object! { last_change_at: &Value = &told["last_change_at"], counts: &Value = &told["counts"] })
-            }
+            CheckDepth::Replayed(replay_json) => Some(
+                object! { last_change_at: &Value = &replay_json["last_change_at"], counts: &Value = &replay_json["counts"] },
+            ),
             _ => None,
         };
         let value = object! {
@@ -208,17 +223,17 @@ impl CopyCheck<'_> {
             files: u64 = *files,
             damaged: &[String] = damaged,
             missing_chunks: u64 = self.missing_chunks(),
-            branches: Vec<Object> = timelines::timelines_json(timelines.branches()),
-            restore: Option<Object> = holding.as_ref().map(RestorableTimeline::to_json),
+            branches: Vec<Object> = timelines::timelines_json(timelines.restorable_branches()),
+            restore: Option<Object> = timeline.as_ref().map(RestorableTimeline::to_json),
             replay: Option<Object> = replay,
             name: Option<&str> = label.name.as_deref(),
             paper: u32 = recovery_key,
             outbox_requests: usize = *waiting_requests,
         };
-        let footer = self.footer(holding.as_ref(), reader);
+        let footer = self.footer(timeline.as_ref(), reader);
         let mut table = reader.period_table(&self.place, held, (Phrase("cluster"), grant.cluster.clone()), footer);
         let name = label.name.as_ref().zip(*id).map(|(name, id)| naming::display_name(name, id.as_bytes()));
-        reader.add_label(
+        reader.add_copy_label_rows(
             &mut table,
             name,
             reader.recovery_key_name(recovery_key, label.recovery_keys.get(&recovery_key).copied().unwrap_or(0)),
@@ -226,17 +241,17 @@ impl CopyCheck<'_> {
         Report { kind: "archive_check", head: Object::default(), items: Items::One("check", value), table }
     }
 
-    fn footer(&self, holding: Option<&RestorableTimeline>, reader: &Formatter<'_>) -> Vec<String> {
-        let (Verification { files, damaged, timelines, .. }, lang) = (self.found, reader.lang);
+    fn footer(&self, timeline: Option<&RestorableTimeline>, reader: &Formatter<'_>) -> Vec<String> {
+        let (CopyVerification { files, damaged, timelines, .. }, lang) = (self.verification, reader.lang);
         let quoted = shell_word(&self.place);
         let chunks = self.missing_chunks();
         let place = &*quoted;
-        let mut lines = match holding {
-            Some(holding) => holding.lines(reader),
-            None => timeline_summaries(text!("backup-several"), timelines.branches(), reader),
+        let mut lines = match timeline {
+            Some(timeline) => timeline.describe_gaps_and_timelines(reader),
+            None => timeline_summaries(text!("backup-several"), timelines.restorable_branches(), reader),
         };
-        lines.extend(holding.is_none().then(|| say!(lang, "backup-choose-with-flag", place)));
-        lines.extend(damaged.iter().take(NAMED_MAX).cloned());
+        lines.extend(timeline.is_none().then(|| say!(lang, "backup-choose-with-flag", place)));
+        lines.extend(damaged.iter().take(DAMAGED_FILES_SHOWN_MAX).cloned());
         let is_whole = damaged.is_empty() && chunks == 0;
         lines.push(match self.depth {
             _ if !damaged.is_empty() => say!(lang, "backup-damaged", files = damaged.len(), place),
@@ -246,24 +261,24 @@ impl CopyCheck<'_> {
         });
         // Names and lengths alone do not prove what can be restored.
         let is_read = matches!(self.depth, CheckDepth::Content | CheckDepth::Replayed(_));
-        if let Some(holding) = holding.filter(|_| is_whole && is_read) {
+        if let Some(timeline) = timeline.filter(|_| is_whole && is_read) {
             // The wait for a restore is no gap, but it separates two periods.
-            let is_continuous = holding.gaps.is_empty() && holding.periods.len() == 1;
+            let is_continuous = timeline.gaps.is_empty() && timeline.periods.len() == 1;
             lines.extend(is_continuous.then(|| say!(lang, "backup-continuous")));
-            let time = holding.periods.last().map(|last| reader.time(last.to_ms));
+            let time = timeline.periods.last().map(|last| reader.time(last.to_ms));
             lines.extend(time.map(|time| say!(lang, "backup-gives", time)));
-            lines.extend(holding.origin_line(reader));
+            lines.extend(timeline.origin_line(reader));
         }
-        let waiting = self.extras.waiting_requests;
+        let waiting = self.metadata.waiting_requests;
         lines.extend((waiting > 0).then(|| say!(lang, "backup-outbox-left", count = waiting, place)));
         match &self.depth {
-            CheckDepth::Content if is_whole && holding.is_some() => {
+            CheckDepth::Content if is_whole && timeline.is_some() => {
                 lines.extend(
                     [text!("backup-without-paper"), text!("backup-replay-next", place)].map(|one| lang.say(one)),
                 );
             }
-            CheckDepth::Replayed(told) => {
-                lines.push(say!(lang, "backup-replayed", counts = &format_counts(&told["counts"], lang)));
+            CheckDepth::Replayed(replay_json) => {
+                lines.push(say!(lang, "backup-replayed", counts = &format_counts(&replay_json["counts"], lang)));
             }
             CheckDepth::ReplayFailed(_) => lines.push(say!(lang, "backup-not-replayed")),
             CheckDepth::Names | CheckDepth::Content => {}

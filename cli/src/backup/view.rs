@@ -5,7 +5,7 @@ use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
 use crate::session::ids;
 use crate::time::{rfc3339, rfc3339_if_set};
 use plantao_json::{Object, object};
-use plantao_messages::{say, size, span};
+use plantao_messages::{format_size, format_span, say};
 use plantao_net::archive::BackupProgress;
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::{ArchiveCopy, ArchivePeriod, ArchiveState, CopyKind, GetArchiveResponse};
@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 impl Formatter<'_> {
     /// Adds the name of a copy and of its recovery key to a report's table.
-    pub(super) fn add_label(&self, table: &mut Table, name: Option<String>, recovery_key: String) {
+    pub(super) fn add_copy_label_rows(&self, table: &mut Table, name: Option<String>, recovery_key: String) {
         let pairs = name
             .map(|name| (Phrase("name"), name.into()))
             .into_iter()
@@ -23,7 +23,7 @@ impl Formatter<'_> {
         table.rows.splice(1..1, Table::pairs(self.lang, pairs.collect()).rows);
     }
 
-    pub(super) fn status(&self, nodes: &[&GetArchiveResponse], silent: &[String]) -> Report {
+    pub(super) fn status_report(&self, nodes: &[&GetArchiveResponse], silent: &[String]) -> Report {
         let (mut rows, mut values, mut footer) = (Vec::new(), Vec::new(), Vec::new());
         for node in nodes {
             let (key, word, tone) = state(node.state());
@@ -48,7 +48,7 @@ impl Formatter<'_> {
                 image_backlog_ms: Some(node.image_backlog_ms),
                 ..CopyJson::default()
             }));
-            footer.extend(self.remarks(node, nodes));
+            footer.extend(self.node_remarks(node, nodes));
         }
         for address in silent {
             let state = Cell { text: self.lang.word(Phrase("state-silent")).to_owned(), tone: Tone::Bad };
@@ -104,26 +104,26 @@ impl Formatter<'_> {
     ) -> Vec<Cell> {
         let figures = periods.first().zip(periods.last()).map(|(first, last)| {
             let age_ms = u64::try_from(now_ms - last.to_ms).unwrap_or(0);
-            [self.time(first.from_ms), self.time(last.to_ms), span(age_ms), size(self.lang, bytes)]
+            [self.time(first.from_ms), self.time(last.to_ms), format_span(age_ms), format_size(self.lang, bytes)]
         });
         let figures = figures.unwrap_or_else(|| ["–"; 4].map(str::to_owned));
         [place.into(), id.into(), state].into_iter().chain(figures.map(Cell::from)).collect()
     }
 
-    fn remarks(&self, of: &GetArchiveResponse, all: &[&GetArchiveResponse]) -> Vec<String> {
-        let node = of.node_name.as_str();
-        let bytes = of.image_backlog_bytes;
-        let ms = Some(of.image_backlog_ms).filter(|ms| *ms > 0);
-        let gaps = of.periods.windows(2).filter_map(|pair| {
+    fn node_remarks(&self, archive: &GetArchiveResponse, all: &[&GetArchiveResponse]) -> Vec<String> {
+        let node = archive.node_name.as_str();
+        let bytes = archive.image_backlog_bytes;
+        let ms = Some(archive.image_backlog_ms).filter(|ms| *ms > 0);
+        let gaps = archive.periods.windows(2).filter_map(|pair| {
             let (from_ms, to_ms) = (pair[0].to_ms, pair[1].from_ms);
             let (from, to) = (&self.time(from_ms), &self.time(to_ms));
             let covers = |period: &ArchivePeriod| period.from_ms <= from_ms && to_ms <= period.to_ms;
-            let said = match all.iter().find(|other| other.periods.iter().any(covers)) {
+            let messages = match all.iter().find(|other| other.periods.iter().any(covers)) {
                 Some(other) => text!("backup-gap-held-by", node, from, to, other = other.node_name),
                 None => text!("backup-gap", node, from, to),
             };
             // A restore targets a whole second, so a shorter gap does not matter.
-            (from != to).then(|| self.lang.say(said))
+            (from != to).then(|| self.lang.say(messages))
         });
         gaps.chain((bytes > 0).then(|| say!(self.lang, "backup-image-backlog", node, bytes, ms))).collect()
     }
@@ -152,7 +152,7 @@ impl Formatter<'_> {
         let mut table = self.period_table(
             &copy.place,
             copy.period.as_slice(),
-            (Phrase("size"), size(self.lang, copy.bytes)),
+            (Phrase("size"), format_size(self.lang, copy.bytes)),
             footer,
         );
         let made_ms = cluster_archive
@@ -161,7 +161,7 @@ impl Formatter<'_> {
             .find(|recovery_key| recovery_key.number == copy.paper)
             .map_or(0, |recovery_key| recovery_key.made_ms);
         let name = (!copy.name.is_empty()).then(|| naming::display_name(&copy.name, &copy.id));
-        self.add_label(&mut table, name, self.recovery_key_name(copy.paper, made_ms));
+        self.add_copy_label_rows(&mut table, name, self.recovery_key_name(copy.paper, made_ms));
         Report {
             kind: "archive_attach",
             head: object! { written_files: u64 = files, written_bytes: u64 = bytes },
@@ -324,18 +324,18 @@ pub(crate) mod samples {
 
     use super::*;
     use crate::backup::timelines::RestorableTimeline;
-    use crate::backup::verify::{CheckDepth, CopyCheck, CopyExtras};
+    use crate::backup::verify::{CheckDepth, CopyCheck, CopyMetadata};
     use crate::golden::{SAMPLE_TIME_MS, zone};
     use plantao_messages::Lang;
     use plantao_net::archive::{
-        ArchiveGrant, Catalog, DAY_MS, FileKind, FileName, Head, Signer, Timelines, Verification,
+        ArchiveGrant, Catalog, CopyVerification, DAY_MS, FileKind, FileName, Head, Signer, Timelines,
     };
 
     fn days_ago(from: i64, to: i64) -> ArchivePeriod {
         ArchivePeriod { from_ms: SAMPLE_TIME_MS - from * DAY_MS, to_ms: SAMPLE_TIME_MS - to * DAY_MS - 4_000 }
     }
 
-    pub(crate) fn disk(days: i64) -> ArchiveCopy {
+    pub(crate) fn sample_disk(days: i64) -> ArchiveCopy {
         ArchiveCopy {
             id: vec![0x3f; 16].into(),
             place: "/media/HD externo".into(),
@@ -356,7 +356,7 @@ pub(crate) mod samples {
         }
     }
 
-    pub(crate) fn status(lang: Lang) -> Report {
+    pub(crate) fn status_report(lang: Lang) -> Report {
         let node = |node_id, name: &str, state: ArchiveState, periods| GetArchiveResponse {
             node_id,
             node_name: name.into(),
@@ -365,13 +365,13 @@ pub(crate) mod samples {
             periods,
             bytes: 830_000_000,
             network_key: "9c".repeat(32),
-            copies: vec![disk(40)],
+            copies: vec![sample_disk(40)],
             ..Default::default()
         };
         let centro = node(1, "centro", ArchiveState::Running, vec![days_ago(33, 30), days_ago(29, 9), days_ago(8, 0)]);
         let cofre = node(3, "cofre\u{1b}[2J", ArchiveState::Paused, vec![days_ago(20, 1)]);
         let cofre = GetArchiveResponse { image_backlog_bytes: 200_000_000, image_backlog_ms: 1_600_000, ..cofre };
-        Formatter { lang, zone: &zone() }.status(&[&centro, &cofre], &["10.0.0.2:7401".to_owned()])
+        Formatter { lang, zone: &zone() }.status_report(&[&centro, &cofre], &["10.0.0.2:7401".to_owned()])
     }
 
     pub(crate) fn backup_report(lang: Lang) -> Report {
@@ -379,13 +379,13 @@ pub(crate) mod samples {
         let timelines = Timelines::from_catalogs([catalog()]);
         let reader = Formatter { lang, zone: &zone };
         let progress = BackupProgress { written_files: 312, written_bytes: 96_000_000, ..BackupProgress::default() };
-        let mut report = reader.backup_report(&disk(0), progress, &GetArchiveResponse::default());
+        let mut report = reader.backup_report(&sample_disk(0), progress, &GetArchiveResponse::default());
         report.head.extend(checks_json(0, &BTreeSet::new(), 0, "not_due"));
         RestorableTimeline::new(&timelines, &timelines.all()[0]).add_to_report(report, &reader)
     }
 
     pub(crate) fn forget_report(lang: Lang) -> Report {
-        Formatter { lang, zone: &zone() }.forget_report(&disk(40))
+        Formatter { lang, zone: &zone() }.forget_report(&sample_disk(40))
     }
 
     fn catalog() -> Catalog {
@@ -417,7 +417,7 @@ pub(crate) mod samples {
 
     pub(crate) fn damaged(lang: Lang) -> Report {
         let newest = catalog();
-        let found = Verification {
+        let found = CopyVerification {
             damaged: newest.content_files().map(|(path, _)| path).collect(),
             timelines: Timelines::from_catalogs([newest.clone()]),
             missing_chunks: Default::default(),
@@ -427,10 +427,10 @@ pub(crate) mod samples {
         let chosen = found.timelines.choose(None).ok();
         CopyCheck {
             place: "/media/backup".into(),
-            found: &found,
+            verification: &found,
             chosen,
             depth: CheckDepth::Content,
-            extras: CopyExtras::default(),
+            metadata: CopyMetadata::default(),
         }
         .report(&Formatter { lang, zone: &zone() })
     }

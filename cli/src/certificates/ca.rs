@@ -7,7 +7,7 @@ use clap::Args;
 use plantao_client::AdminNode;
 use plantao_messages::say;
 use plantao_net::pki;
-use plantao_net::pki::{CertificateAuthority, IssuedRecord, Passphrase};
+use plantao_net::pki::{CertificateAuthority, IssuedCertificate, Passphrase};
 use plantao_proto::admin::v1::GetCertificateRequest;
 use plantao_text::{Phrase, text};
 use std::path::PathBuf;
@@ -24,7 +24,7 @@ pub(crate) struct CaArgs {
 
 impl CaArgs {
     fn directory(&self, session: &Session) -> Result<PathBuf, Failure> {
-        let known = self.dir.clone().or_else(|| context::resolve(&session.global).ok()?.context.ca_directory);
+        let known = self.dir.clone().or_else(|| context::resolve_context(&session.global).ok()?.context.ca_directory);
         match known {
             Some(directory) => Ok(directory),
             None if session.may_prompt() => {
@@ -55,12 +55,12 @@ impl CaArgs {
             None if session.may_prompt() => input::prompt_secret(&say!(session.out.lang, "install-ask-paper"))?,
             None => return Err(Failure::BadValue { field: "--recovery-file", why: pki::Error::Locked.to_string() }),
         };
-        Ok(CertificateAuthority::open_with(&directory, Some(Passphrase::new(&typed)))?)
+        Ok(CertificateAuthority::open_with_passphrase(&directory, Some(Passphrase::new(&typed)))?)
     }
 }
 
 /// Fails unless `node` trusts the CA. A restore makes a new CA, so the former drive has the right name and the wrong root.
-pub(crate) async fn refuse_untrusted(ca: &CertificateAuthority, node: &AdminNode) -> Result<(), Failure> {
+pub(crate) async fn check_node_trusts_ca(ca: &CertificateAuthority, node: &AdminNode) -> Result<(), Failure> {
     let trusted = node.get_certificate(GetCertificateRequest {}).await?.trusted_roots;
     if trusted.iter().any(|root| **root == *ca.root().as_bytes()) {
         return Ok(());
@@ -69,8 +69,15 @@ pub(crate) async fn refuse_untrusted(ca: &CertificateAuthority, node: &AdminNode
 }
 
 /// Starts a new certificate's lease, if it needs one. Open `cluster` before the new certificate replaces any file.
-pub(crate) async fn start_lease(cluster: &plantao_client::Cluster, record: &IssuedRecord) -> Result<(), Failure> {
-    if record.marks().leased { cluster.admit(record.into()).await.map_err(Failure::from_admin_error) } else { Ok(()) }
+pub(crate) async fn start_certificate_lease(
+    cluster: &plantao_client::Cluster,
+    record: &IssuedCertificate,
+) -> Result<(), Failure> {
+    if record.marks().leased {
+        cluster.admit_certificate(record.into()).await.map_err(Failure::from_admin_error)
+    } else {
+        Ok(())
+    }
 }
 
 impl From<pki::Error> for Failure {

@@ -12,8 +12,8 @@ use crate::session::{Session, context};
 use plantao_client::Cluster;
 use plantao_messages::say;
 use plantao_net::identity::{Identity, Slug};
-use plantao_net::pki::{CertificateAuthority, IssuedRecord, Request};
-use plantao_net::transport::{Distrust, unix_seconds};
+use plantao_net::pki::{CertificateAuthority, IssuedCertificate, LeafSpec};
+use plantao_net::transport::{CertificateFailure, unix_seconds};
 use plantao_proto::admin::v1::{Certificate, NodeStanding, Standing};
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant, SystemTime};
@@ -22,7 +22,7 @@ const CLOSING_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// The certificates on the servers that leave the cluster.
 #[derive(Default)]
-pub(crate) struct ServerCertificates {
+pub(crate) struct LeavingCertificates {
     nodes: Vec<NodeStanding>,
     /// The certificates that are not yet revoked.
     pub(crate) certificates: Vec<Certificate>,
@@ -37,8 +37,8 @@ pub(crate) struct ServerCertificates {
 /// Returns the identities that an installation puts on this node's server.
 pub(crate) fn server_identities(cluster: &Slug, node: &NodeStanding) -> Vec<String> {
     let own = Identity::Node { cluster: cluster.clone(), id: node.node_id };
-    let operator = node.name.parse().ok().map(|name| Request::for_operator(cluster, &name).identity);
-    [own, Request::for_web_app(cluster, node.node_id).identity]
+    let operator = node.name.parse().ok().map(|name| LeafSpec::for_operator(cluster, &name).identity);
+    [own, LeafSpec::for_web_app(cluster, node.node_id).identity]
         .iter()
         .chain(&operator)
         .map(ToString::to_string)
@@ -50,7 +50,7 @@ pub(crate) fn short_identity(identity: &str) -> &str {
     identity.rmatch_indices('/').nth(1).map_or(identity, |(at, _)| &identity[at + 1..])
 }
 
-impl ServerCertificates {
+impl LeavingCertificates {
     /// The nodes that leave.
     pub(crate) fn node_ids(&self) -> Vec<u64> {
         self.nodes.iter().map(|node| node.node_id).collect()
@@ -71,8 +71,8 @@ impl ServerCertificates {
         if keys.nodes.is_empty() {
             return Ok(keys);
         }
-        let (client, _) = session.admin()?;
-        let (leader, _) = client.leader().await.ok_or(Failure::NoLeader)?;
+        let (client, _) = session.admin_cluster()?;
+        let (leader, _) = client.find_leader().await.ok_or(Failure::NoLeader)?;
         let status = leader.get_status().await?;
         let outboxes = futures_util::future::join_all(client.admin_nodes().iter().map(|node| node.outbox())).await;
         for NodeStanding { node_id, name, .. } in keys.nodes.iter().filter(|node| node.member) {
@@ -106,7 +106,7 @@ impl ServerCertificates {
         let mut all: Vec<_> =
             known.filter_map(|known| Some((known.certificate?, known.revoked_ms.is_some()))).collect();
         let now = unix_seconds(SystemTime::now());
-        for record in list_issued(session, ca).iter().filter(|record| record.not_after >= now) {
+        for record in list_issued_certificates(session, ca).iter().filter(|record| record.not_after >= now) {
             if wanted.contains(&record.identity) && all.iter().all(|(known, _)| known.serial != record.serial) {
                 all.push((record.into(), false));
             }
@@ -127,7 +127,7 @@ impl ServerCertificates {
         successor: &NodeStanding,
         ca: &CertificateAuthority,
     ) -> Result<(), Failure> {
-        let issued = ca.list()?;
+        let issued = ca.issued_certificates()?;
         let shared = server_identities(ca.cluster(), successor);
         let own = issued.iter().filter(|record| shared.first() == Some(&record.identity));
         let joined_at = own.map(|record| record.not_before).min().unwrap_or(i64::MIN);
@@ -138,9 +138,13 @@ impl ServerCertificates {
 
     /// Lists the certificates, before the operator confirms.
     pub(crate) fn print_list(&self, session: &Session) {
-        self.warnings.iter().for_each(|warning| session.advise(warning));
+        self.warnings.iter().for_each(|warning| session.print_hint(warning));
         if !self.certificates.is_empty() {
-            session.out.print_remark(&say!(session.out.lang, "member-will-revoke", names = names(&self.certificates)));
+            session.out.print_remark(&say!(
+                session.out.lang,
+                "member-will-revoke",
+                names = join_identities(&self.certificates)
+            ));
         }
     }
 
@@ -156,9 +160,9 @@ impl ServerCertificates {
         let early =
             if self.includes_own_certificate(session) { Some(self.wait_until_closed(session).await?) } else { None };
         if !self.certificates.is_empty() {
-            context::follow_members(&session.global).await;
+            context::sync_context_with_members(&session.global).await;
             revoke(session, self.certificates.clone()).await.inspect_err(|_| self.print_revoke_hint(session))?;
-            session.out.print_remark(&say!(lang, "member-revoked", names = names(&self.certificates)));
+            session.out.print_remark(&say!(lang, "member-revoked", names = join_identities(&self.certificates)));
         }
         self.nodes_with_unknown_certificate
             .iter()
@@ -180,11 +184,12 @@ impl ServerCertificates {
 
     /// Waits briefly for the running nodes to confirm that they have closed, and returns the nodes that did.
     async fn wait_until_closed(&self, session: &Session) -> Result<Vec<u64>, Failure> {
-        let cluster = session.admin()?.0;
+        let cluster = session.admin_cluster()?.0;
         let until = Instant::now() + CLOSING_TIME_MAX;
         let mut closed = Vec::new();
         while !self.nodes.is_empty() {
-            let members = async { cluster.leader().await?.0.get_members().await.ok() }.await.unwrap_or_default().nodes;
+            let members =
+                async { cluster.find_leader().await?.0.get_members().await.ok() }.await.unwrap_or_default().nodes;
             closed = self.node_ids();
             closed.retain(|id| members.iter().any(|one| one.node_id == *id && one.closed_ms != 0));
             if self.running.iter().all(|id| closed.contains(id)) || Instant::now() >= until {
@@ -209,7 +214,7 @@ impl ServerCertificates {
 }
 
 /// Warns, even with `--quiet`, if this run authenticates with one of `certificates`.
-pub(crate) fn warn_of_own(session: &Session, certificates: &[Certificate]) {
+pub(crate) fn warn_if_own_certificate(session: &Session, certificates: &[Certificate]) {
     if let Some(own) = find_own_certificate(session, certificates) {
         session.out.print_stderr(&say!(
             session.out.lang,
@@ -221,20 +226,23 @@ pub(crate) fn warn_of_own(session: &Session, certificates: &[Certificate]) {
 
 /// Revokes certificates in the cluster. The caller's own certificate comes last, because no request works after its revocation.
 pub(crate) async fn revoke(session: &Session, mut certificates: Vec<Certificate>) -> Result<(), Failure> {
-    let cluster = session.admin()?.0;
+    let cluster = session.admin_cluster()?.0;
     let own = find_own_certificate(session, &certificates).cloned();
     certificates.retain(|one| Some(one) != own.as_ref());
-    cluster.revoke(certificates).await.map_err(Failure::from_admin_error)?;
-    match cluster.revoke(own.into_iter().collect()).await {
+    cluster.revoke_certificates(certificates).await.map_err(Failure::from_admin_error)?;
+    match cluster.revoke_certificates(own.into_iter().collect()).await {
         // The node may close the connection before it answers.
-        Err(error) if !is_revoked(&cluster).await => Err(Failure::from_admin_error(error)),
+        Err(error) if !is_own_certificate_revoked(&cluster).await => Err(Failure::from_admin_error(error)),
         _ => Ok(()),
     }
 }
 
-async fn is_revoked(cluster: &Cluster) -> bool {
-    let asked = cluster.admin_nodes().iter().map(|node| cluster.distrust_at(node.address()));
-    futures_util::future::join_all(asked).await.into_iter().any(|found| matches!(found, Some(Distrust::Revoked)))
+async fn is_own_certificate_revoked(cluster: &Cluster) -> bool {
+    let checks = cluster.admin_nodes().iter().map(|node| cluster.diagnose_certificates_at(node.address()));
+    futures_util::future::join_all(checks)
+        .await
+        .into_iter()
+        .any(|found| matches!(found, Some(CertificateFailure::Revoked)))
 }
 
 fn find_own_certificate<'a>(session: &Session, certificates: &'a [Certificate]) -> Option<&'a Certificate> {
@@ -243,13 +251,17 @@ fn find_own_certificate<'a>(session: &Session, certificates: &'a [Certificate]) 
 }
 
 /// Lists the CA's certificates, which needs no recovery key.
-fn list_issued(session: &Session, ca: Option<&CertificateAuthority>) -> Vec<IssuedRecord> {
-    let mounted =
-        || CertificateAuthority::open(&context::resolve(&session.global).ok()?.context.ca_directory?).ok()?.list().ok();
-    ca.map_or_else(mounted, |ca| ca.list().ok()).unwrap_or_default()
+fn list_issued_certificates(session: &Session, ca: Option<&CertificateAuthority>) -> Vec<IssuedCertificate> {
+    let mounted = || {
+        CertificateAuthority::open(&context::resolve_context(&session.global).ok()?.context.ca_directory?)
+            .ok()?
+            .issued_certificates()
+            .ok()
+    };
+    ca.map_or_else(mounted, |ca| ca.issued_certificates().ok()).unwrap_or_default()
 }
 
-fn names(certificates: &[Certificate]) -> String {
+fn join_identities(certificates: &[Certificate]) -> String {
     let names: BTreeSet<&str> = certificates.iter().map(|one| short_identity(&one.identity)).collect();
     Vec::from_iter(names).join(", ")
 }

@@ -1,12 +1,12 @@
 //! This computer's operator certificate: how it is named, and how a command renews it before it expires.
 
-use crate::certificates::ca::start_lease;
+use crate::certificates::ca::start_certificate_lease;
 use crate::failure::Failure;
-use crate::session::context::file_failure;
+use crate::session::context::contexts_file_failure;
 use crate::session::{Session, context};
 use plantao_net::config::{Context, Contexts};
 use plantao_net::identity::Slug;
-use plantao_net::pki::{CertificateAuthority, Request};
+use plantao_net::pki::{CertificateAuthority, LeafSpec};
 use plantao_net::system::key_store::KeyFolder;
 use plantao_net::transport::{Credentials, CredentialsPaths, Leaf, unix_seconds};
 use plantao_text::text;
@@ -22,7 +22,7 @@ const NAME_CHARS_MAX: usize = 56;
 
 /// Returns the certificate with which this run calls the admin plane.
 pub(crate) fn own_certificate(session: &Session) -> Option<Leaf> {
-    let Context { ca, cert, key, admin_cert, admin_key, .. } = context::resolve(&session.global).ok()?.context;
+    let Context { ca, cert, key, admin_cert, admin_key, .. } = context::resolve_context(&session.global).ok()?.context;
     let paths = CredentialsPaths { certificate: admin_cert.unwrap_or(cert), key: admin_key.unwrap_or(key), roots: ca };
     Some(Credentials::load(&paths, SystemTime::now()).ok()?.leaf().clone())
 }
@@ -31,7 +31,7 @@ pub(crate) fn own_certificate(session: &Session) -> Option<Leaf> {
 pub(crate) fn managed_context(session: &Session) -> Option<Context> {
     let global = &session.global;
     let is_given = global.ca.is_some() || global.cert.is_some() || global.key.is_some();
-    let context = context::resolve(global).ok()?.context;
+    let context = context::resolve_context(global).ok()?.context;
     (!is_given && context.ca_directory.is_some() && context.admin_cert.is_none()).then_some(context)
 }
 
@@ -40,10 +40,10 @@ pub(crate) fn managed_context(session: &Session) -> Option<Context> {
 /// On a node's server the name is the node's name, so that the key is revoked together with that server.
 pub(crate) fn choose_certificate_name(ca: &CertificateAuthority, directory: &Path) -> Result<Slug, Failure> {
     let is_here = |name: &str| directory.join(format!("{name}.key")).exists();
-    let issued = ca.list()?;
+    let issued = ca.issued_certificates()?;
     let now = unix_seconds(SystemTime::now());
     let is_free = |name: &Slug| {
-        let identity = Request::for_operator(ca.cluster(), name).identity.to_string();
+        let identity = LeafSpec::for_operator(ca.cluster(), name).identity.to_string();
         is_here(name.as_str()) || !issued.iter().any(|record| record.identity == identity && record.is_live(now))
     };
     let fixed = node_name().or_else(|| is_here(LEGACY_CERTIFICATE_NAME).then(|| LEGACY_CERTIFICATE_NAME.to_owned()));
@@ -55,26 +55,27 @@ pub(crate) fn choose_certificate_name(ca: &CertificateAuthority, directory: &Pat
 }
 
 /// Gives a managed context a new key and certificate under `name`.
-pub(crate) async fn renew(
+pub(crate) async fn renew_operator_certificate(
     session: &Session,
     ca: &CertificateAuthority,
     context: &Context,
     name: &Slug,
 ) -> Result<(), Failure> {
-    if KeyFolder::of(&context.key).is_some() {
+    if KeyFolder::of_key_file(&context.key).is_some() {
         check_key_is_in_key_store(context_directory(context), name)?;
     }
-    let leaf = ca.prepare_operator(name, context_directory(context), SystemTime::now())?;
-    start_lease(&session.admin()?.0, leaf.record()).await?;
+    let leaf = ca.prepare_operator_leaf(name, context_directory(context), SystemTime::now())?;
+    start_certificate_lease(&session.admin_cluster()?.0, leaf.record()).await?;
     leaf.write()?;
     let path = context::contexts_path(&session.global)?;
-    let mut contexts = Contexts::load(&path).map_err(|error| file_failure(&error))?;
-    let (used, _) = contexts.get(session.global.context.as_deref(), &path).map_err(|error| file_failure(&error))?;
-    if let Some(kept) = contexts.contexts.get_mut(&used) {
-        kept.key = kept.cert.with_file_name(format!("{name}.key"));
-        kept.cert.set_file_name(format!("{name}.crt"));
+    let mut contexts = Contexts::load(&path).map_err(|error| contexts_file_failure(&error))?;
+    let (used, _) =
+        contexts.get(session.global.context.as_deref(), &path).map_err(|error| contexts_file_failure(&error))?;
+    if let Some(stored) = contexts.contexts.get_mut(&used) {
+        stored.key = stored.cert.with_file_name(format!("{name}.key"));
+        stored.cert.set_file_name(format!("{name}.crt"));
     }
-    contexts.save(&path).map_err(|error| file_failure(&error))
+    contexts.save(&path).map_err(|error| contexts_file_failure(&error))
 }
 
 /// Returns the directory of a managed context's files.
@@ -89,7 +90,7 @@ pub(crate) fn keys_outside_key_store(session: &Session, used: &Context) -> Optio
     let contexts = saved.contexts.keys().filter_map(|name| Some(saved.get(Some(name), &path).ok()?.1));
     let keys = contexts.chain([used.clone()]).flat_map(|context| [Some(context.key), context.admin_key]).flatten();
     let (in_key_store, outside_key_store): (BTreeSet<_>, BTreeSet<_>) =
-        keys.partition(|key| KeyFolder::of(key).is_some());
+        keys.partition(|key| KeyFolder::of_key_file(key).is_some());
     let is_locked = !in_key_store.is_empty() || has_key_store();
     is_locked
         .then(|| outside_key_store.iter().filter(|key| key.exists()).map(|key| key.display().to_string()).collect())
@@ -98,7 +99,7 @@ pub(crate) fn keys_outside_key_store(session: &Session, used: &Context) -> Optio
 /// Refuses to write an operator's new key to the disk of a locked server, where it would give a thief access to all data.
 pub(crate) fn check_key_is_in_key_store(directory: &Path, name: &Slug) -> Result<(), Failure> {
     let key = directory.join(format!("{name}.key"));
-    if !has_key_store() || KeyFolder::of(&key).is_some() {
+    if !has_key_store() || KeyFolder::of_key_file(&key).is_some() {
         return Ok(());
     }
     let file = plantao_net::system::shell::shell_word(&key.to_string_lossy());

@@ -1,7 +1,7 @@
 //! `plantao consent list|get|grant|revoke`.
 
 use super::file::{self, DocumentFile};
-use super::image::waiting_request;
+use super::image::outbox_request_id;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input::DOCUMENT_BYTES_MAX;
@@ -107,23 +107,23 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
     match command {
         ConsentCommand::List { patient } => {
             let patient = ids::resolve_patient(&cluster, &patient).await?;
-            let (at, consents) = cluster.consents(patient).await?;
-            session.print_list(&list_view(session.out.lang, &session.zone, at.as_ref(), &consents))
+            let (as_of, consents) = cluster.consents(patient).await?;
+            session.print_list(&list_view(session.out.lang, &session.zone, as_of.as_ref(), &consents))
         }
         ConsentCommand::Get { consent, raw } => {
-            let (at, found) = cluster.consent(parse_consent_id(&consent)?).await?;
+            let (as_of, stored_consent) = cluster.consent(parse_consent_id(&consent)?).await?;
             if raw {
-                return session.print_document(at.as_ref(), &found.document);
+                return session.print_document(as_of.as_ref(), &stored_consent.document);
             }
             let names = Names::load_directory(session, &cluster).await;
-            let names = names.with_patients(session, &cluster, std::iter::once(&*found.patient_id)).await;
-            session.print_list(&consent_view(session.out.lang, &session.zone, at.as_ref(), &found, &names))
+            let names = names.with_patients(session, &cluster, std::iter::once(&*stored_consent.patient_id)).await;
+            session.print_list(&consent_view(session.out.lang, &session.zone, as_of.as_ref(), &stored_consent, &names))
         }
         ConsentCommand::Grant(args) => {
             let valid_from_ms = session.zone.parse(&args.from)?;
             let valid_until_ms = args.until.as_deref().map_or(Ok(0), |until| session.zone.parse(until))?;
             let (scan, small) = match args.document.as_deref() {
-                Some(path) if is_large(path) => (Some(path), None),
+                Some(path) if exceeds_document_limit(path) => (Some(path), None),
                 small => (None, small),
             };
             let document = small.map(|path| input::read_file(path, DOCUMENT_BYTES_MAX)).transpose()?;
@@ -152,13 +152,18 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
                     consent_id: Some(object),
                     ..recovery_key.document(Some(patient), unit, KIND_CONSENT_FORM)
                 };
-                let stored =
-                    Box::pin(file::store(session, &recovery_key, consent_form, None, PutOptions::default().patience))
-                        .await?;
-                if let Some(request_id) = waiting_request(&stored) {
-                    exit = session.print_provisional(request_id);
+                let stored = Box::pin(file::store_document(
+                    session,
+                    &recovery_key,
+                    consent_form,
+                    None,
+                    PutOptions::default().stall_timeout,
+                ))
+                .await?;
+                if let Some(request_id) = outbox_request_id(&stored) {
+                    exit = session.print_provisional_notice(request_id);
                 } else if let Some(file) = stored.image.filter(|_| scan == Some(path)) {
-                    session.advise(&say!(
+                    session.print_hint(&say!(
                         session.out.lang,
                         "image-scan-kept-as-term",
                         path = path.display(),
@@ -184,7 +189,7 @@ pub(crate) async fn run(command: ConsentCommand, session: &Session) -> Result<Ex
 }
 
 /// Whether a file is too large to be the consent's own document. The standard input has no size.
-fn is_large(path: &Path) -> bool {
+fn exceeds_document_limit(path: &Path) -> bool {
     path != Path::new("-") && path.metadata().is_ok_and(|file| file.len() > DOCUMENT_BYTES_MAX)
 }
 
@@ -192,7 +197,7 @@ fn parse_consent_id(text: &str) -> Result<Id, Failure> {
     ids::parse_id(Phrase("consent"), LabelKind::Consent, text)
 }
 
-fn purposes(consent: &Consent) -> impl Iterator<Item = (&'static str, Option<Phrase>)> {
+fn purpose_names(consent: &Consent) -> impl Iterator<Item = (&'static str, Option<Phrase>)> {
     consent.purposes().map(|purpose| match purpose {
         Purpose::Unspecified => ("unknown", None),
         Purpose::Treatment => ("treatment", Some(Phrase("treatment"))),
@@ -206,7 +211,7 @@ fn purposes(consent: &Consent) -> impl Iterator<Item = (&'static str, Option<Phr
 }
 
 fn purposes_text(lang: Lang, consent: &Consent) -> String {
-    purposes(consent).map(|(_, word)| word.map_or("?", |word| lang.word(word))).collect::<Vec<_>>().join(", ")
+    purpose_names(consent).map(|(_, word)| word.map_or("?", |word| lang.word(word))).collect::<Vec<_>>().join(", ")
 }
 
 fn to_json(consent: &Consent) -> Object {
@@ -215,7 +220,7 @@ fn to_json(consent: &Consent) -> Object {
         id: String = ids::format_id(&consent.id),
         patient_id: String = ids::format_id(&consent.patient_id),
         unit_id: String = ids::format_id(&consent.unit_id),
-        purposes: Vec<&str> = purposes(consent).map(|(name, _)| name).collect(),
+        purposes: Vec<&str> = purpose_names(consent).map(|(name, _)| name).collect(),
         valid_from: Option<String> = time::rfc3339(consent.valid_from_ms),
         valid_until: Option<String> = until.flatten(),
         revoked: bool = consent.revoked,
@@ -232,7 +237,7 @@ fn revoked_cell(lang: Lang, consent: &Consent) -> Cell {
     Cell { text: lang.word(word).to_owned(), tone }
 }
 
-fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consents: &[Consent]) -> Report {
+fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consents: &[Consent]) -> Report {
     let rows = consents.iter().map(|consent| {
         vec![
             purposes_text(lang, consent).into(),
@@ -245,7 +250,7 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consents: &[Consent]) -
     });
     Report {
         kind: "consent_list",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many("consents", consents.iter().map(to_json).collect()),
         table: Table::new(
             vec![
@@ -261,7 +266,7 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consents: &[Consent]) -
     }
 }
 
-fn consent_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consent: &Consent, names: &Names) -> Report {
+fn consent_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, consent: &Consent, names: &Names) -> Report {
     let document = String::from_utf8_lossy(&consent.document);
     let item = object! {
         document_bytes: usize = consent.document.len(),
@@ -270,8 +275,8 @@ fn consent_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consent: &Consent, n
     };
     let fields: Vec<(Phrase, Cell)> = vec![
         (Phrase("id"), ids::format_id(&consent.id).into()),
-        (Phrase("patient"), names.of(&consent.patient_id).into()),
-        (Phrase("unit"), names.of(&consent.unit_id).into()),
+        (Phrase("patient"), names.name_or_id(&consent.patient_id).into()),
+        (Phrase("unit"), names.name_or_id(&consent.unit_id).into()),
         (Phrase("purposes"), purposes_text(lang, consent).into()),
         (Phrase("valid-from"), zone.format_minute(consent.valid_from_ms, lang).into()),
         (Phrase("until"), until(lang, zone, consent).into()),
@@ -281,7 +286,7 @@ fn consent_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, consent: &Consent, n
     ];
     Report {
         kind: "consent",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::One("consent", item),
         table: Table::pairs(lang, fields),
     }

@@ -13,11 +13,11 @@ use crate::session::options::WriteOptions;
 use crate::session::{Session, WriteTarget, ids};
 use crate::{input, time};
 use clap::{Args, Subcommand};
-use plantao_client::patients::{death_date, display_name, displayed_demographics, overlaps_another};
+use plantao_client::patients::{death_date, display_name, displayed_demographics, overlaps_another_booking};
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, say, size};
+use plantao_messages::{Lang, format_size, say};
 use plantao_net::id::{Id, LabelKind};
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1::MergePatientsRequest;
 use plantao_proto::public::v1::list_appointments_request::Of;
@@ -170,7 +170,7 @@ impl DemographicsArguments {
         };
         let bytes = input::read_file(path, FILE_BYTES_MAX)?;
         // Bytes that are not text stay as they are, so that the parser refuses them.
-        let text = plantao_formats::text_file::decode(&bytes);
+        let text = plantao_formats::text_file::decode_unicode(&bytes);
         let json = text.as_ref().map_or(bytes.as_slice(), |text| text.as_bytes());
         let file: DemographicsFile = serde_json::from_slice(json).map_err(|error| Failure::BadValue {
             field: "--from",
@@ -190,7 +190,7 @@ impl DemographicsArguments {
     }
 
     /// Merges the flags into `old`. Without a name, the flags correct single fields and the other fields stay.
-    fn merge_into(self, old: Demographics) -> Result<Demographics, Failure> {
+    fn apply_flags_to(self, old: Demographics) -> Result<Demographics, Failure> {
         Ok(Demographics {
             cpf: self.cpf.unwrap_or(old.cpf),
             phones: if self.phone.is_empty() { old.phones } else { self.phone },
@@ -212,15 +212,15 @@ pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Ex
     match command {
         PatientCommand::List => {
             let cluster = session.cluster()?;
-            let (at, patients) = cluster.patients().await?;
+            let (as_of, patients) = cluster.patients().await?;
             let names = Names::load_directory(session, &cluster).await;
             let names = names.with_patients(session, &cluster, patients.iter().map(|one| &*one.id)).await;
-            session.print_list(&list_view(at.as_ref(), &patients, &names))
+            session.print_list(&list_view(as_of.as_ref(), &patients, &names))
         }
         PatientCommand::Get { patient, version } => {
             let cluster = session.cluster()?;
             let id = ids::resolve_patient(&cluster, &patient).await?;
-            let (at, patient) = cluster.patient(id, version).await?;
+            let (as_of, patient) = cluster.patient(id, version).await?;
             let names = Names::load_directory(session, &cluster).await;
             if !patient.merged_into_id.is_empty() && !session.out.format.is_json() {
                 session.out.print_remark(&say!(
@@ -229,16 +229,16 @@ pub(crate) async fn run(command: PatientCommand, session: &Session) -> Result<Ex
                     main = ids::format_id(&patient.merged_into_id)
                 ));
             }
-            session.print_list(&patient_view(session.out.lang, at.as_ref(), &patient, &names))
+            session.print_list(&patient_view(session.out.lang, as_of.as_ref(), &patient, &names))
         }
-        PatientCommand::Merge(args) => merge(args, session).await,
-        PatientCommand::Find(args) => find(args, session).await,
-        PatientCommand::Register(args) => register(args, session).await,
-        PatientCommand::Amend(args) => amend(args, session).await,
+        PatientCommand::Merge(args) => merge_patients(args, session).await,
+        PatientCommand::Find(args) => find_patients(args, session).await,
+        PatientCommand::Register(args) => register_patient(args, session).await,
+        PatientCommand::Amend(args) => amend_patient(args, session).await,
     }
 }
 
-async fn find(args: FindArgs, session: &Session) -> Result<Exit, Failure> {
+async fn find_patients(args: FindArgs, session: &Session) -> Result<Exit, Failure> {
     let by = match (args.cpf, args.phone, args.name) {
         (Some(cpf), ..) => Find::Cpf(input::flag_or_stdin(cpf)?),
         (_, Some(phone), _) => Find::Phone(input::flag_or_stdin(phone)?),
@@ -251,14 +251,14 @@ async fn find(args: FindArgs, session: &Session) -> Result<Exit, Failure> {
             other => Find::Text(other),
         },
     };
-    let found = session.cluster()?.find_patients(by).await?;
-    if found.more {
+    let response = session.cluster()?.find_patients(by).await?;
+    if response.more {
         session.out.print_note(&text!("cli-more-patients"));
     }
-    session.print_list(&find_view(session.out.lang, found.as_of.as_ref(), &found.patients, found.more))
+    session.print_list(&search_report(session.out.lang, response.as_of.as_ref(), &response.patients, response.more))
 }
 
-async fn register(args: RegisterArgs, session: &Session) -> Result<Exit, Failure> {
+async fn register_patient(args: RegisterArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster: ClusterCalls = session.cluster()?;
     let unit = ids::resolve_unit(&cluster, &args.unit).await?;
     let header = session.write_header(&args.write)?;
@@ -302,16 +302,21 @@ fn describe_patient(patient: &Patient, lang: Lang) -> String {
     format!("{} {}", display_name(&who), time::format_birth_date(&who.birth_date, lang)).trim_end().to_owned()
 }
 
-async fn merge(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
+async fn merge_patients(args: MergeArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let lang = session.out.lang;
     let (duplicate, main) =
         (ids::resolve_patient(&cluster, &args.duplicate).await?, ids::resolve_patient(&cluster, &args.into).await?);
     if !args.yes && !args.undo {
-        let (one, other) = (cluster.patient(duplicate, 0).await?.1, cluster.patient(main, 0).await?.1);
+        let (patient, other) = (cluster.patient(duplicate, 0).await?.1, cluster.patient(main, 0).await?.1);
         session.confirm_text(
             false,
-            &say!(lang, "cli-merge", duplicate = describe_patient(&one, lang), main = describe_patient(&other, lang)),
+            &say!(
+                lang,
+                "cli-merge",
+                duplicate = describe_patient(&patient, lang),
+                main = describe_patient(&other, lang)
+            ),
         )?;
     }
     let header = session.write_header(&args.write)?;
@@ -343,20 +348,20 @@ async fn warn_of_overlaps(session: &Session, cluster: &ClusterCalls, patient: Id
         return Vec::new();
     };
     let zones = session.unit_zones(cluster).await.unwrap_or_else(|_| session.zone.clone());
-    let mut found = Vec::new();
-    for booking in all.iter().filter(|booking| overlaps_another(booking, &all)) {
+    let mut overlapping = Vec::new();
+    for booking in all.iter().filter(|booking| overlaps_another_booking(booking, &all)) {
         let id = ids::format_id(&booking.id);
         let slot = booking.slot.clone().unwrap_or_default();
         if !session.out.format.is_json() {
-            let start = zones.of_unit(&slot.unit_id).format_minute_with_zone(slot.start_ms, lang);
+            let start = zones.unit_zone(&slot.unit_id).format_minute_with_zone(slot.start_ms, lang);
             session.out.print_remark(&say!(lang, "cli-booked-twice", start, id, version = booking.version));
         }
-        found.push(id);
+        overlapping.push(id);
     }
-    found
+    overlapping
 }
 
-async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
+async fn amend_patient(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let patient = ids::resolve_patient(&cluster, &args.patient).await?;
     let header = session.write_header(&args.write)?;
@@ -370,7 +375,7 @@ async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
                 Err(Failure::NotFoundOnNode { .. }) => cluster.patient(patient, 0).await?,
                 seen => seen?,
             };
-            args.who.merge_into(seen.demographics.unwrap_or_default())?
+            args.who.apply_flags_to(seen.demographics.unwrap_or_default())?
         }
         _ => args.who.read()?,
     };
@@ -384,25 +389,25 @@ async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
     session.print_write_outcome(WriteTarget { action: "patient.amend", object: patient }, &header, written)
 }
 
-fn list_view(at: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -> Report {
-    let values = patients.iter().map(|one| {
+fn list_view(as_of: Option<&AsOf>, patients: &[PatientSummary], names: &Names) -> Report {
+    let values = patients.iter().map(|patient| {
         object! {
-            id: String = ids::format_id(&one.id),
-            unit_id: String = ids::format_id(&one.unit_id),
-            version: u32 = one.version,
+            id: String = ids::format_id(&patient.id),
+            unit_id: String = ids::format_id(&patient.unit_id),
+            version: u32 = patient.version,
         }
     });
     let mut sorted: Vec<&PatientSummary> = patients.iter().collect();
-    sorted.sort_by_cached_key(|one| fold(&names.of(&one.id)));
+    sorted.sort_by_cached_key(|patient| fold_case_and_accents(&names.name_or_id(&patient.id)));
     // A pipe gets no names, because each name is an audited read.
     let skipped = usize::from(!names.are_for_people());
-    let rows = sorted.into_iter().map(|one| {
-        let texts = [names.of(&one.id), ids::format_id(&one.id), names.of(&one.unit_id)];
-        texts.into_iter().skip(skipped).map(Cell::from).chain([Cell::version(one.version)]).collect()
+    let rows = sorted.into_iter().map(|patient| {
+        let texts = [names.name_or_id(&patient.id), ids::format_id(&patient.id), names.name_or_id(&patient.unit_id)];
+        texts.into_iter().skip(skipped).map(Cell::from).chain([Cell::version(patient.version)]).collect()
     });
     Report {
         kind: "patient_list",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many("patients", values.collect()),
         table: Table::new(
             [
@@ -452,11 +457,11 @@ fn day_of_death(day: &str, lang: Lang) -> String {
     if day == plantao_client::clinical::UNKNOWN_DAY { "?".to_owned() } else { time::format_birth_date(day, lang) }
 }
 
-fn patient_view(lang: Lang, at: Option<&AsOf>, patient: &Patient, names: &Names) -> Report {
+fn patient_view(lang: Lang, as_of: Option<&AsOf>, patient: &Patient, names: &Names) -> Report {
     let who = displayed_demographics(patient);
     let mut fields: Vec<(Phrase, Cell)> = vec![
         (Phrase("id"), ids::format_id(&patient.id).into()),
-        (Phrase("unit"), names.of(&patient.unit_id).into()),
+        (Phrase("unit"), names.name_or_id(&patient.unit_id).into()),
         (Phrase("version"), Cell::version(patient.version)),
     ];
     fields.extend(death_date(&who).map(|day| (Phrase("death"), day_of_death(&day, lang).into())));
@@ -467,20 +472,20 @@ fn patient_view(lang: Lang, at: Option<&AsOf>, patient: &Patient, names: &Names)
         (Phrase("phones"), who.phones.join(", ").into()),
         (Phrase("email"), who.email.into()),
         (Phrase("birth-date"), time::format_birth_date(&who.birth_date, lang).into()),
-        (Phrase("document"), size(lang, who.document.len() as u64).into()),
+        (Phrase("document"), format_size(lang, who.document.len() as u64).into()),
     ]);
     Report {
         kind: "patient",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::One("patient", to_json(patient)),
         table: Table::pairs(lang, fields),
     }
 }
 
-fn find_view(lang: Lang, at: Option<&AsOf>, patients: &[Patient], more: bool) -> Report {
-    let head = object! { more: bool = more, ..list_head(at) };
-    let rows = patients.iter().map(|one| {
-        let who = displayed_demographics(one);
+fn search_report(lang: Lang, as_of: Option<&AsOf>, patients: &[Patient], more: bool) -> Report {
+    let head = object! { more: bool = more, ..list_head(as_of) };
+    let rows = patients.iter().map(|patient| {
+        let who = displayed_demographics(patient);
         vec![
             death_date(&who)
                 .map_or_else(
@@ -491,8 +496,8 @@ fn find_view(lang: Lang, at: Option<&AsOf>, patients: &[Patient], more: bool) ->
             cpf(&who.cpf, lang).into(),
             time::format_birth_date(&who.birth_date, lang).into(),
             who.phones.join(", ").into(),
-            ids::format_id(&one.id).into(),
-            Cell::version(one.version),
+            ids::format_id(&patient.id).into(),
+            Cell::version(patient.version),
         ]
     });
     Report {
@@ -507,7 +512,7 @@ fn find_view(lang: Lang, at: Option<&AsOf>, patients: &[Patient], more: bool) ->
                 Column::left(Phrase("phones")).wide(),
                 Column::left(Phrase("id")),
                 Column {
-                    wide: !patients.iter().any(|one| is_provisional(one.version)),
+                    wide: !patients.iter().any(|patient| is_provisional(patient.version)),
                     ..Column::number(Phrase("version"))
                 },
             ],
@@ -552,7 +557,7 @@ pub(crate) mod samples {
         patient_view(lang, Some(&sample_as_of()), &ana(), &Names::fixed([(1, "Clínica Centro")]))
     }
 
-    pub(crate) fn find(lang: Lang) -> Report {
-        find_view(lang, Some(&sample_as_of()), &[ana()], false)
+    pub(crate) fn find_patients(lang: Lang) -> Report {
+        search_report(lang, Some(&sample_as_of()), &[ana()], false)
     }
 }

@@ -103,15 +103,15 @@ pub(crate) struct AmendArgs {
 
 pub(crate) async fn run(command: RecordCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
-        RecordCommand::List(args) => list(args, session).await,
+        RecordCommand::List(args) => list_records(args, session).await,
         RecordCommand::Get(args) => get(args, session).await,
-        RecordCommand::Add(args) => add(args, session).await,
-        RecordCommand::Amend(args) => amend(args, session).await,
-        RecordCommand::Withdraw(args) => withdraw(args, session).await,
+        RecordCommand::Add(args) => add_record(args, session).await,
+        RecordCommand::Amend(args) => amend_record(args, session).await,
+        RecordCommand::Withdraw(args) => withdraw_record(args, session).await,
     }
 }
 
-async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
+async fn list_records(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let lang = session.out.lang;
     let patient_id = ids::resolve_patient(&cluster, &args.of.patient).await?.to_wire();
@@ -122,7 +122,7 @@ async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
     listed.records.retain(|head| head.withdrawn == args.withdrawn);
     let exit = session.print_list(&list_view(lang, &zone, listed.as_of.as_ref(), &listed.records, &listed.gaps))?;
     for gap in plantao_fhir::readable::gap_sentences(lang, &listed.gaps, &|ms| zone.format_minute(ms, lang)) {
-        session.advise(&crate::output::escape::sanitize(&format!("▲ {gap}")));
+        session.print_hint(&crate::output::escape::sanitize(&format!("▲ {gap}")));
     }
     Ok(exit)
 }
@@ -139,20 +139,20 @@ fn parse_record_id(text: &str) -> Result<Id, Failure> {
 
 async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
-    let answer = cluster.record(parse_record_id(&args.record)?, args.version).await?;
-    if answer.head.as_ref().is_some_and(|head| head.withdrawn) && !session.out.format.is_json() {
+    let response = cluster.record(parse_record_id(&args.record)?, args.version).await?;
+    if response.head.as_ref().is_some_and(|head| head.withdrawn) && !session.out.format.is_json() {
         session.out.print_remark(&say!(session.out.lang, "cli-record-withdrawn"));
     }
     if args.raw {
-        return session.print_document(answer.as_of.as_ref(), &answer.document);
+        return session.print_document(response.as_of.as_ref(), &response.document);
     }
     let names = Names::load_directory(session, &cluster).await;
-    let patient = answer.head.iter().map(|head| &*head.patient_id);
+    let patient = response.head.iter().map(|head| &*head.patient_id);
     let names = names.with_patients(session, &cluster, patient).await;
-    session.print_list(&record_view(session.out.lang, &load_unit_zones(session, &cluster).await, &answer, &names))
+    session.print_list(&record_view(session.out.lang, &load_unit_zones(session, &cluster).await, &response, &names))
 }
 
-async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
+async fn add_record(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let authored_ms = match &args.authored {
         Some(text) => session.zone.parse(text)?,
@@ -183,7 +183,7 @@ async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
     session.print_write_outcome(WriteTarget { action: "record.add", object }, &header, written)
 }
 
-async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
+async fn amend_record(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let object = parse_record_id(&args.record)?;
     let document = input::read_file(&args.document, DOCUMENT_BYTES_MAX)?;
@@ -200,7 +200,7 @@ async fn amend(args: AmendArgs, session: &Session) -> Result<Exit, Failure> {
     session.print_write_outcome(WriteTarget { action: "record.amend", object }, &header, written)
 }
 
-async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
+async fn withdraw_record(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
     let object = parse_record_id(&args.record)?;
     let header = session.write_header(&args.write)?;
     let request = WithdrawRecordRequest {
@@ -234,20 +234,20 @@ fn format_authored_time(lang: Lang, zone: &Zone, ms: i64) -> String {
     if ms == TIME_MS_MIN { lang.word(Phrase("no-date")).to_owned() } else { zone.format_minute(ms, lang) }
 }
 
-fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead], gaps: &[Gap]) -> Report {
+fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, records: &[RecordHead], gaps: &[Gap]) -> Report {
     let rows = records.iter().map(|head| {
         vec![
-            format_authored_time(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into(),
+            format_authored_time(lang, &zone.unit_zone(&head.unit_id), head.authored_ms).into(),
             head.kind.as_str().into(),
             Cell::version(head.version),
-            zone.of_unit(&head.unit_id).format_minute_with_zone(head.written_ms, lang).into(),
+            zone.unit_zone(&head.unit_id).format_minute_with_zone(head.written_ms, lang).into(),
             ids::format_id(&head.author_id).into(),
             ids::format_id(&head.id).into(),
         ]
     });
     let mut report = Report {
         kind: "record_list",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many("records", records.iter().map(to_json).collect()),
         table: Table::new(
             vec![
@@ -266,38 +266,38 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, records: &[RecordHead],
     report
 }
 
-fn record_view(lang: Lang, zone: &Zone, answer: &GetRecordResponse, names: &Names) -> Report {
-    let head = answer.head.clone().unwrap_or_default();
-    let document = String::from_utf8_lossy(&answer.document);
+fn record_view(lang: Lang, zone: &Zone, response: &GetRecordResponse, names: &Names) -> Report {
+    let head = response.head.clone().unwrap_or_default();
+    let document = String::from_utf8_lossy(&response.document);
     let item = object! {
-        reason: &str = answer.reason.as_str(),
-        document_bytes: usize = answer.document.len(),
+        reason: &str = response.reason.as_str(),
+        document_bytes: usize = response.document.len(),
         document: &str = document.as_ref(),
         ..to_json(&head),
     };
     let mut fields: Vec<(Phrase, Cell)> = vec![
         (Phrase("id"), ids::format_id(&head.id).into()),
-        (Phrase("patient"), names.of(&head.patient_id).into()),
-        (Phrase("unit"), names.of(&head.unit_id).into()),
+        (Phrase("patient"), names.name_or_id(&head.patient_id).into()),
+        (Phrase("unit"), names.name_or_id(&head.unit_id).into()),
         (Phrase("kind"), head.kind.into()),
-        (Phrase("authored"), format_authored_time(lang, &zone.of_unit(&head.unit_id), head.authored_ms).into()),
+        (Phrase("authored"), format_authored_time(lang, &zone.unit_zone(&head.unit_id), head.authored_ms).into()),
         (Phrase("version"), Cell::version(head.version)),
-        (Phrase("written"), zone.of_unit(&head.unit_id).format_minute_with_zone(head.written_ms, lang).into()),
+        (Phrase("written"), zone.unit_zone(&head.unit_id).format_minute_with_zone(head.written_ms, lang).into()),
         (Phrase("author"), ids::format_id(&head.author_id).into()),
     ];
     if head.made_ms != 0 {
         fields.push((
             Phrase("outbox-made"),
-            zone.of_unit(&head.unit_id).format_minute_with_zone(head.made_ms, lang).into(),
+            zone.unit_zone(&head.unit_id).format_minute_with_zone(head.made_ms, lang).into(),
         ));
     }
-    if !answer.reason.is_empty() {
-        fields.push((Phrase("reason"), answer.reason.as_str().into()));
+    if !response.reason.is_empty() {
+        fields.push((Phrase("reason"), response.reason.as_str().into()));
     }
     fields.push((Phrase("document"), document.as_ref().into()));
     Report {
         kind: "record",
-        head: list_head(answer.as_of.as_ref()),
+        head: list_head(response.as_of.as_ref()),
         items: Items::One("record", item),
         table: Table::pairs(lang, fields),
     }
@@ -323,18 +323,18 @@ pub(crate) mod samples {
         }
     }
 
-    pub(crate) fn list(lang: Lang) -> Report {
+    pub(crate) fn list_records(lang: Lang) -> Report {
         list_view(lang, &zone(), Some(&sample_as_of()), &[head(3), head(4)], &[])
     }
 
     pub(crate) fn get(lang: Lang) -> Report {
-        let answer = GetRecordResponse {
+        let response = GetRecordResponse {
             as_of: Some(sample_as_of()),
             head: Some(head(3)),
             document: b"{\"a\":\"\x1b[2J\"}\r\n\xff".to_vec().into(),
             reason: "exame trocado".into(),
             author_name: String::new(),
         };
-        record_view(lang, &zone(), &answer, &Names::fixed([(1, "Clínica Centro"), (9, "Ana Souza")]))
+        record_view(lang, &zone(), &response, &Names::fixed([(1, "Clínica Centro"), (9, "Ana Souza")]))
     }
 }

@@ -80,17 +80,18 @@ fn format_line(format: Format, lang: Lang, zone: &Zone, change: &Change) -> Stri
             version: u32 = change.version,
             unit_id: String = ids::format_id(&change.unit_id),
             patient_id: &str = &patient,
-            ..json::header("change"),
+            ..json::document_header("change"),
         };
-        return json::line(&document);
+        return json::render_line(&document);
     }
-    let told = |key: &str| if format == Format::Tsv { key.to_owned() } else { say!(lang, "audit-key", key).to_owned() };
+    let translate =
+        |key: &str| if format == Format::Tsv { key.to_owned() } else { say!(lang, "audit-key", key).to_owned() };
     let fields = [
         change.index.to_string(),
         zone.format_second(change.at_ms, lang),
-        told(module_name(change.module())),
-        told(&change.action),
-        told(&change.object_kind),
+        translate(module_name(change.module())),
+        translate(&change.action),
+        translate(&change.object_kind),
         ids::format_id(&change.object_id),
         format!("v{}", change.version),
     ];

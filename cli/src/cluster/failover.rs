@@ -39,31 +39,31 @@ struct FailoverResult {
 }
 
 pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+    let (cluster, label) = session.admin_cluster()?;
     let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
-    let asked = status::poll_status(&cluster).await;
-    let before = Status::merge(&asked).ok_or_else(|| Failure::Connect {
-        why: asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
+    let probes = status::poll_status(&cluster).await;
+    let status_before = Status::merge(&probes).ok_or_else(|| Failure::Connect {
+        why: probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
     })?;
-    let member = before.find(&args.to);
+    let member = status_before.find_member(&args.to);
     let member = member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: args.to.clone() })?;
     let id = member.node_id;
     let name = member.name.clone();
-    let node = find_admin_endpoint(&cluster, &asked, id)
+    let node = find_admin_endpoint(&cluster, &probes, id)
         .ok_or_else(|| Failure::Connect { why: text!("cli-no-answer", name).to_string() })?;
-    let from = before.leader.as_ref().map(|leader| leader.name.clone());
+    let from = status_before.leader.as_ref().map(|leader| leader.name.clone());
     session.out.print_note(&text!("lead-failover-plan", from, to = name));
     session.confirm(args.yes, &text!("cli-ask", label))?;
-    let leader = before.leader.as_ref().map(|leader| leader.id).filter(|leader| *leader != id);
+    let leader = status_before.leader.as_ref().map(|leader| leader.id).filter(|leader| *leader != id);
     let handed = match leader {
         Some(expect_leader_id) => {
             let request =
                 TransferLeadershipRequest { to_node_id: id, expect_leader_id, reason: reason.clone(), failback: false };
             match cluster.transfer_leadership(request).await {
-                Ok(done) => Some(FailoverResult {
+                Ok(result) => Some(FailoverResult {
                     to: id,
                     name: name.clone(),
-                    term: done.term,
+                    term: result.term,
                     changed: true,
                     elected: false,
                     leader_silent_ms: None,
@@ -78,8 +78,8 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, F
         }
         None => None,
     };
-    let done = match handed {
-        Some(done) => done,
+    let result = match handed {
+        Some(result) => result,
         None => {
             let campaign = node.stand_for_election(StandForElectionRequest { node_id: id, reason }).await;
             let campaign = campaign.map_err(Failure::from_leadership_error)?;
@@ -94,21 +94,21 @@ pub(crate) async fn run(args: FailoverArgs, session: &Session) -> Result<Exit, F
             }
         }
     };
-    session.out.print_report(&view(session.out.lang, &done))?;
+    session.out.print_report(&failover_report(session.out.lang, &result))?;
     Ok(Exit::Done)
 }
 
 /// Finds the admin endpoint that answered with node id `id`.
-fn find_admin_endpoint(cluster: &Cluster, asked: &[StatusProbe], id: u64) -> Option<AdminNode> {
-    let found = asked.iter().find(|one| one.answer.as_ref().is_ok_and(|answer| answer.node_id == id))?;
-    Session::admin_nodes(cluster).into_iter().find(|node| node.address() == found.address)
+fn find_admin_endpoint(cluster: &Cluster, probes: &[StatusProbe], id: u64) -> Option<AdminNode> {
+    let probe = probes.iter().find(|one| one.answer.as_ref().is_ok_and(|answer| answer.node_id == id))?;
+    Session::admin_nodes(cluster).into_iter().find(|node| node.address() == probe.address)
 }
 
-fn view(lang: Lang, done: &FailoverResult) -> Report {
-    let say = if done.changed {
-        text!("lead-leads", node = done.name, term = done.term, elected = done.elected)
+fn failover_report(lang: Lang, result: &FailoverResult) -> Report {
+    let say = if result.changed {
+        text!("lead-leads", node = result.name, term = result.term, elected = result.elected)
     } else {
-        text!("lead-leads-already", node = done.name)
+        text!("lead-leads-already", node = result.name)
     };
     Report {
         kind: "failover",
@@ -116,12 +116,12 @@ fn view(lang: Lang, done: &FailoverResult) -> Report {
         items: Items::One(
             "failover",
             object! {
-                to_node_id: u64 = done.to,
-                to: &str = &done.name,
-                term: u64 = done.term,
-                changed: bool = done.changed,
-                elected: bool = done.elected,
-                leader_silent_ms: Option<u64> = done.leader_silent_ms,
+                to_node_id: u64 = result.to,
+                to: &str = &result.name,
+                term: u64 = result.term,
+                changed: bool = result.changed,
+                elected: bool = result.elected,
+                leader_silent_ms: Option<u64> = result.leader_silent_ms,
             },
         ),
         table: Table::pairs(lang, vec![(Phrase("outcome"), lang.say(&say).into())]),
@@ -134,7 +134,7 @@ pub(crate) mod samples {
     use super::*;
 
     pub(crate) fn elected(lang: Lang) -> Report {
-        let done = FailoverResult {
+        let result = FailoverResult {
             to: 2,
             name: "jardins".into(),
             term: 20,
@@ -142,6 +142,6 @@ pub(crate) mod samples {
             elected: true,
             leader_silent_ms: Some(8_200),
         };
-        view(lang, &done)
+        failover_report(lang, &result)
     }
 }

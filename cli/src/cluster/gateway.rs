@@ -4,7 +4,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::input;
 use crate::monitoring::status;
-use crate::monitoring::status::gateway::{gateway_json, staff_lines};
+use crate::monitoring::status::gateway::{gateway_json, unit_readiness_lines};
 use crate::output::{Items, Report, Table};
 use crate::session::Session;
 use clap::{Args, Subcommand};
@@ -61,7 +61,7 @@ pub(crate) struct OpenArgs {
 }
 
 pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin()?;
+    let (cluster, _) = session.admin_cluster()?;
     let lang = session.out.lang;
     let mut remarks = Vec::new();
     let mut exit = Exit::Done;
@@ -82,12 +82,12 @@ pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Ex
         GatewayCommand::Open(args) => {
             let (node, status) = choose_node_with_root_key(&cluster).await?;
             // If the gateway never opened, its settings come from a failed attempt and are not reused.
-            let former = status.door.filter(|gateway| gateway.open || gateway.certificate_not_after_ms != 0);
-            let request = build_open_request(args, former.clone().unwrap_or_default())?;
+            let previous = status.door.filter(|gateway| gateway.open || gateway.certificate_not_after_ms != 0);
+            let request = build_open_request(args, previous.clone().unwrap_or_default())?;
             session.out.print_remark(&say!(lang, "gateway-opening", node = status.node_name));
             let opened = node.open_door(request).await.map_err(Failure::from_leadership_error)?;
             let settings = |gateway: Option<Door>| gateway.map(|gateway| Door { units: Vec::new(), ..gateway });
-            changed = Some(settings(former) != settings(opened.door.clone()));
+            changed = Some(settings(previous) != settings(opened.door.clone()));
             remarks.push(say!(lang, "gateway-opened"));
             if !opened.not_revoked.is_empty() {
                 remarks.push(say!(lang, "gateway-not-revoked", why = opened.not_revoked));
@@ -96,7 +96,7 @@ pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Ex
             opened.door
         }
     };
-    let report = view(&gateway.unwrap_or_default(), session);
+    let report = gateway_report(&gateway.unwrap_or_default(), session);
     match changed {
         Some(changed) => session.report_change(report, changed)?,
         None => session.out.print_report(&report)?,
@@ -107,15 +107,15 @@ pub(crate) async fn run(command: GatewayCommand, session: &Session) -> Result<Ex
 
 /// Chooses a node with the root key, which alone can decrypt the gateway's secrets. Prefers the leader, which is most up to date.
 async fn choose_node_with_root_key(cluster: &Cluster) -> Result<(AdminNode, GetStatusResponse), Failure> {
-    let asked = status::poll_status(cluster).await;
-    let why = asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
+    let probes = status::poll_status(cluster).await;
+    let why = probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
     let answers =
-        cluster.admin_nodes().iter().zip(asked).filter_map(|(admin, asked)| Some((admin, asked.answer.ok()?)));
+        cluster.admin_nodes().iter().zip(probes).filter_map(|(admin, probes)| Some((admin, probes.answer.ok()?)));
     let chosen = answers.max_by_key(|(_, own)| (own.leader_id != 0, own.unsealed, own.role() == NodeRole::Leader));
     chosen.map(|(admin, status)| (admin.clone(), status)).ok_or(Failure::Connect { why })
 }
 
-fn build_open_request(args: OpenArgs, former: Door) -> Result<OpenDoorRequest, Failure> {
+fn build_open_request(args: OpenArgs, previous: Door) -> Result<OpenDoorRequest, Failure> {
     let read =
         |file: Option<PathBuf>| file.map_or(Ok(String::new()), |file| input::read_text_file(&file, FILE_BYTES_MAX));
     let is_supplied = args.certificate.is_some();
@@ -123,24 +123,25 @@ fn build_open_request(args: OpenArgs, former: Door) -> Result<OpenDoorRequest, F
     if is_supplied && certificate_pem.is_empty() {
         return Err(Failure::Invalid { why: Phrase("cli-file-holds-no-certificate").to_string() });
     }
-    let port = |given: Option<u16>, former, usual| given.map_or(if former == 0 { usual } else { former }, u32::from);
-    let has_programs = args.programs || (former.programs_port != 0 && !args.no_programs);
-    let was_supplied = former.certificate_not_after_ms != 0 && former.caa_record.is_empty();
-    let kept = Some(former.acme_directory).filter(|directory| was_supplied || !directory.is_empty());
+    let port =
+        |given: Option<u16>, previous, usual| given.map_or(if previous == 0 { usual } else { previous }, u32::from);
+    let has_programs = args.programs || (previous.programs_port != 0 && !args.no_programs);
+    let was_supplied = previous.certificate_not_after_ms != 0 && previous.caa_record.is_empty();
+    let kept = Some(previous.acme_directory).filter(|directory| was_supplied || !directory.is_empty());
     Ok(OpenDoorRequest {
-        name: args.name.unwrap_or(former.name),
-        port: port(args.port, former.port, 443),
-        challenge_port: port(args.challenge_port, former.challenge_port, 80),
-        programs_port: if has_programs { port(args.programs_port, former.programs_port, PROGRAMS_PORT) } else { 0 },
+        name: args.name.unwrap_or(previous.name),
+        port: port(args.port, previous.port, 443),
+        challenge_port: port(args.challenge_port, previous.challenge_port, 80),
+        programs_port: if has_programs { port(args.programs_port, previous.programs_port, PROGRAMS_PORT) } else { 0 },
         acme_directory: args.acme.or(kept).unwrap_or_else(|| LETS_ENCRYPT.to_owned()),
         acme_roots_pem: read(args.acme_ca)?,
-        without_caa: args.without_caa || (former.without_caa && !args.with_caa),
+        without_caa: args.without_caa || (previous.without_caa && !args.with_caa),
         certificate_pem,
         key_pem: read(args.certificate_key)?,
     })
 }
 
-fn view(gateway: &Door, session: &Session) -> Report {
+fn gateway_report(gateway: &Door, session: &Session) -> Report {
     let lang = session.out.lang;
     let at = |port| format!("{}:{port}", gateway.name);
     let mut footer = vec![match gateway.open {
@@ -159,7 +160,7 @@ fn view(gateway: &Door, session: &Session) -> Report {
     footer.extend(
         (!gateway.caa_record.is_empty()).then(|| say!(lang, "gateway-caa-record", record = gateway.caa_record)),
     );
-    footer.extend(staff_lines(gateway, lang));
+    footer.extend(unit_readiness_lines(gateway, lang));
     let table = Table { footer, ..Table::new(Vec::new(), Vec::new()) };
     Report { kind: "door", head: Object::default(), items: Items::One("door", gateway_json(gateway)), table }
 }

@@ -1,4 +1,4 @@
-//! Commands that control automatic changes of leadership: `pause`, `resume`, `maintenance`, `node drain|undrain|prefer`, and the
+//! Commands that control automatic changes of leadership: `pause_automation`, `resume_automation`, `run_maintenance_command`, `node drain|undrain|prefer`, and the
 //! scheduled switchover. The cluster checks whether each change is allowed.
 
 use crate::exit::Exit;
@@ -38,7 +38,7 @@ pub(crate) struct ConfirmationArgs {
 
 /// The end time, the reason and the confirmation of a pause or a maintenance.
 #[derive(Debug, Args)]
-pub(crate) struct UntilArgs {
+pub(crate) struct TimedChangeArgs {
     #[arg(long, value_name = "TIME", help = "help-lead-until")]
     until: String,
     #[command(flatten)]
@@ -46,17 +46,17 @@ pub(crate) struct UntilArgs {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct StartArgs {
+pub(crate) struct MaintenanceStartArgs {
     #[arg(value_name = "NODE", help = "help-lead-maintenance-node")]
     node: Option<String>,
     #[arg(long, requires = "node", help = "help-lead-maintenance-force")]
     force: bool,
     #[command(flatten)]
-    window: UntilArgs,
+    window: TimedChangeArgs,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct StopArgs {
+pub(crate) struct MaintenanceStopArgs {
     #[arg(value_name = "NODE", help = "help-lead-maintenance-node")]
     node: Option<String>,
     #[arg(long, value_name = "SEC", default_value_t = 300, value_parser = time::seconds_parser(0..=86_400), requires = "node", help = "help-lead-maintenance-wait")]
@@ -67,7 +67,7 @@ pub(crate) struct StopArgs {
 
 #[derive(Debug, Args)]
 #[group(id = "home", required = true, multiple = false, args = ["node", "none"])]
-pub(crate) struct PreferArgs {
+pub(crate) struct PreferNodeArgs {
     #[arg(value_name = "NODE", help = "help-lead-prefer-node")]
     node: Option<String>,
     #[arg(long, help = "help-lead-prefer-none")]
@@ -84,21 +84,21 @@ pub(crate) enum NodeCommand {
     #[command(about = "help-lead-undrain")]
     Undrain(NodeChangeArgs),
     #[command(about = "help-lead-prefer")]
-    Prefer(PreferArgs),
+    Prefer(PreferNodeArgs),
 }
 
 /// Start or end a maintenance window.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MaintenanceCommand {
     #[command(about = "help-lead-start")]
-    Start(StartArgs),
+    Start(MaintenanceStartArgs),
     #[command(about = "help-lead-stop")]
-    Stop(StopArgs),
+    Stop(MaintenanceStopArgs),
 }
 
 /// Runs a command about one node.
 pub(crate) async fn node(command: NodeCommand, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+    let (cluster, label) = session.admin_cluster()?;
     let status = fetch_status(&cluster).await?;
     let (change, message, consent) = match command {
         NodeCommand::Drain(args) => {
@@ -121,8 +121,8 @@ pub(crate) async fn node(command: NodeCommand, session: &Session) -> Result<Exit
 }
 
 /// Pauses automatic changes of leader.
-pub(crate) async fn pause(args: UntilArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+pub(crate) async fn pause_automation(args: TimedChangeArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin_cluster()?;
     let at = session.zone.parse_future(&args.until)?;
     let message = text!("lead-paused", until = session.zone.format_minute(at, session.out.lang));
     change_policy(
@@ -135,23 +135,23 @@ pub(crate) async fn pause(args: UntilArgs, session: &Session) -> Result<Exit, Fa
 }
 
 /// Ends a pause.
-pub(crate) async fn resume(consent: ConfirmationArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+pub(crate) async fn resume_automation(consent: ConfirmationArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin_cluster()?;
     let wanted = PolicyChange { change: Change::Resume(Nothing {}), message: text!("lead-resumed"), consent };
     change_policy(&cluster, session, &label, wanted).await
 }
 
 /// Begins or ends the maintenance of one node, or of the whole cluster.
-pub(crate) async fn maintenance(command: MaintenanceCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run_maintenance_command(command: MaintenanceCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         MaintenanceCommand::Start(args) => start_maintenance(args, session).await,
         MaintenanceCommand::Stop(args) => stop_maintenance(args, session).await,
     }
 }
 
-async fn start_maintenance(args: StartArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
-    let UntilArgs { until, consent } = args.window;
+async fn start_maintenance(args: MaintenanceStartArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin_cluster()?;
+    let TimedChangeArgs { until, consent } = args.window;
     let until_ms = session.zone.parse_future(&until)?;
     let until = session.zone.format_minute(until_ms, session.out.lang);
     let Some(node) = args.node else {
@@ -169,13 +169,16 @@ async fn start_maintenance(args: StartArgs, session: &Session) -> Result<Exit, F
         let why = text!("lead-not-moved", node).to_string();
         return Err(Failure::Refused { code: code::NO_CANDIDATE, why, help: None });
     }
-    session.out.print_report(&summary.view(session.out.lang, changed))?;
+    session.out.print_report(&summary.report(session.out.lang, changed))?;
     session.out.print_note(&text!("lead-may-switch-off", node));
     Ok(Exit::Done)
 }
 
-async fn stop_maintenance(StopArgs { node, wait, consent }: StopArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+async fn stop_maintenance(
+    MaintenanceStopArgs { node, wait, consent }: MaintenanceStopArgs,
+    session: &Session,
+) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin_cluster()?;
     let Some(node) = node else {
         let wanted = PolicyChange {
             change: Change::StopMaintenance(Nothing {}),
@@ -184,7 +187,7 @@ async fn stop_maintenance(StopArgs { node, wait, consent }: StopArgs, session: &
         };
         let exit = change_policy(&cluster, session, &label, wanted).await?;
         let moment = |at| session.zone.format_minute(at, session.out.lang);
-        if let Some(left) = fetch_status(&cluster).await.ok().and_then(|now| now.node_maintenance(&moment)) {
+        if let Some(left) = fetch_status(&cluster).await.ok().and_then(|now| now.describe_node_maintenance(&moment)) {
             session.out.print_note(&left);
         }
         return Ok(exit);
@@ -194,19 +197,19 @@ async fn stop_maintenance(StopArgs { node, wait, consent }: StopArgs, session: &
         PolicyChange { change: Change::UndrainNodeId(node_id), message: text!("lead-node-returns", node), consent };
     wanted.confirm(session, &label)?;
     // The window ends after the wait, so that a server that is still starting causes no e-mail.
-    let works = |now: &Status| now.can_rely_on(node_id) && now.is_web_app_reachable(node_id);
+    let works = |now: &Status| now.counts_as_spare(node_id) && now.is_web_app_reachable(node_id);
     let is_back = wait_for_status(&cluster, Duration::from_secs(wait), works).await;
     let (summary, changed) = wanted.send(&cluster).await?;
     if !is_back {
         let why = match fetch_status(&cluster).await {
-            Ok(now) if now.can_rely_on(node_id) => text!("lead-web-app-not-back", node, seconds = wait),
+            Ok(now) if now.counts_as_spare(node_id) => text!("lead-web-app-not-back", node, seconds = wait),
             _ => text!("lead-not-back", node, seconds = wait),
         };
         return Err(Failure::Refused { code: code::NOT_BACK, why: why.to_string(), help: None });
     }
-    session
-        .out
-        .print_report(&PolicyChangeSummary { action: "maintenance_stop", ..summary }.view(session.out.lang, changed))?;
+    session.out.print_report(
+        &PolicyChangeSummary { action: "maintenance_stop", ..summary }.report(session.out.lang, changed),
+    )?;
     Ok(Exit::Done)
 }
 
@@ -223,14 +226,14 @@ async fn wait_for_status(cluster: &Cluster, limit: Duration, condition: impl Fn(
 }
 
 /// Schedules a switchover. The cluster checks its safety at the scheduled time.
-pub(crate) async fn schedule(
+pub(crate) async fn schedule_switchover(
     at: &str,
     to: Option<&str>,
     reason: String,
     yes: bool,
     session: &Session,
 ) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+    let (cluster, label) = session.admin_cluster()?;
     let at_ms = session.zone.parse_future(at)?;
     let (to_node_id, to) = match to {
         Some(text) => find_member(&fetch_status(&cluster).await?, text)?,
@@ -248,8 +251,8 @@ pub(crate) async fn schedule(
 }
 
 /// Cancels the scheduled switchover.
-pub(crate) async fn cancel(consent: ConfirmationArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+pub(crate) async fn cancel_scheduled_switchover(consent: ConfirmationArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin_cluster()?;
     let wanted =
         PolicyChange { change: Change::CancelSchedule(Nothing {}), message: text!("lead-schedule-cancelled"), consent };
     change_policy(&cluster, session, &label, wanted).await
@@ -269,7 +272,7 @@ impl PolicyChange {
 
     /// Sends the change to the leader. Also returns whether it changed anything.
     async fn send(self, cluster: &Cluster) -> Result<(PolicyChangeSummary, bool), Failure> {
-        let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
+        let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
         let summary = PolicyChangeSummary::new(&self.change);
         let request = SetLeadPolicyRequest { reason: self.consent.reason, change: Some(self.change) };
         Ok((summary, leader.set_lead_policy(request).await.map_err(Failure::from_leadership_error)?.changed))
@@ -277,14 +280,14 @@ impl PolicyChange {
 }
 
 async fn fetch_status(cluster: &Cluster) -> Result<Status, Failure> {
-    let asked = status::poll_status(cluster).await;
-    Status::merge(&asked).ok_or_else(|| Failure::Connect {
-        why: asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
+    let probes = status::poll_status(cluster).await;
+    Status::merge(&probes).ok_or_else(|| Failure::Connect {
+        why: probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
     })
 }
 
 fn find_member(status: &Status, text: &str) -> Result<(u64, String), Failure> {
-    let member = status.find(text);
+    let member = status.find_member(text);
     let member = member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.to_owned() })?;
     Ok((member.node_id, member.name.clone()))
 }
@@ -297,7 +300,7 @@ async fn change_policy(
 ) -> Result<Exit, Failure> {
     wanted.confirm(session, label)?;
     let (summary, changed) = wanted.send(cluster).await?;
-    session.out.print_report(&summary.view(session.out.lang, changed))?;
+    session.out.print_report(&summary.report(session.out.lang, changed))?;
     Ok(Exit::Done)
 }
 
@@ -326,7 +329,7 @@ impl PolicyChangeSummary {
         }
     }
 
-    fn view(&self, lang: Lang, changed: bool) -> Report {
+    fn report(&self, lang: Lang, changed: bool) -> Report {
         let word = if changed { Phrase("confirmed") } else { Phrase("already-so") };
         let value = object! {
             action: &str = self.action,
@@ -349,7 +352,7 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::SAMPLE_TIME_MS;
 
-    pub(crate) fn paused(lang: Lang) -> Report {
-        PolicyChangeSummary::new(&Change::PauseUntilMs(SAMPLE_TIME_MS)).view(lang, true)
+    pub(crate) fn paused_report(lang: Lang) -> Report {
+        PolicyChangeSummary::new(&Change::PauseUntilMs(SAMPLE_TIME_MS)).report(lang, true)
     }
 }

@@ -55,7 +55,7 @@ struct RestartStep<'a> {
     server: &'a Server,
     /// The process as it was before the restart.
     process: Process,
-    had_worked: bool,
+    was_working: bool,
     outcome: RestartOutcome,
 }
 
@@ -78,7 +78,7 @@ struct RollingRestart<'a> {
 }
 
 pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+    let (cluster, label) = session.admin_cluster()?;
     let lang = session.out.lang;
     let run = RollingRestart {
         args: &args,
@@ -89,7 +89,7 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
         sleep(WEB_APP_REPORT_DELAY_MAX).await;
     }
     let servers = Servers::fetch(&cluster, session).await?;
-    let mut steps = run.plan(&servers).await?;
+    let mut steps = run.plan_steps(&servers).await?;
     if !steps.is_empty() {
         print_plan(&steps, &servers, session);
         session.confirm_text(args.yes || args.dry_run, &say!(lang, "process-ask", label))?;
@@ -100,7 +100,7 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
             step.outcome = RestartOutcome::Skipped;
             continue;
         }
-        session.advise(&say!(lang, "process-restarting", name = step.label(lang)));
+        session.print_hint(&say!(lang, "process-restarting", name = step.label(lang)));
         step.outcome = run.run_step(step).await?;
         exit = match step.outcome {
             RestartOutcome::Refused(_) => Exit::Refused,
@@ -114,30 +114,30 @@ pub(crate) async fn run(args: RestartArgs, session: &Session) -> Result<Exit, Fa
 
 fn print_plan(steps: &[RestartStep<'_>], servers: &Servers, session: &Session) {
     let lang = session.out.lang;
-    session.advise(&say!(
+    session.print_hint(&say!(
         lang,
         "process-plan",
         names = Vec::from_iter(steps.iter().map(|step| step.label(lang))).join(" → ")
     ));
     for member in steps.iter().filter(|step| step.is_node()).map(|step| &step.server.member) {
         let answers = servers.all.iter().filter_map(|server| Some(&server.answer.as_ref()?.1));
-        if is_needed(member.node_id, &servers.status, answers) {
-            session.advise(&say!(lang, "process-pauses", name = member.name));
+        if is_node_indispensable(member.node_id, &servers.status, answers) {
+            session.print_hint(&say!(lang, "process-pauses", name = member.name));
         }
     }
 }
 
 /// Whether the others cannot carry on without `node`. The CLI applies the rule of a maintenance itself, because the leader still
 /// runs the former version during an upgrade.
-fn is_needed<'a>(node: u64, status: &Status, answers: impl Iterator<Item = &'a GetStatusResponse>) -> bool {
+fn is_node_indispensable<'a>(node: u64, status: &Status, answers: impl Iterator<Item = &'a GetStatusResponse>) -> bool {
     let ids = |is_meant: &dyn Fn(&Member) -> bool| {
         BTreeSet::from_iter(status.members().filter(|it| is_meant(it)).map(|it| it.node_id))
     };
-    let running = ids(&|it| it.node_id == node || status.is_working(it.node_id));
+    let running = ids(&|it| it.node_id == node || status.is_node_working(it.node_id));
     let links = answers.filter(|own| own.leader_id == own.node_id).flat_map(|leader| &leader.links);
     let topology = Topology::new(ids(&|it| it.role() != NodeRole::Learner), &running, links);
-    let units = ids(&|it| it.keyed && status.can_rely_on(it.node_id));
-    topology.with_unfit(ids(&|it| !status.can_rely_on(it.node_id))).outage_obstacle(node, &units).is_some()
+    let units = ids(&|it| it.keyed && status.counts_as_spare(it.node_id));
+    topology.with_storage_faults(ids(&|it| !status.counts_as_spare(it.node_id))).outage_obstacle(node, &units).is_some()
 }
 
 impl RestartStep<'_> {
@@ -145,18 +145,18 @@ impl RestartStep<'_> {
         self.process.page.is_empty()
     }
 
-    fn stays_up(&self) -> Duration {
+    fn uptime_min(&self) -> Duration {
         if self.is_node() { NODE_UPTIME_MIN } else { WEB_APP_UPTIME_MIN }
     }
 
     fn label(&self, lang: Lang) -> String {
-        self.server.label(&self.process, lang)
+        self.server.process_label(&self.process, lang)
     }
 }
 
 impl RollingRestart<'_> {
     /// Fails unless every chosen node is reachable, so that no restart begins that cannot finish.
-    async fn plan<'a>(&self, servers: &'a Servers) -> Result<Vec<RestartStep<'a>>, Failure> {
+    async fn plan_steps<'a>(&self, servers: &'a Servers) -> Result<Vec<RestartStep<'a>>, Failure> {
         let mut chosen = match &self.args.node {
             Some(name) => vec![servers.find(name)?],
             None => Vec::from_iter(&servers.all),
@@ -167,14 +167,14 @@ impl RollingRestart<'_> {
         let mut steps = Vec::new();
         for server in chosen {
             let processes = server.processes(0, self.lang).await?.into_iter();
-            let had_worked = server
+            let was_working = server
                 .answer
                 .as_ref()
                 .is_some_and(|(_, own)| own.leader_id != 0 && (own.unsealed || !server.member.keyed));
             steps.extend(processes.map(|process| RestartStep {
                 server,
                 process,
-                had_worked,
+                was_working,
                 outcome: RestartOutcome::Planned,
             }));
         }
@@ -214,7 +214,7 @@ impl RollingRestart<'_> {
                 }
             }
         };
-        timeout(Duration::from_secs(self.args.wait) + step.stays_up(), restarting)
+        timeout(Duration::from_secs(self.args.wait) + step.uptime_min(), restarting)
             .await
             .unwrap_or(Ok(RestartOutcome::Missing))
     }
@@ -230,40 +230,42 @@ impl RollingRestart<'_> {
     async fn run_id_if_safe(&self, step: &RestartStep<'_>) -> Result<u64, String> {
         let (lang, own) = (self.lang, &step.server.member);
         if step.is_node() && !self.args.force {
-            let asked = status::poll_status(self.cluster).await;
-            let now = Status::merge(&asked).ok_or_else(|| say!(lang, "process-silent", node = own.name))?;
+            let probes = status::poll_status(self.cluster).await;
+            let now = Status::merge(&probes).ok_or_else(|| say!(lang, "process-silent", node = own.name))?;
             if now.is_paused() {
                 return Err(say!(lang, "process-in-pause"));
             }
             let others = now.members().filter(|it| it.node_id != own.node_id && it.role() != NodeRole::Learner);
-            let unwell = Vec::from_iter(others.filter(|it| !now.is_working(it.node_id)).map(|it| it.name.as_str()));
+            let unwell =
+                Vec::from_iter(others.filter(|it| !now.is_node_working(it.node_id)).map(|it| it.name.as_str()));
             // With all voters well, waiting cannot help: the cluster always needs this node, and the plan has said so.
-            if !unwell.is_empty() && is_needed(own.node_id, &now, asked.iter().flat_map(|one| &one.answer)) {
+            if !unwell.is_empty() && is_node_indispensable(own.node_id, &now, probes.iter().flat_map(|one| &one.answer))
+            {
                 return Err(say!(lang, "process-unsafe-now", names = unwell.join(", ")));
             }
         }
-        match self.process_now(step).await {
+        match self.fetch_process(step).await {
             Some(process) => Ok(process.run),
             None if step.is_node() => Err(say!(lang, "process-silent", node = own.name)),
             None => Err(say!(lang, "process-page-silent", page = step.label(lang), node = own.name)),
         }
     }
 
-    async fn wait_for_restart(&self, step: &RestartStep<'_>, ended: u64) -> RestartOutcome {
+    async fn wait_for_restart(&self, step: &RestartStep<'_>, old_run_id: u64) -> RestartOutcome {
         let mut working: Option<(u64, Instant)> = None;
         loop {
             sleep(POLL_INTERVAL).await;
-            match self.process_now(step).await {
-                Some(process) if process.run == ended && !process.obstacle.is_empty() => {
+            match self.fetch_process(step).await {
+                Some(process) if process.run == old_run_id && !process.obstacle.is_empty() => {
                     return self.refusal(
                         step,
                         plantao_proto::refusal::received_text(process.obstacle_text.as_ref(), process.obstacle),
                     );
                 }
-                Some(process) if process.run != ended && self.is_working(step).await => {
+                Some(process) if process.run != old_run_id && self.is_working(step).await => {
                     let since =
                         working.filter(|(run, _)| *run == process.run).map_or_else(Instant::now, |(_, since)| since);
-                    if since.elapsed() >= step.stays_up() {
+                    if since.elapsed() >= step.uptime_min() {
                         return RestartOutcome::Restarted(process.version);
                     }
                     working = Some((process.run, since));
@@ -276,12 +278,12 @@ impl RollingRestart<'_> {
     /// A web app works if it reports. A node that did not work before the restart only has to answer.
     async fn is_working(&self, step: &RestartStep<'_>) -> bool {
         !step.is_node()
-            || !step.had_worked
+            || !step.was_working
             || Status::merge(&status::poll_status(self.cluster).await)
-                .is_some_and(|now| now.is_working(step.server.member.node_id))
+                .is_some_and(|now| now.is_node_working(step.server.member.node_id))
     }
 
-    async fn process_now(&self, step: &RestartStep<'_>) -> Option<Process> {
+    async fn fetch_process(&self, step: &RestartStep<'_>) -> Option<Process> {
         let all = step.server.processes(0, self.lang).await.ok()?;
         all.into_iter().find(|process| process.page == step.process.page && process.answers)
     }

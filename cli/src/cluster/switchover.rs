@@ -54,11 +54,11 @@ pub(crate) struct FailbackArgs {
 
 pub(crate) async fn run(mut args: SwitchoverArgs, session: &Session) -> Result<Exit, Failure> {
     if let Some(SwitchoverCommand::Cancel(consent)) = args.command.take() {
-        return leadership::cancel(consent, session).await;
+        return leadership::cancel_scheduled_switchover(consent, session).await;
     }
     if let Some(at) = &args.at {
         let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
-        return leadership::schedule(at, args.to.as_deref(), reason, args.yes, session).await;
+        return leadership::schedule_switchover(at, args.to.as_deref(), reason, args.yes, session).await;
     }
     transfer_leadership(args, false, session).await
 }
@@ -71,19 +71,19 @@ pub(crate) async fn failback(args: FailbackArgs, session: &Session) -> Result<Ex
 }
 
 async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+    let (cluster, label) = session.admin_cluster()?;
     let reason = args.reason.filter(|reason| !reason.trim().is_empty()).ok_or(Failure::NeedsReason)?;
-    let before = print_status(&cluster, session, &label, &text!("cli-before")).await?;
-    let leader = before.leader.clone().ok_or(Failure::NoLeader)?;
+    let status_before = print_status(&cluster, session, &label, &text!("cli-before")).await?;
+    let leader = status_before.leader.clone().ok_or(Failure::NoLeader)?;
     let to = match &args.to {
         Some(text) => {
-            let member = before.find(text);
+            let member = status_before.find_member(text);
             Some(member.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.clone() })?.clone())
         }
         None => None,
     };
     if let Some(expected) = &args.expect_leader
-        && before.find(expected).map(|member| member.node_id) != Some(leader.id)
+        && status_before.find_member(expected).map(|member| member.node_id) != Some(leader.id)
     {
         return Err(Failure::UnexpectedLeader { expected: expected.clone(), actual: leader.name });
     }
@@ -91,7 +91,7 @@ async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Ses
         "cli-plan",
         from = leader.name,
         to = to.as_ref().map_or_else(|| say!(session.out.lang, "cli-any-voter"), |member| member.name.clone()),
-        behind = to.as_ref().and_then(|member| before.lag(member.node_id))
+        behind = to.as_ref().and_then(|member| status_before.lag(member.node_id))
     ));
     session.out.print_note(&estimate_interruption(&cluster).await);
     session.confirm(args.yes, &text!("cli-ask", label))?;
@@ -108,11 +108,11 @@ async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Ses
     })?;
     let after = print_status(&cluster, session, &label, &text!("cli-after")).await;
     let name = |id: u64| {
-        let known = before.find(&id.to_string());
+        let known = status_before.find_member(&id.to_string());
         known.map_or_else(|| id.to_string(), |member| member.name.clone())
     };
     let (from, to) = (name(done.from_node_id), name(done.to_node_id));
-    session.out.print_report(&view(session.out.lang, &done, &from, &to))?;
+    session.out.print_report(&switchover_report(session.out.lang, &done, &from, &to))?;
     if done.from_node_id != done.to_node_id {
         session.out.print_note(&text!("lead-undo"));
     }
@@ -125,8 +125,8 @@ async fn transfer_leadership(args: SwitchoverArgs, failback: bool, session: &Ses
 
 /// Estimates the interruption from this cluster's earlier switchovers. Nothing depends on the estimate, so errors are ignored.
 async fn estimate_interruption(cluster: &Cluster) -> Text {
-    let found = history::fetch_newest_history(cluster, GetHistoryRequest::default()).await.ok();
-    match found.as_ref().and_then(|(found, _)| history::median_switchover_gap(found)) {
+    let history = history::fetch_newest_history(cluster, GetHistoryRequest::default()).await.ok();
+    match history.as_ref().and_then(|(history, _)| history::median_switchover_gap(history)) {
         Some((count, median_ms)) => text!("lead-expected", count, median_ms),
         None => text!("lead-nothing-measured"),
     }
@@ -134,9 +134,9 @@ async fn estimate_interruption(cluster: &Cluster) -> Text {
 
 /// Prints the cluster's status on standard error, before or after the switchover.
 async fn print_status(cluster: &Cluster, session: &Session, label: &str, moment: &Text) -> Result<Status, Failure> {
-    let asked = status::poll_status(cluster).await;
-    let status = Status::merge(&asked).ok_or_else(|| Failure::Connect {
-        why: asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
+    let probes = status::poll_status(cluster).await;
+    let status = Status::merge(&probes).ok_or_else(|| Failure::Connect {
+        why: probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
     })?;
     if !session.out.format.is_json() && !session.out.quiet {
         let now_ms = time::now_ms();
@@ -148,7 +148,7 @@ async fn print_status(cluster: &Cluster, session: &Session, label: &str, moment:
     Ok(status)
 }
 
-fn view(lang: Lang, done: &TransferLeadershipResponse, from: &str, to: &str) -> Report {
+fn switchover_report(lang: Lang, done: &TransferLeadershipResponse, from: &str, to: &str) -> Report {
     let moved = done.from_node_id != done.to_node_id;
     let say = if moved {
         text!("lead-gap", from, to, term = done.term, gap_ms = done.gap_ms)
@@ -182,6 +182,6 @@ pub(crate) mod samples {
 
     pub(crate) fn done(lang: Lang) -> Report {
         let done = TransferLeadershipResponse { from_node_id: 1, to_node_id: 2, took_ms: 52, gap_ms: 37, term: 19 };
-        view(lang, &done, "centro", "jardins")
+        switchover_report(lang, &done, "centro", "jardins")
     }
 }

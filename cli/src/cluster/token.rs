@@ -33,9 +33,9 @@ pub(crate) struct CreateArgs {
 
 pub(crate) async fn run(command: TokenCommand, session: &Session) -> Result<Exit, Failure> {
     let TokenCommand::Create(args) = command;
-    let (cluster, label) = session.admin()?;
+    let (cluster, label) = session.admin_cluster()?;
     session.confirm(args.yes, &text!("cli-ask", label))?;
-    let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
+    let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
     let request = CreateJoinTokenRequest {
         keyed: !args.off_site,
         voter: !args.learner,

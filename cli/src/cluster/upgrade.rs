@@ -38,22 +38,22 @@ pub(crate) struct FinalizeArgs {
 pub(crate) async fn run(command: UpgradeCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         UpgradeCommand::Status => {
-            let (cluster, _) = session.admin()?;
-            let (picture, asked) = tokio::join!(fetch_upgrade_state(&cluster, session), status::poll_status(&cluster));
-            let unserved = asked.iter().find_map(|one| status::unserved_level_warning(one.answer.as_ref().ok()?));
+            let (cluster, _) = session.admin_cluster()?;
+            let (upgrade, probes) = tokio::join!(fetch_upgrade_state(&cluster, session), status::poll_status(&cluster));
+            let unserved = probes.iter().find_map(|one| status::unserved_level_warning(one.answer.as_ref().ok()?));
             let lang = session.out.lang;
             session
                 .out
-                .print_report(&report(&picture?.1, unserved, lang, &|ms| session.zone.format_minute(ms, lang)))?;
+                .print_report(&report(&upgrade?.1, unserved, lang, &|ms| session.zone.format_minute(ms, lang)))?;
             Ok(Exit::Done)
         }
-        UpgradeCommand::Finalize(args) => finalize(args, session).await,
+        UpgradeCommand::Finalize(args) => finalize_upgrade(args, session).await,
     }
 }
 
 /// Asks the leader. With `--stale` and no leader, it asks all nodes.
 async fn fetch_upgrade_state(cluster: &Cluster, session: &Session) -> Result<(AdminNode, GetUpgradeResponse), Failure> {
-    if let Some((leader, _)) = cluster.leader().await {
+    if let Some((leader, _)) = cluster.find_leader().await {
         let answer = leader.get_upgrade().await?;
         return Ok((leader, answer));
     }
@@ -62,9 +62,9 @@ async fn fetch_upgrade_state(cluster: &Cluster, session: &Session) -> Result<(Ad
     }
     let nodes = Session::admin_nodes(cluster);
     let mut first = None;
-    let asked = futures_util::future::join_all(nodes.iter().map(AdminNode::get_upgrade)).await;
+    let results = futures_util::future::join_all(nodes.iter().map(AdminNode::get_upgrade)).await;
     let mut answers = Vec::new();
-    for (node, answer) in nodes.into_iter().zip(asked) {
+    for (node, answer) in nodes.into_iter().zip(results) {
         match answer {
             Ok(answer) => answers.push((node, answer)),
             Err(error) => first = first.or(Some(error)),
@@ -76,17 +76,17 @@ async fn fetch_upgrade_state(cluster: &Cluster, session: &Session) -> Result<(Ad
 }
 
 /// Returns the newest format level that every node supports. `None` if a node does not answer.
-fn common_level(picture: &GetUpgradeResponse) -> Option<u32> {
-    let reads = picture.nodes.iter().map(|node| node.answers.then_some(node.level_max));
+fn newest_common_level(upgrade: &GetUpgradeResponse) -> Option<u32> {
+    let reads = upgrade.nodes.iter().map(|node| node.answers.then_some(node.level_max));
     reads.collect::<Option<Vec<u32>>>()?.into_iter().min()
 }
 
 /// Returns the format level that an upgrade leads to: the newest that any node supports.
-fn target_level(picture: &GetUpgradeResponse) -> u32 {
-    picture.nodes.iter().map(|node| node.level_max).max().unwrap_or_default().max(picture.level)
+fn target_level(upgrade: &GetUpgradeResponse) -> u32 {
+    upgrade.nodes.iter().map(|node| node.level_max).max().unwrap_or_default().max(upgrade.level)
 }
 
-fn state(node: &NodeProgram, target: u32) -> Text {
+fn node_upgrade_state(node: &NodeProgram, target: u32) -> Text {
     match node.level_max {
         _ if !node.answers => text!("upgrade-silent"),
         newest if newest < target => text!("upgrade-reads-up-to", level = newest),
@@ -99,20 +99,20 @@ fn translate(lang: Lang, say: Text) -> String {
 }
 
 fn report(
-    picture: &GetUpgradeResponse,
+    upgrade: &GetUpgradeResponse,
     unserved: Option<&Warning>,
     lang: Lang,
     minute: &dyn Fn(i64) -> String,
 ) -> Report {
-    let common = common_level(picture);
-    let target = target_level(picture);
-    let waiting: Vec<String> = picture
+    let common = newest_common_level(upgrade);
+    let target = target_level(upgrade);
+    let waiting: Vec<String> = upgrade
         .nodes
         .iter()
-        .filter(|node| state(node, target) != text!("upgrade-ready"))
+        .filter(|node| node_upgrade_state(node, target) != text!("upgrade-ready"))
         .map(|node| node.name.clone())
         .collect();
-    let can_end = common.filter(|common| *common > picture.level);
+    let can_end = common.filter(|common| *common > upgrade.level);
     let next = if !waiting.is_empty() {
         text!("upgrade-goes-on", waiting)
     } else if let Some(to) = can_end {
@@ -120,9 +120,9 @@ fn report(
     } else {
         text!("upgrade-nothing")
     };
-    let mut footer = vec![translate(lang, text!("upgrade-level", level = picture.level, common))];
-    if picture.raised_ms != 0 {
-        footer.push(format!("{}: {} · {}", lang.word(Phrase("at")), minute(picture.raised_ms), picture.reason));
+    let mut footer = vec![translate(lang, text!("upgrade-level", level = upgrade.level, common))];
+    if upgrade.raised_ms != 0 {
+        footer.push(format!("{}: {} · {}", lang.word(Phrase("at")), minute(upgrade.raised_ms), upgrade.reason));
     }
     // While a node does not serve, upgrading one node at a time would stop the clinic.
     footer.push(match unserved {
@@ -130,7 +130,7 @@ fn report(
         None => translate(lang, next),
     });
     let row = |node: &NodeProgram| {
-        let state = state(node, target);
+        let state = node_upgrade_state(node, target);
         let tone = if state == text!("upgrade-ready") { Tone::Plain } else { Tone::Bad };
         let known = |text: String| if node.answers { text } else { "–".to_owned() };
         let role = if node.voter { Phrase("role-voter") } else { Phrase("role-learner") };
@@ -152,7 +152,7 @@ fn report(
             version: Option<&String> = node.answers.then_some(&node.version),
             level_min: Option<u32> = node.answers.then_some(node.level_min),
             level_max: Option<u32> = node.answers.then_some(node.level_max),
-            ready: bool = state(node, target) == text!("upgrade-ready"),
+            ready: bool = node_upgrade_state(node, target) == text!("upgrade-ready"),
         }
     };
     let columns = vec![
@@ -166,26 +166,26 @@ fn report(
     Report {
         kind: "upgrade",
         head: object! {
-            cluster_name: &str = &picture.cluster_name,
-            level: u32 = picture.level,
-            raised_at: Option<String> = (picture.raised_ms != 0).then(|| time::rfc3339(picture.raised_ms)).flatten(),
-            reason: Option<&String> = (picture.raised_ms != 0).then_some(&picture.reason),
+            cluster_name: &str = &upgrade.cluster_name,
+            level: u32 = upgrade.level,
+            raised_at: Option<String> = (upgrade.raised_ms != 0).then(|| time::rfc3339(upgrade.raised_ms)).flatten(),
+            reason: Option<&String> = (upgrade.raised_ms != 0).then_some(&upgrade.reason),
             common_level_max: Option<u32> = common,
             can_finalize_to: Option<u32> = can_end,
             waits_for: &[String] = &waiting,
         },
-        items: Items::Many("nodes", picture.nodes.iter().map(value).collect()),
-        table: Table { footer, ..Table::new(columns, picture.nodes.iter().map(row).collect()) },
+        items: Items::Many("nodes", upgrade.nodes.iter().map(value).collect()),
+        table: Table { footer, ..Table::new(columns, upgrade.nodes.iter().map(row).collect()) },
     }
 }
 
-async fn finalize(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+async fn finalize_upgrade(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin_cluster()?;
     let (node, seen) = fetch_upgrade_state(&cluster, session).await?;
     // If some node does not support this level, the dry run below names that node.
-    let to = args
-        .to
-        .unwrap_or_else(|| common_level(&seen).filter(|common| *common > seen.level).unwrap_or(target_level(&seen)));
+    let to = args.to.unwrap_or_else(|| {
+        newest_common_level(&seen).filter(|common| *common > seen.level).unwrap_or(target_level(&seen))
+    });
     let note = |say| session.out.print_note(&say);
     let request =
         FinalizeUpgradeRequest { seen_level: seen.level, to_level: to, reason: args.reason.clone(), dry_run: false };
@@ -215,8 +215,8 @@ async fn finalize(args: FinalizeArgs, session: &Session) -> Result<Exit, Failure
     Ok(Exit::Done)
 }
 
-fn finalize_report(lang: Lang, before: u32, level: u32, asked: Option<u32>, changed: bool) -> Report {
-    let say = match asked {
+fn finalize_report(lang: Lang, old_level: u32, level: u32, requested_level: Option<u32>, changed: bool) -> Report {
+    let say = match requested_level {
         Some(_) if changed => text!("upgrade-done", level),
         Some(to) if to > level => text!("upgrade-would-do"),
         _ => text!("upgrade-already-so", level),
@@ -227,9 +227,9 @@ fn finalize_report(lang: Lang, before: u32, level: u32, asked: Option<u32>, chan
         items: Items::One(
             "upgrade_finalize",
             object! {
-                level_before: u32 = before,
+                level_before: u32 = old_level,
                 level: u32 = level,
-                level_asked: u32 = asked.unwrap_or(level),
+                level_asked: u32 = requested_level.unwrap_or(level),
                 changed: bool = changed,
             },
         ),
@@ -237,7 +237,7 @@ fn finalize_report(lang: Lang, before: u32, level: u32, asked: Option<u32>, chan
             lang,
             vec![
                 (Phrase("outcome"), translate(lang, say).into()),
-                (Phrase("levels"), format!("{before} → {level}").into()),
+                (Phrase("levels"), format!("{old_level} → {level}").into()),
             ],
         ),
     }
@@ -260,41 +260,44 @@ pub(crate) mod samples {
         GetUpgradeResponse { cluster_name, node_id: 1, leader_id: 1, term: 18, level: 1, nodes, ..Default::default() }
     }
 
-    fn shown(lang: Lang, picture: &GetUpgradeResponse) -> Report {
-        report(picture, None, lang, &|ms| zone().format_minute(ms, lang))
+    fn sample_report(lang: Lang, upgrade: &GetUpgradeResponse) -> Report {
+        report(upgrade, None, lang, &|ms| zone().format_minute(ms, lang))
     }
 
-    pub(crate) fn under_way(lang: Lang) -> Report {
+    pub(crate) fn under_way_report(lang: Lang) -> Report {
         let nodes = vec![
             node(1, "centro", "0.1.0", 1),
             node(2, "jardins", "0.2.0\u{1b}[2J", 2),
             node(3, "cofre", "0.2.0", 2),
             node(4, "moema", "", 0),
         ];
-        shown(lang, &fetch_upgrade_state(nodes))
+        sample_report(lang, &fetch_upgrade_state(nodes))
     }
 
-    pub(crate) fn can_end(lang: Lang) -> Report {
+    pub(crate) fn finalizable_report(lang: Lang) -> Report {
         let nodes = vec![node(1, "centro", "0.2.0", 2), node(2, "jardins", "0.2.0", 2), node(3, "cofre", "0.2.0", 2)];
-        shown(lang, &fetch_upgrade_state(nodes))
+        sample_report(lang, &fetch_upgrade_state(nodes))
     }
 
-    pub(crate) fn ended(lang: Lang) -> Report {
+    pub(crate) fn ended_report(lang: Lang) -> Report {
         let nodes = vec![node(1, "centro", "0.2.0", 2), node(2, "jardins", "0.2.0", 2), node(3, "cofre", "0.2.0", 2)];
         let reason = "todos na 0.2.0".into();
-        shown(lang, &GetUpgradeResponse { level: 2, raised_ms: SAMPLE_TIME_MS, reason, ..fetch_upgrade_state(nodes) })
+        sample_report(
+            lang,
+            &GetUpgradeResponse { level: 2, raised_ms: SAMPLE_TIME_MS, reason, ..fetch_upgrade_state(nodes) },
+        )
     }
 
-    pub(crate) fn finalized(lang: Lang) -> Report {
+    pub(crate) fn finalized_report(lang: Lang) -> Report {
         finalize_report(lang, 1, 2, Some(2), true)
     }
 
     #[test]
     fn one_silent_or_outdated_node_blocks_the_next_format_level() {
         let mut all = fetch_upgrade_state(vec![node(1, "centro", "0.2.0", 2), node(2, "jardins", "0.2.0", 3)]);
-        assert_eq!((common_level(&all), target_level(&all)), (Some(2), 3));
+        assert_eq!((newest_common_level(&all), target_level(&all)), (Some(2), 3));
         all.nodes.push(node(3, "cofre", "", 0));
-        assert_eq!((common_level(&all), state(&all.nodes[2], 2)), (None, text!("upgrade-silent")));
-        assert_eq!(state(&all.nodes[0], 3), text!("upgrade-reads-up-to", level = 2));
+        assert_eq!((newest_common_level(&all), node_upgrade_state(&all.nodes[2], 2)), (None, text!("upgrade-silent")));
+        assert_eq!(node_upgrade_state(&all.nodes[0], 3), text!("upgrade-reads-up-to", level = 2));
     }
 }

@@ -19,13 +19,13 @@ const GROUPS: [CommandGroup; 7] = [
 ];
 
 /// The template of `--help`.
-pub(super) fn template(root: &Command, lang: Lang) -> String {
-    groups::template(root, &GROUPS, lang)
+pub(super) fn full_help_template(root: &Command, lang: Lang) -> String {
+    groups::long_help_template(root, &GROUPS, lang)
 }
 
 /// The page of `-h`.
-pub(super) fn daily(root: &Command, lang: Lang) -> String {
-    groups::short_page(root, (Phrase("help-daily"), DAILY), lang)
+pub(super) fn daily_help_page(root: &Command, lang: Lang) -> String {
+    groups::short_help_page(root, (Phrase("help-daily"), DAILY), lang)
 }
 
 #[cfg(test)]
@@ -35,7 +35,7 @@ mod tests {
     use clap::CommandFactory;
 
     #[test]
-    fn each_command_is_in_one_group_and_the_daily_ones_fit_a_screen() {
+    fn each_command_is_in_one_help_group_and_short_help_fits_a_screen() {
         let root = crate::help::help_tree(Cli::command(), Lang::PtBr);
         let mut grouped = Vec::from_iter(GROUPS.iter().flat_map(|(_, names)| names.split(' ')));
         let mut all = Vec::from_iter(root.get_subcommands().map(Command::get_name));
@@ -43,7 +43,8 @@ mod tests {
         all.sort_unstable();
         assert_eq!(grouped, all);
         assert!(DAILY.split(' ').all(|name| all.contains(&name)));
-        let rows: usize = daily(&root, Lang::PtBr).lines().map(|line| line.chars().count().div_ceil(80).max(1)).sum();
+        let rows: usize =
+            daily_help_page(&root, Lang::PtBr).lines().map(|line| line.chars().count().div_ceil(80).max(1)).sum();
         assert!(rows < 24, "{rows}");
     }
 }

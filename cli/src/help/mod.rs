@@ -27,7 +27,9 @@ const USUAL_EXITS: [Exit; 8] = [
 /// Returns the command tree for shell completion, with every option visible on every command.
 pub(crate) fn completion_tree(root: Command, lang: Lang) -> Command {
     localize(root, lang, &|path, _| {
-        examples::all().find(|examples| examples.path == path).map(|examples| examples_and_exit_codes(examples, lang))
+        examples::all_examples()
+            .find(|examples| examples.path == path)
+            .map(|examples| examples_and_exit_codes(examples, lang))
     })
 }
 
@@ -37,7 +39,7 @@ pub(crate) fn help_tree(root: Command, lang: Lang) -> Command {
     let globals: Vec<String> =
         command.get_arguments().filter(|arg| arg.is_global_set()).map(|arg| arg.get_id().to_string()).collect();
     command.build();
-    let template = groups::template(&command, lang);
+    let template = groups::full_help_template(&command, lang);
     localize_usage(command.help_template(template).mut_subcommands(|sub| hide_global_options(sub, &globals)), lang)
 }
 
@@ -49,7 +51,11 @@ pub(crate) fn help_page_for(root: Command, arguments: &[OsString], lang: Lang) -
             command = below.clone();
         }
     }
-    if command.get_name() == "plantao" { groups::daily(&command, lang) } else { command.render_help().to_string() }
+    if command.get_name() == "plantao" {
+        groups::daily_help_page(&command, lang)
+    } else {
+        command.render_help().to_string()
+    }
 }
 
 fn hide_global_options(command: Command, globals: &[String]) -> Command {
@@ -80,7 +86,7 @@ fn examples_and_exit_codes(examples: &Examples, lang: Lang) -> String {
 }
 
 /// Returns the message for a command line that cannot be parsed.
-pub(crate) fn usage_error(error: &clap::Error, lang: Lang) -> String {
+pub(crate) fn format_usage_error(error: &clap::Error, lang: Lang) -> String {
     if lang == Lang::En {
         return error.render().to_string().trim_end().replacen("error:", &format!("error PLT-{}:", code::USAGE), 1);
     }

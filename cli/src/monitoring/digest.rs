@@ -138,18 +138,18 @@ impl DigestComparison {
 }
 
 pub(crate) async fn run(args: DigestArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin()?;
+    let (cluster, _) = session.admin_cluster()?;
     let until = Instant::now() + Duration::from_secs(args.wait);
     let mut comparison = DigestComparison::default();
     loop {
-        let mut asking = tokio::task::JoinSet::new();
+        let mut requests = tokio::task::JoinSet::new();
         for node in Session::admin_nodes(&cluster) {
-            asking.spawn(async move {
+            requests.spawn(async move {
                 let answer = node.get_digest().await.map_err(|error| error_chain(&error));
                 (node.address().to_owned(), answer)
             });
         }
-        for (address, answer) in asking.join_all().await {
+        for (address, answer) in requests.join_all().await {
             comparison.add_response(address, answer);
         }
         if comparison.verdict() != DigestVerdict::Undecided || Instant::now() >= until {
@@ -208,20 +208,20 @@ pub(crate) mod samples {
         comparison
     }
 
-    pub(crate) fn equal() -> Report {
+    pub(crate) fn equal_report() -> Report {
         let mut comparison = comparison(&[(1, 50, 0xab), (2, 50, 0xab), (3, 50, 0xab)]);
         comparison.names = BTreeMap::from([(1, "centro".to_owned()), (3, "cofre".to_owned())]);
         comparison.view(&comparison.verdict())
     }
 
-    pub(crate) fn differ() -> Report {
+    pub(crate) fn differing_report() -> Report {
         let comparison = comparison(&[(1, 50, 0xab), (2, 50, 0xac)]);
         comparison.view(&comparison.verdict())
     }
 
     /// Nodes that are at different indexes say nothing about each other, and one node alone proves nothing.
     #[test]
-    fn only_answers_at_the_same_index_are_compared() {
+    fn only_digests_at_the_same_log_index_are_compared() {
         assert_eq!(comparison(&[(1, 50, 1), (2, 51, 2)]).verdict(), DigestVerdict::Undecided);
         assert_eq!(comparison(&[(1, 50, 1)]).verdict(), DigestVerdict::Undecided);
         assert_eq!(

@@ -45,7 +45,7 @@ enum EndpointPlane {
 }
 
 pub(crate) async fn run(args: EndpointArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin()?;
+    let (cluster, _) = session.admin_cluster()?;
     let probes = health::probe_all(&cluster).await;
     let answers: Vec<_> = probes.iter().filter_map(|probe| Some((probe.address(), probe.answer()?))).collect();
     if answers.is_empty() {
@@ -102,13 +102,14 @@ async fn find_public_address(cluster: &Cluster, wanted: &[u64]) -> Result<String
     let mut known = Vec::new();
     let mut last = None;
     let once = cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..cluster.policy().clone() });
-    let nodes = cluster.addresses().into_iter().filter_map(|address| Some((address, once.only(address)?)));
+    let nodes =
+        cluster.addresses().into_iter().filter_map(|address| Some((address, once.with_only_endpoint(address)?)));
     let request = || ListUnitsRequest { read: Some(LOCAL), page: Some(Page { size: 1, ..Page::default() }) };
-    let mut asking: FuturesUnordered<_> =
+    let mut requests: FuturesUnordered<_> =
         nodes.map(|(address, node)| async move { (address, node.list_units(request()).await) }).collect();
     // Once a wanted node has answered, the wait for a better node is short.
     let mut timeout = cluster.policy().attempt_timeout * 2;
-    while let Ok(Some((address, answer))) = tokio::time::timeout(timeout, asking.next()).await {
+    while let Ok(Some((address, answer))) = tokio::time::timeout(timeout, requests.next()).await {
         match answer.map(|answer| answer.as_of.map_or(0, |at| at.node_id)) {
             Ok(node) if wanted.first() == Some(&node) => return Ok(address.to_owned()),
             Ok(node) if wanted.contains(&node) => {
@@ -136,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn leader_has_the_highest_term_and_reads_prefer_other_nodes() {
+    fn highest_term_is_chosen_as_leader_and_followers_as_readers() {
         let nodes = [
             node(1, NodeRole::Leader, 4, true),
             node(2, NodeRole::Leader, 5, true),

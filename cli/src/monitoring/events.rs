@@ -37,23 +37,23 @@ struct ReportedEvent {
 }
 
 pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin()?;
+    let (cluster, _) = session.admin_cluster()?;
     let nodes = Session::admin_nodes(&cluster);
     let mut left = args.count.unwrap_or(u64::MAX);
     if !args.follow {
         let mut reading = JoinSet::new();
         for node in nodes {
-            reading.spawn(read_retained_events(node.events(false)));
+            reading.spawn(read_retained_events(node.stream_events(false)));
         }
         let mut all = Vec::new();
         let mut silent = Vec::new();
-        let mut answered = false;
+        let mut has_answer = false;
         for (reported, lost) in reading.join_all().await {
-            answered |= lost.is_none();
+            has_answer |= lost.is_none();
             all.extend(reported);
             silent.extend(lost);
         }
-        if !answered {
+        if !has_answer {
             return Err(Failure::Connect { why: silent.into_iter().map(|(_, why)| why).next().unwrap_or_default() });
         }
         for (address, why) in silent {
@@ -61,7 +61,7 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
         }
         all.sort_by_key(sort_key);
         for reported in all.iter().take(usize::try_from(left).unwrap_or(usize::MAX)) {
-            print(session, reported)?;
+            print_event(session, reported)?;
         }
         return Ok(Exit::Done);
     }
@@ -69,13 +69,13 @@ pub(crate) async fn run(args: EventsArgs, session: &Session) -> Result<Exit, Fai
     let (sender, mut receiver) = mpsc::channel(BUFFERED_EVENTS_MAX);
     let mut following = JoinSet::new();
     for node in nodes {
-        following.spawn(forward_node_events(node.events(true), sender.clone()));
+        following.spawn(forward_node_events(node.stream_events(true), sender.clone()));
     }
     drop(sender);
     while left > 0 {
         match receiver.recv().await {
             Some(Ok(reported)) => {
-                print(session, &reported)?;
+                print_event(session, &reported)?;
                 left -= 1;
             }
             Some(Err((address, why))) => session.out.print_note(&text!("health-lost", address, why)),
@@ -109,7 +109,10 @@ async fn read_retained_events(mut follower: EventFollower) -> (Vec<ReportedEvent
     (reported, lost)
 }
 
-async fn forward_node_events(mut follower: EventFollower, tell: mpsc::Sender<Result<ReportedEvent, UnreachableNode>>) {
+async fn forward_node_events(
+    mut follower: EventFollower,
+    sender: mpsc::Sender<Result<ReportedEvent, UnreachableNode>>,
+) {
     let mut reporter = (0, follower.address().to_owned());
     while let Some(next) = follower.next().await {
         let reported = match next {
@@ -122,13 +125,13 @@ async fn forward_node_events(mut follower: EventFollower, tell: mpsc::Sender<Res
             }
             EventItem::Lost(error) => Err((follower.address().to_owned(), error_chain(&error))),
         };
-        if tell.send(reported).await.is_err() {
+        if sender.send(reported).await.is_err() {
             return;
         }
     }
 }
 
-fn print(session: &Session, reported: &ReportedEvent) -> Result<(), Failure> {
+fn print_event(session: &Session, reported: &ReportedEvent) -> Result<(), Failure> {
     session.out.write_raw(format_line(session.out.format, session.out.lang, &session.zone, reported).as_bytes())
 }
 
@@ -208,14 +211,14 @@ fn format_line(format: Format, lang: Lang, zone: &Zone, reported: &ReportedEvent
             code: Option<String> = (event.code != 0).then(|| format!("PLT-{:04}", event.code)),
             message: Option<&String> = (!event.message.is_empty()).then_some(&event.message),
             count: Option<u64> = (event.count != 0).then_some(event.count),
-            ..json::header("event"),
+            ..json::document_header("event"),
         };
-        return json::line(&document);
+        return json::render_line(&document);
     }
-    let said = describe_event(event)
+    let description = describe_event(event)
         .map(|it| lang.say(it))
         .unwrap_or_else(|| format!("{} {}", event_key(event.kind()), event.node_name));
-    let fields = [zone.format_second(event.at_ms, lang), reported.reporter.clone(), said];
+    let fields = [zone.format_second(event.at_ms, lang), reported.reporter.clone(), description];
     let separator = if format == Format::Tsv { "\t" } else { "  " };
     fields.map(|field| crate::output::escape::sanitize(&field)).join(separator) + "\n"
 }

@@ -6,7 +6,7 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::Session;
 use plantao_client::Cluster;
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, decimal};
+use plantao_messages::{Lang, format_decimal};
 use plantao_proto::admin::v1::GetHealthResponse;
 use plantao_text::Phrase;
 use std::time::{Duration, Instant};
@@ -15,34 +15,34 @@ use tokio::task::JoinSet;
 /// The health check of one endpoint.
 pub(crate) struct HealthProbe {
     address: String,
-    took: Duration,
+    latency: Duration,
     answer: Result<GetHealthResponse, String>,
 }
 
 pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin()?;
+    let (cluster, _) = session.admin_cluster()?;
     let probes = probe_all(&cluster).await;
     if probes.iter().all(|probe| probe.answer.is_err()) {
         let why = probes.iter().find_map(|probe| probe.answer.as_ref().err()).cloned().unwrap_or_default();
         return Err(Failure::Connect { why });
     }
-    session.out.print_report(&view(&probes, session.out.lang))?;
+    session.out.print_report(&health_report(&probes, session.out.lang))?;
     Ok(exit_code(&probes))
 }
 
 /// Asks all admin endpoints concurrently.
 pub(crate) async fn probe_all(cluster: &Cluster) -> Vec<HealthProbe> {
-    let mut asking = JoinSet::new();
+    let mut requests = JoinSet::new();
     for (position, node) in Session::admin_nodes(cluster).into_iter().enumerate() {
-        asking.spawn(async move {
+        requests.spawn(async move {
             let began = Instant::now();
             let answer = node.get_health().await.map_err(|error| error_chain(&error));
-            (position, HealthProbe { address: node.address().to_owned(), took: began.elapsed(), answer })
+            (position, HealthProbe { address: node.address().to_owned(), latency: began.elapsed(), answer })
         });
     }
-    let mut asked = asking.join_all().await;
-    asked.sort_by_key(|(position, _)| *position);
-    asked.into_iter().map(|(_, probe)| probe).collect()
+    let mut results = requests.join_all().await;
+    results.sort_by_key(|(position, _)| *position);
+    results.into_iter().map(|(_, probe)| probe).collect()
 }
 
 impl HealthProbe {
@@ -64,8 +64,8 @@ impl HealthProbe {
     pub(crate) fn error(&self, lang: Lang) -> String {
         match &self.answer {
             Ok(answer) => {
-                let told = answer.faults.iter().map(|fault| lang.say(super::status::with_code(fault)));
-                told.collect::<Vec<_>>().join("; ")
+                let messages = answer.faults.iter().map(|fault| lang.say(super::status::describe_with_code(fault)));
+                messages.collect::<Vec<_>>().join("; ")
             }
             Err(why) => why.clone(),
         }
@@ -83,7 +83,7 @@ fn exit_code(probes: &[HealthProbe]) -> Exit {
     }
 }
 
-fn view(probes: &[HealthProbe], lang: Lang) -> Report {
+fn health_report(probes: &[HealthProbe], lang: Lang) -> Report {
     let items = probes.iter().map(|probe| {
         let answer = probe.answer();
         object! {
@@ -91,7 +91,7 @@ fn view(probes: &[HealthProbe], lang: Lang) -> Report {
             node_id: Option<u64> = answer.map(|answer| answer.node_id),
             name: Option<String> = answer.map(|answer| answer.node_name.clone()),
             healthy: bool = probe.healthy(),
-            took_ms: u64 = u64::try_from(probe.took.as_millis()).unwrap_or(u64::MAX),
+            took_ms: u64 = u64::try_from(probe.latency.as_millis()).unwrap_or(u64::MAX),
             leader_id: Option<u64> = answer.map(|answer| answer.leader_id).filter(|leader| *leader != 0),
             term: Option<u64> = answer.map(|answer| answer.term),
             applied_index: Option<u64> = answer.map(|answer| answer.applied_index),
@@ -110,7 +110,7 @@ fn view(probes: &[HealthProbe], lang: Lang) -> Report {
             Cell { text: format!("{mark} {}", probe.address), tone },
             name.into(),
             lang.word(word).into(),
-            format!("{} ms", decimal(lang, probe.took.as_secs_f64() * 1_000.0, 1)).into(),
+            format!("{} ms", format_decimal(lang, probe.latency.as_secs_f64() * 1_000.0, 1)).into(),
             if error.is_empty() { "–".into() } else { error.into() },
         ]
     });
@@ -148,7 +148,7 @@ pub(crate) mod samples {
         };
         HealthProbe {
             address: format!("10.0.0.{node_id}:7401"),
-            took: Duration::from_micros(2_340),
+            latency: Duration::from_micros(2_340),
             answer: Ok(answer),
         }
     }
@@ -159,12 +159,12 @@ pub(crate) mod samples {
         answer.healthy = false;
         answer.faults =
             vec![Warning { code: 2001, message: "this node is sealed\u{1b}[2J".into(), ..Default::default() }];
-        let silent = HealthProbe { answer: Err(crate::golden::connection_refused()), ..probe(3, "cofre") };
+        let silent = HealthProbe { answer: Err(crate::golden::connection_refused_cause()), ..probe(3, "cofre") };
         vec![probe(1, "centro"), sealed, silent]
     }
 
     pub(crate) fn list(lang: Lang) -> Report {
-        view(&sample_probes(), lang)
+        health_report(&sample_probes(), lang)
     }
 
     #[test]

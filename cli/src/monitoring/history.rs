@@ -36,13 +36,14 @@ pub(crate) struct HistoryArgs {
 }
 
 pub(crate) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin()?;
+    let (cluster, _) = session.admin_cluster()?;
     let since_ms = args.since.as_deref().map(|text| session.zone.parse_past(text)).transpose()?.unwrap_or(0);
-    let (found, led) = fetch_newest_history(&cluster, GetHistoryRequest { limit: args.limit, since_ms }).await?;
-    if !led && !session.global.stale {
+    let (history, has_leader) =
+        fetch_newest_history(&cluster, GetHistoryRequest { limit: args.limit, since_ms }).await?;
+    if !has_leader && !session.global.stale {
         return Err(Failure::NoLeader);
     }
-    session.print_list(&view(&found, args.limit, session.out.lang, &session.zone))
+    session.print_list(&history_report(&history, args.limit, session.out.lang, &session.zone))
 }
 
 /// Returns the history of the node with the highest applied index, and whether any node that answered is the leader.
@@ -51,19 +52,19 @@ pub(crate) async fn fetch_newest_history(
     request: GetHistoryRequest,
 ) -> Result<(GetHistoryResponse, bool), Failure> {
     let nodes = Session::admin_nodes(cluster);
-    let asked = futures_util::future::join_all(nodes.iter().map(|node| node.get_history(request))).await;
+    let results = futures_util::future::join_all(nodes.iter().map(|node| node.get_history(request))).await;
     let mut why = String::new();
-    let answers = asked.into_iter().filter_map(|answer| answer.map_err(|error| why = error_chain(&error)).ok());
+    let answers = results.into_iter().filter_map(|answer| answer.map_err(|error| why = error_chain(&error)).ok());
     let answers: Vec<GetHistoryResponse> = answers.collect();
     // A follower keeps naming a dead leader, so only a node's claim about itself counts.
-    let led = answers.iter().any(|answer| answer.leader_id == answer.node_id);
+    let has_leader = answers.iter().any(|answer| answer.leader_id == answer.node_id);
     let best = answers.into_iter().max_by_key(|answer| answer.applied_index);
-    best.map(|best| (best, led)).ok_or(Failure::Connect { why })
+    best.map(|best| (best, has_leader)).ok_or(Failure::Connect { why })
 }
 
 /// Returns how many recent switchovers were measured, and the median of their interruptions in milliseconds.
-pub(crate) fn median_switchover_gap(found: &GetHistoryResponse) -> Option<(usize, u64)> {
-    let planned = found.changes.iter().filter(|change| change.kind() == LeadKind::Planned);
+pub(crate) fn median_switchover_gap(history: &GetHistoryResponse) -> Option<(usize, u64)> {
+    let planned = history.changes.iter().filter(|change| change.kind() == LeadKind::Planned);
     let mut gaps: Vec<u64> = planned.filter_map(|change| change.gap_ms).take(SWITCHOVERS_IN_MEDIAN).collect();
     gaps.sort_unstable();
     gaps.get(gaps.len() / 2).map(|gap| (gaps.len(), *gap))
@@ -84,33 +85,35 @@ enum HistoryEntry<'a> {
 }
 
 /// Merges changes of leader, outages and quorum recoveries, the latest first, up to `limit` entries.
-fn entries(found: &GetHistoryResponse, limit: u32) -> Vec<HistoryEntry<'_>> {
-    let mut changes = found.changes.clone();
+fn merge_entries(history: &GetHistoryResponse, limit: u32) -> Vec<HistoryEntry<'_>> {
+    let mut changes = history.changes.clone();
     let mut outages = Vec::new();
-    for stoppage in &found.stoppages {
+    for stoppage in &history.stoppages {
         let is_within = |at_ms: i64| (stoppage.start_ms..=stoppage.end_ms + ROW_DELAY_MS_MAX).contains(&at_ms);
         // An outage and the election that ends it are one entry. A single node's outage merges only if it was no longer than the
         // election.
         let is_same = |change: &&mut LeadershipChange| {
             is_within(change.at_ms)
                 && (stoppage.node_id == 0
-                    || length_ms(stoppage) <= change.gap_ms.unwrap_or(0) + ROW_DELAY_MS_MAX.unsigned_abs())
+                    || outage_duration_ms(stoppage) <= change.gap_ms.unwrap_or(0) + ROW_DELAY_MS_MAX.unsigned_abs())
         };
         match changes.iter_mut().find(is_same) {
-            Some(change) if stoppage.node_id == 0 => change.gap_ms = change.gap_ms.max(Some(length_ms(stoppage))),
+            Some(change) if stoppage.node_id == 0 => {
+                change.gap_ms = change.gap_ms.max(Some(outage_duration_ms(stoppage)))
+            }
             Some(_) => {}
             None => outages.push((stoppage.end_ms, HistoryEntry::Outage(stoppage))),
         }
     }
     let changes = changes.into_iter().map(|change| (change.at_ms, HistoryEntry::Change(change))).chain(outages);
-    let recoveries = found.recoveries.iter().map(|recovery| (recovery.at_ms, HistoryEntry::Recovery(recovery)));
+    let recoveries = history.recoveries.iter().map(|recovery| (recovery.at_ms, HistoryEntry::Recovery(recovery)));
     let mut entries: Vec<_> = changes.chain(recoveries).collect();
     entries.sort_by_key(|(at_ms, _)| std::cmp::Reverse(*at_ms));
     entries.into_iter().map(|(_, entry)| entry).take(usize::try_from(limit).unwrap_or(usize::MAX)).collect()
 }
 
-fn view(found: &GetHistoryResponse, limit: u32, lang: Lang, zone: &Zone) -> Report {
-    let entries = entries(found, limit);
+fn history_report(history: &GetHistoryResponse, limit: u32, lang: Lang, zone: &Zone) -> Report {
+    let entries = merge_entries(history, limit);
     let rows = entries.iter().map(|entry| match entry {
         HistoryEntry::Change(change) => change_row(change, lang, zone),
         HistoryEntry::Outage(stoppage) => outage_row(stoppage, lang, zone),
@@ -126,9 +129,9 @@ fn view(found: &GetHistoryResponse, limit: u32, lang: Lang, zone: &Zone) -> Repo
     Report {
         kind: "history",
         head: object! {
-            node_id: u64 = found.node_id,
-            applied_index: u64 = found.applied_index,
-            leader_id: Option<u64> = (found.leader_id != 0).then_some(found.leader_id),
+            node_id: u64 = history.node_id,
+            applied_index: u64 = history.applied_index,
+            leader_id: Option<u64> = (history.leader_id != 0).then_some(history.leader_id),
         },
         items: Items::Many("changes", values.collect()),
         table: Table::new(
@@ -198,7 +201,7 @@ fn change_row(change: &LeadershipChange, lang: Lang, zone: &Zone) -> Vec<Cell> {
     ]
 }
 
-fn length_ms(stoppage: &Stoppage) -> u64 {
+fn outage_duration_ms(stoppage: &Stoppage) -> u64 {
     stoppage.end_ms.abs_diff(stoppage.start_ms)
 }
 
@@ -215,7 +218,7 @@ fn outage_row(stoppage: &Stoppage, lang: Lang, zone: &Zone) -> Vec<Cell> {
         place.into(),
         say!(lang, "cli-no-majority").into(),
         dash().into(),
-        format_seconds(length_ms(stoppage), lang).into(),
+        format_seconds(outage_duration_ms(stoppage), lang).into(),
         ENTRIES_LOST_BY_ELECTION.to_string().into(),
     ]
 }
@@ -246,7 +249,7 @@ fn outage_json(stoppage: &Stoppage) -> Object {
         cause: if from_node_id.is_none() { "no_majority" } else { "cut_off" }.to_owned(),
         from_node_id,
         from: from_node_id.map(|id| name(id, &stoppage.node_name)),
-        write_gap_ms: Some(length_ms(stoppage)),
+        write_gap_ms: Some(outage_duration_ms(stoppage)),
         lost_entries: Some(ENTRIES_LOST_BY_ELECTION),
         ..EntryJson::default()
     })
@@ -254,7 +257,7 @@ fn outage_json(stoppage: &Stoppage) -> Object {
 
 fn surviving_nodes(recovery: &QuorumRecovery) -> Vec<String> {
     let names = recovery.kept_names.iter().map(String::as_str).chain(std::iter::repeat(""));
-    recovery.kept_node_ids.iter().zip(names).map(|(id, told)| name(*id, told)).collect()
+    recovery.kept_node_ids.iter().zip(names).map(|(id, node_name)| name(*id, node_name)).collect()
 }
 
 fn recovery_row(recovery: &QuorumRecovery, lang: Lang, zone: &Zone) -> Vec<Cell> {
@@ -329,8 +332,8 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::{SAMPLE_TIME_MS, zone};
 
-    pub(crate) fn some(lang: Lang) -> Report {
-        view(&sample_response(), 100, lang, &zone())
+    pub(crate) fn sample_report(lang: Lang) -> Report {
+        history_report(&sample_response(), 100, lang, &zone())
     }
 
     pub(crate) fn sample_response() -> GetHistoryResponse {
@@ -389,7 +392,7 @@ pub(crate) mod samples {
 
     #[test]
     fn limit_counts_leader_changes_and_outages_together() {
-        let found = sample_response();
+        let history = sample_response();
         let at = |entries: Vec<HistoryEntry<'_>>| -> Vec<i64> {
             let at = entries.iter().map(|entry| match entry {
                 HistoryEntry::Outage(stoppage) => stoppage.end_ms,
@@ -398,19 +401,19 @@ pub(crate) mod samples {
             });
             at.collect()
         };
-        let all = at(entries(&found, 100));
+        let all = at(merge_entries(&history, 100));
         assert!(all.len() == 6 && all.is_sorted_by(|one, next| one >= next), "{all:?}");
-        assert_eq!(at(entries(&found, 3)), all[..3]);
+        assert_eq!(at(merge_entries(&history, 3)), all[..3]);
     }
 
     #[test]
-    fn median_counts_only_planned_changes() {
-        let mut found = sample_response();
-        assert_eq!(median_switchover_gap(&found), Some((2, 37)));
-        for change in &mut found.changes {
+    fn median_interruption_counts_only_switchovers() {
+        let mut history = sample_response();
+        assert_eq!(median_switchover_gap(&history), Some((2, 37)));
+        for change in &mut history.changes {
             change.gap_ms = None;
         }
-        assert_eq!(median_switchover_gap(&found), None);
+        assert_eq!(median_switchover_gap(&history), None);
         assert_eq!(format_seconds(2_896, Lang::PtBr), "2,90 s");
         assert_eq!(format_seconds(37, Lang::En), "0.04 s");
     }

@@ -21,7 +21,7 @@ pub(crate) struct LogsArgs {
 }
 
 pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failure> {
-    let servers = Servers::fetch(&session.admin()?.0, session).await?;
+    let servers = Servers::fetch(&session.admin_cluster()?.0, session).await?;
     let lang = session.out.lang;
     let server = servers.find(&args.node)?;
     let mut processes = server.processes(args.lines, lang).await?;
@@ -34,7 +34,7 @@ pub(crate) async fn run(args: LogsArgs, session: &Session) -> Result<Exit, Failu
         return session.print_list(&Report { kind: "logs", head: Object::default(), items, table: Table::default() });
     }
     for process in &processes {
-        let label = server.label(process, lang);
+        let label = server.process_label(process, lang);
         session.out.print_remark(&if process.answers {
             format!("{label} · {}", process.version)
         } else {

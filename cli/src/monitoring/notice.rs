@@ -65,47 +65,52 @@ pub(crate) struct SetArgs {
 }
 
 pub(crate) async fn run(command: NoticeCommand, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin()?;
+    let (cluster, _) = session.admin_cluster()?;
     let lang = session.out.lang;
     let remark = match command {
         NoticeCommand::Show => None,
         NoticeCommand::Set(args) => {
             let changed =
                 !cluster.change_mail(build_request(args, session)?).await.map_err(Failure::from_admin_error)?.unchanged;
-            session.report_change(view(lang, cluster.mail().await?), changed)?;
+            session.report_change(mail_settings_report(lang, cluster.mail_settings().await?), changed)?;
             if changed {
                 session.out.print_remark(&say!(lang, "cli-mail-set"));
             }
             return Ok(Exit::Done);
         }
-        NoticeCommand::Test { report: false, node: None } => return test_all(&cluster, session).await,
+        NoticeCommand::Test { report: false, node: None } => {
+            return send_test_mail_from_all_nodes(&cluster, session).await;
+        }
         NoticeCommand::Test { report, node } => {
             let (admin, name) = choose_node(&cluster, node).await?;
-            admin.send_test(SendTestRequest { report }).await.map_err(|error| failure_at(&name, error))?;
+            admin
+                .send_test_mail(SendTestRequest { report })
+                .await
+                .map_err(|error| failure_naming_node(&name, error))?;
             Some(say!(lang, "cli-mail-accepted", node = name))
         }
         NoticeCommand::RetirePage { node } => {
             let (admin, name) = choose_node(&cluster, Some(node)).await?;
-            let retired = admin.retire_pages().await.map_err(|error| failure_at(&name, error))?;
+            let retired = admin.retire_web_apps().await.map_err(|error| failure_naming_node(&name, error))?;
             Some(say!(lang, "cli-page-retired", node = name, address = retired.join(", ")))
         }
     };
-    session.out.print_report(&view(lang, cluster.mail().await?))?;
+    session.out.print_report(&mail_settings_report(lang, cluster.mail_settings().await?))?;
     remark.iter().for_each(|remark| session.out.print_remark(remark));
     Ok(Exit::Done)
 }
 
 /// Sends a test e-mail from every node, because any node may be the last one that can report an outage.
-async fn test_all(cluster: &Cluster, session: &Session) -> Result<Exit, Failure> {
-    let asked = status::poll_status(cluster).await;
+async fn send_test_mail_from_all_nodes(cluster: &Cluster, session: &Session) -> Result<Exit, Failure> {
+    let probes = status::poll_status(cluster).await;
     let lang = session.out.lang;
-    let status = status::Status::merge(&asked).ok_or_else(|| status::no_answer_failure(&asked, session))?;
+    let status = status::Status::merge(&probes).ok_or_else(|| status::no_answer_failure(&probes, session))?;
     let mut tests = Vec::new();
     for member in status.members() {
-        let at = asked.iter().position(|one| one.answer.as_ref().is_ok_and(|own| own.node_id == member.node_id));
+        let at = probes.iter().position(|one| one.answer.as_ref().is_ok_and(|own| own.node_id == member.node_id));
         tests.push(async move {
             let Some(at) = at else { return (&member.name, None) };
-            (&member.name, Some(cluster.admin_nodes()[at].send_test(SendTestRequest { report: false }).await))
+            (&member.name, Some(cluster.admin_nodes()[at].send_test_mail(SendTestRequest { report: false }).await))
         });
     }
     // Printed even with `--quiet`. A script finds the node in the claims of `status`.
@@ -121,7 +126,7 @@ async fn test_all(cluster: &Cluster, session: &Session) -> Result<Exit, Failure>
             Some(Ok(())) => session.out.print_remark(&say!(lang, "cli-mail-accepted", node = name)),
             Some(Err(error)) => {
                 complain(say!(lang, "claim-test-failed", node = name));
-                outcome = Err(failure_at(name, error));
+                outcome = Err(failure_naming_node(name, error));
             }
             None => {
                 complain(say!(lang, "claim-untested", node = name));
@@ -130,12 +135,12 @@ async fn test_all(cluster: &Cluster, session: &Session) -> Result<Exit, Failure>
         }
     }
     let exit = outcome?;
-    session.out.print_report(&view(lang, cluster.mail().await?))?;
+    session.out.print_report(&mail_settings_report(lang, cluster.mail_settings().await?))?;
     Ok(exit)
 }
 
 /// Names the node in its refusal, because the address that answered may be that of its relay.
-fn failure_at(node: &str, mut error: plantao_client::Error) -> Failure {
+fn failure_naming_node(node: &str, mut error: plantao_client::Error) -> Failure {
     if let plantao_client::Error::Unavailable(answer) = &mut error {
         node.clone_into(&mut answer.endpoint);
     }
@@ -144,9 +149,9 @@ fn failure_at(node: &str, mut error: plantao_client::Error) -> Failure {
 
 /// Returns the node with this name, or else the leader.
 async fn choose_node(cluster: &Cluster, node: Option<String>) -> Result<(AdminNode, String), Failure> {
-    let asked = status::poll_status(cluster).await;
+    let probes = status::poll_status(cluster).await;
     let answers =
-        cluster.admin_nodes().iter().zip(asked).filter_map(|(admin, asked)| Some((admin, asked.answer.ok()?)));
+        cluster.admin_nodes().iter().zip(probes).filter_map(|(admin, probes)| Some((admin, probes.answer.ok()?)));
     let named = answers.filter(|(_, status)| node.as_ref().is_none_or(|name| *name == status.node_name));
     let chosen = named.max_by_key(|(_, status)| status.role() == NodeRole::Leader);
     let (admin, status) = chosen.ok_or_else(|| Failure::Connect { why: node.unwrap_or_default() })?;
@@ -192,7 +197,7 @@ fn build_mail_settings(args: SetArgs, session: &Session) -> Result<Mail, Failure
     })
 }
 
-fn view(lang: Lang, GetMailResponse { mail, waiting, monitor }: GetMailResponse) -> Report {
+fn mail_settings_report(lang: Lang, GetMailResponse { mail, waiting, monitor }: GetMailResponse) -> Report {
     let Mail { server, from, to, contact, .. } = mail.unwrap_or_default();
     let item = object! {
         server: &str = &server,

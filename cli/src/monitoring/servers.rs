@@ -23,10 +23,10 @@ pub(crate) struct Server {
 
 impl Servers {
     pub(crate) async fn fetch(cluster: &Cluster, session: &Session) -> Result<Self, Failure> {
-        let asked = status::poll_status(cluster).await;
-        let status = Status::merge(&asked).ok_or_else(|| status::no_answer_failure(&asked, session))?;
+        let probes = status::poll_status(cluster).await;
+        let status = Status::merge(&probes).ok_or_else(|| status::no_answer_failure(&probes, session))?;
         let answers =
-            cluster.admin_nodes().iter().zip(&asked).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));
+            cluster.admin_nodes().iter().zip(&probes).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));
         let server = |member: &Member| {
             let answer = answers.clone().find(|(_, own)| own.node_id == member.node_id);
             Server { member: member.clone(), answer: answer.map(|(node, own)| (node.clone(), own.clone())) }
@@ -36,9 +36,11 @@ impl Servers {
 
     /// Finds a server by its node's name or id.
     pub(crate) fn find(&self, text: &str) -> Result<&Server, Failure> {
-        let found =
-            self.status.find(text).and_then(|member| self.all.iter().find(|one| one.member.node_id == member.node_id));
-        found.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.to_owned() })
+        let server = self
+            .status
+            .find_member(text)
+            .and_then(|member| self.all.iter().find(|one| one.member.node_id == member.node_id));
+        server.ok_or_else(|| Failure::NotFound { what: Phrase("node"), text: text.to_owned() })
     }
 }
 
@@ -51,10 +53,10 @@ impl Server {
     /// Returns the node's process and then its web apps, each with the last `lines` lines of its log.
     pub(crate) async fn processes(&self, lines: u32, lang: Lang) -> Result<Vec<Process>, Failure> {
         let listed = self.node(lang)?.list_processes(ListProcessesRequest { lines }).await;
-        Ok(listed.map_err(|error| failure(error, &self.member.name, lang))?.processes)
+        Ok(listed.map_err(|error| process_request_failure(error, &self.member.name, lang))?.processes)
     }
 
-    pub(crate) fn label(&self, process: &Process, lang: Lang) -> String {
+    pub(crate) fn process_label(&self, process: &Process, lang: Lang) -> String {
         if process.page.is_empty() {
             self.member.name.clone()
         } else {
@@ -75,7 +77,7 @@ impl Server {
 }
 
 /// These requests have no field that can be invalid, so `Invalid` means that the node has not started the service yet.
-pub(crate) fn failure(error: Error, node: &str, lang: Lang) -> Failure {
+pub(crate) fn process_request_failure(error: Error, node: &str, lang: Lang) -> Failure {
     if matches!(error, Error::Invalid(_)) {
         Failure::Other { why: say!(lang, "process-still-starting", node) }
     } else {

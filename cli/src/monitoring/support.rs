@@ -6,7 +6,7 @@ use super::status::StatusFormatter;
 use super::todo::{self, TodoClient};
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::files::NewFile;
+use crate::output::files::PrivateOutputFile;
 use crate::output::{Items, Report, SCHEMA_VERSION, Table, json as documents};
 use crate::session::Session;
 use crate::time;
@@ -29,11 +29,11 @@ pub(crate) struct SupportArgs {
 }
 
 pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin()?;
+    let (cluster, _) = session.admin_cluster()?;
     let now_ms = time::now_ms();
     let lang = session.out.lang;
     let time = time::rfc3339(now_ms).unwrap_or_default();
-    let file = NewFile::create(
+    let file = PrivateOutputFile::create(
         &args.to.unwrap_or_else(|| format!("plantao-support-{:.15}.json", time.replace(['-', ':'], "")).into()),
     )?;
     let servers = Servers::fetch(&cluster, session).await?;
@@ -41,14 +41,16 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Fa
     status.head.remove("lead");
 
     let mut missing = Vec::new();
-    let mut part = |name: String, found: Result<Vec<Object>, Failure>| {
-        missing.extend(found.is_err().then_some(name));
-        found.map_or_else(|failure| Part::Failed(documents::failure_json(&failure)), Part::Collected)
+    let mut part = |name: String, result: Result<Vec<Object>, Failure>| {
+        missing.extend(result.is_err().then_some(name));
+        result
+            .map_or_else(|failure| SupportSection::Failed(documents::failure_json(&failure)), SupportSection::Collected)
     };
-    let (list, answers) = tokio::join!(list(session), join_all(servers.all.iter().map(collect_server_parts)));
+    let (list, answers) =
+        tokio::join!(collect_todo_items(session), join_all(servers.all.iter().map(collect_server_parts)));
     let nodes = servers.all.iter().zip(answers).map(|(server, parts)| {
         let name = &server.member.name;
-        (name.clone(), BTreeMap::from_iter(parts.map(|(key, found)| (key, part(format!("{name}/{key}"), found)))))
+        (name.clone(), BTreeMap::from_iter(parts.map(|(key, result)| (key, part(format!("{name}/{key}"), result)))))
     });
     let nodes = BTreeMap::from_iter(nodes);
     let content = object! {
@@ -56,8 +58,8 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Fa
         collected_at: &str = &time,
         tool_version: &str = env!("CARGO_PKG_VERSION"),
         status: Object = documents::report_json(&status),
-        todo: Part = part("todo".to_owned(), list),
-        nodes: &BTreeMap<String, BTreeMap<&str, Part>> = &nodes,
+        todo: SupportSection = part("todo".to_owned(), list),
+        nodes: &BTreeMap<String, BTreeMap<&str, SupportSection>> = &nodes,
     };
     let path = file.write_and_persist(format!("{content:#}\n").as_bytes())?;
 
@@ -72,12 +74,12 @@ pub(crate) async fn run(args: SupportArgs, session: &Session) -> Result<Exit, Fa
 /// A part of the support file: its items, or the reason why they could not be collected.
 #[derive(Serialize)]
 #[serde(untagged)]
-enum Part {
+enum SupportSection {
     Collected(Vec<Object>),
     Failed(Object),
 }
 
-async fn list(session: &Session) -> Result<Vec<Object>, Failure> {
+async fn collect_todo_items(session: &Session) -> Result<Vec<Object>, Failure> {
     let items = TodoClient::find(session).await?.items(Lang::En).await?.into_iter();
     Ok(items.map(|item| todo::to_json(&TodoItem { accepted_because: String::new(), ..item })).collect())
 }
@@ -86,12 +88,12 @@ async fn collect_server_parts(server: &Server) -> [(&'static str, Result<Vec<Obj
     let logs = server.processes(u32::MAX, Lang::En).await;
     [
         ("logs", logs.map(|all| all.iter().map(|process| server.to_json(process)).collect())),
-        ("checks", async { checks(server.node(Lang::En)?).await }.await),
-        ("events", async { events(server.node(Lang::En)?).await }.await),
+        ("checks", async { collect_checks(server.node(Lang::En)?).await }.await),
+        ("events", async { collect_events(server.node(Lang::En)?).await }.await),
     ]
 }
 
-async fn checks(node: &AdminNode) -> Result<Vec<Object>, Failure> {
+async fn collect_checks(node: &AdminNode) -> Result<Vec<Object>, Failure> {
     Ok(node
         .diagnose()
         .await?
@@ -101,11 +103,11 @@ async fn checks(node: &AdminNode) -> Result<Vec<Object>, Failure> {
         .collect())
 }
 
-async fn events(node: &AdminNode) -> Result<Vec<Object>, Failure> {
-    let mut follower = node.events(false);
+async fn collect_events(node: &AdminNode) -> Result<Vec<Object>, Failure> {
+    let mut follower = node.stream_events(false);
     let mut events = Vec::new();
-    while let Some(told) = follower.next().await {
-        match told {
+    while let Some(item) = follower.next().await {
+        match item {
             EventItem::Source(_) => {}
             EventItem::Lost(error) => return Err(error.into()),
             EventItem::Event(event) => events.push(object! {

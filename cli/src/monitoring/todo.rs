@@ -59,14 +59,14 @@ pub(crate) async fn run(args: TodoArgs, session: &Session) -> Result<Exit, Failu
             None if !answer.was_decided => {
                 return Err(Failure::NotFoundOnNode { why: say!(lang, "todo-not-decided", id = request.id) });
             }
-            Some(Decision::Done(_)) => session.advise(&say!(session.out.lang, "todo-ticked", id = request.id)),
+            Some(Decision::Done(_)) => session.print_hint(&say!(session.out.lang, "todo-ticked", id = request.id)),
             _ => {}
         }
         items = todo_client.items(lang).await?;
     }
     match session.out.format {
         Format::Table | Format::Wide => {
-            session.out.write_raw(text(&items, args.all, &session.formatter()).as_bytes())?
+            session.out.write_raw(format_todo_list(&items, args.all, &session.formatter()).as_bytes())?
         }
         _ => session.out.print_report(&report(&items, lang))?,
     }
@@ -86,10 +86,10 @@ pub(crate) struct TodoClient {
 impl TodoClient {
     /// Chooses a node that serves. It prefers the newest program, whose list is the most complete, and then the leader.
     pub(crate) async fn find(session: &Session) -> Result<Self, Failure> {
-        let (cluster, _) = session.admin()?;
-        let asked = status::poll_status(&cluster).await;
+        let (cluster, _) = session.admin_cluster()?;
+        let probes = status::poll_status(&cluster).await;
         let answers =
-            cluster.admin_nodes().iter().zip(&asked).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));
+            cluster.admin_nodes().iter().zip(&probes).filter_map(|(node, one)| Some((node, one.answer.as_ref().ok()?)));
         let best = answers.max_by_key(|(_, it)| {
             (
                 status::unserved_level_warning(it).is_none(),
@@ -99,18 +99,18 @@ impl TodoClient {
                 it.role() == NodeRole::Leader,
             )
         });
-        let (node, own) = best.ok_or_else(|| status::no_answer_failure(&asked, session))?;
+        let (node, own) = best.ok_or_else(|| status::no_answer_failure(&probes, session))?;
         Ok(Self { node: node.clone(), name: own.node_name.clone() })
     }
 
     pub(crate) async fn items(&self, lang: Lang) -> Result<Vec<TodoItem>, Failure> {
         let listed = self.node.list_todo(ListTodoRequest { portuguese: lang == Lang::PtBr }).await;
-        Ok(listed.map_err(|error| super::servers::failure(error, &self.name, lang))?.items)
+        Ok(listed.map_err(|error| super::servers::process_request_failure(error, &self.name, lang))?.items)
     }
 }
 
 /// Returns the last line of `status`, if the list arrives in time. A healthy cluster may still lack its backup.
-pub(crate) async fn summary(session: &Session) -> Option<String> {
+pub(crate) async fn fetch_summary_line(session: &Session) -> Option<String> {
     let listing = async { TodoClient::find(session).await?.items(Lang::En).await };
     let items = tokio::time::timeout(SUMMARY_WAIT, listing).await.ok()?.ok()?;
     let open = Vec::from_iter(items.iter().filter(|item| is_open(item)));
@@ -125,16 +125,16 @@ pub(crate) async fn summary(session: &Session) -> Option<String> {
 
 /// Says who will need a code once the upgrade is finalized. Errors are ignored, because they must not stop the upgrade.
 pub(crate) async fn warn_of_router_users(session: &Session) {
-    session.advise(&say!(session.out.lang, "cli-router-becomes-outside"));
+    session.print_hint(&say!(session.out.lang, "cli-router-becomes-outside"));
     let listing = async { TodoClient::find(session).await?.items(session.out.lang).await };
     let mut items = listing.await.unwrap_or_default();
     items.retain(|item| item.id == say::ROUTER_USERS);
-    items.iter().for_each(|item| session.advise(&escape::lines(&item.what)));
-    items.first().inspect(|item| session.advise(&format!("→ {}", item.remedy)));
+    items.iter().for_each(|item| session.print_hint(&escape::sanitize_lines(&item.what)));
+    items.first().inspect(|item| session.print_hint(&format!("→ {}", item.remedy)));
 }
 
 /// Marks a to-do item as done, for a command that has performed that step itself.
-pub(crate) async fn mark_done(id: &str, session: &Session) -> Result<(), Failure> {
+pub(crate) async fn mark_item_done(id: &str, session: &Session) -> Result<(), Failure> {
     let todo_client = TodoClient::find(session).await?;
     let request = SettleTodoRequest { id: id.to_owned(), decision: Some(Decision::Done(StepDone {})) };
     todo_client.node.settle_todo(request).await.map_err(Failure::from_admin_error)?;
@@ -185,7 +185,7 @@ fn urgency(item: &TodoItem, lang: Lang) -> (&'static str, char, String) {
 }
 
 /// Sentences do not fit into columns, so people get a list.
-fn text(items: &[TodoItem], all: bool, reader: &Formatter<'_>) -> String {
+fn format_todo_list(items: &[TodoItem], all: bool, reader: &Formatter<'_>) -> String {
     let lang = reader.lang;
     let open = items.partition_point(is_open);
     let mut blocks = Vec::from_iter((open == 0).then(|| say!(lang, "todo-nothing")));
@@ -194,24 +194,24 @@ fn text(items: &[TodoItem], all: bool, reader: &Formatter<'_>) -> String {
         let (_, mark, heading) = urgency(&group[0], lang);
         let mut lines = vec![heading];
         for same in group.chunk_by(|one, other| (&one.id, &one.remedy) == (&other.id, &other.remedy)) {
-            lines.extend(same.iter().map(|item| format!("{mark} {}", finding(item))));
-            lines.extend(advice(&same[0], reader));
+            lines.extend(same.iter().map(|item| format!("{mark} {}", finding_line(item))));
+            lines.extend(advice_lines(&same[0], reader));
         }
         blocks.push(lines.join("\n"));
     }
     blocks.extend((shown.len() < items.len()).then(|| {
         say!(lang, "todo-accepted-count", count = items[open..].chunk_by(|one, other| one.id == other.id).count())
     }));
-    escape::lines(&blocks.join("\n\n")) + "\n"
+    escape::sanitize_lines(&blocks.join("\n\n")) + "\n"
 }
 
-fn finding(item: &TodoItem) -> String {
+fn finding_line(item: &TodoItem) -> String {
     let place = if item.nodes.is_empty() { String::new() } else { item.nodes.join(", ") + ": " };
     let code = if item.code == 0 { String::new() } else { format!(" (PLT-{})", item.code) };
     format!("{place}{}{code}", item.what)
 }
 
-fn advice(item: &TodoItem, reader: &Formatter<'_>) -> Vec<String> {
+fn advice_lines(item: &TodoItem, reader: &Formatter<'_>) -> Vec<String> {
     let (lang, id) = (reader.lang, &item.id);
     if is_accepted(item) {
         let until = reader.zone.format_minute(item.accepted_until_ms, lang);
@@ -243,7 +243,7 @@ pub(crate) fn to_json(item: &TodoItem) -> Object {
 
 fn report(items: &[TodoItem], lang: Lang) -> Report {
     let row = |item: &TodoItem| {
-        [item.id.clone(), urgency(item, lang).2, finding(item), item.remedy.clone()].map(Cell::from).into()
+        [item.id.clone(), urgency(item, lang).2, finding_line(item), item.remedy.clone()].map(Cell::from).into()
     };
     let columns = [Phrase("id"), Phrase("state"), Phrase("what"), Phrase("fix")].map(Column::left);
     Report {

@@ -31,13 +31,13 @@ pub(crate) fn sanitize(text: &str) -> String {
 }
 
 /// As [`sanitize`], but keeps the line breaks.
-pub(crate) fn lines(text: &str) -> String {
+pub(crate) fn sanitize_lines(text: &str) -> String {
     text.split('\n').map(sanitize).collect::<Vec<_>>().join("\n")
 }
 
 /// Escapes the same characters in serialised JSON, as `\u001b`. In a document without line breaks they occur only inside strings,
 /// so the document keeps its meaning.
-pub(crate) fn json(document: &str) -> String {
+pub(crate) fn sanitize_json(document: &str) -> String {
     let mut out = String::with_capacity(document.len());
     for c in document.chars() {
         if is_control_character(c) {
@@ -67,7 +67,7 @@ mod tests {
     #[test]
     fn escaped_json_keeps_its_meaning() {
         let value = serde_json::json!({"name": "a\u{1b}\u{7f}\u{85}\u{202e}\nb\"\\"});
-        let text = json(&value.to_string());
+        let text = sanitize_json(&value.to_string());
         assert!(!text.chars().any(is_control_character));
         assert_eq!(serde_json::from_str::<serde_json::Value>(&text).unwrap(), value);
     }

@@ -33,7 +33,7 @@ pub(crate) struct FailureMessage {
 impl FailureMessage {
     /// Builds the message from the failure's code and details.
     pub(crate) fn new(failure: &Failure, lang: Lang, subject: &RefusalSubject) -> Self {
-        let (mut what, mut now) = match codes::find(failure.code()) {
+        let (mut what, mut now) = match codes::find_code(failure.code()) {
             Some(code) => (code.what(lang).to_owned(), code.fix(lang).to_owned()),
             // A newer cluster's refusal has an unknown code, so its own text is used.
             None => (failure.to_string(), say!(lang, "cli-see-status")),
@@ -41,7 +41,7 @@ impl FailureMessage {
         let mut why = None;
         match failure {
             Failure::Rejected(refusal) => {
-                if codes::find(refusal.code).is_none() {
+                if codes::find_code(refusal.code).is_none() {
                     (what, now) = (refusal.message.clone(), refusal.help.clone());
                 } else if lang == Lang::En || !matches!(refusal.text, Text::Literal(_)) {
                     what = lang.say(&refusal.text);
@@ -165,18 +165,20 @@ impl FailureMessage {
 /// Describes the details of a refusal, such as who holds the slot or which version is current.
 fn refusal_details(refusal: &Refusal, lang: Lang, subject: &RefusalSubject) -> Option<String> {
     let named = |id: Id| subject.name.clone().unwrap_or_else(|| id.to_string());
-    if let Some(held) = refusal.held {
-        let kind = match held.kind {
+    if let Some(conflict) = refusal.slot_conflict {
+        let kind = match conflict.kind {
             ResourceKind::Practitioner => lang.word(Phrase("practitioner")),
             ResourceKind::Room => lang.word(Phrase("room")),
             ResourceKind::Patient => lang.word(Phrase("patient")),
             ResourceKind::Unspecified => "?",
         };
         let holder = match &subject.slot {
-            Some(FormattedSlot { day, from, to }) => say!(lang, "cli-held-on", day, from, to, holder = held.holder),
-            None => say!(lang, "cli-held-by", holder = held.holder),
+            Some(FormattedSlot { day, from, to }) => {
+                say!(lang, "cli-held-on", day, from, to, holder = conflict.holder)
+            }
+            None => say!(lang, "cli-held-by", holder = conflict.holder),
         };
-        let name = named(held.id);
+        let name = named(conflict.id);
         // A room's name usually begins with the word for room, which must not appear twice.
         let kind = if name.to_lowercase().starts_with(kind) { String::new() } else { format!("{kind} ") };
         return Some(format!("{kind}{name}: {holder}"));

@@ -9,7 +9,7 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 /// Writes a report, its signature and the cluster's key as `NAME.json`, `NAME.json.sig` and `NAME.json.pub`. Returns the paths.
-pub(crate) fn write_signed(directory: &Path, name: &str, contents: [&[u8]; 3]) -> Result<[String; 3], Failure> {
+pub(crate) fn write_signed_report(directory: &Path, name: &str, contents: [&[u8]; 3]) -> Result<[String; 3], Failure> {
     fs::create_dir_all(directory).map_err(write_failure(directory))?;
     let paths = ["", ".sig", ".pub"].map(|ending| directory.join(format!("{name}.json{ending}")));
     for (path, bytes) in paths.iter().zip(contents) {
@@ -24,13 +24,13 @@ pub(crate) fn write_failure(path: &Path) -> impl FnOnce(io::Error) -> Failure {
 
 /// The file of `--to`, readable only by its owner. It has a hidden name until [`Self::persist`], and dropping it removes that name.
 #[derive(Debug)]
-pub(crate) struct NewFile {
+pub(crate) struct PrivateOutputFile {
     file: File,
     temporary_path: PathBuf,
     path: PathBuf,
 }
 
-impl NewFile {
+impl PrivateOutputFile {
     /// Refuses a name that is taken, so that the command fails before it reads anything.
     pub(crate) fn create(path: &Path) -> Result<Self, Failure> {
         if path.symlink_metadata().is_ok() {
@@ -71,7 +71,7 @@ impl NewFile {
     }
 }
 
-impl Drop for NewFile {
+impl Drop for PrivateOutputFile {
     fn drop(&mut self) {
         // After a rename this name is gone already.
         let _ = fs::remove_file(&self.temporary_path);
@@ -92,16 +92,16 @@ mod tests {
     fn new_file_is_private_appears_atomically_and_overwrites_nothing() {
         let directory = tempfile::tempdir().unwrap();
         let (path, count) = (directory.path().join("copia.zip"), || fs::read_dir(directory.path()).unwrap().count());
-        let given_up = NewFile::create(&path).unwrap();
+        let given_up = PrivateOutputFile::create(&path).unwrap();
         given_up.writer().unwrap().write_all(b"half").unwrap();
         assert!(!path.exists());
         drop(given_up);
         assert_eq!(count(), 0);
 
-        let (first, second) = (NewFile::create(&path).unwrap(), NewFile::create(&path).unwrap());
+        let (first, second) = (PrivateOutputFile::create(&path).unwrap(), PrivateOutputFile::create(&path).unwrap());
         first.write_and_persist(b"first").unwrap();
         assert!(matches!(second.write_and_persist(b"second"), Err(Failure::BadValue { .. })));
-        assert!(matches!(NewFile::create(&path), Err(Failure::BadValue { .. })));
+        assert!(matches!(PrivateOutputFile::create(&path), Err(Failure::BadValue { .. })));
         assert_eq!((fs::read(&path).unwrap(), count()), (b"first".to_vec(), 1));
         assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
     }

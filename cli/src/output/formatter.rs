@@ -1,7 +1,7 @@
 //! Formats times and names in the user's language and time zone.
 
 use crate::time::Zone;
-use plantao_messages::{Lang, say, span};
+use plantao_messages::{Lang, format_span, say};
 
 /// The user's language and time zone.
 pub(crate) struct Formatter<'a> {
@@ -31,5 +31,5 @@ impl Formatter<'_> {
 /// Days are rounded to the nearest, so that a wait of seven days does not show as six in its first minute.
 pub(crate) fn format_wait(minutes: u64) -> String {
     let rounded = if minutes > 2 * 24 * 60 { minutes.saturating_add(12 * 60) } else { minutes };
-    span(rounded.saturating_mul(60_000))
+    format_span(rounded.saturating_mul(60_000))
 }

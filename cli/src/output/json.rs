@@ -17,13 +17,13 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 
 /// The keys that every document has, apart from a failure.
-pub(crate) fn header(kind: &str) -> Object {
+pub(crate) fn document_header(kind: &str) -> Object {
     object! { schema_version: u32 = SCHEMA_VERSION, kind: &str = kind }
 }
 
 /// Returns the report's header and head, with `items` under `key`.
 fn with_items(report: &Report, key: &str, items: &impl Serialize) -> Object {
-    let mut document = header(report.kind);
+    let mut document = document_header(report.kind);
     document.extend(report.head.clone());
     document.extend(Object::new(&BTreeMap::from([(key, items)])));
     document
@@ -39,25 +39,25 @@ pub(crate) fn report_json(report: &Report) -> Object {
 }
 
 /// Renders the whole report, indented, with a line break at the end.
-pub(crate) fn document(report: &Report) -> String {
+pub(crate) fn render_document(report: &Report) -> String {
     // Its own line breaks are the only control characters that an indented document may have.
-    format!("{:#}", report_json(report)).split('\n').map(|line| escape::json(line) + "\n").collect()
+    format!("{:#}", report_json(report)).split('\n').map(|line| escape::sanitize_json(line) + "\n").collect()
 }
 
 /// Renders an object as one line, with a line break at the end.
-pub(crate) fn line(document: &Object) -> String {
-    escape::json(&document.to_string()) + "\n"
+pub(crate) fn render_line(document: &Object) -> String {
+    escape::sanitize_json(&document.to_string()) + "\n"
 }
 
 /// Renders one line for each item of the report.
-pub(crate) fn lines(report: &Report) -> String {
-    let Items::Many(key, items) = &report.items else { return line(&report_json(report)) };
+pub(crate) fn render_item_lines(report: &Report) -> String {
+    let Items::Many(key, items) = &report.items else { return render_line(&report_json(report)) };
     // A line holds one item, so its key is singular: `patient` for `patients`, `entry` for `entries`.
     let key = match key.strip_suffix("ies") {
         Some(stem) => format!("{stem}y"),
         None => key.strip_suffix('s').unwrap_or(key).to_owned(),
     };
-    items.iter().map(|item| line(&with_items(report, &key, item))).collect()
+    items.iter().map(|item| render_line(&with_items(report, &key, item))).collect()
 }
 
 fn exit_error(exit: Exit, code: &str, message: &str, why: Option<&str>, help: &str) -> Object {
@@ -85,19 +85,19 @@ pub(crate) fn failure_json(failure: &Failure) -> Object {
 }
 
 /// Renders a failure as one line, which is the last line that a failing command writes to standard error.
-pub(crate) fn failure(failure: &Failure) -> String {
-    escape::json(&failure_json(failure).to_string())
+pub(crate) fn render_failure(failure: &Failure) -> String {
+    escape::sanitize_json(&failure_json(failure).to_string())
 }
 
 /// Renders a usage error in the same form as a failure.
-pub(crate) fn usage(error: &clap::Error) -> String {
+pub(crate) fn render_usage_error(error: &clap::Error) -> String {
     let text = error.render().to_string();
     // clap lists missing arguments below its first sentence, and the usage after an empty line.
     let what = text.lines().map(str::trim).take_while(|line| !line.is_empty()).collect::<Vec<_>>().join(" ");
     let message = what.strip_prefix("error: ").unwrap_or("the command is not complete");
     let code = format!("PLT-{}", code::USAGE);
     let document = exit_error(USAGE_EXIT, &code, message, None, "see the help of the command: --help");
-    escape::json(&document.to_string())
+    escape::sanitize_json(&document.to_string())
 }
 
 /// Renders the log position that a response reflects.

@@ -125,10 +125,10 @@ impl Output {
     /// Renders a result without printing it.
     pub(crate) fn render(&self, report: &Report) -> String {
         match self.format {
-            Format::Json => json::document(report),
-            Format::Jsonl => json::lines(report),
+            Format::Json => json::render_document(report),
+            Format::Jsonl => json::render_item_lines(report),
             Format::Nothing => String::new(),
-            Format::Tsv => report.table.tsv(self.lang),
+            Format::Tsv => report.table.render_tsv(self.lang),
             Format::Table => report.table.text(self.lang, self.style, false),
             Format::Wide => report.table.text(self.lang, self.style, true),
         }
@@ -144,7 +144,7 @@ impl Output {
     }
 
     /// As [`Self::write_raw`], but returns the I/O error itself and does not flush.
-    pub(crate) fn bytes(&self, bytes: &[u8]) -> io::Result<()> {
+    pub(crate) fn write_unflushed(&self, bytes: &[u8]) -> io::Result<()> {
         io::stdout().lock().write_all(bytes)
     }
 
@@ -168,19 +168,19 @@ impl Output {
 
     /// Prints a line on standard error. A write error is ignored, because there is nowhere to report it.
     pub(crate) fn print_stderr(&self, text: &str) {
-        let _ = writeln!(io::stderr().lock(), "{}", escape::lines(text));
+        let _ = writeln!(io::stderr().lock(), "{}", escape::sanitize_lines(text));
     }
 
     /// Prints a failure on standard error, as one line of JSON if the output format is JSON.
     pub(crate) fn print_failure(&self, failure: &Failure) {
-        self.print_failure_about(failure, &RefusalSubject::default());
+        self.print_failure_with_subject(failure, &RefusalSubject::default());
     }
 
     /// As [`Self::print_failure`], with the names of the failure's subject.
-    pub(crate) fn print_failure_about(&self, failure: &Failure, subject: &RefusalSubject) {
+    pub(crate) fn print_failure_with_subject(&self, failure: &Failure, subject: &RefusalSubject) {
         match failure {
             Failure::OutputClosed => {}
-            failure if self.format.is_json() => self.print_stderr(&json::failure(failure)),
+            failure if self.format.is_json() => self.print_stderr(&json::render_failure(failure)),
             failure => self.print_stderr(&format_failure(failure, self.lang, subject)),
         }
     }

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 ///
 /// # Errors
 /// Fails if the directory cannot be created, or a file cannot be written.
-pub(crate) fn write(
+pub(crate) fn write_pages(
     kind: &'static str,
     directory: &Path,
     pages: &[RunbookPage],
@@ -36,11 +36,11 @@ pub(crate) fn write(
             return Err(Failure::WriteFile { path: path.clone(), source });
         }
     }
-    Ok(report(kind, directory, pages))
+    Ok(page_paths_report(kind, directory, pages))
 }
 
 /// Reports the paths of pages that are in `directory`.
-pub(crate) fn report(kind: &'static str, directory: &Path, pages: &[RunbookPage]) -> Report {
+pub(crate) fn page_paths_report(kind: &'static str, directory: &Path, pages: &[RunbookPage]) -> Report {
     let paths: Vec<PathBuf> = pages.iter().map(|page| directory.join(&page.file)).collect();
     let table =
         |path: &PathBuf, page: &RunbookPage| vec![path.display().to_string().into(), page.title.as_str().into()];
@@ -72,13 +72,13 @@ mod tests {
     fn existing_page_blocks_all_writes_unless_forced() {
         let directory = tempfile::tempdir().unwrap();
         let out = directory.path().join("a/b");
-        write("runbook", &out, &[page("one.md", "1"), page("two.md", "2")], false).unwrap();
+        write_pages("runbook", &out, &[page("one.md", "1"), page("two.md", "2")], false).unwrap();
         let again = [page("zero.md", "0"), page("two.md", "3")];
-        let refused = write("runbook", &out, &again, false).unwrap_err();
+        let refused = write_pages("runbook", &out, &again, false).unwrap_err();
         assert!(matches!(refused, Failure::WriteFile { path, .. } if path.ends_with("two.md")));
         assert_eq!(fs::read_to_string(out.join("two.md")).unwrap(), "2");
         assert!(!out.join("zero.md").exists());
-        write("runbook", &out, &again, true).unwrap();
+        write_pages("runbook", &out, &again, true).unwrap();
         assert_eq!(fs::read_to_string(out.join("two.md")).unwrap(), "3");
         assert_eq!(fs::read_dir(&out).unwrap().count(), 3, "nothing but the pages is left");
     }
@@ -88,7 +88,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("file");
         fs::write(&file, "").unwrap();
-        let refused = write("runbook", &file.join("below"), &[], false).unwrap_err();
+        let refused = write_pages("runbook", &file.join("below"), &[], false).unwrap_err();
         assert!(matches!(refused, Failure::WriteFile { path, .. } if path == file.join("below")));
     }
 }

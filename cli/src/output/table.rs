@@ -42,7 +42,7 @@ impl Cell {
         Self { text: version.to_string(), tone: if is_provisional(version) { Tone::Provisional } else { Tone::Plain } }
     }
 
-    fn for_people(&self, lang: Lang) -> String {
+    fn display_text(&self, lang: Lang) -> String {
         let text = escape::sanitize(&self.text);
         if self.tone == Tone::Provisional {
             format!("{text} ({})", lang.word(Phrase("outbox-provisional")))
@@ -113,7 +113,7 @@ impl Table {
     }
 
     /// Renders the titles and rows as TSV, with every column.
-    pub(crate) fn tsv(&self, lang: Lang) -> String {
+    pub(crate) fn render_tsv(&self, lang: Lang) -> String {
         let heads = self.columns.iter().map(|column| lang.word(column.head).to_owned()).collect::<Vec<_>>();
         let rows = self.rows.iter().map(|row| row.iter().map(|cell| escape::sanitize(&cell.text)).collect::<Vec<_>>());
         std::iter::once(heads).chain(rows).map(|row| row.join("\t") + "\n").collect()
@@ -121,18 +121,18 @@ impl Table {
 
     /// Renders the table for people.
     pub(crate) fn text(&self, lang: Lang, style: Style, wide: bool) -> String {
-        let kept: Vec<usize> = (0..self.columns.len()).filter(|&i| wide || !self.columns[i].wide).collect();
+        let shown_columns: Vec<usize> = (0..self.columns.len()).filter(|&i| wide || !self.columns[i].wide).collect();
         let mut grid = comfy_table::Table::new();
         grid.load_style(NOTHING);
         if !self.pairs {
-            grid.set_header(kept.iter().map(|&i| lang.word(self.columns[i].head).to_uppercase()));
+            grid.set_header(shown_columns.iter().map(|&i| lang.word(self.columns[i].head).to_uppercase()));
         }
         for row in &self.rows {
-            grid.add_row(kept.iter().map(|&i| row[i].for_people(lang)));
+            grid.add_row(shown_columns.iter().map(|&i| row[i].display_text(lang)));
         }
-        for (position, &i) in kept.iter().enumerate() {
+        for (position, &i) in shown_columns.iter().enumerate() {
             if let Some(column) = grid.column_mut(position) {
-                column.set_padding((0, if position + 1 == kept.len() { 0 } else { 2 }));
+                column.set_padding((0, if position + 1 == shown_columns.len() { 0 } else { 2 }));
                 if self.columns[i].right {
                     column.set_cell_alignment(CellAlignment::Right);
                 }

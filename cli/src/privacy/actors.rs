@@ -16,16 +16,17 @@ pub(super) async fn list_actors(cluster: &ClusterCalls) -> Result<Vec<KnownActor
 }
 
 /// Finds an actor by id, login or `UNIT/ROLE/NAME`, or else by the bare name of a certificate.
-pub(super) fn find<'a>(actors: &'a [KnownActor], text: &str) -> Result<&'a KnownActor, Failure> {
-    let mut found: Vec<_> = actors.iter().filter(|one| one.login == text || ids::format_id(&one.id) == text).collect();
-    if found.is_empty() {
-        found.extend(actors.iter().filter(|one| one.program && one.login.rsplit('/').next() == Some(text)));
+pub(super) fn find_actor<'a>(actors: &'a [KnownActor], text: &str) -> Result<&'a KnownActor, Failure> {
+    let mut matching: Vec<_> =
+        actors.iter().filter(|one| one.login == text || ids::format_id(&one.id) == text).collect();
+    if matching.is_empty() {
+        matching.extend(actors.iter().filter(|one| one.program && one.login.rsplit('/').next() == Some(text)));
     }
-    match found[..] {
+    match matching[..] {
         [] => Err(Failure::UnknownAuthor { text: text.to_owned() }),
         [actor] => Ok(actor),
         _ => {
-            let matches = found.iter().map(|one| format!("{} ({})", one.login, ids::format_id(&one.id))).collect();
+            let matches = matching.iter().map(|one| format!("{} ({})", one.login, ids::format_id(&one.id))).collect();
             Err(Failure::AmbiguousId { what: Phrase("identity"), text: text.to_owned(), matches })
         }
     }
@@ -57,11 +58,11 @@ pub(super) fn omission_footnotes(lang: Lang, is_partial: bool) -> impl Iterator<
         .chain([say!(lang, "privacy-unused-certificates")])
 }
 
-pub(super) fn kind(actor: &KnownActor) -> Phrase {
+pub(super) fn actor_kind_word(actor: &KnownActor) -> Phrase {
     if actor.program { Phrase("privacy-program") } else { Phrase("privacy-person") }
 }
 
-pub(super) fn table(lang: Lang, actors: &[KnownActor]) -> Table {
+pub(super) fn actor_table(lang: Lang, actors: &[KnownActor]) -> Table {
     let row = |actor: &KnownActor| -> Vec<Cell> {
         let units = if actor.units.is_empty() {
             lang.word(Phrase("privacy-whole-network")).into()
@@ -69,7 +70,7 @@ pub(super) fn table(lang: Lang, actors: &[KnownActor]) -> Table {
             actor.units.join(", ")
         };
         vec![
-            lang.word(kind(actor)).into(),
+            lang.word(actor_kind_word(actor)).into(),
             actor.login.as_str().into(),
             if actor.program { "" } else { &actor.name }.into(),
             roles(lang, &actor.roles).into(),
@@ -114,11 +115,11 @@ mod tests {
         let logins =
             ["ana", "centro/clinician/ana", "centro/reception/balcao", "lapa/reception/balcao", "rede/dpo/lgpd"];
         let actors: Vec<KnownActor> = (1..).zip(logins).map(|(byte, login)| actor(byte, login)).collect();
-        let found = |text: &str| find(&actors, text).map(|actor| actor.id[0]);
+        let matching = |text: &str| find_actor(&actors, text).map(|actor| actor.id[0]);
         for (text, byte) in [("ana", 1), (logins[1], 2), ("lgpd", 5), (&ids::format_id(&actors[3].id), 4)] {
-            assert_eq!(found(text).ok(), Some(byte), "{text}");
+            assert_eq!(matching(text).ok(), Some(byte), "{text}");
         }
-        assert!(matches!(found("balcao"), Err(Failure::AmbiguousId { matches, .. }) if matches.len() == 2));
-        assert!(["an", ""].into_iter().all(|text| matches!(found(text), Err(Failure::UnknownAuthor { .. }))));
+        assert!(matches!(matching("balcao"), Err(Failure::AmbiguousId { matches, .. }) if matches.len() == 2));
+        assert!(["an", ""].into_iter().all(|text| matches!(matching(text), Err(Failure::UnknownAuthor { .. }))));
     }
 }

@@ -35,8 +35,8 @@ pub(super) async fn run(command: AlertCommand, session: &Session) -> Result<Exit
     let cluster = session.cluster_without_provisional()?;
     match command {
         AlertCommand::List { all } => {
-            let (at, alerts) = cluster.usage_alerts(!all).await?;
-            session.print_list(&list(&session.formatter(), at.as_ref(), &alerts))
+            let (as_of, alerts) = cluster.usage_alerts(!all).await?;
+            session.print_list(&list_report(&session.formatter(), as_of.as_ref(), &alerts))
         }
         AlertCommand::Review { number, explanation } => {
             let request = ReviewAlertRequest { header: None, number, explanation: input::flag_or_stdin(explanation)? };
@@ -48,7 +48,7 @@ pub(super) async fn run(command: AlertCommand, session: &Session) -> Result<Exit
     }
 }
 
-fn describe(lang: Lang, alert: &Alert) -> (&'static str, String) {
+fn describe_alert(lang: Lang, alert: &Alert) -> (&'static str, String) {
     match alert.kind() {
         AlertKind::ManyCharts => ("many_charts", say!(lang, "privacy-alert-charts", count = alert.count)),
         AlertKind::Night => ("night", say!(lang, "privacy-alert-night")),
@@ -60,7 +60,7 @@ fn describe(lang: Lang, alert: &Alert) -> (&'static str, String) {
     }
 }
 
-pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[Alert]) -> Report {
+pub(super) fn list_report(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[Alert]) -> Report {
     let lang = reader.lang;
     let row = |alert: &Alert| {
         let state = match (alert.reviewed_ms, alert.incident) {
@@ -72,7 +72,7 @@ pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[Alert]) 
             alert.number.to_string().into(),
             reader.zone.format_minute_if_set(alert.at_ms, lang).into(),
             if alert.actor.is_empty() { ids::format_id(&alert.actor_id) } else { alert.actor.clone() }.into(),
-            describe(lang, alert).1.into(),
+            describe_alert(lang, alert).1.into(),
             state,
             alert.reviewed_by.as_str().into(),
             alert.explanation.as_str().into(),
@@ -81,7 +81,7 @@ pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, alerts: &[Alert]) 
     let value = |alert: &Alert| {
         object! {
             number: u32 = alert.number,
-            kind: &str = describe(lang, alert).0,
+            kind: &str = describe_alert(lang, alert).0,
             at: Option<String> = rfc3339_if_set(alert.at_ms),
             actor_id: String = ids::format_id(&alert.actor_id),
             actor: &str = &alert.actor,

@@ -4,7 +4,7 @@ use super::actors;
 use super::view::{PrivacyChange, cell_with_tone, format_day};
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
-use crate::output::files::{NewFile, write_failure};
+use crate::output::files::{PrivateOutputFile, write_failure};
 use crate::output::json::list_head;
 use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
 use crate::session::calls::ClusterCalls;
@@ -15,7 +15,7 @@ use clap::{Args, Subcommand};
 use plantao_fhir::patient_copy;
 use plantao_fhir::patient_copy::{CopyProgress, CopySummary, ExportError};
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, say, size};
+use plantao_messages::{Lang, format_size, say};
 use plantao_net::identity::Kind;
 use plantao_proto::public::v1::{AsOf, CopyRequest, CopyRequestStage, EndCopyRequestRequest, OpenCopyRequestRequest};
 use plantao_text::Phrase;
@@ -65,11 +65,11 @@ pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit,
     let lang = session.out.lang;
     let (action, request) = match command {
         CopyCommand::List => {
-            let (at, requests) = cluster.copy_requests().await?;
-            return session.print_list(&list(&session.formatter(), at.as_ref(), &requests));
+            let (as_of, requests) = cluster.copy_requests().await?;
+            return session.print_list(&list_report(&session.formatter(), as_of.as_ref(), &requests));
         }
-        CopyCommand::Request(args) => return open(args, &cluster, session).await,
-        CopyCommand::Export { number, to } => return export(number, &to, &cluster, session).await,
+        CopyCommand::Request(args) => return open_copy_request(args, &cluster, session).await,
+        CopyCommand::Export { number, to } => return export_patient_copy(number, &to, &cluster, session).await,
         CopyCommand::Deliver { number } => {
             ("copy.deliver", EndCopyRequestRequest { header: None, number, delivered: true })
         }
@@ -83,12 +83,12 @@ pub(super) async fn run(command: CopyCommand, session: &Session) -> Result<Exit,
     session.print_list(&PrivacyChange { action, number, changed }.report(lang, Vec::new()))
 }
 
-async fn open(args: RequestArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+async fn open_copy_request(args: RequestArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let received_ms = args.received.map_or(Ok(0), |text| session.zone.parse_past(&text))?;
     let lang = session.out.lang;
     let patient_id = ids::resolve_patient_label(cluster, &args.patient).await?.to_wire();
     let known = actors::list_actors(cluster).await?;
-    let clinician = actors::find(&known, &args.clinician)?;
+    let clinician = actors::find_actor(&known, &args.clinician)?;
     let header = session.write_header(&args.write)?;
     if clinician.ended || !clinician.roles.iter().any(|role| role == Kind::Clinician.as_str()) {
         return Err(Failure::NoClinician { login: clinician.login.clone() });
@@ -106,17 +106,23 @@ async fn open(args: RequestArgs, cluster: &ClusterCalls, session: &Session) -> R
     )
 }
 
-async fn export(number: u32, to: &Path, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
-    let file = NewFile::create(to)?;
+async fn export_patient_copy(
+    number: u32,
+    to: &Path,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<Exit, Failure> {
+    let file = PrivateOutputFile::create(to)?;
     let lang = session.out.lang;
     let bar = session.out.progress_bar(0, "{wide_bar} {pos}/{len} {msg}");
     let shown = bar.clone();
     let on_progress = move |progress: CopyProgress| {
         shown.set_length(progress.files_total);
         shown.set_position(progress.files);
-        shown.set_message(size(lang, progress.bytes));
+        shown.set_message(format_size(lang, progress.bytes));
     };
-    let exported = patient_copy::export(cluster.client().clone(), number, file.writer()?, on_progress).await;
+    let exported =
+        patient_copy::export_patient_copy(cluster.client().clone(), number, file.writer()?, on_progress).await;
     bar.finish_and_clear();
     let summary = exported.map_err(|error| match error {
         ExportError::Call(error) => error.into(),
@@ -124,12 +130,12 @@ async fn export(number: u32, to: &Path, cluster: &ClusterCalls, session: &Sessio
         error @ ExportError::File { .. } => Failure::Other { why: error_chain(&error) },
     })?;
     if summary.gaps > 0 {
-        session.advise(&say!(lang, "privacy-copy-has-warnings"));
+        session.print_hint(&say!(lang, "privacy-copy-has-warnings"));
     }
-    session.print_list(&self::exported(lang, number, &file.persist()?, &summary))
+    session.print_list(&self::export_report(lang, number, &file.persist()?, &summary))
 }
 
-fn stage(request: &CopyRequest) -> (&'static str, Phrase, Tone) {
+fn stage_names(request: &CopyRequest) -> (&'static str, Phrase, Tone) {
     match request.stage() {
         CopyRequestStage::AwaitsExport => ("awaits_export", Phrase("privacy-awaits-export"), Tone::Warn),
         CopyRequestStage::AwaitsDelivery => ("awaits_delivery", Phrase("privacy-awaits-delivery"), Tone::Warn),
@@ -139,11 +145,11 @@ fn stage(request: &CopyRequest) -> (&'static str, Phrase, Tone) {
     }
 }
 
-pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, requests: &[CopyRequest]) -> Report {
+pub(super) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, requests: &[CopyRequest]) -> Report {
     let lang = reader.lang;
     let time = |ms| Cell::from(reader.zone.format_minute_if_set(ms, lang));
     let row = |request: &CopyRequest| {
-        let (_, state, tone) = stage(request);
+        let (_, state, tone) = stage_names(request);
         vec![
             request.number.to_string().into(),
             ids::format_id(&request.patient_id).into(),
@@ -159,7 +165,7 @@ pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, requests: &[CopyRe
         object! {
             number: u32 = request.number,
             patient_id: String = ids::format_id(&request.patient_id),
-            stage: &str = stage(request).0,
+            stage: &str = stage_names(request).0,
             received_at: Option<String> = rfc3339_if_set(request.received_ms),
             due_day: &str = &request.due_day,
             opened_by: &str = &request.opened_by,
@@ -182,13 +188,13 @@ pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, requests: &[CopyRe
     ];
     Report {
         kind: "copy_requests",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many("requests", requests.iter().map(value).collect()),
         table: Table::new(columns, requests.iter().map(row).collect()),
     }
 }
 
-pub(super) fn exported(lang: Lang, number: u32, file: &str, summary: &CopySummary) -> Report {
+pub(super) fn export_report(lang: Lang, number: u32, file: &str, summary: &CopySummary) -> Report {
     let counts = [
         (Phrase("registrations"), summary.registrations),
         (Phrase("privacy-bookings"), summary.bookings),
@@ -210,7 +216,7 @@ pub(super) fn exported(lang: Lang, number: u32, file: &str, summary: &CopySummar
         documents: u64 = summary.documents,
         accesses: u64 = summary.accesses,
     };
-    let mut fields = vec![(Phrase("file"), file.into()), (Phrase("size"), size(lang, summary.bytes).into())];
+    let mut fields = vec![(Phrase("file"), file.into()), (Phrase("size"), format_size(lang, summary.bytes).into())];
     fields.extend(counts.map(|(word, count)| (word, count.to_string().into())));
     Report {
         kind: "patient_copy",

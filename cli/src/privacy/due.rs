@@ -13,12 +13,12 @@ use plantao_text::Phrase;
 
 pub(super) async fn run(session: &Session) -> Result<Exit, Failure> {
     let duties = super::fetch_duties(&session.operator_cluster()?).await?;
-    session.out.print_report(&report(session.out.lang, &duties))?;
+    session.out.print_report(&duties_report(session.out.lang, &duties))?;
     Ok(if duties.duties.iter().any(|duty| duty.due) { Exit::Degraded } else { Exit::Done })
 }
 
 /// Returns a duty's JSON key, its sentence, and the `plantao privacy` subcommand that deals with it.
-fn describe(lang: Lang, duty: &Duty) -> (&'static str, String, String) {
+fn describe_duty(lang: Lang, duty: &Duty) -> (&'static str, String, String) {
     let Duty { number, count, .. } = *duty;
     let show = format!("incident show {number}");
     match duty.kind() {
@@ -48,9 +48,9 @@ fn state(lang: Lang, duty: &Duty) -> Cell {
     }
 }
 
-pub(super) fn report(lang: Lang, duties: &GetDeskResponse) -> Report {
+pub(super) fn duties_report(lang: Lang, duties: &GetDeskResponse) -> Report {
     let row = |duty: &Duty| {
-        let (_, mut sentence, command) = describe(lang, duty);
+        let (_, mut sentence, command) = describe_duty(lang, duty);
         if duty.practice && duty.kind() != DutyKind::Practice {
             sentence = format!("{sentence} ({})", lang.word(Phrase("privacy-practice")));
         }
@@ -59,7 +59,7 @@ pub(super) fn report(lang: Lang, duties: &GetDeskResponse) -> Report {
     };
     let value = |duty: &Duty| {
         object! {
-            kind: &str = describe(lang, duty).0,
+            kind: &str = describe_duty(lang, duty).0,
             due: bool = duty.due,
             number: Option<u32> = if_set(duty.number),
             count: Option<u32> = if_set(duty.count),

@@ -13,7 +13,7 @@ use crate::session::options::WriteOptions;
 use clap::{ArgGroup, Args, Subcommand, ValueEnum};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
-use plantao_privacy::theft::describe_state;
+use plantao_privacy::theft::lock_state_texts;
 use plantao_proto::public::v1::{
     ClassFacts, ClassStatement, DataClass, GetInventoryRequest, GetInventoryResponse, LockState, SetStatementRequest,
     Statement,
@@ -51,7 +51,7 @@ struct SetArgs {
     #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-processors")]
     processors: Option<String>,
     #[arg(long, value_name = "CLASS", requires = "of_class", help = "help-privacy-inventory-set-class")]
-    class: Option<Class>,
+    class: Option<DataClassArg>,
     #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-purpose")]
     purpose: Option<String>,
     #[arg(long, value_name = "TEXT", help = "help-privacy-inventory-set-legal-basis")]
@@ -61,7 +61,7 @@ struct SetArgs {
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
-enum Class {
+enum DataClassArg {
     Patients,
     Bookings,
     Records,
@@ -73,8 +73,8 @@ enum Class {
     Backups,
 }
 
-impl Class {
-    const fn wire(self) -> DataClass {
+impl DataClassArg {
+    const fn to_wire(self) -> DataClass {
         match self {
             Self::Patients => DataClass::Patients,
             Self::Bookings => DataClass::Bookings,
@@ -91,16 +91,16 @@ impl Class {
 pub(super) async fn run(args: InventoryArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster_without_provisional()?;
     if let Some(InventoryCommand::Set(args)) = args.command {
-        return set(args, &cluster.with_fresh_reads(), session).await;
+        return update_statement(args, &cluster.with_fresh_reads(), session).await;
     }
     let request = GetInventoryRequest { read: Some(cluster.read_options()), only_statement: false };
     let inventory = cluster.with_timeout().client().get_inventory(request).await?;
-    let name = format!("inventory-{}", session.zone.day_of(inventory.as_of.as_ref().map_or(0, |at| at.time_ms)));
+    let name = format!("inventory-{}", session.zone.format_day(inventory.as_of.as_ref().map_or(0, |at| at.time_ms)));
     let files = SignedFiles::write(args.out.as_deref(), &name, inventory.report.as_ref())?;
-    session.print_list(&report(session.out.lang, &inventory, &files))
+    session.print_list(&inventory_report(session.out.lang, &inventory, &files))
 }
 
-async fn set(args: SetArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+async fn update_statement(args: SetArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let request = GetInventoryRequest { read: Some(cluster.read_options()), only_statement: true };
     let statement = args.apply_to(cluster.client().get_inventory(request).await?.statement.unwrap_or_default());
     let request = SetStatementRequest { header: None, statement: Some(statement) };
@@ -114,7 +114,7 @@ impl SetArgs {
     fn apply_to(self, mut statement: Statement) -> Statement {
         let Statement { controller, officer, processors, classes } = &mut statement;
         let mut fields = vec![(controller, self.controller), (officer, self.officer), (processors, self.processors)];
-        let wanted = self.class.map(Class::wire);
+        let wanted = self.class.map(DataClassArg::to_wire);
         if let Some(ClassStatement { purpose, legal_basis, owner, .. }) =
             classes.iter_mut().find(|one| Some(one.class()) == wanted)
         {
@@ -153,7 +153,7 @@ pub(super) const fn lock_word(state: LockState) -> &'static str {
 }
 
 /// The inventory's texts are sentences, so the table has one field on each line.
-pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &SignedFiles) -> Report {
+pub(super) fn inventory_report(lang: Lang, inventory: &GetInventoryResponse, files: &SignedFiles) -> Report {
     let statement = inventory.statement.clone().unwrap_or_default();
     let stated = |text: &str| {
         if text.is_empty() { cell_with_tone(lang.word(Phrase("privacy-missing")), Tone::Warn) } else { text.into() }
@@ -166,14 +166,15 @@ pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &Signe
     ];
     let mut classes = Vec::new();
     for facts in &inventory.classes {
-        let said = statement.classes.iter().find(|one| one.class == facts.class).cloned().unwrap_or_default();
+        let class_statement =
+            statement.classes.iter().find(|one| one.class == facts.class).cloned().unwrap_or_default();
         let is_english = lang == Lang::En && !facts.retention_english.is_empty();
         let retention = if is_english { &facts.retention_english } else { &facts.retention };
         rows.extend([
             row("", class(facts).1, facts.count.to_string().into()),
-            row("  ", Phrase("privacy-purpose"), stated(&said.purpose)),
-            row("  ", Phrase("privacy-legal-basis"), stated(&said.legal_basis)),
-            row("  ", Phrase("privacy-owner"), stated(&said.owner)),
+            row("  ", Phrase("privacy-purpose"), stated(&class_statement.purpose)),
+            row("  ", Phrase("privacy-legal-basis"), stated(&class_statement.legal_basis)),
+            row("  ", Phrase("privacy-owner"), stated(&class_statement.owner)),
             row("  ", Phrase("privacy-retention"), retention.as_str().into()),
             row("  ", Phrase("privacy-roles"), actors::roles(lang, &facts.roles).into()),
         ]);
@@ -188,9 +189,9 @@ pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &Signe
         classes.push(object! {
             class: &str = class(facts).0,
             count: u64 = facts.count,
-            purpose: &str = &said.purpose,
-            legal_basis: &str = &said.legal_basis,
-            owner: &str = &said.owner,
+            purpose: &str = &class_statement.purpose,
+            legal_basis: &str = &class_statement.legal_basis,
+            owner: &str = &class_statement.owner,
             retention: &str = &facts.retention,
             roles: &[String] = &facts.roles,
             programs: &[String] = &facts.programs,
@@ -200,15 +201,15 @@ pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &Signe
     for actor in &inventory.actors {
         rows.push(row(
             "",
-            actors::kind(actor),
+            actors::actor_kind_word(actor),
             format!("{} ({})", actor.name, actors::roles(lang, &actor.roles)).into(),
         ));
     }
-    rows.extend(inventory.places.iter().map(|place| residency::summary(lang, place)));
+    rows.extend(inventory.places.iter().map(|place| residency::inventory_row(lang, place)));
     let mut servers = Vec::new();
     for server in &inventory.computers {
         let tone = if server.state() == LockState::Locked { Tone::Good } else { Tone::Warn };
-        rows.push(vec![server.name.as_str().into(), cell_with_tone(describe_state(lang, server.state()).0, tone)]);
+        rows.push(vec![server.name.as_str().into(), cell_with_tone(lock_state_texts(lang, server.state()).0, tone)]);
         servers.push(object! { name: &str = &server.name, lock: &str = lock_word(server.state()) });
     }
     let lacks = (inventory.missing > 0).then(|| say!(lang, "privacy-statement-lacks", count = inventory.missing));
@@ -224,7 +225,8 @@ pub(super) fn report(lang: Lang, inventory: &GetInventoryResponse, files: &Signe
         computers: Vec<Object> = servers,
         files: Option<Object> = files.to_json(),
     };
-    let footer = actors::omission_footnotes(lang, inventory.partial).chain(lacks).chain(files.advice(lang)).collect();
+    let footer =
+        actors::omission_footnotes(lang, inventory.partial).chain(lacks).chain(files.verify_hint(lang)).collect();
     Report {
         kind: "inventory",
         head: list_head(inventory.as_of.as_ref()),

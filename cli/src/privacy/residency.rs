@@ -5,11 +5,11 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
-use crate::privacy::erasure::view::place_kind;
+use crate::privacy::erasure::view::place_kind_names;
 use crate::session::{Session, country, ids};
 use crate::time::rfc3339_if_set;
 use clap::{Args, Subcommand};
-use plantao_client::country::{Basis, Country};
+use plantao_client::country::{Country, LegalBasis};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::declare_country_request::Place;
@@ -45,14 +45,14 @@ enum ResidencyCommand {
         #[arg(long, value_name = "NAME", help = "help-privacy-residency-declare-copy")]
         copy: Option<String>,
         #[arg(long, value_name = "TEXT", help = "help-residence-country-basis")]
-        basis: Option<Basis>,
+        basis: Option<LegalBasis>,
     },
     #[command(about = "help-privacy-residency-basis")]
     Basis {
         #[arg(help = "help-privacy-residency-declare-country")]
         country: Country,
         #[arg(required_unless_present = "remove", help = "help-privacy-residency-basis-text")]
-        text: Option<Basis>,
+        text: Option<LegalBasis>,
         #[arg(long, conflicts_with = "text", help = "help-privacy-residency-basis-remove")]
         remove: bool,
         #[arg(long, help = "help-door-close-yes")]
@@ -64,16 +64,16 @@ pub(super) async fn run(args: ResidencyArgs, session: &Session) -> Result<Exit, 
     let cluster = session.operator_cluster()?;
     let lang = session.out.lang;
     let (action, written) = match args.command.unwrap_or(ResidencyCommand::List) {
-        ResidencyCommand::List => return session.print_list(&report(lang, &cluster.residency().await?)),
+        ResidencyCommand::List => return session.print_list(&residency_report(lang, &cluster.residency().await?)),
         ResidencyCommand::Declare { country, node, copy, basis } => {
             let (what, text) = node.map_or((Phrase("disk"), copy.unwrap_or_default()), |node| (Phrase("node"), node));
-            let place = find(what, &text, &cluster.with_fresh_reads().residency().await?.places)?;
-            country::ensure_basis(&country, basis.as_ref(), session).await?;
-            ("residency.declare", country::declare(place, &country, session).await?)
+            let place = find_node_or_copy(what, &text, &cluster.with_fresh_reads().residency().await?.places)?;
+            country::ensure_legal_basis(&country, basis.as_ref(), session).await?;
+            ("residency.declare", country::declare_country(place, &country, session).await?)
         }
         ResidencyCommand::Basis { country, text, remove, yes } => {
             session.confirm_text(yes || !remove, &say!(lang, "privacy-ask-remove-basis", country))?;
-            ("residency.basis", country::set_basis(&country, text.as_ref(), &cluster, session).await?)
+            ("residency.basis", country::set_legal_basis(&country, text.as_ref(), &cluster, session).await?)
         }
     };
     session.print_list(&PrivacyChange { action, number: None, changed: written.changed }.report(lang, Vec::new()))
@@ -92,25 +92,25 @@ fn to_wire(place: &Residence) -> Place {
 }
 
 /// Finds a node or a copy. Disks that alternate at one mount point have the same name, so only their ids distinguish them.
-fn find(what: Phrase, text: &str, places: &[Residence]) -> Result<Place, Failure> {
+fn find_node_or_copy(what: Phrase, text: &str, places: &[Residence]) -> Result<Place, Failure> {
     let has_id = |place: &Residence| id(place) == text || text.len() >= ID_DIGITS_MIN && id(place).starts_with(text);
     let has_name = |place: &Residence| place.name.trim_end_matches('/') == text.trim_end_matches('/');
     let of_kind = places.iter().filter(|place| is_node(place) == (what == Phrase("node")));
-    let found: Vec<&Residence> = of_kind.filter(|place| has_id(place) || has_name(place)).collect();
-    match found[..] {
+    let matches: Vec<&Residence> = of_kind.filter(|place| has_id(place) || has_name(place)).collect();
+    match matches[..] {
         [] => Err(Failure::NotFound { what, text: text.to_owned() }),
         [place] => Ok(to_wire(place)),
-        _ => Err(Failure::AmbiguousId { what, text: text.to_owned(), matches: found.into_iter().map(id).collect() }),
+        _ => Err(Failure::AmbiguousId { what, text: text.to_owned(), matches: matches.into_iter().map(id).collect() }),
     }
 }
 
-fn lacks_basis(place: &Residence) -> bool {
+fn lacks_legal_basis(place: &Residence) -> bool {
     place.basis.is_empty() && place.country.parse().is_ok_and(|country: Country| country.is_abroad())
 }
 
 fn state(lang: Lang, place: &Residence) -> Cell {
     match place.confirmed_ms {
-        _ if lacks_basis(place) => cell_with_tone(lang.word(Phrase("privacy-lacks-basis")), Tone::Bad),
+        _ if lacks_legal_basis(place) => cell_with_tone(lang.word(Phrase("privacy-lacks-basis")), Tone::Bad),
         0 => cell_with_tone(lang.word(Phrase("privacy-unconfirmed")), Tone::Warn),
         _ => lang.word(Phrase("confirmed")).into(),
     }
@@ -118,7 +118,7 @@ fn state(lang: Lang, place: &Residence) -> Cell {
 
 pub(super) fn to_json(place: &Residence) -> Object {
     object! {
-        kind: &str = place_kind(place.kind()).0,
+        kind: &str = place_kind_names(place.kind()).0,
         id: String = id(place),
         name: &str = &place.name,
         country: Option<&str> = if_set(place.country.as_str()),
@@ -128,24 +128,24 @@ pub(super) fn to_json(place: &Residence) -> Object {
 }
 
 /// Returns the row of a node or a copy in the inventory.
-pub(super) fn summary(lang: Lang, place: &Residence) -> Vec<Cell> {
+pub(super) fn inventory_row(lang: Lang, place: &Residence) -> Vec<Cell> {
     let state = state(lang, place);
     let parts: Vec<&str> =
         [&place.country, &state.text, &place.basis].into_iter().filter_map(|part| if_set(part.as_str())).collect();
     vec![
-        lang.word(place_kind(place.kind()).1).into(),
+        lang.word(place_kind_names(place.kind()).1).into(),
         cell_with_tone(format!("{}: {}", place.name, parts.join(", ")), state.tone),
     ]
 }
 
-pub(super) fn report(lang: Lang, residency: &GetResidencyResponse) -> Report {
+pub(super) fn residency_report(lang: Lang, residency: &GetResidencyResponse) -> Report {
     let GetResidencyResponse { as_of, places, bases } = residency;
     let row = |place: &Residence| {
         let [name, country] = [&place.name, &place.country].map(Cell::from);
-        vec![lang.word(place_kind(place.kind()).1).into(), name, country, state(lang, place), id(place).into()]
+        vec![lang.word(place_kind_names(place.kind()).1).into(), name, country, state(lang, place), id(place).into()]
     };
     let advice = |place: &Residence| match place.confirmed_ms {
-        _ if lacks_basis(place) => {
+        _ if lacks_legal_basis(place) => {
             Some(say!(lang, "privacy-place-lacks-basis", name = place.name, country = place.country))
         }
         0 => {

@@ -50,20 +50,20 @@ pub(crate) async fn run(command: RetentionCommand, session: &Session) -> Result<
     let lang = session.out.lang;
     let report = match command {
         RetentionCommand::Expired => {
-            let (at, retentions) = cluster.expired().await?;
-            expired(&reader, at.as_ref(), &retentions)
+            let (as_of, retentions) = cluster.expired().await?;
+            expired_report(&reader, as_of.as_ref(), &retentions)
         }
         RetentionCommand::Show { patient } => {
             let privacy = cluster.privacy_state().await?;
-            let found = match patient {
+            let response = match patient {
                 Some(patient) => cluster.retention(ids::resolve_patient_label(&cluster, &patient).await?).await?,
                 None => GetRetentionResponse { as_of: privacy.as_of, ..GetRetentionResponse::default() },
             };
-            show(&reader, privacy.chart_years, &found)
+            retention_report(&reader, privacy.chart_years, &response)
         }
         RetentionCommand::Holds => {
-            let (at, all) = cluster.holds().await?;
-            holds(&reader, at.as_ref(), &all)
+            let (as_of, all) = cluster.holds().await?;
+            holds_report(&reader, as_of.as_ref(), &all)
         }
         RetentionCommand::Hold { patient, reason } => {
             let patient_id = ids::resolve_patient_label(&cluster, &patient).await?.to_wire();
@@ -125,39 +125,40 @@ fn retention_cells(reader: &Formatter<'_>, retention: &Retention) -> [Cell; 7] {
     ]
 }
 
-fn expired(reader: &Formatter<'_>, at: Option<&AsOf>, retentions: &[Retention]) -> Report {
+fn expired_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, retentions: &[Retention]) -> Report {
     let rows = retentions.iter().map(|retention| retention_cells(reader, retention).into()).collect();
     let footer = Vec::from_iter((!retentions.is_empty()).then(|| say!(reader.lang, "erasure-request-on-page")));
     Report {
         kind: "retention_expired",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many("terms", retentions.iter().map(retention_json).collect()),
         table: Table { footer, ..Table::new(RETENTION_COLUMNS.map(Column::left).into(), rows) },
     }
 }
 
-fn show(reader: &Formatter<'_>, chart_years: u32, found: &GetRetentionResponse) -> Report {
+fn retention_report(reader: &Formatter<'_>, chart_years: u32, response: &GetRetentionResponse) -> Report {
     let mut fields = vec![(Phrase("erasure-chart-years"), chart_years.to_string().into())];
-    if let Some(retention) = &found.retention {
+    if let Some(retention) = &response.retention {
         fields.extend(RETENTION_COLUMNS.into_iter().zip(retention_cells(reader, retention)));
     }
-    fields.extend(found.holds.iter().map(|hold| (Phrase("reason"), hold.reason.as_str().into())));
-    fields.extend((found.erased_ms != 0).then(|| (Phrase("erasure-erased"), reader.time(found.erased_ms).into())));
+    fields.extend(response.holds.iter().map(|hold| (Phrase("reason"), hold.reason.as_str().into())));
+    fields
+        .extend((response.erased_ms != 0).then(|| (Phrase("erasure-erased"), reader.time(response.erased_ms).into())));
     let value = object! {
         chart_years: u32 = chart_years,
-        term: Option<Object> = found.retention.as_ref().map(retention_json),
-        holds: Vec<Object> = found.holds.iter().map(hold_json).collect(),
-        erased_at: Option<String> = rfc3339_if_set(found.erased_ms),
+        term: Option<Object> = response.retention.as_ref().map(retention_json),
+        holds: Vec<Object> = response.holds.iter().map(hold_json).collect(),
+        erased_at: Option<String> = rfc3339_if_set(response.erased_ms),
     };
     Report {
         kind: "retention",
-        head: list_head(found.as_of.as_ref()),
+        head: list_head(response.as_of.as_ref()),
         items: Items::One("retention", value),
         table: Table::pairs(reader.lang, fields),
     }
 }
 
-fn holds(reader: &Formatter<'_>, at: Option<&AsOf>, all: &[Hold]) -> Report {
+fn holds_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, all: &[Hold]) -> Report {
     let row = |hold: &Hold| {
         let since = reader.zone.format_minute(hold.set_ms, reader.lang);
         [ids::format_id(&hold.patient_id), since, ids::format_id(&hold.set_by), hold.reason.clone()]
@@ -173,7 +174,7 @@ fn holds(reader: &Formatter<'_>, at: Option<&AsOf>, all: &[Hold]) -> Report {
     let footer = Vec::from_iter((!all.is_empty()).then(|| say!(reader.lang, "erasure-lift-on-page")));
     Report {
         kind: "holds",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many("holds", all.iter().map(hold_json).collect()),
         table: Table { footer, ..Table::new(columns, all.iter().map(row).collect()) },
     }
@@ -203,21 +204,21 @@ pub(crate) mod samples {
         Hold { patient_id: id(9), set_ms: SAMPLE_TIME_MS, set_by: id(77), reason, ..Hold::default() }
     }
 
-    pub(crate) fn over(lang: Lang) -> Report {
-        expired(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[retention()])
+    pub(crate) fn sample_expired_report(lang: Lang) -> Report {
+        expired_report(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[retention()])
     }
 
-    pub(crate) fn one(lang: Lang) -> Report {
+    pub(crate) fn sample_retention_report(lang: Lang) -> Report {
         let found = GetRetentionResponse {
             as_of: Some(sample_as_of()),
             retention: Some(retention()),
             holds: vec![hold()],
             erased_ms: 0,
         };
-        show(&Formatter { lang, zone: &zone() }, 20, &found)
+        retention_report(&Formatter { lang, zone: &zone() }, 20, &found)
     }
 
-    pub(crate) fn held(lang: Lang) -> Report {
-        holds(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[hold()])
+    pub(crate) fn sample_holds_report(lang: Lang) -> Report {
+        holds_report(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[hold()])
     }
 }

@@ -55,28 +55,28 @@ pub(super) async fn run(args: ReviewArgs, session: &Session) -> Result<Exit, Fai
     let cluster = session.cluster_without_provisional()?;
     let number = args.number.unwrap_or_default();
     if let Some(ReviewCommand::Sign(args)) = args.command {
-        return sign(args, &cluster.with_fresh_reads(), session).await;
+        return sign_access_review(args, &cluster.with_fresh_reads(), session).await;
     }
-    let review = read(number, &cluster).await?;
+    let review = fetch_access_review(number, &cluster).await?;
     let files = SignedFiles::write(args.out.as_deref(), &format!("access-review-{number}"), review.report.as_ref())?;
-    session.print_list(&report(&session.formatter(), &review, &files))
+    session.print_list(&review_report(&session.formatter(), &review, &files))
 }
 
-async fn read(number: u32, cluster: &ClusterCalls) -> Result<GetAccessReviewResponse, Failure> {
+async fn fetch_access_review(number: u32, cluster: &ClusterCalls) -> Result<GetAccessReviewResponse, Failure> {
     Ok(cluster
         .client()
         .get_access_review(GetAccessReviewRequest { read: Some(cluster.read_options()), number })
         .await?)
 }
 
-async fn sign(args: SignArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+async fn sign_access_review(args: SignArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let remarks = input::flag_or_stdin(args.remarks.unwrap_or_default())?;
     let lang = session.out.lang;
     if !args.yes {
         // Shows the current list first, so that a person signs what they have just seen.
-        let today = read(0, cluster).await?.actors;
+        let today = fetch_access_review(0, cluster).await?.actors;
         if session.may_prompt() {
-            session.out.print_stderr(actors::table(lang, &today).text(lang, session.out.style, false).trim_end());
+            session.out.print_stderr(actors::actor_table(lang, &today).text(lang, session.out.style, false).trim_end());
         }
         let programs = today.iter().filter(|actor| actor.program).count();
         session.confirm_text(args.yes, &say!(lang, "privacy-ask-sign", people = today.len() - programs, programs))?;
@@ -97,7 +97,7 @@ fn to_json(review: &AccessReview) -> Object {
     }
 }
 
-pub(super) fn report(reader: &Formatter<'_>, answer: &GetAccessReviewResponse, files: &SignedFiles) -> Report {
+pub(super) fn review_report(reader: &Formatter<'_>, response: &GetAccessReviewResponse, files: &SignedFiles) -> Report {
     let lang = reader.lang;
     let signed = |review: &AccessReview| {
         say!(
@@ -108,29 +108,29 @@ pub(super) fn report(reader: &Formatter<'_>, answer: &GetAccessReviewResponse, f
             by = review.signed_by
         )
     };
-    let (title, footer): (_, Vec<_>) = match &answer.review {
+    let (title, footer): (_, Vec<_>) = match &response.review {
         Some(review) => {
             let remarks =
                 (!review.remarks.is_empty()).then(|| format!("{}: {}", lang.word(Phrase("remarks")), review.remarks));
-            (signed(review), remarks.into_iter().chain(files.advice(lang)).collect())
+            (signed(review), remarks.into_iter().chain(files.verify_hint(lang)).collect())
         }
         None => {
-            let earlier = answer.reviews.iter().take(REVIEWS_SHOWN).map(signed);
+            let earlier = response.reviews.iter().take(REVIEWS_SHOWN).map(signed);
             (say!(lang, "privacy-review-today"), earlier.chain([say!(lang, "privacy-review-next")]).collect())
         }
     };
-    let footer = actors::omission_footnotes(lang, answer.partial).chain(footer).collect();
+    let footer = actors::omission_footnotes(lang, response.partial).chain(footer).collect();
     let head = object! {
-        review: Option<Object> = answer.review.as_ref().map(to_json),
-        reviews: Vec<Object> = answer.reviews.iter().map(to_json).collect(),
-        partial: bool = answer.partial,
+        review: Option<Object> = response.review.as_ref().map(to_json),
+        reviews: Vec<Object> = response.reviews.iter().map(to_json).collect(),
+        partial: bool = response.partial,
         files: Option<Object> = files.to_json(),
-        ..list_head(answer.as_of.as_ref()),
+        ..list_head(response.as_of.as_ref()),
     };
     Report {
         kind: "access_review",
         head,
-        items: Items::Many("actors", answer.actors.iter().map(actors::to_json).collect()),
-        table: Table { title: Some(title), footer, ..actors::table(lang, &answer.actors) },
+        items: Items::Many("actors", response.actors.iter().map(actors::to_json).collect()),
+        table: Table { title: Some(title), footer, ..actors::actor_table(lang, &response.actors) },
     }
 }

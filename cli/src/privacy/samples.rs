@@ -1,6 +1,6 @@
 //! One clinic's privacy data, for the golden files. The texts that people type contain control characters.
 
-use super::incident::view::{self as incident, Draft};
+use super::incident::view::{self as incident, NoticeDraft};
 use super::view::{self, PrivacyChange, SignedFiles};
 use super::{alert, copy, due, inventory, residency, review, settings, statistics};
 use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
@@ -17,17 +17,17 @@ pub(crate) type Sample = fn(Lang) -> Report;
 
 /// All samples, each with the name of its golden file.
 pub(crate) const ALL: [(&str, Sample); 17] = [
-    ("due", due_now),
-    ("due-nothing", nothing_due),
-    ("settings", limits),
+    ("due", due_duties_report),
+    ("due-nothing", no_duties_report),
+    ("settings", settings_report),
     ("copy-list", requests),
-    ("copy-request", requested),
-    ("copy-export", exported),
+    ("copy-request", copy_requested_report),
+    ("copy-export", copy_exported_report),
     ("alert-list", alerts),
     ("incident-list", incidents),
     ("incident-show", file),
     ("incident-affected", affected),
-    ("incident-affected-sheet", sheet),
+    ("incident-affected-sheet", spreadsheet_report_sample),
     ("incident-draft", drafts),
     ("inventory", inventory),
     ("residency", residency),
@@ -48,7 +48,7 @@ fn next_review() -> v1::Duty {
     v1::Duty { due: false, ..duty(DutyKind::AccessReview, "2027-01-20", 60) }
 }
 
-fn due_now(lang: Lang) -> Report {
+fn due_duties_report(lang: Lang) -> Report {
     let duties = vec![
         v1::Duty { number: 4, ..duty(DutyKind::PatientCopy, "2026-11-19", -2) },
         v1::Duty { number: 2, ..duty(DutyKind::IncidentNotices, "2026-11-25", 4) },
@@ -56,15 +56,18 @@ fn due_now(lang: Lang) -> Report {
         v1::Duty { count: 1, ..duty(DutyKind::Alerts, "", 0) },
         next_review(),
     ];
-    due::report(lang, &v1::GetDeskResponse { as_of: Some(sample_as_of()), duties, ..Default::default() })
+    due::duties_report(lang, &v1::GetDeskResponse { as_of: Some(sample_as_of()), duties, ..Default::default() })
 }
 
-fn nothing_due(lang: Lang) -> Report {
+fn no_duties_report(lang: Lang) -> Report {
     let duties = vec![next_review()];
-    due::report(lang, &v1::GetDeskResponse { as_of: Some(sample_as_of()), duties, settings: None, sends_mail: true })
+    due::duties_report(
+        lang,
+        &v1::GetDeskResponse { as_of: Some(sample_as_of()), duties, settings: None, sends_mail: true },
+    )
 }
 
-fn limits(lang: Lang) -> Report {
+fn settings_report(lang: Lang) -> Report {
     let limits = v1::DeskSettings {
         charts_per_hour: 50,
         night_from: 22,
@@ -91,15 +94,15 @@ fn requests(lang: Lang) -> Report {
         exported_ms: SAMPLE_TIME_MS,
         ended_ms: 0,
     };
-    copy::list(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[request])
+    copy::list_report(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[request])
 }
 
-fn requested(lang: Lang) -> Report {
+fn copy_requested_report(lang: Lang) -> Report {
     let change = PrivacyChange { action: "copy.request", number: Some(4), changed: true };
     change.report(lang, vec![say!(lang, "privacy-copy-requested", clinician = "Eduardo Rocha", number = 4)])
 }
 
-fn exported(lang: Lang) -> Report {
+fn copy_exported_report(lang: Lang) -> Report {
     let summary = CopySummary {
         registrations: 2,
         bookings: 14,
@@ -111,7 +114,7 @@ fn exported(lang: Lang) -> Report {
         bytes: 48_300_000,
         gaps: 0,
     };
-    copy::exported(lang, 4, "copia.zip", &summary)
+    copy::export_report(lang, 4, "copia.zip", &summary)
 }
 
 fn alerts(lang: Lang) -> Report {
@@ -130,7 +133,7 @@ fn alerts(lang: Lang) -> Report {
         reviewed(v1::Alert { incident: 2, ..alert(12, AlertKind::ManyCharts, 51) }),
         reviewed(v1::Alert { explanation: "plantão noturno\u{1b}[2J".into(), ..alert(11, AlertKind::Night, 0) }),
     ];
-    alert::list(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &all)
+    alert::list_report(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &all)
 }
 
 fn open_incident() -> v1::Incident {
@@ -168,7 +171,7 @@ fn incidents(lang: Lang) -> Report {
         affected: Some(v1::AffectedCount { patients: 8_412, ..Default::default() }),
         ..v1::Incident::default()
     };
-    incident::list(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[open_incident(), practice])
+    incident::list_report(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &[open_incident(), practice])
 }
 
 fn file(lang: Lang) -> Report {
@@ -231,19 +234,19 @@ fn affected(lang: Lang) -> Report {
         civil_name: "Rui Nunes".into(),
         email: "bia@example.org".into(),
     };
-    incident::affected(lang, &[patient])
+    incident::affected_patients_report(lang, &[patient])
 }
 
-fn sheet(lang: Lang) -> Report {
+fn spreadsheet_report_sample(lang: Lang) -> Report {
     view::spreadsheet_report(lang, "atingidos.csv", 137, say!(lang, "privacy-sheet-has-contacts"))
 }
 
 fn drafts(lang: Lang) -> Report {
     let both = [
-        Draft { recipient: "authority", text: "À ANPD\n\nControlador: [PREENCHER: nome e CNPJ]\n", file: None },
-        Draft { recipient: "patients", text: "Prezado(a) paciente,\u{1b}[2J\n", file: None },
+        NoticeDraft { recipient: "authority", text: "À ANPD\n\nControlador: [PREENCHER: nome e CNPJ]\n", file: None },
+        NoticeDraft { recipient: "patients", text: "Prezado(a) paciente,\u{1b}[2J\n", file: None },
     ];
-    incident::drafts(lang, &both, &SignedFiles(None))
+    incident::drafts_report(lang, &both, &SignedFiles(None))
 }
 
 fn actors() -> Vec<v1::KnownActor> {
@@ -317,12 +320,15 @@ fn inventory(lang: Lang) -> Report {
         partial: false,
         report: None,
     };
-    inventory::report(lang, &answer, &files("inventory-2026-11-21"))
+    inventory::inventory_report(lang, &answer, &files("inventory-2026-11-21"))
 }
 
 fn residency(lang: Lang) -> Report {
     let bases = vec![v1::TransferBasis { country: "US".into(), basis: "contrato 7/2026".into() }];
-    residency::report(lang, &v1::GetResidencyResponse { as_of: Some(sample_as_of()), places: places(), bases })
+    residency::residency_report(
+        lang,
+        &v1::GetResidencyResponse { as_of: Some(sample_as_of()), places: places(), bases },
+    )
 }
 
 fn statistics(lang: Lang) -> Report {
@@ -357,10 +363,10 @@ fn reviews() -> v1::GetAccessReviewResponse {
 }
 
 fn review_of_today(lang: Lang) -> Report {
-    review::report(&Formatter { lang, zone: &zone() }, &reviews(), &SignedFiles(None))
+    review::review_report(&Formatter { lang, zone: &zone() }, &reviews(), &SignedFiles(None))
 }
 
 fn signed_review(lang: Lang) -> Report {
     let answer = v1::GetAccessReviewResponse { review: reviews().reviews.pop(), ..reviews() };
-    review::report(&Formatter { lang, zone: &zone() }, &answer, &files("access-review-3"))
+    review::review_report(&Formatter { lang, zone: &zone() }, &answer, &files("access-review-3"))
 }

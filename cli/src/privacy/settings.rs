@@ -51,8 +51,8 @@ pub(super) async fn run(args: SettingsArgs, session: &Session) -> Result<Exit, F
 }
 
 impl SettingsArgs {
-    fn apply_to(self, before: DeskSettings) -> Result<DeskSettings, Failure> {
-        let mut holidays = before.holidays;
+    fn apply_to(self, current: DeskSettings) -> Result<DeskSettings, Failure> {
+        let mut holidays = current.holidays;
         if self.remove_holiday.iter().any(|holiday| !holidays.contains(holiday)) {
             let why = Phrase("cli-cluster-no-such-holiday").to_string();
             return Err(Failure::BadValue { field: "--remove-holiday", why });
@@ -62,12 +62,12 @@ impl SettingsArgs {
         holidays.sort();
         holidays.dedup();
         Ok(DeskSettings {
-            charts_per_hour: self.charts_per_hour.unwrap_or(before.charts_per_hour),
-            night_from: self.night_from.unwrap_or(before.night_from),
-            night_until: self.night_until.unwrap_or(before.night_until),
-            failed_sign_ins: self.failed_sign_ins.unwrap_or(before.failed_sign_ins),
-            refused_reads: self.refused_reads.unwrap_or(before.refused_reads),
-            small_business: self.small_business.unwrap_or(before.small_business),
+            charts_per_hour: self.charts_per_hour.unwrap_or(current.charts_per_hour),
+            night_from: self.night_from.unwrap_or(current.night_from),
+            night_until: self.night_until.unwrap_or(current.night_until),
+            failed_sign_ins: self.failed_sign_ins.unwrap_or(current.failed_sign_ins),
+            refused_reads: self.refused_reads.unwrap_or(current.refused_reads),
+            small_business: self.small_business.unwrap_or(current.small_business),
             holidays,
         })
     }

@@ -4,7 +4,7 @@ use super::view::{if_set, spreadsheet_report};
 use crate::clinic::agenda::state_name;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::files::NewFile;
+use crate::output::files::PrivateOutputFile;
 use crate::output::json::list_head;
 use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::Session;
@@ -28,7 +28,7 @@ pub(super) struct StatisticsArgs {
 pub(super) async fn run(StatisticsArgs { year, to }: StatisticsArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster_without_provisional()?.with_timeout();
     let lang = session.out.lang;
-    let file = to.as_deref().map(NewFile::create).transpose()?;
+    let file = to.as_deref().map(PrivateOutputFile::create).transpose()?;
     let counted =
         cluster.client().get_statistics(GetStatisticsRequest { read: Some(cluster.read_options()), year }).await?;
     let Some(file) = file else { return session.print_list(&report(lang, year, &counted)) };
@@ -51,7 +51,7 @@ fn record_kind(cell: &StatisticsCell) -> Option<&str> {
     Some(kind)
 }
 
-fn describe(lang: Lang, cell: &StatisticsCell) -> String {
+fn describe_cell(lang: Lang, cell: &StatisticsCell) -> String {
     let state = match booking_state(cell) {
         None => return format!("{}: {}", lang.word(Phrase("record")), record_kind(cell).unwrap_or_default()),
         Some(AppointmentState::Booked) => Phrase("booked"),
@@ -67,7 +67,7 @@ fn describe(lang: Lang, cell: &StatisticsCell) -> String {
 pub(super) fn report(lang: Lang, year: u32, counted: &GetStatisticsResponse) -> Report {
     let row = |cell: &StatisticsCell| {
         let month = format!("{year}-{:02}", cell.month);
-        let what = describe(lang, cell);
+        let what = describe_cell(lang, cell);
         let [count, patients] = [cell.count, cell.patients].map(|count| count.to_string());
         [month, cell.unit.clone(), cell.age_band.clone(), what, count, patients].map(Cell::from).into()
     };

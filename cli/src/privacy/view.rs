@@ -34,7 +34,7 @@ impl SignedFiles {
         let report =
             report.ok_or_else(|| Failure::BadResponse { why: Phrase("cli-object-missing-in-answer").to_string() })?;
         let contents = [report.json.as_bytes(), &report.signature, report.public_key_pem.as_bytes()];
-        Ok(Self(Some(files::write_signed(directory, name, contents)?)))
+        Ok(Self(Some(files::write_signed_report(directory, name, contents)?)))
     }
 
     pub(super) fn to_json(&self) -> Option<Object> {
@@ -42,7 +42,7 @@ impl SignedFiles {
     }
 
     /// Returns the command that verifies the signature.
-    pub(super) fn advice(&self, lang: Lang) -> Option<String> {
+    pub(super) fn verify_hint(&self, lang: Lang) -> Option<String> {
         self.0.as_ref().map(|paths| verify_command_hint(lang, paths))
     }
 }

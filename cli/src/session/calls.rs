@@ -8,7 +8,7 @@ use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_client::error::Error;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::services::{FRESHEST, LINEARIZABLE, LOCAL, RestorePlan};
-use plantao_client::{Cluster, Written};
+use plantao_client::{Cluster, WriteConfirmation};
 use plantao_net::id::Id;
 pub(crate) use plantao_proto::public::v1::find_patients_request::By as Find;
 use plantao_proto::public::v1::{self, AsOf, ReadOptions};
@@ -140,7 +140,7 @@ macro_rules! writes {
     ($($(#[$doc:meta])* $name:ident($request:ident);)*) => {
         impl ClusterCalls {$(
             $(#[$doc])*
-            pub(crate) async fn $name(&self, header: &WriteHeader, mut request: v1::$request) -> Result<Written, Failure> {
+            pub(crate) async fn $name(&self, header: &WriteHeader, mut request: v1::$request) -> Result<WriteConfirmation, Failure> {
                 request.header = header.to_wire();
                 let written = with_timeout(header, self.cluster.$name(request.clone())).await;
                 let Some(next) = self.correct_clock_skew(header, &written) else { return written };
@@ -242,7 +242,7 @@ impl ClusterCalls {
 
     /// The same calls with a longer timeout, enough for a node to read all patients or much of the audit trail.
     pub(crate) fn with_timeout(&self) -> Self {
-        Self { cluster: self.cluster.patiently(), read_options: self.read_options }
+        Self { cluster: self.cluster.with_scan_timeouts(), read_options: self.read_options }
     }
 
     /// The same calls with fresh reads, also under `--stale`, for a command that writes back what it read.
@@ -261,13 +261,17 @@ impl ClusterCalls {
     }
 
     /// Returns a header for a retry, if the cluster refused a new request only because this computer's clock is wrong.
-    fn correct_clock_skew(&self, header: &WriteHeader, written: &Result<Written, Failure>) -> Option<WriteHeader> {
+    fn correct_clock_skew(
+        &self,
+        header: &WriteHeader,
+        written: &Result<WriteConfirmation, Failure>,
+    ) -> Option<WriteHeader> {
         let Err(Failure::Rejected(refusal)) = written else { return None };
         if header.timeout.is_some() {
             // The caller supplied the request id, so an earlier attempt may already have been applied.
             return None;
         }
-        let next = self.cluster.redated(&header.to_wire()?, refusal)?;
+        let next = self.cluster.corrected_header(&header.to_wire()?, refusal)?;
         Some(WriteHeader { not_after_ms: next.not_after_ms, ..*header })
     }
 
@@ -287,14 +291,15 @@ impl ClusterCalls {
     }
 
     /// Lists the computers as the fastest node knows them, even without a majority. Each node is asked once.
-    pub(crate) async fn computers_of_any_node(&self) -> Option<Vec<v1::Computer>> {
+    pub(crate) async fn list_computers_from_any_node(&self) -> Option<Vec<v1::Computer>> {
         let once =
             self.cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..self.cluster.policy().clone() });
-        let nodes: Vec<Cluster> = once.addresses().into_iter().filter_map(|address| once.only(address)).collect();
+        let nodes: Vec<Cluster> =
+            once.addresses().into_iter().filter_map(|address| once.with_only_endpoint(address)).collect();
         let request = || v1::ListComputersRequest { read: Some(LOCAL) };
-        let mut asking: FuturesUnordered<_> = nodes.iter().map(|node| node.list_computers(request())).collect();
-        while let Some(answer) = asking.next().await {
-            if let Ok(list) = answer {
+        let mut requests: FuturesUnordered<_> = nodes.iter().map(|node| node.list_computers(request())).collect();
+        while let Some(response) = requests.next().await {
+            if let Ok(list) = response {
                 return Some(list.computers);
             }
         }
@@ -302,15 +307,15 @@ impl ClusterCalls {
     }
 
     /// Returns the passwords of a computer whose handover was confirmed. The read is audited and announced.
-    pub(crate) async fn collect_secrets(&self, name: &str) -> Result<v1::ComputerSecrets, Failure> {
-        Ok(self.cluster.collect_secrets(name.to_owned()).await?)
+    pub(crate) async fn fetch_computer_secrets(&self, name: &str) -> Result<v1::ComputerSecrets, Failure> {
+        Ok(self.cluster.collect_computer_passwords(name.to_owned()).await?)
     }
 
     /// Returns the units' time zones. One page has room for ten times the largest cluster.
     pub(crate) async fn unit_zones(&self) -> Result<Vec<v1::UnitZone>, Failure> {
         let page = Some(v1::Page { size: PAGE_ITEMS, ..v1::Page::default() });
         match self.cluster.list_units(v1::ListUnitsRequest { read: Some(self.read_options), page }).await {
-            Ok(answer) => Ok(answer.zones),
+            Ok(response) => Ok(response.zones),
             // The off-site node shows the agenda, but not the directory.
             Err(error) if error.code() == Some(code::NO_ROOT_KEY) => Ok(Vec::new()),
             Err(error) => Err(error.into()),
@@ -319,15 +324,15 @@ impl ClusterCalls {
 
     /// Returns the id of the patient whom an import source calls `label`, whether or not that patient is registered.
     pub(crate) async fn patient_id(&self, label: &str) -> Result<Id, Failure> {
-        let ids = self.cluster.patient_ids(&[label.to_owned()], self.read_options).await?;
+        let ids = self.cluster.patient_ids_for_labels(&[label.to_owned()], self.read_options).await?;
         ids.first().copied().ok_or_else(|| Failure::BadResponse { why: Phrase("cli-id-missing-in-answer").to_string() })
     }
 
     /// Reads a patient. The read is audited.
     pub(crate) async fn patient(&self, id: Id, version: u32) -> Result<(Option<AsOf>, v1::Patient), Failure> {
         let request = v1::GetPatientRequest { read: Some(self.read_options), patient_id: id.to_wire(), version };
-        let answer = self.cluster.get_patient(request).await?;
-        Ok((answer.as_of, require_field(answer.patient)?))
+        let response = self.cluster.get_patient(request).await?;
+        Ok((response.as_of, require_field(response.patient)?))
     }
 
     /// Searches for patients. The search is audited.
@@ -340,8 +345,8 @@ impl ClusterCalls {
     pub(crate) async fn appointment(&self, id: Id, content: bool) -> Result<(Option<AsOf>, v1::Appointment), Failure> {
         let request =
             v1::GetAppointmentRequest { read: Some(self.read_options), appointment_id: id.to_wire(), content };
-        let answer = self.cluster.get_appointment(request).await?;
-        Ok((answer.as_of, require_field(answer.appointment)?))
+        let response = self.cluster.get_appointment(request).await?;
+        Ok((response.as_of, require_field(response.appointment)?))
     }
 
     /// Lists the versions of a booking. The read is audited.
@@ -382,15 +387,15 @@ impl ClusterCalls {
     /// Reads a consent. The read is audited.
     pub(crate) async fn consent(&self, id: Id) -> Result<(Option<AsOf>, v1::Consent), Failure> {
         let request = v1::GetConsentRequest { read: Some(self.read_options), consent_id: id.to_wire() };
-        let answer = self.cluster.get_consent(request).await?;
-        Ok((answer.as_of, require_field(answer.consent)?))
+        let response = self.cluster.get_consent(request).await?;
+        Ok((response.as_of, require_field(response.consent)?))
     }
 
     /// Reads an image's metadata. The read is audited.
     pub(crate) async fn image(&self, id: Id) -> Result<(Option<AsOf>, v1::Image), Failure> {
         let request = v1::GetImageRequest { read: Some(self.read_options), image_id: id.to_wire() };
-        let answer = self.cluster.get_image(request).await?;
-        Ok((answer.as_of, require_field(answer.image)?))
+        let response = self.cluster.get_image(request).await?;
+        Ok((response.as_of, require_field(response.image)?))
     }
 
     /// Has a node read an image back and obtain a proof of each copy. The read is audited.
@@ -421,16 +426,17 @@ impl ClusterCalls {
     /// still waiting, so every node is asked if the first node does not know all requests.
     pub(crate) async fn request_results(&self, requests: &[Id]) -> Result<Vec<v1::RequestResult>, Failure> {
         let is_unknown = |result: &v1::RequestResult| result.state() == v1::ResultState::Unspecified;
-        let mut results = request_results_at(&self.cluster, self.read_options, requests).await?;
+        let mut results = fetch_request_results(&self.cluster, self.read_options, requests).await?;
         if !results.iter().any(is_unknown) {
             return Ok(results);
         }
         let once =
             self.cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..self.cluster.policy().clone() });
-        let nodes: Vec<Cluster> = once.addresses().into_iter().filter_map(|address| once.only(address)).collect();
-        let answers = join_all(nodes.iter().map(|node| request_results_at(node, LOCAL, requests))).await;
-        for answer in answers.into_iter().flatten() {
-            for (result, other) in results.iter_mut().zip(answer).filter(|(result, _)| is_unknown(result)) {
+        let nodes: Vec<Cluster> =
+            once.addresses().into_iter().filter_map(|address| once.with_only_endpoint(address)).collect();
+        let answers = join_all(nodes.iter().map(|node| fetch_request_results(node, LOCAL, requests))).await;
+        for response in answers.into_iter().flatten() {
+            for (result, other) in results.iter_mut().zip(response).filter(|(result, _)| is_unknown(result)) {
                 *result = other;
             }
         }
@@ -477,18 +483,18 @@ impl ClusterCalls {
     }
 }
 
-async fn request_results_at(
+async fn fetch_request_results(
     cluster: &Cluster,
     read: ReadOptions,
     requests: &[Id],
 ) -> Result<Vec<v1::RequestResult>, Failure> {
     let request_ids = requests.iter().map(|id| id.to_wire()).collect();
     let request = v1::GetResultsRequest { read: Some(read), request_ids };
-    let answer = cluster.accepting_provisional().get_results(request).await?;
-    if answer.results.len() != requests.len() {
+    let response = cluster.accepting_provisional().get_results(request).await?;
+    if response.results.len() != requests.len() {
         return Err(Failure::BadResponse { why: Phrase("cli-number-of-results").to_string() });
     }
-    Ok(answer.results)
+    Ok(response.results)
 }
 
 fn to_wire<B: Default + From<Vec<u8>>>(id: Option<Id>) -> B {
@@ -502,11 +508,11 @@ fn require_field<T>(part: Option<T>) -> Result<T, Failure> {
 /// Waits for a write up to the timeout in `header`. After a timeout the outcome is always unknown.
 async fn with_timeout(
     header: &WriteHeader,
-    writing: impl Future<Output = Result<Written, Error>>,
-) -> Result<Written, Failure> {
+    write: impl Future<Output = Result<WriteConfirmation, Error>>,
+) -> Result<WriteConfirmation, Failure> {
     let written = match header.timeout {
-        None => writing.await,
-        Some(timeout) => match tokio::time::timeout(timeout, writing).await {
+        None => write.await,
+        Some(timeout) => match tokio::time::timeout(timeout, write).await {
             Ok(written) => written,
             Err(_) => {
                 return Err(Failure::UnknownOutcome {

@@ -12,8 +12,8 @@ use crate::session::calls::ClusterCalls;
 use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
 use clap::Args;
-use plantao_client::Written;
-use plantao_client::country::{Basis, Country};
+use plantao_client::WriteConfirmation;
+use plantao_client::country::{Country, LegalBasis};
 use plantao_messages::say;
 use plantao_proto::public::v1::declare_country_request::Place;
 use plantao_proto::public::v1::{DeclareCountryRequest, SetTransferBasisRequest, TransferBasis};
@@ -26,7 +26,7 @@ pub(crate) struct CountryArgs {
     #[arg(long, value_name = "COUNTRY", help = "help-residence-country")]
     country: Option<Country>,
     #[arg(long, value_name = "TEXT", requires = "country", help = "help-residence-country-basis")]
-    basis: Option<Basis>,
+    basis: Option<LegalBasis>,
 }
 
 /// Whether to prompt for the country if `--country` is not given.
@@ -46,12 +46,12 @@ impl CountryArgs {
     }
 
     /// Takes `country` as the value of `--country`, unless that flag was given.
-    pub(crate) fn or(self, country: Option<Country>) -> Self {
+    pub(crate) fn or_country(self, country: Option<Country>) -> Self {
         Self { country: self.country.or(country), ..self }
     }
 
     /// Determines the country of `place`, and ensures that it has a legal basis. `None` leaves the place unconfirmed.
-    pub(crate) async fn choose(
+    pub(crate) async fn choose_country(
         &self,
         place: &str,
         question: CountryPrompt,
@@ -66,18 +66,22 @@ impl CountryArgs {
                 prompt_until_valid(format!("{question} [{}]:", Country::default()), session).await?.unwrap_or_default()
             }
         };
-        ensure_basis(&country, self.basis.as_ref(), session).await?;
+        ensure_legal_basis(&country, self.basis.as_ref(), session).await?;
         Ok(Some(country))
     }
 }
 
 /// Records `basis`. If none is given, a foreign country must already have a legal basis, or the user is asked for one.
-pub(crate) async fn ensure_basis(country: &Country, basis: Option<&Basis>, session: &Session) -> Result<(), Failure> {
+pub(crate) async fn ensure_legal_basis(
+    country: &Country,
+    basis: Option<&LegalBasis>,
+    session: &Session,
+) -> Result<(), Failure> {
     if basis.is_none() && !country.is_abroad() {
         return Ok(());
     }
     let cluster = session.operator_cluster()?.with_fresh_reads();
-    let typed: Option<Basis>;
+    let typed: Option<LegalBasis>;
     let basis = match basis {
         Some(basis) => basis,
         None if cluster.residency().await?.bases.iter().any(|known| known.country == country.as_str()) => return Ok(()),
@@ -87,33 +91,37 @@ pub(crate) async fn ensure_basis(country: &Country, basis: Option<&Basis>, sessi
             typed.as_ref().ok_or_else(|| Failure::NoLegalBasis { country: country.to_string() })?
         }
     };
-    set_basis(country, Some(basis), &cluster, session).await.map(drop)
+    set_legal_basis(country, Some(basis), &cluster, session).await.map(drop)
 }
 
 /// `None` removes the basis.
-pub(crate) async fn set_basis(
+pub(crate) async fn set_legal_basis(
     country: &Country,
-    basis: Option<&Basis>,
+    basis: Option<&LegalBasis>,
     cluster: &ClusterCalls,
     session: &Session,
-) -> Result<Written, Failure> {
+) -> Result<WriteConfirmation, Failure> {
     if !country.is_abroad() {
         return Err(Failure::BadValue { field: "--basis", why: Phrase("cli-data-in-brazil-needs").to_string() });
     }
-    let basis = TransferBasis { country: country.to_string(), basis: basis.map_or("", Basis::as_str).to_owned() };
+    let basis = TransferBasis { country: country.to_string(), basis: basis.map_or("", LegalBasis::as_str).to_owned() };
     let request = SetTransferBasisRequest { header: None, basis: Some(basis) };
     cluster.set_transfer_basis(&session.write_header(&WriteOptions::default())?, request).await
 }
 
-pub(crate) async fn declare(place: Place, country: &Country, session: &Session) -> Result<Written, Failure> {
+pub(crate) async fn declare_country(
+    place: Place,
+    country: &Country,
+    session: &Session,
+) -> Result<WriteConfirmation, Failure> {
     let request = DeclareCountryRequest { header: None, place: Some(place), country: country.to_string() };
     session.operator_cluster()?.declare_country(&session.write_header(&WriteOptions::default())?, request).await
 }
 
-/// As [`declare`], after the node has joined or the copy was written. That work is done, so a failure only prints a remark.
-pub(crate) async fn declare_or_warn(place: Place, country: &Country, session: &Session) {
-    if let Err(failure) = declare(place.clone(), country, session).await {
-        session.advise(&format_failure(&failure, session.out.lang, &RefusalSubject::default()));
+/// As [`declare_country`], after the node has joined or the copy was written. That work is done, so a failure only prints a remark.
+pub(crate) async fn declare_country_or_warn(place: Place, country: &Country, session: &Session) {
+    if let Err(failure) = declare_country(place.clone(), country, session).await {
+        session.print_hint(&format_failure(&failure, session.out.lang, &RefusalSubject::default()));
         print_declare_hint(&place, country, session);
     }
 }

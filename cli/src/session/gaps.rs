@@ -15,7 +15,7 @@ pub(crate) fn warn_of_gaps_with(session: &Session, gaps: &[Gap], consequence: Ph
     let lang = session.out.lang;
     let sentences = gap_sentences(lang, gaps, &|ms| session.zone.format_minute(ms, lang));
     if !sentences.is_empty() {
-        session.advise(&format!("{} {}", lang.word(consequence), sentences.join(" ")));
+        session.print_hint(&format!("{} {}", lang.word(consequence), sentences.join(" ")));
     }
 }
 

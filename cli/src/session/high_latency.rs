@@ -25,7 +25,7 @@ mod tests {
     use plantao_proto::admin::v1::{Link, Member};
 
     #[test]
-    fn silent_and_low_latency_nodes_do_not_count_as_far() {
+    fn silent_and_low_latency_peers_are_not_high_latency_peers() {
         let is_far = |(half_trip_ms, reachable)| {
             let status = GetStatusResponse {
                 node_id: 1,

@@ -13,10 +13,10 @@ use std::fmt::Display;
 pub(crate) struct Differences(Vec<String>);
 
 impl Differences {
-    pub(crate) fn compare(&mut self, flag: &str, found: impl Display, asked: impl Display) {
-        let (found, asked) = (found.to_string(), asked.to_string());
-        if found != asked {
-            self.add(text!("install-difference", flag, found, asked));
+    pub(crate) fn add_if_different(&mut self, flag: &str, existing: impl Display, requested: impl Display) {
+        let (existing, requested) = (existing.to_string(), requested.to_string());
+        if existing != requested {
+            self.add(text!("install-difference", flag, found = existing, asked = requested));
         }
     }
 
@@ -44,7 +44,7 @@ impl Session {
         report.head.extend(object! { changed: bool = changed });
         self.out.print_report(&report)?;
         if !changed {
-            self.advise(Phrase("install-unchanged").local());
+            self.print_hint(Phrase("install-unchanged").local());
         }
         Ok(())
     }

@@ -11,13 +11,13 @@ pub(crate) const REACHABLE_WITHIN_MS: u64 = 2_000;
 
 /// Returns the leader and its view of the members.
 pub(crate) async fn leader_and_members(cluster: &Cluster) -> Result<(AdminNode, GetMembersResponse), Failure> {
-    let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
+    let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
     let members = leader.get_members().await?;
     Ok((leader, members))
 }
 
 /// Finds a node by name, id or name prefix. Among nodes with the same name, the node that was not removed wins.
-pub(crate) fn find<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
+pub(crate) fn find_node<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
     let number = text.parse::<u64>().ok();
     if let Some(node) = members.nodes.iter().find(|node| Some(node.node_id) == number) {
         return Ok(node);
@@ -27,11 +27,11 @@ pub(crate) fn find<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'
         let here: Vec<_> = all.iter().copied().filter(|node| node.standing() != Standing::Removed).collect();
         if here.is_empty() { all } else { here }
     };
-    let mut found = of(&|node| node.name == text);
-    if found.is_empty() && !text.is_empty() {
-        found = of(&|node| node.name.starts_with(text));
+    let mut matches = of(&|node| node.name == text);
+    if matches.is_empty() && !text.is_empty() {
+        matches = of(&|node| node.name.starts_with(text));
     }
-    match found.as_slice() {
+    match matches.as_slice() {
         [node] => Ok(node),
         [] => Err(Failure::NotFound { what: Phrase("node"), text: text.to_owned() }),
         many => Err(Failure::AmbiguousId {
@@ -49,17 +49,17 @@ pub(crate) fn is_reachable(members: &GetMembersResponse, node: &NodeStanding) ->
 
 /// Returns the nodes with this name or id whose servers are gone: removed or unreachable.
 pub(crate) async fn find_gone_nodes(session: &Session, text: &str) -> Result<Vec<NodeStanding>, Failure> {
-    let (_, members) = leader_and_members(&session.admin()?.0).await?;
-    let found =
-        find(&members, text).or_else(|failure| members.nodes.iter().find(|node| node.name == text).ok_or(failure))?;
-    let is_meant = |node: &&NodeStanding| match text.parse::<u64>() {
+    let (_, members) = leader_and_members(&session.admin_cluster()?.0).await?;
+    let found = find_node(&members, text)
+        .or_else(|failure| members.nodes.iter().find(|node| node.name == text).ok_or(failure))?;
+    let is_match = |node: &&NodeStanding| match text.parse::<u64>() {
         Ok(_) => node.node_id == found.node_id,
         Err(_) => node.name == found.name,
     };
     let gone: Vec<NodeStanding> = members
         .nodes
         .iter()
-        .filter(is_meant)
+        .filter(is_match)
         .filter(|node| !(node.member && is_reachable(&members, node)))
         .cloned()
         .collect();

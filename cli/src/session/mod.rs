@@ -25,12 +25,12 @@ use crate::time::Zone;
 use crate::{input, time};
 use plantao_client::connect::OpenError;
 use plantao_client::retry::RetryPolicy;
-use plantao_client::{AdminNode, Cluster, ConnectOptions, Written};
+use plantao_client::{AdminNode, Cluster, ConnectOptions, WriteConfirmation};
 use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_net::id::{Id, LabelKind, id_for_label};
 use plantao_net::system::shell::shell_word;
-use plantao_net::transport::Distrust;
+use plantao_net::transport::CertificateFailure;
 use plantao_proto::public::v1::{AsOf, Consistency, KeptContent, ReadOptions};
 use plantao_text::{Phrase, Text, code, text};
 use std::sync::OnceLock;
@@ -84,12 +84,12 @@ impl Session {
 
     /// As [`Self::cluster`], for a command that does not support provisional work and so ignores `--provisional`.
     pub(crate) fn cluster_without_provisional(&self) -> Result<ClusterCalls, Failure> {
-        self.open_calls(&context::resolve(&self.global)?)
+        self.open_calls(&context::resolve_context(&self.global)?)
     }
 
     /// As [`Self::cluster_without_provisional`], with the identity of the admin plane if the context has one for it.
     pub(crate) fn operator_cluster(&self) -> Result<ClusterCalls, Failure> {
-        let mut settings = context::resolve(&self.global)?;
+        let mut settings = context::resolve_context(&self.global)?;
         if let (Some(cert), Some(key)) = (settings.context.admin_cert.clone(), settings.context.admin_key.clone()) {
             (settings.context.cert, settings.context.key) = (cert, key);
         }
@@ -108,15 +108,18 @@ impl Session {
     }
 
     /// Opens the cluster. `connections` maps the number of endpoints to the number of connections for each endpoint.
-    pub(crate) fn cluster_with(&self, connections: impl FnOnce(usize) -> usize) -> Result<Cluster, Failure> {
-        let settings = context::resolve(&self.global)?;
+    pub(crate) fn cluster_with_connections(
+        &self,
+        connections: impl FnOnce(usize) -> usize,
+    ) -> Result<Cluster, Failure> {
+        let settings = context::resolve_context(&self.global)?;
         let connections = connections(settings.context.endpoints.len());
         open_cluster(&settings, &ConnectOptions { connections, ..self.connect_options() })
     }
 
     /// Opens the admin API of every node of the context. Also returns the context's label.
-    pub(crate) fn admin(&self) -> Result<(Cluster, String), Failure> {
-        let settings = context::resolve(&self.global)?;
+    pub(crate) fn admin_cluster(&self) -> Result<(Cluster, String), Failure> {
+        let settings = context::resolve_context(&self.global)?;
         if settings.context.admin_endpoints.is_empty() {
             return Err(Failure::NoContext { missing: "admin_endpoints" });
         }
@@ -145,7 +148,7 @@ impl Session {
         let mut options = ConnectOptions { retry, ..ConnectOptions::default() };
         match self.slow_nodes.get() {
             None => {}
-            Some(SlowNodes::Hung(hung)) => options.shunned.clone_from(hung),
+            Some(SlowNodes::Hung(hung)) => options.skipped_addresses.clone_from(hung),
             Some(SlowNodes::HighLatency) => {
                 options.channel.connect_timeout = high_latency::ATTEMPT_TIME_MAX;
                 options.retry.attempt_timeout = high_latency::ATTEMPT_TIME_MAX.min(timeout);
@@ -195,30 +198,30 @@ impl Session {
         }
         self.out.print_report(report)?;
         if shows_forecast(report) {
-            self.advise(&say!(self.out.lang, "outbox-shows-forecast"));
+            self.print_hint(&say!(self.out.lang, "outbox-shows-forecast"));
         }
         Ok(Exit::Done)
     }
 
     /// Prints a document byte by byte.
-    pub(crate) fn print_document(&self, at: Option<&AsOf>, document: &[u8]) -> Result<Exit, Failure> {
+    pub(crate) fn print_document(&self, as_of: Option<&AsOf>, document: &[u8]) -> Result<Exit, Failure> {
         self.out.write_raw(document)?;
-        if at.is_some_and(|at| at.provisional) {
-            self.advise(&say!(self.out.lang, "outbox-shows-forecast"));
+        if as_of.is_some_and(|as_of| as_of.provisional) {
+            self.print_hint(&say!(self.out.lang, "outbox-shows-forecast"));
         }
         Ok(Exit::Done)
     }
 
     /// Prints a remark for people only. A program finds the same fact in the JSON document.
-    pub(crate) fn advise(&self, text: &str) {
+    pub(crate) fn print_hint(&self, text: &str) {
         if !self.out.format.is_json() {
             self.out.print_remark(text);
         }
     }
 
     /// Says that a request only waits in an outbox.
-    pub(crate) fn print_provisional(&self, request_id: Id) -> Exit {
-        self.advise(&say!(self.out.lang, "outbox-saved-provisionally", request = request_id));
+    pub(crate) fn print_provisional_notice(&self, request_id: Id) -> Exit {
+        self.print_hint(&say!(self.out.lang, "outbox-saved-provisionally", request = request_id));
         Exit::Provisional
     }
 
@@ -227,7 +230,7 @@ impl Session {
         &self,
         change: WriteTarget,
         header: &WriteHeader,
-        written: Result<Written, Failure>,
+        written: Result<WriteConfirmation, Failure>,
     ) -> Result<Exit, Failure> {
         self.print_write_outcome_with(Object::default(), change, header, written)
     }
@@ -238,7 +241,7 @@ impl Session {
         head: Object,
         change: WriteTarget,
         header: &WriteHeader,
-        written: Result<Written, Failure>,
+        written: Result<WriteConfirmation, Failure>,
     ) -> Result<Exit, Failure> {
         let report = Report { head, ..write_outcome_view(self, change, header, &written) };
         match &written {
@@ -251,12 +254,12 @@ impl Session {
             let why = text!("cli-id-has-other-data", id = change.object).to_string();
             return Err(Failure::Refused { code: code::ALREADY_EXISTS, why, help: None });
         }
-        if written.unit_is_silent {
-            self.advise(&say!(self.out.lang, "outbox-unit-is-silent"));
+        if written.silent_unit_may_conflict {
+            self.print_hint(&say!(self.out.lang, "outbox-unit-is-silent"));
         }
         match written.conflict {
-            Some(held) => Err(Failure::Conflict { holder: held.holder.to_string() }),
-            None if written.is_provisional => Ok(self.print_provisional(header.request_id)),
+            Some(conflict) => Err(Failure::Conflict { holder: conflict.holder.to_string() }),
+            None if written.is_provisional => Ok(self.print_provisional_notice(header.request_id)),
             None => Ok(Exit::Done),
         }
     }
@@ -267,7 +270,7 @@ impl Session {
         (what, name): (Phrase, &str),
         change: WriteTarget,
         header: &WriteHeader,
-        written: Result<Written, Failure>,
+        written: Result<WriteConfirmation, Failure>,
     ) -> Result<Exit, Failure> {
         match &written {
             Ok(done) if !self.out.format.is_json() && !id_has_other_content(done) => {
@@ -340,11 +343,11 @@ impl Session {
 }
 
 fn open_cluster(settings: &context::ResolvedContext, options: &ConnectOptions) -> Result<Cluster, Failure> {
-    Cluster::open_beside(&settings.context, settings.operator.as_ref(), options).map_err(|error| {
+    Cluster::open_with_operator_tunnels(&settings.context, settings.operator.as_ref(), options).map_err(|error| {
         let why = error_chain(&error);
         let distrust = match &error {
-            OpenError::Credentials { source, .. } => Distrust::of_credentials(source),
-            OpenError::OtherCluster { .. } => Some(Distrust::OtherCluster),
+            OpenError::Credentials { source, .. } => CertificateFailure::from_credentials_error(source),
+            OpenError::OtherCluster { .. } => Some(CertificateFailure::OtherCluster),
             _ => None,
         };
         match distrust {
@@ -362,15 +365,15 @@ fn uuid_v7_time_ms(id: Id) -> Option<i64> {
 
 /// Whether a creation has stored nothing, because its id has other content. The rules confirm such a write, because they see only
 /// ciphertext.
-fn id_has_other_content(written: &Written) -> bool {
-    !written.changed && !written.is_provisional && written.kept_content == KeptContent::Different
+fn id_has_other_content(written: &WriteConfirmation) -> bool {
+    !written.changed && !written.is_provisional && written.content_match == KeptContent::Different
 }
 
 fn write_outcome_view(
     session: &Session,
     change: WriteTarget,
     header: &WriteHeader,
-    written: &Result<Written, Failure>,
+    written: &Result<WriteConfirmation, Failure>,
 ) -> Report {
     let lang = session.out.lang;
     let mut fields = Vec::new();
@@ -397,7 +400,7 @@ fn write_outcome_view(
                 holder_appointment_id: Option<String> = written.conflict.map(|held| held.holder.to_string()),
                 differs: bool = id_has_other_content(written),
                 ..(!written.is_provisional).then(|| object! { index: u64 = written.index }),
-                ..written.unit_is_silent.then(|| object! { unit_is_silent: bool = true }),
+                ..written.silent_unit_may_conflict.then(|| object! { unit_is_silent: bool = true }),
             })
         }
         Err(Failure::Rejected(refusal)) => Some(object! {
@@ -407,7 +410,7 @@ fn write_outcome_view(
             index: u64 = refusal.index,
             current_version: Option<u32> = refusal.current_version,
             existing_patient_id: Option<String> = refusal.existing_patient.map(|id| id.to_string()),
-            holder_appointment_id: Option<String> = refusal.held.map(|held| held.holder.to_string()),
+            holder_appointment_id: Option<String> = refusal.slot_conflict.map(|held| held.holder.to_string()),
             ..refusal.is_provisional.then(|| object! { provisional: bool = true }),
         }),
         Err(_) => None,

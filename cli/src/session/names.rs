@@ -77,10 +77,10 @@ impl Names {
             return self;
         }
         let wanted: BTreeSet<Id> = patients.filter_map(|id| Id::from_wire(id).ok()).take(PATIENTS_MAX).collect();
-        let asked = wanted.into_iter().map(|id| async move { (id, calls.patient(id, 0).await) });
+        let requests = wanted.into_iter().map(|id| async move { (id, calls.patient(id, 0).await) });
         // Collected first: a stream over a closure that borrows would not be `Send`.
-        let asked: Vec<_> = asked.collect();
-        let mut answers = futures_util::stream::iter(asked).buffer_unordered(REQUESTS_AT_ONCE);
+        let requests: Vec<_> = requests.collect();
+        let mut answers = futures_util::stream::iter(requests).buffer_unordered(REQUESTS_AT_ONCE);
         while let Some((id, answer)) = answers.next().await {
             match answer {
                 Ok((_, patient)) => {
@@ -103,7 +103,7 @@ impl Names {
     }
 
     /// The name, or the id.
-    pub(crate) fn of(&self, id: &[u8]) -> String {
+    pub(crate) fn name_or_id(&self, id: &[u8]) -> String {
         match self.known.get(id) {
             Some(name) => name.clone(),
             None if self.for_people => ids::format_id(id).chars().take(SHORT_CHARACTERS).collect(),
@@ -128,7 +128,7 @@ fn may_read_patients(session: &Session) -> bool {
 
 /// The role in the caller's certificate.
 pub(crate) fn own_role(session: &Session) -> Option<Kind> {
-    let context::ResolvedContext { context, .. } = context::resolve(&session.global).ok()?;
+    let context::ResolvedContext { context, .. } = context::resolve_context(&session.global).ok()?;
     let paths = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
     let credentials = Credentials::load(&paths, SystemTime::now()).ok()?;
     match &credentials.leaf().identity {
@@ -139,12 +139,12 @@ pub(crate) fn own_role(session: &Session) -> Option<Kind> {
 
 /// Looks up the subject of a failure. Empty if a program reads the output, or if the cluster does not answer in time.
 pub(crate) async fn refusal_subject(session: &Session, failure: &Failure) -> RefusalSubject {
-    let asking = async {
+    let lookup = async {
         let Failure::Rejected(refusal) = failure else { return None };
-        let wanted = shows_names(session) && (refusal.held.is_some() || refusal.existing_patient.is_some());
+        let wanted = shows_names(session) && (refusal.slot_conflict.is_some() || refusal.existing_patient.is_some());
         let calls = wanted.then(|| session.cluster().ok()).flatten()?;
-        let (id, holder) = match (refusal.held, refusal.existing_patient) {
-            (Some(held), _) => (held.id, Some(held.holder)),
+        let (id, holder) = match (refusal.slot_conflict, refusal.existing_patient) {
+            (Some(conflict), _) => (conflict.id, Some(conflict.holder)),
             (None, patient) => (patient?, None),
         };
         let names = Names::load_directory(session, &calls).await;
@@ -155,10 +155,10 @@ pub(crate) async fn refusal_subject(session: &Session, failure: &Failure) -> Ref
         };
         let zone = session.unit_zones(&calls).await.ok()?;
         let slot =
-            slot.map(|slot| zone.of_unit(&slot.unit_id).format_slot(slot.start_ms, slot.end_ms, session.out.lang));
-        Some(RefusalSubject { name: Some(names.of(id.as_bytes())), slot })
+            slot.map(|slot| zone.unit_zone(&slot.unit_id).format_slot(slot.start_ms, slot.end_ms, session.out.lang));
+        Some(RefusalSubject { name: Some(names.name_or_id(id.as_bytes())), slot })
     };
-    tokio::time::timeout(REFUSAL_TIME_MAX, asking).await.ok().flatten().unwrap_or_default()
+    tokio::time::timeout(REFUSAL_TIME_MAX, lookup).await.ok().flatten().unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -166,10 +166,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_id_without_a_name_is_short_for_people_and_whole_for_programs() {
+    fn unnamed_id_is_shortened_for_people_but_not_for_programs() {
         let names = Names::fixed([(5, "Dra. Ana")]);
-        assert_eq!((names.of(&[5; 16]).as_str(), names.of(&[6; 16]).as_str()), ("Dra. Ana", "06060606"));
-        assert_eq!(Names::default().of(&[6; 16]), "06060606-0606-0606-0606-060606060606");
-        assert_eq!(names.of(&[]), "");
+        assert_eq!(
+            (names.name_or_id(&[5; 16]).as_str(), names.name_or_id(&[6; 16]).as_str()),
+            ("Dra. Ana", "06060606")
+        );
+        assert_eq!(Names::default().name_or_id(&[6; 16]), "06060606-0606-0606-0606-060606060606");
+        assert_eq!(names.name_or_id(&[]), "");
     }
 }

@@ -101,18 +101,20 @@ async fn probe_before_command(needs: RequiredPorts, session: &Session) -> Result
             && needs != RequiredPorts::PublicPort
             && reports_high_latency_link(session, answering_address).await;
         session.slow_nodes.get_or_init(|| if is_high_latency { SlowNodes::HighLatency } else { SlowNodes::Hung(hung) });
-    } else if let Some(refusal) = diagnose(probes).filter(|failure| !matches!(failure, Failure::Connect { .. })) {
+    } else if let Some(refusal) =
+        failure_from_probes(probes).filter(|failure| !matches!(failure, Failure::Connect { .. }))
+    {
         return Err(refusal);
     }
     let must_wait_for_leader = needs == RequiredPorts::Leader && !has_leader && !session.global.stale;
-    if must_wait_for_leader && let Ok((cluster, _)) = session.admin() {
-        cluster.leader().await;
+    if must_wait_for_leader && let Ok((cluster, _)) = session.admin_cluster() {
+        cluster.find_leader().await;
     }
     Ok(())
 }
 
 async fn print_cause_of_delay(needs: RequiredPorts, session: &Session) {
-    let Some(failure) = diagnose(probe_nodes(needs, session).await) else { return };
+    let Some(failure) = failure_from_probes(probe_nodes(needs, session).await) else { return };
     if matches!(failure, Failure::Connect { .. }) || is_fresh_public_call(needs, session) {
         let lang = session.out.lang;
         let FailureMessage { what, now, .. } = FailureMessage::new(&failure, lang, &RefusalSubject::default());
@@ -122,7 +124,7 @@ async fn print_cause_of_delay(needs: RequiredPorts, session: &Session) {
 
 /// Replaces the command's failure with the result of a new probe, if that result names the cause better.
 async fn refine_failure(failure: Failure, needs: RequiredPorts, session: &Session) -> Failure {
-    match diagnose(probe_nodes(needs, session).await) {
+    match failure_from_probes(probe_nodes(needs, session).await) {
         None => failure,
         Some(Failure::NoLeader) if !is_fresh_public_call(needs, session) => failure,
         Some(Failure::Connect { .. }) if !matches!(failure, Failure::NoLeader) => failure,
@@ -137,14 +139,14 @@ fn is_fresh_public_call(needs: RequiredPorts, session: &Session) -> bool {
 
 /// Whether the node at this admin address reports a high-latency link to another node.
 async fn reports_high_latency_link(session: &Session, address: &str) -> bool {
-    let Ok(cluster) = session.cluster_with(|_| 1) else { return false };
+    let Ok(cluster) = session.cluster_with_connections(|_| 1) else { return false };
     let Some(node) = cluster.admin_nodes().iter().find(|node| node.address() == address) else { return false };
     matches!(timeout(PROBE_TIME_MAX, node.get_status()).await, Ok(Ok(status)) if high_latency_peers(&status).next().is_some())
 }
 
 /// Returns the failure that best explains the probe results, or `None` if some node works.
-fn diagnose(probes: Vec<(String, NodeProbeResult)>) -> Option<Failure> {
-    let rank = |(_, knock): &(String, NodeProbeResult)| match knock {
+fn failure_from_probes(probes: Vec<(String, NodeProbeResult)>) -> Option<Failure> {
+    let rank = |(_, result): &(String, NodeProbeResult)| match result {
         NodeProbeResult::IsLeader | NodeProbeResult::Healthy => 0,
         NodeProbeResult::NoLeader => 1,
         NodeProbeResult::Refused(_) => 2,
@@ -163,7 +165,7 @@ fn diagnose(probes: Vec<(String, NodeProbeResult)>) -> Option<Failure> {
 
 /// Probes all nodes concurrently. Returns nothing if the context is unusable, which the command itself reports.
 async fn probe_nodes(needs: RequiredPorts, session: &Session) -> Vec<(String, NodeProbeResult)> {
-    let Ok(cluster) = session.cluster_with(|_| 1) else { return Vec::new() };
+    let Ok(cluster) = session.cluster_with_connections(|_| 1) else { return Vec::new() };
     let cluster = if session.global.provisional { cluster.accepting_provisional() } else { cluster };
     // One attempt for each address.
     let cluster = &cluster.with_policy(RetryPolicy { read_deadline: Duration::ZERO, ..cluster.policy().clone() });
@@ -172,15 +174,15 @@ async fn probe_nodes(needs: RequiredPorts, session: &Session) -> Vec<(String, No
         _ => cluster.admin_nodes().iter().map(|node| node.address()).collect(),
     };
     let mut probes: Vec<_> = addresses.iter().map(|address| ((*address).to_owned(), NodeProbeResult::Hung)).collect();
-    let asking = addresses
+    let requests = addresses
         .iter()
         .enumerate()
-        .map(|(at, address)| async move { (at, probe_address(cluster, needs, at, address).await) });
-    let mut asking = asking.collect::<FuturesUnordered<_>>();
+        .map(|(index, address)| async move { (index, probe_address(cluster, needs, index, address).await) });
+    let mut requests = requests.collect::<FuturesUnordered<_>>();
     let began = Instant::now();
     let (mut until, mut answers) = (None, 0);
-    while let Ok(Some((at, knock))) = timeout_at(until.unwrap_or(began + PROBE_TIME_MAX), asking.next()).await {
-        if !matches!(knock, NodeProbeResult::Down(_)) {
+    while let Ok(Some((index, result))) = timeout_at(until.unwrap_or(began + PROBE_TIME_MAX), requests.next()).await {
+        if !matches!(result, NodeProbeResult::Down(_)) {
             answers += 1;
             let is_minority = needs == RequiredPorts::AdminPorts && 2 * answers <= addresses.len();
             let timeout = hang_threshold(cluster, session.timeout(), began.elapsed());
@@ -188,10 +190,10 @@ async fn probe_nodes(needs: RequiredPorts, session: &Session) -> Vec<(String, No
             until = Some(end.min(until.unwrap_or(end)));
         }
         // Requests go to the first address until it fails, so the other addresses do not matter.
-        if (needs, at) == (RequiredPorts::PublicPort, 0) && matches!(knock, NodeProbeResult::Healthy) {
-            return vec![(String::new(), knock)];
+        if (needs, index) == (RequiredPorts::PublicPort, 0) && matches!(result, NodeProbeResult::Healthy) {
+            return vec![(String::new(), result)];
         }
-        probes[at].1 = knock;
+        probes[index].1 = result;
     }
     probes
 }
@@ -206,29 +208,29 @@ pub(crate) async fn try_port(address: &str, time_max: Duration) -> Result<(), St
 
 pub(crate) fn hang_threshold(cluster: &Cluster, timeout: Duration, quickest: Duration) -> Duration {
     let direct = HUNG_AFTER.max(timeout / 50).max(quickest * 4);
-    if cluster.has_detours() { direct * 3 } else { direct }
+    if cluster.may_use_tunnels() { direct * 3 } else { direct }
 }
 
-async fn probe_address(cluster: &Cluster, needs: RequiredPorts, at: usize, address: &str) -> NodeProbeResult {
+async fn probe_address(cluster: &Cluster, needs: RequiredPorts, index: usize, address: &str) -> NodeProbeResult {
     let classify = |has_leader| if has_leader { NodeProbeResult::Healthy } else { NodeProbeResult::NoLeader };
-    let answer = match cluster.only(address).filter(|_| needs == RequiredPorts::PublicPort) {
+    let answer = match cluster.with_only_endpoint(address).filter(|_| needs == RequiredPorts::PublicPort) {
         Some(node) => node.get_condition(GetConditionRequest::default()).await.map(|condition| {
             let has_forecast = condition.outbox.is_some_and(|outbox| outbox.signs_in);
             classify(condition.confirmed || (has_forecast && cluster.accepts_provisional()))
         }),
-        None => cluster.admin_nodes()[at].get_health().await.map(|health| {
+        None => cluster.admin_nodes()[index].get_health().await.map(|health| {
             if health.role() == NodeRole::Leader { NodeProbeResult::IsLeader } else { classify(health.leader_id != 0) }
         }),
     };
     match answer {
-        Ok(knock) => knock,
+        Ok(result) => result,
         Err(error @ Error::Denied(_)) => NodeProbeResult::Refused(error.into()),
         Err(error) if error.code() == Some(code::NOT_ADMITTED) => {
             NodeProbeResult::Refused(Failure::LeaseNotActive { help: error.advice() })
         }
         // The node is starting.
         Err(error) if matches!(error, Error::Invalid(_)) || error.code().is_some() => NodeProbeResult::Healthy,
-        Err(error) => match cluster.distrust_at(address).await {
+        Err(error) => match cluster.diagnose_certificates_at(address).await {
             Some(distrust) => NodeProbeResult::Refused(Failure::Distrusted { distrust, why: address.to_owned() }),
             None => NodeProbeResult::Down(error_chain(&error)),
         },

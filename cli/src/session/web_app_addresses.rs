@@ -2,7 +2,7 @@
 
 use futures_util::future::join_all;
 use plantao_client::Cluster;
-use plantao_net::config::Ports;
+use plantao_net::config::NodePorts;
 use plantao_proto::public::v1::GetConditionRequest;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -19,10 +19,10 @@ pub(crate) struct WebAppAddress {
 }
 
 /// Returns the web apps that the context's nodes know. If they know none, guesses the default port on the first node's host.
-pub(crate) async fn fetch_addresses(cluster: &Cluster) -> Vec<WebAppAddress> {
+pub(crate) async fn fetch_web_app_addresses(cluster: &Cluster) -> Vec<WebAppAddress> {
     let nodes = cluster.addresses();
     let ask_node = async |address: &str| {
-        let node = cluster.only(address)?;
+        let node = cluster.with_only_endpoint(address)?;
         let answer = timeout(ANSWER_TIME_MAX, node.get_condition(GetConditionRequest::default())).await.ok()?.ok()?;
         (!answer.page_address.is_empty())
             .then_some(WebAppAddress { node: answer.node_name, address: answer.page_address })
@@ -30,7 +30,7 @@ pub(crate) async fn fetch_addresses(cluster: &Cluster) -> Vec<WebAppAddress> {
     let mut web_apps: Vec<_> =
         join_all(nodes.iter().map(|address| ask_node(address))).await.into_iter().flatten().collect();
     if web_apps.is_empty() {
-        let guess = nodes.first().and_then(|address| Ports::of_public(address));
+        let guess = nodes.first().and_then(|address| NodePorts::from_public_address(address));
         web_apps.extend(guess.map(|ports| WebAppAddress { node: String::new(), address: ports.https() }));
     }
     web_apps

@@ -8,7 +8,7 @@ use crate::session::Session;
 use clap::Args;
 use indicatif::{ProgressBar, ProgressStyle};
 use plantao_json::Object;
-use plantao_messages::{Lang, decimal};
+use plantao_messages::{Lang, format_decimal};
 use plantao_proto::admin::v1::{DiagnoseResponse, GetStatusResponse};
 use plantao_synthetic::bench;
 use plantao_synthetic::bench::{BenchKind, BenchOptions, BenchReport};
@@ -25,7 +25,7 @@ const SPINNER_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The operation that a benchmark measures.
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
-pub(crate) enum KindArg {
+pub(crate) enum BenchKindArg {
     Write,
     Book,
     Read,
@@ -34,15 +34,15 @@ pub(crate) enum KindArg {
     ImageGet,
 }
 
-impl From<KindArg> for BenchKind {
-    fn from(kind: KindArg) -> Self {
+impl From<BenchKindArg> for BenchKind {
+    fn from(kind: BenchKindArg) -> Self {
         match kind {
-            KindArg::Write => Self::Write,
-            KindArg::Book => Self::Book,
-            KindArg::Read => Self::Read,
-            KindArg::ReadLocal => Self::ReadLocal,
-            KindArg::ImagePut => Self::ImagePut,
-            KindArg::ImageGet => Self::ImageGet,
+            BenchKindArg::Write => Self::Write,
+            BenchKindArg::Book => Self::Book,
+            BenchKindArg::Read => Self::Read,
+            BenchKindArg::ReadLocal => Self::ReadLocal,
+            BenchKindArg::ImagePut => Self::ImagePut,
+            BenchKindArg::ImageGet => Self::ImageGet,
         }
     }
 }
@@ -50,7 +50,7 @@ impl From<KindArg> for BenchKind {
 #[derive(Debug, Args)]
 pub(crate) struct BenchArgs {
     #[arg(value_enum, help = "help-bench-kind")]
-    kind: KindArg,
+    kind: BenchKindArg,
     #[arg(long, value_name = "N", default_value_t = 64, value_parser = clap::value_parser!(u32).range(1..=4_096), help = "help-bench-clients")]
     clients: u32,
     #[arg(long, value_name = "SEC", default_value_t = 10, value_parser = crate::time::seconds_parser(1..=3_600), help = "help-bench-seconds")]
@@ -65,7 +65,7 @@ pub(crate) struct BenchArgs {
 }
 
 pub(crate) async fn run(args: BenchArgs, session: &Session) -> Result<Exit, Failure> {
-    check_trial(session).await?;
+    check_cluster_is_trial(session).await?;
     let size = |number: u32| usize::try_from(number).unwrap_or(usize::MAX);
     let options = BenchOptions {
         clients: size(args.clients),
@@ -75,28 +75,29 @@ pub(crate) async fn run(args: BenchArgs, session: &Session) -> Result<Exit, Fail
         image_bytes: size(args.bytes),
         ..BenchOptions::new(args.kind.into())
     };
-    let cluster = session.cluster_with(|endpoints| options.connections_per_endpoint(endpoints))?;
+    let cluster = session.cluster_with_connections(|endpoints| options.connections_per_endpoint(endpoints))?;
     let bar = if session.out.quiet { ProgressBar::hidden() } else { ProgressBar::new_spinner() };
     let style = ProgressStyle::with_template("{spinner} {elapsed}");
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_spinner()));
     bar.enable_steady_tick(SPINNER_INTERVAL);
-    let report = bench::run(&cluster, &options).await.map_err(|error| Failure::Other { why: error_chain(&error) });
+    let report =
+        bench::run_benchmark(&cluster, &options).await.map_err(|error| Failure::Other { why: error_chain(&error) });
     bar.finish_and_clear();
     let report = report?;
-    session.out.print_report(&view(session.out.lang, &report))?;
+    session.out.print_report(&bench_report(session.out.lang, &report))?;
     Ok(if report.errors == 0 { Exit::Done } else { Exit::Partial })
 }
 
 /// Asks every node, because a single node may have been configured as a trial by mistake.
-async fn check_trial(session: &Session) -> Result<(), Failure> {
-    let (cluster, _) = session.admin()?;
-    let mut asking = JoinSet::new();
+async fn check_cluster_is_trial(session: &Session) -> Result<(), Failure> {
+    let (cluster, _) = session.admin_cluster()?;
+    let mut requests = JoinSet::new();
     for node in Session::admin_nodes(&cluster) {
-        asking.spawn(async move { tokio::try_join!(node.get_status(), node.diagnose()) });
+        requests.spawn(async move { tokio::try_join!(node.get_status(), node.diagnose()) });
     }
     let mut diagnoses = Vec::new();
     let mut failure = None;
-    for answer in asking.join_all().await {
+    for answer in requests.join_all().await {
         match answer {
             Ok(answer) => diagnoses.push(answer),
             Err(error) => failure = Some(error),
@@ -128,9 +129,9 @@ fn non_trial_members(diagnoses: &[(GetStatusResponse, DiagnoseResponse)]) -> Vec
     members.into_values().map(str::to_owned).collect()
 }
 
-fn view(lang: Lang, report: &BenchReport) -> Report {
-    let number = |value: f64, digits| Cell::from(decimal(lang, value, digits));
-    let ms = |time: f64| Cell::from(format!("{} ms", decimal(lang, time, 2)));
+fn bench_report(lang: Lang, report: &BenchReport) -> Report {
+    let number = |value: f64, digits| Cell::from(format_decimal(lang, value, digits));
+    let ms = |time: f64| Cell::from(format!("{} ms", format_decimal(lang, time, 2)));
     let bad = |number: u64| Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { Tone::Warn } };
     let mut fields = vec![
         (Phrase("operations"), report.ops.to_string().into()),
@@ -166,11 +167,11 @@ pub(crate) mod samples {
         let mut report = report();
         report.kind = BenchKind::ImagePut;
         (report.image_bytes, report.mb_per_second) = (Some(4_000_000), Some(96.25));
-        view(lang, &report)
+        bench_report(lang, &report)
     }
 
     pub(crate) fn write(lang: Lang) -> Report {
-        view(lang, &report())
+        bench_report(lang, &report())
     }
 
     fn report() -> BenchReport {

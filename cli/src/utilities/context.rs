@@ -7,7 +7,7 @@ use crate::failure::Failure;
 use crate::failure::error_chain;
 use crate::output::{Cell, Column, Items, Report, Table};
 use crate::session::Session;
-use crate::session::context::{contexts_path, file_failure, follow_members, follow_moved_relay};
+use crate::session::context::{contexts_file_failure, contexts_path, follow_moved_relay, sync_context_with_members};
 use crate::session::options::GlobalOptions;
 use crate::session::reachability::try_port;
 use clap::{Args, Subcommand};
@@ -15,7 +15,7 @@ use plantao_client::operator_access::AccessError;
 use plantao_client::operator_access::OperatorAccess;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
-use plantao_net::config::{Context, Contexts, Ports};
+use plantao_net::config::{Context, Contexts, NodePorts};
 use plantao_net::identity::Slug;
 use plantao_net::pki::{CertificateAuthority, SubjectName};
 use plantao_net::transport::CredentialsPaths;
@@ -59,7 +59,7 @@ pub(crate) enum ContextCommand {
 pub(crate) struct SetupArgs {
     #[arg(value_name = "HOST", help = "help-context-setup-host")]
     host: SubjectName,
-    #[arg(long, value_name = "N", default_value_t = Ports::FIRST, help = "help-context-setup-port")]
+    #[arg(long, value_name = "N", default_value_t = NodePorts::FIRST, help = "help-context-setup-port")]
     port: u16,
     #[arg(long, help = "help-context-setup-name")]
     name: Option<Slug>,
@@ -83,14 +83,15 @@ pub(crate) struct AddArgs {
 
 pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Exit, Failure> {
     let path = contexts_path(&session.global)?;
-    let mut contexts = Contexts::load_or_empty(&path).map_err(|error| file_failure(&error))?;
+    let mut contexts = Contexts::load_or_empty(&path).map_err(|error| contexts_file_failure(&error))?;
     let unknown = |name: &str| Failure::UnknownContext { name: name.to_owned() };
-    let said = match command {
-        ContextCommand::Setup(args) => return setup(args, &path, session).await,
+    let message = match command {
+        ContextCommand::Setup(args) => return set_up_context(args, &path, session).await,
         ContextCommand::List => return session.print_list(&list_view(&contexts)),
         ContextCommand::Show { name } => {
             let name = name.or_else(|| session.global.context.clone());
-            let (name, context) = contexts.get(name.as_deref(), &path).map_err(|error| file_failure(&error))?;
+            let (name, context) =
+                contexts.get(name.as_deref(), &path).map_err(|error| contexts_file_failure(&error))?;
             return session.print_list(&context_view(session.out.lang, &name, &context));
         }
         ContextCommand::Use { name } => {
@@ -118,16 +119,16 @@ pub(crate) async fn run(command: ContextCommand, session: &Session) -> Result<Ex
             text!("cli-context-removed", name)
         }
     };
-    contexts.save(&path).map_err(|error| file_failure(&error))?;
-    session.out.print_note(&said);
+    contexts.save(&path).map_err(|error| contexts_file_failure(&error))?;
+    session.out.print_note(&message);
     // A program gets the resulting list. A person has already seen a message about the change.
     if session.out.format.is_json() { session.print_list(&list_view(&contexts)) } else { Ok(Exit::Done) }
 }
 
-async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit, Failure> {
+async fn set_up_context(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Exit, Failure> {
     let ca = args.ca.open_for_signing(session)?;
     let lang = session.out.lang;
-    let node = Ports { host: args.host.to_string(), first: args.port };
+    let node = NodePorts { host: args.host.to_string(), first: args.port };
     let state = || {
         let saved = Contexts::load(contexts).ok()?;
         let (_, context) = saved.get(Some(ca.cluster().as_str()), contexts).ok()?;
@@ -140,21 +141,21 @@ async fn setup(args: SetupArgs, contexts: &Path, session: &Session) -> Result<Ex
         check_key_is_in_key_store(&directory, &name)?;
         // Keeps the old files, because another cluster's address must not destroy the access that this computer has.
         let CredentialsPaths { certificate, key, roots } = CredentialsPaths::in_directory(&directory, name.as_str());
-        let before = [contexts.to_owned(), certificate, key, roots].map(|file| (std::fs::read(&file), file));
+        let old_files = [contexts.to_owned(), certificate, key, roots].map(|file| (std::fs::read(&file), file));
         let access = OperatorAccess { name, node, contexts, options: session.connect_options() };
-        grant_access(&access, &ca, session).await.inspect_err(|_| {
-            for (bytes, file) in before {
+        grant_operator_access(&access, &ca, session).await.inspect_err(|_| {
+            for (bytes, file) in old_files {
                 let _ = bytes.and_then(|bytes| std::fs::write(file, bytes));
             }
         })?;
     }
     session.out.print_remark(&say!(lang, "install-access-ready", cluster = ca.cluster()));
-    let saved = Contexts::load(contexts).map_err(|error| file_failure(&error))?;
+    let saved = Contexts::load(contexts).map_err(|error| contexts_file_failure(&error))?;
     let changed = state() != earlier;
     if session.out.format.is_json() {
         session.report_change(list_view(&saved), changed)?;
     } else if !changed {
-        session.advise(Phrase("install-unchanged").local());
+        session.print_hint(Phrase("install-unchanged").local());
     }
     Ok(Exit::Done)
 }
@@ -168,14 +169,14 @@ enum EndpointKind {
 
 /// Waits until the node answers. Nothing is written before that, so an operator who gives up keeps their access.
 async fn wait_for_endpoint(
-    node: &Ports,
+    node: &NodePorts,
     cluster: &Slug,
     contexts: &Path,
     session: &Session,
 ) -> Result<EndpointKind, Failure> {
     let lang = session.out.lang;
     let until = Instant::now() + session.timeout();
-    let mut told = String::new();
+    let mut last_message = String::new();
     loop {
         let Err(why) = try_port(&node.admin(), PORT_TIME_MAX).await else { return Ok(EndpointKind::Node) };
         let only_relays = try_port(&node.peer(), PORT_TIME_MAX).await.is_ok();
@@ -189,9 +190,9 @@ async fn wait_for_endpoint(
         } else {
             say!(lang, "install-port-silent", address = node.admin())
         };
-        if obstacle != told {
+        if obstacle != last_message {
             session.out.print_remark(&obstacle);
-            told = obstacle;
+            last_message = obstacle;
         }
         if Instant::now() >= until {
             return Err(Failure::Connect { why: format!("{}: {why}", node.admin()) });
@@ -200,22 +201,22 @@ async fn wait_for_endpoint(
     }
 }
 
-async fn grant_access(
+async fn grant_operator_access(
     access: &OperatorAccess<'_>,
     ca: &CertificateAuthority,
     session: &Session,
 ) -> Result<(), Failure> {
     let lang = session.out.lang;
-    match access.grant(ca).await {
+    match access.grant_access(ca).await {
         Ok(_) => {}
         Err(AccessError::NotAdmitted(error)) => {
             // Without a majority the node still answers, and the operator needs this access most.
-            session.admin()?.0.certificates().await.map_err(|_| error)?;
+            session.admin_cluster()?.0.certificates().await.map_err(|_| error)?;
             session.out.print_remark(&say!(lang, "install-access-for-a-month"));
         }
         Err(error) => return Err(Failure::CaError { why: error_chain(&error) }),
     }
-    follow_members(&session.global).await;
+    sync_context_with_members(&session.global).await;
     session.out.print_remark(&say!(lang, "install-access-named", name = access.name));
     Ok(())
 }

@@ -21,10 +21,10 @@ pub(crate) struct ExplainArgs {
 pub(crate) fn run(args: &ExplainArgs, session: &Session) -> Result<Exit, Failure> {
     let lang = session.out.lang;
     if let Some(code) = parse_code(&args.code) {
-        session.out.print_report(&view(lang, code))?;
+        session.out.print_report(&code_report(lang, code))?;
         return Ok(Exit::Done);
     }
-    let alert = alerts::find(&args.code).ok_or_else(|| Failure::UnknownCode { text: args.code.clone() })?;
+    let alert = alerts::find_alert(&args.code).ok_or_else(|| Failure::UnknownCode { text: args.code.clone() })?;
     match session.out.format {
         Format::Table | Format::Wide => session.out.write_raw(alert.page(lang).as_bytes())?,
         _ => session.out.print_report(&alert_report(lang, alert))?,
@@ -38,10 +38,10 @@ fn parse_code(text: &str) -> Option<Code> {
     let number = (digits.len() == 4 && digits.bytes().all(|byte| byte.is_ascii_digit()))
         .then(|| digits.parse().ok())
         .flatten()?;
-    codes::find(number)
+    codes::find_code(number)
 }
 
-fn view(lang: Lang, code: Code) -> Report {
+fn code_report(lang: Lang, code: Code) -> Report {
     let name = format!("PLT-{:04}", code.number);
     let exit = (!codes::EVENT_CODES.contains(&code.number)).then(|| Exit::from_error_code(code.number));
     let why = code.why(lang).map(|why| (Phrase("reason"), why.into()));
@@ -101,22 +101,23 @@ pub(crate) mod samples {
     use super::*;
 
     pub(crate) fn slot_taken(lang: Lang) -> Report {
-        view(lang, parse_code("plt-1204").unwrap())
+        code_report(lang, parse_code("plt-1204").unwrap())
     }
 
     pub(crate) fn no_leader(lang: Lang) -> Report {
-        alert_report(lang, alerts::find("PlantaoNoLeader").unwrap())
+        alert_report(lang, alerts::find_alert("PlantaoNoLeader").unwrap())
     }
 
     #[test]
     fn event_code_has_no_exit_code_and_warning_has_the_exit_code_of_status() {
-        let last_row = |code| view(Lang::En, parse_code(code).unwrap()).table.rows.pop().unwrap().pop().unwrap().text;
+        let last_row =
+            |code| code_report(Lang::En, parse_code(code).unwrap()).table.rows.pop().unwrap().pop().unwrap().text;
         assert_eq!(last_row("2378"), parse_code("2378").unwrap().fix(Lang::En));
         assert!(last_row("2377").starts_with("4 (") && last_row("2101").starts_with("5 ("));
     }
 
     #[test]
-    fn a_code_is_four_digits_with_or_without_its_prefix() {
+    fn error_code_parses_with_or_without_the_plt_prefix() {
         assert_eq!(parse_code("1204").unwrap().number, 1204);
         for text in ["", "PLT-", "12", "PLT-12040", "PLT-+204", "XYZ-1204", "PLT-0000"] {
             assert!(parse_code(text).is_none(), "{text}");

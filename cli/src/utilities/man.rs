@@ -21,26 +21,26 @@ pub(crate) struct ManArgs {
 }
 
 pub(crate) fn run(args: &ManArgs, root: Command, session: &Session) -> Result<Exit, Failure> {
-    let pages = all_pages(root, session.out.lang).map_err(|error| Failure::Other { why: error_chain(&error) })?;
-    session.out.print_report(&pages::write("man", &args.out, &pages, args.force)?)?;
+    let pages = man_pages(root, session.out.lang).map_err(|error| Failure::Other { why: error_chain(&error) })?;
+    session.out.print_report(&pages::write_pages("man", &args.out, &pages, args.force)?)?;
     Ok(Exit::Done)
 }
 
 /// Returns the man pages of all commands, the root command's first.
-fn all_pages(root: Command, lang: Lang) -> io::Result<Vec<RunbookPage>> {
-    let mut found = Vec::new();
+fn man_pages(root: Command, lang: Lang) -> io::Result<Vec<RunbookPage>> {
+    let mut pages = Vec::new();
     let root = help::help_tree(root, lang);
     let mut waiting = vec![&root];
     while let Some(command) = waiting.pop() {
-        found.push(page(command, lang)?);
+        pages.push(man_page(command, lang)?);
         let mut below: Vec<_> = command.get_subcommands().collect();
         below.reverse();
         waiting.extend(below);
     }
-    Ok(found)
+    Ok(pages)
 }
 
-fn page(command: &Command, lang: Lang) -> io::Result<RunbookPage> {
+fn man_page(command: &Command, lang: Lang) -> io::Result<RunbookPage> {
     let version = concat!("plantao ", env!("CARGO_PKG_VERSION"));
     let man = Man::new(command.clone()).source(version).manual("Plantão");
     let mut bytes = Vec::new();
@@ -105,14 +105,14 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn every_command_has_a_page_with_its_examples_and_exit_codes() {
+    fn every_command_has_a_man_page_with_examples_and_exit_codes() {
         for (lang, words) in [
             (Lang::PtBr, ["NOME", "SINOPSE", "\"EXEMPLOS\"", "\"CÓDIGOS DE SAÍDA\""]),
             (Lang::En, ["NAME", "SYNOPSIS", "\"EXAMPLES\"", "\"EXIT CODES\""]),
         ] {
-            let pages = all_pages(Cli::command(), lang).unwrap();
+            let pages = man_pages(Cli::command(), lang).unwrap();
             let files: BTreeSet<&str> = pages.iter().map(|page| page.file.as_str()).collect();
-            let expected: BTreeSet<String> = examples::all()
+            let expected: BTreeSet<String> = examples::all_examples()
                 .map(|examples| format!("plantao {}", examples.path).trim_end().replace(' ', "-") + ".1")
                 .collect();
             assert_eq!(files, expected.iter().map(String::as_str).collect());
@@ -121,7 +121,8 @@ mod tests {
                     assert_eq!(page.text.matches(&format!("\n.SH {word}\n")).count(), 1, "{}: {word}", page.file);
                 }
                 let path = page.file.trim_start_matches("plantao").trim_end_matches(".1").trim_start_matches('-');
-                let examples = examples::all().find(|examples| examples.path.replace(' ', "-") == path).unwrap();
+                let examples =
+                    examples::all_examples().find(|examples| examples.path.replace(' ', "-") == path).unwrap();
                 let plain = page.text.replace('\\', "");
                 for line in examples.lines {
                     assert!(plain.contains(line.trim()), "{}: {line}", page.file);

@@ -23,7 +23,7 @@ const ENDED: [&str; 4] = ["inactive", "resolved", "refuted", "entered-in-error"]
 
 /// The meaning of an `AllergyIntolerance` record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Allergy {
+pub enum AllergyStatus {
     /// The patient has an allergy. Every document that is not understood counts as an allergy too.
     Present,
     /// An allergy or a denial that does not apply any more.
@@ -34,9 +34,9 @@ pub enum Allergy {
     Remark,
 }
 
-impl Allergy {
+impl AllergyStatus {
     /// Classifies a document. Only a code counts as a denial, because free text such as "nega, exceto dipirona" is not reliable.
-    pub fn of(document: &[u8]) -> Self {
+    pub fn classify(document: &[u8]) -> Self {
         let resource: Value = serde_json::from_slice(document).unwrap_or_default();
         let [clinical, verified] = ["clinicalStatus", "verificationStatus"].map(|field| {
             resource[field].as_str().or(resource[field]["coding"][0]["code"].as_str()).unwrap_or_default()
@@ -53,7 +53,7 @@ impl Allergy {
             |it: &[&str; 2]| denies(it) || it[0] == IPS || (it[0] == SNOMED && NARROW_NEGATIONS.contains(&it[1]));
         // Codes of other systems are ignored, because they may be the sender's own codes for the same fact.
         let known = || codes.iter().filter(|[system, _]| [SNOMED, IPS].contains(system));
-        let text = resource["code"]["text"].as_str().map(plantao_net::normalize::fold);
+        let text = resource["code"]["text"].as_str().map(plantao_net::normalize::fold_case_and_accents);
         let is_overwritten =
             text.is_some_and(|text| !text.split(|c: char| !c.is_alphabetic()).any(|word| NEGATIONS.contains(&word)));
         let has = |list: &str| !resource[list][0].is_null();
@@ -77,7 +77,7 @@ pub fn date_of_death(recorded: Option<&str>, document: &[u8]) -> Option<String> 
     if let Some(day) = recorded.filter(|day| !day.is_empty()) {
         return Some(day.to_owned());
     }
-    let patient = parsed_if_it_has("\"deceased", document)?;
+    let patient = parse_if_contains("\"deceased", document)?;
     match patient["deceasedDateTime"].as_str().filter(|time| !time.is_empty()) {
         Some(time) => Some(time.chars().take("2026-01-31".len()).collect()),
         None => (patient["deceasedBoolean"] == true).then(|| UNKNOWN_DAY.to_owned()),
@@ -86,18 +86,18 @@ pub fn date_of_death(recorded: Option<&str>, document: &[u8]) -> Option<String> 
 
 /// Returns the suffix, such as *Filho*, that the document has and `name` lacks. Version 0.3.0 stored names without suffixes.
 pub fn missing_name_suffix(name: &str, document: &[u8]) -> Option<String> {
-    let patient = parsed_if_it_has("\"suffix\"", document)?;
+    let patient = parse_if_contains("\"suffix\"", document)?;
     let is_it = |one: &&Value| {
         let parts = one["given"].as_array().into_iter().flatten().chain([&one["family"]]);
         one["text"].is_null() && Vec::from_iter(parts.filter_map(Value::as_str)).join(" ") == name
     };
     let suffix = patient["name"].as_array()?.iter().find(is_it)?["suffix"][0].as_str()?;
-    let word = plantao_net::normalize::fold(suffix.trim_end_matches('.'));
+    let word = plantao_net::normalize::fold_case_and_accents(suffix.trim_end_matches('.'));
     (!name.ends_with(suffix) && (word == "jr" || NAME_SUFFIXES.contains(&word.as_str()))).then(|| suffix.to_owned())
 }
 
 /// Parses the document only if its text contains `member`. Few documents do, and an agenda opens hundreds.
-fn parsed_if_it_has(member: &str, document: &[u8]) -> Option<Value> {
+fn parse_if_contains(member: &str, document: &[u8]) -> Option<Value> {
     serde_json::from_str(str::from_utf8(document).ok().filter(|text| text.contains(member))?).ok()
 }
 
@@ -113,38 +113,38 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn only_an_active_unrefuted_code_for_no_allergy_at_all_is_a_denial() {
+    fn only_an_active_no_known_allergy_code_counts_as_denying_allergies() {
         let coded = |system: &str, code: &str| json!({ "coding": [{ "system": system, "code": code }] });
         let both = json!({ "coding": [{ "system": SNOMED, "code": NO_KNOWN_ALLERGY }, { "system": SNOMED, "code": "91936005" }] });
         for (field, value, expected) in [
-            ("id", json!("1"), Allergy::Denied),
-            ("code", coded(IPS, "no-known-allergies"), Allergy::Denied),
-            ("code", coded(IPS, "no-allergy-info"), Allergy::Remark),
-            ("code", coded(SNOMED, "409137002"), Allergy::Remark),
-            ("clinicalStatus", Value::Null, Allergy::Remark),
-            ("clinicalStatus", coded("", "inactive"), Allergy::Ended),
-            ("verificationStatus", coded("", "refuted"), Allergy::Ended),
-            ("code", coded("urn:own", NO_KNOWN_ALLERGY), Allergy::Present),
-            ("code", json!({ "text": "Nega alergias" }), Allergy::Present),
-            ("note", json!([{ "text": "exceto dipirona" }]), Allergy::Remark),
+            ("id", json!("1"), AllergyStatus::Denied),
+            ("code", coded(IPS, "no-known-allergies"), AllergyStatus::Denied),
+            ("code", coded(IPS, "no-allergy-info"), AllergyStatus::Remark),
+            ("code", coded(SNOMED, "409137002"), AllergyStatus::Remark),
+            ("clinicalStatus", Value::Null, AllergyStatus::Remark),
+            ("clinicalStatus", coded("", "inactive"), AllergyStatus::Ended),
+            ("verificationStatus", coded("", "refuted"), AllergyStatus::Ended),
+            ("code", coded("urn:own", NO_KNOWN_ALLERGY), AllergyStatus::Present),
+            ("code", json!({ "text": "Nega alergias" }), AllergyStatus::Present),
+            ("note", json!([{ "text": "exceto dipirona" }]), AllergyStatus::Remark),
             (
                 "code",
                 json!({ "coding": both["coding"].as_array().map(|all| &all[..1]), "text": "Dipirona" }),
-                Allergy::Present,
+                AllergyStatus::Present,
             ),
-            ("code", both, Allergy::Present),
-            ("reaction", json!([{ "description": "urticária" }]), Allergy::Present),
+            ("code", both, AllergyStatus::Present),
+            ("reaction", json!([{ "description": "urticária" }]), AllergyStatus::Present),
         ] {
             let mut resource =
                 json!({ "clinicalStatus": coded("", "active"), "code": coded(SNOMED, NO_KNOWN_ALLERGY) });
             resource[field] = value;
-            assert_eq!(Allergy::of(resource.to_string().as_bytes()), expected, "{resource}");
+            assert_eq!(AllergyStatus::classify(resource.to_string().as_bytes()), expected, "{resource}");
         }
-        assert_eq!(Allergy::of(b"\xffdipirona"), Allergy::Present);
+        assert_eq!(AllergyStatus::classify(b"\xffdipirona"), AllergyStatus::Present);
     }
 
     #[test]
-    fn missing_name_suffix_is_restored_only_once() {
+    fn name_suffix_is_reported_missing_only_if_the_name_lacks_it() {
         let document = br#"{"name":[{"given":["Nei"],"family":"Reis","suffix":["Filho"]}]}"#;
         assert_eq!(
             ["Nei Reis", "Nei Reis Filho"].map(|name| missing_name_suffix(name, document)),

@@ -25,22 +25,22 @@ impl ClusterClock {
         Self { floor, ..Self::default() }
     }
 
-    fn own_ms(&self) -> i64 {
-        unix_ms(self.floor.raise(SystemTime::now()))
+    fn local_clock_ms(&self) -> i64 {
+        unix_ms(self.floor.raise_to_floor(SystemTime::now()))
     }
 
     /// Returns the corrected time in milliseconds UTC.
     pub(crate) fn now_ms(&self) -> i64 {
-        self.own_ms().saturating_add(self.behind_ms.load(Ordering::Relaxed))
+        self.local_clock_ms().saturating_add(self.behind_ms.load(Ordering::Relaxed))
     }
 
-    fn correct_by(&self, cluster_ms: i64) {
-        let behind_ms = cluster_ms.saturating_sub(self.own_ms());
+    fn set_offset_from(&self, cluster_ms: i64) {
+        let behind_ms = cluster_ms.saturating_sub(self.local_clock_ms());
         self.behind_ms.store(behind_ms, Ordering::Relaxed);
         tracing::warn!(behind_ms, "this computer's clock differs from the cluster's; retrying with the cluster's time");
     }
 
-    pub(crate) fn redated(&self, header: &RequestHeader, refusal: &Refusal) -> Option<RequestHeader> {
+    pub(crate) fn corrected_header(&self, header: &RequestHeader, refusal: &Refusal) -> Option<RequestHeader> {
         // The node sends its clock only if no attempt of the request was applied.
         let cluster_ms = refusal.clock_ms?;
         let left_ms = header.not_after_ms.saturating_sub(self.now_ms());
@@ -49,7 +49,7 @@ impl ClusterClock {
             // The deadline is invalid by the local clock too, so clock skew is not the cause.
             return None;
         }
-        self.correct_by(cluster_ms);
+        self.set_offset_from(cluster_ms);
         // A deadline too far ahead becomes valid later, so the cluster must keep the outcome for as long as possible.
         let left_ms = if refusal.code == code::LIFETIME_TOO_LONG { max_ms } else { left_ms };
         Some(RequestHeader { not_after_ms: cluster_ms.saturating_add(left_ms), ..header.clone() })
@@ -72,7 +72,7 @@ mod tests {
             code,
             message,
             help,
-            held: None,
+            slot_conflict: None,
             current_version: None,
             existing_patient: None,
             index: 1,
@@ -86,7 +86,7 @@ mod tests {
     fn corrected_retry(code: u32, behind_ms: i64, left_ms: i64) -> Option<(i64, i64)> {
         let (clock, now_ms) = (ClusterClock::default(), unix_ms(SystemTime::now()));
         let header = RequestHeader { request_id: vec![1; 16].into(), not_after_ms: now_ms + left_ms };
-        let next = clock.redated(&header, &refusal(code, Some(now_ms + behind_ms)))?;
+        let next = clock.corrected_header(&header, &refusal(code, Some(now_ms + behind_ms)))?;
         assert_eq!(next.request_id, header.request_id);
         // Rounds to whole minutes, because time passes during the test.
         let minutes = |ms: i64| (ms - now_ms + MINUTE / 2).div_euclid(MINUTE);
@@ -109,7 +109,7 @@ mod tests {
         assert_eq!(corrected_retry(code::LIFETIME_TOO_LONG, 0, 11 * MINUTE), None);
         let header = RequestHeader { request_id: vec![1; 16].into(), not_after_ms: i64::MAX };
         assert_eq!(
-            ClusterClock::default().redated(&header, &refusal(code::REQUEST_EXPIRED, None)),
+            ClusterClock::default().corrected_header(&header, &refusal(code::REQUEST_EXPIRED, None)),
             None,
             "it may have been done"
         );

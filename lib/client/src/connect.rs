@@ -12,8 +12,8 @@ use plantao_net::id::Id;
 use plantao_net::identity::Slug;
 use plantao_net::transport;
 use plantao_net::transport::{
-    ChannelError, ChannelOptions, ClientTls, Credentials, CredentialsError, CredentialsPaths, Distrust, ExpectedServer,
-    Target, TlsVersions,
+    CertificateFailure, ChannelError, ChannelOptions, ClientTls, ConnectTarget, Credentials, CredentialsError,
+    CredentialsPaths, ExpectedServer, TlsVersions,
 };
 use plantao_proto::public::v1;
 use plantao_proto::{imports, provisional};
@@ -41,7 +41,7 @@ pub struct ConnectOptions {
     /// The number of connections to each public endpoint, from 1 to [`CONNECTIONS_MAX`]. Each opens on first use.
     pub connections: usize,
     /// Addresses that hung a moment ago, each with the time until which calls skip it.
-    pub shunned: Vec<(String, Instant)>,
+    pub skipped_addresses: Vec<(String, Instant)>,
 }
 
 impl Default for ConnectOptions {
@@ -51,7 +51,7 @@ impl Default for ConnectOptions {
             channel: ChannelOptions::default(),
             versions: TlsVersions::default(),
             connections: 1,
-            shunned: Vec::new(),
+            skipped_addresses: Vec::new(),
         }
     }
 }
@@ -97,10 +97,10 @@ pub struct Endpoint {
     address: String,
     channels: Vec<Channel>,
     /// This connection carries only health checks, so that none waits behind an image. It opens on first use.
-    spare: Channel,
+    health_channel: Channel,
     /// `None` for a local Unix socket.
     tls: Option<ClientTls>,
-    has_detours: bool,
+    may_use_tunnels: bool,
 }
 
 impl Endpoint {
@@ -111,9 +111,9 @@ impl Endpoint {
         options: &ConnectOptions,
         connections: usize,
     ) -> Result<Self, OpenError> {
-        let shunned_until = options.shunned.iter().find(|(hung, _)| hung == address).map(|(_, until)| *until);
-        let options = &ChannelOptions { shunned_until, ..options.channel.clone() };
-        let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
+        let shunned_until = options.skipped_addresses.iter().find(|(hung, _)| hung == address).map(|(_, until)| *until);
+        let options = &ChannelOptions { skip_until: shunned_until, ..options.channel.clone() };
+        let target = ConnectTarget { address: address.to_owned(), expected: ExpectedServer::AnyNode };
         let dial = detours.dial(address, tls, options);
         let open = || {
             let opened = match &dial {
@@ -125,9 +125,9 @@ impl Endpoint {
         Ok(Self {
             address: address.to_owned(),
             channels: (0..connections.clamp(1, CONNECTIONS_MAX)).map(|_| open()).collect::<Result<_, _>>()?,
-            spare: open()?,
+            health_channel: open()?,
             tls: Some(tls.clone()),
-            has_detours: dial.is_some(),
+            may_use_tunnels: dial.is_some(),
         })
     }
 
@@ -140,8 +140,8 @@ impl Endpoint {
         self.channels[connection_index % self.channels.len()].clone()
     }
 
-    pub(crate) fn spare_channel(&self) -> Channel {
-        self.spare.clone()
+    pub(crate) fn health_channel(&self) -> Channel {
+        self.health_channel.clone()
     }
 }
 
@@ -167,9 +167,9 @@ impl AdminNode {
             endpoint: Endpoint {
                 address,
                 channels: vec![channel.clone()],
-                spare: channel,
+                health_channel: channel,
                 tls: None,
-                has_detours: false,
+                may_use_tunnels: false,
             },
             policy: RetryPolicy::default(),
         }
@@ -195,7 +195,7 @@ impl fmt::Debug for AdminNode {
     }
 }
 
-struct Shared {
+struct ClusterState {
     /// Never empty.
     endpoints: Vec<Endpoint>,
     admin: Vec<AdminNode>,
@@ -206,8 +206,8 @@ struct Shared {
 /// A client for a cluster. Its rpc methods are in [`crate::services`].
 #[derive(Clone)]
 pub struct Cluster {
-    shared: Arc<Shared>,
-    current: Arc<AtomicUsize>,
+    shared: Arc<ClusterState>,
+    current_endpoint: Arc<AtomicUsize>,
     connection_index: usize,
     /// Request metadata that identifies the person for whom each call is made.
     person: Option<Arc<MetadataMap>>,
@@ -215,7 +215,7 @@ pub struct Cluster {
     /// The import to which this client's writes belong.
     import: Option<Id>,
     /// The highest log index at which a write of this client was decided.
-    written: Arc<AtomicU64>,
+    written_index: Arc<AtomicU64>,
 }
 
 impl fmt::Debug for Cluster {
@@ -228,24 +228,26 @@ impl Cluster {
     /// Loads the context's credentials and makes channels. Needs a Tokio runtime, blocks for a few small reads, and
     /// connects nothing yet.
     pub fn open(context: &Context, options: &ConnectOptions) -> Result<Self, OpenError> {
-        Self::open_beside(context, None, options)
+        Self::open_with_operator_tunnels(context, None, options)
     }
 
     /// Like [`Self::open`], for an operator who calls under another identity, that of `context`. Relays serve only operators, so
     /// tunnels use the certificate of the operator's own context, `operator`.
-    pub fn open_beside(
+    pub fn open_with_operator_tunnels(
         context: &Context,
         operator: Option<&Context>,
         options: &ConnectOptions,
     ) -> Result<Self, OpenError> {
         context.check().map_err(OpenError::Context)?;
-        let public = load(context, "public", &context.cert, &context.key)?;
+        let public = load_credentials(context, "public", &context.cert, &context.key)?;
         let tls = ClientTls::new(Arc::new(public), options.versions);
         let admin_tls = match (&context.admin_cert, &context.admin_key) {
-            (Some(cert), Some(key)) => ClientTls::new(Arc::new(load(context, "admin", cert, key)?), options.versions),
+            (Some(cert), Some(key)) => {
+                ClientTls::new(Arc::new(load_credentials(context, "admin", cert, key)?), options.versions)
+            }
             _ => tls.clone(),
         };
-        let operator = operator.and_then(|own| load(own, "admin", &own.cert, &own.key).ok());
+        let operator = operator.and_then(|own| load_credentials(own, "admin", &own.cert, &own.key).ok());
         let operator =
             operator.map_or_else(|| admin_tls.clone(), |own| ClientTls::new(Arc::new(own), options.versions));
         let detours = TunnelRoutes { nodes: &context.nodes, operator: &operator };
@@ -291,24 +293,24 @@ impl Cluster {
                 Ok(AdminNode { endpoint, policy: options.retry.clone() })
             })
             .collect::<Result<_, OpenError>>()?;
-        let shared = Shared {
+        let shared = ClusterState {
             endpoints,
             admin,
             policy: options.retry.clone(),
             clock: ClusterClock::with_floor(tls.floor().clone()),
         };
-        Ok(Self::of(shared))
+        Ok(Self::from_shared(shared))
     }
 
-    fn of(shared: Shared) -> Self {
+    fn from_shared(shared: ClusterState) -> Self {
         Self {
             shared: Arc::new(shared),
-            current: Arc::default(),
+            current_endpoint: Arc::default(),
             connection_index: 0,
             person: None,
             accepts_provisional: false,
             import: None,
-            written: Arc::default(),
+            written_index: Arc::default(),
         }
     }
 
@@ -318,15 +320,15 @@ impl Cluster {
     }
 
     /// Whether some node may be reached through a tunnel, where the first response takes three times as long.
-    pub fn has_detours(&self) -> bool {
-        self.shared.endpoints.iter().any(|endpoint| endpoint.has_detours)
+    pub fn may_use_tunnels(&self) -> bool {
+        self.shared.endpoints.iter().any(|endpoint| endpoint.may_use_tunnels)
     }
 
     /// Diagnoses whether calls to this public or admin address fail because of certificates.
-    pub async fn distrust_at(&self, address: &str) -> Option<Distrust> {
+    pub async fn diagnose_certificates_at(&self, address: &str) -> Option<CertificateFailure> {
         let mut all = self.shared.endpoints.iter().chain(self.shared.admin.iter().map(|node| &node.endpoint));
         let tls = all.find(|endpoint| endpoint.address == address)?.tls.as_ref()?;
-        Distrust::find(tls, address, self.policy().attempt_timeout).await
+        CertificateFailure::diagnose(tls, address, self.policy().attempt_timeout).await
     }
 
     /// The admin plane of each node that the context names, in order.
@@ -335,47 +337,51 @@ impl Cluster {
     }
 
     /// Returns a client that uses only this endpoint, without failover; `None` if `address` is not among the endpoints.
-    pub fn only(&self, address: &str) -> Option<Self> {
+    pub fn with_only_endpoint(&self, address: &str) -> Option<Self> {
         let endpoint = self.shared.endpoints.iter().find(|endpoint| endpoint.address == address)?;
-        let shared = Shared {
+        let shared = ClusterState {
             endpoints: vec![endpoint.clone()],
             admin: self.shared.admin.clone(),
             policy: self.shared.policy.clone(),
             clock: self.shared.clock.clone(),
         };
-        Some(Self { shared: Arc::new(shared), current: Arc::default(), ..self.clone() })
+        Some(Self { shared: Arc::new(shared), current_endpoint: Arc::default(), ..self.clone() })
     }
 
     /// Returns a client for the `nth` of several callers, to spread their load over endpoints and connections. The new client
     /// shares the connections, but fails over independently.
-    pub fn spread(&self, nth: usize) -> Self {
+    pub fn for_nth_caller(&self, nth: usize) -> Self {
         let count = self.shared.endpoints.len();
-        Self { current: Arc::new(AtomicUsize::new(nth % count)), connection_index: nth / count, ..self.clone() }
+        Self {
+            current_endpoint: Arc::new(AtomicUsize::new(nth % count)),
+            connection_index: nth / count,
+            ..self.clone()
+        }
     }
 
-    /// Returns a clone that tracks its own writes for [`Self::after_writes`], starting with none.
+    /// Returns a clone that tracks its own writes for [`Self::read_your_writes_options`], starting with none.
     #[must_use]
     pub fn for_new_task(&self) -> Self {
-        Self { written: Arc::default(), ..self.clone() }
+        Self { written_index: Arc::default(), ..self.clone() }
     }
 
     pub(crate) fn last_written_index(&self) -> u64 {
-        self.written.load(Ordering::Relaxed)
+        self.written_index.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn note_outcome(&self, outcome: Option<&v1::WriteOutcome>) {
-        self.written.fetch_max(outcome.map_or(0, |outcome| outcome.index), Ordering::Relaxed);
+    pub(crate) fn record_written_index(&self, outcome: Option<&v1::WriteOutcome>) {
+        self.written_index.fetch_max(outcome.map_or(0, |outcome| outcome.index), Ordering::Relaxed);
     }
 
     /// Returns a clone with another retry policy.
     pub fn with_policy(&self, policy: RetryPolicy) -> Self {
-        let shared = Shared {
+        let shared = ClusterState {
             endpoints: self.shared.endpoints.clone(),
             admin: self.shared.admin.clone(),
             policy,
             clock: self.shared.clock.clone(),
         };
-        Self { shared: Arc::new(shared), current: Arc::clone(&self.current), ..self.clone() }
+        Self { shared: Arc::new(shared), current_endpoint: Arc::clone(&self.current_endpoint), ..self.clone() }
     }
 
     /// Returns a client for the admin endpoints with retries and failover. Use it only for idempotent calls.
@@ -384,23 +390,23 @@ impl Cluster {
         if endpoints.is_empty() {
             return Err(Error::Protocol("the context has no admin endpoint"));
         }
-        let shared = Shared {
+        let shared = ClusterState {
             endpoints,
             admin: Vec::new(),
             policy: self.shared.policy.clone(),
             clock: self.shared.clock.clone(),
         };
-        Ok(Self::of(shared))
+        Ok(Self::from_shared(shared))
     }
 
     /// Returns a clone that starts at the current endpoint and fails over independently. A task that must stay with one node uses
     /// this, so that the failures of other calls do not move it.
     pub(crate) fn with_own_failover(&self) -> Self {
-        Self { current: Arc::new(AtomicUsize::new(self.current())), ..self.clone() }
+        Self { current_endpoint: Arc::new(AtomicUsize::new(self.current_endpoint())), ..self.clone() }
     }
 
     /// Returns a clone that sends `metadata`, which identifies a person or a program, with each call.
-    pub(crate) fn with_person(&self, metadata: MetadataMap) -> Self {
+    pub(crate) fn with_caller_metadata(&self, metadata: MetadataMap) -> Self {
         Self { person: Some(Arc::new(metadata)), ..self.clone() }
     }
 
@@ -408,7 +414,7 @@ impl Cluster {
     pub fn with_token(&self, token: &str) -> Option<Self> {
         let mut metadata = MetadataMap::new();
         metadata.insert(plantao_proto::person::PROGRAM_KEY, token.parse().ok()?);
-        Some(self.with_person(metadata))
+        Some(self.with_caller_metadata(metadata))
     }
 
     /// Returns a clone that opts in to provisional work on each call. The caller must then check
@@ -425,7 +431,7 @@ impl Cluster {
 
     /// Returns a clone that marks each write as part of an import. Such writes are never provisional.
     #[must_use]
-    pub fn importing(&self, import: Id) -> Self {
+    pub fn for_import(&self, import: Id) -> Self {
         Self { import: Some(import), accepts_provisional: false, ..self.clone() }
     }
 
@@ -449,18 +455,18 @@ impl Cluster {
     /// Returns the header for retrying a request that was refused only because this computer's clock is wrong. Later requests use
     /// the cluster's clock too. Use this only for a new request: a repeated request may have been applied before, and must keep
     /// its deadline.
-    pub fn redated(&self, header: &v1::RequestHeader, refusal: &Refusal) -> Option<v1::RequestHeader> {
-        self.clock().redated(header, refusal)
+    pub fn corrected_header(&self, header: &v1::RequestHeader, refusal: &Refusal) -> Option<v1::RequestHeader> {
+        self.clock().corrected_header(header, refusal)
     }
 
-    /// Calls [`Self::redated`] if the write ended with a refusal.
-    pub(crate) fn redated_if_refused<T>(
+    /// Calls [`Self::corrected_header`] if the write ended with a refusal.
+    pub(crate) fn header_with_corrected_clock<T>(
         &self,
         header: &v1::RequestHeader,
-        written: &Result<T, Error>,
+        result: &Result<T, Error>,
     ) -> Option<v1::RequestHeader> {
-        let Err(Error::Refused(refusal)) = written else { return None };
-        self.redated(header, refusal)
+        let Err(Error::Refused(refusal)) = result else { return None };
+        self.corrected_header(header, refusal)
     }
 
     pub(crate) fn clock(&self) -> &ClusterClock {
@@ -472,19 +478,19 @@ impl Cluster {
     }
 
     /// Returns the index of the endpoint in use.
-    pub fn current(&self) -> usize {
-        self.current.load(Ordering::Relaxed) % self.shared.endpoints.len()
+    pub fn current_endpoint(&self) -> usize {
+        self.current_endpoint.load(Ordering::Relaxed) % self.shared.endpoints.len()
     }
 
     /// Returns the endpoint with the index `at`.
-    pub fn endpoint(&self, at: usize) -> &Endpoint {
-        &self.shared.endpoints[at % self.shared.endpoints.len()]
+    pub fn endpoint(&self, endpoint_index: usize) -> &Endpoint {
+        &self.shared.endpoints[endpoint_index % self.shared.endpoints.len()]
     }
 
     /// Returns the indexes of all other endpoints, in the order in which they follow `at`.
-    pub(crate) fn others(&self, at: usize) -> impl Iterator<Item = usize> + use<> {
+    pub(crate) fn other_endpoints(&self, endpoint_index: usize) -> impl Iterator<Item = usize> + use<> {
         let count = self.endpoint_count();
-        (1..count).map(move |distance| (at + distance) % count)
+        (1..count).map(move |distance| (endpoint_index + distance) % count)
     }
 
     pub(crate) fn connection_index(&self) -> usize {
@@ -492,17 +498,17 @@ impl Cluster {
     }
 
     /// Fails over from endpoint `at` to the next. If many calls fail at `at` together, only the first changes the endpoint.
-    pub(crate) fn fail_over(&self, at: usize) {
-        self.switch_endpoint(at, (at + 1) % self.shared.endpoints.len());
+    pub(crate) fn fail_over(&self, endpoint_index: usize) {
+        self.switch_endpoint(endpoint_index, (endpoint_index + 1) % self.shared.endpoints.len());
     }
 
-    pub(crate) fn switch_endpoint(&self, at: usize, next: usize) {
+    pub(crate) fn switch_endpoint(&self, endpoint_index: usize, next: usize) {
         // If another call has already changed the endpoint, its choice stays.
-        let _ = self.current.compare_exchange(at, next, Ordering::Relaxed, Ordering::Relaxed);
+        let _ = self.current_endpoint.compare_exchange(endpoint_index, next, Ordering::Relaxed, Ordering::Relaxed);
     }
 }
 
-fn load(
+fn load_credentials(
     context: &Context,
     plane: &'static str,
     certificate: &std::path::Path,

@@ -15,7 +15,7 @@ pub enum Error {
     Country,
     /// The legal basis is empty or too long.
     #[error("{}", Phrase("client-country-basis"))]
-    Basis,
+    LegalBasis,
 }
 
 /// A country code of two capital letters. The default is Brazil.
@@ -23,7 +23,7 @@ pub enum Error {
 pub struct Country(String);
 
 impl Country {
-    /// Whether the country is not Brazil, so that storing data there needs a [`Basis`].
+    /// Whether the country is not Brazil, so that storing data there needs a [`LegalBasis`].
     #[must_use]
     pub fn is_abroad(&self) -> bool {
         *self != Self::default()
@@ -59,9 +59,9 @@ impl fmt::Display for Country {
 
 /// The legal basis on which the clinic keeps data in a foreign country.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Basis(String);
+pub struct LegalBasis(String);
 
-impl Basis {
+impl LegalBasis {
     /// Returns the text of the legal basis.
     #[must_use]
     pub fn as_str(&self) -> &str {
@@ -69,12 +69,12 @@ impl Basis {
     }
 }
 
-impl FromStr for Basis {
+impl FromStr for LegalBasis {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
         let text = text.trim();
-        (1..=BASIS_BYTES_MAX).contains(&text.len()).then(|| Self(text.to_owned())).ok_or(Error::Basis)
+        (1..=BASIS_BYTES_MAX).contains(&text.len()).then(|| Self(text.to_owned())).ok_or(Error::LegalBasis)
     }
 }
 
@@ -83,10 +83,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_country_has_two_letters_and_a_basis_is_never_blank() {
+    fn country_code_needs_two_letters_and_legal_basis_must_not_be_blank() {
         assert_eq!("br".parse(), Ok(Country::default()));
         assert_eq!("US".parse().map(|country: Country| country.is_abroad()), Ok(true));
         assert!(["", "B", "BRA", "é", "B1"].iter().all(|text| text.parse::<Country>().is_err()));
-        assert!([" ".to_owned(), "é".repeat(101)].iter().all(|text| text.parse::<Basis>().is_err()));
+        assert!([" ".to_owned(), "é".repeat(101)].iter().all(|text| text.parse::<LegalBasis>().is_err()));
     }
 }

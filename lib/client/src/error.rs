@@ -48,7 +48,7 @@ impl ErrorStatus {
     pub(crate) fn from_status(status: &Status, endpoint: &str) -> Self {
         let metadata = status.metadata();
         let help = metadata.get_bin(HELP_KEY).and_then(|help| String::from_utf8(help.to_bytes().ok()?.to_vec()).ok());
-        let text = text_of(status);
+        let text = status_text(status);
         Self {
             grpc: status.code(),
             message: text.english(),
@@ -62,12 +62,13 @@ impl ErrorStatus {
 }
 
 /// Returns the status message with its underlying causes, because a bare "transport error" helps nobody.
-fn text_of(status: &Status) -> Text {
+fn status_text(status: &Status) -> Text {
     let mut english = status.message().to_owned();
     let mut worded = metadata_text(status, TEXT_KEY).as_ref().map(Text::from);
     // The bound keeps a circular chain of errors from looping for ever.
     for error in std::iter::successors(std::error::Error::source(status), |&error| error.source()).take(8) {
-        let cause = ClockFault::of(error).map_or_else(|| plantao_text::error_text(error), |fault| Text::of(&fault));
+        let cause =
+            ClockFault::from_tls_error(error).map_or_else(|| plantao_text::error_text(error), |fault| Text::of(&fault));
         if !english.contains(&cause.english()) {
             english = if english.is_empty() { cause.english() } else { format!("{english}: {}", cause.english()) };
         }
@@ -92,7 +93,7 @@ impl fmt::Display for ErrorStatus {
 
 /// A resource that an appointment occupies.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Held {
+pub struct SlotConflict {
     /// The kind of the occupied resource.
     pub kind: v1::ResourceKind,
     /// The id of the occupied resource.
@@ -111,7 +112,7 @@ pub struct Refusal {
     /// Advice on what to do next.
     pub help: String,
     /// The resource and its booking, if the request was refused because the slot is taken.
-    pub held: Option<Held>,
+    pub slot_conflict: Option<SlotConflict>,
     /// The object's current version, if the request was refused for a stale version.
     pub current_version: Option<u32>,
     /// The existing patient's id, if the request was refused as a duplicate.
@@ -131,12 +132,16 @@ pub struct Refusal {
 impl Refusal {
     pub(crate) fn from_wire(rejection: v1::Rejection, index: u64, request_id: Id) -> Self {
         let id = |bytes: &Bytes| Id::from_wire(bytes).ok();
-        let held = rejection.resource.as_ref().and_then(|resource| {
-            Some(Held { kind: resource.kind(), id: id(&resource.id)?, holder: id(&rejection.holder_appointment_id)? })
+        let slot_conflict = rejection.resource.as_ref().and_then(|resource| {
+            Some(SlotConflict {
+                kind: resource.kind(),
+                id: id(&resource.id)?,
+                holder: id(&rejection.holder_appointment_id)?,
+            })
         });
         Self {
             code: rejection.code,
-            held,
+            slot_conflict,
             current_version: (rejection.current_version != 0).then_some(rejection.current_version),
             existing_patient: id(&rejection.existing_patient_id),
             text: received_text(rejection.text.as_ref(), &rejection.message),
@@ -193,7 +198,7 @@ pub enum Error {
 
 impl Error {
     /// Whether a retry is useless after a stream ended with this status code.
-    pub fn is_final(code: Code) -> bool {
+    pub fn is_final_code(code: Code) -> bool {
         matches!(
             code,
             Code::InvalidArgument
@@ -206,7 +211,7 @@ impl Error {
     }
 
     /// Converts the status that ended an already open stream.
-    pub(crate) fn of_stream(status: &Status, endpoint: &str) -> Self {
+    pub(crate) fn from_stream_status(status: &Status, endpoint: &str) -> Self {
         let answer = Box::new(ErrorStatus::from_status(status, endpoint));
         match status.code() {
             Code::Unauthenticated | Code::PermissionDenied => Self::Denied(answer),
@@ -233,7 +238,7 @@ impl Error {
     pub fn help(&self) -> &str {
         match self {
             Self::Refused(refusal) => &refusal.help,
-            _ => self.answer().and_then(|answer| answer.help.as_deref()).unwrap_or(self.usual_advice().local()),
+            _ => self.answer().and_then(|answer| answer.help.as_deref()).unwrap_or(self.default_advice().local()),
         }
     }
 
@@ -243,7 +248,7 @@ impl Error {
             Self::Refused(refusal) => {
                 Text::Received { text: Box::new(code::fix(refusal.code).into()), english: refusal.help.clone() }
             }
-            _ => self.answer().and_then(|answer| answer.help_text.clone()).unwrap_or(self.usual_advice().into()),
+            _ => self.answer().and_then(|answer| answer.help_text.clone()).unwrap_or(self.default_advice().into()),
         }
     }
 
@@ -257,7 +262,7 @@ impl Error {
         }
     }
 
-    const fn usual_advice(&self) -> Phrase {
+    const fn default_advice(&self) -> Phrase {
         match self {
             Self::Refused(refusal) => code::fix(refusal.code),
             Self::Invalid(_) => Phrase("client-correct-request-and-send-again"),
@@ -271,7 +276,7 @@ impl Error {
     }
 
     /// Returns the request id if the outcome of the write is unknown.
-    pub fn unknown_request(&self) -> Option<Id> {
+    pub fn unknown_request_id(&self) -> Option<Id> {
         match self {
             Self::Unknown { request_id, .. } => Some(*request_id),
             _ => None,

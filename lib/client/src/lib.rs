@@ -26,4 +26,4 @@ mod watchdog;
 pub use connect::{AdminNode, Cluster, ConnectOptions};
 pub use error::Error;
 pub use plantao_net::id::{Id, id_for_label};
-pub use services::Written;
+pub use services::WriteConfirmation;

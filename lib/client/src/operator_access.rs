@@ -5,9 +5,9 @@
 use crate::connect::OpenError;
 use crate::{Cluster, ConnectOptions};
 use plantao_net::config;
-use plantao_net::config::{Context, Contexts, Ports};
+use plantao_net::config::{Context, Contexts, NodePorts};
 use plantao_net::identity::Slug;
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, Error, Request};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, Error, LeafSpec};
 use plantao_net::transport::CredentialsPaths;
 use plantao_text::Phrase;
 use std::path::Path;
@@ -19,7 +19,7 @@ pub struct OperatorAccess<'a> {
     /// The name in the certificate.
     pub name: Slug,
     /// The address of any node of the cluster.
-    pub node: Ports,
+    pub node: NodePorts,
     /// The contexts file. Certificate and key go into a directory beside it.
     pub contexts: &'a Path,
     /// The connection options, which set how long to wait for the cluster.
@@ -43,14 +43,14 @@ pub enum AccessError {
 
 impl OperatorAccess<'_> {
     /// Writes certificate, key and context, and makes that context the current one. Keeps a certificate that still works.
-    pub async fn grant(&self, ca: &CertificateAuthority) -> Result<Cluster, AccessError> {
+    pub async fn grant_access(&self, ca: &CertificateAuthority) -> Result<Cluster, AccessError> {
         let cluster = ca.cluster();
         let mut contexts = Contexts::load_or_empty(self.contexts)?;
         let directory = self.contexts.with_file_name(cluster.as_str());
         plantao_net::pki::check_file_name(&self.name)?;
         let issue = |terms| {
-            let request = Request { terms, ..Request::for_operator(cluster, &self.name) };
-            ca.prepare_overwriting(&request, &directory, &self.name, SystemTime::now())?.write()
+            let request = LeafSpec { terms, ..LeafSpec::for_operator(cluster, &self.name) };
+            ca.prepare_replacement_leaf(&request, &directory, &self.name, SystemTime::now())?.write()
         };
         let files = CredentialsPaths::in_directory(Path::new(cluster.as_str()), self.name.as_str());
         let context = Context {
@@ -70,10 +70,10 @@ impl OperatorAccess<'_> {
             Ok(Cluster::open(&contexts.get(None, self.contexts)?.1, &self.options)?)
         };
 
-        let wanted = Request::for_operator(cluster, &self.name);
-        if let Some(issued) = ca.find_equivalent(&wanted, None, (&directory, &self.name), SystemTime::now())?
+        let wanted = LeafSpec::for_operator(cluster, &self.name);
+        if let Some(issued) = ca.find_reusable_leaf(&wanted, None, (&directory, &self.name), SystemTime::now())?
             && let client = open(&contexts)?
-            && client.accepts(&issued.record).await.unwrap_or(false)
+            && client.accepts_certificate(&issued.record).await.unwrap_or(false)
         {
             // A saved context that has this address may know further nodes.
             let is_same = |saved: &Context| {
@@ -88,7 +88,7 @@ impl OperatorAccess<'_> {
         issue(CertificateTerms::default())?;
         contexts.save(self.contexts)?;
         let client = open(&contexts)?;
-        if let Err(error) = client.admit((&issue(CertificateTerms::leased())?.record).into()).await {
+        if let Err(error) = client.admit_certificate((&issue(CertificateTerms::leased())?.record).into()).await {
             issue(CertificateTerms::default())?;
             return Err(AccessError::NotAdmitted(error));
         }

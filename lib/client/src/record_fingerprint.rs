@@ -22,7 +22,7 @@ mod tests {
     use super::fingerprint;
 
     #[test]
-    fn fingerprint_ignores_the_age_but_not_the_dose() {
+    fn record_fingerprint_ignores_incidental_fields_but_not_clinical_content() {
         let note =
             |text, age| fingerprint(format!(r#"{{"summary":"{text}","note":[{{"text":"Idade: {age}"}}]}}"#).as_bytes());
         assert_eq!(note("Prednisona 5 mg", 44), note("Prednisona 5 mg", 45));

@@ -68,7 +68,7 @@ impl<T> RetriedResponse<T> {
 }
 
 /// Whether the attempt certainly had no effect: the request was never sent, or the node reports that.
-pub(crate) fn certainly_not_done(status: &Status) -> bool {
+pub(crate) fn certainly_had_no_effect(status: &Status) -> bool {
     if status.metadata().get(OUTCOME_KEY).is_some_and(|value| value == NOT_DONE) {
         return true;
     }

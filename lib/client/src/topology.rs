@@ -74,7 +74,7 @@ impl Topology {
 
     /// Marks these nodes as running but unable to store entries.
     #[must_use]
-    pub fn with_unfit(mut self, unfit: impl IntoIterator<Item = u64>) -> Self {
+    pub fn with_storage_faults(mut self, unfit: impl IntoIterator<Item = u64>) -> Self {
         self.unfit.extend(unfit);
         self
     }
@@ -96,7 +96,7 @@ impl Topology {
     #[must_use]
     pub fn fault_tolerance(&self) -> Option<usize> {
         let mut votes_by_site = BTreeMap::new();
-        for node in self.linked.keys().filter(|node| self.counts(node)) {
+        for node in self.linked.keys().filter(|node| self.counts_towards_majority(node)) {
             *votes_by_site.entry(self.sites.get(node).ok_or(node)).or_insert(0) += 1;
         }
         let mut votes = Vec::from_iter(votes_by_site.into_values());
@@ -110,7 +110,7 @@ impl Topology {
         if !self.has_gaps {
             return Some(by_number);
         }
-        (1..=by_number).take_while(|count| self.survives_any(*count, &mut Vec::new())).last().or(Some(0))
+        (1..=by_number).take_while(|count| self.survives_further_failures(*count, &mut Vec::new())).last().or(Some(0))
     }
 
     /// The nodes whose failure would cut other nodes off.
@@ -119,9 +119,9 @@ impl Topology {
         if !self.has_gaps {
             return Vec::new();
         }
-        let served = self.most_served(&[]);
+        let served = self.largest_served_set(&[]);
         let relay = |node: u64| {
-            let left = self.most_served(&[node]);
+            let left = self.largest_served_set(&[node]);
             let is_relay = left.len() < served.len() - usize::from(served.contains(&node));
             let stranded = served.difference(&left).copied().filter(|other| *other != node);
             is_relay.then(|| CriticalRelay { node, cut_off_nodes: self.is_majority(&left).then(|| stranded.collect()) })
@@ -131,15 +131,15 @@ impl Topology {
 
     /// Whether a majority would still work after this node had failed.
     #[must_use]
-    pub fn survives(&self, node: u64) -> bool {
-        self.survives_any(0, &mut vec![node])
+    pub fn survives_loss_of(&self, node: u64) -> bool {
+        self.survives_further_failures(0, &mut vec![node])
     }
 
     /// Returns why the others cannot carry on while `node` is off, for a maintenance or a restart. The node stays a member, so
     /// its vote still counts towards the size of a majority. `units` are the nodes that can write for a patient.
     #[must_use]
     pub fn outage_obstacle(&self, node: u64, units: &BTreeSet<u64>) -> Option<OutageObstacle> {
-        if !self.survives(node) {
+        if !self.survives_loss_of(node) {
             return Some(OutageObstacle::Majority);
         }
         let stranded =
@@ -149,16 +149,16 @@ impl Topology {
             .or_else(|| units.iter().all(|unit| *unit == node).then_some(OutageObstacle::Unit))
     }
 
-    fn counts(&self, node: &u64) -> bool {
+    fn counts_towards_majority(&self, node: &u64) -> bool {
         self.voters.contains(node) && !self.unfit.contains(node)
     }
 
     fn is_majority(&self, nodes: &BTreeSet<u64>) -> bool {
-        2 * nodes.iter().filter(|node| self.counts(node)).count() > self.voters.len()
+        2 * nodes.iter().filter(|node| self.counts_towards_majority(node)).count() > self.voters.len()
     }
 
     /// Whether a majority works after `failed` and any `count` further nodes have failed.
-    fn survives_any(&self, count: usize, failed: &mut Vec<u64>) -> bool {
+    fn survives_further_failures(&self, count: usize, failed: &mut Vec<u64>) -> bool {
         if count == 0 {
             return self.served_by_each_voter(failed).any(|served| self.is_majority(&served));
         }
@@ -168,13 +168,13 @@ impl Topology {
             |node: u64| self.voters.contains(&node) || self.linked[&node].intersection(&self.voters).count() > 1;
         self.linked.keys().copied().filter(|node| Some(*node) > after && matters(*node)).all(|node| {
             failed.push(node);
-            let survives = self.survives_any(count - 1, failed);
+            let survives = self.survives_further_failures(count - 1, failed);
             failed.pop();
             survives
         })
     }
 
-    fn most_served(&self, failed: &[u64]) -> BTreeSet<u64> {
+    fn largest_served_set(&self, failed: &[u64]) -> BTreeSet<u64> {
         self.served_by_each_voter(failed)
             .max_by_key(|served| (self.is_majority(served), served.len()))
             .unwrap_or_default()
@@ -183,7 +183,8 @@ impl Topology {
     /// For each running voter, the nodes that it would serve as the leader.
     fn served_by_each_voter<'a>(&'a self, failed: &'a [u64]) -> impl Iterator<Item = BTreeSet<u64>> + 'a {
         let around = move |node: u64| self.linked[&node].iter().copied().filter(move |other| !failed.contains(other));
-        let leaders = self.linked.keys().filter(move |node| self.counts(node) && !failed.contains(node));
+        let leaders =
+            self.linked.keys().filter(move |node| self.counts_towards_majority(node) && !failed.contains(node));
         leaders.map(move |leader| around(*leader).flat_map(around).collect())
     }
 }
@@ -238,8 +239,9 @@ mod tests {
 
     #[test]
     fn voter_that_cannot_store_entries_adds_no_fault_tolerance_but_relays() {
-        let fault_tolerance =
-            |public: &[u64], unfit: &[u64]| behind_nat(3, 3, public).with_unfit(unfit.to_vec()).fault_tolerance();
+        let fault_tolerance = |public: &[u64], unfit: &[u64]| {
+            behind_nat(3, 3, public).with_storage_faults(unfit.to_vec()).fault_tolerance()
+        };
         assert_eq!(
             [fault_tolerance(&[1, 2, 3], &[1]), fault_tolerance(&[1, 2, 3], &[1, 2]), fault_tolerance(&[3], &[3])],
             [Some(0), None, Some(0)]
@@ -247,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn relay_of_one_unit_reports_that_unit_as_stranded() {
+    fn critical_relay_lists_the_unit_that_its_failure_would_cut_off() {
         let relayed =
             |to_node_id| Link { from_node_id: 4, to_node_id, reachable: true, relay_node_id: 3, ..Link::default() };
         let topology = Topology::new([1, 2, 3].into(), &[1, 2, 3, 4].into(), &[relayed(1), relayed(2)]);

@@ -3,7 +3,8 @@
 
 use plantao_net::config::KnownNode;
 use plantao_net::transport::{
-    BoxedFuture, ChannelOptions, ClientConnection, ClientTls, ConnectError, Dial, ExpectedServer, Target, race, tunnel,
+    BoxedFuture, ChannelOptions, ClientConnection, ClientTls, ConnectError, ConnectTarget, Dialer, ExpectedServer,
+    race_staggered, tunnel,
 };
 use plantao_proto::peer::v1::Port;
 use std::sync::Arc;
@@ -31,7 +32,7 @@ struct NodeRoute {
     tls: ClientTls,
     operator: ClientTls,
     options: ChannelOptions,
-    direct: Target,
+    direct: ConnectTarget,
     node: u64,
     port: Port,
     /// The peer addresses that may open a tunnel to the member.
@@ -43,7 +44,7 @@ struct NodeRoute {
 
 impl TunnelRoutes<'_> {
     /// Returns a dialer for `endpoint` that connects with the identity `tls`; `None` if no known member has that endpoint.
-    pub(crate) fn dial(&self, endpoint: &str, tls: &ClientTls, options: &ChannelOptions) -> Option<Dial> {
+    pub(crate) fn dial(&self, endpoint: &str, tls: &ClientTls, options: &ChannelOptions) -> Option<Dialer> {
         let (node, port) = self.nodes.iter().find_map(|node| {
             let ports = node.ports()?;
             let named = [(ports.public(), Port::Public), (ports.admin(), Port::Admin)];
@@ -61,7 +62,7 @@ impl TunnelRoutes<'_> {
             tls: tls.clone(),
             operator: self.operator.clone(),
             options: options.clone(),
-            direct: Target { address, expected },
+            direct: ConnectTarget { address, expected },
             node: node.id,
             port,
             relays: relays.into_iter().filter_map(|relay: &KnownNode| Some(relay.direct_ports()?.peer())).collect(),
@@ -85,7 +86,7 @@ impl NodeRoute {
         attempts.extend(self.relays.iter().map(|relay| Box::pin(self.connect_via(relay)) as BoxedFuture<'_, _>));
         let timeout_factor = self.timeout_factor.load(Ordering::Relaxed);
         let time_max = self.options.connect_timeout * timeout_factor;
-        let Ok(connected) = timeout(time_max, race(attempts, self.head_start)).await else {
+        let Ok(connected) = timeout(time_max, race_staggered(attempts, self.head_start)).await else {
             self.timeout_factor.store((timeout_factor * 2).min(CONNECT_TIMEOUT_FACTOR_MAX), Ordering::Relaxed);
             return Err(ConnectError::Timeout(time_max));
         };
@@ -94,9 +95,9 @@ impl NodeRoute {
 
     async fn connect_via(&self, relay: &str) -> Result<ClientConnection, ConnectError> {
         let stream = self.operator.network().connect(relay, None).await.map_err(ConnectError::Tcp)?;
-        let connection = tunnel::secure(&self.operator, stream, ExpectedServer::AnyNode).await?;
+        let connection = tunnel::start_tunnel_tls(&self.operator, stream, ExpectedServer::AnyNode).await?;
         let stream = tunnel::open(connection, self.node, self.port).await?;
-        self.tls.secure(stream, ExpectedServer::Node(self.node)).await
+        self.tls.start_tls(stream, ExpectedServer::Node(self.node)).await
     }
 }
 
@@ -104,7 +105,7 @@ impl NodeRoute {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use plantao_net::pki::{CertificateAuthority, Request};
+    use plantao_net::pki::{CertificateAuthority, LeafSpec};
     use plantao_net::transport::{Credentials, CredentialsPaths, TlsVersions};
     use std::time::SystemTime;
 
@@ -113,7 +114,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let (cluster, name, now) = ("clinica".parse().unwrap(), "ana".parse().unwrap(), SystemTime::now());
         let ca = CertificateAuthority::create(&cluster, &directory.path().join("ca"), now).unwrap();
-        let issued = ca.issue(&Request::for_operator(&cluster, &name), directory.path(), &name, now).unwrap();
+        let issued = ca.issue(&LeafSpec::for_operator(&cluster, &name), directory.path(), &name, now).unwrap();
         let paths = CredentialsPaths { certificate: issued.certificate, key: issued.key, roots: issued.roots };
         let credentials = Credentials::load(&paths, now).unwrap();
         let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
@@ -123,7 +124,7 @@ mod tests {
             tls: tls.clone(),
             operator: tls,
             options: ChannelOptions { connect_timeout: Duration::from_millis(20), ..ChannelOptions::default() },
-            direct: Target { address: address.clone(), expected: ExpectedServer::Node(2) },
+            direct: ConnectTarget { address: address.clone(), expected: ExpectedServer::Node(2) },
             node: 2,
             port: Port::Admin,
             relays: vec![address],

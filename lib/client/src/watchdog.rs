@@ -43,15 +43,18 @@ impl Watchdog {
     }
 
     /// Completes when the node at `at` misses a health check. A client with one endpoint has no other node to try, so it never checks.
-    pub(crate) async fn missed_check(&self, cluster: &Cluster, at: usize) {
+    pub(crate) async fn wait_until_unresponsive(&self, cluster: &Cluster, endpoint_index: usize) {
         if cluster.endpoint_count() == 1 {
             return std::future::pending().await;
         }
         loop {
             sleep(self.pause).await;
-            if timeout(self.step * 2, answers_health_check(cluster.endpoint(at).channel(cluster.connection_index())))
-                .await
-                .is_err()
+            if timeout(
+                self.step * 2,
+                answers_health_check(cluster.endpoint(endpoint_index).channel(cluster.connection_index())),
+            )
+            .await
+            .is_err()
             {
                 return;
             }
@@ -60,16 +63,16 @@ impl Watchdog {
 
     /// Waits for `work`, or fails as soon as the node at `at` is silent while another node answers. Each such failure doubles the
     /// patience, so that a transfer over a bad link still ends.
-    pub(crate) async fn guard<T>(
+    pub(crate) async fn run_unless_node_silent<T>(
         &mut self,
         cluster: &Cluster,
-        at: usize,
+        endpoint_index: usize,
         work: impl Future<Output = T>,
     ) -> Result<T, Status> {
         let silence = async {
             loop {
-                self.missed_check(cluster, at).await;
-                if Box::pin(self.is_only_silent_node(cluster, at)).await {
+                self.wait_until_unresponsive(cluster, endpoint_index).await;
+                if Box::pin(self.is_only_silent_node(cluster, endpoint_index)).await {
                     return;
                 }
             }
@@ -85,18 +88,18 @@ impl Watchdog {
 
     /// Checks all nodes at once. The node at `at` gets one step more than twice the time of the first other answer, so a slow
     /// link of this client, which delays all answers, counts against no node.
-    async fn is_only_silent_node(&self, cluster: &Cluster, at: usize) -> bool {
+    async fn is_only_silent_node(&self, cluster: &Cluster, endpoint_index: usize) -> bool {
         // The first try may only find the handshake that an earlier check has left unfinished.
-        let check = |at| {
-            let spare = cluster.endpoint(at).spare_channel();
+        let check = |endpoint_index| {
+            let spare = cluster.endpoint(endpoint_index).health_channel();
             async move { answers_health_check(spare.clone()).await || answers_health_check(spare).await }
         };
-        let began = Instant::now();
-        let mut others = FuturesUnordered::from_iter(cluster.others(at).map(check));
+        let started_at = Instant::now();
+        let mut others = FuturesUnordered::from_iter(cluster.other_endpoints(endpoint_index).map(check));
         let another_answers = async {
             while let Some(has_answered) = others.next().await {
                 if has_answered {
-                    sleep(began.elapsed() + self.step).await;
+                    sleep(started_at.elapsed() + self.step).await;
                     return true;
                 }
             }
@@ -104,7 +107,7 @@ impl Watchdog {
         };
         tokio::select! {
             biased;
-            true = check(at) => false,
+            true = check(endpoint_index) => false,
             has_answered = another_answers => has_answered,
         }
     }

@@ -1,15 +1,15 @@
 //! Writes bookings as FHIR. The database rows decide who meets whom, where and when.
 
-use super::{parse_stored, redirect_reference, reference, resource, time};
+use super::{format_instant, overlay_resource, parse_stored_resource, redirect_reference, reference_to};
 use plantao_client::Id;
 use plantao_fhir_read::{read_resource, referenced_id};
 use plantao_import_items::item::Item;
-use plantao_net::id::{LabelKind, id_of};
+use plantao_net::id::{LabelKind, uuid_or_label_id};
 use plantao_proto::public::v1::AppointmentState;
 use serde_json::{Value, json};
 
 /// One version of a booking.
-pub struct Booking<'a> {
+pub struct BookingRow<'a> {
     /// The patient registration that owns the booking.
     pub patient: Id,
     /// The id of a `Practitioner`.
@@ -29,7 +29,7 @@ pub struct Booking<'a> {
 }
 
 /// Builds an `Appointment`. A stored document that is not an `Appointment` becomes its comment.
-pub fn appointment(id: &str, booking: &Booking<'_>) -> Value {
+pub fn appointment_resource(id: &str, booking: &BookingRow<'_>) -> Value {
     let status = match booking.state {
         AppointmentState::Unspecified | AppointmentState::Booked => "booked",
         AppointmentState::Arrived => "arrived",
@@ -37,13 +37,13 @@ pub fn appointment(id: &str, booking: &Booking<'_>) -> Value {
         AppointmentState::Cancelled => "cancelled",
         AppointmentState::NoShow => "noshow",
     };
-    let sent = Value::from(parse_stored("Appointment", booking.document));
+    let sent = Value::from(parse_stored_resource("Appointment", booking.document));
     let mut fields = json!({
         "status": status,
-        "start": time(booking.start_ms),
-        "end": time(booking.end_ms),
+        "start": format_instant(booking.start_ms),
+        "end": format_instant(booking.end_ms),
         "minutesDuration": Some(booking.end_ms.saturating_sub(booking.start_ms) / 60_000).filter(|minutes| *minutes > 0),
-        "participant": participants(booking, &sent["participant"]),
+        "participant": build_participants(booking, &sent["participant"]),
     });
     if !matches!(booking.state, AppointmentState::Cancelled | AppointmentState::NoShow) {
         fields["cancelationReason"] = Value::Null;
@@ -56,23 +56,23 @@ pub fn appointment(id: &str, booking: &Booking<'_>) -> Value {
     if sent.is_null() {
         fields["comment"] = String::from_utf8_lossy(booking.document).trim().into();
     }
-    resource("Appointment", id, booking.document, fields)
+    overlay_resource("Appointment", id, booking.document, fields)
 }
 
 /// Builds the participants. Each keeps the members and the position that the sender gave it, unless staff have replaced it.
-fn participants(booking: &Booking<'_>, sent: &Value) -> Vec<Value> {
+fn build_participants(booking: &BookingRow<'_>, sent: &Value) -> Vec<Value> {
     let actors = [
         ("Patient", LabelKind::Patient, &*booking.patient.to_string()),
         ("Practitioner", LabelKind::Practitioner, booking.practitioner),
         ("Location", LabelKind::Room, booking.room),
     ];
-    let mut placed = actors.map(|(kind, label, id)| {
+    let mut placed_actors = actors.map(|(kind, label, id)| {
         let is_it = |one: &Value| {
             let named = one["actor"]["reference"].as_str().and_then(|text| referenced_id(text, kind));
-            named.is_some_and(|named| id_of(label, named) == id_of(label, id))
+            named.is_some_and(|named| uuid_or_label_id(label, named) == uuid_or_label_id(label, id))
         };
         let Some(place) = sent.as_array().and_then(|all| all.iter().position(is_it)) else {
-            return (None, json!({ "actor": reference(kind, id), "status": "accepted" }));
+            return (None, json!({ "actor": reference_to(kind, id), "status": "accepted" }));
         };
         let mut own = sent[place].clone();
         own["actor"] = redirect_reference(&own["actor"], kind, id);
@@ -81,8 +81,8 @@ fn participants(booking: &Booking<'_>, sent: &Value) -> Vec<Value> {
         }
         (Some(place), own)
     });
-    if placed.iter().all(|(place, _)| place.is_some()) {
-        placed.sort_by_key(|(place, _)| *place);
+    if placed_actors.iter().all(|(place, _)| place.is_some()) {
+        placed_actors.sort_by_key(|(place, _)| *place);
     }
-    placed.map(|(_, participant)| participant).into()
+    placed_actors.map(|(_, participant)| participant).into()
 }

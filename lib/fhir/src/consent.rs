@@ -1,6 +1,6 @@
 //! Writes consents as FHIR. The database rows decide what is permitted, from when and until when.
 
-use super::{merge_objects, parse_stored, redirect_reference, reference, resource, time};
+use super::{format_instant, merge_objects, overlay_resource, parse_stored_resource, redirect_reference, reference_to};
 use crate::zone::SourceZone;
 use plantao_client::Id;
 use plantao_fhir_read::PURPOSE_SYSTEM;
@@ -10,9 +10,9 @@ use plantao_proto::public::v1::Purpose;
 use serde_json::{Value, json};
 
 /// Tolerance for comparing times. A day without an offset was read in its unit's zone, which is not known here.
-const ZONES_APART_MS_MAX: u64 = 12 * 60 * 60 * 1_000;
+const ZONE_OFFSET_MS_MAX: u64 = 12 * 60 * 60 * 1_000;
 
-fn concept(system: &str, code: &str) -> Value {
+fn codeable_concept(system: &str, code: &str) -> Value {
     json!({ "coding": [{ "system": system, "code": code }] })
 }
 
@@ -31,7 +31,7 @@ pub const fn purpose_code(purpose: &Purpose) -> &'static str {
 }
 
 /// A consent, as the database rows have it.
-pub struct Consent<'a> {
+pub struct ConsentRow<'a> {
     /// The patient registration that gave the consent.
     pub patient: Id,
     /// The permitted purposes.
@@ -46,10 +46,10 @@ pub struct Consent<'a> {
     pub document: &'a [u8],
 }
 
-/// Builds a `Consent`. A stored document that is not a plain permission is omitted, because it would contradict the rows.
-pub fn consent(id: &str, row: &Consent<'_>) -> Value {
+/// Builds a `ConsentRow`. A stored document that is not a plain permission is omitted, because it would contradict the rows.
+pub fn consent_resource(id: &str, row: &ConsentRow<'_>) -> Value {
     let agrees = |answer| answer == ConsentAnswer::Given || (answer == ConsentAnswer::Withdrawn && row.is_revoked);
-    let (mut sent, from, until) = match (parse_stored("Consent", row.document), read_resource(row.document)) {
+    let (mut sent, from, until) = match (parse_stored_resource("Consent", row.document), read_resource(row.document)) {
         (Some(sent), Ok((Item::Consent(said), _))) if agrees(said.answer) => {
             (sent.into(), said.valid_from, said.valid_until)
         }
@@ -63,10 +63,10 @@ pub fn consent(id: &str, row: &Consent<'_>) -> Value {
     {
         let agrees = match said.zip(ms) {
             Some((Moment::Instant(said), ms)) => said == ms,
-            Some((day, ms)) => SourceZone::default().to_utc_ms(day).abs_diff(ms) <= ZONES_APART_MS_MAX,
+            Some((day, ms)) => SourceZone::default().to_utc_ms(day).abs_diff(ms) <= ZONE_OFFSET_MS_MAX,
             None => false,
         };
-        let text = period.remove(name).filter(|_| agrees).or(ms.map(|ms| time(ms).into()));
+        let text = period.remove(name).filter(|_| agrees).or(ms.map(|ms| format_instant(ms).into()));
         period.extend(text.map(|text| (name.to_owned(), text)));
     }
     let mut lacking = Vec::from_iter(row.purposes.iter().map(purpose_code));
@@ -82,23 +82,23 @@ pub fn consent(id: &str, row: &Consent<'_>) -> Value {
         "provision": merge_objects(json!({ "period": period, "purpose": purposes }), &provision),
     });
     let defaults = json!({
-        "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", scope.map_or("patient-privacy", purpose_code)),
-        "category": [concept("http://loinc.org", "59284-0")],
+        "scope": codeable_concept("http://terminology.hl7.org/CodeSystem/consentscope", scope.map_or("patient-privacy", purpose_code)),
+        "category": [codeable_concept("http://loinc.org", "59284-0")],
         // In R4 the outermost provision has no type, so the policy rule says that it permits.
-        "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTIN"),
+        "policyRule": codeable_concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTIN"),
     });
-    resource("Consent", id, &[], merge_objects(fields, &merge_objects(sent, &defaults)))
+    overlay_resource("Consent", id, &[], merge_objects(fields, &merge_objects(sent, &defaults)))
 }
 
-/// Builds a withdrawn `Consent` for a patient's objection: an imported consent that was not a plain yes. It keeps photographs
+/// Builds a withdrawn `ConsentRow` for a patient's objection: an imported consent that was not a plain yes. It keeps photographs
 /// without a consent out of the next cluster too, and revokes no other consent.
-pub fn objection(patient: Id) -> Value {
+pub fn objection_resource(patient: Id) -> Value {
     let fields = json!({
         "status": "inactive",
-        "patient": reference("Patient", patient),
-        "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", "patient-privacy"),
-        "category": [concept("http://loinc.org", "59284-0")],
-        "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTOUT"),
+        "patient": reference_to("Patient", patient),
+        "scope": codeable_concept("http://terminology.hl7.org/CodeSystem/consentscope", "patient-privacy"),
+        "category": [codeable_concept("http://loinc.org", "59284-0")],
+        "policyRule": codeable_concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTOUT"),
     });
-    resource("Consent", &format!("objection-{patient}"), &[], fields)
+    overlay_resource("Consent", &format!("objection-{patient}"), &[], fields)
 }

@@ -20,9 +20,9 @@ pub mod served;
 pub mod validation;
 pub mod zone;
 
-pub use booking::{Booking, appointment};
-pub use consent::{Consent, consent, objection, purpose_code};
-pub use record::{Record, record, with_authorship};
+pub use booking::{BookingRow, appointment_resource};
+pub use consent::{ConsentRow, consent_resource, objection_resource, purpose_code};
+pub use record::{RecordRow, record_json_line, with_authorship};
 
 use plantao_client::Id;
 use plantao_fhir_read::{CONFIRMED_URL, is_cpf_system};
@@ -32,22 +32,22 @@ use serde_json::{Map, Value, json};
 
 const CPF_SYSTEM: &str = "urn:oid:2.16.840.1.113883.13.237";
 
-fn time(ms: i64) -> String {
+fn format_instant(ms: i64) -> String {
     format_rfc3339(ms).unwrap_or_default()
 }
 
-fn reference(kind: &str, id: impl std::fmt::Display) -> Value {
+fn reference_to(kind: &str, id: impl std::fmt::Display) -> Value {
     json!({ "reference": format!("{kind}/{id}") })
 }
 
-fn parse_stored(kind: &str, document: &[u8]) -> Option<Map<String, Value>> {
+fn parse_stored_resource(kind: &str, document: &[u8]) -> Option<Map<String, Value>> {
     let found: Map<String, Value> = serde_json::from_slice(document).ok()?;
     (found.get("resourceType")? == kind).then_some(found)
 }
 
 /// Points the sender's reference at the given target, and keeps its other members.
 fn redirect_reference(sent: &Value, kind: &str, id: impl std::fmt::Display) -> Value {
-    merge_objects(reference(kind, id), sent)
+    merge_objects(reference_to(kind, id), sent)
 }
 
 /// Merges two objects. The members of `upper` win.
@@ -64,8 +64,8 @@ fn merge_objects(mut upper: Value, lower: &Value) -> Value {
 }
 
 /// Overlays `fields` on the stored resource. FHIR has no empty values, so an empty value removes its field.
-fn resource(kind: &str, id: &str, document: &[u8], fields: Value) -> Value {
-    let mut resource = parse_stored(kind, document).unwrap_or_default();
+fn overlay_resource(kind: &str, id: &str, document: &[u8], fields: Value) -> Value {
+    let mut resource = parse_stored_resource(kind, document).unwrap_or_default();
     resource.extend([("resourceType".to_owned(), kind.into()), ("id".to_owned(), id.into())]);
     if let Value::Object(fields) = fields {
         resource.extend(fields);
@@ -75,19 +75,19 @@ fn resource(kind: &str, id: &str, document: &[u8], fields: Value) -> Value {
 }
 
 /// Builds the `Organization` of a unit.
-pub fn organization(id: &str, name: &str, document: &[u8]) -> Value {
-    resource("Organization", id, document, json!({ "name": name }))
+pub fn organization_resource(id: &str, name: &str, document: &[u8]) -> Value {
+    overlay_resource("Organization", id, document, json!({ "name": name }))
 }
 
 /// Builds the `Practitioner` of a professional.
-pub fn practitioner(id: &str, name: &str, document: &[u8]) -> Value {
-    resource("Practitioner", id, document, json!({ "name": [{ "text": name }] }))
+pub fn practitioner_resource(id: &str, name: &str, document: &[u8]) -> Value {
+    overlay_resource("Practitioner", id, document, json!({ "name": [{ "text": name }] }))
 }
 
 /// Builds the `Location` of a room in the organization `unit`.
-pub fn location(id: &str, unit: &str, name: &str, document: &[u8]) -> Value {
-    let fields = json!({ "name": name, "managingOrganization": reference("Organization", unit) });
-    resource("Location", id, document, fields)
+pub fn location_resource(id: &str, unit: &str, name: &str, document: &[u8]) -> Value {
+    let fields = json!({ "name": name, "managingOrganization": reference_to("Organization", unit) });
+    overlay_resource("Location", id, document, fields)
 }
 
 /// Makes an `Organization`, a `Practitioner` or a `Location` say whether it is retired, whatever its sender wrote.
@@ -110,13 +110,13 @@ pub fn name_parts(name: &Value) -> Vec<&str> {
     name["given"].as_array().into_iter().flatten().chain([&name["family"]]).filter_map(Value::as_str).collect()
 }
 
-fn digits(text: &str) -> String {
+fn digits_only(text: &str) -> String {
     text.chars().filter(char::is_ascii_digit).collect()
 }
 
 /// Builds a `Patient`. `group` has all registrations of this person, the main one first.
-pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value {
-    let before = Value::from(parse_stored("Patient", &person.document).unwrap_or_default());
+pub fn patient_resource(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value {
+    let before = Value::from(parse_stored_resource("Patient", &person.document).unwrap_or_default());
     // The rows hold two names, the CPF, phones, one e-mail address and merges. The other entries of these lists are kept.
     let kept = |list: &str, key: &str, stays: &dyn Fn(&str) -> bool| -> Vec<Value> {
         let entries = before[list].as_array().into_iter().flatten();
@@ -125,7 +125,7 @@ pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value
     let given = |system: &str, value: &str| (!value.is_empty()).then(|| json!({ "system": system, "value": value }));
     let phone = |number: &String| {
         let mut phone = given("phone", number)?;
-        let sent = kept("telecom", "value", &|sent| digits(sent) == digits(number));
+        let sent = kept("telecom", "value", &|sent| digits_only(sent) == digits_only(number));
         let mut uses = sent.iter().filter_map(|sent| sent["use"].as_str());
         if let Some(usage) = uses.find(|usage| matches!(*usage, "home" | "work" | "mobile" | "temp")) {
             phone["use"] = usage.into();
@@ -155,7 +155,7 @@ pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value
     let telecom =
         telecom.chain(kept("telecom", "system", &|system| matches!(system, "fax" | "pager" | "url" | "other")));
 
-    let link = |kind: &str, other: &Id| json!({ "other": reference("Patient", other), "type": kind });
+    let link = |kind: &str, other: &Id| json!({ "other": reference_to("Patient", other), "type": kind });
     let main = group.first().filter(|main| **main != id);
     let mut links: Vec<Value> = match main {
         Some(main) => vec![link("replaced-by", main)],
@@ -182,7 +182,7 @@ pub fn patient(id: Id, unit: &str, person: &Demographics, group: &[Id]) -> Value
     if main.is_some() || was_duplicate {
         fields["active"] = main.is_none().into();
     }
-    resource("Patient", &id.to_string(), &person.document, fields)
+    overlay_resource("Patient", &id.to_string(), &person.document, fields)
 }
 
 /// Makes an `Appointment` say whether the patient has promised to come.
@@ -199,13 +199,13 @@ pub fn with_confirmation(mut appointment: Value, is_confirmed: bool) -> Value {
 
 /// Builds the `PractitionerRole` that links a professional to a unit.
 pub fn practitioner_role(practitioner: &str, unit: &str) -> Value {
-    let fields = json!({ "practitioner": reference("Practitioner", practitioner), "organization": reference("Organization", unit) });
-    resource("PractitionerRole", practitioner, &[], fields)
+    let fields = json!({ "practitioner": reference_to("Practitioner", practitioner), "organization": reference_to("Organization", unit) });
+    overlay_resource("PractitionerRole", practitioner, &[], fields)
 }
 
 /// Builds the `DocumentReference` of an image or a document whose bytes are at `url`.
-pub fn file(id: &str, patient: Id, file: &Image, url: &str) -> Value {
-    let sent = Value::from(parse_stored("DocumentReference", &file.document).unwrap_or_default());
+pub fn file_resource(id: &str, patient: Id, file: &Image, url: &str) -> Value {
+    let sent = Value::from(parse_stored_resource("DocumentReference", &file.document).unwrap_or_default());
     let mut attachment = json!({ "contentType": served::content_type(file) });
     if !file.name.is_empty() {
         attachment["title"] = file.name.as_str().into();
@@ -214,7 +214,7 @@ pub fn file(id: &str, patient: Id, file: &Image, url: &str) -> Value {
         merge_objects(json!({ "url": url }), &merge_objects(sent["content"][0]["attachment"].clone(), &attachment));
     let defaults = json!({
         "type": { "text": file.kind },
-        "date": (file.taken_ms > TIME_MS_MIN).then(|| time(file.taken_ms)),
+        "date": (file.taken_ms > TIME_MS_MIN).then(|| format_instant(file.taken_ms)),
         "description": file.remarks,
     });
     let fields = json!({
@@ -223,11 +223,11 @@ pub fn file(id: &str, patient: Id, file: &Image, url: &str) -> Value {
         "subject": redirect_reference(&sent["subject"], "Patient", patient),
         "content": [merge_objects(json!({ "attachment": attachment }), &sent["content"][0])],
     });
-    resource("DocumentReference", id, &[], merge_objects(fields, &merge_objects(sent, &defaults)))
+    overlay_resource("DocumentReference", id, &[], merge_objects(fields, &merge_objects(sent, &defaults)))
 }
 
 /// Guesses a media type. FHIR requires one for each attachment, and the rows have none.
-fn content_type(document: &[u8]) -> &'static str {
+fn guess_media_type(document: &[u8]) -> &'static str {
     match std::str::from_utf8(document) {
         _ if document.starts_with(b"%PDF-") => "application/pdf",
         Ok(text) if serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok() => "application/json",
@@ -243,8 +243,8 @@ mod tests {
     #[test]
     fn a_record_keeps_its_numbers_and_never_becomes_a_consent() {
         let patient = Id::from_bytes([1; 16]);
-        let row = |kind| Record { patient, kind, authored_ms: TIME_MS_MIN };
-        let line = record(
+        let row = |kind| RecordRow { patient, kind, authored_ms: TIME_MS_MIN };
+        let line = record_json_line(
             "r",
             &row("Observation"),
             b"{\"resourceType\":\"Observation\",\"value\":{\n\"mg\":1.50},\"subject\":7}",
@@ -253,10 +253,10 @@ mod tests {
             line.contains("1.50") && line.contains(&format!("Patient/{patient}")) && !line.contains('\n'),
             "{line}"
         );
-        let line = record("r", &row("Consent"), br#"{"resourceType":"Consent","status":"active"}"#);
+        let line = record_json_line("r", &row("Consent"), br#"{"resourceType":"Consent","status":"active"}"#);
         assert!(line.contains(r#""resourceType":"DocumentReference""#), "{line}");
         assert!(line.contains(r#""contentType":"application/json""#), "{line}");
-        let line = record("r", &row("AllergyIntolerance"), br#"{"resourceType":"AllergyIntolerance"}"#);
+        let line = record_json_line("r", &row("AllergyIntolerance"), br#"{"resourceType":"AllergyIntolerance"}"#);
         assert!(line.contains(r#""patient":"#) && !line.contains("subject"), "{line}");
     }
 
@@ -280,16 +280,16 @@ mod tests {
             death: None,
             document: document.to_string().into(),
         };
-        let link = |kind: &str, other: Id| json!([{ "other": reference("Patient", other), "type": kind }]);
-        let first = patient(main, "centro", &person, &[main, duplicate]);
+        let link = |kind: &str, other: Id| json!([{ "other": reference_to("Patient", other), "type": kind }]);
+        let first = patient_resource(main, "centro", &person, &[main, duplicate]);
         assert_eq!([0, 1, 2].map(|at| first["identifier"][at]["value"].clone()), ["52998224725", "7", "PR-4"]);
         assert_eq!([0, 1].map(|at| first["name"][at]["text"].clone()), ["Helena", "Lena"]);
         assert_eq!((&first["link"], &first["active"]), (&link("replaces", duplicate), &json!(true)));
         let renamed = Demographics { social_name: Some("Leo".into()), ..person.clone() };
         let names = json!([{ "use": "official", "text": "Helena" }, { "use": "usual", "text": "Leo" }]);
-        assert_eq!(patient(main, "centro", &renamed, &[])["name"], names);
-        let second = patient(duplicate, "centro", &person, &[main, duplicate]);
+        assert_eq!(patient_resource(main, "centro", &renamed, &[])["name"], names);
+        let second = patient_resource(duplicate, "centro", &person, &[main, duplicate]);
         assert_eq!((&second["link"], &second["active"]), (&link("replaced-by", main), &json!(false)));
-        assert_eq!(patient(duplicate, "centro", &person, &[duplicate]).get("link"), None);
+        assert_eq!(patient_resource(duplicate, "centro", &person, &[duplicate]).get("link"), None);
     }
 }

@@ -1,7 +1,7 @@
 //! Adapts resources for `/fhir`. It adds versions, BR Core's system for the CPF, and the sender's own text of every member that
 //! still agrees with the database rows. A program that reads, changes and writes a resource thus loses nothing.
 
-use super::{Booking, Consent, Record, digits, reference, resource, time};
+use super::{BookingRow, ConsentRow, RecordRow, digits_only, format_instant, overlay_resource, reference_to};
 use plantao_client::{Id, images};
 use plantao_fhir_read::is_cpf_system;
 use plantao_fhir_read::read_resource;
@@ -34,22 +34,22 @@ pub const DOCUMENT_TYPES: [(&str, &str); 13] = [
 
 /// A resource whose members keep their exact text, because in FHIR 1.50 is more precise than 1.5.
 #[derive(Clone, Default)]
-pub struct Members(BTreeMap<String, Box<RawValue>>);
+pub struct ResourceMembers(BTreeMap<String, Box<RawValue>>);
 
-impl Members {
+impl ResourceMembers {
     /// Parses a JSON object. Any other input gives no members.
     pub fn parse(json: &[u8]) -> Self {
         Self(serde_json::from_slice(json).unwrap_or_default())
     }
 
     /// Returns a member's JSON text.
-    pub fn raw(&self, name: &str) -> Option<&str> {
+    pub fn raw_json(&self, name: &str) -> Option<&str> {
         self.0.get(name).map(|raw| raw.get())
     }
 
     /// Returns a member's value, or null if it is absent.
     pub fn get(&self, name: &str) -> Value {
-        self.raw(name).and_then(|raw| serde_json::from_str(raw).ok()).unwrap_or_default()
+        self.raw_json(name).and_then(|raw| serde_json::from_str(raw).ok()).unwrap_or_default()
     }
 
     /// Sets a member. A null value removes it.
@@ -68,12 +68,12 @@ impl Members {
         let mut meta = if let Value::Object(meta) = self.get("meta") { meta } else { Map::new() };
         meta.retain(|name, _| !matches!(name.as_str(), "versionId" | "lastUpdated"));
         meta.extend((version != 0).then(|| ("versionId".to_owned(), version.to_string().into())));
-        meta.extend((changed_ms != 0).then(|| ("lastUpdated".to_owned(), time(changed_ms).into())));
+        meta.extend((changed_ms != 0).then(|| ("lastUpdated".to_owned(), format_instant(changed_ms).into())));
         self.set("meta", &if meta.is_empty() { Value::Null } else { meta.into() });
     }
 
     /// Serialises the members as one JSON object.
-    pub fn json(&self) -> String {
+    pub fn to_json(&self) -> String {
         serde_json::to_string(&self.0).unwrap_or_default()
     }
 
@@ -81,7 +81,7 @@ impl Members {
     pub fn hide_clinical(&mut self) {
         let clinical_members = self.clinical_members();
         self.0.retain(|name, _| !clinical_members.contains(&name.as_str()));
-        columns::hide(&mut self.0);
+        columns::hide_clinical_columns(&mut self.0);
     }
 
     /// Puts back what [`Self::hide_clinical`] removes from `stored`, so that an update does not delete it unseen.
@@ -109,7 +109,7 @@ impl Members {
 }
 
 /// Returns the object's version, or 0 for a block, which has none.
-pub fn version(content: &Content) -> u32 {
+pub fn content_version(content: &Content) -> u32 {
     match content {
         Content::Patient(patient) => patient.version,
         Content::Appointment(booking) => booking.version,
@@ -121,14 +121,16 @@ pub fn version(content: &Content) -> u32 {
 }
 
 /// Converts an object to a resource of type `kind`, without a version stamp.
-pub fn members(kind: &str, content: &Content) -> Members {
+pub fn to_resource(kind: &str, content: &Content) -> ResourceMembers {
     let mut members = match content {
-        Content::Patient(stored) => patient(stored),
-        Content::Appointment(stored) => appointment(stored),
-        Content::Record(stored) => record(kind, stored),
-        Content::Consent(stored) => Members::parse(&stored.document).merge_preserving_text(&consent(stored)),
-        Content::File(stored) => Members::parse(&stored.document).merge_preserving_text(&file(stored)),
-        Content::Block(stored) => Members::default().merge_preserving_text(&block(stored)),
+        Content::Patient(stored) => patient_members(stored),
+        Content::Appointment(stored) => appointment_members(stored),
+        Content::Record(stored) => record_members(kind, stored),
+        Content::Consent(stored) => {
+            ResourceMembers::parse(&stored.document).merge_preserving_text(&consent_json(stored))
+        }
+        Content::File(stored) => ResourceMembers::parse(&stored.document).merge_preserving_text(&file_json(stored)),
+        Content::Block(stored) => ResourceMembers::default().merge_preserving_text(&block_json(stored)),
     };
     members.set_version(0, 0);
     members
@@ -137,23 +139,24 @@ pub fn members(kind: &str, content: &Content) -> Members {
 /// The media type of an image or a document.
 pub fn content_type(file: &v1::Image) -> &'static str {
     if file.media_type() != v1::MediaType::Document {
-        return images::name(file.media_type());
+        return images::mime_type(file.media_type());
     }
     let ending = file.name.rsplit_once('.').map_or("", |(_, ending)| ending);
     let known = DOCUMENT_TYPES.iter().find(|(known, _)| known.eq_ignore_ascii_case(ending));
     known.map_or("application/octet-stream", |(_, media_type)| media_type)
 }
 
-fn id(wire: &[u8]) -> Id {
+fn parse_id(wire: &[u8]) -> Id {
     Id::from_wire(wire).unwrap_or(Id::from_bytes([0; 16]))
 }
 
-fn patient(stored: &v1::Patient) -> Members {
+fn patient_members(stored: &v1::Patient) -> ResourceMembers {
     let person = stored.demographics.clone().unwrap_or_default();
     let group = [&stored.merged_into_id, &stored.id].into_iter().chain(&stored.duplicate_ids);
     let group = Vec::from_iter(group.filter_map(|wire| Id::from_wire(wire).ok()));
-    let mut patient = super::patient(id(&stored.id), &id(&stored.unit_id).to_string(), &person, &group);
-    let sent = Members::parse(&person.document);
+    let mut patient =
+        super::patient_resource(parse_id(&stored.id), &parse_id(&stored.unit_id).to_string(), &person, &group);
+    let sent = ResourceMembers::parse(&person.document);
     if let Some(names) = patient["name"].as_array_mut().filter(|_| person.social_name().is_empty()) {
         names.retain(|name| name["use"] != "usual");
     }
@@ -161,7 +164,7 @@ fn patient(stored: &v1::Patient) -> Members {
         if let Some(contacts) = patient.get_mut("telecom").and_then(Value::as_array_mut) {
             complete_contacts(contacts, &sent.get("telecom"), &said.email);
         }
-        let numbers = |phones: &[String]| Vec::from_iter(phones.iter().map(|phone| digits(phone)));
+        let numbers = |phones: &[String]| Vec::from_iter(phones.iter().map(|phone| digits_only(phone)));
         // Names stored by version 0.3.0 lack their suffix.
         let has_suffix = |name: &Value| name["suffix"].is_array() && super::name_parts(name).join(" ") == person.name;
         let is_named_so =
@@ -181,7 +184,7 @@ fn patient(stored: &v1::Patient) -> Members {
     let mut identifiers = patient.get_mut("identifier").and_then(Value::as_array_mut).into_iter().flatten();
     let is_cpf = |one: &&mut Value| match one["system"].as_str() {
         Some(system) => is_cpf_system(system),
-        None => one["value"].as_str().is_some_and(|value| digits(value) == person.cpf),
+        None => one["value"].as_str().is_some_and(|value| digits_only(value) == person.cpf),
     };
     if let Some(cpf) = identifiers.find(is_cpf).filter(|_| !person.cpf.is_empty()) {
         (cpf["system"], cpf["value"]) = (CPF_SYSTEM.into(), person.cpf.as_str().into());
@@ -193,7 +196,7 @@ fn patient(stored: &v1::Patient) -> Members {
 fn complete_contacts(contacts: &mut Vec<Value>, sent: &Value, first_email: &str) {
     let text = |contact: &Value| contact["value"].as_str().unwrap_or_default().to_owned();
     let key = |contact: &Value| match contact["system"].as_str()? {
-        "phone" | "sms" => Some(digits(&text(contact))),
+        "phone" | "sms" => Some(digits_only(&text(contact))),
         "email" => Some(text(contact)),
         _ => None,
     };
@@ -209,62 +212,63 @@ fn complete_contacts(contacts: &mut Vec<Value>, sent: &Value, first_email: &str)
     }
 }
 
-fn appointment(stored: &v1::Appointment) -> Members {
+fn appointment_members(stored: &v1::Appointment) -> ResourceMembers {
     let slot = stored.slot.clone().unwrap_or_default();
-    let booking = Booking {
-        patient: id(&stored.patient_id),
-        practitioner: &id(&slot.practitioner_id).to_string(),
-        room: &id(&slot.room_id).to_string(),
+    let booking = BookingRow {
+        patient: parse_id(&stored.patient_id),
+        practitioner: &parse_id(&slot.practitioner_id).to_string(),
+        room: &parse_id(&slot.room_id).to_string(),
         start_ms: slot.start_ms,
         end_ms: slot.end_ms,
         state: stored.state(),
         document: &stored.document,
         service: Some(stored.service.as_bytes()),
     };
-    let appointment = super::appointment(&id(&stored.id).to_string(), &booking);
-    Members::parse(&stored.document).merge_preserving_text(&super::with_confirmation(appointment, stored.confirmed))
+    let appointment = super::appointment_resource(&parse_id(&stored.id).to_string(), &booking);
+    ResourceMembers::parse(&stored.document)
+        .merge_preserving_text(&super::with_confirmation(appointment, stored.confirmed))
 }
 
-fn record(kind: &str, stored: &v1::ChartRecord) -> Members {
+fn record_members(kind: &str, stored: &v1::ChartRecord) -> ResourceMembers {
     let head = stored.head.clone().unwrap_or_default();
-    let row = Record { patient: id(&head.patient_id), kind: &head.kind, authored_ms: head.authored_ms };
-    let write = if kind == head.kind { super::record } else { super::record::record_as_attachment };
-    Members::parse(write(&id(&head.id).to_string(), &row, &stored.document).as_bytes())
+    let row = RecordRow { patient: parse_id(&head.patient_id), kind: &head.kind, authored_ms: head.authored_ms };
+    let write = if kind == head.kind { super::record_json_line } else { super::record::record_as_attachment };
+    ResourceMembers::parse(write(&parse_id(&head.id).to_string(), &row, &stored.document).as_bytes())
 }
 
-fn consent(stored: &v1::Consent) -> Value {
+fn consent_json(stored: &v1::Consent) -> Value {
     let mut purposes = Vec::from_iter(stored.purposes());
     purposes.sort_unstable();
-    let row = Consent {
-        patient: id(&stored.patient_id),
+    let row = ConsentRow {
+        patient: parse_id(&stored.patient_id),
         purposes: &purposes,
         from_ms: stored.valid_from_ms,
         end_ms: [stored.valid_until_ms, stored.revoked_ms].into_iter().filter(|ms| *ms != 0).min(),
         is_revoked: stored.revoked,
         document: &stored.document,
     };
-    super::consent(&id(&stored.id).to_string(), &row)
+    super::consent_resource(&parse_id(&stored.id).to_string(), &row)
 }
 
-fn file(stored: &v1::Image) -> Value {
-    let own = id(&stored.id).to_string();
-    let mut file = super::file(&own, id(&stored.patient_id), stored, &format!("Binary/{own}"));
+fn file_json(stored: &v1::Image) -> Value {
+    let own = parse_id(&stored.id).to_string();
+    let mut file = super::file_resource(&own, parse_id(&stored.patient_id), stored, &format!("Binary/{own}"));
     if let Ok(bytes) = i32::try_from(stored.bytes) {
         file["content"][0]["attachment"]["size"] = bytes.into();
     }
     file
 }
 
-fn block(stored: &v1::Block) -> Value {
+fn block_json(stored: &v1::Block) -> Value {
     let held = stored.resource.clone().unwrap_or_default();
     let kind = if held.kind() == v1::ResourceKind::Room { "Location" } else { "Practitioner" };
     let fields = json!({
         "status": "booked",
-        "start": time(stored.start_ms),
-        "end": time(stored.end_ms),
-        "participant": [{ "actor": reference(kind, id(&held.id)), "status": "accepted" }],
+        "start": format_instant(stored.start_ms),
+        "end": format_instant(stored.end_ms),
+        "participant": [{ "actor": reference_to(kind, parse_id(&held.id)), "status": "accepted" }],
     });
-    resource("Appointment", &id(&stored.id).to_string(), &[], fields)
+    overlay_resource("Appointment", &parse_id(&stored.id).to_string(), &[], fields)
 }
 
 #[cfg(test)]
@@ -272,7 +276,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_senders_text_stays_until_staff_correct_it() {
+    fn served_resource_keeps_the_senders_json_until_staff_correct_it() {
         let document = r#"{"resourceType":"Patient","name":[{"given":["Ana"],"family":"Prado"}],
             "identifier":[{"system":"cpf","value":"529.982.247-25"}],"extension":[{"url":"urn:altura","valueDecimal":1.60}],
             "telecom":[{"system":"phone","value":"(11) 91234-5678","use":"mobile"},{"system":"phone","value":"33334444","use":"old"}]}"#;
@@ -285,14 +289,14 @@ mod tests {
                 document: document.into(),
                 ..Default::default()
             };
-            patient(&v1::Patient { demographics: Some(person), ..Default::default() })
+            patient_members(&v1::Patient { demographics: Some(person), ..Default::default() })
         };
         let (first, corrected) = (served("Ana Prado", ""), served("Ana Lima", "ana@example.org"));
-        assert_eq!(first.raw("name"), Some(r#"[{"given":["Ana"],"family":"Prado"}]"#));
+        assert_eq!(first.raw_json("name"), Some(r#"[{"given":["Ana"],"family":"Prado"}]"#));
         assert_eq!(first.get("identifier"), json!([{ "system": CPF_SYSTEM, "value": "52998224725" }]));
         assert_eq!(corrected.get("name"), json!([{ "text": "Ana Lima" }]));
         assert_eq!(corrected.get("telecom")[0]["use"], "mobile");
-        assert!(["1.60", "(11) 91234-5678", "33334444"].iter().all(|kept| corrected.json().contains(kept)));
+        assert!(["1.60", "(11) 91234-5678", "33334444"].iter().all(|kept| corrected.to_json().contains(kept)));
     }
 
     #[test]
@@ -300,6 +304,10 @@ mod tests {
         let document =
             r#"{"resourceType":"Patient","name":[{"use":"official","text":"Rita"},{"use":"usual","text":"Ricardo"}]}"#;
         let person = v1::Demographics { name: "Rita".into(), document: document.into(), ..Default::default() };
-        assert!(!patient(&v1::Patient { demographics: Some(person), ..Default::default() }).json().contains("Ricardo"));
+        assert!(
+            !patient_members(&v1::Patient { demographics: Some(person), ..Default::default() })
+                .to_json()
+                .contains("Ricardo")
+        );
     }
 }

@@ -11,7 +11,7 @@ pub struct SourceZone(TimeZone);
 
 impl SourceZone {
     /// Looks up an IANA name, such as `America/Manaus`. Returns `None` if there is no such zone.
-    pub fn named(name: &str) -> Option<Self> {
+    pub fn from_iana_name(name: &str) -> Option<Self> {
         find_zone(name).ok().map(Self)
     }
 
@@ -27,7 +27,7 @@ impl SourceZone {
 
 impl Default for SourceZone {
     fn default() -> Self {
-        Self::named(ZONE_DEFAULT).unwrap_or(Self(TimeZone::UTC))
+        Self::from_iana_name(ZONE_DEFAULT).unwrap_or(Self(TimeZone::UTC))
     }
 }
 
@@ -38,16 +38,16 @@ mod tests {
     use plantao_net::time::parse_rfc3339;
 
     #[test]
-    fn a_date_without_a_time_is_that_day_at_the_clinic() {
-        for (zone, day, to_utc_ms) in [
+    fn date_without_a_time_becomes_midnight_in_the_clinics_zone() {
+        for (zone, day, expected) in [
             ("America/Sao_Paulo", "2024-03-01", "2024-03-01T00:00:00-03:00"),
             ("America/Manaus", "2024-03-01", "2024-03-01T00:00:00-04:00"),
             // In 2018 the clocks of São Paulo went from 23:59 to 01:00.
             ("America/Sao_Paulo", "2018-11-04", "2018-11-04T01:00:00-02:00"),
         ] {
             let midnight = Moment::Local(day.parse().unwrap());
-            assert_eq!(SourceZone::named(zone).unwrap().to_utc_ms(midnight), parse_rfc3339(to_utc_ms).unwrap());
+            assert_eq!(SourceZone::from_iana_name(zone).unwrap().to_utc_ms(midnight), parse_rfc3339(expected).unwrap());
         }
-        assert!(SourceZone::named("Brasil/Centro").is_none());
+        assert!(SourceZone::from_iana_name("Brasil/Centro").is_none());
     }
 }

@@ -17,7 +17,7 @@ pub const DELIMITERS: [u32; 2] = [0xfffe_e00d, 0xfffe_e0dd];
 /// The length of an item or a sequence that ends with a delimiter.
 pub const UNDEFINED_LENGTH: u32 = u32::MAX;
 /// The value representations whose length field has four bytes.
-const LONG_VALUES: [&[u8; 2]; 13] =
+const LONG_REPRESENTATIONS: [&[u8; 2]; 13] =
     [b"OB", b"OD", b"OF", b"OL", b"OV", b"OW", b"SQ", b"SV", b"UC", b"UN", b"UR", b"UT", b"UV"];
 
 /// How the elements of a file are written.
@@ -38,7 +38,7 @@ impl Syntax {
     ///
     /// # Errors
     /// The file ends inside the length.
-    pub fn read_element(self, start: [u8; 8], rest: &mut dyn Read) -> io::Result<(u32, u32)> {
+    pub fn read_tag_and_length(self, start: [u8; 8], rest: &mut dyn Read) -> io::Result<(u32, u32)> {
         let short = if self.is_big_endian { u16::from_be_bytes } else { u16::from_le_bytes };
         let long = if self.is_big_endian { u32::from_be_bytes } else { u32::from_le_bytes };
         let [g0, g1, e0, e1, a, b, c, d] = start;
@@ -46,7 +46,7 @@ impl Syntax {
         // Items and delimiters have no representation, and neither has the content of a sequence of unknown type.
         let bytes = if !self.is_explicit || group == 0xfffe || !has_representation(&start) {
             long([a, b, c, d])
-        } else if LONG_VALUES.contains(&&[a, b]) {
+        } else if LONG_REPRESENTATIONS.contains(&&[a, b]) {
             long(read_array(rest)?)
         } else {
             short([c, d]).into()

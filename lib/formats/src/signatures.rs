@@ -17,7 +17,7 @@ const DICOM_REPRESENTATIONS: [&[u8; 2]; 14] =
     [b"AE", b"CS", b"DA", b"DT", b"IS", b"LO", b"OB", b"PN", b"SH", b"ST", b"TM", b"UI", b"UL", b"US"];
 
 /// Returns the media type of a supported image from its first [`HEAD_BYTES`].
-pub fn image_type(head: &[u8]) -> Option<&'static str> {
+pub fn detect_image_type(head: &[u8]) -> Option<&'static str> {
     let has = |from: usize, wanted: &[u8]| head.get(from..).is_some_and(|rest| rest.starts_with(wanted));
     // DICOM is tested first, because its preamble may look like the start of another format.
     let tests = [
@@ -75,7 +75,7 @@ impl Syntax {
             if found == DICOM_ELEMENTS - 1 && head.len() == HEAD_BYTES && offset + 12 > HEAD_BYTES {
                 return true;
             }
-            match self.element(head, offset) {
+            match self.element_tag_and_end(head, offset) {
                 Some((tag @ (0x0002 | 0x0008, _), end)) if tag > previous => (previous, offset) = (tag, end),
                 _ => return false,
             }
@@ -84,7 +84,7 @@ impl Syntax {
     }
 
     /// The tag of the element at `offset`, and where the element ends.
-    fn element(self, head: &[u8], offset: usize) -> Option<((u16, u16), usize)> {
+    fn element_tag_and_end(self, head: &[u8], offset: usize) -> Option<((u16, u16), usize)> {
         let is_big_endian = self == Self::ExplicitBigEndian;
         let short = |from| {
             bytes_at(head, offset + from).map(if is_big_endian { u16::from_be_bytes } else { u16::from_le_bytes })

@@ -17,7 +17,7 @@ pub fn detect_unicode(start: &[u8]) -> Option<(&'static Encoding, usize)> {
 /// Decodes a small file in UTF-8 or UTF-16, and drops its byte order marks. The text may be a secret, so no copy stays in memory.
 /// Returns `None` for any other encoding.
 #[must_use]
-pub fn decode(bytes: &[u8]) -> Option<Zeroizing<String>> {
+pub fn decode_unicode(bytes: &[u8]) -> Option<Zeroizing<String>> {
     let mut decoder = detect_unicode(bytes).map_or(UTF_8, |(encoding, _)| encoding).new_decoder_without_bom_handling();
     // The decoder writes only into this buffer, and never reallocates it.
     let mut text = Zeroizing::new(String::with_capacity(decoder.max_utf8_buffer_length(bytes.len())?));
@@ -35,7 +35,7 @@ mod tests {
         for marked in [text.to_owned(), format!("\u{feff}{text}"), format!("\u{feff}\u{feff}{text}")] {
             let wide = |bytes: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
             for bytes in [marked.clone().into_bytes(), wide(u16::to_le_bytes), wide(u16::to_be_bytes)] {
-                assert_eq!(decode(&bytes).as_deref().map(String::as_str), Some(text), "{bytes:?}");
+                assert_eq!(decode_unicode(&bytes).as_deref().map(String::as_str), Some(text), "{bytes:?}");
             }
         }
     }
@@ -43,7 +43,7 @@ mod tests {
     #[test]
     fn bytes_in_other_encodings_are_refused() {
         for bytes in [&b"\xff\xfea"[..], b"\xff\xfe\x00\xd8", b"a\xe7\xe3o"] {
-            assert!(decode(bytes).is_none(), "{bytes:?}");
+            assert!(decode_unicode(bytes).is_none(), "{bytes:?}");
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Reads the entries of one phase in batches, and names the reasons that end a run between two batches.
 
 use crate::ImportError;
-use crate::client::Unreachable;
+use crate::client::UnreachableReason;
 use plantao_client::error::Error;
 use plantao_import_read::{
     AttachmentLocation, Doubt, Export, ExportEntry, ExportPosition, Fault, Item, PartInterrupted, Phase,
@@ -18,15 +18,15 @@ const FILES_IN_BATCH: usize = 16;
 #[derive(Debug)]
 pub(super) enum HaltReason {
     /// An option is invalid. Nothing was written.
-    Refused(ImportError),
+    InvalidOption(ImportError),
     /// A call that a whole batch needs has failed.
     Call(Error),
     /// Too many calls had no answer.
-    Lost(Unreachable),
+    Unreachable(UnreachableReason),
     /// A file has changed or become unreadable since the import began.
     Interrupted(PartInterrupted),
     /// This part is older than the source's last export. Nothing was written.
-    Older(u32),
+    OlderExport(u32),
 }
 
 impl From<Error> for HaltReason {
@@ -48,13 +48,13 @@ pub(super) struct BatchReader {
 }
 
 impl BatchReader {
-    pub(super) fn read(export: &Arc<Export>, phase: Phase) -> Self {
+    pub(super) fn spawn(export: &Arc<Export>, phase: Phase) -> Self {
         let (sender, receiver) = mpsc::channel(1);
         let export = Arc::clone(export);
         let size = if phase == Phase::Images { FILES_IN_BATCH } else { COMPARED_MAX };
         let reader = tokio::task::spawn_blocking(move || {
             let mut batch = Vec::new();
-            export.read(phase, &mut |entry| {
+            export.read_phase(phase, &mut |entry| {
                 let is_large = matches!(&entry.item, Ok(Item::Attachment(file))
                     if matches!(&file.location, AttachmentLocation::Inline(bytes) if bytes.len() > plantao_import_read::LINE_BYTES_MAX));
                 batch.push(entry);

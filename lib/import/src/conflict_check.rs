@@ -1,14 +1,14 @@
 //! Submits bookings that must all be refused, to check that the cluster never double-books.
 
-use super::client::{ImportClient, concurrently};
-use super::ledger::Ledger;
+use super::client::{ImportClient, run_concurrently};
+use super::ledger::OutcomeLedger;
 use super::phases::bookings::BookingPhase;
 use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, ImportRun, Issue, IssueKind};
 use crate::batches::HaltReason;
 use futures_util::future::BoxFuture;
 use plantao_client::connect::Cluster;
 use plantao_client::error::{CODE_SLOT_TAKEN, Error};
-use plantao_client::services::{LINEARIZABLE, Written};
+use plantao_client::services::{LINEARIZABLE, WriteConfirmation};
 use plantao_import_read::Phase;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
@@ -44,30 +44,30 @@ impl ConflictReport {
         self.submitted > 0 && self.refused == self.submitted
     }
 
-    fn issue(&mut self, issue: Issue) {
+    fn add_issue(&mut self, issue: Issue) {
         if self.issues.len() < ISSUES_MAX {
             self.issues.push(issue);
         }
     }
 
-    fn count(&mut self, file: &str, line: u64, booked: Result<Written, Error>) {
+    fn count_outcome(&mut self, file: &str, line: u64, booked: Result<WriteConfirmation, Error>) {
         match booked {
             Ok(_) => {
                 self.accepted += 1;
                 let why = Phrase("client-booking-accepted").local();
                 let help = Phrase("client-stop-booking-and-compare-nodes").local();
-                self.issue(Issue::new(file, line, IssueKind::Failed, why, help));
+                self.add_issue(Issue::new(file, line, IssueKind::Failed, why, help));
             }
-            Err(Error::Refused(refusal)) if refusal.code == CODE_SLOT_TAKEN && refusal.held.is_some() => {
+            Err(Error::Refused(refusal)) if refusal.code == CODE_SLOT_TAKEN && refusal.slot_conflict.is_some() => {
                 self.refused += 1;
-                match refusal.held.map(|held| held.kind) {
+                match refusal.slot_conflict.map(|held| held.kind) {
                     Some(v1::ResourceKind::Practitioner) => self.practitioner += 1,
                     Some(v1::ResourceKind::Room) => self.room += 1,
                     Some(v1::ResourceKind::Patient) => self.patient += 1,
                     Some(v1::ResourceKind::Unspecified) | None => {}
                 }
             }
-            Err(error) => self.issue(Issue::from_call_error(file, line, &error)),
+            Err(error) => self.add_issue(Issue::from_call_error(file, line, &error)),
         }
     }
 }
@@ -91,22 +91,23 @@ pub fn submit_conflicting_for_source<'a>(
     source: Option<&'a str>,
 ) -> BoxFuture<'a, io::Result<ConflictReport>> {
     Box::pin(async move {
-        let export = super::open(file).await.map_err(|error| match error {
+        let export = super::open_export(file).await.map_err(|error| match error {
             ImportError::Directory { source, .. } => source,
             error => io::Error::other(error),
         })?;
-        let mut report = ConflictReport { submitted: export.count(Phase::Appointments), ..ConflictReport::default() };
+        let mut report =
+            ConflictReport { submitted: export.entry_count(Phase::Appointments), ..ConflictReport::default() };
         // Only the bookings themselves are sent; nothing is registered for them.
         let options = ImportOptions { source: source.map(str::to_owned), is_dry_run: true, ..ImportOptions::default() };
         match ImportClient::connect(cluster, options, LINEARIZABLE, 0).await {
             Ok(client) => {
-                let mut run = ImportRun::new(&client, Arc::clone(&export), Ledger::new(export, &|_| {}));
-                if let Err(HaltReason::Call(error)) = Box::pin(run.submit(&mut report)).await {
-                    report.issue(Issue::from_call_error("", 0, &error));
+                let mut run = ImportRun::new(&client, Arc::clone(&export), OutcomeLedger::new(export, &|_| {}));
+                if let Err(HaltReason::Call(error)) = Box::pin(run.submit_bookings(&mut report)).await {
+                    report.add_issue(Issue::from_call_error("", 0, &error));
                 }
-                run.ledger.into_report().issues.into_iter().for_each(|issue| report.issue(issue));
+                run.ledger.into_report().issues.into_iter().for_each(|issue| report.add_issue(issue));
             }
-            Err(error) => report.issue(Issue::from_call_error("", 0, &error)),
+            Err(error) => report.add_issue(Issue::from_call_error("", 0, &error)),
         }
         report.otherwise = report.submitted - report.refused - report.accepted;
         Ok(report)
@@ -114,12 +115,12 @@ pub fn submit_conflicting_for_source<'a>(
 }
 
 impl ImportRun<'_> {
-    async fn submit(&mut self, report: &mut ConflictReport) -> Result<(), HaltReason> {
+    async fn submit_bookings(&mut self, report: &mut ConflictReport) -> Result<(), HaltReason> {
         self.load_directory().await?;
         let cluster = &self.client.cluster;
         let mut agenda = BookingPhase::default();
         let mut batches = self.begin_phase(Phase::Appointments);
-        while let Some(items) = self.next(&mut batches).await? {
+        while let Some(items) = self.next_items(&mut batches).await? {
             let candidates = self.booking_candidates(&mut agenda, items).await?;
             let book = candidates.iter().map(|one| {
                 let v1::Booking { patient_id, slot, .. } = one.query.booking.clone().unwrap_or_default();
@@ -127,8 +128,8 @@ impl ImportRun<'_> {
                 let document = one.item.clone();
                 cluster.book(v1::BookRequest { appointment_id, patient_id, slot, document, ..Default::default() })
             });
-            for (one, booked) in candidates.iter().zip(concurrently(book.collect(), CONCURRENCY).await) {
-                report.count(self.ledger.file(one.place), one.place.line.into(), booked);
+            for (one, booked) in candidates.iter().zip(run_concurrently(book.collect(), CONCURRENCY).await) {
+                report.count_outcome(self.ledger.file_name(one.position), one.position.line.into(), booked);
             }
         }
         Ok(())

@@ -9,7 +9,7 @@
 //!
 //! A marker's id is derived from a label with the cluster's secret key, so the id cannot confirm a guess at the content.
 
-use super::client::id_from;
+use super::client::parse_id;
 use super::labels::{SourceLabels, content_label};
 use super::ledger::{ChartRef, ItemError, TallyKind};
 use crate::ImportRun;
@@ -46,34 +46,34 @@ pub(super) struct HeldItems {
     ready: Vec<v1::HeldItem>,
     cleared: Vec<v1::HeldItem>,
     /// For each table, the refused lines that may have had content for a chart.
-    missing: BTreeMap<u32, BTreeSet<u32>>,
+    refused_lines: BTreeMap<u32, BTreeSet<u32>>,
     /// For each FHIR file, the patients of the resources that could not be read.
-    named: BTreeMap<u32, HashSet<PatientRef>>,
+    affected_patients: BTreeMap<u32, HashSet<PatientRef>>,
     /// For each patient with a marker, the parts that have a readable record of theirs.
     parts_read: HashMap<Id, Vec<u32>>,
 }
 
 impl SourceLabels {
     /// Builds a marker's label. `identity_parts` must stay the same when the source is corrected.
-    pub(super) fn marker(&self, kind: &str, what: &[&[u8]]) -> String {
-        self.qualify(&content_label(kind, what))
+    pub(super) fn marker_label(&self, kind: &str, identity_parts: &[&[u8]]) -> String {
+        self.qualify_label(&content_label(kind, identity_parts))
     }
 
     /// Builds the marker's label for a patient's consents or files that only a clinician can import.
-    pub(super) fn clinician_marker(&self, kind: TallyKind, patient: Id) -> String {
-        self.marker("clinician", &[&[kind as u8], patient.as_bytes()])
+    pub(super) fn clinician_marker_label(&self, kind: TallyKind, patient: Id) -> String {
+        self.marker_label("clinician", &[&[kind as u8], patient.as_bytes()])
     }
 }
 
 impl HeldItems {
-    pub(super) fn mark(&mut self, label: &str, charts: &[ChartRef], reason: HeldReason) {
+    pub(super) fn mark_charts(&mut self, label: &str, charts: &[ChartRef], reason: HeldReason) {
         self.unresolved_markers.extend(charts.iter().map(|chart| (label.to_owned(), *chart, reason)));
     }
 
     /// Marks the charts that an item may belong to, if the item is held because its patient is in doubt.
-    pub(super) fn mark_suspects(&mut self, label: impl FnOnce() -> String, error: &ItemError) {
-        if let ItemError::UncertainPatient(unsure) = error {
-            self.mark(&label(), &unsure.suspects, HeldReason::Identity);
+    pub(super) fn mark_possible_charts(&mut self, label: impl FnOnce() -> String, error: &ItemError) {
+        if let ItemError::UncertainPatient(uncertain) = error {
+            self.mark_charts(&label(), &uncertain.possible_charts, HeldReason::Identity);
         }
     }
 
@@ -85,42 +85,42 @@ impl HeldItems {
     }
 
     /// Notes that a record of this patient was read from `part`.
-    pub(super) fn note_record_read(&mut self, part: u32, patient: Id) {
+    pub(super) fn track_readable_record(&mut self, part: u32, patient: Id) {
         if let Some(parts) = self.parts_read.get_mut(&patient).filter(|parts| parts.last() != Some(&part)) {
             parts.push(part);
         }
     }
 
-    pub(super) fn hold(&mut self, item: v1::HeldItem) {
+    pub(super) fn hold_item(&mut self, item: v1::HeldItem) {
         self.ready.push(item);
     }
 
-    pub(super) fn clear(&mut self, patient: Id, item: Id) {
+    pub(super) fn clear_held(&mut self, patient: Id, item: Id) {
         self.cleared.push(v1::HeldItem { id: item.to_wire(), patient_id: patient.to_wire(), ..Default::default() });
     }
 
     /// Notes a refused row that may have had content for a chart.
-    pub(super) fn note_refused_row(&mut self, place: ExportPosition) {
-        let lines = self.missing.entry(place.part).or_default();
+    pub(super) fn track_refused_row(&mut self, position: ExportPosition) {
+        let lines = self.refused_lines.entry(position.part).or_default();
         if lines.len() < MARKERS_MAX {
-            lines.insert(place.line);
+            lines.insert(position.line);
         }
     }
 
     /// Notes a refused resource of this file that names these patients.
-    pub(super) fn note_refused_resource(&mut self, part: u32, patients: Vec<PatientRef>) {
-        let named = self.named.entry(part).or_default();
-        named.extend(patients.into_iter().take(MARKERS_MAX.saturating_sub(named.len())));
+    pub(super) fn track_refused_resource(&mut self, part: u32, patients: Vec<PatientRef>) {
+        let affected_patients = self.affected_patients.entry(part).or_default();
+        affected_patients.extend(patients.into_iter().take(MARKERS_MAX.saturating_sub(affected_patients.len())));
     }
 }
 
-pub(super) fn item(id: Id, chart: ChartRef, reason: HeldReason) -> v1::HeldItem {
+pub(super) fn held_item(id: Id, chart: ChartRef, reason: HeldReason) -> v1::HeldItem {
     let (patient_id, unit_id) = (chart.patient.to_wire(), chart.unit.to_wire());
     v1::HeldItem { id: id.to_wire(), patient_id, unit_id, reason: reason.into(), ..Default::default() }
 }
 
 impl ImportRun<'_> {
-    fn keeps_holds(&self) -> bool {
+    fn stores_held_items(&self) -> bool {
         !self.client.options.is_dry_run
     }
 
@@ -138,8 +138,8 @@ impl ImportRun<'_> {
             };
             for item in answer.items {
                 self.holds.lacks_patients |= item.reason() == HeldReason::Number;
-                self.holds.parts_read.entry(id_from(&item.patient_id)?).or_default();
-                self.holds.stored.entry(id_from(&item.id)?).or_default().push(id_from(&item.patient_id)?);
+                self.holds.parts_read.entry(parse_id(&item.patient_id)?).or_default();
+                self.holds.stored.entry(parse_id(&item.id)?).or_default().push(parse_id(&item.patient_id)?);
             }
             page.token = answer.next_page_token;
             if page.token.is_empty() {
@@ -155,7 +155,7 @@ impl ImportRun<'_> {
         let (unresolved_markers, obsolete_labels) =
             (std::mem::take(&mut holds.unresolved_markers), std::mem::take(&mut holds.obsolete_labels));
         let (mut ready, cleared) = (std::mem::take(&mut holds.ready), std::mem::take(&mut holds.cleared));
-        if !self.keeps_holds() {
+        if !self.stores_held_items() {
             return Ok(());
         }
         let (client, holds) = (self.client, &mut self.holds);
@@ -165,7 +165,7 @@ impl ImportRun<'_> {
         for ((_, chart, reason), id) in unresolved_markers.into_iter().zip(ids.by_ref()) {
             let is_stored = holds.stored.get(&id).is_some_and(|patients| patients.contains(&chart.patient));
             if holds.confirmed.insert((id, chart.patient)) && !is_stored {
-                ready.push(item(id, chart, reason));
+                ready.push(held_item(id, chart, reason));
             }
         }
         holds.obsolete.extend(ids.filter(|id| holds.stored.contains_key(id)));
@@ -174,12 +174,12 @@ impl ImportRun<'_> {
                 ready.iter().take(COMPARED_MAX).map(|it| it.record.as_ref().map_or(0, |record| record.document.len()));
             let sums = sizes.scan(0, |sum, bytes| Some(std::mem::replace(sum, *sum + bytes)));
             let count = sums.take_while(|before| *before < CALL_BYTES_MAX).count();
-            client.hold(ready.drain(..count).collect()).await?;
+            client.store_held_items(ready.drain(..count).collect()).await?;
         }
-        self.clear(cleared).await
+        self.clear_held(cleared).await
     }
 
-    async fn clear(&self, items: Vec<v1::HeldItem>) -> Result<(), HaltReason> {
+    async fn clear_held(&self, items: Vec<v1::HeldItem>) -> Result<(), HaltReason> {
         for items in items.chunks(COMPARED_MAX) {
             let request = v1::SettleHeldRequest { verdict: v1::HeldVerdict::Cleared.into(), items: items.to_vec() };
             self.client.cluster.settle_held(request).await?;
@@ -188,8 +188,8 @@ impl ImportRun<'_> {
     }
 
     /// Whether an unreadable row of this phase may have had content for a chart.
-    pub(super) fn may_be_clinical(&self, phase: Phase, place: ExportPosition) -> bool {
-        let columns = self.export.outlines().get(place.part as usize).and_then(|outline| outline.table.as_ref());
+    pub(super) fn may_be_clinical(&self, phase: Phase, position: ExportPosition) -> bool {
+        let columns = self.export.outlines().get(position.part as usize).and_then(|outline| outline.table.as_ref());
         let is_clinical = |meaning| matches!(meaning, Some(ColumnMeaning::Text | ColumnMeaning::Allergies));
         columns.is_some_and(|layout| {
             matches!(phase, Phase::Records | Phase::Images)
@@ -203,21 +203,21 @@ impl ImportRun<'_> {
         let mut whole: BTreeMap<String, Vec<u32>> = BTreeMap::new();
         let has_rows = |outline: &PartOutline| outline.table.is_some() || outline.format == Format::Fhir;
         for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| has_rows(outline)) {
-            if self.keeps_holds() {
-                let named = self.patients_in_unread_lines(part, outline).await;
-                self.mark_named(part, &named).await?;
+            if self.stores_held_items() {
+                let affected_patients = self.patients_in_unread_lines(part, outline).await;
+                self.mark_charts_of_patients(part, &affected_patients).await?;
             }
-            if matches!(outline.verdict, ReadStatus::Ignored(_)) {
-                let label = self.unread_label(part);
+            if matches!(outline.status, ReadStatus::Ignored(_)) {
+                let label = self.unread_file_marker_label(part);
                 self.holds.mark_obsolete(|| label);
             }
             // The file of refused rows is only a part of its table.
             if !export.has_refused_rows() && !self.holds.stored.is_empty() && !self.is_incremental_file(part) {
-                whole.entry(self.unread_label(part)).or_default().push(part);
+                whole.entry(self.unread_file_marker_label(part)).or_default().push(part);
             }
         }
         self.send_holds().await?;
-        let labels = Vec::from_iter(whole.keys().filter(|_| self.keeps_holds()).cloned());
+        let labels = Vec::from_iter(whole.keys().filter(|_| self.stores_held_items()).cloned());
         let files: HashMap<Id, Vec<u32>> =
             self.client.secret_ids(&labels).await?.into_iter().zip(whole.into_values()).collect();
         let HeldItems { stored, confirmed, obsolete, parts_read, .. } = std::mem::take(&mut self.holds);
@@ -235,7 +235,7 @@ impl ImportRun<'_> {
             };
             for patient in patients.iter().filter(|patient| !confirmed.contains(&(id, **patient))) {
                 if obsolete.contains(&id) || is_read(patient) {
-                    self.holds.clear(*patient, id);
+                    self.holds.clear_held(*patient, id);
                 }
             }
         }
@@ -243,41 +243,41 @@ impl ImportRun<'_> {
     }
 
     /// Marks charts that lack content from this file.
-    pub(super) fn mark_unread(&mut self, part: u32, charts: &[ChartRef]) {
-        self.holds.mark(&self.unread_label(part), charts, HeldReason::Unread);
+    pub(super) fn mark_charts_as_incomplete(&mut self, part: u32, charts: &[ChartRef]) {
+        self.holds.mark_charts(&self.unread_file_marker_label(part), charts, HeldReason::Unread);
     }
 
-    fn unread_label(&self, part: u32) -> String {
+    fn unread_file_marker_label(&self, part: u32) -> String {
         let name = self.export.outlines().get(part as usize).and_then(|outline| outline.name.rsplit('/').next());
-        self.labels.marker("table", &[name_pattern(name.unwrap_or_default()).as_bytes()])
+        self.labels.marker_label("table", &[name_pattern(name.unwrap_or_default()).as_bytes()])
     }
 
     /// Returns the patients that the unread lines of a file name.
     async fn patients_in_unread_lines(&mut self, part: u32, outline: &PartOutline) -> Vec<PatientRef> {
-        let lines = self.holds.missing.remove(&part);
-        let is_unread = matches!(outline.verdict, ReadStatus::Unread(..));
+        let lines = self.holds.refused_lines.remove(&part);
+        let is_unread = matches!(outline.status, ReadStatus::Unread(..));
         let export = Arc::clone(&self.export);
-        let mut named = self.holds.named.remove(&part).unwrap_or_default();
+        let mut affected_patients = self.holds.affected_patients.remove(&part).unwrap_or_default();
         if !is_unread && lines.is_none() {
-            return Vec::from_iter(named);
+            return Vec::from_iter(affected_patients);
         }
         let reading = tokio::task::spawn_blocking(move || {
             let is_wanted = |line| is_unread || lines.as_ref().is_some_and(|lines| lines.contains(&line));
             export.visit_named_patients(part, &is_wanted, &mut |who| {
-                named.insert(who);
-                if named.len() < MARKERS_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+                affected_patients.insert(who);
+                if affected_patients.len() < MARKERS_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
             });
-            Vec::from_iter(named)
+            Vec::from_iter(affected_patients)
         });
         reading.await.unwrap_or_default()
     }
 
-    async fn mark_named(&mut self, part: u32, named: &[PatientRef]) -> Result<(), HaltReason> {
-        for some in named.chunks(COMPARED_MAX) {
+    async fn mark_charts_of_patients(&mut self, part: u32, affected_patients: &[PatientRef]) -> Result<(), HaltReason> {
+        for some in affected_patients.chunks(COMPARED_MAX) {
             self.resolve_labels(some.iter().collect()).await?;
             for who in some {
-                let suspects = self.candidate_charts(ExportPosition { part, line: 0 }, who).await;
-                self.mark_unread(part, &suspects);
+                let possible_charts = self.candidate_charts(ExportPosition { part, line: 0 }, who).await;
+                self.mark_charts_as_incomplete(part, &possible_charts);
             }
             self.send_holds().await?;
         }

@@ -4,7 +4,7 @@
 //! second id that also derives from its kind and patient, so both are imported. Units may each count their bookings from 1, so a
 //! booking of the same patient in another unit may get an id that derives from its unit.
 
-use super::client::{format_id, id_from};
+use super::client::{format_id, parse_id};
 use super::labels::short_digest;
 use super::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, TallyKind};
 use crate::ImportRun;
@@ -16,8 +16,8 @@ use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 
 /// An item, with the values that its id depends on.
-pub(super) struct Candidate<T> {
-    pub(super) place: ExportPosition,
+pub(super) struct ItemCandidate<T> {
+    pub(super) position: ExportPosition,
     pub(super) kind: TallyKind,
     /// The id from the item's source, or an id derived from the item.
     pub(super) id: Id,
@@ -36,7 +36,7 @@ pub(super) struct Candidate<T> {
 
 /// An item, and what the cluster has under its id.
 pub(super) struct IdentifiedItem<T> {
-    pub(super) place: ExportPosition,
+    pub(super) position: ExportPosition,
     pub(super) query: v1::ItemQuery,
     pub(super) finding: v1::ItemFinding,
     pub(super) has_own_id: bool,
@@ -47,7 +47,7 @@ pub(super) struct IdentifiedItem<T> {
 
 #[derive(Clone, Copy)]
 struct IdClaim {
-    place: ExportPosition,
+    position: ExportPosition,
     /// Hashes of kind and patient, and of the content.
     owner: [u8; 4],
     content: [u8; 4],
@@ -59,7 +59,7 @@ pub(super) struct IdClaims {
     /// The ids that were claimed in the current phase.
     claimed: HashMap<Id, IdClaim>,
     /// Maps a source's id and a patient to the item's actual id, where the two ids differ.
-    moved: HashMap<(Id, Id), Id>,
+    changed_ids: HashMap<(Id, Id), Id>,
     /// The source has used the id of one of these bookings for another patient in another unit.
     counts_by_unit: bool,
 }
@@ -69,30 +69,30 @@ impl IdClaims {
         self.claimed = HashMap::new();
     }
 
-    pub(super) fn has(&self, id: Id) -> bool {
+    pub(super) fn is_claimed(&self, id: Id) -> bool {
         self.claimed.contains_key(&id)
     }
 
     /// Claims a stored record's id for a line without an id. Returns `false` if another line has claimed it.
-    pub(super) fn claim_alike(&mut self, id: Id, place: ExportPosition) -> bool {
-        self.claim(id, IdClaim { place, owner: [0; 4], content: [0; 4] }).is_none()
+    pub(super) fn claim_for_line_without_id(&mut self, id: Id, position: ExportPosition) -> bool {
+        self.claim(id, IdClaim { position, owner: [0; 4], content: [0; 4] }).is_none()
     }
 
     /// Returns the cluster's id for the item that the source calls `id`.
     pub(super) fn cluster_id(&self, id: Id, patient: Id) -> Id {
-        self.moved.get(&(id, patient)).copied().unwrap_or(id)
+        self.changed_ids.get(&(id, patient)).copied().unwrap_or(id)
     }
 
-    pub(super) fn note_move(&mut self, from: Id, patient: Id, to: Id) {
+    pub(super) fn record_changed_id(&mut self, from: Id, patient: Id, to: Id) {
         if from != to {
-            self.moved.insert((from, patient), to);
+            self.changed_ids.insert((from, patient), to);
         }
     }
 
     /// Claims the id of a unit, a professional or a room. Each file of an export may list the entry again, but only once.
-    pub(super) fn claim_entry(&mut self, id: Id, place: ExportPosition) -> Option<ItemOutcome> {
-        let first = self.claim(id, IdClaim { place, owner: [0; 4], content: [0; 4] })?.place;
-        Some(if first.part == place.part {
+    pub(super) fn claim_directory_id(&mut self, id: Id, position: ExportPosition) -> Option<ItemOutcome> {
+        let first = self.claim(id, IdClaim { position, owner: [0; 4], content: [0; 4] })?.position;
+        Some(if first.part == position.part {
             Err(Fault::Duplicate { first: first.line.into() }.into())
         } else {
             Ok(ItemChange::Unchanged)
@@ -111,7 +111,7 @@ impl IdClaims {
     }
 }
 
-impl<T> Candidate<T> {
+impl<T> ItemCandidate<T> {
     /// Whether this source imported the stored booking for another unit.
     fn is_stored_for_other_unit(&self, stored: &v1::ItemFinding) -> bool {
         let is_away = stored.slot.as_ref().is_some_and(|slot| slot.unit_id != self.query.unit_id);
@@ -120,10 +120,10 @@ impl<T> Candidate<T> {
 
     fn claim(&self) -> IdClaim {
         let owner = short_digest(&[&[self.kind as u8], self.record_kind.as_bytes(), self.chart.patient.as_bytes()]);
-        IdClaim { place: self.place, owner, content: self.content }
+        IdClaim { position: self.position, owner, content: self.content }
     }
 
-    pub(super) fn second_query(&self) -> v1::ItemQuery {
+    pub(super) fn alternative_id_query(&self) -> v1::ItemQuery {
         let label = format!("{} {} {} {}", self.id, self.query.kind, self.record_kind, self.chart.patient);
         v1::ItemQuery { id: id_for_label(LabelKind::Record, &label).to_wire(), ..self.query.clone() }
     }
@@ -131,7 +131,7 @@ impl<T> Candidate<T> {
     /// Whether the earlier claim is from a different item. A second table of records may count from 1 again. But a patient's
     /// booking or consent in two files more likely means an old export beside a new one, and must not be imported twice.
     fn differs_from(&self, earlier: &IdClaim) -> bool {
-        let is_of_other_table = earlier.place.part != self.place.part && earlier.content != self.content;
+        let is_of_other_table = earlier.position.part != self.position.part && earlier.content != self.content;
         earlier.owner != self.claim().owner || (self.kind == TallyKind::Record && is_of_other_table)
     }
 }
@@ -140,70 +140,77 @@ impl ImportRun<'_> {
     /// Asks what the cluster has under the source's ids.
     pub(super) async fn compare_candidates<T>(
         &self,
-        candidates: &mut [Candidate<T>],
+        candidates: &mut [ItemCandidate<T>],
     ) -> Result<Vec<v1::ItemFinding>, HaltReason> {
-        candidates.iter_mut().for_each(|one| one.query.id = one.id.to_wire());
-        Ok(self.client.compare(candidates.iter().map(|one| one.query.clone()).collect()).await?)
+        candidates.iter_mut().for_each(|candidate| candidate.query.id = candidate.id.to_wire());
+        Ok(self.client.compare_items(candidates.iter().map(|candidate| candidate.query.clone()).collect()).await?)
     }
 
     /// Assigns the final ids. Candidates that need no further work, such as repetitions, are counted and dropped.
     pub(super) async fn assign_ids<T>(
         &mut self,
-        candidates: Vec<Candidate<T>>,
+        candidates: Vec<ItemCandidate<T>>,
         compare_candidates: Vec<v1::ItemFinding>,
     ) -> Result<Vec<IdentifiedItem<T>>, HaltReason> {
         let client = self.client;
         let mut seconds = Vec::new();
-        for (one, first) in candidates.iter().zip(&compare_candidates) {
-            seconds.push((first.exists && !first.is_same).then(|| one.second_query()));
-            let charts = [one.chart.patient, self.decisions.first_registration(one.chart.patient)];
-            self.claims.counts_by_unit |=
-                one.is_stored_for_other_unit(first) && !charts.map(Id::to_wire).contains(&first.patient_id);
+        for (candidate, first) in candidates.iter().zip(&compare_candidates) {
+            seconds.push((first.exists && !first.is_same).then(|| candidate.alternative_id_query()));
+            let charts = [candidate.chart.patient, self.decisions.first_registration(candidate.chart.patient)];
+            self.id_claims.counts_by_unit |=
+                candidate.is_stored_for_other_unit(first) && !charts.map(Id::to_wire).contains(&first.patient_id);
         }
-        let mut of_seconds = client.compare(seconds.iter().flatten().cloned().collect()).await?.into_iter();
+        let mut of_seconds = client.compare_items(seconds.iter().flatten().cloned().collect()).await?.into_iter();
         let mut identified = Vec::new();
-        for ((mut one, first), asked) in candidates.into_iter().zip(compare_candidates).zip(seconds) {
+        for ((mut candidate, first), asked) in candidates.into_iter().zip(compare_candidates).zip(seconds) {
             let second = asked.and_then(|_| of_seconds.next());
             // An item that another cluster has withdrawn has no version, no kind and no patient.
-            let is_other_kind = first.version != 0 && first.record_kind != one.record_kind;
-            let is_in_first_chart = first.patient_id == self.decisions.first_registration(one.chart.patient).to_wire()
+            let is_other_kind = first.version != 0 && first.record_kind != candidate.record_kind;
+            let is_in_first_chart = first.patient_id
+                == self.decisions.first_registration(candidate.chart.patient).to_wire()
                 && !second.as_ref().is_some_and(|second| second.exists);
             let is_other_patient =
-                first.version != 0 && first.patient_id != one.chart.patient.to_wire() && !is_in_first_chart;
-            let is_claimed = self.claims.claimed.get(&one.id).is_some_and(|earlier| one.differs_from(earlier));
+                first.version != 0 && first.patient_id != candidate.chart.patient.to_wire() && !is_in_first_chart;
+            let is_claimed =
+                self.id_claims.claimed.get(&candidate.id).is_some_and(|earlier| candidate.differs_from(earlier));
             // The table that owns the first id may be missing from this export.
             let has_second = second.as_ref().is_some_and(|second| second.exists && second.is_same);
             if !(is_other_kind || is_other_patient || has_second || (is_claimed && !first.is_same)) {
-                if let Some(booking) = one.query.booking.as_mut().filter(|_| is_in_first_chart) {
+                if let Some(booking) = candidate.query.booking.as_mut().filter(|_| is_in_first_chart) {
                     booking.patient_id = first.patient_id.clone();
                 }
-                let first = self.assign_unit_id(&mut one, first).await?;
-                identified.extend(self.claim_final_id(one, first, None)?);
+                let first = self.assign_unit_id(&mut candidate, first).await?;
+                identified.extend(self.claim_final_id(candidate, first, None)?);
                 continue;
             }
-            one.query = one.second_query();
+            candidate.query = candidate.alternative_id_query();
             let second = match second {
                 Some(second) => second,
-                None => client.compare(vec![one.query.clone()]).await?.swap_remove(0),
+                None => client.compare_items(vec![candidate.query.clone()]).await?.swap_remove(0),
             };
             // Only the very same slot shows that the source gave a booking to another patient. A record never leaves a chart
             // for its id alone: two tables of one source may both count from 1.
             let is_displaced = is_other_patient
                 && first.slot.is_some()
-                && first.slot == one.query.booking.as_ref().and_then(|booking| booking.slot.clone())
+                && first.slot == candidate.query.booking.as_ref().and_then(|booking| booking.slot.clone())
                 && client.options.is_update
                 && first.is_of_source
                 && !(is_claimed || first.is_changed_by_staff);
             if is_other_patient && !(is_other_kind || is_claimed || is_displaced || second.exists) {
-                self.ledger.set_aside(one.place, Fault::IdTaken);
-                let is_of_unit = first.slot.is_some() && !one.is_stored_for_other_unit(&first);
+                self.ledger.report_set_aside(candidate.position, Fault::IdTaken);
+                let is_of_unit = first.slot.is_some() && !candidate.is_stored_for_other_unit(&first);
                 if client.options.is_dry_run && is_of_unit && client.is_named_source(first.is_of_source) {
-                    let ids = [id_from(&first.id)?, id_from(&first.patient_id)?];
-                    self.list_stored(one.place, Phase::Appointments, ids, Fault::OtherPatient.number());
+                    let ids = [parse_id(&first.id)?, parse_id(&first.patient_id)?];
+                    self.add_stored_in_doubt(
+                        candidate.position,
+                        Phase::Appointments,
+                        ids,
+                        Fault::OtherPatient.number(),
+                    );
                 }
             }
-            let second = self.assign_unit_id(&mut one, second).await?;
-            identified.extend(self.claim_final_id(one, second, is_displaced.then_some(first))?);
+            let second = self.assign_unit_id(&mut candidate, second).await?;
+            identified.extend(self.claim_final_id(candidate, second, is_displaced.then_some(first))?);
         }
         Ok(identified)
     }
@@ -212,83 +219,86 @@ impl ImportRun<'_> {
     /// If it was a transfer after all, the old booking will be missing from the other unit's export.
     async fn assign_unit_id<T>(
         &mut self,
-        one: &mut Candidate<T>,
+        candidate: &mut ItemCandidate<T>,
         stored: v1::ItemFinding,
     ) -> Result<v1::ItemFinding, HaltReason> {
-        if !one.is_stored_for_other_unit(&stored) {
+        if !candidate.is_stored_for_other_unit(&stored) {
             return Ok(stored);
         }
-        let label = format!("{} in {}", one.id, id_from(&one.query.unit_id)?);
-        let query = v1::ItemQuery { id: id_for_label(LabelKind::Appointment, &label).to_wire(), ..one.query.clone() };
-        let own = self.client.compare(vec![query.clone()]).await?.swap_remove(0);
-        if !own.exists && !self.is_transfer(one, &stored)? {
-            self.ledger.add_issue(one.place, ItemError::ConflictsWith(Fault::InOtherUnit, format_id(&stored.id)));
+        let label = format!("{} in {}", candidate.id, parse_id(&candidate.query.unit_id)?);
+        let query =
+            v1::ItemQuery { id: id_for_label(LabelKind::Appointment, &label).to_wire(), ..candidate.query.clone() };
+        let own = self.client.compare_items(vec![query.clone()]).await?.swap_remove(0);
+        if !own.exists && !self.is_unit_transfer(candidate, &stored)? {
+            self.ledger
+                .add_issue(candidate.position, ItemError::ConflictsWith(Fault::InOtherUnit, format_id(&stored.id)));
         } else if !own.exists || own.patient_id != stored.patient_id {
             return Ok(stored);
         }
-        one.query = query;
+        candidate.query = query;
         Ok(own)
     }
 
-    fn is_transfer<T>(&self, one: &Candidate<T>, stored: &v1::ItemFinding) -> Result<bool, HaltReason> {
-        let ours = one.query.booking.clone().unwrap_or_default();
+    fn is_unit_transfer<T>(&self, candidate: &ItemCandidate<T>, stored: &v1::ItemFinding) -> Result<bool, HaltReason> {
+        let ours = candidate.query.booking.clone().unwrap_or_default();
         let was = stored.slot.clone().unwrap_or_default();
         // A patient cannot be in two units at once, so the same start means the same visit.
         let is_same_visit = ours.state() != v1::AppointmentState::Cancelled
             && ours.slot.is_some_and(|slot| slot.start_ms == was.start_ms);
-        let speaks_for_both = self.coverage.units.contains(&id_from(&was.unit_id)?)
-            || self.command_trait(one.place, &was.unit_id).is_some_and(|it| self.history.had_trait(it));
+        let speaks_for_both = self.coverage.units.contains(&parse_id(&was.unit_id)?)
+            || self.command_trait_digest(candidate.position, &was.unit_id).is_some_and(|it| self.history.had_trait(it));
         // Staff may have moved the stored booking away from this unit.
-        Ok(!self.claims.counts_by_unit && (is_same_visit || speaks_for_both || stored.is_changed_by_staff))
+        Ok(!self.id_claims.counts_by_unit && (is_same_visit || speaks_for_both || stored.is_changed_by_staff))
     }
 
     fn claim_final_id<T>(
         &mut self,
-        one: Candidate<T>,
+        candidate: ItemCandidate<T>,
         mut finding: v1::ItemFinding,
         displaced: Option<v1::ItemFinding>,
     ) -> Result<Option<IdentifiedItem<T>>, HaltReason> {
         if finding.is_denied {
             // A denied booking is refused. A denied record or consent waits for a clinician.
-            if one.kind == TallyKind::Booking {
-                self.ledger.count(one.kind, one.place, Err(Fault::Denied.into()));
+            if candidate.kind == TallyKind::Booking {
+                self.ledger.count_outcome(candidate.kind, candidate.position, Err(Fault::Denied.into()));
                 return Ok(None);
             }
-            finding.id = one.query.id.clone();
+            finding.id = candidate.query.id.clone();
         }
-        if self.history.may_be_cut(one.place) && !(finding.exists && finding.is_same) {
-            self.claims.claim(id_from(&finding.id)?, one.claim());
-            self.refuse(&one, Fault::OpenLine.into());
+        if self.history.may_be_truncated(candidate.position) && !(finding.exists && finding.is_same) {
+            self.id_claims.claim(parse_id(&finding.id)?, candidate.claim());
+            self.refuse_candidate(&candidate, Fault::OpenLine.into());
             return Ok(None);
         }
-        let asked = id_from(&one.query.id)?;
-        let id = id_from(&finding.id)?;
-        if let Some(first) = self.claims.claim(asked, one.claim()) {
-            let is_copy = first.content == one.content && (first.place.part != one.place.part || !one.has_own_id);
+        let asked = parse_id(&candidate.query.id)?;
+        let id = parse_id(&finding.id)?;
+        if let Some(first) = self.id_claims.claim(asked, candidate.claim()) {
+            let is_copy = first.content == candidate.content
+                && (first.position.part != candidate.position.part || !candidate.has_own_id);
             let duplicate = ItemError::ConflictsWith(
-                Fault::Duplicate { first: first.place.line.into() },
-                self.ledger.name(first.place),
+                Fault::Duplicate { first: first.position.line.into() },
+                self.ledger.format_position(first.position),
             );
             if is_copy {
-                self.ledger.count_change(one.kind, ItemChange::Unchanged);
+                self.ledger.count_change(candidate.kind, ItemChange::Unchanged);
             } else {
-                self.refuse(&one, duplicate);
+                self.refuse_candidate(&candidate, duplicate);
             }
             return Ok(None);
         }
         // The cluster's id is claimed too, because the holder of a slot is reported under that id.
-        self.claims.claim(id, one.claim());
-        if one.has_own_id && one.kind != TallyKind::Record {
-            self.claims.note_move(one.id, one.chart.patient, id);
+        self.id_claims.claim(id, candidate.claim());
+        if candidate.has_own_id && candidate.kind != TallyKind::Record {
+            self.id_claims.record_changed_id(candidate.id, candidate.chart.patient, id);
         }
-        let Candidate { place, query, has_own_id, item, .. } = one;
-        Ok(Some(IdentifiedItem { place, query, finding, has_own_id, displaced, item }))
+        let ItemCandidate { position, query, has_own_id, item, .. } = candidate;
+        Ok(Some(IdentifiedItem { position, query, finding, has_own_id, displaced, item }))
     }
 
-    fn refuse<T>(&mut self, one: &Candidate<T>, error: ItemError) {
-        if one.kind == TallyKind::Record {
-            self.mark_unread(one.place.part, &[one.chart]);
+    fn refuse_candidate<T>(&mut self, candidate: &ItemCandidate<T>, error: ItemError) {
+        if candidate.kind == TallyKind::Record {
+            self.mark_charts_as_incomplete(candidate.position.part, &[candidate.chart]);
         }
-        self.ledger.count(one.kind, one.place, Err(error));
+        self.ledger.count_outcome(candidate.kind, candidate.position, Err(error));
     }
 }

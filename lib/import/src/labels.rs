@@ -2,7 +2,7 @@
 //! hashes. Labels are prefixed with the source's name, so the labels of two sources never collide.
 
 use data_encoding::HEXLOWER;
-use plantao_net::id::{Id, LabelKind, id_of};
+use plantao_net::id::{Id, LabelKind, uuid_or_label_id};
 use sha2::{Digest, Sha256};
 
 #[derive(Clone, Default)]
@@ -22,11 +22,11 @@ impl SourceLabels {
 
     /// The id of a record, a consent, a booking or a file.
     pub(super) fn item_id(&self, kind: LabelKind, text: &str) -> Id {
-        id_of(kind, &self.qualify(text))
+        uuid_or_label_id(kind, &self.qualify_label(text))
     }
 
     /// Returns the label as the cluster knows it: prefixed with the source's name, unless it is a UUID.
-    pub(super) fn qualify(&self, text: &str) -> String {
+    pub(super) fn qualify_label(&self, text: &str) -> String {
         match &self.source {
             Some(source) if !is_uuid(text) => format!("{source}:{text}"),
             _ => text.to_owned(),
@@ -35,7 +35,7 @@ impl SourceLabels {
 }
 
 /// Returns the SHA-256 of length-prefixed parts, so that the boundaries between the parts count.
-pub(super) fn digest(parts: &[&[u8]]) -> [u8; 32] {
+pub(super) fn digest_parts(parts: &[&[u8]]) -> [u8; 32] {
     let mut hasher = Sha256::new();
     for part in parts {
         hasher.update((part.len() as u64).to_be_bytes());
@@ -46,16 +46,16 @@ pub(super) fn digest(parts: &[&[u8]]) -> [u8; 32] {
 
 /// Derives a label from an item's content. Such a label can confirm a guess at its parts, so its id must be a secret id.
 pub(super) fn content_label(kind: &str, parts: &[&[u8]]) -> String {
-    digest_label(kind, &digest(parts))
+    digest_label(kind, &digest_parts(parts))
 }
 
 pub(super) fn digest_label(kind: &str, digest: &[u8]) -> String {
     format!("{kind}#{}", HEXLOWER.encode(&digest[..digest.len().min(16)]))
 }
 
-/// The first `N` bytes of [`digest`], for tables in memory.
+/// The first `N` bytes of [`digest_parts`], for tables in memory.
 pub(super) fn short_digest<const N: usize>(parts: &[&[u8]]) -> [u8; N] {
-    let digest = digest(parts);
+    let digest = digest_parts(parts);
     std::array::from_fn(|at| digest[at])
 }
 
@@ -66,7 +66,7 @@ pub(super) fn sha256(document: &[u8]) -> bytes::Bytes {
 
 /// Returns the digest that identifies a file which has no id in its source.
 pub fn content_digest(owner: Id, sha256: &[u8]) -> [u8; 32] {
-    digest(&[owner.as_bytes(), sha256])
+    digest_parts(&[owner.as_bytes(), sha256])
 }
 
 /// Returns the label of a file that is identified by its content digest.

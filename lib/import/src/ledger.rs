@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 /// Limit on the charts that warn of one item. It equals the number of results of a search.
-const SUSPECTS_MAX: usize = 50;
+const POSSIBLE_CHARTS_MAX: usize = 50;
 
 /// The change that an entry made in the cluster, or would make.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -51,7 +51,7 @@ pub(super) enum ItemError {
 pub(super) struct UncertainPatient {
     pub(super) fault: Fault,
     /// The charts that the item may belong to.
-    pub(super) suspects: Vec<ChartRef>,
+    pub(super) possible_charts: Vec<ChartRef>,
     /// The chart about which the user can decide "same person" or "another person".
     pub(super) likeliest: Option<ChartRef>,
     /// Only a part of a name supports the suspects.
@@ -59,24 +59,24 @@ pub(super) struct UncertainPatient {
 }
 
 impl UncertainPatient {
-    pub(super) fn new(fault: Fault, suspects: impl IntoIterator<Item = ChartRef>) -> Self {
-        let mut unsure = Self { fault, suspects: Vec::new(), likeliest: None, is_partial_match: false };
-        unsure.suspect(suspects);
-        unsure
+    pub(super) fn new(fault: Fault, possible_charts: impl IntoIterator<Item = ChartRef>) -> Self {
+        let mut uncertain = Self { fault, possible_charts: Vec::new(), likeliest: None, is_partial_match: false };
+        uncertain.add_possible_charts(possible_charts);
+        uncertain
     }
 
-    pub(super) fn suspect(&mut self, charts: impl IntoIterator<Item = ChartRef>) {
+    pub(super) fn add_possible_charts(&mut self, charts: impl IntoIterator<Item = ChartRef>) {
         for chart in charts {
-            if self.suspects.len() < SUSPECTS_MAX && !self.suspects.contains(&chart) {
-                self.suspects.push(chart);
+            if self.possible_charts.len() < POSSIBLE_CHARTS_MAX && !self.possible_charts.contains(&chart) {
+                self.possible_charts.push(chart);
             }
         }
     }
 }
 
 impl From<UncertainPatient> for ItemError {
-    fn from(unsure: UncertainPatient) -> Self {
-        Self::UncertainPatient(unsure)
+    fn from(uncertain: UncertainPatient) -> Self {
+        Self::UncertainPatient(uncertain)
     }
 }
 
@@ -84,7 +84,7 @@ pub(super) type ItemOutcome = Result<ItemChange, ItemError>;
 
 impl ItemError {
     /// Returns the error code of the cluster's refusal.
-    pub(super) fn refusal(&self) -> Option<u32> {
+    pub(super) fn refusal_code(&self) -> Option<u32> {
         match self {
             Self::Call(error) => error.code(),
             _ => None,
@@ -93,7 +93,7 @@ impl ItemError {
 
     /// Also checks the refusal's code, because an erasure may happen between the comparison and the write.
     fn is_erased(&self) -> bool {
-        matches!(self, Self::Erased) || self.refusal() == Some(code::PATIENT_ERASED)
+        matches!(self, Self::Erased) || self.refusal_code() == Some(code::PATIENT_ERASED)
     }
 }
 
@@ -148,7 +148,7 @@ impl TallyKind {
     }
 }
 
-pub(super) struct Ledger<'a> {
+pub(super) struct OutcomeLedger<'a> {
     pub(super) report: ImportReport,
     /// The parts with at least one accepted item, each with whether the cluster already had one of its items.
     pub(super) accepted_parts: std::collections::BTreeMap<u32, bool>,
@@ -161,14 +161,19 @@ pub(super) struct Ledger<'a> {
     began: Instant,
 }
 
-impl<'a> Ledger<'a> {
+impl<'a> OutcomeLedger<'a> {
     /// Starts the report with the list of files, and an issue for each unread file.
     pub(super) fn new(export: Arc<Export>, on_progress: OnProgress<'a>) -> Self {
         let outlines = export.outlines();
         let is_absent = |name: &&str| !outlines.iter().any(|outline| outline.name.to_lowercase().ends_with(*name));
         let report = ImportReport {
             files: outlines.iter().map(file_report).collect(),
-            absent: Phase::ALL.map(Phase::file).into_iter().filter(is_absent).map(str::to_owned).collect(),
+            absent: Phase::ALL
+                .map(Phase::standard_file_name)
+                .into_iter()
+                .filter(is_absent)
+                .map(str::to_owned)
+                .collect(),
             ..ImportReport::default()
         };
         let progress = ImportProgress { phase: Phase::Organizations, done: 0, total: 0, rate: 0.0 };
@@ -185,17 +190,17 @@ impl<'a> Ledger<'a> {
             began,
         };
         for (part, outline) in (0..).zip(outlines) {
-            if let ReadStatus::Unread(problem, line) = outline.verdict {
-                let issue = ledger.issue_of(ExportPosition { part, line }, problem);
-                ledger.report.issue(Issue { what: IssueKind::Unread, ..issue });
-            } else if let (ReadStatus::Read, Some(layout)) = (&outline.verdict, &outline.table) {
+            if let ReadStatus::Unread(problem, line) = outline.status {
+                let issue = ledger.issue_from_problem(ExportPosition { part, line }, problem);
+                ledger.report.add_issue(Issue { what: IssueKind::Unread, ..issue });
+            } else if let (ReadStatus::Read, Some(layout)) = (&outline.status, &outline.table) {
                 for problem in &layout.questions.table_problems {
-                    let place = ExportPosition { part, line: layout.header_line };
+                    let position = ExportPosition { part, line: layout.header_line };
                     if layout.questions.are_deferred {
                         ledger.reported_questions.insert((part, problem.column, problem.fault.number()));
-                        ledger.set_aside(place, *problem);
+                        ledger.report_set_aside(position, *problem);
                     } else {
-                        ledger.add_issue(place, ItemError::Problem(*problem));
+                        ledger.add_issue(position, ItemError::Problem(*problem));
                     }
                 }
             }
@@ -204,40 +209,40 @@ impl<'a> Ledger<'a> {
     }
 
     /// Whether the table has raised this question already. One answer settles all rows, but a wrong day needs a fix per row.
-    fn repeats_question(&mut self, place: ExportPosition, error: &ItemError) -> bool {
+    fn check_repeated_question(&mut self, position: ExportPosition, error: &ItemError) -> bool {
         let ItemError::Problem(Problem { fault, column }) = error else { return false };
-        let is_of_table = fault.is_question() && *fault != Fault::FutureStatus && self.is_row(place);
-        is_of_table && !self.reported_questions.insert((place.part, *column, fault.number()))
+        let is_of_table = fault.needs_user_answer() && *fault != Fault::FutureStatus && self.is_table_row(position);
+        is_of_table && !self.reported_questions.insert((position.part, *column, fault.number()))
     }
 
-    pub(super) fn begin(&mut self, phase: Phase) {
-        self.progress = ImportProgress { phase, done: 0, total: self.export.count(phase), rate: 0.0 };
+    pub(super) fn begin_phase(&mut self, phase: Phase) {
+        self.progress = ImportProgress { phase, done: 0, total: self.export.entry_count(phase), rate: 0.0 };
         self.phase_began = Instant::now();
         (self.on_progress)(self.progress);
     }
 
     /// Reports that `entries` more entries are done.
-    pub(super) fn advance(&mut self, entries: usize) {
+    pub(super) fn advance_progress(&mut self, entries: usize) {
         self.progress.done = self.progress.total.min(self.progress.done + entries as u64);
         self.progress.rate = self.progress.done as f64 / self.phase_began.elapsed().as_secs_f64().max(1e-3);
         (self.on_progress)(self.progress);
     }
 
     /// Counts an entry.
-    pub(super) fn count(&mut self, kind: TallyKind, place: ExportPosition, outcome: ItemOutcome) {
+    pub(super) fn count_outcome(&mut self, kind: TallyKind, position: ExportPosition, outcome: ItemOutcome) {
         let error = match outcome {
             Ok(change) => {
-                *self.accepted_parts.entry(place.part).or_default() |= change != ItemChange::New;
+                *self.accepted_parts.entry(position.part).or_default() |= change != ItemChange::New;
                 return self.count_change(kind, change);
             }
-            Err(error) if error.is_erased() => return self.count_erased(place),
+            Err(error) if error.is_erased() => return self.count_erased(position),
             Err(error) => error,
         };
         let agrees = matches!(error, ItemError::PossibleMatch { agrees: true, .. });
         let column = if let ItemError::Problem(problem) = &error { problem.column } else { None };
-        let is_repeated = self.repeats_question(place, &error);
-        let Some(issue) = self.make_issue(place, error) else { return };
-        self.tally(kind, |tally| {
+        let is_repeated = self.check_repeated_question(position, &error);
+        let Some(issue) = self.make_issue(position, error) else { return };
+        self.update_counts(kind, |tally| {
             tally.held_back += u64::from(issue.what == IssueKind::HeldBack);
             *match issue.what {
                 IssueKind::Different => &mut tally.different,
@@ -246,24 +251,24 @@ impl<'a> Ledger<'a> {
                 _ => &mut tally.failed,
             } += 1;
         });
-        self.report.refused_rows.push(RefusedRow { place, column, code: issue.code });
+        self.report.refused_rows.push(RefusedRow { position, column, code: issue.code });
         if !is_repeated {
-            self.report.issue(issue);
+            self.report.add_issue(issue);
         }
     }
 
-    fn count_erased(&mut self, place: ExportPosition) {
+    fn count_erased(&mut self, position: ExportPosition) {
         self.report.of_erased_patients += 1;
         if self.report.erased_places.len() < ISSUES_MAX {
-            let file = self.file(place);
-            let named = if place.line == 0 { file.to_owned() } else { format!("{file}:{}", place.line) };
+            let file = self.file_name(position);
+            let named = if position.line == 0 { file.to_owned() } else { format!("{file}:{}", position.line) };
             self.report.erased_places.push(named);
         }
     }
 
     /// Counts an accepted item, even a room or a patient that has no entry of its own.
     pub(super) fn count_change(&mut self, kind: TallyKind, change: ItemChange) {
-        self.tally(kind, |tally| {
+        self.update_counts(kind, |tally| {
             *match change {
                 ItemChange::New => &mut tally.new,
                 ItemChange::Updated => &mut tally.updated,
@@ -273,46 +278,46 @@ impl<'a> Ledger<'a> {
     }
 
     /// Reports an additional error of an entry that is already counted.
-    pub(super) fn add_issue(&mut self, place: ExportPosition, error: ItemError) {
-        if !self.repeats_question(place, &error)
-            && let Some(issue) = self.make_issue(place, error)
+    pub(super) fn add_issue(&mut self, position: ExportPosition, error: ItemError) {
+        if !self.check_repeated_question(position, &error)
+            && let Some(issue) = self.make_issue(position, error)
         {
-            self.report.issue(issue);
+            self.report.add_issue(issue);
         }
     }
 
-    pub(super) fn set_aside(&mut self, place: ExportPosition, problem: impl Into<Problem>) {
-        let issue = self.issue_of(place, problem.into());
-        self.report.issue(Issue { what: IssueKind::SetAside, ..issue });
+    pub(super) fn report_set_aside(&mut self, position: ExportPosition, problem: impl Into<Problem>) {
+        let issue = self.issue_from_problem(position, problem.into());
+        self.report.add_issue(Issue { what: IssueKind::SetAside, ..issue });
     }
 
     /// Counts a resource as skipped, because it turned out not to belong to the clinic.
-    pub(super) fn count_skipped(&mut self, place: ExportPosition) {
-        if let Some(file) = self.report.files.get_mut(place.part as usize) {
+    pub(super) fn count_skipped(&mut self, position: ExportPosition) {
+        if let Some(file) = self.report.files.get_mut(position.part as usize) {
             file.entries = file.entries.saturating_sub(1);
             file.passed_over += 1;
         }
     }
 
-    pub(super) fn duplicate(&mut self, place: ExportPosition, other: String) {
+    pub(super) fn report_duplicate(&mut self, position: ExportPosition, other: String) {
         if self
             .report
             .duplicates
             .iter()
-            .any(|known| (known.file.as_str(), known.line) == (self.file(place), place.line.into()))
+            .any(|known| (known.file.as_str(), known.line) == (self.file_name(position), position.line.into()))
         {
             return;
         }
         self.report.duplicate_count += 1;
         if self.report.duplicates.len() < ISSUES_MAX {
-            let file = self.file(place).to_owned();
-            let line = place.line.into();
+            let file = self.file_name(position).to_owned();
+            let line = position.line.into();
             self.report.duplicates.push(ProbableDuplicate { file, line, other });
         }
     }
 
     /// Ends the import early. Only the first reason is kept.
-    pub(super) fn stop(&mut self, why: String, code: Option<u32>) {
+    pub(super) fn stop_early(&mut self, why: String, code: Option<u32>) {
         if self.report.stopped.is_none() {
             (self.report.stopped, self.report.stopped_code) = (Some(why), code);
         }
@@ -328,35 +333,35 @@ impl<'a> Ledger<'a> {
         self.report
     }
 
-    pub(super) fn file(&self, place: ExportPosition) -> &str {
-        self.outline(place).map_or("", |outline| &outline.name)
+    pub(super) fn file_name(&self, position: ExportPosition) -> &str {
+        self.outline(position).map_or("", |outline| &outline.name)
     }
 
     /// Formats a place as `FILE:LINE`.
-    pub(super) fn name(&self, place: ExportPosition) -> String {
-        format!("{}:{}", self.file(place), place.line)
+    pub(super) fn format_position(&self, position: ExportPosition) -> String {
+        format!("{}:{}", self.file_name(position), position.line)
     }
 
     /// Whether the file may have been cut short in this row.
-    pub(super) fn is_open_line(&self, place: ExportPosition) -> bool {
-        self.outline(place).and_then(|outline| outline.table.as_ref()?.open_line) == Some(place.line)
+    pub(super) fn is_unterminated_line(&self, position: ExportPosition) -> bool {
+        self.outline(position).and_then(|outline| outline.table.as_ref()?.unterminated_line) == Some(position.line)
     }
 
-    pub(super) fn is_row(&self, place: ExportPosition) -> bool {
-        self.outline(place).is_some_and(|outline| outline.table.is_some())
+    pub(super) fn is_table_row(&self, position: ExportPosition) -> bool {
+        self.outline(position).is_some_and(|outline| outline.table.is_some())
     }
 
-    fn outline(&self, place: ExportPosition) -> Option<&PartOutline> {
-        self.export.outlines().get(place.part as usize)
+    fn outline(&self, position: ExportPosition) -> Option<&PartOutline> {
+        self.export.outlines().get(position.part as usize)
     }
 
-    fn make_issue(&mut self, place: ExportPosition, item_error: ItemError) -> Option<Issue> {
-        let file = self.file(place);
-        let line = place.line.into();
+    fn make_issue(&mut self, position: ExportPosition, item_error: ItemError) -> Option<Issue> {
+        let file = self.file_name(position);
+        let line = position.line.into();
         Some(match item_error {
             ItemError::NotTried | ItemError::Erased => return None,
-            ItemError::Problem(problem) => self.issue_of(place, problem),
-            ItemError::UncertainPatient(unsure) => self.issue_of(place, unsure.fault.into()),
+            ItemError::Problem(problem) => self.issue_from_problem(position, problem),
+            ItemError::UncertainPatient(uncertain) => self.issue_from_problem(position, uncertain.fault.into()),
             ItemError::ConflictsWith(fault, other) => {
                 Issue { other: Some(other), ..Issue::from_fault(file, line, fault) }
             }
@@ -391,18 +396,18 @@ impl<'a> Ledger<'a> {
         })
     }
 
-    fn issue_of(&self, place: ExportPosition, problem: Problem) -> Issue {
-        let columns = self.outline(place).and_then(|outline| outline.table.as_ref()).map(|table| &table.columns);
+    fn issue_from_problem(&self, position: ExportPosition, problem: Problem) -> Issue {
+        let columns = self.outline(position).and_then(|outline| outline.table.as_ref()).map(|table| &table.columns);
         let column = columns.zip(problem.column).and_then(|(columns, at)| columns.get(usize::from(at)));
         let other = match problem.fault {
-            Fault::Duplicate { first } => Some(format!("{}:{first}", self.file(place))),
+            Fault::Duplicate { first } => Some(format!("{}:{first}", self.file_name(position))),
             _ => None,
         };
-        let issue = Issue::from_fault(self.file(place), place.line.into(), problem.fault);
+        let issue = Issue::from_fault(self.file_name(position), position.line.into(), problem.fault);
         Issue { column: column.map(|column| column.title.clone()), other, ..issue }
     }
 
-    fn tally(&mut self, kind: TallyKind, add: impl Fn(&mut ItemCounts)) {
+    fn update_counts(&mut self, kind: TallyKind, add: impl Fn(&mut ItemCounts)) {
         let report = &mut self.report;
         let tally = match kind {
             TallyKind::Unit => &mut report.organizations,
@@ -427,7 +432,7 @@ impl<'a> Ledger<'a> {
 }
 
 fn file_report(outline: &PartOutline) -> FileReport {
-    let fault = match outline.verdict {
+    let fault = match outline.status {
         ReadStatus::Read => None,
         ReadStatus::Ignored(problem) | ReadStatus::Unread(problem, _) => Some(problem.fault),
     };
@@ -435,11 +440,11 @@ fn file_report(outline: &PartOutline) -> FileReport {
         file: outline.name.clone(),
         format: outline.format,
         is_read: fault.is_none(),
-        needs_attention: matches!(outline.verdict, ReadStatus::Unread(..)),
+        needs_attention: matches!(outline.status, ReadStatus::Unread(..)),
         code: fault.map(|fault| fault.number()),
         why: fault.map(|fault| fault.to_string()),
         entries: outline.entries.iter().copied().map(u64::from).sum(),
-        passed_over: outline.passed_over.into(),
+        passed_over: outline.skipped_resources.into(),
         table: outline.table.as_deref().cloned(),
     }
 }

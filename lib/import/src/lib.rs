@@ -39,7 +39,7 @@ pub use extract::carried::{CLUSTER_LABEL, possible_labels};
 pub use extract::lines::{CarriedLine, CarriedRecord};
 pub use labels::{content_digest, label_by_content};
 pub use matching::identity::{SharedKey, is_other_person, is_same_person};
-pub use phases::bookings::state as booking_state;
+pub use phases::bookings::state_for_status as booking_state;
 pub use phases::consents::purpose_to_wire as wire_purpose;
 pub use read_back::{ReadBackReport, read_back, read_back_for_source, read_back_images, read_back_images_for_source};
 pub use report::{
@@ -53,17 +53,17 @@ use futures_util::future::BoxFuture;
 use holds::HeldItems;
 use item_ids::IdClaims;
 use labels::SourceLabels;
-use ledger::Ledger;
+use ledger::OutcomeLedger;
 use matching::chart_lookup::SeenPhones;
 use matching::decisions::Decisions;
-use matching::possible_names::PossibleNames;
+use matching::possible_names::NameColumnCache;
 use matching::roster::PatientIndex;
-use matching::unlisted::UnlistedPatients;
+use matching::unlisted::ClusterPatientCache;
 use phases::bookings::missing::AgendaCoverage;
 use phases::consents::Objections;
 use phases::directory::Directory;
 use phases::directory::inactive::InactiveEntry;
-use phases::merges::Merges;
+use phases::merges::SourceMerges;
 use plantao_client::connect::Cluster;
 use plantao_fhir::zone::SourceZone;
 use plantao_import_read::{Corrections, Export, ExportPosition, OpenError, Phase};
@@ -243,10 +243,12 @@ impl Importer {
                 Ok(earlier) => Corrections::default().layer_over(earlier),
                 Err(error) => return Ok(ImportReport::unreachable(&self.options, &error)),
             };
-            self.run_export(open_with(path, corrections).await?, on_progress).await.map_err(|error| match error {
-                ImportError::NothingThere { .. } => ImportError::NothingThere { path: path.to_owned() },
-                error => error,
-            })
+            self.run_export(open_export_with(path, corrections).await?, on_progress).await.map_err(
+                |error| match error {
+                    ImportError::NothingThere { .. } => ImportError::NothingThere { path: path.to_owned() },
+                    error => error,
+                },
+            )
         })
     }
 
@@ -259,7 +261,7 @@ impl Importer {
         export: Arc<Export>,
         on_progress: OnProgress<'a>,
     ) -> BoxFuture<'a, Result<ImportReport, ImportError>> {
-        Box::pin(run::import(&self.cluster, &self.options, export, on_progress))
+        Box::pin(run::run_import(&self.cluster, &self.options, export, on_progress))
     }
 }
 
@@ -267,20 +269,20 @@ impl Importer {
 struct ImportRun<'a> {
     client: &'a ImportClient,
     export: Arc<Export>,
-    ledger: Ledger<'a>,
+    ledger: OutcomeLedger<'a>,
     labels: SourceLabels,
     directory: Directory,
     patient_index: PatientIndex,
-    unlisted: UnlistedPatients,
-    possible_names: PossibleNames,
+    cluster_patients: ClusterPatientCache,
+    possible_names: NameColumnCache,
     seen_phones: SeenPhones,
     decisions: Decisions,
     holds: HeldItems,
     history: SourceHistory,
     coverage: AgendaCoverage,
-    claims: IdClaims,
+    id_claims: IdClaims,
     objections: Objections,
-    merges: Merges,
+    merges: SourceMerges,
     inactive: Vec<(ExportPosition, InactiveEntry)>,
     /// The extract's ids of files that must get the ids which an import of their source would give them in this cluster.
     known_by_content: HashSet<Id>,
@@ -289,11 +291,11 @@ struct ImportRun<'a> {
     expected: Option<Vec<ExpectedItem>>,
 }
 
-async fn open(path: &Path) -> Result<Arc<Export>, ImportError> {
-    open_with(path, Corrections::default()).await
+async fn open_export(path: &Path) -> Result<Arc<Export>, ImportError> {
+    open_export_with(path, Corrections::default()).await
 }
 
-async fn open_with(path: &Path, corrections: Corrections) -> Result<Arc<Export>, ImportError> {
+async fn open_export_with(path: &Path, corrections: Corrections) -> Result<Arc<Export>, ImportError> {
     let paths = [path.to_owned()];
     let options = plantao_import_read::ExportOptions { corrections, ..plantao_import_read::ExportOptions::default() };
     let opened = tokio::task::spawn_blocking(move || Export::open(&paths, options, &|_| {})).await;

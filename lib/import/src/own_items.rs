@@ -3,11 +3,11 @@
 //! `plantao-fhir` rewrites each document on export, so the line's digest differs from the stored digest. Such a line has the
 //! item's own id, and it equals that item if exporting the stored item gives the same line.
 
-use crate::client::{ImportClient, id_from};
+use crate::client::{ImportClient, parse_id};
 use crate::ledger::ItemError;
 use bytes::Bytes;
 use data_encoding::BASE64;
-use plantao_fhir_read::WRITTEN_URL;
+use plantao_fhir_read::AUTHORSHIP_URL;
 use plantao_net::id::Id;
 use plantao_proto::public::v1;
 use serde_json::Value;
@@ -30,7 +30,7 @@ impl ExportedResource {
     }
 
     /// Returns the original bytes of a record of this kind that is not a resource, and was therefore exported as an attachment.
-    pub(crate) fn unwrapped(&self, kind: &str) -> Option<Bytes> {
+    pub(crate) fn unwrap_attachment(&self, kind: &str) -> Option<Bytes> {
         let is_wrapper = self.resource["resourceType"] == "DocumentReference" && self.resource["type"]["text"] == kind;
         let data = self.resource["content"][0]["attachment"]["data"].as_str().filter(|_| is_wrapper)?;
         BASE64.decode(data.as_bytes()).ok().map(Bytes::from)
@@ -40,7 +40,7 @@ impl ExportedResource {
     pub(crate) fn matches_patient(self, stored: &v1::Patient) -> bool {
         let (Ok(id), Some(who)) = (Id::from_wire(&stored.id), &stored.demographics) else { return false };
         let is_linked = self.resource.get("link").is_some();
-        let [ours, theirs] = [self.resource, plantao_fhir::patient(id, "", who, &[])].map(|mut resource| {
+        let [ours, theirs] = [self.resource, plantao_fhir::patient_resource(id, "", who, &[])].map(|mut resource| {
             if let Some(fields) = resource.as_object_mut() {
                 fields.retain(|name, _| {
                     !matches!((name.as_str(), is_linked), ("managingOrganization" | "link", _) | ("active", true))
@@ -52,19 +52,19 @@ impl ExportedResource {
     }
 
     /// Returns the stored document of the record version that this line shows. Staff may have amended it since.
-    pub(crate) async fn matching_record(
+    pub(crate) async fn matching_record_document(
         &self,
         client: &ImportClient,
         finding: &v1::ItemFinding,
     ) -> Result<Option<Bytes>, ItemError> {
-        let patient = id_from(&finding.patient_id)?;
+        let patient = parse_id(&finding.patient_id)?;
         let authored_ms = finding.authored_ms;
-        let row = plantao_fhir::Record { patient, kind: &finding.record_kind, authored_ms };
+        let row = plantao_fhir::RecordRow { patient, kind: &finding.record_kind, authored_ms };
         let versions = if finding.is_changed_by_staff { VERSIONS_MAX } else { 1 };
         for version in (1..=finding.version).rev().take(versions) {
             let request = v1::GetRecordRequest { read: Some(client.read), record_id: finding.id.clone(), version };
             let document = client.call_cluster(client.cluster.get_record(request)).await?.document;
-            let mut line = plantao_fhir::record(&self.id, &row, &document);
+            let mut line = plantao_fhir::record_json_line(&self.id, &row, &document);
             if let Some(unit) = self.authorship_part("unit") {
                 line = plantao_fhir::with_authorship(line, authored_ms, unit, self.authorship_part("by"));
             }
@@ -76,15 +76,15 @@ impl ExportedResource {
     }
 
     /// Returns the stored document of the consent that this line shows. A revocation is ignored: nothing grants it again.
-    pub(crate) async fn matching_consent(
+    pub(crate) async fn matching_consent_document(
         &self,
         client: &ImportClient,
         finding: &v1::ItemFinding,
     ) -> Result<Option<Bytes>, ItemError> {
         let request = v1::GetConsentRequest { read: Some(client.read), consent_id: finding.id.clone() };
         let stored = client.call_cluster(client.cluster.get_consent(request)).await?.consent.unwrap_or_default();
-        let row = plantao_fhir::Consent {
-            patient: id_from(&finding.patient_id)?,
+        let row = plantao_fhir::ConsentRow {
+            patient: parse_id(&finding.patient_id)?,
             purposes: &Vec::from_iter(stored.purposes()),
             from_ms: stored.valid_from_ms,
             end_ms: Some(stored.valid_until_ms).filter(|until| *until != 0),
@@ -93,12 +93,12 @@ impl ExportedResource {
         };
         // An extract written by version 0.3.0 builds the consent from the rows alone, without the document.
         let lines = [&stored.document[..], &[]]
-            .map(|document| plantao_fhir::consent(&self.id, &plantao_fhir::Consent { document, ..row }));
+            .map(|document| plantao_fhir::consent_resource(&self.id, &plantao_fhir::ConsentRow { document, ..row }));
         Ok(lines.contains(&self.resource).then_some(stored.document))
     }
 
     fn authorship_part(&self, part: &str) -> Option<&str> {
-        let authorship_part = self.resource["extension"].as_array()?.iter().find(|one| one["url"] == WRITTEN_URL)?;
+        let authorship_part = self.resource["extension"].as_array()?.iter().find(|one| one["url"] == AUTHORSHIP_URL)?;
         authorship_part["extension"].as_array()?.iter().find(|one| one["url"] == part)?["valueString"].as_str()
     }
 }

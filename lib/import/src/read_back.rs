@@ -1,7 +1,7 @@
 //! Reads imported records, consents and files back, and compares them with the source by SHA-256. A dry run finds their ids.
 
-use super::client::{ImportClient, concurrently};
-use super::ledger::{Ledger, TallyKind};
+use super::client::{ImportClient, run_concurrently};
+use super::ledger::{OutcomeLedger, TallyKind};
 use super::{CONCURRENCY, ISSUES_MAX, ImportError, ImportOptions, ImportRun, Importer, Issue, IssueKind, OnProgress};
 use crate::batches::HaltReason;
 use futures_util::FutureExt;
@@ -55,14 +55,14 @@ impl ReadBackReport {
         self.expected > 0 && self.identical == self.expected
     }
 
-    fn issue(&mut self, issue: Issue) {
+    fn add_issue(&mut self, issue: Issue) {
         if self.issues.len() < ISSUES_MAX {
             self.issues.push(issue);
         }
     }
 
-    fn count(&mut self, file: &str, item: &ExpectedItem, is_identical: Result<bool, Error>) {
-        let line = item.place.line.into();
+    fn count_result(&mut self, file: &str, item: &ExpectedItem, is_identical: Result<bool, Error>) {
+        let line = item.position.line.into();
         match is_identical {
             Ok(true) => {
                 self.identical += 1;
@@ -73,11 +73,11 @@ impl ReadBackReport {
                 self.different += 1;
                 let why = "the node has other content than the file";
                 let issue = Issue::new(file, line, IssueKind::Failed, why, "compare the two");
-                self.issue(Issue { code: Some(code::CONTENT_DIFFERS), other: Some(item.id.to_string()), ..issue });
+                self.add_issue(Issue { code: Some(code::CONTENT_DIFFERS), other: Some(item.id.to_string()), ..issue });
             }
             Err(error) => {
                 *if matches!(error, Error::NotFound(_)) { &mut self.missing } else { &mut self.failed } += 1;
-                self.issue(Issue::from_call_error(file, line, &error));
+                self.add_issue(Issue::from_call_error(file, line, &error));
             }
         }
     }
@@ -86,7 +86,7 @@ impl ReadBackReport {
 /// An object that the cluster should have.
 pub(super) struct ExpectedItem {
     kind: TallyKind,
-    place: ExportPosition,
+    position: ExportPosition,
     id: Id,
     /// The current version, or 0 if the node does not say.
     version: u32,
@@ -97,14 +97,14 @@ pub(super) struct ExpectedItem {
 impl ExpectedItem {
     pub(super) fn from_finding(
         kind: TallyKind,
-        place: ExportPosition,
+        position: ExportPosition,
         finding: &v1::ItemFinding,
         sha256: &[u8],
         bytes: u64,
     ) -> Option<Self> {
         let id = Id::from_wire(&finding.id).ok()?;
         let sha256 = sha256.try_into().ok()?;
-        Some(Self { kind, place, id, version: finding.version, sha256, bytes })
+        Some(Self { kind, position, id, version: finding.version, sha256, bytes })
     }
 
     async fn is_identical(&self, client: &ImportClient) -> Result<bool, Error> {
@@ -161,12 +161,12 @@ impl Importer {
         on_progress: OnProgress<'a>,
     ) -> BoxFuture<'a, Result<[ReadBackReport; 2], ImportError>> {
         Box::pin(async move {
-            let records = self.read_phase(Arc::clone(&export), Phase::Records, read, on_progress).await?;
-            Ok([records, self.read_phase(export, Phase::Images, read, on_progress).await?])
+            let records = self.read_back_phase(Arc::clone(&export), Phase::Records, read, on_progress).await?;
+            Ok([records, self.read_back_phase(export, Phase::Images, read, on_progress).await?])
         })
     }
 
-    async fn read_phase(
+    async fn read_back_phase(
         &self,
         export: Arc<Export>,
         phase: Phase,
@@ -175,7 +175,7 @@ impl Importer {
     ) -> Result<ReadBackReport, ImportError> {
         let started = Instant::now();
         let mut report = ReadBackReport::default();
-        if export.count(phase) == 0 {
+        if export.entry_count(phase) == 0 {
             return Ok(report);
         }
         let options = ImportOptions { is_dry_run: true, ..self.options.clone() };
@@ -184,48 +184,49 @@ impl Importer {
             Err(error) => {
                 return Ok(ReadBackReport {
                     failed: 1,
-                    issues: vec![Issue::from_call_error(phase.file(), 0, &error)],
+                    issues: vec![Issue::from_call_error(phase.standard_file_name(), 0, &error)],
                     ..report
                 });
             }
         };
-        let mut run = ImportRun::new(&client, Arc::clone(&export), Ledger::new(Arc::clone(&export), &|_| {}));
-        if let Err(halt) = Box::pin(run.list_expected(phase)).await {
-            run.halt(halt)?;
+        let mut run = ImportRun::new(&client, Arc::clone(&export), OutcomeLedger::new(Arc::clone(&export), &|_| {}));
+        if let Err(halt) = Box::pin(run.collect_expected_items(phase)).await {
+            run.report_halt(halt)?;
         }
         if let Some(why) = run.ledger.report.stopped.take() {
             report.failed += 1;
-            let issue = Issue::new(phase.file(), 0, IssueKind::Failed, why, Phrase("store-try-again").local());
-            report.issue(Issue { code: run.ledger.report.stopped_code, ..issue });
+            let issue =
+                Issue::new(phase.standard_file_name(), 0, IssueKind::Failed, why, Phrase("store-try-again").local());
+            report.add_issue(Issue { code: run.ledger.report.stopped_code, ..issue });
         }
         let expected = run.expected.take().unwrap_or_default();
         report.expected = expected.len() as u64 + report.failed;
-        report.skipped = export.count(phase).saturating_sub(report.expected);
-        let mut ledger = Ledger::new(export, on_progress);
-        ledger.begin(phase);
+        report.skipped = export.entry_count(phase).saturating_sub(report.expected);
+        let mut ledger = OutcomeLedger::new(export, on_progress);
+        ledger.begin_phase(phase);
         let width = if phase == Phase::Images { FILES_AT_ONCE } else { CONCURRENCY };
         for batch in expected.chunks(width * 8) {
             let jobs =
                 batch.iter().map(|item| client.call_cluster(item.is_identical(&client).boxed()).boxed()).collect();
-            for (item, answer) in batch.iter().zip(concurrently(jobs, width).await) {
+            for (item, answer) in batch.iter().zip(run_concurrently(jobs, width).await) {
                 match answer {
-                    Ok(is_identical) => report.count(ledger.file(item.place), item, Ok(is_identical)),
+                    Ok(is_identical) => report.count_result(ledger.file_name(item.position), item, Ok(is_identical)),
                     Err(super::ledger::ItemError::Call(error)) => {
-                        report.count(ledger.file(item.place), item, Err(error))
+                        report.count_result(ledger.file_name(item.position), item, Err(error))
                     }
                     Err(_) => report.failed += 1,
                 }
             }
-            ledger.advance(batch.len());
+            ledger.advance_progress(batch.len());
         }
-        ledger.advance(usize::try_from(report.skipped).unwrap_or(0));
+        ledger.advance_progress(usize::try_from(report.skipped).unwrap_or(0));
         report.elapsed_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
         Ok(report)
     }
 }
 
 impl ImportRun<'_> {
-    async fn list_expected(&mut self, phase: Phase) -> Result<(), HaltReason> {
+    async fn collect_expected_items(&mut self, phase: Phase) -> Result<(), HaltReason> {
         self.expected = Some(Vec::new());
         self.import_directory_and_patients().await?;
         if phase == Phase::Images { self.import_attachments().await } else { self.import_records().await }
@@ -258,7 +259,7 @@ pub fn read_back_for_source<'a>(
 ) -> BoxFuture<'a, Result<ReadBackReport, ImportError>> {
     Box::pin(async move {
         importer_for_source(cluster, name)
-            .read_phase(super::open(directory).await?, Phase::Records, read, on_progress)
+            .read_back_phase(super::open_export(directory).await?, Phase::Records, read, on_progress)
             .await
     })
 }
@@ -289,7 +290,7 @@ pub fn read_back_images_for_source<'a>(
 ) -> BoxFuture<'a, Result<ReadBackReport, ImportError>> {
     Box::pin(async move {
         importer_for_source(cluster, name)
-            .read_phase(super::open(directory).await?, Phase::Images, read, on_progress)
+            .read_back_phase(super::open_export(directory).await?, Phase::Images, read, on_progress)
             .await
     })
 }

@@ -97,8 +97,8 @@ pub enum IssueKind {
 impl IssueKind {
     pub(super) const fn from_fault(fault: Fault) -> Self {
         match fault {
-            _ if fault.is_held_back() => Self::HeldBack,
-            _ if fault.is_question() => Self::Refused,
+            _ if fault.is_about_identity() => Self::HeldBack,
+            _ if fault.needs_user_answer() => Self::Refused,
             Fault::ChangedByStaff
             | Fault::ConsentStaysValid
             | Fault::ConsentStaysRevoked
@@ -258,7 +258,7 @@ pub struct PersonDetails {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct RefusedRow {
     /// The line's position in the export.
-    pub place: ExportPosition,
+    pub position: ExportPosition,
     /// The index of the faulty column in the table's [`TableLayout`].
     pub column: Option<u16>,
     /// The number in `PLT-nnnn`, where there is one.
@@ -387,7 +387,7 @@ impl ImportReport {
     }
 
     /// Counts and lists an issue or a set-aside value.
-    pub(super) fn issue(&mut self, issue: Issue) {
+    pub(super) fn add_issue(&mut self, issue: Issue) {
         match self.causes.iter_mut().find(|cause| (cause.what, cause.code) == (issue.what, issue.code)) {
             Some(cause) => cause.count += 1,
             None => self.causes.push(IssueCause { what: issue.what, code: issue.code, count: 1 }),

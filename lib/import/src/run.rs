@@ -5,20 +5,20 @@ use super::extract::carried;
 use super::holds::HeldItems;
 use super::item_ids::IdClaims;
 use super::labels::SourceLabels;
-use super::ledger::{ItemError, Ledger, TallyKind};
+use super::ledger::{ItemError, OutcomeLedger, TallyKind};
 use super::matching::chart_lookup::SeenPhones;
 use super::matching::decisions::Decisions;
-use super::matching::possible_names::PossibleNames;
+use super::matching::possible_names::NameColumnCache;
 use super::matching::roster::PatientIndex;
-use super::matching::unlisted::UnlistedPatients;
+use super::matching::unlisted::ClusterPatientCache;
 use super::phases::bookings::missing::AgendaCoverage;
 use super::phases::consents::Objections;
 use super::phases::directory::Directory;
-use super::phases::merges::Merges;
+use super::phases::merges::SourceMerges;
 use super::source::history::SourceHistory;
 use super::{ImportError, ImportOptions, ImportReport, ImportRun, Issue, OnProgress};
 use crate::batches::{BatchReader, HaltReason, ItemWithDoubt};
-use crate::extract::lines::Stage;
+use crate::extract::lines::CarriedStage;
 use plantao_client::connect::Cluster;
 use plantao_client::services::LINEARIZABLE;
 use plantao_import_read::{
@@ -32,26 +32,26 @@ use std::sync::Arc;
 /// source's items. This source is never expected again.
 const OWN_SOURCE: &str = "outro-historico";
 
-pub(super) async fn import(
+pub(super) async fn run_import(
     cluster: &Cluster,
     options: &ImportOptions,
     export: Arc<Export>,
     on_progress: OnProgress<'_>,
 ) -> Result<ImportReport, ImportError> {
-    if export.outlines().iter().all(|outline| matches!(outline.verdict, ReadStatus::Ignored(_))) {
+    if export.outlines().iter().all(|outline| matches!(outline.status, ReadStatus::Ignored(_))) {
         return Err(ImportError::NothingThere { path: PathBuf::new() });
     }
-    let mut ledger = Ledger::new(Arc::clone(&export), on_progress);
+    let mut ledger = OutcomeLedger::new(Arc::clone(&export), on_progress);
     ledger.report.is_dry_run = options.is_dry_run;
     let mut client = match ImportClient::connect(cluster, options.clone(), LINEARIZABLE, export.exported_ms()).await {
         Ok(client) => client,
         Err(error) => {
-            ledger.stop(error.to_string(), error.code());
+            ledger.stop_early(error.to_string(), error.code());
             return Ok(ledger.into_report());
         }
     };
     check_options(&client)?;
-    client.is_extract = export.carried_part().is_some();
+    client.is_extract = export.carried_state_part().is_some();
     client.is_own_extract = Box::pin(carried::is_extract_of_cluster(&client, &export)).await;
     if client.is_own_extract {
         (client.options.source, client.options.every) = (Some(OWN_SOURCE.to_owned()), None);
@@ -60,22 +60,22 @@ pub(super) async fn import(
     client.options.allows_encaixes |= client.is_extract && client.caller.may_encaixe;
     let mut run = ImportRun::new(&client, export, ledger);
     if let Err(halt) = Box::pin(run.run_phases()).await {
-        run.halt(halt)?;
+        run.report_halt(halt)?;
     }
-    if run.ledger.report.is_clean() && Phase::ALL.iter().all(|phase| run.export.count(*phase) == 0) {
+    if run.ledger.report.is_clean() && Phase::ALL.iter().all(|phase| run.export.entry_count(*phase) == 0) {
         // A failed export may leave tables that have only their headers.
         for table in run.export.outlines().iter().filter(|outline| outline.table.is_some()) {
-            run.ledger.report.issue(Issue::from_fault(&table.name, 0, Fault::Empty));
+            run.ledger.report.add_issue(Issue::from_fault(&table.name, 0, Fault::Empty));
         }
     }
-    run.check_lasting_columns();
+    run.report_remapped_clinical_columns();
     let is_finished = run.ledger.report.stopped.is_none() && looks_complete(&run.export);
     match client.finish(is_finished, run.ledger.report.issue_count).await {
         Ok(id) => run.ledger.report.id = id,
-        Err(error) => run.ledger.stop(error.to_string(), error.code()),
+        Err(error) => run.ledger.stop_early(error.to_string(), error.code()),
     }
     if let Err(error) = Box::pin(run.save_history()).await {
-        run.ledger.stop(error.to_string(), error.code());
+        run.ledger.stop_early(error.to_string(), error.code());
     }
     Ok(run.ledger.into_report())
 }
@@ -90,12 +90,12 @@ fn check_options(client: &ImportClient) -> Result<(), ImportError> {
 /// Whether the export looks complete. A failed export leaves fresh files too, and must not count as a source's sign of life.
 fn looks_complete(export: &Export) -> bool {
     let is_broken = |verdict: &ReadStatus| matches!(verdict, ReadStatus::Unread(problem, _) if matches!(problem.fault, Fault::Empty | Fault::Damaged | Fault::Garbled));
-    Phase::ALL.iter().any(|phase| export.count(*phase) > 0)
-        && !export.outlines().iter().any(|outline| is_broken(&outline.verdict))
+    Phase::ALL.iter().any(|phase| export.entry_count(*phase) > 0)
+        && !export.outlines().iter().any(|outline| is_broken(&outline.status))
 }
 
 impl<'a> ImportRun<'a> {
-    pub(super) fn new(client: &'a ImportClient, export: Arc<Export>, ledger: Ledger<'a>) -> Self {
+    pub(super) fn new(client: &'a ImportClient, export: Arc<Export>, ledger: OutcomeLedger<'a>) -> Self {
         Self {
             client,
             export,
@@ -103,16 +103,16 @@ impl<'a> ImportRun<'a> {
             labels: SourceLabels::for_source(client.options.source.clone()),
             directory: Directory::default(),
             patient_index: PatientIndex::default(),
-            unlisted: UnlistedPatients::default(),
-            possible_names: PossibleNames::default(),
+            cluster_patients: ClusterPatientCache::default(),
+            possible_names: NameColumnCache::default(),
             seen_phones: SeenPhones::default(),
             decisions: Decisions::from_options(&client.options),
             holds: HeldItems::default(),
             history: SourceHistory::default(),
             coverage: AgendaCoverage::default(),
-            claims: IdClaims::default(),
+            id_claims: IdClaims::default(),
             objections: Objections::default(),
-            merges: Merges::default(),
+            merges: SourceMerges::default(),
             inactive: Vec::new(),
             known_by_content: HashSet::new(),
             file_resources: Default::default(),
@@ -125,11 +125,11 @@ impl<'a> ImportRun<'a> {
         Box::pin(self.load_markers()).await?;
         self.import_directory_and_patients().await?;
         Box::pin(self.import_records()).await?;
-        Box::pin(self.bookings()).await?;
+        Box::pin(self.import_bookings()).await?;
         Box::pin(self.merge_linked()).await;
         Box::pin(self.retire_inactive()).await;
         Box::pin(self.import_attachments()).await?;
-        Box::pin(self.apply_carried(Stage::AfterItems)).await?;
+        Box::pin(self.apply_carried_state(CarriedStage::AfterItems)).await?;
         self.check_reachable()?;
         self.report_unused_decisions();
         Box::pin(self.finish_holds()).await
@@ -138,47 +138,47 @@ impl<'a> ImportRun<'a> {
     /// Runs the phases for the directory and the patients, which all later phases refer to.
     pub(super) async fn import_directory_and_patients(&mut self) -> Result<(), HaltReason> {
         Box::pin(self.load_directory()).await?;
-        Box::pin(self.survey_patients()).await?;
-        Box::pin(self.survey_phones()).await?;
+        Box::pin(self.index_patients()).await?;
+        Box::pin(self.collect_agenda_phones()).await?;
         Box::pin(self.import_units()).await?;
         Box::pin(self.import_practitioners()).await?;
         Box::pin(self.import_rooms()).await?;
-        Box::pin(self.apply_carried(Stage::BeforePatients)).await?;
+        Box::pin(self.apply_carried_state(CarriedStage::BeforePatients)).await?;
         Box::pin(self.import_patients()).await?;
-        Box::pin(self.survey_possible_names()).await
+        Box::pin(self.sample_name_columns()).await
     }
 
     /// Puts the reason of a halt into the report.
-    pub(super) fn halt(&mut self, halt: HaltReason) -> Result<(), ImportError> {
+    pub(super) fn report_halt(&mut self, halt: HaltReason) -> Result<(), ImportError> {
         match halt {
-            HaltReason::Refused(error) => return Err(error),
-            HaltReason::Call(error) => self.ledger.stop(error.to_string(), error.code()),
-            HaltReason::Lost((why, code)) => self.ledger.stop(why, code),
-            HaltReason::Interrupted(PartInterrupted { part, fault }) => self.stop_at(part, fault),
-            HaltReason::Older(part) => self.stop_at(part, Fault::OlderExport),
+            HaltReason::InvalidOption(error) => return Err(error),
+            HaltReason::Call(error) => self.ledger.stop_early(error.to_string(), error.code()),
+            HaltReason::Unreachable((why, code)) => self.ledger.stop_early(why, code),
+            HaltReason::Interrupted(PartInterrupted { part, fault }) => self.stop_at_part(part, fault),
+            HaltReason::OlderExport(part) => self.stop_at_part(part, Fault::OlderExport),
         }
         Ok(())
     }
 
-    fn stop_at(&mut self, part: u32, fault: Fault) {
+    fn stop_at_part(&mut self, part: u32, fault: Fault) {
         self.ledger.add_issue(ExportPosition { part, line: 0 }, fault.into());
-        self.ledger.stop(fault.to_string(), Some(fault.number()));
+        self.ledger.stop_early(fault.to_string(), Some(fault.number()));
     }
 
     /// Begins a phase.
     pub(super) fn begin_phase(&mut self, phase: Phase) -> BatchReader {
-        self.ledger.begin(phase);
-        self.claims.begin_phase();
-        BatchReader::read(&self.export, phase)
+        self.ledger.begin_phase(phase);
+        self.id_claims.begin_phase();
+        BatchReader::spawn(&self.export, phase)
     }
 
     /// Returns the items of the next batch. Counts the entries that are unreadable or held, and lists set-aside values.
-    pub(super) async fn next(
+    pub(super) async fn next_items(
         &mut self,
         batches: &mut BatchReader,
     ) -> Result<Option<Vec<(ExportPosition, Item)>>, HaltReason> {
         let items = self.next_with_doubts(batches).await?;
-        Ok(items.map(|items| items.into_iter().map(|(place, item, _)| (place, item)).collect()))
+        Ok(items.map(|items| items.into_iter().map(|(position, item, _)| (position, item)).collect()))
     }
 
     /// Like [`Self::next_items`], but keeps each item's doubt, for the phase whose items may need confirmation.
@@ -187,42 +187,42 @@ impl<'a> ImportRun<'a> {
         batches: &mut BatchReader,
     ) -> Result<Option<Vec<ItemWithDoubt>>, HaltReason> {
         if batches.in_progress > 0 {
-            self.ledger.advance(std::mem::take(&mut batches.in_progress));
+            self.ledger.advance_progress(std::mem::take(&mut batches.in_progress));
         }
         self.check_reachable()?;
         Box::pin(self.send_holds()).await?;
         let Some(entries) = batches.next().await? else { return Ok(None) };
         batches.in_progress = entries.len();
         let mut items = Vec::with_capacity(entries.len());
-        for ExportEntry { place, item, set_aside, doubt, affected_patients } in entries {
+        for ExportEntry { position, item, set_aside, doubt, affected_patients } in entries {
             let problem = match (item, doubt) {
                 (Err(problem), _) => {
                     self.coverage.has_unread_rows |= batches.phase == Phase::Appointments;
                     problem
                 }
                 (Ok(item), Some(Doubt::Meaning(problem))) => {
-                    Box::pin(self.report_if_stored(place, &item, &ItemError::Problem(problem))).await;
+                    Box::pin(self.report_if_stored(position, &item, &ItemError::Problem(problem))).await;
                     if let Item::Booking(booking) = &item {
-                        self.note_held_booking(booking);
+                        self.track_held_booking(booking);
                     }
                     problem
                 }
                 (Ok(item), doubt) => {
-                    set_aside.into_iter().for_each(|problem| self.ledger.set_aside(place, problem));
-                    items.push((place, item, doubt));
+                    set_aside.into_iter().for_each(|problem| self.ledger.report_set_aside(position, problem));
+                    items.push((position, item, doubt));
                     continue;
                 }
             };
-            if self.may_be_clinical(batches.phase, place) {
-                self.holds.note_refused_row(place);
+            if self.may_be_clinical(batches.phase, position) {
+                self.holds.track_refused_row(position);
             }
-            self.holds.note_refused_resource(place.part, affected_patients);
-            self.ledger.count(TallyKind::for_phase(batches.phase), place, Err(ItemError::Problem(problem)));
+            self.holds.track_refused_resource(position.part, affected_patients);
+            self.ledger.count_outcome(TallyKind::for_phase(batches.phase), position, Err(ItemError::Problem(problem)));
         }
         Ok(Some(items))
     }
 
     fn check_reachable(&self) -> Result<(), HaltReason> {
-        self.client.unreachable().map_or(Ok(()), |why| Err(HaltReason::Lost(why.clone())))
+        self.client.unreachable_reason().map_or(Ok(()), |why| Err(HaltReason::Unreachable(why.clone())))
     }
 }

@@ -13,12 +13,12 @@ use plantao_proto::public::v1::{self, ItemKind, list_appointments_request::Of};
 
 impl ImportRun<'_> {
     /// Lists the cluster's objects for an item that is held with this error. A failed query only shortens the list.
-    pub(super) async fn report_if_stored(&mut self, place: ExportPosition, item: &Item, error: &ItemError) {
-        let (fault, mut suspects) = match error {
+    pub(super) async fn report_if_stored(&mut self, position: ExportPosition, item: &Item, error: &ItemError) {
+        let (fault, mut possible_charts) = match error {
             _ if !self.client.options.is_dry_run || self.expected.is_some() || self.client.is_own_extract => return,
             _ if self.ledger.report.stored_in_doubt.len() >= ISSUES_MAX => return,
-            ItemError::UncertainPatient(unsure) => (unsure.fault, unsure.suspects.clone()),
-            ItemError::Problem(problem) if problem.fault.is_held_back() || problem.fault.is_question() => {
+            ItemError::UncertainPatient(uncertain) => (uncertain.fault, uncertain.possible_charts.clone()),
+            ItemError::Problem(problem) if problem.fault.is_about_identity() || problem.fault.needs_user_answer() => {
                 (problem.fault, Vec::new())
             }
             _ => return,
@@ -29,21 +29,27 @@ impl ImportRun<'_> {
         }
         for who in references {
             if self.resolve_labels(vec![who]).await.is_ok() {
-                suspects.extend(self.candidate_charts(place, who).await);
+                possible_charts.extend(self.candidate_charts(position, who).await);
             }
         }
-        suspects.sort_by_key(|chart| chart.patient);
-        suspects.dedup();
-        let Ok((phase, stored)) = Box::pin(self.find_stored(item, &suspects)).await else { return };
+        possible_charts.sort_by_key(|chart| chart.patient);
+        possible_charts.dedup();
+        let Ok((phase, stored)) = Box::pin(self.find_stored_objects(item, &possible_charts)).await else { return };
         for (id, patient_id) in stored {
-            self.list_stored(place, phase, [id, patient_id], fault.number());
+            self.add_stored_in_doubt(position, phase, [id, patient_id], fault.number());
         }
     }
 
-    pub(super) fn list_stored(&mut self, place: ExportPosition, phase: Phase, [id, patient_id]: [Id; 2], code: u32) {
+    pub(super) fn add_stored_in_doubt(
+        &mut self,
+        position: ExportPosition,
+        phase: Phase,
+        [id, patient_id]: [Id; 2],
+        code: u32,
+    ) {
         let stored = StoredInDoubt {
-            file: self.ledger.file(place).to_owned(),
-            line: place.line.into(),
+            file: self.ledger.file_name(position).to_owned(),
+            line: position.line.into(),
             phase,
             id,
             patient_id,
@@ -56,22 +62,31 @@ impl ImportRun<'_> {
     }
 
     /// Returns the stored objects that correspond to an item, each with its patient.
-    async fn find_stored(&mut self, item: &Item, suspects: &[ChartRef]) -> Result<(Phase, Vec<(Id, Id)>), ItemError> {
+    async fn find_stored_objects(
+        &mut self,
+        item: &Item,
+        possible_charts: &[ChartRef],
+    ) -> Result<(Phase, Vec<(Id, Id)>), ItemError> {
         let by_content = |kind, content: &[u8]| {
-            suspects.iter().map(|chart| content_label(kind, &[chart.patient.as_bytes(), content])).collect()
+            possible_charts.iter().map(|chart| content_label(kind, &[chart.patient.as_bytes(), content])).collect()
         };
         let (phase, kinds, own, labels): (_, &[ItemKind], _, Vec<String>) = match item {
-            Item::Record(it) => {
-                (Phase::Records, &[ItemKind::Record], (LabelKind::Record, &it.id), by_content("entry", it.identity()))
-            }
+            Item::Record(it) => (
+                Phase::Records,
+                &[ItemKind::Record],
+                (LabelKind::Record, &it.id),
+                by_content("entry", it.identifying_document()),
+            ),
             Item::Consent(it) => {
                 (Phase::Records, &[ItemKind::Consent], (LabelKind::Consent, &it.id), by_content("entry", &it.document))
             }
             Item::Attachment(file @ Attachment { id, .. }) => {
-                let labels = by_content("file", &self.open(file).await?.sha256);
+                let labels = by_content("file", &self.open_attachment(file).await?.sha256);
                 (Phase::Images, &[ItemKind::Image, ItemKind::Document], (LabelKind::Image, id), labels)
             }
-            Item::Booking(booking) => return Ok((Phase::Appointments, self.stored_bookings(booking, suspects).await?)),
+            Item::Booking(booking) => {
+                return Ok((Phase::Appointments, self.stored_bookings(booking, possible_charts).await?));
+            }
             _ => return Ok((Phase::Patients, Vec::new())),
         };
         let ids = if own.1.is_empty() {
@@ -82,22 +97,25 @@ impl ImportRun<'_> {
         let query =
             |id: Id, kind: ItemKind| v1::ItemQuery { kind: kind.into(), id: id.to_wire(), ..Default::default() };
         let queries = ids.iter().flat_map(|id| kinds.iter().map(|kind| query(*id, *kind))).collect();
-        let findings = self.client.compare(queries).await?.into_iter().filter(|it| it.exists && !it.is_withdrawn);
+        let findings = self.client.compare_items(queries).await?.into_iter().filter(|it| it.exists && !it.is_withdrawn);
         let stored = findings.filter_map(|it| Id::from_wire(&it.id).ok().zip(Id::from_wire(&it.patient_id).ok()));
-        Ok((phase, stored.filter(|(_, patient)| suspects.iter().any(|chart| chart.patient == *patient)).collect()))
+        Ok((
+            phase,
+            stored.filter(|(_, patient)| possible_charts.iter().any(|chart| chart.patient == *patient)).collect(),
+        ))
     }
 
     async fn stored_bookings(
         &mut self,
         booking: &plantao_import_read::Booking,
-        suspects: &[ChartRef],
+        possible_charts: &[ChartRef],
     ) -> Result<Vec<(Id, Id)>, Error> {
         let client = self.client;
         let mut stored = Vec::new();
         if booking.id.is_empty() {
-            for chart in suspects {
+            for chart in possible_charts {
                 let of = Some(Of::PatientId(chart.patient.to_wire()));
-                let from_ms = self.instant(chart.unit, booking.start);
+                let from_ms = self.utc_ms_in_unit(chart.unit, booking.start);
                 let request = v1::ListAppointmentsRequest {
                     read: Some(client.read),
                     of,

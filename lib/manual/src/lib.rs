@@ -1,5 +1,5 @@
 //! The manual as HTML, which needs no node or internet (`docs/contributing.md`).
-//! [`export`] makes static files for the packages. [`Manual`] renders and searches the same pages for a server.
+//! [`export_site`] makes static files for the packages. [`Manual`] renders and searches the same pages for a server.
 
 mod render;
 mod search;
@@ -15,9 +15,9 @@ use std::path::Path;
 use std::{fs, io};
 
 /// The content of files, by their path below the manual's folder.
-pub type Files = BTreeMap<String, Cow<'static, [u8]>>;
+pub type ManualFiles = BTreeMap<String, Cow<'static, [u8]>>;
 /// The manual's files as `embed!` compiles them into a program.
-pub type Embedded = &'static [(&'static str, &'static [u8])];
+pub type EmbeddedFiles = &'static [(&'static str, &'static [u8])];
 
 include!(concat!(env!("OUT_DIR"), "/embed.rs"));
 
@@ -41,13 +41,15 @@ const PORTUGUESE_PATHS: [&str; 6] =
     [PORTUGUESE.contents, CODES_SOURCE, "garantias.md", "equipe/", "operacao/", "operations/alertas/"];
 
 /// Reads every file below `folder`.
-pub fn read(folder: &Path) -> io::Result<Files> {
-    let mut files = Files::new();
+pub fn read_sources(folder: &Path) -> io::Result<ManualFiles> {
+    let mut files = ManualFiles::new();
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
         if entry.file_type()?.is_dir() {
-            files.extend(read(&entry.path())?.into_iter().map(|(path, bytes)| (format!("{name}/{path}"), bytes)));
+            files.extend(
+                read_sources(&entry.path())?.into_iter().map(|(path, bytes)| (format!("{name}/{path}"), bytes)),
+            );
         } else {
             files.insert(name, fs::read(entry.path())?.into());
         }
@@ -56,36 +58,36 @@ pub fn read(folder: &Path) -> io::Result<Files> {
 }
 
 /// Turns each page into HTML, keeps pictures and examples, and adds one printable file for each language.
-pub fn export(sources: &Files) -> io::Result<Files> {
-    let mut site = Files::new();
+pub fn export_site(sources: &ManualFiles) -> io::Result<ManualFiles> {
+    let mut site = ManualFiles::new();
     for (path, bytes) in sources {
         match path.strip_suffix(".md") {
-            Some(stem) => site.insert(format!("{stem}.html"), page(sources, path)?.into()),
+            Some(stem) => site.insert(format!("{stem}.html"), render_page(sources, path)?.into()),
             None => site.insert(path.clone(), bytes.clone()),
         };
     }
     // The renderer escapes the other characters.
     let embed = |path: &str| {
-        Some(format!("data:image/svg+xml,{}", text(sources, path).ok()?.replace('%', "%25").replace('#', "%23")))
+        Some(format!("data:image/svg+xml,{}", source_text(sources, path).ok()?.replace('%', "%25").replace('#', "%23")))
     };
-    site.insert("index.html".into(), page(sources, PORTUGUESE.contents)?.into());
+    site.insert("index.html".into(), render_page(sources, PORTUGUESE.contents)?.into());
     for language in [PORTUGUESE, ENGLISH] {
         site.insert(
             language.printable.into(),
-            document(&language, language.emergency, &render_printable(sources, &language, &embed)?).into(),
+            html_document(&language, language.emergency, &render_printable(sources, &language, &embed)?).into(),
         );
     }
     Ok(site)
 }
 
-fn page(sources: &Files, path: &str) -> io::Result<Vec<u8>> {
+fn render_page(sources: &ManualFiles, path: &str) -> io::Result<Vec<u8>> {
     let language = language_of(path);
-    let markdown = text(sources, path)?;
+    let markdown = source_text(sources, path)?;
     let up = "../".repeat(path.matches('/').count());
-    let body = linked_body(sources, path, markdown, &up);
+    let body = render_body(sources, path, markdown, &up);
     let menu = [("SUMARIO.html", "Sumário"), ("SUMMARY.html", "Contents"), (language.printable, language.emergency)];
     let menu = menu.map(|(file, label)| format!("<a href=\"{up}{file}\">{label}</a>")).concat();
-    Ok(document(&language, &render::title(markdown), &format!("<nav>{menu}</nav><main>{body}</main>")))
+    Ok(html_document(&language, &render::page_title(markdown), &format!("<nav>{menu}</nav><main>{body}</main>")))
 }
 
 fn language_of(path: &str) -> Language {
@@ -93,12 +95,12 @@ fn language_of(path: &str) -> Language {
 }
 
 /// Each link inside the manual starts with `root`.
-fn linked_body(sources: &Files, path: &str, markdown: &str, root: &str) -> String {
-    render::body(markdown, "", &|link| {
+fn render_body(sources: &ManualFiles, path: &str, markdown: &str, root: &str) -> String {
+    render::markdown_to_html(markdown, "", &|link| {
         if link.contains("://") {
             return Some(link.to_owned());
         }
-        let (mut target, anchor) = resolve(path, link)?;
+        let (mut target, anchor) = resolve_link(path, link)?;
         if sources.keys().any(|file| file.starts_with(&format!("{target}/"))) {
             target = Some(format!("{target}/README.md")).filter(|index| sources.contains_key(index))?;
         }
@@ -109,31 +111,31 @@ fn linked_body(sources: &Files, path: &str, markdown: &str, root: &str) -> Strin
 
 /// The file links only to itself, so that it works alone on a USB drive. `diagram` gives the address of an SVG file.
 fn render_printable(
-    sources: &Files,
+    sources: &ManualFiles,
     language: &Language,
     diagram: &dyn Fn(&str) -> Option<String>,
 ) -> io::Result<String> {
     let Language { contents, emergency, .. } = language;
-    let part = text(sources, contents)?.split("\n## ").find(|part| part.lines().next() == Some(emergency));
+    let part = source_text(sources, contents)?.split("\n## ").find(|part| part.lines().next() == Some(emergency));
     let part = part.ok_or_else(|| io::Error::other(format!("{contents} has no part \"{emergency}\"")))?;
-    let pages = render::links(part);
+    let pages = render::link_targets(part);
     let address = |from: &str, link: &str| {
-        let (target, anchor) = resolve(from, link)?;
+        let (target, anchor) = resolve_link(from, link)?;
         if target.ends_with(".svg") {
             return diagram(&target);
         }
         Some(format!("#p{}-{anchor}", pages.iter().position(|page| *page == target)?))
     };
-    let mut body = render::body(&format!("# {part}"), "", &|link| address(contents, link));
+    let mut body = render::markdown_to_html(&format!("# {part}"), "", &|link| address(contents, link));
     for (at, path) in pages.iter().enumerate() {
         let id = format!("p{at}-");
-        let article = render::body(text(sources, path)?, &id, &|link| address(path, link));
+        let article = render::markdown_to_html(source_text(sources, path)?, &id, &|link| address(path, link));
         body += &format!("<article id=\"{id}\">{article}</article>");
     }
     Ok(body)
 }
 
-fn document(language: &Language, title: &str, body: &str) -> Vec<u8> {
+fn html_document(language: &Language, title: &str, body: &str) -> Vec<u8> {
     let tag = language.tag;
     let style = include_str!("style.css");
     format!(
@@ -144,13 +146,13 @@ fn document(language: &Language, title: &str, body: &str) -> Vec<u8> {
     .into_bytes()
 }
 
-fn text<'a>(sources: &'a Files, path: &str) -> io::Result<&'a str> {
+fn source_text<'a>(sources: &'a ManualFiles, path: &str) -> io::Result<&'a str> {
     let text = sources.get(path).and_then(|bytes| str::from_utf8(bytes).ok());
     text.ok_or_else(|| io::Error::other(format!("{path} is missing, or is not UTF-8")))
 }
 
 /// The path and anchor of a relative `link` on the page `from`, or `None` if the link leaves the manual.
-pub fn resolve<'a>(from: &str, link: &'a str) -> Option<(String, &'a str)> {
+pub fn resolve_link<'a>(from: &str, link: &'a str) -> Option<(String, &'a str)> {
     let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
     let mut path = Vec::from_iter(from.split('/'));
     if !file.is_empty() {

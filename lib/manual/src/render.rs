@@ -4,7 +4,7 @@ use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd, html};
 use std::collections::BTreeMap;
 
 /// Renders `markdown`, with `id_prefix` before each heading's id. A link or image for which `address` returns `None` becomes text.
-pub(crate) fn body(markdown: &str, id_prefix: &str, address: &dyn Fn(&str) -> Option<String>) -> String {
+pub(crate) fn markdown_to_html(markdown: &str, id_prefix: &str, address: &dyn Fn(&str) -> Option<String>) -> String {
     let events = Vec::from_iter(Parser::new_ext(markdown, Options::ENABLE_TABLES));
     let (mut kept, mut open_links, mut uses) = (Vec::new(), Vec::new(), BTreeMap::new());
     for (at, mut event) in events.iter().cloned().enumerate() {
@@ -37,7 +37,7 @@ pub(crate) struct Section {
     pub(crate) text: String,
 }
 
-pub(crate) fn sections(markdown: &str) -> Vec<Section> {
+pub(crate) fn split_sections(markdown: &str) -> Vec<Section> {
     let mut events = Parser::new_ext(markdown, Options::ENABLE_TABLES);
     let (mut sections, mut uses) = (Vec::new(), BTreeMap::new());
     while let Some(event) = events.next() {
@@ -62,12 +62,12 @@ pub(crate) fn sections(markdown: &str) -> Vec<Section> {
 }
 
 /// The first heading, escaped for HTML.
-pub(crate) fn title(markdown: &str) -> String {
+pub(crate) fn page_title(markdown: &str) -> String {
     to_html(vec![Event::Text(heading_text(Parser::new(markdown)).into())])
 }
 
 /// The target of each link, in order.
-pub(crate) fn links(markdown: &str) -> Vec<String> {
+pub(crate) fn link_targets(markdown: &str) -> Vec<String> {
     let target = |event| match event {
         Event::Start(Tag::Link { dest_url, .. }) => Some(dest_url.into_string()),
         _ => None,

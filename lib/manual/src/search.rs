@@ -1,7 +1,7 @@
 //! Ranks the sections of the manual with BM25F: a word counts more in a heading than in the text, and rare words count most.
 
-use crate::terms::{is_one_edit_apart, terms};
-use crate::{CODES_PAGE, CODES_SOURCE, ENGLISH, Files, INTERNALS, PORTUGUESE, language_of, render, text};
+use crate::terms::{is_one_edit_apart, search_terms};
+use crate::{CODES_PAGE, CODES_SOURCE, ENGLISH, INTERNALS, ManualFiles, PORTUGUESE, language_of, render, source_text};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 
@@ -67,16 +67,16 @@ struct IndexedSection {
 type Alternatives<'a> = Vec<(&'a str, f32)>;
 
 impl SearchIndex {
-    pub(crate) fn new(sources: &Files) -> Self {
+    pub(crate) fn new(sources: &ManualFiles) -> Self {
         let mut index = Self { entries: Vec::new(), postings: HashMap::new(), synonyms: load_synonyms() };
-        let internals = render::links(text(sources, INTERNALS).unwrap_or_default());
+        let internals = render::link_targets(source_text(sources, INTERNALS).unwrap_or_default());
         for (page, path) in sources.keys().enumerate() {
             if let Some(stem) = path.strip_suffix(".md")
                 && ![PORTUGUESE.contents, ENGLISH.contents, INTERNALS].contains(&path.as_str())
                 && !internals.contains(path)
                 && !path.starts_with("decisions/")
             {
-                index.insert_page(page, stem, text(sources, path).unwrap_or_default(), page_weight(path));
+                index.insert_page(page, stem, source_text(sources, path).unwrap_or_default(), page_weight(path));
             }
         }
         index.postings.values_mut().for_each(Vec::shrink_to_fit);
@@ -84,11 +84,11 @@ impl SearchIndex {
     }
 
     fn insert_page(&mut self, page: usize, stem: &str, markdown: &str, weight: f32) {
-        let sections = render::sections(markdown);
+        let sections = render::split_sections(markdown);
         let page_title = sections.first().map(|first| first.heading.clone()).unwrap_or_default();
-        let title_terms = terms(&page_title);
+        let title_terms = search_terms(&page_title);
         for (at, render::Section { heading, anchor, text }) in sections.into_iter().enumerate() {
-            let (heading_terms, text_terms) = (terms(&heading), terms(&text));
+            let (heading_terms, text_terms) = (search_terms(&heading), search_terms(&text));
             let text_weight = 1.0 / (1.0 - LENGTH_EFFECT + LENGTH_EFFECT * text_terms.len() as f32 / SECTION_TERMS);
             for (field, weight) in
                 [(&title_terms, TITLE_WEIGHT), (&heading_terms, HEADING_WEIGHT), (&text_terms, text_weight)]
@@ -111,14 +111,14 @@ impl SearchIndex {
 
     pub(crate) fn search(&self, query: &str) -> Vec<SearchHit> {
         let query = String::from_iter(query.chars().take(QUERY_CHARS_MAX));
-        let mut typed = terms(&query);
-        let codes = code_addresses(&typed);
+        let mut typed = search_terms(&query);
+        let codes = error_code_addresses(&typed);
         // The term `plt` would match every error code.
         typed.retain(|term| term != "plt");
-        let words = self.alternatives(&typed);
+        let words = self.query_alternatives(&typed);
         let is_asked = |term: &&String| words.iter().flatten().any(|(asked, _)| asked == term);
         let mut ranked = Vec::new();
-        for (entry, score) in self.entries.iter().zip(self.scores(&words)) {
+        for (entry, score) in self.entries.iter().zip(self.score_sections(&words)) {
             if codes.contains(&entry.address) {
                 ranked.push((entry, f32::INFINITY));
             } else if score > 0.0 {
@@ -148,7 +148,7 @@ impl SearchIndex {
         first.chain(others.into_iter().take(HITS_MAX).map(|(entry, _)| hit(entry, false))).collect()
     }
 
-    fn alternatives<'a>(&'a self, typed: &'a [String]) -> Vec<Alternatives<'a>> {
+    fn query_alternatives<'a>(&'a self, typed: &'a [String]) -> Vec<Alternatives<'a>> {
         let mut words = BTreeMap::new();
         for (at, term) in typed.iter().enumerate() {
             let word = words.entry(term).or_insert_with(|| vec![(term.as_str(), 1.0)]);
@@ -158,14 +158,14 @@ impl SearchIndex {
                 word.extend(meanings.iter().map(|meaning| (meaning.as_str(), SYNONYM_WEIGHT)));
             }
             if word.len() == 1 {
-                word.extend(self.correction(term).map(|meant| (meant, SYNONYM_WEIGHT)));
+                word.extend(self.correct_spelling(term).map(|meant| (meant, SYNONYM_WEIGHT)));
             }
         }
         words.into_values().collect()
     }
 
     /// For a term that the manual lacks, the most common one that is a single typing error away.
-    fn correction(&self, term: &str) -> Option<&str> {
+    fn correct_spelling(&self, term: &str) -> Option<&str> {
         if term.len() < CORRECTED_BYTES_MIN || self.postings.contains_key(term) {
             return None;
         }
@@ -174,7 +174,7 @@ impl SearchIndex {
     }
 
     /// One score for each entry. Only the best alternative of a word counts, and an entry gains by having many of the words.
-    fn scores(&self, words: &[Alternatives<'_>]) -> Vec<f32> {
+    fn score_sections(&self, words: &[Alternatives<'_>]) -> Vec<f32> {
         let mut scores = vec![(0.0, 0.0_f32); self.entries.len()];
         for word in words {
             let mut best = vec![0.0_f32; self.entries.len()];
@@ -210,13 +210,13 @@ fn load_synonyms() -> Vec<(Vec<String>, Vec<String>)> {
     let lines = include_str!("synonyms.txt").lines().filter(|line| !line.starts_with('#'));
     lines
         .filter_map(|line| line.split_once('='))
-        .flat_map(|(phrases, meanings)| phrases.split(',').map(|phrase| (terms(phrase), terms(meanings))))
+        .flat_map(|(phrases, meanings)| phrases.split(',').map(|phrase| (search_terms(phrase), search_terms(meanings))))
         .filter(|(phrase, _)| !phrase.is_empty())
         .collect()
 }
 
 /// A number counts as a code only if it stands alone or the query speaks of an error. Otherwise it may be a year.
-fn code_addresses(typed: &[String]) -> Vec<String> {
+fn error_code_addresses(typed: &[String]) -> Vec<String> {
     let is_about_code = typed.len() == 1
         || typed.iter().any(|term| ["plt", "err", "codig"].iter().any(|start| term.starts_with(start)));
     let numbers =
@@ -226,7 +226,7 @@ fn code_addresses(typed: &[String]) -> Vec<String> {
 
 fn best_excerpt(text: &str, words: &[Alternatives<'_>]) -> String {
     let matches = |line: &str| {
-        let found = terms(line);
+        let found = search_terms(line);
         words.iter().filter(|word| word.iter().any(|(term, _)| found.iter().any(|one| one == term))).count()
     };
     let start = text.lines().enumerate().min_by_key(|(_, line)| Reverse(matches(line))).map_or(0, |(at, _)| at);

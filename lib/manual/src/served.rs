@@ -1,12 +1,14 @@
 //! The manual for a server, which adds its own frame. Each request renders its page, and the first search builds the index.
 
 use crate::search::{SearchHit, SearchIndex};
-use crate::{CODES_SOURCE, ENGLISH, Files, PORTUGUESE, language_of, linked_body, render, render_printable, text};
+use crate::{
+    CODES_SOURCE, ENGLISH, ManualFiles, PORTUGUESE, language_of, render, render_body, render_printable, source_text,
+};
 use std::sync::OnceLock;
 
 /// The pages, their pictures and their search. Paths are those of the static files, such as `equipe/agenda.html`.
 pub struct Manual {
-    sources: Files,
+    sources: ManualFiles,
     index: OnceLock<SearchIndex>,
 }
 
@@ -34,7 +36,7 @@ pub struct Page {
 
 impl Manual {
     /// Adds [`CODES_PAGE`](crate::CODES_PAGE) to the sources.
-    pub fn new(mut sources: Files, codes: &[CodeExplanation<'_>]) -> Self {
+    pub fn new(mut sources: ManualFiles, codes: &[CodeExplanation<'_>]) -> Self {
         let mut page =
             "# Códigos de erro\n\nInforme o código quando falar com a TI. Os comandos citados são para ela.\n"
                 .to_owned();
@@ -59,11 +61,11 @@ impl Manual {
         }
         let path: String =
             if path.is_empty() { PORTUGUESE.contents.into() } else { format!("{}.md", path.strip_suffix(".html")?) };
-        let markdown = text(&self.sources, &path).ok()?;
+        let markdown = source_text(&self.sources, &path).ok()?;
         Some(Page {
             language: language_of(&path).tag,
-            title_html: render::title(markdown),
-            body_html: linked_body(&self.sources, &path, markdown, root),
+            title_html: render::page_title(markdown),
+            body_html: render_body(&self.sources, &path, markdown, root),
         })
     }
 

@@ -21,14 +21,14 @@ const ENDINGS: [&str; 31] = [
 /// Shorter stems would join unrelated words.
 const STEM_BYTES_MIN: usize = 3;
 
-pub(crate) fn terms(text: &str) -> Vec<String> {
+pub(crate) fn search_terms(text: &str) -> Vec<String> {
     let text = text.to_lowercase().replace("e-mail", "email").replace("wi-fi", "wifi");
     // Some keyboards send an accent as a character of its own.
     let text = text.replace(|letter| ('\u{300}'..='\u{36f}').contains(&letter), "");
-    text.split(|letter: char| !letter.is_alphanumeric()).filter_map(term).collect()
+    text.split(|letter: char| !letter.is_alphanumeric()).filter_map(search_term).collect()
 }
 
-fn term(word: &str) -> Option<String> {
+fn search_term(word: &str) -> Option<String> {
     // The word for a node keeps its accent, because without it the word is the filler "no".
     if matches!(word, "nó" | "nós") {
         return Some("nó".into());

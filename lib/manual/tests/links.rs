@@ -1,7 +1,7 @@
 //! Follows every link of the exported manual.
 #![allow(clippy::unwrap_used)]
 
-use plantao_manual::{export, read, resolve};
+use plantao_manual::{export_site, read_sources, resolve_link};
 
 fn percent_decoded(link: &str) -> String {
     let mut pieces = link.split('%');
@@ -14,8 +14,8 @@ fn percent_decoded(link: &str) -> String {
 }
 
 #[test]
-fn every_link_picture_and_anchor_exists_and_the_printable_files_stand_alone() {
-    let site = export(&read("../../docs".as_ref()).unwrap()).unwrap();
+fn exported_links_resolve_and_printable_files_are_self_contained() {
+    let site = export_site(&read_sources("../../docs".as_ref()).unwrap()).unwrap();
     let (mut followed, mut broken) = (0, Vec::new());
     for (path, bytes) in site.iter().filter(|(path, _)| path.ends_with(".html")) {
         let html = String::from_utf8_lossy(bytes);
@@ -25,7 +25,7 @@ fn every_link_picture_and_anchor_exists_and_the_printable_files_stand_alone() {
             .filter(|link| !link.contains("://") && !link.starts_with("data:"))
         {
             let link = percent_decoded(link);
-            let (target, anchor) = resolve(path, &link).unwrap();
+            let (target, anchor) = resolve_link(path, &link).unwrap();
             let has_anchor =
                 |page: &[u8]| anchor.is_empty() || String::from_utf8_lossy(page).contains(&format!(" id=\"{anchor}\""));
             if !site.get(&target).is_some_and(|page| has_anchor(page))

@@ -1,10 +1,10 @@
 //! The embedded manual, as a server uses it.
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
-use plantao_manual::{CodeExplanation, Embedded, Manual, QUERY_CHARS_MAX, embed, read};
+use plantao_manual::{CodeExplanation, EmbeddedFiles, Manual, QUERY_CHARS_MAX, embed, read_sources};
 use std::sync::LazyLock;
 
-static FILES: Embedded = embed!("../../../docs");
+static FILES: EmbeddedFiles = embed!("../../../docs");
 /// The manual includes error codes, because they compete for the top results in the product too.
 static MANUAL: LazyLock<Manual> = LazyLock::new(|| {
     let codes = include_str!("../../../docs/reference/errors.md").split("### PLT-").skip(1).map(|entry| {
@@ -17,7 +17,7 @@ static MANUAL: LazyLock<Manual> = LazyLock::new(|| {
 });
 
 /// Returns the first three hits among the staff's guides, and the first three among the other pages.
-fn first_three(query: &str) -> Vec<String> {
+fn top_three_hits(query: &str) -> Vec<String> {
     MANUAL
         .search(query)
         .chunk_by(|one, other| one.is_for_staff == other.is_for_staff)
@@ -26,7 +26,7 @@ fn first_three(query: &str) -> Vec<String> {
         .collect()
 }
 
-fn exists(section: &str) -> bool {
+fn section_exists(section: &str) -> bool {
     let (path, anchor) = section.split_once('#').unwrap_or((section, ""));
     let page = MANUAL.page("/", &format!("{path}.html"));
     page.is_some_and(|page| anchor.is_empty() || page.body_html.contains(&format!(" id=\"{anchor}\"")))
@@ -38,9 +38,9 @@ fn eighteen_of_twenty_questions_find_their_section_among_the_first_three() {
     assert_eq!(questions.len(), 20);
     let mut missed = Vec::new();
     for (question, right) in questions {
-        let found = first_three(question);
+        let found = top_three_hits(question);
         for section in right.split(' ').chain(found.iter().map(String::as_str)) {
-            assert!(exists(section), "the manual has no {section}");
+            assert!(section_exists(section), "the manual has no {section}");
         }
         if !right.split(' ').any(|section| found.iter().any(|one| one == section)) {
             missed.push(format!("{question}: {found:?}"));
@@ -51,14 +51,14 @@ fn eighteen_of_twenty_questions_find_their_section_among_the_first_three() {
 }
 
 #[test]
-fn reception_finds_its_own_guides_first() {
+fn reception_queries_rank_staff_guides_first() {
     for (question, section) in [
         ("como imprimir a agenda de amanhã", "equipe/agenda#imprimir-a-agenda"),
         ("acabou a luz", "equipe/computador-parou#se-acabou-a-luz"),
         ("marquei no horário errado", "equipe/agenda#remarcar"),
         ("paciente morreu", "equipe/pacientes#registrar-um-óbito"),
     ] {
-        let found = first_three(question);
+        let found = top_three_hits(question);
         assert!(found[0].starts_with("equipe/") && found.iter().any(|one| one == section), "{question}: {found:?}");
     }
 }
@@ -66,22 +66,22 @@ fn reception_finds_its_own_guides_first() {
 #[test]
 fn error_code_finds_its_explanation_first() {
     for query in ["PLT-2001", "plt2001", "2001", "deu erro 2001 ao cancelar na agenda"] {
-        assert_eq!(first_three(query)[0], "codigos#plt-2001", "{query}");
+        assert_eq!(top_three_hits(query)[0], "codigos#plt-2001", "{query}");
     }
-    assert!(exists("codigos#plt-2001") && first_three("PLT-8765").is_empty());
-    assert_ne!(first_three("importar planilha de 2001")[0], "codigos#plt-2001");
+    assert!(section_exists("codigos#plt-2001") && top_three_hits("PLT-8765").is_empty());
+    assert_ne!(top_three_hits("importar planilha de 2001")[0], "codigos#plt-2001");
 }
 
 #[test]
-fn accents_case_endings_and_a_typing_error_do_not_matter() {
+fn search_ignores_accents_case_endings_and_one_typo() {
     for (one, other) in [
         ("PRONTUÁRIOS", "prontuario"),
         ("evoluc\u{327}a\u{303}o", "evoluções"),
         ("bloqueio", "bloquear"),
         ("bakup", "backup"),
     ] {
-        assert!(!first_three(one).is_empty());
-        assert_eq!(first_three(one), first_three(other));
+        assert!(!top_three_hits(one).is_empty());
+        assert_eq!(top_three_hits(one), top_three_hits(other));
     }
 }
 
@@ -94,7 +94,7 @@ fn odd_and_overlong_queries_find_nothing() {
 
 #[test]
 fn every_page_and_picture_is_embedded_and_no_other_path_opens() {
-    for path in read("../../docs".as_ref())
+    for path in read_sources("../../docs".as_ref())
         .unwrap()
         .keys()
         .filter(|path| [".md", ".png", ".svg"].iter().any(|end| path.ends_with(end)))
@@ -102,19 +102,19 @@ fn every_page_and_picture_is_embedded_and_no_other_path_opens() {
         assert!(FILES.iter().any(|(name, _)| name == path), "{path} is new: touch docs/SUMMARY.md");
     }
     assert!(MANUAL.page("/ajuda/", "").unwrap().body_html.contains("href=\"/ajuda/equipe/agenda.html\""));
-    assert!(exists("emergencia") && !exists("../README") && !exists("equipe"));
+    assert!(section_exists("emergencia") && !section_exists("../README") && !section_exists("equipe"));
     assert!(MANUAL.page("/ajuda/", "emergencia.html").unwrap().body_html.contains("src=\"/ajuda/diagrams/"));
 }
 
 #[test]
-fn former_terms_find_the_present_pages() {
+fn search_for_a_renamed_term_finds_the_current_page() {
     for (query, page) in [
         ("perdi a senha de papel", "operacao/segredos-expostos"),
         ("ponto central", "operacao/unidade-isolada"),
         ("meio parado", "operacao/failover"),
         ("cópia antiga", "operacao/servidor-perdido"),
     ] {
-        let found = first_three(query);
+        let found = top_three_hits(query);
         assert!(found.iter().any(|section| section.starts_with(page)), "{query}: {found:?}");
     }
 }
@@ -122,7 +122,10 @@ fn former_terms_find_the_present_pages() {
 #[test]
 fn developer_pages_open_but_are_not_searched() {
     for (query, page) in [("byte formats", "formats"), ("decisions on storage", "decisions/storage")] {
-        assert!(exists(page) && MANUAL.search(query).iter().all(|hit| !hit.address.starts_with(page)), "{query}");
+        assert!(
+            section_exists(page) && MANUAL.search(query).iter().all(|hit| !hit.address.starts_with(page)),
+            "{query}"
+        );
     }
 }
 

@@ -33,7 +33,7 @@ macro_rules! alerts {
 pub static ALERTS: &[AlertPage] = alerts!["PlantaoAttention", "PlantaoFault", "PlantaoNoLeader", "PlantaoUnreachable",];
 
 /// The alert of this name, in any case, with or without `Plantao` before it.
-pub fn find(name: &str) -> Option<&'static AlertPage> {
+pub fn find_alert(name: &str) -> Option<&'static AlertPage> {
     let short = |name: &str| {
         let lower = name.to_ascii_lowercase();
         lower.strip_prefix("plantao").map_or_else(|| lower.clone(), str::to_owned)
@@ -57,7 +57,7 @@ impl AlertPage {
 
     /// Returns the section that explains the alert.
     pub fn meaning(&self, lang: Lang) -> String {
-        section(self.page(lang), pick_language(lang, "O que significa", "Meaning"))
+        section_text(self.page(lang), pick_language(lang, "O que significa", "Meaning"))
     }
 
     /// Returns the commands to run first.
@@ -67,12 +67,12 @@ impl AlertPage {
 
     /// Returns the section with the remedy.
     pub fn remedy(&self, lang: Lang) -> String {
-        section(self.page(lang), pick_language(lang, "O que fazer", "Remedy"))
+        section_text(self.page(lang), pick_language(lang, "O que fazer", "Remedy"))
     }
 
     /// Returns the section that says when to escalate, and to whom.
     pub fn when_to_call(&self, lang: Lang) -> String {
-        section(self.page(lang), pick_language(lang, "Quando chamar", "When to call"))
+        section_text(self.page(lang), pick_language(lang, "Quando chamar", "When to call"))
     }
 }
 
@@ -84,7 +84,7 @@ const fn pick_language(lang: Lang, pt_br: &'static str, en: &'static str) -> &'s
 }
 
 /// The text below a heading up to the next, its lines joined; empty if the page lacks the heading.
-fn section(page: &str, heading: &str) -> String {
+fn section_text(page: &str, heading: &str) -> String {
     let below = page.lines().skip_while(|line| line.strip_prefix("## ") != Some(heading)).skip(1);
     let lines: Vec<&str> = below.take_while(|line| !line.starts_with('#')).map(str::trim).collect();
     lines.join(" ").trim().to_owned()
@@ -122,10 +122,10 @@ mod tests {
 
     #[test]
     fn an_alert_is_found_by_its_name_in_any_case_and_by_no_other() {
-        assert_eq!(find("PlantaoNoLeader").unwrap().name, "PlantaoNoLeader");
-        assert_eq!(find("noleader").unwrap().name, "PlantaoNoLeader");
+        assert_eq!(find_alert("PlantaoNoLeader").unwrap().name, "PlantaoNoLeader");
+        assert_eq!(find_alert("noleader").unwrap().name, "PlantaoNoLeader");
         for name in ["", "Plantao", "PLT-1204", "NoLeade", "PlantaoPlantaoNoLeader"] {
-            assert!(find(name).is_none(), "{name}");
+            assert!(find_alert(name).is_none(), "{name}");
         }
     }
 }

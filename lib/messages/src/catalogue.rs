@@ -32,8 +32,8 @@ static LOCAL: OnceLock<Lang> = OnceLock::new();
 
 inventory::submit!(Catalogue {
     english: |text| Lang::En.render(text),
-    local: |text| Lang::local().render(text),
-    local_phrase: |phrase| Lang::local().word(phrase),
+    local: |text| Lang::process_language().render(text),
+    local_phrase: |phrase| Lang::process_language().word(phrase),
 });
 
 /// One file in one language.
@@ -49,7 +49,7 @@ impl Lang {
         LOCAL.get_or_init(|| self);
     }
 
-    fn local() -> Self {
+    fn process_language() -> Self {
         LOCAL.get().copied().unwrap_or(Self::En)
     }
 
@@ -60,15 +60,16 @@ impl Lang {
 
     /// Renders a phrase.
     pub fn word(self, phrase: Phrase) -> &'static str {
-        self.find(phrase.0).unwrap_or(phrase.0)
+        self.find_phrase(phrase.0).unwrap_or(phrase.0)
     }
 
     /// Renders a message without values, if the catalogue has this id.
-    pub fn find(self, id: &str) -> Option<&'static str> {
+    pub fn find_phrase(self, id: &str) -> Option<&'static str> {
         Some(match self.format(id, None)? {
             Cow::Borrowed(text) => text,
             Cow::Owned(text) => {
-                let mut phrases = self.file(id).phrases.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+                let mut phrases =
+                    self.message_file(id).phrases.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
                 phrases.entry(id.to_owned()).or_insert_with(|| text.leak())
             }
         })
@@ -96,7 +97,7 @@ impl Lang {
     }
 
     fn format(self, id: &str, values: Option<&FluentArgs<'_>>) -> Option<Cow<'static, str>> {
-        let bundle = &self.file(id).bundle;
+        let bundle = &self.message_file(id).bundle;
         let mut errors = Vec::new();
         let pattern = match id.split_once('.') {
             Some((id, attribute)) => bundle.get_message(id)?.get_attribute(attribute)?.value(),
@@ -106,7 +107,7 @@ impl Lang {
         errors.is_empty().then_some(text)
     }
 
-    fn file(self, id: &str) -> &'static MessageFile {
+    fn message_file(self, id: &str) -> &'static MessageFile {
         static PARSED: [[OnceLock<MessageFile>; 2]; FILES.len()] =
             [const { [const { OnceLock::new() }; 2] }; FILES.len()];
         let first_word = id.split(['-', '.']).next();
@@ -140,7 +141,7 @@ mod tests {
     use plantao_text::{error_chain_text, text};
 
     #[test]
-    fn a_message_of_a_later_version_shows_its_english() {
+    fn unknown_message_id_falls_back_to_the_received_english() {
         let received = |text| Text::Received { text: Box::new(text), english: "as the node says".to_owned() };
         let unknown_id = Text::Message { id: "of-a-later-version".into(), values: Vec::new() };
         let lacks_a_value = Text::Message { id: "cli-add-flag".into(), values: Vec::new() };

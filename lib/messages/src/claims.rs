@@ -1,6 +1,6 @@
 //! The claims that the cluster makes about itself (`docs/operations/monitoring.md`). A node judges them, and every report shows them.
 
-use crate::{Lang, say, span};
+use crate::{Lang, format_span, say};
 
 const MINUTE_MS: u64 = 60_000;
 const DAY_MS: u64 = 1_440 * MINUTE_MS;
@@ -74,16 +74,22 @@ pub fn title(lang: Lang, name: &str) -> &str {
 
 /// The answer to a claim with its age, such as "yes, checked 2 s ago". The figures are those of the message `Claim`.
 #[must_use]
-pub fn answer(lang: Lang, status: &str, (age_ms, read_age_ms): (u64, Option<u64>), left_ms: u64, why: &str) -> String {
-    let age = span(age_ms);
+pub fn answer_sentence(
+    lang: Lang,
+    status: &str,
+    (age_ms, read_age_ms): (u64, Option<u64>),
+    left_ms: u64,
+    why: &str,
+) -> String {
+    let age = format_span(age_ms);
     let text = match status {
         "holds" => read_age_ms.map_or_else(
             || say!(lang, "claim-holds", age),
-            |read_ms| say!(lang, "claim-restored", age, read = span(read_ms)),
+            |read_ms| say!(lang, "claim-restored", age, read = format_span(read_ms)),
         ),
         "limit" => say!(lang, "claim-limit", why),
         "fails" => say!(lang, "claim-fails", age, why),
         _ => say!(lang, "claim-unknown", age, why),
     };
-    if left_ms == 0 { text } else { say!(lang, "claim-with-deadline", text, left = span(left_ms)) }
+    if left_ms == 0 { text } else { say!(lang, "claim-with-deadline", text, left = format_span(left_ms)) }
 }

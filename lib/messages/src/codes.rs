@@ -28,36 +28,36 @@ pub struct Code {
 impl Code {
     /// Returns the description of the error.
     pub fn what(self, lang: Lang) -> &'static str {
-        self.part(lang, "").unwrap_or_default()
+        self.message_part(lang, "").unwrap_or_default()
     }
 
     /// Returns the remedy.
     pub fn fix(self, lang: Lang) -> &'static str {
-        self.part(lang, ".fix").unwrap_or_default()
+        self.message_part(lang, ".fix").unwrap_or_default()
     }
 
     /// Returns the cause of the error, if the catalogue has one.
     pub fn why(self, lang: Lang) -> Option<&'static str> {
-        self.part(lang, ".why")
+        self.message_part(lang, ".why")
     }
 
     /// Returns the manual's further details, in English.
     pub fn details(self) -> Option<&'static str> {
-        self.part(Lang::En, ".more")
+        self.message_part(Lang::En, ".more")
     }
 
     /// The message of the code for an empty `suffix`, or else one of its attributes.
-    pub(crate) fn part(self, lang: Lang, suffix: &str) -> Option<&'static str> {
-        lang.find(&[self.id, suffix].concat())
+    pub(crate) fn message_part(self, lang: Lang, suffix: &str) -> Option<&'static str> {
+        lang.find_phrase(&[self.id, suffix].concat())
     }
 }
 
 /// The code with this number.
-pub fn find(number: u32) -> Option<Code> {
-    all().find(|code| code.number == number)
+pub fn find_code(number: u32) -> Option<Code> {
+    all_codes().find(|code| code.number == number)
 }
 
 /// Every code, in order.
-pub fn all() -> impl Iterator<Item = Code> {
+pub fn all_codes() -> impl Iterator<Item = Code> {
     code::ALL.iter().map(|&(number, id)| Code { number, id })
 }

@@ -15,7 +15,7 @@ pub fn split_with_time<'a>(lang: Lang, text: &'a str, at: &str) -> (String, &'a 
 
 /// Returns the subject and body of the e-mail about a deadline.
 #[must_use]
-pub fn mail(text: &str, at: &str, has_ended: bool) -> (String, String) {
+pub fn deadline_mail(text: &str, at: &str, has_ended: bool) -> (String, String) {
     let (title, rest) = split_with_time(Lang::PtBr, text, at);
     let title = if has_ended { title.replace(" termina em ", " terminou em ") } else { title };
     let (effect, remedy) = rest.split_once('\n').unwrap_or_default();

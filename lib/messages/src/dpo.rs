@@ -29,7 +29,7 @@ pub const TWO_PLACES: AlertText =
     ("um usuário em dois lugares", "Um mesmo usuário trabalhou ao mesmo tempo pelas páginas de duas unidades.");
 
 /// Returns the subject and body of the e-mail about an alert.
-pub fn alert((title, what): AlertText, at: &str) -> (String, String) {
+pub fn alert_mail((title, what): AlertText, at: &str) -> (String, String) {
     let body = format!(
         "{what} Foi em {at}.\n\nIsso pode ter uma explicação simples. O alerta não impede ninguém de trabalhar.\n\n\
          O que fazer: o encarregado de dados abre a página Privacidade, vê quem foi e registra a explicação, ou abre um incidente.\n"
@@ -38,36 +38,36 @@ pub fn alert((title, what): AlertText, at: &str) -> (String, String) {
 }
 
 /// Reminds the officer of the quarterly access review.
-pub const REVIEW_OWED: &str = "Assinar a revisão trimestral de acessos";
+pub const REVIEW_REMINDER: &str = "Assinar a revisão trimestral de acessos";
 /// Reminds the officer of the incident exercise.
-pub const PRACTICE_OWED: &str = "Fazer o simulado semestral de incidente";
+pub const EXERCISE_REMINDER: &str = "Fazer o simulado semestral de incidente";
 
 /// Reminds the officer of an incident's notices to the ANPD and the patients.
-pub fn notices_owed(number: u32, is_practice: bool) -> String {
-    format!("{} nº {number}: comunicar a ANPD e os pacientes, ou registrar por que não", incident(is_practice))
+pub fn notices_reminder(number: u32, is_practice: bool) -> String {
+    format!("{} nº {number}: comunicar a ANPD e os pacientes, ou registrar por que não", incident_noun(is_practice))
 }
 
 /// Reminds the officer of the supplement to a preliminary notice.
-pub fn supplement_owed(number: u32, is_practice: bool) -> String {
-    format!("{} nº {number}: complementar a comunicação à ANPD", incident(is_practice))
+pub fn supplement_reminder(number: u32, is_practice: bool) -> String {
+    format!("{} nº {number}: complementar a comunicação à ANPD", incident_noun(is_practice))
 }
 
 /// Reminds the officer to declare to the ANPD that the patients were notified.
-pub fn declaration_owed(number: u32, is_practice: bool) -> String {
-    format!("{} nº {number}: declarar à ANPD que os pacientes foram comunicados", incident(is_practice))
+pub fn declaration_reminder(number: u32, is_practice: bool) -> String {
+    format!("{} nº {number}: declarar à ANPD que os pacientes foram comunicados", incident_noun(is_practice))
 }
 
-const fn incident(is_practice: bool) -> &'static str {
+const fn incident_noun(is_practice: bool) -> &'static str {
     if is_practice { "Simulado" } else { "Incidente" }
 }
 
 /// Reminds the officer of a patient's request for a copy.
-pub fn copy_owed(number: u32) -> String {
+pub fn copy_reminder(number: u32) -> String {
     format!("Pedido nº {number}: entregar a cópia ao paciente")
 }
 
 /// One line of a reminder.
-pub fn deadline(what: &str, day: &str, days_left: i32) -> String {
+pub fn deadline_line(what: &str, day: &str, days_left: i32) -> String {
     match days_left {
         ..0 => format!("{what}. O prazo venceu em {day}."),
         0 => format!("{what}. O prazo vence hoje, {day}."),
@@ -76,7 +76,7 @@ pub fn deadline(what: &str, day: &str, days_left: i32) -> String {
 }
 
 /// Returns the subject and body of the e-mail with the officer's due duties. It lists at most twenty.
-pub fn reminder<'a>(lines: impl Iterator<Item = &'a str>) -> (String, String) {
+pub fn reminder_mail<'a>(lines: impl Iterator<Item = &'a str>) -> (String, String) {
     let list: String = lines.take(20).flat_map(|line| ["- ", line, "\n"]).collect();
     let body = format!(
         "{list}\nO que fazer: o encarregado de dados abre a página Privacidade, que mostra tudo o que está pendente.\n"
@@ -158,7 +158,7 @@ impl IncidentFacts {
             "Não se aplica.".to_owned()
         };
         let items = [
-            ("Natureza e categoria dos dados", self.nature()),
+            ("Natureza e categoria dos dados", self.affected_data_text()),
             ("Titulares afetados", or_placeholder(&affected.unwrap_or_default(), "defina quem foi afetado")),
             (
                 "Medidas de segurança antes e depois do incidente",
@@ -166,7 +166,7 @@ impl IncidentFacts {
             ),
             (
                 "Riscos e possíveis impactos aos titulares",
-                if self.assessment.is_empty() { self.risks() } else { self.assessment.clone() },
+                if self.assessment.is_empty() { self.risks_text() } else { self.assessment.clone() },
             ),
             ("Motivo da demora", delay),
             ("Medidas para reverter ou mitigar os efeitos", or_placeholder(&self.measures, "o que foi feito")),
@@ -190,7 +190,10 @@ impl IncidentFacts {
                 or_placeholder("", "total de pacientes, que está no inventário"),
             ),
         ];
-        self.letter("Comunicação de incidente de segurança à ANPD (Resolução CD/ANPD nº 15/2024, art. 6º)\n", &items)
+        self.format_letter(
+            "Comunicação de incidente de segurança à ANPD (Resolução CD/ANPD nº 15/2024, art. 6º)\n",
+            &items,
+        )
     }
 
     /// Drafts the notice to patients, with the seven items of art. 9. It omits the officer's notes, which may name staff.
@@ -201,9 +204,9 @@ impl IncidentFacts {
         );
         let mut items = vec![
             ("O que aconteceu", or_placeholder("", "o ocorrido, em palavras simples")),
-            ("Quais dados", self.nature()),
+            ("Quais dados", self.affected_data_text()),
             ("Como os dados são protegidos", PROTECTION.to_owned()),
-            ("Quais são os riscos", self.risks()),
+            ("Quais são os riscos", self.risks_text()),
             ("O que fizemos", or_placeholder("", "as medidas tomadas, em palavras simples")),
             ("Quando soubemos", format!("Em {}.", self.known_day)),
             ("Com quem falar", or_placeholder(&self.officer, "nome e contato do encarregado")),
@@ -211,7 +214,7 @@ impl IncidentFacts {
         if self.is_late {
             items.push(("Por que avisamos só agora", or_placeholder("", "o motivo da demora")));
         }
-        self.letter(&opening, &items)
+        self.format_letter(&opening, &items)
     }
 
     /// Drafts the declaration of art. 9, § 4: that the patients were notified on `day`, and by which means.
@@ -231,10 +234,10 @@ impl IncidentFacts {
             ),
             ("Encarregado", or_placeholder(&self.officer, "nome e contato do encarregado")),
         ];
-        self.letter(&opening, &items)
+        self.format_letter(&opening, &items)
     }
 
-    fn nature(&self) -> String {
+    fn affected_data_text(&self) -> String {
         match self.keys_lost {
             Some(true) => "Cadastro (nome, CPF, contatos), agenda, prontuário, fotos e documentos, que são dados sensíveis de saúde. \
                  As chaves que os abrem também foram perdidas."
@@ -249,7 +252,7 @@ impl IncidentFacts {
         }
     }
 
-    fn risks(&self) -> String {
+    fn risks_text(&self) -> String {
         let usual = "Exposição de informações de saúde, e golpes em nome da clínica.";
         if self.keys_lost == Some(false) {
             or_placeholder("", "os riscos que restam com os dados cifrados")
@@ -258,7 +261,7 @@ impl IncidentFacts {
         }
     }
 
-    fn letter(&self, opening: &str, items: &[(&str, String)]) -> String {
+    fn format_letter(&self, opening: &str, items: &[(&str, String)]) -> String {
         let items = (1..).zip(items).map(|(number, (title, text))| format!("\n{number}. {title}\n{text}\n"));
         [if self.is_practice { PRACTICE } else { "" }, opening].concat() + &items.collect::<String>()
     }

@@ -29,9 +29,9 @@ pub(crate) fn register_functions(bundle: &mut FluentBundle<FluentResource>, lang
     let functions: [(&str, Function); 6] = [
         ("HAS", |_, value| Some(if value.is_empty() { "no" } else { "yes" }.to_owned())),
         ("KEY", |_, value| Some(value.replace(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_', "-"))),
-        ("SIZE", |lang, bytes| Some(size(lang, bytes.parse().ok()?))),
-        ("SPAN", |_, ms| Some(span(ms.parse().ok()?))),
-        ("TIME", time),
+        ("SIZE", |lang, bytes| Some(format_size(lang, bytes.parse().ok()?))),
+        ("SPAN", |_, ms| Some(format_span(ms.parse().ok()?))),
+        ("TIME", format_time),
         ("DAY", |_, second| Some(Timestamp::from_second(second.parse().ok()?).ok()?.strftime("%d/%m/%Y").to_string())),
     ];
     for (name, function) in functions {
@@ -48,7 +48,7 @@ pub(crate) fn register_functions(bundle: &mut FluentBundle<FluentResource>, lang
 }
 
 /// An RFC 3339 time in UTC as the reader writes it. `None` if it stays as it is, or is no such time.
-pub fn time(lang: Lang, text: &str) -> Option<String> {
+pub fn format_time(lang: Lang, text: &str) -> Option<String> {
     let at: Timestamp = text.ends_with('Z').then(|| text.parse().ok())??;
     match (ZONE.get(), lang) {
         (Some(zone), _) => {
@@ -61,25 +61,25 @@ pub fn time(lang: Lang, text: &str) -> Option<String> {
 }
 
 /// A number with its noun, for the texts that are in Portuguese only.
-pub(crate) fn count(number: impl Into<u64>, one: &str, many: &str) -> String {
+pub(crate) fn count_with_noun(number: impl Into<u64>, one: &str, many: &str) -> String {
     let number = number.into();
     format!("{number} {}", if number == 1 { one } else { many })
 }
 
 /// A number with the mark that a language puts before its fraction.
-pub fn decimal(lang: Lang, number: f64, digits: usize) -> String {
+pub fn format_decimal(lang: Lang, number: f64, digits: usize) -> String {
     let text = format!("{number:.digits$}");
     if lang == Lang::PtBr { text.replace('.', ",") } else { text }
 }
 
 /// A size such as `1,8 MiB`.
-pub fn size(lang: Lang, bytes: u64) -> String {
+pub fn format_size(lang: Lang, bytes: u64) -> String {
     let text = bytesize::ByteSize(bytes).display().iec().to_string();
     if lang == Lang::PtBr { text.replace('.', ",") } else { text }
 }
 
 /// A duration in a unit that leaves more than one, rounded down.
-pub fn span(milliseconds: u64) -> String {
+pub fn format_span(milliseconds: u64) -> String {
     let seconds = milliseconds.div_ceil(1_000);
     match seconds {
         0..120 => format!("{seconds} s"),
@@ -96,9 +96,9 @@ mod tests {
 
     #[test]
     fn sizes_and_times_follow_the_language() {
-        assert_eq!([size(Lang::PtBr, 1_023), size(Lang::PtBr, 1_936_540)], ["1023 B", "1,8 MiB"]);
-        assert_eq!(size(Lang::En, 2 << 30), "2.0 GiB");
-        assert_eq!(time(Lang::PtBr, "2027-01-21T10:20:30Z").as_deref(), Some("21/01/2027 10:20 (UTC)"));
-        assert_eq!(time(Lang::PtBr, "log/2027-01-21T10:20:30Z"), None);
+        assert_eq!([format_size(Lang::PtBr, 1_023), format_size(Lang::PtBr, 1_936_540)], ["1023 B", "1,8 MiB"]);
+        assert_eq!(format_size(Lang::En, 2 << 30), "2.0 GiB");
+        assert_eq!(format_time(Lang::PtBr, "2027-01-21T10:20:30Z").as_deref(), Some("21/01/2027 10:20 (UTC)"));
+        assert_eq!(format_time(Lang::PtBr, "log/2027-01-21T10:20:30Z"), None);
     }
 }

@@ -33,11 +33,11 @@ const WITH_VALUES: [u32; 6] = [
 
 /// What to do about a code that an import met; `None` if this version does not know the code.
 pub fn remedy(frontend: Frontend, code: u32) -> Option<&'static str> {
-    let code = codes::find(code)?;
+    let code = codes::find_code(code)?;
     let lang = frontend.lang();
     // The usual remedy may be meant for another command, or need a terminal.
-    let in_web_app = || code.part(lang, ".page-fix").filter(|_| frontend == Frontend::WebApp);
-    Some(code.part(lang, ".import-fix").or_else(in_web_app).unwrap_or_else(|| code.fix(lang)))
+    let in_web_app = || code.message_part(lang, ".page-fix").filter(|_| frontend == Frontend::WebApp);
+    Some(code.message_part(lang, ".import-fix").or_else(in_web_app).unwrap_or_else(|| code.fix(lang)))
 }
 
 /// An issue of an import's report. What is not known stays at its default. Nothing here escapes the names of files and columns.
@@ -64,28 +64,33 @@ pub struct ImportProblem<'a> {
 impl ImportProblem<'_> {
     /// The whole sentence: `a.csv:7, coluna “Data”: a data ou a hora não é válida (PLT-9212) → escreva como …`.
     pub fn sentence(&self, frontend: Frontend) -> String {
-        format!("{}: {} → {}", self.place(frontend), self.with_code(self.what(frontend.lang())), self.remedy(frontend))
+        format!(
+            "{}: {} → {}",
+            self.location(frontend),
+            self.with_code(self.what(frontend.lang())),
+            self.remedy(frontend)
+        )
     }
 
     /// The sentence without the file and the line, for the column of reasons in a file of refused rows.
     pub fn reason(&self, frontend: Frontend) -> String {
         let reason =
             format!("{}. {}.", self.with_code(self.what(frontend.lang())), capitalised(&self.remedy(frontend)));
-        match self.column_named(frontend.lang()) {
+        match self.column_phrase(frontend.lang()) {
             Some(column) => capitalised(&format!("{column}: {reason}")),
             None => capitalised(&reason),
         }
     }
 
     /// Formats the problem's file, line and column.
-    pub fn place(&self, frontend: Frontend) -> String {
+    pub fn location(&self, frontend: Frontend) -> String {
         let Self { file, line, .. } = *self;
         let place = match frontend {
             _ if line == 0 => file.to_owned(),
             Frontend::Terminal(_) => format!("{file}:{line}"),
             Frontend::WebApp => format!("{file}, linha {line}"),
         };
-        match self.column_named(frontend.lang()) {
+        match self.column_phrase(frontend.lang()) {
             Some(column) => format!("{place}, {column}"),
             None => place,
         }
@@ -93,19 +98,19 @@ impl ImportProblem<'_> {
 
     /// What is wrong, with its code, in words that fit every problem of this code.
     pub fn cause(&self, lang: Lang) -> String {
-        self.with_code(self.general(lang))
+        self.with_code(self.generic_description(lang))
     }
 
     /// What sets this problem apart from others of its cause: a position, the fields, the other line.
     pub fn detail(&self, lang: Lang) -> Option<String> {
-        self.with_values(lang).or_else(|| self.particulars(lang))
+        self.description_with_values(lang).or_else(|| self.fields_and_other_line(lang))
     }
 
     /// Describes this problem, without its error code.
     pub fn what(&self, lang: Lang) -> String {
-        self.with_values(lang).unwrap_or_else(|| match self.particulars(lang) {
-            Some(particulars) => format!("{}: {particulars}", self.general(lang)),
-            None => self.general(lang),
+        self.description_with_values(lang).unwrap_or_else(|| match self.fields_and_other_line(lang) {
+            Some(particulars) => format!("{}: {particulars}", self.generic_description(lang)),
+            None => self.generic_description(lang),
         })
     }
 
@@ -117,20 +122,20 @@ impl ImportProblem<'_> {
         }
     }
 
-    fn general(&self, lang: Lang) -> String {
-        match self.code.and_then(codes::find) {
+    fn generic_description(&self, lang: Lang) -> String {
+        match self.code.and_then(codes::find_code) {
             Some(code) => code.what(lang).to_owned(),
             None => lang.say(&self.why),
         }
     }
 
-    fn with_values(&self, lang: Lang) -> Option<String> {
+    fn description_with_values(&self, lang: Lang) -> Option<String> {
         let is_worded = lang == Lang::En || !matches!(self.why, Text::Literal(_));
         let has_values = is_worded && self.other.is_none() && WITH_VALUES.contains(&self.code?);
         has_values.then(|| lang.say(&self.why)).filter(|why| !why.is_empty())
     }
 
-    fn particulars(&self, lang: Lang) -> Option<String> {
+    fn fields_and_other_line(&self, lang: Lang) -> Option<String> {
         let fields: Vec<String> = self.fields.iter().map(|key| say!(lang, "import-field", key)).collect();
         // A column says the same in the file's own words.
         let fields = (!fields.is_empty() && self.column.is_none()).then(|| fields.join(", "));
@@ -138,7 +143,7 @@ impl ImportProblem<'_> {
         [fields, other].into_iter().flatten().reduce(|fields, other| format!("{fields}; {other}"))
     }
 
-    fn column_named(&self, lang: Lang) -> Option<String> {
+    fn column_phrase(&self, lang: Lang) -> Option<String> {
         self.column.map(|title| say!(lang, "import-column", title))
     }
 
@@ -201,8 +206,8 @@ mod tests {
     #[test]
     fn web_app_remedy_names_no_flag_or_command() {
         // The later ones are about options that only the CLI has.
-        let of_imports =
-            codes::all().filter(|code| matches!(code.number, 9071..=9079 | 9126 | 9127 | 9201..=9304 | 9320..=9337));
+        let of_imports = codes::all_codes()
+            .filter(|code| matches!(code.number, 9071..=9079 | 9126 | 9127 | 9201..=9304 | 9320..=9337));
         for code in of_imports {
             let remedy = remedy(Frontend::WebApp, code.number).unwrap_or("--");
             assert!(!remedy.contains("--") && !remedy.contains("plantao "), "PLT-{}: {remedy}", code.number);

@@ -25,7 +25,7 @@ pub mod relay;
 pub mod runbook;
 pub mod todo;
 
-pub use functions::{decimal, show_times_in, size, span, time};
+pub use functions::{format_decimal, format_size, format_span, format_time, show_times_in};
 #[doc(hidden)]
 pub use plantao_text::text;
 

@@ -29,7 +29,7 @@ pub struct ProblemNotice {
 impl ProblemNotice {
     /// A node does not answer the leader. `has_spare` says whether another voter may still fail.
     #[must_use]
-    pub fn silent(name: &str, is_unit: bool, has_spare: bool) -> Self {
+    pub fn silent_node(name: &str, is_unit: bool, has_spare: bool) -> Self {
         let can_work = if is_unit {
             &format!(
                 "Sim, nas outras unidades. Se só a internet caiu, {name} continua em modo provisório, e a página de lá avisa. Se a \
@@ -135,7 +135,7 @@ impl ProblemNotice {
 
     /// An emergency access waits for its review.
     #[must_use]
-    pub fn emergency() -> Self {
+    pub fn emergency_access() -> Self {
         Self {
             title: "há acesso de emergência a revisar".to_owned(),
             can_work: "Sim.".to_owned(),
@@ -208,7 +208,7 @@ impl ProblemNotice {
 
     /// A finding in its own sentences. `place` is the node that they call "this node", and `code` may be 0.
     #[must_use]
-    pub fn of_finding(place: Option<&str>, code: u32, [what, can_work, remedy]: [String; 3]) -> Self {
+    pub fn from_finding(place: Option<&str>, code: u32, [what, can_work, remedy]: [String; 3]) -> Self {
         let place = place.map(|node| format!("{node}: ")).unwrap_or_default();
         let code = if code == 0 { String::new() } else { format!(" (PLT-{code})") };
         Self { title: format!("{place}{what}{code}"), can_work, what_to_do: format!("Encaminhe à TI: {remedy}") }
@@ -234,7 +234,7 @@ pub const TEST: (&str, &str) = ("Teste de aviso", "Os avisos chegam a este ender
 
 /// The test message, with the name of the node that sends it.
 #[must_use]
-pub fn test(node: &str) -> (String, String) {
+pub fn test_mail(node: &str) -> (String, String) {
     (TEST.0.to_owned(), format!("{}Enviado por {node}.\n", TEST.1))
 }
 
@@ -280,7 +280,7 @@ pub const BY_OFFICER: &str = "quem é encarregado de dados";
 
 /// Subject and body of the message about a sensitive change. It names no person.
 #[must_use]
-pub fn sensitive_change((what, consequence): SensitiveText, by: &str, at: &str) -> (String, String) {
+pub fn sensitive_change_mail((what, consequence): SensitiveText, by: &str, at: &str) -> (String, String) {
     let body = format!(
         "O que aconteceu\n\
          Em {at}, {what} por {by}.\n\
@@ -324,14 +324,14 @@ pub const KEYS_ROTATED: StepText = [
      Pessoas indicar alguém, um gestor envia um novo convite.",
 ];
 /// An operator asked for the passwords of a computer's backups.
-pub const HANDOVER_ASKED: StepText = [
+pub const BACKUP_PASSWORDS_REQUESTED: StepText = [
     "a TI pediu a senha dos backups de um computador",
     "Essa senha abre tudo o que o computador guardou, inclusive bancos de dados. Ela só é entregue depois da \
      confirmação de um gestor.",
     "Pergunte à TI se o pedido é dela. Depois, confirme ou recuse na página Proteção.",
 ];
 /// The operator received the passwords of a computer's backups.
-pub const HANDED_OVER: StepText = [
+pub const BACKUP_PASSWORDS_RELEASED: StepText = [
     "a senha dos backups de um computador foi entregue à TI",
     "Essa senha abre tudo o que o computador guardou. A entrega ficou registrada na auditoria.",
     "Se nenhum gestor confirmou essa entrega, fale com o encarregado de dados.",
@@ -369,7 +369,7 @@ pub const MANAGER_WAITS: StepText = [
     "Se nenhum gestor pediu isso, cancele antes do prazo com plantao person end, e fale com o encarregado de dados.",
 ];
 /// The recovery key has confirmed a manager.
-pub const MANAGER_VOUCHED: StepText = [
+pub const MANAGER_CONFIRMED_BY_KEY: StepText = [
     "a chave de recuperação liberou um acesso de gestor",
     "A TI confirmou um gestor com a chave de recuperação, e esse acesso já vale. Ele pode dar acesso aos prontuários.",
     "Se nenhum gestor pediu isso, encerre o acesso com plantao person end, e fale com o encarregado de dados.",
@@ -458,7 +458,7 @@ pub fn step_mail([what, meaning, advice]: StepText, at: &str) -> (String, String
 
 /// Subject and body of the last message of an incident.
 #[must_use]
-pub fn ended_mail(title: &str, at: &str, lasted_ms: i64) -> (String, String) {
+pub fn incident_ended_mail(title: &str, at: &str, lasted_ms: i64) -> (String, String) {
     let body = format!(
         "O que aconteceu\nO problema “{title}” terminou. A rede constatou isso em {at}, {} depois do início dele.\n\n\
          A clínica pode trabalhar?\nSim, se não houver outro aviso em aberto.\n\n\
@@ -468,7 +468,7 @@ pub fn ended_mail(title: &str, at: &str, lasted_ms: i64) -> (String, String) {
     (format!("Resolvido: {title}"), body)
 }
 
-/// As [`ended_mail`], for a majority that is back without the nodes `silent`.
+/// As [`incident_ended_mail`], for a majority that is back without the nodes `silent_node`.
 #[must_use]
 pub fn majority_back_mail(title: &str, at: &str, silent: &str) -> (String, String) {
     let body = format!(
@@ -492,9 +492,9 @@ pub fn todo_reminder<'a>(items: impl Iterator<Item = ((String, String), &'a str)
     ("Lembrete: o que falta fazer".to_owned(), body)
 }
 
-/// As [`ended_mail`], for a node that an operator has removed.
+/// As [`incident_ended_mail`], for a node that an operator has removed.
 #[must_use]
-pub fn node_left(title: &str) -> (String, String) {
+pub fn node_removed_mail(title: &str) -> (String, String) {
     let body = format!(
         "O que aconteceu\nA TI retirou da rede o computador do aviso “{title}”. Isso encerra o aviso.\n\n\
          A clínica pode trabalhar?\nSim, onde a página diz PODE TRABALHAR.\n\n\
@@ -505,7 +505,7 @@ pub fn node_left(title: &str) -> (String, String) {
 
 /// Subject and body of the monthly report.
 #[must_use]
-pub fn report(month: &str, lines: &[ReportLine]) -> (String, String) {
+pub fn monthly_report_mail(month: &str, lines: &[ReportLine]) -> (String, String) {
     let verdict = if lines.iter().all(|line| line.advice.is_none()) { "tudo em ordem" } else { "há pendências" };
     let problems = lines.iter().map(|ReportLine { topic, answer, detail, advice, items }| {
         let items = String::from_iter(items.iter().map(|item| format!("  - {item}\n")));
@@ -520,6 +520,6 @@ pub fn report(month: &str, lines: &[ReportLine]) -> (String, String) {
 
 /// The end of every message.
 #[must_use]
-pub fn whom_to_call(contact: &str) -> String {
+pub fn contact_footer(contact: &str) -> String {
     format!("\nPara quem ligar\n{}\n", if contact.is_empty() { "Para a TI da clínica." } else { contact })
 }

@@ -1,6 +1,6 @@
 //! How well the clinic's data is protected, for its owner: the lines of the monthly report and of the page *Proteção*.
 
-use crate::functions::count;
+use crate::functions::count_with_noun;
 
 const DAY_MS: i64 = 86_400_000;
 /// A drill is overdue at this age, because drills are due monthly.
@@ -53,7 +53,7 @@ pub struct ComputerFacts {
 
 impl ComputerFacts {
     /// A computer that was never protected is not in order, even before its first backup is due.
-    fn is_in_order(&self) -> bool {
+    fn is_protected(&self) -> bool {
         self.fault.is_none() && self.protected_ms_ago.is_some()
     }
 
@@ -114,7 +114,7 @@ pub struct DrillFacts {
 impl DrillFacts {
     /// Whether the drill restored the data, and is not overdue.
     #[must_use]
-    pub const fn is_recent_proof(&self) -> bool {
+    pub const fn is_recent_success(&self) -> bool {
         self.has_restored && self.ms_ago <= OVERDUE_MS
     }
 }
@@ -135,9 +135,9 @@ pub struct PeopleFacts {
 }
 
 impl PeopleFacts {
-    fn lines(self) -> [ReportLine; 3] {
+    fn report_lines(self) -> [ReportLine; 3] {
         let waiting = |topic, count, advice| {
-            line(
+            report_line(
                 topic,
                 if count == 0 { "Em dia".into() } else { format!("{count} a revisar") },
                 "",
@@ -145,7 +145,7 @@ impl PeopleFacts {
             )
         };
         [
-            line(
+            report_line(
                 "Entradas recusadas",
                 self.failed_sign_ins.to_string(),
                 format!("Pessoas bloqueadas agora: {}.", self.locked),
@@ -172,7 +172,7 @@ pub struct ReportLine {
     pub items: Vec<String>,
 }
 
-fn line(
+fn report_line(
     topic: &'static str,
     answer: impl Into<String>,
     detail: impl Into<String>,
@@ -184,49 +184,52 @@ fn line(
 /// The list of `plantao todo` in the monthly report. `open` counts the items that are not accepted.
 #[must_use]
 pub fn todo_line(open: usize, items: Vec<String>) -> ReportLine {
-    let answer = if open == 0 { "Nada".to_owned() } else { count(open as u64, "item", "itens") };
+    let answer = if open == 0 { "Nada".to_owned() } else { count_with_noun(open as u64, "item", "itens") };
     ReportLine {
         items,
-        ..line("O que falta fazer", answer, "", (open > 0).then_some("A TI vê como resolver em: plantao todo"))
+        ..report_line("O que falta fazer", answer, "", (open > 0).then_some("A TI vê como resolver em: plantao todo"))
     }
 }
 
 impl ProtectionFacts {
     #[must_use]
-    pub fn lines(&self) -> Vec<ReportLine> {
+    pub fn report_lines(&self) -> Vec<ReportLine> {
         let CertificateFacts { in_use, leased, ending } = self.certificates;
         let goal = |topic, measured: Option<(i64, i64)>, advice| match measured {
-            Some((took, goal)) => {
-                line(topic, duration(took), format!("Meta: {}.", duration(goal)), (took > goal).then_some(advice))
-            }
-            None => line(topic, "Ainda sem medida", "", Some("O próximo simulado bem-sucedido mede isto.")),
+            Some((took, goal)) => report_line(
+                topic,
+                duration(took),
+                format!("Meta: {}.", duration(goal)),
+                (took > goal).then_some(advice),
+            ),
+            None => report_line(topic, "Ainda sem medida", "", Some("O próximo simulado bem-sucedido mede isto.")),
         };
         let restored = self.drill.filter(|drill| drill.has_restored);
         let lines = [
             self.copies_line(),
             match self.archived_ms {
-                Some(reach) => line(
+                Some(reach) => report_line(
                     "Voltar no tempo",
                     format!("Até {} atrás", duration(reach)),
                     "Qualquer segundo pode ser restaurado.",
                     None,
                 ),
-                None => line(
+                None => report_line(
                     "Voltar no tempo",
                     "Backup parado",
                     "",
                     Some("Peça à TI para ver a causa: plantao backup status"),
                 ),
             },
-            self.offline_backup(),
-            line(
+            self.offline_backup_line(),
+            report_line(
                 "Último simulado",
                 self.drill.map_or("Nenhum", |drill| if drill.has_restored { "Os dados voltaram" } else { "Falhou" }),
                 self.drill
                     .map(|drill| format!("Há {}. {}", duration(drill.ms_ago), source_of_drill(drill.is_of_backup)))
                     .unwrap_or_default(),
                 restored
-                    .is_none_or(|drill| !drill.is_recent_proof())
+                    .is_none_or(|drill| !drill.is_recent_success())
                     .then_some("Peça à TI um simulado: plantao drill run deletion"),
             ),
             goal(
@@ -239,21 +242,21 @@ impl ProtectionFacts {
                 restored.map(|drill| drill.rto_ms),
                 "Use um disco ou computador mais rápido.",
             ),
-            self.stoppages(),
-            line(
+            self.downtime_line(),
+            report_line(
                 "Certificados",
                 if ending == 0 { "Em dia".into() } else { format!("{ending} no fim da validade") },
                 format!("Em uso: {in_use}; sem necessidade de renovação: {}.", leased.min(in_use)),
                 (ending > 0).then_some("Peça à TI para renová-los: plantao pki list --due"),
             ),
         ];
-        let lines = lines.into_iter().chain(self.other_computers()).chain(self.regular_imports());
-        lines.chain(self.people.into_iter().flat_map(PeopleFacts::lines)).collect()
+        let lines = lines.into_iter().chain(self.computers_line()).chain(self.imports_line());
+        lines.chain(self.people.into_iter().flat_map(PeopleFacts::report_lines)).collect()
     }
 
-    fn stoppages(&self) -> ReportLine {
+    fn downtime_line(&self) -> ReportLine {
         let total_ms: i64 = self.stoppages_ms.iter().sum();
-        let known = count(self.stoppages_ms.len() as u64, "parada", "paradas");
+        let known = count_with_noun(self.stoppages_ms.len() as u64, "parada", "paradas");
         let (answer, detail) = match (self.is_restored, total_ms) {
             (true, 0) => (UNKNOWN.into(), RESTORED.into()),
             (true, _) => (format!("Pelo menos {}", duration(total_ms)), RESTORED.into()),
@@ -261,25 +264,25 @@ impl ProtectionFacts {
             (false, _) => (duration(total_ms), format!("{known} de toda a rede no período.")),
         };
         let advice = "Passou de 15 minutos. Pergunte à TI qual foi a causa, e como evitá-la.";
-        line("Minutos sem gravar", answer, detail, (total_ms > STOPPED_MS_MAX).then_some(advice))
+        report_line("Minutos sem gravar", answer, detail, (total_ms > STOPPED_MS_MAX).then_some(advice))
     }
 
-    fn other_computers(&self) -> Option<ReportLine> {
+    fn computers_line(&self) -> Option<ReportLine> {
         if self.computers.is_empty() {
             return None;
         }
         let topic = "Backup dos computadores";
-        let all = count(self.computers.len() as u64, "computador", "computadores");
+        let all = count_with_noun(self.computers.len() as u64, "computador", "computadores");
         let faulty: Vec<&str> =
-            self.computers.iter().filter(|one| !one.is_in_order()).map(|one| one.name.as_str()).collect();
+            self.computers.iter().filter(|one| !one.is_protected()).map(|one| one.name.as_str()).collect();
         let summary = if faulty.is_empty() {
-            line(topic, "Em dia", format!("{all} com backup em dois locais."), None)
+            report_line(topic, "Em dia", format!("{all} com backup em dois locais."), None)
         } else {
             let (named, others) = faulty.split_at(faulty.len().min(COMPUTERS_NAMED_MAX));
             let more = if others.is_empty() { String::new() } else { format!(" e mais {}", others.len()) };
-            line(
+            report_line(
                 topic,
-                count(faulty.len() as u64, "pede atenção", "pedem atenção"),
+                count_with_noun(faulty.len() as u64, "pede atenção", "pedem atenção"),
                 format!("De {all}: {}{more}.", named.join(", ")),
                 Some("Peça à TI para ver a causa: plantao computer list"),
             )
@@ -287,7 +290,7 @@ impl ProtectionFacts {
         Some(ReportLine { items: self.computers.iter().map(ComputerFacts::sentence).collect(), ..summary })
     }
 
-    fn regular_imports(&self) -> Option<ReportLine> {
+    fn imports_line(&self) -> Option<ReportLine> {
         let ages = self.sources.iter().map(|SourceFacts { name, ms_ago, is_late }| {
             format!("{name}{}: dados de {} atrás.", if *is_late { " (atrasada)" } else { "" }, duration(*ms_ago))
         });
@@ -303,10 +306,10 @@ impl ProtectionFacts {
             true => ("Em dia", None),
         };
         let sentences = Vec::from_iter(ages.chain(self.left_out.iter().map(IncompleteImport::sentence)));
-        (!sentences.is_empty()).then(|| line("Importação periódica", answer, sentences.join(" "), advice))
+        (!sentences.is_empty()).then(|| report_line("Importação periódica", answer, sentences.join(" "), advice))
     }
 
-    fn offline_backup(&self) -> ReportLine {
+    fn offline_backup_line(&self) -> ReportLine {
         let plugged = if self.has_plugged_disk {
             " Um disco que continua conectado não protege contra \
          ransomware."
@@ -327,7 +330,7 @@ impl ProtectionFacts {
             let (loss, tried) = (duration(attached), duration(tried));
             format!(" Restaurado em teste há {tried}. Perder todos os computadores hoje custaria {loss} de trabalho.")
         });
-        line(
+        report_line(
             "Backup fora da rede",
             self.backed_up_ms_ago.map_or("Nenhum".into(), |ago| format!("Atualizado há {}", duration(ago))),
             format!("Disco ou bucket, contra ransomware.{}{plugged}{folder}", tried.unwrap_or_default()),
@@ -338,7 +341,7 @@ impl ProtectionFacts {
     fn copies_line(&self) -> ReportLine {
         let (topic, advice) = ("Cópias (regra 3-2-1)", "Peça à TI para ver o que falta: plantao compliance 321");
         let Some(CopyFacts { holds, is_simulated, nodes }) = &self.copies else {
-            return line(topic, UNKNOWN, "", Some(advice));
+            return report_line(topic, UNKNOWN, "", Some(advice));
         };
         let names: Vec<String> = nodes
             .iter()
@@ -349,7 +352,7 @@ impl ProtectionFacts {
             (true, true) => "Cumprida, em teste",
             (true, false) => "Cumprida",
         };
-        line(topic, answer, format!("Em {}.", names.join(", ")), (!holds).then_some(advice))
+        report_line(topic, answer, format!("Em {}.", names.join(", ")), (!holds).then_some(advice))
     }
 }
 
@@ -383,9 +386,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_punctual_source_does_not_hide_a_late_one() {
+    fn report_flags_a_late_import_source_beside_a_punctual_one() {
         let source = |name: &str, days, is_late| SourceFacts { name: name.to_owned(), ms_ago: days * DAY_MS, is_late };
-        let line = |sources| ProtectionFacts { sources, ..ProtectionFacts::default() }.regular_imports();
+        let line = |sources| ProtectionFacts { sources, ..ProtectionFacts::default() }.imports_line();
         assert_eq!(line(Vec::new()), None);
         assert!(line(vec![source("norte", 1, false)]).is_some_and(|line| line.advice.is_none()));
         let both = line(vec![source("norte", 1, false), source("sul", 3, true)]).filter(|line| line.advice.is_some());
@@ -394,8 +397,8 @@ mod tests {
     }
 
     fn report_of(computers: Vec<ComputerFacts>) -> (String, String) {
-        let lines = Vec::from_iter(ProtectionFacts { computers, ..ProtectionFacts::default() }.other_computers());
-        crate::notices::report("maio", &lines)
+        let lines = Vec::from_iter(ProtectionFacts { computers, ..ProtectionFacts::default() }.computers_line());
+        crate::notices::monthly_report_mail("maio", &lines)
     }
 
     fn computer(name: &str, protected_ms_ago: Option<i64>, fault: Option<&str>) -> ComputerFacts {
@@ -415,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn a_protected_computer_does_not_hide_one_that_needs_attention() {
+    fn report_flags_an_unprotected_computer_beside_a_protected_one() {
         for (protected_ms_ago, fault, sentence) in [
             (Some(3 * DAY_MS), Some("atrasado"), "raio-x (atrasado): último backup protegido há 3 dias."),
             (None, None, "raio-x: nenhum backup protegido."),
@@ -433,7 +436,7 @@ mod tests {
     fn unknown_or_late_facts_are_never_reported_as_ok() {
         let in_order = |facts: &ProtectionFacts| {
             facts
-                .lines()
+                .report_lines()
                 .iter()
                 .filter(|line| line.advice.is_none())
                 .map(|line| line.answer.clone())
@@ -442,7 +445,11 @@ mod tests {
         assert_eq!(in_order(&ProtectionFacts::default()), ["Nenhum", "Em dia"]);
         let restored = ProtectionFacts { is_restored: true, ..ProtectionFacts::default() };
         assert_eq!(in_order(&restored), [UNKNOWN, "Em dia"]);
-        assert!(crate::notices::report("maio", &restored.lines()).1.contains("– Minutos sem gravar: Sem informação"));
+        assert!(
+            crate::notices::monthly_report_mail("maio", &restored.report_lines())
+                .1
+                .contains("– Minutos sem gravar: Sem informação")
+        );
         assert_eq!(
             in_order(&ProtectionFacts { stoppages_ms: vec![600_000; 2], ..ProtectionFacts::default() }),
             ["Em dia"]

@@ -46,7 +46,7 @@ fn collect_inline_references(inline: &InlineExpression<&str>, found: &mut Refere
     }
 }
 
-fn messages(folder: &str) -> BTreeMap<String, References> {
+fn load_messages(folder: &str) -> BTreeMap<String, References> {
     let mut all = BTreeMap::new();
     for file in std::fs::read_dir(root().join("lib/messages").join(folder)).unwrap() {
         let path = file.unwrap().path();
@@ -115,7 +115,7 @@ fn id_and_names(arguments: &[TokenTree]) -> Option<(String, Vec<String>)> {
     Some((id.trim_matches('"').to_owned(), first_tokens.collect()))
 }
 
-fn uses() -> Vec<(String, Vec<String>)> {
+fn message_uses() -> Vec<(String, Vec<String>)> {
     let mut uses = Vec::new();
     for (path, text) in texts() {
         let is_ours =
@@ -129,20 +129,20 @@ fn uses() -> Vec<(String, Vec<String>)> {
 
 #[test]
 fn both_languages_have_the_same_messages() {
-    let [english, portuguese] = LANGUAGES.map(|(_, folder)| BTreeSet::from_iter(messages(folder).into_keys()));
+    let [english, portuguese] = LANGUAGES.map(|(_, folder)| BTreeSet::from_iter(load_messages(folder).into_keys()));
     let is_lone = |id: &&String| !IN_ONE_LANGUAGE.iter().any(|suffix| id.ends_with(suffix));
     let lone = Vec::from_iter(english.symmetric_difference(&portuguese).filter(is_lone).cloned());
     assert_none("a message in one language only", &lone);
 }
 
 #[test]
-fn each_message_of_the_code_gets_its_values_and_no_other_message_exists() {
-    let (uses, mut found) = (uses(), Vec::new());
+fn code_and_catalogue_agree_on_message_ids_and_values() {
+    let (uses, mut found) = (message_uses(), Vec::new());
     let of_codes = code::ALL.iter().flat_map(|(_, id)| OF_ANY_CODE.map(|suffix| format!("{id}{suffix}")));
     let mut used = BTreeSet::from_iter(uses.iter().map(|(id, _)| id.clone()).chain(of_codes));
     used.extend(uses.iter().filter(|(id, _)| id.starts_with("finding-")).map(|(id, _)| format!("{id}.fix")));
     for (lang, folder) in LANGUAGES {
-        let messages = messages(folder);
+        let messages = load_messages(folder);
         used.extend(messages.values().flatten().cloned());
         for (id, names) in &uses {
             // Wording it finds a message in the wrong file too, and an unknown function.
@@ -154,6 +154,7 @@ fn each_message_of_the_code_gets_its_values_and_no_other_message_exists() {
             }
         }
     }
-    found.extend(messages("en").into_keys().filter(|id| !used.contains(id)).map(|id| format!("nothing uses {id}")));
+    found
+        .extend(load_messages("en").into_keys().filter(|id| !used.contains(id)).map(|id| format!("nothing uses {id}")));
     assert_none("the catalogue and the code differ", &found);
 }

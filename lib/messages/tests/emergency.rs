@@ -19,7 +19,10 @@ fn linked_states<'a>(index: &'a str, command: &str) -> BTreeSet<&'a str> {
 #[test]
 fn emergency_index_links_every_status_state() {
     for (lang, index) in INDEXES {
-        assert_eq!(linked_states(index, "`plantao status`"), states().map(|id| lang.find(id).unwrap()).collect());
+        assert_eq!(
+            linked_states(index, "`plantao status`"),
+            states().map(|id| lang.find_phrase(id).unwrap()).collect()
+        );
         let (stopped, unconfirmed) = (say!(lang, "todo-stopped"), say!(lang, "todo-unconfirmed"));
         assert_eq!(linked_states(index, "`plantao todo`"), BTreeSet::from([stopped.as_str(), unconfirmed.as_str()]));
     }

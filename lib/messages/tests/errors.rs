@@ -26,7 +26,7 @@ With `plantao-outcome: not-done`, the failed write was not applied and never wil
 Without that key, its outcome is unknown (2104), so [retry with the same request id](../integrate/rules.md#retries).
 ";
 
-fn entry(code: Code) -> String {
+fn reference_entry(code: Code) -> String {
     let why = |lang| code.why(lang).unwrap_or_else(|| panic!("PLT-{} has no cause in {lang:?}", code.number));
     let mut text = format!("\n### PLT-{:04}: {}\n", code.number, code.what(Lang::En));
     let mut line = |name: &str, value: &str| text.push_str(&format!("- **{name}:** {value}\n"));
@@ -51,15 +51,15 @@ fn error_reference_matches_the_catalogue() {
     ];
     for (from, title) in sections {
         page.push_str(&format!("\n## {title}\n"));
-        page.extend(codes::all().filter(|code| (from..from + 1_000).contains(&code.number)).map(entry));
+        page.extend(codes::all_codes().filter(|code| (from..from + 1_000).contains(&code.number)).map(reference_entry));
     }
     plantao_tidy::assert_current("docs/reference/errors.md", &page);
 }
 
 #[test]
-fn codes_are_in_order_and_say_what_to_do_in_both_languages() {
-    assert!(codes::all().is_sorted_by(|one, next| one.number < next.number));
-    for (code, lang) in codes::all().flat_map(|code| [(code, Lang::PtBr), (code, Lang::En)]) {
+fn error_codes_are_sorted_and_have_a_remedy_in_both_languages() {
+    assert!(codes::all_codes().is_sorted_by(|one, next| one.number < next.number));
+    for (code, lang) in codes::all_codes().flat_map(|code| [(code, Lang::PtBr), (code, Lang::En)]) {
         let (what, fix) = (code.what(lang), code.fix(lang));
         assert!(!what.is_empty() && !fix.is_empty() && !what.ends_with('.'), "{} {lang:?}", code.number);
     }

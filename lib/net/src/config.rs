@@ -151,7 +151,7 @@ pub struct Context {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(rename = "authority")]
     pub ca_directory: Option<PathBuf>,
-    /// If true, the CLI replaces both lists of endpoints with the [`Ports`] of the cluster's members.
+    /// If true, the CLI replaces both lists of endpoints with the [`NodePorts`] of the cluster's members.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub follow_members: bool,
     /// The member behind each endpoint. The CLI writes this list only if some members are not reachable by address alone.
@@ -180,15 +180,15 @@ impl KnownNode {
 
     /// Returns the ports that follow from the node's `endpoint`.
     #[must_use]
-    pub fn ports(&self) -> Option<Ports> {
-        Ports::of_public(&self.endpoint)
+    pub fn ports(&self) -> Option<NodePorts> {
+        NodePorts::from_public_address(&self.endpoint)
     }
 
     /// Returns the host and ports for a direct connection. For a `.relay` name, these come from `peer_address`.
     #[must_use]
-    pub fn direct_ports(&self) -> Option<Ports> {
+    pub fn direct_ports(&self) -> Option<NodePorts> {
         let named = self.ports().filter(|ports| !ports.host.ends_with(Self::RELAY_SUFFIX));
-        named.or_else(|| Ports::of_peer(&self.peer_address))
+        named.or_else(|| NodePorts::from_peer_address(&self.peer_address))
     }
 }
 
@@ -240,20 +240,20 @@ impl Context {
 
 /// The addresses of a node that `plantaod setup` or an invitation configured: three ports in a row on one host.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Ports {
+pub struct NodePorts {
     /// A name or an IP address, without brackets.
     pub host: String,
     /// The public port.
     pub first: u16,
 }
 
-impl Ports {
+impl NodePorts {
     /// The usual public port.
     pub const FIRST: u16 = 7400;
 
     /// Derives the ports from a node's peer address.
     #[must_use]
-    pub fn of_peer(address: &str) -> Option<Self> {
+    pub fn from_peer_address(address: &str) -> Option<Self> {
         let (host, port) = address.rsplit_once(':')?;
         Some(Self { host: host.trim_matches(['[', ']']).to_owned(), first: port.parse::<u16>().ok()?.checked_sub(2)? })
     }
@@ -261,40 +261,40 @@ impl Ports {
     /// Returns the address of the public port, which programs call.
     #[must_use]
     pub fn public(&self) -> String {
-        self.nth(0)
+        self.address_at_offset(0)
     }
 
     /// Returns the address of the admin port, which operators call.
     #[must_use]
     pub fn admin(&self) -> String {
-        self.nth(1)
+        self.address_at_offset(1)
     }
 
     /// Returns the address of the peer port, which other nodes call.
     #[must_use]
     pub fn peer(&self) -> String {
-        self.nth(2)
+        self.address_at_offset(2)
     }
 
     /// Returns the web app's plain HTTP address, which only reports whether the unit can work.
     #[must_use]
     pub fn http(&self) -> String {
-        self.nth(80)
+        self.address_at_offset(80)
     }
 
     /// Returns the web app's HTTPS address.
     #[must_use]
     pub fn https(&self) -> String {
-        self.nth(43)
+        self.address_at_offset(43)
     }
 
     /// Derives the ports from a node's public address.
     #[must_use]
-    pub fn of_public(address: &str) -> Option<Self> {
-        Self::of_peer(address).map(|ports| Self { first: ports.first + 2, ..ports })
+    pub fn from_public_address(address: &str) -> Option<Self> {
+        Self::from_peer_address(address).map(|ports| Self { first: ports.first + 2, ..ports })
     }
 
-    fn nth(&self, offset: u16) -> String {
+    fn address_at_offset(&self, offset: u16) -> String {
         let host = &self.host;
         let port = self.first.saturating_add(offset);
         if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }

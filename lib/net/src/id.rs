@@ -53,7 +53,7 @@ impl Id {
     ///
     /// # Errors
     /// As [`Self::random`].
-    pub fn in_order(now: SystemTime) -> Result<Self, getrandom::Error> {
+    pub fn new_time_ordered(now: SystemTime) -> Result<Self, getrandom::Error> {
         let Self(mut bytes) = Self::random()?;
         let ms = now.duration_since(SystemTime::UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64);
         bytes[..6].copy_from_slice(&ms.to_be_bytes()[2..]);
@@ -155,7 +155,7 @@ pub fn id_for_label(kind: LabelKind, text: &str) -> Id {
 }
 
 /// Parses `text` as a UUID, or else derives an id from it as a label.
-pub fn id_of(kind: LabelKind, text: &str) -> Id {
+pub fn uuid_or_label_id(kind: LabelKind, text: &str) -> Id {
     text.parse().unwrap_or_else(|_| id_for_label(kind, text))
 }
 
@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_uuid_is_read_and_shown_and_anything_else_is_refused() {
+    fn id_parses_from_and_formats_as_uuid_and_other_text_is_refused() {
         let text = "875ac127-ec8a-41b8-bb68-0c2161c61913";
         let id: Id = text.parse().unwrap();
         assert_eq!(id.to_string(), text);
@@ -192,19 +192,22 @@ mod tests {
     fn ordered_ids_sort_by_creation_time_and_differ_within_a_millisecond() {
         let at = |ms| SystemTime::UNIX_EPOCH + std::time::Duration::from_millis(ms);
         let [first, same, later] =
-            [1_700_000_000_000, 1_700_000_000_000, 1_700_000_000_001].map(|ms| Id::in_order(at(ms)).unwrap());
+            [1_700_000_000_000, 1_700_000_000_000, 1_700_000_000_001].map(|ms| Id::new_time_ordered(at(ms)).unwrap());
         assert!(first != same && first < later && same < later);
         let text = first.to_string();
         assert!(text.starts_with("018bcfe5-6800-7"), "{text}");
         assert!(matches!(text.as_bytes()[19], b'8' | b'9' | b'a' | b'b'), "{text}");
-        assert!(Id::in_order(at(1) - std::time::Duration::from_secs(1)).is_ok(), "a clock before 1970 is no fault");
+        assert!(
+            Id::new_time_ordered(at(1) - std::time::Duration::from_secs(1)).is_ok(),
+            "a clock before 1970 is no fault"
+        );
     }
 
     // The ids of an import must be the same for ever, or a second import would double everything.
     #[test]
     fn label_ids_are_stable_and_differ_by_kind() {
         let id = id_for_label(LabelKind::Practitioner, "centro-prof-1");
-        assert_eq!(id, id_of(LabelKind::Practitioner, "centro-prof-1"));
+        assert_eq!(id, uuid_or_label_id(LabelKind::Practitioner, "centro-prof-1"));
         assert_eq!(id.to_string(), "a5e7611e-03a7-39b2-ca8c-e2596e48fada");
         assert_ne!(id, id_for_label(LabelKind::Room, "centro-prof-1"));
     }

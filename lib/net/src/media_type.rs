@@ -1,7 +1,7 @@
 //! Maps between media types, leading bytes, names and file extensions, to fill in what a caller left out. The node
 //! makes the final decision about an image's type.
 
-use plantao_formats::signatures::image_type;
+use plantao_formats::signatures::detect_image_type;
 use plantao_proto::public::v1::MediaType;
 
 pub use plantao_formats::signatures::HEAD_BYTES;
@@ -19,11 +19,11 @@ const MEDIA_TYPES: [MediaType; 7] = [
 
 /// Detects the type from the first [`HEAD_BYTES`] of a file. Returns `None` if the file is not a supported image.
 pub fn detect(head: &[u8]) -> Option<MediaType> {
-    named(image_type(head)?)
+    from_mime_type(detect_image_type(head)?)
 }
 
 /// Returns the MIME type, such as `image/jpeg`, or an empty string if the type is unspecified.
-pub const fn name(media_type: MediaType) -> &'static str {
+pub const fn mime_type(media_type: MediaType) -> &'static str {
     match media_type {
         MediaType::Jpeg => "image/jpeg",
         MediaType::Png => "image/png",
@@ -37,9 +37,9 @@ pub const fn name(media_type: MediaType) -> &'static str {
     }
 }
 
-/// Returns the type with this [`name`], ignoring case.
-pub fn named(text: &str) -> Option<MediaType> {
-    MEDIA_TYPES.into_iter().find(|media_type| name(*media_type).eq_ignore_ascii_case(text.trim()))
+/// Returns the type with this [`mime_type`], ignoring case.
+pub fn from_mime_type(text: &str) -> Option<MediaType> {
+    MEDIA_TYPES.into_iter().find(|media_type| mime_type(*media_type).eq_ignore_ascii_case(text.trim()))
 }
 
 /// Returns the type's file extension, without the dot.
@@ -58,13 +58,13 @@ pub const fn extension(media_type: MediaType) -> &'static str {
 
 /// Returns a safe file extension for saving a document of this name. An unknown extension becomes `bin`, because it could contain
 /// a person's name, or make a click run a script.
-pub fn document_extension(name: &str) -> &'static str {
+pub fn document_extension(file_name: &str) -> &'static str {
     const HARMLESS: [&str; 31] = [
         "pdf", "jpg", "jpeg", "png", "heic", "tif", "tiff", "dcm", "stl", "mp3", "mp4", "mov", "txt", "csv", "rtf",
         "doc", "docx", "odt", "xls", "xlsx", "ods", "ppt", "pptx", "odp", "zip", "webp", "ply", "p7s", "ofx", "eml",
         "bmp",
     ];
-    let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension);
+    let extension = file_name.rsplit_once('.').map_or("", |(_, extension)| extension);
     HARMLESS.into_iter().find(|known| known.eq_ignore_ascii_case(extension)).unwrap_or("bin")
 }
 
@@ -92,8 +92,8 @@ mod tests {
             assert_eq!(detect(head), wanted, "{head:?}");
         }
         for media_type in MEDIA_TYPES {
-            assert_eq!(named(&name(media_type).to_uppercase()), Some(media_type));
+            assert_eq!(from_mime_type(&mime_type(media_type).to_uppercase()), Some(media_type));
         }
-        assert_eq!(named("text/plain"), None);
+        assert_eq!(from_mime_type("text/plain"), None);
     }
 }

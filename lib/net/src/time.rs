@@ -64,7 +64,7 @@ pub enum ParseTimeError {
     OutOfRange,
 }
 
-fn in_range(ms: i64) -> Result<i64, ParseTimeError> {
+fn check_year_range(ms: i64) -> Result<i64, ParseTimeError> {
     if (TIME_MS_MIN..=TIME_MS_MAX).contains(&ms) { Ok(ms) } else { Err(ParseTimeError::OutOfRange) }
 }
 
@@ -75,7 +75,7 @@ pub fn parse_rfc3339(text: &str) -> Result<i64, ParseTimeError> {
         return Err(ParseTimeError::Format);
     }
     let time: Timestamp = text.parse().map_err(|_| ParseTimeError::Format)?;
-    in_range(time.as_nanosecond().div_euclid(1_000_000).try_into().unwrap_or(i64::MAX))
+    check_year_range(time.as_nanosecond().div_euclid(1_000_000).try_into().unwrap_or(i64::MAX))
 }
 
 /// Reads a time as a person types it: with an offset, or as the clocks of `zone` show it, with or without seconds.
@@ -84,14 +84,14 @@ pub fn parse_in_zone(text: &str, zone: &TimeZone) -> Option<i64> {
         return Some(at.as_millisecond());
     }
     if let Some(day) = ["%Y-%m-%d", "%d/%m/%Y"].iter().find_map(|format| Date::strptime(format, text).ok()) {
-        return in_range(day.to_zoned_datetime(zone.clone()).ok()?.timestamp().as_millisecond()).ok();
+        return check_year_range(day.to_zoned_datetime(zone.clone()).ok()?.timestamp().as_millisecond()).ok();
     }
     let formats = ["%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%d/%m/%Y %H:%M"].into_iter();
     let mut formats = formats.flat_map(|format| [format.to_owned(), format!("{format}:%S")]);
     let civil = formats.find_map(|format| jiff::civil::DateTime::strptime(format, text).ok())?;
     // A local time that a daylight saving change skips or repeats is refused, and needs an offset. The range check refuses
     // `22/12/26`, which would be in the year 26.
-    in_range(zone.to_ambiguous_zoned_datetime(civil).unambiguous().ok()?.timestamp().as_millisecond()).ok()
+    check_year_range(zone.to_ambiguous_zoned_datetime(civil).unambiguous().ok()?.timestamp().as_millisecond()).ok()
 }
 
 /// Reads a FHIR `date`, `dateTime` or `instant`: also `2016`, `2016-06` and `2016-06-01`, which mean their first
@@ -112,12 +112,12 @@ pub fn parse_fhir(text: &str) -> Result<i64, ParseTimeError> {
     }
     let date: Date = date.parse().map_err(|_| ParseTimeError::Format)?;
     let zoned = date.to_zoned_datetime(TimeZone::UTC).map_err(|_| ParseTimeError::OutOfRange)?;
-    in_range(zoned.timestamp().as_millisecond())
+    check_year_range(zoned.timestamp().as_millisecond())
 }
 
 /// RFC 3339 in UTC, with milliseconds where there are any; `None` outside the years 1900 to 9999.
 pub fn format_rfc3339(ms: i64) -> Option<String> {
-    in_range(ms).ok()?;
+    check_year_range(ms).ok()?;
     // Uses civil date arithmetic, because jiff's timestamps end a day before the year 9999 does.
     let time = jiff::civil::date(1970, 1, 1).at(0, 0, 0, 0).checked_add(SignedDuration::from_millis(ms)).ok()?;
     Some(format!("{time}Z"))
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_year_has_four_digits() {
+    fn typed_date_with_a_two_digit_year_is_refused() {
         for short in ["22/12/26 17:55", "26-12-22 17:55:01", "22/12/26"] {
             assert_eq!(parse_in_zone(short, &jiff::tz::TimeZone::UTC), None, "{short}");
         }
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn a_duration_needs_its_unit_and_is_no_time_of_day() {
+    fn duration_without_a_unit_or_written_as_a_time_of_day_is_refused() {
         let good =
             ["250ms", "30s", " 5 min", "5m", "1h30min", "7d"].map(|text| parse_duration(text).map(|it| it.as_millis()));
         assert_eq!(good, [250, 30_000, 300_000, 300_000, 5_400_000, 604_800_000].map(Some));

@@ -16,7 +16,7 @@ use plantao_text::Phrase;
 /// # Errors
 /// The errors of any read.
 pub async fn list_affected_patients(cluster: &Cluster, number: u32) -> Result<Vec<v1::AffectedPatient>, Error> {
-    let cluster = cluster.patiently();
+    let cluster = cluster.with_scan_timeouts();
     let mut patients = Vec::new();
     let mut page_token = Bytes::new();
     for _ in 0..PAGES_MAX {

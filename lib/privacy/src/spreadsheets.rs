@@ -5,7 +5,7 @@ use csv::{QuoteStyle, WriterBuilder};
 use plantao_client::Id;
 use plantao_fhir::readable;
 use plantao_import_read::escape_formula;
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_proto::public::v1::{self, statistics_cell::What};
 
 /// Returns a row without its line end. Every cell is quoted, has one line, and cannot be taken for a formula.
@@ -30,37 +30,40 @@ pub fn statistics_csv(year: u32, cells: &[v1::StatisticsCell]) -> String {
     let csv_row = |cell: &v1::StatisticsCell| {
         let (class, what) = match &cell.what {
             Some(What::BookingState(state)) => {
-                ("agendamentos", readable::booking_state((*state).try_into().unwrap_or_default()).to_owned())
+                ("agendamentos", readable::booking_state_label((*state).try_into().unwrap_or_default()).to_owned())
             }
-            Some(What::RecordKind(kind)) => ("registros", labelled("tipo", readable::record_kind(kind))),
+            Some(What::RecordKind(kind)) => ("registros", prefix_with_word("tipo", readable::record_kind_label(kind))),
             None => ("", String::new()),
         };
-        let unit = labelled("unidade", &cell.unit);
-        let ages = age_band(&cell.age_band);
+        let unit = prefix_with_word("unidade", &cell.unit);
+        let ages = format_age_band(&cell.age_band);
         let [year, month, count, patients] = [year, cell.month, cell.count, cell.patients].map(|it| it.to_string());
         [year, month, unit, ages, class.to_owned(), what, count, patients]
     };
-    table(titles, cells.iter().map(csv_row))
+    csv_table(titles, cells.iter().map(csv_row))
 }
 
 /// Returns the patients to notify of an incident, with their contact details, as CSV.
 #[must_use]
 pub fn affected_patients_csv(patients: &[v1::AffectedPatient]) -> String {
     let csv_row = |patient: &v1::AffectedPatient| {
-        let phones = patient.phones.iter().map(|digits| phone(digits)).collect::<Vec<_>>().join(", ");
+        let phones = patient.phones.iter().map(|digits| format_phone(digits)).collect::<Vec<_>>().join(", ");
         let id = Id::from_wire(&patient.id).map(|id| id.to_string()).unwrap_or_default();
         [&patient.name, &readable::format_date(&patient.birth_date), &phones, &patient.email, &id, &patient.civil_name]
             .map(String::clone)
     };
-    table(["Nome", "Nascimento", "Telefones", "E-mail", "Id", "Nome civil, se for outro"], patients.iter().map(csv_row))
+    csv_table(
+        ["Nome", "Nascimento", "Telefones", "E-mail", "Id", "Nome civil, se for outro"],
+        patients.iter().map(csv_row),
+    )
 }
 
 /// Sorts by name, ignoring case and accents. Namesakes are sorted by id.
 pub fn sort_by_name(patients: &mut [v1::AffectedPatient]) {
-    patients.sort_by_cached_key(|patient| (fold(&patient.name), patient.id.to_vec()));
+    patients.sort_by_cached_key(|patient| (fold_case_and_accents(&patient.name), patient.id.to_vec()));
 }
 
-fn table<const N: usize>(titles: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
+fn csv_table<const N: usize>(titles: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
     let rows = std::iter::once(titles.map(str::to_owned)).chain(rows);
     rows.fold("\u{feff}".to_owned(), |table, csv_row| {
         table + &write_row(&csv_row, b';', QuoteStyle::NonNumeric) + "\r\n"
@@ -68,22 +71,22 @@ fn table<const N: usize>(titles: [&str; N], rows: impl Iterator<Item = [String; 
 }
 
 /// A short name with a digit may look like a date (`mar-1`) or a number (`1e5`). A word in front keeps it text.
-fn labelled(word: &str, name: &str) -> String {
+fn prefix_with_word(word: &str, name: &str) -> String {
     if name.contains(|c: char| c.is_ascii_digit()) { format!("{word} {name}") } else { name.to_owned() }
 }
 
 /// Spells out an age band, because a spreadsheet would turn `0-17` into a date.
-fn age_band(band: &str) -> String {
+fn format_age_band(band: &str) -> String {
     match (band.split_once('-'), band.strip_suffix('+')) {
         (Some((from, to)), _) => format!("{from} a {to} anos"),
         (_, Some(from)) => format!("{from} anos ou mais"),
         _ if band.is_empty() => "sem data de nascimento".to_owned(),
-        _ => labelled("idade", band),
+        _ => prefix_with_word("idade", band),
     }
 }
 
 /// Formats a number as text. Bare digits would lose their leading zeros, and `+55` would begin a formula.
-fn phone(digits: &str) -> String {
+fn format_phone(digits: &str) -> String {
     let written = readable::format_phone(digits);
     let national = written.trim_start_matches("+55 ");
     if national.starts_with('(') { national.to_owned() } else { format!("tel. {digits}") }

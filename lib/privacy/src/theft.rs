@@ -33,7 +33,7 @@ pub fn with_lock_timeouts(cluster: &Cluster) -> Cluster {
 }
 
 /// Asks the unlock servers about the lost servers. Returns `None` if that fails, which must not hide the rest of the incident.
-pub async fn lost_servers(cluster: &Cluster, theft: &v1::Theft) -> Option<Vec<v1::ComputerLock>> {
+pub async fn fetch_lost_server_locks(cluster: &Cluster, theft: &v1::Theft) -> Option<Vec<v1::ComputerLock>> {
     if theft.node_ids.is_empty() {
         return Some(Vec::new());
     }
@@ -43,7 +43,7 @@ pub async fn lost_servers(cluster: &Cluster, theft: &v1::Theft) -> Option<Vec<v1
 
 /// Returns the name of a lock state, and its meaning. An unknown state from a later version is shown as not locked.
 #[must_use]
-pub fn describe_state(lang: Lang, state: LockState) -> (String, String) {
+pub fn lock_state_texts(lang: Lang, state: LockState) -> (String, String) {
     match state {
         LockState::Locked => (say!(lang, "lock-locked"), say!(lang, "lock-locked-means")),
         LockState::OldKeysMayRemain => (say!(lang, "lock-theft-old-keys"), say!(lang, "lock-old-keys-means")),
@@ -66,9 +66,9 @@ pub fn unresponsive_unlock_servers(server: &v1::ComputerLock) -> String {
     .join(", ")
 }
 
-/// Returns one finding for each of [`lost_servers`], and one for the gateway. `time` formats a timestamp.
+/// Returns one finding for each of [`fetch_lost_server_locks`], and one for the gateway. `time` formats a timestamp.
 #[must_use]
-pub fn findings(
+pub fn theft_findings(
     lang: Lang,
     theft: &v1::Theft,
     lost: Option<&[v1::ComputerLock]>,
@@ -190,14 +190,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_blocked_server_that_was_off_and_stayed_locked_is_reassuring() {
+    fn theft_finding_reassures_only_if_server_was_off_blocked_and_locked() {
         let theft = v1::Theft { since_ms: 100, visits_since_ms: 10, ..Default::default() };
         let reassures = |change: fn(&mut v1::ComputerLock)| {
             let mut server = v1::ComputerLock { is_blocked: true, last_open_ms: 90, ..Default::default() };
             server.set_state(LockState::Locked);
             server.set_verdict(LockVerdict::NotOpened);
             change(&mut server);
-            findings(Lang::En, &theft, Some(&[server]), &|ms| ms.to_string())[0].is_reassuring
+            theft_findings(Lang::En, &theft, Some(&[server]), &|ms| ms.to_string())[0].is_reassuring
         };
         assert!(reassures(|_| ()));
         assert!(!reassures(|one| one.is_blocked = false) && !reassures(|one| one.is_running = true));

@@ -108,12 +108,12 @@ impl SplitMix64 {
         z ^ (z >> 31)
     }
 
-    fn below(&mut self, bound: u64) -> u64 {
+    fn random_below(&mut self, bound: u64) -> u64 {
         self.next() % bound.max(1)
     }
 
     fn pick<'a, T>(&mut self, from: &'a [T]) -> &'a T {
-        &from[self.below(from.len() as u64) as usize]
+        &from[self.random_below(from.len() as u64) as usize]
     }
 
     fn uuid(&mut self) -> String {
@@ -125,7 +125,7 @@ impl SplitMix64 {
 }
 
 /// Builds an eleven-digit CPF from nine digits by appending the check digits.
-pub fn cpf(nine: u32) -> String {
+pub fn cpf_with_check_digits(nine: u32) -> String {
     let mut digits: Vec<u32> =
         format!("{:09}", nine % 1_000_000_000).bytes().map(|byte| u32::from(byte - b'0')).collect();
     for _ in 0..2 {
@@ -148,19 +148,19 @@ struct Booking {
     end_ms: i64,
 }
 
-fn overlap(a: &Booking, b: &Booking) -> bool {
+fn bookings_overlap(a: &Booking, b: &Booking) -> bool {
     let shares = a.patient == b.patient || (a.unit == b.unit && (a.practitioner == b.practitioner || a.room == b.room));
     shares && a.start_ms < b.end_ms && b.start_ms < a.end_ms
 }
 
 /// Local time of São Paulo, which has had no summer time since 2019.
-fn local(ms: i64) -> String {
+fn format_local_time(ms: i64) -> String {
     let text = plantao_net::time::format_rfc3339(ms - 3 * 3_600_000).unwrap_or_default();
     format!("{}-03:00", text.trim_end_matches('Z'))
 }
 
 /// Writes the files of a clinic into `directory`, and creates it if necessary. Uses blocking I/O.
-pub fn write(directory: &Path, options: &SyntheticOptions) -> io::Result<SyntheticCounts> {
+pub fn write_clinic(directory: &Path, options: &SyntheticOptions) -> io::Result<SyntheticCounts> {
     fs::create_dir_all(directory)?;
     let mut rng = SplitMix64(options.seed);
     let organizations: Vec<Value> =
@@ -188,24 +188,27 @@ pub fn write(directory: &Path, options: &SyntheticOptions) -> io::Result<Synthet
         let id = rng.uuid();
         let (given, family) = (*rng.pick(&GIVEN), *rng.pick(&FAMILY));
         // The patient's index is part of the CPF, so that no two patients share a CPF.
-        let nine = (rng.below(100_000) as u32) * 10_000 + nth % 10_000;
+        let nine = (rng.random_below(100_000) as u32) * 10_000 + nth % 10_000;
         let phone = format!("11 9{:04}-{:04}", 5_000 + nth / 10_000 % 5_000, nth % 10_000);
         patients.push(json!({
             "resourceType": "Patient", "id": id, "active": true,
-            "identifier": [{"system": "urn:oid:2.16.840.1.113883.13.237", "value": cpf(nine)}],
+            "identifier": [{"system": "urn:oid:2.16.840.1.113883.13.237", "value": cpf_with_check_digits(nine)}],
             "name": [{"use": "official", "family": family, "given": [given], "text": format!("{given} {family}")}],
             "telecom": [
                 {"system": "phone", "value": phone},
                 {"system": "email", "value": format!("paciente{nth}@example.com")},
             ],
-            "birthDate": format!("{}-{:02}-{:02}", 1945 + rng.below(60), 1 + rng.below(12), 1 + rng.below(28)),
+            "birthDate": format!("{}-{:02}-{:02}", 1945 + rng.random_below(60), 1 + rng.random_below(12), 1 + rng.random_below(28)),
             "managingOrganization": {"reference": format!("Organization/{}", UNITS[nth as usize % UNITS.len()].0)},
         }));
         patient_ids.push(id);
     }
     let records = if patient_ids.is_empty() { Vec::new() } else { generate_records(&mut rng, options, &patient_ids) };
-    let (appointments, conflicting) =
-        if patient_ids.is_empty() { (Vec::new(), Vec::new()) } else { agenda(&mut rng, options, &patient_ids) };
+    let (appointments, conflicting) = if patient_ids.is_empty() {
+        (Vec::new(), Vec::new())
+    } else {
+        generate_bookings(&mut rng, options, &patient_ids)
+    };
     for (file, resources) in [
         ("organizations.ndjson", &organizations),
         ("practitioners.ndjson", &practitioners),
@@ -238,7 +241,7 @@ fn generate_records(rng: &mut SplitMix64, options: &SyntheticOptions, patients: 
     for nth in 0..options.records {
         let id = rng.uuid();
         let patient = &patients[nth as usize % patients.len()];
-        let at = local(options.first_day_ms - (rng.below(700 * 24) as i64 + 24) * 3_600_000);
+        let at = format_local_time(options.first_day_ms - (rng.random_below(700 * 24) as i64 + 24) * 3_600_000);
         // Each patient's first record is a consent.
         if (nth as usize) < patients.len() {
             records.push(json!({
@@ -250,7 +253,7 @@ fn generate_records(rng: &mut SplitMix64, options: &SyntheticOptions, patients: 
             continue;
         }
         let subject = json!({"reference": format!("Patient/{patient}")});
-        records.push(match rng.below(3) {
+        records.push(match rng.random_below(3) {
             0 => json!({
                 "resourceType": "Observation", "id": id, "status": "final", "subject": subject,
                 "effectiveDateTime": at, "code": {"text": "Avaliação da pele"}, "valueString": rng.pick(&FINDINGS),
@@ -270,7 +273,11 @@ fn generate_records(rng: &mut SplitMix64, options: &SyntheticOptions, patients: 
     records
 }
 
-fn agenda(rng: &mut SplitMix64, options: &SyntheticOptions, patients: &[String]) -> (Vec<Value>, Vec<Value>) {
+fn generate_bookings(
+    rng: &mut SplitMix64,
+    options: &SyntheticOptions,
+    patients: &[String],
+) -> (Vec<Value>, Vec<Value>) {
     let mut booked: Vec<Booking> = Vec::new();
     // Some draws fall on a taken slot; the bound ends the search when the weeks are full.
     for _ in 0..u64::from(options.appointments) * 50 {
@@ -278,7 +285,7 @@ fn agenda(rng: &mut SplitMix64, options: &SyntheticOptions, patients: &[String])
             break;
         }
         let booking = random_booking(rng, options, patients.len());
-        if !booked.iter().any(|other| overlap(other, &booking)) {
+        if !booked.iter().any(|other| bookings_overlap(other, &booking)) {
             booked.push(booking);
         }
     }
@@ -290,7 +297,7 @@ fn agenda(rng: &mut SplitMix64, options: &SyntheticOptions, patients: &[String])
         let victim = rng.pick(&booked);
         let mut booking = random_booking(rng, options, patients.len());
         (booking.start_ms, booking.end_ms) = (victim.start_ms + 15 * 60_000, victim.end_ms + 15 * 60_000);
-        match rng.below(3) {
+        match rng.random_below(3) {
             0 => (booking.unit, booking.practitioner) = (victim.unit, victim.practitioner),
             1 => (booking.unit, booking.room) = (victim.unit, victim.room),
             _ => booking.patient = victim.patient,
@@ -302,7 +309,7 @@ fn agenda(rng: &mut SplitMix64, options: &SyntheticOptions, patients: &[String])
         let actor = |reference: String| json!({"actor": {"reference": reference}, "status": "accepted"});
         json!({
             "resourceType": "Appointment", "id": rng.uuid(), "status": "booked",
-            "start": local(booking.start_ms), "end": local(booking.end_ms),
+            "start": format_local_time(booking.start_ms), "end": format_local_time(booking.end_ms),
             "serviceType": [{"text": rng.pick(&SERVICES).0}],
             "participant": [
                 actor(format!("Patient/{}", patients[booking.patient])),
@@ -318,15 +325,15 @@ fn agenda(rng: &mut SplitMix64, options: &SyntheticOptions, patients: &[String])
 
 /// Draws a booking between 8 and 18 o'clock, within six weeks of five days.
 fn random_booking(rng: &mut SplitMix64, options: &SyntheticOptions, patients: usize) -> Booking {
-    let day = rng.below(6) * 7 + rng.below(5);
-    let minute = 8 * 60 + rng.below(4 * 9) * 15;
+    let day = rng.random_below(6) * 7 + rng.random_below(5);
+    let minute = 8 * 60 + rng.random_below(4 * 9) * 15;
     let start_ms = options.first_day_ms + (day * 24 * 60 + minute) as i64 * 60_000;
     let minutes = rng.pick(&SERVICES).1;
     Booking {
-        patient: rng.below(patients as u64) as usize,
-        unit: rng.below(UNITS.len() as u64) as usize,
-        practitioner: 1 + rng.below(PRACTITIONERS_PER_UNIT),
-        room: 1 + rng.below(ROOMS_PER_UNIT),
+        patient: rng.random_below(patients as u64) as usize,
+        unit: rng.random_below(UNITS.len() as u64) as usize,
+        practitioner: 1 + rng.random_below(PRACTITIONERS_PER_UNIT),
+        room: 1 + rng.random_below(ROOMS_PER_UNIT),
         start_ms,
         end_ms: start_ms + minutes as i64 * 60_000,
     }
@@ -338,7 +345,7 @@ mod tests {
     use super::*;
     use std::collections::BTreeSet;
 
-    fn lines(directory: &Path, file: &str) -> Vec<Value> {
+    fn read_ndjson(directory: &Path, file: &str) -> Vec<Value> {
         let text = fs::read_to_string(directory.join(file)).unwrap();
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
@@ -356,9 +363,9 @@ mod tests {
     }
 
     #[test]
-    fn the_clinic_is_valid_and_books_nobody_twice() {
+    fn synthetic_clinic_is_valid_and_has_no_overlapping_bookings() {
         let directory = tempfile::tempdir().unwrap();
-        let counts = write(directory.path(), &SyntheticOptions::default()).unwrap();
+        let counts = write_clinic(directory.path(), &SyntheticOptions::default()).unwrap();
         let expected = SyntheticCounts {
             organizations: 3,
             practitioners: 12,
@@ -369,22 +376,22 @@ mod tests {
             conflicting: 50,
         };
         assert_eq!(counts, expected);
-        let appointments = lines(directory.path(), "appointments.ndjson");
+        let appointments = read_ndjson(directory.path(), "appointments.ndjson");
         for (at, one) in appointments.iter().enumerate() {
             let (_, start, end) = occupied_slot(one);
             assert!(start < end);
             assert!(!appointments[..at].iter().any(|other| overlaps(one, other)), "booking {at} overlaps");
         }
-        for one in lines(directory.path(), CONFLICTING_FILE) {
+        for one in read_ndjson(directory.path(), CONFLICTING_FILE) {
             assert!(appointments.iter().any(|other| overlaps(&one, other)));
         }
-        let cpfs: BTreeSet<String> = lines(directory.path(), "patients.ndjson")
+        let cpfs: BTreeSet<String> = read_ndjson(directory.path(), "patients.ndjson")
             .iter()
             .map(|patient| patient["identifier"][0]["value"].as_str().unwrap().to_owned())
             .collect();
         assert_eq!(cpfs.len(), 40);
         for found in cpfs {
-            assert_eq!(cpf(found[..9].parse().unwrap()), found);
+            assert_eq!(cpf_with_check_digits(found[..9].parse().unwrap()), found);
         }
     }
 
@@ -392,7 +399,7 @@ mod tests {
     fn cpf_check_digits_are_those_of_known_numbers() {
         // The two usual examples, and one whose first digit comes out as ten.
         for known in ["11144477735", "52998224725", "46258753906", "76673084626"] {
-            assert_eq!(cpf(known[..9].parse().unwrap()), known);
+            assert_eq!(cpf_with_check_digits(known[..9].parse().unwrap()), known);
         }
     }
 
@@ -400,9 +407,9 @@ mod tests {
     fn the_same_seed_gives_the_same_files() {
         let (a, b, c) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let options = SyntheticOptions::default();
-        write(a.path(), &options).unwrap();
-        write(b.path(), &options).unwrap();
-        write(c.path(), &SyntheticOptions { seed: 1, ..options }).unwrap();
+        write_clinic(a.path(), &options).unwrap();
+        write_clinic(b.path(), &options).unwrap();
+        write_clinic(c.path(), &SyntheticOptions { seed: 1, ..options }).unwrap();
         for file in ["patients.ndjson", "records.ndjson", "appointments.ndjson", CONFLICTING_FILE] {
             let read = |directory: &Path| fs::read(directory.join(file)).unwrap();
             assert_eq!(read(a.path()), read(b.path()), "{file}");

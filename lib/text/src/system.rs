@@ -10,7 +10,7 @@ const CAUSES_MAX: usize = 16;
 /// The text of one error, without its causes.
 pub fn error_text(error: &(dyn Error + 'static)) -> Text {
     let of_system = error.downcast_ref::<io::Error>().filter(|error| error.get_ref().is_none());
-    match of_system.and_then(|error| phrase(error.kind())) {
+    match of_system.and_then(|error| error_kind_phrase(error.kind())) {
         Some(phrase) => Text::Received { text: Box::new(phrase.into()), english: error.to_string() },
         None => Text::of(error),
     }
@@ -27,7 +27,7 @@ pub fn error_chain_text(error: &(dyn Error + 'static)) -> Text {
     Text::Joined(parts)
 }
 
-fn phrase(kind: ErrorKind) -> Option<Phrase> {
+fn error_kind_phrase(kind: ErrorKind) -> Option<Phrase> {
     Some(match kind {
         ErrorKind::NotFound => Phrase("system-not-found"),
         ErrorKind::PermissionDenied => Phrase("system-permission-denied"),

@@ -25,7 +25,7 @@ struct MemoryBudget {
 
 /// Scales the size of a cache or a queue to the memory limit, between half of `full` and `full`.
 pub fn scale_to_memory_limit(full: u64) -> u64 {
-    static LIMIT_BYTES: LazyLock<u64> = LazyLock::new(|| read().map_or(u64::MAX, |it| it.limit_bytes));
+    static LIMIT_BYTES: LazyLock<u64> = LazyLock::new(|| read_memory_budget().map_or(u64::MAX, |it| it.limit_bytes));
     if is_inline() {
         return full;
     }
@@ -33,14 +33,14 @@ pub fn scale_to_memory_limit(full: u64) -> u64 {
 }
 
 /// Returns the memory limit in MiB if it is so low that Linux may kill the node. Always `None` in a simulation.
-pub fn insufficient_limit_mebibytes() -> Option<u64> {
-    let limit_bytes = read().filter(|_| !is_inline())?.limit_bytes;
+pub fn too_low_memory_limit_mib() -> Option<u64> {
+    let limit_bytes = read_memory_budget().filter(|_| !is_inline())?.limit_bytes;
     (limit_bytes < LIMIT_BYTES_MIN).then_some(limit_bytes >> 20)
 }
 
 /// Returns the free share of the memory limit, or `None` if the system does not report it.
-pub fn free_percent() -> Option<u64> {
-    let MemoryBudget { limit_bytes, free_bytes } = read()?;
+pub fn free_memory_percent() -> Option<u64> {
+    let MemoryBudget { limit_bytes, free_bytes } = read_memory_budget()?;
     free_bytes.saturating_mul(100).checked_div(limit_bytes)
 }
 
@@ -52,13 +52,13 @@ pub fn is_memory_low() -> bool {
     }
     let mut latest = LATEST.lock().unwrap_or_else(PoisonError::into_inner);
     latest.take_if(|(at, _)| at.elapsed() >= POLL_INTERVAL);
-    let measure = || (Instant::now(), read().is_some_and(|memory| memory.free_bytes < FREE_BYTES_MIN));
+    let measure = || (Instant::now(), read_memory_budget().is_some_and(|memory| memory.free_bytes < FREE_BYTES_MIN));
     latest.get_or_insert_with(measure).1
 }
 
 type ReadFile<'a> = &'a dyn Fn(&str) -> Option<String>;
 
-fn read() -> Option<MemoryBudget> {
+fn read_memory_budget() -> Option<MemoryBudget> {
     let system = Meminfo::from_file("/proc/meminfo").ok();
     let system = system.and_then(|it| Some(MemoryBudget { limit_bytes: it.mem_total, free_bytes: it.mem_available? }));
     lowest_limit(system, ProcessCGroups::from_file("/proc/self/cgroup").ok(), &read_proc)
@@ -86,12 +86,15 @@ fn cgroup_limits(file: ReadFile<'_>, group: &ProcessCGroup) -> Vec<MemoryBudget>
     let of_group = |group: &Path| {
         let text = |name: &str| file(&format!("{root}{}", group.join(name).display()));
         let limit_bytes: u64 = limits.iter().filter_map(|limit| text(limit)?.trim().parse().ok()).min()?;
-        Some(MemoryBudget { limit_bytes, free_bytes: limit_bytes.saturating_sub(field(&text("memory.stat")?, used)?) })
+        Some(MemoryBudget {
+            limit_bytes,
+            free_bytes: limit_bytes.saturating_sub(stat_field(&text("memory.stat")?, used)?),
+        })
     };
     Path::new(&group.pathname).ancestors().filter_map(of_group).collect()
 }
 
-fn field(text: &str, name: &str) -> Option<u64> {
+fn stat_field(text: &str, name: &str) -> Option<u64> {
     text.lines().find_map(|line| line.strip_prefix(name))?.split_whitespace().next()?.parse().ok()
 }
 
@@ -108,7 +111,10 @@ mod tests {
 
     #[test]
     fn the_lowest_limit_of_the_server_and_its_cgroups_applies() {
-        assert!(read().is_some_and(|own| own.limit_bytes >= LIMIT_BYTES_MIN && own.free_bytes <= own.limit_bytes));
+        assert!(
+            read_memory_budget()
+                .is_some_and(|own| own.limit_bytes >= LIMIT_BYTES_MIN && own.free_bytes <= own.limit_bytes)
+        );
         assert_eq!(budget_with(&[("/proc/self/cgroup", "::")]), Some([4_096, 2_048]));
         let service = [
             ("/proc/self/cgroup", "0::/system.slice/plantaod.service\n"),

@@ -78,7 +78,7 @@ impl<T: 'static> Future for TaskHandle<T> {
 }
 
 /// As [`blocking`], but adds the task to `set`.
-pub fn blocking_in<T: Send + 'static>(set: &mut JoinSet<T>, work: impl FnOnce() -> T + Send + 'static) {
+pub fn spawn_blocking_in_set<T: Send + 'static>(set: &mut JoinSet<T>, work: impl FnOnce() -> T + Send + 'static) {
     let work: Box<dyn FnOnce() -> T + Send> = Box::new(work);
     if is_inline() {
         set.spawn(async move { work() }.boxed())
@@ -114,7 +114,7 @@ pub fn may_block<T>(call: impl FnOnce() -> T) -> T {
 
 /// Runs each step of a future that reads many rows inside one [`may_block`]. Each read would otherwise wake a thread of its own,
 /// and each thread keeps a heap.
-pub async fn may_block_throughout<T>(mut future: BoxFuture<'_, T>) -> T {
+pub async fn may_block_each_poll<T>(mut future: BoxFuture<'_, T>) -> T {
     std::future::poll_fn(|context| may_block(|| future.poll_unpin(context))).await
 }
 

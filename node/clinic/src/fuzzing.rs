@@ -2,10 +2,10 @@
 
 use crate::agenda::convert::{book_draft, move_draft, state_draft};
 use crate::directory::convert::{practitioner_draft, room_draft, unit_draft};
-use crate::grpc::convert::{page_token, parse_page_token};
-use crate::grpc::validate::cpf;
-use crate::grpc::validate::date;
-use crate::grpc::validate::phone;
+use crate::grpc::convert::{encode_page_token, parse_page_token};
+use crate::grpc::validate::parse_cpf;
+use crate::grpc::validate::parse_date;
+use crate::grpc::validate::parse_phone;
 use crate::patients::consents::convert::{consent_draft, revoke_consent_draft};
 use crate::patients::convert::{amend_patient_draft, patient_draft};
 use crate::pipeline::Draft;
@@ -54,7 +54,7 @@ pub fn parse_request_texts(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<V
         }
         Draft::Book { encaixe_reason, document, .. } => (encaixe_reason.into_iter().collect(), vec![document]),
         Draft::Move { encaixe_reason, .. } => (encaixe_reason.into_iter().collect(), Vec::new()),
-        Draft::State { reason, .. } | Draft::RevokeConsent { reason, .. } => (vec![reason], Vec::new()),
+        Draft::ChangeState { reason, .. } | Draft::RevokeConsent { reason, .. } => (vec![reason], Vec::new()),
         Draft::WithdrawFile(_, reason) => (vec![reason], Vec::new()),
         Draft::BookingText { text, .. } => (vec![text], Vec::new()),
         Draft::Record { kind, document, .. } => (vec![kind], vec![document]),
@@ -65,11 +65,11 @@ pub fn parse_request_texts(kind: u8, bytes: &[u8]) -> Option<(Vec<String>, Vec<V
 }
 
 /// For `plantao_node::fuzzing`: normalizes `text` as a CPF, as a telephone number and as a date.
-pub fn normalize(text: &str) -> [Option<String>; 3] {
-    [cpf("cpf", text).ok(), phone("phone", text).ok(), date("day", text).ok()]
+pub fn parse_cpf_phone_and_date(text: &str) -> [Option<String>; 3] {
+    [parse_cpf("cpf", text).ok(), parse_phone("phone", text).ok(), parse_date("day", text).ok()]
 }
 
 /// For `plantao_node::fuzzing`: parses a page token and encodes it again.
 pub fn round_trip_page_token(bytes: &[u8]) -> Option<Option<Bytes>> {
-    Some(parse_page_token(bytes).ok()?.map(|(time, id)| page_token(time, &id)))
+    Some(parse_page_token(bytes).ok()?.map(|(time, id)| encode_page_token(time, &id)))
 }

@@ -139,27 +139,27 @@ pub fn record_archive_run(is_stalled: bool, bytes: u64) {
 }
 
 /// Counts image bytes received from clients.
-pub fn image_bytes_in(bytes: usize) {
+pub fn count_image_bytes_in(bytes: usize) {
     counter!(IMAGE_BYTES_IN).increment(bytes as u64);
 }
 
 /// Counts image bytes sent to clients.
-pub fn image_bytes_out(bytes: usize) {
+pub fn count_image_bytes_out(bytes: usize) {
     counter!(IMAGE_BYTES_OUT).increment(bytes as u64);
 }
 
 /// Counts a committed image.
-pub fn image_committed() {
+pub fn count_committed_image() {
     counter!(IMAGES_COMMITTED).increment(1);
 }
 
 /// Counts a missing or bad local chunk that a read has replaced.
-pub fn chunk_healed() {
+pub fn count_healed_chunk() {
     counter!(CHUNKS_HEALED).increment(1);
 }
 
 /// Counts a hedged read, which asked an additional node.
-pub fn chunk_hedged() {
+pub fn count_hedged_read() {
     counter!(CHUNKS_HEDGED).increment(1);
 }
 
@@ -171,8 +171,8 @@ pub fn record_image_stats(uploads: usize, figures: Option<&DirectoryStats>) {
     }
     gauge!(IMAGE_UPLOADS).set(as_gauge(uploads as u64));
     if let Some(figures) = figures {
-        gauge!(CHUNKS_HELD).set(as_gauge(figures.held.count));
-        gauge!(CHUNK_BYTES_HELD).set(as_gauge(figures.held.bytes));
+        gauge!(CHUNKS_HELD).set(as_gauge(figures.stored.count));
+        gauge!(CHUNK_BYTES_HELD).set(as_gauge(figures.stored.bytes));
         gauge!(CHUNKS_BAD).set(as_gauge(figures.bad.iter().sum()));
     }
 }

@@ -2,12 +2,12 @@
 //! caller has the recovery key, and by drills, which show the content to nobody.
 
 use crate::computers::accounts::{ComputerSecrets, FILE_VERSION};
-use crate::drafts::search_tokens::{REPLACES, replacement};
+use crate::drafts::search_tokens::{REPLACES, find_replacement};
 use crate::imports::mask_digests;
 use crate::pipeline::Error;
 use crate::pipeline::booking_details::{corrected_texts, texts_in_document};
 use crate::pipeline::content::{DemographicsContent, DirectoryContent, ImageContent, ImageDigests};
-use crate::pipeline::frames::{Binding, CONTENT_VERSION, DIGESTS_VERSION, ENCAIXE_VERSION, REASON_VERSION};
+use crate::pipeline::frames::{CONTENT_VERSION, DIGESTS_VERSION, ENCAIXE_VERSION, FrameBinding, REASON_VERSION};
 use crate::pipeline::profiles;
 use crate::pipeline::profiles::{PROFILE, Profile};
 use crate::pipeline::provisional::entry::{OutboxEntry, step_binding};
@@ -25,12 +25,12 @@ use std::sync::Arc;
 use zeroize::Zeroizing;
 
 /// Rows with their keys. Each method fails if the rows cannot be read or a frame cannot be decrypted.
-pub struct Plaintext<'a> {
+pub struct RowDecryptor<'a> {
     pub(crate) keyring: &'a Keyring,
     view: &'a dyn View,
 }
 
-impl<'a> Plaintext<'a> {
+impl<'a> RowDecryptor<'a> {
     /// `keyring` must have the root key.
     pub fn new(keyring: &'a Keyring, view: &'a dyn View) -> Result<Self, ViewFault> {
         keys::install_keyring(keyring, view)?;
@@ -42,25 +42,35 @@ impl<'a> Plaintext<'a> {
     }
 
     /// Decrypts the content of a unit, or of one of its professionals or rooms.
-    pub fn directory(&self, unit: UnitId, object: &[u8; 16], frame: &Sealed) -> Result<DirectoryContent, Error> {
-        decoded(&self.decrypt(KeyOwner::Unit(unit), object, 1, Kind::Directory, frame)?)
+    pub fn decrypt_directory(
+        &self,
+        unit: UnitId,
+        object: &[u8; 16],
+        frame: &Sealed,
+    ) -> Result<DirectoryContent, Error> {
+        decode_content(&self.decrypt(KeyOwner::Unit(unit), object, 1, Kind::Directory, frame)?)
     }
 
     /// Decrypts one version of a patient's demographics.
-    pub fn demographics(&self, patient: PatientId, version: u32, frame: &Sealed) -> Result<DemographicsContent, Error> {
-        decoded(&self.decrypt_for_patient(patient, patient.as_bytes(), version, Kind::Demographics, frame)?)
+    pub fn decrypt_demographics(
+        &self,
+        patient: PatientId,
+        version: u32,
+        frame: &Sealed,
+    ) -> Result<DemographicsContent, Error> {
+        decode_content(&self.decrypt_for_patient(patient, patient.as_bytes(), version, Kind::Demographics, frame)?)
     }
 
     /// Decrypts the login and the name of a web app user.
-    pub fn profile(&self, row: &PersonRow) -> Result<Profile, Error> {
-        self.profile_in(row.id, &row.profile)
+    pub fn decrypt_profile(&self, row: &PersonRow) -> Result<Profile, Error> {
+        self.decrypt_profile_frame(row.id, &row.profile)
     }
 
     /// Decrypts a profile from its frame. This also works for a person whom a program has named.
-    pub fn profile_in(&self, person: ActorId, frame: &Sealed) -> Result<Profile, Error> {
+    pub fn decrypt_profile_frame(&self, person: ActorId, frame: &Sealed) -> Result<Profile, Error> {
         let key = profiles::people_key(self.keyring).map_err(|_| Error::Damaged)?;
-        let context = profiles::binding(&person, PROFILE).context(self.keyring.cluster());
-        decoded(&self.keyring.decrypt(&key, &context, frame).map_err(|_| Error::Damaged)?)
+        let context = profiles::person_binding(&person, PROFILE).frame_context(self.keyring.cluster());
+        decode_content(&self.keyring.decrypt(&key, &context, frame).map_err(|_| Error::Damaged)?)
     }
 
     /// The keys of the tokens by which erased patients are recognised.
@@ -74,11 +84,11 @@ impl<'a> Plaintext<'a> {
     }
 
     /// Decrypts an image's metadata, with the SHA-256 of its bytes.
-    pub fn image(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
+    pub fn decrypt_image_metadata(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
         let decrypt = |version, frame| self.decrypt(row.owner(), id.as_bytes(), version, Kind::Image, frame);
-        let mut image: ImageContent = decoded(&decrypt(CONTENT_VERSION, &row.content)?)?;
+        let mut image: ImageContent = decode_content(&decrypt(CONTENT_VERSION, &row.content)?)?;
         if let Some(found) = &row.extracted {
-            image.sha256 = decoded::<ImageDigests>(&decrypt(DIGESTS_VERSION, found)?)?.sha256;
+            image.sha256 = decode_content::<ImageDigests>(&decrypt(DIGESTS_VERSION, found)?)?.sha256;
         }
         Ok(image)
     }
@@ -94,9 +104,12 @@ impl<'a> Plaintext<'a> {
     /// The requests that a pending item holds, in their order.
     pub fn pending_steps(&self, item: &PendingRow) -> Result<Vec<OutboxEntry>, Error> {
         let decrypt = |step: rows::PendingRequestRow| {
-            let context = step_binding(step.owner, &step.request).context(self.keyring.cluster());
-            decoded(
-                &self.keyring.decrypt(&*self.key(step.owner)?, &context, &step.content).map_err(|_| Error::Damaged)?,
+            let context = step_binding(step.owner, &step.request).frame_context(self.keyring.cluster());
+            decode_content(
+                &self
+                    .keyring
+                    .decrypt(&*self.data_key_of(step.owner)?, &context, &step.content)
+                    .map_err(|_| Error::Damaged)?,
             )
         };
         rows::pending_requests(self.view, item.id)?.into_iter().map(decrypt).collect()
@@ -104,7 +117,7 @@ impl<'a> Plaintext<'a> {
 
     /// Decrypts the notes that an importer keeps for the next import of a source.
     pub fn source_notes(&self, source: &str, notes: &rows::SourceNotes) -> Result<Zeroizing<Vec<u8>>, Error> {
-        let object = crate::imports::source_notes::object(source);
+        let object = crate::imports::source_notes::source_object_id(source);
         self.decrypt(KeyOwner::Unit(notes.unit), &object, 1, Kind::Directory, &notes.content)
     }
 
@@ -126,8 +139,8 @@ impl<'a> Plaintext<'a> {
     }
 
     /// Returns the id that this cluster derives from a label.
-    pub fn secret_id(&self, label: &str) -> Result<[u8; 16], Error> {
-        self.keyring.patient_id(label).map_err(|_| Error::Damaged)
+    pub fn id_from_label(&self, label: &str) -> Result<[u8; 16], Error> {
+        self.keyring.derive_patient_id(label).map_err(|_| Error::Damaged)
     }
 
     /// Returns the unmasked digests that an imported item's origin keeps.
@@ -139,17 +152,17 @@ impl<'a> Plaintext<'a> {
     pub fn computer_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
         let owner = KeyOwner::Unit(row.unit);
         let account = &row.account;
-        decoded(&self.decrypt(owner, row.id.as_bytes(), account.version, Kind::Computer, &account.secrets)?)
+        decode_content(&self.decrypt(owner, row.id.as_bytes(), account.version, Kind::Computer, &account.secrets)?)
     }
 
     /// The config, a key or a lock of a computer's repository.
-    pub fn small_file(&self, row: &ComputerRow, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
+    pub fn decrypt_small_file(&self, row: &ComputerRow, frame: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
         self.decrypt(KeyOwner::Unit(row.unit), row.id.as_bytes(), FILE_VERSION, Kind::Computer, frame)
     }
 
     /// Decrypts a chunk of an image or a document.
-    pub fn chunk(&self, owner: KeyOwner, frame: Vec<u8>) -> Result<Bytes, Error> {
-        let key = self.key(owner)?;
+    pub fn decrypt_chunk(&self, owner: KeyOwner, frame: Vec<u8>) -> Result<Bytes, Error> {
+        let key = self.data_key_of(owner)?;
         decrypt_chunk(self.keyring.cluster(), owner, &key, frame).map_err(|_| Error::Damaged)
     }
 
@@ -176,24 +189,24 @@ impl<'a> Plaintext<'a> {
         if frame.0.is_empty() {
             return Ok(Zeroizing::default());
         }
-        let context = Binding { owner: owner.into(), object, version, kind }.context(self.keyring.cluster());
-        self.keyring.decrypt(&*self.key(owner)?, &context, frame).map_err(|_| Error::Damaged)
+        let context = FrameBinding { owner: owner.into(), object, version, kind }.frame_context(self.keyring.cluster());
+        self.keyring.decrypt(&*self.data_key_of(owner)?, &context, frame).map_err(|_| Error::Damaged)
     }
 
-    fn key(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
+    fn data_key_of(&self, owner: KeyOwner) -> Result<Arc<DataKey>, Error> {
         let wrapped = keys::usable_key(self.view, owner)?.ok_or(Error::Damaged)?;
         self.keyring.data_key(owner, &wrapped).map_err(|_| Error::Damaged)
     }
 }
 
-fn decoded<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, Error> {
+fn decode_content<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, Error> {
     content::decode(bytes).ok_or(Error::Damaged)
 }
 
-impl Plaintext<'_> {
+impl RowDecryptor<'_> {
     /// As `SearchTokens::replacement_of`.
     pub fn replacement_of(&self, id: ImageId, row: &ImageRow) -> Result<Option<ImageId>, Error> {
-        let token = |id: ImageId| self.keyring.people_digest(REPLACES, id.as_bytes()).map_err(|_| Error::Damaged);
-        replacement(self.view(), &token, id, row, &|id, row| self.image(id, row))
+        let token = |id: ImageId| self.keyring.account_digest(REPLACES, id.as_bytes()).map_err(|_| Error::Damaged);
+        find_replacement(self.view(), &token, id, row, &|id, row| self.decrypt_image_metadata(id, row))
     }
 }

@@ -45,7 +45,7 @@ impl ItemCounts {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn of(view: &dyn View) -> Result<Self, ViewFault> {
+    pub fn count_all(view: &dyn View) -> Result<Self, ViewFault> {
         let count = |prefix| scan_rows::<SkippedRow>(view, prefix).try_fold(0, |count, row| row.map(|_| count + 1));
         Ok(Self {
             patients: count(prefix::PATIENT)?,
@@ -56,14 +56,14 @@ impl ItemCounts {
         })
     }
 
-    /// As [`Self::of`], without the stubs that erased patients leave.
+    /// As [`Self::count_all`], without the stubs that erased patients leave.
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn without_erased(view: &dyn View) -> Result<Self, ViewFault> {
+    pub fn count_unerased(view: &dyn View) -> Result<Self, ViewFault> {
         let patients =
             scan_rows::<PatientRow>(view, prefix::PATIENT).map(|found| Ok(u64::from(found?.1.erased_at.is_none())));
-        Ok(Self { patients: patients.sum::<Result<_, ViewFault>>()?, ..Self::of(view)? })
+        Ok(Self { patients: patients.sum::<Result<_, ViewFault>>()?, ..Self::count_all(view)? })
     }
 }
 

@@ -5,19 +5,21 @@ use plantao_node_rules::codec::{self, DecodeError};
 use plantao_node_rules::ops::members::CreateCluster;
 use plantao_node_rules::ops::upgrade;
 use plantao_node_rules::ops::upgrade::RaiseLevel;
-use plantao_node_rules::{ClusterTime, Command, Envelope, NodeId, Outcome, RequestId, Role, View, chain_at, layout};
+use plantao_node_rules::{
+    ClusterTime, Command, Envelope, NodeId, Outcome, RequestId, Role, View, chain_digest_at, layout,
+};
 use plantao_node_store::storage::metadata::level::FormatLevels;
 
 /// The state machine that a clinic's cluster replicates.
 pub struct ClinicRules;
 
 impl StateMachine for ClinicRules {
-    fn validate(&self, proposal: &[u8]) -> Result<RequestDeadline, DecodeError> {
+    fn validate_proposal(&self, proposal: &[u8]) -> Result<RequestDeadline, DecodeError> {
         Ok(request_deadline(&codec::decode_envelope(proposal)?))
     }
 
-    fn stamp(&self, proposal: &mut [u8], time: ClusterTime) -> Result<(), DecodeError> {
-        codec::stamp(proposal, time)
+    fn stamp_proposal(&self, proposal: &mut [u8], time: ClusterTime) -> Result<(), DecodeError> {
+        codec::stamp_envelope(proposal, time)
     }
 
     fn apply(
@@ -29,7 +31,9 @@ impl StateMachine for ClinicRules {
         let index = entry.id.index;
         let mut envelope =
             codec::decode_envelope(entry.proposal).map_err(|source| ApplyError::Entry { index, source })?;
-        levels.check(upgrade::level_needed(&envelope.command)).map_err(|source| ApplyError::Level { index, source })?;
+        levels
+            .check_supported(upgrade::level_needed_to_read(&envelope.command))
+            .map_err(|source| ApplyError::Level { index, source })?;
         envelope.proposed_at = envelope.proposed_at.max(entry.not_before);
         let applied = plantao_node_rules::apply(rows, entry.id, &envelope)
             .map_err(|source| ApplyError::View { index, source })?;
@@ -38,15 +42,15 @@ impl StateMachine for ClinicRules {
             outcome: codec::encode_outcome(&applied.outcome),
             changes: applied.changes,
             time: envelope.proposed_at,
-            new_level: level_set_by(&envelope.command).filter(|_| took_effect),
+            new_level: format_level_set_by(&envelope.command).filter(|_| took_effect),
         })
     }
 
     fn digest_at(&self, rows: &dyn View, index: u64) -> Option<[u8; 32]> {
-        chain_at(rows, index).ok()?
+        chain_digest_at(rows, index).ok()?
     }
 
-    fn is_removed(&self, rows: &dyn View, node: u64) -> bool {
+    fn is_node_removed(&self, rows: &dyn View, node: u64) -> bool {
         is_removed(rows, node)
     }
 
@@ -70,7 +74,7 @@ pub(crate) fn request_deadline(envelope: &Envelope) -> RequestDeadline {
     }
 }
 
-fn level_set_by(command: &Command) -> Option<u32> {
+fn format_level_set_by(command: &Command) -> Option<u32> {
     match command {
         Command::RaiseLevel(RaiseLevel { to, .. }) => Some(*to),
         Command::CreateCluster(CreateCluster { level, .. }) => *level,
@@ -86,7 +90,7 @@ mod tests {
     use plantao_node_rules::{Actor, ActorId};
 
     #[test]
-    fn deadlines_of_nodes_and_operators_are_no_evidence_of_the_time() {
+    fn only_clients_deadlines_count_as_evidence_of_the_time() {
         let role = |role| {
             let actor = Actor { id: ActorId::from_bytes([1; 16]), role, unit: None, via_program: None };
             let envelope = Envelope {

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 #[derive(Debug, Default, Serialize)]
-pub(super) struct Figures {
+pub(super) struct DemoFigures {
     pub(super) schema_version: u32,
     /// Whether every claim held.
     pub(super) held: bool,
@@ -31,11 +31,11 @@ pub(super) struct Figures {
     pub(super) resident_bytes_after_images: BTreeMap<String, u64>,
     /// `null` until the image scenarios have finished.
     pub(super) images: Option<ImageFigures>,
-    pub(super) failover: Option<Failover>,
+    pub(super) failover: Option<FailoverFigures>,
     /// `null` until the proof of 3-2-1 has run.
     pub(super) proof: Option<ProofFigures>,
     /// All faults except the loss of the leader, in order.
-    pub(super) faults: Vec<Fault>,
+    pub(super) faults: Vec<FaultFigures>,
     pub(super) load: LoadFigures,
     /// The result of reading all acknowledged writes back, by unit.
     pub(super) acknowledged: BTreeMap<String, AcknowledgedReport>,
@@ -57,13 +57,13 @@ pub(super) struct ImageFigures {
     pub(super) protected: u64,
     pub(super) interrupted_upload: Option<InterruptedUpload>,
     /// `null` if the scenario of the lost chunk directory did not run.
-    pub(super) lost_directory: Option<Damage>,
-    pub(super) rot: Option<Damage>,
+    pub(super) lost_directory: Option<DamageFigures>,
+    pub(super) rot: Option<DamageFigures>,
 }
 
 /// Chunk files of one node that were lost or changed.
 #[derive(Debug, Serialize)]
-pub(super) struct Damage {
+pub(super) struct DamageFigures {
     pub(super) node: String,
     pub(super) files: u64,
     /// The number of damaged chunks that the proof found before any repair.
@@ -102,7 +102,7 @@ pub(super) struct ProofFigures {
 
 /// The loss of the leader.
 #[derive(Debug, Serialize)]
-pub(super) struct Failover {
+pub(super) struct FailoverFigures {
     pub(super) killed: String,
     pub(super) took_over: String,
     /// The time from the last acknowledged write before the kill to the first one after it.
@@ -111,7 +111,7 @@ pub(super) struct Failover {
 
 /// A fault other than the loss of the leader.
 #[derive(Debug, Serialize)]
-pub(super) struct Fault {
+pub(super) struct FaultFigures {
     /// `restart`, `kill`, `stop_all` or `kill_all`.
     pub(super) kind: &'static str,
     /// The name of the affected node, or `all`.
@@ -138,7 +138,7 @@ pub(super) struct LoadFigures {
 
 impl From<&WriteLedger> for LoadFigures {
     fn from(ledger: &WriteLedger) -> Self {
-        let count = |object| ledger.acknowledged.iter().filter(|done| done.object == object).count() as u64;
+        let count = |object| ledger.acknowledged.iter().filter(|done| done.object_kind == object).count() as u64;
         Self {
             acknowledged: ledger.acknowledged.len() as u64,
             bookings: count(ObjectKind::Booking),
@@ -201,17 +201,17 @@ pub(super) struct Goal {
     pub(super) text: String,
 }
 
-impl Figures {
-    pub(super) fn claim(&mut self, id: &'static str, held: bool, text: String) {
+impl DemoFigures {
+    pub(super) fn record_claim(&mut self, id: &'static str, held: bool, text: String) {
         self.claims.push(Claim { id, held, text });
     }
 
-    pub(super) fn goal(&mut self, id: &'static str, value: u64, limit: u64, text: String) {
+    pub(super) fn record_goal(&mut self, id: &'static str, value: u64, limit: u64, text: String) {
         self.goals.push(Goal { id, met: value <= limit, value, limit, text });
     }
 
     /// Sets the elapsed time and the overall results, `held` and `goals_met`.
-    pub(super) fn conclude(&mut self, elapsed: Duration) {
+    pub(super) fn set_overall_results(&mut self, elapsed: Duration) {
         self.schema_version = 1;
         self.elapsed_ms = millis(elapsed);
         self.held = !self.claims.is_empty() && self.claims.iter().all(|claim| claim.held);
@@ -239,19 +239,19 @@ mod tests {
 
     #[test]
     fn a_failed_claim_fails_the_demo_and_a_missed_goal_does_not() {
-        let mut figures = Figures::default();
-        figures.conclude(Duration::ZERO);
+        let mut figures = DemoFigures::default();
+        figures.set_overall_results(Duration::ZERO);
         assert!(!figures.held, "nothing was claimed");
-        figures.claim("a", true, "A".to_owned());
-        figures.goal("b", 3, 2, "B".to_owned());
-        figures.conclude(Duration::ZERO);
+        figures.record_claim("a", true, "A".to_owned());
+        figures.record_goal("b", 3, 2, "B".to_owned());
+        figures.set_overall_results(Duration::ZERO);
         assert!(figures.held && !figures.goals_met);
         assert!(
             figures.verdict(Lang::PtBr).contains("ok           A")
                 && figures.verdict(Lang::PtBr).contains("fora da meta B")
         );
-        figures.claim("c", false, "C".to_owned());
-        figures.conclude(Duration::ZERO);
+        figures.record_claim("c", false, "C".to_owned());
+        figures.set_overall_results(Duration::ZERO);
         assert!(!figures.held && figures.verdict(Lang::En).contains("FAILED       C"));
     }
 }

@@ -1,10 +1,12 @@
 //! `demo` without `--once`: keeps a cluster with a clinic's data running, and prints what to try. It restarts a node or web app
 //! that the visitor kills, and lets the visitor cut a unit off ([`super::link_switches`]).
 
-use super::control_room::{ControlRoom, DemoParts, Guide};
+use super::control_room::{ControlRoom, DemoParts, VisitorGuide};
 use super::link_switches::LinkSwitches;
 use super::printer::Printer;
-use super::{DemoOptions, Interrupts, SYNTHETIC, clinic, name, profile_flag, start, unexpected_exit_error};
+use super::{
+    DemoOptions, Interrupts, SYNTHETIC, clinic_files, node_name, profile_flag, start_nodes, unexpected_exit_error,
+};
 use futures_util::TryStreamExt;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, ConnectOptions};
@@ -34,7 +36,7 @@ const AUDITOR: &str = "demo-auditoria";
 const OPERATOR: &str = "demo-operador";
 
 /// Starts the cluster, imports the clinic, and prints what to try.
-pub(super) async fn prepare(
+pub(super) async fn start_and_import(
     options: &DemoOptions,
     directory: &Path,
     cluster: &mut LocalCluster,
@@ -46,19 +48,19 @@ pub(super) async fn prepare(
     if printer.has_room {
         Printer::print(&say!(lang, "demo-starting"));
     }
-    printer.line(&say!(lang, "demo-title"));
-    start(cluster, missing).await?;
+    printer.print_line(&say!(lang, "demo-title"));
+    start_nodes(cluster, missing).await?;
     let new = !missing.is_empty();
-    let took = printer.seconds(started_at.elapsed());
-    printer.detail(&if new { say!(lang, "demo-created", took) } else { say!(lang, "demo-restarted", took) });
+    let took = printer.format_seconds(started_at.elapsed());
+    printer.print_detail(&if new { say!(lang, "demo-created", took) } else { say!(lang, "demo-restarted", took) });
     let client = cluster.connect(&ConnectOptions::default())?;
     if new || options.import.is_some() {
-        let files = clinic(options, directory).await?;
-        let on_progress = |progress| printer.progress(&say!(lang, "demo-import"), progress);
+        let files = clinic_files(options, directory).await?;
+        let on_progress = |progress| printer.print_progress(&say!(lang, "demo-import"), progress);
         let report = Importer::new(&client).run(&files, &on_progress).await?;
         let [patients, records, bookings] =
             [report.patients, report.records, report.appointments].map(|tally| printer.format_number(tally.accepted()));
-        printer.detail(&say!(
+        printer.print_detail(&say!(
             lang,
             "demo-imported-briefly",
             patients,
@@ -69,35 +71,35 @@ pub(super) async fn prepare(
     }
     // An imported clinic is the visitor's own data, so the demo adds no invented data to it.
     let is_invented = options.import.is_none() && directory.join(SYNTHETIC).is_dir();
-    let day = if is_invented { None } else { first_day(&client).await };
-    let welcome = super::clinic::people::invite(cluster, is_invented).await;
-    let gateway = super::gateway::open(cluster).await?;
-    let sandbox = welcome.as_ref().ok().and_then(super::clinic::people::Welcome::sandbox);
-    let web_apps = super::web_apps::start(cluster, day.as_deref(), welcome, printer)?;
-    let mut guide = Guide {
+    let day = if is_invented { None } else { first_booking_day(&client).await };
+    let welcome = super::clinic::people::invite_people(cluster, is_invented).await;
+    let gateway = super::gateway::open_gateway(cluster).await?;
+    let sandbox = welcome.as_ref().ok().and_then(super::clinic::people::WelcomeInfo::sandbox);
+    let web_apps = super::web_apps::start_web_apps(cluster, day.as_deref(), welcome, printer)?;
+    let mut guide = VisitorGuide {
         cli: cli_command(cluster, SOFTWARE),
         web_app: web_apps.first().map(|web_app| format!("https://{}", web_app.address)),
         has_manager: is_invented,
         browser_flags: super::web_apps::browser_flags(cluster, &web_apps, &gateway).into(),
-        ..Guide::default()
+        ..VisitorGuide::default()
     };
     if let Some(sandbox) = sandbox.filter(|_| !web_apps.is_empty()) {
-        printer.line(&sandbox.instructions(lang, &gateway));
-        guide.fhir = sandbox.commands(&gateway);
+        printer.print_line(&sandbox.instructions(lang, &gateway));
+        guide.fhir = sandbox.example_commands(&gateway);
     }
     let switches = LinkSwitches::new(cluster)?;
-    if let Some(failover) = super::web_apps::instructions(lang, cluster, &web_apps, &gateway) {
-        printer.line(&failover);
+    if let Some(failover) = super::web_apps::failover_instructions(lang, cluster, &web_apps, &gateway) {
+        printer.print_line(&failover);
     }
     // The demo does not wait for the drill. The web app's Proteção screen shows its result.
     if new
         && is_invented
-        && let Err(error) = super::scenarios::drill::start(cluster).await
+        && let Err(error) = super::scenarios::drill::start_drill(cluster).await
     {
-        printer.line(&say!(lang, "demo-drill-not-started", why = printer.reason(error)));
+        printer.print_line(&say!(lang, "demo-drill-not-started", why = printer.format_error(error)));
     }
-    printer.line(&instructions(lang, cluster, day.as_deref(), &switches));
-    Ok(DemoParts { switches, web_apps, guide: Guide { printed: printer.take_buffered_output(), ..guide } })
+    printer.print_line(&instructions(lang, cluster, day.as_deref(), &switches));
+    Ok(DemoParts { switches, web_apps, guide: VisitorGuide { printed: printer.take_buffered_output(), ..guide } })
 }
 
 /// Keeps the nodes running, and returns only on an error. The caller handles Ctrl-C.
@@ -111,32 +113,42 @@ pub(super) async fn keep_running(
     let lang = printer.lang;
     if printer.has_room {
         let room = room.insert(ControlRoom::open(cluster, lang, std::mem::take(&mut stage.guide)).await?);
-        Printer::print(&say!(lang, "demo-ready", address = room.address(), commands = as_operator(cluster, "    ")));
+        Printer::print(&say!(
+            lang,
+            "demo-ready",
+            address = room.address(),
+            commands = operator_shell_setup(cluster, "    ")
+        ));
     }
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         if let Some(room) = &room {
             Box::pin(room.run_pending_order(cluster, &mut stage, printer)).await;
         }
-        stage.switches.apply_files(cluster, printer)?;
+        stage.switches.sync_links_with_files(cluster, printer)?;
         stage.web_apps.iter_mut().try_for_each(|web_app| web_app.restart_if_due(RESTART_DELAY))?;
         for (at, reason) in cluster.crashed_with_reasons().await {
-            let node = name(cluster, at)?;
+            let node = node_name(cluster, at)?;
             if !was_killed_by_visitor(&reason) {
                 return Err(unexpected_exit_error(&node, reason, printer));
             }
             // Without a majority there is no leader until enough nodes have restarted.
-            let leader = match tokio::time::timeout(ELECTION_TIME_MAX, cluster.leader()).await {
-                Ok(Ok(leader)) => name(cluster, leader)?,
+            let leader = match tokio::time::timeout(ELECTION_TIME_MAX, cluster.wait_for_leader()).await {
+                Ok(Ok(leader)) => node_name(cluster, leader)?,
                 Ok(Err(_)) | Err(_) => say!(lang, "demo-no-leader"),
             };
-            printer.line(&say!(lang, "demo-node-down", node, leader, seconds = RESTART_DELAY.as_secs()));
+            printer.print_line(&say!(lang, "demo-node-down", node, leader, seconds = RESTART_DELAY.as_secs()));
             returns.insert(at, Instant::now() + RESTART_DELAY);
         }
         let due: Vec<_> = returns.extract_if(.., |_, due| *due <= Instant::now()).collect();
         for (at, _) in due {
             let took = cluster.start(at).await?;
-            printer.line(&say!(lang, "demo-node-back", node = name(cluster, at)?, took = printer.seconds(took)));
+            printer.print_line(&say!(
+                lang,
+                "demo-node-back",
+                node = node_name(cluster, at)?,
+                took = printer.format_seconds(took)
+            ));
         }
     }
 }
@@ -147,24 +159,24 @@ fn was_killed_by_visitor(reason: &Error) -> bool {
 }
 
 /// Stops the nodes gracefully. A second signal kills them.
-pub(super) async fn stop(
+pub(super) async fn stop_nodes(
     cluster: &mut LocalCluster,
     interrupts: &mut Interrupts,
     printer: &Printer,
 ) -> Result<(), Error> {
     Printer::print(&say!(printer.lang, "demo-stopping"));
     // A node that the visitor has suspended could not handle the request to stop.
-    cluster.nodes().iter().for_each(|node| drop(super::control_room::signal(node, Signal::CONT)));
+    cluster.nodes().iter().for_each(|node| drop(super::control_room::send_signal(node, Signal::CONT)));
     let stopped = tokio::select! {
         stopped = cluster.stop_all() => stopped,
-        () = interrupts.next() => Ok(()),
+        () = interrupts.wait_for_signal() => Ok(()),
     };
     cluster.kill_all().await?;
     stopped
 }
 
 /// Returns the day of a unit's first booking as `YYYY-MM-DD`, for the printed examples.
-async fn first_day(client: &Cluster) -> Option<String> {
+async fn first_booking_day(client: &Cluster) -> Option<String> {
     let mut units = pin!(client.units(v1::ListUnitsRequest { read: Some(LOCAL), page: None }));
     let unit = loop {
         let unit = units.try_next().await.ok()??;
@@ -186,7 +198,7 @@ async fn first_day(client: &Cluster) -> Option<String> {
 }
 
 /// Returns the command that starts `plantao`, which is not on the `PATH` after a fresh build.
-fn program() -> String {
+fn cli_program() -> String {
     let beside = std::env::current_exe().ok().map(|program| program.with_file_name("plantao"));
     match beside.filter(|cli_path| cli_path.is_file()) {
         Some(cli_path) => shell_quote(&cli_path),
@@ -194,15 +206,15 @@ fn program() -> String {
     }
 }
 
-/// The start of a command that works in any shell, also after [`as_operator`].
+/// The start of a command that works in any shell, also after [`operator_shell_setup`].
 fn cli_command(cluster: &LocalCluster, context: &str) -> String {
-    format!("{} --config {} -c {context}", program(), shell_quote(&cluster.contexts_file()))
+    format!("{} --config {} -c {context}", cli_program(), shell_quote(&cluster.contexts_file()))
 }
 
 /// Two lines after which a shell runs the manual's commands against this cluster.
-fn as_operator(cluster: &LocalCluster, indent: &str) -> String {
+fn operator_shell_setup(cluster: &LocalCluster, indent: &str) -> String {
     let contexts = shell_quote(&cluster.contexts_file());
-    format!("{indent}export PLANTAO_CONFIG={contexts} PLANTAO_CONTEXT={OPERATOR}\n{indent}{} status", program())
+    format!("{indent}export PLANTAO_CONFIG={contexts} PLANTAO_CONTEXT={OPERATOR}\n{indent}{} status", cli_program())
 }
 
 fn instructions(lang: Lang, cluster: &LocalCluster, day: Option<&str>, switches: &LinkSwitches) -> String {
@@ -210,7 +222,7 @@ fn instructions(lang: Lang, cluster: &LocalCluster, day: Option<&str>, switches:
     let mut lines = vec![
         say!(lang, "demo-try-cli"),
         format!("  # {}", say!(lang, "demo-try-operator")),
-        as_operator(cluster, "  "),
+        operator_shell_setup(cluster, "  "),
     ];
     for (context, command, meaning) in [
         (SOFTWARE, format!("agenda list --unit centro{day}").as_str(), say!(lang, "demo-try-agenda")),
@@ -226,8 +238,13 @@ fn instructions(lang: Lang, cluster: &LocalCluster, day: Option<&str>, switches:
     lines.push(say!(lang, "demo-try-kill"));
     for node in cluster.nodes() {
         let pid = node.pid().map(|pid| pid.to_string()).unwrap_or_default();
-        let addresses =
-            say!(lang, "demo-addresses", public = node.public(), admin = node.admin(), metrics = node.metrics());
+        let addresses = say!(
+            lang,
+            "demo-addresses",
+            public = node.public_address(),
+            admin = node.admin_address(),
+            metrics = node.metrics_address()
+        );
         lines.push(format!("  kill -9 {pid:<8} # {:<8} {addresses}", node.name()));
     }
     lines.push(switches.instructions(lang, &cli_command(cluster, SOFTWARE)));

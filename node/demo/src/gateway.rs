@@ -21,18 +21,18 @@ pub(super) struct Gateway {
     pub(super) root: std::path::PathBuf,
 }
 
-pub(super) async fn open(cluster: &LocalCluster) -> anyhow::Result<Gateway> {
+pub(super) async fn open_gateway(cluster: &LocalCluster) -> anyhow::Result<Gateway> {
     let folder = cluster.directory().join("porta");
     let now = SystemTime::now();
     let certificate = BrowserCertificates::open(&folder, &[SubjectName::Dns(NAME.to_owned())], now)?;
-    let operator = operator(cluster)?;
+    let operator = operator_client(cluster)?;
     let unit = operator.admin_nodes().first().context("the cluster has no admin endpoint")?;
     // A cluster kept from an earlier run still listens on that run's ports.
     unit.close_door().await?;
     let (port, programs_port) = (free_port(8_443)?, free_port(7_404)?);
     let gate = cluster.nodes().iter().position(|node| !node.spec().keyed).context("no node is off-site")?;
-    cluster.expose(gate, port)?;
-    cluster.expose(gate, programs_port)?;
+    cluster.expose_port(gate, port)?;
+    cluster.expose_port(gate, programs_port)?;
     let request = OpenDoorRequest {
         name: NAME.to_owned(),
         port: port.into(),
@@ -46,6 +46,6 @@ pub(super) async fn open(cluster: &LocalCluster) -> anyhow::Result<Gateway> {
     Ok(Gateway { origin, root, key_pin: certificate.key_pin()?, programs: format!("{NAME}:{programs_port}") })
 }
 
-pub(super) fn operator(cluster: &LocalCluster) -> anyhow::Result<Cluster> {
+pub(super) fn operator_client(cluster: &LocalCluster) -> anyhow::Result<Cluster> {
     Ok(Cluster::open(&cluster.context("operador"), &ConnectOptions::default())?)
 }

@@ -70,13 +70,13 @@ pub async fn run(options: DemoOptions, lang: Lang) -> anyhow::Result<ExitCode> {
     let mut cluster = None;
     let result = tokio::select! {
         result = Box::pin(run_demo(&options, place.path(), &mut cluster, &printer)) => Some(result),
-        () = interrupts.next() => None,
+        () = interrupts.wait_for_signal() => None,
     };
     // Only Ctrl-C without `--once` stops the nodes gracefully. In every other case there is nothing to preserve, so they are
     // killed.
     let ended = match cluster.as_mut() {
         Some(cluster) if result.is_none() && !options.once => {
-            foreground::stop(cluster, &mut interrupts, &printer).await
+            foreground::stop_nodes(cluster, &mut interrupts, &printer).await
         }
         Some(cluster) => cluster.kill_all().await,
         None => Ok(()),
@@ -98,7 +98,7 @@ async fn run_demo(
     cluster: &mut Option<LocalCluster>,
     printer: &Printer,
 ) -> anyhow::Result<ExitCode> {
-    let (opened, missing) = open(options, directory)?;
+    let (opened, missing) = open_cluster(options, directory)?;
     let cluster = cluster.insert(opened);
     let fall = cluster.next_crash();
     let fallen = if options.once {
@@ -111,35 +111,36 @@ async fn run_demo(
         tokio::select! {
             biased;
             at = fall => at,
-            stage = foreground::prepare(options, directory, cluster, &missing, printer) => {
+            stage = foreground::start_and_import(options, directory, cluster, &missing, printer) => {
                 return foreground::keep_running(cluster, stage?, printer).await;
             }
         }
     };
     let reason = cluster.crash_reason(fallen).await;
-    Err(unexpected_exit_error(&name(cluster, fallen)?, reason, printer))
+    Err(unexpected_exit_error(&node_name(cluster, fallen)?, reason, printer))
 }
 
 /// Builds the error that ends the demo when a node exits unexpectedly.
 fn unexpected_exit_error(node: &str, reason: Error, printer: &Printer) -> anyhow::Error {
-    printer.line(&say!(printer.lang, "demo-ended-by-itself", node));
+    printer.print_line(&say!(printer.lang, "demo-ended-by-itself", node));
     reason.into()
 }
 
 /// Returns the settings with which three nodes on one computer pretend to have a disk each.
-fn settings() -> Vec<String> {
+fn simulated_disk_settings() -> Vec<String> {
     ["chunks.simulated_media=true", "privacy.confirm_handovers=false"].map(str::to_owned).into()
 }
 
 /// Opens the cluster in `directory`, or creates an empty one, without starting it. Also returns the nodes that are still to be
 /// created.
-fn open(options: &DemoOptions, directory: &Path) -> anyhow::Result<(LocalCluster, Vec<NodeSpec>)> {
+fn open_cluster(options: &DemoOptions, directory: &Path) -> anyhow::Result<(LocalCluster, Vec<NodeSpec>)> {
     let program = std::env::current_exe().context("cannot find this program's own file")?;
     let name = CLUSTER.parse().map_err(|_| anyhow::anyhow!("the cluster has no valid name"))?;
-    let wanted = ClusterOptions { settings: settings(), ..ClusterOptions::clinic(program, name, options.timers) };
+    let wanted =
+        ClusterOptions { settings: simulated_disk_settings(), ..ClusterOptions::clinic(program, name, options.timers) };
     let (mut cluster, missing) = match LocalCluster::exists(directory) {
-        true => (LocalCluster::open(directory, wanted.program, settings())?, Vec::new()),
-        false => (LocalCluster::begin(directory, &wanted)?, wanted.nodes),
+        true => (LocalCluster::open(directory, wanted.program, simulated_disk_settings())?, Vec::new()),
+        false => (LocalCluster::create_empty(directory, &wanted)?, wanted.nodes),
     };
     // A visitor may cut a unit off at any time.
     if !options.once {
@@ -149,12 +150,12 @@ fn open(options: &DemoOptions, directory: &Path) -> anyhow::Result<(LocalCluster
 }
 
 /// Starts the existing nodes, or creates the missing ones.
-async fn start(cluster: &mut LocalCluster, missing: &[NodeSpec]) -> Result<(), Error> {
+async fn start_nodes(cluster: &mut LocalCluster, missing: &[NodeSpec]) -> Result<(), Error> {
     if missing.is_empty() {
         cluster.start_all().await?;
-        cluster.settle().await?;
+        cluster.wait_until_settled().await?;
     } else {
-        cluster.populate(missing).await?;
+        cluster.add_and_start_nodes(missing).await?;
     }
     Ok(())
 }
@@ -165,14 +166,15 @@ const fn profile_flag() -> &'static str {
 }
 
 /// Returns the files to import: those named on the command line, or a synthetic clinic.
-async fn clinic(options: &DemoOptions, directory: &Path) -> anyhow::Result<PathBuf> {
+async fn clinic_files(options: &DemoOptions, directory: &Path) -> anyhow::Result<PathBuf> {
     if let Some(import) = &options.import {
         return Ok(import.clone());
     }
     let directory = directory.join(SYNTHETIC);
     let into = directory.clone();
     let written =
-        plantao_node_base::work::blocking(move || plantao_synthetic::write(&into, &SyntheticOptions::default())).await;
+        plantao_node_base::work::blocking(move || plantao_synthetic::write_clinic(&into, &SyntheticOptions::default()))
+            .await;
     written.context("the synthetic clinic was not written")?.context(Phrase("server-cannot-write-synthetic-clinic"))?;
     Ok(directory)
 }
@@ -224,7 +226,7 @@ impl Interrupts {
         Ok(Self([signal(a)?, signal(b)?, signal(c)?]))
     }
 
-    async fn next(&mut self) {
+    async fn wait_for_signal(&mut self) {
         let [a, b, c] = &mut self.0;
         tokio::select! {
             _ = a.recv() => {}
@@ -235,6 +237,6 @@ impl Interrupts {
 }
 
 /// Returns the name of the node at position `at`, for messages.
-fn name(cluster: &LocalCluster, at: usize) -> Result<String, Error> {
+fn node_name(cluster: &LocalCluster, at: usize) -> Result<String, Error> {
     cluster.nodes().get(at).map(|node| node.name().to_owned()).ok_or(Error::NoSuchNode)
 }

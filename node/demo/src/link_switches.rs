@@ -26,7 +26,7 @@ impl LinkSwitches {
         let switches = Self { folder: cluster.directory().join(FOLDER), off: BTreeSet::new() };
         let folder = switches.folder.display();
         std::fs::create_dir_all(&switches.folder).with_context(|| text!("server-cannot-make", folder))?;
-        for file in cluster.nodes().iter().map(|node| switches.file(node)).filter(|file| file.exists()) {
+        for file in cluster.nodes().iter().map(|node| switches.switch_file(node)).filter(|file| file.exists()) {
             std::fs::remove_file(&file).with_context(|| text!("server-cannot-remove", chunks = file.display()))?;
         }
         Ok(switches)
@@ -37,15 +37,16 @@ impl LinkSwitches {
     }
 
     /// Cuts and restores links to match the files in the folder.
-    pub(super) fn apply_files(&mut self, cluster: &LocalCluster, printer: &Printer) -> anyhow::Result<()> {
+    pub(super) fn sync_links_with_files(&mut self, cluster: &LocalCluster, printer: &Printer) -> anyhow::Result<()> {
         let nodes = cluster.nodes().iter().enumerate();
-        let off: BTreeSet<usize> = nodes.filter(|(_, node)| self.file(node).exists()).map(|(at, _)| at).collect();
+        let off: BTreeSet<usize> =
+            nodes.filter(|(_, node)| self.switch_file(node).exists()).map(|(at, _)| at).collect();
         if off == self.off {
             return Ok(());
         }
         for &at in self.off.difference(&off) {
             cluster.reconnect(at)?;
-            printer.line(&say!(printer.lang, "demo-link-back", node = super::name(cluster, at)?));
+            printer.print_line(&say!(printer.lang, "demo-link-back", node = super::node_name(cluster, at)?));
         }
         // Reconnecting a node also restores its links to nodes that must stay cut off, so cut those again.
         for &at in &off {
@@ -53,18 +54,18 @@ impl LinkSwitches {
         }
         for &at in off.difference(&self.off) {
             let node = &cluster.nodes()[at];
-            printer.line(&say!(
+            printer.print_line(&say!(
                 printer.lang,
                 "demo-link-cut",
                 node = node.name(),
-                file = shell_quote(&self.file(node))
+                file = shell_quote(&self.switch_file(node))
             ));
         }
         self.off = off;
         Ok(())
     }
 
-    pub(super) fn file(&self, node: &Node) -> PathBuf {
+    pub(super) fn switch_file(&self, node: &Node) -> PathBuf {
         self.folder.join(node.name())
     }
 }

@@ -2,7 +2,7 @@
 
 use plantao_import::{ImportProgress, Issue};
 use plantao_import_read::Phase;
-use plantao_messages::{Lang, decimal, say};
+use plantao_messages::{Lang, format_decimal, say};
 use std::fmt::Display;
 use std::io::{IsTerminal, Write};
 use std::sync::Mutex;
@@ -37,7 +37,7 @@ impl Printer {
         Self { terminal, shown: Mutex::default(), lang, has_room: false, buffer: Mutex::default() }
     }
 
-    pub(super) fn line(&self, text: &str) {
+    pub(super) fn print_line(&self, text: &str) {
         match self.buffer.lock() {
             Ok(mut buffer) if self.has_room => buffer.extend([text, "\n"]),
             _ => Self::print(text),
@@ -53,27 +53,27 @@ impl Printer {
         let _ = writeln!(out, "{text}").and_then(|()| out.flush());
     }
 
-    pub(super) fn step(&self, text: &str) {
-        self.line(&format!("\n== {text}"));
+    pub(super) fn print_step(&self, text: &str) {
+        self.print_line(&format!("\n== {text}"));
     }
 
-    pub(super) fn detail(&self, text: &str) {
-        self.line(&format!("   {text}"));
+    pub(super) fn print_detail(&self, text: &str) {
+        self.print_line(&format!("   {text}"));
     }
 
     /// Formats an error with its causes.
-    pub(super) fn reason(&self, error: impl Display) -> String {
+    pub(super) fn format_error(&self, error: impl Display) -> String {
         self.lang.say(format_args!("{error:#}"))
     }
 
     /// Formats a duration as `2.41 s` or `2,41 s`, depending on the language.
-    pub(super) fn seconds(&self, duration: Duration) -> String {
-        format!("{} s", decimal(self.lang, duration.as_secs_f64(), 2))
+    pub(super) fn format_seconds(&self, duration: Duration) -> String {
+        format!("{} s", format_decimal(self.lang, duration.as_secs_f64(), 2))
     }
 
     /// Appends the duration `took` to `text`.
-    pub(super) fn timed(&self, text: &str, took: Duration) -> String {
-        say!(self.lang, "demo-timed", text, took = self.seconds(took))
+    pub(super) fn with_duration(&self, text: &str, took: Duration) -> String {
+        say!(self.lang, "demo-timed", text, took = self.format_seconds(took))
     }
 
     /// Formats a number as `14,592` or `14.592`, depending on the language.
@@ -91,16 +91,16 @@ impl Printer {
 
     /// The callback for [`plantao_client::import::OnProgress`]. It updates one line on a terminal, and otherwise prints a line at
     /// the end of each phase.
-    pub(super) fn progress(&self, what: &str, progress: ImportProgress) {
+    pub(super) fn print_progress(&self, what: &str, progress: ImportProgress) {
         let ended = progress.done >= progress.total;
-        if self.has_room || !self.due(ended) {
+        if self.has_room || !self.take_progress_turn(ended) {
             return;
         }
         let [done, total, rate] =
             [progress.done, progress.total, progress.rate as u64].map(|it| self.format_number(it));
         let text = format!(
             "   {}",
-            say!(self.lang, "demo-progress", what, phase = phase(self.lang, progress.phase), done, total, rate)
+            say!(self.lang, "demo-progress", what, phase = phase_name(self.lang, progress.phase), done, total, rate)
         );
         let mut out = std::io::stderr().lock();
         let _ = match (self.terminal, ended) {
@@ -111,7 +111,7 @@ impl Printer {
         .and_then(|()| out.flush());
     }
 
-    fn due(&self, ended: bool) -> bool {
+    fn take_progress_turn(&self, ended: bool) -> bool {
         let Ok(mut shown) = self.shown.lock() else { return false };
         if ended {
             return !std::mem::replace(&mut shown.ended, true);
@@ -125,7 +125,7 @@ impl Printer {
     }
 }
 
-fn phase(lang: Lang, phase: Phase) -> String {
+fn phase_name(lang: Lang, phase: Phase) -> String {
     match phase {
         Phase::Organizations => say!(lang, "demo-units"),
         Phase::Practitioners => say!(lang, "demo-professionals"),
@@ -141,13 +141,13 @@ fn phase(lang: Lang, phase: Phase) -> String {
 const ISSUES_SHOWN: usize = 10;
 
 /// Prints the line number and reason of each problem, never the line's content.
-pub(super) fn issues(issues: &[Issue], printer: &Printer) {
+pub(super) fn print_issues(issues: &[Issue], printer: &Printer) {
     for issue in issues.iter().take(ISSUES_SHOWN) {
         let code = issue.code.map(|code| format!(" (PLT-{code:04})")).unwrap_or_default();
-        printer.detail(&format!("{}:{}: {}{code}", issue.file, issue.line, printer.reason(&issue.why)));
+        printer.print_detail(&format!("{}:{}: {}{code}", issue.file, issue.line, printer.format_error(&issue.why)));
     }
     if issues.len() > ISSUES_SHOWN {
-        printer.detail(&say!(printer.lang, "demo-more-issues", count = issues.len() - ISSUES_SHOWN));
+        printer.print_detail(&say!(printer.lang, "demo-more-issues", count = issues.len() - ISSUES_SHOWN));
     }
 }
 
@@ -158,7 +158,10 @@ mod tests {
     #[test]
     fn numbers_are_formatted_for_the_language() {
         let [portuguese, english] = [Lang::PtBr, Lang::En].map(Printer::new);
-        assert_eq!([&portuguese, &english].map(|it| it.seconds(Duration::from_millis(2_406))), ["2,41 s", "2.41 s"]);
+        assert_eq!(
+            [&portuguese, &english].map(|it| it.format_seconds(Duration::from_millis(2_406))),
+            ["2,41 s", "2.41 s"]
+        );
         for (number, text) in [(0, "0"), (999, "999"), (1_000, "1.000"), (14_592, "14.592"), (1_234_567, "1.234.567")] {
             assert_eq!(portuguese.format_number(number), text);
             assert_eq!(english.format_number(number), text.replace('.', ","));

@@ -1,6 +1,6 @@
 //! Runs the web app of each unit of the demo.
 
-use super::clinic::people::{WEB_APP_IDENTITY, Welcome};
+use super::clinic::people::{WEB_APP_IDENTITY, WelcomeInfo};
 use super::gateway::Gateway;
 use super::ports::free_port;
 use super::printer::Printer;
@@ -52,7 +52,7 @@ impl WebApp {
 
 /// Explains how to see a session continue after its unit's server fails. Only a browser that accepts the demo's certificates
 /// installs the gateway's service worker.
-pub(super) fn instructions(
+pub(super) fn failover_instructions(
     lang: Lang,
     cluster: &LocalCluster,
     web_apps: &[WebApp],
@@ -76,15 +76,15 @@ pub(super) fn browser_flags(cluster: &LocalCluster, web_apps: &[WebApp], gateway
     ]
 }
 
-pub(super) fn start(
+pub(super) fn start_web_apps(
     cluster: &LocalCluster,
     day: Option<&str>,
-    welcome: anyhow::Result<Welcome>,
+    welcome: anyhow::Result<WelcomeInfo>,
     printer: &Printer,
 ) -> anyhow::Result<Vec<WebApp>> {
     let Some(program) = web_app_program() else {
         let build = format!("cargo build{} --bin plantao-web", super::profile_flag());
-        printer.line(&say!(printer.lang, "demo-build-web-app", command = build));
+        printer.print_line(&say!(printer.lang, "demo-build-web-app", command = build));
         return Ok(Vec::new());
     };
     let units: Vec<(usize, &Node)> = cluster.nodes().iter().enumerate().filter(|(_, node)| node.spec().keyed).collect();
@@ -94,18 +94,18 @@ pub(super) fn start(
     }
     let mut web_apps = Vec::new();
     let day = day.map(|day| format!("?dia={day}")).unwrap_or_default();
-    printer.line(&say!(printer.lang, "demo-in-browser"));
+    printer.print_line(&say!(printer.lang, "demo-in-browser"));
     for (nth, ((at, node), (http, https))) in units.iter().zip(&addresses).enumerate() {
         let next = (nth + 1) % units.len();
         // A web app is inside its unit, so without internet it cannot reach the other unit's node either.
-        let other_node = cluster.public_from(*at, units[next].0)?.to_string();
+        let other_node = cluster.proxied_public_address(*at, units[next].0)?.to_string();
         let mut command = Command::new(&program);
         command
             .arg("--dir")
             .arg(node.directory().join("web"))
             .arg("--identity")
             .arg(cluster.context(WEB_APP_IDENTITY).cert);
-        command.args(["--node", &node.public(), "--node", &other_node, "--http", http, "--https", https]);
+        command.args(["--node", &node.public_address(), "--node", &other_node, "--http", http, "--https", https]);
         // A node does not advertise a `localhost` address, and `plantao person reset` would then guess the port in its link.
         command.args(["--host", "127.0.0.1,localhost"]);
         command.args(["--other-page", &format!("http://{}", addresses[next].0)]);
@@ -125,12 +125,18 @@ pub(super) fn start(
             is_unplugged: false,
         });
         let (status, agenda) = (format!("http://{http}"), format!("https://{https}/agenda{day}"));
-        printer.line(&say!(printer.lang, "demo-pages-of-unit", node = format!("{:<8}", node.name()), status, agenda));
+        printer.print_line(&say!(
+            printer.lang,
+            "demo-pages-of-unit",
+            node = format!("{:<8}", node.name()),
+            status,
+            agenda
+        ));
     }
     // In a kept cluster, a visitor may have changed the password with which the demo signs the manager in.
-    printer.line(&match welcome {
+    printer.print_line(&match welcome {
         Ok(welcome) => welcome.text(&addresses[0].1, printer),
-        Err(error) => say!(printer.lang, "demo-nobody-invited", why = printer.reason(error)),
+        Err(error) => say!(printer.lang, "demo-nobody-invited", why = printer.format_error(error)),
     });
     Ok(web_apps)
 }

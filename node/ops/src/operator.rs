@@ -1,6 +1,6 @@
 //! Proposes an operator's request on behalf of an admin service.
 
-use plantao_node_clinic::grpc::convert::status;
+use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::transport::peer_identity;
 use plantao_node_rules::{Command, Outcome};
@@ -13,9 +13,10 @@ pub(crate) async fn propose_for_operator<T>(
     request: &Request<T>,
     command: impl FnOnce(&T) -> Result<Command, Error>,
 ) -> Result<(), Status> {
-    let actor = requests.operator(&peer_identity(request)?.identity).map_err(|error| status(&error))?;
-    let command = command(request.get_ref()).map_err(|error| status(&error))?;
-    match requests.propose_once(actor, command).await.map_err(|error| status(&error))?.outcome {
+    let actor =
+        requests.authorize_operator(&peer_identity(request)?.identity).map_err(|error| error_to_status(&error))?;
+    let command = command(request.get_ref()).map_err(|error| error_to_status(&error))?;
+    match requests.propose_once(actor, command).await.map_err(|error| error_to_status(&error))?.outcome {
         Outcome::Rejected(no) => Err(coded_status(Code::FailedPrecondition, &no, no.code(), true)),
         _ => Ok(()),
     }

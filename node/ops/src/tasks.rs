@@ -173,7 +173,7 @@ pub struct FailureCount {
 
 /// The failures of a node's tasks. Clones share their state.
 #[derive(Clone)]
-pub struct TaskReport(Arc<FailureState>);
+pub struct TaskFailures(Arc<FailureState>);
 
 struct FailureState {
     failed: Mutex<BTreeMap<Task, FailureCount>>,
@@ -183,19 +183,19 @@ struct FailureState {
     switch: Option<PanicSwitch>,
 }
 
-impl Default for TaskReport {
+impl Default for TaskFailures {
     fn default() -> Self {
         Self::new(None)
     }
 }
 
-impl TaskReport {
+impl TaskFailures {
     fn new(switch: Option<PanicSwitch>) -> Self {
         Self(Arc::new(FailureState { failed: Mutex::default(), fatal: watch::Sender::new(None), switch }))
     }
 
     /// Lists the tasks that failed within the last day, with their failure counts.
-    pub fn failed_lately(&self) -> Vec<(Task, FailureCount)> {
+    pub fn recent_failures(&self) -> Vec<(Task, FailureCount)> {
         let failed = self.0.failed.lock().unwrap_or_else(PoisonError::into_inner);
         failed.iter().filter(|(_, failed)| failed.last.elapsed() < WARN_FOR).map(|(task, of)| (*task, *of)).collect()
     }
@@ -221,19 +221,19 @@ impl TaskReport {
 /// Runs tasks. No task outlives its supervisor.
 pub struct Supervisor {
     running: JoinSet<()>,
-    report: TaskReport,
+    report: TaskFailures,
     /// Once this is cancelled, a task that ends has not failed.
     stopping: CancellationToken,
     levels: Option<Arc<FormatLevels>>,
 }
 
 impl Supervisor {
-    pub fn new(report: TaskReport, stopping: CancellationToken) -> Self {
+    pub fn new(report: TaskFailures, stopping: CancellationToken) -> Self {
         Self { running: JoinSet::new(), report, stopping, levels: None }
     }
 
     /// Holds back the tasks added from here on that need a served format level, until `levels` reaches one.
-    pub fn hold_until_served(&mut self, levels: Arc<FormatLevels>) {
+    pub fn defer_until_level_served(&mut self, levels: Arc<FormatLevels>) {
         self.levels = Some(levels);
     }
 
@@ -253,14 +253,14 @@ impl Supervisor {
 
     fn start(&mut self, task: Task, first: BoxFuture<'static, ()>, make: Option<TaskFactory>) {
         let first = match self.levels.clone().filter(|_| !task.runs_at_any_level()) {
-            Some(levels) => async move { levels.served().await }.then(|()| first).boxed(),
+            Some(levels) => async move { levels.wait_until_level_served().await }.then(|()| first).boxed(),
             None => first,
         };
         self.running.spawn(supervise(task, first, make, self.report.clone(), self.stopping.clone()));
     }
 
     /// Waits until every task has ended by itself. Cancel safe.
-    pub async fn ended(&mut self) {
+    pub async fn wait_until_all_ended(&mut self) {
         while self.running.join_next().await.is_some() {}
     }
 
@@ -276,7 +276,7 @@ async fn supervise(
     task: Task,
     mut run: BoxFuture<'static, ()>,
     mut make: Option<TaskFactory>,
-    report: TaskReport,
+    report: TaskFailures,
     stopping: CancellationToken,
 ) {
     let mut pause = PAUSE_MIN;

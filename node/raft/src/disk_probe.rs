@@ -20,10 +20,10 @@ pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
         for count in 1..=usize::MAX {
             let write = timer.begin_write();
             let file = file.clone();
-            let written = blocking(move || probe(&file)).await;
+            let result = blocking(move || time_synced_write(&file)).await;
             drop(write);
-            timer.set_probe_failed(matches!(written, Ok(Err(_))));
-            timer.note_probe(written.ok().and_then(Result::ok).unwrap_or_default());
+            timer.set_probe_failed(matches!(result, Ok(Err(_))));
+            timer.record_probe_duration(result.ok().and_then(Result::ok).unwrap_or_default());
             // The first few probes run back to back, so that one slow sync at the start raises no alarm.
             if count >= SLOW_PROBES_MIN {
                 sleep(PROBE_INTERVAL).await;
@@ -47,10 +47,10 @@ pub async fn probe_disk(file: PathBuf, consensus: Consensus) {
     tokio::join!(probing, logging);
 }
 
-fn probe(path: &Path) -> io::Result<Duration> {
-    let began = Instant::now();
+fn time_synced_write(path: &Path) -> io::Result<Duration> {
+    let started_at = Instant::now();
     match File::options().create(true).truncate(false).write(true).mode(0o600).open(path) {
-        Ok(file) => file.write_all_at(&[0], 0).and_then(|()| file.sync_data()).map(|()| began.elapsed()),
+        Ok(file) => file.write_all_at(&[0], 0).and_then(|()| file.sync_data()).map(|()| started_at.elapsed()),
         Err(error) if matches!(error.kind(), ErrorKind::ReadOnlyFilesystem | ErrorKind::StorageFull) => Err(error),
         // Other errors, such as running out of file descriptors, say nothing about the disk.
         Err(_) => Ok(Duration::ZERO),

@@ -18,16 +18,16 @@ pub async fn watch_disk_space(directory: PathBuf, reserve_bytes: u64, table: Dis
     let mut tick = tokio::time::interval(POLL_INTERVAL);
     loop {
         tick.tick().await;
-        let at = directory.clone();
-        let measured = plantao_node_base::work::blocking(move || free_bytes(&at)).await;
+        let path = directory.clone();
+        let measured = plantao_node_base::work::blocking(move || free_bytes(&path)).await;
         // The code that writes to a failing disk reports the failure.
         let Ok(Some(free_bytes)) = measured else { continue };
-        let before = table.own();
-        let space = DiskSpace::classify(free_bytes, reserve_bytes, before);
-        if space == before {
+        let previous_space = table.local_space();
+        let space = DiskSpace::classify(free_bytes, reserve_bytes, previous_space);
+        if space == previous_space {
             continue;
         }
-        table.set_own(space);
+        table.set_local_space(space);
         match space {
             DiskSpace::Enough => tracing::info!(free_bytes, "there is space on the disk of this node's data again"),
             DiskSpace::Low => tracing::warn!(free_bytes, reserve_bytes, "the disk of this node's data is nearly full"),

@@ -15,13 +15,13 @@ pub trait StateMachine: Sync {
     ///
     /// # Errors
     /// [`Self::apply`] could not decode the proposal.
-    fn validate(&self, proposal: &[u8]) -> Result<RequestDeadline, DecodeError>;
+    fn validate_proposal(&self, proposal: &[u8]) -> Result<RequestDeadline, DecodeError>;
 
     /// Writes the leader's time into a proposal.
     ///
     /// # Errors
     /// The proposal is malformed.
-    fn stamp(&self, proposal: &mut [u8], time: ClusterTime) -> Result<(), DecodeError>;
+    fn stamp_proposal(&self, proposal: &mut [u8], time: ClusterTime) -> Result<(), DecodeError>;
 
     /// Decides one committed entry against `rows`. The caller writes the changes.
     ///
@@ -39,7 +39,7 @@ pub trait StateMachine: Sync {
     fn digest_at(&self, rows: &dyn View, index: u64) -> Option<[u8; 32]>;
 
     /// Whether the rows record that `node` was removed from the cluster.
-    fn is_removed(&self, rows: &dyn View, node: u64) -> bool;
+    fn is_node_removed(&self, rows: &dyn View, node: u64) -> bool;
 
     /// Returns the proposal under another request id. Only the planted bug `RetryUnderNewId` calls this.
     fn with_request_id(&self, proposal: &[u8], id: RequestId) -> Option<Vec<u8>>;

@@ -10,7 +10,7 @@
 //! The timestamp is at a fixed offset outside the CBOR, so the leader stamps a forwarded envelope by writing eight bytes instead
 //! of decoding and encoding it (docs/decisions/storage.md).
 
-use crate::base::cbor::{append, parse, strip_version};
+use crate::base::cbor::{append_cbor, decode_cbor, strip_version};
 use crate::base::id::{NodeId, RequestId};
 use crate::base::time::ClusterTime;
 use crate::command::{Command, Envelope};
@@ -77,22 +77,22 @@ pub fn encode_envelope(envelope: &Envelope) -> Vec<u8> {
         not_after: envelope.not_after,
         command: &envelope.command,
     };
-    append(bytes, &rest)
+    append_cbor(bytes, &rest)
 }
 
 /// Writes the leader's time into an encoded envelope.
 ///
 /// # Errors
 /// The bytes are too short or of another version; nothing is written then.
-pub fn stamp(envelope: &mut [u8], at: ClusterTime) -> Result<(), DecodeError> {
+pub fn stamp_envelope(envelope: &mut [u8], time: ClusterTime) -> Result<(), DecodeError> {
     match envelope.split_first_mut() {
         None => Err(DecodeError::Truncated),
         Some((&mut ENVELOPE_VERSION, rest)) => {
-            let place = rest.first_chunk_mut::<STAMP_BYTES>().ok_or(DecodeError::Truncated)?;
-            *place = at.millis().to_be_bytes();
+            let stamp_bytes = rest.first_chunk_mut::<STAMP_BYTES>().ok_or(DecodeError::Truncated)?;
+            *stamp_bytes = time.millis().to_be_bytes();
             Ok(())
         }
-        Some((found, _)) => Err(DecodeError::Version(*found)),
+        Some((version, _)) => Err(DecodeError::Version(*version)),
     }
 }
 
@@ -100,15 +100,15 @@ pub fn stamp(envelope: &mut [u8], at: ClusterTime) -> Result<(), DecodeError> {
 ///
 /// # Errors
 /// The bytes are too short, too long, of another version, or the time lies outside of 1900 to 9999.
-pub fn stamped_at(envelope: &[u8]) -> Result<ClusterTime, DecodeError> {
-    split_stamp(envelope).map(|(at, _)| at)
+pub fn envelope_timestamp(envelope: &[u8]) -> Result<ClusterTime, DecodeError> {
+    split_timestamp(envelope).map(|(time, _)| time)
 }
 
-fn split_stamp(bytes: &[u8]) -> Result<(ClusterTime, &[u8]), DecodeError> {
+fn split_timestamp(bytes: &[u8]) -> Result<(ClusterTime, &[u8]), DecodeError> {
     let rest = strip_version(bytes, ENVELOPE_VERSION, ENTRY_BYTES_MAX)?;
-    let (at, rest) = rest.split_first_chunk::<STAMP_BYTES>().ok_or(DecodeError::Truncated)?;
-    let at = ClusterTime::from_millis(i64::from_be_bytes(*at)).ok_or(DecodeError::Time)?;
-    Ok((at, rest))
+    let (time, rest) = rest.split_first_chunk::<STAMP_BYTES>().ok_or(DecodeError::Truncated)?;
+    let time = ClusterTime::from_millis(i64::from_be_bytes(*time)).ok_or(DecodeError::Time)?;
+    Ok((time, rest))
 }
 
 /// Decodes a log entry.
@@ -116,8 +116,8 @@ fn split_stamp(bytes: &[u8]) -> Result<(ClusterTime, &[u8]), DecodeError> {
 /// # Errors
 /// The input is not exactly one complete envelope of at most [`ENTRY_BYTES_MAX`].
 pub fn decode_envelope(bytes: &[u8]) -> Result<Envelope, DecodeError> {
-    let (proposed_at, rest) = split_stamp(bytes)?;
-    let EnvelopeBody { request_id, content_tag, actor, via, not_after, command } = parse(rest)?;
+    let (proposed_at, rest) = split_timestamp(bytes)?;
+    let EnvelopeBody { request_id, content_tag, actor, via, not_after, command } = decode_cbor(rest)?;
     Ok(Envelope { request_id, content_tag, actor, via, not_after, proposed_at, command })
 }
 
@@ -125,7 +125,7 @@ pub fn decode_envelope(bytes: &[u8]) -> Result<Envelope, DecodeError> {
 pub fn encode_outcome(outcome: &Outcome) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(OUTCOME_BYTES_USUAL);
     bytes.push(OUTCOME_VERSION);
-    append(bytes, outcome)
+    append_cbor(bytes, outcome)
 }
 
 /// Decodes an outcome.
@@ -133,5 +133,5 @@ pub fn encode_outcome(outcome: &Outcome) -> Vec<u8> {
 /// # Errors
 /// The input is not exactly one complete outcome.
 pub fn decode_outcome(bytes: &[u8]) -> Result<Outcome, DecodeError> {
-    parse(strip_version(bytes, OUTCOME_VERSION, ENTRY_BYTES_MAX)?)
+    decode_cbor(strip_version(bytes, OUTCOME_VERSION, ENTRY_BYTES_MAX)?)
 }

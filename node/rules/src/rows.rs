@@ -14,12 +14,14 @@ pub use crate::clinic::audit::rows::*;
 pub use crate::clinic::consents::rows::*;
 pub use crate::clinic::directory::rows::*;
 pub use crate::clinic::erasure_rows::{
-    CHART_YEARS_MIN, ListSignature, OutboxDrained, PrivacyHead, destroyed_at, erased_keys, erasure, erasures, hold,
-    holds, is_hidden, open_erasures, outbox_drained, privacy_head, stolen_at, undecided_erasure_of,
+    CHART_YEARS_MIN, ListSignature, OutboxDrained, PrivacyHead, declared_destroyed_at, declared_stolen_at, erasure,
+    erasure_list, erasures, is_patient_hidden, legal_hold, legal_holds, open_erasures, outbox_drained_report,
+    privacy_head, undecided_erasure_of,
 };
 pub use crate::clinic::images::rows::*;
 pub use crate::clinic::imports::held::{
-    HeldKey, HeldList, HeldReason, HeldRecord, HeldRow, WaitingItem, held, held_of_patient, waiting_items,
+    HeldItemKey, HeldItemList, HeldReason, HeldRecord, HeldRow, UndecidedItem, held_item, held_items_of_patient,
+    undecided_held_items,
 };
 pub use crate::clinic::imports::rows::*;
 pub use crate::clinic::imports::source_state::{
@@ -33,7 +35,7 @@ pub use crate::clinic::provisional::rows::*;
 pub use crate::clinic::records::rows::*;
 pub use crate::engine::stored_outcomes::*;
 pub use crate::model::level::{level_key, level_row as level};
-pub use crate::model::row::{KeyRange, PAGE_ROWS_MAX, successor};
+pub use crate::model::row::{KeyRange, PAGE_ROWS_MAX, next_key};
 pub use crate::ops::backup::rows::*;
 pub use crate::ops::certificates::rows::*;
 pub use crate::ops::keys::rows::*;
@@ -41,8 +43,8 @@ pub use crate::ops::leadership::rows::*;
 pub use crate::ops::members::rows::*;
 pub use crate::ops::notices::rows::*;
 pub use crate::security::rotation::rows::{
-    first_unexposed_epoch, is_recovery_key_check_due, recovery_key_checked_at, recovery_key_made_at, root_held,
-    rotation,
+    first_unexposed_epoch, is_recovery_key_check_due, newest_root_key_of, recovery_key_checked_at,
+    recovery_key_made_at, rotation,
 };
-pub use kinds::{OnErasure, ROW_KINDS, Reencoded, RowKind, prefix};
+pub use kinds::{OnErasure, ROW_KINDS, ReencodedValue, RowKind, prefix};
 pub use schema::{SCHEMA, is_never_overwritten};

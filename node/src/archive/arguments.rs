@@ -25,7 +25,7 @@ pub(crate) struct ArchiveArguments {
     pub(crate) from: Vec<String>,
     #[arg(long, value_name = "FILE", required = !std::io::stdin().is_terminal(), help = "help-server-archived-archive-recovery-file")]
     pub(crate) recovery_file: Option<PathBuf>,
-    #[arg(long, value_name = "TIME", requires = "from", value_parser = past_time, help = "help-server-archived-archive-at")]
+    #[arg(long, value_name = "TIME", requires = "from", value_parser = parse_past_time, help = "help-server-archived-archive-at")]
     pub(crate) at: Option<i64>,
     #[arg(
         long = "history",
@@ -50,23 +50,23 @@ impl ArchiveArguments {
         )
     }
 
-    pub(crate) fn open(&self, recovery_key: &RecoveryKey, runtime: &Handle) -> anyhow::Result<ArchiveSources> {
-        self.open_with(|| Ok(ArchiveSecret::RecoveryKey(RecoveryKey::parse(&recovery_key.to_text())?)), runtime)
+    pub(crate) fn open_archives(&self, recovery_key: &RecoveryKey, runtime: &Handle) -> anyhow::Result<ArchiveSources> {
+        self.open_with_secret(|| Ok(ArchiveSecret::RecoveryKey(RecoveryKey::parse(&recovery_key.to_text())?)), runtime)
     }
 
     /// Opens the archives with `secret`. Data that the secret cannot decrypt counts as lost, like a damaged file.
-    pub(crate) fn open_with(
+    pub(crate) fn open_with_secret(
         &self,
         secret: impl Fn() -> anyhow::Result<ArchiveSecret>,
         runtime: &Handle,
     ) -> anyhow::Result<ArchiveSources> {
         let loss = if self.accept_loss { LossPolicy::Accept } else { LossPolicy::Refuse };
-        let mut sources = timelines::choose(self.timeline.as_deref(), |timeline| {
+        let mut sources = timelines::choose_timeline(self.timeline.as_deref(), |timeline| {
             Ok(ArchiveSources::open_timeline(runtime.clone(), &self.from, secret()?, loss, timeline)?)
         })?;
         let cluster = sources.cluster();
         let key = sources.newest_head().grant.cluster_key;
-        erasures::add_files(sources.erasures_mut(), &self.erasures, cluster, &key)?;
+        erasures::add_erasure_list_files(sources.erasures_mut(), &self.erasures, cluster, &key)?;
         let is_later = self.at.is_none_or(|at_ms| at_ms > sources.newest_head().until_ms);
         if let Some(until_ms) = sources.rotated_until_ms().filter(|_| is_later) {
             let [from, until] =
@@ -83,12 +83,12 @@ impl ArchiveArguments {
 }
 
 /// The zone in which people read and write times, as for `plantao`.
-pub(crate) fn zone() -> Result<jiff::tz::TimeZone, jiff::Error> {
+pub(crate) fn display_time_zone() -> Result<jiff::tz::TimeZone, jiff::Error> {
     plantao_net::time::find_zone(std::env::var("PLANTAO_ZONE").as_deref().unwrap_or(ZONE_DEFAULT))
 }
 
-pub(crate) fn past_time(text: &str) -> Result<i64, String> {
-    let zone = zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
+pub(crate) fn parse_past_time(text: &str) -> Result<i64, String> {
+    let zone = display_time_zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
     let at_ms = parse_in_zone(text, &zone).ok_or(Phrase("server-write-as-2026-12-22").local())?;
     if at_ms > SystemClock.now().millis() {
         return Err(Phrase("server-time-in-future").to_string());
@@ -105,7 +105,7 @@ impl ProgressPrinter {
     }
 
     #[expect(clippy::print_stderr, reason = "progress is no result")]
-    pub(crate) fn show(&self, line: Text) {
+    pub(crate) fn print_if_due(&self, line: Text) {
         if self.0.get().elapsed() >= PROGRESS_EVERY {
             self.0.set(Instant::now());
             eprintln!("{}", Console::current().lang.say(line));
@@ -114,8 +114,8 @@ impl ProgressPrinter {
 }
 
 /// A keyring with the root key that opened the archive.
-pub(crate) fn keyring(sources: &ArchiveSources) -> anyhow::Result<Keyring> {
-    let keyring = Keyring::sealed(sources.cluster(), Arc::new(SystemEntropy));
-    keyring.unseal(RootKey::from_bytes(&sources.root().to_bytes()))?;
+pub(crate) fn archive_keyring(sources: &ArchiveSources) -> anyhow::Result<Keyring> {
+    let keyring = Keyring::without_root_key(sources.cluster(), Arc::new(SystemEntropy));
+    keyring.unseal(RootKey::from_bytes(&sources.root_key().to_bytes()))?;
     Ok(keyring)
 }

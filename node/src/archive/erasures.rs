@@ -14,7 +14,7 @@ use std::path::PathBuf;
 ///
 /// # Errors
 /// A file cannot be read, or is not an erasure list of this cluster.
-pub(crate) fn add_files(
+pub(crate) fn add_erasure_list_files(
     erasures: &mut ErasureLists,
     files: &[PathBuf],
     cluster: ClusterId,
@@ -22,7 +22,7 @@ pub(crate) fn add_files(
 ) -> anyhow::Result<()> {
     for path in files {
         let file = read_bounded(path, ErasureList::BYTES_MAX)?;
-        erasures.add_file(&file, cluster, key).with_context(|| path.display().to_string())?;
+        erasures.add_list_file(&file, cluster, key).with_context(|| path.display().to_string())?;
     }
     Ok(())
 }
@@ -31,7 +31,7 @@ pub(crate) fn add_files(
 ///
 /// # Errors
 /// The standard output fails.
-pub(crate) fn describe(erasures: &ErasureLists, erased: u64, hidden: u64) -> std::io::Result<()> {
+pub(crate) fn print_erasure_summary(erasures: &ErasureLists, erased: u64, hidden: u64) -> std::io::Result<()> {
     let mut out = std::io::stdout();
     let until = format_rfc3339(erasures.until_ms).unwrap_or_default();
     if erased > 0 {

@@ -15,14 +15,14 @@ use std::io::Write as _;
 
 impl ChunkScan {
     /// Calls `visit` for each chunk of all images, documents and backups of computers.
-    pub(crate) fn all(sources: &ArchiveSources, view: &dyn View, visit: ChunkVisitor<'_>) -> Result<Self> {
-        let mut scan = Self::images(sources, view, |_| true, visit)?;
-        restic::each_chunk(sources, view, visit, &mut scan)?;
+    pub(crate) fn scan_all_files(sources: &ArchiveSources, view: &dyn View, visit: ChunkVisitor<'_>) -> Result<Self> {
+        let mut scan = Self::scan_images(sources, view, |_| true, visit)?;
+        restic::visit_backup_chunks(sources, view, visit, &mut scan)?;
         Ok(scan)
     }
 
     /// Calls `visit` for each chunk of the selected images only.
-    pub(crate) fn images(
+    pub(crate) fn scan_images(
         sources: &ArchiveSources,
         view: &dyn View,
         is_wanted: impl Fn(ImageId) -> bool,
@@ -42,7 +42,7 @@ impl ChunkScan {
             );
             scan.lost_chunks.extend(lost);
             scan.bytes += row.bytes;
-            progress.show(text!("server-images-of-mib", bytes = scan.bytes >> 20, total = total >> 20));
+            progress.print_if_due(text!("server-images-of-mib", bytes = scan.bytes >> 20, total = total >> 20));
         }
         Ok(scan)
     }
@@ -85,7 +85,7 @@ impl CopyLosses {
     /// # Errors
     /// Something is lost, and the operator has not accepted that.
     pub(crate) fn collect(sources: &ArchiveSources, replayed: &ReplayResult, scan: &ChunkScan) -> Result<Self> {
-        sources.bucket_warnings().into_iter().for_each(warn);
+        sources.bucket_warnings().into_iter().for_each(print_warning);
         Ok(Self {
             lost: sources.check_loss()?,
             damaged: sources.damaged_files(),
@@ -98,13 +98,13 @@ impl CopyLosses {
 
     pub(crate) fn print(&self, sources: &ArchiveSources) -> std::io::Result<()> {
         let mut out = std::io::stdout();
-        timelines::describe(sources);
+        timelines::describe_chosen_timeline(sources);
         self.damaged.iter().try_for_each(|path| writeln!(out, "{}", text!("server-damaged-path", path)))?;
         self.lost.iter().try_for_each(|what| writeln!(out, "{}", text!("server-lost", what)))?;
         if self.lost_keys > 0 {
             writeln!(out, "{}", text!("server-patients-no-key-and-unreadable", lost_keys = self.lost_keys))?;
         }
-        self.warn_of_files();
+        self.print_file_warnings();
         for (place, count) in &self.outboxes {
             writeln!(out, "{}", text!("server-warning-requests-of-provisional-work", count, place))?;
         }
@@ -123,17 +123,17 @@ impl CopyLosses {
         }
     }
 
-    pub(crate) fn warn_of_files(&self) {
+    pub(crate) fn print_file_warnings(&self) {
         if self.given_up > 0 {
-            warn(text!("server-files-missing", count = self.given_up));
+            print_warning(text!("server-files-missing", count = self.given_up));
         }
         if self.unfinished > 0 {
-            warn(text!("server-files-of-computers-backups", unfinished = self.unfinished));
+            print_warning(text!("server-files-of-computers-backups", unfinished = self.unfinished));
         }
     }
 }
 
 #[expect(clippy::print_stderr, reason = "the standard output may be JSON")]
-fn warn(warning: impl std::fmt::Display) {
+fn print_warning(warning: impl std::fmt::Display) {
     eprintln!("{}", crate::common::console::Console::current().lang.say(warning));
 }

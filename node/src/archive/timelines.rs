@@ -10,7 +10,7 @@ use std::io::{IsTerminal as _, Write as _};
 
 /// Calls `open` with the timeline that the flag names. If the choice is ambiguous, lists the timelines and, at a terminal, asks.
 /// There is no default, because only the operator can tell a rehearsal from the real cluster.
-pub(super) fn choose(
+pub(super) fn choose_timeline(
     flag: Option<&str>,
     open: impl Fn(Option<&str>) -> anyhow::Result<ArchiveSources>,
 ) -> anyhow::Result<ArchiveSources> {
@@ -23,14 +23,14 @@ pub(super) fn choose(
         if flag.is_some() || !std::io::stdin().is_terminal() {
             break;
         }
-        let answer: String = console.ask(("--history", None), &say!(console.lang, "backup-which"), None)?;
+        let answer: String = console.flag_or_prompt(("--history", None), &say!(console.lang, "backup-which"), None)?;
         opened = open(Some(&answer));
     }
     opened
 }
 
 /// Reports if the chosen timeline began with a restore, which may have been a rehearsal, and lists the other timelines.
-pub(crate) fn describe(sources: &ArchiveSources) {
+pub(crate) fn describe_chosen_timeline(sources: &ArchiveSources) {
     if let Some(started_at) = sources.timeline().began_ms().map(format_time) {
         let before = sources.ancestors_end_ms().map(format_time);
         let origin = text!("backup-restored-line", began = started_at, before = before.as_deref());
@@ -54,5 +54,5 @@ fn print_timelines<'a>(title: Text, timelines: impl IntoIterator<Item = &'a Time
 
 fn format_time(ms: i64) -> String {
     let utc = format_rfc3339(ms).unwrap_or_default();
-    plantao_messages::time(Console::current().lang, &utc).unwrap_or(utc)
+    plantao_messages::format_time(Console::current().lang, &utc).unwrap_or(utc)
 }

@@ -12,7 +12,7 @@ const EARLIEST_PLAUSIBLE_DATE: i64 = 1_796_083_200;
 const SINCE_ISSUED_SECONDS_MAX: i64 = 3 * 86_400;
 
 /// Returns why the date looks wrong, if it does. Both arguments are Unix seconds.
-fn implausibility(now: i64, certificate_not_before: i64) -> Option<String> {
+fn implausible_date_reason(now: i64, certificate_not_before: i64) -> Option<String> {
     let moment = |seconds: i64| format_rfc3339(seconds.saturating_mul(1_000)).unwrap_or_else(|| seconds.to_string());
     let of = moment(certificate_not_before);
     if now < EARLIEST_PLAUSIBLE_DATE {
@@ -31,7 +31,7 @@ fn implausibility(now: i64, certificate_not_before: i64) -> Option<String> {
 /// # Errors
 /// The person says that the date is wrong.
 pub(crate) fn confirm_date(now: i64, certificate_not_before: i64) -> anyhow::Result<()> {
-    let Some(why) = implausibility(now, certificate_not_before) else { return Ok(()) };
+    let Some(why) = implausible_date_reason(now, certificate_not_before) else { return Ok(()) };
     let date = format_rfc3339(now.saturating_mul(1_000)).unwrap_or_else(|| now.to_string());
     let mut stderr = std::io::stderr().lock();
     writeln!(stderr, "{}", text!("server-clock-of-server-says", date, why))?;
@@ -56,18 +56,18 @@ mod tests {
     const DAY: i64 = 86_400;
 
     #[test]
-    fn a_date_that_does_not_fit_program_or_certificate_is_questioned() {
+    fn date_before_the_build_or_far_from_certificate_issue_is_implausible() {
         let issued = EARLIEST_PLAUSIBLE_DATE + 30 * DAY;
         for (now, part) in [
             (946_684_800, "newer"),
             (issued - 1, "valid only from 2026-12-31T00:00:00Z"),
             (issued + 30 * DAY, "issued at 2026-12-31T00:00:00Z"),
         ] {
-            let why = implausibility(now, issued).unwrap_or_default();
+            let why = implausible_date_reason(now, issued).unwrap_or_default();
             assert!(why.contains(part), "{now}: {why}");
         }
         for now in [issued, issued + 3 * DAY] {
-            assert_eq!(implausibility(now, issued), None);
+            assert_eq!(implausible_date_reason(now, issued), None);
         }
     }
 }

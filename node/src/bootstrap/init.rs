@@ -8,7 +8,7 @@ use crate::common::ConfigArguments;
 use anyhow::{Context, bail, ensure};
 use bytes::Bytes;
 use plantao_net::identity::Identity;
-use plantao_node_app::app::{Core, Platform, certificates, passphrase_cost, slot_secret};
+use plantao_node_app::app::{NodeCore, Platform, load_certificates, passphrase_cost, read_slot_secret};
 use plantao_node_app::config::{Config, NodeSettings};
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_clinic::pipeline::{node_actor, node_envelope};
@@ -19,7 +19,9 @@ use plantao_node_rules::command::Sealed;
 use plantao_node_rules::ops::members::CreateCluster;
 use plantao_node_rules::{ClusterId, Command, NodeId, Outcome};
 use plantao_node_store::crypto::slots::SlotOwner;
-use plantao_node_store::crypto::{NewClusterKeys, RecoveryKey, RootKey, Slot, SlotFile, StorageCipher, StorageKey};
+use plantao_node_store::crypto::{
+    KeySlot, KeySlotFile, NewClusterKeys, RecoveryKey, RootKey, StorageCipher, StorageKey,
+};
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_text::{Phrase, text};
@@ -36,7 +38,7 @@ const NO_ROOT_SLOT: &str = "slots.root is not configured: the first node of a cl
 
 /// Makes the first node of a new cluster.
 #[derive(Debug, clap::Args)]
-pub struct Init {
+pub struct InitArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[arg(long, value_name = "NAME", help = "help-server-init-cluster")]
@@ -49,10 +51,10 @@ pub struct Init {
 ///
 /// # Errors
 /// A check or a step fails. The failure leaves nothing that a later `init` would mistake for a node.
-pub async fn run(arguments: &Init) -> anyhow::Result<()> {
+pub async fn run(arguments: &InitArguments) -> anyhow::Result<()> {
     let config = arguments.config.load()?;
     let platform = Platform::default();
-    let certificate = certificates(&config, &platform.clock)?.status().borrow().not_before;
+    let certificate = load_certificates(&config, &platform.clock)?.status().borrow().not_before;
     date_check::confirm_date(platform.clock.now().millis().div_euclid(1_000), certificate)?;
     let identity = create_cluster(&config, &arguments.cluster, &arguments.recovery_file, &platform).await?;
     writeln!(
@@ -89,7 +91,7 @@ pub(crate) async fn create_cluster_with(
 ) -> anyhow::Result<NodeIdentity> {
     let Platform { clock, entropy, .. } = platform;
     let entropy = &**entropy;
-    let tls = certificates(config, clock)?;
+    let tls = load_certificates(config, clock)?;
     match tls.identity() {
         Identity::Node { cluster: found, id: 1 } if found.as_str() == cluster => {}
         other => bail!(text!("server-certificate-says", other, cluster)),
@@ -98,7 +100,7 @@ pub(crate) async fn create_cluster_with(
     let data = DataDir::new(&config.node.data_dir);
     data.create().context(Phrase("server-data-directory-cannot-made"))?;
     let lock = data.lock().context(Phrase("server-data-directory-in-use"))?;
-    ensure!(!data.identity().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
+    ensure!(!data.identity_file().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
     ensure!(!data.restoring_marker().exists(), Phrase("server-restore-interrupted-here"));
     let cost = passphrase_cost(config)?;
 
@@ -112,15 +114,15 @@ pub(crate) async fn create_cluster_with(
         level_mark: None,
     };
     let keys = NewClusterKeys::generate(identity.cluster, entropy);
-    let recovery = Slot::wrap_for_recovery(&keys.root, identity.cluster, recovery_key, cost, entropy)?;
-    let seal = make_slots(config, &identity, &keys.root, entropy)?;
+    let recovery = KeySlot::wrap_for_recovery(&keys.root, identity.cluster, recovery_key, cost, entropy)?;
+    let seal = create_key_slots(config, &identity, &keys.root, entropy)?;
     file.map_or(Ok(()), |file| write_recovery_key(file, recovery_key))?;
     platform.storage.create_log(&data, &identity, seal)?;
-    identity.create(&data.identity()).context(Phrase("server-identity-cannot-written"))?;
+    identity.create(&data.identity_file()).context(Phrase("server-identity-cannot-written"))?;
     drop(lock);
 
-    let core = Core::open(config, tls, platform).await?;
-    let (member, description) = first_node(config);
+    let core = NodeCore::open(config, tls, platform).await?;
+    let (member, description) = describe_first_node(config);
     core.consensus.initialize(BTreeMap::from([(1, member)])).await.context(Phrase("server-raft-group-cannot-begin"))?;
     let deadline = Instant::now() + BEGIN_TIME_MAX;
     core.consensus.wait_for_leader(deadline).await.context(Phrase("server-first-node-did-not-become"))?;
@@ -147,31 +149,31 @@ pub(crate) async fn create_cluster_with(
 }
 
 /// Writes both slots of a first node, with a new storage key.
-pub(crate) fn make_slots(
+pub(crate) fn create_key_slots(
     config: &Config,
     identity: &NodeIdentity,
     root: &RootKey,
     entropy: &dyn Entropy,
 ) -> anyhow::Result<Arc<StorageCipher>> {
-    let root_secret = slot_secret(config, config.slots.root.as_ref().context(NO_ROOT_SLOT)?)?;
-    let storage_secret = slot_secret(config, &config.slots.storage)?;
+    let root_secret = read_slot_secret(config, config.slots.root.as_ref().context(NO_ROOT_SLOT)?)?;
+    let storage_secret = read_slot_secret(config, &config.slots.storage)?;
     let cost = passphrase_cost(config)?;
     let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: 1 };
-    let slots = DataDir::new(&config.node.data_dir).slots();
+    let slots = DataDir::new(&config.node.data_dir).slots_dir();
     let storage = StorageKey::generate(entropy);
-    SlotFile::new(&slots, "storage").store(&Slot::wrap_storage_key(
+    KeySlotFile::new(&slots, "storage").store(&KeySlot::wrap_storage_key(
         &storage,
         place,
         &storage_secret,
         cost,
         entropy,
     )?)?;
-    SlotFile::new(&slots, "root").store(&Slot::wrap_root_key(root, place, &root_secret, cost, entropy)?)?;
+    KeySlotFile::new(&slots, "root").store(&KeySlot::wrap_root_key(root, place, &root_secret, cost, entropy)?)?;
     Ok(Arc::new(StorageCipher::new(storage, identity.cluster, identity.node, entropy)))
 }
 
 /// Describes the first node, both as a Raft member and for the replicated state.
-pub(crate) fn first_node(config: &Config) -> (Member, NodeDescription) {
+pub(crate) fn describe_first_node(config: &Config) -> (Member, NodeDescription) {
     let NodeSettings { name, site, country, medium, peer_address, .. } = config.node.clone();
     let member = Member { name: name.clone(), peer_address: peer_address.clone(), keyed: true };
     (member, NodeDescription { name, site, country, medium, peer_address, keyed: true, voter: true })

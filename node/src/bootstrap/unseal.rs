@@ -3,15 +3,15 @@
 
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
-use crate::common::node_directory::{NodeDirectory, ReplayExtent};
+use crate::common::node_directory::{ReplayExtent, StoppedNodeDirectory};
 use anyhow::{Context, ensure};
 use plantao_formats::text_file;
 use plantao_messages::say;
-use plantao_node_app::app::{passphrase_cost, slot_secret};
+use plantao_node_app::app::{passphrase_cost, read_slot_secret};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_rules::rows;
 use plantao_node_store::crypto::slots::SlotOwner;
-use plantao_node_store::crypto::{RecoveryKey, Slot, SlotFile};
+use plantao_node_store::crypto::{KeySlot, KeySlotFile, RecoveryKey};
 use plantao_node_store::storage::fs::{DataDir, read_bounded};
 use plantao_text::{Phrase, text};
 use std::io::{IsTerminal as _, Write};
@@ -24,7 +24,7 @@ const RECOVERY_KEY_BYTES_MAX: u64 = 4096;
 /// Makes a stopped unit's root slot from the recovery key.
 #[derive(Debug, clap::Args)]
 #[command(after_help = crate::common::examples::UNSEAL)]
-pub struct Unseal {
+pub struct UnsealArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[arg(long, value_name = "FILE", help = "help-server-archived-archive-recovery-file")]
@@ -37,7 +37,7 @@ pub struct Unseal {
 /// The file cannot be read, or holds no recovery key.
 pub(crate) fn read_recovery_key(path: &Path) -> anyhow::Result<RecoveryKey> {
     let bytes = Zeroizing::new(read_bounded(path, RECOVERY_KEY_BYTES_MAX)?);
-    let text = text_file::decode(&bytes).context(Phrase("server-recovery-key-not-text"))?;
+    let text = text_file::decode_unicode(&bytes).context(Phrase("server-recovery-key-not-text"))?;
     parse_recovery_key(&text)
 }
 
@@ -67,39 +67,40 @@ pub(crate) fn obtain_recovery_key(
 ///
 /// # Errors
 /// The directory is in use or is not a unit's, or the recovery key belongs to another cluster. The slot is then unchanged.
-pub fn run(arguments: &Unseal) -> anyhow::Result<()> {
+pub fn run(arguments: &UnsealArguments) -> anyhow::Result<()> {
     let config = arguments.config.load()?;
-    let node = NodeDirectory::open(&config, Phrase("server-directory-in-use-stop-node-first").local())?;
+    let node = StoppedNodeDirectory::open(&config, Phrase("server-directory-in-use-stop-node-first").local())?;
     let identity = &node.identity;
     ensure!(identity.keyed, text!("server-node-off-site", node = identity.node));
     let source = config.slots.root.as_ref().context(Phrase("server-slots-root-not-configured-names-secret"))?;
-    let secret = slot_secret(&config, source)?;
+    let secret = read_slot_secret(&config, source)?;
     let cost = passphrase_cost(&config)?;
     let recovery_key = obtain_recovery_key(
         arguments.recovery_file.as_deref(),
         Phrase("server-add-recovery-file-file").local(),
         Console::current(),
     )?;
-    let (view, _) = node.rows(ReplayExtent::WholeLog)?;
+    let (view, _) = node.rows_with_log_applied(ReplayExtent::WholeLog)?;
     let slot = rows::recovery_slot(&view)?.context(Phrase("server-node-not-received-encrypted-root"))?;
-    let root = Slot::decode(&slot.0)?
+    let root = KeySlot::decode(&slot.0)?
         .unwrap_with_recovery_key(identity.cluster, &recovery_key)
         .context(Phrase("server-recovery-key-not-belong-to-cluster"))?;
     let epoch = rows::cluster(&view)?.map_or(1, |row| row.epoch);
     let frame = rows::epoch_key(&view, epoch)?.context(Phrase("server-node-no-keys"))?;
-    root.unwrap_epoch(identity.cluster, epoch, &frame).context(Phrase("server-recovery-key-not-decrypt-cluster"))?;
+    root.unwrap_epoch_key(identity.cluster, epoch, &frame)
+        .context(Phrase("server-recovery-key-not-decrypt-cluster"))?;
 
-    let slots = DataDir::new(&config.node.data_dir).slots();
-    let held = SlotFile::new(&slots, "root").load().ok();
+    let slots = DataDir::new(&config.node.data_dir).slots_dir();
+    let held = KeySlotFile::new(&slots, "root").load().ok();
     let held = held.and_then(|loaded| loaded.slot.unwrap_root_key(identity.cluster, identity.node, &secret).ok());
     // A new root key goes into a second slot, because the rows on disk may still need the former key. The node drops that key
     // once it has applied the rotation.
     let file =
-        SlotFile::new(&slots, if held.is_some_and(|held| held.id() != root.id()) { "root-next" } else { "root" });
+        KeySlotFile::new(&slots, if held.is_some_and(|held| held.id() != root.id()) { "root-next" } else { "root" });
     // The new slot gets a higher serial than the old one, so it always wins. An unreadable old slot is replaced.
     let before = file.load().map_or(0, |loaded| loaded.slot.owner().serial);
     let place = SlotOwner { cluster: identity.cluster, node: identity.node, serial: before.saturating_add(1) };
-    file.store(&Slot::wrap_root_key(&root, place, &secret, cost, &SystemEntropy)?)?;
+    file.store(&KeySlot::wrap_root_key(&root, place, &secret, cost, &SystemEntropy)?)?;
     writeln!(
         std::io::stdout().lock(),
         "{}",

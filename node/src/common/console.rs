@@ -67,7 +67,7 @@ impl Console {
     }
 
     /// Returns the value of `flag`, or else asks `question`. An empty answer or no input selects the default.
-    pub(crate) fn ask<T>(
+    pub(crate) fn flag_or_prompt<T>(
         self,
         (flag, given): (&str, Option<T>),
         question: &str,

@@ -21,7 +21,7 @@ pub(crate) const GROUPS: [CommandGroup; 5] = [
 ];
 
 /// Parses the command line, or prints help or an error and ends the process.
-pub(crate) fn parse<T: Parser>(words: &[OsString], lang: Lang) -> T {
+pub(crate) fn parse_command_line<T: Parser>(words: &[OsString], lang: Lang) -> T {
     let english = match T::try_parse_from(words) {
         Ok(arguments) => return arguments,
         Err(error) => error,
@@ -34,9 +34,9 @@ pub(crate) fn parse<T: Parser>(words: &[OsString], lang: Lang) -> T {
     }
     lang.set_process_language();
     let fail = |words: &[OsString]| {
-        let mut command = pages(T::command(), lang);
+        let mut command = localize_help(T::command(), lang);
         if !words.iter().any(|word| word == "--help") {
-            let page = groups::short_page(&command, COMMON, lang);
+            let page = groups::short_help_page(&command, COMMON, lang);
             command = command.override_help(page);
         }
         command.try_get_matches_from(words).err()
@@ -54,15 +54,15 @@ pub(crate) fn parse<T: Parser>(words: &[OsString], lang: Lang) -> T {
 }
 
 /// Translates the help of a command tree into `lang`. A line of the examples may be the id of a message.
-pub(crate) fn pages(command: Command, lang: Lang) -> Command {
+pub(crate) fn localize_help(command: Command, lang: Lang) -> Command {
     let line = |line: &str| {
         let text = line.trim_start();
-        line.replace(text, lang.find(text).unwrap_or(text))
+        line.replace(text, lang.find_phrase(text).unwrap_or(text))
     };
     let mut command = localize(command, lang, &|_, command| {
         Some(command.get_after_help()?.to_string().lines().map(line).collect::<Vec<_>>().join("\n"))
     });
     command.build();
-    let template = groups::template(&command, &GROUPS, lang);
+    let template = groups::long_help_template(&command, &GROUPS, lang);
     localize_usage(command.help_template(template), lang)
 }

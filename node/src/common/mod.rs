@@ -6,7 +6,7 @@ pub(crate) mod help;
 pub(crate) mod node_directory;
 pub mod ownership;
 
-use plantao_node_app::config::{self, Config, Sources};
+use plantao_node_app::config::{self, Config, ConfigSources};
 use std::path::PathBuf;
 
 /// The flags that select the configuration.
@@ -31,7 +31,7 @@ impl ConfigArguments {
     /// The configuration is invalid. The error lists all its faults.
     pub fn load(&self) -> Result<Config, config::LoadError> {
         let environment = std::env::vars().filter(|(name, _)| name.starts_with("PLANTAO_")).collect();
-        config::load(&Sources { file: &self.config, environment: &environment, flags: &self.set })
+        config::load_config(&ConfigSources { file: &self.config, environment: &environment, flags: &self.set })
     }
 }
 

@@ -3,10 +3,10 @@
 
 use crate::common::ownership::OwnershipGuard;
 use anyhow::Context;
-use plantao_node_app::app::{owner, storage_key};
+use plantao_node_app::app::{decrypt_storage_key, state_owner};
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_raft::consensus::log_store::proposal_of;
+use plantao_node_raft::consensus::log_store::proposal_in_payload;
 use plantao_node_rules::codec;
 use plantao_node_rules::{ClusterId, LogId, Overlay, rows};
 use plantao_node_store::crypto::StorageCipher;
@@ -22,7 +22,7 @@ use plantao_node_store::storage::wal::watermark::Watermark;
 use plantao_text::{Phrase, Text, text};
 use std::sync::Arc;
 
-pub(crate) struct NodeDirectory {
+pub(crate) struct StoppedNodeDirectory {
     pub(crate) cluster: ClusterId,
     pub(crate) identity: NodeIdentity,
     state: Arc<dyn StateStore>,
@@ -49,19 +49,19 @@ pub(crate) enum ReplayExtent {
     WholeLog,
 }
 
-impl NodeDirectory {
+impl StoppedNodeDirectory {
     /// Opens the directory. `in_use` is the error message if a node is running on it.
     pub(crate) fn open(config: &Config, in_use: &'static str) -> anyhow::Result<Self> {
         let data = DataDir::new(&config.node.data_dir);
         let keep_owner = OwnershipGuard::of(&data);
         let lock = data.lock().context(in_use)?;
-        let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
-        let key = storage_key(config, &data, &identity)?;
+        let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
+        let key = decrypt_storage_key(config, &data, &identity)?;
         let seal = Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy));
-        let snapshots = SnapshotStore::open(&data.snapshots(), seal.clone())?;
+        let snapshots = SnapshotStore::open(&data.snapshots_dir(), seal.clone())?;
         let options = open_state::StateOptions {
-            dir: data.state(),
-            owner: owner(&identity),
+            dir: data.state_dir(),
+            owner: state_owner(&identity),
             engine: config.storage.engine,
             cipher: seal.clone(),
             schema: rows::SCHEMA,
@@ -71,8 +71,8 @@ impl NodeDirectory {
     }
 
     /// Counts the provisional requests and refused files, which exist only in this directory.
-    pub(crate) fn waiting_requests(&self) -> anyhow::Result<usize> {
-        let files = match std::fs::read_dir(self.data.outbox()) {
+    pub(crate) fn outbox_request_count(&self) -> anyhow::Result<usize> {
+        let files = match std::fs::read_dir(self.data.outbox_dir()) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(0),
             files => files.context(Phrase("server-outbox-cannot-read"))?,
         };
@@ -81,16 +81,19 @@ impl NodeDirectory {
     }
 
     /// Returns the rows with the log's newer entries applied in memory, because the rows on disk may lag behind the log.
-    pub(crate) fn rows(&self, extent: ReplayExtent) -> anyhow::Result<(Overlay<'_, dyn StateStore>, UnappliedTail)> {
+    pub(crate) fn rows_with_log_applied(
+        &self,
+        extent: ReplayExtent,
+    ) -> anyhow::Result<(Overlay<'_, dyn StateStore>, UnappliedTail)> {
         let mut view = Overlay::new(&*self.state);
         let mut next = self.state.meta().applied.map_or(0, |id| id.index + 1);
-        let mark = Watermark::open(&self.data.watermark()).ok().map(|watermark| watermark.position());
-        let log =
-            SalvagedLog::read(&self.data.log(), mark, next, &*self.seal).context(Phrase("server-log-cannot-read"))?;
+        let mark = Watermark::open(&self.data.watermark_file()).ok().map(|watermark| watermark.position());
+        let log = SalvagedLog::read(&self.data.log_dir(), mark, next, &*self.seal)
+            .context(Phrase("server-log-cannot-read"))?;
         while let Some(entry) =
             log.entries.get(&next).filter(|_| extent == ReplayExtent::WholeLog || next < log.committed_end)
         {
-            if let Some(payload) = proposal_of(&entry.payload)? {
+            if let Some(payload) = proposal_in_payload(&entry.payload)? {
                 let envelope =
                     codec::decode_envelope(&payload).context(Phrase("server-entry-of-log-cannot-decoded"))?;
                 let applied = plantao_node_rules::apply(&view, LogId { term: entry.id.term, index: next }, &envelope);

@@ -34,7 +34,7 @@ pub(crate) enum OwnerError {
     )]
     Root {
         directory: PathBuf,
-        owner: User,
+        owner: SystemUser,
         /// The command that runs the node as its owner.
         command: String,
         /// The command that makes root the node's owner.
@@ -48,9 +48,9 @@ pub(crate) enum OwnerError {
     Foreign {
         /// The first file that belongs to another user.
         first: PathBuf,
-        owner: User,
+        owner: SystemUser,
         /// The user who runs this process.
-        us: User,
+        us: SystemUser,
         count: usize,
         /// The `chown` command that fixes the ownership.
         command: String,
@@ -59,13 +59,13 @@ pub(crate) enum OwnerError {
 
 /// A system user of this server.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct User {
+pub(crate) struct SystemUser {
     id: u32,
     group: u32,
     name: Option<String>,
 }
 
-impl std::fmt::Display for User {
+impl std::fmt::Display for SystemUser {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match &self.name {
             Some(name) => f.write_str(name),
@@ -74,7 +74,7 @@ impl std::fmt::Display for User {
     }
 }
 
-impl User {
+impl SystemUser {
     fn find(id: u32, group: u32, users: &str) -> Self {
         let found = users.lines().find_map(|line| {
             let mut fields = line.split(':');
@@ -90,7 +90,7 @@ impl User {
     }
 
     fn of(metadata: &Metadata) -> Self {
-        Self::find(metadata.uid(), metadata.gid(), &users())
+        Self::find(metadata.uid(), metadata.gid(), &read_passwd())
     }
 
     /// Formats the user and group as an argument of `chown`.
@@ -102,7 +102,7 @@ impl User {
     }
 }
 
-fn users() -> String {
+fn read_passwd() -> String {
     fs::read_to_string(USERS).unwrap_or_default()
 }
 
@@ -120,15 +120,15 @@ fn new_file_owner(directory: &Path) -> io::Result<u32> {
 ///
 /// # Errors
 /// See [`OwnerError`]. A path that cannot be inspected is skipped; the code that opens it reports the error.
-pub(crate) fn check(config: &Config, file: &Path) -> Result<(), OwnerError> {
+pub(crate) fn check_file_ownership(config: &Config, file: &Path) -> Result<(), OwnerError> {
     let data = DataDir::new(&config.node.data_dir);
     let chunks = config.chunk_dir();
     if geteuid().is_root() {
-        let Ok(identity) = fs::metadata(data.identity()) else { return Ok(()) };
+        let Ok(identity) = fs::metadata(data.identity_file()) else { return Ok(()) };
         if identity.uid() == 0 || new_file_owner(data.root()).is_ok_and(|owner| owner == identity.uid()) {
             return Ok(());
         }
-        let owner = User::of(&identity);
+        let owner = SystemUser::of(&identity);
         let program = std::env::current_exe().unwrap_or_else(|_| "plantaod".into());
         let groups = if owner.name.is_some() { "--init-groups" } else { "--clear-groups" };
         let command = format!(
@@ -142,16 +142,16 @@ pub(crate) fn check(config: &Config, file: &Path) -> Result<(), OwnerError> {
         return Err(OwnerError::Root { directory: data.root().to_owned(), owner, command, take });
     }
     let mut foreign = Foreign::default();
-    foreign.node(&data);
+    foreign.check_node_files(&data);
     if !chunks.starts_with(data.root()) {
-        foreign.tree(&chunks, &chunks);
+        foreign.check_tree(&chunks, &chunks);
     }
     if let Some((first, owner)) = foreign.found.first() {
         let directory = if first.starts_with(data.root()) { data.root() } else { &chunks };
         return Err(foreign.error(first.clone(), owner, &format!("chown -R {{}} {}", shell_quote(directory))));
     }
-    for path in read_at_start(config) {
-        if let Some(owner) = denied(&path, Access::READ_OK) {
+    for path in files_read_at_start(config) {
+        if let Some(owner) = metadata_if_denied(&path, Access::READ_OK) {
             return Err(foreign.error(path.clone(), &owner, &format!("chown {{}} {}", shell_quote(&path))));
         }
     }
@@ -159,8 +159,8 @@ pub(crate) fn check(config: &Config, file: &Path) -> Result<(), OwnerError> {
 }
 
 /// If the configuration is unreadable for lack of permission, adds the command that fixes this to the error.
-pub(crate) fn explain(error: LoadError, file: &Path) -> anyhow::Error {
-    let owner = denied(file, Access::READ_OK);
+pub(crate) fn explain_permission_error(error: LoadError, file: &Path) -> anyhow::Error {
+    let owner = metadata_if_denied(file, Access::READ_OK);
     let error = anyhow::Error::new(error);
     match owner {
         Some(owner) => {
@@ -172,7 +172,7 @@ pub(crate) fn explain(error: LoadError, file: &Path) -> anyhow::Error {
 }
 
 /// Lists the files outside the node's directories that a start reads.
-fn read_at_start(config: &Config) -> impl Iterator<Item = PathBuf> {
+fn files_read_at_start(config: &Config) -> impl Iterator<Item = PathBuf> {
     let slots = [Some(&config.slots.storage), config.slots.root.as_ref()];
     let secrets = slots.into_iter().flatten().filter_map(|source| match source {
         SlotSource::KeyFile(path) | SlotSource::PassphraseFile(path) => Some(path.clone()),
@@ -185,7 +185,7 @@ fn read_at_start(config: &Config) -> impl Iterator<Item = PathBuf> {
 }
 
 /// Returns the metadata of `path` if this process is denied `wanted` access to it. A missing path is not a permission problem.
-fn denied(path: &Path, wanted: Access) -> Option<Metadata> {
+fn metadata_if_denied(path: &Path, wanted: Access) -> Option<Metadata> {
     match accessat(CWD, path, wanted, AtFlags::EACCESS) {
         Err(rustix::io::Errno::ACCESS) => {
             // The file itself, or the directory above it that cannot be entered.
@@ -203,28 +203,35 @@ struct Foreign {
 
 impl Foreign {
     /// Checks only the node's own files in its directory. A dedicated disk has other entries there, such as `lost+found`.
-    fn node(&mut self, data: &DataDir) {
+    fn check_node_files(&mut self, data: &DataDir) {
         self.check_path(data.root(), Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK);
         let files = [
-            data.identity(),
-            data.watermark(),
-            data.recovery(),
-            data.superseded(),
-            data.starts(),
-            data.peers(),
+            data.identity_file(),
+            data.watermark_file(),
+            data.recovery_marker(),
+            data.superseded_marker(),
+            data.starts_file(),
+            data.peers_file(),
             data.root().join("seeds"),
             data.root().join("lock"),
         ];
         for file in files.iter().filter(|file| file.exists()) {
             self.check_path(file, Access::READ_OK | Access::WRITE_OK);
         }
-        for directory in [data.log(), data.state(), data.snapshots(), data.journal(), data.slots(), data.chunks()] {
-            self.tree(&directory, &data.chunks());
+        for directory in [
+            data.log_dir(),
+            data.state_dir(),
+            data.snapshots_dir(),
+            data.journal_dir(),
+            data.slots_dir(),
+            data.chunks_dir(),
+        ] {
+            self.check_tree(&directory, &data.chunks_dir());
         }
     }
 
     /// Checks everything below `root`, but below `images` only the directories.
-    fn tree(&mut self, root: &Path, images: &Path) {
+    fn check_tree(&mut self, root: &Path, images: &Path) {
         let mut directories = vec![root.to_owned()];
         while let Some(directory) = directories.pop() {
             self.check_path(&directory, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK);
@@ -246,16 +253,17 @@ impl Foreign {
     }
 
     fn check_path(&mut self, path: &Path, wanted: Access) {
-        if let Some(metadata) = denied(path, wanted).filter(|metadata| metadata.uid() != geteuid().as_raw()) {
+        if let Some(metadata) = metadata_if_denied(path, wanted).filter(|metadata| metadata.uid() != geteuid().as_raw())
+        {
             self.found.push((path.to_owned(), metadata));
         }
     }
 
     /// Builds the error. `command` has `{}` as the placeholder for the owner.
     fn error(&self, first: PathBuf, owner: &Metadata, command: &str) -> OwnerError {
-        let us = User::find(geteuid().as_raw(), rustix::process::getegid().as_raw(), &users());
+        let us = SystemUser::find(geteuid().as_raw(), rustix::process::getegid().as_raw(), &read_passwd());
         let command = format!("sudo {}", command.replacen("{}", &us.chown_argument(), 1));
-        OwnerError::Foreign { first, owner: User::of(owner), us, count: self.found.len().max(1), command }
+        OwnerError::Foreign { first, owner: SystemUser::of(owner), us, count: self.found.len().max(1), command }
     }
 }
 
@@ -266,7 +274,7 @@ pub(crate) struct OwnershipGuard(Option<(PathBuf, u32, u32)>);
 impl OwnershipGuard {
     /// Creates the guard for a command that opens a stopped node's directory, or fills an empty one.
     pub(crate) fn of(data: &DataDir) -> Self {
-        let owner = fs::metadata(data.identity()).or_else(|_| fs::metadata(data.root()));
+        let owner = fs::metadata(data.identity_file()).or_else(|_| fs::metadata(data.root()));
         let owner = owner.ok().filter(|identity| geteuid().is_root() && identity.uid() != 0);
         Self(owner.map(|identity| (data.root().to_owned(), identity.uid(), identity.gid())))
     }
@@ -300,15 +308,15 @@ mod tests {
         "root:x:0:0:root:/root:/bin/sh\nplantao:x:998:997::/var/lib/plantao:/bin/false\n$(x):x:5:5::/:\n";
 
     #[test]
-    fn an_owner_is_formatted_for_a_shell_and_for_chown() {
-        let plantao = User::find(998, 1, USERS);
+    fn file_owner_is_formatted_for_messages_and_for_chown() {
+        let plantao = SystemUser::find(998, 1, USERS);
         assert_eq!(
             (plantao.to_string(), plantao.chown_argument(), plantao.group),
             ("plantao".into(), "plantao:".into(), 997)
         );
-        let unknown = User::find(10_001, 10_002, USERS);
+        let unknown = SystemUser::find(10_001, 10_002, USERS);
         assert_eq!((unknown.to_string(), unknown.chown_argument()), ("user 10001".into(), "10001:10002".into()));
-        assert_eq!(User::find(5, 5, USERS).name, None, "no name for a shell");
+        assert_eq!(SystemUser::find(5, 5, USERS).name, None, "no name for a shell");
         assert_eq!(shell_quote(Path::new("/var/lib/plantao")), "/var/lib/plantao");
         assert_eq!(shell_quote(Path::new("/a b/it's")), r#""/a b/it's""#);
     }
@@ -318,9 +326,9 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let data = DataDir::new(directory.path());
         data.create().unwrap();
-        fs::write(data.identity(), "x").unwrap();
+        fs::write(data.identity_file(), "x").unwrap();
         let mut foreign = Foreign::default();
-        foreign.node(&data);
+        foreign.check_node_files(&data);
         assert!(foreign.found.is_empty(), "{:?}", foreign.found);
         assert_eq!(new_file_owner(data.root()).unwrap(), geteuid().as_raw());
         assert_eq!(fs::read_dir(data.root()).unwrap().count(), 6, "nothing stays behind");

@@ -7,15 +7,15 @@ mod server;
 use super::archive::arguments::ArchiveArguments;
 use super::archive::losses::CopyLosses;
 use super::archive::{ChunkScan, restic};
-use super::restore::{ImageTiming, MailChoice, NewNode, RestoreChoices, chunk_copier};
+use super::restore::{ImageTiming, MailChoice, RestoreChoices, RestoredNode, chunk_copier};
 use anyhow::Context;
 use plantao_net::archive::{DAY_MS, ErasedKey};
 use plantao_node_app::app::{App, Platform};
-use plantao_node_clinic::plaintext::Plaintext;
+use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_clinic::scan::{ItemCounts, scan_rows};
 use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, ReadError};
 use plantao_node_ops::backup::drill::{
-    BackupSample, RestoredSummary, Samples, SandboxFailure, SandboxRequest, ServedSamples, count_backup_files,
+    DrillSamples, RestoredSummary, SampledBackupFile, SandboxFailure, SandboxRequest, ServedSamples, count_backup_files,
 };
 use plantao_node_rules::base::digest;
 use plantao_node_rules::codec;
@@ -41,17 +41,17 @@ pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
     plantao_node_store::crypto::process_protection::protect_process_memory()
         .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let mut root = Zeroizing::new([0; KEY_BYTES]);
-    let mut order = String::new();
+    let mut request = String::new();
     std::io::stdin().read_exact(&mut *root).context(Phrase("server-only-node-runs-command"))?;
-    std::io::stdin().lock().read_line(&mut order)?;
-    let order: SandboxRequest = serde_json::from_str(&order)?;
-    let is_rotated = order.is_rotated;
+    std::io::stdin().lock().read_line(&mut request)?;
+    let request: SandboxRequest = serde_json::from_str(&request)?;
+    let is_rotated = request.is_rotated;
     std::thread::spawn(|| {
         // This read returns when the parent node has exited.
         let _ = std::io::stdin().read_exact(&mut [0]);
         std::process::exit(super::common::exit::FAILED.into());
     });
-    let answer = run_drill(order, RootKey::from_bytes(&root), runtime);
+    let answer = run_drill(request, RootKey::from_bytes(&root), runtime);
     let answer = answer.map_err(|error| SandboxFailure::from(describe_failure(&error, is_rotated)));
     Ok(serde_json::to_writer(std::io::stdout(), &answer)?)
 }
@@ -59,29 +59,29 @@ pub(super) fn run(runtime: &Handle) -> anyhow::Result<()> {
 /// Words a failed restore without its advice, which names flags of `plantaod restore`.
 fn describe_failure(error: &anyhow::Error, is_rotated: bool) -> Text {
     match error.downcast_ref() {
-        Some(ReadError::Loss(lost)) => describe_missing(lost),
-        Some(ReadError::NoSnapshot(damaged)) => describe_missing(damaged),
+        Some(ReadError::Loss(lost)) => describe_missing_files(lost),
+        Some(ReadError::NoSnapshot(damaged)) => describe_missing_files(damaged),
         Some(ReadError::Foreign { .. }) if is_rotated => Phrase("drill-foreign-or-rotated").into(),
         _ => Text::of(&format_args!("{error:#}")),
     }
 }
 
 /// Names only the first files, because the cluster stores a finding of a few lines.
-fn describe_missing(files: &[impl std::fmt::Display]) -> Text {
+fn describe_missing_files(files: &[impl std::fmt::Display]) -> Text {
     let named = Vec::from_iter(files.iter().take(3));
     text!("drill-missing-or-damaged", named, more = files.len() - named.len())
 }
 
-fn run_drill(mut order: SandboxRequest, root: RootKey, runtime: &Handle) -> anyhow::Result<RestoredSummary> {
+fn run_drill(mut request: SandboxRequest, root: RootKey, runtime: &Handle) -> anyhow::Result<RestoredSummary> {
     let started_at = Instant::now();
-    let archive = ArchiveArguments { from: order.places.clone(), ..ArchiveArguments::default() };
+    let archive = ArchiveArguments { from: request.places.clone(), ..ArchiveArguments::default() };
     let mut sources =
-        archive.open_with(|| Ok(ArchiveSecret::Root(RootKey::from_bytes(&root.to_bytes()).into())), runtime)?;
+        archive.open_with_secret(|| Ok(ArchiveSecret::Root(RootKey::from_bytes(&root.to_bytes()).into())), runtime)?;
     sources
         .erasures_mut()
-        .add_verified(&Vec::from_iter(order.erased.iter().map(|&(key, at_ms)| ErasedKey { key, at_ms })), 0);
-    let server = DrillServer::create(&order.directory, &sources.newest_head().grant.cluster)?;
-    let node = NewNode::from_archive(
+        .add_verified_list(&Vec::from_iter(request.erased.iter().map(|&(key, at_ms)| ErasedKey { key, at_ms })), 0);
+    let server = DrillServer::create(&request.directory, &sources.newest_head().grant.cluster)?;
+    let node = RestoredNode::from_archive(
         &server.config,
         &sources,
         None,
@@ -90,24 +90,24 @@ fn run_drill(mut order: SandboxRequest, root: RootKey, runtime: &Handle) -> anyh
     )?;
     let (view, last_index): (&dyn View, _) = (&node.state, node.replayed.last.index);
     let restored_ms = node.replayed.time.millis();
-    drop_unarchived_samples(&mut order.samples, view);
+    drop_unarchived_samples(&mut request.samples, view);
 
     let chunks_began = Instant::now();
-    let is_sample = |id: ImageId| order.samples.images.iter().any(|sample| sample.id == *id.as_bytes());
-    let sampled = ChunkScan::images(&sources, view, is_sample, &mut chunk_copier(&server.config, &sources)?)?;
+    let is_sample = |id: ImageId| request.samples.images.iter().any(|sample| sample.id == *id.as_bytes());
+    let sampled = ChunkScan::scan_images(&sources, view, is_sample, &mut chunk_copier(&server.config, &sources)?)?;
     let chunks_time = chunks_began.elapsed();
-    let backups = read_backups(&order.samples.backups, &sources, view)?;
+    let backups = verify_sampled_backups(&request.samples.backups, &sources, view)?;
     let backup_files = count_backup_files(view)?.unwrap_or(0);
-    if order.has_all_images {
-        let listed = if order.is_handed_over { sources.chunks_in_lists()? } else { sources.listed_chunks()? };
-        ChunkScan::all(&sources, view, &mut |chunk| Ok(listed.contains(&chunk)))?;
+    if request.has_all_images {
+        let listed = if request.is_handed_over { sources.chunks_in_lists()? } else { sources.chunks_with_files()? };
+        ChunkScan::scan_all_files(&sources, view, &mut |chunk| Ok(listed.contains(&chunk)))?;
     }
     CopyLosses::collect(&sources, &node.replayed, &sampled)?;
-    let last = rows::audit_newest(view, Some(AuditPosition { index: last_index + 1, ordinal: 0 }), 1)?.pop();
+    let last = rows::newest_audit_entries(view, Some(AuditPosition { index: last_index + 1, ordinal: 0 }), 1)?.pop();
     let (_, last) = last.context(Phrase("server-restored-audit-trail-empty"))?;
-    let counts = ItemCounts::of(view)?;
+    let counts = ItemCounts::count_all(view)?;
     let image_bytes = rows::images_head(view)?.image_bytes;
-    let day = if order.undoes_a_day { busiest_day(view)? } else { None };
+    let day = if request.undoes_a_day { busiest_day(view)? } else { None };
     node.finish(runtime)?;
 
     let served = |count| ServedSamples { count, after_ms: millis(started_at.elapsed() - chunks_time) };
@@ -115,12 +115,12 @@ fn run_drill(mut order: SandboxRequest, root: RootKey, runtime: &Handle) -> anyh
         let app = App::start(&server.config, &Platform::default()).await?;
         let client = server.connect(app.addresses().public)?;
         if let Some((unit, from_ms)) = day {
-            Box::pin(client::cancel_and_undo(&client, unit, from_ms..from_ms + DAY_MS, restored_ms)).await?;
+            Box::pin(client::cancel_day_and_undo(&client, unit, from_ms..from_ms + DAY_MS, restored_ms)).await?;
         }
         let findings = RestoredSummary {
-            bookings: served(client::read_bookings(&client, &order.samples.bookings).await?),
-            records: served(client::read_records(&client, &order.samples.records).await?),
-            images: served(client::read_images(&client, &order.samples.images).await?),
+            bookings: served(client::verify_sampled_bookings(&client, &request.samples.bookings).await?),
+            records: served(client::verify_sampled_records(&client, &request.samples.records).await?),
+            images: served(client::verify_sampled_images(&client, &request.samples.images).await?),
             backups: served(backups),
             backup_files,
             trail: (last.sequence, digest::of_bytes(&codec::encode_row(&last))),
@@ -138,7 +138,7 @@ fn run_drill(mut order: SandboxRequest, root: RootKey, runtime: &Handle) -> anyh
 }
 
 /// Drops the samples that are newer than the archive. That lag is reported as the RPO, not as a failure.
-fn drop_unarchived_samples(samples: &mut Samples, view: &dyn View) {
+fn drop_unarchived_samples(samples: &mut DrillSamples, view: &dyn View) {
     let has = |key: Vec<u8>| !matches!(view.get(&key), Ok(None));
     samples.bookings.retain(|one| has(rows::appointment_key(AppointmentId::from_bytes(one.id))));
     samples.records.retain(|one| has(rows::record_version_key(RecordId::from_bytes(one.id), one.version)));
@@ -151,22 +151,26 @@ fn drop_unarchived_samples(samples: &mut Samples, view: &dyn View) {
 
 /// Decrypts each computer's password and sampled files, and returns the number of files. A sample that is newer than the archive
 /// counts towards the RPO.
-fn read_backups(samples: &[BackupSample], sources: &ArchiveSources, view: &dyn View) -> anyhow::Result<u64> {
-    let keyring = super::archive::arguments::keyring(sources)?;
-    let plain = Plaintext::new(&keyring, view)?;
+fn verify_sampled_backups(
+    samples: &[SampledBackupFile],
+    sources: &ArchiveSources,
+    view: &dyn View,
+) -> anyhow::Result<u64> {
+    let keyring = super::archive::arguments::archive_keyring(sources)?;
+    let plain = RowDecryptor::new(&keyring, view)?;
     let mut count = 0;
     for sample in samples {
         let Some(computer) = computers::rows::computer(view, &sample.computer)? else { continue };
         plain.computer_secrets(&computer)?;
-        let arrival = computers::rows::arrivals(view, computer.id, sample.number, 1)?.pop();
+        let arrival = computers::rows::file_arrivals(view, computer.id, sample.number, 1)?.pop();
         let Some(FileArrival { file, .. }) = arrival.filter(|arrival| arrival.number == sample.number) else {
             continue;
         };
         let row = computers::rows::file(view, computer.id, file)?.context(Phrase("server-file-of-backup-no-row"))?;
-        let fetch = |chunk| Ok(sources.chunk(chunk)?.map(Vec::from));
-        let bytes = restic::read(&plain, &computer, (file, &row), &fetch)?;
+        let fetch = |chunk| Ok(sources.read_chunk(chunk)?.map(Vec::from));
+        let bytes = restic::read_repository_file(&plain, &computer, (file, &row), &fetch)?;
         bytes.with_context(|| {
-            text!("server-missing-or-damaged-of-backups", file = restic::path(file), name = computer.name)
+            text!("server-missing-or-damaged-of-backups", file = restic::repository_path(file), name = computer.name)
         })?;
         count += 1;
     }

@@ -4,7 +4,7 @@
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::config::Context;
 use plantao_net::identity::{Identity, Kind, Scope, Slug};
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedLeaf, Request};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedLeaf, LeafSpec};
 use plantao_node_app::config::{self, Config};
 use plantao_node_store::crypto::SlotSource;
 use std::collections::BTreeMap;
@@ -36,7 +36,7 @@ impl DrillServer {
         let (cluster, now): (Slug, _) = (cluster.parse()?, SystemTime::now());
         let ca = CertificateAuthority::create(&cluster, &directory.join("authority"), now)?;
         let issue = |identity, file: &str| {
-            let request = Request { identity, names: Vec::new(), terms: CertificateTerms::default() };
+            let request = LeafSpec { identity, names: Vec::new(), terms: CertificateTerms::default() };
             anyhow::Ok(ca.issue(&request, &directory.join("tls"), &file.parse()?, now)?)
         };
         let node = issue(Identity::Node { cluster: cluster.clone(), id: 1 }, "node")?;
@@ -49,7 +49,8 @@ impl DrillServer {
         let client = issue(client, "client")?;
         let file = directory.join("plantaod.toml");
         std::fs::write(&file, SETTINGS)?;
-        let mut config = config::load(&config::Sources { file: &file, environment: &BTreeMap::new(), flags: &[] })?;
+        let mut config =
+            config::load_config(&config::ConfigSources { file: &file, environment: &BTreeMap::new(), flags: &[] })?;
         config.node.data_dir = directory.join("data");
         (config.tls.certificate, config.tls.key, config.tls.roots) = (node.certificate, node.key, node.roots);
         (config.slots.storage, config.slots.root) = (SlotSource::Process, Some(SlotSource::Process));

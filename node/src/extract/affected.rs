@@ -2,14 +2,14 @@
 //! rule and the table are the same as in the incident file.
 
 use super::{convert, identities};
-use crate::archive::arguments::zone;
+use crate::archive::arguments::display_time_zone;
 use anyhow::{Context as _, Result, bail};
 use jiff::Timestamp;
 use plantao_net::time::parse_in_zone;
 use plantao_node_base::clock::{Clock as _, SystemClock};
 use plantao_node_clinic::pipeline::{DemographicsContent, Error};
-use plantao_node_clinic::plaintext::Plaintext;
-use plantao_node_clinic::privacy::dpo::age;
+use plantao_node_clinic::plaintext::RowDecryptor;
+use plantao_node_clinic::privacy::dpo::age_on;
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::security::dpo;
 use plantao_node_rules::security::dpo::AffectedScope;
@@ -33,37 +33,37 @@ pub(super) struct AffectedArguments {
     identity: Vec<String>,
     #[arg(long, help = "help-server-extract-affected-all-patients")]
     all_patients: bool,
-    #[arg(long, value_name = "TIME", requires = "affected", conflicts_with = "all_patients", value_parser = time, help = "help-server-extract-affected-since")]
+    #[arg(long, value_name = "TIME", requires = "affected", conflicts_with = "all_patients", value_parser = parse_time, help = "help-server-extract-affected-since")]
     since: Option<ClusterTime>,
-    #[arg(long, value_name = "TIME", requires = "affected", value_parser = end_time, help = "help-server-extract-affected-until")]
+    #[arg(long, value_name = "TIME", requires = "affected", value_parser = parse_end_time, help = "help-server-extract-affected-until")]
     until: Option<ClusterTime>,
 }
 
-fn time(text: &str) -> Result<ClusterTime, String> {
-    let zone = zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
+fn parse_time(text: &str) -> Result<ClusterTime, String> {
+    let zone = display_time_zone().map_err(|error| format!("PLANTAO_ZONE: {error}"))?;
     let ms = parse_in_zone(text, &zone).ok_or(Phrase("server-write-as-2026-12-22").local())?;
     Ok(ClusterTime::saturating_from_millis(ms))
 }
 
 /// Parses the end of a period. A day without a time means the end of that day, as in `plantao privacy incident scope`.
-fn end_time(text: &str) -> Result<ClusterTime, String> {
+fn parse_end_time(text: &str) -> Result<ClusterTime, String> {
     if text.contains(':') {
-        return time(text);
+        return parse_time(text);
     }
-    let last_second = time(&format!("{text} 23:59:59"))?;
+    let last_second = parse_time(&format!("{text} 23:59:59"))?;
     Ok(ClusterTime::saturating_from_millis(last_second.millis() + 1_000))
 }
 
 /// Writes the table of affected patients. `known_until` is the time of the last change that the source has.
-pub(super) fn write(
-    plain: &Plaintext<'_>,
+pub(super) fn write_affected_table(
+    plain: &RowDecryptor<'_>,
     arguments: &AffectedArguments,
     known_until: ClusterTime,
     folder: &Path,
 ) -> Result<()> {
     let now = SystemClock.now();
     let end = arguments.until.unwrap_or(now);
-    let disk_date = convert::time(known_until);
+    let disk_date = convert::format_time(known_until);
     let mut out = std::io::stdout();
     let scope = match arguments.since {
         None => AffectedScope::Lost { place: String::new(), until: end, keys_lost: true },
@@ -72,13 +72,15 @@ pub(super) fn write(
             bail!(text!("server-copy-ends", disk_date))
         }
         Some(start) => {
-            let ids = arguments.identity.iter().map(|name| identities::find(plain, name)).collect::<Result<_>>()?;
+            let ids =
+                arguments.identity.iter().map(|name| identities::find_actor(plain, name)).collect::<Result<_>>()?;
             AffectedScope::Actors { ids, period: Interval { start, end } }
         }
     };
     let mut patients = Vec::new();
     for patient in dpo::affected_patients(plain.view(), &scope)? {
-        patients.extend(contact(plain, patient)?.map(|person| convert::affected(patient, person)));
+        patients
+            .extend(patient_contact(plain, patient)?.map(|person| convert::affected_patient_to_wire(patient, person)));
     }
     spreadsheets::sort_by_name(&mut patients);
 
@@ -90,8 +92,10 @@ pub(super) fn write(
     file.as_file().sync_all()?;
     file.persist(&path)?;
 
-    let day = zone()?.to_datetime(Timestamp::from_millisecond(end.min(now).millis()).unwrap_or(Timestamp::MAX)).date();
-    let ages: Vec<i16> = patients.iter().filter_map(|patient| age(&patient.birth_date, day)).collect();
+    let day = display_time_zone()?
+        .to_datetime(Timestamp::from_millisecond(end.min(now).millis()).unwrap_or(Timestamp::MAX))
+        .date();
+    let ages: Vec<i16> = patients.iter().filter_map(|patient| age_on(&patient.birth_date, day)).collect();
     let minors = ages.iter().filter(|age| **age < ADULT_YEARS).count();
     let elderly = ages.iter().filter(|age| **age >= ELDERLY_YEARS).count();
     let count = patients.len();
@@ -106,7 +110,7 @@ pub(super) fn write(
 }
 
 /// Returns the patient's main registration, with gaps filled from its duplicates, or `None` if the patient is erased or hidden.
-fn contact(plain: &Plaintext<'_>, patient: PatientId) -> Result<Option<DemographicsContent>> {
+fn patient_contact(plain: &RowDecryptor<'_>, patient: PatientId) -> Result<Option<DemographicsContent>> {
     let view = plain.view();
     let mut person = None::<DemographicsContent>;
     for id in rows::merged_registrations(view, patient)? {
@@ -115,9 +119,9 @@ fn contact(plain: &Plaintext<'_>, patient: PatientId) -> Result<Option<Demograph
         }
         let version = rows::patient(view, id)?.context(Phrase("server-patient-missing"))?.version;
         let stored = rows::patient_version(view, id, version)?.context(Phrase("server-version-missing"))?;
-        match (plain.demographics(id, version, &stored.content), &mut person) {
+        match (plain.decrypt_demographics(id, version, &stored.content), &mut person) {
             (Err(Error::Erased), _) => {}
-            (opened, Some(person)) => person.fill_from(opened?),
+            (opened, Some(person)) => person.fill_missing_from(opened?),
             (opened, None) => person = Some(opened?),
         }
     }
@@ -129,8 +133,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_period_that_ends_with_a_day_includes_that_day() {
-        let ends = ["2026-12-22", "22/12/2026", "2026-12-23 00:00"].map(end_time);
-        assert!(ends.iter().all(|end| end.is_ok() && *end == time("2026-12-23")), "{ends:?}");
+    fn end_date_without_a_time_includes_that_whole_day() {
+        let ends = ["2026-12-22", "22/12/2026", "2026-12-23 00:00"].map(parse_end_time);
+        assert!(ends.iter().all(|end| end.is_ok() && *end == parse_time("2026-12-23")), "{ends:?}");
     }
 }

@@ -6,9 +6,9 @@ use crate::archive::restic;
 use anyhow::{Context as _, Result, bail};
 use data_encoding::HEXLOWER;
 use plantao_net::time::format_rfc3339;
-use plantao_node_clinic::plaintext::Plaintext;
+use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
-use plantao_node_rules::security::computers::{FileKind, first_key_number, rows, snapshots};
+use plantao_node_rules::security::computers::{FileKind, first_visible_key_number, rows, snapshots};
 use plantao_text::{Phrase, Text, text};
 use std::fs;
 use std::io::Write as _;
@@ -17,31 +17,36 @@ use std::path::Path;
 
 /// Writes the repository, and returns the files that lack a chunk. Skips locks and deleted files; an earlier `--at` has the
 /// latter.
-pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: ChunkFetcher<'_>, out: &Path) -> Result<Vec<Text>> {
+pub(super) fn write_restic_repository(
+    plain: &RowDecryptor<'_>,
+    name: &str,
+    chunks: ChunkFetcher<'_>,
+    out: &Path,
+) -> Result<Vec<Text>> {
     let Some(computer) = rows::computer(plain.view(), name)? else {
-        bail!(text!("server-copy-no-backups-of-computer", plain = names(plain)?.join(", ")))
+        bail!(text!("server-copy-no-backups-of-computer", plain = computer_names(plain)?.join(", ")))
     };
     let (repository, password) = (out.join("repository"), out.join("password"));
     let progress = ProgressPrinter::new();
     let mut written = 0_u64;
     let mut incomplete = Vec::new();
     for kind in FileKind::ALL.into_iter().filter(|kind| *kind != FileKind::Lock) {
-        let first_number = if kind == FileKind::Key { first_key_number(plain.view(), &computer)? } else { 0 };
+        let first_number = if kind == FileKind::Key { first_visible_key_number(plain.view(), &computer)? } else { 0 };
         let mut after = None;
         loop {
             let page = rows::files(plain.view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
             let Some((last, _)) = page.last() else { break };
             after = Some(last.sha256);
             for (file, row) in page.iter().filter(|(_, row)| row.deleted_at.is_none() && row.number >= first_number) {
-                let Some(bytes) = restic::read(plain, &computer, (*file, row), chunks)? else {
-                    incomplete.push(text!("server-of-backups", file = restic::path(*file), name));
+                let Some(bytes) = restic::read_repository_file(plain, &computer, (*file, row), chunks)? else {
+                    incomplete.push(text!("server-of-backups", file = restic::repository_path(*file), name));
                     continue;
                 };
-                let path = repository.join(restic::path(*file));
+                let path = repository.join(restic::repository_path(*file));
                 fs::create_dir_all(path.parent().unwrap_or(out))?;
                 fs::write(path, bytes).context(Phrase("server-file-cannot-written"))?;
                 written += 1;
-                progress.show(text!("server-backups-of-computers", written));
+                progress.print_if_due(text!("server-backups-of-computers", written));
             }
         }
     }
@@ -69,6 +74,6 @@ pub(super) fn write(plain: &Plaintext<'_>, name: &str, chunks: ChunkFetcher<'_>,
 }
 
 /// Lists the names of the computers that have backups in the state.
-pub(super) fn names(plain: &Plaintext<'_>) -> Result<Vec<String>> {
+pub(super) fn computer_names(plain: &RowDecryptor<'_>) -> Result<Vec<String>> {
     Ok(rows::computers(plain.view())?.into_iter().map(|row| row.name).collect())
 }

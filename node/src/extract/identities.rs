@@ -9,24 +9,24 @@
 use anyhow::{Result, bail};
 use plantao_client::Id;
 use plantao_net::identity::Identity;
-use plantao_node_clinic::plaintext::Plaintext;
+use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::rows::{PAGE_ROWS_MAX, prefix};
 use plantao_node_rules::{ActorId, Sealed, View, rows};
 use plantao_text::text;
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(super) fn find(plain: &Plaintext<'_>, typed: &str) -> Result<ActorId> {
+pub(super) fn find_actor(plain: &RowDecryptor<'_>, typed: &str) -> Result<ActorId> {
     let view = plain.view();
     let name = typed.trim().to_lowercase();
     // All actors that the cluster has recorded, by id. Each has a unique name and a short name.
     let mut known: BTreeMap<ActorId, (String, String)> = BTreeMap::new();
     for person in rows::people(view)? {
-        known.insert(person.id, (person.id.to_string(), plain.profile(&person)?.login));
+        known.insert(person.id, (person.id.to_string(), plain.decrypt_profile(&person)?.login));
     }
     for row in scan_rows::<Sealed>(view, prefix::ASSERTED_NAME) {
         let (id, frame) = row.map(|(id, frame)| (ActorId::from_bytes(id), frame))?;
-        known.insert(id, (id.to_string(), plain.profile_in(id, &frame)?.login.to_lowercase()));
+        known.insert(id, (id.to_string(), plain.decrypt_profile_frame(id, &frame)?.login.to_lowercase()));
     }
     let mut clusters = BTreeSet::new();
     for row in rows::certificates(view)? {
@@ -64,7 +64,7 @@ fn actor_of(identity: &str) -> Option<ActorId> {
 fn is_in_audit_trail(view: &dyn View, id: ActorId) -> Result<bool> {
     let mut before = None;
     loop {
-        let page = rows::audit_newest(view, before, PAGE_ROWS_MAX)?;
+        let page = rows::newest_audit_entries(view, before, PAGE_ROWS_MAX)?;
         let mut actors = page.iter().map(|(_, entry)| entry.actor);
         if actors.any(|actor| actor.id == id || actor.via_program.is_some_and(|through| through.program == id)) {
             return Ok(true);

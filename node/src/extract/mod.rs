@@ -14,32 +14,32 @@ mod identities;
 mod output;
 mod walk;
 
-use super::archive::arguments::{ArchiveArguments, ProgressPrinter, zone};
+use super::archive::arguments::{ArchiveArguments, ProgressPrinter, display_time_zone};
 use super::archive::losses::CopyLosses;
 use super::archive::{ChunkScan, erasures};
 use super::common::ConfigArguments;
-use crate::common::node_directory::{NodeDirectory, ReplayExtent};
+use crate::common::node_directory::{ReplayExtent, StoppedNodeDirectory};
 use anyhow::{Context, ensure};
 use output::OutputFiles;
 use plantao_net::archive::{FILE_BYTES_MAX, chunk_path};
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_clinic::plaintext::Plaintext;
-use plantao_node_ops::backup::archive::{ErasureLists, ReadError, replay, scratch_state};
+use plantao_node_clinic::plaintext::RowDecryptor;
+use plantao_node_ops::backup::archive::{ErasureLists, ReadError, create_scratch_store, replay};
 use plantao_node_rules::security::privacy;
 use plantao_node_rules::{ChunkId, ClusterId, ClusterTime, Overlay, View, rows};
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
-use plantao_node_store::crypto::{Keyring, RootKey, Slot, chunk_id};
+use plantao_node_store::crypto::{KeySlot, Keyring, RootKey, chunk_id};
 use plantao_node_store::storage::fs::{create_dir_durably, read_bounded};
 use plantao_text::{Phrase, Text, text};
 use std::io::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::runtime::Handle;
-use walk::{ChunkFetcher, Extractor, Versions};
+use walk::{ChunkFetcher, Extractor, VersionSelection};
 
 /// Reads everything with the recovery key and writes it out unencrypted.
 #[derive(Debug, clap::Args)]
-pub struct Extract {
+pub struct ExtractArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[command(flatten)]
@@ -67,48 +67,52 @@ struct ExtractSource<'a> {
 ///
 /// # Errors
 /// The source is in use or damaged, or the recovery key belongs to another cluster.
-pub fn run(arguments: &Extract, runtime: &Handle) -> anyhow::Result<()> {
-    if arguments.archive.from.is_empty() { arguments.read_directory() } else { arguments.read_archive(runtime) }
+pub fn run(arguments: &ExtractArguments, runtime: &Handle) -> anyhow::Result<()> {
+    if arguments.archive.from.is_empty() {
+        arguments.extract_from_directory()
+    } else {
+        arguments.extract_from_archive(runtime)
+    }
 }
 
-impl Extract {
-    fn read_archive(&self, runtime: &Handle) -> anyhow::Result<()> {
-        let sources = self.archive.open(&self.archive.recovery_key()?, runtime)?;
-        self.create_out()?;
+impl ExtractArguments {
+    fn extract_from_archive(&self, runtime: &Handle) -> anyhow::Result<()> {
+        let sources = self.archive.open_archives(&self.archive.recovery_key()?, runtime)?;
+        self.create_output_dir()?;
         let scratch = tempfile::tempdir_in(&self.out)?;
-        let state = scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?;
+        let state = create_scratch_store(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?;
         let progress = ProgressPrinter::new();
-        let on_file = |files: u64| progress.show(text!("server-rows-files-read", files));
+        let on_file = |files: u64| progress.print_if_due(text!("server-rows-files-read", files));
         let replayed = replay(&sources, self.archive.at, &*state, &on_file)?;
         let mut state = Overlay::new(&state);
-        let (changes, hidden) = privacy::hide_listed(&state, &sources.erasures().doubted, replayed.time)?;
+        let (changes, hidden) = privacy::hide_listed_patients(&state, &sources.erasures().doubted, replayed.time)?;
         state.write(changes);
         let lacks = CopyLosses::collect(&sources, &replayed, &ChunkScan::default())?;
-        let chunks = |id| Ok(sources.chunk(id)?.map(Vec::from));
+        let chunks = |id| Ok(sources.read_chunk(id)?.map(Vec::from));
         // After a loss, the rows are known to be whole only up to their last change.
         let whole_ms =
             if sources.check_loss()?.is_empty() { self.archive.at } else { Some(replayed.time.millis() + 1) };
         let until_ms = sources.newest_head().until_ms.min(whole_ms.unwrap_or(i64::MAX));
         let source = ExtractSource {
             cluster: sources.cluster(),
-            root: RootKey::from_bytes(&sources.root().to_bytes()),
+            root: RootKey::from_bytes(&sources.root_key().to_bytes()),
             until: ClusterTime::saturating_from_millis(until_ms),
             chunks: &chunks,
         };
-        let lost = self.write(&state, source)?;
-        erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
+        let lost = self.write_extract(&state, source)?;
+        erasures::print_erasure_summary(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
         lacks.print(&sources)?;
         self.report_loss(lost)
     }
 
-    fn read_directory(&self) -> anyhow::Result<()> {
+    fn extract_from_directory(&self) -> anyhow::Result<()> {
         let config = self.config.load()?;
         let phrase = self.archive.recovery_key()?;
-        let node = NodeDirectory::open(&config, Phrase("server-directory-in-use").local())?;
-        self.create_out()?;
-        let (view, tail) = node.rows(ReplayExtent::Committed)?;
+        let node = StoppedNodeDirectory::open(&config, Phrase("server-directory-in-use").local())?;
+        self.create_output_dir()?;
+        let (view, tail) = node.rows_with_log_applied(ReplayExtent::Committed)?;
         let slot = rows::recovery_slot(&view)?.context(Phrase("server-copy-no-database"))?;
-        let root = Slot::decode(&slot.0)?
+        let root = KeySlot::decode(&slot.0)?
             .unwrap_with_recovery_key(node.cluster, &phrase)
             .context(Phrase("server-recovery-key-not-belong"))?;
         let chunks = |id: ChunkId| {
@@ -118,19 +122,20 @@ impl Extract {
         let at = rows::audit_head(&view)?.last_time.unwrap_or_default();
         let mut lists = ErasureLists { until_ms: at.millis(), ..ErasureLists::default() };
         let key = ArchiveKeys::derive_from_root(&root, node.cluster).signer().public();
-        erasures::add_files(&mut lists, &self.archive.erasures, node.cluster, &key)?;
+        erasures::add_erasure_list_files(&mut lists, &self.archive.erasures, node.cluster, &key)?;
         let mut view = Overlay::new(&view);
-        let (changes, erased) = privacy::erase_listed(&view, &lists.verified)?;
+        let (changes, erased) = privacy::erase_listed_patients(&view, &lists.verified)?;
         view.write(changes);
-        let (changes, hidden) = privacy::hide_listed(&view, &lists.doubted, at)?;
+        let (changes, hidden) = privacy::hide_listed_patients(&view, &lists.doubted, at)?;
         view.write(changes);
-        let absent = self.write(&view, ExtractSource { cluster: node.cluster, root, until: at, chunks: &chunks })?;
-        erasures::describe(&lists, erased, hidden)?;
+        let absent =
+            self.write_extract(&view, ExtractSource { cluster: node.cluster, root, until: at, chunks: &chunks })?;
+        erasures::print_erasure_summary(&lists, erased, hidden)?;
         let mut out = std::io::stdout();
         if tail.uncertain > 0 {
             writeln!(out, "{}", text!("server-entries-at-end-of-log", uncertain = tail.uncertain))?;
         }
-        let waiting = node.waiting_requests()?;
+        let waiting = node.outbox_request_count()?;
         if waiting > 0 {
             writeln!(out, "{}", text!("server-requests-in-node-outbox-left", waiting))?;
         }
@@ -139,33 +144,33 @@ impl Extract {
         self.report_loss(tail.gap.into_iter().collect())
     }
 
-    fn create_out(&self) -> anyhow::Result<()> {
+    fn create_output_dir(&self) -> anyhow::Result<()> {
         create_dir_durably(&self.out)?;
         ensure!(std::fs::read_dir(&self.out)?.next().is_none(), text!("server-not-empty", out = self.out.display()));
         Ok(())
     }
 
     /// Writes the extract, and returns the images that lack a chunk.
-    fn write(&self, view: &dyn View, source: ExtractSource<'_>) -> anyhow::Result<Vec<Text>> {
+    fn write_extract(&self, view: &dyn View, source: ExtractSource<'_>) -> anyhow::Result<Vec<Text>> {
         let ExtractSource { cluster, root, until, chunks } = source;
-        let keyring = Keyring::sealed(cluster, Arc::new(SystemEntropy));
+        let keyring = Keyring::without_root_key(cluster, Arc::new(SystemEntropy));
         keyring.unseal(root)?;
-        let plain = Plaintext::new(&keyring, view)?;
+        let plain = RowDecryptor::new(&keyring, view)?;
         if self.affected.is_wanted {
-            return affected::write(&plain, &self.affected, until, &self.out).map(|()| Vec::new());
+            return affected::write_affected_table(&plain, &self.affected, until, &self.out).map(|()| Vec::new());
         }
         if let Some(name) = &self.computer {
-            return computer::write(&plain, name, chunks, &self.out);
+            return computer::write_restic_repository(&plain, name, chunks, &self.out);
         }
-        let computers = computer::names(&plain)?;
-        let versions = if self.versions { Versions::All } else { Versions::Current };
-        let walk = Extractor::new(plain, OutputFiles::create(&self.out, zone()?)?, chunks, versions);
+        let computers = computer::computer_names(&plain)?;
+        let versions = if self.versions { VersionSelection::All } else { VersionSelection::Current };
+        let walk = Extractor::new(plain, OutputFiles::create(&self.out, display_time_zone()?)?, chunks, versions);
         let found = walk.run()?;
         let mut out = std::io::stdout();
         let counts = found.counts;
         let documents = counts.patients + counts.bookings + counts.records + counts.consents;
         writeln!(out, "{}", text!("server-documents-written", documents, out = self.out.display(), counts))?;
-        writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date = convert::time(until)))?;
+        writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date = convert::format_time(until)))?;
         writeln!(out, "{}", text!("server-entries-of-audit-trail", trail_entries = found.audit_trail_entries))?;
         if found.erased_patients > 0 {
             writeln!(out, "{}", text!("server-patients-erased-or-no-key", erased_patients = found.erased_patients))?;

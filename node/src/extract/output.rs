@@ -31,17 +31,22 @@ impl OutputFiles {
             create_dir_durably(&directory.join(folder))?;
         }
         let mut output = Self { directory: directory.to_owned(), zone, lists: BTreeMap::new() };
-        output.list("index.ndjson")?;
-        output.list(plantao_import_read::CARRIED_FILE)?;
+        output.list_writer("index.ndjson")?;
+        output.list_writer(plantao_import_read::CARRIED_FILE)?;
         // A Brazilian spreadsheet wants semicolons, and a byte order mark for UTF-8.
-        output
-            .line(PATIENTS_TABLE, "\u{feff}nome;cpf;nascimento;telefones;e-mail;unidade;id;duplicata de;nome social")?;
+        output.append_line(
+            PATIENTS_TABLE,
+            "\u{feff}nome;cpf;nascimento;telefones;e-mail;unidade;id;duplicata de;nome social",
+        )?;
         let titles = "\u{feff}início;término;unidade;profissional;sala;paciente;telefones;situação;encaixe;id;fuso";
-        output.line(AGENDA_TABLE, format!("{titles};{}", TEXT_TITLES.0.join(";")))?;
+        output.append_line(AGENDA_TABLE, format!("{titles};{}", TEXT_TITLES.0.join(";")))?;
+        output.append_line(
+            IMAGES_TABLE,
+            "path,patient_id,kind,content_type,bytes,sha256,taken_at,id,consent_id,name,remarks",
+        )?;
         output
-            .line(IMAGES_TABLE, "path,patient_id,kind,content_type,bytes,sha256,taken_at,id,consent_id,name,remarks")?;
-        output.line(DOCUMENTS_TABLE, "path,patient_id,unit,kind,bytes,sha256,date,id,consent_id,name,remarks")?;
-        output.line(WITHDRAWN_TABLE, "path,patient_id,unit,kind,sha256,id,name,withdrawn_at,reason")?;
+            .append_line(DOCUMENTS_TABLE, "path,patient_id,unit,kind,bytes,sha256,date,id,consent_id,name,remarks")?;
+        output.append_line(WITHDRAWN_TABLE, "path,patient_id,unit,kind,sha256,id,name,withdrawn_at,reason")?;
         Ok(output)
     }
 
@@ -49,25 +54,25 @@ impl OutputFiles {
         self.directory.join(relative)
     }
 
-    fn list(&mut self, name: &'static str) -> io::Result<&mut BufWriter<File>> {
+    fn list_writer(&mut self, name: &'static str) -> io::Result<&mut BufWriter<File>> {
         Ok(match self.lists.entry(name) {
             Entry::Occupied(open) => open.into_mut(),
             Entry::Vacant(new) => new.insert(BufWriter::new(File::create_new(self.directory.join(name))?)),
         })
     }
 
-    pub(super) fn line(&mut self, list: &'static str, line: impl std::fmt::Display) -> io::Result<()> {
-        writeln!(self.list(list)?, "{line}")
+    pub(super) fn append_line(&mut self, list: &'static str, line: impl std::fmt::Display) -> io::Result<()> {
+        writeln!(self.list_writer(list)?, "{line}")
     }
 
     /// Appends a row to a table that people open in a spreadsheet.
-    pub(super) fn row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
-        self.line(table, spreadsheets::csv_row(cells, b';'))
+    pub(super) fn append_row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
+        self.append_line(table, spreadsheets::csv_row(cells, b';'))
     }
 
     /// Appends a row about an image or a document to a table that programs read.
-    pub(super) fn file_row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
-        self.line(table, spreadsheets::csv_row(cells, b','))
+    pub(super) fn append_file_row(&mut self, table: &'static str, cells: &[&str]) -> io::Result<()> {
+        self.append_line(table, spreadsheets::csv_row(cells, b','))
     }
 
     /// Returns the time zone with the name that a unit's row gives.

@@ -9,7 +9,7 @@ use plantao_import_read::scratch_directory;
 use plantao_json::object;
 use plantao_net::time::format_rfc3339;
 use plantao_node_clinic::scan::ItemCounts;
-use plantao_node_ops::backup::archive::{replay, scratch_state};
+use plantao_node_ops::backup::archive::{create_scratch_store, replay};
 use plantao_text::text;
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -36,23 +36,24 @@ pub(super) struct ReplayArguments {
 
 impl ReplayArguments {
     /// Replays the archive into a temporary directory, encrypted with a key that exists only in this process.
-    pub(crate) fn run(&self, output: Output, runtime: &Handle) -> anyhow::Result<()> {
+    pub(crate) fn verify_archive(&self, output: Output, runtime: &Handle) -> anyhow::Result<()> {
         let (from, recovery_file, timeline) = (self.from.clone(), self.recovery_file.clone(), self.timeline.clone());
         let archive = ArchiveArguments { from, recovery_file, timeline, ..ArchiveArguments::default() };
-        let sources = archive.open(&archive.recovery_key()?, runtime)?;
+        let sources = archive.open_archives(&archive.recovery_key()?, runtime)?;
         let scratch = tempfile::tempdir_in(scratch_directory())?;
         let progress = ProgressPrinter::new();
-        let state = scratch_state(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?;
-        let replayed =
-            replay(&sources, None, &*state, &|files: u64| progress.show(text!("server-rows-files-read", files)))?;
-        let scan = ChunkScan::all(&sources, &state, &mut |chunk| Ok(sources.chunk(chunk)?.is_some()))?;
+        let state = create_scratch_store(scratch.path(), sources.cluster()).map_err(anyhow::Error::from_boxed)?;
+        let replayed = replay(&sources, None, &*state, &|files: u64| {
+            progress.print_if_due(text!("server-rows-files-read", files))
+        })?;
+        let scan = ChunkScan::scan_all_files(&sources, &state, &mut |chunk| Ok(sources.read_chunk(chunk)?.is_some()))?;
         sources.revoked_certificates()?;
         let losses = CopyLosses::collect(&sources, &replayed, &scan)?;
 
-        let counts = ItemCounts::without_erased(&state)?;
+        let counts = ItemCounts::count_unerased(&state)?;
         let time = format_rfc3339(replayed.time.millis()).unwrap_or_default();
         if output == Output::Json {
-            losses.warn_of_files();
+            losses.print_file_warnings();
             let report = object! {
                 history: String = sources.timeline().id.to_string(),
                 last_change_at: &str = &time,
@@ -66,7 +67,7 @@ impl ReplayArguments {
         let mut out = std::io::stdout();
         writeln!(out, "{}", text!("server-recovery-key-opens-archive", counts))?;
         writeln!(out, "{}", text!("server-copy-holds-what-happened-up", disk_date = time))?;
-        erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, 0)?;
+        erasures::print_erasure_summary(sources.erasures(), replayed.erased_patients - replayed.lost_keys, 0)?;
         Ok(losses.print(&sources)?)
     }
 }

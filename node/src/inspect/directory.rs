@@ -7,8 +7,8 @@ use crate::common::ownership::OwnershipGuard;
 use crate::common::{ConfigArguments, exit};
 use anyhow::Context;
 use plantao_net::archive;
-use plantao_net::archive::{ArchiveLocation, Recheck};
-use plantao_node_app::app::{log_identity, owner, storage_key};
+use plantao_net::archive::{ArchiveLocation, RecheckDepth};
+use plantao_node_app::app::{decrypt_storage_key, log_identity, state_owner};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_clinic::journal::{Journal, JournalOptions};
 use plantao_node_rules::{JournalId, rows};
@@ -28,7 +28,7 @@ use std::sync::Arc;
 
 /// Shows what a stopped node's directory holds.
 #[derive(Debug, clap::Args)]
-pub struct Inspect {
+pub struct InspectArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
@@ -37,7 +37,7 @@ pub struct Inspect {
 
 /// Checks every file of a stopped node: log, votes, state, snapshots, journal. Exit code 9: damage was found.
 #[derive(Debug, clap::Args)]
-pub struct Verify {
+pub struct VerifyArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[command(flatten)]
@@ -69,7 +69,7 @@ struct PartCheck {
     found: String,
 }
 
-fn check<T>(part: &str, result: anyhow::Result<(T, String)>) -> (PartCheck, Option<T>) {
+fn to_part_check<T>(part: &str, result: anyhow::Result<(T, String)>) -> (PartCheck, Option<T>) {
     match result {
         Ok((value, found)) => (PartCheck { part: part.to_owned(), ok: true, found }, Some(value)),
         Err(error) => (PartCheck { part: part.to_owned(), ok: false, found: format!("{error:#}") }, None),
@@ -78,8 +78,8 @@ fn check<T>(part: &str, result: anyhow::Result<(T, String)>) -> (PartCheck, Opti
 
 fn examine_archive(data: &DataDir) -> anyhow::Result<String> {
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
-    let place = ArchiveLocation::private(data.root())?;
-    match runtime.block_on(archive::verify(&place, Recheck::Content, &|_, _| ())) {
+    let place = ArchiveLocation::open_private(data.root())?;
+    match runtime.block_on(archive::verify(&place, RecheckDepth::Content, &|_, _| ())) {
         Ok(verified) if verified.damaged.is_empty() => {
             Ok(text!("server-intact-files", files = verified.files).to_string())
         }
@@ -89,13 +89,13 @@ fn examine_archive(data: &DataDir) -> anyhow::Result<String> {
     }
 }
 
-fn examine(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
+fn examine_directory(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
     let config = config.load()?;
     let data = DataDir::new(&config.node.data_dir);
     let _owner = OwnershipGuard::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
-    let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
-    let key = storage_key(&config, &data, &identity)?;
+    let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
+    let key = decrypt_storage_key(&config, &data, &identity)?;
     let seal = Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy));
     let mut checks = Vec::new();
 
@@ -108,10 +108,10 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
             (index(state.last), found)
         })
         .context(Phrase("server-log-cannot-trusted"));
-    let (line, last) = check("log", wal);
+    let (line, last) = to_part_check("log", wal);
     checks.push(line);
-    let mark = Watermark::open(&data.watermark()).ok().map(|watermark| watermark.position());
-    let survey = DamageReport::read(&data.log(), mark, &*seal).ok();
+    let mark = Watermark::open(&data.watermark_file()).ok().map(|watermark| watermark.position());
+    let survey = DamageReport::read(&data.log_dir(), mark, &*seal).ok();
     let entries = survey.as_ref().map(LogInventory::of);
     if let (Some(survey), Some(log)) = (&survey, checks.last_mut())
         && log.ok
@@ -124,7 +124,7 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
         };
     }
 
-    let snapshots = SnapshotStore::open(&data.snapshots(), seal.clone())
+    let snapshots = SnapshotStore::open(&data.snapshots_dir(), seal.clone())
         .map(|snapshots| {
             let found = match snapshots.current() {
                 Some(snapshot) => format!("index {}", snapshot.meta().applied.map_or(0, |id| id.index)),
@@ -133,7 +133,7 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
             (snapshots, found)
         })
         .context(Phrase("server-snapshots-cannot-read"));
-    let (mut line, snapshots) = check("snapshot", snapshots);
+    let (mut line, snapshots) = to_part_check("snapshot", snapshots);
     if let Some(count) = snapshots.as_ref().map(SnapshotStore::damaged_file_count).filter(|count| *count > 0) {
         let found = text!("server-newer-ones-damaged-and-moved", count, found = line.found).to_string();
         line = PartCheck { ok: false, found, ..line };
@@ -142,8 +142,8 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
 
     if let Some(snapshots) = snapshots {
         let options = StateOptions {
-            dir: data.state(),
-            owner: owner(&identity),
+            dir: data.state_dir(),
+            owner: state_owner(&identity),
             engine: config.storage.engine,
             cipher: seal.clone(),
             schema: rows::SCHEMA,
@@ -164,18 +164,18 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
             }
             Ok(((), found))
         });
-        checks.push(check("state", state).0);
+        checks.push(to_part_check("state", state).0);
     }
 
     let journal_seal = Arc::clone(&seal);
     let journal = Journal::open(JournalOptions {
-        directory: data.journal(),
+        directory: data.journal_dir(),
         bytes_max: config.limits.journal_bytes_max,
         fresh_id: JournalId::from_bytes(plantao_node_base::entropy::random(&SystemEntropy)),
         cipher: Box::new(move |id| JournalCipher::new(journal_seal, id)),
     });
     let journal = journal.context(Phrase("server-read-audit-journal-cannot-trusted")).and_then(|journal| {
-        let notes = text!("server-reads-recorded", written = journal.backlog().borrow().written).to_string();
+        let notes = text!("server-reads-recorded", written = journal.progress().borrow().written).to_string();
         match journal.truncated_tail() {
             None => Ok(((), notes)),
             Some(cut) if cut.had_complete_note => {
@@ -184,8 +184,8 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
             Some(cut) => Ok(((), text!("server-bytes-at-end-incomplete-entry", notes, bytes = cut.bytes).to_string())),
         }
     });
-    checks.push(check("journal", journal).0);
-    checks.push(check("archive", examine_archive(&data).map(|found| ((), found))).0);
+    checks.push(to_part_check("journal", journal).0);
+    checks.push(to_part_check("archive", examine_archive(&data).map(|found| ((), found))).0);
 
     Ok(InspectionReport {
         schema_version: 1,
@@ -201,7 +201,7 @@ fn examine(config: &ConfigArguments) -> anyhow::Result<InspectionReport> {
     })
 }
 
-fn print(report: &InspectionReport, output: Output) -> anyhow::Result<()> {
+fn print_report(report: &InspectionReport, output: Output) -> anyhow::Result<()> {
     let mut out = std::io::stdout();
     if output == Output::Json {
         writeln!(std::io::stdout(), "{}", serde_json::to_string_pretty(report)?)?;
@@ -224,7 +224,7 @@ fn print(report: &InspectionReport, output: Output) -> anyhow::Result<()> {
         writeln!(out, "{:<9} {mark:<8} {}", text!("server-part-of-directory", part = check.part), check.found)?;
     }
     if let Some(entries) = report.log_entries.as_ref().filter(|entries| !entries.lost.is_empty()) {
-        writeln!(out, "{}", text!("server-log-entries-unreadable", lost = super::ranges(&entries.lost)))?;
+        writeln!(out, "{}", text!("server-log-entries-unreadable", lost = super::format_ranges(&entries.lost)))?;
         writeln!(out, "{}", Phrase("server-to-find-them-on-other"))?;
     }
     Ok(())
@@ -234,21 +234,21 @@ fn print(report: &InspectionReport, output: Output) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// The directory is in use, or does not belong to a node.
-pub fn inspect(arguments: &Inspect) -> anyhow::Result<()> {
-    print(&examine(&arguments.config)?, arguments.output)
+pub fn inspect(arguments: &InspectArguments) -> anyhow::Result<()> {
+    print_report(&examine_directory(&arguments.config)?, arguments.output)
 }
 
 /// Runs `verify`.
 ///
 /// # Errors
 /// The directory is in use, or does not belong to a node.
-pub fn verify(arguments: &Verify) -> anyhow::Result<ExitCode> {
+pub fn verify(arguments: &VerifyArguments) -> anyhow::Result<ExitCode> {
     if !arguments.copy.from.is_empty() {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
-        return arguments.copy.run(arguments.output, runtime.handle()).map(|()| ExitCode::SUCCESS);
+        return arguments.copy.verify_archive(arguments.output, runtime.handle()).map(|()| ExitCode::SUCCESS);
     }
-    let report = examine(&arguments.config)?;
-    print(&report, arguments.output)?;
+    let report = examine_directory(&arguments.config)?;
+    print_report(&report, arguments.output)?;
     let whole = report.checks.iter().all(|check| check.ok);
     Ok(if whole { ExitCode::SUCCESS } else { ExitCode::from(exit::DAMAGED) })
 }

@@ -19,7 +19,7 @@ const REPORT_BYTES_MAX: u64 = 64 << 20;
 /// Puts the reports of `plantaod verify -o json` of several nodes together and shows where whole copies of damaged log
 /// entries are. Exit code 9: an entry is whole nowhere.
 #[derive(Debug, clap::Args)]
-pub struct LogCopies {
+pub struct LogCopiesArguments {
     #[arg(required = true, value_name = "REPORT", help = "help-server-log-copies-reports")]
     reports: Vec<PathBuf>,
     #[arg(short, long, value_enum, default_value_t = Output::Text, help = "help-server-inspect-verify-output")]
@@ -64,14 +64,14 @@ fn find_intact_copies(nodes: &[(u64, String, LogInventory)]) -> Vec<LostEntry> {
     }
     let copies = |index| {
         nodes.iter().filter_map(move |(node, name, entries)| {
-            let (term, leader) = entries.at(index)?;
+            let (term, leader) = entries.term_and_leader_at(index)?;
             Some(IntactCopy { node: *node, name: name.clone(), term, leader })
         })
     };
     lost.into_iter().map(|(index, lost_on)| LostEntry { index, lost_on, whole_on: copies(index).collect() }).collect()
 }
 
-fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<(u64, String, LogInventory)>> {
+fn read_verify_reports(paths: &[PathBuf]) -> anyhow::Result<Vec<(u64, String, LogInventory)>> {
     let mut nodes = Vec::new();
     let mut cluster = None;
     for path in paths {
@@ -102,8 +102,8 @@ fn read(paths: &[PathBuf]) -> anyhow::Result<Vec<(u64, String, LogInventory)>> {
 ///
 /// # Errors
 /// A report cannot be read, or the reports come from different clusters.
-pub fn run(arguments: &LogCopies) -> anyhow::Result<ExitCode> {
-    let nodes = read(&arguments.reports)?;
+pub fn run(arguments: &LogCopiesArguments) -> anyhow::Result<ExitCode> {
+    let nodes = read_verify_reports(&arguments.reports)?;
     let lost = find_intact_copies(&nodes);
     let nowhere = lost.iter().any(|entry| entry.whole_on.is_empty());
     let mut out = std::io::stdout().lock();

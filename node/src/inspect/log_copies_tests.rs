@@ -2,7 +2,7 @@
 //! opens, whether the cluster can continue, and that the reports name exactly the intact copies.
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
-use super::super::{IndexRange, TermRun, ranges};
+use super::super::{IndexRange, TermRun, format_ranges};
 use super::*;
 use plantao_node_rules::NodeId;
 use plantao_node_store::storage::fs::DataDir;
@@ -40,7 +40,7 @@ impl Replica {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         let wal = Wal::create(&data, Self::identity_of(node), seal.clone(), WalOptions::default()).unwrap();
         let file = || {
-            let mut files = fs::read_dir(data.log()).unwrap().map(|item| item.unwrap().path());
+            let mut files = fs::read_dir(data.log_dir()).unwrap().map(|item| item.unwrap().path());
             files.find(|path| path.extension().is_some_and(|extension| extension == "wal")).unwrap()
         };
         let mut records = Vec::new();
@@ -57,8 +57,8 @@ impl Replica {
             wal.close().await.unwrap();
         });
         drop(wal);
-        let (file, watermark) = (file(), fs::read(data.watermark()).unwrap());
-        assert_eq!(Watermark::open(&data.watermark()).unwrap().position().last, Some(entry(ENTRIES - 1).id));
+        let (file, watermark) = (file(), fs::read(data.watermark_file()).unwrap());
+        assert_eq!(Watermark::open(&data.watermark_file()).unwrap().position().last, Some(entry(ENTRIES - 1).id));
         let log = fs::read(&file).unwrap();
         Self { node, seal, directory, file, log, watermark, records }
     }
@@ -73,7 +73,7 @@ impl Replica {
 
     /// Puts the acknowledged files back and flips one bit, drawn from `draw`, in the record of each entry of `damaged`.
     fn damage(&self, damaged: &[usize], draw: &mut u64) -> Vec<u8> {
-        for item in fs::read_dir(self.data().log()).unwrap() {
+        for item in fs::read_dir(self.data().log_dir()).unwrap() {
             fs::remove_file(item.unwrap().path()).unwrap();
         }
         let mut bytes = self.log.clone();
@@ -84,18 +84,18 @@ impl Replica {
             bytes[at] ^= 1 << (*draw >> 61);
         }
         fs::write(&self.file, &bytes).unwrap();
-        fs::write(self.data().watermark(), &self.watermark).unwrap();
+        fs::write(self.data().watermark_file(), &self.watermark).unwrap();
         bytes
     }
 
     fn entries(&self) -> LogInventory {
-        let mark = Watermark::open(&self.data().watermark()).unwrap().position();
-        LogInventory::of(&DamageReport::read(&self.data().log(), Some(mark), &*self.seal).unwrap())
+        let mark = Watermark::open(&self.data().watermark_file()).unwrap().position();
+        LogInventory::of(&DamageReport::read(&self.data().log_dir(), Some(mark), &*self.seal).unwrap())
     }
 }
 
 #[test]
-fn each_of_4096_damages_is_survived_or_refused_and_every_whole_copy_is_named() {
+fn reports_name_exactly_the_intact_copies_for_any_log_damage() {
     let replicas: Vec<Replica> = (1..=REPLICAS as u64).map(Replica::new).collect();
     let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
     let mut draw = 1;
@@ -161,10 +161,10 @@ fn each_of_4096_damages_is_survived_or_refused_and_every_whole_copy_is_named() {
 }
 
 #[test]
-fn ranges_are_formatted_compactly_and_an_index_is_found_in_its_run() {
+fn log_inventory_formats_ranges_and_finds_the_term_of_an_index() {
     let run = |from, to, term| TermRun { from, to, term, leader: 1 };
     let entries = LogInventory { known: None, whole: vec![run(3, 5, 1), run(7, 7, 2)], lost: vec![], unread_bytes: 0 };
-    let terms: Vec<_> = (2..9).map(|index| entries.at(index).map(|(term, _)| term)).collect();
+    let terms: Vec<_> = (2..9).map(|index| entries.term_and_leader_at(index).map(|(term, _)| term)).collect();
     assert_eq!(terms, [None, Some(1), Some(1), Some(1), None, Some(2), None]);
-    assert_eq!(ranges(&[IndexRange { from: 1, to: 1 }, IndexRange { from: 4, to: 9 }]), "1, 4 to 9");
+    assert_eq!(format_ranges(&[IndexRange { from: 1, to: 1 }, IndexRange { from: 4, to: 9 }]), "1, 4 to 9");
 }

@@ -54,14 +54,14 @@ impl LogInventory {
     }
 
     /// Returns the term and leader of the entry at `index`, if this node has it intact.
-    fn at(&self, index: u64) -> Option<(u64, u64)> {
+    fn term_and_leader_at(&self, index: u64) -> Option<(u64, u64)> {
         let after = self.whole.partition_point(|run| run.from <= index);
         let run = self.whole.get(after.checked_sub(1)?)?;
         (index <= run.to).then_some((run.term, run.leader))
     }
 }
 
-fn ranges(ranges: &[IndexRange]) -> String {
+fn format_ranges(ranges: &[IndexRange]) -> String {
     let one = |range: &IndexRange| match range.to == range.from {
         true => range.from.to_string(),
         false => format!("{} to {}", range.from, range.to),

@@ -21,7 +21,7 @@ const FILE_BYTES_MAX: u64 = 64 << 10;
 
 /// Who may read a file.
 #[derive(Clone, Copy, Encode, Decode)]
-pub(crate) struct Owner {
+pub(crate) struct FileOwnership {
     #[n(0)]
     pub(crate) user: u32,
     #[n(1)]
@@ -35,7 +35,7 @@ pub(crate) struct StoredFile {
     #[n(0)]
     name: String,
     #[n(1)]
-    owner: Owner,
+    owner: FileOwnership,
     #[cbor(n(2), with = "minicbor::bytes")]
     bytes: Vec<u8>,
     /// The content of `NAME.next`, which is about to replace this file.
@@ -43,13 +43,13 @@ pub(crate) struct StoredFile {
     next: Option<Vec<u8>>,
 }
 
-impl Owner {
+impl FileOwnership {
     pub(crate) fn of(file: &Metadata) -> Self {
         Self { user: file.uid(), group: file.gid(), mode: file.mode() & 0o777 }
     }
 
     /// Replaces the file atomically and durably.
-    pub(crate) fn write(self, path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+    pub(crate) fn write_atomically(self, path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
         let temporary = path.with_added_extension("new");
         let _ = fs::remove_file(&temporary);
         let mut file = File::options().write(true).create_new(true).mode(0o600).open(&temporary)?;
@@ -62,30 +62,30 @@ impl Owner {
 }
 
 impl StoredFile {
-    fn place(&self, folder: &KeyFolder) -> PathBuf {
+    fn memory_path(&self, folder: &KeyFolder) -> PathBuf {
         folder.0.join(self.owner.user.to_string()).join(&self.name)
     }
 
     /// Writes the file to the folder in memory. The file itself appears last, because programs wait for it.
-    pub(super) fn put(&self, folder: &KeyFolder) -> anyhow::Result<()> {
-        let place = self.place(folder);
+    pub(super) fn write_to_memory(&self, folder: &KeyFolder) -> anyhow::Result<()> {
+        let place = self.memory_path(folder);
         let of_user = folder.0.join(self.owner.user.to_string());
         fs::create_dir_all(&of_user)?;
         fs::set_permissions(&of_user, Permissions::from_mode(0o711))?;
         lchown(&of_user, Some(self.owner.user), None)?;
-        self.next.iter().try_for_each(|next| self.owner.write(&place.with_added_extension("next"), next))?;
-        self.owner.write(&place, &self.bytes)
+        self.next.iter().try_for_each(|next| self.owner.write_atomically(&place.with_added_extension("next"), next))?;
+        self.owner.write_atomically(&place, &self.bytes)
     }
 
     /// Reloads the content from the folder in memory. A file that was deleted or damaged there is put back, because the key store
     /// has its only copy.
-    pub(super) fn refresh(&mut self, folder: &KeyFolder) -> anyhow::Result<()> {
-        let place = self.place(folder);
+    pub(super) fn reload_from_memory(&mut self, folder: &KeyFolder) -> anyhow::Result<()> {
+        let place = self.memory_path(folder);
         // In this order, a rename between the two reads loses nothing.
         self.next = read(&place.with_added_extension("next")).ok();
         match read(&place) {
             Ok(bytes) => self.bytes = bytes,
-            Err(_) => self.put(folder)?,
+            Err(_) => self.write_to_memory(folder)?,
         }
         Ok(())
     }
@@ -93,17 +93,17 @@ impl StoredFile {
 
 impl UnlockedKeyStore<'_> {
     /// Stores `bytes` in the key store, and then puts a symlink at `path`. A former file at `path` is overwritten with zeros.
-    pub(crate) fn insert(&mut self, path: &Path, owner: Owner, bytes: &[u8]) -> anyhow::Result<()> {
+    pub(crate) fn insert_file(&mut self, path: &Path, owner: FileOwnership, bytes: &[u8]) -> anyhow::Result<()> {
         ensure!(self.contents.files.len() < FILES_MAX, Phrase("server-key-store-holds-at-most"));
         let name = blake3::hash(path.as_os_str().as_encoded_bytes()).to_hex()[..16].to_owned();
         let file = StoredFile { name, owner, bytes: bytes.to_vec(), next: None };
-        let place = file.place(&self.place.folder);
-        file.put(&self.place.folder)?;
+        let place = file.memory_path(&self.place.folder);
+        file.write_to_memory(&self.place.folder)?;
         self.contents.files.insert(path.to_owned(), file);
         self.save()?;
         path.parent().filter(|parent| !parent.exists()).map(create_dir_durably).transpose()?;
         let former = open(path, OFlags::WRONLY);
-        link(path, &place)?;
+        replace_with_symlink(path, &place)?;
         if let Ok(former) = former {
             former.write_all_at(&vec![0; former.metadata()?.len().min(FILE_BYTES_MAX) as usize], 0)?;
             former.sync_all()?;
@@ -112,12 +112,12 @@ impl UnlockedKeyStore<'_> {
     }
 
     /// Moves a file from the disk into the key store, unless it is already there.
-    pub(crate) fn move_in(&mut self, path: &Path) -> anyhow::Result<()> {
-        if KeyFolder::of(path).is_some() {
+    pub(crate) fn move_file_in(&mut self, path: &Path) -> anyhow::Result<()> {
+        if KeyFolder::of_key_file(path).is_some() {
             return Ok(());
         }
         let bytes = read(path).with_context(|| text!("server-cannot-moved-into-memory", path))?;
-        self.insert(path, Owner::of(&path.metadata()?), &bytes)
+        self.insert_file(path, FileOwnership::of(&path.metadata()?), &bytes)
     }
 
     /// Writes every file back to the disk, even if its symlink is gone, because the key store may have its only copy.
@@ -126,17 +126,19 @@ impl UnlockedKeyStore<'_> {
         let files_on_disk = self.files_on_disk();
         self.contents.files.iter().filter(|(path, _)| !files_on_disk.contains(path)).try_for_each(|(path, file)| {
             path.parent().map(fs::create_dir_all).transpose()?;
-            file.next.iter().try_for_each(|next| file.owner.write(&path.with_added_extension("next"), next))?;
-            file.owner.write(path, &file.bytes)
+            file.next
+                .iter()
+                .try_for_each(|next| file.owner.write_atomically(&path.with_added_extension("next"), next))?;
+            file.owner.write_atomically(path, &file.bytes)
         })
     }
 
     /// Whether a file in memory differs from the key store, as after an editor has written through its symlink.
-    pub(crate) fn is_edited(&self) -> bool {
+    pub(crate) fn has_edited_file(&self) -> bool {
         self.contents
             .files
             .values()
-            .any(|file| !read(&file.place(&self.place.folder)).is_ok_and(|bytes| bytes == file.bytes))
+            .any(|file| !read(&file.memory_path(&self.place.folder)).is_ok_and(|bytes| bytes == file.bytes))
     }
 
     /// Returns the stored files whose symlink another program has replaced with a file on the disk.
@@ -151,7 +153,7 @@ impl UnlockedKeyStore<'_> {
 }
 
 /// Atomically and durably replaces whatever is at `path` with a symlink to `target`.
-pub(super) fn link(path: &Path, target: &Path) -> anyhow::Result<()> {
+pub(super) fn replace_with_symlink(path: &Path, target: &Path) -> anyhow::Result<()> {
     let temporary = path.with_added_extension("new");
     let _ = fs::remove_file(&temporary);
     symlink(target, &temporary)?;

@@ -10,10 +10,12 @@ use anyhow::Context as _;
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 use plantao_node_base::entropy::{SystemEntropy, random};
-use plantao_node_ops::lock::{Secret, UnlockServerAddress};
+use plantao_node_ops::lock::{UnlockServerAddress, UnlockServerSecret};
 use plantao_node_rules::{ClusterId, NodeId};
 use plantao_node_store::crypto::slots::SlotOwner;
-use plantao_node_store::crypto::{PassphraseCost, RecoveryKey, Slot, SlotError, SlotSecret, StorageCipher, StorageKey};
+use plantao_node_store::crypto::{
+    KeySlot, PassphraseCost, RecoveryKey, SlotError, SlotSecret, StorageCipher, StorageKey,
+};
 use plantao_node_store::storage::state::row_cipher::RowCipher as _;
 use plantao_text::{Phrase, text};
 use std::collections::BTreeMap;
@@ -49,9 +51,9 @@ pub(crate) struct KeyStoreContents {
     #[n(0)]
     pub(crate) files: BTreeMap<PathBuf, StoredFile>,
     #[cbor(n(1), with = "minicbor::bytes")]
-    pub(super) own_secret: Secret,
+    pub(super) own_secret: UnlockServerSecret,
     #[n(2)]
-    pub(crate) unlock_server_secrets: BTreeMap<u64, Secret>,
+    pub(crate) unlock_server_secrets: BTreeMap<u64, UnlockServerSecret>,
     #[n(3)]
     pub(crate) stage: LockingStage,
     #[n(4)]
@@ -81,8 +83,8 @@ pub(crate) enum LockingStage {
 #[derive(Clone, Copy)]
 pub(crate) enum UnlockSecret<'a> {
     UnlockCode(&'a RecoveryKey),
-    UnlockServer(u64, &'a Secret),
-    Memory(&'a Secret),
+    UnlockServer(u64, &'a UnlockServerSecret),
+    Memory(&'a UnlockServerSecret),
 }
 
 impl UnlockSecret<'_> {
@@ -117,8 +119,8 @@ impl EncryptedKeyStore {
         let seed = random(&SystemEntropy);
         let key = StorageKey::generate(&SystemEntropy);
         let mut sealed = Self { id, seed, unlock_servers: Vec::new(), slots: BTreeMap::new(), frame: Vec::new() };
-        sealed.wrap(&key, UnlockSecret::UnlockCode(unlock_code))?;
-        sealed.wrap(&key, UnlockSecret::Memory(&contents.own_secret))?;
+        sealed.wrap_key(&key, UnlockSecret::UnlockCode(unlock_code))?;
+        sealed.wrap_key(&key, UnlockSecret::Memory(&contents.own_secret))?;
         sealed.encrypt_contents(contents).map(|()| sealed)
     }
 
@@ -133,14 +135,15 @@ impl EncryptedKeyStore {
     }
 
     /// Decrypts the contents, or returns `None` if `unlock_secret` is wrong.
-    pub(super) fn open(&self, unlock_secret: UnlockSecret<'_>) -> anyhow::Result<Option<KeyStoreContents>> {
-        let Some(key) = self.unwrap(unlock_secret)? else { return Ok(None) };
-        let plain = Zeroizing::new(self.seal(key).decrypt(PLACE, &self.frame).context(DAMAGED)?);
+    pub(super) fn decrypt_contents(&self, unlock_secret: UnlockSecret<'_>) -> anyhow::Result<Option<KeyStoreContents>> {
+        let Some(key) = self.unwrap_key(unlock_secret)? else { return Ok(None) };
+        let plain = Zeroizing::new(self.cipher_for(key).decrypt(PLACE, &self.frame).context(DAMAGED)?);
         minicbor::decode(&plain).map(Some).context(DAMAGED)
     }
 
     pub(super) fn encrypt_contents(&mut self, contents: &KeyStoreContents) -> anyhow::Result<()> {
-        self.frame = self.seal(self.key(contents)?).encrypt(PLACE, &Zeroizing::new(minicbor::to_vec(contents)?));
+        self.frame =
+            self.cipher_for(self.storage_key(contents)?).encrypt(PLACE, &Zeroizing::new(minicbor::to_vec(contents)?));
         Ok(())
     }
 
@@ -149,7 +152,7 @@ impl EncryptedKeyStore {
         contents: &KeyStoreContents,
         unlock_code: &RecoveryKey,
     ) -> anyhow::Result<()> {
-        self.wrap(&self.key(contents)?, UnlockSecret::UnlockCode(unlock_code))
+        self.wrap_key(&self.storage_key(contents)?, UnlockSecret::UnlockCode(unlock_code))
     }
 
     /// Replaces the list of unlock servers. One that stays keeps its secret, and one that is dropped loses its slot.
@@ -158,38 +161,38 @@ impl EncryptedKeyStore {
         contents: &mut KeyStoreContents,
         unlock_servers: Vec<UnlockServerAddress>,
     ) -> anyhow::Result<()> {
-        let key = self.key(contents)?;
+        let key = self.storage_key(contents)?;
         let former = std::mem::take(&mut contents.unlock_server_secrets);
         self.slots.retain(|node, _| !former.contains_key(&node.0));
         for &UnlockServerAddress { node, .. } in &unlock_servers {
             let secret = former.get(&node).copied().unwrap_or_else(|| random(&SystemEntropy));
             anyhow::ensure!(!self.slots.contains_key(&NodeId(node)), text!("server-not-number-of-unlock-server", node));
-            self.wrap(&key, UnlockSecret::UnlockServer(node, &secret))?;
+            self.wrap_key(&key, UnlockSecret::UnlockServer(node, &secret))?;
             contents.unlock_server_secrets.insert(node, secret);
         }
         self.unlock_servers = unlock_servers;
         Ok(())
     }
 
-    fn key(&self, contents: &KeyStoreContents) -> anyhow::Result<StorageKey> {
-        self.unwrap(UnlockSecret::Memory(&contents.own_secret))?.context(DAMAGED)
+    fn storage_key(&self, contents: &KeyStoreContents) -> anyhow::Result<StorageKey> {
+        self.unwrap_key(UnlockSecret::Memory(&contents.own_secret))?.context(DAMAGED)
     }
 
-    fn seal(&self, key: StorageKey) -> StorageCipher {
+    fn cipher_for(&self, key: StorageKey) -> StorageCipher {
         StorageCipher::new(key, self.id, NodeId(0), &SystemEntropy)
     }
 
-    fn wrap(&mut self, key: &StorageKey, unlock_secret: UnlockSecret<'_>) -> anyhow::Result<()> {
+    fn wrap_key(&mut self, key: &StorageKey, unlock_secret: UnlockSecret<'_>) -> anyhow::Result<()> {
         let (node, secret) = unlock_secret.slot_and_secret();
         let place = SlotOwner { cluster: self.id, node, serial: 1 };
-        let slot = Slot::wrap_storage_key(key, place, &secret, PassphraseCost::default(), &SystemEntropy)?;
+        let slot = KeySlot::wrap_storage_key(key, place, &secret, PassphraseCost::default(), &SystemEntropy)?;
         self.slots.insert(node, slot.encode().into());
         Ok(())
     }
 
-    fn unwrap(&self, unlock_secret: UnlockSecret<'_>) -> anyhow::Result<Option<StorageKey>> {
+    fn unwrap_key(&self, unlock_secret: UnlockSecret<'_>) -> anyhow::Result<Option<StorageKey>> {
         let (node, secret) = unlock_secret.slot_and_secret();
-        match self.slots.get(&node).map(|slot| Slot::decode(slot)?.unwrap_storage_key(self.id, node, &secret)) {
+        match self.slots.get(&node).map(|slot| KeySlot::decode(slot)?.unwrap_storage_key(self.id, node, &secret)) {
             None | Some(Err(SlotError::WrongSecret)) => Ok(None),
             Some(key) => Ok(Some(key?)),
         }
@@ -218,7 +221,7 @@ mod tests {
         sealed.set_unlock_servers(&mut contents, unlock_servers(&[3, 4])).unwrap();
         sealed.set_unlock_code(&contents, &unlock_code).unwrap();
         let sealed = EncryptedKeyStore::decode(&sealed.encode()).unwrap();
-        let opens = |unlock_secret| sealed.open(unlock_secret).unwrap().is_some();
+        let opens = |unlock_secret| sealed.decrypt_contents(unlock_secret).unwrap().is_some();
         assert_eq!([&former, &unlock_code].map(UnlockSecret::UnlockCode).map(opens), [false, true]);
         assert_eq!(
             [(2, 2), (3, 3), (4, 3)].map(|(node, of)| opens(UnlockSecret::UnlockServer(node, &secrets[&of]))),
@@ -227,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn a_changed_byte_is_detected_and_causes_no_panic_even_with_a_valid_digest() {
+    fn corrupt_key_store_is_rejected_without_a_panic() {
         let contents = KeyStoreContents::new(LockingStage::Done);
         let file = EncryptedKeyStore::new(&RecoveryKey::generate(&SystemEntropy), &contents).unwrap().encode();
         for (at, bit) in (0..file.len() - 32).flat_map(|at| (0..8).map(move |bit| (at, bit))) {
@@ -237,7 +240,7 @@ mod tests {
             let (bytes, digest) = changed.split_last_chunk_mut().unwrap();
             *digest = *blake3::hash(bytes).as_bytes();
             let opened = EncryptedKeyStore::decode(&changed)
-                .and_then(|sealed| sealed.open(UnlockSecret::Memory(&contents.own_secret)).ok()?);
+                .and_then(|sealed| sealed.decrypt_contents(UnlockSecret::Memory(&contents.own_secret)).ok()?);
             assert!(opened.is_none_or(|opened| opened.own_secret == contents.own_secret));
         }
     }

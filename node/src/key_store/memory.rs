@@ -30,7 +30,7 @@ impl KeyStore {
     }
 
     /// Creates the in-memory folder, unless it exists.
-    pub(crate) fn prepare_memory(&self) -> anyhow::Result<()> {
+    pub(crate) fn create_memory_folder(&self) -> anyhow::Result<()> {
         let folder = &self.folder.0;
         let prepare = || {
             fs::create_dir_all(folder)?;

@@ -15,7 +15,7 @@ mod memory;
 mod routers;
 pub(super) mod unlock_code;
 
-pub(super) use files::Owner;
+pub(super) use files::FileOwnership;
 pub(super) use format::{EncryptedKeyStore, KeyStoreContents, LockingStage, UnlockSecret};
 
 use anyhow::{Context as _, ensure};
@@ -59,13 +59,13 @@ pub(super) struct UnlockedKeyStore<'a> {
 }
 
 /// Refuses unencrypted swap, through which keys in memory would reach the disk. Swap that only the next boot turns on counts too.
-pub(super) fn check_swap() -> anyhow::Result<()> {
+pub(super) fn refuse_unencrypted_swap() -> anyhow::Result<()> {
     check_active_swap()?;
-    refuse_swap(&plantao_node_ops::health::findings::plain_swap_at_boot())
+    refuse_swap(&plantao_node_ops::health::findings::unencrypted_swap_at_boot())
 }
 
 pub(super) fn check_active_swap() -> anyhow::Result<()> {
-    refuse_swap(&plantao_node_ops::health::findings::plain_swap())
+    refuse_swap(&plantao_node_ops::health::findings::unencrypted_swap())
 }
 
 fn refuse_swap(plain: &[String]) -> anyhow::Result<()> {
@@ -98,10 +98,10 @@ impl KeyStore {
     ) -> anyhow::Result<Self> {
         let place = Self { directory: Self::directory(config_file), folder };
         create_dir_durably(&place.directory)?;
-        place.prepare_memory()?;
+        place.create_memory_folder()?;
         // An earlier key store on this server may have left this file.
         let _ = fs::remove_file(place.marker_file());
-        files::link(&place.directory.join("memory"), &place.folder.0)?;
+        files::replace_with_symlink(&place.directory.join("memory"), &place.folder.0)?;
         place.write(&EncryptedKeyStore::new(unlock_code, contents)?)?;
         place.unlock_with(UnlockSecret::UnlockCode(unlock_code))?.context(format::DAMAGED)?;
         Ok(place)
@@ -116,7 +116,7 @@ impl KeyStore {
     }
 
     /// Reads the encrypted key store from the disk. A thief could read the same.
-    pub(super) fn read(&self) -> anyhow::Result<EncryptedKeyStore> {
+    pub(super) fn read_encrypted(&self) -> anyhow::Result<EncryptedKeyStore> {
         let sound =
             |copy: &&str| EncryptedKeyStore::decode(&read_bounded(&self.directory.join(copy), FILE_BYTES_MAX).ok()?);
         COPIES.iter().find_map(sound).context(format::DAMAGED)
@@ -126,10 +126,10 @@ impl KeyStore {
     /// nothing to the disk, which may be full.
     pub(super) fn unlock_with(&self, unlock_secret: UnlockSecret<'_>) -> anyhow::Result<Option<UnlockedKeyStore<'_>>> {
         let guard = self.lock_directory()?;
-        let Some(contents) = self.read()?.open(unlock_secret)? else { return Ok(None) };
+        let Some(contents) = self.read_encrypted()?.decrypt_contents(unlock_secret)? else { return Ok(None) };
         if !self.is_unlocked() {
-            self.prepare_memory()?;
-            contents.files.values().try_for_each(|file| file.put(&self.folder))?;
+            self.create_memory_folder()?;
+            contents.files.values().try_for_each(|file| file.write_to_memory(&self.folder))?;
             let unlock_id =
                 UnlockMarker { id: u64::from_be_bytes(random(&SystemEntropy)), secret: contents.own_secret };
             write_durably(&self.marker_file(), &minicbor::to_vec(unlock_id)?)?;
@@ -144,8 +144,8 @@ impl KeyStore {
 
     fn unlocked_with_guard(&self, guard: File) -> anyhow::Result<UnlockedKeyStore<'_>> {
         let UnlockMarker { id, secret } = minicbor::decode(&fs::read(self.marker_file()).ok().context(LOCKED)?)?;
-        let sealed = self.read()?;
-        let contents = sealed.open(UnlockSecret::Memory(&secret))?.context(format::DAMAGED)?;
+        let sealed = self.read_encrypted()?;
+        let contents = sealed.decrypt_contents(UnlockSecret::Memory(&secret))?.context(format::DAMAGED)?;
         Ok(UnlockedKeyStore { place: self, sealed, contents, unlock_id: id, _guard: guard })
     }
 
@@ -175,7 +175,7 @@ impl KeyStore {
 impl UnlockedKeyStore<'_> {
     /// Locks the key store by emptying the folder in memory. The encrypted copies stay on the disk.
     pub(super) fn lock(mut self) -> anyhow::Result<()> {
-        if self.is_edited() {
+        if self.has_edited_file() {
             self.save()?;
         }
         fs::remove_file(self.place.marker_file())?;
@@ -186,7 +186,7 @@ impl UnlockedKeyStore<'_> {
 
     /// Writes the key store to the disk, with the current content of the files in memory.
     pub(super) fn save(&mut self) -> anyhow::Result<()> {
-        self.contents.files.values_mut().try_for_each(|file| file.refresh(&self.place.folder))?;
+        self.contents.files.values_mut().try_for_each(|file| file.reload_from_memory(&self.place.folder))?;
         self.sealed.encrypt_contents(&self.contents)?;
         self.place.write(&self.sealed)
     }

@@ -18,7 +18,7 @@ impl KeyStore {
     }
 
     /// Returns the MAC addresses of the routers that have answered. A trial installation reads them from the file `lock/router`.
-    pub(crate) fn routers(&self) -> Vec<String> {
+    pub(crate) fn router_mac_addresses(&self) -> Vec<String> {
         if self.is_trial() {
             let named = fs::read_to_string(self.directory.join("router")).unwrap_or_else(|_| "trial".to_owned());
             return named.split_whitespace().map(str::to_owned).collect();
@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_router_that_has_not_answered_has_no_address() {
+    fn router_without_arp_reply_has_no_mac_address() {
         let table = "IP address HW type Flags HW address Mask Device\n\
                      192.168.0.1 0x1 0x0 00:00:00:00:00:00 * eth0\n192.168.0.10 0x1 0x2 02:00:00:00:00:0a * eth0";
         let table = ArpEntries::from_read(table.as_bytes()).expect("the table is valid").0;

@@ -15,20 +15,20 @@ use std::io::IsTerminal as _;
 use std::path::Path;
 use zeroize::Zeroizing;
 
-const TRIES: usize = 3;
+const ATTEMPTS_MAX: usize = 3;
 const FILE_BYTES_MAX: u64 = 4_096;
 const NEEDS_FILE: Phrase = Phrase("server-without-terminal");
 
 /// Refuses a file that a thief of this server would get. The node's `own` paths may lie on a USB disk.
-pub(crate) fn check_is_elsewhere(file: &Path, own: [&Path; 2]) -> anyhow::Result<()> {
-    let volume = Volume::of(&std::path::absolute(file)?);
-    let is_beside = own.iter().any(|own| Volume::of(own).shares_a_disk_with(&volume));
-    ensure!(file == "-" || !(is_beside || volume.is_built_in()), text!("server-on-server-disk", file));
+pub(crate) fn check_file_off_server(file: &Path, own: [&Path; 2]) -> anyhow::Result<()> {
+    let volume = Volume::containing(&std::path::absolute(file)?);
+    let is_beside = own.iter().any(|own| Volume::containing(own).shares_a_disk_with(&volume));
+    ensure!(file == "-" || !(is_beside || volume.is_internal_disk()), text!("server-on-server-disk", file));
     Ok(())
 }
 
 /// Fails if [`issue_unlock_code`] would.
-pub(crate) fn check_destination(file: Option<&Path>) -> anyhow::Result<()> {
+pub(crate) fn check_code_destination(file: Option<&Path>) -> anyhow::Result<()> {
     match file {
         Some(file) => {
             ensure!(!file.exists(), text!("server-already-exists", file))
@@ -40,7 +40,7 @@ pub(crate) fn check_destination(file: Option<&Path>) -> anyhow::Result<()> {
 
 /// Creates the unlock code of the server `name`. On success the code is in `file`, or the operator has typed it back.
 pub(crate) fn issue_unlock_code(name: &str, file: Option<&Path>, console: Console) -> anyhow::Result<RecoveryKey> {
-    check_destination(file)?;
+    check_code_destination(file)?;
     let unlock_code = RecoveryKey::generate(&SystemEntropy);
     let text = unlock_code.to_text();
     if let Some(file) = file.filter(|file| *file != "-") {
@@ -49,8 +49,10 @@ pub(crate) fn issue_unlock_code(name: &str, file: Option<&Path>, console: Consol
         return Ok(unlock_code);
     }
     console.print_line(text!("lock-machine-card", name, phrase = text.as_str()));
-    for _ in 0..TRIES {
-        if file.is_some() || parse_recovery_key(&read(None, console)?).is_ok_and(|typed| typed.to_text() == text) {
+    for _ in 0..ATTEMPTS_MAX {
+        if file.is_some()
+            || parse_recovery_key(&read_unlock_code(None, console)?).is_ok_and(|typed| typed.to_text() == text)
+        {
             return Ok(unlock_code);
         }
         console.print_line(text!("lock-other-card"));
@@ -59,10 +61,10 @@ pub(crate) fn issue_unlock_code(name: &str, file: Option<&Path>, console: Consol
 }
 
 /// Reads an unlock code from `file` or from the terminal.
-pub(crate) fn read(file: Option<&Path>, console: Console) -> anyhow::Result<Zeroizing<String>> {
+pub(crate) fn read_unlock_code(file: Option<&Path>, console: Console) -> anyhow::Result<Zeroizing<String>> {
     if let Some(file) = file {
         let bytes = Zeroizing::new(read_bounded(file, FILE_BYTES_MAX)?);
-        return plantao_formats::text_file::decode(&bytes).context(Phrase("server-unlock-code-file-holds"));
+        return plantao_formats::text_file::decode_unicode(&bytes).context(Phrase("server-unlock-code-file-holds"));
     }
     ensure!(std::io::stdin().is_terminal(), NEEDS_FILE);
     Ok(Zeroizing::new(rpassword::prompt_password(say!(console.lang, "lock-ask-card"))?))
@@ -96,9 +98,9 @@ mod tests {
 
     /// `/dev/shm` stands in for a USB disk: it is not a built-in disk, so only the node's own paths can rule it out.
     #[test]
-    fn an_unlock_code_is_refused_beside_data_on_a_disk_that_is_not_built_in() {
+    fn unlock_code_file_is_refused_on_the_nodes_own_removable_disk() {
         let [code, data, config] = ["/dev/shm/code.txt", "/dev/shm/data", "/etc/plantaod.toml"].map(Path::new);
-        assert!(check_is_elsewhere(code, [config, config]).is_ok());
-        assert!(check_is_elsewhere(code, [config, data]).is_err());
+        assert!(check_file_off_server(code, [config, config]).is_ok());
+        assert!(check_file_off_server(code, [config, data]).is_err());
     }
 }

@@ -2,16 +2,16 @@
 
 use super::LockTarget;
 use crate::bootstrap::unseal::obtain_recovery_key;
-use crate::key_store::unlock_code::check_is_elsewhere;
+use crate::key_store::unlock_code::check_file_off_server;
 use crate::setup::{ServiceUser, local_address, removable_medium};
 use anyhow::{Context as _, ensure};
 use futures_util::future::BoxFuture;
 use plantao_client::{Cluster, ConnectOptions, Error};
 use plantao_messages::say;
 use plantao_net::config::{Context, Contexts};
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedRecord, KeyRequest, Passphrase, Request};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedCertificate, KeyWithCsr, LeafSpec, Passphrase};
 use plantao_net::system::key_store::KeyFolder;
-use plantao_net::transport::{CredentialsPaths, Distrust, Leaf};
+use plantao_net::transport::{CertificateFailure, CredentialsPaths, Leaf};
 use plantao_node_raft::transport::replace_credentials;
 use plantao_proto::admin::v1::Certificate;
 use plantao_text::{Phrase, text};
@@ -22,22 +22,25 @@ use std::time::{Duration, Instant, SystemTime};
 const START_TIME_MAX: Duration = Duration::from_secs(120);
 const NO_CLUSTER: Phrase = Phrase("server-locking-needs-server-node");
 
-pub(super) struct Issuer(CertificateAuthority);
+pub(super) struct CertificateReplacer(CertificateAuthority);
 
 impl LockTarget<'_> {
-    pub(super) fn issuer(&self) -> anyhow::Result<Issuer> {
+    pub(super) fn open_ca(&self) -> anyhow::Result<CertificateReplacer> {
         let given = self.arguments.ca.clone();
         let question = say!(self.console.lang, "install-ask-medium");
-        let medium: PathBuf = self.console.ask(("--authority", given), &question, removable_medium())?;
-        let check = |path| if self.is_trial() { Ok(()) } else { check_is_elsewhere(path, self.own_paths()) };
+        let medium: PathBuf = self.console.flag_or_prompt(("--authority", given), &question, removable_medium())?;
+        let check = |path| if self.is_trial() { Ok(()) } else { check_file_off_server(path, self.own_paths()) };
         let ca = CertificateAuthority::open(&medium)?;
         if !ca.is_protected() {
-            return check(&medium).map(|()| Issuer(ca));
+            return check(&medium).map(|()| CertificateReplacer(ca));
         }
         let file = self.arguments.recovery_file.as_deref();
         file.map(check).transpose()?;
         let phrase = obtain_recovery_key(file, Phrase("server-ca-encrypted-and-needs-recovery").local(), self.console)?;
-        Ok(Issuer(CertificateAuthority::open_with(&medium, Some(Passphrase::new(&phrase.to_text())))?))
+        Ok(CertificateReplacer(CertificateAuthority::open_with_passphrase(
+            &medium,
+            Some(Passphrase::new(&phrase.to_text())),
+        )?))
     }
 
     /// Returns the credentials that an installation creates: for the node, its web app, and the operator named after the node.
@@ -46,7 +49,7 @@ impl LockTarget<'_> {
         let node =
             CredentialsPaths { certificate: tls.certificate.clone(), key: tls.key.clone(), roots: tls.roots.clone() };
         let operator =
-            Request::for_operator(Leaf::read(&tls.certificate)?.identity.cluster(), &self.config.node.name.parse()?)
+            LeafSpec::for_operator(Leaf::read(&tls.certificate)?.identity.cluster(), &self.config.node.name.parse()?)
                 .identity;
         let own = contexts()?
             .into_iter()
@@ -57,9 +60,9 @@ impl LockTarget<'_> {
     }
 
     /// Returns the keys of this user's CLI contexts that lie on the disk, outside the key store.
-    pub(super) fn readable_keys(&self) -> anyhow::Result<BTreeSet<PathBuf>> {
+    pub(super) fn cli_keys_on_disk(&self) -> anyhow::Result<BTreeSet<PathBuf>> {
         let keys = contexts()?.into_iter().flat_map(|context| context.admin_key.into_iter().chain([context.key]));
-        Ok(keys.filter(|key| key.exists() && KeyFolder::of(key).is_none()).collect())
+        Ok(keys.filter(|key| key.exists() && KeyFolder::of_key_file(key).is_none()).collect())
     }
 }
 
@@ -69,39 +72,44 @@ fn contexts() -> anyhow::Result<Vec<Context>> {
     all.contexts.keys().map(|name| Ok(all.get(Some(name), &path)?.1)).collect()
 }
 
-impl Issuer {
-    /// Fails if [`Self::replace_all`] could not begin.
-    pub(super) async fn check(&self, unit: &LockTarget<'_>) -> anyhow::Result<()> {
-        unit.own_credentials()?.iter().try_for_each(|paths| self.request_like(paths).map(drop))?;
+impl CertificateReplacer {
+    /// Fails if [`Self::replace_certificates`] could not begin.
+    pub(super) async fn check_cluster_reachable(&self, unit: &LockTarget<'_>) -> anyhow::Result<()> {
+        unit.own_credentials()?.iter().try_for_each(|paths| self.renewal_request_for(paths).map(drop))?;
         let (cluster, own) = self.connect(unit)?;
         revoke_own_certificate(&cluster, &own).await.context(NO_CLUSTER)
     }
 
-    pub(super) async fn replace_all(&self, unit: &LockTarget<'_>, service: &ServiceUser) -> anyhow::Result<()> {
+    pub(super) async fn replace_certificates(
+        &self,
+        unit: &LockTarget<'_>,
+        service: &ServiceUser,
+    ) -> anyhow::Result<()> {
         let (cluster, own) = self.connect(unit)?;
         let mut new = Vec::new();
         for paths in unit.own_credentials()? {
-            let key = KeyRequest::new(None)?;
-            let signed = self.0.sign_request(key.request_pem(), &self.request_like(&paths)?, SystemTime::now())?;
-            with_retries(|| cluster.admit((&signed.record).into())).await.context(NO_CLUSTER)?;
+            let key = KeyWithCsr::new(None)?;
+            let signed =
+                self.0.sign_request(key.request_pem(), &self.renewal_request_for(&paths)?, SystemTime::now())?;
+            with_retries(|| cluster.admit_certificate((&signed.record).into())).await.context(NO_CLUSTER)?;
             new.push((paths, key, signed));
         }
         // Stop the node first, because the revocation would end its open connections.
-        let stopped = ServiceUser::stop(&unit.config_file, &unit.config).await?;
+        let stopped = ServiceUser::stop_node(&unit.config_file, &unit.config).await?;
         let replaced = new.iter().try_for_each(|(paths, key, signed)| {
             replace_credentials(paths, key.key_pem().as_bytes(), signed.certificate_pem.as_bytes())
         });
         drop(stopped);
-        service.start(&unit.config_file, &unit.config, unit.console).await?;
+        service.start_node(&unit.config_file, &unit.config, unit.console).await?;
         replaced?;
 
         let known = with_retries(|| cluster.certificates()).await?.into_iter().filter_map(|known| known.certificate);
-        let issued = self.0.list()?;
+        let issued = self.0.issued_certificates()?;
         let mut former =
             BTreeMap::from_iter(issued.iter().map(Certificate::from).chain(known).map(|one| (one.serial.clone(), one)));
         let current = Vec::from_iter(new.iter().map(|(.., signed)| &signed.record).chain([&own]));
         // The installation's operator may have its key in another user's home, where this command has not found it.
-        let operator = Request::for_operator(self.0.cluster(), &unit.config.node.name.parse()?).identity.to_string();
+        let operator = LeafSpec::for_operator(self.0.cluster(), &unit.config.node.name.parse()?).identity.to_string();
         let is_replaced = |identity: &String| current.iter().any(|record| record.identity == *identity);
         former.retain(|serial, one| {
             (one.identity == operator || is_replaced(&one.identity))
@@ -110,25 +118,26 @@ impl Issuer {
         if former.values().any(|one| !is_replaced(&one.identity)) {
             unit.console.print_line(say!(unit.console.lang, "lock-operator-revoked", name = unit.config.node.name));
         }
-        with_retries(|| cluster.revoke(former.values().cloned().collect())).await.context(NO_CLUSTER)?;
+        with_retries(|| cluster.revoke_certificates(former.values().cloned().collect())).await.context(NO_CLUSTER)?;
         revoke_own_certificate(&cluster, &own).await
     }
 
-    fn request_like(&self, paths: &CredentialsPaths) -> anyhow::Result<Request> {
+    fn renewal_request_for(&self, paths: &CredentialsPaths) -> anyhow::Result<LeafSpec> {
         let serial = Leaf::read(&paths.certificate)?.serial;
         let file = paths.certificate.display();
-        let record = self.0.list()?.into_iter().find(|record| record.serial == serial);
-        Ok(Request::from_record(&record.with_context(|| text!("server-ca-not-issued", file))?)?)
+        let record = self.0.issued_certificates()?.into_iter().find(|record| record.serial == serial);
+        Ok(LeafSpec::from_record(&record.with_context(|| text!("server-ca-not-issued", file))?)?)
     }
 
     /// Connects to the cluster as an operator. Most units have no operator certificate, so the command issues one whose key stays
     /// in this process.
-    fn connect(&self, unit: &LockTarget<'_>) -> anyhow::Result<(Cluster, IssuedRecord)> {
+    fn connect(&self, unit: &LockTarget<'_>) -> anyhow::Result<(Cluster, IssuedCertificate)> {
         let node = Leaf::read(&unit.config.tls.certificate)?.identity;
         ensure!(node.cluster() == self.0.cluster(), Phrase("server-ca-of-another-cluster"));
         let name = format!("lock-{}", node.node_id().unwrap_or_default()).parse()?;
         let memory = tempfile::tempdir_in("/dev/shm")?;
-        let request = Request { terms: CertificateTerms::default(), ..Request::for_operator(self.0.cluster(), &name) };
+        let request =
+            LeafSpec { terms: CertificateTerms::default(), ..LeafSpec::for_operator(self.0.cluster(), &name) };
         let issued = self.0.issue(&request, memory.path(), &name, SystemTime::now())?;
         let context = Context {
             cluster: self.0.cluster().to_string(),
@@ -144,10 +153,10 @@ impl Issuer {
 }
 
 /// Revokes the command's own certificate. The node may close the connection before it responds, and refuses the next connection.
-async fn revoke_own_certificate(cluster: &Cluster, own: &IssuedRecord) -> anyhow::Result<()> {
-    let Err(error) = cluster.revoke(vec![own.into()]).await else { return Ok(()) };
+async fn revoke_own_certificate(cluster: &Cluster, own: &IssuedCertificate) -> anyhow::Result<()> {
+    let Err(error) = cluster.revoke_certificates(vec![own.into()]).await else { return Ok(()) };
     for node in cluster.admin_nodes() {
-        if let Some(Distrust::Revoked) = cluster.distrust_at(node.address()).await {
+        if let Some(CertificateFailure::Revoked) = cluster.diagnose_certificates_at(node.address()).await {
             return Ok(());
         }
     }

@@ -9,9 +9,9 @@
 //! The storage key and the root key themselves stay, so an old key file and an old slot that somebody recovers from an SSD still
 //! open the data. That is why a converted server says that old keys may remain.
 
-use super::certificates::Issuer;
+use super::certificates::CertificateReplacer;
 use super::{LockTarget, UNFINISHED};
-use crate::key_store::{KeyStore, KeyStoreContents, LockingStage, check_swap, unlock_code};
+use crate::key_store::{KeyStore, KeyStoreContents, LockingStage, refuse_unencrypted_swap, unlock_code};
 use crate::setup::{ServiceUser, locking};
 use anyhow::{Context as _, ensure};
 use plantao_node_store::storage::fs::DataDir;
@@ -21,31 +21,31 @@ use std::fs::File;
 use std::os::unix::fs::MetadataExt as _;
 
 impl LockTarget<'_> {
-    pub(super) async fn convert(&mut self, found: Option<KeyStore>) -> anyhow::Result<()> {
-        let identity = NodeIdentity::load(&DataDir::new(&self.config.node.data_dir).identity())
+    pub(super) async fn convert_to_locked(&mut self, found: Option<KeyStore>) -> anyhow::Result<()> {
+        let identity = NodeIdentity::load(&DataDir::new(&self.config.node.data_dir).identity_file())
             .context(Phrase("server-not-node-directory"))?;
         ensure!(identity.keyed, locking::OFF_SITE);
-        check_swap()?;
+        refuse_unencrypted_swap()?;
         let only = File::open(self.config_file.with_file_name("."))?;
         ensure!(only.try_lock().is_ok(), Phrase("server-another-plantaod-lock-running"));
         let (key_store, issuer) = match found {
             Some(key_store) => (key_store, None),
-            None => self.begin().await.map(|(key_store, issuer)| (key_store, Some(issuer)))?,
+            None => self.begin_conversion().await.map(|(key_store, issuer)| (key_store, Some(issuer)))?,
         };
         if !key_store.is_unlocked() {
             self.enter_unlock_code(&key_store)?;
         }
-        locking::start_service(&key_store, &self.config_file, self.console).await?;
+        locking::start_unlock_service(&key_store, &self.config_file, self.console).await?;
         self.resume_conversion(&key_store, &identity, issuer).await.context(UNFINISHED)?;
         locking::report_unlock_servers(&key_store, &self.config, self.console).await?;
-        self.readable_keys()?
+        self.cli_keys_on_disk()?
             .iter()
             .for_each(|key| self.console.print_line(text!("lock-key-left", file = key.display())));
         Ok(())
     }
 
     /// Starts the conversion. Every check that can fail runs before the unlock code is handed out.
-    async fn begin(&self) -> anyhow::Result<(KeyStore, Issuer)> {
+    async fn begin_conversion(&self) -> anyhow::Result<(KeyStore, CertificateReplacer)> {
         ensure!(self.is_trial() || rustix::process::geteuid().is_root(), Phrase("server-lock-needs-root"));
         let owner = self.config.node.data_dir.metadata()?.uid();
         ensure!(
@@ -55,9 +55,9 @@ impl LockTarget<'_> {
         );
         self.check_unlock_code_file()?;
         let mut contents = KeyStoreContents::new(LockingStage::Keys);
-        contents.had_key_drive = self.slot_files()?.iter().all(|file| self.is_on_key_drive(file));
-        let issuer = self.issuer()?;
-        issuer.check(self).await?;
+        contents.had_key_drive = self.slot_key_files()?.iter().all(|file| self.is_on_key_drive(file));
+        let issuer = self.open_ca()?;
+        issuer.check_cluster_reachable(self).await?;
         let unlock_code = unlock_code::issue_unlock_code(
             &self.config.node.name,
             self.arguments.unlock_code_file.as_deref(),
@@ -71,7 +71,7 @@ impl LockTarget<'_> {
         &mut self,
         key_store: &KeyStore,
         identity: &NodeIdentity,
-        issuer: Option<Issuer>,
+        issuer: Option<CertificateReplacer>,
     ) -> anyhow::Result<()> {
         let escaped = key_store.unlocked()?.files_on_disk();
         let stage = if escaped.is_empty() { key_store.unlocked()?.contents.stage } else { LockingStage::Keys };
@@ -88,17 +88,17 @@ impl LockTarget<'_> {
             self.console.print_line(text!("lock-moving-keys"));
             enter(LockingStage::Keys)?;
             for key in self.own_credentials()?.into_iter().map(|paths| paths.key).chain(escaped) {
-                key_store.unlocked()?.move_in(&key)?;
+                key_store.unlocked()?.move_file_in(&key)?;
             }
-            self.take_slot_files(key_store, &service)?;
-            let stopped = ServiceUser::stop(&self.config_file, &self.config).await?;
+            self.move_slot_keys_to_store(key_store, &service)?;
+            let stopped = ServiceUser::stop_node(&self.config_file, &self.config).await?;
             self.rewrap_slots(key_store, identity)?;
             enter(LockingStage::Certificates)?;
             drop(stopped);
         }
-        service.start(&self.config_file, &self.config, self.console).await?;
+        service.start_node(&self.config_file, &self.config, self.console).await?;
         self.console.print_line(text!("lock-replacing-certificates"));
-        issuer.map_or_else(|| self.issuer(), Ok)?.replace_all(self, &service).await?;
+        issuer.map_or_else(|| self.open_ca(), Ok)?.replace_certificates(self, &service).await?;
         enter(LockingStage::Done)
     }
 }

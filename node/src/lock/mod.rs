@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 const UNFINISHED: Phrase = Phrase("server-locking-of-server-not-finished");
 
 #[derive(Debug, clap::Args)]
-pub(super) struct Lock {
+pub(super) struct LockCommandArguments {
     #[command(subcommand)]
     command: Option<Command>,
     #[arg(
@@ -63,36 +63,36 @@ enum Command {
 
 /// The server on which the command runs.
 struct LockTarget<'a> {
-    arguments: &'a Lock,
+    arguments: &'a LockCommandArguments,
     config_file: PathBuf,
     config: Config,
     console: Console,
 }
 
-pub(super) async fn run(arguments: &Lock, console: Console) -> anyhow::Result<()> {
+pub(super) async fn run(arguments: &LockCommandArguments, console: Console) -> anyhow::Result<()> {
     plantao_node_store::crypto::process_protection::protect_process_memory()
         .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let config_file = std::path::absolute(&arguments.config)?;
     let found = KeyStore::find(&config_file)?;
-    let mut unit = LockTarget { arguments, config: load(&config_file)?, config_file, console };
+    let mut unit = LockTarget { arguments, config: load_config(&config_file)?, config_file, console };
     let key_store = || found.as_ref().context(NOT_LOCKED);
     match &arguments.command {
         Some(Command::UnlockCode) => unit.enter_unlock_code(key_store()?),
-        Some(Command::Add { file }) => unit.add(key_store()?, file),
+        Some(Command::Add { file }) => unit.add_file_to_key_store(key_store()?, file),
         None if arguments.new_unlock_code => unit.replace_unlock_code(key_store()?),
-        None if arguments.off => unit.turn_off(key_store()?),
+        None if arguments.off => unit.turn_lock_off(key_store()?),
         None if arguments.key_drive_destroyed => unit.forget_key_drive(key_store()?),
-        None => unit.convert(found).await,
+        None => unit.convert_to_locked(found).await,
     }
 }
 
-fn load(config_file: &Path) -> anyhow::Result<Config> {
+fn load_config(config_file: &Path) -> anyhow::Result<Config> {
     Ok(ConfigArguments { config: config_file.to_owned(), set: Vec::new() }.load()?)
 }
 
 impl LockTarget<'_> {
     fn enter_unlock_code(&self, key_store: &KeyStore) -> anyhow::Result<()> {
-        let typed = unlock_code::read(self.arguments.unlock_code_file.as_deref(), self.console)?;
+        let typed = unlock_code::read_unlock_code(self.arguments.unlock_code_file.as_deref(), self.console)?;
         let lang = self.console.lang;
         self.console.print_line(match key_store.try_unlock_code(&typed, now_ms(&self.config))? {
             UnlockCodeResult::Opened => say!(lang, "lock-card-opened"),
@@ -103,16 +103,18 @@ impl LockTarget<'_> {
         Ok(())
     }
 
-    fn add(&self, key_store: &KeyStore, file: &Path) -> anyhow::Result<()> {
+    fn add_file_to_key_store(&self, key_store: &KeyStore, file: &Path) -> anyhow::Result<()> {
         let file = std::path::absolute(file)?;
         let Config { tls, node, .. } = &self.config;
         let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
         let own = [&self.config_file, &tls.roots, &tls.certificate, &node.data_dir].map(PathBuf::clone);
-        let own =
-            own.into_iter().chain([KeyStore::directory(&self.config_file)]).chain(self.web_app().needed_while_locked());
+        let own = own
+            .into_iter()
+            .chain([KeyStore::directory(&self.config_file)])
+            .chain(self.web_app().paths_needed_while_locked());
         let is_needed = own.into_iter().any(|own| real(&file).starts_with(real(&own)));
         ensure!(!is_needed, text!("server-must-stay-on-disk", file));
-        key_store.unlocked()?.move_in(&file)?;
+        key_store.unlocked()?.move_file_in(&file)?;
         self.console.print_line(text!("lock-added", file = file.display()));
         Ok(())
     }
@@ -134,7 +136,7 @@ impl LockTarget<'_> {
         Ok(())
     }
 
-    fn turn_off(&self, key_store: &KeyStore) -> anyhow::Result<()> {
+    fn turn_lock_off(&self, key_store: &KeyStore) -> anyhow::Result<()> {
         let mut open = key_store.unlocked()?;
         // Some slots may open only with a key that has no file on the disk yet.
         ensure!(open.contents.stage != LockingStage::Keys, UNFINISHED);
@@ -156,8 +158,9 @@ impl LockTarget<'_> {
 
     fn check_unlock_code_file(&self) -> anyhow::Result<()> {
         let file = self.arguments.unlock_code_file.as_deref();
-        unlock_code::check_destination(file)?;
-        file.filter(|_| !self.is_trial()).map_or(Ok(()), |file| unlock_code::check_is_elsewhere(file, self.own_paths()))
+        unlock_code::check_code_destination(file)?;
+        file.filter(|_| !self.is_trial())
+            .map_or(Ok(()), |file| unlock_code::check_file_off_server(file, self.own_paths()))
     }
 
     fn own_paths(&self) -> [&Path; 2] {
@@ -169,7 +172,11 @@ impl LockTarget<'_> {
         self.config.chunks.simulated_media || self.config.listen.peer.ip().is_loopback()
     }
 
-    fn web_app(&self) -> super::setup::WebApp<'_> {
-        super::setup::WebApp { config_file: &self.config_file, is_trial: self.is_trial(), console: self.console }
+    fn web_app(&self) -> super::setup::WebAppInstallation<'_> {
+        super::setup::WebAppInstallation {
+            config_file: &self.config_file,
+            is_trial: self.is_trial(),
+            console: self.console,
+        }
     }
 }

@@ -5,16 +5,16 @@
 //! ```
 //! A slot always opens with either `KEY` or `KEY.next`, so every step can be repeated.
 
-use super::{LockTarget, load};
+use super::{LockTarget, load_config};
 use crate::common::ownership::OwnershipGuard;
-use crate::key_store::{KeyStore, Owner};
+use crate::key_store::{FileOwnership, KeyStore};
 use crate::setup::{ServiceUser, locking};
 use anyhow::{Context as _, ensure};
-use plantao_net::system::key_store::write_path;
-use plantao_node_app::app::{passphrase_cost, slot_secret};
+use plantao_net::system::key_store::resolve_write_path;
+use plantao_node_app::app::{passphrase_cost, read_slot_secret};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_store::crypto::slots::SlotOwner;
-use plantao_node_store::crypto::{Slot, SlotFile, SlotPurpose, SlotSecret, SlotSource};
+use plantao_node_store::crypto::{KeySlot, KeySlotFile, SlotPurpose, SlotSecret, SlotSource};
 use plantao_node_store::storage::fs::DataDir;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_text::{Phrase, text};
@@ -25,10 +25,10 @@ use zeroize::Zeroizing;
 
 impl LockTarget<'_> {
     /// Returns the key files of the slots, and fails if one cannot be read.
-    pub(super) fn slot_files(&self) -> anyhow::Result<BTreeSet<PathBuf>> {
+    pub(super) fn slot_key_files(&self) -> anyhow::Result<BTreeSet<PathBuf>> {
         let file = |source: &SlotSource| {
-            let file = source.file().context(Phrase("server-credential-of-systemd-cannot-locked"))?;
-            slot_secret(&self.config, source).map(|_| file.clone())
+            let file = source.secret_path().context(Phrase("server-credential-of-systemd-cannot-locked"))?;
+            read_slot_secret(&self.config, source).map(|_| file.clone())
         };
         [&self.config.slots.storage].into_iter().chain(&self.config.slots.root).map(file).collect()
     }
@@ -39,22 +39,33 @@ impl LockTarget<'_> {
 
     /// Moves the slots' key files into the key store. A file on a key drive gets a new path beside the configuration, so that the
     /// drive can be removed.
-    pub(super) fn take_slot_files(&mut self, key_store: &KeyStore, service: &ServiceUser) -> anyhow::Result<()> {
+    pub(super) fn move_slot_keys_to_store(
+        &mut self,
+        key_store: &KeyStore,
+        service: &ServiceUser,
+    ) -> anyhow::Result<()> {
         let keys = self.config_file.with_file_name("keys");
-        for file in self.slot_files()? {
+        for file in self.slot_key_files()? {
             if !self.is_on_key_drive(&file) {
-                key_store.unlocked()?.move_in(&file)?;
+                key_store.unlocked()?.move_file_in(&file)?;
                 continue;
             }
-            let place =
-                keys.join(if self.config.slots.storage.file() == Some(&file) { "storage.key" } else { "root.key" });
-            key_store.unlocked()?.insert(&place, Owner::of(&file.metadata()?), &Zeroizing::new(fs::read(&file)?))?;
+            let place = keys.join(if self.config.slots.storage.secret_path() == Some(&file) {
+                "storage.key"
+            } else {
+                "root.key"
+            });
+            key_store.unlocked()?.insert_file(
+                &place,
+                FileOwnership::of(&file.metadata()?),
+                &Zeroizing::new(fs::read(&file)?),
+            )?;
             service.allow_read(&keys)?;
             let [old, new] = [&file, &place].map(|path| format!("\"{}\"", path.display()));
             let text = fs::read_to_string(&self.config_file)?.replace(&old, &new);
-            Owner::of(&self.config_file.metadata()?).write(&self.config_file, text.as_bytes())?;
-            self.config = load(&self.config_file)?;
-            ensure!(!self.slot_files()?.contains(&file), text!("server-in-configuration", old, new));
+            FileOwnership::of(&self.config_file.metadata()?).write_atomically(&self.config_file, text.as_bytes())?;
+            self.config = load_config(&self.config_file)?;
+            ensure!(!self.slot_key_files()?.contains(&file), text!("server-in-configuration", old, new));
             self.console.print_line(text!("lock-destroy-stick", file = file.display()));
         }
         Ok(())
@@ -63,12 +74,12 @@ impl LockTarget<'_> {
     /// Wraps each slot under a new key. The node must be stopped.
     pub(super) fn rewrap_slots(&self, key_store: &KeyStore, identity: &NodeIdentity) -> anyhow::Result<()> {
         let mut open = key_store.unlocked()?;
-        let files = self.slot_files()?;
+        let files = self.slot_key_files()?;
         let data = DataDir::new(&self.config.node.data_dir);
-        for file in files.iter().filter(|file| !next(file).exists()) {
+        for file in files.iter().filter(|file| !next_key_path(file).exists()) {
             // The secret is hexadecimal, so it is valid both as a key file and as a passphrase.
             let key = Zeroizing::new(data_encoding::HEXLOWER.encode(&random::<32>(&SystemEntropy)));
-            Owner::of(&file.metadata()?).write(&next(file), key.as_bytes())?;
+            FileOwnership::of(&file.metadata()?).write_atomically(&next_key_path(file), key.as_bytes())?;
         }
         open.save()?;
         let slots = &self.config.slots;
@@ -76,41 +87,43 @@ impl LockTarget<'_> {
         for (name, source) in
             [("storage", Some(&slots.storage)), ("root", slots.root.as_ref()), ("root-next", slots.root.as_ref())]
         {
-            let slot = SlotFile::new(&data.slots(), name);
+            let slot = KeySlotFile::new(&data.slots_dir(), name);
             if let Some(source) = source.filter(|_| slot.exists()) {
-                self.rewrap(&slot, source, identity)?;
+                self.rewrap_slot(&slot, source, identity)?;
             }
         }
-        files.iter().try_for_each(|file| fs::rename(next(file), write_path(file)))?;
+        files.iter().try_for_each(|file| fs::rename(next_key_path(file), resolve_write_path(file)))?;
         open.save()
     }
 
-    fn rewrap(&self, file: &SlotFile, source: &SlotSource, identity: &NodeIdentity) -> anyhow::Result<()> {
+    fn rewrap_slot(&self, file: &KeySlotFile, source: &SlotSource, identity: &NodeIdentity) -> anyhow::Result<()> {
         let following = match source {
-            SlotSource::PassphraseFile(path) => SlotSource::PassphraseFile(next(path)),
-            SlotSource::KeyFile(path) => SlotSource::KeyFile(next(path)),
+            SlotSource::PassphraseFile(path) => SlotSource::PassphraseFile(next_key_path(path)),
+            SlotSource::KeyFile(path) => SlotSource::KeyFile(next_key_path(path)),
             SlotSource::Credential(_) | SlotSource::Process => return Ok(()),
         };
-        let old = slot_secret(&self.config, source)?;
-        let new = slot_secret(&self.config, &following)?;
+        let old = read_slot_secret(&self.config, source)?;
+        let new = read_slot_secret(&self.config, &following)?;
         let slot = file.load()?.slot;
         let cost = passphrase_cost(&self.config)?;
         let &NodeIdentity { cluster, node, .. } = identity;
         let place = SlotOwner { cluster, node, serial: slot.owner().serial + 1 };
         let from = |secret: &SlotSecret| match slot.purpose() {
-            SlotPurpose::Storage => Slot::wrap_storage_key(
+            SlotPurpose::Storage => KeySlot::wrap_storage_key(
                 &slot.unwrap_storage_key(cluster, node, secret)?,
                 place,
                 &new,
                 cost,
                 &SystemEntropy,
             ),
-            _ => Slot::wrap_root_key(&slot.unwrap_root_key(cluster, node, secret)?, place, &new, cost, &SystemEntropy),
+            _ => {
+                KeySlot::wrap_root_key(&slot.unwrap_root_key(cluster, node, secret)?, place, &new, cost, &SystemEntropy)
+            }
         };
         Ok(file.store(&from(&old).or_else(|_| from(&new))?)?)
     }
 }
 
-fn next(file: &Path) -> PathBuf {
-    write_path(file).with_added_extension("next")
+fn next_key_path(file: &Path) -> PathBuf {
+    resolve_write_path(file).with_added_extension("next")
 }

@@ -18,7 +18,7 @@ use bytes::Bytes;
 use error::{RecoverError, format_for_terminal};
 use plantao_json::{Object, object};
 use plantao_net::identity::Identity;
-use plantao_node_app::app::storage_key;
+use plantao_node_app::app::decrypt_storage_key;
 use plantao_node_app::config::Config;
 use plantao_node_base::clock::{Clock, SystemClock};
 use plantao_node_base::entropy::{Entropy, SystemEntropy};
@@ -48,7 +48,7 @@ const REPORT_BYTES_MAX: u64 = 1 << 20;
 
 /// A majority of the voters is gone for good.
 #[derive(Debug, clap::Args)]
-pub struct Quorum {
+pub struct QuorumArguments {
     #[command(subcommand)]
     action: Action,
 }
@@ -104,19 +104,19 @@ struct RecoveryReport {
 ///
 /// # Errors
 /// The directory is in use, does not belong to a node, or is refused. Nothing was changed in these cases.
-pub fn run(arguments: &Quorum) -> anyhow::Result<ExitCode> {
+pub fn run(arguments: &QuorumArguments) -> anyhow::Result<ExitCode> {
     match &arguments.action {
-        Action::Show(arguments) => show(arguments),
+        Action::Show(arguments) => show_survivor(arguments),
         Action::Recover(arguments) => recover(arguments),
     }
 }
 
-fn show(arguments: &ShowArguments) -> anyhow::Result<ExitCode> {
+fn show_survivor(arguments: &ShowArguments) -> anyhow::Result<ExitCode> {
     let config = arguments.config.load()?;
     let data = DataDir::new(&config.node.data_dir);
     let _owner = OwnershipGuard::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
-    let begun = recovery_markers::pending_recovery(&data)?.is_some();
+    let begun = recovery_markers::read_pending_recovery(&data)?.is_some();
     let ours = Survivor::open(&config, &data)?.to_json(begun);
     let mut others = Vec::new();
     for path in &arguments.against {
@@ -130,17 +130,17 @@ fn show(arguments: &ShowArguments) -> anyhow::Result<ExitCode> {
         others.push(other);
     }
     let all: Vec<&SurvivorJson> = std::iter::once(&ours).chain(&others).collect();
-    let keep = SurvivorJson::best(&all).map(|best| best.name.clone());
+    let keep = SurvivorJson::most_up_to_date(&all).map(|best| best.name.clone());
     let mut out = std::io::stdout();
     if arguments.output == Output::Json {
         let report = object! { keep: Option<String> = keep, ..Object::new(&ours) };
         writeln!(std::io::stdout(), "{report:#}")?;
         return Ok(ExitCode::SUCCESS);
     }
-    print(&mut out, &ours)?;
+    print_survivor(&mut out, &ours)?;
     if !others.is_empty() {
         for other in &all {
-            let last = other.last.map_or_else(|| "nothing".to_owned(), |last| entry(&last));
+            let last = other.last.map_or_else(|| "nothing".to_owned(), |last| format_entry_id(&last));
             writeln!(out, "{}", text!("server-compared", node = other.node, name = other.name, last))?;
         }
         writeln!(
@@ -152,11 +152,11 @@ fn show(arguments: &ShowArguments) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn entry(last: &StoredEntryId) -> String {
+fn format_entry_id(last: &StoredEntryId) -> String {
     text!("server-entry-of-term", index = last.index, term = last.term).to_string()
 }
 
-fn print(out: &mut impl Write, survivor_json: &SurvivorJson) -> std::io::Result<()> {
+fn print_survivor(out: &mut impl Write, survivor_json: &SurvivorJson) -> std::io::Result<()> {
     writeln!(
         out,
         "{}",
@@ -178,7 +178,7 @@ fn print(out: &mut impl Write, survivor_json: &SurvivorJson) -> std::io::Result<
     )?;
     let last = survivor_json.last.map_or_else(
         || Phrase("server-no-entry").to_string(),
-        |last| text!("server-last", last = entry(&last)).to_string(),
+        |last| text!("server-last", last = format_entry_id(&last)).to_string(),
     );
     let at = survivor_json
         .last_written_at
@@ -210,7 +210,7 @@ fn print(out: &mut impl Write, survivor_json: &SurvivorJson) -> std::io::Result<
     }
     match &survivor_json.untrusted {
         Some(why) => writeln!(out, "{}", text!("server-refused", why)),
-        None => writeln!(out, "{}", text!("server-would-be-lost", loss = survivor_json.loss())),
+        None => writeln!(out, "{}", text!("server-would-be-lost", loss = survivor_json.describe_possible_loss())),
     }
 }
 
@@ -219,25 +219,25 @@ fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
     let data = DataDir::new(&config.node.data_dir);
     let _owner = OwnershipGuard::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-stop-node-first"))?;
-    let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
+    let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
     let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
-    recovery_markers::check_superseded(&data).map_err(|mark| refused(mark.into()))?;
+    recovery_markers::check_not_superseded(&data).map_err(|mark| refused(mark.into()))?;
     let (plan, seal) =
-        if let Some(begun) = recovery_markers::pending_recovery(&data).map_err(|mark| refused(mark.into()))? {
-            let key = storage_key(&config, &data, &identity)?;
+        if let Some(begun) = recovery_markers::read_pending_recovery(&data).map_err(|mark| refused(mark.into()))? {
+            let key = decrypt_storage_key(&config, &data, &identity)?;
             (begun, Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy)))
         } else {
             let survivor = Survivor::open(&config, &data).map_err(|error| match error.downcast::<RecoverError>() {
                 Ok(error) => refused(error),
                 Err(error) => error,
             })?;
-            check_kept(&survivor, &arguments.keep).map_err(refused)?;
+            check_kept_node(&survivor, &arguments.keep).map_err(refused)?;
             if arguments.confirm.is_none() || arguments.reason.is_none() {
                 return print_plan(&survivor).map(|()| ExitCode::from(exit::USAGE));
             }
             let reason = arguments.reason.as_deref().unwrap_or_default();
-            let asked = RequestOrigin { by: None, reason };
-            (plan(&survivor, &asked, SystemClock.now(), &SystemEntropy)?, survivor.seal)
+            let origin = RequestOrigin { operator: None, reason };
+            (plan_recovery(&survivor, &origin, SystemClock.now(), &SystemEntropy)?, survivor.seal)
         };
     let Some(confirmed) = &arguments.confirm else {
         bail!(text!("server-recovery-begun-here", cluster_name = identity.cluster_name));
@@ -248,8 +248,8 @@ fn recover(arguments: &RecoverArguments) -> anyhow::Result<ExitCode> {
         return Err(refused(RecoverError::OtherCluster { cluster, given }));
     }
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
-    let identity = runtime.block_on(steps::execute(&data, &plan, seal, &mut |_| Ok(())))?;
-    report(&identity, &plan, arguments.output)?;
+    let identity = runtime.block_on(steps::execute_recovery(&data, &plan, seal, &mut |_| Ok(())))?;
+    print_recovery_report(&identity, &plan, arguments.output)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -263,17 +263,17 @@ pub(super) fn recover_stopped_node(config: &Config, order: &RecoveryOrder) -> an
     let _owner = OwnershipGuard::of(&data);
     let _lock = data.lock().context(Phrase("server-directory-in-use-2"))?;
     let refused = |error: RecoverError| anyhow!(format_for_terminal(&error));
-    recovery_markers::check_markers(&data).map_err(|mark| refused(mark.into()))?;
+    recovery_markers::check_no_recovery_marker(&data).map_err(|mark| refused(mark.into()))?;
     let survivor = Survivor::open(config, &data)?;
-    check_kept(&survivor, &[survivor.identity.node.0.to_string()]).map_err(refused)?;
-    let asked = RequestOrigin { by: Some(order.by), reason: &order.reason };
-    let plan = plan(&survivor, &asked, SystemClock.now(), &SystemEntropy)?;
+    check_kept_node(&survivor, &[survivor.identity.node.0.to_string()]).map_err(refused)?;
+    let origin = RequestOrigin { operator: Some(order.operator), reason: &order.reason };
+    let plan = plan_recovery(&survivor, &origin, SystemClock.now(), &SystemEntropy)?;
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
-    Ok(runtime.block_on(steps::execute(&data, &plan, survivor.seal, &mut |_| Ok(())))?.incarnation)
+    Ok(runtime.block_on(steps::execute_recovery(&data, &plan, survivor.seal, &mut |_| Ok(())))?.incarnation)
 }
 
 /// Checks that `keep` names exactly this node, that its directory can be trusted, and that it is not a majority by itself.
-fn check_kept(survivor: &Survivor, keep: &[String]) -> Result<(), RecoverError> {
+fn check_kept_node(survivor: &Survivor, keep: &[String]) -> Result<(), RecoverError> {
     let names = |ids: &BTreeSet<u64>| {
         let named = survivor.membership.members.iter().filter(|member| ids.contains(&member.id));
         named.map(|member| member.member.name.as_str()).collect::<Vec<_>>().join(", ")
@@ -290,14 +290,14 @@ fn check_kept(survivor: &Survivor, keep: &[String]) -> Result<(), RecoverError> 
         match by_name.as_slice() {
             [one] => kept.insert(*one),
             // No member matches, or a removed and a new node share the name. A node id is unambiguous.
-            _ => return Err(kept_error(survivor, keep)),
+            _ => return Err(wrong_kept_node_error(survivor, keep)),
         };
     }
     if survivor.membership.is_quorum(&kept) {
         return Err(RecoverError::Majority { voters: names(&survivor.membership.voters()) });
     }
     if kept != BTreeSet::from([survivor.identity.node.0]) {
-        return Err(kept_error(survivor, keep));
+        return Err(wrong_kept_node_error(survivor, keep));
     }
     match &survivor.untrusted {
         Some(why) => Err(RecoverError::Untrusted { why: why.clone() }),
@@ -305,7 +305,7 @@ fn check_kept(survivor: &Survivor, keep: &[String]) -> Result<(), RecoverError> 
     }
 }
 
-fn kept_error(survivor: &Survivor, keep: &[String]) -> RecoverError {
+fn wrong_kept_node_error(survivor: &Survivor, keep: &[String]) -> RecoverError {
     let node = format!("{} ({})", survivor.identity.node, survivor.identity.name);
     RecoverError::Kept { kept: keep.join(","), node }
 }
@@ -314,19 +314,19 @@ fn kept_error(survivor: &Survivor, keep: &[String]) -> RecoverError {
 struct RequestOrigin<'a> {
     /// The operator, identified by a certificate. `None` means a user with a shell on this server, whose identity cannot be
     /// proven.
-    by: Option<ActorId>,
+    operator: Option<ActorId>,
     reason: &'a str,
 }
 
 /// Computes everything that the recovery will write. The plan is fixed once, so a retry writes the same bytes.
-fn plan(
+fn plan_recovery(
     survivor: &Survivor,
-    asked: &RequestOrigin<'_>,
+    origin: &RequestOrigin<'_>,
     now: ClusterTime,
     entropy: &dyn Entropy,
 ) -> anyhow::Result<PendingRecovery> {
     ensure!(
-        (1..=REASON_BYTES_MAX).contains(&asked.reason.trim().len()),
+        (1..=REASON_BYTES_MAX).contains(&origin.reason.trim().len()),
         text!("server-reason-must-say-why", reason_bytes_max = REASON_BYTES_MAX)
     );
     let identity = &survivor.identity;
@@ -342,7 +342,7 @@ fn plan(
         last_term: survivor.last.map_or(0, |last| last.term),
         last_index: survivor.last.map_or(0, |last| last.index),
         dropped_voters: dropped.collect(),
-        reason: Tag(*blake3::hash(asked.reason.trim().as_bytes()).as_bytes()),
+        reason: Tag(*blake3::hash(origin.reason.trim().as_bytes()).as_bytes()),
     });
     // Cluster time never goes back, whatever this server's clock says.
     let at = survivor.last_time.map_or(now, |last| last.max(now));
@@ -350,7 +350,7 @@ fn plan(
     // The actor has the node's role, which every program version knows, but the operator's id, so that an audit finds the
     // operator's actions (docs/decisions/replication.md).
     let node = node_actor(&us_by_certificate);
-    let actor = Actor { id: asked.by.unwrap_or(node.id), ..node };
+    let actor = Actor { id: origin.operator.unwrap_or(node.id), ..node };
     let envelope = node_envelope(identity.node, actor, command, at, entropy);
     let envelope = codec::encode_envelope(&Envelope { proposed_at: at, ..envelope });
     Ok(PendingRecovery {
@@ -370,7 +370,7 @@ fn plan(
 #[expect(clippy::print_stderr, reason = "what is asked for is no result")]
 fn print_plan(survivor: &Survivor) -> anyhow::Result<()> {
     let survivor_json = survivor.to_json(false);
-    print(&mut std::io::stdout(), &survivor_json)?;
+    print_survivor(&mut std::io::stdout(), &survivor_json)?;
     let question = text!(
         "server-nothing-done",
         incarnation = survivor_json.incarnation.saturating_add(1),
@@ -382,7 +382,7 @@ fn print_plan(survivor: &Survivor) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn report(identity: &NodeIdentity, plan: &PendingRecovery, output: Output) -> anyhow::Result<()> {
+fn print_recovery_report(identity: &NodeIdentity, plan: &PendingRecovery, output: Output) -> anyhow::Result<()> {
     let next = vec![
         "plantaod run".to_owned(),
         "plantao status".to_owned(),

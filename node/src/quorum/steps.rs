@@ -46,61 +46,61 @@ pub(super) type StepHook<'a> = &'a mut dyn FnMut(RecoveryStep) -> anyhow::Result
 
 /// Performs the steps of the plan that are still missing. The caller holds the directory's lock, and may retry until this
 /// succeeds.
-pub(super) async fn execute(
+pub(super) async fn execute_recovery(
     data: &DataDir,
     plan: &PendingRecovery,
     seal: Arc<dyn PayloadCipher>,
-    after: StepHook<'_>,
+    after_step: StepHook<'_>,
 ) -> anyhow::Result<NodeIdentity> {
-    if recovery_markers::pending_recovery(data)?.is_none() {
-        recovery_markers::begin_recovery(data, plan)?;
+    if recovery_markers::read_pending_recovery(data)?.is_none() {
+        recovery_markers::write_recovery_marker(data, plan)?;
     }
-    after(RecoveryStep::PlanWritten)?;
-    let mut identity = NodeIdentity::load(&data.identity()).context(Phrase("server-identity-cannot-read"))?;
+    after_step(RecoveryStep::PlanWritten)?;
+    let mut identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-identity-cannot-read"))?;
     ensure!(
         identity.cluster.to_string() == plan.cluster && identity.node.0 == plan.node,
         Phrase("server-recovery-begun-here-another-node")
     );
     if identity.incarnation < plan.incarnation {
         identity = identity
-            .begin_incarnation(&data.identity(), plan.incarnation)
+            .begin_incarnation(&data.identity_file(), plan.incarnation)
             .context(Phrase("server-new-incarnation-cannot-written"))?;
     }
-    after(RecoveryStep::Identity)?;
-    write_log(data, &identity, plan, Arc::clone(&seal), after).await?;
-    verify(data, &identity, plan, seal).await?;
-    recovery_markers::finish_recovery(data)?;
+    after_step(RecoveryStep::Identity)?;
+    write_recovery_entries(data, &identity, plan, Arc::clone(&seal), after_step).await?;
+    verify_log_matches_plan(data, &identity, plan, seal).await?;
+    recovery_markers::remove_recovery_marker(data)?;
     Ok(identity)
 }
 
 /// The entries of a plan, in order.
-fn entries(plan: &PendingRecovery) -> Vec<LogEntry> {
+fn planned_entries(plan: &PendingRecovery) -> Vec<LogEntry> {
     let first = plan.base.map_or(0, |base| base.index + 1);
     let ids = (first..).map(|index| EntryId { term: plan.term, node: plan.node, index });
     ids.zip(&plan.payloads).map(|(id, payload)| LogEntry { id, payload: payload.clone().into() }).collect()
 }
 
-async fn write_log(
+async fn write_recovery_entries(
     data: &DataDir,
     identity: &NodeIdentity,
     plan: &PendingRecovery,
     seal: Arc<dyn PayloadCipher>,
-    after: StepHook<'_>,
+    after_step: StepHook<'_>,
 ) -> anyhow::Result<()> {
     let wal = Wal::open(data, log_identity(identity), seal, WalOptions::default())
         .context(Phrase("server-log-cannot-trusted-any-more"))?;
     wal.save_vote(StoredVote { term: plan.term, node: plan.node, committed: true })
         .await
         .context(Phrase("server-vote-cannot-written"))?;
-    after(RecoveryStep::Vote)?;
+    after_step(RecoveryStep::Vote)?;
     let base = plan.base.map(EntryId::from);
     if let Some(base) = base.filter(|base| wal.state().last < Some(*base)) {
         // A snapshot is ahead of the log, so the state already has the entries in between. openraft's own start would conclude
         // the same.
         wal.purge(base).await.context(Phrase("server-log-cannot-aligned-with-snapshot"))?;
     }
-    let planned = entries(plan);
-    let written = compare(&wal, base, &planned).await?;
+    let planned = planned_entries(plan);
+    let written = count_written_entries(&wal, base, &planned).await?;
     let missing = planned.get(written..).unwrap_or_default().to_vec();
     if !missing.is_empty() {
         let (tell, receiver) = oneshot::channel();
@@ -109,14 +109,14 @@ async fn write_log(
             .context(Phrase("server-entries-cannot-written"))?;
         receiver.await.context(Phrase("server-log-stopped"))?.context(Phrase("server-entries-cannot-synced"))?;
     }
-    after(RecoveryStep::Entries)?;
+    after_step(RecoveryStep::Entries)?;
     wal.save_committed(planned.last().map(|entry| entry.id));
     wal.close().await.context(Phrase("server-log-cannot-closed-cleanly"))?;
-    after(RecoveryStep::Committed)
+    after_step(RecoveryStep::Committed)
 }
 
 /// Returns how many of the planned entries already follow `base` in the log. Fails if any other entry follows it.
-async fn compare(wal: &Wal, base: Option<EntryId>, planned: &[LogEntry]) -> anyhow::Result<usize> {
+async fn count_written_entries(wal: &Wal, base: Option<EntryId>, planned: &[LogEntry]) -> anyhow::Result<usize> {
     let first = base.map_or(0, |base| base.index + 1);
     let found = wal.read(first..u64::MAX, None).await.context(Phrase("server-log-cannot-read"))?;
     if found.len() > planned.len() || planned.get(..found.len()) != Some(&found) {
@@ -127,7 +127,7 @@ async fn compare(wal: &Wal, base: Option<EntryId>, planned: &[LogEntry]) -> anyh
 }
 
 /// Opens the log as the next start will, and checks that it matches the plan.
-async fn verify(
+async fn verify_log_matches_plan(
     data: &DataDir,
     identity: &NodeIdentity,
     plan: &PendingRecovery,
@@ -135,10 +135,10 @@ async fn verify(
 ) -> anyhow::Result<()> {
     let wal = Wal::open(data, log_identity(identity), seal, WalOptions::default())
         .context(Phrase("server-log-written-not-open"))?;
-    let planned = entries(plan);
+    let planned = planned_entries(plan);
     let last = planned.last().map(|entry| entry.id);
     let state = wal.state();
-    let whole = compare(&wal, plan.base.map(EntryId::from), &planned).await? == planned.len();
+    let whole = count_written_entries(&wal, plan.base.map(EntryId::from), &planned).await? == planned.len();
     ensure!(whole && state.last == last && state.committed == last, Phrase("server-log-not-hold-what-written"));
     wal.close().await.context(Phrase("server-log-cannot-closed-cleanly"))
 }

@@ -3,11 +3,11 @@
 
 use super::error::RecoverError;
 use anyhow::Context;
-use plantao_node_app::app::{log_identity, owner, storage_key};
+use plantao_node_app::app::{decrypt_storage_key, log_identity, state_owner};
 use plantao_node_app::config::Config;
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_raft::consensus::log_store::proposal_of;
-use plantao_node_raft::consensus::offline::{OfflineMembership, membership_of, membership_of_state};
+use plantao_node_raft::consensus::log_store::proposal_in_payload;
+use plantao_node_raft::consensus::offline::{OfflineMembership, membership_in_payload, membership_of_state};
 use plantao_node_rules::ClusterTime;
 use plantao_node_rules::codec;
 use plantao_node_rules::rows;
@@ -77,18 +77,18 @@ pub(super) struct SurvivorMember {
 impl Survivor {
     /// Opens the directory; the caller holds its lock.
     pub(super) fn open(config: &Config, data: &DataDir) -> anyhow::Result<Self> {
-        let identity = NodeIdentity::load(&data.identity()).context(Phrase("server-not-node-directory"))?;
-        let key = storage_key(config, data, &identity)?;
+        let identity = NodeIdentity::load(&data.identity_file()).context(Phrase("server-not-node-directory"))?;
+        let key = decrypt_storage_key(config, data, &identity)?;
         let seal = Arc::new(StorageCipher::new(key, identity.cluster, identity.node, &SystemEntropy));
         let untrusted = |why: anyhow::Error| RecoverError::Untrusted { why: format!("{why:#}") };
         let wal = Wal::open(data, log_identity(&identity), seal.clone(), WalOptions::default())
             .context(Phrase("server-log-cannot-trusted-2"))
             .map_err(untrusted)?;
-        let snapshots =
-            SnapshotStore::open(&data.snapshots(), seal.clone()).context(Phrase("server-snapshots-cannot-read-2"))?;
+        let snapshots = SnapshotStore::open(&data.snapshots_dir(), seal.clone())
+            .context(Phrase("server-snapshots-cannot-read-2"))?;
         let options = StateOptions {
-            dir: data.state(),
-            owner: owner(&identity),
+            dir: data.state_dir(),
+            owner: state_owner(&identity),
             engine: config.storage.engine,
             cipher: seal.clone(),
             schema: rows::SCHEMA,
@@ -119,7 +119,7 @@ impl Survivor {
             survivor.untrusted = Some(text!("server-state-lost", start).to_string());
         }
         let runtime = tokio::runtime::Builder::new_current_thread().build()?;
-        runtime.block_on(survivor.read_unapplied(&wal))?;
+        runtime.block_on(survivor.read_unapplied_entries(&wal))?;
         if survivor.untrusted.is_none() && survivor.membership.member(survivor.identity.node.0).is_none() {
             survivor.untrusted = Some(Phrase("server-own-log-shows-not-member").to_string());
         }
@@ -127,7 +127,7 @@ impl Survivor {
     }
 
     /// Reads the entries that are not applied yet, for their memberships and the time of the last command.
-    async fn read_unapplied(&mut self, wal: &Wal) -> anyhow::Result<()> {
+    async fn read_unapplied_entries(&mut self, wal: &Wal) -> anyhow::Result<()> {
         let mut next = self.applied.map_or(0, |id| id.index + 1);
         let end = self.log.next_index();
         while next < end {
@@ -135,9 +135,9 @@ impl Survivor {
             let Some(last) = entries.last() else { break };
             next = last.id.index + 1;
             for entry in &entries {
-                if let Some(membership) = membership_of(&entry.payload)? {
+                if let Some(membership) = membership_in_payload(&entry.payload)? {
                     self.membership = membership;
-                } else if let Some(envelope) = proposal_of(&entry.payload)? {
+                } else if let Some(envelope) = proposal_in_payload(&entry.payload)? {
                     let envelope =
                         codec::decode_envelope(&envelope).context(Phrase("server-entry-of-log-cannot-decoded-2"))?;
                     self.last_time = self.last_time.max(Some(envelope.proposed_at));
@@ -188,7 +188,7 @@ fn rfc3339(time: ClusterTime) -> String {
 
 impl SurvivorJson {
     /// Returns a sentence that bounds which writes a recovery from this node would lose.
-    pub(super) fn loss(&self) -> String {
+    pub(super) fn describe_possible_loss(&self) -> String {
         let index = self.last.map_or(0, |last| last.index);
         match &self.last_written_at {
             Some(at) => text!("server-nothing-up-to-entry-only-writes", index, at).to_string(),
@@ -197,7 +197,7 @@ impl SurvivorJson {
     }
 
     /// Returns the most up-to-date survivor: by highest last term, then highest last index, then lowest node id.
-    pub(super) fn best<'a>(all: &[&'a Self]) -> Option<&'a Self> {
+    pub(super) fn most_up_to_date<'a>(all: &[&'a Self]) -> Option<&'a Self> {
         let place = |survivor_json: &Self| survivor_json.last.map(EntryId::from);
         let fit = all.iter().copied().filter(|survivor_json| survivor_json.untrusted.is_none());
         fit.max_by(|a, b| place(a).cmp(&place(b)).then(b.node.cmp(&a.node)))

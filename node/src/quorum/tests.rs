@@ -1,6 +1,6 @@
 //! Tests crashes between the steps of a quorum recovery, and which node may be kept.
 
-use super::steps::{RecoveryStep, execute};
+use super::steps::{RecoveryStep, execute_recovery};
 use super::survivor::{Survivor, SurvivorJson};
 use super::*;
 use plantao_node_app::app::log_identity;
@@ -46,7 +46,7 @@ impl TestDirectory {
         let key = StorageKey::generate(&SystemEntropy);
         let seal = Arc::new(StorageCipher::new(key, identity().cluster, identity().node, &SystemEntropy));
         let wal = Wal::create(&data, log_identity(&identity()), seal.clone(), WalOptions::default()).unwrap();
-        identity().create(&data.identity()).unwrap();
+        identity().create(&data.identity_file()).unwrap();
         wal.save_vote(StoredVote { term: 4, node: 1, committed: true }).await.unwrap();
         append(&wal, (0..10).map(|index| (id(4, 1, index), vec![1, 0]))).await;
         wal.close().await.unwrap();
@@ -66,18 +66,18 @@ impl TestDirectory {
 
     async fn execute(&self, stop: Option<RecoveryStep>) -> anyhow::Result<NodeIdentity> {
         let crash = |step: RecoveryStep| if stop == Some(step) { Err(anyhow!("power cut")) } else { Ok(()) };
-        execute(&self.data, &self.plan(), self.seal.clone(), &mut { crash }).await
+        execute_recovery(&self.data, &self.plan(), self.seal.clone(), &mut { crash }).await
     }
 
     fn open(&self) -> Wal {
-        let identity = NodeIdentity::load(&self.data.identity()).unwrap();
+        let identity = NodeIdentity::load(&self.data.identity_file()).unwrap();
         Wal::open(&self.data, log_identity(&identity), self.seal.clone(), WalOptions::default()).unwrap()
     }
 
     /// Asserts that the directory matches the plan, and that no entry was written twice.
-    async fn recovered(&self) {
-        recovery_markers::check_markers(&self.data).unwrap();
-        assert_eq!(NodeIdentity::load(&self.data.identity()).unwrap().incarnation, 2);
+    async fn assert_recovered(&self) {
+        recovery_markers::check_no_recovery_marker(&self.data).unwrap();
+        assert_eq!(NodeIdentity::load(&self.data.identity_file()).unwrap().incarnation, 2);
         let wal = self.open();
         let last = Some(id(5, US, 11));
         let vote = Some(StoredVote { term: 5, node: US, committed: true });
@@ -99,7 +99,7 @@ async fn append(wal: &Wal, entries: impl Iterator<Item = (EntryId, Vec<u8>)>) {
 
 /// A node whose identity is old and whose log says that it votes alone would lead beside the old majority.
 #[tokio::test]
-async fn a_crash_after_any_step_blocks_the_start_and_the_recovery_can_be_repeated() {
+async fn crashed_recovery_blocks_node_start_and_can_be_repeated() {
     let steps = [
         RecoveryStep::PlanWritten,
         RecoveryStep::Identity,
@@ -110,9 +110,12 @@ async fn a_crash_after_any_step_blocks_the_start_and_the_recovery_can_be_repeate
     for (at, stop) in steps.into_iter().enumerate() {
         let place = TestDirectory::new().await;
         place.execute(Some(stop)).await.unwrap_err();
-        assert!(matches!(recovery_markers::check_markers(&place.data), Err(MarkerError::Unfinished)), "{stop:?}");
-        assert_eq!(recovery_markers::pending_recovery(&place.data).unwrap().unwrap(), place.plan());
-        let incarnation = NodeIdentity::load(&place.data.identity()).unwrap().incarnation;
+        assert!(
+            matches!(recovery_markers::check_no_recovery_marker(&place.data), Err(MarkerError::Unfinished)),
+            "{stop:?}"
+        );
+        assert_eq!(recovery_markers::read_pending_recovery(&place.data).unwrap().unwrap(), place.plan());
+        let incarnation = NodeIdentity::load(&place.data.identity_file()).unwrap().incarnation;
         assert_eq!(incarnation, if at == 0 { 1 } else { 2 }, "{stop:?}");
         let wal = place.open();
         let grown = wal.state().last > Some(id(4, 1, 9));
@@ -124,7 +127,7 @@ async fn a_crash_after_any_step_blocks_the_start_and_the_recovery_can_be_repeate
             place.execute(Some(again)).await.unwrap_err();
         }
         assert_eq!(place.execute(None).await.unwrap().incarnation, 2);
-        place.recovered().await;
+        place.assert_recovered().await;
     }
 }
 
@@ -137,7 +140,7 @@ async fn recovery_resumes_after_one_of_its_entries_and_refuses_foreign_entries()
     append(&wal, std::iter::once((id(5, US, 10), vec![1, 0]))).await;
     drop(wal);
     place.execute(None).await.unwrap();
-    place.recovered().await;
+    place.assert_recovered().await;
 
     let place = TestDirectory::new().await;
     place.execute(Some(RecoveryStep::Vote)).await.unwrap_err();
@@ -146,15 +149,15 @@ async fn recovery_resumes_after_one_of_its_entries_and_refuses_foreign_entries()
     drop(wal);
     let error = place.execute(None).await.unwrap_err();
     assert!(error.to_string().contains("PLT-3206"), "{error:#}");
-    assert!(recovery_markers::check_markers(&place.data).is_err());
+    assert!(recovery_markers::check_no_recovery_marker(&place.data).is_err());
 }
 
 #[tokio::test]
-async fn a_plan_of_another_node_is_refused() {
+async fn recovery_plan_of_another_node_is_refused() {
     let place = TestDirectory::new().await;
     let plan = PendingRecovery { node: 1, ..place.plan() };
-    execute(&place.data, &plan, place.seal.clone(), &mut |_| Ok(())).await.unwrap_err();
-    assert_eq!(NodeIdentity::load(&place.data.identity()).unwrap(), identity());
+    execute_recovery(&place.data, &plan, place.seal.clone(), &mut |_| Ok(())).await.unwrap_err();
+    assert_eq!(NodeIdentity::load(&place.data.identity_file()).unwrap(), identity());
 }
 
 fn member(id: u64, name: &str) -> OfflineMember {
@@ -180,10 +183,10 @@ fn survivor(voters: &[u64], untrusted: Option<&str>) -> Survivor {
 }
 
 #[test]
-fn only_the_directorys_own_node_can_be_kept_and_only_if_it_is_no_majority() {
+fn keep_must_name_this_node_and_this_node_must_not_be_a_majority() {
     let codes = |survivor: &Survivor, keep: &str| {
         let keep: Vec<String> = keep.split(',').map(ToOwned::to_owned).collect();
-        let refused = check_kept(survivor, &keep);
+        let refused = check_kept_node(survivor, &keep);
         if let Err(error) = &refused {
             let text = format_for_terminal(error);
             assert!(text.contains("PLT-32") && text.contains(plantao_text::code::fix(error.code()).local()), "{text}");
@@ -206,27 +209,30 @@ fn only_the_directorys_own_node_can_be_kept_and_only_if_it_is_no_majority() {
 fn the_plan_uses_a_term_above_every_vote_and_names_the_dropped_nodes() {
     let survivor = survivor(&[1, 2, US], None);
     let early = ClusterTime::saturating_from_millis(10);
-    let asked = |reason| RequestOrigin { by: None, reason };
-    let made = plan(&survivor, &asked("fire"), early, &SystemEntropy).unwrap();
+    let asked = |reason| RequestOrigin { operator: None, reason };
+    let made = plan_recovery(&survivor, &asked("fire"), early, &SystemEntropy).unwrap();
     assert_eq!((made.term, made.incarnation, made.base), (10, 2, Some(id(7, 1, 918).into())));
-    let alone = offline::membership_of(&made.payloads[0].clone().into()).unwrap().unwrap();
+    let alone = offline::membership_in_payload(&made.payloads[0].clone().into()).unwrap().unwrap();
     assert_eq!(alone.members, [member(US, "cofre")]);
-    let proposal =
-        plantao_node_raft::consensus::log_store::proposal_of(&made.payloads[1].clone().into()).unwrap().unwrap();
+    let proposal = plantao_node_raft::consensus::log_store::proposal_in_payload(&made.payloads[1].clone().into())
+        .unwrap()
+        .unwrap();
     let envelope = codec::decode_envelope(&proposal).unwrap();
     assert_eq!(envelope.proposed_at.millis(), 5_000, "cluster time does not go back with this clock");
     assert!(envelope.not_after > envelope.proposed_at);
     let Command::NoteRecovery(recovery) = envelope.command else { panic!("another command") };
     assert_eq!((recovery.last_term, recovery.last_index), (7, 918));
     assert_eq!((recovery.kept, recovery.dropped_voters), (vec![NodeId(US)], vec![NodeId(1), NodeId(2)]));
-    assert!(plan(&survivor, &asked("  "), early, &SystemEntropy).is_err());
-    assert!(plan(&survivor, &asked(&"x".repeat(401)), early, &SystemEntropy).is_err());
+    assert!(plan_recovery(&survivor, &asked("  "), early, &SystemEntropy).is_err());
+    assert!(plan_recovery(&survivor, &asked(&"x".repeat(401)), early, &SystemEntropy).is_err());
     // The actor has the node's role, which every program version knows, and the id of the operator who asked.
     let operator = ActorId::from_bytes([7; 16]);
     for by in [None, Some(operator)] {
-        let made = plan(&survivor, &RequestOrigin { by, reason: "fire" }, early, &SystemEntropy).unwrap();
-        let proposal =
-            plantao_node_raft::consensus::log_store::proposal_of(&made.payloads[1].clone().into()).unwrap().unwrap();
+        let made =
+            plan_recovery(&survivor, &RequestOrigin { operator: by, reason: "fire" }, early, &SystemEntropy).unwrap();
+        let proposal = plantao_node_raft::consensus::log_store::proposal_in_payload(&made.payloads[1].clone().into())
+            .unwrap()
+            .unwrap();
         let actor = codec::decode_envelope(&proposal).unwrap().actor;
         assert_eq!((actor.role, actor.id == operator), (Role::Node, by.is_some()));
     }
@@ -244,16 +250,16 @@ fn the_survivor_with_the_latest_entry_is_the_one_to_keep() {
         survivor_json(2, Some(id(8, 2, 700)), None),
         survivor_json(3, None, None),
     ];
-    assert_eq!(SurvivorJson::best(&all.iter().collect::<Vec<_>>()).map(|best| best.node), Some(2));
+    assert_eq!(SurvivorJson::most_up_to_date(&all.iter().collect::<Vec<_>>()).map(|best| best.node), Some(2));
     let all = [survivor_json(1, Some(id(7, 1, 900)), None), survivor_json(2, Some(id(8, 2, 700)), Some("rotten"))];
-    assert_eq!(SurvivorJson::best(&all.iter().collect::<Vec<_>>()).map(|best| best.node), Some(1));
+    assert_eq!(SurvivorJson::most_up_to_date(&all.iter().collect::<Vec<_>>()).map(|best| best.node), Some(1));
     let all = [survivor_json(2, Some(id(7, 1, 900)), None), survivor_json(1, Some(id(7, 1, 900)), None)];
     assert_eq!(
-        SurvivorJson::best(&all.iter().collect::<Vec<_>>()).map(|best| best.node),
+        SurvivorJson::most_up_to_date(&all.iter().collect::<Vec<_>>()).map(|best| best.node),
         Some(1),
         "equal: always the same"
     );
-    assert_eq!(SurvivorJson::best(&[]), None);
+    assert_eq!(SurvivorJson::most_up_to_date(&[]), None);
 }
 
 #[test]
@@ -262,7 +268,7 @@ fn the_report_round_trips_and_states_the_bound_on_lost_writes() {
     let json = serde_json::to_string(&survivor_json).unwrap();
     assert_eq!(serde_json::from_str::<SurvivorJson>(&json).unwrap(), survivor_json);
     let mut text = Vec::new();
-    print(&mut text, &survivor_json).unwrap();
+    print_survivor(&mut text, &survivor_json).unwrap();
     let golden = "\
 cluster   rede-teste (07070707-0707-0707-0707-070707070707), incarnation 1
 node      3 (cofre), keyless, voter

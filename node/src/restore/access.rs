@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use plantao_messages::say;
 use plantao_net::identity::Kind;
 use plantao_node_clinic::pipeline::role_of;
-use plantao_node_clinic::plaintext::Plaintext;
+use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_ops::backup::archive::ArchiveSources;
 use plantao_node_rules::{ActorId, View, rows};
 use plantao_text::text;
@@ -28,13 +28,14 @@ pub(super) struct Person {
 }
 
 /// Lists the people who still have access, sorted by login.
-pub(super) fn people(sources: &ArchiveSources, view: &dyn View) -> anyhow::Result<Vec<Person>> {
-    let keyring = crate::archive::arguments::keyring(sources)?;
-    let plain = Plaintext::new(&keyring, view)?;
+pub(super) fn people_with_access(sources: &ArchiveSources, view: &dyn View) -> anyhow::Result<Vec<Person>> {
+    let keyring = crate::archive::arguments::archive_keyring(sources)?;
+    let plain = RowDecryptor::new(&keyring, view)?;
     let mut people = Vec::new();
     for row in rows::people(view)?.iter().filter(|row| row.ended_at.is_none()) {
         // A name that cannot be decrypted must not stop a restore.
-        let (login, name) = plain.profile(row).map_or((row.id.to_string(), String::new()), |one| (one.login, one.name));
+        let (login, name) =
+            plain.decrypt_profile(row).map_or((row.id.to_string(), String::new()), |one| (one.login, one.name));
         let role = Kind::ALL.into_iter().find(|kind| role_of(*kind) == Some(row.role)).map_or("", Kind::as_str);
         people.push(Person { login, name, role, unconfirmed: row.first_approver.is_some(), id: row.id });
     }
@@ -43,14 +44,14 @@ pub(super) fn people(sources: &ArchiveSources, view: &dyn View) -> anyhow::Resul
 }
 
 pub(super) fn find_manager(sources: &ArchiveSources, view: &dyn View, login: &str) -> anyhow::Result<ActorId> {
-    let mut managers = people(sources, view)?;
+    let mut managers = people_with_access(sources, view)?;
     managers.retain(|person| person.role == Kind::Manager.as_str());
     let logins = Vec::from_iter(managers.iter().map(|person| person.login.as_str())).join(", ");
     let found = managers.iter().find(|person| person.login.eq_ignore_ascii_case(login.trim()));
     Ok(found.with_context(|| text!("server-manager-names-no-manager", logins))?.id)
 }
 
-pub(super) fn report(people: &[Person]) {
+pub(super) fn print_people(people: &[Person]) {
     let console = Console::current();
     let waiting = Vec::from_iter(people.iter().filter(|person| person.unconfirmed));
     if !people.is_empty() {

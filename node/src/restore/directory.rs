@@ -22,12 +22,18 @@ impl RestoringDirectory {
         let root = data.root().display();
         create_dir_durably(data.root())?;
         let lock = data.lock().with_context(|| text!("server-node-or-another-restore-uses", root))?;
-        ensure!(!data.identity().exists(), text!("server-node-directory", root));
+        ensure!(!data.identity_file().exists(), text!("server-node-directory", root));
         if data.restoring_marker().exists() {
-            clear(&data).context(Phrase("server-files-of-interrupted-restore"))?;
+            remove_restored_files(&data).context(Phrase("server-files-of-interrupted-restore"))?;
         }
-        let of_a_node = [data.recovery(), data.superseded(), data.starts(), data.peers(), data.journal()];
-        if let Some(found) = written(&data).iter().chain(&of_a_node).find(|path| has_content(path)) {
+        let of_a_node = [
+            data.recovery_marker(),
+            data.superseded_marker(),
+            data.starts_file(),
+            data.peers_file(),
+            data.journal_dir(),
+        ];
+        if let Some(found) = restored_paths(&data).iter().chain(&of_a_node).find(|path| has_content(path)) {
             bail!(text!("server-left-over-from-another-node", found));
         }
         create_dir_durably(&data.restoring_marker())?;
@@ -40,13 +46,13 @@ impl RestoringDirectory {
     }
 
     /// Returns a folder for temporary files that the node will not need.
-    pub(super) fn scratch(&self) -> PathBuf {
+    pub(super) fn scratch_dir(&self) -> PathBuf {
         self.data.restoring_marker().join("newest")
     }
 
     /// Writes the identity, which is the single step that turns the directory into a node.
     pub(super) fn finish(self, identity: &NodeIdentity) -> anyhow::Result<()> {
-        identity.create(&self.data.identity()).context(Phrase("server-identity-cannot-written"))?;
+        identity.create(&self.data.identity_file()).context(Phrase("server-identity-cannot-written"))?;
         fs::remove_dir_all(self.data.restoring_marker())?;
         Ok(sync_dir(self.data.root())?)
     }
@@ -54,25 +60,25 @@ impl RestoringDirectory {
 
 impl Drop for RestoringDirectory {
     fn drop(&mut self) {
-        if !self.data.identity().exists() {
+        if !self.data.identity_file().exists() {
             // If this fails, the mark stays and the next restore removes the rest.
-            let _ = clear(&self.data);
+            let _ = remove_restored_files(&self.data);
         }
     }
 }
 
 /// Lists the paths that a restore writes, except chunks. Chunks are verified by their names, and keeping them saves a retry
 /// hours.
-fn written(data: &DataDir) -> [PathBuf; 5] {
-    [data.slots(), data.state(), data.snapshots(), data.log(), data.watermark()]
+fn restored_paths(data: &DataDir) -> [PathBuf; 5] {
+    [data.slots_dir(), data.state_dir(), data.snapshots_dir(), data.log_dir(), data.watermark_file()]
 }
 
 fn has_content(path: &Path) -> bool {
     fs::read_dir(path).map_or(path.exists(), |mut entries| entries.next().is_some())
 }
 
-fn clear(data: &DataDir) -> io::Result<()> {
-    for path in written(data).iter().filter(|path| path.exists()) {
+fn remove_restored_files(data: &DataDir) -> io::Result<()> {
+    for path in restored_paths(data).iter().filter(|path| path.exists()) {
         if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }?;
     }
     sync_dir(data.root()).map_err(io::Error::other)?;

@@ -7,7 +7,7 @@ use plantao_node_clinic::scan::scan_rows;
 use plantao_node_ops::backup::archive::{ArchiveSources, chunks_of_image};
 use plantao_node_rules::rows::{ImageRow, prefix};
 use plantao_node_rules::{ChunkId, View};
-use plantao_node_store::chunks::{ChunkDirectory, DirectoryOptions};
+use plantao_node_store::chunks::{ChunkDirectory, ChunkDirectoryOptions};
 use plantao_text::Phrase;
 
 /// Returns a callback that copies one chunk from the sources, and reports whether they have it.
@@ -20,8 +20,8 @@ pub(crate) fn chunk_copier<'a>(
 }
 
 /// Counts the images with a chunk file that no source has. It reads no chunk.
-pub(super) fn count_absent(sources: &ArchiveSources, view: &dyn View) -> anyhow::Result<u64> {
-    let listed = sources.listed_chunks()?;
+pub(super) fn count_incomplete_images(sources: &ArchiveSources, view: &dyn View) -> anyhow::Result<u64> {
+    let listed = sources.chunks_with_files()?;
     let mut count = 0;
     for image in scan_rows::<ImageRow>(view, prefix::IMAGE) {
         count += u64::from(chunks_of_image(view, &image?.1)?.iter().any(|chunk| !listed.contains(chunk)));
@@ -31,13 +31,13 @@ pub(super) fn count_absent(sources: &ArchiveSources, view: &dyn View) -> anyhow:
 
 fn open_directory(config: &Config) -> anyhow::Result<ChunkDirectory> {
     let Platform { clock, entropy, .. } = Platform::default();
-    let options = DirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes };
+    let options = ChunkDirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes };
     ChunkDirectory::open(options, clock, entropy).context(Phrase("server-chunk-directory-cannot-made"))
 }
 
 fn put_chunk(directory: &ChunkDirectory, sources: &ArchiveSources, chunk: ChunkId) -> anyhow::Result<bool> {
-    if directory.held(&chunk).is_none() || directory.get(chunk).is_err() {
-        let Some(sealed) = sources.chunk(chunk)? else { return Ok(false) };
+    if directory.stored(&chunk).is_none() || directory.get(chunk).is_err() {
+        let Some(sealed) = sources.read_chunk(chunk)? else { return Ok(false) };
         directory.put(chunk, &sealed).context(Phrase("server-image-cannot-stored"))?;
     }
     Ok(true)

@@ -5,15 +5,15 @@
 //! therefore cannot disturb a cluster that still works.
 
 use crate::archive::arguments::ProgressPrinter;
-use crate::bootstrap::init::first_node;
+use crate::bootstrap::init::describe_first_node;
 use anyhow::{Context, ensure};
 use plantao_net::identity::Identity;
 use plantao_node_app::app::Platform;
 use plantao_node_app::config::Config;
-use plantao_node_clinic::outbox::lost_before_restore;
+use plantao_node_clinic::outbox::lost_work_commands;
 use plantao_node_clinic::pipeline::{node_actor, node_envelope};
 use plantao_node_clinic::scan::scan_rows;
-use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, replay, scratch_state, tag_of_restore};
+use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, create_scratch_store, replay, tag_of_restore};
 use plantao_node_ops::upgrade::level::raise_command_for_restore;
 use plantao_node_raft::consensus::offline;
 use plantao_node_rules::base::digest;
@@ -22,7 +22,7 @@ use plantao_node_rules::clinic::consents::RevokeConsent;
 use plantao_node_rules::clinic::people;
 use plantao_node_rules::layout::DesiredRole;
 use plantao_node_rules::ops::backup::{
-    FirstNode, begin_image_wait, hold_mail, mark_chunks_lost, prepare_restore, without_image_wait, without_mail,
+    FirstRestoredNode, begin_image_wait, clear_image_wait, disable_mail, hold_mail, mark_chunks_lost, prepare_restore,
 };
 use plantao_node_rules::ops::upgrade::level;
 use plantao_node_rules::recovery::Recovery;
@@ -79,8 +79,8 @@ impl LaterChanges {
         restored: &dyn View,
         progress: &ProgressPrinter,
     ) -> anyhow::Result<Self> {
-        let newest = scratch_state(scratch, sources.cluster()).map_err(anyhow::Error::from_boxed)?;
-        let on_file = |files: u64| progress.show(text!("server-later-revocations", files));
+        let newest = create_scratch_store(scratch, sources.cluster()).map_err(anyhow::Error::from_boxed)?;
+        let on_file = |files: u64| progress.print_if_due(text!("server-later-revocations", files));
         let newest_at = replay(sources, None, &*newest, &on_file)?.time;
         let mut later = Self { next_node: rows::cluster(&newest)?.map_or(0, |row| row.next_node.0), ..Self::default() };
         for found in scan_rows::<ConsentRow>(restored, prefix::CONSENT) {
@@ -88,7 +88,7 @@ impl LaterChanges {
             if let Some(step) = rows::consent_version(&newest, consent, row.version + 1)?.filter(|step| step.revokes) {
                 let command =
                     Command::RevokeConsent(RevokeConsent { consent, seen_version: row.version, reason: step.content });
-                later.revocations.push((revoker(&newest, row.patient, consent)?, command));
+                later.revocations.push((consent_revoker(&newest, row.patient, consent)?, command));
             }
         }
         for row in rows::certificates(&newest)?.iter().filter(|row| row.revoked_at.is_some()) {
@@ -97,34 +97,35 @@ impl LaterChanges {
         }
         for row in rows::people(&newest)? {
             if let Some(then) = rows::person(restored, row.id)? {
-                later
-                    .ended
-                    .insert(rows::person_key(row.id), Some(plantao_node_rules::codec::encode_row(&then.restored(row))));
+                later.ended.insert(
+                    rows::person_key(row.id),
+                    Some(plantao_node_rules::codec::encode_row(&then.merge_for_restore(row))),
+                );
             }
         }
-        later.ended.extend(privacy::carry_over_privacy(restored, &newest, newest_at)?);
+        later.ended.extend(privacy::carry_over_privacy_rows(restored, &newest, newest_at)?);
         later.ended.extend(computers::carry_over_accounts(restored, &newest)?);
         drop(newest);
         std::fs::remove_dir_all(scratch)?;
         Ok(later)
     }
 
-    pub(super) fn give_up(&mut self, restored: &dyn View, lost: &[ChunkId]) -> anyhow::Result<()> {
+    pub(super) fn give_up_chunks(&mut self, restored: &dyn View, lost: &[ChunkId]) -> anyhow::Result<()> {
         self.ended.extend(mark_chunks_lost(restored, lost)?);
         Ok(())
     }
 
-    pub(super) fn await_readmission(&mut self, restored: &dyn View, manager: Option<ActorId>) -> anyhow::Result<()> {
+    pub(super) fn require_readmission(&mut self, restored: &dyn View, manager: Option<ActorId>) -> anyhow::Result<()> {
         let mut rows = Overlay::new(restored);
         rows.write(std::mem::take(&mut self.ended));
-        rows.write(people::await_readmission(&rows, manager)?);
+        rows.write(people::require_readmission(&rows, manager)?);
         self.ended = rows.into_changes();
         Ok(())
     }
 
     /// Cancels waiting erasures, records the sources for the erasure reports, and hides the patients on erasure lists that cannot
     /// be verified. Returns the number of hidden patients.
-    pub(super) fn keep_erasures(
+    pub(super) fn preserve_erasures(
         &mut self,
         sources: &ArchiveSources,
         restored: &dyn View,
@@ -133,23 +134,23 @@ impl LaterChanges {
         let mut rows = Overlay::new(restored);
         rows.write(std::mem::take(&mut self.ended));
         rows.write(privacy::cancel_undecided_erasures(&rows, at)?);
-        let (changes, hidden) = privacy::hide_listed(&rows, &sources.erasures().doubted, at)?;
+        let (changes, hidden) = privacy::hide_listed_patients(&rows, &sources.erasures().doubted, at)?;
         rows.write(changes);
-        for (copy, place) in sources.copies()? {
+        for (copy, place) in sources.backup_copies()? {
             rows.write(privacy::record_source_copy(&rows, copy, place, at)?);
         }
         for (copy, until_ms) in sources.last_updates_ms()? {
-            rows.write(privacy::note_last_update(&rows, copy, ClusterTime::saturating_from_millis(until_ms))?);
+            rows.write(privacy::record_last_copy_update(&rows, copy, ClusterTime::saturating_from_millis(until_ms))?);
         }
         for (copy, from_ms) in sources.oldest_keys_ms()? {
-            rows.write(privacy::note_oldest_keys(&rows, copy, ClusterTime::saturating_from_millis(from_ms))?);
+            rows.write(privacy::record_oldest_keys_time(&rows, copy, ClusterTime::saturating_from_millis(from_ms))?);
         }
         self.ended = rows.into_changes();
         Ok(hidden)
     }
 }
 
-fn revoker(view: &dyn View, patient: PatientId, consent: ConsentId) -> anyhow::Result<Actor> {
+fn consent_revoker(view: &dyn View, patient: PatientId, consent: ConsentId) -> anyhow::Result<Actor> {
     let wanted = (Action::Revoke, Object::Consent(consent), 0);
     let mut after = None;
     loop {
@@ -185,22 +186,22 @@ pub(super) fn begin_incarnation(
         reason: tag_of_restore(replayed.known_index, plantao_node_base::entropy::random(&*platform.entropy)),
     };
     let gap = Interval { start: replayed.time, end: at };
-    let lost_outboxes = lost_before_restore(&state, node, gap)?;
+    let lost_outboxes = lost_work_commands(&state, node, gap)?;
     let us = node_actor(&Identity::Node { cluster: identity.cluster_name.parse()?, id: node.0 });
-    let (member, description) = first_node(config);
+    let (member, description) = describe_first_node(config);
     let cluster = rows::cluster(&state)?.context(Phrase("server-archive-holds-no-cluster"))?;
     let mut rows = Overlay::new(state);
     rows.write(later.ended);
-    rows.write(people::programs::without_secrets(&rows)?);
+    rows.write(people::programs::clear_program_secrets(&rows)?);
     rows.write(privacy::record_replaced_server(&rows, node, at)?);
     rows.write(prepare_restore(
         &state,
         cluster,
-        FirstNode { node, description, next_node: NodeId(later.next_node), at },
+        FirstRestoredNode { node, description, next_node: NodeId(later.next_node), at },
     )?);
 
-    rows.write(if choices.images == ImageTiming::Later { begin_image_wait(&rows)? } else { without_image_wait() });
-    rows.write(if choices.mailing == MailChoice::End { without_mail(&state)? } else { hold_mail(&state, at)? });
+    rows.write(if choices.images == ImageTiming::Later { begin_image_wait(&rows)? } else { clear_image_wait() });
+    rows.write(if choices.mailing == MailChoice::End { disable_mail(&state)? } else { hold_mail(&state, at)? });
     let revocations = later.revocations.len() as u64;
     let mut applied =
         EntryId { term: replayed.last.term + 1, node: node.0, ..state.meta().applied.unwrap_or_default() };
@@ -218,7 +219,7 @@ pub(super) fn begin_incarnation(
         rows.write(done.changes);
     }
     let changes = rows.into_changes();
-    let membership = Some(offline::sole_voter_state(applied, &member)?);
+    let membership = Some(offline::encode_sole_voter_membership(applied, &member)?);
     state.apply(StateBatch { changes, applied, membership, chain: digest::CHAIN_START, last_time: at.millis() })?;
     Ok(revocations)
 }

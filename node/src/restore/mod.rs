@@ -27,7 +27,7 @@ pub(super) use incarnation::{ImageTiming, MailChoice, RestoreChoices};
 use plantao_json::object;
 use plantao_net::identity::Identity;
 use plantao_net::time::format_rfc3339;
-use plantao_node_app::app::{Platform, certificates, log_identity, owner};
+use plantao_node_app::app::{Platform, load_certificates, log_identity, state_owner};
 use plantao_node_app::config::Config;
 use plantao_node_clinic::scan::ItemCounts;
 use plantao_node_ops::backup::archive::{ArchiveSources, ReplayResult, replay};
@@ -53,7 +53,7 @@ use tokio::runtime::Handle;
 /// Makes the first node of a cluster from its archive.
 #[derive(Debug, clap::Args)]
 #[command(mut_arg("from", |from| from.required(true)))]
-pub struct Restore {
+pub struct RestoreArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[command(flatten)]
@@ -72,7 +72,7 @@ pub struct Restore {
 ///
 /// # Errors
 /// The directory is not empty, or the archives lack the requested data. No node is created in these cases.
-pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
+pub fn run(arguments: &RestoreArguments, runtime: &Handle) -> anyhow::Result<()> {
     plantao_node_store::crypto::process_protection::protect_process_memory()
         .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     let mailing = if arguments.no_mail { MailChoice::End } else { MailChoice::Hold };
@@ -80,7 +80,7 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
     let config = arguments.config.load()?;
     let archive = &arguments.archive;
     let choices = RestoreChoices { manager: arguments.manager.as_deref(), mailing, images };
-    restore(&config, (archive, &archive.recovery_key()?), choices, arguments.output, runtime)?;
+    restore_node(&config, (archive, &archive.recovery_key()?), choices, arguments.output, runtime)?;
     if arguments.output == Output::Text {
         writeln!(std::io::stdout(), "{}", Phrase("server-next-plantaod-run-then-plantao"))?;
     }
@@ -88,7 +88,7 @@ pub fn run(arguments: &Restore, runtime: &Handle) -> anyhow::Result<()> {
 }
 
 /// Makes the node's directory, and reports what it holds.
-pub(super) fn restore(
+pub(super) fn restore_node(
     config: &Config,
     (archive, recovery_key): (&ArchiveArguments, &RecoveryKey),
     choices: RestoreChoices<'_>,
@@ -96,31 +96,32 @@ pub(super) fn restore(
     runtime: &Handle,
 ) -> anyhow::Result<()> {
     let _owner = OwnershipGuard::of(&DataDir::new(&config.node.data_dir));
-    let sources = archive.open(recovery_key, runtime)?;
+    let sources = archive.open_archives(recovery_key, runtime)?;
     let mut scan = ChunkScan::default();
-    let node = NewNode::from_archive(config, &sources, archive.at, choices, |view| {
+    let node = RestoredNode::from_archive(config, &sources, archive.at, choices, |view| {
         if choices.images == ImageTiming::Now {
-            scan = ChunkScan::all(&sources, view, &mut chunk_copier(config, &sources)?)?;
+            scan = ChunkScan::scan_all_files(&sources, view, &mut chunk_copier(config, &sources)?)?;
         }
         Ok(scan.lost_chunks.clone())
     })?;
-    let absent = if choices.images == ImageTiming::Later { images::count_absent(&sources, &node.state)? } else { 0 };
+    let absent =
+        if choices.images == ImageTiming::Later { images::count_incomplete_images(&sources, &node.state)? } else { 0 };
     let revoked = sources.revoked_certificates()?;
     let losses = CopyLosses::collect(&sources, &node.replayed, &scan)?;
     let revoked = revoked.map(|list| node.tls.install_revocations(&list).map(|list| list.len()));
-    let counts = ItemCounts::without_erased(&node.state)?;
+    let counts = ItemCounts::count_unerased(&node.state)?;
     let replayed = node.replayed;
     let consents = node.consents_revoked;
     let hidden = node.hidden_patients;
     let computers = Vec::from_iter(computers::rows::computers(&node.state)?.into_iter().map(|row| row.name));
-    let people = access::people(&sources, &node.state)?;
+    let people = access::people_with_access(&sources, &node.state)?;
     let is_mail_held = plantao_node_rules::ops::backup::is_mail_held(&node.state)?;
     let identity = node.finish(runtime)?;
 
     let time = format_rfc3339(replayed.time.millis()).unwrap_or_default();
     let mut out = std::io::stdout();
     if output == Output::Json {
-        losses.warn_of_files();
+        losses.print_file_warnings();
         let report = object! {
             cluster: &str = &identity.cluster_name,
             incarnation: u32 = identity.incarnation,
@@ -156,7 +157,7 @@ pub(super) fn restore(
     if consents > 0 {
         writeln!(out, "{}", text!("server-consents-revoked-since-then-stay", consents))?;
     }
-    erasures::describe(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
+    erasures::print_erasure_summary(sources.erasures(), replayed.erased_patients - replayed.lost_keys, hidden)?;
     let newest = format_rfc3339(sources.newest_head().until_ms).unwrap_or_default();
     writeln!(out, "{}", text!("server-if-clinic-changed-keys-after", newest))?;
     match revoked {
@@ -169,7 +170,7 @@ pub(super) fn restore(
         None => {}
     }
     losses.print(&sources)?;
-    access::report(&people);
+    access::print_people(&people);
     if choices.images == ImageTiming::Later {
         writeln!(out, "{}", text!("server-images-and-computers-backups-still", from = archive.from.join(" ")))?;
     }
@@ -186,7 +187,7 @@ pub(super) fn restore(
 }
 
 /// A node whose rows are restored. Dropping it before [`Self::finish`] removes them.
-pub(super) struct NewNode {
+pub(super) struct RestoredNode {
     pub(super) state: Arc<dyn StateStore>,
     pub(super) replayed: ReplayResult,
     consents_revoked: u64,
@@ -199,7 +200,7 @@ pub(super) struct NewNode {
     directory: RestoringDirectory,
 }
 
-impl NewNode {
+impl RestoredNode {
     /// Restores the rows as of `at_ms`, or the newest ones, into the data directory of `config`. `copy_chunks` returns the lost
     /// chunks. They are marked as given up, because the restore finishes only if the operator accepts their loss.
     pub(super) fn from_archive(
@@ -211,7 +212,7 @@ impl NewNode {
     ) -> anyhow::Result<Self> {
         let platform = Platform::default();
         let head = sources.newest_head();
-        let tls = certificates(config, &platform.clock)?;
+        let tls = load_certificates(config, &platform.clock)?;
         let node = match tls.identity() {
             Identity::Node { cluster, id } if cluster.as_str() == head.grant.cluster => NodeId(id),
             Identity::Node { cluster, .. } => {
@@ -233,11 +234,11 @@ impl NewNode {
         };
         let directory = RestoringDirectory::begin(DataDir::new(&config.node.data_dir))?;
         let data = directory.data();
-        let seal = init::make_slots(config, &identity, sources.root(), &*platform.entropy)?;
-        let snapshots = SnapshotStore::open(&data.snapshots(), seal.clone())?;
+        let seal = init::create_key_slots(config, &identity, sources.root_key(), &*platform.entropy)?;
+        let snapshots = SnapshotStore::open(&data.snapshots_dir(), seal.clone())?;
         let options = open_state::StateOptions {
-            dir: data.state(),
-            owner: owner(&identity),
+            dir: data.state_dir(),
+            owner: state_owner(&identity),
             engine: config.storage.engine,
             cipher: seal.clone(),
             schema: rows::SCHEMA,
@@ -246,16 +247,17 @@ impl NewNode {
             open_state::open(&options, &snapshots).context(Phrase("server-node-database-cannot-created"))?.store;
 
         let progress = ProgressPrinter::new();
-        let replayed =
-            replay(sources, at_ms, &*state, &|files: u64| progress.show(text!("server-rows-files-read", files)))?;
+        let replayed = replay(sources, at_ms, &*state, &|files: u64| {
+            progress.print_if_due(text!("server-rows-files-read", files))
+        })?;
         let mut later = match at_ms {
-            Some(_) => LaterChanges::find(sources, &directory.scratch(), &state, &progress)?,
+            Some(_) => LaterChanges::find(sources, &directory.scratch_dir(), &state, &progress)?,
             None => LaterChanges::default(),
         };
         let manager = choices.manager.map(|login| access::find_manager(sources, &state, login)).transpose()?;
-        later.await_readmission(&state, manager)?;
-        later.give_up(&state, &copy_chunks(&state)?)?;
-        let hidden_patients = later.keep_erasures(sources, &*state, platform.clock.now().max(replayed.time))?;
+        later.require_readmission(&state, manager)?;
+        later.give_up_chunks(&state, &copy_chunks(&state)?)?;
+        let hidden_patients = later.preserve_erasures(sources, &*state, platform.clock.now().max(replayed.time))?;
         let consents_revoked =
             incarnation::begin_incarnation(config, &identity, &*state, replayed, later, choices, &platform)?;
         identity.level_mark = Some(LevelMark { level: upgrade::level(&state)?, program: PROGRAM_VERSION.to_owned() });
@@ -266,7 +268,7 @@ impl NewNode {
     /// include.
     pub(super) fn finish(self, runtime: &Handle) -> anyhow::Result<NodeIdentity> {
         self.snapshots
-            .build_with(&mut *self.state.freeze()?, Parallelism::Several)
+            .build_with_threads(&mut *self.state.freeze()?, Parallelism::Several)
             .context(Phrase("server-snapshot-cannot-written"))?;
         let applied = self.state.checkpoint()?.applied.unwrap_or_default();
         let wal = Wal::create(self.directory.data(), log_identity(&self.identity), self.seal, WalOptions::default())?;

@@ -10,11 +10,11 @@ use std::sync::mpsc;
 use std::time::Duration;
 
 /// The timeout of a DNS lookup. Without a network, the resolver's own timeout is far longer.
-const NAME_TIME_MAX: Duration = Duration::from_secs(3);
+const DNS_LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Checks a configuration without opening a port or a directory.
 #[derive(Debug, clap::Args)]
-pub struct CheckConfig {
+pub struct CheckConfigArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[arg(long, help = "help-server-check-config-reference")]
@@ -22,9 +22,9 @@ pub struct CheckConfig {
 }
 
 #[expect(clippy::print_stdout, clippy::print_stderr, reason = "a command's output")]
-pub fn run(arguments: &CheckConfig) -> ExitCode {
+pub fn run(arguments: &CheckConfigArguments) -> ExitCode {
     if arguments.reference {
-        if let Err(error) = write_reference(&mut io::stdout()) {
+        if let Err(error) = write_settings_reference(&mut io::stdout()) {
             eprintln!("plantaod: {error}");
             return ExitCode::from(exit::FAILED);
         }
@@ -37,7 +37,7 @@ pub fn run(arguments: &CheckConfig) -> ExitCode {
             return ExitCode::from(exit::USAGE);
         }
     };
-    let check = AddressCheck::run_checks(&config.node.peer_address, config.listen.peer, resolves);
+    let check = AddressCheck::run_checks(&config.node.peer_address, config.listen.peer, resolves_in_dns);
     for warning in check.warnings {
         eprintln!("warning: {warning}");
     }
@@ -51,8 +51,8 @@ pub fn run(arguments: &CheckConfig) -> ExitCode {
 }
 
 /// A reader such as `head` may close the pipe early, which is no failure.
-fn write_reference(out: &mut impl Write) -> io::Result<()> {
-    match write!(out, "{}", plantao_node_app::config::reference()) {
+fn write_settings_reference(out: &mut impl Write) -> io::Result<()> {
+    match write!(out, "{}", plantao_node_app::config::reference_config()) {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
         result => result,
     }
@@ -74,14 +74,14 @@ impl AddressCheck {
             check
                 .faults
                 .push(text!("server-node-peer-address-loopback-address", at = format!("{at:?}"), port).to_string());
-        } else if address::is_example(at) {
+        } else if address::is_example_host(at) {
             check
                 .warnings
                 .push(text!("server-node-peer-address-example-give-node", at = format!("{at:?}")).to_string());
         } else if !resolves(at) {
             let text = text!("server-node-peer-address", at = format!("{at:?}"), port).to_string();
             // A container's name resolves only while the container runs.
-            let list = if address::is_bare_name(at) { &mut check.warnings } else { &mut check.faults };
+            let list = if address::is_dotless_host(at) { &mut check.warnings } else { &mut check.faults };
             list.push(text);
         }
         if listen.port() == 0 {
@@ -91,12 +91,12 @@ impl AddressCheck {
     }
 }
 
-fn resolves(at: &str) -> bool {
+fn resolves_in_dns(at: &str) -> bool {
     let (sender, receiver) = mpsc::channel();
     let at = at.to_owned();
     // A lookup cannot be cancelled, so the process may exit while this thread still waits.
     std::thread::spawn(move || sender.send(at.to_socket_addrs().is_ok_and(|mut found| found.next().is_some())));
-    receiver.recv_timeout(NAME_TIME_MAX).unwrap_or(false)
+    receiver.recv_timeout(DNS_LOOKUP_TIMEOUT).unwrap_or(false)
 }
 
 #[cfg(test)]
@@ -104,10 +104,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_closed_pipe_ends_the_reference_quietly() -> io::Result<()> {
+    fn writing_the_settings_reference_to_a_closed_pipe_succeeds() -> io::Result<()> {
         let (reader, mut writer) = io::pipe()?;
         drop(reader);
-        write_reference(&mut writer)
+        write_settings_reference(&mut writer)
     }
 
     #[test]
@@ -127,6 +127,6 @@ mod tests {
             let check = AddressCheck::run_checks(at, listen, |_| is_found);
             assert_eq!([check.faults.len(), check.warnings.len()], expected, "{at}: {check:?}");
         }
-        assert!(resolves("127.0.0.1:7402"));
+        assert!(resolves_in_dns("127.0.0.1:7402"));
     }
 }

@@ -10,7 +10,7 @@ use crate::quorum;
 use anyhow::Context;
 use plantao_net::system::key_store::{KeyFolder, UnlockRequest};
 use plantao_net::system::process::{program, recent_log, watchdog};
-use plantao_node_app::app::{App, Platform, check_start, report_failure};
+use plantao_node_app::app::{App, Platform, check_can_start, report_start_failure};
 use plantao_node_app::config::Config;
 use plantao_node_ops::health::findings::disk_fault;
 use plantao_node_ops::members::quorum::recovery::RecoveryOrder;
@@ -24,11 +24,11 @@ use tracing::{error, info, warn};
 /// The timeout of a graceful stop, which matches systemd's.
 const STOP_TIME_MAX: Duration = Duration::from_secs(30);
 /// An empty file in the data directory that marks the node as removed from its cluster.
-pub(crate) const REMOVED: &str = "removed";
+pub(crate) const REMOVED_MARKER: &str = "removed";
 
 /// Runs the node of a configuration.
 #[derive(Debug, clap::Args)]
-pub struct Run {
+pub struct RunArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[arg(long, help = "help-server-run-check")]
@@ -39,16 +39,16 @@ pub struct Run {
 ///
 /// # Errors
 /// The node does not start, or stops by itself.
-pub async fn run(arguments: &Run) -> anyhow::Result<()> {
+pub async fn run(arguments: &RunArguments) -> anyhow::Result<()> {
     plantao_node_store::crypto::process_protection::protect_process_memory()
         .context(Phrase("server-core-dumps-cannot-turned-off"))?;
     plantao_node_local::local_cluster::show_sockets_to_owner().context(Phrase("server-demo-relays-cannot-allowed"))?;
     let config_file = &arguments.config.config;
-    let config = arguments.config.load().map_err(|error| ownership::explain(error, config_file))?;
-    ownership::check(&config, config_file)?;
+    let config = arguments.config.load().map_err(|error| ownership::explain_permission_error(error, config_file))?;
+    ownership::check_file_ownership(&config, config_file)?;
     refuse_removed_node(&config, arguments)?;
     if arguments.check {
-        return check_start(&config, &Platform::default().clock);
+        return check_can_start(&config, &Platform::default().clock);
     }
     telemetry::start_logs(&config.log.level, config.log.format)?;
     log_start_warnings(&config);
@@ -72,7 +72,7 @@ async fn run_node(config: Config, arguments: &ConfigArguments) -> anyhow::Result
     };
     if waited {
         // A file that appeared during the wait may belong to another user.
-        ownership::check(&config, &arguments.config)?;
+        ownership::check_file_ownership(&config, &arguments.config)?;
     }
     let platform = Platform::default();
     let mut app = tokio::select! {
@@ -84,9 +84,9 @@ async fn run_node(config: Config, arguments: &ConfigArguments) -> anyhow::Result
     print_ready_line(&app);
 
     // This is spawned as a task, because the enclosing future has its own thread, which should wake only when the node ends.
-    let fatal = tokio::spawn(app.fatal());
+    let fatal = tokio::spawn(app.wait_for_fatal_error());
     // This is not spawned, because a task would keep the state open during a quorum recovery.
-    let removal = Box::pin(app.removal());
+    let removal = Box::pin(app.wait_for_removal());
     let restart_order =
         restart::wait_for_safe_restart_order(app.take_restart_orders(), app.start_check(), arguments, &config);
     tokio::select! {
@@ -101,7 +101,7 @@ async fn run_node(config: Config, arguments: &ConfigArguments) -> anyhow::Result
         }
         shutdown = removal => {
             warn!(what_now = "keep its disk until `plantao compliance 321` finds no missing copy", "this node was removed from its cluster, and stops");
-            let is_marked = plantao_node_store::storage::fs::write_durably(&data_dir.join(REMOVED), &[]).is_ok();
+            let is_marked = plantao_node_store::storage::fs::write_durably(&data_dir.join(REMOVED_MARKER), &[]).is_ok();
             let stop = async { tokio::time::timeout(STOP_TIME_MAX, app.stop()).await.is_ok() && is_marked };
             shutdown.lock_and_confirm(stop).await;
             return Ok(());
@@ -133,13 +133,13 @@ async fn recover_quorum_and_restart(config: Config, order: RecoveryOrder) -> any
 }
 
 /// Fails if the data directory has the marker of a node that was removed from its cluster.
-fn refuse_removed_node(config: &Config, arguments: &Run) -> anyhow::Result<()> {
-    let mark = config.node.data_dir.join(REMOVED);
+fn refuse_removed_node(config: &Config, arguments: &RunArguments) -> anyhow::Result<()> {
+    let mark = config.node.data_dir.join(REMOVED_MARKER);
     if !mark.exists() {
         return Ok(());
     }
     if !arguments.check
-        && let Some(folder) = KeyFolder::of(&config.tls.key)
+        && let Some(folder) = KeyFolder::of_key_file(&config.tls.key)
     {
         // A removed node locks its key store, and the last run may have ended before it did. If the key store is locked already,
         // the call fails harmlessly.
@@ -152,7 +152,7 @@ fn log_start_warnings(config: &Config) {
     for doubt in &config.doubts {
         warn!(%doubt, "the configuration has a value that is refused to new nodes");
     }
-    if let Some(limit_mebibytes) = plantao_node_base::memory::insufficient_limit_mebibytes() {
+    if let Some(limit_mebibytes) = plantao_node_base::memory::too_low_memory_limit_mib() {
         warn!(limit_mebibytes, "Linux may kill this node for lack of memory; give it at least 512 MiB");
     }
 }
@@ -180,7 +180,7 @@ async fn report_fatal_error(config: &Config, error: &anyhow::Error) {
         }
         None => error_chain_text(error.as_ref()),
     };
-    Box::pin(report_failure(config, &reason)).await;
+    Box::pin(report_start_failure(config, &reason)).await;
 }
 
 /// The two signals that stop a node gracefully.

@@ -10,7 +10,7 @@
 //! listener is open during the wait, so `plantaod probe` reports that no node runs.
 
 use plantao_net::system::key_store::KeyFolder;
-use plantao_node_app::app::report_failure;
+use plantao_node_app::app::report_start_failure;
 use plantao_node_app::config::Config;
 use plantao_node_store::crypto::SlotSource;
 use plantao_node_store::storage::fs::DataDir;
@@ -25,9 +25,9 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
-const PAUSE: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The node repeats its report of the missing resource, because the other nodes forget the report when they restart.
-const REPORT_EVERY: Duration = Duration::from_secs(30);
+const REPORT_INTERVAL: Duration = Duration::from_secs(30);
 
 /// A resource that the node needs and that is not available yet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -44,7 +44,7 @@ impl fmt::Display for MissingResource {
             Self::Address(key, address) => {
                 write!(f, "{}", text!("server-no-interface-of-server-address", key, ip = address.ip()))
             }
-            Self::File(key, path) if KeyFolder::of(path).is_some() => {
+            Self::File(key, path) if KeyFolder::of_key_file(path).is_some() => {
                 write!(f, "{}", text!("server-server-locked-journalctl-u-plantao-unlock", key))
             }
             Self::File(key, path) => {
@@ -60,7 +60,7 @@ fn is_local_address(mut address: SocketAddr) -> bool {
     !matches!(TcpListener::bind(address), Err(error) if error.kind() == io::ErrorKind::AddrNotAvailable)
 }
 
-fn find_missing(config: &Config) -> BTreeSet<MissingResource> {
+fn find_missing_resources(config: &Config) -> BTreeSet<MissingResource> {
     let addresses = [
         ("listen.public", Some(config.listen.public)),
         ("listen.admin", Some(config.listen.admin)),
@@ -72,18 +72,18 @@ fn find_missing(config: &Config) -> BTreeSet<MissingResource> {
         .filter(|(_, address)| !is_local_address(*address))
         .map(|(key, address)| MissingResource::Address(key, address));
     // An off-site node needs no root key, whatever its configuration says.
-    let keyed =
-        NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity()).is_ok_and(|identity| identity.keyed);
-    let secret = |source: &SlotSource| source.file().cloned();
+    let needs_root_key =
+        NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity_file()).is_ok_and(|identity| identity.keyed);
+    let secret = |source: &SlotSource| source.secret_path().cloned();
     let files = [
         ("tls.certificate", Some(config.tls.certificate.clone())),
         ("tls.key", Some(config.tls.key.clone())),
         ("tls.roots", Some(config.tls.roots.clone())),
         ("slots.storage", secret(&config.slots.storage)),
-        ("slots.root", config.slots.root.as_ref().filter(|_| keyed).and_then(secret)),
+        ("slots.root", config.slots.root.as_ref().filter(|_| needs_root_key).and_then(secret)),
     ];
-    let missing = |path: &PathBuf| matches!(path.try_exists(), Ok(false));
-    let files = files.into_iter().filter_map(|(key, path)| Some(MissingResource::File(key, path.filter(missing)?)));
+    let is_missing = |path: &PathBuf| matches!(path.try_exists(), Ok(false));
+    let files = files.into_iter().filter_map(|(key, path)| Some(MissingResource::File(key, path.filter(is_missing)?)));
     addresses.chain(files).collect()
 }
 
@@ -91,30 +91,30 @@ fn find_missing(config: &Config) -> BTreeSet<MissingResource> {
 pub(super) async fn wait_for_resources(config: &Config) -> bool {
     let mut logged = BTreeSet::new();
     let mut reported_at = None::<Instant>;
-    if !DataDir::new(&config.node.data_dir).identity().exists() {
+    if !DataDir::new(&config.node.data_dir).identity_file().exists() {
         // The node was never created, or is lost. Do not wait: the start reports which command to run.
         return false;
     }
     loop {
-        let late = find_missing(config);
-        for one in late.difference(&logged) {
+        let missing = find_missing_resources(config);
+        for resource in missing.difference(&logged) {
             // Also print to stderr, because the log may be limited to errors and a person at a terminal expects plain text.
-            let _ = writeln!(io::stderr().lock(), "plantaod waits: {one}");
-            warn!(waits_for = %one, "this node waits, and starts by itself");
+            let _ = writeln!(io::stderr().lock(), "plantaod waits: {resource}");
+            warn!(waits_for = %resource, "this node waits, and starts by itself");
         }
-        logged.extend(late.iter().cloned());
-        if late.is_empty() {
+        logged.extend(missing.iter().cloned());
+        if missing.is_empty() {
             if !logged.is_empty() {
                 info!("everything that this node waited for is there");
             }
             return !logged.is_empty();
         }
-        let is_report_due = reported_at.is_none_or(|at| at.elapsed() >= REPORT_EVERY);
-        if is_report_due && let Some(first) = late.first() {
-            Box::pin(report_failure(config, &Text::of(first))).await;
+        let is_report_due = reported_at.is_none_or(|at| at.elapsed() >= REPORT_INTERVAL);
+        if is_report_due && let Some(first) = missing.first() {
+            Box::pin(report_start_failure(config, &Text::of(first))).await;
             reported_at = Some(Instant::now());
         }
-        sleep(PAUSE).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -122,7 +122,7 @@ pub(super) async fn wait_for_resources(config: &Config) -> bool {
 #[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
     use super::*;
-    use plantao_node_app::config::Sources;
+    use plantao_node_app::config::ConfigSources;
     use std::collections::BTreeMap;
     use std::time::Instant;
 
@@ -139,7 +139,7 @@ mod tests {
     async fn a_start_waits_for_a_key_on_a_drive_that_is_mounted_late() {
         let directory = tempfile::tempdir().unwrap();
         let at = |name: &str| directory.path().join(name);
-        let reference = plantao_node_app::config::reference();
+        let reference = plantao_node_app::config::reference_config();
         let text: Vec<&str> = reference.lines().filter(|line| !line.starts_with('#')).collect();
         let text = text.join("\n").replace("/media/chave", at("chave").to_str().unwrap());
         let text = text.replace("/etc/plantao", directory.path().to_str().unwrap());
@@ -149,13 +149,16 @@ mod tests {
         for file in ["tls/node.crt", "tls/node.key", "tls/ca.crt"] {
             std::fs::write(at(file), "x").unwrap();
         }
-        let sources = Sources { file: &at("plantaod.toml"), environment: &BTreeMap::new(), flags: &[] };
-        let config = plantao_node_app::config::load(&sources).unwrap();
+        let sources = ConfigSources { file: &at("plantaod.toml"), environment: &BTreeMap::new(), flags: &[] };
+        let config = plantao_node_app::config::load_config(&sources).unwrap();
         assert!(!wait_for_resources(&config).await, "a directory that was never made is no reason to wait");
         std::fs::create_dir(at("data")).unwrap();
         std::fs::write(at("data/identity"), "x").unwrap();
         let key = at("chave/storage.key");
-        assert_eq!(find_missing(&config), BTreeSet::from([MissingResource::File("slots.storage", key.clone())]));
+        assert_eq!(
+            find_missing_resources(&config),
+            BTreeSet::from([MissingResource::File("slots.storage", key.clone())])
+        );
         let mounted = tokio::spawn(async move {
             sleep(Duration::from_millis(300)).await;
             std::fs::create_dir(key.parent().unwrap()).unwrap();

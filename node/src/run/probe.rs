@@ -18,7 +18,7 @@ const ANSWER_BYTES_MAX: usize = 1024 * 1024;
 
 /// Asks the metrics listener of the node on this server.
 #[derive(Debug, clap::Args)]
-pub struct Probe {
+pub struct ProbeArguments {
     #[command(flatten)]
     config: ConfigArguments,
     #[arg(long, help = "help-server-probe-leader")]
@@ -29,11 +29,11 @@ pub struct Probe {
 ///
 /// # Errors
 /// The configuration is wrong, no listener is configured, or the node does not respond correctly.
-pub fn run(arguments: &Probe) -> anyhow::Result<()> {
+pub fn run(arguments: &ProbeArguments) -> anyhow::Result<()> {
     let config = arguments.config.load()?;
     let listen = config.listen.metrics.context(Phrase("server-listen-metrics-not-set"))?;
-    let answer = fetch_metrics(local_address(listen))?;
-    if arguments.leader && !knows_a_leader(&answer) {
+    let metrics = fetch_metrics(local_address(listen))?;
+    if arguments.leader && !knows_a_leader(&metrics) {
         bail!(Phrase("server-node-knows-no-leader"));
     }
     Ok(())
@@ -51,16 +51,16 @@ async fn fetch_metrics(address: SocketAddr) -> anyhow::Result<String> {
     let mut response =
         http::get_directly(&url, ANSWER_TIME_MAX).await.with_context(|| text!("server-nothing-answers-on", address))?;
     ensure!(response.status() == 200, text!("server-service-on-not-healthy-node", address));
-    let mut answer = Vec::new();
+    let mut metrics = Vec::new();
     while let Some(piece) = response.chunk().await.context(Phrase("server-answer-cannot-read"))? {
-        answer.extend_from_slice(&piece);
-        ensure!(answer.len() <= ANSWER_BYTES_MAX, Phrase("server-answer-longer-than-of-node"));
+        metrics.extend_from_slice(&piece);
+        ensure!(metrics.len() <= ANSWER_BYTES_MAX, Phrase("server-answer-longer-than-of-node"));
     }
-    Ok(String::from_utf8_lossy(&answer).into_owned())
+    Ok(String::from_utf8_lossy(&metrics).into_owned())
 }
 
-fn knows_a_leader(answer: &str) -> bool {
-    answer.lines().any(|line| line.strip_prefix(RAFT_LEADER_KNOWN).is_some_and(|value| value.trim() == "1"))
+fn knows_a_leader(metrics: &str) -> bool {
+    metrics.lines().any(|line| line.strip_prefix(RAFT_LEADER_KNOWN).is_some_and(|value| value.trim() == "1"))
 }
 
 #[cfg(test)]

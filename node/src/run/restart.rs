@@ -3,7 +3,7 @@
 
 use crate::common::ConfigArguments;
 use plantao_net::system::process::program;
-use plantao_net::system::process::program::StartCheck;
+use plantao_net::system::process::program::RehearsalStatus;
 use plantao_node_app::config::Config;
 use plantao_node_base::work::blocking;
 use plantao_node_ops::processes::control::RestartOrder;
@@ -18,26 +18,29 @@ use tracing::warn;
 /// Keeps `start_check` current, and returns after the first restart order that the node can safely obey.
 pub(super) async fn wait_for_safe_restart_order(
     mut orders: Option<mpsc::Receiver<RestartOrder>>,
-    start_check: Arc<StartCheck>,
+    start_check: Arc<RehearsalStatus>,
     arguments: &ConfigArguments,
     running: &Config,
 ) {
     while let Some(orders) = &mut orders {
         let order = tokio::select! {
             Some(order) = orders.recv() => Some(order),
-            () = sleep(start_check.pause()) => None,
+            () = sleep(start_check.check_interval()) => None,
         };
         // A load error is ignored: it may come from settings that only the new program knows, and those have passed its
         // rehearsal.
-        let check_next_ports =
-            |()| arguments.load().map_or(Ok(()), |next| check_ports(&addresses(running), &addresses(&next)));
-        let answer = program::check_start(&BTreeMap::new()).await.and_then(check_next_ports);
-        if let Some(why) = start_check.note(&answer) {
+        let check_next_ports = |()| {
+            arguments
+                .load()
+                .map_or(Ok(()), |next| check_new_ports_free(&listen_addresses(running), &listen_addresses(&next)))
+        };
+        let check_result = program::rehearse_start(&BTreeMap::new()).await.and_then(check_next_ports);
+        if let Some(why) = start_check.record_result(&check_result) {
             warn!(why, "this node would not start again");
         }
         // Do not restart if the operator has disconnected, because nobody would watch the node come back.
-        let is_operator_waiting = order.is_some_and(|order| order.send(answer.clone()).is_ok());
-        if is_operator_waiting && answer.is_ok() {
+        let is_operator_waiting = order.is_some_and(|order| order.send(check_result.clone()).is_ok());
+        if is_operator_waiting && check_result.is_ok() {
             return;
         }
     }
@@ -53,25 +56,25 @@ pub(super) async fn follow_web_settings(
     loop {
         let file = arguments.config.with_file_name("web.env");
         // A server without a web app has no such file.
-        if let Ok(Ok(variables)) = blocking(move || program::read_variables(&file)).await {
+        if let Ok(Ok(variables)) = blocking(move || program::read_environment_file(&file)).await {
             settings.send_replace(variables);
         }
         sleep(READ_EVERY).await;
     }
 }
 
-fn addresses(config: &Config) -> Vec<SocketAddr> {
+fn listen_addresses(config: &Config) -> Vec<SocketAddr> {
     let listen = &config.listen;
     [listen.public, listen.admin, listen.peer].into_iter().chain(listen.metrics).collect()
 }
 
 /// Checks that newly configured ports are free. The rehearsal cannot do so, because it cannot tell this node's ports from another
 /// program's.
-fn check_ports(held: &[SocketAddr], wanted: &[SocketAddr]) -> Result<(), String> {
-    for address in wanted {
+fn check_new_ports_free(current_addresses: &[SocketAddr], next_addresses: &[SocketAddr]) -> Result<(), String> {
+    for address in next_addresses {
         let overlaps =
             |own: &SocketAddr| own.ip() == address.ip() || own.ip().is_unspecified() || address.ip().is_unspecified();
-        let is_ours = held.iter().any(|own| own.port() == address.port() && overlaps(own));
+        let is_ours = current_addresses.iter().any(|own| own.port() == address.port() && overlaps(own));
         TcpListener::bind((address.ip(), if is_ours { 0 } else { address.port() }))
             .map_err(|error| format!("{address}: {error}"))?;
     }
@@ -84,9 +87,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_port_that_is_taken_stops_a_restart_unless_this_node_has_it() {
+    fn port_in_use_blocks_a_restart_unless_this_node_holds_it() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let taken = [listener.local_addr().unwrap()];
-        assert_eq!([check_ports(&taken, &taken).is_ok(), check_ports(&[], &taken).is_ok()], [true, false]);
+        assert_eq!(
+            [check_new_ports_free(&taken, &taken).is_ok(), check_new_ports_free(&[], &taken).is_ok()],
+            [true, false]
+        );
     }
 }

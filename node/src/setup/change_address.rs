@@ -13,14 +13,17 @@ use std::path::Path;
 use std::process::Command;
 
 #[derive(Debug, clap::Args)]
-pub(crate) struct Move {
+pub(crate) struct MoveArguments {
     #[arg(value_name = "IP", help = "help-server-install-moving-move-address")]
     address: Ipv4Addr,
     #[command(flatten)]
     config: ConfigArguments,
 }
 
-pub(crate) fn move_to(Move { address: new, config }: &Move, console: Console) -> anyhow::Result<()> {
+pub(crate) fn move_to_address(
+    MoveArguments { address: new, config }: &MoveArguments,
+    console: Console,
+) -> anyhow::Result<()> {
     ensure!(!new.is_unspecified() && UdpSocket::bind((*new, 0)).is_ok(), text!("server-not-address-of-server", new));
     let web_app = config.config.with_file_name("web.env");
     let peer = config.load()?.node.peer_address;
@@ -35,7 +38,7 @@ pub(crate) fn move_to(Move { address: new, config }: &Move, console: Console) ->
         .filter(|file| Contexts::load_or_empty(file).is_ok_and(|all| all.contexts.len() == 1));
     // The web app's settings change last, so that a repeated command still finds the former address there.
     for file in contexts.iter().chain([&config.config, &web_app]).filter(|file| old != *new && file.exists()) {
-        replace_in(file, old.into(), (*new).into()).with_context(|| file.display().to_string())?;
+        replace_address_in_file(file, old.into(), (*new).into()).with_context(|| file.display().to_string())?;
     }
     if service::is_under_systemd(&config.config) {
         let units = ["plantaod"].into_iter().chain(web_app.exists().then_some("plantao-web"));
@@ -56,7 +59,7 @@ pub(crate) fn move_to(Move { address: new, config }: &Move, console: Console) ->
 }
 
 /// Replaces only the address in the file, and keeps its comments, owner and mode.
-fn replace_in(file: &Path, old: IpAddr, new: IpAddr) -> std::io::Result<()> {
+fn replace_address_in_file(file: &Path, old: IpAddr, new: IpAddr) -> std::io::Result<()> {
     let file = file.canonicalize()?;
     let is_end = |c: char| !c.is_ascii_digit() && c != '.';
     let text = std::fs::read_to_string(&file)?;

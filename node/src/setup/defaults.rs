@@ -14,13 +14,13 @@ pub(super) fn host_name() -> Option<String> {
 }
 
 /// Returns this server's IPv4 addresses, without loopback.
-pub(super) fn addresses() -> Vec<Ipv4Addr> {
+pub(super) fn own_ipv4_addresses() -> Vec<Ipv4Addr> {
     local_addresses(if_addrs::get_if_addrs().unwrap_or_default().iter().map(if_addrs::Interface::ip))
 }
 
 /// Returns this server's address in its router's subnet, where the unit's other computers are.
-pub(super) fn address_at_router() -> Option<Ipv4Addr> {
-    nearest_to_router(&addresses(), plantao_net::system::routes::default_routes().first()?.gateway)
+pub(super) fn address_in_router_subnet() -> Option<Ipv4Addr> {
+    nearest_to_router(&own_ipv4_addresses(), plantao_net::system::routes::default_routes().first()?.gateway)
 }
 
 fn nearest_to_router(own: &[Ipv4Addr], router: Ipv4Addr) -> Option<Ipv4Addr> {
@@ -38,11 +38,11 @@ fn local_addresses(own: impl Iterator<Item = IpAddr>) -> Vec<Ipv4Addr> {
 
 /// Returns a stable IPv6 address at which other networks can reach this server.
 pub(super) fn ipv6_address() -> Option<Ipv6Addr> {
-    lasting_ipv6(&fs::read_to_string("/proc/net/if_inet6").ok()?)
+    parse_stable_ipv6(&fs::read_to_string("/proc/net/if_inet6").ok()?)
 }
 
 /// The columns are address, interface number, prefix length, scope, flags and interface.
-fn lasting_ipv6(table: &str) -> Option<Ipv6Addr> {
+fn parse_stable_ipv6(table: &str) -> Option<Ipv6Addr> {
     /// A privacy address changes every day, and a deprecated one is about to go.
     const TEMPORARY_OR_DEPRECATED: u32 = 0x01 | 0x20;
     let lasting = table.lines().filter_map(|line| {
@@ -66,13 +66,13 @@ pub(crate) fn removable_medium() -> Option<String> {
 }
 
 /// The file system that holds `path`, or would hold it.
-pub(super) fn device(path: &Path) -> Option<u64> {
+pub(super) fn device_id_of(path: &Path) -> Option<u64> {
     path.ancestors().find_map(|path| path.metadata().ok()).map(|found| found.dev())
 }
 
 /// The value of `node.medium`.
 pub(super) fn disk_kind(path: &Path) -> &'static str {
-    let device = device(path).unwrap_or_default();
+    let device = device_id_of(path).unwrap_or_default();
     let block = PathBuf::from(format!("/sys/dev/block/{}:{}", rustix::fs::major(device), rustix::fs::minor(device)));
     let rotates = ["queue/rotational", "../queue/rotational"].iter().find_map(|file| fs::read(block.join(file)).ok());
     if rotates.is_some_and(|flag| flag.starts_with(b"1")) { "hdd" } else { "ssd" }
@@ -89,7 +89,7 @@ mod tests {
                      fd000000000000000000000000000007 02 40 00 80     eth0\n\
                      20010db80000000000000000000000aa 02 40 00 01     eth0\n\
                      20010db8000000000000000000000007 02 40 00 00     eth0\n";
-        assert_eq!(lasting_ipv6(table), "2001:db8::7".parse().ok());
+        assert_eq!(parse_stable_ipv6(table), "2001:db8::7".parse().ok());
     }
 
     #[test]
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn the_address_at_the_router_is_not_that_of_a_vpn() {
+    fn address_in_the_routers_subnet_is_preferred_to_a_vpn_address() {
         let own = [[10, 8, 0, 2], [100, 64, 0, 9], [192, 168, 0, 7], [172, 17, 0, 1]].map(Ipv4Addr::from);
         assert_eq!(nearest_to_router(&own, Ipv4Addr::new(192, 168, 0, 1)), Some(own[2]));
     }

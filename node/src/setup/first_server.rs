@@ -2,24 +2,24 @@
 
 use super::installation::{Installation, InstallationArguments, NOT_FINISHED, ServerRole, UnfinishedCommand};
 use super::installed::{self, InstallOutcome, RequestedSettings};
-use super::residence::Residence;
+use super::residence::DataResidence;
 use super::service::ServiceUser;
 use super::{defaults, service};
-use crate::archive::arguments::{ArchiveArguments, past_time, zone};
+use crate::archive::arguments::{ArchiveArguments, display_time_zone, parse_past_time};
 use crate::bootstrap::{date_check, init};
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
 use crate::common::console::Output;
 use crate::restore;
 use anyhow::{Context as _, bail, ensure};
-use plantao_client::country::{Basis, Country};
+use plantao_client::country::{Country, LegalBasis};
 use plantao_client::operator_access::OperatorAccess;
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_json::object;
 use plantao_messages::{Lang, say};
-use plantao_net::config::{Contexts, Ports};
+use plantao_net::config::{Contexts, NodePorts};
 use plantao_net::identity::{Identity, Slug};
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, Passphrase, Request};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec, Passphrase};
 use plantao_net::transport::unix_seconds;
 use plantao_node_app::app::Platform;
 use plantao_node_app::config::Config;
@@ -37,7 +37,7 @@ const CA_FILES: [&str; 2] = ["ca.crt", "authority.json"];
 
 /// Arguments of `setup`. It asks for the first three, and for `--host`, if they are missing.
 #[derive(Debug, clap::Args)]
-pub(crate) struct Setup {
+pub(crate) struct SetupArguments {
     #[arg(long = "network", value_name = "NAME", help = "help-server-install-first-setup-network")]
     cluster: Option<Slug>,
     #[arg(long, value_name = "NAME", help = "help-server-install-first-setup-name")]
@@ -47,12 +47,12 @@ pub(crate) struct Setup {
     #[command(flatten)]
     installation: InstallationArguments,
     #[arg(long, value_name = "TEXT", requires = "country", help = "help-residence-country-basis")]
-    basis: Option<Basis>,
+    basis: Option<LegalBasis>,
     #[arg(long, value_name = "FILE", help = "help-server-install-first-setup-recovery-file")]
     recovery_file: Option<PathBuf>,
     #[arg(long, value_name = "DIR", requires_all = (!std::io::stdin().is_terminal()).then_some("recovery_file"), help = "help-server-install-first-setup-restore")]
     restore: Vec<String>,
-    #[arg(long, value_name = "TIME", requires = "restore", value_parser = past_time, help = "help-server-install-first-setup-at")]
+    #[arg(long, value_name = "TIME", requires = "restore", value_parser = parse_past_time, help = "help-server-install-first-setup-at")]
     at: Option<i64>,
     #[arg(
         long = "history",
@@ -78,16 +78,16 @@ pub(crate) struct Setup {
     config: ConfigArguments,
 }
 
-pub(crate) fn setup(arguments: &Setup, console: Console, runtime: &Handle) -> anyhow::Result<()> {
+pub(crate) fn setup(arguments: &SetupArguments, console: Console, runtime: &Handle) -> anyhow::Result<()> {
     let lang = console.lang;
     let console = console.with_output(arguments.output);
-    let mut installation = arguments.installation.inspect(&arguments.config, console)?;
+    let mut installation = arguments.installation.inspect_server(&arguments.config, console)?;
     let contexts = Contexts::default_path()?;
     match installation.unfinished.clone() {
         Some(UnfinishedCommand::Setup { ca }) => {
-            let config = installation.resume()?;
+            let config = installation.resume_unfinished()?;
             let residence =
-                Residence::ask(&mut installation, config.node.country.parse()?, arguments.basis.clone(), console)?;
+                DataResidence::ask(&mut installation, config.node.country.parse()?, arguments.basis.clone(), console)?;
             installation.check_country(&config)?;
             let why = Phrase("server-ca-encrypted-and-needs-recovery").local();
             let phrase = crate::bootstrap::unseal::obtain_recovery_key(
@@ -96,8 +96,8 @@ pub(crate) fn setup(arguments: &Setup, console: Console, runtime: &Handle) -> an
                 console,
             )?;
             let medium = std::path::absolute(arguments.ca.as_ref().unwrap_or(&ca))?;
-            let ca = CertificateAuthority::open_with(&medium, Some(Passphrase::new(&phrase.to_text())))?;
-            let starting = start(&installation, &config, &ca, &contexts, residence, console);
+            let ca = CertificateAuthority::open_with_passphrase(&medium, Some(Passphrase::new(&phrase.to_text())))?;
+            let starting = start_first_server(&installation, &config, &ca, &contexts, residence, console);
             return runtime.block_on(starting).context(NOT_FINISHED);
         }
         Some(UnfinishedCommand::Join) => bail!(Phrase("server-server-unfinished-installation")),
@@ -107,7 +107,7 @@ pub(crate) fn setup(arguments: &Setup, console: Console, runtime: &Handle) -> an
             // A newer backup can be at the same path, so only the CA that a restore has made shows that it is repeated.
             let is_repeated = |restore: String| roots.is_some() && installation.has_origin(&restore);
             let file = installation.file.display();
-            ensure!(arguments.origin().is_none_or(is_repeated), text!("server-restore-differs", file));
+            ensure!(arguments.restore_description().is_none_or(is_repeated), text!("server-restore-differs", file));
             let (cluster, name) = (arguments.cluster.as_ref(), arguments.name.as_ref());
             return installation.confirm_installed(&RequestedSettings {
                 cluster,
@@ -116,30 +116,34 @@ pub(crate) fn setup(arguments: &Setup, console: Console, runtime: &Handle) -> an
                 roots,
             });
         }
-        None => installation.clear()?,
+        None => installation.clear_interrupted_install()?,
     }
-    let archive = arguments.archive();
+    let archive = arguments.archive_arguments();
     let question =
         if archive.is_some() { say!(lang, "install-ask-former-network") } else { say!(lang, "install-ask-network") };
-    let cluster_slug = console.ask(("--network", arguments.cluster.clone()), &question, Some("clinica".into()))?;
-    let name =
-        console.ask(("--name", arguments.name.clone()), &say!(lang, "install-ask-name"), defaults::host_name())?;
-    let ports = installation.ask_address()?;
-    let medium = console.ask(
+    let cluster_slug =
+        console.flag_or_prompt(("--network", arguments.cluster.clone()), &question, Some("clinica".into()))?;
+    let name = console.flag_or_prompt(
+        ("--name", arguments.name.clone()),
+        &say!(lang, "install-ask-name"),
+        defaults::host_name(),
+    )?;
+    let ports = installation.ask_own_address()?;
+    let medium = console.flag_or_prompt(
         ("--authority", arguments.ca.clone()),
         &say!(lang, "install-ask-medium"),
         defaults::removable_medium(),
     )?;
     let medium = std::path::absolute(medium)?;
-    ensure!(!installation.would_thief_get(&medium), text!("server-on-disk-of-server", medium));
-    refuse_used_medium(&medium, name.as_str())?;
+    ensure!(!installation.is_stolen_with_server(&medium), text!("server-on-disk-of-server", medium));
+    refuse_used_ca_drive(&medium, name.as_str())?;
     let is_new = !Contexts::load_or_empty(&contexts)?.contexts.contains_key(cluster_slug.as_str());
     ensure!(is_new, text!("server-you-context-of-name-already", cluster_slug, name));
     let new_key_file = arguments.recovery_file.as_ref().filter(|file| archive.is_none() && *file != Path::new("-"));
     if let Some(file) = new_key_file.filter(|file| file.exists()) {
         bail!(text!("server-recovery-file-exists", file = file.display(), name));
     }
-    let residence = Residence::ask(&mut installation, Country::default(), arguments.basis.clone(), console)?;
+    let residence = DataResidence::ask(&mut installation, Country::default(), arguments.basis.clone(), console)?;
     let now = unix_seconds(SystemTime::now());
     date_check::confirm_date(now, now)?;
 
@@ -149,16 +153,16 @@ pub(crate) fn setup(arguments: &Setup, console: Console, runtime: &Handle) -> an
         Some(archive) => archive.recovery_key()?,
         None => RecoveryKey::generate(&SystemEntropy),
     };
-    let config = installation.prepare(&name, &ports, ServerRole::Unit)?;
+    let config = installation.write_keys_and_draft(&name, &ports, ServerRole::Unit)?;
     let ca = issue_certificates(&mut installation, &config, &cluster_slug, &medium, &phrase)?;
-    installation.write_origin(&arguments.origin().unwrap_or_default())?;
-    installation.claim_data()?;
+    installation.write_origin(&arguments.restore_description().unwrap_or_default())?;
+    installation.claim_data_dir()?;
     match &archive {
         Some(archive) => {
             let mailing = if arguments.no_mail { restore::MailChoice::End } else { restore::MailChoice::Hold };
             let images = if arguments.images_later { restore::ImageTiming::Later } else { restore::ImageTiming::Now };
             let choices = restore::RestoreChoices { manager: arguments.manager.as_deref(), mailing, images };
-            restore::restore(&config, (archive, &phrase), choices, Output::Text, runtime)?;
+            restore::restore_node(&config, (archive, &phrase), choices, Output::Text, runtime)?;
         }
         None => {
             runtime.block_on(init::create_cluster_with(
@@ -169,31 +173,33 @@ pub(crate) fn setup(arguments: &Setup, console: Console, runtime: &Handle) -> an
             ))?;
             match &arguments.recovery_file {
                 Some(file) => {
-                    installation.written.add(new_key_file.filter(|file| !file.exists()).cloned())?;
+                    installation.written.add_paths(new_key_file.filter(|file| !file.exists()).cloned())?;
                     init::write_recovery_key(file, &phrase)?;
                 }
                 None => show_recovery_key(&phrase, console)?,
             }
-            let today = jiff::ZonedDateTime::now().with_time_zone(zone()?);
+            let today = jiff::ZonedDateTime::now().with_time_zone(display_time_zone()?);
             let date = today.strftime(if lang == Lang::PtBr { "%d/%m/%Y" } else { "%Y-%m-%d" });
             console.print_line(text!("keys-write-on-paper", name = say!(lang, "keys-paper-name", number = 1, date)));
         }
     }
-    installation.commit(&config, &UnfinishedCommand::Setup { ca: medium })?;
-    runtime.block_on(start(&installation, &config, &ca, &contexts, residence, console)).context(NOT_FINISHED)
+    installation.commit_config(&config, &UnfinishedCommand::Setup { ca: medium })?;
+    runtime
+        .block_on(start_first_server(&installation, &config, &ca, &contexts, residence, console))
+        .context(NOT_FINISHED)
 }
 
 /// Runs the steps that follow the installation of the configuration. Each step is idempotent.
-async fn start(
+async fn start_first_server(
     installation: &Installation<'_>,
     config: &Config,
     ca: &CertificateAuthority,
     contexts: &Path,
-    residence: Option<Residence>,
+    residence: Option<DataResidence>,
     console: Console,
 ) -> anyhow::Result<()> {
-    installation.start(config).await?;
-    let node = Ports {
+    installation.start_node(config).await?;
+    let node = NodePorts {
         host: service::local_address(config.listen.admin).ip().to_string(),
         first: config.listen.public.port(),
     };
@@ -203,10 +209,10 @@ async fn start(
         let key = contexts.with_file_name(ca.cluster().as_str()).join(format!("{}.key", access.name));
         ServiceUser::Trial.write_key(Some(key_store), &std::path::absolute(key)?, &[])?;
     }
-    let cluster = access.grant(ca).await.context(Phrase("server-node-running"))?;
-    let web_app = Request::for_web_app(ca.cluster(), 1).identity.to_string();
-    for record in ca.list()?.iter().filter(|record| record.identity == web_app) {
-        cluster.admit(record.into()).await?;
+    let cluster = access.grant_access(ca).await.context(Phrase("server-node-running"))?;
+    let web_app = LeafSpec::for_web_app(ca.cluster(), 1).identity.to_string();
+    for record in ca.issued_certificates()?.iter().filter(|record| record.identity == web_app) {
+        cluster.admit_certificate(record.into()).await?;
     }
     revoke_earlier_certificates(&cluster, ca).await?;
     if let Some(residence) = residence {
@@ -217,21 +223,23 @@ async fn start(
         console.print_line(text!("lock-no-keeper"));
     }
     console.print_line(text!("install-network-ready", cluster = ca.cluster(), medium = ca.directory().display()));
-    installed::report(&installed::identity(config)?, InstallOutcome::Made, console);
+    installed::print_install_json(&installed::load_identity(config)?, InstallOutcome::Made, console);
     Ok(())
 }
 
 /// Revokes the certificates of the former CA, which a restored cluster still lists but no node accepts.
 async fn revoke_earlier_certificates(cluster: &Cluster, ca: &CertificateAuthority) -> anyhow::Result<()> {
-    let issued = ca.list()?;
+    let issued = ca.issued_certificates()?;
     let known = cluster.certificates().await?.into_iter().filter(|known| known.revoked_ms.is_none());
     let known = known.filter_map(|known| known.certificate);
-    Ok(cluster.revoke(known.filter(|one| issued.iter().all(|record| record.serial != one.serial)).collect()).await?)
+    Ok(cluster
+        .revoke_certificates(known.filter(|one| issued.iter().all(|record| record.serial != one.serial)).collect())
+        .await?)
 }
 
-impl Setup {
+impl SetupArguments {
     /// Describes a restore by the flags that decide its result.
-    fn origin(&self) -> Option<String> {
+    fn restore_description(&self) -> Option<String> {
         let Self { restore, at, timeline, accept_loss, erasures, manager, no_mail, images_later, .. } = self;
         let flags = object! {
             restore: &[String] = restore,
@@ -246,7 +254,7 @@ impl Setup {
         (!restore.is_empty()).then(|| flags.to_string())
     }
 
-    fn archive(&self) -> Option<ArchiveArguments> {
+    fn archive_arguments(&self) -> Option<ArchiveArguments> {
         (!self.restore.is_empty()).then(|| ArchiveArguments {
             from: self.restore.clone(),
             recovery_file: self.recovery_file.clone(),
@@ -258,7 +266,7 @@ impl Setup {
     }
 }
 
-fn refuse_used_medium(medium: &Path, name: &str) -> anyhow::Result<()> {
+fn refuse_used_ca_drive(medium: &Path, name: &str) -> anyhow::Result<()> {
     ensure!(!CA_FILES.iter().any(|file| medium.join(file).exists()), text!("server-already-holds-ca", medium, name));
     Ok(())
 }
@@ -277,16 +285,17 @@ fn issue_certificates(
     let before = files();
     let now = SystemTime::now();
     // The drive may have changed while this command waited for an answer, and a failure removes the listed files.
-    refuse_used_medium(medium, &config.node.name)?;
-    installation.written.add(CA_FILES.map(|file| medium.join(file)))?;
-    let ca = CertificateAuthority::create_with(cluster, medium, Some(Passphrase::new(&phrase.to_text())), now);
-    installation.written.add(files().into_iter().filter(|file| !before.contains(file)))?;
+    refuse_used_ca_drive(medium, &config.node.name)?;
+    installation.written.add_paths(CA_FILES.map(|file| medium.join(file)))?;
+    let ca =
+        CertificateAuthority::create_with_passphrase(cluster, medium, Some(Passphrase::new(&phrase.to_text())), now);
+    installation.written.add_paths(files().into_iter().filter(|file| !before.contains(file)))?;
     let ca = ca?;
-    let [key, web_app_key] = installation.make_keys(config)?;
+    let [key, web_app_key] = installation.generate_tls_keys(config)?;
     let identity = Identity::Node { cluster: cluster.clone(), id: 1 };
-    let wanted = Request { identity, names: installation.hosts.clone(), terms: CertificateTerms::leased() };
+    let wanted = LeafSpec { identity, names: installation.hosts.clone(), terms: CertificateTerms::leased() };
     let signed = ca.sign_request(key.request_pem(), &wanted, now)?;
-    let web_app = ca.sign_request(web_app_key.request_pem(), &Request::for_web_app(cluster, 1), now)?;
+    let web_app = ca.sign_request(web_app_key.request_pem(), &LeafSpec::for_web_app(cluster, 1), now)?;
     installation.write_roots(config, ca.roots_pem())?;
     installation.write_certificates(config, &signed.certificate_pem, &web_app.certificate_pem)?;
     Ok(ca)

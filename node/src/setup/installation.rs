@@ -3,8 +3,8 @@
 use super::defaults::KEY_MEDIUM;
 use super::locking::LockArguments;
 use super::service::ServiceUser;
-use super::undo::{UndoList, contents};
-use super::web_app::WebApp;
+use super::undo::{UndoList, directory_entries};
+use super::web_app::WebAppInstallation;
 use super::{defaults, locking, web_app};
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
@@ -12,9 +12,9 @@ use crate::key_store::{KeyStore, KeyStoreContents, LockingStage, unlock_code};
 use anyhow::{Context as _, ensure};
 use plantao_client::country::Country;
 use plantao_messages::say;
-use plantao_net::config::Ports;
+use plantao_net::config::NodePorts;
 use plantao_net::identity::Slug;
-use plantao_net::pki::{KeyRequest, NAMES_MAX, SubjectName};
+use plantao_net::pki::{KeyWithCsr, NAMES_MAX, SubjectName};
 use plantao_net::system::key_store::KeyFolder;
 use plantao_net::system::volume::{Volume, VolumeKind};
 use plantao_node_app::config::{Config, LoadError};
@@ -31,7 +31,7 @@ use zeroize::Zeroizing;
 /// The `StateDirectory` of the package's systemd unit.
 const DATA_DIR: &str = "/var/lib/plantao";
 
-/// The message that introduces any failure after [`Installation::commit`].
+/// The message that introduces any failure after [`Installation::commit_config`].
 pub(super) const NOT_FINISHED: Phrase = Phrase("server-installation-not-finished");
 
 #[derive(Debug, clap::Args)]
@@ -40,7 +40,7 @@ pub(crate) struct InstallationArguments {
     pub(super) host: Vec<SubjectName>,
     #[arg(long = "page-host", value_name = "HOST", help = "help-server-install-machine-page-host")]
     pub(super) web_app_host: Option<SubjectName>,
-    #[arg(long, default_value_t = Ports::FIRST, value_parser = clap::value_parser!(u16).range(1024..=65_455), help = "help-server-install-machine-port")]
+    #[arg(long, default_value_t = NodePorts::FIRST, value_parser = clap::value_parser!(u16).range(1024..=65_455), help = "help-server-install-machine-port")]
     pub(super) port: u16,
     #[arg(long, value_name = "NAME", help = "help-server-install-machine-site")]
     pub(super) site: Option<Slug>,
@@ -93,7 +93,7 @@ impl UnfinishedCommand {
     }
 }
 
-/// A server that is being installed. Dropping it before [`Installation::commit`] removes what was written.
+/// A server that is being installed. Dropping it before [`Installation::commit_config`] removes what was written.
 pub(crate) struct Installation<'a> {
     pub(super) arguments: &'a InstallationArguments,
     settings: &'a [String],
@@ -127,12 +127,12 @@ impl InstallationArguments {
         !self.host.is_empty()
     }
 
-    pub(super) fn check_for_token(&self, config: &Config, config_file: &Path) -> anyhow::Result<()> {
-        self.locking.check_for_token(config, config_file)
+    pub(super) fn check_join_by_token(&self, config: &Config, config_file: &Path) -> anyhow::Result<()> {
+        self.locking.check_join_by_token(config, config_file)
     }
 
     /// Inspects the server, and writes nothing.
-    pub(crate) fn inspect<'a>(
+    pub(crate) fn inspect_server<'a>(
         &'a self,
         config: &'a ConfigArguments,
         console: Console,
@@ -145,8 +145,8 @@ impl InstallationArguments {
         };
         let unfinished = UnfinishedCommand::read(&file);
         let key_store = KeyStore::find(&file)?;
-        let has_medium =
-            self.trial.is_none() && defaults::device(KEY_MEDIUM.as_ref()) != defaults::device("/media".as_ref());
+        let has_medium = self.trial.is_none()
+            && defaults::device_id_of(KEY_MEDIUM.as_ref()) != defaults::device_id_of("/media".as_ref());
         let keys = match &self.keys {
             Some(keys) => path::absolute(keys)?,
             None if has_medium => KEY_MEDIUM.into(),
@@ -182,19 +182,19 @@ impl Installation<'_> {
     }
 
     /// Removes the files of an installation that was killed, and fails if the server has any other node's files.
-    pub(super) fn clear(&mut self) -> anyhow::Result<()> {
+    pub(super) fn clear_interrupted_install(&mut self) -> anyhow::Result<()> {
         ensure!(!self.file.exists(), text!("server-server-node-already-exists-to-reuse", file = self.file.display()));
         // The cluster may have certified the keys of a request already. A locked server loses them with its power.
         let file = self.request_file();
         let key = self.file.with_file_name("tls").join("node.key");
         ensure!(!(file.exists() && key.exists()), text!("server-request-waits", file));
-        if self.draft().exists() {
-            self.reserve()?;
+        if self.draft_config_path().exists() {
+            self.take_install_lock()?;
             self.written = UndoList::new(&self.file);
-            UndoList::load_left_over(&self.file).undo();
+            UndoList::load_left_over(&self.file).remove_listed_paths();
             self.key_store = KeyStore::find(&self.file)?;
         }
-        let is_empty = contents(&self.data).next().is_none();
+        let is_empty = directory_entries(&self.data).next().is_none();
         ensure!(is_empty, text!("server-not-empty-may-hold-patients-data", data = self.data.display()));
         let lock = KeyStore::directory(&self.file);
         ensure!(self.key_store.is_none(), text!("server-holds-keys-of-earlier-installation", keys = lock.display()));
@@ -203,7 +203,7 @@ impl Installation<'_> {
 
     /// Prepares for a connection from the inviting node, at the address that the operator put in the invitation. Returns the
     /// local listener for it.
-    pub(super) fn expect_incoming_connection(&mut self, called_at: &Ports) -> anyhow::Result<SocketAddr> {
+    pub(super) fn expect_incoming_connection(&mut self, called_at: &NodePorts) -> anyhow::Result<SocketAddr> {
         let first = self.arguments.port;
         let host = called_at.host.parse()?;
         ensure!(called_at.first == first, text!("server-invitation-for-server-with-port", first = called_at.first));
@@ -218,12 +218,12 @@ impl Installation<'_> {
         SocketAddr::new(self.listen_ip(self.arguments.host.first()), self.arguments.port + 2)
     }
 
-    pub(super) fn ask_address(&mut self) -> anyhow::Result<Ports> {
-        let own = if self.is_trial() { vec![Ipv4Addr::LOCALHOST] } else { defaults::addresses() };
+    pub(super) fn ask_own_address(&mut self) -> anyhow::Result<NodePorts> {
+        let own = if self.is_trial() { vec![Ipv4Addr::LOCALHOST] } else { defaults::own_ipv4_addresses() };
         let given = self.arguments.host.first().or(self.called_at.as_ref()).cloned();
         let default = own.first().map(ToString::to_string).or_else(|| Some(defaults::ipv6_address()?.to_string()));
         let host: SubjectName =
-            self.console.ask(("--host", given), &say!(self.console.lang, "install-ask-address"), default)?;
+            self.console.flag_or_prompt(("--host", given), &say!(self.console.lang, "install-ask-address"), default)?;
         let local = own.into_iter().chain([Ipv4Addr::LOCALHOST]).map(|address| SubjectName::Ip(address.into()));
         let named = [host.clone()].into_iter().chain(self.arguments.host.clone());
         for name in named.chain([SubjectName::Dns("localhost".into())]).chain(local) {
@@ -231,13 +231,13 @@ impl Installation<'_> {
                 self.hosts.push(name);
             }
         }
-        Ok(Ports { host: host.to_string(), first: self.arguments.port })
+        Ok(NodePorts { host: host.to_string(), first: self.arguments.port })
     }
 
     /// Whether a thief of this server would also get the files at `path`.
-    pub(super) fn would_thief_get(&self, path: &Path) -> bool {
-        let volume = Volume::of(path);
-        let is_beside = |own: &PathBuf| Volume::of(own).shares_a_disk_with(&volume);
+    pub(super) fn is_stolen_with_server(&self, path: &Path) -> bool {
+        let volume = Volume::containing(path);
+        let is_beside = |own: &PathBuf| Volume::containing(own).shares_a_disk_with(&volume);
         !self.is_trial()
             && (volume.kind == VolumeKind::System || [&self.file, &self.data, &self.keys].into_iter().any(is_beside))
     }
@@ -246,7 +246,7 @@ impl Installation<'_> {
     pub(super) fn decide_lock(&mut self, role: ServerRole, recovery_key: Option<&Path>) -> anyhow::Result<()> {
         let InstallationArguments { locking, keys, .. } = self.arguments;
         ensure!(role == ServerRole::Unit || !locking.lock, locking::OFF_SITE);
-        self.should_lock = role == ServerRole::Unit && keys.is_none() && locking.decide(self.is_trial())?;
+        self.should_lock = role == ServerRole::Unit && keys.is_none() && locking.should_lock(self.is_trial())?;
         if !self.should_lock {
             return Ok(());
         }
@@ -261,51 +261,57 @@ impl Installation<'_> {
             .into_iter()
             .chain(recovery_key)
             .filter(|_| !self.is_trial());
-        secrets.try_for_each(|file| unlock_code::check_is_elsewhere(file, [&self.file, &self.data]))
+        secrets.try_for_each(|file| unlock_code::check_file_off_server(file, [&self.file, &self.data]))
     }
 
     fn create_key_store(&mut self, name: &Slug) -> anyhow::Result<()> {
         let file = self.arguments.locking.unlock_code_file.as_deref();
-        unlock_code::check_destination(file)?;
-        self.written.add(file.filter(|file| *file != "-").map(Path::to_owned))?;
+        unlock_code::check_code_destination(file)?;
+        self.written.add_paths(file.filter(|file| *file != "-").map(Path::to_owned))?;
         let unlock_code = unlock_code::issue_unlock_code(name.as_str(), file, self.console)?;
         let folder = if self.is_trial() { KeyStore::trial_folder() } else { KeyStore::system_folder() };
-        self.written.add([KeyStore::directory(&self.file), folder.0.clone()])?;
+        self.written.add_paths([KeyStore::directory(&self.file), folder.0.clone()])?;
         self.key_store =
             Some(KeyStore::create(&self.file, folder, &unlock_code, &KeyStoreContents::new(LockingStage::Done))?);
         Ok(())
     }
 
     /// Announces that the caller now fills the data directory.
-    pub(super) fn claim_data(&mut self) -> anyhow::Result<()> {
-        let is_empty = contents(&self.data).next().is_none();
+    pub(super) fn claim_data_dir(&mut self) -> anyhow::Result<()> {
+        let is_empty = directory_entries(&self.data).next().is_none();
         ensure!(is_empty, text!("server-not-empty-may-hold-patients-data", data = self.data.display()));
-        self.written.add([self.data.clone()])
+        self.written.add_paths([self.data.clone()])
     }
 
     /// Writes keys and a draft of the configuration, and checks that the ports are free.
-    pub(super) fn prepare(&mut self, name: &Slug, ports: &Ports, role: ServerRole) -> anyhow::Result<Config> {
-        self.reserve()?;
+    pub(super) fn write_keys_and_draft(
+        &mut self,
+        name: &Slug,
+        ports: &NodePorts,
+        role: ServerRole,
+    ) -> anyhow::Result<Config> {
+        self.take_install_lock()?;
         // Another installation may have finished while this one asked its questions.
         ensure!(!self.file.exists(), text!("server-server-node-already", file = self.file.display()));
         let _ = fs::remove_file(self.request_file());
-        self.written.add([self.draft()])?;
-        write_durably(&self.draft(), self.configuration(name, ports, role)?.as_bytes())?;
+        self.written.add_paths([self.draft_config_path()])?;
+        write_durably(&self.draft_config_path(), self.render_config(name, ports, role)?.as_bytes())?;
         create_dir_durably(&self.keys)?;
         if self.should_lock {
             self.create_key_store(name)?;
         }
         for key in self.key_files(role).into_iter().filter(|key| !is_on_disk(key)) {
-            self.written.add([key.clone()])?;
+            self.written.add_paths([key.clone()])?;
             self.service.write_key(self.key_store.as_ref(), &key, &*Zeroizing::new(random::<32>(&SystemEntropy)))?;
         }
-        let config = ConfigArguments { config: self.draft(), set: Vec::new() }.load()?;
+        let config = ConfigArguments { config: self.draft_config_path(), set: Vec::new() }.load()?;
         if !config.doubts.is_empty() {
             return Err(LoadError::Faults { faults: config.doubts }.into());
         }
         ensure!(config.node.data_dir == self.data, text!("server-node-data-dir-cannot-set", data_dir = DATA_DIR));
         self.check_country(&config)?;
-        let is_in_key_store = |source: &SlotSource| source.file().is_some_and(|file| KeyFolder::of(file).is_some());
+        let is_in_key_store =
+            |source: &SlotSource| source.secret_path().is_some_and(|file| KeyFolder::of_key_file(file).is_some());
         let are_in_key_store = config.slots.root.iter().chain([&config.slots.storage]).all(is_in_key_store);
         ensure!(!self.should_lock || are_in_key_store, Phrase("server-locked-server-generates-own-keys"));
         let peer = (!self.holds_peer_port).then_some(config.listen.peer);
@@ -324,15 +330,15 @@ impl Installation<'_> {
     }
 
     /// Generates and writes the node's key and, for a unit, the web app's key and settings.
-    pub(super) fn make_keys(&mut self, config: &Config) -> anyhow::Result<[KeyRequest; 2]> {
-        let [key, web_app_key] = [KeyRequest::new(None)?, KeyRequest::new(None)?];
+    pub(super) fn generate_tls_keys(&mut self, config: &Config) -> anyhow::Result<[KeyWithCsr; 2]> {
+        let [key, web_app_key] = [KeyWithCsr::new(None)?, KeyWithCsr::new(None)?];
         create_dir_durably(&self.file.with_file_name("tls"))?;
-        self.written.add([config.tls.key.clone()])?;
+        self.written.add_paths([config.tls.key.clone()])?;
         self.service.write_key(self.key_store.as_ref(), &config.tls.key, key.key_pem().as_bytes())?;
         if ServerRole::of(config) == ServerRole::Unit {
-            self.written.add([self.web_app().key_file()?, self.web_app().settings_file()])?;
-            let hosts = web_app::hosts(self.arguments.web_app_host.as_ref(), config.listen.public, &self.hosts);
-            self.web_app().write(config.listen.public, &hosts, &web_app_key)?;
+            self.written.add_paths([self.web_app().key_file()?, self.web_app().settings_file()])?;
+            let hosts = web_app::web_app_hosts(self.arguments.web_app_host.as_ref(), config.listen.public, &self.hosts);
+            self.web_app().write_key_and_settings(config.listen.public, &hosts, &web_app_key)?;
         }
         Ok([key, web_app_key])
     }
@@ -344,13 +350,13 @@ impl Installation<'_> {
         if list.exists() {
             fs::remove_file(&list).with_context(|| text!("system-cannot-write", path = list.display()))?;
         }
-        self.written.add([config.tls.roots.clone()])?;
+        self.written.add_paths([config.tls.roots.clone()])?;
         Ok(write_durably(&config.tls.roots, roots.as_bytes())?)
     }
 
-    /// Writes the certificates for the keys of [`Self::make_keys`], after [`Self::write_roots`].
+    /// Writes the certificates for the keys of [`Self::generate_tls_keys`], after [`Self::write_roots`].
     pub(super) fn write_certificates(&mut self, config: &Config, node: &str, web_app: &str) -> anyhow::Result<()> {
-        self.written.add([config.tls.certificate.clone()])?;
+        self.written.add_paths([config.tls.certificate.clone()])?;
         write_durably(&config.tls.certificate, node.as_bytes())?;
         match ServerRole::of(config) {
             ServerRole::Unit => self.web_app().write_certificate(web_app, &fs::read_to_string(&config.tls.roots)?),
@@ -359,20 +365,20 @@ impl Installation<'_> {
     }
 
     /// Keeps a copy of the request, and with it all that was written so far, for a later command that has the answer.
-    pub(super) fn keep_request(&mut self, text: &str) -> anyhow::Result<()> {
-        self.written.add([self.request_file()])?;
+    pub(super) fn save_join_request(&mut self, text: &str) -> anyhow::Result<()> {
+        self.written.add_paths([self.request_file()])?;
         write_durably(&self.request_file(), text.as_bytes())?;
-        self.written.keep_until(self.request_file());
+        self.written.keep_paths_up_to(self.request_file());
         Ok(())
     }
 
-    /// Returns to the state of [`Self::keep_request`], and loads the draft of the configuration.
-    pub(super) fn resume_request(&mut self) -> anyhow::Result<Config> {
-        self.reserve()?;
+    /// Returns to the state of [`Self::save_join_request`], and loads the draft of the configuration.
+    pub(super) fn resume_join_request(&mut self) -> anyhow::Result<Config> {
+        self.take_install_lock()?;
         self.written = UndoList::load_left_over(&self.file);
-        self.written.keep_until(self.request_file());
-        self.written.undo();
-        Ok(ConfigArguments { config: self.draft(), set: Vec::new() }.load()?)
+        self.written.keep_paths_up_to(self.request_file());
+        self.written.remove_listed_paths();
+        Ok(ConfigArguments { config: self.draft_config_path(), set: Vec::new() }.load()?)
     }
 
     pub(super) fn request_file(&self) -> PathBuf {
@@ -380,27 +386,27 @@ impl Installation<'_> {
     }
 
     /// Hands the files to the service's user and puts the configuration in place. From here on nothing is undone.
-    pub(super) fn commit(&mut self, config: &Config, by: &UnfinishedCommand) -> anyhow::Result<()> {
+    pub(super) fn commit_config(&mut self, config: &Config, by: &UnfinishedCommand) -> anyhow::Result<()> {
         // The command that takes an answer need not repeat `--keys`.
-        let storage = config.slots.storage.file().filter(|file| file.ends_with("storage.key"));
+        let storage = config.slots.storage.secret_path().filter(|file| file.ends_with("storage.key"));
         self.keys = storage.and_then(|file| file.parent()).unwrap_or(&self.keys).to_owned();
         let role = ServerRole::of(config);
         for path in [self.data.clone(), self.file.with_file_name("tls")].into_iter().chain(self.key_files(role)) {
             self.service.chown_tree(&path)?;
         }
         self.service.allow_read(&self.keys)?;
-        self.service.allow_read(&self.draft())?;
-        self.written.add([UnfinishedCommand::file(&self.file)])?;
+        self.service.allow_read(&self.draft_config_path())?;
+        self.written.add_paths([UnfinishedCommand::file(&self.file)])?;
         write_durably(&UnfinishedCommand::file(&self.file), by.text().as_bytes())?;
-        rename_durably(&self.draft(), &self.file)?;
+        rename_durably(&self.draft_config_path(), &self.file)?;
         self.written.discard();
         let _ = fs::remove_file(self.request_file());
         if self.key_store.is_some() {
             return Ok(());
         }
-        let keys = Volume::of(&self.keys);
-        if defaults::device(&self.keys) == defaults::device(&self.data)
-            || keys.shares_a_disk_with(&Volume::of(&self.data))
+        let keys = Volume::containing(&self.keys);
+        if defaults::device_id_of(&self.keys) == defaults::device_id_of(&self.data)
+            || keys.shares_a_disk_with(&Volume::containing(&self.data))
         {
             self.console.print_line(text!("install-keys-beside-data", directory = self.keys.display()));
         } else if keys.kind == VolumeKind::System {
@@ -410,8 +416,8 @@ impl Installation<'_> {
     }
 
     /// Loads the configuration that an unfinished installation has put in place.
-    pub(super) fn resume(&mut self) -> anyhow::Result<Config> {
-        self.reserve()?;
+    pub(super) fn resume_unfinished(&mut self) -> anyhow::Result<Config> {
+        self.take_install_lock()?;
         self.written.discard();
         let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;
         let is_as_begun = self.key_store.is_some() || !self.arguments.locking.lock;
@@ -420,13 +426,13 @@ impl Installation<'_> {
         Ok(config)
     }
 
-    pub(super) async fn start(&self, config: &Config) -> anyhow::Result<()> {
+    pub(super) async fn start_node(&self, config: &Config) -> anyhow::Result<()> {
         if let Some(key_store) = &self.key_store {
-            locking::start_service(key_store, &self.file, self.console).await?;
+            locking::start_unlock_service(key_store, &self.file, self.console).await?;
             // The key store must be unlocked. A power cut since an unfinished installation would have locked it.
             drop(key_store.unlocked()?);
         }
-        self.service.start(&self.file, config, self.console).await
+        self.service.start_node(&self.file, config, self.console).await
     }
 
     /// Starts the web app, if this server has one, and ends the installation.
@@ -437,11 +443,11 @@ impl Installation<'_> {
         Ok(fs::remove_file(UnfinishedCommand::file(&self.file))?)
     }
 
-    pub(super) fn web_app(&self) -> WebApp<'_> {
-        WebApp { config_file: &self.file, is_trial: self.is_trial(), console: self.console }
+    pub(super) fn web_app(&self) -> WebAppInstallation<'_> {
+        WebAppInstallation { config_file: &self.file, is_trial: self.is_trial(), console: self.console }
     }
 
-    fn reserve(&mut self) -> anyhow::Result<()> {
+    fn take_install_lock(&mut self) -> anyhow::Result<()> {
         let directory = self.file.parent().unwrap_or(Path::new("/"));
         fs::create_dir_all(directory)?;
         let is_free = self.lock.insert(fs::File::open(directory)?).try_lock().is_ok();
@@ -453,7 +459,7 @@ impl Installation<'_> {
         self.arguments.trial.is_some()
     }
 
-    pub(super) fn draft(&self) -> PathBuf {
+    pub(super) fn draft_config_path(&self) -> PathBuf {
         self.file.with_extension("draft")
     }
 
@@ -474,7 +480,7 @@ impl Installation<'_> {
         }
     }
 
-    fn configuration(&self, name: &Slug, ports: &Ports, role: ServerRole) -> anyhow::Result<String> {
+    fn render_config(&self, name: &Slug, ports: &NodePorts, role: ServerRole) -> anyhow::Result<String> {
         let ip = self.listen_ip(self.hosts.first());
         let listen = |offset: u16| toml::Value::from(SocketAddr::new(ip, ports.first + offset).to_string());
         let path = |path: &Path| toml::Value::from(path.display().to_string());
@@ -514,7 +520,7 @@ impl Installation<'_> {
             values.retain(|(other, _)| *other != key);
             values.push((key, value));
         }
-        Ok(sections(&values))
+        Ok(format_toml_sections(&values))
     }
 
     /// Parses the values of `--set`. Of two values for one key, the later one counts.
@@ -531,17 +537,17 @@ impl Installation<'_> {
 
 impl Drop for Installation<'_> {
     fn drop(&mut self) {
-        self.written.undo();
+        self.written.remove_listed_paths();
     }
 }
 
 /// Whether the key file is on the disk. A symlink into a former key store does not count, although its key may still be in
 /// memory.
 fn is_on_disk(key: &Path) -> bool {
-    key.exists() && KeyFolder::of(key).is_none()
+    key.exists() && KeyFolder::of_key_file(key).is_none()
 }
 
-fn sections(values: &[(&str, toml::Value)]) -> String {
+fn format_toml_sections(values: &[(&str, toml::Value)]) -> String {
     let mut sections: Vec<(&str, String)> = Vec::new();
     for (key, value) in values {
         let (section, key) = key.split_once('.').unwrap_or(("node", key));

@@ -7,9 +7,9 @@ use crate::common::console::Console;
 use crate::common::console::json_header;
 use anyhow::{Context as _, ensure};
 use plantao_json::object;
-use plantao_net::config::Ports;
+use plantao_net::config::NodePorts;
 use plantao_net::identity::Slug;
-use plantao_net::pki::{names_in, roots_in};
+use plantao_net::pki::{names_in_certificate, root_fingerprints};
 use plantao_node_app::config::Config;
 use plantao_node_store::storage::fs::{DataDir, write_durably};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
@@ -34,14 +34,14 @@ impl Installation<'_> {
     pub(super) fn confirm_installed(&self, wanted: &RequestedSettings<'_>) -> anyhow::Result<()> {
         let config = self.installed_config()?;
         let name = &config.node.name;
-        let identity = identity(&config)?;
-        let cluster = difference("--network", &identity.cluster_name, wanted.cluster);
+        let identity = load_identity(&config)?;
+        let cluster = flag_difference("--network", &identity.cluster_name, wanted.cluster);
         let mut differences = Vec::from_iter(cluster);
-        differences.extend(self.differences(&self.file, &config, wanted)?);
-        let certified = names_in(&fs::read(&config.tls.certificate)?);
+        differences.extend(self.differing_flags(&self.file, &config, wanted)?);
+        let certified = names_in_certificate(&fs::read(&config.tls.certificate)?);
         let lacking = self.arguments.host.iter().skip(1).filter(|host| !certified.contains(host));
         differences.extend(lacking.map(|host| text!("install-certificate-lacks", host)));
-        let differences = listed(&differences);
+        let differences = format_differences(&differences);
         ensure!(differences.is_empty(), text!("server-node-differs", differences, file = self.file.display()));
         TcpStream::connect(local_address(config.listen.admin))
             .with_context(|| text!("server-node-is-stopped", name))?;
@@ -51,13 +51,13 @@ impl Installation<'_> {
             node = identity.node.0,
             cluster = identity.cluster_name
         ));
-        report(&identity, InstallOutcome::None, self.console);
+        print_install_json(&identity, InstallOutcome::None, self.console);
         Ok(())
     }
 
     /// Records the invitation or the restore that installs this server. Any other one asks for a new node, even with equal flags.
     pub(super) fn write_origin(&mut self, origin: &str) -> anyhow::Result<()> {
-        self.written.add([self.origin_file()])?;
+        self.written.add_paths([self.origin_file()])?;
         Ok(write_durably(&self.origin_file(), origin.as_bytes())?)
     }
 
@@ -73,12 +73,12 @@ impl Installation<'_> {
     pub(super) fn installed_config(&self) -> anyhow::Result<Config> {
         let config = ConfigArguments { config: self.file.clone(), set: Vec::new() }.load()?;
         let (data, name) = (&config.node.data_dir, &config.node.name);
-        ensure!(DataDir::new(data).identity().exists(), text!("server-node-lost-its-data", data, name));
+        ensure!(DataDir::new(data).identity_file().exists(), text!("server-node-lost-its-data", data, name));
         Ok(config)
     }
 
     /// Lists the flags whose values differ from the configuration in `file`.
-    pub(super) fn differences(
+    pub(super) fn differing_flags(
         &self,
         file: &Path,
         config: &Config,
@@ -90,32 +90,33 @@ impl Installation<'_> {
         for (key, value) in self.parse_set_flags()? {
             let (section, setting) = key.split_once('.').unwrap_or(("node", key));
             let stored = table.get(section).and_then(|section| section.get(setting));
-            found.extend(difference(key, stored.map(ToString::to_string).unwrap_or_default(), Some(value)));
+            found.extend(flag_difference(key, stored.map(ToString::to_string).unwrap_or_default(), Some(value)));
         }
         let is_set = |key: &str| self.parse_set_flags().is_ok_and(|all| all.iter().any(|(set, _)| *set == key));
-        let address = arguments.host.first().map(|host| Ports { host: host.to_string(), first: arguments.port }.peer());
-        let keys = config.slots.storage.file().and_then(|key| key.parent()).unwrap_or(Path::new(""));
+        let address =
+            arguments.host.first().map(|host| NodePorts { host: host.to_string(), first: arguments.port }.peer());
+        let keys = config.slots.storage.secret_path().and_then(|key| key.parent()).unwrap_or(Path::new(""));
         let asked_keys = arguments.keys.as_ref().map(|_| self.keys.display());
         let web_app_host = self.web_app().first_host();
         let flags = [
-            difference("--name", &node.name, wanted.name),
-            difference("--host, --port", &node.peer_address, address.filter(|_| !is_set("node.peer_address"))),
-            difference("--site", &node.site, arguments.site.as_ref()),
-            difference("--country", &node.country, arguments.country.as_ref()),
-            difference("--keys", keys.display(), asked_keys.filter(|_| !is_set("slots.storage"))),
-            web_app_host.and_then(|host| difference("--page-host", host, arguments.web_app_host.as_ref())),
+            flag_difference("--name", &node.name, wanted.name),
+            flag_difference("--host, --port", &node.peer_address, address.filter(|_| !is_set("node.peer_address"))),
+            flag_difference("--site", &node.site, arguments.site.as_ref()),
+            flag_difference("--country", &node.country, arguments.country.as_ref()),
+            flag_difference("--keys", keys.display(), asked_keys.filter(|_| !is_set("slots.storage"))),
+            web_app_host.and_then(|host| flag_difference("--page-host", host, arguments.web_app_host.as_ref())),
         ];
         found.extend(flags.into_iter().flatten());
         let is_unit = config.slots.root.is_some();
         if wanted.purpose.is_some_and(|purpose| (purpose == ServerRole::Unit) != is_unit) {
             found.push(text!("install-other-purpose", is = if is_unit { "unit" } else { "off-site" }));
         }
-        if arguments.locking.named().is_some_and(|lock| lock != self.key_store.is_some()) {
+        if arguments.locking.explicit_choice().is_some_and(|lock| lock != self.key_store.is_some()) {
             found.push(text!("install-other-lock", is = if self.key_store.is_some() { "locked" } else { "open" }));
         }
         if let Some(roots) = &wanted.roots {
-            let theirs = roots_in(&fs::read(roots)?)?;
-            let own = roots_in(&fs::read(&config.tls.roots)?)?;
+            let theirs = root_fingerprints(&fs::read(roots)?)?;
+            let own = root_fingerprints(&fs::read(&config.tls.roots)?)?;
             // During a change of the root certificate, the two files share only one root.
             if !theirs.iter().any(|root| own.contains(root)) {
                 found.push(text!("install-ca-differs", file = roots.display()));
@@ -125,18 +126,18 @@ impl Installation<'_> {
     }
 }
 
-pub(super) fn listed(differences: &[Text]) -> String {
+pub(super) fn format_differences(differences: &[Text]) -> String {
     Vec::from_iter(differences.iter().map(ToString::to_string)).join("; ")
 }
 
-fn difference(flag: &str, found: impl Display, asked: Option<impl Display>) -> Option<Text> {
+fn flag_difference(flag: &str, found: impl Display, asked: Option<impl Display>) -> Option<Text> {
     let found = found.to_string();
     let asked = asked?.to_string();
     (found != asked).then(|| text!("install-difference", flag, found, asked))
 }
 
-pub(super) fn identity(config: &Config) -> anyhow::Result<NodeIdentity> {
-    Ok(NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity())?)
+pub(super) fn load_identity(config: &Config) -> anyhow::Result<NodeIdentity> {
+    Ok(NodeIdentity::load(&DataDir::new(&config.node.data_dir).identity_file())?)
 }
 
 /// Whether a command has changed the server.
@@ -147,7 +148,7 @@ pub(crate) enum InstallOutcome {
 }
 
 /// Prints the JSON document of `setup` and `join`, if the command line asks for it.
-pub(crate) fn report(identity: &NodeIdentity, change: InstallOutcome, console: Console) {
+pub(crate) fn print_install_json(identity: &NodeIdentity, change: InstallOutcome, console: Console) {
     console.print_json(&object! {
         changed: bool = change == InstallOutcome::Made,
         cluster: &str = &identity.cluster_name,

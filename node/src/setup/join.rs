@@ -1,7 +1,7 @@
 //! `plantaod join`: spends a token and makes the directory of a new node. With an invitation or files, the other modules of `setup` do the steps around it.
 
-use super::join_steps::{failure_reason, make_directory};
-use super::{InstallOutcome, InstallationArguments, RequestArguments};
+use super::join_steps::{create_data_dir, failure_reason};
+use super::{InstallOutcome, InstallationArguments, JoinRequestArguments};
 use crate::bootstrap::unseal::read_recovery_key;
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
@@ -10,9 +10,9 @@ use crate::setup;
 use anyhow::{Context, bail, ensure};
 use plantao_net::identity::Identity;
 use plantao_net::transport::{
-    ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
+    ChannelOptions, ClientTls, ConnectTarget, Credentials, CredentialsPaths, ExpectedServer, TlsVersions, channel,
 };
-use plantao_node_app::app::{Platform, passphrase_cost, slot_secret};
+use plantao_node_app::app::{Platform, passphrase_cost, read_slot_secret};
 use plantao_node_app::config::{Config, LoadError, address};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_ops::members::join::call_back::CallbackResult;
@@ -27,19 +27,19 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use super::join_steps::Joined;
+pub use super::join_steps::JoinedNode;
 
 const CALL_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// Joins a cluster with an invitation, with two files, or by hand with a one-use token.
 #[derive(Debug, clap::Args)]
 #[command(group(clap::ArgGroup::new("way")))]
-pub struct Join {
+pub struct JoinArguments {
     #[arg(group = "way", required_unless_present_any = ["peer", "token_file", "request", "answer"], help = "help-server-join-invitation")]
     #[arg(conflicts_with_all = ["token_file", "certificate", "call_later"])]
     invitation: Option<String>,
     #[command(flatten)]
-    requesting: RequestArguments,
+    requesting: JoinRequestArguments,
     #[arg(long, value_name = "FILE", group = "way", help = "help-server-join-answer")]
     answer: Option<PathBuf>,
     #[command(flatten)]
@@ -66,15 +66,17 @@ pub struct Join {
 ///
 /// # Errors
 /// A check or a step fails. The token is spent as soon as the cluster has responded.
-pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
+pub async fn run(arguments: &JoinArguments, console: Console) -> anyhow::Result<()> {
     let console = console.with_output(arguments.output);
     let (Some(peer), Some(token_file)) = (&arguments.peer, &arguments.token_file) else {
         let invitation = arguments.invitation.as_deref().map(str::parse).transpose()?;
-        let installation = arguments.installation.inspect(&arguments.config, console)?;
+        let installation = arguments.installation.inspect_server(&arguments.config, console)?;
         let recovery_key = arguments.recovery_file.as_deref();
         return match (invitation, &arguments.answer) {
-            (Some(invitation), _) => setup::join(&invitation, installation, recovery_key, console).await,
-            (None, Some(answer)) => setup::answer(answer, installation, recovery_key).await,
+            (Some(invitation), _) => {
+                setup::join_with_invitation(&invitation, installation, recovery_key, console).await
+            }
+            (None, Some(answer)) => setup::apply_join_answer(answer, installation, recovery_key).await,
             (None, None) => setup::write_join_request(&arguments.requesting, installation).await,
         };
     };
@@ -82,26 +84,26 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
     if !config.doubts.is_empty() {
         return Err(LoadError::Faults { faults: config.doubts }.into());
     }
-    arguments.installation.check_for_token(&config, &arguments.config.config)?;
-    address::check(peer).context(Phrase("server-peer-not-address-of-member"))?;
+    arguments.installation.check_join_by_token(&config, &arguments.config.config)?;
+    address::check_peer_address(peer).context(Phrase("server-peer-not-address-of-member"))?;
     let paths = CredentialsPaths {
         certificate: arguments.certificate.clone().unwrap_or_else(|| config.tls.certificate.clone()),
         key: arguments.key.clone().unwrap_or_else(|| config.tls.key.clone()),
         roots: config.tls.roots.clone(),
     };
-    let text = plantao_formats::text_file::decode(&read_bounded(token_file, 4096)?)
+    let text = plantao_formats::text_file::decode_unicode(&read_bounded(token_file, 4096)?)
         .context(Phrase("server-token-not-text"))?
         .to_string();
     let data = DataDir::new(&config.node.data_dir);
-    if data.identity().exists() {
-        let identity = NodeIdentity::load(&data.identity())?;
-        let (file, digest) = spent_token(&data, find_token(&text)?);
+    if data.identity_file().exists() {
+        let identity = NodeIdentity::load(&data.identity_file())?;
+        let (file, digest) = spent_token_marker(&data, find_token(&text)?);
         ensure!(
             identity.name == config.node.name && std::fs::read_to_string(file).is_ok_and(|spent| spent == digest),
             text!("server-token-differs", data = config.node.data_dir, name = identity.name, node = identity.node)
         );
         console.print_line(Phrase("install-unchanged"));
-        report(&identity, InstallOutcome::None, console);
+        print_join_result(&identity, InstallOutcome::None, console);
         return Ok(());
     }
     let phrase = arguments.recovery_file.as_deref().map(read_recovery_key).transpose()?;
@@ -109,20 +111,20 @@ pub async fn run(arguments: &Join, console: Console) -> anyhow::Result<()> {
         check_reachable_from_member(&config, &paths, peer, find_token(&text)?).await?;
     }
     let inputs = JoinInputs { paths, peer: peer.clone(), token: text, phrase };
-    let joined = join(&config, inputs, &Platform::default()).await?;
-    report(&joined.identity, InstallOutcome::Made, console);
+    let joined = join_with_token(&config, inputs, &Platform::default()).await?;
+    print_join_result(&joined.identity, InstallOutcome::Made, console);
     // If this fails, the token is spent and the node is complete except for its root slot.
     joined.root_slot_result.context(Phrase("server-joined-but-recovery-key-did"))
 }
 
-fn report(identity: &NodeIdentity, change: InstallOutcome, console: Console) {
+fn print_join_result(identity: &NodeIdentity, change: InstallOutcome, console: Console) {
     let NodeIdentity { node, name, cluster_name, .. } = identity;
     console.print_line(text!("server-node-of-cluster-issue-spiffe", node, name, cluster_name));
-    setup::report(identity, change, console);
+    setup::print_install_json(identity, change, console);
 }
 
 /// Returns the path and the content of the file that tells a repeated join from one that asks for a new node.
-fn spent_token(data: &DataDir, token: &str) -> (PathBuf, String) {
+fn spent_token_marker(data: &DataDir, token: &str) -> (PathBuf, String) {
     (data.root().join("spent-token"), blake3::hash(token.as_bytes()).to_string())
 }
 
@@ -139,7 +141,7 @@ async fn check_reachable_from_member(
     let at = &config.node.peer_address;
     // In Kubernetes, the join may run in a separate pod, to which the node's service does not route.
     let in_pod = std::env::var_os("KUBERNETES_SERVICE_HOST").is_some();
-    let target = Target { address: peer.to_owned(), expected: ExpectedServer::AnyNode };
+    let target = ConnectTarget { address: peer.to_owned(), expected: ExpectedServer::AnyNode };
     let (why, may_come) = match call_back::request_call_back(
         config.listen.peer,
         &config.node.peer_address,
@@ -155,7 +157,7 @@ async fn check_reachable_from_member(
             eprintln!("{}", text!("server-warning-member-at-did", peer, at, why));
             return Ok(());
         }
-        CallbackResult::UnresolvedName { why } => (why, in_pod || address::is_bare_name(at)),
+        CallbackResult::UnresolvedName { why } => (why, in_pod || address::is_dotless_host(at)),
         CallbackResult::NotReached { why } => (why, in_pod),
     };
     if may_come {
@@ -187,7 +189,7 @@ pub struct JoinInputs {
 ///
 /// # Errors
 /// As [`run`].
-pub async fn join(config: &Config, inputs: JoinInputs, platform: &Platform) -> anyhow::Result<Joined> {
+pub async fn join_with_token(config: &Config, inputs: JoinInputs, platform: &Platform) -> anyhow::Result<JoinedNode> {
     let JoinInputs { paths, peer, token: text, phrase } = inputs;
     let credentials = Credentials::load(&paths, system_time(platform.clock.now()))
         .context(Phrase("server-certificate-cannot-used"))?;
@@ -199,20 +201,20 @@ pub async fn join(config: &Config, inputs: JoinInputs, platform: &Platform) -> a
     let data = DataDir::new(&config.node.data_dir);
     data.create().context(Phrase("server-data-directory-cannot-made"))?;
     let _lock = data.lock().context(Phrase("server-data-directory-in-use"))?;
-    ensure!(!data.identity().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
+    ensure!(!data.identity_file().exists(), text!("startup-directory-has-node", data = config.node.data_dir));
     // Everything that can be refused is looked at before the token is spent.
-    slot_secret(config, &config.slots.storage)?;
+    read_slot_secret(config, &config.slots.storage)?;
     if let Some(root) = &config.slots.root {
-        slot_secret(config, root)?;
+        read_slot_secret(config, root)?;
     }
     passphrase_cost(config)?;
     ensure!(phrase.is_none() || config.slots.root.is_some(), Phrase("server-slots-root-not-configured"));
 
     let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_network(platform.network.clone());
-    let target = Target { address: peer.clone(), expected: ExpectedServer::AnyNode };
+    let target = ConnectTarget { address: peer.clone(), expected: ExpectedServer::AnyNode };
     let channel =
         channel(&tls, &target, &ChannelOptions::default()).context(Phrase("service-member-address-cannot-used"))?;
-    let request = convert::request(&config.node, config.upgrade.level_max, token);
+    let request = convert::join_request(&config.node, config.upgrade.level_max, token);
     let answer = tokio::time::timeout(CALL_TIME_MAX, rpc::call(channel, tonic::Request::new(request))).await;
     let joined = match answer {
         Ok(Ok(response)) => response,
@@ -221,7 +223,7 @@ pub async fn join(config: &Config, inputs: JoinInputs, platform: &Platform) -> a
             bail!(text!("server-no-answer-from-within", peer, call_time_max = format!("{CALL_TIME_MAX:?}")))
         }
     };
-    let (file, digest) = spent_token(&data, token);
+    let (file, digest) = spent_token_marker(&data, token);
     write_durably(&file, digest.as_bytes())?;
-    make_directory(config, joined, phrase, platform)
+    create_data_dir(config, joined, phrase, platform)
 }

@@ -18,7 +18,7 @@ use crate::common::console::json_header;
 use anyhow::{Context as _, anyhow, ensure};
 use plantao_json::object;
 use plantao_net::identity::{Identity, Slug};
-use plantao_net::pki::{JoinFile, matches_request, roots_in};
+use plantao_net::pki::{JoinFile, certificate_matches_csr, root_fingerprints};
 use plantao_net::time::format_rfc3339;
 use plantao_net::transport::{Credentials, CredentialsError, unix_seconds};
 use plantao_node_app::config::Config;
@@ -35,7 +35,7 @@ const FILE_BYTES_MAX: u64 = 256 << 10;
 
 /// The flags that make a request.
 #[derive(Debug, clap::Args)]
-pub(crate) struct RequestArguments {
+pub(crate) struct JoinRequestArguments {
     #[arg(long, value_name = "FILE", group = "way", requires_all = ["name", "ca"], help = "help-server-join-request")]
     request: Option<PathBuf>,
     #[arg(long, value_name = "NAME", requires = "request", help = "help-server-install-first-setup-name")]
@@ -47,52 +47,53 @@ pub(crate) struct RequestArguments {
 }
 
 pub(crate) async fn write_join_request(
-    arguments: &RequestArguments,
+    arguments: &JoinRequestArguments,
     mut installation: Installation<'_>,
 ) -> anyhow::Result<()> {
-    let RequestArguments { request: Some(out), name: Some(name), ca: Some(ca), off_site } = arguments else {
+    let JoinRequestArguments { request: Some(out), name: Some(name), ca: Some(ca), off_site } = arguments else {
         unreachable!("--request requires --name and --ca");
     };
     let purpose = if *off_site { ServerRole::OffSite } else { ServerRole::Unit };
     let console = installation.console;
     let roots = String::from_utf8_lossy(&read_bounded(ca, FILE_BYTES_MAX)?).into_owned();
     // Any other content would travel in the request, and the file may be a key by mistake.
-    let is_ca = roots_in(roots.as_bytes()).is_ok_and(|roots| !roots.is_empty()) && !roots.contains("PRIVATE KEY");
+    let is_ca =
+        root_fingerprints(roots.as_bytes()).is_ok_and(|roots| !roots.is_empty()) && !roots.contains("PRIVATE KEY");
     ensure!(is_ca, text!("server-no-root-certificate", file = ca.display()));
     let wanted = RequestedSettings { name: Some(name), purpose: Some(purpose), roots: Some(ca.clone()), cluster: None };
     if installation.is_installed() {
         return installation.confirm_installed(&wanted);
     }
     if installation.unfinished.is_some() {
-        let differences = installed::listed(&installation.differences(
+        let differences = installed::format_differences(&installation.differing_flags(
             &installation.file,
             &installation.installed_config()?,
             &wanted,
         )?);
         ensure!(differences.is_empty(), text!("server-node-differs", differences, file = installation.file.display()));
-        return join_steps::resume(&mut installation, Some(name), &mut None).await;
+        return join_steps::resume_join(&mut installation, Some(name), &mut None).await;
     }
-    let is_free = !out.exists() || read::<ApplyRequest>(out).is_ok();
+    let is_free = !out.exists() || read_join_file::<ApplyRequest>(out).is_ok();
     ensure!(is_free, text!("install-not-overwritten", file = out.display()));
 
-    let waiting = waiting_request(&mut installation, &wanted, &roots)?;
+    let waiting = reusable_request(&mut installation, &wanted, &roots)?;
     let changed = waiting.is_none();
     let request = match waiting {
         Some(request) => request,
         None => {
-            installation.clear()?;
-            let ports = installation.ask_address()?;
+            installation.clear_interrupted_install()?;
+            let ports = installation.ask_own_address()?;
             installation.decide_lock(purpose, None)?;
-            let config = installation.prepare(name, &ports, purpose)?;
+            let config = installation.write_keys_and_draft(name, &ports, purpose)?;
             installation.write_roots(&config, &roots)?;
-            let request = join_steps::make_request(&mut installation, &config)?;
+            let request = join_steps::make_join_request(&mut installation, &config)?;
             let request = ApplyRequest { roots_pem: roots, keyed: purpose == ServerRole::Unit, ..request };
-            installation.keep_request(&request.to_text())?;
+            installation.save_join_request(&request.to_text())?;
             request
         }
     };
     write_durably(&path::absolute(out)?, request.to_text().as_bytes())?;
-    let code = join_steps::code(&request);
+    let code = join_steps::join_confirmation_code(&request);
     let flags = if *off_site { " --off-site" } else { "" };
     if !changed {
         console.print_line(Phrase("install-unchanged"));
@@ -109,48 +110,48 @@ pub(crate) async fn write_join_request(
 }
 
 /// Returns the request that this server has made earlier, if its keys are at hand and it is what the command asks for.
-fn waiting_request(
+fn reusable_request(
     installation: &mut Installation<'_>,
     wanted: &RequestedSettings<'_>,
     roots: &str,
 ) -> anyhow::Result<Option<ApplyRequest>> {
     let Ok((config, request)) = earlier_request(installation) else { return Ok(None) };
     let has_hosts = installation.arguments.host.iter().all(|host| request.hosts.contains(&host.to_string()));
-    refuse_other_values(installation, &config, wanted)?;
+    refuse_changed_flags(installation, &config, wanted)?;
     Ok((has_hosts && request.roots_pem == roots).then_some(request))
 }
 
-fn refuse_other_values(
+fn refuse_changed_flags(
     installation: &Installation<'_>,
     config: &Config,
     wanted: &RequestedSettings<'_>,
 ) -> anyhow::Result<()> {
-    let differences = installation.differences(&installation.draft(), config, wanted)?;
+    let differences = installation.differing_flags(&installation.draft_config_path(), config, wanted)?;
     let file = installation.request_file();
     ensure!(
         differences.is_empty(),
-        text!("server-request-differs", differences = installed::listed(&differences), file)
+        text!("server-request-differs", differences = installed::format_differences(&differences), file)
     );
     Ok(())
 }
 
 fn earlier_request(installation: &mut Installation<'_>) -> anyhow::Result<(Config, ApplyRequest)> {
     let file = installation.request_file();
-    ensure!(file.exists() && installation.draft().exists(), Phrase("server-no-request"));
-    let config = installation.resume_request()?;
+    ensure!(file.exists() && installation.draft_config_path().exists(), Phrase("server-no-request"));
+    let config = installation.resume_join_request()?;
     // A locked server has no unlock server yet, so it loses its keys with its power.
     ensure!(config.tls.key.exists(), Phrase("server-request-lost-its-keys"));
-    Ok((config, read(&file)?))
+    Ok((config, read_join_file(&file)?))
 }
 
-pub(crate) async fn answer(
+pub(crate) async fn apply_join_answer(
     file: &Path,
     mut installation: Installation<'_>,
     recovery_file: Option<&Path>,
 ) -> anyhow::Result<()> {
-    let answer: ApplyResponse = read(file)?;
+    let answer: ApplyResponse = read_join_file(file)?;
     if installation.file.exists() {
-        let own = installed::identity(&installation.installed_config()?)?;
+        let own = installed::load_identity(&installation.installed_config()?)?;
         let is_own = answer.joined.as_ref().is_some_and(|joined| {
             // A restore gives out node ids again, in a later incarnation.
             (joined.node_id == own.node.0 && joined.incarnation <= own.incarnation)
@@ -158,29 +159,29 @@ pub(crate) async fn answer(
         });
         ensure!(is_own, text!("server-answer-for-another-node", name = own.name, node = own.node.0));
         return match installation.unfinished {
-            Some(_) => join_steps::resume(&mut installation, None, &mut None).await,
+            Some(_) => join_steps::resume_join(&mut installation, None, &mut None).await,
             None => installation.confirm_installed(&RequestedSettings::default()),
         };
     }
     let (config, request) = earlier_request(&mut installation)?;
-    refuse_other_values(&installation, &config, &RequestedSettings::default())?;
-    check(&answer, &request, &config)?;
+    refuse_changed_flags(&installation, &config, &RequestedSettings::default())?;
+    check_join_answer(&answer, &request, &config)?;
     let why = Phrase("server-no-unit-left-to-hand").local();
     // The answer's flag has no signature, and the recovery key must never be typed on the off-site server.
     let phrase = (answer.needs_paper && request.keyed)
         .then(|| obtain_recovery_key(recovery_file, why, installation.console))
         .transpose()?;
-    installation.write_origin(&join_steps::code(&request))?;
-    let joined = join_steps::take_answer(&mut installation, &config, answer, phrase)?;
-    join_steps::start(&installation, &config, joined).await
+    installation.write_origin(&join_steps::join_confirmation_code(&request))?;
+    let joined = join_steps::install_join_answer(&mut installation, &config, answer, phrase)?;
+    join_steps::start_joined_node(&installation, &config, joined).await
 }
 
 /// Accepts only an answer that the CA of the request has signed for this server's keys, and that has not expired.
-fn check(answer: &ApplyResponse, request: &ApplyRequest, config: &Config) -> anyhow::Result<()> {
+fn check_join_answer(answer: &ApplyResponse, request: &ApplyRequest, config: &Config) -> anyhow::Result<()> {
     let key = Zeroizing::new(fs::read(&config.tls.key)?);
     let now = SystemTime::now();
     ensure!(
-        matches_request(answer.certificate_pem.as_bytes(), &request.request_pem),
+        certificate_matches_csr(answer.certificate_pem.as_bytes(), &request.request_pem),
         Phrase("server-answer-for-another-server")
     );
     join_steps::refuse_slow_clock(unix_seconds(now), answer.now_ms)?;
@@ -200,12 +201,13 @@ fn check(answer: &ApplyResponse, request: &ApplyRequest, config: &Config) -> any
         && identity(&answer.new_node_certificate_pem)?
             == Identity::NewNode { cluster, name: config.node.name.parse()? }
         && joined.keyed == request.keyed
-        && (!request.keyed || matches_request(answer.page_certificate_pem.as_bytes(), &request.page_request_pem));
+        && (!request.keyed
+            || certificate_matches_csr(answer.page_certificate_pem.as_bytes(), &request.page_request_pem));
     ensure!(is_whole, Phrase("server-answer-damaged"));
     Ok(())
 }
 
-fn read<T: JoinFile>(file: &Path) -> anyhow::Result<T> {
+fn read_join_file<T: JoinFile>(file: &Path) -> anyhow::Result<T> {
     T::from_text(&read_bounded(file, FILE_BYTES_MAX)?)
         .with_context(|| text!("install-not-a-join-file", file, label = T::LABEL))
 }

@@ -7,8 +7,8 @@ use super::{join_steps, reverse_connection};
 use crate::bootstrap::unseal::obtain_recovery_key;
 use crate::common::console::Console;
 use anyhow::{Context as _, anyhow, bail};
-use plantao_net::config::Ports;
-use plantao_net::pki::Invitation;
+use plantao_net::config::NodePorts;
+use plantao_net::pki::NodeInvitation;
 use plantao_net::transport::{ChannelOptions, ClientTls, channel, unix_seconds};
 use plantao_node_app::config::address::is_loopback;
 use plantao_node_base::entropy::SystemEntropy;
@@ -29,50 +29,50 @@ const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// Within this time a membership change reaches all units, and the operator's command learns that its certificate has arrived.
 const SPREAD_TIME: Duration = Duration::from_secs(4);
 
-pub(crate) async fn join(
-    invitation: &Invitation,
+pub(crate) async fn join_with_invitation(
+    invitation: &NodeInvitation,
     installation: Installation<'_>,
     recovery_file: Option<&Path>,
     console: Console,
 ) -> anyhow::Result<()> {
-    join_through(&mut None, invitation, installation, recovery_file, console).await
+    join_through_relay(&mut None, invitation, installation, recovery_file, console).await
 }
 
 /// Joins the cluster. A server that replaces a lost relay reaches the inviting node through `temporary_relay`, which
 /// stops when the node needs the port.
-pub(super) async fn join_through(
+pub(super) async fn join_through_relay(
     temporary_relay: &mut Option<TemporaryRelay>,
-    invitation: &Invitation,
+    invitation: &NodeInvitation,
     mut installation: Installation<'_>,
     recovery_file: Option<&Path>,
     console: Console,
 ) -> anyhow::Result<()> {
     installation.holds_peer_port = temporary_relay.is_some();
     if installation.unfinished.is_some() {
-        return join_steps::resume(&mut installation, Some(&invitation.name), temporary_relay).await;
+        return join_steps::resume_join(&mut installation, Some(&invitation.name), temporary_relay).await;
     }
     let fingerprint = invitation.key()?.to_string();
     if installation.is_installed() && installation.has_origin(&fingerprint) {
         return installation.confirm_installed(&RequestedSettings::default());
     }
-    installation.clear()?;
+    installation.clear_interrupted_install()?;
     let tls = match temporary_relay {
-        Some(temporary_relay) => tls_through(temporary_relay, invitation).await?,
-        None => tls(invitation, &mut installation, console)?,
+        Some(temporary_relay) => client_tls_through_relay(temporary_relay, invitation).await?,
+        None => client_tls_for(invitation, &mut installation, console)?,
     };
     let target = invitation.target();
     let options = ChannelOptions { request_timeout: Some(Duration::from_secs(10)), ..ChannelOptions::default() };
     let mut client = JoinServiceClient::new(channel(&tls, &target, &options)?);
     let offer = ask_for_offer(&mut client, invitation).await?;
-    join_steps::compare_clocks(unix_seconds(SystemTime::now()), offer.now_ms)?;
+    join_steps::check_clock_skew(unix_seconds(SystemTime::now()), offer.now_ms)?;
     let purpose = if offer.keyed { ServerRole::Unit } else { ServerRole::OffSite };
     installation.inherited_site = offer.site.parse().ok();
-    let ports = installation.ask_address()?;
+    let ports = installation.ask_own_address()?;
     let why = Phrase("server-no-unit-left-to-hand").local();
     let phrase = offer.needs_paper.then(|| obtain_recovery_key(recovery_file, why, console)).transpose()?;
     installation.decide_lock(purpose, recovery_file)?;
-    let config = installation.prepare(&invitation.name, &ports, purpose)?;
-    let found = match invitation.is_called || temporary_relay.is_some() {
+    let config = installation.write_keys_and_draft(&invitation.name, &ports, purpose)?;
+    let found = match invitation.waits_for_inviter || temporary_relay.is_some() {
         true => CallbackResult::Reached,
         false => {
             call_back::request_call_back(
@@ -96,8 +96,8 @@ pub(super) async fn join_through(
         }
     }
 
-    let application = join_steps::make_request(&mut installation, &config)?;
-    console.print_line(text!("install-show-code", code = join_steps::code(&application)));
+    let application = join_steps::make_join_request(&mut installation, &config)?;
+    console.print_line(text!("install-show-code", code = join_steps::join_confirmation_code(&application)));
     let answer = tokio::select! {
         answer = wait_for_operator(&mut client, &application) => answer?,
         _ = tokio::signal::ctrl_c() => bail!("interrupted"),
@@ -105,30 +105,37 @@ pub(super) async fn join_through(
 
     installation.write_roots(&config, &answer.roots_pem)?;
     installation.write_origin(&fingerprint)?;
-    let joined = join_steps::take_answer(&mut installation, &config, answer, phrase)?;
+    let joined = join_steps::install_join_answer(&mut installation, &config, answer, phrase)?;
     if let Some(temporary_relay) = temporary_relay.take() {
         wait_until_member(&temporary_relay, joined.identity.node.0).await;
-        join_steps::free_port(temporary_relay, &config).await;
+        join_steps::stop_temporary_relay(temporary_relay, &config).await;
     }
-    join_steps::start(&installation, &config, joined).await
+    join_steps::start_joined_node(&installation, &config, joined).await
 }
 
 /// Returns the server's TLS client, set up for the direction in which it connects with the inviting node.
-fn tls(invitation: &Invitation, installation: &mut Installation<'_>, console: Console) -> anyhow::Result<ClientTls> {
-    if !invitation.is_called {
+fn client_tls_for(
+    invitation: &NodeInvitation,
+    installation: &mut Installation<'_>,
+    console: Console,
+) -> anyhow::Result<ClientTls> {
+    if !invitation.waits_for_inviter {
         return Ok(invitation.tls()?);
     }
     let listener = installation.expect_incoming_connection(
-        &Ports::of_peer(&invitation.address).context(Phrase("server-invitation-no-port"))?,
+        &NodePorts::from_peer_address(&invitation.address).context(Phrase("server-invitation-no-port"))?,
     )?;
     console.print_line(text!("install-waiting-for-call", address = invitation.address));
     Ok(invitation.tls()?.with_network(reverse_connection::reverse_network(listener)))
 }
 
-async fn tls_through(temporary_relay: &TemporaryRelay, invitation: &Invitation) -> anyhow::Result<ClientTls> {
+async fn client_tls_through_relay(
+    temporary_relay: &TemporaryRelay,
+    invitation: &NodeInvitation,
+) -> anyhow::Result<ClientTls> {
     let tls = invitation.tls()?;
     let expected = invitation.target().expected;
-    let way = temporary_relay.tunnel_to(&tls, expected).await;
+    let way = temporary_relay.network_to_server(&tls, expected).await;
     Ok(tls.with_network(way.context(Phrase("server-node-made-invitation-not-connected"))?))
 }
 
@@ -145,16 +152,16 @@ async fn wait_until_member(temporary_relay: &TemporaryRelay, node: u64) {
 /// Asks the inviting node what the invitation offers this server.
 async fn ask_for_offer(
     client: &mut JoinServiceClient<Channel>,
-    invitation: &Invitation,
+    invitation: &NodeInvitation,
 ) -> anyhow::Result<ApplyResponse> {
     let started_at = Instant::now();
-    let Invitation { address, .. } = invitation;
+    let NodeInvitation { address, .. } = invitation;
     loop {
         let cause = match client.apply(ApplyRequest::default()).await {
             Ok(offer) => return Ok(offer.into_inner()),
             Err(status) => anyhow!(failure_reason(&status)),
         };
-        if !invitation.is_called {
+        if !invitation.waits_for_inviter {
             return Err(cause.context(text!("server-no-open-invitation", address)));
         }
         if started_at.elapsed() >= SILENCE_MAX {

@@ -2,7 +2,7 @@
 
 use super::service::{ServiceUser, StartingProgram, is_under_systemd};
 use crate::common::console::Console;
-use crate::key_store::{KeyStore, check_swap, unlock_code};
+use crate::key_store::{KeyStore, refuse_unencrypted_swap, unlock_code};
 use crate::unlock::unlock_client;
 use anyhow::{Context as _, ensure};
 use plantao_messages::lock::LockReason;
@@ -33,27 +33,33 @@ pub(super) struct LockArguments {
 
 impl LockArguments {
     /// Returns whether the flags ask for the lock, or `None` if they leave that open.
-    pub(super) fn named(&self) -> Option<bool> {
+    pub(super) fn explicit_choice(&self) -> Option<bool> {
         (self.lock || self.no_lock || self.unlock_code_file.is_some()).then_some(!self.no_lock)
     }
 
     /// Decides whether to lock a unit. Fails early if locking would fail later, and writes nothing.
-    pub(super) fn decide(&self, is_trial: bool) -> anyhow::Result<bool> {
+    pub(super) fn should_lock(&self, is_trial: bool) -> anyhow::Result<bool> {
         if self.no_lock || is_trial && !self.lock && self.unlock_code_file.is_none() {
             return Ok(false);
         }
-        let possible = check_swap().and_then(|()| unlock_code::check_destination(self.unlock_code_file.as_deref()));
+        let possible = refuse_unencrypted_swap()
+            .and_then(|()| unlock_code::check_code_destination(self.unlock_code_file.as_deref()));
         possible.context(Phrase("server-nothing-installed"))?;
         Ok(true)
     }
 
     /// Refuses a unit whose root key a thief would get. A join by token uses keys that the operator has put in place, so it
     /// cannot lock the server.
-    pub(super) fn check_for_token(&self, config: &Config, config_file: &Path) -> anyhow::Result<()> {
-        let root =
-            config.slots.root.as_ref().and_then(SlotSource::file).filter(|_| !config.listen.peer.ip().is_loopback());
-        let is_safe =
-            |key: &PathBuf| KeyFolder::of(key).is_some() || is_on_key_drive(key, [config_file, &config.node.data_dir]);
+    pub(super) fn check_join_by_token(&self, config: &Config, config_file: &Path) -> anyhow::Result<()> {
+        let root = config
+            .slots
+            .root
+            .as_ref()
+            .and_then(SlotSource::secret_path)
+            .filter(|_| !config.listen.peer.ip().is_loopback());
+        let is_safe = |key: &PathBuf| {
+            KeyFolder::of_key_file(key).is_some() || is_on_key_drive(key, [config_file, &config.node.data_dir])
+        };
         ensure!(self.no_lock || root.is_none_or(is_safe), Phrase("server-nothing-written"));
         Ok(())
     }
@@ -61,19 +67,23 @@ impl LockArguments {
 
 /// Whether a key file is on another disk than the server's `own` paths.
 pub(crate) fn is_on_key_drive(file: &Path, own: [&Path; 2]) -> bool {
-    let volume = Volume::of(file);
+    let volume = Volume::containing(file);
     let device = |path: &Path| path.metadata().map(|found| found.dev()).ok();
-    let is_beside = |own: &Path| device(own) == device(file) || Volume::of(own).shares_a_disk_with(&volume);
-    KeyFolder::of(file).is_none() && !own.into_iter().any(is_beside)
+    let is_beside = |own: &Path| device(own) == device(file) || Volume::containing(own).shares_a_disk_with(&volume);
+    KeyFolder::of_key_file(file).is_none() && !own.into_iter().any(is_beside)
 }
 
 /// Starts `plantaod unlock`, unless it is already running.
-pub(crate) async fn start_service(key_store: &KeyStore, config_file: &Path, console: Console) -> anyhow::Result<()> {
+pub(crate) async fn start_unlock_service(
+    key_store: &KeyStore,
+    config_file: &Path,
+    console: Console,
+) -> anyhow::Result<()> {
     if key_store.folder.lock_reason().is_ok() {
         return Ok(());
     }
     let mut started = if is_under_systemd(config_file) {
-        StartingProgram::unit("plantao-unlock")?
+        StartingProgram::start_systemd_unit("plantao-unlock")?
     } else {
         let log = if key_store.is_trial() {
             config_file.with_file_name("unlock.log")
@@ -104,11 +114,11 @@ pub(crate) async fn report_unlock_servers(
 
 async fn try_unlock_servers(key_store: &KeyStore, config: &Config, lang: Lang) -> anyhow::Result<String> {
     let started_at = Instant::now();
-    let client = unlock_client(config, &key_store.read()?.seed)?;
+    let client = unlock_client(config, &key_store.read_encrypted()?.seed)?;
     while started_at.elapsed() < UNLOCK_SERVER_TIME_MAX {
         let mut names = Vec::new();
         let mut is_unlock_code_only = config.lock.open_within == Some(Duration::ZERO);
-        for unlock_server in key_store.read()?.unlock_servers {
+        for unlock_server in key_store.read_encrypted()?.unlock_servers {
             match client.probe(&unlock_server).await {
                 Ok(()) => names.push(unlock_server.name),
                 Err(closure) => is_unlock_code_only |= closure == LockReason::UnlockCodeOnly,

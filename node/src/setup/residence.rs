@@ -3,7 +3,7 @@
 use super::installation::Installation;
 use crate::common::console::Console;
 use anyhow::bail;
-use plantao_client::country::{Basis, Country};
+use plantao_client::country::{Country, LegalBasis};
 use plantao_client::{Cluster, Error};
 use plantao_messages::say;
 use plantao_proto::public::v1::declare_country_request::Place;
@@ -15,17 +15,17 @@ use std::io::IsTerminal as _;
 const FIRST_NODE: u64 = 1;
 
 /// The country that the operator has declared. It comes with a legal basis if, and only if, it is outside Brazil.
-pub(super) struct Residence {
+pub(super) struct DataResidence {
     country: Country,
-    basis: Option<Basis>,
+    basis: Option<LegalBasis>,
 }
 
-impl Residence {
+impl DataResidence {
     /// Asks for the country. Returns `None` without `--country` and without a terminal, and the country then stays unconfirmed.
     pub(super) fn ask(
         installation: &mut Installation<'_>,
         default: Country,
-        basis: Option<Basis>,
+        basis: Option<LegalBasis>,
         console: Console,
     ) -> anyhow::Result<Option<Self>> {
         let is_terminal = std::io::stdin().is_terminal();
@@ -34,11 +34,12 @@ impl Residence {
             return Ok(None);
         }
         let given = ("--country", installation.country.clone());
-        let country: Country = console.ask(given, &say!(lang, "privacy-ask-own-country"), Some(default.to_string()))?;
+        let country: Country =
+            console.flag_or_prompt(given, &say!(lang, "privacy-ask-own-country"), Some(default.to_string()))?;
         let basis = match (country.is_abroad(), basis) {
             (false, Some(_)) => bail!(Phrase("server-basis-data-in-brazil-needs")),
             (true, None) if is_terminal => {
-                Some(console.ask(("--basis", None), &say!(lang, "privacy-ask-basis", country), None)?)
+                Some(console.flag_or_prompt(("--basis", None), &say!(lang, "privacy-ask-basis", country), None)?)
             }
             (true, None) => bail!(Phrase("server-server-outside-brazil-needs-legal")),
             (_, basis) => basis,

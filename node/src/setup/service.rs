@@ -1,7 +1,7 @@
 //! The system user that runs a node or its web app, and the first start of each.
 
 use crate::common::console::Console;
-use crate::key_store::{KeyStore, Owner};
+use crate::key_store::{FileOwnership, KeyStore};
 use anyhow::{Context as _, bail, ensure};
 use plantao_node_app::config::Config;
 use plantao_node_store::storage::directory_lock::{DirectoryLock, LockError};
@@ -64,13 +64,13 @@ impl ServiceUser {
     }
 
     /// Starts the node, through systemd if that runs here, and waits for its port.
-    pub(crate) async fn start(&self, file: &Path, config: &Config, console: Console) -> anyhow::Result<()> {
+    pub(crate) async fn start_node(&self, file: &Path, config: &Config, console: Console) -> anyhow::Result<()> {
         let mut started = if is_under_systemd(file) {
-            StartingProgram::unit("plantaod")?
+            StartingProgram::start_systemd_unit("plantaod")?
         } else if is_node_running(config) {
             return Ok(());
         } else {
-            check_free(&[config.listen.public, config.listen.admin, config.listen.peer])?;
+            check_ports_free(&[config.listen.public, config.listen.admin, config.listen.peer])?;
             let log =
                 if matches!(self, Self::Trial) { file.with_extension("log") } else { "/var/log/plantaod.log".into() };
             let process =
@@ -78,7 +78,7 @@ impl ServiceUser {
             console.print_line(text!("install-runs-without-systemd", process = process.id(), log = log.display()));
             StartingProgram::Process { process, log }
         };
-        let listens = started.wait_for(config.listen.admin).await;
+        let listens = started.wait_for_listener(config.listen.admin).await;
         listens.with_context(|| text!("server-node-installed-but-not-start", log = started.log_location()))?;
         if is_under_systemd(file) {
             console.print_line(text!("install-service-enabled"));
@@ -87,7 +87,7 @@ impl ServiceUser {
     }
 
     /// Stops the node gracefully, and returns the lock on its directory. The node cannot start while the caller holds that lock.
-    pub(crate) async fn stop(file: &Path, config: &Config) -> anyhow::Result<DirectoryLock> {
+    pub(crate) async fn stop_node(file: &Path, config: &Config) -> anyhow::Result<DirectoryLock> {
         let data = DataDir::new(&config.node.data_dir);
         let until = Instant::now() + START_TIME_MAX;
         if is_under_systemd(file) {
@@ -96,7 +96,7 @@ impl ServiceUser {
         loop {
             match data.lock() {
                 Err(LockError::Held { path }) if Instant::now() < until => {
-                    holder_of(&path).map(|node| kill_process(node, Signal::TERM));
+                    lock_holder_pid(&path).map(|node| kill_process(node, Signal::TERM));
                     sleep(Duration::from_millis(200)).await;
                 }
                 taken => return taken.context(Phrase("server-node-not-stop")),
@@ -105,12 +105,12 @@ impl ServiceUser {
     }
 
     /// Returns the ownership for a file that only this user may read.
-    fn owner(&self) -> Owner {
+    fn private_ownership(&self) -> FileOwnership {
         let (user, group) = match *self {
             Self::Package { user, group } => (user, group),
             Self::Trial => (rustix::process::geteuid().as_raw(), rustix::process::getegid().as_raw()),
         };
-        Owner { user, group, mode: 0o600 }
+        FileOwnership { user, group, mode: 0o600 }
     }
 
     /// Writes a private key for this user: into the key store of a locked server, or else to the disk.
@@ -119,7 +119,7 @@ impl ServiceUser {
         let mut open = key_store.unlocked()?;
         // A key file at this path means that an earlier installation has left keys on this disk.
         open.contents.may_hold_old_keys |= path.symlink_metadata().is_ok_and(|found| found.is_file());
-        open.insert(path, self.owner(), key)
+        open.insert_file(path, self.private_ownership(), key)
     }
 
     /// Starts a program. It inherits a lock on its log, by which [`is_log_in_use`] knows that it runs.
@@ -142,13 +142,13 @@ pub(super) enum StartingProgram {
 }
 
 impl StartingProgram {
-    pub(super) fn unit(name: &'static str) -> std::io::Result<Self> {
+    pub(super) fn start_systemd_unit(name: &'static str) -> std::io::Result<Self> {
         let status = Command::new("systemctl").args(["enable", "--now", "--quiet", name]).status()?;
         Ok(Self::Unit { name, has_failed: !status.success() })
     }
 
     /// Waits until the program listens. If it does not, the error includes the end of its log.
-    pub(super) async fn wait_for(&mut self, listener: SocketAddr) -> anyhow::Result<()> {
+    pub(super) async fn wait_for_listener(&mut self, listener: SocketAddr) -> anyhow::Result<()> {
         self.wait_until(async || TcpStream::connect(local_address(listener)).await.is_ok()).await
     }
 
@@ -201,7 +201,7 @@ impl StartingProgram {
 }
 
 /// Returns the `plantaod run` process that holds the lock on this file.
-fn holder_of(file: &Path) -> Option<Pid> {
+fn lock_holder_pid(file: &Path) -> Option<Pid> {
     let found = file.metadata().ok()?;
     let id = (rustix::fs::major(found.dev()), rustix::fs::minor(found.dev()), found.ino());
     Locks::from_file("/proc/locks").ok()?.0.into_iter().find_map(|lock| {
@@ -222,7 +222,7 @@ pub(super) fn is_log_in_use(log: &Path) -> bool {
 }
 
 /// Fails if a port is taken, because another program's listener would look like a successful start.
-pub(super) fn check_free(listeners: &[SocketAddr]) -> anyhow::Result<()> {
+pub(super) fn check_ports_free(listeners: &[SocketAddr]) -> anyhow::Result<()> {
     for address in listeners {
         TcpListener::bind(address).with_context(|| text!("server-cannot-opened-end-program-uses", address))?;
     }

@@ -10,7 +10,7 @@ use super::join_by_invitation;
 use crate::common::ConfigArguments;
 use crate::common::console::Console;
 use anyhow::{Context as _, ensure};
-use plantao_net::pki::Invitation;
+use plantao_net::pki::NodeInvitation;
 use plantao_net::transport::{CredentialsPaths, TlsVersions};
 use plantao_node_base::clock::{SharedClock, SystemClock};
 use plantao_node_base::entropy::{SystemEntropy, random};
@@ -31,7 +31,7 @@ const LINE_BYTES_MAX: u64 = 4_096;
 
 /// Runs a temporary relay for a lost relay, and then joins in its place.
 #[derive(Debug, clap::Args)]
-pub(crate) struct Relay {
+pub(crate) struct RelayArguments {
     #[arg(value_name = "FILE", help = "help-server-install-relay-certificate")]
     certificate: PathBuf,
     #[command(flatten)]
@@ -40,24 +40,26 @@ pub(crate) struct Relay {
     config: ConfigArguments,
 }
 
-pub(crate) async fn relay(arguments: &Relay, console: Console) -> anyhow::Result<()> {
+pub(crate) async fn run_temporary_relay(arguments: &RelayArguments, console: Console) -> anyhow::Result<()> {
     ensure!(arguments.installation.has_host(), Phrase("server-add-host-with-name-units"));
-    let inspect = || arguments.installation.inspect(&arguments.config, console);
-    let address = inspect().and_then(|mut installation| installation.clear().map(|()| installation.peer_listener()))?;
+    let inspect = || arguments.installation.inspect_server(&arguments.config, console);
+    let address = inspect()
+        .and_then(|mut installation| installation.clear_interrupted_install().map(|()| installation.peer_listener()))?;
     let clock: SharedClock = Arc::new(SystemClock);
-    let tls = TlsReloader::start(paths(&arguments.certificate), TlsVersions::Only13, clock.clone())
+    let tls = TlsReloader::start(credentials_paths(&arguments.certificate), TlsVersions::Only13, clock.clone())
         .context(Phrase("server-certificates-cannot-used"))?;
     ensure!(tls.identity().node_id().is_some(), Phrase("server-certificate-no-node-number"));
     let mut temporary_relay =
         Some(TemporaryRelay::start(&tls, address, clock, u64::from_be_bytes(random(&SystemEntropy))).await?);
-    let mut lines = typed_lines();
+    let mut lines = spawn_stdin_reader();
     while let Some(relaying) = &temporary_relay {
         console.print_line(text!("relay-relaying", number = relaying.node(), address));
         let invitation = tokio::select! {
             invitation = wait_for_invitation(relaying, &mut lines, console) => invitation,
             _ = tokio::signal::ctrl_c() => anyhow::bail!("interrupted"),
         };
-        match join_by_invitation::join_through(&mut temporary_relay, &invitation, inspect()?, None, console).await {
+        match join_by_invitation::join_through_relay(&mut temporary_relay, &invitation, inspect()?, None, console).await
+        {
             // Keep relaying after a failed join, because the next attempt needs the units' majority.
             Err(error) if temporary_relay.is_some() => {
                 console.print_line(text!("relay-not-joined", why = format!("{error:#}")))
@@ -68,7 +70,7 @@ pub(crate) async fn relay(arguments: &Relay, console: Console) -> anyhow::Result
     Ok(())
 }
 
-fn paths(certificate: &Path) -> CredentialsPaths {
+fn credentials_paths(certificate: &Path) -> CredentialsPaths {
     CredentialsPaths {
         certificate: certificate.to_owned(),
         key: certificate.with_extension("key"),
@@ -81,20 +83,20 @@ async fn wait_for_invitation(
     temporary_relay: &TemporaryRelay,
     lines: &mut mpsc::Receiver<String>,
     console: Console,
-) -> Invitation {
-    let mut told = BTreeSet::new();
+) -> NodeInvitation {
+    let mut reported = BTreeSet::new();
     let mut reminded = Instant::now();
     loop {
         sleep(POLL_INTERVAL).await;
         let relayed = temporary_relay.relayed_nodes();
-        if relayed.is_empty() && (!told.is_empty() || reminded.elapsed() >= REMIND_EVERY) {
+        if relayed.is_empty() && (!reported.is_empty() || reminded.elapsed() >= REMIND_EVERY) {
             console.print_line(text!("relay-nobody-calls", number = temporary_relay.node()));
             reminded = Instant::now();
-        } else if relayed != told {
+        } else if relayed != reported {
             let numbers = Vec::from_iter(relayed.iter().map(u64::to_string)).join(", ");
             console.print_line(text!("relay-relayed", nodes = numbers, number = temporary_relay.node()));
         }
-        told = relayed;
+        reported = relayed;
         let Ok(line) = lines.try_recv() else { continue };
         // People paste the whole printed command.
         match line.split_whitespace().find(|word| word.contains('@')).map(str::parse) {
@@ -106,7 +108,7 @@ async fn wait_for_invitation(
 }
 
 /// Reads standard input on a plain thread, because the runtime's shutdown would wait for a blocked read of the terminal.
-fn typed_lines() -> mpsc::Receiver<String> {
+fn spawn_stdin_reader() -> mpsc::Receiver<String> {
     let (typed, lines) = mpsc::channel(1);
     std::thread::spawn(move || {
         loop {

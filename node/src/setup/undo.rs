@@ -21,7 +21,7 @@ pub(super) struct UndoList {
     file: PathBuf,
     /// Each path with the time at which it was listed. Only paths that held nothing before are listed.
     paths: Vec<(i64, PathBuf)>,
-    /// [`Self::undo`] keeps this path and all that were listed before it.
+    /// [`Self::remove_listed_paths`] keeps this path and all that were listed before it.
     last_kept: Option<PathBuf>,
 }
 
@@ -36,12 +36,12 @@ impl UndoList {
         let line = |line: &str| line.split_once(' ').and_then(|(time, path)| Some((time.parse().ok()?, path.into())));
         let paths: Vec<(i64, PathBuf)> =
             fs::read_to_string(&file).unwrap_or_default().lines().filter_map(line).collect();
-        let is_intact = paths.iter().all(|(listed, path)| is_written_around(path, *listed));
+        let is_intact = paths.iter().all(|(listed, path)| was_modified_near(path, *listed));
         Self { file, paths: if is_intact { paths } else { Vec::new() }, last_kept: None }
     }
 
     /// Lists paths that the caller is about to write.
-    pub(super) fn add(&mut self, paths: impl IntoIterator<Item = PathBuf>) -> anyhow::Result<()> {
+    pub(super) fn add_paths(&mut self, paths: impl IntoIterator<Item = PathBuf>) -> anyhow::Result<()> {
         let now = unix_seconds(SystemTime::now());
         for path in paths {
             let path = std::path::absolute(path)?;
@@ -51,8 +51,8 @@ impl UndoList {
         self.save()
     }
 
-    /// Protects `path` and all earlier paths from this command's [`Self::undo`]. They stay listed for a later command.
-    pub(super) fn keep_until(&mut self, path: PathBuf) {
+    /// Protects `path` and all earlier paths from this command's [`Self::remove_listed_paths`]. They stay listed for a later command.
+    pub(super) fn keep_paths_up_to(&mut self, path: PathBuf) {
         self.last_kept = Some(path);
     }
 
@@ -62,7 +62,7 @@ impl UndoList {
     }
 
     /// Removes the listed paths. Errors are ignored, so that the caller reports the failure that came first.
-    pub(super) fn undo(&mut self) {
+    pub(super) fn remove_listed_paths(&mut self) {
         let kept = self.paths.iter().position(|(_, path)| Some(path) == self.last_kept.as_ref()).map_or(0, |at| at + 1);
         if self.paths.len() == kept {
             return;
@@ -73,7 +73,7 @@ impl UndoList {
                 remove(path);
             } else {
                 // The directory may be a mount point, or a link to one.
-                contents(path).for_each(|entry| remove(&entry));
+                directory_entries(path).for_each(|entry| remove(&entry));
                 let _ = fs::remove_dir(path);
             }
         }
@@ -87,17 +87,17 @@ impl UndoList {
     }
 }
 
-fn is_written_around(path: &Path, listed: i64) -> bool {
+fn was_modified_near(path: &Path, listed: i64) -> bool {
     let is_around = |time| unix_seconds(time).abs_diff(listed) <= WRITING_SECONDS_MAX;
     match path.metadata() {
-        Ok(found) if found.is_dir() => contents(path).all(|entry| is_written_around(&entry, listed)),
+        Ok(found) if found.is_dir() => directory_entries(path).all(|entry| was_modified_near(&entry, listed)),
         Ok(found) => found.modified().is_ok_and(is_around),
         Err(_) => true,
     }
 }
 
 /// Lists a directory, without the `lost+found` of a fresh file system.
-pub(super) fn contents(directory: &Path) -> impl Iterator<Item = PathBuf> {
+pub(super) fn directory_entries(directory: &Path) -> impl Iterator<Item = PathBuf> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     entries.filter(|entry| entry.file_name() != "lost+found").map(|entry| entry.path())
 }
@@ -109,19 +109,19 @@ mod tests {
     use std::time::Duration;
 
     #[test]
-    fn a_left_over_list_is_undone_unless_somebody_has_used_one_of_its_paths() {
+    fn leftover_undo_list_is_applied_unless_a_path_was_modified_since() {
         let directory = tempfile::tempdir().unwrap();
         let [config, code, data] = ["plantaod.toml", "code", "data"].map(|name| directory.path().join(name));
-        UndoList::new(&config).add([code.clone(), data.clone()]).unwrap();
+        UndoList::new(&config).add_paths([code.clone(), data.clone()]).unwrap();
         fs::create_dir_all(data.join("log")).unwrap();
         fs::write(&code, "").unwrap();
         let entry = fs::File::create(data.join("log/1")).unwrap();
         let (now, hour) = (SystemTime::now(), Duration::from_secs(3_600));
         for (modified, is_kept) in [(now + hour, true), (now - hour, true), (now, false)] {
             entry.set_modified(modified).unwrap();
-            UndoList::load_left_over(&config).undo();
+            UndoList::load_left_over(&config).remove_listed_paths();
             assert_eq!((code.exists(), data.join("log/1").exists()), (is_kept, is_kept));
         }
-        assert_eq!(contents(directory.path()).count(), 0);
+        assert_eq!(directory_entries(directory.path()).count(), 0);
     }
 }

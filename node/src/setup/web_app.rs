@@ -5,9 +5,9 @@ use super::service::{self, ServiceUser, StartingProgram};
 use crate::common::console::Console;
 use crate::key_store::KeyStore;
 use anyhow::Context as _;
-use plantao_net::config::Ports;
-use plantao_net::pki::{KeyRequest, SubjectName};
-use plantao_net::system::process::program::read_variables;
+use plantao_net::config::NodePorts;
+use plantao_net::pki::{KeyWithCsr, SubjectName};
+use plantao_net::system::process::program::read_environment_file;
 use plantao_net::transport::CredentialsPaths;
 use plantao_node_local::web_app_program;
 use plantao_node_store::storage::fs::{create_dir_durably, write_durably};
@@ -17,20 +17,25 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-pub(crate) struct WebApp<'a> {
+pub(crate) struct WebAppInstallation<'a> {
     /// The node's configuration file. `web.env` goes beside it.
     pub(crate) config_file: &'a Path,
     pub(crate) is_trial: bool,
     pub(crate) console: Console,
 }
 
-impl WebApp<'_> {
+impl WebAppInstallation<'_> {
     /// Writes the web app's key and settings. `node` is the node's public listener.
-    pub(super) fn write(&self, node: SocketAddr, hosts: &[SubjectName], key: &KeyRequest) -> anyhow::Result<()> {
+    pub(super) fn write_key_and_settings(
+        &self,
+        node: SocketAddr,
+        hosts: &[SubjectName],
+        key: &KeyWithCsr,
+    ) -> anyhow::Result<()> {
         let (service, directory, _) = self.service_paths()?;
         create_dir_durably(&directory)?;
         service.write_key(KeyStore::find(self.config_file)?.as_ref(), &self.key_file()?, key.key_pem().as_bytes())?;
-        let listen = Ports { host: node.ip().to_string(), first: node.port() };
+        let listen = NodePorts { host: node.ip().to_string(), first: node.port() };
         let mut settings = vec![
             ("PLANTAO_WEB_DIR", directory.display().to_string()),
             ("PLANTAO_WEB_NODE", service::local_address(node).to_string()),
@@ -66,26 +71,26 @@ impl WebApp<'_> {
             self.console.print_line(text!("install-page-missing"));
             return Ok(());
         };
-        let settings = read_variables(&self.settings_file())?;
+        let settings = read_environment_file(&self.settings_file())?;
         let setting = |name: &str| settings.get(name).map_or("", String::as_str);
         let listener = |name: &str| setting(name).parse::<SocketAddr>().with_context(|| format!("web.env: {name}"));
         let (http, https) = (listener("PLANTAO_WEB_HTTP")?, listener("PLANTAO_WEB_HTTPS")?);
         let (service, _, log) = self.service_paths()?;
         let mut started = if service::is_under_systemd(self.config_file) {
-            StartingProgram::unit("plantao-web")?
+            StartingProgram::start_systemd_unit("plantao-web")?
         } else if service::is_log_in_use(&log) {
             return Ok(());
         } else {
-            service::check_free(&[http, https])?;
+            service::check_ports_free(&[http, https])?;
             let process = service.spawn(Command::new(program).envs(&settings), &log)?;
             self.console.print_line(text!("install-page-process", process = process.id(), log = log.display()));
             StartingProgram::Process { process, log }
         };
-        let listens = started.wait_for(https).await;
+        let listens = started.wait_for_listener(https).await;
         listens.with_context(|| text!("server-node-running-but-web-app", log = started.log_location()))?;
 
         let host = setting("PLANTAO_WEB_HOST").split(',').next().unwrap_or_default();
-        let at = |first| Ports { host: host.to_owned(), first }.public();
+        let at = |first| NodePorts { host: host.to_owned(), first }.public();
         self.console.print_line(text!("install-page-at", secure = at(https.port()), plain = at(http.port())));
         if !setting("PLANTAO_WEB_INSIDE").is_empty() {
             self.console.print_line(text!("install-page-inside-ipv6", file = self.settings_file().display()));
@@ -98,30 +103,32 @@ impl WebApp<'_> {
 
     /// Returns the credentials with which the web app calls the cluster, if this server has a web app.
     pub(crate) fn credentials(&self) -> Option<CredentialsPaths> {
-        let certificate =
-            self.path("PLANTAO_WEB_IDENTITY").or(self.directory().map(|directory| directory.join("web.crt")))?;
+        let certificate = self
+            .path_setting("PLANTAO_WEB_IDENTITY")
+            .or(self.directory().map(|directory| directory.join("web.crt")))?;
         let key = certificate.with_extension("key");
         let roots = certificate.with_file_name("ca.crt");
         certificate.exists().then_some(CredentialsPaths { certificate, key, roots })
     }
 
     /// Returns the files and folders that the web app needs to show the form for the unlock code.
-    pub(crate) fn needed_while_locked(&self) -> Vec<PathBuf> {
-        let own = [self.directory(), self.path("PLANTAO_WEB_CERTIFICATE"), self.path("PLANTAO_WEB_KEY")];
+    pub(crate) fn paths_needed_while_locked(&self) -> Vec<PathBuf> {
+        let own =
+            [self.directory(), self.path_setting("PLANTAO_WEB_CERTIFICATE"), self.path_setting("PLANTAO_WEB_KEY")];
         own.into_iter().flatten().chain([self.settings_file()]).collect()
     }
 
     /// Returns the host name in the web app's links, if this server has a web app.
     pub(super) fn first_host(&self) -> Option<String> {
-        Some(self.path("PLANTAO_WEB_HOST")?.to_str()?.split(',').next()?.to_owned())
+        Some(self.path_setting("PLANTAO_WEB_HOST")?.to_str()?.split(',').next()?.to_owned())
     }
 
     fn directory(&self) -> Option<PathBuf> {
-        self.path("PLANTAO_WEB_DIR").or_else(|| self.service_paths().ok().map(|(_, directory, _)| directory))
+        self.path_setting("PLANTAO_WEB_DIR").or_else(|| self.service_paths().ok().map(|(_, directory, _)| directory))
     }
 
-    fn path(&self, setting: &str) -> Option<PathBuf> {
-        read_variables(&self.settings_file()).ok()?.remove(setting).map(PathBuf::from)
+    fn path_setting(&self, setting: &str) -> Option<PathBuf> {
+        read_environment_file(&self.settings_file()).ok()?.remove(setting).map(PathBuf::from)
     }
 
     pub(super) fn settings_file(&self) -> PathBuf {
@@ -140,9 +147,13 @@ impl WebApp<'_> {
 
 /// Returns the web app's host names. Links use the first: the one that the operator `named`, or else the address in the local
 /// network. The first of `of_node` is for other nodes, and may belong to a router or a VPN that staff cannot reach.
-pub(super) fn hosts(named: Option<&SubjectName>, listener: SocketAddr, of_node: &[SubjectName]) -> Vec<SubjectName> {
+pub(super) fn web_app_hosts(
+    named: Option<&SubjectName>,
+    listener: SocketAddr,
+    of_node: &[SubjectName],
+) -> Vec<SubjectName> {
     let local = match listener.ip() {
-        ip if ip.is_unspecified() => defaults::address_at_router(),
+        ip if ip.is_unspecified() => defaults::address_in_router_subnet(),
         IpAddr::V4(ip) => Some(ip),
         IpAddr::V6(_) => None,
     };
@@ -168,12 +179,13 @@ mod tests {
 
     fn names(named: Option<&str>, listener: &str, of_node: &str) -> String {
         let of_node: Vec<SubjectName> = of_node.split(',').map(|host| host.parse().unwrap()).collect();
-        let found = hosts(named.map(|host| host.parse().unwrap()).as_ref(), listener.parse().unwrap(), &of_node);
+        let found =
+            web_app_hosts(named.map(|host| host.parse().unwrap()).as_ref(), listener.parse().unwrap(), &of_node);
         found.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
     }
 
     #[test]
-    fn links_use_the_local_address_unless_the_operator_names_another() {
+    fn web_app_urls_use_the_lan_address_unless_a_host_is_given() {
         let (listener, behind_nat) = ("192.168.0.7:7400", "203.0.113.5,localhost,192.168.0.7");
         assert_eq!(names(None, listener, behind_nat), "192.168.0.7,203.0.113.5,localhost");
         assert_eq!(names(Some("centro.example"), listener, behind_nat), format!("centro.example,{behind_nat}"));

@@ -22,7 +22,7 @@ use tracing::warn;
 
 /// Size limit of a file. The largest content is an encrypted chunk of 1 MiB.
 pub const FILE_BYTES_MAX: u64 = 2 << 20;
-const POSITION: &str = "position";
+const POSITION_FILE: &str = "position";
 /// The temporary name of a file being copied into the mirror. The file's writer may be using the usual temporary name.
 const MIRROR_COPY_TEMPORARY: &str = "mending";
 const DAMAGED_SUFFIX: &str = ".damaged";
@@ -105,41 +105,43 @@ impl OutboxFiles {
     }
 
     /// Copies in the files that only the mirror has, and returns all names in order. No write may run concurrently.
-    pub fn load(&self) -> Result<BTreeSet<OutboxFileName>, FsError> {
-        self.directories().for_each(remove_half_written);
-        let mut own = list(&self.directory)?;
-        let Some(mirror) = &self.mirror else { return Ok(own) };
-        let Some(mirrored) = self.track_mirror_result(make_mirror(mirror).and_then(|()| list(mirror))) else {
-            return Ok(own);
+    pub fn load_file_names(&self) -> Result<BTreeSet<OutboxFileName>, FsError> {
+        self.directories().for_each(remove_temporary_files);
+        let mut names = list_outbox_files(&self.directory)?;
+        let Some(mirror) = &self.mirror else { return Ok(names) };
+        let Some(mirrored) =
+            self.track_mirror_result(create_mirror_directory(mirror).and_then(|()| list_outbox_files(mirror)))
+        else {
+            return Ok(names);
         };
-        if !own.is_subset(&mirrored) {
+        if !names.is_subset(&mirrored) {
             self.is_mirror_failing.store(true, Ordering::Relaxed);
         }
-        for name in mirrored.difference(&own.clone()) {
+        for name in mirrored.difference(&names.clone()) {
             if let Some(bytes) = self.track_mirror_result(read_outbox_file(mirror, &name.to_string())) {
                 fs::create_dir_durably(&self.directory)?;
-                self.write_in(&self.directory, &name.to_string(), &bytes)?;
-                own.insert(*name);
+                self.write_durably_in(&self.directory, &name.to_string(), &bytes)?;
+                names.insert(*name);
             }
         }
-        Ok(own)
+        Ok(names)
     }
 
-    /// Copies missing files to the mirror, while writes continue. Returns whether the mirror has files for [`Self::load`].
+    /// Copies missing files to the mirror, while writes continue. Returns whether the mirror has files for [`Self::load_file_names`].
     pub fn resync_mirror(&self) -> bool {
         let Some(mirror) = &self.mirror else { return false };
         let failures = self.mirror_failures.load(Ordering::Relaxed);
         let resync = || {
-            let mirrored = make_mirror(mirror).and_then(|()| list(mirror))?;
-            let own = list(&self.directory)?;
-            for name in own.difference(&mirrored).map(OutboxFileName::to_string) {
+            let mirrored = create_mirror_directory(mirror).and_then(|()| list_outbox_files(mirror))?;
+            let names = list_outbox_files(&self.directory)?;
+            for name in names.difference(&mirrored).map(OutboxFileName::to_string) {
                 // Skip an unreadable file. Either its request was delivered meanwhile, or reading the request will report the
                 // damage.
                 let Ok(bytes) = read_outbox_file(&self.directory, &name) else { continue };
-                self.write_in(mirror, MIRROR_COPY_TEMPORARY, &bytes)?;
+                self.write_durably_in(mirror, MIRROR_COPY_TEMPORARY, &bytes)?;
                 fs::rename_durably(&mirror.join(MIRROR_COPY_TEMPORARY), &mirror.join(name))?;
             }
-            Ok(!mirrored.is_subset(&own))
+            Ok(!mirrored.is_subset(&names))
         };
         let has_more = self.track_mirror_result(resync());
         if self.mirror_failures.load(Ordering::Relaxed) == failures {
@@ -150,7 +152,7 @@ impl OutboxFiles {
 
     /// Returns when the file is durable in the directory, and in the mirror unless the mirror fails.
     pub fn write(&self, name: OutboxFileName, bytes: &[u8]) -> Result<(), FsError> {
-        self.write_named(&name.to_string(), bytes)
+        self.write_with_mirror(&name.to_string(), bytes)
     }
 
     /// Returns the first copy of a file that `open` accepts, or `None` if all copies are damaged or missing.
@@ -162,7 +164,7 @@ impl OutboxFiles {
         for directory in self.directories() {
             match read_outbox_file(directory, &name.to_string()).map(&open) {
                 Ok(Some(decoded)) => return Ok(Some(decoded)),
-                Err(error) if !is_permanent(&error) => transient_error = Some(error),
+                Err(error) if !is_permanent_read_error(&error) => transient_error = Some(error),
                 Ok(None) | Err(_) => {}
             }
         }
@@ -178,9 +180,9 @@ impl OutboxFiles {
     }
 
     /// Renames a damaged request and its parts, so that they are kept but never loaded again.
-    pub fn set_aside(&self, damaged: OutboxFileName) {
+    pub fn set_damaged_request_aside(&self, damaged: OutboxFileName) {
         for directory in self.directories() {
-            let parts = list(directory).unwrap_or_default().into_iter();
+            let parts = list_outbox_files(directory).unwrap_or_default().into_iter();
             let parts = parts
                 .filter(|name| matches!(name, OutboxFileName::Part { request, .. } if *request == damaged.request()));
             for name in parts.chain([damaged]) {
@@ -193,21 +195,22 @@ impl OutboxFiles {
     }
 
     /// Returns a file's modification time, by this server's clock.
-    pub fn written_at(&self, name: OutboxFileName) -> Option<ClusterTime> {
+    pub fn file_modified_at(&self, name: OutboxFileName) -> Option<ClusterTime> {
         let modified = std::fs::metadata(self.directory.join(name.to_string())).ok()?.modified().ok()?;
         ClusterTime::from_millis(modified.duration_since(std::time::UNIX_EPOCH).ok()?.as_millis().try_into().ok()?)
     }
 
     /// Returns the last saved position, or 0 if none was saved.
     pub fn position(&self) -> u32 {
-        let saved =
-            |directory| std::str::from_utf8(&read_outbox_file(directory, POSITION).ok()?).ok()?.trim().parse().ok();
+        let saved = |directory| {
+            std::str::from_utf8(&read_outbox_file(directory, POSITION_FILE).ok()?).ok()?.trim().parse().ok()
+        };
         self.directories().filter_map(saved).max().unwrap_or(0)
     }
 
     /// Saves the position. Call this before removing the newest request, so that no provisional version is issued twice.
     pub fn save_position(&self, position: u32) -> Result<(), FsError> {
-        self.write_named(POSITION, format!("{position}\n").as_bytes())
+        self.write_with_mirror(POSITION_FILE, format!("{position}\n").as_bytes())
     }
 
     /// Returns the free space on the directory's disk.
@@ -218,7 +221,7 @@ impl OutboxFiles {
 
     /// Whether the directory or the mirror holds a request. Needs no key.
     pub fn has_requests(&self) -> bool {
-        let mut names = self.directories().filter_map(|directory| list(directory).ok()).flatten();
+        let mut names = self.directories().filter_map(|directory| list_outbox_files(directory).ok()).flatten();
         names.any(|name| matches!(name, OutboxFileName::Request { .. }))
     }
 
@@ -226,22 +229,22 @@ impl OutboxFiles {
         std::iter::once(self.directory.as_path()).chain(self.mirror.as_deref())
     }
 
-    fn write_named(&self, name: &str, bytes: &[u8]) -> Result<(), FsError> {
+    fn write_with_mirror(&self, name: &str, bytes: &[u8]) -> Result<(), FsError> {
         fs::create_dir_durably(&self.directory)?;
-        self.write_in(&self.directory, name, bytes)?;
+        self.write_durably_in(&self.directory, name, bytes)?;
         if let Some(mirror) = &self.mirror {
-            self.track_mirror_result(self.write_in(mirror, name, bytes));
+            self.track_mirror_result(self.write_durably_in(mirror, name, bytes));
         }
         Ok(())
     }
 
-    fn write_in(&self, directory: &Path, name: &str, bytes: &[u8]) -> Result<(), FsError> {
+    fn write_durably_in(&self, directory: &Path, name: &str, bytes: &[u8]) -> Result<(), FsError> {
         let temporary = directory.join(format!("{name}{TEMPORARY_SUFFIX}"));
         let path = directory.join(name);
         let observe = |notify: &dyn Fn(&dyn FileObserver)| self.observer.as_deref().into_iter().for_each(notify);
         let mut options = std::fs::OpenOptions::new();
-        let opened = options.write(true).create(true).truncate(true).mode(0o600).open(&temporary);
-        let mut file = opened.map_err(io_error("create", &temporary))?;
+        let result = options.write(true).create(true).truncate(true).mode(0o600).open(&temporary);
+        let mut file = result.map_err(io_error("create", &temporary))?;
         observe(&|observer| observer.created(&temporary));
         file.write_all(bytes).map_err(io_error("write", &temporary))?;
         if !planted(Bug::OutboxNotSynced) {
@@ -271,7 +274,7 @@ fn read_outbox_file(directory: &Path, name: &str) -> Result<Vec<u8>, FsError> {
 }
 
 /// Whether a read error is permanent. A bad sector counts as permanent, so that the other requests do not wait for it.
-fn is_permanent(error: &FsError) -> bool {
+fn is_permanent_read_error(error: &FsError) -> bool {
     match error {
         FsError::Io { source, .. } => {
             error.is_not_found() || source.raw_os_error() == Some(rustix::io::Errno::IO.raw_os_error())
@@ -281,11 +284,11 @@ fn is_permanent(error: &FsError) -> bool {
 }
 
 /// Creates only the last path component, because a missing parent means that the mirror's disk is not mounted.
-fn make_mirror(mirror: &Path) -> Result<(), FsError> {
+fn create_mirror_directory(mirror: &Path) -> Result<(), FsError> {
     if mirror.parent().is_some_and(Path::is_dir) { fs::create_dir_durably(mirror) } else { fs::sync_dir(mirror) }
 }
 
-fn list(directory: &Path) -> Result<BTreeSet<OutboxFileName>, FsError> {
+fn list_outbox_files(directory: &Path) -> Result<BTreeSet<OutboxFileName>, FsError> {
     let entries = match std::fs::read_dir(directory) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(BTreeSet::new()),
         entries => entries.map_err(io_error("read", directory))?,
@@ -298,7 +301,7 @@ fn list(directory: &Path) -> Result<BTreeSet<OutboxFileName>, FsError> {
 }
 
 /// Deletes temporary files. Their writes were never acknowledged.
-fn remove_half_written(directory: &Path) {
+fn remove_temporary_files(directory: &Path) {
     for entry in std::fs::read_dir(directory).into_iter().flatten().flatten() {
         if entry.file_name().to_string_lossy().strip_suffix(TEMPORARY_SUFFIX).and_then(OutboxFileName::parse).is_some()
         {
@@ -327,18 +330,18 @@ mod tests {
     }
 
     #[test]
-    fn a_mirror_replaces_a_lost_directory_and_a_damaged_file() {
+    fn lost_outbox_directory_and_damaged_file_are_recovered_from_the_mirror() {
         let root = tempfile::tempdir().unwrap();
-        let (own, mirror) = (root.path().join("own"), root.path().join("mirror"));
-        let files = OutboxFiles::new(own.clone(), Some(mirror), None);
-        files.load().unwrap();
+        let (own_directory, mirror) = (root.path().join("own"), root.path().join("mirror"));
+        let files = OutboxFiles::new(own_directory.clone(), Some(mirror), None);
+        files.load_file_names().unwrap();
         files.write(request(1), b"first").unwrap();
         files.write(request(2), b"second").unwrap();
         files.save_position(2).unwrap();
-        std::fs::remove_dir_all(&own).unwrap();
+        std::fs::remove_dir_all(&own_directory).unwrap();
 
-        assert_eq!(files.load().unwrap(), BTreeSet::from([request(1), request(2)]));
-        std::fs::write(own.join(request(2).to_string()), b"rotten").unwrap();
+        assert_eq!(files.load_file_names().unwrap(), BTreeSet::from([request(1), request(2)]));
+        std::fs::write(own_directory.join(request(2).to_string()), b"rotten").unwrap();
         let whole = |bytes: Vec<u8>| (bytes == b"second").then_some(());
         assert_eq!(
             (files.read(request(2), whole).unwrap(), files.position(), files.mirror()),
@@ -347,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn a_temporarily_unreadable_file_is_not_damaged_and_a_damaged_request_keeps_its_parts() {
+    fn unreadable_file_is_an_error_and_damaged_request_is_set_aside_with_parts() {
         let root = tempfile::tempdir().unwrap();
         let files = OutboxFiles::new(root.path().to_owned(), None, None);
         let part = OutboxFileName::Part { request: request(1).request(), number: 0 };
@@ -356,8 +359,8 @@ mod tests {
         std::os::unix::fs::symlink(request(1).to_string(), root.path().join(request(1).to_string())).unwrap();
         assert!(files.read(request(1), Some).is_err());
 
-        files.set_aside(request(1));
-        assert_eq!(files.load().unwrap(), BTreeSet::new());
+        files.set_damaged_request_aside(request(1));
+        assert_eq!(files.load_file_names().unwrap(), BTreeSet::new());
         assert_eq!(read_outbox_file(root.path(), &format!("{part}.damaged")).unwrap(), b"photograph");
     }
 
@@ -366,7 +369,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let mirror = root.path().join("disk/outbox");
         let files = OutboxFiles::new(root.path().join("own"), Some(mirror.clone()), None);
-        files.load().unwrap();
+        files.load_file_names().unwrap();
         files.write(request(1), b"first").unwrap();
         assert_eq!((files.mirror(), mirror.exists()), (MirrorState::Failing, false));
 

@@ -56,14 +56,14 @@ impl minicbor::encode::Write for VecWriter {
 }
 
 /// Appends the CBOR of `value` to `bytes`.
-pub fn append<T: Encode<()>>(bytes: Vec<u8>, value: &T) -> Vec<u8> {
+pub fn append_cbor<T: Encode<()>>(bytes: Vec<u8>, value: &T) -> Vec<u8> {
     let mut encoder = minicbor::Encoder::new(VecWriter(bytes));
     encoder.encode(value).expect("writing to a vector cannot fail");
     encoder.into_writer().0
 }
 
 /// Decodes exactly one CBOR value.
-pub fn parse<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, DecodeError> {
+pub fn decode_cbor<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, DecodeError> {
     let mut decoder = minicbor::Decoder::new(bytes);
     let value = decoder.decode().map_err(|fault: minicbor::decode::Error| {
         if fault.is_end_of_input() { DecodeError::Truncated } else { DecodeError::Malformed }
@@ -88,7 +88,7 @@ pub fn strip_version(bytes: &[u8], version: u8, bytes_max: usize) -> Result<&[u8
 pub fn encode_row<T: Encode<()>>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(ROW_BYTES_USUAL);
     bytes.push(ROW_VERSION);
-    append(bytes, value)
+    append_cbor(bytes, value)
 }
 
 /// Decodes the value of a row.
@@ -96,5 +96,5 @@ pub fn encode_row<T: Encode<()>>(value: &T) -> Vec<u8> {
 /// # Errors
 /// The input is not exactly one complete value of at most [`ROW_BYTES_MAX`].
 pub fn decode_row<T: for<'b> Decode<'b, ()>>(bytes: &[u8]) -> Result<T, DecodeError> {
-    parse(strip_version(bytes, ROW_VERSION, ROW_BYTES_MAX)?)
+    decode_cbor(strip_version(bytes, ROW_VERSION, ROW_BYTES_MAX)?)
 }

@@ -112,9 +112,13 @@ bugs! {
 /// This string is in every binary that contains planted bugs, and in no other, so a search of the file identifies such a binary.
 pub const MARK: &str = "plantao: mistakes on purpose are built in";
 
-impl Bug {
-    pub fn from_name(name: &str) -> Option<Self> {
-        Self::ALL.iter().copied().find(|bug| bug.name() == name)
+impl std::str::FromStr for Bug {
+    type Err = String;
+
+    fn from_str(name: &str) -> Result<Self, String> {
+        let names = || Vec::from_iter(Self::ALL.iter().map(|bug| bug.name())).join(", ");
+        let bug = Self::ALL.iter().copied().find(|bug| bug.name() == name);
+        bug.ok_or_else(|| format!("no bug has that name; there are {}", names()))
     }
 }
 
@@ -123,7 +127,7 @@ static CHOSEN: std::sync::OnceLock<Bug> = std::sync::OnceLock::new();
 
 /// Turns a bug on for the rest of the process. Later calls have no effect.
 #[cfg(feature = "planted")]
-pub fn choose(bug: Bug) {
+pub fn enable_bug(bug: Bug) {
     let _ = CHOSEN.set(bug);
 }
 
@@ -149,9 +153,9 @@ mod tests {
     #[test]
     fn bug_names_are_unique_and_no_bug_is_on() {
         for bug in Bug::ALL {
-            assert_eq!(Bug::from_name(bug.name()), Some(*bug));
+            assert_eq!(bug.name().parse(), Ok(*bug));
             assert!(!planted(*bug), "{} is on by itself", bug.name());
         }
-        assert_eq!(Bug::from_name(""), None);
+        assert!("".parse::<Bug>().is_err());
     }
 }

@@ -10,14 +10,14 @@ pub struct RowSchema {
     pub owner_key: fn(&[u8]) -> Option<Vec<u8>>,
     /// Returns the length of the prefix that names the key's *window*: a group of rows without values that short searches read
     /// repeatedly, and that the store may cache.
-    pub window_bytes: fn(&[u8]) -> Option<usize>,
+    pub window_prefix_len: fn(&[u8]) -> Option<usize>,
     /// The kinds that make up the *history*, in key order. Their rows are never overwritten, and a start does not wait for their
     /// check. The stored checksum sums them apart, so a change of this list makes the next start decrypt every row.
     pub history_kinds: &'static [u8],
     /// The kind of the audit trail, which is part of the history.
     pub audit_trail_kind: u8,
     /// Returns a key from which the audit trail is found to have no gap up to its end.
-    pub recent_audit_trail: fn(&dyn View) -> Result<Vec<u8>, ViewFault>,
+    pub gapless_audit_start: fn(&dyn View) -> Result<Vec<u8>, ViewFault>,
     /// Returns the key of the row that holds the format level.
     pub level_key: fn() -> Vec<u8>,
     /// Reads the format level, from the row at `level_key` alone.

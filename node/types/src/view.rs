@@ -64,7 +64,7 @@ pub enum Order {
 pub type Changes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
 /// Puts `later` on top of `changes`. Usually `changes` is empty, and then no key needs to be inserted again.
-pub fn merge(changes: &mut Changes, later: Changes) {
+pub fn merge_changes(changes: &mut Changes, later: Changes) {
     if changes.is_empty() { *changes = later } else { changes.extend(later) }
 }
 
@@ -137,7 +137,7 @@ impl<'a, V: View + ?Sized> Overlay<'a, V> {
     /// Adds the changes of one more command.
     pub fn write(&mut self, changes: Changes) {
         changes.keys().for_each(|key| self.kinds |= kind_bit(key));
-        merge(&mut self.changes, changes);
+        merge_changes(&mut self.changes, changes);
     }
 
     /// Encodes `value`, and puts it as one row.
@@ -165,7 +165,7 @@ impl<V: View + ?Sized> View for Overlay<'_, V> {
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
-        range_over(&self.changes, from..to, order, limit, |limit| self.below.range(from, to, order, limit))
+        range_with_changes(&self.changes, from..to, order, limit, |limit| self.below.range(from, to, order, limit))
     }
 }
 
@@ -174,7 +174,7 @@ impl<V: View + ?Sized> View for Overlay<'_, V> {
 ///
 /// # Errors
 /// `below` fails.
-pub fn range_over<E>(
+pub fn range_with_changes<E>(
     changes: &Changes,
     range: Range<&[u8]>,
     order: Order,
@@ -187,14 +187,14 @@ pub fn range_over<E>(
     let within = changes.range::<[u8], _>((Bound::Included(range.start), Bound::Excluded(range.end)));
     // Changes after the first `limit` puts cannot affect the result, and only a deletion makes room for another row from below.
     let mut puts = 0;
-    let reaches = |(_, value): &(&Vec<u8>, &Option<Vec<u8>>)| {
-        let reaches = puts < limit;
+    let affects_result = |(_, value): &(&Vec<u8>, &Option<Vec<u8>>)| {
+        let affects_result = puts < limit;
         puts += usize::from(value.is_some());
-        reaches
+        affects_result
     };
     let changed: Vec<_> = match order {
-        Order::Ascending => within.take_while(reaches).collect(),
-        Order::Descending => within.rev().take_while(reaches).collect(),
+        Order::Ascending => within.take_while(affects_result).collect(),
+        Order::Descending => within.rev().take_while(affects_result).collect(),
     };
     let below = below(limit.saturating_add(changed.iter().filter(|(_, value)| value.is_none()).count()))?;
     if changed.is_empty() {

@@ -48,9 +48,9 @@ impl ConditionService for Echo {
     }
 }
 
-struct Sent(Option<Bytes>);
+struct OneFrameBody(Option<Bytes>);
 
-impl http_body::Body for Sent {
+impl http_body::Body for OneFrameBody {
     type Data = Bytes;
     type Error = Status;
 
@@ -72,13 +72,13 @@ impl Answer {
     }
 }
 
-fn ask(
+fn call_server(
     mut server: impl Service<http::Request<Body>, Response = http::Response<Body>, Error = Infallible>,
     path: &str,
     body: &[u8],
 ) -> Answer {
     let context = &mut Context::from_waker(Waker::noop());
-    let body = Body::new(Sent(Some(Bytes::copy_from_slice(body))));
+    let body = Body::new(OneFrameBody(Some(Bytes::copy_from_slice(body))));
     let request = http::Request::post(path).header("unit", "centro").body(body).unwrap();
     let Poll::Ready(Ok(response)) = pin!(server.call(request)).poll(context) else { panic!("nothing here waits") };
     let (mut head, mut frames) = response.into_parts();
@@ -94,38 +94,38 @@ fn ask(
     answer
 }
 
-fn answer_of_both(path: &str, body: &[u8]) -> Answer {
+fn assert_same_answer(path: &str, body: &[u8]) -> Answer {
     let ours = Router::default().with(public::condition(Echo).request_bytes_max(BYTES_MAX));
     let generated = Routes::new(ConditionServiceServer::new(Echo).max_decoding_message_size(BYTES_MAX));
-    let answer = ask(ours, path, body);
-    assert_eq!(answer, ask(generated, path, body), "{path}, {body:?}");
+    let answer = call_server(ours, path, body);
+    assert_eq!(answer, call_server(generated, path, body), "{path}, {body:?}");
     answer
 }
 
-fn framed(message: &[u8]) -> Vec<u8> {
+fn grpc_frame(message: &[u8]) -> Vec<u8> {
     [&[0], &u32::try_from(message.len()).unwrap().to_be_bytes()[..], message].concat()
 }
 
 #[test]
 fn the_router_answers_and_refuses_as_the_generated_server_does() {
-    let good = answer_of_both(GET_CONDITION, &framed(&[]));
+    let good = assert_same_answer(GET_CONDITION, &grpc_frame(&[]));
     assert_eq!((good.get("grpc-status"), good.get("unit")), (Some("0"), Some("centro")));
     assert!(good.body.ends_with(b"centro"));
 
-    let unknown_field = framed(&[0xf8, 0x07, 1]);
+    let unknown_field = grpc_frame(&[0xf8, 0x07, 1]);
     for (path, body, status, code) in [
-        (GetProtectionRequest::PATH, framed(&[]), "7", None),
+        (GetProtectionRequest::PATH, grpc_frame(&[]), "7", None),
         (GET_CONDITION, unknown_field.clone(), "3", Some("1402")),
-        (GET_CONDITION, framed(&[0x80]), "3", Some("1403")),
+        (GET_CONDITION, grpc_frame(&[0x80]), "3", Some("1403")),
         // The first message is validated before the second one is noticed.
-        (GET_CONDITION, [unknown_field, framed(&[])].concat(), "3", Some("1402")),
-        (GET_CONDITION, [framed(&[]), framed(&[])].concat(), "13", None),
+        (GET_CONDITION, [unknown_field, grpc_frame(&[])].concat(), "3", Some("1402")),
+        (GET_CONDITION, [grpc_frame(&[]), grpc_frame(&[])].concat(), "13", None),
         (GET_CONDITION, Vec::new(), "13", None),
-        (GET_CONDITION, framed(&[0; BYTES_MAX + 1]), "11", None),
-        ("/plantao.public.v1.ConditionService/Later", framed(&[]), "12", None),
-        ("/plantao.public.v1.LaterService/Later", framed(&[]), "12", None),
+        (GET_CONDITION, grpc_frame(&[0; BYTES_MAX + 1]), "11", None),
+        ("/plantao.public.v1.ConditionService/Later", grpc_frame(&[]), "12", None),
+        ("/plantao.public.v1.LaterService/Later", grpc_frame(&[]), "12", None),
     ] {
-        let answer = answer_of_both(path, &body);
+        let answer = assert_same_answer(path, &body);
         assert_eq!((answer.get("grpc-status"), answer.get(CODE_KEY)), (Some(status), code), "{path}, {body:?}");
     }
 }
@@ -138,6 +138,6 @@ proptest! {
         message in prop::collection::vec(any::<u8>(), 0..12),
         rest in prop::collection::vec(0..2_u8, 0..7),
     ) {
-        answer_of_both(GET_CONDITION, &[framed(&message), rest].concat());
+        assert_same_answer(GET_CONDITION, &[grpc_frame(&message), rest].concat());
     }
 }

@@ -69,7 +69,7 @@ fn assert_same(contract: &Contract, name: &str, form: &Form) {
 }
 
 #[test]
-fn every_request_of_the_public_and_admin_plane_is_read_strictly_and_nothing_else() {
+fn only_public_and_admin_requests_are_decoded_strictly() {
     let contract = contract();
     let planes = |strict: bool| contract.methods.iter().filter(move |(package, ..)| package.contains("peer") != strict);
     let requests: Vec<&String> = planes(true).map(|(_, input, _)| input).collect();
@@ -120,7 +120,7 @@ fn field(number: u32, wire: WireType, content: &[u8]) -> Vec<u8> {
     bytes
 }
 
-fn refused<U: Received>(bytes: &[u8]) -> Status {
+fn decode_error<U: Received>(bytes: &[u8]) -> Status {
     read::<U>(Bytes::copy_from_slice(bytes)).map(drop).unwrap_err()
 }
 
@@ -136,20 +136,26 @@ fn a_refusal_gives_reason_and_advice_but_none_of_the_requests_content() {
     let text = field(5, WireType::LengthDelimited, b"\xff\xfe Ana Maria");
     for (status, code, words) in [
         (
-            refused::<public::v1::BookRequest>(&[&good[..], &field(1007, WireType::LengthDelimited, secret)].concat()),
+            decode_error::<public::v1::BookRequest>(
+                &[&good[..], &field(1007, WireType::LengthDelimited, secret)].concat(),
+            ),
             "1402",
             "unknown-field (number: 1007, message: BookRequest)",
         ),
-        (refused::<public::v1::BookRequest>(&nested), "1402", "unknown-field (number: 9, message: Slot)"),
+        (decode_error::<public::v1::BookRequest>(&nested), "1402", "unknown-field (number: 9, message: Slot)"),
         (
-            refused::<public::v1::ChangeAppointmentStateRequest>(&state),
+            decode_error::<public::v1::ChangeAppointmentStateRequest>(&state),
             "1402",
             "unknown-value (number: 4, message: ChangeAppointmentStateRequest)",
         ),
-        (refused::<public::v1::BookRequest>(&good[..good.len() - 1]), "1403", "message: BookRequest, why: it is cut"),
-        (refused::<public::v1::BookRequest>(&text), "1403", "BookRequest.encaixe_reason: invalid string"),
         (
-            refused::<admin::v1::GetStatusRequest>(&field(1, WireType::Varint, &[1])),
+            decode_error::<public::v1::BookRequest>(&good[..good.len() - 1]),
+            "1403",
+            "message: BookRequest, why: it is cut",
+        ),
+        (decode_error::<public::v1::BookRequest>(&text), "1403", "BookRequest.encaixe_reason: invalid string"),
+        (
+            decode_error::<admin::v1::GetStatusRequest>(&field(1, WireType::Varint, &[1])),
             "1402",
             "number: 1, message: GetStatus",
         ),
@@ -175,7 +181,7 @@ fn responses_and_peer_requests_may_have_unknown_fields() {
     let bytes = [more, vote.encode_to_vec()].concat();
     assert_eq!(read::<peer::v1::VoteRequest>(Bytes::copy_from_slice(&bytes)).unwrap(), vote);
     // Malformed bytes give the same status as in tonic's own codec, and no panic.
-    assert_eq!(refused::<peer::v1::VoteRequest>(&[0xff; 20]).code(), Code::Internal);
+    assert_eq!(decode_error::<peer::v1::VoteRequest>(&[0xff; 20]).code(), Code::Internal);
 }
 
 #[test]
@@ -189,9 +195,9 @@ fn enum_values_are_checked_in_single_and_repeated_fields() {
             encode_varint(*value, &mut body);
         }
         let bytes = if packed { field(5, WireType::LengthDelimited, &body) } else { body };
-        check(public::v1::GrantConsentRequest::FORM.unwrap(), &bytes, DEPTH_MAX)
+        check_against_schema(public::v1::GrantConsentRequest::FORM.unwrap(), &bytes, DEPTH_MAX)
     };
-    let unknown = Err(Fault::UnknownValue { message: "GrantConsentRequest", number: 5 });
+    let unknown = Err(DecodeFault::UnknownValue { message: "GrantConsentRequest", number: 5 });
     for packed in [false, true] {
         assert_eq!(purposes(&[1, 5, 0, 5], packed), Ok(()));
         assert_eq!(purposes(&[1, 2, 99], packed), unknown);
@@ -207,13 +213,16 @@ static CHAIN: Form = Form { name: "Chain", fields: &[Field { number: 1, content:
 #[test]
 fn nested_messages_are_checked_to_prosts_depth_limit() {
     let chain = |links: usize| (0..links).fold(Vec::new(), |inner, _| field(1, WireType::LengthDelimited, &inner));
-    assert_eq!(check(&CHAIN, &chain(100), DEPTH_MAX), Ok(()));
-    let deep = Err(Fault::Malformed { message: "Chain", why: "it is nested too deeply" });
+    assert_eq!(check_against_schema(&CHAIN, &chain(100), DEPTH_MAX), Ok(()));
+    let deep = Err(DecodeFault::Malformed { message: "Chain", why: "it is nested too deeply" });
     for links in [101, 5_000] {
-        assert_eq!(check(&CHAIN, &chain(links), DEPTH_MAX), deep);
+        assert_eq!(check_against_schema(&CHAIN, &chain(links), DEPTH_MAX), deep);
     }
     let bad = [chain(3), field(2, WireType::Varint, &[0])].concat();
-    assert_eq!(check(&CHAIN, &bad, DEPTH_MAX), Err(Fault::UnknownField { message: "Chain", number: 2 }));
+    assert_eq!(
+        check_against_schema(&CHAIN, &bad, DEPTH_MAX),
+        Err(DecodeFault::UnknownField { message: "Chain", number: 2 })
+    );
 }
 
 #[test]
@@ -232,14 +241,17 @@ fn varints_are_decoded_as_prost_decodes_them() {
     ];
     for bytes in samples {
         let (mut ours, mut theirs) = (bytes, bytes);
-        let read = varint(&mut ours);
+        let read = read_varint(&mut ours);
         assert_eq!(read, decode_varint(&mut theirs).ok(), "{bytes:?}");
         assert!(read.is_none() || ours == theirs, "{bytes:?}: another end");
     }
     // Field 0, a field number beyond 32 bits, groups, and the two undefined wire types.
     let form = public::v1::BookRequest::FORM.unwrap();
     for bytes in [&[0][..], &[2, 0], &[0x88, 0x80, 0x80, 0x80, 0x10, 0], &[0x0b, 0x0c], &[0x0c], &[0x0e], &[0x0f]] {
-        assert!(matches!(check(form, bytes, DEPTH_MAX), Err(Fault::Malformed { .. })), "{bytes:?}");
+        assert!(
+            matches!(check_against_schema(form, bytes, DEPTH_MAX), Err(DecodeFault::Malformed { .. })),
+            "{bytes:?}"
+        );
     }
 }
 
@@ -281,16 +293,18 @@ fn has_unknown(contract: &Contract, name: &str, mut bytes: &[u8]) -> Option<bool
 fn assert_agrees<U: Received>(contract: &Contract, name: &str, bytes: &[u8]) {
     let form = U::FORM.unwrap();
     let unknown = has_unknown(contract, name, bytes);
-    match check(form, bytes, DEPTH_MAX) {
+    match check_against_schema(form, bytes, DEPTH_MAX) {
         Ok(()) if U::decode(bytes).is_ok() => assert_eq!(unknown, Some(false), "{name} {bytes:?}"),
         Ok(()) => {}
-        Err(Fault::Malformed { .. }) => assert!(U::decode(bytes).is_err(), "{name} {bytes:?}: readable after all"),
+        Err(DecodeFault::Malformed { .. }) => {
+            assert!(U::decode(bytes).is_err(), "{name} {bytes:?}: readable after all")
+        }
         Err(_) => assert_ne!(unknown, Some(false), "{name} {bytes:?}: nothing is unknown"),
     }
 }
 
 #[test]
-fn every_truncation_and_bit_flip_is_judged_as_the_model_judges_it() {
+fn strict_check_agrees_with_the_model_on_truncations_and_bit_flips() {
     let contract = contract();
     let state = public::v1::ChangeAppointmentStateRequest {
         header: Some(header()),
@@ -298,10 +312,10 @@ fn every_truncation_and_bit_flip_is_judged_as_the_model_judges_it() {
         ..Default::default()
     };
     let consent = public::v1::GrantConsentRequest { purposes: vec![1, 2, 5], ..Default::default() };
-    fn try_all<U: Received>(contract: &Contract, name: &str, message: &U) {
+    fn check_all_mutations<U: Received>(contract: &Contract, name: &str, message: &U) {
         let good = message.encode_to_vec();
         assert_eq!(has_unknown(contract, name, &good), Some(false));
-        check(U::FORM.unwrap(), &good, DEPTH_MAX).unwrap();
+        check_against_schema(U::FORM.unwrap(), &good, DEPTH_MAX).unwrap();
         for end in 0..good.len() {
             assert_agrees::<U>(contract, name, &good[..end]);
         }
@@ -311,9 +325,9 @@ fn every_truncation_and_bit_flip_is_judged_as_the_model_judges_it() {
             assert_agrees::<U>(contract, name, &bytes);
         }
     }
-    try_all(&contract, ".plantao.public.v1.BookRequest", &booking());
-    try_all(&contract, ".plantao.public.v1.ChangeAppointmentStateRequest", &state);
-    try_all(&contract, ".plantao.public.v1.GrantConsentRequest", &consent);
+    check_all_mutations(&contract, ".plantao.public.v1.BookRequest", &booking());
+    check_all_mutations(&contract, ".plantao.public.v1.ChangeAppointmentStateRequest", &state);
+    check_all_mutations(&contract, ".plantao.public.v1.GrantConsentRequest", &consent);
 }
 
 /// One random step in generating a message: the choice of a field, and the values for it.
@@ -321,7 +335,7 @@ type Step = (usize, u64, Vec<u8>);
 
 /// Generates a message of this form, with fields repeated and in any order. Some steps add an unknown field. Returns whether the
 /// message has one.
-fn write(form: &Form, steps: &mut impl Iterator<Item = Step>, depth: u32, into: &mut Vec<u8>) -> bool {
+fn write_random_message(form: &Form, steps: &mut impl Iterator<Item = Step>, depth: u32, into: &mut Vec<u8>) -> bool {
     let mut unknown = false;
     while let Some((pick, value, text)) = steps.next() {
         if pick % 7 == 0 && depth < DEPTH_MAX {
@@ -352,7 +366,7 @@ fn write(form: &Form, steps: &mut impl Iterator<Item = Step>, depth: u32, into: 
             }
             Content::Message(inner) => {
                 let mut body = Vec::new();
-                unknown |= write(inner, steps, depth - 1, &mut body);
+                unknown |= write_random_message(inner, steps, depth - 1, &mut body);
                 into.extend(field(chosen.number, WireType::LengthDelimited, &body));
             }
         }
@@ -370,16 +384,16 @@ proptest! {
     ) {
         let (_, form) = REQUESTS[which];
         let mut bytes = Vec::new();
-        let unknown = write(form, &mut steps.into_iter(), DEPTH_MAX, &mut bytes);
-        match check(form, &bytes, DEPTH_MAX) {
+        let unknown = write_random_message(form, &mut steps.into_iter(), DEPTH_MAX, &mut bytes);
+        match check_against_schema(form, &bytes, DEPTH_MAX) {
             Ok(()) => prop_assert!(!unknown, "something unknown went through"),
-            Err(Fault::UnknownField { .. } | Fault::UnknownValue { .. }) => prop_assert!(unknown),
+            Err(DecodeFault::UnknownField { .. } | DecodeFault::UnknownValue { .. }) => prop_assert!(unknown),
             Err(other) => prop_assert!(false, "{other}"),
         }
     }
 
     #[test]
     fn checking_random_bytes_never_panics(which in 0..REQUESTS.len(), bytes in prop::collection::vec(any::<u8>(), 0..300)) {
-        let _ = check(REQUESTS[which].1, &bytes, DEPTH_MAX);
+        let _ = check_against_schema(REQUESTS[which].1, &bytes, DEPTH_MAX);
     }
 }

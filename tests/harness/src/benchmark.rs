@@ -9,12 +9,12 @@ pub fn is_full_size() -> bool {
 }
 
 /// Returns the workload size: `full` in a benchmark, and `quick` otherwise.
-pub fn size(quick: usize, full: usize) -> usize {
+pub fn workload_size(quick: usize, full: usize) -> usize {
     if is_full_size() { full } else { quick }
 }
 
 /// Enforces a time limit, but only in a benchmark. A step in `.ci/steps` must run the calling test as a benchmark.
 #[track_caller]
-pub fn assert_within(what: &str, took: Duration, limit: Duration) {
+pub fn assert_benchmark_time(what: &str, took: Duration, limit: Duration) {
     assert!(!is_full_size() || took <= limit, "{what} took {took:.1?}, and the limit is {limit:.1?}");
 }

@@ -1,7 +1,7 @@
 //! Runs the CLI `plantao` against a cluster as a person does: in its own process, and without this process's settings.
 
-use crate::programs::{self, prefixed};
-use crate::wait::PATIENCE;
+use crate::programs::{self, prefixed_command};
+use crate::wait::DEFAULT_TIMEOUT;
 use anyhow::{Context, bail};
 use plantao_node_local::local_cluster::LocalCluster;
 use std::ffi::{OsStr, OsString};
@@ -33,11 +33,11 @@ pub struct CliOutput {
 impl CliRunner {
     /// Returns the CLI under test, with an empty environment.
     pub fn under_test() -> Self {
-        Self { program: programs::cli().into(), prefix: Vec::new(), environment: Vec::new(), flags: Vec::new() }
+        Self { program: programs::cli_path().into(), prefix: Vec::new(), environment: Vec::new(), flags: Vec::new() }
     }
 
     /// Returns an operator's CLI, in English, for a cluster that [`LocalCluster::create`] made.
-    pub fn of(cluster: &LocalCluster, program: &Path) -> Self {
+    pub fn for_cluster(cluster: &LocalCluster, program: &Path) -> Self {
         // A prefix needs `PATH`, but this process's `PLANTAO_` variables are not meant for the cluster.
         let inherited = std::env::vars_os().filter(|(name, _)| !name.as_encoded_bytes().starts_with(b"PLANTAO_"));
         let flags = vec!["--config".into(), cluster.contexts_file().into(), "--lang".into(), "en".into()];
@@ -58,7 +58,7 @@ impl CliRunner {
 
     /// Builds one command, which has no input and is killed when it is dropped.
     pub fn command<A: AsRef<OsStr>>(&self, arguments: &[A]) -> Command {
-        let mut command = prefixed(&self.prefix, &self.program);
+        let mut command = prefixed_command(&self.prefix, &self.program);
         command.env_clear().envs(self.environment.clone()).args(&self.flags).args(arguments);
         command.stdin(Stdio::null()).kill_on_drop(true);
         command
@@ -66,7 +66,7 @@ impl CliRunner {
 
     /// Runs one command for a test, and panics if it hangs. The timeout is long, because the CLI may wait for several nodes in turn.
     pub async fn output<A: AsRef<OsStr>>(&self, arguments: &[A]) -> Output {
-        tokio::time::timeout(2 * PATIENCE, self.command(arguments).output()).await.unwrap().unwrap()
+        tokio::time::timeout(2 * DEFAULT_TIMEOUT, self.command(arguments).output()).await.unwrap().unwrap()
     }
 
     /// Runs one command to its end, and times it from start to exit.

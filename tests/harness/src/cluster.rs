@@ -10,13 +10,13 @@
 //! However a test ends, dropping the [`TestCluster`] kills its processes, and only those.
 
 use crate::cli::CliRunner;
-use crate::wait::{PATIENCE, until};
+use crate::wait::{DEFAULT_TIMEOUT, until};
 use plantao_client::connect::ConnectOptions;
 use plantao_client::{AdminNode, Cluster};
 use plantao_net::config::Context;
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec};
 use plantao_node_local::local_cluster::{
-    ClusterOptions, Endpoints, Error, Links, LocalCluster, Node, NodeDigest, NodeSpec, Route, Timers,
+    ClusterOptions, Endpoints, Error, LinkProxies, LocalCluster, Node, NodeDigest, NodeSpec, ProxyRoute, Timers,
 };
 use plantao_proto::admin::v1::GetStatusResponse;
 use std::fs::{self, OpenOptions};
@@ -36,7 +36,7 @@ static NEXT: AtomicU8 = AtomicU8::new(1);
 pub const CLUSTER: &str = "rede-teste";
 
 /// An address of its own for the `nth` node that this process starts.
-pub fn address(nth: u8, port: u16) -> SocketAddr {
+pub fn loopback_address(nth: u8, port: u16) -> SocketAddr {
     let process = std::process::id();
     let octet = |shift: u32| u8::try_from((process >> shift) & 0xff).unwrap();
     // Avoid 127.0.0.0/16, which other programs on this machine may use.
@@ -44,7 +44,7 @@ pub fn address(nth: u8, port: u16) -> SocketAddr {
 }
 
 /// Writes 32 random bytes to a file that only its owner can read.
-pub fn write_key(path: &Path) {
+pub fn write_random_key(path: &Path) {
     let mut key = [0; 32];
     getrandom::fill(&mut key).unwrap();
     OpenOptions::new().write(true).create_new(true).mode(0o600).open(path).unwrap().write_all(&key).unwrap();
@@ -55,7 +55,7 @@ pub struct TestCluster {
     local: LocalCluster,
     program: PathBuf,
     ca: CertificateAuthority,
-    links: Arc<Links>,
+    links: Arc<LinkProxies>,
     /// This field comes last, so that the processes exit before their files are removed.
     directory: tempfile::TempDir,
 }
@@ -94,11 +94,11 @@ impl TestCluster {
             nodes: Vec::new(),
             settings: lines(settings),
         };
-        let local = LocalCluster::begin(&directory.path().join("network"), &options).unwrap();
+        let local = LocalCluster::create_empty(&directory.path().join("network"), &options).unwrap();
         let ca = local.ca().unwrap();
         let mut cluster = Self { local, program: program.into(), ca, links: Arc::default(), directory };
         for node in nodes {
-            cluster.add(node).await;
+            cluster.add_node(node).await;
         }
         cluster
     }
@@ -109,59 +109,59 @@ impl TestCluster {
     }
 
     /// Adds a node as an operator does, starts it, and waits until it has its intended role.
-    pub async fn add(&mut self, node: NodeSpec) {
+    pub async fn add_node(&mut self, node: NodeSpec) {
         let name = node.name.clone();
-        let at = self.prepare(node);
-        self.local.admit(at).await.unwrap_or_else(|error| panic!("{name} is not admitted: {error}"));
-        self.run_node(&name).await;
-        self.local.settle().await.unwrap_or_else(|error| panic!("{name}: {error}"));
+        let position = self.prepare_node(node);
+        self.local.admit_node(position).await.unwrap_or_else(|error| panic!("{name} is not admitted: {error}"));
+        self.start_node(&name).await;
+        self.local.wait_until_settled().await.unwrap_or_else(|error| panic!("{name}: {error}"));
     }
 
     /// Creates the directory, configuration and keys of a node that is not a member yet. Returns its position.
-    pub fn prepare(&mut self, node: NodeSpec) -> usize {
+    pub fn prepare_node(&mut self, node: NodeSpec) -> usize {
         let nth = NEXT.fetch_add(1, Ordering::Relaxed);
         assert!(nth < 250, "no address is left");
         let endpoints = Endpoints {
-            public: address(nth, 7400),
-            admin: address(nth, 7401),
-            peer: address(nth, 7402),
-            metrics: address(nth, 7403),
-            called_at: address(nth, 7412),
+            public: loopback_address(nth, 7400),
+            admin: loopback_address(nth, 7401),
+            peer: loopback_address(nth, 7402),
+            metrics: loopback_address(nth, 7403),
+            called_at: loopback_address(nth, 7412),
         };
         let route =
-            Route { caller: None, callee: node.name.clone(), listen: endpoints.called_at, target: endpoints.peer };
+            ProxyRoute { caller: None, callee: node.name.clone(), listen: endpoints.called_at, target: endpoints.peer };
         self.links.start_proxy(route).unwrap_or_else(|error| panic!("relay on {}: {error}", endpoints.called_at));
-        self.local.prepare(node, endpoints).unwrap()
+        self.local.prepare_node(node, endpoints).unwrap()
     }
 
     /// Runs `join` with a token for a prepared node, and returns its output.
     ///
     /// # Errors
     /// `join` fails. The error has its output.
-    pub async fn join(&mut self, at: usize, token: &str) -> Result<Vec<String>, Error> {
-        self.local.join(at, token).await
+    pub async fn join(&mut self, position: usize, token: &str) -> Result<Vec<String>, Error> {
+        self.local.join_with_token(position, token).await
     }
 
     /// Creates a join token for one node, as an operator.
-    pub async fn token(&self, keyed: bool) -> String {
-        until("a join token", || self.local.token(keyed, true)).await
+    pub async fn create_join_token(&self, keyed: bool) -> String {
+        until("a join token", || self.local.create_join_token(keyed, true)).await
     }
 
     /// Records that the test itself has joined a prepared node, which got this id.
     pub fn record_joined(&mut self, name: &str, id: u64) {
-        let at = self.position(name);
-        self.local.record_joined(at, id).unwrap();
+        let position = self.position(name);
+        self.local.record_joined(position, id).unwrap();
     }
 
     /// Runs a daemon command with a node's configuration, and waits until it exits.
-    pub fn run(&self, command: &str, node: &Node, arguments: &[&str]) -> Output {
-        let mut all = vec![command, "--config", node.config().to_str().unwrap()];
+    pub fn run_subcommand(&self, command: &str, node: &Node, arguments: &[&str]) -> Output {
+        let mut all = vec![command, "--config", node.config_file().to_str().unwrap()];
         all.extend(arguments);
-        self.daemon(&all)
+        self.run_daemon(&all)
     }
 
-    /// Runs the daemon with these arguments until it exits, or kills it after [`PATIENCE`].
-    pub fn daemon(&self, arguments: &[&str]) -> Output {
+    /// Runs the daemon with these arguments until it exits, or kills it after [`DEFAULT_TIMEOUT`].
+    pub fn run_daemon(&self, arguments: &[&str]) -> Output {
         let mut child = Command::new(&self.program)
             .args(arguments)
             .env("LC_ALL", "C")
@@ -170,7 +170,7 @@ impl TestCluster {
             .stderr(Stdio::piped())
             .spawn()
             .unwrap();
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + DEFAULT_TIMEOUT;
         while child.try_wait().unwrap().is_none() {
             if Instant::now() > deadline {
                 let _ = child.kill();
@@ -182,33 +182,33 @@ impl TestCluster {
     }
 
     /// Starts a node's process and waits until it says that it is ready.
-    pub async fn run_node(&mut self, name: &str) {
-        let at = self.position(name);
-        assert_eq!(self.local.nodes()[at].pid(), None, "{name} runs already");
-        self.local.spawn(at).unwrap();
+    pub async fn start_node(&mut self, name: &str) {
+        let position = self.position(name);
+        assert_eq!(self.local.nodes()[position].pid(), None, "{name} runs already");
+        self.local.spawn(position).unwrap();
         // Register the process before it is ready, because it connects to the other nodes earlier than that.
-        self.links.set_process(name, self.local.nodes()[at].pid().unwrap());
-        self.local.ready(at).await.unwrap_or_else(|error| panic!("{name} is not ready: {error}"));
+        self.links.set_process(name, self.local.nodes()[position].pid().unwrap());
+        self.local.wait_until_ready(position).await.unwrap_or_else(|error| panic!("{name} is not ready: {error}"));
     }
 
     /// Sets a wrapper command such as `env NAME=VALUE` for the node's next starts. The wrapper must `exec` the daemon.
     pub fn set_wrapper(&mut self, name: &str, words: &[&str]) {
-        let at = self.position(name);
-        self.local.set_wrapper(at, words.iter().map(ToString::to_string).collect()).unwrap();
+        let position = self.position(name);
+        self.local.set_wrapper(position, words.iter().map(ToString::to_string).collect()).unwrap();
     }
 
     /// Sends SIGTERM, and asserts that the node exits successfully.
     pub async fn stop(&mut self, name: &str) {
-        let at = self.position(name);
-        assert!(self.local.nodes()[at].pid().is_some(), "{name} does not run");
-        self.local.stop(at).await.unwrap_or_else(|error| panic!("{name} does not end well: {error}"));
+        let position = self.position(name);
+        assert!(self.local.nodes()[position].pid().is_some(), "{name} does not run");
+        self.local.stop(position).await.unwrap_or_else(|error| panic!("{name} does not end well: {error}"));
     }
 
     /// Kills a node as a power cut does.
     pub async fn kill(&mut self, name: &str) {
-        let at = self.position(name);
-        assert!(self.local.nodes()[at].pid().is_some(), "{name} does not run");
-        self.local.kill(at).await.unwrap();
+        let position = self.position(name);
+        assert!(self.local.nodes()[position].pid().is_some(), "{name} does not run");
+        self.local.kill(position).await.unwrap();
     }
 
     /// Kills all nodes at one moment.
@@ -218,8 +218,8 @@ impl TestCluster {
 
     /// Whether the node's process has exited by itself since it was last seen running.
     pub fn has_crashed(&mut self, name: &str) -> bool {
-        let at = self.position(name);
-        self.local.crashed_nodes().contains(&at)
+        let position = self.position(name);
+        self.local.crashed_nodes().contains(&position)
     }
 
     fn position(&self, name: &str) -> usize {
@@ -238,11 +238,11 @@ impl TestCluster {
 
     /// Returns the node's log output so far.
     pub fn log(&self, name: &str) -> String {
-        fs::read_to_string(self.node(name).log()).unwrap_or_default()
+        fs::read_to_string(self.node(name).log_file()).unwrap_or_default()
     }
 
     /// The links between the nodes.
-    pub fn links(&self) -> &Links {
+    pub fn links(&self) -> &LinkProxies {
         &self.links
     }
 
@@ -257,32 +257,32 @@ impl TestCluster {
     }
 
     /// The file with the root certificates.
-    pub fn roots(&self) -> PathBuf {
+    pub fn roots_file(&self) -> PathBuf {
         self.local.context("operador").ca
     }
 
     /// The file with the recovery key.
-    pub fn recovery(&self) -> PathBuf {
+    pub fn recovery_key_file(&self) -> PathBuf {
         self.local.recovery_file()
     }
 
     /// Issues a certificate for `spiffe://CLUSTER/<path>` as `<name>.crt` and `<name>.key` in `into`.
-    pub fn issue(&self, path: &str, into: &Path, name: &str) -> (PathBuf, PathBuf) {
-        self.issue_on(CertificateTerms::default(), path, into, name)
+    pub fn issue_certificate(&self, path: &str, into: &Path, name: &str) -> (PathBuf, PathBuf) {
+        self.issue_with_terms(CertificateTerms::default(), path, into, name)
     }
 
     /// Replaces the [`Self::credentials`] of `who` with new ones that are valid for `days`.
-    pub fn reissue(&self, who: &str, days: u64) {
+    pub fn reissue_certificate(&self, who: &str, days: u64) {
         let (certificate, key) = self.credentials(who);
         [&certificate, &key].into_iter().for_each(|file| std::fs::remove_file(file).unwrap());
         let terms =
             CertificateTerms { lifetime: Some(Duration::from_secs(days * 86_400)), ..CertificateTerms::default() };
-        self.issue_on(terms, &format!("unit/{who}"), certificate.parent().unwrap(), &who.replace('/', "-"));
+        self.issue_with_terms(terms, &format!("unit/{who}"), certificate.parent().unwrap(), &who.replace('/', "-"));
     }
 
-    fn issue_on(&self, terms: CertificateTerms, path: &str, into: &Path, name: &str) -> (PathBuf, PathBuf) {
+    fn issue_with_terms(&self, terms: CertificateTerms, path: &str, into: &Path, name: &str) -> (PathBuf, PathBuf) {
         let identity = format!("spiffe://{CLUSTER}/{path}").parse().unwrap();
-        let request = Request { identity, names: Vec::new(), terms };
+        let request = LeafSpec { identity, names: Vec::new(), terms };
         let issued = self.ca.issue(&request, into, &name.parse().unwrap(), SystemTime::now()).unwrap();
         (issued.certificate, issued.key)
     }
@@ -295,7 +295,7 @@ impl TestCluster {
         let (into, name) = (self.directory.path().join("people"), who.replace('/', "-"));
         let (certificate, key) = (into.join(format!("{name}.crt")), into.join(format!("{name}.key")));
         if !certificate.exists() {
-            self.issue(&format!("unit/{who}"), &into, &name);
+            self.issue_certificate(&format!("unit/{who}"), &into, &name);
         }
         (certificate, key)
     }
@@ -306,9 +306,9 @@ impl TestCluster {
         let context = Context {
             cluster: CLUSTER.to_owned(),
             label: String::new(),
-            endpoints: nodes.iter().map(|name| self.node(name).public()).collect(),
-            admin_endpoints: nodes.iter().map(|name| self.node(name).admin()).collect(),
-            ca: self.roots(),
+            endpoints: nodes.iter().map(|name| self.node(name).public_address()).collect(),
+            admin_endpoints: nodes.iter().map(|name| self.node(name).admin_address()).collect(),
+            ca: self.roots_file(),
             cert,
             key,
             admin_cert: None,
@@ -316,7 +316,7 @@ impl TestCluster {
             ..Context::default()
         };
         let mut options = ConnectOptions::default();
-        options.retry.read_deadline = PATIENCE;
+        options.retry.read_deadline = DEFAULT_TIMEOUT;
         Cluster::open(&context, &options).unwrap()
     }
 
@@ -328,11 +328,15 @@ impl TestCluster {
         };
         let cli = CliRunner::under_test()
             .with_variable("PLANTAO_CLUSTER", CLUSTER)
-            .with_variable("PLANTAO_CA", self.roots())
+            .with_variable("PLANTAO_CA", self.roots_file())
             .with_variable("PLANTAO_CERT", certificate)
             .with_variable("PLANTAO_KEY", key)
-            .with_variable("PLANTAO_ENDPOINTS", list(public, Node::public));
-        if admin.is_empty() { cli } else { cli.with_variable("PLANTAO_ADMIN_ENDPOINTS", list(admin, Node::admin)) }
+            .with_variable("PLANTAO_ENDPOINTS", list(public, Node::public_address));
+        if admin.is_empty() {
+            cli
+        } else {
+            cli.with_variable("PLANTAO_ADMIN_ENDPOINTS", list(admin, Node::admin_address))
+        }
     }
 
     /// A node's admin plane, for an operator.
@@ -345,7 +349,7 @@ impl TestCluster {
     /// # Errors
     /// The last attempt failed.
     pub async fn status(&self, name: &str) -> Result<GetStatusResponse, plantao_client::Error> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + DEFAULT_TIMEOUT;
         loop {
             match self.admin(name).get_status().await {
                 Err(plantao_client::Error::Unavailable(_)) if Instant::now() < deadline => {
@@ -357,13 +361,13 @@ impl TestCluster {
     }
 
     /// Waits until a node leads and the others follow it, and returns the leader's name.
-    pub async fn leader(&self) -> String {
-        let at = self.local.leader().await.unwrap_or_else(|error| panic!("{error}"));
-        self.local.nodes()[at].name().to_owned()
+    pub async fn wait_for_leader(&self) -> String {
+        let position = self.local.wait_for_leader().await.unwrap_or_else(|error| panic!("{error}"));
+        self.local.nodes()[position].name().to_owned()
     }
 
     /// Waits until all running nodes have applied the same entries, asserts that their digests agree, and returns the digest.
-    pub async fn digests_agree(&self) -> NodeDigest {
+    pub async fn assert_digests_agree(&self) -> NodeDigest {
         let digests = self.local.digests().await.unwrap_or_else(|error| panic!("{error}"));
         let first = digests.first().expect("a node runs").clone();
         for digest in &digests {
@@ -376,6 +380,6 @@ impl TestCluster {
 }
 
 /// Returns a command's output as text.
-pub fn text(output: &Output) -> String {
+pub fn output_text(output: &Output) -> String {
     format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
 }

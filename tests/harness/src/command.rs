@@ -68,7 +68,7 @@ impl CommonOptions {
     }
 
     /// Writes the results to the `--json` file, if one was given.
-    pub fn write(&self, figures: &impl Serialize) -> anyhow::Result<()> {
+    pub fn write_json(&self, figures: &impl Serialize) -> anyhow::Result<()> {
         let Some(path) = &self.json else { return Ok(()) };
         let text = serde_json::to_vec_pretty(figures)?;
         std::fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))
@@ -89,7 +89,7 @@ pub fn find_program(named: Option<&Path>, name: &str, option: &str) -> anyhow::R
 }
 
 /// Runs a measurement until it ends or a signal arrives. A signal also stops the processes that the measurement started.
-pub async fn until_signal(measuring: impl Future<Output = anyhow::Result<ExitCode>>) -> anyhow::Result<ExitCode> {
+pub async fn run_until_signal(measuring: impl Future<Output = anyhow::Result<ExitCode>>) -> anyhow::Result<ExitCode> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
     tokio::select! {
@@ -100,13 +100,13 @@ pub async fn until_signal(measuring: impl Future<Output = anyhow::Result<ExitCod
 }
 
 /// Returns the exit code for a check that passed or failed.
-pub fn exit_code(held: bool) -> ExitCode {
-    if held { ExitCode::SUCCESS } else { ExitCode::from(EXIT_VIOLATION) }
+pub fn exit_code(passed: bool) -> ExitCode {
+    if passed { ExitCode::SUCCESS } else { ExitCode::from(EXIT_VIOLATION) }
 }
 
 /// Returns the printed word for a check that passed or failed.
-pub fn pass_or_fail(held: bool) -> &'static str {
-    if held { "ok" } else { "FAILED" }
+pub fn pass_or_fail(passed: bool) -> &'static str {
+    if passed { "ok" } else { "FAILED" }
 }
 
 /// Returns the median and the maximum, or zeros for no values. An even count takes the mean of the middle two, rounded up.
@@ -128,7 +128,7 @@ pub fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Saturates at `u64::MAX`, which is more than five centuries.
+/// Saturates at `take_u64::MAX`, which is more than five centuries.
 pub fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }

@@ -4,7 +4,7 @@
 ///
 /// # Panics
 /// The page lacks one of the headings.
-pub fn sections(page: &str, headings: &[&str]) -> String {
+pub fn sections_under(page: &str, headings: &[&str]) -> String {
     let section = |heading: &&str| {
         let found = page.split("\n## ").skip(1).find(|section| section.lines().next() == Some(*heading));
         found.unwrap_or_else(|| panic!("the page has no section “{heading}”"))
@@ -13,7 +13,7 @@ pub fn sections(page: &str, headings: &[&str]) -> String {
 }
 
 /// Parses a page's console blocks into steps: the server, the command, and its expected output lines.
-pub fn transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
+pub fn parse_transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
     let mut steps: Vec<(&str, &str, Vec<&str>)> = Vec::new();
     for line in page.split("```console\n").skip(1).flat_map(|block| block.split("```").next().unwrap().lines()) {
         match line.split_once("# ").filter(|(server, _)| !server.contains(' ')) {
@@ -28,7 +28,7 @@ pub fn transcript(page: &str) -> Vec<(&str, &str, Vec<&str>)> {
 }
 
 /// Returns the commands of a manual page, in order, with their continuation lines.
-pub fn commands(page: &str) -> Vec<String> {
+pub fn parse_commands(page: &str) -> Vec<String> {
     let mut found = Vec::new();
     let mut inside = false;
     let mut open: Option<String> = None;

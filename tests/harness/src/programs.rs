@@ -6,25 +6,25 @@ use std::sync::LazyLock;
 use tokio::process::Command;
 
 /// The path of `plantaod` under test.
-pub fn daemon() -> &'static str {
-    static PATH: LazyLock<String> = LazyLock::new(|| find("plantaod-under-test"));
+pub fn daemon_path() -> &'static str {
+    static PATH: LazyLock<String> = LazyLock::new(|| find_test_program("plantaod-under-test"));
     &PATH
 }
 
 /// The path of `plantao` under test.
-pub fn cli() -> &'static str {
-    static PATH: LazyLock<String> = LazyLock::new(|| find("plantao-under-test"));
+pub fn cli_path() -> &'static str {
+    static PATH: LazyLock<String> = LazyLock::new(|| find_test_program("plantao-under-test"));
     &PATH
 }
 
 /// The path of `plantao-web` under test.
-pub fn web_app() -> &'static str {
-    static PATH: LazyLock<String> = LazyLock::new(|| find("plantao-web-under-test"));
+pub fn web_app_path() -> &'static str {
+    static PATH: LazyLock<String> = LazyLock::new(|| find_test_program("plantao-web-under-test"));
     &PATH
 }
 
 /// Cargo gives a test the path of each program. A test that was started by hand finds the program in a folder above its own file.
-fn find(name: &str) -> String {
+fn find_test_program(name: &str) -> String {
     let above_this_test = || {
         let test = std::env::current_exe().ok()?;
         test.ancestors().skip(1).map(|folder| folder.join(name)).find(|path| path.is_file())
@@ -34,7 +34,7 @@ fn find(name: &str) -> String {
 }
 
 /// Builds a command that runs `program` behind `prefix`, such as `ip netns exec NAME`. The prefix may be empty.
-pub fn prefixed(prefix: &[String], program: impl AsRef<OsStr>) -> Command {
+pub fn prefixed_command(prefix: &[String], program: impl AsRef<OsStr>) -> Command {
     let Some((first, rest)) = prefix.split_first() else { return Command::new(program) };
     let mut command = Command::new(first);
     command.args(rest).arg(program);

@@ -7,16 +7,16 @@ use std::path::{Path, PathBuf};
 pub const NEEDLE_BYTES_MIN: usize = 8;
 
 /// Strings to look for, by their first bytes.
-pub struct Scanner {
+pub struct PlaintextScanner {
     /// Whether any string begins with a given pair of bytes. This table alone rules out most positions.
     begins: Vec<bool>,
     needles: HashMap<[u8; NEEDLE_BYTES_MIN], Vec<(Vec<u8>, String)>>,
-    count: usize,
+    needle_count: usize,
 }
 
-impl Default for Scanner {
+impl Default for PlaintextScanner {
     fn default() -> Self {
-        Self { begins: vec![false; 1 << 16], needles: HashMap::new(), count: 0 }
+        Self { begins: vec![false; 1 << 16], needles: HashMap::new(), needle_count: 0 }
     }
 }
 
@@ -24,13 +24,13 @@ fn pair(first: u8, second: u8) -> usize {
     usize::from(first) << 8 | usize::from(second)
 }
 
-impl Scanner {
+impl PlaintextScanner {
     /// Looks for `text` from now on, if it has at least [`NEEDLE_BYTES_MIN`] bytes.
-    pub fn add(&mut self, text: &str) {
+    pub fn add_needle(&mut self, text: &str) {
         if text.len() < NEEDLE_BYTES_MIN {
             return;
         }
-        self.count += 1;
+        self.needle_count += 1;
         let little: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
         for bytes in [text.as_bytes().to_vec(), little, big] {
@@ -42,12 +42,12 @@ impl Scanner {
     }
 
     /// How many strings are looked for.
-    pub fn count(&self) -> usize {
-        self.count
+    pub fn needle_count(&self) -> usize {
+        self.needle_count
     }
 
     /// Returns the first string that occurs in `bytes`.
-    pub fn find(&self, bytes: &[u8]) -> Option<&str> {
+    pub fn find_needle(&self, bytes: &[u8]) -> Option<&str> {
         let mut at = 0;
         while let Some(window) = bytes.get(at..at + NEEDLE_BYTES_MIN) {
             if self.begins[pair(window[0], window[1])]
@@ -73,7 +73,7 @@ impl Scanner {
                 // A running node may remove a file meanwhile.
                 let Ok(bytes) = std::fs::read(&path) else { continue };
                 looked_at += bytes.len() as u64;
-                if let Some(text) = self.find(&bytes).or_else(|| self.find(&name)) {
+                if let Some(text) = self.find_needle(&bytes).or_else(|| self.find_needle(&name)) {
                     found.push((path, text.to_owned()));
                 }
             }

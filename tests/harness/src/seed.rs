@@ -37,12 +37,12 @@ impl SeededRng {
     }
 
     /// Returns true with the given probability in percent.
-    pub fn percent(&mut self, percent: u64) -> bool {
+    pub fn with_probability(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }
 
     /// Returns a duration from `least` to `most` inclusive, in whole milliseconds.
-    pub fn between(&mut self, least: Duration, most: Duration) -> Duration {
+    pub fn duration_between(&mut self, least: Duration, most: Duration) -> Duration {
         let span = u64::try_from(most.saturating_sub(least).as_millis()).unwrap_or(u64::MAX);
         least + Duration::from_millis(self.below(span.saturating_add(1)))
     }
@@ -76,7 +76,7 @@ mod tests {
         let (least, most) = (Duration::from_millis(5), Duration::from_millis(7));
         let mut seen = std::collections::BTreeSet::new();
         for _ in 0..200 {
-            seen.insert(rng.between(least, most).as_millis());
+            seen.insert(rng.duration_between(least, most).as_millis());
             assert!(rng.below(3) < 3);
         }
         assert_eq!(seen.into_iter().collect::<Vec<_>>(), [5, 6, 7]);

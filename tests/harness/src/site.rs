@@ -1,7 +1,7 @@
 //! Simulated servers (directories with a loopback address or network namespace), and a runner that follows the manual on them.
 
-use crate::manual::transcript;
-use crate::network::internet::{IPV6, Internet, VPN};
+use crate::manual::parse_transcript;
+use crate::network::internet::{IPV6, SimulatedInternet, VPN};
 use crate::network::mail;
 use crate::programs;
 use crate::wait::eventually;
@@ -18,7 +18,7 @@ pub const OFFICE: &str = "escritorio";
 /// The text that an installation prints before the process id of `plantaod unlock`.
 const UNLOCKER: &str = "de desbloqueio roda como processo";
 
-pub struct Site {
+pub struct SimulatedSite {
     directory: tempfile::TempDir,
     /// The first three bytes of all addresses, with their dot.
     subnet: String,
@@ -32,10 +32,10 @@ pub struct Site {
     own_web_apps: BTreeMap<String, i32>,
     /// The process ids of `plantaod unlock`, by server.
     pub unlockers: BTreeMap<String, i32>,
-    /// [`Self::follow`] installs these servers with a lock, and puts their unlock codes at [`Self::unlock_code`].
+    /// [`Self::follow_manual`] installs these servers with a lock, and puts their unlock codes at [`Self::unlock_code_file`].
     pub locked: Vec<&'static str>,
     /// The simulated internet. Without it, all servers share this computer's network.
-    internet: Option<Internet>,
+    internet: Option<SimulatedInternet>,
 }
 
 /// A command that may still run.
@@ -58,12 +58,12 @@ impl RunningCommand {
         })
     }
 
-    pub fn answer(&mut self, lines: &str) {
+    pub fn type_lines(&mut self, lines: &str) {
         // A command that asks nothing may have ended.
         let _ = writeln!(self.child.stdin.take().unwrap(), "{lines}");
     }
 
-    pub fn end(&mut self) -> (i32, String) {
+    pub fn wait_for_exit_code(&mut self) -> (i32, String) {
         drop(self.child.stdin.take());
         let status = eventually(|| self.child.try_wait().unwrap().ok_or_else(|| self.text()));
         (status.code().unwrap(), self.text())
@@ -80,8 +80,8 @@ impl RunningCommand {
         self.child.wait().unwrap();
     }
 
-    pub fn succeed(&mut self) -> String {
-        let (code, text) = self.end();
+    pub fn expect_success(&mut self) -> String {
+        let (code, text) = self.wait_for_exit_code();
         assert_eq!(code, 0, "{text}");
         text
     }
@@ -93,11 +93,11 @@ impl Drop for RunningCommand {
     }
 }
 
-impl Site {
+impl SimulatedSite {
     #[expect(clippy::new_without_default, reason = "it creates files")]
     pub fn new() -> Self {
         let directory = tempfile::tempdir().unwrap();
-        for (program, name) in [(programs::daemon(), "plantaod"), (programs::cli(), "plantao")] {
+        for (program, name) in [(programs::daemon_path(), "plantaod"), (programs::cli_path(), "plantao")] {
             std::os::unix::fs::symlink(program, directory.path().join(name)).unwrap();
         }
         let [a, b, ..] = getrandom::u32().unwrap().to_le_bytes();
@@ -115,30 +115,30 @@ impl Site {
         }
     }
 
-    pub fn on(internet: Internet) -> Self {
+    pub fn on_internet(internet: SimulatedInternet) -> Self {
         let mut site = Self::new();
         (site.internet, site.subnet) = (Some(internet), IPV6.to_owned());
         site
     }
 
-    pub fn on_private(internet: Internet) -> Self {
-        let mut site = Self::on(internet);
+    pub fn on_private_network(internet: SimulatedInternet) -> Self {
+        let mut site = Self::on_internet(internet);
         VPN.clone_into(&mut site.subnet);
         site
     }
 
-    pub fn internet_mut(&mut self) -> &mut Internet {
+    pub fn internet_mut(&mut self) -> &mut SimulatedInternet {
         self.internet.as_mut().unwrap()
     }
 
-    pub fn internet(&self) -> &Internet {
+    pub fn internet(&self) -> &SimulatedInternet {
         self.internet.as_ref().unwrap()
     }
 
     /// Installs three servers that reach each other, with one unit and an invited manager.
-    pub fn installed() -> Self {
+    pub fn with_three_servers() -> Self {
         let mut site = Self::new();
-        site.follow(include_str!("../../it/scripts/install-direct.md"));
+        site.follow_manual(include_str!("../../it/scripts/install-direct.md"));
         site
     }
 
@@ -157,7 +157,7 @@ impl Site {
     }
 
     /// Rewrites text from the manual to use this site's addresses and drives.
-    fn local(&self, text: &str) -> String {
+    fn localize_text(&self, text: &str) -> String {
         let path = |name| self.path(name).display().to_string();
         text.replace(" 10.0.0.", &format!(" {}", self.subnet))
             .replace("/media/", &path("media/"))
@@ -170,9 +170,9 @@ impl Site {
         let file = File::options().append(true).open(output.path()).unwrap();
         let prefix = self.internet.as_ref().map(|internet| internet.command_prefix(server)).unwrap_or_default();
         // Under libfaketime no program may share the shell's semaphore, which the end of any subshell removes.
-        let child = programs::prefixed(&prefix, "bash")
+        let child = programs::prefixed_command(&prefix, "bash")
             .into_std()
-            .args(["-c", &format!("unset FAKETIME_SHARED; {}", self.local(line))])
+            .args(["-c", &format!("unset FAKETIME_SHARED; {}", self.localize_text(line))])
             .current_dir(&home)
             .env("PATH", format!("{}:{}", self.directory.path().display(), std::env::var("PATH").unwrap()))
             .env("PLANTAO_LANG", "pt-br")
@@ -198,42 +198,42 @@ impl Site {
     }
 
     pub fn run(&self, server: &str, line: &str) -> String {
-        self.spawn(server, line).succeed()
+        self.spawn(server, line).expect_success()
     }
 
     /// Repeats a command until it exits with `code` and prints `expected_text`.
     #[track_caller]
-    pub fn until(&self, server: &str, line: &str, code: i32, expected_text: &str) -> String {
-        eventually(|| match self.spawn(server, line).end() {
+    pub fn repeat_until(&self, server: &str, line: &str, code: i32, expected_text: &str) -> String {
+        eventually(|| match self.spawn(server, line).wait_for_exit_code() {
             (ended, text) if ended == code && text.contains(expected_text) => Ok(text),
             (ended, text) => Err(format!("{line}: {ended}: {text}")),
         })
     }
 
     /// Runs `join` with the invitation that `inviting` prints, up to the confirmation code.
-    pub fn apply(&mut self, inviting: &RunningCommand, server: &str, flags: &str) -> RunningCommand {
+    pub fn begin_join(&mut self, inviting: &RunningCommand, server: &str, flags: &str) -> RunningCommand {
         let mut joining =
             self.spawn(server, &format!("plantaod join {} {flags}", inviting.word_after("plantaod join")));
-        joining.answer(&self.address(server));
+        joining.type_lines(&self.address(server));
         joining
     }
 
     /// Joins `server` to the cluster, and returns the output of both sides.
     pub fn join(&mut self, mut inviting: RunningCommand, server: &str, flags: &str) -> String {
-        let mut joining = self.apply(&inviting, server, flags);
-        inviting.answer(&joining.word_after("Código"));
-        self.adopt(server, &mut joining);
-        joining.succeed() + &inviting.succeed()
+        let mut joining = self.begin_join(&inviting, server, flags);
+        inviting.type_lines(&joining.word_after("Código"));
+        self.adopt_processes(server, &mut joining);
+        joining.expect_success() + &inviting.expect_success()
     }
 
     /// Takes over the processes that an installation has started.
-    pub fn adopt(&mut self, server: &str, started: &mut RunningCommand) {
-        eventually(|| self.note_processes(server, &started.text()).ok_or_else(|| started.text()));
-        self.note_processes(server, &started.end().1);
+    pub fn adopt_processes(&mut self, server: &str, started: &mut RunningCommand) {
+        eventually(|| self.adopt_printed_processes(server, &started.text()).ok_or_else(|| started.text()));
+        self.adopt_printed_processes(server, &started.wait_for_exit_code().1);
     }
 
     /// Takes over the processes that this output names, and returns that of the node.
-    pub fn note_processes(&mut self, server: &str, output: &str) -> Option<i32> {
+    pub fn adopt_printed_processes(&mut self, server: &str, output: &str) -> Option<i32> {
         let last_after = |text: &str, word: &str| {
             let number = |rest: &str| {
                 rest.trim_start().split_once(|letter: char| !letter.is_ascii_digit())?.0.parse::<i32>().ok()
@@ -251,13 +251,13 @@ impl Site {
     }
 
     /// Returns the file with the unlock code of a server in `locked`. The file is outside that server.
-    pub fn unlock_code(&self, server: &str) -> PathBuf {
+    pub fn unlock_code_file(&self, server: &str) -> PathBuf {
         self.path(&format!("cartao-{server}.txt"))
     }
 
     fn lock_flags(&self, server: &str) -> String {
         if self.locked.contains(&server) {
-            format!("--lock --card-file {}", self.unlock_code(server).display())
+            format!("--lock --card-file {}", self.unlock_code_file(server).display())
         } else {
             String::new()
         }
@@ -270,28 +270,30 @@ impl Site {
         self.web_apps.retain(|page| !all.contains(&Some(*page)));
         all.into_iter().flatten().for_each(kill);
         all.into_iter().flatten().for_each(wait_for_end);
-        forget_keys(&self.path(server));
+        delete_memory_keys(&self.path(server));
     }
 
     /// Starts the server's node, web app and unlock service, as far as it has them, without waiting.
     pub fn boot(&mut self, server: &str) {
         if self.path(server).join("lock/memory").is_symlink() {
-            let process = self.in_background(server, "plantaod unlock --config \"$PLANTAO_CONFIG_FILE\" >>unlock.log");
+            let process =
+                self.spawn_in_background(server, "plantaod unlock --config \"$PLANTAO_CONFIG_FILE\" >>unlock.log");
             self.unlockers.insert(server.to_owned(), process);
         }
         self.start(server);
         if self.path(server).join("web.env").exists() {
-            let page = self.in_background(server, &format!("set -a; . ./web.env; {} >>web.log", programs::web_app()));
+            let page = self
+                .spawn_in_background(server, &format!("set -a; . ./web.env; {} >>web.log", programs::web_app_path()));
             self.web_apps.push(page);
             self.own_web_apps.insert(server.to_owned(), page);
         }
     }
 
     pub fn start(&mut self, server: &str) {
-        self.nodes.insert(server.to_owned(), self.in_background(server, "plantaod run >>plantaod.log"));
+        self.nodes.insert(server.to_owned(), self.spawn_in_background(server, "plantaod run >>plantaod.log"));
     }
 
-    fn in_background(&self, server: &str, line: &str) -> i32 {
+    fn spawn_in_background(&self, server: &str, line: &str) -> i32 {
         self.run(server, &format!("{line} 2>&1 & echo $!")).trim().parse().unwrap()
     }
 
@@ -307,9 +309,9 @@ impl Site {
 
     /// Runs each command of a page on the server that its prompt names, and finds the printed lines in the output.
     /// Returns all output.
-    pub fn follow(&mut self, page: &str) -> String {
+    pub fn follow_manual(&mut self, page: &str) -> String {
         let (mut inviting, mut all) = (None, String::new());
-        for (server, command, shown) in transcript(page) {
+        for (server, command, shown) in parse_transcript(page) {
             let address = self.address(server);
             let text = match command {
                 "systemctl stop plantaod" => {
@@ -331,7 +333,7 @@ impl Site {
                 }
                 _ if command.starts_with("plantaod setup") => self.set_up(server, command, &shown, &address),
                 _ if command.starts_with("plantao status") || command == "plantao digest" => {
-                    self.until(server, command, 0, "")
+                    self.repeat_until(server, command, 0, "")
                 }
                 _ => self.run(server, command),
             };
@@ -348,24 +350,28 @@ impl Site {
         let answers = shown.iter().filter_map(|line| line.split_once(" [")?.1.split_once("]:"));
         let answers = answers.map(|(default, typed)| format!(" {}\n", if typed.is_empty() { default } else { typed }));
         let mut setup = self.spawn(server, &format!("{command} {}", self.lock_flags(server)));
-        setup.answer(&(self.local(&answers.collect::<String>()) + address));
-        self.adopt(server, &mut setup);
+        setup.type_lines(&(self.localize_text(&answers.collect::<String>()) + address));
+        self.adopt_processes(server, &mut setup);
         if !command.contains("--restore") {
             fs::write(self.path("papel.txt"), setup.word_after("de novo:")).unwrap();
         }
-        setup.succeed()
+        setup.expect_success()
     }
 
-    pub fn json(&self, server: &str, line: &str) -> serde_json::Value {
+    pub fn run_json(&self, server: &str, line: &str) -> serde_json::Value {
         serde_json::from_str(&self.run(server, &format!("{line} -q -o json"))).unwrap()
     }
 }
 
-impl Drop for Site {
+impl Drop for SimulatedSite {
     #[expect(clippy::print_stderr, reason = "what a failed test leaves")]
     fn drop(&mut self) {
         self.web_apps.iter().chain(self.unlockers.values()).copied().for_each(kill);
-        fs::read_dir(self.directory.path()).into_iter().flatten().flatten().for_each(|home| forget_keys(&home.path()));
+        fs::read_dir(self.directory.path())
+            .into_iter()
+            .flatten()
+            .flatten()
+            .for_each(|home| delete_memory_keys(&home.path()));
         for (server, process) in &self.nodes {
             kill(*process);
             if std::thread::panicking() {
@@ -377,7 +383,7 @@ impl Drop for Site {
 }
 
 /// Issues a certificate, and returns the start of a command line that uses it.
-pub fn program(site: &Site, name: &str, flags: &str) -> String {
+pub fn issue_program_command(site: &SimulatedSite, name: &str, flags: &str) -> String {
     site.run(OFFICE, &format!("plantao pki issue --name {name} --out . {flags}"));
     format!("plantao --cert {name}.crt --key {name}.key --timeout 5")
 }
@@ -394,7 +400,7 @@ fn wait_for_end(process: i32) {
 }
 
 /// Deletes a locked server's in-memory key folder. It is always a trial's folder, never this computer's real one.
-fn forget_keys(home: &Path) {
+fn delete_memory_keys(home: &Path) {
     if let Some(folder) = home
         .join("lock/memory")
         .read_link()
@@ -405,8 +411,8 @@ fn forget_keys(home: &Path) {
     }
 }
 
-/// Adapts a page to [`Site::installed`], where `jardins` is node 2 and `cofre` is at 10.0.0.3. The manual installs
+/// Adapts a page to [`SimulatedSite::with_three_servers`], where `jardins` is node 2 and `cofre` is at 10.0.0.3. The manual installs
 /// `cofre` before `jardins`, and at a public address.
-pub fn with_direct_numbers(page: &str) -> String {
+pub fn adapt_page_to_site(page: &str) -> String {
     page.replace(" 203.0.113.3", " 10.0.0.3").replace("revoke 3 ", "revoke 2 ").replace("--node 3 ", "--node 2 ")
 }

@@ -5,20 +5,20 @@ use std::future::Future;
 use std::time::{Duration, Instant};
 
 /// The default timeout, long enough for a loaded machine.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Polls `condition` until it returns a value. After [`PATIENCE`], panics with its last error.
+/// Polls `condition` until it returns a value. After [`DEFAULT_TIMEOUT`], panics with its last error.
 pub async fn until<T, E: Debug, F: Future<Output = Result<T, E>>>(what: &str, condition: impl FnMut() -> F) -> T {
-    until_within(PATIENCE, what, condition).await
+    until_within(DEFAULT_TIMEOUT, what, condition).await
 }
 
 /// Like `until`, with a custom timeout, for operations that restart whenever the machine stalls.
 pub async fn until_within<T, E: Debug, F: Future<Output = Result<T, E>>>(
-    patience: Duration,
+    timeout: Duration,
     what: &str,
     mut condition: impl FnMut() -> F,
 ) -> T {
-    let deadline = Instant::now() + patience;
+    let deadline = Instant::now() + timeout;
     loop {
         match condition().await {
             Ok(value) => return value,
@@ -31,7 +31,7 @@ pub async fn until_within<T, E: Debug, F: Future<Output = Result<T, E>>>(
 /// Like [`until`], for a test without a runtime.
 #[track_caller]
 pub fn eventually<T>(mut condition: impl FnMut() -> Result<T, String>) -> T {
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + DEFAULT_TIMEOUT;
     loop {
         match condition() {
             Ok(value) => return value,

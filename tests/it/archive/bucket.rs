@@ -1,9 +1,9 @@
 //! A copy in a bucket of a real S3 server: SeaweedFS, if `weed` is on the path.
 
-use super::{BackupFixture, Process};
+use super::{BackupFixture, ChildProcess};
 use plantao_net::archive::DAY_MS;
 use plantao_net::time::{parse_rfc3339, unix_ms};
-use plantao_test_harness::cluster::text;
+use plantao_test_harness::cluster::output_text;
 use plantao_test_harness::wait::until;
 use plantao_test_needs::skip;
 use std::process::{Command, Stdio};
@@ -15,7 +15,7 @@ const FORGETFUL_RULE: &str = "<LifecycleConfiguration><Rule><ID>limpeza</ID><Sta
                               </Rule></LifecycleConfiguration>";
 const EARLIER_VERSIONS: &str = "foram lidas as versões anteriores";
 
-fn lock(mode: &str) -> String {
+fn object_lock_config(mode: &str) -> String {
     format!(
         "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>\
          <Mode>{mode}</Mode><Days>30</Days></DefaultRetention></Rule></ObjectLockConfiguration>"
@@ -23,18 +23,18 @@ fn lock(mode: &str) -> String {
 }
 
 /// The text of each XML element of this name.
-fn elements(xml: &str, name: &str) -> Vec<String> {
+fn xml_element_texts(xml: &str, name: &str) -> Vec<String> {
     xml.split(&format!("<{name}>")).skip(1).map(|rest| rest.split('<').next().unwrap().to_owned()).collect()
 }
 
-pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &BackupFixture) {
+pub(crate) async fn backup_to_a_bucket_with_object_lock_works(clinic: &BackupFixture) {
     clinic.assert_prints(
         1,
         "plantao backup attach s3://cofre --lang en",
         "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not set",
     );
     // Each test cluster has its own loopback addresses.
-    let host = clinic.world.cluster.node("cofre").public().split(':').next().unwrap().to_owned();
+    let host = clinic.world.cluster.node("cofre").public_address().split(':').next().unwrap().to_owned();
     std::fs::create_dir(clinic.path("s3")).unwrap();
     std::fs::write(clinic.path("s3/users.json"), USERS).unwrap();
     let mut server = Command::new("weed");
@@ -46,7 +46,7 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &BackupFixtur
         &format!("-ip.bind={host}"),
     ]);
     let Ok(_server) =
-        server.current_dir(clinic.path("s3")).stdout(Stdio::null()).stderr(Stdio::null()).spawn().map(Process)
+        server.current_dir(clinic.path("s3")).stdout(Stdio::null()).stderr(Stdio::null()).spawn().map(ChildProcess)
     else {
         return skip("weed (SeaweedFS) is not on this machine");
     };
@@ -59,7 +59,7 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &BackupFixtur
     until("the S3 server", || async {
         let made =
             clinic.terminal.run(&clinic.world, &curl("PUT", "cofre -H 'x-amz-bucket-object-lock-enabled: true'"));
-        if made.status.success() { Ok(()) } else { Err(text(&made)) }
+        if made.status.success() { Ok(()) } else { Err(output_text(&made)) }
     })
     .await;
     let says = |code, secret: &str, command: &str, words: &str| {
@@ -70,23 +70,28 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &BackupFixtur
             ("AWS_SECRET_ACCESS_KEY", secret),
         ]);
         let output = shell.output().unwrap();
-        assert!(output.status.code() == Some(code) && text(&output).contains(words), "{command}: {}", text(&output));
-        text(&output)
+        assert!(
+            output.status.code() == Some(code) && output_text(&output).contains(words),
+            "{command}: {}",
+            output_text(&output)
+        );
+        output_text(&output)
     };
-    let call = |method: &str, words: &str| text(&clinic.output(0, &curl(method, words)));
+    let call = |method: &str, words: &str| output_text(&clinic.run_expecting(0, &curl(method, words)));
     let configure =
         |what: &str, xml: &str| call("PUT", &format!("cofre?{what}= -H 'content-type: application/xml' -d '{xml}'"));
-    let keys = |folder: &str| elements(&call("GET", &format!("'cofre?list-type=2&prefix=rede%2F{folder}'")), "Key");
+    let keys =
+        |folder: &str| xml_element_texts(&call("GET", &format!("'cofre?list-type=2&prefix=rede%2F{folder}'")), "Key");
     let attach = "plantao backup attach s3://cofre/rede";
     says(1, "segredo", attach, "o bucket precisa de object lock");
 
     // The command warns of a weak object lock and a harmful lifecycle rule, and still makes the copy.
-    configure("object-lock", &lock("GOVERNANCE"));
+    configure("object-lock", &object_lock_config("GOVERNANCE"));
     configure("lifecycle", &FORGETFUL_RULE.replace("rede/", "fraca/"));
     let weak = says(0, "segredo", "plantao backup attach s3://cofre/fraca", "está no modo GOVERNANCE");
     assert!(weak.contains("\"limpeza\" faz expirar versões não atuais de imagens"), "{weak}");
 
-    configure("object-lock", &lock("COMPLIANCE"));
+    configure("object-lock", &object_lock_config("COMPLIANCE"));
     configure("lifecycle", &FORGETFUL_RULE.replace("rede/", "rede/archive/"));
     says(1, "errado", attach, "HTTP 403");
     let began_ms = unix_ms(SystemTime::now());
@@ -97,11 +102,11 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &BackupFixtur
     let attached = says(0, "segredo", attach, "A cópia está em dia");
     assert!(attached.matches("aviso").count() == 1 && attached.contains("retenção padrão para 60 dias"), "{attached}");
     says(1, "segredo", "plantao backup prune s3://cofre/rede", "guarda os blocos para sempre");
-    assert!(!text(&clinic.output(0, "plantao backup status")).contains("falhou"));
+    assert!(!output_text(&clinic.run_expecting(0, "plantao backup status")).contains("falhou"));
     let images = keys("chunks");
     assert!(!images.is_empty());
     for key in &images {
-        let until = elements(&call("GET", &format!("cofre/{key}?retention=")), "RetainUntilDate");
+        let until = xml_element_texts(&call("GET", &format!("cofre/{key}?retention=")), "RetainUntilDate");
         let until_ms = parse_rfc3339(&until[0]).unwrap();
         assert!(
             until_ms >= began_ms + 30 * DAY_MS && until_ms % DAY_MS == 0,
@@ -121,7 +126,7 @@ pub(crate) async fn a_bucket_with_object_lock_holds_a_copy(clinic: &BackupFixtur
         }
     }
     assert!(says(0, "segredo", verify, "íntegros").contains(EARLIER_VERSIONS));
-    let restored = says(0, "segredo", &clinic.restore("do-bucket", "--from s3://cofre/rede"), "1 image");
+    let restored = says(0, "segredo", &clinic.restore_command("do-bucket", "--from s3://cofre/rede"), "1 image");
     assert!(restored.contains("attach --verify"), "{restored}");
     let extract = "plantaod extract --from s3://cofre/rede --recovery-file papel.txt --out do-bucket-extraido";
     says(0, "segredo", extract, "attach --verify");

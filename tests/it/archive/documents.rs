@@ -4,16 +4,16 @@ use super::BackupFixture;
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
 use plantao_client::Id;
-use plantao_client::images::{NewDocument, Progress, PutOptions, is_new};
+use plantao_client::images::{NewDocument, PutOptions, UploadProgress, is_new_image};
 use plantao_proto::public::v1::{self as wire, list_files_request::Of};
 use plantao_test_harness::clinic::gallery::{self, MIB};
-use plantao_test_harness::clinic::world::{SOFTWARE, id, refusal_code};
+use plantao_test_harness::clinic::world::{SOFTWARE, random_id, refusal_code};
 use std::fs;
 use std::sync::Arc;
 use tokio::sync::Notify;
 
 fn pdf(seed: u8, bytes: usize) -> Bytes {
-    let mut content = gallery::dicom(seed, bytes).to_vec();
+    let mut content = gallery::sample_dicom(seed, bytes).to_vec();
     content[..132].fill(b' ');
     content[..8].copy_from_slice(b"%PDF-1.7");
     content.into()
@@ -22,22 +22,27 @@ fn pdf(seed: u8, bytes: usize) -> Bytes {
 impl BackupFixture {
     /// Builds a command line with the certificate of the clinic's software. The default certificate is an operator's, which
     /// cannot read documents.
-    fn as_software(&self, words: &str) -> String {
+    fn integration_command(&self, words: &str) -> String {
         let ((certificate, key), node) = (self.world.cluster.credentials(SOFTWARE), self.world.cluster.node("centro"));
-        format!("plantao --cert {} --key {} --endpoint {} {words}", certificate.display(), key.display(), node.public())
+        format!(
+            "plantao --cert {} --key {} --endpoint {} {words}",
+            certificate.display(),
+            key.display(),
+            node.public_address()
+        )
     }
 
     /// Stores a file from the operator's directory, and returns the document's id.
-    fn put(&self, name: &str, content: &[u8], flags: &str) -> Id {
+    fn put_document(&self, name: &str, content: &[u8], flags: &str) -> Id {
         fs::write(self.path(name), content).unwrap();
-        let stored = self.json(0, &self.as_software(&format!("file put {name} {flags}")));
+        let stored = self.json(0, &self.integration_command(&format!("file put {name} {flags}")));
         assert_eq!(stored["file"]["outcome"], "stored", "{stored}");
         stored["file"]["id"].as_str().unwrap().parse().unwrap()
     }
 
     /// Lists the files, and returns the value of the JSON key `key` for each.
-    fn listed(&self, flags: &str, key: &str) -> Vec<String> {
-        let list = self.json(0, &self.as_software(&format!("file list {flags}")));
+    fn listed_values(&self, flags: &str, key: &str) -> Vec<String> {
+        let list = self.json(0, &self.integration_command(&format!("file list {flags}")));
         list["files"].as_array().unwrap().iter().map(|file| file[key].as_str().unwrap().to_owned()).collect()
     }
 }
@@ -48,28 +53,34 @@ async fn documents_are_stored_withdrawn_and_restored() {
     let report = a_patients_document_is_stored_once_and_is_no_image(&clinic).await;
     let contract = only_a_units_document_is_removed(&clinic, report).await;
     reception_opens_only_signed_consent_forms(&clinic, report).await;
-    a_withdrawn_image_leaves_the_list_and_is_kept(&clinic);
-    documents_come_back_from_an_archive(&clinic, report, contract).await;
-    a_document_whose_node_is_killed_exists_once(&mut clinic).await;
+    withdrawn_image_is_unlisted_but_still_stored(&clinic);
+    documents_are_restored_from_an_archive(&clinic, report, contract).await;
+    document_is_stored_once_if_its_node_is_killed(&mut clinic).await;
 }
 
 async fn a_patients_document_is_stored_once_and_is_no_image(clinic: &BackupFixture) -> Id {
     let (of_patient, content) = (format!("--patient {}", clinic.world.patients[0]), pdf(1, 2 * MIB));
-    let report = clinic.put("laudo.pdf", &content, &of_patient);
-    let again = clinic.json(0, &clinic.as_software(&format!("file put laudo.pdf {of_patient}")));
+    let report = clinic.put_document("laudo.pdf", &content, &of_patient);
+    let again = clinic.json(0, &clinic.integration_command(&format!("file put laudo.pdf {of_patient}")));
     assert_eq!([&again["file"]["outcome"], &again["file"]["id"]], ["unchanged", &report.to_string()]);
-    clinic.output(0, &clinic.as_software(&format!("file get {report} --out copia.pdf && cmp laudo.pdf copia.pdf")));
-    clinic.output(1, &clinic.as_software(&format!("file get {report} --out copia.pdf")));
+    clinic.run_expecting(
+        0,
+        &clinic.integration_command(&format!("file get {report} --out copia.pdf && cmp laudo.pdf copia.pdf")),
+    );
+    clinic.run_expecting(1, &clinic.integration_command(&format!("file get {report} --out copia.pdf")));
     gallery::assert_reads_back(&clinic.world, report, &content, &["centro", "jardins"]).await;
     gallery::wait_for_off_site_copy(&clinic.world, report).await;
-    assert_eq!(clinic.listed(&of_patient, "name"), ["laudo.pdf"]);
+    assert_eq!(clinic.listed_values(&of_patient, "name"), ["laudo.pdf"]);
     assert_eq!(
-        clinic.json(0, &clinic.as_software(&format!("image list {of_patient}")))["images"].as_array().unwrap().len(),
+        clinic.json(0, &clinic.integration_command(&format!("image list {of_patient}")))["images"]
+            .as_array()
+            .unwrap()
+            .len(),
         1
     );
 
-    fs::write(clinic.path("rosto.png"), gallery::png(8)).unwrap();
-    clinic.assert_prints(2, &clinic.as_software(&format!("file put rosto.png {of_patient}")), "PLT-1313");
+    fs::write(clinic.path("rosto.png"), gallery::sample_png(8)).unwrap();
+    clinic.assert_prints(2, &clinic.integration_command(&format!("file put rosto.png {of_patient}")), "PLT-1313");
     report
 }
 
@@ -77,24 +88,25 @@ async fn only_a_units_document_is_removed(clinic: &BackupFixture, report: Id) ->
     // Two files that agree in kind, date and size are two documents.
     let flags = "--unit centro --kind contract --date '2026-01-05 09:00'";
     let (contract, other) =
-        (clinic.put("aluguel.pdf", &pdf(2, 900), flags), clinic.put("luz.pdf", &pdf(3, 900), flags));
+        (clinic.put_document("aluguel.pdf", &pdf(2, 900), flags), clinic.put_document("luz.pdf", &pdf(3, 900), flags));
     gallery::wait_for_off_site_copy(&clinic.world, contract).await;
     let refused = wire::RemoveFileRequest { header: None, file_id: report.to_wire() };
     assert_eq!(refusal_code(clinic.world.client_of("centro").remove_file(refused).await), 1311);
 
-    clinic.output(0, &clinic.as_software(&format!("file remove {contract}")));
-    clinic.output(0, &clinic.as_software(&format!("file remove {other}")));
-    clinic.assert_prints(8, &clinic.as_software(&format!("file get {contract} --out -")), "PLT-1310");
-    clinic.output(0, &clinic.as_software(&format!("file restore {contract}")));
-    assert_eq!(clinic.listed("--unit centro", "name"), ["aluguel.pdf"]);
-    assert_eq!(clinic.listed("--unit centro --withdrawn", "name"), ["luz.pdf"]);
+    clinic.run_expecting(0, &clinic.integration_command(&format!("file remove {contract}")));
+    clinic.run_expecting(0, &clinic.integration_command(&format!("file remove {other}")));
+    clinic.assert_prints(8, &clinic.integration_command(&format!("file get {contract} --out -")), "PLT-1310");
+    clinic.run_expecting(0, &clinic.integration_command(&format!("file restore {contract}")));
+    assert_eq!(clinic.listed_values("--unit centro", "name"), ["aluguel.pdf"]);
+    assert_eq!(clinic.listed_values("--unit centro --withdrawn", "name"), ["luz.pdf"]);
     contract
 }
 
 async fn reception_opens_only_signed_consent_forms(clinic: &BackupFixture, report: Id) {
     let patient = clinic.world.patients[0];
     fs::write(clinic.path("termo.pdf"), pdf(4, 100_000)).unwrap();
-    let grant = clinic.as_software(&format!("consent grant --patient {patient} --unit centro --purpose treatment"));
+    let grant =
+        clinic.integration_command(&format!("consent grant --patient {patient} --unit centro --purpose treatment"));
     let consent = clinic.json(0, &format!("{grant} --from '2026-01-05 09:00' --term termo.pdf"));
 
     let reception = clinic.world.cluster.client("centro/reception/balcao", &["centro"]);
@@ -103,27 +115,28 @@ async fn reception_opens_only_signed_consent_forms(clinic: &BackupFixture, repor
     let files: Vec<wire::File> = reception.files(request).try_collect().await.unwrap();
     let [wire::File { stored: Some(term), .. }] = files.as_slice() else { panic!("{files:?}") };
     assert_eq!(Id::from_wire(&term.consent_id).unwrap().to_string(), consent["write"]["object_id"]);
-    let (_, bytes) = gallery::get(&reception, gallery::read_request(Id::from_wire(&term.id).unwrap())).await.unwrap();
+    let (_, bytes) =
+        gallery::download_image(&reception, gallery::read_request(Id::from_wire(&term.id).unwrap())).await.unwrap();
     assert!(bytes == pdf(4, 100_000));
-    assert!(gallery::get(&reception, gallery::read_request(report)).await.is_err());
+    assert!(gallery::download_image(&reception, gallery::read_request(report)).await.is_err());
 }
 
-fn a_withdrawn_image_leaves_the_list_and_is_kept(clinic: &BackupFixture) {
+fn withdrawn_image_is_unlisted_but_still_stored(clinic: &BackupFixture) {
     let (of_patient, image) = (format!("--patient {}", clinic.world.patients[0]), clinic.image.0);
-    clinic.output(0, &clinic.as_software(&format!("file withdraw {image} --reason 'paciente errado'")));
+    clinic.run_expecting(0, &clinic.integration_command(&format!("file withdraw {image} --reason 'paciente errado'")));
     assert_eq!(
-        clinic.json(0, &clinic.as_software(&format!("image list {of_patient}")))["images"],
+        clinic.json(0, &clinic.integration_command(&format!("image list {of_patient}")))["images"],
         serde_json::json!([])
     );
-    clinic.assert_prints(8, &clinic.as_software(&format!("image get {image}")), "PLT-1310");
-    assert_eq!(clinic.listed(&format!("{of_patient} --withdrawn"), "reason"), ["paciente errado"]);
+    clinic.assert_prints(8, &clinic.integration_command(&format!("image get {image}")), "PLT-1310");
+    assert_eq!(clinic.listed_values(&format!("{of_patient} --withdrawn"), "reason"), ["paciente errado"]);
 }
 
-async fn documents_come_back_from_an_archive(clinic: &BackupFixture, report: Id, contract: Id) {
-    clinic.flush().await;
-    clinic.output(0, "plantao backup attach disco");
-    clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --out tudo");
-    clinic.output(
+async fn documents_are_restored_from_an_archive(clinic: &BackupFixture, report: Id, contract: Id) {
+    clinic.flush_archives().await;
+    clinic.run_expecting(0, "plantao backup attach disco");
+    clinic.run_expecting(0, "plantaod extract --from disco --recovery-file papel.txt --out tudo");
+    clinic.run_expecting(
         0,
         &format!("cmp laudo.pdf tudo/documents/{report}.pdf && cmp aluguel.pdf tudo/documents/{contract}.pdf"),
     );
@@ -133,10 +146,10 @@ async fn documents_come_back_from_an_archive(clinic: &BackupFixture, report: Id,
     assert!(drill.to_string().contains(r#""compared":3"#), "the report, the contract and the term: {drill}");
 }
 
-async fn a_document_whose_node_is_killed_exists_once(clinic: &mut BackupFixture) {
+async fn document_is_stored_once_if_its_node_is_killed(clinic: &mut BackupFixture) {
     let (patient, content) = (clinic.world.patients[1], pdf(5, 25 * MIB));
     let document = NewDocument {
-        id: id(),
+        id: random_id(),
         patient_id: Some(patient),
         unit_id: clinic.world.centro.unit,
         consent_id: None,
@@ -147,7 +160,7 @@ async fn a_document_whose_node_is_killed_exists_once(clinic: &mut BackupFixture)
     };
     let (both, half_sent) = (clinic.world.cluster.client(SOFTWARE, &["centro", "jardins"]), Notify::new());
     let tell = |progress| {
-        if matches!(progress, Progress::Sent { bytes } if bytes >= 10 * MIB as u64) {
+        if matches!(progress, UploadProgress::Sent { bytes } if bytes >= 10 * MIB as u64) {
             half_sent.notify_one();
         }
     };
@@ -157,7 +170,7 @@ async fn a_document_whose_node_is_killed_exists_once(clinic: &mut BackupFixture)
         clinic.world.cluster.kill("centro").await;
     };
     let (stored, ()) = tokio::join!(both.put_document(&document, Arc::new(content.clone()), &options, tell), killing);
-    assert!(is_new(&stored.unwrap()));
+    assert!(is_new_image(&stored.unwrap()));
     gallery::assert_reads_back(&clinic.world, document.id, &content, &["jardins"]).await;
     let request =
         wire::ListFilesRequest { of: Some(Of::DocumentsOfPatientId(patient.to_wire())), ..Default::default() };

@@ -6,20 +6,20 @@ use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
 use plantao_test_harness::wait::until_within;
 use std::time::Duration;
 
-pub(crate) fn without_a_copy_there_is_no_ransomware_drill(clinic: &BackupFixture) {
+pub(crate) fn ransomware_drill_needs_a_backup_copy(clinic: &BackupFixture) {
     clinic.assert_prints(7, "plantao drill run ransomware", "PLT-2655");
     clinic.assert_prints(5, "plantao drill run deletion --node cofre", "PLT-2001");
     assert_eq!(clinic.json(10, "plantao drill list --overdue")["scenarios"].as_array().unwrap().len(), 5);
 }
 
 pub(crate) async fn a_drill_reports_stale_and_damaged_backups(clinic: &BackupFixture) {
-    clinic.output(0, "plantao backup attach disco && cp -r disco podre");
-    let chunk = clinic.damage("podre/chunks/??/*");
+    clinic.run_expecting(0, "plantao backup attach disco && cp -r disco podre");
+    let chunk = clinic.corrupt_file("podre/chunks/??/*");
     clinic.assert_prints(9, "plantao backup verify podre", &chunk);
     clinic.assert_prints(9, "plantao drill run ransomware --from podre", &chunk);
     clinic.wait_for_status_text("(ransomware) não recuperou os dados").await;
 
-    clinic.output(0, "plantao backup attach podre --verify");
+    clinic.run_expecting(0, "plantao backup attach podre --verify");
     clinic.add_records(20).await;
     let request = StartDrillRequest {
         scenario: DrillScenario::Ransomware.into(),
@@ -34,11 +34,11 @@ pub(crate) async fn a_drill_reports_stale_and_damaged_backups(clinic: &BackupFix
     assert_eq!(lacks, [(0, false), (20, true), (0, false)]);
 }
 
-pub(crate) async fn a_month_later_drills_run_by_themselves_and_the_disk_is_missed(clinic: &mut BackupFixture) {
+pub(crate) async fn after_a_month_drills_start_and_the_backup_disk_is_overdue(clinic: &mut BackupFixture) {
     if !has_faketime() {
         return;
     }
-    clinic.output(0, "plantao pki issue --dir autoridade --out longo --name longo --role operator --days 90");
+    clinic.run_expecting(0, "plantao pki issue --dir autoridade --out longo --name longo --role operator --days 90");
     let cli = |words| format!("plantao --cert longo/longo.crt --key longo/longo.key {words}");
     // 06:10 UTC is ten past three in São Paulo.
     let ahead = 34 * 86_400 - jiff::Timestamp::now().as_second() % 86_400 + 6 * 3_600 + 600;
@@ -48,7 +48,7 @@ pub(crate) async fn a_month_later_drills_run_by_themselves_and_the_disk_is_misse
     clinic.world.cluster.set_settings(&["drills.rto_goal=0s"]);
     for name in ["centro", "jardins", "cofre"] {
         clinic.world.cluster.set_wrapper(name, &words);
-        clinic.world.cluster.run_node(name).await;
+        clinic.world.cluster.start_node(name).await;
     }
     until_within(Duration::from_secs(180), "the monthly drills", || async {
         let overdue = clinic.terminal.run(&clinic.world, &cli("drill list --overdue"));

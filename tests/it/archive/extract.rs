@@ -1,7 +1,7 @@
 //! `plantaod extract`: for people, for `plantao import`, and from copies that no node could start on.
 
 use super::{BackupFixture, RECORD_TEXT, START};
-use crate::clinic::undo::{amend, shift};
+use crate::clinic::undo::{amend, move_booking};
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_test_harness::clinic::world::{DAY, PEOPLE, SOFTWARE};
 use plantao_test_harness::cluster::TestCluster;
@@ -9,19 +9,19 @@ use plantao_test_harness::programs;
 
 pub(crate) async fn an_extract_is_imported_into_another_cluster(clinic: &mut BackupFixture) {
     let software = clinic.world.client_of("centro");
-    shift(&software, clinic.bookings[0], 1, clinic.world.jardins.slot(1, START + DAY, 30)).await;
+    move_booking(&software, clinic.bookings[0], 1, clinic.world.jardins.slot(1, START + DAY, 30)).await;
     amend(&software, clinic.record).await;
-    clinic.world.cluster.digests_agree().await;
+    clinic.world.cluster.assert_digests_agree().await;
     // Copy each file at a different moment, as a backup program would.
-    clinic.output(0, "mkdir copia && cp -a cofre/data/log copia");
+    clinic.run_expecting(0, "mkdir copia && cp -a cofre/data/log copia");
     clinic.add_records(20).await;
-    clinic.world.cluster.digests_agree().await;
+    clinic.world.cluster.assert_digests_agree().await;
     clinic.world.cluster.stop("cofre").await;
-    clinic.output(
+    clinic.run_expecting(
         0,
         "cp -a cofre/data lacuna && rm -r lacuna/log && cp -a lacuna/. copia && cp -a cofre/data/log lacuna",
     );
-    clinic.world.cluster.run_node("cofre").await;
+    clinic.world.cluster.start_node("cofre").await;
     let extract = |from: &str| {
         let data = clinic.path(from);
         format!(
@@ -34,14 +34,15 @@ pub(crate) async fn an_extract_is_imported_into_another_cluster(clinic: &mut Bac
     clinic.assert_prints(0, &format!("cat de-copia/records/{}.v1", clinic.record), RECORD_TEXT);
     assert_eq!(std::fs::read(clinic.path(&format!("de-copia/images/{}.dcm", clinic.image.0))).unwrap(), clinic.image.1);
 
-    let other = TestCluster::start(programs::daemon(), vec![NodeSpec::unit("norte"), NodeSpec::unit("sul")], &[]).await;
-    let ((certificate, key), roots) = (other.credentials(SOFTWARE), other.roots());
+    let other =
+        TestCluster::start(programs::daemon_path(), vec![NodeSpec::unit("norte"), NodeSpec::unit("sul")], &[]).await;
+    let ((certificate, key), roots) = (other.credentials(SOFTWARE), other.roots_file());
     let cli = format!(
         "plantao --ca {} --cert {} --key {} --endpoint {}",
         roots.display(),
         certificate.display(),
         key.display(),
-        other.node("norte").public()
+        other.node("norte").public_address()
     );
     clinic.terminal.run_with_retries(&clinic.world, &format!("{cli} import de-copia")).await;
     let day = &plantao_net::time::format_rfc3339(START + DAY).unwrap()[..10];
@@ -51,10 +52,10 @@ pub(crate) async fn an_extract_is_imported_into_another_cluster(clinic: &mut Bac
         &clinic.bookings[0].to_string(),
     );
     clinic.assert_prints(0, &format!("{cli} patient find --cpf {}", PEOPLE[0].1), PEOPLE[0].0);
-    merges_and_purposes_come_back(clinic, other, &cli).await;
+    merges_and_consent_purposes_survive_an_extract(clinic, other, &cli).await;
 
     // Remove the rows, and leave a gap in the log from which they would be rebuilt.
-    clinic.output(0, "rm -r lacuna/state lacuna/snapshots");
+    clinic.run_expecting(0, "rm -r lacuna/state lacuna/snapshots");
     let log = std::fs::read_dir(clinic.path("lacuna/log")).unwrap().map(|entry| entry.unwrap().path());
     let log = log.filter(|path| path.extension().is_some_and(|ending| ending == "wal")).min().unwrap();
     let mut bytes = std::fs::read(&log).unwrap();
@@ -64,7 +65,7 @@ pub(crate) async fn an_extract_is_imported_into_another_cluster(clinic: &mut Bac
 }
 
 /// Imports a merge and an image-only consent, extracts them with a recovery key that Notepad saved, and imports them again.
-async fn merges_and_purposes_come_back(clinic: &BackupFixture, mut other: TestCluster, cli: &str) {
+async fn merges_and_consent_purposes_survive_an_extract(clinic: &BackupFixture, mut other: TestCluster, cli: &str) {
     let patient = |id: &str, more: &str| {
         let unit = r#""managingOrganization":{"reference":"Organization/centro"}"#;
         format!(r#"{{"resourceType":"Patient","id":"{id}","name":[{{"text":"Helena"}}],{unit}{more}}}"#) + "\n"
@@ -73,41 +74,46 @@ async fn merges_and_purposes_come_back(clinic: &BackupFixture, mut other: TestCl
     std::fs::create_dir(clinic.path("unidos")).unwrap();
     std::fs::write(clinic.path("unidos/patients.ndjson"), patient("de-novo", link) + &patient("helena", "")).unwrap();
     for _ in 0..2 {
-        clinic.output(0, &format!("{cli} import unidos"));
+        clinic.run_expecting(0, &format!("{cli} import unidos"));
     }
     clinic.assert_prints(0, &format!("{cli} undo plan --patient helena --at '2026-01-01 08:00'"), "--undo");
-    clinic.output(0, &format!("{cli} patient merge de-novo --into helena --undo --yes"));
+    clinic.run_expecting(0, &format!("{cli} patient merge de-novo --into helena --undo --yes"));
     clinic.assert_prints(3, &format!("{cli} import unidos"), "PLT-9127");
-    clinic.output(0, &format!("{cli} patient merge de-novo --into helena --yes"));
+    clinic.run_expecting(0, &format!("{cli} patient merge de-novo --into helena --yes"));
     let grant = "consent grant --patient helena --unit centro --purpose marketing --from '2026-01-05 09:00' --document termo.txt";
     std::fs::write(clinic.path("termo.txt"), "termo").unwrap();
-    clinic.output(0, &format!("{cli} {grant}"));
+    clinic.run_expecting(0, &format!("{cli} {grant}"));
 
     let refusal =
         r#"{"resourceType":"Consent","id":"nao","status":"rejected","patient":{"reference":"Patient/helena"}}"#;
     std::fs::write(clinic.path("recusa.json"), refusal).unwrap();
     clinic.assert_prints(3, &format!("{cli} import recusa.json"), "PLT-9075");
 
-    other.digests_agree().await;
+    other.assert_digests_agree().await;
     other.stop("sul").await;
-    let recovery_key = format!("\u{feff}{}.\r\n", std::fs::read_to_string(other.recovery()).unwrap().trim());
+    let recovery_key = format!("\u{feff}{}.\r\n", std::fs::read_to_string(other.recovery_key_file()).unwrap().trim());
     std::fs::write(
         clinic.path("notepad.txt"),
         recovery_key.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>(),
     )
     .unwrap();
-    let config = other.node("sul").config().to_owned();
-    clinic
-        .output(0, &format!("plantaod extract --config {} --recovery-file notepad.txt --out de-sul", config.display()));
-    clinic.output(0, "grep -q '\"replaces\"' de-sul/patients.ndjson && grep -q replaced-by de-sul/patients.ndjson");
-    clinic.output(0, "grep objection- de-sul/records.ndjson | grep -q inactive");
+    let config = other.node("sul").config_file().to_owned();
+    clinic.run_expecting(
+        0,
+        &format!("plantaod extract --config {} --recovery-file notepad.txt --out de-sul", config.display()),
+    );
+    clinic.run_expecting(
+        0,
+        "grep -q '\"replaces\"' de-sul/patients.ndjson && grep -q replaced-by de-sul/patients.ndjson",
+    );
+    clinic.run_expecting(0, "grep objection- de-sul/records.ndjson | grep -q inactive");
     // The consent gets another id, so that the import creates a second consent from it.
-    clinic.output(0, "mkdir termo && grep marketing de-sul/records.ndjson | grep policyRule >linha");
+    clinic.run_expecting(0, "mkdir termo && grep marketing de-sul/records.ndjson | grep policyRule >linha");
     let mut consent: serde_json::Value = serde_json::from_slice(&std::fs::read(clinic.path("linha")).unwrap()).unwrap();
     consent["id"] = "copia".into();
     std::fs::write(clinic.path("termo/records.ndjson"), format!("{consent}\n")).unwrap();
-    other.run_node("sul").await;
+    other.start_node("sul").await;
     clinic.terminal.run_with_retries(&clinic.world, &format!("{cli} import termo")).await;
-    clinic.output(0, &format!("{cli} consent list --patient helena -o jsonl >termos"));
-    clinic.output(0, "test $(grep -c marketing termos) = 2 && ! grep treatment termos");
+    clinic.run_expecting(0, &format!("{cli} consent list --patient helena -o jsonl >termos"));
+    clinic.run_expecting(0, "test $(grep -c marketing termos) = 2 && ! grep treatment termos");
 }

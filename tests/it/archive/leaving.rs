@@ -7,8 +7,8 @@ use plantao_import::{ImportOptions, ImportReport, Importer, PatientDecision, Und
 use plantao_net::id::{LabelKind, id_for_label};
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::public::v1::{self, find_patients_request::By};
-use plantao_test_harness::clinic::world::{DAY, NOON, PEOPLE, booking, id};
-use plantao_test_harness::cluster::{TestCluster, text};
+use plantao_test_harness::clinic::world::{DAY, NOON, PEOPLE, book_request, random_id};
+use plantao_test_harness::cluster::{TestCluster, output_text};
 use plantao_test_harness::programs;
 use plantao_test_harness::wait::until;
 use std::fs;
@@ -41,7 +41,7 @@ async fn import(client: &Cluster, folder: &Path, source: Option<&str>) -> Import
 
 async fn import_into_new_cluster(extract: &Path) -> TestCluster {
     let nodes = vec![NodeSpec::unit("centro"), NodeSpec::off_site("cofre")];
-    let cluster = TestCluster::start(programs::daemon(), nodes, &[]).await;
+    let cluster = TestCluster::start(programs::daemon_path(), nodes, &[]).await;
     let software = cluster.client("rede/integration/mudanca", &["centro"]);
     // Files are refused until the second site has registered its store.
     until("the extract to go in", || async {
@@ -52,21 +52,21 @@ async fn import_into_new_cluster(extract: &Path) -> TestCluster {
     cluster
 }
 
-async fn helena(software: &Cluster) -> bytes::Bytes {
+async fn helenas_patient_id(software: &Cluster) -> bytes::Bytes {
     let request = v1::FindPatientsRequest { read: None, by: Some(By::Name("Helena Quaresma".into())) };
     software.find_patients(request).await.unwrap().patients.remove(0).id
 }
 
 async fn helenas_chart(software: &Cluster) -> v1::OpenChartResponse {
     software
-        .open_chart(v1::OpenChartRequest { patient_id: helena(software).await, ..Default::default() })
+        .open_chart(v1::OpenChartRequest { patient_id: helenas_patient_id(software).await, ..Default::default() })
         .await
         .unwrap()
 }
 
 async fn withdraw_the_later_notes_and_the_file(software: &Cluster) {
     let reason = "paciente errada".to_owned();
-    let request = v1::ListRecordsRequest { patient_id: helena(software).await, ..Default::default() };
+    let request = v1::ListRecordsRequest { patient_id: helenas_patient_id(software).await, ..Default::default() };
     let mut notes = software.list_records(request).await.unwrap().records;
     notes.sort_by_key(|note| note.authored_ms);
     for note in notes.split_off(1) {
@@ -78,7 +78,7 @@ async fn withdraw_the_later_notes_and_the_file(software: &Cluster) {
         };
         software.withdraw_record(request).await.unwrap();
     }
-    let of = Some(v1::list_files_request::Of::DocumentsOfPatientId(helena(software).await));
+    let of = Some(v1::list_files_request::Of::DocumentsOfPatientId(helenas_patient_id(software).await));
     let file_id = software
         .list_files(v1::ListFilesRequest { of, ..Default::default() })
         .await
@@ -111,9 +111,9 @@ async fn import_the_old_program(clinic: &BackupFixture) -> (PathBuf, ImportRepor
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_recognises_its_own_extract_and_takes_only_what_it_lacks() {
+async fn import_of_the_clusters_own_extract_adds_only_missing_items() {
     let clinic = BackupFixture::start(&[]).await;
-    let (extract, software, only_named) = (clinic.path("saida"), clinic.world.client_of("centro"), id());
+    let (extract, software, only_named) = (clinic.path("saida"), clinic.world.client_of("centro"), random_id());
     let (export, _) = import_the_old_program(&clinic).await;
     let practitioner = r#"{"resourceType":"Practitioner","id":"7","name":[{"given":["Rui"],"family":"Prado"}]}"#;
     fs::write(export.join("rui.json"), practitioner).unwrap();
@@ -128,17 +128,17 @@ async fn a_cluster_recognises_its_own_extract_and_takes_only_what_it_lacks() {
     for document in ["{\n  \"resourceType\": \"Observation\",\n  \"valueDecimal\": 1.50\n}\n", "%PDF-1.4 exame"] {
         let (kind, document) = ("Observation".into(), document.into());
         software
-            .add_record(v1::AddRecordRequest { kind, document, ..clinic.world.record(id(), only_named) })
+            .add_record(v1::AddRecordRequest { kind, document, ..clinic.world.record_request(random_id(), only_named) })
             .await
             .unwrap();
     }
     let (encaixe, slot) = (Id::from_bytes([1; 16]), clinic.world.centro.slot(0, NOON + 410 * DAY, 30));
-    software.book(booking(clinic.world.patients[1], slot.clone())).await.unwrap();
-    let squeezed = v1::BookRequest { encaixe_reason: "dor".into(), ..booking(only_named, slot) };
+    software.book(book_request(clinic.world.patients[1], slot.clone())).await.unwrap();
+    let squeezed = v1::BookRequest { encaixe_reason: "dor".into(), ..book_request(only_named, slot) };
     let clinician = clinic.world.cluster.client("centro/clinician/helena", &["centro"]);
     clinician.book(v1::BookRequest { appointment_id: encaixe.to_wire(), ..squeezed }).await.unwrap();
-    clinic.output(0, "plantao backup attach disco --folder");
-    clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
+    clinic.run_expecting(0, "plantao backup attach disco --folder");
+    clinic.run_expecting(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
     clinic.assert_prints(0, "tail -n 1 saida/appointments.ndjson", &encaixe.to_string());
     amend(&software, clinic.record).await;
     let added = |report: &ImportReport| (report.changes(), report.issues.len());
@@ -149,11 +149,14 @@ async fn a_cluster_recognises_its_own_extract_and_takes_only_what_it_lacks() {
     // In the other timeline, two patients had other names, and one of them had one more note.
     let note = format!(
         r#"{{"resourceType":"Observation","id":"{}","subject":{{"reference":"Patient/{}"}}}}"#,
-        id(),
+        random_id(),
         clinic.world.patients[0]
     );
-    clinic.output(0, &format!("echo '{note}' >>saida/records.ndjson"));
-    clinic.output(0, &format!("sed -i 's/{}/Outra Pessoa/; s/Iara Sem/Bia Com/' saida/patients.ndjson", PEOPLE[0].0));
+    clinic.run_expecting(0, &format!("echo '{note}' >>saida/records.ndjson"));
+    clinic.run_expecting(
+        0,
+        &format!("sed -i 's/{}/Outra Pessoa/; s/Iara Sem/Bia Com/' saida/patients.ndjson", PEOPLE[0].0),
+    );
     let held = import(&software, &extract, None).await.held;
     let chart = || software.open_chart(v1::OpenChartRequest { patient_id: only_named.to_wire(), ..Default::default() });
     assert_ne!(chart().await.unwrap().held, [], "the chart may be incomplete");
@@ -167,7 +170,7 @@ async fn a_cluster_recognises_its_own_extract_and_takes_only_what_it_lacks() {
 
     // The other timeline corrected a record that is no FHIR resource. In this one, a later import has changed a booking.
     let [old, new] = ["%PDF-1.4 exame", "%PDF-1.4 certo"].map(|text| format!("$(printf %s '{text}' | base64)"));
-    clinic.output(0, &format!("sed -i \"s|{old}|{new}|\" saida/records.ndjson"));
+    clinic.run_expecting(0, &format!("sed -i \"s|{old}|{new}|\" saida/records.ndjson"));
     fs::write(export.join("agenda.csv"), EXPORT[3].1.replace("Confirmado", "Faltou")).unwrap();
     assert_eq!(import(&software, &export, Some("antigo")).await.appointments.updated, 1);
     let report = import(&software, &extract, Some("antigo")).await;
@@ -195,8 +198,8 @@ async fn an_import_lists_what_only_the_other_timeline_has_withdrawn_erased_or_un
     undo_import(&software, undone, UndoMode::Apply, &|_| {}).await.unwrap();
     withdraw_the_later_notes_and_the_file(&software).await;
     set_withdrawn(1, false).await.unwrap();
-    clinic.output(0, "plantao backup attach disco --folder");
-    clinic.output(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
+    clinic.run_expecting(0, "plantao backup attach disco --folder");
+    clinic.run_expecting(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
     clinic.assert_prints(0, "grep '\"withdrawn\"' saida/carried.ndjson", "\"document\"");
     clinic.assert_prints(0, "grep '\"undone\"' saida/carried.ndjson", &undone.to_string());
     let listed = || async {
@@ -218,9 +221,9 @@ async fn an_import_lists_what_only_the_other_timeline_has_withdrawn_erased_or_un
         format!(r#"{{"line":"withdrawn","kind":"document","id":"{image}"}}"#),
         format!(r#"{{"line":"undone","id":"{old_program}"}}"#),
         format!(r#"{{"line":"erased","label":"{patient}"}}"#),
-        format!(r#"{{"line":"erased","label":"{}"}}"#, id()),
+        format!(r#"{{"line":"erased","label":"{}"}}"#, random_id()),
     ] {
-        clinic.output(0, &format!("echo '{line}' >>saida/carried.ndjson"));
+        clinic.run_expecting(0, &format!("echo '{line}' >>saida/carried.ndjson"));
     }
     let only_there = [(9335, patient), (9336, old_program), (9334, record), (9334, image.clone())];
     assert_eq!(listed().await, only_there);
@@ -232,7 +235,7 @@ async fn an_import_lists_what_only_the_other_timeline_has_withdrawn_erased_or_un
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_second_cluster_takes_an_extract_and_the_next_night_changes_nothing() {
+async fn nightly_import_changes_nothing_after_moving_to_a_new_cluster() {
     let mut first = BackupFixture::start(&[]).await;
     let (extract, software) = (first.path("saida"), first.world.client_of("centro"));
     let (export, report) = import_the_old_program(&first).await;
@@ -240,7 +243,7 @@ async fn a_second_cluster_takes_an_extract_and_the_next_night_changes_nothing() 
     withdraw_the_later_notes_and_the_file(&software).await;
     let zone = v1::UnitZone { unit_id: first.world.centro.unit.to_wire(), name: "America/Sao_Paulo".into() };
     software.set_unit_zone(v1::SetUnitZoneRequest { header: None, zone: Some(zone) }).await.unwrap();
-    first.output(0, "plantao backup attach disco --folder");
+    first.run_expecting(0, "plantao backup attach disco --folder");
     first.world.cluster.kill_all().await;
     first.assert_prints(
         0,
@@ -250,7 +253,7 @@ async fn a_second_cluster_takes_an_extract_and_the_next_night_changes_nothing() 
     first.assert_prints(0, "cat saida/agenda.csv", "Retorno");
     first.assert_prints(0, "grep -c integration saida/trail.ndjson saida/people.ndjson", "trail");
     let erased = "{\"line\":\"erased\",\"label\":\"antigo:7\"}";
-    first.output(0, &format!("echo '{erased}' >> saida/carried.ndjson"));
+    first.run_expecting(0, &format!("echo '{erased}' >> saida/carried.ndjson"));
 
     let mut second = import_into_new_cluster(&extract).await;
     let software = second.client("rede/integration/mudanca", &["centro"]);
@@ -266,20 +269,22 @@ async fn a_second_cluster_takes_an_extract_and_the_next_night_changes_nothing() 
 
     second.admin("centro").flush_archive(Default::default()).await.unwrap();
     second.kill_all().await;
-    let (data, recovery_key) = (second.node("centro").data_dir().display(), second.recovery());
-    first
-        .output(0, &format!("plantaod extract --from {data} --recovery-file {} --out de-novo", recovery_key.display()));
+    let (data, recovery_key) = (second.node("centro").data_dir().display(), second.recovery_key_file());
+    first.run_expecting(
+        0,
+        &format!("plantaod extract --from {data} --recovery-file {} --out de-novo", recovery_key.display()),
+    );
     let third = import_into_new_cluster(&first.path("de-novo")).await;
     nightly_import_changes_nothing(&third.client("rede/integration/mudanca", &["centro"]), &export).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn an_erased_patient_stays_out_of_the_next_cluster() {
+async fn erased_patient_is_not_reimported_after_moving_to_a_new_cluster() {
     let first = BackupFixture::start(&[crate::privacy::QUICK]).await;
     let (export, software) = (first.path("antigo"), first.world.client_of("centro"));
     let import_as = async |client: &Cluster, source: &str, number: u32| {
-        let row = format!("{number};Helena Quaresma;{}", plantao_synthetic::cpf(730_000_001));
+        let row = format!("{number};Helena Quaresma;{}", plantao_synthetic::cpf_with_check_digits(730_000_001));
         fs::create_dir_all(&export).unwrap();
         fs::write(export.join("pacientes.csv"), format!("Código;Nome;CPF\n{row}\n")).unwrap();
         let options = ImportOptions { source: Some(source.into()), unit: Some("centro".into()), ..Default::default() };
@@ -287,11 +292,11 @@ async fn an_erased_patient_stays_out_of_the_next_cluster() {
         (report.patients.new, report.of_erased_patients)
     };
     assert_eq!(import_as(&software, "antigo", 1).await, (1, 0));
-    let erased = Id::from_wire(&helena(&software).await).unwrap();
-    crate::privacy::People::of(&first.world).await.erase(&[erased]).await;
-    first.world.cluster.digests_agree().await;
-    first.output(0, "plantao backup attach disco --folder");
-    first.output(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
+    let erased = Id::from_wire(&helenas_patient_id(&software).await).unwrap();
+    crate::privacy::People::create_in(&first.world).await.erase(&[erased]).await;
+    first.world.cluster.assert_digests_agree().await;
+    first.run_expecting(0, "plantao backup attach disco --folder");
+    first.run_expecting(0, "plantaod extract --from disco --recovery-file papel.txt --out saida");
 
     let second = import_into_new_cluster(&first.path("saida")).await;
     assert_eq!(import_as(&second.client("rede/integration/mudanca", &["centro"]), "outro", 2).await, (0, 1));
@@ -299,27 +304,27 @@ async fn an_erased_patient_stays_out_of_the_next_cluster() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_copy_has_a_name_an_outbox_is_named_and_an_accepted_loss_fails_no_later_backup() {
+async fn lossy_restore_reports_the_old_outbox_and_later_backups_succeed() {
     let mut clinic = BackupFixture::start(&[]).await;
     clinic.assert_prints(0, "plantao backup attach disco --folder --name 'Disco azul'", "Disco azul (");
     clinic.assert_prints(2, "plantao backup attach outro --folder --name 'disco AZUL'", "outra cópia tem este nome");
     clinic.assert_prints(0, "plantao backup verify disco --lang en", "recovery key 1, of");
     clinic.world.cluster.kill_all().await;
-    clinic.output(0, "mv centro/data velho && rm -r velho/chunks jardins/data cofre/data && find disco/chunks -type f -size +1000k -delete");
-    clinic.output(0, "mkdir -p velho/outbox && touch velho/outbox/0000000001-x.request");
+    clinic.run_expecting(0, "mv centro/data velho && rm -r velho/chunks jardins/data cofre/data && find disco/chunks -type f -size +1000k -delete");
+    clinic.run_expecting(0, "mkdir -p velho/outbox && touch velho/outbox/0000000001-x.request");
     clinic.assert_prints(9, "plantaod verify --from disco --recovery-file papel.txt", "of image");
     clinic.assert_prints(
         0,
-        &clinic.restore("centro/data", "--from disco --from velho --accept-loss"),
+        &clinic.restore_command("centro/data", "--from disco --from velho --accept-loss"),
         "plantao outbox import",
     );
-    clinic.world.cluster.run_node("centro").await;
-    clinic.world.cluster.leader().await;
-    let pending = text(&clinic.terminal.run(&clinic.world, "plantao pending --lang en"));
+    clinic.world.cluster.start_node("centro").await;
+    clinic.world.cluster.wait_for_leader().await;
+    let pending = output_text(&clinic.terminal.run(&clinic.world, "plantao pending --lang en"));
     let period = |unit: &str| pending.lines().find_map(|line| line.strip_prefix(&format!("{unit}: Work from")));
     assert!(period("centro").is_some(), "{pending}");
     assert_eq!(period("jardins"), period("centro"), "each unit's period begins where the backup ends: {pending}");
-    clinic.output(0, "plantao backup attach novo --folder");
+    clinic.run_expecting(0, "plantao backup attach novo --folder");
     clinic.assert_prints(0, "plantaod verify --from novo --recovery-file papel.txt", "loss was accepted earlier");
     clinic.assert_prints(
         0,

@@ -19,8 +19,8 @@ use bytes::Bytes;
 use plantao_client::Id;
 use plantao_proto::public::v1::MediaType;
 use plantao_test_harness::clinic::gallery::{self, MIB};
-use plantao_test_harness::clinic::world::{DAY, NOON, World, id};
-use plantao_test_harness::cluster::{CLUSTER, text};
+use plantao_test_harness::clinic::world::{ClinicFixture, DAY, NOON, random_id};
+use plantao_test_harness::cluster::{CLUSTER, output_text};
 use plantao_test_harness::wait::until;
 use plantao_tests::json_tables::checked_json;
 use serde_json::Value;
@@ -32,7 +32,7 @@ const RECORD_TEXT: &str = "evolução sigilosa da paciente";
 
 /// A cluster with a day of bookings, a record and an image, and an operator's shell.
 pub(crate) struct BackupFixture {
-    pub(crate) world: World,
+    pub(crate) world: ClinicFixture,
     pub(crate) terminal: OperatorTerminal,
     bookings: Vec<Id>,
     record: Id,
@@ -40,9 +40,9 @@ pub(crate) struct BackupFixture {
 }
 
 /// A process that ends with the test.
-pub(crate) struct Process(pub(crate) Child);
+pub(crate) struct ChildProcess(pub(crate) Child);
 
-impl Drop for Process {
+impl Drop for ChildProcess {
     fn drop(&mut self) {
         let _ = self.0.kill();
         let _ = self.0.wait();
@@ -51,24 +51,25 @@ impl Drop for Process {
 
 impl BackupFixture {
     pub(crate) async fn start(settings: &[&str]) -> Self {
-        let world = World::start(settings).await;
+        let world = ClinicFixture::start(settings).await;
         let mut terminal = OperatorTerminal::new(&world);
-        ["centro", "jardins", "cofre"].iter().for_each(|name| terminal.place(&world, name));
-        let (bookings, record, patient) = (book_day(&world, START, 6).await, id(), world.patients[0]);
-        let mut request = world.record(record, patient);
+        ["centro", "jardins", "cofre"].iter().for_each(|name| terminal.place_node_files(&world, name));
+        let (bookings, record, patient) = (book_day(&world, START, 6).await, random_id(), world.patients[0]);
+        let mut request = world.record_request(record, patient);
         request.document = RECORD_TEXT.into();
         world.client_of("centro").add_record(request).await.unwrap();
-        let image = gallery::image(&world, patient, gallery::consent(&world, patient).await, MediaType::Dicom);
-        let bytes = gallery::dicom(1, 2 * MIB + 5);
-        gallery::put(&world.client_of("centro"), &image, &bytes).await.unwrap();
+        let image =
+            gallery::new_image(&world, patient, gallery::record_image_consent(&world, patient).await, MediaType::Dicom);
+        let bytes = gallery::sample_dicom(1, 2 * MIB + 5);
+        gallery::upload_image(&world.client_of("centro"), &image, &bytes).await.unwrap();
         gallery::wait_for_off_site_copy(&world, image.image_id).await;
         let clinic = Self { world, terminal, bookings, record, image: (image.image_id, bytes) };
-        clinic.flush().await;
+        clinic.flush_archives().await;
         clinic
     }
 
     /// Waits until every node has archived everything.
-    pub(crate) async fn flush(&self) {
+    pub(crate) async fn flush_archives(&self) {
         for name in ["centro", "jardins", "cofre"] {
             until("an archive to be up to date", || async {
                 let flushed = self.world.cluster.admin(name).flush_archive(Default::default()).await;
@@ -83,27 +84,27 @@ impl BackupFixture {
     }
 
     #[track_caller]
-    pub(crate) fn output(&self, code: i32, command: &str) -> Output {
+    pub(crate) fn run_expecting(&self, code: i32, command: &str) -> Output {
         let command = command.replace("/media/backup", "disco").replace("estetica-sul", CLUSTER);
         let output = self.terminal.run(&self.world, &command);
-        assert_eq!(output.status.code(), Some(code), "{command}: {}", text(&output));
+        assert_eq!(output.status.code(), Some(code), "{command}: {}", output_text(&output));
         output
     }
 
     /// Runs a command that must end with `code` and print `words`.
     #[track_caller]
     pub(crate) fn assert_prints(&self, code: i32, command: &str, words: &str) {
-        let expected_text = text(&self.output(code, command));
+        let expected_text = output_text(&self.run_expecting(code, command));
         assert!(expected_text.contains(words), "{command}: {expected_text}");
     }
 
     #[track_caller]
     pub(crate) fn json(&self, code: i32, command: &str) -> Value {
-        checked_json(&self.output(code, &format!("{command} -o json")))
+        checked_json(&self.run_expecting(code, &format!("{command} -o json")))
     }
 
     /// Returns the command that restores into the operator's working directory.
-    pub(crate) fn restore(&self, into: &str, flags: &str) -> String {
+    pub(crate) fn restore_command(&self, into: &str, flags: &str) -> String {
         let data = self.path(into);
         format!(
             "plantaod restore --config centro/plantaod.toml --set node.data_dir={} --recovery-file papel.txt {flags}",
@@ -112,8 +113,8 @@ impl BackupFixture {
     }
 
     /// Flips a bit in the last file that matches a shell pattern, and returns the file's name.
-    pub(crate) fn damage(&self, pattern: &str) -> String {
-        let path = self.path(text(&self.output(0, &format!("ls {pattern} | tail -n 1"))).trim());
+    pub(crate) fn corrupt_file(&self, pattern: &str) -> String {
+        let path = self.path(output_text(&self.run_expecting(0, &format!("ls {pattern} | tail -n 1"))).trim());
         let mut bytes = std::fs::read(&path).unwrap();
         let middle = bytes.len() / 2;
         bytes[middle] ^= 1;
@@ -124,7 +125,8 @@ impl BackupFixture {
     async fn add_records(&self, count: usize) {
         let software = self.world.client_of("jardins");
         for _ in 0..count / 20 {
-            let writes = (0..20).map(|_| software.add_record(self.world.record(id(), self.world.patients[1])));
+            let writes =
+                (0..20).map(|_| software.add_record(self.world.record_request(random_id(), self.world.patients[1])));
             futures_util::future::try_join_all(writes).await.unwrap();
         }
     }
@@ -132,13 +134,13 @@ impl BackupFixture {
     async fn restart(&mut self, name: &str, settings: &[&str]) {
         self.world.cluster.stop(name).await;
         self.world.cluster.set_settings(&[&["raft.snapshot_entries=100", "archive.interval=1s"], settings].concat());
-        self.world.cluster.run_node(name).await;
-        self.world.cluster.digests_agree().await;
+        self.world.cluster.start_node(name).await;
+        self.world.cluster.assert_digests_agree().await;
     }
 
     async fn wait_for_status_text(&self, words: &str) {
         until(words, || async {
-            let expected_text = text(&self.terminal.run(&self.world, "plantao status"));
+            let expected_text = output_text(&self.terminal.run(&self.world, "plantao status"));
             if expected_text.contains(words) { Ok(()) } else { Err(expected_text) }
         })
         .await;

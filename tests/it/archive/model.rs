@@ -5,7 +5,7 @@
 
 use plantao_net::time::{format_rfc3339, parse_rfc3339, unix_ms};
 use plantao_test_harness::clinic::gallery;
-use plantao_test_harness::site::Site;
+use plantao_test_harness::site::SimulatedSite;
 use rustix::process::Signal;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,7 +64,7 @@ struct ClinicState {
 struct Timeline(Vec<(i64, ClinicState)>);
 
 impl Timeline {
-    fn at(&self, ms: i64) -> ClinicState {
+    fn state_at(&self, ms: i64) -> ClinicState {
         self.0.iter().rfind(|(at, _)| *at <= ms).map(|(_, state)| state.clone()).unwrap_or_default()
     }
 }
@@ -90,7 +90,7 @@ struct Disk {
 }
 
 struct BackupSequence {
-    site: Site,
+    site: SimulatedSite,
     rng: SeededRng,
     timelines: Vec<Timeline>,
     clusters: BTreeMap<ClusterRole, ModelCluster>,
@@ -111,8 +111,8 @@ impl SeededRng {
     }
 }
 
-pub(super) fn site_with_programs() -> Site {
-    let site = Site::new();
+pub(super) fn site_with_programs() -> SimulatedSite {
+    let site = SimulatedSite::new();
     if let Some(programs) = std::env::var_os(PROGRAMS) {
         for name in ["plantao", "plantaod"] {
             fs::remove_file(site.path(name)).unwrap();
@@ -141,7 +141,7 @@ fn periods(value: &Value) -> Vec<(i64, i64)> {
     value.as_array().into_iter().flatten().map(|period| (ms(&period["from"]), ms(&period["to"]))).collect()
 }
 
-fn holds(periods: &[(i64, i64)], ms: i64) -> bool {
+fn periods_cover(periods: &[(i64, i64)], ms: i64) -> bool {
     periods.iter().any(|(from, to)| (*from..=*to).contains(&ms))
 }
 
@@ -161,7 +161,7 @@ impl BackupSequence {
         sequence
     }
 
-    fn draw(&mut self) -> BackupStep {
+    fn random_step(&mut self) -> BackupStep {
         // Favour disk 0, because the interesting failures need several steps on the same disk.
         let disk = [0, 0, 0, 1, 1, 2][self.rng.below(6)];
         let role = if self.clusters.contains_key(&ClusterRole::Spare) && self.rng.below(2) == 0 {
@@ -192,7 +192,7 @@ impl BackupSequence {
             BackupStep::Write(role) => self.write(role),
             BackupStep::BackUp(role, disk) => self.back_up(role, disk, ""),
             BackupStep::TakeOver(role, disk) => self.back_up(role, disk, "--take-over"),
-            BackupStep::Pull(disk) => self.pull(disk),
+            BackupStep::Pull(disk) => self.unplug_during_backup(disk),
             BackupStep::Corrupt(disk) => self.corrupt(disk),
             BackupStep::Copy(from, to) if self.disks[from].last_backup.is_some() => {
                 self.site.run(LAPTOP, &format!("rm -rf /media/{to} && cp -a /media/{from} /media/{to}"));
@@ -200,13 +200,13 @@ impl BackupSequence {
             }
             BackupStep::Copy(..) => {}
             BackupStep::Verify(disk) => drop(self.verify(disk)),
-            BackupStep::Grow => self.grow(),
-            BackupStep::Replace => self.replace(),
+            BackupStep::Grow => self.add_two_servers(),
+            BackupStep::Replace => self.replace_unit_servers(),
             BackupStep::Restore(role, disk, when) => self.restore(role, disk, when),
         }
     }
 
-    fn name(&mut self, kind: &str) -> String {
+    fn unique_name(&mut self, kind: &str) -> String {
         self.names += 1;
         format!("{kind}{}", self.names)
     }
@@ -216,7 +216,7 @@ impl BackupSequence {
     }
 
     fn install(&mut self, role: ClusterRole, flags: &str, past: Timeline) {
-        let (server, timeline_index) = (self.name("machine"), self.timelines.len());
+        let (server, timeline_index) = (self.unique_name("machine"), self.timelines.len());
         let (host, ca) = (self.site.address(&server), format!("/media/authority{timeline_index}"));
         let mut setup = self.site.spawn(
             &server,
@@ -225,8 +225,8 @@ impl BackupSequence {
                  --recovery-file papel.txt --set drills.monthly=false {flags} </dev/null"
             ),
         );
-        setup.succeed();
-        self.site.adopt(&server, &mut setup);
+        setup.expect_success();
+        self.site.adopt_processes(&server, &mut setup);
         self.timelines.push(past);
         self.clusters
             .insert(role, ModelCluster { timeline_index, servers: [("centro", server)].into(), off_site_since: None });
@@ -240,9 +240,9 @@ impl BackupSequence {
     /// Registers a patient, and often adds an image if the cluster has the two sites that images need.
     fn write(&mut self, role: ClusterRole) {
         let (office, timeline_index) = (self.office(role), self.clusters[&role].timeline_index);
-        let (id, mut state) = (self.name("p"), self.timelines[timeline_index].at(i64::MAX));
+        let (id, mut state) = (self.unique_name("p"), self.timelines[timeline_index].state_at(i64::MAX));
         let name = format!("Paciente {}", id.bytes().map(|byte| char::from(b'a' + byte % 16)).collect::<String>());
-        self.site.until(
+        self.site.repeat_until(
             &office,
             &format!("{SOFTWARE} patient register --unit centro --id {id} --name '{name}'"),
             0,
@@ -250,28 +250,29 @@ impl BackupSequence {
         );
         state.patients.insert(name);
         if self.clusters[&role].off_site_since.is_some() && state.images * 2 < state.patients.len() {
-            fs::write(self.site.path(&office).join("image.dcm"), gallery::dicom(self.names as _, 20_000)).unwrap();
+            fs::write(self.site.path(&office).join("image.dcm"), gallery::sample_dicom(self.names as _, 20_000))
+                .unwrap();
             let consent = format!("consent grant --id c{id} --patient {id} --unit centro --purpose clinical-images");
             self.site
                 .run(&office, &format!("echo termo | {SOFTWARE} {consent} --from '2020-01-05 09:00' --document -"));
             let image = format!("{SOFTWARE} image put image.dcm --id i{id} --patient {id} --consent c{id}");
-            self.site.until(&office, &image, 0, "");
+            self.site.repeat_until(&office, &image, 0, "");
             state.images += 1;
         }
         self.timelines[timeline_index].0.push((now(), state));
     }
 
     fn add_server(&mut self, node: &'static str, command: &str) {
-        let server = self.name("machine");
+        let server = self.unique_name("machine");
         let inviting = self.site.spawn(&self.office(ClusterRole::Real), command);
         self.site.join(inviting, &server, "");
         self.clusters.get_mut(&ClusterRole::Real).unwrap().servers.insert(node, server);
     }
 
-    fn grow(&mut self) {
+    fn add_two_servers(&mut self) {
         self.add_server("jardins", "plantao member add jardins");
         self.add_server("cofre", "plantao member add cofre --off-site");
-        self.site.until(
+        self.site.repeat_until(
             &self.office(ClusterRole::Real),
             "plantao backup status --lang en | grep -c ' active '",
             0,
@@ -280,11 +281,11 @@ impl BackupSequence {
         self.clusters.get_mut(&ClusterRole::Real).unwrap().off_site_since = Some(now());
     }
 
-    fn replace(&mut self) {
+    fn replace_unit_servers(&mut self) {
         for node in ["jardins", "centro"] {
             self.write(ClusterRole::Real);
             self.site.stop(&self.clusters[&ClusterRole::Real].servers[node].clone(), Signal::KILL);
-            self.site.until(
+            self.site.repeat_until(
                 &self.office(ClusterRole::Real),
                 &format!("{SOFTWARE} patient find --name paciente"),
                 0,
@@ -294,7 +295,7 @@ impl BackupSequence {
                 node,
                 &format!("plantao member replace {node} --invite --reason 'queimou' --confirm {node}"),
             );
-            self.site.until(
+            self.site.repeat_until(
                 &self.office(ClusterRole::Real),
                 "plantao backup status --lang en | grep -c ' active '",
                 0,
@@ -305,7 +306,7 @@ impl BackupSequence {
 
     /// Runs a command, and returns its JSON output if it exits with 0.
     fn run_json(&self, server: &str, command: &str) -> Result<Value, String> {
-        let (code, text) = self.site.spawn(server, &format!("{command} -o json >told.json")).end();
+        let (code, text) = self.site.spawn(server, &format!("{command} -o json >told.json")).wait_for_exit_code();
         let report = || serde_json::from_slice(&fs::read(self.site.path(server).join("told.json")).unwrap()).unwrap();
         if code == 0 { Ok(report()) } else { Err(text) }
     }
@@ -317,7 +318,7 @@ impl BackupSequence {
             Ok(report) => report,
             // No node has the spoiled files any more, so the operator starts a new disk.
             Err(why) if before.is_corrupt && why.is_empty() => {
-                self.site.until(LAPTOP, &format!("plantao backup verify /media/{disk}"), 9, "");
+                self.site.repeat_until(LAPTOP, &format!("plantao backup verify /media/{disk}"), 9, "");
                 self.site.run(LAPTOP, &format!("rm -r /media/{disk}"));
                 self.disks[disk] = Disk::default();
                 return;
@@ -334,7 +335,7 @@ impl BackupSequence {
         };
         (self.disks[disk].last_backup, self.disks[disk].pulled) = (Some((timeline_index, now())), None);
         let timeline = self.timelines[timeline_index].clone();
-        assert_eq!(self.read(disk, None), Ok(timeline.at(i64::MAX)), "attach ended with 0");
+        assert_eq!(self.read_disk_state(disk, None), Ok(timeline.state_at(i64::MAX)), "attach ended with 0");
 
         let mut named = periods(&report["restore"]["periods"]);
         named.extend(periods(&report["copy"]["periods"]));
@@ -343,20 +344,24 @@ impl BackupSequence {
             before.last_backup.filter(|(writer, _)| *writer == timeline_index && !before.is_corrupt).map(|(_, ms)| ms);
         let next = timeline.0.iter().map(|(ms, _)| *ms).find(|ms| since_ms.is_some_and(|since| *ms > since));
         let is_lost = |ms: &i64| {
-            holds(&periods(&report["restore"]["gaps"]), *ms)
+            periods_cover(&periods(&report["restore"]["gaps"]), *ms)
                 && self.clusters[&role].off_site_since.is_none_or(|since| *ms < since)
         };
-        if let Some(ms) = next.filter(|ms| !is_lost(ms)).or_else(|| self.moment(&timeline, &named)) {
-            assert_eq!(self.read(disk, Some(ms)), Ok(timeline.at(ms)), "attach ended with 0 and named {report}");
+        if let Some(ms) = next.filter(|ms| !is_lost(ms)).or_else(|| self.pick_restore_time(&timeline, &named)) {
+            assert_eq!(
+                self.read_disk_state(disk, Some(ms)),
+                Ok(timeline.state_at(ms)),
+                "attach ended with 0 and named {report}"
+            );
         }
     }
 
-    fn moment(&mut self, timeline: &Timeline, periods: &[(i64, i64)]) -> Option<i64> {
-        let held: Vec<i64> = timeline.0.iter().map(|(ms, _)| *ms).filter(|ms| holds(periods, *ms)).collect();
+    fn pick_restore_time(&mut self, timeline: &Timeline, periods: &[(i64, i64)]) -> Option<i64> {
+        let held: Vec<i64> = timeline.0.iter().map(|(ms, _)| *ms).filter(|ms| periods_cover(periods, *ms)).collect();
         (!held.is_empty()).then(|| held[self.rng.below(held.len())])
     }
 
-    fn pull(&mut self, disk: usize) {
+    fn unplug_during_backup(&mut self, disk: usize) {
         self.write(ClusterRole::Real);
         let (office, timeline_index) =
             (self.office(ClusterRole::Real), self.clusters[&ClusterRole::Real].timeline_index);
@@ -385,10 +390,11 @@ impl BackupSequence {
         let report = self.run_json(LAPTOP, &format!("plantao backup verify /media/{disk}"));
         assert!(report.is_ok() || last_backup.is_none() || is_corrupt, "verify refuses without a reason: {report:?}");
         let named = periods(&report.ok()?["check"]["periods"]);
-        let (end_ms, restored) = (named.last().unwrap().1, self.read(disk, None));
+        let (end_ms, restored) = (named.last().unwrap().1, self.read_disk_state(disk, None));
         let candidates = pulled.into_iter().chain(last_backup.map(|(timeline_index, _)| timeline_index));
-        let timeline =
-            candidates.map(|timeline_index| &self.timelines[timeline_index]).find(|one| Ok(one.at(end_ms)) == restored);
+        let timeline = candidates
+            .map(|timeline_index| &self.timelines[timeline_index])
+            .find(|one| Ok(one.state_at(end_ms)) == restored);
         let mut timeline = timeline.unwrap_or_else(|| panic!("verify ended with 0, and gives {restored:?}")).clone();
         timeline.0.retain(|(ms, _)| *ms <= end_ms);
         Some((timeline, named))
@@ -396,29 +402,34 @@ impl BackupSequence {
 
     fn restore(&mut self, role: ClusterRole, disk: usize, when: RestorePoint) {
         let Some((mut past, named)) = self.verify(disk) else { return };
-        let at_ms = matches!(when, RestorePoint::Earlier).then(|| self.moment(&past, &named[..])).flatten();
+        let at_ms = matches!(when, RestorePoint::Earlier).then(|| self.pick_restore_time(&past, &named[..])).flatten();
         past.0.retain(|(ms, _)| at_ms.is_none_or(|at_ms| *ms <= at_ms));
         for server in self.clusters.remove(&role).into_iter().flat_map(|lost| lost.servers.into_values()) {
             self.site.stop(&server, Signal::KILL);
         }
-        let expected = past.at(i64::MAX).patients;
+        let expected = past.state_at(i64::MAX).patients;
         self.install(role, &format!("--restore /media/{disk} {}", at_flag(at_ms)), past);
-        let found =
-            self.site.until(&self.office(role), &format!("{SOFTWARE} patient find --name paciente -o json"), 0, "");
+        let found = self.site.repeat_until(
+            &self.office(role),
+            &format!("{SOFTWARE} patient find --name paciente -o json"),
+            0,
+            "",
+        );
         assert!(expected.iter().all(|name| found.contains(&format!("\"{name}\""))), "{expected:?}: {found}");
         assert_eq!(found.matches("\"Paciente ").count(), expected.len(), "{found}");
         self.write(role);
     }
 
     /// Reads the state from the disk alone. `extract` reads as a restore does, images included, and needs no server.
-    fn read(&mut self, disk: usize, at_ms: Option<i64>) -> Result<ClinicState, String> {
+    fn read_disk_state(&mut self, disk: usize, at_ms: Option<i64>) -> Result<ClinicState, String> {
         self.checks += 1;
-        self.read_with(disk, &at_flag(at_ms))
+        self.read_disk_state_with(disk, &at_flag(at_ms))
     }
 
-    fn read_with(&self, disk: usize, flags: &str) -> Result<ClinicState, String> {
+    fn read_disk_state_with(&self, disk: usize, flags: &str) -> Result<ClinicState, String> {
         let extract = format!("plantaod extract --lang en --from /media/{disk} --recovery-file papel.txt --out out");
-        let (code, text) = self.site.spawn(LAPTOP, &format!("rm -rf out && {extract} {flags} </dev/null")).end();
+        let (code, text) =
+            self.site.spawn(LAPTOP, &format!("rm -rf out && {extract} {flags} </dev/null")).wait_for_exit_code();
         if code != 0 {
             return Err(text);
         }
@@ -446,7 +457,7 @@ fn successful_backup_restores_after_any_sequence() {
             sequence.run_step(step);
         }
         for _ in 0..STEPS {
-            let step = sequence.draw();
+            let step = sequence.random_step();
             sequence.run_step(step);
         }
         (0..DISKS).for_each(|disk| sequence.run_step(BackupStep::Verify(disk)));
@@ -460,7 +471,7 @@ fn rehearsal_never_silently_replaces_the_real_timeline() {
     use {BackupStep::*, ClusterRole::*};
     let mut sequence = run_sequence(&[BackUp(Real, 0), Restore(Spare, 0, RestorePoint::Newest), BackUp(Spare, 0)]);
     for reader in ["plantao backup verify /media/0", "plantaod verify --from /media/0 --recovery-file papel.txt"] {
-        sequence.site.until(
+        sequence.site.repeat_until(
             LAPTOP,
             &format!("{reader} --lang en"),
             0,
@@ -468,22 +479,22 @@ fn rehearsal_never_silently_replaces_the_real_timeline() {
         );
     }
     [Write(Real), BackUp(Real, 0)].into_iter().for_each(|step| sequence.run_step(step));
-    let [real, rehearsal] = [0, 1].map(|timeline_index| sequence.timelines[timeline_index].at(i64::MAX));
+    let [real, rehearsal] = [0, 1].map(|timeline_index| sequence.timelines[timeline_index].state_at(i64::MAX));
     sequence.run_step(TakeOver(Real, 0));
     let checked = sequence.run_json(LAPTOP, "plantao backup verify /media/0 --recovery-file papel.txt").unwrap();
     assert_eq!(checked["check"]["replay"]["counts"]["patients"], real.patients.len(), "{checked}");
     let aside = checked["check"]["restore"]["other_histories"][0]["id"].as_str().unwrap();
-    assert_eq!(sequence.read_with(0, &format!("--history {aside}")).as_ref(), Ok(&rehearsal));
+    assert_eq!(sequence.read_disk_state_with(0, &format!("--history {aside}")).as_ref(), Ok(&rehearsal));
 
     // Simulate a disk that older programs mixed: both timelines continued, and nobody chose one.
     sequence.site.run(LAPTOP, "rm /media/0/archive/*/heads/*.aside");
     let ours = checked["check"]["restore"]["history"].as_str().unwrap();
-    let refusal = sequence.read_with(0, "").unwrap_err();
+    let refusal = sequence.read_disk_state_with(0, "").unwrap_err();
     assert!([ours, aside, "--history", "last change"].iter().all(|word| refusal.contains(word)), "{refusal}");
-    sequence.site.until(LAPTOP, "plantao backup verify /media/0", 4, aside);
+    sequence.site.repeat_until(LAPTOP, "plantao backup verify /media/0", 4, aside);
     for (id, state) in [(ours, real), (aside, rehearsal)] {
         sequence.install(Spare, &format!("--restore /media/0 --history {id}"), Timeline::default());
-        let found = sequence.site.until(
+        let found = sequence.site.repeat_until(
             &sequence.office(Spare),
             &format!("{SOFTWARE} patient find --name paciente -o json"),
             0,
@@ -512,14 +523,14 @@ fn two_restores_from_one_disk_are_never_mixed() {
 
 #[test]
 #[ignore = "tier long"]
-fn replaced_servers_leave_no_gap() {
+fn backup_history_has_no_gap_after_servers_are_replaced() {
     use {BackupStep::*, ClusterRole::*};
     run_sequence(&[Grow, Write(Real), BackUp(Real, 0), Replace, BackUp(Real, 0)]);
 }
 
 #[test]
 #[ignore = "tier long"]
-fn a_short_file_is_copied_again() {
+fn next_backup_replaces_truncated_files_on_the_disk() {
     use {BackupStep::*, ClusterRole::*};
     run_sequence(&[BackUp(Real, 0), Corrupt(0), BackUp(Real, 0)]);
 }
@@ -537,8 +548,8 @@ fn backup_reports_no_period_that_needs_a_corrupt_file_of_an_earlier_timeline() {
         serde_json::from_slice(&fs::read(sequence.site.path(&office).join("told.json")).unwrap()).unwrap();
     assert!(report["damaged_files"].as_u64() > Some(0) && report["copy"]["state"] == "failing", "{report}");
     let (named, timeline) = (periods(&report["restore"]["periods"]), sequence.timelines[1].clone());
-    for (ms, state) in timeline.0.into_iter().filter(|(ms, _)| holds(&named, *ms)) {
-        assert_eq!(sequence.read(0, Some(ms)), Ok(state), "attach named {report}");
+    for (ms, state) in timeline.0.into_iter().filter(|(ms, _)| periods_cover(&named, *ms)) {
+        assert_eq!(sequence.read_disk_state(0, Some(ms)), Ok(state), "attach named {report}");
     }
     assert_eq!(named.len(), 1, "{report}");
 }

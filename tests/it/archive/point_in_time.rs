@@ -1,19 +1,19 @@
 //! The content of a node's own archive.
 
 use super::{BackupFixture, START};
-use crate::clinic::undo::{cancel, now, shift};
-use plantao_net::archive::{ArchiveGrant, ArchiveLocation, Catalog, FileKind, Head, Signer, Survey};
+use crate::clinic::undo::{cancel, cluster_time_now, move_booking};
+use plantao_net::archive::{ArchiveGrant, ArchiveLocation, Catalog, FileKind, Head, SeriesListing, Signer};
 use plantao_net::time::parse_rfc3339;
-use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, replay, scratch_state};
+use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, create_scratch_store, replay};
 use plantao_node_rules::{AppointmentId, rows};
 use plantao_node_store::crypto::RecoveryKey;
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
 use plantao_proto::public::v1::{Demographics, RegisterPatientRequest};
-use plantao_test_harness::clinic::world::{DAY, MINUTE, PEOPLE, id};
+use plantao_test_harness::clinic::world::{DAY, MINUTE, PEOPLE, random_id};
 use plantao_test_harness::wait::until;
 use tokio::task::block_in_place;
 
-fn sources(clinic: &BackupFixture, place: &str) -> ArchiveSources {
+fn archive_sources(clinic: &BackupFixture, place: &str) -> ArchiveSources {
     let recovery_key = RecoveryKey::parse(std::fs::read_to_string(clinic.path("papel.txt")).unwrap().trim()).unwrap();
     let places = [clinic.path(place).display().to_string()];
     block_in_place(|| {
@@ -35,18 +35,24 @@ pub(crate) async fn archive_rebuilds_the_state_at_each_moment(clinic: &BackupFix
         match nth {
             19 => cancel(&software, clinic.bookings[0], version).await,
             _ => {
-                shift(&software, clinic.bookings[0], version, world.centro.slot(0, START + DAY + nth * MINUTE, 30))
-                    .await
+                move_booking(
+                    &software,
+                    clinic.bookings[0],
+                    version,
+                    world.centro.slot(0, START + DAY + nth * MINUTE, 30),
+                )
+                .await
             }
         }
-        moments.push((world.cluster.digests_agree().await, parse_rfc3339(&now(world).await).unwrap()));
+        moments
+            .push((world.cluster.assert_digests_agree().await, parse_rfc3339(&cluster_time_now(world).await).unwrap()));
     }
     assert!(world.cluster.status("cofre").await.unwrap().purged_index > moments[0].0.applied_index);
-    clinic.flush().await;
-    let sources = sources(clinic, "cofre/data");
+    clinic.flush_archives().await;
+    let sources = archive_sources(clinic, "cofre/data");
     let rebuild = |at_ms| {
         let scratch = tempfile::tempdir().unwrap();
-        let state = scratch_state(scratch.path(), sources.cluster()).unwrap();
+        let state = create_scratch_store(scratch.path(), sources.cluster()).unwrap();
         (block_in_place(|| replay(&sources, at_ms, &*state, &|_| ())).unwrap(), state, scratch)
     };
     let (newest, booking) = (rebuild(None), AppointmentId::from_bytes(*clinic.bookings[0].as_bytes()));
@@ -68,7 +74,7 @@ pub(crate) async fn archive_rebuilds_the_state_at_each_moment(clinic: &BackupFix
 
 /// Uses an archive head that lacks one key file, as an erasure would leave it.
 pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &BackupFixture) {
-    let (world, patient) = (&clinic.world, id());
+    let (world, patient) = (&clinic.world, random_id());
     let demographics = Some(Demographics { name: "Esquecida Para Sempre".into(), ..Default::default() });
     let request = RegisterPatientRequest {
         header: None,
@@ -77,20 +83,23 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
         demographics,
     };
     world.client_of("centro").register_patient(request).await.unwrap();
-    world.client_of("centro").add_record(world.record(id(), patient)).await.unwrap();
-    clinic.output(0, "plantao backup attach apagado");
-    let (place, sources) = (ArchiveLocation::private(&clinic.path("apagado")).unwrap(), sources(clinic, "apagado"));
-    let mut old = Survey::of(&place).await.unwrap().catalogs.remove(0);
+    world.client_of("centro").add_record(world.record_request(random_id(), patient)).await.unwrap();
+    clinic.run_expecting(0, "plantao backup attach apagado");
+    let (place, sources) =
+        (ArchiveLocation::open_private(&clinic.path("apagado")).unwrap(), archive_sources(clinic, "apagado"));
+    let mut old = SeriesListing::read_from(&place).await.unwrap().catalogs.remove(0);
     let newest_keys = *old.files.keys().rfind(|name| name.kind == FileKind::Keys).unwrap();
     old.files.remove(&newest_keys);
     let signer = Signer::from_seed(&[7; 32]);
     let grant = ArchiveGrant { node_key: signer.public(), ..ArchiveGrant::clone(&old.head.grant) };
     let head = Head {
-        grant: grant.sign(ArchiveKeys::derive_from_root(sources.root(), sources.cluster()).signer()),
+        grant: grant.sign(ArchiveKeys::derive_from_root(sources.root_key(), sources.cluster()).signer()),
         ..old.head.clone()
     };
-    clinic
-        .output(0, &format!("cd apagado && rm -r {0}/heads {0}/spare && mv {0} {1}", old.head.series(), head.series()));
+    clinic.run_expecting(
+        0,
+        &format!("cd apagado && rm -r {0}/heads {0}/spare && mv {0} {1}", old.head.series(), head.series()),
+    );
     for (path, bytes) in Catalog::sign(head, old.files, &signer).index_files() {
         place.write(&path, bytes).await.unwrap();
     }
@@ -98,7 +107,7 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
     let extract = "plantaod extract --from apagado --recovery-file papel.txt";
     clinic.assert_prints(9, &format!("{extract} --out recusado"), "the keys of 1 patients");
     clinic.assert_prints(0, &format!("{extract} --accept-loss --out sem-uma"), "1 patients have no key");
-    clinic.output(
+    clinic.run_expecting(
         1,
         &format!(
             "grep -r Esquecida sem-uma || grep -r {patient} sem-uma --exclude=trail.ndjson --exclude=carried.ndjson"
@@ -110,15 +119,15 @@ pub(crate) async fn without_one_key_exactly_that_patient_is_unreadable(clinic: &
 
 async fn an_extract_without_the_last_log_files_ends_earlier(clinic: &BackupFixture) {
     // An extract prints whole seconds.
-    clinic.output(0, "plantao backup attach cortado && ls cortado/archive/*/log/* >cortado.antes && sleep 2");
+    clinic.run_expecting(0, "plantao backup attach cortado && ls cortado/archive/*/log/* >cortado.antes && sleep 2");
     clinic.add_records(1).await;
-    clinic.output(0, "plantao backup attach cortado");
+    clinic.run_expecting(0, "plantao backup attach cortado");
     let end = |out| {
         let extract = format!("plantaod extract --from cortado --recovery-file papel.txt --accept-loss --out {out}");
-        clinic.output(0, &format!("{extract} | grep 'holds what happened up to'")).stdout
+        clinic.run_expecting(0, &format!("{extract} | grep 'holds what happened up to'")).stdout
     };
     let whole = end("inteiro");
-    clinic.output(0, "ls cortado/archive/*/log/* | grep -vxFf cortado.antes | xargs rm");
+    clinic.run_expecting(0, "ls cortado/archive/*/log/* | grep -vxFf cortado.antes | xargs rm");
     assert!(end("encurtado") < whole);
 }
 
@@ -131,7 +140,7 @@ pub(crate) async fn archive_pause_is_reported_and_peers_fill_its_gap(clinic: &mu
     clinic.wait_for_status_text("o backup deste nó está pausado").await;
     clinic.assert_prints(1, "plantao backup attach disco --node centro", "PLT-9085");
     clinic.assert_prints(1, "plantao drill run deletion --node centro", "a clínica precisa do espaço em disco");
-    let in_gap = now(&clinic.world).await;
+    let in_gap = cluster_time_now(&clinic.world).await;
     until("the log to go on without the archive", || async {
         clinic.add_records(200).await;
         let purged = clinic.world.cluster.status("centro").await.unwrap().purged_index;
@@ -139,15 +148,15 @@ pub(crate) async fn archive_pause_is_reported_and_peers_fill_its_gap(clinic: &mu
     })
     .await;
     clinic.restart("centro", &[]).await;
-    clinic.flush().await;
+    clinic.flush_archives().await;
     clinic.assert_prints(0, "plantao backup status", "O backup de centro tem uma lacuna");
     clinic.assert_prints(0, "cat centro/data/archive/*/heads/*.sha256; true", "# gap ");
     clinic.assert_prints(
         2,
-        &clinic.restore("novo", &format!("--from centro/data --at {in_gap}")),
+        &clinic.restore_command("novo", &format!("--from centro/data --at {in_gap}")),
         "the archive does not hold",
     );
     let restored =
-        clinic.json(0, &clinic.restore("novo", &format!("--from centro/data --from cofre/data --at {in_gap}")));
+        clinic.json(0, &clinic.restore_command("novo", &format!("--from centro/data --from cofre/data --at {in_gap}")));
     assert_eq!(restored["counts"]["records"], 1, "{restored}");
 }

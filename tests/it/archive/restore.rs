@@ -1,28 +1,29 @@
 //! `plantaod restore`: restores a cluster from one disk and the recovery key.
 
-use super::{BackupFixture, Process, RECORD_TEXT, START};
-use crate::clinic::undo::{agenda, amend, cancel, now, record};
+use super::{BackupFixture, ChildProcess, RECORD_TEXT, START};
+use crate::clinic::undo::{amend, cancel, cluster_time_now, list_bookings, read_record};
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LINEARIZABLE;
-use plantao_net::archive::{ArchiveGrant, ArchiveLocation, Catalog, Head, Signer, Survey};
+use plantao_net::archive::{ArchiveGrant, ArchiveLocation, Catalog, Head, SeriesListing, Signer};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_node_store::crypto::RecoveryKey;
 use plantao_proto::public::v1 as wire;
 use plantao_test_harness::clinic::gallery;
 use plantao_test_harness::clinic::world::PEOPLE;
-use plantao_test_harness::manual::{commands, sections};
+use plantao_test_harness::manual::{parse_commands, sections_under};
 use plantao_test_harness::wait::until;
 use std::process::Stdio;
 use std::time::Duration;
 
 pub(crate) fn impossible_restore_is_refused_and_leaves_no_files(clinic: &BackupFixture) {
     std::fs::write(clinic.path("outro.txt"), RecoveryKey::generate(&SystemEntropy).to_text().as_bytes()).unwrap();
-    clinic.output(0, "cp -r disco forjado && mkdir vazio");
+    clinic.run_expecting(0, "cp -r disco forjado && mkdir vazio");
     // Anybody can encrypt to the cluster's public key and sign with keys of their own.
     let forge = async {
-        let (place, forger) = (ArchiveLocation::private(&clinic.path("forjado")).unwrap(), Signer::from_seed(&[6; 32]));
-        let real = Survey::of(&place).await.unwrap().catalogs.remove(0);
+        let (place, forger) =
+            (ArchiveLocation::open_private(&clinic.path("forjado")).unwrap(), Signer::from_seed(&[6; 32]));
+        let real = SeriesListing::read_from(&place).await.unwrap().catalogs.remove(0);
         let grant = ArchiveGrant {
             cluster_key: forger.public(),
             node_key: forger.public(),
@@ -46,37 +47,37 @@ pub(crate) fn impossible_restore_is_refused_and_leaves_no_files(clinic: &BackupF
         (1, "--from vazio", "no finished archive"),
         (9, "--from forjado --accept-loss", "foreign or was replaced"),
     ] {
-        clinic.assert_prints(code, &clinic.restore("nada", flags), words);
+        clinic.assert_prints(code, &clinic.restore_command("nada", flags), words);
     }
     clinic.assert_prints(
         1,
-        &clinic.restore("nada", "--from disco").replace("papel.txt", "outro.txt"),
+        &clinic.restore_command("nada", "--from disco").replace("papel.txt", "outro.txt"),
         "does not open this archive",
     );
-    clinic.output(1, "find nada -type f | grep -v lock");
-    clinic.assert_prints(1, &clinic.restore("centro/data", "--from disco"), "a node or another restore uses");
+    clinic.run_expecting(1, "find nada -type f | grep -v lock");
+    clinic.assert_prints(1, &clinic.restore_command("centro/data", "--from disco"), "a node or another restore uses");
 }
 
-pub(crate) fn damage_is_replaced_or_listed(clinic: &BackupFixture) {
-    clinic.output(0, "plantao backup attach disco");
+pub(crate) fn restore_takes_damaged_files_from_a_second_copy_or_lists_them(clinic: &BackupFixture) {
+    clinic.run_expecting(0, "plantao backup attach disco");
     for (nth, files) in
         ["archive/*/log/*", "archive/*/keys/*", "chunks/??/*", "archive/*/heads/*.sha256"].iter().enumerate()
     {
-        clinic.output(0, "rm -rf ferido && cp -r disco ferido && rm -r ferido/archive/*/spare");
-        let file = clinic.damage(&format!("ferido/{files}"));
-        clinic.assert_prints(9, &clinic.restore(&format!("parte-{nth}"), "--from ferido"), &file);
-        let rest = clinic.json(0, &clinic.restore(&format!("parte-{nth}"), "--from ferido --accept-loss"));
+        clinic.run_expecting(0, "rm -rf ferido && cp -r disco ferido && rm -r ferido/archive/*/spare");
+        let file = clinic.corrupt_file(&format!("ferido/{files}"));
+        clinic.assert_prints(9, &clinic.restore_command(&format!("parte-{nth}"), "--from ferido"), &file);
+        let rest = clinic.json(0, &clinic.restore_command(&format!("parte-{nth}"), "--from ferido --accept-loss"));
         assert!(rest["lost"].to_string().contains(&file) && rest["counts"]["bookings"] == 6, "{rest}");
-        let whole = clinic.json(0, &clinic.restore(&format!("todo-{nth}"), "--from ferido --from disco"));
+        let whole = clinic.json(0, &clinic.restore_command(&format!("todo-{nth}"), "--from ferido --from disco"));
         assert!(whole["damaged"].to_string().contains(&file) && whole["erased_patients"] == 0, "{whole}");
     }
 }
 
-pub(crate) fn a_restore_that_is_killed_is_repeated(clinic: &BackupFixture) {
-    let command = clinic.restore("morto", "--from disco");
+pub(crate) fn killed_restore_can_be_repeated(clinic: &BackupFixture) {
+    let command = clinic.restore_command("morto", "--from disco");
     for step in ["restoring", "state/CHECKPOINT", "chunks/incarnation", "watermark"] {
         let mut shell = clinic.terminal.shell(&clinic.world, &format!("exec {command}"));
-        let mut running = Process(shell.stdout(Stdio::null()).spawn().unwrap());
+        let mut running = ChildProcess(shell.stdout(Stdio::null()).spawn().unwrap());
         while !clinic.path("morto").join(step).exists() {
             assert!(running.0.try_wait().unwrap().is_none_or(|status| status.success()), "before {step}");
             std::thread::sleep(Duration::from_millis(1));
@@ -84,10 +85,10 @@ pub(crate) fn a_restore_that_is_killed_is_repeated(clinic: &BackupFixture) {
     }
     // The last run may have finished before it was killed.
     if !clinic.path("morto/identity").exists() {
-        clinic.output(0, &command);
+        clinic.run_expecting(0, &command);
     }
     clinic.assert_prints(1, &command, "is a node's directory");
-    clinic.output(
+    clinic.run_expecting(
         0,
         &format!(
             "plantaod verify --config centro/plantaod.toml --set node.data_dir={}",
@@ -98,8 +99,8 @@ pub(crate) fn a_restore_that_is_killed_is_repeated(clinic: &BackupFixture) {
 
 pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut BackupFixture) {
     let (world, patient) = (&clinic.world, clinic.world.patients[1]);
-    let consent = gallery::consent(world, patient).await;
-    let (before, at) = (agenda(world, START).await, now(world).await);
+    let consent = gallery::record_image_consent(world, patient).await;
+    let (before, at) = (list_bookings(world, START).await, cluster_time_now(world).await);
     let attacker = world.cluster.client("rede/integration/invasor", &["centro"]);
     cancel(&attacker, clinic.bookings[1], 1).await;
     amend(&attacker, clinic.record).await;
@@ -110,38 +111,41 @@ pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut B
         reason: "não".into(),
     };
     world.client_of("centro").revoke_consent(revocation).await.unwrap();
-    clinic.output(
+    clinic.run_expecting(
         0,
         "plantao pki revoke --dir autoridade unit/rede/integration/invasor --reason key-compromise --push --yes",
     );
-    clinic.output(0, "plantao backup attach disco");
+    clinic.run_expecting(0, "plantao backup attach disco");
     clinic.world.cluster.kill_all().await;
-    clinic.output(
+    clinic.run_expecting(
         0,
         "rm -r centro/data jardins/data cofre/data centro/tls/revoked.pem jardins/tls/node.* cofre/tls/node.*",
     );
 
-    let restored = clinic.json(0, &clinic.restore("centro/data", &format!("--from disco --at {at}")));
+    let restored = clinic.json(0, &clinic.restore_command("centro/data", &format!("--from disco --at {at}")));
     assert_eq!(
         ["incarnation", "consents_revoked_again", "revoked_certificates"].map(|key| &restored[key]),
         [2, 1, 1],
         "{restored}"
     );
-    clinic.world.cluster.run_node("centro").await;
+    clinic.world.cluster.start_node("centro").await;
     for name in ["jardins", "cofre"] {
         let cluster = &mut clinic.world.cluster;
         let (at, token) = (
             cluster.nodes().iter().position(|node| node.name() == name).unwrap(),
-            cluster.token(name == "jardins").await,
+            cluster.create_join_token(name == "jardins").await,
         );
         cluster.join(at, &token).await.unwrap();
-        cluster.run_node(name).await;
+        cluster.start_node(name).await;
     }
     let world = &clinic.world;
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
     until("the root key", || async { world.cluster.status("jardins").await.unwrap().unsealed.then_some(()).ok_or(()) })
         .await;
-    assert_eq!((agenda(world, START).await, record(world, clinic.record).await), (before, RECORD_TEXT.into()));
+    assert_eq!(
+        (list_bookings(world, START).await, read_record(world, clinic.record).await),
+        (before, RECORD_TEXT.into())
+    );
     gallery::assert_reads_back(world, clinic.image.0, &clinic.image.1, &["centro", "jardins"]).await;
     gallery::wait_for_off_site_copy(world, clinic.image.0).await;
     let request = wire::ListConsentsRequest {
@@ -159,53 +163,62 @@ pub(crate) async fn lost_cluster_is_restored_to_before_the_attack(clinic: &mut B
 }
 
 pub(crate) async fn restore_runbooks_work_without_the_old_ca(clinic: &mut BackupFixture) {
-    let at = now(&clinic.world).await;
-    clinic.output(0, "plantao backup attach disco");
+    let at = cluster_time_now(&clinic.world).await;
+    clinic.run_expecting(0, "plantao backup attach disco");
     clinic.world.cluster.kill_all().await;
-    clinic.output(0, "rm autoridade && rm -r centro/data centro/tls centro/keys/*");
-    clinic.output(0, "umask 077; for key in root storage; do head -c 32 /dev/urandom > centro/keys/$key.key; done");
-    let ransomware = sections(include_str!("../../../docs/operacao/tudo-perdido.md"), &["Ransomware"]);
-    for command in [&ransomware, include_str!("../scripts/restore-network.md")].into_iter().flat_map(commands) {
+    clinic.run_expecting(0, "rm autoridade && rm -r centro/data centro/tls centro/keys/*");
+    clinic.run_expecting(
+        0,
+        "umask 077; for key in root storage; do head -c 32 /dev/urandom > centro/keys/$key.key; done",
+    );
+    let ransomware = sections_under(include_str!("../../../docs/operacao/tudo-perdido.md"), &["Ransomware"]);
+    for command in [&ransomware, include_str!("../scripts/restore-network.md")].into_iter().flat_map(parse_commands) {
         match command.as_str() {
-            "plantaod run --config centro/plantaod.toml" => clinic.world.cluster.run_node("centro").await,
-            _ => drop(clinic.output(0, &command.replace("2026-12-22 17:55", &at))),
+            "plantaod run --config centro/plantaod.toml" => clinic.world.cluster.start_node("centro").await,
+            _ => drop(clinic.run_expecting(0, &command.replace("2026-12-22 17:55", &at))),
         }
     }
     clinic.assert_prints(0, "cat documentos/agenda.csv", PEOPLE[0].0);
     let cli = "plantao --ca operador/ca.crt --cert operador/plantonista.crt --key operador/plantonista.key";
-    let at = clinic.world.cluster.prepare(NodeSpec::unit("nova"));
+    let at = clinic.world.cluster.prepare_node(NodeSpec::unit("nova"));
     let (centro, config) = (clinic.world.cluster.node("centro"), clinic.world.cluster.nodes()[at].directory());
     let token = clinic.terminal.run_with_retries(&clinic.world, &format!("{cli} token create --yes -o json")).await;
     std::fs::write(clinic.path("token"), token.stdout).unwrap();
-    clinic.output(
+    clinic.run_expecting(
         0,
         &format!(
             "plantao pki issue --dir autoridade --out nova --new-node nova && cp nova/ca.crt {}/tls",
             config.display()
         ),
     );
-    let join =
-        format!("plantaod join --config {}/config.toml --peer {} --token-file token", config.display(), centro.peer());
+    let join = format!(
+        "plantaod join --config {}/config.toml --peer {} --token-file token",
+        config.display(),
+        centro.peer_address()
+    );
     clinic.assert_prints(0, &format!("{join} --certificate nova/nova.crt --key nova/nova.key"), "node 6 (nova)");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_restored_node_alone_reads_an_image_that_was_placed_on_other_nodes() {
+async fn single_restored_node_serves_an_image_that_other_nodes_held() {
     let mut clinic = BackupFixture::start(&[]).await;
     until("three copies", || async {
         let counts = ["centro", "jardins", "cofre"].map(|name| gallery::chunk_files(&clinic.world, name).len());
         if counts.contains(&0) { Err(counts) } else { Ok(()) }
     })
     .await;
-    clinic.world.cluster.add(NodeSpec { voter: false, ..NodeSpec::unit("moema") }).await;
-    clinic.terminal.place(&clinic.world, "moema");
-    clinic.output(0, "plantao backup attach disco");
+    clinic.world.cluster.add_node(NodeSpec { voter: false, ..NodeSpec::unit("moema") }).await;
+    clinic.terminal.place_node_files(&clinic.world, "moema");
+    clinic.run_expecting(0, "plantao backup attach disco");
     assert!(gallery::chunk_files(&clinic.world, "moema").is_empty(), "the image has its places already");
 
     clinic.world.cluster.kill_all().await;
-    clinic.output(0, "rm -r moema/data");
-    clinic.output(0, &clinic.restore("moema/data", "--from disco").replace("--config centro/", "--config moema/"));
-    clinic.world.cluster.run_node("moema").await;
+    clinic.run_expecting(0, "rm -r moema/data");
+    clinic.run_expecting(
+        0,
+        &clinic.restore_command("moema/data", "--from disco").replace("--config centro/", "--config moema/"),
+    );
+    clinic.world.cluster.start_node("moema").await;
     gallery::assert_reads_back(&clinic.world, clinic.image.0, &clinic.image.1, &["moema"]).await;
 }

@@ -3,7 +3,7 @@
 
 use plantao_client::{Cluster, Error, Id};
 use plantao_net::identity::Kind;
-use plantao_net::pki::{CertificateAuthority, SignedLeaf, Signer, UncheckedLeaf, Usage};
+use plantao_net::pki::{CertificateAuthority, KeyUsage, LeafSigner, SignedLeaf, UncheckedLeaf};
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::command::Role;
 use plantao_node_rules::engine::access::{RightScope, scope};
@@ -11,10 +11,10 @@ use plantao_proto::admin::v1::GetStatusRequest;
 use plantao_proto::admin::v1::cluster_service_client::ClusterServiceClient;
 use plantao_proto::public::v1 as wire;
 use plantao_proto::public::v1::agenda_service_client::AgendaServiceClient;
-use plantao_test_harness::clinic::world::{DAY, NOON, World, booking, id};
+use plantao_test_harness::clinic::world::{ClinicFixture, DAY, NOON, book_request, random_id};
 use plantao_test_harness::cluster::CLUSTER;
 use plantao_test_harness::probes::raw;
-use plantao_test_harness::probes::transport::Probe;
+use plantao_test_harness::probes::transport::RawTlsClient;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -89,13 +89,13 @@ fn some_demographics() -> wire::Demographics {
     wire::Demographics { name: "Pessoa de Teste".to_owned(), ..wire::Demographics::default() }
 }
 
-async fn attempt(who: &Cluster, operation: (Module, Action), on: &Targets, n: i64) -> Result<(), Error> {
+async fn attempt_operation(who: &Cluster, operation: (Module, Action), on: &Targets, n: i64) -> Result<(), Error> {
     let unit_id = on.unit.to_wire();
     let slot = on.place.slot(1, NOON + 30 * DAY + n * 60 * plantao_test_harness::clinic::world::MINUTE, 30);
     match operation {
         (Module::Directory, _) => {
             let room = wire::Room {
-                id: id().to_wire(),
+                id: random_id().to_wire(),
                 unit_id,
                 name: "Sala".to_owned(),
                 label: String::new(),
@@ -110,7 +110,7 @@ async fn attempt(who: &Cluster, operation: (Module, Action), on: &Targets, n: i6
         (Module::Patients, Action::Create) => {
             let request = wire::RegisterPatientRequest {
                 header: None,
-                patient_id: id().to_wire(),
+                patient_id: random_id().to_wire(),
                 unit_id,
                 demographics: Some(some_demographics()),
             };
@@ -136,7 +136,7 @@ async fn attempt(who: &Cluster, operation: (Module, Action), on: &Targets, n: i6
             who.list_appointments(request).await.map(drop)
         }
         (Module::Agenda, action) => {
-            let mut request = booking(on.patient, slot);
+            let mut request = book_request(on.patient, slot);
             if action == Action::Encaixe {
                 request.encaixe_reason = "motivo".to_owned();
             }
@@ -146,12 +146,12 @@ async fn attempt(who: &Cluster, operation: (Module, Action), on: &Targets, n: i6
             let request = wire::GetRecordRequest { read: None, record_id: on.record.to_wire(), version: 0 };
             who.get_record(request).await.map(drop)
         }
-        (Module::Records, _) => who.add_record(a_record(on.patient, on.unit, id())).await.map(drop),
+        (Module::Records, _) => who.add_record(record_request(on.patient, on.unit, random_id())).await.map(drop),
         (Module::Consents, Action::Read) => {
             let request = wire::GetConsentRequest { read: None, consent_id: on.consent.to_wire() };
             who.get_consent(request).await.map(drop)
         }
-        (Module::Consents, _) => who.grant_consent(a_consent(on.patient, on.unit, id())).await.map(drop),
+        (Module::Consents, _) => who.grant_consent(consent_request(on.patient, on.unit, random_id())).await.map(drop),
         (Module::Audit, _) => {
             let request = wire::ListEntriesRequest { unit_id, ..wire::ListEntriesRequest::default() };
             who.list_entries(request).await.map(drop)
@@ -164,24 +164,26 @@ async fn attempt(who: &Cluster, operation: (Module, Action), on: &Targets, n: i6
         (Module::Privacy, Action::Amend) => {
             who.set_retention(wire::SetRetentionRequest { header: None, chart_years: 20 }).await.map(drop)
         }
-        (Module::Privacy, Action::Discard) => {
-            refused_with(UNKNOWN, who.cancel_erasure(wire::CancelErasureRequest { header: None, number: 9_999 }).await)
-        }
+        (Module::Privacy, Action::Discard) => accept_refusal_code(
+            UNKNOWN,
+            who.cancel_erasure(wire::CancelErasureRequest { header: None, number: 9_999 }).await,
+        ),
         (Module::Privacy, Action::Move) => {
             let basis = Some(wire::TransferBasis { country: "PT".into(), basis: "adequação".into() });
             who.set_transfer_basis(wire::SetTransferBasisRequest { header: None, basis }).await.map(drop)
         }
         (Module::Privacy, Action::Create) => {
-            let request = wire::OpenIncidentRequest { id: id().to_wire(), title: "teste".into(), ..Default::default() };
+            let request =
+                wire::OpenIncidentRequest { id: random_id().to_wire(), title: "teste".into(), ..Default::default() };
             who.open_incident(request).await.map(drop)
         }
         (Module::Privacy, _) => {
             let request = wire::ReleasePatientRequest { header: None, patient_id: on.patient.to_wire() };
-            refused_with(NOT_THIS_STEP, who.release_patient(request).await)
+            accept_refusal_code(NOT_THIS_STEP, who.release_patient(request).await)
         }
         (Module::Keys, _) => {
-            let request = wire::CancelRotationRequest { header: None, rotation_id: id().to_wire() };
-            refused_with(NOT_THIS_STEP, who.cancel_rotation(request).await)
+            let request = wire::CancelRotationRequest { header: None, rotation_id: random_id().to_wire() };
+            accept_refusal_code(NOT_THIS_STEP, who.cancel_rotation(request).await)
         }
         (Module::Backups, action) => attempt_on_computer(who, action, on.unit).await,
         other => unreachable!("no deed for {other:?}"),
@@ -195,13 +197,13 @@ async fn attempt_on_computer(who: &Cluster, action: Action, unit: Id) -> Result<
         Action::Read => return who.list_computers(wire::ListComputersRequest::default()).await.map(drop),
         Action::Create => {
             let without_quota = wire::AddComputerRequest { name, unit_id: unit.to_wire(), ..Default::default() };
-            return refused_with(INVALID, who.add_computer(without_quota).await);
+            return accept_refusal_code(INVALID, who.add_computer(without_quota).await);
         }
         Action::Confirm => {
             let request = wire::ConfirmHandoverRequest { header, name, number: 1 };
-            return refused_with(NEEDS_OWN_SESSION, who.confirm_handover(request).await);
+            return accept_refusal_code(NEEDS_OWN_SESSION, who.confirm_handover(request).await);
         }
-        Action::HandKey => return refused_with(UNKNOWN, who.collect_secrets(name).await),
+        Action::HandKey => return accept_refusal_code(UNKNOWN, who.collect_computer_passwords(name).await),
         Action::Amend => who.change_computer(wire::ChangeComputerRequest { name, ..Default::default() }).await,
         Action::Reset => who.renew_account(wire::RenewAccountRequest { header, name }).await,
         Action::Withdraw => who.remove_computer(wire::RemoveComputerRequest { header, name }).await,
@@ -211,7 +213,7 @@ async fn attempt_on_computer(who: &Cluster, action: Action, unit: Id) -> Result<
         Action::Discard => who.decline_handover(wire::DeclineHandoverRequest { header, name, number: 1 }).await,
         other => unreachable!("no deed for {other:?}"),
     };
-    refused_with(UNKNOWN, answer)
+    accept_refusal_code(UNKNOWN, answer)
 }
 
 /// Only the web app serves restic, so every role is denied even before the account is checked.
@@ -229,11 +231,11 @@ async fn assert_repositories_are_denied(who: &Cluster, kind: Kind) {
 }
 
 /// Treats a refusal with this code as success, because a business rule is reached only after the access check has passed.
-fn refused_with<T>(code: u32, answer: Result<T, Error>) -> Result<(), Error> {
+fn accept_refusal_code<T>(code: u32, answer: Result<T, Error>) -> Result<(), Error> {
     answer.map(drop).or_else(|error| if error.code() == Some(code) { Ok(()) } else { Err(error) })
 }
 
-fn a_record(patient: Id, unit: Id, record: Id) -> wire::AddRecordRequest {
+fn record_request(patient: Id, unit: Id, record: Id) -> wire::AddRecordRequest {
     wire::AddRecordRequest {
         header: None,
         record_id: record.to_wire(),
@@ -245,7 +247,7 @@ fn a_record(patient: Id, unit: Id, record: Id) -> wire::AddRecordRequest {
     }
 }
 
-fn a_consent(patient: Id, unit: Id, consent: Id) -> wire::GrantConsentRequest {
+fn consent_request(patient: Id, unit: Id, consent: Id) -> wire::GrantConsentRequest {
     wire::GrantConsentRequest {
         header: None,
         consent_id: consent.to_wire(),
@@ -258,11 +260,11 @@ fn a_consent(patient: Id, unit: Id, consent: Id) -> wire::GrantConsentRequest {
     }
 }
 
-pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &World) {
+pub(crate) async fn every_role_has_exactly_the_rights_of_the_access_table(world: &ClinicFixture) {
     let software = world.client_of("centro");
     let mut things = Vec::new();
     for place in [world.centro, world.jardins] {
-        let (patient, record, consent) = (id(), id(), id());
+        let (patient, record, consent) = (random_id(), random_id(), random_id());
         let request = wire::RegisterPatientRequest {
             header: None,
             patient_id: patient.to_wire(),
@@ -270,8 +272,8 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
             demographics: Some(some_demographics()),
         };
         software.register_patient(request).await.unwrap();
-        software.add_record(a_record(patient, place.unit, record)).await.unwrap();
-        software.grant_consent(a_consent(patient, place.unit, consent)).await.unwrap();
+        software.add_record(record_request(patient, place.unit, record)).await.unwrap();
+        software.grant_consent(consent_request(patient, place.unit, consent)).await.unwrap();
         things.push(Targets { unit: place.unit, patient, record, consent, place });
     }
     let (mut wrong, mut n, mut denied) = (Vec::new(), 0, 0);
@@ -290,7 +292,7 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
                     RightScope::OwnUnit => at == 0 || operation == (Module::Patients, Action::Amend),
                     RightScope::Nowhere => false,
                 };
-                let (allowed, expected_text) = match attempt(&who, operation, on, n).await {
+                let (allowed, expected_text) = match attempt_operation(&who, operation, on, n).await {
                     Ok(()) => (true, "done".to_owned()),
                     Err(error) if error.code() == Some(1001) => (false, "denied".to_owned()),
                     // A refusal for a stale version shows that the access check passed.
@@ -309,10 +311,10 @@ pub(crate) async fn every_role_has_the_rights_of_the_table_and_no_other(world: &
     assert!(denied > 100, "only {denied} of {n} were denied");
 }
 
-pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(world: &World) {
+pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(world: &ClinicFixture) {
     let (software, start) = (world.client_of("centro"), NOON + 150 * DAY);
     let (slot, document) = (world.centro.slot(0, start, 30), br#"{"description":"Botox"}"#.to_vec().into());
-    let booked = wire::BookRequest { document, ..booking(world.patients[0], slot.clone()) };
+    let booked = wire::BookRequest { document, ..book_request(world.patients[0], slot.clone()) };
     let appointment_id = booked.appointment_id.clone();
     software.book(booked).await.unwrap();
     let cancel = wire::ChangeAppointmentStateRequest {
@@ -324,7 +326,7 @@ pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(w
     };
     software.change_appointment_state(cancel).await.unwrap();
     let block = wire::Block {
-        id: id().to_wire(),
+        id: random_id().to_wire(),
         resource: Some(wire::Resource { kind: wire::ResourceKind::Room.into(), id: slot.room_id }),
         start_ms: slot.start_ms,
         end_ms: slot.end_ms,
@@ -349,14 +351,14 @@ pub(crate) async fn finance_reads_the_times_of_an_agenda_and_none_of_its_texts(w
     }
 }
 
-pub(crate) async fn reception_neither_reads_nor_erases_the_diagnosis_in_a_booking(world: &World) {
+pub(crate) async fn reception_neither_reads_nor_erases_the_diagnosis_in_a_booking(world: &ClinicFixture) {
     const WHOLE: &str =
         r#"{"resourceType":"Appointment", "reasonCode":[{"text":"Sarcoma"}], "text":{"div":"Sarcoma"}}"#;
     let (software, reception) =
         (world.client_of("centro"), world.cluster.client("centro/reception/tabela", &["centro"]));
     let [foreign, own] = [0, 1].map(|nth| wire::BookRequest {
         document: WHOLE.into(),
-        ..booking(world.patients[0], world.centro.slot(0, NOON + 150 * DAY + (nth + 1) * 3_600_000, 30))
+        ..book_request(world.patients[0], world.centro.slot(0, NOON + 150 * DAY + (nth + 1) * 3_600_000, 30))
     });
     software.book(foreign.clone()).await.unwrap();
     reception.book(own.clone()).await.unwrap();
@@ -386,7 +388,7 @@ pub(crate) async fn reception_neither_reads_nor_erases_the_diagnosis_in_a_bookin
     assert_eq!(text(software.get_appointment(get(&foreign)).await.unwrap()), both);
 }
 
-pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: &World) {
+pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: &ClinicFixture) {
     let column = |title: &str, value: &str| {
         let parts = [("title", title), ("value", value)].map(|(url, text)| json!({ "url": url, "valueString": text }));
         json!({ "url": "urn:plantao:column", "extension": parts })
@@ -405,7 +407,7 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
             ..Default::default()
         })
     };
-    let (patient, unit_id) = (id(), world.centro.unit.to_wire());
+    let (patient, unit_id) = (random_id(), world.centro.unit.to_wire());
     let (patient_id, demographics) = (patient.to_wire(), who(document("Patient", &all)));
     let register = wire::RegisterPatientRequest { header: None, patient_id: patient_id.clone(), unit_id, demographics };
     software.register_patient(register).await.unwrap();
@@ -435,7 +437,7 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
         assert_eq!(of_patient(&software).await, all);
     }
 
-    let booked = booking(patient, world.centro.slot(0, NOON + 151 * DAY, 30));
+    let booked = book_request(patient, world.centro.slot(0, NOON + 151 * DAY, 30));
     software
         .book(wire::BookRequest { document: document("Appointment", &all).into(), ..booked.clone() })
         .await
@@ -479,7 +481,7 @@ pub(crate) async fn reception_neither_reads_nor_erases_a_clinical_column(world: 
     }
 }
 
-fn leaf(ca: &CertificateAuthority, uri: String, change: impl FnOnce(&mut UncheckedLeaf)) -> SignedLeaf {
+fn sign_leaf(ca: &CertificateAuthority, uri: String, change: impl FnOnce(&mut UncheckedLeaf)) -> SignedLeaf {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap().as_secs();
     let now = i64::try_from(now).unwrap();
     let mut leaf = UncheckedLeaf {
@@ -487,17 +489,17 @@ fn leaf(ca: &CertificateAuthority, uri: String, change: impl FnOnce(&mut Uncheck
         names: Vec::new(),
         not_before: now - 3600,
         not_after: now + 3600,
-        usages: vec![Usage::Client],
-        signer: Signer::Root,
+        usages: vec![KeyUsage::Client],
+        signer: LeafSigner::Root,
     };
     change(&mut leaf);
     ca.sign_unchecked(&leaf).unwrap()
 }
 
-pub(crate) async fn certificate_for_another_port_cluster_or_time_is_rejected(world: &World) {
+pub(crate) async fn certificate_for_another_port_cluster_or_time_is_rejected(world: &ClinicFixture) {
     let cluster = &world.cluster;
     let node = cluster.node("centro");
-    let (public, admin) = (node.public(), node.admin());
+    let (public, admin) = (node.public_address(), node.admin_address());
     let directory = cluster.directory().join("bad");
     std::fs::create_dir(&directory).unwrap();
     let list = || wire::ListAppointmentsRequest {
@@ -505,23 +507,24 @@ pub(crate) async fn certificate_for_another_port_cluster_or_time_is_rejected(wor
         to_ms: 1,
         ..wire::ListAppointmentsRequest::default()
     };
-    let before = world.listing().await;
+    let before = world.list_all_data().await;
 
     // A valid certificate on the wrong port gets an error that says so.
     let (certificate, key) = cluster.credentials("centro/reception/balcao");
-    let status = ClusterServiceClient::new(raw::with_files(cluster, &certificate, &key, &admin))
+    let status = ClusterServiceClient::new(raw::channel_with_certificate(cluster, &certificate, &key, &admin))
         .get_status(GetStatusRequest {})
         .await
         .unwrap_err();
     assert_eq!(status.code(), Code::PermissionDenied, "{status}");
     assert!(status.message().contains("public port"), "{status}");
-    let status = AgendaServiceClient::new(raw::with_files(cluster, &certificate, &key, &node.peer()))
-        .list_appointments(list())
-        .await
-        .unwrap_err();
+    let status =
+        AgendaServiceClient::new(raw::channel_with_certificate(cluster, &certificate, &key, &node.peer_address()))
+            .list_appointments(list())
+            .await
+            .unwrap_err();
     assert_eq!(status.code(), Code::PermissionDenied, "{status}");
     let (certificate, key) = (node.tls_dir().join("node.crt"), node.tls_dir().join("node.key"));
-    let status = AgendaServiceClient::new(raw::with_files(cluster, &certificate, &key, &public))
+    let status = AgendaServiceClient::new(raw::channel_with_certificate(cluster, &certificate, &key, &public))
         .list_appointments(list())
         .await
         .unwrap_err();
@@ -533,12 +536,12 @@ pub(crate) async fn certificate_for_another_port_cluster_or_time_is_rejected(wor
     let who = format!("spiffe://{CLUSTER}/unit/rede/integration/software");
     let hour = 3600;
     let bad = [
-        ("foreign", leaf(&foreign, who.clone(), |_| {})),
-        ("expired", leaf(cluster.ca(), who.clone(), |leaf| leaf.not_after -= 2 * hour)),
-        ("early", leaf(cluster.ca(), who.clone(), |leaf| leaf.not_before += 2 * hour)),
-        ("itself", leaf(cluster.ca(), who.clone(), |leaf| leaf.signer = Signer::Itself)),
-        ("nobody", leaf(cluster.ca(), "https://example.org/".to_owned(), |_| {})),
-        ("elsewhere", leaf(cluster.ca(), who.replace(CLUSTER, "outra"), |_| {})),
+        ("foreign", sign_leaf(&foreign, who.clone(), |_| {})),
+        ("expired", sign_leaf(cluster.ca(), who.clone(), |leaf| leaf.not_after -= 2 * hour)),
+        ("early", sign_leaf(cluster.ca(), who.clone(), |leaf| leaf.not_before += 2 * hour)),
+        ("itself", sign_leaf(cluster.ca(), who.clone(), |leaf| leaf.signer = LeafSigner::Itself)),
+        ("nobody", sign_leaf(cluster.ca(), "https://example.org/".to_owned(), |_| {})),
+        ("elsewhere", sign_leaf(cluster.ca(), who.replace(CLUSTER, "outra"), |_| {})),
     ];
     for (name, leaf) in bad {
         let (certificate, key) = raw::write_leaf(&directory, name, &leaf);
@@ -550,15 +553,15 @@ pub(crate) async fn certificate_for_another_port_cluster_or_time_is_rejected(wor
     let (certificate, key) = cluster.credentials(plantao_test_harness::clinic::world::SOFTWARE);
     handshake(Some((&certificate, &key)), &public).await.unwrap();
 
-    assert_eq!(world.listing().await, before, "and the node is well");
+    assert_eq!(world.list_all_data().await, before, "and the node is well");
 }
 
 /// Whether the server at `address` accepts a client that offers this certificate and key, or none.
 async fn handshake(files: Option<(&Path, &Path)>, address: &str) -> Result<(), String> {
     let (certificate, key) =
         files.map_or((None, None), |(certificate, key)| (Some(certificate.into()), Some(key.into())));
-    let probe = Probe { certificate, key };
-    match tokio::time::timeout(Duration::from_secs(30), probe.first_bytes(address)).await {
+    let probe = RawTlsClient { certificate, key };
+    match tokio::time::timeout(Duration::from_secs(30), probe.wait_for_first_bytes(address)).await {
         Ok(expected_text) => expected_text,
         Err(_) => Err("silence".to_owned()),
     }

@@ -5,19 +5,19 @@ use plantao_client::services::{WatchError, WatchEvent};
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1 as wire;
 use plantao_proto::public::v1::change_service_client::ChangeServiceClient;
-use plantao_test_harness::clinic::world::{DAY, NOON, World, booking, id};
+use plantao_test_harness::clinic::world::{ClinicFixture, DAY, NOON, book_request, random_id};
 use plantao_test_harness::probes::raw;
-use plantao_test_harness::wait::{PATIENCE, until};
+use plantao_test_harness::wait::{DEFAULT_TIMEOUT, until};
 use tokio::time::timeout;
 
 /// The first `count` changes of the agenda of `unit` from `from_index` on.
-pub(crate) async fn changes(cluster: &Cluster, from_index: u64, unit: Id, count: usize) -> Vec<wire::Change> {
+pub(crate) async fn first_changes(cluster: &Cluster, from_index: u64, unit: Id, count: usize) -> Vec<wire::Change> {
     let request =
         wire::WatchRequest { from_index, unit_id: unit.to_wire(), modules: vec![wire::Module::Agenda.into()] };
     let mut stream = Box::pin(cluster.watch(request));
     let mut found = Vec::new();
     while found.len() < count {
-        match timeout(PATIENCE, stream.next()).await.expect("a change in time").expect("no end").unwrap() {
+        match timeout(DEFAULT_TIMEOUT, stream.next()).await.expect("a change in time").expect("no end").unwrap() {
             WatchEvent::Change(change) => found.push(change),
             WatchEvent::Started { .. } | WatchEvent::Progress { .. } | WatchEvent::Resumed { .. } => {}
         }
@@ -25,12 +25,12 @@ pub(crate) async fn changes(cluster: &Cluster, from_index: u64, unit: Id, count:
     found
 }
 
-pub(crate) async fn watcher_sees_each_booking_once_and_in_order(world: &World) {
+pub(crate) async fn watcher_sees_each_booking_once_and_in_order(world: &ClinicFixture) {
     let (centro, jardins) = (world.client_of("centro"), world.client_of("jardins"));
     let start = NOON + 50 * DAY;
     let unit = world.jardins.unit;
     let book = |n: i64| {
-        booking(
+        book_request(
             world.patients[0],
             world.jardins.slot(0, start + n * 60 * plantao_test_harness::clinic::world::MINUTE, 30),
         )
@@ -40,7 +40,7 @@ pub(crate) async fn watcher_sees_each_booking_once_and_in_order(world: &World) {
     // The watch is on one node, and the bookings go through the other.
     let watching = tokio::spawn({
         let jardins = jardins.clone();
-        async move { changes(&jardins, first.index, unit, 5).await }
+        async move { first_changes(&jardins, first.index, unit, 5).await }
     });
     let mut wanted = vec![first.index];
     for n in 1..5 {
@@ -51,26 +51,26 @@ pub(crate) async fn watcher_sees_each_booking_once_and_in_order(world: &World) {
     assert!(seen.iter().all(|change| change.unit_id == unit.to_wire() && change.module() == wire::Module::Agenda));
 
     // A watcher that resumes at an index on another node gets the same changes from there on.
-    let again = changes(&centro, wanted[2], unit, 3).await;
+    let again = first_changes(&centro, wanted[2], unit, 3).await;
     assert_eq!(again, seen[2..]);
-    a_watch_begins_at_the_next_index_and_not_beyond(&[&centro, &jardins], wanted[4]).await;
+    watch_from_beyond_the_next_index_is_refused(&[&centro, &jardins], wanted[4]).await;
     a_watch_that_would_show_nothing_is_refused(world).await;
     one_caller_has_at_most_64_watches_at_a_node(world).await;
 }
 
 /// Returns the first event of a watch from `from_index`.
-async fn first_of(cluster: &Cluster, from_index: u64) -> Result<WatchEvent, WatchError> {
+async fn first_watch_event(cluster: &Cluster, from_index: u64) -> Result<WatchEvent, WatchError> {
     let mut stream = Box::pin(cluster.watch(wire::WatchRequest { from_index, ..Default::default() }));
-    timeout(PATIENCE, stream.next()).await.expect("a word in time").expect("no end")
+    timeout(DEFAULT_TIMEOUT, stream.next()).await.expect("a word in time").expect("no end")
 }
 
 /// After a quorum recovery the log may end before an index that a program has seen. The watch must fail, not wait for ever.
-async fn a_watch_begins_at_the_next_index_and_not_beyond(nodes: &[&Cluster], last: u64) {
+async fn watch_from_beyond_the_next_index_is_refused(nodes: &[&Cluster], last: u64) {
     for cluster in nodes {
-        let next = first_of(cluster, last + 1).await;
+        let next = first_watch_event(cluster, last + 1).await;
         assert!(matches!(next, Ok(WatchEvent::Started { from_index }) if from_index == last + 1), "{next:?}");
         for beyond in [last + 1_000_000, u64::MAX] {
-            let refused = first_of(cluster, beyond).await;
+            let refused = first_watch_event(cluster, beyond).await;
             let again = match refused {
                 Err(WatchError::Compacted { list_from_index }) => list_from_index,
                 other => panic!("{other:?}"),
@@ -80,9 +80,14 @@ async fn a_watch_begins_at_the_next_index_and_not_beyond(nodes: &[&Cluster], las
     }
 }
 
-async fn one_caller_has_at_most_64_watches_at_a_node(world: &World) {
+async fn one_caller_has_at_most_64_watches_at_a_node(world: &ClinicFixture) {
     let (certificate, key) = world.cluster.credentials("rede/integration/vigia");
-    let channel = raw::with_files(&world.cluster, &certificate, &key, &world.cluster.node("centro").public());
+    let channel = raw::channel_with_certificate(
+        &world.cluster,
+        &certificate,
+        &key,
+        &world.cluster.node("centro").public_address(),
+    );
     let watch = async || ChangeServiceClient::new(channel.clone()).watch(wire::WatchRequest::default()).await;
     let mut open = Vec::new();
     for _ in 0..64 {
@@ -94,10 +99,10 @@ async fn one_caller_has_at_most_64_watches_at_a_node(world: &World) {
     until("a free place", || async { watch().await.map(drop).map_err(|status| status.to_string()) }).await;
 }
 
-async fn a_watch_that_would_show_nothing_is_refused(world: &World) {
+async fn a_watch_that_would_show_nothing_is_refused(world: &ClinicFixture) {
     let refused = |cluster: Cluster, modules: Vec<i32>| async move {
         let mut stream = Box::pin(cluster.watch(wire::WatchRequest { modules, ..Default::default() }));
-        match timeout(PATIENCE, stream.next()).await.expect("a word in time").expect("no end") {
+        match timeout(DEFAULT_TIMEOUT, stream.next()).await.expect("a word in time").expect("no end") {
             Err(WatchError::Lost(error)) => error.code(),
             other => panic!("{other:?}"),
         }
@@ -106,9 +111,9 @@ async fn a_watch_that_would_show_nothing_is_refused(world: &World) {
     assert_eq!(refused(world.client_of("centro"), vec![wire::Module::Audit.into()]).await, Some(1001));
 }
 
-pub(crate) async fn record_reads_are_audited(world: &World) {
+pub(crate) async fn record_reads_are_audited(world: &ClinicFixture) {
     let software = world.client_of("centro");
-    let (record, document) = (id(), b"{\"resourceType\":\"Observation\",\"note\":\"x\"}".to_vec());
+    let (record, document) = (random_id(), b"{\"resourceType\":\"Observation\",\"note\":\"x\"}".to_vec());
     let request = wire::AddRecordRequest {
         header: None,
         record_id: record.to_wire(),
@@ -167,12 +172,13 @@ pub(crate) async fn record_reads_are_audited(world: &World) {
 }
 
 /// Uses more than one page of records, written in a different order than they were authored.
-pub(crate) async fn all_records_of_a_patient_come_by_authored_time_and_each_is_in_the_audit_trail(world: &World) {
+pub(crate) async fn record_list_is_sorted_by_authored_time_and_audited(world: &ClinicFixture) {
     const COUNT: i64 = 130;
     let (software, patient) = (world.client_of("centro"), world.patients[1]);
     let authored = |nth: i64| NOON + 1 + nth * 37 % COUNT;
     let written = futures_util::stream::iter(0..COUNT).map(|nth| {
-        let request = wire::AddRecordRequest { authored_ms: authored(nth), ..world.record(id(), patient) };
+        let request =
+            wire::AddRecordRequest { authored_ms: authored(nth), ..world.record_request(random_id(), patient) };
         let (software, record) = (software.clone(), request.record_id.clone());
         async move { software.add_record(request).await.map(|_| (authored(nth), record)) }
     });
@@ -201,15 +207,24 @@ pub(crate) async fn all_records_of_a_patient_come_by_authored_time_and_each_is_i
     .await;
 }
 
-pub(crate) async fn health_and_metrics_report_the_nodes_state(world: &World) {
+pub(crate) async fn health_and_metrics_report_the_nodes_state(world: &ClinicFixture) {
     let (certificate, key) = world.cluster.credentials(plantao_test_harness::clinic::world::SOFTWARE);
     for node in world.cluster.nodes() {
-        let channel = plantao_test_harness::probes::raw::with_files(&world.cluster, &certificate, &key, &node.public());
+        let channel = plantao_test_harness::probes::raw::channel_with_certificate(
+            &world.cluster,
+            &certificate,
+            &key,
+            &node.public_address(),
+        );
         // A node without the root key refuses every write and every record, so its health check must send programs elsewhere.
         let serves = if node.spec().keyed { 1 } else { 2 };
         let health = |service: &str| {
             let request = [&[10, service.len() as u8], service.as_bytes()].concat();
-            plantao_test_harness::probes::raw::call(channel.clone(), "/grpc.health.v1.Health/Check", request.into())
+            plantao_test_harness::probes::raw::call_with_raw_bytes(
+                channel.clone(),
+                "/grpc.health.v1.Health/Check",
+                request.into(),
+            )
         };
         for (service, expected) in
             [("", serves), ("plantao.public.v1.PatientService", serves), ("plantao.public.v1.AuditService", 1)]
@@ -220,7 +235,7 @@ pub(crate) async fn health_and_metrics_report_the_nodes_state(world: &World) {
         assert!(health("plantao.admin.v1.ClusterService").await.is_err(), "a service of another port");
         // The gauges of copies appear only after a node's first check of what it should hold.
         until("every described metric is served", || async {
-            let text = String::from_utf8(crate::clinic::secrecy::metrics(&node.metrics())).unwrap();
+            let text = String::from_utf8(crate::clinic::secrecy::fetch_metrics(&node.metrics_address())).unwrap();
             let names = plantao_node_clinic::metrics::ALL.iter().map(|(name, ..)| *name);
             let missing: Vec<&str> = names.filter(|name| !text.contains(&format!("\n{name}"))).collect();
             if missing.is_empty() { Ok(()) } else { Err(format!("{} does not serve {missing:?}", node.name())) }
@@ -230,7 +245,7 @@ pub(crate) async fn health_and_metrics_report_the_nodes_state(world: &World) {
 }
 
 /// The log level `error` means that a person must act, so a healthy cluster logs no error.
-pub(crate) fn no_node_logged_an_error(world: &World) {
+pub(crate) fn no_node_logged_an_error(world: &ClinicFixture) {
     for node in world.cluster.nodes() {
         let log = world.cluster.log(node.name());
         assert!(log.lines().count() > 2, "{} logs nothing", node.name());

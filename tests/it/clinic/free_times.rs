@@ -2,7 +2,7 @@
 
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1::{self, AppointmentState, ResourceKind, Slot};
-use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, UnitFixture, World, booking, id};
+use plantao_test_harness::clinic::world::{ClinicFixture, DAY, MINUTE, NOON, UnitFixture, book_request, random_id};
 
 /// All random times and lengths are multiples of a quarter of an hour, so trying each quarter finds every free time.
 const QUARTER: i64 = 15 * MINUTE;
@@ -17,7 +17,7 @@ impl TestRng {
     }
 
     /// Draws a slot with any professional, in a room of this unit.
-    fn slot(&mut self, places: &[UnitFixture], unit: usize, opens_ms: i64) -> Slot {
+    fn random_slot(&mut self, places: &[UnitFixture], unit: usize, opens_ms: i64) -> Slot {
         let (start_ms, minutes) = (opens_ms + self.below(14) as i64 * QUARTER, 15 + 15 * self.below(5) as i64);
         let practitioner_id = places[self.below(3)].practitioners[0].to_wire();
         Slot { practitioner_id, ..places[unit].slot(self.below(2), start_ms, minutes) }
@@ -27,7 +27,13 @@ impl TestRng {
 fn block(kind: ResourceKind, slot: &Slot) -> v1::Block {
     let of = if kind == ResourceKind::Room { &slot.room_id } else { &slot.practitioner_id };
     let resource = Some(v1::Resource { kind: kind.into(), id: of.clone() });
-    v1::Block { id: id().to_wire(), resource, start_ms: slot.start_ms, end_ms: slot.end_ms, reason: "Férias".into() }
+    v1::Block {
+        id: random_id().to_wire(),
+        resource,
+        start_ms: slot.start_ms,
+        end_ms: slot.end_ms,
+        reason: "Férias".into(),
+    }
 }
 
 async fn add_block(cluster: &Cluster, block: v1::Block) {
@@ -35,16 +41,16 @@ async fn add_block(cluster: &Cluster, block: v1::Block) {
     cluster.block_time(request).await.unwrap();
 }
 
-async fn enter(cluster: &Cluster, appointment_id: bytes::Bytes, seen_version: u32, state: AppointmentState) {
+async fn change_state(cluster: &Cluster, appointment_id: bytes::Bytes, seen_version: u32, state: AppointmentState) {
     let request =
         v1::ChangeAppointmentStateRequest { appointment_id, seen_version, state: state.into(), ..Default::default() };
     cluster.change_appointment_state(request).await.unwrap();
 }
 
 async fn can_book(reception: &Cluster, patient: Id, slot: Slot) -> bool {
-    let request = booking(patient, slot);
+    let request = book_request(patient, slot);
     match reception.book(request.clone()).await {
-        Ok(_) => enter(reception, request.appointment_id, 1, AppointmentState::Cancelled).await,
+        Ok(_) => change_state(reception, request.appointment_id, 1, AppointmentState::Cancelled).await,
         Err(refusal) if refusal.code() == Some(1204) => return false,
         Err(other) => panic!("{other}"),
     }
@@ -53,7 +59,7 @@ async fn can_book(reception: &Cluster, patient: Id, slot: Slot) -> bool {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_offered_time_can_be_booked_and_no_free_time_is_hidden() {
-    let world = World::start(&[]).await;
+    let world = ClinicFixture::start(&[]).await;
     let software = world.client_of("centro");
     let places = [world.centro, world.jardins, UnitFixture::register(&software, "moema").await];
     let receptions = ["centro/reception/a", "jardins/reception/b", "moema/reception/c", "rede/integration/d"];
@@ -62,15 +68,15 @@ async fn every_offered_time_can_be_booked_and_no_free_time_is_hidden() {
         let (mut rng, from_ms) = (TestRng(seed), NOON + seed as i64 * DAY);
         for nth in 0..2 * seed {
             let unit = rng.below(3);
-            let slot = rng.slot(&places, unit, from_ms);
+            let slot = rng.random_slot(&places, unit, from_ms);
             match nth % 5 {
                 3 => add_block(&software, block(ResourceKind::Practitioner, &slot)).await,
                 4 => add_block(&software, block(ResourceKind::Room, &slot)).await,
-                _ => drop(software.book(booking(world.patients[rng.below(3)], slot)).await),
+                _ => drop(software.book(book_request(world.patients[rng.below(3)], slot)).await),
             }
         }
         let (unit, patient, to_ms) = (rng.below(3), world.patients[rng.below(3)], from_ms + QUARTERS * QUARTER);
-        let (wanted, reception) = (rng.slot(&places, unit, from_ms), receptions[[unit, 3][rng.below(2)]]);
+        let (wanted, reception) = (rng.random_slot(&places, unit, from_ms), receptions[[unit, 3][rng.below(2)]]);
         let (reception, length_ms) = (world.cluster.client(reception, &["centro"]), wanted.end_ms - wanted.start_ms);
         let request = v1::FindFreeTimesRequest {
             slot: Some(wanted.clone()),
@@ -106,12 +112,12 @@ async fn every_offered_time_can_be_booked_and_no_free_time_is_hidden() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_block_reaches_other_units_and_an_undo_and_an_arrival_stays_on_its_day() {
-    let world = World::start(&[]).await;
+async fn blocked_time_applies_to_other_units_and_to_undo() {
+    let world = ClinicFixture::start(&[]).await;
     let (software, reception) = (world.client_of("centro"), world.cluster.client("centro/reception/a", &["centro"]));
     let practitioner_id = world.centro.practitioners[0].to_wire();
     let away = Slot { practitioner_id, ..world.jardins.slot(0, jiff::Timestamp::now().as_millisecond() + 9 * DAY, 30) };
-    let (request, ill) = (booking(world.patients[0], away.clone()), block(ResourceKind::Practitioner, &away));
+    let (request, ill) = (book_request(world.patients[0], away.clone()), block(ResourceKind::Practitioner, &away));
     let appointment_id = request.appointment_id.clone();
     software.book(request).await.unwrap();
     let under = async |cluster: &Cluster, place: UnitFixture, blocks: &[v1::Block]| {
@@ -125,7 +131,7 @@ async fn a_block_reaches_other_units_and_an_undo_and_an_arrival_stays_on_its_day
     add_block(&reception, ill).await;
     assert_eq!(under(&software, world.jardins, &[]).await, (1, 0));
 
-    enter(&software, appointment_id.clone(), 1, AppointmentState::Arrived).await;
+    change_state(&software, appointment_id.clone(), 1, AppointmentState::Arrived).await;
     let get = v1::GetAppointmentRequest { appointment_id: appointment_id.clone(), ..Default::default() };
     let at_ms = software.get_appointment(get.clone()).await.unwrap().as_of.unwrap().time_ms;
     tokio::time::sleep(std::time::Duration::from_millis(5)).await;

@@ -5,8 +5,10 @@ use plantao_client::images::sha256_of;
 use plantao_client::{Cluster, Id};
 use plantao_import::{ImportOptions, Importer};
 use plantao_proto::public::v1::{self as wire, AppointmentState, ItemKind, UndoStep};
-use plantao_test_harness::clinic::gallery::{dicom, image, put};
-use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, PEOPLE, World, appointments, booking, id, refusal_code};
+use plantao_test_harness::clinic::gallery::{new_image, sample_dicom, upload_image};
+use plantao_test_harness::clinic::world::{
+    ClinicFixture, DAY, MINUTE, NOON, PEOPLE, appointments, book_request, random_id, refusal_code,
+};
 use std::collections::BTreeMap;
 
 const SOURCE: &str = "antigo";
@@ -14,30 +16,30 @@ const CPF: &str = "46258753906";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_cluster_marks_imports_and_undoes_them() {
-    let world = World::start(&[]).await;
+async fn imported_items_are_tagged_compared_and_undone() {
+    let world = ClinicFixture::start(&[]).await;
     comparison_distinguishes_source_changes_from_staff_edits(&world).await;
-    a_comparison_names_who_holds_a_slot(&world).await;
+    comparison_lists_the_bookings_that_occupy_a_slot(&world).await;
     an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(&world).await;
-    an_undo_brings_back_what_an_update_changed_as_far_as_the_caller_may(&world).await;
+    undo_reverts_an_update_within_the_callers_rights(&world).await;
     imports_are_listed_for_those_who_import_and_for_operators(&world).await;
     calls_without_an_import_or_of_a_bad_form_are_refused(&world).await;
-    a_consent_for_privacy_permits_no_treatment_and_an_update_leaves_an_older_one(&world).await;
-    world.cluster.digests_agree().await;
+    privacy_consent_grants_no_treatment_and_older_consents_stay(&world).await;
+    world.cluster.assert_digests_agree().await;
 }
 
-fn note(import: Id) -> wire::NoteImportRequest {
+fn note_import_request(import: Id) -> wire::NoteImportRequest {
     let import = wire::Import { id: import.to_wire(), source: SOURCE.to_owned(), ..Default::default() };
     wire::NoteImportRequest { header: None, import: Some(import) }
 }
 
-async fn announce(world: &World) -> (Id, Cluster) {
-    let (import, software) = (id(), world.client_of("centro"));
-    software.note_import(note(import)).await.unwrap();
-    (import, software.importing(import))
+async fn announce_import(world: &ClinicFixture) -> (Id, Cluster) {
+    let (import, software) = (random_id(), world.client_of("centro"));
+    software.note_import(note_import_request(import)).await.unwrap();
+    (import, software.for_import(import))
 }
 
-fn query(world: &World, kind: ItemKind, id: Id, content: &[u8]) -> wire::ItemQuery {
+fn item_query(world: &ClinicFixture, kind: ItemKind, id: Id, content: &[u8]) -> wire::ItemQuery {
     let (unit_id, sha256) = (world.centro.unit.to_wire(), Bytes::copy_from_slice(&sha256_of(content)));
     wire::ItemQuery { kind: kind.into(), id: id.to_wire(), unit_id, sha256, ..Default::default() }
 }
@@ -48,14 +50,14 @@ async fn compare(cluster: &Cluster, query: wire::ItemQuery) -> wire::ItemFinding
 }
 
 /// Returns whether the stored item equals the query's, and whether staff have changed it.
-async fn verdict(cluster: &Cluster, query: wire::ItemQuery) -> (bool, bool) {
+async fn same_and_staff_changed(cluster: &Cluster, query: wire::ItemQuery) -> (bool, bool) {
     let found = compare(cluster, query).await;
     assert!(found.exists, "{found:?}");
     (found.is_same, found.is_changed_by_staff)
 }
 
-async fn a_consent_for_privacy_permits_no_treatment_and_an_update_leaves_an_older_one(world: &World) {
-    let (software, patient, older, newer) = (world.client_of("centro"), world.patients[0], id(), id());
+async fn privacy_consent_grants_no_treatment_and_older_consents_stay(world: &ClinicFixture) {
+    let (software, patient, older, newer) = (world.client_of("centro"), world.patients[0], random_id(), random_id());
     let line = |consent: Id, language: &str| {
         let resource = serde_json::json!({
             "resourceType": "Consent", "id": consent.to_string(), "status": "active", "language": language,
@@ -73,7 +75,7 @@ async fn a_consent_for_privacy_permits_no_treatment_and_an_update_leaves_an_olde
         document: line(older, "pt").into(),
         ..Default::default()
     };
-    announce(world).await.1.grant_consent(below_level_7).await.unwrap();
+    announce_import(world).await.1.grant_consent(below_level_7).await.unwrap();
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("records.ndjson"), line(older, "pt-BR") + &line(newer, "pt-BR")).unwrap();
     let options = ImportOptions { source: Some(SOURCE.to_owned()), is_update: true, ..Default::default() };
@@ -88,7 +90,7 @@ async fn a_consent_for_privacy_permits_no_treatment_and_an_update_leaves_an_olde
 
 type Counts = BTreeMap<(ItemKind, UndoStep), u64>;
 
-async fn all_parts(cluster: &Cluster, import: Id, dry_run: bool) -> Counts {
+async fn run_undo_steps(cluster: &Cluster, import: Id, dry_run: bool) -> Counts {
     let (mut counts, mut token) = (Counts::new(), Bytes::new());
     loop {
         let request = wire::UndoImportRequest { import_id: import.to_wire(), dry_run, token };
@@ -102,8 +104,8 @@ async fn all_parts(cluster: &Cluster, import: Id, dry_run: bool) -> Counts {
 }
 
 async fn undo(cluster: &Cluster, import: Id) -> Counts {
-    let foreseen = all_parts(cluster, import, true).await;
-    assert_eq!(all_parts(cluster, import, false).await, foreseen);
+    let foreseen = run_undo_steps(cluster, import, true).await;
+    assert_eq!(run_undo_steps(cluster, import, false).await, foreseen);
     foreseen
 }
 
@@ -112,7 +114,7 @@ fn demographics(name: &str, cpf: &str) -> Option<wire::Demographics> {
     Some(wire::Demographics { name: name.to_owned(), cpf: cpf.to_owned(), document, ..Default::default() })
 }
 
-async fn register(world: &World, cluster: &Cluster, patient: Id, name: &str, cpf: &str) {
+async fn register(world: &ClinicFixture, cluster: &Cluster, patient: Id, name: &str, cpf: &str) {
     let (patient_id, unit_id) = (patient.to_wire(), world.centro.unit.to_wire());
     let request =
         wire::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: demographics(name, cpf) };
@@ -134,7 +136,7 @@ async fn amend(cluster: &Cluster, record: Id, seen_version: u32, document: &'sta
         .unwrap();
 }
 
-fn visit(world: &World, patient: Id, start_ms: i64, service: &str) -> wire::Booking {
+fn booking_of(world: &ClinicFixture, patient: Id, start_ms: i64, service: &str) -> wire::Booking {
     wire::Booking {
         patient_id: patient.to_wire(),
         slot: Some(world.centro.slot(0, start_ms, 30)),
@@ -144,38 +146,38 @@ fn visit(world: &World, patient: Id, start_ms: i64, service: &str) -> wire::Book
     }
 }
 
-fn putting(appointment: Id, seen_version: u32, booking: &wire::Booking) -> wire::PutAppointmentRequest {
+fn put_request(appointment: Id, seen_version: u32, booking: &wire::Booking) -> wire::PutAppointmentRequest {
     let (appointment_id, booking) = (appointment.to_wire(), Some(booking.clone()));
     wire::PutAppointmentRequest { appointment_id, seen_version, booking, ..Default::default() }
 }
 
-fn of_booking(world: &World, appointment: Id, booking: &wire::Booking) -> wire::ItemQuery {
-    wire::ItemQuery { booking: Some(booking.clone()), ..query(world, ItemKind::Appointment, appointment, b"") }
+fn booking_query(world: &ClinicFixture, appointment: Id, booking: &wire::Booking) -> wire::ItemQuery {
+    wire::ItemQuery { booking: Some(booking.clone()), ..item_query(world, ItemKind::Appointment, appointment, b"") }
 }
 
-fn block(world: &World, block: Id, start_ms: i64) -> wire::Block {
+fn block(world: &ClinicFixture, block: Id, start_ms: i64) -> wire::Block {
     let room = wire::Resource { kind: wire::ResourceKind::Room.into(), id: world.centro.rooms[0].to_wire() };
     let reason = "reforma".to_owned();
     wire::Block { id: block.to_wire(), resource: Some(room), start_ms, end_ms: start_ms + 60 * MINUTE, reason }
 }
 
-fn blocking(block: &wire::Block) -> wire::BlockTimeRequest {
+fn block_request(block: &wire::Block) -> wire::BlockTimeRequest {
     wire::BlockTimeRequest { block: Some(block.clone()), ..Default::default() }
 }
 
-async fn comparison_distinguishes_source_changes_from_staff_edits(world: &World) {
-    let ((_, importer), staff, record) = (announce(world).await, world.client_of("jardins"), id());
-    let of = |document: &[u8]| query(world, ItemKind::Record, record, document);
+async fn comparison_distinguishes_source_changes_from_staff_edits(world: &ClinicFixture) {
+    let ((_, importer), staff, record) = (announce_import(world).await, world.client_of("jardins"), random_id());
+    let of = |document: &[u8]| item_query(world, ItemKind::Record, record, document);
     assert!(!compare(&importer, of(b"{}")).await.exists);
-    importer.add_record(world.record(record, world.patients[0])).await.unwrap();
+    importer.add_record(world.record_request(record, world.patients[0])).await.unwrap();
     let found = compare(&staff, of(b"{}")).await;
     assert_eq!((found.is_of_source, found.record_kind.as_str(), found.authored_ms), (true, "Observation", NOON));
-    assert_eq!(verdict(&staff, of(b"{}")).await, (true, false));
+    assert_eq!(same_and_staff_changed(&staff, of(b"{}")).await, (true, false));
     amend(&importer, record, 1, b"[2]").await;
-    assert_eq!(verdict(&staff, of(b"{}")).await, (false, false));
+    assert_eq!(same_and_staff_changed(&staff, of(b"{}")).await, (false, false));
     amend(&staff, record, 2, b"[3]").await;
     for (document, is_same) in [(b"[2]", true), (b"[3]", true), (b"[4]", false)] {
-        assert_eq!(verdict(&staff, of(document)).await, (is_same, true));
+        assert_eq!(same_and_staff_changed(&staff, of(document)).await, (is_same, true));
     }
     for outsider in ["centro/manager/gerente", "jardins/clinician/medica"] {
         let elsewhere = wire::ItemQuery { unit_id: world.jardins.unit.to_wire(), ..of(b"[3]") };
@@ -189,53 +191,54 @@ async fn comparison_distinguishes_source_changes_from_staff_edits(world: &World)
     let successor = compare(&staff, of(b"{}")).await;
     assert!(!successor.exists && successor.id != record.to_wire(), "{successor:?}");
 
-    let namesake = wire::ItemQuery { cpf: PEOPLE[1].1.to_owned(), ..query(world, ItemKind::Patient, id(), b"") };
+    let namesake =
+        wire::ItemQuery { cpf: PEOPLE[1].1.to_owned(), ..item_query(world, ItemKind::Patient, random_id(), b"") };
     assert_eq!(compare(&staff, namesake).await.cpf_holder_id, world.patients[1].to_wire());
-    let objection = query(world, ItemKind::Objection, world.patients[2], b"");
+    let objection = item_query(world, ItemKind::Objection, world.patients[2], b"");
     assert!(!compare(&staff, objection.clone()).await.exists);
     let (patient_id, unit_id) = (objection.id.clone(), objection.unit_id.clone());
     importer.note_objection(wire::NoteObjectionRequest { header: None, patient_id, unit_id }).await.unwrap();
     assert!(compare(&staff, objection).await.exists);
 }
 
-async fn a_comparison_names_who_holds_a_slot(world: &World) {
-    let ((_, importer), [imported, closed]) = (announce(world).await, [id(), id()]);
-    let first = visit(world, world.patients[0], NOON, "Consulta");
-    importer.put_appointment(putting(imported, 0, &first)).await.unwrap();
-    assert_eq!(verdict(&importer, of_booking(world, imported, &first)).await, (true, false));
+async fn comparison_lists_the_bookings_that_occupy_a_slot(world: &ClinicFixture) {
+    let ((_, importer), [imported, closed]) = (announce_import(world).await, [random_id(), random_id()]);
+    let first = booking_of(world, world.patients[0], NOON, "Consulta");
+    importer.put_appointment(put_request(imported, 0, &first)).await.unwrap();
+    assert_eq!(same_and_staff_changed(&importer, booking_query(world, imported, &first)).await, (true, false));
     let corrected = wire::Booking { service: "Retorno".to_owned(), confirmed: true, ..first };
-    assert_eq!(verdict(&importer, of_booking(world, imported, &corrected)).await, (false, false));
-    assert_eq!(importer.put_appointment(putting(imported, 1, &corrected)).await.unwrap().version, 2);
-    assert!(!importer.put_appointment(putting(imported, 2, &corrected)).await.unwrap().changed);
-    assert_eq!(verdict(&importer, of_booking(world, imported, &corrected)).await, (true, false));
+    assert_eq!(same_and_staff_changed(&importer, booking_query(world, imported, &corrected)).await, (false, false));
+    assert_eq!(importer.put_appointment(put_request(imported, 1, &corrected)).await.unwrap().version, 2);
+    assert!(!importer.put_appointment(put_request(imported, 2, &corrected)).await.unwrap().changed);
+    assert_eq!(same_and_staff_changed(&importer, booking_query(world, imported, &corrected)).await, (true, false));
 
-    let by_staff = booking(world.patients[1], world.centro.slot(0, NOON + 30 * MINUTE, 15));
+    let by_staff = book_request(world.patients[1], world.centro.slot(0, NOON + 30 * MINUTE, 15));
     world.client_of("centro").book(by_staff.clone()).await.unwrap();
     let repair = block(world, closed, NOON + 45 * MINUTE);
-    importer.block_time(blocking(&repair)).await.unwrap();
-    let of_block = wire::ItemQuery { block: Some(repair), ..query(world, ItemKind::Block, closed, b"") };
-    assert_eq!(verdict(&importer, of_block).await, (true, false));
-    let rival = visit(world, world.patients[2], NOON + 20 * MINUTE, "");
-    let holders = compare(&importer, of_booking(world, id(), &rival)).await.holders;
+    importer.block_time(block_request(&repair)).await.unwrap();
+    let of_block = wire::ItemQuery { block: Some(repair), ..item_query(world, ItemKind::Block, closed, b"") };
+    assert_eq!(same_and_staff_changed(&importer, of_block).await, (true, false));
+    let rival = booking_of(world, world.patients[2], NOON + 20 * MINUTE, "");
+    let holders = compare(&importer, booking_query(world, random_id(), &rival)).await.holders;
     let of_room = holders.iter().filter(|holder| holder.resource() == wire::ResourceKind::Room);
     let of_room: Vec<_> = of_room.map(|holder| (holder.id.clone(), holder.is_block, holder.is_of_source)).collect();
     let expected =
         [(closed.to_wire(), true, true), (imported.to_wire(), false, true), (by_staff.appointment_id, false, false)];
     assert_eq!(of_room, expected);
-    assert_eq!(refusal_code(importer.put_appointment(putting(id(), 0, &rival)).await), 1204);
+    assert_eq!(refusal_code(importer.put_appointment(put_request(random_id(), 0, &rival)).await), 1204);
 }
 
-async fn an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(world: &World) {
+async fn an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(world: &ClinicFixture) {
     const RECORDS: u64 = 70;
-    let (software, before) = (world.client_of("jardins"), world.listing().await);
+    let (software, before) = (world.client_of("jardins"), world.list_all_data().await);
     let resolve = async || {
         let request = wire::ResolvePatientLabelsRequest { read: None, labels: vec!["ficha-7".to_owned()] };
         let ids = software.resolve_patient_labels(request).await.unwrap().patient_ids;
         Id::from_bytes(ids[0][..].try_into().unwrap())
     };
-    let ((import, importer), patient, consent) = (announce(world).await, resolve().await, id());
+    let ((import, importer), patient, consent) = (announce_import(world).await, resolve().await, random_id());
     register(world, &importer, patient, "Odete Importada", CPF).await;
-    let records = (0..RECORDS).map(|_| importer.add_record(world.record(id(), patient)));
+    let records = (0..RECORDS).map(|_| importer.add_record(world.record_request(random_id(), patient)));
     futures_util::future::try_join_all(records).await.unwrap();
     let grant = wire::GrantConsentRequest {
         consent_id: consent.to_wire(),
@@ -246,15 +249,21 @@ async fn an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(w
         ..Default::default()
     };
     importer.grant_consent(grant).await.unwrap();
-    importer.put_appointment(putting(id(), 0, &visit(world, patient, NOON + DAY, ""))).await.unwrap();
-    importer.block_time(blocking(&block(world, id(), NOON + 2 * DAY))).await.unwrap();
+    importer.put_appointment(put_request(random_id(), 0, &booking_of(world, patient, NOON + DAY, ""))).await.unwrap();
+    importer.block_time(block_request(&block(world, random_id(), NOON + 2 * DAY))).await.unwrap();
     // A small file goes in one call, and a large one in steps.
-    for bytes in [dicom(1, 300), dicom(2, 9 << 20)] {
-        let new = image(world, patient, consent, wire::MediaType::Dicom);
-        put(&importer, &new, &bytes).await.unwrap();
-        assert_eq!(verdict(&software, query(world, ItemKind::Image, new.image_id, &bytes)).await, (true, false));
+    for bytes in [sample_dicom(1, 300), sample_dicom(2, 9 << 20)] {
+        let new = new_image(world, patient, consent, wire::MediaType::Dicom);
+        upload_image(&importer, &new, &bytes).await.unwrap();
+        assert_eq!(
+            same_and_staff_changed(&software, item_query(world, ItemKind::Image, new.image_id, &bytes)).await,
+            (true, false)
+        );
     }
-    assert_eq!(verdict(&software, query(world, ItemKind::Consent, consent, b"{}")).await, (true, false));
+    assert_eq!(
+        same_and_staff_changed(&software, item_query(world, ItemKind::Consent, consent, b"{}")).await,
+        (true, false)
+    );
 
     use ItemKind::{Appointment, Block, Consent, Image, Patient, Record};
     let expected = [(Patient, 1), (Record, RECORDS), (Consent, 1), (Appointment, 1), (Block, 1), (Image, 2)];
@@ -263,31 +272,32 @@ async fn an_undone_import_leaves_nothing_in_use_and_the_next_one_starts_afresh(w
         expected.map(|(kind, count)| ((kind, UndoStep::Withdrawn), count)).into()
     );
     assert_eq!(undo(&software, import).await, Counts::new());
-    assert_eq!(world.listing().await, before);
+    assert_eq!(world.list_all_data().await, before);
     let by = Some(wire::find_patients_request::By::Name("Odete".to_owned()));
     assert_eq!(software.find_patients(wire::FindPatientsRequest { read: None, by }).await.unwrap().patients, []);
-    assert_eq!(refusal_code(software.add_record(world.record(id(), patient)).await), 1240);
-    assert_eq!(refusal_code(importer.add_record(world.record(id(), world.patients[0])).await), 1830);
+    assert_eq!(refusal_code(software.add_record(world.record_request(random_id(), patient)).await), 1240);
+    assert_eq!(refusal_code(importer.add_record(world.record_request(random_id(), world.patients[0])).await), 1830);
 
     let successor = resolve().await;
-    assert_eq!(compare(&software, query(world, Patient, patient, b"")).await.id, successor.to_wire());
-    register(world, &announce(world).await.1, successor, "Odete Importada", CPF).await;
+    assert_eq!(compare(&software, item_query(world, Patient, patient, b"")).await.id, successor.to_wire());
+    register(world, &announce_import(world).await.1, successor, "Odete Importada", CPF).await;
     assert_eq!(resolve().await, successor);
 }
 
-async fn an_undo_brings_back_what_an_update_changed_as_far_as_the_caller_may(world: &World) {
-    let ((_, first), [patient, record, early, late]) = (announce(world).await, [id(), id(), id(), id()]);
+async fn undo_reverts_an_update_within_the_callers_rights(world: &ClinicFixture) {
+    let ((_, first), [patient, record, early, late]) =
+        (announce_import(world).await, [random_id(), random_id(), random_id(), random_id()]);
     register(world, &first, patient, "Nair Antes", "").await;
-    first.add_record(world.record(record, patient)).await.unwrap();
-    let at = |patient, hours: i64| visit(world, patient, NOON + 3 * DAY + hours * 60 * MINUTE, "Consulta");
-    first.put_appointment(putting(early, 0, &at(patient, 0))).await.unwrap();
-    first.put_appointment(putting(late, 0, &at(world.patients[0], 1))).await.unwrap();
+    first.add_record(world.record_request(record, patient)).await.unwrap();
+    let at = |patient, hours: i64| booking_of(world, patient, NOON + 3 * DAY + hours * 60 * MINUTE, "Consulta");
+    first.put_appointment(put_request(early, 0, &at(patient, 0))).await.unwrap();
+    first.put_appointment(put_request(late, 0, &at(world.patients[0], 1))).await.unwrap();
     let slots = async || {
         Vec::from_iter(appointments(&first, world.centro.unit).await.into_iter().map(|one| (one.id, one.slot)))
     };
     let before = slots().await;
 
-    let (update, second) = announce(world).await;
+    let (update, second) = announce_import(world).await;
     let (patient_id, demographics) = (patient.to_wire(), demographics("Nair Depois", ""));
     second
         .amend_patient(wire::AmendPatientRequest { header: None, patient_id, seen_version: 1, demographics })
@@ -295,9 +305,11 @@ async fn an_undo_brings_back_what_an_update_changed_as_far_as_the_caller_may(wor
         .unwrap();
     amend(&second, record, 1, b"[2]").await;
     let parked = wire::Booking { state: AppointmentState::Cancelled.into(), ..at(patient, 0) };
-    for request in
-        [putting(early, 1, &parked), putting(late, 1, &at(world.patients[0], 0)), putting(early, 2, &at(patient, 1))]
-    {
+    for request in [
+        put_request(early, 1, &parked),
+        put_request(late, 1, &at(world.patients[0], 0)),
+        put_request(early, 2, &at(patient, 1)),
+    ] {
         second.put_appointment(request).await.unwrap();
     }
 
@@ -313,21 +325,21 @@ async fn an_undo_brings_back_what_an_update_changed_as_far_as_the_caller_may(wor
     for (kind, id, old, new) in
         [(ItemKind::Patient, patient, "Nair Antes", "Nair Depois"), (ItemKind::Record, record, "{}", "[2]")]
     {
-        assert_eq!(verdict(&first, query(world, kind, id, old.as_bytes())).await, (true, false));
-        assert_eq!(verdict(&first, query(world, kind, id, new.as_bytes())).await, (false, false));
+        assert_eq!(same_and_staff_changed(&first, item_query(world, kind, id, old.as_bytes())).await, (true, false));
+        assert_eq!(same_and_staff_changed(&first, item_query(world, kind, id, new.as_bytes())).await, (false, false));
     }
 }
 
-async fn imports_are_listed_for_those_who_import_and_for_operators(world: &World) {
-    let (import, importer) = announce(world).await;
-    importer.add_record(world.record(id(), world.patients[0])).await.unwrap();
+async fn imports_are_listed_for_those_who_import_and_for_operators(world: &ClinicFixture) {
+    let (import, importer) = announce_import(world).await;
+    importer.add_record(world.record_request(random_id(), world.patients[0])).await.unwrap();
     let exported_ms = NOON - 3_000 * DAY;
     let end = wire::Import {
         is_finished: true,
         problems: 3,
         every_ms: Some(DAY),
         exported_ms,
-        ..note(import).import.unwrap()
+        ..note_import_request(import).import.unwrap()
     };
     importer.note_import(wire::NoteImportRequest { header: None, import: Some(end) }).await.unwrap();
 
@@ -354,22 +366,24 @@ async fn imports_are_listed_for_those_who_import_and_for_operators(world: &World
     }
 }
 
-async fn calls_without_an_import_or_of_a_bad_form_are_refused(world: &World) {
+async fn calls_without_an_import_or_of_a_bad_form_are_refused(world: &ClinicFixture) {
     let software = world.client_of("centro");
-    let new = putting(id(), 0, &visit(world, world.patients[0], NOON + 9 * DAY, ""));
+    let new = put_request(random_id(), 0, &booking_of(world, world.patients[0], NOON + 9 * DAY, ""));
     assert_eq!(refusal_code(software.put_appointment(new.clone()).await), 1401);
-    assert_eq!(refusal_code(software.importing(id()).put_appointment(new).await), 1830);
+    assert_eq!(refusal_code(software.for_import(random_id()).put_appointment(new).await), 1830);
 
-    let request =
-        wire::AddRecordRequest { header: software.new_header().ok(), ..world.record(id(), world.patients[0]) };
+    let request = wire::AddRecordRequest {
+        header: software.new_header().ok(),
+        ..world.record_request(random_id(), world.patients[0])
+    };
     software.add_record(request.clone()).await.unwrap();
     assert_eq!(
-        refusal_code(announce(world).await.1.add_record(request).await),
+        refusal_code(announce_import(world).await.1.add_record(request).await),
         1102,
         "in an import it is another request"
     );
 
-    let good = query(world, ItemKind::Record, id(), b"");
+    let good = item_query(world, ItemKind::Record, random_id(), b"");
     let bad = [
         vec![good.clone(); 501],
         vec![wire::ItemQuery { kind: ItemKind::Appointment.into(), ..good.clone() }],
@@ -381,11 +395,13 @@ async fn calls_without_an_import_or_of_a_bad_form_are_refused(world: &World) {
             1401
         );
     }
-    let named = wire::Import { source: "Maria da Silva".to_owned(), ..note(id()).import.unwrap() };
+    let named =
+        wire::Import { source: "Maria da Silva".to_owned(), ..note_import_request(random_id()).import.unwrap() };
     assert_eq!(
         refusal_code(software.note_import(wire::NoteImportRequest { header: None, import: Some(named) }).await),
         1401
     );
-    let request = wire::UndoImportRequest { import_id: id().to_wire(), dry_run: true, token: Bytes::from_static(b"x") };
+    let request =
+        wire::UndoImportRequest { import_id: random_id().to_wire(), dry_run: true, token: Bytes::from_static(b"x") };
     assert_eq!(refusal_code(software.undo_import(request).await), 1401);
 }

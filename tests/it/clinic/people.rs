@@ -1,17 +1,17 @@
 //! Calls on behalf of a person, made without the web app.
 
-use plantao_client::services::{Acting, LOCAL};
+use plantao_client::services::{ActingPerson, LOCAL};
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_net::config::Contexts;
 use plantao_net::identity::Kind;
 use plantao_proto::public::v1;
-use plantao_test_harness::clinic::world::{NOON, booking};
+use plantao_test_harness::clinic::world::{NOON, book_request};
 use plantao_test_harness::machine::clocks::FAKETIME;
-use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::site::{OFFICE, SimulatedSite, issue_program_command};
 use rustix::process::Signal;
 
-fn connect(site: &Site, name: &str, flags: &str) -> Cluster {
-    program(site, name, flags);
+fn connect(site: &SimulatedSite, name: &str, flags: &str) -> Cluster {
+    issue_program_command(site, name, flags);
     let file = site.path(OFFICE).join("contexts.toml");
     let mut context = Contexts::load_or_empty(&file).unwrap().get(None, &file).unwrap().1;
     (context.cert, context.key) =
@@ -20,14 +20,14 @@ fn connect(site: &Site, name: &str, flags: &str) -> Cluster {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_program_names_only_listed_roles_and_the_audit_trail_says_who_asserted() {
-    let site = Site::installed();
+async fn integration_may_assert_only_its_listed_roles_and_is_audited() {
+    let site = SimulatedSite::with_three_servers();
     let (vendor, plain) = (
         connect(&site, "erp", "--role integration --may-name reception,clinician"),
         connect(&site, "antigo", "--role integration"),
     );
     let named = |cluster: &Cluster, role| {
-        cluster.acting_for(&Acting::Asserted { id: "17", role, name: "Lúcia Reis", unit: "centro" }).unwrap()
+        cluster.acting_for(&ActingPerson::Asserted { id: "17", role, name: "Lúcia Reis", unit: "centro" }).unwrap()
     };
     let room = vendor.list_rooms(Default::default()).await.unwrap().rooms.remove(0);
     let practitioner_id = vendor.list_practitioners(Default::default()).await.unwrap().practitioners.remove(0).id;
@@ -44,7 +44,7 @@ async fn a_program_names_only_listed_roles_and_the_audit_trail_says_who_asserted
         .unwrap();
     let slot =
         v1::Slot { unit_id: room.unit_id, practitioner_id, room_id: room.id, start_ms: NOON, end_ms: NOON + 60_000 };
-    let encaixe = v1::BookRequest { encaixe_reason: "dor".into(), ..booking(patient, slot) };
+    let encaixe = v1::BookRequest { encaixe_reason: "dor".into(), ..book_request(patient, slot) };
     for refused in
         [vendor.clone(), named(&vendor, Kind::Reception), named(&vendor, Kind::Manager), named(&plain, Kind::Clinician)]
     {
@@ -63,7 +63,7 @@ async fn a_program_names_only_listed_roles_and_the_audit_trail_says_who_asserted
 
     site.run(OFFICE, "plantao unit add lapa --name Lapa");
     let visitor = vendor
-        .acting_for(&Acting::Asserted { id: "18", role: Kind::Clinician, name: "Rui Dias", unit: "lapa" })
+        .acting_for(&ActingPerson::Asserted { id: "18", role: Kind::Clinician, name: "Rui Dias", unit: "lapa" })
         .unwrap();
     for count in ["1", "2"] {
         visitor
@@ -74,14 +74,19 @@ async fn a_program_names_only_listed_roles_and_the_audit_trail_says_who_asserted
             })
             .await
             .unwrap();
-        site.until(OFFICE, "plantao events --admin-endpoint 10.0.0.1:7401 | grep -c PLT-1804", 0, count);
+        site.repeat_until(OFFICE, "plantao events --admin-endpoint 10.0.0.1:7401 | grep -c PLT-1804", 0, count);
     }
     visitor.get_patient(v1::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() }).await.unwrap();
-    let local = program(&site, "local", "--role dpo --unit centro");
-    site.until(OFFICE, &format!("{local} audit who --patient {patient} --since 1h | grep -c 'Rui Dias'"), 0, "3");
+    let local = issue_program_command(&site, "local", "--role dpo --unit centro");
+    site.repeat_until(
+        OFFICE,
+        &format!("{local} audit who --patient {patient} --since 1h | grep -c 'Rui Dias'"),
+        0,
+        "3",
+    );
 
     site.run(OFFICE, "plantao pki revoke erp --yes");
-    let officer = program(&site, "encarregada", "--role dpo");
+    let officer = issue_program_command(&site, "encarregada", "--role dpo");
     let audit_trail = site.run(OFFICE, &format!("{officer} audit who --patient {patient} --since 1h"));
     let last = audit_trail.lines().rfind(|line| line.contains("Lúcia")).expect(&audit_trail);
     assert!(
@@ -93,13 +98,13 @@ async fn a_program_names_only_listed_roles_and_the_audit_trail_says_who_asserted
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn web_app_has_only_a_sessions_rights_and_for_twelve_hours_when_cut_off() {
-    let mut site = Site::installed();
+async fn web_app_acts_only_with_a_session_which_lasts_12_hours_when_cut_off() {
+    let mut site = SimulatedSite::with_three_servers();
     let (page, manager) = (connect(&site, "pagina", "--role web"), connect(&site, "gerencia", "--role manager"));
     let unit_ids = vec![manager.list_units(Default::default()).await.unwrap().units.remove(0).id];
     let (login, password) = ("julia".to_owned(), "cavalo azul na ponte".to_owned());
     let invited = manager
-        .invite(v1::InvitePersonRequest {
+        .invite_with_new_secret(v1::InvitePersonRequest {
             login: login.clone(),
             name: "Júlia Prado".into(),
             role: "reception".into(),
@@ -115,8 +120,8 @@ async fn web_app_has_only_a_sessions_rights_and_for_twelve_hours_when_cut_off() 
     page.enrol(enrolment.clone()).await.expect("a retry gets the first answer");
     assert_eq!(page.enrol(v1::EnrolRequest { header: None, ..enrolment }).await.unwrap_err().code(), Some(1803));
     let token = page.sign_in(v1::SignInRequest { login, password, ..Default::default() }).await.unwrap();
-    site.until(OFFICE, "plantao digest", 0, "");
-    let session = Acting::Session { token: &token, unit: "" };
+    site.repeat_until(OFFICE, "plantao digest", 0, "");
+    let session = ActingPerson::Session { token: &token, unit: "" };
     let refusal = async |cluster: Cluster| {
         cluster
             .list_patients(v1::ListPatientsRequest { read: Some(LOCAL), page: None })
@@ -126,7 +131,8 @@ async fn web_app_has_only_a_sessions_rights_and_for_twelve_hours_when_cut_off() 
     };
     assert_eq!([refusal(page.clone()).await, refusal(manager.acting_for(&session).unwrap()).await], [Some(1001); 2]);
     assert_eq!(
-        site.spawn(OFFICE, &format!("grep -rlE 'Prado|julia|cavalo azul|{}' ../centro ../cofre", &token[37..])).end(),
+        site.spawn(OFFICE, &format!("grep -rlE 'Prado|julia|cavalo azul|{}' ../centro ../cofre", &token[37..]))
+            .wait_for_exit_code(),
         (1, String::new())
     );
 

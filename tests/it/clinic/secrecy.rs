@@ -3,9 +3,9 @@
 
 use plantao_client::Id;
 use plantao_proto::public::v1 as wire;
-use plantao_test_harness::clinic::world::{DAY, NOON, PEOPLE, World, booking, id};
-use plantao_test_harness::cluster::text;
-use plantao_test_harness::scan::Scanner;
+use plantao_test_harness::clinic::world::{ClinicFixture, DAY, NOON, PEOPLE, book_request, random_id};
+use plantao_test_harness::cluster::output_text;
+use plantao_test_harness::scan::PlaintextScanner;
 use plantao_tidy::root;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -18,7 +18,7 @@ use std::time::Duration;
 type Documents = BTreeMap<String, Vec<u8>>;
 
 /// Reads the sample clinic beside the repository if it exists, and otherwise uses a small built-in one.
-fn sample(file: &str, at_most: usize) -> Vec<String> {
+fn sample_lines(file: &str, at_most: usize) -> Vec<String> {
     let path = root().join("../shared/data/clinic").join(file);
     match std::fs::read_to_string(path) {
         Ok(lines) => lines.lines().take(at_most).map(ToString::to_string).collect(),
@@ -26,16 +26,16 @@ fn sample(file: &str, at_most: usize) -> Vec<String> {
             r#"{"id":"0d7b6a3e-5f6e-4b55-8d7c-1a2b3c4d5e6f","identifier":[{"value":"11144477735"}],"name":[{"text":"Ubirajara Montenegro"}],"telecom":[{"system":"phone","value":"11 90000-1234"},{"system":"email","value":"ubirajara@example.org"}]}"#.to_owned(),
         ],
         Err(_) => (0..50)
-            .map(|n| format!(r#"{{"id":"{}","note":[{{"text":"Paciente relata dor lombar há {n} dias, sem febre"}}]}}"#, id()))
+            .map(|n| format!(r#"{{"id":"{}","note":[{{"text":"Paciente relata dor lombar há {n} dias, sem febre"}}]}}"#, random_id()))
             .collect(),
     }
 }
 
-fn strings<'a>(value: &'a Value, found: &mut Vec<&'a str>) {
+fn collect_strings<'a>(value: &'a Value, found: &mut Vec<&'a str>) {
     match value {
         Value::String(text) => found.push(text),
-        Value::Array(values) => values.iter().for_each(|value| strings(value, found)),
-        Value::Object(values) => values.values().for_each(|value| strings(value, found)),
+        Value::Array(values) => values.iter().for_each(|value| collect_strings(value, found)),
+        Value::Object(values) => values.values().for_each(|value| collect_strings(value, found)),
         _ => {}
     }
 }
@@ -43,13 +43,13 @@ fn strings<'a>(value: &'a Value, found: &mut Vec<&'a str>) {
 /// Returns the strings of a document that could identify a person: free text, but no code, code system URL, id or date.
 fn identifying_strings(document: &Value) -> Vec<&str> {
     let mut found = Vec::new();
-    strings(document, &mut found);
+    collect_strings(document, &mut found);
     let free = |text: &&str| text.contains(' ') && !text.contains("://") && !text.starts_with("urn:");
     found.into_iter().filter(free).collect()
 }
 
 /// Fetches a node's metrics.
-pub(crate) fn metrics(address: &str) -> Vec<u8> {
+pub(crate) fn fetch_metrics(address: &str) -> Vec<u8> {
     let mut stream = TcpStream::connect(address).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
     stream.write_all(b"GET /metrics HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n").unwrap();
@@ -59,18 +59,18 @@ pub(crate) fn metrics(address: &str) -> Vec<u8> {
 }
 
 /// Stores people and records. Returns a scanner for strings that must not leak, and the documents that an extract must give.
-async fn fill(world: &World) -> (Scanner, Documents) {
+async fn store_sample_data(world: &ClinicFixture) -> (PlaintextScanner, Documents) {
     let software = world.client_of("centro");
-    let (mut scanner, mut documents) = (Scanner::default(), Documents::new());
+    let (mut scanner, mut documents) = (PlaintextScanner::default(), Documents::new());
     for (name, cpf, phone, email) in PEOPLE {
         for text in [name, cpf, phone, email] {
-            scanner.add(text);
+            scanner.add_needle(text);
             let digits: String = text.chars().filter(char::is_ascii_digit).collect();
-            scanner.add(&digits);
+            scanner.add_needle(&digits);
         }
     }
     let mut patients = world.patients.to_vec();
-    for line in sample("patients.ndjson", 28) {
+    for line in sample_lines("patients.ndjson", 28) {
         let value: Value = serde_json::from_str(&line).unwrap();
         let of = |system: &str| {
             let list = value["telecom"].as_array().cloned().unwrap_or_default();
@@ -83,9 +83,9 @@ async fn fill(world: &World) -> (Scanner, Documents) {
         let name = value["name"][0]["text"].as_str().unwrap();
         let cpf = value["identifier"][0]["value"].as_str().unwrap();
         for text in [name, cpf].into_iter().chain(phones.iter().chain(&emails).map(String::as_str)) {
-            scanner.add(text);
+            scanner.add_needle(text);
             let digits: String = text.chars().filter(char::is_ascii_digit).collect();
-            scanner.add(&digits);
+            scanner.add_needle(&digits);
         }
         let demographics = wire::Demographics {
             name: name.to_owned(),
@@ -113,10 +113,12 @@ async fn fill(world: &World) -> (Scanner, Documents) {
             Err(error) => assert_eq!(error.code(), Some(1211), "{error}"),
         }
     }
-    for (n, line) in sample("records.ndjson", 120).into_iter().enumerate() {
-        identifying_strings(&serde_json::from_str(&line).unwrap()).into_iter().for_each(|text| scanner.add(text));
-        scanner.add(&line);
-        let record = id();
+    for (n, line) in sample_lines("records.ndjson", 120).into_iter().enumerate() {
+        identifying_strings(&serde_json::from_str(&line).unwrap())
+            .into_iter()
+            .for_each(|text| scanner.add_needle(text));
+        scanner.add_needle(&line);
+        let record = random_id();
         let request = wire::AddRecordRequest {
             header: None,
             record_id: record.to_wire(),
@@ -130,7 +132,7 @@ async fn fill(world: &World) -> (Scanner, Documents) {
         documents.insert(format!("records/{record}"), line.into_bytes());
     }
     // Also store binary content, and an amendment whose last version must be extracted.
-    let record = id();
+    let record = random_id();
     let request = wire::AddRecordRequest {
         header: None,
         record_id: record.to_wire(),
@@ -152,9 +154,9 @@ async fn fill(world: &World) -> (Scanner, Documents) {
     };
     software.amend_record(request).await.unwrap();
     documents.insert(format!("records/{record}"), second);
-    scanner.add("laudo retificado");
+    scanner.add_needle("laudo retificado");
 
-    let consent = id();
+    let consent = random_id();
     let request = wire::GrantConsentRequest {
         header: None,
         consent_id: consent.to_wire(),
@@ -167,23 +169,23 @@ async fn fill(world: &World) -> (Scanner, Documents) {
     };
     software.grant_consent(request).await.unwrap();
     documents.insert(format!("consents/{consent}"), b"termo assinado na unidade".to_vec());
-    scanner.add("termo assinado na unidade");
+    scanner.add_needle("termo assinado na unidade");
 
     plantao_test_harness::clinic::gallery::store_identifying_image(world, patients[0], "fotografia do joelho esquerdo")
         .await;
-    scanner.add("fotografia do joelho esquerdo");
+    scanner.add_needle("fotografia do joelho esquerdo");
 
-    let mut request = booking(patients[0], world.centro.slot(0, NOON + 60 * DAY, 30));
+    let mut request = book_request(patients[0], world.centro.slot(0, NOON + 60 * DAY, 30));
     request.document = b"retorno com exames de imagem".to_vec().into();
     let appointment = Id::from_wire(&request.appointment_id).unwrap();
     software.book(request).await.unwrap();
     documents.insert(format!("appointments/{appointment}"), b"retorno com exames de imagem".to_vec());
-    scanner.add("retorno com exames de imagem");
+    scanner.add_needle("retorno com exames de imagem");
     (scanner, documents)
 }
 
 /// Checks that the scanner finds plaintext at all, so that finding nothing means something.
-fn prove_the_scanner(scanner: &Scanner, directory: &Path) {
+fn assert_scanner_finds_plaintext(scanner: &PlaintextScanner, directory: &Path) {
     let (name, ..) = PEOPLE[1];
     let little: Vec<u8> = name.encode_utf16().flat_map(u16::to_le_bytes).collect();
     let big: Vec<u8> = name.encode_utf16().flat_map(u16::to_be_bytes).collect();
@@ -203,17 +205,17 @@ fn prove_the_scanner(scanner: &Scanner, directory: &Path) {
     std::fs::remove_file(planted).unwrap();
 }
 
-pub(crate) async fn no_file_log_or_metric_leaks_patient_data(world: &mut World) {
-    let (scanner, documents) = fill(world).await;
-    assert!(scanner.count() > 60, "only {} strings", scanner.count());
-    world.cluster.digests_agree().await;
+pub(crate) async fn no_file_log_or_metric_leaks_patient_data(world: &mut ClinicFixture) {
+    let (scanner, documents) = store_sample_data(world).await;
+    assert!(scanner.needle_count() > 60, "only {} strings", scanner.needle_count());
+    world.cluster.assert_digests_agree().await;
     let planted = tempfile::tempdir().unwrap();
-    prove_the_scanner(&scanner, planted.path());
+    assert_scanner_finds_plaintext(&scanner, planted.path());
 
     for node in world.cluster.nodes() {
-        let text = metrics(&node.metrics());
+        let text = fetch_metrics(&node.metrics_address());
         assert!(text.windows(8).any(|window| window == b"plantao_"), "{}: no metrics", node.name());
-        assert_eq!(scanner.find(&text), None, "metrics of {}", node.name());
+        assert_eq!(scanner.find_needle(&text), None, "metrics of {}", node.name());
     }
     for while_it in ["runs", "is stopped"] {
         for node in world.cluster.nodes() {
@@ -229,21 +231,21 @@ pub(crate) async fn no_file_log_or_metric_leaks_patient_data(world: &mut World) 
     }
     extract_from_the_off_site_copy(world, &documents);
     for name in ["centro", "jardins", "cofre"] {
-        world.cluster.run_node(name).await;
+        world.cluster.start_node(name).await;
     }
 }
 
 /// Extracts with only a copy of the off-site node's data directory, its storage key, and the recovery key.
-fn extract_from_the_off_site_copy(world: &World, documents: &Documents) {
+fn extract_from_the_off_site_copy(world: &ClinicFixture, documents: &Documents) {
     let elsewhere = tempfile::tempdir().unwrap();
     let cofre = world.cluster.node("cofre");
-    copy(cofre.data_dir(), &elsewhere.path().join("data"));
+    copy_directory(cofre.data_dir(), &elsewhere.path().join("data"));
     let key = elsewhere.path().join("storage.key");
     std::fs::copy(cofre.directory().join("keys/storage.key"), &key).unwrap();
     let out = elsewhere.path().join("out");
     let data = format!("node.data_dir={}", elsewhere.path().join("data").display());
     let slot = format!("slots.storage={{ key_file = \"{}\" }}", key.display());
-    let recovery = world.cluster.recovery();
+    let recovery = world.cluster.recovery_key_file();
     let extract = |recovery: &Path, out: &Path| {
         let arguments = [
             "--recovery-file",
@@ -255,18 +257,18 @@ fn extract_from_the_off_site_copy(world: &World, documents: &Documents) {
             "--set",
             &slot,
         ];
-        world.cluster.run("extract", cofre, &arguments)
+        world.cluster.run_subcommand("extract", cofre, &arguments)
     };
     // Try the recovery key of another cluster.
     let other = elsewhere.path().join("other.txt");
     let phrase = plantao_node_store::crypto::RecoveryKey::generate(&plantao_node_base::entropy::SystemEntropy);
     std::fs::write(&other, phrase.to_text().as_bytes()).unwrap();
     let refused = extract(&other, &elsewhere.path().join("none"));
-    assert!(!refused.status.success(), "another passphrase opened it: {}", text(&refused));
-    assert!(text(&refused).contains("does not open"), "{}", text(&refused));
+    assert!(!refused.status.success(), "another passphrase opened it: {}", output_text(&refused));
+    assert!(output_text(&refused).contains("does not open"), "{}", output_text(&refused));
 
     let done = extract(&recovery, &out);
-    assert!(done.status.success(), "extract: {}", text(&done));
+    assert!(done.status.success(), "extract: {}", output_text(&done));
     let mut wrong = Vec::new();
     for (path, bytes) in documents {
         match std::fs::read(out.join(path)) {
@@ -280,13 +282,13 @@ fn extract_from_the_off_site_copy(world: &World, documents: &Documents) {
     assert!(index.lines().count() >= documents.len());
 }
 
-pub(crate) fn copy(from: &Path, to: &Path) {
+pub(crate) fn copy_directory(from: &Path, to: &Path) {
     std::fs::create_dir(to).unwrap();
     for entry in std::fs::read_dir(from).unwrap() {
         let path = entry.unwrap().path();
         let target = to.join(path.file_name().unwrap());
         if path.is_dir() {
-            copy(&path, &target);
+            copy_directory(&path, &target);
         } else {
             std::fs::copy(&path, &target).unwrap();
         }

@@ -4,10 +4,10 @@
 use futures_util::future::join_all;
 use plantao_client::Id;
 use plantao_net::identity::Identity;
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, RenewWhen, Request};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec, RenewWhen};
 use plantao_proto::admin::v1::{GetCertificateRequest, GetCertificateResponse};
 use plantao_proto::public::v1::{Demographics, ListPatientsRequest, Page, RegisterPatientRequest};
-use plantao_test_harness::clinic::world::{SOFTWARE, World, id};
+use plantao_test_harness::clinic::world::{ClinicFixture, SOFTWARE, random_id};
 use plantao_test_harness::cluster::CLUSTER;
 use plantao_test_harness::wait::until;
 use serde_json::Value;
@@ -21,28 +21,28 @@ use tokio::time::timeout;
 const ALL: [&str; 3] = ["centro", "jardins", "cofre"];
 const OPERATOR: &str = "rede/operator/plantao";
 
-fn ca_dir(world: &World) -> PathBuf {
+fn ca_dir(world: &ClinicFixture) -> PathBuf {
     world.cluster.directory().join("network").join("authority")
 }
 
-fn ca(world: &World) -> CertificateAuthority {
+fn ca(world: &ClinicFixture) -> CertificateAuthority {
     CertificateAuthority::open(&ca_dir(world)).unwrap()
 }
 
 /// Runs `plantao pki …` as the operator, against every node's admin plane. Returns the exit code, the JSON document and the
 /// printed text.
-async fn pki(world: &World, arguments: &[&str]) -> (Option<i32>, Value, String) {
+async fn run_pki(world: &ClinicFixture, arguments: &[&str]) -> (Option<i32>, Value, String) {
     let ca_dir = ca_dir(world);
     let flags = ["--dir", ca_dir.to_str().unwrap(), "-o", "json", "--no-input"];
     let output = world.cluster.cli(OPERATOR, &["centro"], &ALL).output(&[&["pki"], arguments, &flags].concat()).await;
     let document = plantao_tests::json_tables::checked_json(&output);
-    (output.status.code(), document, plantao_test_harness::cluster::text(&output))
+    (output.status.code(), document, plantao_test_harness::cluster::output_text(&output))
 }
 
-/// Retries `pki` until it succeeds. A node may be slow to respond, and finished steps are not undone.
-async fn pki_done(world: &World, arguments: &[&str]) -> Value {
+/// Retries `run_pki` until it succeeds. A node may be slow to respond, and finished steps are not undone.
+async fn run_pki_until_done(world: &ClinicFixture, arguments: &[&str]) -> Value {
     until(&format!("{arguments:?}"), || async {
-        match pki(world, arguments).await {
+        match run_pki(world, arguments).await {
             (Some(0), document, _) => Ok(document),
             (_, _, expected_text) => Err(expected_text),
         }
@@ -50,14 +50,14 @@ async fn pki_done(world: &World, arguments: &[&str]) -> Value {
     .await
 }
 
-async fn certificate_of(world: &World, node: &str) -> GetCertificateResponse {
+async fn certificate_of(world: &ClinicFixture, node: &str) -> GetCertificateResponse {
     until(&format!("the certificate of {node}"), || async {
         world.cluster.admin(node).get_certificate(GetCertificateRequest {}).await
     })
     .await
 }
 
-fn patient(world: &World, patient: Id) -> RegisterPatientRequest {
+fn registration(world: &ClinicFixture, patient: Id) -> RegisterPatientRequest {
     let demographics = Demographics {
         name: "Paciente Sintético".to_owned(),
         cpf: String::new(),
@@ -77,7 +77,7 @@ fn patient(world: &World, patient: Id) -> RegisterPatientRequest {
 }
 
 /// Returns the ids of all patients on one node.
-async fn patients(world: &World, node: &str) -> BTreeSet<Vec<u8>> {
+async fn patient_ids(world: &ClinicFixture, node: &str) -> BTreeSet<Vec<u8>> {
     let software = world.client_of(node);
     let (mut found, mut token) = (BTreeSet::new(), Default::default());
     loop {
@@ -92,7 +92,7 @@ async fn patients(world: &World, node: &str) -> BTreeSet<Vec<u8>> {
 }
 
 /// Returns the arguments after `plantao pki` in `plantao-renew.service`, without those that the test supplies itself.
-fn nightly() -> Vec<&'static str> {
+fn nightly_renewal_arguments() -> Vec<&'static str> {
     let unit = include_str!("../../../deploy/systemd/plantao-renew.service");
     let line = unit.lines().find_map(|line| line.strip_prefix("ExecStart=/usr/bin/plantao pki ")).unwrap();
     let own = |word: &str| ["--dir", "/var/lib/plantao-authority", "--no-input"].contains(&word);
@@ -100,7 +100,7 @@ fn nightly() -> Vec<&'static str> {
 }
 
 /// Afterwards each node has a new certificate for a key that it generated itself, and no client was disturbed.
-pub(crate) async fn nodes_renew_where_the_ca_is_kept(world: &World) {
+pub(crate) async fn nightly_renewal_gives_every_node_a_new_certificate(world: &ClinicFixture) {
     let mut before = Vec::new();
     for node in ALL {
         before.push((
@@ -109,17 +109,17 @@ pub(crate) async fn nodes_renew_where_the_ca_is_kept(world: &World) {
         ));
     }
     // No certificate is due, so neither this command nor the nightly timer's command changes any, inside or outside its window.
-    pki_done(world, &["renew", "--nodes", "--yes"]).await;
-    let nightly = nightly();
+    run_pki_until_done(world, &["renew", "--nodes", "--yes"]).await;
+    let nightly = nightly_renewal_arguments();
     assert!(nightly.contains(&"--window") && nightly.contains(&"--nodes"), "{nightly:?}");
-    pki_done(world, &nightly).await;
+    run_pki_until_done(world, &nightly).await;
     assert_eq!(certificate_of(world, "centro").await.serial, before[0].0.serial);
     // Without a terminal, the command cannot ask for confirmation and fails.
-    let (code, _, expected_text) = pki(world, &["renew", "--nodes", "--now"]).await;
+    let (code, _, expected_text) = run_pki(world, &["renew", "--nodes", "--now"]).await;
     assert_eq!(code, Some(2), "{expected_text}");
     assert!(expected_text.contains("--yes"), "{expected_text}");
 
-    let document = pki_done(world, &["renew", "--nodes", "--now", "--yes"]).await;
+    let document = run_pki_until_done(world, &["renew", "--nodes", "--now", "--yes"]).await;
     assert_eq!(document["nodes"].as_array().unwrap().len(), ALL.len(), "{document}");
     for (node, (old, old_key)) in ALL.into_iter().zip(before) {
         let now = certificate_of(world, node).await;
@@ -128,15 +128,15 @@ pub(crate) async fn nodes_renew_where_the_ca_is_kept(world: &World) {
         assert!(now.failures.is_empty(), "{:?}", now.failures);
         let key = fs::read(world.cluster.node(node).tls_dir().join("node.key")).unwrap();
         assert_ne!(key, old_key);
-        let ledger = ca(world).list().unwrap();
+        let ledger = ca(world).issued_certificates().unwrap();
         assert!(ledger.iter().any(|record| record.serial == now.serial && record.identity == now.identity));
     }
     let software = world.client_of("jardins");
-    until("a write", || async { software.register_patient(patient(world, id())).await }).await;
+    until("a write", || async { software.register_patient(registration(world, random_id())).await }).await;
 }
 
 /// Every node refuses the revoked certificate, and another operator can see which nodes know of the revocation.
-pub(crate) async fn revoked_certificate_is_refused_by_every_node(world: &World) {
+pub(crate) async fn revoked_certificate_is_refused_by_every_node(world: &ClinicFixture) {
     let lost = "rede/integration/perdida";
     for node in ALL {
         let client = world.cluster.client(lost, &[node]);
@@ -146,10 +146,13 @@ pub(crate) async fn revoked_certificate_is_refused_by_every_node(world: &World) 
         .await;
     }
     let (code, _, expected_text) =
-        pki(world, &["revoke", "unit/rede/integration/ninguem", "--reason", "superseded", "--yes"]).await;
+        run_pki(world, &["revoke", "unit/rede/integration/ninguem", "--reason", "superseded", "--yes"]).await;
     assert_eq!(code, Some(1), "{expected_text}");
-    let document =
-        pki_done(world, &["revoke", &format!("unit/{lost}"), "--reason", "key-compromise", "--push", "--yes"]).await;
+    let document = run_pki_until_done(
+        world,
+        &["revoke", &format!("unit/{lost}"), "--reason", "key-compromise", "--push", "--yes"],
+    )
+    .await;
     assert_eq!(document["revoked_count"], 1, "{document}");
     for node in ALL {
         let client = world.cluster.client(lost, &[node]);
@@ -166,7 +169,7 @@ pub(crate) async fn revoked_certificate_is_refused_by_every_node(world: &World) 
         assert_eq!(certificate_of(world, node).await.revoked_count, 1);
     }
     let software = world.client_of("centro");
-    until("the others to go on", || async { software.register_patient(patient(world, id())).await }).await;
+    until("the others to go on", || async { software.register_patient(registration(world, random_id())).await }).await;
 }
 
 /// A continuous write load with retries. It records the acknowledged writes and the permanent failures.
@@ -178,7 +181,7 @@ struct Load {
 }
 
 impl Load {
-    fn start(world: &World) -> Self {
+    fn start(world: &ClinicFixture) -> Self {
         let client = Arc::new(Mutex::new(world.cluster.client(SOFTWARE, &["centro", "jardins"])));
         let (acknowledged, failed) = (Arc::new(Mutex::new(Vec::new())), Arc::new(Mutex::new(Vec::new())));
         let (current, done, lost) = (Arc::clone(&client), Arc::clone(&acknowledged), Arc::clone(&failed));
@@ -186,7 +189,7 @@ impl Load {
         let task = tokio::spawn(async move {
             loop {
                 let cluster = current.lock().unwrap().clone();
-                let patient = id();
+                let patient = random_id();
                 let demographics = Demographics {
                     name: "Paciente Sintético".to_owned(),
                     cpf: String::new(),
@@ -214,7 +217,7 @@ impl Load {
     }
 
     /// Reconnects, as a program does after it gets a new certificate or new roots.
-    fn reopen(&self, world: &World) {
+    fn reopen(&self, world: &ClinicFixture) {
         *self.client.lock().unwrap() = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
     }
 
@@ -237,7 +240,7 @@ impl Load {
 }
 
 /// Gives people and programs the new root bundle, and certificates signed by the current root, as an operator would.
-fn renew_people(world: &World) {
+fn renew_client_certificates(world: &ClinicFixture) {
     let ca = ca(world);
     let cluster = world.cluster.directory().join("network");
     for directory in [cluster.join("identities"), world.cluster.directory().join("people")] {
@@ -252,37 +255,37 @@ fn renew_people(world: &World) {
 }
 
 /// Changes the root under load. No write may fail, and every acknowledged write must be present.
-pub(crate) async fn the_root_is_changed_under_load(world: &World) {
+pub(crate) async fn root_certificate_is_rotated_under_load(world: &ClinicFixture) {
     let load = Load::start(world);
     load.wait_for_progress().await;
     let old = certificate_of(world, "centro").await.root;
-    let (code, _, expected_text) = pki(world, &["rotate-ca", "switch", "--yes"]).await;
+    let (code, _, expected_text) = run_pki(world, &["rotate-ca", "switch", "--yes"]).await;
     assert_eq!(code, Some(6), "not before the start: {expected_text}");
 
-    pki_done(world, &["rotate-ca", "start", "--yes"]).await;
+    run_pki_until_done(world, &["rotate-ca", "start", "--yes"]).await;
     for node in ALL {
         assert_eq!(certificate_of(world, node).await.trusted_roots.len(), 2, "{node}");
     }
     load.wait_for_progress().await;
-    let (code, _, expected_text) = pki(world, &["rotate-ca", "switch", "--yes"]).await;
+    let (code, _, expected_text) = run_pki(world, &["rotate-ca", "switch", "--yes"]).await;
     assert_eq!(code, Some(6), "this tool does not trust the new root yet: {expected_text}");
-    fs::write(world.cluster.roots(), ca(world).roots_pem()).unwrap();
+    fs::write(world.cluster.roots_file(), ca(world).roots_pem()).unwrap();
     load.reopen(world);
 
-    pki_done(world, &["rotate-ca", "switch", "--yes"]).await;
+    run_pki_until_done(world, &["rotate-ca", "switch", "--yes"]).await;
     for node in ALL {
         assert_ne!(certificate_of(world, node).await.root, old, "{node}");
     }
     load.wait_for_progress().await;
-    let (code, _, expected_text) = pki(world, &["rotate-ca", "finish", "--yes"]).await;
+    let (code, _, expected_text) = run_pki(world, &["rotate-ca", "finish", "--yes"]).await;
     assert_eq!(code, Some(6), "people are under the old root: {expected_text}");
-    renew_people(world);
+    renew_client_certificates(world);
     load.reopen(world);
     load.wait_for_progress().await;
 
     // `--leave-behind` is needed: the certificate revoked earlier and the join certificates are under the old root.
-    pki_done(world, &["rotate-ca", "finish", "--yes", "--leave-behind"]).await;
-    fs::write(world.cluster.roots(), ca(world).roots_pem()).unwrap();
+    run_pki_until_done(world, &["rotate-ca", "finish", "--yes", "--leave-behind"]).await;
+    fs::write(world.cluster.roots_file(), ca(world).roots_pem()).unwrap();
     for node in ALL {
         let now = certificate_of(world, node).await;
         assert_eq!(now.trusted_roots, std::slice::from_ref(&now.root), "{node}");
@@ -293,25 +296,25 @@ pub(crate) async fn the_root_is_changed_under_load(world: &World) {
     let (acknowledged, failed) = load.end();
     assert!(failed.is_empty(), "{failed:?}");
     for node in ["centro", "jardins"] {
-        let found = patients(world, node).await;
+        let found = patient_ids(world, node).await;
         assert!(acknowledged.iter().all(|patient| found.contains(patient)), "an acknowledged write is not on {node}");
     }
 }
 
 /// Gives a node a certificate that is valid for 40 seconds, and returns its expiry time.
-fn give_short_certificate(world: &World, node: &str) -> i64 {
+fn give_short_certificate(world: &ClinicFixture, node: &str) -> i64 {
     let lifetime = Some(Duration::from_secs(40));
     let identity: Identity = format!("spiffe://{CLUSTER}/node/{}", world.cluster.node(node).id()).parse().unwrap();
-    let into = world.cluster.directory().join("by-hand").join(id().to_string());
+    let into = world.cluster.directory().join("by-hand").join(random_id().to_string());
     let request =
-        Request { identity, names: Vec::new(), terms: CertificateTerms { lifetime, ..CertificateTerms::default() } };
+        LeafSpec { identity, names: Vec::new(), terms: CertificateTerms { lifetime, ..CertificateTerms::default() } };
     let issued = ca(world).issue(&request, &into, &"node".parse().unwrap(), SystemTime::now()).unwrap();
-    put_in_place(world, node, &issued.key, &issued.certificate);
+    install_certificate(world, node, &issued.key, &issued.certificate);
     issued.record.not_after
 }
 
 /// Installs the files in the manual's order: first the key, then the certificate.
-fn put_in_place(world: &World, node: &str, key: &Path, certificate: &Path) {
+fn install_certificate(world: &ClinicFixture, node: &str, key: &Path, certificate: &Path) {
     let tls = world.cluster.node(node).tls_dir();
     for (from, to) in [(key, "node.key"), (certificate, "node.crt")] {
         let new = tls.join(format!("{to}.by-hand"));
@@ -321,8 +324,8 @@ fn put_in_place(world: &World, node: &str, key: &Path, certificate: &Path) {
 }
 
 /// Nobody renewed the certificates. The nodes refuse each other, lose no data, and recover when only the files are replaced.
-pub(crate) async fn expired_certificates_on_all_nodes_stop_the_cluster_and_lose_nothing(world: &mut World) {
-    let before = patients(world, "centro").await;
+pub(crate) async fn expired_certificates_on_all_nodes_stop_the_cluster_and_lose_nothing(world: &mut ClinicFixture) {
+    let before = patient_ids(world, "centro").await;
     // The certificates expire during the test, but last long enough to be loaded on a slow machine.
     for node in ALL {
         let world = &*world;
@@ -353,24 +356,27 @@ pub(crate) async fn expired_certificates_on_all_nodes_stop_the_cluster_and_lose_
         .await;
     }))
     .await;
-    let (exit, _, expected_text) = pki(world, &["renew", "--nodes", "--yes", "--timeout", "5"]).await;
+    let (exit, _, expected_text) = run_pki(world, &["renew", "--nodes", "--yes", "--timeout", "5"]).await;
     assert!(exit == Some(12) && expected_text.contains("PLT-9043"), "{exit:?}: {expected_text}");
     // One node is stopped meanwhile, as a desperate operator might do. It restarts only with valid files.
     world.cluster.kill("jardins").await;
-    let refused = world.cluster.run("run", world.cluster.node("jardins"), &[]);
+    let refused = world.cluster.run_subcommand("run", world.cluster.node("jardins"), &[]);
     assert!(!refused.status.success());
-    let expected_text = plantao_test_harness::cluster::text(&refused);
+    let expected_text = plantao_test_harness::cluster::output_text(&refused);
     assert!(expected_text.contains("expired"), "{expected_text}");
 
     for node in ALL {
         let number = world.cluster.node(node).id().to_string();
         let out = world.cluster.directory().join("by-hand").join(node);
-        pki_done(world, &["issue", "--out", out.to_str().unwrap(), "--node", &number, "--host", "centro.example"])
-            .await;
+        run_pki_until_done(
+            world,
+            &["issue", "--out", out.to_str().unwrap(), "--node", &number, "--host", "centro.example"],
+        )
+        .await;
         let file = |ending| out.join(format!("node-{number}.{ending}"));
-        put_in_place(world, node, &file("key"), &file("crt"));
+        install_certificate(world, node, &file("key"), &file("crt"));
     }
-    world.cluster.run_node("jardins").await;
+    world.cluster.start_node("jardins").await;
     for node in ALL {
         let world = &*world;
         until(&format!("{node} to work again"), || async {
@@ -381,6 +387,6 @@ pub(crate) async fn expired_certificates_on_all_nodes_stop_the_cluster_and_lose_
     }
     let software = world.client_of("jardins");
     let world = &*world;
-    until("a write", || async { software.register_patient(patient(world, id())).await }).await;
-    assert!(patients(world, "centro").await.is_superset(&before));
+    until("a write", || async { software.register_patient(registration(world, random_id())).await }).await;
+    assert!(patient_ids(world, "centro").await.is_superset(&before));
 }

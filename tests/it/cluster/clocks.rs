@@ -4,8 +4,8 @@
 use crate::cluster::leadership::run_cli;
 use plantao_client::Id;
 use plantao_proto::public::v1::{GrantConsentRequest, MediaType, Purpose, RequestHeader};
-use plantao_test_harness::clinic::gallery::{image, png, put};
-use plantao_test_harness::clinic::world::{MINUTE, World, id};
+use plantao_test_harness::clinic::gallery::{new_image, sample_png, upload_image};
+use plantao_test_harness::clinic::world::{ClinicFixture, MINUTE, random_id};
 use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
 use plantao_test_harness::wait::until;
 use std::time::SystemTime;
@@ -13,13 +13,13 @@ use std::time::SystemTime;
 const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 
 /// Stops all nodes and restarts them under the wrapper command `words`.
-async fn restart(world: &mut World, words: &[&str]) {
+async fn restart(world: &mut ClinicFixture, words: &[&str]) {
     for node in NODES {
         world.cluster.stop(node).await;
         world.cluster.set_wrapper(node, words);
     }
     for node in NODES {
-        world.cluster.run_node(node).await;
+        world.cluster.start_node(node).await;
     }
 }
 
@@ -30,16 +30,16 @@ fn header() -> Option<RequestHeader> {
     Some(RequestHeader { request_id: Id::random().unwrap().to_wire(), not_after_ms })
 }
 
-pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut World) {
+pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut ClinicFixture) {
     if !has_faketime() {
         return;
     }
     let preload = format!("LD_PRELOAD={FAKETIME}");
     restart(world, &["env", &preload, "FAKETIME=+8h", "FAKETIME_DONT_FAKE_MONOTONIC=1"]).await;
     // Compared with these nodes, every program's clock is eight hours slow. The client library learns the cluster's time.
-    let (slow, record) = (world.client_of("centro"), id());
+    let (slow, record) = (world.client_of("centro"), random_id());
     until("a record by a slow clock", || async {
-        let added = slow.add_record(world.record(record, world.patients[0])).await;
+        let added = slow.add_record(world.record_request(record, world.patients[0])).await;
         added.map(drop).map_err(|error| error.to_string())
     })
     .await;
@@ -47,8 +47,10 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut World
     restart(world, &[]).await;
     let through = world.client_of("jardins");
     until("a record by the right clock", || async {
-        let request =
-            plantao_proto::public::v1::AddRecordRequest { header: header(), ..world.record(id(), world.patients[0]) };
+        let request = plantao_proto::public::v1::AddRecordRequest {
+            header: header(),
+            ..world.record_request(random_id(), world.patients[0])
+        };
         through.add_record(request).await.map(drop).map_err(|error| error.to_string())
     })
     .await;
@@ -62,11 +64,11 @@ pub(crate) async fn clocks_that_were_hours_ahead_stop_no_write(world: &mut World
         })
         .await;
     }
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
 }
 
-async fn a_consent_that_ends_in_four_hours_covers_a_photograph(world: &World) {
-    let (through, patient, consent) = (world.client_of("jardins"), world.patients[0], id());
+async fn a_consent_that_ends_in_four_hours_covers_a_photograph(world: &ClinicFixture) {
+    let (through, patient, consent) = (world.client_of("jardins"), world.patients[0], random_id());
     let now_ms = jiff::Timestamp::now().as_millisecond();
     let request = GrantConsentRequest {
         consent_id: consent.to_wire(),
@@ -80,8 +82,8 @@ async fn a_consent_that_ends_in_four_hours_covers_a_photograph(world: &World) {
     };
     through.grant_consent(request).await.unwrap();
     until("the leader to note the time of day", || async {
-        let photograph = image(world, patient, consent, MediaType::Png);
-        put(&through, &photograph, &png(8)).await.map(drop).map_err(|error| error.to_string())
+        let photograph = new_image(world, patient, consent, MediaType::Png);
+        upload_image(&through, &photograph, &sample_png(8)).await.map(drop).map_err(|error| error.to_string())
     })
     .await;
 }

@@ -5,8 +5,8 @@
 use crate::cluster::members::leader;
 use plantao_client::services::LINEARIZABLE;
 use plantao_proto::public::v1::GetAppointmentRequest;
-use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, SOFTWARE, World, booking};
-use plantao_test_harness::cluster::{TestCluster, text};
+use plantao_test_harness::clinic::world::{ClinicFixture, DAY, MINUTE, NOON, SOFTWARE, book_request};
+use plantao_test_harness::cluster::{TestCluster, output_text};
 use plantao_test_harness::wait::until;
 use std::fs;
 use std::path::PathBuf;
@@ -21,7 +21,7 @@ struct CorruptedLog {
 impl CorruptedLog {
     /// Flips a bit in an entry near the middle of a stopped node's last log file. Records with the commit index lie between
     /// entries, and damage to those loses no entry, so `verify` is used to check what was hit.
-    fn of(cluster: &TestCluster, name: &str) -> Self {
+    fn corrupt_entry(cluster: &TestCluster, name: &str) -> Self {
         let log = cluster.node(name).data_dir().join("log");
         let files = fs::read_dir(&log).unwrap().map(|entry| entry.unwrap().path());
         let mut files: Vec<PathBuf> =
@@ -34,7 +34,7 @@ impl CorruptedLog {
             let mut bad = good.clone();
             bad[at] ^= 4;
             fs::write(&path, &bad).unwrap();
-            if !lost(&report(cluster, name).1).is_empty() {
+            if !lost_indices(&run_verify(cluster, name).1).is_empty() {
                 return Self { path, good, bad };
             }
         }
@@ -53,8 +53,8 @@ impl CorruptedLog {
 
 /// Asserts that the node does not start, reports which entries it lacks, and leaves its log unchanged.
 fn assert_refuses_to_start(cluster: &TestCluster, name: &str, rot: &CorruptedLog) {
-    let output = cluster.run("run", cluster.node(name), &[]);
-    let expected_text = text(&output);
+    let output = cluster.run_subcommand("run", cluster.node(name), &[]);
+    let expected_text = output_text(&output);
     assert!(!output.status.success(), "{name} runs: {expected_text}");
     assert!(expected_text.contains("are unreadable") && expected_text.contains("must not vote"), "{expected_text}");
     assert!(!expected_text.contains("panicked"), "{expected_text}");
@@ -62,8 +62,8 @@ fn assert_refuses_to_start(cluster: &TestCluster, name: &str, rot: &CorruptedLog
 }
 
 /// Runs `verify`, and returns its exit code and the file with its report.
-fn report(cluster: &TestCluster, name: &str) -> (Option<i32>, PathBuf) {
-    let output = cluster.run("verify", cluster.node(name), &["-o", "json"]);
+fn run_verify(cluster: &TestCluster, name: &str) -> (Option<i32>, PathBuf) {
+    let output = cluster.run_subcommand("verify", cluster.node(name), &["-o", "json"]);
     plantao_tests::json_tables::checked_json(&output);
     let path = cluster.directory().join(format!("{name}.json"));
     fs::write(&path, &output.stdout).unwrap();
@@ -71,46 +71,46 @@ fn report(cluster: &TestCluster, name: &str) -> (Option<i32>, PathBuf) {
 }
 
 /// The indices of entries that `verify` found lost.
-fn lost(path: &PathBuf) -> Vec<u64> {
+fn lost_indices(path: &PathBuf) -> Vec<u64> {
     let report: serde_json::Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
     let ranges = report["log_entries"]["lost"].as_array().cloned().unwrap_or_default();
     ranges.iter().flat_map(|range| range["from"].as_u64().unwrap()..=range["to"].as_u64().unwrap()).collect()
 }
 
-pub(crate) async fn cluster_survives_one_damaged_log_and_stops_with_two(world: &mut World) {
+pub(crate) async fn cluster_survives_one_damaged_log_and_stops_with_two(world: &mut ClinicFixture) {
     let (patient, centro) = (world.patients[0], world.centro);
     let mut booked = Vec::new();
     for n in 0..12 {
-        let request = booking(patient, centro.slot(0, NOON + 300 * DAY + n * 30 * MINUTE, 30));
+        let request = book_request(patient, centro.slot(0, NOON + 300 * DAY + n * 30 * MINUTE, 30));
         let software = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
         software.book(request.clone()).await.unwrap();
         booked.push(request.appointment_id);
     }
     let cluster = &mut world.cluster;
-    cluster.digests_agree().await;
+    cluster.assert_digests_agree().await;
     cluster.kill_all().await;
 
-    let jardins = CorruptedLog::of(cluster, "jardins");
+    let jardins = CorruptedLog::corrupt_entry(cluster, "jardins");
     assert_refuses_to_start(cluster, "jardins", &jardins);
-    cluster.run_node("centro").await;
-    cluster.run_node("cofre").await;
-    let request = booking(patient, centro.slot(0, NOON + 301 * DAY, 30));
+    cluster.start_node("centro").await;
+    cluster.start_node("cofre").await;
+    let request = book_request(patient, centro.slot(0, NOON + 301 * DAY, 30));
     leader(cluster, &["centro", "cofre"]).await;
     cluster.client(SOFTWARE, &["centro"]).book(request.clone()).await.unwrap();
     booked.push(request.appointment_id);
-    cluster.digests_agree().await;
+    cluster.assert_digests_agree().await;
     cluster.kill_all().await;
 
-    let units = CorruptedLog::of(cluster, "centro");
+    let units = CorruptedLog::corrupt_entry(cluster, "centro");
     assert_refuses_to_start(cluster, "centro", &units);
     assert_refuses_to_start(cluster, "jardins", &jardins);
-    let reports = ["centro", "jardins", "cofre"].map(|name| report(cluster, name));
+    let reports = ["centro", "jardins", "cofre"].map(|name| run_verify(cluster, name));
     assert_eq!(reports.each_ref().map(|(code, _)| *code), [Some(9), Some(9), Some(0)]);
-    let of_each = reports.each_ref().map(|(_, path)| lost(path));
+    let of_each = reports.each_ref().map(|(_, path)| lost_indices(path));
     assert!(!of_each[0].is_empty() && !of_each[1].is_empty() && of_each[2].is_empty(), "{of_each:?}");
     let paths = reports.each_ref().map(|(_, path)| path.to_str().unwrap());
-    let copies = cluster.daemon(&["log-copies", "-o", "json", paths[0], paths[1], paths[2]]);
-    assert!(copies.status.success(), "{}", text(&copies));
+    let copies = cluster.run_daemon(&["log-copies", "-o", "json", paths[0], paths[1], paths[2]]);
+    assert!(copies.status.success(), "{}", output_text(&copies));
     let copies = plantao_tests::json_tables::checked_json(&copies);
     let numbers = ["centro", "jardins", "cofre"].map(|name| cluster.node(name).id());
     let entries = copies["lost"].as_array().unwrap();
@@ -133,12 +133,12 @@ pub(crate) async fn cluster_survives_one_damaged_log_and_stops_with_two(world: &
     units.repair();
     jardins.repair();
     for name in ["centro", "jardins", "cofre"] {
-        cluster.run_node(name).await;
+        cluster.start_node(name).await;
     }
     let software = cluster.client(SOFTWARE, &["jardins"]);
     for appointment_id in booked {
         let request = GetAppointmentRequest { read: Some(LINEARIZABLE), appointment_id, content: false };
         until("an acknowledged booking", || software.get_appointment(request.clone())).await;
     }
-    cluster.digests_agree().await;
+    cluster.assert_digests_agree().await;
 }

@@ -2,7 +2,7 @@
 
 use plantao_client::services::{EventFollower, EventItem};
 use plantao_proto::admin::v1::{Check, CheckVerdict, Event, EventKind};
-use plantao_test_harness::clinic::world::World;
+use plantao_test_harness::clinic::world::ClinicFixture;
 use plantao_test_harness::cluster::TestCluster;
 use plantao_test_harness::wait::until;
 use std::collections::BTreeSet;
@@ -18,7 +18,7 @@ async fn run_cli(cluster: &TestCluster, arguments: &[&str]) -> Output {
     cli.output(arguments).await
 }
 
-fn code(output: &Output) -> i32 {
+fn exit_code(output: &Output) -> i32 {
     output.status.code().unwrap()
 }
 
@@ -28,11 +28,11 @@ fn json(output: &Output) -> serde_json::Value {
     document
 }
 
-fn named(check: &Check) -> String {
+fn check_name(check: &Check) -> String {
     format!("{} {}: {}", check.id, check.case, check.seen)
 }
 
-pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_cluster(world: &World) {
+pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_cluster(world: &ClinicFixture) {
     let cluster = &world.cluster;
     until("a network without a bad finding", || async {
         for name in NODES {
@@ -41,7 +41,7 @@ pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_cluster(world: &Wo
             assert_eq!(ids.len(), 30, "{name}: {ids:?}");
             let reached = found.checks.iter().any(|check| (check.id.as_str(), check.case.as_str()) == ("D11", "ok"));
             let bad: Vec<_> =
-                found.checks.iter().filter(|check| check.verdict() == CheckVerdict::Bad).map(named).collect();
+                found.checks.iter().filter(|check| check.verdict() == CheckVerdict::Bad).map(check_name).collect();
             // The test machine's disk may be full or in memory, which is not the cluster's fault. Without root, a test's nodes
             // stay dumpable for the test's proxies.
             let is_excused = |one: &str| {
@@ -59,7 +59,7 @@ pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_cluster(world: &Wo
     // A voter counts as a spare only once the leader has seen it store entries.
     until("a voter to spare", || async {
         let output = run_cli(cluster, &["doctor", "-o", "json"]).await;
-        assert!(matches!(code(&output), 0 | 4), "{output:?}");
+        assert!(matches!(exit_code(&output), 0 | 4), "{output:?}");
         let checks = json(&output)["checks"].as_array().unwrap().clone();
         let is = |id: &str, case: &str| checks.iter().any(|check| check["id"] == id && check["case"] == case);
         // On a single machine, the keys are on the same disk as the data.
@@ -68,12 +68,12 @@ pub(crate) async fn the_doctor_finds_nothing_bad_in_a_healthy_cluster(world: &Wo
     .await;
 }
 
-pub(crate) async fn health_and_endpoint_report_working_nodes_and_the_leader(world: &World) {
+pub(crate) async fn health_and_endpoint_report_working_nodes_and_the_leader(world: &ClinicFixture) {
     let cluster = &world.cluster;
-    let leader = cluster.leader().await;
+    let leader = cluster.wait_for_leader().await;
     let well = until("every node to be well", || async {
         let printed = run_cli(cluster, &["health", "-o", "json"]).await;
-        if code(&printed) == 0 { Ok(printed) } else { Err(format!("{printed:?}")) }
+        if exit_code(&printed) == 0 { Ok(printed) } else { Err(format!("{printed:?}")) }
     })
     .await;
     let endpoints = json(&well)["endpoints"].as_array().unwrap().clone();
@@ -81,8 +81,8 @@ pub(crate) async fn health_and_endpoint_report_working_nodes_and_the_leader(worl
     until("the leader's address", || async {
         let admin = run_cli(cluster, &["endpoint", "--role", "leader", "--plane", "admin"]).await;
         let public = run_cli(cluster, &["endpoint", "--role", "leader"]).await;
-        let leader = cluster.leader().await;
-        let expected = (cluster.node(&leader).admin(), cluster.node(&leader).public());
+        let leader = cluster.wait_for_leader().await;
+        let expected = (cluster.node(&leader).admin_address(), cluster.node(&leader).public_address());
         let text = |output: &Output| String::from_utf8_lossy(&output.stdout).trim().to_owned();
         if (text(&admin), text(&public)) == expected { Ok(()) } else { Err(format!("{admin:?} {public:?}")) }
     })
@@ -92,7 +92,7 @@ pub(crate) async fn health_and_endpoint_report_working_nodes_and_the_leader(worl
     assert!(after > before, "requests are counted: {before} {after}");
 }
 
-pub(crate) async fn status_reports_ages_and_the_answering_node(world: &World) {
+pub(crate) async fn status_reports_ages_and_the_answering_node(world: &ClinicFixture) {
     until("a status with the age of each node's lag", || async {
         let output = run_cli(&world.cluster, &["status", "--stale", "-o", "json"]).await;
         // If no node responds there is no document, and the check is retried.
@@ -101,13 +101,13 @@ pub(crate) async fn status_reports_ages_and_the_answering_node(world: &World) {
         let ages = nodes.len() == 3 && nodes.iter().all(|node| node["observed_rpo_ms"].is_u64());
         let clocks = nodes.iter().filter(|node| node["clock_offset_ms"].is_i64()).count();
         let view = NODES.iter().any(|name| status["view"]["node"] == *name);
-        if code(&output) == 0 && ages && clocks == 2 && view { Ok(()) } else { Err(format!("{output:?}")) }
+        if exit_code(&output) == 0 && ages && clocks == 2 && view { Ok(()) } else { Err(format!("{output:?}")) }
     })
     .await;
 }
 
 /// Waits for the next start event of the followed node.
-async fn started(follower: &mut EventFollower) -> Event {
+async fn wait_for_start_event(follower: &mut EventFollower) -> Event {
     let coming = async {
         loop {
             match follower.next().await {
@@ -120,9 +120,9 @@ async fn started(follower: &mut EventFollower) -> Event {
     timeout(Duration::from_secs(120), coming).await.unwrap_or_else(|_| panic!("no start was told"))
 }
 
-pub(crate) async fn stopped_node_is_detected_and_reported(world: &mut World) {
-    let mut followed = world.cluster.admin("cofre").events(true);
-    let first = started(&mut followed).await;
+pub(crate) async fn stopped_node_is_detected_and_reported(world: &mut ClinicFixture) {
+    let mut followed = world.cluster.admin("cofre").stream_events(true);
+    let first = wait_for_start_event(&mut followed).await;
     world.cluster.kill("cofre").await;
     let cluster = &world.cluster;
     until("the silence to be told as an event", || async {
@@ -136,16 +136,16 @@ pub(crate) async fn stopped_node_is_detected_and_reported(world: &mut World) {
         let output = run_cli(cluster, &["doctor", "-o", "json"]).await;
         let found = json(&output)["checks"].as_array().unwrap().clone();
         let is = |id: &str, case: &str| found.iter().any(|check| check["id"] == id && check["case"] == case);
-        let all = code(&output) == 4 && is("D33", "admin-silent") && is("D12", "edge");
+        let all = exit_code(&output) == 4 && is("D33", "admin-silent") && is("D12", "edge");
         if all { Ok(()) } else { Err(format!("{output:?}")) }
     })
     .await;
     until("two that are well and one that is not", || async {
         let output = run_cli(cluster, &["health"]).await;
-        if code(&output) == 4 { Ok(()) } else { Err(format!("{output:?}")) }
+        if exit_code(&output) == 4 { Ok(()) } else { Err(format!("{output:?}")) }
     })
     .await;
-    world.cluster.run_node("cofre").await;
+    world.cluster.start_node("cofre").await;
     let cluster = &world.cluster;
     until("its return to be told, by the tool", || async {
         let output = run_cli(cluster, &["events", "-o", "jsonl"]).await;
@@ -155,17 +155,17 @@ pub(crate) async fn stopped_node_is_detected_and_reported(world: &mut World) {
         // Compare the times as text, as a script would: they must sort chronologically.
         let sorted = events.is_sorted_by_key(|event| event["at"].as_str().unwrap_or_default().to_owned());
         assert!(sorted, "{lines}");
-        if code(&output) == 0 && events.iter().any(back) { Ok(()) } else { Err(lines) }
+        if exit_code(&output) == 0 && events.iter().any(back) { Ok(()) } else { Err(lines) }
     })
     .await;
     // The same follower survives the node's death, and reports the restarted node's events from the first one on.
-    let again = started(&mut followed).await;
+    let again = wait_for_start_event(&mut followed).await;
     assert!(again.sequence == 1 && again.at_ms > first.at_ms, "{first:?} {again:?}");
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
 }
 
 async fn events(cluster: &TestCluster, name: &str) -> Result<Vec<Event>, String> {
-    let mut follower = cluster.admin(name).events(false);
+    let mut follower = cluster.admin(name).stream_events(false);
     let mut found = Vec::new();
     while let Some(next) = follower.next().await {
         match next {

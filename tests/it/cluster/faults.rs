@@ -1,6 +1,6 @@
 //! Work continues without a link, a node or a key, and a node that must not start refuses to.
 
-use crate::clinic::secrecy::copy;
+use crate::clinic::secrecy::copy_directory;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::services::LOCAL;
 use plantao_client::{Error, Id};
@@ -8,9 +8,11 @@ use plantao_net::pki::RenewWhen;
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1 as wire;
-use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, World, appointments, booking, id, refusal_code};
-use plantao_test_harness::cluster::text;
-use plantao_test_harness::wait::{PATIENCE, until, until_within};
+use plantao_test_harness::clinic::world::{
+    ClinicFixture, DAY, MINUTE, NOON, appointments, book_request, random_id, refusal_code,
+};
+use plantao_test_harness::cluster::output_text;
+use plantao_test_harness::wait::{DEFAULT_TIMEOUT, until, until_within};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Output;
@@ -23,53 +25,53 @@ const NOT_LEADER_MESSAGE: &str = "this node does not lead";
 const NO_SUCCESSOR: &str = "no other node can become leader";
 
 /// Books through `node` on a separate day, and checks that `seen_by` has the booking.
-async fn a_booking_goes_through(world: &World, node: &str, seen_by: &str, start: i64) {
-    let request = booking(world.patients[0], world.centro.slot(0, start, 30));
+async fn assert_booking_replicates(world: &ClinicFixture, node: &str, seen_by: &str, start: i64) {
+    let request = book_request(world.patients[0], world.centro.slot(0, start, 30));
     let appointment = request.appointment_id.clone();
     world.client_of(node).book(request).await.unwrap_or_else(|error| panic!("through {node}: {error}"));
     let there = appointments(&world.client_of(seen_by), world.centro.unit).await;
     assert!(there.iter().any(|one| one.id == appointment), "{seen_by} does not show it");
 }
 
-pub(crate) async fn with_the_link_between_the_units_cut_both_go_on_through_the_third(world: &World) {
+pub(crate) async fn units_with_a_cut_link_keep_writing_through_the_third_node(world: &ClinicFixture) {
     let cluster = &world.cluster;
     let links = cluster.links();
-    assert!(links.open_between("centro", "jardins") > 0, "the relay knows who speaks with whom");
+    assert!(links.open_connection_count("centro", "jardins") > 0, "the relay knows who speaks with whom");
     links.cut("centro", "jardins");
-    assert_eq!(links.open_between("centro", "jardins"), 0);
+    assert_eq!(links.open_connection_count("centro", "jardins"), 0);
     let start = NOON + 70 * DAY;
     for (n, node) in ["jardins", "centro", "jardins", "centro"].into_iter().enumerate() {
         let n = i64::try_from(n).unwrap();
         let other = if node == "centro" { "jardins" } else { "centro" };
-        a_booking_goes_through(world, node, other, start + n * 60 * MINUTE).await;
+        assert_booking_replicates(world, node, other, start + n * 60 * MINUTE).await;
     }
     // A conflict is also detected across the cut link.
     assert_eq!(
         refusal_code(
-            world.client_of("jardins").book(booking(world.patients[1], world.centro.slot(0, start, 30))).await
+            world.client_of("jardins").book(book_request(world.patients[1], world.centro.slot(0, start, 30))).await
         ),
         1204
     );
-    assert_eq!(links.open_between("centro", "jardins"), 0, "nothing went over the cut link");
+    assert_eq!(links.open_connection_count("centro", "jardins"), 0, "nothing went over the cut link");
     links.restore_all();
-    cluster.digests_agree().await;
+    cluster.assert_digests_agree().await;
 }
 
-pub(crate) async fn stopping_leader_hands_over_and_logs_it(world: &mut World) {
-    let deadline = Instant::now() + PATIENCE;
+pub(crate) async fn stopping_leader_hands_over_and_logs_it(world: &mut ClinicFixture) {
+    let deadline = Instant::now() + DEFAULT_TIMEOUT;
     for hour in 0.. {
-        let leader = world.cluster.leader().await;
+        let leader = world.cluster.wait_for_leader().await;
         let before = world.cluster.log(&leader).len();
         world.cluster.stop(&leader).await;
         let expected_text = world.cluster.log(&leader).split_off(before);
         for words in ["stopping", "flushed", "node stopped"] {
             assert!(expected_text.contains(words), "{leader} does not say {words:?}: {expected_text}");
         }
-        assert_ne!(world.cluster.leader().await, leader);
+        assert_ne!(world.cluster.wait_for_leader().await, leader);
         let other = if leader == "centro" { "jardins" } else { "centro" };
-        a_booking_goes_through(world, other, other, NOON + 71 * DAY + hour * 60 * MINUTE).await;
-        world.cluster.run_node(&leader).await;
-        world.cluster.digests_agree().await;
+        assert_booking_replicates(world, other, other, NOON + 71 * DAY + hour * 60 * MINUTE).await;
+        world.cluster.start_node(&leader).await;
+        world.cluster.assert_digests_agree().await;
         if expected_text.contains(NOT_LEADER_MESSAGE) {
             return;
         }
@@ -80,8 +82,8 @@ pub(crate) async fn stopping_leader_hands_over_and_logs_it(world: &mut World) {
     }
 }
 
-pub(crate) async fn last_running_node_stops_without_waiting(world: &mut World) {
-    let deadline = Instant::now() + PATIENCE;
+pub(crate) async fn last_running_node_stops_without_waiting(world: &mut ClinicFixture) {
+    let deadline = Instant::now() + DEFAULT_TIMEOUT;
     loop {
         crate::images::upload_steps::move_leadership_to(world, "centro").await;
         let before = world.cluster.log("centro").len();
@@ -90,9 +92,9 @@ pub(crate) async fn last_running_node_stops_without_waiting(world: &mut World) {
         }
         let expected_text = world.cluster.log("centro").split_off(before);
         for name in ["centro", "jardins", "cofre"] {
-            world.cluster.run_node(name).await;
+            world.cluster.start_node(name).await;
         }
-        world.cluster.digests_agree().await;
+        world.cluster.assert_digests_agree().await;
         if expected_text.contains(NO_SUCCESSOR) {
             return;
         }
@@ -104,24 +106,24 @@ pub(crate) async fn last_running_node_stops_without_waiting(world: &mut World) {
     }
 }
 
-pub(crate) async fn a_node_that_was_away_catches_up_from_a_snapshot(world: &mut World) {
+pub(crate) async fn lagging_node_catches_up_from_a_snapshot(world: &mut ClinicFixture) {
     world.cluster.kill("jardins").await;
     let cluster = &world.cluster;
     let away_since = cluster.status("centro").await.unwrap().applied_index;
     let centro = cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &["centro", "cofre"]);
     // Raft purges 1,024 entries at once, and a loaded machine writes them slowly.
-    let kept = until_within(PATIENCE * 4, "the log to be purged past it", || async {
+    let kept = until_within(DEFAULT_TIMEOUT * 4, "the log to be purged past it", || async {
         for _ in 0..100 {
-            let record = world.record(id(), world.patients[2]);
+            let record = world.record_request(random_id(), world.patients[2]);
             centro.add_record(record).await.map_err(|error| error.to_string())?;
         }
-        let leader = cluster.leader().await;
+        let leader = cluster.wait_for_leader().await;
         let purged = cluster.status(&leader).await.map_err(|error| error.to_string())?.purged_index;
         if purged > away_since { Ok(purged) } else { Err(format!("purged {purged}, away since {away_since}")) }
     })
     .await;
-    world.cluster.run_node("jardins").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("jardins").await;
+    world.cluster.assert_digests_agree().await;
     let status = world.cluster.status("jardins").await.unwrap();
     assert!(status.snapshot_index >= kept, "no snapshot came: {} < {kept}", status.snapshot_index);
 }
@@ -135,24 +137,26 @@ pub(crate) fn remove_root_slot(config: &std::path::Path) -> String {
     whole
 }
 
-pub(crate) async fn a_unit_without_its_root_slot_votes_and_serves_no_content(world: &mut World) {
+pub(crate) async fn a_unit_without_its_root_slot_votes_and_serves_no_content(world: &mut ClinicFixture) {
     let cluster = &mut world.cluster;
     cluster.stop("jardins").await;
-    let config = cluster.node("jardins").config().to_owned();
+    let config = cluster.node("jardins").config_file().to_owned();
     let whole = remove_root_slot(&config);
-    cluster.run_node("jardins").await;
-    cluster.digests_agree().await;
+    cluster.start_node("jardins").await;
+    cluster.assert_digests_agree().await;
     assert!(!cluster.status("jardins").await.unwrap().unsealed);
 
-    let record = id();
-    world.client_of("centro").add_record(world.record(record, world.patients[0])).await.unwrap();
-    let sealed = world.client_of("jardins").with_policy(plantao_test_harness::clinic::world::patient_retry_policy());
+    let record = random_id();
+    world.client_of("centro").add_record(world.record_request(record, world.patients[0])).await.unwrap();
+    let sealed =
+        world.client_of("jardins").with_policy(plantao_test_harness::clinic::world::long_deadline_retry_policy());
     let request = wire::GetRecordRequest { read: None, record_id: record.to_wire(), version: 0 };
     assert_eq!(refusal_code(sealed.get_record(request).await), 2001);
     let request = wire::GetPatientRequest { read: None, patient_id: world.patients[0].to_wire(), version: 0 };
     assert_eq!(refusal_code(sealed.get_patient(request).await), 2001);
     // The off-site node, which never has the root key, refuses in the same way.
-    let off_site = world.client_of("cofre").with_policy(plantao_test_harness::clinic::world::patient_retry_policy());
+    let off_site =
+        world.client_of("cofre").with_policy(plantao_test_harness::clinic::world::long_deadline_retry_policy());
     let request = wire::GetRecordRequest { read: None, record_id: record.to_wire(), version: 0 };
     assert_eq!(refusal_code(off_site.get_record(request).await), 2001);
     appointments(&sealed, world.centro.unit).await;
@@ -160,13 +164,13 @@ pub(crate) async fn a_unit_without_its_root_slot_votes_and_serves_no_content(wor
     // The node without a key still votes: with the off-site node down, the majority needs it.
     let cluster = &mut world.cluster;
     cluster.stop("cofre").await;
-    a_booking_goes_through(world, "centro", "centro", NOON + 72 * DAY).await;
+    assert_booking_replicates(world, "centro", "centro", NOON + 72 * DAY).await;
     let cluster = &mut world.cluster;
-    cluster.run_node("cofre").await;
+    cluster.start_node("cofre").await;
     cluster.stop("jardins").await;
     fs::write(&config, whole).unwrap();
-    cluster.run_node("jardins").await;
-    cluster.digests_agree().await;
+    cluster.start_node("jardins").await;
+    cluster.assert_digests_agree().await;
     assert!(cluster.status("jardins").await.unwrap().unsealed);
 }
 
@@ -179,7 +183,7 @@ struct Load {
 
 /// Starts writers that keep writing through both units during any fault, and record what was acknowledged. The client retries a
 /// write of unknown outcome under the same request id until it is decided.
-fn start_load(world: &World, day: i64) -> Load {
+fn start_load(world: &ClinicFixture, day: i64) -> Load {
     let (stop, done) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
     let writer = |n: usize| {
         let order = if n.is_multiple_of(2) { ["centro", "jardins"] } else { ["jardins", "centro"] };
@@ -192,7 +196,7 @@ fn start_load(world: &World, day: i64) -> Load {
                 if stop.load(Ordering::Relaxed) {
                     break;
                 }
-                let request = booking(patient, place.slot(n / 2, NOON + day * DAY + minute * MINUTE, 1));
+                let request = book_request(patient, place.slot(n / 2, NOON + day * DAY + minute * MINUTE, 1));
                 let appointment = Id::from_wire(&request.appointment_id).unwrap();
                 client.book(request).await.unwrap_or_else(|error| panic!("writer {n}: {error}"));
                 acknowledged.push(appointment);
@@ -205,7 +209,7 @@ fn start_load(world: &World, day: i64) -> Load {
     Load { stop, done, writers }
 }
 
-async fn all_are_there(world: &World, through: &str, acknowledged: &[Id]) {
+async fn assert_all_stored(world: &ClinicFixture, through: &str, acknowledged: &[Id]) {
     let reader = world.client_of(through);
     for appointment in acknowledged {
         let request = wire::GetAppointmentRequest { read: None, appointment_id: appointment.to_wire(), content: false };
@@ -214,8 +218,8 @@ async fn all_are_there(world: &World, through: &str, acknowledged: &[Id]) {
     }
 }
 
-pub(crate) async fn acknowledged_writes_survive_failover_and_a_full_power_cut(world: &mut World) {
-    let leader = world.cluster.leader().await;
+pub(crate) async fn acknowledged_writes_survive_failover_and_a_full_power_cut(world: &mut ClinicFixture) {
+    let leader = world.cluster.wait_for_leader().await;
     let Load { stop, done, writers } = start_load(world, 80);
     let under_way = |least: usize| {
         let done = Arc::clone(&done);
@@ -227,7 +231,7 @@ pub(crate) async fn acknowledged_writes_survive_failover_and_a_full_power_cut(wo
     let before = until("the load to run", || under_way(20)).await;
     world.cluster.kill(&leader).await;
     // Another node must become leader and the load must continue, or the writers panic after their one-minute deadline.
-    let next = world.cluster.leader().await;
+    let next = world.cluster.wait_for_leader().await;
     assert_ne!(next, leader);
     until("the load to go on", || under_way(before + 20)).await;
     stop.store(true, Ordering::Relaxed);
@@ -236,16 +240,16 @@ pub(crate) async fn acknowledged_writes_survive_failover_and_a_full_power_cut(wo
         acknowledged.extend(writer.await.unwrap());
     }
     assert!(acknowledged.len() >= before + 20);
-    world.cluster.run_node(&leader).await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node(&leader).await;
+    world.cluster.assert_digests_agree().await;
 
     world.cluster.kill_all().await;
     let record = lone_node_serves_local_reads_but_no_writes(world).await;
     for name in ["jardins", "cofre"] {
-        world.cluster.run_node(name).await;
+        world.cluster.start_node(name).await;
     }
     for unit in ["centro", "jardins"] {
-        all_are_there(world, unit, &acknowledged).await;
+        assert_all_stored(world, unit, &acknowledged).await;
     }
     // A read made while the node was alone reaches the audit trail as soon as a majority is back.
     let auditor = world.cluster.client("rede/auditor/auditoria", &["jardins"]);
@@ -262,17 +266,17 @@ pub(crate) async fn acknowledged_writes_survive_failover_and_a_full_power_cut(wo
         if count == 1 { Ok(()) } else { Err(format!("{count} reads among {} entries", entries.len())) }
     })
     .await;
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
 }
 
 /// With one node of three, local reads of the agenda and records work, and no write succeeds or is reported as done.
-async fn lone_node_serves_local_reads_but_no_writes(world: &mut World) -> Id {
+async fn lone_node_serves_local_reads_but_no_writes(world: &mut ClinicFixture) -> Id {
     for name in ["centro", "jardins"] {
-        world.cluster.run_node(name).await;
+        world.cluster.start_node(name).await;
     }
-    let record = id();
-    world.client_of("centro").add_record(world.record(record, world.patients[0])).await.unwrap();
-    world.cluster.digests_agree().await;
+    let record = random_id();
+    world.client_of("centro").add_record(world.record_request(record, world.patients[0])).await.unwrap();
+    world.cluster.assert_digests_agree().await;
     world.cluster.kill("jardins").await;
 
     let centro = world.client_of("centro");
@@ -296,10 +300,11 @@ async fn lone_node_serves_local_reads_but_no_writes(world: &mut World) -> Id {
         ..RetryPolicy::default()
     });
     // Read a nonexistent record: a failed read of `record` could leave an audit note, and those notes are counted later.
-    let read = wire::GetRecordRequest { read: None, record_id: id().to_wire(), version: 0 };
+    let read = wire::GetRecordRequest { read: None, record_id: random_id().to_wire(), version: 0 };
     let refused = hasty.get_record(read).await.unwrap_err();
     assert!(matches!(refused, Error::Unavailable(_)), "{refused:?}");
-    let refused = hasty.book(booking(world.patients[0], world.centro.slot(0, NOON + 78 * DAY, 30))).await.unwrap_err();
+    let refused =
+        hasty.book(book_request(world.patients[0], world.centro.slot(0, NOON + 78 * DAY, 30))).await.unwrap_err();
     assert!(matches!(refused, Error::Unavailable(_) | Error::Unknown { .. }), "{refused:?}");
     // The two failed calls took seconds, so the local data is more than one second old.
     let bounded = wire::ReadOptions { staleness_ms_max: 1000, ..LOCAL };
@@ -331,31 +336,32 @@ fn next_segment(journal: &Path) -> PathBuf {
 }
 
 /// The write expires when its first attempt times out, so only a parallel attempt can succeed.
-pub(crate) async fn a_call_does_not_wait_for_a_frozen_node(world: &World) {
-    let (record, life) = (id(), Duration::from_secs(15));
+pub(crate) async fn a_call_does_not_wait_for_a_frozen_node(world: &ClinicFixture) {
+    let (record, life) = (random_id(), Duration::from_secs(15));
     let policy = RetryPolicy { attempt_timeout: life, write_lifetime: life, ..RetryPolicy::default() };
     let client =
         world.cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &["jardins", "centro"]).with_policy(policy);
-    assert_eq!(client.after_writes(), None);
-    super::leadership::signal(&world.cluster, "jardins", rustix::process::Signal::STOP);
-    let written = client.add_record(world.record(record, world.patients[0])).await;
-    super::leadership::signal(&world.cluster, "jardins", rustix::process::Signal::CONT);
-    assert_eq!(client.after_writes().map(|read| read.index_min), Some(written.unwrap().index));
+    assert_eq!(client.read_your_writes_options(), None);
+    super::leadership::send_signal(&world.cluster, "jardins", rustix::process::Signal::STOP);
+    let written = client.add_record(world.record_request(record, world.patients[0])).await;
+    super::leadership::send_signal(&world.cluster, "jardins", rustix::process::Signal::CONT);
+    assert_eq!(client.read_your_writes_options().map(|read| read.index_min), Some(written.unwrap().index));
     // Jardins has missed the write, so this read waits until it has applied it.
-    let read = wire::GetRecordRequest { read: client.after_writes(), record_id: record.to_wire(), version: 0 };
+    let read =
+        wire::GetRecordRequest { read: client.read_your_writes_options(), record_id: record.to_wire(), version: 0 };
     world.client_of("jardins").get_record(read.clone()).await.unwrap();
     let hasty = client.with_policy(RetryPolicy { read_deadline: Duration::from_secs(1), ..RetryPolicy::default() });
     let beyond = wire::GetRecordRequest { read: Some(wire::ReadOptions { index_min: u64::MAX, ..LOCAL }), ..read };
     assert!(matches!(hasty.get_record(beyond).await, Err(Error::Unavailable(_))));
 }
 
-pub(crate) async fn read_is_answered_only_after_it_is_journaled(world: &mut World) {
-    let record = id();
-    world.client_of("centro").add_record(world.record(record, world.patients[0])).await.unwrap();
+pub(crate) async fn read_is_answered_only_after_it_is_journaled(world: &mut ClinicFixture) {
+    let record = random_id();
+    world.client_of("centro").add_record(world.record_request(record, world.patients[0])).await.unwrap();
     // Restart the node, because it opens no journal file until its first read.
     world.cluster.stop("jardins").await;
-    world.cluster.run_node("jardins").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("jardins").await;
+    world.cluster.assert_digests_agree().await;
     // Replace the segment with a FIFO, which blocks while nobody reads from it and can never be synced.
     let segment = next_segment(&world.cluster.node("jardins").data_dir().join("journal"));
     let (kind, mode) = (rustix::fs::FileType::Fifo, rustix::fs::Mode::from_raw_mode(0o600));
@@ -372,8 +378,8 @@ pub(crate) async fn read_is_answered_only_after_it_is_journaled(world: &mut Worl
         let segment = segment.clone();
         move || fs::File::open(segment)
     });
-    let pipe = tokio::time::timeout(PATIENCE, opened).await.expect("the node to write").unwrap().unwrap();
-    let deadline = Instant::now() + PATIENCE;
+    let pipe = tokio::time::timeout(DEFAULT_TIMEOUT, opened).await.expect("the node to write").unwrap().unwrap();
+    let deadline = Instant::now() + DEFAULT_TIMEOUT;
     while !world.cluster.has_crashed("jardins") {
         assert!(Instant::now() < deadline, "it goes on without a journal");
         tokio::time::sleep(Duration::from_millis(20)).await;
@@ -383,19 +389,20 @@ pub(crate) async fn read_is_answered_only_after_it_is_journaled(world: &mut Worl
     assert!(asking.await.is_err(), "shown before it is written down");
     assert!(world.cluster.log("jardins").contains("the read audit journal cannot be written"));
     fs::remove_file(segment).unwrap();
-    world.cluster.run_node("jardins").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("jardins").await;
+    world.cluster.assert_digests_agree().await;
 }
 
-pub(crate) async fn a_watch_goes_on_through_the_loss_of_its_node(world: &mut World) {
+pub(crate) async fn watch_resumes_after_its_node_dies(world: &mut ClinicFixture) {
     let start = NOON + 85 * DAY;
     let unit = world.jardins.unit;
     let watcher = world.cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &["jardins", "centro"]);
     let centro = world.cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &["centro"]);
-    let book = |n: i64| booking(world.patients[1], world.jardins.slot(1, start + n * 60 * MINUTE, 30));
+    let book = |n: i64| book_request(world.patients[1], world.jardins.slot(1, start + n * 60 * MINUTE, 30));
     let mut wanted = vec![centro.book(book(0)).await.unwrap().index];
     let from = wanted[0];
-    let watching = tokio::spawn(async move { crate::clinic::audit_trail::changes(&watcher, from, unit, 6).await });
+    let watching =
+        tokio::spawn(async move { crate::clinic::audit_trail::first_changes(&watcher, from, unit, 6).await });
     for n in 1..3 {
         wanted.push(centro.book(book(n)).await.unwrap().index);
     }
@@ -405,10 +412,10 @@ pub(crate) async fn a_watch_goes_on_through_the_loss_of_its_node(world: &mut Wor
     }
     let seen: Vec<u64> = watching.await.unwrap().iter().map(|change| change.index).collect();
     assert_eq!(seen, wanted, "each once, in order");
-    world.cluster.run_node("jardins").await;
+    world.cluster.start_node("jardins").await;
 }
 
-pub(crate) async fn new_certificates_are_taken_and_bad_ones_are_not(world: &World) {
+pub(crate) async fn node_reloads_valid_certificates_and_ignores_invalid_ones(world: &ClinicFixture) {
     let cluster = &world.cluster;
     let node = cluster.node("cofre");
     let before = cluster.status("cofre").await.unwrap().certificate_not_after_ms;
@@ -437,8 +444,8 @@ pub(crate) async fn new_certificates_are_taken_and_bad_ones_are_not(world: &Worl
     .await;
 }
 
-fn refused(what: &str, output: &Output, words: &[&str]) {
-    let expected_text = text(output);
+fn assert_refused(what: &str, output: &Output, words: &[&str]) {
+    let expected_text = output_text(output);
     assert!(!output.status.success(), "{what} was not refused: {expected_text}");
     for word in words {
         assert!(expected_text.contains(word), "{what} does not say {word:?}: {expected_text}");
@@ -446,37 +453,45 @@ fn refused(what: &str, output: &Output, words: &[&str]) {
     assert!(!expected_text.contains("panicked"), "{what}: {expected_text}");
 }
 
-pub(crate) async fn unsafe_node_refuses_to_start(world: &mut World) {
+pub(crate) async fn unsafe_node_refuses_to_start(world: &mut ClinicFixture) {
     let cluster = &mut world.cluster;
     // Start a second process on the same directory, with its own ports.
     let node = cluster.node("jardins");
-    let ip = node.public().rsplit_once(':').unwrap().0.to_owned();
+    let ip = node.public_address().rsplit_once(':').unwrap().0.to_owned();
     let ports: Vec<String> = ["public", "admin", "peer", "metrics"]
         .iter()
         .zip(7500..)
         .map(|(key, port)| format!("listen.{key}={ip}:{port}"))
         .collect();
     let settings: Vec<&str> = ports.iter().flat_map(|setting| ["--set", setting]).collect();
-    refused("a second process on one directory", &cluster.run("run", node, &settings), &["in use"]);
-    refused("verify of a running node", &cluster.run("verify", node, &[]), &["in use"]);
+    assert_refused("a second process on one directory", &cluster.run_subcommand("run", node, &settings), &["in use"]);
+    assert_refused("verify of a running node", &cluster.run_subcommand("verify", node, &[]), &["in use"]);
 
     cluster.stop("jardins").await;
     let node = cluster.node("jardins");
-    let verified = cluster.run("verify", node, &[]);
-    assert!(verified.status.success(), "verify: {}", text(&verified));
+    let verified = cluster.run_subcommand("verify", node, &[]);
+    assert!(verified.status.success(), "verify: {}", output_text(&verified));
 
     // The disk was lost and only the identity is restored. Under its old id, the node would forget what it acknowledged.
     let (data, aside) = (node.data_dir(), node.directory().join("aside"));
     for lost in ["log", "watermark"] {
         fs::rename(data.join(lost), &aside).unwrap();
-        refused(&format!("a node without its {lost}"), &cluster.run("run", node, &[]), &["does not vote"]);
+        assert_refused(
+            &format!("a node without its {lost}"),
+            &cluster.run_subcommand("run", node, &[]),
+            &["does not vote"],
+        );
         if data.join(lost).exists() {
             let _ = fs::remove_dir_all(data.join(lost));
         }
         fs::rename(&aside, data.join(lost)).unwrap();
     }
     fs::rename(data, &aside).unwrap();
-    refused("a node without anything", &cluster.run("run", node, &[]), &["is not a node's directory"]);
+    assert_refused(
+        "a node without anything",
+        &cluster.run_subcommand("run", node, &[]),
+        &["is not a node's directory"],
+    );
     let _ = fs::remove_dir_all(data);
     fs::rename(&aside, data).unwrap();
 
@@ -484,30 +499,30 @@ pub(crate) async fn unsafe_node_refuses_to_start(world: &mut World) {
     let cofre = cluster.node("cofre").tls_dir();
     let (certificate, key) = (cofre.join("node.crt"), cofre.join("node.key"));
     let settings = [format!("tls.certificate={}", certificate.display()), format!("tls.key={}", key.display())];
-    let output = cluster.run("run", node, &["--set", &settings[0], "--set", &settings[1]]);
-    refused("another node's certificate", &output, &["the certificate says", "node 2"]);
+    let output = cluster.run_subcommand("run", node, &["--set", &settings[0], "--set", &settings[1]]);
+    assert_refused("another node's certificate", &output, &["the certificate says", "node 2"]);
     // Start another node's directory with this node's keys.
     let stolen = node.directory().join("stolen");
-    copy(cluster.node("cofre").data_dir(), &stolen);
-    let output = cluster.run("run", node, &["--set", &format!("node.data_dir={}", stolen.display())]);
-    refused("another node's directory", &output, &["the certificate says", "node 3"]);
+    copy_directory(cluster.node("cofre").data_dir(), &stolen);
+    let output = cluster.run_subcommand("run", node, &["--set", &format!("node.data_dir={}", stolen.display())]);
+    assert_refused("another node's directory", &output, &["the certificate says", "node 3"]);
     fs::remove_dir_all(stolen).unwrap();
 
     // `verify` reports a damaged state through its exit code. The state is only a cache, so the start rebuilds it.
     let state = node.data_dir().join("state");
-    let damaged = largest(&state);
+    let damaged = largest_file(&state);
     let mut bytes = fs::read(&damaged).unwrap();
     let middle = bytes.len() / 2;
     bytes[middle] ^= 0x10;
     fs::write(&damaged, bytes).unwrap();
-    let output = cluster.run("verify", node, &[]);
+    let output = cluster.run_subcommand("verify", node, &[]);
     let found = output.status.code();
-    assert!(matches!(found, Some(0 | 9)), "verify ended with {found:?}: {}", text(&output));
-    cluster.run_node("jardins").await;
-    cluster.digests_agree().await;
+    assert!(matches!(found, Some(0 | 9)), "verify ended with {found:?}: {}", output_text(&output));
+    cluster.start_node("jardins").await;
+    cluster.assert_digests_agree().await;
 }
 
-fn largest(directory: &std::path::Path) -> std::path::PathBuf {
+fn largest_file(directory: &std::path::Path) -> std::path::PathBuf {
     let mut files = Vec::new();
     let mut ahead = vec![directory.to_path_buf()];
     while let Some(path) = ahead.pop() {
@@ -520,11 +535,11 @@ fn largest(directory: &std::path::Path) -> std::path::PathBuf {
     files.into_iter().max().unwrap().1
 }
 
-pub(crate) async fn a_join_token_lets_one_node_in_once(world: &mut World) {
+pub(crate) async fn join_token_is_single_use(world: &mut ClinicFixture) {
     let cluster = &mut world.cluster;
-    let token = cluster.token(false).await;
+    let token = cluster.create_join_token(false).await;
     let (first, second) =
-        (cluster.prepare(NodeSpec::off_site("visita")), cluster.prepare(NodeSpec::off_site("intruso")));
+        (cluster.prepare_node(NodeSpec::off_site("visita")), cluster.prepare_node(NodeSpec::off_site("intruso")));
     let expected_text = cluster.join(first, &token).await.unwrap();
     let logged = cluster.log("visita");
     assert!(
@@ -533,15 +548,15 @@ pub(crate) async fn a_join_token_lets_one_node_in_once(world: &mut World) {
     );
     let refused = cluster.join(second, &token).await.unwrap_err().to_string();
     assert!(refused.contains("PLT-1502") && !refused.contains("panicked"), "a spent token: {refused}");
-    let third = cluster.prepare(NodeSpec::off_site("intruso-2"));
+    let third = cluster.prepare_node(NodeSpec::off_site("intruso-2"));
     let refused = cluster.join(third, "nao-e-um-token").await.unwrap_err().to_string();
     assert!(refused.contains("plt-") && !refused.contains("panicked"), "a made-up token: {refused}");
     // The cluster still works, and the guest is not a voter.
-    a_booking_goes_through(world, "centro", "centro", NOON + 73 * DAY).await;
+    assert_booking_replicates(world, "centro", "centro", NOON + 73 * DAY).await;
     // The leader adds the guest as a learner a moment later.
     let cluster = &world.cluster;
     let guest = until("the guest to be a member", || async {
-        let status = cluster.status(&cluster.leader().await).await.map_err(|error| format!("{error:?}"))?;
+        let status = cluster.status(&cluster.wait_for_leader().await).await.map_err(|error| format!("{error:?}"))?;
         let guest = status.members.into_iter().find(|member| member.name == "visita");
         guest.ok_or_else(|| "it is not".to_owned())
     })

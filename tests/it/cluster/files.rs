@@ -1,17 +1,17 @@
 //! No change of servers or disks loses a file: a node that leaves hands its files over, and a missing folder is not taken for an
 //! empty one.
 
-use crate::cluster::members::{named, run_cli, voters};
-use crate::cluster::rollbacks::warning;
+use crate::cluster::members::{member_named, run_cli, wait_for_voters};
+use crate::cluster::rollbacks::wait_for_warning;
 use bytes::Bytes;
 use plantao_client::Id;
 use plantao_proto::admin::v1::{GetArchiveRequest, GetArchiveResponse, Standing};
 use plantao_proto::public::v1::{AddRecordRequest, MediaType};
 use plantao_test_harness::clinic::gallery::{
-    assert_reads_back, chunk_files, consent, dicom, image, put, wait_for_copies,
+    assert_reads_back, chunk_files, new_image, record_image_consent, sample_dicom, upload_image, wait_for_copies,
 };
-use plantao_test_harness::clinic::world::{World, id};
-use plantao_test_harness::site::Site;
+use plantao_test_harness::clinic::world::{ClinicFixture, random_id};
+use plantao_test_harness::site::SimulatedSite;
 use plantao_test_harness::wait::until;
 use serde_json::{Value, json};
 use std::fs;
@@ -19,28 +19,28 @@ use std::fs;
 const THREE: [&str; 3] = ["centro", "jardins", "cofre"];
 const NO_DIRECTORY: u32 = 3103;
 
-async fn store_images(world: &World, seeds: std::ops::Range<u8>) -> Vec<(Id, Bytes)> {
+async fn store_images(world: &ClinicFixture, seeds: std::ops::Range<u8>) -> Vec<(Id, Bytes)> {
     let (patient, mut images) = (world.patients[0], Vec::new());
-    let agreed = consent(world, patient).await;
+    let agreed = record_image_consent(world, patient).await;
     for seed in seeds {
-        let (new, bytes) = (image(world, patient, agreed, MediaType::Dicom), dicom(seed, 50_000));
-        put(&world.client_of("centro"), &new, &bytes).await.unwrap();
+        let (new, bytes) = (new_image(world, patient, agreed, MediaType::Dicom), sample_dicom(seed, 50_000));
+        upload_image(&world.client_of("centro"), &new, &bytes).await.unwrap();
         images.push((new.image_id, bytes));
     }
     images
 }
 
 /// Restarts a node with its chunk directory on a "disk" of its own, and returns that path.
-async fn move_chunks(world: &mut World, name: &str) -> std::path::PathBuf {
+async fn move_chunks(world: &mut ClinicFixture, name: &str) -> std::path::PathBuf {
     let disk = world.cluster.directory().join(format!("disk-of-{name}"));
     world.cluster.stop(name).await;
     fs::rename(world.cluster.node(name).data_dir().join("chunks"), &disk).unwrap();
     world.cluster.set_settings(&[&format!("chunks.directory={}", disk.display())]);
-    world.cluster.run_node(name).await;
+    world.cluster.start_node(name).await;
     disk
 }
 
-async fn ends_warning(world: &World, node: &str, code: u32) {
+async fn wait_until_warning_ends(world: &ClinicFixture, node: &str, code: u32) {
     until(&format!("{node} to end PLT-{code}"), || async {
         let warnings = world.cluster.status(node).await.map_err(|error| error.to_string())?.warnings;
         if warnings.iter().any(|warning| warning.code == code) { Err(format!("{warnings:?}")) } else { Ok(()) }
@@ -48,7 +48,7 @@ async fn ends_warning(world: &World, node: &str, code: u32) {
     .await;
 }
 
-async fn waits_for(world: &World, state: &str, files: u64) {
+async fn wait_for_removal_step(world: &ClinicFixture, state: &str, files: u64) {
     until(&format!("a step that is {state}"), || async {
         let steps = run_cli(&world.cluster, &THREE, 0, "", &["member", "diff"]).await["steps"].take();
         let is_so = (&steps[0]["state"], &steps[0]["files"]) == (&json!(state), &json!(files));
@@ -59,12 +59,12 @@ async fn waits_for(world: &World, state: &str, files: u64) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_node_leaves_only_after_its_files_are_safe_without_it() {
-    let mut world = World::start(&[]).await;
+async fn node_removal_waits_until_its_files_are_copied_elsewhere() {
+    let mut world = ClinicFixture::start(&[]).await;
     let disk = move_chunks(&mut world, "cofre").await;
     let unmounted = disk.with_extension("unmounted");
     fs::rename(&disk, &unmounted).unwrap();
-    warning(&world, "cofre", NO_DIRECTORY).await;
+    wait_for_warning(&world, "cofre", NO_DIRECTORY).await;
     let images = store_images(&world, 0..3).await;
 
     // Without jardins, the images would be on centro alone.
@@ -72,17 +72,17 @@ async fn a_node_leaves_only_after_its_files_are_safe_without_it() {
     let remove_jardins = remove("jardins");
     let leaving = run_cli(&world.cluster, &THREE, 0, "files with one copy: 3; with none: 0", &remove_jardins);
     let repairing = async {
-        waits_for(&world, "copying", 3).await;
+        wait_for_removal_step(&world, "copying", 3).await;
         let members = world.cluster.admin("centro").get_members().await.unwrap();
         assert_eq!(
-            (named(&members, "jardins").standing(), named(&members, "jardins").voter),
+            (member_named(&members, "jardins").standing(), member_named(&members, "jardins").voter),
             (Standing::Leaving, false)
         );
         fs::rename(&unmounted, &disk).unwrap();
     };
     tokio::join!(leaving, repairing);
     let two = ["centro", "cofre"];
-    assert!(!named(&voters(&world.cluster, &two, &two).await, "jardins").member);
+    assert!(!member_named(&wait_for_voters(&world.cluster, &two, &two).await, "jardins").member);
     for file in chunk_files(&world, "centro") {
         let below = file.strip_prefix(world.cluster.node("centro").data_dir().join("chunks")).unwrap();
         assert!(disk.join(below).exists(), "cofre lacks a chunk");
@@ -90,11 +90,11 @@ async fn a_node_leaves_only_after_its_files_are_safe_without_it() {
 
     // A receipt does not count as a copy while its chunk directory is missing.
     fs::rename(&disk, &unmounted).unwrap();
-    warning(&world, "cofre", NO_DIRECTORY).await;
+    wait_for_warning(&world, "cofre", NO_DIRECTORY).await;
     let now = [&remove("centro")[..], &["--now"]].concat();
     run_cli(&world.cluster, &two, 2, "with none: 3", &now).await;
     fs::rename(&unmounted, &disk).unwrap();
-    ends_warning(&world, "cofre", NO_DIRECTORY).await;
+    wait_until_warning_ends(&world, "cofre", NO_DIRECTORY).await;
 
     // With one site left, a receipt is not enough: the copy there must be read.
     let lost = chunk_files(&world, "centro").remove(0);
@@ -106,37 +106,41 @@ async fn a_node_leaves_only_after_its_files_are_safe_without_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_configured_image_directory_is_made_anew_only_on_request_and_is_taken_back() {
-    let mut world = World::start(&[]).await;
+async fn missing_chunk_directory_is_recreated_only_on_request() {
+    let mut world = ClinicFixture::start(&[]).await;
     store_images(&world, 0..1).await;
     let disk = move_chunks(&mut world, "jardins").await;
     let unmounted = disk.with_extension("unmounted");
     world.cluster.stop("jardins").await;
     fs::rename(&disk, &unmounted).unwrap();
     fs::create_dir(&disk).unwrap();
-    world.cluster.run_node("jardins").await;
+    world.cluster.start_node("jardins").await;
     until("the reason", || async {
-        let (what, _) = warning(&world, "jardins", NO_DIRECTORY).await;
+        let (what, _) = wait_for_warning(&world, "jardins", NO_DIRECTORY).await;
         if what.contains("is missing or empty") { Ok(()) } else { Err(what) }
     })
     .await;
     assert_eq!(fs::read_dir(&disk).unwrap().count(), 0, "the mount point stays empty");
 
     fs::write(disk.join("start-empty"), "").unwrap();
-    ends_warning(&world, "jardins", NO_DIRECTORY).await;
-    world.cluster.digests_agree().await;
+    wait_until_warning_ends(&world, "jardins", NO_DIRECTORY).await;
+    world.cluster.assert_digests_agree().await;
     wait_for_copies(&world).await;
 
     // The first disk returns, after the cluster has given it up.
     world.cluster.stop("jardins").await;
     fs::remove_dir_all(&disk).unwrap();
     fs::rename(&unmounted, &disk).unwrap();
-    world.cluster.run_node("jardins").await;
+    world.cluster.start_node("jardins").await;
     store_images(&world, 1..2).await;
     wait_for_copies(&world).await;
 }
 
-async fn archive(world: &World, what: &str, holds: impl Fn(&GetArchiveResponse) -> bool) -> GetArchiveResponse {
+async fn wait_for_archive(
+    world: &ClinicFixture,
+    what: &str,
+    holds: impl Fn(&GetArchiveResponse) -> bool,
+) -> GetArchiveResponse {
     until(what, || async {
         let archive =
             world.cluster.admin("centro").get_archive(GetArchiveRequest {}).await.map_err(|it| it.to_string())?;
@@ -147,22 +151,25 @@ async fn archive(world: &World, what: &str, holds: impl Fn(&GetArchiveResponse) 
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn an_archive_has_no_gap_after_a_snapshot_under_load_and_begins_anew_when_it_is_deleted() {
-    let mut world = World::start(&["archive.interval=1s"]).await;
+async fn archive_has_no_gap_after_a_snapshot_and_restarts_if_deleted() {
+    let mut world = ClinicFixture::start(&["archive.interval=1s"]).await;
     let (software, folder) = (world.client_of("centro"), world.cluster.node("centro").data_dir().join("archive"));
     let snapshots = || {
         let series = fs::read_dir(&folder).unwrap().next().unwrap().unwrap().path();
         fs::read_dir(series.join("snapshots")).unwrap().count()
     };
-    archive(&world, "a first snapshot", |archive| !archive.periods.is_empty()).await;
+    wait_for_archive(&world, "a first snapshot", |archive| !archive.periods.is_empty()).await;
     // A snapshot is worthwhile after 64 MiB, once the writes are small again.
     for _ in 0..1_500 {
         let document = vec![b'x'; 48_000].into();
-        software.add_record(AddRecordRequest { document, ..world.record(id(), world.patients[0]) }).await.unwrap();
+        software
+            .add_record(AddRecordRequest { document, ..world.record_request(random_id(), world.patients[0]) })
+            .await
+            .unwrap();
     }
     let write = async || {
         loop {
-            software.add_record(world.record(id(), world.patients[0])).await.unwrap();
+            software.add_record(world.record_request(random_id(), world.patients[0])).await.unwrap();
         }
     };
     let is_made = until("a second snapshot", || async { if snapshots() > 1 { Ok(()) } else { Err(String::new()) } });
@@ -170,9 +177,9 @@ async fn an_archive_has_no_gap_after_a_snapshot_under_load_and_begins_anew_when_
         _ = async { tokio::join!(write(), write()) } => {}
         () = is_made => {}
     }
-    let ended_ms = archive(&world, "an answer", |_| true).await.now_ms;
+    let ended_ms = wait_for_archive(&world, "an answer", |_| true).await.now_ms;
     let is_current = |archive: &GetArchiveResponse| archive.periods.last().is_some_and(|last| last.to_ms >= ended_ms);
-    let before = archive(&world, "the last entry", is_current).await.periods;
+    let before = wait_for_archive(&world, "the last entry", is_current).await.periods;
     assert_eq!(before.len(), 1, "{before:?}");
 
     let copy = world.cluster.directory().join("copy");
@@ -180,11 +187,13 @@ async fn an_archive_has_no_gap_after_a_snapshot_under_load_and_begins_anew_when_
     run_cli(&world.cluster, &THREE, 0, "", &attach).await;
     // A deletion could fail at a file that the archiver has just written.
     fs::rename(&folder, world.cluster.directory().join("deleted")).unwrap();
-    warning(&world, "centro", 2330).await;
+    wait_for_warning(&world, "centro", 2330).await;
     // An installed node may write only within its data directory.
     assert!(world.cluster.node("centro").data_dir().join("archive.mark").exists());
-    archive(&world, "a new period", |archive| archive.periods.first().is_some_and(|it| it.from_ms > before[0].from_ms))
-        .await;
+    wait_for_archive(&world, "a new period", |archive| {
+        archive.periods.first().is_some_and(|it| it.from_ms > before[0].from_ms)
+    })
+    .await;
     run_cli(&world.cluster, &THREE, 0, "", &attach).await;
 
     // The warning survives a restart, and also appears after a deletion while the node is off.
@@ -193,23 +202,23 @@ async fn an_archive_has_no_gap_after_a_snapshot_under_load_and_begins_anew_when_
         if name == "jardins" {
             fs::remove_dir_all(world.cluster.node(name).data_dir().join("archive")).unwrap();
         }
-        world.cluster.run_node(name).await;
-        warning(&world, name, 2330).await;
+        world.cluster.start_node(name).await;
+        wait_for_warning(&world, name, 2330).await;
     }
 }
 
 #[test]
 #[ignore = "tier long"]
-fn a_replacement_inherits_the_site_and_its_installer_confirms_the_country() {
-    let mut site = Site::installed();
+fn replacement_node_inherits_the_site_but_needs_its_country_confirmed() {
+    let mut site = SimulatedSite::with_three_servers();
     let of =
         |list: Value, name: &str| list.as_array().unwrap().iter().rfind(|one| one["name"] == name).unwrap().clone();
     site.join(site.spawn("centro", "plantao member add reserva"), "reserva", "--site centro");
     for (server, flags, wanted) in [("nova", "--country BR", "centro"), ("outra", "--site anexo", "anexo")] {
         let inviting = site.spawn("centro", "plantao member replace reserva --invite --reason troca --confirm reserva");
         site.join(inviting, server, flags);
-        assert_eq!(of(site.json("centro", "plantao member list")["members"].take(), "reserva")["site"], wanted);
-        let place = of(site.json("centro", "plantao privacy residency")["places"].take(), "reserva");
+        assert_eq!(of(site.run_json("centro", "plantao member list")["members"].take(), "reserva")["site"], wanted);
+        let place = of(site.run_json("centro", "plantao privacy residency")["places"].take(), "reserva");
         assert_eq!(place["confirmed_at"].is_string(), server == "nova", "{place}");
     }
 }

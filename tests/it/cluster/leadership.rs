@@ -6,9 +6,9 @@ use plantao_proto::admin::v1::{
     GetHistoryRequest, LeadCause, LeadKind, LeadPolicy, LeadershipChange, NodeRole, Nothing, ScheduledSwitchover,
     SetLeadPolicyRequest, StandForElectionRequest, TransferLeadershipRequest, TransferLeadershipResponse,
 };
-use plantao_test_harness::clinic::world::{UnitFixture, World, booking};
+use plantao_test_harness::clinic::world::{ClinicFixture, UnitFixture, book_request};
 use plantao_test_harness::cluster::TestCluster;
-use plantao_test_harness::wait::{PATIENCE, until, until_within};
+use plantao_test_harness::wait::{DEFAULT_TIMEOUT, until, until_within};
 use rustix::process::{Pid, Signal, kill_process};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ fn operator(cluster: &TestCluster) -> Cluster {
 }
 
 /// Returns a node's history of leadership changes, latest term first.
-async fn history(cluster: &TestCluster, node: &str) -> Result<Vec<LeadershipChange>, Error> {
+async fn leader_changes(cluster: &TestCluster, node: &str) -> Result<Vec<LeadershipChange>, Error> {
     let found = cluster.admin(node).get_history(GetHistoryRequest::default()).await?;
     Ok(found.changes)
 }
@@ -30,7 +30,7 @@ async fn history(cluster: &TestCluster, node: &str) -> Result<Vec<LeadershipChan
 /// Waits until a node's history begins with this term.
 async fn wait_for_change_of_term(cluster: &TestCluster, node: &str, term: u64) -> LeadershipChange {
     until("the change in the history", || async {
-        let found = history(cluster, node).await.map_err(|error| error.to_string())?;
+        let found = leader_changes(cluster, node).await.map_err(|error| error.to_string())?;
         found.iter().find(|change| change.term == term).cloned().ok_or_else(|| format!("{found:?}"))
     })
     .await
@@ -41,7 +41,7 @@ async fn node_id(cluster: &TestCluster, node: &str) -> u64 {
 }
 
 /// Transfers leadership to `to`, and retries while a node is not ready.
-async fn switch(cluster: &TestCluster, to: &str, reason: &str) -> TransferLeadershipResponse {
+async fn transfer_leadership(cluster: &TestCluster, to: &str, reason: &str) -> TransferLeadershipResponse {
     let operator = operator(cluster);
     let to_node_id = node_id(cluster, to).await;
     until("a switchover", || async {
@@ -59,7 +59,7 @@ struct Writer {
 }
 
 impl Writer {
-    fn start(world: &World, place: UnitFixture, first_day_ms: i64) -> Self {
+    fn start(world: &ClinicFixture, place: UnitFixture, first_day_ms: i64) -> Self {
         let (stop, acknowledged) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
         let cluster = world.cluster.client(plantao_test_harness::clinic::world::SOFTWARE, &["centro", "jardins"]);
         let (stopping, count, patient) = (Arc::clone(&stop), Arc::clone(&acknowledged), world.patients[2]);
@@ -68,7 +68,7 @@ impl Writer {
             while !stopping.load(Ordering::SeqCst) {
                 let start =
                     first_day_ms + i64::try_from(done).unwrap() * 10 * plantao_test_harness::clinic::world::MINUTE;
-                cluster.book(booking(patient, place.slot(1, start, 10))).await?;
+                cluster.book(book_request(patient, place.slot(1, start, 10))).await?;
                 done += 1;
                 count.store(done, Ordering::SeqCst);
             }
@@ -78,7 +78,7 @@ impl Writer {
     }
 
     /// Waits until `count` more bookings are acknowledged.
-    async fn more(&self, count: u64) {
+    async fn wait_for_more_writes(&self, count: u64) {
         let from = self.acknowledged.load(Ordering::SeqCst);
         until("acknowledged writes", || async {
             let now = self.acknowledged.load(Ordering::SeqCst);
@@ -94,7 +94,7 @@ impl Writer {
     }
 }
 
-pub(crate) async fn switchover_under_load_fails_no_write(world: &World) {
+pub(crate) async fn switchover_under_load_fails_no_write(world: &ClinicFixture) {
     let cluster = &world.cluster;
     let before =
         plantao_test_harness::clinic::world::appointments(&world.client_of("centro"), world.jardins.unit).await.len();
@@ -107,13 +107,13 @@ pub(crate) async fn switchover_under_load_fails_no_write(world: &World) {
     for to in ["jardins", "centro", "jardins"] {
         // If the target already leads, move leadership away first, because there would be no handover.
         let other = other_unit(to);
-        if cluster.leader().await == to {
-            switch(cluster, other, "antes do teste").await;
+        if cluster.wait_for_leader().await == to {
+            transfer_leadership(cluster, other, "antes do teste").await;
         }
-        writer.more(5).await;
-        let done = switch(cluster, to, "troca de nobreak").await;
+        writer.wait_for_more_writes(5).await;
+        let done = transfer_leadership(cluster, to, "troca de nobreak").await;
         assert_ne!(done.from_node_id, done.to_node_id);
-        writer.more(5).await;
+        writer.wait_for_more_writes(5).await;
         let change = wait_for_change_of_term(cluster, "cofre", done.term).await;
         assert_eq!((change.kind(), change.cause()), (LeadKind::Planned, LeadCause::Switchover), "{change:?}");
         assert_eq!((change.from_node_id, change.to_node_id), (done.from_node_id, done.to_node_id));
@@ -127,7 +127,7 @@ pub(crate) async fn switchover_under_load_fails_no_write(world: &World) {
     assert_eq!(after - before, usize::try_from(written).unwrap(), "each acknowledged write once");
     // The history has one row for each term, and is the same on every node.
     for node in NODES {
-        let found = history(cluster, node).await.unwrap();
+        let found = leader_changes(cluster, node).await.unwrap();
         let output: BTreeSet<u64> = found.iter().map(|change| change.term).collect();
         assert_eq!(output.len(), found.len(), "{node}: {found:?}");
         assert!(terms.is_subset(&output), "{node}: {found:?}");
@@ -135,8 +135,8 @@ pub(crate) async fn switchover_under_load_fails_no_write(world: &World) {
 }
 
 /// Returns the leader's name and id, the other unit's id, and the term.
-async fn roles(cluster: &TestCluster) -> (String, u64, u64, u64) {
-    let leader = cluster.leader().await;
+async fn leader_and_term(cluster: &TestCluster) -> (String, u64, u64, u64) {
+    let leader = cluster.wait_for_leader().await;
     let status = cluster.status(&leader).await.unwrap();
     let other = node_id(cluster, other_unit(&leader)).await;
     (leader, status.node_id, other, status.term)
@@ -148,31 +148,31 @@ fn other_unit(node: &str) -> &'static str {
 
 /// Whether the nodes have elected a leader by themselves after this term. A plan made in that term then proves nothing.
 async fn has_elected_since(cluster: &TestCluster, term: u64) -> bool {
-    let (leader, .., now) = roles(cluster).await;
+    let (leader, .., now) = leader_and_term(cluster).await;
     wait_for_change_of_term(cluster, &leader, now).await;
-    let changes = history(cluster, &leader).await.unwrap();
+    let changes = leader_changes(cluster, &leader).await.unwrap();
     changes.iter().any(|change| change.term > term && change.kind() == LeadKind::Automatic)
 }
 
-fn plan(to_node_id: u64, expect_leader_id: u64) -> TransferLeadershipRequest {
+fn transfer_request(to_node_id: u64, expect_leader_id: u64) -> TransferLeadershipRequest {
     TransferLeadershipRequest { to_node_id, expect_leader_id, reason: "dois operadores".to_owned(), failback: false }
 }
 
-pub(crate) async fn a_plan_for_another_leader_is_refused(world: &World) {
+pub(crate) async fn switchover_that_expects_another_leader_is_refused(world: &ClinicFixture) {
     let cluster = &world.cluster;
     until("three plans without an election in between", || async {
-        let (leader, wait_until_leader, follows, term) = roles(cluster).await;
+        let (leader, wait_until_leader, follows, term) = leader_and_term(cluster).await;
         // The three cases: the expected leader is wrong, the request goes to a follower, and node 9 does not exist.
         let plans = [
-            (&*leader, plan(wait_until_leader, follows)),
-            (other_unit(&leader), plan(follows, 0)),
-            (&*leader, plan(9, wait_until_leader)),
+            (&*leader, transfer_request(wait_until_leader, follows)),
+            (other_unit(&leader), transfer_request(follows, 0)),
+            (&*leader, transfer_request(9, wait_until_leader)),
         ];
         let mut codes = Vec::new();
         for (node, plan) in plans {
             codes.push(cluster.admin(node).transfer_leadership(plan).await.err().and_then(|error| error.code()));
         }
-        let leader_after = cluster.leader().await;
+        let leader_after = cluster.wait_for_leader().await;
         if has_elected_since(cluster, term).await {
             return Err("an election");
         }
@@ -182,18 +182,18 @@ pub(crate) async fn a_plan_for_another_leader_is_refused(world: &World) {
     .await;
 }
 
-pub(crate) async fn only_one_of_two_concurrent_switchovers_succeeds(world: &World) {
+pub(crate) async fn only_one_of_two_concurrent_switchovers_succeeds(world: &ClinicFixture) {
     let cluster = &world.cluster;
     until("a follower that is ready, and no election", || async {
-        let (leader, wait_until_leader, follows, term) = roles(cluster).await;
+        let (leader, wait_until_leader, follows, term) = leader_and_term(cluster).await;
         let (one, two) = (cluster.admin(&leader), cluster.admin(&leader));
         let both = tokio::join!(
-            one.transfer_leadership(plan(follows, wait_until_leader)),
-            two.transfer_leadership(plan(follows, wait_until_leader))
+            one.transfer_leadership(transfer_request(follows, wait_until_leader)),
+            two.transfer_leadership(transfer_request(follows, wait_until_leader))
         );
         let both = [both.0, both.1]
             .map(|result| result.map(|done| (done.from_node_id, done.to_node_id)).map_err(|error| error.code()));
-        let leader_after = cluster.leader().await;
+        let leader_after = cluster.wait_for_leader().await;
         // The follower was silent, behind, or too slow to take over.
         let was_not_ready = both.iter().any(|result| matches!(result, Err(Some(2603 | 2604 | 2606))));
         if was_not_ready || has_elected_since(cluster, term).await {
@@ -208,11 +208,11 @@ pub(crate) async fn only_one_of_two_concurrent_switchovers_succeeds(world: &Worl
     .await;
 }
 
-pub(crate) async fn failover_is_recorded_and_a_missing_leader_is_reported(world: &mut World) {
-    if world.cluster.leader().await == "cofre" {
-        switch(&world.cluster, "centro", "antes do teste").await;
+pub(crate) async fn failover_is_recorded_and_a_missing_leader_is_reported(world: &mut ClinicFixture) {
+    if world.cluster.wait_for_leader().await == "cofre" {
+        transfer_leadership(&world.cluster, "centro", "antes do teste").await;
     }
-    let died = world.cluster.leader().await;
+    let died = world.cluster.wait_for_leader().await;
     let term = world.cluster.status(&died).await.unwrap().term;
     let dead = node_id(&world.cluster, &died).await;
     world.cluster.kill(&died).await;
@@ -220,7 +220,7 @@ pub(crate) async fn failover_is_recorded_and_a_missing_leader_is_reported(world:
     let (change, by) = until("an automatic change", || async {
         let mut seen = Vec::new();
         for node in NODES.iter().filter(|node| **node != died) {
-            let found = history(cluster, node).await.map_err(|error| error.to_string())?;
+            let found = leader_changes(cluster, node).await.map_err(|error| error.to_string())?;
             if let Some(change) = found.iter().find(|change| change.term > term && change.from_node_id == dead) {
                 return Ok((change.clone(), *node));
             }
@@ -235,7 +235,7 @@ pub(crate) async fn failover_is_recorded_and_a_missing_leader_is_reported(world:
 
     // A lone voter is no leader, whatever it believes: the former leader learns that nobody follows it. Its rows are still
     // readable, but the CLI reports an error unless stale data is requested.
-    let last = world.cluster.leader().await;
+    let last = world.cluster.wait_for_leader().await;
     let second = NODES.into_iter().find(|node| *node != died && *node != last).unwrap();
     world.cluster.kill(second).await;
     let cluster = &world.cluster;
@@ -253,14 +253,14 @@ pub(crate) async fn failover_is_recorded_and_a_missing_leader_is_reported(world:
     assert!(status.warnings.iter().any(|warning| warning.code == 2101), "{:?}", status.warnings);
     let (code, expected_text) = run_cli(cluster, &["history", "--stale"]).await;
     assert!(code == 0 && expected_text.contains("automatic"), "{code}: {expected_text}");
-    assert!(history(cluster, &last).await.unwrap().iter().any(|one| one.term == change.term));
+    assert!(leader_changes(cluster, &last).await.unwrap().iter().any(|one| one.term == change.term));
     let request = TransferLeadershipRequest { reason: "ninguém".to_owned(), ..Default::default() };
     let refused = cluster.admin(&last).transfer_leadership(request).await;
     assert_eq!(refused.unwrap_err().code(), Some(2601));
     for node in [second, died.as_str()] {
-        world.cluster.run_node(node).await;
+        world.cluster.start_node(node).await;
     }
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
 }
 
 /// Runs the CLI as an operator, and returns its exit code and output.
@@ -268,10 +268,10 @@ pub(crate) async fn run_cli(cluster: &TestCluster, arguments: &[&str]) -> (i32, 
     let cli = cluster.cli("rede/operator/plantao", &["centro"], &NODES);
     let output = cli.output(&[arguments, &["--lang", "en", "--no-input", "-o", "json"]].concat()).await;
     plantao_tests::json_tables::checked_json(&output);
-    (output.status.code().unwrap_or(-1), plantao_test_harness::cluster::text(&output))
+    (output.status.code().unwrap_or(-1), plantao_test_harness::cluster::output_text(&output))
 }
 
-pub(crate) async fn cli_switches_over_and_shows_it(world: &World) {
+pub(crate) async fn cli_switches_over_and_shows_it(world: &ClinicFixture) {
     let cluster = &world.cluster;
     until("the voters to be ready", || async {
         let (code, expected_text) = run_cli(cluster, &["switchover", "--reason", "ensaio", "--yes"]).await;
@@ -286,7 +286,7 @@ pub(crate) async fn cli_switches_over_and_shows_it(world: &World) {
     assert_eq!((code, expected_text.contains("PLT-9040")), (2, true), "{expected_text}");
     let (code, expected_text) = run_cli(cluster, &["switchover", "--reason", "ensaio"]).await;
     assert_eq!((code, expected_text.contains("--yes")), (2, true), "{expected_text}");
-    let leader = cluster.leader().await;
+    let leader = cluster.wait_for_leader().await;
     let other = NODES.into_iter().find(|node| *node != leader).unwrap();
     let (code, expected_text) =
         run_cli(cluster, &["switchover", "--expect-leader", other, "--reason", "ensaio", "--yes"]).await;
@@ -299,53 +299,61 @@ pub(crate) async fn cli_switches_over_and_shows_it(world: &World) {
 }
 
 /// Returns the operators' leadership policy as one node reports it.
-async fn policy(cluster: &TestCluster, node: &str) -> Result<LeadPolicy, String> {
+async fn leadership_policy(cluster: &TestCluster, node: &str) -> Result<LeadPolicy, String> {
     let status = cluster.status(node).await.map_err(|error| error.to_string())?;
     status.lead.ok_or_else(|| "no policy".to_owned())
 }
 
 pub(crate) async fn set_policy(cluster: &TestCluster, change: Change) -> Result<bool, Error> {
-    let leader = cluster.leader().await;
+    let leader = cluster.wait_for_leader().await;
     let request = SetLeadPolicyRequest { reason: "obra".to_owned(), change: Some(change) };
     cluster.admin(&leader).set_lead_policy(request).await.map(|done| done.changed)
 }
 
 async fn wait_until_leader(cluster: &TestCluster, node: &str) {
     // Leadership moves to a node automatically only after it has responded for ten seconds without a break.
-    until_within(PATIENCE * 4, "the lead of that node", || async {
-        let now = cluster.leader().await;
+    until_within(DEFAULT_TIMEOUT * 4, "the lead of that node", || async {
+        let now = cluster.wait_for_leader().await;
         if now == node { Ok(()) } else { Err(now) }
     })
     .await;
 }
 
-async fn serves(cluster: &TestCluster, node: &str, answer: [u8; 2]) {
+async fn wait_for_health_status(cluster: &TestCluster, node: &str, answer: [u8; 2]) {
     let (certificate, key) = cluster.credentials(plantao_test_harness::clinic::world::SOFTWARE);
     until("health to follow", || async {
-        let channel =
-            plantao_test_harness::probes::raw::with_files(cluster, &certificate, &key, &cluster.node(node).public());
-        let expected_text =
-            plantao_test_harness::probes::raw::call(channel, "/grpc.health.v1.Health/Check", Vec::new().into()).await;
+        let channel = plantao_test_harness::probes::raw::channel_with_certificate(
+            cluster,
+            &certificate,
+            &key,
+            &cluster.node(node).public_address(),
+        );
+        let expected_text = plantao_test_harness::probes::raw::call_with_raw_bytes(
+            channel,
+            "/grpc.health.v1.Health/Check",
+            Vec::new().into(),
+        )
+        .await;
         let expected_text = expected_text.map_err(|error| format!("{error:?}"))?;
         if expected_text[..] == answer { Ok(()) } else { Err(format!("{expected_text:?}")) }
     })
     .await;
 }
 
-pub(crate) async fn leadership_follows_the_operators_policy(world: &World) {
+pub(crate) async fn leadership_follows_the_operators_policy(world: &ClinicFixture) {
     let cluster = &world.cluster;
-    let drained = cluster.leader().await;
+    let drained = cluster.wait_for_leader().await;
     let id = node_id(cluster, &drained).await;
     assert!(set_policy(cluster, Change::DrainNodeId(id)).await.unwrap());
-    serves(cluster, &drained, [8, 2]).await;
+    wait_for_health_status(cluster, &drained, [8, 2]).await;
     until("another leader", || async {
-        let now = cluster.leader().await;
+        let now = cluster.wait_for_leader().await;
         if now == drained { Err(now) } else { Ok(()) }
     })
     .await;
     let other = other_unit(&drained);
     let change = until("the drain in the history", || async {
-        let found = history(cluster, other).await.map_err(|error| error.to_string())?;
+        let found = leader_changes(cluster, other).await.map_err(|error| error.to_string())?;
         let found = found.into_iter().find(|change| change.cause() == LeadCause::Drain);
         found.ok_or_else(|| "not yet".to_owned())
     })
@@ -353,14 +361,14 @@ pub(crate) async fn leadership_follows_the_operators_policy(world: &World) {
     assert_eq!((change.kind(), change.from_node_id), (LeadKind::Planned, id), "{change:?}");
     until("a drained node gets no lead", || async {
         let plan = TransferLeadershipRequest { to_node_id: id, reason: "x".to_owned(), ..Default::default() };
-        match cluster.admin(&cluster.leader().await).transfer_leadership(plan).await {
+        match cluster.admin(&cluster.wait_for_leader().await).transfer_leadership(plan).await {
             Err(error) if error.code() == Some(1701) => Ok(()),
             result => Err(format!("{result:?}")),
         }
     })
     .await;
     assert!(set_policy(cluster, Change::UndrainNodeId(id)).await.unwrap());
-    serves(cluster, &drained, [8, 1]).await;
+    wait_for_health_status(cluster, &drained, [8, 1]).await;
 
     // Leadership moves to the preferred node automatically, and at once on an operator's failback.
     assert!(set_policy(cluster, Change::PreferNodeId(id)).await.unwrap());
@@ -380,7 +388,7 @@ pub(crate) async fn leadership_follows_the_operators_policy(world: &World) {
     assert_eq!(set_policy(cluster, at(now_ms + 2 * day)).await.unwrap_err().code(), Some(1703));
     for node in NODES {
         until("the schedule on each node", || async {
-            let schedule = policy(cluster, node).await?.schedule.ok_or_else(|| "none".to_owned())?;
+            let schedule = leadership_policy(cluster, node).await?.schedule.ok_or_else(|| "none".to_owned())?;
             if schedule.at_ms == now_ms + day { Ok(()) } else { Err(format!("{schedule:?}")) }
         })
         .await;
@@ -390,20 +398,20 @@ pub(crate) async fn leadership_follows_the_operators_policy(world: &World) {
     assert!(set_policy(cluster, at(soon)).await.unwrap());
     wait_until_leader(cluster, other).await;
     until("the schedule to be done with", || async {
-        let schedule = policy(cluster, other).await?.schedule;
+        let schedule = leadership_policy(cluster, other).await?.schedule;
         if schedule.is_none() { Ok(()) } else { Err(format!("{schedule:?}")) }
     })
     .await;
-    let output = history(cluster, other).await.unwrap();
+    let output = leader_changes(cluster, other).await.unwrap();
     assert!(output.iter().any(|one| one.cause() == LeadCause::Scheduled && one.reason == "obra"), "{output:?}");
 }
 
-pub(crate) async fn pause_blocks_elections_until_an_operator_acts(world: &mut World) {
+pub(crate) async fn pause_blocks_elections_until_an_operator_acts(world: &mut ClinicFixture) {
     let cluster = &world.cluster;
-    if cluster.leader().await == "cofre" {
-        switch(cluster, "centro", "antes do teste").await;
+    if cluster.wait_for_leader().await == "cofre" {
+        transfer_leadership(cluster, "centro", "antes do teste").await;
     }
-    let died = cluster.leader().await;
+    let died = cluster.wait_for_leader().await;
     let next = other_unit(&died);
     let now_ms = cluster.status(next).await.unwrap().now_ms;
     let too_long = set_policy(cluster, Change::PauseUntilMs(now_ms + 25 * 3_600_000)).await;
@@ -412,7 +420,7 @@ pub(crate) async fn pause_blocks_elections_until_an_operator_acts(world: &mut Wo
     assert!(set_policy(cluster, Change::MaintenanceUntilMs(now_ms + 3_600_000)).await.unwrap());
     for node in NODES {
         until("the pause on each node", || async {
-            let policy = policy(cluster, node).await?;
+            let policy = leadership_policy(cluster, node).await?;
             let so = policy.pause.is_some() && policy.maintenance.is_some() && !policy.stands_for_election;
             if so { Ok(()) } else { Err(format!("{policy:?}")) }
         })
@@ -444,7 +452,7 @@ pub(crate) async fn pause_blocks_elections_until_an_operator_acts(world: &mut Wo
     assert_eq!((code, expected_text.contains("\"elected\": true")), (0, true), "{expected_text}");
     wait_until_leader(cluster, next).await;
     let change = until("the failover in the history", || async {
-        let found = history(cluster, next).await.map_err(|error| error.to_string())?;
+        let found = leader_changes(cluster, next).await.map_err(|error| error.to_string())?;
         found.into_iter().find(|change| change.cause() == LeadCause::Failover).ok_or_else(|| "not yet".to_owned())
     })
     .await;
@@ -458,8 +466,8 @@ pub(crate) async fn pause_blocks_elections_until_an_operator_acts(world: &mut Wo
         let (code, expected_text) = run_cli(cluster, command).await;
         assert_eq!((code, expected_text.contains("\"changed\": true")), (0, true), "{expected_text}");
     }
-    world.cluster.run_node(&died).await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node(&died).await;
+    world.cluster.assert_digests_agree().await;
 }
 
 /// A fault that strikes during a handover of leadership.
@@ -475,13 +483,13 @@ enum HandoverFault {
     Dies,
 }
 
-pub(super) fn signal(cluster: &TestCluster, node: &str, signal: Signal) {
+pub(super) fn send_signal(cluster: &TestCluster, node: &str, signal: Signal) {
     let pid = cluster.node(node).pid().and_then(|pid| Pid::from_raw(pid.try_into().unwrap())).unwrap();
     kill_process(pid, signal).unwrap();
 }
 
 /// A pause keeps leadership where it is, but must never leave the cluster without a leader after a failed handover.
-pub(crate) async fn in_a_pause_a_handover_that_fails_ends_with_a_leader(world: &mut World) {
+pub(crate) async fn failed_handover_leaves_a_leader_while_failover_is_paused(world: &mut ClinicFixture) {
     let now_ms = world.cluster.status("cofre").await.unwrap().now_ms;
     assert!(set_policy(&world.cluster, Change::PauseUntilMs(now_ms + 3_600_000)).await.unwrap());
     let mishaps = [
@@ -492,12 +500,12 @@ pub(crate) async fn in_a_pause_a_handover_that_fails_ends_with_a_leader(world: &
         HandoverFault::Dies,
     ];
     for mishap in mishaps {
-        if world.cluster.leader().await != "centro" {
-            switch(&world.cluster, "centro", "antes do teste").await;
+        if world.cluster.wait_for_leader().await != "centro" {
+            transfer_leadership(&world.cluster, "centro", "antes do teste").await;
         }
         for node in NODES {
             until("the pause on each node", || async {
-                let policy = policy(&world.cluster, node).await?;
+                let policy = leadership_policy(&world.cluster, node).await?;
                 if policy.pause.is_some() && !policy.stands_for_election { Ok(()) } else { Err(format!("{policy:?}")) }
             })
             .await;
@@ -512,7 +520,7 @@ pub(crate) async fn in_a_pause_a_handover_that_fails_ends_with_a_leader(world: &
             if heard { Ok(()) } else { Err(format!("{:?}", status.members)) }
         };
         until("the node that is to take over", ready).await;
-        signal(&world.cluster, "jardins", Signal::STOP);
+        send_signal(&world.cluster, "jardins", Signal::STOP);
         let leader = world.cluster.admin("centro");
         let request = TransferLeadershipRequest { to_node_id, reason: "obra".to_owned(), ..Default::default() };
         let asked = tokio::spawn(async move { leader.transfer_leadership(request).await });
@@ -527,9 +535,9 @@ pub(crate) async fn in_a_pause_a_handover_that_fails_ends_with_a_leader(world: &
             HandoverFault::Dies => world.cluster.kill("jardins").await,
         }
         if mishap != HandoverFault::Dies {
-            signal(&world.cluster, "jardins", Signal::CONT);
+            send_signal(&world.cluster, "jardins", Signal::CONT);
         }
-        let who = world.cluster.leader().await;
+        let who = world.cluster.wait_for_leader().await;
         let place = if world.cluster.node("centro").pid().is_some() { "centro" } else { "jardins" };
         let booked =
             plantao_test_harness::clinic::world::appointments(&world.client_of(place), world.jardins.unit).await;
@@ -537,17 +545,17 @@ pub(crate) async fn in_a_pause_a_handover_that_fails_ends_with_a_leader(world: &
         let _ = asked.await.unwrap();
         for node in ["centro", "jardins"] {
             if world.cluster.node(node).pid().is_none() {
-                world.cluster.run_node(node).await;
+                world.cluster.start_node(node).await;
             }
         }
-        let policy = policy(&world.cluster, "cofre").await.unwrap();
+        let policy = leadership_policy(&world.cluster, "cofre").await.unwrap();
         assert!(policy.pause.is_some(), "{mishap:?}: the pause still holds");
     }
     assert!(set_policy(&world.cluster, Change::Resume(Nothing {})).await.unwrap());
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
 }
 
-pub(crate) async fn in_a_pause_a_power_cut_ends_with_a_leader(world: &mut World) {
+pub(crate) async fn leader_is_elected_after_a_power_cut_while_failover_is_paused(world: &mut ClinicFixture) {
     let now_ms = world.cluster.status("cofre").await.unwrap().now_ms;
     // The commit index reaches the disks with later entries. Without them the nodes would start before the pause.
     for hours in 1..=8 {
@@ -556,23 +564,23 @@ pub(crate) async fn in_a_pause_a_power_cut_ends_with_a_leader(world: &mut World)
     }
     world.cluster.kill_all().await;
     for node in NODES {
-        world.cluster.run_node(node).await;
+        world.cluster.start_node(node).await;
     }
-    world.cluster.leader().await;
+    world.cluster.wait_for_leader().await;
     assert!(set_policy(&world.cluster, Change::Resume(Nothing {})).await.unwrap(), "the pause still held");
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
 }
 
-pub(crate) async fn a_pause_holds_if_the_leader_freezes_right_after_its_answer(world: &mut World) {
+pub(crate) async fn failover_pause_holds_if_the_leader_freezes_after_confirming_it(world: &mut ClinicFixture) {
     let cluster = &world.cluster;
-    let leader = cluster.leader().await;
+    let leader = cluster.wait_for_leader().await;
     let status = cluster.status(&leader).await.unwrap();
     let request = SetLeadPolicyRequest {
         change: Some(Change::PauseUntilMs(status.now_ms + 3_600_000)),
         reason: "obra".to_owned(),
     };
     cluster.admin(&leader).set_lead_policy(request).await.unwrap();
-    signal(cluster, &leader, Signal::STOP);
+    send_signal(cluster, &leader, Signal::STOP);
     let other = other_unit(&leader);
     until("a long silence", || async {
         let found = cluster.status(other).await.map_err(|error| error.to_string())?;
@@ -580,16 +588,16 @@ pub(crate) async fn a_pause_holds_if_the_leader_freezes_right_after_its_answer(w
         if found.leader_contact_ms < 4_000 { Err(format!("{} ms", found.leader_contact_ms)) } else { Ok(()) }
     })
     .await;
-    signal(cluster, &leader, Signal::CONT);
-    cluster.leader().await;
+    send_signal(cluster, &leader, Signal::CONT);
+    cluster.wait_for_leader().await;
     assert!(set_policy(cluster, Change::Resume(Nothing {})).await.unwrap());
 }
 
-pub(crate) async fn the_client_waits_for_an_election_before_it_reports_no_leader(world: &mut World) {
-    let (former, operator) = (world.cluster.leader().await, operator(&world.cluster));
+pub(crate) async fn the_client_waits_for_an_election_before_it_reports_no_leader(world: &mut ClinicFixture) {
+    let (former, operator) = (world.cluster.wait_for_leader().await, operator(&world.cluster));
     world.cluster.kill(&former).await;
-    let (_, status) = operator.leader().await.expect("the other two voters elect a leader");
+    let (_, status) = operator.find_leader().await.expect("the other two voters elect a leader");
     assert_ne!(status.node_name, former);
-    world.cluster.run_node(&former).await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node(&former).await;
+    world.cluster.assert_digests_agree().await;
 }

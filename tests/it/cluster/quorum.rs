@@ -3,9 +3,9 @@
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::admin::v1::NodeRole;
 use plantao_proto::public::v1 as wire;
-use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, SOFTWARE, World, appointments, booking};
-use plantao_test_harness::cluster::{CLUSTER, text};
-use plantao_test_harness::manual::commands;
+use plantao_test_harness::clinic::world::{ClinicFixture, DAY, MINUTE, NOON, SOFTWARE, appointments, book_request};
+use plantao_test_harness::cluster::{CLUSTER, output_text};
+use plantao_test_harness::manual::parse_commands;
 use plantao_test_harness::programs;
 use plantao_test_harness::wait::until;
 use std::fs;
@@ -27,9 +27,9 @@ pub(crate) struct LostWrites {
 }
 
 #[test]
-fn commands_are_read_from_a_page() {
+fn runbook_commands_are_parsed_from_markdown() {
     let page = "text $ no\n```console\n$ one \\\n    --two\nan answer\n$ three\n```\n$ no\n```toml\n$ no\n```\n";
-    assert_eq!(commands(page), ["one --two", "three"]);
+    assert_eq!(parse_commands(page), ["one --two", "three"]);
 }
 
 /// An operator's working directory as the manual assumes it, with both programs under their installed names.
@@ -39,33 +39,33 @@ pub(crate) struct OperatorTerminal {
 }
 
 impl OperatorTerminal {
-    pub(crate) fn new(world: &World) -> Self {
+    pub(crate) fn new(world: &ClinicFixture) -> Self {
         let directory = world.cluster.directory().join("desk");
         let programs = directory.join("bin");
         fs::create_dir_all(&programs).unwrap();
-        symlink(programs::daemon(), programs.join("plantaod")).unwrap();
-        symlink(programs::cli(), programs.join("plantao")).unwrap();
-        symlink(world.cluster.recovery(), directory.join("papel.txt")).unwrap();
+        symlink(programs::daemon_path(), programs.join("plantaod")).unwrap();
+        symlink(programs::cli_path(), programs.join("plantao")).unwrap();
+        symlink(world.cluster.recovery_key_file(), directory.join("papel.txt")).unwrap();
         symlink(world.cluster.directory().join("network/authority"), directory.join("autoridade")).unwrap();
         Self { directory, endpoints: String::new() }
     }
 
     /// Puts the node's files where the manual expects them.
-    pub(crate) fn place(&mut self, world: &World, name: &str) {
+    pub(crate) fn place_node_files(&mut self, world: &ClinicFixture, name: &str) {
         let node = world.cluster.node(name);
-        symlink(node.config(), node.directory().join("plantaod.toml")).unwrap();
+        symlink(node.config_file(), node.directory().join("plantaod.toml")).unwrap();
         symlink(node.directory(), self.directory.join(name)).unwrap();
         if !self.endpoints.is_empty() {
             self.endpoints.push(',');
         }
-        self.endpoints.push_str(&node.admin());
+        self.endpoints.push_str(&node.admin_address());
     }
 
-    pub(crate) fn run(&self, world: &World, command: &str) -> Output {
+    pub(crate) fn run(&self, world: &ClinicFixture, command: &str) -> Output {
         self.shell(world, command).output().unwrap()
     }
 
-    pub(crate) fn shell(&self, world: &World, command: &str) -> Command {
+    pub(crate) fn shell(&self, world: &ClinicFixture, command: &str) -> Command {
         let (certificate, key) = world.cluster.credentials("rede/operator/plantao");
         let path = format!("{}:/usr/bin:/bin", self.directory.join("bin").display());
         let mut shell = Command::new("/bin/sh");
@@ -76,41 +76,44 @@ impl OperatorTerminal {
         if command.starts_with("plantao ") {
             shell.env("PLANTAO_CLUSTER", CLUSTER).env("PLANTAO_ADMIN_ENDPOINTS", &self.endpoints);
             shell.env("PLANTAO_ENDPOINTS", &self.endpoints);
-            shell.env("PLANTAO_CA", world.cluster.roots()).env("PLANTAO_CERT", certificate).env("PLANTAO_KEY", key);
+            shell
+                .env("PLANTAO_CA", world.cluster.roots_file())
+                .env("PLANTAO_CERT", certificate)
+                .env("PLANTAO_KEY", key);
         }
         shell
     }
 
     /// Runs a command from the manual. One that queries the cluster is retried, because the leader may be changing. Any other
     /// command runs once, whatever its result.
-    pub(crate) async fn run_with_retries(&self, world: &World, command: &str) -> Output {
+    pub(crate) async fn run_with_retries(&self, world: &ClinicFixture, command: &str) -> Output {
         let asks = command.starts_with("plantao ") && !command.contains(" pki ");
         let done = || async {
             let output = self.run(world, command);
-            if output.status.success() || !asks { Ok(output) } else { Err(text(&output)) }
+            if output.status.success() || !asks { Ok(output) } else { Err(output_text(&output)) }
         };
         until(command, done).await
     }
 }
 
-async fn book(world: &World, node: &str, nth: i64) -> Vec<u8> {
-    let request = booking(world.patients[0], world.centro.slot(0, START + nth * 60 * MINUTE, 30));
+async fn book(world: &ClinicFixture, node: &str, nth: i64) -> Vec<u8> {
+    let request = book_request(world.patients[0], world.centro.slot(0, START + nth * 60 * MINUTE, 30));
     let id = request.appointment_id.to_vec();
     world.client_of(node).book(request).await.unwrap_or_else(|error| panic!("through {node}: {error}"));
     id
 }
 
-async fn booked(world: &World, node: &str) -> Vec<Vec<u8>> {
+async fn booking_ids(world: &ClinicFixture, node: &str) -> Vec<Vec<u8>> {
     let all = appointments(&world.client_of(node), world.centro.unit).await;
     all.into_iter().map(|one| one.id.to_vec()).collect()
 }
 
-pub(crate) async fn lose_two_units_with_unreplicated_writes(world: &mut World) -> LostWrites {
+pub(crate) async fn lose_two_units_with_unreplicated_writes(world: &mut ClinicFixture) -> LostWrites {
     let mut kept = Vec::new();
     for nth in 0..12 {
         kept.push(book(world, if nth % 2 == 0 { "centro" } else { "jardins" }, nth).await);
     }
-    let everybody = world.cluster.digests_agree().await.applied_index;
+    let everybody = world.cluster.assert_digests_agree().await.applied_index;
     // The off-site node's internet link is down. The units continue, and acknowledge writes.
     world.cluster.links().cut("cofre", "centro");
     world.cluster.links().cut("cofre", "jardins");
@@ -132,16 +135,16 @@ pub(crate) async fn lose_two_units_with_unreplicated_writes(world: &mut World) -
     LostWrites { kept, lost, last, since }
 }
 
-pub(crate) async fn runbook_recovers_the_quorum(world: &mut World, lost: &LostWrites) {
+pub(crate) async fn runbook_recovers_the_quorum(world: &mut ClinicFixture, lost: &LostWrites) {
     let mut terminal = OperatorTerminal::new(world);
-    terminal.place(world, "cofre");
+    terminal.place_node_files(world, "cofre");
     for name in ["centro2", "jardins2"] {
-        world.cluster.prepare(NodeSpec::unit(name));
-        terminal.place(world, name);
+        world.cluster.prepare_node(NodeSpec::unit(name));
+        terminal.place_node_files(world, name);
     }
-    let called_at = fs::read_to_string(world.cluster.node("cofre").config()).unwrap();
+    let called_at = fs::read_to_string(world.cluster.node("cofre").config_file()).unwrap();
     let called_at = called_at.split("peer_address = \"").nth(1).unwrap().split('"').next().unwrap().to_owned();
-    let written = commands(RUNBOOK);
+    let written = parse_commands(RUNBOOK);
     assert!(written.len() > 20, "{written:?}");
     let mut joined = String::new();
     for command in &written {
@@ -157,7 +160,7 @@ pub(crate) async fn runbook_recovers_the_quorum(world: &mut World, lost: &LostWr
             world.cluster.record_joined(name, id.parse().unwrap());
         }
         let output = terminal.run_with_retries(world, &command).await;
-        let expected_text = text(&output);
+        let expected_text = output_text(&output);
         if command.contains("quorum recover") && !command.contains("--confirm") {
             assert_eq!(output.status.code(), Some(2), "{command}: {expected_text}");
             assert!(expected_text.contains(&format!("--confirm {CLUSTER}")), "{expected_text}");
@@ -175,12 +178,12 @@ pub(crate) async fn runbook_recovers_the_quorum(world: &mut World, lost: &LostWr
             reported_loss_bound_is_correct(&terminal, lost);
         }
     }
-    everything_up_to_the_bound_is_there(world, lost).await;
+    writes_up_to_the_reported_bound_survive(world, lost).await;
 }
 
 /// Starts a node. For a new node, waits until it is a voter and can decrypt content.
-async fn start(world: &mut World, name: &str) {
-    world.cluster.run_node(name).await;
+async fn start(world: &mut ClinicFixture, name: &str) {
+    world.cluster.start_node(name).await;
     let voters = match name {
         "cofre" => 1,
         "centro2" => 2,
@@ -201,7 +204,7 @@ async fn start(world: &mut World, name: &str) {
     .await;
 }
 
-fn refusals_change_nothing(world: &World, terminal: &OperatorTerminal) {
+fn refusals_change_nothing(world: &ClinicFixture, terminal: &OperatorTerminal) {
     let recover = "plantaod quorum recover --config cofre/plantaod.toml";
     for (rest, code) in [
         ("--keep cofre --confirm outra-rede --reason x".to_owned(), "PLT-3203"),
@@ -210,7 +213,7 @@ fn refusals_change_nothing(world: &World, terminal: &OperatorTerminal) {
     ] {
         let output = terminal.run(world, &format!("{recover} {rest}"));
         assert_eq!(output.status.code(), Some(1), "{rest}");
-        assert!(text(&output).contains(code), "{rest}: {}", text(&output));
+        assert!(output_text(&output).contains(code), "{rest}: {}", output_text(&output));
     }
     let output = terminal.run(world, &format!("{recover} --keep cofre --confirm {CLUSTER} --reason ' '"));
     assert_eq!(output.status.code(), Some(1), "a recovery needs a reason");
@@ -231,9 +234,9 @@ fn reported_loss_bound_is_correct(terminal: &OperatorTerminal, lost: &LostWrites
     assert!(SystemTime::try_from(written_at).unwrap() <= lost.since, "{report}");
 }
 
-async fn everything_up_to_the_bound_is_there(world: &World, lost: &LostWrites) {
+async fn writes_up_to_the_reported_bound_survive(world: &ClinicFixture, lost: &LostWrites) {
     for node in ["centro2", "jardins2"] {
-        let there = booked(world, node).await;
+        let there = booking_ids(world, node).await;
         assert!(lost.kept.iter().all(|id| there.contains(id)), "{node} lacks what the survivor had");
         assert!(!lost.lost.iter().any(|id| there.contains(id)), "{node} has what nobody could give it");
         // Names are encrypted, so this shows that the new units got their keys from the recovery key.
@@ -265,7 +268,7 @@ async fn everything_up_to_the_bound_is_there(world: &World, lost: &LostWrites) {
 }
 
 /// The old members restart where they reach only each other, and elect a leader. Then their link to the new cluster is restored.
-pub(crate) async fn members_of_the_old_incarnation_are_refused_and_stop(world: &mut World) {
+pub(crate) async fn members_of_the_old_incarnation_are_refused_and_stop(world: &mut ClinicFixture) {
     let old = ["centro", "jardins"];
     let cluster = &mut world.cluster;
     for name in old {
@@ -274,7 +277,7 @@ pub(crate) async fn members_of_the_old_incarnation_are_refused_and_stop(world: &
         }
     }
     for name in old {
-        cluster.run_node(name).await;
+        cluster.start_node(name).await;
     }
     until("the old members to elect one of them", || async {
         let status = cluster.status("centro").await.map_err(|error| error.to_string())?;
@@ -297,15 +300,15 @@ pub(crate) async fn members_of_the_old_incarnation_are_refused_and_stop(world: &
     })
     .await;
     for name in old {
-        let output = cluster.run("run", cluster.node(name), &[]);
-        let expected_text = text(&output);
+        let output = cluster.run_subcommand("run", cluster.node(name), &[]);
+        let expected_text = output_text(&output);
         assert!(
             !output.status.success() && expected_text.contains("PLT-3201") && expected_text.contains("plantaod join"),
             "{expected_text}"
         );
-        let config = cluster.node(name).config().to_str().unwrap();
-        let output = cluster.daemon(&["quorum", "recover", "--config", config, "--keep", name]);
-        assert!(!output.status.success() && text(&output).contains("PLT-3201"), "{}", text(&output));
+        let config = cluster.node(name).config_file().to_str().unwrap();
+        let output = cluster.run_daemon(&["quorum", "recover", "--config", config, "--keep", name]);
+        assert!(!output.status.success() && output_text(&output).contains("PLT-3201"), "{}", output_text(&output));
     }
     // A node whose directory lacks the `superseded` mark, as after a restore from a copy, learns of the recovery before it votes.
     fs::remove_file(cluster.node("jardins").data_dir().join("superseded")).unwrap();
@@ -314,9 +317,9 @@ pub(crate) async fn members_of_the_old_incarnation_are_refused_and_stop(world: &
         fs::remove_dir_all(cluster.node("jardins").data_dir().join(rows)).unwrap();
         fs::create_dir(cluster.node("jardins").data_dir().join(rows)).unwrap();
     }
-    let output = cluster.run("run", cluster.node("jardins"), &[]);
-    assert!(!output.status.success() && text(&output).contains("PLT-3201"), "{}", text(&output));
-    assert!(!text(&output).contains("ready node"), "it served before it asked: {}", text(&output));
+    let output = cluster.run_subcommand("run", cluster.node("jardins"), &[]);
+    assert!(!output.status.success() && output_text(&output).contains("PLT-3201"), "{}", output_text(&output));
+    assert!(!output_text(&output).contains("ready node"), "it served before it asked: {}", output_text(&output));
     assert!(cluster.node("jardins").data_dir().join("superseded").exists());
     let there = cluster.client(SOFTWARE, &["centro2"]);
     assert!(

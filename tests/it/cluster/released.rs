@@ -2,11 +2,11 @@
 //! names it in `PLANTAO_RELEASED_PROGRAM`. `upgrade.rs` checks the refusals of an upgrade, with today's program alone.
 
 use crate::cluster::members::run_cli;
-use crate::cluster::upgrade::{THREE, levels, nothing_was_lost, restart, start_load};
-use plantao_node_local::local_cluster::load::Load;
+use crate::cluster::upgrade::{THREE, assert_no_write_lost, restart, start_load, wait_for_level};
+use plantao_node_local::local_cluster::load::WriteLoad;
 use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, LEVEL_SERVED};
 use plantao_proto::admin::v1::TransferLeadershipRequest;
-use plantao_test_harness::clinic::world::{World, id};
+use plantao_test_harness::clinic::world::{ClinicFixture, random_id};
 use plantao_test_harness::cluster::{CLUSTER, TestCluster};
 use plantao_test_harness::programs;
 use plantao_test_harness::wait::until;
@@ -32,18 +32,18 @@ impl ProgramSymlink {
     async fn restart(&self, cluster: &mut TestCluster, name: &str, program: &Path) {
         self.set(program);
         restart(cluster, name).await;
-        assert_eq!(running(cluster, name), program.canonicalize().unwrap(), "{name}");
+        assert_eq!(running_program(cluster, name), program.canonicalize().unwrap(), "{name}");
     }
 }
 
-fn running(cluster: &TestCluster, name: &str) -> PathBuf {
+fn running_program(cluster: &TestCluster, name: &str) -> PathBuf {
     std::fs::read_link(format!("/proc/{}/exe", cluster.node(name).pid().unwrap())).unwrap()
 }
 
 /// Moves leadership to a node, and waits for writes that it acknowledges as the leader.
-async fn write_under(leader: &str, cluster: &TestCluster, load: &Load) {
+async fn write_under_leader(leader: &str, cluster: &TestCluster, load: &WriteLoad) {
     until(&format!("{leader} to lead"), || async {
-        let now = cluster.leader().await;
+        let now = cluster.wait_for_leader().await;
         if now == leader {
             return Ok(());
         }
@@ -54,27 +54,27 @@ async fn write_under(leader: &str, cluster: &TestCluster, load: &Load) {
         Err(format!("{now} leads: {answer:?}"))
     })
     .await;
-    load.acknowledged_after(Instant::now(), 10).await.unwrap();
+    load.wait_for_acknowledged(Instant::now(), 10).await.unwrap();
 }
 
 /// Each unit leads in turn. It is frozen, then killed and kept down until it needs a snapshot from the other unit.
-async fn each_unit_fails(world: &mut World, installed: &ProgramSymlink, load: &Load) {
+async fn freeze_and_kill_each_unit(world: &mut ClinicFixture, installed: &ProgramSymlink, load: &WriteLoad) {
     for (unit, other) in [("centro", "jardins"), ("jardins", "centro")] {
         let cluster = &mut world.cluster;
-        write_under(unit, cluster, load).await;
+        write_under_leader(unit, cluster, load).await;
         let pid = Pid::from_raw(cluster.node(unit).pid().unwrap().cast_signed()).unwrap();
         kill_process(pid, Signal::STOP).unwrap();
-        load.acknowledged_after(Instant::now(), 10).await.unwrap();
+        load.wait_for_acknowledged(Instant::now(), 10).await.unwrap();
         kill_process(pid, Signal::CONT).unwrap();
 
-        write_under(unit, cluster, load).await;
+        write_under_leader(unit, cluster, load).await;
         let away_since = cluster.status(unit).await.unwrap().applied_index;
-        installed.set(&running(cluster, unit));
+        installed.set(&running_program(cluster, unit));
         cluster.kill(unit).await;
-        write_under(other, cluster, load).await;
+        write_under_leader(other, cluster, load).await;
         let purged = until("the log to be purged past the killed unit", || async {
             for _ in 0..100 {
-                let record = world.record(id(), world.patients[0]);
+                let record = world.record_request(random_id(), world.patients[0]);
                 world.client_of(other).add_record(record).await.map_err(|error| error.to_string())?;
             }
             let purged = world.cluster.status(other).await.map_err(|error| error.to_string())?.purged_index;
@@ -85,8 +85,8 @@ async fn each_unit_fails(world: &mut World, installed: &ProgramSymlink, load: &L
             }
         })
         .await;
-        world.cluster.run_node(unit).await;
-        write_under(unit, &world.cluster, load).await;
+        world.cluster.start_node(unit).await;
+        write_under_leader(unit, &world.cluster, load).await;
         let snapshot = world.cluster.status(unit).await.unwrap().snapshot_index;
         assert!(snapshot >= purged, "no snapshot came to {unit}: {snapshot} < {purged}");
     }
@@ -94,35 +94,35 @@ async fn each_unit_fails(world: &mut World, installed: &ProgramSymlink, load: &L
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "step upgrade"]
-async fn nodes_of_the_last_release_work_beside_new_ones() {
+async fn rolling_upgrade_from_the_last_release_survives_faults() {
     let Some(old) = std::env::var_os("PLANTAO_RELEASED_PROGRAM") else {
         return skip("it needs the program that `.ci/run upgrade` builds");
     };
-    let (directory, old, new) = (tempfile::tempdir().unwrap(), Path::new(&old), Path::new(programs::daemon()));
+    let (directory, old, new) = (tempfile::tempdir().unwrap(), Path::new(&old), Path::new(programs::daemon_path()));
     let installed = ProgramSymlink(directory.path().join("plantaod"));
     installed.set(old);
-    let mut world = World::start_program(installed.0.to_str().unwrap(), &["raft.snapshot_entries=100"]).await;
+    let mut world = ClinicFixture::start_program(installed.0.to_str().unwrap(), &["raft.snapshot_entries=100"]).await;
     let load = start_load(&world).await;
 
     // Two of three nodes are old, and then one.
     for name in ["jardins", "cofre"] {
         installed.restart(&mut world.cluster, name, new).await;
-        each_unit_fails(&mut world, &installed, &load).await;
+        freeze_and_kill_each_unit(&mut world, &installed, &load).await;
     }
 
     // Before the upgrade is final, the old program opens what the new one wrote.
     let cluster = &mut world.cluster;
     installed.restart(cluster, "jardins", old).await;
     installed.restart(cluster, "cofre", old).await;
-    write_under("jardins", cluster, &load).await;
+    write_under_leader("jardins", cluster, &load).await;
 
     for name in ["cofre", "jardins", "centro"] {
         installed.restart(cluster, name, new).await;
     }
-    write_under("centro", cluster, &load).await;
-    levels(cluster, &THREE, LEVEL_SERVED).await;
+    write_under_leader("centro", cluster, &load).await;
+    wait_for_level(cluster, &THREE, LEVEL_SERVED).await;
     run_cli(cluster, &THREE, 0, "", &["upgrade", "finalize", "--reason", "todos na versão nova", "--confirm", CLUSTER])
         .await;
-    levels(cluster, &THREE, LEVEL_NEWEST).await;
-    nothing_was_lost(&world, load).await;
+    wait_for_level(cluster, &THREE, LEVEL_NEWEST).await;
+    assert_no_write_lost(&world, load).await;
 }

@@ -4,11 +4,11 @@
 use crate::cluster::leadership::{run_cli, set_policy};
 use plantao_proto::admin::v1::set_lead_policy_request::Change;
 use plantao_proto::admin::v1::{GetHistoryRequest, LeadCause, LeadKind, LeadershipChange};
-use plantao_test_harness::clinic::world::{World, id};
+use plantao_test_harness::clinic::world::{ClinicFixture, random_id};
 use plantao_test_harness::cluster::TestCluster;
 use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
 use plantao_test_harness::machine::disks::Tmpfs;
-use plantao_test_harness::wait::{PATIENCE, until};
+use plantao_test_harness::wait::{DEFAULT_TIMEOUT, until};
 use plantao_test_needs::skip;
 use std::fs;
 use std::path::Path;
@@ -16,7 +16,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// Copies a directory's content, with subdirectories and modes, into an empty directory.
-fn copy(from: &Path, to: &Path) {
+fn copy_directory(from: &Path, to: &Path) {
     let copied = Command::new("cp").arg("-a").arg(from.join(".")).arg(to).output().unwrap();
     assert!(copied.status.success(), "{copied:?}");
 }
@@ -24,7 +24,7 @@ fn copy(from: &Path, to: &Path) {
 /// Moves leadership to `node`, and waits until it leads.
 pub(crate) async fn move_leadership_to(cluster: &TestCluster, node: &str) {
     until("the lead", || async {
-        if cluster.leader().await == node {
+        if cluster.wait_for_leader().await == node {
             return Ok(());
         }
         let (code, expected_text) =
@@ -35,19 +35,23 @@ pub(crate) async fn move_leadership_to(cluster: &TestCluster, node: &str) {
 }
 
 /// Adds a record through a unit, and retries until it succeeds.
-async fn record_through(world: &World, node: &str) {
-    let (record, through) = (id(), world.client_of(node));
+async fn add_record_through(world: &ClinicFixture, node: &str) {
+    let (record, through) = (random_id(), world.client_of(node));
     until("a record", || async {
-        through.add_record(world.record(record, world.patients[0])).await.map(drop).map_err(|error| error.to_string())
+        through
+            .add_record(world.record_request(record, world.patients[0]))
+            .await
+            .map(drop)
+            .map_err(|error| error.to_string())
     })
     .await;
 }
 
 /// Waits until a leader with a full disk has exited or stepped down. Returns whether it exited.
-async fn ended(world: &mut World, node: &str) -> bool {
-    let deadline = Instant::now() + PATIENCE;
+async fn wait_for_exit_or_step_down(world: &mut ClinicFixture, node: &str) -> bool {
+    let deadline = Instant::now() + DEFAULT_TIMEOUT;
     while !world.cluster.has_crashed(node) {
-        if world.cluster.leader().await != node {
+        if world.cluster.wait_for_leader().await != node {
             return world.cluster.has_crashed(node);
         }
         assert!(Instant::now() < deadline, "{node} leads without room");
@@ -56,7 +60,7 @@ async fn ended(world: &mut World, node: &str) -> bool {
     true
 }
 
-pub(crate) async fn a_disk_that_is_full_or_cannot_be_written_costs_one_node(world: &mut World) {
+pub(crate) async fn full_or_read_only_disk_stops_only_its_own_node(world: &mut ClinicFixture) {
     let data = world.cluster.node("jardins").data_dir().to_owned();
     world.cluster.stop("jardins").await;
     let kept = data.with_extension("antes");
@@ -68,20 +72,20 @@ pub(crate) async fn a_disk_that_is_full_or_cannot_be_written_costs_one_node(worl
             skip(&format!("no file system can be mounted here: {why}"));
             fs::remove_dir(&data).unwrap();
             fs::rename(&kept, &data).unwrap();
-            world.cluster.run_node("jardins").await;
+            world.cluster.start_node("jardins").await;
             return;
         }
     };
-    copy(&kept, &data);
-    world.cluster.run_node("jardins").await;
-    world.cluster.digests_agree().await;
+    copy_directory(&kept, &data);
+    world.cluster.start_node("jardins").await;
+    world.cluster.assert_digests_agree().await;
     move_leadership_to(&world.cluster, "jardins").await;
 
     // The leader cannot write another entry. Either a write fails first, and it exits so as not to acknowledge what it cannot
     // store, or its disk check runs first, and it hands over and stays up. The other nodes continue.
-    let filler = disk.fill(0).unwrap();
-    record_through(world, "centro").await;
-    let fell = ended(world, "jardins").await;
+    let filler = disk.fill_free_space(0).unwrap();
+    add_record_through(world, "centro").await;
+    let fell = wait_for_exit_or_step_down(world, "jardins").await;
     if fell {
         let log = world.cluster.log("jardins");
         let last = log.lines().rev().find(|line| line.contains("\"ERROR\"")).unwrap_or_default();
@@ -91,47 +95,47 @@ pub(crate) async fn a_disk_that_is_full_or_cannot_be_written_costs_one_node(worl
             "{last}"
         );
     }
-    record_through(world, "centro").await;
+    add_record_through(world, "centro").await;
 
     // With free space again, the node is a normal member.
     fs::remove_file(filler).unwrap();
     if fell || world.cluster.has_crashed("jardins") {
-        world.cluster.run_node("jardins").await;
+        world.cluster.start_node("jardins").await;
     }
-    record_through(world, "jardins").await;
-    world.cluster.digests_agree().await;
+    add_record_through(world, "jardins").await;
+    world.cluster.assert_digests_agree().await;
 
     // The system makes a disk read-only after errors. The node then refuses to start, says why, and changes nothing.
     world.cluster.stop("jardins").await;
     disk.remount("ro").unwrap();
-    let expected_text = world.cluster.run("run", world.cluster.node("jardins"), &[]);
-    let words = plantao_test_harness::cluster::text(&expected_text);
+    let expected_text = world.cluster.run_subcommand("run", world.cluster.node("jardins"), &[]);
+    let words = plantao_test_harness::cluster::output_text(&expected_text);
     assert!(!expected_text.status.success() && words.contains("Read-only file system"), "{words}");
     assert!(words.contains("is mounted read-only") && words.contains("look for errors of the disk"), "{words}");
-    record_through(world, "centro").await;
+    add_record_through(world, "centro").await;
     disk.remount("rw").unwrap();
-    world.cluster.run_node("jardins").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("jardins").await;
+    world.cluster.assert_digests_agree().await;
 
     world.cluster.stop("jardins").await;
     let after = data.with_extension("depois");
     fs::create_dir(&after).unwrap();
-    copy(&data, &after);
+    copy_directory(&data, &after);
     drop(disk);
     fs::remove_dir(&data).unwrap();
     fs::rename(&after, &data).unwrap();
-    world.cluster.run_node("jardins").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("jardins").await;
+    world.cluster.assert_digests_agree().await;
 }
 
-pub(crate) async fn leader_with_a_wrong_clock_steps_down_and_is_reported(world: &mut World) {
+pub(crate) async fn leader_with_a_wrong_clock_steps_down_and_is_reported(world: &mut ClinicFixture) {
     if !has_faketime() {
         return;
     }
     world.cluster.stop("jardins").await;
     let words = ["env", &format!("LD_PRELOAD={FAKETIME}"), "FAKETIME=+1h", "FAKETIME_DONT_FAKE_MONOTONIC=1"];
     world.cluster.set_wrapper("jardins", &words);
-    world.cluster.run_node("jardins").await;
+    world.cluster.start_node("jardins").await;
     let cluster = &world.cluster;
     let off = cluster.status("jardins").await.unwrap().now_ms - cluster.status("centro").await.unwrap().now_ms;
     assert!((3_500_000..3_700_000).contains(&off), "{off} ms");
@@ -176,9 +180,9 @@ pub(crate) async fn leader_with_a_wrong_clock_steps_down_and_is_reported(world: 
         if code == 0 { Ok(()) } else { Err(format!("{code}: {expected_text}")) }
     })
     .await;
-    record_through(world, "jardins").await;
-    world.cluster.run_node("centro").await;
-    record_through(world, "centro").await;
+    add_record_through(world, "jardins").await;
+    world.cluster.start_node("centro").await;
+    add_record_through(world, "centro").await;
 
     // The node hands over as soon as it may, because a majority agrees on a different time.
     let cluster = &world.cluster;
@@ -188,7 +192,7 @@ pub(crate) async fn leader_with_a_wrong_clock_steps_down_and_is_reported(world: 
     })
     .await;
     until("another leader", || async {
-        let leader = cluster.leader().await;
+        let leader = cluster.wait_for_leader().await;
         if leader == "jardins" { Err(leader) } else { Ok(()) }
     })
     .await;
@@ -197,21 +201,21 @@ pub(crate) async fn leader_with_a_wrong_clock_steps_down_and_is_reported(world: 
         let now_ms = cluster.status("centro").await.map_err(|error| error.to_string())?.now_ms;
         let changes = cluster.admin("centro").get_history(GetHistoryRequest::default()).await;
         let changes = changes.map_err(|error| error.to_string())?.changes;
-        if lost_by(&changes, off).is_some() { Ok((now_ms, changes)) } else { Err(format!("{changes:?}")) }
+        if last_leadership_loss(&changes, off).is_some() { Ok((now_ms, changes)) } else { Err(format!("{changes:?}")) }
     })
     .await;
     // On a stalled machine, the node may instead lose leadership through a timeout.
-    let left = lost_by(&changes, off).unwrap();
+    let left = last_leadership_loss(&changes, off).unwrap();
     assert!(left.kind() == LeadKind::Automatic || left.cause() == LeadCause::Clock, "{left:?}");
     assert!(changes.iter().all(|change| change.at_ms < now_ms + 60_000), "{changes:?}");
 
     world.cluster.stop("jardins").await;
     world.cluster.set_wrapper("jardins", &[]);
-    world.cluster.run_node("jardins").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("jardins").await;
+    world.cluster.assert_digests_agree().await;
 }
 
 /// Returns the change that ended the node's last leadership. `changes` has the latest change first.
-fn lost_by(changes: &[LeadershipChange], node: u64) -> Option<&LeadershipChange> {
+fn last_leadership_loss(changes: &[LeadershipChange], node: u64) -> Option<&LeadershipChange> {
     changes.iter().take_while(|change| change.to_node_id != node).find(|change| change.from_node_id == node)
 }

@@ -2,16 +2,18 @@
 //! node, and applies nothing. These tests have few rows, and a storage engine that blocks until the test releases it.
 
 use super::server::move_leadership_to;
-use plantao_node_app::app::{App, Platform, Storage};
-use plantao_node_app::config::{Config, Sources, load};
+use plantao_node_app::app::{App, Platform, StorageBackend};
+use plantao_node_app::config::{Config, ConfigSources, load_config};
 use plantao_node_raft::consensus::RaftRole;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::{PatientId, rows};
-use plantao_node_store::storage::state::engine::{Engine, EngineError, RawBatch, RawView, RowVisitor};
+use plantao_node_store::storage::state::engine::{Engine, EngineError, RawBatch, RawRowView, RowVisitor};
 use plantao_node_store::storage::state::{EngineOpener, default_engine_opener};
 use plantao_proto::public::v1 as wire;
-use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, SOFTWARE, World, appointments, booking, id};
-use plantao_test_harness::wait::{PATIENCE, until};
+use plantao_test_harness::clinic::world::{
+    ClinicFixture, DAY, MINUTE, NOON, SOFTWARE, appointments, book_request, random_id,
+};
+use plantao_test_harness::wait::{DEFAULT_TIMEOUT, until};
 use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::path::Path;
@@ -77,9 +79,9 @@ struct SlowEngine {
     lost: OnceLock<Vec<u8>>,
 }
 
-impl RawView for SlowEngine {
+impl RawRowView for SlowEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
-        let patient = rows::patient_key(PatientId::from_bytes([0; 16]));
+        let patient = rows::patient_row_key(PatientId::from_bytes([0; 16]));
         if self.slow.has_slow_reads.load(Ordering::SeqCst) && key.first() == patient.first() {
             std::thread::sleep(Duration::from_millis(500));
         }
@@ -108,23 +110,23 @@ impl Engine for SlowEngine {
         self.engine.sync()
     }
 
-    fn health(&self) -> Result<(), EngineError> {
-        self.engine.health()
+    fn check_health(&self) -> Result<(), EngineError> {
+        self.engine.check_health()
     }
 }
 
 /// Loads a configuration without metrics, because several nodes share this process and a process has one set of metrics.
 fn config(file: &Path) -> Config {
-    let mut config = load(&Sources { file, environment: &BTreeMap::new(), flags: &[] }).unwrap();
+    let mut config = load_config(&ConfigSources { file, environment: &BTreeMap::new(), flags: &[] }).unwrap();
     config.listen.metrics = None;
     config
 }
 
 /// Starts a stopped node in this process, on blocked engines.
-fn start(world: &World, node: &str) -> (ReleaseOnDrop, JoinHandle<App>) {
+fn start(world: &ClinicFixture, node: &str) -> (ReleaseOnDrop, JoinHandle<App>) {
     let slow = Arc::new(EngineControl::default());
-    let platform = Platform { storage: Storage::Engines(slow.engines()), ..Platform::default() };
-    let config = config(world.cluster.node(node).config());
+    let platform = Platform { storage: StorageBackend::Engines(slow.engines()), ..Platform::default() };
+    let config = config(world.cluster.node(node).config_file());
     world.cluster.links().set_process(node, std::process::id());
     let name = node.to_owned();
     let starting = tokio::spawn(async move {
@@ -133,31 +135,31 @@ fn start(world: &World, node: &str) -> (ReleaseOnDrop, JoinHandle<App>) {
     (ReleaseOnDrop(slow), starting)
 }
 
-async fn started(starting: JoinHandle<App>) -> App {
-    timeout(PATIENCE, starting).await.expect("it starts once its rows are verified").unwrap()
+async fn wait_until_started(starting: JoinHandle<App>) -> App {
+    timeout(DEFAULT_TIMEOUT, starting).await.expect("it starts once its rows are verified").unwrap()
 }
 
 /// The encoded responses of `grpc.health.v1.Health/Check`.
 const SERVING: [u8; 2] = [8, 1];
 const NOT_SERVING: [u8; 2] = [8, 2];
 
-async fn health(world: &World, node: &str) -> Vec<u8> {
+async fn health(world: &ClinicFixture, node: &str) -> Vec<u8> {
     let (certificate, key) = world.cluster.credentials(SOFTWARE);
-    let channel = plantao_test_harness::probes::raw::with_files(
+    let channel = plantao_test_harness::probes::raw::channel_with_certificate(
         &world.cluster,
         &certificate,
         &key,
-        &world.cluster.node(node).public(),
+        &world.cluster.node(node).public_address(),
     );
-    plantao_test_harness::probes::raw::call(channel, "/grpc.health.v1.Health/Check", Vec::new().into())
+    plantao_test_harness::probes::raw::call_with_raw_bytes(channel, "/grpc.health.v1.Health/Check", Vec::new().into())
         .await
         .unwrap()
         .to_vec()
 }
 
 /// Books through this node only, and asserts that its agenda then shows the booking.
-async fn a_booking_goes_through(world: &World, node: &str, minute: i64) {
-    let request = booking(world.patients[0], world.centro.slot(0, NOON + 90 * DAY + minute * MINUTE, 10));
+async fn assert_booking_succeeds(world: &ClinicFixture, node: &str, minute: i64) {
+    let request = book_request(world.patients[0], world.centro.slot(0, NOON + 90 * DAY + minute * MINUTE, 10));
     let appointment = request.appointment_id.clone();
     let software = world.client_of(node);
     until(&format!("a booking through {node}"), || software.book(request.clone())).await;
@@ -168,14 +170,14 @@ async fn a_booking_goes_through(world: &World, node: &str, minute: i64) {
 /// More commits than openraft can queue for a node that applies nothing: after 1,024 of them it stops responding.
 const STEPS: usize = 1_100;
 
-pub(crate) async fn starting_node_forwards_client_requests(world: &mut World) {
+pub(crate) async fn starting_node_forwards_client_requests(world: &mut ClinicFixture) {
     // Stop gracefully, so that the rows record their applied index.
     world.cluster.stop("centro").await;
-    a_booking_goes_through(world, "jardins", 0).await;
+    assert_booking_succeeds(world, "jardins", 0).await;
     let (slow, starting) = start(world, "centro");
-    a_booking_goes_through(world, "centro", 20).await;
+    assert_booking_succeeds(world, "centro", 20).await;
     // Records work too, which needs the calling program's own rights to be forwarded.
-    let record = world.record(id(), world.patients[1]);
+    let record = world.record_request(random_id(), world.patients[1]);
     world.client_of("centro").add_record(record.clone()).await.unwrap();
     let request = wire::GetRecordRequest { read: None, record_id: record.record_id.clone(), version: 0 };
     let read = world.client_of("centro").get_record(request).await.unwrap();
@@ -190,57 +192,57 @@ pub(crate) async fn starting_node_forwards_client_requests(world: &mut World) {
     world.cluster.kill("cofre").await;
     let jardins = world.client_of("jardins");
     for _ in 0..STEPS {
-        jardins.add_record(world.record(id(), world.patients[1])).await.unwrap();
+        jardins.add_record(world.record_request(random_id(), world.patients[1])).await.unwrap();
     }
-    a_booking_goes_through(world, "centro", 40).await;
+    assert_booking_succeeds(world, "centro", 40).await;
     assert!(!starting.is_finished());
     assert_eq!(slow.written.load(Ordering::SeqCst), 0, "nothing is applied to rows that are not verified");
 
     slow.release();
-    let app = started(starting).await;
-    a_booking_goes_through(world, "centro", 60).await;
+    let app = wait_until_started(starting).await;
+    assert_booking_succeeds(world, "centro", 60).await;
     assert!(slow.written.load(Ordering::SeqCst) > 0, "it applies now");
     assert_eq!(health(world, "centro").await, SERVING);
     app.stop().await;
-    world.cluster.run_node("cofre").await;
-    world.cluster.run_node("centro").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("cofre").await;
+    world.cluster.start_node("centro").await;
+    world.cluster.assert_digests_agree().await;
 }
 
-pub(crate) async fn rows_that_are_found_damaged_late_are_rebuilt(world: &mut World) {
+pub(crate) async fn rows_found_damaged_by_startup_verification_are_rebuilt(world: &mut ClinicFixture) {
     world.cluster.stop("centro").await;
     let (slow, starting) = start(world, "centro");
-    a_booking_goes_through(world, "centro", 80).await;
+    assert_booking_succeeds(world, "centro", 80).await;
     let before = slow.opened.load(Ordering::SeqCst);
     slow.loses_one.store(true, Ordering::SeqCst);
     slow.release();
-    let app = started(starting).await;
+    let app = wait_until_started(starting).await;
     assert_eq!(slow.opened.load(Ordering::SeqCst), before + 1, "made anew, once");
-    a_booking_goes_through(world, "centro", 100).await;
+    assert_booking_succeeds(world, "centro", 100).await;
     app.stop().await;
-    world.cluster.run_node("centro").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("centro").await;
+    world.cluster.assert_digests_agree().await;
 }
 
 /// Slow reads of rows simulate a large number of patients.
-pub(crate) async fn a_node_that_still_indexes_sends_searches_on(world: &mut World) {
+pub(crate) async fn node_forwards_searches_while_it_builds_its_index(world: &mut ClinicFixture) {
     let jardins = world.client_of("jardins");
     for number in 0..200 {
         let demographics = wire::Demographics { name: format!("Zuleica Prado {number}"), ..Default::default() };
         let request = wire::RegisterPatientRequest {
             header: None,
-            patient_id: id().to_wire(),
+            patient_id: random_id().to_wire(),
             unit_id: world.jardins.unit.to_wire(),
             demographics: Some(demographics),
         };
         jardins.register_patient(request).await.unwrap();
     }
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
     world.cluster.stop("centro").await;
     let (slow, starting) = start(world, "centro");
     slow.has_slow_reads.store(true, Ordering::SeqCst);
     slow.release();
-    let app = started(starting).await;
+    let app = wait_until_started(starting).await;
     let by = wire::find_patients_request::By::Name("zuleica 199".to_owned());
     let search = wire::FindPatientsRequest { read: None, by: Some(by) };
 
@@ -258,15 +260,15 @@ pub(crate) async fn a_node_that_still_indexes_sends_searches_on(world: &mut Worl
     let found = until("the complete index", || centro.find_patients(search.clone())).await;
     assert_eq!(found.patients.len(), 1);
     app.stop().await;
-    world.cluster.run_node("centro").await;
+    world.cluster.start_node("centro").await;
 }
 
-pub(crate) async fn a_node_that_dies_while_it_verifies_starts_again(world: &mut World) {
+pub(crate) async fn a_node_that_dies_while_it_verifies_starts_again(world: &mut ClinicFixture) {
     world.cluster.stop("centro").await;
     for minute in [120, 140] {
         let mut process = Command::new(std::env::current_exe().unwrap())
             .args(["cluster::starting::a_node_to_kill", "--exact", "--nocapture"])
-            .env(TO_KILL, world.cluster.node("centro").config())
+            .env(TO_KILL, world.cluster.node("centro").config_file())
             .stdout(Stdio::null())
             .kill_on_drop(true)
             .spawn()
@@ -274,12 +276,12 @@ pub(crate) async fn a_node_that_dies_while_it_verifies_starts_again(world: &mut 
         world.cluster.links().set_process("centro", process.id().unwrap());
         // With cofre down, the write needs the starting node, so its log gets entries that its state lacks.
         world.cluster.kill("cofre").await;
-        a_booking_goes_through(world, "centro", minute).await;
+        assert_booking_succeeds(world, "centro", minute).await;
         process.kill().await.unwrap();
-        world.cluster.run_node("cofre").await;
+        world.cluster.start_node("cofre").await;
     }
-    world.cluster.run_node("centro").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("centro").await;
+    world.cluster.assert_digests_agree().await;
 }
 
 /// The environment variable with the configuration file for [`a_node_to_kill`].
@@ -290,15 +292,17 @@ const TO_KILL: &str = "PLANTAO_TESTS_NODE_TO_KILL";
 async fn a_node_to_kill() {
     let Some(file) = std::env::var_os(TO_KILL) else { return };
     let config = config(Path::new(&file));
-    let platform =
-        Platform { storage: Storage::Engines(Arc::new(EngineControl::default()).engines()), ..Platform::default() };
+    let platform = Platform {
+        storage: StorageBackend::Engines(Arc::new(EngineControl::default()).engines()),
+        ..Platform::default()
+    };
     let ended = App::start(&config, &platform).await.map(drop);
     panic!("its rows were never read: {ended:?}");
 }
 
 /// The rows on disk are older than the log, and no leader is reachable to supply the commit index.
-pub(crate) async fn a_node_that_starts_without_a_link_has_all_that_it_had(world: &mut World) {
-    a_booking_goes_through(world, "jardins", 180).await;
+pub(crate) async fn node_restarted_without_peers_serves_all_its_committed_writes(world: &mut ClinicFixture) {
+    assert_booking_succeeds(world, "jardins", 180).await;
     let before = world.cluster.status("jardins").await.unwrap().applied_index;
     ["centro", "cofre"].iter().for_each(|other| world.cluster.links().cut("jardins", other));
     until("the node to be alone for a while", || async {
@@ -316,20 +320,20 @@ pub(crate) async fn a_node_that_starts_without_a_link_has_all_that_it_had(world:
     })
     .await;
     slow.release();
-    let app = started(starting).await;
+    let app = wait_until_started(starting).await;
     until("the rows to catch up with the log", || async {
-        let applied = app.consensus().progress().index;
+        let applied = app.consensus().applied_progress().index;
         if applied >= before { Ok(()) } else { Err((applied, before)) }
     })
     .await;
     app.stop().await;
     world.cluster.links().restore_all();
-    world.cluster.run_node("jardins").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("jardins").await;
+    world.cluster.assert_digests_agree().await;
 }
 
 /// No node can lead or respond until one has verified its rows, and then that node does.
-pub(crate) async fn when_all_start_at_once_the_first_that_is_verified_leads(world: &mut World) {
+pub(crate) async fn first_node_to_verify_its_rows_becomes_leader(world: &mut ClinicFixture) {
     // Nobody votes for a node whose log is shorter, and the leader's is the longest.
     move_leadership_to(&world.cluster, "jardins").await;
     world.cluster.kill_all().await;
@@ -346,20 +350,20 @@ pub(crate) async fn when_all_start_at_once_the_first_that_is_verified_leads(worl
         .await;
     }
     slow_jardins.release();
-    let first = started(jardins).await;
+    let first = wait_until_started(jardins).await;
     until("the verified node to lead", || async {
         let status = first.consensus().status();
         if status.role == RaftRole::Leader { Ok(()) } else { Err(status) }
     })
     .await;
-    a_booking_goes_through(world, "centro", 160).await;
+    assert_booking_succeeds(world, "centro", 160).await;
     slow_centro.release();
     slow_cofre.release();
-    for app in [started(centro).await, started(cofre).await, first] {
+    for app in [wait_until_started(centro).await, wait_until_started(cofre).await, first] {
         app.stop().await;
     }
     for node in ["centro", "jardins", "cofre"] {
-        world.cluster.run_node(node).await;
+        world.cluster.start_node(node).await;
     }
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
 }

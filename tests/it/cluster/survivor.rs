@@ -5,36 +5,36 @@ use plantao_client::Id;
 use plantao_net::identity::Identity;
 use plantao_proto::admin::v1::{NodeRole, RecoverQuorumRequest};
 use plantao_proto::public::v1 as wire;
-use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, World, appointments, booking};
-use plantao_test_harness::cluster::{CLUSTER, text};
+use plantao_test_harness::clinic::world::{ClinicFixture, DAY, MINUTE, NOON, appointments, book_request};
+use plantao_test_harness::cluster::{CLUSTER, output_text};
 use plantao_test_harness::wait::until;
 
 const START: i64 = NOON + 230 * DAY;
 const THREE: [&str; 3] = ["centro", "jardins", "cofre"];
 const RECOVER: [&str; 6] = ["quorum", "recover", "--keep", "centro", "--reason", "fogo nas outras duas"];
 
-async fn book(world: &World, nth: i64) -> Vec<u8> {
-    let request = booking(world.patients[0], world.centro.slot(0, START + nth * 60 * MINUTE, 30));
+async fn book(world: &ClinicFixture, nth: i64) -> Vec<u8> {
+    let request = book_request(world.patients[0], world.centro.slot(0, START + nth * 60 * MINUTE, 30));
     let id = request.appointment_id.to_vec();
     world.client_of("centro").book(request).await.unwrap();
     id
 }
 
-fn confirmed() -> Vec<&'static str> {
+fn confirmed_recover_arguments() -> Vec<&'static str> {
     [&RECOVER[..], &["--confirm", CLUSTER]].concat()
 }
 
-pub(crate) async fn quorum_recovery_is_refused_while_a_majority_answers(world: &mut World) {
+pub(crate) async fn quorum_recovery_is_refused_while_a_majority_answers(world: &mut ClinicFixture) {
     let cluster = &mut world.cluster;
-    run_cli(cluster, &THREE, 6, "PLT-2641", &confirmed()).await;
+    run_cli(cluster, &THREE, 6, "PLT-2641", &confirmed_recover_arguments()).await;
     cluster.kill("cofre").await;
-    run_cli(cluster, &["centro", "jardins"], 6, "PLT-2641", &confirmed()).await;
-    cluster.run_node("cofre").await;
+    run_cli(cluster, &["centro", "jardins"], 6, "PLT-2641", &confirmed_recover_arguments()).await;
+    cluster.start_node("cofre").await;
     let status = cluster.status("centro").await.unwrap();
     assert_eq!(status.incarnation, 1);
 }
 
-pub(crate) async fn running_survivor_recovers_with_all_its_data(world: &mut World) {
+pub(crate) async fn running_survivor_recovers_with_all_its_data(world: &mut ClinicFixture) {
     let mut kept = Vec::new();
     for nth in 0..4 {
         kept.push(book(world, nth).await);
@@ -67,7 +67,7 @@ pub(crate) async fn running_survivor_recovers_with_all_its_data(world: &mut Worl
     assert_eq!(before.incarnation, 1, "nothing of this was done");
 
     let pid = cluster.node("centro").pid();
-    let done = run_cli(cluster, &alone, 0, "", &confirmed()).await;
+    let done = run_cli(cluster, &alone, 0, "", &confirmed_recover_arguments()).await;
     let done = &done["quorum_recovery"];
     assert_eq!((&done["recovered"], &done["incarnation"]), (&true.into(), &2.into()), "{done}");
     assert!(done["last_index"].as_u64() >= Some(before.last_log_index), "{done}");
@@ -84,7 +84,7 @@ pub(crate) async fn running_survivor_recovers_with_all_its_data(world: &mut Worl
     assert!(kept.iter().all(|id| there.contains(&Id::from_wire(id).unwrap())), "{there:?}");
 }
 
-pub(crate) async fn recovery_is_audited_and_old_members_are_refused(world: &mut World) {
+pub(crate) async fn recovery_is_audited_and_old_members_are_refused(world: &mut ClinicFixture) {
     let auditor = world.cluster.client("rede/auditor/auditoria", &["centro"]);
     let mut from_sequence = 0;
     loop {
@@ -102,12 +102,12 @@ pub(crate) async fn recovery_is_audited_and_old_members_are_refused(world: &mut 
         assert!(page.next_sequence > from_sequence, "the recovery is not in the trail");
         from_sequence = page.next_sequence;
     }
-    let output = world.cluster.run("run", world.cluster.node("jardins"), &[]);
-    let expected_text = text(&output);
+    let output = world.cluster.run_subcommand("run", world.cluster.node("jardins"), &[]);
+    let expected_text = output_text(&output);
     assert!(!output.status.success() && expected_text.contains("PLT-3201"), "{expected_text}");
     // A second recovery is refused, because the single node is already a majority.
     until("the recovered network to be refused another recovery", || async {
-        let again = run_cli(&world.cluster, &["centro"], 6, "PLT-2641", &confirmed()).await;
+        let again = run_cli(&world.cluster, &["centro"], 6, "PLT-2641", &confirmed_recover_arguments()).await;
         if again.is_null() { Ok(()) } else { Err(again.to_string()) }
     })
     .await;

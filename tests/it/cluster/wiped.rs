@@ -1,12 +1,12 @@
 //! One command brings back a member whose disk is lost, under load, whether or not it was the leader. If the operator allows it,
 //! a learner replaces a voter that stays silent.
 
-use crate::cluster::members::{hello_as, leader, named, run_cli, voters};
-use crate::cluster::upgrade::{nothing_was_lost, start_load};
+use crate::cluster::members::{hello_as, leader, member_named, run_cli, wait_for_voters};
+use crate::cluster::upgrade::{assert_no_write_lost, start_load};
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::admin::v1::Standing;
-use plantao_test_harness::clinic::world::World;
-use plantao_test_harness::cluster::text;
+use plantao_test_harness::clinic::world::ClinicFixture;
+use plantao_test_harness::cluster::output_text;
 use plantao_test_harness::wait::until;
 use std::fs;
 use std::path::PathBuf;
@@ -14,7 +14,7 @@ use std::path::PathBuf;
 const THREE: [&str; 3] = ["centro", "jardins", "cofre"];
 
 /// Kills the node and deletes its disk. Returns the path of its old certificate, and its old id.
-async fn wipe(world: &mut World, name: &str) -> (PathBuf, u64) {
+async fn wipe_node(world: &mut ClinicFixture, name: &str) -> (PathBuf, u64) {
     let cluster = &mut world.cluster;
     cluster.kill(name).await;
     let node = cluster.node(name);
@@ -31,16 +31,16 @@ async fn wipe(world: &mut World, name: &str) -> (PathBuf, u64) {
 }
 
 /// Runs the operator's command, and uses the token that it prints on the server with the empty disk.
-async fn brought_back(world: &mut World, name: &str) {
+async fn rejoin_wiped_node(world: &mut ClinicFixture, name: &str) {
     let rest: Vec<&str> = THREE.into_iter().filter(|other| *other != name).collect();
-    let (old, number) = wipe(world, name).await;
+    let (old, number) = wipe_node(world, name).await;
     // The old certificate alone is not enough: the node does not start under its old identity.
     let tls = world.cluster.node(name).tls_dir().to_owned();
     for file in ["node.crt", "node.key"] {
         fs::copy(old.join(file), tls.join(file)).unwrap();
     }
-    let output = world.cluster.run("run", world.cluster.node(name), &[]);
-    assert!(!output.status.success() && !text(&output).contains("ready node"), "{}", text(&output));
+    let output = world.cluster.run_subcommand("run", world.cluster.node(name), &[]);
+    assert!(!output.status.success() && !output_text(&output).contains("ready node"), "{}", output_text(&output));
     for file in ["node.crt", "node.key"] {
         fs::remove_file(tls.join(file)).unwrap();
     }
@@ -52,8 +52,8 @@ async fn brought_back(world: &mut World, name: &str) {
     let at = cluster.nodes().iter().position(|node| node.name() == name).unwrap();
     let joined = cluster.join(at, &token).await;
     joined.unwrap_or_else(|error| panic!("{name} does not join: {error}"));
-    cluster.run_node(name).await;
-    let members = voters(&world.cluster, &THREE, &THREE).await;
+    cluster.start_node(name).await;
+    let members = wait_for_voters(&world.cluster, &THREE, &THREE).await;
     let before = members.nodes.iter().find(|node| node.node_id == number).unwrap();
     assert_eq!((before.standing(), before.member), (Standing::Removed, false), "{members:?}");
 
@@ -69,14 +69,14 @@ async fn brought_back(world: &mut World, name: &str) {
     }
 }
 
-pub(crate) async fn a_leader_and_then_a_follower_lose_their_disks(world: &mut World) {
+pub(crate) async fn leader_and_follower_rejoin_after_losing_their_disks(world: &mut ClinicFixture) {
     let load = start_load(world).await;
     let leads = leader(&world.cluster, &THREE).await;
-    brought_back(world, &leads).await;
+    rejoin_wiped_node(world, &leads).await;
     let leads = leader(&world.cluster, &THREE).await;
     let follows = THREE.into_iter().find(|name| **name != leads).unwrap();
-    brought_back(world, follows).await;
-    nothing_was_lost(world, load).await;
+    rejoin_wiped_node(world, follows).await;
+    assert_no_write_lost(world, load).await;
     for name in THREE {
         let log = world.cluster.log(name);
         assert!(!log.contains("panicked"), "{name} panicked: {log}");
@@ -84,14 +84,14 @@ pub(crate) async fn a_leader_and_then_a_follower_lose_their_disks(world: &mut Wo
 }
 
 /// Without an operator, a learner replaces the silent voter. The former voter stays a member, and catches up when it returns.
-pub(crate) async fn a_voter_that_stays_silent_is_replaced_by_itself(world: &mut World) {
+pub(crate) async fn learner_automatically_replaces_a_silent_voter(world: &mut ClinicFixture) {
     let cluster = &mut world.cluster;
-    cluster.add(NodeSpec { voter: false, ..NodeSpec::unit("moema") }).await;
+    cluster.add_node(NodeSpec { voter: false, ..NodeSpec::unit("moema") }).await;
     let up = ["centro", "cofre", "moema"];
     cluster.kill("jardins").await;
-    let members = voters(cluster, &up, &up).await;
-    assert_eq!(named(&members, "jardins").standing(), Standing::Learner);
-    cluster.run_node("jardins").await;
+    let members = wait_for_voters(cluster, &up, &up).await;
+    assert_eq!(member_named(&members, "jardins").standing(), Standing::Learner);
+    cluster.start_node("jardins").await;
     until("the one that was silent to be a learner that has everything", || async {
         let status = cluster.status("jardins").await.map_err(|error| error.to_string())?;
         let leads = cluster.status("centro").await.map_err(|error| error.to_string())?;
@@ -102,5 +102,5 @@ pub(crate) async fn a_voter_that_stays_silent_is_replaced_by_itself(world: &mut 
         }
     })
     .await;
-    cluster.digests_agree().await;
+    cluster.assert_digests_agree().await;
 }

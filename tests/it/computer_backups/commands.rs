@@ -1,10 +1,10 @@
 //! `plantao computer` as an operator uses it, with a manager who answers each handover.
 
 use super::ResticFixture;
-use crate::privacy::rotation::{propose, type_back};
+use crate::privacy::rotation::{confirm_recovery_key, propose_rotation};
 use crate::privacy::{People, wait_for_rotation};
 use plantao_proto::public::v1::{self as wire, RotationStage};
-use plantao_test_harness::cluster::text;
+use plantao_test_harness::cluster::output_text;
 use plantao_test_harness::wait::until;
 use plantao_tests::json_tables::checked_json;
 use serde_json::Value;
@@ -14,45 +14,46 @@ const ADD: &str = "add caixa --unit centro";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn passwords_come_only_with_a_manager_and_no_command_reports_what_it_did_not_do() {
+async fn computer_commands_release_passwords_only_with_a_managers_approval() {
     let fixture = ResticFixture::start(&[]).await;
-    let people = People::of(&fixture.clinic.world).await;
+    let people = People::create_in(&fixture.clinic.world).await;
     assert!(fixture.json("status").get("computers").is_none());
-    fixture.refuses(2, &format!("{ADD} --folder exames"), "PLT-9012");
-    fixture.refuses(7, &format!("{ADD} --via cofre --timeout 2"), "estes nós têm sistema web: centro, jardins");
-    fixture.refuses(7, "set caixa --quota 1GiB", "PLT-9009");
-    fixture.refuses(2, "set caixa", "--quota");
+    fixture.assert_refused(2, &format!("{ADD} --folder exames"), "PLT-9012");
+    fixture.assert_refused(7, &format!("{ADD} --via cofre --timeout 2"), "estes nós têm sistema web: centro, jardins");
+    fixture.assert_refused(7, "set caixa --quota 1GiB", "PLT-9009");
+    fixture.assert_refused(2, "set caixa", "--quota");
 
-    fixture.refuses(10, &format!("{ADD} --wait 0"), "confirme a entrega 1");
-    fixture.refuses(10, &format!("{ADD} --wait 0 --quota 5GiB"), "confirme a entrega 1");
+    fixture.assert_refused(10, &format!("{ADD} --wait 0"), "confirme a entrega 1");
+    fixture.assert_refused(10, &format!("{ADD} --wait 0 --quota 5GiB"), "confirme a entrega 1");
     let listed = &fixture.computer_json("list")["computers"][0];
     assert_eq!((listed["quota_bytes"].as_u64(), listed["every_ms"].as_u64()), (Some(5 << 30), Some(86_400_000)));
-    let first = checked_json(&fixture.answered(&people, &format!("{ADD} -o json"), Answer::Confirm).await);
+    let first =
+        checked_json(&fixture.run_with_manager_answer(&people, &format!("{ADD} -o json"), Answer::Confirm).await);
     assert!(first["repository"].as_str().unwrap().ends_with(&format!("@{}/restic/caixa/", fixture.web_app("centro"))));
-    let declined = fixture.answered(&people, ADD, Answer::Decline).await;
-    assert_eq!((declined.status.code(), declined.stdout.len()), (Some(6), 0), "{}", text(&declined));
-    assert!(text(&declined).contains("PLT-9151"));
+    let declined = fixture.run_with_manager_answer(&people, ADD, Answer::Decline).await;
+    assert_eq!((declined.status.code(), declined.stdout.len()), (Some(6), 0), "{}", output_text(&declined));
+    assert!(output_text(&declined).contains("PLT-9151"));
 
-    fixture.refuses(11, "add caixa --unit jardins", "PLT-1202");
-    fixture.refuses(7, "restore caixa", "PLT-9155");
-    fixture.refuses(6, "repair caixa", "PLT-9153");
+    fixture.assert_refused(11, "add caixa --unit jardins", "PLT-1202");
+    fixture.assert_refused(7, "restore caixa", "PLT-9155");
+    fixture.assert_refused(6, "repair caixa", "PLT-9153");
     assert!(fixture.computer_json("prune caixa --for 5min")["computer"]["pruning_until"].is_string());
     assert!(fixture.computer_json("prune caixa --end")["computer"]["pruning_until"].is_null());
     fixture.computer_json("prune caixa");
-    fixture.refuses(7, "undelete caixa", "PLT-9154");
-    fixture.refuses(2, "remove caixa", "--yes");
+    fixture.assert_refused(7, "undelete caixa", "PLT-9154");
+    fixture.assert_refused(2, "remove caixa", "--yes");
     assert_eq!(fixture.computer_json("remove caixa --yes")["computer"]["state"], "removed");
-    fixture.refuses(6, ADD, "PLT-1908");
+    fixture.assert_refused(6, ADD, "PLT-1908");
     assert_eq!(fixture.computer_json("undelete caixa")["computer"]["state"], "no_backup");
     assert_eq!(fixture.json("status")["computers"][0]["name"], "caixa");
 
     let world = &fixture.clinic.world;
-    type_back(world, propose(world).await).await;
+    confirm_recovery_key(world, propose_rotation(world).await).await;
     people.confirm_rotation().await;
     wait_for_rotation(&fixture.operator(), |rotation| rotation.stage() == RotationStage::Done).await;
     assert_eq!(fixture.json("keys status")["computers_to_renew"], serde_json::json!(["caixa"]));
     until("status to name the computer in Portuguese", || async {
-        let expected_text = text(&fixture.cli("status").output().unwrap());
+        let expected_text = output_text(&fixture.cli("status").output().unwrap());
         if expected_text.contains("caixa não consegue fazer backup desde a troca") {
             Ok(())
         } else {
@@ -60,7 +61,8 @@ async fn passwords_come_only_with_a_manager_and_no_command_reports_what_it_did_n
         }
     })
     .await;
-    let second = checked_json(&fixture.answered(&people, &format!("{ADD} -o json"), Answer::Confirm).await);
+    let second =
+        checked_json(&fixture.run_with_manager_answer(&people, &format!("{ADD} -o json"), Answer::Confirm).await);
     assert_ne!(second["repository"], first["repository"]);
     assert_eq!(second["password"], first["password"]);
     assert_eq!(fixture.json("keys status")["computers_to_renew"], serde_json::json!([]));
@@ -75,7 +77,10 @@ impl ResticFixture {
     fn cli(&self, arguments: &str) -> Command {
         let world = &self.clinic.world;
         let mut shell = self.clinic.terminal.shell(world, &format!("plantao {arguments}"));
-        shell.env("PLANTAO_ENDPOINTS", ["centro", "jardins"].map(|node| world.cluster.node(node).public()).join(","));
+        shell.env(
+            "PLANTAO_ENDPOINTS",
+            ["centro", "jardins"].map(|node| world.cluster.node(node).public_address()).join(","),
+        );
         shell.stdin(Stdio::null());
         shell
     }
@@ -83,7 +88,7 @@ impl ResticFixture {
     #[track_caller]
     fn json(&self, arguments: &str) -> Value {
         let output = self.cli(&format!("{arguments} -o json")).output().unwrap();
-        assert!(output.status.success(), "{arguments}: {}", text(&output));
+        assert!(output.status.success(), "{arguments}: {}", output_text(&output));
         checked_json(&output)
     }
 
@@ -99,14 +104,19 @@ impl ResticFixture {
 
     /// Asserts that the command fails, and prints nothing that could be mistaken for a script.
     #[track_caller]
-    fn refuses(&self, code: i32, arguments: &str, words: &str) {
+    fn assert_refused(&self, code: i32, arguments: &str, words: &str) {
         let output = self.computer_command(arguments).output().unwrap();
-        assert_eq!((output.status.code(), output.stdout.len()), (Some(code), 0), "{arguments}: {}", text(&output));
-        assert!(text(&output).contains(words), "{arguments}: {}", text(&output));
+        assert_eq!(
+            (output.status.code(), output.stdout.len()),
+            (Some(code), 0),
+            "{arguments}: {}",
+            output_text(&output)
+        );
+        assert!(output_text(&output).contains(words), "{arguments}: {}", output_text(&output));
     }
 
     /// Runs a command while a manager answers its handover.
-    async fn answered(&self, people: &People, arguments: &str, answer: Answer) -> Output {
+    async fn run_with_manager_answer(&self, people: &People, arguments: &str, answer: Answer) -> Output {
         let mut command = self.computer_command(&format!("{arguments} --wait 60s"));
         let waiting = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         let asked = || async { self.list().await.computers.remove(0).handover.ok_or("no handover") };

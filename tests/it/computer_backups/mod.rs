@@ -12,14 +12,14 @@ mod refusals;
 mod scripts;
 mod speed;
 
-use crate::archive::{BackupFixture, Process};
+use crate::archive::{BackupFixture, ChildProcess};
 use plantao_client::Cluster;
 use plantao_client::services::LINEARIZABLE;
 use plantao_proto::public::v1::{self as wire, BackupState};
-use plantao_test_harness::cluster::text;
+use plantao_test_harness::cluster::output_text;
 use plantao_test_harness::programs;
-use plantao_test_harness::wait::{PATIENCE, until, until_within};
-use plantao_test_needs::has;
+use plantao_test_harness::wait::{DEFAULT_TIMEOUT, until, until_within};
+use plantao_test_needs::require;
 use std::fs;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -36,16 +36,16 @@ const NO_MANAGER: &str = "privacy.confirm_handovers=false";
 const NO_LINK: &str = "links.bulk=else none";
 
 /// Returns the restic programs that run on this machine, and reports a skip if there is none.
-fn restics() -> Vec<String> {
+fn restic_programs() -> Vec<String> {
     let named = std::env::var("PLANTAO_RESTIC").unwrap_or_else(|_| "restic".to_owned());
-    let runs = |program: &&str| has(program, Command::new(program).arg("version").output().is_ok());
+    let runs = |program: &&str| require(program, Command::new(program).arg("version").output().is_ok());
     named.split(':').filter(runs).map(str::to_owned).collect()
 }
 
 /// A clinic whose two units each have a web app.
 struct ResticFixture {
     /// This field comes first, so that the web apps exit before their directories are removed.
-    _web_apps: Vec<Process>,
+    _web_apps: Vec<ChildProcess>,
     clinic: BackupFixture,
 }
 
@@ -75,19 +75,19 @@ impl ResticFixture {
         fixture
     }
 
-    fn start_web_app(&self, node: &str) -> Process {
+    fn start_web_app(&self, node: &str) -> ChildProcess {
         let (cluster, https) = (&self.clinic.world.cluster, self.web_app(node));
         let directory = self.clinic.path(&format!("page-{}", https.ip()));
-        cluster.issue(&format!("unit/rede/web/{node}"), &directory, "web");
-        let mut web_app = Command::new(programs::web_app());
-        web_app.arg("--dir").arg(directory).args(["--node", &cluster.node(node).public()]);
+        cluster.issue_certificate(&format!("unit/rede/web/{node}"), &directory, "web");
+        let mut web_app = Command::new(programs::web_app_path());
+        web_app.arg("--dir").arg(directory).args(["--node", &cluster.node(node).public_address()]);
         web_app.args(["--host", &https.ip().to_string(), "--https", &https.to_string()]);
         web_app.args(["--http", &format!("{}:7480", https.ip())]);
-        Process(web_app.stderr(Stdio::null()).spawn().unwrap())
+        ChildProcess(web_app.stderr(Stdio::null()).spawn().unwrap())
     }
 
     fn web_app(&self, node: &str) -> SocketAddr {
-        let public: SocketAddr = self.clinic.world.cluster.node(node).public().parse().unwrap();
+        let public: SocketAddr = self.clinic.world.cluster.node(node).public_address().parse().unwrap();
         SocketAddr::new(public.ip(), 7443)
     }
 
@@ -100,23 +100,23 @@ impl ResticFixture {
     }
 
     /// Adds a computer of the unit `centro`, and asks for its passwords; gives the number of the handover.
-    async fn ask_for(&self, name: &str, quota_bytes: u64) -> u32 {
+    async fn request_passwords(&self, name: &str, quota_bytes: u64) -> u32 {
         let (operator, name, unit_id) = (self.operator(), name.to_owned(), self.clinic.world.centro.unit.to_wire());
         let request = wire::AddComputerRequest { header: None, name: name.clone(), unit_id, quota_bytes, every_ms: 0 };
         operator.add_computer(request).await.unwrap();
         operator.ask_handover(wire::AskHandoverRequest { header: None, name }).await.unwrap().version
     }
 
-    async fn collect(&self, name: &str, restic: &str) -> Computer {
-        let secrets = self.operator().collect_secrets(name.to_owned()).await.unwrap();
+    async fn collect_passwords(&self, name: &str, restic: &str) -> Computer {
+        let secrets = self.operator().collect_computer_passwords(name.to_owned()).await.unwrap();
         let (name, restic, directory) = (name.to_owned(), restic.to_owned(), self.clinic.terminal.directory.clone());
         Computer { name, secrets, restic, web_app: self.web_app("centro"), as_of_ms: None, directory }
     }
 
     /// Adds a computer with an initialised repository. The nodes need [`NO_MANAGER`].
-    async fn add(&self, name: &str, restic: &str) -> Computer {
-        self.ask_for(name, 100 << 30).await;
-        let computer = self.collect(name, restic).await;
+    async fn add_computer(&self, name: &str, restic: &str) -> Computer {
+        self.request_passwords(name, 100 << 30).await;
+        let computer = self.collect_passwords(name, restic).await;
         computer.run_ok("init");
         computer
     }
@@ -126,7 +126,7 @@ impl ResticFixture {
     }
 
     async fn wait_for_state(&self, computer: &Computer, state: BackupState) -> wire::Computer {
-        until_within(3 * PATIENCE, state.as_str_name(), || async {
+        until_within(3 * DEFAULT_TIMEOUT, state.as_str_name(), || async {
             let found = self.state_of(computer).await;
             if found.state() == state { Ok(found) } else { Err(found) }
         })
@@ -144,28 +144,28 @@ impl ResticFixture {
         cluster.set_settings(settings);
         for node in nodes {
             cluster.stop(node).await;
-            cluster.run_node(node).await;
+            cluster.start_node(node).await;
         }
-        cluster.leader().await;
+        cluster.wait_for_leader().await;
     }
 
     /// Writes a file of random bytes, which restic cannot compress.
-    fn write(&self, path: &str, bytes: u64) {
+    fn write_random_file(&self, path: &str, bytes: u64) {
         fs::create_dir_all(self.clinic.path(path).parent().unwrap()).unwrap();
-        self.clinic.output(0, &format!("head -c {bytes} /dev/urandom > '{path}'"));
+        self.clinic.run_expecting(0, &format!("head -c {bytes} /dev/urandom > '{path}'"));
     }
 
     /// Asserts that the newest snapshot restores this folder's current content.
     #[track_caller]
-    fn restores(&self, computer: &Computer, folder: &str) {
+    fn assert_restores(&self, computer: &Computer, folder: &str) {
         computer.run_ok("restore latest --no-lock --target restored");
-        self.clinic.output(0, &format!("diff -r {folder} restored/{folder} && rm -r restored"));
+        self.clinic.run_expecting(0, &format!("diff -r {folder} restored/{folder} && rm -r restored"));
     }
 }
 
 impl Computer {
     /// Returns the same account, reached through another web app.
-    fn through(&self, web_app: SocketAddr) -> Self {
+    fn through_web_app(&self, web_app: SocketAddr) -> Self {
         Self { web_app, ..self.clone() }
     }
 
@@ -191,11 +191,11 @@ impl Computer {
     #[track_caller]
     fn run_ok(&self, arguments: &str) -> String {
         let output = self.command(arguments).output().unwrap();
-        assert!(output.status.success(), "{} {arguments}: {}", self.restic, text(&output));
-        text(&output)
+        assert!(output.status.success(), "{} {arguments}: {}", self.restic, output_text(&output));
+        output_text(&output)
     }
 
-    fn snapshots(&self) -> usize {
+    fn snapshot_count(&self) -> usize {
         self.run_ok("list snapshots --quiet").lines().filter(|line| line.len() == 64).count()
     }
 }

@@ -1,9 +1,9 @@
 //! The scripts that `plantao computer` prints, with real databases. The servers listen only on sockets in a temporary directory.
 
-use super::{NO_MANAGER, ResticFixture, restics};
-use crate::archive::Process;
+use super::{NO_MANAGER, ResticFixture, restic_programs};
+use crate::archive::ChildProcess;
 use plantao_proto::public::v1::{self as wire, BackupState};
-use plantao_test_harness::cluster::text;
+use plantao_test_harness::cluster::output_text;
 use plantao_test_harness::wait::until;
 use plantao_test_needs::skip;
 use std::fs;
@@ -22,17 +22,17 @@ const CONFIG: &str = "raiz/etc/plantao-protect/servidor";
 /// A computer of the clinic: a directory, with the programs of this machine.
 struct Host {
     /// This field comes first, so that the database servers exit before their directory is removed.
-    servers: Vec<Process>,
+    servers: Vec<ChildProcess>,
     directory: TempDir,
     path: String,
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn databases_that_the_script_backed_up_come_back_after_they_were_dropped() {
-    let (restics, mut host) = (restics(), Host::new());
+async fn backup_script_restores_dropped_databases() {
+    let (restics, mut host) = (restic_programs(), Host::new());
     let needs = "curl flock runuser initdb pg_dump mariadbd mariadb-install-db mariadb-dump gbak isql-fb";
-    if restics.is_empty() || !host.has(needs) {
+    if restics.is_empty() || !host.has_programs(needs) {
         return;
     }
     let fixture = ResticFixture::start(&[NO_MANAGER]).await;
@@ -51,7 +51,12 @@ async fn databases_that_the_script_backed_up_come_back_after_they_were_dropped()
     host.firebird(&format!("connect '{}'; {TABLE} commit;", firebird.display()));
 
     let add = r#"add servidor --unit centro --folder "$1" --postgres "$2" --mariadb "$2" --firebird "$3" --lang en"#;
-    host.print(&fixture, "install.sh", add, &[folder.to_str().unwrap(), "clínica 1", firebird.to_str().unwrap()]);
+    host.save_cli_output(
+        &fixture,
+        "install.sh",
+        add,
+        &[folder.to_str().unwrap(), "clínica 1", firebird.to_str().unwrap()],
+    );
     host.use_restic(&restics[0]);
     host.run(0, "sh install.sh");
     assert_eq!(host.run(0, &format!("find install.sh {CONFIG} {PROGRAM} ! -type l -perm /077")), "");
@@ -81,7 +86,7 @@ async fn databases_that_the_script_backed_up_come_back_after_they_were_dropped()
         ("mariadb vazia".to_owned(), "the dump of vazia is empty"),
         (format!("firebird {}", empty.display()), "vazia.fdb is empty"),
     ] {
-        host.fails(&fixture, &format!("folder {}\n{source}\n", folder.display()), why).await;
+        host.assert_backup_fails(&fixture, &format!("folder {}\n{source}\n", folder.display()), why).await;
     }
 
     host.postgres("postgres", "drop database \"clínica 1\"");
@@ -90,7 +95,7 @@ async fn databases_that_the_script_backed_up_come_back_after_they_were_dropped()
     host.mariadb("mysql", "drop database `clínica 1`");
     fs::remove_file(&firebird).unwrap();
     host.run(0, "rm -r raiz");
-    host.print(&fixture, "restore.sh", "restore servidor --via jardins --lang en", &[]);
+    host.save_cli_output(&fixture, "restore.sh", "restore servidor --via jardins --lang en", &[]);
     host.use_restic(restics.last().unwrap());
     host.run(0, "sh restore.sh files");
     host.run(0, r#"for dump in $(find plantao-restore-servidor -name dump); do cp $dump $dump.whole; truncate -s $(($(wc -c < $dump) / 2)) $dump; done"#);
@@ -116,14 +121,14 @@ async fn databases_that_the_script_backed_up_come_back_after_they_were_dropped()
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn the_script_reports_each_failure_keeps_its_list_when_renewed_and_prunes_as_advised() {
-    let (restics, host) = (restics(), Host::new());
-    if restics.is_empty() || !host.has("curl flock") {
+async fn backup_script_reports_failures_and_keeps_its_sources_on_renewal() {
+    let (restics, host) = (restic_programs(), Host::new());
+    if restics.is_empty() || !host.has_programs("curl flock") {
         return;
     }
     let fixture = ResticFixture::start(&[NO_MANAGER]).await;
     host.use_restic(restics.last().unwrap());
-    host.print(&fixture, "install.sh", "add servidor --unit centro --every 6h --lang en", &[]);
+    host.save_cli_output(&fixture, "install.sh", "add servidor --unit centro --every 6h --lang en", &[]);
     assert!(host.run(1, "sh install.sh").contains("nothing to back up"));
     // The folder is a symlink, whose content restic alone would not store.
     host.run(0, "mkdir -p exames/2026 montagem/lost+found && echo laudo > exames/2026/a.txt && ln -s exames atalho");
@@ -131,13 +136,13 @@ async fn the_script_reports_each_failure_keeps_its_list_when_renewed_and_prunes_
     assert!(host.run(0, "cat raiz/etc/systemd/system/*.timer").contains("OnCalendar=0/6:00"));
 
     let sources = host.run(0, &format!("cat {CONFIG}/sources"));
-    host.fails(&fixture, &format!("folder {}\n", host.file("nenhuma").display()), "is missing").await;
-    host.fails(&fixture, &format!("folder {}\n", host.file("montagem").display()), "has no files").await;
-    host.fails(&fixture, "# folder /srv\n", "nothing to back up").await;
-    host.fails(&fixture, "pasta /srv\n", "not understood").await;
+    host.assert_backup_fails(&fixture, &format!("folder {}\n", host.file("nenhuma").display()), "is missing").await;
+    host.assert_backup_fails(&fixture, &format!("folder {}\n", host.file("montagem").display()), "has no files").await;
+    host.assert_backup_fails(&fixture, "# folder /srv\n", "nothing to back up").await;
+    host.assert_backup_fails(&fixture, "pasta /srv\n", "not understood").await;
     fs::write(host.file(&format!("{CONFIG}/sources")), sources).unwrap();
 
-    host.print(&fixture, "install.sh", "renew servidor --lang en", &[]);
+    host.save_cli_output(&fixture, "install.sh", "renew servidor --lang en", &[]);
     assert!(host.run(1, &format!("{PROGRAM} backup")).contains("PLT-1901"));
     host.run(0, &format!("sh install.sh && {PROGRAM} backup"));
     assert!(host.run(0, &format!("{PROGRAM} restic ls latest")).contains("exames/2026/a.txt"));
@@ -168,8 +173,8 @@ async fn the_script_reports_each_failure_keeps_its_list_when_renewed_and_prunes_
     host.run(3, &format!("{PROGRAM} backup"));
     assert!(state(&fixture).await.failed_at_ms > 0);
 
-    if host.has("shellcheck") {
-        host.print(&fixture, "restore.sh", "restore servidor", &[]);
+    if host.has_programs("shellcheck") {
+        host.save_cli_output(&fixture, "restore.sh", "restore servidor", &[]);
         assert_eq!(host.run(0, &format!("LC_ALL=C.UTF-8 shellcheck install.sh restore.sh {PROGRAM}")), "");
     }
 }
@@ -177,15 +182,15 @@ async fn the_script_reports_each_failure_keeps_its_list_when_renewed_and_prunes_
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn a_database_in_use_and_a_second_computer_never_count_as_a_complete_backup() {
-    let (restics, mut host, old) = (restics(), Host::new(), Host::new());
-    if restics.is_empty() || !host.has("curl flock sqlite3") {
+    let (restics, mut host, old) = (restic_programs(), Host::new(), Host::new());
+    if restics.is_empty() || !host.has_programs("curl flock sqlite3") {
         return;
     }
     let fixture = ResticFixture::start(&[NO_MANAGER]).await;
     for computer in [&old, &host] {
         computer.use_restic(restics.last().unwrap());
         computer.run(0, "mkdir exames && sqlite3 exames/indice 'create table exames (dados blob)'");
-        computer.print(
+        computer.save_cli_output(
             &fixture,
             "install.sh",
             r#"add servidor --unit centro --lang en --folder "$1""#,
@@ -219,10 +224,10 @@ async fn a_database_in_use_and_a_second_computer_never_count_as_a_complete_backu
     .await;
 
     let insert = "while sqlite3 exames/indice '.timeout 9000' 'insert into exames values (randomblob(900))'; do sleep 0.05; done";
-    host.servers.push(Process(host.shell(insert).spawn().unwrap()));
+    host.servers.push(ChildProcess(host.shell(insert).spawn().unwrap()));
     assert!(host.run(3, &format!("{PROGRAM} backup")).contains("exames/indice (it is a database that changed"));
     host.run(0, &format!("echo sqlite $PWD/exames/indice >> {CONFIG}/sources && {PROGRAM} backup"));
-    host.print(&fixture, "restore.sh", "restore servidor --lang en", &[]);
+    host.save_cli_output(&fixture, "restore.sh", "restore servidor --lang en", &[]);
     host.run(0, "sh restore.sh files && cmp plantao-restore-servidor/$PWD/exames/indice $(find plantao-restore-servidor -name dump)");
     assert_eq!(host.run(0, "sqlite3 plantao-restore-servidor/$PWD/exames/indice 'pragma integrity_check'"), "ok\n");
 }
@@ -231,9 +236,9 @@ async fn a_database_in_use_and_a_second_computer_never_count_as_a_complete_backu
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn the_scripts_for_windows_back_up_and_restore_in_powershell() {
-    let (restics, mut host) = (restics(), Host::new());
+    let (restics, mut host) = (restic_programs(), Host::new());
     if restics.is_empty()
-        || !host.has("pwsh curl runuser initdb pg_dump mariadbd mariadb-install-db mariadb-dump gbak isql-fb")
+        || !host.has_programs("pwsh curl runuser initdb pg_dump mariadbd mariadb-install-db mariadb-dump gbak isql-fb")
     {
         return;
     }
@@ -247,7 +252,7 @@ async fn the_scripts_for_windows_back_up_and_restore_in_powershell() {
     host.firebird(&format!("create database '{}'; {TABLE} commit;", host.file("clinica.fdb").display()));
     host.run(0, WINDOWS);
     let add = r#"add servidor --unit centro --os windows --lang en --folder 'C:\Exames' --postgres clinica --mariadb clinica --firebird "$1""#;
-    host.print(&fixture, "install.ps1", add, &[host.file("clinica.fdb").to_str().unwrap()]);
+    host.save_cli_output(&fixture, "install.ps1", add, &[host.file("clinica.fdb").to_str().unwrap()]);
     let expected_text =
         host.run(0, r#"sed -i "s|^folder C:.Exames|folder $PWD/exames|" install.ps1 && windows install.ps1"#);
     assert!(expected_text.contains("protect.ps1\" scheduled") && expected_text.contains("started"), "{expected_text}");
@@ -274,7 +279,7 @@ async fn the_scripts_for_windows_back_up_and_restore_in_powershell() {
         "{expected_text}"
     );
     assert!(state(&fixture).await.failed_at_ms > 0);
-    host.print(&fixture, "restore.ps1", "restore servidor --os windows --lang en", &[]);
+    host.save_cli_output(&fixture, "restore.ps1", "restore servidor --os windows --lang en", &[]);
     host.run(
         0,
         &format!(r#"printf 'omit %s\n' "$PWD/exames/imagens" 'shadow-copy c:' >> {config}/sources.txt && {backup}"#),
@@ -361,11 +366,11 @@ impl Host {
     #[track_caller]
     fn run_with(&self, code: i32, command: &str, values: &[&str]) -> String {
         let output = self.shell(command).args(values).output().unwrap();
-        assert_eq!(output.status.code(), Some(code), "{command} {values:?}: {}", text(&output));
-        text(&output)
+        assert_eq!(output.status.code(), Some(code), "{command} {values:?}: {}", output_text(&output));
+        output_text(&output)
     }
 
-    fn has(&self, programs: &str) -> bool {
+    fn has_programs(&self, programs: &str) -> bool {
         let is_missing =
             |program: &&str| !self.shell(&format!("command -v {program}")).output().unwrap().status.success();
         let missing = programs.split(' ').find(is_missing);
@@ -381,14 +386,14 @@ impl Host {
 
     /// Saves what `plantao computer` prints. `values` are `$1` and the following.
     #[track_caller]
-    fn print(&self, fixture: &ResticFixture, file: &str, arguments: &str, values: &[&str]) {
+    fn save_cli_output(&self, fixture: &ResticFixture, file: &str, arguments: &str, values: &[&str]) {
         let mut cli = fixture.computer_command(arguments);
         let output = cli.arg("sh").args(values).stdout(fs::File::create(self.file(file)).unwrap()).output().unwrap();
-        assert!(output.status.success(), "{arguments}: {}", text(&output));
+        assert!(output.status.success(), "{arguments}: {}", output_text(&output));
     }
 
     /// Asserts that with these `sources` the backup fails, makes no snapshot, and reports the failure to the cluster.
-    async fn fails(&self, fixture: &ResticFixture, sources: &str, why: &str) {
+    async fn assert_backup_fails(&self, fixture: &ResticFixture, sources: &str, why: &str) {
         fs::write(self.file(&format!("{CONFIG}/sources")), sources).unwrap();
         let before = state(fixture).await;
         let expected_text = self.run(1, &format!("{PROGRAM} backup"));
@@ -400,7 +405,7 @@ impl Host {
         assert!(after.failed_at_ms > before.failed_at_ms, "{sources}: {after:?}");
         assert_eq!(after.last_backup_ms, before.last_backup_ms, "{sources}");
         assert!(
-            text(&fixture.computer_command("list --lang en").output().unwrap()).contains("centro  failed"),
+            output_text(&fixture.computer_command("list --lang en").output().unwrap()).contains("centro  failed"),
             "{sources}"
         );
     }
@@ -424,12 +429,12 @@ impl Host {
         ];
         for server in servers {
             let server = self.shell(&format!("exec >> servers.log 2>&1; {server}")).spawn().unwrap();
-            self.servers.push(Process(server));
+            self.servers.push(ChildProcess(server));
         }
         until("the databases to start", || async {
             let answer =
                 self.shell("pg_isready && mariadb --execute 'select 1' || ! cat servers.log").output().unwrap();
-            if answer.status.success() { Ok(()) } else { Err(text(&answer)) }
+            if answer.status.success() { Ok(()) } else { Err(output_text(&answer)) }
         })
         .await;
     }

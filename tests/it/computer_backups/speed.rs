@@ -2,9 +2,9 @@
 
 #![allow(clippy::print_stdout, reason = "the figures of docs/performance.md")]
 
-use super::{Computer, NO_LINK, NO_MANAGER, ResticFixture, SMALL_DISK, restics};
+use super::{Computer, NO_LINK, NO_MANAGER, ResticFixture, SMALL_DISK, restic_programs};
 use plantao_proto::public::v1::BackupState;
-use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, booking};
+use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, book_request};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -17,23 +17,24 @@ const PAUSE: Duration = Duration::from_millis(10);
 async fn web_app_is_at_least_half_as_fast_as_a_local_directory() {
     let mut fixture = ResticFixture::start(&[NO_MANAGER]).await;
     let mut bookings = Bookings { made: 0 };
-    fixture.write("dados/banco.fdb", BYTES);
-    for (nth, restic) in restics().iter().enumerate() {
+    fixture.write_random_file("dados/banco.fdb", BYTES);
+    for (nth, restic) in restic_programs().iter().enumerate() {
         fixture.restart(&["jardins", "cofre"], &[SMALL_DISK, NO_MANAGER, NO_LINK]).await;
-        let computer = fixture.add(&format!("caixa-{nth}"), restic).await;
+        let computer = fixture.add_computer(&format!("caixa-{nth}"), restic).await;
         print!("{}", computer.run_ok("version"));
-        assert!(local(&computer, "init").status().unwrap().success());
-        let (_, idle) = bookings.during(&fixture, Command::new("sleep").arg("10")).await;
+        assert!(local_restic_command(&computer, "init").status().unwrap().success());
+        let (_, idle) = bookings.measure_during(&fixture, Command::new("sleep").arg("10")).await;
         println!("without a backup: slowest 1 % of bookings {idle:.1?}");
         let mut speeds = Vec::new();
         for work in ["backup dados", "restore latest --target restored"] {
-            let (directory, beside) = bookings.during(&fixture, &mut local(&computer, work)).await;
-            fixture.clinic.output(0, "rm -rf restored");
-            let (web_app, meanwhile) = bookings.during(&fixture, &mut computer.command(work)).await;
+            let (directory, beside) =
+                bookings.measure_during(&fixture, &mut local_restic_command(&computer, work)).await;
+            fixture.clinic.run_expecting(0, "rm -rf restored");
+            let (web_app, meanwhile) = bookings.measure_during(&fixture, &mut computer.command(work)).await;
             speeds.push(directory.as_secs_f64() / web_app.as_secs_f64());
             println!("{work}: directory {directory:.1?}, page {web_app:.1?}; bookings {beside:.1?}, {meanwhile:.1?}");
         }
-        fixture.clinic.output(0, "diff -r dados restored/dados && rm -r restored pasta");
+        fixture.clinic.run_expecting(0, "diff -r dados restored/dados && rm -r restored pasta");
         let began = Instant::now();
         fixture.restart(&["jardins", "cofre"], &[SMALL_DISK, NO_MANAGER]).await;
         fixture.wait_for_state(&computer, BackupState::Protected).await;
@@ -42,7 +43,7 @@ async fn web_app_is_at_least_half_as_fast_as_a_local_directory() {
     }
 }
 
-fn local(computer: &Computer, arguments: &str) -> Command {
+fn local_restic_command(computer: &Computer, arguments: &str) -> Command {
     let mut restic = computer.command(arguments);
     restic.env("RESTIC_REPOSITORY", "pasta").stdout(Stdio::null());
     restic
@@ -54,8 +55,8 @@ struct Bookings {
 
 impl Bookings {
     /// Makes bookings while a command runs. Returns the command's duration, and the bookings' 99th percentile latency.
-    async fn during(&mut self, fixture: &ResticFixture, command: &mut Command) -> (Duration, Duration) {
-        fixture.clinic.output(0, "sync");
+    async fn measure_during(&mut self, fixture: &ResticFixture, command: &mut Command) -> (Duration, Duration) {
+        fixture.clinic.run_expecting(0, "sync");
         let (world, mut latencies) = (&fixture.clinic.world, Vec::new());
         let (software, began) = (world.client_of("centro"), Instant::now());
         let mut child = command.stdout(Stdio::null()).spawn().unwrap();
@@ -66,7 +67,7 @@ impl Bookings {
             self.made += 1;
             let slot = world.centro.slot(0, NOON + 500 * DAY + self.made * 30 * MINUTE, 30);
             let asked = Instant::now();
-            software.book(booking(world.patients[0], slot)).await.unwrap();
+            software.book(book_request(world.patients[0], slot)).await.unwrap();
             latencies.push(asked.elapsed());
             tokio::time::sleep(PAUSE).await;
         };

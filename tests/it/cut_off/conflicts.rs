@@ -1,33 +1,34 @@
 //! Both sides change the same thing. The first in the log wins, and a person decides about the other.
 
 use super::{
-    CLINICIAN, CUT_OFF_NODE, MANAGER, apply, appointment, assert_nothing_pending, assert_results, changing, cut,
-    cut_off_client, demographics, discard, majority_client, moving, new_booking, new_patient, note, pending,
-    provisional, reception, reconnect, record, registration, slot,
+    CLINICIAN, CUT_OFF_NODE, MANAGER, apply_request, appointment, assert_nothing_pending, assert_results,
+    cut_off_and_wait, cut_off_client, demographics, discard_request, expect_provisional, majority_client, move_request,
+    new_booking, new_patient, note_request, pending_items, reception, reconnect, record, registration, slot,
+    state_change_request,
 };
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Error, Id};
 use plantao_node_local::local_cluster::checks::find_overlaps;
 use plantao_proto::public::v1::{self as wire, AppointmentState, PendingAction, PendingTopic, ResultState};
-use plantao_test_harness::clinic::world::{World, booking, id, refusal_code};
-use plantao_test_harness::cluster::text;
+use plantao_test_harness::clinic::world::{ClinicFixture, book_request, random_id, refusal_code};
+use plantao_test_harness::cluster::output_text;
 use serde_json::Value;
 use std::fs;
 
 const RECEPTION: &str = "jardins/reception/julia";
 const EMAIL: &str = "olivia@example.org";
 
-pub(super) async fn resolving_a_booking_does_not_reveal_its_diagnosis(world: &World) {
+pub(super) async fn resolving_a_booking_does_not_reveal_its_diagnosis(world: &ClinicFixture) {
     const WHOLE: &str = r#"{"resourceType":"Appointment", "reasonCode":[{"text":"Sarcoma"}]}"#;
     let patient = new_patient(world).await;
-    cut(world).await;
-    let booked = wire::BookRequest { document: WHOLE.into(), ..booking(patient, slot(world, 13, 0)) };
-    provisional(cut_off_client(world, CLINICIAN).book(booked.clone()).await);
+    cut_off_and_wait(world).await;
+    let booked = wire::BookRequest { document: WHOLE.into(), ..book_request(patient, slot(world, 13, 0)) };
+    expect_provisional(cut_off_client(world, CLINICIAN).book(booked.clone()).await);
     new_booking(world, world.patients[0], slot(world, 13, 0)).await;
     reconnect(world).await;
 
-    let (reception, items) = (majority_client(world, RECEPTION), pending(world, RECEPTION).await);
-    let later = wire::ResolvePendingRequest { slot: Some(slot(world, 13, 1)), ..apply(&items[0]) };
+    let (reception, items) = (majority_client(world, RECEPTION), pending_items(world, RECEPTION).await);
+    let later = wire::ResolvePendingRequest { slot: Some(slot(world, 13, 1)), ..apply_request(&items[0]) };
     reception.resolve_pending(later).await.unwrap();
     let get = wire::GetAppointmentRequest { read: None, appointment_id: booked.appointment_id, content: true };
     for (reader, text) in [(reception, r#"{"resourceType":"Appointment"}"#), (majority_client(world, CLINICIAN), WHOLE)]
@@ -38,17 +39,20 @@ pub(super) async fn resolving_a_booking_does_not_reveal_its_diagnosis(world: &Wo
 }
 
 /// A check-in made by the professional would not give that professional access to the chart.
-pub(super) async fn a_check_in_stays_receptions_when_the_professional_resolves_the_visit(world: &World) {
+pub(super) async fn check_in_keeps_its_author_when_a_professional_resolves_the_item(world: &ClinicFixture) {
     let patient = new_patient(world).await;
-    cut(world).await;
-    let (booked, reception) = (booking(patient, slot(world, 14, 0)), cut_off_client(world, RECEPTION));
-    let version = provisional(reception.book(booked.clone()).await).version;
-    provisional(reception.change_appointment_state(changing(&booked, version, AppointmentState::Arrived)).await);
+    cut_off_and_wait(world).await;
+    let (booked, reception) = (book_request(patient, slot(world, 14, 0)), cut_off_client(world, RECEPTION));
+    let version = expect_provisional(reception.book(booked.clone()).await).version;
+    expect_provisional(
+        reception.change_appointment_state(state_change_request(&booked, version, AppointmentState::Arrived)).await,
+    );
     new_booking(world, world.patients[0], slot(world, 14, 0)).await;
     reconnect(world).await;
 
-    let (clinician, items) = (majority_client(world, CLINICIAN), pending(world, RECEPTION).await);
-    let encaixe = wire::ResolvePendingRequest { encaixe_reason: "já está na sala".to_owned(), ..apply(&items[0]) };
+    let (clinician, items) = (majority_client(world, CLINICIAN), pending_items(world, RECEPTION).await);
+    let encaixe =
+        wire::ResolvePendingRequest { encaixe_reason: "já está na sala".to_owned(), ..apply_request(&items[0]) };
     clinician.resolve_pending(encaixe).await.unwrap();
     let list = wire::ListAppointmentVersionsRequest { read: Some(LINEARIZABLE), appointment_id: booked.appointment_id };
     let versions = clinician.list_appointment_versions(list).await.unwrap().versions;
@@ -58,13 +62,13 @@ pub(super) async fn a_check_in_stays_receptions_when_the_professional_resolves_t
     assert_nothing_pending(world).await;
 }
 
-pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world: &World) {
+pub(super) async fn only_colliding_provisional_bookings_become_pending_items(world: &ClinicFixture) {
     let (patient, rival, centro) = (new_patient(world).await, world.patients[0], world.client_of("centro"));
-    cut(world).await;
+    cut_off_and_wait(world).await;
     let (reception, mut collided, mut free) = (cut_off_client(world, RECEPTION), Vec::new(), Vec::new());
     for nth in 0..100 {
-        let booked = booking(patient, slot(world, 10, nth));
-        let request = provisional(reception.book(booked.clone()).await).request_id;
+        let booked = book_request(patient, slot(world, 10, nth));
+        let request = expect_provisional(reception.book(booked.clone()).await).request_id;
         if nth % 10 == 3 {
             collided.push((request, booked, new_booking(world, rival, slot(world, 10, nth)).await));
         } else {
@@ -77,7 +81,7 @@ pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world:
     assert_results(world, &free, ResultState::Confirmed).await;
     assert_results(world, &requests, ResultState::Pending).await;
     assert!(find_overlaps(&centro).await.unwrap().passed());
-    let items = pending(world, RECEPTION).await;
+    let items = pending_items(world, RECEPTION).await;
     assert_eq!(items.len(), 10);
     for (item, (_, booked, confirmed)) in items.iter().zip(&collided) {
         let content = item.content.clone().unwrap();
@@ -90,24 +94,31 @@ pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world:
 
     // The slot is still taken, and reception may not make an encaixe.
     let (reception, clinician) = (majority_client(world, RECEPTION), majority_client(world, CLINICIAN));
-    let encaixe = wire::ResolvePendingRequest { encaixe_reason: "já está na sala".to_owned(), ..apply(&items[0]) };
-    assert_eq!(refusal_code(reception.resolve_pending(apply(&items[0])).await), 1204);
+    let encaixe =
+        wire::ResolvePendingRequest { encaixe_reason: "já está na sala".to_owned(), ..apply_request(&items[0]) };
+    assert_eq!(refusal_code(reception.resolve_pending(apply_request(&items[0])).await), 1204);
     assert_eq!(refusal_code(reception.resolve_pending(encaixe.clone()).await), 1001);
     clinician.resolve_pending(encaixe).await.unwrap();
     assert!(appointment(&centro, &collided[0].1).await.unwrap().encaixe);
 
     let later = Some(slot(world, 12, 0));
-    reception.resolve_pending(wire::ResolvePendingRequest { slot: later.clone(), ..apply(&items[1]) }).await.unwrap();
+    reception
+        .resolve_pending(wire::ResolvePendingRequest { slot: later.clone(), ..apply_request(&items[1]) })
+        .await
+        .unwrap();
     assert_eq!(appointment(&centro, &collided[1].1).await.unwrap().slot, later);
 
-    centro.change_appointment_state(changing(&collided[2].2, 1, AppointmentState::Cancelled)).await.unwrap();
-    reception.resolve_pending(apply(&items[2])).await.unwrap();
+    centro
+        .change_appointment_state(state_change_request(&collided[2].2, 1, AppointmentState::Cancelled))
+        .await
+        .unwrap();
+    reception.resolve_pending(apply_request(&items[2])).await.unwrap();
     assert_eq!(appointment(&centro, &collided[2].1).await.unwrap().slot, collided[2].1.slot);
 
     for item in &items[3..] {
-        reception.resolve_pending(discard(item)).await.unwrap();
+        reception.resolve_pending(discard_request(item)).await.unwrap();
     }
-    assert_eq!(refusal_code(reception.resolve_pending(apply(&items[3])).await), 1822);
+    assert_eq!(refusal_code(reception.resolve_pending(apply_request(&items[3])).await), 1822);
     assert!(matches!(appointment(&centro, &collided[3].1).await, Err(Error::NotFound(_))));
     assert_results(world, &requests[..3], ResultState::Resolved).await;
     assert_results(world, &requests[3..], ResultState::Discarded).await;
@@ -115,49 +126,54 @@ pub(super) async fn of_100_bookings_the_10_that_collide_wait_for_a_person(world:
 }
 
 /// Both moves create a version 2, and the cancellation must not confuse the two.
-pub(super) async fn a_move_elsewhere_outlasts_a_move_and_a_cancellation_in_the_unit(world: &World) {
+pub(super) async fn committed_move_wins_over_a_provisional_move_and_cancellation(world: &ClinicFixture) {
     let booked = new_booking(world, new_patient(world).await, slot(world, 20, 0)).await;
     let (software, centro) = (reception(world), world.client_of("centro"));
-    cut(world).await;
-    centro.move_appointment(moving(&booked, 1, slot(world, 20, 1))).await.unwrap();
-    let moved = provisional(software.move_appointment(moving(&booked, 1, slot(world, 20, 2))).await);
-    provisional(software.change_appointment_state(changing(&booked, moved.version, AppointmentState::Cancelled)).await);
+    cut_off_and_wait(world).await;
+    centro.move_appointment(move_request(&booked, 1, slot(world, 20, 1))).await.unwrap();
+    let moved = expect_provisional(software.move_appointment(move_request(&booked, 1, slot(world, 20, 2))).await);
+    expect_provisional(
+        software
+            .change_appointment_state(state_change_request(&booked, moved.version, AppointmentState::Cancelled))
+            .await,
+    );
     reconnect(world).await;
 
     let now = appointment(&software, &booked).await.unwrap();
     assert_eq!((now.version, now.state(), now.slot), (2, AppointmentState::Booked, Some(slot(world, 20, 1))));
-    let [item] = &pending(world, RECEPTION).await[..] else { panic!("not one item") };
+    let [item] = &pending_items(world, RECEPTION).await[..] else { panic!("not one item") };
     let steps: Vec<_> = item.content.as_ref().unwrap().steps.iter().map(wire::PendingStep::action).collect();
     assert_eq!(steps, [PendingAction::Move, PendingAction::ChangeState]);
 
     let reception = majority_client(world, RECEPTION);
-    let half_seen = wire::ResolvePendingRequest { seen_count: 1, ..apply(item) };
+    let half_seen = wire::ResolvePendingRequest { seen_count: 1, ..apply_request(item) };
     assert_eq!(refusal_code(reception.resolve_pending(half_seen).await), 1822);
-    reception.resolve_pending(apply(item)).await.unwrap();
+    reception.resolve_pending(apply_request(item)).await.unwrap();
     assert_eq!(appointment(&centro, &booked).await.unwrap().state(), AppointmentState::Cancelled);
     assert_nothing_pending(world).await;
 }
 
 /// Each side generates its own key for the same patient id, and only the cluster's key is kept.
-pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(world: &World) {
+pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(world: &ClinicFixture) {
     let (reception, centro) = (reception(world), world.client_of("centro"));
     let with_cpf = |patient, number| {
         let mut request = registration(world, patient, "Noêmia Prates");
-        request.demographics.as_mut().unwrap().cpf = plantao_synthetic::cpf(number);
+        request.demographics.as_mut().unwrap().cpf = plantao_synthetic::cpf_with_check_digits(number);
         request
     };
-    let (same_id, twins) = (id(), [(id(), id(), 314_159_265), (id(), id(), 271_828_182)]);
-    cut(world).await;
+    let (same_id, twins) =
+        (random_id(), [(random_id(), random_id(), 314_159_265), (random_id(), random_id(), 271_828_182)]);
+    cut_off_and_wait(world).await;
     centro.register_patient(registration(world, same_id, "Lauro Bittencourt")).await.unwrap();
-    provisional(reception.register_patient(registration(world, same_id, "Lauro Bittencourt")).await);
+    expect_provisional(reception.register_patient(registration(world, same_id, "Lauro Bittencourt")).await);
     for (here, there, number) in twins {
         centro.register_patient(with_cpf(there, number)).await.unwrap();
-        provisional(reception.register_patient(with_cpf(here, number)).await);
+        expect_provisional(reception.register_patient(with_cpf(here, number)).await);
     }
     let notes: Vec<_> =
-        (0..20).map(|nth| note(world, [same_id, twins[0].0][nth % 2], &format!("nota {nth}"))).collect();
+        (0..20).map(|nth| note_request(world, [same_id, twins[0].0][nth % 2], &format!("nota {nth}"))).collect();
     for note in &notes {
-        provisional(reception.add_record(note.clone()).await);
+        expect_provisional(reception.add_record(note.clone()).await);
     }
     reconnect(world).await;
 
@@ -167,27 +183,27 @@ pub(super) async fn notes_survive_a_patient_who_was_registered_on_both_sides(wor
         assert_eq!(found.document, note.document);
         assert!(0 < head.made_ms && head.made_ms <= head.written_ms, "{head:?}");
     }
-    let (items, manager) = (pending(world, MANAGER).await, majority_client(world, MANAGER));
+    let (items, manager) = (pending_items(world, MANAGER).await, majority_client(world, MANAGER));
     assert_eq!(items.iter().map(wire::Pending::topic).collect::<Vec<_>>(), [PendingTopic::SameCpf; 2]);
     assert_eq!(items[0].content.as_ref().unwrap().existing_patient_id, twins[0].1.to_wire());
     let (here, there, _) = twins[0];
     assert_eq!(chart(world, here).await.same_cpf_patient_ids, [there.to_wire()]);
     assert_eq!(chart(world, there).await.same_cpf_patient_ids, [here.to_wire()]);
-    manager.resolve_pending(apply(&items[0])).await.unwrap();
-    manager.resolve_pending(discard(&items[1])).await.unwrap();
+    manager.resolve_pending(apply_request(&items[0])).await.unwrap();
+    manager.resolve_pending(discard_request(&items[1])).await.unwrap();
     assert!(chart(world, there).await.same_cpf_patient_ids.is_empty());
     assert_eq!(patient(world, twins[0].0).await.merged_into_id, twins[0].1.to_wire());
     assert!(patient(world, twins[1].0).await.merged_into_id.is_empty());
     assert_nothing_pending(world).await;
 }
 
-pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &mut World) {
+pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &mut ClinicFixture) {
     let (patients, centro) = ([new_patient(world).await, new_patient(world).await], world.client_of("centro"));
-    let notes = patients.map(|patient| note(world, patient, "primeira versão"));
+    let notes = patients.map(|patient| note_request(world, patient, "primeira versão"));
     for note in &notes {
         centro.add_record(note.clone()).await.unwrap();
     }
-    cut(world).await;
+    cut_off_and_wait(world).await;
     for (node, side) in [(&centro, "centro"), (&reception(world), CUT_OFF_NODE)] {
         for note in &notes {
             let patient_id = note.patient_id.clone();
@@ -211,16 +227,18 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
     reconnect(world).await;
 
     let topics = |items: &[wire::Pending]| items.iter().map(wire::Pending::topic).collect::<Vec<_>>();
-    assert_eq!(topics(&pending(world, RECEPTION).await), [PendingTopic::Patient; 2]);
-    let (items, clinician) = (pending(world, CLINICIAN).await, majority_client(world, CLINICIAN));
+    assert_eq!(topics(&pending_items(world, RECEPTION).await), [PendingTopic::Patient; 2]);
+    let (items, clinician) = (pending_items(world, CLINICIAN).await, majority_client(world, CLINICIAN));
     assert_eq!(topics(&items), [PendingTopic::Patient, PendingTopic::Chart].repeat(2));
     assert_eq!(items[1].content.as_ref().unwrap().steps[0].document, "texto de jardins");
-    assert_eq!(refusal_code(majority_client(world, RECEPTION).resolve_pending(discard(&items[1])).await), 1001);
+    assert_eq!(refusal_code(majority_client(world, RECEPTION).resolve_pending(discard_request(&items[1])).await), 1001);
     assert_eq!(items[0].content.clone().unwrap().wanted_patient.unwrap().email, EMAIL);
     assert!(chart(world, patients[0]).await.has_pending);
     reception_reads_no_note(world).await;
     an_extract_has_the_refused_note(world).await;
-    for request in [apply(&items[0]), apply(&items[1]), discard(&items[2]), discard(&items[3])] {
+    for request in
+        [apply_request(&items[0]), apply_request(&items[1]), discard_request(&items[2]), discard_request(&items[3])]
+    {
         clinician.resolve_pending(request).await.unwrap();
     }
     for (nth, side) in [CUT_OFF_NODE, "centro"].into_iter().enumerate() {
@@ -235,16 +253,19 @@ pub(super) async fn corrections_on_both_sides_are_applied_or_discarded(world: &m
 }
 
 /// Applying a pending item gives what the item showed: its day, its text in the chart, and the conflicting patient.
-pub(super) async fn an_item_shows_what_applying_it_gives(world: &World) {
+pub(super) async fn pending_item_previews_the_result_of_applying_it(world: &ClinicFixture) {
     let (reception, centro) = (reception(world), world.client_of("centro"));
-    let (patient, namesake) = (new_patient(world).await, id());
-    let (booked, allergy) = (new_booking(world, patient, slot(world, 40, 0)).await, note(world, patient, "dipirona"));
+    let (patient, namesake) = (new_patient(world).await, random_id());
+    let (booked, allergy) =
+        (new_booking(world, patient, slot(world, 40, 0)).await, note_request(world, patient, "dipirona"));
     centro.add_record(allergy.clone()).await.unwrap();
     let mut registered = registration(world, namesake, "Olívia Sarmento");
-    registered.demographics.as_mut().unwrap().cpf = plantao_synthetic::cpf(161_803_398);
-    cut(world).await;
-    centro.move_appointment(moving(&booked, 1, slot(world, 47, 0))).await.unwrap();
-    provisional(reception.change_appointment_state(changing(&booked, 1, AppointmentState::Arrived)).await);
+    registered.demographics.as_mut().unwrap().cpf = plantao_synthetic::cpf_with_check_digits(161_803_398);
+    cut_off_and_wait(world).await;
+    centro.move_appointment(move_request(&booked, 1, slot(world, 47, 0))).await.unwrap();
+    expect_provisional(
+        reception.change_appointment_state(state_change_request(&booked, 1, AppointmentState::Arrived)).await,
+    );
 
     let (record_id, reason) = (allergy.record_id.clone(), "engano".to_owned());
     let withdraw = wire::WithdrawRecordRequest { header: None, record_id, seen_version: 1, reason, undo: false };
@@ -252,24 +273,24 @@ pub(super) async fn an_item_shows_what_applying_it_gives(world: &World) {
     let (record_id, reason, document) = (allergy.record_id.clone(), "nova reação".to_owned(), "penicilina".into());
     let amend =
         wire::AmendRecordRequest { header: None, record_id, seen_version: 1, reason, document, authored_ms: None };
-    provisional(reception.amend_record(amend).await);
+    expect_provisional(reception.amend_record(amend).await);
 
     new_booking(world, patient, slot(world, 41, 0)).await;
-    provisional(reception.book(booking(patient, slot(world, 41, 0))).await);
+    expect_provisional(reception.book(book_request(patient, slot(world, 41, 0))).await);
 
     centro.register_patient(registered.clone()).await.unwrap();
     let (patient_id, demographics) = (patient.to_wire(), registered.demographics);
     let correction = wire::AmendPatientRequest { header: None, patient_id, seen_version: 1, demographics };
-    provisional(reception.amend_patient(correction).await);
+    expect_provisional(reception.amend_patient(correction).await);
     reconnect(world).await;
 
     let clinician = majority_client(world, CLINICIAN);
-    let [arrival, text, twice, cpf] = &pending(world, CLINICIAN).await[..] else { panic!("not four items") };
-    clinician.resolve_pending(apply(arrival)).await.unwrap();
+    let [arrival, text, twice, cpf] = &pending_items(world, CLINICIAN).await[..] else { panic!("not four items") };
+    clinician.resolve_pending(apply_request(arrival)).await.unwrap();
     let now = appointment(&centro, &booked).await.unwrap();
     assert_eq!((now.state(), now.slot), (AppointmentState::Arrived, booked.slot));
 
-    clinician.resolve_pending(apply(text)).await.unwrap();
+    clinician.resolve_pending(apply_request(text)).await.unwrap();
     let found = record(&centro, &allergy).await.unwrap();
     assert_eq!((found.head.unwrap().withdrawn, found.document), (false, "penicilina".into()));
 
@@ -279,40 +300,40 @@ pub(super) async fn an_item_shows_what_applying_it_gives(world: &World) {
     assert_eq!(chart(world, namesake).await.same_cpf_patient_ids, [patient.to_wire()]);
     assert_eq!(chart(world, patient).await.same_cpf_patient_ids, [namesake.to_wire()]);
     for item in [twice, cpf] {
-        clinician.resolve_pending(discard(item)).await.unwrap();
+        clinician.resolve_pending(discard_request(item)).await.unwrap();
     }
     assert!(chart(world, namesake).await.same_cpf_patient_ids.is_empty());
     assert_nothing_pending(world).await;
 }
 
-async fn reception_reads_no_note(world: &World) {
+async fn reception_reads_no_note(world: &ClinicFixture) {
     let request = wire::ListPendingRequest { content: true, ..Default::default() };
     let seen = majority_client(world, RECEPTION).list_pending(request).await.unwrap().items;
     assert!(!format!("{seen:?}").contains("texto de"), "reception reads a note: {seen:?}");
 }
 
-async fn an_extract_has_the_refused_note(world: &mut World) {
-    world.cluster.digests_agree().await;
+async fn an_extract_has_the_refused_note(world: &mut ClinicFixture) {
+    world.cluster.assert_digests_agree().await;
     world.cluster.stop("cofre").await;
     let (cluster, out) = (&world.cluster, world.cluster.directory().join("extract"));
-    let recovery_key = cluster.recovery();
+    let recovery_key = cluster.recovery_key_file();
     let arguments = ["--recovery-file", recovery_key.to_str().unwrap(), "--out", out.to_str().unwrap()];
-    let expected_text = text(&cluster.run("extract", cluster.node("cofre"), &arguments));
+    let expected_text = output_text(&cluster.run_subcommand("extract", cluster.node("cofre"), &arguments));
     assert!(expected_text.contains("4 open pending items"), "{expected_text}");
     let lines = fs::read_to_string(out.join("pending.ndjson")).unwrap();
     let items: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let request = |topic| &items.iter().find(|item| item["topic"] == topic).unwrap()["requests"][0];
     assert_eq!(request("patient")["name"], "Nome de jardins");
     assert_eq!(fs::read(out.join(request("chart")["path"].as_str().unwrap())).unwrap(), b"texto de jardins");
-    world.cluster.run_node("cofre").await;
+    world.cluster.start_node("cofre").await;
 }
 
-async fn patient(world: &World, patient: Id) -> wire::Patient {
+async fn patient(world: &ClinicFixture, patient: Id) -> wire::Patient {
     let request = wire::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() };
     world.client_of("centro").get_patient(request).await.unwrap().patient.unwrap()
 }
 
-async fn chart(world: &World, patient: Id) -> wire::OpenChartResponse {
+async fn chart(world: &ClinicFixture, patient: Id) -> wire::OpenChartResponse {
     let request = wire::OpenChartRequest { patient_id: patient.to_wire(), ..Default::default() };
     world.client_of("centro").open_chart(request).await.unwrap()
 }

@@ -2,27 +2,28 @@
 
 use super::files::queue_photograph;
 use super::{
-    CUT_OFF_NODE, MANAGER, apply, appointment, assert_nothing_pending, assert_results, cut, delay, majority_client,
-    moving, new_booking, new_patient, note, outbox_directory, pending, provisional, reception, reconnect, record,
-    report, restart, slot, wait_for_provisional_mode,
+    CUT_OFF_NODE, MANAGER, apply_request, appointment, assert_nothing_pending, assert_results, cut_off_and_wait,
+    expect_provisional, majority_client, move_request, new_booking, new_patient, note_request, outbox_directory,
+    pending_items, print_measurement, reception, reconnect, record, restart, set_round_trip, slot,
+    wait_for_provisional_mode,
 };
 use plantao_client::{AdminNode, Id};
 use plantao_proto::admin::v1::{ImportOutboxRequest, ImportResult, MirrorState};
 use plantao_proto::public::v1::{self as wire, PendingTopic, ResultState};
-use plantao_test_harness::benchmark::size;
-use plantao_test_harness::clinic::gallery::{MIB, assert_reads_back, consent, dicom, read_request};
-use plantao_test_harness::clinic::world::World;
+use plantao_test_harness::benchmark::workload_size;
+use plantao_test_harness::clinic::gallery::{MIB, assert_reads_back, read_request, record_image_consent, sample_dicom};
+use plantao_test_harness::clinic::world::ClinicFixture;
 use plantao_test_harness::wait::until;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// The requests move one booking, each based on the previous version, so a lost or repeated request breaks the chain.
-pub(super) async fn kills_lose_nothing_and_an_import_repeats_nothing(world: &mut World) {
+pub(super) async fn outbox_survives_kills_and_its_import_duplicates_nothing(world: &mut ClinicFixture) {
     const MOVES_PER_KILL: usize = 12;
-    let kills = size(3, 50);
+    let kills = workload_size(3, 50);
     let booked = new_booking(world, new_patient(world).await, slot(world, 1, 0)).await;
-    cut(world).await;
+    cut_off_and_wait(world).await;
     let (reception, mut version, mut requests) = (reception(world), 1, Vec::new());
     for round in 0..kills {
         let (answers, mut answered) = tokio::sync::watch::channel(0);
@@ -30,7 +31,8 @@ pub(super) async fn kills_lose_nothing_and_an_import_repeats_nothing(world: &mut
         // The client repeats the request that the kill interrupts, under the same id.
         let work = async {
             for slot in slots {
-                let written = provisional(reception.move_appointment(moving(&booked, version, slot)).await);
+                let written =
+                    expect_provisional(reception.move_appointment(move_request(&booked, version, slot)).await);
                 version = written.version;
                 requests.push(written.request_id);
                 answers.send_modify(|count| *count += 1);
@@ -48,21 +50,27 @@ pub(super) async fn kills_lose_nothing_and_an_import_repeats_nothing(world: &mut
     let copy = copy_outbox(world, "before-delivery");
 
     // The delay leaves time to kill the node between a proposal and its response.
-    delay(world, Duration::from_millis(50));
+    set_round_trip(world, Duration::from_millis(50));
     world.cluster.links().restore_all();
     let mut interrupted = 0;
     while interrupted < kills {
-        let before = waiting(world).await;
+        let before = queued_request_count(world).await;
         if before == 0 {
             break;
         }
-        until("the next delivery", || async { if waiting(world).await < before { Ok(()) } else { Err(before) } }).await;
+        until("the next delivery", || async {
+            if queued_request_count(world).await < before { Ok(()) } else { Err(before) }
+        })
+        .await;
         restart(world, &[]).await;
         interrupted += 1;
     }
-    delay(world, Duration::ZERO);
+    set_round_trip(world, Duration::ZERO);
     reconnect(world).await;
-    report(&format!("{} requests, {kills} kills while accepting, {interrupted} while delivering", requests.len()));
+    print_measurement(&format!(
+        "{} requests, {kills} kills while accepting, {interrupted} while delivering",
+        requests.len()
+    ));
     assert_results(world, &requests, ResultState::Confirmed).await;
     let centro = world.client_of("centro");
     let delivered = appointment(&centro, &booked).await.unwrap();
@@ -77,44 +85,47 @@ pub(super) async fn kills_lose_nothing_and_an_import_repeats_nothing(world: &mut
     assert_nothing_pending(world).await;
 }
 
-pub(super) async fn a_rescued_outbox_is_delivered_through_another_unit(world: &mut World) {
+pub(super) async fn a_rescued_outbox_is_delivered_through_another_unit(world: &mut ClinicFixture) {
     let patient = new_patient(world).await;
-    let agreed = consent(world, patient).await;
-    cut(world).await;
-    let booked = plantao_test_harness::clinic::world::booking(patient, slot(world, 30, 0));
-    let first = provisional(reception(world).book(booked.clone()).await);
-    provisional(reception(world).move_appointment(moving(&booked, first.version, slot(world, 30, 1))).await);
-    let (image, bytes) = queue_photograph(world, &reception(world), (patient, agreed), dicom(3, MIB + 5)).await;
+    let agreed = record_image_consent(world, patient).await;
+    cut_off_and_wait(world).await;
+    let booked = plantao_test_harness::clinic::world::book_request(patient, slot(world, 30, 0));
+    let first = expect_provisional(reception(world).book(booked.clone()).await);
+    expect_provisional(
+        reception(world).move_appointment(move_request(&booked, first.version, slot(world, 30, 1))).await,
+    );
+    let (image, bytes) = queue_photograph(world, &reception(world), (patient, agreed), sample_dicom(3, MIB + 5)).await;
     world.cluster.kill(CUT_OFF_NODE).await;
 
     let (copy, centro) = (copy_outbox(world, "rescued"), world.client_of("centro"));
     assert_eq!(import(&world.cluster.admin("centro"), &copy).await, [ImportResult::Taken; 3]);
-    until("the photograph", || plantao_test_harness::clinic::gallery::get(&centro, read_request(image))).await;
+    until("the photograph", || plantao_test_harness::clinic::gallery::download_image(&centro, read_request(image)))
+        .await;
     assert_reads_back(world, image, &bytes, &["centro"]).await;
 
     // The server is repaired after all, and delivers the same requests again.
-    world.cluster.run_node(CUT_OFF_NODE).await;
+    world.cluster.start_node(CUT_OFF_NODE).await;
     reconnect(world).await;
     let now = appointment(&centro, &booked).await.unwrap();
     assert_eq!((now.version, now.slot), (2, Some(slot(world, 30, 1))));
     assert_nothing_pending(world).await;
 }
 
-pub(super) async fn the_mirror_replaces_a_lost_outbox(world: &mut World) {
+pub(super) async fn the_mirror_replaces_a_lost_outbox(world: &mut ClinicFixture) {
     let mirror = world.cluster.directory().join("mirror");
     fs::create_dir(&mirror).unwrap();
     let setting = format!("outbox.mirror={}", mirror.display());
     restart(world, &[&setting]).await;
     let patient = new_patient(world).await;
-    let agreed = consent(world, patient).await;
-    cut(world).await;
+    let agreed = record_image_consent(world, patient).await;
+    cut_off_and_wait(world).await;
     let (notes, requests) = write_notes(world, patient).await;
-    let (image, bytes) = queue_photograph(world, &reception(world), (patient, agreed), dicom(4, MIB + 5)).await;
+    let (image, bytes) = queue_photograph(world, &reception(world), (patient, agreed), sample_dicom(4, MIB + 5)).await;
     assert_eq!(world.cluster.admin(CUT_OFF_NODE).outbox().await.unwrap().mirror(), MirrorState::Whole);
 
     world.cluster.kill(CUT_OFF_NODE).await;
     fs::remove_dir_all(outbox_directory(world)).unwrap();
-    world.cluster.run_node(CUT_OFF_NODE).await;
+    world.cluster.start_node(CUT_OFF_NODE).await;
     wait_for_provisional_mode(world).await;
     assert_results(world, &requests, ResultState::Waiting).await;
     reconnect(world).await;
@@ -126,9 +137,9 @@ pub(super) async fn the_mirror_replaces_a_lost_outbox(world: &mut World) {
     restart(world, &[]).await;
 }
 
-pub(super) async fn a_damaged_request_is_reported_and_the_others_are_delivered(world: &mut World) {
+pub(super) async fn a_damaged_request_is_reported_and_the_others_are_delivered(world: &mut ClinicFixture) {
     let patient = new_patient(world).await;
-    cut(world).await;
+    cut_off_and_wait(world).await;
     let (notes, requests) = write_notes(world, patient).await;
     world.cluster.kill(CUT_OFF_NODE).await;
     let files = request_files(&outbox_directory(world));
@@ -138,31 +149,31 @@ pub(super) async fn a_damaged_request_is_reported_and_the_others_are_delivered(w
     fs::write(damaged, &bytes).unwrap();
     let request = ImportOutboxRequest { request: bytes.into(), ..Default::default() };
     assert_eq!(world.cluster.admin("centro").import_outbox(request).await.unwrap().result(), ImportResult::Unreadable);
-    world.cluster.run_node(CUT_OFF_NODE).await;
+    world.cluster.start_node(CUT_OFF_NODE).await;
     reconnect(world).await;
 
     assert_results(world, &[requests[0], requests[2]], ResultState::Confirmed).await;
     assert!(record(&world.client_of("centro"), &notes[1]).await.is_err());
-    let item = until("the report of the loss", || async { pending(world, MANAGER).await.pop().ok_or(()) }).await;
+    let item = until("the report of the loss", || async { pending_items(world, MANAGER).await.pop().ok_or(()) }).await;
     assert_eq!((item.topic(), item.node_id), (PendingTopic::Lost, world.cluster.node(CUT_OFF_NODE).id()));
-    majority_client(world, MANAGER).resolve_pending(apply(&item)).await.unwrap();
+    majority_client(world, MANAGER).resolve_pending(apply_request(&item)).await.unwrap();
     assert_nothing_pending(world).await;
 }
 
-async fn write_notes(world: &World, patient: Id) -> ([wire::AddRecordRequest; 3], Vec<Id>) {
-    let (notes, mut requests) = (["um", "dois", "três"].map(|text| note(world, patient, text)), Vec::new());
+async fn write_notes(world: &ClinicFixture, patient: Id) -> ([wire::AddRecordRequest; 3], Vec<Id>) {
+    let (notes, mut requests) = (["um", "dois", "três"].map(|text| note_request(world, patient, text)), Vec::new());
     for note in &notes {
-        requests.push(provisional(reception(world).add_record(note.clone()).await).request_id);
+        requests.push(expect_provisional(reception(world).add_record(note.clone()).await).request_id);
     }
     (notes, requests)
 }
 
-async fn waiting(world: &World) -> u32 {
+async fn queued_request_count(world: &ClinicFixture) -> u32 {
     let node = world.cluster.admin(CUT_OFF_NODE);
     until("the outbox", || node.outbox()).await.requests
 }
 
-fn copy_outbox(world: &World, name: &str) -> PathBuf {
+fn copy_outbox(world: &ClinicFixture, name: &str) -> PathBuf {
     let copy = world.cluster.directory().join(name);
     fs::create_dir(&copy).unwrap();
     for file in fs::read_dir(outbox_directory(world)).unwrap().map(Result::unwrap) {

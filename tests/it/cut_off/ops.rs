@@ -1,17 +1,18 @@
 //! How operators and scripts see a unit that is cut off: the CLI, status, metrics and e-mail.
 
 use super::{
-    CUT_OFF_NODE, MANAGER, SHORT_OUTBOX_DELAY, appointment, cut, cut_off_client, moving, new_booking, new_patient,
-    note, outbox_directory, provisional, reception, reconnect, record, restart, slot,
+    CUT_OFF_NODE, MANAGER, SHORT_OUTBOX_DELAY, appointment, cut_off_and_wait, cut_off_client, expect_provisional,
+    move_request, new_booking, new_patient, note_request, outbox_directory, reception, reconnect, record, restart,
+    slot,
 };
-use crate::clinic::secrecy::metrics;
+use crate::clinic::secrecy::fetch_metrics;
 use crate::clinic::undo;
 use plantao_client::Id;
 use plantao_node_local::local_cluster::NodeSpec;
 use plantao_proto::public::v1::AppointmentState;
-use plantao_test_harness::clinic::gallery::{MIB, dicom};
-use plantao_test_harness::clinic::world::{UnitFixture, World, booking};
-use plantao_test_harness::cluster::text;
+use plantao_test_harness::clinic::gallery::{MIB, sample_dicom};
+use plantao_test_harness::clinic::world::{ClinicFixture, UnitFixture, book_request};
+use plantao_test_harness::cluster::output_text;
 use plantao_test_harness::wait::until;
 use plantao_tests::json_tables::assert_matches_schema;
 use serde_json::Value;
@@ -28,8 +29,8 @@ const SLOT: &str = "--unit jardins --practitioner jardins-prof-0 --room jardins-
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn operators_and_scripts_see_what_waits() {
-    let mut world = World::start(&[SHORT_OUTBOX_DELAY, NOTICE_SOON]).await;
+async fn cli_and_metrics_report_provisional_work_and_pending_items() {
+    let mut world = ClinicFixture::start(&[SHORT_OUTBOX_DELAY, NOTICE_SOON]).await;
     // This mail server never answers, so `notice show` lists every message.
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let mail = format!("--smtp {} --security none --from a@c.example --to b@c.example", server.local_addr().unwrap());
@@ -40,40 +41,40 @@ async fn operators_and_scripts_see_what_waits() {
     a_conflict_is_reported_until_a_person_resolves_it(&world, &requests).await;
     delivered_work_is_undone_and_a_held_booking_becomes_an_encaixe(&world).await;
     wrong_settings_and_an_unreadable_outbox_are_reported(&mut world).await;
-    a_node_that_answers_leaves_without_an_item(&mut world).await;
+    removing_a_reachable_node_creates_no_pending_item(&mut world).await;
     a_rescued_outbox_is_imported_once(&mut world).await;
-    a_silent_node_leaves_an_item_about_its_silence(&world).await;
+    removing_a_silent_node_creates_a_pending_item_for_lost_work(&world).await;
 }
 
-async fn a_connected_unit_is_ready_and_its_writes_are_confirmed(world: &World) {
+async fn a_connected_unit_is_ready_and_its_writes_are_confirmed(world: &ClinicFixture) {
     let outbox = operator(world).json(0, "outbox").await;
     assert_eq!(column(&outbox["nodes"], "state"), ["ready", "ready", "sealed"]);
-    operator(world).until(0, "status --check", "").await;
-    operator(world).until(4, "doctor --all", "this node accepts provisional work for jardins").await;
+    operator(world).run_until(0, "status --check", "").await;
+    operator(world).run_until(4, "doctor --all", "this node accepts provisional work for jardins").await;
     let written = script(world).json(0, "patient register --unit jardins --name Conectada").await;
     assert_eq!(written["write"]["outcome"], "confirmed");
 }
 
 /// Returns the requests of a registration, a photograph, and a booking whose slot another unit takes meanwhile.
-async fn a_script_works_while_its_unit_is_cut_off(world: &World) -> [String; 3] {
+async fn a_script_works_while_its_unit_is_cut_off(world: &ClinicFixture) -> [String; 3] {
     let (script, operator) = (script(world), operator(world));
-    fs::write(world.cluster.directory().join("foto.dcm"), dicom(1, 40_000)).unwrap();
+    fs::write(world.cluster.directory().join("foto.dcm"), sample_dicom(1, 40_000)).unwrap();
     fs::write(world.cluster.directory().join("termo.pdf"), "assinado").unwrap();
-    operator.says(0, "person invite julia --name Júlia --role reception --unit jardins").await;
-    cut(world).await;
+    operator.run_expecting(0, "person invite julia --name Júlia --role reception --unit jardins").await;
+    cut_off_and_wait(world).await;
 
     let registered = script.json(13, &format!("patient register --unit jardins --id p-1 --name {NAME}")).await;
     assert_eq!(registered["write"]["outcome"], "provisional");
     let version = &registered["write"]["version"];
     let expected_text =
-        script.says(13, &format!("patient amend p-1 --seen-version {version} --phone 11951000007")).await;
+        script.run_expecting(13, &format!("patient amend p-1 --seen-version {version} --phone 11951000007")).await;
     assert!(
         expected_text.contains("provisional") && expected_text.contains("plantao outbox result "),
         "{expected_text}"
     );
     let booked = script.json(13, &format!("agenda book --patient p-1 --id c-1 {SLOT}")).await;
     script.json(13, &format!("agenda arrive c-1 --seen-version {}", booked["write"]["version"])).await;
-    let expected_text = script.says(0, "agenda list --unit jardins --day 2027-03-08").await;
+    let expected_text = script.run_expecting(0, "agenda list --unit jardins --day 2027-03-08").await;
     assert!(
         ["arrived", "(provisional)", "view of one node"].iter().all(|word| expected_text.contains(word)),
         "{expected_text}"
@@ -84,35 +85,38 @@ async fn a_script_works_while_its_unit_is_cut_off(world: &World) -> [String; 3] 
     assert_eq!((&photograph["provisional"], &photograph["stored"]), (&1.into(), &0.into()));
     let ended = Cli { who: MANAGER, ..script }.json(13, "person end julia --yes").await;
     assert_eq!(column(&ended["people"], "state"), ["ended"]);
-    assert!(script.says(5, "room add jardins-sala-9 --unit jardins --name Nova").await.contains("PLT-2110"));
+    assert!(script.run_expecting(5, "room add jardins-sala-9 --unit jardins --name Nova").await.contains("PLT-2110"));
 
     let centro = Cli { world, who: SOFTWARE, node: "centro", flags: "--provisional" };
     // Booking the same again changes nothing, so this can wait until centro has noticed the silence.
     let same_slot = format!("agenda book --patient {} --id c-2 {SLOT}", world.patients[0]);
-    centro.until(0, &same_slot, "may have given this slot").await;
+    centro.run_until(0, &same_slot, "may have given this slot").await;
 
     let outbox = operator.json(0, "outbox --node jardins").await;
-    let island = &outbox["nodes"][0];
-    assert_eq!((&island["state"], &island["requests"], &island["files"]), (&"accepting".into(), &6.into(), &2.into()));
-    let expected_text = operator.says(0, "outbox --entries").await;
+    let cut_off_node = &outbox["nodes"][0];
+    assert_eq!(
+        (&cut_off_node["state"], &cut_off_node["requests"], &cut_off_node["files"]),
+        (&"accepting".into(), &6.into(), &2.into())
+    );
+    let expected_text = operator.run_expecting(0, "outbox --entries").await;
     assert!(
         expected_text.contains("register a patient")
             && expected_text.contains("keep its disk")
             && !expected_text.contains(NAME),
         "{expected_text}"
     );
-    operator.until(4, "status --check", "only on this node (changes: 6, files: 2)").await;
-    operator.until(4, "status --check --lang pt-br", "só neste nó (alterações: 6, arquivos: 2)").await;
-    let expected_text = operator.until(0, "status", "no leader  ").await;
+    operator.run_until(4, "status --check", "only on this node (changes: 6, files: 2)").await;
+    operator.run_until(4, "status --check --lang pt-br", "só neste nó (alterações: 6, arquivos: 2)").await;
+    let expected_text = operator.run_until(0, "status", "no leader  ").await;
     assert!(
         expected_text.lines().any(|row| row.starts_with("■ jardins") && row.contains("no leader")),
         "{expected_text}"
     );
-    operator.until(0, "status -o json", r#""may_lose": 0"#).await;
+    operator.run_until(0, "status -o json", r#""may_lose": 0"#).await;
     for line in ["plantao_outbox_requests 6", "plantao_outbox_files 2", "plantao_outbox_accepting 1"] {
-        until_metric(world, CUT_OFF_NODE, line).await;
+        wait_for_metric(world, CUT_OFF_NODE, line).await;
     }
-    operator.until(0, "notice show", "jardins não responde").await;
+    operator.run_until(0, "notice show", "jardins não responde").await;
 
     let requests = [&registered["write"], &photograph["images"][0], &booked["write"]];
     let requests = requests.map(|written| written["request_id"].as_str().unwrap().to_owned());
@@ -121,7 +125,7 @@ async fn a_script_works_while_its_unit_is_cut_off(world: &World) -> [String; 3] 
     requests
 }
 
-async fn a_conflict_is_reported_until_a_person_resolves_it(world: &World, requests: &[String; 3]) {
+async fn a_conflict_is_reported_until_a_person_resolves_it(world: &ClinicFixture, requests: &[String; 3]) {
     let (script, operator) = (script(world), operator(world));
     let manager = Cli { world, who: MANAGER, node: "centro", flags: "" };
     let ask = format!("outbox result {}", requests.join(" "));
@@ -132,22 +136,22 @@ async fn a_conflict_is_reported_until_a_person_resolves_it(world: &World, reques
     let listed = operator.json(0, "pending --unit jardins").await;
     assert_eq!(listed["items"], manager.json(0, "pending").await["items"]);
     assert_eq!((column(&listed["items"], "code"), &listed["items"][0]["count"]), (vec!["PLT-1204"], &2.into()));
-    operator.says(7, "pending --unit jardim").await;
-    operator.until(4, "status --check", "pending items of jardins wait for a person: 1").await;
-    operator.until(0, "notice show", "jardins tem pendências a resolver").await;
-    until_metric(world, "centro", "plantao_pending_items 1").await;
+    operator.run_expecting(7, "pending --unit jardim").await;
+    operator.run_until(4, "status --check", "pending items of jardins wait for a person: 1").await;
+    operator.run_until(0, "notice show", "jardins tem pendências a resolver").await;
+    wait_for_metric(world, "centro", "plantao_pending_items 1").await;
 
     let item = &listed["items"][0]["id"].as_str().unwrap()[..8];
     let content = &manager.json(0, &format!("pending show {item}")).await["item"]["content"];
     assert!(content["patient_name"] == NAME && content["holder"].is_object(), "{content}");
     assert!(content["phones"][0].as_str().unwrap().ends_with("0007"), "{content}");
-    assert!(manager.says(11, &format!("pending apply {item}")).await.contains("PLT-1204"));
-    manager.says(2, &format!("pending discard {item}")).await;
-    manager.says(6, &format!("pending discard {item} --seen-count 1 --yes")).await;
+    assert!(manager.run_expecting(11, &format!("pending apply {item}")).await.contains("PLT-1204"));
+    manager.run_expecting(2, &format!("pending discard {item}")).await;
+    manager.run_expecting(6, &format!("pending discard {item} --seen-count 1 --yes")).await;
     manager.json(0, &format!("pending apply {item} --start 2027-03-08T11:00-03:00")).await;
     assert_eq!(manager.json(0, "agenda get c-1").await["appointment"]["end"], "2027-03-08T14:30:00.000Z");
-    manager.says(7, &format!("pending show {item}")).await;
-    script.until(0, &ask, "applied by a person").await;
+    manager.run_expecting(7, &format!("pending show {item}")).await;
+    script.run_until(0, &ask, "applied by a person").await;
 
     let officer = Cli { world, who: "rede/dpo/encarregada", node: "centro", flags: "" };
     let audit_trail = officer.json(0, "audit list --patient p-1").await;
@@ -155,25 +159,25 @@ async fn a_conflict_is_reported_until_a_person_resolves_it(world: &World, reques
         audit_trail["entries"].as_array().unwrap().iter().find(|entry| entry["request_id"] == *requests[0]).unwrap();
     assert!(entry["made"].as_str().unwrap() < entry["at"].as_str().unwrap(), "{entry}");
     assert!(column(&officer.json(0, "audit list --module pending").await["entries"], "action").contains(&"hold"));
-    operator.until(0, "status --check", "").await;
-    operator.until(0, "notice show", "Resolvido: jardins tem pendências").await;
+    operator.run_until(0, "status --check", "").await;
+    operator.run_until(0, "notice show", "Resolvido: jardins tem pendências").await;
 }
 
 /// The undo's target time is after the work was done and before it was delivered.
-async fn delivered_work_is_undone_and_a_held_booking_becomes_an_encaixe(world: &World) {
+async fn delivered_work_is_undone_and_a_held_booking_becomes_an_encaixe(world: &ClinicFixture) {
     const CARELESS: &str = "jardins/clinician/apressada";
     let (patient, centro) = (new_patient(world).await, world.client_of("centro"));
-    let (moved, noted) = (new_booking(world, patient, slot(world, 40, 0)).await, note(world, patient, "certo"));
+    let (moved, noted) = (new_booking(world, patient, slot(world, 40, 0)).await, note_request(world, patient, "certo"));
     centro.add_record(noted.clone()).await.unwrap();
-    cut(world).await;
-    let (careless, invented) = (cut_off_client(world, CARELESS), booking(patient, slot(world, 40, 2)));
-    provisional(careless.move_appointment(moving(&moved, 1, slot(world, 40, 1))).await);
-    provisional(careless.book(invented.clone()).await);
+    cut_off_and_wait(world).await;
+    let (careless, invented) = (cut_off_client(world, CARELESS), book_request(patient, slot(world, 40, 2)));
+    expect_provisional(careless.move_appointment(move_request(&moved, 1, slot(world, 40, 1))).await);
+    expect_provisional(careless.book(invented.clone()).await);
     undo::amend(&careless, Id::from_wire(&noted.record_id).unwrap()).await;
-    let held = booking(patient, slot(world, 40, 3));
-    let item = provisional(reception(world).book(held.clone()).await).request_id;
+    let held = book_request(patient, slot(world, 40, 3));
+    let item = expect_provisional(reception(world).book(held.clone()).await).request_id;
     new_booking(world, world.patients[0], slot(world, 40, 3)).await;
-    let since = undo::now(world).await;
+    let since = undo::cluster_time_now(world).await;
     reconnect(world).await;
 
     let manager = Cli { world, who: MANAGER, node: "centro", flags: "" };
@@ -188,50 +192,50 @@ async fn delivered_work_is_undone_and_a_held_booking_becomes_an_encaixe(world: &
     assert_eq!(record(&centro, &noted).await.unwrap().document, "certo");
 }
 
-async fn wrong_settings_and_an_unreadable_outbox_are_reported(world: &mut World) {
+async fn wrong_settings_and_an_unreadable_outbox_are_reported(world: &mut ClinicFixture) {
     let no_directory = world.cluster.directory().join("termo.pdf/mirror");
     restart(world, &[NOTICE_SOON, "outbox.unit=jardim", &format!("outbox.mirror={}", no_directory.display())]).await;
     let operator = operator(world);
-    operator.until(0, "outbox", "set outbox.unit").await;
-    operator.until(4, "doctor", "units without a node: jardins").await;
-    operator.until(4, "status --check", "the mirror of the outbox cannot be written").await;
-    operator.until(0, "notice show", "PLT-2122").await;
+    operator.run_until(0, "outbox", "set outbox.unit").await;
+    operator.run_until(4, "doctor", "units without a node: jardins").await;
+    operator.run_until(4, "status --check", "the mirror of the outbox cannot be written").await;
+    operator.run_until(0, "notice show", "PLT-2122").await;
 
     world.cluster.kill(CUT_OFF_NODE).await;
     let (outbox, aside) = (outbox_directory(world), world.cluster.directory().join("aside"));
     fs::rename(&outbox, &aside).unwrap();
     fs::write(&outbox, "no directory").unwrap();
     world.cluster.set_settings(&[SHORT_OUTBOX_DELAY, NOTICE_SOON]);
-    world.cluster.run_node(CUT_OFF_NODE).await;
-    self::operator(world).until(4, "status --check", "PLT-2124").await;
+    world.cluster.start_node(CUT_OFF_NODE).await;
+    self::operator(world).run_until(4, "status --check", "PLT-2124").await;
     fs::remove_file(&outbox).unwrap();
     fs::rename(&aside, &outbox).unwrap();
-    self::operator(world).until(0, "status --check", "").await;
+    self::operator(world).run_until(0, "status --check", "").await;
 }
 
 /// The test's last step checks that this node left no pending item.
-async fn a_node_that_answers_leaves_without_an_item(world: &mut World) {
+async fn removing_a_reachable_node_creates_no_pending_item(world: &mut ClinicFixture) {
     UnitFixture::register(&world.client_of("centro"), "moema").await;
-    world.cluster.add(NodeSpec::unit("moema")).await;
-    let expected_text = operator(world).says(0, "member remove moema --reason fechou --confirm moema").await;
+    world.cluster.add_node(NodeSpec::unit("moema")).await;
+    let expected_text = operator(world).run_expecting(0, "member remove moema --reason fechou --confirm moema").await;
     assert!(!expected_text.contains("outbox import"), "{expected_text}");
-    operator(world).until(0, "status --check", "").await;
+    operator(world).run_until(0, "status --check", "").await;
 }
 
-async fn a_rescued_outbox_is_imported_once(world: &mut World) {
+async fn a_rescued_outbox_is_imported_once(world: &mut ClinicFixture) {
     let patient = new_patient(world).await;
     fs::write(world.cluster.directory().join("laudo.pdf"), vec![b'x'; MIB + 5]).unwrap();
-    cut(world).await;
-    let noted = note(world, patient, "Retorna em um mês");
-    provisional(reception(world).add_record(noted.clone()).await);
+    cut_off_and_wait(world).await;
+    let noted = note_request(world, patient, "Retorna em um mês");
+    expect_provisional(reception(world).add_record(noted.clone()).await);
     let document = script(world).json(13, &format!("file put laudo.pdf --patient {patient}")).await;
     world.cluster.kill(CUT_OFF_NODE).await;
 
     let (operator, outbox) = (operator(world), outbox_directory(world));
     let import = format!("outbox import {} --node centro", outbox.parent().unwrap().display());
-    assert!(operator.says(7, "outbox import .").await.contains("PLT-9130"));
-    Cli { who: MANAGER, ..operator }.says(8, &import).await;
-    assert!(operator.says(3, "outbox").await.contains("could not be seen"));
+    assert!(operator.run_expecting(7, "outbox import .").await.contains("PLT-9130"));
+    Cli { who: MANAGER, ..operator }.run_expecting(8, &import).await;
+    assert!(operator.run_expecting(3, "outbox").await.contains("could not be seen"));
 
     let files = fs::read_dir(&outbox).unwrap().map(|entry| entry.unwrap().path());
     let part = files.filter(|path| path.extension().is_some_and(|ending| ending == "part")).max().unwrap();
@@ -246,17 +250,19 @@ async fn a_rescued_outbox_is_imported_once(world: &mut World) {
     fs::remove_file(&damaged).unwrap();
     assert_eq!(operator.json(0, &import).await["import"]["taken"], 1);
     let centro = Cli { world, who: SOFTWARE, node: "centro", flags: "" };
-    centro.until(0, &format!("outbox result {}", document["file"]["request_id"].as_str().unwrap()), "confirmed").await;
+    centro
+        .run_until(0, &format!("outbox result {}", document["file"]["request_id"].as_str().unwrap()), "confirmed")
+        .await;
     assert_eq!(record(&world.client_of("centro"), &noted).await.unwrap().document, noted.document);
-    operator.until(0, &import, "already delivered  2").await;
+    operator.run_until(0, &import, "already delivered  2").await;
 }
 
-async fn a_silent_node_leaves_an_item_about_its_silence(world: &World) {
+async fn removing_a_silent_node_creates_a_pending_item_for_lost_work(world: &ClinicFixture) {
     let operator = operator(world);
     let expected_text =
-        operator.says(0, "member remove jardins --reason fogo --confirm jardins --allow-fewer-voters").await;
+        operator.run_expecting(0, "member remove jardins --reason fogo --confirm jardins --allow-fewer-voters").await;
     assert!(expected_text.contains("plantao outbox import"), "{expected_text}");
-    operator.until(0, "pending", "may be lost").await;
+    operator.run_until(0, "pending", "may be lost").await;
     let listed = operator.json(0, "pending").await;
     assert_eq!(
         (column(&listed["items"], "topic"), column(&listed["items"], "unit")),
@@ -271,17 +277,17 @@ async fn a_silent_node_leaves_an_item_about_its_silence(world: &World) {
 /// The CLI with one certificate, using one node's public port and the admin ports of the first three nodes.
 #[derive(Clone, Copy)]
 struct Cli<'a> {
-    world: &'a World,
+    world: &'a ClinicFixture,
     who: &'a str,
     node: &'a str,
     flags: &'a str,
 }
 
-fn operator(world: &World) -> Cli<'_> {
+fn operator(world: &ClinicFixture) -> Cli<'_> {
     Cli { world, who: OPERATOR, node: "centro", flags: "" }
 }
 
-fn script(world: &World) -> Cli<'_> {
+fn script(world: &ClinicFixture) -> Cli<'_> {
     Cli { world, who: SOFTWARE, node: CUT_OFF_NODE, flags: "--provisional" }
 }
 
@@ -295,26 +301,26 @@ impl Cli<'_> {
     }
 
     /// Runs the command, asserts the exit code `exit`, and returns all its output.
-    async fn says(&self, exit: i32, line: &str) -> String {
+    async fn run_expecting(&self, exit: i32, line: &str) -> String {
         let output = self.run(line).await;
-        assert_eq!(output.status.code(), Some(exit), "{line}: {}", text(&output));
-        text(&output)
+        assert_eq!(output.status.code(), Some(exit), "{line}: {}", output_text(&output));
+        output_text(&output)
     }
 
     /// Returns the command's JSON document, after checking it against the manual's schema.
     async fn json(&self, exit: i32, line: &str) -> Value {
         let output = self.run(&format!("{line} -o json")).await;
-        assert_eq!(output.status.code(), Some(exit), "{line}: {}", text(&output));
+        assert_eq!(output.status.code(), Some(exit), "{line}: {}", output_text(&output));
         let document = serde_json::from_slice(&output.stdout).unwrap();
         assert_matches_schema(&document);
         document
     }
 
     /// Repeats the command until it exits with `exit` and prints `words`, and returns that run's output.
-    async fn until(&self, exit: i32, line: &str, words: &str) -> String {
+    async fn run_until(&self, exit: i32, line: &str, words: &str) -> String {
         until(&format!("{line} to end with {exit} and say “{words}”"), || async {
             let output = self.run(line).await;
-            let expected_text = text(&output);
+            let expected_text = output_text(&output);
             if output.status.code() == Some(exit) && expected_text.contains(words) {
                 Ok(expected_text)
             } else {
@@ -329,9 +335,9 @@ fn column<'a>(list: &'a Value, key: &str) -> Vec<&'a str> {
     list.as_array().unwrap().iter().map(|item| item[key].as_str().unwrap()).collect()
 }
 
-async fn until_metric(world: &World, node: &str, line: &str) {
+async fn wait_for_metric(world: &ClinicFixture, node: &str, line: &str) {
     until(line, || async {
-        let served = String::from_utf8(metrics(&world.cluster.node(node).metrics())).unwrap();
+        let served = String::from_utf8(fetch_metrics(&world.cluster.node(node).metrics_address())).unwrap();
         if served.lines().any(|one| one == line) { Ok(()) } else { Err(node) }
     })
     .await;

@@ -2,7 +2,7 @@
 
 use plantao_net::transport::{Credentials, CredentialsPaths};
 use plantao_test_harness::machine::clocks::FAKETIME;
-use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::site::{OFFICE, SimulatedSite, issue_program_command};
 use plantao_test_harness::wait::eventually;
 use rustix::process::Signal;
 use std::fs;
@@ -11,8 +11,8 @@ use std::net::{TcpListener, TcpStream};
 use std::time::SystemTime;
 
 /// Returns the states of the certificates whose identity ends with `name`.
-fn states(site: &Site, name: &str) -> Vec<String> {
-    let list = site.json(OFFICE, "plantao pki list");
+fn certificate_states(site: &SimulatedSite, name: &str) -> Vec<String> {
+    let list = site.run_json(OFFICE, "plantao pki list");
     let all = list["certificates"].as_array().unwrap().iter();
     let named = all.filter(|one| one["identity"].as_str().unwrap().ends_with(name));
     let mut states: Vec<String> = named.map(|one| one["state"].as_str().unwrap().to_owned()).collect();
@@ -21,7 +21,7 @@ fn states(site: &Site, name: &str) -> Vec<String> {
     states
 }
 
-fn web_app_works(site: &mut Site, server: &str) {
+fn assert_web_app_works(site: &mut SimulatedSite, server: &str) {
     let address = format!("{}:7480", site.address(server));
     eventually(|| {
         let (mut stream, mut text) = (TcpStream::connect(&address).unwrap(), String::new());
@@ -33,8 +33,8 @@ fn web_app_works(site: &mut Site, server: &str) {
 
 #[test]
 #[ignore = "tier long"]
-fn installations_are_finished_the_root_is_changed_and_servers_leave_with_their_keys() {
-    let mut site = Site::new();
+fn install_root_ca_change_and_server_removal_leave_nothing_half_done() {
+    let mut site = SimulatedSite::new();
     setup_is_finished_by_repeating_it(&mut site);
     join_is_finished_by_repeating_it(&mut site);
     site.join(site.spawn("centro", "plantao member add cofre --off-site"), "cofre", "");
@@ -43,7 +43,7 @@ fn installations_are_finished_the_root_is_changed_and_servers_leave_with_their_k
     servers_leave_with_their_keys(&mut site);
 }
 
-fn setup_is_finished_by_repeating_it(site: &mut Site) {
+fn setup_is_finished_by_repeating_it(site: &mut SimulatedSite) {
     let address = site.address("centro");
     let setup = format!(
         "plantaod setup --network clinica --name centro --host {address} --authority /media/autoridade --recovery-file papel.txt"
@@ -52,65 +52,66 @@ fn setup_is_finished_by_repeating_it(site: &mut Site) {
     let taken = TcpListener::bind(format!("{address}:7443")).unwrap();
     let mut first = site.spawn("centro", &setup);
     site.nodes.insert("centro".to_owned(), first.word_after("processo").parse().unwrap());
-    let (code, text) = first.end();
+    let (code, text) = first.wait_for_exit_code();
     assert!(code == 1 && text.contains("repita este comando") && text.contains(":7443"), "{text}");
     assert!(text.contains("no mesmo disco dos dados") && !text.contains("pronto"), "{text}");
     drop(taken);
     let mut second = site.spawn("centro", &setup);
     site.web_apps.push(second.word_after("PID").parse().unwrap());
-    assert!(second.succeed().contains("Cluster clinica pronto"));
-    web_app_works(site, "centro");
+    assert!(second.expect_success().contains("Cluster clinica pronto"));
+    assert_web_app_works(site, "centro");
     assert!(!site.path("centro/tls/revoked.pem").exists());
-    site.until("centro", &setup, 0, "Nada mudou");
+    site.repeat_until("centro", &setup, 0, "Nada mudou");
 }
 
-fn join_is_finished_by_repeating_it(site: &mut Site) {
+fn join_is_finished_by_repeating_it(site: &mut SimulatedSite) {
     let mut inviting = site.spawn("centro", "plantao member add jardins");
     let address = site.address("jardins");
     let join = format!("plantaod join {} --host {address}", inviting.word_after("plantaod join"));
     if fs::exists(FAKETIME).unwrap() {
         let slow = format!("LD_PRELOAD={FAKETIME} FAKETIME=-1d DONT_FAKE_MONOTONIC=1 {join}");
-        site.until("jardins", &slow, 1, "o relógio deste servidor");
+        site.repeat_until("jardins", &slow, 1, "o relógio deste servidor");
         assert_eq!(site.run("jardins", "find . -type f"), "");
     }
     let mut first = site.spawn("jardins", &join);
     let code = first.word_after("Código");
     let taken = TcpListener::bind(format!("{address}:7401")).unwrap();
-    inviting.answer(&code);
-    let (code, text) = first.end();
+    inviting.type_lines(&code);
+    let (code, text) = first.wait_for_exit_code();
     assert!(code == 1 && text.contains("repita este comando") && text.contains(":7401"), "{text}");
     drop(taken);
     site.run("jardins", "chmod 644 tls/node.key");
-    site.until("jardins", &join, 1, "node.key");
+    site.repeat_until("jardins", &join, 1, "node.key");
     site.run("jardins", "chmod 600 tls/node.key");
     let mut last = site.spawn("jardins", &join);
     site.nodes.insert("jardins".to_owned(), last.word_after("processo").parse().unwrap());
     site.web_apps.push(last.word_after("PID").parse().unwrap());
-    last.succeed();
-    inviting.succeed();
-    web_app_works(site, "jardins");
+    last.expect_success();
+    inviting.expect_success();
+    assert_web_app_works(site, "jardins");
 }
 
-fn computers_of_one_host_name_get_two_identities(site: &Site) {
+fn computers_of_one_host_name_get_two_identities(site: &SimulatedSite) {
     let setup = "plantao context setup 10.0.0.2 --dir /media/autoridade";
     let name = |server| site.run(server, setup).lines().find(|line| line.contains("operator/")).unwrap().to_owned();
     let (office, laptop) = (name(OFFICE), name("notebook"));
     assert!(office != laptop && name("notebook") == laptop, "{office}\n{laptop}");
     let revoke = format!("plantao pki revoke {} --yes -q", laptop.rsplit(' ').next().unwrap());
     assert!(site.run("notebook", &revoke).contains("o seu próprio certificado"));
-    site.until("notebook", "plantao status", 12, "PLT-9042");
-    let (code, text) = site.spawn(OFFICE, &format!("echo 0000 >errada; {setup} --recovery-file errada")).end();
+    site.repeat_until("notebook", "plantao status", 12, "PLT-9042");
+    let (code, text) =
+        site.spawn(OFFICE, &format!("echo 0000 >errada; {setup} --recovery-file errada")).wait_for_exit_code();
     assert!(code == 1 && text.contains("digite de novo"), "{text}");
 }
 
-fn web_apps_follow_the_new_root(site: &mut Site) {
-    site.until(OFFICE, "plantao pki rotate-ca finish --yes", 6, "rotate-ca start");
-    let software = program(site, "software", "--role integration");
+fn web_apps_follow_the_new_root(site: &mut SimulatedSite) {
+    site.repeat_until(OFFICE, "plantao pki rotate-ca finish --yes", 6, "rotate-ca start");
+    let software = issue_program_command(site, "software", "--role integration");
     assert!(!site.run(OFFICE, "plantao pki rotate-ca start --yes").contains("Atenção"));
     site.run(OFFICE, "plantao pki rotate-ca switch --yes");
-    site.until(OFFICE, "plantao pki rotate-ca finish --yes", 6, ": 2 (integration/software, operator/centro)");
+    site.repeat_until(OFFICE, "plantao pki rotate-ca finish --yes", 6, ": 2 (integration/software, operator/centro)");
     site.run(OFFICE, "plantao pki renew --now --out . software");
-    site.until(OFFICE, "plantao pki rotate-ca finish --yes", 6, ": 1 (operator/centro)");
+    site.repeat_until(OFFICE, "plantao pki rotate-ca finish --yes", 6, ": 1 (operator/centro)");
     site.run("centro", "plantao context setup 10.0.0.1 --dir /media/autoridade");
     site.run(OFFICE, &format!("plantao pki rotate-ca finish --yes && {software} unit list"));
     for server in ["centro", "jardins"] {
@@ -120,31 +121,35 @@ fn web_apps_follow_the_new_root(site: &mut Site) {
             1 => Ok(()),
             roots => Err(format!("{server} trusts {roots} roots")),
         });
-        web_app_works(site, server);
+        assert_web_app_works(site, server);
     }
-    assert_eq!(states(site, "/software"), ["revoked", "valid"]);
+    assert_eq!(certificate_states(site, "/software"), ["revoked", "valid"]);
 }
 
-fn servers_leave_with_their_keys(site: &mut Site) {
-    site.until(OFFICE, "plantao pki revoke centro --machine --yes", 2, "plantao member remove centro");
+fn servers_leave_with_their_keys(site: &mut SimulatedSite) {
+    site.repeat_until(OFFICE, "plantao pki revoke centro --machine --yes", 2, "plantao member remove centro");
     // The operator works with a copy of the first server's key.
     site.run("copia", "cp -r ../centro/contexts.toml ../centro/clinica .");
-    site.until("copia", "plantao status --check", 0, "");
+    site.repeat_until("copia", "plantao status --check", 0, "");
     site.stop("centro", Signal::KILL);
-    site.until("copia", "plantao member list", 0, "");
+    site.repeat_until("copia", "plantao member list", 0, "");
     let replace = site.spawn("copia", "plantao member replace centro --invite --reason furto --confirm centro");
     let text = site.join(replace, "novo", "");
     assert!(text.contains("o seu próprio certificado") && text.contains("continua válida"), "{text}");
     for name in ["/node/1", "/web/node-1", "/operator/centro"] {
-        eventually(|| Some(states(site, name)).filter(|states| *states == ["revoked"]).ok_or(name.to_owned()));
+        eventually(|| {
+            Some(certificate_states(site, name)).filter(|states| *states == ["revoked"]).ok_or(name.to_owned())
+        });
     }
-    site.until("centro", "plantao unit list --endpoint 10.0.0.2:7400", 12, "PLT-9042");
-    site.until("copia", "plantao status --check", 0, "");
+    site.repeat_until("centro", "plantao unit list --endpoint 10.0.0.2:7400", 12, "PLT-9042");
+    site.repeat_until("copia", "plantao status --check", 0, "");
 
     let text = site.run(OFFICE, "plantao member remove jardins --reason fechou --confirm jardins --allow-fewer-voters");
     assert!(text.contains("continua válida") && !text.contains("próprio"), "{text}");
     for name in ["/node/2", "/web/node-2"] {
-        eventually(|| Some(states(site, name)).filter(|states| *states == ["revoked"]).ok_or(name.to_owned()));
+        eventually(|| {
+            Some(certificate_states(site, name)).filter(|states| *states == ["revoked"]).ok_or(name.to_owned())
+        });
     }
-    assert_eq!(states(site, "/web/node-4"), ["valid"]);
+    assert_eq!(certificate_states(site, "/web/node-4"), ["valid"]);
 }

@@ -1,21 +1,23 @@
 //! One unit's internet link fails while people work in its web app. The scenario is `tests/browser/cut_off.js`.
 
-use plantao_test_harness::browser::{BROWSER, play_on};
-use plantao_test_harness::network::internet::Internet;
-use plantao_test_harness::site::{OFFICE, Site};
+use plantao_test_harness::browser::{BROWSER, play_scenario};
+use plantao_test_harness::network::internet::SimulatedInternet;
+use plantao_test_harness::site::{OFFICE, SimulatedSite};
 use plantao_test_needs::{has_tools, skip};
 
 #[test]
 #[ignore = "tier long"]
-fn a_unit_without_internet_keeps_working_in_a_browser_and_people_resolve_its_conflicts() {
-    let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
+fn staff_of_a_cut_off_unit_keep_working_and_resolve_conflicts_later() {
+    let Some(mut internet) = SimulatedInternet::new() else {
+        return skip("it needs root, iproute2, nftables and conntrack");
+    };
     if !has_tools(BROWSER) {
         return;
     }
-    (1..).zip(["centro", "jardins", "cofre", OFFICE]).for_each(|(host, server)| internet.private(server, host));
-    let [cut, mend] = internet.commands_that_cut("jardins", &["centro", "cofre"]);
+    (1..).zip(["centro", "jardins", "cofre", OFFICE]).for_each(|(host, server)| internet.add_vpn_server(server, host));
+    let [cut, mend] = internet.cut_and_restore_commands("jardins", &["centro", "cofre"]);
     let more = serde_json::json!({"cut": cut, "mend": mend, "namespace": internet.namespace("jardins")});
-    let mut site = Site::on_private(internet);
-    site.follow(include_str!("../scripts/install-direct.md"));
-    play_on(site, "cut_off.js", more);
+    let mut site = SimulatedSite::on_private_network(internet);
+    site.follow_manual(include_str!("../scripts/install-direct.md"));
+    play_scenario(site, "cut_off.js", more);
 }

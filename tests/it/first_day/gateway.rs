@@ -5,11 +5,11 @@
 //!            jardins ── router ──┴── internet ┴── acme 203.0.113.5: dnsmasq and Pebble
 //! ```
 
-use plantao_test_harness::browser::{BROWSER, WEBKIT, play_on};
-use plantao_test_harness::manual::transcript;
-use plantao_test_harness::network::internet::{Internet, PRIVATE};
+use plantao_test_harness::browser::{BROWSER, WEBKIT, play_scenario};
+use plantao_test_harness::manual::parse_transcript;
+use plantao_test_harness::network::internet::{PRIVATE, SimulatedInternet};
 use plantao_test_harness::programs;
-use plantao_test_harness::site::{OFFICE, RunningCommand, Site, program};
+use plantao_test_harness::site::{OFFICE, RunningCommand, SimulatedSite, issue_program_command};
 use plantao_test_needs::{has_python, has_tools, skip};
 use rustix::process::Signal;
 use serde_json::json;
@@ -22,7 +22,7 @@ const OPEN: &str = "plantao gateway open acesso.clinica.example --programs";
 const PEBBLE: &str = "--acme https://203.0.113.5:14000/dir --acme-ca ../acme/server-root.crt";
 
 pub(super) struct GatewayFixture {
-    site: Site,
+    site: SimulatedSite,
     name_server: Option<RunningCommand>,
     _pebble: RunningCommand,
 }
@@ -38,19 +38,19 @@ impl GatewayFixture {
         if !has_tools("pebble dnsmasq openssl curl") || !has_python("socketserver") {
             return None;
         }
-        let Some(mut internet) = Internet::new() else {
+        let Some(mut internet) = SimulatedInternet::new() else {
             skip("it needs root, iproute2, nftables and conntrack");
             return None;
         };
         for (server, host) in [("cofre", 3), ("cofre2", 4), ("acme", 5)] {
-            internet.public(server, host);
+            internet.add_public_server(server, host);
         }
-        internet.behind_nat("centro", 11, PRIVATE);
-        internet.behind_nat("jardins", 12, PRIVATE);
-        internet.beside(OFFICE, "centro", "192.168.0.20");
+        internet.add_server_behind_nat("centro", 11, PRIVATE);
+        internet.add_server_behind_nat("jardins", 12, PRIVATE);
+        internet.add_computer_beside(OFFICE, "centro", "192.168.0.20");
         internet.lower_mtu(&["centro", "jardins", OFFICE]);
         internet.use_name_server("203.0.113.5");
-        let mut site = Site::on(internet);
+        let mut site = SimulatedSite::on_internet(internet);
         site.locked = locked.to_vec();
         site.environment = vec![("PLANTAO_NOTICES_AFTER", "3s".into())];
         let pebble = start_pebble(&site, life_seconds);
@@ -61,7 +61,7 @@ impl GatewayFixture {
         let mut fixture = Self::empty(life_seconds, locked)?;
         // The scenarios' browsers reach the second unit through a tunnel, so they have that server's own address.
         fixture.site.environment.push(("PLANTAO_WEB_INSIDE", "local,router".into()));
-        fixture.site.follow(super::nat::BEHIND_NAT);
+        fixture.site.follow_manual(super::nat::BEHIND_NAT);
         fixture.site.run(
             OFFICE,
             "plantao unit add centro --name 'Unidade Centro' && plantao room add centro-sala-1 --unit centro --name 'Sala 1' &&
@@ -72,21 +72,21 @@ impl GatewayFixture {
     }
 
     /// Restarts the name server with these flags.
-    fn publish(&mut self, records: &str) {
+    fn publish_dns_records(&mut self, records: &str) {
         self.name_server = None;
         let flags =
             "--keep-in-foreground --conf-file=/dev/null --pid-file= --no-resolv --no-hosts --local=/#/ --user=root";
         self.name_server = Some(
             self.site.spawn("acme", &format!("exec dnsmasq {flags} --host-record=ok.example,203.0.113.5 {records}")),
         );
-        self.site.until(OFFICE, "getent hosts ok.example", 0, "");
+        self.site.repeat_until(OFFICE, "getent hosts ok.example", 0, "");
     }
 
     /// Follows the manual: the first attempt prints the DNS record, and the second opens the gateway.
-    fn open(&mut self) -> String {
+    fn open_gateway(&mut self) -> String {
         assert!(MANUAL.contains(OPEN));
-        self.publish(&format!("--host-record={NAME},203.0.113.3"));
-        let expected_text = self.site.until(OFFICE, &format!("{OPEN} {PEBBLE}"), 6, "PLT-2684");
+        self.publish_dns_records(&format!("--host-record={NAME},203.0.113.3"));
+        let expected_text = self.site.repeat_until(OFFICE, &format!("{OPEN} {PEBBLE}"), 6, "PLT-2684");
         let record = expected_text
             .split_once(&format!("{NAME}. CAA 0 issue \""))
             .unwrap()
@@ -95,7 +95,7 @@ impl GatewayFixture {
             .unwrap()
             .0
             .to_owned();
-        self.publish(&format!("--host-record={NAME},203.0.113.3 --caa-record='{NAME},0,issue,{record}'"));
+        self.publish_dns_records(&format!("--host-record={NAME},203.0.113.3 --caa-record='{NAME},0,issue,{record}'"));
         self.run_long(&format!("{OPEN} {PEBBLE}"));
         record
     }
@@ -103,15 +103,15 @@ impl GatewayFixture {
     fn run_long(&self, line: &str) -> String {
         let mut running = self.site.spawn(OFFICE, line);
         running.wait();
-        running.succeed()
+        running.expect_success()
     }
 
     /// The serial number of the certificate that a visitor gets and trusts.
-    fn serial(&self) -> String {
+    fn certificate_serial(&self) -> String {
         let connect = format!(
             "openssl s_client -connect {NAME}:443 -CAfile ../acme/root.crt -verify_return_error </dev/null 2>/dev/null"
         );
-        self.site.until(
+        self.site.repeat_until(
             OFFICE,
             &format!("set -o pipefail; timeout 5 {connect} | openssl x509 -noout -serial"),
             0,
@@ -120,8 +120,8 @@ impl GatewayFixture {
     }
 
     fn wait_for_renewal(&self, without: &str) {
-        let (before, deadline) = (self.serial(), Instant::now() + Duration::from_secs(90));
-        while self.serial() == before {
+        let (before, deadline) = (self.certificate_serial(), Instant::now() + Duration::from_secs(90));
+        while self.certificate_serial() == before {
             assert!(Instant::now() < deadline, "no renewal without {without}");
             std::thread::sleep(Duration::from_secs(1));
         }
@@ -132,24 +132,24 @@ impl GatewayFixture {
         ["centro", "jardins", "cofre"].map(|node| self.site.start_mail_server(node, "../acme", "127.0.0.1"))
     }
 
-    pub(super) fn play(mut self, scenario: &str) {
+    pub(super) fn run_scenario(mut self, scenario: &str) {
         let _mail = self.start_mail_servers();
         self.site.run(
             OFFICE,
             "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example",
         );
         self.site.run(OFFICE, "plantao notice set --contact 'TI: 5555-0100'");
-        self.open();
+        self.open_gateway();
         let servers = ["centro", "centro-router", "jardins", "cofre", "acme"];
         let namespaces =
             serde_json::Map::from_iter(servers.map(|one| (one.to_owned(), self.site.internet().namespace(one).into())));
-        let page = programs::web_app();
+        let page = programs::web_app_path();
         let more = json!({"namespace": true, "namespaces": namespaces, "reachable": [PRIVATE, NAME, "127.0.0.1"], "roots": ["../acme/root.crt"], "page": page, "open": format!("{OPEN} {PEBBLE}")});
-        play_on(self.site, scenario, more);
+        play_scenario(self.site, scenario, more);
     }
 }
 
-fn start_pebble(site: &Site, life_seconds: u32) -> RunningCommand {
+fn start_pebble(site: &SimulatedSite, life_seconds: u32) -> RunningCommand {
     let key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2";
     site.run(
         "acme",
@@ -166,7 +166,7 @@ fn start_pebble(site: &Site, life_seconds: u32) -> RunningCommand {
     }});
     fs::write(site.path("acme/pebble.json"), settings.to_string()).unwrap();
     let pebble = site.spawn("acme", "PEBBLE_VA_NOSLEEP=1 exec pebble -config pebble.json -dnsserver 203.0.113.5:53");
-    site.until(
+    site.repeat_until(
         "acme",
         "curl --fail --silent --noproxy '*' --cacert server-root.crt https://203.0.113.5:15000/roots/0 -o root.crt",
         0,
@@ -177,7 +177,7 @@ fn start_pebble(site: &Site, life_seconds: u32) -> RunningCommand {
 
 #[test]
 #[ignore = "tier long"]
-fn the_installation_page_gives_a_locked_cluster_behind_nat_with_gateway_backup_and_mail() {
+fn install_guide_sets_up_locks_nat_gateway_backup_and_mail() {
     const UNITS: [&str; 2] = ["centro", "jardins"];
     let Some(mut fixture) = super::lock::can_lock().then(|| GatewayFixture::empty(86_400, &UNITS)).flatten() else {
         return;
@@ -186,25 +186,25 @@ fn the_installation_page_gives_a_locked_cluster_behind_nat_with_gateway_backup_a
     let page = MANUAL.replace("smtp.example:587 --user avisos", "127.0.0.1:2525 --security none");
     let (servers, rest) = page.split_once("\n## 7. ").unwrap();
 
-    fixture.site.follow(servers);
+    fixture.site.follow_manual(servers);
     for unit in UNITS {
         let browse = format!("curl --silent --noproxy '*' --cacert web/raiz.crt https://{PRIVATE}:7443/");
-        fixture.site.until(unit, &browse, 0, "PODE TRABALHAR");
-        fixture.site.until(OFFICE, &format!("plantao lock status | grep {unit}"), 0, "cofre");
+        fixture.site.repeat_until(unit, &browse, 0, "PODE TRABALHAR");
+        fixture.site.repeat_until(OFFICE, &format!("plantao lock status | grep {unit}"), 0, "cofre");
     }
-    fixture.site.until(OFFICE, "plantao status --check --lang en", 0, "NO SPARE");
+    fixture.site.repeat_until(OFFICE, "plantao status --check --lang en", 0, "NO SPARE");
 
-    // `open` runs the first two commands, and publishes the CAA record between them.
-    let steps = transcript(rest);
+    // `open_gateway` runs the first two commands, and publishes the CAA record between them.
+    let steps = parse_transcript(rest);
     assert_eq!([steps[0].1, steps[1].1], [OPEN; 2]);
-    fixture.open();
+    fixture.open_gateway();
     fixture.site.run(OFFICE, "mkdir -p /media/backup");
     for (server, command, _) in &steps[2..] {
-        fixture.site.until(server, command, 0, "");
+        fixture.site.repeat_until(server, command, 0, "");
     }
 
-    fixture.serial();
-    fixture.site.until(OFFICE, "cat ../acme/mails", 0, "dona ");
+    fixture.certificate_serial();
+    fixture.site.repeat_until(OFFICE, "cat ../acme/mails", 0, "dona ");
     fixture.site.run(OFFICE, "plantao backup verify /media/backup");
     fixture.site.cut_power("jardins");
     fixture.site.boot("jardins");
@@ -213,26 +213,26 @@ fn the_installation_page_gives_a_locked_cluster_behind_nat_with_gateway_backup_a
 
 #[test]
 #[ignore = "tier long"]
-fn the_gateway_opens_only_when_all_is_in_place_and_renews_its_certificate_with_either_unit_dead() {
+fn gateway_checks_prerequisites_and_renews_with_either_unit_down() {
     let Some(mut fixture) = GatewayFixture::new(45) else { return };
     let listens = "timeout 3 bash -c '</dev/tcp/203.0.113.3/443'";
-    fixture.publish("");
+    fixture.publish_dns_records("");
     fixture.site.run(OFFICE, &format!("! {listens}"));
-    fixture.site.until(OFFICE, "plantao status --check", 0, "plantao gateway open NOME");
-    fixture.site.until(OFFICE, &format!("{OPEN} {PEBBLE}"), 6, "PLT-2683");
+    fixture.site.repeat_until(OFFICE, "plantao status --check", 0, "plantao gateway open NOME");
+    fixture.site.repeat_until(OFFICE, &format!("{OPEN} {PEBBLE}"), 6, "PLT-2683");
     // The gateway's name resolves to another computer.
-    fixture.publish(&format!("--host-record={NAME},203.0.113.4"));
+    fixture.publish_dns_records(&format!("--host-record={NAME},203.0.113.4"));
     fixture
         .run_long(&format!("! {OPEN} {PEBBLE} --without-caa >said 2>&1 && grep PLT-2685 said && grep NET_BIND said"));
-    fixture.site.until(OFFICE, &format!("! {listens}"), 0, "");
-    let record = fixture.open();
+    fixture.site.repeat_until(OFFICE, &format!("! {listens}"), 0, "");
+    let record = fixture.open_gateway();
     assert!(fixture.site.run(OFFICE, "plantao gateway show").contains(&record));
-    fixture.site.until(OFFICE, "plantao doctor", 4, "nenhum navegador");
+    fixture.site.repeat_until(OFFICE, "plantao doctor", 4, "nenhum navegador");
     let stranger = format!("curl --silent --noproxy '*' --cacert ../acme/root.crt https://{NAME}/entrar");
-    assert!(!fixture.site.until(OFFICE, &stranger, 0, "acesso de contingência do Plantão").contains("<form"));
+    assert!(!fixture.site.repeat_until(OFFICE, &stranger, 0, "acesso de contingência do Plantão").contains("<form"));
 
     // A mistyped ACME URL and a mistyped name change nothing, and the command without arguments keeps every setting.
-    fixture.site.until(OFFICE, &format!("{OPEN} {}", PEBBLE.replace("/dir", "/dir?x")), 6, "PLT-2684");
+    fixture.site.repeat_until(OFFICE, &format!("{OPEN} {}", PEBBLE.replace("/dir", "/dir?x")), 6, "PLT-2684");
     fixture.run_long("! plantao gateway open ok.example --without-caa && plantao gateway open");
     let shown = fixture.site.run(OFFICE, "plantao gateway show");
     assert!(shown.contains(&record) && shown.contains(&format!("{NAME}:7404")), "{shown}");
@@ -244,22 +244,22 @@ fn the_gateway_opens_only_when_all_is_in_place_and_renews_its_certificate_with_e
         fixture.site.stop(unit, Signal::KILL);
         fixture.wait_for_renewal(unit);
         fixture.site.start(unit);
-        fixture.site.until(OFFICE, "plantao digest", 0, "");
+        fixture.site.repeat_until(OFFICE, "plantao digest", 0, "");
     }
 
     // After each renewal, the units check that they can reach the gateway.
     let warns = |fixture: &GatewayFixture, code| {
         fixture.run_long(&format!("timeout 120 bash -c 'until plantao status | grep {code}; do sleep 1; done'"))
     };
-    fixture.publish(&format!("--host-record={NAME},203.0.113.3"));
+    fixture.publish_dns_records(&format!("--host-record={NAME},203.0.113.3"));
     warns(&fixture, "PLT-2373");
     let _impostor =
         fixture.site.spawn("acme", "exec openssl s_server -quiet -www -accept 443 -cert server.crt -key server.key");
-    fixture.publish(&format!("--host-record={NAME},203.0.113.5"));
+    fixture.publish_dns_records(&format!("--host-record={NAME},203.0.113.5"));
     warns(&fixture, "PLT-2372");
     fixture.site.run(OFFICE, "plantao gateway close");
-    fixture.site.until(OFFICE, &format!("! {listens}"), 0, "");
-    fixture.site.until(OFFICE, "plantao status --check", 0, "");
+    fixture.site.repeat_until(OFFICE, &format!("! {listens}"), 0, "");
+    fixture.site.repeat_until(OFFICE, "plantao status --check", 0, "");
 }
 
 #[test]
@@ -268,26 +268,31 @@ fn the_gateway_opens_and_renews_when_the_ca_asks_for_renewal_at_once() {
     let Some(mut fixture) = GatewayFixture::new(3_600) else { return };
     fs::write(fixture.site.path("acme/renew_now.py"), include_str!("renew_now.py")).unwrap();
     let _advice = fixture.site.spawn("acme", "exec python3 renew_now.py");
-    fixture.site.until("acme", "curl --noproxy '*' --cacert server-root.crt https://203.0.113.5:14001/dir", 0, "");
-    fixture.publish(&format!("--host-record={NAME},203.0.113.3"));
-    // Block the final check of `open`, so that it succeeds only after the renewal.
+    fixture.site.repeat_until(
+        "acme",
+        "curl --noproxy '*' --cacert server-root.crt https://203.0.113.5:14001/dir",
+        0,
+        "",
+    );
+    fixture.publish_dns_records(&format!("--host-record={NAME},203.0.113.3"));
+    // Block the final check of `open_gateway`, so that it succeeds only after the renewal.
     let late = "nft add table ip late && nft add chain ip late in '{ type filter hook input priority 0; }' &&
                 nft add rule ip late in tcp dport 443 meta length gt 200 reject with tcp reset";
     fixture.site.run("cofre", late);
     let mut opening = fixture.site.spawn(OFFICE, &format!("{OPEN} {} --without-caa", PEBBLE.replace("14000", "14001")));
-    fixture.site.until("acme", "test $(sort -u asked | wc -l) -ge 2", 0, "");
+    fixture.site.repeat_until("acme", "test $(sort -u asked | wc -l) -ge 2", 0, "");
     fixture.site.run("cofre", "sleep 3; nft delete table ip late");
     opening.wait();
-    opening.succeed();
-    fixture.serial();
+    opening.expect_success();
+    fixture.certificate_serial();
 }
 
 #[test]
 #[ignore = "tier long"]
-fn a_stock_client_that_knows_only_the_gateway_loses_and_doubles_no_write_and_a_new_relay_serves_it() {
+fn stock_grpc_client_writes_exactly_once_through_the_gateway() {
     let Some(mut fixture) = GatewayFixture::new(3_600).filter(|_| has_python("grpc, grpc_tools")) else { return };
-    fixture.open();
-    let software = program(&fixture.site, "software", "--role integration");
+    fixture.open_gateway();
+    let software = issue_program_command(&fixture.site, "software", "--role integration");
     let proto = plantao_tidy::root().join("proto");
     let proto = proto.display();
     fixture.site.run(OFFICE, &format!("python3 -m grpc_tools.protoc -I {proto} --python_out=. --grpc_python_out=. {proto}/plantao/public/v1/*.proto"));
@@ -297,38 +302,38 @@ fn a_stock_client_that_knows_only_the_gateway_loses_and_doubles_no_write_and_a_n
     let serving_unit = writing.word_after("served by");
     fixture.site.internet().unplug(&serving_unit);
     writing.wait();
-    let pause_ms: u64 = writing.succeed().split_once("longest pause ").unwrap().1.trim().parse().unwrap();
-    plantao_test_harness::benchmark::assert_within(
+    let pause_ms: u64 = writing.expect_success().split_once("longest pause ").unwrap().1.trim().parse().unwrap();
+    plantao_test_harness::benchmark::assert_benchmark_time(
         "a program's pause",
         Duration::from_millis(pause_ms),
         Duration::from_secs(15),
     );
-    let patients = fixture.site.json(OFFICE, &format!("{software} --endpoint {NAME}:7404 patient list"));
+    let patients = fixture.site.run_json(OFFICE, &format!("{software} --endpoint {NAME}:7404 patient list"));
     assert_eq!(patients["patients"].as_array().unwrap().len(), 1_000);
     fixture.site.internet().restore_packets(&serving_unit);
 
     // Follow the manual's procedure for a lost relay.
     let site = &mut fixture.site;
-    site.until(OFFICE, "plantao digest", 0, "");
+    site.repeat_until(OFFICE, "plantao digest", 0, "");
     site.stop("cofre", Signal::KILL);
     site.internet().move_address("cofre", "cofre2");
     site.run(OFFICE, "plantao pki issue --node 2 --days 3 --out ponte && mkdir -p ../cofre2 && mv ponte ../cofre2");
     let mut relaying = site.spawn("cofre2", "exec plantaod relay ponte/node-2.crt --host 203.0.113.3");
-    site.until(OFFICE, "plantao status --check", 4, "PLT-2314");
-    site.until(OFFICE, "plantao gateway show", 0, "falta contato com o nó externo");
+    site.repeat_until(OFFICE, "plantao status --check", 4, "PLT-2314");
+    site.repeat_until(OFFICE, "plantao gateway show", 0, "falta contato com o nó externo");
     let mut inviting = site.spawn(OFFICE, "plantao member replace cofre --invite --reason perdido --confirm cofre");
-    relaying.answer(&format!("plantaod join {}", inviting.word_after("plantaod join")));
-    inviting.answer(&relaying.word_after("Código"));
-    site.adopt("cofre2", &mut relaying);
-    inviting.succeed();
-    fixture.serial();
+    relaying.type_lines(&format!("plantaod join {}", inviting.word_after("plantaod join")));
+    inviting.type_lines(&relaying.word_after("Código"));
+    site.adopt_processes("cofre2", &mut relaying);
+    inviting.expect_success();
+    fixture.certificate_serial();
 }
 
 #[test]
 #[ignore = "tier long"]
-fn every_link_and_form_works_through_the_gateway_and_just_after_the_return() {
+fn links_and_forms_work_through_the_gateway_and_after_failback() {
     if let Some(fixture) = has_tools(BROWSER).then(|| GatewayFixture::new(3_600)).flatten() {
-        fixture.play("everything.js");
+        fixture.run_scenario("everything.js");
     }
 }
 
@@ -336,52 +341,52 @@ fn every_link_and_form_works_through_the_gateway_and_just_after_the_return() {
 #[ignore = "tier long"]
 fn staff_continue_in_the_same_tab_when_their_server_is_unplugged() {
     if let Some(fixture) = has_tools(BROWSER).then(|| GatewayFixture::new(3_600)).flatten() {
-        fixture.play("unplugged.js");
+        fixture.run_scenario("unplugged.js");
     }
 }
 
 #[test]
 #[ignore = "tier long"]
-fn the_next_booking_comes_within_seconds_of_each_pulled_plug_also_in_firefox() {
+fn browser_books_again_within_seconds_of_each_server_power_loss() {
     if let Some(fixture) = has_tools(&format!("{BROWSER} firefox-esr")).then(|| GatewayFixture::new(3_600)).flatten() {
-        fixture.play("plugs.js");
+        fixture.run_scenario("plugs.js");
     }
 }
 
 #[test]
 #[ignore = "tier long"]
-fn webkit_loses_its_server_with_and_without_a_gateway() {
+fn webkit_handles_server_loss_with_and_without_a_gateway() {
     if let Some(fixture) = has_tools(&format!("{BROWSER} {WEBKIT}")).then(|| GatewayFixture::new(3_600)).flatten() {
-        fixture.play("webkit_outage.js");
+        fixture.run_scenario("webkit_outage.js");
     }
 }
 
 #[test]
 #[ignore = "tier long"]
-fn no_missing_function_broken_worker_or_slow_answer_stops_a_healthy_web_app() {
+fn web_app_works_despite_missing_browser_apis_or_a_broken_service_worker() {
     if let Some(fixture) = has_tools(BROWSER).then(|| GatewayFixture::new(3_600)).flatten() {
-        fixture.play("healthy_page.js");
+        fixture.run_scenario("healthy_page.js");
     }
 }
 
 #[test]
 #[ignore = "tier long"]
-fn a_vendors_cloud_follows_every_change_over_fhir_and_survives_a_unit() {
+fn fhir_integration_sees_every_change_despite_the_loss_of_a_unit() {
     if has_tools(BROWSER)
         && crate::clinic::fhir::has_clients()
         && let Some(fixture) = GatewayFixture::new(86_400)
     {
-        fixture.play("fhir_failover.js");
+        fixture.run_scenario("fhir_failover.js");
     }
 }
 
 #[test]
 #[ignore = "tier long"]
-fn no_chart_or_copy_denies_an_allergy_however_it_came() {
+fn chart_and_patient_copy_never_say_no_allergies_if_one_is_known() {
     if has_tools(BROWSER)
         && crate::clinic::fhir::has_clients()
         && let Some(fixture) = GatewayFixture::new(86_400)
     {
-        fixture.play("allergies.js");
+        fixture.run_scenario("allergies.js");
     }
 }

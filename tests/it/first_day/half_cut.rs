@@ -1,8 +1,8 @@
 //! Only the link between the two units fails, in a network that has nothing but IPv6.
 
-use plantao_test_harness::benchmark::assert_within;
-use plantao_test_harness::network::internet::Internet;
-use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::benchmark::assert_benchmark_time;
+use plantao_test_harness::network::internet::SimulatedInternet;
+use plantao_test_harness::site::{OFFICE, SimulatedSite, issue_program_command};
 use plantao_test_harness::wait::eventually;
 use plantao_test_needs::{has_python, skip};
 use serde_json::{Value, json};
@@ -12,20 +12,22 @@ const UNITS: [&str; 2] = ["centro", "jardins"];
 
 #[test]
 #[ignore = "tier long"]
-fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
+fn units_keep_working_and_report_it_when_only_their_direct_link_fails() {
     if !has_python("socketserver") {
         return;
     }
-    let Some(mut internet) = Internet::new() else { return skip("it needs root, iproute2, nftables and conntrack") };
-    (1..).zip(["centro", "jardins", "cofre", OFFICE]).for_each(|(host, server)| internet.only_ipv6(server, host));
-    let mut site = Site::on(internet);
+    let Some(mut internet) = SimulatedInternet::new() else {
+        return skip("it needs root, iproute2, nftables and conntrack");
+    };
+    (1..).zip(["centro", "jardins", "cofre", OFFICE]).for_each(|(host, server)| internet.add_ipv6_server(server, host));
+    let mut site = SimulatedSite::on_internet(internet);
     // Delay notices for longer than it takes to find the indirect route. Until then, the other unit does look silent.
     site.environment = vec![("PLANTAO_NOTICES_AFTER", "12s".into())];
-    site.follow(include_str!("../scripts/install-direct.md"));
+    site.follow_manual(include_str!("../scripts/install-direct.md"));
     let _servers = UNITS.map(|unit| site.start_mail_server(unit, ".", "127.0.0.1"));
     site.run(OFFICE, "plantao notice set --smtp 127.0.0.1:2525 --security none --from p@c.example --to dona@c.example");
-    let software = program(&site, "software", "--role integration");
-    let term = || site.json(OFFICE, "plantao status")["term"].as_u64().unwrap();
+    let software = issue_program_command(&site, "software", "--role integration");
+    let term = || site.run_json(OFFICE, "plantao status")["term"].as_u64().unwrap();
     let before = term();
 
     site.internet().drop_packets("centro", "jardins");
@@ -36,23 +38,23 @@ fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
             "{0} patient register --unit centro --id de-{unit} --name Ana; {0} patient get de-{unit}",
             at(unit)
         );
-        site.until(OFFICE, &register, 0, "");
+        site.repeat_until(OFFICE, &register, 0, "");
     }
-    site.until(
+    site.repeat_until(
         OFFICE,
         &format!("{} patient get de-centro && {} patient get de-jardins", at("jardins"), at("centro")),
         0,
         "",
     );
-    assert_within("the way around the cut", cut.elapsed(), Duration::from_secs(15));
+    assert_benchmark_time("the way around the cut", cut.elapsed(), Duration::from_secs(15));
 
-    let expected_text = site.until(OFFICE, "plantao status --check", 4, "PLT-2305");
+    let expected_text = site.repeat_until(OFFICE, "plantao status --check", 4, "PLT-2305");
     assert!(
         expected_text.contains("o tráfego passa por cofre") && !expected_text.contains("não responde"),
         "{expected_text}"
     );
-    assert_eq!(site.json(OFFICE, "plantao status")["may_lose"], 0);
-    site.until(OFFICE, "plantao doctor", 4, "caiu; por enquanto, por meio de cofre");
+    assert_eq!(site.run_json(OFFICE, "plantao status")["may_lose"], 0);
+    site.repeat_until(OFFICE, "plantao doctor", 4, "caiu; por enquanto, por meio de cofre");
     let mails = eventually(|| {
         let mails =
             UNITS.map(|unit| std::fs::read_to_string(site.path(unit).join("mails")).unwrap_or_default()).concat();
@@ -62,7 +64,7 @@ fn both_units_work_through_a_half_cut_link_and_everything_names_it() {
 
     site.internet().restore_packets("jardins");
     eventually(|| {
-        let status = site.json(OFFICE, "plantao status");
+        let status = site.run_json(OFFICE, "plantao status");
         let is_direct = |link: &Value| {
             (&link["reachable"], &link["reverse"], &link["relay"]) == (&json!(true), &json!(false), &Value::Null)
         };

@@ -1,8 +1,8 @@
 //! A unit that a released version installed is locked, and loses its power at each step.
 
 use super::lock::{can_lock, wait_for_key_store};
-use plantao_test_harness::site::Site;
-use plantao_test_harness::wait::PATIENCE;
+use plantao_test_harness::site::SimulatedSite;
+use plantao_test_harness::wait::DEFAULT_TIMEOUT;
 use plantao_test_needs::skip;
 use plantao_tidy::root;
 use std::net::TcpListener;
@@ -15,12 +15,12 @@ const LOCK: &str =
 
 #[test]
 #[ignore = "tier long"]
-fn a_released_unit_is_converted_through_power_cuts_and_its_old_keys_are_void() {
+fn locking_an_existing_unit_survives_power_cuts_and_voids_its_old_keys() {
     let data = root().join("tests/released/1450e1a/data");
     if !can_lock() {
         return;
     }
-    let mut site = Site::new();
+    let mut site = SimulatedSite::new();
     let unpack = r#"umask 077 && tar --no-same-owner -xJf "$DATA/network.tar.xz" && cp "$DATA"/papel.* . &&
         sed -i "s|@DIR@|$PWD|g" contexts.toml */plantaod.toml */web.env && mkdir old && cp -a manaus/keys manaus/web old"#;
     site.run(HERE, &format!("DATA='{}'; {unpack}", data.display()));
@@ -35,21 +35,31 @@ fn a_released_unit_is_converted_through_power_cuts_and_its_old_keys_are_void() {
         &format!(r#"mv keys/* {0} && sed -i "s|$PWD/keys|{0}|" plantaod.toml"#, ca_drive.path().display()),
     );
     ["centro", "manaus", "cofre"].iter().for_each(|node| site.start(node));
-    site.until(HERE, "plantao upgrade finalize --reason 'todos na versão nova' --confirm legado", 0, "");
-    site.until(HERE, "plantao digest", 0, "");
+    site.repeat_until(HERE, "plantao upgrade finalize --reason 'todos na versão nova' --confirm legado", 0, "");
+    site.repeat_until(HERE, "plantao digest", 0, "");
 
-    let cuts = (1..).take_while(|writes| is_cut_after(&mut site, *writes)).count();
+    let cuts = (1..).take_while(|writes| cut_power_after_writes(&mut site, *writes)).count();
     assert!(cuts >= 4, "{cuts}");
     drop(ca_drive);
     site.cut_power("manaus");
     site.boot("manaus");
     wait_for_key_store(&site, "manaus", None);
     let reading = format!("plantao --context integration --endpoint {address} patient get maria");
-    site.until(HERE, &format!("{reading} && plantao digest && plantao status"), 0, "podem restar chaves antigas");
-    site.until(HERE, "! plantao --cert old/web/web.crt --key old/web/web.key --timeout 5 unit list", 0, "revogado");
+    site.repeat_until(
+        HERE,
+        &format!("{reading} && plantao digest && plantao status"),
+        0,
+        "podem restar chaves antigas",
+    );
+    site.repeat_until(
+        HERE,
+        "! plantao --cert old/web/web.crt --key old/web/web.key --timeout 5 unit list",
+        0,
+        "revogado",
+    );
 
     site.run("manaus", "plantaod lock --stick-destroyed");
-    site.until(HERE, "plantao status", 0, "manaus (trancado)");
+    site.repeat_until(HERE, "plantao status", 0, "manaus (trancado)");
     site.stop("manaus", rustix::process::Signal::TERM);
     site.run(
         "manaus",
@@ -59,24 +69,24 @@ fn a_released_unit_is_converted_through_power_cuts_and_its_old_keys_are_void() {
 }
 
 /// Runs the command, and cuts the power after `writes` writes of the key store. Returns `false` if the command ends first.
-fn is_cut_after(site: &mut Site, mut writes: u32) -> bool {
+fn cut_power_after_writes(site: &mut SimulatedSite, mut writes: u32) -> bool {
     let (file, began) = (site.path("manaus/lock/box"), Instant::now());
     let written = || file.metadata().and_then(|found| found.modified()).ok();
     let (mut last, command) = (written(), site.spawn("manaus", LOCK));
     while writes > 0 && !command.text().contains("Chaves antigas") {
-        assert!(began.elapsed() < PATIENCE, "{}", command.text());
+        assert!(began.elapsed() < DEFAULT_TIMEOUT, "{}", command.text());
         let now = written();
         writes -= u32::from(std::mem::replace(&mut last, now) != now);
         std::thread::sleep(Duration::from_micros(200));
     }
     let expected_text = command.kill();
-    site.note_processes("manaus", &expected_text);
+    site.adopt_printed_processes("manaus", &expected_text);
     if writes == 0 {
         site.cut_power("manaus");
     } else if expected_text.contains("só o código de desbloqueio o destranca") {
         // The last power cut came before an unlock server had its secret. systemd would have started the node, which sends it.
         site.start("manaus");
-        site.until("manaus", LOCK, 0, "quem o desbloqueia");
+        site.repeat_until("manaus", LOCK, 0, "quem o desbloqueia");
     }
     writes == 0
 }

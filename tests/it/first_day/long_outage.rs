@@ -1,10 +1,10 @@
 //! The off-site server is suspended for ten days, while all units are behind NAT. `curl` on each unit's server plays its staff.
 
 use plantao_node_store::crypto::login_factors;
-use plantao_test_harness::clinic::world::id;
+use plantao_test_harness::clinic::world::random_id;
 use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
-use plantao_test_harness::network::internet::{Internet, PRIVATE};
-use plantao_test_harness::site::{RunningCommand, Site};
+use plantao_test_harness::network::internet::{PRIVATE, SimulatedInternet};
+use plantao_test_harness::site::{RunningCommand, SimulatedSite};
 use plantao_test_harness::wait::eventually;
 use plantao_test_needs::{has_python, has_tools, skip};
 use rustix::process::Signal;
@@ -16,7 +16,7 @@ const PASSWORD: &str = "senha=cavalo azul na ponte";
 const UNCOUNTED_HOURS: i64 = 30 * 24;
 
 struct OutageFixture {
-    site: Site,
+    site: SimulatedSite,
     _mail: Vec<RunningCommand>,
     /// The manager's recovery codes. Each cut-off unit counts the spent ones by itself.
     codes: Vec<String>,
@@ -24,18 +24,22 @@ struct OutageFixture {
 }
 
 impl OutageFixture {
-    fn of(units: &[&'static str]) -> Option<Self> {
+    fn with_units(units: &[&'static str]) -> Option<Self> {
         if !has_tools("curl") || !has_python("socketserver") || !has_faketime() {
             return None;
         }
-        let Some(mut internet) = Internet::new() else {
+        let Some(mut internet) = SimulatedInternet::new() else {
             skip("it needs root, iproute2, nftables and conntrack");
             return None;
         };
-        internet.public("cofre", 3);
-        internet.public("cofre2", 4);
-        units.iter().chain(&["centro2"]).zip(11..).for_each(|(unit, host)| internet.behind_nat(unit, host, PRIVATE));
-        let mut site = Site::on(internet);
+        internet.add_public_server("cofre", 3);
+        internet.add_public_server("cofre2", 4);
+        units
+            .iter()
+            .chain(&["centro2"])
+            .zip(11..)
+            .for_each(|(unit, host)| internet.add_server_behind_nat(unit, host, PRIVATE));
+        let mut site = SimulatedSite::on_internet(internet);
         fs::write(site.path("clock"), "+0").unwrap();
         fs::create_dir_all(site.path("media")).unwrap();
         site.environment = vec![
@@ -49,7 +53,7 @@ impl OutageFixture {
         ];
         let flags = "--network clinica --name centro --authority /media/autoridade --recovery-file papel.txt";
         let mut setup = site.spawn("centro", &format!("plantaod setup {flags} --host {PRIVATE} </dev/null"));
-        site.adopt("centro", &mut setup);
+        site.adopt_processes("centro", &mut setup);
         site.join(site.spawn("centro", "plantao member add cofre --off-site --call 203.0.113.3"), "cofre", "");
         for unit in units {
             if *unit != "centro" {
@@ -65,17 +69,21 @@ impl OutageFixture {
              plantao room add sala --unit centro --name Sala && plantao practitioner add edu --unit centro --name Eduardo",
         );
         let mut chain = Self { site, _mail: mail, codes: Vec::new(), acknowledged: Vec::new() };
-        let invited = chain.site.json("centro", "plantao person invite renata --name 'Renata Lima' --role manager");
+        let invited = chain.site.run_json("centro", "plantao person invite renata --name 'Renata Lima' --role manager");
         chain.codes = chain.enrol(invited["link"].as_str().unwrap());
         chain.fetch_page("centro", "/entrar", &["usuario=renata", PASSWORD, &format!("codigo={}", chain.codes[0])]);
-        let listed = chain.site.json("centro", &format!("{SOFTWARE} unit list"));
+        let listed = chain.site.run_json("centro", &format!("{SOFTWARE} unit list"));
         let all =
             listed["units"].as_array().unwrap().iter().map(|unit| format!("unidades={}", unit["id"].as_str().unwrap()));
         let form = Vec::from_iter(
             all.chain(["acao=convidar", "usuario=edu", "nome=Eduardo Rocha", "perfil=clinician"].map(String::from)),
         );
         chain.enrol(
-            &codes_in(&chain.fetch_page("centro", "/pessoas", &Vec::from_iter(form.iter().map(String::as_str))))[0],
+            &recovery_codes_in(&chain.fetch_page(
+                "centro",
+                "/pessoas",
+                &Vec::from_iter(form.iter().map(String::as_str)),
+            ))[0],
         );
         Some(chain)
     }
@@ -83,11 +91,11 @@ impl OutageFixture {
     fn enrol(&self, link: &str) -> Vec<String> {
         let path = &link[link.find("/convite/").unwrap()..];
         let key = eventually(|| {
-            codes_in(&self.fetch_page("centro", path, &[])).into_iter().next().ok_or("no form".to_owned())
+            recovery_codes_in(&self.fetch_page("centro", path, &[])).into_iter().next().ok_or("no form".to_owned())
         });
         let secret = data_encoding::BASE32_NOPAD.decode(key.as_bytes()).unwrap();
         let code = format!("codigo={}", login_factors::totp_code(&secret, jiff::Timestamp::now().as_millisecond()));
-        codes_in(&self.fetch_page(
+        recovery_codes_in(&self.fetch_page(
             "centro",
             path,
             &[PASSWORD, &PASSWORD.replace("senha", "repetida"), &format!("chave={key}"), &code],
@@ -99,11 +107,11 @@ impl OutageFixture {
         let (origin, form) =
             (format!("https://{PRIVATE}:7443"), form.iter().map(|field| format!(" --data-urlencode '{field}'")));
         let curl = format!("curl -sSLk --noproxy '*' -b jar -c jar -H 'Origin: {origin}'{}", String::from_iter(form));
-        self.site.until(unit, &format!("{curl} '{origin}{path}'"), 0, "")
+        self.site.repeat_until(unit, &format!("{curl} '{origin}{path}'"), 0, "")
     }
 
     #[track_caller]
-    fn sees(&self, unit: &str, path: &str, text: &str) -> String {
+    fn wait_for_page_text(&self, unit: &str, path: &str, text: &str) -> String {
         eventually(|| {
             let page = self.fetch_page(unit, path, &[]);
             if page.contains(text) { Ok(page) } else { Err(format!("no {text} in {page}")) }
@@ -111,9 +119,9 @@ impl OutageFixture {
     }
 
     fn suspend_server(&mut self, units: &[&str]) {
-        self.site.until("centro", "plantao digest", 0, "");
+        self.site.repeat_until("centro", "plantao digest", 0, "");
         self.site.stop("cofre", Signal::KILL);
-        units.iter().for_each(|unit| drop(self.sees(unit, "/", "o servidor externo cofre")));
+        units.iter().for_each(|unit| drop(self.wait_for_page_text(unit, "/", "o servidor externo cofre")));
     }
 
     /// Sets the clocks while the servers are off, because a running node does not follow a jump of its clock.
@@ -121,7 +129,7 @@ impl OutageFixture {
         units.iter().for_each(|unit| self.site.cut_power(unit));
         fs::write(self.site.path("clock"), format!("+{}h", UNCOUNTED_HOURS + hours)).unwrap();
         units.iter().for_each(|unit| self.site.boot(unit));
-        units.iter().for_each(|unit| drop(self.sees(unit, "/", "o servidor externo cofre")));
+        units.iter().for_each(|unit| drop(self.wait_for_page_text(unit, "/", "o servidor externo cofre")));
     }
 
     fn sign_in(&self, unit: &str) {
@@ -130,8 +138,8 @@ impl OutageFixture {
     }
 
     fn work(&mut self, unit: &str) {
-        let patient = id().to_string();
-        self.sees(unit, "/", "PODE TRABALHAR, PROVISÓRIO");
+        let patient = random_id().to_string();
+        self.wait_for_page_text(unit, "/", "PODE TRABALHAR, PROVISÓRIO");
         self.sign_in(unit);
         let page = self.fetch_page(unit, "/paciente", &[&format!("novo={patient}"), "nome=Ana Prado", "outra=1"]);
         assert!(page.contains("salvos só nesta unidade"), "{page}");
@@ -143,13 +151,13 @@ impl OutageFixture {
             .contains("prorrogado")
     }
 
-    fn mailed(&self, subject: &str) {
-        self.site.until("centro", "cat ../mails", 0, subject);
+    fn wait_for_mail(&self, subject: &str) {
+        self.site.repeat_until("centro", "cat ../mails", 0, subject);
     }
 
-    fn has_everything_once(&self) {
+    fn assert_each_write_stored_once(&self) {
         let listed = eventually(|| {
-            let listed = self.site.until("centro", &format!("{SOFTWARE} patient list -o json"), 0, "");
+            let listed = self.site.repeat_until("centro", &format!("{SOFTWARE} patient list -o json"), 0, "");
             if self.acknowledged.iter().all(|id| listed.contains(id)) { Ok(listed) } else { Err(listed) }
         });
         assert!(self.acknowledged.iter().all(|id| listed.matches(id).count() == 1));
@@ -163,37 +171,37 @@ impl OutageFixture {
             let line = command.replace("ENDEREÇO", &self.site.address(machine));
             match command.split(' ').nth(1).unwrap() {
                 "member" => self.site.join(self.site.spawn("centro", &line), machine, flags),
-                "quorum" => self.site.until("centro", &format!("{line} --confirm clinica"), 0, ""),
-                "pki" => self.site.until("centro", &format!("{line} --yes"), 0, ""),
-                "status" | "todo" => self.site.spawn("centro", &line).end().1,
-                _ => self.site.until("centro", &line, 0, ""),
+                "quorum" => self.site.repeat_until("centro", &format!("{line} --confirm clinica"), 0, ""),
+                "pki" => self.site.repeat_until("centro", &format!("{line} --yes"), 0, ""),
+                "status" | "todo" => self.site.spawn("centro", &line).wait_for_exit_code().1,
+                _ => self.site.repeat_until("centro", &line, 0, ""),
             };
         }
-        self.has_everything_once();
+        self.assert_each_write_stored_once();
     }
 }
 
-fn codes_in(page: &str) -> Vec<String> {
+fn recovery_codes_in(page: &str) -> Vec<String> {
     page.split("<code>").skip(1).map(|rest| rest.split('<').next().unwrap().to_owned()).collect()
 }
 
 #[test]
 #[ignore = "tier long"]
-fn the_only_unit_works_on_every_day_and_its_runbooks_replace_either_server() {
-    let Some(mut chain) = OutageFixture::of(&["centro"]) else { return };
+fn single_unit_works_through_a_long_outage_and_its_runbooks_work() {
+    let Some(mut chain) = OutageFixture::with_units(&["centro"]) else { return };
     chain.site.run("centro", "plantao runbook --out roteiros");
     chain.suspend_server(&["centro"]);
     for day in 0..=10 {
         chain.set_clocks(&["centro"], day * 24);
         chain.work("centro");
     }
-    chain.sees("centro", "/", "Não há prazo");
+    chain.wait_for_page_text("centro", "/", "Não há prazo");
     let back_up = "plantao backup attach /media/backup --folder --country BR --lang en";
     let expected_text = chain.site.run("centro", back_up);
     assert!(expected_text.contains("provisional work: 11"), "{expected_text}");
     assert!(!expected_text.contains("error PLT") && !expected_text.contains("is up to date"), "{expected_text}");
     chain.follow_runbook("cofre", ("cofre2", ""));
-    chain.site.until("centro", &format!("{back_up} && ! ls /media/backup/outbox/*"), 0, "up to date");
+    chain.site.repeat_until("centro", &format!("{back_up} && ! ls /media/backup/outbox/*"), 0, "up to date");
 
     // The internet link fails, and then the unit's server is destroyed.
     chain.site.stop("cofre2", Signal::KILL);
@@ -202,15 +210,15 @@ fn the_only_unit_works_on_every_day_and_its_runbooks_replace_either_server() {
     chain.site.cut_power("centro");
     chain.site.start("cofre2");
     let access = "rm -f contexts.toml && plantao context setup 203.0.113.4 --dir /media/autoridade --name escritorio";
-    chain.site.until("centro", access, 0, "");
+    chain.site.repeat_until("centro", access, 0, "");
     chain.follow_runbook("centro", ("centro2", "--recovery-file papel.txt"));
 }
 
 #[test]
 #[ignore = "tier long"]
-fn four_units_hear_of_each_deadline_and_work_on_with_their_managers_extensions() {
+fn cut_off_units_warn_of_deadlines_and_managers_can_extend_them() {
     const UNITS: [&str; 4] = ["centro", "jardins", "moema", "santos"];
-    let Some(mut chain) = OutageFixture::of(&UNITS) else { return };
+    let Some(mut chain) = OutageFixture::with_units(&UNITS) else { return };
     let at = |hours| jiff::Timestamp::now() + jiff::SignedDuration::from_hours(UNCOUNTED_HOURS + hours);
     let book = |patient, hours| {
         let [start, end] = [hours, hours + 1].map(|hours| at(hours).strftime("%FT%H:%M:00Z"));
@@ -218,7 +226,7 @@ fn four_units_hear_of_each_deadline_and_work_on_with_their_managers_extensions()
             "agenda book --patient {patient} --unit centro --practitioner edu --room sala --start {start} --end {end}"
         )
     };
-    let (booked, visitor) = (id(), id());
+    let (booked, visitor) = (random_id(), random_id());
     let record =
         |kind, text| format!("record add --patient {booked} --unit centro --kind {kind} --document - <<<'{text}'");
     for command in [
@@ -231,15 +239,16 @@ fn four_units_hear_of_each_deadline_and_work_on_with_their_managers_extensions()
         chain.site.run("centro", &format!("{SOFTWARE} {command}"));
     }
     chain.suspend_server(&UNITS);
-    chain.sees("santos", "/", "O modo provisório vale até");
+    chain.wait_for_page_text("santos", "/", "O modo provisório vale até");
     for day in 0..=10 {
         chain.set_clocks(&UNITS, day * 24 + 1);
         if day == 2 {
-            chain.mailed("o modo provisório de santos termina em");
+            chain.wait_for_mail("o modo provisório de santos termina em");
         } else if day == 3 {
-            chain.mailed("o modo provisório de centro terminou em");
+            chain.wait_for_mail("o modo provisório de centro terminou em");
             chain.sign_in("centro");
-            let sheet = chain.sees("centro", &format!("/prontuario?paciente={booked}"), "Alergia: Dipirona");
+            let sheet =
+                chain.wait_for_page_text("centro", &format!("/prontuario?paciente={booked}"), "Alergia: Dipirona");
             assert!(sheet.contains("Bia Lins") && !sheet.contains("melasma"));
             assert!(!chain.fetch_page("centro", "/pacientes", &["busca=Caio"]).contains("Caio Reis"));
             assert!(!chain.extend("centro", "renata", "") && !chain.extend("centro", "renata", &chain.codes[0]));
@@ -252,21 +261,21 @@ fn four_units_hear_of_each_deadline_and_work_on_with_their_managers_extensions()
             chain.work(unit);
         }
     }
-    chain.mailed("um gestor prorrogou o modo provisório de moema");
-    chain.site.until("centro", &format!("{SOFTWARE} --provisional {}", book(visitor, 242)), 13, "");
+    chain.wait_for_mail("um gestor prorrogou o modo provisório de moema");
+    chain.site.repeat_until("centro", &format!("{SOFTWARE} --provisional {}", book(visitor, 242)), 13, "");
     chain.work("centro");
     let chart = format!("/prontuario?paciente={visitor}");
-    chain.sees("centro", &format!("/prontuario?paciente={booked}"), "melasma");
-    chain.sees("centro", &chart, "Prontuário fechado");
+    chain.wait_for_page_text("centro", &format!("/prontuario?paciente={booked}"), "melasma");
+    chain.wait_for_page_text("centro", &chart, "Prontuário fechado");
     assert!(chain.fetch_page("centro", &chart, &["motivo=reação aguda"]).contains("Nova evolução"));
     chain.set_clocks(&UNITS, 14 * 24 + 1);
-    assert!(!chain.sees("centro", "/", "SÓ CONSULTA").contains("/prorrogar"));
+    assert!(!chain.wait_for_page_text("centro", "/", "SÓ CONSULTA").contains("/prorrogar"));
 
     let sent = chain.site.run("centro", "grep -c 'modo provisório de santos' ../mails");
     assert!(sent.trim().parse::<u32>().unwrap() < 15, "{sent} e-mails about four deadlines");
     chain.site.start("cofre");
-    chain.has_everything_once();
+    chain.assert_each_write_stored_once();
     chain.site.run("centro", "plantao pki issue --name auditora --role auditor --out .");
     let audit_trail = "plantao --cert auditora.crt --key auditora.key audit list --limit 1000 -o json";
-    chain.site.until("centro", &format!("{audit_trail} | grep -c '\"extend\"'"), 0, "12");
+    chain.site.repeat_until("centro", &format!("{audit_trail} | grep -c '\"extend\"'"), 0, "12");
 }

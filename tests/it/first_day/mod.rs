@@ -17,11 +17,11 @@ mod repeated;
 mod undo;
 mod upkeep;
 
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, Error, Passphrase, Request};
-use plantao_test_harness::benchmark::assert_within;
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, Error, LeafSpec, Passphrase};
+use plantao_test_harness::benchmark::assert_benchmark_time;
 use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
-use plantao_test_harness::manual::{sections, transcript};
-use plantao_test_harness::site::{OFFICE, Site, program, with_direct_numbers};
+use plantao_test_harness::manual::{parse_transcript, sections_under};
+use plantao_test_harness::site::{OFFICE, SimulatedSite, adapt_page_to_site, issue_program_command};
 use plantao_test_needs::has_tools;
 use rustix::process::Signal;
 use std::fs;
@@ -30,18 +30,18 @@ use std::time::{Duration, Instant, SystemTime};
 const BURNED: &str = include_str!("../../../docs/operations/server-lost.md");
 
 fn restore_runbook() -> String {
-    sections(include_str!("../../../docs/operacao/tudo-perdido.md"), &["Restaure o cluster"])
+    sections_under(include_str!("../../../docs/operacao/tudo-perdido.md"), &["Restaure o cluster"])
 }
 
 #[test]
 #[ignore = "tier long"]
-fn the_manual_leads_from_empty_servers_through_every_disaster() {
-    let mut site = Site::installed();
-    let software = program(&site, "software", "--role integration");
+fn manuals_install_and_disaster_runbooks_work_as_written() {
+    let mut site = SimulatedSite::with_three_servers();
+    let software = issue_program_command(&site, "software", "--role integration");
     site.run(OFFICE, &format!("{software} patient register --unit centro --name 'Ana Prado'"));
-    a_thief_makes_no_certificate(&site);
-    undo::the_runbook_works_as_written(&site);
-    moving_in::the_pages_work_as_written(&mut site);
+    thief_cannot_issue_a_certificate(&site);
+    undo::undo_runbook_works_as_written(&site);
+    moving_in::import_manual_works_as_written(&mut site);
     // A renewal that cannot reach the cluster leaves the working key in place.
     site.run(OFFICE, "sha256sum software.* >sums; ! plantao pki renew software --out . --now --admin-endpoint 10.0.0.1:7409 --timeout 1 && sha256sum -c sums");
     site.run(
@@ -50,32 +50,32 @@ fn the_manual_leads_from_empty_servers_through_every_disaster() {
     );
     if has_tools("openssl") {
         let page = include_str!("../../../docs/operations/keys.md");
-        site.follow(&sections(page, &["A certificate for a program", "A lease lapsed, or a key is lost"]));
+        site.follow_manual(&sections_under(page, &["A certificate for a program", "A lease lapsed, or a key is lost"]));
         let names = site.run("jardins", "openssl x509 -in tls/node.crt -noout -ext subjectAltName");
         assert!(names.contains(&site.address("jardins")) && names.contains("DNS:localhost"), "{names}");
     }
-    a_revoked_key_ends_everywhere(&mut site);
+    revoked_key_is_refused_everywhere(&mut site);
 
     site.stop("jardins", Signal::KILL);
-    site.until(OFFICE, "plantao member list", 0, "");
-    site.follow(&sections(BURNED, &["Replace the server"]));
-    site.until(OFFICE, "plantao pki list | grep node/2 | grep jardins", 0, "revogado");
+    site.repeat_until(OFFICE, "plantao member list", 0, "");
+    site.follow_manual(&sections_under(BURNED, &["Replace the server"]));
+    site.repeat_until(OFFICE, "plantao pki list | grep node/2 | grep jardins", 0, "revogado");
 
     site.stop("centro", Signal::KILL);
     site.stop("novo", Signal::KILL);
     let access =
         site.run("notebook", "plantao context setup 10.0.0.3 --dir /media/autoridade --timeout 2 --name notebook");
     assert!(access.contains("vale 30 dias"), "{access}");
-    site.follow(&with_direct_numbers(include_str!("../../../docs/operacao/maioria-perdida.md")));
-    site.until(OFFICE, "plantao pending --unit centro", 0, "possível perda");
-    site.until(OFFICE, &format!("{software} patient find --name prado"), 0, "Ana Prado");
+    site.follow_manual(&adapt_page_to_site(include_str!("../../../docs/operacao/maioria-perdida.md")));
+    site.repeat_until(OFFICE, "plantao pending --unit centro", 0, "possível perda");
+    site.repeat_until(OFFICE, &format!("{software} patient find --name prado"), 0, "Ana Prado");
 
-    site.until(OFFICE, "mkdir -p /media/backup && plantao backup attach /media/backup", 0, "");
+    site.repeat_until(OFFICE, "mkdir -p /media/backup && plantao backup attach /media/backup", 0, "");
     ["cofre", "centro2", "jardins2"].into_iter().for_each(|server| site.stop(server, Signal::KILL));
     let mistyped = "plantaod setup --network estetica-sol --name centro --host 10.0.0.9 --authority /media/outra \
                     --restore /media/backup --recovery-file papel.txt";
-    site.until("engano", mistyped, 1, "este backup é do cluster estetica-sul, e não de estetica-sol");
-    let expected_text = site.follow(&restore_runbook());
+    site.repeat_until("engano", mistyped, 1, "este backup é do cluster estetica-sul, e não de estetica-sol");
+    let expected_text = site.follow_manual(&restore_runbook());
     assert!(expected_text.contains("Cluster estetica-sul pronto"), "{expected_text}");
     assert!(
         expected_text.contains("peça a renata que entre") && expected_text.contains("  julia  Júlia Reis ("),
@@ -83,71 +83,71 @@ fn the_manual_leads_from_empty_servers_through_every_disaster() {
     );
     assert!(site.run("reserva", "plantao person list --due").contains("julia"));
     assert!(site.run("reserva", "plantao unit list").contains("Unidade Centro"));
-    site.until("reserva", "plantao pki list | grep integration/software", 0, "revogado");
+    site.repeat_until("reserva", "plantao pki list | grep integration/software", 0, "revogado");
     site.run("reserva", "! plantao pki list | grep integration/software | grep válido");
     site.join(site.spawn("reserva", "plantao member add moema"), "moema", "");
 }
 
-fn a_thief_makes_no_certificate(site: &Site) {
+fn thief_cannot_issue_a_certificate(site: &SimulatedSite) {
     let keys =
         site.run("centro", "grep -rlE 'PRIVATE KEY|PLTROOT' . | sort; ! grep -rl 'PRIVATE KEY' /media/autoridade");
     assert_eq!(keys, "./estetica-sul/centro.key\n./tls/node.key\n./web/browser.json\n./web/web.key\n");
     site.run("centro", "! grep -rlF -f papel.txt .");
     let (ca_drive, identity) =
         (site.path("media/autoridade"), "spiffe://estetica-sul/unit/rede/clinician/x".parse().unwrap());
-    let request = Request { identity, names: Vec::new(), terms: CertificateTerms::leased() };
+    let request = LeafSpec { identity, names: Vec::new(), terms: CertificateTerms::leased() };
     let issue =
         |ca: CertificateAuthority| ca.issue(&request, &site.path(OFFICE), &"x".parse().unwrap(), SystemTime::now());
     assert!(matches!(issue(CertificateAuthority::open(&ca_drive).unwrap()), Err(Error::Locked)));
     assert!(matches!(
-        CertificateAuthority::open_with(&ca_drive, Some(Passphrase::new("0000"))),
+        CertificateAuthority::open_with_passphrase(&ca_drive, Some(Passphrase::new("0000"))),
         Err(Error::WrongPassphrase)
     ));
     let recovery_key = Passphrase::new(&fs::read_to_string(site.path("papel.txt")).unwrap().to_lowercase());
-    issue(CertificateAuthority::open_with(&ca_drive, Some(recovery_key)).unwrap()).unwrap();
-    let (_, text) = site.spawn(OFFICE, "plantao --cert x.crt --key x.key unit list").end();
+    issue(CertificateAuthority::open_with_passphrase(&ca_drive, Some(recovery_key)).unwrap()).unwrap();
+    let (_, text) = site.spawn(OFFICE, "plantao --cert x.crt --key x.key unit list").wait_for_exit_code();
     assert!(text.contains("PLT-1003"), "a signature without a row: {text}");
 }
 
-fn a_revoked_key_ends_everywhere(site: &mut Site) {
-    let lost = program(site, "perdido", "--role reception");
+fn revoked_key_is_refused_everywhere(site: &mut SimulatedSite) {
+    let lost = issue_program_command(site, "perdido", "--role reception");
     let at = |node: u8| {
         format!("{lost} agenda list --endpoint 10.0.0.{node}:7400 --unit centro 2>&1 | grep -iE 'revoked|revogado'")
     };
     site.stop("jardins", Signal::TERM);
-    site.until(OFFICE, &format!("{lost} unit list"), 0, "centro");
+    site.repeat_until(OFFICE, &format!("{lost} unit list"), 0, "centro");
     let revoked = Instant::now();
     site.run(OFFICE, "plantao pki revoke perdido --yes");
     site.start("jardins");
-    (1..=3).for_each(|node| drop(site.until(OFFICE, &at(node), 0, "")));
-    assert_within("the revocation", revoked.elapsed(), Duration::from_secs(60));
+    (1..=3).for_each(|node| drop(site.repeat_until(OFFICE, &at(node), 0, "")));
+    assert_benchmark_time("the revocation", revoked.elapsed(), Duration::from_secs(60));
 }
 
 #[test]
 #[ignore = "tier long"]
-fn only_confirmed_servers_join_and_their_number_decides_the_voters() {
-    let mut site = Site::installed();
-    site.until("centro", "plantaod setup", 0, "Nada mudou");
-    site.until("moema", "plantaod join", 2, "falta informar: <CONVITE>");
-    site.until("centro", "plantao pki list | grep -c 'provisório'", 0, "2");
-    site.until("centro", "plantao notice show", 0, "plantao notice set");
-    site.until(OFFICE, "plantao member add jardins", 0, "Nada mudou");
+fn join_needs_a_confirmed_code_and_node_count_decides_the_voters() {
+    let mut site = SimulatedSite::with_three_servers();
+    site.repeat_until("centro", "plantaod setup", 0, "Nada mudou");
+    site.repeat_until("moema", "plantaod join", 2, "falta informar: <CONVITE>");
+    site.repeat_until("centro", "plantao pki list | grep -c 'provisório'", 0, "2");
+    site.repeat_until("centro", "plantao notice show", 0, "plantao notice set");
+    site.repeat_until(OFFICE, "plantao member add jardins", 0, "Nada mudou");
 
     let mut inviting = site.spawn(OFFICE, "plantao member add moema");
-    let mut stranger = site.apply(&inviting, "estranho", "");
+    let mut stranger = site.begin_join(&inviting, "estranho", "");
     assert_eq!(inviting.word_after("com o código"), stranger.word_after("Código"));
-    assert!(site.apply(&inviting, "moema", "").end().1.contains("já foi usado"));
+    assert!(site.begin_join(&inviting, "moema", "").wait_for_exit_code().1.contains("já foi usado"));
     assert!(
-        site.apply(&site.spawn(OFFICE, "plantao member add bras"), "estranho", "")
-            .end()
+        site.begin_join(&site.spawn(OFFICE, "plantao member add bras"), "estranho", "")
+            .wait_for_exit_code()
             .1
             .contains("outro setup ou join")
     );
-    inviting.answer("0000-0000");
-    assert_eq!((inviting.end().0, stranger.end().0), (130, 1));
+    inviting.type_lines("0000-0000");
+    assert_eq!((inviting.wait_for_exit_code().0, stranger.wait_for_exit_code().0), (130, 1));
     assert_eq!(site.run("estranho", "find . -type f"), "");
     assert!(!site.run(OFFICE, "plantao member list --all").contains("moema"));
-    assert!(site.apply(&inviting, "moema", "").end().1.contains("nenhum convite aberto"));
+    assert!(site.begin_join(&inviting, "moema", "").wait_for_exit_code().1.contains("nenhum convite aberto"));
 
     for (server, expected) in [("moema", "Servidores: 4; votantes: 3"), ("lapa", "Servidores: 5; votantes: 5")] {
         let text = site.join(site.spawn(OFFICE, &format!("plantao member add {server}")), server, "");
@@ -155,16 +155,16 @@ fn only_confirmed_servers_join_and_their_number_decides_the_voters() {
     }
     // Retry, because the CLI waits only briefly for the list of members.
     let address = site.address("lapa");
-    site.until("centro", "plantao status >/dev/null; plantao context show", 0, &address);
+    site.repeat_until("centro", "plantao status >/dev/null; plantao context show", 0, &address);
 }
 
 #[test]
 #[ignore = "tier long"]
-fn after_two_unattended_years_everything_that_kept_calling_can_book() {
+fn certificates_in_use_still_work_after_two_unattended_years() {
     if !has_faketime() {
         return;
     }
-    let mut site = Site::new();
+    let mut site = SimulatedSite::new();
     let clock = site.path("clock");
     fs::write(&clock, "+0d").unwrap();
     site.environment = vec![
@@ -173,14 +173,17 @@ fn after_two_unattended_years_everything_that_kept_calling_can_book() {
         ("FAKETIME_CACHE_DURATION", "1".into()),
         ("FAKETIME_DONT_FAKE_MONOTONIC", "1".into()),
     ];
-    site.follow(include_str!("../scripts/install-direct.md"));
-    let (busy, idle) = (program(&site, "ativo", "--role reception"), program(&site, "parado", "--role reception"));
+    site.follow_manual(include_str!("../scripts/install-direct.md"));
+    let (busy, idle) = (
+        issue_program_command(&site, "ativo", "--role reception"),
+        issue_program_command(&site, "parado", "--role reception"),
+    );
     site.run(OFFICE, &format!("{busy} patient register --id ana --unit centro --name Ana && plantao pki crl --push"));
-    let book = |site: &Site, step: i64, node: i64| {
+    let book = |site: &SimulatedSite, step: i64, node: i64| {
         let start = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(24 * 30 * step + 48 + node);
         let slot = format!("--start {start:.0} --end {:.0}", start + jiff::SignedDuration::from_mins(20));
         let who = "--patient ana --unit centro --practitioner centro-prof-1 --room centro-sala-1";
-        site.until(
+        site.repeat_until(
             OFFICE,
             &format!("{busy} agenda book --id b{step}-{node} --endpoint 10.0.0.{node}:7400 {who} {slot}"),
             0,
@@ -197,12 +200,12 @@ fn after_two_unattended_years_everything_that_kept_calling_can_book() {
     book(&site, 24, 2);
     let leases = site.run("centro", "plantao pki list");
     assert_eq!(leases.matches("suspenso por falta de uso").count(), 1, "{leases}");
-    assert!(!site.spawn("centro", "plantao status").end().1.contains("PLT-2662"));
-    assert!(site.spawn(OFFICE, &format!("{idle} unit list")).end().1.contains("plantao pki admit"));
+    assert!(!site.spawn("centro", "plantao status").wait_for_exit_code().1.contains("PLT-2662"));
+    assert!(site.spawn(OFFICE, &format!("{idle} unit list")).wait_for_exit_code().1.contains("plantao pki admit"));
     site.run(OFFICE, &format!("plantao pki admit parado && {idle} unit list"));
 }
 
 #[test]
 fn the_portuguese_page_has_the_commands_that_replace_a_unit() {
-    assert_eq!(transcript(include_str!("../../../docs/operacao/servidor-perdido.md")), transcript(BURNED));
+    assert_eq!(parse_transcript(include_str!("../../../docs/operacao/servidor-perdido.md")), parse_transcript(BURNED));
 }

@@ -1,19 +1,19 @@
 //! A script runs the installation twice.
 
-use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::site::{OFFICE, SimulatedSite, issue_program_command};
 use rustix::process::Signal;
 use serde_json::Value;
 
 /// Runs a command that starts a node, and returns its JSON document.
-pub(super) fn install(site: &mut Site, server: &str, line: &str) -> Value {
+pub(super) fn install(site: &mut SimulatedSite, server: &str, line: &str) -> Value {
     let mut running = site.spawn(server, &format!("{line} -o json >said.json"));
-    site.adopt(server, &mut running);
-    running.succeed();
+    site.adopt_processes(server, &mut running);
+    running.expect_success();
     serde_json::from_str(&site.run(server, "cat said.json")).unwrap()
 }
 
 /// Runs a command that starts nothing, and returns its JSON document.
-pub(super) fn document(site: &Site, server: &str, line: &str) -> Value {
+pub(super) fn run_json(site: &SimulatedSite, server: &str, line: &str) -> Value {
     let text = site.run(server, &format!("{line} -o json 2>said.txt || {{ cat said.txt; false; }}"));
     let document = serde_json::from_str(&text).unwrap();
     assert_eq!(plantao_tests::json_tables::JsonSchema::read().violations(&document), Vec::<String>::new());
@@ -21,14 +21,14 @@ pub(super) fn document(site: &Site, server: &str, line: &str) -> Value {
 }
 
 #[track_caller]
-pub(super) fn refused(site: &Site, server: &str, line: &str, code: i32, expected_text: &str) {
-    let (ended, text) = site.spawn(server, &format!("export PLANTAO_LANG=en; {line}")).end();
+pub(super) fn assert_refused(site: &SimulatedSite, server: &str, line: &str, code: i32, expected_text: &str) {
+    let (ended, text) = site.spawn(server, &format!("export PLANTAO_LANG=en; {line}")).wait_for_exit_code();
     assert!(ended == code && text.contains(expected_text), "{line}: {ended}: {text}");
 }
 
 #[test]
-fn a_repeated_installation_changes_nothing_and_names_what_differs() {
-    let mut site = Site::new();
+fn repeated_installation_is_idempotent_and_reports_differing_flags() {
+    let mut site = SimulatedSite::new();
     let setup = format!(
         "plantaod setup --network clinica --name centro --host {} --authority /media/autoridade \
          --recovery-file papel.txt --card-file ../codigo --set drills.monthly=false",
@@ -36,7 +36,7 @@ fn a_repeated_installation_changes_nothing_and_names_what_differs() {
     );
     site.run("centro", &format!("{setup} & until [ -e data/identity ]; do sleep 0.01; done; kill -9 $!; wait"));
     let first = install(&mut site, "centro", &setup);
-    let mut second = document(&site, "centro", &setup);
+    let mut second = run_json(&site, "centro", &setup);
     assert_eq!((&first["changed"], &first["node"], &second["changed"]), (&true.into(), &1.into(), &false.into()));
     second["changed"] = true.into();
     assert_eq!(first, second);
@@ -47,26 +47,26 @@ fn a_repeated_installation_changes_nothing_and_names_what_differs() {
         ("--card-file ../codigo", "--no-lock", "the server has the lock"),
         ("--authority", "--host centro.example --authority", "lacks --host centro.example"),
     ] {
-        refused(&site, "centro", &setup.replace(from, to), 1, expected_text);
+        assert_refused(&site, "centro", &setup.replace(from, to), 1, expected_text);
     }
 
-    the_commands_of_the_cli_are_repeated(&site);
+    cli_commands_are_idempotent(&site);
 
     // The CA drive shows that the cluster exists, also on a server that has lost everything.
-    refused(&site, "limpo", &setup, 1, "plantao member replace centro");
+    assert_refused(&site, "limpo", &setup, 1, "plantao member replace centro");
     let empty_drive = setup.replace("/media/autoridade", "/media/vazio");
-    refused(&site, "limpo", &empty_drive, 1, "plantao member replace centro");
+    assert_refused(&site, "limpo", &empty_drive, 1, "plantao member replace centro");
     let with_context =
         format!("PLANTAO_CONFIG=../{OFFICE}/contexts.toml {}", empty_drive.replace("papel.txt", "chave"));
-    refused(&site, "limpo", &with_context, 1, "plantao member replace centro");
+    assert_refused(&site, "limpo", &with_context, 1, "plantao member replace centro");
     assert_eq!(site.run("limpo", "find . -type f"), "");
-    a_restore_is_repeated(&mut site);
+    restore_is_idempotent(&mut site);
     site.stop("centro", Signal::KILL);
-    refused(&site, "centro", &setup, 1, "the node does not run");
-    refused(&site, "centro", &format!("rm -r data; {setup}"), 1, "plantao member replace centro");
+    assert_refused(&site, "centro", &setup, 1, "the node does not run");
+    assert_refused(&site, "centro", &format!("rm -r data; {setup}"), 1, "plantao member replace centro");
 }
 
-fn a_restore_is_repeated(site: &mut Site) {
+fn restore_is_idempotent(site: &mut SimulatedSite) {
     site.run("centro", "plantao backup attach /media/backup --folder --country BR");
     let restore = format!(
         "plantaod setup --network clinica --name centro --host {} --authority /media/nova \
@@ -74,18 +74,18 @@ fn a_restore_is_repeated(site: &mut Site) {
         site.address("reserva")
     );
     let mut restoring = site.spawn("reserva", &restore);
-    site.adopt("reserva", &mut restoring);
-    restoring.succeed();
-    refused(site, "reserva", &restore, 0, "Nothing has changed");
+    site.adopt_processes("reserva", &mut restoring);
+    restoring.expect_success();
+    assert_refused(site, "reserva", &restore, 0, "Nothing has changed");
     for other in [format!("{restore} --no-mail"), restore.replace("/media/nova", "/media/vazio")] {
-        refused(site, "reserva", &other, 1, "nothing was restored");
+        assert_refused(site, "reserva", &other, 1, "nothing was restored");
     }
-    refused(site, "centro", &restore.replace("/media/nova", "/media/autoridade"), 1, "nothing was restored");
+    assert_refused(site, "centro", &restore.replace("/media/nova", "/media/autoridade"), 1, "nothing was restored");
 }
 
-fn the_commands_of_the_cli_are_repeated(site: &Site) {
+fn cli_commands_are_idempotent(site: &SimulatedSite) {
     let changed = |line: &str| {
-        let printed = document(site, OFFICE, &format!("plantao {line}"));
+        let printed = run_json(site, OFFICE, &format!("plantao {line}"));
         printed.get("write").unwrap_or(&printed)["changed"].as_bool().unwrap()
     };
     let (room, person) =
@@ -110,18 +110,18 @@ fn the_commands_of_the_cli_are_repeated(site: &Site) {
         (issue.replace("integration", "reception"), "--role, --unit is"),
         ("member add centro --off-site".to_owned(), "the node is a unit"),
     ] {
-        refused(site, OFFICE, &format!("plantao {line}"), 11, expected_text);
+        assert_refused(site, OFFICE, &format!("plantao {line}"), 11, expected_text);
     }
 
-    let software = program(site, "software", "--role integration");
+    let software = issue_program_command(site, "software", "--role integration");
     let register = format!("{software} patient register --unit centro --id p1 --name Maria");
     site.run(OFFICE, &format!("{register} && {register}"));
     for (flags, expected_text) in [("", "nothing was stored"), ("-o json", "\"differs\": true")] {
-        refused(site, OFFICE, &format!("{register}na {flags}"), 11, expected_text);
+        assert_refused(site, OFFICE, &format!("{register}na {flags}"), 11, expected_text);
     }
 
     // A revoked certificate is not "as asked".
-    program(site, "perdido", "--role reception");
+    issue_program_command(site, "perdido", "--role reception");
     site.run(OFFICE, "plantao pki revoke perdido --yes");
-    refused(site, OFFICE, "plantao pki issue --name perdido --role reception --out .", 1, "perdido.key");
+    assert_refused(site, OFFICE, "plantao pki issue --name perdido --role reception --out .", 1, "perdido.key");
 }

@@ -1,14 +1,14 @@
 //! An operator who has only what the installation left undoes a mistake, in a unit of another time zone.
 
 use jiff::{SignedDuration, Timestamp};
-use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::site::{OFFICE, SimulatedSite, issue_program_command};
 use std::time::Duration;
 
 const RUNBOOK: &str = include_str!("../../../docs/operacao/desfazer.md");
 const MANAUS: &str = "America/Manaus";
 
 /// Runs each command of the runbook in one terminal. Only the unit, day, time and booking differ, and confirmations are skipped.
-pub(super) fn the_runbook_works_as_written(site: &Site) {
+pub(super) fn undo_runbook_works_as_written(site: &SimulatedSite) {
     site.run(
         OFFICE,
         &format!(
@@ -18,7 +18,7 @@ pub(super) fn the_runbook_works_as_written(site: &Site) {
              && plantao person invite julia --name 'Júlia Reis' --role reception --unit manaus"
         ),
     );
-    let reception = program(site, "balcao", "--role reception --unit manaus");
+    let reception = issue_program_command(site, "balcao", "--role reception --unit manaus");
     let clock = |at: Timestamp, format: &str| at.in_tz(MANAUS).unwrap().strftime(format).to_string();
     let day = clock(Timestamp::now() + SignedDuration::from_hours(24 * 7), "%F");
     // In São Paulo, this is the next day.
@@ -39,12 +39,12 @@ pub(super) fn the_runbook_works_as_written(site: &Site) {
     for scope in
         ["--appointment tarde", "--patient maria", "--changed-by balcao", "--changed-by manaus/reception/balcao"]
     {
-        let found = site.json(OFFICE, &plan(&reception, scope));
+        let found = site.run_json(OFFICE, &plan(&reception, scope));
         assert_eq!((&found["zone"], &found["returns"]), (&MANAUS.into(), &1.into()), "{scope}: {found}");
         assert_eq!(found["items"][0]["changed_by"], "manaus/reception/balcao", "{found}");
     }
     for name in ["Julia", "manaus/reception/julia"] {
-        site.until(
+        site.repeat_until(
             OFFICE,
             &plan(&reception, &format!("--changed-by {name}")),
             0,
@@ -52,9 +52,9 @@ pub(super) fn the_runbook_works_as_written(site: &Site) {
         );
     }
     for name in ["juliana", "centro/reception/julia", "manaus/clinician/julia"] {
-        site.until(OFFICE, &plan(&reception, &format!("--changed-by {name}")), 2, "PLT-9125");
+        site.repeat_until(OFFICE, &plan(&reception, &format!("--changed-by {name}")), 2, "PLT-9125");
     }
-    site.until(OFFICE, &plan("plantao", "--unit manaus"), 8, "--role manager --days 1");
+    site.repeat_until(OFFICE, &plan("plantao", "--unit manaus"), 8, "--role manager --days 1");
 
     let script: String = RUNBOOK
         .lines()
@@ -73,9 +73,9 @@ pub(super) fn the_runbook_works_as_written(site: &Site) {
     for part in ["23:10 (-04) cancelado", "manaus/reception/balcao", "Restaurado: 1 agendamento", "Nada a desfazer."] {
         assert!(expected_text.contains(part), "no “{part}” in {expected_text}");
     }
-    let history = site.json(OFFICE, &format!("{reception} agenda history tarde"));
+    let history = site.run_json(OFFICE, &format!("{reception} agenda history tarde"));
     let newest = &history["versions"][0];
     assert_eq!((&newest["state"], &newest["author"]), (&"booked".into(), &"rede/manager/desfazer".into()), "{history}");
-    site.until(OFFICE, "plantao --cert velho.crt --key velho.key unit list 2>&1 | grep -i revogado", 0, "");
-    site.until(OFFICE, &plan("plantao", "--unit manaus"), 8, "PLT-9016");
+    site.repeat_until(OFFICE, "plantao --cert velho.crt --key velho.key unit list 2>&1 | grep -i revogado", 0, "");
+    site.repeat_until(OFFICE, &plan("plantao", "--unit manaus"), 8, "PLT-9016");
 }

@@ -2,15 +2,17 @@
 
 #![allow(clippy::print_stdout, reason = "the figures of docs/performance.md")]
 
-use super::upload_steps::{move_leadership_to, signal};
+use super::upload_steps::{move_leadership_to, send_signal};
 use futures_util::StreamExt;
 use plantao_client::Cluster;
-use plantao_client::images::Progress;
+use plantao_client::images::UploadProgress;
 use plantao_client::services::WatchEvent;
 use plantao_proto::public::v1::{self as wire, MediaType};
-use plantao_test_harness::benchmark::assert_within;
-use plantao_test_harness::clinic::gallery::{MIB, assert_reads_back, consent, dicom, image, put, read_request};
-use plantao_test_harness::clinic::world::{DAY, NOON, SOFTWARE, World, booking};
+use plantao_test_harness::benchmark::assert_benchmark_time;
+use plantao_test_harness::clinic::gallery::{
+    MIB, assert_reads_back, new_image, read_request, record_image_consent, sample_dicom, upload_image,
+};
+use plantao_test_harness::clinic::world::{ClinicFixture, DAY, NOON, SOFTWARE, book_request};
 use plantao_test_harness::wait::until;
 use rustix::process::Signal;
 use std::sync::{Arc, OnceLock};
@@ -22,13 +24,13 @@ const WAIT_MAX: Duration = Duration::from_secs(3);
 /// A node takes a shorter silence for the usual delay of the link, and would wait longer in the next test.
 const OUTAGE: Duration = Duration::from_millis(4_500);
 
-struct Freeze<'a> {
-    world: &'a World,
+struct NodeFreeze<'a> {
+    world: &'a ClinicFixture,
     began: OnceLock<Instant>,
 }
 
-impl<'a> Freeze<'a> {
-    async fn under_leader(world: &'a World, leader: &str) -> Self {
+impl<'a> NodeFreeze<'a> {
+    async fn under_leader(world: &'a ClinicFixture, leader: &str) -> Self {
         until("working links", || async {
             let links = world.cluster.status("centro").await.map_err(|error| error.to_string())?.links;
             if links.iter().all(|link| link.reachable) { Ok(()) } else { Err(format!("{links:?}")) }
@@ -40,7 +42,7 @@ impl<'a> Freeze<'a> {
 
     fn begin(&self) {
         self.began.get_or_init(|| {
-            signal(self.world, "jardins", Signal::STOP);
+            send_signal(self.world, "jardins", Signal::STOP);
             Instant::now()
         });
     }
@@ -49,67 +51,67 @@ impl<'a> Freeze<'a> {
         let began = *self.began.get().unwrap();
         let took = began.elapsed();
         sleep_until(began + OUTAGE).await;
-        signal(self.world, "jardins", Signal::CONT);
+        send_signal(self.world, "jardins", Signal::CONT);
         println!("{what}: {took:.1?}");
-        assert_within(what, took, WAIT_MAX);
+        assert_benchmark_time(what, took, WAIT_MAX);
     }
 }
 
-fn at_jardins(world: &World) -> Cluster {
+fn jardins_client(world: &ClinicFixture) -> Cluster {
     world.cluster.client(SOFTWARE, &["jardins", "centro"])
 }
 
-pub(crate) async fn an_upload_does_not_wait_for_a_frozen_holder(world: &World) {
-    let agreed = consent(world, world.patients[0]).await;
+pub(crate) async fn upload_does_not_wait_for_a_frozen_replica(world: &ClinicFixture) {
+    let agreed = record_image_consent(world, world.patients[0]).await;
     // The file is larger than the node's buffer, which the frozen holder never empties.
-    let (bytes, new) = (dicom(200, 7 * MIB), image(world, world.patients[0], agreed, MediaType::Dicom));
-    let freeze = Freeze::under_leader(world, "centro").await;
+    let (bytes, new) = (sample_dicom(200, 7 * MIB), new_image(world, world.patients[0], agreed, MediaType::Dicom));
+    let freeze = NodeFreeze::under_leader(world, "centro").await;
     freeze.begin();
-    let stored = put(&world.client_of("centro"), &new, &bytes).await.unwrap().image.unwrap();
+    let stored = upload_image(&world.client_of("centro"), &new, &bytes).await.unwrap().image.unwrap();
     freeze.end("an upload with a frozen holder").await;
     assert!(stored.sites >= 2 && stored.off_site, "{stored:?}");
 }
 
-pub(crate) async fn an_upload_leaves_its_frozen_node(world: &World) {
-    let agreed = consent(world, world.patients[0]).await;
+pub(crate) async fn upload_fails_over_from_a_frozen_node(world: &ClinicFixture) {
+    let agreed = record_image_consent(world, world.patients[0]).await;
     // The first file takes one call, and the second resumes from the chunks that Centro has.
     for (seed, size, frozen_at, leader) in [(201, MIB, MIB, "jardins"), (202, 9 * MIB, 6 * MIB, "centro")] {
-        let (bytes, new) = (dicom(seed, size), image(world, world.patients[0], agreed, MediaType::Dicom));
-        let freeze = Freeze::under_leader(world, leader).await;
+        let (bytes, new) = (sample_dicom(seed, size), new_image(world, world.patients[0], agreed, MediaType::Dicom));
+        let freeze = NodeFreeze::under_leader(world, leader).await;
         let tell = |progress| match progress {
-            Progress::Sent { bytes } if bytes >= frozen_at as u64 => freeze.begin(),
+            UploadProgress::Sent { bytes } if bytes >= frozen_at as u64 => freeze.begin(),
             _ => {}
         };
-        let stored = at_jardins(world).put_image(&new, Arc::new(bytes.clone()), tell).await.unwrap();
+        let stored = jardins_client(world).put_image(&new, Arc::new(bytes.clone()), tell).await.unwrap();
         freeze.end(&format!("an upload of {size} bytes through a frozen node")).await;
         assert!(stored.image.unwrap().sites >= 2);
         assert_reads_back(world, new.image_id, &bytes, &["centro"]).await;
     }
 }
 
-pub(crate) async fn a_download_leaves_its_frozen_node(world: &World) {
-    let agreed = consent(world, world.patients[0]).await;
-    let (bytes, new) = (dicom(203, 5 * MIB), image(world, world.patients[0], agreed, MediaType::Dicom));
-    let (freeze, mut found) = (Freeze::under_leader(world, "centro").await, Vec::new());
-    put(&world.client_of("centro"), &new, &bytes).await.unwrap();
+pub(crate) async fn download_fails_over_from_a_frozen_node(world: &ClinicFixture) {
+    let agreed = record_image_consent(world, world.patients[0]).await;
+    let (bytes, new) = (sample_dicom(203, 5 * MIB), new_image(world, world.patients[0], agreed, MediaType::Dicom));
+    let (freeze, mut found) = (NodeFreeze::under_leader(world, "centro").await, Vec::new());
+    upload_image(&world.client_of("centro"), &new, &bytes).await.unwrap();
     let sink = |piece: bytes::Bytes| {
         freeze.begin();
         found.extend_from_slice(&piece);
         Ok(())
     };
-    at_jardins(world).read_image(read_request(new.image_id), sink).await.unwrap();
+    jardins_client(world).read_image(read_request(new.image_id), sink).await.unwrap();
     freeze.end("a download from a frozen node").await;
     assert!(found == bytes);
 }
 
-pub(crate) async fn a_watch_leaves_its_frozen_node(world: &World) {
-    let freeze = Freeze::under_leader(world, "centro").await;
+pub(crate) async fn watch_fails_over_from_a_frozen_node(world: &ClinicFixture) {
+    let freeze = NodeFreeze::under_leader(world, "centro").await;
     let request = wire::WatchRequest { modules: vec![wire::Module::Agenda.into()], ..Default::default() };
-    let mut watch = Box::pin(at_jardins(world).watch(request));
+    let mut watch = Box::pin(jardins_client(world).watch(request));
     assert!(matches!(watch.next().await, Some(Ok(WatchEvent::Started { .. }))));
     freeze.begin();
     let slot = world.jardins.slot(0, NOON + DAY, 30);
-    let booked = world.client_of("centro").book(booking(world.patients[0], slot)).await.unwrap();
+    let booked = world.client_of("centro").book(book_request(world.patients[0], slot)).await.unwrap();
     let change = loop {
         if let WatchEvent::Change(change) = watch.next().await.unwrap().unwrap() {
             break change;

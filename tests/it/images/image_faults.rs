@@ -3,14 +3,15 @@
 
 use bytes::Bytes;
 use futures_util::StreamExt;
-use plantao_client::images::{Progress, PutOptions};
+use plantao_client::images::{PutOptions, UploadProgress};
 use plantao_proto::public::v1::{self as wire, MediaType};
-use plantao_test_harness::benchmark::assert_within;
+use plantao_test_harness::benchmark::assert_benchmark_time;
 use plantao_test_harness::clinic::gallery::{
-    MIB, assert_reads_back, begin, begin_request, chunk_files, chunks, client, consent, dicom, get, get_image, image,
-    number, put, read_request, send, wait_for_off_site_copy,
+    MIB, assert_reads_back, begin_upload_request, chunk_files, download_image, error_code_of, get_image, image_client,
+    new_image, read_request, record_image_consent, sample_dicom, send_chunks, split_into_chunks, start_upload,
+    upload_image, wait_for_off_site_copy,
 };
-use plantao_test_harness::clinic::world::{SOFTWARE, World, id, refusal_code};
+use plantao_test_harness::clinic::world::{ClinicFixture, SOFTWARE, random_id, refusal_code};
 use plantao_test_harness::wait::until;
 use std::fs;
 use std::sync::Arc;
@@ -18,14 +19,14 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tonic::Code;
 
-pub(crate) async fn an_upload_goes_on_where_it_was_cut_through_any_node(world: &mut World) {
+pub(crate) async fn interrupted_upload_resumes_through_any_node(world: &mut ClinicFixture) {
     let patient = world.patients[0];
-    let agreed = consent(world, patient).await;
-    let bytes = dicom(50, 5 * MIB + 123);
-    let pieces = chunks(&bytes);
+    let agreed = record_image_consent(world, patient).await;
+    let bytes = sample_dicom(50, 5 * MIB + 123);
+    let pieces = split_into_chunks(&bytes);
     // Interrupt the upload after each chunk, and continue it on the other node each time.
-    let new = image(world, patient, agreed, MediaType::Dicom);
-    begin(world, &new, bytes.len() as u64).await.unwrap();
+    let new = new_image(world, patient, agreed, MediaType::Dicom);
+    start_upload(world, &new, bytes.len() as u64).await.unwrap();
     for (at, node) in (0..6_usize).zip(["centro", "jardins"].into_iter().cycle()) {
         let there = until("the chunks that were sent", || async {
             let status = world.client_of(node).upload_status(new.upload_id).await.map_err(|error| error.to_string())?;
@@ -33,7 +34,7 @@ pub(crate) async fn an_upload_goes_on_where_it_was_cut_through_any_node(world: &
             if status.next_sequence as usize == at { Ok(status) } else { Err(format!("{at}: {status:?}")) }
         });
         assert_eq!(there.await.chunk_count, 6);
-        let sent = send(&mut client(world, node), new.upload_id, vec![pieces[at].clone()]).await.unwrap();
+        let sent = send_chunks(&mut image_client(world, node), new.upload_id, vec![pieces[at].clone()]).await.unwrap();
         assert_eq!(sent.next_sequence as usize, at + 1);
     }
     let mut output = Vec::new();
@@ -42,10 +43,12 @@ pub(crate) async fn an_upload_goes_on_where_it_was_cut_through_any_node(world: &
     assert_reads_back(world, new.image_id, &bytes, &["centro", "jardins"]).await;
 
     // The receiving node dies halfway, and the client continues through the other node by itself.
-    let new = image(world, patient, agreed, MediaType::Dicom);
-    let bytes = dicom(51, 20 * MIB + 5);
-    begin(world, &new, bytes.len() as u64).await.unwrap();
-    let sent = send(&mut client(world, "centro"), new.upload_id, chunks(&bytes)[..12].to_vec()).await.unwrap();
+    let new = new_image(world, patient, agreed, MediaType::Dicom);
+    let bytes = sample_dicom(51, 20 * MIB + 5);
+    start_upload(world, &new, bytes.len() as u64).await.unwrap();
+    let sent = send_chunks(&mut image_client(world, "centro"), new.upload_id, split_into_chunks(&bytes)[..12].to_vec())
+        .await
+        .unwrap();
     assert_eq!(sent.next_sequence, 12);
     until("chunks on the other unit", || async {
         let files = chunk_files(world, "jardins").len();
@@ -64,81 +67,82 @@ pub(crate) async fn an_upload_goes_on_where_it_was_cut_through_any_node(world: &
         .await
         .unwrap();
     // The chunks that the other unit already had were not sent again.
-    assert!(matches!(first, Some(Progress::Resumed { bytes }) if bytes >= 8 << 20), "{first:?}");
+    assert!(matches!(first, Some(UploadProgress::Resumed { bytes }) if bytes >= 8 << 20), "{first:?}");
     // One unit is down: the second site is the off-site node.
     let acknowledged = committed.image.unwrap();
     assert!(acknowledged.sites == 2 && acknowledged.off_site, "{acknowledged:?}");
     assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await;
-    world.cluster.run_node("centro").await;
+    world.cluster.start_node("centro").await;
     // An image acknowledged while centro was down can be read through centro too.
-    let (_, found) = get(&world.client_of("centro"), read_request(new.image_id)).await.unwrap();
+    let (_, found) = download_image(&world.client_of("centro"), read_request(new.image_id)).await.unwrap();
     assert!(found == bytes);
 }
 
-pub(crate) async fn an_acknowledged_image_survives_the_node_that_took_it(world: &mut World) {
+pub(crate) async fn acknowledged_image_survives_loss_of_the_receiving_node(world: &mut ClinicFixture) {
     let patient = world.patients[0];
-    let agreed = consent(world, patient).await;
-    let new = image(world, patient, agreed, MediaType::Dicom);
-    let bytes = dicom(60, 6 * MIB);
-    put(&world.client_of("centro"), &new, &bytes).await.unwrap();
+    let agreed = record_image_consent(world, patient).await;
+    let new = new_image(world, patient, agreed, MediaType::Dicom);
+    let bytes = sample_dicom(60, 6 * MIB);
+    upload_image(&world.client_of("centro"), &new, &bytes).await.unwrap();
     world.cluster.kill("centro").await;
     assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await;
-    world.cluster.run_node("centro").await;
+    world.cluster.start_node("centro").await;
     world.cluster.kill("jardins").await;
     assert_reads_back(world, new.image_id, &bytes, &["centro"]).await;
-    world.cluster.run_node("jardins").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("jardins").await;
+    world.cluster.assert_digests_agree().await;
 }
 /// Restarts a node with or without room for chunks on its disk.
-async fn restart_with_room(world: &mut World, node: &str, has_room: bool) {
+async fn restart_with_room(world: &mut ClinicFixture, node: &str, has_room: bool) {
     const FULL: &str = "\n[chunks]\nreserve = \"500000 GiB\"\n";
     world.cluster.stop(node).await;
-    let config = world.cluster.node(node).config().to_owned();
+    let config = world.cluster.node(node).config_file().to_owned();
     let text = fs::read_to_string(&config).unwrap().replace(FULL, "");
     fs::write(&config, if has_room { text } else { text + FULL }).unwrap();
-    world.cluster.run_node(node).await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node(node).await;
+    world.cluster.assert_digests_agree().await;
 }
 
-pub(crate) async fn full_disk_is_reported_and_harms_nothing_else(world: &mut World) {
+pub(crate) async fn full_disk_is_reported_and_harms_nothing_else(world: &mut ClinicFixture) {
     let patient = world.patients[0];
-    let agreed = consent(world, patient).await;
-    let bytes = dicom(90, 2 * MIB + 9);
+    let agreed = record_image_consent(world, patient).await;
+    let bytes = sample_dicom(90, 2 * MIB + 9);
     restart_with_room(world, "jardins", false).await;
     let before = chunk_files(world, "jardins").len();
-    let new = image(world, patient, agreed, MediaType::Dicom);
-    begin(world, &new, bytes.len() as u64).await.unwrap();
-    let full = send(&mut client(world, "jardins"), new.upload_id, chunks(&bytes)).await.unwrap_err();
-    assert_eq!((full.code(), number(&full)), (Code::ResourceExhausted, Some("2402")), "{full}");
+    let new = new_image(world, patient, agreed, MediaType::Dicom);
+    start_upload(world, &new, bytes.len() as u64).await.unwrap();
+    let full =
+        send_chunks(&mut image_client(world, "jardins"), new.upload_id, split_into_chunks(&bytes)).await.unwrap_err();
+    assert_eq!((full.code(), error_code_of(&full)), (Code::ResourceExhausted, Some("2402")), "{full}");
     // The client gives up between two attempts, and still names the node's reason.
-    let options = PutOptions { patience: Duration::from_secs(3), ..PutOptions::default() };
-    let large = (image(world, patient, agreed, MediaType::Dicom), Arc::new(dicom(92, 9 * MIB)));
+    let options = PutOptions { stall_timeout: Duration::from_secs(3), ..PutOptions::default() };
+    let large = (new_image(world, patient, agreed, MediaType::Dicom), Arc::new(sample_dicom(92, 9 * MIB)));
     let stalled = world.client_of("jardins").put_image_with(&large.0, large.1, &options, |_| {}).await.unwrap_err();
     assert_eq!(stalled.code(), Some(2402), "{stalled}");
     // The node keeps serving, and has no half-written file.
     let incoming = world.cluster.node("jardins").data_dir().join("chunks/incoming");
     assert_eq!(fs::read_dir(incoming).unwrap().count(), 0);
     assert_eq!(chunk_files(world, "jardins").len(), before);
-    world.client_of("jardins").add_record(world.record(id(), patient)).await.unwrap();
+    world.client_of("jardins").add_record(world.record_request(random_id(), patient)).await.unwrap();
     // The upload succeeds through the other unit, with the off-site node as the second site.
-    let committed = put(&world.client_of("centro"), &new, &bytes).await.unwrap();
+    let committed = upload_image(&world.client_of("centro"), &new, &bytes).await.unwrap();
     assert!(committed.image.unwrap().off_site);
     assert_reads_back(world, new.image_id, &bytes, &["jardins", "centro"]).await;
     restart_with_room(world, "jardins", true).await;
 }
 
 // The test looks for this violation: a visible image that only one site has.
-pub(crate) async fn on_one_site_nothing_is_acknowledged(world: &mut World) {
+pub(crate) async fn image_stored_at_only_one_site_is_not_acknowledged(world: &mut ClinicFixture) {
     let patient = world.patients[0];
-    let agreed = consent(world, patient).await;
-    let bytes = dicom(91, MIB + 5);
+    let agreed = record_image_consent(world, patient).await;
+    let bytes = sample_dicom(91, MIB + 5);
     restart_with_room(world, "cofre", false).await;
     world.cluster.kill("jardins").await;
-    let new = image(world, patient, agreed, MediaType::Dicom);
+    let new = new_image(world, patient, agreed, MediaType::Dicom);
     let centro = world.client_of("centro");
-    centro.begin_upload(begin_request(&new, bytes.len() as u64)).await.unwrap();
-    let mut client = client(world, "centro");
-    let sent = send(&mut client, new.upload_id, chunks(&bytes)).await.unwrap();
+    centro.begin_upload(begin_upload_request(&new, bytes.len() as u64)).await.unwrap();
+    let mut client = image_client(world, "centro");
+    let sent = send_chunks(&mut client, new.upload_id, split_into_chunks(&bytes)).await.unwrap();
     assert_eq!((sent.next_sequence, sent.sites), (2, 1));
     let finish = |header| wire::FinishUploadRequest {
         header: Some(header),
@@ -169,32 +173,32 @@ pub(crate) async fn on_one_site_nothing_is_acknowledged(world: &mut World) {
     .await;
     assert!(committed.off_site && committed.sites == 2, "{committed:?}");
     assert_reads_back(world, new.image_id, &bytes, &["centro"]).await;
-    world.cluster.run_node("jardins").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("jardins").await;
+    world.cluster.assert_digests_agree().await;
 }
 
-async fn restart_with_room_while_one_is_down(world: &mut World, node: &str) {
+async fn restart_with_room_while_one_is_down(world: &mut ClinicFixture, node: &str) {
     world.cluster.kill(node).await;
-    let config = world.cluster.node(node).config().to_owned();
+    let config = world.cluster.node(node).config_file().to_owned();
     let text = fs::read_to_string(&config).unwrap();
     fs::write(&config, text.replace("reserve = \"500000 GiB\"", "reserve = \"1 MiB\"")).unwrap();
-    world.cluster.run_node(node).await;
+    world.cluster.start_node(node).await;
 }
 
 // The node is killed during an upload, and the same call finishes through the other node. `upload_steps` covers a kill at each
 // step of the commit.
-pub(crate) async fn a_sender_whose_node_dies_goes_on_by_itself(world: &mut World) {
+pub(crate) async fn upload_fails_over_when_its_node_dies(world: &mut ClinicFixture) {
     let patient = world.patients[0];
-    let agreed = consent(world, patient).await;
+    let agreed = record_image_consent(world, patient).await;
     let whole = 8 * MIB + 1;
     for (seed, enough) in (100..).zip([1, whole / 2, whole]) {
-        let (bytes, new) = (dicom(seed, whole), image(world, patient, agreed, MediaType::Dicom));
+        let (bytes, new) = (sample_dicom(seed, whole), new_image(world, patient, agreed, MediaType::Dicom));
         let reached = Arc::new(Notify::new());
         let mut sending = tokio::spawn({
             let both = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
             let (new, source, reached) = (new.clone(), Arc::new(bytes.clone()), Arc::clone(&reached));
             let tell = move |progress| match progress {
-                Progress::Sent { bytes } if bytes >= enough as u64 => reached.notify_one(),
+                UploadProgress::Sent { bytes } if bytes >= enough as u64 => reached.notify_one(),
                 _ => {}
             };
             async move { both.put_image(&new, source, tell).await }
@@ -211,19 +215,19 @@ pub(crate) async fn a_sender_whose_node_dies_goes_on_by_itself(world: &mut World
         let committed = ended.unwrap().unwrap_or_else(|error| panic!("killed after {enough} bytes: {error}"));
         assert!(committed.image.unwrap().sites >= 2);
         assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await;
-        world.cluster.run_node("centro").await;
-        world.cluster.digests_agree().await;
+        world.cluster.start_node("centro").await;
+        world.cluster.assert_digests_agree().await;
         assert_reads_back(world, new.image_id, &bytes, &["centro"]).await;
     }
 }
 
-pub(crate) async fn a_read_does_not_wait_for_a_stalled_node(world: &World) {
+pub(crate) async fn a_read_does_not_wait_for_a_stalled_node(world: &ClinicFixture) {
     let patient = world.patients[0];
-    let agreed = consent(world, patient).await;
-    let bytes = dicom(120, 2 * MIB);
-    let new = image(world, patient, agreed, MediaType::Dicom);
+    let agreed = record_image_consent(world, patient).await;
+    let bytes = sample_dicom(120, 2 * MIB);
+    let new = new_image(world, patient, agreed, MediaType::Dicom);
     let before = chunk_files(world, "jardins");
-    put(&world.client_of("centro"), &new, &bytes).await.unwrap();
+    upload_image(&world.client_of("centro"), &new, &bytes).await.unwrap();
     wait_for_off_site_copy(world, new.image_id).await;
     for file in chunk_files(world, "jardins").into_iter().filter(|path| !before.contains(path)) {
         fs::remove_file(file).unwrap();
@@ -234,23 +238,23 @@ pub(crate) async fn a_read_does_not_wait_for_a_stalled_node(world: &World) {
     rustix::process::kill_process(pid, rustix::process::Signal::STOP).unwrap();
     let request = wire::ReadImageRequest { read: Some(plantao_client::services::LOCAL), ..read_request(new.image_id) };
     let started = std::time::Instant::now();
-    let read = get(&world.client_of("jardins"), request).await;
+    let read = download_image(&world.client_of("jardins"), request).await;
     let took = started.elapsed();
     rustix::process::kill_process(pid, rustix::process::Signal::CONT).unwrap();
     let (_, found) = read.unwrap();
     assert!(found == bytes);
     // Waiting for the stalled node alone would take 30 s for one chunk, and then find no copy.
-    assert_within("the read", took, Duration::from_secs(28));
-    world.cluster.leader().await;
+    assert_benchmark_time("the read", took, Duration::from_secs(28));
+    world.cluster.wait_for_leader().await;
 }
 
-pub(crate) async fn a_fourth_node_takes_the_place_of_one_that_is_away(world: &mut World) {
-    world.cluster.add(plantao_node_local::local_cluster::NodeSpec::unit("moema")).await;
+pub(crate) async fn fourth_node_stores_the_copies_of_an_offline_node(world: &mut ClinicFixture) {
+    world.cluster.add_node(plantao_node_local::local_cluster::NodeSpec::unit("moema")).await;
     let patient = world.patients[0];
-    let agreed = consent(world, patient).await;
+    let agreed = record_image_consent(world, patient).await;
     world.cluster.kill("jardins").await;
     // Link reports reveal the dead node within seconds. Until then, an image may still be placed on it.
-    let leader = world.cluster.leader().await;
+    let leader = world.cluster.wait_for_leader().await;
     until("the dead node to be noticed", || async {
         let status = world.cluster.status("centro").await.map_err(|error| error.to_string())?;
         let dead = status.links.iter().any(|link| link.from_node_id == status.node_id && !link.reachable);
@@ -258,9 +262,9 @@ pub(crate) async fn a_fourth_node_takes_the_place_of_one_that_is_away(world: &mu
     })
     .await;
     for seed in 0..4_u8 {
-        let bytes = dicom(seed, MIB + 50);
-        let new = image(world, patient, agreed, MediaType::Dicom);
-        put(&world.client_of("centro"), &new, &bytes).await.unwrap();
+        let bytes = sample_dicom(seed, MIB + 50);
+        let new = new_image(world, patient, agreed, MediaType::Dicom);
+        upload_image(&world.client_of("centro"), &new, &bytes).await.unwrap();
         until("three copies without the one that is away", || async {
             let now = get_image(&world.client_of("centro"), new.image_id).await;
             if now.copies == 3 && now.off_site { Ok(()) } else { Err(format!("{} copies", now.copies)) }
@@ -268,6 +272,6 @@ pub(crate) async fn a_fourth_node_takes_the_place_of_one_that_is_away(world: &mu
         .await;
         assert_reads_back(world, new.image_id, &bytes, &["moema"]).await;
     }
-    world.cluster.run_node("jardins").await;
-    world.cluster.digests_agree().await;
+    world.cluster.start_node("jardins").await;
+    world.cluster.assert_digests_agree().await;
 }

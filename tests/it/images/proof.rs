@@ -4,61 +4,67 @@ use plantao_client::Id;
 use plantao_proto::admin::v1::list_copies_request::Of;
 use plantao_proto::admin::v1::{FindingKind, HolderAnswer, ListCopiesRequest, Proof, ProveRequest, Verdict};
 use plantao_proto::public::v1::MediaType;
-use plantao_test_harness::clinic::gallery::{chunk_files, consent, dicom, image, put};
-use plantao_test_harness::clinic::world::{World, id};
+use plantao_test_harness::clinic::gallery::{chunk_files, new_image, record_image_consent, sample_dicom, upload_image};
+use plantao_test_harness::clinic::world::{ClinicFixture, random_id};
 use plantao_test_harness::wait::until;
 use serde_json::Value;
 use std::fs;
 
 const ALL: [&str; 3] = ["centro", "jardins", "cofre"];
 
-async fn prove(world: &World, node: &str) -> Result<Proof, String> {
-    world.cluster.admin(node).prove(ProveRequest::default(), |_| {}).await.map_err(|error| error.to_string())
+async fn check_compliance(world: &ClinicFixture, node: &str) -> Result<Proof, String> {
+    world
+        .cluster
+        .admin(node)
+        .prove_backup_rule(ProveRequest::default(), |_| {})
+        .await
+        .map_err(|error| error.to_string())
 }
 
 /// Repeats the proof until it gives `verdict`, because copies may still be in transfer.
-async fn proven(world: &World, node: &str, verdict: Verdict) -> Proof {
+async fn wait_for_verdict(world: &ClinicFixture, node: &str, verdict: Verdict) -> Proof {
     until(&format!("{node} says {verdict:?}"), async || {
-        let proof = prove(world, node).await?;
+        let proof = check_compliance(world, node).await?;
         if proof.verdict() == verdict { Ok(proof) } else { Err(format!("{proof:?}")) }
     })
     .await
 }
 
-async fn put_some(world: &World) -> Id {
+async fn put_sample_image(world: &ClinicFixture) -> Id {
     // Wait first, because an image is placed only on the chunk directories that are already registered.
     until("every node has a chunk directory that counts", async || {
-        let proof = prove(world, "centro").await?;
+        let proof = check_compliance(world, "centro").await?;
         let all = proof.holders.len() == 3 && proof.holders.iter().all(|one| one.answer() == HolderAnswer::Answered);
         if all { Ok(()) } else { Err(format!("{proof:?}")) }
     })
     .await;
     let (patient, software) = (world.patients[0], world.client_of("centro"));
-    let consent = consent(world, patient).await;
-    let mut last = id();
+    let consent = record_image_consent(world, patient).await;
+    let mut last = random_id();
     for seed in 0..3 {
-        let new = image(world, patient, consent, MediaType::Dicom);
-        put(&software, &new, &dicom(200 + seed, 1_300_000)).await.unwrap();
+        let new = new_image(world, patient, consent, MediaType::Dicom);
+        upload_image(&software, &new, &sample_dicom(200 + seed, 1_300_000)).await.unwrap();
         last = new.image_id;
     }
     last
 }
 
 /// Runs `plantao compliance 321`, and returns its exit code and JSON output.
-async fn compliance(world: &World, node: &str) -> (Option<i32>, Value) {
+async fn run_compliance_cli(world: &ClinicFixture, node: &str) -> (Option<i32>, Value) {
     let cli = world.cluster.cli("rede/operator/plantao", &[node], &[node]);
     let output = cli.output(&["compliance", "321", "-o", "json", "--quiet"]).await;
     let document = serde_json::from_slice(&output.stdout);
-    let document = document.unwrap_or_else(|error| panic!("{error}: {}", plantao_test_harness::cluster::text(&output)));
+    let document =
+        document.unwrap_or_else(|error| panic!("{error}: {}", plantao_test_harness::cluster::output_text(&output)));
     plantao_tests::json_tables::assert_matches_schema(&document);
     (output.status.code(), document)
 }
 
 /// Three nodes on one machine share one disk.
-pub(crate) async fn copies_on_one_disk_are_not_three(world: &World) {
-    put_some(world).await;
+pub(crate) async fn copies_on_one_disk_fail_the_321_check(world: &ClinicFixture) {
+    put_sample_image(world).await;
     let proof = until("no copy is on its way", async || {
-        let proof = prove(world, "centro").await?;
+        let proof = check_compliance(world, "centro").await?;
         if proof.findings_total == 0 { Ok(proof) } else { Err(format!("{proof:?}")) }
     })
     .await;
@@ -68,16 +74,16 @@ pub(crate) async fn copies_on_one_disk_are_not_three(world: &World) {
     let state = &proof.objects[1];
     assert_eq!((state.kind.as_str(), state.copies_least), ("state", 1));
     // A script learns it from the exit code.
-    let (exit, document) = compliance(world, "jardins").await;
+    let (exit, document) = run_compliance_cli(world, "jardins").await;
     assert_eq!((exit, &document["verdict"]), (Some(10), &"does not hold".into()), "{document}");
     assert_eq!(document["objects"][0]["fewest_copies"], 1, "{document}");
 }
 
 /// The same three nodes pass once they declare simulated media.
-pub(crate) async fn every_node_confirms_a_valid_proof(world: &mut World) {
-    let last = put_some(world).await;
+pub(crate) async fn every_node_confirms_321_compliance(world: &mut ClinicFixture) {
+    let last = put_sample_image(world).await;
     for node in ALL {
-        let proof = proven(world, node, Verdict::HoldsSimulated).await;
+        let proof = wait_for_verdict(world, node, Verdict::HoldsSimulated).await;
         assert!(proof.linearizable && proof.findings_total == 0);
         for holder in &proof.holders {
             assert!(holder.state_agrees && holder.answer() == HolderAnswer::Answered, "{holder:?}");
@@ -90,7 +96,7 @@ pub(crate) async fn every_node_confirms_a_valid_proof(world: &mut World) {
     }
     // A node that is too busy to answer proves nothing, so it is asked again.
     let (_, document) = until("the tool to end well", async || {
-        let found = compliance(world, "centro").await;
+        let found = run_compliance_cli(world, "centro").await;
         if found.0 == Some(0) { Ok(found) } else { Err(found) }
     })
     .await;
@@ -104,16 +110,16 @@ pub(crate) async fn every_node_confirms_a_valid_proof(world: &mut World) {
         if is_whole && object.errors == 0 { Ok(()) } else { Err(format!("{copies:?}")) }
     })
     .await;
-    let of = Some(Of::ImageId(id().to_wire()));
+    let of = Some(Of::ImageId(random_id().to_wire()));
     assert!(world.cluster.admin("jardins").list_copies(ListCopiesRequest { of, ..Default::default() }).await.is_err());
 }
 
 /// The node believes that it has all its files; the challenge finds that it has not.
-pub(crate) async fn a_file_that_is_gone_is_found_and_named(world: &mut World) {
+pub(crate) async fn compliance_check_reports_a_missing_chunk_file(world: &mut ClinicFixture) {
     let files = chunk_files(world, "jardins");
     fs::remove_file(&files[0]).unwrap();
     let proof = until("a proof in which everybody speaks", async || {
-        let proof = prove(world, "centro").await?;
+        let proof = check_compliance(world, "centro").await?;
         let is_silent = proof.findings.iter().any(|finding| finding.kind() == FindingKind::Silent);
         if is_silent { Err(format!("{proof:?}")) } else { Ok(proof) }
     })
@@ -125,10 +131,10 @@ pub(crate) async fn a_file_that_is_gone_is_found_and_named(world: &mut World) {
     }
 }
 
-pub(crate) async fn a_node_that_is_silent_counts_for_nothing(world: &mut World) {
+pub(crate) async fn compliance_check_counts_no_copy_of_a_silent_node(world: &mut ClinicFixture) {
     world.cluster.stop("cofre").await;
-    let proof = proven(world, "centro", Verdict::DoesNotHold).await;
+    let proof = wait_for_verdict(world, "centro", Verdict::DoesNotHold).await;
     assert_eq!(proof.objects[0].off_site_least, 0);
     assert!(proof.findings.iter().any(|finding| finding.kind() == FindingKind::Silent && finding.node_id == 3));
-    world.cluster.run_node("cofre").await;
+    world.cluster.start_node("cofre").await;
 }

@@ -6,42 +6,43 @@ use plantao_client::images::{PutError, ReadError};
 use plantao_node_rules::clinic::images::PART_CHUNKS_MAX;
 use plantao_proto::public::v1::{self as wire, ImageStatus, MediaType};
 use plantao_test_harness::clinic::gallery::{
-    MIB, assert_reads_back, begin_request, chunk_files, client, consent, dicom, get, get_image, image, number, png,
-    put, read_request, wait_for_copies, wait_for_off_site_copy,
+    MIB, assert_reads_back, begin_upload_request, chunk_files, download_image, error_code_of, get_image, image_client,
+    new_image, read_request, record_image_consent, sample_dicom, sample_png, upload_image, wait_for_copies,
+    wait_for_off_site_copy,
 };
-use plantao_test_harness::clinic::world::{SOFTWARE, World, patient_retry_policy};
+use plantao_test_harness::clinic::world::{ClinicFixture, SOFTWARE, long_deadline_retry_policy};
 use plantao_test_harness::wait::until;
 use std::fs;
 use std::path::PathBuf;
 
-pub(crate) async fn image_is_read_back_unchanged_from_each_unit(world: &World) {
+pub(crate) async fn image_is_read_back_unchanged_from_each_unit(world: &ClinicFixture) {
     let patient = world.patients[0];
-    let agreed = consent(world, patient).await;
+    let agreed = record_image_consent(world, patient).await;
     let centro = world.client_of("centro");
     for (seed, bytes) in [133, MIB - 1, MIB, MIB + 1, 3 * MIB + 500_000].into_iter().enumerate() {
-        let bytes = dicom(u8::try_from(seed).unwrap(), bytes);
-        let new = image(world, patient, agreed, MediaType::Dicom);
+        let bytes = sample_dicom(u8::try_from(seed).unwrap(), bytes);
+        let new = new_image(world, patient, agreed, MediaType::Dicom);
         let through = if seed % 2 == 0 { "centro" } else { "jardins" };
-        let committed = put(&world.client_of(through), &new, &bytes).await.unwrap();
+        let committed = upload_image(&world.client_of(through), &new, &bytes).await.unwrap();
         let acknowledged = committed.image.unwrap();
         assert!(acknowledged.sites >= 2 && acknowledged.status() >= ImageStatus::Committed, "{acknowledged:?}");
         assert_reads_back(world, new.image_id, &bytes, &["centro", "jardins"]).await;
         // Repeating the upload changes nothing and returns the same result.
-        let again = put(&world.client_of("jardins"), &new, &bytes).await.unwrap();
+        let again = upload_image(&world.client_of("jardins"), &new, &bytes).await.unwrap();
         assert_eq!(again.image.unwrap().committed_ms, acknowledged.committed_ms);
     }
-    let bytes = dicom(9, 2 * MIB + 77);
-    let new = image(world, patient, agreed, MediaType::Dicom);
-    put(&centro, &new, &bytes).await.unwrap();
+    let bytes = sample_dicom(9, 2 * MIB + 77);
+    let new = new_image(world, patient, agreed, MediaType::Dicom);
+    upload_image(&centro, &new, &bytes).await.unwrap();
     for (offset, length) in [(0, 1), (5, 10), (MIB - 1, 2), (MIB, MIB), (2 * MIB + 76, 500), (100, 0)] {
         let request =
             wire::ReadImageRequest { offset: offset as u64, length: length as u64, ..read_request(new.image_id) };
         let end = if length == 0 { bytes.len() } else { bytes.len().min(offset + length) };
-        let (_, found) = get(&world.client_of("jardins"), request).await.unwrap();
+        let (_, found) = download_image(&world.client_of("jardins"), request).await.unwrap();
         assert!(found == bytes[offset..end], "{offset} and {length}");
     }
     let beyond = wire::ReadImageRequest { offset: bytes.len() as u64, ..read_request(new.image_id) };
-    assert!(matches!(get(&centro, beyond).await, Err(ReadError::Call(error)) if error.code() == Some(1401)));
+    assert!(matches!(download_image(&centro, beyond).await, Err(ReadError::Call(error)) if error.code() == Some(1401)));
 
     let known = get_image(&centro, new.image_id).await;
     assert_eq!((known.name.as_str(), known.remarks.as_str()), ("joelho.dcm", "antes do tratamento"));
@@ -71,38 +72,41 @@ pub(crate) async fn image_is_read_back_unchanged_from_each_unit(world: &World) {
     })
     .await;
     // A node without the root key stores its copy but cannot decrypt it.
-    let cofre = world.client_of("cofre").with_policy(patient_retry_policy());
-    assert!(matches!(get(&cofre, read_request(new.image_id)).await, Err(ReadError::Call(e)) if e.code() == Some(2001)));
-    let mut cofre = client(world, "cofre");
-    let request = wire::BeginUploadRequest { header: Some(centro.new_header().unwrap()), ..begin_request(&new, 10) };
-    assert_eq!(number(&cofre.begin_upload(request).await.unwrap_err()), Some("2001"));
+    let cofre = world.client_of("cofre").with_policy(long_deadline_retry_policy());
+    assert!(
+        matches!(download_image(&cofre, read_request(new.image_id)).await, Err(ReadError::Call(e)) if e.code() == Some(2001))
+    );
+    let mut cofre = image_client(world, "cofre");
+    let request =
+        wire::BeginUploadRequest { header: Some(centro.new_header().unwrap()), ..begin_upload_request(&new, 10) };
+    assert_eq!(error_code_of(&cofre.begin_upload(request).await.unwrap_err()), Some("2001"));
 }
 
-pub(crate) async fn thumbnail_is_served(world: &World) {
-    let agreed = consent(world, world.patients[1]).await;
-    let new = image(world, world.patients[1], agreed, MediaType::Png);
-    let bytes = png(900);
-    let committed = put(&world.client_of("centro"), &new, &bytes).await.unwrap();
+pub(crate) async fn thumbnail_is_served(world: &ClinicFixture) {
+    let agreed = record_image_consent(world, world.patients[1]).await;
+    let new = new_image(world, world.patients[1], agreed, MediaType::Png);
+    let bytes = sample_png(900);
+    let committed = upload_image(&world.client_of("centro"), &new, &bytes).await.unwrap();
     assert!(committed.image.unwrap().thumbnail);
     assert_reads_back(world, new.image_id, &bytes, &["jardins"]).await;
     let request =
         wire::ReadImageRequest { variant: wire::ImageVariant::Thumbnail.into(), ..read_request(new.image_id) };
-    let (header, small) = get(&world.client_of("jardins"), request).await.unwrap();
+    let (header, small) = download_image(&world.client_of("jardins"), request).await.unwrap();
     assert_eq!(header.media_type(), MediaType::Jpeg);
     assert!(small.starts_with(b"\xff\xd8\xff") && small.len() < bytes.len() / 10, "{} bytes", small.len());
     // An image for which no thumbnail can be made is stored without one.
-    let new = image(world, world.patients[1], agreed, MediaType::Png);
-    let broken: Bytes = [&png(40)[..60], &[7; 900], &png(40)[960..]].concat().into();
-    let committed = put(&world.client_of("centro"), &new, &broken).await.unwrap();
+    let new = new_image(world, world.patients[1], agreed, MediaType::Png);
+    let broken: Bytes = [&sample_png(40)[..60], &[7; 900], &sample_png(40)[960..]].concat().into();
+    let committed = upload_image(&world.client_of("centro"), &new, &broken).await.unwrap();
     assert!(!committed.image.unwrap().thumbnail);
     assert_reads_back(world, new.image_id, &broken, &["jardins"]).await;
     let request =
         wire::ReadImageRequest { variant: wire::ImageVariant::Thumbnail.into(), ..read_request(new.image_id) };
-    let refused = get(&world.client_of("jardins"), request).await;
+    let refused = download_image(&world.client_of("jardins"), request).await;
     assert!(matches!(refused, Err(ReadError::Call(error)) if error.code() == Some(1628)));
 }
 /// Returns the real leading bytes of each media type. The node checks no more than these.
-fn heads() -> [(MediaType, &'static [u8]); 5] {
+fn media_signatures() -> [(MediaType, &'static [u8]); 5] {
     [
         (MediaType::Jpeg, b"\xff\xd8\xff\xe0\0\x10JFIF\0"),
         (MediaType::Png, b"\x89PNG\r\n\x1a\n\0\0\0\x0dIHDR"),
@@ -112,12 +116,12 @@ fn heads() -> [(MediaType, &'static [u8]); 5] {
     ]
 }
 
-pub(crate) async fn media_type_must_match_the_content(world: &World) {
+pub(crate) async fn media_type_must_match_the_content(world: &ClinicFixture) {
     let patient = world.patients[0];
-    let agreed = consent(world, patient).await;
-    let (centro, heads) = (world.client_of("centro"), heads());
+    let agreed = record_image_consent(world, patient).await;
+    let (centro, heads) = (world.client_of("centro"), media_signatures());
     for (at, (kind, head)) in heads.into_iter().enumerate() {
-        let mut bytes = dicom(u8::try_from(30 + at).unwrap(), 700).to_vec();
+        let mut bytes = sample_dicom(u8::try_from(30 + at).unwrap(), 700).to_vec();
         if kind != MediaType::Dicom {
             bytes[128..132].fill(0);
         }
@@ -125,33 +129,33 @@ pub(crate) async fn media_type_must_match_the_content(world: &World) {
         // The client library looks for the end of a JPEG or PNG.
         bytes.extend(b"\xff\xd9IEND\xaeB`\x82");
         let bytes = Bytes::from(bytes);
-        let other = image(world, patient, agreed, heads[(at + 1) % heads.len()].0);
-        let refused = put(&centro, &other, &bytes).await;
+        let other = new_image(world, patient, agreed, heads[(at + 1) % heads.len()].0);
+        let refused = upload_image(&centro, &other, &bytes).await;
         let is_other = matches!(&refused, Err(PutError::Call(error)) if error.code() == Some(1623));
         assert!(is_other, "{kind:?} as {:?}: {refused:?}", other.media_type);
         centro.abandon_upload(other.upload_id).await.unwrap();
-        let new = image(world, patient, agreed, kind);
-        put(&centro, &new, &bytes).await.unwrap();
+        let new = new_image(world, patient, agreed, kind);
+        upload_image(&centro, &new, &bytes).await.unwrap();
         assert_eq!(get_image(&centro, new.image_id).await.media_type(), kind);
-        let (header, found) = get(&world.client_of("jardins"), read_request(new.image_id)).await.unwrap();
+        let (header, found) = download_image(&world.client_of("jardins"), read_request(new.image_id)).await.unwrap();
         assert!(found == bytes && header.media_type() == kind, "{kind:?}: {header:?}");
     }
 }
 
 /// The image needs a manifest of several parts. It repeats three chunks to stay cheap, because identical chunks of one patient
 /// are stored once.
-pub(crate) async fn an_image_of_several_parts_is_one_image(world: &World) {
+pub(crate) async fn image_with_a_multi_part_manifest_reads_back_whole(world: &ClinicFixture) {
     let patient = world.patients[0];
-    let agreed = consent(world, patient).await;
-    let kinds: Vec<Bytes> = (0..3).map(|seed| dicom(40 + seed, MIB)).collect();
+    let agreed = record_image_consent(world, patient).await;
+    let kinds: Vec<Bytes> = (0..3).map(|seed| sample_dicom(40 + seed, MIB)).collect();
     let chunk_count = PART_CHUNKS_MAX + 2;
     let whole: Vec<&[u8]> = (0..chunk_count).map(|at| &kinds[at % 3][..]).collect();
     let bytes = Bytes::from([&whole.concat(), &kinds[1][..77]].concat());
     wait_for_copies(world).await;
     let before = chunk_files(world, "centro");
-    let new = image(world, patient, agreed, MediaType::Dicom);
+    let new = new_image(world, patient, agreed, MediaType::Dicom);
     let centro = world.client_of("centro");
-    put(&centro, &new, &bytes).await.unwrap();
+    upload_image(&centro, &new, &bytes).await.unwrap();
     assert_eq!(chunk_files(world, "centro").len(), before.len() + 4);
     let known = get_image(&centro, new.image_id).await;
     assert!(known.bytes == bytes.len() as u64 && known.sites >= 2, "{known:?}");
@@ -160,20 +164,20 @@ pub(crate) async fn an_image_of_several_parts_is_one_image(world: &World) {
     for (from, to) in [(0, 5), (border - MIB - 7, border + MIB + 7), (bytes.len() - 100, bytes.len())] {
         let (offset, length) = (from as u64, (to - from) as u64);
         let request = wire::ReadImageRequest { offset, length, ..read_request(new.image_id) };
-        let (_, found) = get(&world.client_of("jardins"), request).await.unwrap();
+        let (_, found) = download_image(&world.client_of("jardins"), request).await.unwrap();
         assert!(found == bytes[from..to], "{from} to {to}");
     }
     wait_for_off_site_copy(world, new.image_id).await;
 }
 
-pub(crate) async fn a_bad_copy_is_found_by_its_reader_and_healed(world: &World) {
+pub(crate) async fn read_detects_and_repairs_a_corrupt_copy(world: &ClinicFixture) {
     let patient = world.patients[0];
-    let agreed = consent(world, patient).await;
-    let new = image(world, patient, agreed, MediaType::Dicom);
-    let bytes = dicom(77, 4 * MIB);
+    let agreed = record_image_consent(world, patient).await;
+    let new = new_image(world, patient, agreed, MediaType::Dicom);
+    let bytes = sample_dicom(77, 4 * MIB);
     wait_for_copies(world).await;
     let before = chunk_files(world, "jardins");
-    put(&world.client_of("centro"), &new, &bytes).await.unwrap();
+    upload_image(&world.client_of("centro"), &new, &bytes).await.unwrap();
     // Wait for the copy: if this unit was too busy, the off-site node was the second site.
     let fresh = until("a copy on the other unit", || async {
         let files = chunk_files(world, "jardins").into_iter();
@@ -214,15 +218,15 @@ pub(crate) async fn a_bad_copy_is_found_by_its_reader_and_healed(world: &World) 
     .await;
 }
 
-pub(crate) async fn many_uploads_at_once_end_well(world: &World) {
+pub(crate) async fn many_concurrent_uploads_succeed(world: &ClinicFixture) {
     let patient = world.patients[0];
-    let agreed = consent(world, patient).await;
+    let agreed = record_image_consent(world, patient).await;
     let both = world.cluster.client(SOFTWARE, &["centro", "jardins"]);
     let uploads = (0..100_u8).map(|seed| {
-        let (cluster, new) = (both.spread(seed.into()), image(world, patient, agreed, MediaType::Dicom));
+        let (cluster, new) = (both.for_nth_caller(seed.into()), new_image(world, patient, agreed, MediaType::Dicom));
         async move {
-            let bytes = dicom(seed, 200_000 + usize::from(seed));
-            put(&cluster, &new, &bytes).await.map(|_| (new.image_id, bytes))
+            let bytes = sample_dicom(seed, 200_000 + usize::from(seed));
+            upload_image(&cluster, &new, &bytes).await.map(|_| (new.image_id, bytes))
         }
     });
     let stored: Vec<_> = futures_util::future::join_all(uploads).await;

@@ -6,9 +6,9 @@ use futures_util::StreamExt;
 use plantao_client::services::WatchEvent;
 use plantao_import::{PatientDecision, UndoMode, undo_import};
 use plantao_net::archive::{ErasedKey, ErasureList};
-use plantao_synthetic::cpf;
+use plantao_synthetic::cpf_with_check_digits;
 use plantao_test_harness::clinic::world::refusal_code;
-use plantao_test_harness::wait::{PATIENCE, until};
+use plantao_test_harness::wait::{DEFAULT_TIMEOUT, until};
 
 const ERASED: u32 = 1212;
 /// These notes are old enough to allow an erasure.
@@ -19,17 +19,18 @@ const AGENDA: &str = "Código;Data;Hora;Código do paciente;Profissional;Status\
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn an_erased_patient_stays_erased() {
-    let world = World::start(&[QUICK, "outbox.after=2s"]).await;
-    let (software, people, options) = (world.client_of("centro"), People::of(&world).await, of_source("antigo"));
+async fn import_never_brings_back_an_erased_patient() {
+    let world = ClinicFixture::start(&[QUICK, "outbox.after=2s"]).await;
+    let (software, people, options) =
+        (world.client_of("centro"), People::create_in(&world).await, source_options("antigo"));
     let began = software.list_units(v1::ListUnitsRequest::default()).await.unwrap().as_of.unwrap();
     // Reception has already registered number 2, so the import finds her by her CPF. The source has used number 4 for two people.
-    let by_hand = register(&world, "Berta Quintela", cpf(720_000_002)).await;
+    let by_hand = register(&world, "Berta Quintela", cpf_with_check_digits(720_000_002)).await;
     let patients = format!(
         "Código;Nome;CPF;Data de Nascimento\n1;Anselmo Pirajá;{};01/01/1950\n2;Berta Quintela;{};02/02/1952\n\
          3;Cassiano Roriz;;03/03/1953\n4;Dalva Sucupira;;04/04/1954\n",
-        cpf(720_000_001),
-        cpf(720_000_002)
+        cpf_with_check_digits(720_000_001),
+        cpf_with_check_digits(720_000_002)
     );
     let folder = ExportFolder::with(&[("pacientes.csv", &patients), ("evolucoes.csv", NOTES), ("agenda.csv", AGENDA)]);
     let first = folder.import(&software, &options).await;
@@ -38,7 +39,7 @@ async fn an_erased_patient_stays_erased() {
     let decisions = [("4".to_owned(), PatientDecision::OtherPerson)].into();
     assert_eq!(reused.import(&software, &ImportOptions { decisions, ..options.clone() }).await.patients.new, 1);
 
-    let (anselmo, dalva) = (patient(&software, "Anselmo").await.0, patient(&software, "Dalva").await.0);
+    let (anselmo, dalva) = (find_patient(&software, "Anselmo").await.0, find_patient(&software, "Dalva").await.0);
     let number = people.erase(&[anselmo, by_hand, dalva]).await;
     let officer = people.officer().await;
     wait_for_report(&officer, number, |report| {
@@ -50,7 +51,7 @@ async fn an_erased_patient_stays_erased() {
         if left.iter().any(|one| one.patient_id == anselmo.to_wire()) { Err("a booking is left") } else { Ok(()) }
     })
     .await;
-    no_reader_fails(&world, (&officer, anselmo), &began).await;
+    assert_reads_succeed(&world, (&officer, anselmo), &began).await;
 
     // The source also exports new data about the erased patients.
     folder.write("evolucoes.csv", format!("{NOTES}d;1;21/02/2001;Retorno\n"));
@@ -71,59 +72,64 @@ async fn an_erased_patient_stays_erased() {
     assert_eq!((report.patients.unchanged, report.of_erased_patients), (1, 0), "the other person stays");
 
     // Another program knows Anselmo under another number, beside a namesake.
-    let other =
-        format!("Código;Nome;CPF\n77;ANSELMO PIRAJA;{}\n78;Anselmo Tobias;{}\n", cpf(720_000_001), cpf(720_000_009));
-    let elsewhere = ImportOptions { is_dry_run: true, ..of_source("outro") };
+    let other = format!(
+        "Código;Nome;CPF\n77;ANSELMO PIRAJA;{}\n78;Anselmo Tobias;{}\n",
+        cpf_with_check_digits(720_000_001),
+        cpf_with_check_digits(720_000_009)
+    );
+    let elsewhere = ImportOptions { is_dry_run: true, ..source_options("outro") };
     let report = ExportFolder::with(&[("pacientes.csv", &other)]).run(&software, &elsewhere).await;
     assert_eq!((report.patients.new, report.of_erased_patients), (1, 1), "{report:#?}");
 
-    let returned = register(&world, "Berta Quintela", cpf(720_000_002)).await;
+    let returned = register(&world, "Berta Quintela", cpf_with_check_digits(720_000_002)).await;
     assert_eq!(folder.import(&software, &options).await.of_erased_patients, 8);
-    assert!(chart(&software, returned).await.is_empty());
+    assert!(chart_documents(&software, returned).await.is_empty());
 
     let counts = undo_import(&software, first.id.unwrap(), UndoMode::Apply, &|_| {}).await.unwrap();
     let counts: Vec<_> = counts.iter().map(|count| (count.step(), count.count)).collect();
     assert_eq!(counts, [(v1::UndoStep::Withdrawn, 1); 3], "only Cassiano, his note and his booking");
 
     for label in ["antigo:1", "antigo:4"] {
-        let [id] = software.patient_ids(&[label.to_owned()], Default::default()).await.unwrap()[..] else { panic!() };
+        let [id] = software.patient_ids_for_labels(&[label.to_owned()], Default::default()).await.unwrap()[..] else {
+            panic!()
+        };
         officer.release_patient(v1::ReleasePatientRequest { header: None, patient_id: id.to_wire() }).await.unwrap();
     }
     let report = folder.import(&software, &options).await;
     assert!(report.is_clean() && report.of_erased_patients == 2, "Berta and her note: {report:#?}");
-    let (again, _) = patient(&software, "Anselmo").await;
-    assert!(again != anselmo && chart(&software, again).await.len() == 2);
+    let (again, _) = find_patient(&software, "Anselmo").await;
+    assert!(again != anselmo && chart_documents(&software, again).await.len() == 2);
     assert!(reused.import(&software, &options).await.nothing_changed(), "the decision outlives the release");
     a_hidden_patient_counts_as_erased(&world, &officer, (&folder, &options)).await;
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
 }
 
 /// An erasure list that the cluster has not signed hides Anselmo, while a cut-off unit writes a note about him.
 async fn a_hidden_patient_counts_as_erased(
-    world: &World,
+    world: &ClinicFixture,
     officer: &Cluster,
     (folder, options): (&ExportFolder, &ImportOptions),
 ) {
-    let (software, island) = (world.client_of("centro"), world.client_of("jardins").accepting_provisional());
-    let (anselmo, _) = patient(&software, "Anselmo").await;
+    let (software, cut_off_client) = (world.client_of("centro"), world.client_of("jardins").accepting_provisional());
+    let (anselmo, _) = find_patient(&software, "Anselmo").await;
     let text = officer.get_erasure_list(Default::default()).await.unwrap().list;
     let mut list = ErasureList::parse(text.as_bytes()).unwrap();
     list.keys.push(ErasedKey {
         key: until("his file", || async { key_of_only_file(world).ok_or(()) }).await,
         at_ms: list.until_ms,
     });
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
     ["centro", "cofre"].iter().for_each(|other| world.cluster.links().cut("jardins", other));
     until("provisional work to be taken", || async {
-        let outbox = island.get_condition(Default::default()).await.map(|condition| condition.outbox);
+        let outbox = cut_off_client.get_condition(Default::default()).await.map(|condition| condition.outbox);
         if matches!(&outbox, Ok(Some(outbox)) if outbox.accepting) { Ok(()) } else { Err(outbox) }
     })
     .await;
     let note = v1::AddRecordRequest {
         unit_id: world.jardins.unit.to_wire(),
-        ..world.record(plantao_test_harness::clinic::world::id(), anselmo)
+        ..world.record_request(plantao_test_harness::clinic::world::random_id(), anselmo)
     };
-    assert!(island.add_record(note).await.unwrap().is_provisional);
+    assert!(cut_off_client.add_record(note).await.unwrap().is_provisional);
     let load = v1::LoadErasureListRequest { list: list.text().into() };
     let loaded = until("the majority to load it", || officer.load_erasure_list(load.clone())).await;
     assert!(!loaded.verified);
@@ -144,7 +150,7 @@ async fn a_hidden_patient_counts_as_erased(
     assert_eq!(refusal_code(software.resolve_pending(resolve(false)).await), 1241);
     software.resolve_pending(resolve(true)).await.unwrap();
 
-    is_unreadable(&software, anselmo).await;
+    assert_unreadable(&software, anselmo).await;
     let listed: Vec<_> = software.patients(Default::default()).try_collect().await.unwrap();
     assert!(listed.len() > 3 && listed.iter().all(|one| one.id != anselmo.to_wire()));
     assert_eq!(names_of_the_day(world).await, ["", "Cassiano Roriz"], "he keeps his slot");
@@ -153,15 +159,15 @@ async fn a_hidden_patient_counts_as_erased(
 }
 
 /// A chunk begins with the id of its patient's key (docs/formats.md).
-fn key_of_only_file(world: &World) -> Option<[u8; 16]> {
+fn key_of_only_file(world: &ClinicFixture) -> Option<[u8; 16]> {
     let folders = fs::read_dir(world.cluster.node("centro").data_dir().join("chunks")).ok()?.flatten();
     let mut files = folders.flat_map(|folder| fs::read_dir(folder.path()).into_iter().flatten().flatten());
     let chunk = fs::read(files.find(|file| file.file_name().len() == 64)?.path()).ok()?;
     chunk.get(6..22)?.try_into().ok()
 }
 
-async fn register(world: &World, name: &str, cpf: String) -> Id {
-    let (id, birth_date) = (plantao_test_harness::clinic::world::id(), "1952-02-02".to_owned());
+async fn register(world: &ClinicFixture, name: &str, cpf: String) -> Id {
+    let (id, birth_date) = (plantao_test_harness::clinic::world::random_id(), "1952-02-02".to_owned());
     let demographics = Some(v1::Demographics { name: name.to_owned(), cpf, birth_date, ..Default::default() });
     let (patient_id, unit_id) = (id.to_wire(), world.centro.unit.to_wire());
     let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics };
@@ -169,7 +175,7 @@ async fn register(world: &World, name: &str, cpf: String) -> Id {
     id
 }
 
-async fn is_unreadable(software: &Cluster, anselmo: Id) {
+async fn assert_unreadable(software: &Cluster, anselmo: Id) {
     let id = || anselmo.to_wire();
     let get = v1::GetPatientRequest { patient_id: id(), ..Default::default() };
     assert_eq!(refusal_code(software.get_patient(get).await), ERASED);
@@ -177,20 +183,20 @@ async fn is_unreadable(software: &Cluster, anselmo: Id) {
     assert_eq!(refusal_code(software.open_chart(open).await), ERASED);
     let consents = v1::ListConsentsRequest { patient_id: id(), ..Default::default() };
     assert_eq!(refusal_code(software.list_consents(consents).await), ERASED);
-    assert!(named(software, "Anselmo").await.is_empty());
-    let by_cpf = v1::FindPatientsRequest { read: None, by: Some(By::Cpf(cpf(720_000_001))) };
+    assert!(patients_named(software, "Anselmo").await.is_empty());
+    let by_cpf = v1::FindPatientsRequest { read: None, by: Some(By::Cpf(cpf_with_check_digits(720_000_001))) };
     assert!(software.find_patients(by_cpf).await.unwrap().patients.is_empty());
 }
 
-async fn names_of_the_day(world: &World) -> Vec<String> {
-    let from_ms = at("2001-02-20T00:00:00Z");
+async fn names_of_the_day(world: &ClinicFixture) -> Vec<String> {
+    let from_ms = parse_time_ms("2001-02-20T00:00:00Z");
     let day = v1::OpenAgendaRequest { read: None, unit_id: world.centro.unit.to_wire(), from_ms, to_ms: from_ms + DAY };
     world.client_of("centro").open_agenda(day).await.unwrap().items.into_iter().map(|item| item.patient_name).collect()
 }
 
-async fn no_reader_fails(world: &World, (officer, erased): (&Cluster, Id), began: &v1::AsOf) {
+async fn assert_reads_succeed(world: &ClinicFixture, (officer, erased): (&Cluster, Id), began: &v1::AsOf) {
     let (software, unit_id, id) = (world.client_of("centro"), world.centro.unit.to_wire(), || erased.to_wire());
-    is_unreadable(&software, erased).await;
+    assert_unreadable(&software, erased).await;
     assert_eq!(names_of_the_day(world).await, ["Cassiano Roriz"]);
     let accesses = v1::ListAccessesRequest { patient_id: id(), ..Default::default() };
     assert!(!officer.list_accesses(accesses).await.unwrap().accesses.is_empty());
@@ -205,5 +211,7 @@ async fn no_reader_fails(world: &World, (officer, erased): (&Cluster, Id), began
         let is_told = |change: &v1::Change| change.action == "erase" && change.object_id == id();
         std::future::ready(matches!(event, Ok(WatchEvent::Change(change)) if is_told(change)))
     }));
-    assert!(tokio::time::timeout(PATIENCE, erasures.next()).await.expect("a watch reports the erasure").is_some());
+    assert!(
+        tokio::time::timeout(DEFAULT_TIMEOUT, erasures.next()).await.expect("a watch reports the erasure").is_some()
+    );
 }

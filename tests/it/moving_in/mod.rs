@@ -17,59 +17,59 @@ use futures_util::TryStreamExt;
 use plantao_client::{Cluster, Id};
 use plantao_import::{ImportOptions, ImportReport, Importer, ItemCounts};
 use plantao_proto::public::v1::{self, find_patients_request::By};
-use plantao_test_harness::clinic::world::{DAY, World};
+use plantao_test_harness::clinic::world::{ClinicFixture, DAY};
 use std::fs;
 use tempfile::TempDir;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn clinic_imports_its_exports() {
-    let world = World::start(&[]).await;
+async fn first_and_nightly_imports_work_against_real_nodes() {
+    let world = ClinicFixture::start(&[]).await;
     first_day::reception_spreadsheets_import_as_the_dry_run_predicted(&world).await;
     first_day::only_overlaps_within_one_source_become_encaixes_and_only_with_the_right(&world).await;
-    first_day::times_are_those_of_the_units_clock(&world).await;
-    first_day::old_photographs_go_in_unless_the_patient_ever_objected(&world).await;
-    nightly::an_update_brings_the_further_columns_of_a_booking(&world).await;
+    first_day::imported_times_use_the_units_time_zone(&world).await;
+    first_day::old_photographs_are_imported_unless_the_patient_objected(&world).await;
+    nightly::update_applies_a_bookings_extra_columns(&world).await;
     nightly::an_agenda_that_has_lost_its_ids_replaces_no_booking(&world).await;
-    nightly::an_update_follows_the_source_and_spares_the_staffs_work(&world).await;
+    nightly::update_applies_source_changes_but_keeps_staff_edits(&world).await;
     nightly::a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(&world).await;
     nightly::the_wrong_file_is_undone_and_the_right_one_starts_afresh(&world).await;
-    nightly::two_tables_that_count_from_1_never_displace_each_other(&world).await;
+    nightly::equal_record_ids_of_two_tables_do_not_collide(&world).await;
     nightly::next_years_table_takes_no_record_out_of_a_chart(&world).await;
-    nightly::each_program_keeps_its_professional_1(&world).await;
+    nightly::equal_professional_ids_of_two_sources_do_not_collide(&world).await;
     nightly::truncated_export_removes_nothing(&world).await;
-    commands::units_that_count_from_1_keep_their_bookings(&world).await;
+    commands::equal_booking_ids_of_two_units_do_not_collide(&world).await;
     commands::a_transfer_moves_a_booking_or_reports_the_old_one(&world).await;
-    commands::an_agenda_needs_the_columns_that_it_had(&world).await;
-    commands::a_table_with_another_number_ends_no_warning(&world).await;
-    charts::a_held_patient_is_decided_once_and_for_all(&world).await;
+    commands::agenda_rows_are_held_if_a_former_column_is_missing(&world).await;
+    commands::import_of_another_table_does_not_clear_a_shortfall(&world).await;
+    charts::decision_on_a_held_patient_applies_to_later_imports(&world).await;
     doubts::a_possible_allergy_warns_in_its_chart_until_the_source_is_explained(&world).await;
-    doubts::a_table_of_allergies_asks_once_until_a_column_has_them(&world).await;
-    doubts::a_source_of_the_last_release_keeps_its_exit_code_and_its_questions_wait(&world).await;
-    doubts::a_corrected_answer_is_no_success_while_its_false_allergies_stay(&world).await;
-    doubts::a_death_outlasts_an_export_that_has_lost_it(&world).await;
+    doubts::allergy_table_raises_one_question_until_its_column_is_mapped(&world).await;
+    doubts::new_questions_are_deferred_for_a_source_from_the_last_release(&world).await;
+    doubts::remapped_allergy_column_is_reported_while_its_records_remain(&world).await;
+    doubts::recorded_death_survives_an_export_that_lacks_it(&world).await;
     doubts::a_note_in_doubt_warns_in_each_chart_that_it_may_belong_to(&world).await;
-    doubts::a_note_that_is_stored_in_its_first_reading_stays_as_it_is(&world).await;
-    doubts::a_name_under_an_unknown_title_counts_without_a_table_of_patients(&world).await;
+    doubts::note_stored_in_its_legacy_form_is_not_rewritten(&world).await;
+    doubts::other_patients_name_in_an_unknown_column_holds_the_row(&world).await;
     doubts::a_resource_that_cannot_be_read_warns_in_its_chart(&world).await;
     doubts::a_dismissal_holds_for_every_importer_and_for_that_text_only(&world).await;
     doubts::the_clinical_part_of_a_managers_import_waits_for_a_clinician(&world).await;
     doubts::nightly_import_checks_its_export_for_anomalies(&world).await;
     rights::other_units_and_roles_neither_import_nor_undo(&world).await;
-    rights::reception_does_not_take_back_the_diagnosis_of_anothers_import(&world).await;
+    rights::reception_cannot_undo_an_imported_diagnosis(&world).await;
     pressure::two_imports_at_once_store_everything_once(&world).await;
     pressure::a_folder_that_changes_stops_its_import(&world).await;
     pressure::a_million_rows_need_at_most_300_mib(&world).await;
     // At full size, this scenario uses up the cluster's limit on sources.
     charts::no_pair_of_sources_puts_a_record_into_another_persons_chart(&world).await;
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
 async fn import_never_puts_a_note_in_the_wrong_chart() {
-    let world = World::start(&[]).await;
-    who_is_who::in_five_nights_no_note_enters_a_chart_that_its_files_speak_against(&world).await;
+    let world = ClinicFixture::start(&[]).await;
+    who_is_who::five_nightly_imports_put_no_note_in_a_wrong_chart(&world).await;
     who_is_who::other_spellings_hold_back_at_most_25_of_5000_patients(&world).await;
 }
 
@@ -125,12 +125,12 @@ fn tallies(report: &ImportReport) -> [ItemCounts; 7] {
     ]
 }
 
-fn of_source(name: &str) -> ImportOptions {
+fn source_options(name: &str) -> ImportOptions {
     ImportOptions { source: Some(name.to_owned()), unit: Some("centro".to_owned()), ..ImportOptions::default() }
 }
 
 /// Returns the error codes of the report's issues, sorted.
-fn codes(report: &ImportReport) -> Vec<u32> {
+fn issue_codes(report: &ImportReport) -> Vec<u32> {
     let mut codes: Vec<u32> = report.issues.iter().map(|issue| issue.code.unwrap()).collect();
     codes.sort_unstable();
     codes
@@ -140,17 +140,17 @@ async fn log_index(cluster: &Cluster) -> u64 {
     cluster.list_units(v1::ListUnitsRequest::default()).await.unwrap().as_of.unwrap().index
 }
 
-async fn named(cluster: &Cluster, name: &str) -> Vec<v1::Patient> {
+async fn patients_named(cluster: &Cluster, name: &str) -> Vec<v1::Patient> {
     let request = v1::FindPatientsRequest { read: None, by: Some(By::Name(name.to_owned())) };
     cluster.find_patients(request).await.unwrap().patients
 }
 
-async fn patient(cluster: &Cluster, name: &str) -> (Id, v1::Demographics) {
-    let [patient] = named(cluster, name).await.try_into().unwrap();
+async fn find_patient(cluster: &Cluster, name: &str) -> (Id, v1::Demographics) {
+    let [patient] = patients_named(cluster, name).await.try_into().unwrap();
     (Id::from_wire(&patient.id).unwrap(), patient.demographics.unwrap())
 }
 
-async fn chart(cluster: &Cluster, patient: Id) -> Vec<String> {
+async fn chart_documents(cluster: &Cluster, patient: Id) -> Vec<String> {
     let request = v1::ListRecordsRequest { patient_id: patient.to_wire(), ..Default::default() };
     let mut documents = Vec::new();
     for head in cluster.records(request).try_collect::<Vec<_>>().await.unwrap() {
@@ -167,11 +167,11 @@ async fn bookings(cluster: &Cluster, patient: Id) -> Vec<v1::Appointment> {
     cluster.list_appointments(request).await.unwrap().appointments
 }
 
-fn start(booking: &v1::Appointment) -> i64 {
+fn start_ms(booking: &v1::Appointment) -> i64 {
     booking.slot.as_ref().unwrap().start_ms
 }
 
-fn at(time: &str) -> i64 {
+fn parse_time_ms(time: &str) -> i64 {
     plantao_net::time::parse_rfc3339(time).unwrap()
 }
 
@@ -188,6 +188,6 @@ impl TestRng {
 }
 
 /// A word that only this seed's people have in their names.
-fn letters(seed: u64) -> String {
+fn seed_word(seed: u64) -> String {
     format!("{seed:04}").bytes().map(|digit| char::from(digit - b'0' + b'a')).collect()
 }

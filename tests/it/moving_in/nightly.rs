@@ -3,7 +3,7 @@
 use super::*;
 use plantao_import::{MissingBookings, UndoMode, undo_import};
 use plantao_import_read::Fault;
-use plantao_synthetic::cpf;
+use plantao_synthetic::cpf_with_check_digits;
 use v1::AppointmentState::{Arrived, Booked, Cancelled};
 
 pub(super) async fn undo(cluster: &Cluster, report: &ImportReport) {
@@ -22,8 +22,8 @@ async fn entries_written(folder: &ExportFolder, cluster: &Cluster, options: &Imp
     fewest
 }
 
-pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(world: &World) {
-    let (software, plain) = (world.client_of("centro"), of_source("noite"));
+pub(super) async fn update_applies_source_changes_but_keeps_staff_edits(world: &ClinicFixture) {
+    let (software, plain) = (world.client_of("centro"), source_options("noite"));
     let update = ImportOptions { is_update: true, ..plain.clone() };
     let patients = "Código;Nome;Data de Nascimento;Celular\n\
                     1;Dagoberto Ilhéus;15/03/1985;11 98888-0201\n\
@@ -41,9 +41,9 @@ pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(worl
     assert_eq!(entries_written(&folder, &software, &plain).await, 0);
     assert_eq!(entries_written(&folder, &software, &update).await, 1, "the source's sign of life");
 
-    let (dagoberto, _) = patient(&software, "Dagoberto").await;
-    let (eulalia, mut who) = patient(&software, "Eulália").await;
-    let (fausto, _) = patient(&software, "Fausto").await;
+    let (dagoberto, _) = find_patient(&software, "Dagoberto").await;
+    let (eulalia, mut who) = find_patient(&software, "Eulália").await;
+    let (fausto, _) = find_patient(&software, "Fausto").await;
     who.phones = vec!["11977770000".to_owned()];
     let with_number = std::mem::take(&mut who.document);
     let amend = v1::AmendPatientRequest {
@@ -53,7 +53,11 @@ pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(worl
         demographics: Some(who),
     };
     software.amend_patient(amend).await.unwrap();
-    assert_eq!(patient(&software, "Eulália").await.1.document, with_number, "a correction without a document keeps it");
+    assert_eq!(
+        find_patient(&software, "Eulália").await.1.document,
+        with_number,
+        "a correction without a document keeps it"
+    );
     let appointment_id = bookings(&software, fausto).await[1].id.clone();
     let arrive = v1::ChangeAppointmentStateRequest {
         appointment_id,
@@ -81,28 +85,28 @@ pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(worl
     let report = folder.import(&software, &update).await;
     let updated = [report.patients, report.records, report.appointments].map(|tally| tally.updated);
     assert_eq!(
-        (updated, report.appointments.new, codes(&report)),
+        (updated, report.appointments.new, issue_codes(&report)),
         ([1, 1, 3], 1, vec![9264, 9264, 9329]),
         "{report:#?}"
     );
-    let day = |hour: u8| at(&format!("2077-05-03T{hour:02}:00:00-03:00"));
+    let day = |hour: u8| parse_time_ms(&format!("2077-05-03T{hour:02}:00:00-03:00"));
     let seen = async || {
         let mut agenda = Vec::new();
         for patient in [dagoberto, eulalia, fausto] {
             agenda.push(
-                bookings(&software, patient).await.iter().map(|one| (start(one), one.state())).collect::<Vec<_>>(),
+                bookings(&software, patient).await.iter().map(|one| (start_ms(one), one.state())).collect::<Vec<_>>(),
             );
         }
         (
-            patient(&software, "Dagoberto").await.1.birth_date,
-            chart(&software, dagoberto).await.concat().contains("14x9"),
+            find_patient(&software, "Dagoberto").await.1.birth_date,
+            chart_documents(&software, dagoberto).await.concat().contains("14x9"),
             agenda,
         )
     };
     let of_fausto = |first| vec![(day(11), first), (day(9) + DAY, Arrived), (day(9) + 2 * DAY, Booked)];
     let updated = vec![vec![(day(10), Booked)], vec![(day(9), Booked), (day(11), Booked)], of_fausto(Cancelled)];
     assert_eq!(seen().await, ("1985-05-13".to_owned(), true, updated.clone()));
-    assert_eq!(patient(&software, "Eulália").await.1.phones, ["11977770000"]);
+    assert_eq!(find_patient(&software, "Eulália").await.1.phones, ["11977770000"]);
 
     undo(&software, &report).await;
     let before = vec![vec![(day(9), Booked)], vec![(day(10), Booked), (day(11), Cancelled)], of_fausto(Booked)];
@@ -113,15 +117,15 @@ pub(super) async fn an_update_follows_the_source_and_spares_the_staffs_work(worl
     assert_eq!(tallies(&folder.import(&software, &update).await)[2..], tallies(&report)[2..]);
 }
 
-pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &World) {
-    let (software, plain) = (world.client_of("centro"), of_source("convenios"));
+pub(super) async fn update_applies_a_bookings_extra_columns(world: &ClinicFixture) {
+    let (software, plain) = (world.client_of("centro"), source_options("convenios"));
     let update = ImportOptions { is_update: true, ..plain.clone() };
     let agenda = "Código;Data;Hora;Código do paciente;Profissional;Convênio;Equipamento\n\
                   a;07/06/2077;09:00;1;Dr. Colunas;Unimed;Laser\n";
     let patients = "Código;Nome;Data de Nascimento\n1;Zoraide Lisboa;15/03/1985\n";
     let folder = ExportFolder::with(&[("pacientes.csv", patients), ("agenda.csv", agenda)]);
     assert!(folder.import(&software, &plain).await.is_clean());
-    let appointment_id = bookings(&software, patient(&software, "Zoraide").await.0).await[0].id.clone();
+    let appointment_id = bookings(&software, find_patient(&software, "Zoraide").await.0).await[0].id.clone();
     let get = v1::GetAppointmentRequest { read: None, appointment_id, content: true };
     let stored = async || {
         let document = software.get_appointment(get.clone()).await.unwrap().appointment.unwrap().document;
@@ -129,7 +133,7 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     };
 
     folder.replace("agenda.csv", "Unimed;Laser", "Amil;Bisturi");
-    assert_eq!(codes(&folder.import(&software, &plain).await), [9074]);
+    assert_eq!(issue_codes(&folder.import(&software, &plain).await), [9074]);
     let report = folder.import(&software, &update).await;
     assert_eq!((report.appointments.updated, stored().await), (1, [false, true, false, true, false]));
     assert!(folder.import(&software, &update).await.nothing_changed());
@@ -151,7 +155,7 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     folder.write("agenda.csv", poorer);
     for export in [&folder, &renamed] {
         let held = export.run(&software, &update).await;
-        assert_eq!((held.changes(), codes(&held)), (0, vec![9342]), "{held:#?}");
+        assert_eq!((held.changes(), issue_codes(&held)), (0, vec![9342]), "{held:#?}");
         assert_eq!(held.issues[0].column.as_deref(), Some("Convênio"));
     }
     let answered = ImportOptions { trusts_export: true, ..update.clone() };
@@ -168,14 +172,14 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
         .unwrap();
     folder.replace("agenda.csv", "Equipamento", "Equipamento;Status");
     folder.replace("agenda.csv", "Bisturi", "Laser;Confirmado");
-    assert_eq!(codes(&folder.import(&software, &update).await), [9264], "the confirmation must stay the staff's");
+    assert_eq!(issue_codes(&folder.import(&software, &update).await), [9264], "the confirmation must stay the staff's");
 
     let rich = "Código;Data;Hora;Código do paciente;Profissional;Status;Serviço;Sala;Duração;CID\nb;07/06/2024;09:00;2;Dr. Colunas;Atendido;Laser;Sala Roxa;90;C49\n";
     let folder = ExportFolder::with(&[
         ("pacientes.csv", "Código;Nome;Nascimento;CID\n2;Zuleide Prata;02/02/1970;C49\n"),
         ("agenda.csv", rich),
     ]);
-    let options = ImportOptions { is_update: true, ..of_source("colunas") };
+    let options = ImportOptions { is_update: true, ..source_options("colunas") };
     assert!(folder.import(&software, &options).await.is_clean());
     folder.write("pacientes.csv", "Código;Nome;Nascimento\n2;Zuleide Prata;02/02/1970\n");
     folder.write("agenda.csv", "Código;Data;Hora;Código do paciente;Profissional\nb;07/06/2024;09:00;2;Dr. Colunas\n");
@@ -187,7 +191,7 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     folder.write("agenda.csv", rich.replace(";CID", "").replace(";C49", "").replace("09:00", "11:00"));
     assert_eq!(folder.import(&reception, &options).await.changes(), 2);
     assert!(folder.import(&reception, &options).await.nothing_changed());
-    let (zuleide, who) = patient(&software, "Zuleide").await;
+    let (zuleide, who) = find_patient(&software, "Zuleide").await;
     let get =
         v1::GetAppointmentRequest { appointment_id: bookings(&software, zuleide).await[0].id.clone(), ..get.clone() };
     for document in [who.document, software.get_appointment(get).await.unwrap().appointment.unwrap().document] {
@@ -195,9 +199,9 @@ pub(super) async fn an_update_brings_the_further_columns_of_a_booking(world: &Wo
     }
 }
 
-pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &World) {
+pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &ClinicFixture) {
     let software = world.client_of("centro");
-    let options = ImportOptions { is_update: true, missing: MissingBookings::Cancel, ..of_source("sem-codigo") };
+    let options = ImportOptions { is_update: true, missing: MissingBookings::Cancel, ..source_options("sem-codigo") };
     let first = "Código;Data;Hora;Código do paciente;Profissional;Serviço;Status\n\
                  a;14/06/2077;09:00;1;Dr. Numerado;Peeling;Cancelado\n";
     let patients = "Código;Nome;Nascimento\n1;Zenaide Bulhões;04/04/1974\n";
@@ -206,13 +210,13 @@ pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &
         ("agenda.csv", &format!("{first}b;15/06/2077;09:00;1;Dr. Numerado;Laser;Confirmado\n")),
     ]);
     assert!(folder.import(&software, &options).await.is_clean());
-    let appointment_id = bookings(&software, patient(&software, "Zenaide").await.0).await.pop().unwrap().id;
+    let appointment_id = bookings(&software, find_patient(&software, "Zenaide").await.0).await.pop().unwrap().id;
 
     for (title, id) in [("", ""), ("Código;", ";")] {
         let rows = [14, 15].map(|day| format!("{id}{day}/06/2077;09:00;1;Dr. Numerado\n")).concat();
         folder.write("agenda.csv", format!("{title}Data;Hora;Código do paciente;Profissional\n{rows}"));
         let held = folder.import(&software, &options).await;
-        assert_eq!((held.changes(), codes(&held)), (0, vec![9342, 9342]), "{held:#?}");
+        assert_eq!((held.changes(), issue_codes(&held)), (0, vec![9342, 9342]), "{held:#?}");
     }
     let other_table = ExportFolder::with(&[("pacientes.csv", patients)]);
     assert!(other_table.import(&software, &ImportOptions { trusts_export: true, ..options.clone() }).await.is_clean());
@@ -229,15 +233,15 @@ pub(super) async fn an_agenda_that_has_lost_its_ids_replaces_no_booking(world: &
     assert!(folder.import(&software, &options).await.is_clean());
     assert_eq!(stored(appointment_id).await, (Cancelled, "Laser".to_owned()), "it has vanished");
 
-    let appointment_id = bookings(&software, patient(&software, "Zenaide").await.0).await.pop().unwrap().id;
+    let appointment_id = bookings(&software, find_patient(&software, "Zenaide").await.0).await.pop().unwrap().id;
     folder.write("pacientes.csv", format!("{patients}2;Zacarias Tupinambá;05/05/1975\n"));
     folder.replace("agenda.csv", "1;Dr. Numerado;Botox", "2;Dr. Numerado;Luz");
     assert!(folder.import(&software, &options).await.is_clean());
     assert_eq!(stored(appointment_id).await, (Cancelled, "Botox".to_owned()), "another patient has it");
 }
 
-pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(world: &World) {
-    let (software, plain) = (world.client_of("centro"), of_source("termos"));
+pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(world: &ClinicFixture) {
+    let (software, plain) = (world.client_of("centro"), source_options("termos"));
     let update = ImportOptions { is_update: true, ..plain.clone() };
     let export = r#"{"resourceType":"Patient","id":"1","name":[{"text":"Genoveva Lacerda"}],"birthDate":"1955-05-05"}
 {"resourceType":"Consent","id":"1","status":"active","patient":{"reference":"Patient/1"},"dateTime":"2024-01-01","category":[{"coding":[{"code":"clinical-images"}]}]}
@@ -247,7 +251,7 @@ pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(wo
     let folder = ExportFolder::with(&[("export.ndjson", export)]);
     let report = folder.import(&software, &plain).await;
     assert!(report.is_clean() && report.records.new == 3, "ids count within their kind: {report:#?}");
-    let (genoveva, _) = patient(&software, "Genoveva").await;
+    let (genoveva, _) = find_patient(&software, "Genoveva").await;
     let revoked = async || {
         let request = v1::ListConsentsRequest { patient_id: genoveva.to_wire(), ..Default::default() };
         software
@@ -260,7 +264,7 @@ pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(wo
             .collect::<Vec<_>>()
     };
     folder.replace("export.ndjson", "\"active\"", "\"inactive\"");
-    assert_eq!((codes(&folder.import(&software, &plain).await), revoked().await), (vec![9265], vec![false]));
+    assert_eq!((issue_codes(&folder.import(&software, &plain).await), revoked().await), (vec![9265], vec![false]));
     let report = folder.import(&software, &update).await;
     assert_eq!((report.consents.updated, revoked().await), (1, vec![true]));
     assert!(folder.import(&software, &update).await.nothing_changed());
@@ -279,7 +283,7 @@ pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(wo
     folder.write("sim.json", consent("2", r#""dateTime":"2025-01-01""#));
     assert_eq!(folder.import(&software, &update).await.consents.new, 1);
     folder.write("nao.json", consent("3", r#""dateTime":"2025-06-01","provision":{"type":"deny"}"#));
-    assert_eq!(codes(&folder.import(&software, &plain).await), [9265]);
+    assert_eq!(issue_codes(&folder.import(&software, &plain).await), [9265]);
     folder.import(&software, &update).await;
     assert_eq!(revoked().await, [true, true]);
 
@@ -288,7 +292,7 @@ pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(wo
     folder.write("extrato.json", consent("4", terms).replace("active", "inactive"));
     assert_eq!((folder.import(&software, &update).await.consents.new, revoked().await), (1, vec![true; 3]));
     folder.write("extrato.json", consent("4", terms));
-    assert!(codes(&folder.import(&software, &update).await).contains(&9275));
+    assert!(issue_codes(&folder.import(&software, &update).await).contains(&9275));
     assert_eq!(revoked().await, [true; 3]);
 
     // A consent that an import had only replaced there leaves its id free, so the source's label still maps to the successor.
@@ -301,28 +305,29 @@ pub(super) async fn a_withdrawn_consent_is_revoked_and_no_undo_brings_it_back(wo
     assert_eq!((folder.import(&software, &update).await.consents.new, revoked().await.len()), (0, 3));
 }
 
-pub(super) async fn the_wrong_file_is_undone_and_the_right_one_starts_afresh(world: &World) {
-    let (software, options) = (world.client_of("centro"), of_source("engano"));
+pub(super) async fn the_wrong_file_is_undone_and_the_right_one_starts_afresh(world: &ClinicFixture) {
+    let (software, options) = (world.client_of("centro"), source_options("engano"));
     let export = |name: &str, allergy: &str| {
-        let patients = format!("Código;Nome;CPF;Alergias\n1;{name};{};{allergy}\n", cpf(700_000_301));
+        let patients = format!("Código;Nome;CPF;Alergias\n1;{name};{};{allergy}\n", cpf_with_check_digits(700_000_301));
         let agenda = "Código;Data;Hora;Código do paciente;Profissional\n1;07/06/2077;09:00;1;Dr. Engano\n";
         ExportFolder::with(&[("pacientes.csv", &patients), ("agenda.csv", agenda)])
     };
     let wrong = export("Hermínia Macedo", "penicilina").import(&software, &options).await;
     undo(&software, &wrong).await;
-    assert_eq!(named(&software, "Hermínia").await, []);
+    assert_eq!(patients_named(&software, "Hermínia").await, []);
 
     let right = export("Isidoro Nogueira", "látex");
     let report = right.import(&software, &options).await;
     assert_eq!((report.is_clean(), report.patients.new, report.records.new, report.appointments.new), (true, 1, 1, 1));
-    let (isidoro, _) = patient(&software, "Isidoro").await;
-    let [allergy] = chart(&software, isidoro).await.try_into().unwrap();
+    let (isidoro, _) = find_patient(&software, "Isidoro").await;
+    let [allergy] = chart_documents(&software, isidoro).await.try_into().unwrap();
     assert!(allergy.contains("látex") && bookings(&software, isidoro).await.len() == 1);
     assert!(right.import(&software, &options).await.nothing_changed());
 }
 
-pub(super) async fn two_tables_that_count_from_1_never_displace_each_other(world: &World) {
-    let (software, update) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("tabelas") });
+pub(super) async fn equal_record_ids_of_two_tables_do_not_collide(world: &ClinicFixture) {
+    let (software, update) =
+        (world.client_of("centro"), ImportOptions { is_update: true, ..source_options("tabelas") });
     let notes = |title: &str, patient: u8| {
         format!(
             "Código;Código do paciente;Data;Evolução\n1;{patient};20/02/2024;{title} um\n2;1;21/02/2024;{title} dois\n"
@@ -337,7 +342,7 @@ pub(super) async fn two_tables_that_count_from_1_never_displace_each_other(world
     for night in [&partial, &all] {
         assert!(night.import(&software, &update).await.nothing_changed());
     }
-    assert_eq!(chart(&software, patient(&software, "Nilo Trindade").await.0).await.len(), 3);
+    assert_eq!(chart_documents(&software, find_patient(&software, "Nilo Trindade").await.0).await.len(), 3);
 
     // Yesterday's agenda file beside today's does not count as a second table.
     for (name, hour) in [("ontem.csv", 9), ("hoje.csv", 10)] {
@@ -347,21 +352,22 @@ pub(super) async fn two_tables_that_count_from_1_never_displace_each_other(world
         );
     }
     let report = all.import(&software, &update).await;
-    assert_eq!((report.appointments.new, codes(&report)), (1, vec![9210]));
+    assert_eq!((report.appointments.new, issue_codes(&report)), (1, vec![9210]));
 }
 
-pub(super) async fn next_years_table_takes_no_record_out_of_a_chart(world: &World) {
-    let (software, update) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("anos") });
+pub(super) async fn next_years_table_takes_no_record_out_of_a_chart(world: &ClinicFixture) {
+    let (software, update) = (world.client_of("centro"), ImportOptions { is_update: true, ..source_options("anos") });
     let export = |row: &str| {
         let notes = format!("Código;Código do paciente;Data;Evolução\n{row}\n");
         ExportFolder::with(&[("p.csv", "Código;Nome;Nascimento\n1;Tarsila Xavante;01/02/1949\n"), ("e.csv", &notes)])
     };
     export("1;1;10/01/2025;Melanoma").import(&software, &update).await;
     let report = export("1;1;20/11/2026;Dieta").import(&software, &update).await;
-    assert_eq!((report.changes(), codes(&report)), (0, vec![9287]));
+    assert_eq!((report.changes(), issue_codes(&report)), (0, vec![9287]));
     let report = export("1;1;11/01/2025;Melanoma").import(&software, &update).await;
-    assert_eq!((report.records.updated, codes(&report)), (1, vec![]), "only the date was corrected");
-    let [note] = chart(&software, patient(&software, "Tarsila Xavante").await.0).await.try_into().unwrap();
+    assert_eq!((report.records.updated, issue_codes(&report)), (1, vec![]), "only the date was corrected");
+    let [note] =
+        chart_documents(&software, find_patient(&software, "Tarsila Xavante").await.0).await.try_into().unwrap();
     assert!(note.contains("Melanoma") && note.contains("2025-01-11"), "{note}");
     for (text, listed) in [("Melanoma in situ", vec![]), ("Dieta", vec![9289])] {
         let report = export(&format!("1;1;11/01/2025;{text}")).import(&software, &update).await;
@@ -372,10 +378,10 @@ pub(super) async fn next_years_table_takes_no_record_out_of_a_chart(world: &Worl
     }
 
     let titles = ExportFolder::with(&[("p.csv", "Código;Nome;Nascimento\n")]);
-    assert_eq!(codes(&titles.import(&software, &update).await), [Fault::Empty.number()]);
+    assert_eq!(issue_codes(&titles.import(&software, &update).await), [Fault::Empty.number()]);
 }
 
-pub(super) async fn each_program_keeps_its_professional_1(world: &World) {
+pub(super) async fn equal_professional_ids_of_two_sources_do_not_collide(world: &ClinicFixture) {
     let software = world.client_of("centro");
     let mut seen = Vec::new();
     for (source, name, doctor) in [("um", "Paulo Ximenes", "Dra. Elisa"), ("dois", "Pietra Yamada", "Dr. Fábio")] {
@@ -388,7 +394,7 @@ pub(super) async fn each_program_keeps_its_professional_1(world: &World) {
             r#"{{"resourceType":"Patient","id":"1","name":[{{"text":"{name}"}}]}}
 {{"resourceType":"Practitioner","id":"1","name":[{{"text":"{doctor}"}}]}}"#
         );
-        let update = ImportOptions { is_update: true, ..of_source(source) };
+        let update = ImportOptions { is_update: true, ..source_options(source) };
         let first = ExportFolder::with(&[("p.ndjson", &people), ("a.json", &booking(1))]);
         assert_eq!(first.import(&software, &update).await.practitioners.new, 1);
         assert!(first.import(&software, &update).await.nothing_changed());
@@ -396,23 +402,24 @@ pub(super) async fn each_program_keeps_its_professional_1(world: &World) {
         assert_eq!(renamed.import(&software, &update).await.practitioners.updated, 1, "{source}");
         let partial = ImportOptions { missing: MissingBookings::Keep, ..update };
         assert!(ExportFolder::with(&[("a.json", &booking(2))]).import(&software, &partial).await.is_clean());
-        let booked = bookings(&software, patient(&software, name).await.0).await;
+        let booked = bookings(&software, find_patient(&software, name).await.0).await;
         seen.extend(booked.into_iter().map(|one| one.slot.unwrap().practitioner_id));
     }
     assert!(seen[0] == seen[1] && seen[1] != seen[2] && seen[2] == seen[3], "{seen:?}");
 }
 
-pub(super) async fn truncated_export_removes_nothing(world: &World) {
-    let (software, update) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("cortado") });
+pub(super) async fn truncated_export_removes_nothing(world: &ClinicFixture) {
+    let (software, update) =
+        (world.client_of("centro"), ImportOptions { is_update: true, ..source_options("cortado") });
     let patients = "Código;Data de Nascimento;Nome\n1;01/01/1951;Mirna Vasques de Oliveira\n";
     let notes = "Código;Código do paciente;Data;Evolução\n1;1;20/02/2024;Prednisona 100 mg. Não usar AAS.\n";
     let folder = ExportFolder::with(&[("p.csv", patients), ("e.csv", notes)]);
     folder.import(&software, &update).await;
     folder.replace("p.csv", " Oliveira\n", "");
     folder.replace("e.csv", " mg. Não usar AAS.\n", "");
-    assert_eq!(codes(&folder.import(&software, &update).await), [9072, 9333]);
+    assert_eq!(issue_codes(&folder.import(&software, &update).await), [9072, 9333]);
     let report = folder.import(&software, &ImportOptions { trusts_export: true, ..update.clone() }).await;
-    assert_eq!((report.changes(), codes(&report)), (0, vec![9203, 9203]));
+    assert_eq!((report.changes(), issue_codes(&report)), (0, vec![9203, 9203]));
     // If the files have no final newline, a corrected file needs none either.
     folder.write("p.csv", patients.replace("Oliveira\n", "Oliveira Abreu"));
     folder.write("e.csv", notes.replace("100", "10").replace("AAS.\n", "dipirona."));

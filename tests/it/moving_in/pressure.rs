@@ -3,23 +3,24 @@
 use super::*;
 use plantao_import::ImportProgress;
 use plantao_import_read::Phase;
-use plantao_synthetic::cpf;
+use plantao_synthetic::cpf_with_check_digits;
 use plantao_test_harness::benchmark::is_full_size;
 use plantao_test_harness::clinic::world::SOFTWARE;
 use std::fmt::Write as _;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-fn patients(family: &str, first_cpf: u32, count: u32) -> String {
+fn patients_csv(family: &str, first_cpf: u32, count: u32) -> String {
     (0..count).fold(String::from("Código;Nome;CPF;Data de Nascimento;Celular\n"), |mut table, n| {
         let name: String = n.to_string().bytes().map(|digit| char::from(digit - b'0' + b'a')).collect();
-        writeln!(table, "{n};Nome{name} {family};{};15/03/1985;11 9{n:08}", cpf(first_cpf + n)).unwrap();
+        writeln!(table, "{n};Nome{name} {family};{};15/03/1985;11 9{n:08}", cpf_with_check_digits(first_cpf + n))
+            .unwrap();
         table
     })
 }
 
 /// Generates an agenda with twenty bookings a day, one for each patient.
-fn agenda(practitioner: &str, count: u32) -> String {
+fn agenda_csv(practitioner: &str, count: u32) -> String {
     (0..count).fold(String::from("Data;Hora;Código do paciente;Profissional\n"), |mut table, n| {
         let day = jiff::civil::date(2078, 1, 1) + jiff::Span::new().days(n / 20);
         writeln!(table, "{day};{:02}:{:02};{n};{practitioner}", 8 + n % 20 / 2, n % 2 * 30).unwrap();
@@ -27,19 +28,19 @@ fn agenda(practitioner: &str, count: u32) -> String {
     })
 }
 
-pub(super) async fn two_imports_at_once_store_everything_once(world: &World) {
+pub(super) async fn two_imports_at_once_store_everything_once(world: &ClinicFixture) {
     let folder = ExportFolder::with(&[
-        ("p.csv", &patients("Simultâneo", 720_000_000, 200)),
-        ("a.csv", &agenda("Dra. Dupla", 200)),
+        ("p.csv", &patients_csv("Simultâneo", 720_000_000, 200)),
+        ("a.csv", &agenda_csv("Dra. Dupla", 200)),
     ]);
-    let (centro, jardins, options) = (world.client_of("centro"), world.client_of("jardins"), of_source("dupla"));
+    let (centro, jardins, options) = (world.client_of("centro"), world.client_of("jardins"), source_options("dupla"));
     let (one, other) = tokio::join!(folder.run(&centro, &options), folder.run(&jardins, &options));
     assert!(one.is_clean() && other.is_clean(), "{:?} {:?}", one.issues.first(), other.issues.first());
     let new: Vec<u64> = tallies(&one).iter().zip(tallies(&other)).map(|(one, other)| one.new + other.new).collect();
     assert_eq!(new, [1, 1, 200, 0, 200, 0, 0]);
 }
 
-pub(super) async fn a_folder_that_changes_stops_its_import(world: &World) {
+pub(super) async fn a_folder_that_changes_stops_its_import(world: &ClinicFixture) {
     let software = world.client_of("centro");
     let notes = |text: &str| format!("Código do paciente;Data;Evolução\n1;20/02/2024;{text}\n");
     let folder =
@@ -50,19 +51,25 @@ pub(super) async fn a_folder_that_changes_stops_its_import(world: &World) {
             folder.write("r.csv", notes("de outra pessoa"));
         }
     };
-    let report =
-        Importer::new(&software).with_options(of_source("mutante")).run(folder.0.path(), &export_again).await.unwrap();
+    let report = Importer::new(&software)
+        .with_options(source_options("mutante"))
+        .run(folder.0.path(), &export_again)
+        .await
+        .unwrap();
     assert_eq!((report.stopped_code, report.issues[0].file.as_str()), (Some(9251), "r.csv"));
-    assert_eq!(chart(&software, patient(&software, "Quitéria Salgado").await.0).await, Vec::<String>::new());
+    assert_eq!(
+        chart_documents(&software, find_patient(&software, "Quitéria Salgado").await.0).await,
+        Vec::<String>::new()
+    );
 }
 
 /// A dry run uses the most memory, because it cannot ask the cluster about what it would have written.
-pub(super) async fn a_million_rows_need_at_most_300_mib(world: &World) {
+pub(super) async fn a_million_rows_need_at_most_300_mib(world: &ClinicFixture) {
     let rows = if is_full_size() { 1_000_000 } else { 4_000 };
-    let only_patients = ExportFolder::with(&[("p.csv", &patients("Milhão", 100_000_000, rows))]);
+    let only_patients = ExportFolder::with(&[("p.csv", &patients_csv("Milhão", 100_000_000, rows))]);
     let both = ExportFolder::with(&[
-        ("p.csv", &patients("Milhão", 100_000_000, rows / 2)),
-        ("a.csv", &agenda("Dra. Milhão", rows / 2)),
+        ("p.csv", &patients_csv("Milhão", 100_000_000, rows / 2)),
+        ("a.csv", &agenda_csv("Dra. Milhão", rows / 2)),
     ]);
     for folder in [only_patients, both] {
         let words = [
@@ -76,7 +83,7 @@ pub(super) async fn a_million_rows_need_at_most_300_mib(world: &World) {
             "json",
             folder.0.path().to_str().unwrap(),
         ];
-        let mut cli = crate::clinic::undo::command(world, SOFTWARE, &words);
+        let mut cli = crate::clinic::undo::cli_command(world, SOFTWARE, &words);
         let (mut child, started) = (cli.stdout(Stdio::null()).spawn().unwrap(), Instant::now());
         let mut peak_kib = 0;
         let status = loop {

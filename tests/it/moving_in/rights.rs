@@ -11,8 +11,9 @@ const STRANGERS: [&str; 5] = [
     "rede/dpo/dora",
 ];
 
-pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &World) {
-    let (software, update) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("direitos") });
+pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &ClinicFixture) {
+    let (software, update) =
+        (world.client_of("centro"), ImportOptions { is_update: true, ..source_options("direitos") });
     let folder = ExportFolder::with(&[
         ("p.csv", "Código;Nome;Nascimento;Alergias\n1;Zuleica Wanderley;01/02/1949;látex\n"),
         ("a.csv", "Código;Data;Hora;Código do paciente;Profissional\n1;06/09/2077;09:00;1;Dr. Direito\n"),
@@ -20,9 +21,13 @@ pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &World)
     let report = folder.import(&software, &update).await;
     assert_eq!(Vec::from_iter(report.units_without_zone), ["centro"]);
     let import = report.id.unwrap();
-    let (zuleica, _) = patient(&software, "Zuleica Wanderley").await;
+    let (zuleica, _) = find_patient(&software, "Zuleica Wanderley").await;
     let seen = async || {
-        (patient(&software, "Zuleica").await, chart(&software, zuleica).await, bookings(&software, zuleica).await)
+        (
+            find_patient(&software, "Zuleica").await,
+            chart_documents(&software, zuleica).await,
+            bookings(&software, zuleica).await,
+        )
     };
     let before = seen().await;
     folder.replace("p.csv", "látex\n", "iodo\n2;Zuleica Outra;03/04/1950;\n");
@@ -36,16 +41,16 @@ pub(super) async fn other_units_and_roles_neither_import_nor_undo(world: &World)
     }
 }
 
-pub(super) async fn reception_does_not_take_back_the_diagnosis_of_anothers_import(world: &World) {
-    let (software, update) = (world.client_of("centro"), ImportOptions { is_update: true, ..of_source("cid") });
+pub(super) async fn reception_cannot_undo_an_imported_diagnosis(world: &ClinicFixture) {
+    let (software, update) = (world.client_of("centro"), ImportOptions { is_update: true, ..source_options("cid") });
     let folder = ExportFolder::with(&[("p.csv", "Código;Nome;Nascimento;CID\n1;Ondina Valverde;01/02/1949;M10\n")]);
     folder.import(&software, &update).await;
     folder.replace("p.csv", "M10", "C50");
     let import = folder.import(&software, &update).await.id.unwrap();
-    let imported = patient(&software, "Ondina Valverde").await;
+    let imported = find_patient(&software, "Ondina Valverde").await;
     let reception = world.cluster.client("centro/reception/totem", &["centro"]);
     undo_import(&reception, import, UndoMode::Apply, &|_| {}).await.unwrap();
-    assert_eq!(patient(&software, "Ondina Valverde").await, imported);
+    assert_eq!(find_patient(&software, "Ondina Valverde").await, imported);
     undo_import(&software, import, UndoMode::Apply, &|_| {}).await.unwrap();
-    assert_ne!(patient(&software, "Ondina Valverde").await, imported);
+    assert_ne!(find_patient(&software, "Ondina Valverde").await, imported);
 }

@@ -2,8 +2,8 @@
 
 use super::*;
 use futures_util::{StreamExt as _, stream};
-use plantao_synthetic::cpf;
-use plantao_test_harness::benchmark::size;
+use plantao_synthetic::cpf_with_check_digits;
+use plantao_test_harness::benchmark::workload_size;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
@@ -51,8 +51,8 @@ struct GeneratedClinic {
     notes: u64,
 }
 
-fn family(seed: u64) -> String {
-    format!("Quem{}", letters(seed))
+fn family_name(seed: u64) -> String {
+    format!("Quem{}", seed_word(seed))
 }
 
 /// Returns the same name, spelled as another person might type it.
@@ -62,7 +62,7 @@ fn respelled(name: &str, rng: &mut TestRng) -> String {
             format!("{first} {}. {}", middle.chars().next().unwrap(), rest.join(" "))
         }
         (1, _) => name.to_uppercase(),
-        _ => plantao_net::normalize::fold(name),
+        _ => plantao_net::normalize::fold_case_and_accents(name),
     }
 }
 
@@ -72,8 +72,8 @@ impl GeneratedClinic {
         let person = |(mark, (given, year, of_cpf, of_phone)): (usize, (&str, u32, u32, u32))| Person {
             mark,
             number: 1_000 + seed * 20 + mark as u64,
-            name: format!("{given} {}", family(seed)),
-            cpf: if rng.below(3) == 0 { String::new() } else { cpf(720_000_000 + nth * 10 + of_cpf) },
+            name: format!("{given} {}", family_name(seed)),
+            cpf: if rng.below(3) == 0 { String::new() } else { cpf_with_check_digits(720_000_000 + nth * 10 + of_cpf) },
             born: format!("{}/{:02}/{year}", 13 + year % 15, 1 + year % 11),
             phone: format!("11 97{nth:03}-000{of_phone}"),
         };
@@ -81,13 +81,13 @@ impl GeneratedClinic {
         Self { to_come: listed.split_off(AT_FIRST), listed, rng, notes: seed * 1_000 }
     }
 
-    fn anybody(&mut self) -> usize {
+    fn random_person(&mut self) -> usize {
         self.rng.below(self.listed.len() as u64) as usize
     }
 
     fn list_patients(&mut self, night: u64, table: &mut String) {
         if night > 0 && self.rng.below(2) == 0 {
-            let (leaves, comes) = (self.anybody(), self.rng.below(self.to_come.len() as u64) as usize);
+            let (leaves, comes) = (self.random_person(), self.rng.below(self.to_come.len() as u64) as usize);
             self.listed[leaves] = Person { number: self.listed[leaves].number, ..self.to_come.swap_remove(comes) };
         }
         table.extend(self.listed.iter().map(|person| person.row(&person.name)));
@@ -95,7 +95,7 @@ impl GeneratedClinic {
 
     /// Writes a note. A wrong number or CPF always comes with contradicting data, because otherwise no importer could detect it.
     fn write_note(&mut self, table: &mut String) {
-        let [person, other] = [self.anybody(), self.anybody()].map(|at| self.listed[at].clone());
+        let [person, other] = [self.random_person(), self.random_person()].map(|at| self.listed[at].clone());
         let name = if self.rng.below(3) == 0 { respelled(&person.name, &mut self.rng) } else { person.name.clone() };
         let Person { number, cpf, born, mark, .. } = &person;
         let who = match self.rng.below(8) {
@@ -117,26 +117,26 @@ impl GeneratedClinic {
 /// Returns the number of a clinic's stored notes, and each chart that mixes two people, with the clinic's rows.
 async fn read_back(software: &Cluster, seed: u64, files: &str) -> (u64, Vec<String>) {
     let (mut stored, mut wrong) = (0, Vec::new());
-    for patient in named(software, &family(seed)).await {
-        let mut documents = chart(software, Id::from_wire(&patient.id).unwrap()).await;
+    for patient in patients_named(software, &family_name(seed)).await {
+        let mut documents = chart_documents(software, Id::from_wire(&patient.id).unwrap()).await;
         stored += documents.len() as u64;
         documents.push(String::from_utf8(patient.demographics.unwrap().document.to_vec()).unwrap());
         let people: BTreeSet<&str> = documents.iter().map(|it| &it[it.find("pessoa-").unwrap()..][..9]).collect();
         if people.len() > 1 {
-            let own = files.lines().filter(|line| line.to_lowercase().contains(&family(seed).to_lowercase()));
+            let own = files.lines().filter(|line| line.to_lowercase().contains(&family_name(seed).to_lowercase()));
             wrong.push(format!("seed {seed}: {}\n{}", documents.join("\n"), own.collect::<Vec<_>>().join("\n")));
         }
     }
     (stored, wrong)
 }
 
-pub(super) async fn in_five_nights_no_note_enters_a_chart_that_its_files_speak_against(world: &World) {
+pub(super) async fn five_nightly_imports_put_no_note_in_a_wrong_chart(world: &ClinicFixture) {
     let (software, mut written, mut stored, mut wrong) = (world.client_of("centro"), 0, 0, Vec::new());
-    for source in 0..size(1, 20) as u64 {
+    for source in 0..workload_size(1, 20) as u64 {
         let seeds = source * CLINICS_OF_A_SOURCE..(source + 1) * CLINICS_OF_A_SOURCE;
         let mut clinics: Vec<GeneratedClinic> = seeds.clone().map(GeneratedClinic::new).collect();
         let (options, mut files) =
-            (ImportOptions { is_update: true, ..of_source(&format!("quem-{source}")) }, String::new());
+            (ImportOptions { is_update: true, ..source_options(&format!("quem-{source}")) }, String::new());
         for night in 0..NIGHTS {
             let (mut patients, mut notes, folder) = (PATIENTS.to_owned(), NOTES.to_owned(), ExportFolder::with(&[]));
             // Every other night, the export has only the notes.
@@ -168,7 +168,7 @@ const GIVEN: &str = "Maria,Maria,Maria,Ana,Ana,José,José,João,Antônio,Franci
 const FAMILY: &str = "da Silva,da Silva,da Silva,dos Santos,dos Santos,Oliveira,de Souza,Rodrigues,Ferreira,Alves,Pereira,Lima,\
                       Gomes,Araújo,Gonçalves,Magalhães,Simões,Brandão,Damião,Romão,Assunção,Galvão,Falcão,Guimarães,Sá";
 
-pub(super) async fn other_spellings_hold_back_at_most_25_of_5000_patients(world: &World) {
+pub(super) async fn other_spellings_hold_back_at_most_25_of_5000_patients(world: &ClinicFixture) {
     let (software, mut rng) = (world.client_of("centro"), TestRng(66));
     let pick =
         |list: &'static str, rng: &mut TestRng| list.split(',').nth(rng.below(list.split(',').count() as u64) as usize);
@@ -180,7 +180,7 @@ pub(super) async fn other_spellings_hold_back_at_most_25_of_5000_patients(world:
             mark: 0,
             number: nth.into(),
             name: words.join(" "),
-            cpf: if rng.below(4) == 0 { String::new() } else { cpf(730_000_000 + nth) },
+            cpf: if rng.below(4) == 0 { String::new() } else { cpf_with_check_digits(730_000_000 + nth) },
             born: format!("{:02}/{:02}/{}", 1 + rng.below(28), 1 + rng.below(12), 1935 + rng.below(85)),
             phone: format!("11 96000-{nth:04}"),
         };
@@ -193,11 +193,11 @@ pub(super) async fn other_spellings_hold_back_at_most_25_of_5000_patients(world:
         };
         writeln!(notes, "{nth};{who};20/02/2024;Retorno").unwrap();
     }
-    let options = ImportOptions { is_update: true, ..of_source("grafias") };
+    let options = ImportOptions { is_update: true, ..source_options("grafias") };
     assert_eq!(ExportFolder::with(&[("pacientes.csv", &first)]).run(&software, &options).await.patients.new, 5_000);
     let next = ExportFolder::with(&[("pacientes.csv", &second), ("evolucoes.csv", &notes)]);
     let report = next.run(&software, &ImportOptions { is_dry_run: true, ..options }).await;
     let held = report.patients.held_back + (5_000 - report.records.new);
-    crate::cut_off::report(&format!("of 5,000 patients, {held} were held or had their note held"));
+    crate::cut_off::print_measurement(&format!("of 5,000 patients, {held} were held or had their note held"));
     assert!(held <= 25, "{held}: {:#?}", report.issues);
 }

@@ -7,7 +7,7 @@ use plantao_client::images::NewImage;
 use plantao_client::{Cluster, Error, Id};
 use plantao_proto::public::v1::{self as wire, MediaType};
 use plantao_test_harness::clinic::gallery;
-use plantao_test_harness::clinic::world::{DAY, NOON, World, id};
+use plantao_test_harness::clinic::world::{ClinicFixture, DAY, NOON, random_id};
 
 pub(super) const NODES: [&str; 3] = ["centro", "jardins", "cofre"];
 pub(super) const UNITS: [&str; 2] = ["centro", "jardins"];
@@ -29,48 +29,52 @@ pub(super) struct ChartEntry {
 }
 
 impl ChartEntry {
-    pub(super) async fn add(world: &World, patient: Id, at_ms: i64) -> Self {
-        let (software, record) = (world.client_of("centro"), id());
-        let request =
-            wire::AddRecordRequest { authored_ms: at_ms, document: note(record), ..world.record(record, patient) };
+    pub(super) async fn add(world: &ClinicFixture, patient: Id, at_ms: i64) -> Self {
+        let (software, record) = (world.client_of("centro"), random_id());
+        let request = wire::AddRecordRequest {
+            authored_ms: at_ms,
+            document: note_document(record),
+            ..world.record_request(record, patient)
+        };
         software.add_record(request).await.unwrap();
-        let image = gallery::image(world, patient, gallery::consent(world, patient).await, MediaType::Dicom);
-        let photograph = [&gallery::dicom(1, 5_000)[..], record.as_bytes()].concat().into();
-        gallery::put(&software, &NewImage { taken_ms: at_ms, ..image.clone() }, &photograph).await.unwrap();
+        let image =
+            gallery::new_image(world, patient, gallery::record_image_consent(world, patient).await, MediaType::Dicom);
+        let photograph = [&gallery::sample_dicom(1, 5_000)[..], record.as_bytes()].concat().into();
+        gallery::upload_image(&software, &NewImage { taken_ms: at_ms, ..image.clone() }, &photograph).await.unwrap();
         Self { patient, record, image: image.image_id, photograph }
     }
 
-    pub(super) async fn reads_back(&self, world: &World) {
+    pub(super) async fn assert_readable(&self, world: &ClinicFixture) {
         for unit in UNITS {
-            assert_eq!(read_record(&world.client_of(unit), self.record).await.unwrap(), note(self.record));
+            assert_eq!(read_record(&world.client_of(unit), self.record).await.unwrap(), note_document(self.record));
         }
         gallery::assert_reads_back(world, self.image, &self.photograph, &UNITS).await;
     }
 }
 
-pub(super) fn note(record: Id) -> Bytes {
+pub(super) fn note_document(record: Id) -> Bytes {
     format!("evolução {record}").into()
 }
 
 /// Returns a name that is unique to the patient, made of letters only.
-pub(super) fn name(patient: Id) -> String {
+pub(super) fn patient_name(patient: Id) -> String {
     let word: String = patient.as_bytes().iter().map(|byte| char::from(b'a' + byte % 26)).collect();
     format!("Paciente {word}")
 }
 
 pub(super) fn registration(unit: Id, patient: Id) -> wire::RegisterPatientRequest {
     let document = format!(r#"{{"resourceType":"Patient","identifier":[{{"value":"n{patient}"}}]}}"#).into();
-    let demographics = Some(wire::Demographics { name: name(patient), document, ..Default::default() });
+    let demographics = Some(wire::Demographics { name: patient_name(patient), document, ..Default::default() });
     wire::RegisterPatientRequest { header: None, patient_id: patient.to_wire(), unit_id: unit.to_wire(), demographics }
 }
 
-pub(super) async fn register(world: &World, count: usize) -> Vec<Id> {
+pub(super) async fn register(world: &ClinicFixture, count: usize) -> Vec<Id> {
     let software = world.client_of("centro");
     let one = async |patient| {
         software.register_patient(registration(world.centro.unit, patient)).await.unwrap();
         patient
     };
-    stream::repeat_with(id).take(count).map(one).buffered(CALLS_AT_ONCE).collect().await
+    stream::repeat_with(random_id).take(count).map(one).buffered(CALLS_AT_ONCE).collect().await
 }
 
 pub(super) async fn read_name(software: &Cluster, patient: Id) -> Result<String, Error> {
@@ -83,25 +87,25 @@ pub(super) async fn read_record(software: &Cluster, record: Id) -> Result<Bytes,
     Ok(software.get_record(request).await?.document)
 }
 
-pub(super) async fn all_read_back(software: &Cluster, patients: &[Id]) {
-    let one = async |patient: &Id| assert_eq!(read_name(software, *patient).await.unwrap(), name(*patient));
+pub(super) async fn assert_all_read_back(software: &Cluster, patients: &[Id]) {
+    let one = async |patient: &Id| assert_eq!(read_name(software, *patient).await.unwrap(), patient_name(*patient));
     stream::iter(patients).for_each_concurrent(CALLS_AT_ONCE, one).await;
 }
 
 /// Builds an operator's command that also needs the public plane, because the terminal knows only admin endpoints.
-pub(super) fn operator_command(world: &World, words: &str) -> String {
-    format!("plantao --endpoint {} {words}", world.cluster.node("centro").public())
+pub(super) fn operator_command(world: &ClinicFixture, words: &str) -> String {
+    format!("plantao --endpoint {} {words}", world.cluster.node("centro").public_address())
 }
 
-pub(super) async fn copies_are_proven(clinic: &BackupFixture) {
+pub(super) async fn assert_copies_proven(clinic: &BackupFixture) {
     for command in ["plantao digest", "plantao compliance 321"] {
         clinic.terminal.run_with_retries(&clinic.world, command).await;
     }
 }
 
 /// How many of these patients an extract with these flags shows.
-pub(super) fn extracted(clinic: &BackupFixture, flags: &str, patients: &[Id]) -> usize {
-    clinic.output(0, &format!("rm -rf extrato && plantaod extract {flags} --out extrato"));
+pub(super) fn count_extracted(clinic: &BackupFixture, flags: &str, patients: &[Id]) -> usize {
+    clinic.run_expecting(0, &format!("rm -rf extrato && plantaod extract {flags} --out extrato"));
     let list = std::fs::read_to_string(clinic.path("extrato/pacientes.csv")).unwrap();
-    patients.iter().filter(|patient| list.contains(&name(**patient))).count()
+    patients.iter().filter(|patient| list.contains(&patient_name(**patient))).count()
 }

@@ -2,22 +2,24 @@
 //! which makes the copy 5,000 records and 1 GiB of images.
 
 use super::People;
-use super::charts::{UNITS, name, read_name, register, registration};
+use super::charts::{UNITS, patient_name, read_name, register, registration};
 use crate::archive::BackupFixture;
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
 use plantao_client::images::{NewDocument, PutOptions};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
-use plantao_fhir::patient_copy::{CopySummary, ExportError, export};
+use plantao_fhir::patient_copy::{CopySummary, ExportError, export_patient_copy};
 use plantao_net::archive::sha256;
 use plantao_net::time::format_rfc3339;
 use plantao_privacy::{list_affected_patients, spreadsheets};
 use plantao_proto::public::v1::{self as wire, CopyRequestStage, MediaType};
-use plantao_test_harness::benchmark::{assert_within, is_full_size};
+use plantao_test_harness::benchmark::{assert_benchmark_time, is_full_size};
 use plantao_test_harness::clinic::gallery::{self, MIB};
-use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, PEOPLE, World, booking, id, refusal_code};
-use plantao_test_harness::cluster::text;
+use plantao_test_harness::clinic::world::{
+    ClinicFixture, DAY, MINUTE, NOON, PEOPLE, book_request, random_id, refusal_code,
+};
+use plantao_test_harness::cluster::output_text;
 use plantao_test_harness::wait::until;
 use plantao_test_needs::has_python;
 use serde_json::json;
@@ -58,14 +60,14 @@ struct Chart {
 }
 
 impl Chart {
-    async fn write(world: &World) -> Self {
+    async fn write(world: &ClinicFixture) -> Self {
         let is_full = is_full_size();
         let (records, images, image_bytes) = if is_full { (5_000, 128, 8 * MIB) } else { (300, 2, MIB + 7) };
-        let (software, main, duplicate) = (world.client_of("centro"), id(), id());
+        let (software, main, duplicate) = (world.client_of("centro"), random_id(), random_id());
         for (patient, place) in [(main, world.centro), (duplicate, world.jardins)] {
             software.register_patient(registration(place.unit, patient)).await.unwrap();
         }
-        let first = booking(duplicate, world.jardins.slot(0, NOON + DAY, 30));
+        let first = book_request(duplicate, world.jardins.slot(0, NOON + DAY, 30));
         let (appointment_id, slot) = (first.appointment_id.clone(), Some(world.jardins.slot(0, NOON, 30)));
         software.book(first).await.unwrap();
         let moved = wire::MoveAppointmentRequest { appointment_id, seen_version: 1, slot, ..Default::default() };
@@ -87,7 +89,7 @@ impl Chart {
     }
 
     /// Writes the records newest first, alternating between the units.
-    async fn write_records(&self, world: &World) {
+    async fn write_records(&self, world: &ClinicFixture) {
         let software = world.client_of("centro");
         let add = async |nth: usize| {
             let (patient, place) = [(self.main, world.centro), (self.duplicate, world.jardins)][nth % 2];
@@ -96,15 +98,15 @@ impl Chart {
                 unit_id: place.unit.to_wire(),
                 authored_ms: NOON - 400 * DAY + nth as i64 * MINUTE,
                 document: json!({ "resourceType": "Observation", "note": [{ "text": note }] }).to_string().into(),
-                ..world.record(id(), patient)
+                ..world.record_request(random_id(), patient)
             };
             software.add_record(request).await.unwrap();
         };
         stream::iter((0..self.records).rev()).for_each_concurrent(64, add).await;
 
-        let (corrected, withdrawn) = (id(), id());
+        let (corrected, withdrawn) = (random_id(), random_id());
         for (record, text) in [(corrected, "dose de <b>50</b> mg"), (withdrawn, WITHDRAWN)] {
-            let request = wire::AddRecordRequest { document: text.into(), ..world.record(record, self.main) };
+            let request = wire::AddRecordRequest { document: text.into(), ..world.record_request(record, self.main) };
             software.add_record(request).await.unwrap();
         }
         let (record_id, reason, document) = (corrected.to_wire(), "erro de digitação".into(), "dose de 5 mg".into());
@@ -117,14 +119,14 @@ impl Chart {
     }
 
     /// Writes images whose consent is then revoked, and a document in the other unit that is named after the patient.
-    async fn write_files(&mut self, world: &World, images: u8, image_bytes: usize) {
-        let (software, consent) = (world.client_of("centro"), gallery::consent(world, self.main).await);
+    async fn write_files(&mut self, world: &ClinicFixture, images: u8, image_bytes: usize) {
+        let (software, consent) = (world.client_of("centro"), gallery::record_image_consent(world, self.main).await);
         let hex = |bytes: &[u8]| sha256(bytes).map(|byte| format!("{byte:02x}")).concat();
-        let pattern = gallery::dicom(1, image_bytes - 1);
+        let pattern = gallery::sample_dicom(1, image_bytes - 1);
         for nth in 0..images {
-            let image = gallery::image(world, self.main, consent, MediaType::Dicom);
+            let image = gallery::new_image(world, self.main, consent, MediaType::Dicom);
             let bytes = Bytes::from([&pattern[..], &[nth]].concat());
-            gallery::put(&software, &image, &bytes).await.unwrap();
+            gallery::upload_image(&software, &image, &bytes).await.unwrap();
             self.files.insert(format!("imagens/{}.dcm", image.image_id), hex(&bytes));
         }
         let (consent_id, reason) = (consent.to_wire(), "a pedido".into());
@@ -133,13 +135,13 @@ impl Chart {
             .await
             .unwrap();
         let document = NewDocument {
-            id: id(),
+            id: random_id(),
             patient_id: Some(self.duplicate),
             unit_id: world.jardins.unit,
             consent_id: None,
             kind: "report".into(),
             date_ms: NOON,
-            name: format!("{}.pdf", name(self.main)),
+            name: format!("{}.pdf", patient_name(self.main)),
             remarks: String::new(),
         };
         let bytes = Bytes::from_static(b"%PDF-1.4 laudo");
@@ -147,7 +149,7 @@ impl Chart {
         self.files.insert(format!("documentos/{}.pdf", document.id), hex(&bytes));
     }
 
-    fn is_whole_in(&self, world: &World, entries: &BTreeMap<String, String>) {
+    fn assert_complete_in(&self, world: &ClinicFixture, entries: &BTreeMap<String, String>) {
         let is_file = |path: &str| !path.ends_with(".html") && !path.ends_with(".ndjson");
         assert!(entries.iter().filter(|(path, _)| is_file(path)).eq(&self.files), "{:?}", entries.keys());
         let chart = &entries["prontuario.html"];
@@ -158,8 +160,8 @@ impl Chart {
             ("prontuario.html", "Motivo: erro de digitação"),
             ("prontuario.html", "dose de &lt;b&gt;50&lt;/b&gt; mg"),
             ("prontuario.html", "Unidade jardins"),
-            ("cadastro.html", name(self.main).as_str()),
-            ("cadastro.html", name(self.duplicate).as_str()),
+            ("cadastro.html", patient_name(self.main).as_str()),
+            ("cadastro.html", patient_name(self.duplicate).as_str()),
             ("agendamentos.html", "01/03/2027 09:00 às 09:30</td><td>Unidade jardins</td><td>Profissional 0"),
             ("agendamentos.html", "versão anterior: 02/03/2027 09:00"),
             ("cadastro.html", "que foi substituída"),
@@ -185,7 +187,7 @@ impl Chart {
 }
 
 /// Waits until the cluster has recorded a certificate, and returns its actor id.
-async fn actor(world: &World, officer: &Cluster, who: &str) -> Bytes {
+async fn wait_for_actor_id(world: &ClinicFixture, officer: &Cluster, who: &str) -> Bytes {
     until("the network to know a certificate", || async {
         let request = wire::ListPatientsRequest { read: None, page: None };
         world.cluster.client(who, &UNITS).list_patients(request).await.map_err(|error| error.to_string())?;
@@ -195,15 +197,15 @@ async fn actor(world: &World, officer: &Cluster, who: &str) -> Bytes {
     .await
 }
 
-async fn stage(officer: &Cluster) -> CopyRequestStage {
+async fn copy_request_stage(officer: &Cluster) -> CopyRequestStage {
     let request = wire::ListCopyRequestsRequest { read: Some(LINEARIZABLE), page: None };
     officer.list_copy_requests(request).await.unwrap().requests[0].stage()
 }
 
 /// Exports with the CLI. Returns the elapsed time, and the CLI's peak memory in MiB.
-async fn export_with_cli(world: &World, number: u32, to: &Path) -> (Duration, u64) {
+async fn export_with_cli(world: &ClinicFixture, number: u32, to: &Path) -> (Duration, u64) {
     let words = ["privacy", "copy", "export", &number.to_string(), "--to", to.to_str().unwrap()];
-    let mut cli = crate::clinic::undo::command(world, CLINICIAN, &words);
+    let mut cli = crate::clinic::undo::cli_command(world, CLINICIAN, &words);
     let (mut child, started) = (cli.stdout(Stdio::null()).spawn().unwrap(), Instant::now());
     let mut peak_kib = 0;
     while child.try_wait().unwrap().is_none() {
@@ -217,14 +219,14 @@ async fn export_with_cli(world: &World, number: u32, to: &Path) -> (Duration, u6
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_copy_is_whole_holds_nobody_else_and_is_exported_only_by_its_clinician() {
-    let world = World::start(&[]).await;
-    let (officer, chart) = (People::of(&world).await.officer().await, Chart::write(&world).await);
+async fn patient_copy_is_complete_and_only_its_clinician_can_export_it() {
+    let world = ClinicFixture::start(&[]).await;
+    let (officer, chart) = (People::create_in(&world).await.officer().await, Chart::write(&world).await);
     super::charts::ChartEntry::add(&world, world.patients[0], NOON).await;
     let request = wire::OpenCopyRequestRequest {
-        id: id().to_wire(),
+        id: random_id().to_wire(),
         patient_id: chart.duplicate.to_wire(),
-        clinician_id: actor(&world, &officer, CLINICIAN).await,
+        clinician_id: wait_for_actor_id(&world, &officer, CLINICIAN).await,
         ..Default::default()
     };
     let number = officer.open_copy_request(request).await.unwrap().version;
@@ -232,17 +234,17 @@ async fn a_copy_is_whole_holds_nobody_else_and_is_exported_only_by_its_clinician
 
     for stranger in [officer.clone(), world.cluster.client(COLLEAGUE, &UNITS)] {
         let file = tempfile::tempfile().unwrap();
-        let refused = export(stranger, number, file.try_clone().unwrap(), |_| {}).await;
+        let refused = export_patient_copy(stranger, number, file.try_clone().unwrap(), |_| {}).await;
         let Err(ExportError::Call(error)) = refused else { panic!("{refused:?}") };
         assert_eq!((refusal_code::<()>(Err(error)), file.metadata().unwrap().len()), (1001, 0));
     }
     let full_disk = io::Cursor::new(vec![0; MIB].into_boxed_slice());
-    let failed = export(clinician.clone(), number, full_disk, |_| {}).await;
+    let failed = export_patient_copy(clinician.clone(), number, full_disk, |_| {}).await;
     assert!(
         matches!(&failed, Err(ExportError::Write(error)) if error.kind() == io::ErrorKind::WriteZero),
         "{failed:?}"
     );
-    assert_eq!(stage(&officer).await, CopyRequestStage::AwaitsExport);
+    assert_eq!(copy_request_stage(&officer).await, CopyRequestStage::AwaitsExport);
 
     let path = folder.path().join("copia.zip");
     let (time, peak_mib) = export_with_cli(&world, number, &path).await;
@@ -250,16 +252,16 @@ async fn a_copy_is_whole_holds_nobody_else_and_is_exported_only_by_its_clinician
     let figures =
         format!("a copy of {} records and {size_mib} MiB: {time:.1?}, {peak_mib} MiB of memory", chart.records);
     writeln!(io::stderr(), "{figures}").unwrap();
-    assert_within("the export", time, Duration::from_secs(60));
+    assert_benchmark_time("the export", time, Duration::from_secs(60));
     assert!((1..=100).contains(&peak_mib), "{figures}");
-    assert_eq!(stage(&officer).await, CopyRequestStage::AwaitsDelivery);
+    assert_eq!(copy_request_stage(&officer).await, CopyRequestStage::AwaitsDelivery);
     if has_python("zipfile") {
         let read = std::process::Command::new("python3").args(["-c", READ_ZIP]).arg(&path).output().unwrap();
-        assert!(read.status.success(), "{}", text(&read));
-        chart.is_whole_in(&world, &serde_json::from_slice(&read.stdout).unwrap());
+        assert!(read.status.success(), "{}", output_text(&read));
+        chart.assert_complete_in(&world, &serde_json::from_slice(&read.stdout).unwrap());
     }
 
-    let summary = export(clinician, number, io::sink(), |_| {}).await.unwrap();
+    let summary = export_patient_copy(clinician, number, io::sink(), |_| {}).await.unwrap();
     let (records, images) = (chart.records as u64 + 1, chart.files.len() as u64 - 1);
     assert_eq!(
         summary,
@@ -270,44 +272,45 @@ async fn a_copy_is_whole_holds_nobody_else_and_is_exported_only_by_its_clinician
 }
 
 /// Sets the scope of an incident, and gives the node's table.
-async fn table_of_node(officer: &Cluster, number: u32, scope: wire::IncidentScope) -> String {
+async fn affected_csv_from_node(officer: &Cluster, number: u32, scope: wire::IncidentScope) -> String {
     let entry =
         Some(wire::IncidentEntry { step: Some(wire::incident_entry::Step::Scope(scope)), ..Default::default() });
-    let request = wire::AddIncidentEntryRequest { header: None, id: id().to_wire(), number, entry };
-    officer.patiently().add_incident_entry(request).await.unwrap();
+    let request = wire::AddIncidentEntryRequest { header: None, id: random_id().to_wire(), number, entry };
+    officer.with_scan_timeouts().add_incident_entry(request).await.unwrap();
     spreadsheets::affected_patients_csv(&list_affected_patients(officer, number).await.unwrap())
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn a_disk_gives_the_same_affected_patients_as_the_cluster_and_nothing_else() {
+async fn backup_disk_lists_the_same_incident_patients_as_the_cluster() {
     const EXTRACT: &str = "plantaod extract --from disco --recovery-file papel.txt --affected";
     let clinic = BackupFixture::start(&[]).await;
     let (world, now_ms) = (&clinic.world, || jiff::Timestamp::now().as_millisecond());
-    let (officer, patients) = (People::of(world).await.officer().await, register(world, 5).await);
+    let (officer, patients) = (People::create_in(world).await.officer().await, register(world, 5).await);
     // The main registration has no contacts of its own.
     let (duplicate_id, main_id) = (world.patients[2].to_wire(), patients[0].to_wire());
     let merge = wire::MergePatientsRequest { duplicate_id, main_id, ..Default::default() };
     world.client_of("centro").merge_patients(merge).await.unwrap();
-    let (actor_ids, from_ms) = (vec![actor(world, &officer, CLINICIAN).await], now_ms() - DAY);
+    let (actor_ids, from_ms) = (vec![wait_for_actor_id(world, &officer, CLINICIAN).await], now_ms() - DAY);
     for patient in [world.patients[0], world.patients[2], patients[1]] {
         read_name(&world.cluster.client(CLINICIAN, &UNITS), patient).await.unwrap();
     }
-    let request = wire::OpenIncidentRequest { id: id().to_wire(), title: "Senha exposta".into(), ..Default::default() };
+    let request =
+        wire::OpenIncidentRequest { id: random_id().to_wire(), title: "Senha exposta".into(), ..Default::default() };
     let (to_ms, number) = (now_ms() + 1, officer.open_incident(request).await.unwrap().version);
     let scope = wire::IncidentScope { actor_ids, from_ms, to_ms, ..Default::default() };
     let read = until("the reads to reach the trail", || async {
-        let table = table_of_node(&officer, number, scope.clone()).await;
+        let table = affected_csv_from_node(&officer, number, scope.clone()).await;
         if table.lines().count() > 3 { Ok(table) } else { Err(table) }
     })
     .await;
     let lost = wire::IncidentScope { lost_place: "jardins".into(), to_ms, ..Default::default() };
-    let all = table_of_node(&officer, number, lost).await;
+    let all = affected_csv_from_node(&officer, number, lost).await;
     assert_eq!([&read, &all].map(|table| table.lines().count() - 1), [3, 7]);
     assert!(read.contains("(48) 99876-1234"), "{read}");
-    clinic.flush().await;
-    clinic.output(0, "mkdir disco");
-    clinic.output(0, "plantao backup attach disco");
+    clinic.flush_archives().await;
+    clinic.run_expecting(0, "mkdir disco");
+    clinic.run_expecting(0, "plantao backup attach disco");
 
     let [since, until] = [from_ms, to_ms].map(|ms| format_rfc3339(ms).unwrap());
     let period = format!("--since {since} --until {until}");
@@ -321,7 +324,7 @@ async fn a_disk_gives_the_same_affected_patients_as_the_cluster_and_nothing_else
         ),
         ("c", format!("--all-patients --until {until}"), &all, "without a date of birth: 4"),
     ] {
-        let expected_text = text(&clinic.output(0, &format!("{EXTRACT} {flags} --out {folder}")));
+        let expected_text = output_text(&clinic.run_expecting(0, &format!("{EXTRACT} {flags} --out {folder}")));
         assert!(
             expected_text.contains(words) && expected_text.contains("holds what happened up to 20"),
             "{expected_text}"
@@ -332,7 +335,7 @@ async fn a_disk_gives_the_same_affected_patients_as_the_cluster_and_nothing_else
     }
     for (exit, flags, words) in [
         (1, format!("--identity doutora --identity doutorra {period}"), "knows no login, certificate or id doutorra"),
-        (1, format!("--identity {} {period}", id()), "knows no login"),
+        (1, format!("--identity {} {period}", random_id()), "knows no login"),
         (1, "--identity doutora --since 2999-01-01 --until 2999-02-01".to_owned(), "before the period begins"),
         (2, "--identity doutora".to_owned(), "--since"),
         (2, String::new(), "--all-patients"),

@@ -4,25 +4,25 @@ use super::search::DecryptedArchive;
 use plantao_client::Id;
 use plantao_net::archive::{ErasedKey, ErasureList, Signer};
 use plantao_net::time::unix_ms;
-use plantao_test_harness::browser::{BROWSER, play_on};
-use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::browser::{BROWSER, play_scenario};
+use plantao_test_harness::site::{OFFICE, SimulatedSite, issue_program_command};
 use plantao_test_needs::has_tools;
 use serde_json::json;
 use std::time::SystemTime;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn two_people_keep_or_erase_hidden_patients_and_a_merged_registration_stays_whole() {
+async fn two_people_decide_on_patients_hidden_by_an_unverified_erasure_list() {
     if !has_tools(BROWSER) {
         return;
     }
-    let mut site = Site::new();
+    let mut site = SimulatedSite::new();
     site.environment = vec![("PLANTAO_PRIVACY_MINUTE", "1ms".into())];
-    site.follow(include_str!("../scripts/install-direct.md"));
-    let software = program(&site, "cadastro", "--role integration");
+    site.follow_manual(include_str!("../scripts/install-direct.md"));
+    let software = issue_program_command(&site, "cadastro", "--role integration");
     let names = ["Ana Prado", "Bruno Reis", "Caio Lins", "Carlos Melo", "Dora Cunha", "Dalva Torres"];
     let patients = names.map(|name| {
-        let registered = site.json(OFFICE, &format!("{software} patient register --unit centro --name '{name}'"));
+        let registered = site.run_json(OFFICE, &format!("{software} patient register --unit centro --name '{name}'"));
         registered["write"]["object_id"].as_str().unwrap().parse::<Id>().unwrap()
     });
     let [ana, bruno, caio, _, _, dalva] = patients;
@@ -33,7 +33,7 @@ async fn two_people_keep_or_erase_hidden_patients_and_a_merged_registration_stay
     for (file, listed) in [("manter.txt", [ana, bruno]), ("eliminar.txt", [caio, dalva])] {
         std::fs::write(site.path(OFFICE).join(file), signed_by_a_stranger(&opened, &listed).text()).unwrap();
     }
-    play_on(site, "doubted.js", json!({ "patients": patients.map(|patient| patient.to_string()) }));
+    play_scenario(site, "doubted.js", json!({ "patients": patients.map(|patient| patient.to_string()) }));
 }
 
 fn signed_by_a_stranger(opened: &DecryptedArchive, patients: &[Id]) -> ErasureList {

@@ -4,11 +4,11 @@ use super::People;
 use plantao_client::{Cluster, Id};
 use plantao_proto::admin::v1::Mail;
 use plantao_proto::public::v1::{self as wire, AlertKind, DutyKind};
-use plantao_test_harness::clinic::world::{DAY, MINUTE, NOON, World, booking, id, refusal_code};
+use plantao_test_harness::clinic::world::{ClinicFixture, DAY, MINUTE, NOON, book_request, random_id, refusal_code};
 use plantao_test_harness::wait::until;
 
 /// Patients with one record each. The first twenty are children, and the next seven are old.
-async fn with_charts(world: &World, count: usize) -> Vec<(Id, Id)> {
+async fn register_with_records(world: &ClinicFixture, count: usize) -> Vec<(Id, Id)> {
     let (software, mut all) = (world.client_of("centro"), Vec::new());
     for nth in 0..count {
         let birth_date = match nth {
@@ -16,19 +16,19 @@ async fn with_charts(world: &World, count: usize) -> Vec<(Id, Id)> {
             20..27 => "1950-05-01",
             _ => "1990-05-01",
         };
-        let (patient, record) = (id(), id());
+        let (patient, record) = (random_id(), random_id());
         let who =
             wire::Demographics { name: format!("Paciente {nth}"), birth_date: birth_date.into(), ..Default::default() };
         let (patient_id, unit_id) = (patient.to_wire(), world.centro.unit.to_wire());
         let request = wire::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: Some(who) };
         software.register_patient(request).await.unwrap();
-        software.add_record(world.record(record, patient)).await.unwrap();
+        software.add_record(world.record_request(record, patient)).await.unwrap();
         all.push((patient, record));
     }
     all
 }
 
-async fn read(reader: &Cluster, charts: &[(Id, Id)]) {
+async fn read_charts(reader: &Cluster, charts: &[(Id, Id)]) {
     for (_, record) in charts {
         reader.get_record(wire::GetRecordRequest { record_id: record.to_wire(), ..Default::default() }).await.unwrap();
     }
@@ -53,9 +53,9 @@ async fn fail_sign_ins(web_app: &Cluster, logins: impl Iterator<Item = String>) 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn unusual_use_raises_one_alert_each_over_a_failover_and_an_incident_finds_its_patients() {
-    let mut world = World::start(&[]).await;
-    let (people, charts) = (People::of(&world).await, with_charts(&world, 140).await);
+async fn unusual_access_raises_each_alert_once_across_a_failover() {
+    let mut world = ClinicFixture::start(&[]).await;
+    let (people, charts) = (People::create_in(&world).await, register_with_records(&world, 140).await);
     let (officer, units) = (people.officer().await, ["centro", "jardins"]);
     let (server, from, to) = ("127.0.0.1:9".into(), "a@c.example".into(), vec!["dona@c.example".into()]);
     let operator = world.cluster.client("rede/operator/ti", &units);
@@ -63,20 +63,20 @@ async fn unusual_use_raises_one_alert_each_over_a_failover_and_an_incident_finds
     let software = world.client_of("centro");
     for nth in 0..300 {
         let slot = world.centro.slot(0, NOON + nth as i64 * 2 * MINUTE, 2);
-        software.book(booking(charts[nth % charts.len()].0, slot)).await.unwrap();
+        software.book(book_request(charts[nth % charts.len()].0, slot)).await.unwrap();
     }
     statistics_have_no_small_cell(&officer).await;
 
     // No leader sees all 51 charts being read.
     let thief = world.cluster.client("centro/clinician/antigo", &units);
-    read(&thief, &charts[..30]).await;
-    let leader = world.cluster.leader().await;
+    read_charts(&thief, &charts[..30]).await;
+    let leader = world.cluster.wait_for_leader().await;
     world.cluster.kill(&leader).await;
-    read(&thief, &charts[30..51]).await;
-    world.cluster.run_node(&leader).await;
+    read_charts(&thief, &charts[30..51]).await;
+    world.cluster.start_node(&leader).await;
     let first = expect_alerts(&officer, &[AlertKind::ManyCharts]).await.remove(0);
     assert_eq!((first.count, first.actor.as_str()), (51, "centro/clinician/antigo"));
-    read(&thief, &charts[51..136]).await;
+    read_charts(&thief, &charts[51..136]).await;
     let request = wire::ListRecordsRequest { patient_id: charts[136].0.to_wire(), ..Default::default() };
     thief.list_records(request).await.unwrap();
     until("the alert to count every chart", || async {
@@ -90,12 +90,12 @@ async fn unusual_use_raises_one_alert_each_over_a_failover_and_an_incident_finds
     expect_alerts(&officer, &[AlertKind::ManyCharts, AlertKind::FailedSignIns]).await;
     fail_sign_ins(&web_app, (0..12).map(|_| "gerente".to_owned())).await;
     expect_alerts(&officer, &[AlertKind::ManyCharts, AlertKind::FailedSignIns, AlertKind::Lockout]).await;
-    let waiting = operator.mail().await.unwrap().waiting;
+    let waiting = operator.mail_settings().await.unwrap().waiting;
     assert_eq!(waiting.iter().filter(|subject| subject.starts_with("Uso incomum")).count(), 3, "{waiting:?}");
 
     an_incident_has_its_deadline_and_its_patients(&officer, &first, &charts[..137]).await;
     until("the reminder", || async {
-        let waiting = operator.mail().await.map_err(|error| error.to_string())?.waiting;
+        let waiting = operator.mail_settings().await.map_err(|error| error.to_string())?.waiting;
         if waiting.iter().any(|subject| subject.starts_with("Prazos")) { Ok(()) } else { Err(format!("{waiting:?}")) }
     })
     .await;
@@ -109,7 +109,7 @@ async fn unusual_use_raises_one_alert_each_over_a_failover_and_an_incident_finds
         ),
         1001
     );
-    world.cluster.digests_agree().await;
+    world.cluster.assert_digests_agree().await;
 }
 
 async fn statistics_have_no_small_cell(officer: &Cluster) {
@@ -123,8 +123,13 @@ async fn statistics_have_no_small_cell(officer: &Cluster) {
 async fn an_incident_has_its_deadline_and_its_patients(officer: &Cluster, alert: &wire::Alert, seen: &[(Id, Id)]) {
     // Monday 20 April 2026. The next day is Tiradentes, a national holiday.
     let (title, known_ms) = ("Certificado antigo".to_owned(), 1_776_700_000_000);
-    let request =
-        wire::OpenIncidentRequest { id: id().to_wire(), title, known_ms, alert: alert.number, ..Default::default() };
+    let request = wire::OpenIncidentRequest {
+        id: random_id().to_wire(),
+        title,
+        known_ms,
+        alert: alert.number,
+        ..Default::default()
+    };
     let next_year = wire::OpenIncidentRequest { known_ms: alert.at_ms + 365 * DAY, ..request.clone() };
     assert!(officer.open_incident(next_year).await.unwrap_err().to_string().contains("lies in the future"));
     let number = officer.open_incident(request).await.unwrap().version;
@@ -133,7 +138,7 @@ async fn an_incident_has_its_deadline_and_its_patients(officer: &Cluster, alert:
         wire::incident_entry::Step::Scope(wire::IncidentScope { actor_ids, from_ms, to_ms, ..Default::default() });
     let entry = Some(wire::IncidentEntry { step: Some(step), ..Default::default() });
     officer
-        .add_incident_entry(wire::AddIncidentEntryRequest { header: None, id: id().to_wire(), number, entry })
+        .add_incident_entry(wire::AddIncidentEntryRequest { header: None, id: random_id().to_wire(), number, entry })
         .await
         .unwrap();
 
@@ -164,7 +169,8 @@ async fn the_inventory_has_every_place_and_program(officer: &Cluster) {
         Some(inventory.missing)
     );
 
-    let request = wire::SignAccessReviewRequest { header: None, id: id().to_wire(), remarks: "conferido".into() };
+    let request =
+        wire::SignAccessReviewRequest { header: None, id: random_id().to_wire(), remarks: "conferido".into() };
     let number = officer.sign_access_review(request).await.unwrap().version;
     let review = officer.get_access_review(wire::GetAccessReviewRequest { read: None, number }).await.unwrap();
     assert_eq!(review.actors, inventory.actors);

@@ -1,7 +1,7 @@
 //! The data protection officer's work through the real `plantao`, on a cluster that `plantaod setup` and `member add` install.
 //! Every JSON document is compared with `docs/reference/json.md`.
 
-use plantao_test_harness::site::{RunningCommand, Site};
+use plantao_test_harness::site::{RunningCommand, SimulatedSite};
 use plantao_test_harness::wait::eventually;
 use plantao_test_needs::has_tools;
 use plantao_tests::json_tables::assert_matches_schema;
@@ -16,13 +16,13 @@ const SOFTWARE: &str = "plantao --cert software.crt --key software.key";
 const SETUP: &str =
     "plantaod setup --network sul --name centro --authority /media/autoridade --recovery-file papel.txt";
 
-struct DpoFixture(Site);
+struct DpoFixture(SimulatedSite);
 
 #[test]
 #[ignore = "tier long"]
-fn cli_covers_the_officers_duties() {
+fn cli_covers_the_data_protection_officers_duties() {
     let mut fixture = DpoFixture::installed();
-    fixture.a_place_abroad_needs_a_basis();
+    fixture.node_abroad_needs_a_legal_basis();
     fixture.ten_patients_are_counted_without_their_names();
     fixture.one_clinician_exports_a_copy();
     fixture.an_incident_goes_from_its_alert_to_the_closed_file();
@@ -31,15 +31,15 @@ fn cli_covers_the_officers_duties() {
 
 impl DpoFixture {
     fn installed() -> Self {
-        let mut fixture = Self(Site::new());
+        let mut fixture = Self(SimulatedSite::new());
         let setup = format!("{SETUP} --host {}", fixture.0.address(FIRST));
-        fixture.refused(&format!("{setup} --country US"), 1, "--basis");
-        fixture.refused(&format!("{setup} --country BR --set node.country=PT"), 1, "node.country = PT");
+        fixture.assert_refused(&format!("{setup} --country US"), 1, "--basis");
+        fixture.assert_refused(&format!("{setup} --country BR --set node.country=PT"), 1, "node.country = PT");
         assert_eq!(fixture.0.run(FIRST, "find . -type f"), "");
 
         let mut asked = fixture.on_terminal(&format!("{setup} --no-lock"), "Brasil\n");
-        fixture.0.adopt(FIRST, &mut asked);
-        let expected_text = asked.succeed();
+        fixture.0.adopt_processes(FIRST, &mut asked);
+        let expected_text = asked.expect_success();
         assert!(
             expected_text.contains("País onde fica este servidor") && expected_text.contains("duas letras, como BR"),
             "{expected_text}"
@@ -52,23 +52,24 @@ impl DpoFixture {
         fixture
     }
 
-    fn a_place_abroad_needs_a_basis(&mut self) {
-        let (code, expected_text) = self.on_terminal("plantao member add cofre --off-site", "us\n").end();
+    fn node_abroad_needs_a_legal_basis(&mut self) {
+        let (code, expected_text) =
+            self.on_terminal("plantao member add cofre --off-site", "us\n").wait_for_exit_code();
         assert!(
             code == 6 && expected_text.contains("País onde fica cofre") && expected_text.contains("residency basis US"),
             "{expected_text}"
         );
-        self.refused("plantao member add cofre --off-site --country US", 6, "PLT-1851");
+        self.assert_refused("plantao member add cofre --off-site --country US", 6, "PLT-1851");
         let inviting = self.0.spawn(FIRST, "plantao member add cofre --off-site --country US --basis 'contrato 7'");
         assert_eq!(inviting.word_after("--country"), "US");
         self.0.join(inviting, "cofre", "--country US");
         self.0.run("cofre", "grep 'country = \"US\"' plantaod.toml");
 
-        self.refused("plantao backup attach fora --country PT", 6, "plantao privacy residency basis PT");
+        self.assert_refused("plantao backup attach fora --country PT", 6, "plantao privacy residency basis PT");
         assert!(!self.0.path(FIRST).join("fora").exists());
-        self.0.until(FIRST, "plantao backup attach fora --country US", 0, "");
-        self.0.until(FIRST, "plantao backup attach gaveta", 0, "");
-        self.refused("plantao privacy residency basis UK contrato", 2, "ISO 3166");
+        self.0.repeat_until(FIRST, "plantao backup attach fora --country US", 0, "");
+        self.0.repeat_until(FIRST, "plantao backup attach gaveta", 0, "");
+        self.assert_refused("plantao privacy residency basis UK contrato", 2, "ISO 3166");
         let places = self.json(OPERATOR, "residency")["places"].take();
         let state = |name: &str| {
             let mut places = places.as_array().unwrap().iter();
@@ -82,9 +83,9 @@ impl DpoFixture {
         );
         assert_eq!(state("gaveta"), json!([null, false, null]));
 
-        assert!(self.due().contains(&"residency".to_owned()));
+        assert!(self.due_duties().contains(&"residency".to_owned()));
         self.0.run(FIRST, "eval \"$(plantao privacy residency | grep -o 'plantao privacy residency declare.*')\"");
-        assert!(!self.due().contains(&"residency".to_owned()));
+        assert!(!self.due_duties().contains(&"residency".to_owned()));
     }
 
     fn ten_patients_are_counted_without_their_names(&self) {
@@ -103,11 +104,11 @@ impl DpoFixture {
     }
 
     fn one_clinician_exports_a_copy(&self) {
-        self.refused(&format!("{OFFICER} privacy copy request p1 --clinician ninguem"), 2, "PLT-9125");
-        self.refused(&format!("{OFFICER} privacy copy request p1 --clinician software"), 6, "PLT-1852");
+        self.assert_refused(&format!("{OFFICER} privacy copy request p1 --clinician ninguem"), 2, "PLT-9125");
+        self.assert_refused(&format!("{OFFICER} privacy copy request p1 --clinician software"), 6, "PLT-1852");
         assert_eq!(self.json(OFFICER, "copy request p1 --clinician sala --received 2d")["change"]["number"], 1);
-        self.refused(&format!("{OFFICER} privacy copy deliver 1"), 6, "PLT-1840");
-        self.refused(&format!("{OFFICER} privacy copy export 1 --to copia.zip"), 8, "PLT-1001");
+        self.assert_refused(&format!("{OFFICER} privacy copy deliver 1"), 6, "PLT-1840");
+        self.assert_refused(&format!("{OFFICER} privacy copy export 1 --to copia.zip"), 8, "PLT-1001");
         self.0.run(FIRST, "! ls -A | grep -E 'copia|part$'");
 
         let copy = self.json(CLINICIAN, "copy export 1 --to copia.zip")["copy"].take();
@@ -116,7 +117,7 @@ impl DpoFixture {
             self.0.run(FIRST, "stat -c '%a %s' copia.zip; head -c 2 copia.zip"),
             format!("600 {}\nPK", copy["bytes"])
         );
-        self.refused(&format!("{CLINICIAN} privacy copy export 1 --to copia.zip"), 2, "já existe");
+        self.assert_refused(&format!("{CLINICIAN} privacy copy export 1 --to copia.zip"), 2, "já existe");
         self.json(OFFICER, "copy deliver 1");
         assert_eq!(self.json(OFFICER, "copy list")["requests"][0]["stage"], "delivered");
     }
@@ -130,15 +131,20 @@ impl DpoFixture {
         });
         let opened = self.json(OFFICER, &format!("incident open 'chave copiada' --alert {alert} --known 2h"));
         assert_eq!(opened["change"]["number"], 1);
-        assert!(self.due().contains(&"incident_notices".to_owned()));
-        self.refused(&format!("{OFFICER} privacy incident close 1 --yes"), 6, "PLT-1850");
+        assert!(self.due_duties().contains(&"incident_notices".to_owned()));
+        self.assert_refused(&format!("{OFFICER} privacy incident close 1 --yes"), 6, "PLT-1850");
 
         self.json(&format!("printf 'um\\ndois' | {OFFICER}"), "incident note 1 --phase containment --text -");
         self.json(OFFICER, "incident known 1 3h --text 'a recepção soube antes'");
         self.json(OFFICER, "incident scope 1 --lost cofre --keys-lost");
         assert_eq!(self.json(OFFICER, "incident list")["incidents"][0]["affected"]["patients"], 10);
         // A read reaches the audit trail a moment after its response.
-        self.0.until(FIRST, &format!("{OFFICER} privacy incident scope 1 --actor sala --from 1d"), 0, "pacientes: 7 (");
+        self.0.repeat_until(
+            FIRST,
+            &format!("{OFFICER} privacy incident scope 1 --actor sala --from 1d"),
+            0,
+            "pacientes: 7 (",
+        );
         assert_eq!(self.json(OFFICER, "incident affected 1")["patients"][6]["name"], "Bia Nunes 7");
         assert_eq!(self.json(OFFICER, "incident affected 1 --to atingidos.csv")["sheet"]["rows"], 7);
         let draft = self.json(OFFICER, "incident draft 1 patients --out provas")["drafts"][0].take();
@@ -158,17 +164,17 @@ impl DpoFixture {
 
         // A closed incident file still asks for the parts that the law requires, and accepts them.
         assert_eq!(file["missing"], json!(["identification", "assessment", "communication"]));
-        assert!(self.due().contains(&"incident_declaration".to_owned()));
+        assert!(self.due_duties().contains(&"incident_declaration".to_owned()));
         assert!(self.json(OFFICER, "incident draft 1 declaration").to_string().contains("art. 9º, § 4º"));
-        self.refused(&format!("{OFFICER} privacy incident decide 1 declaration-sent --at 1926-01-05"), 2, "ano");
+        self.assert_refused(&format!("{OFFICER} privacy incident decide 1 declaration-sent --at 1926-01-05"), 2, "ano");
         self.json(OFFICER, "incident decide 1 declaration-sent");
         self.json(OFFICER, "incident note 1 --phase assessment --text 'risco alto'");
         assert_eq!(
             self.json(OFFICER, "incident show 1")["file"]["missing"],
             json!(["identification", "communication"])
         );
-        assert!(self.due().iter().all(|kind| !kind.starts_with("incident")));
-        self.verify("incident show 1");
+        assert!(self.due_duties().iter().all(|kind| !kind.starts_with("incident")));
+        self.verify_signature("incident show 1");
     }
 
     fn the_inventory_and_the_review_are_signed(&self) {
@@ -181,32 +187,32 @@ impl DpoFixture {
             "{records}"
         );
         assert!(inventory["controller"] == "Sul Ltda." && inventory["places"][3].is_object(), "{inventory}");
-        self.verify("inventory");
+        self.verify_signature("inventory");
 
-        self.refused(&format!("{OFFICER} privacy review sign"), 2, "--yes");
+        self.assert_refused(&format!("{OFFICER} privacy review sign"), 2, "--yes");
         assert_eq!(self.json(OFFICER, "review sign --remarks conferido --yes")["change"]["number"], 1);
         let review = self.json(OFFICER, "review 1");
         let has_software =
             review["actors"].as_array().unwrap().iter().any(|one| one["login"] == "rede/integration/software");
         assert!(has_software && review["review"]["remarks"] == "conferido", "{review}");
-        self.verify("review 1");
-        self.refused(&format!("{CLINICIAN} privacy review"), 8, "PLT-1001");
+        self.verify_signature("review 1");
+        self.assert_refused(&format!("{CLINICIAN} privacy review"), 8, "PLT-1001");
     }
 
     /// Runs the `openssl` command that the CLI prints, on the report and on a modified copy.
-    fn verify(&self, command: &str) {
+    fn verify_signature(&self, command: &str) {
         if !has_tools("openssl") {
             return;
         }
         let expected_text = self.0.run(FIRST, &format!("{OFFICER} privacy {command} --out provas"));
         let verify = expected_text[expected_text.find("openssl pkeyutl").unwrap()..].lines().next().unwrap();
         self.0.run(FIRST, verify);
-        self.refused(&format!("for file in provas/*.json; do echo >>$file; done; {verify}"), 1, "Failure");
+        self.assert_refused(&format!("for file in provas/*.json; do echo >>$file; done; {verify}"), 1, "Failure");
     }
 
     /// The kinds of the duties that need attention. The statement stays incomplete, so there is always one.
-    fn due(&self) -> Vec<String> {
-        let (code, text) = self.0.spawn(FIRST, "plantao privacy -o json").end();
+    fn due_duties(&self) -> Vec<String> {
+        let (code, text) = self.0.spawn(FIRST, "plantao privacy -o json").wait_for_exit_code();
         let document: Value = serde_json::from_str(&text).unwrap();
         assert_matches_schema(&document);
         assert_eq!(code, 4);
@@ -215,21 +221,21 @@ impl DpoFixture {
     }
 
     fn json(&self, cli: &str, command: &str) -> Value {
-        let document = self.0.json(FIRST, &format!("{cli} privacy {command}"));
+        let document = self.0.run_json(FIRST, &format!("{cli} privacy {command}"));
         assert_matches_schema(&document);
         document
     }
 
     #[track_caller]
-    fn refused(&self, line: &str, code: i32, expected_text: &str) {
-        let (ended, text) = self.0.spawn(FIRST, line).end();
+    fn assert_refused(&self, line: &str, code: i32, expected_text: &str) {
+        let (ended, text) = self.0.spawn(FIRST, line).wait_for_exit_code();
         assert!(ended == code && text.contains(expected_text), "{line}: {ended}: {text}");
     }
 
     /// Runs a command on a terminal, through `script` from util-linux, and types `typed` and one more Enter.
     fn on_terminal(&self, line: &str, typed: &str) -> RunningCommand {
         let mut running = self.0.spawn(FIRST, &format!("script -qec '{line}' /dev/null"));
-        running.answer(typed);
+        running.type_lines(typed);
         running
     }
 }

@@ -1,11 +1,13 @@
 //! Ten patients are erased: from the product at once, from every file soon after, and from whatever is restored.
 
-use super::charts::{self, ChartEntry, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, extracted, read_name, read_record};
-use super::search::{DecryptedArchive, KeyOccurrence, KeySearch, files, owner};
-use super::{People, is_listed, wait_for_erasure, wait_for_report};
-use crate::archive::{BackupFixture, Process};
-use crate::clinic::undo::now;
-use crate::cut_off::report;
+use super::charts::{
+    self, ChartEntry, LONG_AGO, NODES, OPERATOR, SETTINGS, UNITS, count_extracted, read_name, read_record,
+};
+use super::search::{DecryptedArchive, KeyOccurrence, KeySearch, files_below, key_owner};
+use super::{People, is_in_todo, wait_for_erasure, wait_for_report};
+use crate::archive::{BackupFixture, ChildProcess};
+use crate::clinic::undo::cluster_time_now;
+use crate::cut_off::print_measurement;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
 use plantao_client::{Cluster, Id};
 use plantao_net::archive::{ErasedKey, ErasureList};
@@ -15,9 +17,9 @@ use plantao_node_rules::base::view::Order;
 use plantao_node_rules::rows::prefix::ERASURE_TOKEN;
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
 use plantao_proto::public::v1::{self as wire, ErasureStage, PlaceState};
-use plantao_test_harness::benchmark::{assert_within, size};
+use plantao_test_harness::benchmark::{assert_benchmark_time, workload_size};
 use plantao_test_harness::clinic::gallery;
-use plantao_test_harness::clinic::world::{World, id, refusal_code};
+use plantao_test_harness::clinic::world::{ClinicFixture, random_id, refusal_code};
 use plantao_test_harness::wait::until;
 use plantao_test_needs::{has_python, has_tools};
 use std::collections::BTreeSet;
@@ -48,18 +50,18 @@ struct ErasureTrial {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn erased_patients_leave_every_file_and_never_return() {
+async fn erased_patients_keys_are_in_no_file_and_no_restore_revives_them() {
     let mut trial = ErasureTrial::start().await;
     trial.the_search_finds_the_keys_in_every_kind_of_file().await;
     let mail = mail_server(&trial.clinic).await;
     let erasure = trial.stopped_unit_delays_the_erasure_and_then_reads_fail_at_once().await;
     trial.a_stopped_node_waits_and_purges_when_it_returns(erasure.number).await;
     trial.nobody_else_is_touched().await;
-    trial.the_clinic_gets_the_list(mail).await;
+    trial.erasure_list_is_mailed_to_the_clinic(mail).await;
     trial.a_disk_is_clean_after_a_month_and_a_second_backup(erasure.number).await;
     trial.no_restore_revives_anybody();
-    trial.an_older_disk_needs_the_list(erasure.ended_ms);
-    trial.a_cluster_that_was_never_restored_only_hides().await;
+    trial.restore_of_an_older_disk_needs_the_erasure_list(erasure.ended_ms);
+    trial.erasure_list_only_hides_patients_in_an_unrestored_cluster().await;
     trial.a_hidden_patient_takes_a_hold_but_no_merge().await;
     trial.a_cluster_from_an_older_disk_asks_for_the_list().await;
     trial.an_erasure_after_the_restore_spares_new_data().await;
@@ -68,23 +70,23 @@ async fn erased_patients_leave_every_file_and_never_return() {
 impl ErasureTrial {
     async fn start() -> Self {
         let clinic = BackupFixture::start(&[&SETTINGS[..], &["raft.snapshot_entries=100"]].concat()).await;
-        let (world, people) = (&clinic.world, People::of(&clinic.world).await);
+        let (world, people) = (&clinic.world, People::create_in(&clinic.world).await);
         // The first patients end up in a snapshot, and the last ones stay in the log.
         let mut erased = charts::register(world, ERASED / 2).await;
-        let others = charts::register(world, size(300, 10_000) - ERASED).await;
+        let others = charts::register(world, workload_size(300, 10_000) - ERASED).await;
         erased.extend(charts::register(world, ERASED / 2).await);
         let mut visits = Vec::new();
         for patient in &erased[..3] {
             visits.push(ChartEntry::add(world, *patient, LONG_AGO).await);
         }
         gallery::wait_for_copies(world).await;
-        let before = now(world).await;
-        clinic.output(0, "plantao backup attach disco --node centro && cp -a disco gaveta");
+        let before = cluster_time_now(world).await;
+        clinic.run_expecting(0, "plantao backup attach disco --node centro && cp -a disco gaveta");
         let search = KeySearch::new(&DecryptedArchive::new(&clinic.path("gaveta"), &clinic.path("papel.txt")), &erased);
         Self { clinic, people, erased, visits, others, search, before }
     }
 
-    fn world(&self) -> &World {
+    fn world(&self) -> &ClinicFixture {
         &self.clinic.world
     }
 
@@ -92,22 +94,22 @@ impl ErasureTrial {
         self.world().cluster.client(OPERATOR, &["centro"])
     }
 
-    fn finds(&self, node: &str) -> BTreeSet<KeyOccurrence> {
+    fn keys_found_on(&self, node: &str) -> BTreeSet<KeyOccurrence> {
         let node = self.world().cluster.node(node);
-        self.search.in_node(node.directory(), node.data_dir())
+        self.search.search_node(node.directory(), node.data_dir())
     }
 
     /// This step leaves `jardins` stopped. From here on, no node makes a snapshot or purges its log by itself.
     async fn the_search_finds_the_keys_in_every_kind_of_file(&mut self) {
-        self.clinic.flush().await;
+        self.clinic.flush_archives().await;
         for node in NODES {
             self.clinic.world.cluster.stop(node).await;
         }
         for node in NODES {
             // Simulate the files that a node sets aside after finding a damaged snapshot and damaged rows.
             let leave_damage = "for file in snapshots/*.snapshot; do cp $file $file.bad; done && cp -a state ../rows && mv ../rows state/bad-1";
-            self.clinic.output(0, &format!("cd {node}/data && {leave_damage}"));
-            let finds = self.finds(node);
+            self.clinic.run_expecting(0, &format!("cd {node}/data && {leave_damage}"));
+            let finds = self.keys_found_on(node);
             let count = |directory: &str, is_bad: bool| {
                 let is_meant = |find: &&KeyOccurrence| {
                     find.file.starts_with(directory)
@@ -122,9 +124,9 @@ impl ErasureTrial {
         let cluster = &mut self.clinic.world.cluster;
         cluster.set_settings(&SETTINGS);
         for node in ["centro", "cofre"] {
-            cluster.run_node(node).await;
+            cluster.start_node(node).await;
         }
-        cluster.leader().await;
+        cluster.wait_for_leader().await;
     }
 
     /// This step leaves `cofre` stopped.
@@ -133,11 +135,11 @@ impl ErasureTrial {
         let awaits_unit = |erasure: &wire::Erasure| erasure.minutes_left == 0 && erasure.awaited_units == ["jardins"];
         assert_eq!(wait_for_erasure(&operator, number, awaits_unit).await.stage(), ErasureStage::Waiting);
         // These reads also fill the node's caches of keys and names.
-        charts::all_read_back(&self.world().client_of("centro"), &self.erased).await;
-        assert_eq!(self.found_by_name("centro").await, 1);
+        charts::assert_all_read_back(&self.world().client_of("centro"), &self.erased).await;
+        assert_eq!(self.count_found_by_name("centro").await, 1);
 
         self.clinic.world.cluster.stop("cofre").await;
-        self.clinic.world.cluster.run_node("jardins").await;
+        self.clinic.world.cluster.start_node("jardins").await;
         let erasure = wait_for_erasure(&operator, number, |erasure| erasure.stage() == ErasureStage::Erased).await;
         let began = Instant::now();
         let request = wire::GetPatientRequest { read: Some(LOCAL), patient_id: self.erased[0].to_wire(), version: 0 };
@@ -149,8 +151,8 @@ impl ErasureTrial {
             .await;
         }
         let took = began.elapsed();
-        report(&format!("both units refused an erased patient within {took:?}"));
-        assert_within("hiding the patient", took, Duration::from_secs(1));
+        print_measurement(&format!("both units refused an erased patient within {took:?}"));
+        assert_benchmark_time("hiding the patient", took, Duration::from_secs(1));
         for unit in UNITS {
             let software = self.world().client_of(unit);
             for patient in &self.erased {
@@ -158,20 +160,23 @@ impl ErasureTrial {
                 let images = wire::ListImagesRequest { patient_id: patient.to_wire(), ..Default::default() };
                 assert_eq!(refusal_code(software.list_images(images).await), 1212);
             }
-            assert_eq!(self.found_by_name(unit).await, 0);
+            assert_eq!(self.count_found_by_name(unit).await, 0);
             for visit in &self.visits {
                 assert!(read_record(&software, visit.record).await.unwrap_err().code().is_some());
-                assert!(gallery::get(&software, gallery::read_request(visit.image)).await.is_err());
+                assert!(gallery::download_image(&software, gallery::read_request(visit.image)).await.is_err());
             }
             let again = charts::registration(self.world().centro.unit, self.erased[0]);
             assert_eq!(refusal_code(software.register_patient(again).await), 1241);
-            assert_eq!(refusal_code(software.add_record(self.world().record(id(), self.erased[0])).await), 1241);
+            assert_eq!(
+                refusal_code(software.add_record(self.world().record_request(random_id(), self.erased[0])).await),
+                1241
+            );
         }
         erasure
     }
 
-    async fn found_by_name(&self, unit: &str) -> usize {
-        let by = Some(wire::find_patients_request::By::Name(charts::name(self.erased[0])));
+    async fn count_found_by_name(&self, unit: &str) -> usize {
+        let by = Some(wire::find_patients_request::By::Name(charts::patient_name(self.erased[0])));
         self.world()
             .client_of(unit)
             .find_patients(wire::FindPatientsRequest { read: None, by })
@@ -183,23 +188,23 @@ impl ErasureTrial {
 
     async fn a_stopped_node_waits_and_purges_when_it_returns(&mut self, number: u32) {
         let operator = self.operator();
-        let signed = wait_for_report(&operator, number, |signed| waiting(signed).len() <= 2).await;
-        assert_eq!((waiting(&signed), signed.complete), (vec!["cofre", "disco"], false));
+        let signed = wait_for_report(&operator, number, |signed| places_awaiting_purge(signed).len() <= 2).await;
+        assert_eq!((places_awaiting_purge(&signed), signed.complete), (vec!["cofre", "disco"], false));
         for unit in UNITS {
-            assert_eq!(self.finds(unit), BTreeSet::new(), "{unit}");
+            assert_eq!(self.keys_found_on(unit), BTreeSet::new(), "{unit}");
         }
-        assert!(!self.finds("cofre").is_empty());
+        assert!(!self.keys_found_on("cofre").is_empty());
 
-        self.clinic.world.cluster.run_node("cofre").await;
-        let signed = wait_for_report(&operator, number, |signed| waiting(signed) == ["disco"]).await;
+        self.clinic.world.cluster.start_node("cofre").await;
+        let signed = wait_for_report(&operator, number, |signed| places_awaiting_purge(signed) == ["disco"]).await;
         // A node that has restarted keeps buried chunks for eight more days (docs/decisions/storage.md).
         assert_eq!(signed.places.iter().find(|place| place.name == "cofre").unwrap().chunks_left, 3);
-        assert_eq!(self.finds("cofre"), BTreeSet::new());
+        assert_eq!(self.keys_found_on("cofre"), BTreeSet::new());
     }
 
     async fn nobody_else_is_touched(&self) {
         for unit in UNITS {
-            charts::all_read_back(&self.world().client_of(unit), &self.others).await;
+            charts::assert_all_read_back(&self.world().client_of(unit), &self.others).await;
         }
         // The clinic's one other image has three chunks. Only this node has not just restarted.
         until("the chunks of the erased to be deleted", || async {
@@ -207,13 +212,13 @@ impl ErasureTrial {
             if count == 3 { Ok(()) } else { Err(count) }
         })
         .await;
-        charts::copies_are_proven(&self.clinic).await;
+        charts::assert_copies_proven(&self.clinic).await;
         // The disk predates the erasure, so the drill restores more data than the cluster has.
-        self.clinic.output(0, "plantao drill run ransomware --node centro --from disco");
+        self.clinic.run_expecting(0, "plantao drill run ransomware --node centro --from disco");
     }
 
-    async fn the_clinic_gets_the_list(&self, mail_server: Option<Process>) {
-        self.clinic.output(0, &charts::operator_command(self.world(), "erasure save-list --out lista.txt"));
+    async fn erasure_list_is_mailed_to_the_clinic(&self, mail_server: Option<ChildProcess>) {
+        self.clinic.run_expecting(0, &charts::operator_command(self.world(), "erasure save-list --out lista.txt"));
         let list = fs::read_to_string(self.clinic.path("lista.txt")).unwrap();
         assert!(
             self.erased.iter().all(|patient| !list.replace('-', "").contains(&patient.to_string().replace('-', "")))
@@ -232,51 +237,53 @@ impl ErasureTrial {
             })
             .await;
             // Each copy of the list has its own time and signature. The restores below use the copy from the e-mail.
-            self.clinic.output(0, "grep '# erased' lista.txt >chaves && grep '# erased' anexo.txt | cmp - chaves");
-            self.clinic.output(0, "mv anexo.txt lista.txt");
+            self.clinic
+                .run_expecting(0, "grep '# erased' lista.txt >chaves && grep '# erased' anexo.txt | cmp - chaves");
+            self.clinic.run_expecting(0, "mv anexo.txt lista.txt");
         }
     }
 
     /// This step leaves `recente`: a copy of the disk after the first backup, with both the old and the new key files.
     async fn a_disk_is_clean_after_a_month_and_a_second_backup(&self, number: u32) {
         let (clinic, disk) = (&self.clinic, self.clinic.path("disco"));
-        clinic.output(0, "plantao backup attach disco --node centro && cp -a disco recente");
-        clinic.output(10, &charts::operator_command(self.world(), &format!("erasure report {number}")));
-        assert!(!self.search.on_disk(&disk).is_empty());
+        clinic.run_expecting(0, "plantao backup attach disco --node centro && cp -a disco recente");
+        clinic.run_expecting(10, &charts::operator_command(self.world(), &format!("erasure report {number}")));
+        assert!(!self.search.search_disk(&disk).is_empty());
 
-        for file in files(&disk).iter().map(|path| fs::File::open(path).unwrap()) {
+        for file in files_below(&disk).iter().map(|path| fs::File::open(path).unwrap()) {
             file.set_modified(file.metadata().unwrap().modified().unwrap() - Duration::from_secs(31 * 86_400)).unwrap();
         }
         charts::register(self.world(), 1).await;
-        clinic.output(0, "plantao backup attach disco --node centro");
-        assert_eq!(self.search.on_disk(&disk), BTreeSet::new());
+        clinic.run_expecting(0, "plantao backup attach disco --node centro");
+        assert_eq!(self.search.search_disk(&disk), BTreeSet::new());
         let signed = wait_for_report(&self.operator(), number, |signed| signed.complete).await;
         assert_eq!(Vec::from_iter(signed.places.iter().map(|place| place.state())), [PlaceState::Clean; 4]);
 
-        clinic.output(0, &charts::operator_command(self.world(), &format!("erasure report {number} --out laudo")));
+        clinic
+            .run_expecting(0, &charts::operator_command(self.world(), &format!("erasure report {number} --out laudo")));
         if !has_tools("openssl") {
             return;
         }
         let file = format!("laudo/erasure-{number}.json");
         let verify = format!("openssl pkeyutl -verify -rawin -pubin -inkey {file}.pub -sigfile {file}.sig -in {file}");
-        clinic.output(0, &format!("{verify} && cmp {file}.pub disco/archive/*/network.pub"));
-        clinic.output(1, &format!("echo >>{file} && {verify}"));
+        clinic.run_expecting(0, &format!("{verify} && cmp {file}.pub disco/archive/*/network.pub"));
+        clinic.run_expecting(1, &format!("echo >>{file} && {verify}"));
     }
 
     /// Restores into a new directory. Returns the command's JSON output, and how many of the erased keys the directory holds.
     #[track_caller]
     fn restore(&self, flags: &str) -> (serde_json::Value, usize) {
-        self.clinic.output(0, "rm -rf novo");
-        let expected_text = self.clinic.json(0, &self.clinic.restore("novo", flags));
-        let finds = self.search.in_node(&self.clinic.path("centro"), &self.clinic.path("novo"));
+        self.clinic.run_expecting(0, "rm -rf novo");
+        let expected_text = self.clinic.json(0, &self.clinic.restore_command("novo", flags));
+        let finds = self.search.search_node(&self.clinic.path("centro"), &self.clinic.path("novo"));
         (expected_text, finds.iter().map(|find| find.patient).collect::<BTreeSet<_>>().len())
     }
 
     fn no_restore_revives_anybody(&self) {
         let (clinic, before) = (&self.clinic, &self.before);
         // The newest key file is damaged, so a restore falls back on those that still hold the keys.
-        clinic.output(0, "cp -a recente ferido");
-        clinic.damage("ferido/archive/*/keys/*");
+        clinic.run_expecting(0, "cp -a recente ferido");
+        clinic.corrupt_file("ferido/archive/*/keys/*");
         for flags in [
             "--from recente".to_owned(),
             format!("--from recente --at {before}"),
@@ -288,14 +295,14 @@ impl ErasureTrial {
             assert_eq!(keys, 0, "{flags}: {expected_text}");
             let flags = format!("{flags} --recovery-file papel.txt");
             assert_eq!(
-                extracted(clinic, &flags, &[&self.erased[..], &self.others].concat()),
+                count_extracted(clinic, &flags, &[&self.erased[..], &self.others].concat()),
                 self.others.len(),
                 "{flags}"
             );
         }
     }
 
-    fn an_older_disk_needs_the_list(&self, erased_ms: i64) {
+    fn restore_of_an_older_disk_needs_the_erasure_list(&self, erased_ms: i64) {
         let reach_ms = |expected_text: &serde_json::Value| {
             parse_rfc3339(expected_text["erasures_until"].as_str().unwrap()).unwrap()
         };
@@ -312,32 +319,33 @@ impl ErasureTrial {
             "{keys}: {expected_text}"
         );
 
-        let open =
-            |keys: &[_]| DecryptedArchive::erasing(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"), keys);
-        let restored = open(&[open(&[]).wrapped(owner(self.erased[0])).key_id]);
+        let open = |keys: &[_]| {
+            DecryptedArchive::without_keys(&self.clinic.path("gaveta"), &self.clinic.path("papel.txt"), keys)
+        };
+        let restored = open(&[open(&[]).wrapped_key(key_owner(self.erased[0])).key_id]);
         let tokens = restored.state.range(&[ERASURE_TOKEN], &[ERASURE_TOKEN + 1], Order::Ascending, 9).unwrap();
         assert_eq!(tokens.len(), 1, "a program must not bring the listed patient back");
 
         let shown = |list: &str| {
-            extracted(&self.clinic, &format!("--from gaveta --recovery-file papel.txt {list}"), &self.erased)
+            count_extracted(&self.clinic, &format!("--from gaveta --recovery-file papel.txt {list}"), &self.erased)
         };
         assert_eq!(["", "--erasures lista.txt", "--erasures falsa.txt"].map(shown), [ERASED, 0, 1]);
     }
 
     async fn a_cluster_from_an_older_disk_asks_for_the_list(&mut self) {
         self.clinic.world.cluster.kill_all().await;
-        self.clinic.output(
+        self.clinic.run_expecting(
             0,
             &format!(
                 "rm -r centro/data && {} --no-mail --manager gerente",
-                self.clinic.restore("centro/data", "--from gaveta")
+                self.clinic.restore_command("centro/data", "--from gaveta")
             ),
         );
-        self.clinic.world.cluster.run_node("centro").await;
+        self.clinic.world.cluster.start_node("centro").await;
         self.people.readmit(|_| true).await;
         self.wait_for_warning(true).await;
         let (software, officer) = (self.world().client_of("centro"), self.people.officer().await);
-        charts::all_read_back(&software, &self.erased).await;
+        charts::assert_all_read_back(&software, &self.erased).await;
         let unchecked = officer.get_erasure_list(Default::default()).await;
         assert!(unchecked.is_err(), "it would vouch for erasures that it does not know");
         let load = async |file: &str| {
@@ -349,7 +357,7 @@ impl ErasureTrial {
         assert_eq!((forged.verified, forged.patients as usize), (false, ERASED));
         assert_eq!(refusal_code(read_name(&software, self.others[0]).await), 1212);
         let hidden = format!("hidden-{}", forged.erasures[0]);
-        assert!(is_listed(&self.clinic, &hidden));
+        assert!(is_in_todo(&self.clinic, &hidden));
         let own = officer.get_erasure_list(Default::default()).await.unwrap().list;
         let reach_ms = |text: &[u8]| ErasureList::parse(text).unwrap().until_ms;
         assert!(reach_ms(own.as_bytes()) < reach_ms(&fs::read(self.clinic.path("lista.txt")).unwrap()));
@@ -359,8 +367,8 @@ impl ErasureTrial {
                 .await
                 .unwrap();
         }
-        charts::all_read_back(&software, &self.others[..1]).await;
-        assert!(!is_listed(&self.clinic, &hidden));
+        charts::assert_all_read_back(&software, &self.others[..1]).await;
+        assert!(!is_in_todo(&self.clinic, &hidden));
 
         let signed = load("lista.txt").await;
         assert_eq!((signed.verified, signed.patients as usize), (true, ERASED));
@@ -370,13 +378,13 @@ impl ErasureTrial {
         self.wait_for_warning(false).await;
         let former = "centro (computador anterior, former computer)";
         let is_told = |places: Vec<&str>| !places.contains(&"centro") && places.contains(&former);
-        wait_for_report(&self.operator(), signed.erasures[0], |signed| is_told(waiting(signed))).await;
-        assert_eq!(self.finds("centro"), BTreeSet::new());
+        wait_for_report(&self.operator(), signed.erasures[0], |signed| is_told(places_awaiting_purge(signed))).await;
+        assert_eq!(self.keys_found_on("centro"), BTreeSet::new());
         let alone = self.world().cluster.status("centro").await.unwrap();
         assert_eq!(alone.leader_contact_ms, 0, "the only voter is its own majority");
 
         // The first incarnation knows nothing of the erasure, and its key files are still on the disk.
-        self.clinic.output(0, "plantao backup attach gaveta --node centro");
+        self.clinic.run_expecting(0, "plantao backup attach gaveta --node centro");
         let (expected_text, keys) = self.restore(&format!("--from gaveta --at {}", self.before));
         assert!(keys == 0 && expected_text["incarnation"] == 3, "{keys}: {expected_text}");
     }
@@ -397,7 +405,7 @@ impl ErasureTrial {
         (loaded.patients, loaded.hidden)
     }
 
-    async fn a_cluster_that_was_never_restored_only_hides(&self) {
+    async fn erasure_list_only_hides_patients_in_an_unrestored_cluster(&self) {
         assert_eq!(self.load_from_another_timeline(&self.others[1..2]).await, (0, 1));
     }
 
@@ -413,7 +421,11 @@ impl ErasureTrial {
     }
 
     async fn an_erasure_after_the_restore_spares_new_data(&self) {
-        self.world().client_of("centro").add_record(self.world().record(id(), self.others[2])).await.unwrap();
+        self.world()
+            .client_of("centro")
+            .add_record(self.world().record_request(random_id(), self.others[2]))
+            .await
+            .unwrap();
         assert_eq!(self.load_from_another_timeline(&self.others[2..4]).await, (1, 1));
     }
 
@@ -427,7 +439,7 @@ impl ErasureTrial {
 }
 
 /// The places that may still hold the keys, by the last part of their names.
-fn waiting(signed: &wire::GetErasureReportResponse) -> Vec<&str> {
+fn places_awaiting_purge(signed: &wire::GetErasureReportResponse) -> Vec<&str> {
     let waiting = signed.places.iter().filter(|place| place.state() == PlaceState::Waiting);
     waiting.map(|place| place.name.rsplit('/').next().unwrap()).collect()
 }
@@ -439,19 +451,20 @@ fn python(clinic: &BackupFixture) -> Command {
 }
 
 /// Starts a real SMTP server for the cluster's notices, with the address and the certificate of `centro`.
-async fn mail_server(clinic: &BackupFixture) -> Option<Process> {
+async fn mail_server(clinic: &BackupFixture) -> Option<ChildProcess> {
     if !has_python("aiosmtpd") {
         return None;
     }
-    let peer = clinic.world.cluster.node("centro").peer();
+    let peer = clinic.world.cluster.node("centro").peer_address();
     let address = format!("{}:2525", peer.rsplit_once(':').unwrap().0);
     let flags = "--tlscert centro/tls/node.crt --tlskey centro/tls/node.key -c aiosmtpd.handlers.Mailbox box";
-    let server =
-        Process(python(clinic).args(["-m", "aiosmtpd", "-n", "-l", &address]).args(flags.split(' ')).spawn().unwrap());
+    let server = ChildProcess(
+        python(clinic).args(["-m", "aiosmtpd", "-n", "-l", &address]).args(flags.split(' ')).spawn().unwrap(),
+    );
     until("the mail server", || tokio::net::TcpStream::connect(&address)).await;
     let set = format!(
         "plantao notice set --smtp {address} --smtp-ca centro/tls/ca.crt --from a@c.example --to dona@c.example"
     );
-    clinic.output(0, &set);
+    clinic.run_expecting(0, &set);
     Some(server)
 }

@@ -1,44 +1,44 @@
 //! A restore or the reset of an approver cancels the erasures that wait, and `plantao todo` says so until the officer has requested them again.
 
-use super::{People, charts, is_listed};
+use super::{People, charts, is_in_todo};
 use crate::archive::BackupFixture;
 use plantao_client::Id;
 use plantao_proto::public::v1::ListPeopleRequest;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_list_names_an_erasure_that_a_restore_has_cancelled() {
+async fn todo_lists_an_erasure_cancelled_by_a_restore() {
     let mut clinic = BackupFixture::start(&[]).await;
-    let (people, patients) = (People::of(&clinic.world).await, charts::register(&clinic.world, 2).await);
+    let (people, patients) = (People::create_in(&clinic.world).await, charts::register(&clinic.world, 2).await);
     let cancelled = format!("cancelled-{}", people.begin_erasure(&patients).await);
-    clinic.world.cluster.digests_agree().await;
-    clinic.output(0, "plantao backup attach disco --node centro");
-    assert!(!is_listed(&clinic, "new-certificates"));
+    clinic.world.cluster.assert_digests_agree().await;
+    clinic.run_expecting(0, "plantao backup attach disco --node centro");
+    assert!(!is_in_todo(&clinic, "new-certificates"));
 
     clinic.world.cluster.kill_all().await;
-    clinic.output(
+    clinic.run_expecting(
         0,
-        &format!("rm -r centro/data && {}", clinic.restore("centro/data", "--from disco --manager gerente")),
+        &format!("rm -r centro/data && {}", clinic.restore_command("centro/data", "--from disco --manager gerente")),
     );
-    clinic.world.cluster.run_node("centro").await;
+    clinic.world.cluster.start_node("centro").await;
     people.readmit(|_| true).await;
-    assert!(is_listed(&clinic, "new-certificates") && is_listed(&clinic, "former-keys"));
+    assert!(is_in_todo(&clinic, "new-certificates") && is_in_todo(&clinic, "former-keys"));
     for patient in patients {
-        assert!(is_listed(&clinic, &cancelled));
+        assert!(is_in_todo(&clinic, &cancelled));
         people.begin_erasure(&[patient]).await;
     }
-    assert!(!is_listed(&clinic, &cancelled));
+    assert!(!is_in_todo(&clinic, &cancelled));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_list_names_an_erasure_that_the_reset_of_an_approver_has_cancelled() {
+async fn todo_lists_an_erasure_cancelled_by_an_approvers_reset() {
     let clinic = BackupFixture::start(&[]).await;
-    let (people, patients) = (People::of(&clinic.world).await, charts::register(&clinic.world, 1).await);
+    let (people, patients) = (People::create_in(&clinic.world).await, charts::register(&clinic.world, 1).await);
     let cancelled = format!("cancelled-{}", people.begin_erasure(&patients).await);
-    assert!(!is_listed(&clinic, &cancelled));
+    assert!(!is_in_todo(&clinic, &cancelled));
     let manager = people.manager().await;
     let listed = manager.list_people(ListPeopleRequest::default()).await.unwrap().people;
     let officer = listed.iter().find(|person| person.role == "dpo").unwrap();
-    manager.reset(Id::from_wire(&officer.id).unwrap()).await.unwrap();
-    clinic.world.cluster.digests_agree().await;
-    assert!(is_listed(&clinic, &cancelled));
+    manager.reset_sign_in(Id::from_wire(&officer.id).unwrap()).await.unwrap();
+    clinic.world.cluster.assert_digests_agree().await;
+    assert!(is_in_todo(&clinic, &cancelled));
 }

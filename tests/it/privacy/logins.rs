@@ -1,8 +1,8 @@
 //! Who can sign in after a reset, a dismissal and a restore, and what a receptionist's login may do.
 
-use super::{PASSWORD, People, is_listed};
+use super::{PASSWORD, People, is_in_todo};
 use crate::archive::BackupFixture;
-use plantao_client::services::Acting;
+use plantao_client::services::ActingPerson;
 use plantao_client::{Cluster, Error};
 use plantao_proto::public::v1 as wire;
 use plantao_test_harness::clinic::world::{DAY, refusal_code};
@@ -15,7 +15,7 @@ const NEEDS_MANAGER: u32 = 1813;
 async fn invite(manager: &Cluster, clinic: &BackupFixture, login: &str) -> String {
     let (name, role, unit_ids) = (login.into(), "reception".into(), vec![clinic.world.centro.unit.to_wire()]);
     let request = wire::InvitePersonRequest { login: login.into(), name, role, unit_ids, ..Default::default() };
-    manager.invite(request).await.unwrap().token
+    manager.invite_with_new_secret(request).await.unwrap().token
 }
 
 async fn enrol(web_app: &Cluster, token: String) -> Result<(), Error> {
@@ -27,31 +27,31 @@ async fn sign_in(web_app: &Cluster, login: &str) -> Result<String, Error> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn no_login_outlives_the_right_that_made_it() {
+async fn logins_lose_access_after_a_restore_reset_or_dismissal() {
     let mut clinic = BackupFixture::start(&[]).await;
-    let people = People::of(&clinic.world).await;
-    let person = format!("plantao --endpoint {} person", clinic.world.cluster.node("centro").public());
+    let people = People::create_in(&clinic.world).await;
+    let person = format!("plantao --endpoint {} person", clinic.world.cluster.node("centro").public_address());
     let (web_app, manager) = (&people.web_app, people.manager().await);
     for login in ["julia", "paulo"] {
         enrol(web_app, invite(&manager, &clinic, login).await).await.unwrap();
     }
-    clinic.world.cluster.digests_agree().await;
-    clinic.output(0, "plantao backup attach disco --node centro");
+    clinic.world.cluster.assert_digests_agree().await;
+    clinic.run_expecting(0, "plantao backup attach disco --node centro");
     let staff_wait =
         async || web_app.get_condition(wire::GetConditionRequest::default()).await.unwrap().staff_await_readmission;
     assert!(!staff_wait().await);
 
     // The backup does not know that Paulo leaves.
-    clinic.output(0, &format!("{person} end paulo --yes"));
+    clinic.run_expecting(0, &format!("{person} end paulo --yes"));
     clinic.world.cluster.kill_all().await;
-    clinic.assert_prints(1, &clinic.restore("engano", "--from disco --manager julia"), "[gerente]");
-    clinic.output(0, &format!("rm -r centro/data && {}", clinic.restore("centro/data", "--from disco")));
-    clinic.world.cluster.run_node("centro").await;
-    assert!(is_listed(&clinic, "readmission"));
+    clinic.assert_prints(1, &clinic.restore_command("engano", "--from disco --manager julia"), "[gerente]");
+    clinic.run_expecting(0, &format!("rm -r centro/data && {}", clinic.restore_command("centro/data", "--from disco")));
+    clinic.world.cluster.start_node("centro").await;
+    assert!(is_in_todo(&clinic, "readmission"));
     assert!(staff_wait().await);
     assert_eq!(refusal_code(sign_in(web_app, "julia").await), NEEDS_MANAGER);
     clinic.assert_prints(6, &format!("{person} confirm paulo"), "PLT-1813");
-    clinic.output(0, &format!("{person} confirm gerente --recovery-file papel.txt"));
+    clinic.run_expecting(0, &format!("{person} confirm gerente --recovery-file papel.txt"));
     people.readmit(|one| one.login != "paulo").await;
     sign_in(web_app, "julia").await.unwrap();
     assert_eq!(refusal_code(sign_in(web_app, "paulo").await), NEEDS_MANAGER);
@@ -63,20 +63,20 @@ async fn no_login_outlives_the_right_that_made_it() {
     let token = reset["link"].as_str().unwrap().rsplit('/').next().unwrap().to_owned();
     let open = || web_app.get_invitation(wire::GetInvitationRequest { token: token.clone() });
     assert_eq!(refusal_code(enrol(web_app, unused).await), NO_LINK);
-    assert!(open().await.is_err() && is_listed(&clinic, "manager-waits"));
+    assert!(open().await.is_err() && is_in_todo(&clinic, "manager-waits"));
     clinic.assert_prints(6, &format!("{person} confirm gerente"), "PLT-1813");
-    clinic.output(0, &format!("{person} confirm gerente --recovery-file papel.txt"));
-    assert!(open().await.is_ok() && !is_listed(&clinic, "manager-waits"));
+    clinic.run_expecting(0, &format!("{person} confirm gerente --recovery-file papel.txt"));
+    assert!(open().await.is_ok() && !is_in_todo(&clinic, "manager-waits"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn reception_revokes_a_consent_without_the_chart_and_its_agendas_are_one_access() {
+async fn reception_revokes_a_consent_without_reading_its_content() {
     let clinic = BackupFixture::start(&[]).await;
-    let (people, patient_id) = (People::of(&clinic.world).await, clinic.world.patients[0].to_wire());
+    let (people, patient_id) = (People::create_in(&clinic.world).await, clinic.world.patients[0].to_wire());
     enrol(&people.web_app, invite(&people.manager().await, &clinic, "julia").await).await.unwrap();
     let token = sign_in(&people.web_app, "julia").await.unwrap();
-    clinic.world.cluster.digests_agree().await;
-    let reception = people.web_app.acting_for(&Acting::Session { token: &token, unit: "centro" }).unwrap();
+    clinic.world.cluster.assert_digests_agree().await;
+    let reception = people.web_app.acting_for(&ActingPerson::Session { token: &token, unit: "centro" }).unwrap();
     let list = |to_revoke| {
         reception.list_consents(wire::ListConsentsRequest {
             patient_id: patient_id.clone(),
@@ -106,7 +106,7 @@ async fn reception_revokes_a_consent_without_the_chart_and_its_agendas_are_one_a
     let officer = people.officer().await;
     let views = until("the reads to reach the trail", || async {
         let request = wire::ListAccessesRequest { patient_id: patient_id.clone(), ..Default::default() };
-        let mut views = officer.accesses(request).await.unwrap();
+        let mut views = officer.patient_accesses(request).await.unwrap();
         views.retain(|access| access.entry.as_ref().unwrap().object_kind == "agenda");
         if views.iter().map(|access| access.repetitions + 1).sum::<u32>() == 150 { Ok(views) } else { Err(views) }
     });

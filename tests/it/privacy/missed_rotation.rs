@@ -2,16 +2,16 @@
 
 use super::charts::{self, SETTINGS};
 use super::{People, wait_for_rotation};
-use crate::archive::{BackupFixture, Process};
-use plantao_test_harness::cluster::text;
+use crate::archive::{BackupFixture, ChildProcess};
+use plantao_test_harness::cluster::output_text;
 use plantao_test_harness::wait::until;
 use std::fs;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_unit_that_missed_a_rotation_says_so_and_opens_with_the_new_recovery_key_after_a_crash() {
+async fn unit_that_missed_a_rotation_unseals_with_the_new_recovery_key() {
     let mut clinic = BackupFixture::start(&SETTINGS).await;
-    let (people, mut patients) = (People::of(&clinic.world).await, charts::register(&clinic.world, 3).await);
-    clinic.world.cluster.digests_agree().await;
+    let (people, mut patients) = (People::create_in(&clinic.world).await, charts::register(&clinic.world, 3).await);
+    clinic.world.cluster.assert_digests_agree().await;
     clinic.world.cluster.kill("jardins").await;
 
     let world = &clinic.world;
@@ -22,7 +22,8 @@ async fn a_unit_that_missed_a_rotation_says_so_and_opens_with_the_new_recovery_k
     .await;
     let rotate =
         "keys rotate --recovery-file papel.txt --new-recovery-file segunda.txt --absent jardins --yes >said 2>&1";
-    let mut command = Process(clinic.terminal.shell(world, &charts::operator_command(world, rotate)).spawn().unwrap());
+    let mut command =
+        ChildProcess(clinic.terminal.shell(world, &charts::operator_command(world, rotate)).spawn().unwrap());
     people.confirm_rotation().await;
     let status = until("the command to end", || std::future::ready(command.0.try_wait().unwrap().ok_or(()))).await;
     let expected_text = fs::read_to_string(clinic.path("said")).unwrap();
@@ -33,7 +34,7 @@ async fn a_unit_that_missed_a_rotation_says_so_and_opens_with_the_new_recovery_k
     let recovery_keys = ["papel.txt", "segunda.txt"].map(|name| clinic.path(name).display().to_string());
     let cluster = &mut clinic.world.cluster;
     cluster.kill("centro").await;
-    cluster.run_node("jardins").await;
+    cluster.start_node("jardins").await;
     until("the unit to name the remedy", || async {
         let warnings = cluster.status("jardins").await.map(|status| status.warnings).unwrap_or_default();
         let is_told = warnings.iter().any(|warning| warning.code == 2002 && warning.help.contains("plantaod unseal"));
@@ -42,9 +43,10 @@ async fn a_unit_that_missed_a_rotation_says_so_and_opens_with_the_new_recovery_k
     .await;
 
     cluster.kill("jardins").await;
-    let [former, new] = recovery_keys
-        .map(|recovery_key| cluster.run("unseal", cluster.node("jardins"), &["--recovery-file", &recovery_key]));
-    assert!(!former.status.success() && new.status.success(), "{}{}", text(&former), text(&new));
-    cluster.run_node("jardins").await;
-    charts::all_read_back(&clinic.world.client_of("jardins"), &patients).await;
+    let [former, new] = recovery_keys.map(|recovery_key| {
+        cluster.run_subcommand("unseal", cluster.node("jardins"), &["--recovery-file", &recovery_key])
+    });
+    assert!(!former.status.success() && new.status.success(), "{}{}", output_text(&former), output_text(&new));
+    cluster.start_node("jardins").await;
+    charts::assert_all_read_back(&clinic.world.client_of("jardins"), &patients).await;
 }

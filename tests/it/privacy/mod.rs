@@ -16,11 +16,11 @@ mod search;
 
 use crate::archive::BackupFixture;
 use bytes::Bytes;
-use plantao_client::services::{Acting, LINEARIZABLE};
+use plantao_client::services::{ActingPerson, LINEARIZABLE};
 use plantao_client::{Cluster, Id};
 use plantao_node_store::crypto::login_factors;
 use plantao_proto::public::v1::{self as wire, ErasureBasis, ErasureStage, RotationStage};
-use plantao_test_harness::clinic::world::World;
+use plantao_test_harness::clinic::world::ClinicFixture;
 use plantao_test_harness::wait::until;
 use std::sync::Mutex;
 
@@ -53,8 +53,8 @@ impl Login {
 }
 
 impl People {
-    /// Creates both people in a [`World`] that has none.
-    pub(crate) async fn of(world: &World) -> Self {
+    /// Creates both people in a [`ClinicFixture`] that has none.
+    pub(crate) async fn create_in(world: &ClinicFixture) -> Self {
         let client = |who| world.cluster.client(who, &["centro", "jardins"]);
         Self::create_accounts(client("rede/web/pagina"), &client("rede/manager/gerencia")).await
     }
@@ -72,7 +72,7 @@ impl People {
         for (login, role) in [(&people.manager, "manager"), (&people.officer, "dpo")] {
             let (login, name) = (login.name.to_owned(), format!("Ana {}", login.name));
             let request = wire::InvitePersonRequest { login, name, role: role.into(), ..Default::default() };
-            let invited = inviter.invite(request).await.unwrap();
+            let invited = inviter.invite_with_new_secret(request).await.unwrap();
             if role == "dpo" {
                 let (person_id, change) = (invited.person.id, wire::PersonChange::Confirm.into());
                 let request = wire::ManagePersonRequest { person_id, change, ..Default::default() };
@@ -123,7 +123,7 @@ impl People {
             look_up(token.clone()).await.unwrap();
             *login.session.lock().unwrap() = (token.clone(), used + 1);
         }
-        self.web_app.acting_for(&Acting::Session { token: &token, unit: "" }).unwrap()
+        self.web_app.acting_for(&ActingPerson::Session { token: &token, unit: "" }).unwrap()
     }
 
     /// The officer requests an erasure and the manager confirms it. Returns the erasure's number. The patients must have no chart
@@ -196,6 +196,6 @@ pub(crate) async fn wait_for_rotation(
 }
 
 /// Whether `plantao todo` has this item.
-fn is_listed(clinic: &BackupFixture, id: &str) -> bool {
+fn is_in_todo(clinic: &BackupFixture, id: &str) -> bool {
     clinic.json(0, "plantao todo")["items"].as_array().unwrap().iter().any(|item| item["id"] == id)
 }

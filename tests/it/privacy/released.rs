@@ -6,7 +6,7 @@ use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::config::Contexts;
 use plantao_node_store::crypto::login_factors;
 use plantao_proto::public::v1::{self as wire, PlaceKind, PlaceState};
-use plantao_test_harness::site::Site;
+use plantao_test_harness::site::SimulatedSite;
 use plantao_test_needs::skip;
 use plantao_tidy::root;
 use std::fs;
@@ -19,32 +19,37 @@ const NAME: &str = "Esquecida Para Sempre";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "tier long"]
-async fn released_data_is_rotated_and_erased_and_its_old_disk_still_restores() {
+async fn data_of_the_last_release_supports_rotation_erasure_and_restore() {
     let data = root().join("tests/released/3f30fac/data");
     // The release's settings have fixed addresses, and its certificates would be accepted by any other running copy of it.
     let (Ok(_mail), Ok(_)) = (TcpListener::bind("127.0.28.1:28425"), TcpListener::bind("127.0.28.1:28401").map(drop))
     else {
         return skip("another check uses the addresses of the released data");
     };
-    let mut site = Site::new();
+    let mut site = SimulatedSite::new();
     let unpack = r#"umask 077 && for file in network archive; do tar --no-same-owner -xJf "$DATA/$file.tar.xz"; done &&
         sed -i "s|@DIR@|$PWD|g" contexts.toml */plantaod.toml && cp "$DATA"/papel.* . && cp -a disco gaveta"#;
     site.run(HERE, &format!("DATA='{}'; {unpack}", data.display()));
     site.environment.push(("PLANTAO_PRIVACY_MINUTE", "0ms".into()));
     NODES.iter().for_each(|node| site.start(node));
     site.environment.clear();
-    site.until(HERE, "plantao digest", 0, "");
+    site.repeat_until(HERE, "plantao digest", 0, "");
     // Every chart of the release is too recent to erase. The nodes accept this patient once they have raised the format level.
     let software = "plantao --context integration";
-    site.until(HERE, &format!("{software} patient register --unit centro --id esquecida --name '{NAME}'"), 0, "");
-    let patient = site.json(HERE, &format!("{software} patient get esquecida"))["patient"]["id"]
+    site.repeat_until(
+        HERE,
+        &format!("{software} patient register --unit centro --id esquecida --name '{NAME}'"),
+        0,
+        "",
+    );
+    let patient = site.run_json(HERE, &format!("{software} patient get esquecida"))["patient"]["id"]
         .as_str()
         .unwrap()
         .parse()
         .unwrap();
     site.run(HERE, "plantao backup attach disco --node centro");
     let before = jiff::Timestamp::now();
-    site.until(HERE, "plantao upgrade finalize --reason 'todos na versão nova' --confirm legado", 0, "");
+    site.repeat_until(HERE, "plantao upgrade finalize --reason 'todos na versão nova' --confirm legado", 0, "");
 
     let file = site.path("contexts.toml");
     let context = |name| Contexts::load_or_empty(&file).unwrap().get(Some(name), &file).unwrap().1;
@@ -57,19 +62,19 @@ async fn released_data_is_rotated_and_erased_and_its_old_disk_still_restores() {
     wait_for_rotation(&operator, |_| true).await;
     let people = people(web_app, &fs::read_to_string(data.join("factors")).unwrap());
     people.confirm_rotation().await;
-    rotating.succeed();
+    rotating.expect_success();
 
     let number = people.erase(&[patient]).await;
     let is_clean = |place: &wire::ErasurePlace| place.kind() != PlaceKind::Node || place.state() == PlaceState::Clean;
     wait_for_report(&operator, number, |signed| signed.places.iter().all(is_clean)).await;
-    site.until(HERE, &format!("! {software} patient get {patient}"), 0, "PLT-1212");
+    site.repeat_until(HERE, &format!("! {software} patient get {patient}"), 0, "PLT-1212");
     site.run(HERE, &format!("{software} record get exame && {software} image verify depois"));
     site.run(HERE, "plantao backup attach disco --node centro");
     for drill in DRILLS {
         let from = if drill == "ransomware" { "--from disco" } else { "" };
         site.run(HERE, &format!("plantao drill run {drill} --node centro {from}"));
     }
-    site.until(HERE, "plantao digest && plantao compliance 321", 0, "");
+    site.repeat_until(HERE, "plantao digest && plantao compliance 321", 0, "");
 
     // Three extracts must give the same documents: the untouched disk with its old recovery key, and the new key at a time before
     // and after the rotation.

@@ -4,18 +4,18 @@
 
 use plantao_client::Id;
 use plantao_node_base::entropy::SystemEntropy;
-use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, replay, scratch_state};
+use plantao_node_ops::backup::archive::{ArchiveSecret, ArchiveSources, LossPolicy, create_scratch_store, replay};
 use plantao_node_rules::codec;
 use plantao_node_rules::rows::{KeyOwner, WrappedKey};
 use plantao_node_rules::{ClusterId, ClusterTime, KeyId, PatientId, rows};
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
 use plantao_node_store::crypto::frame::{ALGORITHM, MAGIC, OVERHEAD_BYTES};
 use plantao_node_store::crypto::{
-    DataKey, EpochKey, Kind, RecoveryKey, RootKey, SlotFile, SlotSecret, StorageCipher, compact_row_cipher,
+    DataKey, EpochKey, KeySlotFile, Kind, RecoveryKey, RootKey, SlotSecret, StorageCipher, compact_row_cipher,
     frame_key_id,
 };
 use plantao_node_store::storage::fs::DataDir;
-use plantao_node_store::storage::keyspaces::snapshot_context;
+use plantao_node_store::storage::keyspaces::snapshot_part_context;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::state::StateStore;
 use plantao_node_store::storage::state::row_cipher::RowCipher;
@@ -40,11 +40,11 @@ pub(super) struct DecryptedArchive {
 
 impl DecryptedArchive {
     pub(super) fn new(place: &Path, recovery_key: &Path) -> Self {
-        Self::erasing(place, recovery_key, &[])
+        Self::without_keys(place, recovery_key, &[])
     }
 
     /// Opens the archive as if an erasure list named these keys.
-    pub(super) fn erasing(place: &Path, recovery_key: &Path, keys: &[KeyId]) -> Self {
+    pub(super) fn without_keys(place: &Path, recovery_key: &Path, keys: &[KeyId]) -> Self {
         let recovery_key = RecoveryKey::parse(fs::read_to_string(recovery_key).unwrap().trim()).unwrap();
         let (runtime, places) = (tokio::runtime::Handle::current(), [place.display().to_string()]);
         block_in_place(|| {
@@ -56,26 +56,27 @@ impl DecryptedArchive {
                 .verified
                 .extend(keys.iter().map(|key| (*key, ClusterTime::saturating_from_millis(1))));
             let (cluster, scratch) = (sources.cluster(), tempfile::tempdir().unwrap());
-            let state = scratch_state(scratch.path(), cluster).unwrap();
+            let state = create_scratch_store(scratch.path(), cluster).unwrap();
             replay(&sources, None, &*state, &|_| ()).unwrap();
             assert_eq!(sources.check_loss().unwrap(), []);
             let (root, number) =
-                (RootKey::from_bytes(&sources.root().to_bytes()), rows::cluster(&state).unwrap().unwrap().epoch);
-            let epoch = root.unwrap_epoch(cluster, number, &rows::epoch_key(&state, number).unwrap().unwrap()).unwrap();
+                (RootKey::from_bytes(&sources.root_key().to_bytes()), rows::cluster(&state).unwrap().unwrap().epoch);
+            let epoch =
+                root.unwrap_epoch_key(cluster, number, &rows::epoch_key(&state, number).unwrap().unwrap()).unwrap();
             Self { cluster, root, epoch, state, _scratch: scratch }
         })
     }
 
-    pub(super) fn wrapped(&self, owner: KeyOwner) -> WrappedKey {
+    pub(super) fn wrapped_key(&self, owner: KeyOwner) -> WrappedKey {
         rows::data_key(&self.state, owner).unwrap().unwrap()
     }
 
     pub(super) fn key_of(&self, patient: Id) -> DataKey {
-        self.epoch.unwrap(self.cluster, owner(patient), &self.wrapped(owner(patient))).unwrap()
+        self.epoch.unwrap_key(self.cluster, key_owner(patient), &self.wrapped_key(key_owner(patient))).unwrap()
     }
 }
 
-pub(super) fn owner(patient: Id) -> KeyOwner {
+pub(super) fn key_owner(patient: Id) -> KeyOwner {
     KeyOwner::Patient(PatientId::from_bytes(*patient.as_bytes()))
 }
 
@@ -101,7 +102,7 @@ impl KeySearch {
     pub(super) fn new(opened: &DecryptedArchive, patients: &[Id]) -> Self {
         Self {
             wanted: patients.iter().map(|patient| (*patient, opened.key_of(*patient).id())).collect(),
-            row_bytes: codec::encode_row(&opened.wrapped(owner(patients[0]))).len() + 1,
+            row_bytes: codec::encode_row(&opened.wrapped_key(key_owner(patients[0]))).len() + 1,
             archive_keys: vec![ArchiveKeys::derive_from_root(&opened.root, opened.cluster)],
         }
     }
@@ -112,27 +113,27 @@ impl KeySearch {
     }
 
     /// Searches a data directory. `node` is the directory with the node's key files.
-    pub(super) fn in_node(&self, node: &Path, data: &Path) -> BTreeSet<KeyOccurrence> {
+    pub(super) fn search_node(&self, node: &Path, data: &Path) -> BTreeSet<KeyOccurrence> {
         let directory = DataDir::new(data);
-        let NodeIdentity { cluster, node: id, .. } = NodeIdentity::load(&directory.identity()).unwrap();
+        let NodeIdentity { cluster, node: id, .. } = NodeIdentity::load(&directory.identity_file()).unwrap();
         let secret: [u8; 32] = fs::read(node.join("keys/storage.key")).unwrap().try_into().unwrap();
-        let slot = SlotFile::new(&directory.slots(), "storage").load().unwrap().slot;
+        let slot = KeySlotFile::new(&directory.slots_dir(), "storage").load().unwrap().slot;
         let key = slot.unwrap_storage_key(cluster, id, &SlotSecret::Key(secret.into())).unwrap();
-        self.in_directory(data, Some(&StorageCipher::new(key, cluster, id, &SystemEntropy)))
+        self.search_directory(data, Some(&StorageCipher::new(key, cluster, id, &SystemEntropy)))
     }
 
-    pub(super) fn on_disk(&self, disk: &Path) -> BTreeSet<KeyOccurrence> {
-        self.in_directory(disk, None)
+    pub(super) fn search_disk(&self, disk: &Path) -> BTreeSet<KeyOccurrence> {
+        self.search_directory(disk, None)
     }
 
-    fn in_directory(&self, directory: &Path, storage: Option<&StorageCipher>) -> BTreeSet<KeyOccurrence> {
+    fn search_directory(&self, directory: &Path, storage: Option<&StorageCipher>) -> BTreeSet<KeyOccurrence> {
         let mut finds = BTreeSet::new();
-        for path in files(directory) {
+        for path in files_below(directory) {
             // A running node may remove a file meanwhile.
             let Ok(bytes) = fs::read(&path) else { continue };
             let file = path.strip_prefix(directory).unwrap();
             for plaintext in self.decrypt_frames(file, &bytes, storage).iter().chain([&bytes]) {
-                for at in frames(plaintext, Kind::WrappedDataKey) {
+                for at in frame_offsets(plaintext, Kind::WrappedDataKey) {
                     let head = &plaintext[at.saturating_sub(KEY_HEAD_BYTES)..at];
                     let is_named = |key: &KeyId| head.windows(16).any(|bytes| bytes == key.as_bytes());
                     for (patient, _) in self.wanted.iter().filter(|(_, key)| is_named(key)) {
@@ -156,21 +157,22 @@ impl KeySearch {
         let length_at = |at: usize| u32::from_be_bytes(bytes[at..at + 4].try_into().unwrap()) as usize;
         let mut plaintexts = Vec::new();
         if bytes.starts_with(b"PLTSNAP1") {
-            for (at, part) in frames(bytes, Kind::StateRow).into_iter().zip(0..) {
+            for (at, part) in frame_offsets(bytes, Kind::StateRow).into_iter().zip(0..) {
                 let Some(frame) = bytes.get(at..at + length_at(at - 4)) else { break };
-                let context = snapshot_context(bytes[8..24].try_into().unwrap(), part);
+                let context = snapshot_part_context(bytes[8..24].try_into().unwrap(), part);
                 plaintexts.push(RowCipher::decrypt(storage, &context, frame).expect("a part of a snapshot opens"));
             }
             return plaintexts;
         }
-        for at in frames(bytes, Kind::LogPayload) {
+        for at in frame_offsets(bytes, Kind::LogPayload) {
             // Before the frame: the index after its last entry (8 bytes), a tag, the count, the length and a check (4 each).
             let Some(frame) = bytes.get(at..at + length_at(at - 8)) else { break };
             let first = u64::from_be_bytes(bytes[at - 21..at - 13].try_into().unwrap()) - length_at(at - 12) as u64;
             plaintexts.push(PayloadCipher::decrypt(storage, first, frame).expect("a record of the log opens"));
         }
-        let row_keys: Vec<_> = self.wanted.iter().map(|(patient, _)| rows::data_key_key(owner(*patient))).collect();
-        let full = frames(bytes, Kind::StateRow).into_iter().map(|at| (at, OVERHEAD_BYTES));
+        let row_keys: Vec<_> =
+            self.wanted.iter().map(|(patient, _)| rows::data_key_row_key(key_owner(*patient))).collect();
+        let full = frame_offsets(bytes, Kind::StateRow).into_iter().map(|at| (at, OVERHEAD_BYTES));
         let light = (0..bytes.len())
             .filter(|at| bytes[*at] == compact_row_cipher::VERSION)
             .map(|at| (at, compact_row_cipher::OVERHEAD_BYTES));
@@ -182,7 +184,7 @@ impl KeySearch {
 }
 
 /// Returns the offsets at which frames of one kind begin.
-fn frames(bytes: &[u8], kind: Kind) -> Vec<usize> {
+fn frame_offsets(bytes: &[u8], kind: Kind) -> Vec<usize> {
     const BLOCK_BYTES: usize = 4096;
     let start = [MAGIC.as_slice(), &[ALGORITHM, kind as u8]].concat();
     // Skip blocks of zeros, because an engine's journal starts as 64 MiB of them.
@@ -192,7 +194,7 @@ fn frames(bytes: &[u8], kind: Kind) -> Vec<usize> {
 }
 
 /// Every file below a directory.
-pub(super) fn files(directory: &Path) -> Vec<PathBuf> {
+pub(super) fn files_below(directory: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
-    entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+    entries.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect()
 }

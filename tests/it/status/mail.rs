@@ -2,7 +2,7 @@
 
 use super::leader;
 use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
-use plantao_test_harness::site::{OFFICE, RunningCommand, Site};
+use plantao_test_harness::site::{OFFICE, RunningCommand, SimulatedSite};
 use plantao_test_harness::wait::eventually;
 use plantao_test_needs::has_python;
 use rustix::process::Signal;
@@ -41,7 +41,7 @@ print("listens now", flush=True)
 signal.pause()
 "#;
 
-fn server(site: &Site) -> RunningCommand {
+fn start_smtp_server(site: &SimulatedSite) -> RunningCommand {
     std::fs::write(site.path("centro/handler.py"), HANDLER).unwrap();
     site.spawn(
         "centro",
@@ -51,7 +51,7 @@ fn server(site: &Site) -> RunningCommand {
 
 /// Asserts that exactly these messages arrive, in this order, and empties the mailbox.
 #[track_caller]
-fn expect(site: &Site, subjects: &[&str]) -> String {
+fn expect_mails(site: &SimulatedSite, subjects: &[&str]) -> String {
     eventually(|| {
         Some(site.run("centro", READ))
             .filter(|mail| mail.lines().count() >= subjects.len())
@@ -69,12 +69,12 @@ fn expect(site: &Site, subjects: &[&str]) -> String {
 
 #[test]
 #[ignore = "tier long"]
-fn port_465_speaks_tls_at_once_and_a_password_changes_alone() {
-    let mut site = Site::new();
+fn smtp_port_465_uses_implicit_tls_and_its_password_can_be_changed() {
+    let mut site = SimulatedSite::new();
     if !has_python("aiosmtpd") {
         return;
     }
-    site.follow(
+    site.follow_manual(
         "```console\ncentro# plantaod setup --network clinica --name centro --authority /media/autoridade\n```",
     );
     // Only root may listen on that port. Any other needs the flag.
@@ -85,17 +85,17 @@ fn port_465_speaks_tls_at_once_and_a_password_changes_alone() {
     smtp.word_after("listens");
 
     let set = format!("plantao notice set --smtp 10.0.0.1:{port} {security} --from a@c.example --to dona@c.example");
-    site.until("centro", "plantao notice set --password-file senha", 2, "--smtp");
-    site.until("centro", &format!("{set},ti.c.example"), 2, r#"não é válido: "ti.c.example""#);
-    site.until("centro", &format!("{set} && plantao notice test"), 6, "autoridade desconhecida");
-    site.until(
+    site.repeat_until("centro", "plantao notice set --password-file senha", 2, "--smtp");
+    site.repeat_until("centro", &format!("{set},ti.c.example"), 2, r#"não é válido: "ti.c.example""#);
+    site.repeat_until("centro", &format!("{set} && plantao notice test"), 6, "autoridade desconhecida");
+    site.repeat_until(
         "centro",
         &format!("{set} --smtp-ca tls/ca.crt && plantao notice set --password-file senha"),
         2,
         "--user",
     );
     site.run("centro", "plantao notice set --user avisos --password-file senha && plantao notice test");
-    site.until("centro", "echo nova >senha; plantao notice test", 6, "535");
+    site.repeat_until("centro", "echo nova >senha; plantao notice test", 6, "535");
 
     // A queued message does not repeat the refused password.
     site.run("centro", "plantao person invite renata --name 'Renata Lima' --role manager");
@@ -110,23 +110,23 @@ fn port_465_speaks_tls_at_once_and_a_password_changes_alone() {
 #[test]
 #[ignore = "tier long"]
 fn incident_sends_one_mail_at_start_and_one_at_end() {
-    let mut site = Site::new();
+    let mut site = SimulatedSite::new();
     if !has_python("aiosmtpd") {
         return;
     }
     site.environment.push(("PLANTAO_NOTICES_AFTER", "10s".into()));
-    site.follow(include_str!("../scripts/install-direct.md"));
-    let smtp = server(&site);
+    site.follow_manual(include_str!("../scripts/install-direct.md"));
+    let smtp = start_smtp_server(&site);
     let set = "plantao notice set --smtp 10.0.0.1:2525 --from plantao@clinica.example --to dona@clinica.example --contact 'TI: 5555-0100'";
     site.run(OFFICE, set);
-    site.until(OFFICE, "plantao notice test", 6, "autoridade desconhecida");
+    site.repeat_until(OFFICE, "plantao notice test", 6, "autoridade desconhecida");
     site.run(
         OFFICE,
         &format!(
             "{set} --smtp-ca estetica-sul/ca.crt && plantao notice test --node centro && plantao notice test --report --node cofre"
         ),
     );
-    let report = expect(&site, &["Teste de aviso", "Relatório de"]);
+    let report = expect_mails(&site, &["Teste de aviso", "Relatório de"]);
     assert!(
         ["3-2-1): Cumprida", "simulado", "RPO", "RTO", "sem gravar", "Certificados"]
             .iter()
@@ -135,42 +135,42 @@ fn incident_sends_one_mail_at_start_and_one_at_end() {
     );
 
     site.run(OFFICE, &format!("{set} --smtp-ca estetica-sul/ca.crt --to saiu@clinica.example"));
-    site.until(OFFICE, "plantao notice show | grep -c 'foi alterada'", 0, "1");
-    let refused = site.until(OFFICE, "plantao notice test --node centro", 6, "550");
+    site.repeat_until(OFFICE, "plantao notice show | grep -c 'foi alterada'", 0, "1");
+    let refused = site.repeat_until(OFFICE, "plantao notice test --node centro", 6, "550");
     assert!(refused.contains("centro: "), "{refused}");
-    expect(&site, &["a configuração dos avisos por e-mail foi alterada", "Teste de aviso"]);
+    expect_mails(&site, &["a configuração dos avisos por e-mail foi alterada", "Teste de aviso"]);
     let dead = leader(&site);
     site.stop(&dead, Signal::KILL);
-    assert!(expect(&site, &[&format!("{dead} não responde")]).contains("A clínica pode trabalhar? Sim"));
+    assert!(expect_mails(&site, &[&format!("{dead} não responde")]).contains("A clínica pode trabalhar? Sim"));
 
     // The message waits for the mail server, and outlives the leader that wrote it.
     drop(smtp);
     site.start(&dead);
-    site.until(OFFICE, "plantao notice show", 0, "Aguardando envio: Resolvido");
+    site.repeat_until(OFFICE, "plantao notice show", 0, "Aguardando envio: Resolvido");
     let author = leader(&site);
     site.stop(&author, Signal::KILL);
     site.start(&author);
-    let _smtp = server(&site);
-    expect(&site, &[&format!("Resolvido: {dead}")]);
+    let _smtp = start_smtp_server(&site);
+    expect_mails(&site, &[&format!("Resolvido: {dead}")]);
 
     ["centro", "jardins"].into_iter().for_each(|unit| site.stop(unit, Signal::KILL));
-    expect(&site, &["cofre perdeu o contato com centro, jardins"]);
+    expect_mails(&site, &["cofre perdeu o contato com centro, jardins"]);
     // The off-site node remembers its alarm over a restart.
     site.stop("cofre", Signal::KILL);
     ["centro", "jardins", "cofre"].into_iter().for_each(|node| site.start(node));
-    expect(&site, &["Resolvido: cofre perdeu"]);
+    expect_mails(&site, &["Resolvido: cofre perdeu"]);
 
     if has_faketime() {
         // Jump to early in the next month, so that the week after the report ends in the same month.
         let days = 35 - site.run(OFFICE, "date +%-d").trim().parse::<u32>().unwrap();
         restart_later(&mut site, days);
-        expect(&site, &["Relatório de"]);
+        expect_mails(&site, &["Relatório de"]);
         restart_later(&mut site, days + 8);
-        assert!(expect(&site, &["Lembrete: o que falta fazer"]).contains("plantao backup attach"));
+        assert!(expect_mails(&site, &["Lembrete: o que falta fazer"]).contains("plantao backup attach"));
     }
 }
 
-fn restart_later(site: &mut Site, days: u32) {
+fn restart_later(site: &mut SimulatedSite, days: u32) {
     ["centro", "jardins", "cofre"].into_iter().for_each(|node| site.stop(node, Signal::KILL));
     site.environment = vec![
         ("LD_PRELOAD", FAKETIME.into()),

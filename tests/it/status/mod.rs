@@ -7,16 +7,17 @@ mod maintenance;
 mod pictures;
 mod reception;
 
-use plantao_test_harness::benchmark::assert_within;
+use plantao_test_harness::benchmark::assert_benchmark_time;
 use plantao_test_harness::machine::clocks::{FAKETIME, has_faketime};
-use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::site::{OFFICE, SimulatedSite, issue_program_command};
 use plantao_test_harness::wait::eventually;
 use rustix::process::Signal;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
-fn leader(site: &Site) -> String {
-    let status: Value = serde_json::from_str(&site.until(OFFICE, "plantao status --check -o json", 0, "")).unwrap();
+fn leader(site: &SimulatedSite) -> String {
+    let status: Value =
+        serde_json::from_str(&site.repeat_until(OFFICE, "plantao status --check -o json", 0, "")).unwrap();
     status["nodes"].as_array().unwrap().iter().find(|node| node["role"] == "leader").unwrap()["name"]
         .as_str()
         .unwrap()
@@ -31,20 +32,20 @@ fn has_english(text: &str) -> bool {
     text.split(|c: char| !c.is_alphabetic()).any(|word| english.contains(&word))
 }
 
-fn quickly<T>(what: &str, limit_ms: u64, work: impl FnOnce() -> T) -> T {
+fn assert_finishes_in<T>(what: &str, limit_ms: u64, work: impl FnOnce() -> T) -> T {
     let began = Instant::now();
     let result = work();
-    assert_within(what, began.elapsed(), Duration::from_millis(limit_ms));
+    assert_benchmark_time(what, began.elapsed(), Duration::from_millis(limit_ms));
     result
 }
 
 #[test]
 #[ignore = "tier long"]
-fn status_says_nothing_false_during_twenty_kills_and_twenty_switchovers() {
-    let mut site = Site::new();
+fn status_stays_accurate_during_twenty_kills_and_switchovers() {
+    let mut site = SimulatedSite::new();
     // A node that keeps restarting counts as a spare again only after this time.
     site.environment.push(("PLANTAO_NOTICES_AFTER", "1s".into()));
-    site.follow(include_str!("../scripts/install-direct.md"));
+    site.follow_manual(include_str!("../scripts/install-direct.md"));
     site.run(OFFICE, "for n in $(seq 60); do plantao room add sala-$n --unit centro --name Sala || exit; done");
     let watch = site.spawn(OFFICE, "plantao status -w 1 -o jsonl");
     let screen = site.spawn(OFFICE, "plantao status -W");
@@ -60,7 +61,7 @@ fn status_says_nothing_false_during_twenty_kills_and_twenty_switchovers() {
         site.stop(&dying, Signal::KILL);
         site.start(&dying);
         let other = if leader(&site) == "centro" { "jardins" } else { "centro" };
-        let moved = site.until(OFFICE, &format!("plantao switchover --to {other} --reason teste --yes"), 0, "");
+        let moved = site.repeat_until(OFFICE, &format!("plantao switchover --to {other} --reason teste --yes"), 0, "");
         assert!(!moved.contains("PLT-2303") && !moved.contains("PLT-2304") && !moved.contains("QUÓRUM"), "{moved}");
         longest_round = longest_round.max(began.elapsed());
     }
@@ -91,11 +92,13 @@ fn status_says_nothing_false_during_twenty_kills_and_twenty_switchovers() {
 
 #[test]
 #[ignore = "tier long"]
-fn each_cause_has_its_own_code_and_comes_quickly() {
-    let mut site = Site::installed();
-    let (reception, lost) =
-        (program(&site, "balcao", "--role reception"), program(&site, "perdido", "--role reception"));
-    let short = program(&site, "curto", "--role reception --days 1");
+fn each_cli_failure_returns_its_own_error_code_quickly() {
+    let mut site = SimulatedSite::with_three_servers();
+    let (reception, lost) = (
+        issue_program_command(&site, "balcao", "--role reception"),
+        issue_program_command(&site, "perdido", "--role reception"),
+    );
+    let short = issue_program_command(&site, "curto", "--role reception --days 1");
     site.run(OFFICE, "plantao pki revoke perdido --yes && plantao pki init --dir outra --network outra && plantao pki issue --dir outra --out o --name o --role operator");
     let foreign = "plantao --cluster outra --ca o/ca.crt --cert o/o.crt --key o/o.key";
     let at = |offset: &str| format!("env LD_PRELOAD={FAKETIME} FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME={offset}");
@@ -117,13 +120,13 @@ fn each_cause_has_its_own_code_and_comes_quickly() {
             (format!("{} plantao --cert cedo.crt --key cedo.key unit list", at("+5d")), 12, "PLT-9044"),
         ]);
     }
-    let check = |site: &Site, (line, exit, code): (String, i32, &str)| {
-        let mut running = quickly(&line, 4_000, || {
+    let check = |site: &SimulatedSite, (line, exit, code): (String, i32, &str)| {
+        let mut running = assert_finishes_in(&line, 4_000, || {
             let running = site.spawn(OFFICE, &line);
             running.word_after(code);
             running
         });
-        let (ended, text) = running.end();
+        let (ended, text) = running.wait_for_exit_code();
         assert!(ended == exit && text.contains(&format!("erro {code}")), "{line}: {ended}: {text}");
         assert!(!has_english(&text), "{line}: {text}");
         text
@@ -131,11 +134,11 @@ fn each_cause_has_its_own_code_and_comes_quickly() {
     table.into_iter().for_each(|row| drop(check(&site, row)));
 
     site.run(OFFICE, "plantao pause --until 1h --reason teste --yes");
-    site.until(OFFICE, "plantao status --check", 4, "ATENÇÃO");
+    site.repeat_until(OFFICE, "plantao status --check", 4, "ATENÇÃO");
     site.run(OFFICE, "plantao resume --yes");
-    site.until(OFFICE, "plantao switchover --to jardins --reason teste --yes", 0, "");
+    site.repeat_until(OFFICE, "plantao switchover --to jardins --reason teste --yes", 0, "");
     site.signal("centro", Signal::STOP);
-    site.until(OFFICE, "plantao status", 0, "PLT-2303");
+    site.repeat_until(OFFICE, "plantao status", 0, "PLT-2303");
     for line in [
         "status",
         "member list",
@@ -149,32 +152,35 @@ fn each_cause_has_its_own_code_and_comes_quickly() {
         "doctor",
     ] {
         // The limit allows one second, plus slack for a busy test machine. Waiting for the hung node would take five.
-        quickly(line, 2_500, || site.spawn(OFFICE, &format!("plantao {line}")).end());
+        assert_finishes_in(line, 2_500, || site.spawn(OFFICE, &format!("plantao {line}")).wait_for_exit_code());
     }
     assert_eq!(
-        [&site.json(OFFICE, "plantao status")["may_lose"], &site.json(OFFICE, "plantao member list")["may_lose"]],
+        [
+            &site.run_json(OFFICE, "plantao status")["may_lose"],
+            &site.run_json(OFFICE, "plantao member list")["may_lose"]
+        ],
         [0, 0]
     );
-    let (_, doctor) = site.spawn(OFFICE, "plantao doctor").end();
+    let (_, doctor) = site.spawn(OFFICE, "plantao doctor").wait_for_exit_code();
     assert!(doctor.contains("perda de mais 0") && !doctor.contains("jardins, jardins"), "{doctor}");
 
     // A voter that answers after a second still makes the majority.
     let slow =
         format!("kill -STOP {0}; (sleep 1; kill -CONT {0}) & plantao status -o jsonl; wait", site.nodes["cofre"]);
-    site.until(OFFICE, &slow, 0, r#""voters_alive":2"#);
-    site.until(OFFICE, "plantao status --check", 4, "ATENÇÃO");
+    site.repeat_until(OFFICE, &slow, 0, r#""voters_alive":2"#);
+    site.repeat_until(OFFICE, "plantao status --check", 4, "ATENÇÃO");
 
     let began = Instant::now();
     site.stop("cofre", Signal::KILL);
-    let lost = site.until(OFFICE, "plantao status --check", 5, "SEM QUÓRUM");
+    let lost = site.repeat_until(OFFICE, "plantao status --check", 5, "SEM QUÓRUM");
     assert_eq!(lost.matches("PLT-2303").count(), 2, "one line for each silent node: {lost}");
     assert!(check(&site, (format!("{reception} unit list"), 5, "PLT-9023")).contains("--stale"));
     assert!(site.run(OFFICE, &format!("{reception} unit list --stale")).contains("centro"));
     site.start("cofre");
     let lasted_ms = began.elapsed().as_millis() as u64;
     let gaps = eventually(|| {
-        site.until(OFFICE, "plantao history", 0, "");
-        let history = site.json(OFFICE, "plantao history");
+        site.repeat_until(OFFICE, "plantao history", 0, "");
+        let history = site.run_json(OFFICE, "plantao history");
         let gaps = history["changes"]
             .as_array()
             .unwrap()
@@ -191,28 +197,28 @@ fn each_cause_has_its_own_code_and_comes_quickly() {
 #[test]
 #[ignore = "tier long"]
 fn every_step_of_the_printed_runbooks_works() {
-    let mut site = Site::installed();
-    let follow = |site: &mut Site, page: &str| {
+    let mut site = SimulatedSite::with_three_servers();
+    let follow = |site: &mut SimulatedSite, page: &str| {
         let page = std::fs::read_to_string(site.path("centro/roteiros").join(page)).unwrap();
         for step in page.lines().filter_map(|line| line.strip_prefix("$ ")) {
             match step.split(' ').nth(1).unwrap() {
                 "member" => drop(site.join(site.spawn(OFFICE, &format!("{step} --confirm jardins")), "novo", "")),
                 "--cert" if step.contains("apply") => drop(site.run(OFFICE, &format!("{step} --yes"))),
-                "switchover" => drop(site.until(OFFICE, &format!("{step} --yes"), 0, "")),
+                "switchover" => drop(site.repeat_until(OFFICE, &format!("{step} --yes"), 0, "")),
                 "quorum" if step.contains("recover") && !step.ends_with("--dry-run") => {
                     drop(site.run(OFFICE, &format!("{step} --confirm estetica-sul")))
                 }
-                "quorum" if step.contains("show") => drop(site.until(OFFICE, step, 5, "Sem quórum")),
+                "quorum" if step.contains("show") => drop(site.repeat_until(OFFICE, step, 5, "Sem quórum")),
                 // `doctor` exits with an error on a test machine, which has one disk and no encryption.
-                "doctor" => assert!(site.spawn(OFFICE, step).end().1.contains("centro")),
-                _ => drop(site.until(OFFICE, step, 0, "")),
+                "doctor" => assert!(site.spawn(OFFICE, step).wait_for_exit_code().1.contains("centro")),
+                _ => drop(site.repeat_until(OFFICE, step, 0, "")),
             }
         }
     };
     follow(&mut site, "leia-primeiro.md");
     follow(&mut site, "troca-planejada.md");
     follow(&mut site, "desfazer.md");
-    site.until(OFFICE, "plantao pki list | grep manager/desfazer", 0, "revogado");
+    site.repeat_until(OFFICE, "plantao pki list | grep manager/desfazer", 0, "revogado");
     site.stop("jardins", Signal::KILL);
     follow(&mut site, "queda-jardins.md");
     let survivor = site.run("centro", r"grep -m1 -oP -- '--keep \K\w+' roteiros/maioria-perdida.md");
@@ -221,7 +227,7 @@ fn every_step_of_the_printed_runbooks_works() {
         .filter(|server| *server != survivor.trim())
         .for_each(|server| site.stop(server, Signal::KILL));
     follow(&mut site, "maioria-perdida.md");
-    site.until(
+    site.repeat_until(
         OFFICE,
         "plantao status --check",
         0,

@@ -1,6 +1,6 @@
 //! `image put` takes what cameras, scanners and CDs hold, with their dates, and keeps other people's exams out of a chart.
 
-use plantao_test_harness::site::{OFFICE, Site};
+use plantao_test_harness::site::{OFFICE, SimulatedSite};
 use serde_json::Value;
 
 /// A JPEG without pixels, whose EXIF says 15 March 2024, 10:20:30.
@@ -12,7 +12,7 @@ const BMP: &[u8] =
     b"BM\x3a\0\0\0\0\0\0\0\x36\0\0\0\x28\0\0\0\x01\0\0\0\x01\0\0\0\x01\0\x18\0\0\0\0\0....................rgb.";
 
 /// Builds a DICOM exam of 2 May 2023, without a preamble. `name` must have an even length.
-fn exam(name: &str) -> Vec<u8> {
+fn dicom_exam(name: &str) -> Vec<u8> {
     let elements = [(8_u16, 0x05_u16, "ISO_IR 100"), (8, 0x20, "20230502"), (8, 0x30, "081500"), (0x10, 0x10, name)];
     let encoded = elements.map(|(group, element, value)| {
         let length = u32::try_from(value.len()).unwrap();
@@ -22,7 +22,7 @@ fn exam(name: &str) -> Vec<u8> {
 }
 
 struct ImageCli<'a> {
-    site: &'a Site,
+    site: &'a SimulatedSite,
     cli: &'a str,
 }
 
@@ -34,22 +34,22 @@ impl ImageCli<'_> {
     }
 
     #[track_caller]
-    fn ends(&self, line: &str, exit: i32, words: &str) {
-        let (found, expected_text) = self.site.spawn(OFFICE, &format!("{} {line}", self.cli)).end();
+    fn assert_exits(&self, line: &str, exit: i32, words: &str) {
+        let (found, expected_text) = self.site.spawn(OFFICE, &format!("{} {line}", self.cli)).wait_for_exit_code();
         assert!(found == exit && expected_text.contains(words), "{line}: {found}: {expected_text}");
     }
 
     #[track_caller]
     fn put(&self, rest: &str, exit: i32, words: &str) {
-        self.ends(&format!("image put --patient helena --consent h {rest}"), exit, words);
+        self.assert_exits(&format!("image put --patient helena --consent h {rest}"), exit, words);
     }
 
     fn list(&self, line: &str, key: &str) -> Vec<Value> {
-        self.site.json(OFFICE, &format!("{} {line}", self.cli))[key].as_array().unwrap().clone()
+        self.site.run_json(OFFICE, &format!("{} {line}", self.cli))[key].as_array().unwrap().clone()
     }
 
     /// One field of each image of a kind, by date.
-    fn stored(&self, kind: &str, field: &str) -> Vec<String> {
+    fn stored_values(&self, kind: &str, field: &str) -> Vec<String> {
         let images = self.list("image list --patient helena", "images");
         let of_kind = images.iter().filter(|image| image["image_kind"] == kind);
         of_kind.map(|image| image[field].as_str().unwrap().to_owned()).collect()
@@ -57,21 +57,21 @@ impl ImageCli<'_> {
 }
 
 /// `cli` has the role `integration`, and the unit `centro` is in Manaus.
-pub(super) fn check(site: &Site, cli: &str) {
+pub(super) fn check_image_commands(site: &SimulatedSite, cli: &str) {
     let image_cli = ImageCli { site, cli };
     image_cli.write("helena.json", "\u{feff}{\"name\": \"Helena Prado\", \"birth_date\": \"1980-03-04\"}".as_bytes());
-    image_cli.ends("patient register --id helena --unit centro --from helena.json", 0, "");
+    image_cli.assert_exits("patient register --id helena --unit centro --from helena.json", 0, "");
     a_large_scan_becomes_the_consent_form(&image_cli);
     a_photograph_has_the_cameras_date_unless_it_is_stored_already(&image_cli);
-    scanners_formats_go_in_and_others_get_advice(&image_cli);
-    a_cd_goes_in_only_if_it_is_the_patients(&image_cli);
+    scanner_formats_are_accepted_and_others_get_advice(&image_cli);
+    dicom_cd_is_accepted_only_for_its_own_patient(&image_cli);
     an_imported_photograph_without_a_consent_is_for_treatment_only(&image_cli);
 }
 
 fn a_large_scan_becomes_the_consent_form(image_cli: &ImageCli<'_>) {
     image_cli.write("termo.pdf", &b"%PDF-1.7".repeat(40_000));
     let grant = "consent grant --id h --patient helena --unit centro --purpose clinical-images --from 2026-01-01";
-    image_cli.ends(&format!("{grant} --document termo.pdf"), 0, "plantao file get");
+    image_cli.assert_exits(&format!("{grant} --document termo.pdf"), 0, "plantao file get");
     let (files, consents) = (
         image_cli.list("file list --patient helena", "files"),
         image_cli.list("consent list --patient helena", "consents"),
@@ -89,62 +89,62 @@ fn a_photograph_has_the_cameras_date_unless_it_is_stored_already(image_cli: &Ima
     for rest in ["--kind new", "--kind old", "--kind named --id foto"] {
         image_cli.put(&format!("{rest} foto.jpg"), 0, "");
     }
-    assert_eq!(image_cli.stored("new", "taken"), ["2024-03-15T14:20:30.000Z"]);
+    assert_eq!(image_cli.stored_values("new", "taken"), ["2024-03-15T14:20:30.000Z"]);
     assert_eq!(
-        [image_cli.stored("old", "taken"), image_cli.stored("named", "taken")],
+        [image_cli.stored_values("old", "taken"), image_cli.stored_values("named", "taken")],
         [["2026-02-01T12:00:00.000Z"]; 2]
     );
 }
 
-fn scanners_formats_go_in_and_others_get_advice(image_cli: &ImageCli<'_>) {
+fn scanner_formats_are_accepted_and_others_get_advice(image_cli: &ImageCli<'_>) {
     for (name, bytes) in [
         ("a.tif", TIFF),
         ("b.bmp", BMP),
-        ("c.png", &plantao_test_harness::clinic::gallery::png(100)),
+        ("c.png", &plantao_test_harness::clinic::gallery::sample_png(100)),
         ("d.gif", b"GIF89a...."),
     ] {
         image_cli.write(name, bytes);
     }
     image_cli.site.run(OFFICE, "touch -d 2026-01-01 a.tif; touch -d 2026-01-02 b.bmp; touch -d 2026-01-03 c.png");
     image_cli.put("--kind scan a.tif b.bmp c.png", 0, "");
-    assert_eq!(image_cli.stored("scan", "media_type"), ["image/tiff", "image/bmp", "image/png"]);
+    assert_eq!(image_cli.stored_values("scan", "media_type"), ["image/tiff", "image/bmp", "image/png"]);
     image_cli.put("d.gif", 1, "converta a imagem");
-    image_cli.ends("file put a.tif --patient helena --kind other", 0, "");
+    image_cli.assert_exits("file put a.tif --patient helena --kind other", 0, "");
 
-    let ids = image_cli.stored("scan", "id");
-    image_cli.ends(&format!("image get {} --thumbnail", ids.join(" ")), 7, "PLT-1628");
+    let ids = image_cli.stored_values("scan", "id");
+    image_cli.assert_exits(&format!("image get {} --thumbnail", ids.join(" ")), 7, "PLT-1628");
     assert!(image_cli.site.path(OFFICE).join(format!("{}.thumbnail.jpg", ids[2])).exists());
-    image_cli.ends(&format!("image get {}", ids[0]), 0, "");
+    image_cli.assert_exits(&format!("image get {}", ids[0]), 0, "");
     assert_eq!(std::fs::read(image_cli.site.path(OFFICE).join(format!("{}.tif", ids[0]))).unwrap(), TIFF);
 }
 
-fn a_cd_goes_in_only_if_it_is_the_patients(image_cli: &ImageCli<'_>) {
-    image_cli.write("cd/1/IM1", &exam("PRADO^HELENA"));
-    image_cli.write("cd/2/IM1", &exam("DIAS^RUI"));
+fn dicom_cd_is_accepted_only_for_its_own_patient(image_cli: &ImageCli<'_>) {
+    image_cli.write("cd/1/IM1", &dicom_exam("PRADO^HELENA"));
+    image_cli.write("cd/2/IM1", &dicom_exam("DIAS^RUI"));
     image_cli.write("cd/1/DICOMDIR", &[[0; 128].as_slice(), b"DICM"].concat());
     image_cli.put("--kind cd cd --ignore-dicom-patient", 6, "PLT-9121");
     image_cli.put("--kind cd cd/1/IM1 cd/2/IM1", 6, "PLT-9122");
-    assert_eq!(image_cli.stored("cd", "id"), [""; 0]);
+    assert_eq!(image_cli.stored_values("cd", "id"), [""; 0]);
     image_cli.put("--kind cd cd/1", 0, "índice do CD");
-    assert_eq!(image_cli.stored("cd", "taken"), ["2023-05-02T12:15:00.000Z"]);
+    assert_eq!(image_cli.stored_values("cd", "taken"), ["2023-05-02T12:15:00.000Z"]);
     image_cli.put("--kind cd cd/2 --ignore-dicom-patient", 0, "");
-    image_cli.write("coded", &exam("Samples^US12"));
+    image_cli.write("coded", &dicom_exam("Samples^US12"));
     image_cli.put("--kind cd coded", 0, "não confirma");
-    assert_eq!(image_cli.stored("cd", "media_type"), ["application/dicom"; 3]);
+    assert_eq!(image_cli.stored_values("cd", "media_type"), ["application/dicom"; 3]);
 }
 
 fn an_imported_photograph_without_a_consent_is_for_treatment_only(image_cli: &ImageCli<'_>) {
     image_cli.write("old/patients.ndjson", br#"{"resourceType":"Patient","id":"olga","name":[{"text":"Olga Nunes"}]}"#);
     image_cli.write("old/images.csv", b"path,patient_id\nfoto.jpg,olga\n");
     image_cli.write("old/foto.jpg", PHOTOGRAPH);
-    image_cli.ends("import --unit centro old", 0, "");
+    image_cli.assert_exits("import --unit centro old", 0, "");
     let image = image_cli.list("image list --patient olga", "images").remove(0);
     assert_eq!(image["treatment_only"], true);
-    image_cli.ends("image list --patient olga", 0, "sem consentimento registrado");
+    image_cli.assert_exits("image list --patient olga", 0, "sem consentimento registrado");
     let get = format!("image get {} --force", image["id"].as_str().unwrap());
-    image_cli.ends(&get, 0, "só para o tratamento");
+    image_cli.assert_exits(&get, 0, "só para o tratamento");
 
-    image_cli.ends("consent grant --id o --patient olga --unit centro --purpose clinical-images --from 2026-01-01 --term termo.pdf", 0, "");
-    image_cli.ends("consent revoke o --seen-version 1 --reason pedido", 0, "");
-    image_cli.ends(&get, 8, "PLT-1301");
+    image_cli.assert_exits("consent grant --id o --patient olga --unit centro --purpose clinical-images --from 2026-01-01 --term termo.pdf", 0, "");
+    image_cli.assert_exits("consent revoke o --seen-version 1 --reason pedido", 0, "");
+    image_cli.assert_exits(&get, 8, "PLT-1301");
 }

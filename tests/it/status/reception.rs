@@ -1,17 +1,22 @@
 //! Finding people and times at reception.
 
-use plantao_test_harness::site::{OFFICE, Site, program};
+use plantao_test_harness::site::{OFFICE, SimulatedSite, issue_program_command};
 
 #[test]
-fn reception_finds_merges_and_books_in_the_units_time() {
-    let site = Site::installed();
-    let cli = program(&site, "software", "--role integration");
+fn reception_cli_finds_and_merges_patients_and_books_in_local_time() {
+    let site = SimulatedSite::with_three_servers();
+    let cli = issue_program_command(&site, "software", "--role integration");
     let run = |line: &str| site.run(OFFICE, &format!("{cli} {line}"));
-    let count = |line: &str, key: &str| site.json(OFFICE, &format!("{cli} {line}"))[key].as_array().unwrap().len();
+    let count = |line: &str, key: &str| site.run_json(OFFICE, &format!("{cli} {line}"))[key].as_array().unwrap().len();
     run(
         "patient register --id maria --unit centro --name 'Maria Aparecida da Silva' --birth-date 01/01/1980 --cpf 529.982.247-25",
     );
-    site.until(OFFICE, &format!("{cli} patient amend maria --seen-version 9 --phone '11 98888-7777'"), 6, "PLT-1203");
+    site.repeat_until(
+        OFFICE,
+        &format!("{cli} patient amend maria --seen-version 9 --phone '11 98888-7777'"),
+        6,
+        "PLT-1203",
+    );
     run("patient amend maria --seen-version 1 --phone '11 98888-7777'");
     for text in
         ["maria silva", "7777", "+55 11 98888-7777", "0 21 11 98888-7777", "(0xx11) 98888-7777", "529.982.247-25"]
@@ -28,8 +33,8 @@ fn reception_finds_merges_and_books_in_the_units_time() {
     let room = |name: &str| format!("plantao room add centro-sala-1 --unit centro --name '{name}'");
     let same = site.run(OFFICE, &room("Sala 1"));
     assert!(same.contains("já estava assim") && same.contains("Sala 1 (centro-sala-1)"), "{same}");
-    site.until(OFFICE, &room("Laser"), 11, "--name é “Sala 1”");
-    assert_eq!(site.json(OFFICE, &room("Sala 1"))["write"]["differs"], false);
+    site.repeat_until(OFFICE, &room("Laser"), 11, "--name é “Sala 1”");
+    assert_eq!(site.run_json(OFFICE, &room("Sala 1"))["write"]["differs"], false);
 
     let warning = run("patient register --id outra --unit centro --name 'MARIA SILVA' --birth-date 1980-01-01");
     run("unit zone centro America/Manaus");
@@ -53,14 +58,14 @@ fn reception_finds_merges_and_books_in_the_units_time() {
     for files in ["1", "2", "3", "4", "5", "3", "*"] {
         run(&format!("image put --patient maria --consent c --visit a --kind ct {files}.dcm"));
     }
-    let photo = plantao_test_harness::clinic::gallery::png(100);
+    let photo = plantao_test_harness::clinic::gallery::sample_png(100);
     std::fs::write(site.path(OFFICE).join("half.png"), &photo[..photo.len() / 2]).unwrap();
     let (exit, expected_text) =
-        site.spawn(OFFICE, &format!("{cli} image put --patient maria --consent c half.png")).end();
+        site.spawn(OFFICE, &format!("{cli} image put --patient maria --consent c half.png")).wait_for_exit_code();
     assert!(
         exit == 1 && expected_text.contains("PLT-9120") && expected_text.contains("half.png"),
         "{exit}: {expected_text}"
     );
     assert_eq!(count("image list --patient outra", "images"), 5);
-    super::pictures::check(&site, &cli);
+    super::pictures::check_image_commands(&site, &cli);
 }

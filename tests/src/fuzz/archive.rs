@@ -19,13 +19,13 @@ pub(super) mod archive_text {
     pub(crate) fn run(data: &[u8]) {
         let Ok(text) = std::str::from_utf8(data) else { return };
         if let Some(fork) = Fork::parse(text) {
-            assert_eq!(Fork::parse(&fork.line()), Some(fork));
+            assert_eq!(Fork::parse(&fork.to_head_line()), Some(fork));
         }
         if let Some(name) = FileName::parse(text) {
             assert_eq!(FileName::parse(&name.path(&[0; 32])), Some(name));
-            assert_eq!((Head::until_ms_of(text), parse_chunk_path(text)), (None, None));
+            assert_eq!((Head::time_in_path(text), parse_chunk_path(text)), (None, None));
         }
-        let _ = Head::until_ms_of(text);
+        let _ = Head::time_in_path(text);
     }
 }
 
@@ -33,7 +33,7 @@ pub(super) mod archive_text {
 pub(super) mod erasure_list {
     use super::*;
 
-    fn signed(count: u8) -> ErasureList {
+    fn signed_erasure_list(count: u8) -> ErasureList {
         let signer = Signer::from_seed(&[7; 32]);
         let keys = (0..count).map(|n| ErasedKey { key: [n; 16], at_ms: 1_797_000_000_250 + i64::from(n) }).collect();
         let (cluster_id, cluster_key) = (Id::from_bytes([3; 16]), signer.public());
@@ -42,16 +42,21 @@ pub(super) mod erasure_list {
     }
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
-        let windows = format!("\u{feff}{}", signed(3).text().replace('\n', "\r\n"));
+        let windows = format!("\u{feff}{}", signed_erasure_list(3).text().replace('\n', "\r\n"));
         let wide = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        vec![signed(0).text().into_bytes(), signed(3).text().into_bytes(), windows.into_bytes(), wide]
+        vec![
+            signed_erasure_list(0).text().into_bytes(),
+            signed_erasure_list(3).text().into_bytes(),
+            windows.into_bytes(),
+            wide,
+        ]
     }
 
     pub(crate) fn run(data: &[u8]) {
         let Some(list) = ErasureList::parse(data) else { return };
         assert_eq!(ErasureList::parse(list.text().as_bytes()).as_ref(), Some(&list), "another list is read back");
         assert_eq!(ErasureList::parse(list.signed_text().as_bytes()), None, "a list without its end");
-        let genuine = [signed(0), signed(3)];
+        let genuine = [signed_erasure_list(0), signed_erasure_list(3)];
         assert_eq!(list.is_signed_by(&genuine[0].cluster_key), genuine.contains(&list), "{list:?}");
     }
 }

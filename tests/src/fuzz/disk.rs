@@ -25,20 +25,20 @@ impl Entropy for FixedEntropy {
     }
 }
 
-fn storage_seal() -> Arc<StorageCipher> {
+fn storage_cipher() -> Arc<StorageCipher> {
     Arc::new(StorageCipher::new(StorageKey::generate(&FixedEntropy), CLUSTER, NODE, &FixedEntropy))
 }
 
 /// A line of JSON and its digest.
-fn framed(json: &[u8]) -> Vec<u8> {
+fn with_digest(json: &[u8]) -> Vec<u8> {
     let digits: String = digest::of_bytes(json).iter().map(|byte| format!("{byte:02x}")).collect();
     [json, b"\n", digits.as_bytes(), b"\n"].concat()
 }
 
 /// Returns the input, with a valid digest added if its first byte selects that.
-fn perhaps_framed(data: &[u8]) -> Vec<u8> {
+fn maybe_with_digest(data: &[u8]) -> Vec<u8> {
     match data.split_first() {
-        Some((b'=', json)) => framed(json),
+        Some((b'=', json)) => with_digest(json),
         _ => data.to_vec(),
     }
 }
@@ -50,18 +50,18 @@ pub(super) mod identity_file {
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let first = br#"={"format":1,"cluster":"07070707-0707-0707-0707-070707070707","cluster_name":"rede","node":3,"name":"cofre","incarnation":1,"keyed":false}"#;
         let second = br#"={"format":2,"cluster":"07070707-0707-0707-0707-070707070707","cluster_name":"rede","node":3,"name":"cofre","incarnation":1,"keyed":true,"level":2,"program":"0.2.0"}"#;
-        vec![first.to_vec(), second.to_vec(), framed(&first[1..])]
+        vec![first.to_vec(), second.to_vec(), with_digest(&first[1..])]
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let file = perhaps_framed(data);
-        if let Some(made) = fuzzing::identity(&file) {
-            assert_stable_round_trip(&made, fuzzing::identity);
+        let file = maybe_with_digest(data);
+        if let Some(made) = fuzzing::round_trip_identity(&file) {
+            assert_stable_round_trip(&made, fuzzing::round_trip_identity);
             // A flipped bit must be detected as damage.
             for at in [0, made.len() / 3, made.len() - 2] {
                 let mut flipped = made.clone();
                 flipped[at] ^= 1;
-                assert_eq!(fuzzing::identity(&flipped), None);
+                assert_eq!(fuzzing::round_trip_identity(&flipped), None);
             }
         }
     }
@@ -74,12 +74,12 @@ pub(super) mod mark_file {
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let superseded = br#"={"format":1,"content":{"incarnation":2}}"#;
         let recovery = br#"={"format":1,"content":{"cluster":"x","node":3,"incarnation":2,"base":{"term":1,"node":1,"index":9},"term":4,"payloads":[[1,2],[255]]}}"#;
-        vec![superseded.to_vec(), recovery.to_vec(), framed(&superseded[1..])]
+        vec![superseded.to_vec(), recovery.to_vec(), with_digest(&superseded[1..])]
     }
 
     pub(crate) fn run(data: &[u8]) {
-        if let Some(made) = fuzzing::mark(&perhaps_framed(data)) {
-            assert_stable_round_trip(&made, fuzzing::mark);
+        if let Some(made) = fuzzing::round_trip_marker(&maybe_with_digest(data)) {
+            assert_stable_round_trip(&made, fuzzing::round_trip_marker);
         }
     }
 }
@@ -91,12 +91,12 @@ pub(super) mod double_file {
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let starts = br#"={"format":1,"sequence":4,"content":{"cluster":"x","node":3,"incarnation":1,"count":2,"ids":[7,9],"old_copy":{"lacks":{"entries":{"had":9,"has":4}},"told_by":1}}}"#;
         let peers = br#"={"format":1,"sequence":4,"content":{"cluster":"x","node":3,"incarnation":1,"peers":[{"node":1,"starts":2,"start_id":7,"held":[2,1,9],"vote":[2,1,false]}]}}"#;
-        vec![starts.to_vec(), peers.to_vec(), framed(&starts[1..])]
+        vec![starts.to_vec(), peers.to_vec(), with_digest(&starts[1..])]
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let file = perhaps_framed(data);
-        for reencode in [fuzzing::starts, fuzzing::peers] {
+        let file = maybe_with_digest(data);
+        for reencode in [fuzzing::round_trip_starts, fuzzing::round_trip_peers] {
             let first = |file: &[u8]| reencode(file)[0].clone();
             if let Some(made) = first(&file) {
                 assert_stable_round_trip(&made, first);
@@ -123,7 +123,7 @@ pub(super) mod watermark {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        for (slot, made) in fuzzing::watermark(data).into_iter().enumerate() {
+        for (slot, made) in fuzzing::round_trip_watermark(data).into_iter().enumerate() {
             let Some(made) = made else { continue };
             let place = &data[slot * 4096..][..4096];
             assert_eq!(&place[..made.len()], made, "other bytes than these were accepted for the same");
@@ -162,7 +162,7 @@ pub(super) mod checkpoint {
             slot.extend_from_slice(&digest::of_bytes(&slot));
             slot.resize(4096, 0);
         }
-        if let Some(made) = fuzzing::checkpoint(&slot) {
+        if let Some(made) = fuzzing::round_trip_checkpoint(&slot) {
             assert_eq!(made, slot, "other bytes than these were accepted for the same");
         }
     }
@@ -203,10 +203,10 @@ pub(super) mod meta_row {
             row[106..110].copy_from_slice(&u32::try_from(membership.len()).unwrap().to_be_bytes());
             row[110..].copy_from_slice(&digest::of_bytes(membership));
         }
-        let held = assert_canonical(&row, |bytes| fuzzing::meta_row(bytes, membership));
+        let held = assert_canonical(&row, |bytes| fuzzing::round_trip_meta_row(bytes, membership));
         if held {
             let other = [membership, b"x"].concat();
-            assert_eq!(fuzzing::meta_row(&row, &other), None, "it holds with another membership");
+            assert_eq!(fuzzing::round_trip_meta_row(&row, &other), None, "it holds with another membership");
         }
     }
 }
@@ -219,25 +219,25 @@ pub(super) mod log_value {
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
         let place = [b"P".as_slice(), &[0, 0, 0, 0, 0, 0, 0, 1].repeat(4)].concat();
         let vote = [b"V".as_slice(), &[0, 0, 0, 0, 0, 0, 0, 1].repeat(2), &[1]].concat();
-        vec![place, vote, fuzzing::log_run(b"sealed bytes"), fuzzing::log_run(b"")]
+        vec![place, vote, fuzzing::encode_log_run(b"sealed bytes"), fuzzing::encode_log_run(b"")]
     }
 
     pub(crate) fn run(data: &[u8]) {
-        for made in fuzzing::log_values(data).into_iter().flatten() {
+        for made in fuzzing::round_trip_log_values(data).into_iter().flatten() {
             assert_eq!(
                 data.get(..made.len()),
                 Some(made.as_slice()),
                 "other bytes than these were accepted for the same"
             );
         }
-        let run = fuzzing::log_run(data);
-        assert_eq!(fuzzing::log_values(&run)[2].as_ref(), Some(&run));
+        let run = fuzzing::encode_log_run(data);
+        assert_eq!(fuzzing::round_trip_log_values(&run)[2].as_ref(), Some(&run));
         // Any flipped bit in a run's length header must be detected as damage, whatever follows.
         let at = data.len() % 13;
         let mut flipped = run;
         flipped[at] ^= 1 << (data.first().copied().unwrap_or(0) % 8);
         flipped.resize(flipped.len() + 64, 0);
-        assert_eq!(fuzzing::log_values(&flipped)[2], None, "byte {at}");
+        assert_eq!(fuzzing::round_trip_log_values(&flipped)[2], None, "byte {at}");
     }
 }
 
@@ -278,7 +278,7 @@ pub(super) mod log_file {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
             let identity = LogIdentity { cluster: CLUSTER, node: NODE };
             let data = DataDir::new(directory.path());
-            let wal = Wal::create(&data, identity, storage_seal(), options()).unwrap();
+            let wal = Wal::create(&data, identity, storage_cipher(), options()).unwrap();
             runtime.block_on(async {
                 for index in 0..ENTRIES {
                     let (sender, synced) = tokio::sync::oneshot::channel();
@@ -292,9 +292,9 @@ pub(super) mod log_file {
             });
             drop(wal);
             let mut paths: Vec<PathBuf> =
-                std::fs::read_dir(data.log()).unwrap().map(|entry| entry.unwrap().path()).collect();
+                std::fs::read_dir(data.log_dir()).unwrap().map(|entry| entry.unwrap().path()).collect();
             paths.sort();
-            paths.push(data.watermark());
+            paths.push(data.watermark_file());
             let files = paths.into_iter().map(|path| (path.clone(), std::fs::read(path).unwrap()));
             // The lock's file is empty.
             let files = files.filter(|(_, bytes)| !bytes.is_empty()).collect();
@@ -309,12 +309,12 @@ pub(super) mod log_file {
     pub(crate) fn run(data: &[u8]) {
         let base = base().lock().unwrap_or_else(PoisonError::into_inner);
         // First remove the files of the previous input, including those that the opened log created.
-        for file in std::fs::read_dir(DataDir::new(base.directory.path()).log()).unwrap() {
+        for file in std::fs::read_dir(DataDir::new(base.directory.path()).log_dir()).unwrap() {
             std::fs::remove_file(file.unwrap().path()).unwrap();
         }
         let mut files = base.files.clone();
         let mut input = Input(data);
-        while !input.is_over() {
+        while !input.is_exhausted() {
             let number = usize::from(input.byte()) % files.len();
             let bytes = &mut files[number].1;
             let at = input.number() % bytes.len();
@@ -326,7 +326,7 @@ pub(super) mod log_file {
             std::fs::write(path, bytes).unwrap();
         }
         let identity = LogIdentity { cluster: CLUSTER, node: NODE };
-        let opened = Wal::open(&DataDir::new(base.directory.path()), identity, storage_seal(), options());
+        let opened = Wal::open(&DataDir::new(base.directory.path()), identity, storage_cipher(), options());
         let Ok(wal) = opened else {
             assert!(flipped > 0, "a log that nobody touched is refused");
             return;
@@ -370,20 +370,20 @@ pub(super) mod log_payload {
     pub(crate) fn run(data: &[u8]) {
         if let Some(stored) = data.strip_prefix(b"=") {
             if let Ok(Some(found)) = offline::membership_of_state(stored) {
-                held(&found);
+                check_membership(&found);
             }
             return;
         }
         let payload = bytes::Bytes::copy_from_slice(data);
-        if let Ok(Some(envelope)) = log_store::proposal_of(&payload) {
+        if let Ok(Some(envelope)) = log_store::proposal_in_payload(&payload) {
             assert_eq!(offline::proposal_payload(envelope).unwrap(), payload);
         }
-        if let Ok(Some(found)) = offline::membership_of(&payload) {
-            held(&found);
+        if let Ok(Some(found)) = offline::membership_in_payload(&payload) {
+            check_membership(&found);
         }
     }
 
-    fn held(found: &offline::OfflineMembership) {
+    fn check_membership(found: &offline::OfflineMembership) {
         let voters = found.voters();
         let nothing = found.configurations.iter().any(std::collections::BTreeSet::is_empty);
         assert!(found.configurations.is_empty() || nothing || found.is_quorum(&voters), "all voters are no quorum");
@@ -425,14 +425,14 @@ pub(super) mod journal_of_reads {
 
     pub(crate) fn run(data: &[u8]) {
         let mut input = Input(data);
-        let seal = || JournalCipher::new(storage_seal(), JournalId::from_bytes([9; 16]));
+        let seal = || JournalCipher::new(storage_cipher(), JournalId::from_bytes([9; 16]));
         let first = 5;
         let notes: Vec<ReadNote> =
             (first..first + u64::from(input.byte() % 6)).map(|n| note(n, input.byte())).collect();
-        let frames: Vec<Vec<u8>> = notes.iter().map(|note| fuzzing::journal_entry(note, &seal())).collect();
+        let frames: Vec<Vec<u8>> = notes.iter().map(|note| fuzzing::encode_journal_entry(note, &seal())).collect();
         let mut file = frames.concat();
         let whole = file.len();
-        assert_eq!(fuzzing::journal_segment(&file, first, seal()), (notes.clone(), whole));
+        assert_eq!(fuzzing::decode_journal_segment(&file, first, seal()), (notes.clone(), whole));
         // Half of the files get input bytes appended, or are truncated.
         let damaged = match input.byte() {
             how if how.is_multiple_of(2) => input.damage(&mut file),
@@ -442,12 +442,12 @@ pub(super) mod journal_of_reads {
                 true
             }
         };
-        let (read, bytes) = fuzzing::journal_segment(&file, first, seal());
+        let (read, bytes) = fuzzing::decode_journal_segment(&file, first, seal());
         assert!(notes.starts_with(&read), "a note is not as it was written");
         assert_eq!(frames.iter().take(read.len()).map(Vec::len).sum::<usize>(), bytes);
         assert!(damaged || read == notes);
         // A segment's content must be rejected under another segment's first sequence number.
-        assert_eq!(fuzzing::journal_segment(&frames.concat(), first + 1, seal()).0, []);
+        assert_eq!(fuzzing::decode_journal_segment(&frames.concat(), first + 1, seal()).0, []);
         assert!(notes.iter().all(|note| codec::decode_row::<ReadNote>(&codec::encode_row(note)).as_ref() == Ok(note)));
     }
 }
@@ -470,16 +470,16 @@ pub(super) mod chunk_directory {
     pub(crate) fn run(data: &[u8]) {
         let mut input = Input(data);
         match input.byte() {
-            0 => drop(assert_canonical(input.0, fuzzing::chunk_incarnation)),
+            0 => drop(assert_canonical(input.0, fuzzing::round_trip_chunk_incarnation)),
             how => {
                 let partition = input.byte();
                 let mut file = input.0.to_vec();
                 if how == 2 {
                     file.extend_from_slice(&digest::of_bytes(input.0));
                 }
-                if assert_canonical(&file, |bytes| fuzzing::chunk_checks(partition, bytes)) {
+                if assert_canonical(&file, |bytes| fuzzing::round_trip_chunk_checks(partition, bytes)) {
                     let other = partition.wrapping_add(1);
-                    assert_eq!(fuzzing::chunk_checks(other, &file), None, "it counts for another partition");
+                    assert_eq!(fuzzing::round_trip_chunk_checks(other, &file), None, "it counts for another partition");
                 }
             }
         }

@@ -13,7 +13,7 @@ const PATIENTS: &str = "Código;Nome;CPF;Nascimento;Celular;Alergias\r\n\
     1;Maria Silva;462.587.539-06;25/01/1981;(11) 91234-5678;\"dipirona;\nlátex\"\r\n2;João Souza;1;31/02/1990;;\r\n";
 
 /// Opens `data`, checks the properties that every export must have, and returns its entries.
-fn read(name: &str, data: &[u8], corrections: Corrections) -> (Export, Vec<ExportEntry>) {
+fn read_export(name: &str, data: &[u8], corrections: Corrections) -> (Export, Vec<ExportEntry>) {
     let mut file = tempfile::tempfile_in("/dev/shm").or_else(|_| tempfile::tempfile()).unwrap();
     file.write_all(data).unwrap();
     let limits = ExportLimits { expanded_bytes_max: 1 << 20, workbook_bytes_max: 1 << 20, ..ExportLimits::UPLOAD };
@@ -26,7 +26,7 @@ fn read(name: &str, data: &[u8], corrections: Corrections) -> (Export, Vec<Expor
 
     let all: Vec<ExportEntry> = Phase::ALL.into_iter().flat_map(|phase| entries(&export, phase)).collect();
     for entry in &all {
-        assert_eq!(export.outlines()[entry.place.part as usize].verdict, ReadStatus::Read);
+        assert_eq!(export.outlines()[entry.position.part as usize].status, ReadStatus::Read);
         entry.item.iter().for_each(|item| assert_acceptable(&export, item));
     }
     (export, all)
@@ -39,11 +39,11 @@ fn entries(export: &Export, phase: Phase) -> Vec<ExportEntry> {
             entries.push(entry);
             ControlFlow::Continue(())
         };
-        export.read(phase, &mut keep).expect("what was read once is read again");
+        export.read_phase(phase, &mut keep).expect("what was read once is read again");
         entries
     });
     assert_eq!(first, second, "each reading gives the same");
-    assert_eq!(first.len() as u64, export.count(phase));
+    assert_eq!(first.len() as u64, export.entry_count(phase));
     first
 }
 
@@ -59,7 +59,7 @@ fn assert_acceptable(export: &Export, item: &Item) {
         Item::Room(room) => assert_name(&room.name),
         Item::Patient(patient) => {
             assert_name(&patient.name);
-            assert_eq!(values::cpf(&patient.cpf).as_ref(), Ok(&patient.cpf));
+            assert_eq!(values::parse_cpf(&patient.cpf).as_ref(), Ok(&patient.cpf));
             assert!(patient.id.len() <= 64 && patient.phones.len() <= values::PHONES_MAX);
             assert_document(&patient.document, DOCUMENT_BYTES_MAX);
         }
@@ -77,7 +77,7 @@ fn assert_acceptable(export: &Export, item: &Item) {
         }
         Item::Attachment(attachment) => {
             assert!(attachment.kind.bytes().all(|byte| byte.is_ascii_alphanumeric()));
-            assert!(export.content(attachment).ok().is_none_or(|content| content.bytes > 0));
+            assert!(export.open_attachment(attachment).ok().is_none_or(|content| content.bytes > 0));
         }
     }
 }
@@ -85,7 +85,7 @@ fn assert_acceptable(export: &Export, item: &Item) {
 /// Checks that every entry of each seed parses as an item, which makes the seeds useful for a search.
 fn good_seeds(name: &str, seeds: &[&str]) -> Vec<Vec<u8>> {
     for seed in seeds {
-        let (_, entries) = read(name, seed.as_bytes(), Corrections::default());
+        let (_, entries) = read_export(name, seed.as_bytes(), Corrections::default());
         assert!(!entries.is_empty() && entries.iter().all(|entry| entry.item.is_ok()), "{seed} gives {entries:?}");
     }
     seeds.iter().map(|seed| seed.as_bytes().to_vec()).collect()
@@ -116,7 +116,7 @@ pub(super) mod fhir {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        read(NAME, data, Corrections::default());
+        read_export(NAME, data, Corrections::default());
         // Whatever /fhir accepts, it must accept again unchanged in its stored form.
         if let Ok(checked) = ValidResource::new(data) {
             assert_eq!(ValidResource::new(checked.json.as_bytes()).unwrap().json, checked.json);
@@ -139,13 +139,16 @@ pub(super) mod table {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        let (export, entries) = read(NAME, data, Corrections::default());
-        let Some(first) = entries.first().filter(|entry| export.outlines()[entry.place.part as usize].table.is_some())
+        let (export, entries) = read_export(NAME, data, Corrections::default());
+        let Some(first) =
+            entries.first().filter(|entry| export.outlines()[entry.position.part as usize].table.is_some())
         else {
             return;
         };
         let mut written = Vec::new();
-        export.write_refused(first.place.part, &[(first.place.line, "um motivo".into())], &mut written).unwrap();
+        export
+            .write_refused_rows(first.position.part, &[(first.position.line, "um motivo".into())], &mut written)
+            .unwrap();
         assert!(String::from_utf8_lossy(&written).contains("um motivo"), "every row can be given back");
     }
 }
@@ -163,7 +166,7 @@ pub(super) mod web_page {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        read(NAME, data, Corrections::default());
+        read_export(NAME, data, Corrections::default());
     }
 }
 
@@ -186,7 +189,7 @@ pub(super) mod ics {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        read(NAME, data, Corrections::default());
+        read_export(NAME, data, Corrections::default());
     }
 }
 
@@ -200,7 +203,7 @@ pub(super) mod upload {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        read("Maria Silva", data, Corrections::default());
+        read_export("Maria Silva", data, Corrections::default());
     }
 }
 
@@ -210,19 +213,19 @@ pub(super) mod corrections {
 
     const NAME: &str = "pacientes.csv";
 
-    fn written_with(corrections: Corrections) -> String {
-        let (export, _) = read(NAME, PATIENTS.as_bytes(), corrections.clone());
+    fn corrections_as_toml(corrections: Corrections) -> String {
+        let (export, _) = read_export(NAME, PATIENTS.as_bytes(), corrections.clone());
         corrections.to_toml(export.outlines())
     }
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
-        vec![written_with(Corrections::default()).into_bytes()]
+        vec![corrections_as_toml(Corrections::default()).into_bytes()]
     }
 
     pub(crate) fn run(data: &[u8]) {
         let Ok(corrections) = Corrections::parse(&String::from_utf8_lossy(data)) else { return };
-        let written = written_with(corrections);
+        let written = corrections_as_toml(corrections);
         let reencode = Corrections::parse(&written).expect("what is written can be read");
-        assert_eq!(written_with(reencode), written, "and matches the columns in the same way");
+        assert_eq!(corrections_as_toml(reencode), written, "and matches the columns in the same way");
     }
 }

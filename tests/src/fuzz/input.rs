@@ -27,7 +27,7 @@ impl<'a> Input<'a> {
         taken
     }
 
-    pub(super) fn is_over(&self) -> bool {
+    pub(super) fn is_exhausted(&self) -> bool {
         self.0.is_empty()
     }
 
@@ -35,7 +35,7 @@ impl<'a> Input<'a> {
     /// `bytes` changed.
     pub(super) fn damage(mut self, bytes: &mut [u8]) -> bool {
         let before = bytes.to_vec();
-        while !self.is_over() && !bytes.is_empty() {
+        while !self.is_exhausted() && !bytes.is_empty() {
             let at = self.number() % bytes.len();
             bytes[at] ^= self.byte();
         }

@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_same_input_gives_the_same_copies_and_another_seed_others() {
+    fn mutations_are_deterministic_per_seed() {
         let first = |seed| Mutations::new(b"one input", b"another", 64, seed).take(50).collect::<Vec<_>>();
         assert_eq!(first(1), first(1));
         assert_ne!(first(1), first(2));

@@ -14,12 +14,12 @@ fn file(text: &[u8]) -> tempfile::NamedTempFile {
 /// `plantaod.toml`; lines that begin with `--set ` are flags.
 pub(super) mod node_configuration {
     use super::*;
-    use plantao_node_app::config::{self, LoadError, Sources};
+    use plantao_node_app::config::{self, ConfigSources, LoadError};
     use std::collections::BTreeMap;
     use std::time::Duration;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
-        let reference = config::reference();
+        let reference = config::reference_config();
         let short: String =
             reference.lines().filter(|line| !line.starts_with('#')).map(|line| format!("{line}\n")).collect();
         let set = "[node]\ndata_dir = \"/d\"\n--set node.name=centro\n--set links.bulk=08:00-18:00 2 Mbit/s\n";
@@ -32,7 +32,8 @@ pub(super) mod node_configuration {
         let flags: Vec<String> = flags.iter().map(|line| line["--set ".len()..].to_owned()).collect();
         let file = file(lines.join("\n").as_bytes());
         let environment = BTreeMap::new();
-        let load = || config::load(&Sources { file: file.path(), environment: &environment, flags: &flags });
+        let load =
+            || config::load_config(&ConfigSources { file: file.path(), environment: &environment, flags: &flags });
         match load() {
             Ok(read) => {
                 assert_eq!(load().unwrap(), read);
@@ -107,12 +108,12 @@ pub(super) mod calendar {
         let calendar = caps.calendar_for("cofre");
         for minute in [0, 1, 359, 480, 719, 1_080, 1_439] {
             let at = DayMinute::new(minute).unwrap();
-            let change = calendar.next_change(at);
+            let change = calendar.time_until_next_change(at);
             assert!(change > Duration::ZERO && change <= Duration::from_secs(86_400), "{change:?}");
             let until = u16::try_from(change.as_secs() / 60).unwrap();
             let just_before = DayMinute::new((minute + until - 1) % 1_440).unwrap();
             assert_eq!(calendar.cap(at), calendar.cap(just_before), "the cap changes earlier than that");
-            let time = |bytes| calendar.transfer_time(at, bytes, 1 << 20);
+            let time = |bytes| calendar.estimate_transfer_time(at, bytes, 1 << 20);
             assert_eq!(time(0), Some(Duration::ZERO));
             match (time(1 << 20), time(1 << 30)) {
                 (Some(few), Some(many)) => assert!(few <= many, "more bytes take less time"),
@@ -135,11 +136,11 @@ pub(super) mod numbers {
 
     pub(crate) fn run(data: &[u8]) {
         let Ok(text) = std::str::from_utf8(data) else { return };
-        let kept = fuzzing::normalize(text);
+        let kept = fuzzing::normalize_cpf_phone_date(text);
         let [cpf, phone, day] = &kept;
         for (place, kept) in kept.iter().enumerate() {
             let Some(kept) = kept else { continue };
-            assert_eq!(fuzzing::normalize(kept)[place].as_ref(), Some(kept));
+            assert_eq!(fuzzing::normalize_cpf_phone_date(kept)[place].as_ref(), Some(kept));
         }
         let digits = |text: &String, least, most| {
             (least..=most).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_digit())
@@ -157,7 +158,7 @@ pub(super) mod numbers {
             let digit = cpf.as_bytes()[at];
             let mut wrong = cpf.clone();
             wrong.replace_range(at..=at, if digit == b'9' { "8" } else { "9" });
-            assert_eq!(fuzzing::normalize(&wrong)[0], None, "{wrong} of {cpf}");
+            assert_eq!(fuzzing::normalize_cpf_phone_date(&wrong)[0], None, "{wrong} of {cpf}");
         }
     }
 }

@@ -3,7 +3,7 @@
 use plantao_node_store::chunks::content_type::{
     ContentType, DICOM_PREAMBLE_BYTES, SNIFFED_BYTES, has_dicom_preamble, zero_dicom_preamble,
 };
-use plantao_node_store::chunks::thumbnail::{EDGE_PIXELS_MAX, thumbnail as make};
+use plantao_node_store::chunks::thumbnail::{EDGE_PIXELS_MAX, make_thumbnail as make};
 
 /// Fuzzes the detection of an image's type. Client and node must agree, or a client could not predict that its upload is refused.
 pub(super) mod kind_of_image {
@@ -31,7 +31,7 @@ pub(super) mod kind_of_image {
             kind,
             "more bytes than the first were needed"
         );
-        let guessed = plantao_client::images::detect(data).map(plantao_client::images::name);
+        let guessed = plantao_client::images::detect(data).map(plantao_client::images::mime_type);
         assert_eq!(guessed, kind.map(ContentType::as_str), "program and node see another image");
         let mut exported = data.to_vec();
         zero_dicom_preamble(&mut exported);
@@ -82,7 +82,7 @@ pub(super) mod thumbnail {
         let Ok(small) = make(kind, data) else { return };
         assert_eq!(ContentType::sniff(&small), Some(ContentType::Jpeg), "a thumbnail is a JPEG");
         assert!(matches!(kind, ContentType::Jpeg | ContentType::Png));
-        let (width, height) = sides(&small);
+        let (width, height) = jpeg_dimensions(&small);
         assert!(
             (1..=EDGE_PIXELS_MAX).contains(&width) && (1..=EDGE_PIXELS_MAX).contains(&height),
             "{width} x {height}"
@@ -91,7 +91,7 @@ pub(super) mod thumbnail {
     }
 
     /// Reads the image's dimensions from the frame header of a baseline JPEG.
-    fn sides(jpeg: &[u8]) -> (u32, u32) {
+    fn jpeg_dimensions(jpeg: &[u8]) -> (u32, u32) {
         let mut at = 2;
         loop {
             let marker = jpeg[at + 1];

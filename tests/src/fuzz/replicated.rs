@@ -4,11 +4,11 @@
 use super::input::{Input, assert_stable_round_trip};
 use super::world;
 use plantao_node_rules::clinic::audit::ReadNote;
-use plantao_node_rules::rows::{Reencoded, RowKind, prefix};
+use plantao_node_rules::rows::{ReencodedValue, RowKind, prefix};
 use plantao_node_rules::*;
 
 /// Returns the lines `kind … hexadecimal` of the golden files that freeze the formats.
-fn golden(kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
+fn golden_lines(kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
     let files = [
         include_str!("../../../node/rules/tests/formats.golden"),
         include_str!("../../../node/rules/tests/images.golden"),
@@ -34,12 +34,12 @@ fn lines_of(files: &[&str], kind: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
 }
 
 /// The command alone, and inside each carrier that its description names.
-fn on_each_path(command: Command, request: u64) -> Vec<Command> {
+fn with_each_carrier(command: Command, request: u64) -> Vec<Command> {
     let (described, import) = (command.description(), ImportId::from_bytes([1; 16]));
     let mut all = vec![command.clone()];
     all.extend(described.fits_a_batch.then(|| world::in_batch(command.clone())));
     all.extend(described.outbox.map(|_| world::from_outbox(request, command.clone())));
-    all.extend(described.import_actions.iter().map(|deed| command.clone().for_import(import, *deed)));
+    all.extend(described.import_actions.iter().map(|deed| command.clone().wrap_in_import(import, *deed)));
     all
 }
 
@@ -53,15 +53,15 @@ pub(super) mod envelope {
         let version = codec::encode_row(&0_u8)[0];
         let released = lines_of(&[include_str!("../../../node/rules/tests/released.golden")], "command").into_iter();
         let commands = released.map(|(_, bytes)| codec::decode_row(&[&[version], &bytes[..]].concat()).unwrap());
-        let carried = commands.flat_map(|command| on_each_path(command, 1));
+        let carried = commands.flat_map(|command| with_each_carrier(command, 1));
         let made = carried.map(|command| codec::encode_envelope(&world.envelope(command)));
-        golden("envelope").into_iter().map(|(_, bytes)| bytes).chain(made).collect()
+        golden_lines("envelope").into_iter().map(|(_, bytes)| bytes).chain(made).collect()
     }
 
     pub(crate) fn run(data: &[u8]) {
         let Ok(envelope) = codec::decode_envelope(data) else {
             // The leader reads the timestamp before it decodes the rest, so that read must reject inputs that are too short.
-            assert!(codec::stamped_at(data).is_err() || data.len() > 8);
+            assert!(codec::envelope_timestamp(data).is_err() || data.len() > 8);
             return;
         };
         assert!(data.len() <= codec::ENTRY_BYTES_MAX);
@@ -73,7 +73,7 @@ pub(super) mod envelope {
         }
         // The leader writes its timestamp in place, and nothing else in the envelope may change.
         let mut stamped = data.to_vec();
-        codec::stamp(&mut stamped, ClusterTime::MAX).unwrap();
+        codec::stamp_envelope(&mut stamped, ClusterTime::MAX).unwrap();
         let envelope = Envelope { proposed_at: ClusterTime::MAX, ..envelope };
         assert_eq!(codec::decode_envelope(&stamped), Ok(envelope));
     }
@@ -84,7 +84,7 @@ pub(super) mod outcome {
     use super::*;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
-        golden("outcome").into_iter().map(|(_, bytes)| bytes).collect()
+        golden_lines("outcome").into_iter().map(|(_, bytes)| bytes).collect()
     }
 
     pub(crate) fn run(data: &[u8]) {
@@ -103,7 +103,7 @@ pub(super) mod row {
     use super::*;
 
     pub(crate) fn seeds() -> Vec<Vec<u8>> {
-        let rows = golden("row").into_iter().filter(|(key, value)| !key.is_empty() && !value.is_empty());
+        let rows = golden_lines("row").into_iter().filter(|(key, value)| !key.is_empty() && !value.is_empty());
         rows.map(|(key, value)| [&key[..1], &value].concat()).collect()
     }
 
@@ -113,11 +113,11 @@ pub(super) mod row {
             check(value, |bytes| kind.reencode(bytes));
         }
         // A node's journal encodes its notes like rows.
-        check(value, Reencoded::of::<ReadNote>);
+        check(value, ReencodedValue::of::<ReadNote>);
     }
 
-    fn check(value: &[u8], reencode: impl Fn(&[u8]) -> Result<Reencoded, codec::DecodeError>) {
-        let Ok(Reencoded { bytes: made, is_same_value }) = reencode(value) else { return };
+    fn check(value: &[u8], reencode: impl Fn(&[u8]) -> Result<ReencodedValue, codec::DecodeError>) {
+        let Ok(ReencodedValue { bytes: made, is_same_value }) = reencode(value) else { return };
         assert!(made.len() <= value.len(), "it grew from {} to {} bytes", value.len(), made.len());
         assert!(is_same_value, "another value is read back");
         assert_eq!(reencode(&made).unwrap().bytes, made);
@@ -156,7 +156,7 @@ pub(super) mod apply {
         })
     }
 
-    fn step(world: &mut World, input: &mut Input<'_>, log: &[Envelope]) -> Envelope {
+    fn next_envelope(world: &mut World, input: &mut Input<'_>, log: &[Envelope]) -> Envelope {
         let [how, what] = input.array();
         let raw: [u8; STEP_BYTES - 2] = input.array();
         world.now += [0, 1, 1_000, 120_000, 3_600_000, -60_000, 700_000, 86_400_000][usize::from(how % 8)];
@@ -173,26 +173,26 @@ pub(super) mod apply {
                     roles[usize::from(what) % roles.len()],
                     (what > 128).then_some(1 + what % 3),
                 );
-                Envelope { actor, ..world.envelope(world::mixed_command_of(raw)) }
+                Envelope { actor, ..world.envelope(world::random_mixed_command(raw)) }
             }
             (15, _) => {
-                let mut late = world.envelope(world::mixed_command_of(raw));
+                let mut late = world.envelope(world::random_mixed_command(raw));
                 late.not_after = world::time(world.now + (i64::from(what) - 128) * 20_000);
                 late
             }
             // Damage some bytes of the envelope, as if in transit from another node, and use it if it still decodes.
             (11, _) => {
-                let good = world.envelope(world::mixed_command_of(raw));
+                let good = world.envelope(world::random_mixed_command(raw));
                 let mut bytes = codec::encode_envelope(&good);
                 let at = (usize::from(what) * 7 + usize::from(raw[0])) % bytes.len();
                 bytes[at] ^= raw[7];
                 codec::decode_envelope(&bytes).unwrap_or(good)
             }
             (10, _) => {
-                let mut paths = on_each_path(world::mixed_command_of(raw), what.into());
+                let mut paths = with_each_carrier(world::random_mixed_command(raw), what.into());
                 world.envelope(paths.swap_remove(usize::from(what) % paths.len()))
             }
-            _ => world.envelope(world::mixed_command_of(raw)),
+            _ => world.envelope(world::random_mixed_command(raw)),
         }
     }
 
@@ -204,13 +204,13 @@ pub(super) mod apply {
         let first = world.index + 1;
         let mut log: Vec<Envelope> = Vec::new();
         let mut link = base::digest::CHAIN_START;
-        while !input.is_over() {
-            let envelope = step(&mut world, &mut input, &log);
+        while !input.is_exhausted() {
+            let envelope = next_envelope(&mut world, &mut input, &log);
             let before = world.rows.clone();
             // Rows that the rules wrote must never cause a fault, so `apply` unwraps its result.
             let applied = world.apply(&envelope);
             assert_invariants(&before, &envelope, &applied);
-            link = chained(&link, world.index, &envelope, &applied.outcome);
+            link = next_chain_digest(&link, world.index, &envelope, &applied.outcome);
             log.push(envelope);
         }
         assert_no_double_booking(&world.rows);
@@ -222,7 +222,7 @@ pub(super) mod apply {
             for envelope in envelopes {
                 let envelope = codec::decode_envelope(&codec::encode_envelope(envelope)).unwrap();
                 let applied = plantao_node_rules::apply(&overlay, LogId { term: 1, index }, &envelope).unwrap();
-                other = chained(&other, index, &envelope, &applied.outcome);
+                other = next_chain_digest(&other, index, &envelope, &applied.outcome);
                 overlay.write(applied.changes);
                 index += 1;
             }
@@ -232,13 +232,13 @@ pub(super) mod apply {
         assert!(rows == world.rows && other == link, "two replicas of one log differ");
     }
 
-    fn chained(link: &[u8; 32], index: u64, envelope: &Envelope, outcome: &Outcome) -> [u8; 32] {
+    fn next_chain_digest(link: &[u8; 32], index: u64, envelope: &Envelope, outcome: &Outcome) -> [u8; 32] {
         let at = LogId { term: 1, index };
-        base::digest::chain(link, at, &codec::encode_envelope(envelope), &codec::encode_outcome(outcome))
+        base::digest::extend_chain(link, at, &codec::encode_envelope(envelope), &codec::encode_outcome(outcome))
     }
 
     /// Asserts that nothing written is taken back, and that a refusal changes only stored outcomes and the audit trail.
-    fn assert_invariants(before: &MemView, envelope: &Envelope, applied: &Applied) {
+    fn assert_invariants(before: &MemView, envelope: &Envelope, applied: &ApplyOutput) {
         let refused = matches!(applied.outcome, Outcome::Rejected(_));
         for (key, value) in &applied.changes {
             let kind = key.first().copied().unwrap_or(0);

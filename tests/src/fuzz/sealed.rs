@@ -118,7 +118,7 @@ pub(super) mod slot {
     use super::*;
     use plantao_node_store::crypto::keys::{RootKey, StorageKey};
     use plantao_node_store::crypto::slot_source::SlotSecret;
-    use plantao_node_store::crypto::slots::{PassphraseCost, Slot, SlotOwner};
+    use plantao_node_store::crypto::slots::{KeySlot, PassphraseCost, SlotOwner};
 
     const BODY_BYTES: usize = 214;
 
@@ -131,10 +131,10 @@ pub(super) mod slot {
         SLOTS.get_or_init(|| {
             let place = SlotOwner { cluster: CLUSTER, node: NodeId(3), serial: 1 };
             let cost = PassphraseCost::cheap_for_tests();
-            let root =
-                Slot::wrap_root_key(&RootKey::generate(&FixedEntropy), place, &secret(), cost, &FixedEntropy).unwrap();
+            let root = KeySlot::wrap_root_key(&RootKey::generate(&FixedEntropy), place, &secret(), cost, &FixedEntropy)
+                .unwrap();
             let storage =
-                Slot::wrap_storage_key(&StorageKey::generate(&FixedEntropy), place, &secret(), cost, &FixedEntropy)
+                KeySlot::wrap_storage_key(&StorageKey::generate(&FixedEntropy), place, &secret(), cost, &FixedEntropy)
                     .unwrap();
             [root.encode(), storage.encode()]
         })
@@ -150,8 +150,8 @@ pub(super) mod slot {
             file.truncate(BODY_BYTES);
             file.extend_from_slice(&plantao_node_rules::base::digest::of_bytes(&file));
         }
-        assert_canonical(&file, |bytes| Some(Slot::decode(bytes).ok()?.encode()));
-        let Ok(slot) = Slot::decode(&file) else { return };
+        assert_canonical(&file, |bytes| Some(KeySlot::decode(bytes).ok()?.encode()));
+        let Ok(slot) = KeySlot::decode(&file) else { return };
         // An altered slot must never decrypt. Passphrase slots are skipped, because their key derivation is too slow for fuzzing.
         if matches!(slot.secret_kind(), plantao_node_store::crypto::slots::SecretKind::Key) && !slots().contains(&file)
         {

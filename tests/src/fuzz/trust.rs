@@ -4,7 +4,7 @@
 use super::input::Input;
 use plantao_net::identity::Identity;
 use plantao_net::pki::{
-    CertificateAuthority, CertificateTerms, RevocationReason, Signer, SubjectName, UncheckedLeaf, Usage,
+    CertificateAuthority, CertificateTerms, KeyUsage, LeafSigner, RevocationReason, SubjectName, UncheckedLeaf,
 };
 use plantao_net::transport::{CertificateId, Credentials, Leaf, RevocationList};
 use std::sync::OnceLock;
@@ -32,7 +32,7 @@ fn trust() -> &'static Trust {
         let (ca_dir, leaf_dir) = (directory.path().join("authority"), directory.path().join("leaf"));
         let cluster = "rede".parse().unwrap();
         let ca = CertificateAuthority::create(&cluster, &ca_dir, now()).unwrap();
-        let request = plantao_net::pki::Request {
+        let request = plantao_net::pki::LeafSpec {
             identity: "spiffe://rede/node/3".parse().unwrap(),
             names: vec![SubjectName::Dns("cofre.example".to_owned())],
             terms: CertificateTerms::default(),
@@ -40,7 +40,7 @@ fn trust() -> &'static Trust {
         let issued = ca.issue(&request, &leaf_dir, &"node".parse().unwrap(), now()).unwrap();
         let uri = issued.record.identity.to_string();
         ca.revoke(&uri, RevocationReason::KeyCompromise, now()).unwrap();
-        let lists = ca.sign_lists(Duration::from_secs(86_400), now()).unwrap().pem.into_bytes();
+        let lists = ca.sign_revocation_lists(Duration::from_secs(86_400), now()).unwrap().pem.into_bytes();
         let read = |path: &std::path::Path| std::fs::read(path).unwrap();
         let (leaf, key, roots) = (read(&issued.certificate), read(&issued.key), read(&issued.roots));
         let credentials = Credentials::from_pem(&leaf, &key, &roots, now()).unwrap();
@@ -52,7 +52,7 @@ fn trust() -> &'static Trust {
 fn mutate_pem(mut input: Input<'_>, pem: &[u8]) -> Vec<u8> {
     const SIGNS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let mut changed = pem.to_vec();
-    while !input.is_over() {
+    while !input.is_exhausted() {
         let at = input.number() % changed.len();
         match input.byte() {
             255 => changed.truncate(at.max(1)),
@@ -80,8 +80,8 @@ pub(super) mod certificate {
                 names: Vec::new(),
                 not_before: 5,
                 not_after: 1,
-                usages: vec![Usage::Client],
-                signer: Signer::Root,
+                usages: vec![KeyUsage::Client],
+                signer: LeafSigner::Root,
             };
             let signed = ca.sign_unchecked(&leaf).unwrap();
             der_of(signed.certificate_pem.as_bytes())
@@ -189,9 +189,9 @@ pub(super) mod revocations {
         };
         let certified = made.credentials.certified_key();
         let taken_back = CertificateId::of(&certified.cert[0]).unwrap();
-        assert!(list.has(&taken_back), "a list that names nobody is taken");
+        assert!(list.is_revoked(&taken_back), "a list that names nobody is taken");
         assert_eq!((list.len(), list.number()), (1, 1));
-        assert!(list.check_succeeds(&list, roots).is_ok());
+        assert!(list.check_may_replace(&list, roots).is_ok());
         assert!(RevocationList::from_pem(&file, &[]).is_err(), "a list of a root that nobody trusts counts");
     }
 }

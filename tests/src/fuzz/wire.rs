@@ -37,9 +37,9 @@ pub(super) mod peer_call {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        for (place, made) in fuzzing::peer_calls(data).into_iter().enumerate() {
+        for (place, made) in fuzzing::round_trip_peer_requests(data).into_iter().enumerate() {
             let Some(made) = made else { continue };
-            assert_stable_round_trip(&made, |bytes| fuzzing::peer_calls(bytes)[place].clone());
+            assert_stable_round_trip(&made, |bytes| fuzzing::round_trip_peer_requests(bytes)[place].clone());
         }
     }
 }
@@ -212,7 +212,7 @@ pub(super) mod page_token {
     }
 
     pub(crate) fn run(data: &[u8]) {
-        match fuzzing::page_token(data) {
+        match fuzzing::decode_page_token(data) {
             Some(Some(token)) => assert_eq!(token, data, "one place, one token"),
             Some(None) => assert!(data.is_empty()),
             None => assert_ne!(data.len(), 24),
@@ -220,6 +220,6 @@ pub(super) mod page_token {
         // A token without its first byte must be rejected.
         let mut input = Input(data);
         input.byte();
-        assert!(data.len() != 24 || fuzzing::page_token(input.0).is_none());
+        assert!(data.len() != 24 || fuzzing::decode_page_token(input.0).is_none());
     }
 }

@@ -5,7 +5,7 @@
 
 use crate::cluster::saved_time::SavedTime;
 use crate::cluster::service_state::ServiceState;
-use crate::cluster::view::{ClusterView, OtherWebApp, waiting_count};
+use crate::cluster::view::{ClusterView, OtherWebApp, provisional_change_count};
 use crate::common::time;
 use crate::common::time::TIME_FLOOR;
 use crate::server::options::Options;
@@ -13,10 +13,12 @@ use anyhow::{Context as _, ensure};
 use futures_util::future::join_all;
 use plantao_client::retry::RetryPolicy;
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_net::config::Ports;
+use plantao_net::config::NodePorts;
 use plantao_net::identity::Kind;
 use plantao_net::pki::RootFollower;
-use plantao_net::transport::{ClientTls, Credentials, CredentialsError, CredentialsPaths, Distrust, TlsVersions};
+use plantao_net::transport::{
+    CertificateFailure, ClientTls, Credentials, CredentialsError, CredentialsPaths, TlsVersions,
+};
 use plantao_proto::public::v1::{BackupDisk, GetConditionRequest, GetConditionResponse};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -30,21 +32,21 @@ const ANSWER_TIME_MAX: Duration = Duration::from_millis(700);
 const SILENCE_MAX: Duration = Duration::from_secs(2);
 const RELOAD_EVERY: Duration = Duration::from_secs(60);
 /// Credentials are reloaded more often while the node does not answer, because a new certificate may fix that.
-const RELOAD_UNHEARD_EVERY: Duration = Duration::from_secs(5);
+const RELOAD_WHILE_DOWN_EVERY: Duration = Duration::from_secs(5);
 const FOLLOW_ROOT_EVERY: Duration = Duration::from_secs(2);
 const CACHE_FILE: &str = "network.json";
-const OTHERS_MAX: usize = 4;
+const OTHER_NODES_MAX: usize = 4;
 /// The unit's node gets this long to rejoin. Other nodes are reachable sooner, but lack the sign-ins made during the outage.
-const RETURN_TIME_MAX: Duration = Duration::from_secs(20);
+const REJOIN_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// Name, contact and the other units' peer addresses. They are needed most when the node does not start, so a file keeps them.
 type CachedClusterInfo = (String, String, Vec<String>);
 
-pub(crate) struct Monitor {
+pub(crate) struct ClusterMonitor {
     cluster_view: watch::Sender<ClusterView>,
     tls: ClientTls,
     credentials: CredentialsPaths,
-    given_nodes: Vec<String>,
+    configured_nodes: Vec<String>,
     file: PathBuf,
     cached_info: CachedClusterInfo,
     index: u64,
@@ -64,11 +66,11 @@ struct NodeOutage {
     logged: Option<Instant>,
 }
 
-impl Monitor {
+impl ClusterMonitor {
     pub(crate) async fn start(options: &Options) -> anyhow::Result<(Self, watch::Receiver<ClusterView>)> {
         let time = SavedTime::load(options);
         let tls = ClientTls::new(load_credentials(&options.credentials())?, TlsVersions::Only13)
-            .with_floor(TIME_FLOOR.clone());
+            .with_time_floor(TIME_FLOOR.clone());
         let (cluster_view, receiver) = watch::channel(ClusterView {
             service_state: ServiceState::Down,
             since_ms: time::now_ms(),
@@ -97,7 +99,7 @@ impl Monitor {
             cluster_view,
             tls,
             credentials: options.credentials(),
-            given_nodes: options.node.clone(),
+            configured_nodes: options.node.clone(),
             file: options.dir.join(CACHE_FILE),
             cached_info: cached_info(options),
             index: 0,
@@ -123,11 +125,11 @@ impl Monitor {
         loop {
             let began = Instant::now();
             let mut unfollowed = None;
-            while began.elapsed() < if self.fault.is_some() { RELOAD_UNHEARD_EVERY } else { RELOAD_EVERY } {
+            while began.elapsed() < if self.fault.is_some() { RELOAD_WHILE_DOWN_EVERY } else { RELOAD_EVERY } {
                 tokio::time::sleep(POLL_INTERVAL).await;
                 self.poll().await;
                 if followed.elapsed() >= FOLLOW_ROOT_EVERY {
-                    unfollowed = self.follow_root(&mut follower).await.err();
+                    unfollowed = self.refresh_certificates(&mut follower).await.err();
                     followed = Instant::now();
                 }
             }
@@ -144,7 +146,7 @@ impl Monitor {
     }
 
     /// Fetches new root certificates and a new certificate from the unit's node. A silent node changes nothing.
-    async fn follow_root(&self, follower: &mut RootFollower) -> anyhow::Result<()> {
+    async fn refresh_certificates(&self, follower: &mut RootFollower) -> anyhow::Result<()> {
         let current = self.tls.credentials();
         let Ok(answer) = self.node(0)?.follow_root(follower.request(&current)?).await else { return Ok(()) };
         if let Some(credentials) = follower.install(&current, &answer, time::now())? {
@@ -161,7 +163,7 @@ impl Monitor {
 
     async fn poll(&mut self) {
         let own = self.poll_node(0).await;
-        self.log_fault(own.as_ref().err()).await;
+        self.log_node_outage(own.as_ref().err()).await;
         let mut answers = vec![own.ok()];
         let disk = answers[0].as_ref().map(GetConditionResponse::backup_disk).unwrap_or_default();
         let progress = answers[0].as_ref().and_then(|own| own.backup_progress).unwrap_or_default();
@@ -183,16 +185,16 @@ impl Monitor {
         }
         let needs_others = match &answers[0] {
             Some(own) => !((own.confirmed && own.unsealed) || holds_provisional_work(own)),
-            None => self.cluster_view.borrow().waiting() == 0 || self.last_heard.elapsed() > SILENCE_MAX,
+            None => self.cluster_view.borrow().provisional_count() == 0 || self.last_heard.elapsed() > SILENCE_MAX,
         };
         if needs_others {
             let began = Instant::now();
             let is_accepting =
-                answers[0].as_ref().is_some_and(|own| ServiceState::of(own) == ServiceState::Provisional);
+                answers[0].as_ref().is_some_and(|own| ServiceState::from_condition(own) == ServiceState::Provisional);
             tokio::select! {
                 others = self.poll_other_nodes() => answers.extend(others),
                 // Stop waiting for other nodes, because other browsers must see the first provisional change without delay.
-                () = self.wait_for_own_work(), if is_accepting => {}
+                () = self.wait_for_provisional_work(), if is_accepting => {}
             }
             // Ask this unit's node again, because its response grew stale while silent units timed out.
             if answers[0].is_some() && began.elapsed() > POLL_INTERVAL {
@@ -200,23 +202,23 @@ impl Monitor {
             }
         }
         match self.choose_node(&answers) {
-            Some((at, answer)) => {
+            Some((index, answer)) => {
                 (self.last_heard, self.index) = (Instant::now(), answer.index);
                 self.time.update(answer.time_floor_ms);
                 self.trusts_router.store(!answer.router_is_outside, Ordering::Relaxed);
-                self.publish(at, answer);
+                self.publish_view(index, answer);
             }
-            None if self.last_heard.elapsed() > SILENCE_MAX => self.publish(0, &GetConditionResponse::default()),
+            None if self.last_heard.elapsed() > SILENCE_MAX => self.publish_view(0, &GetConditionResponse::default()),
             None => {}
         }
     }
 
     async fn poll_other_nodes(&self) -> Vec<Option<GetConditionResponse>> {
         let count = self.cluster_view.borrow().nodes.addresses().len();
-        join_all((1..count).map(|at| self.poll_node(at))).await.into_iter().map(Result::ok).collect()
+        join_all((1..count).map(|index| self.poll_node(index))).await.into_iter().map(Result::ok).collect()
     }
 
-    async fn wait_for_own_work(&self) {
+    async fn wait_for_provisional_work(&self) {
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             if self.poll_node(0).await.is_ok_and(|own| holds_provisional_work(&own)) {
@@ -230,16 +232,16 @@ impl Monitor {
         &mut self,
         answers: &'a [Option<GetConditionResponse>],
     ) -> Option<(usize, &'a GetConditionResponse)> {
-        let best = best_of(answers)?;
+        let best = best_response(answers)?;
         let was_provisional = self.cluster_view.borrow().service_state == ServiceState::Provisional;
         let own = answers[0].as_ref().filter(|own| own.unsealed && was_provisional && best.0 != 0);
         self.other_healthy_since = own.map(|_| self.other_healthy_since.unwrap_or_else(Instant::now));
-        let is_patient = self.other_healthy_since.is_some_and(|since| since.elapsed() < RETURN_TIME_MAX);
+        let is_patient = self.other_healthy_since.is_some_and(|since| since.elapsed() < REJOIN_TIME_MAX);
         Some(own.filter(|_| is_patient).map_or(best, |own| (0, own)))
     }
 
     /// Logs once a minute why this unit's node does not answer, and logs when it answers again.
-    async fn log_fault(&mut self, error: Option<&anyhow::Error>) {
+    async fn log_node_outage(&mut self, error: Option<&anyhow::Error>) {
         let Some(error) = error else {
             if self.fault.take().is_some_and(|fault| fault.logged.is_some()) {
                 crate::log(format_args!("the node answers again"));
@@ -247,36 +249,44 @@ impl Monitor {
             return;
         };
         let fault = self.fault.get_or_insert(NodeOutage { since: Instant::now(), logged: None });
-        if fault.since.elapsed() > SILENCE_MAX && fault.logged.is_none_or(|at| at.elapsed() >= RELOAD_EVERY) {
+        if fault.since.elapsed() > SILENCE_MAX
+            && fault.logged.is_none_or(|logged_at| logged_at.elapsed() >= RELOAD_EVERY)
+        {
             fault.logged = Some(Instant::now());
-            let node = self.given_nodes.first().map_or("", String::as_str);
+            let node = self.configured_nodes.first().map_or("", String::as_str);
             let nodes = self.cluster_view.borrow().nodes.clone();
             // A refused certificate reaches a call only as a closed connection.
-            let distrust = tokio::time::timeout(ANSWER_TIME_MAX, nodes.distrust_at(node)).await.ok().flatten();
-            let why = distrust.map_or_else(|| format!("{error:#}; see plantao status"), |it| reason(it).to_owned());
+            let distrust =
+                tokio::time::timeout(ANSWER_TIME_MAX, nodes.diagnose_certificates_at(node)).await.ok().flatten();
+            let why =
+                distrust.map_or_else(|| format!("{error:#}; see plantao status"), |it| distrust_reason(it).to_owned());
             crate::log(format_args!("warning: this web app cannot use its node {node}: {why}"));
         }
     }
 
-    async fn poll_node(&self, at: usize) -> anyhow::Result<GetConditionResponse> {
-        let web_app_address = if at == 0 { self.address.clone() } else { String::new() };
+    async fn poll_node(&self, index: usize) -> anyhow::Result<GetConditionResponse> {
+        let web_app_address = if index == 0 { self.address.clone() } else { String::new() };
         Ok(self
-            .node(at)?
+            .node(index)?
             .get_condition(GetConditionRequest { changes_after: self.index, page_address: web_app_address })
             .await?)
     }
 
-    fn node(&self, at: usize) -> anyhow::Result<Cluster> {
+    fn node(&self, index: usize) -> anyhow::Result<Cluster> {
         let nodes = self.cluster_view.borrow().nodes.clone();
         // A deadline of zero means a single attempt.
         let once =
             RetryPolicy { read_deadline: Duration::ZERO, attempt_timeout: ANSWER_TIME_MAX, ..RetryPolicy::default() };
-        let node = nodes.addresses().get(at).and_then(|address| nodes.only(address)).context("no such node")?;
+        let node = nodes
+            .addresses()
+            .get(index)
+            .and_then(|address| nodes.with_only_endpoint(address))
+            .context("no such node")?;
         Ok(node.with_policy(once))
     }
 
-    fn publish(&self, at: usize, answer: &GetConditionResponse) {
-        let service_state = service_state_at(at, answer);
+    fn publish_view(&self, index: usize, answer: &GetConditionResponse) {
+        let service_state = service_state_at(index, answer);
         let now_ms = time::now_ms();
         self.cluster_view.send_if_modified(|cluster_view| {
             let is_new = cluster_view.service_state != service_state;
@@ -299,28 +309,32 @@ impl Monitor {
             let has_new_outbox = cluster_view.outbox != answer.outbox;
             (cluster_view.outbox, cluster_view.node_id) = (answer.outbox.clone(), answer.node_id);
             (cluster_view.service_state, cluster_view.serving_node, cluster_view.data_ms) =
-                (service_state, at, now_ms.saturating_sub_unsigned(answer.data_age_ms));
-            cluster_view.count_changes(answer);
+                (service_state, index, now_ms.saturating_sub_unsigned(answer.data_age_ms));
+            cluster_view.update_change_counters(answer);
             is_new || has_new_outbox || !answer.changed_unit_ids.is_empty()
         });
     }
 
     fn cache_info(&mut self, own: &GetConditionResponse) {
-        let others = own.other_units.iter().take(OTHERS_MAX).map(|unit| unit.peer_address.clone()).collect();
-        let found = (own.node_name.clone(), own.contact.clone(), others);
-        if found != self.cached_info {
+        let others = own.other_units.iter().take(OTHER_NODES_MAX).map(|unit| unit.peer_address.clone()).collect();
+        let info = (own.node_name.clone(), own.contact.clone(), others);
+        if info != self.cached_info {
             // A failed write is harmless: after a restart, the web app only knows less until the node answers.
-            let _ = std::fs::write(&self.file, serde_json::json!(found).to_string());
-            self.cached_info = found;
+            let _ = std::fs::write(&self.file, serde_json::json!(info).to_string());
+            self.cached_info = info;
             self.publish_cached_info();
         }
     }
 
     fn publish_cached_info(&self) {
         let (name, contact, peers) = self.cached_info.clone();
-        let others: Vec<Ports> =
-            peers.iter().filter(|_| self.given_nodes.len() == 1).filter_map(|peer| Ports::of_peer(peer)).collect();
-        let addresses: Vec<String> = self.given_nodes.iter().cloned().chain(others.iter().map(Ports::public)).collect();
+        let others: Vec<NodePorts> = peers
+            .iter()
+            .filter(|_| self.configured_nodes.len() == 1)
+            .filter_map(|peer| NodePorts::from_peer_address(peer))
+            .collect();
+        let addresses: Vec<String> =
+            self.configured_nodes.iter().cloned().chain(others.iter().map(NodePorts::public)).collect();
         self.cluster_view.send_modify(|cluster_view| {
             (cluster_view.name, cluster_view.contact) = (name, contact);
             cluster_view.other_units = others;
@@ -335,34 +349,38 @@ impl Monitor {
 }
 
 /// Returns the best response and its index. The first of `answers` is from this unit's node.
-fn best_of(answers: &[Option<GetConditionResponse>]) -> Option<(usize, &GetConditionResponse)> {
-    let given = answers.iter().enumerate().filter_map(|(at, answer)| Some((at, answer.as_ref()?)));
-    given.min_by_key(|(at, answer)| {
-        (!(*at == 0 && holds_provisional_work(answer)), service_state_at(*at, answer), !answer.confirmed)
+fn best_response(answers: &[Option<GetConditionResponse>]) -> Option<(usize, &GetConditionResponse)> {
+    let given = answers.iter().enumerate().filter_map(|(index, answer)| Some((index, answer.as_ref()?)));
+    given.min_by_key(|(index, answer)| {
+        (!(*index == 0 && holds_provisional_work(answer)), service_state_at(*index, answer), !answer.confirmed)
     })
 }
 
 /// Returns a node's state as this unit sees it. Another unit's node accepts no provisional work from this unit.
-fn service_state_at(at: usize, answer: &GetConditionResponse) -> ServiceState {
-    match ServiceState::of(answer) {
-        ServiceState::Provisional if at != 0 => ServiceState::CutOff,
+fn service_state_at(index: usize, answer: &GetConditionResponse) -> ServiceState {
+    match ServiceState::from_condition(answer) {
+        ServiceState::Provisional if index != 0 => ServiceState::CutOff,
         standing => standing,
     }
 }
 
 /// Whether the node can show changes that no other node has.
 fn holds_provisional_work(node: &GetConditionResponse) -> bool {
-    let is_of_use = !node.passed_on && ServiceState::of(node) != ServiceState::Down;
-    node.outbox.as_ref().is_some_and(|outbox| waiting_count(outbox) > 0) && is_of_use
+    let is_usable = !node.passed_on && ServiceState::from_condition(node) != ServiceState::Down;
+    node.outbox.as_ref().is_some_and(|outbox| provisional_change_count(outbox) > 0) && is_usable
 }
 
-const fn reason(distrust: Distrust) -> &'static str {
+const fn distrust_reason(distrust: CertificateFailure) -> &'static str {
     match distrust {
-        Distrust::Revoked => "the web app's certificate was revoked; issue a new one: plantao pki issue --role web",
-        Distrust::Expired => "the web app's certificate has expired; issue a new one: plantao pki issue --role web",
-        Distrust::NodeExpired => "the node's certificate has expired; renew it: plantao pki renew",
-        Distrust::Clock => "a certificate is not valid at this date; look at both clocks: timedatectl",
-        Distrust::OtherCluster => {
+        CertificateFailure::Revoked => {
+            "the web app's certificate was revoked; issue a new one: plantao pki issue --role web"
+        }
+        CertificateFailure::Expired => {
+            "the web app's certificate has expired; issue a new one: plantao pki issue --role web"
+        }
+        CertificateFailure::NodeExpired => "the node's certificate has expired; renew it: plantao pki renew",
+        CertificateFailure::Clock => "a certificate is not valid at this date; look at both clocks: timedatectl",
+        CertificateFailure::OtherCluster => {
             "the web app's certificate and the node's have different roots; give the web app a new one with its ca.crt: plantao pki issue --role web"
         }
     }
@@ -374,8 +392,8 @@ pub(crate) fn cached_info(options: &Options) -> CachedClusterInfo {
 
 pub(crate) fn load_credentials(paths: &CredentialsPaths) -> anyhow::Result<Arc<Credentials>> {
     let advice = "the web app needs a certificate of the role web (plantao pki issue --name web --role web --out DIR)";
-    let (credentials, _, floor) =
-        Credentials::load_after(TIME_FLOOR.get(), paths, SystemTime::now()).map_err(|error| match error {
+    let (credentials, _, floor) = Credentials::load_with_time_floor(TIME_FLOOR.get(), paths, SystemTime::now())
+        .map_err(|error| match error {
             CredentialsError::NotYetValid { .. } | CredentialsError::RootsExpired { .. } => anyhow::Error::new(error),
             error => anyhow::Error::new(error).context(advice),
         })?;
@@ -415,7 +433,7 @@ mod tests {
         let accepting = |requests, files| {
             node(false, Some(OutboxCondition { accepting: true, requests, files, ..Default::default() }))
         };
-        let chosen = |own, other| best_of(&[Some(own), Some(other)]).map(|(at, _)| at);
+        let chosen = |own, other| best_response(&[Some(own), Some(other)]).map(|(index, _)| index);
         assert_eq!(chosen(accepting(0, 0), node(true, None)), Some(1));
         assert_eq!(chosen(accepting(1, 0), node(true, None)), Some(0));
         assert_eq!(chosen(accepting(0, 1), node(true, None)), Some(0));

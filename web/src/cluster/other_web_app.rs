@@ -5,7 +5,7 @@
 
 use crate::cluster::view::{ClusterView, OtherWebApp};
 use crate::server::options::Options;
-use plantao_net::config::Ports;
+use plantao_net::config::NodePorts;
 use plantao_net::transport::http;
 use plantao_proto::public::v1::GetConditionRequest;
 use std::time::Duration;
@@ -18,23 +18,23 @@ const SEARCH_EVERY: Duration = Duration::from_secs(5);
 const CHECK_EVERY: Duration = Duration::from_secs(60);
 
 /// Keeps [`ClusterView::other_web_app`] up to date, and never returns. An address that stops answering stays until another is found.
-pub(crate) async fn follow(cluster_view: watch::Sender<ClusterView>, options: &Options) {
+pub(crate) async fn track_other_web_app(cluster_view: watch::Sender<ClusterView>, options: &Options) {
     if options.other_page.is_some() {
         return std::future::pending().await;
     }
     loop {
         let seen = cluster_view.borrow().clone();
-        let Some(found) = find(&seen, options).await else {
+        let Some(web_app) = find_other_web_app(&seen, options).await else {
             sleep(SEARCH_EVERY).await;
             continue;
         };
-        cluster_view.send_modify(|cluster_view| cluster_view.other_web_app = Some(found));
+        cluster_view.send_modify(|cluster_view| cluster_view.other_web_app = Some(web_app));
         sleep(CHECK_EVERY).await;
     }
 }
 
 /// Returns a web app at which everybody can sign in, or else the first that answers.
-async fn find(cluster_view: &ClusterView, options: &Options) -> Option<OtherWebApp> {
+async fn find_other_web_app(cluster_view: &ClusterView, options: &Options) -> Option<OtherWebApp> {
     let mut first = None;
     for unit in &cluster_view.other_units {
         let announced = announced_address(cluster_view, unit).await;
@@ -47,16 +47,17 @@ async fn find(cluster_view: &ClusterView, options: &Options) -> Option<OtherWebA
 }
 
 /// The HTTPS address that the unit's own staff use.
-async fn announced_address(cluster_view: &ClusterView, unit: &Ports) -> Option<String> {
-    let node = cluster_view.client().only(&unit.public())?;
+async fn announced_address(cluster_view: &ClusterView, unit: &NodePorts) -> Option<String> {
+    let node = cluster_view.client().with_only_endpoint(&unit.public())?;
     let answer = timeout(ANSWER_TIME_MAX, node.get_condition(GetConditionRequest::default())).await.ok()?.ok()?;
     Some(answer.page_address).filter(|address| !address.is_empty())
 }
 
-async fn reachable_web_app(unit: &Ports, announced: Option<String>, options: &Options) -> Option<OtherWebApp> {
+async fn reachable_web_app(unit: &NodePorts, announced: Option<String>, options: &Options) -> Option<OtherWebApp> {
     // Skip this server's own address, because two units often use the same private address.
     let answers = async |address: &str| {
-        !options.is_own(address) && matches!(timeout(ANSWER_TIME_MAX, TcpStream::connect(address)).await, Ok(Ok(_)))
+        !options.is_own_address(address)
+            && matches!(timeout(ANSWER_TIME_MAX, TcpStream::connect(address)).await, Ok(Ok(_)))
     };
     let page = |scheme: &str, address: &str, needs_code| {
         Some(OtherWebApp { address: format!("{scheme}://{address}"), needs_code })
@@ -66,11 +67,11 @@ async fn reachable_web_app(unit: &Ports, announced: Option<String>, options: &Op
         && answers(address).await
     {
         let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
-        let status = Ports { host: host.trim_matches(['[', ']']).to_owned(), first: unit.first }.http();
+        let status = NodePorts { host: host.trim_matches(['[', ']']).to_owned(), first: unit.first }.http();
         return page("https", address, !counts_us_as_inside(&status).await);
     }
     // Prefer the plain HTTP status page if it is on the same host, because it needs no trusted certificate.
-    if !options.is_own(&unit.http()) && counts_us_as_inside(&unit.http()).await {
+    if !options.is_own_address(&unit.http()) && counts_us_as_inside(&unit.http()).await {
         return page("http", &unit.http(), false);
     }
     if answers(&unit.https()).await { page("https", &unit.https(), true) } else { None }
@@ -107,10 +108,10 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn offers_only_another_reachable_web_app_and_needs_a_code_from_outside() {
+    async fn other_web_app_is_offered_only_if_reachable_and_says_if_code_is_needed() {
         let [(status, status_at), (named, named_at), (own, own_at)] = [(); 3].map(|()| reserve());
         let options = Options::parse_from(["plantao-web", "--host=127.0.0.1", &format!("--https={own_at}")]);
-        let unit = Ports { host: "127.0.0.1".to_owned(), first: status_at.port() - 80 };
+        let unit = NodePorts { host: "127.0.0.1".to_owned(), first: status_at.port() - 80 };
         let offered = async |announced: std::net::SocketAddr| {
             let page = reachable_web_app(&unit, Some(announced.to_string()), &options).await;
             page.map(|page| (page.address, page.needs_code))

@@ -12,7 +12,7 @@ use crate::cluster::view::own_node;
 use crate::common::time;
 use crate::server::options::Options;
 use plantao_client::images::sha256_of;
-use plantao_net::transport::{certificate_at, certificate_fits};
+use plantao_net::transport::{fetch_certificate, is_valid_for_host};
 use plantao_proto::public::v1::report_address_request::Finding;
 use plantao_proto::public::v1::{Claim, ReportAddressRequest};
 use std::net::{IpAddr, SocketAddr, UdpSocket};
@@ -29,7 +29,7 @@ const FILE: &str = "own-address";
 /// An address for documentation (RFC 5737). It only selects the default route, and gets no packet.
 const UNROUTED_ADDRESS: &str = "192.0.2.1:9";
 
-pub(crate) struct OwnAddress {
+pub(crate) struct AddressChecker {
     /// The web app's address, as `host:port`.
     address: String,
     /// A digest of the address and of the root certificate that browsers must trust.
@@ -41,12 +41,12 @@ pub(crate) struct OwnAddress {
 struct AddressCache {
     checked: Option<(Finding, Instant)>,
     local: Option<IpAddr>,
-    asked_at: Option<Instant>,
+    requested_at: Option<Instant>,
     /// The claims about itself that the node last reported.
     claims: Vec<Claim>,
 }
 
-impl OwnAddress {
+impl AddressChecker {
     pub(crate) fn new(options: &Options, root_pem: Option<&str>) -> Self {
         let address = options.origin("").trim_start_matches("https://").to_owned();
         let digest = sha256_of([&address, root_pem.unwrap_or_default()].concat().as_bytes());
@@ -54,9 +54,9 @@ impl OwnAddress {
     }
 
     /// Records that a request has arrived with this host and port.
-    pub(crate) fn note_request(&self, authority: &str) {
+    pub(crate) fn record_request_host(&self, authority: &str) {
         if authority == self.address || self.address.strip_suffix(":443") == Some(authority) {
-            self.known().asked_at = Some(Instant::now());
+            self.known().requested_at = Some(Instant::now());
         }
     }
 
@@ -65,11 +65,12 @@ impl OwnAddress {
     }
 
     /// Keeps checking the address and reporting it to the node. Never returns.
-    pub(crate) async fn follow(&self, app: &App) {
+    pub(crate) async fn check_and_report(&self, app: &App) {
         let reporting = async {
             loop {
                 sleep(REPORT_EVERY).await;
-                let (node, Some(report)) = (own_node(&app.cluster_view.borrow(), REPORT_EVERY), self.report()) else {
+                let (node, Some(report)) = (own_node(&app.cluster_view.borrow(), REPORT_EVERY), self.build_report())
+                else {
                     continue;
                 };
                 // The monitor logs why a node does not answer.
@@ -77,12 +78,12 @@ impl OwnAddress {
                 self.known().claims = answer.claims;
             }
         };
-        tokio::join!(self.keep_checking(&app.options), reporting);
+        tokio::join!(self.check_periodically(&app.options), reporting);
     }
 
-    fn report(&self) -> Option<ReportAddressRequest> {
+    fn build_report(&self) -> Option<ReportAddressRequest> {
         let known = self.known();
-        let (finding, at) = match (known.checked?, known.asked_at) {
+        let (finding, at) = match (known.checked?, known.requested_at) {
             ((Finding::Unspecified, _), Some(at)) => (Finding::LeadsHere, at),
             (checked, _) => checked,
         };
@@ -95,27 +96,27 @@ impl OwnAddress {
         })
     }
 
-    async fn keep_checking(&self, options: &Options) {
+    async fn check_periodically(&self, options: &Options) {
         let file = options.dir.join(FILE);
         let mut last_own = std::fs::read_to_string(&file).ok().filter(|_| !options.networks.has_proxy());
         loop {
-            let found = timeout(STEP_TIME_MAX, tokio::net::lookup_host(&self.address)).await;
-            let found = Vec::from_iter(found.into_iter().flatten().flatten());
+            let resolved = timeout(STEP_TIME_MAX, tokio::net::lookup_host(&self.address)).await;
+            let resolved = Vec::from_iter(resolved.into_iter().flatten().flatten());
             // A new name that does not resolve to this server counts as a mistake, until a request arrives under that name.
-            if last_own.take_if(|own| *own != self.address && self.known().asked_at.is_some()).is_some() {
+            if last_own.take_if(|own| *own != self.address && self.known().requested_at.is_some()).is_some() {
                 let _ = std::fs::remove_file(&file);
             }
-            let finding = match self.try_handshake(&found).await {
+            let finding = match self.try_handshake(&resolved).await {
                 Some(finding) => finding,
                 None if last_own.is_none() => Finding::Unspecified,
-                None if found.is_empty() => Finding::NoSuchName,
+                None if resolved.is_empty() => Finding::NoSuchName,
                 None => Finding::Moved,
             };
             if finding == Finding::LeadsHere && last_own.replace(self.address.clone()).as_ref() != Some(&self.address) {
                 // Without the file, a restart leaves the address unchecked, and never confirmed.
                 let _ = std::fs::write(&file, &self.address);
             }
-            self.known().local = found.into_iter().chain(UNROUTED_ADDRESS.parse()).find_map(local_address_towards);
+            self.known().local = resolved.into_iter().chain(UNROUTED_ADDRESS.parse()).find_map(local_address_towards);
             let former = self.known().checked.replace((finding, Instant::now())).map(|(former, _)| former);
             if former != Some(finding) && !matches!(finding, Finding::LeadsHere | Finding::Unspecified) {
                 crate::log(format_args!(
@@ -128,15 +129,15 @@ impl OwnAddress {
     }
 
     /// Tries a TLS handshake at the resolved addresses. Returns `None` if none of them belongs to this server.
-    async fn try_handshake(&self, found: &[SocketAddr]) -> Option<Finding> {
+    async fn try_handshake(&self, resolved: &[SocketAddr]) -> Option<Finding> {
         // A name that resolves to loopback, such as `localhost`, does not show what browsers would reach.
         let is_literal = self.address.parse::<SocketAddr>().is_ok();
         let is_own = |at: &&SocketAddr| (is_literal || !at.ip().is_loopback()) && UdpSocket::bind((at.ip(), 0)).is_ok();
         let mut finding = None;
-        for at in found.iter().filter(is_own) {
+        for at in resolved.iter().filter(is_own) {
             let host = if at.is_ipv6() { format!("[{}]", at.ip()) } else { at.ip().to_string() };
-            if let Ok(Ok(shown)) = timeout(STEP_TIME_MAX, certificate_at(&host, at.port())).await {
-                let fits = certificate_fits(&shown, self.address.rsplit_once(':')?.0, time::now_ms() / 1_000);
+            if let Ok(Ok(shown)) = timeout(STEP_TIME_MAX, fetch_certificate(&host, at.port())).await {
+                let fits = is_valid_for_host(&shown, self.address.rsplit_once(':')?.0, time::now_ms() / 1_000);
                 return Some(if fits { Finding::LeadsHere } else { Finding::BadCertificate });
             }
             finding = Some(Finding::Blocked);

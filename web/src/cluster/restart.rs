@@ -5,7 +5,7 @@ use crate::cluster::{monitor, saved_time};
 use crate::server::listener;
 use crate::server::options::Options;
 use plantao_net::pki::BrowserCertificates;
-use plantao_net::system::process::program::StartCheck;
+use plantao_net::system::process::program::RehearsalStatus;
 use plantao_net::system::process::{program, recent_log};
 use plantao_proto::public::v1::ReportProcessRequest;
 use plantao_text::{Text, text};
@@ -24,37 +24,37 @@ type EnvChanges = BTreeMap<String, Option<String>>;
 
 /// Returns once a restart is ordered and the installed binary has shown that it can start.
 pub(crate) async fn report_until_restart(app: &App) {
-    let start_check = StartCheck::default();
+    let start_check = RehearsalStatus::default();
     let changes = watch::Sender::default();
     tokio::select! {
-        () = check_starts(&start_check, changes.subscribe()) => {}
-        () = report(app, &start_check, &changes) => {}
+        () = rehearse_starts(&start_check, changes.subscribe()) => {}
+        () = report_to_node(app, &start_check, &changes) => {}
     }
 }
 
 /// Rehearses the next start by the service manager: regularly, and as soon as `changes` is touched. Never returns.
-async fn check_starts(start_check: &StartCheck, mut changes: watch::Receiver<EnvChanges>) {
+async fn rehearse_starts(start_check: &RehearsalStatus, mut changes: watch::Receiver<EnvChanges>) {
     loop {
-        let _ = timeout(start_check.pause(), changes.changed()).await;
+        let _ = timeout(start_check.check_interval(), changes.changed()).await;
         let variables = changes.borrow_and_update().clone();
-        if let Some(why) = start_check.note(&program::check_start(&variables).await) {
+        if let Some(why) = start_check.record_result(&program::rehearse_start(&variables).await) {
             crate::log(format_args!("warning: this web app would not start again: {why}"));
         }
     }
 }
 
-async fn report(app: &App, start_check: &StartCheck, changes: &watch::Sender<EnvChanges>) {
+async fn report_to_node(app: &App, start_check: &RehearsalStatus, changes: &watch::Sender<EnvChanges>) {
     let mut delivered = Vec::new();
     let mut obstacle = None::<Text>;
     loop {
         sleep(REPORT_EVERY).await;
         let node = app.cluster_view.borrow().own_node.clone();
-        let log = recent_log::last(LINES_SENT_MAX);
+        let log = recent_log::last_lines(LINES_SENT_MAX);
         let report = ReportProcessRequest {
             page: app.options.origin("").trim_start_matches("https://").to_owned(),
             run: program::run_id(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
-            outdated: tokio::task::spawn_blocking(program::is_outdated).await.unwrap_or(false),
+            outdated: tokio::task::spawn_blocking(program::is_binary_replaced).await.unwrap_or(false),
             obstacle: obstacle.as_ref().map(Text::english).unwrap_or_default(),
             obstacle_id: if let Some(Text::Message { id, .. }) = &obstacle { id.to_string() } else { String::new() },
             would_not_start: start_check.has_failed(),
@@ -81,9 +81,9 @@ async fn report(app: &App, start_check: &StartCheck, changes: &watch::Sender<Env
 
 /// An ordered restart keeps this process's variables.
 async fn prepare_restart(app: &App) -> Result<(), Text> {
-    program::check_start(&EnvChanges::new()).await.map_err(Text::Literal)?;
+    program::rehearse_start(&EnvChanges::new()).await.map_err(Text::Literal)?;
     // A form in flight may start an import, so the check for imports comes after this wait.
-    let _ = timeout(DRAIN_TIME_MAX, listener::wait_for_posts()).await;
+    let _ = timeout(DRAIN_TIME_MAX, listener::wait_until_no_posts()).await;
     if app.imports.is_working() { Err(text!("process-is-importing")) } else { Ok(()) }
 }
 
@@ -92,7 +92,7 @@ pub(crate) fn check_start(options: &Options) -> anyhow::Result<()> {
     saved_time::load_while_locked(options);
     monitor::load_credentials(&options.credentials())?;
     match options.certificate {
-        Some(_) => listener::Certificate::open(options).map(drop),
-        None => Ok(BrowserCertificates::check(&options.dir)?),
+        Some(_) => listener::ListenerCertificate::open(options).map(drop),
+        None => Ok(BrowserCertificates::check_not_lost(&options.dir)?),
     }
 }

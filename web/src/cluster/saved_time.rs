@@ -32,9 +32,9 @@ impl SavedTime {
         let Some(floor) = time(floor_ms) else { return };
         TIME_FLOOR.set(Some(floor));
         if let Some(saving) = &mut self.saving {
-            let Some(ended) = saving.now_or_never() else { return };
+            let Some(result) = saving.now_or_never() else { return };
             self.saving = None;
-            self.saved = self.saved.filter(|_| matches!(ended, Ok(Ok(()))));
+            self.saved = self.saved.filter(|_| matches!(result, Ok(Ok(()))));
         }
         let is_due = |(saved_ms, at): (i64, Instant)| {
             at.elapsed() >= SAVE_EVERY || Duration::from_millis(saved_ms.abs_diff(floor_ms)) > SAVE_EVERY * 2

@@ -19,7 +19,7 @@ pub(crate) enum ServiceState {
 }
 
 impl ServiceState {
-    pub(crate) fn of(node: &GetConditionResponse) -> Self {
+    pub(crate) fn from_condition(node: &GetConditionResponse) -> Self {
         let age_ms = if node.confirmed { 0 } else { node.lasting_ms.max(node.data_age_ms) };
         let outbox = node.outbox.as_ref();
         match age_ms {
@@ -71,17 +71,17 @@ mod tests {
     #[test]
     fn election_is_not_an_outage_and_stale_data_counts_as_down() {
         let node = GetConditionResponse { unsealed: true, ..Default::default() };
-        let aged = |data_age_ms| ServiceState::of(&GetConditionResponse { data_age_ms, ..node.clone() });
+        let aged = |data_age_ms| ServiceState::from_condition(&GetConditionResponse { data_age_ms, ..node.clone() });
         assert_eq!(
             [2_000, 4_000, 13 * 3_600_000].map(aged),
             [ServiceState::Works, ServiceState::CutOff, ServiceState::Down]
         );
         assert_eq!(
-            ServiceState::of(&GetConditionResponse { confirmed: true, disks_full: true, ..node }),
+            ServiceState::from_condition(&GetConditionResponse { confirmed: true, disks_full: true, ..node }),
             ServiceState::DisksFull
         );
         assert_eq!(
-            ServiceState::of(&GetConditionResponse { confirmed: true, ..Default::default() }),
+            ServiceState::from_condition(&GetConditionResponse { confirmed: true, ..Default::default() }),
             ServiceState::Down
         );
     }
@@ -91,7 +91,12 @@ mod tests {
         let after_two_days = |(accepting, signs_in)| {
             let outbox = Some(OutboxCondition { accepting, signs_in, ..Default::default() });
             let data_age_ms = 48 * 3_600_000;
-            ServiceState::of(&GetConditionResponse { unsealed: true, data_age_ms, outbox, ..Default::default() })
+            ServiceState::from_condition(&GetConditionResponse {
+                unsealed: true,
+                data_age_ms,
+                outbox,
+                ..Default::default()
+            })
         };
         assert_eq!(
             [(true, true), (false, true), (false, false)].map(after_two_days),

@@ -5,7 +5,7 @@ use crate::common::time;
 use axum::body::Bytes;
 use plantao_client::Cluster;
 use plantao_client::retry::RetryPolicy;
-use plantao_net::config::Ports;
+use plantao_net::config::NodePorts;
 use plantao_proto::public::v1::{BackupDisk, BackupProgress, GetConditionResponse, OutboxCondition};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -29,7 +29,7 @@ pub(crate) struct ClusterView {
     pub(crate) name: String,
     pub(crate) contact: String,
     pub(crate) other_web_app: Option<OtherWebApp>,
-    pub(crate) other_units: Vec<Ports>,
+    pub(crate) other_units: Vec<NodePorts>,
     /// The state of the backup disk at this unit's server, whichever node serves the pages.
     pub(crate) disk: BackupDisk,
     /// The progress of the backup to this unit's disk.
@@ -72,11 +72,12 @@ pub(crate) struct OtherWebApp {
 impl ClusterView {
     /// Returns a client that accepts provisional writes. It never fails over from a node with such work, as no other has it.
     pub(crate) fn client(&self) -> Cluster {
-        let nodes = self.nodes.spread(self.serving_node).accepting_provisional();
-        if self.serving_node != 0 || (self.service_state != ServiceState::Provisional && self.waiting() == 0) {
+        let nodes = self.nodes.for_nth_caller(self.serving_node).accepting_provisional();
+        if self.serving_node != 0 || (self.service_state != ServiceState::Provisional && self.provisional_count() == 0)
+        {
             return nodes;
         }
-        let own = nodes.addresses().first().and_then(|address| nodes.only(address));
+        let own = nodes.addresses().first().and_then(|address| nodes.with_only_endpoint(address));
         own.unwrap_or(nodes)
     }
 
@@ -91,7 +92,7 @@ impl ClusterView {
     }
 
     /// Whether provisional work has ended, and only the sheet of the day is left.
-    pub(crate) fn is_overdue(&self) -> bool {
+    pub(crate) fn is_provisional_deadline_past(&self) -> bool {
         self.outbox.as_ref().is_some_and(|outbox| outbox.overdue)
     }
 
@@ -100,12 +101,12 @@ impl ClusterView {
     }
 
     /// Returns the new deadline for provisional work that a manager could set.
-    pub(crate) fn extension(&self) -> Option<i64> {
+    pub(crate) fn extended_deadline_ms(&self) -> Option<i64> {
         self.outbox.as_ref().map(|outbox| outbox.extension_until_ms).filter(|ms| *ms != 0 && self.serving_node == 0)
     }
 
     /// Why the node has no majority.
-    pub(crate) fn cause(&self) -> &str {
+    pub(crate) fn outage_cause(&self) -> &str {
         match &self.outbox {
             _ if self.writes_stall => "A rede não está confirmando gravações",
             Some(outbox) if !outbox.cause.is_empty() => &outbox.cause,
@@ -114,13 +115,13 @@ impl ClusterView {
     }
 
     /// How many changes exist only on the node.
-    pub(crate) fn waiting(&self) -> u32 {
-        self.outbox.as_ref().map_or(0, waiting_count)
+    pub(crate) fn provisional_count(&self) -> u32 {
+        self.outbox.as_ref().map_or(0, provisional_change_count)
     }
 
     /// Whether the cluster has decided on every provisional change.
-    pub(crate) fn is_settled(&self) -> bool {
-        self.works_fully() && self.waiting() == 0
+    pub(crate) fn is_outbox_settled(&self) -> bool {
+        self.works_fully() && self.provisional_count() == 0
     }
 
     pub(crate) fn outbox_of(&self, unit: &[u8]) -> Option<&OutboxCondition> {
@@ -145,7 +146,7 @@ impl ClusterView {
                 (ServiceState::Works | ServiceState::DisksFull | ServiceState::Down, _) => {
                     return self.service_state.meaning().to_owned();
                 }
-                _ if self.is_overdue() => {
+                _ if self.is_provisional_deadline_past() => {
                     "O prazo do modo provisório terminou. Consulte a agenda de hoje e anote as mudanças em papel."
                 }
                 (ServiceState::CutOff, Some(outbox)) if outbox.cut_off_since_ms == 0 => {
@@ -156,7 +157,7 @@ impl ClusterView {
                 }
                 _ => self.service_state.meaning(),
             };
-        format!("{}. {step}", self.cause())
+        format!("{}. {step}", self.outage_cause())
     }
 
     /// Returns the warning that the day shown as today may be an earlier one. Empty if another server has confirmed the date.
@@ -178,10 +179,10 @@ impl ClusterView {
     /// Returns a version that changes whenever the patient's chart may have. Ids with the same last byte share a counter.
     pub(crate) fn chart_version(&self, patient: &[u8]) -> String {
         let changes = patient.last().and_then(|last| self.changes.get([*last].as_slice())).unwrap_or(&0);
-        format!("{}-{changes}-{}", self.since_ms, self.waiting())
+        format!("{}-{changes}-{}", self.since_ms, self.provisional_count())
     }
 
-    pub(crate) fn count_changes(&mut self, answer: &GetConditionResponse) {
+    pub(crate) fn update_change_counters(&mut self, answer: &GetConditionResponse) {
         let is_whole = |unit: &&Bytes| answer.changed_hours.iter().all(|some| some.unit_id != *unit);
         let units = answer.changed_unit_ids.iter().filter(is_whole).map(|unit| unit.to_vec());
         let hours =
@@ -223,18 +224,19 @@ impl ClusterView {
         } else {
             format!("{}-{}-{}", i32::from(self.disk), self.progress.step, self.progress.percent)
         };
-        let forecast = self.outbox.as_ref().filter(|_| self.waiting() > 0).map_or(0, |outbox| outbox.revision);
-        format!("{}-{changes}-{minutes}-{disk}-{}-{forecast}", self.since_ms, self.waiting())
+        let forecast =
+            self.outbox.as_ref().filter(|_| self.provisional_count() > 0).map_or(0, |outbox| outbox.revision);
+        format!("{}-{changes}-{minutes}-{disk}-{}-{forecast}", self.since_ms, self.provisional_count())
     }
 }
 
-pub(crate) const fn waiting_count(outbox: &OutboxCondition) -> u32 {
+pub(crate) const fn provisional_change_count(outbox: &OutboxCondition) -> u32 {
     outbox.requests.saturating_add(outbox.files)
 }
 
 /// When provisional work ends, as a time and as a sentence.
-pub(crate) fn deadline_of(outbox: &OutboxCondition) -> (i64, String) {
-    let moment = |ms| time::Zone::named(&outbox.time_zone).weekday_moment(ms);
+pub(crate) fn provisional_deadline(outbox: &OutboxCondition) -> (i64, String) {
+    let moment = |ms| time::Zone::from_name(&outbox.time_zone).weekday_moment(ms);
     match (outbox.full_ms, outbox.until_ms) {
         (0, 0) => (i64::MAX, "Não há prazo.".to_owned()),
         (0, until_ms) => (until_ms, format!("O modo provisório vale até {}.", moment(until_ms))),
@@ -245,6 +247,6 @@ pub(crate) fn deadline_of(outbox: &OutboxCondition) -> (i64, String) {
 /// Returns a client that makes one attempt at this unit's node, and never fails over to another node.
 pub(crate) fn own_node(cluster_view: &ClusterView, time_max: Duration) -> Cluster {
     let once = RetryPolicy { read_deadline: Duration::ZERO, attempt_timeout: time_max, ..RetryPolicy::default() };
-    let own = cluster_view.nodes.addresses().first().and_then(|address| cluster_view.nodes.only(address));
+    let own = cluster_view.nodes.addresses().first().and_then(|address| cluster_view.nodes.with_only_endpoint(address));
     own.unwrap_or_else(|| cluster_view.own_node.clone()).with_policy(once)
 }

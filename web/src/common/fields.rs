@@ -59,7 +59,7 @@ impl FormFields {
     }
 
     /// Sets a field unless the person has already filled it in.
-    pub(crate) fn suggest(&mut self, name: &str, value: impl ToString) {
+    pub(crate) fn set_if_empty(&mut self, name: &str, value: impl ToString) {
         self.0.push((name.to_owned(), value.to_string()));
     }
 
@@ -70,12 +70,12 @@ impl FormFields {
     /// Sets a field, overwriting the person's input.
     pub(crate) fn replace(&mut self, name: &str, value: impl ToString) {
         self.remove(name);
-        self.suggest(name, value);
+        self.set_if_empty(name, value);
     }
 
     /// Adds a new object's id to the form, so that submitting the form twice creates only one object.
     pub(crate) fn suggest_new_id(&mut self) -> Result<(), Problem> {
-        self.suggest("novo", Id::random().map_err(plantao_client::Error::Randomness)?);
+        self.set_if_empty("novo", Id::random().map_err(plantao_client::Error::Randomness)?);
         Ok(())
     }
 
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_adds_no_action_to_a_form() {
+    fn post_ignores_action_fields_in_the_url_query() {
         let fields = super::FormFields::parse(b"hora=10%3A00", "id=7&hora=09%3A00&passo=4");
         assert_eq!(["id", "hora", "passo"].map(|name| fields.get(name)), ["7", "10:00", ""]);
     }

@@ -22,7 +22,7 @@ pub(crate) struct Problem {
 
 impl Problem {
     pub(crate) fn new(status: StatusCode, what: &str, fix: &str) -> Self {
-        Self { status, what: sentence(what), fix: sentence(fix), code: None }
+        Self { status, what: as_sentence(what), fix: as_sentence(fix), code: None }
     }
 
     pub(crate) fn invalid(what: &str) -> Self {
@@ -73,7 +73,7 @@ impl Problem {
 
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
-        let problem = match (&error, error.code().and_then(codes::find)) {
+        let problem = match (&error, error.code().and_then(codes::find_code)) {
             (Error::Unknown { .. }, _) => Self::new(
                 StatusCode::GATEWAY_TIMEOUT,
                 "A confirmação não chegou.",
@@ -125,7 +125,7 @@ impl IntoResponse for Problem {
     }
 }
 
-fn sentence(text: &str) -> String {
+fn as_sentence(text: &str) -> String {
     let mut rest = text.trim_end_matches('.').chars();
     rest.next().into_iter().flat_map(char::to_uppercase).chain(rest).chain(['.']).collect()
 }

@@ -44,16 +44,16 @@ impl Deref for Zone {
 }
 
 impl Zone {
-    pub(crate) fn named(name: &str) -> Self {
+    pub(crate) fn from_name(name: &str) -> Self {
         Self(find_zone(name).or_else(|_| find_zone(ZONE_DEFAULT)).unwrap_or(TimeZone::UTC))
     }
 
-    fn civil(&self, ms: i64) -> DateTime {
+    fn civil_time(&self, ms: i64) -> DateTime {
         self.0.to_datetime(Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX))
     }
 
     pub(crate) fn day(&self, ms: i64) -> Date {
-        self.civil(ms).date()
+        self.civil_time(ms).date()
     }
 
     pub(crate) fn today(&self) -> Date {
@@ -61,11 +61,11 @@ impl Zone {
     }
 
     pub(crate) fn clock(&self, ms: i64) -> String {
-        self.civil(ms).strftime("%H:%M").to_string()
+        self.civil_time(ms).strftime("%H:%M").to_string()
     }
 
     pub(crate) fn date(&self, ms: i64) -> String {
-        self.civil(ms).strftime("%d/%m/%Y").to_string()
+        self.civil_time(ms).strftime("%d/%m/%Y").to_string()
     }
 
     pub(crate) fn moment(&self, ms: i64) -> String {
@@ -73,8 +73,8 @@ impl Zone {
     }
 
     /// The value of an `<input type="datetime-local">`.
-    pub(crate) fn field_moment(&self, ms: i64) -> String {
-        self.civil(ms).strftime("%Y-%m-%dT%H:%M").to_string()
+    pub(crate) fn datetime_local_value(&self, ms: i64) -> String {
+        self.civil_time(ms).strftime("%Y-%m-%dT%H:%M").to_string()
     }
 
     /// "4 dez", or "4 dez 2024" in another year.
@@ -107,16 +107,16 @@ impl Zone {
 
     /// Returns the wall-clock minute of `ms` within `day`. Times on other days are clamped to the day's start or end.
     pub(crate) fn minute(&self, day: Date, ms: i64) -> i64 {
-        self.civil(ms).duration_since(day.into()).as_mins().clamp(0, DAY_MINUTES)
+        self.civil_time(ms).duration_since(day.into()).as_mins().clamp(0, DAY_MINUTES)
     }
 
-    pub(crate) fn instant(&self, day: Date, time: Time) -> Result<i64, Problem> {
+    pub(crate) fn to_instant_ms(&self, day: Date, time: Time) -> Result<i64, Problem> {
         self.0.to_timestamp(day.to_datetime(time)).map(Timestamp::as_millisecond).map_err(|_| Problem::field("dia"))
     }
 
     /// `count` whole days from `first` on.
     pub(crate) fn days(&self, first: Date, count: i8) -> Result<Range<i64>, Problem> {
-        Ok(self.instant(first, Time::MIN)?..self.instant(add_days(first, count), Time::MIN)?)
+        Ok(self.to_instant_ms(first, Time::MIN)?..self.to_instant_ms(add_days(first, count), Time::MIN)?)
     }
 
     /// "terça, 22 de dezembro", with the year unless it is this one.
@@ -124,8 +124,13 @@ impl Zone {
         if day.year() == self.today().year() { spoken(day) } else { format!("{} de {}", spoken(day), day.year()) }
     }
 
-    pub(crate) fn typed(&self, fields: &FormFields, day: &'static str, time: &'static str) -> Result<i64, Problem> {
-        self.instant(fields.parsed(day)?, fields.parsed(time)?)
+    pub(crate) fn parse_fields_ms(
+        &self,
+        fields: &FormFields,
+        day: &'static str,
+        time: &'static str,
+    ) -> Result<i64, Problem> {
+        self.to_instant_ms(fields.parsed(day)?, fields.parsed(time)?)
     }
 }
 
@@ -135,7 +140,7 @@ pub(crate) fn now_ms() -> i64 {
 
 /// Returns the later of this server's clock and the last time that the cluster agreed on.
 pub(crate) fn now() -> SystemTime {
-    TIME_FLOOR.raise(SystemTime::now())
+    TIME_FLOOR.raise_to_floor(SystemTime::now())
 }
 
 /// Whether this server's clock is clearly behind, as after its battery has failed.
@@ -154,16 +159,16 @@ pub(crate) fn clock(minute: i64) -> String {
 
 /// "terça, 22 de dezembro"
 pub(crate) fn spoken(day: Date) -> String {
-    format!("{} de {}", in_week(day), MONTHS[usize::from(day.month().unsigned_abs()) - 1])
+    format!("{} de {}", format_weekday_and_day(day), MONTHS[usize::from(day.month().unsigned_abs()) - 1])
 }
 
 /// "terça, 22"
-pub(crate) fn in_week(day: Date) -> String {
+pub(crate) fn format_weekday_and_day(day: Date) -> String {
     format!("{}, {}", WEEKDAYS[usize::from(day.weekday().to_monday_zero_offset().unsigned_abs())], day.day())
 }
 
 /// Formats an age to the minute, because open pages are refreshed each minute.
-pub(crate) fn ago(ms: i64) -> String {
+pub(crate) fn format_age(ms: i64) -> String {
     match (now_ms() - ms) / 60_000 {
         ..1 => "há menos de 1 min".to_owned(),
         minutes => format!("há {}", plantao_messages::protection::duration(minutes * 60_000)),

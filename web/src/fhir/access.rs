@@ -2,8 +2,8 @@
 //!
 //! A cached token grants nothing. It only selects the queue and the defaults; the node checks the token in every call.
 
-use super::issue::Issue;
-use super::program::{Program, ProgramContext};
+use super::issue::FhirError;
+use super::program::{CallingProgram, ProgramContext};
 use plantao_client::Cluster;
 use plantao_client::images::sha256_of;
 use std::collections::HashMap;
@@ -51,13 +51,13 @@ impl Default for AccessControl {
 }
 
 impl AccessControl {
-    pub(super) async fn admit(
+    pub(super) async fn admit_program(
         &self,
         nodes: &Cluster,
         token: &str,
         base: String,
-    ) -> Result<(Program, QueuePermits), Issue> {
-        let client = nodes.with_token(token).ok_or_else(Issue::no_token)?;
+    ) -> Result<(CallingProgram, QueuePermits), FhirError> {
+        let client = nodes.with_token(token).ok_or_else(FhirError::no_token)?;
         let digest = sha256_of(token.as_bytes());
         let remembered = self.known().get(&digest).cloned();
         let mut known = match remembered {
@@ -71,14 +71,14 @@ impl AccessControl {
         if known.fetched_at.elapsed() > CACHE_TTL {
             known = self.fetch_context(&client, digest).await?;
         }
-        Ok((Program { client, context: known.context, base }, permit))
+        Ok((CallingProgram { client, context: known.context, base }, permit))
     }
 
-    async fn fetch_context(&self, client: &Cluster, digest: [u8; 32]) -> Result<CachedAccess, Issue> {
+    async fn fetch_context(&self, client: &Cluster, digest: [u8; 32]) -> Result<CachedAccess, FhirError> {
         let context = match ProgramContext::fetch(client).await {
             Err(issue) if matches!(issue.status, 400 | 401) => {
                 self.known().remove(&digest);
-                return Err(Issue::no_token());
+                return Err(FhirError::no_token());
             }
             fetched_at => Arc::new(fetched_at?),
         };
@@ -113,9 +113,9 @@ impl ProgramQueues {
         Self { own: Mutex::default(), permits_per_program, shared: Arc::new(Semaphore::new(permits_total)), advice }
     }
 
-    pub(super) async fn acquire(&self, program: &[u8]) -> Result<QueuePermits, Issue> {
+    pub(super) async fn acquire(&self, program: &[u8]) -> Result<QueuePermits, FhirError> {
         let busy =
-            || Issue::new(429, "too many of your requests are under way, and this one was not done", self.advice);
+            || FhirError::new(429, "too many of your requests are under way, and this one was not done", self.advice);
         let Some(queue) = self.queue(program) else {
             // The refusal is delayed, because a client that retries at once would keep the web app busy.
             tokio::time::sleep(Duration::from_millis(200)).await;
@@ -126,7 +126,7 @@ impl ProgramQueues {
         };
         let own = take(queue).await.ok_or_else(busy)?;
         let others =
-            || Issue::new(503, "this unit is busy with other programs, and nothing was done", "repeat the request");
+            || FhirError::new(503, "this unit is busy with other programs, and nothing was done", "repeat the request");
         Ok([own, take(Arc::clone(&self.shared)).await.ok_or_else(others)?])
     }
 

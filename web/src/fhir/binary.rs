@@ -1,8 +1,8 @@
 //! Streams a file one range at a time: as raw bytes, or inside a `Binary` for a client that asks for FHIR.
 
-use super::issue::Issue;
-use super::program::Program;
-use super::query::Query;
+use super::issue::FhirError;
+use super::program::CallingProgram;
+use super::query::SearchQuery;
 use super::{FHIR_JSON, header};
 use crate::pages::files::download::read_range;
 use axum::body::{Body, Bytes};
@@ -20,15 +20,15 @@ use plantao_proto::public::v1;
 const RANGE_BYTES: u32 = 3 << 20;
 
 /// Keeps `permit` until the last range is read.
-pub(super) async fn download(
-    program: &Program,
+pub(super) async fn download_binary(
+    program: &CallingProgram,
     id: &str,
     head: &Parts,
     permit: impl Send + 'static,
-) -> Result<Response, Issue> {
-    let id = id.parse::<Id>().map_err(|_| Issue::not_found())?;
+) -> Result<Response, FhirError> {
+    let id = id.parse::<Id>().map_err(|_| FhirError::not_found())?;
     let query = head.uri.query().unwrap_or_default();
-    Query::parse(query)?.allow(&[])?;
+    SearchQuery::parse(query)?.check_only(&[])?;
     let request = v1::ReadImageRequest {
         read: Some(LINEARIZABLE),
         image_id: id.to_wire(),
@@ -39,7 +39,7 @@ pub(super) async fn download(
     let client = program.client.clone();
     let (file, first) = Box::pin(read_range(client.clone(), request.clone())).await.map_err(|error| match error {
         ReadError::Call(error) => error.into(),
-        _ => Issue::unavailable(),
+        _ => FhirError::unavailable(),
     })?;
     let rest = stream::iter((file.length..file.bytes).step_by(RANGE_BYTES as usize)).then(move |offset| {
         let _held = &permit;

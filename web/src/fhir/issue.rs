@@ -35,7 +35,7 @@ pub(super) const ERASED_FIX: &str =
     "delete your copy; if the person has returned, register them with a PUT and a new UUID";
 
 #[derive(Clone, Debug)]
-pub(super) struct Issue {
+pub(super) struct FhirError {
     pub(super) status: u16,
     /// The number in `PLT-nnnn`.
     pub(super) code: u32,
@@ -45,7 +45,7 @@ pub(super) struct Issue {
     path: String,
 }
 
-impl Issue {
+impl FhirError {
     pub(super) fn new(status: u16, what: impl Into<String>, fix: impl Into<String>) -> Self {
         let code =
             STATUSES.iter().find(|(known, _)| *known == status).map_or(code::INVALID_VALUE, |(_, codes)| codes[0]);
@@ -82,15 +82,15 @@ impl Issue {
     }
 
     /// Turns 404 into 422 for an object that a write refers to, because 404 would say that the write's URL is wrong.
-    pub(super) fn of_reference(self) -> Self {
+    pub(super) fn for_reference(self) -> Self {
         Self { status: if self.status == 404 { 422 } else { self.status }, ..self }
     }
 
-    pub(super) fn in_entry(self, index: usize) -> Self {
+    pub(super) fn in_bundle_entry(self, index: usize) -> Self {
         Self { what: format!("entry {index}: {}", self.what), path: format!("Bundle.entry[{index}]"), ..self }
     }
 
-    pub(super) fn outcome(&self) -> Value {
+    pub(super) fn operation_outcome(&self) -> Value {
         let kind = match self.status {
             401 => "login",
             403 => "forbidden",
@@ -118,14 +118,14 @@ impl Issue {
     }
 }
 
-impl From<ValidationError> for Issue {
+impl From<ValidationError> for FhirError {
     fn from(ValidationError { path, reason: why }: ValidationError) -> Self {
         let what = format!("{} {why}", if path.is_empty() { "the resource" } else { &path });
         Self { path, ..Self::new(400, what, "correct it; FHIR leaves out empty values, and gives each time an offset") }
     }
 }
 
-impl From<Error> for Issue {
+impl From<Error> for FhirError {
     fn from(error: Error) -> Self {
         let (usual, what) = match &error {
             Error::Unknown { .. } => return unknown_outcome(),
@@ -159,25 +159,26 @@ impl From<Error> for Issue {
     }
 }
 
-fn unknown_outcome() -> Issue {
+fn unknown_outcome() -> FhirError {
     let fix = "repeat a PUT or a conditional create; search before you repeat another POST";
-    Issue::new(504, "no confirmation came, so the write may or may not have been done", fix)
+    FhirError::new(504, "no confirmation came, so the write may or may not have been done", fix)
 }
 
-impl From<PutError> for Issue {
+impl From<PutError> for FhirError {
     fn from(error: PutError) -> Self {
         match error {
-            PutError::Call(error) => Self::from(error).of_reference(),
+            PutError::Call(error) => Self::from(error).for_reference(),
             PutError::Waiting { .. } => unknown_outcome(),
             _ => Self::new(422, error.to_string(), "send the whole file"),
         }
     }
 }
 
-impl IntoResponse for Issue {
+impl IntoResponse for FhirError {
     fn into_response(self) -> Response {
         let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-        let mut response = (status, [("content-type", FHIR_JSON)], self.outcome().to_string()).into_response();
+        let mut response =
+            (status, [("content-type", FHIR_JSON)], self.operation_outcome().to_string()).into_response();
         let headers: &[_] = match self.status {
             401 => &[("www-authenticate", "Bearer")],
             429 => &[("retry-after", "1")],
@@ -205,7 +206,7 @@ mod tests {
                 code,
                 message: String::new(),
                 help: String::new(),
-                held: None,
+                slot_conflict: None,
                 current_version: None,
                 existing_patient: None,
                 index: 1,
@@ -213,7 +214,7 @@ mod tests {
                 clock_ms: None,
                 is_provisional: false,
             };
-            Issue::from(PutError::Call(Error::Refused(Box::new(refusal)))).status
+            FhirError::from(PutError::Call(Error::Refused(Box::new(refusal)))).status
         };
         assert_eq!([1605, 1608, 1302].map(status), [503, 503, 422]);
     }

@@ -43,7 +43,7 @@ impl ResourceType {
         own.into_iter().chain(records).map(|(name, family)| Self { name, family })
     }
 
-    pub(super) fn named(name: &str) -> Option<Self> {
+    pub(super) fn from_name(name: &str) -> Option<Self> {
         Self::all().find(|one| one.name == name)
     }
 
@@ -52,7 +52,7 @@ impl ResourceType {
     }
 
     /// Returns the search parameters of this resource type.
-    pub(super) fn filters(self) -> Vec<&'static str> {
+    pub(super) fn search_parameters(self) -> Vec<&'static str> {
         match self.family {
             ResourceFamily::Patient => vec!["_id", "identifier", "name", "given", "family", "phone", "birthdate"],
             ResourceFamily::Appointment => vec![
@@ -77,7 +77,7 @@ impl ResourceType {
         }
     }
 
-    const fn limits(self) -> &'static str {
+    const fn limits_text(self) -> &'static str {
         match self.family {
             ResourceFamily::Patient => "A conditional create names one identifier. Only staff merge patients.",
             ResourceFamily::Appointment => "A search needs date, identifier, patient, practitioner or location.",
@@ -103,13 +103,13 @@ impl ResourceType {
         let writes: &[_] = if self.is_writable() { &["create", "update"] } else { &[] };
         let mut capability = json!({
             "type": self.name,
-            "documentation": self.limits(),
-            "interaction": interactions(&[&["read", "search-type"], writes].concat()),
+            "documentation": self.limits_text(),
+            "interaction": interactions_json(&[&["read", "search-type"], writes].concat()),
             "versioning": if self.is_writable() { "versioned-update" } else { "no-version" },
             "readHistory": false,
             "updateCreate": self.is_writable(),
             "conditionalCreate": self.family == ResourceFamily::Patient,
-            "searchParam": Vec::from_iter(self.filters().into_iter().map(filter)),
+            "searchParam": Vec::from_iter(self.search_parameters().into_iter().map(filter)),
         });
         if self.family == ResourceFamily::Patient {
             let definition = "http://hl7.org/fhir/OperationDefinition/Patient-everything";
@@ -119,12 +119,12 @@ impl ResourceType {
     }
 }
 
-fn interactions(codes: &[&str]) -> Value {
+fn interactions_json(codes: &[&str]) -> Value {
     codes.iter().map(|code| json!({ "code": code })).collect()
 }
 
-pub(super) fn statement(base: &str) -> Value {
-    let binary = json!({ "type": "Binary", "interaction": interactions(&["read"]) });
+pub(super) fn capability_statement(base: &str) -> Value {
+    let binary = json!({ "type": "Binary", "interaction": interactions_json(&["read"]) });
     let oauth = json!({ "system": "http://terminology.hl7.org/CodeSystem/restful-security-service", "code": "OAuth" });
     json!({
         "resourceType": "CapabilityStatement",
@@ -143,7 +143,7 @@ pub(super) fn statement(base: &str) -> Value {
                 "description": "client_credentials with a client secret. The clinic sets the rights; scopes are ignored.",
             },
             "resource": Vec::from_iter(ResourceType::all().map(ResourceType::capability).chain([binary])),
-            "interaction": interactions(&["transaction", "batch", "history-system"]),
+            "interaction": interactions_json(&["transaction", "batch", "history-system"]),
         }],
     })
 }

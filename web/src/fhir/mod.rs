@@ -38,10 +38,10 @@ use axum::http::{HeaderValue, Method};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::any;
 use futures_util::StreamExt as _;
-use issue::Issue;
+use issue::FhirError;
 use plantao_client::Cluster;
 use plantao_fhir::validation::ValidResource;
-use reply::Reply;
+use reply::FhirReply;
 use route::Interaction;
 use std::sync::Arc;
 use std::time::Duration;
@@ -72,13 +72,13 @@ pub(crate) fn routes(app: &Arc<App>) -> Router {
 }
 
 pub(crate) fn routes_while_locked<S: Clone + Send + Sync + 'static>() -> Router<S> {
-    PATHS.into_iter().fold(Router::new(), |router, path| router.route(path, any(async || Issue::unavailable())))
+    PATHS.into_iter().fold(Router::new(), |router, path| router.route(path, any(async || FhirError::unavailable())))
 }
 
 async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
     let (head, body) = request.into_parts();
     let mut body = body.into_data_stream();
-    let mut response = match Box::pin(answer(&app, &head, &mut body)).await {
+    let mut response = match Box::pin(handle_request(&app, &head, &mut body)).await {
         Ok(response) => response,
         Err(issue) => {
             let _ = timeout(DRAIN_TIME_MAX, async { while let Some(Ok(_)) = body.next().await {} }).await;
@@ -91,18 +91,24 @@ async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
     response
 }
 
-async fn answer(app: &App, head: &Parts, body: &mut BodyDataStream) -> Result<Response, Issue> {
+async fn handle_request(app: &App, head: &Parts, body: &mut BodyDataStream) -> Result<Response, FhirError> {
     let base = format!("https://{}/fhir", middleware::authority(&head.uri, &head.headers));
     let path = head.uri.path().strip_prefix("/fhir").unwrap_or_default().trim_matches('/');
     match (&head.method, path) {
-        (&Method::GET, "metadata") => return Ok(Reply::of(metadata::statement(&base).to_string()).respond(&base, ())),
-        (&Method::POST, "token") => return token::answer(&app.fhir, &nodes(app)?, head, body).await,
+        (&Method::GET, "metadata") => {
+            return Ok(
+                FhirReply::from_json(metadata::capability_statement(&base).to_string()).into_http_response(&base, ())
+            );
+        }
+        (&Method::POST, "token") => {
+            return token::issue_access_token(&app.fhir, &cluster_client(app)?, head, body).await;
+        }
         _ => {}
     }
-    let token = credentials(head, "bearer").ok_or_else(Issue::no_token)?;
-    let (program, permit) = app.fhir.admit(&nodes(app)?, token, base).await?;
+    let token = authorization_value(head, "bearer").ok_or_else(FhirError::no_token)?;
+    let (program, permit) = app.fhir.admit_program(&cluster_client(app)?, token, base).await?;
     if let (&Method::GET, Some(id)) = (&head.method, path.strip_prefix("Binary/")) {
-        return binary::download(
+        return binary::download_binary(
             &program,
             id,
             head,
@@ -112,10 +118,10 @@ async fn answer(app: &App, head: &Parts, body: &mut BodyDataStream) -> Result<Re
     }
     let is_form = head.method == Method::POST && path.ends_with("/_search");
     let mut query = head.uri.query().unwrap_or_default().as_bytes().to_vec();
-    check_formats(head, if is_form { "application/x-www-form-urlencoded" } else { "json" })?;
+    check_media_types(head, if is_form { "application/x-www-form-urlencoded" } else { "json" })?;
     query.push(b'&');
     if is_form && !read_up_to(body, &mut query, FORM_BYTES_MAX).await? {
-        return Err(Issue::new(413, "the search is larger than 16 KiB", "split it"));
+        return Err(FhirError::new(413, "the search is larger than 16 KiB", "split it"));
     }
     let mut interaction = Interaction::new(head.method.as_str(), path, &String::from_utf8_lossy(&query))?;
     interaction.if_match = header(head, "if-match").to_owned();
@@ -130,22 +136,24 @@ async fn answer(app: &App, head: &Parts, body: &mut BodyDataStream) -> Result<Re
                 header(head, "content-length").parse().is_ok_and(|bytes: usize| bytes <= MEDIUM_BODY_BYTES_MAX);
             let queues = if is_medium { &app.fhir.medium_bodies } else { &app.fhir.large_bodies };
             large = Some(queues.acquire(&program.context.program_id).await?);
-            large_resource(head, body, bytes).await?
+            read_large_resource(head, body, bytes).await?
         });
     }
     let reply = match interaction.resource.take_if(|_| path.is_empty()) {
-        Some(bundle) => Box::pin(bundle::answer(&program, bundle)).await?,
-        None => interaction.answer(&program).await?,
+        Some(bundle) => Box::pin(bundle::process_bundle(&program, bundle)).await?,
+        None => interaction.execute(&program).await?,
     };
     drop(large);
-    Ok(reply.respond(&program.base, permit))
+    Ok(reply.into_http_response(&program.base, permit))
 }
 
-fn nodes(app: &App) -> Result<Cluster, Issue> {
+fn cluster_client(app: &App) -> Result<Cluster, FhirError> {
     let cluster_view = app.cluster_view.borrow();
     match cluster_view.service_state {
-        ServiceState::Works | ServiceState::DisksFull => Ok(cluster_view.nodes.spread(cluster_view.serving_node)),
-        ServiceState::Provisional | ServiceState::CutOff | ServiceState::Down => Err(Issue::unavailable()),
+        ServiceState::Works | ServiceState::DisksFull => {
+            Ok(cluster_view.nodes.for_nth_caller(cluster_view.serving_node))
+        }
+        ServiceState::Provisional | ServiceState::CutOff | ServiceState::Down => Err(FhirError::unavailable()),
     }
 }
 
@@ -154,21 +162,21 @@ fn header<'a>(head: &'a Parts, name: &str) -> &'a str {
     head.headers.get(name).map_or("", |value| str::from_utf8(value.as_bytes()).unwrap_or("unreadable"))
 }
 
-fn credentials<'a>(head: &'a Parts, scheme: &str) -> Option<&'a str> {
+fn authorization_value<'a>(head: &'a Parts, scheme: &str) -> Option<&'a str> {
     let (named, credentials) = header(head, "authorization").split_once(' ')?;
     named.eq_ignore_ascii_case(scheme).then(|| credentials.trim())
 }
 
-fn check_formats(head: &Parts, expected: &str) -> Result<(), Issue> {
+fn check_media_types(head: &Parts, expected: &str) -> Result<(), FhirError> {
     let accepted = header(head, "accept");
     let sent = header(head, "content-type").to_ascii_lowercase();
     if accepted.contains("xml") && !accepted.contains("json") && !accepted.contains('*') {
-        return Err(Issue::new(406, "this server writes only JSON", "accept application/fhir+json"));
+        return Err(FhirError::new(406, "this server writes only JSON", "accept application/fhir+json"));
     }
     let is_readable = (sent.contains(expected) || header(head, "content-length") == "0")
         && matches!(header(head, "content-encoding"), "" | "identity");
     if [Method::POST, Method::PUT].contains(&head.method) && !is_readable {
-        return Err(Issue::new(
+        return Err(FhirError::new(
             415,
             "this server reads only uncompressed JSON, and a form at _search",
             "send Content-Type: application/fhir+json or application/x-www-form-urlencoded",
@@ -177,10 +185,14 @@ fn check_formats(head: &Parts, expected: &str) -> Result<(), Issue> {
     Ok(())
 }
 
-async fn large_resource(head: &Parts, body: &mut BodyDataStream, mut bytes: Vec<u8>) -> Result<ValidResource, Issue> {
+async fn read_large_resource(
+    head: &Parts,
+    body: &mut BodyDataStream,
+    mut bytes: Vec<u8>,
+) -> Result<ValidResource, FhirError> {
     let announced = header(head, "content-length").parse().unwrap_or(0);
     if announced > BODY_BYTES_MAX || !read_up_to(body, &mut bytes, BODY_BYTES_MAX).await? {
-        return Err(Issue::new(
+        return Err(FhirError::new(
             413,
             "the request is larger than 23 MiB",
             "send files of at most 16 MiB, one in each request",
@@ -190,7 +202,7 @@ async fn large_resource(head: &Parts, body: &mut BodyDataStream, mut bytes: Vec<
 }
 
 /// Reads the body up to `limit`, and returns whether the body ended within the limit.
-async fn read_up_to(body: &mut BodyDataStream, bytes: &mut Vec<u8>, limit: usize) -> Result<bool, Issue> {
+async fn read_up_to(body: &mut BodyDataStream, bytes: &mut Vec<u8>, limit: usize) -> Result<bool, FhirError> {
     let read = async {
         while bytes.len() <= limit {
             let Some(piece) = timeout(BODY_PAUSE_MAX, body.next()).await.ok()? else { return Some(true) };
@@ -198,7 +210,7 @@ async fn read_up_to(body: &mut BodyDataStream, bytes: &mut Vec<u8>, limit: usize
         }
         Some(false)
     };
-    let incomplete = || Issue::new(408, "the request did not arrive whole, and nothing was done", "send it again");
+    let incomplete = || FhirError::new(408, "the request did not arrive whole, and nothing was done", "send it again");
     timeout(BODY_TIME_MAX, read).await.ok().flatten().ok_or_else(incomplete)
 }
 

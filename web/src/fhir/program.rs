@@ -1,6 +1,6 @@
 //! The program that sent a request, and the reads that many routes make on its behalf.
 
-use super::issue::Issue;
+use super::issue::FhirError;
 use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
@@ -16,7 +16,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// The largest page that a node returns.
 pub(super) const PAGE_MAX: u32 = 500;
 
-pub(super) struct Program {
+pub(super) struct CallingProgram {
     /// A client whose calls carry the program's token.
     pub(super) client: Cluster,
     pub(super) context: Arc<ProgramContext>,
@@ -33,7 +33,7 @@ pub(super) struct ProgramContext {
 }
 
 impl ProgramContext {
-    pub(super) async fn fetch(client: &Cluster) -> Result<Self, Issue> {
+    pub(super) async fn fetch(client: &Cluster) -> Result<Self, FhirError> {
         let v1::GetGrantResponse { program_id, grant, .. } = client.get_grant(v1::GetGrantRequest {}).await?;
         let listed = client.list_units(v1::ListUnitsRequest { read: Some(LOCAL), page: largest_page() }).await?;
         let zone_of = |unit: v1::Unit| {
@@ -57,56 +57,56 @@ fn largest_page() -> Option<v1::Page> {
     Some(v1::Page { size: PAGE_MAX, token: Bytes::new() })
 }
 
-impl Program {
+impl CallingProgram {
     /// Returns the program's unit, or `None` if the program has access to the whole cluster.
     pub(super) fn unit(&self) -> Option<Bytes> {
         Some(self.context.grant.unit_id.clone()).filter(|unit| !unit.is_empty())
     }
 
-    pub(super) fn reads_charts(&self) -> bool {
+    pub(super) fn may_read_charts(&self) -> bool {
         self.context.grant.role == "integration"
     }
 
     pub(super) fn zone(&self, unit: &[u8]) -> SourceZone {
         let set = self.context.zones.iter().find(|zone| zone.unit_id == unit);
-        set.and_then(|zone| SourceZone::named(&zone.name)).unwrap_or_default()
+        set.and_then(|zone| SourceZone::from_iana_name(&zone.name)).unwrap_or_default()
     }
 
     /// Returns the time zone for searches: that of the program's unit, or else the most common zone among the units.
-    pub(super) fn own_zone(&self) -> SourceZone {
+    pub(super) fn search_zone(&self) -> SourceZone {
         let zones = &self.context.zones;
         let commonest = || zones.iter().max_by_key(|one| zones.iter().filter(|other| other.name == one.name).count());
         self.zone(&self.unit().or_else(|| Some(commonest()?.unit_id.clone())).unwrap_or_default())
     }
 
     /// Returns only the first page, so it suits only short selections.
-    pub(super) async fn select(&self, selection: Selection) -> Result<Vec<v1::Selected>, Issue> {
+    pub(super) async fn select_first_page(&self, selection: Selection) -> Result<Vec<v1::Selected>, FhirError> {
         let request = v1::SelectRequest { selection: Some(selection), page: largest_page(), only_count: false };
         Ok(self.client.select(request).await?.objects)
     }
 
-    pub(super) async fn read(&self, kind: &str, id: Id) -> Result<StoredObject, Issue> {
+    pub(super) async fn read_object(&self, kind: &str, id: Id) -> Result<StoredObject, FhirError> {
         let one = Selection::One(v1::OneSelection { r#type: kind.to_owned(), id: id.to_wire() });
-        let found = self.select(one).await?.pop().ok_or_else(Issue::not_found)?;
-        Ok(StoredObject { content: found.content.ok_or_else(Issue::gone)?, changed_ms: found.changed_ms })
+        let object = self.select_first_page(one).await?.pop().ok_or_else(FhirError::not_found)?;
+        Ok(StoredObject { content: object.content.ok_or_else(FhirError::gone)?, changed_ms: object.changed_ms })
     }
 
-    pub(super) async fn find(&self, kind: &str, id: Id) -> Result<Option<StoredObject>, Issue> {
-        match self.read(kind, id).await {
+    pub(super) async fn find_object(&self, kind: &str, id: Id) -> Result<Option<StoredObject>, FhirError> {
+        match self.read_object(kind, id).await {
             Err(issue) if issue.status == 404 => Ok(None),
-            found => found.map(Some),
+            result => result.map(Some),
         }
     }
 
-    pub(super) async fn unit_of_chart(&self, patient: Id) -> Result<Bytes, Issue> {
+    pub(super) async fn unit_of_chart(&self, patient: Id) -> Result<Bytes, FhirError> {
         if let Some(own) = self.unit() {
             return Ok(own);
         }
         let located = self.client.locate_chart(v1::LocateChartRequest { patient_id: patient.to_wire() }).await;
-        Ok(located.map_err(|error| Issue::from(error).of_reference())?.unit_id)
+        Ok(located.map_err(|error| FhirError::from(error).for_reference())?.unit_id)
     }
 
-    pub(super) async fn unit_of_room(&self, room: &Bytes) -> Result<Bytes, Issue> {
+    pub(super) async fn unit_of_room(&self, room: &Bytes) -> Result<Bytes, FhirError> {
         let known = || self.context.units_of_rooms.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(unit) = self.unit().or_else(|| known().get(room).cloned()) {
             return Ok(unit);
@@ -117,6 +117,6 @@ impl Program {
         known()
             .get(room)
             .cloned()
-            .ok_or_else(|| Issue::new(422, "the cluster has no such room", "choose one from /Location"))
+            .ok_or_else(|| FhirError::new(422, "the cluster has no such room", "choose one from /Location"))
     }
 }

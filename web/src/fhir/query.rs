@@ -1,6 +1,6 @@
 //! The parameters of a search. Unknown parameters are refused, because an ignored filter would return too much.
 
-use super::issue::Issue;
+use super::issue::FhirError;
 use super::program::PAGE_MAX;
 use axum::body::Bytes;
 use data_encoding::HEXLOWER;
@@ -9,7 +9,7 @@ use plantao_fhir::validation::search_interval;
 use plantao_fhir::zone::SourceZone;
 use plantao_fhir_read::{is_cpf_system, referenced_id};
 use plantao_import_read::values;
-use plantao_net::id::{LabelKind, id_of};
+use plantao_net::id::{LabelKind, uuid_or_label_id};
 use plantao_net::time;
 use plantao_proto::public::v1;
 
@@ -18,27 +18,27 @@ const PAGE_DEFAULT: u32 = 100;
 /// `_totalMethod` is how fhirpy asks for a count.
 const PAGING: [&str; 5] = ["_count", "_page", "_summary", "_total", "_totalMethod"];
 
-pub(super) struct Query(Vec<(String, String)>);
+pub(super) struct SearchQuery(Vec<(String, String)>);
 
-fn invalid(name: &str, why: &str, fix: &str) -> Issue {
+fn invalid_parameter(name: &str, why: &str, fix: &str) -> FhirError {
     let name: String = name.chars().filter(char::is_ascii_graphic).take(40).collect();
-    Issue::new(400, format!("the parameter {name} {why}"), fix)
+    FhirError::new(400, format!("the parameter {name} {why}"), fix)
 }
 
-impl Query {
-    pub(super) fn parse(text: &str) -> Result<Self, Issue> {
+impl SearchQuery {
+    pub(super) fn parse(text: &str) -> Result<Self, FhirError> {
         let mut pairs = Vec::<(String, String)>::new();
         for (name, value) in form_urlencoded::parse(text.as_bytes()).into_owned() {
             let is_repeated = pairs.iter().any(|(known, _)| *known == name) && !name.ends_with("date");
             match name.as_str() {
                 _ if value.trim().is_empty() => {
-                    return Err(invalid(&name, "is empty", "give it a value, or leave it out"));
+                    return Err(invalid_parameter(&name, "is empty", "give it a value, or leave it out"));
                 }
                 _ if is_repeated || pairs.len() == PARAMETERS_MAX => {
-                    return Err(invalid(&name, "comes too often", "give it once"));
+                    return Err(invalid_parameter(&name, "comes too often", "give it once"));
                 }
                 "_format" if !value.contains("json") => {
-                    return Err(Issue::new(406, "this server writes only JSON", "leave out _format"));
+                    return Err(FhirError::new(406, "this server writes only JSON", "leave out _format"));
                 }
                 "_format" | "_pretty" => {}
                 _ => pairs.push((name, value)),
@@ -51,16 +51,20 @@ impl Query {
         self.0.is_empty()
     }
 
-    pub(super) fn allow(&self, names: &[&str]) -> Result<(), Issue> {
+    pub(super) fn check_only(&self, names: &[&str]) -> Result<(), FhirError> {
         match self.0.iter().find(|(name, _)| !names.contains(&name.as_str())) {
-            Some((name, _)) if names.is_empty() => Err(invalid(name, "is not supported here", "leave it out")),
-            Some((name, _)) => Err(invalid(name, "is not supported here", &format!("use only {}", names.join(", ")))),
+            Some((name, _)) if names.is_empty() => {
+                Err(invalid_parameter(name, "is not supported here", "leave it out"))
+            }
+            Some((name, _)) => {
+                Err(invalid_parameter(name, "is not supported here", &format!("use only {}", names.join(", "))))
+            }
             None => Ok(()),
         }
     }
 
-    pub(super) fn allow_with_paging(&self, filters: &[&str]) -> Result<(), Issue> {
-        self.allow(&[filters, &PAGING].concat())
+    pub(super) fn check_only_with_paging(&self, filters: &[&str]) -> Result<(), FhirError> {
+        self.check_only(&[filters, &PAGING].concat())
     }
 
     pub(super) fn get(&self, name: &str) -> Option<&str> {
@@ -68,22 +72,23 @@ impl Query {
     }
 
     /// Returns the requested page. A size of 0 asks only for the total.
-    pub(super) fn page(&self) -> Result<v1::Page, Issue> {
+    pub(super) fn page(&self) -> Result<v1::Page, FhirError> {
         let size = match (self.get("_summary"), self.get("_count")) {
             (Some("count"), _) => 0,
             (None | Some("false"), None) => PAGE_DEFAULT,
             (None | Some("false"), Some(count)) => {
-                count.parse().map_err(|_| invalid("_count", "is no count", "give 0 to 500"))?
+                count.parse().map_err(|_| invalid_parameter("_count", "is no count", "give 0 to 500"))?
             }
-            _ => return Err(invalid("_summary", "can only be count", "leave it out")),
+            _ => return Err(invalid_parameter("_summary", "can only be count", "leave it out")),
         };
         let token = HEXLOWER.decode(self.get("_page").unwrap_or_default().as_bytes());
-        let token = token.map_err(|_| invalid("_page", "is not one that was given", "follow the link next"))?;
+        let token =
+            token.map_err(|_| invalid_parameter("_page", "is not one that was given", "follow the link next"))?;
         Ok(v1::Page { size: size.min(PAGE_MAX), token: token.into() })
     }
 
     /// Returns the URL of another page of this search.
-    pub(super) fn link(&self, address: &str, page: &[u8]) -> String {
+    pub(super) fn page_url(&self, address: &str, page: &[u8]) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
         query.extend_pairs(self.0.iter().filter(|(name, _)| name != "_page"));
         query.extend_pairs((!page.is_empty()).then(|| ("_page", HEXLOWER.encode(page))));
@@ -107,54 +112,59 @@ impl Query {
         all
     }
 
-    fn token(&self, name: &str) -> Result<Option<v1::SearchToken>, Issue> {
+    fn token(&self, name: &str) -> Result<Option<v1::SearchToken>, FhirError> {
         let mut all = self.tokens(name);
         if all.len() > 1 || all.iter().any(|token| token.value.trim().is_empty()) {
-            return Err(invalid(name, "takes exactly one value", "search for each value by itself"));
+            return Err(invalid_parameter(name, "takes exactly one value", "search for each value by itself"));
         }
         Ok(all.pop())
     }
 
     /// Returns a text parameter, or an empty string if it is absent.
-    pub(super) fn text(&self, name: &str) -> Result<String, Issue> {
+    pub(super) fn text(&self, name: &str) -> Result<String, FhirError> {
         match self.token(name)?.unwrap_or_default() {
             v1::SearchToken { system: None, value } => Ok(value),
-            _ => Err(invalid(name, "has no system", "leave out the |")),
+            _ => Err(invalid_parameter(name, "has no system", "leave out the |")),
         }
     }
 
     /// Returns the id in a reference parameter, or empty if absent. A unit, professional or room may also be named by its label.
-    pub(super) fn id(&self, name: &str, kind: &str, label: Option<LabelKind>) -> Result<Bytes, Issue> {
+    pub(super) fn id(&self, name: &str, kind: &str, label: Option<LabelKind>) -> Result<Bytes, FhirError> {
         let text = self.text(name)?;
         match (referenced_id(&text, kind).unwrap_or(&text), label) {
             ("", _) => Ok(Bytes::new()),
-            (id, Some(label)) => Ok(id_of(label, id).to_wire()),
-            (id, None) => {
-                id.parse().map(Id::to_wire).map_err(|_| invalid(name, "is no id", &format!("give {kind}/UUID")))
-            }
+            (id, Some(label)) => Ok(uuid_or_label_id(label, id).to_wire()),
+            (id, None) => id
+                .parse()
+                .map(Id::to_wire)
+                .map_err(|_| invalid_parameter(name, "is no id", &format!("give {kind}/UUID"))),
         }
     }
 
     /// Returns the id of the patient that the search names, or an empty id.
-    pub(super) fn patient(&self) -> Result<Bytes, Issue> {
+    pub(super) fn patient(&self) -> Result<Bytes, FhirError> {
         match [self.id("patient", "Patient", None)?, self.id("subject", "Patient", None)?] {
             [one, other] | [other, one] if other.is_empty() || one == other => Ok(one),
-            _ => Err(invalid("subject", "names another patient", "give patient or subject")),
+            _ => Err(invalid_parameter("subject", "names another patient", "give patient or subject")),
         }
     }
 
-    pub(super) fn is_newest_first(&self) -> Result<bool, Issue> {
+    pub(super) fn is_newest_first(&self) -> Result<bool, FhirError> {
         match self.get("_sort") {
             None | Some("date") => Ok(false),
             Some("-date") => Ok(true),
-            Some(_) => Err(invalid("_sort", "can only be date or -date", "sort by other members yourself")),
+            Some(_) => Err(invalid_parameter("_sort", "can only be date or -date", "sort by other members yourself")),
         }
     }
 
     /// Returns the time range that satisfies all values of a date parameter.
-    pub(super) fn range(&self, name: &str, zone: &SourceZone) -> Result<Option<v1::TimeRange>, Issue> {
+    pub(super) fn time_range(&self, name: &str, zone: &SourceZone) -> Result<Option<v1::TimeRange>, FhirError> {
         let no_date = || {
-            invalid(name, "is no date", "give 2027-03-01 or 2027-03-01T09:00:00-03:00, perhaps after ge, gt, le or lt")
+            invalid_parameter(
+                name,
+                "is no date",
+                "give 2027-03-01 or 2027-03-01T09:00:00-03:00, perhaps after ge, gt, le or lt",
+            )
         };
         let mut range = None;
         for (_, value) in self.0.iter().filter(|(known, _)| known == name) {
@@ -173,31 +183,32 @@ impl Query {
         Ok(range)
     }
 
-    pub(super) fn patients(&self) -> Result<v1::PatientSelection, Issue> {
-        let mut asked = v1::PatientSelection {
+    pub(super) fn patient_selection(&self) -> Result<v1::PatientSelection, FhirError> {
+        let mut selection = v1::PatientSelection {
             name: self.text("name")?,
             phone: self.text("phone")?,
             given: self.text("given")?,
             family: self.text("family")?,
             ..Default::default()
         };
-        if let Some(born) = self.range("birthdate", &SourceZone::named("UTC").unwrap_or_default())? {
+        if let Some(born) = self.time_range("birthdate", &SourceZone::from_iana_name("UTC").unwrap_or_default())? {
             let day =
                 |ms| time::format_rfc3339(ms).map_or_else(|| "9999-12-31".into(), |at| at.chars().take(10).collect());
-            (asked.born_from, asked.born_to) = (day(born.from_ms), day(born.to_ms - 1));
+            (selection.born_from, selection.born_to) = (day(born.from_ms), day(born.to_ms - 1));
         }
         if let Some(token) = self.token("identifier")? {
             let has_all_digits = token.value.bytes().filter(u8::is_ascii_digit).count() == 11;
-            let cpf = values::cpf(&token.value).ok().filter(|cpf| has_all_digits && !cpf.is_empty());
+            let cpf = values::parse_cpf(&token.value).ok().filter(|cpf| has_all_digits && !cpf.is_empty());
             match token.system.as_deref().map(is_cpf_system) {
                 Some(true) => {
-                    asked.cpf = cpf.ok_or_else(|| invalid("identifier", "is no valid CPF", "check its 11 digits"))?
+                    selection.cpf =
+                        cpf.ok_or_else(|| invalid_parameter("identifier", "is no valid CPF", "check its 11 digits"))?
                 }
-                Some(false) => asked.identifier = Some(token),
-                None => (asked.cpf, asked.identifier) = (cpf.unwrap_or_default(), Some(token)),
+                Some(false) => selection.identifier = Some(token),
+                None => (selection.cpf, selection.identifier) = (cpf.unwrap_or_default(), Some(token)),
             }
         }
-        Ok(asked)
+        Ok(selection)
     }
 }
 
@@ -209,9 +220,9 @@ mod tests {
 
     #[test]
     fn date_filters_intersect_in_the_clinics_time_zone() {
-        let range = Query::parse("date=gt2027-02&date=le2027-03-02")
+        let range = SearchQuery::parse("date=gt2027-02&date=le2027-03-02")
             .unwrap()
-            .range("date", &SourceZone::default())
+            .time_range("date", &SourceZone::default())
             .unwrap()
             .unwrap();
         let expected =
@@ -224,7 +235,7 @@ mod tests {
 
         #[test]
         fn malformed_filter_never_selects_all_patients(text in r"(name|given|family|phone|identifier|birthdate)=(ge|cpf|1980|-02|%20|[|,\\ é7]){0,5}") {
-            if let Ok(asked) = Query::parse(&text).and_then(|query| query.patients()) {
+            if let Ok(asked) = SearchQuery::parse(&text).and_then(|query| query.patient_selection()) {
                 prop_assert_ne!(asked, v1::PatientSelection::default());
             }
         }

@@ -1,7 +1,7 @@
 //! A successful response, alone or as an entry of a Bundle. Resources stay JSON text, so that decimals keep their digits.
 
 use super::FHIR_JSON;
-use super::program::{Program, StoredObject};
+use super::program::{CallingProgram, StoredObject};
 use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
 use axum::response::{AppendHeaders, IntoResponse as _, Response};
@@ -13,7 +13,7 @@ use std::convert::Infallible;
 
 const PIECE_BYTES: usize = 32 << 10;
 
-pub(super) struct Reply {
+pub(super) struct FhirReply {
     pub(super) status: StatusCode,
     pub(super) resource: String,
     /// `TYPE/ID` and the version, if the resource is a stored one.
@@ -22,34 +22,35 @@ pub(super) struct Reply {
     pub(super) changed_ms: i64,
 }
 
-impl Reply {
-    pub(super) const fn of(resource: String) -> Self {
+impl FhirReply {
+    pub(super) const fn from_json(resource: String) -> Self {
         Self { status: StatusCode::OK, resource, stored: None, changed_ms: 0 }
     }
 
-    pub(super) fn stored(program: &Program, kind: &str, id: Id, stored: &StoredObject) -> Self {
-        Self::versioned(program, kind, id, stored, served::version(&stored.content))
+    pub(super) fn stored(program: &CallingProgram, kind: &str, id: Id, stored: &StoredObject) -> Self {
+        Self::versioned(program, kind, id, stored, served::content_version(&stored.content))
     }
 
-    pub(super) fn versioned(program: &Program, kind: &str, id: Id, stored: &StoredObject, version: u32) -> Self {
-        let mut members = served::members(kind, &stored.content);
-        if !program.reads_charts() {
+    pub(super) fn versioned(program: &CallingProgram, kind: &str, id: Id, stored: &StoredObject, version: u32) -> Self {
+        let mut members = served::to_resource(kind, &stored.content);
+        if !program.may_read_charts() {
             members.hide_clinical();
         }
         members.set_version(version, stored.changed_ms);
         Self {
             stored: Some((format!("{kind}/{id}"), version)),
             changed_ms: stored.changed_ms,
-            ..Self::of(members.json())
+            ..Self::from_json(members.to_json())
         }
     }
 
     /// Holds `permit` until a large response is sent, so that a slow client cannot pile up responses in memory.
-    pub(super) fn respond(self, base: &str, permit: impl Send + 'static) -> Response {
+    pub(super) fn into_http_response(self, base: &str, permit: impl Send + 'static) -> Response {
         let mut headers =
             vec![("content-type", FHIR_JSON.to_owned()), ("content-length", self.resource.len().to_string())];
-        headers
-            .extend(self.changed().map(|at| ("last-modified", at.strftime("%a, %d %b %Y %H:%M:%S GMT").to_string())));
+        headers.extend(
+            self.last_modified().map(|at| ("last-modified", at.strftime("%a, %d %b %Y %H:%M:%S GMT").to_string())),
+        );
         if let Some((path, version)) = self.stored {
             headers.extend([("etag", etag(version)), ("location", format!("{base}/{path}/_history/{version}"))]);
         }
@@ -65,7 +66,7 @@ impl Reply {
         (self.status, AppendHeaders(headers), body).into_response()
     }
 
-    fn changed(&self) -> Option<jiff::Timestamp> {
+    fn last_modified(&self) -> Option<jiff::Timestamp> {
         jiff::Timestamp::from_millisecond(self.changed_ms).ok().filter(|_| self.changed_ms != 0)
     }
 
@@ -76,7 +77,7 @@ impl Reply {
             (response["etag"], response["location"]) =
                 (etag(*version).into(), format!("{path}/_history/{version}").into());
         }
-        if let Some(at) = self.changed() {
+        if let Some(at) = self.last_modified() {
             response["lastModified"] = at.to_string().into();
         }
         entry(&json!({ "response": response }), &self.resource)
@@ -92,9 +93,9 @@ pub(super) fn entry(members: &Value, resource: &str) -> String {
     if resource.is_empty() { members.to_string() } else { with_member(members, "resource", resource) }
 }
 
-pub(super) fn bundle(mut members: Value, entries: &[String]) -> Reply {
+pub(super) fn bundle(mut members: Value, entries: &[String]) -> FhirReply {
     members["resourceType"] = "Bundle".into();
-    Reply::of(if entries.is_empty() {
+    FhirReply::from_json(if entries.is_empty() {
         members.to_string()
     } else {
         with_member(&members, "entry", &format!("[{}]", entries.join(",")))

@@ -1,11 +1,11 @@
 //! Searches, `$everything` and `_history`: one page of a node's selection as a Bundle.
 
 use super::directory;
-use super::issue::Issue;
+use super::issue::FhirError;
 use super::metadata::{ResourceFamily, ResourceType};
-use super::program::{Program, StoredObject};
-use super::query::Query;
-use super::reply::{Reply, entry};
+use super::program::{CallingProgram, StoredObject};
+use super::query::SearchQuery;
+use super::reply::{FhirReply, entry};
 use super::search_page::SearchPage;
 use plantao_client::Id;
 use plantao_fhir::readable::gap_sentences;
@@ -21,86 +21,100 @@ use serde_json::json;
 /// Clients take an empty page for the end of the results, so the web app skips up to this many empty pages.
 const EMPTY_PAGES_MAX: usize = 100;
 
-pub(super) async fn of_type(program: &Program, kind: ResourceType, query: &Query) -> Result<Reply, Issue> {
-    let sort = kind.filters().contains(&"patient").then_some("_sort");
-    query.allow_with_paging(&Vec::from_iter(kind.filters().into_iter().chain(sort)))?;
-    let found = match kind.family {
-        ResourceFamily::Directory(label) => directory::search(program, kind.name, label, query).await?,
-        _ if query.get("_id").is_some() => by_id(program, kind.name, query).await?,
-        ResourceFamily::Patient => select(program, Selection::Patients(query.patients()?), query).await?,
-        ResourceFamily::Appointment => select(program, bookings(program, query)?, query).await?,
-        _ => select(program, chart(program, kind.name, query)?, query).await?,
+pub(super) async fn search_resource_type(
+    program: &CallingProgram,
+    kind: ResourceType,
+    query: &SearchQuery,
+) -> Result<FhirReply, FhirError> {
+    let sort = kind.search_parameters().contains(&"patient").then_some("_sort");
+    query.check_only_with_paging(&Vec::from_iter(kind.search_parameters().into_iter().chain(sort)))?;
+    let page = match kind.family {
+        ResourceFamily::Directory(label) => directory::search_directory(program, kind.name, label, query).await?,
+        _ if query.get("_id").is_some() => search_by_id(program, kind.name, query).await?,
+        ResourceFamily::Patient => {
+            fetch_search_page(program, Selection::Patients(query.patient_selection()?), query).await?
+        }
+        ResourceFamily::Appointment => fetch_search_page(program, booking_selection(program, query)?, query).await?,
+        _ => fetch_search_page(program, chart_selection(program, kind.name, query)?, query).await?,
     };
-    found.searchset(program, kind.name, query)
+    page.searchset(program, kind.name, query)
 }
 
-pub(super) async fn everything(program: &Program, patient: Id, query: &Query) -> Result<Reply, Issue> {
-    query.allow_with_paging(&[])?;
+pub(super) async fn patient_everything(
+    program: &CallingProgram,
+    patient: Id,
+    query: &SearchQuery,
+) -> Result<FhirReply, FhirError> {
+    query.check_only_with_paging(&[])?;
     let chart = Selection::Chart(v1::ChartSelection { patient_id: patient.to_wire(), ..Default::default() });
-    select(program, chart, query).await?.searchset(program, &format!("Patient/{patient}/$everything"), query)
+    fetch_search_page(program, chart, query).await?.searchset(program, &format!("Patient/{patient}/$everything"), query)
 }
 
-pub(super) async fn history(program: &Program, query: &Query) -> Result<Reply, Issue> {
-    query.allow_with_paging(&["_since"])?;
+pub(super) async fn search_history(program: &CallingProgram, query: &SearchQuery) -> Result<FhirReply, FhirError> {
+    query.check_only_with_paging(&["_since"])?;
     let since_ms = query.get("_since").map(|since| parse_rfc3339(&since.replace(' ', "+"))).transpose();
-    let since_ms =
-        since_ms.map_err(|_| Issue::new(400, "_since is no instant", "give meta.lastUpdated of your last Bundle"))?;
-    let found = select(program, Selection::Changes(v1::ChangeSelection { since_ms }), query).await?;
-    let entries = found.resources.iter().map(|(path, resource)| {
+    let since_ms = since_ms
+        .map_err(|_| FhirError::new(400, "_since is no instant", "give meta.lastUpdated of your last Bundle"))?;
+    let page = fetch_search_page(program, Selection::Changes(v1::ChangeSelection { since_ms }), query).await?;
+    let entries = page.resources.iter().map(|(path, resource)| {
         let (method, status) = if resource.is_empty() { ("DELETE", "204") } else { ("PUT", "200") };
         let address = format!("{}/{path}", program.base);
         let request = json!({ "method": method, "url": path });
         entry(&json!({ "fullUrl": address, "request": request, "response": { "status": status } }), resource)
     });
-    found.bundle("history", &format!("{}/_history", program.base), query, &Vec::from_iter(entries))
+    page.bundle("history", &format!("{}/_history", program.base), query, &Vec::from_iter(entries))
 }
 
-fn bookings(program: &Program, query: &Query) -> Result<Selection, Issue> {
+fn booking_selection(program: &CallingProgram, query: &SearchQuery) -> Result<Selection, FhirError> {
     let state = |token: &v1::SearchToken| match token.value.as_str() {
         "booked" => Ok(AppointmentState::Booked.into()),
         "arrived" => Ok(AppointmentState::Arrived.into()),
         "fulfilled" => Ok(AppointmentState::Closed.into()),
         "cancelled" => Ok(AppointmentState::Cancelled.into()),
         "noshow" => Ok(AppointmentState::NoShow.into()),
-        _ => Err(Issue::new(400, "no booking has this status", "use booked, arrived, fulfilled, cancelled or noshow")),
+        _ => Err(FhirError::new(
+            400,
+            "no booking has this status",
+            "use booked, arrived, fulfilled, cancelled or noshow",
+        )),
     };
-    let mut asked = v1::BookingSelection {
+    let mut selection = v1::BookingSelection {
         patient_id: query.id("patient", "Patient", None)?,
         practitioner_id: query.id("practitioner", "Practitioner", Some(LabelKind::Practitioner))?,
         room_id: query.id("location", "Location", Some(LabelKind::Room))?,
-        start: query.range("date", &program.own_zone())?,
+        start: query.time_range("date", &program.search_zone())?,
         states: query.tokens("status").iter().map(state).collect::<Result<_, _>>()?,
         unit_id: query.id("location.organization", "Organization", Some(LabelKind::Unit))?,
         identifiers: query.tokens("identifier"),
         newest_first: query.is_newest_first()?,
         start_by_unit: Vec::new(),
     };
-    let unit = Some(asked.unit_id.clone()).filter(|id| !id.is_empty()).or(program.unit());
+    let unit = Some(selection.unit_id.clone()).filter(|id| !id.is_empty()).or(program.unit());
     let units = program.context.zones.iter().map(|zone| &zone.unit_id);
     for id in units.filter(|id| unit.as_ref().is_none_or(|only| only == *id)) {
-        let range = query.range("date", &program.zone(id))?;
-        asked.start_by_unit.extend(range.is_some().then(|| v1::UnitTimeRange { unit_id: id.clone(), range }));
+        let range = query.time_range("date", &program.zone(id))?;
+        selection.start_by_unit.extend(range.is_some().then(|| v1::UnitTimeRange { unit_id: id.clone(), range }));
     }
     let widen = |one: v1::TimeRange, other: v1::TimeRange| v1::TimeRange {
         from_ms: one.from_ms.min(other.from_ms),
         to_ms: one.to_ms.max(other.to_ms),
     };
-    asked.start = asked.start_by_unit.iter().filter_map(|unit| unit.range).reduce(widen).or(asked.start);
-    if [&asked.patient_id, &asked.practitioner_id, &asked.room_id].iter().all(|id| id.is_empty())
-        && asked.identifiers.is_empty()
-        && asked.start_by_unit.is_empty()
+    selection.start = selection.start_by_unit.iter().filter_map(|unit| unit.range).reduce(widen).or(selection.start);
+    if [&selection.patient_id, &selection.practitioner_id, &selection.room_id].iter().all(|id| id.is_empty())
+        && selection.identifiers.is_empty()
+        && selection.start_by_unit.is_empty()
     {
         let fix = "add date, identifier, patient, practitioner or location, and choose a unit from /Organization";
-        return Err(Issue::new(400, "this search names no agenda", fix));
+        return Err(FhirError::new(400, "this search names no agenda", fix));
     }
-    Ok(Selection::Bookings(asked))
+    Ok(Selection::Bookings(selection))
 }
 
-fn chart(program: &Program, kind: &str, query: &Query) -> Result<Selection, Issue> {
+fn chart_selection(program: &CallingProgram, kind: &str, query: &SearchQuery) -> Result<Selection, FhirError> {
     let patient_id = query.patient()?;
     let identifiers = query.tokens("identifier");
     if patient_id.is_empty() && (kind != "DocumentReference" || identifiers.is_empty()) {
-        return Err(Issue::new(400, "this search names no chart", "add patient=ID"));
+        return Err(FhirError::new(400, "this search names no chart", "add patient=ID"));
     }
     Ok(Selection::Chart(v1::ChartSelection {
         patient_id,
@@ -109,24 +123,30 @@ fn chart(program: &Program, kind: &str, query: &Query) -> Result<Selection, Issu
         clinical_statuses: query.tokens("clinical-status"),
         newest_first: query.is_newest_first()?,
         r#type: kind.to_owned(),
-        date: query.range("date", &program.own_zone())?,
+        date: query.time_range("date", &program.search_zone())?,
         codes: query.tokens("code"),
         categories: query.tokens("category"),
     }))
 }
 
-async fn by_id(program: &Program, kind: &str, query: &Query) -> Result<SearchPage, Issue> {
-    query.allow_with_paging(&["_id"])?;
+async fn search_by_id(program: &CallingProgram, kind: &str, query: &SearchQuery) -> Result<SearchPage, FhirError> {
+    query.check_only_with_paging(&["_id"])?;
     let one = Selection::One(v1::OneSelection { r#type: kind.to_owned(), id: query.id("_id", kind, None)? });
-    let mut objects =
-        program.select(one).await.or_else(|issue| if issue.status == 404 { Ok(Vec::new()) } else { Err(issue) })?;
+    let mut objects = program
+        .select_first_page(one)
+        .await
+        .or_else(|issue| if issue.status == 404 { Ok(Vec::new()) } else { Err(issue) })?;
     objects.retain(|one| one.content.is_some());
     let total = Some(u32::from(!objects.is_empty()));
     objects.truncate(query.page()?.size as usize);
     Ok(SearchPage { total, resources: resources(program, objects), ..SearchPage::default() })
 }
 
-async fn select(program: &Program, selection: Selection, query: &Query) -> Result<SearchPage, Issue> {
+async fn fetch_search_page(
+    program: &CallingProgram,
+    selection: Selection,
+    query: &SearchQuery,
+) -> Result<SearchPage, FhirError> {
     let v1::Page { size, token } = query.page()?;
     let ask = |token| {
         let page = Some(v1::Page { size, token });
@@ -142,11 +162,15 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
     }
     if page.recovered_since {
         let what = "the cluster was restored after _since, so some changes may have been undone";
-        return Err(Issue::new(410, what, "copy the clinic again, and compare it with your copy")
+        return Err(FhirError::new(410, what, "copy the clinic again, and compare it with your copy")
             .with_code(code::INVALID_VALUE));
     }
     if size == 0 && page.total.is_none() {
-        return Err(Issue::new(400, "this search has too many candidates to count", "narrow it, or count its pages"));
+        return Err(FhirError::new(
+            400,
+            "this search has too many candidates to count",
+            "narrow it, or count its pages",
+        ));
     }
     let mut warnings = gap_sentences(Lang::En, &page.gaps, &|ms| format_rfc3339(ms).unwrap_or_default());
     let other_forms = "The chart has more records of this kind in free text. \
@@ -167,11 +191,11 @@ async fn select(program: &Program, selection: Selection, query: &Query) -> Resul
     })
 }
 
-fn resources(program: &Program, objects: Vec<v1::Selected>) -> Vec<(String, String)> {
+fn resources(program: &CallingProgram, objects: Vec<v1::Selected>) -> Vec<(String, String)> {
     let resource = |v1::Selected { r#type: kind, id, changed_ms, content }| {
         let id = Id::from_wire(&id).ok()?;
-        let resource =
-            content.map(|content| Reply::stored(program, &kind, id, &StoredObject { content, changed_ms }).resource);
+        let resource = content
+            .map(|content| FhirReply::stored(program, &kind, id, &StoredObject { content, changed_ms }).resource);
         Some((format!("{kind}/{id}"), resource.unwrap_or_default()))
     };
     objects.into_iter().filter_map(resource).collect()

@@ -1,9 +1,9 @@
 //! One page of search results or of a history, and its `Bundle`.
 
-use crate::fhir::issue::Issue;
-use crate::fhir::program::Program;
-use crate::fhir::query::Query;
-use crate::fhir::reply::{Reply, bundle, entry};
+use crate::fhir::issue::FhirError;
+use crate::fhir::program::CallingProgram;
+use crate::fhir::query::SearchQuery;
+use crate::fhir::reply::{FhirReply, bundle, entry};
 use axum::body::Bytes;
 use serde_json::json;
 
@@ -18,22 +18,35 @@ pub(super) struct SearchPage {
 }
 
 impl SearchPage {
-    pub(super) fn searchset(&self, program: &Program, path: &str, query: &Query) -> Result<Reply, Issue> {
+    pub(super) fn searchset(
+        &self,
+        program: &CallingProgram,
+        path: &str,
+        query: &SearchQuery,
+    ) -> Result<FhirReply, FhirError> {
         let mut entries = Vec::from_iter(self.resources.iter().map(|(path, resource)| {
             entry(&json!({ "fullUrl": format!("{}/{path}", program.base), "search": { "mode": "match" } }), resource)
         }));
-        entries.extend(self.outcome().map(|it| json!({ "resource": it, "search": { "mode": "outcome" } }).to_string()));
+        entries.extend(
+            self.warnings_outcome().map(|it| json!({ "resource": it, "search": { "mode": "outcome" } }).to_string()),
+        );
         self.bundle("searchset", &format!("{}/{path}", program.base), query, &entries)
     }
 
-    fn outcome(&self) -> Option<serde_json::Value> {
+    fn warnings_outcome(&self) -> Option<serde_json::Value> {
         let warning = |text| json!({ "severity": "warning", "code": "incomplete", "details": { "text": text } });
         let issues = Vec::from_iter(self.warnings.iter().map(warning));
         (!issues.is_empty()).then(|| json!({ "resourceType": "OperationOutcome", "issue": issues }))
     }
 
-    pub(super) fn bundle(&self, kind: &str, address: &str, query: &Query, entries: &[String]) -> Result<Reply, Issue> {
-        let link = |relation, page: &[u8]| json!({ "relation": relation, "url": query.link(address, page) });
+    pub(super) fn bundle(
+        &self,
+        kind: &str,
+        address: &str,
+        query: &SearchQuery,
+        entries: &[String],
+    ) -> Result<FhirReply, FhirError> {
+        let link = |relation, page: &[u8]| json!({ "relation": relation, "url": query.page_url(address, page) });
         let mut links = vec![link("self", &query.page()?.token)];
         links.extend((!self.next.is_empty()).then(|| link("next", &self.next)));
         let mut members = json!({ "type": kind, "link": links });

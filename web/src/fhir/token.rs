@@ -1,8 +1,8 @@
 //! OAuth's `client_credentials`. Refusals have the form of RFC 6749, which OAuth libraries read.
 
 use super::access::AccessControl;
-use super::issue::Issue;
-use super::{credentials, read_up_to};
+use super::issue::FhirError;
+use super::{authorization_value, read_up_to};
 use crate::common::fields::FormFields;
 use axum::body::BodyDataStream;
 use axum::http::StatusCode;
@@ -10,40 +10,40 @@ use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
 use data_encoding::BASE64;
 use plantao_client::Cluster;
-use plantao_client::services::secret;
+use plantao_client::services::new_secret;
 use plantao_proto::public::v1;
 use serde_json::{Value, json};
 
 const FORM_BYTES_MAX: usize = 4 << 10;
 
-pub(super) async fn answer(
+pub(super) async fn issue_access_token(
     access: &AccessControl,
     nodes: &Cluster,
     head: &Parts,
     body: &mut BodyDataStream,
-) -> Result<Response, Issue> {
+) -> Result<Response, FhirError> {
     let mut form = Vec::new();
     if !read_up_to(body, &mut form, FORM_BYTES_MAX).await? {
-        return Ok(refusal(StatusCode::BAD_REQUEST, "invalid_request", "the form is larger than 4 KiB"));
+        return Ok(oauth_error(StatusCode::BAD_REQUEST, "invalid_request", "the form is larger than 4 KiB"));
     }
     let fields = FormFields::parse(&form, "");
     if fields.get("grant_type") != "client_credentials" {
-        return Ok(refusal(
+        return Ok(oauth_error(
             StatusCode::BAD_REQUEST,
             "unsupported_grant_type",
             "post a form with grant_type=client_credentials",
         ));
     }
-    let basic =
-        credentials(head, "basic").and_then(|text| String::from_utf8(BASE64.decode(text.as_bytes()).ok()?).ok());
+    let basic = authorization_value(head, "basic")
+        .and_then(|text| String::from_utf8(BASE64.decode(text.as_bytes()).ok()?).ok());
     // RFC 6749 form-encodes both parts.
     let basic = basic.map(|pair| format!("client_id={}", pair.replacen(':', "&client_secret=", 1)));
     let fields = basic.map_or(fields, |form| FormFields::parse(form.as_bytes(), ""));
     let (id, sent) = (fields.get("client_id"), fields.get("client_secret"));
-    let token = format!("{id}.{}", secret()?);
+    let token = format!("{id}.{}", new_secret()?);
     let _permit = access.unverified.acquire(id.as_bytes()).await?;
     let request = v1::IssueTokenRequest { secret: format!("{id}.{sent}"), token: token.clone() };
-    match nodes.issue_token(request).await.map_err(Issue::from) {
+    match nodes.issue_token(request).await.map_err(FhirError::from) {
         Ok(issued) => {
             let seconds = issued.lifetime_ms / 1_000;
             Ok(respond(
@@ -54,13 +54,13 @@ pub(super) async fn answer(
         Err(issue) if issue.status >= 429 => Err(issue),
         Err(_) => {
             let why = "the id or the secret is wrong, not yet confirmed, ended, or unused for 90 days; ask the clinic (PLT-1803)";
-            Ok(([("www-authenticate", "Basic")], refusal(StatusCode::UNAUTHORIZED, "invalid_client", why))
+            Ok(([("www-authenticate", "Basic")], oauth_error(StatusCode::UNAUTHORIZED, "invalid_client", why))
                 .into_response())
         }
     }
 }
 
-fn refusal(status: StatusCode, error: &str, why: &str) -> Response {
+fn oauth_error(status: StatusCode, error: &str, why: &str) -> Response {
     respond(status, &json!({ "error": error, "error_description": why }))
 }
 

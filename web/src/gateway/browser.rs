@@ -11,7 +11,7 @@ pub(crate) struct BrowserId(pub(crate) [u8; 32]);
 
 impl BrowserId {
     /// Returns `None` unless a service worker has sent the request.
-    pub(crate) fn of(headers: &HeaderMap) -> Option<Self> {
+    pub(crate) fn from_headers(headers: &HeaderMap) -> Option<Self> {
         let secret = headers.get("plantao-browser")?.as_bytes();
         (secret.len() == SECRET_BYTES).then(|| Self(sha256_of(secret)))
     }
@@ -27,7 +27,7 @@ pub(crate) fn short_code(id: &[u8]) -> String {
 }
 
 /// Returns the browser family and operating system. The rest of `User-Agent` is untrusted text, and is not stored.
-pub(crate) fn kind(headers: &HeaderMap) -> String {
+pub(crate) fn describe_user_agent(headers: &HeaderMap) -> String {
     const PROGRAMS: [(&str, &str); 4] =
         [("Firefox", "Firefox"), ("Edg", "Edge"), ("Chrome", "Chrome"), ("Safari", "Safari")];
     const SYSTEMS: [&str; 6] = ["Android", "iPhone", "iPad", "Windows", "Mac", "Linux"];

@@ -9,7 +9,7 @@ use crate::cluster::view::own_node;
 use crate::server::cookies::{Cookie, read_cookie, set_cookie_header};
 use axum::http::{HeaderMap, HeaderValue};
 use plantao_client::images::sha256_of;
-use plantao_client::services::secret;
+use plantao_client::services::new_secret;
 use plantao_proto::public::v1::NoteDeviceRequest;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -27,9 +27,9 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(10);
 const DEVICES_MAX: usize = 2_000;
 
 /// Devices by the digest of their cookie.
-pub(super) type Devices = HashMap<[u8; 32], Device>;
+pub(super) type Devices = HashMap<[u8; 32], TrackedBrowser>;
 
-pub(super) struct Device {
+pub(super) struct TrackedBrowser {
     seen_at: Instant,
     /// The start and the length of the grace period in which the device has yet to show that it reaches the gateway.
     grace_period: (Instant, Duration),
@@ -68,14 +68,14 @@ pub(crate) fn track_device(app: &Arc<App>, request_headers: &HeaderMap, answer: 
         // Assets set no device cookie: a page loads them in parallel, and each would set a different value.
         if (starts(answer.get("content-type"), "text/html") || request_headers.contains_key("plantao-background"))
             && let Ok(Ok(line)) =
-                secret().map(|name| set_cookie_header(&app.options, Cookie::Device, &name, "").try_into())
+                new_secret().map(|name| set_cookie_header(&app.options, Cookie::Device, &name, "").try_into())
         {
             answer.append("set-cookie", line);
         }
         return;
     }
     let id = sha256_of(cookie.as_bytes());
-    let worker = BrowserId::of(request_headers);
+    let worker = BrowserId::from_headers(request_headers);
     let reached = worker.filter(|_| {
         reaches_gateway(request_headers)
             && request_headers.get("plantao-reached-mark") == app.gateway.configuration_id().as_ref()
@@ -83,18 +83,18 @@ pub(crate) fn track_device(app: &Arc<App>, request_headers: &HeaderMap, answer: 
     let note = NoteDeviceRequest {
         device: id.to_vec().into(),
         token: unlocked.token,
-        kind: browser::kind(request_headers),
+        kind: browser::describe_user_agent(request_headers),
         browser: reached.map(BrowserId::id).unwrap_or_default(),
         door_mark: app.gateway.state().configuration_id,
         page_mark: app.address.mark,
     };
     let grace = if worker.is_some() { REACHES_WITHIN } else { INSTALLS_WITHIN };
-    if is_due(&mut app.gateway.state().devices, id, &note, grace) {
-        tokio::spawn(send(Arc::clone(app), id, note));
+    if should_report(&mut app.gateway.state().devices, id, &note, grace) {
+        tokio::spawn(report_device(Arc::clone(app), id, note));
     }
 }
 
-fn is_due(devices: &mut Devices, id: [u8; 32], note: &NoteDeviceRequest, grace: Duration) -> bool {
+fn should_report(devices: &mut Devices, id: [u8; 32], note: &NoteDeviceRequest, grace: Duration) -> bool {
     let now = Instant::now();
     let is_ready = !note.browser.is_empty();
     if !devices.contains_key(&id) {
@@ -103,7 +103,7 @@ fn is_due(devices: &mut Devices, id: [u8; 32], note: &NoteDeviceRequest, grace: 
             return false;
         }
     }
-    let device = devices.entry(id).or_insert(Device {
+    let device = devices.entry(id).or_insert(TrackedBrowser {
         seen_at: now,
         grace_period: (now, grace),
         last_report: None,
@@ -123,7 +123,7 @@ fn is_due(devices: &mut Devices, id: [u8; 32], note: &NoteDeviceRequest, grace: 
 }
 
 /// Reports the device to the node. After a failure, a later request of the device triggers the retry.
-async fn send(app: Arc<App>, id: [u8; 32], note: NoteDeviceRequest) {
+async fn report_device(app: Arc<App>, id: [u8; 32], note: NoteDeviceRequest) {
     let node = own_node(&app.cluster_view.borrow(), REPORT_TIMEOUT);
     let Ok(answer) = node.note_device(note.clone()).await else { return };
     if let Some(device) = app.gateway.state().devices.get_mut(&id) {

@@ -20,11 +20,11 @@ use std::collections::BTreeMap;
 const SAME_MOMENT_MS: i64 = 10_000;
 
 #[derive(Default)]
-pub(super) struct WorkTracker {
+pub(super) struct MissingWorkTracker {
     /// The newest report about each node, by node name. Only admitted browsers add entries.
     last_heard: BTreeMap<String, LastServerReport>,
     /// When a browser of this unit last saved a form through the gateway.
-    saved_elsewhere_ms: i64,
+    gateway_save_ms: i64,
     /// This web app has served its staff ever since its data was last current, so they had no reason to use the gateway.
     has_served_throughout: bool,
 }
@@ -47,10 +47,10 @@ pub(crate) enum MissingWork {
     Possibly,
 }
 
-impl WorkTracker {
-    pub(super) fn follow(&mut self, service_state: ServiceState) {
+impl MissingWorkTracker {
+    pub(super) fn observe_state(&mut self, service_state: ServiceState) {
         match service_state {
-            ServiceState::Works => (self.has_served_throughout, self.saved_elsewhere_ms) = (true, 0),
+            ServiceState::Works => (self.has_served_throughout, self.gateway_save_ms) = (true, 0),
             ServiceState::Down => self.has_served_throughout = false,
             ServiceState::Provisional | ServiceState::DisksFull | ServiceState::CutOff => {}
         }
@@ -58,7 +58,7 @@ impl WorkTracker {
 }
 
 impl LastServerReport {
-    pub(crate) fn of(request_headers: &HeaderMap) -> Self {
+    pub(crate) fn from_headers(request_headers: &HeaderMap) -> Self {
         let waiting = parse_header(request_headers, WAITING_HEADER).unwrap_or(0);
         let now_ms = time::now_ms();
         let at_ms =
@@ -67,12 +67,12 @@ impl LastServerReport {
     }
 
     /// Clears `saw_stop`. A phone on mobile data also finds its server silent, so silence counts only from the unit's address.
-    pub(crate) fn without_stop(self) -> Self {
+    pub(crate) fn without_saw_stop(self) -> Self {
         Self { saw_stop: false, ..self }
     }
 
     /// Whether a browser saw the server's outbox empty at the moment when the cluster lost the server.
-    pub(crate) fn stopped_empty(self, lost_ms: i64) -> bool {
+    pub(crate) fn confirms_empty_outbox(self, lost_ms: i64) -> bool {
         self.waiting == 0 && self.saw_stop && self.at_ms >= lost_ms.saturating_sub(SAME_MOMENT_MS)
     }
 
@@ -100,17 +100,17 @@ impl Gateway {
         *newest
     }
 
-    pub(crate) fn note_save_elsewhere(&self, at_ms: i64) {
+    pub(crate) fn record_gateway_save(&self, at_ms: i64) {
         let work = &mut self.state().work;
-        work.saved_elsewhere_ms = work.saved_elsewhere_ms.max(at_ms);
+        work.gateway_save_ms = work.gateway_save_ms.max(at_ms);
     }
 
-    pub(crate) fn work_elsewhere(&self, cluster_view: &ClusterView) -> Option<MissingWork> {
+    pub(crate) fn missing_work(&self, cluster_view: &ClusterView) -> Option<MissingWork> {
         let is_open = self.is_enabled() != Some(false);
         let known = self.state();
         match cluster_view.service_state {
             ServiceState::Works | ServiceState::DisksFull | ServiceState::Down => None,
-            _ if known.work.saved_elsewhere_ms > cluster_view.data_ms => Some(MissingWork::Certainly),
+            _ if known.work.gateway_save_ms > cluster_view.data_ms => Some(MissingWork::Certainly),
             _ => (is_open && !known.work.has_served_throughout).then_some(MissingWork::Possibly),
         }
     }
@@ -128,9 +128,11 @@ mod tests {
 
     #[test]
     fn only_a_browser_that_saw_the_server_stop_confirms_an_empty_outbox() {
-        let others = [ASLEEP, WITNESS.without_stop(), LastServerReport { waiting: 1, ..WITNESS }];
-        assert!(WITNESS.stopped_empty(LOST_MS) && !others.iter().any(|heard| heard.stopped_empty(LOST_MS)));
-        assert!(!LastServerReport::of(&HeaderMap::new()).stopped_empty(LOST_MS));
+        let others = [ASLEEP, WITNESS.without_saw_stop(), LastServerReport { waiting: 1, ..WITNESS }];
+        assert!(
+            WITNESS.confirms_empty_outbox(LOST_MS) && !others.iter().any(|heard| heard.confirms_empty_outbox(LOST_MS))
+        );
+        assert!(!LastServerReport::from_headers(&HeaderMap::new()).confirms_empty_outbox(LOST_MS));
     }
 
     #[test]
@@ -138,7 +140,10 @@ mod tests {
         let gateway = Gateway::default();
         let report = |node: &str, heard| gateway.last_heard(node.to_owned(), heard);
         report("centro", WITNESS);
-        assert!(report("centro", ASLEEP).stopped_empty(LOST_MS) && !report("sul", ASLEEP).stopped_empty(LOST_MS));
+        assert!(
+            report("centro", ASLEEP).confirms_empty_outbox(LOST_MS)
+                && !report("sul", ASLEEP).confirms_empty_outbox(LOST_MS)
+        );
         report("centro", LastServerReport { at_ms: WITNESS.at_ms - 500, waiting: 2, saw_stop: false });
         assert_eq!(report("centro", WITNESS).waiting, 2);
     }

@@ -43,7 +43,7 @@ pub(crate) struct GatewayState {
     rehearsal_ends: Option<Instant>,
     /// The last cluster time that the node reported, and when the report arrived.
     time: Option<(i64, Instant)>,
-    work: missing_work::WorkTracker,
+    work: missing_work::MissingWorkTracker,
     devices: devices::Devices,
     /// This value changes with the gateway's name and with the set of off-site nodes.
     configuration_id: u64,
@@ -51,7 +51,7 @@ pub(crate) struct GatewayState {
 
 pub(crate) struct EnabledGateway {
     origin: String,
-    pub(crate) token_key: token::TokenKey,
+    pub(crate) token_key: token::GatewayTokenKey,
 }
 
 /// How well this web app can serve its own staff. The service worker reads the value from the header `plantao-desk`.
@@ -71,7 +71,7 @@ impl Gateway {
         self.state().enabled.as_ref().map(Option::is_some)
     }
 
-    pub(crate) fn rehearse(&self) {
+    pub(crate) fn start_rehearsal(&self) {
         self.state().rehearsal_ends = Some(Instant::now() + REHEARSAL);
     }
 
@@ -79,7 +79,7 @@ impl Gateway {
         self.state().rehearsal_ends.is_some_and(|end| Instant::now() < end)
     }
 
-    pub(crate) fn service(&self, cluster_view: &ClusterView) -> Availability {
+    pub(crate) fn availability(&self, cluster_view: &ClusterView) -> Availability {
         match cluster_view.service_state {
             ServiceState::Down => Availability::Down,
             ServiceState::Works if self.is_rehearsing() => Availability::Rehearsal,
@@ -118,14 +118,14 @@ pub(crate) fn parse_header<T: std::str::FromStr>(headers: &HeaderMap, name: &str
 }
 
 /// Reports to the node every second, and publishes the settings of the gateway that the node returns. Never returns.
-pub(crate) async fn report(app: &App, gateway: &watch::Sender<Option<OpenDoor>>, port: &watch::Sender<u16>) {
+pub(crate) async fn report_to_node(app: &App, gateway: &watch::Sender<Option<OpenDoor>>, port: &watch::Sender<u16>) {
     let mut cluster_views = app.cluster_view.clone();
     let mut revision = 0;
     loop {
         let cluster_view = cluster_views.borrow().clone();
         let began = Instant::now();
-        let service = app.gateway.service(&cluster_view);
-        app.gateway.state().work.follow(cluster_view.service_state);
+        let service = app.gateway.availability(&cluster_view);
+        app.gateway.state().work.observe_state(cluster_view.service_state);
         let request = ReportPageRequest {
             serves_staff: matches!(service, Availability::Works | Availability::Usable),
             visitor_port: if service == Availability::Works { (*port.borrow()).into() } else { 0 },
@@ -140,7 +140,7 @@ pub(crate) async fn report(app: &App, gateway: &watch::Sender<Option<OpenDoor>>,
                 let enabled = |gateway: &OpenDoor| {
                     Some(EnabledGateway {
                         origin: gateway.origin.clone(),
-                        token_key: token::TokenKey::new(&gateway.pass_key)?,
+                        token_key: token::GatewayTokenKey::new(&gateway.pass_key)?,
                     })
                 };
                 state.enabled = Some(answer.door.as_ref().and_then(enabled).map(Arc::new));

@@ -19,12 +19,12 @@ use std::time::{Duration, Instant};
 
 type TokenContent = (i64, u64, String, String, String);
 
-pub(crate) struct TokenKey {
+pub(crate) struct GatewayTokenKey {
     key: LessSafeKey,
     digest: [u8; 32],
 }
 
-impl TokenKey {
+impl GatewayTokenKey {
     pub(super) fn new(bytes: &[u8]) -> Option<Self> {
         Some(Self { key: LessSafeKey::new(UnboundKey::new(&AES_256_GCM, bytes).ok()?), digest: sha256_of(bytes) })
     }
@@ -55,8 +55,8 @@ impl TokenKey {
     ) -> Option<(String, UnlockedSession)> {
         let (issued_ms, idle_ms, ticket, token, unit): TokenContent =
             serde_json::from_slice(&self.decrypt(browser, gateway_token)?).ok()?;
-        let used =
-            Instant::now().checked_sub(valid_age(issued_ms, now_ms)?.checked_add(Duration::from_millis(idle_ms))?)?;
+        let used = Instant::now()
+            .checked_sub(age_if_unexpired(issued_ms, now_ms)?.checked_add(Duration::from_millis(idle_ms))?)?;
         Some((ticket, UnlockedSession { token, unit, last_used: used, reported_for: Some(self.report_id(browser)) }))
     }
 
@@ -66,7 +66,7 @@ impl TokenKey {
 
     pub(crate) fn decrypt_sessions(&self, browser: BrowserId, sealed: &[u8], now_ms: i64) -> Option<String> {
         let (issued_ms, cookie) = serde_json::from_slice(&self.decrypt(browser, sealed)?).ok()?;
-        valid_age(issued_ms, now_ms).map(|_| cookie)
+        age_if_unexpired(issued_ms, now_ms).map(|_| cookie)
     }
 
     fn encrypt(&self, browser: BrowserId, mut bytes: Vec<u8>) -> Option<String> {
@@ -85,7 +85,7 @@ impl TokenKey {
     }
 }
 
-fn valid_age(issued_ms: i64, now_ms: i64) -> Option<Duration> {
+fn age_if_unexpired(issued_ms: i64, now_ms: i64) -> Option<Duration> {
     Some(Duration::from_millis(now_ms.abs_diff(issued_ms))).filter(|age| *age <= TOKEN_LIFETIME)
 }
 
@@ -97,7 +97,7 @@ mod tests {
 
     const OWN: BrowserId = BrowserId([1; 32]);
 
-    fn gateway_token(key: &TokenKey) -> String {
+    fn gateway_token(key: &GatewayTokenKey) -> String {
         let used = Instant::now().checked_sub(Duration::from_secs(3)).unwrap();
         key.encrypt_token(
             OWN,
@@ -109,8 +109,8 @@ mod tests {
     }
 
     #[test]
-    fn gateway_token_is_bound_to_browser_and_key_expires_and_keeps_idle_time() {
-        let [key, rotated] = [7, 8].map(|byte| TokenKey::new(&[byte; 32]).unwrap());
+    fn gateway_token_decrypts_only_for_its_browser_and_key_until_expiry() {
+        let [key, rotated] = [7, 8].map(|byte| GatewayTokenKey::new(&[byte; 32]).unwrap());
         let gateway_token = gateway_token(&key);
         let (ticket, unlocked) = key.decrypt_token(OWN, gateway_token.as_bytes(), 2_000).unwrap();
         assert_eq!([ticket, unlocked.token, unlocked.unit], ["ticket", "token", "centro"]);
@@ -127,7 +127,7 @@ mod tests {
 
     #[test]
     fn locked_sessions_are_encrypted_like_a_token_but_unlock_nothing() {
-        let key = TokenKey::new(&[7; 32]).unwrap();
+        let key = GatewayTokenKey::new(&[7; 32]).unwrap();
         let people = key.encrypt_sessions(OWN, "a.1|b.2", 0).unwrap().into_bytes();
         assert_eq!(key.decrypt_sessions(OWN, &people, 2_000).unwrap(), "a.1|b.2");
         assert!(
@@ -145,7 +145,7 @@ mod tests {
 
         #[test]
         fn modified_or_truncated_token_is_rejected(at: prop::sample::Index, byte: u8, cuts: bool) {
-            let key = TokenKey::new(&[7; 32]).unwrap();
+            let key = GatewayTokenKey::new(&[7; 32]).unwrap();
             let (good, mut bad) = (gateway_token(&key).into_bytes(), Vec::new());
             bad.clone_from(&good);
             if cuts { bad.truncate(at.index(good.len())) } else { bad[at.index(good.len())] = byte }

@@ -67,15 +67,15 @@ const SECTIONS: &[(&str, &str)] = &[
 ];
 
 /// The address of the help for the screen at `path`, or of the contents.
-pub(crate) fn section_of(path: &str) -> String {
+pub(crate) fn help_url_for_path(path: &str) -> String {
     let covers = |route: &str| path.strip_prefix(route).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
     let nearest = SECTIONS.iter().filter(|(route, _)| covers(route)).max_by_key(|(route, _)| route.len());
     format!("{ROOT}{}", nearest.map_or("", |(_, section)| *section))
 }
 
 /// Returns the manual's URL for an error code, or `None` for a code that only a newer node knows.
-pub(crate) fn code_address(number: u32) -> Option<String> {
-    codes::find(number).map(|_| format!("{ROOT}{CODES_PAGE}#plt-{number}"))
+pub(crate) fn error_code_url(number: u32) -> Option<String> {
+    codes::find_code(number).map(|_| format!("{ROOT}{CODES_PAGE}#plt-{number}"))
 }
 
 /// Renders the error code `PLT-nnnn` as HTML.
@@ -91,7 +91,7 @@ pub(crate) fn with_code_links(text: impl Display) -> String {
     let mut html = parts.next().unwrap_or_default().to_owned();
     for part in parts {
         let (digits, rest) = part.split_at(part.bytes().take_while(u8::is_ascii_digit).count());
-        html.push_str(&match digits.parse().ok().and_then(code_address) {
+        html.push_str(&match digits.parse().ok().and_then(error_code_url) {
             Some(address) => format!(r#"<a href="{address}" target="_blank" rel="noreferrer">PLT-{digits}</a>{rest}"#),
             None => format!("PLT-{part}"),
         });
@@ -105,31 +105,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_section_of_every_screen_and_code_exists() {
-        let manual = crate::help::manual_of(plantao_manual::read("../docs".as_ref()).unwrap());
+    fn every_help_link_leads_to_an_existing_manual_section() {
+        let manual = crate::help::build_manual(plantao_manual::read_sources("../docs".as_ref()).unwrap());
         for &(_, section) in SECTIONS {
             let (path, anchor) = section.split_once('#').unwrap_or((section, ""));
             let html = manual.page(ROOT, path).expect(section).body_html;
             assert!(anchor.is_empty() || html.contains(&format!(" id=\"{anchor}\"")), "{section}");
         }
         let html = manual.page(ROOT, CODES_PAGE).unwrap().body_html;
-        for address in codes::all().map(|code| code_address(code.number).unwrap()) {
+        for address in codes::all_codes().map(|code| error_code_url(code.number).unwrap()) {
             assert!(html.contains(&format!(" id=\"{}\"", address.split_once('#').unwrap().1)), "{address}");
         }
     }
 
     #[test]
-    fn every_screen_has_a_section() {
+    fn every_route_maps_to_a_manual_section() {
         let without_screen = ["/pulso", "/presenca", "/inicio", "/trocar", "/sair", "/imagem"];
         let routes =
             include_str!("../pages/mod.rs").split(".route(\"").skip(1).filter_map(|rest| rest.split('"').next());
         let screens = Vec::from_iter(routes.filter(|route| !route.contains('.') && !without_screen.contains(route)));
         assert!(screens.len() > 20);
         for route in screens {
-            assert_ne!(section_of(route), ROOT, "add {route} to SECTIONS");
+            assert_ne!(help_url_for_path(route), ROOT, "add {route} to SECTIONS");
         }
-        assert_eq!(section_of("/privacidade/alertas/todos"), "/ajuda/equipe/alertas-de-uso.html");
-        assert_eq!(section_of("/agendas"), ROOT);
+        assert_eq!(help_url_for_path("/privacidade/alertas/todos"), "/ajuda/equipe/alertas-de-uso.html");
+        assert_eq!(help_url_for_path("/agendas"), ROOT);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 mod links;
 
-pub(crate) use links::{code_address, code_link, section_of, with_code_links};
+pub(crate) use links::{code_link, error_code_url, help_url_for_path, with_code_links};
 
 use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
@@ -11,7 +11,7 @@ use axum::Router;
 use axum::http::{StatusCode, Uri};
 use axum::response::{Html, IntoResponse as _};
 use axum::routing::get;
-use plantao_manual::{CodeExplanation, Embedded, Files, Manual, Page, QUERY_CHARS_MAX, SearchHit};
+use plantao_manual::{CodeExplanation, EmbeddedFiles, Manual, ManualFiles, Page, QUERY_CHARS_MAX, SearchHit};
 use plantao_messages::{Lang, codes};
 use std::borrow::Cow;
 use std::sync::{LazyLock, OnceLock};
@@ -30,9 +30,10 @@ const ASSETS: [(&str, &[u8]); 3] = [
 /// Long enough to wait for the first search, which builds the index.
 const PERMIT_TIMEOUT: Duration = Duration::from_secs(15);
 
-static FILES: OnceLock<Embedded> = OnceLock::new();
-static MANUAL: LazyLock<Manual> =
-    LazyLock::new(|| manual_of(files().iter().map(|&(path, bytes)| (path.to_owned(), Cow::Borrowed(bytes))).collect()));
+static FILES: OnceLock<EmbeddedFiles> = OnceLock::new();
+static MANUAL: LazyLock<Manual> = LazyLock::new(|| {
+    build_manual(files().iter().map(|&(path, bytes)| (path.to_owned(), Cow::Borrowed(bytes))).collect())
+});
 /// Readers need no password, so all of them share one thread, and never take a thread from the agenda.
 static PERMIT: Semaphore = Semaphore::const_new(1);
 
@@ -47,7 +48,7 @@ struct HelpPage {
     folded_html: String,
 }
 
-pub(crate) fn set_files(files: Embedded) {
+pub(crate) fn set_manual_files(files: EmbeddedFiles) {
     FILES.get_or_init(|| files);
 }
 
@@ -62,9 +63,9 @@ async fn show(uri: Uri) -> PageResult {
     }
     let fields = FormFields::parse(b"", uri.query().unwrap_or_default());
     let query: String = fields.get("busca").chars().take(QUERY_CHARS_MAX).collect();
-    let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, PERMIT.acquire()).await else { return Err(busy()) };
+    let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, PERMIT.acquire()).await else { return Err(busy_problem()) };
     // The blocking task holds the permit, because the task continues if the browser disconnects.
-    let screen = spawn_blocking(move || (HelpPage::of(&path, query), permit).0).await.map_err(|_| busy())?;
+    let screen = spawn_blocking(move || (HelpPage::of(&path, query), permit).0).await.map_err(|_| busy_problem())?;
     let status = if screen.page.is_none() && screen.query.is_empty() { StatusCode::NOT_FOUND } else { StatusCode::OK };
     Ok((status, Html(screen.render()?)).into_response())
 }
@@ -93,12 +94,12 @@ impl HelpPage {
     }
 }
 
-fn files() -> Embedded {
+fn files() -> EmbeddedFiles {
     FILES.get().copied().unwrap_or_default()
 }
 
-fn manual_of(sources: Files) -> Manual {
-    let explanations = codes::all().map(|code| CodeExplanation {
+fn build_manual(sources: ManualFiles) -> Manual {
+    let explanations = codes::all_codes().map(|code| CodeExplanation {
         number: code.number,
         what: code.what(Lang::PtBr),
         why: code.why(Lang::PtBr),
@@ -117,6 +118,6 @@ fn media_type(path: &str) -> &'static str {
     }
 }
 
-fn busy() -> Problem {
+fn busy_problem() -> Problem {
     Problem::new(StatusCode::SERVICE_UNAVAILABLE, "A ajuda está ocupada.", "Tente de novo em alguns segundos.")
 }

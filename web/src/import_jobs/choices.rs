@@ -44,8 +44,8 @@ impl ImportChoices {
                 None => corrections.set_ignored(table),
             }
         }
-        self.notes.iter().for_each(|(table, answer)| corrections.set_notes(table, *answer));
-        self.struck.iter().for_each(|(table, answer)| corrections.set_struck(table, *answer));
+        self.notes.iter().for_each(|(table, answer)| corrections.set_notes_answer(table, *answer));
+        self.struck.iter().for_each(|(table, answer)| corrections.set_struck_rows_answer(table, *answer));
         self.statuses.iter().for_each(|((table, word), status)| corrections.set_status(table, word, *status));
         for ((table, column), meaning) in &self.meanings {
             corrections.set_meaning(table, *column, *meaning);

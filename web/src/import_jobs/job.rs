@@ -57,21 +57,21 @@ impl ImportJob {
     }
 
     /// Waits up to `timeout` for the work to end, so that a small file needs no progress page.
-    pub(crate) async fn state_within(&self, timeout: Duration) -> JobState {
+    pub(crate) async fn wait_for_state(&self, timeout: Duration) -> JobState {
         let mut changes = self.state.subscribe();
         drop(tokio::time::timeout(timeout, changes.wait_for(|state| !state.stage.is_working())).await);
         self.state()
     }
 
     /// Begins a dry run, if the job is still as the person saw it.
-    pub(crate) fn preview(self: &Arc<Self>, seen_revision: u32, choices: ImportChoices, client: Cluster) {
-        self.begin(seen_revision, ImportWork { choices: Arc::new(choices), client, confirmed: None });
+    pub(crate) fn start_preview(self: &Arc<Self>, seen_revision: u32, choices: ImportChoices, client: Cluster) {
+        self.start_work(seen_revision, ImportWork { choices: Arc::new(choices), client, confirmed: None });
     }
 
     /// Imports the data that this revision's preview showed. A second click finds a newer revision, and does nothing.
-    pub(crate) fn confirm(self: &Arc<Self>, seen_revision: u32, client: Cluster) {
+    pub(crate) fn start_import(self: &Arc<Self>, seen_revision: u32, client: Cluster) {
         if let JobState { choices, stage: JobStage::Previewed { report, .. }, .. } = self.state() {
-            self.begin(seen_revision, ImportWork { choices, client, confirmed: Some(report) });
+            self.start_work(seen_revision, ImportWork { choices, client, confirmed: Some(report) });
         }
     }
 
@@ -79,7 +79,7 @@ impl ImportJob {
         self.state.send_if_modified(|state| {
             let JobStage::Working(step, _) = state.stage else { return false };
             state.revision += 1;
-            state.stage = JobStage::Failed(interrupted(step));
+            state.stage = JobStage::Failed(interrupted_problem(step));
             true
         });
     }
@@ -97,7 +97,7 @@ impl ImportJob {
         let earlier = work::stored_corrections(client, &choices).await?;
         let writing = tokio::task::spawn_blocking(move || {
             let _permit = permit;
-            work::write_refused(&file, (&choices, earlier), part, &rows)
+            work::refused_rows_csv(&file, (&choices, earlier), part, &rows)
         });
         writing.await.map_err(|_| Problem::unavailable())?
     }
@@ -114,7 +114,7 @@ impl ImportJob {
         if state.stage.is_working() { Duration::ZERO } else { state.last_used.elapsed() }
     }
 
-    fn begin(self: &Arc<Self>, seen_revision: u32, work: ImportWork) {
+    fn start_work(self: &Arc<Self>, seen_revision: u32, work: ImportWork) {
         let step = work.first_step();
         let is_begun = self.state.send_if_modified(|state| {
             if state.revision != seen_revision || state.stage.is_confirmed() {
@@ -172,12 +172,12 @@ impl JobRun {
 impl Drop for JobRun {
     fn drop(&mut self) {
         if let JobStage::Working(step, _) = self.job.state().stage {
-            self.set_stage(JobStage::Failed(interrupted(step)));
+            self.set_stage(JobStage::Failed(interrupted_problem(step)));
         }
     }
 }
 
-fn interrupted(step: JobStep) -> Problem {
+fn interrupted_problem(step: JobStep) -> Problem {
     let (what, fix) = match step {
         JobStep::Preview | JobStep::Recheck => ("A conferência foi interrompida.", "Nada foi importado."),
         JobStep::Write => (

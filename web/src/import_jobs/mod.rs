@@ -99,28 +99,28 @@ impl ImportJobs {
     }
 
     pub(crate) fn discard(&self, session: &str) {
-        self.forget(|job| job.session == session);
+        self.remove_matching(|job| job.session == session);
     }
 
     /// Forgets the job whose result is this import.
     pub(crate) fn discard_result(&self, import: Id) {
-        self.forget(|job| matches!(job.state().stage, JobStage::Done(report) if report.id == Some(import)));
+        self.remove_matching(|job| matches!(job.state().stage, JobStage::Done(report) if report.id == Some(import)));
     }
 
     /// Discards all jobs at shutdown. The process would otherwise wait for the threads that read files.
     pub(crate) fn discard_all(&self) {
-        self.forget(|_| true);
+        self.remove_matching(|_| true);
     }
 
     /// Periodically drops idle jobs. Never returns.
-    pub(crate) async fn sweep(&self) {
+    pub(crate) async fn drop_idle_jobs(&self) {
         loop {
             tokio::time::sleep(SWEEP_PAUSE).await;
-            self.forget(|job| job.idle_time() > LIFETIME);
+            self.remove_matching(|job| job.idle_time() > LIFETIME);
         }
     }
 
-    fn forget(&self, is_over: impl Fn(&ImportJob) -> bool) {
+    fn remove_matching(&self, is_over: impl Fn(&ImportJob) -> bool) {
         self.jobs().extract_if(.., |job| is_over(job)).for_each(|job| job.stop());
     }
 

@@ -31,7 +31,8 @@ impl ImportWork {
 
     pub(super) async fn run(&self, file: &UploadedFile, on_progress: OnProgress<'_>) -> Result<JobStage, Problem> {
         on_progress(self.first_step(), JobProgress::Reading);
-        let export = Arc::new(open(file, &self.choices, stored_corrections(&self.client, &self.choices).await?)?);
+        let export =
+            Arc::new(open_export(file, &self.choices, stored_corrections(&self.client, &self.choices).await?)?);
         let preview = self.import(&export, self.first_step(), self.choices.dry_run_options(), on_progress).await?;
         if preview.stopped_code == Some(Fault::OlderExport.number()) {
             let what = "Este arquivo é mais antigo do que o último desta origem, e desfaria correções.";
@@ -62,7 +63,7 @@ impl ImportWork {
         options: ImportOptions,
         on_progress: OnProgress<'_>,
     ) -> Result<ImportReport, Problem> {
-        let counts = Phase::ALL.map(|phase| (phase, export.count(phase)));
+        let counts = Phase::ALL.map(|phase| (phase, export.entry_count(phase)));
         let total = counts.iter().map(|(_, count)| count).sum();
         let since = Instant::now();
         let report_progress = |progress: plantao_import::ImportProgress| {
@@ -79,14 +80,14 @@ pub(super) async fn stored_corrections(client: &Cluster, choices: &ImportChoices
     Ok(Importer::new(client).with_options(choices.write_options()).remembered_corrections().await?)
 }
 
-pub(super) fn write_refused(
+pub(super) fn refused_rows_csv(
     file: &UploadedFile,
     (choices, earlier): (&ImportChoices, Corrections),
     part: u32,
     rows: &[(u32, String)],
 ) -> Result<Vec<u8>, Problem> {
     let mut table = Vec::new();
-    open(file, choices, earlier)?.write_refused(part, rows, &mut table).map_err(unreadable)?;
+    open_export(file, choices, earlier)?.write_refused_rows(part, rows, &mut table).map_err(unreadable_problem)?;
     Ok(table)
 }
 
@@ -99,13 +100,12 @@ fn is_same_preview(one: &ImportReport, other: &ImportReport) -> bool {
     tallies(one) == tallies(other) && one.duplicate_count == other.duplicate_count
 }
 
-fn open(file: &UploadedFile, choices: &ImportChoices, earlier: Corrections) -> Result<Export, Problem> {
-    Export::from_upload(&file.name, copy_to_memory(file).map_err(unreadable)?, choices.read_options(earlier)).map_err(
-        |_| {
+fn open_export(file: &UploadedFile, choices: &ImportChoices, earlier: Corrections) -> Result<Export, Problem> {
+    Export::from_upload(&file.name, copy_to_memory(file).map_err(unreadable_problem)?, choices.read_options(earlier))
+        .map_err(|_| {
             let what = "O arquivo tem partes demais, ou não pôde ser aberto.";
             Problem::new(StatusCode::OK, what, "Nada foi importado. Divida-o, ou peça à TI que o importe.")
-        },
-    )
+        })
 }
 
 /// Copies the upload to an in-memory file. The readers need a plaintext file, and the disk must hold only the encrypted spool.
@@ -119,7 +119,7 @@ fn copy_to_memory(file: &UploadedFile) -> io::Result<File> {
     Ok(plain)
 }
 
-fn unreadable(error: io::Error) -> Problem {
+fn unreadable_problem(error: io::Error) -> Problem {
     crate::log(format_args!("warning: the upload of an import cannot be read: {}", error.kind()));
     let what = "O computador desta unidade não conseguiu ler o arquivo.";
     Problem::new(StatusCode::INTERNAL_SERVER_ERROR, what, "Envie-o de novo. Se continuar, avise a TI.")

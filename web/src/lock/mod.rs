@@ -70,7 +70,7 @@ impl ServerLock {
         let phase = watch::Sender::new(LockPhase::Unlocked);
         let permit = Arc::new(Semaphore::new(1));
         let lock = Self { options, phase, pages: OnceLock::new(), attempts: PasswordAttempts::default(), permit };
-        if lock.folder_without_key().is_some() {
+        if lock.folder_missing_key().is_some() {
             lock.phase.send_replace(LockPhase::Locked(None));
         }
         Arc::new(lock)
@@ -86,7 +86,7 @@ impl ServerLock {
             "this server is locked; type its unlock code at {}{UNLOCK_CODE_PATH}",
             self.options.origin("")
         ));
-        while let Some(folder) = self.folder_without_key() {
+        while let Some(folder) = self.folder_missing_key() {
             self.phase.send_replace(match spawn_blocking(move || folder.lock_reason()).await {
                 Ok(Ok(None)) => LockPhase::Unlocking,
                 Ok(Ok(Some(word))) => LockPhase::Locked(Some(LockReason::named(&word))),
@@ -149,7 +149,7 @@ impl ServerLock {
             pages = pages.route("/raiz.crt", get((headers, pem)));
         }
         if scheme == Scheme::Http {
-            pages = pages.layer(from_fn(middleware::only_inside));
+            pages = pages.layer(from_fn(middleware::refuse_outside_clients));
         }
         // restic sends no origin, and would take the 403 of that check as final.
         let no_backups =
@@ -176,10 +176,10 @@ impl ServerLock {
 
     /// Reads the key folder on each call, because `plantaod lock` may change it while the web app runs.
     fn folder(&self) -> Option<KeyFolder> {
-        KeyFolder::of(&self.options.credentials().key)
+        KeyFolder::of_key_file(&self.options.credentials().key)
     }
 
-    fn folder_without_key(&self) -> Option<KeyFolder> {
+    fn folder_missing_key(&self) -> Option<KeyFolder> {
         self.folder().filter(|_| !self.options.credentials().key.exists())
     }
 }

@@ -51,12 +51,12 @@ pub(super) async fn show(State((lock, scheme)): State<(Arc<ServerLock>, Scheme)>
             "Isto não foi salvo.",
             "Repita depois que o computador for desbloqueado.",
         );
-        return LockScreen { problem: Some(unsaved), stays_open: true, ..screen }.answer();
+        return LockScreen { problem: Some(unsaved), stays_open: true, ..screen }.render_response();
     }
     if screen.phase == LockPhase::Unlocked && head.uri.query() == Some("aberto") {
         return Ok(Redirect::to("/").into_response());
     }
-    screen.answer()
+    screen.render_response()
 }
 
 pub(super) async fn submit_unlock_code(
@@ -68,7 +68,7 @@ pub(super) async fn submit_unlock_code(
     let refusal = |what, fix| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
     let problem = match check_unlock_code(&lock, &screen, &head, body).await {
         Ok(UnlockCodeResult::Right) if screen.phase == LockPhase::Unlocked => {
-            return LockScreen { is_code_correct: true, ..screen }.answer();
+            return LockScreen { is_code_correct: true, ..screen }.render_response();
         }
         Ok(UnlockCodeResult::Opened | UnlockCodeResult::Right) => {
             let mut phase = lock.phase.subscribe();
@@ -85,7 +85,7 @@ pub(super) async fn submit_unlock_code(
         ),
         Err(problem) => problem,
     };
-    LockScreen { problem: Some(problem), ..screen }.answer()
+    LockScreen { problem: Some(problem), ..screen }.render_response()
 }
 
 async fn check_unlock_code(
@@ -104,7 +104,7 @@ async fn check_unlock_code(
     let folder = lock
         .folder()
         .ok_or_else(|| unchecked(StatusCode::CONFLICT, "Este computador não usa código de desbloqueio."))?;
-    lock.attempts.count(*peer, &head.headers, Instant::now())?;
+    lock.attempts.count_attempt(*peer, &head.headers, Instant::now())?;
     let Ok(Ok(body)) = timeout(FORM_LIMITS.1, to_bytes(body, FORM_LIMITS.0)).await else {
         return Err(Problem::invalid("O formulário é grande demais ou chegou incompleto."));
     };
@@ -138,7 +138,7 @@ impl LockScreen {
         }
     }
 
-    fn answer(self) -> PageResult {
+    fn render_response(self) -> PageResult {
         let usual = if self.phase == LockPhase::Unlocked { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
         Ok((self.problem.as_ref().map_or(usual, |problem| problem.status), Html(self.render()?)).into_response())
     }
@@ -154,7 +154,7 @@ impl LockScreen {
     }
 
     /// Returns the cause and the next step. Outside clients learn neither the cause nor whether an unlocked server has a lock.
-    fn sentences(&self) -> [String; 2] {
+    fn cause_and_next_step(&self) -> [String; 2] {
         match self.phase {
             LockPhase::Unlocking => ["O Plantão está iniciando, e esta página segue sozinha.", "Se demorar mais de dois minutos, avise a TI."],
             _ if !self.is_inside => ["O código de desbloqueio só pode ser digitado dentro da clínica.", "Fale com alguém que esteja na unidade."],

@@ -13,7 +13,7 @@ mod protection;
 mod public;
 pub(crate) mod shared;
 
-pub(crate) use account::sign_in::remember_sessions;
+pub(crate) use account::sign_in::session_list_cookie;
 
 use crate::App;
 use axum::Router;
@@ -24,11 +24,11 @@ use std::sync::Arc;
 const SUPPORT: &str = concat!(include_str!("../../assets/needs.js"), include_str!("../../assets/support.js"));
 
 /// Returns the routes without personal data, which are also served over plain HTTP.
-pub(crate) fn public() -> Router<Arc<App>> {
+pub(crate) fn public_routes() -> Router<Arc<App>> {
     Router::new()
         .route("/", get(public::status::show))
         .route("/pulso", get(public::status::heartbeat))
-        .route("/raiz.crt", get(public::status::root))
+        .route("/raiz.crt", get(public::status::download_root_certificate))
         .route("/style.css", asset("text/css; charset=utf-8", include_str!("../../assets/style.css")))
         .route("/agenda.css", asset("text/css; charset=utf-8", include_str!("../../assets/agenda.css")))
         .route("/live.js", asset("text/javascript; charset=utf-8", include_str!("../../assets/live.js")))
@@ -58,16 +58,16 @@ pub(crate) fn public() -> Router<Arc<App>> {
         .merge(crate::help::routes::<Arc<App>>())
 }
 
-pub(crate) fn all() -> Router<Arc<App>> {
-    public()
+pub(crate) fn all_routes() -> Router<Arc<App>> {
+    public_routes()
         .route("/entrar", get_post(account::sign_in::form, account::sign_in::sign_in))
-        .route("/inicio", get(account::sign_in::home))
-        .route("/trocar", post(account::sign_in::lock))
+        .route("/inicio", get(account::sign_in::redirect_home))
+        .route("/trocar", post(account::sign_in::lock_session))
         .route("/sair", post(account::sign_in::sign_out))
         .route("/prorrogar", get_post(public::extension::form, public::extension::save))
         .route("/senha", get_post(account::password::form, account::password::save))
         .route("/presenca", get(public::status::heartbeat_of_person))
-        .route("/convite/{token}", get_post(account::invitation::form, account::invitation::accept))
+        .route("/convite/{token}", get_post(account::invitation::show_form, account::invitation::accept_invitation))
         .route(
             "/agenda",
             get_post(agenda::calendar::show, shared::routing::uncancellable(agenda::calendar::undo_last_change)),
@@ -81,37 +81,37 @@ pub(crate) fn all() -> Router<Arc<App>> {
         .route("/desfazer", get_post(agenda::undo_day::plan, agenda::undo_day::apply))
         .route("/mudancas", get(agenda::changes::show))
         .route("/pendencias", get(agenda::pending::list))
-        .route("/pendencia", get_post(agenda::pending::show, agenda::pending::resolve))
+        .route("/pendencia", get_post(agenda::pending::show, agenda::pending::resolve_item))
         .route("/pacientes", get_post(shared::patients::search, shared::patients::search))
         .route("/paciente", get_post(patients::registration::form, patients::registration::save))
-        .route("/parecidos", get_post(patients::duplicates::show, patients::duplicates::decide))
+        .route("/parecidos", get_post(patients::duplicates::show, patients::duplicates::declare_distinct))
         .route("/juntar", get_post(patients::merge::show, patients::merge::save))
         .route("/prontuario", get_post(chart::overview::show, chart::overview::save))
         .route("/prontuario/retido", post(chart::decisions::decide_held_item))
         .route("/prontuario/coluna", post(chart::decisions::decide_column))
         .route("/registro", get_post(chart::record::show, chart::record::save))
-        .route("/registro/arquivo", get(chart::record::file))
+        .route("/registro/arquivo", get(chart::record::download_attachment))
         .route("/fotos", get_post(files::photos::show, files::photos::add))
         .route("/foto", get(files::viewer::show))
-        .route("/imagem", get(files::download::send))
+        .route("/imagem", get(files::download::serve_image))
         .route("/documentos", get_post(files::documents::show, files::documents::add))
         .route("/documento", get(files::viewer::show))
-        .route("/arquivo", get_post(files::download::download, files::list::change))
+        .route("/arquivo", get_post(files::download::download, files::list::change_file))
         .route("/termos/arquivo", get(files::consents::inline_consent_form))
         .route("/termos", get_post(files::consents::show, files::consents::add))
         .route("/revogar", post(files::consents::revoke))
-        .route("/importar", get_post(import::show, import::receive))
-        .route("/importar/aprovar", post(import::tasks::approve))
+        .route("/importar", get_post(import::show, import::receive_upload))
+        .route("/importar/aprovar", post(import::tasks::approve_held_records))
         .route("/importar/desfazer", get_post(import::undo::show, import::undo::apply))
         .route("/importacao", get_post(import::job::show, import::job::submit))
-        .route("/importacao.csv", get(import::job::download))
+        .route("/importacao.csv", get(import::job::download_refused_rows))
         .route("/protecao", get_post(protection::show, protection::save))
         .route("/pessoas", get_post(management::people::list, management::people::change))
         .route("/programas", get_post(management::programs::list, management::programs::change))
         .route("/pessoa", get_post(management::people::person::form, management::people::person::save))
         .route("/unidade", get_post(management::unit::show, management::unit::change))
         .route("/acessos", get(audit_trail::show))
-        .route("/acessos.csv", get(audit_trail::export))
+        .route("/acessos.csv", get(audit_trail::export_csv))
         .merge(privacy::routes())
 }
 

@@ -10,7 +10,7 @@ const REPEAT_EVERY: Duration = Duration::from_secs(15);
 const RETRY_EVERY: Duration = Duration::from_secs(3);
 
 /// Repeats the offer for as long as the web app runs.
-pub(crate) async fn announce(app: &App) {
+pub(crate) async fn announce_address(app: &App) {
     let request = OfferRepositoriesRequest {
         address: app.options.origin("").trim_start_matches("https://").to_owned(),
         ca_pem: app.root_pem.clone().unwrap_or_default(),

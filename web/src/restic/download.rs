@@ -1,7 +1,7 @@
 //! Serves restic's lists and files. An error midway aborts the response, so restic never takes a part for the whole.
 
 use super::request::RequestedRange;
-use super::{Refusal, Repository};
+use super::{Repository, ResticError};
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
@@ -19,16 +19,20 @@ const PREFETCHED_CHUNKS: usize = 2;
 
 impl Repository {
     /// Version 1 of the protocol lists only names, and version 2 sizes too.
-    pub(super) async fn list(self, kind: v1::RepositoryFileKind, headers: &HeaderMap) -> Result<Response, Refusal> {
+    pub(super) async fn list_files(
+        self,
+        kind: v1::RepositoryFileKind,
+        headers: &HeaderMap,
+    ) -> Result<Response, ResticError> {
         let has_sizes = headers.get("accept").is_some_and(|accept| accept == VERSION_2);
-        let first = self.page(kind, Bytes::new()).await?;
+        let first = self.list_files_page(kind, Bytes::new()).await?;
         let further = stream::try_unfold(first.next_page_token.clone(), move |token| {
             let repository = self.clone();
             async move {
                 if token.is_empty() {
                     return Ok::<_, Error>(None);
                 }
-                let page = repository.page(kind, token).await?;
+                let page = repository.list_files_page(kind, token).await?;
                 Ok(Some((page.files, page.next_page_token)))
             }
         });
@@ -49,7 +53,7 @@ impl Repository {
         Ok((content_type, Body::from_stream(open.chain(entries).chain(close))).into_response())
     }
 
-    pub(super) async fn page(
+    pub(super) async fn list_files_page(
         &self,
         kind: v1::RepositoryFileKind,
         page_token: Bytes,
@@ -58,37 +62,43 @@ impl Repository {
         self.node.list_repository(request).await
     }
 
-    pub(super) async fn size(self, file: v1::RepositoryFile) -> Result<Response, Refusal> {
-        let bytes = self.read(file, 0, 0).await?.bytes;
+    pub(super) async fn file_size_response(self, file: v1::RepositoryFile) -> Result<Response, ResticError> {
+        let bytes = self.read_range(file, 0, 0).await?.bytes;
         Ok([("content-type", BINARY.to_owned()), ("content-length", bytes.to_string())].into_response())
     }
 
-    pub(super) async fn download(self, file: v1::RepositoryFile, headers: &HeaderMap) -> Result<Response, Refusal> {
-        let asked = headers.get("range").and_then(|range| RequestedRange::parse(range.to_str().ok()?));
-        let wanted = match asked.unwrap_or(RequestedRange::Between(0, u64::MAX)) {
-            last @ RequestedRange::Last(_) => last.within(self.clone().read(file.clone(), 0, 0).await?.bytes),
-            between => between.within(u64::MAX),
+    pub(super) async fn download_file(
+        self,
+        file: v1::RepositoryFile,
+        headers: &HeaderMap,
+    ) -> Result<Response, ResticError> {
+        let requested_range = headers.get("range").and_then(|range| RequestedRange::parse(range.to_str().ok()?));
+        let wanted = match requested_range.unwrap_or(RequestedRange::Between(0, u64::MAX)) {
+            last @ RequestedRange::Last(_) => {
+                last.clamp_to_file(self.clone().read_range(file.clone(), 0, 0).await?.bytes)
+            }
+            between => between.clamp_to_file(u64::MAX),
         };
-        let first = self.clone().read(file.clone(), wanted.start, wanted.end - wanted.start).await?;
+        let first = self.clone().read_range(file.clone(), wanted.start, wanted.end - wanted.start).await?;
         let start = wanted.start;
         let end = wanted.end.min(first.bytes);
         if start >= end {
-            return Err(Refusal::PAST_THE_END);
+            return Err(ResticError::PAST_THE_END);
         }
         let further = stream::iter((start + first.data.len() as u64..end).step_by(CHUNK_BYTES as usize))
-            .map(move |offset| self.clone().read(file.clone(), offset, end - offset))
+            .map(move |offset| self.clone().read_range(file.clone(), offset, end - offset))
             .buffered(PREFETCHED_CHUNKS)
             .map_ok(|read| read.data);
         let body = Body::from_stream(stream::iter([Ok(first.data)]).chain(further));
         let head = [("content-type", BINARY.to_owned()), ("content-length", (end - start).to_string())];
         let range = [("content-range", format!("bytes {start}-{}/{}", end - 1, first.bytes))];
-        Ok(match asked {
+        Ok(match requested_range {
             Some(_) => (StatusCode::PARTIAL_CONTENT, head, range, body).into_response(),
             None => (head, body).into_response(),
         })
     }
 
-    async fn read(
+    async fn read_range(
         self,
         file: v1::RepositoryFile,
         offset: u64,

@@ -14,7 +14,7 @@ mod refusal;
 mod request;
 mod upload;
 
-pub(crate) use announce::announce;
+pub(crate) use announce::announce_address;
 pub(crate) use upload::UploadMemory;
 
 use crate::App;
@@ -26,7 +26,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::any;
 use plantao_client::Cluster;
 use plantao_proto::public::v1;
-use refusal::Refusal;
+use refusal::ResticError;
 use request::RepositoryTarget;
 use std::sync::Arc;
 use std::time::Instant;
@@ -50,14 +50,14 @@ async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
     let peer = request.extensions().get::<Peer>().copied();
     let headers = request.headers().clone();
     let mut response = match peer {
-        Some(peer) if app.restic_attempts.has_one_left(peer, &headers, Instant::now()) => {
-            let response = answer(&app, request).await.unwrap_or_else(Refusal::into_response);
+        Some(peer) if app.restic_attempts.has_attempt_left(peer, &headers, Instant::now()) => {
+            let response = handle_request(&app, request).await.unwrap_or_else(ResticError::into_response);
             if response.status() == StatusCode::UNAUTHORIZED {
-                drop(app.restic_attempts.count(peer, &headers, Instant::now()));
+                drop(app.restic_attempts.count_attempt(peer, &headers, Instant::now()));
             }
             response
         }
-        _ => Refusal::TOO_MANY_ATTEMPTS.into_response(),
+        _ => ResticError::TOO_MANY_ATTEMPTS.into_response(),
     };
     for (name, value) in [("cache-control", "no-store"), ("x-content-type-options", "nosniff")] {
         response.headers_mut().insert(name, HeaderValue::from_static(value));
@@ -65,23 +65,23 @@ async fn serve(State(app): State<Arc<App>>, request: Request) -> Response {
     response
 }
 
-async fn answer(app: &App, request: Request) -> Result<Response, Refusal> {
+async fn handle_request(app: &App, request: Request) -> Result<Response, ResticError> {
     let (head, body) = request.into_parts();
-    let (path, as_of_ms) = request::without_time(head.uri.path());
+    let (path, as_of_ms) = request::strip_as_of_time(head.uri.path());
     let (path, reports) = request::strip_reported(&path);
-    let (repository, target) = request::target(&path).ok_or(Refusal::NO_SUCH_PATH)?;
-    let (user, password) = request::login(&head.headers).ok_or(Refusal::NO_LOGIN)?;
+    let (repository, target) = request::parse_target(&path).ok_or(ResticError::NO_SUCH_PATH)?;
+    let (user, password) = request::basic_auth_credentials(&head.headers).ok_or(ResticError::NO_LOGIN)?;
     let installation =
         head.headers.get("plantao-installation").map(|id| id.as_bytes().to_vec()).unwrap_or_default().into();
     let access =
         v1::RepositoryAccess { repository: repository.to_owned(), user, password, as_of_ms, reports, installation };
     let repository = Repository { node: app.cluster_view.borrow().own_node.clone(), access };
     match (head.method, target) {
-        (Method::GET, RepositoryTarget::List(kind)) => return repository.list(kind, &head.headers).await,
-        (Method::HEAD, RepositoryTarget::File(file)) => return repository.size(file).await,
-        (Method::GET, RepositoryTarget::File(file)) => return repository.download(file, &head.headers).await,
+        (Method::GET, RepositoryTarget::List(kind)) => return repository.list_files(kind, &head.headers).await,
+        (Method::HEAD, RepositoryTarget::File(file)) => return repository.file_size_response(file).await,
+        (Method::GET, RepositoryTarget::File(file)) => return repository.download_file(file, &head.headers).await,
         (Method::POST, RepositoryTarget::File(file)) => {
-            repository.upload(&app.restic, file, &head.headers, body).await?
+            repository.upload_file(&app.restic, file, &head.headers, body).await?
         }
         (Method::DELETE, RepositoryTarget::File(file)) => {
             let request = v1::DeleteRepositoryFileRequest { access: Some(repository.access), file: Some(file) };
@@ -89,28 +89,28 @@ async fn answer(app: &App, request: Request) -> Result<Response, Refusal> {
         }
         // The repository exists as soon as its account does.
         (Method::POST, RepositoryTarget::Root) => {
-            drop(repository.page(v1::RepositoryFileKind::Lock, Default::default()).await?)
+            drop(repository.list_files_page(v1::RepositoryFileKind::Lock, Default::default()).await?)
         }
-        (Method::POST, RepositoryTarget::Failure) => return repository.report_failure(&head.headers).await,
-        (Method::POST, RepositoryTarget::Complete(snapshot)) => repository.report_complete(snapshot).await?,
+        (Method::POST, RepositoryTarget::Failure) => return repository.report_failed_backup(&head.headers).await,
+        (Method::POST, RepositoryTarget::Complete(snapshot)) => repository.report_complete_backup(snapshot).await?,
         (Method::POST, RepositoryTarget::Installation) => {
             repository
                 .node
                 .report_installation(v1::ReportInstallationRequest { access: Some(repository.access) })
                 .await?;
         }
-        (Method::DELETE, RepositoryTarget::Root) => return Err(Refusal::WHOLE_REPOSITORY),
-        _ => return Err(Refusal::OTHER_METHOD),
+        (Method::DELETE, RepositoryTarget::Root) => return Err(ResticError::WHOLE_REPOSITORY),
+        _ => return Err(ResticError::OTHER_METHOD),
     }
     Ok(StatusCode::OK.into_response())
 }
 
 impl Repository {
     /// Records a failed backup. restic prints only a refusal's status, so this tells the script why a pack would be refused.
-    async fn report_failure(&self, headers: &HeaderMap) -> Result<Response, Refusal> {
+    async fn report_failed_backup(&self, headers: &HeaderMap) -> Result<Response, ResticError> {
         self.node.report_failed_backup(v1::ReportFailedBackupRequest { access: Some(self.access.clone()) }).await?;
         let pack = v1::RepositoryFile { kind: v1::RepositoryFileKind::Pack.into(), name: vec![0; 32].into() };
-        self.admit(pack, PACK_BYTES).await?;
+        self.request_upload_admission(pack, PACK_BYTES).await?;
         let is_portuguese = headers.get("accept-language").is_some_and(|wanted| wanted.as_bytes().starts_with(b"pt"));
         let noted = if is_portuguese {
             "O Plantão anotou a falha do backup.\n"
@@ -120,7 +120,7 @@ impl Repository {
         Ok(noted.into_response())
     }
 
-    async fn report_complete(&self, snapshot: Vec<u8>) -> Result<(), Refusal> {
+    async fn report_complete_backup(&self, snapshot: Vec<u8>) -> Result<(), ResticError> {
         let request = v1::ReportCompleteBackupRequest { access: Some(self.access.clone()), snapshot: snapshot.into() };
         self.node.report_complete_backup(request).await?;
         Ok(())

@@ -7,9 +7,9 @@ use plantao_text::code;
 use std::borrow::Cow;
 
 /// From 0.18.1 on, restic gives up at once on 401, 403, 404, 416 and 507, and retries after any other status.
-pub(super) struct Refusal(StatusCode, Cow<'static, str>);
+pub(super) struct ResticError(StatusCode, Cow<'static, str>);
 
-impl Refusal {
+impl ResticError {
     pub(super) const NO_SUCH_PATH: Self = Self::new(
         StatusCode::NOT_FOUND,
         "a restic repository has no such path; use the address that `plantao computer add` printed",
@@ -45,7 +45,7 @@ impl Refusal {
     }
 }
 
-impl From<Error> for Refusal {
+impl From<Error> for ResticError {
     fn from(error: Error) -> Self {
         // Send 404 only if the node says so, because restic takes it to mean that the file or the repository does not exist.
         let status = match error.code() {

@@ -21,7 +21,7 @@ pub(super) enum RepositoryTarget {
 }
 
 /// Strips `/at/MILLISECONDS` from a path. Returns the remaining path and that time, or 0.
-pub(super) fn without_time(path: &str) -> (Cow<'_, str>, i64) {
+pub(super) fn strip_as_of_time(path: &str) -> (Cow<'_, str>, i64) {
     let split = || {
         let (repository, rest) = path.strip_prefix("/restic/")?.split_once('/')?;
         let (time, rest) = rest.strip_prefix("at/")?.split_once('/')?;
@@ -40,7 +40,7 @@ pub(super) fn strip_reported(path: &str) -> (Cow<'_, str>, bool) {
 }
 
 /// Splits a path into the repository's name and the target within the repository.
-pub(super) fn target(path: &str) -> Option<(&str, RepositoryTarget)> {
+pub(super) fn parse_target(path: &str) -> Option<(&str, RepositoryTarget)> {
     let path = path.strip_prefix("/restic/")?;
     let (repository, rest) = path.split_once('/').unwrap_or((path, ""));
     let (directory, name) = rest.split_once('/').unwrap_or((rest, ""));
@@ -70,7 +70,7 @@ pub(super) fn target(path: &str) -> Option<(&str, RepositoryTarget)> {
 }
 
 /// Returns the user and password of HTTP basic authentication.
-pub(super) fn login(headers: &HeaderMap) -> Option<(String, String)> {
+pub(super) fn basic_auth_credentials(headers: &HeaderMap) -> Option<(String, String)> {
     let (scheme, encoded) = headers.get("authorization")?.to_str().ok()?.split_once(' ')?;
     let both = String::from_utf8(BASE64.decode(encoded.trim().as_bytes()).ok()?).ok()?;
     let (user, password) = both.split_once(':').filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
@@ -100,7 +100,7 @@ impl RequestedRange {
     }
 
     /// Returns the part of the range that lies within a file of `bytes` bytes, which may be empty.
-    pub(super) fn within(self, bytes: u64) -> Range<u64> {
+    pub(super) fn clamp_to_file(self, bytes: u64) -> Range<u64> {
         match self {
             Self::Between(start, end) => start..end.min(bytes),
             Self::Last(length) => bytes.saturating_sub(length)..bytes,
@@ -118,34 +118,37 @@ mod tests {
     fn path_parses_to_one_target_in_one_repository_or_is_rejected() {
         let name = "ab".repeat(32);
         let pack = RepositoryFile { kind: Kind::Pack.into(), name: vec![0xab; 32].into() };
-        assert_eq!(target(&format!("/restic/caixa/data/{name}")), Some(("caixa", RepositoryTarget::File(pack))));
-        assert_eq!(target("/restic/caixa/"), Some(("caixa", RepositoryTarget::Root)));
-        assert_eq!(target("/restic/caixa/keys/"), Some(("caixa", RepositoryTarget::List(Kind::Key))));
+        assert_eq!(parse_target(&format!("/restic/caixa/data/{name}")), Some(("caixa", RepositoryTarget::File(pack))));
+        assert_eq!(parse_target("/restic/caixa/"), Some(("caixa", RepositoryTarget::Root)));
+        assert_eq!(parse_target("/restic/caixa/keys/"), Some(("caixa", RepositoryTarget::List(Kind::Key))));
         let (upper, nested) = (format!("data/{}", name.to_uppercase()), format!("../outro/data/{name}"));
         for bad in ["config/", "data/ab", "data/../config", "/config", "other/", &upper, &nested] {
-            assert_eq!(target(&format!("/restic/caixa/{bad}")), None, "{bad}");
+            assert_eq!(parse_target(&format!("/restic/caixa/{bad}")), None, "{bad}");
         }
     }
 
     #[test]
     fn time_in_the_path_must_be_a_number() {
-        assert_eq!(without_time("/restic/caixa/at/1700/keys/"), ("/restic/caixa/keys/".into(), 1700));
-        assert_eq!(without_time("/restic/at/keys/"), ("/restic/at/keys/".into(), 0));
+        assert_eq!(strip_as_of_time("/restic/caixa/at/1700/keys/"), ("/restic/caixa/keys/".into(), 1700));
+        assert_eq!(strip_as_of_time("/restic/at/keys/"), ("/restic/at/keys/".into(), 0));
         for bad in ["at/0/keys/", "at/-5/keys/", "at/ontem/keys/", "at/1/at/2/keys/"] {
-            assert_eq!(target(&without_time(&format!("/restic/caixa/{bad}")).0), None, "{bad}");
+            assert_eq!(parse_target(&strip_as_of_time(&format!("/restic/caixa/{bad}")).0), None, "{bad}");
         }
     }
 
     #[test]
     fn reported_segment_is_detected_and_stripped_from_the_path() {
         let (path, reports) = strip_reported("/restic/caixa/reported/complete/0a1b2c3d");
-        assert_eq!((target(&path), reports), (Some(("caixa", RepositoryTarget::Complete(vec![10, 27, 44, 61]))), true));
+        assert_eq!(
+            (parse_target(&path), reports),
+            (Some(("caixa", RepositoryTarget::Complete(vec![10, 27, 44, 61]))), true)
+        );
         assert_eq!(strip_reported("/restic/reported/keys/"), ("/restic/reported/keys/".into(), false));
     }
 
     #[test]
-    fn a_range_includes_its_last_byte_and_ends_with_the_file() {
-        let of_ten = |header| RequestedRange::parse(header).map(|wanted| wanted.within(10));
+    fn byte_range_is_inclusive_and_clamped_to_the_file_size() {
+        let of_ten = |header| RequestedRange::parse(header).map(|wanted| wanted.clamp_to_file(10));
         assert_eq!([of_ten("bytes=2-4"), of_ten("bytes=2-"), of_ten("bytes=8-99")], [2..5, 2..10, 8..10].map(Some));
         assert_eq!([of_ten("bytes=-3"), of_ten("bytes=-30")], [7..10, 0..10].map(Some));
         assert!(of_ten("bytes=10-").unwrap().is_empty());
@@ -156,20 +159,20 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn no_request_leads_outside_a_file_or_a_repository(
+        fn arbitrary_path_or_range_never_escapes_the_repository_or_file(
             path in "(/|\\.\\.|at/[0-9]{0,20}|reported|complete|data|keys|config|[0-9a-f]{63,65}|\\PC){0,6}",
             range in "(-|,|[0-9]{1,21}|\\PC){0,4}",
             encoded in "[A-Za-z0-9+/= ]{0,12}",
             bytes: u64,
         ) {
-            if let Some((repository, target)) = target(&strip_reported(&without_time(&format!("/restic/{path}")).0).0) {
+            if let Some((repository, target)) = parse_target(&strip_reported(&strip_as_of_time(&format!("/restic/{path}")).0).0) {
                 prop_assert!(!repository.contains('/'));
                 prop_assert!(!matches!(target, RepositoryTarget::File(file) if ![0, 32].contains(&file.name.len())));
             }
             let wanted = RequestedRange::parse(&format!("bytes={range}"));
-            prop_assert!(wanted.is_none_or(|wanted| wanted.within(bytes).end <= bytes));
+            prop_assert!(wanted.is_none_or(|wanted| wanted.clamp_to_file(bytes).end <= bytes));
             let headers = HeaderMap::from_iter([(axum::http::header::AUTHORIZATION, format!("Basic {encoded}").parse().unwrap())]);
-            prop_assert!(login(&headers).is_none_or(|(user, _)| !user.contains(':')));
+            prop_assert!(basic_auth_credentials(&headers).is_none_or(|(user, _)| !user.contains(':')));
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Receives a file from restic into memory, and passes it to the node.
 
-use super::{Refusal, Repository};
+use super::{Repository, ResticError};
 use axum::body::{Body, Bytes};
 use axum::http::HeaderMap;
 use futures_util::StreamExt as _;
@@ -30,36 +30,36 @@ impl Default for UploadMemory {
 }
 
 impl Repository {
-    pub(super) async fn upload(
+    pub(super) async fn upload_file(
         &self,
         memory: &UploadMemory,
         file: v1::RepositoryFile,
         headers: &HeaderMap,
         body: Body,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ResticError> {
         let length = headers.get("content-length").and_then(|length| length.to_str().ok()?.parse().ok());
         let admitted = match length {
-            Some(bytes) => self.admit(file, bytes).await,
-            None => Err(Refusal::NO_LENGTH),
+            Some(bytes) => self.request_upload_admission(file, bytes).await,
+            None => Err(ResticError::NO_LENGTH),
         };
         let head = match admitted {
             Ok(head) => head,
             Err(refusal) => return Err(drain_then_refuse(body, refusal).await),
         };
-        let bytes = u32::try_from(head.bytes).map_err(|_| Refusal::BROKEN_BODY)?;
+        let bytes = u32::try_from(head.bytes).map_err(|_| ResticError::BROKEN_BODY)?;
         let Ok(Ok(_permit)) = timeout(PERMIT_TIMEOUT, memory.0.acquire_many(bytes)).await else {
-            return Err(Refusal::BUSY);
+            return Err(ResticError::BUSY);
         };
-        let pieces = timeout(BODY_TIME_MAX, pieces(body, bytes as usize)).await.ok().flatten();
-        self.node.put_repository_file(head, pieces.ok_or(Refusal::BROKEN_BODY)?).await?;
+        let pieces = timeout(BODY_TIME_MAX, read_body_pieces(body, bytes as usize)).await.ok().flatten();
+        self.node.put_repository_file(head, pieces.ok_or(ResticError::BROKEN_BODY)?).await?;
         Ok(())
     }
 
-    pub(super) async fn admit(
+    pub(super) async fn request_upload_admission(
         &self,
         file: v1::RepositoryFile,
         bytes: u64,
-    ) -> Result<v1::AdmitRepositoryFileRequest, Refusal> {
+    ) -> Result<v1::AdmitRepositoryFileRequest, ResticError> {
         let head = v1::AdmitRepositoryFileRequest { access: Some(self.access.clone()), file: Some(file), bytes };
         self.node.admit_repository_file(head.clone()).await?;
         Ok(head)
@@ -67,14 +67,14 @@ impl Repository {
 }
 
 /// Drains the body for a while, then returns `refusal`. A client that is cut off while sending reports only a broken connection.
-async fn drain_then_refuse(body: Body, refusal: Refusal) -> Refusal {
+async fn drain_then_refuse(body: Body, refusal: ResticError) -> ResticError {
     let mut frames = body.into_data_stream();
     let _ = timeout(DISCARD_TIME_MAX, async { while matches!(frames.next().await, Some(Ok(_))) {} }).await;
     refusal
 }
 
 /// Reads the body in pieces. Returns `None` unless the body has exactly `missing` bytes.
-async fn pieces(body: Body, mut missing: usize) -> Option<Vec<Bytes>> {
+async fn read_body_pieces(body: Body, mut missing: usize) -> Option<Vec<Bytes>> {
     let mut frames = body.into_data_stream();
     let mut pieces = Vec::new();
     let mut piece = Vec::new();

@@ -10,10 +10,10 @@
 use crate::cluster::view::own_node;
 use crate::common::problem::Problem;
 use crate::gateway::client::{GatewayClient, HomeServerState};
-use crate::gateway::{Availability, BrowserId, LastServerReport, report, short_code};
+use crate::gateway::{Availability, BrowserId, LastServerReport, report_to_node, short_code};
 use crate::routes::service_worker::{TOKEN_HEADER, add_gateway_token, add_sessions_header, sessions_from_worker};
 use crate::server::cookies::{Cookie, cookie_prefix, read_cookie};
-use crate::server::listener::{Certificate, RemotePort};
+use crate::server::listener::{ListenerCertificate, RemotePort};
 use crate::server::middleware;
 use crate::server::middleware::REDIRECT_AS_HEADER;
 use crate::server::networks::{NetworkSide, Peer};
@@ -78,14 +78,14 @@ fn routes(app: &Arc<App>) -> Router {
     };
     let (app, pages) = (
         Arc::clone(app),
-        middleware::https_router(pages::all().route(server::UNLOCK_CODE_PATH, any(no_unlock_code)), app),
+        middleware::https_router(pages::all_routes().route(server::UNLOCK_CODE_PATH, any(no_unlock_code)), app),
     );
     fhir::routes(&app).fallback(async move |request: Request| {
         let mut response = match *request.method() {
             Method::OPTIONS => StatusCode::NO_CONTENT.into_response(),
             Method::POST => {
-                let location = locate(&app, request.extensions().get().copied()).await;
-                answer(&app, pages, request, &location).await.unwrap_or_else(refusal)
+                let location = locate_client(&app, request.extensions().get().copied()).await;
+                handle_wrapped_request(&app, pages, request, &location).await.unwrap_or_else(refusal_response)
             }
             _ => (
                 StatusCode::NOT_FOUND,
@@ -101,13 +101,13 @@ fn routes(app: &Arc<App>) -> Router {
 }
 
 /// Asks the node where the visitor connects from. Returns an empty location if the node does not answer.
-async fn locate(app: &App, port: Option<RemotePort>) -> Location {
+async fn locate_client(app: &App, port: Option<RemotePort>) -> Location {
     let node = own_node(&app.cluster_view.borrow(), ADMISSION_TIME_MAX);
     node.locate_visitor(LocateVisitorRequest { port: port.map_or(0, |port| port.0.into()) }).await.unwrap_or_default()
 }
 
 /// Builds the response for a request that was not executed.
-fn refusal(outcome: &'static str) -> Response {
+fn refusal_response(outcome: &'static str) -> Response {
     (
         if outcome == "wait" { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::FORBIDDEN },
         [(OUTCOME_HEADER, outcome)],
@@ -115,22 +115,27 @@ fn refusal(outcome: &'static str) -> Response {
         .into_response()
 }
 
-async fn answer(app: &App, pages: Router, request: Request, location: &Location) -> Result<Response, &'static str> {
-    let (open, browser) = app.gateway.enabled().zip(BrowserId::of(request.headers())).ok_or("unknown")?;
-    let brought = request.headers().get(TOKEN_HEADER).and_then(|gateway_token| {
+async fn handle_wrapped_request(
+    app: &App,
+    pages: Router,
+    request: Request,
+    location: &Location,
+) -> Result<Response, &'static str> {
+    let (open, browser) = app.gateway.enabled().zip(BrowserId::from_headers(request.headers())).ok_or("unknown")?;
+    let token_session = request.headers().get(TOKEN_HEADER).and_then(|gateway_token| {
         open.token_key.decrypt_token(browser, gateway_token.as_bytes(), app.gateway.now_ms())
     });
-    let token = brought.as_ref().map(|(_, unlocked)| unlocked.token.clone()).unwrap_or_default();
+    let token = token_session.as_ref().map(|(_, unlocked)| unlocked.token.clone()).unwrap_or_default();
     let is_of_frame = request
         .headers()
         .get("plantao-request")
         .is_some_and(|request_headers| FRAME_ASSET_REQUESTS.iter().any(|one| request_headers == one));
-    let (gateway_client, brought) = match admit(app, browser, token, request.headers(), location).await {
+    let (gateway_client, token_session) = match admit_browser(app, browser, token, request.headers(), location).await {
         Err("suspended") if is_of_frame => (GatewayClient::default(), None),
-        admitted => (admitted?, brought),
+        admitted => (admitted?, token_session),
     };
-    let ticket = brought.map_or_else(String::new, |(ticket, unlocked)| {
-        app.unlocked_sessions.adopt(&ticket, unlocked);
+    let ticket = token_session.map_or_else(String::new, |(ticket, unlocked)| {
+        app.unlocked_sessions.adopt_from_gateway(&ticket, unlocked);
         ticket
     });
     let people = sessions_from_worker(app, &open, browser, request.headers());
@@ -154,7 +159,7 @@ async fn answer(app: &App, pages: Router, request: Request, location: &Location)
     Ok(response)
 }
 
-async fn admit(
+async fn admit_browser(
     app: &App,
     browser: BrowserId,
     token: String,
@@ -162,7 +167,7 @@ async fn admit(
     location: &Location,
 ) -> Result<GatewayClient, &'static str> {
     let cluster_view = app.cluster_view.borrow().clone();
-    if app.gateway.service(&cluster_view) != Availability::Works {
+    if app.gateway.availability(&cluster_view) != Availability::Works {
         return Err("wait");
     }
     let server = headers.get("plantao-desk").map(HeaderValue::as_bytes);
@@ -171,7 +176,7 @@ async fn admit(
     let request = AdmitBrowserRequest { browser: browser.id(), token, early, beside_node_ids };
     let answer = own_node(&cluster_view, ADMISSION_TIME_MAX).admit_browser(request).await.or(Err("wait"))?;
     let is_away = !location.beside_node_ids.contains(&answer.node_id);
-    let report = LastServerReport::of(headers);
+    let report = LastServerReport::from_headers(headers);
     match answer.admission() {
         Admission::Unspecified => Err("unknown"),
         Admission::NotNeeded => Err("not-needed"),
@@ -180,7 +185,9 @@ async fn admit(
             needs_code: admission == Admission::PageMoved && is_away,
             is_away,
             browser: browser.id(),
-            last_heard: app.gateway.last_heard(answer.node_name, if is_away { report.without_stop() } else { report }),
+            last_heard: app
+                .gateway
+                .last_heard(answer.node_name, if is_away { report.without_saw_stop() } else { report }),
             unit: answer.unit,
             code: short_code(&browser.id()),
             origin: headers.get("origin").and_then(|origin| origin.to_str().ok()).unwrap_or_default().to_owned(),
@@ -234,7 +241,7 @@ fn unwrap_request(
 /// Reports to the node, and serves the gateway's visitors while the gateway is enabled. Never returns.
 pub(crate) async fn run(app: &Arc<App>) {
     let (gateway, port) = (watch::Sender::new(None), watch::Sender::new(0));
-    tokio::join!(report(app, &gateway, &port), serve(app, gateway.subscribe(), &port));
+    tokio::join!(report_to_node(app, &gateway, &port), serve(app, gateway.subscribe(), &port));
 }
 
 /// Runs the gateway's listener. Its port and open connections survive a change of certificate.
@@ -268,7 +275,7 @@ async fn listen(
     listener: &mut Option<TcpListener>,
     port: &watch::Sender<u16>,
 ) -> anyhow::Result<()> {
-    let certificate = Certificate::for_gateway(enabled.certificate_pem, enabled.key_pem)?;
+    let certificate = ListenerCertificate::for_gateway(enabled.certificate_pem, enabled.key_pem)?;
     let listener = match listener {
         Some(bound) => bound,
         None => listener.insert(TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?),

@@ -5,7 +5,7 @@ mod service_worker;
 
 use crate::lock::{Scheme, ServerLock};
 use crate::server::middleware::{
-    KNOWN_BROWSER_SECONDS, authority, check_origin_and_add_headers, known_browser_mark, only_inside,
+    KNOWN_BROWSER_SECONDS, authority, check_origin_and_add_headers, known_browser_mark, refuse_outside_clients,
 };
 use crate::session::browser_request::BrowserRequest;
 use crate::{App, fhir, pages, restic};
@@ -16,24 +16,24 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use std::sync::Arc;
 
 /// Returns the routes of the HTTPS listener.
-pub(crate) fn https(app: &Arc<App>, lock: &Arc<ServerLock>) -> Router {
+pub(crate) fn https_routes(app: &Arc<App>, lock: &Arc<ServerLock>) -> Router {
     service_worker::routes(app, lock.unlock_code_routes(Scheme::Https))
         .merge(restic::routes(app))
         .merge(fhir::routes(app))
 }
 
 /// Returns the routes of the plain HTTP listener. It redirects every page with personal data to HTTPS.
-pub(crate) fn http(app: &Arc<App>, lock: &Arc<ServerLock>) -> Router {
+pub(crate) fn http_routes(app: &Arc<App>, lock: &Arc<ServerLock>) -> Router {
     let to_https = async |http: BrowserRequest| {
         // Keep the path of an agenda, because another unit's web app links to its own agenda here.
         let agenda = http.head.uri.path_and_query().filter(|asked| asked.path() == "/agenda");
         Redirect::to(&format!("{}{}", http.origin(), agenda.map_or("/entrar", |asked| asked.as_str())))
     };
-    pages::public()
+    pages::public_routes()
         .merge(lock.unlock_code_routes(Scheme::Http))
         .fallback(to_https)
         .layer(from_fn_with_state(Arc::clone(app), redirect_bookmark))
-        .layer(from_fn(only_inside))
+        .layer(from_fn(refuse_outside_clients))
         .layer(from_fn(check_origin_and_add_headers))
         .with_state(Arc::clone(app))
 }

@@ -31,14 +31,16 @@ const NOTE_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// Returns the pages of the HTTPS listener. `unlock_code_routes` are never served through the gateway.
 pub(super) fn routes(app: &Arc<App>, unlock_code_routes: Router<Arc<App>>) -> Router {
-    let own =
-        pages::all().merge(unlock_code_routes).route("/door.js", get(script)).route("/porta/volta", post(fail_back));
-    middleware::https_router(own, app).layer(from_fn_with_state(Arc::clone(app), inform_worker))
+    let own = pages::all_routes()
+        .merge(unlock_code_routes)
+        .route("/door.js", get(serve_worker_script))
+        .route("/porta/volta", post(fail_back));
+    middleware::https_router(own, app).layer(from_fn_with_state(Arc::clone(app), add_worker_headers))
 }
 
 /// Serves the service worker's script. It embeds the gateway's address, so a new address makes browsers install a new worker. A
 /// worker without an address removes itself. After an error, the browser keeps its current worker.
-async fn script(http: BrowserRequest) -> PageResult {
+async fn serve_worker_script(http: BrowserRequest) -> PageResult {
     let gateway = match http.app.gateway.is_enabled() {
         Some(false) => String::new(),
         _ => http.app.gateway.origin().filter(|_| !http.is_outside()).ok_or_else(Problem::not_found)?,
@@ -54,50 +56,50 @@ async fn script(http: BrowserRequest) -> PageResult {
 /// when the server stopped, so the gateway token replaces that session. Without a gateway token, the browser is locked.
 async fn fail_back(http: BrowserRequest) -> Response {
     let (app, headers) = (&http.app, &http.head.headers);
-    let known = app.gateway.enabled().filter(|_| !http.is_outside()).zip(BrowserId::of(headers));
-    let brought = (known.as_ref()).and_then(|(open, browser)| {
+    let known = app.gateway.enabled().filter(|_| !http.is_outside()).zip(BrowserId::from_headers(headers));
+    let token_session = (known.as_ref()).and_then(|(open, browser)| {
         open.token_key.decrypt_token(*browser, headers.get(TOKEN_HEADER)?.as_bytes(), app.gateway.now_ms())
     });
     let people = known.map(|(open, browser)| sessions_from_worker(app, &open, browser, headers)).unwrap_or_default();
-    let tokens = brought.iter().map(|(_, unlocked)| unlocked.token.as_str()).chain(people.split_terminator('|'));
-    let sessions = pages::remember_sessions(&http, tokens);
+    let tokens = token_session.iter().map(|(_, unlocked)| unlocked.token.as_str()).chain(people.split_terminator('|'));
+    let sessions = pages::session_list_cookie(&http, tokens);
     let former = http.cookie(Cookie::Ticket);
-    if brought.as_ref().is_none_or(|(ticket, _)| ticket != former) {
+    if token_session.as_ref().is_none_or(|(ticket, _)| ticket != former) {
         app.unlocked_sessions.lock(former);
     }
-    let Some((ticket, unlocked)) = brought else { return (StatusCode::NO_CONTENT, [sessions]).into_response() };
+    let Some((ticket, unlocked)) = token_session else { return (StatusCode::NO_CONTENT, [sessions]).into_response() };
     let cookies = [http.set_cookie(Cookie::Ticket, &ticket), sessions];
     // The person may have signed in at the other unit a moment ago.
     http.wait_for_own_writes(&unlocked.token).await;
-    app.unlocked_sessions.adopt(&ticket, unlocked);
+    app.unlocked_sessions.adopt_from_gateway(&ticket, unlocked);
     (StatusCode::NO_CONTENT, AppendHeaders(cookies)).into_response()
 }
 
 /// Adds the web app's state and a fresh gateway token to each response for a service worker inside the clinic.
-async fn inform_worker(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
+async fn add_worker_headers(State(app): State<Arc<App>>, request: Request, next: Next) -> Response {
     let is_inside = request.extensions().get::<Peer>().is_some_and(|peer| !is_outside(*peer, request.headers()));
-    app.address.note_request(middleware::authority(request.uri(), request.headers()));
+    app.address.record_request_host(middleware::authority(request.uri(), request.headers()));
     let request_headers = is_inside.then(|| request.headers().clone());
     if let Some(at_ms) =
         request_headers.as_ref().and_then(|request_headers| parse_header(request_headers, "plantao-door-at"))
     {
-        app.gateway.note_save_elsewhere(at_ms);
+        app.gateway.record_gateway_save(at_ms);
     }
     let mut response = next.run(request).await;
     let Some(request_headers) = request_headers else { return response };
     let cluster_view = app.cluster_view.borrow().clone();
     let headers = response.headers_mut();
-    let service = app.gateway.service(&cluster_view);
+    let service = app.gateway.availability(&cluster_view);
     headers.insert("plantao-desk", HeaderValue::from_static(header_value(service)));
     // Only this unit's own node knows how many changes wait in its outbox.
     if service != Availability::Down && cluster_view.serving_node == 0 {
-        headers.insert(WAITING_HEADER, cluster_view.waiting().into());
+        headers.insert(WAITING_HEADER, cluster_view.provisional_count().into());
     }
     if service == Availability::Works {
         headers.extend(app.gateway.configuration_id().map(|mark| (HeaderName::from_static("plantao-mark"), mark)));
         devices::track_device(&app, &request_headers, headers);
     }
-    if let Some((open, browser)) = app.gateway.enabled().zip(BrowserId::of(&request_headers)) {
+    if let Some((open, browser)) = app.gateway.enabled().zip(BrowserId::from_headers(&request_headers)) {
         let ticket = read_cookie(&request_headers, &app.options, Cookie::Ticket);
         add_sessions_header(&app, &open, browser, read_cookie(&request_headers, &app.options, Cookie::People), headers);
         if add_gateway_token(&app, &open, browser, ticket, headers)
@@ -174,8 +176,11 @@ fn register_browser(app: &Arc<App>, mark: [u8; 32], browser: BrowserId, ticket: 
         return;
     };
     app.unlocked_sessions.set_reported_for(ticket, Some(mark));
-    let request =
-        NoteBrowserRequest { browser: browser.id(), token: unlocked.token, kind: browser::kind(request_headers) };
+    let request = NoteBrowserRequest {
+        browser: browser.id(),
+        token: unlocked.token,
+        kind: browser::describe_user_agent(request_headers),
+    };
     let app = Arc::clone(app);
     let ticket = ticket.to_owned();
     tokio::spawn(async move {

@@ -39,10 +39,10 @@ pub(crate) fn is_outside(peer: Peer, headers: &HeaderMap) -> bool {
         || ["forwarded", "x-forwarded-for", "x-real-ip", "via"].iter().any(|name| headers.contains_key(*name))
 }
 
-pub(crate) async fn only_inside(request: Request, next: Next) -> Response {
+pub(crate) async fn refuse_outside_clients(request: Request, next: Next) -> Response {
     match request.extensions().get::<Peer>().copied() {
         Some(peer) if !is_outside(peer, request.headers()) => next.run(request).await,
-        Some(peer) => refuse_outside(peer).into_response(),
+        Some(peer) => outside_clinic_problem(peer).into_response(),
         None => Problem::denied().into_response(),
     }
 }
@@ -98,7 +98,7 @@ pub(crate) fn authority<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> &'a str {
         .unwrap_or_default()
 }
 
-fn refuse_outside(peer: Peer) -> Problem {
+fn outside_clinic_problem(peer: Peer) -> Problem {
     let fix = match peer.side {
         NetworkSide::Outside => format!(
             "O seu endereço, {}, conta como de fora. Se ele é da clínica ou da VPN, peça à TI para incluir essa rede em \
@@ -125,20 +125,20 @@ pub(crate) enum AttemptSource {
 }
 
 impl PasswordAttempts {
-    pub(crate) fn count(&self, peer: Peer, headers: &HeaderMap, now: Instant) -> Result<(), Problem> {
-        if self.add(1, peer, headers, now) {
+    pub(crate) fn count_attempt(&self, peer: Peer, headers: &HeaderMap, now: Instant) -> Result<(), Problem> {
+        if self.consume_attempts(1, peer, headers, now) {
             return Ok(());
         }
         Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, "Tentativas demais neste computador.", "Espere um minuto."))
     }
 
     /// Checks the limit without counting an attempt, for callers that count only wrong passwords.
-    pub(crate) fn has_one_left(&self, peer: Peer, headers: &HeaderMap, now: Instant) -> bool {
-        self.add(0, peer, headers, now)
+    pub(crate) fn has_attempt_left(&self, peer: Peer, headers: &HeaderMap, now: Instant) -> bool {
+        self.consume_attempts(0, peer, headers, now)
     }
 
     /// Counts `attempts`, and returns whether the client had an attempt left.
-    fn add(&self, attempts: u32, peer: Peer, headers: &HeaderMap, now: Instant) -> bool {
+    fn consume_attempts(&self, attempts: u32, peer: Peer, headers: &HeaderMap, now: Instant) -> bool {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, (since, _)| now - *since < Duration::from_secs(60));
         let mut admits = |counted, most| {
@@ -177,7 +177,7 @@ mod tests {
     fn admitted(attempts: &PasswordAttempts, side: NetworkSide, address: &str, forwarded: &str, now: Instant) -> bool {
         let mut headers = HeaderMap::new();
         headers.insert("x-forwarded-for", forwarded.parse().unwrap());
-        attempts.count(Peer { address: address.parse().unwrap(), side }, &headers, now).is_ok()
+        attempts.count_attempt(Peer { address: address.parse().unwrap(), side }, &headers, now).is_ok()
     }
 
     #[test]

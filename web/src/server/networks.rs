@@ -39,12 +39,12 @@ impl FromStr for Network {
 }
 
 impl Network {
-    fn contains(self, address: IpAddr, own: IpAddr) -> bool {
+    fn contains(self, address: IpAddr, local_address: IpAddr) -> bool {
         match (self, address) {
             (Self::Range(range), _) => range.contains(&address),
             (Self::Local, IpAddr::V4(ip)) => ip.is_private() || ip.is_loopback() || ip.is_link_local(),
             (Self::Local, IpAddr::V6(ip)) => ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local(),
-            (Self::OwnIpv6, _) => address.is_ipv6() && rate_limit_prefix(address) == rate_limit_prefix(own),
+            (Self::OwnIpv6, _) => address.is_ipv6() && rate_limit_prefix(address) == rate_limit_prefix(local_address),
             (Self::Router, _) => false,
         }
     }
@@ -104,14 +104,14 @@ impl Networks {
     }
 
     /// `own` is the address at which the connection reached this server.
-    pub(crate) fn peer(&self, address: IpAddr, own: IpAddr) -> Peer {
-        let (address, own) = (address.to_canonical(), own.to_canonical());
+    pub(crate) fn classify_peer(&self, address: IpAddr, local_address: IpAddr) -> Peer {
+        let (address, local_address) = (address.to_canonical(), local_address.to_canonical());
         let may_forward = !address.is_loopback() && (is_default_router(address) || is_own_address(address));
-        Peer { address, side: self.side(address, own, may_forward) }
+        Peer { address, side: self.side(address, local_address, may_forward) }
     }
 
-    fn side(&self, address: IpAddr, own: IpAddr, may_forward: bool) -> NetworkSide {
-        let is_in = |networks: &[Network]| networks.iter().any(|network| network.contains(address, own));
+    fn side(&self, address: IpAddr, local_address: IpAddr, may_forward: bool) -> NetworkSide {
+        let is_in = |networks: &[Network]| networks.iter().any(|network| network.contains(address, local_address));
         let names_router = self.inside.iter().any(|network| matches!(network, Network::Router));
         match (is_in(&self.inside), may_forward) {
             _ if is_in(&self.proxy) => NetworkSide::Proxy,
@@ -130,16 +130,17 @@ mod tests {
     use super::NetworkSide::{Inside, Outside, Proxy};
     use super::*;
 
-    fn side(inside: &str, proxy: &str, address: &str, own: &str) -> NetworkSide {
+    fn side(inside: &str, proxy: &str, address: &str, local_address: &str) -> NetworkSide {
         let list = |text: &str| text.split_terminator(',').map(|one| one.parse().unwrap()).collect();
         let networks = Networks { inside: list(inside), proxy: list(proxy), trusts_router: Arc::default() };
-        let [address, own] = [address, own].map(|text| text.parse::<IpAddr>().unwrap().to_canonical());
-        networks.side(address, own, address == own && !address.is_loopback())
+        let [address, local_address] =
+            [address, local_address].map(|text| text.parse::<IpAddr>().unwrap().to_canonical());
+        networks.side(address, local_address, address == local_address && !address.is_loopback())
     }
 
     #[test]
     fn tailscale_and_public_ipv6_are_outside_unless_configured() {
-        for (address, own, by_default, when_named) in [
+        for (address, local_address, by_default, when_named) in [
             ("192.168.1.2", "10.0.0.1", Inside, Inside),
             ("::ffff:10.0.0.7", "::ffff:10.0.0.1", Inside, Inside),
             ("fd00::1", "2001:db8::1", Inside, Inside),
@@ -150,8 +151,12 @@ mod tests {
             ("172.32.0.1", "10.0.0.1", Outside, Outside),
             ("203.0.113.7", "203.0.113.7", Outside, Outside),
         ] {
-            assert_eq!(side("local", "", address, own), by_default, "{address} at {own}");
-            assert_eq!(side("local,own-ipv6,100.64.0.0/10", "", address, own), when_named, "{address} at {own}");
+            assert_eq!(side("local", "", address, local_address), by_default, "{address} at {local_address}");
+            assert_eq!(
+                side("local,own-ipv6,100.64.0.0/10", "", address, local_address),
+                when_named,
+                "{address} at {local_address}"
+            );
         }
     }
 

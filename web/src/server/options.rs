@@ -80,31 +80,31 @@ impl Options {
     }
 
     /// Whether `address`, as `host:port`, is one of this web app's own addresses.
-    pub(crate) fn is_own(&self, address: &str) -> bool {
+    pub(crate) fn is_own_address(&self, address: &str) -> bool {
         let ports = [self.http.port(), self.https.port()];
         self.hosts().iter().any(|host| ports.iter().any(|port| address == format!("{host}:{port}")))
     }
 
     /// Returns the HTTPS origin, with the host that the browser used if that host is this server's.
-    pub(crate) fn origin(&self, asked: &str) -> String {
+    pub(crate) fn origin(&self, requested_host: &str) -> String {
         let mut hosts = self.hosts();
         // After a router change, only the requested IP address may still work. Any other unknown host could be an attacker's.
-        let reached = asked
+        let reached = requested_host
             .parse::<std::net::SocketAddrV4>()
             .ok()
             .map(|it| *it.ip())
             .filter(|ip| !ip.is_loopback() && !ip.is_unspecified());
         hosts.extend(reached.filter(|ip| std::net::UdpSocket::bind((*ip, 0)).is_ok()).map(|ip| ip.to_string()));
-        let known = hosts
-            .iter()
-            .find(|host| asked.strip_prefix(*host).is_some_and(|port| port.is_empty() || port.starts_with(':')));
+        let known = hosts.iter().find(|host| {
+            requested_host.strip_prefix(*host).is_some_and(|port| port.is_empty() || port.starts_with(':'))
+        });
         format!("https://{}:{}", known.or(hosts.first()).map_or("localhost", String::as_str), self.https.port())
     }
 
     /// Returns the origin for a link that is opened on another computer, where `localhost` would lead nowhere.
-    pub(crate) fn origin_for_others(&self, asked: &str) -> String {
-        let is_this_computer = matches!(asked.split(':').next(), Some("localhost" | "127.0.0.1"));
-        self.origin(if is_this_computer { "" } else { asked })
+    pub(crate) fn origin_for_links(&self, requested_host: &str) -> String {
+        let is_this_computer = matches!(requested_host.split(':').next(), Some("localhost" | "127.0.0.1"));
+        self.origin(if is_this_computer { "" } else { requested_host })
     }
 
     /// Returns the configured hosts in URL form, with IPv6 addresses in brackets.
@@ -123,9 +123,9 @@ mod tests {
     fn a_link_for_somebody_else_never_names_localhost() {
         let options = Options::parse_from(["plantao-web", "--host=192.168.0.10,2001:db8::1,localhost"]);
         assert_eq!(options.origin("localhost:7443"), "https://localhost:7443");
-        for asked in ["localhost:7443", "unknown.example"] {
-            assert_eq!(options.origin_for_others(asked), "https://192.168.0.10:7443");
+        for requested_host in ["localhost:7443", "unknown.example"] {
+            assert_eq!(options.origin_for_links(requested_host), "https://192.168.0.10:7443");
         }
-        assert_eq!(options.origin_for_others("[2001:db8::1]:7443"), "https://[2001:db8::1]:7443");
+        assert_eq!(options.origin_for_links("[2001:db8::1]:7443"), "https://[2001:db8::1]:7443");
     }
 }

@@ -37,7 +37,7 @@ impl UnlockedSessions {
     pub(crate) fn unlock(&self, ticket: String, token: String) {
         let mut all = self.all();
         let others = Vec::from_iter(all.by_ticket.extract_if(|_, session| session.token == token));
-        others.into_iter().for_each(|(other, _)| all.remember_locked(other));
+        others.into_iter().for_each(|(other, _)| all.record_locked_ticket(other));
         all.insert(
             ticket,
             UnlockedSession { token, unit: String::new(), last_used: Instant::now(), reported_for: None },
@@ -47,11 +47,11 @@ impl UnlockedSessions {
 
     /// Accepts an unlocked session that a gateway token has brought from another unit's web app, unless the session was locked
     /// here.
-    pub(crate) fn adopt(&self, ticket: &str, brought: UnlockedSession) {
+    pub(crate) fn adopt_from_gateway(&self, ticket: &str, session: UnlockedSession) {
         let mut all = self.all();
-        let is_newer = all.by_ticket.get(ticket).is_none_or(|known| known.last_used < brought.last_used);
+        let is_newer = all.by_ticket.get(ticket).is_none_or(|known| known.last_used < session.last_used);
         if is_newer && !all.locked.contains_key(ticket) {
-            all.insert(ticket.to_owned(), brought, self.idle);
+            all.insert(ticket.to_owned(), session, self.idle);
         }
     }
 
@@ -74,7 +74,7 @@ impl UnlockedSessions {
     pub(crate) fn lock(&self, ticket: &str) -> Option<UnlockedSession> {
         let mut all = self.all();
         let (ticket, session) = all.by_ticket.remove_entry(ticket)?;
-        all.remember_locked(ticket);
+        all.record_locked_ticket(ticket);
         Some(session)
     }
 
@@ -92,7 +92,7 @@ impl SessionTable {
     }
 
     /// Each locked ticket took a sign-in, so the rate limit on passwords bounds this map.
-    fn remember_locked(&mut self, ticket: String) {
+    fn record_locked_ticket(&mut self, ticket: String) {
         self.locked.retain(|_, at| at.elapsed() < 2 * TOKEN_LIFETIME);
         self.locked.insert(ticket, Instant::now());
     }
@@ -110,9 +110,9 @@ mod tests {
     fn gateway_token_in_flight_does_not_unlock_a_locked_session() {
         let [here, there] = [(); 2].map(|()| UnlockedSessions::new(Duration::from_secs(60)));
         there.unlock("ticket".to_owned(), "token".to_owned());
-        here.adopt("ticket", there.get("ticket").unwrap());
+        here.adopt_from_gateway("ticket", there.get("ticket").unwrap());
         assert_eq!(here.lock("ticket").unwrap().token, "token");
-        here.adopt("ticket", there.get("ticket").unwrap());
+        here.adopt_from_gateway("ticket", there.get("ticket").unwrap());
         assert!(here.get("ticket").is_none());
     }
 }

@@ -11,7 +11,7 @@ use crate::session::staff_request::{RELOAD_FIELD, StaffRequest, works_in_a_unit}
 use axum::extract::{FromRequest, Request};
 use axum::response::{IntoResponse, Redirect, Response};
 use plantao_client::Error;
-use plantao_client::services::Acting;
+use plantao_client::services::ActingPerson;
 use plantao_proto::public::v1::SessionUnit;
 use plantao_text::code;
 use std::sync::Arc;
@@ -29,7 +29,10 @@ impl FromRequest<Arc<App>> for StaffRequest {
             return Err(Redirect::to("/").into_response());
         }
         // A POST is not redirected, so that the form comes back with the person's input.
-        if http.cluster_view.is_overdue() && http.head.method.is_safe() && http.head.uri.path() != "/agenda" {
+        if http.cluster_view.is_provisional_deadline_past()
+            && http.head.method.is_safe()
+            && http.head.uri.path() != "/agenda"
+        {
             return Err(Redirect::to("/agenda").into_response());
         }
         // Only the agenda reopens after the sign-in, because the next person must not land in the previous person's chart.
@@ -48,7 +51,7 @@ impl StaffRequest {
     /// Returns `None` unless the browser has an unlocked session that the node accepts.
     pub(crate) async fn authenticate(http: BrowserRequest) -> Result<Option<Self>, Error> {
         let Some(unlocked) = http.app.unlocked_sessions.get(http.cookie(Cookie::Ticket)) else { return Ok(None) };
-        let session = match http.session(&unlocked.token).await {
+        let session = match http.fetch_session(&unlocked.token).await {
             Ok(session) => session,
             Err(error) if error.code() == Some(code::NO_SESSION) => return Ok(None),
             Err(error) => return Err(error),
@@ -63,12 +66,12 @@ impl StaffRequest {
         if !http.head.headers.contains_key(BACKGROUND_HEADER) && !http.fields.has(RELOAD_FIELD) {
             http.app.unlocked_sessions.touch(http.cookie(Cookie::Ticket), &unit.slug);
         }
-        let client = http.cluster_view.client().acting_for(&Acting::Session {
+        let client = http.cluster_view.client().acting_for(&ActingPerson::Session {
             token: &unlocked.token,
             unit: if works_in_a_unit(&person) { &unit.slug } else { "" },
         })?;
         let mut req = Self {
-            zone: Zone::named(&unit.time_zone),
+            zone: Zone::from_name(&unit.time_zone),
             http,
             person,
             units,
@@ -87,11 +90,11 @@ impl StaffRequest {
             wrote_provisionally: AtomicBool::new(false),
         };
         (req.privacy_tasks, req.handover_tasks, req.import_tasks, req.copy_tasks, req.blocked_bookings) = tokio::join!(
-            privacy_tasks::count(&req),
-            handover_tasks::count(&req),
-            import_tasks::count(&req),
-            copy_tasks::count(&req),
-            blocked_bookings::count(&req)
+            privacy_tasks::count_privacy_tasks(&req),
+            handover_tasks::count_awaiting_handovers(&req),
+            import_tasks::count_held_records(&req),
+            copy_tasks::count_awaiting_export(&req),
+            blocked_bookings::count_blocked_bookings(&req)
         );
         Ok(Some(req))
     }

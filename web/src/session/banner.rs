@@ -4,7 +4,7 @@
 //! shows them. Red is for danger to a patient and for work that has stopped. A chart shows its gaps beside its allergies.
 
 use crate::cluster::service_state::ServiceState;
-use crate::cluster::view::{ClusterView, deadline_of};
+use crate::cluster::view::{ClusterView, provisional_deadline};
 use crate::common::time;
 use crate::common::time::Zone;
 use crate::gateway::{GatewayClient, HomeServerState, MissingWork};
@@ -78,22 +78,24 @@ impl Banner {
         let zone = &req.zone;
         let now_ms = time::now_ms();
         let mut shown = Vec::new();
-        let elsewhere = gaps::work_elsewhere(req);
+        let missing_work = gaps::missing_work_warning(req);
         // After the server was off, the node's cause may mislead: the internet link may have worked for most of that time.
-        let cause = if elsewhere.is_some() { "Sem contato com a rede" } else { cluster_view.cause() };
+        let cause = if missing_work.is_some() { "Sem contato com a rede" } else { cluster_view.outage_cause() };
         match (req.service_state(), http.gateway_client(), cluster_view.outbox_of(&req.unit.id)) {
-            (ServiceState::Works, Some(gateway_client), _) => shown.push(Notice::at_gateway(gateway_client)),
+            (ServiceState::Works, Some(gateway_client), _) => shown.push(Notice::gateway_notice(gateway_client)),
             (ServiceState::Works, None, outbox) => {
-                shown.extend(outbox.and_then(|outbox| Notice::outage_ended(outbox, req.unit.pending, zone, now_ms)));
+                shown.extend(
+                    outbox.and_then(|outbox| Notice::outage_ended_notice(outbox, req.unit.pending, zone, now_ms)),
+                );
             }
             (ServiceState::Provisional, None, Some(outbox)) => {
-                shown.push(Notice::provisional(outbox, cause, zone));
-                shown.extend(Notice::provisional_ends(outbox, now_ms));
+                shown.push(Notice::provisional_notice(outbox, cause, zone));
+                shown.extend(Notice::provisional_deadline_notice(outbox, now_ms));
             }
-            _ => shown.push(Notice::read_only(req)),
+            _ => shown.push(Notice::read_only_notice(req)),
         }
-        shown.extend(elsewhere.map(Notice::work_elsewhere));
-        shown.extend(Notice::clock(cluster_view));
+        shown.extend(missing_work.map(Notice::missing_work_notice));
+        shown.extend(Notice::clock_notice(cluster_view));
         if cluster_view.works_fully() && http.app.gateway.is_unready(http.cookie(Cookie::Device)) {
             let link = Some(("/", "Ver o que falta".to_owned()));
             shown.push(Notice { link, ..Notice::new(NoticeTopic::GatewayUnready, "mute", CANNOT_SWITCH, "") });
@@ -189,7 +191,7 @@ impl Notice {
         all.map(|(topic, tone, title, step)| Self::new(topic, tone, title, step)).into()
     }
 
-    fn at_gateway(gateway_client: &GatewayClient) -> Self {
+    fn gateway_notice(gateway_client: &GatewayClient) -> Self {
         // From outside the clinic, a failed internet link looks the same as a stopped server.
         let stopped = if gateway_client.is_away { "caiu da rede ou parou" } else { "parou" };
         let (what, next) = match gateway_client.home_server {
@@ -229,15 +231,15 @@ impl Notice {
         Self { topic, tone, title: format!("O computador desta unidade {what}. Pode continuar{how}."), step, link }
     }
 
-    fn work_elsewhere((elsewhere, title): (MissingWork, String)) -> Self {
+    fn missing_work_notice((missing_work, title): (MissingWork, String)) -> Self {
         let step = "Isso aparece quando a conexão voltar. Até lá, confirme horários e alergias com cada paciente.";
-        match elsewhere {
+        match missing_work {
             MissingWork::Certainly => Self::new(NoticeTopic::WorkElsewhere, "bad", &title, step),
             MissingWork::Possibly => Self::new(NoticeTopic::PerhapsElsewhere, "warn", &title, step),
         }
     }
 
-    fn clock(cluster_view: &ClusterView) -> Option<Self> {
+    fn clock_notice(cluster_view: &ClusterView) -> Option<Self> {
         let (what, step) = cluster_view.date_warning().split_once(". ")?;
         let topic = if time::is_clock_behind() && !cluster_view.works_fully() {
             NoticeTopic::WrongDay
@@ -247,19 +249,19 @@ impl Notice {
         Some(Self::new(topic, "warn", &format!("{what}."), step))
     }
 
-    fn provisional(outbox: &OutboxCondition, cause: &str, zone: &Zone) -> Self {
-        let saved = match crate::cluster::view::waiting_count(outbox) {
+    fn provisional_notice(outbox: &OutboxCondition, cause: &str, zone: &Zone) -> Self {
+        let saved = match crate::cluster::view::provisional_change_count(outbox) {
             0 => "O que você fizer fica salvo só nesta unidade e segue sozinho".to_owned(),
             1 => "1 alteração está salva só nesta unidade e segue sozinha".to_owned(),
             count => format!("{count} alterações estão salvas só nesta unidade e seguem sozinhas"),
         };
         let since = zone.recent_moment(outbox.cut_off_since_ms);
         let title = format!("Pode trabalhar, em modo provisório. {cause} desde {since}.");
-        Self::new(NoticeTopic::Provisional, "warn", &title, &format!("{saved}. {}", deadline_of(outbox).1))
+        Self::new(NoticeTopic::Provisional, "warn", &title, &format!("{saved}. {}", provisional_deadline(outbox).1))
     }
 
-    fn provisional_ends(outbox: &OutboxCondition, now_ms: i64) -> Option<Self> {
-        let (end_ms, title) = deadline_of(outbox);
+    fn provisional_deadline_notice(outbox: &OutboxCondition, now_ms: i64) -> Option<Self> {
+        let (end_ms, title) = provisional_deadline(outbox);
         let link = extension_link(outbox).filter(|_| outbox.full_ms == 0);
         (end_ms - now_ms < END_IS_NEAR_MS).then(|| Self {
             link,
@@ -268,8 +270,8 @@ impl Notice {
     }
 
     /// `pending` counts the items that this person can resolve.
-    fn outage_ended(outbox: &OutboxCondition, pending: u32, zone: &Zone, now_ms: i64) -> Option<Self> {
-        let waiting = crate::cluster::view::waiting_count(outbox);
+    fn outage_ended_notice(outbox: &OutboxCondition, pending: u32, zone: &Zone, now_ms: i64) -> Option<Self> {
+        let waiting = crate::cluster::view::provisional_change_count(outbox);
         let confirmed = outbox.confirmed;
         let total = confirmed.saturating_add(outbox.held);
         let title = match outbox.back_ms {
@@ -301,7 +303,7 @@ impl Notice {
         Some(Self { link, ..Self::new(NoticeTopic::OutageEnded, "good", &title, &text) })
     }
 
-    fn read_only(req: &StaffRequest) -> Self {
+    fn read_only_notice(req: &StaffRequest) -> Self {
         let cluster_view = &req.http.cluster_view;
         let meaning = match cluster_view.service_state {
             ServiceState::Provisional => {
@@ -312,7 +314,7 @@ impl Notice {
         let title = format!(
             "Só consulta. Dados de {}, {}.",
             req.zone.recent_moment(cluster_view.data_ms),
-            time::ago(cluster_view.data_ms)
+            time::format_age(cluster_view.data_ms)
         );
         let link = cluster_view.outbox.as_ref().filter(|outbox| outbox.overdue).and_then(extension_link);
         Self {
@@ -358,9 +360,9 @@ mod tests {
             files: 1,
             ..Default::default()
         };
-        let shown = Notice::provisional(&outbox, "Sem internet", &Zone::named(""));
+        let shown = Notice::provisional_notice(&outbox, "Sem internet", &Zone::from_name(""));
         assert!(shown.title.ends_with("09:00.") && shown.step.starts_with("37 alterações"));
-        let after = |hours: i64| Notice::provisional_ends(&outbox, NINE_MS + hours * HOUR_MS);
+        let after = |hours: i64| Notice::provisional_deadline_notice(&outbox, NINE_MS + hours * HOUR_MS);
         assert!(
             shown.step.contains("25 dez")
                 && after(47).is_none()
@@ -372,7 +374,7 @@ mod tests {
     fn recovery_notice_turns_green_after_the_last_file_and_then_expires() {
         let shown = |files, hours: i64| {
             let outbox = OutboxCondition { back_ms: NINE_MS, confirmed: 36, held: 1, files, ..Default::default() };
-            Notice::outage_ended(&outbox, 1, &Zone::named(""), NINE_MS + hours * HOUR_MS)
+            Notice::outage_ended_notice(&outbox, 1, &Zone::from_name(""), NINE_MS + hours * HOUR_MS)
         };
         assert_eq!([shown(1, 1).unwrap().tone, shown(0, 0).unwrap().tone], ["booked", "good"]);
         assert!(shown(0, 1).is_none());
@@ -382,7 +384,7 @@ mod tests {
     #[test]
     fn resolved_items_are_not_counted_as_unconfirmed() {
         let outbox = OutboxCondition { back_ms: NINE_MS, confirmed: 3, held: 2, ..Default::default() };
-        let banner = Notice::outage_ended(&outbox, 0, &Zone::named(""), NINE_MS).unwrap();
+        let banner = Notice::outage_ended_notice(&outbox, 0, &Zone::from_name(""), NINE_MS).unwrap();
         assert_eq!(banner.step, "O envio terminou. Não há pendências para você.");
     }
 }

@@ -68,15 +68,15 @@ impl FromRequest<Arc<App>> for BrowserRequest {
 
 impl BrowserRequest {
     pub(crate) fn help_address(&self) -> String {
-        crate::help::section_of(self.head.uri.path())
+        crate::help::help_url_for_path(self.head.uri.path())
     }
 
     pub(crate) fn origin(&self) -> String {
         self.app.options.origin(authority(&self.head.uri, &self.head.headers))
     }
 
-    pub(crate) fn origin_for_others(&self) -> String {
-        let own = || self.app.options.origin_for_others(authority(&self.head.uri, &self.head.headers));
+    pub(crate) fn origin_for_links(&self) -> String {
+        let own = || self.app.options.origin_for_links(authority(&self.head.uri, &self.head.headers));
         self.gateway_client().map_or_else(own, |gateway_client| gateway_client.origin.clone())
     }
 
@@ -97,7 +97,7 @@ impl BrowserRequest {
     }
 
     /// Returns the warning, shown at the gateway, that the browser's own server may hold undelivered changes.
-    pub(crate) fn stranded_warning(&self) -> Option<String> {
+    pub(crate) fn undelivered_work_warning(&self) -> Option<String> {
         let gateway_client = self.gateway_client()?;
         gateway_client.last_heard.warning().or_else(|| gateway_client.missing_work_warning().map(str::to_owned))
     }
@@ -123,17 +123,18 @@ impl BrowserRequest {
         (self.peer.side == NetworkSide::Router).then(|| self.peer.address.to_string())
     }
 
-    pub(crate) fn count_attempt(&self) -> Result<(), Problem> {
-        self.app.attempts.count(self.peer, &self.head.headers, Instant::now())
+    pub(crate) fn count_password_attempt(&self) -> Result<(), Problem> {
+        self.app.attempts.count_attempt(self.peer, &self.head.headers, Instant::now())
     }
 
-    pub(crate) async fn session(&self, token: &str) -> Result<GetSessionResponse, Error> {
+    pub(crate) async fn fetch_session(&self, token: &str) -> Result<GetSessionResponse, Error> {
         self.cluster_view.client().get_session(GetSessionRequest { read: Some(LOCAL), token: token.to_owned() }).await
     }
 
     /// Waits until the node that serves the pages has applied the preceding writes, because pages read that node's local state.
     pub(crate) async fn wait_for_own_writes(&self, token: &str) {
-        self.wait_until_readable(self.cluster_view.nodes.after_writes().unwrap_or(LINEARIZABLE), token).await;
+        self.wait_until_readable(self.cluster_view.nodes.read_your_writes_options().unwrap_or(LINEARIZABLE), token)
+            .await;
     }
 
     /// Waits until the node that answers the pages can serve `read`.

@@ -29,7 +29,7 @@ impl BrowserRequest {
         // A browser would refill a text box for anyone who presses Back. Forbidding that here means no template can forget to.
         let content = content.render()?.replace("<textarea ", r#"<textarea autocomplete="off" "#);
         let page = Frame { http: self, req, title, service_state, banner, content }.render()?;
-        let page = unit_links::in_page(page, req.map_or("", |req| &req.unit.slug));
+        let page = unit_links::add_unit_to_page(page, req.map_or("", |req| &req.unit.slug));
         Ok((status, Html(page)).into_response())
     }
 }

@@ -44,7 +44,7 @@ pub(crate) enum Undo {
 pub(crate) struct UndoStep {
     pub(crate) booking: Bytes,
     pub(crate) seen_version: u32,
-    pub(crate) to: u32,
+    pub(crate) target_version: u32,
 }
 
 impl UndoStep {
@@ -67,11 +67,11 @@ impl Receipts {
     pub(crate) fn add(&self, id: Id, person: Bytes, receipt: Receipt) {
         let mut all = self.all();
         all.push_back(StoredReceipt { id, person, since: Instant::now(), receipt: Arc::new(receipt) });
-        let mut items: usize = all.iter().map(|kept| kept.receipt.items()).sum();
+        let mut items: usize = all.iter().map(|kept| kept.receipt.item_count()).sum();
         while items > ITEMS_MAX
             && let Some(oldest) = all.pop_front()
         {
-            items -= oldest.receipt.items();
+            items -= oldest.receipt.item_count();
         }
     }
 
@@ -90,12 +90,12 @@ impl Receipts {
 impl Undo {
     /// Whether the undo only cancels, which can be provisional. Any other undo is a restore or a block, and needs a majority.
     pub(crate) fn only_cancels(&self) -> bool {
-        matches!(self, Self::Bookings(steps) if steps.iter().all(|step| step.to == UndoStep::BEFORE_CREATION))
+        matches!(self, Self::Bookings(steps) if steps.iter().all(|step| step.target_version == UndoStep::BEFORE_CREATION))
     }
 }
 
 impl Receipt {
-    fn items(&self) -> usize {
+    fn item_count(&self) -> usize {
         1 + match &self.undo {
             Some(Undo::Bookings(steps)) => steps.len(),
             Some(Undo::RemoveBlocks(blocks) | Undo::AddBlocks(blocks)) => blocks.len(),

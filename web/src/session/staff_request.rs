@@ -10,8 +10,8 @@ use crate::common::time::Zone;
 use crate::session::browser_request::BrowserRequest;
 use crate::session::unit_links;
 use axum::response::{IntoResponse as _, Redirect};
-use plantao_client::services::{Acting, roles_of};
-use plantao_client::{Cluster, Error, Written};
+use plantao_client::services::{ActingPerson, roles_of};
+use plantao_client::{Cluster, Error, WriteConfirmation};
 use plantao_net::identity::Kind;
 use plantao_net::identity::Kind::{Auditor, Clinician, Dpo, Finance, Manager, Operator, Reception};
 use plantao_proto::public::v1::{Person, SessionUnit};
@@ -65,7 +65,7 @@ pub(crate) struct StaffRequest {
 impl StaffRequest {
     /// Runs a change, and redirects to the URL that the change returns. After an error, the caller shows its form again.
     /// After a provisional change, the URL has the field `provisorio`.
-    pub(crate) async fn change(&self, change: impl Future<Output = Result<String, Problem>>) -> PageResult {
+    pub(crate) async fn run_change(&self, change: impl Future<Output = Result<String, Problem>>) -> PageResult {
         if !self.can_write() {
             return Err(Problem::unavailable());
         }
@@ -81,13 +81,13 @@ impl StaffRequest {
         Ok(self.redirect(&next).into_response())
     }
 
-    /// Like [`Self::change`], for a change that cannot be provisional.
-    pub(crate) async fn change_with_majority(
+    /// Like [`Self::run_change`], for a change that cannot be provisional.
+    pub(crate) async fn run_majority_change(
         &self,
         change: impl Future<Output = Result<String, Problem>>,
     ) -> PageResult {
         self.require_majority()?;
-        self.change(change).await
+        self.run_change(change).await
     }
 
     pub(crate) fn require_majority(&self) -> Result<(), Problem> {
@@ -99,12 +99,12 @@ impl StaffRequest {
     }
 
     /// Records whether a write was provisional, so that the next page says so. Call this for every write that may be.
-    pub(crate) fn note_write(&self, written: Written) -> Written {
-        self.note_provisional(written.is_provisional);
+    pub(crate) fn track_write(&self, written: WriteConfirmation) -> WriteConfirmation {
+        self.track_provisional(written.is_provisional);
         written
     }
 
-    pub(crate) fn note_provisional(&self, is_provisional: bool) {
+    pub(crate) fn track_provisional(&self, is_provisional: bool) {
         self.wrote_provisionally.fetch_or(is_provisional, Ordering::Relaxed);
     }
 
@@ -133,17 +133,17 @@ impl StaffRequest {
 
     /// Returns a redirect that keeps the current unit, unless `address` names another unit.
     pub(crate) fn redirect(&self, address: &str) -> Redirect {
-        Redirect::to(&unit_links::in_address(address, &self.unit.slug))
+        Redirect::to(&unit_links::add_unit_to_url(address, &self.unit.slug))
     }
 
     /// Waits until the node that this page reads has every change that was confirmed so far.
-    pub(crate) async fn catch_up(&self) {
+    pub(crate) async fn wait_for_confirmed_writes(&self) {
         self.http.wait_until_readable(plantao_client::services::LINEARIZABLE, &self.token).await;
     }
 
     /// Returns a client that acts in another of the person's units.
-    pub(crate) fn client_in(&self, unit: &SessionUnit) -> Result<Cluster, Error> {
-        self.http.cluster_view.client().acting_for(&Acting::Session { token: &self.token, unit: &unit.slug })
+    pub(crate) fn client_in_unit(&self, unit: &SessionUnit) -> Result<Cluster, Error> {
+        self.http.cluster_view.client().acting_for(&ActingPerson::Session { token: &self.token, unit: &unit.slug })
     }
 
     pub(crate) fn with_problem(mut self, problem: Problem) -> Self {
@@ -157,7 +157,7 @@ impl StaffRequest {
     }
 
     /// For an entry of the menu that counts decisions: the id of its link, and the count.
-    pub(crate) fn tasks_at(&self, path: &str) -> Option<(&'static str, usize)> {
+    pub(crate) fn menu_task_count(&self, path: &str) -> Option<(&'static str, usize)> {
         match path {
             "/privacidade" => Some(("privacy", self.privacy_tasks)),
             "/protecao" => Some(("protection", self.handover_tasks)),
@@ -178,19 +178,23 @@ impl StaffRequest {
     /// Returns a client that names no unit if the person's roles cover the whole cluster, and the usual client otherwise.
     pub(crate) fn client_for_all_units(&self) -> Result<Cluster, Error> {
         let unit = if self.person.unit_ids.is_empty() { "" } else { &self.unit.slug };
-        self.http.cluster_view.client().acting_for(&Acting::Session { token: &self.token, unit })
+        self.http.cluster_view.client().acting_for(&ActingPerson::Session { token: &self.token, unit })
     }
 
     /// Returns a client for an import into `unit`. It never writes provisionally, and reaches all units if the person's roles do.
     pub(crate) fn import_client_in(&self, unit: &SessionUnit) -> Result<Cluster, Error> {
         let cluster_view = &self.http.cluster_view;
         let unit = if self.person.unit_ids.is_empty() { "" } else { &unit.slug };
-        cluster_view.nodes.spread(cluster_view.serving_node).acting_for(&Acting::Session { token: &self.token, unit })
+        cluster_view
+            .nodes
+            .for_nth_caller(cluster_view.serving_node)
+            .acting_for(&ActingPerson::Session { token: &self.token, unit })
     }
 
     /// Makes a browser without JavaScript open `address` again in a moment.
     pub(crate) fn reload_soon(&mut self, address: &str) {
-        self.http.reload_url = Some(unit_links::in_address(&format!("{address}&{RELOAD_FIELD}=1"), &self.unit.slug));
+        self.http.reload_url =
+            Some(unit_links::add_unit_to_url(&format!("{address}&{RELOAD_FIELD}=1"), &self.unit.slug));
     }
 
     pub(crate) fn token(&self) -> &str {
@@ -223,7 +227,7 @@ impl StaffRequest {
     }
 
     /// Whether this professional's patients are the person's own. A clinician without a column may attend anybody's.
-    pub(crate) fn attends_for(&self, professional: &[u8]) -> bool {
+    pub(crate) fn may_attend_patients_of(&self, professional: &[u8]) -> bool {
         self.is_clinician() && (self.person.practitioner_id.is_empty() || self.person.practitioner_id == professional)
     }
 

@@ -14,20 +14,20 @@ const ATTRIBUTES: [&str; 3] = ["href=\"", "src=\"", "action=\""];
 const FILE_ENDINGS: [&str; 4] = [".css", ".js", ".svg", ".crt"];
 
 /// `slug` has only letters, digits and hyphens, so it needs no escaping.
-pub(crate) fn in_page(page: String, slug: &str) -> String {
+pub(crate) fn add_unit_to_page(page: String, slug: &str) -> String {
     if slug.is_empty() {
         return page;
     }
-    let page = ATTRIBUTES.iter().fold(page, |page, attribute| in_attribute(&page, attribute, slug));
-    in_forms(&page, slug)
+    let page = ATTRIBUTES.iter().fold(page, |page, attribute| add_unit_to_attribute(&page, attribute, slug));
+    add_unit_to_forms(&page, slug)
 }
 
 /// Adds the unit to the URL of a redirect.
-pub(crate) fn in_address(address: &str, slug: &str) -> String {
+pub(crate) fn add_unit_to_url(address: &str, slug: &str) -> String {
     with_unit(address, "&", slug)
 }
 
-fn in_attribute(page: &str, attribute: &str, slug: &str) -> String {
+fn add_unit_to_attribute(page: &str, attribute: &str, slug: &str) -> String {
     let mut parts = page.split(attribute);
     let mut done = String::with_capacity(page.len());
     done.extend(parts.next());
@@ -39,7 +39,7 @@ fn in_attribute(page: &str, attribute: &str, slug: &str) -> String {
 }
 
 /// Adds a hidden field to each form. A form may lack an `action`, and browsers drop the query from a `GET` form's `action`.
-fn in_forms(page: &str, slug: &str) -> String {
+fn add_unit_to_forms(page: &str, slug: &str) -> String {
     let field = format!(r#"<input type="hidden" name="unidade" value="{slug}">"#);
     let mut done = String::with_capacity(page.len());
     for part in page.split_inclusive("</form>") {
@@ -82,15 +82,15 @@ mod tests {
             ("<form></form>.", r#"<form><input type="hidden" name="unidade" value="sul"></form>."#),
         ];
         for (page, expected) in cases {
-            assert_eq!(in_page(page.to_owned(), "sul"), expected);
-            assert_eq!(in_page(expected.to_owned(), "norte"), expected);
+            assert_eq!(add_unit_to_page(page.to_owned(), "sul"), expected);
+            assert_eq!(add_unit_to_page(expected.to_owned(), "norte"), expected);
         }
-        assert_eq!(in_address("/agenda?dia=2026-12-22", "sul"), "/agenda?dia=2026-12-22&unidade=sul");
+        assert_eq!(add_unit_to_url("/agenda?dia=2026-12-22", "sul"), "/agenda?dia=2026-12-22&unidade=sul");
     }
 
     #[test]
     fn unit_is_not_added_to_assets_external_links_or_typed_text() {
         let page = r#"<link href="/style.css"><a href="/"><a href="tel:1"><a href="//outro"> href=&#34;/x&#34;"#;
-        assert_eq!(in_page(page.to_owned(), "sul"), page);
+        assert_eq!(add_unit_to_page(page.to_owned(), "sul"), page);
     }
 }

@@ -10,7 +10,7 @@ use std::io::Write as _;
 const HEAD_BYTES_MAX: u64 = 2 << 20;
 
 /// The reader needs a file, which is created in memory because plaintext must not reach the disk. Blocks the thread.
-pub(super) fn date(source: &dyn ImageSource) -> Option<Moment> {
+pub(super) fn read_capture_date(source: &dyn ImageSource) -> Option<Moment> {
     let head = source.read(0, source.bytes().min(HEAD_BYTES_MAX) as usize).ok()?;
     let mut file = File::from(memfd_create("photograph", MemfdFlags::CLOEXEC).ok()?);
     file.write_all(&head).ok()?;

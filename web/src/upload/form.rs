@@ -36,33 +36,33 @@ pub(crate) struct UploadedFile {
     pub(crate) source: Arc<dyn ImageSource>,
 }
 
-pub(super) struct Form {
+pub(super) struct MultipartForm {
     /// The text fields, URL-encoded like the body of a form without files.
     pub(super) texts: String,
     pub(super) files: Vec<UploadedFile>,
 }
 
-pub(super) async fn read(body: Body, boundary: String, directory: &Path) -> Result<Form, Problem> {
+pub(super) async fn read_multipart(body: Body, boundary: String, directory: &Path) -> Result<MultipartForm, Problem> {
     let unparsed = Arc::new(AtomicUsize::new(0));
     let limits = Constraints::new().size_limit(SizeLimit::new().whole_stream(BODY_BYTES_MAX));
     let mut parts = Multipart::with_constraints(yield_between_pieces(body, Arc::clone(&unparsed)), boundary, limits);
     let (mut texts, mut files) = (Vec::new(), Vec::new());
-    while let Some(field) = parts.next_field().await.map_err(incomplete)? {
+    while let Some(field) = parts.next_field().await.map_err(incomplete_problem)? {
         if files.len() == FILES_MAX && field.file_name().is_some() || field.index() == FIELDS_MAX {
             return Err(Problem::invalid("Envie no máximo 20 arquivos de cada vez."));
         }
         let field_name = field.name().unwrap_or_default().chars().take(NAME_CHARS_MAX).collect::<String>();
-        let Some(name) = field.file_name().map(file_name) else {
-            texts.push((field_name, text(field).await?));
+        let Some(name) = field.file_name().map(sanitize_file_name) else {
+            texts.push((field_name, read_text_field(field).await?));
             continue;
         };
-        let spool = spool(field, directory, &unparsed).await?;
+        let spool = spool_file(field, directory, &unparsed).await?;
         // A file field in which nothing was chosen comes without a name and without bytes.
         if !name.is_empty() || spool.bytes() > 0 {
             files.push(UploadedFile { field: field_name, name, source: Arc::new(spool) });
         }
     }
-    Ok(Form { texts: form_urlencoded::Serializer::new(String::new()).extend_pairs(texts).finish(), files })
+    Ok(MultipartForm { texts: form_urlencoded::Serializer::new(String::new()).extend_pairs(texts).finish(), files })
 }
 
 /// Yields before each piece of the body, because the parser would otherwise buffer all data that is ready.
@@ -78,9 +78,9 @@ fn yield_between_pieces(body: Body, unparsed: Arc<AtomicUsize>) -> impl Stream<I
     })
 }
 
-async fn text(mut field: Field<'_>) -> Result<String, Problem> {
+async fn read_text_field(mut field: Field<'_>) -> Result<String, Problem> {
     let mut text = Vec::new();
-    while let Some(piece) = field.chunk().await.map_err(incomplete)? {
+    while let Some(piece) = field.chunk().await.map_err(incomplete_problem)? {
         text.extend_from_slice(&piece);
         if text.len() > TEXT_BYTES_MAX {
             return Err(Problem::invalid("Um texto do formulário é longo demais."));
@@ -89,10 +89,10 @@ async fn text(mut field: Field<'_>) -> Result<String, Problem> {
     Ok(String::from_utf8_lossy(&text).into_owned())
 }
 
-async fn spool(mut field: Field<'_>, directory: &Path, unparsed: &AtomicUsize) -> Result<Spool, Problem> {
-    let mut spool = Spool::create(directory).map_err(disk_full)?;
+async fn spool_file(mut field: Field<'_>, directory: &Path, unparsed: &AtomicUsize) -> Result<Spool, Problem> {
+    let mut spool = Spool::create(directory).map_err(disk_full_problem)?;
     let mut block = Vec::with_capacity(BLOCK_BYTES);
-    while let Some(mut piece) = field.chunk().await.map_err(incomplete)? {
+    while let Some(mut piece) = field.chunk().await.map_err(incomplete_problem)? {
         unparsed.store(0, Ordering::Relaxed);
         while !piece.is_empty() {
             block.extend_from_slice(&piece.split_to(piece.len().min(BLOCK_BYTES - block.len())));
@@ -106,22 +106,22 @@ async fn spool(mut field: Field<'_>, directory: &Path, unparsed: &AtomicUsize) -
 
 async fn append(mut spool: Spool, block: Vec<u8>) -> Result<Spool, Problem> {
     let writing = tokio::task::spawn_blocking(move || spool.append(block).map(|()| spool));
-    writing.await.map_err(io::Error::other).flatten().map_err(disk_full)
+    writing.await.map_err(io::Error::other).flatten().map_err(disk_full_problem)
 }
 
 /// Strips folders and invisible characters from a file name. A long name keeps its end, which has the extension.
-fn file_name(sent: &str) -> String {
+fn sanitize_file_name(sent: &str) -> String {
     let last = sent.rsplit(['/', '\\']).next().unwrap_or_default();
     // Browsers escape quotes in this way, and leave every other percent sign as it is.
     let name: Vec<char> = last.replace("%22", "\"").chars().filter_map(visible_char).collect();
     String::from_iter(&name[name.len().saturating_sub(NAME_CHARS_MAX)..]).trim().to_owned()
 }
 
-pub(super) fn incomplete<E>(_: E) -> Problem {
+pub(super) fn incomplete_problem<E>(_: E) -> Problem {
     Problem::new(StatusCode::BAD_REQUEST, "O arquivo não chegou inteiro.", "Nada foi guardado. Envie de novo.")
 }
 
-pub(super) fn too_large() -> Problem {
+pub(super) fn too_large_problem() -> Problem {
     Problem::new(
         StatusCode::PAYLOAD_TOO_LARGE,
         "O arquivo tem mais de 2 GiB.",
@@ -129,7 +129,7 @@ pub(super) fn too_large() -> Problem {
     )
 }
 
-pub(super) fn disk_full(error: io::Error) -> Problem {
+pub(super) fn disk_full_problem(error: io::Error) -> Problem {
     crate::log(format_args!("warning: an upload cannot be held in --dir: {error}"));
     let what = "O computador desta unidade não tem espaço para receber o arquivo.";
     Problem::new(StatusCode::INSUFFICIENT_STORAGE, what, "Nada foi guardado. Avise a TI.")
@@ -143,9 +143,9 @@ mod tests {
     const HEAD: &str = "--b\r\nContent-Disposition: form-data; name=\"tipo\"\r\n\r\nantes & depois\r\n\
         --b\r\nContent-Disposition: form-data; name=\"arquivo\"; filename=\"../fotos/a\u{202e}.jpg\"\r\n\r\n";
 
-    async fn parse(body: Vec<u8>) -> Option<Form> {
+    async fn parse(body: Vec<u8>) -> Option<MultipartForm> {
         let pieces: Vec<_> = body.chunks(16_000).map(|piece| io::Result::Ok(piece.to_vec())).collect();
-        read(Body::from_stream(stream::iter(pieces)), "b".to_owned(), &std::env::temp_dir()).await.ok()
+        read_multipart(Body::from_stream(stream::iter(pieces)), "b".to_owned(), &std::env::temp_dir()).await.ok()
     }
 
     #[tokio::test]
@@ -165,6 +165,6 @@ mod tests {
     #[tokio::test]
     async fn endless_part_header_is_not_buffered_without_limit() {
         let endless = stream::repeat_with(|| io::Result::Ok(vec![b'x'; 500_000]));
-        assert!(read(Body::from_stream(endless), "b".to_owned(), &std::env::temp_dir()).await.is_err());
+        assert!(read_multipart(Body::from_stream(endless), "b".to_owned(), &std::env::temp_dir()).await.is_err());
     }
 }

@@ -82,18 +82,18 @@ impl UnreadBody {
     /// Reads the form. Its text fields become the fields of the request.
     pub(crate) async fn read(self, req: &mut StaffRequest) -> Result<UploadedFiles, Problem> {
         let (http, headers) = (&req.http, &req.http.head.headers);
-        let boundary = multer::parse_boundary(header(headers, "content-type")).map_err(form::incomplete)?;
+        let boundary = multer::parse_boundary(header(headers, "content-type")).map_err(form::incomplete_problem)?;
         let bytes = announced_bytes(req).unwrap_or(IMAGE_BYTES_MAX);
-        let slots = reserve(&http.app.uploads, bytes)?;
-        check_free_space(&http.app.options.dir, bytes).map_err(form::disk_full)?;
-        let form = form::read(self.0, boundary, &http.app.options.dir).await?;
+        let slots = reserve_spool_slots(&http.app.uploads, bytes)?;
+        check_free_space(&http.app.options.dir, bytes).map_err(form::disk_full_problem)?;
+        let form = form::read_multipart(self.0, boundary, &http.app.options.dir).await?;
         req.http.fields = FormFields::parse(form.texts.as_bytes(), req.http.head.uri.query().unwrap_or_default());
         Ok(UploadedFiles { all: form.files, slots })
     }
 }
 
 impl UploadedFiles {
-    pub(crate) fn of(&self, field: &str) -> Vec<&UploadedFile> {
+    pub(crate) fn in_field(&self, field: &str) -> Vec<&UploadedFile> {
         self.all.iter().filter(|file| file.field == field).collect()
     }
 
@@ -102,7 +102,7 @@ impl UploadedFiles {
     }
 
     /// Shrinks the reservation, for files that stay long. A form without an announced size has reserved the maximum.
-    pub(crate) fn release_spare_room(&mut self) {
+    pub(crate) fn shrink_reservation(&mut self) {
         let spare = self.slots.num_permits().saturating_sub(slots_for(self.bytes()) as usize);
         drop(self.slots.split(spare));
     }
@@ -117,9 +117,9 @@ fn header<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
     headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }
 
-fn reserve(limits: &UploadLimits, bytes: u64) -> Result<OwnedSemaphorePermit, Problem> {
+fn reserve_spool_slots(limits: &UploadLimits, bytes: u64) -> Result<OwnedSemaphorePermit, Problem> {
     if bytes > form::BODY_BYTES_MAX {
-        return Err(form::too_large());
+        return Err(form::too_large_problem());
     }
     Arc::clone(&limits.slots).try_acquire_many_owned(slots_for(bytes)).map_err(|_| {
         let what = "Há muitos arquivos sendo enviados agora.";
@@ -140,12 +140,12 @@ fn check_free_space(directory: &Path, bytes: u64) -> io::Result<()> {
 impl UploadedFile {
     /// Derives the file's id from the form's random id, the content and `description`. So resubmitting a form stores nothing
     /// twice, and resubmitting it with another file stores that file.
-    pub(crate) async fn id(&self, req: &StaffRequest, description: &str) -> Result<Id, Problem> {
-        Ok(self.id_by_description(req).await?(description))
+    pub(crate) async fn derive_id(&self, req: &StaffRequest, description: &str) -> Result<Id, Problem> {
+        Ok(self.id_deriver(req).await?(description))
     }
 
-    /// As [`Self::id`], for trying several descriptions.
-    pub(crate) async fn id_by_description(&self, req: &StaffRequest) -> Result<impl Fn(&str) -> Id + use<>, Problem> {
+    /// As [`Self::derive_id`], for trying several descriptions.
+    pub(crate) async fn id_deriver(&self, req: &StaffRequest) -> Result<impl Fn(&str) -> Id + use<>, Problem> {
         let form: Id = req.http.fields.parsed("novo")?;
         let _permit = acquire_permit(req).await?;
         let digest = images::digest(&self.source).await.map_err(PutError::from)?;
@@ -154,7 +154,7 @@ impl UploadedFile {
 
     /// Refuses a file that storing would refuse, and another patient's exam, so that a form can check all files before it saves
     /// any. Returns the name in a DICOM header if the header neither confirms nor contradicts the patient.
-    pub(crate) async fn check(&self, req: &StaffRequest, is_image: bool) -> Result<Option<String>, Problem> {
+    pub(crate) async fn check_storable(&self, req: &StaffRequest, is_image: bool) -> Result<Option<String>, Problem> {
         let _permit = acquire_permit(req).await?;
         let source = Arc::clone(&self.source);
         let read = move || -> Result<_, PutError> {
@@ -167,7 +167,7 @@ impl UploadedFile {
                 _ => Ok(dicom_header::read_header_patient(&*source)),
             }
         };
-        let header = tokio::task::spawn_blocking(read).await.map_err(form::incomplete)??;
+        let header = tokio::task::spawn_blocking(read).await.map_err(form::incomplete_problem)??;
         let (Some(header), Ok(patient_id)) = (header, req.http.fields.id("paciente")) else { return Ok(None) };
         let request = GetPatientRequest { read: Some(LOCAL), patient_id, version: 0 };
         let patient = req.client.get_patient(request).await?.patient.unwrap_or_default();
@@ -192,37 +192,37 @@ impl UploadedFile {
     pub(crate) async fn taken_ms(&self, req: &StaffRequest) -> Result<Option<i64>, Problem> {
         let _permit = acquire_permit(req).await?;
         let source = Arc::clone(&self.source);
-        Ok(match tokio::task::spawn_blocking(move || camera::date(&*source)).await.unwrap_or_default() {
+        Ok(match tokio::task::spawn_blocking(move || camera::read_capture_date(&*source)).await.unwrap_or_default() {
             Some(Moment::Instant(ms)) => Some(ms),
-            Some(Moment::Local(shown)) => req.zone.instant(shown.date(), shown.time()).ok(),
+            Some(Moment::Local(shown)) => req.zone.to_instant_ms(shown.date(), shown.time()).ok(),
             None => None,
         })
     }
 
     pub(crate) async fn store_as_image(&self, req: &StaffRequest, image: &NewImage) -> Result<(), Problem> {
         let _permit = acquire_permit(req).await?;
-        let stored = req.client.put_image_with(image, Arc::clone(&self.source), &options(), |_| {}).await?;
-        req.note_provisional(is_only_in_outbox(&stored));
+        let stored = req.client.put_image_with(image, Arc::clone(&self.source), &put_options(), |_| {}).await?;
+        req.track_provisional(is_only_in_outbox(&stored));
         Ok(())
     }
 
     pub(crate) async fn store_as_document(&self, req: &StaffRequest, document: &NewDocument) -> Result<(), Problem> {
         let _permit = acquire_permit(req).await?;
-        let stored = req.client.put_document(document, Arc::clone(&self.source), &options(), |_| {}).await?;
-        req.note_provisional(is_only_in_outbox(&stored));
+        let stored = req.client.put_document(document, Arc::clone(&self.source), &put_options(), |_| {}).await?;
+        req.track_provisional(is_only_in_outbox(&stored));
         Ok(())
     }
 }
 
-/// The form's remark, with the name that [`UploadedFile::check`] has found in the file's header.
-pub(crate) fn remarks(fields: &FormFields, header: Option<String>) -> String {
+/// The form's remark, with the name that [`UploadedFile::check_storable`] has found in the file's header.
+pub(crate) fn upload_remarks(fields: &FormFields, header: Option<String>) -> String {
     let header = header.map(|name| format!("Nome no cabeçalho do exame: {name}"));
     let typed = Some(fields.get("observacao").to_owned()).filter(|text| !text.is_empty());
     Vec::from_iter(header.into_iter().chain(typed)).join(" · ").chars().take(500).collect()
 }
 
 /// Adds to a failure how many files of its form were saved before it.
-pub(crate) fn after_saving(saved: usize, all: usize, problem: Problem) -> Problem {
+pub(crate) fn mention_saved_files(saved: usize, all: usize, problem: Problem) -> Problem {
     if saved == 0 {
         problem
     } else {
@@ -238,19 +238,19 @@ async fn acquire_permit(req: &StaffRequest) -> Result<SemaphorePermit<'_>, Probl
     req.http.app.uploads.storing.acquire().await.map_err(|_| Problem::unavailable())
 }
 
-pub(crate) fn options() -> PutOptions {
-    PutOptions { patience: TIMEOUT, ..PutOptions::default() }
+pub(crate) fn put_options() -> PutOptions {
+    PutOptions { stall_timeout: TIMEOUT, ..PutOptions::default() }
 }
 
 /// Converts the response to JSON for `upload.js`. For any other client, returns `done` unchanged.
-pub(crate) fn answer_script(req: &StaffRequest, done: PageResult) -> PageResult {
+pub(crate) fn to_script_response(req: &StaffRequest, done: PageResult) -> PageResult {
     if !req.http.head.headers.contains_key(SCRIPT_HEADER) {
         return done;
     }
     let (status, message) = match done {
         Ok(redirect) => (StatusCode::OK, serde_json::json!({ "next": header(redirect.headers(), "location") })),
         Err(Problem { status, what, fix, code }) => {
-            let help = code.and_then(crate::help::code_address);
+            let help = code.and_then(crate::help::error_code_url);
             let separated = status == StatusCode::PRECONDITION_FAILED;
             (
                 status,
@@ -277,13 +277,13 @@ impl From<PutError> for Problem {
                 "Escolha JPEG, PNG, WebP, HEIC, TIFF, BMP ou DICOM. Converta GIF e AVIF em JPEG. Outros arquivos entram em \
                  “Documentos”.",
             ),
-            PutError::TooLarge { .. } => form::too_large(),
+            PutError::TooLarge { .. } => form::too_large_problem(),
             PutError::Waiting { .. } => Self::new(
                 StatusCode::GATEWAY_TIMEOUT,
                 "O arquivo chegou, mas ainda não está em dois locais.",
                 "Não o apague do aparelho. Envie de novo daqui a pouco.",
             ),
-            PutError::Source(_) | PutError::OtherDigest => form::incomplete(()),
+            PutError::Source(_) | PutError::OtherDigest => form::incomplete_problem(()),
         }
     }
 }

@@ -26,8 +26,8 @@ pub(super) struct Spool {
 impl Spool {
     pub(super) fn create(directory: &Path) -> io::Result<Self> {
         let mut key = [0; 32];
-        SystemRandom::new().fill(&mut key).map_err(broken)?;
-        let key = LessSafeKey::new(UnboundKey::new(&CHACHA20_POLY1305, &key).map_err(broken)?);
+        SystemRandom::new().fill(&mut key).map_err(crypto_error)?;
+        let key = LessSafeKey::new(UnboundKey::new(&CHACHA20_POLY1305, &key).map_err(crypto_error)?);
         Ok(Self { file: tempfile::tempfile_in(directory)?, key, bytes: 0 })
     }
 
@@ -36,18 +36,18 @@ impl Spool {
         assert!(self.bytes.is_multiple_of(BLOCK_BYTES as u64), "a block after the last one would use its nonce again");
         let number = self.bytes / BLOCK_BYTES as u64;
         let length = block.len() as u64;
-        let tag = self.key.seal_in_place_separate_tag(nonce(number), Aad::empty(), &mut block).map_err(broken)?;
+        let tag = self.key.seal_in_place_separate_tag(nonce(number), Aad::empty(), &mut block).map_err(crypto_error)?;
         self.file.write_all_at(&block, number * STORED_BLOCK_BYTES)?;
         self.file.write_all_at(tag.as_ref(), number * STORED_BLOCK_BYTES + length)?;
         self.bytes += length;
         Ok(())
     }
 
-    fn block(&self, number: u64) -> io::Result<Vec<u8>> {
+    fn read_block(&self, number: u64) -> io::Result<Vec<u8>> {
         let length = (self.bytes - number * BLOCK_BYTES as u64).min(BLOCK_BYTES as u64) as usize;
         let mut block = vec![0; length + MAX_TAG_LEN];
         self.file.read_exact_at(&mut block, number * STORED_BLOCK_BYTES)?;
-        self.key.open_in_place(nonce(number), Aad::empty(), &mut block).map_err(broken)?;
+        self.key.open_in_place(nonce(number), Aad::empty(), &mut block).map_err(crypto_error)?;
         block.truncate(length);
         Ok(block)
     }
@@ -65,7 +65,7 @@ impl ImageSource for Spool {
         let mut read = Vec::with_capacity(length);
         while read.len() < length {
             let next = offset + read.len() as u64;
-            let block = self.block(next / BLOCK_BYTES as u64)?;
+            let block = self.read_block(next / BLOCK_BYTES as u64)?;
             let rest = &block[(next % BLOCK_BYTES as u64) as usize..];
             read.extend_from_slice(&rest[..rest.len().min(length - read.len())]);
         }
@@ -79,7 +79,7 @@ fn nonce(block: u64) -> Nonce {
     Nonce::assume_unique_for_key(nonce)
 }
 
-fn broken(_: ring::error::Unspecified) -> io::Error {
+fn crypto_error(_: ring::error::Unspecified) -> io::Error {
     io::ErrorKind::InvalidData.into()
 }
 
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn any_range_reads_back_and_the_disk_reveals_neither_content_nor_name() {
+    fn spool_reads_back_any_range_and_leaves_no_plaintext_or_named_file() {
         let directory = tempfile::tempdir().unwrap();
         let content: Vec<u8> = b"Ana Prado, ".iter().copied().cycle().take(2 * BLOCK_BYTES + 7).collect();
         let mut spool = Spool::create(directory.path()).unwrap();

@@ -1,7 +1,7 @@
 //! A client with a valid certificate that ignores the rules of HTTP/2. It writes raw frames, including those that a library would
 //! refuse to send. RFC 9113, section 6, defines the frames, and RFC 7541 the header compression.
 
-use plantao_net::transport::{ClientConnection, ClientTls, ConnectError, ExpectedServer, Target, connect};
+use plantao_net::transport::{ClientConnection, ClientTls, ConnectError, ConnectTarget, ExpectedServer, connect};
 use prost::Message;
 use std::io;
 use std::time::Duration;
@@ -36,21 +36,21 @@ pub(super) struct TargetNode {
 
 impl TargetNode {
     /// Connects and completes the TLS handshake, without sending anything else.
-    pub(super) async fn open(&self) -> Result<ClientConnection, ConnectError> {
-        let target = Target { address: self.address.clone(), expected: ExpectedServer::AnyNode };
+    pub(super) async fn connect_tls(&self) -> Result<ClientConnection, ConnectError> {
+        let target = ConnectTarget { address: self.address.clone(), expected: ExpectedServer::AnyNode };
         connect(&self.tls, &target, CONNECT_TIME_MAX).await
     }
 
     /// Opens an HTTP/2 connection that reads and discards all incoming data until the node closes it.
     pub(super) async fn open_http2(&self) -> Result<FrameWriter<WriteHalf<ClientConnection>>, ConnectionError> {
-        let (mut answers, out) = split(self.open().await?);
+        let (mut answers, out) = split(self.connect_tls().await?);
         tokio::spawn(async move { tokio::io::copy(&mut answers, &mut tokio::io::sink()).await });
-        FrameWriter::begin(out).await
+        FrameWriter::send_preface(out).await
     }
 
     /// Opens an HTTP/2 connection that never reads.
     pub(super) async fn open_http2_write_only(&self) -> Result<FrameWriter<ClientConnection>, ConnectionError> {
-        FrameWriter::begin(self.open().await?).await
+        FrameWriter::send_preface(self.connect_tls().await?).await
     }
 }
 
@@ -73,18 +73,18 @@ pub(super) struct FrameWriter<W> {
 }
 
 impl<W: AsyncWrite + Unpin> FrameWriter<W> {
-    async fn begin(out: W) -> Result<Self, ConnectionError> {
+    async fn send_preface(out: W) -> Result<Self, ConnectionError> {
         let mut speaker = Self { out, frames: PREFACE.to_vec(), next: 1 };
         let mut window = INITIAL_WINDOW_SIZE.to_be_bytes().to_vec();
         window.extend(WINDOW_MAX.to_be_bytes());
-        speaker.frame(SETTINGS, 0, 0, &window);
+        speaker.queue_frame(SETTINGS, 0, 0, &window);
         // The connection's window starts at 65,535.
-        speaker.frame(WINDOW_UPDATE, 0, 0, &(WINDOW_MAX - 65_535).to_be_bytes());
-        speaker.send().await?;
+        speaker.queue_frame(WINDOW_UPDATE, 0, 0, &(WINDOW_MAX - 65_535).to_be_bytes());
+        speaker.flush_frames().await?;
         Ok(speaker)
     }
 
-    fn frame(&mut self, kind: u8, flags: u8, stream: u32, payload: &[u8]) {
+    fn queue_frame(&mut self, kind: u8, flags: u8, stream: u32, payload: &[u8]) {
         let length = u32::try_from(payload.len()).unwrap_or(u32::MAX).to_be_bytes();
         self.frames.extend(&length[1..]);
         self.frames.extend([kind, flags]);
@@ -92,7 +92,7 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
         self.frames.extend(payload);
     }
 
-    async fn send(&mut self) -> io::Result<()> {
+    async fn flush_frames(&mut self) -> io::Result<()> {
         let sent = async {
             self.out.write_all(&self.frames).await?;
             self.out.flush().await
@@ -102,34 +102,34 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
         sent
     }
 
-    fn call(&mut self) -> Result<u32, ConnectionError> {
+    fn queue_request_headers(&mut self) -> Result<u32, ConnectionError> {
         let stream = self.next;
         if stream >= STREAM_MAX {
             return Err(ConnectionError::StreamsExhausted);
         }
         self.next += 2;
-        self.frame(HEADERS, END_HEADERS, stream, &headers());
+        self.queue_frame(HEADERS, END_HEADERS, stream, &encode_request_headers());
         Ok(stream)
     }
 
     /// Opens a stream and resets it at once, `times` times.
-    pub(super) async fn reset(&mut self, times: u32) -> Result<(), ConnectionError> {
+    pub(super) async fn open_and_reset_streams(&mut self, times: u32) -> Result<(), ConnectionError> {
         for _ in 0..times {
-            let stream = self.call()?;
-            self.frame(RST_STREAM, 0, stream, &CANCEL.to_be_bytes());
+            let stream = self.queue_request_headers()?;
+            self.queue_frame(RST_STREAM, 0, stream, &CANCEL.to_be_bytes());
         }
-        Ok(self.send().await?)
+        Ok(self.flush_frames().await?)
     }
 
     /// Opens a stream that will carry only empty frames.
-    pub(super) fn begin_empty(&mut self) -> Result<u32, ConnectionError> {
-        self.call()
+    pub(super) fn open_empty_stream(&mut self) -> Result<u32, ConnectionError> {
+        self.queue_request_headers()
     }
 
     /// Sends `times` empty DATA frames on `stream`.
-    pub(super) async fn empty(&mut self, stream: u32, times: u32) -> Result<(), ConnectionError> {
-        (0..times).for_each(|_| self.frame(DATA, 0, stream, &[]));
-        Ok(self.send().await?)
+    pub(super) async fn send_empty_frames(&mut self, stream: u32, times: u32) -> Result<(), ConnectionError> {
+        (0..times).for_each(|_| self.queue_frame(DATA, 0, stream, &[]));
+        Ok(self.flush_frames().await?)
     }
 
     /// Sends `times` requests that each carry `message`.
@@ -140,15 +140,15 @@ impl<W: AsyncWrite + Unpin> FrameWriter<W> {
         body.extend(u32::try_from(message.len()).unwrap_or(u32::MAX).to_be_bytes());
         body.extend(message);
         for _ in 0..times {
-            let stream = self.call()?;
-            self.frame(DATA, END_STREAM, stream, &body);
+            let stream = self.queue_request_headers()?;
+            self.queue_frame(DATA, END_STREAM, stream, &body);
         }
-        Ok(self.send().await?)
+        Ok(self.flush_frames().await?)
     }
 }
 
 /// Encodes `:method POST` and `:scheme http` from the static table, and the other headers as literals without indexing.
-fn headers() -> Vec<u8> {
+fn encode_request_headers() -> Vec<u8> {
     let mut packed = vec![0x83, 0x86];
     let text = |packed: &mut Vec<u8>, text: &[u8]| {
         packed.push(u8::try_from(text.len()).unwrap_or(0));
@@ -175,10 +175,10 @@ mod tests {
     #[tokio::test]
     async fn frames_match_the_http2_wire_format() {
         let (here, mut there) = tokio::io::duplex(1 << 16);
-        let mut speaker = FrameWriter::begin(here).await.unwrap();
-        speaker.reset(2).await.unwrap();
-        let stream = speaker.begin_empty().unwrap();
-        speaker.empty(stream, 3).await.unwrap();
+        let mut speaker = FrameWriter::send_preface(here).await.unwrap();
+        speaker.open_and_reset_streams(2).await.unwrap();
+        let stream = speaker.open_empty_stream().unwrap();
+        speaker.send_empty_frames(stream, 3).await.unwrap();
         drop(speaker);
         let mut written = Vec::new();
         tokio::io::AsyncReadExt::read_to_end(&mut there, &mut written).await.unwrap();
@@ -189,7 +189,7 @@ mod tests {
             seen.push((*kind, u32::from_be_bytes(stream[..4].try_into().unwrap()), length));
             left = &left[9 + length..];
         }
-        let head = headers().len();
+        let head = encode_request_headers().len();
         let expected = [
             (SETTINGS, 0, 6),
             (WINDOW_UPDATE, 0, 4),

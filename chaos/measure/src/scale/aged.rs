@@ -1,7 +1,7 @@
 //! Measures a cluster that was filled visit by visit, once with a tenth of the visits and once with all. Unlike an import, visits
 //! produce random ids, updates and audited reads.
 
-use super::{clinic, create_cluster, discard, mebibytes, settle, wait_for_snapshot, weeks};
+use super::{clinic, create_cluster, delete_cluster, disk_usage_mib, wait_for_snapshot, wait_until_applied, weeks};
 use futures_util::future::try_join_all;
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::LocalCluster;
@@ -9,7 +9,7 @@ use plantao_node_store::storage::fs::DataDir;
 use plantao_proto::public::v1::Demographics;
 use plantao_test_harness::clinic::booking_client::BookingClient;
 use plantao_test_harness::command::{Workspace, print_line};
-use plantao_test_harness::machine::usage::resident_peak;
+use plantao_test_harness::machine::usage::peak_resident_bytes;
 use serde_json::{Map, Value, json};
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
@@ -25,35 +25,35 @@ const NOTE_BYTES: usize = 700;
 const REST: Duration = Duration::from_secs(45);
 
 pub(super) async fn measure(workspace: &Workspace, visits: u32) -> anyhow::Result<Value> {
-    let (small, tenth) = Box::pin(measure_after(workspace, visits / 10)).await?;
-    discard(small).await?;
-    let (mut large, mut all) = Box::pin(measure_after(workspace, visits)).await?;
+    let (small, tenth) = Box::pin(measure_after_visits(workspace, visits / 10)).await?;
+    delete_cluster(small).await?;
+    let (mut large, mut all) = Box::pin(measure_after_visits(workspace, visits)).await?;
     let day = async |booking_client: BookingClient| {
         for _ in 0..visits.div_ceil(DAYS) {
-            booking_client.visit(OPENINGS, NOTE_BYTES).await?;
+            booking_client.run_visit(OPENINGS, NOTE_BYTES).await?;
         }
         Ok(())
     };
     all["four_weeks"] = Box::pin(weeks::simulate_weeks(&mut large, day)).await?;
-    discard(large).await?;
+    delete_cluster(large).await?;
     Ok(json!([tenth, all]))
 }
 
-async fn measure_after(workspace: &Workspace, visits: u32) -> anyhow::Result<(LocalCluster, Value)> {
+async fn measure_after_visits(workspace: &Workspace, visits: u32) -> anyhow::Result<(LocalCluster, Value)> {
     let (mut cluster, _) = create_cluster(workspace, "aged").await?;
-    let began = Instant::now();
+    let started_at = Instant::now();
     let patients = visits / VISITS_OF_PATIENT;
     try_join_all(
-        (0..CLIENTS).map(|booking_client| work(&cluster, (booking_client..patients).step_by(CLIENTS as usize))),
+        (0..CLIENTS).map(|booking_client| run_visits(&cluster, (booking_client..patients).step_by(CLIENTS as usize))),
     )
     .await?;
-    settle(&cluster).await?;
+    wait_until_applied(&cluster).await?;
     print_line(&format!(
         "aged: {visits} visits of {patients} patients, made in {:.0} s",
-        began.elapsed().as_secs_f64()
+        started_at.elapsed().as_secs_f64()
     ));
     sleep(REST).await;
-    let memory = cluster.nodes().iter().map(resident_peak).collect::<Result<Vec<_>, _>>()?;
+    let memory = cluster.nodes().iter().map(peak_resident_bytes).collect::<Result<Vec<_>, _>>()?;
 
     cluster.kill_all().await?;
     cluster.set_settings(vec!["raft.snapshot_entries=100".to_owned()]);
@@ -64,9 +64,9 @@ async fn measure_after(workspace: &Workspace, visits: u32) -> anyhow::Result<(Lo
     for (node, memory) in cluster.nodes().iter().zip(memory) {
         wait_for_snapshot(node).await?;
         let data = DataDir::new(node.data_dir());
-        let parts = [data.state(), data.snapshots(), node.data_dir().join("archive")];
+        let parts = [data.state_dir(), data.snapshots_dir(), node.data_dir().join("archive")];
         let [rows, snapshot, archive] =
-            parts.map(|part| (mebibytes(&part) * f64::from(1 << 20) / f64::from(visits)).round());
+            parts.map(|part| (disk_usage_mib(&part) * f64::from(1 << 20) / f64::from(visits)).round());
         print_line(&format!(
             "  {}: a visit takes {rows} bytes of rows, {snapshot} of a snapshot and {archive} of the archive; memory {} MiB",
             node.name(),
@@ -79,18 +79,18 @@ async fn measure_after(workspace: &Workspace, visits: u32) -> anyhow::Result<(Lo
     Ok((cluster, json!({ "visits": visits, "nodes": nodes, "restart_seconds": restart })))
 }
 
-async fn work(cluster: &LocalCluster, patients: impl Iterator<Item = u32>) -> anyhow::Result<()> {
-    let mut booking_client = BookingClient::open(cluster.connect(&ConnectOptions::default())?).await?;
+async fn run_visits(cluster: &LocalCluster, patients: impl Iterator<Item = u32>) -> anyhow::Result<()> {
+    let mut booking_client = BookingClient::register(cluster.connect(&ConnectOptions::default())?).await?;
     for number in patients {
         booking_client
-            .take_patient(Demographics {
-                name: clinic::name(number),
+            .switch_to_new_patient(Demographics {
+                name: clinic::person_name(number),
                 phones: vec![clinic::phone(number)],
                 ..Default::default()
             })
             .await?;
         for _ in 0..VISITS_OF_PATIENT {
-            booking_client.visit(OPENINGS, NOTE_BYTES).await?;
+            booking_client.run_visit(OPENINGS, NOTE_BYTES).await?;
         }
     }
     Ok(())

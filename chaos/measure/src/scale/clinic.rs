@@ -2,7 +2,7 @@
 //! holds the clinic in memory and compares each booking with all others.
 
 use plantao_net::time::format_rfc3339;
-use plantao_synthetic::cpf;
+use plantao_synthetic::cpf_with_check_digits;
 use serde_json::{Value, json};
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write as _};
@@ -37,17 +37,17 @@ fn random_bits(purpose: u32, number: u32) -> u64 {
 }
 
 /// Returns a deterministic id. The ids are unordered, like those exported from a legacy system.
-fn id(kind: u32, number: u32) -> String {
+fn synthetic_id(kind: u32, number: u32) -> String {
     let bits = u128::from(random_bits(kind, number)) << 64 | u128::from(random_bits(kind + 1, number));
     plantao_client::Id::from_bytes(bits.to_be_bytes()).to_string()
 }
 
-fn patient(number: u32) -> String {
-    format!("Patient/{}", id(10, number))
+fn patient_id(number: u32) -> String {
+    format!("Patient/{}", synthetic_id(10, number))
 }
 
 /// Returns a name with three family names, so that few of half a million people share a name.
-pub(super) fn name(number: u32) -> String {
+pub(super) fn person_name(number: u32) -> String {
     let pick =
         |purpose, names: &'static str| names.split(' ').cycle().nth((random_bits(purpose, number) % 150) as usize);
     [pick(1, GIVEN), pick(2, FAMILY), pick(3, FAMILY), pick(4, FAMILY)].map(Option::unwrap_or_default).join(" ")
@@ -57,12 +57,12 @@ pub(super) fn phone(number: u32) -> String {
     format!("119{:08}", random_bits(5, number) % 100_000_000)
 }
 
-fn time(ms: i64) -> String {
+fn format_time(ms: i64) -> String {
     format_rfc3339(ms).unwrap_or_default()
 }
 
 impl ClinicSize {
-    pub(super) fn write(self, directory: &Path) -> io::Result<()> {
+    pub(super) fn write_fhir_files(self, directory: &Path) -> io::Result<()> {
         fs::create_dir_all(directory)?;
         let write = |file: &str, count: u32, resource: &dyn Fn(u32) -> Value| {
             let mut file = BufWriter::new(File::create(directory.join(format!("{file}.ndjson")))?);
@@ -77,7 +77,7 @@ impl ClinicSize {
         write(
             "practitioners",
             COLUMNS,
-            &|n| json!({ "resourceType": "Practitioner", "id": professional(n), "name": [{ "text": name(n) }] }),
+            &|n| json!({ "resourceType": "Practitioner", "id": professional(n), "name": [{ "text": person_name(n) }] }),
         )?;
         write(
             "locations",
@@ -86,10 +86,10 @@ impl ClinicSize {
         )?;
         write("patients", self.patients, &|n| {
             json!({
-                "resourceType": "Patient", "id": id(10, n), "name": [{ "text": name(n) }],
-                "identifier": [{ "system": "urn:oid:2.16.840.1.113883.13.237", "value": cpf(100_000_000 + n * 7) }],
+                "resourceType": "Patient", "id": synthetic_id(10, n), "name": [{ "text": person_name(n) }],
+                "identifier": [{ "system": "urn:oid:2.16.840.1.113883.13.237", "value": cpf_with_check_digits(100_000_000 + n * 7) }],
                 "telecom": [{ "system": "phone", "value": phone(n) }], "managingOrganization": of_unit(n),
-                "birthDate": time(FIRST_MS - (random_bits(6, n) % 25_000) as i64 * DAY_MS)[..10],
+                "birthDate": format_time(FIRST_MS - (random_bits(6, n) % 25_000) as i64 * DAY_MS)[..10],
             })
         })?;
         if self.bookings > 0 {
@@ -98,13 +98,13 @@ impl ClinicSize {
                 let slot = i64::from(n / COLUMNS);
                 let start = FIRST_MS + slot / 20 * DAY_MS + slot % 20 * HALF_HOUR_MS;
                 let actors = [
-                    patient(n % self.patients),
+                    patient_id(n % self.patients),
                     format!("Practitioner/{}", professional(column)),
                     format!("Location/{}", room(column)),
                 ];
                 json!({
-                    "resourceType": "Appointment", "id": id(20, n), "status": "booked",
-                    "start": time(start), "end": time(start + HALF_HOUR_MS), "serviceType": [{ "text": "Avaliação" }],
+                    "resourceType": "Appointment", "id": synthetic_id(20, n), "status": "booked",
+                    "start": format_time(start), "end": format_time(start + HALF_HOUR_MS), "serviceType": [{ "text": "Avaliação" }],
                     "participant": actors.map(|actor| json!({ "actor": { "reference": actor }, "status": "accepted" })),
                 })
             })?;
@@ -112,9 +112,9 @@ impl ClinicSize {
         if self.records > 0 {
             write("records", self.records, &|n| {
                 json!({
-                    "resourceType": "Observation", "id": id(30, n), "status": "final", "code": { "text": "Evolução" },
-                    "subject": { "reference": patient(n % self.patients) },
-                    "effectiveDateTime": time(FIRST_MS + i64::from(n % 2_000) * DAY_MS),
+                    "resourceType": "Observation", "id": synthetic_id(30, n), "status": "final", "code": { "text": "Evolução" },
+                    "subject": { "reference": patient_id(n % self.patients) },
+                    "effectiveDateTime": format_time(FIRST_MS + i64::from(n % 2_000) * DAY_MS),
                     "valueString": "Paciente retorna para avaliação, sem queixas. ".repeat(12),
                 })
             })?;

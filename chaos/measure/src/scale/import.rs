@@ -1,7 +1,7 @@
 //! Compares an import with the same load into PostgreSQL, in time and disk space, and measures its effect on booking latency.
 
 use super::clinic::ClinicSize;
-use super::{create_cluster, discard, mebibytes, median, postgres};
+use super::{create_cluster, delete_cluster, disk_usage_mib, median, postgres};
 use plantao_client::ConnectOptions;
 use plantao_node_local::local_cluster::{LocalCluster, Node};
 use plantao_node_store::storage::fs::DataDir;
@@ -19,13 +19,13 @@ const REST: Duration = Duration::from_secs(45);
 
 pub(super) async fn measure(workspace: &Workspace, patients: u32, runs: usize) -> anyhow::Result<Value> {
     let files = workspace.directory.join("import-files");
-    ClinicSize { patients, bookings: 3 * patients, records: 3 * patients }.write(&files)?;
-    print_line(&format!("import: {} rows, {:.0} MiB", 7 * patients, mebibytes(&files)));
+    ClinicSize { patients, bookings: 3 * patients, records: 3 * patients }.write_fhir_files(&files)?;
+    print_line(&format!("import: {} rows, {:.0} MiB", 7 * patients, disk_usage_mib(&files)));
     let mut theirs = Vec::new();
     let mut ours = Vec::new();
     let mut disk = Value::Null;
     for run in 1..=runs {
-        let loaded = postgres::load(&files).await?;
+        let loaded = postgres::load_clinic(&files).await?;
         let (cluster, operator) = create_cluster(workspace, "import").await?;
         let took = operator.run_ok(&[Path::new("import"), &files]).await?.took.as_secs_f64();
         print_line(&format!("  run {run}: PostgreSQL {:.1} s, Plantão {took:.1} s", loaded.seconds));
@@ -37,7 +37,7 @@ pub(super) async fn measure(workspace: &Workspace, patients: u32, runs: usize) -
         }
         theirs.push(loaded.seconds);
         ours.push(took);
-        discard(cluster).await?;
+        delete_cluster(cluster).await?;
     }
     let (theirs, ours) = (median(theirs), median(ours));
     print_line(&format!(
@@ -46,7 +46,7 @@ pub(super) async fn measure(workspace: &Workspace, patients: u32, runs: usize) -
     ));
 
     let (cluster, operator) = create_cluster(workspace, "import").await?;
-    let booking_client = BookingClient::open(cluster.connect(&ConnectOptions::default())?).await?;
+    let booking_client = BookingClient::register(cluster.connect(&ConnectOptions::default())?).await?;
     let alone = booking_p99_ms(&booking_client, async {
         sleep(UNDISTURBED).await;
         Ok(())
@@ -56,7 +56,7 @@ pub(super) async fn measure(workspace: &Workspace, patients: u32, runs: usize) -
         booking_p99_ms(&booking_client, async { operator.run_ok(&[Path::new("import"), &files]).await.map(drop) })
             .await?;
     print_line(&format!("  slowest 1 % of bookings: {alone:.1} ms alone, {meanwhile:.1} ms during an import"));
-    discard(cluster).await?;
+    delete_cluster(cluster).await?;
     Ok(json!({
         "rows": 7 * patients, "postgres_seconds": theirs, "seconds": ours, "mebibytes": disk,
         "booking_p99_ms": { "alone": alone, "during_import": meanwhile },
@@ -64,7 +64,9 @@ pub(super) async fn measure(workspace: &Workspace, patients: u32, runs: usize) -
 }
 
 fn disk_space(cluster: &LocalCluster) -> Value {
-    let rows = |node: &Node| (node.name().to_owned(), json!(mebibytes(&DataDir::new(node.data_dir()).state()).round()));
+    let rows = |node: &Node| {
+        (node.name().to_owned(), json!(disk_usage_mib(&DataDir::new(node.data_dir()).state_dir()).round()))
+    };
     Value::Object(cluster.nodes().iter().map(rows).collect())
 }
 
@@ -76,9 +78,9 @@ async fn booking_p99_ms(
     let mut times = Vec::new();
     let booking = async {
         loop {
-            let began = Instant::now();
-            booking_client.book().await?;
-            times.push(micros(began.elapsed()));
+            let started_at = Instant::now();
+            booking_client.book_next_slot().await?;
+            times.push(micros(started_at.elapsed()));
             sleep(BOOKING_PAUSE).await;
         }
     };

@@ -22,7 +22,7 @@ use plantao_node_local::local_cluster::{ClusterOptions, LocalCluster, Node, Time
 use plantao_node_store::storage::fs::DataDir;
 use plantao_test_harness::cli::CliRunner;
 use plantao_test_harness::command::{
-    self, CommandRun, CommonOptions, Workspace, find_program, print_line, until_signal,
+    self, CommandRun, CommonOptions, Workspace, find_program, print_line, run_until_signal,
 };
 use serde_json::{Map, Value, json};
 use std::os::unix::fs::MetadataExt as _;
@@ -92,7 +92,7 @@ pub struct Scale {
 pub fn run(arguments: &Scale) -> CommandRun<'_> {
     Box::pin(async move {
         let workspace = arguments.common.workspace()?;
-        until_signal(measure(arguments, &workspace)).await
+        run_until_signal(measure(arguments, &workspace)).await
     })
 }
 
@@ -111,16 +111,16 @@ async fn measure(arguments: &Scale, workspace: &Workspace) -> anyhow::Result<Exi
             Part::Memory => {
                 ("memory", Box::pin(memory::measure(workspace, arguments.records, arguments.memory)).await?)
             }
-            Part::Etcd => ("etcd", etcd(workspace, arguments.runs).await?),
-            Part::Units => ("units", units(&arguments.nodes, arguments.line).await?),
+            Part::Etcd => ("etcd", compare_with_etcd(workspace, arguments.runs).await?),
+            Part::Units => ("units", measure_leader_uplink(&arguments.nodes, arguments.line).await?),
         };
         figures.insert(name.to_owned(), found);
-        arguments.common.write(&figures)?;
+        arguments.common.write_json(&figures)?;
     }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn etcd(workspace: &Workspace, runs: u8) -> anyhow::Result<Value> {
+async fn compare_with_etcd(workspace: &Workspace, runs: u8) -> anyhow::Result<Value> {
     let file = workspace.directory.join("etcd.json");
     let mut compare = Command::new(std::env::current_exe()?);
     compare.args(["compare", "--clients", "1,64", "--runs", &runs.to_string(), "--json"]).arg(&file);
@@ -129,7 +129,7 @@ async fn etcd(workspace: &Workspace, runs: u8) -> anyhow::Result<Value> {
     Ok(serde_json::from_slice(&std::fs::read(file).context("chaos compare wrote no figures")?)?)
 }
 
-async fn units(sizes: &[u8], line_kbit: u64) -> anyhow::Result<Value> {
+async fn measure_leader_uplink(sizes: &[u8], line_kbit: u64) -> anyhow::Result<Value> {
     print_line(&format!("units: the leader's uplink, on simulated lines of {line_kbit} kbit/s"));
     let mut rows = Vec::new();
     for nodes in sizes {
@@ -151,39 +151,39 @@ async fn units(sizes: &[u8], line_kbit: u64) -> anyhow::Result<Value> {
 /// Creates a cluster of two units and an off-site node, and returns it with the CLI that is next to the measured `plantaod`.
 async fn create_cluster(workspace: &Workspace, name: &str) -> anyhow::Result<(LocalCluster, CliRunner)> {
     let options = ClusterOptions::clinic(workspace.program.clone(), name.parse()?, Timers::Wan);
-    let create_cluster = LocalCluster::create(&workspace.directory.join(name), &options).await?;
-    let operator = CliRunner::of(&create_cluster, &workspace.program.with_file_name("plantao"));
-    Ok((create_cluster, operator))
+    let cluster = LocalCluster::create(&workspace.directory.join(name), &options).await?;
+    let operator = CliRunner::for_cluster(&cluster, &workspace.program.with_file_name("plantao"));
+    Ok((cluster, operator))
 }
 
 /// Waits until every node has applied all entries.
-async fn settle(create_cluster: &LocalCluster) -> anyhow::Result<()> {
-    let began = Instant::now();
-    while let Err(error) = create_cluster.settle().await {
-        ensure!(began.elapsed() < CATCHING_UP_MAX, error);
+async fn wait_until_applied(cluster: &LocalCluster) -> anyhow::Result<()> {
+    let started_at = Instant::now();
+    while let Err(error) = cluster.wait_until_settled().await {
+        ensure!(started_at.elapsed() < CATCHING_UP_MAX, error);
         print_line("  a node is still catching up");
     }
     Ok(())
 }
 
 async fn wait_for_snapshot(node: &Node) -> anyhow::Result<()> {
-    let began = Instant::now();
+    let started_at = Instant::now();
     while !has_snapshot(node) {
-        ensure!(began.elapsed() < SNAPSHOT_TIME_MAX, "{} makes no snapshot", node.name());
+        ensure!(started_at.elapsed() < SNAPSHOT_TIME_MAX, "{} makes no snapshot", node.name());
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     Ok(())
 }
 
 fn has_snapshot(node: &Node) -> bool {
-    let files = std::fs::read_dir(DataDir::new(node.data_dir()).snapshots()).into_iter().flatten().flatten();
+    let files = std::fs::read_dir(DataDir::new(node.data_dir()).snapshots_dir()).into_iter().flatten().flatten();
     files.map(|file| file.path()).any(|path| path.extension().is_some_and(|end| end == "snapshot"))
 }
 
 /// Kills the cluster's nodes and deletes its directory.
-async fn discard(mut create_cluster: LocalCluster) -> anyhow::Result<()> {
-    create_cluster.kill_all().await?;
-    Ok(std::fs::remove_dir_all(create_cluster.directory())?)
+async fn delete_cluster(mut cluster: LocalCluster) -> anyhow::Result<()> {
+    cluster.kill_all().await?;
+    Ok(std::fs::remove_dir_all(cluster.directory())?)
 }
 
 async fn output_of(command: &mut Command) -> anyhow::Result<String> {
@@ -201,7 +201,12 @@ fn median(values: impl IntoIterator<Item = f64>) -> f64 {
 }
 
 /// Returns the disk space that a file or a directory tree occupies.
-fn mebibytes(path: &Path) -> f64 {
+fn disk_usage_mib(path: &Path) -> f64 {
     let own = path.symlink_metadata().map_or(0, |found| found.blocks() * 512) as f64 / f64::from(1 << 20);
-    own + std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| mebibytes(&entry.path())).sum::<f64>()
+    own + std::fs::read_dir(path)
+        .into_iter()
+        .flatten()
+        .flatten()
+        .map(|entry| disk_usage_mib(&entry.path()))
+        .sum::<f64>()
 }

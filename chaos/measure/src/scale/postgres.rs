@@ -42,16 +42,16 @@ pub(super) struct LoadResult {
     pub(super) mebibytes: f64,
 }
 
-struct Servers {
+struct PostgresServers {
     programs: PathBuf,
     directory: tempfile::TempDir,
 }
 
-pub(super) async fn load(clinic: &Path) -> anyhow::Result<LoadResult> {
+pub(super) async fn load_clinic(clinic: &Path) -> anyhow::Result<LoadResult> {
     let versions = std::fs::read_dir("/usr/lib/postgresql").context("install Debian's package postgresql")?;
     let programs =
         versions.flatten().map(|entry| entry.path().join("bin")).max().context("PostgreSQL has no programs")?;
-    let servers = Servers { programs, directory: tempfile::tempdir()? };
+    let servers = PostgresServers { programs, directory: tempfile::tempdir()? };
     let home = servers.directory.path();
     std::fs::set_permissions(home, std::fs::Permissions::from_mode(0o777))?;
     for file in ["patients.ndjson", "records.ndjson", "appointments.ndjson"] {
@@ -66,17 +66,18 @@ pub(super) async fn load(clinic: &Path) -> anyhow::Result<LoadResult> {
         servers.run("pg_ctl", &["-D", server, "-o", &options, "-l", &format!("{server}.log"), "-w", "start"]).await?;
     }
     servers
-        .sql(&["alter system set synchronous_standby_names = 'ANY 1 (*)'", "select pg_reload_conf()", TABLES])
+        .run_sql(&["alter system set synchronous_standby_names = 'ANY 1 (*)'", "select pg_reload_conf()", TABLES])
         .await?;
-    let size = async || anyhow::Ok(servers.sql(&["select pg_database_size('postgres')"]).await?.trim().parse::<f64>()?);
+    let size =
+        async || anyhow::Ok(servers.run_sql(&["select pg_database_size('postgres')"]).await?.trim().parse::<f64>()?);
     let before = size().await?;
-    let began = Instant::now();
-    servers.sql(&LOAD).await?;
-    let seconds = began.elapsed().as_secs_f64();
+    let started_at = Instant::now();
+    servers.run_sql(&LOAD).await?;
+    let seconds = started_at.elapsed().as_secs_f64();
     Ok(LoadResult { seconds, mebibytes: (size().await? - before) / f64::from(1 << 20) })
 }
 
-impl Servers {
+impl PostgresServers {
     /// PostgreSQL refuses to run as root.
     fn command(&self, program: &str, arguments: &[&str]) -> std::process::Command {
         let program = self.programs.join(program);
@@ -99,13 +100,13 @@ impl Servers {
         output_of(&mut Command::from(self.command(program, arguments))).await
     }
 
-    async fn sql(&self, statements: &[&str]) -> anyhow::Result<String> {
+    async fn run_sql(&self, statements: &[&str]) -> anyhow::Result<String> {
         let statements = statements.iter().flat_map(|statement| ["-c", statement]);
         self.run("psql", &Vec::from_iter(["-qAtX", "-v", "ON_ERROR_STOP=1"].into_iter().chain(statements))).await
     }
 }
 
-impl Drop for Servers {
+impl Drop for PostgresServers {
     fn drop(&mut self) {
         for server in SERVERS {
             // Errors are ignored, because a server that never started cannot be stopped.

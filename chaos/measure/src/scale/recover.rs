@@ -1,7 +1,7 @@
 //! Measures how a large cluster recovers: all nodes after a power cut, and one node from a backup disk and the recovery key.
 
 use super::clinic::ClinicSize;
-use super::{create_cluster, discard, mebibytes, median, output_of, settle};
+use super::{create_cluster, delete_cluster, disk_usage_mib, median, output_of, wait_until_applied};
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_node_local::local_cluster::{LocalCluster, Node};
 use plantao_synthetic::bench;
@@ -25,35 +25,38 @@ pub(super) async fn measure(
     runs: usize,
 ) -> anyhow::Result<Value> {
     let [files, disk] = ["recover-files", "disk"].map(|name| workspace.directory.join(name));
-    ClinicSize { patients: records / 10, bookings: records / 10, records }.write(&files)?;
+    ClinicSize { patients: records / 10, bookings: records / 10, records }.write_fhir_files(&files)?;
     let (mut cluster, operator) = create_cluster(workspace, "recover").await?;
     let import = operator.run_ok(&[Path::new("import"), &files]).await?.took;
     let imported = Instant::now();
-    settle(&cluster).await?;
+    wait_until_applied(&cluster).await?;
     let lag = imported.elapsed().as_secs_f64();
     print_line(&format!("recover: all nodes have applied the import {lag:.1} s after its end"));
     std::fs::remove_dir_all(&files)?;
     put_images(&cluster, image_bytes).await?;
-    settle(&cluster).await?;
+    wait_until_applied(&cluster).await?;
     wait_for_snapshots(&cluster).await;
     std::fs::create_dir(&disk)?;
     operator.run_ok(&[Path::new("backup"), Path::new("attach"), &disk]).await?;
-    let age = SnapshotAge::of(&disk)?;
+    let age = SnapshotAge::of_backup_disk(&disk)?;
     print_line(&format!(
         "recover: {records} records, imported in {:.0} s; the disk has {:.0} MiB, and {:.0} MiB of entries after its snapshot",
         import.as_secs_f64(),
-        mebibytes(&disk),
+        disk_usage_mib(&disk),
         age.entry_mebibytes
     ));
 
     let mut restarts = Vec::new();
     for _ in 0..runs {
         cluster.kill_all().await?;
-        let began = Instant::now();
+        let started_at = Instant::now();
         cluster.start_all().await?;
-        book(&cluster).await?;
-        restarts.push(began.elapsed().as_secs_f64());
-        print_line(&format!("  all nodes restart: {:.1} s until the first booking", began.elapsed().as_secs_f64()));
+        book_on_first_node(&cluster).await?;
+        restarts.push(started_at.elapsed().as_secs_f64());
+        print_line(&format!(
+            "  all nodes restart: {:.1} s until the first booking",
+            started_at.elapsed().as_secs_f64()
+        ));
     }
     cluster.kill_all().await?;
     cluster.nodes().iter().skip(1).try_for_each(|node| std::fs::remove_dir_all(node.data_dir()))?;
@@ -62,18 +65,18 @@ pub(super) async fn measure(
     for _ in 0..runs {
         cluster.kill_all().await?;
         std::fs::remove_dir_all(cluster.nodes()[0].data_dir())?;
-        let began = Instant::now();
+        let started_at = Instant::now();
         let mut restore = Command::new(&workspace.program);
-        restore.arg("restore").arg("--config").arg(cluster.nodes()[0].config()).arg("--from").arg(&disk);
+        restore.arg("restore").arg("--config").arg(cluster.nodes()[0].config_file()).arg("--from").arg(&disk);
         restore.arg("--recovery-file").arg(cluster.recovery_file()).args((image_bytes > 0).then_some("--images-later"));
         output_of(&mut restore).await?;
-        let restored = began.elapsed().as_secs_f64();
+        let restored = started_at.elapsed().as_secs_f64();
         cluster.start(0).await?;
-        book(&cluster).await?;
-        restores.push(began.elapsed().as_secs_f64());
+        book_on_first_node(&cluster).await?;
+        restores.push(started_at.elapsed().as_secs_f64());
         print_line(&format!(
             "  restore: {restored:.1} s, and {:.1} s until the first booking",
-            began.elapsed().as_secs_f64()
+            started_at.elapsed().as_secs_f64()
         ));
     }
     let mut images = None;
@@ -83,7 +86,7 @@ pub(super) async fn measure(
         print_line(&format!("  the images follow in {took:.1} s"));
         images = Some(took);
     }
-    discard(cluster).await?;
+    delete_cluster(cluster).await?;
     std::fs::remove_dir_all(disk)?;
     Ok(json!({
         "records": records, "lag_seconds": lag, "image_bytes": image_bytes, "entry_mebibytes_after_snapshot": age.entry_mebibytes,
@@ -101,7 +104,7 @@ async fn put_images(cluster: &LocalCluster, bytes: u64) -> anyhow::Result<()> {
     let client = cluster.connect(&ConnectOptions::default())?;
     let mut stored = 0;
     while stored < bytes {
-        stored += bench::run(&client, &options).await?.ops * options.image_bytes as u64;
+        stored += bench::run_benchmark(&client, &options).await?.ops * options.image_bytes as u64;
     }
     Ok(())
 }
@@ -109,18 +112,19 @@ async fn put_images(cluster: &LocalCluster, bytes: u64) -> anyhow::Result<()> {
 /// Waits for the nodes to archive a snapshot, as they would in the night after an import. After a timeout the restore takes
 /// longer, and the printed age shows why.
 async fn wait_for_snapshots(cluster: &LocalCluster) {
-    let began = Instant::now();
-    let is_old = |node: &Node| SnapshotAge::of(node.data_dir()).is_ok_and(|age| age.entry_mebibytes > FEW_MEBIBYTES);
-    while cluster.nodes().iter().any(is_old) && began.elapsed() < SNAPSHOTS_WAIT_MAX {
+    let started_at = Instant::now();
+    let is_old =
+        |node: &Node| SnapshotAge::of_backup_disk(node.data_dir()).is_ok_and(|age| age.entry_mebibytes > FEW_MEBIBYTES);
+    while cluster.nodes().iter().any(is_old) && started_at.elapsed() < SNAPSHOTS_WAIT_MAX {
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }
 
 /// Books through the first node, which is the only node of a restored cluster.
-async fn book(cluster: &LocalCluster) -> anyhow::Result<()> {
+async fn book_on_first_node(cluster: &LocalCluster) -> anyhow::Result<()> {
     let mut context = cluster.context("sistema");
-    context.endpoints = vec![cluster.nodes()[0].public()];
-    BookingClient::open(Cluster::open(&context, &ConnectOptions::default())?).await?.book().await
+    context.endpoints = vec![cluster.nodes()[0].public_address()];
+    BookingClient::register(Cluster::open(&context, &ConnectOptions::default())?).await?.book_next_slot().await
 }
 
 /// The age of a disk's newest snapshot, measured as the size of the entries that a restore must replay.
@@ -130,12 +134,12 @@ struct SnapshotAge {
 
 impl SnapshotAge {
     /// Archive file names begin with their time, so comparing names finds the log files after the snapshot.
-    fn of(disk: &Path) -> anyhow::Result<Self> {
+    fn of_backup_disk(disk: &Path) -> anyhow::Result<Self> {
         let series = Vec::from_iter(std::fs::read_dir(disk.join("archive"))?.flatten().map(|entry| entry.path()));
         let files =
             |kind| series.iter().flat_map(move |one| std::fs::read_dir(one.join(kind)).into_iter().flatten().flatten());
         let snapshot = files("snapshots").map(|entry| entry.file_name()).max();
         let later = files("log").filter(|entry| Some(entry.file_name()) > snapshot);
-        Ok(Self { entry_mebibytes: later.map(|entry| mebibytes(&entry.path())).sum() })
+        Ok(Self { entry_mebibytes: later.map(|entry| disk_usage_mib(&entry.path())).sum() })
     }
 }

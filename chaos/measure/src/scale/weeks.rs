@@ -1,6 +1,6 @@
 //! Simulates four weeks on an aged cluster, one day per restart. Measures the upload to a bucket and a unit's disk usage.
 
-use super::{mebibytes, settle};
+use super::{disk_usage_mib, wait_until_applied};
 use anyhow::{Context as _, ensure};
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_net::transport::{ClientTls, Credentials, CredentialsPaths, TimeFloor};
@@ -24,14 +24,14 @@ const QUIET: Duration = Duration::from_millis(1_500);
 const ARCHIVING_MAX: Duration = Duration::from_secs(600);
 
 /// File sizes in bytes, by path.
-type Files = BTreeMap<PathBuf, u64>;
+type FileSizes = BTreeMap<PathBuf, u64>;
 
 /// Runs the four weeks, and calls `work` once per day.
 pub(super) async fn simulate_weeks(
     cluster: &mut LocalCluster,
     work: impl AsyncFn(BookingClient) -> anyhow::Result<()>,
 ) -> anyhow::Result<Value> {
-    let library = clocks::library().context("the four weeks need Debian's libfaketime")?;
+    let library = clocks::faketime_library().context("the four weeks need Debian's libfaketime")?;
     let clock = cluster.directory().join("clock");
     let unit = cluster.nodes()[0].data_dir().to_owned();
     for at in 0..cluster.nodes().len() {
@@ -40,7 +40,7 @@ pub(super) async fn simulate_weeks(
     // Restores the default interval of Raft snapshots. Drills are off, because a drill keeps a second copy on disk for a while.
     cluster.set_settings(vec!["archive.interval=1s".to_owned(), "drills.monthly=false".to_owned()]);
     let archive = unit.join("archive");
-    let mut known = files(&archive);
+    let mut known = file_sizes(&archive);
     let mut uploaded_bytes = 0;
     // These files are left out of the disk usage: a ten-year-old cluster would have pruned the entries that filled it.
     let is_entries = |path: &Path| path.parent().is_some_and(|folder| folder.ends_with("log"));
@@ -50,53 +50,53 @@ pub(super) async fn simulate_weeks(
         cluster.stop_all().await?;
         clocks::set_offset(&clock, day * DAY_MS)?;
         cluster.start_all().await?;
-        work(BookingClient::open(connect_on(day, cluster)?).await?).await?;
-        settle(cluster).await?;
+        work(BookingClient::register(connect_on_day(day, cluster)?).await?).await?;
+        wait_until_applied(cluster).await?;
         let files = wait_for_archive(&archive, &known).await?;
         uploaded_bytes += files.iter().filter(|(path, _)| !known.contains_key(*path)).map(|it| it.1).sum::<u64>();
         known = files;
     }
     let data = DataDir::new(&unit);
     let upload = uploaded_bytes as f64 / f64::from(1 << 20);
-    let disk = [data.state(), data.snapshots(), archive].iter().map(|part| mebibytes(part)).sum::<f64>()
-        - filling.iter().map(|path| mebibytes(path)).sum::<f64>();
+    let disk = [data.state_dir(), data.snapshots_dir(), archive].iter().map(|part| disk_usage_mib(part)).sum::<f64>()
+        - filling.iter().map(|path| disk_usage_mib(path)).sum::<f64>();
     print_line(&format!("  in four weeks, the archive gets {upload:.1} MiB of new files"));
     print_line(&format!("  a unit then has {disk:.0} MiB of rows, snapshots and archive"));
     Ok(json!({ "upload_mebibytes": upload, "disk_mebibytes": disk }))
 }
 
 /// Returns a client that dates its requests with the simulated `day`.
-fn connect_on(day: i64, cluster: &LocalCluster) -> anyhow::Result<Cluster> {
+fn connect_on_day(day: i64, cluster: &LocalCluster) -> anyhow::Result<Cluster> {
     let context = cluster.context("sistema");
     let options = ConnectOptions::default();
     let floor = TimeFloor::default();
     floor.set(Some(SystemTime::now() + Duration::from_millis((day * DAY_MS).unsigned_abs())));
     let paths = CredentialsPaths { certificate: context.cert, key: context.key, roots: context.ca };
-    let tls =
-        ClientTls::new(Arc::new(Credentials::load(&paths, SystemTime::now())?), options.versions).with_floor(floor);
+    let tls = ClientTls::new(Arc::new(Credentials::load(&paths, SystemTime::now())?), options.versions)
+        .with_time_floor(floor);
     Ok(Cluster::with_tls(&tls, &context.endpoints, &tls, &[], &options)?)
 }
 
 /// Waits until the archive has changed and then stopped changing.
-async fn wait_for_archive(archive: &Path, before: &Files) -> anyhow::Result<Files> {
-    let began = Instant::now();
+async fn wait_for_archive(archive: &Path, before: &FileSizes) -> anyhow::Result<FileSizes> {
+    let started_at = Instant::now();
     let mut last = before.clone();
     loop {
         sleep(QUIET).await;
-        let now = files(archive);
+        let now = file_sizes(archive);
         if now == last && now != *before {
             return Ok(now);
         }
-        ensure!(began.elapsed() < ARCHIVING_MAX, "the archive does not come to rest");
+        ensure!(started_at.elapsed() < ARCHIVING_MAX, "the archive does not come to rest");
         last = now;
     }
 }
 
-fn files(directory: &Path) -> Files {
+fn file_sizes(directory: &Path) -> FileSizes {
     let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
     let of = |entry: std::fs::DirEntry| match entry.metadata() {
-        Ok(found) if found.is_file() => Files::from([(entry.path(), found.len())]),
-        _ => files(&entry.path()),
+        Ok(found) if found.is_file() => FileSizes::from([(entry.path(), found.len())]),
+        _ => file_sizes(&entry.path()),
     };
     entries.flat_map(of).collect()
 }

@@ -2,7 +2,7 @@
 //! which leaves a record at version 2.
 
 use super::*;
-use crate::checks::replay::tests::{SLOT, book, entry, request, valid_run};
+use crate::checks::replay::tests::{SLOT, book, entry, valid_run, with_request_id};
 use crate::workload::history::BookingState;
 use crate::workload::history::tests::{call, id};
 use plantao_proto::provisional::VERSION_MIN;
@@ -29,7 +29,7 @@ impl Scenario {
     fn with_queued(mut self, n: u8, operation: Operation, fate: Option<OutboxResult>) -> Self {
         let answer = Outcome::Provisional { version: VERSION_MIN + u32::from(n), changed: true };
         let from = 10_000 + 100 * u64::from(n);
-        let call = request(REQUESTS_FROM + n, call(from, Some(from + 50), operation, answer));
+        let call = with_request_id(REQUESTS_FROM + n, call(from, Some(from + 50), operation, answer));
         self.calls.push(Call { client: CLERK, accepts_provisional: true, fate, ..call });
         self
     }
@@ -46,10 +46,10 @@ impl Scenario {
     fn failed_checks(&self) -> Vec<&'static str> {
         let mut findings = Findings::default();
         let settled = resolve_calls(&self.calls, &self.audit_trail);
-        let replay = Replay::of(&settled, &self.audit_trail, &mut findings);
+        let replay = Replay::from_audit_trail(&settled, &self.audit_trail, &mut findings);
         replay.check_writes(&settled, &mut findings);
-        check(&self.calls, &settled, &replay, &self.breaks, &mut findings);
-        crate::checks::check(&settled, &mut findings);
+        check_provisional_calls(&self.calls, &settled, &replay, &self.breaks, &mut findings);
+        crate::checks::check_linearizability(&settled, &mut findings);
         assert_eq!(findings.undecided, [""; 0]);
         findings.violations.iter().map(|violation| violation.check).collect()
     }
@@ -64,7 +64,7 @@ fn confirmed(version: u32) -> Option<OutboxResult> {
 }
 
 #[test]
-fn request_builds_on_the_real_version_of_its_predecessor() {
+fn provisional_version_resolves_to_the_version_that_the_log_assigned() {
     let result = Scenario::new().with_queued(1, amend(2, 100), confirmed(3)).with_queued(
         2,
         amend(VERSION_MIN + 1, 101),
@@ -100,14 +100,14 @@ fn a_note_whose_id_exists_with_other_content_is_not_confirmed() {
 }
 
 #[test]
-fn a_pending_request_has_a_reason_and_no_effect() {
+fn pending_request_must_have_a_reason_and_no_effect() {
     let held = || Scenario::new().with_queued(1, amend(2, 100), PENDING);
     assert_eq!(held().failed_checks(), ["pending"]);
     assert_eq!(held().with_delivery(1, 3, 0).failed_checks(), ["pending"]);
 }
 
 #[test]
-fn a_request_is_decided_once() {
+fn request_decided_twice_is_detected() {
     let once = || Scenario::new().with_queued(1, amend(2, 100), confirmed(3)).with_delivery(1, 3, 0);
     assert_eq!(once().with_delivery(1, 0, refusal::DELIVERED_ALREADY).failed_checks(), [""; 0]);
     assert_eq!(once().with_delivery(1, 0, refusal::STALE_VERSION).failed_checks(), ["once"]);

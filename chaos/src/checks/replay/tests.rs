@@ -4,7 +4,7 @@ use super::*;
 use crate::workload::history::AsOf;
 use crate::workload::history::tests::{call, id};
 
-pub(in crate::checks) fn request(n: u8, call: Call) -> Call {
+pub(in crate::checks) fn with_request_id(n: u8, call: Call) -> Call {
     Call { request: Some(id(n)), ..call }
 }
 
@@ -58,7 +58,7 @@ pub(in crate::checks) fn valid_run() -> (Vec<Call>, Vec<AuditedRequest>) {
             code => Outcome::Refused { code, current_version: None, holder: None, index },
         };
         let from = 100 * u64::from(n);
-        calls.push(request(41 + n, call(from, Some(from + 50), operation, outcome)));
+        calls.push(with_request_id(41 + n, call(from, Some(from + 50), operation, outcome)));
         audit_trail.push(entry(index, 41 + n, version, refusal));
         n += 1;
     };
@@ -73,7 +73,7 @@ pub(in crate::checks) fn valid_run() -> (Vec<Call>, Vec<AuditedRequest>) {
 
 fn failed_checks(calls: &[Call], audit_trail: &[AuditedRequest]) -> Vec<&'static str> {
     let mut findings = Findings::default();
-    let replay = Replay::of(calls, audit_trail, &mut findings);
+    let replay = Replay::from_audit_trail(calls, audit_trail, &mut findings);
     replay.check_writes(calls, &mut findings);
     replay.check_reads(calls, &mut findings);
     assert_eq!(findings.count, findings.violations.len() as u64);
@@ -85,7 +85,7 @@ fn a_log_that_follows_the_rules_is_accepted() {
     let (calls, audit_trail) = valid_run();
     assert_eq!(failed_checks(&calls, &audit_trail), [""; 0]);
     let mut findings = Findings::default();
-    Replay::of(&calls, &audit_trail, &mut findings);
+    Replay::from_audit_trail(&calls, &audit_trail, &mut findings);
     assert_eq!(findings.replayed, 12);
 }
 
@@ -104,7 +104,7 @@ fn outcome_that_differs_from_the_rules_is_detected() {
 }
 
 #[test]
-fn lost_write_and_applied_but_denied_write_are_detected() {
+fn lost_write_and_applied_write_reported_as_refused_are_detected() {
     let (calls, mut audit_trail) = valid_run();
     audit_trail.pop();
     assert_eq!(failed_checks(&calls, &audit_trail), ["acknowledged"]);
@@ -182,21 +182,21 @@ fn agenda_state_that_never_existed_is_detected() {
 fn final_state_is_compared_row_by_row() {
     let (calls, audit_trail) = valid_run();
     let booking = Booking { id: id(20), patient: id(3), slot: SLOT(2), stage: BookingState::Cancelled, version: 2 };
-    let good = FinalState {
+    let good = NodeFinalState {
         node: "centro".to_owned(),
         bookings: [(id(20), booking)].into(),
         records: [(id(30), (2, Some(8)))].into(),
     };
     let mut findings = Findings::default();
-    let replay = Replay::of(&calls, &audit_trail, &mut findings);
-    let count = |finale: &FinalState| {
+    let replay = Replay::from_audit_trail(&calls, &audit_trail, &mut findings);
+    let count = |finale: &NodeFinalState| {
         let mut findings = Findings::default();
         replay.check_final_state(finale, &mut findings);
         findings.count
     };
     assert_eq!(count(&good), 0);
-    assert_eq!(count(&FinalState { bookings: BTreeMap::new(), ..good.clone() }), 1);
-    assert_eq!(count(&FinalState { records: [(id(30), (1, Some(7)))].into(), ..good.clone() }), 1);
+    assert_eq!(count(&NodeFinalState { bookings: BTreeMap::new(), ..good.clone() }), 1);
+    assert_eq!(count(&NodeFinalState { records: [(id(30), (1, Some(7)))].into(), ..good.clone() }), 1);
     let mut more = good;
     more.bookings.insert(id(21), Booking { id: id(21), stage: BookingState::Booked, ..booking });
     assert_eq!(count(&more), 1);
@@ -234,7 +234,7 @@ fn request_decided_after_its_deadline_is_detected() {
 }
 
 #[test]
-fn timestamp_that_is_ahead_does_not_make_a_timely_response_late() {
+fn timely_response_is_not_reported_late_when_cluster_time_is_ahead() {
     let (mut calls, audit_trail) = valid_run();
     for call in &mut calls {
         call.deadline = Some(WriteDeadline { not_after_ms: 500, lifetime_ms: 100 });

@@ -1,71 +1,77 @@
 //! Compares the claims of `status` and the e-mails with what an outside observer sees. The observer knows no specific warning.
 
 use super::deployment::{Deployment, UNITS};
-use super::faults::{Degradation, Fault, NODES};
-use super::{PATIENCE, holds_within};
+use super::faults::{Degradation, DegradationFault, NODES};
+use super::{WAIT_MAX, becomes_true_within};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// How long a node's evidence that it can save data stays valid, plus the time to read that evidence.
-const FRESH: Duration = Duration::from_secs(12);
+const EVIDENCE_TTL: Duration = Duration::from_secs(12);
 /// The restart delay of the installed service.
 const RESTART_PAUSE: Duration = Duration::from_secs(5);
-const CONTACT: Duration = Duration::from_secs(8);
+const CONTACT_BETWEEN_OUTAGES: Duration = Duration::from_secs(8);
 
 /// Plays an intermittent fault. The outages add up to more than `notices.after`, but each single outage is shorter.
 pub(super) async fn play_intermittent_fault(
     deployment: &mut Deployment,
-    fault: Fault,
-    faults: &[Fault],
+    fault: DegradationFault,
+    faults: &[DegradationFault],
 ) -> anyhow::Result<Vec<String>> {
-    let (turns, away) = if fault.degradation == Degradation::Restarts { (6, RESTART_PAUSE) } else { (4, FRESH) };
-    let name = NODES[fault.at];
+    let (outage_count, outage) =
+        if fault.degradation == Degradation::Restarts { (6, RESTART_PAUSE) } else { (4, EVIDENCE_TTL) };
+    let name = NODES[fault.node];
     let mut violations = Vec::new();
-    for _ in 0..turns {
-        deployment.inject(fault).await?;
-        sleep(away).await;
-        if away >= FRESH && deployment.status().await?.claim_holds("saves", fault.at) {
+    for _ in 0..outage_count {
+        deployment.inject_fault(fault).await?;
+        sleep(outage).await;
+        if outage >= EVIDENCE_TTL && deployment.read_status().await?.claim_holds("saves", fault.node) {
             violations.push(format!("{name} is cut off, and status says that it saves"));
         }
         deployment.end_outage(fault).await?;
-        sleep(CONTACT).await;
+        sleep(CONTACT_BETWEEN_OUTAGES).await;
     }
     // If another node's disk stores nothing, each outage stops the whole cluster, which is a different incident.
     if faults.iter().all(|other| !other.degradation.stops_storing()) {
-        let topic = format!("silent-{}.", deployment.node_id(fault.at));
-        let mails =
-            || Vec::from_iter(deployment.mail_server.incidents().into_iter().filter(|id| id.starts_with(&topic)));
+        let topic = format!("silent-{}.", deployment.node_id(fault.node));
+        let mails = || {
+            Vec::from_iter(
+                deployment.mail_server.incident_message_ids().into_iter().filter(|id| id.starts_with(&topic)),
+            )
+        };
         // A server that another fault has switched off has already caused an e-mail on this topic.
-        let is_alone = faults.iter().all(|other| *other == fault || other.at != fault.at);
-        if !holds_within(PATIENCE, async || !mails().is_empty()).await || (is_alone && mails().len() > 1) {
-            violations
-                .push(format!("{name} was away {turns} times, which must cause one e-mail, and caused {:?}", mails()));
+        let is_alone = faults.iter().all(|other| *other == fault || other.node != fault.node);
+        if !becomes_true_within(WAIT_MAX, async || !mails().is_empty()).await || (is_alone && mails().len() > 1) {
+            violations.push(format!(
+                "{name} was away {outage_count} times, which must cause one e-mail, and caused {:?}",
+                mails()
+            ));
         }
     }
     Ok(violations)
 }
 
 /// Returns the claims of `status` that disagree with the observer for too long, whether they are too good or too bad.
-pub(super) async fn check_claims(deployment: &Deployment, faults: &[Fault]) -> anyhow::Result<Vec<String>> {
+pub(super) async fn check_claims(deployment: &Deployment, faults: &[DegradationFault]) -> anyhow::Result<Vec<String>> {
     let mut violations = Vec::new();
     for unit in UNITS {
         // A node whose disk stores nothing forwards its clients. It saves nothing itself and does not hear from the web app.
-        let is_bypassed = faults.iter().any(|fault| fault.at == unit && fault.degradation.stops_storing());
-        let is_late = faults.contains(&Fault { degradation: Degradation::CrawlingDisk, at: unit });
-        for (claim, fresh) in [("saves", FRESH), ("reached", PATIENCE)] {
-            let began = Instant::now();
+        let is_bypassed = faults.iter().any(|fault| fault.node == unit && fault.degradation.stops_storing());
+        let is_late = faults.contains(&DegradationFault { degradation: Degradation::CrawlingDisk, node: unit });
+        for (claim, delay_max) in [("saves", EVIDENCE_TTL), ("reached", WAIT_MAX)] {
+            let started_at = Instant::now();
             loop {
-                let waited = began.elapsed();
+                let waited = started_at.elapsed();
                 let works = if claim == "saves" {
-                    !is_bypassed && !is_late && deployment.books_confirmed(unit).await
+                    !is_bypassed && !is_late && deployment.try_booking(unit).await
                 } else {
-                    deployment.headline(unit).await.is_some()
+                    deployment.web_app_headline(unit).await.is_some()
                 };
-                let status = deployment.status().await?;
+                let status = deployment.read_status().await?;
                 if status.claim_holds(claim, unit) == works || (works && is_bypassed) {
                     break;
                 }
-                if waited > if works { PATIENCE } else { fresh } {
+                if waited > if works { WAIT_MAX } else { delay_max } {
                     violations.push(format!(
                         "the claim `{claim}` about {} is {works} in truth, and status says {:?}",
                         NODES[unit], status.warnings
@@ -77,15 +83,17 @@ pub(super) async fn check_claims(deployment: &Deployment, faults: &[Fault]) -> a
         }
     }
     // The daily e-mail check would take a day, so the operator triggers a test e-mail.
-    for Fault { at, .. } in faults.iter().filter(|fault| fault.degradation == Degradation::BlockedMail) {
+    for DegradationFault { node, .. } in faults.iter().filter(|fault| fault.degradation == Degradation::BlockedMail) {
         if deployment.send_test_mail().await
-            || !holds_within(FRESH, async || {
-                deployment.status().await.is_ok_and(|status| !status.claim_holds("mail", *at))
+            || !becomes_true_within(EVIDENCE_TTL, async || {
+                deployment.read_status().await.is_ok_and(|status| !status.claim_holds("mail", *node))
             })
             .await
         {
-            violations
-                .push(format!("{} cannot send e-mail, and `notice test` or status says that all is well", NODES[*at]));
+            violations.push(format!(
+                "{} cannot send e-mail, and `notice test` or status says that all is well",
+                NODES[*node]
+            ));
         }
     }
     Ok(violations)

@@ -52,7 +52,7 @@ impl Degradation {
         matches!(self, Self::HangingDisk | Self::FullDisk)
     }
 
-    pub(super) const fn restarts(self) -> bool {
+    pub(super) const fn needs_restart(self) -> bool {
         self.is_dns_fault() || matches!(self, Self::ResetClock | Self::DamagedSnapshot)
     }
 
@@ -61,7 +61,7 @@ impl Degradation {
     }
 
     /// Returns the positions in [`NODES`] that this degradation can affect.
-    const fn places(self) -> Range<usize> {
+    const fn affectable_nodes(self) -> Range<usize> {
         match self {
             Self::LongLines => 0..1,
             Self::NewAddress => 0..2,
@@ -73,39 +73,39 @@ impl Degradation {
 
 /// A degradation of one node, written as `hanging-disk:centro` or `long-lines`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Fault {
+pub(super) struct DegradationFault {
     pub(super) degradation: Degradation,
     /// Position in [`NODES`].
-    pub(super) at: usize,
+    pub(super) node: usize,
 }
 
-impl Fault {
+impl DegradationFault {
     /// Whether one of the two faults would undo the other.
-    fn excludes(self, other: Self) -> bool {
+    fn conflicts_with(self, other: Self) -> bool {
         self == other
             || (self.degradation.is_dns_fault() && other.degradation.is_dns_fault())
             || (self.degradation.is_disk_fault()
                 && (other.degradation.is_disk_fault() || other.degradation == Degradation::Restarts)
-                && self.at == other.at)
+                && self.node == other.node)
             || (self.degradation == Degradation::DamagedSnapshot && other.degradation == self.degradation)
     }
 }
 
-impl fmt::Display for Fault {
+impl fmt::Display for DegradationFault {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = self.degradation.to_possible_value().ok_or(fmt::Error)?;
         match self.degradation {
             Degradation::LongLines => out.write_str(name.get_name()),
-            _ => write!(out, "{}:{}", name.get_name(), NODES[self.at]),
+            _ => write!(out, "{}:{}", name.get_name(), NODES[self.node]),
         }
     }
 }
 
-impl FromStr for Fault {
+impl FromStr for DegradationFault {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let known = all();
+        let known = all_faults();
         let names = || Vec::from_iter(known.iter().map(Self::to_string)).join(", ");
         known
             .iter()
@@ -115,22 +115,27 @@ impl FromStr for Fault {
     }
 }
 
-pub(super) fn all() -> Vec<Fault> {
-    let on_each = |&degradation: &Degradation| degradation.places().map(move |at| Fault { degradation, at });
+pub(super) fn all_faults() -> Vec<DegradationFault> {
+    let on_each = |&degradation: &Degradation| {
+        degradation.affectable_nodes().map(move |node| DegradationFault { degradation, node })
+    };
     Degradation::value_variants().iter().flat_map(on_each).collect()
 }
 
 /// Returns the seed's two faults in injection order. A fault that restarts a server comes before a fault of its disk, because the
 /// server could not start afterwards. A damaged snapshot comes first, because only a healthy cluster truncates its log. An
 /// intermittent fault comes last, so that it overlaps the other fault.
-pub(super) fn pair(seed: u64) -> [Fault; 2] {
-    let all = all();
+pub(super) fn draw_pair(seed: u64) -> [DegradationFault; 2] {
+    let all = all_faults();
     let mut rng = SeededRng::new(seed, 0);
     loop {
         let (Some(&first), Some(&second)) = (rng.one_of(&all), rng.one_of(&all)) else { continue };
-        if !first.excludes(second) && !second.excludes(first) {
-            let mut pair =
-                if first.at == second.at && second.degradation.restarts() { [second, first] } else { [first, second] };
+        if !first.conflicts_with(second) && !second.conflicts_with(first) {
+            let mut pair = if first.node == second.node && second.degradation.needs_restart() {
+                [second, first]
+            } else {
+                [first, second]
+            };
             pair.sort_by_key(|fault| {
                 (fault.degradation != Degradation::DamagedSnapshot, fault.degradation.is_intermittent())
             });
@@ -144,12 +149,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn release_gate_pairs_cover_every_ailment_and_parse_back() {
-        let drawn = Vec::from_iter((1..=33).flat_map(pair));
+    fn seeded_fault_pairs_cover_every_degradation_and_parse_from_their_names() {
+        let drawn = Vec::from_iter((1..=33).flat_map(draw_pair));
         for degradation in Degradation::value_variants() {
             assert!(drawn.iter().any(|fault| fault.degradation == *degradation), "{degradation:?}");
         }
         assert!(drawn.iter().all(|fault| fault.to_string().parse() == Ok(*fault)));
-        assert!("hanging-disk".parse::<Fault>().is_err_and(|why| why.contains("hanging-disk:cofre")));
+        assert!("hanging-disk".parse::<DegradationFault>().is_err_and(|why| why.contains("hanging-disk:cofre")));
     }
 }

@@ -13,8 +13,8 @@ mod trial;
 mod views;
 
 use deployment::Deployment;
-use faults::{Degradation, Fault};
-use plantao_test_harness::command::{CommonOptions, Workspace, exit_code, pass_or_fail, print_line, until_signal};
+use faults::{Degradation, DegradationFault};
+use plantao_test_harness::command::{CommonOptions, Workspace, exit_code, pass_or_fail, print_line, run_until_signal};
 use serde::Serialize;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -22,15 +22,15 @@ use tokio::time::{Instant, sleep};
 use trial::TrialResult;
 
 /// How long to wait for `status`, a web app, an e-mail or a healed cluster to show the expected state.
-const PATIENCE: Duration = Duration::from_secs(60);
-const STEP: Duration = Duration::from_millis(500);
+const WAIT_MAX: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The options of `chaos half-dead`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct DegradedArgs {
     /// One trial with these faults, such as hanging-disk:centro,long-lines. Default: every single fault in turn.
     #[arg(long, value_name = "FAULT", value_delimiter = ',', conflicts_with = "pairs")]
-    faults: Vec<Fault>,
+    faults: Vec<DegradationFault>,
     /// So many pairs of faults, each drawn from its own seed.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=1_000))]
     pairs: Option<u64>,
@@ -52,7 +52,7 @@ struct Trial {
 }
 
 #[derive(Debug, Serialize)]
-struct Figures {
+struct DegradedReport {
     schema_version: u32,
     trials: Vec<Trial>,
     held: bool,
@@ -60,7 +60,7 @@ struct Figures {
 
 impl DegradedArgs {
     /// The nodes' settings for this trial, as environment variables.
-    fn settings(&self, faults: &[Fault]) -> Vec<String> {
+    fn node_settings(&self, faults: &[DegradationFault]) -> Vec<String> {
         let has = |is: fn(Degradation) -> bool| faults.iter().any(|fault| is(fault.degradation));
         let settings = [
             Some(if has(Degradation::is_intermittent) { "NOTICES_AFTER=25s" } else { "NOTICES_AFTER=3s" }),
@@ -71,10 +71,10 @@ impl DegradedArgs {
         settings.into_iter().flatten().map(|setting| format!("PLANTAO_{setting}")).collect()
     }
 
-    fn faults_per_trial(&self) -> Vec<Vec<Fault>> {
+    fn faults_per_trial(&self) -> Vec<Vec<DegradationFault>> {
         match self.pairs {
-            Some(count) => (0..count).map(|nth| faults::pair(self.seed.wrapping_add(nth)).to_vec()).collect(),
-            None if self.faults.is_empty() => faults::all().into_iter().map(|fault| vec![fault]).collect(),
+            Some(count) => (0..count).map(|nth| faults::draw_pair(self.seed.wrapping_add(nth)).to_vec()).collect(),
+            None if self.faults.is_empty() => faults::all_faults().into_iter().map(|fault| vec![fault]).collect(),
             None => vec![self.faults.clone()],
         }
     }
@@ -82,24 +82,24 @@ impl DegradedArgs {
 
 pub(crate) async fn run(arguments: &DegradedArgs) -> anyhow::Result<ExitCode> {
     let workspace = arguments.common.workspace()?;
-    until_signal(measure(arguments, &workspace)).await
+    run_until_signal(run_trials(arguments, &workspace)).await
 }
 
-async fn measure(arguments: &DegradedArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
+async fn run_trials(arguments: &DegradedArgs, workspace: &Workspace) -> anyhow::Result<ExitCode> {
     print_line("centro leads at first. For each unit: its longest wait for a confirmed booking.");
     print_line(&format!("{:<52} {:>8} {:>8}  {:<6} statements", "faults", "centro", "jardins", "spares"));
     let mut trials = Vec::new();
     for (nth, faults) in arguments.faults_per_trial().into_iter().enumerate() {
         let mut deployment =
-            Deployment::open(&workspace.subdirectory(&nth.to_string()), &arguments.settings(&faults)).await?;
+            Deployment::start(&workspace.subdirectory(&nth.to_string()), &arguments.node_settings(&faults)).await?;
         let verdict = trial::run_trial(&mut deployment, &faults).await?;
-        let trial = Trial { faults: Vec::from_iter(faults.iter().map(Fault::to_string)).join(","), verdict };
+        let trial = Trial { faults: Vec::from_iter(faults.iter().map(DegradationFault::to_string)).join(","), verdict };
         print_trial(&trial);
         trials.push(trial);
     }
     let held = trials.iter().all(|trial| trial.verdict.broken.is_empty());
     print_line(&format!("what the product said was true in {} trials: {}", trials.len(), pass_or_fail(held)));
-    arguments.common.write(&Figures { schema_version: 1, trials, held })?;
+    arguments.common.write_json(&DegradedReport { schema_version: 1, trials, held })?;
     Ok(exit_code(held))
 }
 
@@ -116,13 +116,13 @@ fn print_trial(Trial { faults, verdict }: &Trial) {
     verdict.broken.iter().for_each(|violations| print_line(&format!("  {violations}")));
 }
 
-async fn holds_within(limit: Duration, mut holds: impl AsyncFnMut() -> bool) -> bool {
-    let until = Instant::now() + limit;
-    while !holds().await {
-        if Instant::now() > until {
+async fn becomes_true_within(limit: Duration, mut condition: impl AsyncFnMut() -> bool) -> bool {
+    let deadline = Instant::now() + limit;
+    while !condition().await {
+        if Instant::now() > deadline {
             return false;
         }
-        sleep(STEP).await;
+        sleep(POLL_INTERVAL).await;
     }
     true
 }

@@ -1,6 +1,6 @@
 //! Runs a real Prometheus with the shipped rules, and reads its alerts.
 
-use super::PATIENCE;
+use super::WAIT_MAX;
 use anyhow::Context as _;
 use plantao_net::transport::http::get_directly;
 use serde_json::{Value, json};
@@ -37,8 +37,8 @@ impl Prometheus {
     }
 
     /// Returns the label `kind` of each alert, or its name if it has none. An alert counts before its `for` has passed.
-    pub(super) async fn alerts(&self) -> anyhow::Result<BTreeSet<String>> {
-        let answer = get_directly(&format!("http://{}/api/v1/alerts", self.address), PATIENCE).await?;
+    pub(super) async fn alert_kinds(&self) -> anyhow::Result<BTreeSet<String>> {
+        let answer = get_directly(&format!("http://{}/api/v1/alerts", self.address), WAIT_MAX).await?;
         let answer: Value = serde_json::from_str(&answer.text().await?)?;
         let labels = answer["data"]["alerts"].as_array().context("no alerts")?.iter().map(|alert| &alert["labels"]);
         Ok(labels.filter_map(|it| it["kind"].as_str().or(it["alertname"].as_str())).map(str::to_owned).collect())

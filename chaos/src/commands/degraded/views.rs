@@ -1,7 +1,7 @@
 //! Checks that all views agree on the faults: `todo`, `status`, `health`, `doctor`, and a real Prometheus with the shipped rules.
 
 use super::deployment::Deployment;
-use super::{PATIENCE, holds_within};
+use super::{WAIT_MAX, becomes_true_within};
 use anyhow::Context as _;
 use serde::Deserialize;
 use serde_json::Value;
@@ -17,23 +17,23 @@ struct TodoItem {
 
 /// Returns the kinds of the faults on which all views agree, or how the views differ. Each view looks at another moment, so they
 /// may differ for a while.
-pub(super) async fn agreed_faults(deployment: &Deployment) -> Result<BTreeSet<String>, String> {
+pub(super) async fn fault_kinds_in_all_views(deployment: &Deployment) -> Result<BTreeSet<String>, String> {
     let mut last = Err(String::new());
-    holds_within(PATIENCE, async || {
-        last = compare(deployment).await.map_err(|error| format!("the views disagree: {error:#}"));
+    becomes_true_within(WAIT_MAX, async || {
+        last = compare_views(deployment).await.map_err(|error| format!("the views disagree: {error:#}"));
         last.is_ok()
     })
     .await;
     last
 }
 
-async fn compare(deployment: &Deployment) -> anyhow::Result<BTreeSet<String>> {
-    let ask = async |command: &[&str]| deployment.operator.run(&[command, &["--timeout", "10"]].concat()).await;
+async fn compare_views(deployment: &Deployment) -> anyhow::Result<BTreeSet<String>> {
+    let run_cli = async |command: &[&str]| deployment.operator.run(&[command, &["--timeout", "10"]].concat()).await;
     let (todo, status, health, doctor) = tokio::try_join!(
-        ask(&["todo", "-o", "json"]),
-        ask(&["status", "--check"]),
-        ask(&["health"]),
-        ask(&["doctor"])
+        run_cli(&["todo", "-o", "json"]),
+        run_cli(&["status", "--check"]),
+        run_cli(&["health"]),
+        run_cli(&["doctor"])
     )?;
     let items =
         Vec::<TodoItem>::deserialize(&serde_json::from_str::<Value>(&todo.stdout).context(todo.stderr)?["items"])?;
@@ -55,7 +55,7 @@ async fn compare(deployment: &Deployment) -> anyhow::Result<BTreeSet<String>> {
     let mut expected = BTreeSet::from_iter(alerting.map(|item| item.kind.clone()));
     let has_stopped = items.iter().any(|item| ["stopped", "unconfirmed"].contains(&item.urgency.as_str()));
     expected.extend(has_stopped.then(|| "PlantaoNoLeader".to_owned()));
-    let alerts = deployment.prometheus.alerts().await?;
+    let alerts = deployment.prometheus.alert_kinds().await?;
     anyhow::ensure!(alerts == expected, "todo has {expected:?}, and Prometheus {alerts:?}");
     Ok(kinds)
 }

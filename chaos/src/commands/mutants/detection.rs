@@ -12,7 +12,7 @@ pub(super) struct FaultScenario {
     /// Simulated seconds with faults.
     pub(super) seconds: u64,
     /// Whether every image client leaves most uploads unfinished.
-    pub(super) all_careless: bool,
+    pub(super) abandons_uploads: bool,
 }
 
 impl FaultScenario {
@@ -31,14 +31,14 @@ impl FaultScenario {
             FaultKind::Switchover,
         ],
         seconds: 60,
-        all_careless: false,
+        abandons_uploads: false,
     };
 
     /// For bugs that show under normal load, without any failure.
     const CALM: Self =
         Self { profile: FaultProfile::Calm.name(), faults: &[FaultKind::Switchover], seconds: 10, ..Self::STORM };
     /// For a chunk that is deleted too early. Nodes delete only while they have a leader, so no fault may cause a long outage.
-    const CARELESS: Self = Self { seconds: 60, all_careless: true, ..Self::CALM };
+    const ABANDONED_UPLOADS: Self = Self { seconds: 60, abandons_uploads: true, ..Self::CALM };
     /// For bugs in outbox delivery, and stale reads. Both need a working majority while one node is cut off; a storm leaves none.
     const CUTS: Self = Self { profile: FaultProfile::Standard.name(), faults: &[FaultKind::Isolate], ..Self::STORM };
     /// For a request that is applied twice. The run is short, because the duplicate rows soon stop the nodes.
@@ -46,7 +46,7 @@ impl FaultScenario {
     /// For a request that a frozen node holds until it has expired. In a full storm, the duplicate rows stop the nodes first.
     const PAUSES: Self = Self { faults: &[FaultKind::Pause], seconds: 30, ..Self::STORM };
     /// For a node that needs a snapshot.
-    const AWAY: Self = Self { profile: FaultProfile::Away.name(), seconds: 30, ..Self::CUTS };
+    const LONG_ISOLATION: Self = Self { profile: FaultProfile::Away.name(), seconds: 30, ..Self::CUTS };
     const CLOCKS: Self = Self { faults: &[FaultKind::Clocks], ..Self::STORM };
     const ROT: Self = Self { faults: &[FaultKind::Rot], seconds: 20, ..Self::STORM };
     /// For bugs in membership changes.
@@ -67,7 +67,7 @@ pub(super) struct BugDetection {
 }
 
 impl BugDetection {
-    pub(super) const fn of(bug: Bug) -> Self {
+    pub(super) const fn for_bug(bug: Bug) -> Self {
         let (check, scenario, seed) = match bug {
             // Consensus
             Bug::AckBeforeFlush => ("durable majority", FaultScenario::STORM, 1),
@@ -90,7 +90,7 @@ impl BugDetection {
             Bug::FollowerSkips => ("digest", FaultScenario::CALM, 1),
             Bug::ConfirmedNotWritten => ("linearizable", FaultScenario::CALM, 1),
             Bug::GroupSeesOldRows => ("digest", FaultScenario::CALM, 1),
-            Bug::InstallSkipped => ("digest", FaultScenario::AWAY, 1),
+            Bug::InstallSkipped => ("digest", FaultScenario::LONG_ISOLATION, 1),
             Bug::SnapshotSkipsOne => ("digest", FaultScenario::STORM, 1),
             Bug::RowCacheStale => ("linearizable", FaultScenario::CALM, 1),
             Bug::WindowCacheStale => ("linearizable", FaultScenario::CALM, 1),
@@ -102,9 +102,9 @@ impl BugDetection {
             Bug::NameNotSynced => ("two sites", FaultScenario::CALM, 1),
             Bug::ScrubBlind => ("rot", FaultScenario::ROT, 2),
             Bug::RepairForgets => ("copies of images", FaultScenario::STORM, 1),
-            Bug::EpochIgnored => ("receipts", FaultScenario::CARELESS, 3),
+            Bug::EpochIgnored => ("receipts", FaultScenario::ABANDONED_UPLOADS, 3),
             Bug::OneSiteEnough => ("two sites", FaultScenario::STORM, 2),
-            Bug::NamedUnlinked => ("receipts", FaultScenario::CARELESS, 4),
+            Bug::NamedUnlinked => ("receipts", FaultScenario::ABANDONED_UPLOADS, 4),
             // Rules
             Bug::OverlapRoom => ("double booking", FaultScenario::CALM, 1),
             Bug::OverlapProfessional => ("double booking", FaultScenario::CALM, 1),

@@ -4,11 +4,11 @@
 
 mod detection;
 
-use crate::run::simulated::{SEED_TIME_MAX, SeedReport, node_count, run_seed};
+use crate::run::simulated::{SEED_TIME_MAX, SeedReport, node_count_for_seed, run_seed_process};
 use anyhow::ensure;
 use detection::{BugDetection, FaultScenario};
 use plantao_node_rules::base::planted::{Bug, MARK};
-use plantao_test_harness::command::{CommonOptions, exit_code, find_program, print_line, until_signal};
+use plantao_test_harness::command::{CommonOptions, exit_code, find_program, print_line, run_until_signal};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -21,7 +21,7 @@ use tokio::task::JoinSet;
 #[derive(Debug, clap::Args)]
 pub(crate) struct MutantsArgs {
     /// Only these bugs. Default: all.
-    #[arg(long = "bug", value_name = "NAME,…", value_delimiter = ',', value_parser = parse_bug)]
+    #[arg(long = "bug", value_name = "NAME,…", value_delimiter = ',')]
     bugs: Vec<Bug>,
     /// The first seed, after the one that caught the bug last.
     #[arg(long, default_value_t = 1)]
@@ -39,14 +39,14 @@ pub(crate) struct MutantsArgs {
     #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=64))]
     jobs: u64,
     /// `table`, or `json` for a program that reads it.
-    #[arg(short, long, value_enum, default_value_t = Output::Table)]
-    output: Output,
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
     #[command(flatten)]
     common: CommonOptions,
 }
 
 /// A seed, and the faults that it chooses from.
-type Run = (u64, FaultScenario);
+type SeedRun = (u64, FaultScenario);
 
 impl MutantsArgs {
     /// The seeds for one bug, in the order in which they run.
@@ -57,23 +57,16 @@ impl MutantsArgs {
 
     /// Prints a progress line, unless the output is JSON.
     fn print_progress(&self, line: &str) {
-        if self.output == Output::Table {
+        if self.output == OutputFormat::Table {
             print_line(line);
         }
     }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
-enum Output {
+enum OutputFormat {
     Table,
     Json,
-}
-
-fn parse_bug(name: &str) -> Result<Bug, String> {
-    Bug::from_name(name).ok_or_else(|| {
-        let names: Vec<&str> = Bug::ALL.iter().map(|bug| bug.name()).collect();
-        format!("no bug has that name; there are {}", names.join(", "))
-    })
 }
 
 /// The result of the search for one planted bug.
@@ -107,7 +100,7 @@ struct MutantsReport {
 
 /// Exits with code 0 only if every bug was caught and every control run passed.
 pub(crate) async fn run(arguments: &MutantsArgs) -> anyhow::Result<ExitCode> {
-    until_signal(run_all_bugs(arguments)).await
+    run_until_signal(run_all_bugs(arguments)).await
 }
 
 async fn run_all_bugs(arguments: &MutantsArgs) -> anyhow::Result<ExitCode> {
@@ -117,12 +110,12 @@ async fn run_all_bugs(arguments: &MutantsArgs) -> anyhow::Result<ExitCode> {
     ensure!(is_planted, "{} can make no mistake: {hint}", program.display());
     let permits = Arc::new(Semaphore::new(usize::try_from(arguments.jobs)?));
     let first_seeds = (arguments.seed..).take(usize::try_from(arguments.controls)?);
-    let controls: BTreeSet<Run> = first_seeds.map(|seed| (seed, FaultScenario::STORM)).collect();
-    run_controls(arguments, &program, &permits, &controls).await?;
+    let controls: BTreeSet<SeedRun> = first_seeds.map(|seed| (seed, FaultScenario::STORM)).collect();
+    run_control_seeds(arguments, &program, &permits, &controls).await?;
     let bugs = if arguments.bugs.is_empty() { Bug::ALL } else { &arguments.bugs };
     let mut running = JoinSet::new();
     for (nth, bug) in bugs.iter().copied().enumerate() {
-        let detection = BugDetection::of(bug);
+        let detection = BugDetection::for_bug(bug);
         let commands = arguments
             .seeds_for_bug(detection)
             .map(|seed| (seed, sim_arguments(arguments, (seed, detection.scenario), Some(bug))))
@@ -134,35 +127,35 @@ async fn run_all_bugs(arguments: &MutantsArgs) -> anyhow::Result<ExitCode> {
         });
     }
     let mut results = BTreeMap::new();
-    while let Some(ended) = running.join_next().await {
-        let (nth, bug_result) = ended??;
-        arguments.print_progress(&format!("{} of {}: {}", results.len() + 1, bugs.len(), bug_result.line()));
+    while let Some(joined) = running.join_next().await {
+        let (nth, bug_result) = joined??;
+        arguments.print_progress(&format!("{} of {}: {}", results.len() + 1, bugs.len(), bug_result.progress_line()));
         results.insert(nth, bug_result);
     }
     let bugs: Vec<BugResult> = results.into_values().collect();
     let run_of =
-        |bug_result: &BugResult| Some((bug_result.seed?, BugDetection::of(Bug::from_name(bug_result.bug)?).scenario));
-    let catching: BTreeSet<Run> = bugs.iter().filter_map(run_of).collect();
-    run_controls(arguments, &program, &permits, &(&catching - &controls)).await?;
+        |bug_result: &BugResult| Some((bug_result.seed?, BugDetection::for_bug(bug_result.bug.parse().ok()?).scenario));
+    let catching: BTreeSet<SeedRun> = bugs.iter().filter_map(run_of).collect();
+    run_control_seeds(arguments, &program, &permits, &(&catching - &controls)).await?;
     let controls = controls.union(&catching).count();
     let survived: Vec<&str> =
         bugs.iter().filter(|bug_result| bug_result.seed.is_none()).map(|bug_result| bug_result.bug).collect();
     let caught = bugs.len() - survived.len();
     let table = MutantsReport { schema_version: 1, controls, caught, survived, bugs };
-    arguments.common.write(&table)?;
+    arguments.common.write_json(&table)?;
     match arguments.output {
-        Output::Json => print_line(&serde_json::to_string_pretty(&table)?),
-        Output::Table => table.print(),
+        OutputFormat::Json => print_line(&serde_json::to_string_pretty(&table)?),
+        OutputFormat::Table => table.print(),
     }
     Ok(exit_code(table.survived.is_empty()))
 }
 
 /// Fails unless each of these seeds passes without a bug.
-async fn run_controls(
+async fn run_control_seeds(
     arguments: &MutantsArgs,
     program: &Path,
     permits: &Arc<Semaphore>,
-    runs: &BTreeSet<Run>,
+    runs: &BTreeSet<SeedRun>,
 ) -> anyhow::Result<()> {
     let mut running = JoinSet::new();
     for &(seed, scenario) in runs {
@@ -171,7 +164,7 @@ async fn run_controls(
         let permits = Arc::clone(permits);
         running.spawn(async move {
             let _permit = permits.acquire_owned().await?;
-            run_seed(program, sim_arguments, seed, SEED_TIME_MAX).await
+            run_seed_process(program, sim_arguments, seed, SEED_TIME_MAX).await
         });
     }
     for result in running.join_all().await {
@@ -182,9 +175,10 @@ async fn run_controls(
     Ok(())
 }
 
-fn sim_arguments(arguments: &MutantsArgs, (seed, scenario): Run, bug: Option<Bug>) -> Vec<String> {
-    let FaultScenario { profile, faults, seconds, all_careless } = scenario;
-    let [nodes, seed, seconds] = [node_count(&arguments.nodes, seed), seed, seconds].map(|number| number.to_string());
+fn sim_arguments(arguments: &MutantsArgs, (seed, scenario): SeedRun, bug: Option<Bug>) -> Vec<String> {
+    let FaultScenario { profile, faults, seconds, abandons_uploads: all_careless } = scenario;
+    let [nodes, seed, seconds] =
+        [node_count_for_seed(&arguments.nodes, seed), seed, seconds].map(|number| number.to_string());
     let mut sim_arguments =
         ["--seed", &seed, "--nodes", &nodes, "--seconds", &seconds, "--profile", profile].map(str::to_owned).to_vec();
     sim_arguments.extend(["--healing", "8", "--faults"].map(str::to_owned));
@@ -192,19 +186,19 @@ fn sim_arguments(arguments: &MutantsArgs, (seed, scenario): Run, bug: Option<Bug
     sim_arguments.extend(all_careless.then(|| "--careless".to_owned()));
     sim_arguments.extend(
         bug.into_iter()
-            .flat_map(|bug| ["--bug", bug.name(), "--until", BugDetection::of(bug).check].map(str::to_owned)),
+            .flat_map(|bug| ["--bug", bug.name(), "--until", BugDetection::for_bug(bug).check].map(str::to_owned)),
     );
     sim_arguments
 }
 
 /// Runs one seed after another until the bug's check catches the bug.
 async fn run_until_caught(bug: Bug, program: PathBuf, commands: Vec<(u64, Vec<String>)>) -> BugResult {
-    let mut bug_result = BugResult::of(bug);
+    let mut bug_result = BugResult::for_bug(bug);
     for (seed, sim_arguments) in commands {
         bug_result.seeds += 1;
-        match run_seed(program.clone(), sim_arguments, seed, SEED_TIME_MAX).await {
+        match run_seed_process(program.clone(), sim_arguments, seed, SEED_TIME_MAX).await {
             Ok(report) if report.verdict == "violation" => {
-                bug_result.note(seed, &report.report);
+                bug_result.add_violations(seed, &report.report);
                 if bug_result.seed.is_some() {
                     return bug_result;
                 }
@@ -218,12 +212,12 @@ async fn run_until_caught(bug: Bug, program: PathBuf, commands: Vec<(u64, Vec<St
 }
 
 impl BugResult {
-    fn of(bug: Bug) -> Self {
+    fn for_bug(bug: Bug) -> Self {
         Self {
             bug: bug.name(),
             place: bug.place(),
             what: bug.what(),
-            check: BugDetection::of(bug).check,
+            check: BugDetection::for_bug(bug).check,
             other_checks: BTreeSet::new(),
             seed: None,
             seeds: 0,
@@ -232,7 +226,7 @@ impl BugResult {
         }
     }
 
-    fn note(&mut self, seed: u64, report: &serde_json::Value) {
+    fn add_violations(&mut self, seed: u64, report: &serde_json::Value) {
         for violation in report["findings"]["violations"].as_array().into_iter().flatten() {
             let text = |key: &str| violation[key].as_str().unwrap_or_default().to_owned();
             if text("check") != self.check {
@@ -243,7 +237,7 @@ impl BugResult {
         }
     }
 
-    fn line(&self) -> String {
+    fn progress_line(&self) -> String {
         let Self { bug, check, other_checks, seeds, failures, first, .. } = self;
         match self.seed {
             Some(seed) => format!("{bug} caught at seed {seed} by {check}: {first}"),
@@ -283,10 +277,14 @@ mod tests {
             let violations = Vec::from_iter(checks.iter().map(|check| json!({ "check": check, "what": check })));
             json!({ "findings": { "violations": violations } })
         };
-        let mut bug_result = BugResult::of(Bug::CheckpointUnsynced);
-        bug_result.note(1, &report(&["rot"]));
-        assert!(bug_result.line().contains("SURVIVED") && bug_result.line().contains("rot"), "{}", bug_result.line());
-        bug_result.note(2, &report(&["digest", "durable checkpoint"]));
+        let mut bug_result = BugResult::for_bug(Bug::CheckpointUnsynced);
+        bug_result.add_violations(1, &report(&["rot"]));
+        assert!(
+            bug_result.progress_line().contains("SURVIVED") && bug_result.progress_line().contains("rot"),
+            "{}",
+            bug_result.progress_line()
+        );
+        bug_result.add_violations(2, &report(&["digest", "durable checkpoint"]));
         assert_eq!((bug_result.seed, bug_result.first.as_str()), (Some(2), "durable checkpoint"));
     }
 }

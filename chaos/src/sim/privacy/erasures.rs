@@ -1,6 +1,6 @@
 //! Plays the data protection officer and the manager in erasures, and checks what every node returns for the patients afterwards.
 
-use super::{KeyCheck, PrivacyClients, now};
+use super::{KeyRowCheck, PrivacyClients, now};
 use crate::checks::Findings;
 use crate::workload::PLAINTEXT_MARKER;
 use anyhow::{Context, ensure};
@@ -21,7 +21,7 @@ const CANCELLED_PERCENT: u64 = 15;
 /// Older unconfirmed requests are cancelled, because a cluster allows only fifty open requests.
 const UNCONFIRMED_MAX: usize = 3;
 /// The error code for an erased patient.
-const ERASED: u32 = 1212;
+const ERASED_CODE: u32 = 1212;
 
 /// A patient whose registration and record were both confirmed.
 #[derive(Clone, Copy)]
@@ -34,26 +34,26 @@ struct Chart {
     is_erased: bool,
 }
 
-pub(super) struct Erasures {
+pub(super) struct ErasureWorkload {
     rng: SeededRng,
     unit: Id,
-    watch: KeyCheck,
+    key_check: KeyRowCheck,
     charts: Vec<Chart>,
-    due: Duration,
+    due_at: Duration,
 }
 
-impl Erasures {
-    pub(super) fn new(clients: &PrivacyClients, mut rng: SeededRng, unit: Id, watch: KeyCheck) -> Self {
-        Self { due: clients.random_due_time(&mut rng, 0, 10), rng, unit, watch, charts: Vec::new() }
+impl ErasureWorkload {
+    pub(super) fn new(clients: &PrivacyClients, mut rng: SeededRng, unit: Id, key_check: KeyRowCheck) -> Self {
+        Self { due_at: clients.random_due_time(&mut rng, 0, 10), rng, unit, key_check, charts: Vec::new() }
     }
 
     /// If a step is due, checks that the latest erased patient is unreadable, and requests another erasure.
-    pub(super) async fn step(
+    pub(super) async fn step_if_due(
         &mut self,
         clients: &mut PrivacyClients,
         findings: &RefCell<Findings>,
     ) -> anyhow::Result<()> {
-        if now() < self.due {
+        if now() < self.due_at {
             return Ok(());
         }
         let erasures = self.list_erasures(clients).await?;
@@ -62,34 +62,34 @@ impl Erasures {
             clients.operator.cancel_erasure(v1::CancelErasureRequest { header: None, number: *number }).await?;
         }
         if let Some(chart) = self.charts.iter().rfind(|chart| chart.is_erased) {
-            let is_shown = read(&clients.software, chart).await.iter().any(Result::is_ok);
+            let is_shown = read_chart_back(&clients.software, chart).await.iter().any(Result::is_ok);
             findings.borrow_mut().require(!is_shown, "erased", || format!("patient {} was shown", chart.patient));
         }
         let officer = clients.people.officer().await?;
-        self.register(clients).await?;
-        let patient = self.register(clients).await?;
+        self.register_expired_patient(clients).await?;
+        let patient = self.register_expired_patient(clients).await?;
         let patient_ids = vec![patient.to_wire()];
         let basis = v1::ErasureBasis::Expired.into();
         let number =
             officer.request_erasure(v1::RequestErasureRequest { header: None, patient_ids, basis }).await?.version;
         self.charts.last_mut().context("the patient has a chart")?.erasure = Some(number);
-        if self.rng.percent(UNCONFIRMED_PERCENT) {
+        if self.rng.with_probability(UNCONFIRMED_PERCENT) {
             return Ok(());
         }
         let manager = clients.people.manager().await?;
-        self.watch.allow(patient);
+        self.key_check.allow_erasure(patient);
         manager.confirm_erasure(v1::ConfirmErasureRequest { header: None, number }).await?;
-        if self.rng.percent(CANCELLED_PERCENT) {
+        if self.rng.with_probability(CANCELLED_PERCENT) {
             clients.operator.cancel_erasure(v1::CancelErasureRequest { header: None, number }).await?;
-            self.watch.forbid(patient);
+            self.key_check.forbid_erasure(patient);
             return Ok(());
         }
-        self.due = clients.random_due_time(&mut self.rng, 10, 30);
+        self.due_at = clients.random_due_time(&mut self.rng, 10, 30);
         Ok(())
     }
 
     /// Fails until each confirmed erasure is carried out, and every member has purged its data after the newest erasure.
-    pub(super) async fn finish(&mut self, clients: &PrivacyClients) -> anyhow::Result<()> {
+    pub(super) async fn check_finished(&mut self, clients: &PrivacyClients) -> anyhow::Result<()> {
         let erasures = self.list_erasures(clients).await?;
         if let Some(open) = erasures.iter().find(|erasure| erasure.stage() == ErasureStage::Waiting) {
             let v1::Erasure { number, minutes_left, awaited_units, .. } = open;
@@ -107,21 +107,25 @@ impl Erasures {
     }
 
     /// Checks that each node returns every chart that was not erased, and no erased chart.
-    pub(super) async fn check_nodes(
+    pub(super) async fn check_charts_on_all_nodes(
         &self,
         clients: &PrivacyClients,
         findings: &RefCell<Findings>,
     ) -> anyhow::Result<()> {
         let mut nodes = Vec::new();
         for address in clients.software.addresses() {
-            nodes.push((address, clients.software.only(address).context("a node is not among the endpoints")?));
+            nodes.push((
+                address,
+                clients.software.with_only_endpoint(address).context("a node is not among the endpoints")?,
+            ));
         }
         let pairs = || nodes.iter().flat_map(|node| self.charts.iter().map(move |chart| (node, chart)));
-        let answers = join_all(pairs().map(|((_, client), chart)| read(client, chart))).await;
+        let answers = join_all(pairs().map(|((_, client), chart)| read_chart_back(client, chart))).await;
         for (((address, _), chart), answers) in pairs().zip(answers) {
             let (check, is_right) = match &answers {
                 [Err(patient), Err(record)] if chart.is_erased => {
-                    let is_gone = |error: &Error| error.code() == Some(ERASED) || matches!(error, Error::NotFound(_));
+                    let is_gone =
+                        |error: &Error| error.code() == Some(ERASED_CODE) || matches!(error, Error::NotFound(_));
                     ("erased", is_gone(patient) && is_gone(record))
                 }
                 _ if chart.is_erased => ("erased", false),
@@ -144,7 +148,7 @@ impl Erasures {
     }
 
     /// Registers a patient with an expired chart.
-    async fn register(&mut self, clients: &PrivacyClients) -> anyhow::Result<Id> {
+    async fn register_expired_patient(&mut self, clients: &PrivacyClients) -> anyhow::Result<Id> {
         let (patient, record) = (self.rng.id(), self.rng.id());
         let patient_id = patient.to_wire();
         let unit_id = self.unit.to_wire();
@@ -162,7 +166,7 @@ impl Erasures {
             unit_id,
             kind: "Observation".to_owned(),
             authored_ms: LONG_AGO_MS,
-            document: document(record),
+            document: record_document(record),
         };
         clients.software.add_record(note).await?;
         self.charts.push(Chart { patient, record, erasure: None, is_erased: false });
@@ -171,16 +175,16 @@ impl Erasures {
 }
 
 /// Whether the patient and the record read back as they were written.
-async fn read(client: &Cluster, chart: &Chart) -> [Result<bool, Error>; 2] {
+async fn read_chart_back(client: &Cluster, chart: &Chart) -> [Result<bool, Error>; 2] {
     let read = Some(LINEARIZABLE);
     let patient_id = chart.patient.to_wire();
     let record_id = chart.record.to_wire();
     let patient = client.get_patient(v1::GetPatientRequest { read, patient_id, version: 0 }).await;
     let record = client.get_record(v1::GetRecordRequest { read, record_id, version: 0 }).await;
     let name = patient.map(|answer| answer.patient.and_then(|patient| patient.demographics).unwrap_or_default().name);
-    [name.map(|name| name == PLAINTEXT_MARKER), record.map(|answer| answer.document == document(chart.record))]
+    [name.map(|name| name == PLAINTEXT_MARKER), record.map(|answer| answer.document == record_document(chart.record))]
 }
 
-fn document(record: Id) -> Bytes {
+fn record_document(record: Id) -> Bytes {
     format!("{{\"resourceType\":\"Observation\",\"id\":\"{record}\",\"note\":\"{PLAINTEXT_MARKER}\"}}").into()
 }

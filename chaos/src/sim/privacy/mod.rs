@@ -13,24 +13,24 @@ mod keys;
 mod people;
 mod rotations;
 
-pub(super) use keys::{KeyCheck, PrivacyCounts};
+pub(super) use keys::{KeyRowCheck, PrivacyCounts};
 
 use super::cluster::SimCluster;
 use super::operator::OperatorQueue;
 use crate::checks::Findings;
-use erasures::Erasures;
-use people::People;
+use erasures::ErasureWorkload;
+use people::PrivacyStaff;
 use plantao_client::{Cluster, Id};
 use plantao_net::identity::Kind;
 use plantao_test_harness::seed::SeededRng;
-use rotations::Rotations;
+use rotations::RotationWorkload;
 use std::cell::RefCell;
 use std::time::Duration;
 
 /// The pause between two steps of the simulated people.
 const PAUSE: Duration = Duration::from_millis(500);
 /// After the clients stop, every confirmed rotation and erasure must be carried out and purged within this time.
-const FINISHED_MAX: Duration = Duration::from_secs(90);
+const FINISH_TIMEOUT: Duration = Duration::from_secs(90);
 /// The first of the random streams for rotations and erasures.
 const STREAMS: u64 = 1 << 40;
 
@@ -39,60 +39,62 @@ struct PrivacyClients {
     cluster: SimCluster,
     operator: Cluster,
     software: Cluster,
-    people: People,
+    people: PrivacyStaff,
 }
 
 impl PrivacyClients {
     /// A time between `least` and `most` seconds from now, at the pace of the run.
     fn random_due_time(&self, rng: &mut SeededRng, least: u64, most: u64) -> Duration {
-        now() + rng.between(Duration::from_secs(least), Duration::from_secs(most)) * self.cluster.options.pace
+        now() + rng.duration_between(Duration::from_secs(least), Duration::from_secs(most)) * self.cluster.options.pace
     }
 }
 
 /// The rotations and erasures of one run. Must be used on a simulated host.
 pub(super) struct PrivacyWorkload {
     clients: PrivacyClients,
-    rotations: Rotations,
-    erasures: Erasures,
+    rotations: RotationWorkload,
+    erasures: ErasureWorkload,
 }
 
 impl PrivacyWorkload {
     /// Creates the officer's and the manager's accounts, before any fault. Patients will be registered in `unit`.
-    pub(super) async fn prepare(cluster: &SimCluster, unit: Id, watch: KeyCheck) -> anyhow::Result<Self> {
-        let (operator, software) = (cluster.client(Kind::Operator, 1)?, cluster.client(Kind::Integration, 2)?);
-        let people = People::create_accounts(cluster.client(Kind::Web, 0)?, &operator).await?;
+    pub(super) async fn prepare(cluster: &SimCluster, unit: Id, key_check: KeyRowCheck) -> anyhow::Result<Self> {
+        let (operator, software) = (cluster.connect_as(Kind::Operator, 1)?, cluster.connect_as(Kind::Integration, 2)?);
+        let people = PrivacyStaff::create_accounts(cluster.connect_as(Kind::Web, 0)?, &operator).await?;
         let clients = PrivacyClients { cluster: cluster.clone(), operator, software, people };
         let rng = |stream| SeededRng::new(cluster.options.seed, STREAMS + stream);
-        let rotations = Rotations::new(&clients, rng(0))?;
-        Ok(Self { rotations, erasures: Erasures::new(&clients, rng(1), unit, watch), clients })
+        let rotations = RotationWorkload::new(&clients, rng(0))?;
+        Ok(Self { rotations, erasures: ErasureWorkload::new(&clients, rng(1), unit, key_check), clients })
     }
 
     /// Runs until the future is dropped. A step that a fault interrupts is retried or abandoned, as a person would do.
-    pub(super) async fn work(&mut self, operator_queue: &OperatorQueue, findings: &RefCell<Findings>) {
+    pub(super) async fn run_forever(&mut self, operator_queue: &OperatorQueue, findings: &RefCell<Findings>) {
         loop {
-            let _ = self.rotations.step(&mut self.clients, operator_queue).await;
-            let _ = self.erasures.step(&mut self.clients, findings).await;
+            let _ = self.rotations.step_if_due(&mut self.clients, operator_queue).await;
+            let _ = self.erasures.step_if_due(&mut self.clients, findings).await;
             tokio::time::sleep(PAUSE * self.clients.cluster.options.pace).await;
         }
     }
 
     /// Waits until the cluster has finished all confirmed work, then checks the recovery key and the patients on every node.
-    pub(super) async fn finish(&mut self, findings: &RefCell<Findings>) -> anyhow::Result<()> {
-        let finished_max = FINISHED_MAX * self.clients.cluster.options.pace;
-        let until = now() + finished_max;
+    pub(super) async fn finish_and_check(&mut self, findings: &RefCell<Findings>) -> anyhow::Result<()> {
+        let finished_max = FINISH_TIMEOUT * self.clients.cluster.options.pace;
+        let deadline = now() + finished_max;
         loop {
-            let rotation = self.rotations.finish(&self.clients).await;
-            match rotation.and(self.erasures.finish(&self.clients).await) {
+            let rotation = self.rotations.finish_rotation(&self.clients).await;
+            match rotation.and(self.erasures.check_finished(&self.clients).await) {
                 Ok(()) => break,
-                Err(error) if now() > until => {
-                    findings.borrow_mut().add("privacy stuck", format!("{finished_max:?} after the end: {error:#}"));
+                Err(error) if now() > deadline => {
+                    findings
+                        .borrow_mut()
+                        .add_violation("privacy stuck", format!("{finished_max:?} after the end: {error:#}"));
                     break;
                 }
                 Err(_) => tokio::time::sleep(PAUSE * self.clients.cluster.options.pace).await,
             }
         }
         self.rotations.check_recovery_key(&self.clients, findings).await;
-        self.erasures.check_nodes(&self.clients, findings).await
+        self.erasures.check_charts_on_all_nodes(&self.clients, findings).await
     }
 }
 

@@ -16,7 +16,7 @@ use clap::Args;
 use plantao_client::AdminNode;
 use plantao_messages::say;
 use plantao_net::archive;
-use plantao_net::archive::{ArchiveLocation, OtherTimelines, Recheck, Survey};
+use plantao_net::archive::{ArchiveLocation, OtherTimelinePolicy, RecheckDepth, SeriesListing};
 use plantao_net::system::process::program;
 use plantao_net::system::volume::BlockDevice;
 use plantao_proto::admin::v1::{self, ArchiveCopy, CopyEvent, DiskState, GetArchiveResponse};
@@ -58,7 +58,7 @@ struct PluggedDisk {
 }
 
 impl PluggedDisk {
-    fn may_hold(&self, copy: &ArchiveCopy) -> bool {
+    fn may_hold_copy(&self, copy: &ArchiveCopy) -> bool {
         self.file_system.as_ref().is_some_and(|(uuid, _)| !uuid.is_empty() && *uuid == copy.volume)
             && self.copy.as_ref().is_none_or(|found| found.id == copy.id)
     }
@@ -107,20 +107,20 @@ async fn publish_disk_state(
 
 impl BackupService<'_> {
     async fn watch_devices(&self) -> Result<Exit, Failure> {
-        let (mut disks, mut asked): (Vec<PluggedDisk>, Option<Instant>) = (Vec::new(), None);
+        let (mut disks, mut polled_at): (Vec<PluggedDisk>, Option<Instant>) = (Vec::new(), None);
         loop {
             if self.scan_devices(&mut disks) {
-                asked = None;
+                polled_at = None;
             }
             // No operator can restart this service remotely, and it must understand the formats of an upgraded node.
-            if disks.iter().all(|disk| disk.state() == DiskState::default()) && program::is_outdated() {
+            if disks.iter().all(|disk| disk.state() == DiskState::default()) && program::is_binary_replaced() {
                 return Err(Failure::Other { why: program::exec_installed().to_string() });
             }
             self.publish_state(disks.iter().map(PluggedDisk::state).max().unwrap_or_default());
-            if asked.is_none_or(|at| at.elapsed() > NODE_POLL_INTERVAL)
+            if polled_at.is_none_or(|at| at.elapsed() > NODE_POLL_INTERVAL)
                 && self.back_up_new_disks(&mut disks).await.is_ok()
             {
-                asked = Some(Instant::now());
+                polled_at = Some(Instant::now());
             } else {
                 sleep(DEVICE_SCAN_INTERVAL).await;
             }
@@ -136,12 +136,12 @@ impl BackupService<'_> {
         let wanted: Vec<PathBuf> = self.args.device.iter().filter_map(|path| path.canonicalize().ok()).collect();
         let mut present = BlockDevice::all();
         present.retain(|device| self.args.device.is_empty() || wanted.contains(&device.node()));
-        let before = disks.len();
-        disks.retain(|disk| present.contains(&disk.device) && disk.device.connection() == disk.connection);
-        let mut has_changed = disks.len() != before;
+        let count_before = disks.len();
+        disks.retain(|disk| present.contains(&disk.device) && disk.device.attachment_id() == disk.connection);
+        let mut has_changed = disks.len() != count_before;
         present.retain(|device| disks.iter().all(|disk| disk.device != *device));
         disks.extend(present.into_iter().map(|device| PluggedDisk {
-            connection: device.connection(),
+            connection: device.attachment_id(),
             device,
             file_system: None,
             probes: 0,
@@ -151,7 +151,7 @@ impl BackupService<'_> {
         }));
         for disk in disks.iter_mut().filter(|disk| disk.file_system.is_none() && disk.probes < PROBES_MAX) {
             disk.probes += 1;
-            disk.file_system = disk.device.file_system().filter(|(_, kind)| mount::is_supported(kind));
+            disk.file_system = disk.device.file_system().filter(|(_, kind)| mount::is_file_system_supported(kind));
             has_changed |= disk.file_system.is_some();
         }
         has_changed
@@ -165,20 +165,20 @@ impl BackupService<'_> {
             if cluster_archive.state() == v1::ArchiveState::Starting && cluster_archive.network_key.is_empty() {
                 return Err(Failure::NoArchive);
             }
-            disk.outcome = Some(self.handle_disk(disk, &cluster_archive).await);
+            disk.outcome = Some(self.back_up_if_known(disk, &cluster_archive).await);
         }
         self.publish_state(disks.iter().map(PluggedDisk::state).max().unwrap_or_default());
         let cluster_archive = self.node.get_archive(v1::GetArchiveRequest {}).await?;
         for copy in cluster_archive.copies.iter().filter(|copy| copy.automatic) {
-            let is_here = disks.iter().any(|disk| disk.may_hold(copy));
-            if is_here == (copy.plugged_node_id == cluster_archive.node_id) {
+            let is_plugged_in = disks.iter().any(|disk| disk.may_hold_copy(copy));
+            if is_plugged_in == (copy.plugged_node_id == cluster_archive.node_id) {
                 continue;
             }
             // Fails at once: during a wait for a leader, the web app would keep showing a disk that was unplugged.
             if !cluster_archive.has_leader {
                 return Err(Failure::NoLeader);
             }
-            let event = if is_here { CopyEvent::PluggedIn } else { CopyEvent::Unplugged };
+            let event = if is_plugged_in { CopyEvent::PluggedIn } else { CopyEvent::Unplugged };
             let request =
                 v1::NoteCopyEventRequest { copy_id: copy.id.clone(), event: event.into(), ..Default::default() };
             self.node.note_copy_event(request).await?;
@@ -186,10 +186,10 @@ impl BackupService<'_> {
         Ok(())
     }
 
-    async fn handle_disk(&self, disk: &mut PluggedDisk, cluster_archive: &GetArchiveResponse) -> DiskState {
+    async fn back_up_if_known(&self, disk: &mut PluggedDisk, cluster_archive: &GetArchiveResponse) -> DiskState {
         let out = &self.session.out;
         let device = disk.device.node().display().to_string();
-        let known: Vec<&ArchiveCopy> = cluster_archive.copies.iter().filter(|copy| disk.may_hold(copy)).collect();
+        let known: Vec<&ArchiveCopy> = cluster_archive.copies.iter().filter(|copy| disk.may_hold_copy(copy)).collect();
         disk.is_known = !known.is_empty();
         let (state, line) = if known.is_empty() {
             return DiskState::Unspecified;
@@ -201,7 +201,8 @@ impl BackupService<'_> {
         } else {
             self.publish_state(DiskState::Copying);
             out.print_remark(&say!(out.lang, "backup-copying", device));
-            match self.back_up(disk, cluster_archive).await.inspect_err(|failure| out.print_failure(failure)) {
+            match self.mount_and_back_up(disk, cluster_archive).await.inspect_err(|failure| out.print_failure(failure))
+            {
                 Ok(DiskState::Done) => (DiskState::Done, say!(out.lang, "backup-done", device)),
                 Ok(DiskState::Unconfirmed) => (DiskState::Unconfirmed, say!(out.lang, "backup-unconfirmed", device)),
                 Ok(_) | Err(_) => (DiskState::Failed, say!(out.lang, "backup-failed", device)),
@@ -211,7 +212,7 @@ impl BackupService<'_> {
         state
     }
 
-    async fn back_up(
+    async fn mount_and_back_up(
         &self,
         disk: &mut PluggedDisk,
         cluster_archive: &GetArchiveResponse,
@@ -219,20 +220,20 @@ impl BackupService<'_> {
         let device = disk.device.node();
         let at = &self.args.mount_point;
         let kind = disk.file_system.clone().unwrap_or_default().1;
-        let looking = async {
+        let inspection = async {
             mount::mount(&device, &kind, at, MountMode::Read).await?;
-            let found = self.identify_copy(disk, cluster_archive).await;
-            mount::unmount(at).await.and(found)
+            let identification = self.identify_copy(disk, cluster_archive).await;
+            mount::unmount(at).await.and(identification)
         };
-        let found = looking.await;
+        let identification = inspection.await;
         let nodes = [self.node.clone()];
         // A known disk that does not mount, or that lost its copy, is a failed backup too.
-        if let Err(failure) = &found
-            && let Some(copy) = cluster_archive.copies.iter().find(|copy| copy.automatic && disk.may_hold(copy))
+        if let Err(failure) = &identification
+            && let Some(copy) = cluster_archive.copies.iter().find(|copy| copy.automatic && disk.may_hold_copy(copy))
         {
             record::record_failure(&nodes, copy, failure, self.session).await;
         }
-        let (copy, folder) = found?;
+        let (copy, folder) = identification?;
         disk.copy = Some(copy.clone());
         if !copy.automatic {
             return Ok(DiskState::Unconfirmed);
@@ -242,8 +243,8 @@ impl BackupService<'_> {
             return Err(failure);
         }
         let written = self.write_backup(disk, &copy, &folder, cluster_archive).await;
-        let unmounted = mount::unmount(at).await;
-        written.and_then(|state| unmounted.map(|()| state))
+        let unmount_result = mount::unmount(at).await;
+        written.and_then(|state| unmount_result.map(|()| state))
     }
 
     /// Finds the copy on the mounted disk, and its folder. A UUID can be forged, so the id and the signatures must match too.
@@ -252,7 +253,7 @@ impl BackupService<'_> {
         disk: &PluggedDisk,
         cluster_archive: &GetArchiveResponse,
     ) -> Result<(ArchiveCopy, PathBuf), Failure> {
-        for copy in cluster_archive.copies.iter().filter(|copy| disk.may_hold(copy)) {
+        for copy in cluster_archive.copies.iter().filter(|copy| disk.may_hold_copy(copy)) {
             let below = Path::new(&copy.folder).components().filter(|part| matches!(part, Component::Normal(_)));
             let folder = self.args.mount_point.join(below.collect::<PathBuf>());
             let Ok(place) = ArchiveLocation::open(&folder.display().to_string()) else { continue };
@@ -262,10 +263,12 @@ impl BackupService<'_> {
             {
                 continue;
             }
-            let catalogs = Survey::of(&place).await?.catalogs;
+            let catalogs = SeriesListing::read_from(&place).await?.catalogs;
             // A rotation changes the cluster's key, so the first key identifies the cluster.
             let ours = &cluster_archive.first_network_key;
-            if !catalogs.is_empty() && catalogs.iter().all(|catalog| catalog.head.first_key().to_string() == *ours) {
+            if !catalogs.is_empty()
+                && catalogs.iter().all(|catalog| catalog.head.original_cluster_key().to_string() == *ours)
+            {
                 return Ok((copy.clone(), folder));
             }
         }
@@ -280,7 +283,7 @@ impl BackupService<'_> {
         cluster_archive: &GetArchiveResponse,
     ) -> Result<DiskState, Failure> {
         let place = folder.display().to_string();
-        let owner = mount::owner(folder);
+        let owner = mount::folder_owner(folder);
         // The cluster's record keeps the path that the operator uses, not this service's mount point.
         let (connection, plugged_node_id) = (disk.connection, cluster_archive.node_id);
         let target = ArchiveCopy { connection, plugged_node_id, failure_code: 0, overdue: false, ..copy.clone() };
@@ -288,19 +291,19 @@ impl BackupService<'_> {
             place: &place,
             target,
             name: None,
-            recheck: Recheck::Names,
-            other_timelines: OtherTimelines::Refuse,
+            recheck: RecheckDepth::Names,
+            other_timelines: OtherTimelinePolicy::Refuse,
             web_app_progress: Some(&self.progress),
             cluster_archive,
         };
         let updated = job::run_backup(job, vec![(self.node.clone(), cluster_archive.clone())], self.session).await;
-        let handed_back = match owner {
+        let chown_result = match owner {
             Some(owner) => mount::chown_to_owner(folder, &owner).await,
             None => Ok(()),
         };
         let updated = updated?;
         disk.copy = Some(updated.copy_record.clone());
-        handed_back?;
+        chown_result?;
         // A node that is cut off cannot record the backup, so its web app reports success from the copy alone.
         Ok(if updated.exit == Exit::Done && (updated.is_recorded || !cluster_archive.has_leader) {
             DiskState::Done

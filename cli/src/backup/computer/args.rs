@@ -140,16 +140,16 @@ fn parse_quota_bytes(text: &str) -> Result<u64, &'static str> {
     bytes.filter(|bytes| (QUOTA_BYTES_MIN..u64::MAX).contains(bytes)).ok_or(Phrase("cli-size-of-at-least-1mib").local())
 }
 
-fn span_ms(text: &str) -> Option<u64> {
+fn parse_duration_ms(text: &str) -> Option<u64> {
     if text == "0" { Some(0) } else { time::parse_span_ms(text)?.try_into().ok() }
 }
 
 fn parse_every_ms(text: &str) -> Result<u64, &'static str> {
-    span_ms(text).filter(|ms| *ms <= EVERY_MS_MAX).ok_or(Phrase("cli-time-of-at-most-366d").local())
+    parse_duration_ms(text).filter(|ms| *ms <= EVERY_MS_MAX).ok_or(Phrase("cli-time-of-at-most-366d").local())
 }
 
 fn parse_pruning_ms(text: &str) -> Result<u32, &'static str> {
-    let ms = span_ms(text).filter(|ms| (1..=HOUR_MS).contains(ms));
+    let ms = parse_duration_ms(text).filter(|ms| (1..=HOUR_MS).contains(ms));
     ms.and_then(|ms| ms.try_into().ok()).ok_or(Phrase("cli-time-from-1s-to-1h").local())
 }
 

@@ -5,7 +5,7 @@
 //! ```
 
 use super::script::{self, RepositoryAccess};
-use super::{find_by_name, header};
+use super::{find_by_name, new_write_header};
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
@@ -20,12 +20,12 @@ const WEB_APP_WAIT_MAX: Duration = Duration::from_secs(18);
 
 /// The unit whose web app is wanted.
 #[derive(Clone, Copy)]
-pub(super) struct UnitRef<'a> {
+pub(super) struct UnitIdAndSlug<'a> {
     pub(super) id: &'a [u8],
     pub(super) slug: &'a str,
 }
 
-impl<'a> UnitRef<'a> {
+impl<'a> UnitIdAndSlug<'a> {
     pub(super) fn from_computer(computer: &'a Computer) -> Self {
         Self { id: &computer.unit_id, slug: &computer.unit }
     }
@@ -33,23 +33,23 @@ impl<'a> UnitRef<'a> {
 
 /// Finds the web app of the node `via`, or else the unit's web app.
 pub(super) async fn find_web_app(
-    unit: UnitRef<'_>,
+    unit: UnitIdAndSlug<'_>,
     via: Option<&str>,
     cluster: &ClusterCalls,
     session: &Session,
 ) -> Result<RepositoryServer, Failure> {
     let until = Instant::now() + WEB_APP_WAIT_MAX.min(session.timeout());
-    let mut is_told = false;
+    let mut has_printed_hint = false;
     loop {
         let servers = cluster.list_computers().await?.servers;
         if let Some(server) = choose_web_app(&servers, unit, via) {
-            return script::check_server(server).map(|()| server.clone());
+            return script::check_server_is_script_safe(server).map(|()| server.clone());
         }
         if Instant::now() >= until {
             return Err(Failure::NoWebApp { nodes: servers.into_iter().map(|server| server.node).collect() });
         }
-        if !std::mem::replace(&mut is_told, true) {
-            session.advise(&say!(session.out.lang, "computer-awaits-page"));
+        if !std::mem::replace(&mut has_printed_hint, true) {
+            session.print_hint(&say!(session.out.lang, "computer-awaits-page"));
         }
         sleep(POLL_INTERVAL).await;
     }
@@ -57,7 +57,7 @@ pub(super) async fn find_web_app(
 
 fn choose_web_app<'a>(
     servers: &'a [RepositoryServer],
-    unit: UnitRef<'_>,
+    unit: UnitIdAndSlug<'_>,
     via: Option<&str>,
 ) -> Option<&'a RepositoryServer> {
     let named = |name: &str| servers.iter().find(|server| server.node == name);
@@ -69,24 +69,26 @@ fn choose_web_app<'a>(
 
 /// Replaces the password of a computer's account.
 pub(super) async fn renew_password(name: &str, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
-    cluster.renew_account(&header(session)?, v1::RenewAccountRequest { header: None, name: name.into() }).await?;
-    session.advise(&say!(session.out.lang, "computer-account-renewed", name));
+    cluster
+        .renew_account(&new_write_header(session)?, v1::RenewAccountRequest { header: None, name: name.into() })
+        .await?;
+    session.print_hint(&say!(session.out.lang, "computer-account-renewed", name));
     Ok(())
 }
 
 /// Requests a handover, or continues this operator's open handover, and waits at most `wait_ms` for a manager.
-pub(super) async fn obtain_secrets(
+pub(super) async fn obtain_repository_secrets(
     (name, server): (&str, RepositoryServer),
     wait_ms: u64,
     cluster: &ClusterCalls,
     session: &Session,
 ) -> Result<RepositoryAccess, Failure> {
     let request = v1::AskHandoverRequest { header: None, name: name.into() };
-    let number = cluster.ask_handover(&header(session)?, request).await?.version;
+    let number = cluster.ask_handover(&new_write_header(session)?, request).await?.version;
     let lang = session.out.lang;
     let until = Instant::now() + Duration::from_millis(wait_ms);
     let clock = session.out.progress_bar(0, "{spinner} {elapsed} {msg}");
-    let mut is_told = false;
+    let mut has_printed_hint = false;
     let waiting = async {
         loop {
             let list = cluster.list_computers().await?;
@@ -95,8 +97,8 @@ pub(super) async fn obtain_secrets(
             if ours.ok_or(Failure::HandoverEnded)?.confirmed || list.trial {
                 return Ok(computer);
             }
-            if !std::mem::replace(&mut is_told, true) {
-                clock.suspend(|| session.advise(&say!(lang, "computer-ask-manager", name, number)));
+            if !std::mem::replace(&mut has_printed_hint, true) {
+                clock.suspend(|| session.print_hint(&say!(lang, "computer-ask-manager", name, number)));
             }
             if Instant::now() >= until {
                 return Err(Failure::HandoverPending);
@@ -111,8 +113,8 @@ pub(super) async fn obtain_secrets(
     if confirmed?.account_expired {
         renew_password(name, cluster, session).await?;
     }
-    let secrets = cluster.collect_secrets(name).await?;
-    script::check_secrets(&secrets)?;
+    let secrets = cluster.fetch_computer_secrets(name).await?;
+    script::check_secrets_are_script_safe(&secrets)?;
     Ok(RepositoryAccess { computer: name.to_owned(), server, secrets, as_of_ms: None })
 }
 
@@ -128,8 +130,9 @@ mod tests {
             ..RepositoryServer::default()
         };
         let servers = [("centro", &[][..]), ("jardins", &[]), ("servidor", &[1])].map(server);
-        let chosen =
-            |id, slug, via| choose_web_app(&servers, UnitRef { id, slug }, via).map(|server| server.node.as_str());
+        let chosen = |id, slug, via| {
+            choose_web_app(&servers, UnitIdAndSlug { id, slug }, via).map(|server| server.node.as_str())
+        };
         assert_eq!(chosen(&[1], "centro", None), Some("servidor"));
         assert_eq!(chosen(&[2], "jardins", None), Some("jardins"));
         assert_eq!(chosen(&[3], "moema", None), None);

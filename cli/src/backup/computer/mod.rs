@@ -22,8 +22,8 @@ use crate::session::calls::{ClusterCalls, WriteHeader};
 use crate::session::options::WriteOptions;
 use crate::session::{Session, ids};
 use args::{BackupSources, Os, ScriptArgs, Terms};
-use handover::{UnitRef, find_web_app};
-use plantao_messages::{say, size, span};
+use handover::{UnitIdAndSlug, find_web_app};
+use plantao_messages::{format_size, format_span, say};
 use plantao_proto::public::v1::{self, BackupState, Computer};
 use plantao_text::Phrase;
 use script::{RepositoryAccess, SnapshotChoice};
@@ -37,27 +37,31 @@ const EVERY_MS_DEFAULT: u64 = 24 * 3_600_000;
 const REPAIR_MS: u32 = 3_600_000;
 
 pub(crate) async fn run(command: ComputerCommand, session: &Session) -> Result<Exit, Failure> {
-    let run = ComputerRun { cluster: &session.operator_cluster()?, session };
+    let run = ComputerCommandRunner { cluster: &session.operator_cluster()?, session };
     match command {
         ComputerCommand::Add { computer, unit, terms, sources, delivery } => {
-            run.add((&computer, &unit), terms, &sources, &delivery).await
+            run.add_computer((&computer, &unit), terms, &sources, &delivery).await
         }
         ComputerCommand::List => {
             let list = run.cluster.list_computers().await?;
-            session.out.print_report(&view::list(&session.formatter(), &list)).map(|()| Exit::Done)
+            session.out.print_report(&view::list_report(&session.formatter(), &list)).map(|()| Exit::Done)
         }
-        ComputerCommand::Set { of, terms } => run.set(&of.computer, terms).await,
-        ComputerCommand::Restore { of, at, delivery } => run.restore(&of.computer, at.as_deref(), &delivery).await,
+        ComputerCommand::Set { of, terms } => run.set_terms(&of.computer, terms).await,
+        ComputerCommand::Restore { of, at, delivery } => {
+            run.print_restore_script(&of.computer, at.as_deref(), &delivery).await
+        }
         ComputerCommand::Prune { of, end: true, .. } => {
             run.allow_pruning(&of.computer, 0, ComputerChange::PruningEnded).await
         }
         ComputerCommand::Prune { of, for_ms, .. } => {
             run.allow_pruning(&of.computer, for_ms, ComputerChange::Prune).await
         }
-        ComputerCommand::Undelete { of, since } => run.undelete(&of.computer, since.as_deref()).await,
-        ComputerCommand::Repair(of) => run.repair(&of.computer).await,
-        ComputerCommand::Renew { of, sources, delivery } => run.renew(&of.computer, &sources, &delivery).await,
-        ComputerCommand::Remove { of, yes } => run.remove(&of.computer, yes).await,
+        ComputerCommand::Undelete { of, since } => run.undelete_files(&of.computer, since.as_deref()).await,
+        ComputerCommand::Repair(of) => run.allow_repair(&of.computer).await,
+        ComputerCommand::Renew { of, sources, delivery } => {
+            run.renew_credentials(&of.computer, &sources, &delivery).await
+        }
+        ComputerCommand::Remove { of, yes } => run.remove_computer(&of.computer, yes).await,
     }
 }
 
@@ -69,22 +73,22 @@ pub(crate) async fn list_active_computers(cluster: &ClusterCalls) -> Result<Vec<
 }
 
 fn find_by_name(computers: Vec<Computer>, name: &str) -> Result<Computer, Failure> {
-    let found = computers.into_iter().find(|computer| computer.name == name);
-    found.ok_or_else(|| Failure::NotFound { what: Phrase("computer-computer"), text: name.to_owned() })
+    let matching = computers.into_iter().find(|computer| computer.name == name);
+    matching.ok_or_else(|| Failure::NotFound { what: Phrase("computer-computer"), text: name.to_owned() })
 }
 
-fn header(session: &Session) -> Result<WriteHeader, Failure> {
+fn new_write_header(session: &Session) -> Result<WriteHeader, Failure> {
     session.write_header(&WriteOptions::default())
 }
 
 /// One run of a command.
-struct ComputerRun<'a> {
+struct ComputerCommandRunner<'a> {
     cluster: &'a ClusterCalls,
     session: &'a Session,
 }
 
-impl ComputerRun<'_> {
-    async fn add(
+impl ComputerCommandRunner<'_> {
+    async fn add_computer(
         &self,
         (name, unit): (&str, &str),
         terms: Terms,
@@ -94,13 +98,14 @@ impl ComputerRun<'_> {
         let cluster = self.cluster;
         let session = self.session;
         let lang = self.session.out.lang;
-        let list = script::source_list(sources, delivery.os)?;
+        let list = script::format_source_list(sources, delivery.os)?;
         let unit_id = ids::resolve_unit(cluster, unit).await?.to_wire();
         let (_, units) = cluster.units().await?;
-        let found = units.iter().find(|one| one.id == unit_id);
-        let slug = &found.ok_or_else(|| Failure::NotFound { what: Phrase("unit"), text: unit.to_owned() })?.slug;
+        let unit_row = units.iter().find(|one| one.id == unit_id);
+        let slug = &unit_row.ok_or_else(|| Failure::NotFound { what: Phrase("unit"), text: unit.to_owned() })?.slug;
         // This comes first, so that a mistake leaves no account that warns of late backups.
-        let server = find_web_app(UnitRef { id: &unit_id, slug }, delivery.via.as_deref(), cluster, session).await?;
+        let server =
+            find_web_app(UnitIdAndSlug { id: &unit_id, slug }, delivery.via.as_deref(), cluster, session).await?;
         let request = v1::AddComputerRequest {
             header: None,
             name: name.into(),
@@ -108,163 +113,179 @@ impl ComputerRun<'_> {
             quota_bytes: terms.quota_bytes.unwrap_or(QUOTA_BYTES_DEFAULT),
             every_ms: terms.every_ms.unwrap_or(EVERY_MS_DEFAULT),
         };
-        cluster.add_computer(&header(session)?, request).await?;
-        let mut computer = self.find(name).await?;
+        cluster.add_computer(&new_write_header(session)?, request).await?;
+        let mut computer = self.find_computer(name).await?;
         if terms.quota_bytes.is_some_and(|bytes| bytes != computer.quota_bytes)
             || terms.every_ms.is_some_and(|ms| ms != computer.every_ms)
         {
-            self.change(name, terms).await?;
-            computer = self.find(name).await?;
-            session.advise(&say!(
+            self.change_terms(name, terms).await?;
+            computer = self.find_computer(name).await?;
+            session.print_hint(&say!(
                 lang,
                 "computer-terms-changed",
                 name,
-                quota = size(lang, computer.quota_bytes),
-                every = span(computer.every_ms)
+                quota = format_size(lang, computer.quota_bytes),
+                every = format_span(computer.every_ms)
             ));
         }
-        let access = handover::obtain_secrets((name, server), delivery.wait_ms, cluster, session).await?;
+        let access = handover::obtain_repository_secrets((name, server), delivery.wait_ms, cluster, session).await?;
         self.print_installer(&access, delivery.os, &list, computer.every_ms)
     }
 
     /// Invalidates the old password before the manager confirms, because it may be in the wrong hands.
-    async fn renew(&self, name: &str, sources: &BackupSources, delivery: &ScriptArgs) -> Result<Exit, Failure> {
+    async fn renew_credentials(
+        &self,
+        name: &str,
+        sources: &BackupSources,
+        delivery: &ScriptArgs,
+    ) -> Result<Exit, Failure> {
         let (cluster, session) = (self.cluster, self.session);
-        let list = script::source_list(sources, delivery.os)?;
-        let computer = self.find(name).await?;
-        let server = find_web_app(UnitRef::from_computer(&computer), delivery.via.as_deref(), cluster, session).await?;
+        let list = script::format_source_list(sources, delivery.os)?;
+        let computer = self.find_computer(name).await?;
+        let server =
+            find_web_app(UnitIdAndSlug::from_computer(&computer), delivery.via.as_deref(), cluster, session).await?;
         handover::renew_password(name, cluster, session).await?;
         // If this fails, the to-do list names the computer only once its backup is late.
-        let _ = todo::mark_done(&plantao_messages::todo::renewal_id(name), session).await;
-        let access = handover::obtain_secrets((name, server), delivery.wait_ms, cluster, session).await?;
+        let _ = todo::mark_item_done(&plantao_messages::todo::renewal_id(name), session).await;
+        let access = handover::obtain_repository_secrets((name, server), delivery.wait_ms, cluster, session).await?;
         self.print_installer(&access, delivery.os, &list, computer.every_ms)
     }
 
-    async fn restore(&self, name: &str, at: Option<&str>, delivery: &ScriptArgs) -> Result<Exit, Failure> {
+    async fn print_restore_script(&self, name: &str, at: Option<&str>, delivery: &ScriptArgs) -> Result<Exit, Failure> {
         let cluster = self.cluster;
         let session = self.session;
         let lang = self.session.out.lang;
         let asked_ms = at.map(|text| session.zone.parse_past(text)).transpose()?;
-        let computer = self.find(name).await?;
+        let computer = self.find_computer(name).await?;
         if asked_ms.map_or(computer.last_backup_ms == 0, |ms| ms < computer.added_at_ms) {
             return Err(Failure::NoBackup);
         }
-        let server = find_web_app(UnitRef::from_computer(&computer), delivery.via.as_deref(), cluster, session).await?;
+        let server =
+            find_web_app(UnitIdAndSlug::from_computer(&computer), delivery.via.as_deref(), cluster, session).await?;
         // restic reads every index file, so an index that exists only on a lost unit would block the older snapshots too.
         let is_stranded = delivery.via.is_some() && computer.waiting_bytes > 0;
         let as_of_ms = asked_ms.or(Some(computer.last_protected_ms).filter(|ms| is_stranded && *ms != 0));
         if computer.state() == BackupState::NeedsRepair {
-            session.advise(&say!(lang, "computer-files-were-lost"));
+            session.print_hint(&say!(lang, "computer-files-were-lost"));
         }
-        match as_of_ms.map(|ms| computers::time(&session.formatter(), ms)) {
-            Some(time) if asked_ms.is_some() => session.advise(&say!(lang, "computer-reads-as-of", time)),
-            Some(time) => session.advise(&say!(lang, "computer-reads-last-protected", time)),
-            None if is_stranded => session.advise(&say!(lang, "computer-nothing-protected")),
+        match as_of_ms.map(|ms| computers::format_time(&session.formatter(), ms)) {
+            Some(time) if asked_ms.is_some() => session.print_hint(&say!(lang, "computer-reads-as-of", time)),
+            Some(time) => session.print_hint(&say!(lang, "computer-reads-last-protected", time)),
+            None if is_stranded => session.print_hint(&say!(lang, "computer-nothing-protected")),
             None => {}
         }
         let access = RepositoryAccess {
             as_of_ms,
-            ..handover::obtain_secrets((name, server), delivery.wait_ms, cluster, session).await?
+            ..handover::obtain_repository_secrets((name, server), delivery.wait_ms, cluster, session).await?
         };
         let snapshots = cluster.list_snapshots(name, as_of_ms.unwrap_or(0)).await?;
         for line in view::describe_snapshot_choice(&session.formatter(), &snapshots) {
-            session.advise(&line);
+            session.print_hint(&line);
         }
         let choice = SnapshotChoice::from_snapshots(&snapshots);
-        self.print(&access, &access.restore_script((delivery.os, lang), &choice), Some(&choice))?;
-        session.advise(&say!(lang, "computer-run-restore"));
+        self.print_script(&access, &access.restore_script((delivery.os, lang), &choice), Some(&choice))?;
+        session.print_hint(&say!(lang, "computer-run-restore"));
         Ok(Exit::Done)
     }
 
-    async fn set(&self, name: &str, terms: Terms) -> Result<Exit, Failure> {
-        let before = self.find(name).await?;
-        let is_changed = self.change(name, terms).await?;
-        let has_other_period = terms.every_ms.is_some_and(|ms| ms != before.every_ms);
-        self.report(name, ComputerChange::Set { is_changed, has_other_period }).await
+    async fn set_terms(&self, name: &str, terms: Terms) -> Result<Exit, Failure> {
+        let previous = self.find_computer(name).await?;
+        let is_changed = self.change_terms(name, terms).await?;
+        let has_other_period = terms.every_ms.is_some_and(|ms| ms != previous.every_ms);
+        self.print_change_report(name, ComputerChange::Set { is_changed, has_other_period }).await
     }
 
-    async fn repair(&self, name: &str) -> Result<Exit, Failure> {
+    async fn allow_repair(&self, name: &str) -> Result<Exit, Failure> {
         // For a removed computer, the cluster gives its own reason for the refusal.
-        if !matches!(self.find(name).await?.state(), BackupState::NeedsRepair | BackupState::Removed) {
+        if !matches!(self.find_computer(name).await?.state(), BackupState::NeedsRepair | BackupState::Removed) {
             return Err(Failure::NoRepairNeeded);
         }
         self.allow_pruning(name, REPAIR_MS, ComputerChange::Repair).await
     }
 
     async fn allow_pruning(&self, name: &str, for_ms: u32, change: ComputerChange) -> Result<Exit, Failure> {
-        self.find(name).await?;
+        self.find_computer(name).await?;
         let request = v1::AllowPruningRequest { header: None, name: name.into(), for_ms };
-        self.cluster.allow_pruning(&header(self.session)?, request).await?;
-        self.report(name, change).await
+        self.cluster.allow_pruning(&new_write_header(self.session)?, request).await?;
+        self.print_change_report(name, change).await
     }
 
     /// Restores deleted files in rounds. The first round also ends restic's permission to delete, so the loop terminates.
-    async fn undelete(&self, name: &str, since: Option<&str>) -> Result<Exit, Failure> {
+    async fn undelete_files(&self, name: &str, since: Option<&str>) -> Result<Exit, Failure> {
         let session = self.session;
         let since_ms = since.map(|text| session.zone.parse_past(text)).transpose()?.unwrap_or(0);
-        let before = self.find(name).await?;
+        let previous = self.find_computer(name).await?;
         let mut files = 0;
         loop {
             let request = v1::RestoreDeletedRequest { header: None, name: name.into(), since_ms };
-            let written = self.cluster.restore_deleted(&header(session)?, request).await?;
+            let written = self.cluster.restore_deleted(&new_write_header(session)?, request).await?;
             if !written.changed {
                 break;
             }
             files += u64::from(written.version);
         }
-        let is_reopened = before.state() == BackupState::Removed;
+        let is_reopened = previous.state() == BackupState::Removed;
         if files > 0 || is_reopened {
-            return self.report(name, ComputerChange::Undelete { files, is_reopened }).await;
+            return self.print_change_report(name, ComputerChange::Undelete { files, is_reopened }).await;
         }
-        if before.pruning_until_ms != 0 {
-            session.advise(&say!(session.out.lang, "computer-pruning-ended", name));
+        if previous.pruning_until_ms != 0 {
+            session.print_hint(&say!(session.out.lang, "computer-pruning-ended", name));
         }
         Err(Failure::NothingDeleted)
     }
 
-    async fn remove(&self, name: &str, yes: bool) -> Result<Exit, Failure> {
+    async fn remove_computer(&self, name: &str, yes: bool) -> Result<Exit, Failure> {
         let session = self.session;
-        self.find(name).await?;
-        let context = crate::session::context::resolve(&session.global)?.context;
+        self.find_computer(name).await?;
+        let context = crate::session::context::resolve_context(&session.global)?.context;
         let label = if context.label.is_empty() { context.cluster } else { context.label };
         session.confirm_text(yes, &say!(session.out.lang, "computer-ask-remove", name, label))?;
         let request = v1::RemoveComputerRequest { header: None, name: name.into() };
-        let is_changed = self.cluster.remove_computer(&header(session)?, request).await?.changed;
-        self.report(name, ComputerChange::Remove { is_changed }).await
+        let is_changed = self.cluster.remove_computer(&new_write_header(session)?, request).await?.changed;
+        self.print_change_report(name, ComputerChange::Remove { is_changed }).await
     }
 
-    async fn find(&self, name: &str) -> Result<Computer, Failure> {
+    async fn find_computer(&self, name: &str) -> Result<Computer, Failure> {
         find_by_name(self.cluster.list_computers().await?.computers, name)
     }
 
     /// Returns whether anything changed.
-    async fn change(&self, name: &str, Terms { quota_bytes, every_ms }: Terms) -> Result<bool, Failure> {
+    async fn change_terms(&self, name: &str, Terms { quota_bytes, every_ms }: Terms) -> Result<bool, Failure> {
         let request = v1::ChangeComputerRequest { header: None, name: name.into(), quota_bytes, every_ms };
-        Ok(self.cluster.change_computer(&header(self.session)?, request).await?.changed)
+        Ok(self.cluster.change_computer(&new_write_header(self.session)?, request).await?.changed)
     }
 
-    async fn report(&self, name: &str, change: ComputerChange) -> Result<Exit, Failure> {
-        self.session.print_list(&view::change_report(&self.session.formatter(), &self.find(name).await?, change))
+    async fn print_change_report(&self, name: &str, change: ComputerChange) -> Result<Exit, Failure> {
+        self.session.print_list(&view::change_report(
+            &self.session.formatter(),
+            &self.find_computer(name).await?,
+            change,
+        ))
     }
 
     fn print_installer(&self, access: &RepositoryAccess, os: Os, list: &str, every_ms: u64) -> Result<Exit, Failure> {
         let (session, lang) = (self.session, self.session.out.lang);
-        self.print(access, &access.install_script((os, lang), list, every_ms), None)?;
+        self.print_script(access, &access.install_script((os, lang), list, every_ms), None)?;
         if list.is_empty() {
-            session.advise(&say!(lang, "computer-no-sources"));
+            session.print_hint(&say!(lang, "computer-no-sources"));
         }
-        session.advise(&match os {
+        session.print_hint(&match os {
             Os::Linux => say!(lang, "computer-install-linux", name = access.computer),
             Os::Windows => say!(lang, "computer-install-windows", name = access.computer),
         });
         Ok(Exit::Done)
     }
 
-    fn print(&self, access: &RepositoryAccess, script: &str, choice: Option<&SnapshotChoice>) -> Result<(), Failure> {
+    fn print_script(
+        &self,
+        access: &RepositoryAccess,
+        script: &str,
+        choice: Option<&SnapshotChoice>,
+    ) -> Result<(), Failure> {
         make_output_private();
         let out = &self.session.out;
         if out.format.is_json() {
-            out.print_report(&view::access(access, script, choice))
+            out.print_report(&view::access_report(access, script, choice))
         } else {
             out.write_raw(script.as_bytes())
         }

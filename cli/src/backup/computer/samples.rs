@@ -3,7 +3,7 @@
 use super::script::RepositoryAccess;
 use super::view::{self, ComputerChange};
 use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
-use crate::monitoring::status::computers::add_to_status;
+use crate::monitoring::status::computers::add_computers_to_report;
 use crate::output::{Formatter, Report};
 use plantao_messages::Lang;
 use plantao_proto::public::v1::{
@@ -29,7 +29,7 @@ fn computer(name: &str, state: BackupState) -> Computer {
     }
 }
 
-fn damaged() -> Computer {
+fn damaged_computer() -> Computer {
     Computer { last_protected_ms: 0, lost_files: 3, ..computer("raio-x", BackupState::NeedsRepair) }
 }
 
@@ -52,12 +52,12 @@ fn computers() -> Vec<Computer> {
             handover,
             ..computer("novo", BackupState::NoBackup)
         },
-        damaged(),
+        damaged_computer(),
         computer("servidor", BackupState::Protected),
     ]
 }
 
-pub(super) fn access() -> RepositoryAccess {
+pub(super) fn sample_access() -> RepositoryAccess {
     let server = RepositoryServer {
         node: "centro".into(),
         unit_id: id(1),
@@ -74,30 +74,30 @@ pub(crate) fn list(lang: Lang) -> Report {
         computers: computers(),
         ..ListComputersResponse::default()
     };
-    view::list(&Formatter { lang, zone: &zone() }, &list)
+    view::list_report(&Formatter { lang, zone: &zone() }, &list)
 }
 
-pub(crate) fn added(_: Lang) -> Report {
-    view::access(&access(), "#!/bin/sh\n…\n", None)
+pub(crate) fn added_report(_: Lang) -> Report {
+    view::access_report(&sample_access(), "#!/bin/sh\n…\n", None)
 }
 
-pub(crate) fn pruning(lang: Lang) -> Report {
+pub(crate) fn pruning_report(lang: Lang) -> Report {
     let open = Computer { pruning_until_ms: SAMPLE_TIME_MS + HOUR_MS, ..computer("servidor", BackupState::Protected) };
     view::change_report(&Formatter { lang, zone: &zone() }, &open, ComputerChange::Prune)
 }
 
-pub(crate) fn repair(lang: Lang) -> Report {
-    let open = Computer { pruning_until_ms: SAMPLE_TIME_MS + HOUR_MS, ..damaged() };
+pub(crate) fn repair_report(lang: Lang) -> Report {
+    let open = Computer { pruning_until_ms: SAMPLE_TIME_MS + HOUR_MS, ..damaged_computer() };
     view::change_report(&Formatter { lang, zone: &zone() }, &open, ComputerChange::Repair)
 }
 
-pub(crate) fn undeleted(lang: Lang) -> Report {
+pub(crate) fn undeleted_report(lang: Lang) -> Report {
     let change = ComputerChange::Undelete { files: 412, is_reopened: false };
     view::change_report(&Formatter { lang, zone: &zone() }, &computer("servidor", BackupState::Protected), change)
 }
 
-pub(crate) fn status(lang: Lang) -> Report {
-    let mut report = crate::monitoring::status::samples::good(lang);
-    add_to_status(&mut report, &Formatter { lang, zone: &zone() }, &computers()[1..3]);
+pub(crate) fn status_report(lang: Lang) -> Report {
+    let mut report = crate::monitoring::status::samples::healthy_report(lang);
+    add_computers_to_report(&mut report, &Formatter { lang, zone: &zone() }, &computers()[1..3]);
     report
 }

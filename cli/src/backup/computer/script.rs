@@ -30,9 +30,9 @@ pub(super) struct SnapshotChoice {
 }
 
 impl SnapshotChoice {
-    pub(super) fn from_snapshots(found: &ListSnapshotsResponse) -> Self {
-        let complete = found.last_complete.as_ref().map(|one| hex(&one.id)).unwrap_or_default();
-        Self { complete, newer_incomplete: found.newer_incomplete.iter().map(short_id).collect() }
+    pub(super) fn from_snapshots(response: &ListSnapshotsResponse) -> Self {
+        let complete = response.last_complete.as_ref().map(|one| hex(&one.id)).unwrap_or_default();
+        Self { complete, newer_incomplete: response.newer_incomplete.iter().map(short_id).collect() }
     }
 }
 
@@ -52,24 +52,24 @@ pub(super) struct RepositoryAccess {
 
 impl RepositoryAccess {
     /// Returns the repository's URL for restic, including the account's password.
-    pub(super) fn repository(&self) -> String {
+    pub(super) fn repository_url(&self) -> String {
         let Self { computer, server, secrets, as_of_ms } = self;
         let time = as_of_ms.map(|ms| format!("at/{ms}/")).unwrap_or_default();
         format!("rest:https://{computer}:{}@{}/restic/{computer}/{time}", secrets.account_password, server.address)
     }
 
-    /// Returns the script that installs the backup. `list` comes from [`source_list`].
+    /// Returns the script that installs the backup. `list` comes from [`format_source_list`].
     pub(super) fn install_script(&self, (os, lang): (Os, Lang), list: &str, every_ms: u64) -> String {
         let (installer, program) = match os {
             Os::Linux => (include_str!("templates/install.sh"), include_str!("templates/program.sh")),
             Os::Windows => (include_str!("templates/install.ps1"), include_str!("templates/program.ps1")),
         };
-        let (calendar, trigger) = schedule(every_ms);
+        let (calendar, trigger) = timer_schedules(every_ms);
         let [starts, pause, window] = retry_settings(every_ms).map(|it| it.to_string());
         let repeats = [("STARTS", &*starts), ("PAUSE", &pause), ("WINDOW", &window)];
         let program = self.render(program, lang, &repeats);
-        let more = [("SOURCES", list), ("PROGRAM", &program), ("CALENDAR", &calendar), ("TRIGGER", &trigger)];
-        as_file(os, self.render(installer, lang, &[&more[..], &repeats].concat()))
+        let extra_values = [("SOURCES", list), ("PROGRAM", &program), ("CALENDAR", &calendar), ("TRIGGER", &trigger)];
+        encode_for_os(os, self.render(installer, lang, &[&extra_values[..], &repeats].concat()))
     }
 
     /// The script that restores a backup.
@@ -78,27 +78,27 @@ impl RepositoryAccess {
             Os::Linux => include_str!("templates/restore.sh"),
             Os::Windows => include_str!("templates/restore.ps1"),
         };
-        let more = [("COMPLETE", &*choice.complete), ("INCOMPLETE", &choice.newer_incomplete.join(" "))];
-        as_file(os, self.render(template, lang, &more))
+        let extra_values = [("COMPLETE", &*choice.complete), ("INCOMPLETE", &choice.newer_incomplete.join(" "))];
+        encode_for_os(os, self.render(template, lang, &extra_values))
     }
 
-    fn render(&self, template: &str, lang: Lang, more: &[(&str, &str)]) -> String {
+    fn render(&self, template: &str, lang: Lang, extra_values: &[(&str, &str)]) -> String {
         let values = [
             ("NAME", &*self.computer),
             ("ADDRESS", &self.server.address),
             ("URL", &format!("https://{}/restic/{}/", self.server.address, self.computer)),
-            ("REPOSITORY", &self.repository()),
+            ("REPOSITORY", &self.repository_url()),
             ("PASSWORD", &self.secrets.restic_password),
             ("ACCOUNT_PASSWORD", &self.secrets.account_password),
             ("CA_PEM", &self.server.ca_pem.replace('\r', "")),
             ("TOOLS", &select_language(include_str!("templates/tools.ps1"), lang)),
         ];
-        fill(&select_language(template, lang), &[&values, more].concat())
+        fill_placeholders(&select_language(template, lang), &[&values, extra_values].concat())
     }
 }
 
 /// Validates a web app's address and certificate. The web app chooses both, and root will run the script that contains them.
-pub(super) fn check_server(server: &RepositoryServer) -> Result<(), Failure> {
+pub(super) fn check_server_is_script_safe(server: &RepositoryServer) -> Result<(), Failure> {
     if !server.address.is_empty()
         && has_only_safe_characters(&server.address, ".-_:[]")
         && has_only_safe_characters(&server.ca_pem, "+/=- \r\n")
@@ -108,7 +108,7 @@ pub(super) fn check_server(server: &RepositoryServer) -> Result<(), Failure> {
     Err(Failure::BadResponse { why: Phrase("cli-address-or-certificate-of-web").to_string() })
 }
 
-pub(super) fn check_secrets(secrets: &ComputerSecrets) -> Result<(), Failure> {
+pub(super) fn check_secrets_are_script_safe(secrets: &ComputerSecrets) -> Result<(), Failure> {
     if [&secrets.account_password, &secrets.restic_password]
         .iter()
         .all(|it| !it.is_empty() && has_only_safe_characters(it, ""))
@@ -118,12 +118,12 @@ pub(super) fn check_secrets(secrets: &ComputerSecrets) -> Result<(), Failure> {
     Err(Failure::BadResponse { why: Phrase("cli-passwords-not-letters-and-digits").to_string() })
 }
 
-fn has_only_safe_characters(text: &str, signs: &str) -> bool {
-    text.chars().all(|c| c.is_ascii_alphanumeric() || signs.contains(c))
+fn has_only_safe_characters(text: &str, punctuation: &str) -> bool {
+    text.chars().all(|c| c.is_ascii_alphanumeric() || punctuation.contains(c))
 }
 
 /// Returns one line for each source. Each line begins with its kind, so no line can end the block that holds the list.
-pub(super) fn source_list(sources: &BackupSources, os: Os) -> Result<String, Failure> {
+pub(super) fn format_source_list(sources: &BackupSources, os: Os) -> Result<String, Failure> {
     let BackupSources { folder, postgres, mariadb, firebird, sqlite, omit } = sources;
     if !omit.is_empty() && folder.is_empty() {
         let why = Phrase("cli-script-replaces-computer-whole-list").local();
@@ -169,7 +169,7 @@ fn invalid_source_reason(kind: &str, name: &str, os: Os) -> Option<&'static str>
 
 /// Returns the schedules for systemd's `OnCalendar` and for `New-ScheduledTaskTrigger`. Only a calendar schedule catches up on a
 /// missed run, so the period is rounded down to a divisor of an hour or a day, to a day, or to a week.
-fn schedule(every_ms: u64) -> (String, String) {
+fn timer_schedules(every_ms: u64) -> (String, String) {
     let dividing = |whole: u64, most: u64| (1..=most).rev().find(|part| whole.is_multiple_of(*part)).unwrap_or(1);
     let repeated = |minutes: u64| format!("-Once -At '00:00' -RepetitionInterval (New-TimeSpan -Minutes {minutes})");
     match if every_ms == 0 { DAY_MINUTES } else { every_ms / 60_000 } {
@@ -193,7 +193,7 @@ fn retry_settings(every_ms: u64) -> [u64; 3] {
     [ATTEMPTS_MAX, (window / (2 * ATTEMPTS_MAX)).min(PAUSE_SECONDS_MAX), window]
 }
 
-fn as_file(os: Os, script: String) -> String {
+fn encode_for_os(os: Os, script: String) -> String {
     match os {
         Os::Linux => script,
         Os::Windows => format!("{BYTE_ORDER_MARK}{}", script.replace('\n', "\r\n")),
@@ -211,7 +211,7 @@ fn select_language(template: &str, lang: Lang) -> String {
 }
 
 /// Substitutes in one pass, so that a path that contains `@PASSWORD@` stays unchanged.
-fn fill(template: &str, values: &[(&str, &str)]) -> String {
+fn fill_placeholders(template: &str, values: &[(&str, &str)]) -> String {
     let mut text = String::new();
     let mut rest = template;
     while let Some((before, after)) = rest.split_once('@') {
@@ -226,19 +226,19 @@ fn fill(template: &str, values: &[(&str, &str)]) -> String {
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
-    use super::super::samples::access;
+    use super::super::samples::sample_access;
     use super::*;
 
     fn folder(path: &str, os: Os) -> Result<String, Failure> {
-        source_list(&BackupSources { folder: vec![path.to_owned()], ..BackupSources::default() }, os)
+        format_source_list(&BackupSources { folder: vec![path.to_owned()], ..BackupSources::default() }, os)
     }
 
     #[test]
     fn no_template_placeholder_is_left_in_a_script() {
         for form in [Os::Linux, Os::Windows].into_iter().flat_map(|os| [(os, Lang::PtBr), (os, Lang::En)]) {
             for script in [
-                access().install_script(form, "", 0),
-                access().restore_script(form, &SnapshotChoice::from_snapshots(&Default::default())),
+                sample_access().install_script(form, "", 0),
+                sample_access().restore_script(form, &SnapshotChoice::from_snapshots(&Default::default())),
             ] {
                 let is_key = |part: &&str| !part.is_empty() && part.chars().all(|c| c.is_ascii_uppercase() || c == '_');
                 assert_eq!(script.split('@').find(is_key), None, "{form:?}");
@@ -251,7 +251,7 @@ mod tests {
     #[test]
     fn paths_are_copied_into_scripts_verbatim() {
         let path = "/srv/d'Ávila \"$HOME\" 100% `id` @PASSWORD@ {{a|b}}\\";
-        let script = access().install_script((Os::Linux, Lang::En), &folder(path, Os::Linux).unwrap(), 0);
+        let script = sample_access().install_script((Os::Linux, Lang::En), &folder(path, Os::Linux).unwrap(), 0);
         assert!(script.contains(&format!("<<'END_OF_SOURCES'\nfolder {path}\n\nEND_OF_SOURCES\n")));
     }
 
@@ -264,22 +264,28 @@ mod tests {
         assert_eq!(on_windows.map(|path| folder(path, Os::Windows).is_ok()), [true, true, false, false, false]);
         for name in ["postgres://ana:senha@host/db", "password=senha", "--help"] {
             assert!(
-                source_list(&BackupSources { postgres: vec![name.into()], ..BackupSources::default() }, Os::Linux)
-                    .is_err(),
+                format_source_list(
+                    &BackupSources { postgres: vec![name.into()], ..BackupSources::default() },
+                    Os::Linux
+                )
+                .is_err(),
                 "{name}"
             );
         }
-        let server = access().server;
-        assert!(check_server(&server).is_ok());
-        assert!(check_server(&RepositoryServer { address: "a'b:443".into(), ..server.clone() }).is_err());
-        assert!(check_server(&RepositoryServer { ca_pem: "END_OF_FILE\n".into(), ..server }).is_err());
+        let server = sample_access().server;
+        assert!(check_server_is_script_safe(&server).is_ok());
+        assert!(
+            check_server_is_script_safe(&RepositoryServer { address: "a'b:443".into(), ..server.clone() }).is_err()
+        );
+        assert!(check_server_is_script_safe(&RepositoryServer { ca_pem: "END_OF_FILE\n".into(), ..server }).is_err());
     }
 
     #[test]
     fn backups_run_at_least_as_often_as_the_cluster_expects() {
-        let calendars = [0, 25, 60, 7 * 60, 24 * 60, 72 * 60, 30 * 24 * 60].map(|minutes| schedule(minutes * 60_000).0);
+        let calendars =
+            [0, 25, 60, 7 * 60, 24 * 60, 72 * 60, 30 * 24 * 60].map(|minutes| timer_schedules(minutes * 60_000).0);
         assert_eq!(calendars, ["20:00", "*:0/20", "0/1:00", "0/6:00", "20:00", "20:00", "Fri 20:00"]);
-        assert_eq!(schedule(1_000).0, "*:0/1");
+        assert_eq!(timer_schedules(1_000).0, "*:0/1");
         assert_eq!([0, 3_600_000].map(retry_settings), [[6, 600, 28_800], [6, 150, 1_800]]);
     }
 }

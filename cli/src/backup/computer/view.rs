@@ -1,11 +1,11 @@
 //! Computers as tables and as JSON, with what to do about each.
 
 use super::script::{RepositoryAccess, SnapshotChoice, short_id};
-use crate::monitoring::status::computers::{state, time, to_json};
+use crate::monitoring::status::computers::{backup_state_cell, format_time, to_json};
 use crate::output::json::list_head;
 use crate::output::{Column, Formatter, Items, Report, Table};
 use plantao_json::object;
-use plantao_messages::{say, size, span};
+use plantao_messages::{format_size, format_span, say};
 use plantao_proto::public::v1::{BackupState, Computer, ListComputersResponse, ListSnapshotsResponse};
 use plantao_text::Phrase;
 
@@ -22,8 +22,8 @@ pub(super) enum ComputerChange {
     Remove { is_changed: bool },
 }
 
-pub(super) fn list(reader: &Formatter<'_>, list: &ListComputersResponse) -> Report {
-    let mut table = table(reader, &list.computers);
+pub(super) fn list_report(reader: &Formatter<'_>, list: &ListComputersResponse) -> Report {
+    let mut table = computer_table(reader, &list.computers);
     table.footer.extend(list.computers.is_empty().then(|| say!(reader.lang, "computer-no-computers")));
     Report {
         kind: "computer_list",
@@ -38,7 +38,7 @@ pub(super) fn change_report(reader: &Formatter<'_>, computer: &Computer, change:
     let program = format!("plantao-protect-{name}");
     let on_windows =
         format!(r#"powershell -ExecutionPolicy Bypass -File "C:\Program Files\plantao-protect\{name}\protect.ps1""#);
-    let mut table = table(reader, std::slice::from_ref(computer));
+    let mut table = computer_table(reader, std::slice::from_ref(computer));
     let mut commands = Vec::new();
     let mut command = |arguments: &str| {
         commands.push(format!("{program} {arguments}"));
@@ -111,26 +111,36 @@ fn retention_policy(computer: &Computer) -> String {
 }
 
 /// Says which snapshot the restore script takes, and which it skips.
-pub(super) fn describe_snapshot_choice(reader: &Formatter<'_>, found: &ListSnapshotsResponse) -> Vec<String> {
+pub(super) fn describe_snapshot_choice(reader: &Formatter<'_>, response: &ListSnapshotsResponse) -> Vec<String> {
     let lang = reader.lang;
-    let taken = match &found.last_complete {
-        Some(one) => say!(lang, "computer-takes-snapshot", id = short_id(one), time = time(reader, one.arrived_at_ms)),
+    let taken = match &response.last_complete {
+        Some(snapshot) => say!(
+            lang,
+            "computer-takes-snapshot",
+            id = short_id(snapshot),
+            time = format_time(reader, snapshot.arrived_at_ms)
+        ),
         None => say!(lang, "computer-nothing-complete"),
     };
-    let newer = found.newer_incomplete.iter();
+    let newer = response.newer_incomplete.iter();
     std::iter::once(taken)
-        .chain(newer.map(|one| {
-            say!(lang, "computer-is-incomplete", id = short_id(one), time = time(reader, one.arrived_at_ms))
+        .chain(newer.map(|snapshot| {
+            say!(
+                lang,
+                "computer-is-incomplete",
+                id = short_id(snapshot),
+                time = format_time(reader, snapshot.arrived_at_ms)
+            )
         }))
         .collect()
 }
 
 /// The JSON report for programs. People get the script itself.
-pub(super) fn access(access: &RepositoryAccess, script: &str, choice: Option<&SnapshotChoice>) -> Report {
+pub(super) fn access_report(access: &RepositoryAccess, script: &str, choice: Option<&SnapshotChoice>) -> Report {
     let head = object! {
         computer: &str = &access.computer,
         node: &str = &access.server.node,
-        repository: String = access.repository(),
+        repository: String = access.repository_url(),
         password: &str = &access.secrets.restic_password,
         ca_pem: &str = &access.server.ca_pem,
         snapshot: Option<&String> = choice.map(|choice| &choice.complete).filter(|id| !id.is_empty()),
@@ -139,20 +149,20 @@ pub(super) fn access(access: &RepositoryAccess, script: &str, choice: Option<&Sn
     Report { kind: "computer_access", head, items: Items::Text("script", script.into()), table: Table::default() }
 }
 
-fn table(reader: &Formatter<'_>, computers: &[Computer]) -> Table {
+fn computer_table(reader: &Formatter<'_>, computers: &[Computer]) -> Table {
     let lang = reader.lang;
-    let row = |one: &Computer| {
-        let percent = one.used_bytes.saturating_mul(100).checked_div(one.quota_bytes).unwrap_or(0);
+    let row = |computer: &Computer| {
+        let percent = computer.used_bytes.saturating_mul(100).checked_div(computer.quota_bytes).unwrap_or(0);
         vec![
-            one.name.as_str().into(),
-            one.unit.as_str().into(),
-            state(lang, one),
-            time(reader, one.last_protected_ms).into(),
-            time(reader, one.last_backup_ms).into(),
-            if one.every_ms == 0 { "–".into() } else { span(one.every_ms).into() },
-            format!("{} ({percent} %)", size(lang, one.used_bytes)).into(),
-            size(lang, one.quota_bytes).into(),
-            size(lang, one.deleted_bytes).into(),
+            computer.name.as_str().into(),
+            computer.unit.as_str().into(),
+            backup_state_cell(lang, computer),
+            format_time(reader, computer.last_protected_ms).into(),
+            format_time(reader, computer.last_backup_ms).into(),
+            if computer.every_ms == 0 { "–".into() } else { format_span(computer.every_ms).into() },
+            format!("{} ({percent} %)", format_size(lang, computer.used_bytes)).into(),
+            format_size(lang, computer.quota_bytes).into(),
+            format_size(lang, computer.deleted_bytes).into(),
         ]
     };
     let columns = vec![
@@ -166,44 +176,49 @@ fn table(reader: &Formatter<'_>, computers: &[Computer]) -> Table {
         Column::number(Phrase("computer-quota")),
         Column::number(Phrase("computer-deleted")).wide(),
     ];
-    let footer = computers.iter().flat_map(|one| advice(reader, one)).collect();
+    let footer = computers.iter().flat_map(|computer| advice_lines(reader, computer)).collect();
     Table { footer, ..Table::new(columns, computers.iter().map(row).collect()) }
 }
 
-fn advice(reader: &Formatter<'_>, one: &Computer) -> Vec<String> {
+fn advice_lines(reader: &Formatter<'_>, computer: &Computer) -> Vec<String> {
     let lang = reader.lang;
-    let name = &one.name;
-    let waiting = size(reader.lang, one.waiting_bytes);
-    let first = match one.state() {
+    let name = &computer.name;
+    let waiting = format_size(reader.lang, computer.waiting_bytes);
+    let first = match computer.state() {
         BackupState::Removed => {
-            return vec![say!(lang, "computer-is-removed", name, time = time(reader, one.restorable_until_ms))];
+            return vec![say!(
+                lang,
+                "computer-is-removed",
+                name,
+                time = format_time(reader, computer.restorable_until_ms)
+            )];
         }
-        _ if one.account_expired => Some(say!(lang, "computer-do-renew", name)),
-        _ if one.failed_at_ms != 0 => {
-            Some(say!(lang, "computer-do-read-log", name, time = time(reader, one.failed_at_ms)))
+        _ if computer.account_expired => Some(say!(lang, "computer-do-renew", name)),
+        _ if computer.failed_at_ms != 0 => {
+            Some(say!(lang, "computer-do-read-log", name, time = format_time(reader, computer.failed_at_ms)))
         }
-        _ if one.needs_script => Some(format!(
+        _ if computer.needs_script => Some(format!(
             "■ {} → {}",
             say!(lang, "finding-old-script", name),
             say!(lang, "finding-old-script.fix", name)
         )),
-        BackupState::OnlyInUnit if one.late || one.time_left_ms.is_none() => {
+        BackupState::OnlyInUnit if computer.late || computer.time_left_ms.is_none() => {
             Some(say!(lang, "computer-do-look-at-links", name, size = waiting))
         }
         BackupState::OnlyInUnit => Some(say!(lang, "computer-copies-follow", name, size = waiting)),
         BackupState::NoBackup => Some(say!(lang, "computer-do-first-backup", name)),
-        BackupState::Protected if one.late => Some(say!(lang, "computer-do-look-at-computer", name)),
+        BackupState::Protected if computer.late => Some(say!(lang, "computer-do-look-at-computer", name)),
         _ => None,
     };
-    let doubled = format!("{}GiB", one.quota_bytes.max(one.used_bytes).div_ceil(1 << 29));
+    let doubled = format!("{}GiB", computer.quota_bytes.max(computer.used_bytes).div_ceil(1 << 29));
     let lines = [
-        (one.state() == BackupState::NeedsRepair).then(|| say!(lang, "computer-do-repair", name)),
+        (computer.state() == BackupState::NeedsRepair).then(|| say!(lang, "computer-do-repair", name)),
         first,
-        (one.used_bytes > one.quota_bytes / 10 * 9)
+        (computer.used_bytes > computer.quota_bytes / 10 * 9)
             .then(|| say!(lang, "computer-do-raise-quota", name, size = doubled)),
-        (one.pruning_until_ms != 0)
-            .then(|| say!(lang, "computer-may-prune", name, time = time(reader, one.pruning_until_ms))),
-        one.handover.as_ref().map(|open| match open.confirmed {
+        (computer.pruning_until_ms != 0)
+            .then(|| say!(lang, "computer-may-prune", name, time = format_time(reader, computer.pruning_until_ms))),
+        computer.handover.as_ref().map(|open| match open.confirmed {
             true => say!(lang, "computer-handover-confirmed", name),
             false => say!(lang, "computer-handover-waits", name),
         }),

@@ -54,22 +54,22 @@ enum Scenario {
 
 pub(crate) async fn run(command: DrillCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
-        DrillCommand::Run(args) => start(args, session).await,
+        DrillCommand::Run(args) => run_drill(args, session).await,
         DrillCommand::List { overdue } => {
             let (node, _) = NodeArchives::fetch(session).await?.most_up_to_date_unit();
-            let mut listed = node.list_drills(v1::ListDrillsRequest {}).await?;
+            let mut response = node.list_drills(v1::ListDrillsRequest {}).await?;
             if !overdue {
-                return session.print_list(&view::list(&session.formatter(), &listed.drills));
+                return session.print_list(&view::list_report(&session.formatter(), &response.drills));
             }
-            listed.scenarios.retain(|scenario| scenario.overdue);
-            session.out.print_report(&view::overdue(&session.formatter(), &listed.scenarios))?;
-            Ok(if listed.scenarios.is_empty() { Exit::Done } else { Exit::GoalNotMet })
+            response.scenarios.retain(|scenario| scenario.overdue);
+            session.out.print_report(&view::overdue(&session.formatter(), &response.scenarios))?;
+            Ok(if response.scenarios.is_empty() { Exit::Done } else { Exit::GoalNotMet })
         }
-        DrillCommand::Report { number, out } => report(number, &out, session).await,
+        DrillCommand::Report { number, out } => save_signed_report(number, &out, session).await,
     }
 }
 
-async fn start(args: RunArgs, session: &Session) -> Result<Exit, Failure> {
+async fn run_drill(args: RunArgs, session: &Session) -> Result<Exit, Failure> {
     if args.from.is_some() && args.scenario != Scenario::Ransomware {
         return Err(Failure::BadValue {
             field: "--from",
@@ -80,7 +80,7 @@ async fn start(args: RunArgs, session: &Session) -> Result<Exit, Failure> {
     let absolute =
         |from: &String| Some(std::path::absolute(from).ok().filter(|_| !is_bucket_url(from))?.display().to_string());
     let copy = args.from.as_ref().and_then(absolute).or(args.from).unwrap_or_default();
-    let (node, about) = NodeArchives::fetch(session).await?.only_node(args.node.as_deref())?.most_up_to_date_unit();
+    let (node, about) = NodeArchives::fetch(session).await?.retain_node(args.node.as_deref())?.most_up_to_date_unit();
     let number = node
         .start_drill(v1::StartDrillRequest { scenario: args.scenario as i32, copy })
         .await
@@ -103,12 +103,12 @@ async fn start(args: RunArgs, session: &Session) -> Result<Exit, Failure> {
     })
 }
 
-async fn report(number: u32, out: &Path, session: &Session) -> Result<Exit, Failure> {
+async fn save_signed_report(number: u32, out: &Path, session: &Session) -> Result<Exit, Failure> {
     let (node, _) = NodeArchives::fetch(session).await?.most_up_to_date_unit();
     let signed = node.get_drill_report(v1::GetDrillReportRequest { number }).await?;
     let paths = [out.to_owned(), out.with_added_extension("sig"), out.with_added_extension("pub")];
     for (path, bytes) in paths.iter().zip([&signed.report, &signed.signature, signed.public_key.as_bytes()]) {
         std::fs::write(path, bytes).map_err(|source| Failure::WriteFile { path: path.clone(), source })?;
     }
-    session.print_list(&view::saved_report(session.out.lang, &paths.map(|path| path.display().to_string())))
+    session.print_list(&view::saved_files_report(session.out.lang, &paths.map(|path| path.display().to_string())))
 }

@@ -4,17 +4,17 @@ use crate::output::json::signed_files_json;
 use crate::output::{Cell, Column, Formatter, Items, Report, Table, Tone};
 use crate::time::rfc3339;
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, say, span};
+use plantao_messages::{Lang, format_span, say};
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::{Drill, DrillDue, DrillMeasure, DrillScenario, DrillVerdict};
 use plantao_text::{Phrase, text};
 
 /// Returns the scenario's command-line name, which is the same in every language.
-pub(crate) fn scenario(scenario: DrillScenario) -> String {
+pub(crate) fn scenario_name(scenario: DrillScenario) -> String {
     scenario.as_str_name().trim_start_matches("DRILL_SCENARIO_").to_lowercase().replace('_', "-")
 }
 
-fn verdict(drill: &Drill) -> (&'static str, Phrase, Tone) {
+fn verdict_names(drill: &Drill) -> (&'static str, Phrase, Tone) {
     match drill.verdict() {
         DrillVerdict::Unspecified => ("running", Phrase("backup-running"), Tone::Plain),
         DrillVerdict::Passed => ("passed", Phrase("backup-passed"), Tone::Plain),
@@ -24,16 +24,17 @@ fn verdict(drill: &Drill) -> (&'static str, Phrase, Tone) {
     }
 }
 
-fn finding(lang: Lang, drill: &Drill) -> Option<String> {
-    (!drill.finding.is_empty()).then(|| lang.say(drill.why()))
+fn finding_text(lang: Lang, drill: &Drill) -> Option<String> {
+    (!drill.finding.is_empty()).then(|| lang.say(drill.failure_text()))
 }
 
 /// Returns the RPO and RTO cells: the worst of `measures`, marked if it misses its goal.
 fn rpo_rto_cells(drill: &Drill, measures: &[DrillMeasure]) -> [Cell; 2] {
     let cell = |mark: &str, of: fn(&DrillMeasure) -> u64, goal_ms| match measures.iter().map(of).max() {
-        Some(ms) => {
-            Cell { text: format!("{mark}{}", span(ms)), tone: if ms > goal_ms { Tone::Bad } else { Tone::Plain } }
-        }
+        Some(ms) => Cell {
+            text: format!("{mark}{}", format_span(ms)),
+            tone: if ms > goal_ms { Tone::Bad } else { Tone::Plain },
+        },
         None => "–".into(),
     };
     let mark = if measures.iter().any(|one| one.estimated) { "≈ " } else { "" };
@@ -55,12 +56,12 @@ fn to_json(drill: &Drill) -> Object {
     };
     object! {
         number: u32 = drill.number,
-        scenario: String = scenario(drill.scenario()),
+        scenario: String = scenario_name(drill.scenario()),
         node: &str = &drill.node_name,
         source: &str = if drill.scenario() == DrillScenario::Ransomware { "backup" } else { "node_archive" },
         started_at: Option<String> = rfc3339(drill.started_ms),
         ended_at: Option<String> = (drill.ended_ms != 0).then(|| rfc3339(drill.ended_ms)).flatten(),
-        verdict: &str = verdict(drill).0,
+        verdict: &str = verdict_names(drill).0,
         finding: &str = &drill.finding,
         rpo_goal_ms: u64 = drill.rpo_goal_ms,
         rto_goal_ms: u64 = drill.rto_goal_ms,
@@ -86,10 +87,17 @@ pub(super) fn drill_report(lang: Lang, drill: &Drill) -> Report {
     ];
     let columns = [Column::left(Phrase("module"))].into_iter().chain(figures.map(Column::number)).collect();
     let number = drill.number;
-    let scenario = &scenario(drill.scenario());
+    let scenario = &scenario_name(drill.scenario());
     let footer = [
-        Some(say!(lang, "backup-drill-title", number, scenario, node = drill.node_name, verdict = verdict(drill).1)),
-        finding(lang, drill),
+        Some(say!(
+            lang,
+            "backup-drill-title",
+            number,
+            scenario,
+            node = drill.node_name,
+            verdict = verdict_names(drill).1
+        )),
+        finding_text(lang, drill),
         (drill.scenario() != DrillScenario::Ransomware).then(|| say!(lang, "backup-own-archive")),
         (!drill.measures.is_empty())
             .then(|| say!(lang, "backup-goals", rpo_ms = drill.rpo_goal_ms, rto_ms = drill.rto_goal_ms)),
@@ -103,13 +111,13 @@ pub(super) fn drill_report(lang: Lang, drill: &Drill) -> Report {
     Report { kind: "drill", head: Object::default(), items: Items::One("drill", to_json(drill)), table }
 }
 
-pub(super) fn list(reader: &Formatter<'_>, drills: &[Drill]) -> Report {
+pub(super) fn list_report(reader: &Formatter<'_>, drills: &[Drill]) -> Report {
     let row = |drill: &Drill| {
-        let (_, word, tone) = verdict(drill);
+        let (_, word, tone) = verdict_names(drill);
         let about = [
             drill.number.to_string(),
             reader.time(drill.started_ms),
-            scenario(drill.scenario()),
+            scenario_name(drill.scenario()),
             drill.node_name.clone(),
         ];
         let verdict = Cell { text: reader.lang.word(word).to_owned(), tone };
@@ -118,8 +126,10 @@ pub(super) fn list(reader: &Formatter<'_>, drills: &[Drill]) -> Report {
     let words = [Phrase("id"), Phrase("start"), Phrase("backup-scenario"), Phrase("node"), Phrase("outcome")];
     let columns =
         words.map(Column::left).into_iter().chain([Phrase("backup-rpo"), Phrase("backup-rto")].map(Column::number));
-    let footer =
-        drills.iter().filter_map(|drill| Some(format!("{}: {}", drill.number, finding(reader.lang, drill)?))).collect();
+    let footer = drills
+        .iter()
+        .filter_map(|drill| Some(format!("{}: {}", drill.number, finding_text(reader.lang, drill)?)))
+        .collect();
     let table = Table { footer, ..Table::new(columns.collect(), drills.iter().map(row).collect()) };
     Report {
         kind: "drills",
@@ -134,15 +144,15 @@ pub(super) fn overdue(reader: &Formatter<'_>, overdue: &[DrillDue]) -> Report {
     let row = |one: &DrillDue| {
         let last =
             last(one).map_or_else(|| reader.lang.word(Phrase("backup-never-word")).to_owned(), |ms| reader.time(ms));
-        vec![scenario(one.scenario()).into(), last.into()]
+        vec![scenario_name(one.scenario()).into(), last.into()]
     };
     let value = |one: &DrillDue| {
         object! {
-            scenario: String = scenario(one.scenario()),
+            scenario: String = scenario_name(one.scenario()),
             restored_at: Option<String> = last(one).and_then(rfc3339),
         }
     };
-    let first = overdue.first().map(|one| scenario(one.scenario()));
+    let first = overdue.first().map(|one| scenario_name(one.scenario()));
     let next = first.as_ref().map_or(text!("backup-none-overdue"), |scenario| text!("backup-run-next", scenario));
     let columns = [Phrase("backup-scenario"), Phrase("backup-last-restore")].map(Column::left).into();
     Report {
@@ -160,7 +170,7 @@ pub(crate) fn verify_command_hint(lang: Lang, paths: &[String; 3]) -> String {
     say!(lang, "backup-verify-with", command)
 }
 
-pub(super) fn saved_report(lang: Lang, paths: &[String; 3]) -> Report {
+pub(super) fn saved_files_report(lang: Lang, paths: &[String; 3]) -> Report {
     let [report, _, key] = paths;
     let table = Table::pairs(lang, vec![(Phrase("file"), report.into()), (Phrase("public-key"), key.into())]);
     Report {
@@ -215,12 +225,12 @@ pub(crate) mod samples {
         [late.clone(), Drill { number: 11, verdict, finding, finding_text, measures: Vec::new(), ..late }]
     }
 
-    pub(crate) fn late(lang: Lang) -> Report {
+    pub(crate) fn late_drill_report(lang: Lang) -> Report {
         drill_report(lang, &drills()[0])
     }
 
-    pub(crate) fn all(lang: Lang) -> Report {
-        list(&Formatter { lang, zone: &zone() }, &drills())
+    pub(crate) fn all_drills_report(lang: Lang) -> Report {
+        list_report(&Formatter { lang, zone: &zone() }, &drills())
     }
 
     pub(crate) fn due(lang: Lang) -> Report {
@@ -233,6 +243,6 @@ pub(crate) mod samples {
     }
 
     pub(crate) fn report(lang: Lang) -> Report {
-        saved_report(lang, &["", ".sig", ".pub"].map(|ending| format!("simulado-12.json{ending}")))
+        saved_files_report(lang, &["", ".sig", ".pub"].map(|ending| format!("simulado-12.json{ending}")))
     }
 }

@@ -5,7 +5,7 @@ use plantao_messages::say;
 use plantao_net::archive::BucketWarning;
 
 /// Prints each warning on standard error, even with `--quiet`, so that a timer's log keeps it.
-pub(crate) fn warn(warnings: &[BucketWarning], session: &Session) {
+pub(crate) fn print_bucket_warnings(warnings: &[BucketWarning], session: &Session) {
     for warning in warnings {
         session.out.print_stderr(&say!(session.out.lang, "cli-warning", warning));
     }

@@ -26,7 +26,7 @@ use clap::Args;
 use plantao_client::AdminNode;
 use plantao_client::country::Country;
 use plantao_messages::{Lang, say};
-use plantao_net::archive::{ArchiveCopy, ArchiveLocation, CopyLabel, DAY_MS, Error, OtherTimelines, Recheck};
+use plantao_net::archive::{ArchiveCopy, ArchiveLocation, CopyLabel, DAY_MS, Error, OtherTimelinePolicy, RecheckDepth};
 use plantao_net::system::shell::shell_word;
 use plantao_proto::admin::v1::{self, CopyKind, GetArchiveResponse};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
@@ -38,7 +38,7 @@ use tokio::sync::watch;
 pub(crate) struct BackUpArgs {
     #[command(flatten)]
     to: LocationArgs,
-    #[arg(long, value_name = "NAME", value_parser = naming::parse_name, help = "help-archive-attach-name")]
+    #[arg(long, value_name = "NAME", value_parser = naming::parse_copy_name, help = "help-archive-attach-name")]
     name: Option<String>,
     #[arg(long, value_name = "NODE", help = "help-archive-attach-node")]
     node: Option<String>,
@@ -60,8 +60,8 @@ pub(super) struct BackupJob<'a> {
     pub(super) target: v1::ArchiveCopy,
     /// A new name that the operator gives to the copy.
     pub(super) name: Option<&'a str>,
-    pub(super) recheck: Recheck,
-    pub(super) other_timelines: OtherTimelines,
+    pub(super) recheck: RecheckDepth,
+    pub(super) other_timelines: OtherTimelinePolicy,
     /// Publishes the progress to the unit's web app.
     pub(super) web_app_progress: Option<&'a watch::Sender<BackupProgress>>,
     /// The response of the most up-to-date node.
@@ -78,7 +78,7 @@ pub(super) struct BackupOutcome {
 pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit, Failure> {
     let archives = NodeArchives::fetch(session).await?;
     let cluster_archive = archives.newest_response().clone();
-    let nodes = archives.only_node(args.node.as_deref())?.nodes;
+    let nodes = archives.retain_node(args.node.as_deref())?.nodes;
     let target = target::describe_location(&args.to.place);
     let remembered = RememberedDisks::load(session);
     target::check_not_nested(&target)?;
@@ -90,8 +90,8 @@ pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit, Fai
         // Creates one level only: a missing parent means that the disk is not mounted. Opening the location reports any failure.
         let _ = std::fs::create_dir(&args.to.place);
     }
-    let recheck = if args.verify { Recheck::Content } else { Recheck::Names };
-    let other_timelines = if args.take_over { OtherTimelines::SetAside } else { OtherTimelines::Refuse };
+    let recheck = if args.verify { RecheckDepth::Content } else { RecheckDepth::Names };
+    let other_timelines = if args.take_over { OtherTimelinePolicy::SetAside } else { OtherTimelinePolicy::Refuse };
     let place = &args.to.place;
     let name = args.name.as_deref();
     let job = BackupJob {
@@ -105,18 +105,18 @@ pub(super) async fn run(args: BackUpArgs, session: &Session) -> Result<Exit, Fai
     };
     let BackupOutcome { copy_record, is_recorded, exit } = run_backup(job, nodes, session).await?;
     if copy_record.kind() == CopyKind::Folder {
-        remembered.remove(|disk| Path::new(&copy_record.place).starts_with(&disk.mount_point));
+        remembered.forget_matching(|disk| Path::new(&copy_record.place).starts_with(&disk.mount_point));
     } else if is_recorded {
-        remembered.remove(|disk| disk.id == copy_record.id);
+        remembered.forget_matching(|disk| disk.id == copy_record.id);
     } else {
-        remembered.add(&copy_record);
+        remembered.remember(&copy_record);
     }
     if is_recorded && copy_record.kind() == CopyKind::Disk {
         unplugged_disks::remember_disk(&copy_record, session);
     }
     match &country {
         Some(country) if is_recorded => {
-            country::declare_or_warn(Declared::CopyId(copy_record.id), country, session).await
+            country::declare_country_or_warn(Declared::CopyId(copy_record.id), country, session).await
         }
         Some(country) => country::print_declare_hint(&Declared::CopyId(copy_record.id), country, session),
         None => {}
@@ -144,7 +144,7 @@ async fn choose_country(
         // A script repeats its flags every night, and a cluster without a majority needs that backup most.
         return Ok(None);
     };
-    args.choose(&target.place, question, session).await
+    args.choose_country(&target.place, question, session).await
 }
 
 /// Brings the copy up to date, prints the report, and records success or failure in the cluster.
@@ -159,10 +159,10 @@ pub(super) async fn run_backup(
     let has_this_name = |copy: &&v1::ArchiveCopy| copy.place.trim_end_matches('/') == job.place.trim_end_matches('/');
     let buckets = known.iter().filter(|copy| copy.kind() == CopyKind::Bucket);
     let mut tracked = Vec::from_iter(buckets.filter(has_this_name).max_by_key(|copy| copy.seen_ms));
-    let updating = async {
+    let update = async {
         let place = ArchiveLocation::open(job.place)?;
         if !place.is_bucket() {
-            tracked = identity::records_of_medium(&place, &job.target, known).await;
+            tracked = identity::recorded_copies_of_medium(&place, &job.target, known).await;
         }
         let identity = identity::identify_location(&place, &job.target, known).await?;
         if let LocationIdentity::Same(id) = identity {
@@ -181,10 +181,11 @@ pub(super) async fn run_backup(
         }
         // A clone carries another disk's record of verified files, and damage may lie in a quarter that is not due for rereading.
         let is_suspect = identity == LocationIdentity::Duplicate || tracked.iter().copied().any(record::is_damaged);
-        let copy = ArchiveCopy::open(place.clone(), if is_suspect { Recheck::Content } else { job.recheck }).await?;
+        let copy =
+            ArchiveCopy::open(place.clone(), if is_suspect { RecheckDepth::Content } else { job.recheck }).await?;
         write_backup(&job, &place, copy, identity, nodes, session).await
     };
-    let updated = Box::pin(updating).await;
+    let updated = Box::pin(update).await;
     match (&updated, tracked.first()) {
         // These failures say nothing about the copy's health, so they are not recorded.
         (Err(Failure::Archive(Error::InUse { .. }) | Failure::Output(_) | Failure::OutputClosed), _) => {}
@@ -207,7 +208,7 @@ struct VerificationOutcome {
 }
 
 /// Verifies the copy, runs a trial restore if one is due, and deletes expired files only if both succeeded.
-async fn check_and_prune(
+async fn verify_and_prune(
     copy: &ArchiveCopy,
     backup_result: &mut BackupResult,
     (known, nodes): (Option<&v1::ArchiveCopy>, &[(AdminNode, GetArchiveResponse)]),
@@ -215,13 +216,13 @@ async fn check_and_prune(
     lang: Lang,
 ) -> Result<VerificationOutcome, Error> {
     let place = copy.location();
-    let (found, read_since_ms) = copy.finish().await?;
-    let damaged = restorable_timeline(place, found, &backup_result.catalog)?.1.len();
+    let (verification, read_since_ms) = copy.finish().await?;
+    let damaged = restorable_timeline(place, verification, &backup_result.catalog)?.1.len();
     let is_due = backup_result.progress.repaired_files > 0
         || known.is_none_or(|known| known.trial_due || known.paper != backup_result.catalog.head.recovery_key_number());
     let mut trial = TrialRestore::NotDue;
     if is_due && damaged == 0 && !place.is_bucket() {
-        progress_display.show(Step::Trial, 0, 0);
+        progress_display.show_progress(Step::Trial, 0, 0);
         trial = TrialRestore::run(place, backup_result, nodes, lang).await?;
     }
     let now_ms = time::now_ms();
@@ -246,17 +247,21 @@ async fn write_backup(
     session: &Session,
 ) -> Result<BackupOutcome, Failure> {
     let lang = session.out.lang;
-    let before = place.label().await?;
+    let previous_label = place.label().await?;
     let known_id = if let LocationIdentity::Same(id) = identity { Some(id) } else { None };
     let known = job.cluster_archive.copies.iter().find(|copy| known_id.is_some_and(|id| copy.id == id.to_wire()));
-    let name =
-        naming::choose_name((known_id, &job.target), (job.name, before.name.clone()), &job.cluster_archive.copies)?;
-    let asked = Vec::from_iter(nodes.iter().map(|(node, _)| node.clone()));
-    let delivered = outboxes::list_delivered_files(place, &asked).await?;
+    let name = naming::choose_copy_name(
+        (known_id, &job.target),
+        (job.name, previous_label.name.clone()),
+        &job.cluster_archive.copies,
+    )?;
+    let admin_nodes = Vec::from_iter(nodes.iter().map(|(node, _)| node.clone()));
+    let delivered = outboxes::list_delivered_files(place, &admin_nodes).await?;
 
     let progress_display = ProgressDisplay::new(session, job.web_app_progress);
-    let found_damaged =
-        copy.reread(time::now_ms(), &|done, total| progress_display.show(Step::Rereading, done, total)).await?;
+    let found_damaged = copy
+        .reread_due_files(time::now_ms(), &|done, total| progress_display.show_progress(Step::Rereading, done, total))
+        .await?;
     let mut backup_result =
         copy_from_any_node(&mut copy, nodes.clone(), job.other_timelines, &progress_display, session).await?;
     backup_result.progress.repaired_files = backup_result.progress.repaired_files.max(found_damaged as u64);
@@ -266,10 +271,11 @@ async fn write_backup(
         job.cluster_archive.papers.iter().map(|recovery_key| (recovery_key.number, recovery_key.made_ms)).collect();
     place.put_label(&CopyLabel { name: name.clone(), recovery_keys }).await?;
     let delivered = if progress.missing_chunks == 0 { delivered.as_slice() } else { &[] };
-    let outboxes = OutboxBackup::update(place, &asked, delivered, lang).await?;
+    let outboxes = OutboxBackup::copy_outboxes(place, &admin_nodes, delivered, lang).await?;
     let warnings = place.renew_object_locks(time::now_ms().min(backup_result.catalog.head.until_ms)).await?;
-    let checked = check_and_prune(&copy, &mut backup_result, (known, &nodes), &progress_display, lang).await?;
-    let (mut holding, _) = restorable_timeline(place, copy.check().await?, &backup_result.catalog)?;
+    let verification_outcome =
+        verify_and_prune(&copy, &mut backup_result, (known, &nodes), &progress_display, lang).await?;
+    let (mut holding, _) = restorable_timeline(place, copy.verify_copy().await?, &backup_result.catalog)?;
     drop(progress_display);
 
     let mut copy_record = v1::ArchiveCopy {
@@ -278,7 +284,7 @@ async fn write_backup(
         bytes: progress.held_bytes,
         missing_chunks: progress.missing_chunks,
         seen_ms: time::now_ms(),
-        keys_from_ms: place.keys_from_ms().await?.unwrap_or_default(),
+        keys_from_ms: place.oldest_key_file_ms().await?.unwrap_or_default(),
         name: name.clone().unwrap_or_default(),
         paper: backup_result.catalog.head.recovery_key_number(),
         ..job.target.clone()
@@ -287,7 +293,7 @@ async fn write_backup(
     let recorded = record::record_backup(&backup_result.node, &copy_record).await;
     let is_outage = recorded.as_ref().is_err_and(|failure| matches!(failure.exit(), Exit::NoLeader | Exit::Unknown));
     match &recorded {
-        Ok(()) if checked.damaged > 0 => {
+        Ok(()) if verification_outcome.damaged > 0 => {
             record::record_failure(
                 std::slice::from_ref(&backup_result.node),
                 &copy_record,
@@ -297,10 +303,13 @@ async fn write_backup(
             .await
         }
         Ok(()) => {
-            let event =
-                if matches!(checked.trial, TrialRestore::Passed) { v1::CopyEvent::Tried } else { v1::CopyEvent::Read };
-            if let Some(read_since_ms) = checked.read_since_ms {
-                record::record_check(
+            let event = if matches!(verification_outcome.trial, TrialRestore::Passed) {
+                v1::CopyEvent::Tried
+            } else {
+                v1::CopyEvent::Read
+            };
+            if let Some(read_since_ms) = verification_outcome.read_since_ms {
+                record::record_passed_check(
                     &backup_result.node,
                     &copy_record,
                     event,
@@ -322,28 +331,33 @@ async fn write_backup(
     if recorded.is_ok() {
         copy_record = record::with_cluster_assessment(&backup_result.node, copy_record).await;
     }
-    super::job::bucket_warnings::warn(&warnings, session);
+    super::job::bucket_warnings::print_bucket_warnings(&warnings, session);
 
     let reader = session.formatter();
     let mut report = reader.backup_report(&copy_record, progress, job.cluster_archive);
-    if checked.damaged > 0 {
+    if verification_outcome.damaged > 0 {
         report.table.footer[0] =
-            say!(lang, "backup-damage-remains", files = checked.damaged, place = &shell_word(job.place));
+            say!(lang, "backup-damage-remains", files = verification_outcome.damaged, place = &shell_word(job.place));
     } else if (is_outage || !outboxes.incomplete_nodes.is_empty()) && progress.missing_chunks == 0 {
         report.table.footer[0] = say!(lang, "outbox-written-without-all");
     }
     report.table.footer.splice(..0, outboxes.lines);
-    let trial = checked.trial.json_key();
-    report.head.extend(checks_json(outboxes.copied, &outboxes.incomplete_nodes, checked.damaged, trial));
-    let repaired = progress.repaired_files.saturating_sub(checked.damaged as u64);
+    let trial = verification_outcome.trial.json_key();
+    report.head.extend(checks_json(outboxes.copied, &outboxes.incomplete_nodes, verification_outcome.damaged, trial));
+    let repaired = progress.repaired_files.saturating_sub(verification_outcome.damaged as u64);
     let repaired = (repaired > 0).then(|| say!(lang, "backup-repaired", files = repaired));
-    holding.remarks = backup_result.remarks.into_iter().chain(repaired).chain(checked.trial.line(lang)).collect();
+    holding.remarks = backup_result
+        .remarks
+        .into_iter()
+        .chain(repaired)
+        .chain(verification_outcome.trial.report_sentence(lang))
+        .collect();
     let mut report = holding.add_to_report(report, &reader);
     report.table.footer.extend((identity == LocationIdentity::Duplicate).then(|| say!(lang, "backup-clone-found")));
-    let is_newly_named = name != before.name && copy_record.kind() == CopyKind::Disk;
+    let is_newly_named = name != previous_label.name && copy_record.kind() == CopyKind::Disk;
     report.table.footer.extend(is_newly_named.then(|| say!(lang, "backup-write-on-disk", name = copy_record.name)));
     session.out.print_report(&report)?;
-    let exit = match checked.damaged {
+    let exit = match verification_outcome.damaged {
         0 if progress.missing_chunks == 0 && !outboxes.is_partial => Exit::Done,
         0 => Exit::Partial,
         _ => Exit::Integrity,

@@ -27,15 +27,15 @@ impl TrialRestore {
         if backup_result.progress.missing_chunks > 0 {
             return Ok(Self::Postponed(say!(lang, "backup-trial-needs-images")));
         }
-        let able = nodes.iter().filter(|(_, one)| one.unsealed && one.has_leader).map(|(node, _)| node);
-        let Some(node) = able.min_by_key(|node| node.address() != backup_result.node.address()) else {
+        let capable_nodes = nodes.iter().filter(|(_, one)| one.unsealed && one.has_leader).map(|(node, _)| node);
+        let Some(node) = capable_nodes.min_by_key(|node| node.address() != backup_result.node.address()) else {
             return Ok(Self::Postponed(say!(lang, "backup-trial-needs-a-unit")));
         };
-        match node.restore_on_trial(place, &backup_result.catalog).await {
+        match node.run_trial_restore(place, &backup_result.catalog).await {
             Ok(drill) => match drill.verdict() {
                 DrillVerdict::Passed | DrillVerdict::GoalMissed => Ok(Self::Passed),
-                DrillVerdict::Failed => Err(Error::TrialFailed { finding: drill.why() }),
-                _ => Ok(Self::Postponed(lang.say(drill.why()))),
+                DrillVerdict::Failed => Err(Error::TrialFailed { finding: drill.failure_text() }),
+                _ => Ok(Self::Postponed(lang.say(drill.failure_text()))),
             },
             Err(error @ Error::Node(_)) => Ok(Self::Postponed(
                 format_failure(&Failure::from(error), lang, &RefusalSubject::default()).trim_end().to_owned(),
@@ -45,7 +45,7 @@ impl TrialRestore {
     }
 
     /// The sentence for the report.
-    pub(crate) fn line(&self, lang: Lang) -> Option<String> {
+    pub(crate) fn report_sentence(&self, lang: Lang) -> Option<String> {
         match self {
             Self::NotDue => None,
             Self::Passed => Some(say!(lang, "backup-trial-passed")),

@@ -1,6 +1,6 @@
 //! `plantao agenda history`: every version of one booking, and why it changed.
 
-use super::{BookingFormatter, appointment, author, load_directory_names, slot_json};
+use super::{BookingFormatter, appointment, author_name, load_directory_names, slot_json};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::json::list_head;
@@ -23,11 +23,11 @@ pub(crate) struct HistoryArgs {
 pub(super) async fn run(args: HistoryArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let id = appointment(&args.appointment)?;
-    let found = cluster.appointment_versions(id).await?;
+    let response = cluster.appointment_versions(id).await?;
     let names = load_directory_names(session, &cluster).await;
     let formatter =
         BookingFormatter { lang: session.out.lang, zone: &session.unit_zones(&cluster).await?, names: &names };
-    session.print_list(&view(&formatter, &ids::format_id(id.as_bytes()), &found))
+    session.print_list(&history_report(&formatter, &ids::format_id(id.as_bytes()), &response))
 }
 
 /// Converts a version to a booking, so that their common fields are shown in the same way.
@@ -49,34 +49,35 @@ fn to_json(one: &AppointmentVersion) -> Object {
     }
 }
 
-fn view(formatter: &BookingFormatter<'_>, id: &str, found: &ListAppointmentVersionsResponse) -> Report {
-    let told = |say| formatter.lang.say(&say);
-    let zone_of = |one: &AppointmentVersion| formatter.zone.of_unit(&one.slot.clone().unwrap_or_default().unit_id);
+fn history_report(formatter: &BookingFormatter<'_>, id: &str, response: &ListAppointmentVersionsResponse) -> Report {
+    let translate = |say| formatter.lang.say(&say);
+    let zone_of = |one: &AppointmentVersion| formatter.zone.unit_zone(&one.slot.clone().unwrap_or_default().unit_id);
     let row = |one: &AppointmentVersion| {
         let slot = one.slot.clone().unwrap_or_default();
         let zone = zone_of(one);
-        let restored = (one.restored_version > 0).then(|| told(text!("undo-restored", version = one.restored_version)));
+        let restored =
+            (one.restored_version > 0).then(|| translate(text!("undo-restored", version = one.restored_version)));
         let reason = [restored.unwrap_or_default(), one.reason.clone()];
         let reason: Vec<String> = reason.into_iter().filter(|text| !text.is_empty()).collect();
         vec![
             Cell::version(one.version),
             zone.format_minute_with_zone(one.at_ms, formatter.lang).into(),
             zone.format_minute_with_zone(slot.start_ms, formatter.lang).into(),
-            formatter.names.of(&slot.practitioner_id).into(),
-            formatter.names.of(&slot.room_id).into(),
+            formatter.names.name_or_id(&slot.practitioner_id).into(),
+            formatter.names.name_or_id(&slot.room_id).into(),
             formatter.state(&version_to_booking(one)),
             formatter.yes_or_no(one.encaixe),
             reason.join(": ").into(),
-            author(&one.author, &one.author_id).into(),
+            author_name(&one.author, &one.author_id).into(),
             formatter.yes_or_no(one.confirmed),
             one.service.as_str().into(),
         ]
     };
     let head = object! {
         appointment_id: &str = id,
-        patient_id: String = ids::format_id(&found.patient_id),
-        older_missing: bool = found.older_missing,
-        ..list_head(found.as_of.as_ref()),
+        patient_id: String = ids::format_id(&response.patient_id),
+        older_missing: bool = response.older_missing,
+        ..list_head(response.as_of.as_ref()),
     };
     let columns = vec![
         Column::number(Phrase("version")),
@@ -91,15 +92,16 @@ fn view(formatter: &BookingFormatter<'_>, id: &str, found: &ListAppointmentVersi
         Column::left(Phrase("confirmed")).wide(),
         Column::left(Phrase("service")).wide(),
     ];
-    let zones: BTreeSet<String> = found.versions.iter().map(|one| zone_of(one).names_at(one.at_ms)).collect();
+    let zones: BTreeSet<String> = response.versions.iter().map(|one| zone_of(one).describe_at(one.at_ms)).collect();
     let zones =
         (!zones.is_empty()).then(|| say!(formatter.lang, "cli-time-zones", zones = Vec::from_iter(zones).join(", ")));
-    let footer = zones.into_iter().chain(found.older_missing.then(|| told(text!("undo-older-missing")))).collect();
+    let footer =
+        zones.into_iter().chain(response.older_missing.then(|| translate(text!("undo-older-missing")))).collect();
     Report {
         kind: "appointment_history",
         head,
-        items: Items::Many("versions", found.versions.iter().map(to_json).collect()),
-        table: Table { footer, ..Table::new(columns, found.versions.iter().map(row).collect()) },
+        items: Items::Many("versions", response.versions.iter().map(to_json).collect()),
+        table: Table { footer, ..Table::new(columns, response.versions.iter().map(row).collect()) },
     }
 }
 
@@ -112,7 +114,7 @@ pub(crate) mod samples {
     use plantao_messages::Lang;
     use plantao_proto::public::v1::{AppointmentState, Slot};
 
-    pub(crate) fn some(lang: Lang) -> Report {
+    pub(crate) fn sample_report(lang: Lang) -> Report {
         let version = |version: u32, state: AppointmentState, reason: &str, restored_version| AppointmentVersion {
             version,
             at_ms: SAMPLE_TIME_MS + i64::from(version) * 600_000,
@@ -132,7 +134,7 @@ pub(crate) mod samples {
             service: "Retorno".into(),
             ..AppointmentVersion::default()
         };
-        let found = ListAppointmentVersionsResponse {
+        let response = ListAppointmentVersionsResponse {
             as_of: Some(sample_as_of()),
             patient_id: id(9),
             versions: vec![
@@ -144,6 +146,6 @@ pub(crate) mod samples {
         };
         let zone = zone();
         let names = Names::fixed([(5, "Ana Souza")]);
-        view(&BookingFormatter { lang, zone: &zone, names: &names }, &ids::format_id(&[2; 16]), &found)
+        history_report(&BookingFormatter { lang, zone: &zone, names: &names }, &ids::format_id(&[2; 16]), &response)
     }
 }

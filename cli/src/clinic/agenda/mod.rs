@@ -69,12 +69,12 @@ pub(crate) struct ListArgs {
 
 impl ListArgs {
     /// A date given as `--to` is inclusive. Without `--to`, the list ends with the day of `--from`.
-    fn interval(&self, zone: &Zone) -> Result<(i64, i64), Failure> {
+    fn time_range_ms(&self, zone: &Zone) -> Result<(i64, i64), Failure> {
         let Some(from) = &self.from else {
-            return zone.parse_day_range(&self.day.clone().unwrap_or_else(|| zone.day_of(time::now_ms())));
+            return zone.parse_day_range(&self.day.clone().unwrap_or_else(|| zone.format_day(time::now_ms())));
         };
         let from_ms = zone.parse(from)?;
-        let to = self.to.clone().unwrap_or_else(|| zone.day_of(from_ms));
+        let to = self.to.clone().unwrap_or_else(|| zone.format_day(from_ms));
         let to_ms = zone.parse_day_range(&to).map(|(_, end_ms)| end_ms).or_else(|_| zone.parse(&to))?;
         if to_ms <= from_ms {
             return Err(Failure::BadValue { field: "--to", why: Phrase("cli-not-after").to_string() });
@@ -127,7 +127,7 @@ impl SlotArgs {
         // Reports a mistyped time before contacting the cluster.
         session.zone.parse(&self.start).and(session.zone.parse(&self.end))?;
         let unit_id = ids::resolve_unit(cluster, &self.unit).await?.to_wire();
-        let zone = session.unit_zones(cluster).await?.of_unit(&unit_id);
+        let zone = session.unit_zones(cluster).await?.unit_zone(&unit_id);
         let (start_ms, end_ms) = (zone.parse(&self.start)?, zone.parse(&self.end)?);
         Ok(Slot {
             unit_id,
@@ -194,12 +194,12 @@ pub(crate) async fn run(command: AgendaCommand, session: &Session) -> Result<Exi
 }
 
 async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
-    args.interval(&session.zone)?;
+    args.time_range_ms(&session.zone)?;
     let cluster = session.cluster()?;
     let AgendaFilter { unit, practitioner, room, patient } = args.of.clone();
     let of = match (unit, practitioner, room, patient) {
         (Some(unit), ..) => Of::UnitId(ids::resolve_unit(&cluster, &unit).await?.to_wire()),
-        (_, Some(one), ..) => Of::PractitionerId(ids::resolve_practitioner(&cluster, &one).await?.to_wire()),
+        (_, Some(entry), ..) => Of::PractitionerId(ids::resolve_practitioner(&cluster, &entry).await?.to_wire()),
         (.., Some(room), _) => Of::RoomId(ids::resolve_room(&cluster, &room).await?.to_wire()),
         (.., patient) => Of::PatientId(ids::resolve_patient(&cluster, &patient.unwrap_or_default()).await?.to_wire()),
     };
@@ -212,19 +212,24 @@ async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
             .unwrap_or_default()
             .1
             .into_iter()
-            .find(|one| one.id == id)
-            .map(|one| one.unit_id),
-        Of::RoomId(id) => {
-            cluster.rooms(None).await.unwrap_or_default().1.into_iter().find(|one| one.id == id).map(|one| one.unit_id)
-        }
+            .find(|entry| entry.id == id)
+            .map(|entry| entry.unit_id),
+        Of::RoomId(id) => cluster
+            .rooms(None)
+            .await
+            .unwrap_or_default()
+            .1
+            .into_iter()
+            .find(|entry| entry.id == id)
+            .map(|entry| entry.unit_id),
         Of::PatientId(_) => None,
     };
-    let (from_ms, to_ms) = args.interval(&zone.of_unit(&unit.unwrap_or_default()))?;
-    let (at, appointments) = cluster.appointments(&of, from_ms, to_ms).await?;
+    let (from_ms, to_ms) = args.time_range_ms(&zone.unit_zone(&unit.unwrap_or_default()))?;
+    let (as_of, appointments) = cluster.appointments(&of, from_ms, to_ms).await?;
     let names = load_directory_names(session, &cluster).await;
-    let names = names.with_patients(session, &cluster, appointments.iter().map(|one| &*one.patient_id)).await;
+    let names = names.with_patients(session, &cluster, appointments.iter().map(|entry| &*entry.patient_id)).await;
     let formatter = BookingFormatter { lang: session.out.lang, zone, names: &names };
-    session.print_list(&list_view(&formatter, at.as_ref(), &appointments))
+    session.print_list(&list_view(&formatter, as_of.as_ref(), &appointments))
 }
 
 /// Returns how to show professionals and rooms: by name for people, by label for programs that read a table.
@@ -240,10 +245,10 @@ pub(super) async fn load_directory_names(session: &Session, cluster: &ClusterCal
 async fn load_labels(cluster: &ClusterCalls) -> BTreeMap<Vec<u8>, String> {
     let mut labels = BTreeMap::new();
     if let Ok((_, all)) = cluster.practitioners(None).await {
-        labels.extend(all.into_iter().map(|one| (one.id.to_vec(), one.label)));
+        labels.extend(all.into_iter().map(|entry| (entry.id.to_vec(), entry.label)));
     }
     if let Ok((_, all)) = cluster.rooms(None).await {
-        labels.extend(all.into_iter().map(|one| (one.id.to_vec(), one.label)));
+        labels.extend(all.into_iter().map(|entry| (entry.id.to_vec(), entry.label)));
     }
     labels.retain(|_, label| !label.is_empty());
     labels
@@ -252,15 +257,15 @@ async fn load_labels(cluster: &ClusterCalls) -> BTreeMap<Vec<u8>, String> {
 async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
     let id = appointment(&args.appointment)?;
-    let (at, found) = cluster.appointment(id, args.content || args.raw).await?;
+    let (as_of, booking) = cluster.appointment(id, args.content || args.raw).await?;
     if args.raw {
-        return session.print_document(at.as_ref(), &found.document);
+        return session.print_document(as_of.as_ref(), &booking.document);
     }
     let names = Names::load_directory(session, &cluster).await;
-    let names = names.with_patients(session, &cluster, std::iter::once(&*found.patient_id)).await;
+    let names = names.with_patients(session, &cluster, std::iter::once(&*booking.patient_id)).await;
     let formatter =
         BookingFormatter { lang: session.out.lang, zone: &session.unit_zones(&cluster).await?, names: &names };
-    session.print_list(&booking_view(&formatter, at.as_ref(), &found, args.content))
+    session.print_list(&booking_view(&formatter, as_of.as_ref(), &booking, args.content))
 }
 
 fn appointment(text: &str) -> Result<Id, Failure> {
@@ -351,7 +356,7 @@ impl BookingFormatter<'_> {
 }
 
 /// Returns the login or certificate name that made a change, or its id if the cluster has no name for it.
-pub(super) fn author(name: &str, id: &[u8]) -> String {
+pub(super) fn author_name(name: &str, id: &[u8]) -> String {
     if name.is_empty() { ids::format_id(id) } else { name.to_owned() }
 }
 
@@ -367,51 +372,51 @@ pub(crate) fn state_name(state: AppointmentState) -> &'static str {
     }
 }
 
-fn to_json(one: &Appointment) -> Object {
+fn to_json(booking: &Appointment) -> Object {
     object! {
-        id: String = ids::format_id(&one.id),
-        patient_id: String = ids::format_id(&one.patient_id),
-        version: u32 = one.version,
-        ..slot_json(one),
+        id: String = ids::format_id(&booking.id),
+        patient_id: String = ids::format_id(&booking.patient_id),
+        version: u32 = booking.version,
+        ..slot_json(booking),
     }
 }
 
 /// Returns a booking's slot and state as JSON.
-pub(super) fn slot_json(one: &Appointment) -> Object {
-    let slot = one.slot.clone().unwrap_or_default();
+pub(super) fn slot_json(booking: &Appointment) -> Object {
+    let slot = booking.slot.clone().unwrap_or_default();
     object! {
         unit_id: String = ids::format_id(&slot.unit_id),
         practitioner_id: String = ids::format_id(&slot.practitioner_id),
         room_id: String = ids::format_id(&slot.room_id),
         start: Option<String> = time::rfc3339(slot.start_ms),
         end: Option<String> = time::rfc3339(slot.end_ms),
-        state: &str = state_name(one.state()),
-        encaixe: bool = one.encaixe,
+        state: &str = state_name(booking.state()),
+        encaixe: bool = booking.encaixe,
     }
 }
 
-fn list_view(formatter: &BookingFormatter<'_>, at: Option<&AsOf>, appointments: &[Appointment]) -> Report {
+fn list_view(formatter: &BookingFormatter<'_>, as_of: Option<&AsOf>, appointments: &[Appointment]) -> Report {
     let mut sorted: Vec<&Appointment> = appointments.iter().collect();
-    sorted.sort_by_cached_key(|one| {
-        one.slot.as_ref().map(|slot| (slot.start_ms, formatter.names.of(&slot.practitioner_id)))
+    sorted.sort_by_cached_key(|booking| {
+        booking.slot.as_ref().map(|slot| (slot.start_ms, formatter.names.name_or_id(&slot.practitioner_id)))
     });
-    let rows = sorted.into_iter().map(|one| {
-        let slot = one.slot.clone().unwrap_or_default();
+    let rows = sorted.into_iter().map(|booking| {
+        let slot = booking.slot.clone().unwrap_or_default();
         vec![
-            formatter.zone.of_unit(&slot.unit_id).format_minute(slot.start_ms, formatter.lang).into(),
-            formatter.zone.of_unit(&slot.unit_id).format_minute(slot.end_ms, formatter.lang).into(),
-            formatter.names.of(&slot.practitioner_id).into(),
-            formatter.names.of(&slot.room_id).into(),
-            formatter.names.of(&one.patient_id).into(),
-            formatter.state(one),
-            formatter.yes_or_no(one.encaixe),
-            ids::format_id(&one.id).into(),
-            Cell::version(one.version),
+            formatter.zone.unit_zone(&slot.unit_id).format_minute(slot.start_ms, formatter.lang).into(),
+            formatter.zone.unit_zone(&slot.unit_id).format_minute(slot.end_ms, formatter.lang).into(),
+            formatter.names.name_or_id(&slot.practitioner_id).into(),
+            formatter.names.name_or_id(&slot.room_id).into(),
+            formatter.names.name_or_id(&booking.patient_id).into(),
+            formatter.state(booking),
+            formatter.yes_or_no(booking.encaixe),
+            ids::format_id(&booking.id).into(),
+            Cell::version(booking.version),
         ]
     });
     Report {
         kind: "appointment_list",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many("appointments", appointments.iter().map(to_json).collect()),
         table: Table::new(
             vec![
@@ -431,31 +436,36 @@ fn list_view(formatter: &BookingFormatter<'_>, at: Option<&AsOf>, appointments: 
     }
 }
 
-fn booking_view(formatter: &BookingFormatter<'_>, at: Option<&AsOf>, one: &Appointment, content: bool) -> Report {
-    let slot = one.slot.clone().unwrap_or_default();
-    let mut item = object! { confirmed: bool = one.confirmed, ..to_json(one) };
+fn booking_view(
+    formatter: &BookingFormatter<'_>,
+    as_of: Option<&AsOf>,
+    booking: &Appointment,
+    content: bool,
+) -> Report {
+    let slot = booking.slot.clone().unwrap_or_default();
+    let mut item = object! { confirmed: bool = booking.confirmed, ..to_json(booking) };
     let mut fields: Vec<(Phrase, Cell)> = vec![
-        (Phrase("id"), ids::format_id(&one.id).into()),
-        (Phrase("patient"), formatter.names.of(&one.patient_id).into()),
-        (Phrase("unit"), formatter.names.of(&slot.unit_id).into()),
-        (Phrase("practitioner"), formatter.names.of(&slot.practitioner_id).into()),
-        (Phrase("room"), formatter.names.of(&slot.room_id).into()),
-        (Phrase("start"), formatter.zone.of_unit(&slot.unit_id).format_minute(slot.start_ms, formatter.lang).into()),
-        (Phrase("end"), formatter.zone.of_unit(&slot.unit_id).format_minute(slot.end_ms, formatter.lang).into()),
-        (Phrase("state"), formatter.state(one)),
-        (Phrase("encaixe"), formatter.yes_or_no(one.encaixe)),
-        (Phrase("confirmed"), formatter.yes_or_no(one.confirmed)),
-        (Phrase("version"), Cell::version(one.version)),
+        (Phrase("id"), ids::format_id(&booking.id).into()),
+        (Phrase("patient"), formatter.names.name_or_id(&booking.patient_id).into()),
+        (Phrase("unit"), formatter.names.name_or_id(&slot.unit_id).into()),
+        (Phrase("practitioner"), formatter.names.name_or_id(&slot.practitioner_id).into()),
+        (Phrase("room"), formatter.names.name_or_id(&slot.room_id).into()),
+        (Phrase("start"), formatter.zone.unit_zone(&slot.unit_id).format_minute(slot.start_ms, formatter.lang).into()),
+        (Phrase("end"), formatter.zone.unit_zone(&slot.unit_id).format_minute(slot.end_ms, formatter.lang).into()),
+        (Phrase("state"), formatter.state(booking)),
+        (Phrase("encaixe"), formatter.yes_or_no(booking.encaixe)),
+        (Phrase("confirmed"), formatter.yes_or_no(booking.confirmed)),
+        (Phrase("version"), Cell::version(booking.version)),
     ];
     if content {
-        let document = String::from_utf8_lossy(&one.document);
-        fields.push((Phrase("service"), one.service.as_str().into()));
+        let document = String::from_utf8_lossy(&booking.document);
+        fields.push((Phrase("service"), booking.service.as_str().into()));
         fields.push((Phrase("document"), document.as_ref().into()));
-        item.extend(object! { service: &str = &one.service, document: &str = &document });
+        item.extend(object! { service: &str = &booking.service, document: &str = &document });
     }
     Report {
         kind: "appointment",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::One("appointment", item),
         table: Table::pairs(formatter.lang, fields),
     }
@@ -474,12 +484,12 @@ pub(crate) mod samples {
     }
 
     /// The list at a terminal, for a user who may not read every patient.
-    pub(crate) fn named(lang: Lang) -> Report {
+    pub(crate) fn named_list_report(lang: Lang) -> Report {
         list_with_names(lang, &Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1")]))
     }
 
     /// The list with a provisional booking of a unit that is cut off.
-    pub(crate) fn forecast(lang: Lang) -> Report {
+    pub(crate) fn forecast_list_report(lang: Lang) -> Report {
         let slot = Slot {
             unit_id: id(1),
             practitioner_id: id(5),
@@ -497,16 +507,16 @@ pub(crate) mod samples {
         };
         let formatter =
             BookingFormatter { lang, zone: &zone(), names: &Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1")]) };
-        let at = AsOf {
+        let as_of = AsOf {
             provisional: true,
             consistency: plantao_proto::public::v1::Consistency::Local.into(),
             ..sample_as_of()
         };
-        list_view(&formatter, Some(&at), &[booking])
+        list_view(&formatter, Some(&as_of), &[booking])
     }
 
     fn list_with_names(lang: Lang, names: &Names) -> Report {
-        let one = |byte, state: AppointmentState, encaixe| Appointment {
+        let booking = |byte, state: AppointmentState, encaixe| Appointment {
             id: id(byte),
             patient_id: id(9),
             slot: Some(Slot {
@@ -524,9 +534,9 @@ pub(crate) mod samples {
         let zone = zone();
         let formatter = BookingFormatter { lang, zone: &zone, names };
         let all = [
-            one(1, AppointmentState::Booked, false),
-            one(2, AppointmentState::Arrived, true),
-            one(3, AppointmentState::NoShow, false),
+            booking(1, AppointmentState::Booked, false),
+            booking(2, AppointmentState::Arrived, true),
+            booking(3, AppointmentState::NoShow, false),
         ];
         list_view(&formatter, Some(&sample_as_of()), &all)
     }

@@ -138,32 +138,32 @@ pub(crate) async fn run(command: AuditCommand, session: &Session) -> Result<Exit
             };
             let limit = usize::try_from(args.limit).unwrap_or(usize::MAX);
             let mut entries = Vec::new();
-            let mut at = None;
+            let mut as_of = None;
             loop {
-                let answer = cluster.audit_entries(request.clone()).await?;
-                at = at.or(answer.as_of);
-                entries.extend(answer.entries);
+                let response = cluster.audit_entries(request.clone()).await?;
+                as_of = as_of.or(response.as_of);
+                entries.extend(response.entries);
                 // The audit trail ends with a page that does not advance the sequence number.
-                if entries.len() >= limit || answer.next_sequence <= request.from_sequence {
+                if entries.len() >= limit || response.next_sequence <= request.from_sequence {
                     break;
                 }
-                request.from_sequence = answer.next_sequence;
+                request.from_sequence = response.next_sequence;
             }
             entries.truncate(limit);
             let names = Names::load_directory(session, &cluster).await;
             let patients = entries.iter().filter(|_| session.out.format == Format::Wide).map(|one| &*one.patient_id);
             let names = names.with_patients(session, &cluster, patients).await;
-            session.print_list(&list_view(session.out.lang, &session.zone, at.as_ref(), &entries, &names))
+            session.print_list(&list_view(session.out.lang, &session.zone, as_of.as_ref(), &entries, &names))
         }
         AuditCommand::Who(args) => who::run(args, session).await,
         AuditCommand::Verify => {
-            let answer = cluster.verify_audit_trail().await?;
-            session.out.print_report(&verify_view(session.out.lang, &answer))?;
-            if answer.whole {
-                session.out.print_note(&text!("cli-trail-whole", entries = answer.entries));
+            let response = cluster.verify_audit_trail().await?;
+            session.out.print_report(&verify_view(session.out.lang, &response))?;
+            if response.whole {
+                session.out.print_note(&text!("cli-trail-whole", entries = response.entries));
                 Ok(Exit::Done)
             } else {
-                Err(Failure::AuditTrailBroken { sequence: answer.broken_at })
+                Err(Failure::AuditTrailBroken { sequence: response.broken_at })
             }
         }
     }
@@ -195,14 +195,14 @@ fn to_json(entry: &AuditEntry) -> Object {
 /// Returns the name of an entry's object. An object without a name shows its full id, which a next command may need.
 fn object_name(entry: &AuditEntry, names: &Names) -> String {
     match entry.object_kind.as_str() {
-        "unit" | "practitioner" | "room" | "patient" => names.of(&entry.object_id),
+        "unit" | "practitioner" | "room" | "patient" => names.name_or_id(&entry.object_id),
         "node" => <[u8; 8]>::try_from(&*entry.object_id)
             .map_or_else(|_| String::new(), |id| u64::from_be_bytes(id).to_string()),
         _ => ids::format_id(&entry.object_id),
     }
 }
 
-fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, entries: &[AuditEntry], names: &Names) -> Report {
+fn list_view(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, entries: &[AuditEntry], names: &Names) -> Report {
     let rows = entries.iter().map(|entry| {
         let refusal = if entry.refusal == 0 {
             Cell::from("–")
@@ -220,14 +220,14 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, entries: &[AuditEntry],
             refusal,
             ids::format_id(&entry.actor_id).into(),
             entry.via_node_id.to_string().into(),
-            names.of(&entry.patient_id).into(),
+            names.name_or_id(&entry.patient_id).into(),
             ids::format_id(&entry.request_id).into(),
             zone.format_minute_if_set(entry.made_ms, lang).into(),
         ]
     });
     Report {
         kind: "audit_list",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many("entries", entries.iter().map(to_json).collect()),
         table: Table::new(
             vec![
@@ -250,27 +250,27 @@ fn list_view(lang: Lang, zone: &Zone, at: Option<&AsOf>, entries: &[AuditEntry],
     }
 }
 
-fn verify_view(lang: Lang, answer: &VerifyTrailResponse) -> Report {
-    let (word, tone) = if answer.whole { (Phrase("yes"), Tone::Good) } else { (Phrase("no"), Tone::Bad) };
-    let node = answer.as_of.as_ref().map_or_else(|| "?".to_owned(), |at| at.node_id.to_string());
+fn verify_view(lang: Lang, response: &VerifyTrailResponse) -> Report {
+    let (word, tone) = if response.whole { (Phrase("yes"), Tone::Good) } else { (Phrase("no"), Tone::Bad) };
+    let node = response.as_of.as_ref().map_or_else(|| "?".to_owned(), |as_of| as_of.node_id.to_string());
     Report {
         kind: "audit_verify",
-        head: list_head(answer.as_of.as_ref()),
+        head: list_head(response.as_of.as_ref()),
         items: Items::One(
             "trail",
             object! {
-                whole: bool = answer.whole,
-                entries: u64 = answer.entries,
-                broken_at: Option<u64> = (answer.broken_at != 0).then_some(answer.broken_at),
-                head: String = ids::hex(&answer.head),
+                whole: bool = response.whole,
+                entries: u64 = response.entries,
+                broken_at: Option<u64> = (response.broken_at != 0).then_some(response.broken_at),
+                head: String = ids::hex(&response.head),
             },
         ),
         table: Table::pairs(
             lang,
             vec![
                 (Phrase("whole"), Cell { text: lang.word(word).to_owned(), tone }),
-                (Phrase("count"), answer.entries.to_string().into()),
-                (Phrase("head"), ids::hex(&answer.head).into()),
+                (Phrase("count"), response.entries.to_string().into()),
+                (Phrase("head"), ids::hex(&response.head).into()),
                 (Phrase("node"), node.into()),
             ],
         ),
@@ -307,7 +307,7 @@ pub(crate) mod samples {
     }
 
     /// Entries with a node's action and a patient's name, as shown at a terminal.
-    pub(crate) fn named(lang: Lang) -> Report {
+    pub(crate) fn named_list_report(lang: Lang) -> Report {
         let node = AuditEntry {
             at_ms: SAMPLE_TIME_MS,
             module: Module::Images.into(),
@@ -333,14 +333,14 @@ pub(crate) mod samples {
         list_view(lang, &zone(), Some(&sample_as_of()), &[node, read], &Names::fixed([(9, "Ana Souza")]))
     }
 
-    pub(crate) fn verify(lang: Lang) -> Report {
-        let answer = VerifyTrailResponse {
+    pub(crate) fn verify_report(lang: Lang) -> Report {
+        let response = VerifyTrailResponse {
             as_of: Some(sample_as_of()),
             entries: 2,
             whole: false,
             broken_at: 2,
             head: vec![0xbb; 32].into(),
         };
-        verify_view(lang, &answer)
+        verify_view(lang, &response)
     }
 }

@@ -26,7 +26,7 @@ pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failur
     let patient_id = ids::resolve_patient(&cluster, &args.patient).await?.to_wire();
     let (accesses, gaps) = cluster
         .client()
-        .accesses_with_gaps(ListAccessesRequest {
+        .patient_accesses_with_gaps(ListAccessesRequest {
             read: Some(cluster.read_options()),
             patient_id,
             since_ms,
@@ -35,7 +35,7 @@ pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failur
         .await?;
     crate::session::gaps::warn_of_gaps(session, &gaps);
     let has_provisional = accesses.iter().flat_map(|access| &access.entry).any(|entry| entry.made_ms != 0);
-    let (items, rows) = accesses.into_iter().map(|access| view(access, session)).unzip();
+    let (items, rows) = accesses.into_iter().map(|access| access_json_and_row(access, session)).unzip();
     let columns = [
         Phrase("at"),
         Phrase("name"),
@@ -55,7 +55,7 @@ pub(super) async fn run(args: WhoArgs, session: &Session) -> Result<Exit, Failur
     })
 }
 
-fn view(access: Access, session: &Session) -> (Object, Vec<Cell>) {
+fn access_json_and_row(access: Access, session: &Session) -> (Object, Vec<Cell>) {
     let Access { entry, name, name_then, program, unit, repetitions, first_ms } = access;
     let entry = entry.unwrap_or_default();
     let lang = session.out.lang;

@@ -9,7 +9,7 @@ use crate::session::{Session, WriteTarget, ids};
 use crate::time;
 use crate::time::{ZONE_DEFAULT, Zone};
 use clap::Args;
-use plantao_client::Written;
+use plantao_client::WriteConfirmation;
 use plantao_messages::say;
 use plantao_net::id::LabelKind;
 use plantao_net::identity::{Slug, WHOLE_CLUSTER};
@@ -27,7 +27,7 @@ pub(crate) struct UnitArgs {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct InUnitArgs {
+pub(crate) struct AddToUnitArgs {
     #[arg(help = "help-directory-add-in-unit-label")]
     label: String,
     #[arg(long, value_name = "UNIT", help = "help-directory-add-in-unit")]
@@ -48,19 +48,19 @@ pub(crate) struct ZoneArgs {
     write: WriteOptions,
 }
 
-pub(super) async fn zone(args: ZoneArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn set_unit_zone(args: ZoneArgs, session: &Session) -> Result<Exit, Failure> {
     let new = Zone::from_name(&args.name)?;
     let cluster = session.cluster()?;
     let unit = ids::resolve_unit(&cluster, &args.unit).await?;
     let header = session.write_header(&args.write)?;
-    let former = Zone::from_name(ZONE_DEFAULT)?.with_units(&cluster.unit_zones().await?).of_unit(&unit.to_wire());
+    let former = Zone::from_name(ZONE_DEFAULT)?.with_units(&cluster.unit_zones().await?).unit_zone(&unit.to_wire());
     let zone = Some(v1::UnitZone { unit_id: unit.to_wire(), name: new.name().to_owned() });
     let written = cluster.set_unit_zone(&header, v1::SetUnitZoneRequest { header: None, zone }).await;
     let exit = session.print_write_outcome(WriteTarget { action: "unit.zone", object: unit }, &header, written)?;
     let lang = session.out.lang;
     let now_ms = time::now_ms();
     if former.format_minute(now_ms, lang) != new.format_minute(now_ms, lang) {
-        session.advise(&say!(lang, "cli-zone-changed", former = former.name()));
+        session.print_hint(&say!(lang, "cli-zone-changed", former = former.name()));
     }
     Ok(exit)
 }
@@ -77,11 +77,12 @@ pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit, 
     let cluster = session.cluster()?;
     let unit = Some(v1::Unit { id: id.to_wire(), slug, name: name.clone(), ..Default::default() });
     let written = cluster.register_unit(&header, v1::RegisterUnitRequest { header: None, unit }).await;
-    if may_exist(&written)
-        && let Some(found) = cluster.units().await?.1.into_iter().find(|found| found.id == id.to_wire())
+    if entry_may_exist(&written)
+        && let Some(existing) = cluster.units().await?.1.into_iter().find(|existing| existing.id == id.to_wire())
     {
-        let found = DirectoryEntry { name: &found.name, unit_id: &[], retired_ms: found.retired_ms };
-        check_matches_request(("unit", args.slug.as_str()), found, DirectoryEntry::new(&name, &[]), &cluster).await?;
+        let existing = DirectoryEntry { name: &existing.name, unit_id: &[], retired_ms: existing.retired_ms };
+        check_matches_request(("unit", args.slug.as_str()), existing, DirectoryEntry::new(&name, &[]), &cluster)
+            .await?;
     }
     let is_new = written.as_ref().is_ok_and(|done| done.changed);
     let exit = session.print_added_entry(
@@ -91,30 +92,32 @@ pub(super) async fn add_unit(args: UnitArgs, session: &Session) -> Result<Exit, 
         written,
     )?;
     if is_new {
-        session.advise(&say!(session.out.lang, "cli-zone-of-new-unit", unit = args.slug));
+        session.print_hint(&say!(session.out.lang, "cli-zone-of-new-unit", unit = args.slug));
     }
     Ok(exit)
 }
 
-pub(super) async fn practitioner(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {
-    let InUnitArgs { label, unit, name, write } = args;
+pub(super) async fn add_practitioner(args: AddToUnitArgs, session: &Session) -> Result<Exit, Failure> {
+    let AddToUnitArgs { label, unit, name, write } = args;
     let cluster = session.cluster()?;
     let id = ids::parse_id(Phrase("practitioner"), LabelKind::Practitioner, &label)?;
     let unit_id = ids::resolve_unit(&cluster, &unit).await?.to_wire();
     let shown = format!("{name} ({label})");
-    let asked = v1::Practitioner { id: id.to_wire(), unit_id, name, label, ..Default::default() };
-    let practitioner = Some(asked.clone());
+    let requested = v1::Practitioner { id: id.to_wire(), unit_id, name, label, ..Default::default() };
+    let practitioner = Some(requested.clone());
     let header = session.write_header(&write)?;
     let written =
         cluster.register_practitioner(&header, v1::RegisterPractitionerRequest { header: None, practitioner }).await;
-    if may_exist(&written)
-        && let Some(found) = cluster.practitioners(None).await?.1.into_iter().find(|found| found.id == asked.id)
+    if entry_may_exist(&written)
+        && let Some(existing) =
+            cluster.practitioners(None).await?.1.into_iter().find(|existing| existing.id == requested.id)
     {
-        let found = DirectoryEntry { name: &found.name, unit_id: &found.unit_id, retired_ms: found.retired_ms };
+        let existing =
+            DirectoryEntry { name: &existing.name, unit_id: &existing.unit_id, retired_ms: existing.retired_ms };
         check_matches_request(
-            ("practitioner", &asked.label),
-            found,
-            DirectoryEntry::new(&asked.name, &asked.unit_id),
+            ("practitioner", &requested.label),
+            existing,
+            DirectoryEntry::new(&requested.name, &requested.unit_id),
             &cluster,
         )
         .await?;
@@ -127,24 +130,25 @@ pub(super) async fn practitioner(args: InUnitArgs, session: &Session) -> Result<
     )
 }
 
-pub(super) async fn room(args: InUnitArgs, session: &Session) -> Result<Exit, Failure> {
-    let InUnitArgs { label, unit, name, write } = args;
+pub(super) async fn add_room(args: AddToUnitArgs, session: &Session) -> Result<Exit, Failure> {
+    let AddToUnitArgs { label, unit, name, write } = args;
     let cluster = session.cluster()?;
     let id = ids::parse_id(Phrase("room"), LabelKind::Room, &label)?;
     let unit_id = ids::resolve_unit(&cluster, &unit).await?.to_wire();
     let shown = format!("{name} ({label})");
-    let asked = v1::Room { id: id.to_wire(), unit_id, name, label, ..Default::default() };
-    let room = Some(asked.clone());
+    let requested = v1::Room { id: id.to_wire(), unit_id, name, label, ..Default::default() };
+    let room = Some(requested.clone());
     let header = session.write_header(&write)?;
     let written = cluster.register_room(&header, v1::RegisterRoomRequest { header: None, room }).await;
-    if may_exist(&written)
-        && let Some(found) = cluster.rooms(None).await?.1.into_iter().find(|found| found.id == asked.id)
+    if entry_may_exist(&written)
+        && let Some(existing) = cluster.rooms(None).await?.1.into_iter().find(|existing| existing.id == requested.id)
     {
-        let found = DirectoryEntry { name: &found.name, unit_id: &found.unit_id, retired_ms: found.retired_ms };
+        let existing =
+            DirectoryEntry { name: &existing.name, unit_id: &existing.unit_id, retired_ms: existing.retired_ms };
         check_matches_request(
-            ("room", &asked.label),
-            found,
-            DirectoryEntry::new(&asked.name, &asked.unit_id),
+            ("room", &requested.label),
+            existing,
+            DirectoryEntry::new(&requested.name, &requested.unit_id),
             &cluster,
         )
         .await?;
@@ -171,7 +175,7 @@ impl<'a> DirectoryEntry<'a> {
 }
 
 /// Whether the cluster has kept an earlier entry with this id, by confirming or by refusing the write.
-fn may_exist(written: &Result<Written, Failure>) -> bool {
+fn entry_may_exist(written: &Result<WriteConfirmation, Failure>) -> bool {
     match written {
         Ok(done) => !done.changed,
         Err(failure) => failure.code() == code::ALREADY_EXISTS,
@@ -181,20 +185,20 @@ fn may_exist(written: &Result<Written, Failure>) -> bool {
 /// Fails if the entry `label` of the command `noun` is not as asked.
 async fn check_matches_request(
     (noun, label): (&str, &str),
-    found: DirectoryEntry<'_>,
-    asked: DirectoryEntry<'_>,
+    existing: DirectoryEntry<'_>,
+    requested: DirectoryEntry<'_>,
     cluster: &ClusterCalls,
 ) -> Result<(), Failure> {
     let mut differences = Differences::default();
-    differences.compare("--name", found.name, asked.name);
-    if found.unit_id != asked.unit_id {
+    differences.add_if_different("--name", existing.name, requested.name);
+    if existing.unit_id != requested.unit_id {
         let (_, units) = cluster.units().await?;
         let slug = |id: &[u8]| {
             units.iter().find(|unit| unit.id == id).map_or_else(|| ids::format_id(id), |unit| unit.slug.clone())
         };
-        differences.compare("--unit", slug(found.unit_id), slug(asked.unit_id));
+        differences.add_if_different("--unit", slug(existing.unit_id), slug(requested.unit_id));
     }
-    if found.retired_ms != 0 {
+    if existing.retired_ms != 0 {
         differences.add(text!("install-is-retired", label));
     }
     differences.ensure_none(text!("install-change-entry", noun))

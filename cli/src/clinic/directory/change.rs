@@ -30,9 +30,9 @@ pub(crate) struct RetireArgs {
     write: WriteOptions,
 }
 
-pub(super) async fn rename(kind: EntryKind, args: RenameArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn rename_entry(kind: EntryKind, args: RenameArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
-    let id = find(&cluster, kind, &args.label).await?;
+    let id = find_entry_id(&cluster, kind, &args.label).await?;
     let header = session.write_header(&args.write)?;
     let request = v1::RenameEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), name: args.name };
     let action = match kind {
@@ -47,9 +47,9 @@ pub(super) async fn rename(kind: EntryKind, args: RenameArgs, session: &Session)
     )
 }
 
-pub(super) async fn retire(kind: EntryKind, args: RetireArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn retire_entry(kind: EntryKind, args: RetireArgs, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.cluster()?;
-    let id = find(&cluster, kind, &args.label).await?;
+    let id = find_entry_id(&cluster, kind, &args.label).await?;
     let header = session.write_header(&args.write)?;
     let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), undo: args.undo };
     let action = match kind {
@@ -63,17 +63,17 @@ pub(super) async fn retire(kind: EntryKind, args: RetireArgs, session: &Session)
         cluster.retire_entry(&header, request).await,
     )?;
     if kind == EntryKind::Unit && !args.undo && exit == Exit::Done {
-        session.advise(&say!(session.out.lang, "change-what-remains"));
+        session.print_hint(&say!(session.out.lang, "change-what-remains"));
         let items =
             crate::session::leader_todo::fetch_leader_todo(session).await.into_iter().flat_map(|(_, list)| list.items);
         for item in items.filter(|item| item.id.starts_with("retired-")) {
-            session.advise(&format!("▲ {} → {}", item.what, item.remedy));
+            session.print_hint(&format!("▲ {} → {}", item.what, item.remedy));
         }
     }
     Ok(exit)
 }
 
-async fn find(cluster: &ClusterCalls, kind: EntryKind, text: &str) -> Result<Id, Failure> {
+async fn find_entry_id(cluster: &ClusterCalls, kind: EntryKind, text: &str) -> Result<Id, Failure> {
     match kind {
         EntryKind::Practitioner => ids::resolve_practitioner(cluster, text).await,
         EntryKind::Room => ids::resolve_room(cluster, text).await,

@@ -38,7 +38,7 @@ pub(crate) enum PractitionerCommand {
     #[command(about = "help-directory-list-2")]
     List(UnitFilter),
     #[command(about = "help-directory-add-2")]
-    Add(add::InUnitArgs),
+    Add(add::AddToUnitArgs),
     #[command(about = "help-directory-rename-2")]
     Rename(change::RenameArgs),
     #[command(about = "help-directory-retire-2")]
@@ -51,7 +51,7 @@ pub(crate) enum RoomCommand {
     #[command(about = "help-directory-list")]
     List(UnitFilter),
     #[command(about = "help-directory-add")]
-    Add(add::InUnitArgs),
+    Add(add::AddToUnitArgs),
     #[command(about = "help-directory-rename")]
     Rename(change::RenameArgs),
     #[command(about = "help-directory-retire")]
@@ -65,18 +65,18 @@ pub(crate) struct UnitFilter {
 }
 
 /// Runs `plantao unit`.
-pub(crate) async fn units(command: UnitCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run_unit_command(command: UnitCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         UnitCommand::Add(args) => add::add_unit(args, session).await,
-        UnitCommand::Rename(args) => change::rename(EntryKind::Unit, args, session).await,
-        UnitCommand::Retire(args) => change::retire(EntryKind::Unit, args, session).await,
-        UnitCommand::Zone(args) => add::zone(args, session).await,
+        UnitCommand::Rename(args) => change::rename_entry(EntryKind::Unit, args, session).await,
+        UnitCommand::Retire(args) => change::retire_entry(EntryKind::Unit, args, session).await,
+        UnitCommand::Zone(args) => add::set_unit_zone(args, session).await,
         UnitCommand::List => {
             let cluster = session.cluster()?;
-            let (at, units) = cluster.units().await?;
+            let (as_of, units) = cluster.units().await?;
             session.print_list(&unit_view(
                 &Zone::from_name(ZONE_DEFAULT)?.with_units(&cluster.unit_zones().await?),
-                at.as_ref(),
+                as_of.as_ref(),
                 &units,
                 session.out.lang,
             ))
@@ -85,22 +85,22 @@ pub(crate) async fn units(command: UnitCommand, session: &Session) -> Result<Exi
 }
 
 /// Runs `plantao practitioner`.
-pub(crate) async fn practitioners(command: PractitionerCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run_practitioner_command(command: PractitionerCommand, session: &Session) -> Result<Exit, Failure> {
     let unit = match command {
         PractitionerCommand::List(UnitFilter { unit }) => unit,
-        PractitionerCommand::Rename(args) => return change::rename(EntryKind::Practitioner, args, session).await,
-        PractitionerCommand::Retire(args) => return change::retire(EntryKind::Practitioner, args, session).await,
-        PractitionerCommand::Add(args) => return add::practitioner(args, session).await,
+        PractitionerCommand::Rename(args) => return change::rename_entry(EntryKind::Practitioner, args, session).await,
+        PractitionerCommand::Retire(args) => return change::retire_entry(EntryKind::Practitioner, args, session).await,
+        PractitionerCommand::Add(args) => return add::add_practitioner(args, session).await,
     };
     let cluster = session.cluster()?;
     let unit = ids::resolve_optional_unit(&cluster, unit.as_deref()).await?;
-    let (at, practitioners) = cluster.practitioners(unit).await?;
+    let (as_of, practitioners) = cluster.practitioners(unit).await?;
     let names = Names::load_directory(session, &cluster).await;
     let rows = practitioners.iter().map(LabelledEntry::of_practitioner).collect::<Vec<_>>();
-    session.print_list(&labelled_view(
+    session.print_list(&labelled_entries_report(
         "practitioner_list",
         "practitioners",
-        at.as_ref(),
+        as_of.as_ref(),
         &rows,
         &names,
         session.out.lang,
@@ -108,24 +108,24 @@ pub(crate) async fn practitioners(command: PractitionerCommand, session: &Sessio
 }
 
 /// Runs `plantao room`.
-pub(crate) async fn rooms(command: RoomCommand, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run_room_command(command: RoomCommand, session: &Session) -> Result<Exit, Failure> {
     let unit = match command {
         RoomCommand::List(UnitFilter { unit }) => unit,
-        RoomCommand::Rename(args) => return change::rename(EntryKind::Room, args, session).await,
-        RoomCommand::Retire(args) => return change::retire(EntryKind::Room, args, session).await,
-        RoomCommand::Add(args) => return add::room(args, session).await,
+        RoomCommand::Rename(args) => return change::rename_entry(EntryKind::Room, args, session).await,
+        RoomCommand::Retire(args) => return change::retire_entry(EntryKind::Room, args, session).await,
+        RoomCommand::Add(args) => return add::add_room(args, session).await,
     };
     let cluster = session.cluster()?;
     let unit = ids::resolve_optional_unit(&cluster, unit.as_deref()).await?;
-    let (at, rooms) = cluster.rooms(unit).await?;
+    let (as_of, rooms) = cluster.rooms(unit).await?;
     let names = Names::load_directory(session, &cluster).await;
     let rows = rooms.iter().map(LabelledEntry::of_room).collect::<Vec<_>>();
-    session.print_list(&labelled_view("room_list", "rooms", at.as_ref(), &rows, &names, session.out.lang))
+    session.print_list(&labelled_entries_report("room_list", "rooms", as_of.as_ref(), &rows, &names, session.out.lang))
 }
 
-fn unit_view(zone: &Zone, at: Option<&AsOf>, units: &[Unit], lang: Lang) -> Report {
+fn unit_view(zone: &Zone, as_of: Option<&AsOf>, units: &[Unit], lang: Lang) -> Report {
     let values = units.iter().map(|unit| {
-        let own = zone.of_unit(&unit.id);
+        let own = zone.unit_zone(&unit.id);
         object! {
             id: String = ids::format_id(&unit.id),
             slug: &str = &unit.slug,
@@ -139,7 +139,7 @@ fn unit_view(zone: &Zone, at: Option<&AsOf>, units: &[Unit], lang: Lang) -> Repo
     sorted.sort_by_cached_key(|unit| (unit.retired_ms != 0, natural_sort_key(&unit.slug)));
     // Time zones get no column, because scripts read the three existing columns as TSV.
     let zones =
-        sorted.iter().map(|unit| (&unit.slug, zone.of_unit(&unit.id))).filter(|(_, own)| own.name() != zone.name());
+        sorted.iter().map(|unit| (&unit.slug, zone.unit_zone(&unit.id))).filter(|(_, own)| own.name() != zone.name());
     let footer = zones.map(|(slug, own)| format!("{slug}: {}", own.name())).collect();
     let rows = sorted.into_iter().map(|unit| {
         vec![
@@ -150,7 +150,7 @@ fn unit_view(zone: &Zone, at: Option<&AsOf>, units: &[Unit], lang: Lang) -> Repo
     });
     Report {
         kind: "unit_list",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many("units", values.collect()),
         table: Table {
             footer,
@@ -177,7 +177,7 @@ fn display_name(name: &str, retired_ms: i64, lang: Lang) -> String {
 
 /// Returns a case-insensitive key for natural order: `sala-2` before `sala-10`.
 fn natural_sort_key(text: &str) -> Vec<(String, u64)> {
-    let text = plantao_net::normalize::fold(text);
+    let text = plantao_net::normalize::fold_case_and_accents(text);
     let mut parts = Vec::new();
     let mut rest = text.as_str();
     while !rest.is_empty() {
@@ -203,64 +203,69 @@ struct LabelledEntry<'a> {
 }
 
 impl<'a> LabelledEntry<'a> {
-    fn of_practitioner(one: &'a Practitioner) -> Self {
+    fn of_practitioner(entry: &'a Practitioner) -> Self {
         Self {
-            id: ids::format_id(&one.id),
-            unit: ids::format_id(&one.unit_id),
-            unit_id: &one.unit_id,
-            name: &one.name,
-            label: &one.label,
-            retired_ms: one.retired_ms,
-            former_names: &one.former_names,
+            id: ids::format_id(&entry.id),
+            unit: ids::format_id(&entry.unit_id),
+            unit_id: &entry.unit_id,
+            name: &entry.name,
+            label: &entry.label,
+            retired_ms: entry.retired_ms,
+            former_names: &entry.former_names,
         }
     }
 
-    fn of_room(one: &'a Room) -> Self {
+    fn of_room(entry: &'a Room) -> Self {
         Self {
-            id: ids::format_id(&one.id),
-            unit: ids::format_id(&one.unit_id),
-            unit_id: &one.unit_id,
-            name: &one.name,
-            label: &one.label,
-            retired_ms: one.retired_ms,
-            former_names: &one.former_names,
+            id: ids::format_id(&entry.id),
+            unit: ids::format_id(&entry.unit_id),
+            unit_id: &entry.unit_id,
+            name: &entry.name,
+            label: &entry.label,
+            retired_ms: entry.retired_ms,
+            former_names: &entry.former_names,
         }
     }
 }
 
-fn labelled_view(
+fn labelled_entries_report(
     kind: &'static str,
     key: &'static str,
-    at: Option<&AsOf>,
+    as_of: Option<&AsOf>,
     rows: &[LabelledEntry<'_>],
     names: &Names,
     lang: Lang,
 ) -> Report {
-    let values = rows.iter().map(|one| {
+    let values = rows.iter().map(|entry| {
         object! {
-            id: &str = &one.id,
-            unit_id: &str = &one.unit,
-            name: &str = one.name,
-            label: &str = one.label,
-            retired_at: Option<String> = retired_at(one.retired_ms),
-            former_names: Vec<&str> = former_names(one.former_names),
+            id: &str = &entry.id,
+            unit_id: &str = &entry.unit,
+            name: &str = entry.name,
+            label: &str = entry.label,
+            retired_at: Option<String> = retired_at(entry.retired_ms),
+            former_names: Vec<&str> = former_names(entry.former_names),
         }
     });
     let mut sorted: Vec<&LabelledEntry<'_>> = rows.iter().collect();
-    sorted.sort_by_cached_key(|one| {
-        (names.of(one.unit_id), one.retired_ms != 0, natural_sort_key(one.name), natural_sort_key(one.label))
+    sorted.sort_by_cached_key(|entry| {
+        (
+            names.name_or_id(entry.unit_id),
+            entry.retired_ms != 0,
+            natural_sort_key(entry.name),
+            natural_sort_key(entry.label),
+        )
     });
-    let cells = sorted.into_iter().map(|one| {
+    let cells = sorted.into_iter().map(|entry| {
         vec![
-            one.label.into(),
-            display_name(one.name, one.retired_ms, lang).into(),
-            one.id.as_str().into(),
-            names.of(one.unit_id).into(),
+            entry.label.into(),
+            display_name(entry.name, entry.retired_ms, lang).into(),
+            entry.id.as_str().into(),
+            names.name_or_id(entry.unit_id).into(),
         ]
     });
     Report {
         kind,
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many(key, values.collect()),
         table: Table::new(
             vec![
@@ -280,7 +285,7 @@ pub(crate) mod samples {
     use super::*;
     use crate::golden::{id, sample_as_of};
 
-    pub(crate) fn units(lang: Lang) -> Report {
+    pub(crate) fn run_unit_command(lang: Lang) -> Report {
         let unit = |byte, slug: &str, name: &str| Unit {
             id: id(byte),
             slug: slug.into(),
@@ -295,7 +300,7 @@ pub(crate) mod samples {
         )
     }
 
-    pub(crate) fn rooms(lang: Lang) -> Report {
+    pub(crate) fn run_room_command(lang: Lang) -> Report {
         let room = |byte, label: &str| Room {
             id: id(byte),
             unit_id: id(1),
@@ -309,7 +314,14 @@ pub(crate) mod samples {
             Room { retired_ms: sample_as_of().time_ms, ..room(2, "centro-laser") },
         ];
         let rows = rooms.iter().map(LabelledEntry::of_room).collect::<Vec<_>>();
-        labelled_view("room_list", "rooms", Some(&sample_as_of()), &rows, &Names::fixed([(1, "Clínica Centro")]), lang)
+        labelled_entries_report(
+            "room_list",
+            "rooms",
+            Some(&sample_as_of()),
+            &rows,
+            &Names::fixed([(1, "Clínica Centro")]),
+            lang,
+        )
     }
 
     #[test]

@@ -3,16 +3,16 @@
 mod put;
 pub(crate) mod view;
 
-pub(super) use put::{DocumentFile, store};
+pub(super) use put::{DocumentFile, store_document};
 
-use super::image::{TransferProgress, get_failure};
+use super::image::{TransferProgress, download_failure};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::options::WriteOptions;
 use crate::session::{Session, WriteTarget, ids};
 use clap::{ArgGroup, Args, Subcommand};
 use plantao_client::Error;
-use plantao_client::images::{ReadError, Replace};
+use plantao_client::images::{OverwritePolicy, ReadError};
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1::{self, list_files_request::Of};
 use plantao_text::Phrase;
@@ -80,9 +80,9 @@ pub(crate) struct WithdrawArgs {
 pub(crate) async fn run(command: FileCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         FileCommand::Put(args) => Box::pin(put::run(args, session)).await,
-        FileCommand::Get(args) => Box::pin(get(args, session)).await,
-        FileCommand::List(args) => list(args, session).await,
-        FileCommand::Withdraw(args) => withdraw(args, session).await,
+        FileCommand::Get(args) => Box::pin(download_file(args, session)).await,
+        FileCommand::List(args) => list_files(args, session).await,
+        FileCommand::Withdraw(args) => withdraw_file(args, session).await,
         FileCommand::Remove(FileIdArgs { file, write }) => {
             let object = file_id(&file)?;
             let header = session.write_header(&write)?;
@@ -105,7 +105,7 @@ fn file_id(text: &str) -> Result<Id, Failure> {
     ids::parse_id(Phrase("document"), LabelKind::Image, text)
 }
 
-async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
+async fn withdraw_file(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure> {
     let object = file_id(&args.one.file)?;
     let header = session.write_header(&args.one.write)?;
     let request = v1::WithdrawFileRequest { header: None, file_id: object.to_wire(), reason: args.reason };
@@ -113,27 +113,30 @@ async fn withdraw(args: WithdrawArgs, session: &Session) -> Result<Exit, Failure
     session.print_write_outcome(WriteTarget { action: "file.withdraw", object }, &header, written)
 }
 
-async fn list(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
+async fn list_files(args: ListArgs, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster()?;
-    let is_taken_out = args.withdrawn || args.removed;
+    let is_withdrawn_or_removed = args.withdrawn || args.removed;
     let (of, images) = match &args.patient {
         Some(patient) => {
             let patient = ids::resolve_patient(&calls, patient).await?.to_wire();
-            (Of::DocumentsOfPatientId(patient.clone()), is_taken_out.then_some(Of::ImagesOfPatientId(patient)))
+            (
+                Of::DocumentsOfPatientId(patient.clone()),
+                is_withdrawn_or_removed.then_some(Of::ImagesOfPatientId(patient)),
+            )
         }
         None => {
             let unit = ids::resolve_unit(&calls, args.unit.as_deref().unwrap_or_default()).await?;
             (Of::DocumentsOfUnitId(unit.to_wire()), None)
         }
     };
-    let (at, mut files) = calls.files(&of, is_taken_out, args.newest_first).await?;
+    let (at, mut files) = calls.files(&of, is_withdrawn_or_removed, args.newest_first).await?;
     if let Some(images) = images {
         files.extend(calls.files(&images, true, args.newest_first).await?.1);
     }
-    session.print_list(&view::list(session.out.lang, &session.zone, at.as_ref(), &files))
+    session.print_list(&view::list_report(session.out.lang, &session.zone, at.as_ref(), &files))
 }
 
-async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
+async fn download_file(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     let id = file_id(&args.document)?;
     let out = args.out.as_path();
     let calls = session.cluster()?;
@@ -143,10 +146,10 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
         ReadError::Call(Error::NotFound(_)) => {
             Failure::NotFound { what: Phrase("document"), text: args.document.clone() }
         }
-        error => get_failure(out, error),
+        error => download_failure(out, error),
     };
     if out == Path::new("-") {
-        return match calls.client().read_image(request, |piece| session.out.bytes(&piece)).await {
+        return match calls.client().read_image(request, |piece| session.out.write_unflushed(&piece)).await {
             // The empty write flushes the output.
             Ok(_) => session.out.write_raw(b"").map(|()| Exit::Done),
             Err(ReadError::Sink(error)) => Err(Failure::from_output_error(error)),
@@ -162,7 +165,7 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
         return Err(Failure::WriteFile { path: out.to_owned(), source: io::ErrorKind::AlreadyExists.into() });
     }
     let directory = out.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let replace = if args.force { Replace::Always } else { Replace::Never };
+    let replace = if args.force { OverwritePolicy::Always } else { OverwritePolicy::Never };
     let bar = TransferProgress::new(session, 0);
     let saving = calls.client().save_image(request, directory, |_| name.to_owned(), replace, |bytes| bar.set(0, bytes));
     let saved = Box::pin(saving).await;

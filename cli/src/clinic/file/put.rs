@@ -1,14 +1,15 @@
 //! `plantao file put`. The same command again finds the same document, so it is safe to repeat after any failure.
 
 use super::{file_id, view};
-use crate::clinic::image::{TransferProgress, put_failure, waiting_request};
+use crate::clinic::image::{TransferProgress, outbox_request_id, upload_failure};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::calls::ClusterCalls;
 use crate::session::{Session, ids};
 use clap::{ArgGroup, Args};
 use plantao_client::images::{
-    self, FileSource, IMAGE_BYTES_MAX, ImageSource, KIND_CONSENT_FORM, NewDocument, Progress, PutError, PutOptions,
+    self, FileSource, IMAGE_BYTES_MAX, ImageSource, KIND_CONSENT_FORM, NewDocument, PutError, PutOptions,
+    UploadProgress,
 };
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1;
@@ -71,7 +72,7 @@ impl DocumentFile {
         Ok(Self { path: path.to_owned(), source, changed_ms })
     }
 
-    /// Describes the document for this file. [`store`] assigns the id.
+    /// Describes the document for this file. [`store_document`] assigns the id.
     pub(crate) fn document(&self, patient_id: Option<Id>, unit_id: Id, kind: &str) -> NewDocument {
         NewDocument {
             id: Id::from_bytes([0; 16]),
@@ -105,8 +106,8 @@ pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failur
         return Err(Failure::BadValue { field: "--kind", why: Phrase("cli-1-to-64-letters").to_string() });
     }
     let date_ms = args.date.map(|date| session.zone.parse(&date)).transpose()?;
-    let own_id = args.id.as_deref();
-    let own_id = own_id.map(file_id).transpose()?;
+    let explicit_id = args.id.as_deref();
+    let explicit_id = explicit_id.map(file_id).transpose()?;
     let file = DocumentFile::open(&args.path)?;
 
     let calls = session.cluster()?;
@@ -115,7 +116,7 @@ pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failur
         None => None,
     };
     let unit = match (patient, &args.unit) {
-        (Some(patient), None) => patient_unit(&calls, patient).await?,
+        (Some(patient), None) => fetch_patient_unit(&calls, patient).await?,
         (_, unit) => ids::resolve_unit(&calls, unit.as_deref().unwrap_or_default()).await?,
     };
     let mut document = file.document(patient, unit, kind);
@@ -124,14 +125,14 @@ pub(super) async fn run(args: PutArgs, session: &Session) -> Result<Exit, Failur
     if let Some((consent, patient)) = args.consent.as_deref().zip(patient) {
         document.consent_id = Some(resolve_consent(&calls, patient, consent).await?);
     }
-    let committed = store(session, &file, document, own_id, Duration::from_secs(args.wait)).await?;
-    session.out.print_report(&view::put(session.out.lang, &args.path, &committed))?;
-    Ok(waiting_request(&committed).map_or(Exit::Done, |request_id| session.print_provisional(request_id)))
+    let committed = store_document(session, &file, document, explicit_id, Duration::from_secs(args.wait)).await?;
+    session.out.print_report(&view::put_report(session.out.lang, &args.path, &committed))?;
+    Ok(outbox_request_id(&committed).map_or(Exit::Done, |request_id| session.print_provisional_notice(request_id)))
 }
 
-async fn patient_unit(calls: &ClusterCalls, patient: Id) -> Result<Id, Failure> {
-    let (_, found) = calls.patient(patient, 0).await?;
-    Id::from_wire(&found.unit_id)
+async fn fetch_patient_unit(calls: &ClusterCalls, patient: Id) -> Result<Id, Failure> {
+    let (_, response) = calls.patient(patient, 0).await?;
+    Id::from_wire(&response.unit_id)
         .map_err(|_| Failure::BadResponse { why: Phrase("cli-id-missing-in-answer").to_string() })
 }
 
@@ -145,28 +146,33 @@ async fn resolve_consent(calls: &ClusterCalls, patient: Id, text: &str) -> Resul
 }
 
 /// Stores a document, with a progress bar. Without `own_id`, uses the first derived id that is free or holds the same file.
-pub(crate) async fn store(
+pub(crate) async fn store_document(
     session: &Session,
     file: &DocumentFile,
     mut document: NewDocument,
-    own_id: Option<Id>,
+    explicit_id: Option<Id>,
     timeout: Duration,
 ) -> Result<v1::ImageCommitted, Failure> {
     let calls = session.cluster()?;
     // With the digest in its intent, an upload that was interrupted cannot be continued with another file.
-    let sha256 = images::digest(&file.source).await.map_err(|error| put_failure(&file.path, error.into()))?;
-    let options = PutOptions { patience: timeout, sha256: Some(sha256), is_there: false, document: Default::default() };
+    let sha256 = images::digest(&file.source).await.map_err(|error| upload_failure(&file.path, error.into()))?;
+    let options = PutOptions {
+        stall_timeout: timeout,
+        sha256: Some(sha256),
+        is_already_stored: false,
+        document: Default::default(),
+    };
     let bar = TransferProgress::new(session, file.source.bytes());
     let is_taken = |error: &PutError| error.code().is_some_and(|code| CODES_OF_TAKEN_ID.contains(&code));
     let mut nth = 0;
     let stored = loop {
-        document.id = own_id.unwrap_or_else(|| file.derive_id(&document, nth));
-        let tell = |progress: Progress| bar.show(session, 0, &progress);
+        document.id = explicit_id.unwrap_or_else(|| file.derive_id(&document, nth));
+        let tell = |progress: UploadProgress| bar.show(session, 0, &progress);
         match calls.client().put_document(&document, Arc::clone(&file.source), &options, tell).await {
-            Err(error) if is_taken(&error) && own_id.is_none() && nth < ID_CANDIDATES_MAX => nth += 1,
+            Err(error) if is_taken(&error) && explicit_id.is_none() && nth < ID_CANDIDATES_MAX => nth += 1,
             stored => break stored,
         }
     };
     bar.clear();
-    stored.map_err(|error| put_failure(&file.path, error))
+    stored.map_err(|error| upload_failure(&file.path, error))
 }

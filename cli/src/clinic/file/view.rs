@@ -1,15 +1,15 @@
 //! Documents as tables and as JSON. The functions are pure, and golden files cover them.
 
-use crate::clinic::image::{status_name, waiting_request};
+use crate::clinic::image::{outbox_request_id, status_name};
 use crate::output::json::list_head;
 use crate::output::json::text_or_null;
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::ids;
 use crate::time;
 use crate::time::Zone;
-use plantao_client::images::is_new;
+use plantao_client::images::is_new_image;
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, say, size};
+use plantao_messages::{Lang, format_size, say};
 use plantao_proto::public::v1::{AsOf, File, Image, ImageCommitted, MediaType};
 use plantao_text::Phrase;
 use std::path::Path;
@@ -40,7 +40,7 @@ fn to_json(file: &File) -> Object {
     }
 }
 
-pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, files: &[File]) -> Report {
+pub(super) fn list_report(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, files: &[File]) -> Report {
     let mut columns = vec![
         Column::left(Phrase("at")),
         Column::left(Phrase("kind")),
@@ -59,7 +59,7 @@ pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, files: &[File]) -
             zone.format_minute(stored.taken_ms, lang).into(),
             say!(lang, "audit-key", key = stored.kind).into(),
             stored.name.as_str().into(),
-            size(lang, stored.bytes).into(),
+            format_size(lang, stored.bytes).into(),
             Cell {
                 text: stored.copies.to_string(),
                 tone: if stored.provisional { Tone::Provisional } else { Tone::Plain },
@@ -77,20 +77,20 @@ pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, files: &[File]) -
     };
     Report {
         kind: "file_list",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many("files", files.iter().map(to_json).collect()),
         table: Table::new(columns, files.iter().map(row).collect()),
     }
 }
 
-pub(super) fn put(lang: Lang, path: &Path, committed: &ImageCommitted) -> Report {
+pub(super) fn put_report(lang: Lang, path: &Path, committed: &ImageCommitted) -> Report {
     let stored = committed.image.clone().unwrap_or_default();
-    let (outcome, word) = match is_new(committed) {
+    let (outcome, word) = match is_new_image(committed) {
         _ if stored.provisional => ("provisional", Phrase("outbox-provisional")),
         true => ("stored", Phrase("confirmed")),
         false => ("unchanged", Phrase("already-so")),
     };
-    let (mut item, mut fields) = transferred(lang, path, &stored);
+    let (mut item, mut fields) = transfer_fields(lang, path, &stored);
     item.extend(object! {
         outcome: &str = outcome,
         status: &str = status_name(&stored),
@@ -99,7 +99,7 @@ pub(super) fn put(lang: Lang, path: &Path, committed: &ImageCommitted) -> Report
     });
     fields.insert(0, (Phrase("outcome"), lang.word(word).into()));
     fields.push((Phrase("sites"), stored.sites.to_string().into()));
-    if let Some(request_id) = waiting_request(committed) {
+    if let Some(request_id) = outbox_request_id(committed) {
         item.extend(object! { request_id: String = request_id.to_string() });
         fields.push((Phrase("request"), request_id.to_string().into()));
     }
@@ -112,7 +112,7 @@ pub(super) fn put(lang: Lang, path: &Path, committed: &ImageCommitted) -> Report
 }
 
 pub(super) fn get_report(lang: Lang, path: &Path, stored: &Image) -> Report {
-    let (item, fields) = transferred(lang, path, stored);
+    let (item, fields) = transfer_fields(lang, path, stored);
     Report {
         kind: "file_get",
         head: Object::default(),
@@ -121,7 +121,7 @@ pub(super) fn get_report(lang: Lang, path: &Path, stored: &Image) -> Report {
     }
 }
 
-fn transferred(lang: Lang, path: &Path, stored: &Image) -> (Object, Vec<(Phrase, Cell)>) {
+fn transfer_fields(lang: Lang, path: &Path, stored: &Image) -> (Object, Vec<(Phrase, Cell)>) {
     let id = ids::format_id(&stored.id);
     let path = path.display().to_string();
     let sha256 = ids::hex(&stored.sha256);
@@ -129,7 +129,7 @@ fn transferred(lang: Lang, path: &Path, stored: &Image) -> (Object, Vec<(Phrase,
     let fields = vec![
         (Phrase("id"), id.into()),
         (Phrase("file"), path.into()),
-        (Phrase("size"), size(lang, stored.bytes).into()),
+        (Phrase("size"), format_size(lang, stored.bytes).into()),
         (Phrase("sha256"), sha256.into()),
     ];
     (item, fields)
@@ -142,7 +142,7 @@ pub(crate) mod samples {
     use crate::golden::{SAMPLE_TIME_MS, id, sample_as_of, zone};
     use plantao_proto::public::v1::{FileWithdrawal, ImageStatus};
 
-    fn contract() -> Image {
+    fn sample_contract() -> Image {
         Image {
             id: id(3),
             unit_id: id(1),
@@ -160,21 +160,25 @@ pub(crate) mod samples {
         }
     }
 
-    pub(crate) fn removed(lang: Lang) -> Report {
+    pub(crate) fn removed_files_report(lang: Lang) -> Report {
         let removal = FileWithdrawal {
             at_ms: SAMPLE_TIME_MS,
             restorable_until_ms: SAMPLE_TIME_MS + 30 * 86_400_000,
             ..Default::default()
         };
-        let file = File { stored: Some(contract()), withdrawal: Some(removal), ..Default::default() };
-        list(lang, &zone(), Some(&sample_as_of()), &[file])
+        let file = File { stored: Some(sample_contract()), withdrawal: Some(removal), ..Default::default() };
+        list_report(lang, &zone(), Some(&sample_as_of()), &[file])
     }
 
-    pub(crate) fn put(lang: Lang) -> Report {
-        super::put(lang, Path::new("aluguel.pdf"), &ImageCommitted { image: Some(contract()), ..Default::default() })
+    pub(crate) fn put_report(lang: Lang) -> Report {
+        super::put_report(
+            lang,
+            Path::new("aluguel.pdf"),
+            &ImageCommitted { image: Some(sample_contract()), ..Default::default() },
+        )
     }
 
     pub(crate) fn get(lang: Lang) -> Report {
-        get_report(lang, Path::new("aluguel.pdf"), &contract())
+        get_report(lang, Path::new("aluguel.pdf"), &sample_contract())
     }
 }

@@ -1,6 +1,6 @@
 //! Compares the patients that DICOM headers name with each other, and with the patient of the chart.
 
-use super::files::{InputFile, Selection};
+use super::files::{FileSelection, InputFile};
 use crate::failure::Failure;
 use plantao_import::matching::dicom_header::{HeaderMatch, is_other_code, match_header};
 use plantao_import_read::PatientRef;
@@ -11,7 +11,7 @@ const SPELLINGS_MAX: usize = 100;
 
 /// Refuses folders whose files name several patients. On a CD with an index, two different patient codes also count as two
 /// patients.
-pub(super) fn check_one_patient(selection: &Selection) -> Result<(), Failure> {
+pub(super) fn check_one_patient(selection: &FileSelection) -> Result<(), Failure> {
     let mut seen: Vec<(&InputFile, &PatientRef)> = Vec::new();
     for file in selection.files.iter().filter(|file| file.is_in_folder) {
         let Some(who) = file.header.as_ref().filter(|who| seen.iter().all(|(_, known)| known != who)) else { continue };
@@ -31,7 +31,7 @@ pub(super) fn check_one_patient(selection: &Selection) -> Result<(), Failure> {
 }
 
 /// Refuses a file that clearly belongs to another person. Returns the first file whose header does not confirm the patient.
-pub(super) fn check_patient<'a>(
+pub(super) fn check_headers_match_patient<'a>(
     files: &'a [InputFile],
     patient: &Demographics,
 ) -> Result<Option<&'a InputFile>, Failure> {

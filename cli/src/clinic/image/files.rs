@@ -32,7 +32,7 @@ pub(super) struct InputFile {
 
 /// The files that were found under a command's paths.
 #[derive(Default, Debug)]
-pub(super) struct Selection {
+pub(super) struct FileSelection {
     /// In a stable order. A file that the command names is kept even if it is no image, so that its refusal gives the reason.
     pub(super) files: Vec<InputFile>,
     /// Files inside directories that were skipped because they are not images.
@@ -41,11 +41,11 @@ pub(super) struct Selection {
     pub(super) indexes: Vec<PathBuf>,
 }
 
-pub(super) fn find(paths: &[PathBuf]) -> Result<Selection, Failure> {
-    let mut selection = Selection::default();
+pub(super) fn select_files(paths: &[PathBuf]) -> Result<FileSelection, Failure> {
+    let mut selection = FileSelection::default();
     for path in paths {
         if fs::metadata(path).map_err(read_failure(path))?.is_dir() {
-            walk(path, 0, &mut selection)?;
+            collect_directory_images(path, 0, &mut selection)?;
         } else if is_dicom_index(path) {
             selection.indexes.push(path.clone());
         } else {
@@ -67,7 +67,7 @@ fn is_dicom_index(path: &Path) -> bool {
     path.file_name().is_some_and(|name| name.eq_ignore_ascii_case("DICOMDIR"))
 }
 
-fn walk(directory: &Path, depth: usize, selection: &mut Selection) -> Result<(), Failure> {
+fn collect_directory_images(directory: &Path, depth: usize, selection: &mut FileSelection) -> Result<(), Failure> {
     let too_much = |what: String| Failure::ReadFile { path: directory.to_owned(), source: io::Error::other(what) };
     if depth > DEPTH_MAX {
         return Err(too_much(text!("cli-directories-nested-more-than-deep", depth_max = DEPTH_MAX).to_string()));
@@ -81,7 +81,7 @@ fn walk(directory: &Path, depth: usize, selection: &mut Selection) -> Result<(),
         let hidden = path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
         let metadata = fs::symlink_metadata(&path).map_err(read_failure(&path))?;
         if metadata.is_dir() && !hidden {
-            walk(&path, depth + 1, selection)?;
+            collect_directory_images(&path, depth + 1, selection)?;
         } else if metadata.is_file() && !hidden {
             if selection.files.len() + selection.skipped.len() >= FILES_MAX {
                 return Err(too_much(text!("cli-more-than-files", files_max = FILES_MAX).to_string()));
@@ -147,16 +147,16 @@ mod tests {
         fs::write(at("b/notes.txt"), b"text").unwrap();
         std::os::unix::fs::symlink(at("a.jpg"), at("link.jpg")).unwrap();
         fs::write(at("b/DICOMDIR"), [[0; 128].as_slice(), b"DICM"].concat()).unwrap();
-        let Selection { files: found, skipped, indexes } = find(&[home.path().to_owned()]).unwrap();
+        let FileSelection { files: found, skipped, indexes } = select_files(&[home.path().to_owned()]).unwrap();
         assert_eq!(indexes, [at("b/DICOMDIR")]);
         let paths: Vec<_> = found.iter().map(|file| file.path.clone()).collect();
         assert_eq!(paths, [at("a.jpg"), at("b/2.jpg"), at("b/c/3")]);
         assert!(found.iter().all(|file| file.is_in_folder && file.bytes == 4 && file.media_type == MediaType::Jpeg));
         assert_eq!(skipped, [at("b/notes.txt")]);
         // A file that is named explicitly is not skipped, and a named symlink is followed.
-        let Selection { files: found, skipped, .. } = find(&[at("b/notes.txt"), at("link.jpg")]).unwrap();
+        let FileSelection { files: found, skipped, .. } = select_files(&[at("b/notes.txt"), at("link.jpg")]).unwrap();
         assert_eq!((found.len(), skipped.len(), found[0].media_type), (2, 0, MediaType::Unspecified));
         assert!(found[1].modified_ms > 1_600_000_000_000);
-        assert!(find(&[at("none")]).is_err() && find(&indexes).is_err());
+        assert!(select_files(&[at("none")]).is_err() && select_files(&indexes).is_err());
     }
 }

@@ -14,23 +14,23 @@ use crate::session::options::PatientListOptions;
 use crate::session::{Session, ids};
 use crate::{input, time};
 use clap::{Args, Subcommand};
-use files::{InputFile, Selection, find};
+use files::{FileSelection, InputFile, select_files};
 use futures_util::StreamExt;
 use indicatif::{ProgressBar, ProgressStyle};
 use plantao_client::images::{
-    self, FileSource, NewImage, Progress, PutError, PutOptions, ReadError, Replace, upload_id,
+    self, FileSource, NewImage, OverwritePolicy, PutError, PutOptions, ReadError, UploadProgress, first_upload_id,
 };
 use plantao_messages::say;
 use plantao_net::id::{Id, LabelKind};
 use plantao_proto::public::v1;
 use plantao_text::{Phrase, Text, code, text};
-use series::{ImageDates, ImageSlot, Series};
+use series::{ImageDates, ImageIdAllocator, ImageIdAndDate};
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use view::{UploadResult, UploadTotals};
-pub(super) use view::{status_name, waiting_request};
+pub(super) use view::{outbox_request_id, status_name};
 
 /// The read limit for remarks, in bytes. It is no lower than the cluster's limit.
 const REMARKS_BYTES_MAX: u64 = 4 << 10;
@@ -104,13 +104,19 @@ pub(crate) struct GetArgs {
 
 pub(crate) async fn run(command: ImageCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
-        ImageCommand::Put(args) => Box::pin(put(args, session)).await,
-        ImageCommand::Get(args) => Box::pin(get(args, session)).await,
+        ImageCommand::Put(args) => Box::pin(upload_images(args, session)).await,
+        ImageCommand::Get(args) => Box::pin(download_images(args, session)).await,
         ImageCommand::List(args) => {
             let cluster = session.cluster()?;
             let patient = ids::resolve_patient(&cluster, &args.patient).await?;
             let (at, images) = cluster.images(patient, args.newest_first).await?;
-            session.print_list(&view::list(session.out.lang, &session.zone, at.as_ref(), time::now_ms(), &images))
+            session.print_list(&view::list_report(
+                session.out.lang,
+                &session.zone,
+                at.as_ref(),
+                time::now_ms(),
+                &images,
+            ))
         }
         ImageCommand::Show { image } => {
             let cluster = session.cluster()?;
@@ -118,11 +124,11 @@ pub(crate) async fn run(command: ImageCommand, session: &Session) -> Result<Exit
             let names = Names::load_directory(session, &cluster).await;
             let names = names.with_patients(session, &cluster, std::iter::once(&*image.patient_id)).await;
             let shown = view::ImageFormatter { lang: session.out.lang, zone: &session.zone, now_ms: time::now_ms() };
-            session.print_list(&view::show(&shown, at.as_ref(), &image, &names))
+            session.print_list(&view::image_report(&shown, at.as_ref(), &image, &names))
         }
         ImageCommand::Verify { image } => {
             let answer = session.cluster()?.verify_image(parse_image_id(&image)?).await?;
-            session.out.print_report(&view::verify(session.out.lang, time::now_ms(), &answer))?;
+            session.out.print_report(&view::verify_report(session.out.lang, time::now_ms(), &answer))?;
             view::verify_exit_code(&answer)
         }
     }
@@ -162,13 +168,13 @@ impl TransferProgress {
         Self { bar, by_file: Mutex::default() }
     }
 
-    pub(crate) fn show(&self, session: &Session, file: usize, progress: &Progress) {
+    pub(crate) fn show(&self, session: &Session, file: usize, progress: &UploadProgress) {
         match progress {
-            Progress::Sent { bytes } | Progress::Resumed { bytes } => {
+            UploadProgress::Sent { bytes } | UploadProgress::Resumed { bytes } => {
                 self.bar.set_message("");
                 self.set(file, *bytes);
             }
-            Progress::Waiting { .. } => self.bar.set_message(session.out.lang.word(Phrase("awaits-site"))),
+            UploadProgress::Waiting { .. } => self.bar.set_message(session.out.lang.word(Phrase("awaits-site"))),
         }
     }
 
@@ -194,7 +200,7 @@ struct SharedImageFields {
     options: PutOptions,
 }
 
-async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
+async fn upload_images(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
     let taken = args.taken.as_deref().map(|text| session.zone.parse(text)).transpose()?;
     let visit = args.visit.as_deref().map(|text| ids::parse_id(Phrase("appointment"), LabelKind::Appointment, text));
     let visit = visit.transpose()?;
@@ -205,9 +211,9 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
     if !kind_fits {
         return Err(Failure::BadValue { field: "--kind", why: Phrase("cli-1-to-64-letters").to_string() });
     }
-    let selection = find(&args.paths)?;
+    let selection = select_files(&args.paths)?;
     dicom_headers::check_one_patient(&selection)?;
-    let Selection { files, skipped, indexes } = selection;
+    let FileSelection { files, skipped, indexes } = selection;
     if id.is_some() && files.len() != 1 {
         return Err(Failure::BadValue { field: "--id", why: Phrase("cli-works-with-single-file").to_string() });
     }
@@ -227,20 +233,20 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
             .ok_or_else(|| Failure::NotFound { what: Phrase("consent"), text: args.consent.clone() })?,
     };
     if !args.ignore_dicom_patient {
-        check_headers(&calls, patient, &files, session).await?;
+        check_dicom_patient(&calls, patient, &files, session).await?;
     }
     for index in &indexes {
-        session.advise(&say!(session.out.lang, "image-index-left-out", path = index.display()));
+        session.print_hint(&say!(session.out.lang, "image-index-left-out", path = index.display()));
     }
     let timeout = Duration::from_secs(args.wait);
-    let options = PutOptions { patience: timeout, ..PutOptions::default() };
+    let options = PutOptions { stall_timeout: timeout, ..PutOptions::default() };
     let common = SharedImageFields { patient, unit, visit, consent, kind: args.kind, remarks, options };
     let bar = TransferProgress::new(session, files.iter().map(|file| file.bytes).sum());
     let started = Instant::now();
     let has_clocks = files.iter().any(|file| file.taken_at.is_some());
     let zone =
-        if has_clocks { session.unit_zones(&calls).await?.of_unit(unit.as_bytes()) } else { session.zone.clone() };
-    let mut series = Series::read(&calls, patient, &common.kind, files.len()).await?;
+        if has_clocks { session.unit_zones(&calls).await?.unit_zone(unit.as_bytes()) } else { session.zone.clone() };
+    let mut series = ImageIdAllocator::read(&calls, patient, &common.kind, files.len()).await?;
     let mut images = Vec::new();
     for file in &files {
         let dates = ImageDates::for_file(file, taken, &zone);
@@ -252,14 +258,14 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
     }
     let cluster = calls.client();
     let (common, bar) = (&common, &bar);
-    let putting = files.iter().zip(&images).enumerate().map(|(nth, (file, image))| async move {
-        let done = put_one(cluster, common, file, image, |progress| bar.show(session, nth, &progress));
+    let uploads = files.iter().zip(&images).enumerate().map(|(nth, (file, image))| async move {
+        let done = upload_image(cluster, common, file, image, |progress| bar.show(session, nth, &progress));
         (nth, Box::pin(done).await)
     });
     // Collected first: a stream over a closure that borrows would not be `Send`.
-    let putting: Vec<_> = putting.collect();
+    let uploads: Vec<_> = uploads.collect();
     let mut done: Vec<_> =
-        futures_util::stream::iter(putting).buffer_unordered(usize::from(args.at_once)).collect().await;
+        futures_util::stream::iter(uploads).buffer_unordered(usize::from(args.at_once)).collect().await;
     bar.clear();
     done.sort_by_key(|(nth, _)| *nth);
     let puts: Vec<UploadResult> = files
@@ -277,7 +283,7 @@ async fn put(args: PutArgs, session: &Session) -> Result<Exit, Failure> {
 }
 
 /// Reading the patient is audited, so it happens only if a DICOM header names a patient.
-async fn check_headers(
+async fn check_dicom_patient(
     calls: &ClusterCalls,
     patient: Id,
     files: &[InputFile],
@@ -286,10 +292,10 @@ async fn check_headers(
     if files.iter().all(|file| file.header.is_none()) {
         return Ok(());
     }
-    let (_, found) = calls.patient(patient, 0).await?;
-    let person = found.combined.or(found.demographics).unwrap_or_default();
-    if let Some(file) = dicom_headers::check_patient(files, &person)? {
-        session.advise(&say!(session.out.lang, "image-unconfirmed-patient", path = file.path.display()));
+    let (_, registration) = calls.patient(patient, 0).await?;
+    let person = registration.combined.or(registration.demographics).unwrap_or_default();
+    if let Some(file) = dicom_headers::check_headers_match_patient(files, &person)? {
+        session.print_hint(&say!(session.out.lang, "image-unconfirmed-patient", path = file.path.display()));
     }
     Ok(())
 }
@@ -306,7 +312,7 @@ fn report_uploads(
         session.out.print_note(&text!("cli-no-image", path = path.display().to_string()));
     }
     if totals.provisional > 0 {
-        session.advise(&say!(session.out.lang, "outbox-files-saved-provisionally", count = totals.provisional));
+        session.print_hint(&say!(session.out.lang, "outbox-files-saved-provisionally", count = totals.provisional));
     }
     if totals.failed == 0 && totals.provisional > 0 {
         return Ok(if skipped.is_empty() { Exit::Provisional } else { Exit::Partial });
@@ -316,14 +322,14 @@ fn report_uploads(
             "cli-images-put",
             images = totals.put,
             unchanged = totals.unchanged,
-            rate = plantao_messages::decimal(session.out.lang, totals.rate() as f64 / 1e6, 1)
+            rate = plantao_messages::format_decimal(session.out.lang, totals.bytes_per_second() as f64 / 1e6, 1)
         ));
         return Ok(if skipped.is_empty() { Exit::Done } else { Exit::Partial });
     }
     if let [UploadResult { result: Err(_), .. }] = puts.as_slice()
         && let Some(UploadResult { file, result: Err(error), .. }) = puts.pop()
     {
-        return Err(put_failure(&file, error));
+        return Err(upload_failure(&file, error));
     }
     for put in &puts {
         if let Err(error) = &put.result {
@@ -338,12 +344,12 @@ fn report_uploads(
     Ok(Exit::Partial)
 }
 
-async fn put_one(
+async fn upload_image(
     cluster: &plantao_client::Cluster,
     common: &SharedImageFields,
     file: &InputFile,
     image: &NewImage,
-    on_progress: impl FnMut(Progress),
+    on_progress: impl FnMut(UploadProgress),
 ) -> Result<v1::ImageCommitted, PutError> {
     let opened = std::fs::File::open(&file.path).and_then(FileSource::new);
     let source = opened.map_err(images::SourceError::Read)?;
@@ -351,11 +357,11 @@ async fn put_one(
 }
 
 impl SharedImageFields {
-    fn image(&self, file: &InputFile, placed: ImageSlot, keep_names: bool) -> NewImage {
-        let ImageSlot { id: image_id, taken_ms } = placed;
+    fn image(&self, file: &InputFile, placed: ImageIdAndDate, keep_names: bool) -> NewImage {
+        let ImageIdAndDate { id: image_id, taken_ms } = placed;
         let name = file.path.file_name().filter(|_| keep_names).map(|name| name.to_string_lossy().into_owned());
         NewImage {
-            upload_id: upload_id(image_id),
+            upload_id: first_upload_id(image_id),
             image_id,
             patient_id: self.patient,
             unit_id: self.unit,
@@ -371,7 +377,7 @@ impl SharedImageFields {
 }
 
 /// Converts the upload error of a command's only image into the command's failure.
-pub(super) fn put_failure(path: &Path, error: PutError) -> Failure {
+pub(super) fn upload_failure(path: &Path, error: PutError) -> Failure {
     match error {
         PutError::Call(error) => Failure::from(error),
         PutError::CutShort => Failure::FileTruncated { path: path.to_owned() },
@@ -382,7 +388,7 @@ pub(super) fn put_failure(path: &Path, error: PutError) -> Failure {
     }
 }
 
-async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
+async fn download_images(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
     let ids = args.images.iter().map(|text| parse_image_id(text)).collect::<Result<Vec<_>, _>>()?;
     let calls = session.cluster()?;
     let cluster = calls.client();
@@ -403,24 +409,24 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
                 why: Phrase("cli-standard-output-works-with-single").to_string(),
             });
         };
-        let written = cluster.read_image(request(*id), |piece| session.out.bytes(&piece)).await;
+        let written = cluster.read_image(request(*id), |piece| session.out.write_unflushed(&piece)).await;
         return match written {
             Ok(header) => {
                 if header.image.as_ref().is_some_and(view::is_for_treatment_only) {
-                    session.advise(&say!(session.out.lang, "image-treatment-only"));
+                    session.print_hint(&say!(session.out.lang, "image-treatment-only"));
                 }
                 // The empty write flushes the output.
                 session.out.write_raw(b"").map(|()| Exit::Done)
             }
             Err(ReadError::Sink(error)) => Err(Failure::from_output_error(error)),
-            Err(error) => Err(get_failure(Path::new("-"), error)),
+            Err(error) => Err(download_failure(Path::new("-"), error)),
         };
     }
     let bar = TransferProgress::new(session, 0);
     let (mut got, mut without_thumbnail) = (Vec::new(), Vec::new());
     for (nth, id) in ids.iter().copied().enumerate() {
         let name = |header: &v1::ImageHeader| file_name(id, header, args.thumbnail);
-        let replace = if args.force { Replace::Always } else { Replace::Never };
+        let replace = if args.force { OverwritePolicy::Always } else { OverwritePolicy::Never };
         let saved = Box::pin(cluster.save_image(request(id), &args.out, name, replace, |bytes| {
             bar.set(nth, bytes);
         }));
@@ -433,14 +439,14 @@ async fn get(args: GetArgs, session: &Session) -> Result<Exit, Failure> {
                 bar.clear();
                 // Reports the downloaded images before the error that stopped the rest.
                 session.out.print_report(&view::get_report(session.out.lang, &got))?;
-                return Err(get_failure(&args.out, error));
+                return Err(download_failure(&args.out, error));
             }
         }
     }
     bar.clear();
     session.out.print_report(&view::get_report(session.out.lang, &got))?;
     for (id, _) in &without_thumbnail {
-        session.advise(&say!(session.out.lang, "image-no-thumbnail", image = id));
+        session.print_hint(&say!(session.out.lang, "image-no-thumbnail", image = id));
     }
     // The exit code is the same as for a single image.
     without_thumbnail.pop().map_or(Ok(Exit::Done), |(_, error)| Err(error.into()))
@@ -455,7 +461,7 @@ fn file_name(id: Id, header: &v1::ImageHeader, thumbnail: bool) -> String {
     format!("{id}{small}.{}", images::extension(header.media_type()))
 }
 
-pub(super) fn get_failure(path: &Path, error: ReadError) -> Failure {
+pub(super) fn download_failure(path: &Path, error: ReadError) -> Failure {
     match error {
         ReadError::Call(error) => Failure::from(error),
         ReadError::Sink(source) => Failure::WriteFile { path: path.to_owned(), source },

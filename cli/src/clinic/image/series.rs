@@ -21,13 +21,13 @@ use std::sync::Arc;
 type StoredImage = (Id, Vec<u8>);
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct ImageSlot {
+pub(super) struct ImageIdAndDate {
     pub(super) id: Id,
     pub(super) taken_ms: i64,
 }
 
 /// The images of one patient and one kind.
-pub(super) struct Series<'a> {
+pub(super) struct ImageIdAllocator<'a> {
     calls: &'a ClusterCalls,
     patient: Id,
     kind: &'a str,
@@ -58,7 +58,7 @@ impl ImageDates {
     }
 }
 
-impl<'a> Series<'a> {
+impl<'a> ImageIdAllocator<'a> {
     pub(super) async fn read(
         calls: &'a ClusterCalls,
         patient: Id,
@@ -72,35 +72,36 @@ impl<'a> Series<'a> {
     }
 
     /// Places a file whose id is given on the command line.
-    pub(super) fn use_given_id(&self, id: Id, dates: ImageDates) -> ImageSlot {
+    pub(super) fn use_given_id(&self, id: Id, dates: ImageDates) -> ImageIdAndDate {
         let is_earlier = self.stored.iter().any(|image| image.id == id.to_wire() && image.taken_ms == dates.earlier_ms);
-        ImageSlot { id, taken_ms: if is_earlier { dates.earlier_ms } else { dates.new_ms } }
+        ImageIdAndDate { id, taken_ms: if is_earlier { dates.earlier_ms } else { dates.new_ms } }
     }
 
-    pub(super) async fn assign_id(&mut self, file: &InputFile, dates: ImageDates) -> Result<ImageSlot, Failure> {
+    pub(super) async fn assign_id(&mut self, file: &InputFile, dates: ImageDates) -> Result<ImageIdAndDate, Failure> {
         for taken_ms in BTreeSet::from([dates.earlier_ms, dates.new_ms]) {
-            if let Some(id) = self.take_match(file, taken_ms).await? {
-                return Ok(ImageSlot { id, taken_ms });
+            if let Some(id) = self.claim_matching_image(file, taken_ms).await? {
+                return Ok(ImageIdAndDate { id, taken_ms });
             }
         }
-        let free = self.candidates(dates.new_ms, file.bytes).find(|id| !self.used.contains(id));
+        let free = self.candidate_ids(dates.new_ms, file.bytes).find(|id| !self.used.contains(id));
         let id = free.expect("there are more candidates than images and files");
         self.used.insert(id);
-        Ok(ImageSlot { id, taken_ms: dates.new_ms })
+        Ok(ImageIdAndDate { id, taken_ms: dates.new_ms })
     }
 
     /// Finds the stored image of this date that has the file's content, and marks it as matched.
-    async fn take_match(&mut self, file: &InputFile, taken_ms: i64) -> Result<Option<Id>, Failure> {
+    async fn claim_matching_image(&mut self, file: &InputFile, taken_ms: i64) -> Result<Option<Id>, Failure> {
         let key = (taken_ms, file.bytes);
         if !self.unmatched.contains_key(&key) {
-            let mut found = Vec::new();
+            let mut stored_images = Vec::new();
             if self.stored.iter().any(|image| (image.taken_ms, image.bytes) == key) {
-                let ids: Vec<Id> = self.candidates(taken_ms, file.bytes).filter(|id| self.used.contains(id)).collect();
+                let ids: Vec<Id> =
+                    self.candidate_ids(taken_ms, file.bytes).filter(|id| self.used.contains(id)).collect();
                 for id in ids {
-                    found.push((id, self.calls.image(id).await?.1.sha256.to_vec()));
+                    stored_images.push((id, self.calls.image(id).await?.1.sha256.to_vec()));
                 }
             }
-            self.unmatched.insert(key, found);
+            self.unmatched.insert(key, stored_images);
         }
         let Some(unmatched) = self.unmatched.get_mut(&key).filter(|images| !images.is_empty()) else { return Ok(None) };
         let own = sha256(file).await;
@@ -108,7 +109,7 @@ impl<'a> Series<'a> {
         Ok(same.map(|at| unmatched.remove(at).0))
     }
 
-    fn candidates(&self, taken_ms: i64, bytes: u64) -> impl Iterator<Item = Id> {
+    fn candidate_ids(&self, taken_ms: i64, bytes: u64) -> impl Iterator<Item = Id> {
         (0..=self.count_max).map(move |nth| image_id(self.patient, self.kind, taken_ms, bytes, nth))
     }
 }

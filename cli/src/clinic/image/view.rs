@@ -9,9 +9,9 @@ use crate::session::ids;
 use crate::session::names::Names;
 use crate::time;
 use crate::time::Zone;
-use plantao_client::images::{PutError, is_new, name, provisional_request_id};
+use plantao_client::images::{PutError, is_new_image, mime_type, provisional_request_id};
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, say, size};
+use plantao_messages::{Lang, format_size, say};
 use plantao_net::id::Id;
 use plantao_proto::public::v1::{
     AsOf, Image, ImageCommitted, ImageCopy, ImageHeader, ImageStatus, MediaType, VerifyImageResponse,
@@ -51,8 +51,8 @@ impl UploadTotals {
         let mut totals = Self { skipped, elapsed, ..Self::default() };
         for put in puts {
             match &put.result {
-                Ok(committed) if waiting_request(committed).is_some() => totals.provisional += 1,
-                Ok(committed) if is_new(committed) => {
+                Ok(committed) if outbox_request_id(committed).is_some() => totals.provisional += 1,
+                Ok(committed) if is_new_image(committed) => {
                     totals.put += 1;
                     totals.bytes += put.bytes;
                 }
@@ -64,7 +64,7 @@ impl UploadTotals {
     }
 
     /// Returns the throughput in bytes per second.
-    pub(super) fn rate(&self) -> u64 {
+    pub(super) fn bytes_per_second(&self) -> u64 {
         (self.bytes as f64 / self.elapsed.as_secs_f64().max(1e-3)) as u64
     }
 }
@@ -76,7 +76,7 @@ fn off_site_wait_ms(image: &Image, now_ms: i64) -> Option<u64> {
 }
 
 /// The request with which a file waits in an outbox; `None` if the file is acknowledged.
-pub(in crate::clinic) fn waiting_request(committed: &ImageCommitted) -> Option<Id> {
+pub(in crate::clinic) fn outbox_request_id(committed: &ImageCommitted) -> Option<Id> {
     let image = committed.image.as_ref().filter(|image| image.provisional)?;
     Id::from_wire(&image.id).ok().map(provisional_request_id)
 }
@@ -87,14 +87,14 @@ pub(super) fn is_for_treatment_only(image: &Image) -> bool {
 }
 
 /// Adds a footnote about the restriction if the table has an image that is for treatment only.
-fn with_restriction<'a>(mut table: Table, lang: Lang, mut images: impl Iterator<Item = &'a Image>) -> Table {
+fn with_restriction_footnote<'a>(mut table: Table, lang: Lang, mut images: impl Iterator<Item = &'a Image>) -> Table {
     if images.any(is_for_treatment_only) {
         table.footer.push(say!(lang, "image-treatment-only"));
     }
     table
 }
 
-fn kind(image: &Image, lang: Lang) -> Cell {
+fn kind_cell(image: &Image, lang: Lang) -> Cell {
     let kind = say!(lang, "audit-key", key = image.kind);
     if is_for_treatment_only(image) {
         return Cell { text: format!("{kind} · {}", say!(lang, "image-without-consent")), tone: Tone::Warn };
@@ -102,7 +102,7 @@ fn kind(image: &Image, lang: Lang) -> Cell {
     kind.into()
 }
 
-fn status(image: &Image, now_ms: i64, lang: Lang) -> Cell {
+fn status_cell(image: &Image, now_ms: i64, lang: Lang) -> Cell {
     if image.provisional {
         return Cell { text: lang.word(Phrase("outbox-only-here")).to_owned(), tone: Tone::Warn };
     }
@@ -146,7 +146,7 @@ fn to_json(image: &Image, now_ms: i64) -> Object {
         visit_id: Option<String> = text_or_null(&ids::format_id(&image.visit_id)),
         consent_id: String = ids::format_id(&image.consent_id),
         image_kind: &str = &image.kind,
-        media_type: &str = name(image.media_type()),
+        media_type: &str = mime_type(image.media_type()),
         bytes: u64 = image.bytes,
         taken: Option<String> = time::rfc3339(image.taken_ms),
         committed: Option<String> = time::rfc3339(image.committed_ms),
@@ -164,14 +164,14 @@ fn to_json(image: &Image, now_ms: i64) -> Object {
     }
 }
 
-pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, now_ms: i64, images: &[Image]) -> Report {
+pub(super) fn list_report(lang: Lang, zone: &Zone, as_of: Option<&AsOf>, now_ms: i64, images: &[Image]) -> Report {
     let rows = images.iter().map(|image| {
         vec![
             zone.format_minute(image.taken_ms, lang).into(),
-            kind(image, lang),
-            name(image.media_type()).into(),
-            size(lang, image.bytes).into(),
-            status(image, now_ms, lang),
+            kind_cell(image, lang),
+            mime_type(image.media_type()).into(),
+            format_size(lang, image.bytes).into(),
+            status_cell(image, now_ms, lang),
             image.copies.to_string().into(),
             image.sites.to_string().into(),
             ids::format_id(&image.visit_id).into(),
@@ -191,9 +191,9 @@ pub(super) fn list(lang: Lang, zone: &Zone, at: Option<&AsOf>, now_ms: i64, imag
     ];
     Report {
         kind: "image_list",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many("images", images.iter().map(|image| to_json(image, now_ms)).collect()),
-        table: with_restriction(Table::new(columns, rows.collect()), lang, images.iter()),
+        table: with_restriction_footnote(Table::new(columns, rows.collect()), lang, images.iter()),
     }
 }
 
@@ -203,7 +203,7 @@ pub(super) struct ImageFormatter<'a> {
     pub(super) now_ms: i64,
 }
 
-pub(super) fn show(shown: &ImageFormatter<'_>, at: Option<&AsOf>, image: &Image, names: &Names) -> Report {
+pub(super) fn image_report(shown: &ImageFormatter<'_>, as_of: Option<&AsOf>, image: &Image, names: &Names) -> Report {
     let ImageFormatter { lang, zone, now_ms } = *shown;
     let item = object! {
         name: Option<String> = text_or_null(&image.name),
@@ -217,16 +217,16 @@ pub(super) fn show(shown: &ImageFormatter<'_>, at: Option<&AsOf>, image: &Image,
     };
     let mut fields: Vec<(Phrase, Cell)> = vec![
         (Phrase("id"), ids::format_id(&image.id).into()),
-        (Phrase("patient"), names.of(&image.patient_id).into()),
-        (Phrase("unit"), names.of(&image.unit_id).into()),
+        (Phrase("patient"), names.name_or_id(&image.patient_id).into()),
+        (Phrase("unit"), names.name_or_id(&image.unit_id).into()),
         (Phrase("consent"), consent.into()),
         (Phrase("visit"), ids::format_id(&image.visit_id).into()),
         (Phrase("kind"), say!(lang, "audit-key", key = image.kind).into()),
-        (Phrase("media-type"), name(image.media_type()).into()),
-        (Phrase("size"), size(lang, image.bytes).into()),
+        (Phrase("media-type"), mime_type(image.media_type()).into()),
+        (Phrase("size"), format_size(lang, image.bytes).into()),
         (Phrase("taken"), zone.format_minute(image.taken_ms, lang).into()),
         (Phrase("committed"), zone.format_minute(image.committed_ms, lang).into()),
-        (Phrase("state"), status(image, now_ms, lang)),
+        (Phrase("state"), status_cell(image, now_ms, lang)),
         (Phrase("copies"), image.copies.to_string().into()),
         (Phrase("sites"), image.sites.to_string().into()),
         (Phrase("author"), ids::format_id(&image.sender_id).into()),
@@ -235,18 +235,18 @@ pub(super) fn show(shown: &ImageFormatter<'_>, at: Option<&AsOf>, image: &Image,
         (Phrase("remarks"), image.remarks.as_str().into()),
     ];
     fields.retain(|(_, cell)| !cell.text.is_empty());
-    let table = with_restriction(Table::pairs(lang, fields), lang, std::iter::once(image));
-    Report { kind: "image", head: list_head(at), items: Items::One("image", item), table }
+    let table = with_restriction_footnote(Table::pairs(lang, fields), lang, std::iter::once(image));
+    Report { kind: "image", head: list_head(as_of), items: Items::One("image", item), table }
 }
 
 fn upload_json(put: &UploadResult) -> Object {
     let (outcome, details) = match &put.result {
         Ok(committed) => {
             let image = committed.image.clone().unwrap_or_default();
-            let request_id = waiting_request(committed);
+            let request_id = outbox_request_id(committed);
             let outcome = match request_id {
                 Some(_) => "provisional",
-                None if is_new(committed) => "stored",
+                None if is_new_image(committed) => "stored",
                 None => "unchanged",
             };
             let details = object! {
@@ -265,7 +265,7 @@ fn upload_json(put: &UploadResult) -> Object {
                 why: String = error.to_string(),
                 help: &str = error.help(),
             };
-            (if error.is_unknown() { "unknown" } else { "failed" }, details)
+            (if error.is_outcome_unknown() { "unknown" } else { "failed" }, details)
         }
     };
     object! {
@@ -282,12 +282,12 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &Uploa
         let (outcome, state, copies) = match &put.result {
             Ok(committed) => {
                 let image = committed.image.clone().unwrap_or_default();
-                let word = match is_new(committed) {
+                let word = match is_new_image(committed) {
                     _ if image.provisional => Phrase("outbox-provisional"),
                     true => Phrase("stored"),
                     false => Phrase("already-so"),
                 };
-                (lang.word(word).into(), status(&image, now_ms, lang), image.copies.to_string())
+                (lang.word(word).into(), status_cell(&image, now_ms, lang), image.copies.to_string())
             }
             Err(PutError::Waiting { .. }) => {
                 let failed = Cell { text: lang.word(Phrase("not-stored")).to_owned(), tone: Tone::Bad };
@@ -303,11 +303,11 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &Uploa
             outcome,
             state,
             copies.into(),
-            size(lang, put.bytes).into(),
+            format_size(lang, put.bytes).into(),
             put.id.to_string().into(),
         ];
         if totals.provisional > 0 {
-            let request = put.result.as_ref().ok().and_then(waiting_request);
+            let request = put.result.as_ref().ok().and_then(outbox_request_id);
             cells.push(request.map(|id| id.to_string()).unwrap_or_default().into());
         }
         cells
@@ -320,7 +320,7 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &Uploa
         skipped_files: &[String] = &totals.skipped,
         stored_bytes: u64 = totals.bytes,
         elapsed_ms: u64 = u64::try_from(totals.elapsed.as_millis()).unwrap_or(u64::MAX),
-        bytes_per_second: u64 = totals.rate(),
+        bytes_per_second: u64 = totals.bytes_per_second(),
     };
     let mut columns = vec![
         Column::left(Phrase("file")),
@@ -341,13 +341,13 @@ pub(super) fn put(lang: Lang, now_ms: i64, puts: &[UploadResult], totals: &Uploa
 
 pub(super) fn get_report(lang: Lang, files: &[(Id, PathBuf, ImageHeader)]) -> Report {
     let rows = files.iter().map(|(id, path, header)| {
-        vec![path.display().to_string().into(), size(lang, header.length).into(), id.to_string().into()]
+        vec![path.display().to_string().into(), format_size(lang, header.length).into(), id.to_string().into()]
     });
     let items = files.iter().map(|(id, path, header)| {
         object! {
             id: String = id.to_string(),
             file: String = path.display().to_string(),
-            media_type: &str = name(header.media_type()),
+            media_type: &str = mime_type(header.media_type()),
             bytes: u64 = header.length,
             offset: u64 = header.offset,
             sha256: Option<String> = text_or_null(
@@ -362,11 +362,11 @@ pub(super) fn get_report(lang: Lang, files: &[(Id, PathBuf, ImageHeader)]) -> Re
         kind: "image_get",
         head: Object::default(),
         items: Items::Many("files", items.collect()),
-        table: with_restriction(Table::new(columns, rows.collect()), lang, images),
+        table: with_restriction_footnote(Table::new(columns, rows.collect()), lang, images),
     }
 }
 
-pub(super) fn verify(lang: Lang, now_ms: i64, answer: &VerifyImageResponse) -> Report {
+pub(super) fn verify_report(lang: Lang, now_ms: i64, answer: &VerifyImageResponse) -> Report {
     let yes = |it: bool| lang.word(if it { Phrase("yes") } else { Phrase("no") }).to_owned();
     let count =
         |number: u32, tone: Tone| Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { tone } };
@@ -470,10 +470,10 @@ pub(crate) mod samples {
         }
     }
 
-    pub(crate) fn list(lang: Lang) -> Report {
+    pub(crate) fn list_report(lang: Lang) -> Report {
         use ImageStatus::{AtRisk, Committed, Protected, Replicated};
         let images = [image(3, Protected), image(5, Replicated), image(6, Committed), image(7, AtRisk)];
-        super::list(lang, &zone(), Some(&sample_as_of()), SAMPLE_TIME_MS, &images)
+        super::list_report(lang, &zone(), Some(&sample_as_of()), SAMPLE_TIME_MS, &images)
     }
 
     fn image_with_metadata() -> Image {
@@ -482,9 +482,9 @@ pub(crate) mod samples {
         Image { sha256, name, remarks, ..image(3, ImageStatus::Replicated) }
     }
 
-    pub(crate) fn show(lang: Lang) -> Report {
+    pub(crate) fn image_report(lang: Lang) -> Report {
         let shown = ImageFormatter { lang, zone: &zone(), now_ms: SAMPLE_TIME_MS };
-        super::show(
+        super::image_report(
             &shown,
             Some(&sample_as_of()),
             &image_with_metadata(),
@@ -512,7 +512,7 @@ pub(crate) mod samples {
             code: 1302,
             message: "the consent does not cover clinical images of this patient now\u{1b}".into(),
             help: "grant another".into(),
-            held: None,
+            slot_conflict: None,
             current_version: None,
             existing_patient: None,
             index: 41,
@@ -542,7 +542,7 @@ pub(crate) mod samples {
         get_report(lang, &[(id, format!("fotos/{id}.jpg").into(), header)])
     }
 
-    pub(super) fn answer(bad: u32, unknown: u32, whole: bool) -> VerifyImageResponse {
+    pub(super) fn response(bad: u32, unknown: u32, whole: bool) -> VerifyImageResponse {
         let copy = |node_id, site: &str, off_site, bad, unknown| ImageCopy {
             node_id,
             site: site.into(),
@@ -560,8 +560,8 @@ pub(crate) mod samples {
         VerifyImageResponse { as_of: Some(sample_as_of()), image: Some(image_with_metadata()), whole, copies }
     }
 
-    pub(crate) fn verify(lang: Lang) -> Report {
-        super::verify(lang, SAMPLE_TIME_MS, &answer(1, 2, true))
+    pub(crate) fn verify_report(lang: Lang) -> Report {
+        super::verify_report(lang, SAMPLE_TIME_MS, &response(1, 2, true))
     }
 }
 
@@ -572,9 +572,9 @@ mod tests {
 
     #[test]
     fn damaged_image_never_exits_with_0() {
-        assert_eq!(verify_exit_code(&samples::answer(0, 0, true)).unwrap(), Exit::Done);
-        assert_eq!(verify_exit_code(&samples::answer(0, 1, true)).unwrap(), Exit::Partial);
-        assert_eq!(verify_exit_code(&samples::answer(1, 0, true)).unwrap_err().exit(), Exit::Integrity);
-        assert_eq!(verify_exit_code(&samples::answer(0, 0, false)).unwrap_err().exit(), Exit::Integrity);
+        assert_eq!(verify_exit_code(&samples::response(0, 0, true)).unwrap(), Exit::Done);
+        assert_eq!(verify_exit_code(&samples::response(0, 1, true)).unwrap(), Exit::Partial);
+        assert_eq!(verify_exit_code(&samples::response(1, 0, true)).unwrap_err().exit(), Exit::Integrity);
+        assert_eq!(verify_exit_code(&samples::response(0, 0, false)).unwrap_err().exit(), Exit::Integrity);
     }
 }

@@ -125,9 +125,7 @@ impl FileArgs {
 
 /// A folder may be called `list` or `undo`. This gives each reading of the command line in which such a word is an existing
 /// folder, together with that folder's path.
-pub(crate) fn interpretations_with_folder_as_path(
-    arguments: &[OsString],
-) -> impl Iterator<Item = (Vec<OsString>, PathBuf)> {
+pub(crate) fn folder_interpretations(arguments: &[OsString]) -> impl Iterator<Item = (Vec<OsString>, PathBuf)> {
     let after_import = arguments.iter().enumerate().skip_while(|(_, word)| *word != "import");
     let folders = after_import.filter(|(_, word)| (*word == "list" || *word == "undo") && Path::new(word).is_dir());
     folders.map(|(at, word)| {

@@ -80,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_explicit_answer_joins_two_patients() {
+    fn only_an_explicit_answer_marks_patients_as_the_same() {
         assert_eq!(parse_answer("M", Lang::PtBr), Some(MatchAnswer::Decided(PatientDecision::SamePerson)));
         assert_eq!(parse_answer("other", Lang::En), Some(MatchAnswer::Decided(PatientDecision::OtherPerson)));
         assert_eq!(parse_answer("", Lang::PtBr), Some(MatchAnswer::Skip));

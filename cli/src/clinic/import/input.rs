@@ -16,7 +16,7 @@ const CORRECTIONS_BYTES_MAX: u64 = 1 << 20;
 const FORMAT_SNIFF_BYTES: u64 = 16 << 10;
 
 /// Reads every file once. A correction that matches nothing is an error, because its column would be silently misread.
-pub(super) async fn open(
+pub(super) async fn open_export(
     args: &FileArgs,
     corrections: &Corrections,
     session: &Session,
@@ -25,13 +25,13 @@ pub(super) async fn open(
     let meter = ProgressMeter::for_first_pass(session);
     let options = ExportOptions { corrections: corrections.clone(), ..ExportOptions::default() };
     let opened = tokio::task::spawn_blocking(move || {
-        let total = bytes_to_read(&named);
+        let total = estimate_bytes_to_read(&named);
         // If the estimate was too low, the total grows to stay slightly ahead of the progress.
         Export::open(&named, options, &|bytes| meter.set(bytes, total.max(bytes + bytes / 20)))
     });
     let opened = opened.await.map_err(|error| Failure::Other { why: error_chain(&error) })?;
     let export = opened.map_err(|error| failures::import_failure(error.into(), args, session.out.lang))?;
-    let unused = corrections.unused(export.outlines());
+    let unused = corrections.unused_corrections(export.outlines());
     if !unused.is_empty() {
         return Err(ImportObstacle::UnusedCorrections.into_failure(unused.join(", ")));
     }
@@ -46,7 +46,7 @@ pub(super) fn read_corrections(args: &FileArgs) -> Result<Corrections, Failure> 
 }
 
 /// Estimates the work, for the remaining time. An unreadable file counts as zero, and the import itself reports it.
-fn bytes_to_read(paths: &[PathBuf]) -> u64 {
+fn estimate_bytes_to_read(paths: &[PathBuf]) -> u64 {
     let files = paths.iter().filter_map(|path| Some((path, fs::metadata(path).ok().filter(fs::Metadata::is_file)?)));
     let mut bytes = files.map(|(path, file)| estimate_first_pass_bytes(path, file.len())).fold(0, u64::saturating_add);
     let mut folders = paths.to_vec();
@@ -55,8 +55,8 @@ fn bytes_to_read(paths: &[PathBuf]) -> u64 {
         for entry in fs::read_dir(folder).into_iter().flatten().flatten().take(entries_left) {
             entries_left -= 1;
             match entry.metadata() {
-                Ok(found) if found.is_dir() => folders.push(entry.path()),
-                Ok(found) => bytes = bytes.saturating_add(estimate_first_pass_bytes(&entry.path(), found.len())),
+                Ok(metadata) if metadata.is_dir() => folders.push(entry.path()),
+                Ok(metadata) => bytes = bytes.saturating_add(estimate_first_pass_bytes(&entry.path(), metadata.len())),
                 Err(_) => {}
             }
         }

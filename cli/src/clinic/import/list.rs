@@ -1,7 +1,7 @@
 //! `plantao import list`: the imports that the cluster has recorded, and the sources that it expects regularly.
 
 use super::args::FileArgs;
-use super::view::count;
+use super::view::count_cell;
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
 use crate::output::json::list_head;
@@ -11,7 +11,7 @@ use crate::session::{Session, ids};
 use crate::time;
 use crate::time::Zone;
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, say, span};
+use plantao_messages::{Lang, format_span, say};
 use plantao_net::id::Id;
 use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_proto::public::v1::{
@@ -26,48 +26,48 @@ const PAGE_ITEMS: u32 = 500;
 pub(super) const IMPORTS_MAX: u32 = 50_000;
 
 pub(super) async fn run(limit: u32, session: &Session) -> Result<Exit, Failure> {
-    let listed = fetch(&session.cluster_without_provisional()?, limit.min(IMPORTS_MAX)).await?;
-    session.print_list(&view(session.out.lang, &session.zone, &listed))
+    let response = fetch_imports(&session.cluster_without_provisional()?, limit.min(IMPORTS_MAX)).await?;
+    session.print_list(&import_list_report(session.out.lang, &session.zone, &response))
 }
 
 /// Returns the newest `limit` imports as one response, whose page token is empty if there are no more.
-pub(super) async fn fetch(calls: &ClusterCalls, limit: u32) -> Result<ListImportsResponse, Failure> {
+pub(super) async fn fetch_imports(calls: &ClusterCalls, limit: u32) -> Result<ListImportsResponse, Failure> {
     let page = |size: u32, token| async move {
         let request = ListImportsRequest { read: Some(calls.read_options()), page: Some(Page { size, token }) };
         calls.client().list_imports(request).await
     };
-    let mut listed = page(limit.min(PAGE_ITEMS), Default::default()).await?;
+    let mut response = page(limit.min(PAGE_ITEMS), Default::default()).await?;
     for _ in 0..IMPORTS_MAX / PAGE_ITEMS {
-        let missing = limit.saturating_sub(u32::try_from(listed.imports.len()).unwrap_or(u32::MAX));
-        if missing == 0 || listed.next_page_token.is_empty() {
+        let missing = limit.saturating_sub(u32::try_from(response.imports.len()).unwrap_or(u32::MAX));
+        if missing == 0 || response.next_page_token.is_empty() {
             break;
         }
-        let next = page(missing.min(PAGE_ITEMS), listed.next_page_token).await?;
-        listed.imports.extend(next.imports);
-        listed.next_page_token = next.next_page_token;
+        let next = page(missing.min(PAGE_ITEMS), response.next_page_token).await?;
+        response.imports.extend(next.imports);
+        response.next_page_token = next.next_page_token;
     }
-    Ok(listed)
+    Ok(response)
 }
 
 /// Handles `--every 0` without files: the cluster stops expecting the source.
-pub(super) async fn end_source(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn stop_expecting_source(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster_without_provisional()?;
     let lang = session.out.lang;
     let source = args.source.clone().unwrap_or_default();
-    let asked = GetSourceRequest { read: Some(calls.read_options()), name: source.clone(), ..Default::default() };
-    let has_shortfall = calls.client().get_source(asked).await.is_ok_and(|it| {
+    let query = GetSourceRequest { read: Some(calls.read_options()), name: source.clone(), ..Default::default() };
+    let has_shortfall = calls.client().get_source(query).await.is_ok_and(|it| {
         it.shortfall.unwrap_or_default() != Shortfall::default()
             || it.open_titles.iter().any(|title| title == OPEN_QUESTIONS)
     });
     // A mistyped name must not look like success.
-    if !has_shortfall && !fetch(&calls, 1).await?.sources.iter().any(|expected| expected.name == source) {
+    if !has_shortfall && !fetch_imports(&calls, 1).await?.sources.iter().any(|expected| expected.name == source) {
         return Err(Failure::NotFoundOnNode { why: Phrase("cli-no-such-source-expected").to_string() });
     }
     if args.dry_run {
         session.out.print_remark(&say!(lang, "import-dry-run"));
         return Ok(Exit::Done);
     }
-    let said = say!(lang, "import-source-ended", name = source_name(&source, lang));
+    let message = say!(lang, "import-source-ended", name = source_name(&source, lang));
     if has_shortfall {
         let request = NoteSourceRequest {
             name: source.clone(),
@@ -77,17 +77,18 @@ pub(super) async fn end_source(args: &FileArgs, session: &Session) -> Result<Exi
         };
         calls.client().note_source(request).await?;
     }
-    let id = Id::in_order(SystemTime::now()).map_err(|error| Failure::Other { why: error_chain(&error) })?.to_wire();
+    let id =
+        Id::new_time_ordered(SystemTime::now()).map_err(|error| Failure::Other { why: error_chain(&error) })?.to_wire();
     let import = Import { id, source, every_ms: Some(0), is_finished: true, ..Import::default() };
     calls.client().note_import(NoteImportRequest { header: None, import: Some(import) }).await?;
     if session.out.format.is_json() {
-        session.out.print_report(&view(lang, &session.zone, &fetch(&calls, 1).await?))?;
+        session.out.print_report(&import_list_report(lang, &session.zone, &fetch_imports(&calls, 1).await?))?;
     }
-    session.advise(&said);
+    session.print_hint(&message);
     Ok(Exit::Done)
 }
 
-pub(super) fn view(lang: Lang, zone: &Zone, listed: &ListImportsResponse) -> Report {
+pub(super) fn import_list_report(lang: Lang, zone: &Zone, response: &ListImportsResponse) -> Report {
     let columns = vec![
         Column::left(Phrase("id")),
         Column::left(Phrase("start")),
@@ -108,26 +109,26 @@ pub(super) fn view(lang: Lang, zone: &Zone, listed: &ListImportsResponse) -> Rep
             ids::format_id(&import.id).into(),
             zone.format_minute(import.begun_ms, lang).into(),
             import.source.as_str().into(),
-            count(import.created, Tone::Plain),
-            count(import.changed, Tone::Plain),
-            count(import.problems, Tone::Warn),
+            count_cell(import.created, Tone::Plain),
+            count_cell(import.changed, Tone::Plain),
+            count_cell(import.problems, Tone::Warn),
             Cell { text: lang.word(state).to_owned(), tone },
             import.author_name.as_str().into(),
         ]
     };
-    let has_more = !listed.next_page_token.is_empty();
+    let has_more = !response.next_page_token.is_empty();
     let mut footer: Vec<String> = has_more.then(|| say!(lang, "import-more-imports")).into_iter().collect();
-    footer.extend(listed.sources.iter().map(|source| source_line(source, zone, lang)));
+    footer.extend(response.sources.iter().map(|source| source_line(source, zone, lang)));
     let head = object! {
         has_more: bool = has_more,
-        sources: Vec<Object> = listed.sources.iter().map(source_json).collect(),
-        ..list_head(listed.as_of.as_ref()),
+        sources: Vec<Object> = response.sources.iter().map(source_json).collect(),
+        ..list_head(response.as_of.as_ref()),
     };
     Report {
         kind: "import_list",
         head,
-        items: Items::Many("imports", listed.imports.iter().map(import_json).collect()),
-        table: Table { footer, ..Table::new(columns, listed.imports.iter().map(row).collect()) },
+        items: Items::Many("imports", response.imports.iter().map(import_json).collect()),
+        table: Table { footer, ..Table::new(columns, response.imports.iter().map(row).collect()) },
     }
 }
 
@@ -137,7 +138,7 @@ pub(super) fn source_name(name: &str, lang: Lang) -> String {
 
 fn source_line(source: &RegularSource, zone: &Zone, lang: Lang) -> String {
     let name = source_name(&source.name, lang);
-    let every = span(source.every_ms.unsigned_abs());
+    let every = format_span(source.every_ms.unsigned_abs());
     let last = zone.format_minute(source.last_ms, lang);
     if source.is_late {
         say!(lang, "import-source-late", name, every, last)

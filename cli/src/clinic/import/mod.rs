@@ -22,7 +22,7 @@ mod undo;
 mod view;
 mod words;
 
-pub(crate) use args::{ImportArgs, interpretations_with_folder_as_path};
+pub(crate) use args::{ImportArgs, folder_interpretations};
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -48,7 +48,7 @@ pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
         Some(ImportCommand::List { limit }) => list::run(limit, session).await,
         Some(ImportCommand::Undo(args)) => undo::run(args, session).await,
         None if files.paths.is_empty() && files.every == Some(Duration::ZERO) && !files.print_columns => {
-            list::end_source(&files, session).await
+            list::stop_expecting_source(&files, session).await
         }
         None if files.paths.is_empty() => {
             let why = Phrase("cli-name-files-to-import").to_string();
@@ -56,7 +56,7 @@ pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
         }
         None if files.print_columns => {
             let corrections = input::read_corrections(&files)?;
-            let export = input::open(&files, &corrections, session).await?;
+            let export = input::open_export(&files, &corrections, session).await?;
             session.out.write_raw(corrections.to_toml(export.outlines()).as_bytes())?;
             Ok(Exit::Done)
         }
@@ -67,11 +67,12 @@ pub(crate) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
 async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
     let mut options = args.options()?;
     // Without the flag, each unit's own zone counts.
-    options.zone = session.global.zone.as_deref().and_then(SourceZone::named);
+    options.zone = session.global.zone.as_deref().and_then(SourceZone::from_iana_name);
     let calls = session.cluster_without_provisional()?;
     let corrections = input::read_corrections(args)?;
     let earlier = Importer::new(calls.client()).with_options(options.clone()).remembered_corrections().await;
-    let export = input::open(args, &corrections.layer_over(earlier.clone().unwrap_or_default()), session).await?;
+    let export =
+        input::open_export(args, &corrections.layer_over(earlier.clone().unwrap_or_default()), session).await?;
     let refused =
         args.refused.as_deref().map(|path| refused_rows::RefusedRowsFolder::prepare(path, &args.paths)).transpose()?;
     let lang = session.out.lang;
@@ -90,13 +91,13 @@ async fn import(args: &FileArgs, session: &Session) -> Result<Exit, Failure> {
         drop(meter);
         let (proofs, proof_failure) =
             proofs.map_or_else(|failure| (ImportChecks::default(), Some(failure)), |it| (it, None));
-        let written = refused.as_ref().map(|folder| folder.write(&export, &report, lang));
+        let written = refused.as_ref().map(|folder| folder.replace_output(&export, &report, lang));
 
-        explanation::files(&report, lang).iter().for_each(|line| session.advise(line));
-        session.out.print_report(&view::report(lang, &report, &proofs))?;
+        explanation::files(&report, lang).iter().for_each(|line| session.print_hint(line));
+        session.out.print_report(&view::import_report(lang, &report, &proofs))?;
         if report.appointments.new > 0 && !report.units_without_zone.is_empty() {
             let units = Vec::from_iter(report.units_without_zone.iter().map(String::as_str)).join(", ");
-            session.advise(&say!(lang, "cli-zone-assumed", units));
+            session.print_hint(&say!(lang, "cli-zone-assumed", units));
         }
         let lines = match &written {
             Some(Ok(lines)) => lines.clone(),

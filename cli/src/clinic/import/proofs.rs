@@ -32,14 +32,14 @@ impl ImportChecks {
         on_progress: OnProgress<'_>,
     ) -> Result<Self, Failure> {
         let cluster = calls.client();
-        let mut proofs = Self::default();
+        let mut checks = Self::default();
         if let Some(file) = &args.conflicting {
             let report = Box::pin(submit_conflicting_for_source(cluster, file, options.source.as_deref())).await;
-            proofs.conflicting = Some(report.map_err(|source| Failure::ReadFile { path: file.clone(), source })?);
+            checks.conflicting = Some(report.map_err(|source| Failure::ReadFile { path: file.clone(), source })?);
         }
         let addresses = if args.read_back { cluster.addresses() } else { Vec::new() };
         for address in addresses {
-            let Some(one) = cluster.only(address) else { continue };
+            let Some(one) = cluster.with_only_endpoint(address) else { continue };
             // The off-site node cannot decrypt, so it is skipped. An unreachable node is kept, so that its report shows the
             // failure.
             if one.get_condition(GetConditionRequest::default()).await.is_ok_and(|condition| !condition.unsealed) {
@@ -48,30 +48,31 @@ impl ImportChecks {
             let importer = Importer::new(&one).with_options(options.clone());
             let reports = Box::pin(importer.read_back(Arc::clone(export), calls.read_options(), on_progress)).await;
             let [records, images] = reports.map_err(|error| Failure::Other { why: error_chain(&error) })?;
-            proofs.read_back.push((address.to_owned(), records));
+            checks.read_back.push((address.to_owned(), records));
             if !is_empty(&images) {
-                proofs.images_read_back.push((address.to_owned(), images));
+                checks.images_read_back.push((address.to_owned(), images));
             }
         }
-        Ok(proofs)
+        Ok(checks)
     }
 
-    fn all_read_back(&self) -> impl Iterator<Item = &ReadBackReport> {
+    fn read_back_reports(&self) -> impl Iterator<Item = &ReadBackReport> {
         self.read_back.iter().chain(&self.images_read_back).map(|(_, report)| report)
     }
 
     pub(super) fn issues(&self) -> impl Iterator<Item = &Issue> {
         let conflicting = self.conflicting.iter().flat_map(|report| &report.issues);
-        self.all_read_back().flat_map(|report| &report.issues).chain(conflicting)
+        self.read_back_reports().flat_map(|report| &report.issues).chain(conflicting)
     }
 
     /// `--read-back` was asked for, and the files have no record and no image.
     pub(super) fn found_nothing_to_read(&self) -> bool {
-        !self.read_back.is_empty() && self.all_read_back().all(is_empty)
+        !self.read_back.is_empty() && self.read_back_reports().all(is_empty)
     }
 
     fn all_was_read(&self) -> bool {
-        !self.found_nothing_to_read() && self.all_read_back().all(|report| is_empty(report) || report.all_identical())
+        !self.found_nothing_to_read()
+            && self.read_back_reports().all(|report| is_empty(report) || report.all_identical())
     }
 
     fn conflicts_were_refused(&self) -> bool {
@@ -84,7 +85,7 @@ impl ImportChecks {
 
     /// Returns the exit code or the failure of the import command.
     pub(super) fn exit_code(&self, import: &ImportReport) -> Result<Exit, Failure> {
-        let count: u64 = self.all_read_back().map(|report| report.different.saturating_add(report.missing)).sum();
+        let count: u64 = self.read_back_reports().map(|report| report.different.saturating_add(report.missing)).sum();
         if count > 0 {
             return Err(Failure::ReadBackDiffers { count });
         }
@@ -104,7 +105,7 @@ fn is_empty(report: &ReadBackReport) -> bool {
 mod tests {
     use super::*;
 
-    fn at_one_node(expected: u64, different: u64) -> Vec<(String, ReadBackReport)> {
+    fn single_node_read_back(expected: u64, different: u64) -> Vec<(String, ReadBackReport)> {
         let report = ReadBackReport { expected, identical: expected - different, different, ..Default::default() };
         vec![("127.0.0.1:7101".into(), report)]
     }
@@ -112,14 +113,14 @@ mod tests {
     #[test]
     fn refused_rows_or_failed_checks_never_exit_with_0() {
         let clean = ImportReport::default();
-        let exit = |proofs: ImportChecks| proofs.exit_code(&clean).unwrap_or_else(|failure| failure.exit());
+        let exit = |checks: ImportChecks| checks.exit_code(&clean).unwrap_or_else(|failure| failure.exit());
         let read = |read_back, images_read_back| exit(ImportChecks { read_back, images_read_back, conflicting: None });
         assert_eq!(exit(ImportChecks::default()), Exit::Done);
-        assert_eq!(read(at_one_node(2, 0), Vec::new()), Exit::Done);
-        assert_eq!(read(at_one_node(2, 1), Vec::new()), Exit::Integrity);
-        assert_eq!(read(at_one_node(0, 0), at_one_node(2, 0)), Exit::Done);
-        assert_eq!(read(at_one_node(2, 0), at_one_node(2, 1)), Exit::Integrity);
-        assert_eq!(read(at_one_node(0, 0), Vec::new()), Exit::Partial);
+        assert_eq!(read(single_node_read_back(2, 0), Vec::new()), Exit::Done);
+        assert_eq!(read(single_node_read_back(2, 1), Vec::new()), Exit::Integrity);
+        assert_eq!(read(single_node_read_back(0, 0), single_node_read_back(2, 0)), Exit::Done);
+        assert_eq!(read(single_node_read_back(2, 0), single_node_read_back(2, 1)), Exit::Integrity);
+        assert_eq!(read(single_node_read_back(0, 0), Vec::new()), Exit::Partial);
         let accepted = ConflictReport { submitted: 1, accepted: 1, ..ConflictReport::default() };
         assert_eq!(exit(ImportChecks { conflicting: Some(accepted), ..ImportChecks::default() }), Exit::GoalNotMet);
 

@@ -4,7 +4,7 @@
 //! time of each file that was written. If any other file has the same name, the new file gets a number.
 
 use super::failures::ImportObstacle;
-use super::words::problem;
+use super::words::issue_to_problem;
 use crate::failure::Failure;
 use crate::output::escape::sanitize;
 use plantao_import::{ImportReport, Issue, IssueKind, RefusedRow};
@@ -49,40 +49,46 @@ impl RefusedRowsFolder {
     }
 
     /// Replaces the earlier output, and returns a sentence about each new file.
-    pub(super) fn write(&self, export: &Export, report: &ImportReport, lang: Lang) -> Result<Vec<String>, Failure> {
-        self.write_all(export, report, lang).map_err(|source| Failure::WriteFile { path: self.path.clone(), source })
+    pub(super) fn replace_output(
+        &self,
+        export: &Export,
+        report: &ImportReport,
+        lang: Lang,
+    ) -> Result<Vec<String>, Failure> {
+        self.write_files(export, report, lang).map_err(|source| Failure::WriteFile { path: self.path.clone(), source })
     }
 
-    fn write_all(&self, export: &Export, report: &ImportReport, lang: Lang) -> io::Result<Vec<String>> {
+    fn write_files(&self, export: &Export, report: &ImportReport, lang: Lang) -> io::Result<Vec<String>> {
         self.remove_earlier_output()?;
         let mut by_part: BTreeMap<u32, Vec<&RefusedRow>> = BTreeMap::new();
         for row in &report.refused_rows {
-            by_part.entry(row.place.part).or_default().push(row);
+            by_part.entry(row.position.part).or_default().push(row);
         }
         let reasons = RefusalReasons::new(report);
-        let mut said = Vec::new();
+        let mut messages = Vec::new();
         let mut others = reasons.unread_file_reasons();
         for (part, mut rows) in by_part {
-            rows.sort_by_key(|row| row.place.line);
-            rows.dedup_by_key(|row| row.place.line);
+            rows.sort_by_key(|row| row.position.line);
+            rows.dedup_by_key(|row| row.position.line);
             let Some(file) = report.files.get(part as usize) else { continue };
             if file.table.is_none() || !file.is_read {
-                others.extend(rows.iter().filter(|_| !file.needs_attention).map(|row| reasons.sentence(row)));
+                others.extend(rows.iter().filter(|_| !file.needs_attention).map(|row| reasons.reason_sentence(row)));
                 continue;
             }
-            let rows: Vec<(u32, String)> = rows.iter().map(|row| (row.place.line, reasons.cell(row))).collect();
-            let stem = format!("{}{SUFFIX}", stem(&file.file).trim_end_matches(SUFFIX));
-            let path = self.create(&stem, "csv", &|out| export.write_refused(part, &rows, out))?;
-            said.push(say!(lang, "import-refused-written", path = path.display(), rows = rows.len()));
+            let rows: Vec<(u32, String)> =
+                rows.iter().map(|row| (row.position.line, reasons.reason_cell(row))).collect();
+            let stem = format!("{}{SUFFIX}", output_file_stem(&file.file).trim_end_matches(SUFFIX));
+            let path = self.create_tracked_file(&stem, "csv", &|out| export.write_refused_rows(part, &rows, out))?;
+            messages.push(say!(lang, "import-refused-written", path = path.display(), rows = rows.len()));
         }
         if !others.is_empty() {
-            let path = self.create(LIST_STEM, "txt", &|out| {
+            let path = self.create_tracked_file(LIST_STEM, "txt", &|out| {
                 writeln!(out, "{}\n", say!(Lang::PtBr, "import-refused-list-title"))?;
                 others.iter().try_for_each(|sentence| writeln!(out, "{}", sanitize(sentence)))
             })?;
-            said.push(say!(lang, "import-refused-listed", path = path.display(), count = others.len()));
+            messages.push(say!(lang, "import-refused-listed", path = path.display(), count = others.len()));
         }
-        Ok(said)
+        Ok(messages)
     }
 
     fn remove_earlier_output(&self) -> io::Result<()> {
@@ -101,7 +107,12 @@ impl RefusedRowsFolder {
     }
 
     /// Writes a new file that only its owner can read, and records it in `MANIFEST_FILE`.
-    fn create(&self, stem: &str, ending: &str, fill: &dyn Fn(&mut dyn Write) -> io::Result<()>) -> io::Result<PathBuf> {
+    fn create_tracked_file(
+        &self,
+        stem: &str,
+        ending: &str,
+        fill: &dyn Fn(&mut dyn Write) -> io::Result<()>,
+    ) -> io::Result<PathBuf> {
         let numbered = (2..NUMBERS_MAX).map(|number| format!("{stem}-{number}.{ending}"));
         let mut paths = std::iter::once(format!("{stem}.{ending}")).chain(numbered).map(|name| self.path.join(name));
         let path = paths.find(|path| path.symlink_metadata().is_err()).ok_or(io::ErrorKind::AlreadyExists)?;
@@ -119,13 +130,13 @@ impl RefusedRowsFolder {
 
 /// Returns the file's line in `MANIFEST_FILE`: size, modification time and name. Saving the file changes the line.
 fn manifest_line(path: &Path) -> io::Result<String> {
-    let found = path.symlink_metadata()?;
+    let metadata = path.symlink_metadata()?;
     let name = path.file_name().unwrap_or_default().display();
-    Ok(format!("{} {}.{:09} {name}", found.len(), found.mtime(), found.mtime_nsec()))
+    Ok(format!("{} {}.{:09} {name}", metadata.len(), metadata.mtime(), metadata.mtime_nsec()))
 }
 
 /// Returns `clinica-Agenda` for `2026/clinica.xlsx#Agenda`. The result is a plain file name, whatever the export calls its file.
-fn stem(part: &str) -> String {
+fn output_file_stem(part: &str) -> String {
     let name = part.rsplit('/').next().unwrap_or(part);
     let (file, sheet) = name.split_once('#').unwrap_or((name, ""));
     let file = file.rsplit_once('.').map_or(file, |(stem, _)| stem);
@@ -146,17 +157,17 @@ impl<'a> RefusalReasons<'a> {
     }
 
     fn problem(&self, row: &RefusedRow) -> ImportProblem<'a> {
-        let ExportPosition { part, line } = row.place;
+        let ExportPosition { part, line } = row.position;
         let Some(file) = self.report.files.get(part as usize) else { return ImportProblem::default() };
         if let Some(issue) = self.issues.get(&(file.file.as_str(), u64::from(line))) {
-            return problem(issue);
+            return issue_to_problem(issue);
         }
         let column = file.table.as_ref().zip(row.column).and_then(|(layout, at)| layout.columns.get(usize::from(at)));
         let column = column.map(|column| column.title.as_str());
         ImportProblem { file: &file.file, line: line.into(), column, code: row.code, ..ImportProblem::default() }
     }
 
-    fn cell(&self, row: &RefusedRow) -> String {
+    fn reason_cell(&self, row: &RefusedRow) -> String {
         match self.problem(row) {
             ImportProblem { code: None, ref why, .. } if *why == Text::default() => {
                 say!(Lang::PtBr, "import-unexplained")
@@ -165,8 +176,12 @@ impl<'a> RefusalReasons<'a> {
         }
     }
 
-    fn sentence(&self, row: &RefusedRow) -> String {
-        format!("{}: {}", ImportProblem { column: None, ..self.problem(row) }.place(STAFF_MEDIUM), self.cell(row))
+    fn reason_sentence(&self, row: &RefusedRow) -> String {
+        format!(
+            "{}: {}",
+            ImportProblem { column: None, ..self.problem(row) }.location(STAFF_MEDIUM),
+            self.reason_cell(row)
+        )
     }
 
     fn unread_file_reasons(&self) -> Vec<String> {
@@ -174,14 +189,14 @@ impl<'a> RefusalReasons<'a> {
         let issues: HashMap<&str, &Issue> = unread.map(|issue| (issue.file.as_str(), issue)).collect();
         let files = self.report.files.iter().filter(|file| file.needs_attention);
         let problems = files.map(|file| match issues.get(file.file.as_str()) {
-            Some(issue) => problem(issue),
+            Some(issue) => issue_to_problem(issue),
             None => ImportProblem { file: &file.file, code: file.code, ..ImportProblem::default() },
         });
         problems
             .map(|it| {
                 format!(
                     "{}: {}",
-                    ImportProblem { column: None, ..it.clone() }.place(STAFF_MEDIUM),
+                    ImportProblem { column: None, ..it.clone() }.location(STAFF_MEDIUM),
                     it.reason(STAFF_MEDIUM)
                 )
             })
@@ -196,11 +211,11 @@ mod tests {
     use crate::exit::Exit;
 
     fn put(folder: &RefusedRowsFolder, stem: &str) -> PathBuf {
-        folder.create(stem, "csv", &|out| out.write_all(b"Nome\nAna\n")).unwrap()
+        folder.create_tracked_file(stem, "csv", &|out| out.write_all(b"Nome\nAna\n")).unwrap()
     }
 
     #[test]
-    fn a_later_run_replaces_only_its_own_untouched_output() {
+    fn rerun_replaces_only_unmodified_output_files() {
         let place = tempfile::tempdir().unwrap();
         let path = place.path().join("recusados");
         let folder = RefusedRowsFolder::prepare(&path, &[]).unwrap();
@@ -218,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_inside_the_input_is_refused_also_through_a_link() {
+    fn output_folder_inside_the_input_is_refused_even_via_symlink() {
         let place = tempfile::tempdir().unwrap();
         let input = place.path().join("clinica");
         fs::create_dir(&input).unwrap();
@@ -234,8 +249,8 @@ mod tests {
 
     #[test]
     fn output_name_is_a_plain_file_name() {
-        assert_eq!(stem("2026/clínica.xlsx#Agenda de maio"), "clínica-Agenda-de-maio");
-        assert_eq!(stem("a.zip/..\\..\\x\u{1b}y.csv"), "x-y");
-        assert_eq!(stem("../.csv"), "planilha");
+        assert_eq!(output_file_stem("2026/clínica.xlsx#Agenda de maio"), "clínica-Agenda-de-maio");
+        assert_eq!(output_file_stem("a.zip/..\\..\\x\u{1b}y.csv"), "x-y");
+        assert_eq!(output_file_stem("../.csv"), "planilha");
     }
 }

@@ -62,7 +62,7 @@ fn patients_table() -> FileReport {
     let table = Some(TableLayout {
         kind: Some(TableKind::Patients),
         header_line: 1,
-        open_line: None,
+        unterminated_line: None,
         columns,
         questions: Default::default(),
     });
@@ -131,13 +131,13 @@ fn large_report() -> ImportReport {
     report
 }
 
-pub(crate) fn some_refused(lang: Lang) -> Report {
-    view::report(lang, &small_report(), &ImportChecks::default())
+pub(crate) fn partly_refused_report(lang: Lang) -> Report {
+    view::import_report(lang, &small_report(), &ImportChecks::default())
 }
 
 pub(crate) fn conflicting(lang: Lang) -> Report {
     let conflicting = Some(ConflictReport { submitted: 300, refused: 299, accepted: 1, ..Default::default() });
-    view::report(lang, &ImportReport::default(), &ImportChecks { conflicting, ..ImportChecks::default() })
+    view::import_report(lang, &ImportReport::default(), &ImportChecks { conflicting, ..ImportChecks::default() })
 }
 
 /// The text on standard error, in both languages.
@@ -160,7 +160,7 @@ pub(crate) fn explanations() -> String {
     text
 }
 
-fn nightly() -> Import {
+fn nightly_import() -> Import {
     Import {
         id: id(7),
         source: "clinicorp".into(),
@@ -176,7 +176,7 @@ fn nightly() -> Import {
     }
 }
 
-pub(crate) fn listed(lang: Lang) -> Report {
+pub(crate) fn import_list_report(lang: Lang) -> Report {
     let first = Import {
         id: id(6),
         begun_ms: SAMPLE_TIME_MS - DAY_MS,
@@ -190,11 +190,11 @@ pub(crate) fn listed(lang: Lang) -> Report {
         last_ms: SAMPLE_TIME_MS - 3 * DAY_MS,
         is_late: true,
     };
-    let (as_of, imports, sources) = (Some(sample_as_of()), vec![nightly(), first], vec![late]);
-    list::view(lang, &zone(), &ListImportsResponse { as_of, imports, sources, ..Default::default() })
+    let (as_of, imports, sources) = (Some(sample_as_of()), vec![nightly_import(), first], vec![late]);
+    list::import_list_report(lang, &zone(), &ListImportsResponse { as_of, imports, sources, ..Default::default() })
 }
 
-pub(crate) fn undone(lang: Lang) -> Report {
+pub(crate) fn undo_report(lang: Lang) -> Report {
     let counts = [
         (ItemKind::Patient, UndoStep::Withdrawn, 40, Vec::new()),
         (ItemKind::Patient, UndoStep::LeftChanged, 1, vec![id(5)]),
@@ -202,11 +202,11 @@ pub(crate) fn undone(lang: Lang) -> Report {
         (ItemKind::Consent, UndoStep::LeftRevoked, 1, vec![id(4)]),
     ];
     let counts = counts.map(|(kind, step, count, ids)| UndoCount { kind: kind.into(), step: step.into(), count, ids });
-    undo::view(lang, &zone(), &nightly(), &counts, UndoMode::Apply)
+    undo::undo_report(lang, &zone(), &nightly_import(), &counts, UndoMode::Apply)
 }
 
 #[test]
-fn every_meaning_kind_and_phase_has_a_portuguese_name() {
+fn column_meanings_item_kinds_and_phases_are_translated() {
     for key in ColumnMeaning::ALL.map(json_key) {
         assert_ne!(say!(Lang::PtBr, "import-meaning", key), key);
     }

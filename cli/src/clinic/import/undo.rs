@@ -4,7 +4,7 @@ use super::args::UndoArgs;
 use super::command_line::CommandLine;
 use super::list::{self, IMPORTS_MAX};
 use super::progress::ProgressMeter;
-use super::view::count;
+use super::view::count_cell;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Column, Items, Report, Table, Tone};
@@ -28,15 +28,20 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
     let calls = session.cluster_without_provisional()?;
     let out = &session.out;
     let lang = session.out.lang;
-    let imports = list::fetch(&calls, IMPORTS_MAX).await?.imports;
+    let imports = list::fetch_imports(&calls, IMPORTS_MAX).await?.imports;
     let (id, import) = choose_import(args.import.as_deref(), &imports)?;
-    for earlier in interrupted_before(&import, &imports) {
+    for earlier in preceding_interrupted_runs(&import, &imports) {
         let command = format!("{} import undo {}", CommandLine::current().program, ids::format_id(&earlier.id));
-        session.advise(&say!(lang, "import-interrupted-run-stays", count = earlier.created + earlier.changed, command));
+        session.print_hint(&say!(
+            lang,
+            "import-interrupted-run-stays",
+            count = earlier.created + earlier.changed,
+            command
+        ));
     }
     let planned = Box::pin(undo_import(calls.client(), id, UndoMode::Count, &|_| {})).await?;
-    let plan = view(lang, &session.zone, &import, &planned, UndoMode::Count);
-    let changing = total(&planned, &CHANGING_STEPS);
+    let plan = undo_report(lang, &session.zone, &import, &planned, UndoMode::Count);
+    let changing = count_in_steps(&planned, &CHANGING_STEPS);
     if args.dry_run || changing == 0 {
         if !planned.is_empty() || out.format.is_json() {
             out.print_report(&plan)?;
@@ -49,7 +54,7 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
         return Ok(exit_code(&planned));
     }
     if !args.yes {
-        session.advise(plan.table.text(lang, out.style, false).trim_end());
+        session.print_hint(plan.table.text(lang, out.style, false).trim_end());
     }
     session.confirm_text(args.yes, &say!(lang, "import-ask-undo", count = changing))?;
 
@@ -58,7 +63,7 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
     let done = Box::pin(undo_import(calls.client(), id, UndoMode::Apply, &|done| meter.set(done, all.max(done)))).await;
     drop(meter);
     let done = done.inspect_err(|_| {
-        session.advise(&say!(
+        session.print_hint(&say!(
             lang,
             "import-undo-interrupted",
             command = format!("{} import undo {id}", CommandLine::current().program)
@@ -66,9 +71,9 @@ pub(super) async fn run(args: UndoArgs, session: &Session) -> Result<Exit, Failu
     })?;
     // A person who has just seen the same table needs only the last line.
     if args.yes || out.format.is_json() || done != planned {
-        out.print_report(&view(lang, &session.zone, &import, &done, UndoMode::Apply))?;
+        out.print_report(&undo_report(lang, &session.zone, &import, &done, UndoMode::Apply))?;
     }
-    session.advise(&match (total(&done, &FAILED_STEPS), total(&done, &SKIPPED_STEPS)) {
+    session.print_hint(&match (count_in_steps(&done, &FAILED_STEPS), count_in_steps(&done, &SKIPPED_STEPS)) {
         (0, 0) => say!(lang, "import-undone"),
         (0, staying) => say!(lang, "import-undone-but", count = staying),
         (failing, _) => say!(lang, "import-undone-in-part", count = failing),
@@ -96,7 +101,7 @@ fn choose_import(named: Option<&str>, imports: &[Import]) -> Result<(Id, Import)
 }
 
 /// Returns the same source's interrupted runs just before `import`, the newest first. They imported part of the same files.
-fn interrupted_before<'a>(import: &Import, imports: &'a [Import]) -> Vec<&'a Import> {
+fn preceding_interrupted_runs<'a>(import: &Import, imports: &'a [Import]) -> Vec<&'a Import> {
     let mut earlier = Vec::from_iter(
         imports.iter().filter(|other| other.source == import.source && other.begun_ms < import.begun_ms),
     );
@@ -105,12 +110,12 @@ fn interrupted_before<'a>(import: &Import, imports: &'a [Import]) -> Vec<&'a Imp
     interrupted.filter(|other| other.undone_ms == 0 && other.created + other.changed > 0).collect()
 }
 
-fn total(counts: &[UndoCount], steps: &[UndoStep]) -> u64 {
+fn count_in_steps(counts: &[UndoCount], steps: &[UndoStep]) -> u64 {
     counts.iter().filter(|counted| steps.contains(&counted.step())).map(|counted| counted.count).sum()
 }
 
 fn exit_code(counts: &[UndoCount]) -> Exit {
-    if total(counts, &FAILED_STEPS) == 0 { Exit::Done } else { Exit::Partial }
+    if count_in_steps(counts, &FAILED_STEPS) == 0 { Exit::Done } else { Exit::Partial }
 }
 
 /// Returns the JSON keys of the kind and the step, such as `patient` and `left_changed`.
@@ -120,14 +125,14 @@ fn json_keys(counted: &UndoCount) -> (String, String) {
     (kind.to_lowercase(), step.to_lowercase())
 }
 
-pub(super) fn view(lang: Lang, zone: &Zone, import: &Import, counts: &[UndoCount], mode: UndoMode) -> Report {
+pub(super) fn undo_report(lang: Lang, zone: &Zone, import: &Import, counts: &[UndoCount], mode: UndoMode) -> Report {
     let (mut rows, mut footer, mut items) = (Vec::new(), Vec::new(), Vec::new());
     for counted in counts {
         let (kind, step) = json_keys(counted);
         let tone = if FAILED_STEPS.contains(&counted.step()) { Tone::Warn } else { Tone::Plain };
         rows.push(vec![
             say!(lang, "import-item-kind", key = kind).into(),
-            count(counted.count, tone),
+            count_cell(counted.count, tone),
             say!(lang, "import-undo-step", key = step).into(),
         ]);
         let staying: Vec<String> = counted.ids.iter().map(|id| ids::format_id(id)).collect();
@@ -179,7 +184,7 @@ mod tests {
             run(7, true),
             run(8, false),
         ];
-        let named = interrupted_before(&imports[6], &imports);
+        let named = preceding_interrupted_runs(&imports[6], &imports);
         assert_eq!(Vec::from_iter(named.iter().map(|import| import.begun_ms)), [6, 3]);
     }
 }

@@ -8,7 +8,7 @@ use plantao_messages::Lang;
 use plantao_text::{Phrase, Text, text};
 
 /// Scripts address rows and columns by position, so new rows and columns go last.
-pub(super) fn report(lang: Lang, import: &ImportReport, proofs: &ImportChecks) -> Report {
+pub(super) fn import_report(lang: Lang, import: &ImportReport, checks: &ImportChecks) -> Report {
     let rows = [
         (Phrase("unit"), &import.organizations),
         (Phrase("practitioner"), &import.practitioners),
@@ -33,23 +33,23 @@ pub(super) fn report(lang: Lang, import: &ImportReport, proofs: &ImportChecks) -
     let row = |(kind, tally): (Phrase, &ItemCounts)| {
         vec![
             lang.word(kind).into(),
-            count(tally.read, Tone::Plain),
-            count(tally.new, Tone::Plain),
-            count(tally.unchanged, Tone::Plain),
-            count(tally.refused, Tone::Warn),
-            count(tally.failed, Tone::Bad),
-            count(tally.different, Tone::Warn),
-            count(tally.updated, Tone::Plain),
+            count_cell(tally.read, Tone::Plain),
+            count_cell(tally.new, Tone::Plain),
+            count_cell(tally.unchanged, Tone::Plain),
+            count_cell(tally.refused, Tone::Warn),
+            count_cell(tally.failed, Tone::Bad),
+            count_cell(tally.different, Tone::Warn),
+            count_cell(tally.updated, Tone::Plain),
         ]
     };
-    let footer = proofs.conflicting.iter().map(|report| lang.say(conflicts(report))).collect();
+    let footer = checks.conflicting.iter().map(|report| lang.say(describe_conflicts(report))).collect();
     Report {
         kind: "import",
         head: object! {
             nothing_changed: bool = import.nothing_changed(),
-            read_back: Vec<Object> = by_endpoint(&proofs.read_back),
-            images_read_back: Vec<Object> = by_endpoint(&proofs.images_read_back),
-            conflicting: &Option<ConflictReport> = &proofs.conflicting,
+            read_back: Vec<Object> = read_back_json(&checks.read_back),
+            images_read_back: Vec<Object> = read_back_json(&checks.images_read_back),
+            conflicting: &Option<ConflictReport> = &checks.conflicting,
         },
         items: Items::One("import", Object::new(import)),
         table: Table { footer, ..Table::new(columns, rows.map(row).to_vec()) },
@@ -57,18 +57,18 @@ pub(super) fn report(lang: Lang, import: &ImportReport, proofs: &ImportChecks) -
 }
 
 /// Returns a number cell that is coloured only if the number is not zero.
-pub(super) fn count(number: u64, tone: Tone) -> Cell {
+pub(super) fn count_cell(number: u64, tone: Tone) -> Cell {
     Cell { text: number.to_string(), tone: if number == 0 { Tone::Plain } else { tone } }
 }
 
-fn by_endpoint(reports: &[(String, ReadBackReport)]) -> Vec<Object> {
+fn read_back_json(reports: &[(String, ReadBackReport)]) -> Vec<Object> {
     reports
         .iter()
         .map(|(endpoint, report)| object! { endpoint: &str = endpoint, report: &ReadBackReport = report })
         .collect()
 }
 
-fn conflicts(report: &ConflictReport) -> Text {
+fn describe_conflicts(report: &ConflictReport) -> Text {
     let ConflictReport { submitted, refused, accepted, otherwise, .. } = *report;
     if accepted == 0 && otherwise == 0 {
         return text!("cli-conflicts-refused", submitted, refused);

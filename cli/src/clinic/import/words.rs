@@ -10,7 +10,7 @@ pub(super) fn json_key(variant: impl Serialize) -> String {
     serde_json::to_value(variant).unwrap_or_default().as_str().unwrap_or_default().to_owned()
 }
 
-pub(super) fn problem(issue: &Issue) -> ImportProblem<'_> {
+pub(super) fn issue_to_problem(issue: &Issue) -> ImportProblem<'_> {
     ImportProblem {
         file: &issue.file,
         line: issue.line,

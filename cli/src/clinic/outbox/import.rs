@@ -56,15 +56,15 @@ pub(super) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
     let files = find_requests(&args.directory)?;
     let (node, name) = choose_node(session, args.node.as_deref()).await?;
     let lang = session.out.lang;
-    let mut tally = ImportCounts::default();
+    let mut counts = ImportCounts::default();
     let mut stopped = None;
     let bar = session.out.progress_bar(files.len() as u64, "{wide_bar} {pos}/{len} {eta}");
     for file in files {
         match send_request(&node, &file).await {
-            Ok(ImportResult::AlreadyWaiting) => tally.already_waiting += 1,
-            Ok(ImportResult::AlreadyDelivered) => tally.already_delivered += 1,
-            Ok(_) => tally.taken += 1,
-            Err(ImportError::File(why)) => tally.failures.push((file, why)),
+            Ok(ImportResult::AlreadyWaiting) => counts.already_waiting += 1,
+            Ok(ImportResult::AlreadyDelivered) => counts.already_delivered += 1,
+            Ok(_) => counts.taken += 1,
+            Err(ImportError::File(why)) => counts.failures.push((file, why)),
             Err(ImportError::Node(failure)) => {
                 stopped = Some(failure);
                 break;
@@ -74,13 +74,13 @@ pub(super) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
     }
     bar.finish_and_clear();
     // Reports the imported requests before the error that stopped the rest.
-    session.out.print_report(&view(lang, &name, &tally))?;
-    if tally.taken + tally.already_waiting > 0 {
-        session.advise(&say!(lang, "outbox-see-delivery", node = name));
+    session.out.print_report(&import_report(lang, &name, &counts))?;
+    if counts.taken + counts.already_waiting > 0 {
+        session.print_hint(&say!(lang, "outbox-see-delivery", node = name));
     }
     match stopped {
         Some(failure) => Err(failure),
-        None if tally.failures.is_empty() => Ok(Exit::Done),
+        None if counts.failures.is_empty() => Ok(Exit::Done),
         None => Ok(Exit::Partial),
     }
 }
@@ -88,10 +88,10 @@ pub(super) async fn run(args: ImportArgs, session: &Session) -> Result<Exit, Fai
 /// Lists the requests in the directory, or else in its folder `outbox`, oldest first.
 fn find_requests(directory: &Path) -> Result<Vec<PathBuf>, Failure> {
     let mut files =
-        requests_in(directory).map_err(|source| Failure::ReadFile { path: directory.to_owned(), source })?;
+        list_request_files(directory).map_err(|source| Failure::ReadFile { path: directory.to_owned(), source })?;
     if files.is_empty() {
         let path = directory.join("outbox");
-        files = match requests_in(&path) {
+        files = match list_request_files(&path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
             listed => listed.map_err(|source| Failure::ReadFile { path, source })?,
         };
@@ -104,7 +104,7 @@ fn find_requests(directory: &Path) -> Result<Vec<PathBuf>, Failure> {
 }
 
 /// A request that its node has set aside as damaged counts too, so that the operator learns of it.
-fn requests_in(directory: &Path) -> io::Result<Vec<PathBuf>> {
+fn list_request_files(directory: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(directory)? {
         let entry = entry?;
@@ -133,7 +133,7 @@ async fn choose_node(session: &Session, name: Option<&str>) -> Result<(AdminNode
 
 /// Sends one request, with each part that the node asks for.
 async fn send_request(node: &AdminNode, file: &Path) -> Result<ImportResult, ImportError> {
-    let request = read(file, REQUEST_BYTES_MAX).map_err(|error| ImportError::File(error.to_string()))?;
+    let request = read_regular_file(file, REQUEST_BYTES_MAX).map_err(|error| ImportError::File(error.to_string()))?;
     let mut message = ImportOutboxRequest { request: request.into(), ..ImportOutboxRequest::default() };
     let refused = |why: &str| Err(ImportError::File(why.to_owned()));
     for _ in 0..=PARTS_MAX {
@@ -141,7 +141,7 @@ async fn send_request(node: &AdminNode, file: &Path) -> Result<ImportResult, Imp
         let name = &answer.part_name;
         match answer.result() {
             ImportResult::NeedsPart if is_part_name(name) => {
-                let part = read(&file.with_file_name(name), PART_BYTES_MAX);
+                let part = read_regular_file(&file.with_file_name(name), PART_BYTES_MAX);
                 message.part = part.map_err(|error| ImportError::File(format!("{name}: {error}")))?.into();
             }
             ImportResult::NeedsPart => return refused(Phrase("cli-node-asks-for-part-outbox").local()),
@@ -161,7 +161,7 @@ fn is_part_name(name: &str) -> bool {
 }
 
 /// Reads only regular files, because a symlink on a foreign disk could point to a file of this computer.
-fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
+fn read_regular_file(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     if !fs::symlink_metadata(path)?.is_file() {
         return Err(io::Error::other(Phrase("cli-not-plain-file").local()));
     }
@@ -174,28 +174,28 @@ fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     }
 }
 
-pub(super) fn view(lang: Lang, node: &str, tally: &ImportCounts) -> Report {
+pub(super) fn import_report(lang: Lang, node: &str, counts: &ImportCounts) -> Report {
     let failure =
         |(file, why): &(PathBuf, String)| object! { file: String = file.display().to_string(), why: &str = why };
     let item = object! {
         node: &str = node,
-        taken: u32 = tally.taken,
-        already_waiting: u32 = tally.already_waiting,
-        already_delivered: u32 = tally.already_delivered,
-        failures: Vec<Object> = tally.failures.iter().map(failure).collect(),
+        taken: u32 = counts.taken,
+        already_waiting: u32 = counts.already_waiting,
+        already_delivered: u32 = counts.already_delivered,
+        failures: Vec<Object> = counts.failures.iter().map(failure).collect(),
     };
     let fields = vec![
         (Phrase("outbox-node"), node.into()),
-        (Phrase("outbox-taken"), tally.taken.to_string().into()),
-        (Phrase("outbox-already-waiting"), tally.already_waiting.to_string().into()),
-        (Phrase("outbox-already-delivered"), tally.already_delivered.to_string().into()),
-        (Phrase("failed"), tally.failures.len().to_string().into()),
+        (Phrase("outbox-taken"), counts.taken.to_string().into()),
+        (Phrase("outbox-already-waiting"), counts.already_waiting.to_string().into()),
+        (Phrase("outbox-already-delivered"), counts.already_delivered.to_string().into()),
+        (Phrase("failed"), counts.failures.len().to_string().into()),
     ];
     let mut table = Table::pairs(lang, fields);
-    for (file, why) in &tally.failures {
+    for (file, why) in &counts.failures {
         table.footer.push(say!(lang, "outbox-not-imported", file = file.display(), why));
     }
-    table.footer.extend((!tally.failures.is_empty()).then(|| say!(lang, "outbox-import-incomplete")));
+    table.footer.extend((!counts.failures.is_empty()).then(|| say!(lang, "outbox-import-incomplete")));
     Report { kind: "outbox_import", head: Object::default(), items: Items::One("import", item), table }
 }
 
@@ -214,8 +214,8 @@ mod tests {
         let (file, link) = (directory.path().join("file"), directory.path().join("1.part"));
         fs::write(&file, "bytes").unwrap();
         std::os::unix::fs::symlink(&file, &link).unwrap();
-        assert_eq!(read(&file, 5).unwrap(), b"bytes");
-        assert!(read(&file, 4).is_err() && read(&link, 5).is_err());
+        assert_eq!(read_regular_file(&file, 5).unwrap(), b"bytes");
+        assert!(read_regular_file(&file, 4).is_err() && read_regular_file(&link, 5).is_err());
     }
 
     #[test]

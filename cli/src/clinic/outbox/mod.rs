@@ -74,11 +74,11 @@ pub(super) struct NodeResponses {
 
 /// Asks all nodes concurrently. With `only`, returns as soon as that node has answered.
 pub(super) async fn fetch_outboxes(session: &Session, only: Option<&str>) -> Result<NodeResponses, Failure> {
-    let (cluster, _) = session.admin()?;
-    let mut asking: FuturesUnordered<_> =
+    let (cluster, _) = session.admin_cluster()?;
+    let mut requests: FuturesUnordered<_> =
         cluster.admin_nodes().iter().map(|node| async move { (node, node.outbox().await) }).collect();
     let (mut answers, mut errors) = (Vec::new(), Vec::new());
-    while let Some((node, answer)) = asking.next().await {
+    while let Some((node, answer)) = requests.next().await {
         match (answer, only) {
             (Ok(outbox), None) => answers.push((node.clone(), outbox)),
             (Ok(outbox), Some(name)) if outbox.node_name == name || outbox.node_id.to_string() == name => {

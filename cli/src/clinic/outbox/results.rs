@@ -15,7 +15,7 @@ use plantao_text::Phrase;
 
 pub(super) async fn run(requests: &[Id], session: &Session) -> Result<Exit, Failure> {
     let results = session.cluster()?.accepting_provisional().request_results(requests).await?;
-    session.out.print_report(&view(session.out.lang, &session.zone, &results))?;
+    session.out.print_report(&results_report(session.out.lang, &session.zone, &results))?;
     Ok(exit_code(&results))
 }
 
@@ -33,7 +33,7 @@ fn exit_code(results: &[RequestResult]) -> Exit {
 }
 
 /// The key in JSON, and the word and tone for people.
-fn state(result: &RequestResult) -> (&'static str, Phrase, Tone) {
+fn state_names(result: &RequestResult) -> (&'static str, Phrase, Tone) {
     match result.state() {
         ResultState::Unspecified => ("unknown", Phrase("unknown"), Tone::Warn),
         ResultState::Waiting => ("waiting", Phrase("outbox-waiting"), Tone::Warn),
@@ -45,13 +45,13 @@ fn state(result: &RequestResult) -> (&'static str, Phrase, Tone) {
     }
 }
 
-pub(super) fn view(lang: Lang, zone: &Zone, results: &[RequestResult]) -> Report {
+pub(super) fn results_report(lang: Lang, zone: &Zone, results: &[RequestResult]) -> Report {
     let version = |result: &RequestResult| (result.state() == ResultState::Confirmed).then_some(result.version);
     let code = |result: &RequestResult| (result.code != 0).then(|| format!("PLT-{:04}", result.code));
     let item = |result: &RequestResult| {
         object! {
             request_id: String = ids::format_id(&result.request_id),
-            state: &str = state(result).0,
+            state: &str = state_names(result).0,
             version: Option<u32> = version(result),
             code: Option<String> = code(result),
             pending_id: Option<String> = text_or_null(&ids::format_id(&result.pending_id)),
@@ -60,7 +60,7 @@ pub(super) fn view(lang: Lang, zone: &Zone, results: &[RequestResult]) -> Report
         }
     };
     let row = |result: &RequestResult| {
-        let (_, word, tone) = state(result);
+        let (_, word, tone) = state_names(result);
         vec![
             ids::format_id(&result.request_id).into(),
             Cell { text: lang.word(word).to_owned(), tone },

@@ -43,12 +43,12 @@ fn outboxes() -> Vec<GetOutboxResponse> {
     vec![centro, jardins]
 }
 
-pub(crate) fn nodes(lang: Lang) -> Report {
-    let silent = [("10.0.0.3:7401".to_owned(), crate::golden::timed_out())];
+pub(crate) fn node_list_report(lang: Lang) -> Report {
+    let silent = [("10.0.0.3:7401".to_owned(), crate::golden::timeout_cause())];
     OutboxFormatter { lang, zone: &zone(), entries: false }.report(&outboxes(), &silent)
 }
 
-pub(crate) fn entries(lang: Lang) -> Report {
+pub(crate) fn entry_list_report(lang: Lang) -> Report {
     OutboxFormatter { lang, zone: &zone(), entries: true }.report(&outboxes()[1..], &[])
 }
 
@@ -66,15 +66,15 @@ pub(crate) fn results(lang: Lang) -> Report {
         RequestResult { decided_ms: 0, ..result(3, ResultState::Waiting) },
         RequestResult { request_id: id(4), ..RequestResult::default() },
     ];
-    super::results::view(lang, &zone(), &results)
+    super::results::results_report(lang, &zone(), &results)
 }
 
-pub(crate) fn imported(lang: Lang) -> Report {
+pub(crate) fn import_report(lang: Lang) -> Report {
     let damaged = (
         "outbox/0000000007-\u{1b}.request".into(),
         crate::golden::localized(Phrase("cli-damaged-or-belongs-to-another")),
     );
-    import::view(
+    import::import_report(
         lang,
         "centro",
         &ImportCounts { taken: 38, already_waiting: 0, already_delivered: 3, failures: vec![damaged] },

@@ -6,7 +6,7 @@ use crate::session::ids;
 use crate::time;
 use crate::time::Zone;
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, say, size};
+use plantao_messages::{Lang, format_size, say};
 use plantao_proto::admin::v1::{GetOutboxResponse, MirrorState, OutboxEntry, OutboxState};
 use plantao_text::Phrase;
 
@@ -22,7 +22,7 @@ impl OutboxFormatter<'_> {
     pub(super) fn report(&self, outboxes: &[GetOutboxResponse], silent: &[(String, String)]) -> Report {
         let lang = self.lang;
         let mut table = if self.entries { self.entry_table(outboxes) } else { self.node_table(outboxes) };
-        table.footer.extend(outboxes.iter().flat_map(|outbox| self.advice(outbox)));
+        table.footer.extend(outboxes.iter().flat_map(|outbox| self.advice_lines(outbox)));
         for (address, why) in silent {
             table.footer.push(say!(lang, "outbox-no-answer", address, why));
         }
@@ -53,7 +53,7 @@ impl OutboxFormatter<'_> {
                 self.state(outbox),
                 outbox.requests.to_string().into(),
                 outbox.files.to_string().into(),
-                size(self.lang, outbox.file_bytes).into(),
+                format_size(self.lang, outbox.file_bytes).into(),
                 mirror,
                 outbox.sign_ins.to_string().into(),
                 outbox.held_files.to_string().into(),
@@ -108,7 +108,7 @@ impl OutboxFormatter<'_> {
             entry.position.to_string().into(),
             self.zone.format_minute(entry.made_ms, self.lang).into(),
             say!(self.lang, "outbox-key", key = entry.action).into(),
-            size(self.lang, entry.bytes).into(),
+            format_size(self.lang, entry.bytes).into(),
             self.lang
                 .word(if entry.held { Phrase("outbox-waits-for-person") } else { Phrase("outbox-waiting") })
                 .into(),
@@ -119,7 +119,9 @@ impl OutboxFormatter<'_> {
     fn state(&self, outbox: &GetOutboxResponse) -> Cell {
         match outbox.state() {
             OutboxState::Unspecified | OutboxState::LevelTooLow => "?".into(),
-            OutboxState::Ready if has_work(outbox) => self.cell(Phrase("outbox-delivering-word"), Tone::Warn),
+            OutboxState::Ready if has_provisional_work(outbox) => {
+                self.cell(Phrase("outbox-delivering-word"), Tone::Warn)
+            }
             OutboxState::Ready => self.cell(Phrase("outbox-ready"), Tone::Plain),
             OutboxState::Accepting => self.cell(Phrase("outbox-accepting-word"), Tone::Warn),
             OutboxState::TurnedOff => self.cell(Phrase("outbox-turned-off-word"), Tone::Plain),
@@ -132,12 +134,12 @@ impl OutboxFormatter<'_> {
     }
 
     /// Explains the node's state, and says what to do.
-    fn advice(&self, outbox: &GetOutboxResponse) -> impl Iterator<Item = String> {
+    fn advice_lines(&self, outbox: &GetOutboxResponse) -> impl Iterator<Item = String> {
         let (lang, node) = (self.lang, &outbox.node_name);
         let since = self.zone.format_minute(outbox.cut_off_since_ms, lang);
         let state = match outbox.state() {
             OutboxState::Unspecified | OutboxState::LevelTooLow => None,
-            OutboxState::Ready => has_work(outbox).then(|| say!(lang, "outbox-delivering", node)),
+            OutboxState::Ready => has_provisional_work(outbox).then(|| say!(lang, "outbox-delivering", node)),
             OutboxState::Accepting if outbox.until_ms == 0 => {
                 Some(say!(lang, "outbox-accepting-without-end", node, since))
             }
@@ -165,7 +167,7 @@ impl OutboxFormatter<'_> {
     }
 }
 
-fn has_work(outbox: &GetOutboxResponse) -> bool {
+fn has_provisional_work(outbox: &GetOutboxResponse) -> bool {
     outbox.requests > 0 || outbox.files > 0
 }
 

@@ -89,9 +89,9 @@ impl PendingArgs {
 pub(crate) async fn run(args: PendingArgs, session: &Session) -> Result<Exit, Failure> {
     match args.command {
         None => list(args.unit.as_deref(), session).await,
-        Some(PendingCommand::Show { item }) => show(&item, session).await,
-        Some(PendingCommand::Apply(args)) => apply(args, session).await,
-        Some(PendingCommand::Discard { which, yes }) => discard(which, yes, session).await,
+        Some(PendingCommand::Show { item }) => show_item(&item, session).await,
+        Some(PendingCommand::Apply(args)) => apply_item(args, session).await,
+        Some(PendingCommand::Discard { which, yes }) => discard_item(which, yes, session).await,
     }
 }
 
@@ -105,7 +105,7 @@ async fn list(unit: Option<&str>, session: &Session) -> Result<Exit, Failure> {
     let mut items =
         if is_admin { list_as_operator(unit, session).await? } else { list_as_staff(unit, session).await? };
     items.sort_by_key(|item| item.made_ms);
-    let mut report = view::list(lang, &session.zone, &items);
+    let mut report = view::list_report(lang, &session.zone, &items);
     if !items.is_empty() {
         report.table.footer.push(if is_admin {
             say!(lang, "outbox-without-content")
@@ -127,7 +127,7 @@ async fn list_as_operator(unit: Option<&str>, session: &Session) -> Result<Vec<P
     let Some(unit) = unit else { return Ok(best.pending) };
     // A name that is mistyped must not look like a unit without items.
     let calls = session.cluster()?;
-    let slug = slug(&calls.units().await?.1, ids::resolve_unit(&calls, unit).await?.as_bytes());
+    let slug = unit_slug(&calls.units().await?.1, ids::resolve_unit(&calls, unit).await?.as_bytes());
     Ok(best.pending.into_iter().filter(|item| item.unit == slug).collect())
 }
 
@@ -135,33 +135,33 @@ async fn list_as_staff(unit: Option<&str>, session: &Session) -> Result<Vec<Pend
     let calls = session.cluster()?;
     let items = calls.pending_items(ids::resolve_optional_unit(&calls, unit).await?).await?;
     let (_, units) = calls.units().await?;
-    Ok(items.iter().map(|item| view::summary(item, slug(&units, &item.unit_id))).collect())
+    Ok(items.iter().map(|item| view::to_summary(item, unit_slug(&units, &item.unit_id))).collect())
 }
 
-fn slug(units: &[Unit], id: &[u8]) -> String {
+fn unit_slug(units: &[Unit], id: &[u8]) -> String {
     units.iter().find(|unit| unit.id == id).map_or_else(|| ids::format_id(id), |unit| unit.slug.clone())
 }
 
-async fn show(text: &str, session: &Session) -> Result<Exit, Failure> {
+async fn show_item(text: &str, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster()?;
-    let item = open_item(&calls, item_id(&calls, text).await?, true).await?;
-    let unit = slug(&calls.units().await?.1, &item.unit_id);
+    let item = fetch_open_item(&calls, resolve_item_id(&calls, text).await?, true).await?;
+    let unit = unit_slug(&calls.units().await?.1, &item.unit_id);
     let names = Names::load_directory(session, &calls).await;
-    let zone = session.unit_zones(&calls).await?.of_unit(&item.unit_id);
-    session.print_list(&view::show(
+    let zone = session.unit_zones(&calls).await?.unit_zone(&item.unit_id);
+    session.print_list(&view::item_report(
         &BookingFormatter { lang: session.out.lang, zone: &zone, names: &names },
         &item,
         unit,
     ))
 }
 
-async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
+async fn apply_item(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster()?;
-    let (id, seen_count) = args.which.find(&calls).await?;
+    let (id, seen_count) = args.which.resolve_id_and_count(&calls).await?;
     let request = ResolvePendingRequest {
         pending_id: id.to_wire(),
         seen_count,
-        slot: args.other_slot(&calls, id, session).await?,
+        slot: args.slot_from_flags(&calls, id, session).await?,
         encaixe_reason: args.encaixe.unwrap_or_default(),
         ..ResolvePendingRequest::default()
     };
@@ -170,9 +170,9 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
     session.print_write_outcome(WriteTarget { action: "pending.apply", object: id }, &header, written)
 }
 
-async fn discard(which: ItemArguments, yes: bool, session: &Session) -> Result<Exit, Failure> {
+async fn discard_item(which: ItemArguments, yes: bool, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster()?;
-    let (id, seen_count) = which.find(&calls).await?;
+    let (id, seen_count) = which.resolve_id_and_count(&calls).await?;
     session.confirm_text(yes, &say!(session.out.lang, "outbox-ask-discard", id, count = seen_count))?;
     let request = ResolvePendingRequest {
         pending_id: id.to_wire(),
@@ -187,26 +187,26 @@ async fn discard(which: ItemArguments, yes: bool, session: &Session) -> Result<E
 
 impl ItemArguments {
     /// Returns the item's id, and the count that the caller has seen, which defaults to the item's current count.
-    async fn find(&self, calls: &ClusterCalls) -> Result<(Id, u32), Failure> {
-        let id = item_id(calls, &self.item).await?;
+    async fn resolve_id_and_count(&self, calls: &ClusterCalls) -> Result<(Id, u32), Failure> {
+        let id = resolve_item_id(calls, &self.item).await?;
         match self.seen_count {
             Some(count) => Ok((id, count)),
-            None => Ok((id, open_item(calls, id, false).await?.count)),
+            None => Ok((id, fetch_open_item(calls, id, false).await?.count)),
         }
     }
 }
 
 impl ApplyArgs {
     /// Returns the item's wanted slot with the flags applied, or `None` if no flag changes the slot.
-    async fn other_slot(&self, calls: &ClusterCalls, id: Id, session: &Session) -> Result<Option<Slot>, Failure> {
+    async fn slot_from_flags(&self, calls: &ClusterCalls, id: Id, session: &Session) -> Result<Option<Slot>, Failure> {
         if [&self.start, &self.end, &self.practitioner, &self.room].iter().all(|flag| flag.is_none()) {
             return Ok(None);
         }
-        let wanted = open_item(calls, id, true).await?.content.and_then(|content| content.wanted?.slot);
+        let wanted = fetch_open_item(calls, id, true).await?.content.and_then(|content| content.wanted?.slot);
         let Some(mut slot) = wanted else {
             return Err(Failure::BadValue { field: "ID", why: Phrase("cli-item-no-booking-to-move").to_string() });
         };
-        let zone = session.unit_zones(calls).await?.of_unit(&slot.unit_id);
+        let zone = session.unit_zones(calls).await?.unit_zone(&slot.unit_id);
         if let Some(start) = &self.start {
             let length_ms = slot.end_ms - slot.start_ms;
             slot.start_ms = zone.parse(start)?;
@@ -225,7 +225,7 @@ impl ApplyArgs {
     }
 }
 
-async fn item_id(calls: &ClusterCalls, text: &str) -> Result<Id, Failure> {
+async fn resolve_item_id(calls: &ClusterCalls, text: &str) -> Result<Id, Failure> {
     if let Ok(id) = text.parse() {
         return Ok(id);
     }
@@ -236,7 +236,7 @@ async fn item_id(calls: &ClusterCalls, text: &str) -> Result<Id, Failure> {
     ids::pick_candidate(Phrase("outbox-pending"), LabelKind::Upload, text, &candidates)
 }
 
-async fn open_item(calls: &ClusterCalls, id: Id, content: bool) -> Result<Pending, Failure> {
+async fn fetch_open_item(calls: &ClusterCalls, id: Id, content: bool) -> Result<Pending, Failure> {
     let item = calls.pending_item(id, content).await?;
     item.ok_or_else(|| Failure::NotFoundOnNode { why: Phrase("cli-no-pending-item-with-id").to_string() })
 }

@@ -65,10 +65,10 @@ pub(crate) fn list(lang: Lang) -> Report {
         last_made_ms: SAMPLE_TIME_MS + 3_600_000,
         ..taken_slot()
     };
-    view::list(lang, &zone(), &[taken_slot(), lost].map(|item| view::summary(&item, "jardins".into())))
+    view::list_report(lang, &zone(), &[taken_slot(), lost].map(|item| view::to_summary(&item, "jardins".into())))
 }
 
 pub(crate) fn show(lang: Lang) -> Report {
     let names = Names::fixed([(5, "Dra. Ana Lima"), (6, "Sala 1"), (7, "Sala 3")]);
-    view::show(&BookingFormatter { lang, zone: &zone(), names: &names }, &taken_slot(), "jardins".into())
+    view::item_report(&BookingFormatter { lang, zone: &zone(), names: &names }, &taken_slot(), "jardins".into())
 }

@@ -7,7 +7,7 @@ use crate::session::ids;
 use crate::time;
 use crate::time::Zone;
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, codes, say, size};
+use plantao_messages::{Lang, codes, format_size, say};
 use plantao_proto::admin::v1::PendingSummary;
 use plantao_proto::public::v1::{
     Appointment, Demographics, Pending, PendingContent, PendingStep, PendingTopic, Slot, SlotHolder,
@@ -15,7 +15,7 @@ use plantao_proto::public::v1::{
 use plantao_text::Phrase;
 
 /// Converts an item to the admin plane's summary, so that all roles get the same list.
-pub(super) fn summary(item: &Pending, unit: String) -> PendingSummary {
+pub(super) fn to_summary(item: &Pending, unit: String) -> PendingSummary {
     PendingSummary {
         id: item.id.clone(),
         unit,
@@ -29,14 +29,14 @@ pub(super) fn summary(item: &Pending, unit: String) -> PendingSummary {
     }
 }
 
-pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report {
+pub(super) fn list_report(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report {
     let row = |item: &PendingSummary| {
         vec![
             zone.format_minute(item.made_ms, lang).into(),
             item.unit.as_str().into(),
             say!(lang, "outbox-key", key = item.topic).into(),
             item.count.to_string().into(),
-            code(item.code).unwrap_or_default().into(),
+            format_error_code(item.code).unwrap_or_default().into(),
             ids::format_id(&item.id).into(),
             zone.format_minute(item.opened_ms, lang).into(),
             item.node_id.to_string().into(),
@@ -54,7 +54,7 @@ pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report 
     ];
     let lost = items.iter().filter(|item| item.topic == "lost");
     let footer = lost.flat_map(|item| {
-        let period = lost_period(lang, zone, item.made_ms, item.last_made_ms);
+        let period = format_lost_period(lang, zone, item.made_ms, item.last_made_ms);
         [
             format!("{}: {period}", item.unit),
             format!("  {}", say!(lang, "outbox-how-to-close-loss", id = ids::format_id(&item.id))),
@@ -69,14 +69,14 @@ pub(super) fn list(lang: Lang, zone: &Zone, items: &[PendingSummary]) -> Report 
 }
 
 /// `formatter.zone` must be the time zone of the item's unit.
-pub(super) fn show(formatter: &BookingFormatter<'_>, item: &Pending, unit: String) -> Report {
+pub(super) fn item_report(formatter: &BookingFormatter<'_>, item: &Pending, unit: String) -> Report {
     let lang = formatter.lang;
-    let summary = summary(item, unit);
+    let summary = to_summary(item, unit);
     let mut fields: Vec<(Phrase, String)> = vec![
         (Phrase("id"), ids::format_id(&item.id)),
         (Phrase("unit"), summary.unit.clone()),
         (Phrase("outbox-topic"), say!(lang, "outbox-key", key = summary.topic).to_owned()),
-        (Phrase("refusal"), refusal(lang, item.code)),
+        (Phrase("refusal"), refusal_text(lang, item.code)),
         (Phrase("outbox-made"), formatter.zone.format_minute(item.made_ms, lang)),
         (Phrase("count"), item.count.to_string()),
     ];
@@ -92,31 +92,31 @@ pub(super) fn show(formatter: &BookingFormatter<'_>, item: &Pending, unit: Strin
         kind: "pending",
         head: Object::default(),
         items: Items::One("item", value),
-        table: Table { footer: advice(formatter, item), ..Table::pairs(lang, fields.collect()) },
+        table: Table { footer: advice_lines(formatter, item), ..Table::pairs(lang, fields.collect()) },
     }
 }
 
-fn code(number: u32) -> Option<String> {
+fn format_error_code(number: u32) -> Option<String> {
     (number != 0).then(|| format!("PLT-{number:04}"))
 }
 
-fn refusal(lang: Lang, number: u32) -> String {
-    let code = code(number).unwrap_or_default();
-    codes::find(number).map_or_else(|| code.clone(), |known| format!("{} ({code})", known.what(lang)))
+fn refusal_text(lang: Lang, number: u32) -> String {
+    let code = format_error_code(number).unwrap_or_default();
+    codes::find_code(number).map_or_else(|| code.clone(), |known| format!("{} ({code})", known.what(lang)))
 }
 
-fn lost_period(lang: Lang, zone: &Zone, from_ms: i64, to_ms: i64) -> String {
+fn format_lost_period(lang: Lang, zone: &Zone, from_ms: i64, to_ms: i64) -> String {
     say!(lang, "outbox-lost-period", from = zone.format_minute(from_ms, lang), to = zone.format_minute(to_ms, lang))
 }
 
 /// Explains the item, and lists the commands that the caller may use on it.
-fn advice(formatter: &BookingFormatter<'_>, item: &Pending) -> Vec<String> {
+fn advice_lines(formatter: &BookingFormatter<'_>, item: &Pending) -> Vec<String> {
     let lang = formatter.lang;
     let id = ids::format_id(&item.id);
     let meaning = match item.topic() {
         PendingTopic::SameCpf => Some(say!(lang, "outbox-to-merge")),
         PendingTopic::Review => Some(say!(lang, "outbox-to-review")),
-        PendingTopic::Lost => Some(lost_period(lang, formatter.zone, item.made_ms, item.last_made_ms)),
+        PendingTopic::Lost => Some(format_lost_period(lang, formatter.zone, item.made_ms, item.last_made_ms)),
         _ => None,
     };
     let is_taken = item.content.as_ref().is_some_and(|content| content.holder.is_some());
@@ -146,11 +146,11 @@ fn content_fields(formatter: &BookingFormatter<'_>, content: &PendingContent) ->
     fields.extend(content.current.iter().map(|one| (Phrase("outbox-in-network"), booking(one))));
     fields.extend(content.holder.iter().map(|one| (Phrase("outbox-held-by"), holder_text(formatter, one))));
     for step in &content.steps {
-        let made = formatter.zone.format_minute(step.made_ms, formatter.lang);
-        let action = action(step);
-        let told =
-            [made, say!(formatter.lang, "outbox-key", key = action).to_owned(), step.kind.clone(), step.reason.clone()];
-        fields.push((Phrase("request"), join_parts(&told)));
+        let time = formatter.zone.format_minute(step.made_ms, formatter.lang);
+        let action = step_action_name(step);
+        let parts =
+            [time, say!(formatter.lang, "outbox-key", key = action).to_owned(), step.kind.clone(), step.reason.clone()];
+        fields.push((Phrase("request"), join_parts(&parts)));
         fields.push((Phrase("content"), step_content(formatter.lang, step)));
     }
     fields
@@ -161,8 +161,8 @@ fn slot_text(formatter: &BookingFormatter<'_>, slot: &Slot) -> String {
         formatter.zone.format_slot(slot.start_ms, slot.end_ms, formatter.lang);
     join_parts(&[
         format!("{day} {from}–{to}"),
-        formatter.names.of(&slot.practitioner_id),
-        formatter.names.of(&slot.room_id),
+        formatter.names.name_or_id(&slot.practitioner_id),
+        formatter.names.name_or_id(&slot.room_id),
     ])
 }
 
@@ -182,7 +182,7 @@ fn step_content(lang: Lang, step: &PendingStep) -> String {
         return patient_text(who);
     }
     match &step.file {
-        Some(file) => join_parts(&[file.name.clone(), size(lang, file.bytes), ids::format_id(&step.object_id)]),
+        Some(file) => join_parts(&[file.name.clone(), format_size(lang, file.bytes), ids::format_id(&step.object_id)]),
         None => String::from_utf8_lossy(&step.document).into_owned(),
     }
 }
@@ -191,7 +191,7 @@ fn join_parts(parts: &[String]) -> String {
     parts.iter().filter(|part| !part.is_empty()).map(String::as_str).collect::<Vec<_>>().join(" · ")
 }
 
-fn action(step: &PendingStep) -> String {
+fn step_action_name(step: &PendingStep) -> String {
     step.action().as_str_name().trim_start_matches("PENDING_ACTION_").to_lowercase()
 }
 
@@ -200,7 +200,7 @@ fn summary_json(item: &PendingSummary) -> Object {
         id: String = ids::format_id(&item.id),
         unit: &str = &item.unit,
         topic: &str = &item.topic,
-        code: Option<String> = code(item.code),
+        code: Option<String> = format_error_code(item.code),
         made: Option<String> = time::rfc3339(item.made_ms),
         last_made: Option<String> = time::rfc3339(item.last_made_ms),
         opened: Option<String> = time::rfc3339(item.opened_ms),
@@ -245,7 +245,7 @@ fn step_json(step: &PendingStep) -> Object {
     object! {
         request_id: String = ids::format_id(&step.request_id),
         made: Option<String> = time::rfc3339(step.made_ms),
-        action: String = action(step),
+        action: String = step_action_name(step),
         object_id: String = ids::format_id(&step.object_id),
         object_kind: Option<String> = text_or_null(&step.kind),
         reason: Option<String> = text_or_null(&step.reason),

@@ -8,8 +8,8 @@ use crate::session::calls::ClusterCalls;
 use crate::session::idempotence::Differences;
 use crate::session::{Session, gaps, ids};
 use clap::{ArgGroup, Args, Subcommand};
-use plantao_client::services::{Amended, Invited, roles_of};
-use plantao_client::{Id, Written};
+use plantao_client::services::{AmendedPerson, InvitedPerson, roles_of};
+use plantao_client::{Id, WriteConfirmation};
 use plantao_json::object;
 use plantao_messages::say;
 use plantao_net::identity::Kind;
@@ -97,24 +97,25 @@ pub(crate) struct ChangeArgs {
 
 pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exit, Failure> {
     let calls = session.cluster()?;
-    let invited = |Invited { person, token }| (vec![person], Some(token));
+    let invited = |InvitedPerson { person, token }| (vec![person], Some(token));
     let (shown, token) = match command {
         PersonCommand::List { due } => {
             (list_people(&calls).await?.into_iter().filter(|one| !due || one.review_due).collect(), None)
         }
         PersonCommand::Invite { who, name, role, unit } => {
-            let asked = resolve_duties(&calls, &role, &unit).await?;
-            let is_it = |one: &Person| one.login.eq_ignore_ascii_case(&who.login) && one.state() != PersonState::Ended;
-            if let Some(found) = list_people(&calls).await?.into_iter().find(is_it) {
-                check_matches_invitation(&found, &name, &asked, &calls).await?;
-                let has_no_password = matches!(found.state(), PersonState::Invited | PersonState::Unconfirmed);
-                session.report_change(view::report(&[found], None, &calls, session).await, false)?;
+            let duties = resolve_duties(&calls, &role, &unit).await?;
+            let is_match =
+                |one: &Person| one.login.eq_ignore_ascii_case(&who.login) && one.state() != PersonState::Ended;
+            if let Some(existing) = list_people(&calls).await?.into_iter().find(is_match) {
+                check_matches_invitation(&existing, &name, &duties, &calls).await?;
+                let has_no_password = matches!(existing.state(), PersonState::Invited | PersonState::Unconfirmed);
+                session.report_change(view::people_report(&[existing], None, &calls, session).await, false)?;
                 if has_no_password {
-                    session.advise(&say!(session.out.lang, "install-link-was-shown", login = who.login));
+                    session.print_hint(&say!(session.out.lang, "install-link-was-shown", login = who.login));
                 }
                 return Ok(Exit::Done);
             }
-            let Duties { mut roles, unit_ids } = asked;
+            let Duties { mut roles, unit_ids } = duties;
             let role = roles.pop().unwrap_or_default();
             let request = InvitePersonRequest {
                 login: who.login,
@@ -124,48 +125,50 @@ pub(crate) async fn run(command: PersonCommand, session: &Session) -> Result<Exi
                 unit_ids,
                 ..Default::default()
             };
-            let (shown, token) = invited(calls.client().invite(request).await?);
-            session.report_change(view::report(&shown, token, &calls, session).await, true)?;
+            let (shown, token) = invited(calls.client().invite_with_new_secret(request).await?);
+            session.report_change(view::people_report(&shown, token, &calls, session).await, true)?;
             return Ok(Exit::Done);
         }
         PersonCommand::Change(args) => {
-            let Amended { person, token } = change(args, &calls).await?;
+            let AmendedPerson { person, token } = change_person(args, &calls).await?;
             (vec![person], token)
         }
-        PersonCommand::Reset(who) => invited(calls.client().reset(who.find(&calls).await?.0).await?),
+        PersonCommand::Reset(who) => invited(calls.client().reset_sign_in(who.find_person(&calls).await?.0).await?),
         PersonCommand::Confirm { who, ask_recovery_key, recovery_file }
             if ask_recovery_key || recovery_file.is_some() =>
         {
-            let (id, _) = who.find(&calls).await?;
+            let (id, _) = who.find_person(&calls).await?;
             crate::security::keys::confirm_person_with_recovery_key(id, recovery_file.as_deref(), &calls, session)
                 .await?;
-            (vec![who.find(&calls).await?.1], None)
+            (vec![who.find_person(&calls).await?.1], None)
         }
         PersonCommand::Confirm { who, .. } => (vec![who.confirm(&calls).await?], None),
         PersonCommand::Decline(who) => (vec![who.decline(&calls).await?], None),
         PersonCommand::End { who, yes } => {
-            session
-                .confirm_text(yes, &say!(session.out.lang, "cli-end-person", name = who.find(&calls).await?.1.name))?;
-            let (person, written) = who.manage(&calls, PersonChange::End).await?;
+            session.confirm_text(
+                yes,
+                &say!(session.out.lang, "cli-end-person", name = who.find_person(&calls).await?.1.name),
+            )?;
+            let (person, written) = who.send_change(&calls, PersonChange::End).await?;
             if written.is_provisional {
-                let mut report = view::report(&[person], None, &calls, session).await;
+                let mut report = view::people_report(&[person], None, &calls, session).await;
                 report.head.extend(object! { provisional_request_id: String = written.request_id.to_string() });
                 session.out.print_report(&report)?;
-                return Ok(session.print_provisional(written.request_id));
+                return Ok(session.print_provisional_notice(written.request_id));
             }
-            name_exposed_programs(&calls, session).await;
+            warn_of_exposed_tokens(&calls, session).await;
             gaps::warn_of_gaps_with(session, &gaps::fetch_gaps(session).await, Phrase("cli-access-goes-on"));
             (vec![person], None)
         }
     };
-    session.print_list(&view::report(&shown, token, &calls, session).await)
+    session.print_list(&view::people_report(&shown, token, &calls, session).await)
 }
 
 /// Names the programs that need a new secret. Errors are ignored: the change has succeeded, and `plantao todo` counts them too.
-async fn name_exposed_programs(calls: &ClusterCalls, session: &Session) {
+async fn warn_of_exposed_tokens(calls: &ClusterCalls, session: &Session) {
     let listed = calls.client().list_programs(ListProgramsRequest { read: Some(calls.read_options()) }).await;
     for program in listed.unwrap_or_default().programs.into_iter().filter(|program| program.needs_new_secret) {
-        session.advise(&say!(session.out.lang, "cli-needs-new-secret", program = program.name));
+        session.print_hint(&say!(session.out.lang, "cli-needs-new-secret", program = program.name));
     }
 }
 
@@ -183,9 +186,9 @@ async fn resolve_duties(calls: &ClusterCalls, roles: &[Kind], units: &[String]) 
 
 /// Fails if a person who has the login is not as the invitation describes them.
 async fn check_matches_invitation(
-    found: &Person,
+    existing: &Person,
     name: &str,
-    asked: &Duties,
+    requested: &Duties,
     calls: &ClusterCalls,
 ) -> Result<(), Failure> {
     let units = calls.units().await?.1;
@@ -194,14 +197,14 @@ async fn check_matches_invitation(
     let roles = |roles: &[String]| listed(roles.iter().map(String::as_str).collect());
     let slugs =
         |ids: &[_]| listed(units.iter().filter(|unit| ids.contains(&unit.id)).map(|unit| &*unit.slug).collect());
-    differences.compare("--name", &found.name, name.trim());
-    differences.compare("--role", roles(roles_of(found)), roles(&asked.roles));
-    differences.compare("--unit", slugs(&found.unit_ids), slugs(&asked.unit_ids));
-    differences.ensure_none(text!("install-change-person", login = found.login))
+    differences.add_if_different("--name", &existing.name, name.trim());
+    differences.add_if_different("--role", roles(roles_of(existing)), roles(&requested.roles));
+    differences.add_if_different("--unit", slugs(&existing.unit_ids), slugs(&requested.unit_ids));
+    differences.ensure_none(text!("install-change-person", login = existing.login))
 }
 
-async fn change(args: ChangeArgs, calls: &ClusterCalls) -> Result<Amended, Failure> {
-    let (_, person) = args.who.find(calls).await?;
+async fn change_person(args: ChangeArgs, calls: &ClusterCalls) -> Result<AmendedPerson, Failure> {
+    let (_, person) = args.who.find_person(calls).await?;
     let mut request = AmendPersonRequest { without_practitioner: args.no_practitioner, ..Default::default() };
     if let Some(name) = args.name {
         // On the wire an empty name means "unchanged", which would be a silent success here.
@@ -216,50 +219,54 @@ async fn change(args: ChangeArgs, calls: &ClusterCalls) -> Result<Amended, Failu
     let keeps_roles = args.role.is_empty();
     let keeps_units = args.unit.is_empty() && !args.all_units;
     if !(keeps_roles && keeps_units) {
-        let asked = resolve_duties(calls, &args.role, &args.unit).await?;
+        let duties = resolve_duties(calls, &args.role, &args.unit).await?;
         request.duties = Some(Duties {
-            roles: if keeps_roles { roles_of(&person).to_vec() } else { asked.roles },
-            unit_ids: if keeps_units { person.unit_ids.clone() } else { asked.unit_ids },
+            roles: if keeps_roles { roles_of(&person).to_vec() } else { duties.roles },
+            unit_ids: if keeps_units { person.unit_ids.clone() } else { duties.unit_ids },
         });
     }
-    Ok(calls.client().amend(&person, request).await?)
+    Ok(calls.client().amend_with_invitation(&person, request).await?)
 }
 
 impl Login {
-    async fn find(&self, calls: &ClusterCalls) -> Result<(Id, Person), Failure> {
-        let found = list_people(calls).await?.into_iter().find(|one| one.login.eq_ignore_ascii_case(&self.login));
-        found
+    async fn find_person(&self, calls: &ClusterCalls) -> Result<(Id, Person), Failure> {
+        let person = list_people(calls).await?.into_iter().find(|one| one.login.eq_ignore_ascii_case(&self.login));
+        person
             .and_then(|one| Some((Id::from_wire(&one.id).ok()?, one)))
             .ok_or_else(|| Failure::NotFoundOnNode { why: Phrase("cli-person-not-known").to_string() })
     }
 
-    async fn manage(&self, calls: &ClusterCalls, change: PersonChange) -> Result<(Person, Written), Failure> {
-        let person_id = self.find(calls).await?.1.id;
+    async fn send_change(
+        &self,
+        calls: &ClusterCalls,
+        change: PersonChange,
+    ) -> Result<(Person, WriteConfirmation), Failure> {
+        let person_id = self.find_person(calls).await?.1.id;
         let request = ManagePersonRequest { person_id, change: change.into(), ..Default::default() };
         let written = calls.client().manage_person(request).await?;
-        Ok((self.find(calls).await?.1, written))
+        Ok((self.find_person(calls).await?.1, written))
     }
 
     /// If an invitation and a change of roles both wait, each needs a call of its own.
     async fn confirm(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
-        let (_, person) = self.find(calls).await?;
+        let (_, person) = self.find_person(calls).await?;
         if person.proposed.is_none() || person.state() == PersonState::Unconfirmed {
-            return Ok(self.manage(calls, PersonChange::Confirm).await?.0);
+            return Ok(self.send_change(calls, PersonChange::Confirm).await?.0);
         }
         let request =
             SettleDutiesRequest { header: None, person_id: person.id, duties: person.proposed, decline: false };
         calls.client().settle_duties(request).await?;
-        Ok(self.find(calls).await?.1)
+        Ok(self.find_person(calls).await?.1)
     }
 
     async fn decline(&self, calls: &ClusterCalls) -> Result<Person, Failure> {
-        let (_, person) = self.find(calls).await?;
+        let (_, person) = self.find_person(calls).await?;
         if person.proposed.is_none() {
             return Err(Failure::NotFoundOnNode { why: Phrase("cli-no-change-of-roles").to_string() });
         }
         let request =
             SettleDutiesRequest { header: None, person_id: person.id, duties: person.proposed, decline: true };
         calls.client().settle_duties(request).await?;
-        Ok(self.find(calls).await?.1)
+        Ok(self.find_person(calls).await?.1)
     }
 }

@@ -14,7 +14,7 @@ use plantao_proto::public::v1::{Person, PersonState, Unit};
 use plantao_text::Phrase;
 
 /// `token` belongs to a new invitation for the only person in `people`.
-pub(super) async fn report(
+pub(super) async fn people_report(
     people: &[Person],
     token: Option<String>,
     calls: &ClusterCalls,
@@ -24,13 +24,13 @@ pub(super) async fn report(
     let mut link = None;
     let mut footer = Vec::new();
     if let (Some(token), [person]) = (token, people) {
-        let mut web_apps = web_app_addresses::fetch_addresses(calls.client()).await;
+        let mut web_apps = web_app_addresses::fetch_web_app_addresses(calls.client()).await;
         let units = words.slugs(&person.unit_ids);
         web_apps.sort_by_key(|web_app| !units.contains(&web_app.node));
         let address = web_apps.first().map_or("", |web_app| web_app.address.as_str());
-        footer = words.invitation(person, link.insert(format!("https://{address}/convite/{token}")), &web_apps);
+        footer = words.invitation_lines(person, link.insert(format!("https://{address}/convite/{token}")), &web_apps);
     }
-    footer.extend(people.iter().filter_map(|one| words.proposal(one)));
+    footer.extend(people.iter().filter_map(|one| words.describe_proposed_duties(one)));
     let unlinked = people.iter().filter(|one| one.link_has_ended);
     footer.extend(unlinked.map(|one| say!(words.lang, "cli-link-has-ended", login = one.login)));
     let waiting = people.iter().filter(|one| one.wait_minutes > 0);
@@ -44,7 +44,7 @@ pub(super) async fn report(
     Report {
         kind: "person_list",
         head: object! { link: Option<String> = link },
-        items: Items::Many("people", people.iter().map(|one| words.item(one)).collect()),
+        items: Items::Many("people", people.iter().map(|one| words.person_json(one)).collect()),
         table: Table { footer, ..Table::new(columns, people.iter().map(|one| words.row(one)).collect()) },
     }
 }
@@ -55,36 +55,42 @@ struct PersonFormatter {
 }
 
 impl PersonFormatter {
-    fn item(&self, one: &Person) -> Object {
-        let proposed = one.proposed.as_ref().map(|duties| {
+    fn person_json(&self, person: &Person) -> Object {
+        let proposed = person.proposed.as_ref().map(|duties| {
             object! { roles: &[String] = &duties.roles, units: Vec<String> = self.slugs(&duties.unit_ids) }
         });
         object! {
-            id: String = ids::format_id(&one.id),
-            login: &str = &one.login,
-            name: &str = &one.name,
-            role: &str = &one.role,
-            roles: &[String] = roles_of(one),
-            units: Vec<String> = self.slugs(&one.unit_ids),
-            state: String = state(one),
+            id: String = ids::format_id(&person.id),
+            login: &str = &person.login,
+            name: &str = &person.name,
+            role: &str = &person.role,
+            roles: &[String] = roles_of(person),
+            units: Vec<String> = self.slugs(&person.unit_ids),
+            state: String = state(person),
             proposed: Option<Object> = proposed,
-            practitioner_id: Option<String> = (!one.practitioner_id.is_empty())
-                .then(|| ids::format_id(&one.practitioner_id)),
-            former_names: Vec<&str> = former_names(&one.former_names),
-            reviewed_at: Option<String> = time::rfc3339(one.reviewed_ms),
-            review_due: bool = one.review_due,
-            wait_minutes: Option<u64> = (one.wait_minutes > 0).then_some(one.wait_minutes),
+            practitioner_id: Option<String> = (!person.practitioner_id.is_empty())
+                .then(|| ids::format_id(&person.practitioner_id)),
+            former_names: Vec<&str> = former_names(&person.former_names),
+            reviewed_at: Option<String> = time::rfc3339(person.reviewed_ms),
+            review_due: bool = person.review_due,
+            wait_minutes: Option<u64> = (person.wait_minutes > 0).then_some(person.wait_minutes),
         }
     }
 
-    fn row(&self, one: &Person) -> Vec<Cell> {
-        let state = say!(self.lang, "audit-key", key = &state(one)).to_owned();
-        let texts = [one.name.clone(), one.login.clone(), self.roles(roles_of(one)), self.places(&one.unit_ids), state];
+    fn row(&self, person: &Person) -> Vec<Cell> {
+        let state = say!(self.lang, "audit-key", key = &state(person)).to_owned();
+        let texts = [
+            person.name.clone(),
+            person.login.clone(),
+            self.roles(roles_of(person)),
+            self.unit_names(&person.unit_ids),
+            state,
+        ];
         texts.map(Cell::from).into()
     }
 
     /// `link` leads to the first of `web_apps`.
-    fn invitation(&self, person: &Person, link: &str, web_apps: &[WebAppAddress]) -> Vec<String> {
+    fn invitation_lines(&self, person: &Person, link: &str, web_apps: &[WebAppAddress]) -> Vec<String> {
         let lang = self.lang;
         let mut lines: Vec<String> = say!(lang, "cli-invitation", link).lines().map(str::to_owned).collect();
         lines.push(say!(lang, "cli-other-address"));
@@ -111,14 +117,14 @@ impl PersonFormatter {
         lines
     }
 
-    fn proposal(&self, person: &Person) -> Option<String> {
+    fn describe_proposed_duties(&self, person: &Person) -> Option<String> {
         let duties = person.proposed.as_ref()?;
         Some(say!(
             self.lang,
             "cli-proposed",
             login = person.login,
             roles = self.roles(&duties.roles),
-            units = self.places(&duties.unit_ids)
+            units = self.unit_names(&duties.unit_ids)
         ))
     }
 
@@ -126,7 +132,7 @@ impl PersonFormatter {
         roles.iter().map(|role| say!(self.lang, "audit-key", key = role)).collect::<Vec<_>>().join(", ")
     }
 
-    fn places(&self, unit_ids: &[impl AsRef<[u8]>]) -> String {
+    fn unit_names(&self, unit_ids: &[impl AsRef<[u8]>]) -> String {
         if unit_ids.is_empty() { say!(self.lang, "cli-whole-network") } else { self.slugs(unit_ids).join(", ") }
     }
 

@@ -22,7 +22,7 @@ use plantao_net::id::Id;
 use plantao_proto::public::v1::{ApplyRestoreRequest, PlanRestoreRequest};
 use plantao_text::{code, text};
 use scope::ScopeArgs;
-use view::PlanView;
+use view::UndoPlan;
 
 /// Digits of a plan's number in a command: enough to distinguish two plans.
 const PLAN_DIGITS: usize = 8;
@@ -49,19 +49,19 @@ pub(crate) struct ApplyArgs {
 }
 
 fn parse_plan_number(text: &str) -> Result<String, &'static str> {
-    let is_one = (PLAN_DIGITS..=64).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit());
-    if is_one { Ok(text.to_lowercase()) } else { Err("8 to 64 hexadecimal digits") }
+    let is_valid = (PLAN_DIGITS..=64).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    if is_valid { Ok(text.to_lowercase()) } else { Err("8 to 64 hexadecimal digits") }
 }
 
 pub(crate) async fn run(command: UndoCommand, session: &Session) -> Result<Exit, Failure> {
-    let ended = match command {
+    let result = match command {
         UndoCommand::Plan(args) => plan(&args, session).await,
         UndoCommand::Apply(args) => apply(args, session).await,
     };
-    if matches!(ended, Err(Failure::Denied { .. })) && !session.out.format.is_json() {
+    if matches!(result, Err(Failure::Denied { .. })) && !session.out.format.is_json() {
         session.out.print_remark(&say!(session.out.lang, "cli-undo-needs-certificate"));
     }
-    ended
+    result
 }
 
 async fn plan(args: &ScopeArgs, session: &Session) -> Result<Exit, Failure> {
@@ -93,7 +93,7 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
         let wide = session.out.format == Format::Wide;
         session.out.print_stderr(table.text(session.out.lang, session.out.style, wide).trim_end());
     }
-    let settings = context::resolve(&session.global)?.context;
+    let settings = context::resolve_context(&session.global)?.context;
     let label = if settings.label.is_empty() { settings.cluster } else { settings.label };
     session.confirm(args.yes, &text!("cli-ask", label))?;
 
@@ -117,19 +117,19 @@ async fn apply(args: ApplyArgs, session: &Session) -> Result<Exit, Failure> {
     };
     let left = Box::pin(cluster.apply_restore(request, on_done)).await;
     bar.finish_and_clear();
-    let left = PlanView { plan: left?, ..shown };
+    let left = UndoPlan { plan: left?, ..shown };
     session.out.print_report(&left.done_report(&formatter, done))?;
     Ok(left.exit())
 }
 
 /// Asks for a plan, for the zones of the units, and for the names of professionals and rooms.
-async fn fetch_plan(args: &ScopeArgs, session: &Session) -> Result<(PlanView, Zone, Names), Failure> {
+async fn fetch_plan(args: &ScopeArgs, session: &Session) -> Result<(UndoPlan, Zone, Names), Failure> {
     let cluster = session.cluster_without_provisional()?;
     args.check_times(&session.zone)?;
     let zones = session.unit_zones(&cluster).await?;
-    let asked = Box::pin(args.resolve(&cluster, &zones)).await?;
-    let request = PlanRestoreRequest { scope: Some(asked.scope.clone()), at_ms: asked.at_ms };
+    let resolved = Box::pin(args.resolve(&cluster, &zones)).await?;
+    let request = PlanRestoreRequest { scope: Some(resolved.scope.clone()), at_ms: resolved.at_ms };
     let plan = Box::pin(cluster.plan_restore(request)).await?;
     let names = agenda::load_directory_names(session, &cluster).await;
-    Ok((PlanView { scope: asked, plan, command: args.command(&session.global) }, zones, names))
+    Ok((UndoPlan { scope: resolved, plan, command: args.command(&session.global) }, zones, names))
 }

@@ -79,8 +79,8 @@ impl ScopeArgs {
         let name = self.of.changed_by.as_deref();
         let request =
             DescribeRestoreScopeRequest { scope: Some(scope.clone()), changed_by: name.unwrap_or_default().to_owned() };
-        let found = cluster.describe_restore_scope(request).await?;
-        match (name.map(str::to_owned), found.changed_by_ids.as_slice()) {
+        let response = cluster.describe_restore_scope(request).await?;
+        match (name.map(str::to_owned), response.changed_by_ids.as_slice()) {
             (None, _) => {}
             (Some(_), [one]) => scope.changed_by_id = one.clone(),
             (Some(text), []) => return Err(Failure::UnknownAuthor { text }),
@@ -89,11 +89,11 @@ impl ScopeArgs {
                 return Err(Failure::AmbiguousId { what: Phrase("identity"), text, matches });
             }
         }
-        let zone = zones.shared_by(&found.unit_ids);
+        let zone = zones.common_zone_of(&response.unit_ids);
         if let Some(day) = &self.of.day {
             (scope.day_from_ms, scope.day_to_ms) = zone.parse_day_range(day)?;
         }
-        let merges = found.merged_patient_ids.split_first().map_or_else(Vec::new, |(main, duplicates)| {
+        let merges = response.merged_patient_ids.split_first().map_or_else(Vec::new, |(main, duplicates)| {
             let concerned = duplicates.iter().filter(|one| [*one, main].contains(&&scope.patient_id));
             concerned.map(|duplicate| (ids::format_id(duplicate), ids::format_id(main))).collect()
         });
@@ -164,7 +164,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_value_stays_one_word_in_a_shell() {
+    fn quoted_value_stays_one_shell_word() {
         assert_eq!(shell_word("2026-12-22"), "2026-12-22");
         assert_eq!(shell_word("22/12/2026 17:55"), "'22/12/2026 17:55'");
         assert_eq!(shell_word("$(reboot)"), "'$(reboot)'");

@@ -2,7 +2,7 @@
 
 use super::PLAN_DIGITS;
 use super::scope::ResolvedScope;
-use crate::clinic::agenda::{BookingFormatter, author, slot_json};
+use crate::clinic::agenda::{BookingFormatter, author_name, slot_json};
 use crate::clinic::audit::module_name;
 use crate::exit::Exit;
 use crate::output::json::list_head;
@@ -41,7 +41,7 @@ fn add(counts: &mut ItemCounts, module: Module, count: u64) {
 
 /// A plan, and the request that produced it.
 #[derive(Debug)]
-pub(super) struct PlanView {
+pub(super) struct UndoPlan {
     pub(super) scope: ResolvedScope,
     pub(super) plan: RestorePlan,
     /// The command that applies the plan, without its reason.
@@ -73,26 +73,26 @@ impl ItemCounts {
     }
 }
 
-impl PlanView {
+impl UndoPlan {
     /// Succeeds if the whole scope is restored. Items that were created later always stay, and do not count as failures.
     pub(super) fn exit(&self) -> Exit {
         let stays = |item: &RestoreItem| item.obstacle() == RestoreObstacle::MadeSince;
-        let is_whole = self.plan.items.iter().all(stays) && self.plan.summary.denied.is_empty();
-        if is_whole { Exit::Done } else { Exit::Partial }
+        let is_complete = self.plan.items.iter().all(stays) && self.plan.summary.denied.is_empty();
+        if is_complete { Exit::Done } else { Exit::Partial }
     }
 
     fn digest(&self) -> String {
         ids::hex(&self.plan.summary.plan_digest)
     }
 
-    fn is_to_do(item: &&RestoreItem) -> bool {
+    fn will_be_restored(item: &&RestoreItem) -> bool {
         item.action() != RestoreAction::Leave
     }
 
     /// The report of `undo plan`.
     pub(super) fn plan_report(&self, formatter: &BookingFormatter<'_>) -> Report {
         let mut footer = self.describe_planned_changes(formatter.lang);
-        if self.plan.items.iter().any(|item| Self::is_to_do(&item)) {
+        if self.plan.items.iter().any(|item| Self::will_be_restored(&item)) {
             let digest = self.digest();
             let command = format!("{} --plan {}", self.command, digest.get(..PLAN_DIGITS).unwrap_or(&digest));
             footer.push(say!(formatter.lang, "undo-next", command));
@@ -155,7 +155,12 @@ impl PlanView {
                     lang,
                     "undo-denied",
                     what = what.text(),
-                    roles = roles.into_iter().reduce(|one, other| say!(lang, "cli-either", one, other))
+                    roles = roles.into_iter().reduce(|alternatives, other| say!(
+                        lang,
+                        "cli-either",
+                        one = alternatives,
+                        other
+                    ))
                 )
             })
             .collect();
@@ -168,7 +173,7 @@ impl PlanView {
     /// Returns the title: the time that is restored, in the time zone in which it was parsed.
     fn title(&self, lang: Lang) -> String {
         let ResolvedScope { zone, at_ms, .. } = &self.scope;
-        say!(lang, "undo-title", at = format!("{}, {}", zone.format_minute(*at_ms, lang), zone.names_at(*at_ms)))
+        say!(lang, "undo-title", at = format!("{}, {}", zone.format_minute(*at_ms, lang), zone.describe_at(*at_ms)))
     }
 
     /// The table of a plan without items. It still shows the time, because a wrong time zone is one reason to find nothing.
@@ -220,17 +225,17 @@ impl PlanView {
         let own = self.plan.items.iter().filter(|item| !item.patient_name_then.is_empty());
         let names: BTreeMap<&[u8], &str> =
             own.map(|item| (item.patient_id.as_ref(), item.patient_name_then.as_str())).collect();
-        let (to_do, stays): (Vec<_>, Vec<_>) = self.plan.items.iter().partition(Self::is_to_do);
+        let (to_do, stays): (Vec<_>, Vec<_>) = self.plan.items.iter().partition(Self::will_be_restored);
         let row = |item: &RestoreItem| {
             let name = names.get(item.patient_id.as_ref()).copied().unwrap_or(&item.patient_name);
             let (now, then) = before_and_after(formatter, item);
             vec![
-                subject(formatter, item).into(),
+                item_subject(formatter, item).into(),
                 name.into(),
                 now.into(),
                 then,
-                formatter.zone.of_unit(&item.unit_id).format_minute_with_zone(item.changed_ms, formatter.lang).into(),
-                author(&item.changed_by, &item.changed_by_id).into(),
+                formatter.zone.unit_zone(&item.unit_id).format_minute_with_zone(item.changed_ms, formatter.lang).into(),
+                author_name(&item.changed_by, &item.changed_by_id).into(),
                 ids::format_id(&item.id).into(),
             ]
         };
@@ -248,12 +253,12 @@ impl PlanView {
     }
 }
 
-fn subject(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> String {
+fn item_subject(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> String {
     let word = |word| formatter.lang.word(word).to_owned();
     match item.module() {
         Module::Agenda => word(Phrase("appointment")),
         Module::Records => {
-            let at = formatter.zone.of_unit(&item.unit_id).format_minute_with_zone(item.authored_ms, formatter.lang);
+            let at = formatter.zone.unit_zone(&item.unit_id).format_minute_with_zone(item.authored_ms, formatter.lang);
             format!("{} {} {at}", word(Phrase("record")), item.record_kind)
         }
         _ => word(Phrase("patient")),
@@ -274,7 +279,7 @@ fn before_and_after(formatter: &BookingFormatter<'_>, item: &RestoreItem) -> (St
         RestoreAction::Leave | RestoreAction::Unspecified => {
             let is_expected = item.obstacle() == RestoreObstacle::MadeSince;
             let tone = if is_expected { Tone::Plain } else { Tone::Warn };
-            Cell { text: lang.say(obstacle(item)), tone }
+            Cell { text: lang.say(obstacle_phrase(item)), tone }
         }
         RestoreAction::Return => plain(match (&item.then, item.module()) {
             (Some(then), _) if !is_only_amended(item) => format_booking(formatter, then, item.now.as_ref()),
@@ -291,23 +296,23 @@ fn is_only_amended(item: &RestoreItem) -> bool {
 }
 
 /// Formats a booking as `23/12/2026 09:00 (-03) agendado`, with the professional and the room if they differ in `other`.
-fn format_booking(formatter: &BookingFormatter<'_>, one: &Appointment, other: Option<&Appointment>) -> String {
-    let slot = one.slot.clone().unwrap_or_default();
+fn format_booking(formatter: &BookingFormatter<'_>, booking: &Appointment, other: Option<&Appointment>) -> String {
+    let slot = booking.slot.clone().unwrap_or_default();
     let other = other.and_then(|other| other.slot.clone()).unwrap_or_else(|| slot.clone());
     let mut text = format!(
         "{} {}",
-        formatter.zone.of_unit(&slot.unit_id).format_minute_with_zone(slot.start_ms, formatter.lang),
-        formatter.state(one).text
+        formatter.zone.unit_zone(&slot.unit_id).format_minute_with_zone(slot.start_ms, formatter.lang),
+        formatter.state(booking).text
     );
     for (mine, others) in [(&slot.practitioner_id, &other.practitioner_id), (&slot.room_id, &other.room_id)] {
         if mine != others {
-            text.push_str(&format!(" · {}", formatter.names.of(mine)));
+            text.push_str(&format!(" · {}", formatter.names.name_or_id(mine)));
         }
     }
     text
 }
 
-fn obstacle(item: &RestoreItem) -> Phrase {
+fn obstacle_phrase(item: &RestoreItem) -> Phrase {
     match item.obstacle() {
         RestoreObstacle::Unspecified => Phrase("undo-stays-unknown"),
         RestoreObstacle::ChangedLater => Phrase("undo-stays-changed-later"),
@@ -428,7 +433,7 @@ pub(crate) mod samples {
 
     fn report(
         lang: Lang,
-        show: impl Fn(&PlanView, &BookingFormatter<'_>) -> Report,
+        show: impl Fn(&UndoPlan, &BookingFormatter<'_>) -> Report,
         items: Vec<RestoreItem>,
     ) -> Report {
         let count = |leave| items.iter().filter(|item| (item.action() == RestoreAction::Leave) == leave).count() as u64;
@@ -452,18 +457,18 @@ pub(crate) mod samples {
             zone: zone.clone(),
             merges: Vec::new(),
         };
-        show(&PlanView { scope, plan, command }, &formatter)
+        show(&UndoPlan { scope, plan, command }, &formatter)
     }
 
     pub(crate) fn plan(lang: Lang) -> Report {
-        report(lang, PlanView::plan_report, items())
+        report(lang, UndoPlan::plan_report, items())
     }
 
-    pub(crate) fn nothing(lang: Lang) -> Report {
-        report(lang, PlanView::plan_report, Vec::new())
+    pub(crate) fn empty_plan_report(lang: Lang) -> Report {
+        report(lang, UndoPlan::plan_report, Vec::new())
     }
 
-    pub(crate) fn applied(lang: Lang) -> Report {
+    pub(crate) fn applied_report(lang: Lang) -> Report {
         let done = UndoProgress(ItemCounts { appointments: 357, patients: 1, records: 50 });
         let left = items().into_iter().filter(|item| item.action() == RestoreAction::Leave).collect();
         report(lang, |shown, formatter| shown.done_report(formatter, done), left)

@@ -8,7 +8,7 @@
 
 use super::catch_up;
 use super::catch_up::{POLL_INTERVAL, next_node_gets_vote};
-use crate::certificates::ca::start_lease;
+use crate::certificates::ca::start_certificate_lease;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::idempotence::Differences;
@@ -18,7 +18,7 @@ use plantao_client::AdminNode;
 use plantao_client::country::Country;
 use plantao_json::Object;
 use plantao_net::identity::{Identity, Slug};
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request, serial_ending};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec, serial_suffix_for_csr};
 use plantao_proto::admin::v1::{self, AcceptApplicantRequest, Applicant, GetMembersResponse, NodeStanding};
 use plantao_proto::peer::v1::{ApplyResponse, JoinRequest};
 use plantao_proto::public::v1::declare_country_request::Place as Declared;
@@ -36,18 +36,18 @@ pub(super) enum JoinKind {
     Replacement { old: Box<NodeStanding>, reason: String, verdicts: Object },
 }
 
-pub(super) struct Admission<'a> {
+pub(super) struct NodeAdmission<'a> {
     pub(super) session: &'a Session,
     pub(super) ca: &'a CertificateAuthority,
     pub(super) name: Slug,
-    pub(super) place: JoinKind,
+    pub(super) join_kind: JoinKind,
     /// The country that the operator has given to the CLI.
     pub(super) country: Option<Country>,
 }
 
-impl Admission<'_> {
-    pub(super) fn is_keyed(&self) -> bool {
-        match &self.place {
+impl NodeAdmission<'_> {
+    pub(super) fn gets_root_key(&self) -> bool {
+        match &self.join_kind {
             JoinKind::New { keyed } => *keyed,
             JoinKind::Replacement { old, .. } => old.keyed,
         }
@@ -55,18 +55,18 @@ impl Admission<'_> {
 
     /// Gets the server its node id, and returns that id with the cluster's part of the answer. The request goes to `host`, or
     /// else to the leader.
-    pub(super) async fn assign_id(
+    pub(super) async fn assign_node_id(
         &self,
         mut request: AcceptApplicantRequest,
         host: Option<&AdminNode>,
     ) -> Result<(u64, ApplyResponse), Failure> {
         // A request that the CA cannot sign must not use up a node id.
         let applicant = request.applicant.clone().unwrap_or_default();
-        let wanted = self.certificates(&applicant, 1)?;
+        let wanted = self.certificate_requests(&applicant, 1)?;
         wanted.iter().try_for_each(|(pem, wanted)| self.ca.check_request(pem, wanted, SystemTime::now()))?;
         let mut retry = OutageRetry::new(self.session);
         loop {
-            match self.try_assign_id(&mut request, host).await {
+            match self.try_assign_node_id(&mut request, host).await {
                 Ok(accepted) => {
                     return Ok((accepted.node_id, ApplyResponse::decode(accepted.answer).unwrap_or_default()));
                 }
@@ -76,12 +76,12 @@ impl Admission<'_> {
     }
 
     /// Every attempt uses the same token, so at most one of them creates a node.
-    async fn try_assign_id(
+    async fn try_assign_node_id(
         &self,
         request: &mut AcceptApplicantRequest,
         host: Option<&AdminNode>,
     ) -> Result<v1::AcceptApplicantResponse, Failure> {
-        let (leader, members) = leader_and_members(&self.session.admin()?.0).await?;
+        let (leader, members) = leader_and_members(&self.session.admin_cluster()?.0).await?;
         let host = host.unwrap_or(&leader);
         let interrupted = match request.node_id {
             0 => self.find_node_of_interrupted_run(&members, &request.applicant.clone().unwrap_or_default()).await?,
@@ -91,12 +91,12 @@ impl Admission<'_> {
             refuse_unsupported_node_version(host).await?;
         }
         if let Some(node) = interrupted {
-            let asked = JoinRequest::decode(request.node.clone()).unwrap_or_default();
+            let join_request = JoinRequest::decode(request.node.clone()).unwrap_or_default();
             let mut differences = Differences::default();
-            differences.compare("--host, --port", &node.peer_address, &asked.peer_address);
-            differences.compare("--site", &node.site, &asked.site);
-            differences.compare("--country", &node.country, &asked.country);
-            if node.keyed != self.is_keyed() {
+            differences.add_if_different("--host, --port", &node.peer_address, &join_request.peer_address);
+            differences.add_if_different("--site", &node.site, &join_request.site);
+            differences.add_if_different("--country", &node.country, &join_request.country);
+            if node.keyed != self.gets_root_key() {
                 differences.add(text!("install-other-purpose", is = if node.keyed { "unit" } else { "off-site" }));
             }
             differences.ensure_none(text!("cli-node-name", name = node.name))?;
@@ -113,9 +113,9 @@ impl Admission<'_> {
         members: &'a GetMembersResponse,
         applicant: &Applicant,
     ) -> Result<Option<&'a NodeStanding>, Failure> {
-        let Some(node) = catch_up::member_named(members, self.name.as_str()) else { return Ok(None) };
-        let is_free = self.is_uncertified(node, members, applicant).await?;
-        match &self.place {
+        let Some(node) = catch_up::find_member_by_name(members, self.name.as_str()) else { return Ok(None) };
+        let is_free = self.never_had_certificate(node, members, applicant).await?;
+        match &self.join_kind {
             JoinKind::Replacement { old, .. } => Ok((is_free && node.replaces_node_id == old.node_id).then_some(node)),
             JoinKind::New { .. } if is_free => Ok(Some(node)),
             JoinKind::New { .. } => Err(Failure::ExistsWithOtherValues {
@@ -126,7 +126,7 @@ impl Admission<'_> {
     }
 
     /// Whether `node` has never had a certificate that works. No server can then have run under its id, so the id is still free.
-    async fn is_uncertified(
+    async fn never_had_certificate(
         &self,
         node: &NodeStanding,
         members: &GetMembersResponse,
@@ -134,52 +134,61 @@ impl Admission<'_> {
     ) -> Result<bool, Failure> {
         let identity = Identity::Node { cluster: self.ca.cluster().clone(), id: node.node_id }.to_string();
         // An interrupted run may have signed the applicant's key, and not have started the lease.
-        let ending = serial_ending(&applicant.request_pem);
+        let ending = serial_suffix_for_csr(&applicant.request_pem);
         let is_for_another_key = |serial: &str| ending.as_ref().is_none_or(|ending| !serial.ends_with(ending));
         if node.voter
             || is_reachable(members, node)
-            || self.ca.list()?.iter().any(|record| record.identity == identity && is_for_another_key(&record.serial))
+            || self
+                .ca
+                .issued_certificates()?
+                .iter()
+                .any(|record| record.identity == identity && is_for_another_key(&record.serial))
         {
             return Ok(false);
         }
         // Another copy of the CA drive may have issued the certificate.
-        let known = self.session.admin()?.0.certificates().await?;
+        let known = self.session.admin_cluster()?.0.certificates().await?;
         Ok(known.into_iter().filter_map(|known| known.certificate).all(|known| known.identity != identity))
     }
 
     async fn create_token(&self, leader: &AdminNode, members: &GetMembersResponse) -> Result<String, Failure> {
-        let made = match &self.place {
+        let token = match &self.join_kind {
             JoinKind::New { keyed } => {
                 let request =
                     v1::CreateJoinTokenRequest { keyed: *keyed, voter: next_node_gets_vote(members), lifetime_ms: 0 };
-                leader.create_join_token(request).await.map(|made| made.token)
+                leader.create_join_token(request).await.map(|token| token.token)
             }
             JoinKind::Replacement { old, reason, .. } => {
                 let request =
                     v1::PlanReplacementRequest { node_id: old.node_id, reason: reason.clone(), lifetime_ms: 0 };
-                leader.plan_replacement(request).await.map(|made| made.token)
+                leader.plan_replacement(request).await.map(|token| token.token)
             }
         };
-        made.map_err(Failure::from_admin_error)
+        token.map_err(Failure::from_admin_error)
     }
 
     /// Describes the node's certificate and, for a unit, that of its web app, each with the request for its key.
-    fn certificates<'a>(&self, applicant: &'a Applicant, id: u64) -> Result<Vec<(&'a str, Request)>, Failure> {
+    fn certificate_requests<'a>(&self, applicant: &'a Applicant, id: u64) -> Result<Vec<(&'a str, LeafSpec)>, Failure> {
         let cluster = self.ca.cluster();
         let names = applicant.hosts.iter().map(|host| host.parse()).collect::<Result<_, _>>()?;
-        let node = Request {
+        let node = LeafSpec {
             identity: Identity::Node { cluster: cluster.clone(), id },
             names,
             terms: CertificateTerms::leased(),
         };
-        let web_app = self.is_keyed().then(|| (&*applicant.page_request_pem, Request::for_web_app(cluster, id)));
+        let web_app = self.gets_root_key().then(|| (&*applicant.page_request_pem, LeafSpec::for_web_app(cluster, id)));
         Ok([(&*applicant.request_pem, node)].into_iter().chain(web_app).collect())
     }
 
     /// Adds the certificates to the answer.
-    pub(super) fn sign(&self, applicant: &Applicant, id: u64, answer: &mut ApplyResponse) -> Result<(), Failure> {
+    pub(super) fn sign_certificates(
+        &self,
+        applicant: &Applicant,
+        id: u64,
+        answer: &mut ApplyResponse,
+    ) -> Result<(), Failure> {
         let fields = [&mut answer.certificate_pem, &mut answer.page_certificate_pem];
-        for (field, (pem, wanted)) in fields.into_iter().zip(self.certificates(applicant, id)?) {
+        for (field, (pem, wanted)) in fields.into_iter().zip(self.certificate_requests(applicant, id)?) {
             *field = self.ca.sign_request(pem, &wanted, SystemTime::now())?.certificate_pem;
         }
         Ok(())
@@ -207,21 +216,21 @@ impl Admission<'_> {
         id: u64,
         answer: &ApplyResponse,
     ) -> Result<bool, Failure> {
-        let (cluster, _) = self.session.admin()?;
+        let (cluster, _) = self.session.admin_cluster()?;
         let mut missing = Vec::new();
         for pem in [&answer.certificate_pem, &answer.page_certificate_pem] {
-            if let Some(record) = self.ca.record_of(pem.as_bytes())?
-                && !cluster.accepts(&record).await?
+            if let Some(record) = self.ca.find_index_entry(pem.as_bytes())?
+                && !cluster.accepts_certificate(&record).await?
             {
                 missing.push(record);
             }
         }
         let country = applicant.country.parse().ok().or_else(|| self.country.clone());
         if let Some(country) = country.filter(|_| !missing.is_empty()) {
-            country::declare_or_warn(Declared::NodeId(id), &country, self.session).await;
+            country::declare_country_or_warn(Declared::NodeId(id), &country, self.session).await;
         }
         for record in &missing {
-            start_lease(&cluster, record).await?;
+            start_certificate_lease(&cluster, record).await?;
         }
         Ok(!missing.is_empty())
     }

@@ -23,31 +23,31 @@ const SILENCE_MAX: Duration = Duration::from_secs(120);
 const KEY_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// Returns the newest node of this name that was not removed.
-pub(super) fn member_named<'a>(members: &'a GetMembersResponse, name: &str) -> Option<&'a NodeStanding> {
+pub(super) fn find_member_by_name<'a>(members: &'a GetMembersResponse, name: &str) -> Option<&'a NodeStanding> {
     members.nodes.iter().rfind(|node| node.standing() != Standing::Removed && node.name == name)
 }
 
 /// Finishes `member add` for a node that has joined earlier.
-pub(super) async fn confirm_member(node: &NodeStanding, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn finish_existing_member(node: &NodeStanding, session: &Session) -> Result<Exit, Failure> {
     let name = node.name.as_str();
     let caught_up = wait_for_existing_member(node, session).await?;
     // A learner that an operator or the leader has demoted stays one.
     let (members, has_promoted) =
-        choose_voters(node.node_id, name, caught_up, |learner| learner.decided_ms == 0, session).await?;
+        promote_needed_voters(node.node_id, name, caught_up, |learner| learner.decided_ms == 0, session).await?;
     session.out.print_remark(&say!(session.out.lang, "install-is-member", name, node = node.node_id));
     session.report_change(report(node.node_id, &members), has_promoted)?;
     wait_for_root_key(|unit| unit == name, session).await
 }
 
 /// Promotes `eligible` learners until the cluster has the right number of voters. Also returns whether it promoted any.
-pub(super) async fn choose_voters(
+pub(super) async fn promote_needed_voters(
     id: u64,
     name: &str,
     (leader, members): (AdminNode, GetMembersResponse),
     eligible: fn(&NodeStanding) -> bool,
     session: &Session,
 ) -> Result<(GetMembersResponse, bool), Failure> {
-    let lacking = voter_count_for(current_members(&members).count()).saturating_sub(decided_voters(&members));
+    let lacking = voter_count_for(current_members(&members).count()).saturating_sub(planned_voter_count(&members));
     let is_ready =
         |node: &&NodeStanding| node.standing() == Standing::Learner && is_reachable(&members, node) && eligible(node);
     let promote = |node: &NodeStanding| v1::MemberChange { node_id: node.node_id, to: Standing::Voter.into() };
@@ -56,7 +56,7 @@ pub(super) async fn choose_voters(
         return Ok((members, false));
     }
     let request = v1::ChangeMembersRequest { changes, reason: format!("member add {name}"), ..Default::default() };
-    super::change::send_to_leader(&session.admin()?.0, leader, request).await?;
+    super::change::send_to_leader(&session.admin_cluster()?.0, leader, request).await?;
     Ok((wait_until_caught_up(id, name, session).await?.1, true))
 }
 
@@ -95,8 +95,8 @@ async fn poll_until_caught_up(
     let lang = session.out.lang;
     loop {
         sleep(POLL_INTERVAL).await;
-        context::follow_members(&session.global).await;
-        let (leader, members) = match leader_and_members(&session.admin()?.0).await {
+        context::sync_context_with_members(&session.global).await;
+        let (leader, members) = match leader_and_members(&session.admin_cluster()?.0).await {
             Ok(answer) => answer,
             Err(_) if heard_at.elapsed() < SILENCE_MAX => continue,
             Err(failure) => return Err(failure),
@@ -105,7 +105,7 @@ async fn poll_until_caught_up(
         let lag = node.and_then(|node| node.lag_entries);
         let is_busy = members.steps.iter().any(|step| step.node_id == id || step.state() == v1::StepState::Next);
         if node.is_some_and(super::view::is_up_to_date) && !is_busy {
-            context::follow_members(&session.global).await;
+            context::sync_context_with_members(&session.global).await;
             return Ok(Some((leader, members)));
         }
         if node.is_some() {
@@ -138,9 +138,9 @@ pub(super) async fn print_next_steps(
         session.out.print_remark(&say!(lang, "install-none-may-fail"));
     }
     let units = current_members(members).filter(|node| node.keyed).count();
-    let (cluster, _) = session.admin()?;
+    let (cluster, _) = session.admin_cluster()?;
     let is_gateway_closed =
-        async || cluster.leader().await.is_some_and(|(_, own)| own.door.is_some_and(|gateway| !gateway.open));
+        async || cluster.find_leader().await.is_some_and(|(_, own)| own.door.is_some_and(|gateway| !gateway.open));
     if units >= 2 && all > units && is_gateway_closed().await {
         session.out.print_remark(&say!(lang, "gateway-suggestion"));
     }
@@ -161,11 +161,12 @@ pub(super) fn report(id: u64, members: &GetMembersResponse) -> Report {
 }
 
 /// Waits until the reachable units that `meant` selects have the root key. A unit cannot work without that key.
-pub(super) async fn wait_for_root_key(meant: impl Fn(&str) -> bool, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn wait_for_root_key(is_selected: impl Fn(&str) -> bool, session: &Session) -> Result<Exit, Failure> {
     let began = Instant::now();
     loop {
-        let sealed = Status::merge(&status::poll_status(&session.admin()?.0).await).map(|status| status.sealed_units());
-        let sealed = Vec::from_iter(sealed.into_iter().flatten().filter(|name| meant(name)));
+        let sealed = Status::merge(&status::poll_status(&session.admin_cluster()?.0).await)
+            .map(|status| status.sealed_unit_names());
+        let sealed = Vec::from_iter(sealed.into_iter().flatten().filter(|name| is_selected(name)));
         if sealed.is_empty() {
             return Ok(Exit::Done);
         }
@@ -179,7 +180,7 @@ pub(super) async fn wait_for_root_key(meant: impl Fn(&str) -> bool, session: &Se
 
 /// Whether the next node that joins gets a vote.
 pub(super) fn next_node_gets_vote(members: &GetMembersResponse) -> bool {
-    decided_voters(members) < voter_count_for(current_members(members).count() + 1)
+    planned_voter_count(members) < voter_count_for(current_members(members).count() + 1)
 }
 
 /// A fourth or sixth voter would tolerate no further failure, and more than five slow every write.
@@ -195,7 +196,7 @@ pub(super) fn current_members(members: &GetMembersResponse) -> impl Iterator<Ite
     members.nodes.iter().filter(|node| !matches!(node.standing(), Standing::Leaving | Standing::Removed))
 }
 
-fn decided_voters(members: &GetMembersResponse) -> usize {
+fn planned_voter_count(members: &GetMembersResponse) -> usize {
     current_members(members).filter(|node| node.standing() == Standing::Voter).count()
 }
 

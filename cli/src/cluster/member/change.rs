@@ -1,7 +1,7 @@
 //! Membership changes: each gets a dry run, is shown and confirmed, is committed, and is followed until it is complete.
 
 use super::role_word;
-use crate::certificates::leaving_server::ServerCertificates;
+use crate::certificates::leaving_server::LeavingCertificates;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::monitoring::status;
@@ -9,7 +9,7 @@ use crate::monitoring::status::Status;
 use crate::output::{Items, Report, Table};
 use crate::security::lock::departing_servers::DepartingServers;
 use crate::session::Session;
-use crate::session::members::{find, leader_and_members};
+use crate::session::members::{find_node, leader_and_members};
 use clap::Args;
 use plantao_client::{AdminNode, Cluster, Error};
 use plantao_json::{Object, object};
@@ -31,7 +31,7 @@ const HANDOVER_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// The nodes to promote or demote, and the reason.
 #[derive(Debug, Args)]
-pub(crate) struct ChangeArgs {
+pub(crate) struct RoleChangeArgs {
     #[arg(value_name = "NODE", required = true, num_args = 1..=50, help = "help-member-change-nodes")]
     nodes: Vec<String>,
     #[arg(long, value_name = "TEXT", help = "help-upgrade-finalize-reason")]
@@ -43,10 +43,10 @@ pub(crate) struct ChangeArgs {
 }
 
 /// Promotes nodes to voters, or demotes them to learners.
-pub(super) async fn change_role(args: ChangeArgs, to: Standing, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+pub(super) async fn change_role(args: RoleChangeArgs, to: Standing, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin_cluster()?;
     let (_, members) = leader_and_members(&cluster).await?;
-    let nodes = args.nodes.iter().map(|text| find(&members, text)).collect::<Result<Vec<_>, _>>()?;
+    let nodes = args.nodes.iter().map(|text| find_node(&members, text)).collect::<Result<Vec<_>, _>>()?;
     let request = ChangeMembersRequest {
         changes: nodes.iter().map(|node| MemberChange { node_id: node.node_id, to: to.into() }).collect(),
         reason: args.reason,
@@ -54,9 +54,9 @@ pub(super) async fn change_role(args: ChangeArgs, to: Standing, session: &Sessio
         ..ChangeMembersRequest::default()
     };
     nodes.iter().for_each(|node| print_plan(session, node, to));
-    dry_run(&cluster, session, &request).await?;
+    preview_change(&cluster, session, &request).await?;
     session.confirm(args.yes, &text!("cli-ask", label))?;
-    commit_change(&cluster, session, request, &ServerCertificates::default()).await
+    commit_change(&cluster, session, request, &LeavingCertificates::default()).await
 }
 
 pub(super) fn print_plan(session: &Session, node: &NodeStanding, to: Standing) {
@@ -65,28 +65,28 @@ pub(super) fn print_plan(session: &Session, node: &NodeStanding, to: Standing) {
 }
 
 /// Sends the change to the leader as a dry run, and prints its consequences.
-pub(super) async fn dry_run(
+pub(super) async fn preview_change(
     cluster: &Cluster,
     session: &Session,
     request: &ChangeMembersRequest,
 ) -> Result<ChangeMembersResponse, Failure> {
-    let (leader, _) = cluster.leader().await.ok_or(Failure::NoLeader)?;
+    let (leader, _) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
     // The dry run accepts a loss of files, because the removal asks about them separately.
     let trial = ChangeMembersRequest { dry_run: true, accept_loss: request.at_once, ..request.clone() };
-    let would = send_to_leader(cluster, leader, trial).await?;
-    let after = current_status(cluster).await.map(|status| status.after_changes(&request.changes));
+    let preview = send_to_leader(cluster, leader, trial).await?;
+    let after = current_status(cluster).await.map(|status| status.with_member_changes(&request.changes));
     let (may_lose, relays) =
-        after.map(|after| (after.failure_margin().unwrap_or(0), after.relays())).unwrap_or_default();
-    let (voters, answering) = (would.voters, would.answering);
+        after.map(|after| (after.failure_margin().unwrap_or(0), after.critical_relays())).unwrap_or_default();
+    let (voters, answering) = (preview.voters, preview.answering);
     session.out.print_note(&text!("member-forecast", voters, answering, may_lose));
     relays.iter().for_each(|relay| session.out.print_remark(&relay.describe(session.out.lang)));
-    if !would.crowded_site.is_empty() {
-        session.out.print_remark(&say!(session.out.lang, "member-crowded-site", site = would.crowded_site));
+    if !preview.crowded_site.is_empty() {
+        session.out.print_remark(&say!(session.out.lang, "member-crowded-site", site = preview.crowded_site));
     }
     if voters % 2 == 0 && voters > 0 {
         session.out.print_note(&text!("member-even", voters, fewer = voters - 1, may_lose = (voters - 1) / 2));
     }
-    Ok(would)
+    Ok(preview)
 }
 
 pub(super) async fn current_status(cluster: &Cluster) -> Option<Status> {
@@ -99,16 +99,16 @@ pub(super) async fn commit_change(
     cluster: &Cluster,
     session: &Session,
     request: ChangeMembersRequest,
-    keys: &ServerCertificates,
+    certificates: &LeavingCertificates,
 ) -> Result<Exit, Failure> {
-    let (leader, status) = cluster.leader().await.ok_or(Failure::NoLeader)?;
-    let locks = DepartingServers::block(session, &status.members, &keys.node_ids()).await;
+    let (leader, status) = cluster.find_leader().await.ok_or(Failure::NoLeader)?;
+    let locks = DepartingServers::block_unlocking(session, &status.members, &certificates.node_ids()).await;
     let decided = locks.undo_if_removal_failed(session, send_to_leader(cluster, leader, request).await).await?;
     session.out.print_note(&text!("member-accepted", version = decided.layout_version));
-    let members = wait_until_complete(cluster, session, decided.layout_version, keys).await?;
+    let members = wait_until_complete(cluster, session, decided.layout_version, certificates).await?;
     let may_lose = current_status(cluster).await.and_then(|status| status.failure_margin()).unwrap_or(0);
     let mut report = locks.add_to_report(session, completion_report(session, &decided, &members, may_lose));
-    report.head.extend(object! { closed: Vec<u64> = keys.revoke(session).await? });
+    report.head.extend(object! { closed: Vec<u64> = certificates.revoke(session).await? });
     session.out.print_report(&report)?;
     Ok(Exit::Done)
 }
@@ -127,7 +127,7 @@ pub(super) async fn send_to_leader(
             answer => return answer.map_err(Failure::from_admin_error),
         }
         sleep(POLL_INTERVAL).await;
-        leader = cluster.leader().await.map_or(leader, |(next, _)| next);
+        leader = cluster.find_leader().await.map_or(leader, |(next, _)| next);
     }
 }
 
@@ -137,29 +137,30 @@ pub(super) async fn wait_until_complete(
     cluster: &Cluster,
     session: &Session,
     version: u32,
-    keys: &ServerCertificates,
+    certificates: &LeavingCertificates,
 ) -> Result<GetMembersResponse, Failure> {
     let mut advanced = Instant::now();
-    let mut told = String::new();
+    let mut last_printed = String::new();
     loop {
         // The leader itself may be leaving, so each round looks up the current leader.
         if let Ok((_, mut members)) = leader_and_members(cluster).await
             && members.layout_version >= version
         {
             let is_long = |step: &MemberStep| matches!(step.state(), StepState::Copying | StepState::OnlyCopy);
-            members.steps.retain(|step| !is_long(step) || keys.node_ids().contains(&step.node_id));
+            members.steps.retain(|step| !is_long(step) || certificates.node_ids().contains(&step.node_id));
             if members.steps.is_empty() {
                 return Ok(members);
             }
-            let waits_for = super::view::steps(&members, session.out.lang).join("; ");
-            if waits_for != told && (advanced.elapsed() >= PROGRESS_EVERY || !members.steps.iter().all(is_long)) {
+            let waits_for = super::view::describe_steps(&members, session.out.lang).join("; ");
+            if waits_for != last_printed && (advanced.elapsed() >= PROGRESS_EVERY || !members.steps.iter().all(is_long))
+            {
                 session.out.print_stderr(&waits_for);
-                (advanced, told) = (Instant::now(), waits_for);
+                (advanced, last_printed) = (Instant::now(), waits_for);
             }
         }
         if advanced.elapsed() >= Duration::from_secs(session.global.timeout) {
-            keys.print_revoke_hint(session);
-            return Err(Failure::MembersUnderWay { why: told });
+            certificates.print_revoke_hint(session);
+            return Err(Failure::MembersUnderWay { why: last_printed });
         }
         sleep(POLL_INTERVAL).await;
     }

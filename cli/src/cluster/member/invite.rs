@@ -4,7 +4,7 @@
 //! invitation ─► a server applies ─► operator compares the code ─► admission ─► caught up ─► votes
 //! ```
 
-use super::admission::{Admission, JoinKind, OUTAGE_MAX};
+use super::admission::{JoinKind, NodeAdmission, OUTAGE_MAX};
 use super::catch_up;
 use super::catch_up::{POLL_INTERVAL, current_members};
 use crate::exit::Exit;
@@ -18,8 +18,8 @@ use plantao_client::country::Country;
 use plantao_client::{AdminNode, Cluster};
 use plantao_json::{Object, object};
 use plantao_messages::say;
-use plantao_net::config::Ports;
-use plantao_net::pki::{Invitation, SubjectName, confirmation_code};
+use plantao_net::config::NodePorts;
+use plantao_net::pki::{NodeInvitation, SubjectName, confirmation_code};
 use plantao_proto::admin::v1::{self, Applicant, GetStatusResponse, InviteRequest, InviteResponse};
 use prost::Message as _;
 use std::net::Ipv4Addr;
@@ -29,22 +29,22 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// Makes the cluster connect to the new server, if no member accepts incoming connections.
 #[derive(Debug, Args)]
-pub(super) struct CallArgs {
+pub(super) struct CallNewServerArgs {
     #[arg(long, value_name = "HOST", requires = "invitation", help = "help-member-invite-call")]
     call: Option<SubjectName>,
     #[arg(long, requires = "call", value_parser = clap::value_parser!(u16).range(1024..=65_455), help = "help-member-invite-call-port")]
     port: Option<u16>,
 }
 
-impl CallArgs {
+impl CallNewServerArgs {
     /// Returns the new server's peer address, if the cluster is to connect to that server.
     pub(super) fn address(&self) -> Option<String> {
-        Some(Ports { host: self.call.as_ref()?.to_string(), first: self.port.unwrap_or(Ports::FIRST) }.peer())
+        Some(NodePorts { host: self.call.as_ref()?.to_string(), first: self.port.unwrap_or(NodePorts::FIRST) }.peer())
     }
 }
 
 struct InvitationFlow<'a> {
-    admission: &'a Admission<'a>,
+    admission: &'a NodeAdmission<'a>,
     /// The node that passes the messages.
     host: AdminNode,
     /// The request that [`Self::keep_invitation_open`] sends, and the latest response to it.
@@ -52,32 +52,37 @@ struct InvitationFlow<'a> {
     answer: watch::Sender<InviteResponse>,
 }
 
-pub(super) async fn run(admission: &Admission<'_>, call: &CallArgs, lifetime: Duration) -> Result<Exit, Failure> {
-    let Admission { session, name, place, country, .. } = admission;
-    let (cluster, _) = session.admin()?;
+pub(super) async fn run(
+    admission: &NodeAdmission<'_>,
+    call: &CallNewServerArgs,
+    lifetime: Duration,
+) -> Result<Exit, Failure> {
+    let NodeAdmission { session, name, join_kind: place, country, .. } = admission;
+    let (cluster, _) = session.admin_cluster()?;
     let lang = session.out.lang;
     let (leader, members) = leader_and_members(&cluster).await?;
     let (host, host_id) = match call.address() {
         Some(_) => (leader.clone(), members.node_id),
         None => most_reachable_node(&cluster, &leader).await?,
     };
-    crate::certificates::ca::refuse_untrusted(admission.ca, &host).await?;
+    crate::certificates::ca::check_node_trusts_ca(admission.ca, &host).await?;
     let address = current_members(&members).find(|node| node.node_id == host_id).map(|node| node.peer_address.clone());
     let address = call.address().or(address).filter(|address| is_shell_safe(address)).unwrap_or_default();
-    let mut invitation = Invitation::new(name.clone(), address)?;
-    invitation.is_called = call.address().is_some();
+    let mut invitation = NodeInvitation::new(name.clone(), address)?;
+    invitation.waits_for_inviter = call.address().is_some();
     let (site, head) = match place {
         JoinKind::New { .. } => (String::new(), Object::default()),
         JoinKind::Replacement { old, verdicts, .. } => (old.site.clone(), verdicts.clone()),
     };
     let key = invitation.key()?.as_bytes().to_vec().into();
-    let keyed = admission.is_keyed();
+    let keyed = admission.gets_root_key();
     let call_address = call.address().unwrap_or_default();
     let request = InviteRequest { key, name: name.to_string(), keyed, site, call_address, ..InviteRequest::default() };
-    let answer = host.invite(request.clone()).await?;
+    let answer = host.open_node_invitation(request.clone()).await?;
     invitation.pin = answer.node_fingerprint.first_chunk().copied().unwrap_or_default();
     print_invitation(&invitation, country.as_ref(), lifetime, head, session)?;
-    if !invitation.is_called && current_members(&members).count() == 1 && is_local(&invitation.address) {
+    if !invitation.waits_for_inviter && current_members(&members).count() == 1 && is_local_address(&invitation.address)
+    {
         session.out.print_remark(&say!(lang, "install-maybe-behind-nat", name, address = invitation.address));
     }
 
@@ -88,7 +93,7 @@ pub(super) async fn run(admission: &Admission<'_>, call: &CallArgs, lifetime: Du
         Ok::<_, Failure>(match place {
             JoinKind::New { .. } => {
                 let caught_up = catch_up::wait_until_caught_up(node, name.as_str(), session).await?;
-                catch_up::choose_voters(node, name.as_str(), caught_up, |_| true, session).await?.0
+                catch_up::promote_needed_voters(node, name.as_str(), caught_up, |_| true, session).await?.0
             }
             JoinKind::Replacement { .. } => catch_up::wait_until_caught_up(node, name.as_str(), session).await?.1,
         })
@@ -105,18 +110,18 @@ impl InvitationFlow<'_> {
     /// Polls the host until the new server has its answer. Once the answer is sent, only the new node shows whether it arrived,
     /// because the host may fail just after it has passed it on.
     async fn keep_invitation_open(&self) -> Result<(), Failure> {
-        let mut heard = Instant::now();
+        let mut heard_at = Instant::now();
         let timeout = self.admission.session.timeout().max(OUTAGE_MAX);
         while !self.answer.borrow().delivered {
             sleep(POLL_INTERVAL).await;
             let request = self.request.borrow().clone();
             let is_answered = !request.certificate_pem.is_empty();
-            match self.host.invite(request).await {
+            match self.host.open_node_invitation(request).await {
                 Ok(answer) => {
                     self.answer.send_replace(answer);
-                    heard = Instant::now();
+                    heard_at = Instant::now();
                 }
-                Err(error) if !is_answered && heard.elapsed() >= timeout => return Err(error.into()),
+                Err(error) if !is_answered && heard_at.elapsed() >= timeout => return Err(error.into()),
                 Err(_) => {}
             }
         }
@@ -125,8 +130,7 @@ impl InvitationFlow<'_> {
 
     /// Admits the server that the operator confirms, sends it the answer, and returns its node id.
     async fn admit_applicant(&self, lifetime: Duration) -> Result<u64, Failure> {
-        let confirmed =
-            timeout(lifetime, self.confirmed_applicant()).await.map_err(|_| Failure::InvitationExpired)??;
+        let confirmed = timeout(lifetime, self.confirm_applicant()).await.map_err(|_| Failure::InvitationExpired)??;
         let applicant = confirmed.applicant.clone().unwrap_or_default();
         let key = self.request.borrow().key.clone();
         let accept = v1::AcceptApplicantRequest {
@@ -135,8 +139,8 @@ impl InvitationFlow<'_> {
             node: confirmed.node,
             ..Default::default()
         };
-        let (id, mut answer) = self.admission.assign_id(accept, Some(&self.host)).await?;
-        self.admission.sign(&applicant, id, &mut answer)?;
+        let (id, mut answer) = self.admission.assign_node_id(accept, Some(&self.host)).await?;
+        self.admission.sign_certificates(&applicant, id, &mut answer)?;
         self.admission.record_country_and_leases(&applicant, id, &answer).await?;
         self.request.send_modify(|request| {
             // A host of 0.4.0 has kept its part of the answer, and refuses a field that it does not know.
@@ -151,8 +155,8 @@ impl InvitationFlow<'_> {
     }
 
     /// Confirms the applicant. A person answers yes or no; a script writes the code that it read on the new server.
-    async fn confirmed_applicant(&self) -> Result<InviteResponse, Failure> {
-        let Admission { session, name, .. } = self.admission;
+    async fn confirm_applicant(&self) -> Result<InviteResponse, Failure> {
+        let NodeAdmission { session, name, .. } = self.admission;
         let mut answers = self.answer.subscribe();
         let seen = answers.wait_for(|answer| answer.applicant.is_some()).await.map(|answer| answer.clone());
         let seen = seen.unwrap_or_default();
@@ -168,7 +172,7 @@ impl InvitationFlow<'_> {
             return Ok(seen);
         }
         if !input::is_interactive() {
-            session.advise(&say!(lang, "install-script-sends-code"));
+            session.print_hint(&say!(lang, "install-script-sends-code"));
         }
         Err(Failure::Declined)
     }
@@ -177,20 +181,20 @@ impl InvitationFlow<'_> {
 /// Returns the node that a new server can most likely reach, and its id: the leader, unless its peers cannot call it directly.
 async fn most_reachable_node(cluster: &Cluster, leader: &AdminNode) -> Result<(AdminNode, u64), Failure> {
     let status = leader.get_status().await?;
-    let wanted = best_host(&status);
+    let wanted = best_invitation_host(&status);
     if wanted == status.node_id {
         return Ok((leader.clone(), wanted));
     }
-    let asked = cluster.admin_nodes().iter().map(|node| {
+    let requests = cluster.admin_nodes().iter().map(|node| {
         Box::pin(async move {
             node.get_status().await.ok().filter(|status| status.node_id == wanted).map(|_| node).ok_or(())
         })
     });
-    let found = futures_util::future::select_ok(asked).await;
-    Ok(found.map_or_else(|()| (leader.clone(), status.node_id), |(node, _)| (node.clone(), wanted)))
+    let result = futures_util::future::select_ok(requests).await;
+    Ok(result.map_or_else(|()| (leader.clone(), status.node_id), |(node, _)| (node.clone(), wanted)))
 }
 
-fn best_host(leader: &GetStatusResponse) -> u64 {
+fn best_invitation_host(leader: &GetStatusResponse) -> u64 {
     let calls = |node: u64| leader.links.iter().filter(move |link| link.to_node_id == node && link.reachable);
     let is_direct = |link: &v1::Link| !link.reverse && link.relay_node_id == 0;
     let is_callable = |node: u64| calls(node).next().is_some() && calls(node).all(is_direct);
@@ -201,13 +205,13 @@ fn best_host(leader: &GetStatusResponse) -> u64 {
 }
 
 /// Whether only servers in the same local network or VPN can reach this peer address.
-fn is_local(address: &str) -> bool {
-    let ip = Ports::of_peer(address).and_then(|ports| ports.host.parse::<Ipv4Addr>().ok());
+fn is_local_address(address: &str) -> bool {
+    let ip = NodePorts::from_peer_address(address).and_then(|ports| ports.host.parse::<Ipv4Addr>().ok());
     ip.is_some_and(|ip| ip.is_private() || matches!(ip.octets(), [100, 64..=127, ..]))
 }
 
 fn print_invitation(
-    invitation: &Invitation,
+    invitation: &NodeInvitation,
     country: Option<&Country>,
     lifetime: Duration,
     head: Object,

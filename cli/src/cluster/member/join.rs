@@ -1,14 +1,14 @@
 //! Adds nodes, as additional members or as replacements. Each node needs a token, which is shown once and only on standard
 //! output, and a command that somebody runs on the new server.
 
-use super::admission::{Admission, JoinKind};
+use super::admission::{JoinKind, NodeAdmission};
 use super::catch_up::wait_for_root_key;
-use super::invite::CallArgs;
+use super::invite::CallNewServerArgs;
 use super::removal::{ForcedRemovalArgs, RemoveArgs};
-use super::request_file::{FileArgs, RequestFile};
-use super::{catch_up, change, find_to_remove, invite, removal, request_file, warn_of_outbox};
+use super::request_file::{RequestFile, RequestFileArgs};
+use super::{catch_up, change, find_node_to_remove, invite, removal, request_file, warn_of_outbox};
 use crate::certificates::ca::CaArgs;
-use crate::certificates::leaving_server::{ServerCertificates, warn_of_own};
+use crate::certificates::leaving_server::{LeavingCertificates, warn_if_own_certificate};
 use crate::certificates::operator_certificate;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -16,7 +16,7 @@ use crate::output::{Items, Report, Table};
 use crate::security::lock::departing_servers::DepartingServers;
 use crate::session::country::{CountryArgs, CountryPrompt};
 use crate::session::idempotence::Differences;
-use crate::session::members::{find, is_reachable, leader_and_members};
+use crate::session::members::{find_node, is_reachable, leader_and_members};
 use crate::session::reachability::MAJORITY_WAIT;
 use crate::session::{ConfirmationSubject, Session};
 use crate::time;
@@ -43,9 +43,9 @@ pub(crate) struct AddArgs {
     #[command(flatten)]
     ca: CaArgs,
     #[command(flatten)]
-    call: CallArgs,
+    call: CallNewServerArgs,
     #[command(flatten)]
-    files: FileArgs,
+    files: RequestFileArgs,
     #[command(flatten)]
     country: CountryArgs,
     #[arg(long, help = "help-token-create-off-site")]
@@ -65,7 +65,7 @@ pub(crate) struct ReplaceArgs {
     #[arg(value_name = "NODE", help = "help-member-join-replace-old")]
     old: String,
     #[command(flatten)]
-    call: CallArgs,
+    call: CallNewServerArgs,
     #[arg(long, value_name = "NODE", help = "help-member-join-replace-with")]
     with: Option<String>,
     #[arg(long, value_name = "TEXT", help = "help-upgrade-finalize-reason")]
@@ -77,7 +77,7 @@ pub(crate) struct ReplaceArgs {
     #[arg(long, help = "help-member-join-replace-invite")]
     invite: bool,
     #[command(flatten)]
-    files: FileArgs,
+    files: RequestFileArgs,
     #[command(flatten)]
     country: CountryArgs,
     #[command(flatten)]
@@ -99,22 +99,26 @@ pub(crate) struct ReinitArgs {
 }
 
 /// Runs `member add`.
-pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
+pub(super) async fn add_member(args: AddArgs, session: &Session) -> Result<Exit, Failure> {
     if let Some(name) = args.name.clone() {
-        let (_, members) = leader_and_members(&session.admin()?.0).await?;
+        let (_, members) = leader_and_members(&session.admin_cluster()?.0).await?;
         let files = args.files.read()?;
-        if let Some(node) = catch_up::member_named(&members, name.as_str()) {
+        if let Some(node) = catch_up::find_member_by_name(&members, name.as_str()) {
             check_matches_request(node, &args)?;
             if files.is_none() {
-                return catch_up::confirm_member(node, session).await;
+                return catch_up::finish_existing_member(node, session).await;
             }
         }
         let named_there = files.as_ref().and_then(|files| files.applicant.country.parse().ok());
-        let country =
-            args.country.clone().or(named_there).choose(name.as_str(), country_question(session), session).await?;
+        let country = args
+            .country
+            .clone()
+            .or_country(named_there)
+            .choose_country(name.as_str(), country_prompt(session), session)
+            .await?;
         let place = JoinKind::New { keyed: !args.off_site };
         let ca = &args.ca.open_for_signing(session)?;
-        let admission = Admission { session, ca, name, place, country };
+        let admission = NodeAdmission { session, ca, name, join_kind: place, country };
         if let Some(files) = files {
             let (report, has_changed) = request_file::run(&admission, files, Duration::from_hours(args.hours)).await?;
             return session.report_change(report, has_changed).map(|()| Exit::Done);
@@ -122,7 +126,7 @@ pub(super) async fn add(args: AddArgs, session: &Session) -> Result<Exit, Failur
         invite::run(&admission, &args.call, Duration::from_hours(args.hours)).await?;
         return wait_for_root_key(|unit| unit == admission.name.as_str(), session).await;
     }
-    let (cluster, label) = session.admin()?;
+    let (cluster, label) = session.admin_cluster()?;
     session.confirm(args.yes, &text!("cli-ask", label))?;
     let (leader, members) = leader_and_members(&cluster).await?;
     let request = CreateJoinTokenRequest {
@@ -145,26 +149,26 @@ fn check_matches_request(node: &NodeStanding, args: &AddArgs) -> Result<(), Fail
     args.country
         .given_country()
         .into_iter()
-        .for_each(|country| differences.compare("--country", &node.country, country));
+        .for_each(|country| differences.add_if_different("--country", &node.country, country));
     if node.standing() == Standing::Leaving {
         differences.add(text!("install-is-leaving", name = node.name));
     }
     differences.ensure_none(text!("cli-node-name", name = node.name))
 }
 
-fn country_question(session: &Session) -> CountryPrompt {
+fn country_prompt(session: &Session) -> CountryPrompt {
     if session.may_prompt() { CountryPrompt::Ask } else { CountryPrompt::Skip }
 }
 
 /// Runs `member replace`: a learner, or a node that has yet to join, replaces another node.
-pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+pub(super) async fn replace_member(args: ReplaceArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin_cluster()?;
     let (_, members) = leader_and_members(&cluster).await?;
     if let Some(files) = args.files.read()? {
         return replace_by_request_file(args, files, &members, &label, session).await;
     }
-    let old = find_to_remove(&members, &args.old)?;
-    let with = args.with.as_ref().map(|with| find(&members, with)).transpose()?;
+    let old = find_node_to_remove(&members, &args.old)?;
+    let with = args.with.as_ref().map(|with| find_node(&members, with)).transpose()?;
     if old.standing() == Standing::Leaving {
         // The old node has already been replaced, so a repeated command only follows its removal.
         let ReplaceArgs { reason, haste, confirm, ca, .. } = args;
@@ -186,28 +190,29 @@ pub(super) async fn replace(args: ReplaceArgs, session: &Session) -> Result<Exit
         }
         return if args.invite {
             warn_of_outbox(session, &members, old);
-            let removal = args.haste.preview(session, &members, old).await?;
+            let removal = args.haste.preview_removal(session, &members, old).await?;
             replace_by_invitation(args, old, removal, &label, session).await
         } else {
-            args.haste.refuse()?;
-            let keys =
-                ReplacedCertificates::announce(session, old, &members, args.ca.open_for_listing().as_ref()).await?;
+            args.haste.refuse_if_given()?;
+            let certificates =
+                ReplacedServerCertificates::find_and_print(session, old, &members, args.ca.open_for_listing().as_ref())
+                    .await?;
             let ReplaceArgs { old: node, reason, hours, confirm, .. } = args;
-            reinit(ReinitArgs { node, reason, hours, confirm }, session).await?;
-            keys.revoke_or_advise(session).await
+            create_reinit_token(ReinitArgs { node, reason, hours, confirm }, session).await?;
+            certificates.revoke_or_advise(session).await
         };
     };
     session.out.print_note(&text!("member-plan-replace", old = old.name, new = new.name));
     warn_of_outbox(session, &members, old);
-    let mut request = args.haste.preview(session, &members, old).await?;
+    let mut request = args.haste.preview_removal(session, &members, old).await?;
     (request.layout_version, request.reason) = (members.layout_version, args.reason);
     if old.standing() != Standing::Removed {
         request.changes.insert(0, MemberChange { node_id: new.node_id, to: old.standing });
     }
-    change::dry_run(&cluster, session, &request).await?;
-    let keys = removal::find_leaving_certificates(session, old, args.ca.dir.as_deref()).await?;
+    change::preview_change(&cluster, session, &request).await?;
+    let certificates = removal::find_leaving_certificates(session, old, args.ca.dir.as_deref()).await?;
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, &label)?;
-    change::commit_change(&cluster, session, request, &keys).await
+    change::commit_change(&cluster, session, request, &certificates).await
 }
 
 /// Replaces a node by invitation. `removal` removes the old node once the new node has taken its place.
@@ -220,18 +225,19 @@ async fn replace_by_invitation(
 ) -> Result<Exit, Failure> {
     let lang = session.out.lang;
     let listed = args.ca.open_for_listing();
-    let keys = ServerCertificates::find(session, vec![old.clone()], listed.as_ref()).await?;
-    keys.print_list(session);
+    let certificates = LeavingCertificates::find(session, vec![old.clone()], listed.as_ref()).await?;
+    certificates.print_list(session);
     // If the old node answers, this computer may be its server, and no new key may stay behind there.
-    let is_exchanged = keys.includes_own_certificate(session) && !answers_status_request(session, old.node_id).await?;
+    let is_exchanged =
+        certificates.includes_own_certificate(session) && !answers_status_request(session, old.node_id).await?;
     let exchanged = operator_certificate::managed_context(session).filter(|_| is_exchanged);
     match exchanged {
         Some(_) => session.out.print_stderr(&say!(lang, "member-own-is-exchanged", name = old.name)),
-        None => warn_of_own(session, &keys.certificates),
+        None => warn_if_own_certificate(session, &certificates.certificates),
     }
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, label)?;
     let name = old.name.parse().map_err(|_| Failure::BadId { what: Phrase("node"), text: old.name.clone() })?;
-    let country = args.country.choose(&old.name, country_question(session), session).await?;
+    let country = args.country.choose_country(&old.name, country_prompt(session), session).await?;
     let ca = args.ca.open_for_signing(session)?;
     let locks = block_unlocking(session, old).await?;
     let replaced = async {
@@ -240,7 +246,7 @@ async fn replace_by_invitation(
             reason: args.reason.clone(),
             verdicts: locks.json_head(),
         };
-        let admission = Admission { session, ca: &ca, name, place, country };
+        let admission = NodeAdmission { session, ca: &ca, name, join_kind: place, country };
         locks
             .undo_if_removal_failed(
                 session,
@@ -250,21 +256,21 @@ async fn replace_by_invitation(
         if let Some(context) = &exchanged {
             let name =
                 operator_certificate::choose_certificate_name(&ca, operator_certificate::context_directory(context))?;
-            operator_certificate::renew(session, &ca, context, &name).await?;
+            operator_certificate::renew_operator_certificate(session, &ca, context, &name).await?;
             session.out.print_remark(&say!(lang, "install-access-named", name));
         }
         if old.keyed {
             session.out.print_remark(&say!(lang, "member-browsers-trust-anew", name = old.name));
         }
-        let (cluster, _) = session.admin()?;
+        let (cluster, _) = session.admin_cluster()?;
         let request = ChangeMembersRequest { reason: args.reason.clone(), ..removal };
         let decided = change::send_to_leader(&cluster, leader_and_members(&cluster).await?.0, request).await?;
         Ok::<_, Failure>((cluster, decided.layout_version))
     };
-    let (cluster, version) = replaced.await.inspect_err(|_| keys.print_revoke_hint(session))?;
-    change::wait_until_complete(&cluster, session, version, &keys).await?;
-    keys.revoke(session).await?;
-    locks.verdicts(session).iter().for_each(|verdict| session.advise(verdict));
+    let (cluster, version) = replaced.await.inspect_err(|_| certificates.print_revoke_hint(session))?;
+    change::wait_until_complete(&cluster, session, version, &certificates).await?;
+    certificates.revoke(session).await?;
+    locks.verdict_lines(session).iter().for_each(|verdict| session.print_hint(verdict));
     wait_for_root_key(|_| old.keyed, session).await
 }
 
@@ -277,21 +283,21 @@ async fn replace_by_request_file(
     label: &str,
     session: &Session,
 ) -> Result<Exit, Failure> {
-    args.haste.refuse()?;
+    args.haste.refuse_if_given()?;
     // A repeated command finds two nodes of this name, or only the new one, which it must not replace again.
     let stays = |node: &NodeStanding| matches!(node.standing(), Standing::Voter | Standing::Learner);
     let oldest = members.nodes.iter().find(|node| node.name == args.old && stays(node));
-    let old = oldest.map_or_else(|| find(members, &args.old), Ok)?;
+    let old = oldest.map_or_else(|| find_node(members, &args.old), Ok)?;
     let name = old.name.parse().map_err(|_| Failure::BadId { what: Phrase("node"), text: old.name.clone() })?;
     let ca = &args.ca.open_for_signing(session)?;
     let lifetime = Duration::from_hours(args.hours);
     let answered_node = files.answered_node(session).await?;
     let is_done = answered_node.is_some_and(|new| new == old.node_id || !stays(old));
-    let country = args.country.or(files.applicant.country.parse().ok());
-    let country = country.choose(&old.name, country_question(session), session).await?;
+    let country = args.country.or_country(files.applicant.country.parse().ok());
+    let country = country.choose_country(&old.name, country_prompt(session), session).await?;
     refuse_wrong_request(&files, answered_node, old, members)?;
     if is_done {
-        let admission = Admission { session, ca, name, place: JoinKind::New { keyed: old.keyed }, country };
+        let admission = NodeAdmission { session, ca, name, join_kind: JoinKind::New { keyed: old.keyed }, country };
         let (report, has_changed) = request_file::run(&admission, files, lifetime).await?;
         let new = members.nodes.iter().find(|node| Some(node.node_id) == answered_node);
         let has_revoked = finish_replacement(new.unwrap_or(old), members, ca, session).await?;
@@ -300,14 +306,14 @@ async fn replace_by_request_file(
     removal::refuse_removing_relay(session, old).await?;
     warn_of_outbox(session, members, old);
     removal::print_files_at_risk(session, old, false).await?;
-    let keys = ReplacedCertificates::announce(session, old, members, Some(ca)).await?;
+    let certificates = ReplacedServerCertificates::find_and_print(session, old, members, Some(ca)).await?;
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &old.name, label)?;
     let place = JoinKind::Replacement { old: Box::new(old.clone()), reason: args.reason, verdicts: Object::default() };
     let (report, has_changed) =
-        request_file::run(&Admission { session, ca, name, place, country }, files, lifetime).await?;
+        request_file::run(&NodeAdmission { session, ca, name, join_kind: place, country }, files, lifetime).await?;
     session.report_change(report, has_changed)?;
-    block_unlocking(session, old).await?.verdicts(session).iter().for_each(|verdict| session.advise(verdict));
-    keys.revoke_or_advise(session).await
+    block_unlocking(session, old).await?.verdict_lines(session).iter().for_each(|verdict| session.print_hint(verdict));
+    certificates.revoke_or_advise(session).await
 }
 
 /// Locks out the server that `new` has replaced, if the first run was interrupted or that server still worked then.
@@ -319,15 +325,15 @@ async fn finish_replacement(
     session: &Session,
 ) -> Result<bool, Failure> {
     let Some(old) = members.nodes.iter().find(|node| node.node_id == new.replaces_node_id) else { return Ok(false) };
-    let mut keys = ServerCertificates::find(session, vec![old.clone()], Some(ca)).await?;
-    keys.exclude_successor_certificates(new, ca)?;
-    if keys.certificates.is_empty() {
+    let mut certificates = LeavingCertificates::find(session, vec![old.clone()], Some(ca)).await?;
+    certificates.exclude_successor_certificates(new, ca)?;
+    if certificates.certificates.is_empty() {
         return Ok(false);
     }
-    let keys = ReplacedCertificates::new(keys, old, members, session);
-    let at_once = keys.at_once;
-    block_unlocking(session, old).await?.verdicts(session).iter().for_each(|verdict| session.advise(verdict));
-    keys.revoke_or_advise(session).await.map(|_| at_once)
+    let certificates = ReplacedServerCertificates::new(certificates, old, members, session);
+    let revoke_now = certificates.revoke_now;
+    block_unlocking(session, old).await?.verdict_lines(session).iter().for_each(|verdict| session.print_hint(verdict));
+    certificates.revoke_or_advise(session).await.map(|_| revoke_now)
 }
 
 /// Refuses the files with which a lost server once joined, and a request that was meant to replace another node.
@@ -338,12 +344,12 @@ fn refuse_wrong_request(
     members: &GetMembersResponse,
 ) -> Result<(), Failure> {
     let address = &files.applicant.peer_address;
-    let is_meant = |node: &&NodeStanding| node.member && node.peer_address == *address && !is_reachable(members, node);
+    let is_match = |node: &&NodeStanding| node.member && node.peer_address == *address && !is_reachable(members, node);
     let why = if !is_reachable(members, old) {
         (answered_node == Some(old.node_id)).then(|| text!("install-request-is-used", name = old.name))
     } else {
         let meant =
-            members.nodes.iter().find(is_meant).filter(|node| old.peer_address != *address && node.name != old.name);
+            members.nodes.iter().find(is_match).filter(|node| old.peer_address != *address && node.name != old.name);
         meant.map(|meant| text!("install-request-is-for-another", name = old.name, silent = meant.name))
     };
     why.map_or(Ok(()), |why| Err(Failure::BadValue { field: "--request", why: why.to_string() }))
@@ -351,35 +357,40 @@ fn refuse_wrong_request(
 
 /// The certificates of a replaced server, for a command that ends before the new node starts. An old server that still works
 /// keeps its certificates until then, and so does the caller, who has more steps to do.
-struct ReplacedCertificates {
-    keys: ServerCertificates,
-    at_once: bool,
+struct ReplacedServerCertificates {
+    certificates: LeavingCertificates,
+    revoke_now: bool,
 }
 
-impl ReplacedCertificates {
-    async fn announce(
+impl ReplacedServerCertificates {
+    async fn find_and_print(
         session: &Session,
         old: &NodeStanding,
         members: &GetMembersResponse,
         ca: Option<&CertificateAuthority>,
     ) -> Result<Self, Failure> {
-        Ok(Self::new(ServerCertificates::find(session, vec![old.clone()], ca).await?, old, members, session))
+        Ok(Self::new(LeavingCertificates::find(session, vec![old.clone()], ca).await?, old, members, session))
     }
 
-    fn new(keys: ServerCertificates, old: &NodeStanding, members: &GetMembersResponse, session: &Session) -> Self {
-        let at_once = !is_reachable(members, old) && !keys.includes_own_certificate(session);
-        if at_once {
-            keys.print_list(session);
+    fn new(
+        certificates: LeavingCertificates,
+        old: &NodeStanding,
+        members: &GetMembersResponse,
+        session: &Session,
+    ) -> Self {
+        let revoke_now = !is_reachable(members, old) && !certificates.includes_own_certificate(session);
+        if revoke_now {
+            certificates.print_list(session);
         }
-        Self { keys, at_once }
+        Self { certificates, revoke_now }
     }
 
     /// Revokes the certificates, or says how to do that later.
     async fn revoke_or_advise(self, session: &Session) -> Result<Exit, Failure> {
-        if self.at_once {
-            self.keys.revoke(session).await?;
+        if self.revoke_now {
+            self.certificates.revoke(session).await?;
         } else {
-            self.keys.print_revoke_hint(session);
+            self.certificates.print_revoke_hint(session);
         }
         Ok(Exit::Done)
     }
@@ -387,23 +398,23 @@ impl ReplacedCertificates {
 
 /// Blocks automatic unlocking of the replaced server, if it is locked.
 async fn block_unlocking(session: &Session, old: &NodeStanding) -> Result<DepartingServers, Failure> {
-    let (_, status) = session.admin()?.0.leader().await.ok_or(Failure::NoLeader)?;
-    Ok(DepartingServers::block(session, &status.members, &[old.node_id]).await)
+    let (_, status) = session.admin_cluster()?.0.find_leader().await.ok_or(Failure::NoLeader)?;
+    Ok(DepartingServers::block_unlocking(session, &status.members, &[old.node_id]).await)
 }
 
 /// Asks the node itself, because the leader may have heard from it just before it was switched off.
 async fn answers_status_request(session: &Session, node: u64) -> Result<bool, Failure> {
-    let (cluster, _) = session.admin()?;
-    let asked = cluster.admin_nodes().iter().map(|admin| tokio::time::timeout(MAJORITY_WAIT, admin.get_status()));
-    let statuses = futures_util::future::join_all(asked).await;
+    let (cluster, _) = session.admin_cluster()?;
+    let requests = cluster.admin_nodes().iter().map(|admin| tokio::time::timeout(MAJORITY_WAIT, admin.get_status()));
+    let statuses = futures_util::future::join_all(requests).await;
     Ok(statuses.into_iter().flatten().flatten().any(|status| status.node_id == node))
 }
 
 /// Creates a token for a new node that replaces the named node once it has caught up.
-pub(super) async fn reinit(args: ReinitArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+pub(super) async fn create_reinit_token(args: ReinitArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, label) = session.admin_cluster()?;
     let (leader, members) = leader_and_members(&cluster).await?;
-    let node = find(&members, &args.node)?;
+    let node = find_node(&members, &args.node)?;
     session.out.print_note(&text!("member-plan-token", old = node.name));
     warn_of_outbox(session, &members, node);
     removal::print_files_at_risk(session, node, false).await?;

@@ -24,7 +24,7 @@ use crate::failure::{Failure, error_chain};
 use crate::monitoring::status;
 use crate::monitoring::status::Status;
 use crate::session::Session;
-use crate::session::members::{find, is_reachable, leader_and_members};
+use crate::session::members::{find_node, is_reachable, leader_and_members};
 use crate::time;
 use clap::{Args, Subcommand};
 use plantao_client::{AdminNode, Cluster};
@@ -45,9 +45,9 @@ pub(crate) enum MemberCommand {
     #[command(about = "help-member-diff")]
     Diff,
     #[command(about = "help-member-promote")]
-    Promote(change::ChangeArgs),
+    Promote(change::RoleChangeArgs),
     #[command(about = "help-member-demote")]
-    Demote(change::ChangeArgs),
+    Demote(change::RoleChangeArgs),
     #[command(about = "help-member-replace")]
     Replace(join::ReplaceArgs),
     #[command(about = "help-member-remove")]
@@ -71,32 +71,34 @@ pub(crate) struct ShowArgs {
 pub(crate) async fn run(command: MemberCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
         MemberCommand::List(args) => {
-            let (cluster, label) = session.admin()?;
-            let picture = fetch_membership(&cluster, session).await?;
-            session.print_list(&picture.list(&view(session, &label), args.all))
+            let (cluster, label) = session.admin_cluster()?;
+            let overview = fetch_membership(&cluster, session).await?;
+            session.print_list(&overview.list_report(&member_formatter(session, &label), args.all))
         }
         MemberCommand::Show(args) => {
-            let (cluster, label) = session.admin()?;
-            let picture = fetch_membership(&cluster, session).await?;
-            let node = find(&picture.members, &args.node)?.node_id;
-            session.out.print_report(&picture.member_report(&view(session, &label), node))?;
+            let (cluster, label) = session.admin_cluster()?;
+            let overview = fetch_membership(&cluster, session).await?;
+            let node = find_node(&overview.members, &args.node)?.node_id;
+            session.out.print_report(&overview.member_report(&member_formatter(session, &label), node))?;
             Ok(Exit::Done)
         }
-        MemberCommand::Add(args) => join::add(args, session).await,
+        MemberCommand::Add(args) => join::add_member(args, session).await,
         MemberCommand::Diff => {
-            let (cluster, label) = session.admin()?;
-            session.out.print_report(&fetch_membership(&cluster, session).await?.diff(&view(session, &label)))?;
+            let (cluster, label) = session.admin_cluster()?;
+            session.out.print_report(
+                &fetch_membership(&cluster, session).await?.diff_report(&member_formatter(session, &label)),
+            )?;
             Ok(Exit::Done)
         }
         MemberCommand::Promote(args) => change::change_role(args, Standing::Voter, session).await,
         MemberCommand::Demote(args) => change::change_role(args, Standing::Learner, session).await,
         MemberCommand::Remove(args) => removal::remove(args, session).await,
-        MemberCommand::Replace(args) => join::replace(args, session).await,
-        MemberCommand::Reinit(args) => join::reinit(args, session).await,
+        MemberCommand::Replace(args) => join::replace_member(args, session).await,
+        MemberCommand::Reinit(args) => join::create_reinit_token(args, session).await,
     }
 }
 
-fn view<'a>(session: &'a Session, label: &'a str) -> MemberFormatter<'a> {
+fn member_formatter<'a>(session: &'a Session, label: &'a str) -> MemberFormatter<'a> {
     MemberFormatter { lang: session.out.lang, zone: &session.zone, label, now_ms: time::now_ms() }
 }
 
@@ -107,19 +109,20 @@ async fn fetch_membership(cluster: &Cluster, session: &Session) -> Result<Member
     let statuses = status::poll_status(cluster).await;
     let steps = Vec::from_iter(members.steps.iter().map(|step| MemberChange { node_id: step.node_id, to: step.to }));
     let spare = |changes: &[MemberChange]| {
-        Status::merge(&statuses).and_then(|status| status.after_changes(changes).failure_margin()).unwrap_or(0)
+        Status::merge(&statuses).and_then(|status| status.with_member_changes(changes).failure_margin()).unwrap_or(0)
     };
     let may_lose = (spare(&[]), spare(&steps));
-    let statuses = statuses.into_iter().filter_map(|asked| asked.answer.ok());
+    let statuses = statuses.into_iter().filter_map(|probe| probe.answer.ok());
     let versions: BTreeMap<u64, String> = statuses.map(|status| (status.node_id, status.version)).collect();
     Ok(MembershipOverview { members, versions, may_lose })
 }
 
 /// The members as the leader has them, or else the node with the latest term and layout.
 async fn newest_members(cluster: &Cluster) -> Result<GetMembersResponse, Failure> {
-    let asked = futures_util::future::join_all(cluster.admin_nodes().iter().map(AdminNode::get_members)).await;
-    let why = asked.iter().find_map(|answer| answer.as_ref().err().map(|error| error_chain(error))).unwrap_or_default();
-    let answers = asked.into_iter().flatten();
+    let responses = futures_util::future::join_all(cluster.admin_nodes().iter().map(AdminNode::get_members)).await;
+    let why =
+        responses.iter().find_map(|answer| answer.as_ref().err().map(|error| error_chain(error))).unwrap_or_default();
+    let answers = responses.into_iter().flatten();
     answers
         .max_by_key(|one| (one.term, one.leader_id == one.node_id, one.layout_version))
         .ok_or(Failure::Connect { why })
@@ -127,15 +130,15 @@ async fn newest_members(cluster: &Cluster) -> Result<GetMembersResponse, Failure
 
 /// As [`find`], for a command that removes a node. A repeated command means the node of that name that is leaving, and never its
 /// replacement.
-fn find_to_remove<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
+fn find_node_to_remove<'a>(members: &'a GetMembersResponse, text: &str) -> Result<&'a NodeStanding, Failure> {
     let leaving = members.nodes.iter().find(|node| node.name == text && node.standing() == Standing::Leaving);
-    leaving.map_or_else(|| find(members, text), Ok)
+    leaving.map_or_else(|| find_node(members, text), Ok)
 }
 
 /// Warns that a unit's unreachable node may hold provisional work that no other node has.
 fn warn_of_outbox(session: &Session, members: &GetMembersResponse, node: &NodeStanding) {
     if node.keyed && !is_reachable(members, node) {
-        session.advise(&say!(session.out.lang, "outbox-keep-the-disk", node = node.name));
+        session.print_hint(&say!(session.out.lang, "outbox-keep-the-disk", node = node.name));
     }
 }
 
@@ -172,7 +175,7 @@ mod tests {
     #[test]
     fn node_is_found_by_name_id_or_name_prefix() {
         let members = members();
-        let number = |text: &str| find(&members, text).map(|node| node.node_id);
+        let number = |text: &str| find_node(&members, text).map(|node| node.node_id);
         assert_eq!(number("centro").unwrap(), 1);
         assert_eq!(number("2").unwrap(), 2, "a number means one node only, removed or not");
         assert_eq!(number("jardins").unwrap(), 3, "the one that was not removed");

@@ -1,8 +1,8 @@
 //! Removes a node. A reachable node stays until other nodes have its files. The operator first sees which files rely on the node.
 
 use super::change::{self, current_status};
-use super::{find_to_remove, warn_of_outbox};
-use crate::certificates::leaving_server::{ServerCertificates, warn_of_own};
+use super::{find_node_to_remove, warn_of_outbox};
+use crate::certificates::leaving_server::{LeavingCertificates, warn_if_own_certificate};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::members::{is_reachable, leader_and_members};
@@ -47,7 +47,7 @@ impl ForcedRemovalArgs {
     }
 
     /// Refuses these flags, for a command that ends before the node leaves.
-    pub(super) fn refuse(&self) -> Result<(), Failure> {
+    pub(super) fn refuse_if_given(&self) -> Result<(), Failure> {
         if self.is_given() {
             return Err(Failure::BadValue { field: "--now", why: Phrase("cli-needs-invite").local().to_owned() });
         }
@@ -55,32 +55,41 @@ impl ForcedRemovalArgs {
     }
 
     /// Shows the files that rely on `node`, and asks before any is lost. Returns the request that removes the node.
-    pub(super) async fn preview(
+    pub(super) async fn preview_removal(
         &self,
         session: &Session,
         members: &GetMembersResponse,
         node: &NodeStanding,
     ) -> Result<ChangeMembersRequest, Failure> {
-        let at_once = self.is_given() || !is_reachable(members, node);
-        let lost_files = print_files_at_risk(session, node, at_once).await?;
-        let is_loss = at_once && lost_files > 0;
+        let is_immediate = self.is_given() || !is_reachable(members, node);
+        let lost_files = print_files_at_risk(session, node, is_immediate).await?;
+        let is_loss = is_immediate && lost_files > 0;
         if is_loss && !self.accept_loss && session.may_prompt() {
             session.confirm_text(false, &say!(session.out.lang, "member-ask-loss", lost = lost_files))?;
         } else if is_loss && !self.accept_loss {
             return Err(Failure::NeedsConfirmation { flag: "--accept-loss".into() });
         }
         let changes = vec![MemberChange { node_id: node.node_id, to: Standing::Removed.into() }];
-        Ok(ChangeMembersRequest { changes, at_once, accept_loss: is_loss || self.accept_loss, ..Default::default() })
+        Ok(ChangeMembersRequest {
+            changes,
+            at_once: is_immediate,
+            accept_loss: is_loss || self.accept_loss,
+            ..Default::default()
+        })
     }
 }
 
 /// Says how many files would have one copy or none without `node`, and returns the number of the latter.
-pub(super) async fn print_files_at_risk(session: &Session, node: &NodeStanding, at_once: bool) -> Result<u64, Failure> {
-    let (leader, _) = session.admin()?.0.leader().await.ok_or(Failure::NoLeader)?;
-    let reliance = leader.reliance_on(node.node_id).await?.filter(|_| node.standing() != Standing::Removed);
+pub(super) async fn print_files_at_risk(
+    session: &Session,
+    node: &NodeStanding,
+    is_immediate: bool,
+) -> Result<u64, Failure> {
+    let (leader, _) = session.admin_cluster()?.0.find_leader().await.ok_or(Failure::NoLeader)?;
+    let reliance = leader.count_files_relying_on(node.node_id).await?.filter(|_| node.standing() != Standing::Removed);
     let Some(Reliance { single_files, lost_files }) = reliance else { return Ok(0) };
     let lang = session.out.lang;
-    if at_once {
+    if is_immediate {
         session.out.print_stderr(&say!(
             lang,
             "member-leaves-at-once",
@@ -97,7 +106,7 @@ pub(super) async fn print_files_at_risk(session: &Session, node: &NodeStanding, 
             lost = lost_files
         ));
     }
-    if at_once && lost_files > 0 {
+    if is_immediate && lost_files > 0 {
         session.out.print_stderr(&say!(lang, "member-recover-files", name = node.name));
     }
     Ok(lost_files)
@@ -105,17 +114,17 @@ pub(super) async fn print_files_at_risk(session: &Session, node: &NodeStanding, 
 
 /// Runs `member remove`.
 pub(super) async fn remove(args: RemoveArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
+    let (cluster, label) = session.admin_cluster()?;
     let (_, members) = leader_and_members(&cluster).await?;
-    let node = find_to_remove(&members, &args.node)?;
+    let node = find_node_to_remove(&members, &args.node)?;
     change::print_plan(session, node, Standing::Removed);
     warn_of_outbox(session, &members, node);
-    let removal = args.haste.preview(session, &members, node).await?;
+    let removal = args.haste.preview_removal(session, &members, node).await?;
     let request = ChangeMembersRequest { reason: args.reason, allow_fewer_voters: args.allow_fewer_voters, ..removal };
-    change::dry_run(&cluster, session, &request).await?;
-    let keys = find_leaving_certificates(session, node, args.dir.as_deref()).await?;
+    change::preview_change(&cluster, session, &request).await?;
+    let certificates = find_leaving_certificates(session, node, args.dir.as_deref()).await?;
     session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Node, &node.name, &label)?;
-    change::commit_change(&cluster, session, request, &keys).await
+    change::commit_change(&cluster, session, request, &certificates).await
 }
 
 /// Finds and names the certificates that leave with this node. `dir` is the CA's directory, if the operator has named it.
@@ -123,21 +132,21 @@ pub(super) async fn find_leaving_certificates(
     session: &Session,
     node: &NodeStanding,
     dir: Option<&Path>,
-) -> Result<ServerCertificates, Failure> {
+) -> Result<LeavingCertificates, Failure> {
     refuse_removing_relay(session, node).await?;
     let ca = dir.map(CertificateAuthority::open).transpose()?;
-    let keys = ServerCertificates::find(session, vec![node.clone()], ca.as_ref()).await?;
-    keys.print_list(session);
-    warn_of_own(session, &keys.certificates);
-    Ok(keys)
+    let certificates = LeavingCertificates::find(session, vec![node.clone()], ca.as_ref()).await?;
+    certificates.print_list(session);
+    warn_if_own_certificate(session, &certificates.certificates);
+    Ok(certificates)
 }
 
 /// Refuses to remove a relay through which units reach each other, because no command would work afterwards.
 pub(super) async fn refuse_removing_relay(session: &Session, node: &NodeStanding) -> Result<(), Failure> {
     if node.standing() != Standing::Leaving
-        && current_status(&session.admin()?.0)
+        && current_status(&session.admin_cluster()?.0)
             .await
-            .is_some_and(|now| now.relays().iter().any(|relay| relay.name == node.name))
+            .is_some_and(|now| now.critical_relays().iter().any(|relay| relay.name == node.name))
     {
         let why = text!("cli-units-reach-each-other", name = node.name).to_string();
         return Err(Failure::BadValue { field: "NODE", why });

@@ -7,9 +7,9 @@
 //! second node id even from a spare CA drive. If the server spent the token itself, the CA would be needed once more,
 //! to sign for the resulting id.
 
-use super::admission::{Admission, JoinKind};
+use super::admission::{JoinKind, NodeAdmission};
 use super::catch_up;
-use crate::certificates::ca::refuse_untrusted;
+use crate::certificates::ca::check_node_trusts_ca;
 use crate::failure::Failure;
 use crate::input;
 use crate::output::Report;
@@ -21,8 +21,8 @@ use plantao_json::object;
 use plantao_messages::say;
 use plantao_net::identity::Identity;
 use plantao_net::pki::{
-    CertificateAuthority, CertificateTerms, IssuedRecord, JoinFile, Request, applicant_of, confirmation_code,
-    matches_request, roots_in, serial_ending,
+    CertificateAuthority, CertificateTerms, IssuedCertificate, JoinFile, LeafSpec, applicant_of,
+    certificate_matches_csr, confirmation_code, root_fingerprints, serial_suffix_for_csr,
 };
 use plantao_net::transport::unix_seconds;
 use plantao_proto::admin::v1::{AcceptApplicantRequest, Applicant};
@@ -37,7 +37,7 @@ use std::time::{Duration, SystemTime};
 const FILE_BYTES_MAX: u64 = 256 << 10;
 
 #[derive(Debug, Args)]
-pub(super) struct FileArgs {
+pub(super) struct RequestFileArgs {
     #[arg(
         long,
         value_name = "FILE",
@@ -60,7 +60,7 @@ pub(super) struct RequestFile {
     existing_answer: Option<ApplyResponse>,
 }
 
-impl FileArgs {
+impl RequestFileArgs {
     pub(super) fn read(&self) -> Result<Option<RequestFile>, Failure> {
         let Some((file, out)) = self.request.as_ref().zip(self.answer.clone()) else { return Ok(None) };
         let request = ApplyRequest::from_text(&input::read_file(file, FILE_BYTES_MAX)?).unwrap_or_default();
@@ -84,8 +84,8 @@ impl FileArgs {
 impl RequestFile {
     /// Returns the node id that an earlier run has given to this request.
     pub(super) async fn answered_node(&self, session: &Session) -> Result<Option<u64>, Failure> {
-        let Some(ending) = serial_ending(&self.applicant.request_pem) else { return Ok(None) };
-        let known = session.admin()?.0.certificates().await?.into_iter().filter_map(|known| known.certificate);
+        let Some(ending) = serial_suffix_for_csr(&self.applicant.request_pem) else { return Ok(None) };
+        let known = session.admin_cluster()?.0.certificates().await?.into_iter().filter_map(|known| known.certificate);
         Ok(known.filter(|known| known.serial.ends_with(&ending)).find_map(|known| match known.identity.parse() {
             Ok(Identity::Node { id, .. }) => Some(id),
             _ => None,
@@ -93,35 +93,36 @@ impl RequestFile {
     }
 
     /// Returns the answer that is there already, if it gives `node` to this request.
-    fn own_answer(&self, node: u64) -> Option<&ApplyResponse> {
+    fn matching_answer(&self, node: u64) -> Option<&ApplyResponse> {
         self.existing_answer.as_ref().filter(|answer| {
             answer.joined.as_ref().is_some_and(|joined| joined.node_id == node)
-                && matches_request(answer.certificate_pem.as_bytes(), &self.applicant.request_pem)
+                && certificate_matches_csr(answer.certificate_pem.as_bytes(), &self.applicant.request_pem)
         })
     }
 }
 
 /// Returns the report for a program, and whether anything has changed.
 pub(super) async fn run(
-    admission: &Admission<'_>,
+    admission: &NodeAdmission<'_>,
     files: RequestFile,
     lifetime: Duration,
 ) -> Result<(Report, bool), Failure> {
-    let (Admission { session, ca, name, .. }, applicant) = (admission, &files.applicant);
+    let (NodeAdmission { session, ca, name, .. }, applicant) = (admission, &files.applicant);
     check_matches_request(admission, &files)?;
-    let (cluster, _) = session.admin()?;
+    let (cluster, _) = session.admin_cluster()?;
     let lang = session.out.lang;
     let (leader, members) = leader_and_members(&cluster).await?;
-    refuse_untrusted(ca, &leader).await?;
+    check_node_trusts_ca(ca, &leader).await?;
     let code = confirmation_code(
         [&applicant.request_pem, &applicant.page_request_pem],
         &applicant.peer_address,
         &applicant.hosts,
     );
-    session.advise(&say!(lang, "install-request-is-from", name, address = applicant.peer_address, code));
+    session.print_hint(&say!(lang, "install-request-is-from", name, address = applicant.peer_address, code));
 
     let answered_node = files.answered_node(session).await?;
-    let member = catch_up::member_named(&members, name.as_str()).filter(|member| Some(member.node_id) == answered_node);
+    let member =
+        catch_up::find_member_by_name(&members, name.as_str()).filter(|member| Some(member.node_id) == answered_node);
     if let (Some(node), None) = (answered_node, member) {
         return Err(request_used_failure(node));
     }
@@ -133,7 +134,7 @@ pub(super) async fn run(
                 catch_up::wait_for_existing_member(member, session).await?;
             }
             let why = text!("install-needs-no-answer", name).to_string();
-            let answer = files.own_answer(member.node_id).ok_or(Failure::BadValue { field: "--answer", why })?;
+            let answer = files.matching_answer(member.node_id).ok_or(Failure::BadValue { field: "--answer", why })?;
             (member.node_id, false, answer.clone())
         }
     };
@@ -144,24 +145,24 @@ pub(super) async fn run(
     report.head.extend(object! { not_after: Option<String> = crate::time::rfc3339(until_ms) });
     if started.is_none() {
         let until = session.zone.format_minute(until_ms, lang);
-        let flags = if admission.is_keyed() { "" } else { " --off-site" };
-        session.advise(&say!(lang, "install-answered", name, node = id, file = files.out.display(), until, flags));
+        let flags = if admission.gets_root_key() { "" } else { " --off-site" };
+        session.print_hint(&say!(lang, "install-answered", name, node = id, file = files.out.display(), until, flags));
     }
     Ok((report, has_changed))
 }
 
 /// Makes sure that a server that has not started has a node id and a valid answer. Also returns whether that changed anything.
 async fn answer(
-    admission: &Admission<'_>,
+    admission: &NodeAdmission<'_>,
     files: &RequestFile,
     answered_node: Option<u64>,
     lifetime: Duration,
 ) -> Result<(u64, bool, ApplyResponse), Failure> {
-    let Admission { ca, name, .. } = admission;
+    let NodeAdmission { ca, name, .. } = admission;
     let applicant = &files.applicant;
     let now = SystemTime::now();
     // The certificate of a node without an id, as in a join by hand, carries the answer's expiry under the CA's signature.
-    let new_node = Request {
+    let new_node = LeafSpec {
         identity: Identity::NewNode { cluster: ca.cluster().clone(), name: name.clone() },
         names: Vec::new(),
         terms: CertificateTerms { lifetime: Some(lifetime), ..CertificateTerms::default() },
@@ -173,13 +174,13 @@ async fn answer(
         return Err(Failure::BadValue { field: "--answer", why });
     }
     if let Some(node) = answered_node {
-        refuse_revoked(admission, node).await?;
+        refuse_revoked_node(admission, node).await?;
     }
-    let is_current = |record: &IssuedRecord| {
+    let is_current = |record: &IssuedCertificate| {
         (record.not_before..record.not_after).contains(&unix_seconds(now))
-            && Request::from_record(record).is_ok_and(|found| found.terms.lifetime == Some(lifetime))
+            && LeafSpec::from_record(record).is_ok_and(|found| found.terms.lifetime == Some(lifetime))
     };
-    let own_answer = answered_node.and_then(|node| files.own_answer(node));
+    let own_answer = answered_node.and_then(|node| files.matching_answer(node));
     if let Some((id, answer)) = answered_node.zip(own_answer).filter(|_| expiring.iter().any(is_current)) {
         return Ok((id, admission.record_country_and_leases(applicant, id, answer).await?, answer.clone()));
     }
@@ -190,13 +191,13 @@ async fn answer(
         node_id: answered_node.unwrap_or_default(),
         ..Default::default()
     };
-    let (id, mut answer) = admission.assign_id(request, None).await?;
+    let (id, mut answer) = admission.assign_node_id(request, None).await?;
     match own_answer {
         Some(ApplyResponse { certificate_pem, page_certificate_pem, .. }) => {
             (answer.certificate_pem, answer.page_certificate_pem) =
                 (certificate_pem.clone(), page_certificate_pem.clone());
         }
-        None => admission.sign(applicant, id, &mut answer)?,
+        None => admission.sign_certificates(applicant, id, &mut answer)?,
     }
     answer.new_node_certificate_pem = ca.sign_request(&applicant.request_pem, &new_node, now)?.certificate_pem;
     // The cluster knows every answer that exists.
@@ -206,15 +207,16 @@ async fn answer(
 }
 
 /// Returns the CA's record of a certificate, unless it is revoked.
-fn find_issued_record(ca: &CertificateAuthority, pem: &str) -> Option<IssuedRecord> {
-    ca.record_of(pem.as_bytes()).ok().flatten()
+fn find_issued_record(ca: &CertificateAuthority, pem: &str) -> Option<IssuedCertificate> {
+    ca.find_index_entry(pem.as_bytes()).ok().flatten()
 }
 
-async fn refuse_revoked(Admission { session, ca, .. }: &Admission<'_>, node: u64) -> Result<(), Failure> {
+async fn refuse_revoked_node(NodeAdmission { session, ca, .. }: &NodeAdmission<'_>, node: u64) -> Result<(), Failure> {
     let identity = Identity::Node { cluster: ca.cluster().clone(), id: node }.to_string();
-    let revoked = session.admin()?.0.certificates().await?.into_iter().filter(|known| known.revoked_ms.is_some());
+    let revoked =
+        session.admin_cluster()?.0.certificates().await?.into_iter().filter(|known| known.revoked_ms.is_some());
     if revoked.filter_map(|known| known.certificate).any(|known| known.identity == identity)
-        || ca.list()?.iter().any(|record| record.identity == identity && record.revoked.is_some())
+        || ca.issued_certificates()?.iter().any(|record| record.identity == identity && record.revoked.is_some())
     {
         return Err(request_used_failure(node));
     }
@@ -227,27 +229,27 @@ fn request_used_failure(node: u64) -> Failure {
 
 /// Fails if the request is not for the node that the operator has described. Only the operator decides who gets the root key.
 fn check_matches_request(
-    admission: &Admission<'_>,
+    admission: &NodeAdmission<'_>,
     RequestFile { request, node, .. }: &RequestFile,
 ) -> Result<(), Failure> {
     let mut differences = Differences::default();
     // The new server trusts every root of its request, so a retired one must not be among them.
-    let [trusted, current] =
-        [request.roots_pem.as_str(), admission.ca.roots_pem()].map(|pem| roots_in(pem.as_bytes()).unwrap_or_default());
+    let [trusted, current] = [request.roots_pem.as_str(), admission.ca.roots_pem()]
+        .map(|pem| root_fingerprints(pem.as_bytes()).unwrap_or_default());
     if !trusted.contains(&admission.ca.root()) || !trusted.iter().all(|root| current.contains(root)) {
         differences.add(text!("install-other-ca", file = "--ca"));
     }
-    differences.compare("--name", &node.name, &admission.name);
-    if request.keyed != admission.is_keyed() {
+    differences.add_if_different("--name", &node.name, &admission.name);
+    if request.keyed != admission.gets_root_key() {
         differences.add(text!("install-other-purpose", is = if request.keyed { "unit" } else { "off-site" }));
     }
     // A request without `--site` has the node's name there. Two nodes in one building would then count as two sites.
-    if let JoinKind::Replacement { old, .. } = &admission.place
+    if let JoinKind::Replacement { old, .. } = &admission.join_kind
         && node.site == node.name
         && old.site != node.site
     {
         differences.add(text!("install-site-is-inherited", name = old.name, site = old.site));
     }
-    admission.country.iter().for_each(|country| differences.compare("--country", &node.country, country));
+    admission.country.iter().for_each(|country| differences.add_if_different("--country", &node.country, country));
     differences.ensure_none_for_flag("--request")
 }

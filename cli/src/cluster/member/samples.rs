@@ -51,13 +51,13 @@ fn members() -> GetMembersResponse {
     }
 }
 
-fn picture(members: GetMembersResponse) -> MembershipOverview {
+fn overview(members: GetMembersResponse) -> MembershipOverview {
     let versions = BTreeMap::from([(1, "0.1.0".to_owned()), (2, "0.1.0".to_owned()), (3, "0.1.0".to_owned())]);
     let spare = usize::from(members.steps.is_empty());
     MembershipOverview { members, versions, may_lose: (spare, spare) }
 }
 
-fn under_way() -> GetMembersResponse {
+fn members_during_change() -> GetMembersResponse {
     let mut members = members();
     members.nodes[1].standing = Standing::Removed.into();
     members.nodes[1].last_contact_ms = Some(3_600_000);
@@ -81,21 +81,21 @@ fn under_way() -> GetMembersResponse {
     members
 }
 
-fn with_view<T>(lang: Lang, show: impl FnOnce(&MemberFormatter<'_>) -> T) -> T {
+fn with_formatter<T>(lang: Lang, show: impl FnOnce(&MemberFormatter<'_>) -> T) -> T {
     let zone = zone();
     show(&MemberFormatter { lang, zone: &zone, label: "PRODUÇÃO", now_ms: SAMPLE_TIME_MS })
 }
 
 pub(crate) fn list(lang: Lang) -> Report {
-    with_view(lang, |view| picture(members()).list(view, false))
+    with_formatter(lang, |view| overview(members()).list_report(view, false))
 }
 
-pub(crate) fn list_under_way(lang: Lang) -> Report {
-    with_view(lang, |view| picture(under_way()).list(view, false))
+pub(crate) fn list_during_change(lang: Lang) -> Report {
+    with_formatter(lang, |view| overview(members_during_change()).list_report(view, false))
 }
 
 pub(crate) fn show(lang: Lang) -> Report {
-    with_view(lang, |view| picture(under_way()).member_report(view, 2))
+    with_formatter(lang, |view| overview(members_during_change()).member_report(view, 2))
 }
 
 pub(crate) fn diff(lang: Lang) -> Report {
@@ -103,9 +103,9 @@ pub(crate) fn diff(lang: Lang) -> Report {
     (members.nodes[1].standing, members.nodes[1].voter) = (Standing::Leaving.into(), false);
     let (to, state) = (Standing::Removed.into(), StepState::Copying.into());
     members.steps = vec![MemberStep { node_id: 2, to, state, lag_entries: 0, files: 412 }];
-    with_view(lang, |view| picture(members).diff(view))
+    with_formatter(lang, |view| overview(members).diff_report(view))
 }
 
-pub(crate) fn diff_of_nothing(lang: Lang) -> Report {
-    with_view(lang, |view| picture(members()).diff(view))
+pub(crate) fn empty_diff(lang: Lang) -> Report {
+    with_formatter(lang, |view| overview(members()).diff_report(view))
 }

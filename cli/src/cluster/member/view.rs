@@ -52,16 +52,16 @@ fn step_wait_reason(step: &MemberStep) -> Text {
 }
 
 /// Each step in a few words: `moema: → voter (under way)`.
-pub(super) fn steps(members: &GetMembersResponse, lang: Lang) -> Vec<String> {
+pub(super) fn describe_steps(members: &GetMembersResponse, lang: Lang) -> Vec<String> {
     let name = |id: u64| {
         let node = members.nodes.iter().find(|node| node.node_id == id);
         node.map_or_else(|| id.to_string(), |node| node.name.clone())
     };
-    let told = |step: &MemberStep| {
+    let describe = |step: &MemberStep| {
         let waits = text!("member-waits", to = role_word(step.to()), waits = step_wait_reason(step));
         format!("{}: {}", name(step.node_id), lang.say(waits))
     };
-    members.steps.iter().map(told).collect()
+    members.steps.iter().map(describe).collect()
 }
 
 fn state_name(state: StepState) -> &'static str {
@@ -88,7 +88,7 @@ fn standing_name(standing: Standing) -> &'static str {
 
 impl MembershipOverview {
     /// Lists the members. With `all`, removed nodes are included.
-    pub(super) fn list(&self, view: &MemberFormatter<'_>, all: bool) -> Report {
+    pub(super) fn list_report(&self, formatter: &MemberFormatter<'_>, all: bool) -> Report {
         let shown = |node: &&NodeStanding| all || node.standing() != Standing::Removed || node.member;
         let nodes: Vec<&NodeStanding> = self.members.nodes.iter().filter(shown).collect();
         let columns = vec![
@@ -105,30 +105,33 @@ impl MembershipOverview {
             Column::left(Phrase("version")).wide(),
             Column::left(Phrase("address")).wide(),
         ];
-        let rows = nodes.iter().map(|node| self.row(node, view)).collect();
-        let table =
-            Table { title: Some(self.title(view)), footer: self.footer(view.lang), ..Table::new(columns, rows) };
+        let rows = nodes.iter().map(|node| self.row(node, formatter)).collect();
+        let table = Table {
+            title: Some(self.title(formatter)),
+            footer: self.footer(formatter.lang),
+            ..Table::new(columns, rows)
+        };
         let items = nodes.iter().map(|node| self.member_json(node)).collect();
         Report { kind: "member_list", head: self.json_head(), items: Items::Many("members", items), table }
     }
 
-    pub(super) fn member_report(&self, view: &MemberFormatter<'_>, id: u64) -> Report {
-        let lang = view.lang;
+    pub(super) fn member_report(&self, formatter: &MemberFormatter<'_>, id: u64) -> Report {
+        let lang = formatter.lang;
         let node = self.members.nodes.iter().find(|node| node.node_id == id).cloned().unwrap_or_default();
         let (state, tone) = self.state(&node, lang);
         let dash = || "–".to_owned();
-        let moment = |ms: i64| if ms == 0 { dash() } else { view.zone.format_minute(ms, lang) };
+        let moment = |ms: i64| if ms == 0 { dash() } else { formatter.zone.format_minute(ms, lang) };
         let mut fields: Vec<(Phrase, Cell)> = vec![
             (Phrase("node"), node.name.as_str().into()),
             (Phrase("id"), node.node_id.to_string().into()),
             (Phrase("role"), self.role(&node, lang).into()),
             (Phrase("state"), Cell { text: state, tone }),
             (Phrase("lag"), self.lag(&node, lang).into()),
-            (Phrase("contact"), contact(&node).into()),
+            (Phrase("contact"), format_last_contact(&node).into()),
             (Phrase("site"), node.site.as_str().into()),
             (Phrase("country"), node.country.as_str().into()),
             (Phrase("medium"), node.medium.as_str().into()),
-            (Phrase("copies"), copies(&node).into()),
+            (Phrase("copies"), format_copies(&node).into()),
             (Phrase("version"), self.version(&node).into()),
             (Phrase("address"), node.peer_address.as_str().into()),
             (Phrase("start"), moment(node.joined_ms).into()),
@@ -147,8 +150,8 @@ impl MembershipOverview {
     }
 
     /// The members as they are, and as they will be once the change in progress is done.
-    pub(super) fn diff(&self, view: &MemberFormatter<'_>) -> Report {
-        let lang = view.lang;
+    pub(super) fn diff_report(&self, formatter: &MemberFormatter<'_>) -> Report {
+        let lang = formatter.lang;
         let is = |node: &NodeStanding| if node.voter { Standing::Voter } else { Standing::Learner };
         let after = |node: &NodeStanding| {
             let step = self.members.steps.iter().find(|step| step.node_id == node.node_id);
@@ -187,7 +190,7 @@ impl MembershipOverview {
             may_lose = change(self.may_lose.0, self.may_lose.1),
             sites = change(now.1, then.1)
         )];
-        footer.extend(steps(&self.members, lang));
+        footer.extend(describe_steps(&self.members, lang));
         let columns = vec![
             Column::number(Phrase("id")),
             Column::left(Phrase("node")),
@@ -197,7 +200,7 @@ impl MembershipOverview {
             Column::left(Phrase("site")),
         ];
         let rows = nodes.iter().map(row).collect();
-        let table = Table { title: Some(self.title(view)), footer, ..Table::new(columns, rows) };
+        let table = Table { title: Some(self.title(formatter)), footer, ..Table::new(columns, rows) };
         let figures = |(voters, sites): (usize, usize), may_lose: usize| {
             object! { voters: usize = voters, may_lose: usize = may_lose, sites: usize = sites }
         };
@@ -217,14 +220,14 @@ impl MembershipOverview {
         Report { kind: "member_diff", head, items: Items::Many("members", items.collect()), table }
     }
 
-    fn title(&self, view: &MemberFormatter<'_>) -> String {
+    fn title(&self, formatter: &MemberFormatter<'_>) -> String {
         format!(
             "{}: {} ({}){} · {}",
-            view.lang.word(Phrase("cluster")),
+            formatter.lang.word(Phrase("cluster")),
             self.members.cluster_name,
             ids::hex(&self.members.cluster_id).chars().take(8).collect::<String>(),
-            crate::output::title_label(&self.members.cluster_name, view.label),
-            view.zone.format_second(view.now_ms, view.lang),
+            crate::output::title_label(&self.members.cluster_name, formatter.label),
+            formatter.zone.format_second(formatter.now_ms, formatter.lang),
         )
     }
 
@@ -238,7 +241,7 @@ impl MembershipOverview {
         let mut footer = vec![say!(lang, "member-voters", voters, may_lose = self.may_lose.0, version)];
         let after = self.members.replace_silent_after_ms;
         if after > 0 {
-            let after = plantao_messages::span(after);
+            let after = plantao_messages::format_span(after);
             footer.push(say!(lang, "member-stand-in", after));
         }
         footer
@@ -345,8 +348,8 @@ impl MembershipOverview {
         self.versions.get(&node.node_id).cloned().unwrap_or_else(|| "–".to_owned())
     }
 
-    fn row(&self, node: &NodeStanding, view: &MemberFormatter<'_>) -> Vec<Cell> {
-        let (state, tone) = self.state(node, view.lang);
+    fn row(&self, node: &NodeStanding, formatter: &MemberFormatter<'_>) -> Vec<Cell> {
+        let (state, tone) = self.state(node, formatter.lang);
         let mark = match tone {
             Tone::Good | Tone::Plain => '●',
             Tone::Warn | Tone::Provisional => '▲',
@@ -355,13 +358,13 @@ impl MembershipOverview {
         vec![
             node.node_id.to_string().into(),
             Cell { text: format!("{mark} {}", node.name), tone },
-            self.role(node, view.lang).into(),
+            self.role(node, formatter.lang).into(),
             state.into(),
-            self.lag(node, view.lang).into(),
-            contact(node).into(),
+            self.lag(node, formatter.lang).into(),
+            format_last_contact(node).into(),
             node.site.as_str().into(),
             node.medium.as_str().into(),
-            copies(node).into(),
+            format_copies(node).into(),
             node.country.as_str().into(),
             self.version(node).into(),
             node.peer_address.as_str().into(),
@@ -369,15 +372,15 @@ impl MembershipOverview {
     }
 }
 
-fn contact(node: &NodeStanding) -> String {
+fn format_last_contact(node: &NodeStanding) -> String {
     match node.last_contact_ms {
         None => "–".to_owned(),
         Some(ms @ ..10_000) => format!("{ms} ms"),
-        Some(ms) => plantao_messages::span(ms),
+        Some(ms) => plantao_messages::format_span(ms),
     }
 }
 
-fn copies(node: &NodeStanding) -> String {
+fn format_copies(node: &NodeStanding) -> String {
     if node.expected_chunks == 0 {
         return "–".to_owned();
     }

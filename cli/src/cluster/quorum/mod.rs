@@ -48,8 +48,8 @@ struct QuorumOverview {
 
 impl QuorumOverview {
     /// Merges the responses of all nodes. Returns `None` if no node answered.
-    fn merge(asked: &[StatusProbe]) -> Option<Self> {
-        let answers: Vec<&GetStatusResponse> = asked.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
+    fn merge(probes: &[StatusProbe]) -> Option<Self> {
+        let answers: Vec<&GetStatusResponse> = probes.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
         // Only the newest incarnation is the cluster, so members of earlier incarnations are ignored.
         let incarnation = answers.iter().map(|one| one.incarnation).max()?;
         let answers: Vec<_> = answers.into_iter().filter(|one| one.incarnation == incarnation).collect();
@@ -86,7 +86,7 @@ impl QuorumOverview {
     }
 
     /// Returns the reachable node with the latest entry, from which a quorum recovery would start.
-    fn best_survivor(&self) -> Option<&QuorumMember> {
+    fn most_up_to_date_survivor(&self) -> Option<&QuorumMember> {
         self.nodes
             .values()
             .filter(|node| node.last_log_index.is_some())
@@ -128,7 +128,7 @@ impl QuorumOverview {
                 voters: usize = self.voters(),
                 voters_answering: usize = self.answering_voters(),
                 last_known_index: u64 = self.highest_known_index,
-                latest_node: Option<&String> = self.best_survivor().map(|node| &node.name),
+                latest_node: Option<&String> = self.most_up_to_date_survivor().map(|node| &node.name),
             },
             items: Items::Many("nodes", values.collect()),
             table: Table::new(
@@ -154,7 +154,7 @@ impl QuorumOverview {
                 "cli-quorum-lost",
                 answering,
                 voters,
-                latest = self.best_survivor().map(|node| node.name.clone()).unwrap_or_default()
+                latest = self.most_up_to_date_survivor().map(|node| node.name.clone()).unwrap_or_default()
             )
         }
     }
@@ -165,10 +165,10 @@ pub(crate) async fn run(command: QuorumCommand, session: &Session) -> Result<Exi
     if let QuorumCommand::Recover(args) = command {
         return recover::run(args, session).await;
     }
-    let (cluster, _) = session.admin()?;
-    let asked = status::poll_status(&cluster).await;
-    let overview = QuorumOverview::merge(&asked).ok_or_else(|| Failure::Connect {
-        why: asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
+    let (cluster, _) = session.admin_cluster()?;
+    let probes = status::poll_status(&cluster).await;
+    let overview = QuorumOverview::merge(&probes).ok_or_else(|| Failure::Connect {
+        why: probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default(),
     })?;
     session.out.print_report(&overview.report(session.out.lang))?;
     session.out.print_note(&overview.summary());
@@ -204,12 +204,12 @@ pub(crate) mod samples {
         StatusProbe { address: format!("127.0.0.1:720{node_id}"), answer: Ok(own) }
     }
 
-    fn silent() -> StatusProbe {
+    fn silent_probe() -> StatusProbe {
         StatusProbe { address: "127.0.0.1:7201".into(), answer: Err("connection refused".into()) }
     }
 
     pub(crate) fn lost(lang: Lang) -> Report {
-        QuorumOverview::merge(&[silent(), silent(), answer(3, 918_204, false), answer(4, 918_190, false)])
+        QuorumOverview::merge(&[silent_probe(), silent_probe(), answer(3, 918_204, false), answer(4, 918_190, false)])
             .unwrap()
             .report(lang)
     }
@@ -224,7 +224,7 @@ pub(crate) mod samples {
         let two = QuorumOverview::merge(&[answer(3, 918_204, false), answer(4, 918_190, false)]).unwrap();
         assert!(!two.has_quorum(), "a learner does not vote");
         assert_eq!(two.summary(), text!("cli-quorum-lost", answering = 1, voters = 3, latest = "cofre"));
-        assert!(QuorumOverview::merge(&[silent()]).is_none());
+        assert!(QuorumOverview::merge(&[silent_probe()]).is_none());
     }
 
     /// A member of an earlier incarnation is ignored even if it has the longer log.

@@ -35,48 +35,49 @@ pub(crate) struct RecoverArgs {
 }
 
 pub(super) async fn run(args: RecoverArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
-    let (node, before) = find(Session::admin_nodes(&cluster), &args.keep).await?;
+    let (cluster, label) = session.admin_cluster()?;
+    let (node, status_before) = find_survivor(Session::admin_nodes(&cluster), &args.keep).await?;
     if !args.units_lost {
-        refuse_for_lost_relay(&cluster, session).await?;
+        refuse_if_relay_is_lost(&cluster, session).await?;
     }
     let request = RecoverQuorumRequest {
-        node_id: before.node_id,
-        cluster_name: before.cluster_name.clone(),
+        node_id: status_before.node_id,
+        cluster_name: status_before.cluster_name.clone(),
         reason: args.reason,
         dry_run: true,
     };
     let note = |say| session.out.print_note(&say);
-    let would = node.recover_quorum(request.clone()).await.map_err(Failure::from_admin_error)?;
+    let preview = node.recover_quorum(request.clone()).await.map_err(Failure::from_admin_error)?;
     let lang = session.out.lang;
-    let silent: Vec<_> = would.voters.iter().filter(|voter| !voter.answers).map(|voter| voter.name.clone()).collect();
-    let at = session.zone.format_second(would.last_write_ms, lang);
-    note(text!("quorum-plan", keep = before.node_name, incarnation = would.incarnation));
+    let silent: Vec<_> = preview.voters.iter().filter(|voter| !voter.answers).map(|voter| voter.name.clone()).collect();
+    let at = session.zone.format_second(preview.last_write_ms, lang);
+    note(text!("quorum-plan", keep = status_before.node_name, incarnation = preview.incarnation));
     note(text!("quorum-silent", names = silent));
-    note(text!("quorum-loss", index = would.last_log_index, at));
+    note(text!("quorum-loss", index = preview.last_log_index, at));
     if args.dry_run {
         note(text!("quorum-would-do"));
-        session.out.print_report(&report(lang, &before, &would, false))?;
+        session.out.print_report(&report(lang, &status_before, &preview, false))?;
         return Ok(Exit::Done);
     }
-    session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Cluster, &before.cluster_name, &label)?;
+    session.confirm_name(args.confirm.as_deref(), ConfirmationSubject::Cluster, &status_before.cluster_name, &label)?;
     let done = match node.recover_quorum(RecoverQuorumRequest { dry_run: false, ..request }).await {
         Ok(done) => done,
         // The node may have stopped before its response arrived. Its incarnation will show whether it recovered.
-        Err(error) if error.code().is_none() => would,
+        Err(error) if error.code().is_none() => preview,
         Err(error) => return Err(Failure::from_admin_error(error)),
     };
     note(text!("quorum-accepted"));
     wait_until_leader(&node, done.incarnation, session).await?;
-    session.out.print_report(&report(lang, &before, &done, true))?;
+    session.out.print_report(&report(lang, &status_before, &done, true))?;
     note(text!("quorum-next"));
     Ok(Exit::Done)
 }
 
 /// Units behind a lost relay may still be running with acknowledged writes of their own, which a recovery would discard.
-async fn refuse_for_lost_relay(cluster: &Cluster, session: &Session) -> Result<(), Failure> {
-    let known = crate::session::context::resolve(&session.global)?.context.nodes;
-    let Some(relay) = Status::merge(&status::poll_status(cluster).await).and_then(|status| status.lost_relay(&known))
+async fn refuse_if_relay_is_lost(cluster: &Cluster, session: &Session) -> Result<(), Failure> {
+    let known = crate::session::context::resolve_context(&session.global)?.context.nodes;
+    let Some(relay) =
+        Status::merge(&status::poll_status(cluster).await).and_then(|status| status.find_lost_relay(&known))
     else {
         return Ok(());
     };
@@ -88,12 +89,12 @@ async fn refuse_for_lost_relay(cluster: &Cluster, session: &Session) -> Result<(
 }
 
 /// Returns the node with this name or id, and its status. The node must answer, because no other node can recover for it.
-async fn find(nodes: Vec<AdminNode>, wanted: &str) -> Result<(AdminNode, GetStatusResponse), Failure> {
-    let asked = futures_util::future::join_all(nodes.iter().map(AdminNode::get_status)).await;
-    let mut found = nodes.into_iter().zip(asked).filter_map(|(node, answer)| Some((node, answer.ok()?)));
-    let is_it = |status: &GetStatusResponse| status.node_name == wanted || status.node_id.to_string() == wanted;
+async fn find_survivor(nodes: Vec<AdminNode>, wanted: &str) -> Result<(AdminNode, GetStatusResponse), Failure> {
+    let results = futures_util::future::join_all(nodes.iter().map(AdminNode::get_status)).await;
+    let mut answering = nodes.into_iter().zip(results).filter_map(|(node, answer)| Some((node, answer.ok()?)));
+    let is_match = |status: &GetStatusResponse| status.node_name == wanted || status.node_id.to_string() == wanted;
     let not_there = || Failure::NotFound { what: Phrase("node"), text: wanted.to_owned() };
-    found.find(|(_, status)| is_it(status)).ok_or_else(not_there)
+    answering.find(|(_, status)| is_match(status)).ok_or_else(not_there)
 }
 
 /// Waits until the node is the leader in the new incarnation.
@@ -158,7 +159,7 @@ pub(crate) mod samples {
     use crate::golden::SAMPLE_TIME_MS;
     use plantao_proto::admin::v1::recover_quorum_response::Voice;
 
-    pub(crate) fn recovered(lang: Lang) -> Report {
+    pub(crate) fn recovered_report(lang: Lang) -> Report {
         let voice =
             |node_id, name: &str, answers| Voice { node_id, name: name.into(), answers, applied_index: 918_204 };
         let voters = vec![voice(1, "centro", false), voice(2, "jardins", false), voice(3, "cofre", true)];

@@ -31,7 +31,7 @@ const fn example(path: &'static str, first: &'static str, second: &'static str, 
     Examples { path, lines: [first, second], exits }
 }
 
-pub(crate) fn all() -> impl Iterator<Item = &'static Examples> {
+pub(crate) fn all_examples() -> impl Iterator<Item = &'static Examples> {
     [
         clinic::EXAMPLES,
         dpo::EXAMPLES,

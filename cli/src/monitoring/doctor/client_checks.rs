@@ -13,17 +13,17 @@ const DAY_SECONDS: i64 = 86_400;
 #[derive(Debug, Default)]
 pub(super) struct Diagnostics {
     pub(super) now_ms: i64,
-    pub(super) nodes: Vec<NodeAnswer>,
+    pub(super) nodes: Vec<NodeDiagnosis>,
     /// Each public address, and whether it accepts connections.
     pub(super) public: Vec<(String, Result<(), String>)>,
-    pub(super) credentials: Vec<Credential>,
+    pub(super) credentials: Vec<CallerCertificate>,
     /// The keys of the caller's contexts that are outside the key store. `None` if this computer is not locked.
     pub(super) keys_outside_key_store: Option<Vec<String>>,
 }
 
 /// The responses of one admin endpoint.
 #[derive(Debug)]
-pub(super) struct NodeAnswer {
+pub(super) struct NodeDiagnosis {
     pub(super) address: String,
     pub(super) answer: Result<DiagnoseResponse, String>,
     pub(super) status: Option<GetStatusResponse>,
@@ -40,7 +40,7 @@ pub(super) struct ClockSample {
 
 /// A certificate of the caller.
 #[derive(Debug)]
-pub(super) struct Credential {
+pub(super) struct CallerCertificate {
     pub(super) file: String,
     pub(super) not_after: i64,
     pub(super) renewal_due: i64,
@@ -73,7 +73,7 @@ fn client_finding(case: &str, verdict: CheckVerdict, about: &str, seen: Text, he
 
 use CheckVerdict::{Attention, Bad, Ok as Fine};
 
-pub(super) fn findings(diagnostics: &Diagnostics) -> Vec<Finding> {
+pub(super) fn client_findings(diagnostics: &Diagnostics) -> Vec<Finding> {
     [credentials, check_clocks, check_endpoints, check_cluster_ids, check_versions, keys_outside_key_store]
         .iter()
         .flat_map(|check| check(diagnostics))
@@ -88,7 +88,7 @@ pub(super) fn gateway_state(diagnostics: &Diagnostics) -> Option<&Door> {
 
 fn credentials(diagnostics: &Diagnostics) -> Vec<Finding> {
     let now = diagnostics.now_ms / 1_000;
-    let of = |credential: &Credential| {
+    let of = |credential: &CallerCertificate| {
         let days = credential.not_after.saturating_sub(now).div_euclid(DAY_SECONDS);
         let file = credential.file.clone();
         let mode = credential.key_mode;
@@ -136,7 +136,7 @@ fn keys_outside_key_store(diagnostics: &Diagnostics) -> Vec<Finding> {
 }
 
 fn check_clocks(diagnostics: &Diagnostics) -> Vec<Finding> {
-    let of = |node: &NodeAnswer| {
+    let of = |node: &NodeDiagnosis| {
         let exchange = node.clock?;
         let halfway = (exchange.received_ms.saturating_sub(exchange.sent_ms) / 2).max(0);
         let offset = exchange.node_time_ms.saturating_sub(exchange.sent_ms.saturating_add(halfway));
@@ -217,13 +217,13 @@ fn check_cluster_ids(diagnostics: &Diagnostics) -> Vec<Finding> {
 }
 
 fn check_versions(diagnostics: &Diagnostics) -> Vec<Finding> {
-    let told: BTreeSet<&str> =
+    let reported: BTreeSet<&str> =
         diagnostics.nodes.iter().filter_map(|node| Some(node.answer.as_ref().ok()?.version.as_str())).collect();
-    let versions = told.iter().copied().collect::<Vec<_>>().join(", ");
+    let versions = reported.iter().copied().collect::<Vec<_>>().join(", ");
     // Every node supports a higher format level than the cluster uses: the upgrade can be finalized.
     let levels = || diagnostics.nodes.iter().filter_map(|node| node.status.as_ref());
     let open = levels().count() > 0 && levels().all(|status| status.format_level_max > status.format_level);
-    Vec::from_iter(match told.len() {
+    Vec::from_iter(match reported.len() {
         0 => None,
         1 if open => Some(client_finding(
             "D35 open",
@@ -243,7 +243,7 @@ fn check_versions(diagnostics: &Diagnostics) -> Vec<Finding> {
     })
 }
 
-impl NodeAnswer {
+impl NodeDiagnosis {
     /// The node's name, or its address.
     fn name(&self) -> &str {
         self.answer.as_ref().map_or(&self.address, |answer| &answer.node_name)

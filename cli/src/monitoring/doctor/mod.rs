@@ -12,17 +12,17 @@ mod client_checks;
 #[allow(clippy::unwrap_used, reason = "tests")]
 pub(crate) mod samples;
 
-use super::status::gateway::staff_lines;
+use super::status::gateway::unit_readiness_lines;
 use crate::certificates::operator_certificate;
 use crate::exit::Exit;
 use crate::failure::{Failure, error_chain};
-use crate::monitoring::status::{NodePair, Status, StatusProbe, with_code};
+use crate::monitoring::status::{NodePair, Status, StatusProbe, describe_with_code};
 use crate::output::{Cell, Column, Items, Report, Table, Tone};
 use crate::session::reachability::try_port;
 use crate::session::{Session, context};
 use crate::time;
 use clap::Args;
-use client_checks::{Credential, Diagnostics, NodeAnswer};
+use client_checks::{CallerCertificate, Diagnostics, NodeDiagnosis};
 use plantao_client::{AdminNode, Cluster};
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
@@ -48,14 +48,14 @@ pub(crate) struct DoctorArgs {
 }
 
 pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin()?;
-    let context = context::resolve(&session.global)?.context;
+    let (cluster, _) = session.admin_cluster()?;
+    let context = context::resolve_context(&session.global)?.context;
     if session.out.style.framed && !session.out.format.is_json() {
         session.out.print_note(&text!("health-asking", nodes = context.admin_endpoints.len()));
     }
     let diagnostics = Diagnostics {
         keys_outside_key_store: operator_certificate::keys_outside_key_store(session, &context),
-        ..gather(&cluster, &context).await
+        ..gather_diagnostics(&cluster, &context).await
     };
     if diagnostics.nodes.iter().all(|node| node.answer.is_err()) {
         let why = diagnostics.nodes.iter().find_map(|node| node.answer.as_ref().err()).cloned();
@@ -66,7 +66,7 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
     let is_accepted =
         |it: &Finding| (it.verdict == CheckVerdict::Attention || it.is_limit) && risks.contains(&&it.todo_id);
     let (accepted, findings): (Vec<_>, Vec<_>) =
-        findings(&diagnostics).into_iter().partition(|it| !args.all && is_accepted(it));
+        all_findings(&diagnostics).into_iter().partition(|it| !args.all && is_accepted(it));
     let mut report = report(&diagnostics, &findings, args.all, session.out.lang);
     report.table.footer.extend((!accepted.is_empty()).then(|| {
         say!(
@@ -80,24 +80,24 @@ pub(crate) async fn run(args: DoctorArgs, session: &Session) -> Result<Exit, Fai
     Ok(if has_alarm { Exit::Degraded } else { exit_code(&findings) })
 }
 
-async fn gather(cluster: &Cluster, context: &Context) -> Diagnostics {
-    let mut asking = JoinSet::new();
+async fn gather_diagnostics(cluster: &Cluster, context: &Context) -> Diagnostics {
+    let mut diagnoses = JoinSet::new();
     for (position, node) in Session::admin_nodes(cluster).into_iter().enumerate() {
-        asking.spawn(async move { (position, diagnose_node(&node).await) });
+        diagnoses.spawn(async move { (position, diagnose_node(&node).await) });
     }
     let timeout = crate::session::reachability::hang_threshold(
         cluster,
         cluster.policy().read_deadline,
         std::time::Duration::ZERO,
     );
-    let mut knocking = JoinSet::new();
+    let mut connection_attempts = JoinSet::new();
     for (position, address) in context.endpoints.iter().cloned().enumerate() {
         let known = context.nodes.iter().find(|node| node.endpoint == address);
         if known.is_some_and(|node| node.behind_nat) {
             continue;
         }
         let admin = known.and_then(KnownNode::ports).map(|ports| ports.admin());
-        knocking.spawn(async move {
+        connection_attempts.spawn(async move {
             let answer = try_port(&address, timeout).await;
             // If the admin port is unreachable too, the unit's router forwards only the peer port, which is no fault.
             let is_local = match (&answer, admin) {
@@ -107,9 +107,9 @@ async fn gather(cluster: &Cluster, context: &Context) -> Diagnostics {
             (!is_local).then_some((position, address, answer))
         });
     }
-    let mut nodes = asking.join_all().await;
+    let mut nodes = diagnoses.join_all().await;
     nodes.sort_by_key(|(position, _)| *position);
-    let mut public: Vec<_> = knocking.join_all().await.into_iter().flatten().collect();
+    let mut public: Vec<_> = connection_attempts.join_all().await.into_iter().flatten().collect();
     public.sort_by_key(|(position, ..)| *position);
     let mut credentials = vec![load_credential(context, &context.cert, &context.key)];
     if let (Some(cert), Some(key)) = (&context.admin_cert, &context.admin_key) {
@@ -124,29 +124,29 @@ async fn gather(cluster: &Cluster, context: &Context) -> Diagnostics {
     }
 }
 
-async fn diagnose_node(node: &AdminNode) -> NodeAnswer {
+async fn diagnose_node(node: &AdminNode) -> NodeDiagnosis {
     let address = node.address().to_owned();
     let sent_ms = time::now_ms();
     let health = node.get_health().await;
-    let got_ms = time::now_ms();
+    let received_ms = time::now_ms();
     let (answer, status) = tokio::join!(node.diagnose(), node.get_status());
-    NodeAnswer {
+    NodeDiagnosis {
         address,
         answer: answer.map_err(|error| error_chain(&error)),
         status: status.ok(),
         clock: health.ok().map(|health| client_checks::ClockSample {
             sent_ms,
-            received_ms: got_ms,
+            received_ms,
             node_time_ms: health.now_ms,
         }),
     }
 }
 
 /// Returns `None` if the certificate is unreadable, but in that case the command has already failed.
-fn load_credential(context: &Context, cert: &Path, key: &Path) -> Option<Credential> {
+fn load_credential(context: &Context, cert: &Path, key: &Path) -> Option<CallerCertificate> {
     let paths = CredentialsPaths { certificate: cert.to_owned(), key: key.to_owned(), roots: context.ca.clone() };
     let credentials = Credentials::load(&paths, SystemTime::now()).ok()?;
-    Some(Credential {
+    Some(CallerCertificate {
         file: cert.display().to_string(),
         not_after: credentials.leaf().not_after,
         renewal_due: credentials.leaf().renewal_due(),
@@ -172,7 +172,7 @@ struct Finding {
 }
 
 impl Finding {
-    fn of_node(node: &str, check: &Check) -> Self {
+    fn from_check(node: &str, check: &Check) -> Self {
         let finding = check.finding.as_ref();
         Self {
             id: check.id.clone(),
@@ -188,14 +188,14 @@ impl Finding {
     }
 
     /// Converts a fault that no other check has reported.
-    fn of_fault(fault: &Warning) -> Self {
+    fn from_fault(fault: &Warning) -> Self {
         Self {
             id: OTHER_FAULTS_CHECK_ID.to_owned(),
             case: fault.case.to_lowercase().replace('_', "-"),
             verdict: fault.verdict(),
             subject: fault.subject.clone(),
             values: fault.values.clone(),
-            observation: with_code(fault),
+            observation: describe_with_code(fault),
             help: fault.fix(),
             todo_id: fault.id.clone(),
             is_limit: false,
@@ -212,13 +212,13 @@ impl Finding {
     }
 }
 
-fn findings(diagnostics: &Diagnostics) -> Vec<Finding> {
+fn all_findings(diagnostics: &Diagnostics) -> Vec<Finding> {
     let status = status(diagnostics);
     let source = status.as_ref().map(Status::source_id);
-    let mut all = client_checks::findings(diagnostics);
+    let mut all = client_checks::client_findings(diagnostics);
     for answer in diagnostics.nodes.iter().filter_map(|node| node.answer.as_ref().ok()) {
         for check in &answer.checks {
-            let new = Finding::of_node(&answer.node_name, check);
+            let new = Finding::from_check(&answer.node_name, check);
             let counts = match check.finding.as_ref().map(|finding| finding.scope()).unwrap_or_default() {
                 Scope::Unspecified => true,
                 Scope::Anyone => all.iter().all(|known| known.todo_id != new.todo_id),
@@ -227,7 +227,7 @@ fn findings(diagnostics: &Diagnostics) -> Vec<Finding> {
             all.extend(counts.then_some(new));
         }
     }
-    let mut others = Vec::from_iter(status.iter().flat_map(|status| &status.faults).map(Finding::of_fault));
+    let mut others = Vec::from_iter(status.iter().flat_map(|status| &status.faults).map(Finding::from_fault));
     others.retain(|other| all.iter().all(|known| known.todo_id != other.todo_id));
     all.extend(others);
     // Sorts by severity, the worst first, then by check, then by node.
@@ -262,7 +262,7 @@ fn verdict_key(verdict: CheckVerdict) -> &'static str {
 }
 
 /// Returns the advice, the worst finding first. Nodes that need the same advice share one line.
-fn advice(findings: &[Finding], lang: Lang) -> Vec<Text> {
+fn advice_lines(findings: &[Finding], lang: Lang) -> Vec<Text> {
     let mut advice: Vec<(&str, Vec<&str>, String)> = Vec::new();
     for finding in findings.iter().filter(|finding| !finding.is_ok()) {
         let (_, help) = finding.describe(lang);
@@ -273,34 +273,34 @@ fn advice(findings: &[Finding], lang: Lang) -> Vec<Text> {
             None => advice.push((&finding.id, vec![&finding.subject], help)),
         }
     }
-    let told = advice.into_iter().map(|(id, subject, help)| text!("health-now", id, node = subject.join(", "), help));
-    told.collect()
+    let lines = advice.into_iter().map(|(id, subject, help)| text!("health-now", id, node = subject.join(", "), help));
+    lines.collect()
 }
 
 fn report(diagnostics: &Diagnostics, findings: &[Finding], all: bool, lang: Lang) -> Report {
-    let mut report = view(findings, all, lang);
+    let mut report = findings_report(findings, all, lang);
     let status = status(diagnostics);
-    add_pairs(&mut report, &status.as_ref().map(Status::pairs).unwrap_or_default(), all, lang);
+    add_node_pairs(&mut report, &status.as_ref().map(Status::node_pairs).unwrap_or_default(), all, lang);
     report.head.extend(object! { claims: Vec<Object> = status.as_ref().map(Status::claims_json).unwrap_or_default() });
     if let Some(status) = status {
         report.table.footer.splice(0..0, status.claims_table(lang));
     }
     if let Some(gateway) = client_checks::gateway_state(diagnostics).filter(|gateway| !gateway.open) {
-        report.table.footer.extend(staff_lines(gateway, lang));
+        report.table.footer.extend(unit_readiness_lines(gateway, lang));
     }
     report
 }
 
 fn status(diagnostics: &Diagnostics) -> Option<Status> {
-    let asked = |node: &NodeAnswer| StatusProbe {
+    let probes = |node: &NodeDiagnosis| StatusProbe {
         address: node.address.clone(),
         answer: node.status.clone().ok_or_else(String::new),
     };
-    Status::merge(&diagnostics.nodes.iter().map(asked).collect::<Vec<_>>())
+    Status::merge(&diagnostics.nodes.iter().map(probes).collect::<Vec<_>>())
 }
 
 /// Adds how each pair of nodes is connected. In a large cluster, the direct links are listed only with `all`.
-fn add_pairs(report: &mut Report, pairs: &[NodePair], all: bool, lang: Lang) {
+fn add_node_pairs(report: &mut Report, pairs: &[NodePair], all: bool, lang: Lang) {
     report.head.extend(object! { pairs: Vec<Object> = pairs.iter().map(NodePair::json).collect() });
     let shown = pairs.iter().filter(|pair| all || pairs.len() <= PAIRS_SHOWN_MAX || !pair.is_direct());
     let lines: Vec<(String, String)> = shown.map(|pair| (pair.ends.join(" ⇄ "), pair.describe(lang))).collect();
@@ -309,7 +309,7 @@ fn add_pairs(report: &mut Report, pairs: &[NodePair], all: bool, lang: Lang) {
     report.table.footer.splice(0..0, std::iter::once(say!(lang, "link-heading")).chain(lines));
 }
 
-fn view(findings: &[Finding], all: bool, lang: Lang) -> Report {
+fn findings_report(findings: &[Finding], all: bool, lang: Lang) -> Report {
     let count = |verdict| findings.iter().filter(|finding| finding.verdict == verdict).count();
     let (attention, bad) = (count(CheckVerdict::Attention), count(CheckVerdict::Bad));
     let fine = count(CheckVerdict::Ok);
@@ -344,7 +344,7 @@ fn view(findings: &[Finding], all: bool, lang: Lang) -> Report {
         ]
     });
     let mut footer = vec![say!(lang, "health-looked", fine, attention, bad, unknown)];
-    footer.extend(advice(findings, lang).into_iter().map(|now| lang.say(&now)));
+    footer.extend(advice_lines(findings, lang).into_iter().map(|now| lang.say(&now)));
     let head = object! { ok: usize = fine, attention: usize = attention, bad: usize = bad, unknown: usize = unknown };
     let columns = [Phrase("health-check"), Phrase("health-subject")].map(Column::left).into_iter();
     let columns = columns.chain([

@@ -1,6 +1,6 @@
 //! Fixed responses for golden files and tests: a healthy cluster, and a cluster with several faults.
 
-use super::client_checks::{ClockSample, Credential, Diagnostics, NodeAnswer};
+use super::client_checks::{CallerCertificate, ClockSample, Diagnostics, NodeDiagnosis};
 use super::*;
 use crate::golden::SAMPLE_TIME_MS;
 use plantao_proto::admin::v1::{DiagnoseResponse, GetStatusResponse, Member, NodeRole, Warning};
@@ -28,10 +28,10 @@ fn member(node_id: u64, name: &str, medium: &str) -> Member {
     }
 }
 
-fn node(node_id: u64, name: &str, checks: Vec<Check>) -> NodeAnswer {
+fn node(node_id: u64, name: &str, checks: Vec<Check>) -> NodeDiagnosis {
     let members = vec![member(1, "centro", "ssd"), member(2, "jardins", "ssd"), member(3, "cofre", "hdd")];
     let role = members.iter().find(|member| member.node_id == node_id).unwrap().role();
-    NodeAnswer {
+    NodeDiagnosis {
         address: format!("10.0.0.{node_id}:7401"),
         answer: Ok(DiagnoseResponse {
             node_id,
@@ -77,7 +77,7 @@ fn with_texts(check: Check, subject: &str, what: &Text, remedy: &Text) -> Check 
     Check { finding: Some(finding), seen, help, ..check }
 }
 
-fn healthy() -> Diagnostics {
+fn healthy_diagnostics() -> Diagnostics {
     Diagnostics {
         now_ms: SAMPLE_TIME_MS,
         nodes: vec![
@@ -86,7 +86,7 @@ fn healthy() -> Diagnostics {
             node(3, "cofre", vec![passed_check("cofre")]),
         ],
         public: vec![("10.0.0.1:7400".into(), Ok(()))],
-        credentials: vec![Credential {
+        credentials: vec![CallerCertificate {
             file: "op.crt".into(),
             not_after: SAMPLE_TIME_MS / 1_000 + 61 * 86_400,
             renewal_due: SAMPLE_TIME_MS / 1_000 + 30 * 86_400,
@@ -96,8 +96,8 @@ fn healthy() -> Diagnostics {
     }
 }
 
-fn faulty() -> Diagnostics {
-    let mut diagnostics = healthy();
+fn faulty_diagnostics() -> Diagnostics {
+    let mut diagnostics = healthy_diagnostics();
     let (what, remedy) = (text!("finding-disk-memory", system = "tmpfs"), text!("finding-disk-memory.fix"));
     let memory = with_texts(check("D05", "memory", CheckVerdict::Bad, &["tmpfs"], "", ""), "jardins", &what, &remedy);
     let newer =
@@ -109,7 +109,7 @@ fn faulty() -> Diagnostics {
         received_ms: SAMPLE_TIME_MS + 4,
         node_time_ms: SAMPLE_TIME_MS - 3_600_000,
     });
-    diagnostics.nodes[2].answer = Err(crate::golden::connection_refused());
+    diagnostics.nodes[2].answer = Err(crate::golden::connection_refused_cause());
     diagnostics.nodes[2].status = None;
     diagnostics.nodes[2].clock = None;
     diagnostics.credentials[0].not_after = SAMPLE_TIME_MS / 1_000 + 3 * 86_400;
@@ -117,25 +117,25 @@ fn faulty() -> Diagnostics {
     diagnostics
 }
 
-pub(crate) fn good(lang: Lang) -> Report {
-    report(&healthy(), &findings(&healthy()), true, lang)
+pub(crate) fn healthy_report(lang: Lang) -> Report {
+    report(&healthy_diagnostics(), &all_findings(&healthy_diagnostics()), true, lang)
 }
 
-pub(crate) fn attention(lang: Lang) -> Report {
-    report(&faulty(), &findings(&faulty()), false, lang)
+pub(crate) fn faulty_report(lang: Lang) -> Report {
+    report(&faulty_diagnostics(), &all_findings(&faulty_diagnostics()), false, lang)
 }
 
 fn failed_checks(diagnostics: &Diagnostics) -> Vec<String> {
-    let findings = findings(diagnostics);
+    let findings = all_findings(diagnostics);
     let wrong = findings.iter().filter(|finding| !finding.is_ok());
     wrong.map(|finding| format!("{} {}", finding.id, finding.case)).collect()
 }
 
 #[test]
 fn each_client_side_fault_yields_exactly_its_finding() {
-    assert_eq!(failed_checks(&healthy()), Vec::<String>::new());
-    assert_eq!(exit_code(&findings(&healthy())), Exit::Done);
-    assert_eq!(exit_code(&findings(&faulty())), Exit::Degraded);
+    assert_eq!(failed_checks(&healthy_diagnostics()), Vec::<String>::new());
+    assert_eq!(exit_code(&all_findings(&healthy_diagnostics())), Exit::Done);
+    assert_eq!(exit_code(&all_findings(&faulty_diagnostics())), Exit::Degraded);
     type Change = Box<dyn Fn(&mut Diagnostics)>;
     let faults: Vec<(&[&str], Change)> = vec![
         (&["D31 exposed"], Box::new(|diagnostics| diagnostics.credentials[0].key_mode = 0o644)),
@@ -163,7 +163,7 @@ fn each_client_side_fault_yields_exactly_its_finding() {
         (&["D35 skew"], Box::new(|diagnostics| diagnostics.nodes[2].answer.as_mut().unwrap().version = "0.2.0".into())),
     ];
     for (expected, change) in faults {
-        let mut diagnostics = healthy();
+        let mut diagnostics = healthy_diagnostics();
         change(&mut diagnostics);
         let mut found = failed_checks(&diagnostics);
         found.sort();
@@ -174,7 +174,7 @@ fn each_client_side_fault_yields_exactly_its_finding() {
 // A slow link must not look like a wrong clock.
 #[test]
 fn latency_does_not_count_as_clock_offset() {
-    let mut diagnostics = healthy();
+    let mut diagnostics = healthy_diagnostics();
     let far =
         ClockSample { sent_ms: SAMPLE_TIME_MS, received_ms: SAMPLE_TIME_MS + 8_000, node_time_ms: SAMPLE_TIME_MS };
     diagnostics.nodes[0].clock = Some(far);

@@ -11,7 +11,7 @@ use plantao_proto::public::v1::claim::Weight;
 const NAMES_MAX: usize = 5;
 
 /// The claims of `source`, refined by what each node says about itself.
-pub(super) fn merge(source: &GetStatusResponse, answers: &[&GetStatusResponse]) -> Vec<Claim> {
+pub(super) fn merge_claims(source: &GetStatusResponse, answers: &[&GetStatusResponse]) -> Vec<Claim> {
     let mut all = source.claims.clone();
     answers.iter().for_each(|one| Claim::merge_own_claims(&mut all, one.node_id, &one.claims));
     all
@@ -38,8 +38,8 @@ impl Status {
 
     pub(crate) fn claims_json(&self) -> Vec<Object> {
         let json = |claim: &Claim| {
-            let why = claim.why().english();
-            let help = claim.help().english();
+            let why = claim.cause_text().english();
+            let help = claim.help_text().english();
             let text = |text: &str| (!text.is_empty()).then(|| text.to_owned());
             object! {
                 claim: &str = &claim.kind,
@@ -86,11 +86,11 @@ fn row(group: &[&Claim], lang: Lang) -> Vec<String> {
         count if is_calm && count > NAMES_MAX => say!(lang, "claim-many", count),
         _ => Vec::from_iter(group.iter().map(|claim| claim.subject.as_str())).join(", "),
     };
-    let why = lang.say(first.why());
+    let why = lang.say(first.cause_text());
     vec![
         format!("{mark} {}", say::title(lang, &first.kind)),
         about,
-        say::answer(
+        say::answer_sentence(
             lang,
             first.status(),
             (age_ms, group.iter().filter_map(|claim| claim.read_age_ms).max()),

@@ -5,13 +5,13 @@ use super::Status;
 use plantao_proto::admin::v1::{GetStatusResponse, Warning};
 use plantao_text::{Text, text};
 
-pub(super) fn merge(source: &GetStatusResponse, answers: &[&GetStatusResponse]) -> Vec<Warning> {
+pub(super) fn merge_faults(source: &GetStatusResponse, answers: &[&GetStatusResponse]) -> Vec<Warning> {
     let reports = answers.iter().map(|one| (one.node_id, one.node_name.as_str(), one.warnings.clone()));
-    Warning::without_symptoms(&Warning::join(source.node_id, reports))
+    Warning::without_symptoms(&Warning::merge_reports(source.node_id, reports))
 }
 
 /// Describes a fault, with its code if it has one.
-pub(crate) fn with_code(fault: &Warning) -> Text {
+pub(crate) fn describe_with_code(fault: &Warning) -> Text {
     let code = if fault.code == 0 { String::new() } else { format!(" (PLT-{:04})", fault.code) };
     Text::Joined(vec![fault.problem(), Text::Literal(code)])
 }
@@ -42,7 +42,7 @@ impl Status {
         let is_down = self.node(fault.node_id).is_some_and(|node| !node.alive);
         let mark = if fault.stops_work() || is_down { '■' } else { '▲' };
         let place = fault.node_name().map(|name| format!("{name}: ")).unwrap_or_default();
-        Text::of(&format_args!("{mark} {place}{} → {}", with_code(fault), fault.fix()))
+        Text::of(&format_args!("{mark} {place}{} → {}", describe_with_code(fault), fault.fix()))
     }
 
     fn describe_missing_leader(&self) -> Option<Text> {

@@ -7,7 +7,7 @@ use plantao_messages::gateway::readiness_line;
 use plantao_proto::admin::v1::{Door, DoorUnit};
 
 /// Returns one line for all units that are ready, and one line for each requirement that other units lack.
-pub(crate) fn staff_lines(gateway: &Door, lang: Lang) -> Vec<String> {
+pub(crate) fn unit_readiness_lines(gateway: &Door, lang: Lang) -> Vec<String> {
     let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
     for DoorUnit { node_name, lack, .. } in &gateway.units {
         match groups.iter_mut().find(|(known, _)| known == lack) {

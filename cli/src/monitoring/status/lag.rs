@@ -7,7 +7,7 @@ const TOLERANCE_MS: u64 = 1_000;
 
 /// A new leader overstates a member's lag while it still probes for the matching index. Returns `None` if the lag is not yet
 /// known.
-pub(super) fn behind_ms(member: &Member, own_index: u64, leader_index: u64) -> Option<u64> {
+pub(super) fn member_lag_ms(member: &Member, own_index: u64, leader_index: u64) -> Option<u64> {
     let unnoticed = own_index.saturating_sub(member.matched_index);
     let missing = leader_index.saturating_sub(own_index);
     match member.behind_ms? {
@@ -22,9 +22,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn probing_leader_does_not_inflate_lag_and_real_lag_is_kept() {
+    fn lag_is_real_lag_even_while_a_new_leader_probes_the_member() {
         let member = Member { matched_index: 100, behind_ms: Some(25_000), ..Member::default() };
-        let ages = [203, 201, 102, 100].map(|own_index| behind_ms(&member, own_index, 203));
+        let ages = [203, 201, 102, 100].map(|own_index| member_lag_ms(&member, own_index, 203));
         assert_eq!(ages, [Some(0), None, Some(25_000), Some(25_000)]);
     }
 }

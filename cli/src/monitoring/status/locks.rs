@@ -7,10 +7,11 @@ use plantao_proto::public::v1::LockState;
 use plantao_text::Phrase;
 
 /// The line of `plantao status`: the units, grouped by the state of their locks.
-pub(crate) fn states_line<'a>(members: impl Iterator<Item = &'a Member>, lang: Lang) -> Option<String> {
+pub(crate) fn lock_states_line<'a>(members: impl Iterator<Item = &'a Member>, lang: Lang) -> Option<String> {
     let units: Vec<&Member> = members.filter(|member| member.keyed).collect();
     let group = |state: LockState| {
-        let names: Vec<&str> = units.iter().filter(|unit| state_of(unit) == state).map(|unit| &*unit.name).collect();
+        let names: Vec<&str> =
+            units.iter().filter(|unit| lock_state_of(unit) == state).map(|unit| &*unit.name).collect();
         (!names.is_empty()).then(|| format!("{} ({})", names.join(", "), lang.word(state_word(state).0)))
     };
     let states = [LockState::Locked, LockState::OldKeysMayRemain, LockState::NotLocked];
@@ -19,11 +20,11 @@ pub(crate) fn states_line<'a>(members: impl Iterator<Item = &'a Member>, lang: L
 }
 
 /// Returns the lock's state for JSON. `None` for an off-site node, which is never locked.
-pub(crate) fn member_state(member: &Member) -> Option<&'static str> {
-    member.keyed.then(|| state_key(state_of(member)))
+pub(crate) fn member_lock_key(member: &Member) -> Option<&'static str> {
+    member.keyed.then(|| state_key(lock_state_of(member)))
 }
 
-pub(crate) fn state_of(member: &Member) -> LockState {
+pub(crate) fn lock_state_of(member: &Member) -> LockState {
     match (member.is_locked, member.may_hold_old_keys) {
         (false, _) => LockState::NotLocked,
         (true, false) => LockState::Locked,

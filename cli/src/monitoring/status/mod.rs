@@ -20,7 +20,7 @@ mod readiness;
 pub(crate) mod samples;
 mod view;
 
-pub(crate) use faults::with_code;
+pub(crate) use faults::describe_with_code;
 pub(crate) use pairs::NodePair;
 pub(crate) use poll::{StatusProbe, poll_status};
 pub(crate) use readiness::unserved_level_warning;
@@ -32,7 +32,7 @@ use crate::session::{Session, ids};
 use crate::time;
 use clap::Args;
 use plantao_messages::say;
-use plantao_net::config::Ports;
+use plantao_net::config::NodePorts;
 use plantao_proto::admin::v1::{
     Door, GetStatusResponse, ImageCopies, LeadPolicy, Link, Member, MemberChange, NodeCopies, NodeRole, Standing,
     Warning,
@@ -67,13 +67,13 @@ pub(crate) async fn run(
     todo_summary: impl Future<Output = Option<String>>,
 ) -> Result<Exit, Failure> {
     let mut todo_summary = std::pin::pin!(todo_summary);
-    let (cluster, label) = session.admin()?;
-    let known = crate::session::context::resolve(&session.global)?.context.nodes;
+    let (cluster, label) = session.admin_cluster()?;
+    let known = crate::session::context::resolve_context(&session.global)?.context.nodes;
     let pause = args.interval.or(args.watch.then_some(WATCH_SECONDS)).map(Duration::from_secs);
     loop {
-        let (asked, computers) = poll::poll_with_computers(&cluster, session).await;
-        let Some(mut status) = Status::merge(&asked) else {
-            let failure = no_answer_failure(&asked, session);
+        let (probes, computers) = poll::poll_with_computers(&cluster, session).await;
+        let Some(mut status) = Status::merge(&probes) else {
+            let failure = no_answer_failure(&probes, session);
             // A repeating status keeps running through an outage. A single status fails.
             if pause.is_none() {
                 return Err(failure);
@@ -89,13 +89,13 @@ pub(crate) async fn run(
         let now_ms = time::now_ms();
         let mut report =
             status.view(&StatusFormatter { lang: session.out.lang, zone: &session.zone, label: &label, now_ms });
-        if let Some(relay) = status.lost_relay(&known).filter(|_| status.leader.is_none()) {
+        if let Some(relay) = status.find_lost_relay(&known).filter(|_| status.leader.is_none()) {
             report
                 .table
                 .footer
                 .extend(plantao_messages::relay::lost_relay_advice(session.out.lang, relay).lines().map(str::to_owned));
         }
-        computers::add_to_status(&mut report, &session.formatter(), &computers);
+        computers::add_computers_to_report(&mut report, &session.formatter(), &computers);
         // Only a person who sees a healthy status needs the count of to-do items. Other callers must not wait for it.
         let looks_good = status.exit_code() == Exit::Done && pause.is_none() && !session.out.format.is_json();
         let left = if looks_good { todo_summary.as_mut().await } else { None };
@@ -110,16 +110,17 @@ pub(crate) async fn run(
 }
 
 /// Returns the failure for when no node answers. If only a relay can be called, first prints what that implies.
-pub(crate) fn no_answer_failure(asked: &[StatusProbe], session: &Session) -> Failure {
-    if let Some(relay) =
-        crate::session::context::resolve(&session.global).ok().and_then(|it| pairs::only_relay(&it.context.nodes))
+pub(crate) fn no_answer_failure(probes: &[StatusProbe], session: &Session) -> Failure {
+    if let Some(relay) = crate::session::context::resolve_context(&session.global)
+        .ok()
+        .and_then(|it| pairs::sole_relay(&it.context.nodes))
     {
         plantao_messages::relay::lost_relay_advice(session.out.lang, relay)
             .lines()
             .for_each(|line| session.out.print_stderr(line));
         session.out.print_stderr(&say!(session.out.lang, "relay-all-lost"));
     }
-    Failure::Connect { why: asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default() }
+    Failure::Connect { why: probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default() }
 }
 
 fn has_temporary_relay(answer: &GetStatusResponse, member: &Member) -> bool {
@@ -186,8 +187,8 @@ struct NodeStatus {
 
 impl Status {
     /// Merges the responses of all nodes. Returns `None` if no node answered.
-    pub(crate) fn merge(asked: &[StatusProbe]) -> Option<Self> {
-        let answers: Vec<_> = asked.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
+    pub(crate) fn merge(probes: &[StatusProbe]) -> Option<Self> {
+        let answers: Vec<_> = probes.iter().filter_map(|one| one.answer.as_ref().ok()).collect();
         // A deposed leader may still claim leadership, so the higher term wins.
         let leading = answers.iter().filter(|one| one.role() == NodeRole::Leader).max_by_key(|one| one.term);
         let own_status: BTreeMap<u64, &GetStatusResponse> = answers.iter().map(|one| (one.node_id, *one)).collect();
@@ -201,14 +202,14 @@ impl Status {
         // Without a leader, the node with the highest applied index knows the newest membership.
         let source = leading.or(following).or_else(|| answers.iter().max_by_key(|one| one.applied_index))?;
         let last_log_index = leading.map_or(0, |leader| leader.last_log_index);
-        let all_answer = answers.len() == asked.len();
-        let trusts_links = following.is_some() || (leading.is_none() && asked.len() < source.members.len());
+        let all_answer = answers.len() == probes.len();
+        let trusts_links = following.is_some() || (leading.is_none() && probes.len() < source.members.len());
         let mut nodes: Vec<NodeStatus> = source
             .members
             .iter()
             .map(|member| {
                 let own_status = own_status.get(&member.node_id).copied().cloned();
-                let heard = member
+                let was_heard = member
                     .last_contact_ms
                     .is_some_and(|ms| ms <= if all_answer { SILENT_MS } else { RECENT_CONTACT_MS });
                 let greeted = source.links.iter().any(|link| {
@@ -223,11 +224,11 @@ impl Status {
                 NodeStatus {
                     lag: leading.and(has).map(|has| last_log_index.saturating_sub(has)),
                     alive: own_status.is_some()
-                        || (leading.is_some() && heard)
+                        || (leading.is_some() && was_heard)
                         || (trusts_links && greeted && !is_temporary_relay),
                     silence_reason: None,
                     member: Member {
-                        behind_ms: lag::behind_ms(member, has.unwrap_or(0), last_log_index),
+                        behind_ms: lag::member_lag_ms(member, has.unwrap_or(0), last_log_index),
                         disk_fails: (answers.iter().flat_map(|one| &one.members))
                             .any(|seen| seen.node_id == member.node_id && seen.disk_fails),
                         lacks_evidence: (own_status
@@ -243,10 +244,10 @@ impl Status {
             .collect();
         // An unreachable address belongs to the node whose peer port matches it, or else to the only unmatched node.
         let mut silent: Vec<(String, String)> =
-            asked.iter().filter_map(|one| Some((one.address.clone(), one.answer.as_ref().err()?.clone()))).collect();
+            probes.iter().filter_map(|one| Some((one.address.clone(), one.answer.as_ref().err()?.clone()))).collect();
         let mut mute: Vec<&mut NodeStatus> = nodes.iter_mut().filter(|node| node.own_status.is_none()).collect();
         mute.retain_mut(|node| {
-            let admin = Ports::of_peer(&node.member.peer_address).map(|ports| ports.admin());
+            let admin = NodePorts::from_peer_address(&node.member.peer_address).map(|ports| ports.admin());
             let own_status = silent.iter().position(|(address, _)| Some(address) == admin.as_ref());
             node.silence_reason =
                 own_status.map(|at| silent.remove(at)).map(|(address, why)| format!("{address}: {why}"));
@@ -276,8 +277,8 @@ impl Status {
             voters: nodes.iter().filter(is_voter).count(),
             alive: nodes.iter().filter(is_voter).filter(|node| node.alive).count(),
             nodes,
-            claims: claims::merge(source, &answers),
-            faults: faults::merge(source, &answers),
+            claims: claims::merge_claims(source, &answers),
+            faults: faults::merge_faults(source, &answers),
             links: links(&answers),
             images: source.images.clone(),
             leadership: source.lead.clone().unwrap_or_default(),
@@ -320,7 +321,7 @@ impl Status {
             (node.member.lacks_evidence && self.leader.is_some()) || self.has_slow_disk(node.member.node_id)
         };
         let unproved = self.nodes.iter().filter(is_unproved).map(|node| node.member.node_id);
-        let spare = self.topology().with_unfit(unproved).fault_tolerance().unwrap_or(0);
+        let spare = self.topology().with_storage_faults(unproved).fault_tolerance().unwrap_or(0);
         if self.are_writes_stopped() {
             return Some(0);
         }
@@ -336,7 +337,7 @@ impl Status {
     }
 
     /// Returns the status that this cluster would have after a membership change.
-    pub(crate) fn after_changes(mut self, changes: &[MemberChange]) -> Self {
+    pub(crate) fn with_member_changes(mut self, changes: &[MemberChange]) -> Self {
         self.nodes.retain_mut(|node| {
             let to = changes.iter().rfind(|change| change.node_id == node.member.node_id).map(MemberChange::to);
             match to {
@@ -350,7 +351,7 @@ impl Status {
     }
 
     /// Returns the units that answer but lack the root key.
-    pub(crate) fn sealed_units(&self) -> Vec<String> {
+    pub(crate) fn sealed_unit_names(&self) -> Vec<String> {
         let is_sealed = |node: &&NodeStatus| {
             node.member.keyed && node.own_status.as_ref().is_some_and(|own_status| !own_status.unsealed)
         };
@@ -359,7 +360,7 @@ impl Status {
 
     /// Finds a member by name or id, as given to `--to`. If a node and its replacement have the same name, the voter wins, or
     /// else the newer node.
-    pub(crate) fn find(&self, text: &str) -> Option<&Member> {
+    pub(crate) fn find_member(&self, text: &str) -> Option<&Member> {
         let number = text.parse::<u64>().ok();
         let found = self.members().filter(|member| member.name == text || Some(member.node_id) == number);
         found.max_by_key(|member| (is_voter_role(member.role()), member.node_id))
@@ -377,9 +378,9 @@ impl Status {
 
     /// Says whose view this is, if there is no leader or the caller asked.
     fn describe_view_source(&self) -> Option<Text> {
-        let told = self.leader.is_none() || self.stale;
+        let is_shown = self.leader.is_none() || self.stale;
         let ViewSource { name, heard_ms, .. } = &self.source;
-        told.then(|| text!("health-view-of", node = name, heard_ms = *heard_ms))
+        is_shown.then(|| text!("health-view-of", node = name, heard_ms = *heard_ms))
     }
 
     /// Describes the copies on each node, if there are any images.
@@ -404,31 +405,31 @@ impl Status {
     /// Describes the operators' current leadership settings: pause, maintenance, schedule, drained and preferred nodes.
     fn leadership_notes(&self, moment: &dyn Fn(i64) -> String) -> Vec<Text> {
         let name = |id: u64| self.name(id);
-        let mut told = Vec::new();
-        told.extend(self.leadership.pause.iter().map(|pause| text!("lead-paused", until = moment(pause.until_ms))));
-        told.extend(
+        let mut notes = Vec::new();
+        notes.extend(self.leadership.pause.iter().map(|pause| text!("lead-paused", until = moment(pause.until_ms))));
+        notes.extend(
             self.leadership.maintenance.iter().map(|pause| text!("lead-maintained", until = moment(pause.until_ms))),
         );
         // A missed switchover is not shown if its target is already the leader.
         let leads = |id: u64| self.leader.as_ref().is_some_and(|leader| leader.id == id);
         let open = self.leadership.schedule.iter().filter(|one| !(one.missed && leads(one.to_node_id)));
-        told.extend(open.map(|schedule| {
+        notes.extend(open.map(|schedule| {
             let to = if schedule.to_node_id == 0 { "*".to_owned() } else { name(schedule.to_node_id) };
             let at = moment(schedule.at_ms);
             if schedule.missed { text!("lead-schedule-missed", to, at) } else { text!("lead-scheduled-line", to, at) }
         }));
-        told.extend(self.node_maintenance(moment));
+        notes.extend(self.describe_node_maintenance(moment));
         let drained = self.leadership.drained_node_ids.iter().filter(|id| **id != self.leadership.maintained_node_id);
-        told.extend(drained.map(|id| text!("lead-drained-line", node = name(*id))));
+        notes.extend(drained.map(|id| text!("lead-drained-line", node = name(*id))));
         let home = self.leadership.preferred_node_id;
         if home != 0 && self.leader.as_ref().is_some_and(|leader| leader.id != home) {
-            told.push(text!("lead-preferred-line", node = Some(name(home))));
+            notes.push(text!("lead-preferred-line", node = Some(name(home))));
         }
-        told
+        notes
     }
 
     /// Describes the maintenance of a member, if there is one.
-    pub(crate) fn node_maintenance(&self, moment: &dyn Fn(i64) -> String) -> Option<Text> {
+    pub(crate) fn describe_node_maintenance(&self, moment: &dyn Fn(i64) -> String) -> Option<Text> {
         let node = self.node(self.leadership.maintained_node_id)?.name();
         let window = self.leadership.node_maintenance.as_ref()?;
         Some(text!("lead-node-maintained", node, until = moment(window.until_ms)))
@@ -472,8 +473,8 @@ impl Status {
 /// Merges the links of all responses. A node knows its own calls best. A cut needs both ends, and any response may have them.
 fn links(answers: &[&GetStatusResponse]) -> BTreeMap<(u64, u64), Link> {
     let mut links: BTreeMap<(u64, u64), Link> = BTreeMap::new();
-    let told = answers.iter().flat_map(|answer| answer.links.iter().map(|link| (answer.node_id, *link)));
-    for (by, link) in told {
+    let reported = answers.iter().flat_map(|answer| answer.links.iter().map(|link| (answer.node_id, *link)));
+    for (by, link) in reported {
         let known = links.entry((link.from_node_id, link.to_node_id)).or_insert(link);
         let cut = known.cut || link.cut;
         if by == link.from_node_id {
@@ -489,9 +490,9 @@ fn links(answers: &[&GetStatusResponse]) -> BTreeMap<(u64, u64), Link> {
 fn copies(answers: &[&GetStatusResponse]) -> BTreeMap<u64, NodeCopies> {
     let mut copies = BTreeMap::new();
     for answer in answers {
-        for told in answer.images.iter().flat_map(|images| &images.nodes) {
-            if told.node_id == answer.node_id || !copies.contains_key(&told.node_id) {
-                copies.insert(told.node_id, told.clone());
+        for reported in answer.images.iter().flat_map(|images| &images.nodes) {
+            if reported.node_id == answer.node_id || !copies.contains_key(&reported.node_id) {
+                copies.insert(reported.node_id, reported.clone());
             }
         }
     }

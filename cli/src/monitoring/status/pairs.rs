@@ -27,10 +27,10 @@ impl CriticalRelay {
 /// Two nodes, by name, and their connection.
 pub(crate) struct NodePair {
     pub(crate) ends: [String; 2],
-    route: Route,
+    route: PairRoute,
 }
 
-enum Route {
+enum PairRoute {
     Direct,
     /// Only this end can call the other.
     OneSided {
@@ -48,31 +48,31 @@ enum Route {
 
 impl NodePair {
     pub(crate) fn works(&self) -> bool {
-        !matches!(self.route, Route::Cut { .. } | Route::EndDown)
+        !matches!(self.route, PairRoute::Cut { .. } | PairRoute::EndDown)
     }
 
     pub(crate) fn is_direct(&self) -> bool {
-        matches!(self.route, Route::Direct)
+        matches!(self.route, PairRoute::Direct)
     }
 
     pub(crate) fn describe(&self, lang: Lang) -> String {
         match &self.route {
-            Route::Direct => say!(lang, "link-direct"),
-            Route::OneSided { caller } => say!(lang, "link-reverse", caller),
-            Route::Relayed { relay } => say!(lang, "link-relayed", relay),
-            Route::Cut { relay: Some(relay) } => say!(lang, "link-bridged", relay),
-            Route::Cut { relay: None } => say!(lang, "link-cut"),
-            Route::EndDown => say!(lang, "link-silent"),
+            PairRoute::Direct => say!(lang, "link-direct"),
+            PairRoute::OneSided { caller } => say!(lang, "link-reverse", caller),
+            PairRoute::Relayed { relay } => say!(lang, "link-relayed", relay),
+            PairRoute::Cut { relay: Some(relay) } => say!(lang, "link-bridged", relay),
+            PairRoute::Cut { relay: None } => say!(lang, "link-cut"),
+            PairRoute::EndDown => say!(lang, "link-silent"),
         }
     }
 
     pub(crate) fn json(&self) -> Object {
         let (way, caller, relay) = match &self.route {
-            Route::Direct => ("direct", None, None),
-            Route::OneSided { caller } => ("one_sided", Some(caller), None),
-            Route::Relayed { relay } => ("relayed", None, Some(relay)),
-            Route::Cut { relay } => ("cut", None, relay.as_ref()),
-            Route::EndDown => ("silent", None, None),
+            PairRoute::Direct => ("direct", None, None),
+            PairRoute::OneSided { caller } => ("one_sided", Some(caller), None),
+            PairRoute::Relayed { relay } => ("relayed", None, Some(relay)),
+            PairRoute::Cut { relay } => ("cut", None, relay.as_ref()),
+            PairRoute::EndDown => ("silent", None, None),
         };
         object! {
             nodes: &[String; 2] = &self.ends,
@@ -85,7 +85,7 @@ impl NodePair {
 
 impl Status {
     /// Returns each pair of nodes in which at least one node reported on the other.
-    pub(crate) fn pairs(&self) -> Vec<NodePair> {
+    pub(crate) fn node_pairs(&self) -> Vec<NodePair> {
         let ends: BTreeSet<(u64, u64)> = self.links.keys().map(|&(from, to)| (from.min(to), from.max(to))).collect();
         let pair = |(one, other): (u64, u64)| {
             let links: Vec<&Link> =
@@ -96,7 +96,7 @@ impl Status {
     }
 
     /// The nodes whose failure would cut others off.
-    pub(crate) fn relays(&self) -> Vec<CriticalRelay> {
+    pub(crate) fn critical_relays(&self) -> Vec<CriticalRelay> {
         let names = |nodes: Vec<u64>| nodes.into_iter().map(|node| self.name(node)).collect();
         let relays = self.topology().critical_relays().into_iter();
         relays
@@ -105,15 +105,15 @@ impl Status {
     }
 
     /// Finds an unreachable relay behind which units may be running unseen, from the context or from a unit that used the relay.
-    pub(crate) fn lost_relay(&self, known: &[KnownNode]) -> Option<u64> {
+    pub(crate) fn find_lost_relay(&self, known: &[KnownNode]) -> Option<u64> {
         let is_silent = |id: u64| self.node(id).is_some_and(|node| !node.alive);
         let (behind_nat, relays): (Vec<&KnownNode>, Vec<&KnownNode>) = known.iter().partition(|node| node.behind_nat);
         let is_unseen =
             relays.iter().all(|relay| is_silent(relay.id)) && behind_nat.iter().any(|unit| is_silent(unit.id));
         let by_context = relays.last().filter(|_| is_unseen).map(|relay| relay.id);
-        let told = self.nodes.iter().filter_map(|node| node.own_status.as_ref()).map(|own| own.lost_hub_node_id);
+        let reported = self.nodes.iter().filter_map(|node| node.own_status.as_ref()).map(|own| own.lost_hub_node_id);
         // Any node briefly uses a detour after another node restarts, so a reported relay counts only if some unit is behind NAT.
-        by_context.or(told.filter(|relay_id| is_silent(*relay_id) && !behind_nat.is_empty()).max())
+        by_context.or(reported.filter(|relay_id| is_silent(*relay_id) && !behind_nat.is_empty()).max())
     }
 
     pub(super) fn topology(&self) -> Topology {
@@ -122,7 +122,7 @@ impl Status {
         let running = self.nodes.iter().filter(|node| node.alive && !self.is_cut_off(node)).map(id).collect();
         Topology::new(voters, &running, self.links.values())
             .with_sites(self.nodes.iter().map(|node| (id(node), node.member.site.clone())))
-            .with_unfit(self.nodes.iter().filter(|node| node.member.disk_fails).map(id))
+            .with_storage_faults(self.nodes.iter().filter(|node| node.member.disk_fails).map(id))
     }
 
     /// Whether a node is running but reaches no other node, so that the cluster cannot count on it.
@@ -136,22 +136,22 @@ impl Status {
     }
 
     /// Classifies a pair's connection from its one or two directed links.
-    fn route(&self, links: &[&Link]) -> Route {
+    fn route(&self, links: &[&Link]) -> PairRoute {
         let relay = links.iter().find(|link| link.relay_node_id != 0).map(|link| self.name(link.relay_node_id));
         if links.iter().any(|link| link.cut) {
-            Route::Cut { relay }
+            PairRoute::Cut { relay }
         } else if links.iter().any(|link| !link.reachable) {
-            Route::EndDown
+            PairRoute::EndDown
         } else if let Some(reverse) = links.iter().find(|link| link.reverse) {
-            Route::OneSided { caller: self.name(reverse.to_node_id) }
+            PairRoute::OneSided { caller: self.name(reverse.to_node_id) }
         } else {
-            relay.map_or(Route::Direct, |relay| Route::Relayed { relay })
+            relay.map_or(PairRoute::Direct, |relay| PairRoute::Relayed { relay })
         }
     }
 }
 
 /// The only node that can be called, if the context knows units behind NAT.
-pub(super) fn only_relay(known: &[KnownNode]) -> Option<u64> {
+pub(super) fn sole_relay(known: &[KnownNode]) -> Option<u64> {
     match Vec::from_iter(known.iter().filter(|node| !node.behind_nat)).as_slice() {
         [relay] if known.len() > 2 => Some(relay.id),
         _ => None,

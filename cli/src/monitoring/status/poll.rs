@@ -34,62 +34,62 @@ pub(crate) struct StatusProbe {
 /// Returns the responses in the order of the context's endpoints.
 pub(crate) async fn poll_status(cluster: &Cluster) -> Vec<StatusProbe> {
     let until = Instant::now() + cluster.policy().read_deadline;
-    let mut asked = poll_once(cluster, Duration::ZERO).await;
-    if has_silent_node(&asked) && silent_node_was_heard_by_peer(&asked) {
+    let mut probes = poll_once(cluster, Duration::ZERO).await;
+    if has_silent_node(&probes) && silent_node_was_heard_by_peer(&probes) {
         // Either a node has just died, or only its admin port is unreachable from here. A second round shows which.
         sleep(Duration::from_millis(RECENT_CONTACT_MS)).await;
-        asked = poll_once(cluster, Duration::ZERO).await;
+        probes = poll_once(cluster, Duration::ZERO).await;
     }
     // A node behind a high-latency link misses the short timeout, and its first connection may time out.
-    while has_silent_node(&asked)
-        && misses_high_latency_node(&asked)
+    while has_silent_node(&probes)
+        && is_high_latency_node_silent(&probes)
         && Instant::now() + Duration::from_millis(RECENT_CONTACT_MS) < until
     {
         sleep(Duration::from_millis(RECENT_CONTACT_MS)).await;
-        asked = poll_once(cluster, until - Instant::now()).await;
+        probes = poll_once(cluster, until - Instant::now()).await;
     }
-    asked
+    probes
 }
 
 /// As [`poll_status`], but repeats while all nodes answer and an alarm is new or known to only some of them.
 async fn poll_until_settled(cluster: &Cluster) -> Vec<StatusProbe> {
     let until = Instant::now() + SETTLES_WITHIN;
     loop {
-        let asked = poll_status(cluster).await;
+        let probes = poll_status(cluster).await;
         let alarms = |one: &GetStatusResponse| {
             Vec::from_iter(one.claims.iter().filter(|claim| claim.weight() == Weight::Alarm).map(|claim| claim.age_ms))
         };
-        let all = Vec::from_iter(answers(&asked).filter(|one| !one.claims.is_empty()).map(alarms));
+        let all = Vec::from_iter(answers(&probes).filter(|one| !one.claims.is_empty()).map(alarms));
         let is_moving = all.iter().any(|ages| {
             ages.len() != all[0].len() || ages.iter().any(|ms| Duration::from_millis(*ms) < SETTLES_WITHIN)
         });
         // A node may have answered just before the end of an election, and then it has an alarm that the others lack.
-        let is_whole = !has_silent_node(&asked) && answers(&asked).any(|one| one.leader_id != 0);
-        let is_moving = is_moving || answers(&asked).any(|one| one.leader_id == 0);
+        let is_whole = !has_silent_node(&probes) && answers(&probes).any(|one| one.leader_id != 0);
+        let is_moving = is_moving || answers(&probes).any(|one| one.leader_id == 0);
         if !is_moving || !is_whole || Instant::now() >= until {
-            return asked;
+            return probes;
         }
         sleep(SETTLES_WITHIN / 10).await;
     }
 }
 
-fn answers(asked: &[StatusProbe]) -> impl Iterator<Item = &GetStatusResponse> {
-    asked.iter().filter_map(|one| one.answer.as_ref().ok())
+fn answers(probes: &[StatusProbe]) -> impl Iterator<Item = &GetStatusResponse> {
+    probes.iter().filter_map(|one| one.answer.as_ref().ok())
 }
 
-fn has_silent_node(asked: &[StatusProbe]) -> bool {
-    asked.iter().any(|one| one.answer.is_err())
+fn has_silent_node(probes: &[StatusProbe]) -> bool {
+    probes.iter().any(|one| one.answer.is_err())
 }
 
-fn has_answered(asked: &[StatusProbe], node: u64) -> bool {
-    answers(asked).any(|one| one.node_id == node)
+fn has_answered(probes: &[StatusProbe], node: u64) -> bool {
+    answers(probes).any(|one| one.node_id == node)
 }
 
 /// Whether a node that did not answer was recently heard by another node.
-fn silent_node_was_heard_by_peer(asked: &[StatusProbe]) -> bool {
+fn silent_node_was_heard_by_peer(probes: &[StatusProbe]) -> bool {
     let is_hearsay =
-        |node: u64, heard_ms: u64| node != 0 && heard_ms <= RECENT_CONTACT_MS && !has_answered(asked, node);
-    answers(asked).any(|one| match one.role() {
+        |node: u64, heard_ms: u64| node != 0 && heard_ms <= RECENT_CONTACT_MS && !has_answered(probes, node);
+    answers(probes).any(|one| match one.role() {
         NodeRole::Leader => {
             one.members.iter().any(|other| is_hearsay(other.node_id, other.last_contact_ms.unwrap_or(u64::MAX)))
         }
@@ -98,52 +98,52 @@ fn silent_node_was_heard_by_peer(asked: &[StatusProbe]) -> bool {
 }
 
 /// Whether a node that did not answer is reached by another node over a high-latency link.
-fn misses_high_latency_node(asked: &[StatusProbe]) -> bool {
-    answers(asked).flat_map(high_latency_peers).any(|node| !has_answered(asked, node))
+fn is_high_latency_node_silent(probes: &[StatusProbe]) -> bool {
+    answers(probes).flat_map(high_latency_peers).any(|node| !has_answered(probes, node))
 }
 
 /// As [`poll_status`], and also lists the computers that make backups. That needs the public port, on which a status must not depend.
 pub(super) async fn poll_with_computers(cluster: &Cluster, session: &Session) -> (Vec<StatusProbe>, Vec<Computer>) {
-    let mut listing = pin!(async { session.operator_cluster().ok()?.computers_of_any_node().await });
-    let mut asking = pin!(poll_until_settled(cluster));
-    let (asked, computers) = tokio::select! {
-        computers = &mut listing => (asking.await, computers),
-        asked = &mut asking => (asked, timeout(COMPUTERS_WAIT, listing).await.ok().flatten()),
+    let mut listing = pin!(async { session.operator_cluster().ok()?.list_computers_from_any_node().await });
+    let mut poll = pin!(poll_until_settled(cluster));
+    let (probes, computers) = tokio::select! {
+        computers = &mut listing => (poll.await, computers),
+        probes = &mut poll => (probes, timeout(COMPUTERS_WAIT, listing).await.ok().flatten()),
     };
     let in_use = computers.into_iter().flatten().filter(|computer| computer.state() != BackupState::Removed);
-    (asked, in_use.collect())
+    (probes, in_use.collect())
 }
 
-/// Waits at least `patience_min` for the slower nodes.
-async fn poll_once(cluster: &Cluster, patience_min: Duration) -> Vec<StatusProbe> {
-    let attempt_timeout = cluster.policy().attempt_timeout.max(patience_min);
+/// Waits at least `wait_min` for the slower nodes.
+async fn poll_once(cluster: &Cluster, wait_min: Duration) -> Vec<StatusProbe> {
+    let attempt_timeout = cluster.policy().attempt_timeout.max(wait_min);
     let cluster = &cluster.with_policy(RetryPolicy { attempt_timeout, ..cluster.policy().clone() });
     let nodes = cluster.admin_nodes();
     let began = Instant::now();
     let policy = cluster.policy();
-    let mut asked: Vec<_> = nodes
+    let mut probes: Vec<_> = nodes
         .iter()
         .map(|node| StatusProbe {
             address: node.address().to_owned(),
             answer: Err(Phrase("service-no-answer-in-time").to_string()),
         })
         .collect();
-    let mut asking: FuturesUnordered<_> =
+    let mut requests: FuturesUnordered<_> =
         nodes.iter().enumerate().map(|(at, node)| async move { (at, node.get_status().await) }).collect();
     let mut until = began + attempt_timeout;
-    while let Ok(Some((at, answer))) = timeout_at(until, asking.next()).await {
-        asked[at].answer = answer.map_err(|error| error_chain(&error));
-        if asked[at].answer.is_ok() {
-            let timeout = hang_threshold(cluster, policy.read_deadline, began.elapsed()).max(patience_min);
-            until = until.min(began + if has_majority(&asked) { timeout } else { timeout.max(MAJORITY_WAIT) });
+    while let Ok(Some((at, answer))) = timeout_at(until, requests.next()).await {
+        probes[at].answer = answer.map_err(|error| error_chain(&error));
+        if probes[at].answer.is_ok() {
+            let timeout = hang_threshold(cluster, policy.read_deadline, began.elapsed()).max(wait_min);
+            until = until.min(began + if has_majority(&probes) { timeout } else { timeout.max(MAJORITY_WAIT) });
         }
     }
-    asked
+    probes
 }
 
-fn has_majority(asked: &[StatusProbe]) -> bool {
-    answers(asked).any(|one| {
+fn has_majority(probes: &[StatusProbe]) -> bool {
+    answers(probes).any(|one| {
         let voters = || one.members.iter().filter(|member| member.role() != NodeRole::Learner);
-        2 * voters().filter(|voter| has_answered(asked, voter.node_id)).count() > voters().count()
+        2 * voters().filter(|voter| has_answered(probes, voter.node_id)).count() > voters().count()
     })
 }

@@ -22,7 +22,7 @@ impl Status {
     }
 
     /// Whether a node answers, keeps up with a leader, and has the root key if it is a unit.
-    pub(crate) fn is_working(&self, id: u64) -> bool {
+    pub(crate) fn is_node_working(&self, id: u64) -> bool {
         self.node(id).is_some_and(|node| {
             let is_ready =
                 node.own_status.as_ref().is_some_and(|own| own.leader_id != 0 && (own.unsealed || !node.member.keyed));
@@ -34,12 +34,12 @@ impl Status {
     }
 
     /// Whether a node works and counts as a spare, so that another one may be switched off.
-    pub(crate) fn can_rely_on(&self, id: u64) -> bool {
-        self.is_working(id) && self.node(id).is_some_and(|node| !node.member.lacks_evidence)
+    pub(crate) fn counts_as_spare(&self, id: u64) -> bool {
+        self.is_node_working(id) && self.node(id).is_some_and(|node| !node.member.lacks_evidence)
     }
 
     /// Whether the clinic or one of its units cannot work, even if there is a leader.
-    pub(super) fn has_stopped(&self) -> bool {
+    pub(super) fn is_work_stopped(&self) -> bool {
         self.faults.iter().any(|fault| fault.urgency() == Urgency::Stopped)
     }
 
@@ -47,7 +47,7 @@ impl Status {
         self.faults.iter().any(|fault| [code::DISKS_FULL, code::WRITES_STALL].contains(&fault.code))
     }
 
-    pub(super) fn is_behind(&self, id: u64) -> bool {
+    pub(super) fn is_node_behind(&self, id: u64) -> bool {
         self.faults.iter().any(|fault| (fault.code, fault.node_id) == (code::MEMBER_BEHIND, id))
     }
 }

@@ -1,7 +1,7 @@
 //! Fixed responses: three healthy nodes, and the same cluster with one node lost.
 
 use super::*;
-use crate::golden::{SAMPLE_TIME_MS, connection_refused, zone};
+use crate::golden::{SAMPLE_TIME_MS, connection_refused_cause, zone};
 use crate::output::Report;
 use plantao_messages::Lang;
 use plantao_proto::admin::v1::{LeadPause, LeadPolicy, Urgency, warning::Scope};
@@ -88,7 +88,7 @@ fn fault(code: u32, scope: Scope, about: u64, [what, remedy]: [Text; 2]) -> Warn
     }
 }
 
-fn asked(answers: Vec<Result<GetStatusResponse, &str>>) -> Vec<StatusProbe> {
+fn probes(answers: Vec<Result<GetStatusResponse, &str>>) -> Vec<StatusProbe> {
     let asked = answers.into_iter().enumerate().map(|(position, answer)| StatusProbe {
         address: format!("127.0.0.1:720{position}"),
         answer: answer.map_err(str::to_owned),
@@ -106,15 +106,15 @@ fn view(lang: Lang, asked: &[StatusProbe]) -> Report {
     })
 }
 
-fn healthy() -> Vec<StatusProbe> {
-    asked(vec![
+fn healthy_probes() -> Vec<StatusProbe> {
+    probes(vec![
         Ok(own(1, NodeRole::Leader, 918_204)),
         Ok(own(2, NodeRole::Voter, 918_204)),
         Ok(own(3, NodeRole::Voter, 918_201)),
     ])
 }
 
-fn degraded() -> Vec<StatusProbe> {
+fn degraded_probes() -> Vec<StatusProbe> {
     let mut leader = own(1, NodeRole::Leader, 918_204);
     leader.members[2].last_contact_ms = Some(41_000);
     leader.members[2].matched_index = 917_392;
@@ -163,12 +163,12 @@ fn degraded() -> Vec<StatusProbe> {
             [text!("finding-certificate-ends", days = 9), text!("finding-certificate-ends.fix")],
         ),
     ];
-    asked(vec![Ok(leader), Ok(sealed), Err(&connection_refused())])
+    probes(vec![Ok(leader), Ok(sealed), Err(&connection_refused_cause())])
 }
 
 /// The units cannot reach each other, but the off-site node reaches both. Its report of the units' links is slightly older.
-fn cut() -> Vec<StatusProbe> {
-    let mut asked = healthy();
+fn cut_link_probes() -> Vec<StatusProbe> {
+    let mut asked = healthy_probes();
     for one in &mut asked {
         let own = one.answer.as_mut().unwrap();
         let pairs = [(1, 2), (1, 3), (2, 1), (2, 3), (3, 1), (3, 2)];
@@ -190,53 +190,57 @@ fn cut() -> Vec<StatusProbe> {
     asked
 }
 
-fn lost() -> Vec<StatusProbe> {
+fn lost_quorum_probes() -> Vec<StatusProbe> {
     let alone = GetStatusResponse { leader_contact_ms: 41_000, ..own(2, NodeRole::Candidate, 918_204) };
-    asked(vec![Err(&connection_refused()), Ok(alone), Err(&connection_refused())])
+    probes(vec![Err(&connection_refused_cause()), Ok(alone), Err(&connection_refused_cause())])
 }
 
-pub(crate) fn good(lang: Lang) -> Report {
-    view(lang, &healthy())
+pub(crate) fn healthy_report(lang: Lang) -> Report {
+    view(lang, &healthy_probes())
 }
 
-pub(crate) fn attention(lang: Lang) -> Report {
-    view(lang, &degraded())
+pub(crate) fn degraded_report(lang: Lang) -> Report {
+    view(lang, &degraded_probes())
 }
 
 pub(crate) fn link_cut(lang: Lang) -> Report {
-    view(lang, &cut())
+    view(lang, &cut_link_probes())
 }
 
 pub(crate) fn no_quorum(lang: Lang) -> Report {
-    view(lang, &lost())
+    view(lang, &lost_quorum_probes())
 }
 
 #[test]
 fn check_exit_code_distinguishes_healthy_degraded_and_no_quorum() {
     let exit = |asked: &[StatusProbe]| Status::merge(asked).unwrap().exit_code();
-    assert_eq!(exit(&healthy()), Exit::Done);
-    assert_eq!(exit(&degraded()), Exit::Degraded);
-    assert_eq!(exit(&lost()), Exit::NoLeader);
-    assert_eq!(exit(&cut()), Exit::Degraded);
-    assert!(Status::merge(&asked(vec![Err("x")])).is_none());
-    assert_eq!(Status::merge(&healthy()).unwrap().failure_margin(), Some(1));
-    assert_eq!(Status::merge(&degraded()).unwrap().failure_margin(), Some(0));
-    assert_eq!(Status::merge(&lost()).unwrap().failure_margin(), None);
+    assert_eq!(exit(&healthy_probes()), Exit::Done);
+    assert_eq!(exit(&degraded_probes()), Exit::Degraded);
+    assert_eq!(exit(&lost_quorum_probes()), Exit::NoLeader);
+    assert_eq!(exit(&cut_link_probes()), Exit::Degraded);
+    assert!(Status::merge(&probes(vec![Err("x")])).is_none());
+    assert_eq!(Status::merge(&healthy_probes()).unwrap().failure_margin(), Some(1));
+    assert_eq!(Status::merge(&degraded_probes()).unwrap().failure_margin(), Some(0));
+    assert_eq!(Status::merge(&lost_quorum_probes()).unwrap().failure_margin(), None);
 }
 
 #[test]
 fn membership_plan_and_status_agree_on_failure_margin() {
     let spare = |asked: &[StatusProbe], node_id, to: Standing| {
-        Status::merge(asked).unwrap().after_changes(&[MemberChange { node_id, to: to.into() }]).failure_margin()
+        Status::merge(asked).unwrap().with_member_changes(&[MemberChange { node_id, to: to.into() }]).failure_margin()
     };
-    let after = [Standing::Voter, Standing::Learner, Standing::Removed].map(|to| spare(&healthy(), 3, to));
+    let after = [Standing::Voter, Standing::Learner, Standing::Removed].map(|to| spare(&healthy_probes(), 3, to));
     assert_eq!(after, [Some(1), Some(0), Some(0)]);
-    assert_eq!(spare(&cut(), 3, Standing::Voter), Some(0), "all three answer, but two of them depend on the third");
+    assert_eq!(
+        spare(&cut_link_probes(), 3, Standing::Voter),
+        Some(0),
+        "all three answer, but two of them depend on the third"
+    );
 }
 
 #[test]
 fn node_that_the_leader_hears_is_not_reported_as_silent() {
-    let mut asked = healthy();
+    let mut asked = healthy_probes();
     asked[2].answer = Err("timed out".into());
     let told = Status::merge(&asked).unwrap().warnings();
     assert!(matches!(&told[..], [only] if only.english().contains("does not answer this computer")), "{told:?}");
@@ -244,8 +248,11 @@ fn node_that_the_leader_hears_is_not_reported_as_silent() {
 
 #[test]
 fn silent_nodes_are_not_listed_again_by_their_addresses() {
-    let asked =
-        asked(vec![Err(&connection_refused()), Ok(own(2, NodeRole::Candidate, 918_204)), Err(&connection_refused())]);
+    let asked = probes(vec![
+        Err(&connection_refused_cause()),
+        Ok(own(2, NodeRole::Candidate, 918_204)),
+        Err(&connection_refused_cause()),
+    ]);
     let told = Status::merge(&asked).unwrap().warnings();
     let silent = Vec::from_iter(told.iter().map(|line| line.english()).filter(|line| line.contains("does not answer")));
     assert!(matches!(&silent[..], [one, other] if one.contains("centro") && other.contains("cofre")), "{silent:?}");
@@ -253,7 +260,7 @@ fn silent_nodes_are_not_listed_again_by_their_addresses() {
 
 // `resume` and `switchover` need a leader, and no node is down, so the usual remedies do not apply.
 #[test]
-fn in_a_pause_without_a_leader_the_node_that_can_be_elected_is_named() {
+fn paused_leaderless_status_names_the_electable_node() {
     let told = |change: &dyn Fn(&mut [GetStatusResponse; 2])| {
         let mut own = [own(2, NodeRole::Candidate, 918_204), own(3, NodeRole::Candidate, 918_204)];
         for one in &mut own {
@@ -263,7 +270,7 @@ fn in_a_pause_without_a_leader_the_node_that_can_be_elected_is_named() {
         }
         change(&mut own);
         let [jardins, cofre] = own;
-        let status = Status::merge(&asked(vec![Err(&connection_refused()), Ok(jardins), Ok(cofre)])).unwrap();
+        let status = Status::merge(&probes(vec![Err(&connection_refused_cause()), Ok(jardins), Ok(cofre)])).unwrap();
         Lang::En.say(&status.warnings()[0])
     };
     assert!(told(&|_| {}).contains("plantao failover --to jardins"), "{}", told(&|_| {}));
@@ -279,29 +286,29 @@ fn in_a_pause_without_a_leader_the_node_that_can_be_elected_is_named() {
 
 #[test]
 fn deposed_leader_is_ignored() {
-    let mut asked = healthy();
+    let mut asked = healthy_probes();
     let mut deposed = own(3, NodeRole::Leader, 918_000);
     deposed.term = 17;
     asked[2].answer = Ok(deposed);
     let status = Status::merge(&asked).unwrap();
     assert_eq!(status.leader, Some(Leader { id: 1, name: "centro".into(), term: 18 }));
     assert_eq!(status.nodes[2].role(&status), NodeRole::Voter);
-    assert_eq!(status.find("jardins").unwrap().node_id, 2);
-    assert_eq!(status.find("3").unwrap().name, "cofre");
-    assert!(status.find("moema").is_none());
+    assert_eq!(status.find_member("jardins").unwrap().node_id, 2);
+    assert_eq!(status.find_member("3").unwrap().name, "cofre");
+    assert!(status.find_member("moema").is_none());
 }
 
 #[test]
 fn stale_status_names_its_source_node() {
-    let mut status = Status::merge(&healthy()).unwrap();
+    let mut status = Status::merge(&healthy_probes()).unwrap();
     assert_eq!(status.describe_view_source(), None);
     status.stale = true;
     assert!(status.describe_view_source().is_some());
 }
 
 #[test]
-fn voter_without_evidence_of_storing_is_no_spare_even_without_a_warning() {
-    let mut asked = healthy();
+fn voter_not_proven_to_store_entries_reduces_failure_margin() {
+    let mut asked = healthy_probes();
     let claim = |node_id, subject: &str| Claim {
         kind: "saves".into(),
         node_id,
@@ -335,7 +342,7 @@ fn without_a_leader_only_a_slow_disk_reduces_the_failure_margin() {
             own.members.iter_mut().for_each(|member| member.lacks_evidence = true);
             Ok(GetStatusResponse { claims: vec![claim.clone()], ..own })
         };
-        Status::merge(&asked(Vec::from([1, 2, 3].map(answer)))).unwrap().failure_margin()
+        Status::merge(&probes(Vec::from([1, 2, 3].map(answer)))).unwrap().failure_margin()
     };
     assert_eq!([spare("NO_MAJORITY"), spare("SLOW_DISK")], [Some(1), Some(0)]);
 }

@@ -6,7 +6,7 @@ use crate::output::{Cell, Column, Items, Report, Table, Tone, title_label};
 use crate::time;
 use crate::time::Zone;
 use plantao_json::{Object, object};
-use plantao_messages::{Lang, say, span};
+use plantao_messages::{Lang, format_span, say};
 use plantao_proto::admin::v1::{GetStatusResponse, LeadPause, Link, NodeCopies, NodeRole};
 use plantao_text::{Phrase, Text, text};
 
@@ -29,7 +29,7 @@ impl Status {
             Exit::NoLeader if self.is_electing() => Phrase("electing"),
             Exit::NoLeader if self.failure_margin().is_some() => Phrase("no-leader"),
             Exit::NoLeader => Phrase("no-quorum"),
-            _ if self.has_stopped() => Phrase("work-stopped"),
+            _ if self.is_work_stopped() => Phrase("work-stopped"),
             _ => Phrase("attention"),
         };
         let spare = match self.failure_margin() {
@@ -49,16 +49,16 @@ impl Status {
         let copies: Vec<_> = self.copies_notes().collect();
         let source = self.describe_view_source();
         let lead = self.leadership_notes(&|at| view.zone.format_minute(at, view.lang));
-        let said = source.iter().chain(&copies).chain(&lead).chain(&warnings);
+        let messages = source.iter().chain(&copies).chain(&lead).chain(&warnings);
         let staff = self
             .gateway
             .iter()
             .filter(|gateway| !gateway.risk_accepted)
-            .flat_map(|gateway| gateway::staff_lines(gateway, view.lang));
-        let locks = locks::states_line(self.nodes.iter().map(|node| &node.member), view.lang);
+            .flat_map(|gateway| gateway::unit_readiness_lines(gateway, view.lang));
+        let locks = locks::lock_states_line(self.nodes.iter().map(|node| &node.member), view.lang);
         let footer = std::iter::once(view.lang.say(&situation))
             .chain(self.claims_table(view.lang))
-            .chain(said.map(|say| view.lang.say(say)))
+            .chain(messages.map(|say| view.lang.say(say)))
             .chain(staff)
             .chain(locks)
             .collect();
@@ -116,7 +116,7 @@ impl Status {
             voters_alive: usize = self.alive,
             may_lose: Option<usize> = self.failure_margin(),
             claims: Vec<Object> = self.claims_json(),
-            hubs: Vec<String> = self.relays().into_iter().map(|relay| relay.name).collect(),
+            hubs: Vec<String> = self.critical_relays().into_iter().map(|relay| relay.name).collect(),
             images: Option<Object> = self.images.as_ref().map(|images| object! {
                 images: u64 = images.images,
                 image_bytes: u64 = images.image_bytes,
@@ -125,7 +125,7 @@ impl Status {
             }),
             lead: Object = self.leadership_json(),
             door: Option<Object> = self.gateway.as_ref().map(gateway::gateway_json),
-            links: Vec<Object> = self.links.values().map(|link| self.link(link)).collect(),
+            links: Vec<Object> = self.links.values().map(|link| self.link_json(link)).collect(),
             warnings: Vec<String> = self.warnings().iter().map(|say| Lang::En.say(say)).collect(),
         }
     }
@@ -157,7 +157,7 @@ impl Status {
         }
     }
 
-    fn link(&self, link: &Link) -> Object {
+    fn link_json(&self, link: &Link) -> Object {
         let name = |id: u64| self.node(id).map(NodeStatus::name);
         object! {
             from_id: u64 = link.from_node_id,
@@ -190,7 +190,7 @@ impl Status {
                 country: &str = &node.member.country,
                 medium: &str = &node.member.medium,
                 keyed: bool = node.member.keyed,
-                lock: Option<&str> = locks::member_state(&node.member),
+                lock: Option<&str> = locks::member_lock_key(&node.member),
                 unsealed: Option<bool> = own.map(|own| own.unsealed),
                 last_contact_ms: Option<u64> = node.member.last_contact_ms,
                 certificate_days: Option<i64> = node.certificate_days(now_ms),
@@ -219,7 +219,7 @@ impl NodeStatus {
             _ if self.member.disk_fails => (Phrase("state-disk-fails"), Tone::Bad),
             Some(own) if self.member.keyed && !own.unsealed => (Phrase("state-sealed"), Tone::Warn),
             _ if status.leader.is_none() || status.lacks_leader_contact(self) => (Phrase("state-no-leader"), Tone::Bad),
-            _ if status.is_behind(self.member.node_id) => (Phrase("state-behind"), Tone::Warn),
+            _ if status.is_node_behind(self.member.node_id) => (Phrase("state-behind"), Tone::Warn),
             _ if self.member.lacks_evidence => (Phrase("state-unproved"), Tone::Warn),
             _ if self.role(status) == NodeRole::Leader => (Phrase("state-active"), Tone::Good),
             _ => (Phrase("state-up-to-date"), Tone::Good),
@@ -244,7 +244,7 @@ impl NodeStatus {
         let own = self.own_status.as_ref();
         let number = |of: fn(&GetStatusResponse) -> u64| own.map_or_else(dash, |own| of(own).to_string());
         let is_leader = self.role(status) == NodeRole::Leader;
-        let behind = self.member.behind_ms.map(span);
+        let behind = self.member.behind_ms.map(format_span);
         let lag =
             self.lag.filter(|_| !is_leader).map_or_else(dash, |lag| say!(view.lang, "cli-lacking", entries = lag));
         let images = status.copies.get(&self.member.node_id).and_then(|copies| format_image_share(copies, view.lang));

@@ -47,20 +47,20 @@ pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
     if session.out.format.is_json() || !session.out.style.framed || !io::stdin().is_terminal() {
         return Err(Failure::NeedsTerminal);
     }
-    let (cluster, label) = session.admin()?;
+    let (cluster, label) = session.admin_cluster()?;
     let mut model = ScreenModel::new(session.out.lang);
     let (sender, mut keys) = mpsc::channel(KEYS_MAX);
-    let mut ended = signal(SignalKind::terminate()).map_err(|error| Failure::Other { why: error_chain(&error) })?;
+    let mut terminate = signal(SignalKind::terminate()).map_err(|error| Failure::Other { why: error_chain(&error) })?;
     let mut terminal = TerminalGuard::open().map_err(Failure::from_output_error)?;
     // A keyboard read cannot be cancelled, so this thread ends by itself soon after the receiver is dropped.
     std::thread::spawn(move || read_keys(&sender));
-    let mut asking: Option<JoinHandle<PollRound>> = None;
+    let mut poll_task: Option<JoinHandle<PollRound>> = None;
     let mut next = Instant::now();
     loop {
         terminal.draw(&model).map_err(Failure::from_output_error)?;
         let turn = async {
-            match &mut asking {
-                Some(asking) => Some(asking.await),
+            match &mut poll_task {
+                Some(poll_task) => Some(poll_task.await),
                 None => {
                     tokio::time::sleep_until(next.into()).await;
                     None
@@ -74,14 +74,14 @@ pub(crate) async fn run(session: &Session) -> Result<Exit, Failure> {
                 Some(key) if model.handle_key(key) => {}
                 Some(_) => return Ok(Exit::Done),
             },
-            _ = ended.recv() => return Err(Failure::Interrupted),
+            _ = terminate.recv() => return Err(Failure::Interrupted),
             poll_data = turn => match poll_data {
                 None => {
                     let cluster = cluster.clone();
-                    asking = Some(tokio::spawn(poll_nodes(cluster)));
+                    poll_task = Some(tokio::spawn(poll_nodes(cluster)));
                 }
                 Some(poll_data) => {
-                    asking = None;
+                    poll_task = None;
                     next = Instant::now() + POLL_INTERVAL;
                     update_model(&mut model, &poll_data.map_err(|error| Failure::Other { why: error_chain(&error) })?, session, &label);
                 }
@@ -102,10 +102,10 @@ async fn poll_nodes(cluster: Cluster) -> PollRound {
     PollRound { statuses, probes, at: Instant::now() }
 }
 
-fn update_model(model: &mut ScreenModel, asked: &PollRound, session: &Session, label: &str) {
+fn update_model(model: &mut ScreenModel, round: &PollRound, session: &Session, label: &str) {
     let lang = session.out.lang;
-    let Some(mut status) = Status::merge(&asked.statuses) else {
-        let lost = asked.statuses.iter().filter_map(|one| {
+    let Some(mut status) = Status::merge(&round.statuses) else {
+        let lost = round.statuses.iter().filter_map(|one| {
             let why = one.answer.as_ref().err()?.clone();
             Some(say!(lang, "health-lost", address = one.address, why))
         });
@@ -113,11 +113,11 @@ fn update_model(model: &mut ScreenModel, asked: &PollRound, session: &Session, l
     };
     status.stale = session.global.stale;
     let report = status.view(&StatusFormatter { lang, zone: &session.zone, label, now_ms: time::now_ms() });
-    let answers = asked.probes.iter().filter_map(health::HealthProbe::answer);
+    let answers = round.probes.iter().filter_map(health::HealthProbe::answer);
     let requests = answers.map(|answer| (answer.node_name.clone(), answer.public_requests_total)).collect();
-    let links = status.pairs().into_iter().map(|pair| (pair.ends[0].clone(), pair.ends[1].clone(), pair.works()));
+    let links = status.node_pairs().into_iter().map(|pair| (pair.ends[0].clone(), pair.ends[1].clone(), pair.works()));
     let poll_data = PollData { table: &report.table, lags: status.lags(), links: links.collect(), requests };
-    model.update(&poll_data, asked.at);
+    model.update(&poll_data, round.at);
 }
 
 fn read_keys(keys: &mpsc::Sender<Key>) {
@@ -164,10 +164,10 @@ struct TerminalGuard(Terminal<CrosstermBackend<Stdout>>);
 impl TerminalGuard {
     fn open() -> io::Result<Self> {
         // Restores the terminal before a panic is printed, or the message would vanish with the alternate screen.
-        let before = std::panic::take_hook();
+        let previous_hook = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
             restore_terminal();
-            before(panic);
+            previous_hook(panic);
         }));
         enable_raw_mode()?;
         TERMINAL_IS_RAW.store(true, Ordering::SeqCst);

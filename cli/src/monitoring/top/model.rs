@@ -87,25 +87,32 @@ impl ScreenModel {
     pub(super) fn update(&mut self, poll_data: &PollData<'_>, now: Instant) {
         let table = poll_data.table;
         self.title = escape::sanitize(table.title.as_deref().unwrap_or_default());
-        let kept: Vec<usize> = (0..table.columns.len()).filter(|at| !table.columns[*at].wide).collect();
-        self.heads = kept.iter().map(|at| self.lang.word(table.columns[*at].head).to_uppercase()).collect();
+        let shown_columns: Vec<usize> = (0..table.columns.len()).filter(|at| !table.columns[*at].wide).collect();
+        self.heads = shown_columns.iter().map(|at| self.lang.word(table.columns[*at].head).to_uppercase()).collect();
         let row = |cells: &Vec<Cell>| Row {
-            cells: kept.iter().filter_map(|at| cells.get(*at)).map(|cell| escape::sanitize(&cell.text)).collect(),
+            cells: shown_columns
+                .iter()
+                .filter_map(|at| cells.get(*at))
+                .map(|cell| escape::sanitize(&cell.text))
+                .collect(),
             tone: cells.iter().map(|cell| cell.tone).find(|tone| *tone != Tone::Plain).unwrap_or_default(),
         };
         self.rows = table.rows.iter().map(row).collect();
-        self.alerts = worst_first(&table.footer);
+        self.alerts = sort_problems_first(&table.footer);
         self.links =
             poll_data.links.iter().map(|(a, b, works)| (escape::sanitize(a), escape::sanitize(b), *works)).collect();
         // Cut links come first, because a small screen truncates the list.
         self.links.sort_by_key(|(_, _, works)| *works);
-        let mut before = std::mem::take(&mut self.nodes);
+        let mut previous = std::mem::take(&mut self.nodes);
         for (node, lag) in poll_data.lags.iter().take(TIME_SERIES_MAX) {
             let name = escape::sanitize(node);
-            let mut history = before.remove(&name).unwrap_or_default();
+            let mut history = previous.remove(&name).unwrap_or_default();
             push_point(&mut history.lags, *lag);
             let count = poll_data.requests.get(node).copied();
-            push_point(&mut history.rates, count.and_then(|count| rate(history.last_count?, count, now)));
+            push_point(
+                &mut history.rates,
+                count.and_then(|count| requests_per_second(history.last_count?, count, now)),
+            );
             // After a silence, a node has a rate again only from its second response. An average over the silence would be
             // misleading.
             history.last_count = count.map(|count| (count, now));
@@ -115,7 +122,7 @@ impl ScreenModel {
 
     /// Handles a round in which no node answered. The last data stays on the screen, with these alerts.
     pub(super) fn handle_no_answer(&mut self, alerts: Vec<String>) {
-        self.alerts = worst_first(&alerts);
+        self.alerts = sort_problems_first(&alerts);
     }
 
     /// Handles a key, and returns `false` if `top` should exit.
@@ -157,29 +164,29 @@ impl ScreenModel {
 
     /// Each node's lag over time, oldest first.
     pub(super) fn lags(&self) -> Vec<(&str, Vec<Option<u64>>)> {
-        self.over_time(|history| &history.lags)
+        self.time_series(|history| &history.lags)
     }
 
     /// Each node's requests per second over time, oldest first.
     pub(super) fn rates(&self) -> Vec<(&str, Vec<Option<u64>>)> {
-        self.over_time(|history| &history.rates)
+        self.time_series(|history| &history.rates)
     }
 
-    fn over_time(&self, of: fn(&NodeTimeSeries) -> &VecDeque<Option<u64>>) -> Vec<(&str, Vec<Option<u64>>)> {
+    fn time_series(&self, of: fn(&NodeTimeSeries) -> &VecDeque<Option<u64>>) -> Vec<(&str, Vec<Option<u64>>)> {
         let shown = self.nodes.iter().filter(|(node, _)| self.matches_filter(node));
         shown.map(|(node, history)| (node.as_str(), of(history).iter().copied().collect())).collect()
     }
 }
 
 /// Returns the requests per second since the last count. A lower count means that the node restarted.
-fn rate((before, at): (u64, Instant), count: u64, now: Instant) -> Option<u64> {
-    let ms = now.saturating_duration_since(at).as_millis().max(1);
-    let more = u128::from(count.checked_sub(before)?);
+fn requests_per_second((last_count, counted_at): (u64, Instant), count: u64, now: Instant) -> Option<u64> {
+    let ms = now.saturating_duration_since(counted_at).as_millis().max(1);
+    let more = u128::from(count.checked_sub(last_count)?);
     u64::try_from(more * 1_000 / ms).ok()
 }
 
 /// Sorts the lines of a status with problems first, because a small screen truncates the list.
-fn worst_first(lines: &[String]) -> Vec<String> {
+fn sort_problems_first(lines: &[String]) -> Vec<String> {
     let mut lines: Vec<String> = lines.iter().map(|line| escape::sanitize(line)).collect();
     lines.sort_by_key(|line| match line.chars().next() {
         Some('■') => 0,
@@ -214,7 +221,7 @@ pub(super) mod tests {
             ("centro".to_owned(), "jardins".to_owned(), true),
             ("centro".to_owned(), "cofre\u{1b}".to_owned(), false),
         ];
-        let table = crate::golden::in_language(lang, || samples::attention(lang)).table;
+        let table = crate::golden::in_language(lang, || samples::degraded_report(lang)).table;
         for (second, (behind, total)) in [(0, (0, 100)), (4, (812, 500))] {
             let poll_data = PollData {
                 table: &table,
@@ -228,12 +235,12 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn rates_are_differences_and_history_is_bounded() {
+    fn request_rates_come_from_count_deltas_and_history_is_bounded() {
         let mut model = model(Lang::En);
         assert_eq!(model.rates()[0], ("centro", vec![None, Some(100)]));
         assert_eq!(model.rates()[2], ("jardins", vec![None, None]), "a silent node has no rate, not none at all");
         assert_eq!(model.lags()[1], ("cofre", vec![Some(0), Some(812)]));
-        let table = samples::attention(Lang::En).table;
+        let table = samples::degraded_report(Lang::En).table;
         let now = Instant::now() + Duration::from_secs(60);
         let mut poll_data =
             PollData { table: &table, lags: vec![lag("centro", Some(3))], links: vec![], requests: [].into() };

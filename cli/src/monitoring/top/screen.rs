@@ -50,12 +50,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, model: &ScreenModel) {
     let [lag, rate, links] =
         Layout::horizontal([Constraint::Percentage(35), Constraint::Percentage(35), Constraint::Percentage(30)])
             .areas(middle);
-    draw_histories(frame, &panel(model, Phrase("lag")), &model.lags(), lag);
-    draw_histories(frame, &panel(model, Phrase("ops-per-second")), &model.rates(), rate);
+    draw_histories(frame, &panel_title(model, Phrase("lag")), &model.lags(), lag);
+    draw_histories(frame, &panel_title(model, Phrase("ops-per-second")), &model.rates(), rate);
     draw_links(frame, model, links);
-    let lines: Vec<Line<'_>> = model.alerts.iter().map(|line| Line::styled(line.as_str(), style_of(line))).collect();
+    let lines: Vec<Line<'_>> = model.alerts.iter().map(|line| Line::styled(line.as_str(), line_style(line))).collect();
     let text = Paragraph::new(lines).wrap(Wrap { trim: false });
-    frame.render_widget(text.block(Block::bordered().title(panel(model, Phrase("health-situation")))), alerts);
+    frame.render_widget(text.block(Block::bordered().title(panel_title(model, Phrase("health-situation")))), alerts);
     let bottom = if model.typing || !model.filter.is_empty() {
         format!("/{}", model.filter)
     } else {
@@ -67,12 +67,12 @@ pub(super) fn draw(frame: &mut Frame<'_>, model: &ScreenModel) {
     }
 }
 
-fn panel(model: &ScreenModel, word: Phrase) -> String {
+fn panel_title(model: &ScreenModel, word: Phrase) -> String {
     format!(" {} ", model.lang.word(word))
 }
 
 /// Returns a panel for a list of `count` items. Its lower border says how many items do not fit.
-fn list(title: String, area: Rect, count: usize, other_rows: u16) -> Block<'static> {
+fn list_panel(title: String, area: Rect, count: usize, other_rows: u16) -> Block<'static> {
     let room = usize::from(area.height.saturating_sub(BORDER_CELLS + other_rows));
     let block = Block::bordered().title(title);
     match count.checked_sub(room) {
@@ -81,7 +81,7 @@ fn list(title: String, area: Rect, count: usize, other_rows: u16) -> Block<'stat
     }
 }
 
-fn tone(tone: Tone) -> Style {
+fn tone_style(tone: Tone) -> Style {
     match tone {
         Tone::Plain => Style::new(),
         Tone::Good => Style::new().fg(Color::Green),
@@ -90,10 +90,10 @@ fn tone(tone: Tone) -> Style {
     }
 }
 
-fn style_of(line: &str) -> Style {
+fn line_style(line: &str) -> Style {
     match line.chars().next() {
-        Some('■') => tone(Tone::Bad),
-        Some('▲') => tone(Tone::Warn),
+        Some('■') => tone_style(Tone::Bad),
+        Some('▲') => tone_style(Tone::Warn),
         _ => Style::new(),
     }
 }
@@ -113,14 +113,14 @@ fn draw_nodes(frame: &mut Frame<'_>, model: &ScreenModel, rows: &[&Row], area: R
     };
     let widths: Vec<u16> = (0..model.heads.len()).map(width).take_while(fits).collect();
     let cells = |texts: &[String]| ratatui::widgets::Row::new(texts.iter().take(widths.len()).cloned());
-    let body: Vec<_> = rows.iter().map(|row| cells(&row.cells).style(tone(row.tone))).collect();
-    let block = list(panel(model, Phrase("nodes")), area, rows.len(), 1);
+    let body: Vec<_> = rows.iter().map(|row| cells(&row.cells).style(tone_style(row.tone))).collect();
+    let block = list_panel(panel_title(model, Phrase("nodes")), area, rows.len(), 1);
     let table = Table::new(body, widths.iter().copied().map(Constraint::Length)).header(cells(&model.heads));
     frame.render_widget(table.column_spacing(COLUMN_GAP).block(block), area);
 }
 
 fn draw_histories(frame: &mut Frame<'_>, title: &str, nodes: &[(&str, Vec<Option<u64>>)], area: Rect) {
-    let block = list(title.to_owned(), area, nodes.len(), 0);
+    let block = list_panel(title.to_owned(), area, nodes.len(), 0);
     let inside = block.inner(area);
     frame.render_widget(block, area);
     for ((name, points), row) in nodes.iter().zip(inside.rows()) {
@@ -136,9 +136,9 @@ fn draw_histories(frame: &mut Frame<'_>, title: &str, nodes: &[(&str, Vec<Option
 
 fn draw_links(frame: &mut Frame<'_>, model: &ScreenModel, area: Rect) {
     let links = model.links();
-    let block = list(panel(model, Phrase("health-links")), area, links.len(), 0);
+    let block = list_panel(panel_title(model, Phrase("health-links")), area, links.len(), 0);
     let lines = links.into_iter().map(|(from, to, works)| {
-        let (mark, style) = if *works { ('●', tone(Tone::Good)) } else { ('■', tone(Tone::Bad)) };
+        let (mark, style) = if *works { ('●', tone_style(Tone::Good)) } else { ('■', tone_style(Tone::Bad)) };
         Line::styled(format!("{mark} {from} ⇄ {to}"), style)
     });
     frame.render_widget(Paragraph::new(lines.collect::<Vec<_>>()).block(block), area);

@@ -58,9 +58,9 @@ pub(crate) enum ErasureCommand {
         yes: bool,
     },
     #[command(about = "help-erasure-destroyed")]
-    Destroyed(DestroyedArgs),
+    Destroyed(DisposalArgs),
     #[command(about = "help-erasure-stolen")]
-    Stolen(DestroyedArgs),
+    Stolen(DisposalArgs),
     #[command(about = "help-erasure-release")]
     Release {
         #[arg(help = "help-of-patient")]
@@ -71,7 +71,7 @@ pub(crate) enum ErasureCommand {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct DestroyedArgs {
+pub(crate) struct DisposalArgs {
     #[arg(
         long,
         value_name = "NODE",
@@ -99,9 +99,9 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
         ErasureCommand::List => {
             let privacy = cluster.privacy_state().await?;
             let (at, erasures) = cluster.erasures().await?;
-            session.print_list(&view::list(&session.formatter(), at.as_ref(), &privacy, &erasures))
+            session.print_list(&view::list_report(&session.formatter(), at.as_ref(), &privacy, &erasures))
         }
-        ErasureCommand::Report { number, out } => report(number, out.as_deref(), &cluster, session).await,
+        ErasureCommand::Report { number, out } => show_erasure_report(number, out.as_deref(), &cluster, session).await,
         ErasureCommand::Cancel { number, yes } => {
             session.confirm_text(yes, &say!(lang, "erasure-ask-cancel", number))?;
             let request = v1::CancelErasureRequest { header: None, number };
@@ -112,7 +112,7 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
             save_atomically(&out, cluster.erasure_list().await?)?;
             session.print_list(&view::list_saved_report(lang, &out.display().to_string()))
         }
-        ErasureCommand::LoadList { file, yes, .. } => load_list(file.as_deref(), yes, &cluster, session).await,
+        ErasureCommand::LoadList { file, yes, .. } => load_erasure_list(file.as_deref(), yes, &cluster, session).await,
         ErasureCommand::Destroyed(args) => declare_disposal(args, Disposal::Destroyed, session).await,
         ErasureCommand::Stolen(args) => declare_disposal(args, Disposal::Stolen, session).await,
         ErasureCommand::Release { patient, yes } => {
@@ -125,7 +125,12 @@ pub(crate) async fn run(command: ErasureCommand, session: &Session) -> Result<Ex
     }
 }
 
-async fn report(number: u32, out: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+async fn show_erasure_report(
+    number: u32,
+    out: Option<&Path>,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<Exit, Failure> {
     let signed = match cluster.erasure_report(number).await {
         // The number is the request's only field, so it must be the invalid value.
         Err(Failure::Invalid { .. }) => {
@@ -134,8 +139,8 @@ async fn report(number: u32, out: Option<&Path>, cluster: &ClusterCalls, session
         signed => signed?,
     };
     let contents = [signed.report.as_bytes(), &signed.signature, signed.public_key_pem.as_bytes()];
-    let files = out.map(|out| files::write_signed(out, &format!("erasure-{number}"), contents)).transpose()?;
-    session.out.print_report(&view::report(&session.formatter(), &signed, files.as_ref()))?;
+    let files = out.map(|out| files::write_signed_report(out, &format!("erasure-{number}"), contents)).transpose()?;
+    session.out.print_report(&view::erasure_report(&session.formatter(), &signed, files.as_ref()))?;
     Ok(if signed.complete { Exit::Done } else { Exit::GoalNotMet })
 }
 
@@ -144,11 +149,21 @@ fn save_atomically(path: &Path, text: String) -> Result<(), Failure> {
     let named = path.file_name().and_then(|name| name.to_str()).zip(path.parent());
     let (file, directory) = named
         .ok_or_else(|| Failure::WriteFile { path: path.into(), source: std::io::ErrorKind::InvalidInput.into() })?;
-    pages::write("erasure_list", directory, &[RunbookPage { file: file.into(), title: String::new(), text }], true)
-        .map(drop)
+    pages::write_pages(
+        "erasure_list",
+        directory,
+        &[RunbookPage { file: file.into(), title: String::new(), text }],
+        true,
+    )
+    .map(drop)
 }
 
-async fn load_list(file: Option<&Path>, yes: bool, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+async fn load_erasure_list(
+    file: Option<&Path>,
+    yes: bool,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<Exit, Failure> {
     let lang = session.out.lang;
     let list = file.map(|file| input::read_file(file, LIST_BYTES_MAX)).transpose()?;
     // A node would take an empty file as the declaration that no list exists.
@@ -166,7 +181,7 @@ async fn load_list(file: Option<&Path>, yes: bool, cluster: &ClusterCalls, sessi
     session.print_list(&view::list_loaded_report(&session.formatter(), &loaded))
 }
 
-async fn declare_disposal(args: DestroyedArgs, fate: Disposal, session: &Session) -> Result<Exit, Failure> {
+async fn declare_disposal(args: DisposalArgs, disposal: Disposal, session: &Session) -> Result<Exit, Failure> {
     let cluster = session.operator_cluster()?;
     let lang = session.out.lang;
     let (what, text) = match args.node {
@@ -176,20 +191,21 @@ async fn declare_disposal(args: DestroyedArgs, fate: Disposal, session: &Session
     let place = match (what, text.parse::<u64>(), text.parse::<Id>()) {
         (Phrase("node"), Ok(number), _) => Place::NodeId(number),
         (Phrase("disk"), _, Ok(id)) => Place::CopyId(id.to_wire()),
-        _ => resolve_place(what, &text, &reported_places(&cluster).await?)?,
+        _ => resolve_node_or_copy(what, &text, &fetch_erasure_places(&cluster).await?)?,
     };
-    let (action, question) = match fate {
+    let (action, question) = match disposal {
         Disposal::Destroyed => ("erasure.destroyed", say!(lang, "erasure-ask-destroyed", name = text)),
         Disposal::Stolen => ("erasure.stolen", say!(lang, "erasure-ask-stolen", name = text)),
     };
     session.confirm_text(args.yes, &question)?;
-    let request = v1::DeclareDestroyedRequest { header: None, place: Some(place), stolen: fate == Disposal::Stolen };
+    let request =
+        v1::DeclareDestroyedRequest { header: None, place: Some(place), stolen: disposal == Disposal::Stolen };
     let written = cluster.declare_destroyed(&session.write_header(&WriteOptions::default())?, request).await?;
     session.print_list(&view::change_report(lang, action, written.changed))
 }
 
 /// Collects nodes and copies from the erasure reports, because only the reports name those that are out of use.
-async fn reported_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>, Failure> {
+async fn fetch_erasure_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>, Failure> {
     let erasures = cluster.erasures().await?.1;
     let mut places = Vec::<ErasurePlace>::new();
     for erasure in erasures.iter().filter(|one| one.stage() == ErasureStage::Erased).take(REPORTS_MAX) {
@@ -203,7 +219,7 @@ async fn reported_places(cluster: &ClusterCalls) -> Result<Vec<ErasurePlace>, Fa
 }
 
 /// Resolves a name. A replacement often has its predecessor's name, so the retired node or copy that awaits erasure wins.
-fn resolve_place(what: Phrase, text: &str, places: &[ErasurePlace]) -> Result<Place, Failure> {
+fn resolve_node_or_copy(what: Phrase, text: &str, places: &[ErasurePlace]) -> Result<Place, Failure> {
     let is_node = |place: &ErasurePlace| place.kind() == PlaceKind::Node;
     let rank = |place: &ErasurePlace| (!place.in_use, place.state() == PlaceState::Waiting);
     // `backup status` shows the first eight digits of a copy's id.
@@ -242,8 +258,8 @@ mod tests {
             ..ErasurePlace::default()
         };
         let places = [node(1, false), node(4, true), node(2, false)];
-        assert!(matches!(resolve_place(Phrase("node"), "centro", &places[..2]), Ok(Place::NodeId(1))));
-        assert!(matches!(resolve_place(Phrase("node"), "centro", &places), Err(Failure::AmbiguousId { .. })));
-        assert!(matches!(resolve_place(Phrase("disk"), "centro", &places), Err(Failure::NotFound { .. })));
+        assert!(matches!(resolve_node_or_copy(Phrase("node"), "centro", &places[..2]), Ok(Place::NodeId(1))));
+        assert!(matches!(resolve_node_or_copy(Phrase("node"), "centro", &places), Err(Failure::AmbiguousId { .. })));
+        assert!(matches!(resolve_node_or_copy(Phrase("disk"), "centro", &places), Err(Failure::NotFound { .. })));
     }
 }

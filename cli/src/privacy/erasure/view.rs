@@ -14,7 +14,7 @@ use plantao_proto::public::v1::{
 };
 use plantao_text::Phrase;
 
-fn basis(erasure: &Erasure) -> (&'static str, Phrase) {
+fn basis_names(erasure: &Erasure) -> (&'static str, Phrase) {
     match erasure.basis() {
         ErasureBasis::Expired => ("expired", Phrase("erasure-expired")),
         ErasureBasis::Request => ("request", Phrase("erasure-requested")),
@@ -24,7 +24,7 @@ fn basis(erasure: &Erasure) -> (&'static str, Phrase) {
     }
 }
 
-fn stage(erasure: &Erasure) -> (&'static str, Phrase) {
+fn stage_names(erasure: &Erasure) -> (&'static str, Phrase) {
     match erasure.stage() {
         ErasureStage::AwaitsOfficer => ("awaits_officer", Phrase("erasure-awaits-officer")),
         ErasureStage::AwaitsManager => ("awaits_manager", Phrase("erasure-awaits-manager")),
@@ -35,7 +35,7 @@ fn stage(erasure: &Erasure) -> (&'static str, Phrase) {
     }
 }
 
-fn interruption(erasure: &Erasure) -> Option<(&'static str, Phrase)> {
+fn interruption_names(erasure: &Erasure) -> Option<(&'static str, Phrase)> {
     Some(match erasure.interruption() {
         ErasureInterruption::Unspecified => return None,
         ErasureInterruption::Person => ("person", Phrase("erasure-by-person")),
@@ -47,7 +47,7 @@ fn interruption(erasure: &Erasure) -> Option<(&'static str, Phrase)> {
 }
 
 /// The JSON value and the word for a kind of place.
-pub(crate) fn place_kind(kind: PlaceKind) -> (&'static str, Phrase) {
+pub(crate) fn place_kind_names(kind: PlaceKind) -> (&'static str, Phrase) {
     match kind {
         PlaceKind::Node => ("node", Phrase("node")),
         PlaceKind::Bucket => ("bucket", Phrase("erasure-bucket")),
@@ -55,7 +55,7 @@ pub(crate) fn place_kind(kind: PlaceKind) -> (&'static str, Phrase) {
     }
 }
 
-fn place_state(place: &ErasurePlace) -> (&'static str, Phrase, Tone) {
+fn place_state_names(place: &ErasurePlace) -> (&'static str, Phrase, Tone) {
     match place.state() {
         PlaceState::Clean => ("clean", Phrase("erasure-clean"), Tone::Good),
         PlaceState::Destroyed => ("destroyed", Phrase("erasure-destroyed"), Tone::Plain),
@@ -76,23 +76,28 @@ pub(crate) fn yes_or_no(lang: Lang, yes: bool) -> Cell {
 fn to_json(erasure: &Erasure) -> Object {
     object! {
         number: u32 = erasure.number,
-        basis: &str = basis(erasure).0,
-        stage: &str = stage(erasure).0,
+        basis: &str = basis_names(erasure).0,
+        stage: &str = stage_names(erasure).0,
         patient_ids: Vec<String> = erasure.patients.iter().map(|one| ids::format_id(&one.patient_id)).collect(),
         opened_at: Option<String> = rfc3339_if_set(erasure.opened_ms),
         confirmed_at: Option<String> = rfc3339_if_set(erasure.confirmed_ms),
         minutes_left: u64 = erasure.minutes_left,
         awaited_units: &[String] = &erasure.awaited_units,
         ended_at: Option<String> = rfc3339_if_set(erasure.ended_ms),
-        interruption: Option<&str> = interruption(erasure).map(|(key, _)| key),
+        interruption: Option<&str> = interruption_names(erasure).map(|(key, _)| key),
         sources: &[String] = &erasure.sources,
     }
 }
 
-pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, privacy: &GetPrivacyResponse, all: &[Erasure]) -> Report {
+pub(super) fn list_report(
+    reader: &Formatter<'_>,
+    as_of: Option<&AsOf>,
+    privacy: &GetPrivacyResponse,
+    all: &[Erasure],
+) -> Report {
     let lang = reader.lang;
     let row = |erasure: &Erasure| {
-        let state = match (lang.word(stage(erasure).1), interruption(erasure)) {
+        let state = match (lang.word(stage_names(erasure).1), interruption_names(erasure)) {
             (state, Some((_, why))) => format!("{state}: {}", lang.word(why)),
             (state, None) if erasure.stage() == ErasureStage::Waiting && erasure.minutes_left > 0 => {
                 format!("{state}: {}", format_wait(erasure.minutes_left))
@@ -103,7 +108,7 @@ pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, privacy: &GetPriva
             [erasure.opened_ms, erasure.ended_ms].map(|ms| reader.zone.format_minute_if_set(ms, lang));
         let number = erasure.number.to_string();
         let count = erasure.patients.len().to_string();
-        [number, opened, lang.word(basis(erasure).1).to_owned(), count, state, ended].map(Cell::from).into()
+        [number, opened, lang.word(basis_names(erasure).1).to_owned(), count, state, ended].map(Cell::from).into()
     };
     let columns = vec![
         Column::number(Phrase("erasure-erasure")),
@@ -120,7 +125,7 @@ pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, privacy: &GetPriva
     let head = object! {
         erased_keys: u64 = privacy.erased_keys,
         list_unchecked: bool = privacy.list_unchecked,
-        ..list_head(at),
+        ..list_head(as_of),
     };
     Report {
         kind: "erasures",
@@ -130,12 +135,16 @@ pub(super) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, privacy: &GetPriva
     }
 }
 
-pub(super) fn report(reader: &Formatter<'_>, signed: &GetErasureReportResponse, files: Option<&[String; 3]>) -> Report {
+pub(super) fn erasure_report(
+    reader: &Formatter<'_>,
+    signed: &GetErasureReportResponse,
+    files: Option<&[String; 3]>,
+) -> Report {
     let lang = reader.lang;
     let row = |place: &ErasurePlace| {
-        let (_, state, tone) = place_state(place);
+        let (_, state, tone) = place_state_names(place);
         vec![
-            lang.word(place_kind(place.kind()).1).into(),
+            lang.word(place_kind_names(place.kind()).1).into(),
             place.label.as_str().into(),
             place_id(place).into(),
             yes_or_no(lang, place.in_use),
@@ -153,10 +162,10 @@ pub(super) fn report(reader: &Formatter<'_>, signed: &GetErasureReportResponse, 
     ];
     let place = |place: &ErasurePlace| {
         object! {
-            kind: &str = place_kind(place.kind()).0,
+            kind: &str = place_kind_names(place.kind()).0,
             id: String = place_id(place),
             name: &str = &place.name,
-            state: &str = place_state(place).0,
+            state: &str = place_state_names(place).0,
             since: Option<String> = rfc3339_if_set(place.since_ms),
             in_use: bool = place.in_use,
             chunks_left: u64 = place.chunks_left,
@@ -301,7 +310,12 @@ pub(crate) mod samples {
         let interruption = ErasureInterruption::Hold.into();
         let cancelled = Erasure { interruption, ended_ms: SAMPLE_TIME_MS, ..erasure(2, ErasureStage::Cancelled) };
         let privacy = GetPrivacyResponse { erased_keys: 1, list_unchecked: true, ..GetPrivacyResponse::default() };
-        list(&Formatter { lang, zone: &zone() }, Some(&sample_as_of()), &privacy, &[waiting, cancelled, erased()])
+        list_report(
+            &Formatter { lang, zone: &zone() },
+            Some(&sample_as_of()),
+            &privacy,
+            &[waiting, cancelled, erased()],
+        )
     }
 
     pub(crate) fn waiting(lang: Lang) -> Report {
@@ -329,7 +343,7 @@ pub(crate) mod samples {
         let signed =
             GetErasureReportResponse { as_of, erasure, places, restored_ms: SAMPLE_TIME_MS, ..Default::default() };
         let files = ["", ".sig", ".pub"].map(|ending| format!("provas/erasure-1.json{ending}"));
-        report(&Formatter { lang, zone: &zone() }, &signed, Some(&files))
+        erasure_report(&Formatter { lang, zone: &zone() }, &signed, Some(&files))
     }
 
     pub(crate) fn list_saved(lang: Lang) -> Report {

@@ -7,7 +7,7 @@ use super::actors;
 use super::view::{PrivacyChange, SignedFiles, spreadsheet_report};
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::output::files::{NewFile, write_failure};
+use crate::output::files::{PrivateOutputFile, write_failure};
 use crate::session::Session;
 use crate::session::calls::ClusterCalls;
 use crate::session::options::WriteOptions;
@@ -43,7 +43,7 @@ pub(super) enum IncidentCommand {
         #[command(flatten)]
         entry: EntryArgs,
         #[arg(long, value_name = "PHASE", help = "help-privacy-incident-note-phase")]
-        phase: Phase,
+        phase: PhaseArg,
     },
     #[command(about = "help-privacy-incident-scope")]
     Scope {
@@ -64,7 +64,7 @@ pub(super) enum IncidentCommand {
         #[command(flatten)]
         entry: EntryArgs,
         #[arg(requires_if("no-notice", "text"), help = "help-privacy-incident-decide-decision")]
-        decision: Decision,
+        decision: DecisionArg,
         #[arg(long, value_name = "TIME", help = "help-privacy-incident-decide-at")]
         at: Option<String>,
     },
@@ -87,7 +87,7 @@ pub(super) enum IncidentCommand {
         #[arg(help = "help-privacy-incident-entry-number")]
         number: u32,
         #[arg(help = "help-privacy-incident-draft-recipient")]
-        recipient: Option<Recipient>,
+        recipient: Option<RecipientArg>,
         #[arg(long, value_name = "DIR", help = "help-privacy-incident-draft-out")]
         out: Option<PathBuf>,
     },
@@ -141,7 +141,7 @@ pub(super) struct ScopeArgs {
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
-pub(super) enum Phase {
+pub(super) enum PhaseArg {
     Identification,
     Assessment,
     Containment,
@@ -151,7 +151,7 @@ pub(super) enum Phase {
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
-pub(super) enum Decision {
+pub(super) enum DecisionArg {
     #[value(name = "authority-told")]
     RegulatorNotified,
     #[value(name = "authority-told-in-part")]
@@ -163,14 +163,14 @@ pub(super) enum Decision {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub(super) enum Recipient {
+pub(super) enum RecipientArg {
     #[value(name = "authority")]
     Regulator,
     Patients,
     Declaration,
 }
 
-impl Phase {
+impl PhaseArg {
     fn step(self) -> Step {
         let phase = match self {
             Self::Identification => IncidentPhase::Identification,
@@ -184,7 +184,7 @@ impl Phase {
     }
 }
 
-impl Decision {
+impl DecisionArg {
     fn step(self) -> Step {
         let decision = match self {
             Self::RegulatorNotified => IncidentDecision::AuthorityTold,
@@ -205,19 +205,27 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
     let (action, entry, step) = match command {
         IncidentCommand::List => {
             let (at, incidents) = cluster.incidents().await?;
-            return session.print_list(&view::list(&session.formatter(), at.as_ref(), &incidents));
+            return session.print_list(&view::list_report(&session.formatter(), at.as_ref(), &incidents));
         }
-        IncidentCommand::Open(args) => return open(args, cluster, session).await,
+        IncidentCommand::Open(args) => return open_incident(args, cluster, session).await,
         IncidentCommand::Show { number, out } => {
-            let file = read(number, cluster).await?;
+            let file = fetch_incident(number, cluster).await?;
             let known = actors::list_actors(cluster).await?;
             let files = SignedFiles::write(out.as_deref(), &format!("incident-{number}"), file.report.as_ref())?;
-            let lost = theft::lost_servers(cluster.client(), &file.theft.clone().unwrap_or_default()).await;
+            let lost = theft::fetch_lost_server_locks(cluster.client(), &file.theft.clone().unwrap_or_default()).await;
             return session.print_list(&view::file(&session.formatter(), &file, lost.as_deref(), &known, &files));
         }
-        IncidentCommand::Affected { number, to } => return affected(number, to.as_deref(), cluster, session).await,
+        IncidentCommand::Affected { number, to } => {
+            return output_affected_patients(number, to.as_deref(), cluster, session).await;
+        }
         IncidentCommand::Draft { number, recipient, out } => {
-            return draft(number, recipient, out.as_deref(), &read(number, cluster).await?, session);
+            return output_draft_notices(
+                number,
+                recipient,
+                out.as_deref(),
+                &fetch_incident(number, cluster).await?,
+                session,
+            );
         }
         IncidentCommand::Note { entry, phase } => ("incident.note", entry, phase.step()),
         IncidentCommand::Scope { entry, scope } => ("incident.scope", entry, scope.step(cluster, session).await?),
@@ -227,23 +235,23 @@ pub(super) async fn run(command: IncidentCommand, session: &Session) -> Result<E
         IncidentCommand::Decide { entry, decision, .. } => ("incident.decide", entry, decision.step()),
         IncidentCommand::Close { entry, yes } => {
             if !yes && session.may_prompt() {
-                view::omissions(session.out.lang, &read(entry.number, cluster).await?)
+                view::describe_missing_entries(session.out.lang, &fetch_incident(entry.number, cluster).await?)
                     .iter()
-                    .for_each(|line| session.advise(line));
+                    .for_each(|line| session.print_hint(line));
             }
             session.confirm_text(yes, &say!(session.out.lang, "privacy-ask-close", number = entry.number))?;
             ("incident.close", entry, Step::Decision(IncidentDecision::Closed.into()))
         }
     };
     let changed = append_entry(&entry, step, done_ms, cluster, session).await?;
-    show_change(action, entry.number, changed, cluster, session).await
+    print_change_report(action, entry.number, changed, cluster, session).await
 }
 
-async fn read(number: u32, cluster: &ClusterCalls) -> Result<v1::GetIncidentResponse, Failure> {
+async fn fetch_incident(number: u32, cluster: &ClusterCalls) -> Result<v1::GetIncidentResponse, Failure> {
     Ok(cluster.client().get_incident(v1::GetIncidentRequest { read: Some(cluster.read_options()), number }).await?)
 }
 
-async fn open(args: OpenArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
+async fn open_incident(args: OpenArgs, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
     let OpenArgs { title, known, practice, alert, write } = args;
     let known_ms = known.map_or(Ok(0), |text| session.zone.parse_past(&text))?;
     let header = session.write_header(&write)?;
@@ -251,7 +259,7 @@ async fn open(args: OpenArgs, cluster: &ClusterCalls, session: &Session) -> Resu
     let alert = alert.unwrap_or_default();
     let request = v1::OpenIncidentRequest { header: None, id, title, known_ms, practice, alert };
     let written = cluster.open_incident(&header, request).await?;
-    show_change("incident.open", written.version, written.changed, cluster, session).await
+    print_change_report("incident.open", written.version, written.changed, cluster, session).await
 }
 
 /// Appends an entry, and returns whether the incident's file changed.
@@ -282,7 +290,7 @@ async fn append_entry(
 }
 
 /// Reports a change. If the file cannot be read after the write, the command still succeeds and only omits the advice.
-async fn show_change(
+async fn print_change_report(
     action: &'static str,
     number: u32,
     changed: bool,
@@ -292,7 +300,7 @@ async fn show_change(
     let lang = session.out.lang;
     let mut next = Vec::new();
     if !session.out.format.is_json()
-        && let Ok(file) = read(number, &cluster.with_fresh_reads()).await
+        && let Ok(file) = fetch_incident(number, &cluster.with_fresh_reads()).await
         && let Some(incident) = &file.incident
     {
         next.extend(view::count_line(lang, incident).into_iter().chain(view::next_steps(lang, &file)));
@@ -314,34 +322,39 @@ impl ScopeArgs {
             });
         }
         let known = if self.actor.is_empty() { Vec::new() } else { actors::list_actors(cluster).await? };
-        let found = self.actor.iter().map(|name| actors::find(&known, name).map(|actor| actor.id.clone()));
-        let actor_ids = found.collect::<Result<_, _>>()?;
+        let matches = self.actor.iter().map(|name| actors::find_actor(&known, name).map(|actor| actor.id.clone()));
+        let actor_ids = matches.collect::<Result<_, _>>()?;
         let lost_place = self.lost.unwrap_or_default();
         Ok(Step::Scope(IncidentScope { actor_ids, from_ms, to_ms, lost_place, keys_lost: self.keys_lost }))
     }
 }
 
-async fn affected(number: u32, to: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<Exit, Failure> {
-    let file = to.map(NewFile::create).transpose()?;
+async fn output_affected_patients(
+    number: u32,
+    to: Option<&Path>,
+    cluster: &ClusterCalls,
+    session: &Session,
+) -> Result<Exit, Failure> {
+    let file = to.map(PrivateOutputFile::create).transpose()?;
     let lang = session.out.lang;
     let patients = list_affected_patients(cluster.with_timeout().client(), number).await?;
-    let Some(file) = file else { return session.print_list(&view::affected(lang, &patients)) };
+    let Some(file) = file else { return session.print_list(&view::affected_patients_report(lang, &patients)) };
     let name = file.write_and_persist(spreadsheets::affected_patients_csv(&patients).as_bytes())?;
     session.print_list(&spreadsheet_report(lang, &name, patients.len(), say!(lang, "privacy-sheet-has-contacts")))
 }
 
-fn draft(
+fn output_draft_notices(
     number: u32,
-    only: Option<Recipient>,
+    only: Option<RecipientArg>,
     out: Option<&Path>,
     file: &v1::GetIncidentResponse,
     session: &Session,
 ) -> Result<Exit, Failure> {
     let files = SignedFiles::write(out, &format!("incident-{number}"), file.report.as_ref())?;
     let all = [
-        (Recipient::Regulator, "authority", &file.authority_draft),
-        (Recipient::Patients, "patients", &file.patients_draft),
-        (Recipient::Declaration, "declaration", &file.declaration_draft),
+        (RecipientArg::Regulator, "authority", &file.authority_draft),
+        (RecipientArg::Patients, "patients", &file.patients_draft),
+        (RecipientArg::Declaration, "declaration", &file.declaration_draft),
     ];
     let mut drafts = Vec::new();
     for (_, recipient, text) in
@@ -355,12 +368,12 @@ fn draft(
         if let Some(path) = &path {
             std::fs::write(path, text).map_err(write_failure(path))?;
         }
-        drafts.push(view::Draft { recipient, text, file: path.map(|path| path.display().to_string()) });
+        drafts.push(view::NoticeDraft { recipient, text, file: path.map(|path| path.display().to_string()) });
     }
     let lang = session.out.lang;
     let is_practice = file.incident.as_ref().is_some_and(|incident| incident.practice);
-    session.out.print_report(&view::drafts(lang, &drafts, &files))?;
-    session.advise(&if is_practice {
+    session.out.print_report(&view::drafts_report(lang, &drafts, &files))?;
+    session.print_hint(&if is_practice {
         say!(lang, "privacy-practice-sends-nothing")
     } else {
         say!(lang, "privacy-drafts-are-not-sent")

@@ -4,12 +4,12 @@ use crate::output::Formatter;
 use crate::privacy::inventory::lock_word;
 use crate::time::rfc3339_if_set;
 use plantao_json::{Object, object};
-use plantao_privacy::theft::findings;
+use plantao_privacy::theft::theft_findings;
 use plantao_proto::public::v1::{ComputerLock, DoorVisit, LockVerdict, Theft};
 
-pub(super) fn lines(reader: &Formatter<'_>, theft: &Theft, lost: Option<&[ComputerLock]>) -> Vec<String> {
+pub(super) fn theft_lines(reader: &Formatter<'_>, theft: &Theft, lost: Option<&[ComputerLock]>) -> Vec<String> {
     let mut lines = Vec::new();
-    for finding in findings(reader.lang, theft, lost, &|ms| reader.zone.format_minute(ms, reader.lang)) {
+    for finding in theft_findings(reader.lang, theft, lost, &|ms| reader.zone.format_minute(ms, reader.lang)) {
         lines.push(finding.answer);
         lines.extend(finding.events.iter().chain(&finding.remarks).map(|line| format!("    {line}")));
     }

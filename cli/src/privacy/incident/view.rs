@@ -16,7 +16,7 @@ use plantao_proto::public::v1::{
 };
 use plantao_text::Phrase;
 
-fn phase(wire: i32) -> (&'static str, Phrase) {
+fn phase_names(wire: i32) -> (&'static str, Phrase) {
     match IncidentPhase::try_from(wire).unwrap_or_default() {
         IncidentPhase::Identification => ("identification", Phrase("privacy-identification")),
         IncidentPhase::Assessment => ("assessment", Phrase("privacy-assessment")),
@@ -30,10 +30,10 @@ fn phase(wire: i32) -> (&'static str, Phrase) {
 
 /// A file without a note is still in its first phase.
 fn current_phase(incident: &Incident) -> (&'static str, Phrase) {
-    phase(incident.phase.max(IncidentPhase::Identification.into()))
+    phase_names(incident.phase.max(IncidentPhase::Identification.into()))
 }
 
-fn decision(wire: i32) -> (&'static str, Phrase) {
+fn decision_names(wire: i32) -> (&'static str, Phrase) {
     match IncidentDecision::try_from(wire).unwrap_or_default() {
         IncidentDecision::AuthorityTold => ("authority_told", Phrase("privacy-authority-told")),
         IncidentDecision::AuthorityToldInPart => ("authority_told_in_part", Phrase("privacy-authority-told-in-part")),
@@ -128,21 +128,21 @@ fn to_json(incident: &Incident) -> Object {
 }
 
 /// Lists the legally required entries that are missing. They can still be added after the file is closed.
-pub(super) fn omissions(lang: Lang, file: &GetIncidentResponse) -> Vec<String> {
+pub(super) fn describe_missing_entries(lang: Lang, file: &GetIncidentResponse) -> Vec<String> {
     let Some(Incident { number, declaration_due_day, .. }) = &file.incident else { return Vec::new() };
     let declaration = if_set(declaration_due_day.as_str())
         .map(|due| say!(lang, "privacy-next-declaration", day = format_day(lang, due), number));
     let notes = file
         .missing
         .iter()
-        .map(|wire| phase(*wire))
+        .map(|wire| phase_names(*wire))
         .map(|(key, word)| say!(lang, "privacy-record-lacks", what = lang.word(word), number, phase = key));
     declaration.into_iter().chain(notes).collect()
 }
 
 pub(super) fn next_steps(lang: Lang, file: &GetIncidentResponse) -> Vec<String> {
     let incident = file.incident.clone().unwrap_or_default();
-    let omissions = omissions(lang, file);
+    let omissions = describe_missing_entries(lang, file);
     let number = incident.number;
     let mut lines = Vec::new();
     if incident.closed_ms != 0 {
@@ -163,7 +163,7 @@ pub(super) fn next_steps(lang: Lang, file: &GetIncidentResponse) -> Vec<String> 
     lines
 }
 
-pub(in crate::privacy) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, incidents: &[Incident]) -> Report {
+pub(in crate::privacy) fn list_report(reader: &Formatter<'_>, as_of: Option<&AsOf>, incidents: &[Incident]) -> Report {
     let lang = reader.lang;
     let row = |incident: &Incident| {
         vec![
@@ -187,7 +187,7 @@ pub(in crate::privacy) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, incide
     ];
     Report {
         kind: "incidents",
-        head: list_head(at),
+        head: list_head(as_of),
         items: Items::Many("incidents", incidents.iter().map(to_json).collect()),
         table: Table::new(columns, incidents.iter().map(row).collect()),
     }
@@ -195,9 +195,9 @@ pub(in crate::privacy) fn list(reader: &Formatter<'_>, at: Option<&AsOf>, incide
 
 fn entry_json(entry: &IncidentEntry) -> Object {
     let step = entry.step.as_ref().map(|step| match step {
-        Step::Phase(wire) => object! { phase: &str = phase(*wire).0 },
+        Step::Phase(wire) => object! { phase: &str = phase_names(*wire).0 },
         Step::Decision(wire) => {
-            object! { decision: &str = decision(*wire).0, done_at: Option<String> = rfc3339_if_set(entry.done_ms) }
+            object! { decision: &str = decision_names(*wire).0, done_at: Option<String> = rfc3339_if_set(entry.done_ms) }
         }
         Step::KnownMs(ms) => object! { known_at: Option<String> = rfc3339_if_set(*ms) },
         Step::Scope(scope) => {
@@ -211,11 +211,11 @@ fn entry_json(entry: &IncidentEntry) -> Object {
 fn entry_lines(reader: &Formatter<'_>, entry: &IncidentEntry, known: &[KnownActor]) -> Vec<String> {
     let lang = reader.lang;
     let step = match &entry.step {
-        Some(Step::Phase(wire)) => lang.word(phase(*wire).1).to_owned(),
+        Some(Step::Phase(wire)) => lang.word(phase_names(*wire).1).to_owned(),
         Some(Step::Decision(wire)) if entry.done_ms != 0 => {
-            format!("{}: {}", lang.word(decision(*wire).1), reader.zone.format_minute(entry.done_ms, lang))
+            format!("{}: {}", lang.word(decision_names(*wire).1), reader.zone.format_minute(entry.done_ms, lang))
         }
-        Some(Step::Decision(wire)) => lang.word(decision(*wire).1).to_owned(),
+        Some(Step::Decision(wire)) => lang.word(decision_names(*wire).1).to_owned(),
         Some(Step::KnownMs(ms)) => {
             format!("{}: {}", lang.word(Phrase("privacy-known")), reader.zone.format_minute(*ms, lang))
         }
@@ -259,12 +259,12 @@ pub(in crate::privacy) fn file(
     let mut fields: Vec<(Phrase, Cell)> = given.map(|(word, text)| (word, text.into())).collect();
     fields.push((Phrase("state"), state(lang, incident)));
     let history: Vec<String> = file.entries.iter().flat_map(|entry| entry_lines(reader, entry, known)).collect();
-    let advice: Vec<String> = next_steps(lang, file).into_iter().chain(files.advice(lang)).collect();
-    let findings = file.theft.iter().flat_map(|theft| theft_view::lines(reader, theft, lost)).collect();
+    let advice: Vec<String> = next_steps(lang, file).into_iter().chain(files.verify_hint(lang)).collect();
+    let findings = file.theft.iter().flat_map(|theft| theft_view::theft_lines(reader, theft, lost)).collect();
     let theft = file.theft.as_ref().map(|theft| theft_view::to_json(theft, lost));
     let parts = [findings, history, advice].into_iter().filter(|lines| !lines.is_empty());
     let footer = parts.flat_map(|lines| std::iter::once(String::new()).chain(lines)).collect();
-    let missing = Vec::from_iter(file.missing.iter().map(|wire| phase(*wire).0));
+    let missing = Vec::from_iter(file.missing.iter().map(|wire| phase_names(*wire).0));
     let entries: Vec<Object> = file.entries.iter().map(entry_json).collect();
     Report {
         kind: "incident",
@@ -283,7 +283,7 @@ pub(in crate::privacy) fn file(
     }
 }
 
-pub(in crate::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]) -> Report {
+pub(in crate::privacy) fn affected_patients_report(lang: Lang, patients: &[AffectedPatient]) -> Report {
     let row = |patient: &AffectedPatient| {
         let born = format_birth_date(&patient.birth_date, lang);
         let phones = patient.phones.join(", ");
@@ -321,7 +321,7 @@ pub(in crate::privacy) fn affected(lang: Lang, patients: &[AffectedPatient]) -> 
 }
 
 /// The draft of one notice.
-pub(in crate::privacy) struct Draft<'a> {
+pub(in crate::privacy) struct NoticeDraft<'a> {
     pub(in crate::privacy) recipient: &'static str,
     pub(in crate::privacy) text: &'a str,
     /// The path of the written draft, if `--out` was given.
@@ -329,12 +329,12 @@ pub(in crate::privacy) struct Draft<'a> {
 }
 
 /// Reports the drafts. People see the texts themselves, or the paths of the files that hold them.
-pub(in crate::privacy) fn drafts(lang: Lang, drafts: &[Draft<'_>], files: &SignedFiles) -> Report {
+pub(in crate::privacy) fn drafts_report(lang: Lang, drafts: &[NoticeDraft<'_>], files: &SignedFiles) -> Report {
     let written = drafts.iter().filter_map(|draft| Some((Phrase("file"), draft.file.clone()?.into())));
     let shown: Vec<&str> =
         drafts.iter().filter(|draft| draft.file.is_none()).map(|draft| draft.text.trim_end()).collect();
-    let footer = shown.join("\n\n-----\n\n").lines().map(str::to_owned).chain(files.advice(lang)).collect();
-    let value = |draft: &Draft<'_>| {
+    let footer = shown.join("\n\n-----\n\n").lines().map(str::to_owned).chain(files.verify_hint(lang)).collect();
+    let value = |draft: &NoticeDraft<'_>| {
         object! {
             recipient: &str = draft.recipient,
             text: &str = draft.text,

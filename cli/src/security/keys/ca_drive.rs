@@ -5,7 +5,7 @@ use super::recovery_key;
 use super::recovery_key::RootKeyUnits;
 use crate::certificates::operator_certificate;
 use crate::failure::Failure;
-use crate::session::context::file_failure;
+use crate::session::context::contexts_file_failure;
 use crate::session::{Session, context};
 use crate::{input, time};
 use plantao_client::{AdminNode, Cluster};
@@ -13,7 +13,7 @@ use plantao_messages::say;
 use plantao_net::config::Contexts;
 use plantao_net::pki;
 use plantao_net::pki::{
-    CertificateAuthority, CertificateTerms, IssuedRecord, PROGRAM_LIFETIME, Passphrase, Predecessor, Request,
+    CertificateAuthority, CertificateTerms, FormerCa, IssuedCertificate, LeafSpec, PROGRAM_LIFETIME, Passphrase,
 };
 use plantao_net::transport::Fingerprint;
 use plantao_proto::admin::v1::{CallingPage, GetCertificateRequest, GetCertificateResponse, KnownCertificate};
@@ -59,7 +59,7 @@ pub(super) async fn update_ca(
     session: &Session,
 ) -> Result<CaDriveState, Failure> {
     let is_lost = matches!(cause, RotationCause::PaperLost | RotationCause::StickLost);
-    let context = context::resolve(&session.global)?.context;
+    let context = context::resolve_context(&session.global)?.context;
     let known = given.map(Path::to_owned).or(context.ca_directory);
     if let Some(directory) = known.as_deref().filter(|directory| holds_ca(directory)) {
         let ca = CertificateAuthority::open(directory)?;
@@ -70,7 +70,7 @@ pub(super) async fn update_ca(
         if !ca.is_protected() {
             return Ok(CaDriveState::Unprotected(directory.to_owned()));
         }
-        if let Some(ca_drive) = reencrypt(&ca, cause, &mut recovery_keys, units, session).await? {
+        if let Some(ca_drive) = reencrypt_ca(&ca, cause, &mut recovery_keys, units, session).await? {
             return Ok(ca_drive);
         }
     }
@@ -86,14 +86,19 @@ pub(super) async fn update_ca(
     if empty.as_os_str().is_empty() {
         return Ok(CaDriveState::Missing);
     }
-    let new = recovery_keys.checked_new_key(units, session).await?;
+    let new = recovery_keys.read_checked_new_key(units, session).await?;
     let (cluster, nodes) = fetch_node_certificates(session).await?;
-    let ca = CertificateAuthority::create_successor(&predecessor(&nodes, session)?, &empty, new, SystemTime::now())?;
+    let ca =
+        CertificateAuthority::create_successor(&describe_former_ca(&nodes, session)?, &empty, new, SystemTime::now())?;
     adopt_certificates(&ca, &cluster, &nodes, session).await
 }
 
 impl RecoveryKeys<'_> {
-    async fn checked_new_key(&mut self, units: &RootKeyUnits<'_>, session: &Session) -> Result<Passphrase, Failure> {
+    async fn read_checked_new_key(
+        &mut self,
+        units: &RootKeyUnits<'_>,
+        session: &Session,
+    ) -> Result<Passphrase, Failure> {
         let new = match self.new.take() {
             Some(new) => new,
             None => units.read_checked_key(self.new_file, &say!(session.out.lang, "keys-ask-new"), None).await?,
@@ -103,19 +108,22 @@ impl RecoveryKeys<'_> {
 }
 
 /// Re-encrypts the CA. Returns `None` if that needs the former recovery key, and the operator does not have it.
-async fn reencrypt(
+async fn reencrypt_ca(
     ca: &CertificateAuthority,
     cause: RotationCause,
     recovery_keys: &mut RecoveryKeys<'_>,
     units: &RootKeyUnits<'_>,
     session: &Session,
 ) -> Result<Option<CaDriveState>, Failure> {
-    let new = recovery_keys.checked_new_key(units, session).await?;
+    let new = recovery_keys.read_checked_new_key(units, session).await?;
     let changed = match ca.change_passphrase(recovery_keys.former.as_deref().map(Passphrase::new).as_ref(), &new) {
         Err(pki::Error::Locked) if cause == RotationCause::PaperLost || !session.may_prompt() => return Ok(None),
         Err(pki::Error::Locked) => {
-            let former =
-                Passphrase::new(&recovery_key::read(None, &say!(session.out.lang, "keys-ask-former"), session)?);
+            let former = Passphrase::new(&recovery_key::read_recovery_key(
+                None,
+                &say!(session.out.lang, "keys-ask-former"),
+                session,
+            )?);
             ca.change_passphrase(Some(&former), &new)?
         }
         changed => changed?,
@@ -137,19 +145,20 @@ fn holds_ca(directory: &Path) -> bool {
 async fn fetch_node_certificates(
     session: &Session,
 ) -> Result<(Cluster, Vec<(AdminNode, GetCertificateResponse)>), Failure> {
-    let (cluster, _) = session.admin()?;
+    let (cluster, _) = session.admin_cluster()?;
     let nodes = Session::admin_nodes(&cluster);
-    let asked = futures_util::future::join_all(nodes.iter().map(|node| node.get_certificate(GetCertificateRequest {})));
-    let answers = asked.await;
+    let results =
+        futures_util::future::join_all(nodes.iter().map(|node| node.get_certificate(GetCertificateRequest {})));
+    let answers = results.await;
     let nodes: Vec<_> =
         nodes.into_iter().zip(answers).filter_map(|(node, answer)| Some((node, answer.ok()?))).collect();
     if nodes.is_empty() { Err(Failure::NoLeader) } else { Ok((cluster, nodes)) }
 }
 
-fn predecessor(nodes: &[(AdminNode, GetCertificateResponse)], session: &Session) -> Result<Predecessor, Failure> {
-    let context = context::resolve(&session.global)?.context;
+fn describe_former_ca(nodes: &[(AdminNode, GetCertificateResponse)], session: &Session) -> Result<FormerCa, Failure> {
+    let context = context::resolve_context(&session.global)?.context;
     let shown = || nodes.iter().map(|(_, shown)| shown);
-    Ok(Predecessor {
+    Ok(FormerCa {
         cluster: context.cluster.parse().map_err(|_| Failure::NoContext { missing: "--cluster" })?,
         roots_pem: std::fs::read(&context.ca).map_err(|source| Failure::ReadFile { path: context.ca, source })?,
         trusted: shown().flat_map(|one| &one.trusted_roots).filter_map(|root| Fingerprint::from_bytes(root)).collect(),
@@ -168,14 +177,14 @@ async fn adopt_certificates(
     for (node, shown) in nodes {
         let marks = records.iter().find(|record| record.serial == shown.serial).map(|record| record.marks.clone());
         records.retain(|record| record.serial != shown.serial);
-        records.push(IssuedRecord {
+        records.push(IssuedCertificate {
             not_before: shown.not_before_ms / 1_000,
             ..to_issued_record(&shown.serial, &shown.identity, shown.not_after_ms, marks.unwrap_or_default())
         });
-        let identity = Request::for_web_app(ca.cluster(), shown.node_id).identity.to_string();
+        let identity = LeafSpec::for_web_app(ca.cluster(), shown.node_id).identity.to_string();
         record_web_app_fingerprint(&mut records, &identity, &node.list_pages().await.unwrap_or_default().pages);
     }
-    ca.adopt(records, SystemTime::now())?;
+    ca.adopt_certificates(records, SystemTime::now())?;
     if operator_certificate::managed_context(session).is_some() {
         save_ca_directory(ca.directory(), session)?;
     }
@@ -183,10 +192,10 @@ async fn adopt_certificates(
 }
 
 /// Builds a CA record from the cluster's data, which has neither a certificate's start date nor its fingerprint.
-fn to_issued_record(serial: &str, identity: &str, not_after_ms: i64, marks: String) -> IssuedRecord {
+fn to_issued_record(serial: &str, identity: &str, not_after_ms: i64, marks: String) -> IssuedCertificate {
     let not_after = not_after_ms / 1_000;
     let life = i64::try_from(PROGRAM_LIFETIME.as_secs()).unwrap_or(0);
-    IssuedRecord {
+    IssuedCertificate {
         serial: serial.to_owned(),
         identity: identity.to_owned(),
         names: Vec::new(),
@@ -199,7 +208,7 @@ fn to_issued_record(serial: &str, identity: &str, not_after_ms: i64, marks: Stri
     }
 }
 
-fn certificates_in_use(known: &[KnownCertificate], now_ms: i64) -> Vec<IssuedRecord> {
+fn certificates_in_use(known: &[KnownCertificate], now_ms: i64) -> Vec<IssuedCertificate> {
     let runs = known.iter().filter(|known| known.revoked_ms.is_none() && known.lease_days_left != Some(0));
     let valid = runs.filter_map(|known| known.certificate.as_ref()).filter(|one| one.not_after_ms >= now_ms);
     let marks = |leased| if leased { CertificateTerms::leased().marks.to_string() } else { String::new() };
@@ -208,7 +217,7 @@ fn certificates_in_use(known: &[KnownCertificate], now_ms: i64) -> Vec<IssuedRec
 
 /// Records a web app's fingerprint, without which a root rotation does not renew its certificate. If two certificates claim the
 /// same identity, one may be forged, so neither is recorded.
-fn record_web_app_fingerprint(records: &mut [IssuedRecord], identity: &str, calling: &[CallingPage]) {
+fn record_web_app_fingerprint(records: &mut [IssuedCertificate], identity: &str, calling: &[CallingPage]) {
     let own: Vec<&CallingPage> = calling.iter().filter(|web_app| web_app.identity == identity).collect();
     let record = records.iter_mut().find(|record| record.identity == identity);
     if let ([web_app], Some(record)) = (&own[..], record) {
@@ -219,12 +228,13 @@ fn record_web_app_fingerprint(records: &mut [IssuedRecord], identity: &str, call
 
 fn save_ca_directory(directory: &Path, session: &Session) -> Result<(), Failure> {
     let path = context::contexts_path(&session.global)?;
-    let mut contexts = Contexts::load(&path).map_err(|error| file_failure(&error))?;
-    let (used, _) = contexts.get(session.global.context.as_deref(), &path).map_err(|error| file_failure(&error))?;
-    if let Some(kept) = contexts.contexts.get_mut(&used) {
-        kept.ca_directory = std::path::absolute(directory).ok();
+    let mut contexts = Contexts::load(&path).map_err(|error| contexts_file_failure(&error))?;
+    let (used, _) =
+        contexts.get(session.global.context.as_deref(), &path).map_err(|error| contexts_file_failure(&error))?;
+    if let Some(stored) = contexts.contexts.get_mut(&used) {
+        stored.ca_directory = std::path::absolute(directory).ok();
     }
-    contexts.save(&path).map_err(|error| file_failure(&error))
+    contexts.save(&path).map_err(|error| contexts_file_failure(&error))
 }
 
 #[cfg(test)]

@@ -45,11 +45,11 @@ pub(crate) async fn run(command: KeysCommand, session: &Session) -> Result<Exit,
     match command {
         KeysCommand::Rotate(args) => return Box::pin(rotate::run(&args, &cluster, session)).await,
         KeysCommand::Status => {}
-        KeysCommand::Cancel { yes } => match fetch_keys(&cluster).await?.rotation.filter(is_before_switch) {
+        KeysCommand::Cancel { yes } => match fetch_keys(&cluster).await?.rotation.filter(is_before_key_switch) {
             Some(rotation) => {
                 session
                     .confirm_text(yes, &say!(session.out.lang, "keys-ask-cancel", id = view::short_id(&rotation)))?;
-                cancel(&rotation, &cluster, session).await?;
+                cancel_rotation(&rotation, &cluster, session).await?;
             }
             None => return Err(Failure::NoRotation),
         },
@@ -57,10 +57,10 @@ pub(crate) async fn run(command: KeysCommand, session: &Session) -> Result<Exit,
             check_recovery_key(recovery_file.as_deref(), &cluster, session).await?
         }
     }
-    session.print_list(&status(&fetch_keys(&cluster).await?, None, &cluster, session).await?)
+    session.print_list(&keys_status_report(&fetch_keys(&cluster).await?, None, &cluster, session).await?)
 }
 
-async fn status(
+async fn keys_status_report(
     keys: &Keys,
     ca_drive: Option<&CaDriveState>,
     cluster: &ClusterCalls,
@@ -68,12 +68,12 @@ async fn status(
 ) -> Result<Report, Failure> {
     let computers = computer::list_active_computers(cluster).await?.into_iter();
     let expired: Vec<String> = computers.filter(|one| one.account_expired).map(|one| one.name).collect();
-    Ok(view::status(&session.formatter(), keys, ca_drive, &expired))
+    Ok(view::status_report(&session.formatter(), keys, ca_drive, &expired))
 }
 
 async fn check_recovery_key(file: Option<&Path>, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
     let keys = fetch_keys(cluster).await?;
-    session.advise(&say!(
+    session.print_hint(&say!(
         session.out.lang,
         "keys-paper-in-use",
         name = session.formatter().recovery_key_name(keys.epoch, keys.paper_made_ms)
@@ -81,7 +81,7 @@ async fn check_recovery_key(file: Option<&Path>, cluster: &ClusterCalls, session
     RootKeyUnits::new(&keys, session)
         .read_checked_key(file, &say!(session.out.lang, "install-ask-paper"), None)
         .await?;
-    session.advise(&say!(session.out.lang, "keys-paper-fits"));
+    session.print_hint(&say!(session.out.lang, "keys-paper-fits"));
     Ok(())
 }
 
@@ -101,11 +101,11 @@ async fn fetch_keys(cluster: &ClusterCalls) -> Result<Keys, Failure> {
     Ok(cluster.privacy_state().await?.keys.unwrap_or_default())
 }
 
-async fn cancel(rotation: &Rotation, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
+async fn cancel_rotation(rotation: &Rotation, cluster: &ClusterCalls, session: &Session) -> Result<(), Failure> {
     let request = CancelRotationRequest { header: None, rotation_id: rotation.id.clone() };
     cluster.cancel_rotation(&session.write_header(&WriteOptions::default())?, request).await.map(drop)
 }
 
-fn is_before_switch(rotation: &Rotation) -> bool {
+fn is_before_key_switch(rotation: &Rotation) -> bool {
     matches!(rotation.stage(), RotationStage::AwaitsPaper | RotationStage::AwaitsManager | RotationStage::Waiting)
 }

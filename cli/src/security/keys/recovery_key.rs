@@ -35,14 +35,17 @@ impl<'a> RootKeyUnits<'a> {
     }
 
     /// Proposes a rotation to these units. The request is not retried, because a retry would conflict with its own proposal.
-    pub(super) async fn propose(&self, request: ProposeRotationRequest) -> Result<ProposeRotationResponse, Failure> {
+    pub(super) async fn propose_rotation(
+        &self,
+        request: ProposeRotationRequest,
+    ) -> Result<ProposeRotationResponse, Failure> {
         let request = ProposeRotationRequest { units: self.node_ids.clone(), ..request };
         let node = self.choose_unit(Instant::now() + self.session.timeout()).await?;
         node.propose_rotation(request).await.map_err(Failure::from_admin_error)
     }
 
     /// Has a unit check the recovery key of the `proposed` rotation, or else the current recovery key.
-    pub(super) async fn check(&self, recovery_key: &str, proposed: Option<&[u8]>) -> Result<(), Failure> {
+    pub(super) async fn check_recovery_key(&self, recovery_key: &str, proposed: Option<&[u8]>) -> Result<(), Failure> {
         let rotation_id = proposed.unwrap_or_default().to_vec().into();
         let confirm_person_id = self.person_to_confirm.map(Id::to_wire).unwrap_or_default();
         let request = CheckPaperRequest { paper: recovery_key.to_owned(), rotation_id, confirm_person_id };
@@ -59,7 +62,7 @@ impl<'a> RootKeyUnits<'a> {
         }
     }
 
-    /// Reads a recovery key that passes [`Self::check`], from the file or the terminal.
+    /// Reads a recovery key that passes [`Self::check_recovery_key`], from the file or the terminal.
     pub(super) async fn read_checked_key(
         &self,
         file: Option<&Path>,
@@ -68,8 +71,8 @@ impl<'a> RootKeyUnits<'a> {
     ) -> Result<String, Failure> {
         let mut tries = 1;
         loop {
-            let recovery_key = read(file, question, self.session)?;
-            match self.check(&recovery_key, proposed).await {
+            let recovery_key = read_recovery_key(file, question, self.session)?;
+            match self.check_recovery_key(&recovery_key, proposed).await {
                 Err(failure) if file.is_none() && is_wrong_recovery_key(&failure) && tries < TRIES_MAX => {
                     self.session.out.print_stderr(&say!(self.session.out.lang, "keys-does-not-fit"));
                     tries += 1;
@@ -81,11 +84,11 @@ impl<'a> RootKeyUnits<'a> {
 
     /// Chooses the most up-to-date unit with the root key. Retries, because a unit may briefly lack the key after a switch.
     async fn choose_unit(&self, until: Instant) -> Result<AdminNode, Failure> {
-        let nodes = Session::admin_nodes(&self.session.admin()?.0);
+        let nodes = Session::admin_nodes(&self.session.admin_cluster()?.0);
         loop {
-            let asked = join_all(nodes.iter().map(AdminNode::get_status)).await;
-            let answered = nodes.iter().zip(asked).filter_map(|(node, status)| Some((node, status.ok()?)));
-            let keyed = answered.filter(|(_, status)| status.unsealed && self.node_ids.contains(&status.node_id));
+            let results = join_all(nodes.iter().map(AdminNode::get_status)).await;
+            let answering = nodes.iter().zip(results).filter_map(|(node, status)| Some((node, status.ok()?)));
+            let keyed = answering.filter(|(_, status)| status.unsealed && self.node_ids.contains(&status.node_id));
             if let Some((node, _)) = keyed.max_by_key(|(_, status)| (status.leader_id != 0, status.applied_index)) {
                 return Ok(node.clone());
             }
@@ -102,7 +105,7 @@ pub(super) fn is_wrong_recovery_key(failure: &Failure) -> bool {
 }
 
 /// Reads a recovery key from the file, or else from the terminal. Refuses an empty file, which a node would take for a lost key.
-pub(super) fn read(file: Option<&Path>, question: &str, session: &Session) -> Result<String, Failure> {
+pub(super) fn read_recovery_key(file: Option<&Path>, question: &str, session: &Session) -> Result<String, Failure> {
     let field = "--recovery-file";
     let text = match file {
         Some(file) => input::read_text_file(file, RECOVERY_KEY_BYTES_MAX)?,
@@ -119,7 +122,7 @@ pub(super) fn read(file: Option<&Path>, question: &str, session: &Session) -> Re
 }
 
 /// Whether an earlier run has written a recovery key to `path`.
-pub(super) fn is_written(path: &Path) -> bool {
+pub(super) fn is_key_file_written(path: &Path) -> bool {
     path.metadata().is_ok_and(|file| file.len() > 0)
 }
 
@@ -169,9 +172,9 @@ mod tests {
         let place = tempfile::tempdir().unwrap();
         let path = place.path().join("paper");
         std::fs::write(&path, "").unwrap();
-        assert!(!is_written(&path));
+        assert!(!is_key_file_written(&path));
         NewRecoveryKeyFile::reserve(&path).unwrap().write("AAAA").unwrap();
-        assert!(is_written(&path));
+        assert!(is_key_file_written(&path));
         assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
         for taken in [&path, place.path(), Path::new("-")] {
             assert!(matches!(NewRecoveryKeyFile::reserve(taken), Err(Failure::BadValue { .. })));

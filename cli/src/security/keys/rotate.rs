@@ -7,7 +7,7 @@
 use super::ca_drive::RecoveryKeys;
 use super::recovery_key::{NewRecoveryKeyFile, RootKeyUnits};
 use super::view::short_id;
-use super::{ca_drive, cancel, fetch_keys, is_before_switch, recovery_key, status, view};
+use super::{ca_drive, cancel_rotation, fetch_keys, is_before_key_switch, keys_status_report, recovery_key, view};
 use crate::backup::computer;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -67,36 +67,42 @@ pub(super) async fn run(args: &RotateArgs, cluster: &ClusterCalls, session: &Ses
         let why = Phrase("cli-without-terminal-name-file-for-new").to_string();
         return Err(Failure::BadValue { field: "--new-recovery-file", why });
     }
-    let former = args.recovery_file.as_deref().map(|file| recovery_key::read(Some(file), "", session)).transpose()?;
+    let former = args
+        .recovery_file
+        .as_deref()
+        .map(|file| recovery_key::read_recovery_key(Some(file), "", session))
+        .transpose()?;
     let mut run = RotationRun { args, cluster, session, recovery_keys: RecoveryKeys { former, new: None, new_file } };
     let id = run.begin_or_resume(fetch_keys(cluster).await?).await?;
-    let (found, rotation) = run.wait_until_switched(&id).await?;
+    let (keys, rotation) = run.wait_until_switched(&id).await?;
     if rotation.stage() != RotationStage::Done {
-        session.out.print_report(&status(&found, None, cluster, session).await?)?;
+        session.out.print_report(&keys_status_report(&keys, None, cluster, session).await?)?;
         return Ok(Exit::GoalNotMet);
     }
-    let units = RootKeyUnits::new(&found, session);
+    let units = RootKeyUnits::new(&keys, session);
     let ca_drive =
         ca_drive::update_ca(args.dir.as_deref(), rotation.cause(), run.recovery_keys, &units, session).await?;
     if !ca_drive.needs_another_run() && ca_drive != ca_drive::CaDriveState::Unknown && !rotation.stick_checked {
         // If this fails, the reminder stays, but the rotation is still done.
-        let _ = todo::mark_done(plantao_messages::todo::CA_DRIVE, session).await;
+        let _ = todo::mark_item_done(plantao_messages::todo::CA_DRIVE, session).await;
     }
-    session.out.print_report(&status(&fetch_keys(cluster).await?, Some(&ca_drive), cluster, session).await?)?;
+    session
+        .out
+        .print_report(&keys_status_report(&fetch_keys(cluster).await?, Some(&ca_drive), cluster, session).await?)?;
     Ok(if ca_drive.needs_another_run() { Exit::GoalNotMet } else { Exit::Done })
 }
 
 impl RotationRun<'_> {
     /// Begins or resumes a rotation, and returns its id once the new recovery key has been typed back.
-    async fn begin_or_resume(&mut self, found: Keys) -> Result<Vec<u8>, Failure> {
-        let Some(rotation) = &found.rotation else { return self.begin(&found, None).await };
-        if is_before_switch(rotation) && rotation.cause() == RotationCause::NotExposed && !self.args.not_exposed {
+    async fn begin_or_resume(&mut self, keys: Keys) -> Result<Vec<u8>, Failure> {
+        let Some(rotation) = &keys.rotation else { return self.begin_rotation(&keys, None).await };
+        if is_before_key_switch(rotation) && rotation.cause() == RotationCause::NotExposed && !self.args.not_exposed {
             return Err(Failure::Other { why: say!(self.session.out.lang, "keys-only-paper-under-way") });
         }
-        let units = RootKeyUnits::new(&found, self.session);
+        let units = RootKeyUnits::new(&keys, self.session);
         match rotation.stage() {
-            RotationStage::Cancelled | RotationStage::Unspecified => return self.begin(&found, None).await,
-            RotationStage::Done if self.wants_new_rotation(rotation)? => return self.begin(&found, None).await,
+            RotationStage::Cancelled | RotationStage::Unspecified => return self.begin_rotation(&keys, None).await,
+            RotationStage::Done if self.wants_new_rotation(rotation)? => return self.begin_rotation(&keys, None).await,
             RotationStage::AwaitsPaper => {
                 if !self.ask_for_proposed_key(rotation, &units).await? {
                     self.session.out.print_stderr(&say!(
@@ -104,10 +110,10 @@ impl RotationRun<'_> {
                         "keys-starts-anew",
                         id = short_id(rotation)
                     ));
-                    return self.begin(&found, Some(rotation)).await;
+                    return self.begin_rotation(&keys, Some(rotation)).await;
                 }
             }
-            _ => self.check_new_file(rotation, &units).await?,
+            _ => self.check_new_key_file(rotation, &units).await?,
         }
         Ok(rotation.id.to_vec())
     }
@@ -119,46 +125,46 @@ impl RotationRun<'_> {
         let time = self.session.zone.format_minute(last.ended_ms, lang);
         let wants = match self.recovery_keys.new_file {
             _ if self.args.again => true,
-            Some(file) if recovery_key::is_written(file) => {
-                let new = Passphrase::new(&recovery_key::read(Some(file), "", self.session)?);
+            Some(file) if recovery_key::is_key_file_written(file) => {
+                let new = Passphrase::new(&recovery_key::read_recovery_key(Some(file), "", self.session)?);
                 self.recovery_keys.former.as_deref().is_some_and(|former| Passphrase::new(former).is_same(&new))
             }
             Some(_) => true,
             None => input::ask_yes_no(&say!(lang, "keys-ask-again", time))?,
         };
         if !wants {
-            self.session.advise(&say!(lang, "keys-not-begun", time));
+            self.session.print_hint(&say!(lang, "keys-not-begun", time));
         }
         Ok(wants)
     }
 
     /// `abandoned` is an earlier proposal whose recovery key nobody has.
-    async fn begin(&mut self, found: &Keys, abandoned: Option<&Rotation>) -> Result<Vec<u8>, Failure> {
+    async fn begin_rotation(&mut self, keys: &Keys, abandoned: Option<&Rotation>) -> Result<Vec<u8>, Failure> {
         let args = self.args;
         let session = self.session;
         let lang = self.session.out.lang;
-        self.approve_units(found)?;
+        self.approve_units(keys)?;
         let computers: Vec<String> =
             computer::list_active_computers(self.cluster).await?.into_iter().map(|one| one.name).collect();
         if !computers.is_empty() && !args.not_exposed {
-            session.advise(&say!(lang, "computer-rotation-stops", names = computers.join(", ")));
+            session.print_hint(&say!(lang, "computer-rotation-stops", names = computers.join(", ")));
         }
         if args.not_exposed {
             // Warns of removed servers that left with the root key, because they contradict `--not-exposed`.
             let items = todo::TodoClient::find(session).await?.items(lang).await.unwrap_or_default();
             for item in items.iter().filter(|item| item.id.starts_with("removed-")) {
-                session.advise(&format!("{}: {}", item.what, item.remedy));
+                session.print_hint(&format!("{}: {}", item.what, item.remedy));
             }
         }
-        session.confirm_text(args.yes, &say!(lang, "keys-ask-begin", label = session.admin()?.1))?;
-        let units = RootKeyUnits::new(found, session);
+        session.confirm_text(args.yes, &say!(lang, "keys-ask-begin", label = session.admin_cluster()?.1))?;
+        let units = RootKeyUnits::new(keys, session);
         if !args.recovery_key_lost && self.recovery_keys.former.is_none() {
             self.recovery_keys.former =
                 Some(units.read_checked_key(None, &say!(lang, "keys-ask-current"), None).await?);
         }
         let file = self.recovery_keys.new_file.map(NewRecoveryKeyFile::reserve).transpose()?;
         if let Some(abandoned) = abandoned {
-            cancel(abandoned, self.cluster, session).await?;
+            cancel_rotation(abandoned, self.cluster, session).await?;
         }
         let recovery_key = self.recovery_keys.former.clone().unwrap_or_default();
         let RotateArgs { ca_drive_lost, not_exposed, .. } = args;
@@ -168,16 +174,16 @@ impl RotationRun<'_> {
             not_exposed: *not_exposed,
             units: Vec::new(),
         };
-        let proposed = units.propose(request).await?;
+        let proposed = units.propose_rotation(request).await?;
         match file {
             Some(file) => file.write(&proposed.paper)?,
             None => session.out.print_stderr(&say!(lang, "install-paper", phrase = proposed.paper)),
         }
         if let Some(path) = self.recovery_keys.new_file {
-            session.advise(&say!(lang, "keys-paper-in-file", file = path.display()));
+            session.print_hint(&say!(lang, "keys-paper-in-file", file = path.display()));
         }
         let number = super::fetch_keys(self.cluster).await?.epoch + 1;
-        session.advise(&say!(
+        session.print_hint(&say!(
             lang,
             "keys-write-on-paper",
             name = session.formatter().recovery_key_name(number, crate::time::now_ms())
@@ -191,26 +197,26 @@ impl RotationRun<'_> {
     }
 
     /// Every member unit can fetch the new root key, so an unreachable unit must be removed or named in `--absent`.
-    fn approve_units(&self, found: &Keys) -> Result<(), Failure> {
+    fn approve_units(&self, keys: &Keys) -> Result<(), Failure> {
         let (session, lang) = (self.session, self.session.out.lang);
-        if let Some(name) = self.args.absent.iter().find(|name| found.units.iter().all(|unit| unit.name != **name)) {
+        if let Some(name) = self.args.absent.iter().find(|name| keys.units.iter().all(|unit| unit.name != **name)) {
             return Err(Failure::NotFound { what: Phrase("unit"), text: name.clone() });
         }
-        session.advise(&say!(lang, "keys-units-get-key"));
-        for unit in &found.units {
+        session.print_hint(&say!(lang, "keys-units-get-key"));
+        for unit in &keys.units {
             let name = &unit.name;
-            session.advise(&if unit.answers {
+            session.print_hint(&if unit.answers {
                 say!(lang, "keys-unit-answers", name)
             } else {
                 say!(lang, "keys-unit-is-silent", name)
             });
         }
-        let silent = found.units.iter().filter(|unit| !unit.answers && !self.args.absent.contains(&unit.name));
+        let silent = keys.units.iter().filter(|unit| !unit.answers && !self.args.absent.contains(&unit.name));
         let names: Vec<&str> = silent.map(|unit| unit.name.as_str()).collect();
         if !names.is_empty() {
             return Err(Failure::UnitAbsent { names: names.join(", ") });
         }
-        let (answering, absent): (Vec<_>, Vec<_>) = found.units.iter().partition(|unit| unit.answers);
+        let (answering, absent): (Vec<_>, Vec<_>) = keys.units.iter().partition(|unit| unit.answers);
         if let ([only], [_, ..]) = (answering.as_slice(), absent.as_slice()) {
             let absent = Vec::from_iter(absent.iter().map(|unit| unit.name.as_str())).join(", ");
             session.out.print_stderr(&say!(lang, "keys-one-holder", name = only.name, absent));
@@ -222,7 +228,7 @@ impl RotationRun<'_> {
     async fn ask_for_proposed_key(&mut self, rotation: &Rotation, units: &RootKeyUnits<'_>) -> Result<bool, Failure> {
         let lang = self.session.out.lang;
         match self.recovery_keys.new_file {
-            Some(file) if !recovery_key::is_written(file) => return Ok(false),
+            Some(file) if !recovery_key::is_key_file_written(file) => return Ok(false),
             None if !input::ask_yes_no(&say!(lang, "keys-ask-has-paper", id = short_id(rotation)))? => {
                 return Ok(false);
             }
@@ -237,17 +243,17 @@ impl RotationRun<'_> {
     }
 
     /// Fails unless the new key file holds this rotation's recovery key, so that a script cannot succeed without the key.
-    async fn check_new_file(&mut self, rotation: &Rotation, units: &RootKeyUnits<'_>) -> Result<(), Failure> {
+    async fn check_new_key_file(&mut self, rotation: &Rotation, units: &RootKeyUnits<'_>) -> Result<(), Failure> {
         let Some(file): Option<&Path> = self.recovery_keys.new_file else { return Ok(()) };
-        if !recovery_key::is_written(file) {
+        if !recovery_key::is_key_file_written(file) {
             return Err(Failure::OtherRotation { id: short_id(rotation) });
         }
-        let new = recovery_key::read(Some(file), "", self.session)?;
-        let proposed = is_before_switch(rotation).then_some(&rotation.id[..]);
-        match units.check(&new, proposed).await {
+        let new = recovery_key::read_recovery_key(Some(file), "", self.session)?;
+        let proposed = is_before_key_switch(rotation).then_some(&rotation.id[..]);
+        match units.check_recovery_key(&new, proposed).await {
             // The cluster may have switched to the new key meanwhile.
             Err(failure) if proposed.is_some() && !recovery_key::is_wrong_recovery_key(&failure) => {
-                units.check(&new, None).await.map_err(|_| failure)?;
+                units.check_recovery_key(&new, None).await.map_err(|_| failure)?;
             }
             checked => checked?,
         }
@@ -260,28 +266,28 @@ impl RotationRun<'_> {
         let session = self.session;
         let until = Instant::now() + CONFIRMATION_WAIT_MAX;
         let clock = session.out.progress_bar(0, "{spinner} {elapsed} {msg}");
-        let mut is_told = false;
+        let mut has_printed_hint = false;
         let waiting = async {
             loop {
-                let found = fetch_keys(self.cluster).await?;
-                let ours = found.rotation.clone().filter(|one| one.id == id && one.stage() != RotationStage::Cancelled);
+                let keys = fetch_keys(self.cluster).await?;
+                let ours = keys.rotation.clone().filter(|one| one.id == id && one.stage() != RotationStage::Cancelled);
                 let rotation = ours.ok_or(Failure::RotationCancelled)?;
                 let takes_days = rotation.stage() == RotationStage::Waiting && rotation.minutes_left > 0;
                 if rotation.stage() == RotationStage::Done || takes_days || self.args.no_wait || Instant::now() >= until
                 {
-                    return Ok((found, rotation));
+                    return Ok((keys, rotation));
                 }
-                if rotation.stage() == RotationStage::AwaitsManager && !std::mem::replace(&mut is_told, true) {
+                if rotation.stage() == RotationStage::AwaitsManager && !std::mem::replace(&mut has_printed_hint, true) {
                     clock.suspend(|| {
-                        session.advise(&say!(session.out.lang, "keys-awaits-manager", id = short_id(&rotation)))
+                        session.print_hint(&say!(session.out.lang, "keys-awaits-manager", id = short_id(&rotation)))
                     });
                 }
-                clock.set_message(session.out.lang.word(view::stage(&rotation).1));
+                clock.set_message(session.out.lang.word(view::stage_names(&rotation).1));
                 sleep(POLL_INTERVAL).await;
             }
         };
-        let ended = waiting.await;
+        let result = waiting.await;
         clock.finish_and_clear();
-        ended
+        result
     }
 }

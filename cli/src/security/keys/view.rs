@@ -14,7 +14,7 @@ pub(super) fn short_id(rotation: &Rotation) -> String {
     ids::hex(&rotation.id).chars().take(8).collect()
 }
 
-pub(super) fn stage(rotation: &Rotation) -> (&'static str, Phrase) {
+pub(super) fn stage_names(rotation: &Rotation) -> (&'static str, Phrase) {
     match rotation.stage() {
         RotationStage::AwaitsPaper => ("awaits_paper", Phrase("erasure-awaits-paper")),
         RotationStage::AwaitsManager => ("awaits_manager", Phrase("erasure-awaits-manager")),
@@ -26,7 +26,7 @@ pub(super) fn stage(rotation: &Rotation) -> (&'static str, Phrase) {
     }
 }
 
-fn cause(rotation: &Rotation) -> (&'static str, Phrase) {
+fn cause_names(rotation: &Rotation) -> (&'static str, Phrase) {
     match rotation.cause() {
         RotationCause::Exposed | RotationCause::Unspecified => ("exposed", Phrase("erasure-exposed")),
         RotationCause::NotExposed => ("not_exposed", Phrase("erasure-not-exposed")),
@@ -46,7 +46,7 @@ fn may_destroy_old_recovery_key(rotation: &Rotation, ca_drive: Option<&CaDriveSt
 
 /// Only `keys rotate` knows the state of the CA drive, and prints the whole checklist. `expired` names the computers whose
 /// accounts expired with a rotation.
-pub(super) fn status(
+pub(super) fn status_report(
     reader: &Formatter<'_>,
     keys: &Keys,
     ca_drive: Option<&CaDriveState>,
@@ -67,8 +67,8 @@ pub(super) fn status(
     if let Some(rotation) = &keys.rotation {
         fields.extend([
             (Phrase("erasure-rotation"), short_id(rotation).into()),
-            (Phrase("reason"), lang.word(cause(rotation).1).into()),
-            (Phrase("state"), lang.word(stage(rotation).1).into()),
+            (Phrase("reason"), lang.word(cause_names(rotation).1).into()),
+            (Phrase("state"), lang.word(stage_names(rotation).1).into()),
             (Phrase("start"), reader.zone.format_minute(rotation.proposed_ms, lang).into()),
         ]);
         footer.extend(next_steps(reader, keys, rotation, ca_drive));
@@ -96,7 +96,7 @@ fn next_steps(
 ) -> Vec<String> {
     let lang = reader.lang;
     let step = match rotation.stage() {
-        RotationStage::Done => return checklist(reader, keys, rotation, ca_drive),
+        RotationStage::Done => return rotation_checklist(reader, keys, rotation, ca_drive),
         RotationStage::Cancelled | RotationStage::Unspecified => return Vec::new(),
         RotationStage::AwaitsPaper => return vec![say!(lang, "keys-awaits-paper")],
         RotationStage::AwaitsManager => {
@@ -122,7 +122,12 @@ fn describe_outdated_backups(reader: &Formatter<'_>, rotation: &Rotation) -> Vec
     rotation.outdated.iter().map(with_recovery_key).collect()
 }
 
-fn checklist(reader: &Formatter<'_>, keys: &Keys, rotation: &Rotation, ca_drive: Option<&CaDriveState>) -> Vec<String> {
+fn rotation_checklist(
+    reader: &Formatter<'_>,
+    keys: &Keys,
+    rotation: &Rotation,
+    ca_drive: Option<&CaDriveState>,
+) -> Vec<String> {
     let lang = reader.lang;
     let mut lines = Vec::from_iter(ca_drive.map(|ca_drive| match ca_drive {
         CaDriveState::Unknown | CaDriveState::NeedsFormerRecoveryKey => say!(lang, "keys-stick-pending"),
@@ -174,8 +179,8 @@ fn to_json(keys: &Keys, ca_drive: Option<&CaDriveState>) -> Object {
         object! {
             id: String = ids::hex(&rotation.id),
             epoch: u32 = rotation.epoch,
-            cause: &str = cause(rotation).0,
-            stage: &str = stage(rotation).0,
+            cause: &str = cause_names(rotation).0,
+            stage: &str = stage_names(rotation).0,
             proposed_at: Option<String> = rfc3339_if_set(rotation.proposed_ms),
             minutes_left: u64 = rotation.minutes_left,
             ended_at: Option<String> = rfc3339_if_set(rotation.ended_ms),
@@ -224,11 +229,11 @@ pub(crate) mod samples {
         Keys { epoch: 1, paper_checked_ms: SAMPLE_TIME_MS, units, rotation: Some(rotation), ..Keys::default() }
     }
 
-    pub(crate) fn awaits_manager(lang: Lang) -> Report {
-        status(&Formatter { lang, zone: &zone() }, &keys(RotationStage::AwaitsManager), None, &[])
+    pub(crate) fn awaiting_manager_report(lang: Lang) -> Report {
+        status_report(&Formatter { lang, zone: &zone() }, &keys(RotationStage::AwaitsManager), None, &[])
     }
 
-    pub(crate) fn done(lang: Lang) -> Report {
+    pub(crate) fn finished_rotation_report(lang: Lang) -> Report {
         let mut keys = Keys { epoch: 2, exposed_person_ids: vec![id(7)], ..keys(RotationStage::Done) };
         keys.rotation = keys.rotation.map(|rotation| Rotation {
             ended_ms: SAMPLE_TIME_MS + 90_000,
@@ -237,7 +242,7 @@ pub(crate) mod samples {
             outdated: vec![OutdatedCopy { label: "/media/backup".into(), ..OutdatedCopy::default() }],
             ..rotation
         });
-        status(
+        status_report(
             &Formatter { lang, zone: &zone() },
             &keys,
             Some(&CaDriveState::Reencrypted("/media/autoridade".into())),

@@ -29,11 +29,11 @@ pub(super) struct LockClient(Vec<AdminNode>);
 
 impl LockClient {
     pub(super) async fn connect(session: &Session) -> Result<Self, Failure> {
-        let (cluster, _) = session.admin()?;
-        let asked = status::poll_status(&cluster).await;
-        let why = asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
-        let nodes = cluster.admin_nodes().iter().zip(asked);
-        let mut nodes: Vec<_> = nodes.filter_map(|(node, asked)| Some((node.clone(), asked.answer.ok()?))).collect();
+        let (cluster, _) = session.admin_cluster()?;
+        let probes = status::poll_status(&cluster).await;
+        let why = probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
+        let nodes = cluster.admin_nodes().iter().zip(probes);
+        let mut nodes: Vec<_> = nodes.filter_map(|(node, probes)| Some((node.clone(), probes.answer.ok()?))).collect();
         if nodes.is_empty() {
             return Err(Failure::Connect { why });
         }
@@ -44,34 +44,34 @@ impl LockClient {
 
     /// Lists the servers as a single node knows them, which is enough to find a server by name.
     pub(super) async fn list_servers(&self) -> Result<Vec<ComputerLock>, Failure> {
-        Ok(self.ask(|node| node.list_locks(ListLocksRequest::default()), |_| true).await?.0.computers)
+        Ok(self.ask_first_then_others(|node| node.list_locks(ListLocksRequest::default()), |_| true).await?.0.computers)
     }
 
-    pub(super) async fn list(&self, since_ms: Option<i64>) -> Result<Vec<ComputerLock>, Failure> {
+    pub(super) async fn list_lock_states(&self, since_ms: Option<i64>) -> Result<Vec<ComputerLock>, Failure> {
         let request = ListLocksRequest { since_ms: since_ms.unwrap_or(0) };
-        let suffices = |list: &ListLocksResponse| list.computers.iter().all(is_complete);
-        let (mut first, others) = self.ask(|node| node.list_locks(request), suffices).await?;
+        let suffices = |list: &ListLocksResponse| list.computers.iter().all(all_unlock_servers_answered);
+        let (mut first, others) = self.ask_first_then_others(|node| node.list_locks(request), suffices).await?;
         for other in others.into_iter().flat_map(|list| list.computers) {
             if let Some(known) = first.computers.iter_mut().find(|known| known.node_id == other.node_id) {
-                merge(known, other);
+                merge_lock_state(known, other);
             }
         }
         Ok(first.computers)
     }
 
-    pub(super) async fn send_action(&self, node_id: u64, order: LockAction) -> Result<LockActionResult, Failure> {
-        let request = OrderLockRequest { node_id, block: order == LockAction::Block };
-        let suffices = |answer: &OrderLockResponse| answer.computer.as_ref().is_some_and(is_complete);
-        let (first, others) = self.ask(|node| node.order_lock(request), suffices).await?;
+    pub(super) async fn send_action(&self, node_id: u64, action: LockAction) -> Result<LockActionResult, Failure> {
+        let request = OrderLockRequest { node_id, block: action == LockAction::Block };
+        let suffices = |answer: &OrderLockResponse| answer.computer.as_ref().is_some_and(all_unlock_servers_answered);
+        let (first, others) = self.ask_first_then_others(|node| node.order_lock(request), suffices).await?;
         let is_logged = first.is_logged || others.iter().any(|other| other.is_logged);
         let missing = || Failure::BadResponse { why: Phrase("cli-object-missing-in-answer").to_string() };
         let mut server = first.computer.ok_or_else(missing)?;
-        others.into_iter().filter_map(|other| other.computer).for_each(|other| merge(&mut server, other));
+        others.into_iter().filter_map(|other| other.computer).for_each(|other| merge_lock_state(&mut server, other));
         Ok(LockActionResult { server, is_logged })
     }
 
     /// Asks the first node and, unless its response suffices, all other nodes.
-    async fn ask<'a, T>(
+    async fn ask_first_then_others<'a, T>(
         &'a self,
         call: impl Fn(&'a AdminNode) -> BoxFuture<'a, Result<T, Error>>,
         suffices: impl Fn(&T) -> bool,
@@ -93,13 +93,13 @@ pub(super) fn silent_unlock_servers(server: &ComputerLock) -> Vec<&str> {
         .collect()
 }
 
-fn is_complete(server: &ComputerLock) -> bool {
+fn all_unlock_servers_answered(server: &ComputerLock) -> bool {
     silent_unlock_servers(server).is_empty()
 }
 
 /// Merges what another node has heard from the unlock servers. An unlock counts if any unlock server knows of it.
-pub(super) fn merge(known: &mut ComputerLock, other: ComputerLock) {
-    if is_complete(known) {
+pub(super) fn merge_lock_state(known: &mut ComputerLock, other: ComputerLock) {
+    if all_unlock_servers_answered(known) {
         return;
     }
     let is_unlocked = [known.verdict(), other.verdict()].contains(&LockVerdict::Opened);
@@ -116,7 +116,7 @@ pub(super) fn merge(known: &mut ComputerLock, other: ComputerLock) {
     known.events.dedup();
     if is_unlocked {
         known.set_verdict(LockVerdict::Opened);
-    } else if is_complete(known) {
+    } else if all_unlock_servers_answered(known) {
         known.set_verdict(LockVerdict::NotOpened);
     }
 }

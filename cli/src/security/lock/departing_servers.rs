@@ -3,9 +3,9 @@
 //! The block comes first, because a removal takes time to reach an unlock server. A failed block never stops the removal.
 
 use super::client::{LockAction, LockClient};
-use super::view::{self, LockView};
+use super::view::{self, LockFormatter};
 use crate::failure::Failure;
-use crate::monitoring::status::locks::state_of;
+use crate::monitoring::status::locks::lock_state_of;
 use crate::output::Report;
 use crate::session::Session;
 use plantao_json::{Object, object};
@@ -24,23 +24,23 @@ pub(crate) struct DepartingServers {
 
 impl DepartingServers {
     /// Blocks those of `nodes` that `members` shows as locked.
-    pub(crate) async fn block(session: &Session, members: &[Member], nodes: &[u64]) -> Self {
+    pub(crate) async fn block_unlocking(session: &Session, members: &[Member], nodes: &[u64]) -> Self {
         let mut leaving = Self::default();
         for member in members.iter().filter(|member| member.is_locked && nodes.contains(&member.node_id)) {
-            let server = leaving.block_one(session, member.node_id).await.unwrap_or_else(|_| ComputerLock {
+            let server = leaving.block_server(session, member.node_id).await.unwrap_or_else(|_| ComputerLock {
                 node_id: member.node_id,
                 name: member.name.clone(),
-                state: state_of(member).into(),
+                state: lock_state_of(member).into(),
                 verdict: LockVerdict::Unknown.into(),
                 ..ComputerLock::default()
             });
-            session.out.print_remark(&LockView::new(session).outcome(&server, LockAction::Block));
+            session.out.print_remark(&LockFormatter::new(session).describe_action_outcome(&server, LockAction::Block));
             leaving.servers.push(server);
         }
         leaving
     }
 
-    async fn block_one(&mut self, session: &Session, node: u64) -> Result<ComputerLock, Failure> {
+    async fn block_server(&mut self, session: &Session, node: u64) -> Result<ComputerLock, Failure> {
         let lock_client = LockClient::connect(session).await?;
         let was_in_order =
             |was: &ComputerLock| was.node_id == node && was.is_running && !was.is_blocked && !was.has_moved;
@@ -72,13 +72,13 @@ impl DepartingServers {
         (!self.servers.is_empty()).then(locks).unwrap_or_default()
     }
 
-    pub(crate) fn verdicts(&self, session: &Session) -> Vec<String> {
-        self.servers.iter().flat_map(|server| LockView::new(session).verdict(server)).collect()
+    pub(crate) fn verdict_lines(&self, session: &Session) -> Vec<String> {
+        self.servers.iter().flat_map(|server| LockFormatter::new(session).verdict(server)).collect()
     }
 
     pub(crate) fn add_to_report(&self, session: &Session, mut report: Report) -> Report {
         report.head.extend(self.json_head());
-        report.table.footer.extend(self.verdicts(session));
+        report.table.footer.extend(self.verdict_lines(session));
         report
     }
 }

@@ -14,7 +14,7 @@ use clap::Subcommand;
 use client::{LockAction, LockClient, silent_unlock_servers};
 use plantao_proto::public::v1::{ComputerLock, LockState};
 use plantao_text::{Phrase, text};
-use view::LockView;
+use view::LockFormatter;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum LockCommand {
@@ -45,17 +45,17 @@ pub(crate) async fn run(command: LockCommand, session: &Session) -> Result<Exit,
 
 async fn status(since: Option<&str>, session: &Session) -> Result<Exit, Failure> {
     let since_ms = since.map(|text| session.zone.parse_past(text)).transpose()?;
-    let servers = LockClient::connect(session).await?.list(since_ms).await?;
-    session.out.print_report(&LockView::new(session).list(&servers, since_ms))?;
+    let servers = LockClient::connect(session).await?.list_lock_states(since_ms).await?;
+    session.out.print_report(&LockFormatter::new(session).list_report(&servers, since_ms))?;
     // Removed servers do not affect the exit code, because their unlock servers may be gone for good.
     Ok(exit_code(servers.iter().filter(|server| !server.is_removed)))
 }
 
-async fn run_action(node: &str, order: LockAction, session: &Session) -> Result<Exit, Failure> {
+async fn run_action(node: &str, action: LockAction, session: &Session) -> Result<Exit, Failure> {
     let lock_client = LockClient::connect(session).await?;
-    let node_id = find_node_id(&lock_client.list_servers().await?, node, order)?;
-    let ordered = lock_client.send_action(node_id, order).await?;
-    session.out.print_report(&LockView::new(session).action_report(&ordered, order))?;
+    let node_id = find_node_id(&lock_client.list_servers().await?, node, action)?;
+    let ordered = lock_client.send_action(node_id, action).await?;
+    session.out.print_report(&LockFormatter::new(session).action_report(&ordered, action))?;
     Ok(exit_code([&ordered.server]))
 }
 
@@ -64,19 +64,19 @@ fn exit_code<'a>(servers: impl IntoIterator<Item = &'a ComputerLock>) -> Exit {
 }
 
 /// Returns the id of the node that an order is for. A name means a removed node only if no current node has that name.
-fn find_node_id(servers: &[ComputerLock], text: &str, order: LockAction) -> Result<u64, Failure> {
+fn find_node_id(servers: &[ComputerLock], text: &str, action: LockAction) -> Result<u64, Failure> {
     let is_named = |server: &&ComputerLock| server.name == text || text.parse() == Ok(server.node_id);
-    let mut found: Vec<&ComputerLock> = servers.iter().filter(is_named).collect();
-    if found.iter().any(|server| !server.is_removed) {
-        found.retain(|server| !server.is_removed);
+    let mut matches: Vec<&ComputerLock> = servers.iter().filter(is_named).collect();
+    if matches.iter().any(|server| !server.is_removed) {
+        matches.retain(|server| !server.is_removed);
     }
-    match found.as_slice() {
+    match matches.as_slice() {
         [] => Err(Failure::NotFound { what: Phrase("node"), text: text.to_owned() }),
         [server] if server.state() == LockState::NotLocked => {
             let why = text!("cli-server-not-locked", text).to_string();
             Err(Failure::BadValue { field: "NODE", why })
         }
-        [server] if server.is_removed && order == LockAction::Allow => {
+        [server] if server.is_removed && action == LockAction::Allow => {
             let why = Phrase("cli-server-removed").to_string();
             Err(Failure::BadValue { field: "NODE", why })
         }

@@ -1,7 +1,7 @@
 //! Fixed responses: a healthy unit, a stolen unit with its successor, a unit that was unlocked, and a unit without a lock.
 
-use super::client::{LockAction, LockActionResult, merge};
-use super::view::LockView;
+use super::client::{LockAction, LockActionResult, merge_lock_state};
+use super::view::LockFormatter;
 use super::{exit_code, find_node_id};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -51,7 +51,7 @@ fn servers() -> Vec<ComputerLock> {
 }
 
 /// The lock's state as seen by a node that reaches only one of two unlock servers.
-fn heard_by(unlock_server_id: u64) -> ComputerLock {
+fn lock_seen_through(unlock_server_id: u64) -> ComputerLock {
     let unlock_servers =
         vec![unlock_server(1, "centro", unlock_server_id == 1), unlock_server(3, "cofre", unlock_server_id == 3)];
     ComputerLock {
@@ -63,16 +63,16 @@ fn heard_by(unlock_server_id: u64) -> ComputerLock {
 }
 
 pub(crate) fn status(lang: Lang) -> Report {
-    LockView { lang, zone: &zone() }.list(&servers(), None)
+    LockFormatter { lang, zone: &zone() }.list_report(&servers(), None)
 }
 
-pub(crate) fn block_missed(lang: Lang) -> Report {
-    LockView { lang, zone: &zone() }
-        .action_report(&LockActionResult { server: heard_by(1), is_logged: false }, LockAction::Block)
+pub(crate) fn incomplete_block_report(lang: Lang) -> Report {
+    LockFormatter { lang, zone: &zone() }
+        .action_report(&LockActionResult { server: lock_seen_through(1), is_logged: false }, LockAction::Block)
 }
 
-pub(crate) fn allowed(lang: Lang) -> Report {
-    LockView { lang, zone: &zone() }
+pub(crate) fn allow_report(lang: Lang) -> Report {
+    LockFormatter { lang, zone: &zone() }
         .action_report(&LockActionResult { server: silent(2, "jardins"), is_logged: true }, LockAction::Allow)
 }
 
@@ -89,15 +89,15 @@ fn block_and_allow_resolve_names_to_current_nodes_or_refuse() {
 }
 
 #[test]
-fn verdict_not_unlocked_needs_every_unlock_server_and_unlocked_needs_one() {
+fn server_counts_as_not_unlocked_only_if_all_unlock_servers_agree() {
     let merged = |other| {
-        let mut known = heard_by(1);
-        merge(&mut known, other);
+        let mut known = lock_seen_through(1);
+        merge_lock_state(&mut known, other);
         (known.verdict(), exit_code([&known]), known.events.len())
     };
-    assert_eq!(merged(heard_by(1)), (LockVerdict::Unknown, Exit::Partial, 1));
-    assert_eq!(merged(heard_by(3)), (LockVerdict::NotOpened, Exit::Done, 1));
+    assert_eq!(merged(lock_seen_through(1)), (LockVerdict::Unknown, Exit::Partial, 1));
+    assert_eq!(merged(lock_seen_through(3)), (LockVerdict::NotOpened, Exit::Done, 1));
     let events = vec![event(2, LockEventKind::OpenedByKeeper, "203.0.113.9")];
-    let unlocked = ComputerLock { verdict: LockVerdict::Opened.into(), events, ..heard_by(3) };
+    let unlocked = ComputerLock { verdict: LockVerdict::Opened.into(), events, ..lock_seen_through(3) };
     assert_eq!(merged(unlocked), (LockVerdict::Opened, Exit::Done, 2));
 }

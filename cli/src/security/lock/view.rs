@@ -12,24 +12,24 @@ use plantao_privacy::theft::lock_status_sentence;
 use plantao_proto::public::v1::{ComputerLock, LockEvent, LockEventKind, LockKeeper, LockState, LockVerdict};
 use plantao_text::Phrase;
 
-pub(super) struct LockView<'a> {
+pub(super) struct LockFormatter<'a> {
     pub(super) lang: Lang,
     pub(super) zone: &'a Zone,
 }
 
-impl<'a> LockView<'a> {
+impl<'a> LockFormatter<'a> {
     pub(super) fn new(session: &'a Session) -> Self {
         Self { lang: session.out.lang, zone: &session.zone }
     }
 
     /// A healthy server, or a stolen server whose keys were replaced, gets a verdict only if the user gave the time of a theft.
-    pub(super) fn list(&self, servers: &[ComputerLock], since_ms: Option<i64>) -> Report {
+    pub(super) fn list_report(&self, servers: &[ComputerLock], since_ms: Option<i64>) -> Report {
         let lang = self.lang;
         let mut footer = Vec::new();
         for server in servers.iter().filter(|server| is_locked(server)) {
             if since_ms.is_some() {
                 footer.extend(self.verdict_since(server));
-            } else if condition(server).0 != Phrase("lock-running-word") && !server.keys_replaced {
+            } else if lock_condition(server).0 != Phrase("lock-running-word") && !server.keys_replaced {
                 footer.extend(self.verdict(server));
             }
             match server {
@@ -62,7 +62,7 @@ impl<'a> LockView<'a> {
         LockActionResult { server, is_logged }: &LockActionResult,
         order: LockAction,
     ) -> Report {
-        let mut footer = vec![self.outcome(server, order)];
+        let mut footer = vec![self.describe_action_outcome(server, order)];
         footer.extend((order == LockAction::Block).then(|| say!(self.lang, "lock-undo-block", name = server.name)));
         footer.extend((!is_logged).then(|| say!(self.lang, "lock-not-logged")));
         match order {
@@ -82,7 +82,7 @@ impl<'a> LockView<'a> {
     }
 
     /// Says whether every unlock server has received the order.
-    pub(super) fn outcome(&self, server: &ComputerLock, order: LockAction) -> String {
+    pub(super) fn describe_action_outcome(&self, server: &ComputerLock, order: LockAction) -> String {
         let lang = self.lang;
         let name = &server.name;
         let is_heard = silent_unlock_servers(server).is_empty();
@@ -168,7 +168,7 @@ impl<'a> LockView<'a> {
             server.node_id.to_string().into(),
             server.name.as_str().into(),
             cell(state_word(server.state())),
-            if is_locked(server) || server.is_removed { cell(condition(server)) } else { "–".into() },
+            if is_locked(server) || server.is_removed { cell(lock_condition(server)) } else { "–".into() },
             if unlock_servers.is_empty() { "–".into() } else { unlock_servers.into() },
             self.zone.format_minute_if_set(server.last_open_ms, self.lang).into(),
         ]
@@ -227,7 +227,7 @@ fn last_unlock(server: &ComputerLock) -> Option<&LockEvent> {
         .find(|event| matches!(event.kind(), LockEventKind::OpenedByKeeper | LockEventKind::OpenedByCard))
 }
 
-fn condition(server: &ComputerLock) -> (Phrase, Tone) {
+fn lock_condition(server: &ComputerLock) -> (Phrase, Tone) {
     match server {
         ComputerLock { is_removed: true, .. } => (Phrase("removed"), Tone::Plain),
         ComputerLock { is_blocked: true, .. } => (Phrase("lock-blocked-word"), Tone::Bad),

@@ -1,7 +1,7 @@
 //! `plantao pki issue`: a certificate for a node, a person or a program.
 
-use super::{issued_view, parse};
-use crate::certificates::ca::{CaArgs, refuse_untrusted, start_lease};
+use super::{issued_certificate_report, parse};
+use crate::certificates::ca::{CaArgs, check_node_trusts_ca, start_certificate_lease};
 use crate::failure::Failure;
 use crate::input;
 use crate::session::Session;
@@ -11,8 +11,8 @@ use clap::Args;
 use plantao_client::{AdminNode, Cluster};
 use plantao_messages::say;
 use plantao_net::identity::{Identity, Kind, Scope, Slug};
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedRecord, Request};
-use plantao_net::transport::{CredentialsPaths, Marks};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, IssuedCertificate, LeafSpec};
+use plantao_net::transport::{CertificateMarks, CredentialsPaths};
 use plantao_text::text;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
@@ -66,25 +66,25 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     let is_managed = ca.is_protected() || request.terms.marks.leased;
     let leader = if is_managed { find_leader(&ca, session).await } else { None };
     if let Some(leader) = &leader {
-        refuse_untrusted(&ca, leader).await?;
+        check_node_trusts_ca(&ca, leader).await?;
     }
-    let cluster = request.terms.marks.leased.then(|| session.admin()).transpose()?;
+    let cluster = request.terms.marks.leased.then(|| session.admin_cluster()).transpose()?;
     let pem = args.request.as_ref().map(|path| input::read_file(path, REQUEST_BYTES_MAX)).transpose()?;
     let pem = pem.as_ref().map(|pem| String::from_utf8_lossy(pem));
-    if let Some(issued) = ca.find_equivalent(&request, pem.as_deref(), (&args.out, &file), now)?
-        && is_accepted(&issued.record, cluster.as_ref().map(|(cluster, _)| cluster)).await?
+    if let Some(issued) = ca.find_reusable_leaf(&request, pem.as_deref(), (&args.out, &file), now)?
+        && is_accepted_by_cluster(&issued.record, cluster.as_ref().map(|(cluster, _)| cluster)).await?
     {
-        return session.report_change(issued_view(lang, &session.zone, &issued), false);
+        return session.report_change(issued_certificate_report(lang, &session.zone, &issued), false);
     }
     let leaf = match &pem {
-        Some(pem) => ca.prepare_for(pem, &request, &args.out, &file, now)?,
+        Some(pem) => ca.prepare_leaf_for_csr(pem, &request, &args.out, &file, now)?,
         None => {
             check_matches_existing_files(&request, &ca, &args.out, &file)?;
-            ca.prepare(&request, &args.out, &file, now)?
+            ca.prepare_leaf(&request, &args.out, &file, now)?
         }
     };
     if let Some((cluster, _)) = cluster {
-        start_lease(&cluster, leaf.record()).await?;
+        start_certificate_lease(&cluster, leaf.record()).await?;
         session.out.print_remark(&say!(lang, "install-leased"));
     } else if ca.is_protected() && args.whom.name.is_some() {
         let is_recorded = leader.is_some() && record_in_cluster(leaf.record(), session).await;
@@ -95,57 +95,57 @@ pub(super) async fn run(args: &IssueArgs, session: &Session) -> Result<(), Failu
     if args.whom.node.is_some() && args.host.is_empty() {
         session.out.print_remark(&say!(lang, "install-without-host"));
     }
-    session.report_change(issued_view(lang, &session.zone, &leaf.write()?), true)?;
+    session.report_change(issued_certificate_report(lang, &session.zone, &leaf.write()?), true)?;
     if args.whom.name.is_some() && args.request.is_none() {
-        session.advise(&say!(lang, "install-how-to-use", files = args.out.join(file.as_str()).display()));
+        session.print_hint(&say!(lang, "install-how-to-use", files = args.out.join(file.as_str()).display()));
     }
     Ok(())
 }
 
 /// Returns the leader of the CA's cluster, if the context leads to that cluster and it answers in time.
 async fn find_leader(ca: &CertificateAuthority, session: &Session) -> Option<AdminNode> {
-    let (cluster, _) = session.admin().ok()?;
-    let (leader, status) = tokio::time::timeout(RECORD_TIME_MAX, cluster.leader()).await.ok()??;
+    let (cluster, _) = session.admin_cluster().ok()?;
+    let (leader, status) = tokio::time::timeout(RECORD_TIME_MAX, cluster.find_leader()).await.ok()??;
     (status.cluster_name == ca.cluster().as_str()).then_some(leader)
 }
 
 /// `cluster` is given if the certificate needs a lease.
-async fn is_accepted(record: &IssuedRecord, cluster: Option<&Cluster>) -> Result<bool, Failure> {
+async fn is_accepted_by_cluster(record: &IssuedCertificate, cluster: Option<&Cluster>) -> Result<bool, Failure> {
     let Some(cluster) = cluster else { return Ok(true) };
-    Ok(cluster.accepts(record).await?)
+    Ok(cluster.accepts_certificate(record).await?)
 }
 
 /// Fails if `directory` has a certificate and a key of this name with other content.
 fn check_matches_existing_files(
-    asked: &Request,
+    requested: &LeafSpec,
     ca: &CertificateAuthority,
     directory: &Path,
     name: &Slug,
 ) -> Result<(), Failure> {
     let paths = CredentialsPaths::in_directory(directory, name.as_str());
-    let record = ca.record_of(&std::fs::read(paths.certificate).unwrap_or_default())?;
+    let record = ca.find_index_entry(&std::fs::read(paths.certificate).unwrap_or_default())?;
     let Some(record) = record.filter(|_| paths.key.exists()) else { return Ok(()) };
-    let found = Request::from_record(&record)?;
+    let existing = LeafSpec::from_record(&record)?;
     let mut differences = Differences::default();
-    let names = |request: &Request| Vec::from_iter(request.names.iter().map(ToString::to_string)).join(",");
-    differences.compare("--role, --unit", &found.identity, &asked.identity);
-    differences.compare("--host", names(&found), names(asked));
-    differences.compare("--leased, --may-name", &found.terms.marks, &asked.terms.marks);
-    if let Some((found, asked)) = found.terms.lifetime.zip(asked.terms.lifetime) {
-        differences.compare("--days", found.as_secs() / DAY_SECONDS, asked.as_secs() / DAY_SECONDS);
+    let names = |request: &LeafSpec| Vec::from_iter(request.names.iter().map(ToString::to_string)).join(",");
+    differences.add_if_different("--role, --unit", &existing.identity, &requested.identity);
+    differences.add_if_different("--host", names(&existing), names(requested));
+    differences.add_if_different("--leased, --may-name", &existing.terms.marks, &requested.terms.marks);
+    if let Some((existing, requested)) = existing.terms.lifetime.zip(requested.terms.lifetime) {
+        differences.add_if_different("--days", existing.as_secs() / DAY_SECONDS, requested.as_secs() / DAY_SECONDS);
     }
     differences.ensure_none(text!("install-change-certificate"))
 }
 
 /// Records a certificate that needs no lease in the cluster, so that `pki list`, `pki revoke` and histories know its name. The
 /// certificate also works without this record.
-async fn record_in_cluster(issued: &IssuedRecord, session: &Session) -> bool {
-    let Ok((cluster, _)) = session.admin() else { return false };
-    matches!(tokio::time::timeout(RECORD_TIME_MAX, cluster.admit(issued.into())).await, Ok(Ok(())))
+async fn record_in_cluster(issued: &IssuedCertificate, session: &Session) -> bool {
+    let Ok((cluster, _)) = session.admin_cluster() else { return false };
+    matches!(tokio::time::timeout(RECORD_TIME_MAX, cluster.admit_certificate(issued.into())).await, Ok(Ok(())))
 }
 
 /// Returns the certificate request, and the name for its files.
-fn request(args: &IssueArgs, ca: &CertificateAuthority) -> Result<(Request, Slug), Failure> {
+fn request(args: &IssueArgs, ca: &CertificateAuthority) -> Result<(LeafSpec, Slug), Failure> {
     let cluster = ca.cluster().clone();
     let (identity, file) = match (&args.whom.node, &args.whom.new_node, &args.whom.name) {
         (Some(id), ..) => (Identity::Node { cluster, id: *id }, format!("node-{id}")),
@@ -164,6 +164,6 @@ fn request(args: &IssueArgs, ca: &CertificateAuthority) -> Result<(Request, Slug
     let names = args.host.iter().map(|host| parse("--host", host)).collect::<Result<_, _>>()?;
     let lifetime = args.days.map(|days| Duration::from_secs(days * DAY_SECONDS));
     let leased = args.leased || (ca.is_protected() && lifetime.is_none() && args.whom.new_node.is_none());
-    let terms = CertificateTerms { lifetime, marks: Marks { leased, may_name: args.may_name.clone() } };
-    Ok((Request { identity, names, terms }, parse("--name", &file)?))
+    let terms = CertificateTerms { lifetime, marks: CertificateMarks { leased, may_name: args.may_name.clone() } };
+    Ok((LeafSpec { identity, names, terms }, parse("--name", &file)?))
 }

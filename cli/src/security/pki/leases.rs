@@ -27,8 +27,8 @@ pub(crate) struct AdmitArgs {
     whom: String,
 }
 
-pub(super) async fn list(only_due: bool, session: &Session) -> Result<Exit, Failure> {
-    let mut all = session.admin()?.0.certificates().await?;
+pub(super) async fn list_certificates(only_due: bool, session: &Session) -> Result<Exit, Failure> {
+    let mut all = session.admin_cluster()?.0.certificates().await?;
     if only_due {
         let soon_ms = time::now_ms() + i64::from(DUE_DAYS) * 86_400_000;
         all.retain(|known| known.revoked_ms.is_none());
@@ -38,40 +38,40 @@ pub(super) async fn list(only_due: bool, session: &Session) -> Result<Exit, Fail
         let served: Vec<String> = all.iter().filter(lasts).map(|known| to_certificate(known).identity).collect();
         all.retain(|known| !served.contains(&to_certificate(known).identity));
     }
-    show(session, all).await
+    print_certificates(session, all).await
 }
 
-pub(super) async fn admit(args: &AdmitArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, _) = session.admin()?;
-    let mut found = find(&cluster, &args.whom).await?;
+pub(super) async fn readmit_certificate(args: &AdmitArgs, session: &Session) -> Result<Exit, Failure> {
+    let (cluster, _) = session.admin_cluster()?;
+    let mut certificates = find_certificates(&cluster, &args.whom).await?;
     // Admits only the most recently used certificate, not every key that ever had this name.
-    found.sort_by_key(|known| (known.revoked_ms.is_none(), to_certificate(known).leased, known.lease_days_left));
+    certificates.sort_by_key(|known| (known.revoked_ms.is_none(), to_certificate(known).leased, known.lease_days_left));
     let lapsed: Vec<_> =
-        found.iter().filter(|known| known.revoked_ms.is_none() && known.lease_days_left == Some(0)).collect();
+        certificates.iter().filter(|known| known.revoked_ms.is_none() && known.lease_days_left == Some(0)).collect();
     if lapsed.len() > 1 {
         let matches = lapsed.iter().map(|known| to_certificate(known).serial).collect();
         return Err(Failure::AmbiguousId { what: Phrase("certificate"), text: args.whom.clone(), matches });
     }
-    let certificate = found.last().map(to_certificate).unwrap_or_default();
-    cluster.admit(certificate.clone()).await.map_err(Failure::from_admin_error)?;
-    show(session, find(&cluster, &certificate.serial).await?).await
+    let certificate = certificates.last().map(to_certificate).unwrap_or_default();
+    cluster.admit_certificate(certificate.clone()).await.map_err(Failure::from_admin_error)?;
+    print_certificates(session, find_certificates(&cluster, &certificate.serial).await?).await
 }
 
 /// All certificates of one identity, or the one with this serial number.
-pub(super) async fn find(cluster: &Cluster, whom: &str) -> Result<Vec<KnownCertificate>, Failure> {
-    let mut found = cluster.certificates().await?;
-    found.retain(|known| {
+pub(super) async fn find_certificates(cluster: &Cluster, whom: &str) -> Result<Vec<KnownCertificate>, Failure> {
+    let mut certificates = cluster.certificates().await?;
+    certificates.retain(|known| {
         let Certificate { identity, serial, .. } = to_certificate(known);
         identity == whom
             || identity.ends_with(&format!("/{whom}"))
             || (whom.len() >= SERIAL_DIGITS_MIN && serial.starts_with(whom))
     });
-    let mut matches: Vec<String> = found.iter().map(|known| to_certificate(known).identity).collect();
+    let mut matches: Vec<String> = certificates.iter().map(|known| to_certificate(known).identity).collect();
     matches.sort();
     matches.dedup();
     match matches.len() {
         0 => Err(Failure::NotFound { what: Phrase("certificate"), text: whom.to_owned() }),
-        1 => Ok(found),
+        1 => Ok(certificates),
         _ => Err(Failure::AmbiguousId { what: Phrase("certificate"), text: whom.to_owned(), matches }),
     }
 }
@@ -80,19 +80,19 @@ pub(super) fn to_certificate(known: &KnownCertificate) -> Certificate {
     known.certificate.clone().unwrap_or_default()
 }
 
-async fn show(session: &Session, all: Vec<KnownCertificate>) -> Result<Exit, Failure> {
-    session.print_list(&view(
+async fn print_certificates(session: &Session, all: Vec<KnownCertificate>) -> Result<Exit, Failure> {
+    session.print_list(&certificate_list_report(
         session.out.lang,
         &session.zone,
         all,
-        &server_names_by_identity(&session.admin()?.0).await,
+        &server_names_by_identity(&session.admin_cluster()?.0).await,
     ))
 }
 
 /// Maps each identity to the name of the node on whose server it is. Empty if no node answers.
 pub(super) async fn server_names_by_identity(client: &Cluster) -> BTreeMap<String, String> {
-    let mut asked: FuturesUnordered<_> = client.admin_nodes().iter().map(AdminNode::get_members).collect();
-    while let Some(answer) = asked.next().await {
+    let mut requests: FuturesUnordered<_> = client.admin_nodes().iter().map(AdminNode::get_members).collect();
+    while let Some(answer) = requests.next().await {
         if let Ok(members) = answer
             && let Ok(cluster) = members.cluster_name.parse()
         {
@@ -105,7 +105,7 @@ pub(super) async fn server_names_by_identity(client: &Cluster) -> BTreeMap<Strin
     BTreeMap::new()
 }
 
-pub(super) fn view(
+pub(super) fn certificate_list_report(
     lang: Lang,
     zone: &Zone,
     mut all: Vec<KnownCertificate>,
@@ -120,7 +120,7 @@ pub(super) fn view(
         .iter()
         .map(|known| {
             let Certificate { serial, identity, not_after_ms, leased } = to_certificate(known);
-            let (state, told) = match known.lease_days_left {
+            let (state, description) = match known.lease_days_left {
                 _ if known.revoked_ms.is_some() => ("revoked", say!(lang, "install-lease-revoked")),
                 _ if not_after_ms < time::now_ms() => ("expired", say!(lang, "install-lease-expired")),
                 Some(0) => ("lapsed", say!(lang, "install-lease-lapsed")),
@@ -129,7 +129,8 @@ pub(super) fn view(
             };
             // `setup` leaves one unleased certificate behind, with which it admitted the operator's leased certificate.
             let is_replaced = !leased && known.revoked_ms.is_none() && lasting.contains(&identity);
-            let told = if is_replaced { say!(lang, "install-lease-provisional", state = told) } else { told };
+            let description =
+                if is_replaced { say!(lang, "install-lease-provisional", state = description) } else { description };
             let server = servers.get(&identity);
             let item = object! {
                 serial: &str = &serial,
@@ -146,7 +147,7 @@ pub(super) fn view(
                 vec![
                     identity.into(),
                     server.into(),
-                    told.into(),
+                    description.into(),
                     zone.format_minute(not_after_ms, lang).into(),
                     serial.into(),
                 ],

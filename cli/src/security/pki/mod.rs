@@ -19,7 +19,7 @@ use crate::time::Zone;
 use clap::Subcommand;
 use plantao_json::{Object, object};
 use plantao_messages::{Lang, say};
-use plantao_net::pki::{CertificateAuthority, IssuedLeaf, IssuedRecord, ReportKey};
+use plantao_net::pki::{CertificateAuthority, IssuedCertificate, IssuedLeaf, ReportKey};
 use plantao_net::transport::unix_seconds;
 use plantao_text::{Phrase, text};
 use std::collections::BTreeMap;
@@ -92,10 +92,10 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
             })?;
         }
         PkiCommand::Issue(args) => issue::run(&args, session).await?,
-        PkiCommand::Admit(args) => return leases::admit(&args, session).await,
+        PkiCommand::Admit(args) => return leases::readmit_certificate(&args, session).await,
         PkiCommand::Renew(args) => return renew::run(args, session).await,
         PkiCommand::Revoke(args) => return revoke::revoke(args, session).await,
-        PkiCommand::Crl(args) => return revoke::crl(args, session).await,
+        PkiCommand::Crl(args) => return revoke::run_crl_command(args, session).await,
         PkiCommand::RotateCa(command) => return rotate::run(command, session).await,
         PkiCommand::ReportKey { file } => {
             let public = file.with_added_extension("pub");
@@ -118,10 +118,10 @@ pub(crate) async fn run(command: PkiCommand, session: &Session) -> Result<Exit, 
             };
             session.report_change(report, changed)?;
         }
-        PkiCommand::List { dir: None, due } => return leases::list(due, session).await,
+        PkiCommand::List { dir: None, due } => return leases::list_certificates(due, session).await,
         PkiCommand::List { dir: Some(dir), due } => {
             let ca = CertificateAuthority::open(&dir)?;
-            let mut issued = ca.list()?;
+            let mut issued = ca.issued_certificates()?;
             if due {
                 let now = unix_seconds(now);
                 let newest: BTreeMap<String, String> =
@@ -142,7 +142,7 @@ fn parse<T: FromStr<Err: fmt::Display>>(field: &'static str, text: &str) -> Resu
     text.parse().map_err(|error: T::Err| Failure::BadValue { field, why: error.to_string() })
 }
 
-fn to_json(record: &IssuedRecord) -> Object {
+fn to_json(record: &IssuedCertificate) -> Object {
     let seconds = |at: i64| time::rfc3339(at.saturating_mul(1_000));
     object! {
         serial: &str = &record.serial,
@@ -158,7 +158,7 @@ fn to_json(record: &IssuedRecord) -> Object {
     }
 }
 
-fn issued_view(lang: Lang, zone: &Zone, issued: &IssuedLeaf) -> Report {
+fn issued_certificate_report(lang: Lang, zone: &Zone, issued: &IssuedLeaf) -> Report {
     let item = object! {
         certificate: &Path = &issued.certificate,
         key: &Path = &issued.key,
@@ -183,7 +183,7 @@ fn issued_view(lang: Lang, zone: &Zone, issued: &IssuedLeaf) -> Report {
     }
 }
 
-fn list_view(lang: Lang, zone: &Zone, issued: &[IssuedRecord]) -> Report {
+fn list_view(lang: Lang, zone: &Zone, issued: &[IssuedCertificate]) -> Report {
     let rows = issued.iter().map(|record| {
         vec![
             record.identity.as_str().into(),
@@ -224,7 +224,7 @@ pub(crate) mod samples {
     use plantao_net::pki::{RevocationReason, RevokedRecord};
 
     pub(crate) fn list(lang: Lang) -> Report {
-        let record = IssuedRecord {
+        let record = IssuedCertificate {
             marks: String::new(),
             serial: "0f".repeat(16),
             identity: "spiffe://estetica-sul/node/1".into(),
@@ -235,7 +235,7 @@ pub(crate) mod samples {
             root: None,
             revoked: None,
         };
-        let taken = IssuedRecord {
+        let taken = IssuedCertificate {
             serial: "1e".repeat(16),
             identity: "spiffe://estetica-sul/unit/centro/reception/balcao-1".into(),
             names: Vec::new(),
@@ -248,12 +248,12 @@ pub(crate) mod samples {
         list_view(lang, &zone(), &[record, taken])
     }
 
-    pub(crate) fn pushed(lang: Lang) -> Report {
+    pub(crate) fn install_results_sample(lang: Lang) -> Report {
         let done = [
             InstallResult { node: "centro".into(), outcome: Ok("7 / 2".into()) },
             InstallResult {
                 node: "jardins".into(),
-                outcome: Err(format!("10.0.0.2:7401: {}", crate::golden::timed_out())),
+                outcome: Err(format!("10.0.0.2:7401: {}", crate::golden::timeout_cause())),
             },
         ];
         let head = object! { number: u64 = 7 };

@@ -46,17 +46,17 @@ impl NodeCertificates {
     /// # Errors
     /// Fails if no node answers, or if a node belongs to another cluster than the CA's.
     pub(super) async fn fetch(session: &Session, ca: &CertificateAuthority) -> Result<Self, Failure> {
-        let (cluster, label) = session.admin()?;
-        let asked = cluster.admin_nodes().iter().map(|admin| async move {
+        let (cluster, label) = session.admin_cluster()?;
+        let requests = cluster.admin_nodes().iter().map(|admin| async move {
             let status = admin.get_status().await.map_err(|error| error_chain(&error))?;
             let certificate =
                 admin.get_certificate(GetCertificateRequest {}).await.map_err(|error| error_chain(&error))?;
             Ok::<_, String>((status, certificate))
         });
-        let asked = futures_util::future::join_all(asked).await;
+        let requests = futures_util::future::join_all(requests).await;
         let mut responding = Vec::<RespondingNode>::new();
         let mut silent = Vec::new();
-        for (admin, answer) in cluster.admin_nodes().iter().zip(asked) {
+        for (admin, answer) in cluster.admin_nodes().iter().zip(requests) {
             match answer {
                 Ok((status, certificate)) => {
                     if status.cluster_name != ca.cluster().as_str() {
@@ -127,15 +127,15 @@ impl NodeCertificates {
         &'a self,
         call: impl Fn(&'a RespondingNode) -> F,
     ) -> Vec<InstallResult> {
-        let mut done = Vec::new();
+        let mut results = Vec::new();
         for one in &self.responding {
             let outcome = call(one).await.map_err(|failure| failure_detail(&failure));
-            done.push(InstallResult { node: one.status.node_name.clone(), outcome });
+            results.push(InstallResult { node: one.status.node_name.clone(), outcome });
         }
-        done.extend(
+        results.extend(
             self.silent.iter().map(|(node, why)| InstallResult { node: node.clone(), outcome: Err(why.clone()) }),
         );
-        done
+        results
     }
 }
 
@@ -179,14 +179,14 @@ pub(super) fn install_results_view(kind: &'static str, head: Object, lang: Lang,
 }
 
 /// Prints each node's result. If any node failed, the whole command fails.
-pub(super) fn report(
+pub(super) fn print_install_results(
     session: &Session,
     kind: &'static str,
     head: Object,
-    done: &[InstallResult],
+    results: &[InstallResult],
 ) -> Result<Exit, Failure> {
-    session.out.print_report(&install_results_view(kind, head, session.out.lang, done))?;
-    match done.iter().find_map(|one| Some((one.node.as_str(), one.outcome.as_ref().err()?))) {
+    session.out.print_report(&install_results_view(kind, head, session.out.lang, results))?;
+    match results.iter().find_map(|one| Some((one.node.as_str(), one.outcome.as_ref().err()?))) {
         Some((node, why)) => Err(Failure::InstallIncomplete { why: format!("{node}: {why}") }),
         None => Ok(Exit::Done),
     }

@@ -7,9 +7,9 @@
 //! ```
 //! Nodes are renewed one at a time, so that a fault affects one node and the rest keep their certificates.
 
-use super::nodes::{InstallResult, NodeCertificates, RespondingNode, failure_detail, report};
-use super::{issued_view, parse};
-use crate::certificates::ca::{CaArgs, start_lease};
+use super::nodes::{InstallResult, NodeCertificates, RespondingNode, failure_detail, print_install_results};
+use super::{issued_certificate_report, parse};
+use crate::certificates::ca::{CaArgs, start_certificate_lease};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -17,8 +17,8 @@ use crate::time;
 use clap::Args;
 use plantao_json::Object;
 use plantao_messages::Lang;
-use plantao_net::config::Ports;
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, LIST_LIFETIME, RenewWhen, Renewal, Request};
+use plantao_net::config::NodePorts;
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, LIST_LIFETIME, LeafSpec, RenewWhen, Renewal};
 use plantao_proto::admin::v1::{GetCertificateRequest, InstallCertificateRequest, RequestCertificateRequest};
 use plantao_text::{Phrase, text};
 use std::path::PathBuf;
@@ -86,9 +86,9 @@ pub(crate) async fn run(args: RenewArgs, session: &Session) -> Result<Exit, Fail
     match ca.prepare_renewal(out, &parse("NAME", name)?, when, SystemTime::now())? {
         Renewal::Renewed(leaf) => {
             if leaf.record().marks().leased {
-                start_lease(&session.admin()?.0, leaf.record()).await?;
+                start_certificate_lease(&session.admin_cluster()?.0, leaf.record()).await?;
             }
-            session.out.print_report(&issued_view(session.out.lang, &session.zone, &leaf.write()?))?;
+            session.out.print_report(&issued_certificate_report(session.out.lang, &session.zone, &leaf.write()?))?;
         }
         Renewal::NotDue { due_at } => {
             let due = session.zone.format_minute(due_at.saturating_mul(1_000), session.out.lang);
@@ -112,72 +112,75 @@ async fn nodes(args: &RenewArgs, ca: &CertificateAuthority, session: &Session) -
     let due: Vec<&RespondingNode> = nodes
         .responding
         .iter()
-        .filter(|one| args.now || args.leased || one.certificate.renewal_due_ms <= now_ms)
+        .filter(|node| args.now || args.leased || node.certificate.renewal_due_ms <= now_ms)
         .collect();
-    let mut done = Vec::new();
+    let mut results = Vec::new();
     if due.is_empty() {
-        let next = nodes.responding.iter().map(|one| one.certificate.renewal_due_ms).min().unwrap_or(now_ms);
+        let next = nodes.responding.iter().map(|node| node.certificate.renewal_due_ms).min().unwrap_or(now_ms);
         let next = session.zone.format_minute(next, session.out.lang);
         session.out.print_note(&text!("pki-none-due", next));
     } else {
         nodes.ensure_all_nodes_healthy()?;
-        let names: Vec<_> = due.iter().map(|one| one.status.node_name.clone()).collect();
+        let names: Vec<_> = due.iter().map(|node| node.status.node_name.clone()).collect();
         session.out.print_note(&text!("pki-renews", nodes = names));
         session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
-        done = renew(session, ca, &due, args.leased.then(CertificateTerms::leased)).await;
+        results = renew_node_certificates(session, ca, &due, args.leased.then(CertificateTerms::leased)).await;
     }
-    if done.iter().all(|one| one.outcome.is_ok()) {
-        refresh_revocation_lists(ca, &nodes, &mut done).await?;
+    if results.iter().all(|node| node.outcome.is_ok()) {
+        refresh_revocation_lists(ca, &nodes, &mut results).await?;
     }
-    report(session, "renewal", Object::default(), &done)
+    print_install_results(session, "renewal", Object::default(), &results)
 }
 
 /// Renews these nodes' certificates one at a time, and stops at the first failure.
-pub(super) async fn renew(
+pub(super) async fn renew_node_certificates(
     session: &Session,
     ca: &CertificateAuthority,
     due: &[&RespondingNode],
     terms: Option<CertificateTerms>,
 ) -> Vec<InstallResult> {
-    let mut done: Vec<InstallResult> = Vec::new();
-    for one in due {
-        let outcome = renew_one(session, ca, one, terms.clone()).await.map_err(|failure| failure_detail(&failure));
+    let mut results: Vec<InstallResult> = Vec::new();
+    for node in due {
+        let outcome =
+            renew_node_certificate(session, ca, node, terms.clone()).await.map_err(|failure| failure_detail(&failure));
         let failed = outcome.is_err();
-        done.push(InstallResult { node: one.status.node_name.clone(), outcome });
+        results.push(InstallResult { node: node.status.node_name.clone(), outcome });
         if failed {
             break;
         }
     }
-    done
+    results
 }
 
-async fn renew_one(
+async fn renew_node_certificate(
     session: &Session,
     ca: &CertificateAuthority,
-    one: &RespondingNode,
+    node: &RespondingNode,
     terms: Option<CertificateTerms>,
 ) -> Result<String, Failure> {
     // The previous node may have failed because of its new certificate.
     NodeCertificates::fetch(session, ca).await?.ensure_all_nodes_healthy()?;
-    let shown = one.admin.get_certificate(GetCertificateRequest {}).await?;
+    let shown = node.admin.get_certificate(GetCertificateRequest {}).await?;
     let identity = parse("identity", &shown.identity)?;
-    let asked = one.admin.request_certificate(RequestCertificateRequest {}).await?;
-    let old = ca.list()?.into_iter().find(|record| record.serial == shown.serial);
+    let signing_request = node.admin.request_certificate(RequestCertificateRequest {}).await?;
+    let old = ca.issued_certificates()?.into_iter().find(|record| record.serial == shown.serial);
     let mut wanted = match old {
-        Some(record) => Request { identity, ..Request::from_record(&record)? },
-        None => Request { identity, names: Vec::new(), terms: CertificateTerms::default() },
+        Some(record) => LeafSpec { identity, ..LeafSpec::from_record(&record)? },
+        None => LeafSpec { identity, names: Vec::new(), terms: CertificateTerms::default() },
     };
     wanted.terms = terms.unwrap_or(wanted.terms);
     if wanted.names.is_empty() {
         // Adds the node's host name, because other gRPC libraries verify it.
-        let own = one.status.members.iter().find(|member| member.node_id == one.status.node_id);
-        wanted.names.extend(own.and_then(|member| Ports::of_peer(&member.peer_address)?.host.parse().ok()));
+        let own = node.status.members.iter().find(|member| member.node_id == node.status.node_id);
+        wanted
+            .names
+            .extend(own.and_then(|member| NodePorts::from_peer_address(&member.peer_address)?.host.parse().ok()));
     }
-    let answered = ca.sign_request(&asked.request_pem, &wanted, SystemTime::now())?;
-    start_lease(&session.admin()?.0, &answered.record).await?;
-    let request = InstallCertificateRequest { certificate_pem: answered.certificate_pem };
-    let installed = one.admin.install_certificate(request).await?;
-    if installed.serial != answered.record.serial {
+    let signed = ca.sign_request(&signing_request.request_pem, &wanted, SystemTime::now())?;
+    start_certificate_lease(&session.admin_cluster()?.0, &signed.record).await?;
+    let request = InstallCertificateRequest { certificate_pem: signed.certificate_pem };
+    let installed = node.admin.install_certificate(request).await?;
+    if installed.serial != signed.record.serial {
         return Err(Failure::BadResponse {
             why: text!("cli-node-shows-certificate", serial = installed.serial).to_string(),
         });
@@ -189,20 +192,20 @@ async fn renew_one(
 async fn refresh_revocation_lists(
     ca: &CertificateAuthority,
     nodes: &NodeCertificates,
-    done: &mut Vec<InstallResult>,
+    results: &mut Vec<InstallResult>,
 ) -> Result<(), Failure> {
-    if !ca.has_lists()? {
+    if !ca.has_revocation_lists()? {
         return Ok(());
     }
-    let newest = nodes.responding.iter().map(|one| one.certificate.revocation_number).max().unwrap_or(0);
+    let newest = nodes.responding.iter().map(|node| node.certificate.revocation_number).max().unwrap_or(0);
     let half_ms = i64::try_from(LIST_LIFETIME.as_millis() / 2).unwrap_or(i64::MAX);
     let soon = time::now_ms().saturating_add(half_ms);
-    let wants = |one: &RespondingNode| {
-        one.certificate.revocation_number < newest.max(1) || one.certificate.revocation_next_update_ms < soon
+    let wants = |node: &RespondingNode| {
+        node.certificate.revocation_number < newest.max(1) || node.certificate.revocation_next_update_ms < soon
     };
     if nodes.responding.iter().any(wants) {
-        let lists = ca.sign_lists(LIST_LIFETIME, SystemTime::now())?;
-        done.extend(nodes.push_revocation_lists(&lists.pem).await);
+        let lists = ca.sign_revocation_lists(LIST_LIFETIME, SystemTime::now())?;
+        results.extend(nodes.push_revocation_lists(&lists.pem).await);
     }
     Ok(())
 }
@@ -213,7 +216,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn window_may_span_midnight() {
+    fn renewal_window_may_span_midnight() {
         let window = |text: &str| text.parse::<HourWindow>();
         let night = window("02:00-05:00").unwrap();
         assert!(

@@ -1,11 +1,11 @@
 //! `plantao pki revoke` and `plantao pki crl`: revokes certificates, and signs the revocation lists that nodes check.
 
 use super::leases;
-use super::nodes::{NodeCertificates, report};
+use super::nodes::{NodeCertificates, print_install_results};
 use super::parse;
 use crate::certificates::ca::CaArgs;
 use crate::certificates::leaving_server;
-use crate::certificates::leaving_server::ServerCertificates;
+use crate::certificates::leaving_server::LeavingCertificates;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output::{Items, Report, Table};
@@ -16,7 +16,7 @@ use clap::Args;
 use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_net::identity::Identity;
-use plantao_net::pki::{CertificateAuthority, IssuedRecord, RevocationReason, SignedLists};
+use plantao_net::pki::{CertificateAuthority, IssuedCertificate, RevocationReason, SignedRevocationLists};
 use plantao_proto::admin::v1::{Certificate, KnownCertificate};
 use plantao_text::{Phrase, text};
 use std::path::{Path, PathBuf};
@@ -68,42 +68,44 @@ pub(crate) async fn revoke(args: RevokeArgs, session: &Session) -> Result<Exit, 
     let now = SystemTime::now();
     let ca = args.ca.open_for_signing(session)?;
     let reason: RevocationReason = parse("--reason", &args.reason)?;
-    let found = ca.find(&args.whom, now)?;
-    let certificates: Vec<Certificate> = found.iter().map(Into::into).collect();
-    confirm(&certificates, args.yes, ca.cluster().to_string(), session)?;
+    let records = ca.find_certificates(&args.whom, now)?;
+    let certificates: Vec<Certificate> = records.iter().map(Into::into).collect();
+    confirm_revocation(&certificates, args.yes, ca.cluster().to_string(), session)?;
     let revoked = ca.revoke(&args.whom, reason, now)?;
     if args.push {
         let lists = sign_revocation_lists(&ca, args.days, session)?;
         let nodes = NodeCertificates::fetch(session, &ca).await?;
         let head = object! { revoked: Vec<Object> = revoked.iter().map(super::to_json).collect(), ..json_head(&lists) };
-        let done = nodes.push_revocation_lists(&lists.pem).await;
+        let results = nodes.push_revocation_lists(&lists.pem).await;
         if nodes.responding.iter().any(|one| one.status.leader_id != 0) {
             // Also records the revocation in the cluster, for nodes that are down or join later. Only the list, which needs no
             // majority, must succeed.
-            let _ = session.admin()?.0.revoke(certificates.clone()).await;
-            cancel_revoked_operators_work(&args, &certificates, session).await?;
+            let _ = session.admin_cluster()?.0.revoke_certificates(certificates.clone()).await;
+            offer_to_cancel_operators_work(&args, &certificates, session).await?;
         }
-        return report(session, "revocation", head, &done);
+        return print_install_results(session, "revocation", head, &results);
     }
-    session.out.print_report(&view(session, &revoked))?;
+    session.out.print_report(&revocation_report(session, &revoked))?;
     session.out.print_note(&text!("pki-not-pushed"));
     Ok(Exit::Done)
 }
 
 async fn revoke_in_cluster(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
-    let mut found = leases::find(&cluster, &args.whom).await?;
-    let (certificates, servers): (Vec<Certificate>, _) =
-        (found.iter().map(leases::to_certificate).collect(), leases::server_names_by_identity(&cluster).await);
-    confirm(&certificates, args.yes, label, session)?;
+    let (cluster, label) = session.admin_cluster()?;
+    let mut known_certificates = leases::find_certificates(&cluster, &args.whom).await?;
+    let (certificates, servers): (Vec<Certificate>, _) = (
+        known_certificates.iter().map(leases::to_certificate).collect(),
+        leases::server_names_by_identity(&cluster).await,
+    );
+    confirm_revocation(&certificates, args.yes, label, session)?;
     leaving_server::revoke(session, certificates.clone()).await?;
-    cancel_revoked_operators_work(args, &certificates, session).await?;
-    found.iter_mut().for_each(|known| known.revoked_ms = Some(time::now_ms()));
-    session.print_list(&leases::view(session.out.lang, &session.zone, found, &servers))
+    offer_to_cancel_operators_work(args, &certificates, session).await?;
+    known_certificates.iter_mut().for_each(|known| known.revoked_ms = Some(time::now_ms()));
+    session.print_list(&leases::certificate_list_report(session.out.lang, &session.zone, known_certificates, &servers))
 }
 
 /// The revocation has succeeded, and may have ended this run's own access, so an error fails the command only with `--cascade`.
-async fn cancel_revoked_operators_work(
+async fn offer_to_cancel_operators_work(
     args: &RevokeArgs,
     revoked: &[Certificate],
     session: &Session,
@@ -122,33 +124,38 @@ async fn cancel_revoked_operators_work(
 }
 
 async fn revoke_server(args: &RevokeArgs, session: &Session) -> Result<Exit, Failure> {
-    let (cluster, label) = session.admin()?;
-    let keys = ServerCertificates::find(session, find_gone_nodes(session, &args.whom).await?, None).await?;
+    let (cluster, label) = session.admin_cluster()?;
+    let keys = LeavingCertificates::find(session, find_gone_nodes(session, &args.whom).await?, None).await?;
     let servers = leases::server_names_by_identity(&cluster).await;
-    confirm(&keys.certificates, args.yes, label, session)?;
+    confirm_revocation(&keys.certificates, args.yes, label, session)?;
     keys.revoke(session).await?;
-    cancel_revoked_operators_work(args, &keys.certificates, session).await?;
+    offer_to_cancel_operators_work(args, &keys.certificates, session).await?;
     let revoked = |certificate| KnownCertificate {
         certificate: Some(certificate),
         revoked_ms: Some(time::now_ms()),
         ..KnownCertificate::default()
     };
-    let found = keys.certificates.into_iter().map(revoked).collect();
-    session.print_list(&leases::view(session.out.lang, &session.zone, found, &servers))
+    let records = keys.certificates.into_iter().map(revoked).collect();
+    session.print_list(&leases::certificate_list_report(session.out.lang, &session.zone, records, &servers))
 }
 
-fn confirm(certificates: &[Certificate], yes: bool, label: String, session: &Session) -> Result<(), Failure> {
+fn confirm_revocation(
+    certificates: &[Certificate],
+    yes: bool,
+    label: String,
+    session: &Session,
+) -> Result<(), Failure> {
     for Certificate { serial, identity, not_after_ms, .. } in certificates.iter().cloned() {
         let until = session.zone.format_minute(not_after_ms, session.out.lang);
         let node = identity.parse::<Identity>().is_ok_and(|identity| identity.is_node());
         session.out.print_note(&text!("pki-revokes", identity, serial, until, node));
     }
-    leaving_server::warn_of_own(session, certificates);
+    leaving_server::warn_if_own_certificate(session, certificates);
     session.confirm(yes, &text!("cli-ask", label))
 }
 
 /// Signs new revocation lists.
-pub(crate) async fn crl(args: CrlArgs, session: &Session) -> Result<Exit, Failure> {
+pub(crate) async fn run_crl_command(args: CrlArgs, session: &Session) -> Result<Exit, Failure> {
     let ca = args.ca.open_for_signing(session)?;
     let lists = sign_revocation_lists(&ca, args.days, session)?;
     let mut head = json_head(&lists);
@@ -158,7 +165,7 @@ pub(crate) async fn crl(args: CrlArgs, session: &Session) -> Result<Exit, Failur
     }
     if args.push {
         let nodes = NodeCertificates::fetch(session, &ca).await?;
-        return report(session, "revocation_list", head, &nodes.push_revocation_lists(&lists.pem).await);
+        return print_install_results(session, "revocation_list", head, &nodes.push_revocation_lists(&lists.pem).await);
     }
     let number = lists.number.to_string();
     let until = session.zone.format_minute(lists.next_update.saturating_mul(1_000), session.out.lang);
@@ -178,9 +185,13 @@ pub(crate) async fn crl(args: CrlArgs, session: &Session) -> Result<Exit, Failur
     Ok(Exit::Done)
 }
 
-fn sign_revocation_lists(ca: &CertificateAuthority, days: u64, session: &Session) -> Result<SignedLists, Failure> {
+fn sign_revocation_lists(
+    ca: &CertificateAuthority,
+    days: u64,
+    session: &Session,
+) -> Result<SignedRevocationLists, Failure> {
     let lifetime = Duration::from_secs(days.saturating_mul(DAY_SECONDS));
-    let lists = ca.sign_lists(lifetime, SystemTime::now())?;
+    let lists = ca.sign_revocation_lists(lifetime, SystemTime::now())?;
     if !lists.without_key.is_empty() {
         let count = lists.without_key.len();
         session.out.print_note(&text!("pki-roots-without-key", count));
@@ -188,7 +199,7 @@ fn sign_revocation_lists(ca: &CertificateAuthority, days: u64, session: &Session
     Ok(lists)
 }
 
-fn json_head(lists: &SignedLists) -> Object {
+fn json_head(lists: &SignedRevocationLists) -> Object {
     object! {
         number: u64 = lists.number,
         next_update: Option<String> = time::rfc3339(lists.next_update.saturating_mul(1_000)),
@@ -207,6 +218,6 @@ pub(super) fn write_atomically(file: &std::path::Path, text: &str) -> Result<(),
         .map_err(|source| Failure::WriteFile { path: file.to_owned(), source })
 }
 
-fn view(session: &Session, revoked: &[IssuedRecord]) -> Report {
+fn revocation_report(session: &Session, revoked: &[IssuedCertificate]) -> Report {
     super::list_view(session.out.lang, &session.zone, revoked)
 }

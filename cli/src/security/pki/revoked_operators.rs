@@ -26,7 +26,7 @@ pub(super) async fn cancel_work_of_revoked_operators(
     let calls = session.cluster()?;
     session.out.print_stderr(&say!(lang, "change-steps-ended"));
     let is_theirs = |actor: &[u8]| operators.iter().any(|one| one.actor_id() == actor);
-    let mut known = session.admin()?.0.certificates().await?;
+    let mut known = session.admin_cluster()?.0.certificates().await?;
     // Nodes and web apps generate their own keys, so the operator cannot have kept a copy.
     let is_portable = |who: Identity| who.kind().is_some_and(|kind| kind != Kind::Web) && !operators.contains(&who);
     known.retain(|one| one.revoked_ms.is_none() && who(&leases::to_certificate(one)).is_some_and(is_portable));
@@ -74,7 +74,7 @@ pub(super) async fn cancel_work_of_revoked_operators(
     // A reset invalidates the old link, and nobody gets the new one. The account stays, because the person may have worked here
     // for years.
     for person in people.iter().filter_map(|person| plantao_client::Id::from_wire(&person.id).ok()) {
-        calls.client().reset(person).await?;
+        calls.client().reset_sign_in(person).await?;
     }
     leaving_server::revoke(session, keys).await?;
     session.out.print_stderr(&say!(lang, "change-all-ended"));

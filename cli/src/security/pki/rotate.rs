@@ -7,8 +7,8 @@
 //! finish  no node shows a leaf under an old root: the bundle of the new one alone on every node
 //! ```
 
-use super::nodes::{InstallResult, NodeCertificates, RespondingNode, report};
-use super::renew::renew;
+use super::nodes::{InstallResult, NodeCertificates, RespondingNode, print_install_results};
+use super::renew::renew_node_certificates;
 use super::web_apps;
 use crate::certificates::ca::CaArgs;
 use crate::certificates::leaving_server::short_identity;
@@ -20,7 +20,7 @@ use clap::{Args, Subcommand};
 use plantao_json::{Object, object};
 use plantao_messages::say;
 use plantao_net::identity::Identity;
-use plantao_net::pki::{CertificateAuthority, IssuedRecord, LIST_LIFETIME};
+use plantao_net::pki::{CertificateAuthority, IssuedCertificate, LIST_LIFETIME};
 use plantao_net::transport::{Fingerprint, unix_seconds};
 use plantao_proto::admin::v1::{Certificate, KnownCertificate};
 use plantao_text::{Phrase, text};
@@ -33,15 +33,15 @@ const ROTATION_NOT_STARTED: Phrase = Phrase("cli-every-node-certificate-from-cur
 #[derive(Debug, Subcommand)]
 pub(crate) enum RotateCommand {
     #[command(about = "help-pki-rotate-start")]
-    Start(StepArgs),
+    Start(RotationStepArgs),
     #[command(about = "help-pki-rotate-switch")]
-    Switch(StepArgs),
+    Switch(RotationStepArgs),
     #[command(about = "help-pki-rotate-finish")]
     Finish(FinishArgs),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct StepArgs {
+pub(crate) struct RotationStepArgs {
     #[command(flatten)]
     ca: CaArgs,
     #[arg(long, help = "help-door-close-yes")]
@@ -51,97 +51,99 @@ pub(crate) struct StepArgs {
 #[derive(Debug, Args)]
 pub(crate) struct FinishArgs {
     #[command(flatten)]
-    step: StepArgs,
+    step: RotationStepArgs,
     #[arg(long, help = "help-pki-rotate-finish-leave-behind")]
     leave_behind: bool,
 }
 
 pub(crate) async fn run(command: RotateCommand, session: &Session) -> Result<Exit, Failure> {
     match command {
-        RotateCommand::Start(args) => start(&args, session).await,
-        RotateCommand::Switch(args) => switch(&args, session).await,
-        RotateCommand::Finish(args) => finish(&args, session).await,
+        RotateCommand::Start(args) => start_rotation(&args, session).await,
+        RotateCommand::Switch(args) => switch_signing_root(&args, session).await,
+        RotateCommand::Finish(args) => finish_rotation(&args, session).await,
     }
 }
 
-async fn start(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
+async fn start_rotation(args: &RotationStepArgs, session: &Session) -> Result<Exit, Failure> {
     let (mut ca, nodes) = open_ca_and_nodes(args, session).await?;
     session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
     let root = ca.add_root(SystemTime::now())?;
-    let done = nodes.push_roots(&ca).await;
-    let exit = report(session, "rotation", json_head("start", &root), &done)?;
-    warn_of_web_apps(session, &nodes, &ca, &root).await?;
+    let results = nodes.push_roots(&ca).await;
+    let exit = print_install_results(session, "rotation", json_head("start", &root), &results)?;
+    warn_of_lagging_web_apps(session, &nodes, &ca, &root).await?;
     copy_roots_to_context(session, &ca)?;
     let bundle = ca.directory().join("ca.crt").display().to_string();
     session.out.print_note(&text!("pki-root-added", bundle));
     Ok(exit)
 }
 
-async fn switch(args: &StepArgs, session: &Session) -> Result<Exit, Failure> {
+async fn switch_signing_root(args: &RotationStepArgs, session: &Session) -> Result<Exit, Failure> {
     let (mut ca, nodes) = open_ca_and_nodes(args, session).await?;
     // If an interrupted switch is repeated, the signing root is already the new root.
     let root = ca.next_root().unwrap_or(ca.root());
-    if let Some(one) =
-        nodes.responding.iter().find(|one| !one.certificate.trusted_roots.iter().any(|known| is_root(known, &root)))
+    if let Some(one) = nodes
+        .responding
+        .iter()
+        .find(|one| !one.certificate.trusted_roots.iter().any(|known| is_root_fingerprint(known, &root)))
     {
         let why = text!("cli-not-trust-new-root", node_name = one.status.node_name).to_string();
         return Err(Failure::RotationStepOutOfOrder { why });
     }
     check_root_is_trusted_locally(session, &root)?;
     let old: Vec<&RespondingNode> =
-        nodes.responding.iter().filter(|one| !is_root(&one.certificate.root, &root)).collect();
-    let is_begun = plantao_net::pki::roots_in(ca.roots_pem().as_bytes())?.len() > 1;
+        nodes.responding.iter().filter(|one| !is_root_fingerprint(&one.certificate.root, &root)).collect();
+    let is_begun = plantao_net::pki::root_fingerprints(ca.roots_pem().as_bytes())?.len() > 1;
     if is_begun {
-        warn_of_web_apps(session, &nodes, &ca, &root).await?;
+        warn_of_lagging_web_apps(session, &nodes, &ca, &root).await?;
     }
     if old.is_empty() && ca.next_root().is_none() && !is_begun {
         return Err(Failure::RotationStepOutOfOrder { why: ROTATION_NOT_STARTED.to_string() });
     }
-    let others = identities_left_behind(session, &nodes, &ca, &root).await?.len();
+    let others = identities_losing_access(session, &nodes, &ca, &root).await?.len();
     let names: Vec<_> = old.iter().map(|one| one.status.node_name.clone()).collect();
     if !old.is_empty() {
         session.out.print_note(&text!("pki-switches", nodes = names, others));
     }
     session.confirm(args.yes, &text!("cli-ask", label = nodes.label))?;
     ca.switch_root()?;
-    let mut done = renew(session, &ca, &old, None).await;
-    if done.iter().all(|one| one.outcome.is_ok()) {
-        done.extend(push_revocation_lists(&ca, &nodes).await?);
-        done.extend(web_apps::renew(session, &nodes, &ca).await?);
+    let mut results = renew_node_certificates(session, &ca, &old, None).await;
+    if results.iter().all(|one| one.outcome.is_ok()) {
+        results.extend(push_revocation_lists(&ca, &nodes).await?);
+        results.extend(web_apps::renew_web_app_certificates(session, &nodes, &ca).await?);
     }
-    let exit = report(session, "rotation", json_head("switch", &root), &done)?;
+    let exit = print_install_results(session, "rotation", json_head("switch", &root), &results)?;
     renew_own_certificate(session, &ca).await?;
-    let left = identities_left_behind(session, &nodes, &ca, &root).await?;
+    let left = identities_losing_access(session, &nodes, &ca, &root).await?;
     print_left_behind(session, &left);
     session.out.print_note(&text!("pki-switched", others = left.len()));
     // Only a successor CA has records without a fingerprint, and `pki renew` needs the fingerprint to find a certificate.
-    let is_adopted = |record: &IssuedRecord| {
+    let is_adopted = |record: &IssuedCertificate| {
         record.fingerprint.is_empty() && left.iter().any(|name| record.identity.ends_with(name))
     };
-    if ca.list()?.iter().any(is_adopted) {
+    if ca.issued_certificates()?.iter().any(is_adopted) {
         session.out.print_remark(&say!(session.out.lang, "keys-issue-anew"));
     }
     Ok(exit)
 }
 
-async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
+async fn finish_rotation(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
     let (mut ca, nodes) = open_ca_and_nodes(&args.step, session).await?;
     if ca.next_root().is_some() {
         let why = Phrase("cli-new-root-not-sign").to_string();
         return Err(Failure::RotationStepOutOfOrder { why });
     }
     let root = ca.root();
-    if let Some(one) = nodes.responding.iter().find(|one| !is_root(&one.certificate.root, &root)) {
+    if let Some(one) = nodes.responding.iter().find(|one| !is_root_fingerprint(&one.certificate.root, &root)) {
         let name = &one.status.node_name;
         let why = text!("cli-shows-certificate-under-old-root", name).to_string();
         return Err(Failure::RotationStepOutOfOrder { why });
     }
-    let has_old_root = plantao_net::pki::roots_in(ca.roots_pem().as_bytes())?.len() > 1
+    let has_old_root = plantao_net::pki::root_fingerprints(ca.roots_pem().as_bytes())?.len() > 1
         || nodes.responding.iter().any(|one| one.certificate.trusted_roots.len() > 1);
-    if !has_old_root && ca.list()?.iter().all(|record| record.root == Some(root.to_string())) {
+    if !has_old_root && ca.issued_certificates()?.iter().all(|record| record.root == Some(root.to_string())) {
         return Err(Failure::RotationStepOutOfOrder { why: ROTATION_NOT_STARTED.to_string() });
     }
-    let left = identities_left_behind(session, &nodes, &ca, &root).await?;
+    let left = identities_losing_access(session, &nodes, &ca, &root).await?;
     let others = left.len();
     if others > 0 && !args.leave_behind {
         explain_operators(session, &left);
@@ -156,15 +158,15 @@ async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
     }
     session.confirm(args.step.yes, &text!("cli-ask", label = nodes.label))?;
     ca.retire_old_roots()?;
-    let mut done = nodes.push_roots(&ca).await;
-    if done.iter().all(|one| one.outcome.is_ok()) {
-        done.extend(push_revocation_lists(&ca, &nodes).await?);
+    let mut results = nodes.push_roots(&ca).await;
+    if results.iter().all(|one| one.outcome.is_ok()) {
+        results.extend(push_revocation_lists(&ca, &nodes).await?);
     }
-    let exit = report(session, "rotation", json_head("finish", &root), &done)?;
+    let exit = print_install_results(session, "rotation", json_head("finish", &root), &results)?;
     copy_roots_to_context(session, &ca)?;
-    revoke_old(session, &ca).await?;
+    revoke_old_root_certificates(session, &ca).await?;
     if !has_old_root {
-        session.advise(&say!(session.out.lang, "pki-root-unchanged"));
+        session.print_hint(&say!(session.out.lang, "pki-root-unchanged"));
         return Ok(exit);
     }
     let bundle = ca.directory().join("ca.crt").display().to_string();
@@ -175,7 +177,7 @@ async fn finish(args: &FinishArgs, session: &Session) -> Result<Exit, Failure> {
 
 /// Opens the CA, and returns it with the nodes if it is safe to change their certificates.
 async fn open_ca_and_nodes(
-    args: &StepArgs,
+    args: &RotationStepArgs,
     session: &Session,
 ) -> Result<(CertificateAuthority, NodeCertificates), Failure> {
     let ca = args.ca.open_for_signing(session)?;
@@ -189,19 +191,19 @@ async fn push_revocation_lists(
     ca: &CertificateAuthority,
     nodes: &NodeCertificates,
 ) -> Result<Vec<InstallResult>, Failure> {
-    if !ca.has_lists()? {
+    if !ca.has_revocation_lists()? {
         return Ok(Vec::new());
     }
-    let lists = ca.sign_lists(LIST_LIFETIME, SystemTime::now())?;
+    let lists = ca.sign_revocation_lists(LIST_LIFETIME, SystemTime::now())?;
     // A successor CA cannot sign for the lost root, and nodes keep that root's list while they trust it.
     Ok(if lists.without_key.is_empty() { nodes.push_revocation_lists(&lists.pem).await } else { Vec::new() })
 }
 
 /// Checks that the CLI trusts `root`, because it must reach the nodes under their new certificates.
 fn check_root_is_trusted_locally(session: &Session, root: &Fingerprint) -> Result<(), Failure> {
-    let ca = context::resolve(&session.global)?.context.ca;
+    let ca = context::resolve_context(&session.global)?.context.ca;
     let pem = std::fs::read(&ca).map_err(|source| Failure::ReadFile { path: ca.clone(), source })?;
-    if plantao_net::pki::roots_in(&pem)?.contains(root) {
+    if plantao_net::pki::root_fingerprints(&pem)?.contains(root) {
         return Ok(());
     }
     let why = text!("cli-lacks-new-root", ca).to_string();
@@ -224,21 +226,21 @@ async fn renew_own_certificate(session: &Session, ca: &CertificateAuthority) -> 
         return Ok(());
     };
     let root = Some(ca.root().to_string());
-    let is_new = ca.list()?.iter().any(|record| record.serial == own.serial && record.root == root);
+    let is_new = ca.issued_certificates()?.iter().any(|record| record.serial == own.serial && record.root == root);
     if let (Identity::Unit { name, .. }, false, true) = (&own.identity, is_new, own.marks.leased) {
-        operator_certificate::renew(session, ca, &context, name).await?;
+        operator_certificate::renew_operator_certificate(session, ca, &context, name).await?;
         session.out.print_remark(&say!(session.out.lang, "pki-own-renewed"));
     }
     Ok(())
 }
 
-async fn warn_of_web_apps(
+async fn warn_of_lagging_web_apps(
     session: &Session,
     nodes: &NodeCertificates,
     ca: &CertificateAuthority,
     root: &Fingerprint,
 ) -> Result<(), Failure> {
-    let behind = web_apps::await_trust(nodes, ca, &known_certificates(session).await?, root).await;
+    let behind = web_apps::wait_until_root_trusted(nodes, ca, &known_certificates(session).await?, root).await;
     if !behind.is_empty() {
         session.out.print_stderr(&say!(session.out.lang, "pki-pages-behind", nodes = behind.join(", ")));
     }
@@ -246,19 +248,19 @@ async fn warn_of_web_apps(
 }
 
 async fn known_certificates(session: &Session) -> Result<Vec<KnownCertificate>, Failure> {
-    Ok(session.admin()?.0.certificates().await?)
+    Ok(session.admin_cluster()?.0.certificates().await?)
 }
 
 /// Returns the identities that would lose access with the old root, in the form that `pki revoke` accepts.
-async fn identities_left_behind(
+async fn identities_losing_access(
     session: &Session,
     nodes: &NodeCertificates,
     ca: &CertificateAuthority,
     root: &Fingerprint,
 ) -> Result<Vec<String>, Failure> {
-    let issued = ca.list()?;
+    let issued = ca.issued_certificates()?;
     let known = known_certificates(session).await?;
-    let mut left = not_renewed(&issued, &known, &root.to_string(), unix_seconds(SystemTime::now()));
+    let mut left = unrenewed_identities(&issued, &known, &root.to_string(), unix_seconds(SystemTime::now()));
     // A certificate that was signed for a web app counts only once the web app uses it.
     left.extend(
         web_apps::web_apps_under_old_root(nodes, ca, root).await?.into_iter().map(|(.., record)| record.identity),
@@ -273,14 +275,19 @@ async fn identities_left_behind(
 /// The people and programs that have a working certificate, but none under `root`.
 ///
 /// The CA or the cluster may have revoked a certificate. The cluster may also know certificates from another copy of the CA.
-fn not_renewed(issued: &[IssuedRecord], known: &[KnownCertificate], root: &str, now: i64) -> BTreeSet<String> {
+fn unrenewed_identities(
+    issued: &[IssuedCertificate],
+    known: &[KnownCertificate],
+    root: &str,
+    now: i64,
+) -> BTreeSet<String> {
     let rows = || known.iter().filter_map(|known| Some((known, known.certificate.as_ref()?)));
     let runs = |known: &KnownCertificate| known.revoked_ms.is_none() && known.lease_days_left != Some(0);
-    let works = |record: &&IssuedRecord| {
+    let works = |record: &&IssuedCertificate| {
         let row = rows().find(|(_, row)| row.serial == record.serial);
         record.is_live(now) && row.map_or(!record.marks().leased, |(known, _)| runs(known))
     };
-    let (new, old): (Vec<&IssuedRecord>, Vec<&IssuedRecord>) =
+    let (new, old): (Vec<&IssuedCertificate>, Vec<&IssuedCertificate>) =
         issued.iter().filter(works).partition(|record| record.root.as_deref() == Some(root));
     let foreign = rows().filter(|(known, row)| {
         runs(known) && row.not_after_ms / 1_000 >= now && issued.iter().all(|record| record.serial != row.serial)
@@ -307,8 +314,8 @@ fn explain_operators(session: &Session, left: &[String]) {
 
 /// Revokes the old root's certificates, so that `pki list` does not show them as valid. A caller under the old root cannot do
 /// this.
-async fn revoke_old(session: &Session, ca: &CertificateAuthority) -> Result<(), Failure> {
-    let issued = ca.list()?;
+async fn revoke_old_root_certificates(session: &Session, ca: &CertificateAuthority) -> Result<(), Failure> {
+    let issued = ca.issued_certificates()?;
     let root = Some(ca.root().to_string());
     let is_old = |serial: &str| issued.iter().any(|record| record.serial == serial && record.root != root);
     if operator_certificate::own_certificate(session).is_none_or(|own| is_old(&own.serial)) {
@@ -316,10 +323,10 @@ async fn revoke_old(session: &Session, ca: &CertificateAuthority) -> Result<(), 
     }
     let open = known_certificates(session).await?.into_iter().filter(|known| known.revoked_ms.is_none());
     let old: Vec<Certificate> = open.filter_map(|known| known.certificate).filter(|one| is_old(&one.serial)).collect();
-    session.admin()?.0.revoke(old).await.map_err(Failure::from_admin_error)
+    session.admin_cluster()?.0.revoke_certificates(old).await.map_err(Failure::from_admin_error)
 }
 
-fn is_root(bytes: &[u8], root: &Fingerprint) -> bool {
+fn is_root_fingerprint(bytes: &[u8], root: &Fingerprint) -> bool {
     bytes == root.as_bytes()
 }
 
@@ -332,8 +339,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_identities_without_a_valid_certificate_under_the_new_root_are_left() {
-        let record = |serial: &str, name: &str, root: &str, marks: &str| IssuedRecord {
+    fn identity_is_unrenewed_unless_it_has_a_valid_new_root_certificate() {
+        let record = |serial: &str, name: &str, root: &str, marks: &str| IssuedCertificate {
             serial: serial.into(),
             identity: format!("spiffe://clinica/unit/rede/integration/{name}"),
             names: Vec::new(),
@@ -354,12 +361,13 @@ mod tests {
             leased("5", "lapsed", "old"),
             leased("6", "never-admitted", "old"),
             record("7", "never-used", "old", ""),
-            IssuedRecord { not_after: 9, ..record("8", "expired", "old", "") },
+            IssuedCertificate { not_after: 9, ..record("8", "expired", "old", "") },
         ];
-        let row = |record: &IssuedRecord| KnownCertificate { certificate: Some(record.into()), ..Default::default() };
+        let row =
+            |record: &IssuedCertificate| KnownCertificate { certificate: Some(record.into()), ..Default::default() };
         let mut known: Vec<_> = issued[..6].iter().chain([&leased("9", "spare-stick", "old")]).map(row).collect();
         (known[4].revoked_ms, known[5].lease_days_left) = (Some(1), Some(0));
-        let left = not_renewed(&issued, &known, "new", 10);
+        let left = unrenewed_identities(&issued, &known, "new", 10);
         let names: Vec<&str> = left.iter().map(|one| short_identity(one)).collect();
         assert_eq!(names, ["integration/never-used", "integration/spare-stick", "integration/twice"]);
     }

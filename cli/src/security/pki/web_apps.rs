@@ -6,11 +6,11 @@
 //! file.
 
 use super::nodes::{InstallResult, NodeCertificates, RespondingNode, failure_detail};
-use crate::certificates::ca::start_lease;
+use crate::certificates::ca::start_certificate_lease;
 use crate::failure::Failure;
 use crate::session::Session;
 use plantao_messages::say;
-use plantao_net::pki::{CertificateAuthority, IssuedRecord, Request};
+use plantao_net::pki::{CertificateAuthority, IssuedCertificate, LeafSpec};
 use plantao_net::transport::{Fingerprint, unix_seconds};
 use plantao_proto::admin::v1::{CallingPage, InstallPageCertificateRequest, KnownCertificate};
 use plantao_text::Phrase;
@@ -33,7 +33,7 @@ async fn connected_web_apps(nodes: &NodeCertificates) -> Vec<(&RespondingNode, C
 }
 
 /// Waits until every web app trusts `root`. Returns the names of the nodes whose web app does not.
-pub(super) async fn await_trust(
+pub(super) async fn wait_until_root_trusted(
     nodes: &NodeCertificates,
     ca: &CertificateAuthority,
     known: &[KnownCertificate],
@@ -42,7 +42,7 @@ pub(super) async fn await_trust(
     let valid = known.iter().filter(|known| known.revoked_ms.is_none() && known.lease_days_left != Some(0));
     let valid: BTreeSet<&str> = valid.filter_map(|known| Some(known.certificate.as_ref()?.identity.as_str())).collect();
     let has_web_app = |one: &RespondingNode| {
-        valid.contains(Request::for_web_app(ca.cluster(), one.status.node_id).identity.to_string().as_str())
+        valid.contains(LeafSpec::for_web_app(ca.cluster(), one.status.node_id).identity.to_string().as_str())
     };
     let until = Instant::now() + TRUST_TIME_MAX;
     loop {
@@ -69,8 +69,8 @@ pub(super) async fn web_apps_under_old_root<'a>(
     nodes: &'a NodeCertificates,
     ca: &CertificateAuthority,
     root: &Fingerprint,
-) -> Result<Vec<(&'a RespondingNode, CallingPage, IssuedRecord)>, Failure> {
-    let issued = ca.list()?;
+) -> Result<Vec<(&'a RespondingNode, CallingPage, IssuedCertificate)>, Failure> {
+    let issued = ca.issued_certificates()?;
     let now = unix_seconds(SystemTime::now());
     let root = Some(root.to_string());
     let old = connected_web_apps(nodes).await.into_iter().filter_map(|(node, web_app)| {
@@ -82,7 +82,7 @@ pub(super) async fn web_apps_under_old_root<'a>(
 }
 
 /// Gives each web app under an old root a certificate under the signing root, and waits until the web app uses it.
-pub(super) async fn renew(
+pub(super) async fn renew_web_app_certificates(
     session: &Session,
     nodes: &NodeCertificates,
     ca: &CertificateAuthority,
@@ -91,37 +91,38 @@ pub(super) async fn renew(
     let root = ca.root();
     let name = |node: &RespondingNode| say!(session.out.lang, "pki-page-of", node = node.status.node_name);
     // Keyed by the serial number of the old certificate.
-    let mut done: BTreeMap<String, InstallResult> = BTreeMap::new();
+    let mut results: BTreeMap<String, InstallResult> = BTreeMap::new();
     loop {
         let mut old = web_apps_under_old_root(nodes, ca, &root).await?;
-        old.retain(|(.., record)| done.get(&record.serial).is_none_or(|one| one.outcome.is_ok()));
+        old.retain(|(.., record)| results.get(&record.serial).is_none_or(|one| one.outcome.is_ok()));
         if old.is_empty() || Instant::now() >= until {
             for (node, _, record) in old {
                 let why = Phrase("cli-web-app-did-not-load").to_string();
-                done.insert(record.serial, InstallResult { node: name(node), outcome: Err(why) });
+                results.insert(record.serial, InstallResult { node: name(node), outcome: Err(why) });
             }
-            return Ok(done.into_values().collect());
+            return Ok(results.into_values().collect());
         }
         for (node, web_app, record) in old {
-            if !web_app.request_pem.is_empty() && !done.contains_key(&record.serial) {
-                let outcome =
-                    sign(session, ca, node, web_app, &record).await.map_err(|failure| failure_detail(&failure));
-                done.insert(record.serial, InstallResult { node: name(node), outcome });
+            if !web_app.request_pem.is_empty() && !results.contains_key(&record.serial) {
+                let outcome = sign_web_app_certificate(session, ca, node, web_app, &record)
+                    .await
+                    .map_err(|failure| failure_detail(&failure));
+                results.insert(record.serial, InstallResult { node: name(node), outcome });
             }
         }
         sleep(POLL_INTERVAL).await;
     }
 }
 
-async fn sign(
+async fn sign_web_app_certificate(
     session: &Session,
     ca: &CertificateAuthority,
     node: &RespondingNode,
     web_app: CallingPage,
-    old: &IssuedRecord,
+    old: &IssuedCertificate,
 ) -> Result<String, Failure> {
-    let signed = ca.sign_request(&web_app.request_pem, &Request::from_record(old)?, SystemTime::now())?;
-    start_lease(&session.admin()?.0, &signed.record).await?;
+    let signed = ca.sign_request(&web_app.request_pem, &LeafSpec::from_record(old)?, SystemTime::now())?;
+    start_certificate_lease(&session.admin_cluster()?.0, &signed.record).await?;
     let answer =
         InstallPageCertificateRequest { fingerprint: web_app.fingerprint, certificate_pem: signed.certificate_pem };
     node.admin.install_page_certificate(answer).await?;

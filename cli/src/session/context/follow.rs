@@ -9,7 +9,7 @@ use super::{contexts_path, known_nodes};
 use crate::session::options::GlobalOptions;
 use futures_util::future::{join_all, select_ok};
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_net::config::{Context, Contexts, KnownNode, Ports};
+use plantao_net::config::{Context, Contexts, KnownNode, NodePorts};
 use plantao_proto::admin::v1::{GetStatusResponse, Member};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,7 +19,7 @@ use tokio::time::timeout;
 const REFRESH_TIME_MAX: Duration = Duration::from_millis(700);
 
 /// Writes the members' addresses into a context that follows them. Returns `None` if the context is unchanged, for any reason.
-pub(crate) async fn follow_members(global: &GlobalOptions) -> Option<()> {
+pub(crate) async fn sync_context_with_members(global: &GlobalOptions) -> Option<()> {
     let path = contexts_path(global).ok().filter(|_| global.admin_endpoint.is_empty())?;
     let (name, context) = Contexts::load(&path).ok()?.get(global.context.as_deref(), &path).ok()?;
     if !context.follow_members || context.admin_endpoints.is_empty() {
@@ -35,30 +35,30 @@ pub(crate) async fn follow_members(global: &GlobalOptions) -> Option<()> {
     let nodes = choose_endpoints(&status, members, &answers, &context.nodes);
 
     let mut contexts = Contexts::load(&path).ok()?;
-    let kept = contexts.contexts.get_mut(&name)?;
-    kept.endpoints = nodes.iter().map(|node| node.endpoint.clone()).collect();
-    kept.admin_endpoints = nodes.iter().filter_map(|node| Some(node.ports()?.admin())).collect();
+    let stored = contexts.contexts.get_mut(&name)?;
+    stored.endpoints = nodes.iter().map(|node| node.endpoint.clone()).collect();
+    stored.admin_endpoints = nodes.iter().filter_map(|node| Some(node.ports()?.admin())).collect();
     let is_plain = |node: &KnownNode| {
         let is_up = status.links.iter().any(|link| link.to_node_id == node.id && link.reachable);
         !node.behind_nat
-            && node.ports() == Ports::of_peer(&node.peer_address)
+            && node.ports() == NodePorts::from_peer_address(&node.peer_address)
             && (answers.get(&node.endpoint) == Some(&node.id) || !is_up)
     };
     let nodes = if nodes.iter().all(is_plain) { Vec::new() } else { nodes };
-    known_nodes::save(nodes, &name, &path).ok()?;
+    known_nodes::save_known_nodes(nodes, &name, &path).ok()?;
     contexts.save(&path).ok()
 }
 
 async fn current_status(context: &Context) -> Option<GetStatusResponse> {
     let cluster = Cluster::open(context, &ConnectOptions::default()).ok()?;
-    let asked = cluster.admin_nodes().iter().map(|node| {
+    let requests = cluster.admin_nodes().iter().map(|node| {
         Box::pin(async move {
             let status = node.get_status().await.map_err(drop)?;
             // A node without a leader may have been replaced, so its membership is not trusted.
             if status.leader_id == 0 || status.applied_index < status.committed_index { Err(()) } else { Ok(status) }
         })
     });
-    Some(timeout(REFRESH_TIME_MAX, select_ok(asked)).await.ok()?.ok()?.0)
+    Some(timeout(REFRESH_TIME_MAX, select_ok(requests)).await.ok()?.ok()?.0)
 }
 
 /// Returns the members with the addresses that the cluster has for them, units first.
@@ -71,12 +71,12 @@ fn known_members(status: &GetStatusResponse, known: &[KnownNode]) -> Vec<KnownNo
             .filter(|link| link.reachable || link.cut)
             .map(|link| link.cut || link.reverse || link.relay_node_id != 0);
         // While a node is down, nothing shows whether it is behind NAT, so the previous value is kept.
-        let before = || known.iter().any(|node| node.id == member.node_id && node.behind_nat);
+        let was_behind_nat = || known.iter().any(|node| node.id == member.node_id && node.behind_nat);
         Some(KnownNode {
             id: member.node_id,
-            endpoint: Ports::of_peer(&member.peer_address)?.public(),
+            endpoint: NodePorts::from_peer_address(&member.peer_address)?.public(),
             peer_address: member.peer_address.clone(),
-            behind_nat: detours.max().unwrap_or_else(before),
+            behind_nat: detours.max().unwrap_or_else(was_behind_nat),
         })
     };
     members.into_iter().filter_map(node).collect()
@@ -94,15 +94,15 @@ fn matches_members(context: &Context, members: &[KnownNode]) -> bool {
 /// Calls each address of the context and of the members directly, and maps each public address to the node that answers.
 async fn probe_addresses(context: &Context, members: &[KnownNode]) -> Option<BTreeMap<String, u64>> {
     let addresses = context.endpoints.iter().chain(members.iter().map(|node| &node.endpoint));
-    let places = addresses.filter_map(|address| Ports::of_public(address));
+    let places = addresses.filter_map(|address| NodePorts::from_public_address(address));
     let places = places.filter(|ports| !ports.host.ends_with(KnownNode::RELAY_SUFFIX));
-    let asked = places.map(|ports| async move {
+    let requests = places.map(|ports| async move {
         let alone = Context { admin_endpoints: vec![ports.admin()], nodes: Vec::new(), ..context.clone() };
         let cluster = Cluster::open(&alone, &ConnectOptions::default()).ok()?;
         let status = timeout(REFRESH_TIME_MAX, cluster.admin_nodes()[0].get_status()).await.ok()?.ok()?;
         Some((ports.public(), status.node_id))
     });
-    let answers: BTreeMap<String, u64> = join_all(asked).await.into_iter().flatten().collect();
+    let answers: BTreeMap<String, u64> = join_all(requests).await.into_iter().flatten().collect();
     // The context worked a moment ago, and must not be replaced by a context that is not known to work.
     Some(answers).filter(|answers| !answers.is_empty() || !context.nodes.is_empty())
 }
@@ -118,14 +118,14 @@ fn choose_endpoints(
     for node in &mut nodes {
         if answers.get(&node.endpoint) != Some(&node.id) {
             let works = answers.iter().find(|(_, id)| **id == node.id).map(|(address, _)| address);
-            let before = known.iter().find(|known| (known.id, &known.peer_address) == (node.id, &node.peer_address));
-            if let Some(address) = works.or(before.map(|known| &known.endpoint)) {
+            let previous = known.iter().find(|known| (known.id, &known.peer_address) == (node.id, &node.peer_address));
+            if let Some(address) = works.or(previous.map(|known| &known.endpoint)) {
                 node.endpoint.clone_from(address);
             }
         }
         if taken.contains(&node.endpoint) || answers.get(&node.endpoint).is_some_and(|id| *id != node.id) {
             let name = status.members.iter().find(|member| member.node_id == node.id).map_or("", |member| &member.name);
-            node.endpoint = format!("{name}-{}{}:{}", node.id, KnownNode::RELAY_SUFFIX, Ports::FIRST);
+            node.endpoint = format!("{name}-{}{}:{}", node.id, KnownNode::RELAY_SUFFIX, NodePorts::FIRST);
         }
         taken.push(node.endpoint.clone());
     }
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_context_keeps_the_address_that_works() {
+    fn context_keeps_a_working_address_for_each_member() {
         let public = ["centro.example", "jardins.example", "cofre.example"];
         assert_eq!(endpoints(public, &[("127.0.0.1", 1), ("centro.example", 1)]), public);
         assert_eq!(endpoints(public, &[("127.0.0.1", 1)])[0], "127.0.0.1", "no NAT loopback");

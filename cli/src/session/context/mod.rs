@@ -10,7 +10,7 @@ use crate::session::options::GlobalOptions;
 use plantao_net::config::{Context, Contexts, Error};
 use std::path::PathBuf;
 
-pub(crate) use follow::follow_members;
+pub(crate) use follow::sync_context_with_members;
 pub(crate) use moved_relay::follow_moved_relay;
 
 /// The merged settings of the command line, the environment and the contexts file.
@@ -31,7 +31,7 @@ pub(crate) fn contexts_path(global: &GlobalOptions) -> Result<PathBuf, Failure> 
 }
 
 /// Applies flags and environment on top of the chosen context. Without a context, they must supply every setting.
-pub(crate) fn resolve(global: &GlobalOptions) -> Result<ResolvedContext, Failure> {
+pub(crate) fn resolve_context(global: &GlobalOptions) -> Result<ResolvedContext, Failure> {
     let complete = !global.endpoint.is_empty()
         && global.cluster.is_some()
         && global.ca.is_some()
@@ -81,16 +81,16 @@ fn override_with<T: Clone>(setting: &mut T, flag: Option<&T>) {
 
 fn load_from_file(global: &GlobalOptions) -> Result<Option<Context>, Failure> {
     let path = contexts_path(global)?;
-    let contexts = Contexts::load_or_empty(&path).map_err(|error| file_failure(&error))?;
+    let contexts = Contexts::load_or_empty(&path).map_err(|error| contexts_file_failure(&error))?;
     match contexts.get(global.context.as_deref(), &path) {
         Ok((name, context)) => Ok(Some(known_nodes::add_known_nodes(context, &name, &path))),
         Err(Error::NoCurrent) => Ok(None),
-        Err(error) => Err(file_failure(&error)),
+        Err(error) => Err(contexts_file_failure(&error)),
     }
 }
 
 /// Converts an error of the contexts file into a failure.
-pub(crate) fn file_failure(error: &Error) -> Failure {
+pub(crate) fn contexts_file_failure(error: &Error) -> Failure {
     match error {
         Error::UnknownContext { name } => Failure::UnknownContext { name: name.clone() },
         Error::NoCurrent => Failure::NoContext { missing: "--context" },

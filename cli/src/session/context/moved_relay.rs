@@ -4,11 +4,16 @@
 use super::known_nodes;
 use futures_util::future::join_all;
 use plantao_client::{Cluster, ConnectOptions};
-use plantao_net::config::{Contexts, Ports};
+use plantao_net::config::{Contexts, NodePorts};
 use std::path::Path;
 
 /// Saves the relay's address as that of the only member that accepts calls, but only if the units answer through it.
-pub(crate) async fn follow_moved_relay(relay: &Ports, name: &str, path: &Path, options: &ConnectOptions) -> Option<()> {
+pub(crate) async fn follow_moved_relay(
+    relay: &NodePorts,
+    name: &str,
+    path: &Path,
+    options: &ConnectOptions,
+) -> Option<()> {
     let mut contexts = Contexts::load(path).ok()?;
     let mut context = known_nodes::add_known_nodes(contexts.get(Some(name), path).ok()?.1, name, path);
     let mut callable = context.nodes.iter_mut().filter(|node| !node.behind_nat);
@@ -23,8 +28,8 @@ pub(crate) async fn follow_moved_relay(relay: &Ports, name: &str, path: &Path, o
         return None;
     }
 
-    let kept = contexts.contexts.get_mut(name)?;
-    (kept.endpoints, kept.admin_endpoints) = (context.endpoints, context.admin_endpoints);
-    known_nodes::save(context.nodes, name, path).ok()?;
+    let stored = contexts.contexts.get_mut(name)?;
+    (stored.endpoints, stored.admin_endpoints) = (context.endpoints, context.admin_endpoints);
+    known_nodes::save_known_nodes(context.nodes, name, path).ok()?;
     contexts.save(path).ok()
 }

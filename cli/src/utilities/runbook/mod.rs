@@ -48,18 +48,18 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
         let why = text!("cli-at-most-contacts-fit", contacts_max = CONTACTS_MAX).to_string();
         return Err(Failure::BadValue { field: "--contact", why });
     }
-    let (cluster, label) = session.admin()?;
-    let asked = status::poll_status(&cluster).await;
-    let answers: Vec<GetStatusResponse> = asked.iter().filter_map(|one| one.answer.as_ref().ok()).cloned().collect();
+    let (cluster, label) = session.admin_cluster()?;
+    let probes = status::poll_status(&cluster).await;
+    let answers: Vec<GetStatusResponse> = probes.iter().filter_map(|one| one.answer.as_ref().ok()).cloned().collect();
     let Some(mut description) = describe_cluster(&answers) else {
-        let why = asked.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
+        let why = probes.iter().find_map(|one| one.answer.as_ref().err()).cloned().unwrap_or_default();
         return Err(Failure::Connect { why });
     };
-    let known = crate::session::context::resolve(&session.global)?.context.nodes;
-    let seen = status::Status::merge(&asked);
-    let relays = seen.iter().flat_map(|seen| seen.relays()).filter(|relay| relay.dependent_nodes.is_none());
-    let named = relays.filter_map(|relay| Some(seen.as_ref()?.find(&relay.name)?.node_id)).next();
-    description.relay = named.or(seen.and_then(|seen| seen.lost_relay(&known)));
+    let known = crate::session::context::resolve_context(&session.global)?.context.nodes;
+    let seen = status::Status::merge(&probes);
+    let relays = seen.iter().flat_map(|seen| seen.critical_relays()).filter(|relay| relay.dependent_nodes.is_none());
+    let named = relays.filter_map(|relay| Some(seen.as_ref()?.find_member(&relay.name)?.node_id)).next();
+    description.relay = named.or(seen.and_then(|seen| seen.find_lost_relay(&known)));
     description.label = label;
     description.contacts = contacts;
     description.printed_at = session.zone.format_second(time::now_ms(), Lang::PtBr);
@@ -67,7 +67,7 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
     let lines = listed.iter().flat_map(|(_, list)| &list.inventory);
     description.inventory =
         lines.map(|line| line.replace(|c: char| c.is_control() || "|`<>".contains(c), " ")).collect();
-    let pages = runbook::pages(&description);
+    let pages = runbook::runbook_pages(&description);
     match args.out {
         Some(directory) => {
             let is_current = |page: &RunbookPage| {
@@ -76,8 +76,8 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
             };
             let mut changed = !pages.iter().all(is_current);
             let report = match changed {
-                true => output::write("runbook", &directory, &pages, args.force)?,
-                false => output::report("runbook", &directory, &pages),
+                true => output::write_pages("runbook", &directory, &pages, args.force)?,
+                false => output::page_paths_report("runbook", &directory, &pages),
             };
             if args.force {
                 changed |= delete_stale_pages(&directory, &pages, &description.name)
@@ -85,7 +85,7 @@ pub(crate) async fn run(args: RunbookArgs, session: &Session) -> Result<Exit, Fa
             }
             session.report_change(report, changed)?;
         }
-        None if session.out.format.is_json() => session.out.print_report(&document(&pages))?,
+        None if session.out.format.is_json() => session.out.print_report(&runbook_report(&pages))?,
         None => session.out.write_raw(join_pages(&pages).as_bytes())?,
     }
     if let Some((leader, _)) = listed.filter(|_| !description.inventory.is_empty()) {
@@ -142,7 +142,7 @@ fn join_pages(pages: &[RunbookPage]) -> String {
     pages.iter().map(|page| page.text.as_str()).collect::<Vec<_>>().join("\n---\n\n")
 }
 
-fn document(pages: &[RunbookPage]) -> Report {
+fn runbook_report(pages: &[RunbookPage]) -> Report {
     let item =
         |page: &RunbookPage| object! { file: &str = &page.file, title: &str = &page.title, text: &str = &page.text };
     Report {
@@ -174,8 +174,8 @@ fn describe_cluster(answers: &[GetStatusResponse]) -> Option<RunbookCluster> {
 }
 
 fn describe_member(member: &Member) -> RunbookNode {
-    let kept: String = member.name.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').take(32).collect();
-    let name = kept.trim_matches('-').to_owned();
+    let safe_name: String = member.name.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').take(32).collect();
+    let name = safe_name.trim_matches('-').to_owned();
     RunbookNode {
         number: member.node_id,
         name: if name.is_empty() { format!("no-{}", member.node_id) } else { name },

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::args::Cli;
-use crate::golden::{SAMPLE_TIME_MS, commands_in, shell_words, zone};
+use crate::golden::{SAMPLE_TIME_MS, extract_commands, shell_words, zone};
 use crate::help;
 use clap::CommandFactory;
 
@@ -50,9 +50,9 @@ fn named(answers: &[GetStatusResponse], contacts: &[&str]) -> RunbookCluster {
 }
 
 /// The runbook of three healthy nodes, with contacts.
-pub(crate) fn clinic() -> String {
+pub(crate) fn sample_runbook() -> String {
     let answers = [answer(1, NodeRole::Leader, three_members()), answer(2, NodeRole::Voter, three_members())];
-    let pages = runbook::pages(&named(&answers, &["Operação: 11 5555-0100", "DPO: dpo@estetica-sul.example"]));
+    let pages = runbook::runbook_pages(&named(&answers, &["Operação: 11 5555-0100", "DPO: dpo@estetica-sul.example"]));
     pages.iter().map(|page| format!("== {}\n{}", page.file, page.text)).collect()
 }
 
@@ -68,9 +68,9 @@ fn every_runbook_command_parses() {
         [answer(1, NodeRole::Leader, single)],
         [answer(1, NodeRole::Leader, learner)],
     ] {
-        let pages = runbook::pages(&named(&answers, &[]));
+        let pages = runbook::runbook_pages(&named(&answers, &[]));
         for page in &pages {
-            for command in commands_in(&page.text) {
+            for command in extract_commands(&page.text) {
                 let parsed = help::help_tree(Cli::command(), Lang::En).try_get_matches_from(shell_words(&command));
                 assert!(parsed.is_ok(), "{}: {command}\n{}", page.file, parsed.unwrap_err());
             }
@@ -86,9 +86,9 @@ fn units_take_over_before_the_off_site_node_and_never_a_learner() {
     let mut members = three_members();
     members.push(member(4, "moema", NodeRole::Learner, true));
     let cluster = named(&[answer(1, NodeRole::Leader, members)], &[]);
-    let names: Vec<&str> = cluster.successors(1).iter().map(|place| place.name.as_str()).collect();
+    let names: Vec<&str> = cluster.next_leaders(1).iter().map(|place| place.name.as_str()).collect();
     assert_eq!(names, ["jardins", "cofre"]);
-    assert_eq!((cluster.voters(), cluster.majority()), (3, 2));
+    assert_eq!((cluster.voter_count(), cluster.majority()), (3, 2));
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn deposed_leader_is_ignored_and_no_leader_is_invented() {
 #[test]
 fn node_name_cannot_inject_a_path_or_a_command() {
     let evil = vec![member(9, "../../etc/passwd`rm -rf`$(x)\u{1b}[2J", NodeRole::Leader, true)];
-    let pages = runbook::pages(&named(&[answer(9, NodeRole::Leader, evil)], &[]));
+    let pages = runbook::runbook_pages(&named(&[answer(9, NodeRole::Leader, evil)], &[]));
     for page in &pages {
         assert!(page.file.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '.')), "{}", page.file);
         assert!(!page.file.contains(".."), "{}", page.file);
@@ -121,11 +121,11 @@ fn node_name_cannot_inject_a_path_or_a_command() {
 }
 
 #[test]
-fn the_page_of_a_removed_node_is_deleted_and_other_files_stay() {
+fn removed_nodes_runbook_page_is_deleted_and_other_files_stay() {
     let directory = tempfile::tempdir().unwrap();
     let out = directory.path();
-    let of = |members| runbook::pages(&named(&[answer(1, NodeRole::Leader, members)], &[]));
-    output::write("runbook", out, &of(three_members()), false).unwrap();
+    let of = |members| runbook::runbook_pages(&named(&[answer(1, NodeRole::Leader, members)], &[]));
+    output::write_pages("runbook", out, &of(three_members()), false).unwrap();
     fs::write(out.join("queda-de-energia.md"), "# Falta de luz\n\nLigue o gerador.\n").unwrap();
     let pages = of(three_members()[..2].to_vec());
     delete_stale_pages(out, &pages, "outro").unwrap();

@@ -34,14 +34,14 @@ impl Cluster {
     pub fn begin_upload(&self, mut request: v1::BeginUploadRequest) -> BoxFuture<'_, Result<v1::Upload, Error>> {
         Box::pin(async move {
             let is_new = request.header.is_none();
-            let header = self.header(request.header.take())?;
+            let header = self.header_or_new(request.header.take())?;
             request.header = Some(header.clone());
             let split = |answer: Decoded| {
                 let answer = answer.response_to::<v1::BeginUploadRequest>();
                 (answer.outcome, answer.upload)
             };
             let begun = self.write_with_response(&header, size_limited_call(request.clone()), split).await;
-            if is_new && let Some(next) = self.redated_if_refused(&header, &begun) {
+            if is_new && let Some(next) = self.header_with_corrected_clock(&header, &begun) {
                 request.header = Some(next);
                 return self.begin_upload(request).await;
             }
@@ -66,7 +66,7 @@ impl Cluster {
     ///
     /// # Errors
     /// As any write.
-    pub fn abandon_upload(&self, upload_id: Id) -> BoxFuture<'_, Result<crate::Written, Error>> {
+    pub fn abandon_upload(&self, upload_id: Id) -> BoxFuture<'_, Result<crate::WriteConfirmation, Error>> {
         Box::pin(async move {
             let header = self.new_header()?;
             let request = v1::AbandonUploadRequest { header: Some(header.clone()), upload_id: upload_id.to_wire() };
@@ -92,7 +92,7 @@ impl Cluster {
         let until = Instant::now() + self.policy().read_deadline.max(attempt);
         Ok(self
             .with_policy(policy)
-            .retry(CallKind::Read, until, size_limited_call(request))
+            .send_with_retries(CallKind::Read, until, size_limited_call(request))
             .await?
             .message
             .response_to::<R>())

@@ -21,10 +21,10 @@ mod source;
 mod truncation;
 mod uploader;
 
-pub use outcome::{Progress, PutError, PutOptions};
-pub use plantao_net::media_type::{HEAD_BYTES, detect, document_extension, extension, name, named};
+pub use outcome::{PutError, PutOptions, UploadProgress};
+pub use plantao_net::media_type::{HEAD_BYTES, detect, document_extension, extension, from_mime_type, mime_type};
 pub use put::{KIND_CONSENT_FORM, NO_CONSENT, NewDocument, NewImage};
-pub use read::{ReadError, Replace};
+pub use read::{OverwritePolicy, ReadError};
 pub use source::{FileSource, ImageSource, SourceError, digest, sha256_of};
 pub use truncation::is_truncated;
 
@@ -44,17 +44,17 @@ pub fn image_id(patient: Id, kind: &str, taken_ms: i64, bytes: u64, nth: u32) ->
 }
 
 /// Derives the id of an image's first upload, so that a restarted program resumes the same upload.
-pub fn upload_id(image: Id) -> Id {
+pub fn first_upload_id(image: Id) -> Id {
     id_for_label(LabelKind::Upload, &image.to_string())
 }
 
 /// Derives the id of the `nth` upload (from 1) after the upload `first` was closed.
-fn next_upload(first: Id, nth: u32) -> Id {
+fn next_upload_id(first: Id, nth: u32) -> Id {
     id_for_label(LabelKind::Upload, &format!("{first} {nth}"))
 }
 
 /// Whether the acknowledged upload added a new image, as opposed to finding it already stored.
-pub fn is_new(committed: &v1::ImageCommitted) -> bool {
+pub fn is_new_image(committed: &v1::ImageCommitted) -> bool {
     match committed.outcome.as_ref().and_then(|outcome| outcome.outcome.as_ref()) {
         Some(v1::write_outcome::Outcome::Confirmed(confirmed)) => confirmed.changed,
         Some(v1::write_outcome::Outcome::Provisional(provisional)) => provisional.changed,

@@ -5,7 +5,7 @@
 //!        └ no ─► ordinary upload, during which the question is asked again: the link may fall meanwhile
 //! ```
 
-use super::outcome::{Progress, PutError, PutOptions};
+use super::outcome::{PutError, PutOptions, UploadProgress};
 use super::progress::ProgressSender;
 use super::source::{HashingReader, digest};
 use super::uploader::{FileDescription, Uploader};
@@ -29,7 +29,7 @@ const RESTARTS_MAX: u32 = 3;
 
 impl Cluster {
     /// Uploads a file, or puts it into the outbox. Boxed, so that the upload is compiled here and not in each caller.
-    pub(super) fn put<'a>(
+    pub(super) fn put_file<'a>(
         &'a self,
         file: FileDescription,
         source: HashingReader,
@@ -46,7 +46,7 @@ impl Cluster {
         options: &PutOptions,
         progress_sender: &ProgressSender,
     ) -> Result<v1::ImageCommitted, PutError> {
-        if !self.accepts_provisional() || options.is_there {
+        if !self.accepts_provisional() || options.is_already_stored {
             return Uploader::new(self, file, source, options, progress_sender).run().await;
         }
         let request_id = provisional_request_id(file.id);
@@ -60,11 +60,11 @@ impl Cluster {
         };
         // The outbox calls stay with one node, even if the upload fails over.
         let node = self.with_own_failover();
-        let at = self.current();
+        let at = self.current_endpoint();
         for _ in 0..=RESTARTS_MAX {
             if !node.accepts_outbox_files(&description).await? {
                 // If that question has found the node silent, the upload need not find it again.
-                self.switch_endpoint(at, node.current());
+                self.switch_endpoint(at, node.current_endpoint());
                 let cut_off = async {
                     loop {
                         tokio::time::sleep(ASK_EVERY).await;
@@ -74,12 +74,13 @@ impl Cluster {
                     }
                 };
                 tokio::select! {
-                    put = Uploader::new(self, file.clone(), source.restarted(), options, progress_sender).run() => return put,
+                    put = Uploader::new(self, file.clone(), source.new_from_start(), options, progress_sender).run() => return put,
                     () = cut_off => {}
                 }
             }
-            if let Some(kept) =
-                node.send_to_outbox((request_id, &description), source.restarted(), options, progress_sender).await?
+            if let Some(kept) = node
+                .send_to_outbox((request_id, &description), source.new_from_start(), options, progress_sender)
+                .await?
             {
                 return Ok(kept);
             }
@@ -108,7 +109,7 @@ impl Cluster {
         for sequence in 0..source.chunk_count() {
             let answer = self.send_outbox_chunk(&file, sequence, source.chunk(sequence).await?).await?;
             progress_sender
-                .on_progress(Progress::Sent { bytes: file.bytes.min((u64::from(sequence) + 1) * CHUNK_BYTES) })
+                .on_progress(UploadProgress::Sent { bytes: file.bytes.min((u64::from(sequence) + 1) * CHUNK_BYTES) })
                 .await;
             match answer.step {
                 Some(Step::NextSequence(next)) if next > sequence => {}

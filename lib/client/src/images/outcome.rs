@@ -10,11 +10,11 @@ use std::time::Duration;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PutOptions {
     /// The upload fails after this long without progress. Waiting for another site counts too.
-    pub patience: Duration,
+    pub stall_timeout: Duration,
     /// The expected SHA-256 of the file. `None` accepts any content.
     pub sha256: Option<[u8; 32]>,
     /// True if the image is already stored under `upload_id`. Nothing is sent, and the node only compares the SHA-256.
-    pub is_there: bool,
+    pub is_already_stored: bool,
     /// A FHIR `DocumentReference` to keep with the file; may be empty.
     pub document: bytes::Bytes,
 }
@@ -22,13 +22,18 @@ pub struct PutOptions {
 impl Default for PutOptions {
     /// Two minutes outlast a failover and the restart of a node.
     fn default() -> Self {
-        Self { patience: Duration::from_secs(120), sha256: None, is_there: false, document: bytes::Bytes::new() }
+        Self {
+            stall_timeout: Duration::from_secs(120),
+            sha256: None,
+            is_already_stored: false,
+            document: bytes::Bytes::new(),
+        }
     }
 }
 
 /// A progress report of an upload.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Progress {
+pub enum UploadProgress {
     /// More bytes of the image were sent to a node.
     Sent {
         /// The number of bytes sent so far.
@@ -70,7 +75,7 @@ pub enum PutError {
     /// The file does not have the expected SHA-256. The upload was abandoned.
     #[error("{}", Phrase("client-put-other-digest"))]
     OtherDigest,
-    /// All bytes were sent, but did not reach two sites within `patience`. Nothing is promised; repeat the call to resume.
+    /// All bytes were sent, but did not reach two sites within `stall_timeout`. Nothing is promised; repeat the call to resume.
     #[error("{}", text!("client-put-waiting", message))]
     Waiting {
         /// The reason for the wait.
@@ -93,7 +98,7 @@ impl PutError {
     }
 
     /// Whether the image may have been stored despite this error.
-    pub fn is_unknown(&self) -> bool {
+    pub fn is_outcome_unknown(&self) -> bool {
         matches!(self, Self::Call(Error::Unknown { .. }))
     }
 

@@ -3,17 +3,17 @@
 //! The callback need not be `Send`, and the future of an upload is `Send` whenever the callback is. No trait object has both
 //! properties, so the callback stays outside, in a small future that drives the upload.
 
-use super::outcome::Progress;
+use super::outcome::UploadProgress;
 use futures_util::future::BoxFuture;
 use std::future::poll_fn;
 use tokio::sync::mpsc;
 
 /// The sender through which an upload reports progress to the callback.
-pub(super) struct ProgressSender(mpsc::Sender<Progress>);
+pub(super) struct ProgressSender(mpsc::Sender<UploadProgress>);
 
 impl ProgressSender {
     /// Reports progress and waits until the callback has run, so the upload never gets ahead of its reports.
-    pub(super) async fn on_progress(&self, progress: Progress) {
+    pub(super) async fn on_progress(&self, progress: UploadProgress) {
         // Both calls fail only after `with_progress` was dropped, and the upload with it.
         let _ = self.0.send(progress).await;
         let _ = self.0.reserve().await;
@@ -22,7 +22,7 @@ impl ProgressSender {
 
 /// Runs the future that `start` makes, and calls `on_progress` with each step of its progress.
 pub(super) async fn with_progress<'a, T>(
-    mut on_progress: impl FnMut(Progress),
+    mut on_progress: impl FnMut(UploadProgress),
     start: impl FnOnce(ProgressSender) -> BoxFuture<'a, T>,
 ) -> T {
     let (sender, mut receiver) = mpsc::channel(1);

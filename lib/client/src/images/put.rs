@@ -1,10 +1,10 @@
 //! Stores an image or a document: checks what can be checked here, and hands the file to the `uploader`.
 
-use super::outcome::{Progress, PutError, PutOptions};
+use super::outcome::{PutError, PutOptions, UploadProgress};
 use super::progress::with_progress;
 use super::source::{HashingReader, ImageSource};
 use super::uploader::FileDescription;
-use super::{IMAGE_BYTES_MAX, detect, upload_id};
+use super::{IMAGE_BYTES_MAX, detect, first_upload_id};
 use crate::connect::Cluster;
 use plantao_net::id::Id;
 use plantao_proto::public::v1;
@@ -73,7 +73,7 @@ impl Cluster {
         &self,
         image: &NewImage,
         source: Arc<dyn ImageSource>,
-        on_progress: impl FnMut(Progress),
+        on_progress: impl FnMut(UploadProgress),
     ) -> Result<v1::ImageCommitted, PutError> {
         self.put_image_with(image, source, &PutOptions::default(), on_progress).await
     }
@@ -91,14 +91,14 @@ impl Cluster {
         image: &NewImage,
         source: Arc<dyn ImageSource>,
         options: &PutOptions,
-        on_progress: impl FnMut(Progress),
+        on_progress: impl FnMut(UploadProgress),
     ) -> Result<v1::ImageCommitted, PutError> {
-        let source = sized(source)?;
+        let source = check_source_size(source)?;
         let media_type = match image.media_type {
-            v1::MediaType::Unspecified => detect(&source.head().await?).ok_or(PutError::UnknownType)?,
+            v1::MediaType::Unspecified => detect(&source.read_head().await?).ok_or(PutError::UnknownType)?,
             media_type => media_type,
         };
-        if !options.is_there && source.is_truncated().await? {
+        if !options.is_already_stored && source.is_truncated().await? {
             return Err(PutError::CutShort);
         }
         let description = v1::BeginUploadRequest {
@@ -115,7 +115,7 @@ impl Cluster {
             ..Default::default()
         };
         let file = FileDescription { id: image.image_id, first_upload: image.upload_id, description };
-        with_progress(on_progress, |progress_sender| self.put(file, source, options, progress_sender)).await
+        with_progress(on_progress, |progress_sender| self.put_file(file, source, options, progress_sender)).await
     }
 
     /// Stores a document, with the promises of [`Self::put_image_with`].
@@ -127,10 +127,10 @@ impl Cluster {
         document: &NewDocument,
         source: Arc<dyn ImageSource>,
         options: &PutOptions,
-        on_progress: impl FnMut(Progress),
+        on_progress: impl FnMut(UploadProgress),
     ) -> Result<v1::ImageCommitted, PutError> {
-        let source = sized(source)?;
-        if !options.is_there && source.is_truncated().await? {
+        let source = check_source_size(source)?;
+        if !options.is_already_stored && source.is_truncated().await? {
             return Err(PutError::CutShort);
         }
         let description = v1::BeginUploadRequest {
@@ -145,12 +145,12 @@ impl Cluster {
             document: options.document.clone(),
             ..Default::default()
         };
-        let file = FileDescription { id: document.id, first_upload: upload_id(document.id), description };
-        with_progress(on_progress, |progress_sender| self.put(file, source, options, progress_sender)).await
+        let file = FileDescription { id: document.id, first_upload: first_upload_id(document.id), description };
+        with_progress(on_progress, |progress_sender| self.put_file(file, source, options, progress_sender)).await
     }
 }
 
-fn sized(source: Arc<dyn ImageSource>) -> Result<HashingReader, PutError> {
+fn check_source_size(source: Arc<dyn ImageSource>) -> Result<HashingReader, PutError> {
     match source.bytes() {
         0 => Err(PutError::Empty),
         bytes if bytes > IMAGE_BYTES_MAX => Err(PutError::TooLarge { bytes }),

@@ -38,7 +38,7 @@ pub enum ReadError {
 
 /// Whether a download replaces an existing file of the same name.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Replace {
+pub enum OverwritePolicy {
     /// The existing file stays, and the download fails.
     Never,
     /// The new file replaces the existing file atomically.
@@ -69,7 +69,7 @@ impl Cluster {
                 ..request.clone()
             });
             let asked = rest.unwrap_or_else(|| request.clone());
-            let stream = self.open_stream(|channel, timeout| {
+            let stream = self.read_with_endpoint(|channel, timeout| {
                 // The timeout covers only the start of the response. The bytes may take any time.
                 let message = self.request(asked.clone());
                 async move {
@@ -80,7 +80,7 @@ impl Cluster {
             });
             let (at, mut stream) = stream.await?;
             let broken = loop {
-                let message = async { watchdog.guard(self, at, stream.message()).await? };
+                let message = async { watchdog.run_unless_node_silent(self, at, stream.message()).await? };
                 let message = match tokio::time::timeout(STALL_TIME_MAX, message).await {
                     Ok(Ok(Some(message))) => message,
                     Ok(Ok(None)) => break None,
@@ -105,8 +105,8 @@ impl Cluster {
                 break;
             }
             let status = broken.unwrap_or_else(|| Status::data_loss("the stream ended early"));
-            if Error::is_final(status.code()) || moved_at.elapsed() > STALL_TIME_MAX {
-                return Err(Error::of_stream(&status, self.endpoint(at).address()).into());
+            if Error::is_final_code(status.code()) || moved_at.elapsed() > STALL_TIME_MAX {
+                return Err(Error::from_stream_status(&status, self.endpoint(at).address()).into());
             }
             self.fail_over(at);
             tokio::time::sleep(PAUSE).await;
@@ -133,11 +133,11 @@ impl Cluster {
         request: v1::ReadImageRequest,
         directory: &Path,
         name: impl FnOnce(&v1::ImageHeader) -> String,
-        replace: Replace,
+        replace: OverwritePolicy,
         mut on_progress: impl FnMut(u64),
     ) -> Result<(PathBuf, v1::ImageHeader), ReadError> {
         let id = Id::random().map_err(Error::Randomness)?;
-        let temporary = Temporary(directory.join(format!(".plantao-{id}.part")));
+        let temporary = TemporaryFile(directory.join(format!(".plantao-{id}.part")));
         let mut options = OpenOptions::new();
         options.write(true).create_new(true).mode(0o600);
         let mut file = options.open(&temporary.0).map_err(ReadError::Sink)?;
@@ -154,19 +154,26 @@ impl Cluster {
         let path = directory.join(name(&header));
         let last = path.clone();
         let into = directory.to_owned();
-        let keeping = plantao_net::system::work::blocking(move || persist(&file, &temporary, &last, &into, replace));
+        let keeping =
+            plantao_net::system::work::blocking(move || persist_download(&file, &temporary, &last, &into, replace));
         keeping.await.map_err(|error| ReadError::Sink(io::Error::other(error)))?.map_err(ReadError::Sink)?;
         Ok((path, header))
     }
 }
 
 /// Syncs a complete download and gives it its final name.
-fn persist(file: &File, temporary: &Temporary, path: &Path, directory: &Path, replace: Replace) -> io::Result<()> {
+fn persist_download(
+    file: &File,
+    temporary: &TemporaryFile,
+    path: &Path,
+    directory: &Path,
+    replace: OverwritePolicy,
+) -> io::Result<()> {
     file.sync_all()?;
     match replace {
-        Replace::Always => fs::rename(&temporary.0, path)?,
+        OverwritePolicy::Always => fs::rename(&temporary.0, path)?,
         // Unlike a rename, a hard link never replaces another file. Not every file system has hard links.
-        Replace::Never => match fs::hard_link(&temporary.0, path) {
+        OverwritePolicy::Never => match fs::hard_link(&temporary.0, path) {
             Ok(()) => fs::remove_file(&temporary.0)?,
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return Err(error),
             Err(_) if path.try_exists()? => return Err(io::ErrorKind::AlreadyExists.into()),
@@ -177,9 +184,9 @@ fn persist(file: &File, temporary: &Temporary, path: &Path, directory: &Path, re
 }
 
 /// A temporary file that is deleted on drop unless it was renamed, so a cancelled download leaves nothing behind.
-struct Temporary(PathBuf);
+struct TemporaryFile(PathBuf);
 
-impl Drop for Temporary {
+impl Drop for TemporaryFile {
     fn drop(&mut self) {
         // An error is expected if the file was already renamed or deleted.
         let _ = fs::remove_file(&self.0);

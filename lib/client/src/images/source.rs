@@ -99,7 +99,7 @@ impl HashingReader {
     }
 
     /// Returns a new reader at the start of the same source.
-    pub(super) fn restarted(&self) -> Self {
+    pub(super) fn new_from_start(&self) -> Self {
         Self::new(Arc::clone(&self.source))
     }
 
@@ -116,10 +116,10 @@ impl HashingReader {
     }
 
     /// Reads up to [`HEAD_BYTES`] leading bytes.
-    pub(super) async fn head(&self) -> Result<Bytes, SourceError> {
+    pub(super) async fn read_head(&self) -> Result<Bytes, SourceError> {
         let source = Arc::clone(&self.source);
         let length = usize::try_from(self.bytes).unwrap_or(usize::MAX).min(HEAD_BYTES);
-        worker(move || Ok(source.read(0, length)?)).await
+        run_blocking(move || Ok(source.read(0, length)?)).await
     }
 
     /// Reads chunk `sequence`, which must be below the chunk count. Cancel safe: hashing starts over after a cancelled read.
@@ -131,7 +131,7 @@ impl HashingReader {
             return self.hash_next(length).await;
         }
         let source = Arc::clone(&self.source);
-        worker(move || Ok(source.read(from, usize::try_from(length).map_err(io::Error::other)?)?)).await
+        run_blocking(move || Ok(source.read(from, usize::try_from(length).map_err(io::Error::other)?)?)).await
     }
 
     /// Returns the SHA-256 of the whole source, after reading the bytes that are not hashed yet.
@@ -164,7 +164,7 @@ impl HashingReader {
             hasher.update(&chunk);
             Ok((hasher, chunk))
         };
-        let (hasher, chunk) = worker(reading).await?;
+        let (hasher, chunk) = run_blocking(reading).await?;
         self.hasher = Some(hasher);
         self.hashed += length;
         Ok(chunk)
@@ -172,7 +172,7 @@ impl HashingReader {
 }
 
 /// Runs `work` on a thread that may block.
-pub(super) async fn worker<T: Send + 'static>(
+pub(super) async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, SourceError> + Send + 'static,
 ) -> Result<T, SourceError> {
     match plantao_net::system::work::blocking(work).await {
@@ -214,7 +214,7 @@ mod tests {
         for order in [vec![0, 1, 2], vec![2], vec![1, 0, 2, 1], vec![]] {
             let mut reading = HashingReader::new(Arc::new(content.clone()));
             assert_eq!((reading.bytes(), reading.chunk_count()), (BYTES as u64, 3));
-            assert_eq!(reading.head().await.unwrap(), content[..HEAD_BYTES]);
+            assert_eq!(reading.read_head().await.unwrap(), content[..HEAD_BYTES]);
             for sequence in order {
                 let from = sequence as usize * (1 << 20);
                 let end = (from + (1 << 20)).min(BYTES);

@@ -13,7 +13,7 @@
 //! A copy that was allocated first and filled later ends in zeros; in a JPEG or PNG these hold no end marker either.
 //! BigTIFF, compressed bitmaps and a deflated DICOM file are not judged.
 
-use super::source::{HashingReader, SourceError, worker};
+use super::source::{HashingReader, SourceError, run_blocking};
 use super::{HEAD_BYTES, ImageSource, detect};
 use plantao_formats::dicom::{DEFLATED, DELIMITERS, Syntax, TRANSFER_SYNTAX, UNDEFINED_LENGTH};
 use plantao_proto::public::v1::MediaType;
@@ -43,7 +43,7 @@ pub fn is_truncated(source: &dyn ImageSource) -> io::Result<bool> {
         Some(MediaType::Jpeg) => is_whole_jpeg(&mut file)?,
         Some(MediaType::Png) => is_whole_png(&mut file)?,
         Some(MediaType::Webp) => {
-            file.at(4)?.is_some_and(|length| 8 + u64::from(u32::from_le_bytes(length)) <= source.bytes())
+            file.read_array(4)?.is_some_and(|length| 8 + u64::from(u32::from_le_bytes(length)) <= source.bytes())
         }
         Some(MediaType::Heic) => is_whole_heic(&mut file)?,
         Some(MediaType::Tiff) => is_whole_tiff(&mut file)?,
@@ -57,19 +57,20 @@ pub fn is_truncated(source: &dyn ImageSource) -> io::Result<bool> {
 fn is_whole_jpeg(file: &mut BlockReader<'_>) -> io::Result<bool> {
     let mut offset = 2;
     // From the first scan on, an encoder escapes `ff` in its data. If the segments cannot be followed, any end marker counts.
-    while let Some([0xff, marker, high, low]) = file.at(offset)? {
+    while let Some([0xff, marker, high, low]) = file.read_array(offset)? {
         offset += match marker {
             0xff => 1,
             0xc0..=0xcf | 0xdb..=0xfe => 2 + u64::from(u16::from_be_bytes([high, low])),
             _ => break,
         };
     }
-    Ok(file.has_from(offset, JPEG_END)? || file.at(file.source.bytes().saturating_sub(6))? == Some(SAMSUNG_END))
+    Ok(file.contains_marker_from(offset, JPEG_END)?
+        || file.read_array(file.source.bytes().saturating_sub(6))? == Some(SAMSUNG_END))
 }
 
 fn is_whole_png(file: &mut BlockReader<'_>) -> io::Result<bool> {
     let mut offset = 8;
-    while let Some((length, kind)) = file.length_and_kind(offset)? {
+    while let Some((length, kind)) = file.read_box_header(offset)? {
         if kind == *b"IEND" {
             return Ok(offset + 12 <= file.source.bytes());
         }
@@ -78,14 +79,15 @@ fn is_whole_png(file: &mut BlockReader<'_>) -> io::Result<bool> {
         }
         offset += 12 + length;
     }
-    file.has_from(offset, PNG_END)
+    file.contains_marker_from(offset, PNG_END)
 }
 
 fn is_whole_heic(file: &mut BlockReader<'_>) -> io::Result<bool> {
     let mut offset = 0_u64;
-    while let Some((length, kind)) = file.length_and_kind(offset)? {
+    while let Some((length, kind)) = file.read_box_header(offset)? {
         // Length 1 announces a length of 64 bits, and length 0 means "to the end of the file".
-        let length = if length == 1 { file.at(offset + 8)?.map_or(u64::MAX, u64::from_be_bytes) } else { length };
+        let length =
+            if length == 1 { file.read_array(offset + 8)?.map_or(u64::MAX, u64::from_be_bytes) } else { length };
         if length < 8 || !kind.iter().all(u8::is_ascii_alphanumeric) {
             return Ok(true);
         }
@@ -100,22 +102,22 @@ fn is_whole_heic(file: &mut BlockReader<'_>) -> io::Result<bool> {
 /// A file that does not parse as DICOM counts as complete, so that files from unusual devices are not refused.
 fn is_whole_dicom(file: &mut BlockReader<'_>) -> io::Result<bool> {
     const PIXELS: u32 = 0x7fe0_0010;
-    let mut offset = if file.at(128)? == Some(*b"DICM") { 132 } else { 0 };
+    let mut offset = if file.read_array(128)? == Some(*b"DICM") { 132 } else { 0 };
     let end = file.source.bytes();
     let (mut syntax, mut last, mut depth) = (None, 0, 0_u32);
     while offset < end && (depth > 0 || last < PIXELS) {
-        let Some(start) = file.at::<8>(offset)? else { return Ok(last == 0) };
+        let Some(start) = file.read_array::<8>(offset)? else { return Ok(last == 0) };
         let is_meta = last >> 16 <= 2 && start.starts_with(&[2, 0]);
         let syntax = if is_meta { Syntax::detect(&start) } else { *syntax.get_or_insert(Syntax::detect(&start)) };
-        let length = file.at::<4>(offset + 8)?;
+        let length = file.read_array::<4>(offset + 8)?;
         let mut rest = length.as_ref().map_or(&[][..], |bytes| bytes);
-        let Ok((tag, bytes)) = syntax.read_element(start, &mut rest) else { return Ok(last == 0) };
+        let Ok((tag, bytes)) = syntax.read_tag_and_length(start, &mut rest) else { return Ok(last == 0) };
         offset += if length.is_some() && rest.is_empty() { 12 } else { 8 };
         if depth == 0 && (tag <= last || last >> 16 <= 2 && !matches!(tag >> 16, 2..=0x10)) || tag == 0 {
             // Only a copy that was allocated first has zeros where the next piece of the pixels should begin.
             return Ok(tag != 0 || depth == 0);
         }
-        if tag == TRANSFER_SYNTAX && file.at::<22>(offset)?.is_some_and(|name| name == DEFLATED.as_bytes()) {
+        if tag == TRANSFER_SYNTAX && file.read_array::<22>(offset)?.is_some_and(|name| name == DEFLATED.as_bytes()) {
             return Ok(true);
         }
         last = if depth == 0 { tag } else { last };
@@ -129,21 +131,21 @@ fn is_whole_dicom(file: &mut BlockReader<'_>) -> io::Result<bool> {
 }
 
 fn is_whole_tiff(file: &mut BlockReader<'_>) -> io::Result<bool> {
-    let order = match file.at(0)? {
+    let order = match file.read_array(0)? {
         Some([b'I', b'I', 42, 0]) => ByteOrder::Little,
         Some([b'M', b'M', 0, 42]) => ByteOrder::Big,
         _ => return Ok(true),
     };
     let (mut link, mut entries_seen) = (4, 0);
     while entries_seen < TIFF_ENTRIES_MAX {
-        let Some(directory) = file.number::<4>(link, order)? else { return Ok(false) };
+        let Some(directory) = file.read_number::<4>(link, order)? else { return Ok(false) };
         if directory == 0 {
             break;
         }
-        let Some(entries) = file.number::<2>(directory, order)? else { return Ok(false) };
+        let Some(entries) = file.read_number::<2>(directory, order)? else { return Ok(false) };
         let (mut offset, mut length) = (Some(0), Some(0));
         for entry in (0..entries.min(TIFF_ENTRIES_MAX)).map(|nth| directory + 2 + 12 * nth) {
-            match file.number::<2>(entry, order)? {
+            match file.read_number::<2>(entry, order)? {
                 Some(tag) if TIFF_OFFSETS.contains(&tag) => offset = last_tiff_value(file, entry, order)?,
                 Some(tag) if TIFF_LENGTHS.contains(&tag) => length = last_tiff_value(file, entry, order)?,
                 _ => {}
@@ -160,26 +162,26 @@ fn is_whole_tiff(file: &mut BlockReader<'_>) -> io::Result<bool> {
 /// The last number of a directory's entry: `tag u16 | type u16 | count u32 | the values if they fit, else their offset u32`.
 fn last_tiff_value(file: &mut BlockReader<'_>, entry: u64, order: ByteOrder) -> io::Result<Option<u64>> {
     const SHORT: u64 = 3;
-    let width = if file.number::<2>(entry + 2, order)? == Some(SHORT) { 2 } else { 4 };
-    let Some(count) = file.number::<4>(entry + 4, order)? else { return Ok(None) };
-    let values = if count * width <= 4 { Some(entry + 8) } else { file.number::<4>(entry + 8, order)? };
+    let width = if file.read_number::<2>(entry + 2, order)? == Some(SHORT) { 2 } else { 4 };
+    let Some(count) = file.read_number::<4>(entry + 4, order)? else { return Ok(None) };
+    let values = if count * width <= 4 { Some(entry + 8) } else { file.read_number::<4>(entry + 8, order)? };
     let Some(last) = values.map(|values| values + count.saturating_sub(1) * width) else { return Ok(None) };
-    if width == 2 { file.number::<2>(last, order) } else { file.number::<4>(last, order) }
+    if width == 2 { file.read_number::<2>(last, order) } else { file.read_number::<4>(last, order) }
 }
 
 /// BMP writers disagree about the file size in the header, so this computes the size from the pixel rows.
 fn is_whole_bmp(file: &mut BlockReader<'_>) -> io::Result<bool> {
     const OS2_HEADER_BYTES: u64 = 12;
     const UNCOMPRESSED: [u64; 2] = [0, 3];
-    if file.number::<4>(14, ByteOrder::Little)? == Some(OS2_HEADER_BYTES) {
+    if file.read_number::<4>(14, ByteOrder::Little)? == Some(OS2_HEADER_BYTES) {
         return Ok(true);
     }
-    let Some(compression) = file.number::<4>(30, ByteOrder::Little)? else { return Ok(false) };
-    let pixels = file.number::<4>(10, ByteOrder::Little)?.unwrap_or(0);
-    let width = file.number::<4>(18, ByteOrder::Little)?.unwrap_or(0);
+    let Some(compression) = file.read_number::<4>(30, ByteOrder::Little)? else { return Ok(false) };
+    let pixels = file.read_number::<4>(10, ByteOrder::Little)?.unwrap_or(0);
+    let width = file.read_number::<4>(18, ByteOrder::Little)?.unwrap_or(0);
     // A negative height means that the top row comes first.
-    let rows = file.at(22)?.map_or(0, |height| i32::from_le_bytes(height).unsigned_abs());
-    let row_bytes = (width * file.number::<2>(28, ByteOrder::Little)?.unwrap_or(0)).div_ceil(32) * 4;
+    let rows = file.read_array(22)?.map_or(0, |height| i32::from_le_bytes(height).unsigned_abs());
+    let row_bytes = (width * file.read_number::<2>(28, ByteOrder::Little)?.unwrap_or(0)).div_ceil(32) * 4;
     let end = row_bytes.saturating_mul(rows.into()).saturating_add(pixels);
     Ok(!UNCOMPRESSED.contains(&compression) || end <= file.source.bytes())
 }
@@ -212,7 +214,7 @@ impl BlockReader<'_> {
     }
 
     /// Reads `N` bytes at `offset`. Returns `None` if the source ends first.
-    fn at<const N: usize>(&mut self, offset: u64) -> io::Result<Option<[u8; N]>> {
+    fn read_array<const N: usize>(&mut self, offset: u64) -> io::Result<Option<[u8; N]>> {
         if offset.saturating_add(N as u64) > self.source.bytes() {
             return Ok(None);
         }
@@ -223,8 +225,8 @@ impl BlockReader<'_> {
     }
 
     /// Reads an unsigned number of `N` bytes.
-    fn number<const N: usize>(&mut self, offset: u64, order: ByteOrder) -> io::Result<Option<u64>> {
-        let Some(mut bytes) = self.at::<N>(offset)? else { return Ok(None) };
+    fn read_number<const N: usize>(&mut self, offset: u64, order: ByteOrder) -> io::Result<Option<u64>> {
+        let Some(mut bytes) = self.read_array::<N>(offset)? else { return Ok(None) };
         if order == ByteOrder::Little {
             bytes.reverse();
         }
@@ -232,13 +234,13 @@ impl BlockReader<'_> {
     }
 
     /// Reads the header of a PNG chunk or a HEIC box.
-    fn length_and_kind(&mut self, offset: u64) -> io::Result<Option<(u64, [u8; 4])>> {
-        let Some(length) = self.at(offset)? else { return Ok(None) };
-        Ok(self.at(offset + 4)?.map(|kind| (u32::from_be_bytes(length).into(), kind)))
+    fn read_box_header(&mut self, offset: u64) -> io::Result<Option<(u64, [u8; 4])>> {
+        let Some(length) = self.read_array(offset)? else { return Ok(None) };
+        Ok(self.read_array(offset + 4)?.map(|kind| (u32::from_be_bytes(length).into(), kind)))
     }
 
     /// Whether `marker` occurs at or after `offset`. The marker's first byte must occur only once in the marker.
-    fn has_from(&mut self, mut offset: u64, marker: &[u8]) -> io::Result<bool> {
+    fn contains_marker_from(&mut self, mut offset: u64, marker: &[u8]) -> io::Result<bool> {
         let mut matched = 0;
         loop {
             let block = self.rest_of_block(offset)?;
@@ -259,7 +261,7 @@ impl BlockReader<'_> {
 impl HashingReader {
     pub(super) async fn is_truncated(&self) -> Result<bool, SourceError> {
         let source = Arc::clone(&self.source);
-        worker(move || Ok(is_truncated(&*source)?)).await
+        run_blocking(move || Ok(is_truncated(&*source)?)).await
     }
 }
 
@@ -290,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn complete_image_passes_with_trailing_bytes_and_every_truncation_fails() {
+    fn every_truncation_of_an_image_is_detected_and_trailing_bytes_are_accepted() {
         for image in [JPEG, PNG, WEBP, HEIC] {
             assert!(!is_cut(&[image]) && !is_cut(&[image, b"\0\0\0\x18ftypmp42\xff\xd8\xff\xe1"]), "{image:?}");
             for length in 13..image.len() {
@@ -311,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn dicom_truncated_inside_an_element_fails_and_unparsed_dicom_passes() {
+    fn truncated_dicom_is_detected_and_unparsable_dicom_is_accepted() {
         let head: &[&[u8]] = &[&[0; 128], b"DICM\x02\0\x10\0UI\x02\x001\0\x08\0\x20\0DA\x08\x0020260105"];
         let plain: &[u8] = b"\xe0\x7f\x10\0OW\0\0\x04\0\0\0abcd";
         let packed: &[u8] = b"\xe0\x7f\x10\0OB\0\0\xff\xff\xff\xff\xfe\xff\0\xe0\x02\0\0\0ab\xfe\xff\xdd\xe0\0\0\0\0";

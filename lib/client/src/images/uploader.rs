@@ -2,7 +2,7 @@
 //! it.
 //!
 //! ```text
-//! begin ─► send from `next` ─► … ─► finish ─┬► committed: done
+//! begin ─► send from `next_chunk` ─► … ─► finish ─┬► committed: done
 //!   ▲           │ cut                 │     └► waiting: report it, poll again
 //!   └ closed ── status ◄──────────────┘
 //! ```
@@ -10,10 +10,10 @@
 //! that says whether the image may have been stored.
 
 use super::calls::client;
-use super::outcome::{Progress, PutError, PutOptions};
+use super::outcome::{PutError, PutOptions, UploadProgress};
 use super::progress::ProgressSender;
 use super::source::{HashingReader, SourceError};
-use super::{CHUNK_BYTES, next_upload};
+use super::{CHUNK_BYTES, next_upload_id};
 use crate::connect::Cluster;
 use crate::error::{Error, ErrorStatus};
 use crate::retry;
@@ -85,10 +85,10 @@ pub(super) struct Uploader<'a> {
     options: &'a PutOptions,
     progress_sender: &'a ProgressSender,
     /// The next chunk to send, according to the node's last response.
-    next: u32,
+    next_chunk: u32,
     losses: u32,
     /// The number of this image's upload attempts that expired or that another client closed.
-    closed: u32,
+    closed_uploads: u32,
     /// The number of consecutive failed calls.
     failures: u32,
     /// When the upload last made progress.
@@ -109,8 +109,8 @@ impl<'a> Uploader<'a> {
     ) -> Self {
         let mut policy = parent.policy().clone();
         policy.attempt_timeout = policy.attempt_timeout.max(ANSWER_MAX);
-        policy.read_deadline = policy.read_deadline.max(options.patience);
-        policy.write_lifetime = policy.write_lifetime.max(options.patience);
+        policy.read_deadline = policy.read_deadline.max(options.stall_timeout);
+        policy.write_lifetime = policy.write_lifetime.max(options.stall_timeout);
         Self {
             cluster: parent.with_policy(policy).with_own_failover(),
             parent,
@@ -120,9 +120,9 @@ impl<'a> Uploader<'a> {
             source,
             options,
             progress_sender,
-            next: 0,
+            next_chunk: 0,
             losses: 0,
-            closed: 0,
+            closed_uploads: 0,
             failures: 0,
             last_progress: Instant::now(),
             unknown_outcome: None,
@@ -131,21 +131,21 @@ impl<'a> Uploader<'a> {
     }
 
     pub(super) async fn run(mut self) -> Result<v1::ImageCommitted, PutError> {
-        if self.options.is_there {
-            self.next = self.source.chunk_count();
+        if self.options.is_already_stored {
+            self.next_chunk = self.source.chunk_count();
         } else {
             if self.source.bytes() <= ONE_CALL_BYTES_MAX
                 && let Some(put) = self.upload_in_one_call().await.map_err(|error| self.mark_outcome_unknown(error))?
             {
                 return Ok(put);
             }
-            self.begin().await.map_err(|error| self.mark_outcome_unknown(error))?;
+            self.begin_upload().await.map_err(|error| self.mark_outcome_unknown(error))?;
         }
         loop {
-            let stands = if self.next < self.source.chunk_count() {
-                self.send().await.map_err(|error| self.mark_outcome_unknown(error))?
+            let stands = if self.next_chunk < self.source.chunk_count() {
+                self.send_chunks().await.map_err(|error| self.mark_outcome_unknown(error))?
             } else {
-                match self.finish().await? {
+                match self.finish_upload().await? {
                     FinishOutcome::Done(put) => return Ok(*put),
                     FinishOutcome::FetchStatus => None,
                 }
@@ -155,20 +155,20 @@ impl<'a> Uploader<'a> {
                     if self.record_status(&upload).map_err(|error| self.mark_outcome_unknown(error))? {
                         self.failures = 0;
                     } else {
-                        self.begin().await.map_err(|error| self.mark_outcome_unknown(error))?;
+                        self.begin_upload().await.map_err(|error| self.mark_outcome_unknown(error))?;
                     }
                 }
                 None => {
                     self.fetch_status().await.map_err(|error| self.mark_outcome_unknown(error))?;
-                    let bytes = self.bytes_of(self.next);
-                    self.progress_sender.on_progress(Progress::Resumed { bytes }).await;
+                    let bytes = self.bytes_in_chunks(self.next_chunk);
+                    self.progress_sender.on_progress(UploadProgress::Resumed { bytes }).await;
                 }
             }
         }
     }
 
     /// Returns the size in bytes of the first `chunks` chunks.
-    fn bytes_of(&self, chunks: u32) -> u64 {
+    fn bytes_in_chunks(&self, chunks: u32) -> u64 {
         (u64::from(chunks) * CHUNK_BYTES).min(self.source.bytes())
     }
 
@@ -177,11 +177,11 @@ impl<'a> Uploader<'a> {
         match upload.state() {
             v1::UploadState::Open => {}
             v1::UploadState::Committed => {
-                self.next = self.source.chunk_count();
+                self.next_chunk = self.source.chunk_count();
                 return Ok(true);
             }
             v1::UploadState::Closed => {
-                self.next_try()?;
+                self.switch_to_next_upload_id()?;
                 return Ok(false);
             }
             v1::UploadState::Unspecified => return Err(Error::Protocol("an upload in an unknown state").into()),
@@ -190,26 +190,26 @@ impl<'a> Uploader<'a> {
         if upload.next_sequence > count || u64::from(upload.chunk_bytes) != CHUNK_BYTES {
             return Err(Error::Protocol("an upload with a different chunk size").into());
         }
-        if upload.next_sequence > self.next {
+        if upload.next_sequence > self.next_chunk {
             (self.last_progress, self.last_error) = (Instant::now(), None);
         }
-        if upload.next_sequence < self.next {
+        if upload.next_sequence < self.next_chunk {
             self.losses += 1;
             if self.losses > LOSSES_MAX {
                 return Err(Error::Protocol("an upload that keeps losing data").into());
             }
         }
-        self.next = upload.next_sequence;
+        self.next_chunk = upload.next_sequence;
         Ok(true)
     }
 
-    fn next_try(&mut self) -> Result<(), PutError> {
-        self.closed += 1;
-        if self.closed > CLOSED_MAX {
+    fn switch_to_next_upload_id(&mut self) -> Result<(), PutError> {
+        self.closed_uploads += 1;
+        if self.closed_uploads > CLOSED_MAX {
             return Err(Error::Protocol("an image whose uploads were all closed").into());
         }
-        self.upload = next_upload(self.file.first_upload, self.closed);
-        self.next = 0;
+        self.upload = next_upload_id(self.file.first_upload, self.closed_uploads);
+        self.next_chunk = 0;
         Ok(())
     }
 
@@ -226,33 +226,35 @@ impl<'a> Uploader<'a> {
     /// Makes a call that is safe to repeat, and repeats it at the next endpoint if the node is silent.
     async fn call_with_failover<T>(&mut self, call: impl Fn(&Cluster) -> BoxFuture<'_, T>) -> T {
         loop {
-            let at = self.cluster.current();
-            match self.watchdog.guard(&self.cluster, at, call(&self.cluster)).await {
+            let endpoint_index = self.cluster.current_endpoint();
+            match self.watchdog.run_unless_node_silent(&self.cluster, endpoint_index, call(&self.cluster)).await {
                 Ok(answer) => return answer,
-                Err(_) => self.fail_over(at),
+                Err(_) => self.fail_over(endpoint_index),
             }
         }
     }
 
-    fn fail_over(&self, at: usize) {
-        self.cluster.fail_over(at);
-        self.parent.fail_over(at);
+    fn fail_over(&self, endpoint_index: usize) {
+        self.cluster.fail_over(endpoint_index);
+        self.parent.fail_over(endpoint_index);
     }
 
-    async fn begin(&mut self) -> Result<(), PutError> {
+    async fn begin_upload(&mut self) -> Result<(), PutError> {
         loop {
             let request = self.begin_request();
             match self.call_with_failover(|cluster| cluster.begin_upload(request.clone())).await {
                 Ok(upload) => {
                     if self.record_status(&upload)? {
-                        if self.next > 0 {
-                            let bytes = self.bytes_of(self.next);
-                            self.progress_sender.on_progress(Progress::Resumed { bytes }).await;
+                        if self.next_chunk > 0 {
+                            let bytes = self.bytes_in_chunks(self.next_chunk);
+                            self.progress_sender.on_progress(UploadProgress::Resumed { bytes }).await;
                         }
                         return Ok(());
                     }
                 }
-                Err(Error::Refused(refusal)) if refusal.code == code::UPLOAD_CLOSED => self.next_try()?,
+                Err(Error::Refused(refusal)) if refusal.code == code::UPLOAD_CLOSED => {
+                    self.switch_to_next_upload_id()?
+                }
                 // The image may already be stored, by an upload with another id.
                 Err(Error::Refused(refusal)) if refusal.code == code::ALREADY_EXISTS => {
                     let request = v1::GetImageRequest { read: Some(LINEARIZABLE), image_id: self.file.id.to_wire() };
@@ -260,7 +262,7 @@ impl<'a> Uploader<'a> {
                     match found.and_then(|image| Id::from_wire(&image.upload_id).ok()) {
                         Some(upload) if upload != self.upload => {
                             self.upload = upload;
-                            self.next = self.source.chunk_count();
+                            self.next_chunk = self.source.chunk_count();
                             return Ok(());
                         }
                         _ => return Err(Error::Refused(refusal).into()),
@@ -273,7 +275,7 @@ impl<'a> Uploader<'a> {
 
     /// Asks a node for the upload's status, and begins again if the upload is closed or unknown.
     async fn fetch_status(&mut self) -> Result<(), PutError> {
-        if self.last_progress.elapsed() > self.options.patience {
+        if self.last_progress.elapsed() > self.options.stall_timeout {
             return Err(self.stall_error().into());
         }
         let upload = self.upload;
@@ -282,10 +284,10 @@ impl<'a> Uploader<'a> {
                 if self.record_status(&upload)? {
                     Ok(())
                 } else {
-                    self.begin().await
+                    self.begin_upload().await
                 }
             }
-            Err(Error::NotFound(_)) => self.begin().await,
+            Err(Error::NotFound(_)) => self.begin_upload().await,
             Err(error) => Err(error.into()),
         }
     }
@@ -308,16 +310,16 @@ impl<'a> Uploader<'a> {
     }
 
     /// Remembers a failed finish request that may have been applied.
-    fn note_unknown_outcome(&mut self, status: &Status, at: usize) {
-        if !retry::certainly_not_done(status) {
+    fn record_unknown_outcome(&mut self, status: &Status, endpoint_index: usize) {
+        if !retry::certainly_had_no_effect(status) {
             self.unknown_outcome =
-                Some(Box::new(ErrorStatus::from_status(status, self.cluster.endpoint(at).address())));
+                Some(Box::new(ErrorStatus::from_status(status, self.cluster.endpoint(endpoint_index).address())));
         }
     }
 
     /// Chooses the next step after a failed call, and fails over to the next endpoint if that may help.
-    fn next_step(&mut self, status: &Status, at: usize) -> RecoveryStep {
-        let answer = Box::new(ErrorStatus::from_status(status, self.cluster.endpoint(at).address()));
+    fn recovery_step(&mut self, status: &Status, endpoint_index: usize) -> RecoveryStep {
+        let answer = Box::new(ErrorStatus::from_status(status, self.cluster.endpoint(endpoint_index).address()));
         if answer.code.is_some() || self.last_error.as_ref().is_none_or(|known| known.code.is_none()) {
             self.last_error = Some(answer.clone());
         }
@@ -328,21 +330,21 @@ impl<'a> Uploader<'a> {
             Code::InvalidArgument | Code::Unimplemented => RecoveryStep::End(Error::Invalid(answer)),
             Code::Unauthenticated | Code::PermissionDenied => RecoveryStep::End(Error::Denied(answer)),
             Code::NotFound => RecoveryStep::FetchStatus,
-            _ if self.last_progress.elapsed() > self.options.patience => RecoveryStep::End(self.stall_error()),
+            _ if self.last_progress.elapsed() > self.options.stall_timeout => RecoveryStep::End(self.stall_error()),
             _ => {
                 self.failures = self.failures.saturating_add(1);
-                self.fail_over(at);
+                self.fail_over(endpoint_index);
                 RecoveryStep::FailOver
             }
         }
     }
 
     /// Sends chunks in one call for up to `SENDING_MAX`. Returns the upload's status if the node responded with it.
-    async fn send(&mut self) -> Result<Option<v1::Upload>, PutError> {
-        let at = self.cluster.current();
-        let first = self.next;
+    async fn send_chunks(&mut self) -> Result<Option<v1::Upload>, PutError> {
+        let endpoint_index = self.cluster.current_endpoint();
+        let first = self.next_chunk;
         let upload = self.upload.to_wire();
-        let channel = self.cluster.endpoint(at).channel(self.cluster.connection_index());
+        let channel = self.cluster.endpoint(endpoint_index).channel(self.cluster.connection_index());
         let (tx, rx) = mpsc::channel(READ_AHEAD_CHUNKS);
         let chunks = self.cluster.request(ReceiverStream::new(rx));
         let call = async move { client(channel).upload(chunks).await };
@@ -351,20 +353,20 @@ impl<'a> Uploader<'a> {
             let upload_id = if sequence == first { upload.clone() } else { Default::default() };
             v1::UploadRequest { upload_id, sequence, data }
         };
-        match self.stream(at, call, tx, wrap, None::<fn([u8; 32]) -> v1::UploadRequest>).await? {
+        match self.stream_chunks(endpoint_index, call, tx, wrap, None::<fn([u8; 32]) -> v1::UploadRequest>).await? {
             Ok(response) => {
                 let upload =
                     response.into_inner().upload.ok_or(Error::Protocol(Phrase("client-upload-missing").local()))?;
                 // Without this check, the client would retry for ever against a node that responds but accepts no chunk.
-                if upload.next_sequence <= first && self.last_progress.elapsed() > self.options.patience {
+                if upload.next_sequence <= first && self.last_progress.elapsed() > self.options.stall_timeout {
                     return Err(self.stall_error().into());
                 }
                 Ok(Some(upload))
             }
-            Err(status) => match self.next_step(&status, at) {
+            Err(status) => match self.recovery_step(&status, endpoint_index) {
                 RecoveryStep::End(error) => Err(error.into()),
                 RecoveryStep::FailOver | RecoveryStep::FetchStatus => {
-                    self.pause().await;
+                    self.back_off().await;
                     Ok(None)
                 }
             },
@@ -373,8 +375,8 @@ impl<'a> Uploader<'a> {
 
     /// Uploads the whole file in one call. Returns `None` if the resumable upload has to take over.
     async fn upload_in_one_call(&mut self) -> Result<Option<v1::ImageCommitted>, PutError> {
-        let at = self.cluster.current();
-        let channel = self.cluster.endpoint(at).channel(self.cluster.connection_index());
+        let endpoint_index = self.cluster.current_endpoint();
+        let channel = self.cluster.endpoint(endpoint_index).channel(self.cluster.connection_index());
         let (tx, rx) = mpsc::channel(READ_AHEAD_CHUNKS);
         let header = self.cluster.new_header()?;
         let request_id = Id::from_wire(&header.request_id).unwrap_or(self.upload);
@@ -394,25 +396,25 @@ impl<'a> Uploader<'a> {
             let sha256 = sha256.to_vec().into();
             part(Part::Finish(v1::FinishUploadRequest { header: Some(last_header), upload_id: upload, sha256, bytes }))
         };
-        let answer = match self.stream(at, call, tx, wrap, Some(end)).await? {
+        let answer = match self.stream_chunks(endpoint_index, call, tx, wrap, Some(end)).await? {
             Ok(response) => response.into_inner(),
             Err(status) => {
-                self.note_unknown_outcome(&status, at);
-                return match self.next_step(&status, at) {
+                self.record_unknown_outcome(&status, endpoint_index);
+                return match self.recovery_step(&status, endpoint_index) {
                     RecoveryStep::End(error) => Err(error.into()),
                     RecoveryStep::FailOver | RecoveryStep::FetchStatus => {
-                        self.pause().await;
+                        self.back_off().await;
                         Ok(None)
                     }
                 };
             }
         };
-        let begun = parse_outcome(answer.begun, request_id, 1);
-        if self.cluster.redated_if_refused(&header, &begun).is_some() {
+        let begin_result = parse_outcome(answer.begun, request_id, 1);
+        if self.cluster.header_with_corrected_clock(&header, &begin_result).is_some() {
             // The resumable upload takes over, with deadlines that are corrected by the cluster's clock.
             return Ok(None);
         }
-        match begun {
+        match begin_result {
             Ok(_) => {}
             Err(Error::Refused(refusal)) if matches!(refusal.code, code::UPLOAD_CLOSED | code::ALREADY_EXISTS) => {
                 return Ok(None);
@@ -427,9 +429,9 @@ impl<'a> Uploader<'a> {
     }
 
     /// Feeds `call` with chunks from `self.next` on, and then `end`, until the node at `at` answers or is silent.
-    async fn stream<M, T, C, E>(
+    async fn stream_chunks<M, T, C, E>(
         &mut self,
-        at: usize,
+        endpoint_index: usize,
         call: C,
         tx: mpsc::Sender<M>,
         wrap: impl Fn(u32, Bytes) -> M,
@@ -439,32 +441,32 @@ impl<'a> Uploader<'a> {
         C: Future<Output = Result<Response<T>, Status>>,
         E: FnOnce([u8; 32]) -> M,
     {
-        let begun = tokio::time::Instant::now();
-        let call = self.watchdog.guard(&self.cluster, at, call);
+        let started_at = tokio::time::Instant::now();
+        let call = self.watchdog.run_unless_node_silent(&self.cluster, endpoint_index, call);
         let mut call = pin!(async { call.await? });
-        let first = self.next;
+        let first = self.next_chunk;
         let count = self.source.chunk_count();
         let given = self.options.sha256;
         let (source, progress_sender) = (&mut self.source, self.progress_sender);
         let bytes = source.bytes();
         let feeding = async move {
             for sequence in first..count {
-                if end.is_none() && begun.elapsed() > SENDING_MAX {
+                if end.is_none() && started_at.elapsed() > SENDING_MAX {
                     return Ok(());
                 }
                 let chunk = source.chunk(sequence).await?;
                 // A closed channel means that the call has ended. The call's result gives the reason.
-                if !matches!(timeout_at(begun + ANSWER_MAX, tx.send(wrap(sequence, chunk))).await, Ok(Ok(()))) {
+                if !matches!(timeout_at(started_at + ANSWER_MAX, tx.send(wrap(sequence, chunk))).await, Ok(Ok(()))) {
                     return Ok(());
                 }
                 let sent = (u64::from(sequence + 1) * CHUNK_BYTES).min(bytes);
-                progress_sender.on_progress(Progress::Sent { bytes: sent }).await;
+                progress_sender.on_progress(UploadProgress::Sent { bytes: sent }).await;
             }
             if let Some(end) = end {
                 let sha256 = source.digest().await?;
-                // On a digest mismatch the final message is left out, so nothing is committed and `finish` abandons the upload.
+                // On a digest mismatch the final message is left out, so nothing is committed and `finish_upload` abandons the upload.
                 if given.is_none_or(|given| given == sha256) {
-                    let _ = timeout_at(begun + ANSWER_MAX, tx.send(end(sha256))).await;
+                    let _ = timeout_at(started_at + ANSWER_MAX, tx.send(end(sha256))).await;
                 }
             }
             Ok::<(), SourceError>(())
@@ -484,13 +486,13 @@ impl<'a> Uploader<'a> {
     }
 
     /// Backs off exponentially, so that a busy node is not retried as fast as it refuses.
-    async fn pause(&self) {
+    async fn back_off(&self) {
         let policy = self.cluster.policy();
         let pause = policy.pause_min * 2_u32.saturating_pow(self.failures.min(16));
         tokio::time::sleep(retry::jittered(pause.min(policy.pause_max))).await;
     }
 
-    async fn finish(&mut self) -> Result<FinishOutcome, PutError> {
+    async fn finish_upload(&mut self) -> Result<FinishOutcome, PutError> {
         let sha256 = self.source.digest().await?;
         if self.options.sha256.is_some_and(|given| given != sha256) {
             // A failure is harmless, because an unfinished upload expires.
@@ -504,10 +506,10 @@ impl<'a> Uploader<'a> {
             bytes: self.source.bytes(),
         });
         loop {
-            let at = self.cluster.current();
-            let channel = self.cluster.endpoint(at).channel(self.cluster.connection_index());
+            let endpoint_index = self.cluster.current_endpoint();
+            let channel = self.cluster.endpoint(endpoint_index).channel(self.cluster.connection_index());
             let call = finishing.send(channel, self.cluster.request_with_timeout((), ANSWER_MAX));
-            let call = self.watchdog.guard(&self.cluster, at, call);
+            let call = self.watchdog.run_unless_node_silent(&self.cluster, endpoint_index, call);
             let answered = tokio::time::timeout(ANSWER_MAX, async { call.await? }).await;
             let status = match answered {
                 Ok(Ok(response)) => match response.into_inner().response_to::<v1::FinishUploadRequest>().result {
@@ -515,7 +517,7 @@ impl<'a> Uploader<'a> {
                         return Ok(FinishOutcome::Done(Box::new(self.done(committed)?)));
                     }
                     Some(Finish::Waiting(waiting)) => {
-                        self.wait(waiting).await?;
+                        self.wait_for_second_site(waiting).await?;
                         continue;
                     }
                     Some(Finish::Rejection(rejection)) if CODES_RESUME.contains(&rejection.code) => {
@@ -530,18 +532,18 @@ impl<'a> Uploader<'a> {
                 Ok(Err(status)) => status,
                 Err(_) => localized_status(tonic::Code::DeadlineExceeded, Phrase("service-no-answer-in-time")),
             };
-            self.note_unknown_outcome(&status, at);
-            match self.next_step(&status, at) {
+            self.record_unknown_outcome(&status, endpoint_index);
+            match self.recovery_step(&status, endpoint_index) {
                 RecoveryStep::End(error) => return Err(self.mark_outcome_unknown(error.into())),
                 RecoveryStep::FetchStatus => return Ok(FinishOutcome::FetchStatus),
-                RecoveryStep::FailOver => self.pause().await,
+                RecoveryStep::FailOver => self.back_off().await,
             }
         }
     }
 
-    async fn wait(&mut self, waiting: v1::ImageWaiting) -> Result<(), PutError> {
-        self.progress_sender.on_progress(Progress::Waiting { message: waiting.message.clone() }).await;
-        if self.last_progress.elapsed() > self.options.patience {
+    async fn wait_for_second_site(&mut self, waiting: v1::ImageWaiting) -> Result<(), PutError> {
+        self.progress_sender.on_progress(UploadProgress::Waiting { message: waiting.message.clone() }).await;
+        if self.last_progress.elapsed() > self.options.stall_timeout {
             return Err(PutError::Waiting { message: waiting.message });
         }
         let pause = Duration::from_millis(waiting.retry_after_ms.into()).clamp(WAIT_MIN, WAIT_MAX);
@@ -550,7 +552,7 @@ impl<'a> Uploader<'a> {
     }
 
     fn done(&mut self, committed: v1::ImageCommitted) -> Result<v1::ImageCommitted, PutError> {
-        self.cluster.note_outcome(committed.outcome.as_ref());
+        self.cluster.record_written_index(committed.outcome.as_ref());
         parse_outcome(committed.outcome.clone(), self.upload, 1)?;
         let image = committed.image.as_ref().ok_or(Error::Protocol(Phrase("client-image-missing").local()))?;
         if image.id != self.file.id.as_bytes().as_slice() {

@@ -14,7 +14,7 @@ mod clinic;
 mod ops;
 mod pagination;
 
-pub use clinic::people::{Acting, Amended, Invited, are_staff, roles_of, secret};
+pub use clinic::people::{ActingPerson, AmendedPerson, InvitedPerson, are_password_only_roles, new_secret, roles_of};
 pub use clinic::undo::RestorePlan;
 pub use clinic::watch::{WatchError, WatchEvent};
 pub use ops::archive::receive_file;
@@ -24,7 +24,7 @@ pub use pagination::PAGES_MAX;
 
 use crate::attempts;
 use crate::connect::Cluster;
-use crate::error::{Error, ErrorStatus, Held, Refusal};
+use crate::error::{Error, ErrorStatus, Refusal, SlotConflict};
 use crate::retry::{CallKind, RetriedResponse, WRITE_LIFETIME_MAX};
 use futures_util::future::BoxFuture;
 use plantao_net::id::Id;
@@ -51,7 +51,7 @@ pub const FRESHEST: v1::ReadOptions =
 
 /// The result of a successful write, including a write that had nothing to change.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Written {
+pub struct WriteConfirmation {
     /// The object's version after the write. A write that makes a numbered object, such as an incident, a copy request or an
     /// access review, returns that number.
     pub version: u32,
@@ -59,11 +59,11 @@ pub struct Written {
     pub changed: bool,
     /// If nothing changed, whether the cluster already has the request's content or other content under the same id. Unspecified
     /// if the node did not compare.
-    pub kept_content: v1::KeptContent,
+    pub content_match: v1::KeptContent,
     /// The log index at which the write was decided.
     pub index: u64,
     /// Set if the booking was kept although another booking holds the slot.
-    pub conflict: Option<Held>,
+    pub conflict: Option<SlotConflict>,
     /// The id of the request.
     pub request_id: Id,
     /// The number of attempts that the write took.
@@ -71,30 +71,30 @@ pub struct Written {
     /// True if the write is only in one node's outbox. Then `version` is provisional, and `index` is 0.
     pub is_provisional: bool,
     /// True if a unit that is out of contact may have booked the same slot.
-    pub unit_is_silent: bool,
+    pub silent_unit_may_conflict: bool,
 }
 
 impl Cluster {
     /// Returns read options that see the writes of this client and its clones without asking the leader; `None` before a write.
-    pub fn after_writes(&self) -> Option<v1::ReadOptions> {
+    pub fn read_your_writes_options(&self) -> Option<v1::ReadOptions> {
         let index_min = self.last_written_index();
         (index_min > 0).then_some(v1::ReadOptions { index_min, ..LOCAL })
     }
 
-    /// Returns a new request header, with an id from [`Id::in_order`] and a deadline from the retry policy.
+    /// Returns a new request header, with an id from [`Id::new_time_ordered`] and a deadline from the retry policy.
     pub fn new_header(&self) -> Result<v1::RequestHeader, Error> {
         let lifetime = self.policy().write_lifetime.min(WRITE_LIFETIME_MAX);
         let lifetime_ms = i64::try_from(lifetime.as_millis()).unwrap_or(0);
         let now = SystemTime::now();
         Ok(v1::RequestHeader {
-            request_id: Id::in_order(now).map_err(Error::Randomness)?.to_wire(),
+            request_id: Id::new_time_ordered(now).map_err(Error::Randomness)?.to_wire(),
             not_after_ms: self.clock().now_ms().saturating_add(lifetime_ms),
         })
     }
 
     /// The caller's header, or a fresh one.
-    pub(crate) fn header(&self, given: Option<v1::RequestHeader>) -> Result<v1::RequestHeader, Error> {
-        match given {
+    pub(crate) fn header_or_new(&self, caller_header: Option<v1::RequestHeader>) -> Result<v1::RequestHeader, Error> {
+        match caller_header {
             Some(header) => Ok(header),
             None => self.new_header(),
         }
@@ -103,10 +103,10 @@ impl Cluster {
     /// Runs a write with the caller's header, or else with a new header. `call` builds the request from the header.
     pub fn write(
         &self,
-        given: Option<v1::RequestHeader>,
+        caller_header: Option<v1::RequestHeader>,
         call: Box<dyn Fn(v1::RequestHeader) -> Call + Send + Sync>,
         outcome: fn(Decoded) -> Option<v1::WriteOutcome>,
-    ) -> BoxFuture<'_, Result<Written, Error>> {
+    ) -> BoxFuture<'_, Result<WriteConfirmation, Error>> {
         Box::pin(async move {
             let call = &call;
             let write = |header: v1::RequestHeader| async move {
@@ -114,24 +114,24 @@ impl Cluster {
                 let (confirmation, ()) = response.await?;
                 Ok(confirmation)
             };
-            match given {
+            match caller_header {
                 Some(header) => write(header).await,
                 None => self.with_new_header(write).await,
             }
         })
     }
 
-    /// Runs a write with `header`, for a response that carries more than the outcome.
+    /// Runs a write with `header_or_new`, for a response that carries more than the outcome.
     pub(crate) async fn write_with_response<T>(
         &self,
         header: &v1::RequestHeader,
         call: Call,
         split: impl FnOnce(Decoded) -> (Option<v1::WriteOutcome>, T),
-    ) -> Result<(Written, T), Error> {
+    ) -> Result<(WriteConfirmation, T), Error> {
         let (request_id, until) = self.id_and_deadline(header);
-        let answered = self.retry(CallKind::Write { request_id }, until, call).await?.map(split);
-        self.note_outcome(answered.message.0.as_ref());
-        into_write_result(request_id, answered)
+        let response = self.send_with_retries(CallKind::Write { request_id }, until, call).await?.map(split);
+        self.record_written_index(response.message.0.as_ref());
+        into_write_result(request_id, response)
     }
 
     /// Runs a write with a new header, and retries once if it was refused only because this computer's clock is wrong.
@@ -140,10 +140,10 @@ impl Cluster {
         Fut: Future<Output = Result<T, Error>>,
     {
         let header = self.new_header()?;
-        let written = write(header.clone()).await;
-        match self.redated_if_refused(&header, &written) {
+        let result = write(header.clone()).await;
+        match self.header_with_corrected_clock(&header, &result) {
             Some(next) => write(next).await,
-            None => written,
+            None => result,
         }
     }
 
@@ -151,24 +151,24 @@ impl Cluster {
     pub(crate) fn read_unary(&self, call: Call) -> BoxFuture<'_, Result<Decoded, Error>> {
         Box::pin(async move {
             let until = Instant::now() + self.policy().read_deadline;
-            Ok(self.retry(CallKind::Read, until, call).await?.message)
+            Ok(self.send_with_retries(CallKind::Read, until, call).await?.message)
         })
     }
 
     /// Runs the retry loop that all unary methods of the public plane share.
-    pub(crate) fn retry(
+    pub(crate) fn send_with_retries(
         &self,
-        intent: CallKind,
+        kind: CallKind,
         until: Instant,
         call: Call,
     ) -> BoxFuture<'_, Result<RetriedResponse<Decoded>, Error>> {
-        Box::pin(attempts::call(self, intent, until, move |channel, timeout| {
+        Box::pin(attempts::call_with_retries(self, kind, until, move |channel, timeout| {
             call.send(channel, self.request_with_timeout((), timeout))
         }))
     }
 
     /// Sends a call to the admin endpoints, with the retries and failover of a read.
-    pub(crate) fn ask_any_admin(&self, call: Call) -> BoxFuture<'_, Result<Decoded, Error>> {
+    pub(crate) fn call_any_admin_node(&self, call: Call) -> BoxFuture<'_, Result<Decoded, Error>> {
         Box::pin(async move { self.admin_plane()?.read(|channel, _| call.send(channel, Request::new(()))).await })
     }
 
@@ -185,19 +185,19 @@ impl Cluster {
         F: Fn(Channel, Duration) -> Fut,
         Fut: Future<Output = Result<Response<T>, Status>>,
     {
-        Ok(self.open_stream(call).await?.1)
+        Ok(self.read_with_endpoint(call).await?.1)
     }
 
     /// As [`Self::read`], and also returns the index of the endpoint that answered, because a stream stays with that endpoint.
-    pub(crate) async fn open_stream<T, F, Fut>(&self, call: F) -> Result<(usize, T), Error>
+    pub(crate) async fn read_with_endpoint<T, F, Fut>(&self, call: F) -> Result<(usize, T), Error>
     where
         F: Fn(Channel, Duration) -> Fut,
         Fut: Future<Output = Result<Response<T>, Status>>,
     {
         let until = Instant::now() + self.policy().read_deadline;
-        let answered = attempts::call(self, CallKind::Read, until, call).await?;
-        let at = self.addresses().iter().position(|address| *address == answered.endpoint);
-        Ok((at.expect("the answer came from one of the endpoints"), answered.message))
+        let response = attempts::call_with_retries(self, CallKind::Read, until, call).await?;
+        let endpoint_index = self.addresses().iter().position(|address| *address == response.endpoint);
+        Ok((endpoint_index.expect("the answer came from one of the endpoints"), response.message))
     }
 
     /// Returns a write's request id, and the deadline for its retries.
@@ -205,8 +205,8 @@ impl Cluster {
         // The node refuses an id of the wrong length, so the placeholder never stands for a real outcome.
         let request_id = Id::from_wire(&header.request_id).unwrap_or(Id::from_bytes([0; 16]));
         let left_ms = header.not_after_ms.saturating_sub(self.clock().now_ms());
-        let left = Duration::from_millis(u64::try_from(left_ms).unwrap_or(0)).min(WRITE_LIFETIME_MAX);
-        (request_id, Instant::now() + left)
+        let time_left = Duration::from_millis(u64::try_from(left_ms).unwrap_or(0)).min(WRITE_LIFETIME_MAX);
+        (request_id, Instant::now() + time_left)
     }
 }
 
@@ -216,7 +216,7 @@ pub(crate) fn size_limited_call(request: impl Unary) -> Call {
 }
 
 /// Converts an untyped response into the response type of `R`.
-pub(crate) fn typed<R: Unary>(
+pub(crate) fn typed_response<R: Unary>(
     answer: BoxFuture<'_, Result<Decoded, Error>>,
 ) -> BoxFuture<'_, Result<R::Response, Error>> {
     Box::pin(async move { Ok(answer.await?.response_to::<R>()) })
@@ -224,9 +224,9 @@ pub(crate) fn typed<R: Unary>(
 
 fn into_write_result<T>(
     request_id: Id,
-    answered: RetriedResponse<(Option<v1::WriteOutcome>, T)>,
-) -> Result<(Written, T), Error> {
-    let (outcome, extra) = answered.message;
+    response: RetriedResponse<(Option<v1::WriteOutcome>, T)>,
+) -> Result<(WriteConfirmation, T), Error> {
+    let (outcome, extra) = response.message;
     // Three refusals leave the outcome of an earlier attempt unknown.
     let hides_earlier_attempt = |refusal: &Refusal| {
         // An expired request may have been applied in time, and its outcome is kept only until the deadline. A cut-off node
@@ -234,9 +234,9 @@ fn into_write_result<T>(
         let node_cannot_know = refusal.code == code::REQUEST_EXPIRED || refusal.is_provisional;
         // An object that this node lacks may wait in another node's outbox, and the earlier attempt may be queued after it.
         let lacks_object = refusal.code == code::UNKNOWN_OBJECT;
-        (node_cannot_know && answered.may_be_applied) || (lacks_object && answered.may_be_in_outbox)
+        (node_cannot_know && response.may_be_applied) || (lacks_object && response.may_be_in_outbox)
     };
-    match parse_outcome(outcome, request_id, answered.attempts) {
+    match parse_outcome(outcome, request_id, response.attempts) {
         Err(Error::Refused(refusal)) if hides_earlier_attempt(&refusal) => {
             let last = ErrorStatus {
                 // The rpc itself succeeded, and its response carried the refusal.
@@ -246,11 +246,11 @@ fn into_write_result<T>(
                 message: refusal.message,
                 code: Some(refusal.code),
                 help: Some(refusal.help),
-                endpoint: answered.endpoint,
+                endpoint: response.endpoint,
             };
             Err(Error::Unknown { request_id, last: Box::new(last) })
         }
-        written => Ok((written?, extra)),
+        result => Ok((result?, extra)),
     }
 }
 
@@ -259,47 +259,50 @@ pub(crate) fn parse_outcome(
     outcome: Option<v1::WriteOutcome>,
     request_id: Id,
     attempts: u32,
-) -> Result<Written, Error> {
+) -> Result<WriteConfirmation, Error> {
     let outcome = outcome.ok_or(Error::Protocol(Phrase("client-outcome-missing").local()))?;
     let index = outcome.index;
     match outcome.outcome.ok_or(Error::Protocol("an outcome of an unknown kind"))? {
-        v1::write_outcome::Outcome::Confirmed(confirmed) => Ok(Written {
+        v1::write_outcome::Outcome::Confirmed(confirmed) => Ok(WriteConfirmation {
             version: confirmed.version,
             changed: confirmed.changed,
-            kept_content: confirmed.kept_content(),
+            content_match: confirmed.kept_content(),
             index,
             conflict: None,
             request_id,
             attempts,
             is_provisional: false,
-            unit_is_silent: confirmed.unit_is_silent,
+            silent_unit_may_conflict: confirmed.unit_is_silent,
         }),
-        v1::write_outcome::Outcome::Provisional(provisional) => Ok(Written {
+        v1::write_outcome::Outcome::Provisional(provisional) => Ok(WriteConfirmation {
             version: provisional.version,
             changed: provisional.changed,
-            kept_content: v1::KeptContent::Unspecified,
+            content_match: v1::KeptContent::Unspecified,
             index,
             conflict: None,
             request_id,
             attempts,
             is_provisional: true,
-            unit_is_silent: false,
+            silent_unit_may_conflict: false,
         }),
         v1::write_outcome::Outcome::Conflict(conflict) => {
             let resource = conflict.resource.ok_or(Error::Protocol("a conflict without a resource"))?;
             let id = |bytes| Id::from_wire(bytes).map_err(|_| Error::Protocol(Phrase("cli-id-wrong-length").local()));
-            let held =
-                Held { kind: resource.kind(), id: id(&resource.id)?, holder: id(&conflict.holder_appointment_id)? };
-            Ok(Written {
+            let slot_conflict = SlotConflict {
+                kind: resource.kind(),
+                id: id(&resource.id)?,
+                holder: id(&conflict.holder_appointment_id)?,
+            };
+            Ok(WriteConfirmation {
                 version: 1,
                 changed: true,
-                kept_content: v1::KeptContent::Unspecified,
+                content_match: v1::KeptContent::Unspecified,
                 index,
-                conflict: Some(held),
+                conflict: Some(slot_conflict),
                 request_id,
                 attempts,
                 is_provisional: false,
-                unit_is_silent: false,
+                silent_unit_may_conflict: false,
             })
         }
         v1::write_outcome::Outcome::Rejection(rejection) => {
@@ -317,14 +320,14 @@ mod tests {
         let refused = |code, may_be_in_outbox| {
             let rejection = v1::write_outcome::Outcome::Rejection(v1::Rejection { code, ..Default::default() });
             let message = (Some(v1::WriteOutcome { outcome: Some(rejection), ..Default::default() }), ());
-            let answered = RetriedResponse {
+            let response = RetriedResponse {
                 message,
                 attempts: 2,
                 may_be_applied: true,
                 may_be_in_outbox,
                 endpoint: String::new(),
             };
-            into_write_result(Id::from_bytes([1; 16]), answered)
+            into_write_result(Id::from_bytes([1; 16]), response)
         };
         assert!(matches!(refused(code::UNKNOWN_OBJECT, true), Err(Error::Unknown { .. })));
         assert!(matches!(refused(code::UNKNOWN_OBJECT, false), Err(Error::Refused(_))));

@@ -11,7 +11,7 @@ use std::future::Future;
 const PAGE_SIZE: u32 = 500;
 
 /// Fetches pages until one comes without a token for the next.
-fn paged<T, F, Fut>(fetch: F) -> impl Stream<Item = Result<T, Error>>
+fn stream_pages<T, F, Fut>(fetch: F) -> impl Stream<Item = Result<T, Error>>
 where
     F: Fn(v1::Page) -> Fut,
     Fut: Future<Output = Result<(Vec<T>, Bytes), Error>>,
@@ -34,7 +34,7 @@ macro_rules! pages {
             $(#[$doc])*
             pub fn $name(&self, request: v1::$request) -> impl Stream<Item = Result<v1::$item, Error>> + use<> {
                 let cluster = self.clone();
-                paged(move |page| {
+                stream_pages(move |page| {
                     let (cluster, mut request) = (cluster.clone(), request.clone());
                     request.page = Some(page);
                     async move {
@@ -78,7 +78,7 @@ pages! {
 
 impl Cluster {
     /// Streams the matching entries of the audit trail, from `from_sequence` until the stream catches up with the trail's end.
-    pub fn entries(
+    pub fn audit_entries(
         &self,
         request: v1::ListEntriesRequest,
     ) -> impl Stream<Item = Result<v1::AuditEntry, Error>> + use<> {
@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     async fn collect(pages: &[(&[u32], &'static [u8])]) -> Result<Vec<u32>, Error> {
-        paged(|page| {
+        stream_pages(|page| {
             let at = if page.token.is_empty() { 0 } else { usize::from(page.token[0]) };
             let (items, next) = pages[at];
             async move { Ok((items.to_vec(), Bytes::from_static(next))) }

@@ -26,10 +26,10 @@ pub(super) fn read_booking(
     let status = match fields.text("status").as_ref() {
         "booked" if resource.extension(CONFIRMED_URL).is_some() => BookingStatus::Confirmed,
         "" | "waitlist" => BookingStatus::Booked,
-        word => values::status(word).ok_or(Fault::Status)?,
+        word => values::parse_status(word).ok_or(Fault::Status)?,
     };
-    let start = moment(fields, "start")?.ok_or(Fault::Missing { field: "start" })?;
-    let end = match moment(fields, "end")?.filter(|end| *end != start) {
+    let start = read_moment(fields, "start")?.ok_or(Fault::Missing { field: "start" })?;
+    let end = match read_moment(fields, "end")?.filter(|end| *end != start) {
         Some(end) => end,
         None => {
             let minutes = fields.text("minutesDuration").parse::<u32>().ok().filter(|minutes| *minutes > 0);
@@ -51,21 +51,24 @@ pub(super) fn read_booking(
         lacks_status: false,
         legacy_id: String::new(),
         title: None,
-        service: service(fields),
+        service: read_service(fields),
         document,
     })
 }
 
-fn moment(fields: &Object<'_>, field: &'static str) -> Result<Option<Moment>, Fault> {
+fn read_moment(fields: &Object<'_>, field: &'static str) -> Result<Option<Moment>, Fault> {
     if !fields.get(field).is_present() {
         return Ok(None);
     }
     let text = fields.text(field);
-    values::moment(&text, DateOrder::DayFirst).filter(|_| has_time(&text)).map(Some).ok_or(Fault::BadTime { field })
+    values::parse_moment(&text, DateOrder::DayFirst)
+        .filter(|_| has_time(&text))
+        .map(Some)
+        .ok_or(Fault::BadTime { field })
 }
 
 /// Derives the service the way a node derives it from a booking's document, so that the two compare equal.
-fn service(fields: &Object<'_>) -> String {
+fn read_service(fields: &Object<'_>) -> String {
     let service = fields.get("serviceType").first();
     let named =
         [service.get("text"), service.get("coding").first().get("display")].into_iter().find(|it| it.is_string());
@@ -86,7 +89,8 @@ struct Participants {
 
 impl Participants {
     fn read(resource: &Resource<'_>, index: &ReferenceIndex) -> Result<Self, Fault> {
-        let listed = resource.fields.get("participant").items().into_iter().take(PARTICIPANTS_MAX).map(Json::object);
+        let listed =
+            resource.fields.get("participant").array_items().into_iter().take(PARTICIPANTS_MAX).map(Json::object);
         let actors = listed.filter_map(|it| Some((Reference::read(it.get("actor"))?, kind_of_role(it.get("type")))));
         // FHIR R5 names the patient in `subject`.
         let subject = Reference::read(resource.fields.get("subject")).map(|subject| (subject, Some("Patient")));
@@ -98,12 +102,14 @@ impl Participants {
             match said.or_else(|| index.kind_of_actor(&actor, resource)).or(role).or_else(|| kind_of_name(&actor)) {
                 Some("Patient") => patients.push(actor),
                 Some("Practitioner") if found.practitioner.is_none() => {
-                    found.practitioner = index.mention(&actor, "Practitioner", resource);
+                    found.practitioner = index.resolve_directory_ref(&actor, "Practitioner", resource);
                 }
                 Some("PractitionerRole") if found.practitioner.is_none() => {
                     found.practitioner = index.practitioner_of_role(&actor, resource);
                 }
-                Some("Location") if found.room.is_none() => found.room = index.mention(&actor, "Location", resource),
+                Some("Location") if found.room.is_none() => {
+                    found.room = index.resolve_directory_ref(&actor, "Location", resource)
+                }
                 Some(_) => {}
                 None => unknown.push(actor),
             }
@@ -115,15 +121,17 @@ impl Participants {
             (None, []) => None,
             (None, _) => return Err(unclear),
         };
-        found.patient = patient.map(|patient| index.patient(patient, resource)).transpose().map_err(|_| unclear)?;
-        found.has_more_patients = patients.iter().any(|other| index.patient(other, resource).ok() != found.patient);
+        found.patient =
+            patient.map(|patient| index.resolve_patient(patient, resource)).transpose().map_err(|_| unclear)?;
+        found.has_more_patients =
+            patients.iter().any(|other| index.resolve_patient(other, resource).ok() != found.patient);
         Ok(found)
     }
 }
 
 /// Maps HL7's participation types to the participant's resource type.
 fn kind_of_role(types: Json<'_>) -> Option<&'static str> {
-    types.items().into_iter().flat_map(concept_codes).find_map(|code| match code.as_ref() {
+    types.array_items().into_iter().flat_map(concept_codes).find_map(|code| match code.as_ref() {
         "ATND" | "PPRF" | "SPRF" | "CON" | "ADM" => Some("Practitioner"),
         "LOC" => Some("Location"),
         "SBJ" | "PAT" => Some("Patient"),

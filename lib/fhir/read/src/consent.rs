@@ -1,11 +1,11 @@
 //! Interprets a FHIR `Consent`. Only a plain permission becomes a consent in the cluster. Staff must enter a refusal, an advance
 //! directive, a permission with limits, or a consent whose wording this reader does not understand.
 
-use super::consent_wording::{PurposeReading, is_refusal, read_code, read_words};
+use super::consent_wording::{PurposeReading, is_refusal, purposes_from_code, purposes_from_text};
 use super::index::ReferenceIndex;
 use super::json::{Json, Object};
 use super::record::patient_of;
-use super::resource::{Resource, end_of, start_of};
+use super::resource::{Resource, exclusive_end, period_start};
 use bytes::Bytes;
 use plantao_import_items::fault::Fault;
 use plantao_import_items::item::{Consent, ConsentAnswer, Purpose};
@@ -30,9 +30,10 @@ pub(super) fn read_consent(resource: &Resource<'_>, index: &ReferenceIndex, docu
     let period = period.unwrap_or_default().object();
     let start =
         [period.text("start"), fields.text("dateTime"), fields.text("date")].into_iter().find(|it| !it.is_empty());
-    let valid_from = start.as_deref().and_then(start_of);
-    let valid_until = end_of(&period.text("end"));
-    let PurposeReading { mut purposes, is_in_words, is_unclear, assumed } = purposes(fields, &provision);
+    let valid_from = start.as_deref().and_then(period_start);
+    let valid_until = exclusive_end(&period.text("end"));
+    let PurposeReading { mut purposes, is_in_words, is_unclear, assumed_treatments: assumed } =
+        combine_purposes(fields, &provision);
     let id = resource.id();
     let answer = match fields.text("status").as_ref() {
         "inactive" => ConsentAnswer::Withdrawn,
@@ -85,15 +86,15 @@ fn has_limits(fields: &Object<'_>, provision: &Object<'_>) -> bool {
 }
 
 fn has_refusing_words(fields: &Object<'_>) -> bool {
-    let concepts = ["scope", "category", "policyRule"].into_iter().flat_map(|name| fields.get(name).items());
-    let concepts = concepts.chain(fields.get("provision").get("purpose").items()).map(Concept::read);
-    let policies = fields.get("policy").items().into_iter().map(|policy| policy.get("uri").text());
+    let concepts = ["scope", "category", "policyRule"].into_iter().flat_map(|name| fields.get(name).array_items());
+    let concepts = concepts.chain(fields.get("provision").get("purpose").array_items()).map(Concept::read);
+    let policies = fields.get("policy").array_items().into_iter().map(|policy| policy.get("uri").text());
     let mut texts = concepts.flat_map(|concept| concept.codes.into_iter().chain(concept.words)).chain(policies);
-    texts.any(|text| is_refusal(&text)) || is_refusal(&prose(fields))
+    texts.any(|text| is_refusal(&text)) || is_refusal(&narrative_and_title(fields))
 }
 
 /// Returns the narrative without its tags, and the title of the signed form.
-fn prose(fields: &Object<'_>) -> String {
+fn narrative_and_title(fields: &Object<'_>) -> String {
     let narrative = fields.get("text");
     let html = if narrative.is_string() { narrative.text() } else { narrative.get("div").text() };
     let between_tags = html.split('<').map(|piece| piece.split_once('>').map_or(piece, |(_, text)| text));
@@ -103,15 +104,15 @@ fn prose(fields: &Object<'_>) -> String {
 }
 
 /// Combines the purposes from every member that may state one.
-fn purposes(fields: &Object<'_>, provision: &Object<'_>) -> PurposeReading {
-    let mut stated = provision.get("purpose").items();
+fn combine_purposes(fields: &Object<'_>, provision: &Object<'_>) -> PurposeReading {
+    let mut stated = provision.get("purpose").array_items();
     let is_ours = |coding: &Json<'_>| coding.get("system").text() == PURPOSE_SYSTEM;
     let mut scope = PurposeReading::default();
     // Purposes in Plantão's own code system are the complete list. FHIR requires a scope, which must not add a purpose.
     if stated.iter().any(is_ours) {
         stated.retain(is_ours);
     } else {
-        stated.extend(fields.get("category").items());
+        stated.extend(fields.get("category").array_items());
         scope = Concept::read(fields.get("scope")).read_purposes();
     }
     let mut read_purposes = stated
@@ -120,8 +121,8 @@ fn purposes(fields: &Object<'_>, provision: &Object<'_>) -> PurposeReading {
         .fold(PurposeReading::default(), PurposeReading::merge);
     if read_purposes.purposes.is_empty() && is_only_treatment(&scope.purposes) {
         // Prose has many words that name no purpose, so it counts only if it mentions a purpose.
-        let prose = prose(fields);
-        let mut said = read_words(&prose);
+        let prose = narrative_and_title(fields);
+        let mut said = purposes_from_text(&prose);
         if !said.purposes.is_empty() {
             said.is_unclear |= prose.len() > SENTENCE_BYTES_MAX && !is_only_treatment(&said.purposes);
             read_purposes = read_purposes.merge(said);
@@ -129,7 +130,7 @@ fn purposes(fields: &Object<'_>, provision: &Object<'_>) -> PurposeReading {
     }
     // The wording says what the patient signed. The scope beside it is present only because FHIR requires one.
     if read_purposes.is_in_words && !scope.is_in_words {
-        (scope.purposes, scope.assumed) = (Vec::new(), 0);
+        (scope.purposes, scope.assumed_treatments) = (Vec::new(), 0);
     }
     read_purposes.merge(scope)
 }
@@ -149,7 +150,8 @@ struct Concept<'a> {
 impl<'a> Concept<'a> {
     fn read(json: Json<'a>) -> Self {
         let text = if json.is_string() { json.text() } else { json.get("text").text() };
-        let codings: Vec<Object<'a>> = json.get("coding").items().into_iter().chain([json]).map(Json::object).collect();
+        let codings: Vec<Object<'a>> =
+            json.get("coding").array_items().into_iter().chain([json]).map(Json::object).collect();
         let all = |member| codings.iter().map(move |coding| coding.text(member)).filter(|text| !text.is_empty());
         let has_text = !text.is_empty();
         let words = has_text.then_some(text).into_iter().chain(all("display")).collect();
@@ -159,13 +161,16 @@ impl<'a> Concept<'a> {
     fn read_purposes(&self) -> PurposeReading {
         let text = self.words.first().filter(|_| self.has_text);
         // Some programs write a code where the text belongs.
-        let by_code = self.codes.iter().chain(text).filter_map(|code| read_code(code)).reduce(PurposeReading::merge);
+        let by_code =
+            self.codes.iter().chain(text).filter_map(|code| purposes_from_code(code)).reduce(PurposeReading::merge);
         let is_only_privacy = self.codes.iter().all(|code| code == "patient-privacy");
-        let own_words = text.filter(|text| read_code(text).is_none());
+        let own_words = text.filter(|text| purposes_from_code(text).is_none());
         match (by_code, own_words) {
-            (Some(general), Some(text)) if general.purposes.is_empty() || is_only_privacy => read_words(text),
+            (Some(general), Some(text)) if general.purposes.is_empty() || is_only_privacy => purposes_from_text(text),
             (Some(reading), _) => reading,
-            (None, _) => self.words.first().or(self.codes.first()).map(|words| read_words(words)).unwrap_or_default(),
+            (None, _) => {
+                self.words.first().or(self.codes.first()).map(|words| purposes_from_text(words)).unwrap_or_default()
+            }
         }
     }
 }

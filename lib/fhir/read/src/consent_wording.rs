@@ -68,7 +68,7 @@ pub(super) struct PurposeReading {
     pub(super) is_in_words: bool,
     pub(super) is_unclear: bool,
     /// The number of treatment entries in `purposes` that are only inferred from the scope `patient-privacy`.
-    pub(super) assumed: usize,
+    pub(super) assumed_treatments: usize,
 }
 
 impl PurposeReading {
@@ -76,13 +76,13 @@ impl PurposeReading {
         self.purposes.extend(other.purposes);
         self.is_in_words |= other.is_in_words;
         self.is_unclear |= other.is_unclear;
-        self.assumed += other.assumed;
+        self.assumed_treatments += other.assumed_treatments;
         self
     }
 }
 
 /// Returns `None` for an unknown code.
-pub(super) fn read_code(code: &str) -> Option<PurposeReading> {
+pub(super) fn purposes_from_code(code: &str) -> Option<PurposeReading> {
     let purpose = match code {
         "treatment" | "patient-privacy" | "TREAT" => Purpose::Treatment,
         "clinical-images" => Purpose::ClinicalImages,
@@ -97,42 +97,43 @@ pub(super) fn read_code(code: &str) -> Option<PurposeReading> {
     };
     Some(PurposeReading {
         purposes: vec![purpose],
-        assumed: usize::from(code == "patient-privacy"),
+        assumed_treatments: usize::from(code == "patient-privacy"),
         ..PurposeReading::default()
     })
 }
 
-pub(super) fn read_words(text: &str) -> PurposeReading {
+pub(super) fn purposes_from_text(text: &str) -> PurposeReading {
     // The LGPD calls any handling of data "tratamento".
-    let words = Words(format!(" {} ", values::key(text).replace("tratamento de dados", "dados")));
+    let words = NormalisedText(format!(" {} ", values::comparison_key(text).replace("tratamento de dados", "dados")));
     let named = [(Purpose::Marketing, MARKETING), (Purpose::Research, RESEARCH), (Purpose::Sharing, SHARING)];
-    let mut purposes: Vec<Purpose> = named.iter().filter(|(_, list)| words.has(list)).map(|(it, _)| *it).collect();
-    let is_for_care = purposes.is_empty() && (words.has(TREATMENT) || words.has(CLINICAL_HINTS));
-    let mut is_unclear = words.has(OTHER_SENSES);
-    if words.has(IMAGES) {
-        let is_clinical = is_for_care || words.has(CLINICAL_USE);
+    let mut purposes: Vec<Purpose> =
+        named.iter().filter(|(_, list)| words.has_any_prefix(list)).map(|(it, _)| *it).collect();
+    let is_for_care = purposes.is_empty() && (words.has_any_prefix(TREATMENT) || words.has_any_prefix(CLINICAL_HINTS));
+    let mut is_unclear = words.has_any_prefix(OTHER_SENSES);
+    if words.has_any_prefix(IMAGES) {
+        let is_clinical = is_for_care || words.has_any_prefix(CLINICAL_USE);
         // "Uso de imagem" alone may mean the chart or Instagram.
         is_unclear |= !is_clinical && purposes.is_empty();
         purposes.extend((is_clinical || is_unclear).then_some(Purpose::ClinicalImages));
-    } else if is_for_care && words.has(TREATMENT) {
+    } else if is_for_care && words.has_any_prefix(TREATMENT) {
         purposes.push(Purpose::Treatment);
     }
     is_unclear |= purposes.is_empty() && !words.0.split_whitespace().all(|word| GENERAL.contains(&word));
-    PurposeReading { is_in_words: !purposes.is_empty(), purposes, is_unclear, assumed: 0 }
+    PurposeReading { is_in_words: !purposes.is_empty(), purposes, is_unclear, assumed_treatments: 0 }
 }
 
 /// Whether a code or a text refuses, withdraws or restricts.
 pub(super) fn is_refusal(text: &str) -> bool {
-    let key = values::key(text);
+    let key = values::comparison_key(text);
     let rest = HARMLESS_LIMITS.iter().fold(format!(" {key} "), |rest, limit| rest.replace(limit, ""));
-    NO_PERMISSIONS.contains(&key.as_str()) || Words(rest).has(REFUSALS)
+    NO_PERMISSIONS.contains(&key.as_str()) || NormalisedText(rest).has_any_prefix(REFUSALS)
 }
 
 /// A text normalised by `values::comparison_key`, with a blank at both ends.
-struct Words(String);
+struct NormalisedText(String);
 
-impl Words {
-    fn has(&self, beginnings: &[&str]) -> bool {
+impl NormalisedText {
+    fn has_any_prefix(&self, beginnings: &[&str]) -> bool {
         let mut from_each_word = self.0.match_indices(' ').map(|(at, _)| &self.0[at + 1..]);
         from_each_word.any(|rest| beginnings.iter().any(|beginning| rest.starts_with(beginning)))
     }

@@ -37,7 +37,7 @@ pub(super) struct ReferenceIndex {
 }
 
 #[derive(PartialEq, Eq)]
-struct Target {
+struct ReferenceTarget {
     kind: String,
     /// The resource's id, or the name if it is a drug.
     value: String,
@@ -46,14 +46,14 @@ struct Target {
 #[derive(Default)]
 struct KeyTable {
     /// The value is `None` if different resources have claimed the key.
-    global: HashMap<String, Option<Arc<Target>>>,
+    global: HashMap<String, Option<Arc<ReferenceTarget>>>,
     /// Some programs use the same `fullUrl` in every Bundle, each time for another patient.
-    in_bundle: HashMap<(BundleScope, String), Arc<Target>>,
+    in_bundle: HashMap<(BundleScope, String), Arc<ReferenceTarget>>,
 }
 
 impl KeyTable {
     fn insert(&mut self, resource: &Resource<'_>, keys: Vec<String>, value: String) {
-        let target = Arc::new(Target { kind: resource.kind.to_string(), value });
+        let target = Arc::new(ReferenceTarget { kind: resource.kind.to_string(), value });
         if (1..=URL_BYTES_MAX).contains(&resource.full_url.len()) && self.in_bundle.len() < KEYS_MAX {
             self.in_bundle.insert((resource.scope, resource.full_url.to_owned()), target.clone());
         }
@@ -66,15 +66,15 @@ impl KeyTable {
         }
     }
 
-    fn in_bundle(&self, reference: &Reference, scope: BundleScope) -> Option<&Target> {
+    fn in_bundle(&self, reference: &Reference, scope: BundleScope) -> Option<&ReferenceTarget> {
         if self.in_bundle.is_empty() {
             return None;
         }
         self.in_bundle.get(&(scope, reference.url.clone())).map(Arc::as_ref)
     }
 
-    fn find(&self, reference: &Reference, kind: &str, scope: BundleScope) -> Option<&Target> {
-        let global = || reference.keys(kind).iter().find_map(|key| self.global.get(key))?.as_deref();
+    fn find(&self, reference: &Reference, kind: &str, scope: BundleScope) -> Option<&ReferenceTarget> {
+        let global = || reference.index_keys(kind).iter().find_map(|key| self.global.get(key))?.as_deref();
         self.in_bundle(reference, scope).or_else(global).filter(|target| target.kind == kind)
     }
 }
@@ -116,7 +116,7 @@ impl ReferenceIndex {
         }
         let is_active = role.fields.get("active").raw() != "false";
         if let Some(organization) = Reference::read(role.fields.get("organization")).filter(|_| is_active) {
-            for key in practitioner.keys("Practitioner") {
+            for key in practitioner.index_keys("Practitioner") {
                 self.employers.entry(key).or_insert_with(|| organization.clone());
             }
         }
@@ -124,7 +124,7 @@ impl ReferenceIndex {
     }
 
     /// Resolves a reference in `resource` to a patient.
-    pub(super) fn patient(&self, reference: &Reference, resource: &Resource<'_>) -> Result<PatientRef, Fault> {
+    pub(super) fn resolve_patient(&self, reference: &Reference, resource: &Resource<'_>) -> Result<PatientRef, Fault> {
         let unknown = Fault::UnknownReference { field: "subject" };
         if !reference.id.is_empty() {
             let target = self.patients.in_bundle(reference, resource.scope);
@@ -136,12 +136,12 @@ impl ReferenceIndex {
             return is_id.then(|| PatientRef { id: id.clone(), ..PatientRef::default() }).ok_or(unknown);
         }
         if let Some(identifier) = &reference.identifier {
-            return Ok(match values::cpf(&identifier.value) {
+            return Ok(match values::parse_cpf(&identifier.value) {
                 Ok(cpf) if identifier.is_cpf() && !cpf.is_empty() => PatientRef { cpf, ..PatientRef::default() },
                 _ => PatientRef { alias: identifier.alias(), ..PatientRef::default() },
             });
         }
-        match contained(reference, resource) {
+        match find_contained(reference, resource) {
             Some(fields) if fields.text("resourceType") == "Patient" => {
                 names::contained_patient(&fields).ok_or(unknown)
             }
@@ -159,45 +159,50 @@ impl ReferenceIndex {
     }
 
     /// Resolves a reference to a unit, a professional or a room.
-    pub(super) fn mention(&self, reference: &Reference, kind: &str, resource: &Resource<'_>) -> Option<DirectoryRef> {
+    pub(super) fn resolve_directory_ref(
+        &self,
+        reference: &Reference,
+        kind: &str,
+        resource: &Resource<'_>,
+    ) -> Option<DirectoryRef> {
         let target = self.directory.find(reference, kind, resource.scope);
         let id = target.map_or(&reference.id, |target| &target.value);
         if !id.is_empty() {
             return Some(DirectoryRef::Id(values::single_line(id, ID_BYTES_MAX)));
         }
-        let code = reference.identifier.as_ref().map(|it| values::short_id(&it.value)).unwrap_or_default();
-        let name = contained(reference, resource).and_then(|fields| names::name(&fields));
+        let code = reference.identifier.as_ref().map(|it| values::id_or_hash(&it.value)).unwrap_or_default();
+        let name = find_contained(reference, resource).and_then(|fields| names::current_name(&fields));
         let name = name.unwrap_or_else(|| reference.display.clone());
         (!code.is_empty() || !name.is_empty()).then_some(DirectoryRef::Named { code, name })
     }
 
     /// The organization that a member of `resource` refers to.
-    pub(super) fn unit(&self, resource: &Resource<'_>, member: &str) -> Option<DirectoryRef> {
-        self.mention(&Reference::read(resource.fields.get(member))?, "Organization", resource)
+    pub(super) fn resolve_unit(&self, resource: &Resource<'_>, member: &str) -> Option<DirectoryRef> {
+        self.resolve_directory_ref(&Reference::read(resource.fields.get(member))?, "Organization", resource)
     }
 
-    pub(super) fn employer(&self, practitioner: &Resource<'_>, id: &str) -> Option<DirectoryRef> {
+    pub(super) fn practitioner_unit(&self, practitioner: &Resource<'_>, id: &str) -> Option<DirectoryRef> {
         let organization = keys_of(practitioner, id).iter().find_map(|key| self.employers.get(key))?;
-        self.mention(organization, "Organization", practitioner)
+        self.resolve_directory_ref(organization, "Organization", practitioner)
     }
 
     pub(super) fn practitioner_of_role(&self, role: &Reference, resource: &Resource<'_>) -> Option<DirectoryRef> {
         let target = self.directory.find(role, "PractitionerRole", resource.scope);
         match self.roles.get(target.map_or(&role.id, |target| &target.value)) {
-            Some(practitioner) => self.mention(practitioner, "Practitioner", resource),
-            None if role.display.is_empty() => self.mention(role, "PractitionerRole", resource),
+            Some(practitioner) => self.resolve_directory_ref(practitioner, "Practitioner", resource),
+            None if role.display.is_empty() => self.resolve_directory_ref(role, "PractitionerRole", resource),
             None => Some(DirectoryRef::Named { code: String::new(), name: role.display.clone() }),
         }
     }
 
     /// Finds the resource type of a participant whose reference does not state it. Does not find patients.
     pub(super) fn kind_of_actor(&self, reference: &Reference, resource: &Resource<'_>) -> Option<&'static str> {
-        let inner = contained(reference, resource).map(|fields| fields.text("resourceType")).unwrap_or_default();
+        let inner = find_contained(reference, resource).map(|fields| fields.text("resourceType")).unwrap_or_default();
         ACTORS.into_iter().find(|kind| inner == *kind || self.directory.find(reference, kind, resource.scope).is_some())
     }
 
     pub(super) fn drug_name(&self, reference: &Reference, resource: &Resource<'_>) -> Option<String> {
-        let name = match contained(reference, resource) {
+        let name = match find_contained(reference, resource) {
             Some(fields) => concept_name(fields.get("code")),
             None => self.drugs.find(reference, "Medication", resource.scope)?.value.clone(),
         };
@@ -219,14 +224,14 @@ const ACTORS: [&str; 6] =
 fn keys_of(resource: &Resource<'_>, id: &str) -> Vec<String> {
     let mut keys = vec![format!("{}/{id}", resource.kind)];
     keys.extend((1..=URL_BYTES_MAX).contains(&resource.full_url.len()).then(|| resource.full_url.to_owned()));
-    let identifiers = resource.fields.get("identifier").items().into_iter().filter_map(Identifier::read);
-    keys.extend(identifiers.take(IDENTIFIERS_MAX).map(|identifier| identifier.key(&resource.kind)));
+    let identifiers = resource.fields.get("identifier").array_items().into_iter().filter_map(Identifier::read);
+    keys.extend(identifiers.take(IDENTIFIERS_MAX).map(|identifier| identifier.index_key(&resource.kind)));
     keys
 }
 
 /// The resource within `resource` that `#id` refers to.
-fn contained<'a>(reference: &Reference, resource: &Resource<'a>) -> Option<Object<'a>> {
+fn find_contained<'a>(reference: &Reference, resource: &Resource<'a>) -> Option<Object<'a>> {
     let id = reference.url.strip_prefix('#')?;
-    let mut all = resource.fields.get("contained").items().into_iter().map(|inner| inner.object());
+    let mut all = resource.fields.get("contained").array_items().into_iter().map(|inner| inner.object());
     all.find(|fields| fields.text("id") == id)
 }

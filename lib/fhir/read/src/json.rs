@@ -39,7 +39,7 @@ impl<'a> Json<'a> {
         serde_json::from_str::<Text<'a>>(self.0).map(|text| text.0).unwrap_or_default()
     }
 
-    pub fn items(self) -> Vec<Self> {
+    pub fn array_items(self) -> Vec<Self> {
         if !self.0.starts_with('[') {
             return Vec::from_iter(self.is_present().then_some(self));
         }
@@ -48,7 +48,7 @@ impl<'a> Json<'a> {
     }
 
     pub(super) fn first(self) -> Self {
-        self.items().first().copied().unwrap_or_default()
+        self.array_items().first().copied().unwrap_or_default()
     }
 
     pub(super) fn object(self) -> Object<'a> {

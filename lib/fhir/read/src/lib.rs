@@ -29,14 +29,14 @@ mod tests;
 
 pub use booking::CONFIRMED_URL;
 pub use consent::PURPOSE_SYSTEM;
-pub use record::WRITTEN_URL;
+pub use record::AUTHORSHIP_URL;
 pub use reference::{is_cpf_system, is_fhir_id, referenced_id};
 
 use bytes::Bytes;
 use index::ReferenceIndex;
 use plantao_import_items::fault::{Fault, Problem};
 use plantao_import_items::item::{ExportEntry, ExportPosition, Item, PatientRef, Phase};
-use plantao_import_items::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, Sink};
+use plantao_import_items::{APPOINTMENT_DOCUMENT_BYTES_MAX, DOCUMENT_BYTES_MAX, EntrySink};
 use resource::Resource;
 use split::DamagedText;
 use std::collections::HashMap;
@@ -53,7 +53,7 @@ pub struct FhirReader {
 
 /// Limits on `full_url_ids`: keys in all files, and patients per key. Some programs use the same `fullUrl` in every Bundle.
 const FULL_URL_IDS_MAX: usize = 500_000;
-const NAMESAKES_MAX: usize = 32;
+const PATIENTS_PER_URL_MAX: usize = 32;
 
 /// The result of the first pass over a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -61,7 +61,7 @@ pub struct FhirSurvey {
     /// The number of resources, which is 0 if the file is not FHIR.
     pub resources: u32,
     /// The number of resources that are skipped because they concern no patient.
-    pub passed_over: u32,
+    pub skipped_resources: u32,
 }
 
 impl FhirReader {
@@ -72,23 +72,29 @@ impl FhirReader {
         part: u32,
         standard: Option<Phase>,
         text: &mut dyn BufRead,
-        sink: Sink<'_>,
+        sink: EntrySink<'_>,
     ) -> io::Result<FhirSurvey> {
         let mut surveyed = FhirSurvey::default();
-        for_each_resource(part, standard, text, sink, &mut |resource, place, sink| {
+        for_each_resource(part, standard, text, sink, &mut |resource, position, sink| {
             self.index.add_resource(resource);
-            self.remember_full_url_id(part, resource);
+            self.index_patient_full_url(part, resource);
             surveyed.resources = surveyed.resources.saturating_add(1);
             if is_skipped(resource) {
-                surveyed.passed_over = surveyed.passed_over.saturating_add(1);
+                surveyed.skipped_resources = surveyed.skipped_resources.saturating_add(1);
                 return ControlFlow::Continue(());
             }
-            self.emit_entries(resource, place, sink)
+            self.emit_entries(resource, position, sink)
         })?;
         Ok(surveyed)
     }
 
-    pub fn read(&self, part: u32, standard: Option<Phase>, text: &mut dyn BufRead, sink: Sink<'_>) -> io::Result<()> {
+    pub fn read(
+        &self,
+        part: u32,
+        standard: Option<Phase>,
+        text: &mut dyn BufRead,
+        sink: EntrySink<'_>,
+    ) -> io::Result<()> {
         let mut sink = |phase, mut entry: ExportEntry| {
             let meant = entry
                 .affected_patients
@@ -99,29 +105,29 @@ impl FhirReader {
             entry.affected_patients.extend(meant);
             sink(phase, entry)
         };
-        for_each_resource(part, standard, text, &mut sink, &mut |resource, place, sink| {
-            if is_skipped(resource) { ControlFlow::Continue(()) } else { self.emit_entries(resource, place, sink) }
+        for_each_resource(part, standard, text, &mut sink, &mut |resource, position, sink| {
+            if is_skipped(resource) { ControlFlow::Continue(()) } else { self.emit_entries(resource, position, sink) }
         })
     }
 
-    fn remember_full_url_id(&mut self, part: u32, resource: &Resource<'_>) {
+    fn index_patient_full_url(&mut self, part: u32, resource: &Resource<'_>) {
         if let ("Patient", Some(call)) = (resource.kind.as_ref(), referenced_id(resource.full_url, "Patient"))
             && let Some(id) = resource.id().ok().filter(|id| id != call && is_fhir_id(call))
             && self.full_url_ids.len() < FULL_URL_IDS_MAX
         {
             let ids = self.full_url_ids.entry((part, call.to_owned())).or_default();
-            ids.extend((ids.len() < NAMESAKES_MAX).then_some(id));
+            ids.extend((ids.len() < PATIENTS_PER_URL_MAX).then_some(id));
         }
     }
 
-    fn emit_entries(&self, resource: &Resource<'_>, place: ExportPosition, sink: Sink<'_>) -> ControlFlow<()> {
+    fn emit_entries(&self, resource: &Resource<'_>, position: ExportPosition, sink: EntrySink<'_>) -> ControlFlow<()> {
         let phase = phase_of(&resource.kind);
         let bytes_max = if phase == Phase::Appointments { APPOINTMENT_DOCUMENT_BYTES_MAX } else { DOCUMENT_BYTES_MAX };
         let fitted = oversize::fit_to_limit(resource, bytes_max);
         let mut set_aside = Vec::new();
-        let item = self.item(resource, fitted.document, &mut set_aside);
+        let item = self.convert_resource(resource, fitted.document, &mut set_aside);
         let attachments = match &item {
-            Ok(item) if !fitted.files.is_empty() => oversize::attachments(resource, item, fitted.files),
+            Ok(item) if !fitted.files.is_empty() => oversize::files_to_attachments(resource, item, fitted.files),
             _ => Vec::new(),
         };
         if fitted.is_abridged && attachments.is_empty() && item.is_ok() {
@@ -136,66 +142,71 @@ impl FhirReader {
         };
         if !is_replaced {
             let is_missed = item.is_err() && phase == Phase::Records && resource.kind != "Consent";
-            let unread_for = if is_missed { record::patients_named(resource, &self.index) } else { Vec::new() };
+            let unread_for = if is_missed { record::candidate_patients(resource, &self.index) } else { Vec::new() };
             sink(
                 phase,
                 ExportEntry {
                     set_aside,
                     affected_patients: unread_for,
-                    ..ExportEntry::new(place, item.map_err(Problem::from))
+                    ..ExportEntry::new(position, item.map_err(Problem::from))
                 },
             )?;
         }
         for attachment in attachments {
-            sink(Phase::Images, ExportEntry::new(place, Ok(Item::Attachment(attachment))))?;
+            sink(Phase::Images, ExportEntry::new(position, Ok(Item::Attachment(attachment))))?;
         }
         ControlFlow::Continue(())
     }
 
-    fn item(&self, resource: &Resource<'_>, document: Bytes, set_aside: &mut Vec<Problem>) -> Result<Item, Fault> {
+    fn convert_resource(
+        &self,
+        resource: &Resource<'_>,
+        document: Bytes,
+        set_aside: &mut Vec<Problem>,
+    ) -> Result<Item, Fault> {
         let index = &self.index;
         match resource.kind.as_ref() {
-            "Organization" => people::unit(resource, document).map(Item::Unit),
-            "Practitioner" => people::practitioner(resource, index, document).map(Item::Practitioner),
-            "Location" => people::room(resource, index, document).map(Item::Room),
-            "Patient" => people::patient(resource, index, document, set_aside).map(Item::Patient),
+            "Organization" => people::read_unit(resource, document).map(Item::Unit),
+            "Practitioner" => people::read_practitioner(resource, index, document).map(Item::Practitioner),
+            "Location" => people::read_room(resource, index, document).map(Item::Room),
+            "Patient" => people::read_patient(resource, index, document, set_aside).map(Item::Patient),
             "Appointment" => booking::read_booking(resource, index, document, set_aside).map(Item::Booking),
             "Consent" => consent::read_consent(resource, index, document).map(Item::Consent),
             // These resources may contain clinical data, so they are reported instead of skipped.
             "Bundle" | "Parameters" => Err(Fault::NotARecord),
             "Binary" if record::patient_of(resource, index).is_err() => Err(Fault::NoOwner),
-            _ => record::record(resource, index, document, set_aside).map(Item::Record),
+            _ => record::read_record(resource, index, document, set_aside).map(Item::Record),
         }
     }
 }
 
-type OnResource<'a> = &'a mut dyn FnMut(&Resource<'_>, ExportPosition, Sink<'_>) -> ControlFlow<()>;
+type OnResource<'a> = &'a mut dyn FnMut(&Resource<'_>, ExportPosition, EntrySink<'_>) -> ControlFlow<()>;
 
 /// Parses each resource of a file. Other text goes to the sink as a fault, in the phase of the previous resource.
 fn for_each_resource(
     part: u32,
     standard: Option<Phase>,
     text: &mut dyn BufRead,
-    sink: Sink<'_>,
+    sink: EntrySink<'_>,
     on_resource: OnResource<'_>,
 ) -> io::Result<()> {
     let mut phase = Phase::Records;
-    split::split(text, &mut |line, piece| {
-        let place = ExportPosition { part, line };
+    split::split_resources(text, &mut |line, piece| {
+        let position = ExportPosition { part, line };
         let parsed = piece.and_then(|piece| {
             Resource::parse(&piece, part, standard).map_err(|fault| DamagedText { fault, remains: piece.bytes })
         });
         match parsed {
             Ok(resource) => {
                 phase = phase_of(&resource.kind);
-                on_resource(&resource, place, sink)
+                on_resource(&resource, position, sink)
             }
             Err(DamagedText { fault, remains }) => {
                 let is_clinical = standard.is_none_or(|phase| phase == Phase::Records);
-                let unread_for = if is_clinical { reference::patients_in(remains) } else { Vec::new() };
+                let unread_for = if is_clinical { reference::scan_patient_references(remains) } else { Vec::new() };
                 sink(
                     standard.unwrap_or(phase),
-                    ExportEntry { affected_patients: unread_for, ..ExportEntry::new(place, Err(fault.into())) },
+                    ExportEntry { affected_patients: unread_for, ..ExportEntry::new(position, Err(fault.into())) },
                 )
             }
         }
@@ -217,7 +228,7 @@ fn is_skipped(resource: &Resource<'_>) -> bool {
     match resource.kind.as_ref() {
         "Bundle" => !resource.fields.get("entry").is_present(),
         // A resource without a name cannot be one of the clinic's units or rooms, and skipping it loses no patient data.
-        "Organization" | "Location" => resource.standard.is_none() && names::name(&resource.fields).is_none(),
+        "Organization" | "Location" => resource.standard.is_none() && names::current_name(&resource.fields).is_none(),
         _ => record::is_impersonal(resource),
     }
 }
@@ -229,6 +240,7 @@ fn is_skipped(resource: &Resource<'_>) -> bool {
 pub fn read_resource(resource: &[u8]) -> Result<(Item, Vec<Problem>), Fault> {
     let piece = split::RawResource { bytes: resource, full_url: "", bundle: 0, is_line: true };
     let mut set_aside = Vec::new();
-    let item = FhirReader::default().item(&Resource::parse(&piece, 0, None)?, Bytes::new(), &mut set_aside)?;
+    let item =
+        FhirReader::default().convert_resource(&Resource::parse(&piece, 0, None)?, Bytes::new(), &mut set_aside)?;
     Ok((item, set_aside))
 }

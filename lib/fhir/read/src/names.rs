@@ -8,14 +8,14 @@ use plantao_import_items::item::PatientRef;
 use plantao_import_items::values;
 use plantao_import_items::values::{DateOrder, NAME_CHARS_MAX};
 
-pub(super) fn identifiers(fields: &Object<'_>) -> impl Iterator<Item = Identifier> {
-    fields.get("identifier").items().into_iter().filter_map(Identifier::read)
+pub(super) fn read_identifiers(fields: &Object<'_>) -> impl Iterator<Item = Identifier> {
+    fields.get("identifier").array_items().into_iter().filter_map(Identifier::read)
 }
 
 /// Reads a patient who is contained in another resource, and so has no id.
 pub(super) fn contained_patient(fields: &Object<'_>) -> Option<PatientRef> {
-    let cpf = identifiers(fields).find(Identifier::is_cpf).and_then(|cpf| values::cpf(&cpf.value).ok());
-    let birth_date = values::birth_date(&fields.text("birthDate"), DateOrder::DayFirst).unwrap_or_default();
+    let cpf = read_identifiers(fields).find(Identifier::is_cpf).and_then(|cpf| values::parse_cpf(&cpf.value).ok());
+    let birth_date = values::parse_birth_date(&fields.text("birthDate"), DateOrder::DayFirst).unwrap_or_default();
     Some(PatientRef {
         name: best_name(fields, name_of_patient)?,
         cpf: cpf.unwrap_or_default(),
@@ -24,7 +24,7 @@ pub(super) fn contained_patient(fields: &Object<'_>) -> Option<PatientRef> {
     })
 }
 
-pub(super) fn name(fields: &Object<'_>) -> Option<String> {
+pub(super) fn current_name(fields: &Object<'_>) -> Option<String> {
     best_name(fields, format_name)
 }
 
@@ -37,14 +37,14 @@ pub(super) fn best_name(fields: &Object<'_>, write: fn(Json<'_>) -> String) -> O
         "old" | "maiden" | "nickname" | "anonymous" => 4,
         _ => 3,
     };
-    let names = fields.get("name").items().into_iter().map(|name| (rank(name), write(name)));
+    let names = fields.get("name").array_items().into_iter().map(|name| (rank(name), write(name)));
     names.filter(|(_, text)| !text.is_empty()).min_by_key(|(rank, _)| *rank).map(|(_, text)| text)
 }
 
 /// Includes the name's suffix, which may be all that distinguishes a son from his father.
 pub(super) fn name_of_patient(name: Json<'_>) -> String {
     let mut text = format_name(name);
-    for suffix in name.get("suffix").items().into_iter().map(Json::text) {
+    for suffix in name.get("suffix").array_items().into_iter().map(Json::text) {
         if !text.is_empty() && name.get("text").text().is_empty() && !text.ends_with(&*suffix) {
             text = values::single_line(&format!("{text} {suffix}"), NAME_CHARS_MAX);
         }
@@ -59,7 +59,7 @@ fn format_name(name: Json<'_>) -> String {
     if !text.is_empty() {
         return text;
     }
-    let parts = fields.get("given").items().into_iter().chain(fields.get("family").items());
+    let parts = fields.get("given").array_items().into_iter().chain(fields.get("family").array_items());
     values::single_line(&parts.map(Json::text).collect::<Vec<_>>().join(" "), NAME_CHARS_MAX)
 }
 
@@ -69,7 +69,8 @@ pub(super) fn directory_id(resource: &Resource<'_>) -> Result<String, Fault> {
     if !id.is_empty() {
         return Ok(id);
     }
-    let known_by = identifiers(&resource.fields).next().map(|it| it.value).or_else(|| name(&resource.fields));
-    let key = values::key(&known_by.unwrap_or_else(|| resource.fields.get("practitioner").raw().to_owned()));
-    if key.is_empty() { Err(Fault::Missing { field: "id" }) } else { Ok(values::short_id(&key.replace(' ', "-"))) }
+    let known_by =
+        read_identifiers(&resource.fields).next().map(|it| it.value).or_else(|| current_name(&resource.fields));
+    let key = values::comparison_key(&known_by.unwrap_or_else(|| resource.fields.get("practitioner").raw().to_owned()));
+    if key.is_empty() { Err(Fault::Missing { field: "id" }) } else { Ok(values::id_or_hash(&key.replace(' ', "-"))) }
 }

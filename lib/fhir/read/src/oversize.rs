@@ -2,7 +2,7 @@
 
 use super::json::{Json, Object, write_object};
 use super::resource::Resource;
-use super::split::compact;
+use super::split::compact_json;
 use bytes::Bytes;
 use plantao_import_items::item::{
     Attachment, AttachmentLocation, AttachmentOwner, ConsentAnswer, Item, Patient, PatientRef,
@@ -34,12 +34,12 @@ pub(super) fn fit_to_limit(resource: &Resource<'_>, bytes_max: usize) -> FittedD
         return FittedDocument { document: whole, files: Vec::new(), is_abridged: false };
     }
     let mut files = Vec::new();
-    let document = compact(object_without_files(&resource.fields, 0, &mut files).as_bytes());
+    let document = compact_json(object_without_files(&resource.fields, 0, &mut files).as_bytes());
     if document.len() <= bytes_max {
         return FittedDocument { document: document.into(), files, is_abridged: false };
     }
     let files = vec![EmbeddedFile { name: format!("{}.json", resource.kind), bytes: whole }];
-    FittedDocument { document: abridged(&resource.fields, bytes_max), files, is_abridged: true }
+    FittedDocument { document: abridge_document(&resource.fields, bytes_max), files, is_abridged: true }
 }
 
 fn object_without_files(fields: &Object<'_>, depth: usize, files: &mut Vec<EmbeddedFile>) -> String {
@@ -56,7 +56,7 @@ fn without_files<'a>(value: Json<'a>, depth: usize, files: &mut Vec<EmbeddedFile
         return raw.into();
     }
     if raw.starts_with('[') {
-        let items: Vec<_> = value.items().into_iter().map(|item| without_files(item, depth + 1, files)).collect();
+        let items: Vec<_> = value.array_items().into_iter().map(|item| without_files(item, depth + 1, files)).collect();
         return format!("[{}]", items.join(",")).into();
     }
     Object::parse(raw).map_or(raw.into(), |fields| object_without_files(&fields, depth, files).into())
@@ -74,7 +74,7 @@ fn embedded_file(fields: &Object<'_>) -> Option<EmbeddedFile> {
 }
 
 /// Keeps as many members as fit, preferring the smallest, in their original order.
-fn abridged(fields: &Object<'_>, bytes_max: usize) -> Bytes {
+fn abridge_document(fields: &Object<'_>, bytes_max: usize) -> Bytes {
     let mut members: Vec<(usize, &str, &str)> =
         fields.members().enumerate().map(|(at, (name, value))| (at, name, value.raw())).collect();
     members.sort_by_key(|(_, name, value)| (*name != "resourceType", value.len()));
@@ -85,11 +85,11 @@ fn abridged(fields: &Object<'_>, bytes_max: usize) -> Bytes {
         bytes <= bytes_max
     });
     members.sort_unstable();
-    compact(write_object(members.into_iter().map(|(_, name, value)| (name, value.into()))).as_bytes()).into()
+    compact_json(write_object(members.into_iter().map(|(_, name, value)| (name, value.into()))).as_bytes()).into()
 }
 
 /// Turns the files of `item`'s resource into attachments in the patient's chart.
-pub(super) fn attachments(resource: &Resource<'_>, item: &Item, files: Vec<EmbeddedFile>) -> Vec<Attachment> {
+pub(super) fn files_to_attachments(resource: &Resource<'_>, item: &Item, files: Vec<EmbeddedFile>) -> Vec<Attachment> {
     let (id, patient, date) = match item {
         Item::Record(record) if !record.is_entered_in_error => (&record.id, record.patient.clone(), record.authored),
         Item::Consent(consent) => (&consent.id, consent.patient.clone(), consent.valid_from),
@@ -103,7 +103,7 @@ pub(super) fn attachments(resource: &Resource<'_>, item: &Item, files: Vec<Embed
     let is_term = matches!(item, Item::Consent(_));
     let is_given = matches!(item, Item::Consent(consent) if consent.answer == ConsentAnswer::Given);
     let attachment = |(nth, file): (usize, EmbeddedFile)| Attachment {
-        id: if id.is_empty() { String::new() } else { values::short_id(&format!("{}-{id}-{nth}", resource.kind)) },
+        id: if id.is_empty() { String::new() } else { values::id_or_hash(&format!("{}-{id}-{nth}", resource.kind)) },
         owner: AttachmentOwner::Patient(patient.clone()),
         location: AttachmentLocation::Inline(file.bytes),
         kind: String::from(if is_term { "term" } else { "" }),

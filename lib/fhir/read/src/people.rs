@@ -2,7 +2,7 @@
 
 use super::index::ReferenceIndex;
 use super::json::{Json, Object};
-use super::names::{best_name, directory_id, identifiers, name, name_of_patient};
+use super::names::{best_name, current_name, directory_id, name_of_patient, read_identifiers};
 use super::reference::Identifier;
 use super::resource::Resource;
 use bytes::Bytes;
@@ -13,7 +13,7 @@ use plantao_import_items::values::{self, DateOrder, PHONES_MAX};
 const ALIASES_MAX: usize = 8;
 const NO_NAME: Fault = Fault::Missing { field: "name" };
 
-pub(super) fn patient(
+pub(super) fn read_patient(
     resource: &Resource<'_>,
     index: &ReferenceIndex,
     document: Bytes,
@@ -22,8 +22,8 @@ pub(super) fn patient(
     let fields = &resource.fields;
     let id = resource.id()?;
     let name = best_name(fields, name_of_patient).ok_or(NO_NAME)?;
-    let usual = fields.get("name").items().into_iter().find(|name| name.get("use").text() == "usual");
-    let (cpfs, others): (Vec<_>, Vec<_>) = identifiers(fields).partition(Identifier::is_cpf);
+    let usual = fields.get("name").array_items().into_iter().find(|name| name.get("use").text() == "usual");
+    let (cpfs, others): (Vec<_>, Vec<_>) = read_identifiers(fields).partition(Identifier::is_cpf);
     let mut or_set_aside = |value: Result<String, Fault>| {
         set_aside.extend(value.as_ref().err().map(|fault| Problem::from(*fault)));
         value.unwrap_or_default()
@@ -33,13 +33,13 @@ pub(super) fn patient(
         aliases: others.iter().take(ALIASES_MAX).map(Identifier::alias).collect(),
         social_name: usual.map(name_of_patient).filter(|usual| *usual != name).unwrap_or_default(),
         name,
-        cpf: or_set_aside(cpfs.first().map_or(Ok(String::new()), |cpf| values::cpf(&cpf.value))),
-        birth_date: or_set_aside(values::birth_date(&fields.text("birthDate"), DateOrder::DayFirst)),
-        unit: index.unit(resource, "managingOrganization"),
+        cpf: or_set_aside(cpfs.first().map_or(Ok(String::new()), |cpf| values::parse_cpf(&cpf.value))),
+        birth_date: or_set_aside(values::parse_birth_date(&fields.text("birthDate"), DateOrder::DayFirst)),
+        unit: index.resolve_unit(resource, "managingOrganization"),
         document,
         ..Patient::default()
     };
-    for contact in fields.get("telecom").items().into_iter().map(Json::object).filter(is_current) {
+    for contact in fields.get("telecom").array_items().into_iter().map(Json::object).filter(is_current) {
         if let Some(fault) = add_contact(&mut patient, &contact).filter(|fault| !set_aside.contains(&(*fault).into())) {
             set_aside.push(fault.into());
         }
@@ -55,12 +55,12 @@ fn add_contact(patient: &mut Patient, contact: &Object<'_>) -> Option<Fault> {
     };
     match system.as_str() {
         "phone" | "sms" | "mobile" | "whatsapp" => {
-            let (numbers, fault) = values::phones(&value);
+            let (numbers, fault) = values::parse_phones(&value);
             patient.phones.extend(numbers);
             patient.phones.truncate(PHONES_MAX);
             fault
         }
-        "email" if patient.email.is_empty() => values::email(&value).map(|email| patient.email = email).err(),
+        "email" if patient.email.is_empty() => values::parse_email(&value).map(|email| patient.email = email).err(),
         _ => None,
     }
 }
@@ -68,31 +68,31 @@ fn add_contact(patient: &mut Patient, contact: &Object<'_>) -> Option<Fault> {
 /// Whether a value is still in use. A former phone number may have passed to somebody else.
 fn is_current(fields: &Object<'_>) -> bool {
     let end = fields.get("period").get("end").text();
-    let last_day = values::date(&end, DateOrder::DayFirst).map_or_else(|| end.to_string(), |day| day.to_string());
+    let last_day = values::parse_date(&end, DateOrder::DayFirst).map_or_else(|| end.to_string(), |day| day.to_string());
     // An end such as `2024` or `2024-03` lasts to its last day, so today's date is compared at the same precision.
     let has_ended = !end.is_empty() && values::today().to_string().get(..last_day.len()) > Some(&last_day);
     fields.text("use") != "old" && !has_ended
 }
 
-pub(super) fn practitioner(
+pub(super) fn read_practitioner(
     resource: &Resource<'_>,
     index: &ReferenceIndex,
     document: Bytes,
 ) -> Result<Practitioner, Fault> {
     let id = directory_id(resource)?;
-    let name = name(&resource.fields).ok_or(NO_NAME)?;
-    Ok(Practitioner { unit: index.employer(resource, &id), id: DirectoryRef::Id(id), name, document })
+    let name = current_name(&resource.fields).ok_or(NO_NAME)?;
+    Ok(Practitioner { unit: index.practitioner_unit(resource, &id), id: DirectoryRef::Id(id), name, document })
 }
 
-pub(super) fn unit(resource: &Resource<'_>, document: Bytes) -> Result<Unit, Fault> {
+pub(super) fn read_unit(resource: &Resource<'_>, document: Bytes) -> Result<Unit, Fault> {
     let id = directory_id(resource)?;
-    let name = name(&resource.fields).ok_or(NO_NAME)?;
+    let name = current_name(&resource.fields).ok_or(NO_NAME)?;
     Ok(Unit { id, name, is_declared: resource.standard == Some(Phase::Organizations), document })
 }
 
-pub(super) fn room(resource: &Resource<'_>, index: &ReferenceIndex, document: Bytes) -> Result<Room, Fault> {
+pub(super) fn read_room(resource: &Resource<'_>, index: &ReferenceIndex, document: Bytes) -> Result<Room, Fault> {
     let id = directory_id(resource)?;
-    let name = name(&resource.fields).ok_or(NO_NAME)?;
-    let unit = index.unit(resource, "managingOrganization");
+    let name = current_name(&resource.fields).ok_or(NO_NAME)?;
+    let unit = index.resolve_unit(resource, "managingOrganization");
     Ok(Room { id, name, unit, is_declared: resource.standard == Some(Phase::Locations), document })
 }

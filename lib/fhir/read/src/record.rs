@@ -2,9 +2,9 @@
 
 use super::index::ReferenceIndex;
 use super::json::{Object, write_object, write_string};
-use super::reference::{Reference, patients_in};
-use super::resource::{Resource, concept_codes, start_of};
-use super::split::compact;
+use super::reference::{Reference, scan_patient_references};
+use super::resource::{Resource, concept_codes, period_start};
+use super::split::compact_json;
 use bytes::Bytes;
 use plantao_import_items::DOCUMENT_BYTES_MAX;
 use plantao_import_items::fault::{Fault, Problem};
@@ -12,7 +12,7 @@ use plantao_import_items::item::{DirectoryRef, PatientRef, Record};
 use std::borrow::Cow;
 
 /// The extension in which `plantaod extract` says when, in which unit and by whom a record was written: `at`, `unit` and `by`.
-pub const WRITTEN_URL: &str = "urn:plantao:written";
+pub const AUTHORSHIP_URL: &str = "urn:plantao:written";
 
 /// The members that name a resource's patient. The first one present wins.
 const PATIENT_MEMBERS: [&str; 5] = ["subject", "patient", "beneficiary", "for", "individual"];
@@ -56,30 +56,30 @@ pub(super) fn is_impersonal(resource: &Resource<'_>) -> bool {
 fn patient_reference(resource: &Resource<'_>) -> Result<Reference, Fault> {
     let missing = Fault::Missing { field: "subject" };
     let member = PATIENT_MEMBERS.iter().map(|name| resource.fields.get(name)).find(|member| member.is_present());
-    let mut references: Vec<_> = member.ok_or(missing)?.items().into_iter().filter_map(Reference::read).collect();
+    let mut references: Vec<_> = member.ok_or(missing)?.array_items().into_iter().filter_map(Reference::read).collect();
     if references.is_empty() {
         return Err(missing);
     }
-    references.retain(|reference| reference.may_be("Patient"));
+    references.retain(|reference| reference.may_have_type("Patient"));
     // A resource about a group, a device or several patients belongs in no single chart.
     references.pop().filter(|_| references.is_empty()).ok_or(Fault::NotARecord)
 }
 
 pub(super) fn patient_of(resource: &Resource<'_>, index: &ReferenceIndex) -> Result<PatientRef, Fault> {
-    index.patient(&patient_reference(resource)?, resource)
+    index.resolve_patient(&patient_reference(resource)?, resource)
 }
 
 /// Returns the patients that a resource may concern, for a resource that cannot be imported.
-pub(super) fn patients_named(resource: &Resource<'_>, index: &ReferenceIndex) -> Vec<PatientRef> {
+pub(super) fn candidate_patients(resource: &Resource<'_>, index: &ReferenceIndex) -> Vec<PatientRef> {
     match patient_of(resource, index) {
         Ok(who) => vec![who],
         // The reference is readable, and matches no patient here.
         Err(Fault::UnknownReference { .. }) => Vec::new(),
-        Err(_) => patients_in(&resource.document()),
+        Err(_) => scan_patient_references(&resource.document()),
     }
 }
 
-pub(super) fn record(
+pub(super) fn read_record(
     resource: &Resource<'_>,
     index: &ReferenceIndex,
     document: Bytes,
@@ -87,8 +87,8 @@ pub(super) fn record(
 ) -> Result<Record, Fault> {
     let id = resource.id()?;
     let patient = patient_of(resource, index)?;
-    let date = written_extension_part(resource, "at", "valueInstant").or_else(|| first_date(&resource.fields));
-    let authored = date.as_deref().and_then(start_of);
+    let date = authorship_extension_part(resource, "at", "valueInstant").or_else(|| first_date(&resource.fields));
+    let authored = date.as_deref().and_then(period_start);
     if date.is_some() && authored.is_none() {
         set_aside.push(Fault::BadDate.into());
     }
@@ -96,7 +96,8 @@ pub(super) fn record(
     let document = with_drug_name(resource, index, &document).unwrap_or(document);
     Ok(Record {
         visit: None,
-        unit: written_extension_part(resource, "unit", "valueString").map(|unit| DirectoryRef::Id(unit.into_owned())),
+        unit: authorship_extension_part(resource, "unit", "valueString")
+            .map(|unit| DirectoryRef::Id(unit.into_owned())),
         id,
         patient,
         kind,
@@ -107,9 +108,9 @@ pub(super) fn record(
     })
 }
 
-fn written_extension_part<'a>(resource: &Resource<'a>, part: &str, member: &str) -> Option<Cow<'a, str>> {
+fn authorship_extension_part<'a>(resource: &Resource<'a>, part: &str, member: &str) -> Option<Cow<'a, str>> {
     resource.standard?;
-    let parts = resource.extension(WRITTEN_URL)?.get("extension").items();
+    let parts = resource.extension(AUTHORSHIP_URL)?.get("extension").array_items();
     parts.into_iter().find(|one| one.get("url").text() == part).map(|one| one.get(member).text())
 }
 
@@ -140,6 +141,6 @@ fn with_drug_name(resource: &Resource<'_>, index: &ReferenceIndex, document: &[u
     let fields = Object::parse(std::str::from_utf8(document).ok()?).ok()?;
     let members =
         fields.members().map(|(member, value)| (member, if member == MEMBER { &drug } else { value.raw() }.into()));
-    let named = compact(write_object(members).as_bytes());
+    let named = compact_json(write_object(members).as_bytes());
     (named.len() <= DOCUMENT_BYTES_MAX).then(|| named.into())
 }

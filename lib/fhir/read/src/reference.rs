@@ -50,14 +50,14 @@ impl Reference {
         })
     }
 
-    pub(super) fn may_be(&self, kind: &str) -> bool {
+    pub(super) fn may_have_type(&self, kind: &str) -> bool {
         self.kind.is_empty() || self.kind == kind
     }
 
     /// Returns the keys under which the index may have the target, assuming that its type is `kind`.
-    pub(super) fn keys(&self, kind: &str) -> Vec<String> {
+    pub(super) fn index_keys(&self, kind: &str) -> Vec<String> {
         let by_id = (!self.id.is_empty()).then(|| format!("{kind}/{}", self.id));
-        let by_identifier = self.identifier.as_ref().map(|identifier| identifier.key(kind));
+        let by_identifier = self.identifier.as_ref().map(|identifier| identifier.index_key(kind));
         let by_url = (!self.id.is_empty()).then(|| self.url.clone());
         by_url.into_iter().chain(by_id).chain(by_identifier).collect()
     }
@@ -71,7 +71,7 @@ pub fn referenced_id<'a>(reference: &'a str, kind: &str) -> Option<&'a str> {
 }
 
 /// Returns the patients that the references in a text may mean. The text need not be valid JSON.
-pub(super) fn patients_in(text: &[u8]) -> Vec<PatientRef> {
+pub(super) fn scan_patient_references(text: &[u8]) -> Vec<PatientRef> {
     let text = String::from_utf8_lossy(text);
     // The text after the last quote may be a truncated id.
     let whole = text.rsplit_once('"').map_or("", |(whole, _)| whole);
@@ -136,7 +136,7 @@ impl Identifier {
         format!("{}|{}", self.system, self.value)
     }
 
-    pub(super) fn key(&self, kind: &str) -> String {
+    pub(super) fn index_key(&self, kind: &str) -> String {
         format!("{kind}?{}", self.alias())
     }
 }

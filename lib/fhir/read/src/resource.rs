@@ -2,7 +2,7 @@
 
 use super::json::{Json, Object};
 pub use super::reference::{is_fhir_id, referenced_id};
-use super::split::{RawResource, compact};
+use super::split::{RawResource, compact_json};
 use bytes::Bytes;
 use jiff::civil::Date;
 use jiff::{Span, ToSpan};
@@ -31,7 +31,7 @@ pub(super) struct Resource<'a> {
 
 impl<'a> Resource<'a> {
     pub(super) fn extension(&self, url: &str) -> Option<super::json::Json<'a>> {
-        self.fields.get("extension").items().into_iter().find(|one| one.get("url").text() == url)
+        self.fields.get("extension").array_items().into_iter().find(|one| one.get("url").text() == url)
     }
 
     pub(super) fn parse(piece: &RawResource<'a>, part: u32, standard: Option<Phase>) -> Result<Self, Fault> {
@@ -60,21 +60,27 @@ impl<'a> Resource<'a> {
 
     /// Returns the bytes to store: an NDJSON line unchanged, and any other resource without its white space.
     pub(super) fn document(&self) -> Bytes {
-        if self.is_line { Bytes::copy_from_slice(self.text.as_bytes()) } else { compact(self.text.as_bytes()).into() }
+        if self.is_line {
+            Bytes::copy_from_slice(self.text.as_bytes())
+        } else {
+            compact_json(self.text.as_bytes()).into()
+        }
     }
 }
 
 /// Returns the first moment of a `date`, `dateTime` or `instant`. A bare year, month or day gives its start.
-pub fn start_of(text: &str) -> Option<Moment> {
-    match whole_days(text) {
+pub fn period_start(text: &str) -> Option<Moment> {
+    match first_day_and_span(text) {
         Some((first, _)) => Some(Moment::Local(first.into())),
-        None => values::moment(text, DateOrder::DayFirst),
+        None => values::parse_moment(text, DateOrder::DayFirst),
     }
 }
 
 /// Converts an inclusive end to an exclusive one: the midnight after the year, month or day. An instant is unchanged.
-pub fn end_of(text: &str) -> Option<Moment> {
-    let Some((first, length)) = whole_days(text) else { return values::moment(text, DateOrder::DayFirst) };
+pub fn exclusive_end(text: &str) -> Option<Moment> {
+    let Some((first, length)) = first_day_and_span(text) else {
+        return values::parse_moment(text, DateOrder::DayFirst);
+    };
     // `9999-12-31` stands for "without an end".
     Some(first.checked_add(length).map_or(Moment::Instant(values::INSTANT_MS_MAX), |next| Moment::Local(next.into())))
 }
@@ -84,20 +90,20 @@ pub(super) fn has_time(text: &str) -> bool {
 }
 
 /// Returns the first day and the length of `2024`, `2024-03` or a date without a time.
-fn whole_days(text: &str) -> Option<(Date, Span)> {
+fn first_day_and_span(text: &str) -> Option<(Date, Span)> {
     let (day, length) = match text.len() {
         4 => (format!("{text}-01-01").into(), 1.year()),
         7 if text.find('-') == Some(4) => (format!("{text}-01").into(), 1.month()),
         _ if has_time(text) => return None,
         _ => (Cow::from(text), 1.day()),
     };
-    Some((values::date(&day, DateOrder::DayFirst)?, length))
+    Some((values::parse_date(&day, DateOrder::DayFirst)?, length))
 }
 
 /// The text of a `CodeableConcept`, else the first name that one of its codes has.
 pub(super) fn concept_name(concept: Json<'_>) -> String {
     let concept = concept.object();
-    let displays = concept.get("coding").items().into_iter().map(|coding| coding.get("display").text());
+    let displays = concept.get("coding").array_items().into_iter().map(|coding| coding.get("display").text());
     let name = std::iter::once(concept.text("text")).chain(displays).find(|name| !name.is_empty());
     values::single_line(&name.unwrap_or_default(), values::NAME_CHARS_MAX)
 }
@@ -107,5 +113,5 @@ pub(super) fn concept_codes(concept: Json<'_>) -> Vec<Cow<'_, str>> {
     if concept.is_string() {
         return vec![concept.text()];
     }
-    concept.get("coding").items().into_iter().map(|coding| coding.get("code").text()).collect()
+    concept.get("coding").array_items().into_iter().map(|coding| coding.get("code").text()).collect()
 }

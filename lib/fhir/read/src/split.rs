@@ -42,11 +42,11 @@ pub(super) struct DamagedText<'a> {
 /// Takes the line on which a resource begins, and the resource or the reason why there is none.
 pub(super) type OnRawResource<'a> = &'a mut dyn FnMut(u32, Result<RawResource<'_>, DamagedText<'_>>) -> ControlFlow<()>;
 
-/// Passes every resource of `text` to `on_piece`.
-pub(super) fn split(text: &mut dyn BufRead, on_piece: OnRawResource<'_>) -> io::Result<()> {
+/// Passes every resource of `text` to `on_resource`.
+pub(super) fn split_resources(text: &mut dyn BufRead, on_resource: OnRawResource<'_>) -> io::Result<()> {
     let mut splitter = Splitter {
         text,
-        on_piece,
+        on_resource,
         buffer: Vec::new(),
         dropped: 0,
         line: 1,
@@ -56,8 +56,8 @@ pub(super) fn split(text: &mut dyn BufRead, on_piece: OnRawResource<'_>) -> io::
         bundles: 0,
     };
     loop {
-        let result = match splitter.top_value() {
-            Err(StopReason::DamagedText(fault)) => splitter.refuse(splitter.first_line, fault),
+        let result = match splitter.scan_top_value() {
+            Err(StopReason::DamagedText(fault)) => splitter.emit_fault(splitter.first_line, fault),
             other => other,
         };
         match result {
@@ -96,7 +96,7 @@ struct BufferedResource {
 
 struct Splitter<'a, 'b> {
     text: &'a mut dyn BufRead,
-    on_piece: OnRawResource<'b>,
+    on_resource: OnRawResource<'b>,
     /// The bytes of the current top-level value, without the resources that have been emitted.
     buffer: Vec<u8>,
     /// The number of bytes dropped from the front of `buffer` because it was full. Positions include them.
@@ -111,7 +111,7 @@ struct Splitter<'a, 'b> {
 }
 
 impl Splitter<'_, '_> {
-    fn top_value(&mut self) -> Result<(), StopReason> {
+    fn scan_top_value(&mut self) -> Result<(), StopReason> {
         self.buffer.clear();
         (self.dropped, self.spans_lines, self.first_line) = (0, false, self.line);
         // Concatenated files have a byte order mark in the middle.
@@ -119,15 +119,15 @@ impl Splitter<'_, '_> {
         self.buffer.retain(|byte| is_blank(*byte));
         match first.ok_or(StopReason::Done)? {
             b'\n' => self.consume(b'\n'),
-            b'[' => self.array()?,
-            b'{' => self.top_resource()?,
-            _ => return Err(self.rest_of_bad_line()?),
+            b'[' => self.scan_array()?,
+            b'{' => self.scan_top_resource()?,
+            _ => return Err(self.skip_bad_line()?),
         }
         Ok(())
     }
 
-    fn top_resource(&mut self) -> Result<(), StopReason> {
-        let found = self.resource(0)?;
+    fn scan_top_resource(&mut self) -> Result<(), StopReason> {
+        let found = self.scan_resource(0)?;
         let next = loop {
             match self.buffer_until(|byte| !is_blank(byte) && byte != b',')? {
                 Some(b'\n') if self.spans_lines => self.consume(b'\n'),
@@ -135,17 +135,17 @@ impl Splitter<'_, '_> {
             }
         };
         if !matches!(next, None | Some(b'\n' | b'{' | b'[')) {
-            return Err(self.rest_of_bad_line()?);
+            return Err(self.skip_bad_line()?);
         }
         let is_line =
             !self.spans_lines && matches!(next, None | Some(b'\n')) && self.buffer.trim_ascii().ends_with(b"}");
         self.is_ndjson |= is_line;
         let range = if is_line { 0..self.position() } else { found.range.clone() };
-        self.emit(&BufferedResource { range, ..found }, is_line, 0, "")
+        self.emit_resource(&BufferedResource { range, ..found }, is_line, 0, "")
     }
 
     /// Skips the rest of a line that is not a resource. If values span lines, skips to the start of the next value.
-    fn rest_of_bad_line(&mut self) -> Result<StopReason, StopReason> {
+    fn skip_bad_line(&mut self) -> Result<StopReason, StopReason> {
         let mut is_ended = self.buffer_until(|byte| byte == b'\n')?.is_some();
         while self.spans_lines && is_ended {
             self.consume(b'\n');
@@ -161,7 +161,7 @@ impl Splitter<'_, '_> {
         }))
     }
 
-    fn array(&mut self) -> Result<(), StopReason> {
+    fn scan_array(&mut self) -> Result<(), StopReason> {
         self.consume(b'[');
         let mut has_refused = false;
         loop {
@@ -173,13 +173,13 @@ impl Splitter<'_, '_> {
                     return Ok(());
                 }
                 b'{' => {
-                    let found = self.resource(0)?;
+                    let found = self.scan_resource(0)?;
                     self.finish_element(&found, 0, "")?;
                 }
                 other => {
                     self.skip_foreign_element(other)?;
                     if !std::mem::replace(&mut has_refused, true) {
-                        self.refuse(line, Fault::NotFhir)?;
+                        self.emit_fault(line, Fault::NotFhir)?;
                     }
                 }
             }
@@ -187,7 +187,7 @@ impl Splitter<'_, '_> {
         }
     }
 
-    fn resource(&mut self, depth: usize) -> Result<BufferedResource, StopReason> {
+    fn scan_resource(&mut self, depth: usize) -> Result<BufferedResource, StopReason> {
         let start = self.position();
         let line = self.line;
         self.first_line = line;
@@ -195,7 +195,7 @@ impl Splitter<'_, '_> {
         let mut nesting = Nesting::default();
         while self.advance_to_member(&mut nesting, b"\"entry\"", b'[')? {
             if depth < DEPTH_MAX {
-                is_emptied |= self.entries(depth)?;
+                is_emptied |= self.scan_bundle_entries(depth)?;
             } else {
                 nesting.depth += 1;
                 self.consume(b'[');
@@ -205,7 +205,7 @@ impl Splitter<'_, '_> {
     }
 
     /// Emits the resources of a Bundle, and returns whether there were any. A `List`'s entries have none, and stay buffered.
-    fn entries(&mut self, depth: usize) -> Result<bool, StopReason> {
+    fn scan_bundle_entries(&mut self, depth: usize) -> Result<bool, StopReason> {
         self.consume(b'[');
         self.bundles = self.bundles.saturating_add(1);
         let bundle = self.bundles;
@@ -218,7 +218,7 @@ impl Splitter<'_, '_> {
                     return Ok(has_resources);
                 }
                 b'{' => {
-                    if self.entry(bundle, depth)? {
+                    if self.scan_bundle_entry(bundle, depth)? {
                         has_resources = true;
                         self.truncate_buffer(start);
                     }
@@ -228,14 +228,14 @@ impl Splitter<'_, '_> {
         }
     }
 
-    fn entry(&mut self, bundle: u32, depth: usize) -> Result<bool, StopReason> {
+    fn scan_bundle_entry(&mut self, bundle: u32, depth: usize) -> Result<bool, StopReason> {
         let start = self.position();
         let mut nesting = Nesting::default();
         let mut resource = None;
         while self.advance_to_member(&mut nesting, b"\"resource\"", b'{')? {
             // An entry that lacks a brace runs into the next one.
-            if let Some(BufferedResource { line, .. }) = resource.replace(self.resource(depth + 1)?) {
-                self.refuse(line, Fault::NotJson { column: 1 })?;
+            if let Some(BufferedResource { line, .. }) = resource.replace(self.scan_resource(depth + 1)?) {
+                self.emit_fault(line, Fault::NotJson { column: 1 })?;
             }
         }
         let Some(found) = resource else { return Ok(false) };
@@ -259,8 +259,8 @@ impl Splitter<'_, '_> {
     /// truncated resource may say the opposite of the whole.
     fn finish_element(&mut self, found: &BufferedResource, bundle: u32, full_url: &str) -> Result<(), StopReason> {
         match self.next_in_list()? {
-            None | Some(b'{' | b']') => self.emit(found, false, bundle, full_url),
-            Some(_) => self.refuse(found.line, Fault::NotJson { column: found.range.len() }),
+            None | Some(b'{' | b']') => self.emit_resource(found, false, bundle, full_url),
+            Some(_) => self.emit_fault(found.line, Fault::NotJson { column: found.range.len() }),
         }
     }
 
@@ -282,7 +282,7 @@ impl Splitter<'_, '_> {
     fn advance_to_member(&mut self, nesting: &mut Nesting, name: &[u8], bracket: u8) -> Result<bool, StopReason> {
         loop {
             match self
-                .buffer_until(|byte| nesting.stops_at(byte, bracket))?
+                .buffer_until(|byte| nesting.scan_byte(byte, bracket))?
                 .ok_or(StopReason::DamagedText(Fault::Truncated))?
             {
                 b'\n' => {
@@ -323,19 +323,25 @@ impl Splitter<'_, '_> {
         if continues { Ok(()) } else { Err(StopReason::DamagedText(Fault::NotJson { column })) }
     }
 
-    fn emit(&mut self, found: &BufferedResource, is_line: bool, bundle: u32, full_url: &str) -> Result<(), StopReason> {
+    fn emit_resource(
+        &mut self,
+        found: &BufferedResource,
+        is_line: bool,
+        bundle: u32,
+        full_url: &str,
+    ) -> Result<(), StopReason> {
         if found.is_emptied {
             return Ok(());
         }
         let Some(start) = found.range.start.checked_sub(self.dropped) else {
-            return self.refuse(found.line, Fault::TooLong);
+            return self.emit_fault(found.line, Fault::TooLong);
         };
         let bytes = &self.buffer[start..][..found.range.len()];
-        stop_on_break((self.on_piece)(found.line, Ok(RawResource { bytes, is_line, bundle, full_url })))
+        stop_on_break((self.on_resource)(found.line, Ok(RawResource { bytes, is_line, bundle, full_url })))
     }
 
-    fn refuse(&mut self, line: u32, fault: Fault) -> Result<(), StopReason> {
-        stop_on_break((self.on_piece)(line, Err(DamagedText { fault, remains: &self.buffer })))
+    fn emit_fault(&mut self, line: u32, fault: Fault) -> Result<(), StopReason> {
+        stop_on_break((self.on_resource)(line, Err(DamagedText { fault, remains: &self.buffer })))
     }
 
     /// Buffers bytes up to the first one for which `stops` holds, and returns that byte without consuming it.
@@ -399,10 +405,10 @@ struct Nesting {
 
 impl Nesting {
     /// Tracks one byte. Returns `true` at a line feed, at the object's end, or at a `bracket` that opens a direct member.
-    fn stops_at(&mut self, byte: u8, bracket: u8) -> bool {
+    fn scan_byte(&mut self, byte: u8, bracket: u8) -> bool {
         match byte {
             b'\n' => return true,
-            _ if self.is_in_text => self.follow_text(byte),
+            _ if self.is_in_text => self.track_string_byte(byte),
             b'"' => self.is_in_text = true,
             b'}' | b']' if self.depth == 1 => return true,
             _ if byte == bracket && self.depth == 1 => return true,
@@ -413,19 +419,19 @@ impl Nesting {
         false
     }
 
-    fn follow_text(&mut self, byte: u8) {
+    fn track_string_byte(&mut self, byte: u8) {
         self.is_in_text = self.is_escaped || byte != b'"';
         self.is_escaped = !self.is_escaped && byte == b'\\';
     }
 }
 
 /// The same JSON without the white space between its values.
-pub fn compact(json: &[u8]) -> Vec<u8> {
+pub fn compact_json(json: &[u8]) -> Vec<u8> {
     let mut nesting = Nesting::default();
     let mut compact = Vec::with_capacity(json.len());
     for &byte in json {
         if nesting.is_in_text {
-            nesting.follow_text(byte);
+            nesting.track_string_byte(byte);
         } else if byte.is_ascii_whitespace() {
             continue;
         } else {

@@ -8,13 +8,13 @@
 //! ```
 
 use super::html::{Html, Section};
-use super::pages::{self, UnitContext, Version};
+use super::pages::{self, RecordVersion, UnitContext};
 use super::zip_writer::ZipStream;
 use super::{CopySummary, ExportError};
 use crate::readable::{self, AllergyAnswer, access};
 use bytes::Bytes;
 use jiff::tz::TimeZone;
-use plantao_client::clinical::Allergy;
+use plantao_client::clinical::AllergyStatus;
 use plantao_client::images::{document_extension, extension};
 use plantao_client::{Error, Id, patients};
 use plantao_import_items::values::may_name_allergy;
@@ -28,7 +28,7 @@ use std::io;
 
 /// A longer list of resources continues in another file.
 const LIST_BYTES_MAX: usize = 2 << 20;
-fn out_of_order() -> Error {
+fn out_of_order_error() -> Error {
     Error::Protocol(Phrase("client-items-of-copy-out").local())
 }
 
@@ -41,12 +41,12 @@ pub(super) struct PendingFile {
 
 pub(super) struct CopyContents {
     number: u32,
-    made_ms: i64,
+    created_ms: i64,
     /// The line below the title of each page.
-    about: String,
+    subtitle: String,
     /// All registrations, the main one first. An item of any other patient stops the export.
     group: Vec<Id>,
-    directory: Directory,
+    directory: NameDirectory,
     lists: NdjsonFiles,
     registrations: Section,
     bookings: Section,
@@ -55,7 +55,7 @@ pub(super) struct CopyContents {
     files: Section,
     accesses: Section,
     /// The versions of the record that is being read, and the last version's document.
-    versions: Vec<Version>,
+    versions: Vec<RecordVersion>,
     document: Bytes,
     originals: Vec<PendingFile>,
     summary: CopySummary,
@@ -70,7 +70,7 @@ pub(super) struct CopyContents {
 }
 
 impl CopyContents {
-    pub(super) fn note_gaps(&mut self, gaps: Vec<v1::Gap>) {
+    pub(super) fn add_gaps(&mut self, gaps: Vec<v1::Gap>) {
         for gap in gaps {
             if !self.gaps.iter().any(|known| (known.kind, &known.unit_id) == (gap.kind, &gap.unit_id)) {
                 self.gaps.push(gap);
@@ -78,13 +78,13 @@ impl CopyContents {
         }
     }
 
-    pub(super) fn new(number: u32, made_ms: i64) -> Self {
+    pub(super) fn new(number: u32, created_ms: i64) -> Self {
         Self {
             number,
-            made_ms,
-            about: String::new(),
+            created_ms,
+            subtitle: String::new(),
             group: Vec::new(),
-            directory: Directory::new(),
+            directory: NameDirectory::new(),
             lists: NdjsonFiles::default(),
             registrations: Section::new(&pages::REGISTRATIONS),
             bookings: Section::new(&pages::BOOKINGS),
@@ -129,22 +129,23 @@ impl CopyContents {
     /// Writes everything but the originals.
     pub(super) fn finish(mut self, archive: &mut ZipStream) -> Result<(CopySummary, Vec<PendingFile>), ExportError> {
         if self.group.is_empty() {
-            return Err(out_of_order().into());
+            return Err(out_of_order_error().into());
         }
         self.end_record(archive)?;
         let medicines = self.medicine_summary();
         let allergies = self.allergy_summary();
         let mut sections = [self.registrations, self.bookings, self.chart, self.consents, self.files, self.accesses];
-        sections.iter_mut().try_for_each(|section| section.write(&self.about, archive))?;
+        sections.iter_mut().try_for_each(|section| section.write_page(&self.subtitle, archive))?;
         let gaps = readable::gap_sentences(plantao_messages::Lang::PtBr, &self.gaps, &|ms| {
             readable::format_time(ms, &self.directory.home_zone)
         });
         self.summary.gaps = gaps.len() as u64;
         let may_be_mixed = self.gaps.iter().any(|gap| gap.kind() == v1::GapKind::Separated);
         let alerts = [vec![allergies], medicines].concat();
-        let index = pages::index(&self.about, &self.summary, &gaps, &alerts, may_be_mixed, sections.each_ref());
-        archive.add("index.html", [index.as_bytes()])?;
-        for (list, resource) in self.directory.resources() {
+        let index =
+            pages::render_index(&self.subtitle, &self.summary, &gaps, &alerts, may_be_mixed, sections.each_ref());
+        archive.add_compressed("index.html", [index.as_bytes()])?;
+        for (list, resource) in self.directory.fhir_resources() {
             self.lists.add(list, resource, archive)?;
         }
         self.lists.finish(archive)?;
@@ -175,7 +176,7 @@ impl CopyContents {
         all.into_iter().map(line).collect()
     }
 
-    fn own(&self, patient: &[u8]) -> Result<Id, Error> {
+    fn check_patient_in_group(&self, patient: &[u8]) -> Result<Id, Error> {
         let patient = parse_id(patient)?;
         self.group
             .contains(&patient)
@@ -196,32 +197,33 @@ impl CopyContents {
                 .chain(&patient.duplicate_ids)
                 .map(|it| parse_id(it))
                 .collect::<Result<_, _>>()?;
-            self.directory.home_zone = self.directory.place(unit).zone.clone();
+            self.directory.home_zone = self.directory.unit_context(unit).zone.clone();
             let who = patients::displayed_demographics(patient);
-            let made = readable::format_time(self.made_ms, &self.directory.home_zone);
-            self.about = format!("{} · cópia feita em {made} · pedido {}", patients::display_name(&who), self.number);
+            let made = readable::format_time(self.created_ms, &self.directory.home_zone);
+            self.subtitle =
+                format!("{} · cópia feita em {made} · pedido {}", patients::display_name(&who), self.number);
         } else if !self.group.contains(&own) {
-            self.own(&patient.merged_into_id)?;
+            self.check_patient_in_group(&patient.merged_into_id)?;
             self.group.push(own);
         }
         let who = patient.demographics.clone().unwrap_or_default();
         self.has_possible_allergy |=
             readable::extra_facts(&who.document).iter().any(|it| may_name_allergy(&it.label, &it.value));
-        self.lists.add("patients", crate::patient(own, &unit.to_string(), &who, &self.group), archive)?;
+        self.lists.add("patients", crate::patient_resource(own, &unit.to_string(), &who, &self.group), archive)?;
         self.summary.registrations += 1;
-        Ok(self.registrations.add(
+        Ok(self.registrations.add_item(
             0,
-            pages::registration(patient, earlier, &self.directory.place(unit)),
-            &self.about,
+            pages::render_registration(patient, earlier, &self.directory.unit_context(unit)),
+            &self.subtitle,
             archive,
         )?)
     }
 
     fn add_access(&mut self, access: &v1::Access, archive: &mut ZipStream) -> io::Result<()> {
         let mut html = Html::default();
-        html.row("td", &access::row(access, &self.directory.home_zone));
+        html.push_row("td", &access::access_cells(access, &self.directory.home_zone));
         self.summary.accesses += 1;
-        self.accesses.add(access.entry.as_ref().map_or(0, access::action_time_ms), html, &self.about, archive)
+        self.accesses.add_item(access.entry.as_ref().map_or(0, access::action_time_ms), html, &self.subtitle, archive)
     }
 
     fn add_booking(
@@ -235,8 +237,8 @@ impl CopyContents {
         let practitioner = parse_id(&slot.practitioner_id)?;
         let room = parse_id(&slot.room_id)?;
         self.directory.used.extend([(practitioner, EntryKind::Practitioner), (room, EntryKind::Room { unit })]);
-        let version = crate::Booking {
-            patient: self.own(&booking.patient_id)?,
+        let version = crate::BookingRow {
+            patient: self.check_patient_in_group(&booking.patient_id)?,
             practitioner: &practitioner.to_string(),
             room: &room.to_string(),
             start_ms: slot.start_ms,
@@ -245,60 +247,74 @@ impl CopyContents {
             document: &booking.document,
             service: corrected_service(booking),
         };
-        self.lists.add("appointments", crate::appointment(&parse_id(&booking.id)?.to_string(), &version), archive)?;
+        self.lists.add(
+            "appointments",
+            crate::appointment_resource(&parse_id(&booking.id)?.to_string(), &version),
+            archive,
+        )?;
         let names = &self.directory;
-        let mut html = pages::booking(booking, &names.place(unit), names.name(practitioner), names.name(room));
+        let mut html =
+            pages::render_booking(booking, &names.unit_context(unit), names.name(practitioner), names.name(room));
         for version in earlier {
             let then = version.slot.clone().unwrap_or_default();
             let (practitioner, room) =
                 (names.name(parse_id(&then.practitioner_id)?), names.name(parse_id(&then.room_id)?));
-            html.append(&pages::earlier_booking(version, &names.place(parse_id(&then.unit_id)?), practitioner, room));
+            html.append(&pages::render_earlier_booking(
+                version,
+                &names.unit_context(parse_id(&then.unit_id)?),
+                practitioner,
+                room,
+            ));
         }
         self.summary.bookings += 1;
-        Ok(self.bookings.add(slot.start_ms, html, &self.about, archive)?)
+        Ok(self.bookings.add_item(slot.start_ms, html, &self.subtitle, archive)?)
     }
 
     fn add_consent(&mut self, consent: &v1::Consent, archive: &mut ZipStream) -> Result<(), ExportError> {
         let own = parse_id(&consent.id)?;
         let unit = self.directory.use_unit(&consent.unit_id)?;
-        let row = crate::Consent {
-            patient: self.own(&consent.patient_id)?,
+        let row = crate::ConsentRow {
+            patient: self.check_patient_in_group(&consent.patient_id)?,
             purposes: &Vec::from_iter(consent.purposes()),
             from_ms: consent.valid_from_ms,
             end_ms: Some(consent.valid_until_ms).filter(|ms| *ms != 0),
             is_revoked: consent.revoked,
             document: &consent.document,
         };
-        self.lists.add("records", crate::consent(&own.to_string(), &row), archive)?;
-        let place = self.directory.place(unit);
+        self.lists.add("records", crate::consent_resource(&own.to_string(), &row), archive)?;
+        let place = self.directory.unit_context(unit);
         let mut summary =
             readable::RecordSummary::from_document("Consent", &consent.document, consent.valid_from_ms, place.zone);
         // The document dates from the grant, so its state does not reflect a revocation.
         summary.states.clear();
-        let html = pages::consent(consent, &place, &body(&summary, &format!("{own}-consentimento"), archive)?);
+        let html = pages::render_consent(
+            consent,
+            &place,
+            &write_document_files(&summary, &format!("{own}-consentimento"), archive)?,
+        );
         self.summary.consents += 1;
-        Ok(self.consents.add(consent.valid_from_ms, html, &self.about, archive)?)
+        Ok(self.consents.add_item(consent.valid_from_ms, html, &self.subtitle, archive)?)
     }
 
     fn add_version(&mut self, record: v1::ChartRecord, archive: &mut ZipStream) -> Result<(), ExportError> {
         let v1::ChartRecord { head, document, reason, author_name, .. } = record;
         let head = head.unwrap_or_default();
-        self.own(&head.patient_id)?;
+        self.check_patient_in_group(&head.patient_id)?;
         if self.versions.last().is_some_and(|last| last.head.id != head.id) {
             self.end_record(archive)?;
         }
         // A gap would drop a version, or show an old one as the current one.
         if head.version as usize != self.versions.len() + 1 {
-            return Err(out_of_order().into());
+            return Err(out_of_order_error().into());
         }
         let unit = self.directory.use_unit(&head.unit_id)?;
         let summary = readable::RecordSummary::from_document(
             &head.kind,
             &document,
             head.authored_ms,
-            self.directory.place(unit).zone,
+            self.directory.unit_context(unit).zone,
         );
-        let body = body(&summary, &format!("{}-v{}", parse_id(&head.id)?, head.version), archive)?;
+        let body = write_document_files(&summary, &format!("{}-v{}", parse_id(&head.id)?, head.version), archive)?;
         self.medicines.remove(&head.id);
         if !head.withdrawn && readable::MEDICINE_KINDS.iter().any(|(kind, _)| *kind == head.kind) {
             let title = summary.title.clone();
@@ -308,11 +324,11 @@ impl CopyContents {
             self.medicines.insert(head.id.clone(), (head.clone(), brief));
         }
         self.allergies.remove(&head.id);
-        if summary.allergy == Some(Allergy::Present) && !head.withdrawn {
+        if summary.allergy == Some(AllergyStatus::Present) && !head.withdrawn {
             let title = Some(summary.title).filter(|title| !title.is_empty());
             self.allergies.insert(head.id.clone(), title.unwrap_or_else(|| "veja o prontuário".to_owned()));
         }
-        self.versions.push(Version { head, kind: summary.kind, author_name, reason, body });
+        self.versions.push(RecordVersion { head, kind: summary.kind, author_name, reason, body });
         self.document = document;
         Ok(())
     }
@@ -322,16 +338,20 @@ impl CopyContents {
         let Some((current, earlier)) = versions.split_last() else { return Ok(()) };
         let head = &current.head;
         let row =
-            crate::Record { patient: parse_id(&head.patient_id)?, kind: &head.kind, authored_ms: head.authored_ms };
-        self.lists.add("records", crate::record(&parse_id(&head.id)?.to_string(), &row, &self.document), archive)?;
-        let html = pages::record(current, earlier, &self.directory.place(parse_id(&head.unit_id)?));
+            crate::RecordRow { patient: parse_id(&head.patient_id)?, kind: &head.kind, authored_ms: head.authored_ms };
+        self.lists.add(
+            "records",
+            crate::record_json_line(&parse_id(&head.id)?.to_string(), &row, &self.document),
+            archive,
+        )?;
+        let html = pages::render_record(current, earlier, &self.directory.unit_context(parse_id(&head.unit_id)?));
         self.summary.records += 1;
-        Ok(self.chart.add(head.authored_ms, html, &self.about, archive)?)
+        Ok(self.chart.add_item(head.authored_ms, html, &self.subtitle, archive)?)
     }
 
     fn add_file(&mut self, file: &v1::Image, archive: &mut ZipStream) -> Result<(), ExportError> {
         let own = parse_id(&file.id)?;
-        let patient = self.own(&file.patient_id)?;
+        let patient = self.check_patient_in_group(&file.patient_id)?;
         let unit = self.directory.use_unit(&file.unit_id)?;
         let (path, count) = match file.media_type() {
             v1::MediaType::Document => {
@@ -340,8 +360,17 @@ impl CopyContents {
             image => (format!("imagens/{own}.{}", extension(image)), &mut self.summary.images),
         };
         *count += 1;
-        self.lists.add("files", crate::file(&own.to_string(), patient, file, &format!("../{path}")), archive)?;
-        self.files.add(file.taken_ms, pages::file(file, &path, &self.directory.place(unit)), &self.about, archive)?;
+        self.lists.add(
+            "files",
+            crate::file_resource(&own.to_string(), patient, file, &format!("../{path}")),
+            archive,
+        )?;
+        self.files.add_item(
+            file.taken_ms,
+            pages::render_file(file, &path, &self.directory.unit_context(unit)),
+            &self.subtitle,
+            archive,
+        )?;
         self.originals.push(PendingFile { id: own, path, sha256: file.sha256.to_vec() });
         Ok(())
     }
@@ -352,11 +381,11 @@ fn parse_id(wire: &[u8]) -> Result<Id, Error> {
 }
 
 /// Writes a document's files under names that begin with `name`, and returns its text with links to them.
-fn body(summary: &readable::RecordSummary, name: &str, archive: &mut ZipStream) -> io::Result<Html> {
+fn write_document_files(summary: &readable::RecordSummary, name: &str, archive: &mut ZipStream) -> io::Result<Html> {
     let mut paths = Vec::new();
     for (file, number) in summary.files.iter().zip(1..) {
-        let path = format!("anexos/{name}-{number}.{}", file.format().1);
-        archive.add(&path, [&file.bytes[..]])?;
+        let path = format!("anexos/{name}-{number}.{}", file.media_type_and_extension().1);
+        archive.add_compressed(&path, [&file.bytes[..]])?;
         paths.push(path);
     }
     Ok(pages::render_document(summary, &paths))
@@ -372,7 +401,7 @@ fn corrected_service(booking: &v1::Appointment) -> Option<&[u8]> {
 }
 
 /// The units, professionals and rooms that the items name.
-struct Directory {
+struct NameDirectory {
     names: BTreeMap<Id, (String, TimeZone)>,
     used: BTreeMap<Id, EntryKind>,
     /// The time zone of the main registration's unit.
@@ -386,14 +415,14 @@ enum EntryKind {
     Room { unit: Id },
 }
 
-impl Directory {
+impl NameDirectory {
     fn new() -> Self {
-        Self { names: BTreeMap::new(), used: BTreeMap::new(), home_zone: zone("") }
+        Self { names: BTreeMap::new(), used: BTreeMap::new(), home_zone: zone_by_name("") }
     }
 
     fn add_entry(&mut self, entry: v1::NamedEntry) {
         if let Ok(id) = parse_id(&entry.id) {
-            self.names.entry(id).or_insert_with(|| (entry.name, zone(&entry.time_zone)));
+            self.names.entry(id).or_insert_with(|| (entry.name, zone_by_name(&entry.time_zone)));
         }
     }
 
@@ -407,25 +436,25 @@ impl Directory {
         self.names.get(&id).map_or("sem nome", |(name, _)| name)
     }
 
-    fn place(&self, unit: Id) -> UnitContext<'_> {
+    fn unit_context(&self, unit: Id) -> UnitContext<'_> {
         UnitContext { name: self.name(unit), zone: self.names.get(&unit).map_or(&self.home_zone, |(_, zone)| zone) }
     }
 
     /// Returns the FHIR resources of the used entries, each with the name of its list.
-    fn resources(&self) -> impl Iterator<Item = (&'static str, Value)> {
+    fn fhir_resources(&self) -> impl Iterator<Item = (&'static str, Value)> {
         self.used.iter().map(|(id, used)| {
             let name = self.name(*id);
             let id = id.to_string();
             match used {
-                EntryKind::Unit => ("organizations", crate::organization(&id, name, &[])),
-                EntryKind::Practitioner => ("practitioners", crate::practitioner(&id, name, &[])),
-                EntryKind::Room { unit } => ("locations", crate::location(&id, &unit.to_string(), name, &[])),
+                EntryKind::Unit => ("organizations", crate::organization_resource(&id, name, &[])),
+                EntryKind::Practitioner => ("practitioners", crate::practitioner_resource(&id, name, &[])),
+                EntryKind::Room { unit } => ("locations", crate::location_resource(&id, &unit.to_string(), name, &[])),
             }
         })
     }
 }
 
-fn zone(name: &str) -> TimeZone {
+fn zone_by_name(name: &str) -> TimeZone {
     find_zone(name).or_else(|_| find_zone(ZONE_DEFAULT)).unwrap_or(TimeZone::UTC)
 }
 
@@ -438,18 +467,18 @@ impl NdjsonFiles {
         let (lines, parts) = self.0.entry(name).or_default();
         if lines.len() >= LIST_BYTES_MAX {
             *parts += 1;
-            Self::write(name, *parts, &std::mem::take(lines), archive)?;
+            Self::write_part(name, *parts, &std::mem::take(lines), archive)?;
         }
         *lines += &format!("{resource}\n");
         Ok(())
     }
 
     fn finish(self, archive: &mut ZipStream) -> io::Result<()> {
-        self.0.into_iter().try_for_each(|(name, (lines, parts))| Self::write(name, parts + 1, &lines, archive))
+        self.0.into_iter().try_for_each(|(name, (lines, parts))| Self::write_part(name, parts + 1, &lines, archive))
     }
 
-    fn write(name: &str, part: u32, lines: &str, archive: &mut ZipStream) -> io::Result<()> {
+    fn write_part(name: &str, part: u32, lines: &str, archive: &mut ZipStream) -> io::Result<()> {
         let path = if part == 1 { format!("fhir/{name}.ndjson") } else { format!("fhir/{name}-{part}.ndjson") };
-        archive.add(&path, [lines.as_bytes()])
+        archive.add_compressed(&path, [lines.as_bytes()])
     }
 }

@@ -35,48 +35,57 @@ pub(super) struct Html(String);
 
 impl Html {
     /// Begins a page. `subtitle` names the patient, because printed sheets get separated.
-    pub(super) fn page(title: &str, subtitle: &str) -> Self {
+    pub(super) fn begin_page(title: &str, subtitle: &str) -> Self {
         let mut html = Self::default();
-        html.markup(HEAD).element("title", title).markup("<header>").element("h1", title);
-        html.element("p", subtitle).markup("</header>\n");
+        html.push_markup(HEAD).push_element("title", title).push_markup("<header>").push_element("h1", title);
+        html.push_element("p", subtitle).push_markup("</header>\n");
         html
     }
 
-    pub(super) fn markup(&mut self, markup: &'static str) -> &mut Self {
+    pub(super) fn push_markup(&mut self, markup: &'static str) -> &mut Self {
         self.0.push_str(markup);
         self
     }
 
     /// Appends escaped text, which is also safe in a double-quoted attribute.
-    pub(super) fn text(&mut self, text: &str) -> &mut Self {
+    pub(super) fn push_text(&mut self, text: &str) -> &mut Self {
         html_escape::encode_double_quoted_attribute_to_string(text, &mut self.0);
         self
     }
 
-    pub(super) fn element(&mut self, name: &'static str, text: &str) -> &mut Self {
-        self.markup("<").markup(name).markup(">").text(text).markup("</").markup(name).markup(">")
+    pub(super) fn push_element(&mut self, name: &'static str, text: &str) -> &mut Self {
+        self.push_markup("<")
+            .push_markup(name)
+            .push_markup(">")
+            .push_text(text)
+            .push_markup("</")
+            .push_markup(name)
+            .push_markup(">")
     }
 
     /// Appends a paragraph, unless the value is empty. `prefix` ends with a space, or is empty.
-    pub(super) fn fact(&mut self, prefix: &str, value: &str) -> &mut Self {
+    pub(super) fn push_fact(&mut self, prefix: &str, value: &str) -> &mut Self {
         match (prefix, value) {
             (_, "") => self,
-            ("", _) => self.element("p", value),
-            _ => self.markup("<p>").element("b", prefix).text(value).markup("</p>"),
+            ("", _) => self.push_element("p", value),
+            _ => self.push_markup("<p>").push_element("b", prefix).push_text(value).push_markup("</p>"),
         }
     }
 
-    pub(super) fn note(&mut self, text: &str) -> &mut Self {
-        self.markup("<p>").element("small", text).markup("</p>")
+    pub(super) fn push_note(&mut self, text: &str) -> &mut Self {
+        self.push_markup("<p>").push_element("small", text).push_markup("</p>")
     }
 
     /// `path` names an entry of the ZIP, and is never a user's text.
-    pub(super) fn link(&mut self, path: &str, text: &str) -> &mut Self {
-        self.markup("<a href=\"").text(path).markup("\">").text(text).markup("</a>")
+    pub(super) fn push_link(&mut self, path: &str, text: &str) -> &mut Self {
+        self.push_markup("<a href=\"").push_text(path).push_markup("\">").push_text(text).push_markup("</a>")
     }
 
-    pub(super) fn row(&mut self, cell: &'static str, texts: &[impl AsRef<str>]) -> &mut Self {
-        texts.iter().fold(self.markup("<tr>"), |html, text| html.element(cell, text.as_ref())).markup("</tr>\n")
+    pub(super) fn push_row(&mut self, cell: &'static str, texts: &[impl AsRef<str>]) -> &mut Self {
+        texts
+            .iter()
+            .fold(self.push_markup("<tr>"), |html, text| html.push_element(cell, text.as_ref()))
+            .push_markup("</tr>\n")
     }
 
     pub(super) fn append(&mut self, other: &Self) -> &mut Self {
@@ -106,16 +115,16 @@ pub(super) struct Topic {
 pub(super) struct Section {
     pub(super) topic: &'static Topic,
     pub(super) paths: Vec<String>,
-    waiting: Vec<(i64, Html)>,
+    buffered_items: Vec<(i64, Html)>,
     bytes: usize,
 }
 
 impl Section {
     pub(super) const fn new(topic: &'static Topic) -> Self {
-        Self { topic, paths: Vec::new(), waiting: Vec::new(), bytes: 0 }
+        Self { topic, paths: Vec::new(), buffered_items: Vec::new(), bytes: 0 }
     }
 
-    pub(super) fn add(
+    pub(super) fn add_item(
         &mut self,
         at_ms: i64,
         mut item: Html,
@@ -123,35 +132,38 @@ impl Section {
         archive: &mut ZipStream,
     ) -> io::Result<()> {
         if self.bytes >= self.topic.bytes_max {
-            self.write(subtitle, archive)?;
+            self.write_page(subtitle, archive)?;
         }
         item.0.shrink_to_fit();
         self.bytes += item.0.len();
-        self.waiting.push((at_ms, item));
+        self.buffered_items.push((at_ms, item));
         Ok(())
     }
 
     /// Writes the buffered items as the next page.
-    pub(super) fn write(&mut self, subtitle: &str, archive: &mut ZipStream) -> io::Result<()> {
+    pub(super) fn write_page(&mut self, subtitle: &str, archive: &mut ZipStream) -> io::Result<()> {
         let Topic { name, title, explanation, columns, .. } = self.topic;
         let (path, title) = match self.paths.len() + 1 {
             1 => (format!("{name}.html"), (*title).to_owned()),
             part => (format!("{name}-{part}.html"), format!("{title}, parte {part}")),
         };
-        let mut top = Html::page(&title, subtitle);
+        let mut top = Html::begin_page(&title, subtitle);
         let mut bottom = Html::default();
-        let mut items = std::mem::take(&mut self.waiting);
-        top.markup("<nav>").link("index.html", "Voltar ao início").markup("</nav>\n<main>").element("p", explanation);
+        let mut items = std::mem::take(&mut self.buffered_items);
+        top.push_markup("<nav>")
+            .push_link("index.html", "Voltar ao início")
+            .push_markup("</nav>\n<main>")
+            .push_element("p", explanation);
         if items.is_empty() {
-            top.element("p", "Nada consta.");
+            top.push_element("p", "Nada consta.");
         } else if !columns.is_empty() {
-            top.markup("<table><thead>").row("th", columns).markup("</thead><tbody>\n");
-            bottom.markup("</tbody></table>");
+            top.push_markup("<table><thead>").push_row("th", columns).push_markup("</thead><tbody>\n");
+            bottom.push_markup("</tbody></table>");
         }
-        bottom.markup("</main>\n");
+        bottom.push_markup("</main>\n");
         items.sort_by_key(|(at_ms, _)| *at_ms);
         let parts = std::iter::once(&top).chain(items.iter().map(|(_, item)| item)).chain([&bottom]);
-        archive.add(&path, parts.map(Html::as_bytes))?;
+        archive.add_compressed(&path, parts.map(Html::as_bytes))?;
         self.paths.push(path);
         self.bytes = 0;
         Ok(())

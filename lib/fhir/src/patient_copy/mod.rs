@@ -95,7 +95,7 @@ pub enum ExportError {
 /// `out` may block. It gets no bytes before the node has accepted the first call, and is dropped after the last call.
 /// If the export fails or this future is dropped, `out` never gets the end of the ZIP, so no program opens it as complete.
 /// Only the last call can fail after the ZIP is complete.
-pub fn export(
+pub fn export_patient_copy(
     cluster: Cluster,
     number: u32,
     mut out: impl Write + Send + 'static,
@@ -105,7 +105,8 @@ pub fn export(
         let (sender, pieces) = mpsc::sync_channel::<Vec<u8>>(PIECES_WAITING_MAX);
         let (_is_wanted, dropped) = oneshot::channel();
         let reader = cluster.clone();
-        let reading = spawn_blocking(move || read(&reader, number, ZipStream::new(sender), &on_progress, dropped));
+        let reading =
+            spawn_blocking(move || read_into_zip(&reader, number, ZipStream::new(sender), &on_progress, dropped));
         let writing = spawn_blocking(move || {
             pieces.into_iter().try_for_each(|piece| out.write_all(&piece))?;
             out.flush().map(|()| out)
@@ -120,7 +121,7 @@ pub fn export(
 }
 
 /// Blocks until the copy is in the archive, or until the sender of `dropped` is gone.
-fn read(
+fn read_into_zip(
     cluster: &Cluster,
     number: u32,
     archive: ZipStream,
@@ -150,7 +151,7 @@ impl CopyExport<'_> {
         let (summary, originals) = self.read_items().await?.finish(&mut self.archive)?;
         self.progress.files_total = originals.len() as u64;
         for original in originals {
-            self.copy(&original).await?;
+            self.copy_original(&original).await?;
             self.progress.files += 1;
             self.report_progress();
         }
@@ -161,13 +162,13 @@ impl CopyExport<'_> {
 
     async fn read_items(&mut self) -> Result<CopyContents, ExportError> {
         let mut contents = CopyContents::new(self.number, jiff::Timestamp::now().as_millisecond());
-        let cluster = self.cluster.patiently();
+        let cluster = self.cluster.with_scan_timeouts();
         let mut page_token = Bytes::new();
         for _ in 0..PAGES_MAX {
             let request = v1::ReadCopyRequest { read: Some(LINEARIZABLE), number: self.number, page_token };
             let page = cluster.read_copy(request).await?;
             self.progress.items += page.items.len() as u64;
-            contents.note_gaps(page.gaps);
+            contents.add_gaps(page.gaps);
             contents.denial = page.denial;
             contents.add(page.names, page.items, &mut self.archive)?;
             self.report_progress();
@@ -179,7 +180,7 @@ impl CopyExport<'_> {
         Err(Error::Protocol(Phrase("client-list-no-end").local()).into())
     }
 
-    async fn copy(&mut self, original: &PendingFile) -> Result<(), ExportError> {
+    async fn copy_original(&mut self, original: &PendingFile) -> Result<(), ExportError> {
         let (id, cluster) = (original.id, self.cluster);
         let request = v1::ReadImageRequest {
             read: Some(LINEARIZABLE),
@@ -206,6 +207,6 @@ impl CopyExport<'_> {
     }
 
     fn report_progress(&self) {
-        (self.on_progress)(CopyProgress { bytes: self.archive.bytes(), ..self.progress });
+        (self.on_progress)(CopyProgress { bytes: self.archive.bytes_written(), ..self.progress });
     }
 }

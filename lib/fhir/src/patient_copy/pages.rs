@@ -3,7 +3,7 @@
 use super::CopySummary;
 use super::html::{Html, Section, Topic};
 use super::zip_writer::CHECKSUMS;
-use crate::readable::{self, access, author, civil, format_time};
+use crate::readable::{self, access, author_label, format_time, local_time};
 use jiff::civil::Time;
 use jiff::tz::TimeZone;
 use plantao_messages::{Lang, say};
@@ -69,8 +69,8 @@ pub(super) struct UnitContext<'a> {
 
 impl UnitContext<'_> {
     /// Formats an item's time. An import gives undated items the earliest possible time, and items with only a day midnight.
-    fn when(&self, ms: i64) -> String {
-        match civil(ms, self.zone) {
+    fn format_item_time(&self, ms: i64) -> String {
+        match local_time(ms, self.zone) {
             _ if ms == TIME_MS_MIN => "sem data".to_owned(),
             at if at.time() == Time::MIN => readable::format_date(&at.date().to_string()),
             _ => format_time(ms, self.zone),
@@ -79,8 +79,8 @@ impl UnitContext<'_> {
 }
 
 /// `sections` are in the order of the counts below.
-pub(super) fn index(
-    about: &str,
+pub(super) fn render_index(
+    subtitle: &str,
     summary: &CopySummary,
     gaps: &[String],
     allergies_and_medicines: &[String],
@@ -89,24 +89,24 @@ pub(super) fn index(
 ) -> Html {
     let CopySummary { registrations, bookings, records, consents, images, documents, accesses, .. } = *summary;
     let counts = [registrations, bookings, records, consents, images + documents, accesses];
-    let mut html = Html::page("Cópia dos seus dados", about);
-    html.markup("<main>");
+    let mut html = Html::begin_page("Cópia dos seus dados", subtitle);
+    html.push_markup("<main>");
     if may_be_mixed {
-        html.markup(
+        html.push_markup(
             "<p><b>Atenção: esta cópia pode ter dados de outra pessoa, inclusive alergias. Antes da entrega, um profissional \
              deve conferir o prontuário, e a clínica deve fazer uma nova cópia.</b></p>\n",
         );
     }
     for line in allergies_and_medicines {
-        html.element("p", line);
+        html.push_element("p", line);
     }
     if !gaps.is_empty() {
-        html.markup(
+        html.push_markup(
             "<p><b>Esta cópia pode estar incompleta. Veja “O que não está aqui”, no fim desta página.</b></p>\n",
         );
     }
-    html.markup("<p>Esta é a cópia dos dados que a clínica guarda sobre você");
-    html.text(if gaps.is_empty() { " em todas as unidades" } else { "" }).markup(
+    html.push_markup("<p>Esta é a cópia dos dados que a clínica guarda sobre você");
+    html.push_text(if gaps.is_empty() { " em todas as unidades" } else { "" }).push_markup(
         ", como prevê a Lei Geral de \
          Proteção de Dados (Lei 13.709/2018, artigos 18 e 19). As páginas abrem sem internet e podem ser impressas. \
          Se os links não funcionarem, extraia primeiro todo o arquivo ZIP para uma pasta.</p>\n\
@@ -115,32 +115,34 @@ pub(super) fn index(
     for (section, count) in sections.into_iter().zip(counts) {
         let Section { topic: subject, paths, .. } = section;
         let Some((first, others)) = paths.split_first() else { continue };
-        html.markup("<li>").link(first, subject.title).text(&format!(" ({count}). {}", subject.explanation));
+        html.push_markup("<li>")
+            .push_link(first, subject.title)
+            .push_text(&format!(" ({count}). {}", subject.explanation));
         if !others.is_empty() {
-            html.markup(
+            html.push_markup(
                 " Por ser longo, este assunto foi dividido em partes, e a ordem das datas vale dentro de cada uma.",
             );
         }
         for (path, part) in others.iter().zip(2..) {
-            html.markup(" ").link(path, &format!("Parte {part}"));
+            html.push_markup(" ").push_link(path, &format!("Parte {part}"));
         }
-        html.markup("</li>\n");
+        html.push_markup("</li>\n");
     }
-    html.markup(
+    html.push_markup(
         "</ul><h2>Para outra clínica ou outro programa</h2>\n<p>A pasta <code>fhir</code> traz o cadastro, os agendamentos, \
          os consentimentos, a versão atual de cada registro e a lista dos arquivos no padrão HL7 FHIR R4, um recurso por linha. \
          As pastas <code>imagens</code>, <code>documentos</code> e <code>anexos</code> existem quando há arquivos desses tipos.</p>\n<p>",
     );
-    html.link(CHECKSUMS, CHECKSUMS).markup(
+    html.push_link(CHECKSUMS, CHECKSUMS).push_markup(
         " tem o SHA-256 de cada arquivo, para conferir se algum foi danificado.</p>\n<h2>O que não está aqui</h2>\n\
          <p>Ficam de fora os registros e arquivos que foram retirados do prontuário, porque podem ser de outra pessoa, \
          e o que a clínica guarda em papel ou em outros sistemas. \
          Para corrigir um dado ou tirar dúvidas, procure o encarregado de dados da clínica.</p>",
     );
     for gap in gaps {
-        html.element("p", gap);
+        html.push_element("p", gap);
     }
-    html.markup(if gaps.is_empty() {
+    html.push_markup(if gaps.is_empty() {
         "</main>\n"
     } else {
         "<p>Peça uma nova cópia depois que isso for resolvido.</p></main>\n"
@@ -148,53 +150,72 @@ pub(super) fn index(
     html
 }
 
-pub(super) fn registration(patient: &v1::Patient, earlier: &[v1::EarlierVersion], place: &UnitContext<'_>) -> Html {
+pub(super) fn render_registration(
+    patient: &v1::Patient,
+    earlier: &[v1::EarlierVersion],
+    unit: &UnitContext<'_>,
+) -> Html {
     let mut html = Html::default();
     let who = patient.demographics.clone().unwrap_or_default();
     let title =
         if patient.merged_into_id.is_empty() { "Cadastro principal" } else { "Cadastro unificado ao principal" };
-    add_person(html.markup("<article>").element("h2", title), &who).fact("Unidade: ", place.name);
+    add_person(html.push_markup("<article>").push_element("h2", title), &who).push_fact("Unidade: ", unit.name);
     for fact in readable::extra_facts(&who.document) {
-        html.fact(&fact.label_prefix(), &fact.value);
+        html.push_fact(&fact.label_prefix(), &fact.value);
     }
     for version in earlier {
-        let title = format!("Versão de {}, que foi substituída", format_time(version.written_ms, place.zone));
+        let title = format!("Versão de {}, que foi substituída", format_time(version.written_ms, unit.zone));
         let then = version.demographics.clone().unwrap_or_default();
-        add_person(html.markup("<section>").element("h3", &title), &then).markup("</section>");
+        add_person(html.push_markup("<section>").push_element("h3", &title), &then).push_markup("</section>");
     }
-    html.markup("</article>\n");
+    html.push_markup("</article>\n");
     html
 }
 
 fn add_person<'a>(html: &'a mut Html, who: &v1::Demographics) -> &'a mut Html {
     let phones = who.phones.iter().map(|digits| readable::format_phone(digits)).collect::<Vec<_>>().join(", ");
-    html.fact("Nome: ", &who.name).fact("Nome social: ", who.social_name());
-    html.fact("CPF: ", &readable::format_cpf(&who.cpf)).fact("Nascimento: ", &readable::format_date(&who.birth_date));
-    html.fact("Telefones: ", &phones).fact("E-mail: ", &who.email).fact("", &readable::death(who).unwrap_or_default())
+    html.push_fact("Nome: ", &who.name).push_fact("Nome social: ", who.social_name());
+    html.push_fact("CPF: ", &readable::format_cpf(&who.cpf))
+        .push_fact("Nascimento: ", &readable::format_date(&who.birth_date));
+    html.push_fact("Telefones: ", &phones)
+        .push_fact("E-mail: ", &who.email)
+        .push_fact("", &readable::describe_death(who).unwrap_or_default())
 }
 
-pub(super) fn earlier_booking(
+pub(super) fn render_earlier_booking(
     version: &v1::EarlierVersion,
-    place: &UnitContext<'_>,
+    unit: &UnitContext<'_>,
     practitioner: &str,
     room: &str,
 ) -> Html {
     let mut html = Html::default();
     let start_ms = version.slot.as_ref().map_or(0, |slot| slot.start_ms);
-    let when = format!("↳ versão anterior: {}", format_time(start_ms, place.zone));
-    let state =
-        format!("{}, em {}", readable::booking_state(version.state()), format_time(version.written_ms, place.zone));
-    html.row("td", &[when.as_str(), place.name, practitioner, room, &version.service, &state]);
+    let when = format!("↳ versão anterior: {}", format_time(start_ms, unit.zone));
+    let state = format!(
+        "{}, em {}",
+        readable::booking_state_label(version.state()),
+        format_time(version.written_ms, unit.zone)
+    );
+    html.push_row("td", &[when.as_str(), unit.name, practitioner, room, &version.service, &state]);
     html
 }
 
-pub(super) fn booking(booking: &v1::Appointment, place: &UnitContext<'_>, practitioner: &str, room: &str) -> Html {
+pub(super) fn render_booking(
+    booking: &v1::Appointment,
+    unit: &UnitContext<'_>,
+    practitioner: &str,
+    room: &str,
+) -> Html {
     let mut html = Html::default();
     let slot = booking.slot.clone().unwrap_or_default();
-    let when =
-        format!("{} às {}", format_time(slot.start_ms, place.zone), civil(slot.end_ms, place.zone).strftime("%H:%M"));
-    let state = readable::booking_state(booking.state()).to_owned() + if booking.encaixe { " (encaixe)" } else { "" };
-    html.row("td", &[when.as_str(), place.name, practitioner, room, &booking.service, &state]);
+    let when = format!(
+        "{} às {}",
+        format_time(slot.start_ms, unit.zone),
+        local_time(slot.end_ms, unit.zone).strftime("%H:%M")
+    );
+    let state =
+        readable::booking_state_label(booking.state()).to_owned() + if booking.encaixe { " (encaixe)" } else { "" };
+    html.push_row("td", &[when.as_str(), unit.name, practitioner, room, &booking.service, &state]);
     html
 }
 
@@ -202,20 +223,23 @@ pub(super) fn booking(booking: &v1::Appointment, place: &UnitContext<'_>, practi
 pub(super) fn render_document(summary: &readable::RecordSummary, paths: &[String]) -> Html {
     let mut html = Html::default();
     if !summary.title.is_empty() {
-        html.markup("<p>").element("b", &summary.title).markup("</p>");
+        html.push_markup("<p>").push_element("b", &summary.title).push_markup("</p>");
     }
-    html.fact("Situação: ", &summary.states.join(", ")).fact("Profissional: ", &summary.author);
+    html.push_fact("Situação: ", &summary.states.join(", ")).push_fact("Profissional: ", &summary.author);
     for fact in &summary.facts {
-        html.fact(&fact.label_prefix(), &fact.value);
+        html.push_fact(&fact.label_prefix(), &fact.value);
     }
     for (file, path) in summary.files.iter().zip(paths) {
-        html.markup("<p>").link(path, &file.title).text(&format!(" · {}", file.describe())).markup("</p>");
+        html.push_markup("<p>")
+            .push_link(path, &file.title)
+            .push_text(&format!(" · {}", file.describe()))
+            .push_markup("</p>");
     }
     html
 }
 
 /// One version of a record, ready to be shown.
-pub(super) struct Version {
+pub(super) struct RecordVersion {
     pub(super) head: v1::RecordHead,
     pub(super) kind: String,
     pub(super) author_name: String,
@@ -223,72 +247,76 @@ pub(super) struct Version {
     pub(super) body: Html,
 }
 
-impl Version {
-    fn add_to(&self, html: &mut Html, zone: &TimeZone) {
+impl RecordVersion {
+    fn render_into(&self, html: &mut Html, zone: &TimeZone) {
         let v1::RecordHead { version, made_ms, written_ms, withdrawn, .. } = self.head;
         // A version from a cut-off unit reached the cluster later than it was written.
         let at = format_time(if made_ms == 0 { written_ms } else { made_ms }, zone);
-        let by = author(&self.author_name);
+        let by = author_label(&self.author_name);
         let note = match (withdrawn, version) {
             (true, _) => format!("Retirado do prontuário em {at} por {by}"),
             (_, 1) => format!("Registrado em {at} por {by}"),
             _ => format!("Versão {version}, de {at}, por {by}"),
         };
         let reason = if self.reason.is_empty() { String::new() } else { format!(". Motivo: {}", self.reason) };
-        html.append(&self.body).note(&(note + &reason));
+        html.append(&self.body).push_note(&(note + &reason));
     }
 }
 
 /// `earlier` begins with the oldest version.
-pub(super) fn record(current: &Version, earlier: &[Version], place: &UnitContext<'_>) -> Html {
+pub(super) fn render_record(current: &RecordVersion, earlier: &[RecordVersion], unit: &UnitContext<'_>) -> Html {
     let mut html = Html::default();
-    let title = format!("{} · {} · {}", place.when(current.head.authored_ms), current.kind, place.name);
-    current.add_to(html.markup("<article>").element("h2", &title), place.zone);
+    let title = format!("{} · {} · {}", unit.format_item_time(current.head.authored_ms), current.kind, unit.name);
+    current.render_into(html.push_markup("<article>").push_element("h2", &title), unit.zone);
     for version in earlier.iter().rev() {
         let title = format!("Versão {}, que foi substituída", version.head.version);
-        version.add_to(html.markup("<section>").element("h3", &title), place.zone);
-        html.markup("</section>");
+        version.render_into(html.push_markup("<section>").push_element("h3", &title), unit.zone);
+        html.push_markup("</section>");
     }
-    html.markup("</article>\n");
+    html.push_markup("</article>\n");
     html
 }
 
-pub(super) fn consent(consent: &v1::Consent, place: &UnitContext<'_>, body: &Html) -> Html {
+pub(super) fn render_consent(consent: &v1::Consent, unit: &UnitContext<'_>, body: &Html) -> Html {
     let mut html = Html::default();
-    let purposes = consent.purposes().map(readable::purpose).collect::<Vec<_>>();
-    let title = format!("{} · {} · {}", place.when(consent.valid_from_ms), purposes.join(", "), place.name);
+    let purposes = consent.purposes().map(readable::purpose_label).collect::<Vec<_>>();
+    let title = format!("{} · {} · {}", unit.format_item_time(consent.valid_from_ms), purposes.join(", "), unit.name);
     let until = if consent.valid_until_ms == 0 {
         "sem prazo".to_owned()
     } else {
-        format!("até {}", place.when(consent.valid_until_ms))
+        format!("até {}", unit.format_item_time(consent.valid_until_ms))
     };
-    html.markup("<article>")
-        .element("h2", &title)
-        .fact("Validade: ", if consent.revoked { "revogado" } else { &until });
+    html.push_markup("<article>")
+        .push_element("h2", &title)
+        .push_fact("Validade: ", if consent.revoked { "revogado" } else { &until });
     if consent.revoked_ms != 0 {
-        html.fact("Revogado em: ", &format_time(consent.revoked_ms, place.zone));
+        html.push_fact("Revogado em: ", &format_time(consent.revoked_ms, unit.zone));
     }
-    html.append(body).markup("</article>\n");
+    html.append(body).push_markup("</article>\n");
     html
 }
 
-pub(super) fn file(file: &v1::Image, path: &str, place: &UnitContext<'_>) -> Html {
+pub(super) fn render_file(file: &v1::Image, path: &str, unit: &UnitContext<'_>) -> Html {
     let mut html = Html::default();
     let kind = say!(Lang::PtBr, "audit-key", key = file.kind);
     let class = if file.media_type() == MediaType::Document { "Documento" } else { "Imagem" };
-    let title = format!("{} · {class}: {kind} · {}", place.when(file.taken_ms), place.name);
-    html.markup("<article>")
-        .element("h2", &title)
-        .fact("Nome original: ", &file.name)
-        .fact("Observações: ", &file.remarks);
-    html.markup("<p>")
-        .link(path, path)
-        .text(&format!(" · {}", plantao_messages::size(Lang::PtBr, file.bytes)))
-        .markup("</p>");
+    let title = format!("{} · {class}: {kind} · {}", unit.format_item_time(file.taken_ms), unit.name);
+    html.push_markup("<article>")
+        .push_element("h2", &title)
+        .push_fact("Nome original: ", &file.name)
+        .push_fact("Observações: ", &file.remarks);
+    html.push_markup("<p>")
+        .push_link(path, path)
+        .push_text(&format!(" · {}", plantao_messages::format_size(Lang::PtBr, file.bytes)))
+        .push_markup("</p>");
     // Every browser can display these formats.
     if matches!(file.media_type(), MediaType::Jpeg | MediaType::Png | MediaType::Webp | MediaType::Bmp) {
-        html.markup("<img loading=\"lazy\" src=\"").text(path).markup("\" alt=\"").text(&title).markup("\">");
+        html.push_markup("<img loading=\"lazy\" src=\"")
+            .push_text(path)
+            .push_markup("\" alt=\"")
+            .push_text(&title)
+            .push_markup("\">");
     }
-    html.markup("</article>\n");
+    html.push_markup("</article>\n");
     html
 }

@@ -13,17 +13,17 @@ use zip::ZipArchive;
 const AT_MS: i64 = 1_796_389_200_000;
 const HOSTILE: &str = "<script>\"&";
 
-fn wire(number: u128) -> Bytes {
+fn wire_id(number: u128) -> Bytes {
     Id::from_bytes(number.to_be_bytes()).to_wire()
 }
 
 fn patient() -> Item {
     let demographics = Some(v1::Demographics { name: HOSTILE.into(), email: HOSTILE.into(), ..Default::default() });
-    Item::Patient(v1::Patient { id: wire(1), unit_id: wire(2), demographics, ..Default::default() })
+    Item::Patient(v1::Patient { id: wire_id(1), unit_id: wire_id(2), demographics, ..Default::default() })
 }
 
 fn record(id: u128, version: u32, authored_ms: i64, document: &str) -> Item {
-    let (id, patient_id, unit_id, kind) = (wire(id), wire(1), wire(2), "nota".to_owned());
+    let (id, patient_id, unit_id, kind) = (wire_id(id), wire_id(1), wire_id(2), "nota".to_owned());
     Item::Record(v1::ChartRecord {
         head: Some(v1::RecordHead { id, patient_id, unit_id, kind, authored_ms, version, ..Default::default() }),
         document: document.to_owned().into(),
@@ -34,7 +34,7 @@ fn record(id: u128, version: u32, authored_ms: i64, document: &str) -> Item {
 }
 
 /// The bytes that `write` sends, and its result.
-fn written<T>(write: impl FnOnce(ZipStream) -> T) -> (Vec<u8>, T) {
+fn capture_zip<T>(write: impl FnOnce(ZipStream) -> T) -> (Vec<u8>, T) {
     let (sender, pieces) = mpsc::sync_channel::<Vec<u8>>(PIECES_WAITING_MAX);
     let collecting = std::thread::spawn(move || Vec::from_iter(pieces).concat());
     let result = write(ZipStream::new(sender));
@@ -42,10 +42,10 @@ fn written<T>(write: impl FnOnce(ZipStream) -> T) -> (Vec<u8>, T) {
 }
 
 /// The entries of the copy of these items, without the originals.
-fn copy_of(items: Vec<Item>) -> Result<BTreeMap<String, String>, ExportError> {
-    let (bytes, size) = written(|mut archive| {
+fn zip_entries_of(items: Vec<Item>) -> Result<BTreeMap<String, String>, ExportError> {
+    let (bytes, size) = capture_zip(|mut archive| {
         let mut contents = CopyContents::new(7, AT_MS);
-        let unit = v1::NamedEntry { id: wire(2), name: HOSTILE.into(), time_zone: "America/Manaus".into() };
+        let unit = v1::NamedEntry { id: wire_id(2), name: HOSTILE.into(), time_zone: "America/Manaus".into() };
         let items = items.into_iter().map(|item| v1::CopyItem { item: Some(item), earlier: Vec::new() });
         contents.add(vec![unit], items.collect(), &mut archive)?;
         contents.finish(&mut archive)?;
@@ -63,16 +63,21 @@ fn copy_of(items: Vec<Item>) -> Result<BTreeMap<String, String>, ExportError> {
 }
 
 #[test]
-fn the_pages_are_in_order_of_time_escape_all_text_and_link_only_what_exists() {
-    let slot =
-        v1::Slot { unit_id: wire(2), practitioner_id: wire(3), room_id: wire(4), start_ms: AT_MS, end_ms: AT_MS };
-    let (id, patient_id, unit_id, text) = (wire(5), wire(1), wire(2), || HOSTILE.to_owned());
-    let entries = copy_of(vec![
+fn copy_pages_are_chronological_escaped_and_have_no_broken_links() {
+    let slot = v1::Slot {
+        unit_id: wire_id(2),
+        practitioner_id: wire_id(3),
+        room_id: wire_id(4),
+        start_ms: AT_MS,
+        end_ms: AT_MS,
+    };
+    let (id, patient_id, unit_id, text) = (wire_id(5), wire_id(1), wire_id(2), || HOSTILE.to_owned());
+    let entries = zip_entries_of(vec![
         patient(),
         Item::Access(v1::Access { name: text(), program: text(), ..Default::default() }),
         Item::Appointment(v1::Appointment {
             id: id.clone(),
-            patient_id: wire(1),
+            patient_id: wire_id(1),
             slot: Some(slot),
             service: text(),
             ..Default::default()
@@ -114,7 +119,7 @@ fn the_pages_are_in_order_of_time_escape_all_text_and_link_only_what_exists() {
 #[test]
 fn a_chart_above_the_memory_limit_is_split_into_parts_without_loss() {
     let records = (100..900).map(|id| record(id, 1, AT_MS, &format!("«{id}» {}", "x".repeat(48_000))));
-    let entries = copy_of(std::iter::once(patient()).chain(records).collect()).unwrap();
+    let entries = zip_entries_of(std::iter::once(patient()).chain(records).collect()).unwrap();
     let count = |name: &str, mark: &str| -> usize {
         entries.iter().filter(|(path, _)| path.starts_with(name)).map(|(_, text)| text.matches(mark).count()).sum()
     };
@@ -124,19 +129,19 @@ fn a_chart_above_the_memory_limit_is_split_into_parts_without_loss() {
 
 #[test]
 fn another_patient_or_a_missing_version_stops_the_export() {
-    let file = v1::Image { id: wire(9), patient_id: wire(8), unit_id: wire(2), ..Default::default() };
+    let file = v1::Image { id: wire_id(9), patient_id: wire_id(8), unit_id: wire_id(2), ..Default::default() };
     for items in [vec![patient(), Item::Image(file)], vec![patient(), record(10, 2, AT_MS, "a")], vec![]] {
-        assert!(matches!(copy_of(items), Err(ExportError::Call(Error::Protocol(_)))));
+        assert!(matches!(zip_entries_of(items), Err(ExportError::Call(Error::Protocol(_)))));
     }
 }
 
 #[test]
 fn an_abandoned_archive_cannot_be_opened_as_a_zip() {
-    let (small, ()) = written(|mut archive| archive.add("a", [&b"a"[..]]).unwrap());
+    let (small, ()) = capture_zip(|mut archive| archive.add_compressed("a", [&b"a"[..]]).unwrap());
     assert!(small.is_empty());
     // The archive's last entry is itself a ZIP.
-    let inner = [vec![1; 1 << 20], written(|archive| archive.finish().unwrap()).0].concat();
-    let (bytes, ()) = written(|mut archive| {
+    let inner = [vec![1; 1 << 20], capture_zip(|archive| archive.finish().unwrap()).0].concat();
+    let (bytes, ()) = capture_zip(|mut archive| {
         archive.begin_uncompressed("a.docx", &[0; 32]).unwrap();
         archive.append(&inner).unwrap();
     });

@@ -26,7 +26,7 @@ pub(super) struct ZipStream {
 
 #[derive(Default)]
 struct StreamState {
-    bytes: AtomicU64,
+    bytes_written: AtomicU64,
     /// Once this is set, the pipe discards all writes.
     is_abandoned: AtomicBool,
 }
@@ -41,19 +41,23 @@ impl Drop for AbandonGuard {
 
 impl ZipStream {
     pub(super) fn new(sender: SyncSender<Vec<u8>>) -> Self {
-        let flow = Arc::new(StreamState::default());
-        let pipe = ChannelWriter { sender, flow: flow.clone(), buffer: Vec::new(), is_midway: false };
+        let state = Arc::new(StreamState::default());
+        let pipe = ChannelWriter { sender, state: state.clone(), buffer: Vec::new(), is_midway: false };
         let options =
-            SimpleFileOptions::default().last_modified_time(now().unwrap_or_default()).unix_permissions(0o600);
-        Self { guard: AbandonGuard(flow), zip: ZipWriter::new_stream(pipe), options, checksums: String::new() }
+            SimpleFileOptions::default().last_modified_time(zip_time_now().unwrap_or_default()).unix_permissions(0o600);
+        Self { guard: AbandonGuard(state), zip: ZipWriter::new_stream(pipe), options, checksums: String::new() }
     }
 
-    pub(super) fn bytes(&self) -> u64 {
-        self.guard.0.bytes.load(Ordering::Relaxed)
+    pub(super) fn bytes_written(&self) -> u64 {
+        self.guard.0.bytes_written.load(Ordering::Relaxed)
     }
 
     /// Adds a compressed entry that consists of these parts.
-    pub(super) fn add<'a>(&mut self, path: &str, parts: impl IntoIterator<Item = &'a [u8]>) -> io::Result<()> {
+    pub(super) fn add_compressed<'a>(
+        &mut self,
+        path: &str,
+        parts: impl IntoIterator<Item = &'a [u8]>,
+    ) -> io::Result<()> {
         self.zip.start_file(path, self.options.compression_method(CompressionMethod::Deflated))?;
         let mut sha256 = Sha256::new();
         for part in parts {
@@ -81,16 +85,16 @@ impl ZipStream {
     /// Completes the ZIP, and returns its size.
     pub(super) fn finish(mut self) -> io::Result<u64> {
         let checksums = std::mem::take(&mut self.checksums);
-        self.add(CHECKSUMS, [checksums.as_bytes()])?;
+        self.add_compressed(CHECKSUMS, [checksums.as_bytes()])?;
         let mut pipe = self.zip.finish()?.into_inner();
-        pipe.send()?;
+        pipe.send_buffer()?;
         pipe.is_midway = false;
-        Ok(pipe.flow.bytes.load(Ordering::Relaxed))
+        Ok(pipe.state.bytes_written.load(Ordering::Relaxed))
     }
 }
 
 /// Returns the current time in the default zone, because a ZIP has no time zones.
-fn now() -> Option<DateTime> {
+fn zip_time_now() -> Option<DateTime> {
     let now = plantao_net::time::find_zone(plantao_net::time::ZONE_DEFAULT).ok()?.to_datetime(jiff::Timestamp::now());
     let [month, day, hour, minute] = [now.month(), now.day(), now.hour(), now.minute()].map(i8::unsigned_abs);
     DateTime::from_date_and_time(now.year().unsigned_abs(), month, day, hour, minute, 0).ok()
@@ -99,17 +103,17 @@ fn now() -> Option<DateTime> {
 /// Collects the ZIP's many small writes into pieces for the channel.
 struct ChannelWriter {
     sender: SyncSender<Vec<u8>>,
-    flow: Arc<StreamState>,
+    state: Arc<StreamState>,
     buffer: Vec<u8>,
     /// The channel has received the beginning of the ZIP, but not its end.
     is_midway: bool,
 }
 
 impl ChannelWriter {
-    fn send(&mut self) -> io::Result<()> {
+    fn send_buffer(&mut self) -> io::Result<()> {
         self.is_midway = true;
         self.sender.send(std::mem::take(&mut self.buffer)).map_err(|_| {
-            self.flow.is_abandoned.store(true, Ordering::Relaxed);
+            self.state.is_abandoned.store(true, Ordering::Relaxed);
             io::ErrorKind::BrokenPipe.into()
         })
     }
@@ -117,11 +121,11 @@ impl ChannelWriter {
 
 impl Write for ChannelWriter {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if !self.flow.is_abandoned.load(Ordering::Relaxed) {
-            self.flow.bytes.fetch_add(bytes.len() as u64, Ordering::Relaxed);
+        if !self.state.is_abandoned.load(Ordering::Relaxed) {
+            self.state.bytes_written.fetch_add(bytes.len() as u64, Ordering::Relaxed);
             self.buffer.extend_from_slice(bytes);
             if self.buffer.len() >= PIECE_BYTES {
-                self.send()?;
+                self.send_buffer()?;
             }
         }
         Ok(bytes.len())

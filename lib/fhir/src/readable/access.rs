@@ -15,7 +15,7 @@ pub const fn action_time_ms(entry: &v1::AuditEntry) -> i64 {
 }
 
 /// One access, in the order of [`COLUMNS`].
-pub fn row(access: &v1::Access, zone: &TimeZone) -> [String; COLUMNS.len()] {
+pub fn access_cells(access: &v1::Access, zone: &TimeZone) -> [String; COLUMNS.len()] {
     let entry = access.entry.clone().unwrap_or_default();
     let mut outcome = if entry.refusal == 0 { "feito".to_owned() } else { format!("recusado (PLT-{})", entry.refusal) };
     if entry.made_ms != 0 {
@@ -27,7 +27,7 @@ pub fn row(access: &v1::Access, zone: &TimeZone) -> [String; COLUMNS.len()] {
     [
         format_time(action_time_ms(&entry), zone),
         actor_name(access, &entry),
-        translate(&entry.role),
+        portuguese_word(&entry.role),
         access.unit.clone(),
         describe_action(&entry),
         access.program.clone(),
@@ -53,8 +53,8 @@ pub fn describe_action(entry: &v1::AuditEntry) -> String {
     if entry.module() == v1::Module::Patients && entry.action == "review" {
         return "decidiu sobre um cadastro parecido".to_owned();
     }
-    let object = if entry.object_kind == "many" { "lista".to_owned() } else { translate(&entry.object_kind) };
-    format!("{}: {object}", translate(&entry.action))
+    let object = if entry.object_kind == "many" { "lista".to_owned() } else { portuguese_word(&entry.object_kind) };
+    format!("{}: {object}", portuguese_word(&entry.action))
 }
 
 /// Describes a privacy action, for which the usual words would mislead: a request for an erasure would read "criou: paciente".
@@ -82,6 +82,6 @@ fn describe_privacy_action(entry: &v1::AuditEntry) -> Option<&'static str> {
     })
 }
 
-fn translate(key: &str) -> String {
+fn portuguese_word(key: &str) -> String {
     say!(Lang::PtBr, "audit-key", key)
 }

@@ -1,6 +1,6 @@
 //! The text that a chart, its printout and the patient's copy show when they list no allergy.
 
-use super::{author, civil};
+use super::{author_label, local_time};
 use jiff::tz::TimeZone;
 use plantao_proto::public::v1::AllergyDenial;
 
@@ -17,7 +17,7 @@ pub struct AllergyAnswer {
 impl AllergyAnswer {
     /// Returns the answer for a chart that has a possible allergy.
     pub fn in_doubt() -> Self {
-        Self::question("uma importação ou um cadastro parecido pode ter uma alergia")
+        Self::open_question("uma importação ou um cadastro parecido pode ter uma alergia")
     }
 
     /// Returns the answer for a chart without a possible allergy.
@@ -25,27 +25,27 @@ impl AllergyAnswer {
         let Some(denial) = denial else {
             return Self {
                 title: "Alergias: não perguntado",
-                ..Self::question("falta registrar a resposta do paciente")
+                ..Self::open_question("falta registrar a resposta do paciente")
             };
         };
-        let day = civil(denial.authored_ms, zone).strftime("%d/%m/%Y");
+        let day = local_time(denial.authored_ms, zone).strftime("%d/%m/%Y");
         match denial {
             AllergyDenial { doubted: true, .. } => Self::in_doubt(),
             AllergyDenial { imported: true, .. } => {
-                Self::question("a última resposta veio de outro programa, e é preciso perguntar de novo")
+                Self::open_question("a última resposta veio de outro programa, e é preciso perguntar de novo")
             }
             AllergyDenial { over_a_year_old: true, .. } => {
-                Self::question(&format!("a última resposta é de {day}, e é preciso perguntar de novo"))
+                Self::open_question(&format!("a última resposta é de {day}, e é preciso perguntar de novo"))
             }
             _ => Self {
                 is_denial: true,
                 title: "Nega alergias",
-                detail: format!("{} · {day}", author(&denial.author_name)),
+                detail: format!("{} · {day}", author_label(&denial.author_name)),
             },
         }
     }
 
-    fn question(why: &str) -> Self {
+    fn open_question(why: &str) -> Self {
         Self { is_denial: false, title: "Alergias: falta confirmar", detail: why.to_owned() }
     }
 }

@@ -4,11 +4,11 @@ use plantao_messages::{Lang, say};
 use plantao_proto::public::v1::{Gap, GapKind};
 
 /// Returns one sentence for each gap. `format_time` formats a time in the reader's zone.
-pub fn gap_sentences(lang: Lang, all: &[Gap], moment: &dyn Fn(i64) -> String) -> Vec<String> {
+pub fn gap_sentences(lang: Lang, gaps: &[Gap], format_time: &dyn Fn(i64) -> String) -> Vec<String> {
     let sentence = |gap: &Gap| match gap.kind() {
-        GapKind::SilentUnit => say!(lang, "gap-silent-unit", unit = gap.unit_name, since = moment(gap.since_ms)),
+        GapKind::SilentUnit => say!(lang, "gap-silent-unit", unit = gap.unit_name, since = format_time(gap.since_ms)),
         GapKind::Undelivered => say!(lang, "gap-undelivered", unit = gap.unit_name),
-        GapKind::CutOff => say!(lang, "gap-cut-off", since = moment(gap.since_ms)),
+        GapKind::CutOff => say!(lang, "gap-cut-off", since = format_time(gap.since_ms)),
         GapKind::HeldImport => say!(lang, "gap-held-import"),
         GapKind::AwaitsClinician => say!(lang, "gap-awaits-clinician"),
         GapKind::Pending => say!(lang, "gap-pending"),
@@ -16,8 +16,8 @@ pub fn gap_sentences(lang: Lang, all: &[Gap], moment: &dyn Fn(i64) -> String) ->
         GapKind::Duplicate => say!(lang, "gap-duplicate"),
         GapKind::Unindexed => say!(lang, "gap-unindexed"),
         GapKind::OwnUnit => say!(lang, "gap-own-unit", unit = gap.unit_name),
-        GapKind::Separated => say!(lang, "gap-separated", since = moment(gap.since_ms)),
+        GapKind::Separated => say!(lang, "gap-separated", since = format_time(gap.since_ms)),
         GapKind::Unspecified => say!(lang, "gap-unknown"),
     };
-    all.iter().map(sentence).collect()
+    gaps.iter().map(sentence).collect()
 }

@@ -1,7 +1,7 @@
 //! Derives the state of each medicine from a chart's records. The newest record decides.
 
 use super::RecordSummary;
-use plantao_import_items::values::key;
+use plantao_import_items::values::comparison_key;
 use plantao_proto::public::v1::RecordHead;
 use std::cmp::Reverse;
 
@@ -24,12 +24,15 @@ pub struct Medicine<T> {
 
 impl<T> Medicine<T> {
     /// Groups the records of [`MEDICINE_KINDS`] by name, the newest first, and drops all others.
-    pub fn group_records(mut records: Vec<T>, of: impl Fn(&T) -> (&RecordHead, &RecordSummary)) -> Vec<Self> {
-        records.sort_by_key(|record| Reverse(of(record).0.authored_ms));
+    pub fn group_records(
+        mut records: Vec<T>,
+        head_and_summary: impl Fn(&T) -> (&RecordHead, &RecordSummary),
+    ) -> Vec<Self> {
+        records.sort_by_key(|record| Reverse(head_and_summary(record).0.authored_ms));
         // Each group has the name, the word, the newest record, and whether each older record has ended.
         let mut groups: Vec<(String, &str, T, Vec<bool>)> = Vec::new();
         for record in records {
-            let (head, summary) = of(&record);
+            let (head, summary) = head_and_summary(&record);
             let Some((_, state_label)) = MEDICINE_KINDS.into_iter().find(|(kind, _)| *kind == head.kind) else {
                 continue;
             };
@@ -40,7 +43,7 @@ impl<T> Medicine<T> {
             }
         }
         let medicines = groups.into_iter().filter_map(|(_, state_label, newest, older)| {
-            let is_stopped = of(&newest).1.has_ended;
+            let is_stopped = head_and_summary(&newest).1.has_ended;
             let open = older.iter().filter(|has_ended| !**has_ended).count();
             let remark = match (is_stopped, open) {
                 (true, 0) => return None,
@@ -59,7 +62,7 @@ impl<T> Medicine<T> {
 
 /// Strips the dose, so "Sertralina 50 mg" becomes "sertralina". A number without a unit is part of the name, as in "Ômega 3".
 fn without_dose(title: &str) -> String {
-    let key = key(title);
+    let key = comparison_key(title);
     let is_number = |state_label: &&str| state_label.starts_with(|c: char| c.is_ascii_digit());
     let words = Vec::from_iter(key.split(' '));
     let is_unit = |state_label: &str| UNITS.contains(&state_label.trim_start_matches(|c: char| c.is_ascii_digit()));

@@ -13,8 +13,8 @@ mod words;
 pub use allergies::AllergyAnswer;
 pub use gaps::gap_sentences;
 pub use medicines::{MEDICINE_KINDS, Medicine};
-pub use patient::{column_key, contacts, death, extra_facts};
-pub use plantao_import_words::columns::is_plain_column;
+pub use patient::{column_key, contacts, describe_death, extra_facts};
+pub use plantao_import_words::columns::is_readable_by_reception;
 pub use record::{EmbeddedFile, Fact, RecordSummary, as_text};
 
 use jiff::Timestamp;
@@ -26,19 +26,19 @@ use plantao_text::Phrase;
 
 /// Formats a time as "04/12/2026 10:00".
 pub fn format_time(ms: i64, zone: &TimeZone) -> String {
-    civil(ms, zone).strftime("%d/%m/%Y %H:%M").to_string()
+    local_time(ms, zone).strftime("%d/%m/%Y %H:%M").to_string()
 }
 
-pub(crate) fn civil(ms: i64, zone: &TimeZone) -> DateTime {
+pub(crate) fn local_time(ms: i64, zone: &TimeZone) -> DateTime {
     zone.to_datetime(Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX))
 }
 
 /// "Alergia" for `AllergyIntolerance`. An unknown kind stays as it is.
-pub fn record_kind(kind: &str) -> &str {
-    words::kind(kind)
+pub fn record_kind_label(kind: &str) -> &str {
+    words::kind_label(kind)
 }
 
-pub fn booking_state(state: AppointmentState) -> &'static str {
+pub fn booking_state_label(state: AppointmentState) -> &'static str {
     Lang::PtBr.word(match state {
         AppointmentState::Unspecified | AppointmentState::Booked => Phrase("booked"),
         AppointmentState::Arrived => Phrase("arrived"),
@@ -48,7 +48,7 @@ pub fn booking_state(state: AppointmentState) -> &'static str {
     })
 }
 
-pub(crate) fn purpose(purpose: Purpose) -> &'static str {
+pub(crate) fn purpose_label(purpose: Purpose) -> &'static str {
     Lang::PtBr.word(match purpose {
         Purpose::Unspecified => return "outra finalidade",
         Purpose::Treatment => Phrase("treatment"),
@@ -88,7 +88,7 @@ pub fn format_cpf(digits: &str) -> String {
 }
 
 /// The author of a record. The node names a certificate as UNIT/ROLE/NAME.
-pub fn author(name: &str) -> String {
+pub fn author_label(name: &str) -> String {
     match name.split('/').collect::<Vec<_>>()[..] {
         [""] => "sistema da clínica".to_owned(),
         [_, _, program] => format!("programa {program}"),
@@ -104,6 +104,6 @@ pub fn visible_char(c: char) -> Option<char> {
     }
 }
 
-fn joined(parts: impl Iterator<Item = String>, between: &str) -> String {
-    parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(between)
+fn join_non_empty(parts: impl Iterator<Item = String>, separator: &str) -> String {
+    parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(separator)
 }

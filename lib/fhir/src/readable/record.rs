@@ -1,18 +1,18 @@
 //! A record's document in Portuguese. The summary walks the whole resource and leaves out only what is listed here as
 //! technical, so a field that nobody foresaw appears under its FHIR name instead of vanishing.
 
-use super::{civil, format_time, joined, words};
+use super::{format_time, join_non_empty, local_time, words};
 use data_encoding::BASE64;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use plantao_client::clinical::Allergy;
+use plantao_client::clinical::AllergyStatus;
 use plantao_proto::fhir::ALLERGY;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
 /// Technical fields, which are omitted at any depth.
-const TECHNICAL: [&str; 14] = [
+const TECHNICAL_FIELDS: [&str; 14] = [
     "resourceType",
     "id",
     "meta",
@@ -29,7 +29,8 @@ const TECHNICAL: [&str; 14] = [
     "system",
 ];
 /// The first of these fields that a resource has is its title.
-const TITLES: [&str; 6] = ["code", "medicationCodeableConcept", "medicationReference", "vaccineCode", "title", "type"];
+const TITLE_FIELDS: [&str; 6] =
+    ["code", "medicationCodeableConcept", "medicationReference", "vaccineCode", "title", "type"];
 const STATE_FIELDS: [&str; 4] = ["status", "docStatus", "clinicalStatus", "verificationStatus"];
 /// States that are not shown. Every other state is, because a state can reverse what a title says.
 const ORDINARY_STATES: [&str; 6] = ["final", "finished", "completed", "current", "confirmed", "active"];
@@ -68,7 +69,7 @@ pub struct RecordSummary {
     /// The record is an allergy or a medicine that no longer applies. In case of doubt, this is `false`.
     pub has_ended: bool,
     /// The meaning of the record, if it is an allergy record.
-    pub allergy: Option<Allergy>,
+    pub allergy: Option<AllergyStatus>,
     /// The indented JSON. Empty if the document is not JSON.
     pub source: String,
 }
@@ -102,7 +103,7 @@ impl EmbeddedFile {
     }
 
     /// Returns the media type and the extension under which the file is safe to save.
-    pub fn format(&self) -> (&'static str, &'static str) {
+    pub fn media_type_and_extension(&self) -> (&'static str, &'static str) {
         match self.bytes[..] {
             _ if self.is_pdf() => ("application/pdf", "pdf"),
             [0xff, 0xd8, 0xff, ..] => ("image/jpeg", "jpg"),
@@ -126,20 +127,24 @@ impl Fact {
 impl RecordSummary {
     /// Summarises a document. `authored_ms` is displayed above the summary, so the summary does not repeat it.
     pub fn from_document(kind: &str, document: &[u8], authored_ms: i64, zone: &TimeZone) -> Self {
-        let summary = Self { kind: words::kind(kind).to_owned(), ..Self::default() };
+        let summary = Self { kind: words::kind_label(kind).to_owned(), ..Self::default() };
         let mut reader = SummaryBuilder { summary, zone };
-        let text = decoded(document);
-        match (serde_json::from_str(&text).and_then(|value| with_digits(value, &text)), as_text(text.as_bytes())) {
+        let text = decode_document(document);
+        match (
+            serde_json::from_str(&text).and_then(|value| with_exact_decimals(value, &text)),
+            as_text(text.as_bytes()),
+        ) {
             (Ok(Value::Object(resource)), _) => reader.read_resource(resource, authored_ms),
-            (_, Some(text)) => reader.add("", text.trim().to_owned()),
+            (_, Some(text)) => reader.add_fact("", text.trim().to_owned()),
             _ => reader.summary.files.push(EmbeddedFile { title: "Documento".to_owned(), bytes: document.to_vec() }),
         }
-        let mut summary = Self { allergy: (kind == ALLERGY).then(|| Allergy::of(document)), ..reader.summary };
-        summary.has_ended = summary.allergy.map_or(summary.has_ended, |says| says == Allergy::Ended);
-        if let Some(says @ (Allergy::Denied | Allergy::Remark)) = summary.allergy {
+        let mut summary =
+            Self { allergy: (kind == ALLERGY).then(|| AllergyStatus::classify(document)), ..reader.summary };
+        summary.has_ended = summary.allergy.map_or(summary.has_ended, |says| says == AllergyStatus::Ended);
+        if let Some(says @ (AllergyStatus::Denied | AllergyStatus::Remark)) = summary.allergy {
             "Pergunta sobre alergias".clone_into(&mut summary.kind);
             // The title states only the past denial. Whether it still holds is shown at the top of the chart.
-            if says == Allergy::Denied {
+            if says == AllergyStatus::Denied {
                 "Negou alergias nesta data".clone_into(&mut summary.title);
             }
         }
@@ -148,17 +153,17 @@ impl RecordSummary {
 }
 
 /// Replaces each fraction in `value` by the digits that its text has. A result of `0.010` is more exact than one of `0.01`.
-fn with_digits(mut value: Value, text: &str) -> serde_json::Result<Value> {
+fn with_exact_decimals(mut value: Value, text: &str) -> serde_json::Result<Value> {
     match &mut value {
         Value::Number(number) if number.is_f64() => value = text.trim().replace('.', ",").into(),
         Value::Array(all) => {
             for (one, text) in all.iter_mut().zip(serde_json::from_str::<Vec<&RawValue>>(text)?) {
-                *one = with_digits(one.take(), text.get())?;
+                *one = with_exact_decimals(one.take(), text.get())?;
             }
         }
         Value::Object(fields) => {
             for (name, text) in serde_json::from_str::<BTreeMap<String, &RawValue>>(text)? {
-                fields[&name] = with_digits(fields[&name].take(), text.get())?;
+                fields[&name] = with_exact_decimals(fields[&name].take(), text.get())?;
             }
         }
         _ => {}
@@ -171,7 +176,7 @@ fn is_number(value: &Value) -> bool {
 }
 
 /// Decodes a document. Windows programs add a byte order mark or write Latin-1, and an allergy must be readable anyway.
-fn decoded(document: &[u8]) -> String {
+fn decode_document(document: &[u8]) -> String {
     match std::str::from_utf8(document) {
         Ok(text) => text.trim_start_matches('\u{feff}').to_owned(),
         Err(_) => document.iter().copied().map(char::from).collect(),
@@ -193,11 +198,12 @@ impl SummaryBuilder<'_> {
     fn read_resource(&mut self, mut resource: Map<String, Value>, authored_ms: i64) {
         self.summary.source = serde_json::to_string_pretty(&resource).unwrap_or_default();
         if let Some(kind) = resource.get("resourceType").and_then(Value::as_str) {
-            self.summary.kind = words::kind(kind).to_owned();
+            self.summary.kind = words::kind_label(kind).to_owned();
         }
         self.read_states(&mut resource);
-        name_medicine(&mut resource);
-        if let Some((field, title)) = TITLES.into_iter().find_map(|field| Some((field, resource.remove(field)?))) {
+        resolve_medicine_name(&mut resource);
+        if let Some((field, title)) = TITLE_FIELDS.into_iter().find_map(|field| Some((field, resource.remove(field)?)))
+        {
             self.summary.title = self.describe(field, &title);
         }
         self.read_author(&mut resource);
@@ -205,7 +211,7 @@ impl SummaryBuilder<'_> {
             name.clone_into(&mut self.summary.author);
             resource.remove("assessor");
         }
-        if resource.get("date").is_some_and(|date| *date == civil(authored_ms, self.zone).date().to_string()) {
+        if resource.get("date").is_some_and(|date| *date == local_time(authored_ms, self.zone).date().to_string()) {
             resource.remove("date");
         }
         let narrative = resource.get("text").filter(|text| text["div"].is_string()).cloned();
@@ -214,30 +220,35 @@ impl SummaryBuilder<'_> {
             let time = if is_start_only { &value["start"] } else { &*value };
             instant_ms(time) != Some(authored_ms) && !(field == "text" && narrative.is_some())
         });
-        for (field, value) in in_order(&resource) {
+        for (field, value) in fields_in_display_order(&resource) {
             match (field, value) {
                 ("item", Value::Array(items)) => items.iter().for_each(|item| self.read_question(item)),
-                ("component", Value::Array(parts)) => parts.iter().for_each(|part| self.read_labelled(part, "code")),
+                ("component", Value::Array(parts)) => {
+                    parts.iter().for_each(|part| self.read_labelled_part(part, "code"))
+                }
                 _ => {
                     let described = self.describe(field, value);
-                    self.add(words::field(field).1, described);
+                    self.add_fact(words::field_rank_and_label(field).1, described);
                 }
             }
         }
         // A generated narrative only repeats the fields.
         let is_bare = self.summary.title.is_empty() && self.summary.facts.is_empty();
         if let Some(narrative) = narrative.filter(|narrative| is_bare || narrative["status"] != "generated") {
-            self.add("", without_tags(narrative["div"].as_str().unwrap_or_default()));
+            self.add_fact("", without_tags(narrative["div"].as_str().unwrap_or_default()));
         }
     }
 
     /// Extracts the author that another cluster recorded. The extension's date and unit are dropped, because the record has them.
     fn read_author(&mut self, resource: &mut Map<String, Value>) {
         let Some(Value::Array(extensions)) = resource.get_mut("extension") else { return };
-        let Some(at) = extensions.iter().position(|it| it["url"] == plantao_fhir_read::WRITTEN_URL) else { return };
+        let Some(at) = extensions.iter().position(|it| it["url"] == plantao_fhir_read::AUTHORSHIP_URL) else { return };
         let written = extensions.remove(at);
-        let by = written["extension"].as_array().into_iter().flatten().find(|part| part["url"] == "by");
-        by.and_then(|by| by["valueString"].as_str()).unwrap_or_default().clone_into(&mut self.summary.author);
+        let author_part = written["extension"].as_array().into_iter().flatten().find(|part| part["url"] == "by");
+        author_part
+            .and_then(|author_part| author_part["valueString"].as_str())
+            .unwrap_or_default()
+            .clone_into(&mut self.summary.author);
         if extensions.is_empty() {
             resource.remove("extension");
         }
@@ -278,19 +289,19 @@ impl SummaryBuilder<'_> {
         if item["answer"].is_null() && below.is_empty() && item.is_object() {
             item["answer"] = "sem resposta".into();
         }
-        self.read_labelled(&item, if item["text"].is_null() { "linkId" } else { "text" });
+        self.read_labelled_part(&item, if item["text"].is_null() { "linkId" } else { "text" });
         below.iter().for_each(|item| self.read_question(item));
     }
 
     /// Adds a part whose label is in its own field `label_field`.
-    fn read_labelled(&mut self, part: &Value, by: &str) {
+    fn read_labelled_part(&mut self, part: &Value, label_field: &str) {
         let mut rest = part.clone();
-        let label = rest.as_object_mut().and_then(|fields| fields.remove(by)).unwrap_or_default();
-        let (label, value) = (self.describe(by, &label), self.describe("", &rest));
-        if value.is_empty() { self.add("", label) } else { self.add(&label, value) }
+        let label = rest.as_object_mut().and_then(|fields| fields.remove(label_field)).unwrap_or_default();
+        let (label, value) = (self.describe(label_field, &label), self.describe("", &rest));
+        if value.is_empty() { self.add_fact("", label) } else { self.add_fact(&label, value) }
     }
 
-    fn add(&mut self, label: &str, value: String) {
+    fn add_fact(&mut self, label: &str, value: String) {
         if !value.is_empty() {
             self.summary.facts.push(Fact { label: label.to_owned(), value });
         }
@@ -303,23 +314,26 @@ impl SummaryBuilder<'_> {
             Value::Bool(is_so) => if *is_so { "sim" } else { "não" }.to_owned(),
             Value::Number(number) => number.to_string(),
             Value::String(text) => self.describe_text(field, text),
-            Value::Array(all) => joined(all.iter().map(|one| self.describe(field, one)), "; "),
+            Value::Array(all) => join_non_empty(all.iter().map(|one| self.describe(field, one)), "; "),
             Value::Object(fields) => {
                 let mut rest = fields.clone();
                 let mut parts = vec![self.take_data_type(field, &mut rest)];
-                for (field, value) in in_order(&rest) {
-                    let fact = Fact { label: words::field(field).1.to_lowercase(), value: self.describe(field, value) };
+                for (field, value) in fields_in_display_order(&rest) {
+                    let fact = Fact {
+                        label: words::field_rank_and_label(field).1.to_lowercase(),
+                        value: self.describe(field, value),
+                    };
                     if !fact.value.is_empty() {
                         parts.push(fact.label_prefix() + &fact.value);
                     }
                 }
-                joined(parts.into_iter(), " · ")
+                join_non_empty(parts.into_iter(), " · ")
             }
         }
     }
 
     fn describe_text(&self, field: &str, text: &str) -> String {
-        if let Some(described) = words::code(field, text).filter(|_| CODED_FIELDS.contains(&field)) {
+        if let Some(described) = words::code_label(field, text).filter(|_| CODED_FIELDS.contains(&field)) {
             return described.to_owned();
         }
         match (text.parse::<Timestamp>(), text.parse::<jiff::civil::Date>()) {
@@ -342,7 +356,7 @@ impl SummaryBuilder<'_> {
             fields.remove("coding");
             let text = take_text(fields, "text");
             let coded = codings.iter().map(|coding| self.describe(field, coding));
-            let coded = joined(coded.filter(|coded| coded.to_lowercase() != text.to_lowercase()), ", ");
+            let coded = join_non_empty(coded.filter(|coded| coded.to_lowercase() != text.to_lowercase()), ", ");
             return if text.is_empty() || coded.is_empty() { text + &coded } else { format!("{text} ({coded})") };
         }
         let decoded = |data: &str| BASE64.decode(data.replace(['\r', '\n'], "").as_bytes()).ok();
@@ -350,18 +364,18 @@ impl SummaryBuilder<'_> {
             let [title, ..] = ["title", "data", "contentType", "hash"].map(|name| take_text(fields, name));
             fields.remove("size");
             let text = self.text_or_file(if title.is_empty() { "Anexo" } else { &title }, bytes);
-            return if text.is_empty() { text } else { joined([title, text].into_iter(), ": ") };
+            return if text.is_empty() { text } else { join_non_empty([title, text].into_iter(), ": ") };
         }
         if field.ends_with("xtension") {
             return take_text(fields, "url").rsplit('/').next().unwrap_or_default().to_owned();
         }
         let is_diagnosis = fields.get("system").and_then(Value::as_str).is_some_and(|system| system.contains("icd"));
         let [code, display, _] = ["code", "display", "version"].map(|name| take_text(fields, name));
-        match words::code(field, &code) {
+        match words::code_label(field, &code) {
             Some(described) if display.is_empty() || !field.starts_with("value") && field != "code" => {
                 described.to_owned()
             }
-            _ if display.is_empty() || is_diagnosis => joined([code, display].into_iter(), " "),
+            _ if display.is_empty() || is_diagnosis => join_non_empty([code, display].into_iter(), " "),
             _ => display,
         }
     }
@@ -377,7 +391,7 @@ impl SummaryBuilder<'_> {
 }
 
 /// Names a medicine reference after the contained medicine, or else after any value that identifies it.
-fn name_medicine(resource: &mut Map<String, Value>) {
+fn resolve_medicine_name(resource: &mut Map<String, Value>) {
     let Some(asked) =
         resource.get("medicationReference").filter(|it| it.is_object() && it["display"].is_null()).cloned()
     else {
@@ -394,10 +408,10 @@ fn name_medicine(resource: &mut Map<String, Value>) {
     resource.extend(name.or(elsewhere).map(|name| ("medicationReference".to_owned(), name)));
 }
 
-fn in_order(fields: &Map<String, Value>) -> Vec<(&str, &Value)> {
+fn fields_in_display_order(fields: &Map<String, Value>) -> Vec<(&str, &Value)> {
     let mut shown: Vec<_> = fields.iter().map(|(field, value)| (field.as_str(), value)).collect();
-    shown.retain(|(field, _)| !TECHNICAL.contains(field));
-    shown.sort_by_key(|(field, _)| words::field(field).0);
+    shown.retain(|(field, _)| !TECHNICAL_FIELDS.contains(field));
+    shown.sort_by_key(|(field, _)| words::field_rank_and_label(field).0);
     shown
 }
 
@@ -418,6 +432,6 @@ fn instant_ms(value: &Value) -> Option<i64> {
 /// Returns the text of a narrative without its tags. The caller escapes it like any other text.
 fn without_tags(xhtml: &str) -> String {
     let pieces = xhtml.split('<').map(|piece| piece.split_once('>').map_or(piece, |(_, text)| text));
-    let text = joined(pieces.map(|piece| piece.trim().to_owned()), " ");
+    let text = join_non_empty(pieces.map(|piece| piece.trim().to_owned()), " ");
     html_escape::decode_html_entities(&text).into_owned()
 }

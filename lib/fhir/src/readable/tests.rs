@@ -20,7 +20,7 @@ fn summary_text(resource: &Value) -> String {
     let RecordSummary { kind, title, states, facts, files, .. } = summary(resource.to_string().as_bytes());
     let facts = facts.iter().map(|fact| fact.label_prefix() + &fact.value);
     let parts = [kind, title].into_iter().chain(states).chain(facts).chain(files.into_iter().map(|file| file.title));
-    super::joined(parts, " | ")
+    super::join_non_empty(parts, " | ")
 }
 
 #[test]
@@ -95,19 +95,19 @@ impl RandomResources {
     const FIELDS: &str = "code text coding value item answer component note status type title data period start \
         valueString valueQuantity extension reaction effectivePeriod end doNotPerform Éstranho";
 
-    fn below(&mut self, bound: usize) -> usize {
+    fn random_below(&mut self, bound: usize) -> usize {
         self.state = self.state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.state >> 33) as usize % bound
     }
 
     fn value(&mut self, depth: usize) -> Value {
-        match self.below(if depth == 0 { 3 } else { 7 }) {
-            0 => json!(self.below(100)),
+        match self.random_below(if depth == 0 { 3 } else { 7 }) {
+            0 => json!(self.random_below(100)),
             1 | 2 => {
                 self.texts += 1;
                 format!("«{}»", self.texts).into()
             }
-            3 | 4 => (0..self.below(3)).map(|_| self.value(depth - 1)).collect(),
+            3 | 4 => (0..self.random_below(3)).map(|_| self.value(depth - 1)).collect(),
             _ => self.object(depth - 1),
         }
     }
@@ -115,13 +115,15 @@ impl RandomResources {
     fn object(&mut self, depth: usize) -> Value {
         let fields: Vec<&str> = Self::FIELDS.split_whitespace().collect();
         Value::Object(
-            (0..self.below(5)).map(|_| (fields[self.below(fields.len())].to_owned(), self.value(depth))).collect(),
+            (0..self.random_below(5))
+                .map(|_| (fields[self.random_below(fields.len())].to_owned(), self.value(depth)))
+                .collect(),
         )
     }
 }
 
 #[test]
-fn no_text_of_any_resource_is_lost_and_no_bytes_cause_a_panic() {
+fn summary_of_a_random_resource_keeps_every_text_and_never_panics() {
     for seed in 0..3_000 {
         let mut draw = RandomResources { state: seed, texts: 0 };
         let resource = draw.object(4);
@@ -130,8 +132,8 @@ fn no_text_of_any_resource_is_lost_and_no_bytes_cause_a_panic() {
             assert!(summary_text.contains(&text), "seed {seed}: {text} of {source} is not in {summary_text}");
         }
         let mut bytes = source.into_bytes();
-        let at = draw.below(bytes.len());
-        bytes[at] ^= 1 << draw.below(8);
+        let at = draw.random_below(bytes.len());
+        bytes[at] ^= 1 << draw.random_below(8);
         summary(&bytes);
     }
 }

@@ -19,20 +19,20 @@ static WORDS: LazyLock<HashMap<&str, Section>> = LazyLock::new(|| {
     words
 });
 
-fn find(section: &str, key: &str) -> Option<(usize, &'static str)> {
+fn find_word(section: &str, key: &str) -> Option<(usize, &'static str)> {
     WORDS.get(section)?.get(key).copied()
 }
 
-pub(super) fn kind(key: &str) -> &str {
-    find("kinds", key).map_or(key, |(_, told)| told)
+pub(super) fn kind_label(key: &str) -> &str {
+    find_word("kinds", key).map_or(key, |(_, told)| told)
 }
 
-pub(super) fn code(field: &str, key: &str) -> Option<&'static str> {
-    find(if field == "interpretation" { "interpretations" } else { "codes" }, key).map(|(_, told)| told)
+pub(super) fn code_label(field: &str, key: &str) -> Option<&'static str> {
+    find_word(if field == "interpretation" { "interpretations" } else { "codes" }, key).map(|(_, told)| told)
 }
 
 /// Returns a field's sort position in a summary, and its label. Unknown fields come last, under their own name.
-pub(super) fn field(key: &str) -> (usize, &str) {
-    let without_type = || key.rmatch_indices(char::is_uppercase).find_map(|(at, _)| find("fields", &key[..at]));
-    find("fields", key).or_else(without_type).unwrap_or((usize::MAX, key))
+pub(super) fn field_rank_and_label(key: &str) -> (usize, &str) {
+    let without_type = || key.rmatch_indices(char::is_uppercase).find_map(|(at, _)| find_word("fields", &key[..at]));
+    find_word("fields", key).or_else(without_type).unwrap_or((usize::MAX, key))
 }

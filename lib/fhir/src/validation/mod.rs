@@ -5,8 +5,8 @@
 mod shapes;
 
 use plantao_fhir_read::json::{Json, Object};
-use plantao_fhir_read::resource::{end_of, is_fhir_id, start_of};
-use plantao_fhir_read::split::compact;
+use plantao_fhir_read::resource::{exclusive_end, is_fhir_id, period_start};
+use plantao_fhir_read::split::compact_json;
 use plantao_import_items::item::Moment;
 use plantao_text::Phrase;
 use shapes::Member;
@@ -57,12 +57,15 @@ impl ValidResource {
         };
         let kind = fields.text("resourceType").into_owned();
         check_object(&fields, members).map_err(|fault| fault.prefix_path(&kind))?;
-        Ok(Self { kind, json: String::from_utf8(compact(text.as_bytes())).or_else(|_| malformed("is not UTF-8"))? })
+        Ok(Self {
+            kind,
+            json: String::from_utf8(compact_json(text.as_bytes())).or_else(|_| malformed("is not UTF-8"))?,
+        })
     }
 }
 
 fn members_of_resource(fields: &Object<'_>) -> Option<&'static [Member]> {
-    shapes::members(&fields.text("resourceType")).filter(|members| shapes::is_resource(members))
+    shapes::members_of_type(&fields.text("resourceType")).filter(|members| shapes::is_resource(members))
 }
 
 /// Limits the nesting depth and the number of values, which bounds the time and memory of all later steps.
@@ -113,7 +116,7 @@ fn check_member(value: Json<'_>, member: &Member, type_name: &str) -> Result<(),
     if !member.is_list {
         return check_value(value, member, type_name);
     }
-    let items = value.items();
+    let items = value.array_items();
     if !value.raw().starts_with('[') || items.is_empty() {
         return malformed("must be a list with at least one item");
     }
@@ -133,7 +136,8 @@ fn check_value(value: Json<'_>, member: &Member, type_name: &str) -> Result<(), 
         return if is_primitive(value, type_name) { Ok(()) } else { malformed(format!("is no valid {type_name}")) };
     }
     let fields = Object::parse(value.raw()).or_else(|_| malformed(format!("must be an object of type {type_name}")))?;
-    let members = if member.name == "contained" { members_of_resource(&fields) } else { shapes::members(type_name) };
+    let members =
+        if member.name == "contained" { members_of_resource(&fields) } else { shapes::members_of_type(type_name) };
     members.map_or(Ok(()), |members| check_object(&fields, members))
 }
 
@@ -160,20 +164,20 @@ fn is_primitive(value: Json<'_>, type_name: &str) -> bool {
 }
 
 /// In a pattern, 0 stands for any digit.
-fn has_form(text: &str, pattern: &str) -> bool {
+fn matches_digit_pattern(text: &str, pattern: &str) -> bool {
     text.bytes().map(|byte| if byte.is_ascii_digit() { b'0' } else { byte }).eq(pattern.bytes())
 }
 
 fn is_date(text: &str) -> bool {
     let completions = [("0000", "-01-01"), ("0000-00", "-01"), ("0000-00-00", "")];
-    completions
-        .iter()
-        .any(|(form, rest)| has_form(text, form) && format!("{text}{rest}").parse::<jiff::civil::Date>().is_ok())
+    completions.iter().any(|(form, rest)| {
+        matches_digit_pattern(text, form) && format!("{text}{rest}").parse::<jiff::civil::Date>().is_ok()
+    })
 }
 
 fn is_time(text: &str) -> bool {
     let (clock, fraction) = text.split_once('.').unwrap_or((text, ""));
-    has_form(clock, "00:00:00")
+    matches_digit_pattern(clock, "00:00:00")
         && fraction.bytes().all(|byte| byte.is_ascii_digit())
         && text.parse::<jiff::civil::Time>().is_ok()
 }
@@ -184,15 +188,15 @@ fn is_instant(text: &str) -> bool {
     day.len() == 10
         && is_date(day)
         && is_time(time)
-        && ["Z", "+00:00", "-00:00"].iter().any(|form| has_form(offset, form))
+        && ["Z", "+00:00", "-00:00"].iter().any(|form| matches_digit_pattern(offset, form))
 }
 
 /// Returns the half-open interval that a date in a search covers. A time without an offset is in the clinic's zone.
 #[must_use]
 pub fn search_interval(text: &str) -> Option<(Moment, Moment)> {
-    let start = start_of(text)?;
+    let start = period_start(text)?;
     if is_date(text) {
-        return Some((start, end_of(text)?));
+        return Some((start, exclusive_end(text)?));
     }
     let precision = jiff::SignedDuration::from_millis(if text.contains('.') { 1 } else { 1_000 });
     (is_instant(text) || is_instant(&format!("{text}Z")))
@@ -203,7 +207,7 @@ pub fn search_interval(text: &str) -> Option<(Moment, Moment)> {
 mod tests {
     use super::*;
 
-    fn refused(members: &str) -> Option<String> {
+    fn validation_error(members: &str) -> Option<String> {
         ValidResource::new(format!(r#"{{"resourceType":"Patient",{members}}}"#).as_bytes())
             .err()
             .map(|fault| fault.path)
@@ -225,18 +229,20 @@ mod tests {
             (r#""link":[{"type":"refer"}]"#, "Patient.link[0].other"),
             (r#""modifierExtension":[{"url":"urn:x"}]"#, "Patient.modifierExtension"),
         ] {
-            assert_eq!(refused(members).as_deref(), Some(path), "{members}");
+            assert_eq!(validation_error(members).as_deref(), Some(path), "{members}");
         }
         assert_eq!(
-            refused(r#""_birthDate":{"extension":[{"url":"urn:x","valueDateTime":"1980-01-02T10:00:00.5-03:00"}]}"#),
+            validation_error(
+                r#""_birthDate":{"extension":[{"url":"urn:x","valueDateTime":"1980-01-02T10:00:00.5-03:00"}]}"#
+            ),
             None
         );
     }
 
     #[test]
-    fn brackets_count_only_outside_strings() {
+    fn depth_limit_ignores_brackets_inside_strings() {
         let deep = format!("{}{}", "[".repeat(40), "]".repeat(40));
-        assert_eq!(refused(&format!(r#""name":{deep}"#)).as_deref(), Some(""));
-        assert_eq!(refused(&format!(r#""name":[{{"text":"\"{deep}"}}]"#)), None);
+        assert_eq!(validation_error(&format!(r#""name":{deep}"#)).as_deref(), Some(""));
+        assert_eq!(validation_error(&format!(r#""name":[{{"text":"\"{deep}"}}]"#)), None);
     }
 }

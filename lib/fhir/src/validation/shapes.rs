@@ -32,20 +32,20 @@ pub(super) struct Member {
 }
 
 impl Member {
-    fn new(marked: &'static str, types: &'static str) -> Self {
-        let name = marked.trim_end_matches(['!', '*', '+']);
-        Self { name, is_required: marked.ends_with(['!', '+']), is_list: marked.ends_with(['*', '+']), types }
+    fn new(marked_name: &'static str, types: &'static str) -> Self {
+        let name = marked_name.trim_end_matches(['!', '*', '+']);
+        Self { name, is_required: marked_name.ends_with(['!', '+']), is_list: marked_name.ends_with(['*', '+']), types }
     }
 
     /// Returns this member's type for the JSON name `json_name`, such as `string` for `valueString`.
-    pub(super) fn type_for_name(&self, written: &str) -> Option<&'static str> {
-        let Some(stem) = self.name.strip_suffix("[x]") else { return (self.name == written).then_some(self.types) };
-        let chosen = written.strip_prefix(stem).filter(|rest| rest.starts_with(char::is_uppercase))?;
+    pub(super) fn type_for_name(&self, json_name: &str) -> Option<&'static str> {
+        let Some(stem) = self.name.strip_suffix("[x]") else { return (self.name == json_name).then_some(self.types) };
+        let chosen = json_name.strip_prefix(stem).filter(|rest| rest.starts_with(char::is_uppercase))?;
         self.types.split('|').find(|name| name.eq_ignore_ascii_case(chosen) && name[1..] == chosen[1..])
     }
 }
 
-pub(super) fn members(type_name: &str) -> Option<&'static [Member]> {
+pub(super) fn members_of_type(type_name: &str) -> Option<&'static [Member]> {
     SHAPES.get(type_name).map(Vec::as_slice)
 }
 

@@ -228,7 +228,7 @@ pub enum Fault {
 
 impl Fault {
     /// Whether the fault concerns the patient's identity rather than the line's content.
-    pub const fn is_held_back(&self) -> bool {
+    pub const fn is_about_identity(&self) -> bool {
         matches!(
             self,
             Self::OfHeldPatient
@@ -240,7 +240,7 @@ impl Fault {
     }
 
     /// Whether the row may be correct, but is held until the user says what it means.
-    pub const fn is_question(&self) -> bool {
+    pub const fn needs_user_answer(&self) -> bool {
         matches!(
             self,
             Self::PossibleAllergy

@@ -38,7 +38,7 @@ impl Phase {
     ];
 
     /// Returns the phase's file name in the *standard layout*, which `plantaod extract` writes.
-    pub const fn file(self) -> &'static str {
+    pub const fn standard_file_name(self) -> &'static str {
         match self {
             Self::Organizations => "organizations.ndjson",
             Self::Practitioners => "practitioners.ndjson",
@@ -64,7 +64,7 @@ pub struct ExportPosition {
 #[derive(Clone, PartialEq, Debug)]
 pub struct ExportEntry {
     /// The entry's position in the export.
-    pub place: ExportPosition,
+    pub position: ExportPosition,
     /// The item, or why the entry cannot be imported.
     pub item: Result<Item, Problem>,
     /// Values that were left out of the item. They stay in its document.
@@ -76,8 +76,8 @@ pub struct ExportEntry {
 }
 
 impl ExportEntry {
-    pub const fn new(place: ExportPosition, item: Result<Item, Problem>) -> Self {
-        Self { place, item, set_aside: Vec::new(), doubt: None, affected_patients: Vec::new() }
+    pub const fn new(position: ExportPosition, item: Result<Item, Problem>) -> Self {
+        Self { position, item, set_aside: Vec::new(), doubt: None, affected_patients: Vec::new() }
     }
 }
 
@@ -247,7 +247,7 @@ pub struct Record {
 
 impl Record {
     /// Returns the document that identifies a record without an id.
-    pub fn identity(&self) -> &Bytes {
+    pub fn identifying_document(&self) -> &Bytes {
         self.legacy_document.as_ref().unwrap_or(&self.document)
     }
 }

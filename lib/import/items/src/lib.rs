@@ -15,4 +15,4 @@ pub const DOCUMENT_BYTES_MAX: usize = 48 << 10;
 pub const APPOINTMENT_DOCUMENT_BYTES_MAX: usize = 16 << 10;
 
 /// Takes the entries of a part, each with the phase in which it is imported.
-pub type Sink<'a> = &'a mut dyn FnMut(Phase, ExportEntry) -> std::ops::ControlFlow<()>;
+pub type EntrySink<'a> = &'a mut dyn FnMut(Phase, ExportEntry) -> std::ops::ControlFlow<()>;

@@ -22,7 +22,7 @@ impl ExtraColumns {
         self.0.insert(at, pair);
     }
 
-    pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn labelled_lines(&self) -> impl Iterator<Item = String> {
         self.0.iter().map(|(label, value)| format!("{label}: {value}"))
     }
 
@@ -39,12 +39,12 @@ impl ExtraColumns {
     }
 
     /// Formats the values as a record's notes, which the web app shows.
-    pub(crate) fn notes(&self) -> Value {
-        self.lines().map(|line| json!({ "text": line })).collect()
+    pub(crate) fn to_fhir_notes(&self) -> Value {
+        self.labelled_lines().map(|line| json!({ "text": line })).collect()
     }
 }
 
-pub(crate) fn to_bytes(mut resource: Value) -> Bytes {
+pub(crate) fn serialize_without_empty(mut resource: Value) -> Bytes {
     drop_empty(&mut resource);
     resource.sort_all_objects();
     serde_json::to_vec(&resource).unwrap_or_default().into()
@@ -70,22 +70,22 @@ fn drop_empty(value: &mut Value) -> bool {
 /// Serialises a resource with the kept values. If they make it too large, they are returned as the text of an attachment instead.
 pub(crate) fn with_extra_columns(
     resource: Value,
-    kept: &ExtraColumns,
+    extras: &ExtraColumns,
     bytes_max: usize,
 ) -> Result<(Bytes, Option<String>), Problem> {
-    let bare = to_bytes(resource);
-    let whole = kept.append_to(&bare);
+    let bare = serialize_without_empty(resource);
+    let whole = extras.append_to(&bare);
     if whole.len() <= bytes_max {
         return Ok((whole, None));
     }
     if bare.len() > bytes_max {
         return Err(Fault::DocumentTooLarge { bytes: bare.len(), max: bytes_max }.into());
     }
-    Ok((bare, Some(kept.lines().collect::<Vec<_>>().join("\n"))))
+    Ok((bare, Some(extras.labelled_lines().collect::<Vec<_>>().join("\n"))))
 }
 
 /// Builds an attachment with only an owner and a location.
-pub(crate) fn attachment(owner: AttachmentOwner, location: AttachmentLocation) -> Attachment {
+pub(crate) fn bare_attachment(owner: AttachmentOwner, location: AttachmentLocation) -> Attachment {
     Attachment {
         id: String::new(),
         owner,
@@ -103,7 +103,7 @@ pub(crate) fn attachment(owner: AttachmentOwner, location: AttachmentLocation) -
 }
 
 /// Builds a reference to the patient from the best identifier only, so that a corrected name leaves a record unchanged.
-pub(crate) fn subject(who: &PatientRef) -> Value {
+pub(crate) fn patient_reference(who: &PatientRef) -> Value {
     if !who.id.is_empty() {
         json!({ "identifier": { "value": who.id } })
     } else if !who.cpf.is_empty() {
@@ -114,7 +114,7 @@ pub(crate) fn subject(who: &PatientRef) -> Value {
 }
 
 /// A reference to a professional, a room or a unit.
-pub(crate) fn reference(mention: Option<&DirectoryRef>) -> Value {
+pub(crate) fn directory_reference(mention: Option<&DirectoryRef>) -> Value {
     match mention {
         Some(DirectoryRef::Named { code, name }) if name.is_empty() => json!({ "display": format!("código {code}") }),
         Some(DirectoryRef::Named { code, name }) => json!({ "display": name, "identifier": { "value": code } }),
@@ -123,7 +123,7 @@ pub(crate) fn reference(mention: Option<&DirectoryRef>) -> Value {
 }
 
 /// Formats a FHIR `dateTime`. FHIR allows a time only with a UTC offset, which a table rarely gives.
-pub(crate) fn date_time(moment: Moment) -> String {
+pub(crate) fn fhir_date_time(moment: Moment) -> String {
     match moment {
         Moment::Local(clock) => clock.date().to_string(),
         Moment::Instant(_) => moment_text(moment),
@@ -132,26 +132,26 @@ pub(crate) fn date_time(moment: Moment) -> String {
 
 pub(crate) fn moment_text(moment: Moment) -> String {
     match moment {
-        Moment::Local(clock) => values::local_text(clock),
+        Moment::Local(clock) => values::format_local_time(clock),
         Moment::Instant(ms) => Timestamp::from_millisecond(ms).map(|instant| instant.to_string()).unwrap_or_default(),
     }
 }
 
 /// Builds an `AllergyIntolerance`.
-pub(crate) fn allergy(
+pub(crate) fn allergy_document(
     who: &PatientRef,
     text: &str,
     authored: Option<Moment>,
     author: Option<&DirectoryRef>,
-    kept: &ExtraColumns,
+    extras: &ExtraColumns,
 ) -> Bytes {
-    to_bytes(json!({
+    serialize_without_empty(json!({
         "resourceType": "AllergyIntolerance",
         "clinicalStatus": { "coding": [{ "system": ALLERGY_STATES, "code": "active" }] },
-        "patient": subject(who),
+        "patient": patient_reference(who),
         "code": { "text": if values::parse_flag(text) == Some(true) { "Alergia não especificada" } else { text } },
-        "recordedDate": authored.map(date_time),
-        "recorder": reference(author),
-        "note": kept.notes(),
+        "recordedDate": authored.map(fhir_date_time),
+        "recorder": directory_reference(author),
+        "note": extras.to_fhir_notes(),
     }))
 }

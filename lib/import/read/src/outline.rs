@@ -13,11 +13,11 @@ pub struct PartOutline {
     /// The format detected from the part's content.
     pub format: Format,
     /// Whether the part is read.
-    pub verdict: ReadStatus,
+    pub status: ReadStatus,
     /// The number of entries in each [`Phase`].
     pub entries: [u32; Phase::ALL.len()],
     /// The number of skipped FHIR resources that concern no patient, such as a `Provenance`. They do not count as entries.
-    pub passed_over: u32,
+    pub skipped_resources: u32,
     /// The column layout if the part is a table, even if the table is not read.
     pub table: Option<Box<TableLayout>>,
 }
@@ -57,7 +57,7 @@ pub struct TableLayout {
     pub header_line: u32,
     /// The line of the last row, if no line end follows it. Some programs omit that line end, but so does a truncated export.
     #[serde(skip)]
-    pub open_line: Option<u32>,
+    pub unterminated_line: Option<u32>,
     /// The columns, from left to right.
     pub columns: Vec<Column>,
     /// The questions about the table that the user must answer.

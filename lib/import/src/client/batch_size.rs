@@ -54,8 +54,8 @@ impl BatchSizer {
     }
 
     /// Adjusts the batch size to a response. `other_batches` counts the other batches in flight, which may hold earlier indexes.
-    pub(super) fn adjust(&mut self, batch: &BatchResult, others: usize, now: Instant) {
-        if batch.index > self.index + 1 + others as u64 {
+    pub(super) fn adjust(&mut self, batch: &BatchResult, other_batches: usize, now: Instant) {
+        if batch.index > self.index + 1 + other_batches as u64 {
             self.gaps.push_back(now);
             self.gaps.drain(..self.gaps.len().saturating_sub(BUSY_GAPS));
         }
@@ -83,7 +83,7 @@ mod tests {
     const WRITE_BYTES: usize = 900;
 
     /// Returns the slowest recent call on a link with this round trip and speed. Others write `foreign` entries between batches.
-    fn steady_state(round_trip_ms: u64, bytes_per_ms: u64, foreign: u64) -> (Duration, BatchSizer, Instant) {
+    fn simulate_steady_state(round_trip_ms: u64, bytes_per_ms: u64, foreign: u64) -> (Duration, BatchSizer, Instant) {
         let (mut pace, mut now, mut times) = (BatchSizer::new(), Instant::now(), Vec::new());
         for call in 1..200 {
             let bytes = (pace.bytes_max() / WRITE_BYTES).max(1) * WRITE_BYTES;
@@ -97,25 +97,25 @@ mod tests {
 
     #[test]
     fn batches_reach_full_size_in_a_fast_and_idle_cluster() {
-        let (_, pace, now) = steady_state(2, 4_000, 0);
+        let (_, pace, now) = simulate_steady_state(2, 4_000, 0);
         assert_eq!((pace.bytes_max(), pace.calls_max(now)), (BATCH_BYTES_MAX, 2));
     }
 
     #[test]
     fn a_batch_on_a_slow_link_takes_two_or_three_round_trips() {
-        let (longest, ..) = steady_state(80, 400, 0);
+        let (longest, ..) = simulate_steady_state(80, 400, 0);
         assert!((160..240).contains(&longest.as_millis()), "{longest:?}");
     }
 
     #[test]
     fn late_answers_shrink_a_batch_only_to_its_floor_while_nobody_else_writes() {
-        let (_, pace, _) = steady_state(2, 10, 0);
+        let (_, pace, _) = simulate_steady_state(2, 10, 0);
         assert_eq!(pace.bytes_max(), QUIET_BYTES_MIN);
     }
 
     #[test]
     fn an_import_backs_off_while_others_write() {
-        let (longest, pace, now) = steady_state(2, 4_000, 1);
+        let (longest, pace, now) = simulate_steady_state(2, 4_000, 1);
         assert!(longest <= Duration::from_millis(6), "{longest:?}");
         assert_eq!([pace.calls_max(now), pace.calls_max(now + BUSY_FOR)], [1, 2]);
     }

@@ -4,7 +4,7 @@ use super::batch_size::{BatchResult, BatchSizer};
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use plantao_client::connect::Cluster;
 use plantao_client::error::Error;
-use plantao_client::services::Written;
+use plantao_client::services::WriteConfirmation;
 use plantao_proto::limits::{BATCH_WRITE_OVERHEAD_BYTES, BATCH_WRITES_MAX};
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::{BatchMode, BatchWrite, GetConditionRequest, WriteBatchRequest};
@@ -19,7 +19,7 @@ const LAG_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 const LAG_CHECK_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// `None` means that the write must be retried alone, because the node's refusal may be due to another write.
-pub(crate) type BatchReply = Option<Result<Written, Error>>;
+pub(crate) type BatchReply = Option<Result<WriteConfirmation, Error>>;
 type QueuedWrite = (Write, oneshot::Sender<BatchReply>);
 
 /// The handle of the task that sends the batches. The task ends when the handle is dropped.
@@ -31,8 +31,8 @@ impl WriteBatcher {
         let (voters, is_paused) = watch::channel(false);
         tokio::spawn(async move {
             tokio::select! {
-                () = run(&cluster, waiting, &is_paused) => {}
-                () = pause_while_voters_lag(cluster.spread(0), voters) => {}
+                () = run_batcher(&cluster, waiting, &is_paused) => {}
+                () = pause_while_voters_lag(cluster.for_nth_caller(0), voters) => {}
             }
         });
         Self(queue)
@@ -54,7 +54,7 @@ async fn pause_while_voters_lag(cluster: Cluster, is_paused: watch::Sender<bool>
     }
 }
 
-async fn run(cluster: &Cluster, mut queue: mpsc::Receiver<QueuedWrite>, is_paused: &watch::Receiver<bool>) {
+async fn run_batcher(cluster: &Cluster, mut queue: mpsc::Receiver<QueuedWrite>, is_paused: &watch::Receiver<bool>) {
     let (mut waiting, mut calls, mut pace) = (VecDeque::new(), FuturesUnordered::new(), BatchSizer::new());
     loop {
         let mut arrived = Vec::new();
@@ -69,7 +69,7 @@ async fn run(cluster: &Cluster, mut queue: mpsc::Receiver<QueuedWrite>, is_pause
                 Ok(Some(batch)) => pace.adjust(&batch, calls.len(), Instant::now()),
                 // The cluster has not responded for a write's whole lifetime. The queued writes would only wait as long again.
                 Err(Error::Unavailable(last) | Error::Unknown { last, .. }) => {
-                    answer_all(waiting.drain(..).map(|(_, reply)| reply), &Some(Err(Error::Unavailable(last))));
+                    reply_to_all(waiting.drain(..).map(|(_, reply)| reply), &Some(Err(Error::Unavailable(last))));
                 }
                 Ok(None) | Err(_) => {}
             },
@@ -81,7 +81,7 @@ async fn run(cluster: &Cluster, mut queue: mpsc::Receiver<QueuedWrite>, is_pause
             let mut is_paused = is_paused.clone();
             calls.push(async move {
                 drop(is_paused.wait_for(|is_paused| !is_paused).await.map(drop));
-                send(cluster, batch, bytes).await
+                send_batch(cluster, batch, bytes).await
             });
         }
     }
@@ -97,7 +97,7 @@ fn count_fitting(sizes: impl Iterator<Item = usize>, bytes_max: usize) -> (usize
 }
 
 /// Sends a batch. Returns `None` if the cluster stored none of its writes.
-async fn send(cluster: &Cluster, batch: Vec<QueuedWrite>, bytes: usize) -> Result<Option<BatchResult>, Error> {
+async fn send_batch(cluster: &Cluster, batch: Vec<QueuedWrite>, bytes: usize) -> Result<Option<BatchResult>, Error> {
     let (writes, replies): (Vec<_>, Vec<_>) =
         batch.into_iter().map(|(write, reply)| (BatchWrite { write: Some(write) }, reply)).unzip();
     let began = Instant::now();
@@ -111,17 +111,17 @@ async fn send(cluster: &Cluster, batch: Vec<QueuedWrite>, bytes: usize) -> Resul
             Ok(index.map(|index| BatchResult { bytes, latency: began.elapsed(), index }))
         }
         Err(Error::Invalid(_)) => {
-            answer_all(replies, &None);
+            reply_to_all(replies, &None);
             Ok(None)
         }
         Err(error) => {
-            answer_all(replies, &Some(Err(error.clone())));
+            reply_to_all(replies, &Some(Err(error.clone())));
             Err(error)
         }
     }
 }
 
 /// Sends `answer` to every waiter. Waiters that have gone are ignored.
-fn answer_all(replies: impl IntoIterator<Item = oneshot::Sender<BatchReply>>, answer: &BatchReply) {
+fn reply_to_all(replies: impl IntoIterator<Item = oneshot::Sender<BatchReply>>, answer: &BatchReply) {
     replies.into_iter().for_each(|reply| drop(reply.send(answer.clone())));
 }

@@ -13,7 +13,7 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use plantao_client::connect::Cluster;
 use plantao_client::error::Error;
-use plantao_client::services::Written;
+use plantao_client::services::WriteConfirmation;
 use plantao_import_read::Fault;
 use plantao_net::id::Id;
 use plantao_proto::imports::COMPARED_MAX;
@@ -36,7 +36,7 @@ pub(super) struct CallerRights {
 }
 
 /// Why the import gave up on the cluster: the message in English, and its error code.
-pub(super) type Unreachable = (String, Option<u32>);
+pub(super) type UnreachableReason = (String, Option<u32>);
 
 pub(super) struct ImportClient {
     pub(super) options: ImportOptions,
@@ -58,7 +58,7 @@ pub(super) struct ImportClient {
     announced: OnceCell<()>,
     unanswered: AtomicUsize,
     /// Once this is set, no further call is made.
-    unreachable: OnceLock<Unreachable>,
+    unreachable_reason: OnceLock<UnreachableReason>,
 }
 
 impl ImportClient {
@@ -75,8 +75,8 @@ impl ImportClient {
             may_register_places: answer.may_register_places,
             own_unit: Id::from_wire(&answer.own_unit_id).ok(),
         };
-        let id = Id::in_order(SystemTime::now()).map_err(Error::Randomness)?;
-        let writer = cluster.importing(id);
+        let id = Id::new_time_ordered(SystemTime::now()).map_err(Error::Randomness)?;
+        let writer = cluster.for_import(id);
         Ok(Self {
             options,
             batcher: WriteBatcher::start(writer.clone()),
@@ -91,36 +91,36 @@ impl ImportClient {
             exported_ms,
             announced: OnceCell::new(),
             unanswered: AtomicUsize::new(0),
-            unreachable: OnceLock::new(),
+            unreachable_reason: OnceLock::new(),
         })
     }
 
     /// Returns why the import has to end, if the cluster has stopped responding.
-    pub(super) fn unreachable(&self) -> Option<&Unreachable> {
-        self.unreachable.get()
+    pub(super) fn unreachable_reason(&self) -> Option<&UnreachableReason> {
+        self.unreachable_reason.get()
     }
 
     /// Makes a call, unless the cluster has been given up as unreachable.
     pub(super) async fn call_cluster<T>(&self, call: BoxFuture<'_, Result<T, Error>>) -> Result<T, ItemError> {
         let _turn = self.calls.acquire().await;
-        if self.unreachable().is_some() {
+        if self.unreachable_reason().is_some() {
             return Err(ItemError::NotTried);
         }
         let answer = call.await;
-        self.note_response(answer.as_ref().err());
+        self.track_unanswered_calls(answer.as_ref().err());
         Ok(answer?)
     }
 
     /// Counts consecutive unanswered calls, and gives up on the cluster at the limit or when the session has ended.
-    pub(super) fn note_response(&self, error: Option<&Error>) {
+    pub(super) fn track_unanswered_calls(&self, error: Option<&Error>) {
         if let Some(error) = error.filter(|error| error.code() == Some(code::NO_SESSION)) {
-            self.unreachable.get_or_init(|| (error.to_string(), error.code()));
+            self.unreachable_reason.get_or_init(|| (error.to_string(), error.code()));
         }
         let Some(error @ (Error::Unavailable(_) | Error::Unknown { .. })) = error else {
             return self.unanswered.store(0, Ordering::Relaxed);
         };
         if self.unanswered.fetch_add(1, Ordering::Relaxed) + 1 >= UNANSWERED_MAX {
-            self.unreachable.get_or_init(|| {
+            self.unreachable_reason.get_or_init(|| {
                 (text!("client-requests-in-row-had", unanswered_max = UNANSWERED_MAX, error).to_string(), error.code())
             });
         }
@@ -131,10 +131,10 @@ impl ImportClient {
         if self.options.is_dry_run {
             return Ok(None);
         }
-        if self.unreachable().is_some() {
+        if self.unreachable_reason().is_some() {
             return Err(ItemError::NotTried);
         }
-        let announce = || async { self.call_cluster(self.note(self.import_record())).await.map(drop) };
+        let announce = || async { self.call_cluster(self.write_import_record(self.import_record())).await.map(drop) };
         self.announced.get_or_try_init(announce).await?;
         Ok(Some(&self.writer))
     }
@@ -142,8 +142,8 @@ impl ImportClient {
     /// Makes a write. Returns `None` in a dry run.
     pub(super) async fn write<'a>(
         &'a self,
-        call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<Written, Error>> + Send,
-    ) -> Result<Option<Written>, ItemError> {
+        call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<WriteConfirmation, Error>> + Send,
+    ) -> Result<Option<WriteConfirmation>, ItemError> {
         match self.writer().await? {
             Some(writer) => self.call_cluster(call(writer)).await.map(Some),
             None => Ok(None),
@@ -151,26 +151,26 @@ impl ImportClient {
     }
 
     /// Creates an item that the last comparison found absent.
-    pub(super) async fn create<'a>(
+    pub(super) async fn create_item<'a>(
         &'a self,
-        call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<Written, Error>> + Send,
+        call: impl FnOnce(&'a Cluster) -> BoxFuture<'a, Result<WriteConfirmation, Error>> + Send,
     ) -> ItemOutcome {
-        created(self.write(call).await?)
+        creation_outcome(self.write(call).await?)
     }
 
     /// As [`Self::write`], in one batch with the writes of other items.
-    pub(super) async fn write_batched(&self, write: Write) -> Result<Option<Written>, ItemError> {
+    pub(super) async fn write_batched(&self, write: Write) -> Result<Option<WriteConfirmation>, ItemError> {
         let Some(writer) = self.writer().await? else { return Ok(None) };
         if let Some(answer) = self.batcher.write(write.clone()).await {
-            self.note_response(answer.as_ref().err());
+            self.track_unanswered_calls(answer.as_ref().err());
             return Ok(Some(answer?));
         }
-        self.call_cluster(writer.write_alone(write)).await.map(Some)
+        self.call_cluster(writer.write_unbatched(write)).await.map(Some)
     }
 
     /// As [`Self::create_item`], in one batch with the writes of other items.
     pub(super) async fn create_batched(&self, write: Write) -> ItemOutcome {
-        created(self.write_batched(write).await?)
+        creation_outcome(self.write_batched(write).await?)
     }
 
     /// Turns a refusal into "unchanged" if a concurrent import has made the same write.
@@ -185,7 +185,7 @@ impl ImportClient {
     }
 
     /// Compares items with the cluster, and returns one finding per query, in the same order.
-    pub(super) async fn compare(&self, queries: Vec<v1::ItemQuery>) -> Result<Vec<v1::ItemFinding>, Error> {
+    pub(super) async fn compare_items(&self, queries: Vec<v1::ItemQuery>) -> Result<Vec<v1::ItemFinding>, Error> {
         let mut findings = Vec::with_capacity(queries.len());
         for items in queries.chunks(COMPARED_MAX) {
             let source = self.options.source.clone().unwrap_or_default();
@@ -201,12 +201,12 @@ impl ImportClient {
     }
 
     pub(super) async fn compare_one(&self, query: v1::ItemQuery) -> Result<v1::ItemFinding, ItemError> {
-        Ok(self.call_cluster(Box::pin(self.compare(vec![query]))).await?.swap_remove(0))
+        Ok(self.call_cluster(Box::pin(self.compare_items(vec![query]))).await?.swap_remove(0))
     }
 
     /// Returns the ids that the cluster derives from labels with its secret key. They reveal nothing about the labels.
     pub(super) async fn secret_ids(&self, labels: &[String]) -> Result<Vec<Id>, Error> {
-        self.cluster.patient_ids(labels, self.read).await
+        self.cluster.patient_ids_for_labels(labels, self.read).await
     }
 
     pub(super) async fn secret_id(&self, label: String) -> Result<Id, ItemError> {
@@ -214,18 +214,22 @@ impl ImportClient {
     }
 
     /// Reads a version of a patient, where 0 is the current version. The read is audited.
-    pub(super) async fn patient(&self, id: Id, version: u32) -> Result<v1::Patient, ItemError> {
+    pub(super) async fn read_patient(&self, id: Id, version: u32) -> Result<v1::Patient, ItemError> {
         let request = v1::GetPatientRequest { read: Some(self.read), patient_id: id.to_wire(), version };
         let patient = self.call_cluster(self.cluster.get_patient(request)).await?.patient;
         Ok(patient.ok_or(Error::Protocol(Phrase("client-patient-missing-in-answer").local()))?)
     }
 
     pub(super) async fn main_registration(&self, id: Id) -> Result<Id, ItemError> {
-        Ok(Id::from_wire(&self.patient(id, 0).await?.merged_into_id).unwrap_or(id))
+        Ok(Id::from_wire(&self.read_patient(id, 0).await?.merged_into_id).unwrap_or(id))
     }
 
     /// Whether an item that differs from the source's may be replaced.
-    pub(super) fn check_update(&self, finding: &v1::ItemFinding, fields: Vec<&'static str>) -> Result<(), ItemError> {
+    pub(super) fn check_update_allowed(
+        &self,
+        finding: &v1::ItemFinding,
+        fields: Vec<&'static str>,
+    ) -> Result<(), ItemError> {
         if !self.options.is_update && !self.is_own_extract {
             Err(ItemError::Different(fields))
         } else if finding.is_changed_by_staff {
@@ -241,7 +245,7 @@ impl ImportClient {
     }
 
     /// Retracts an item, and returns the id of its successor.
-    pub(super) async fn retract(
+    pub(super) async fn retract_item(
         &self,
         query: &v1::ItemQuery,
         finding: &v1::ItemFinding,
@@ -257,8 +261,8 @@ impl ImportClient {
         Ok(self.compare_one(query.clone()).await?.id)
     }
 
-    /// Notes that the label of `finding` leads to `patient`, unless the cluster already knows that.
-    pub(super) async fn note_label(&self, finding: &v1::ItemFinding, patient: Id) -> Result<(), ItemError> {
+    /// Notes that the label of `finding` leads to `read_patient`, unless the cluster already knows that.
+    pub(super) async fn link_label_to_patient(&self, finding: &v1::ItemFinding, patient: Id) -> Result<(), ItemError> {
         let import_id = self.id.to_wire();
         let label_id = finding.id.clone();
         let patient_id = patient.to_wire();
@@ -270,7 +274,7 @@ impl ImportClient {
     }
 
     /// Records in this cluster the sources from which the extracted cluster had got the imported items.
-    pub(super) async fn note_origins(&self, request: v1::NoteOriginsRequest) -> Result<(), ItemError> {
+    pub(super) async fn record_origins(&self, request: v1::NoteOriginsRequest) -> Result<(), ItemError> {
         if self.writer().await?.is_some() {
             self.call_cluster(
                 self.cluster.note_origins(v1::NoteOriginsRequest { import_id: self.id.to_wire(), ..request }),
@@ -281,7 +285,7 @@ impl ImportClient {
     }
 
     /// Stores held items in the cluster, for a person to decide.
-    pub(super) async fn hold(&self, items: Vec<v1::HeldItem>) -> Result<(), Error> {
+    pub(super) async fn store_held_items(&self, items: Vec<v1::HeldItem>) -> Result<(), Error> {
         match self.writer().await {
             Ok(Some(_)) => {
                 self.cluster.hold_items(v1::HoldItemsRequest { import_id: self.id.to_wire(), items }).await.map(drop)
@@ -297,8 +301,8 @@ impl ImportClient {
         let ImportOptions { source, is_update, is_dry_run, every, .. } = &self.options;
         let has_written = self.announced.initialized();
         let is_watched = source.is_some() && (*is_update || every.is_some());
-        if !is_dry_run && self.unreachable().is_none() && (has_written || is_watched) {
-            self.note(v1::Import { is_finished, problems, ..self.import_record() }).await?;
+        if !is_dry_run && self.unreachable_reason().is_none() && (has_written || is_watched) {
+            self.write_import_record(v1::Import { is_finished, problems, ..self.import_record() }).await?;
         }
         Ok(has_written.then_some(self.id))
     }
@@ -314,15 +318,15 @@ impl ImportClient {
         }
     }
 
-    fn note(&self, import: v1::Import) -> BoxFuture<'_, Result<Written, Error>> {
+    fn write_import_record(&self, import: v1::Import) -> BoxFuture<'_, Result<WriteConfirmation, Error>> {
         self.cluster.note_import(v1::NoteImportRequest { header: None, import: Some(import) })
     }
 }
 
-fn created(written: Option<Written>) -> ItemOutcome {
+fn creation_outcome(written: Option<WriteConfirmation>) -> ItemOutcome {
     match written {
         Some(written) if written.changed => Ok(ItemChange::New),
-        Some(written) if written.kept_content == v1::KeptContent::Different => Err(ItemError::Different(Vec::new())),
+        Some(written) if written.content_match == v1::KeptContent::Different => Err(ItemError::Different(Vec::new())),
         Some(_) => Ok(ItemChange::Unchanged),
         None => Ok(ItemChange::New),
     }
@@ -343,23 +347,23 @@ pub(super) fn format_id(id: &[u8]) -> String {
     Id::from_wire(id).map(|id| id.to_string()).unwrap_or_default()
 }
 
-pub(super) fn id_from(wire: &[u8]) -> Result<Id, Error> {
+pub(super) fn parse_id(wire: &[u8]) -> Result<Id, Error> {
     Id::from_wire(wire).map_err(|_| Error::Protocol(Phrase("cli-id-wrong-length").local()))
 }
 
 /// Runs `width` of the jobs at a time. The results keep the order of the jobs.
-pub(super) async fn concurrently<T>(jobs: Vec<BoxFuture<'_, T>>, width: usize) -> Vec<T> {
+pub(super) async fn run_concurrently<T>(jobs: Vec<BoxFuture<'_, T>>, width: usize) -> Vec<T> {
     let mut results = Vec::with_capacity(jobs.len());
     let mut running = FuturesUnordered::new();
-    for (place, job) in jobs.into_iter().enumerate() {
+    for (position, job) in jobs.into_iter().enumerate() {
         if running.len() >= width {
             results.extend(running.next().await);
         }
-        running.push(async move { (place, job.await) });
+        running.push(async move { (position, job.await) });
     }
     while let Some(result) = running.next().await {
         results.push(result);
     }
-    results.sort_by_key(|(place, _)| *place);
+    results.sort_by_key(|(position, _)| *position);
     results.into_iter().map(|(_, result)| result).collect()
 }

@@ -7,7 +7,7 @@
 //! after all items:       origins, what is withdrawn or undone, notes of labels, blocks, held items
 //! ```
 
-use super::lines::{CarriedLine, CarriedRecord, Stage};
+use super::lines::{CarriedLine, CarriedRecord, CarriedStage};
 use super::removed::RemovedItems;
 use crate::ImportRun;
 use crate::batches::HaltReason;
@@ -19,9 +19,9 @@ use crate::phases::bookings::blocks::PendingBlock;
 use bytes::Bytes;
 use data_encoding::{BASE64, HEXLOWER};
 use plantao_fhir::zone::SourceZone;
-use plantao_import_read::values::key;
+use plantao_import_read::values::comparison_key;
 use plantao_import_read::{Export, ExportPosition, Fault, PartInterrupted};
-use plantao_net::id::{Id, LabelKind, id_of};
+use plantao_net::id::{Id, LabelKind, uuid_or_label_id};
 use plantao_proto::imports::COMPARED_MAX;
 use plantao_proto::public::v1;
 use serde_json::Value;
@@ -37,7 +37,7 @@ pub fn possible_labels(who: &v1::Demographics, unit: Id) -> Vec<String> {
     let document: Value = serde_json::from_slice(&who.document).unwrap_or_default();
     let numbers = document["identifier"].as_array().into_iter().flatten().map(|identifier| &identifier["value"]);
     let mut labels = Vec::from_iter(numbers.chain([&document["id"]]).filter_map(Value::as_str).map(str::to_owned));
-    let name = key(&who.name);
+    let name = comparison_key(&who.name);
     let phone = String::from_iter(who.phones.iter().take(1).flat_map(|it| it.matches(char::is_numeric)));
     for other in [&who.birth_date, &who.cpf, &phone, ""] {
         let label = content_label("patient", &[name.as_bytes(), other.as_bytes()]);
@@ -58,15 +58,15 @@ struct LineBatch {
     blocks: Vec<PendingBlock>,
 }
 
-fn id(text: &str) -> Result<Id, Fault> {
+fn parse_uuid(text: &str) -> Result<Id, Fault> {
     text.parse().map_err(|_| Fault::Damaged)
 }
 
-fn origin(kind: &str, item: &str, source: String, brought: &[String]) -> Result<v1::ItemOrigin, Fault> {
+fn parse_origin(kind: &str, item: &str, source: String, brought: &[String]) -> Result<v1::ItemOrigin, Fault> {
     let kind = v1::ItemKind::from_str_name(&format!("ITEM_KIND_{}", kind.to_uppercase())).ok_or(Fault::Damaged)?;
     let brought = brought.iter().map(|digest| HEXLOWER.decode(digest.as_bytes()).map(Bytes::from));
     let brought = brought.collect::<Result<_, _>>().map_err(|_| Fault::Damaged)?;
-    Ok(v1::ItemOrigin { kind: kind.into(), id: id(item)?.to_wire(), source, brought, ..Default::default() })
+    Ok(v1::ItemOrigin { kind: kind.into(), id: parse_uuid(item)?.to_wire(), source, brought, ..Default::default() })
 }
 
 /// Returns the id if the line is a superseded consent. Both stages need such a line.
@@ -86,7 +86,7 @@ pub(crate) async fn is_extract_of_cluster(client: &ImportClient, export: &Arc<Ex
             first = serde_json::from_slice(line).ok();
             ControlFlow::Break(())
         };
-        export.visit_lines(export.carried_part()?, &mut read).ok().and(first)
+        export.visit_lines(export.carried_state_part()?, &mut read).ok().and(first)
     });
     let Ok(Some(CarriedLine::Cluster { id })) = first_line.await else { return false };
     client.secret_id(CLUSTER_LABEL.to_owned()).await.ok().is_none_or(|own| own.to_string() == id)
@@ -98,14 +98,14 @@ fn from_hex(text: &str) -> Result<Bytes, Fault> {
 
 impl ImportRun<'_> {
     /// Applies the carried lines of one stage. Does nothing unless the export is the output of `extract`.
-    pub(crate) async fn apply_carried(&mut self, stage: Stage) -> Result<(), HaltReason> {
-        let Some(part) = self.export.carried_part() else { return Ok(()) };
+    pub(crate) async fn apply_carried_state(&mut self, stage: CarriedStage) -> Result<(), HaltReason> {
+        let Some(part) = self.export.carried_state_part() else { return Ok(()) };
         let (sender, mut lines) = mpsc::channel(COMPARED_MAX);
         let export = Arc::clone(&self.export);
         let reader = tokio::task::spawn_blocking(move || {
             export.visit_lines(part, &mut |number, line| {
                 let line = serde_json::from_slice::<CarriedLine>(line).ok();
-                let is_wanted = line.as_ref().map_or(Stage::AfterItems, CarriedLine::stage) == stage
+                let is_wanted = line.as_ref().map_or(CarriedStage::AfterItems, CarriedLine::stage) == stage
                     || superseded_consent(line.as_ref()).is_some();
                 if is_wanted && sender.blocking_send((number, line)).is_err() {
                     ControlFlow::Break(())
@@ -115,25 +115,27 @@ impl ImportRun<'_> {
             })
         });
         let mut batch = LineBatch::default();
-        let mut place = ExportPosition { part, line: 0 };
+        let mut position = ExportPosition { part, line: 0 };
         let mut removed = RemovedItems::default();
         while let Some((line, carried)) = lines.recv().await {
-            place.line = line;
-            if let Some(consent) = superseded_consent(carried.as_ref()).filter(|_| stage == Stage::BeforePatients) {
+            position.line = line;
+            if let Some(consent) =
+                superseded_consent(carried.as_ref()).filter(|_| stage == CarriedStage::BeforePatients)
+            {
                 self.objections.superseded.insert(consent.to_owned());
                 continue;
             }
             if let Some(carried) = carried.as_ref().filter(|_| self.client.is_own_extract) {
-                removed.add(place, carried);
+                removed.add_line(position, carried);
             }
             let outcome = match carried {
-                Some(carried) => Box::pin(self.apply_line(place, carried, &mut batch)).await,
+                Some(carried) => Box::pin(self.apply_carried_line(position, carried, &mut batch)).await,
                 None => Err(Fault::Damaged.into()),
             };
-            outcome.unwrap_or_else(|error| self.ledger.add_issue(place, error));
+            outcome.unwrap_or_else(|error| self.ledger.add_issue(position, error));
             let v1::NoteOriginsRequest { origins, erased_labels, erasure_tokens, .. } = &batch.origins;
             if origins.len() + erased_labels.len() + erasure_tokens.len() >= COMPARED_MAX {
-                self.send_origins(place, &mut batch).await;
+                self.send_origins(position, &mut batch).await;
             }
         }
         reader
@@ -141,27 +143,28 @@ impl ImportRun<'_> {
             .unwrap_or(Err(PartInterrupted { part, fault: Fault::Damaged }))
             .map_err(HaltReason::Interrupted)?;
         Box::pin(self.report_removed(removed)).await?;
-        self.send_origins(place, &mut batch).await;
-        Box::pin(self.blocks(batch.blocks)).await
+        self.send_origins(position, &mut batch).await;
+        Box::pin(self.import_blocks(batch.blocks)).await
     }
 
-    async fn send_origins(&mut self, place: ExportPosition, batch: &mut LineBatch) {
+    async fn send_origins(&mut self, position: ExportPosition, batch: &mut LineBatch) {
         let request = std::mem::take(&mut batch.origins);
         if request != v1::NoteOriginsRequest::default() {
-            self.client.note_origins(request).await.unwrap_or_else(|error| self.ledger.add_issue(place, error));
+            self.client.record_origins(request).await.unwrap_or_else(|error| self.ledger.add_issue(position, error));
         }
     }
 
     fn resolve_carried_unit(&self, name: &str) -> Result<Id, Fault> {
-        let unit = self.directory.unit_labels.get(name).copied().unwrap_or_else(|| id_of(LabelKind::Unit, name));
+        let unit =
+            self.directory.unit_labels.get(name).copied().unwrap_or_else(|| uuid_or_label_id(LabelKind::Unit, name));
         Some(unit)
             .filter(|unit| self.directory.units.contains_key(unit))
             .ok_or(Fault::UnknownReference { field: "unit" })
     }
 
-    async fn apply_line(
+    async fn apply_carried_line(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         carried: CarriedLine,
         batch: &mut LineBatch,
     ) -> Result<(), ItemError> {
@@ -170,7 +173,7 @@ impl ImportRun<'_> {
             CarriedLine::Cluster { .. } | CarriedLine::Withdrawn { .. } | CarriedLine::Undone { .. } => {}
             CarriedLine::Zone { unit, zone: name } => {
                 let unit = self.resolve_carried_unit(&unit)?;
-                let zone = SourceZone::named(&name).ok_or(Fault::Damaged)?;
+                let zone = SourceZone::from_iana_name(&name).ok_or(Fault::Damaged)?;
                 if self.directory.zones.insert(unit, zone).is_none() {
                     let zone = Some(v1::UnitZone { unit_id: unit.to_wire(), name });
                     client
@@ -178,17 +181,17 @@ impl ImportRun<'_> {
                         .await?;
                 }
             }
-            CarriedLine::FileByContent { id: file } => drop(self.known_by_content.insert(id(&file)?)),
+            CarriedLine::FileByContent { id: file } => drop(self.known_by_content.insert(parse_uuid(&file)?)),
             CarriedLine::FileResource { id: file, document } => {
-                drop(self.file_resources.insert(id(&file)?, document.into()))
+                drop(self.file_resources.insert(parse_uuid(&file)?, document.into()))
             }
             CarriedLine::Block { id: block, unit, resource, is_room, start_ms, end_ms, reason } => {
                 let kind = if is_room { v1::ResourceKind::Room } else { v1::ResourceKind::Practitioner };
-                let resource = id(&resource)?;
+                let resource = parse_uuid(&resource)?;
                 let of = Some(v1::Resource { kind: kind.into(), id: resource.to_wire() });
-                let block = v1::Block { id: id(&block)?.to_wire(), resource: of, start_ms, end_ms, reason };
+                let block = v1::Block { id: parse_uuid(&block)?.to_wire(), resource: of, start_ms, end_ms, reason };
                 batch.blocks.push(PendingBlock::new(
-                    place,
+                    position,
                     (self.resolve_carried_unit(&unit)?, resource),
                     block,
                     false,
@@ -211,11 +214,11 @@ impl ImportRun<'_> {
             }
             CarriedLine::Origin { kind, id: item, source, label, brought, changed_by_staff: is_changed_by_staff } => {
                 let label = label.unwrap_or_default();
-                let origin = origin(&kind, &item, source, &brought)?;
+                let origin = parse_origin(&kind, &item, source, &brought)?;
                 batch.origins.origins.push(v1::ItemOrigin { label, is_changed_by_staff, ..origin });
             }
             CarriedLine::Gone { kind, id: item, source, brought, by_content, is_superseded } => {
-                let mut origin = origin(&kind, &item, source, &brought)?;
+                let mut origin = parse_origin(&kind, &item, source, &brought)?;
                 if let Some(digest) = origin.brought.last().filter(|_| by_content) {
                     match origin.kind() {
                         v1::ItemKind::Record => origin.label = HEXLOWER.encode(digest),
@@ -226,9 +229,9 @@ impl ImportRun<'_> {
             }
             CarriedLine::Noted { label, patient } => {
                 // The label may lead to a patient only through an origin that has not been sent yet.
-                self.send_origins(place, batch).await;
+                self.send_origins(position, batch).await;
                 let finding = client.compare_one(patient_query(client.secret_id(label).await?)).await?;
-                client.note_label(&finding, id(&patient)?).await?;
+                client.link_label_to_patient(&finding, parse_uuid(&patient)?).await?;
             }
             CarriedLine::Held { id: item, patient, unit, reason, record } => {
                 let reason = v1::HeldReason::from_str_name(&format!("HELD_REASON_{}", reason.to_uppercase()))
@@ -237,8 +240,11 @@ impl ImportRun<'_> {
                     let document = BASE64.decode(base64.as_bytes()).map_err(|_| Fault::Damaged)?.into();
                     Ok::<_, Fault>(v1::HeldRecord { kind, authored_ms, document })
                 });
-                let (id, patient_id, unit_id) =
-                    (id(&item)?.to_wire(), id(&patient)?.to_wire(), self.resolve_carried_unit(&unit)?.to_wire());
+                let (id, patient_id, unit_id) = (
+                    parse_uuid(&item)?.to_wire(),
+                    parse_uuid(&patient)?.to_wire(),
+                    self.resolve_carried_unit(&unit)?.to_wire(),
+                );
                 let item = v1::HeldItem {
                     id,
                     patient_id,
@@ -247,7 +253,7 @@ impl ImportRun<'_> {
                     record: record.transpose()?,
                     ..Default::default()
                 };
-                client.hold(vec![item]).await?;
+                client.store_held_items(vec![item]).await?;
             }
         }
         Ok(())

@@ -55,7 +55,7 @@ pub struct CarriedRecord {
 }
 
 impl CarriedLine {
-    pub(crate) const fn stage(&self) -> Stage {
+    pub(crate) const fn stage(&self) -> CarriedStage {
         match self {
             Self::Cluster { .. }
             | Self::Zone { .. }
@@ -64,21 +64,21 @@ impl CarriedLine {
             | Self::ErasureToken { .. }
             | Self::Source { .. }
             | Self::FileResource { .. }
-            | Self::FileByContent { .. } => Stage::BeforePatients,
+            | Self::FileByContent { .. } => CarriedStage::BeforePatients,
             Self::Origin { .. }
             | Self::Gone { .. }
             | Self::Withdrawn { .. }
             | Self::Undone { .. }
             | Self::Noted { .. }
             | Self::Block { .. }
-            | Self::Held { .. } => Stage::AfterItems,
+            | Self::Held { .. } => CarriedStage::AfterItems,
         }
     }
 }
 
 /// The point in the import at which a line is read.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Stage {
+pub(crate) enum CarriedStage {
     BeforePatients,
     AfterItems,
 }

@@ -2,7 +2,7 @@
 //! nothing, because a person may have decided otherwise since.
 
 use crate::ImportRun;
-use crate::client::{ImportClient, format_id, id_from};
+use crate::client::{ImportClient, format_id, parse_id};
 use crate::extract::lines::CarriedLine;
 use crate::ledger::ItemError;
 use crate::report::RefusedRow;
@@ -20,16 +20,16 @@ pub(super) struct RemovedItems {
 }
 
 impl RemovedItems {
-    pub(crate) fn add(&mut self, place: ExportPosition, line: &CarriedLine) {
+    pub(crate) fn add_line(&mut self, position: ExportPosition, line: &CarriedLine) {
         let (kind, id) = match line {
-            CarriedLine::Undone { id } => return self.imports.extend(id.parse().ok().map(|id| (id, place))),
+            CarriedLine::Undone { id } => return self.imports.extend(id.parse().ok().map(|id| (id, position))),
             CarriedLine::Erased { label } => (ItemKind::Patient, label),
             CarriedLine::Withdrawn { kind, id } if kind == "record" => (ItemKind::Record, id),
             CarriedLine::Withdrawn { id, .. } => (ItemKind::Document, id),
             _ => return,
         };
         if let Ok(id) = id.parse::<Id>() {
-            self.items.push((place, v1::ItemQuery { kind: kind.into(), id: id.to_wire(), ..Default::default() }));
+            self.items.push((position, v1::ItemQuery { kind: kind.into(), id: id.to_wire(), ..Default::default() }));
         }
     }
 }
@@ -55,8 +55,8 @@ impl ImportRun<'_> {
             let request = v1::ListImportsRequest { read: Some(client.read), page: Some(page.clone()) };
             let here = client.cluster.list_imports(request).await?;
             for import in here.imports {
-                if let Some(place) = imports.remove(&id_from(&import.id)?).filter(|_| import.undone_ms == 0) {
-                    self.report_item(place, Fault::UndoneElsewhere, &import.id);
+                if let Some(position) = imports.remove(&parse_id(&import.id)?).filter(|_| import.undone_ms == 0) {
+                    self.report_removed_item(position, Fault::UndoneElsewhere, &import.id);
                 }
             }
             if here.next_page_token.is_empty() {
@@ -64,8 +64,8 @@ impl ImportRun<'_> {
             }
             page.token = here.next_page_token;
         }
-        let findings = client.compare(items.iter().map(|(_, query)| query.clone()).collect()).await?;
-        for ((place, query), here) in items.into_iter().zip(findings) {
+        let findings = client.compare_items(items.iter().map(|(_, query)| query.clone()).collect()).await?;
+        for ((position, query), here) in items.into_iter().zip(findings) {
             // A different id means the successor of an item that an import has retracted here too.
             let is_shown = here.exists && here.id == query.id && !here.is_withdrawn && !here.is_erased;
             let fault = match query.kind() {
@@ -74,13 +74,13 @@ impl ImportRun<'_> {
                 ItemKind::Patient => Fault::ErasedElsewhere,
                 _ => Fault::WithdrawnElsewhere,
             };
-            self.report_item(place, fault, &query.id);
+            self.report_removed_item(position, fault, &query.id);
         }
         Ok(())
     }
 
-    fn report_item(&mut self, place: ExportPosition, fault: Fault, id: &[u8]) {
-        self.ledger.report.refused_rows.push(RefusedRow { place, column: None, code: Some(fault.number()) });
-        self.ledger.add_issue(place, ItemError::ConflictsWith(fault, format_id(id)));
+    fn report_removed_item(&mut self, position: ExportPosition, fault: Fault, id: &[u8]) {
+        self.ledger.report.refused_rows.push(RefusedRow { position, column: None, code: Some(fault.number()) });
+        self.ledger.add_issue(position, ItemError::ConflictsWith(fault, format_id(id)));
     }
 }

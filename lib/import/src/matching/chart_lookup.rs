@@ -21,7 +21,7 @@ use plantao_import_read::{ColumnMeaning, ExportPosition, Fault, Format, Item, Pa
 use plantao_net::id::Id;
 use std::collections::HashMap;
 
-pub(crate) const UNKNOWN: Fault = Fault::UnknownReference { field: "patient" };
+pub(crate) const UNKNOWN_PATIENT: Fault = Fault::UnknownReference { field: "patient" };
 
 /// Limit on the names whose telephones are remembered. It exceeds the agenda of any clinic without a table of patients.
 const NAMES_MAX: usize = 200_000;
@@ -44,20 +44,20 @@ pub(crate) enum LookupPurpose {
 pub(crate) struct SeenPhones(HashMap<[u8; 8], Phones>);
 
 impl SeenPhones {
-    fn key(who: &PatientRef) -> Option<[u8; 8]> {
+    fn name_key(who: &PatientRef) -> Option<[u8; 8]> {
         let is_bare = who.id.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty() && !who.name.is_empty();
-        is_bare.then(|| short_digest(&[names::normalize(&who.name).as_bytes()]))
+        is_bare.then(|| short_digest(&[names::normalize_name(&who.name).as_bytes()]))
     }
 
-    pub(crate) fn of(&self, who: &PatientRef) -> Phones {
-        let key = if self.0.is_empty() { None } else { Self::key(who) };
+    pub(crate) fn phones_for(&self, who: &PatientRef) -> Phones {
+        let key = if self.0.is_empty() { None } else { Self::name_key(who) };
         key.and_then(|key| self.0.get(&key).copied()).unwrap_or_default()
     }
 }
 
 impl ImportRun<'_> {
     /// Reads the agendas ahead of the import, if they may identify a patient only by name and telephone.
-    pub(crate) async fn survey_phones(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn collect_agenda_phones(&mut self) -> Result<(), HaltReason> {
         let has = |outline: &PartOutline, meaning| {
             outline.table.iter().flat_map(|it| &it.columns).any(|it| it.meaning == Some(meaning))
         };
@@ -68,14 +68,14 @@ impl ImportRun<'_> {
         if !self.export.outlines().iter().any(may_have_bare_names) {
             return Ok(());
         }
-        let mut batches = BatchReader::read(&self.export, Phase::Appointments);
+        let mut batches = BatchReader::spawn(&self.export, Phase::Appointments);
         while let Some(entries) = batches.next().await? {
             for entry in entries {
                 if let Ok(Item::Booking(booking)) = entry.item
                     && let Some(who) = booking.patient.filter(|who| !who.phone.is_empty())
-                    && let Some(key) = SeenPhones::key(&who).filter(|_| self.seen_phones.0.len() < NAMES_MAX)
+                    && let Some(key) = SeenPhones::name_key(&who).filter(|_| self.seen_phones.0.len() < NAMES_MAX)
                 {
-                    self.seen_phones.0.entry(key).or_default().add(&who.phone);
+                    self.seen_phones.0.entry(key).or_default().add_number(&who.phone);
                 }
             }
         }
@@ -85,41 +85,47 @@ impl ImportRun<'_> {
     /// Finds the chart that `who` refers to. Its label must have been passed to [`Self::resolve_labels`].
     pub(crate) async fn resolve_chart(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         who: &PatientRef,
         purpose: LookupPurpose,
     ) -> Result<ChartRef, ItemError> {
-        if let Some(own) = self.patient_index.chart_of_row(place).filter(|_| self.ledger.is_row(place)) {
+        if let Some(own) = self.patient_index.chart_of_row(position).filter(|_| self.ledger.is_table_row(position)) {
             return own;
         }
-        let found = match self.look_up(place, who, purpose).await {
-            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN && purpose == LookupPurpose::Chart => {
-                Box::pin(self.resolve_unknown_number(place, who)).await
+        let found = match self.look_up_chart(position, who, purpose).await {
+            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT && purpose == LookupPurpose::Chart => {
+                Box::pin(self.resolve_unknown_number(position, who)).await
             }
             found => found,
         };
         match found {
             // The name of a folder need not mean a patient at all.
-            Err(ItemError::UncertainPatient(unsure)) if unsure.is_partial_match && purpose == LookupPurpose::Folder => {
-                Err(unsure.into())
+            Err(ItemError::UncertainPatient(uncertain))
+                if uncertain.is_partial_match && purpose == LookupPurpose::Folder =>
+            {
+                Err(uncertain.into())
             }
-            Err(ItemError::UncertainPatient(unsure)) if !who.name.is_empty() => {
-                Box::pin(self.apply_decision(place, who, purpose, unsure)).await
+            Err(ItemError::UncertainPatient(uncertain)) if !who.name.is_empty() => {
+                Box::pin(self.apply_decision(position, who, purpose, uncertain)).await
             }
             found => found,
         }
     }
 
     /// Handles an unknown patient number, which may be mistyped if the rest of the reference fits somebody.
-    async fn resolve_unknown_number(&mut self, place: ExportPosition, who: &PatientRef) -> Result<ChartRef, ItemError> {
+    async fn resolve_unknown_number(
+        &mut self,
+        position: ExportPosition,
+        who: &PatientRef,
+    ) -> Result<ChartRef, ItemError> {
         let rest = PatientRef { id: String::new(), alias: String::new(), ..who.clone() };
         let candidate_charts = if who.id.is_empty() || who.name.is_empty() {
             Vec::new()
         } else {
-            self.candidate_charts(place, &rest).await
+            self.candidate_charts(position, &rest).await
         };
         Err(match candidate_charts[..] {
-            [] => UNKNOWN.into(),
+            [] => UNKNOWN_PATIENT.into(),
             [one] => UncertainPatient {
                 likeliest: Some(one),
                 ..UncertainPatient::new(Fault::OtherPatient, candidate_charts)
@@ -130,47 +136,47 @@ impl ImportRun<'_> {
     }
 
     /// Like [`Self::resolve_chart`], but ignores the user's decisions.
-    pub(super) async fn look_up(
+    pub(super) async fn look_up_chart(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         who: &PatientRef,
         purpose: LookupPurpose,
     ) -> Result<ChartRef, ItemError> {
         let listed = match purpose {
             LookupPurpose::Folder if !who.id.is_empty() => self.patient_index.find_by_any_number(who),
-            _ => self.patient_index.find(who, self.seen_phones.of(who)),
+            _ => self.patient_index.find_patient(who, self.seen_phones.phones_for(who)),
         };
         let chart = match listed? {
             Some(member) => member.chart()?,
-            None => self.find_unlisted(place, who, purpose).await?,
+            None => self.find_in_cluster_cached(position, who, purpose).await?,
         };
         if !who.possible_names.is_empty() {
-            Box::pin(self.check_possible_names(place, &who.possible_names, chart)).await?;
+            Box::pin(self.check_possible_names(position, &who.possible_names, chart)).await?;
         }
         Ok(chart)
     }
 
     /// Returns the charts that a reference may mean. Registers no patient, and raises no question.
-    pub(crate) async fn candidate_charts(&mut self, place: ExportPosition, who: &PatientRef) -> Vec<ChartRef> {
-        match self.look_up(place, who, LookupPurpose::Chart).await {
+    pub(crate) async fn candidate_charts(&mut self, position: ExportPosition, who: &PatientRef) -> Vec<ChartRef> {
+        match self.look_up_chart(position, who, LookupPurpose::Chart).await {
             Ok(chart) => vec![chart],
-            Err(ItemError::UncertainPatient(unsure)) => unsure.suspects,
+            Err(ItemError::UncertainPatient(uncertain)) => uncertain.possible_charts,
             Err(_) => Vec::new(),
         }
     }
 
     /// Whether the header of a file may be about the patient of `chart`, which `reference` led to.
-    pub(crate) async fn fits_header(
+    pub(crate) async fn matches_dicom_header(
         &self,
         reference: &PatientRef,
         chart: ChartRef,
         header: &PatientRef,
     ) -> Result<bool, ItemError> {
         let listed = self.patient_index.find_by_any_number(reference).ok().flatten();
-        let persona = match listed.filter(|member| member.chart().is_ok_and(|own| own == chart)) {
-            Some(member) => self.patient_index.persona(member),
-            None => PersonIdentity::from_stored(&self.client.patient(chart.patient, 0).await?),
+        let identity = match listed.filter(|member| member.chart().is_ok_and(|own| own == chart)) {
+            Some(member) => self.patient_index.identity(member),
+            None => PersonIdentity::from_stored(&self.client.read_patient(chart.patient, 0).await?),
         };
-        Ok(persona.fits_header(&PersonIdentity::from_reference(header)))
+        Ok(identity.matches_dicom_header(&PersonIdentity::from_reference(header)))
     }
 }

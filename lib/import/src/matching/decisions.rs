@@ -4,11 +4,11 @@
 //! ones. The cluster stores it under a label derived from the reference: as a note that leads to a patient, or as the
 //! registration of a new patient.
 
-use super::chart_lookup::{LookupPurpose, UNKNOWN};
+use super::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
 use super::incoming_patient::IncomingPatient;
-use super::unlisted::{REMEMBERED_MAX, patient_query};
-use super::{identity, names, only};
-use crate::client::id_from;
+use super::unlisted::{CACHED_LOOKUPS_MAX, patient_query};
+use super::{identity, names, single_item};
+use crate::client::parse_id;
 use crate::labels::content_label;
 use crate::ledger::{ChartRef, ItemError, UncertainPatient};
 use crate::{HeldPatient, ISSUES_MAX, ImportOptions, ImportRun, Issue, PatientDecision, PersonDetails};
@@ -45,22 +45,22 @@ impl ImportRun<'_> {
     /// Returns the chart that the user chose for this reference. Without a decision, the doubt remains, and the report asks once.
     pub(super) async fn apply_decision(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         who: &PatientRef,
-        need: LookupPurpose,
-        unsure: UncertainPatient,
+        purpose: LookupPurpose,
+        uncertain: UncertainPatient,
     ) -> Result<ChartRef, ItemError> {
-        if !matches!(unsure.fault, Fault::OtherPatient | Fault::AmbiguousPatient) {
-            return Err(unsure.into());
+        if !matches!(uncertain.fault, Fault::OtherPatient | Fault::AmbiguousPatient) {
+            return Err(uncertain.into());
         }
         let phone: String = who.phone.chars().filter(char::is_ascii_digit).collect();
-        let parts = [&who.id, &names::normalize(&who.name), &who.birth_date, &who.cpf, &phone];
-        let label = self.labels.qualify(&content_label("reference", &parts.map(String::as_bytes)));
-        let key = self.ledger.name(place);
+        let parts = [&who.id, &names::normalize_name(&who.name), &who.birth_date, &who.cpf, &phone];
+        let label = self.labels.qualify_label(&content_label("reference", &parts.map(String::as_bytes)));
+        let key = self.ledger.format_position(position);
         let decision = self.client.options.decisions.get(&key).copied();
-        let chart = match (self.decisions.known.get(&label).copied(), decision.zip(unsure.likeliest)) {
+        let chart = match (self.decisions.known.get(&label).copied(), decision.zip(uncertain.likeliest)) {
             (Some(Some(chart)), _) => Some(chart),
-            (Some(None), None) => return Err(unsure.into()),
+            (Some(None), None) => return Err(uncertain.into()),
             (_, given) => {
                 let query = patient_query(self.client.secret_id(label.clone()).await?);
                 let finding = self
@@ -69,26 +69,27 @@ impl ImportRun<'_> {
                     .await?;
                 match (self.stored_decision(&finding).await?, given) {
                     (None, Some((PatientDecision::SamePerson, chart))) => {
-                        self.client.note_label(&finding, chart.patient).await?;
+                        self.client.link_label_to_patient(&finding, chart.patient).await?;
                         Some(chart)
                     }
-                    (None, Some((PatientDecision::OtherPerson, not))) => {
-                        Some(self.resolve_as_other_person(place, who, need, label.clone(), finding, not).await?)
-                    }
+                    (None, Some((PatientDecision::OtherPerson, excluded_chart))) => Some(
+                        self.resolve_as_other_person(position, who, purpose, label.clone(), finding, excluded_chart)
+                            .await?,
+                    ),
                     (stored_decision, _) => stored_decision,
                 }
             }
         };
-        if self.decisions.known.len() < REMEMBERED_MAX {
+        if self.decisions.known.len() < CACHED_LOOKUPS_MAX {
             self.decisions.known.insert(label, chart);
         }
         let Some(chart) = chart else {
-            self.report_held_patient(key.clone(), who, &unsure).await;
-            return Err(unsure.into());
+            self.report_held_patient(key.clone(), who, &uncertain).await;
+            return Err(uncertain.into());
         };
         // A decision that contradicts the remembered one is reported as unused.
         if decision
-            != Some(if Some(chart) == unsure.likeliest {
+            != Some(if Some(chart) == uncertain.likeliest {
                 PatientDecision::OtherPerson
             } else {
                 PatientDecision::SamePerson
@@ -103,9 +104,9 @@ impl ImportRun<'_> {
         if finding.is_erased {
             return Err(ItemError::Erased);
         }
-        let registration = match only(&finding.noted_patient_ids) {
+        let registration = match single_item(&finding.noted_patient_ids) {
             _ if finding.exists => finding.clone(),
-            Some(noted) => self.client.compare_one(patient_query(id_from(noted)?)).await?,
+            Some(noted) => self.client.compare_one(patient_query(parse_id(noted)?)).await?,
             None => return Ok(None),
         };
         let ids = Id::from_wire(&registration.patient_id).ok().zip(Id::from_wire(&registration.unit_id).ok());
@@ -116,47 +117,57 @@ impl ImportRun<'_> {
     /// registered.
     async fn resolve_as_other_person(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         who: &PatientRef,
-        need: LookupPurpose,
+        purpose: LookupPurpose,
         label: String,
         finding: v1::ItemFinding,
-        not: ChartRef,
+        excluded_chart: ChartRef,
     ) -> Result<ChartRef, ItemError> {
         let rest = PatientRef { id: String::new(), alias: String::new(), cpf: String::new(), ..who.clone() };
-        match self.look_up(place, &rest, LookupPurpose::Chart).await {
-            Ok(chart) if chart != not => return self.client.note_label(&finding, chart.patient).await.map(|()| chart),
-            Err(ItemError::UncertainPatient(mut unsure)) => {
-                unsure.suspects.retain(|chart| *chart != not);
-                if !unsure.suspects.is_empty() {
-                    return Err(UncertainPatient::new(Fault::AmbiguousPatient, unsure.suspects).into());
+        match self.look_up_chart(position, &rest, LookupPurpose::Chart).await {
+            Ok(chart) if chart != excluded_chart => {
+                return self.client.link_label_to_patient(&finding, chart.patient).await.map(|()| chart);
+            }
+            Err(ItemError::UncertainPatient(mut uncertain)) => {
+                uncertain.possible_charts.retain(|chart| *chart != excluded_chart);
+                if !uncertain.possible_charts.is_empty() {
+                    return Err(UncertainPatient::new(Fault::AmbiguousPatient, uncertain.possible_charts).into());
                 }
             }
             Ok(_) => {}
-            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN => {}
+            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT => {}
             Err(error) => return Err(error),
         }
-        let unit =
-            if let LookupPurpose::Visit(unit) | LookupPurpose::Booking(Some(unit)) = need { unit } else { not.unit };
+        let unit = if let LookupPurpose::Visit(unit) | LookupPurpose::Booking(Some(unit)) = purpose {
+            unit
+        } else {
+            excluded_chart.unit
+        };
         let own = self.demographics_from_agenda(if finding.cpf_holder_id.is_empty() { who } else { &rest });
         let finding = v1::ItemFinding { cpf_holder_id: Default::default(), ..finding };
-        self.register_named(IncomingPatient::new(place, label, unit, own), finding).await
+        self.register_referenced_patient(IncomingPatient::new(position, label, unit, own), finding).await
     }
 
-    async fn report_held_patient(&mut self, key: String, who: &PatientRef, unsure: &UncertainPatient) {
-        let Some(likeliest) = unsure.likeliest.filter(|_| self.ledger.report.held.len() < ISSUES_MAX) else { return };
-        let in_cluster = match self.client.patient(likeliest.patient, 0).await {
-            Ok(stored) => identity::person(&plantao_client::patients::displayed_demographics(&stored)),
-            // A dry run has not registered the patient.
-            Err(_) => self.patient_index.persona_of(likeliest).map(|listed| listed.to_details()).unwrap_or_default(),
+    async fn report_held_patient(&mut self, key: String, who: &PatientRef, uncertain: &UncertainPatient) {
+        let Some(likeliest) = uncertain.likeliest.filter(|_| self.ledger.report.held.len() < ISSUES_MAX) else {
+            return;
         };
-        let in_source = PersonDetails { cpf: who.cpf.clone(), ..identity::person(&self.demographics_from_agenda(who)) };
+        let in_cluster = match self.client.read_patient(likeliest.patient, 0).await {
+            Ok(stored) => identity::person_details(&plantao_client::patients::displayed_demographics(&stored)),
+            // A dry run has not registered the patient.
+            Err(_) => {
+                self.patient_index.identity_of_chart(likeliest).map(|listed| listed.to_details()).unwrap_or_default()
+            }
+        };
+        let in_source =
+            PersonDetails { cpf: who.cpf.clone(), ..identity::person_details(&self.demographics_from_agenda(who)) };
         self.ledger.report.held.push(HeldPatient { key, patient_id: likeliest.patient, in_source, in_cluster });
     }
 
     pub(crate) fn report_unused_decisions(&mut self) {
         for key in std::mem::take(&mut self.decisions.unused) {
-            self.ledger.report.issue(Issue::from_fault(&key, 0, Fault::NobodyToDecide));
+            self.ledger.report.add_issue(Issue::from_fault(&key, 0, Fault::NobodyToDecide));
         }
     }
 }

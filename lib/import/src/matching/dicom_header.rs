@@ -26,7 +26,7 @@ pub enum HeaderMatch {
 impl HeaderMatch {
     /// Compares a header with the patient's civil and social names, and returns the better match.
     pub fn compare(header: &PatientRef, patient: &Demographics) -> Self {
-        let cpf = values::cpf(&patient.cpf).unwrap_or_default();
+        let cpf = values::parse_cpf(&patient.cpf).unwrap_or_default();
         let birth_date = &patient.birth_date;
         let called = |name: &str| PatientRef {
             name: name.to_owned(),
@@ -56,7 +56,7 @@ pub fn match_header(header: &PatientRef, person: &PatientRef) -> HeaderMatch {
     if has_cpfs && header.name.is_empty() {
         return HeaderMatch::Same;
     }
-    let (header_key, person_key) = (values::key(&header.name), values::key(&person.name));
+    let (header_key, person_key) = (values::comparison_key(&header.name), values::comparison_key(&person.name));
     let (typed, known) = (words(&header_key), words(&person_key));
     // Devices cut names off and keep initials, and they disagree about the order of the parts.
     let is_among = |word: &str, all: &[&str]| all.iter().any(|one| one.starts_with(word) || word.starts_with(one));
@@ -81,7 +81,7 @@ pub fn match_header(header: &PatientRef, person: &PatientRef) -> HeaderMatch {
 
 /// Whether two headers name different codes. Two full names do not count, because a name may be spelt in two ways.
 pub fn is_other_code(one: &PatientRef, other: &PatientRef) -> bool {
-    let (one, other) = (values::key(&one.name), values::key(&other.name));
+    let (one, other) = (values::comparison_key(&one.name), values::comparison_key(&other.name));
     let are_names = is_full_name(&words(&one)) && is_full_name(&words(&other));
     !are_names && !one.is_empty() && !other.is_empty() && one != other
 }

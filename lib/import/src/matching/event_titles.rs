@@ -1,8 +1,8 @@
 //! Finds the patient in the title of a calendar event. The name of a known patient overrides the reader's guess.
 
-use super::chart_lookup::{LookupPurpose, UNKNOWN};
+use super::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
 use super::names;
-use super::unlisted::REMEMBERED_MAX;
+use super::unlisted::CACHED_LOOKUPS_MAX;
 use crate::ImportRun;
 use crate::ledger::ItemError;
 use plantao_import_read::{
@@ -17,26 +17,27 @@ pub(crate) struct SearchedWordPairs(HashSet<String>);
 
 impl ImportRun<'_> {
     /// Corrects the patient, service and status of an event. An event that names no patient becomes a block.
-    pub(crate) async fn read_title(
+    pub(crate) async fn resolve_event_title(
         &mut self,
         searched: &mut SearchedWordPairs,
-        place: ExportPosition,
+        position: ExportPosition,
         booking: &mut Booking,
     ) -> Result<(), ItemError> {
         let Some(title) = booking.title.clone().filter(|title| !title.text.is_empty()) else { return Ok(()) };
         let mut named = find_patient_in_title(&title.text, &|name| {
-            !names::has_dangling_particle(name) && !self.patient_index.with_name(name).is_empty()
+            !names::has_dangling_particle(name) && !self.patient_index.with_full_name(name).is_empty()
         });
         if named.is_none() {
-            self.search_pairs(searched, &title.text, booking.patient.as_ref()).await?;
+            self.search_word_pairs(searched, &title.text, booking.patient.as_ref()).await?;
             let is_known = |name: &str| {
-                !names::has_dangling_particle(name) && self.unlisted.names.contains(&names::normalize(name))
+                !names::has_dangling_particle(name)
+                    && self.cluster_patients.names.contains(&names::normalize_name(name))
             };
             named = find_patient_in_title(&title.text, &is_known);
         }
         let Some(TitleMatch { name, service, status, doubt }) = named else {
             if let Some(guess) = booking.patient.as_ref().filter(|_| !title.names_a_person)
-                && matches!(self.look_up(place, guess, LookupPurpose::Booking(None)).await, Err(ItemError::Problem(it)) if it.fault == UNKNOWN)
+                && matches!(self.look_up_chart(position, guess, LookupPurpose::Booking(None)).await, Err(ItemError::Problem(it)) if it.fault == UNKNOWN_PATIENT)
             {
                 (booking.patient, booking.service) =
                     (None, values::single_line(&title.text, values::SERVICE_CHARS_MAX));
@@ -48,7 +49,11 @@ impl ImportRun<'_> {
             Some(fault) => return Err(fault.into()),
             None => {}
         }
-        if booking.patient.as_ref().is_none_or(|guess| names::normalize(&guess.name) != names::normalize(&name)) {
+        if booking
+            .patient
+            .as_ref()
+            .is_none_or(|guess| names::normalize_name(&guess.name) != names::normalize_name(&name))
+        {
             let phone = booking.patient.take().map(|guess| guess.phone).unwrap_or_default();
             (booking.patient, booking.service) = (Some(PatientRef { name, phone, ..PatientRef::default() }), service);
         }
@@ -63,24 +68,22 @@ impl ImportRun<'_> {
     }
 
     /// Searches the cluster for each word pair in the title that may begin a name, and remembers the names that it finds.
-    async fn search_pairs(
+    async fn search_word_pairs(
         &mut self,
         searched: &mut SearchedWordPairs,
         title: &str,
         guess: Option<&PatientRef>,
     ) -> Result<(), ItemError> {
-        let title = values::key(title);
-        let guess = guess.map(|who| values::key(&who.name)).unwrap_or_default();
+        let title = values::comparison_key(title);
+        let guess = guess.map(|who| values::comparison_key(&who.name)).unwrap_or_default();
         let words: Vec<&str> = title.split(' ').filter(|word| !names::has_dangling_particle(word)).collect();
         let may_begin_name = |word: &str| is_common_name(word) || guess.split(' ').next() == Some(word);
         for pair in words.windows(2).filter(|pair| may_begin_name(pair[0])).map(|pair| pair.join(" ")) {
-            if searched.0.len() < REMEMBERED_MAX && searched.0.insert(pair.clone()) {
+            if searched.0.len() < CACHED_LOOKUPS_MAX && searched.0.insert(pair.clone()) {
                 let found = self.search_name(&pair).await?.patients;
-                self.unlisted.names.extend(
-                    found.iter().map(|patient| {
-                        names::normalize(&plantao_client::patients::displayed_demographics(patient).name)
-                    }),
-                );
+                self.cluster_patients.names.extend(found.iter().map(|patient| {
+                    names::normalize_name(&plantao_client::patients::displayed_demographics(patient).name)
+                }));
             }
         }
         Ok(())

@@ -15,14 +15,14 @@
 //! If a chart is not under the label's own id, the cluster notes that, because an erasure leaves nothing else to find it by.
 
 use super::identity::{self, IdentityMatch, PersonIdentity};
-use crate::client::{ImportClient, check_not_truncated, id_from};
+use crate::client::{ImportClient, check_not_truncated, parse_id};
 use crate::labels::{content_label, is_uuid, sha256};
 use crate::ledger::{ItemChange, ItemError, ItemOutcome};
-use crate::lost_titles::check_patient;
+use crate::lost_titles::check_patient_columns;
 use crate::own_items::ExportedResource;
 use crate::{HeldPatient, PatientDecision};
 use plantao_client::error::Error;
-use plantao_import_read::values::key;
+use plantao_import_read::values::comparison_key;
 use plantao_import_read::{Export, ExportPosition, Fault};
 use plantao_net::id::Id;
 use plantao_proto::public::v1;
@@ -54,7 +54,7 @@ pub(crate) enum SourceIdState {
 
 /// A patient of the source who is being matched to a chart.
 pub(crate) struct IncomingPatient {
-    pub(crate) place: ExportPosition,
+    pub(crate) position: ExportPosition,
     /// The patient's label in the source, and the label as the cluster knows it.
     pub(crate) label: String,
     pub(crate) qualified_label: String,
@@ -64,49 +64,54 @@ pub(crate) struct IncomingPatient {
     pub(crate) key: String,
     pub(crate) decision: Option<PatientDecision>,
     pub(crate) unit: Id,
-    pub(crate) who: v1::Demographics,
+    pub(crate) demographics: v1::Demographics,
     pub(crate) is_cpf_set_aside: bool,
-    pub(crate) ending: RowEnding,
+    pub(crate) row_ending: RowEnding,
     /// Set if the patient has a row of their own in the export.
     pub(crate) export: Option<Arc<Export>>,
-    pub(crate) number: SourceIdState,
+    pub(crate) id_state: SourceIdState,
     /// A stored patient who is missing from the export, and who may be this patient before a correction.
     pub(super) lookalike: Option<Box<v1::Patient>>,
     /// The registration that receives the patient's data, once that is certain.
     pub(crate) chart: Option<Id>,
     /// The registration under the source's UUID, if the chart is a different registration of the same person.
-    pub(crate) first: Option<Id>,
+    pub(crate) first_registration: Option<Id>,
 }
 
 impl IncomingPatient {
-    pub(crate) fn new(place: ExportPosition, qualified_label: String, unit: Id, who: v1::Demographics) -> Self {
+    pub(crate) fn new(
+        position: ExportPosition,
+        qualified_label: String,
+        unit: Id,
+        demographics: v1::Demographics,
+    ) -> Self {
         let (label, key) = (String::new(), String::new());
         Self {
-            place,
+            position,
             label,
             qualified_label,
             has_id: false,
             key,
             decision: None,
             unit,
-            who,
+            demographics,
             is_cpf_set_aside: false,
-            ending: RowEnding::Whole,
+            row_ending: RowEnding::Whole,
             export: None,
-            number: SourceIdState::Plain,
+            id_state: SourceIdState::Plain,
             lookalike: None,
             chart: None,
-            first: None,
+            first_registration: None,
         }
     }
 
-    pub(crate) fn query(&self, id: Id) -> v1::ItemQuery {
+    pub(crate) fn item_query(&self, id: Id) -> v1::ItemQuery {
         v1::ItemQuery {
             kind: v1::ItemKind::Patient.into(),
             id: id.to_wire(),
             unit_id: self.unit.to_wire(),
-            sha256: sha256(&self.who.document),
-            cpf: self.who.cpf.clone(),
+            sha256: sha256(&self.demographics.document),
+            cpf: self.demographics.cpf.clone(),
             ..Default::default()
         }
     }
@@ -114,14 +119,18 @@ impl IncomingPatient {
     /// Builds the first query for a row, which also asks whether this person was erased under another label.
     pub(crate) fn first_query(&self, id: Id, client: &ImportClient) -> v1::ItemQuery {
         // The patients of an extract were registered after their erasure, or are known as erased by their ids.
-        let name = if client.is_extract { String::new() } else { self.who.name.clone() };
-        v1::ItemQuery { name, birth_date: self.who.birth_date.clone(), ..self.query(id) }
+        let name = if client.is_extract { String::new() } else { self.demographics.name.clone() };
+        v1::ItemQuery { name, birth_date: self.demographics.birth_date.clone(), ..self.item_query(id) }
     }
 
-    pub(crate) async fn resolve(mut self, client: &ImportClient, finding: v1::ItemFinding) -> (Self, ItemOutcome) {
+    pub(crate) async fn resolve_chart(
+        mut self,
+        client: &ImportClient,
+        finding: v1::ItemFinding,
+    ) -> (Self, ItemOutcome) {
         let outcome = self.match_or_register(client, finding.clone()).await;
         if let Some(chart) = self.chart
-            && let Err(error) = Box::pin(self.link(client, &finding, chart)).await
+            && let Err(error) = Box::pin(self.link_label_to_chart(client, &finding, chart)).await
         {
             self.chart = None;
             return (self, Err(error));
@@ -129,15 +138,20 @@ impl IncomingPatient {
         (self, outcome)
     }
 
-    async fn link(&mut self, client: &ImportClient, finding: &v1::ItemFinding, chart: Id) -> Result<(), ItemError> {
-        client.note_label(finding, chart).await?;
-        let id = id_from(&finding.id)?;
+    async fn link_label_to_chart(
+        &mut self,
+        client: &ImportClient,
+        finding: &v1::ItemFinding,
+        chart: Id,
+    ) -> Result<(), ItemError> {
+        client.link_label_to_patient(finding, chart).await?;
+        let id = parse_id(&finding.id)?;
         if id != chart && finding.exists && !finding.is_erased && is_uuid(&self.qualified_label) {
             let is_same = match self.decision {
                 Some(decision) => decision == PatientDecision::SamePerson,
                 None => client.main_registration(id).await? == client.main_registration(chart).await?,
             };
-            self.first = is_same.then_some(id);
+            self.first_registration = is_same.then_some(id);
         }
         Ok(())
     }
@@ -148,19 +162,19 @@ impl IncomingPatient {
         }
         if finding.is_erased_person {
             let erased_labels = vec![self.qualified_label.clone()];
-            client.note_origins(v1::NoteOriginsRequest { erased_labels, ..Default::default() }).await?;
+            client.record_origins(v1::NoteOriginsRequest { erased_labels, ..Default::default() }).await?;
         }
-        let id = id_from(&finding.id)?;
-        if self.ending == RowEnding::Lost && !(finding.exists && finding.is_same) {
+        let id = parse_id(&finding.id)?;
+        if self.row_ending == RowEnding::Lost && !(finding.exists && finding.is_same) {
             return Err(Fault::OpenLine.into());
         }
         if finding.is_in_doubt && !finding.is_erased {
             if self.decision.is_some() {
-                self.number = SourceIdState::Decided(id);
+                self.id_state = SourceIdState::Decided(id);
             } else if client.options.is_update && client.options.source.is_some() {
                 // The source may have mixed two people under this id, so the doubt remains even if the first person is back.
-                let stored = client.patient(id, 0).await?;
-                let ours = PersonIdentity::from_values(&self.who);
+                let stored = client.read_patient(id, 0).await?;
+                let ours = PersonIdentity::from_values(&self.demographics);
                 let agreement = identity::compare_same_id(&ours, &PersonIdentity::from_stored(&stored));
                 return Err(self.hold_for_decision(&stored, agreement)?);
             }
@@ -182,27 +196,29 @@ impl IncomingPatient {
             }
             if let Some(stored) = self.lookalike.take() {
                 let second = Box::pin(self.second_registration(client)).await?;
-                return Box::pin(self.decide(client, second, &stored, IdentityMatch::Perhaps)).await;
+                return Box::pin(self.apply_user_decision(client, second, &stored, IdentityMatch::Perhaps)).await;
             }
-            match self.register(client, id).await {
+            match self.register_patient(client, id).await {
                 Err(ItemError::Call(Error::Refused(refusal))) if let Some(holder) = refusal.existing_patient => {
                     return Box::pin(self.compare_with_cpf_holder(client, id, holder)).await;
                 }
                 // A concurrent import has registered the patient first.
                 Err(ItemError::Different(_)) => {}
-                Err(error) if error.refusal() == Some(code::ALREADY_EXISTS) => {}
+                Err(error) if error.refusal_code() == Some(code::ALREADY_EXISTS) => {}
                 outcome => return outcome,
             }
-            finding = client.compare_one(self.query(id)).await?;
+            finding = client.compare_one(self.item_query(id)).await?;
         }
         // Two units may each have a patient 1 with the same name and no other data.
-        let is_told = is_uuid(&self.qualified_label) || !self.who.cpf.is_empty() || !self.who.birth_date.is_empty();
-        if finding.is_same && (is_told || finding.unit_id == self.unit.to_wire()) {
+        let has_details = is_uuid(&self.qualified_label)
+            || !self.demographics.cpf.is_empty()
+            || !self.demographics.birth_date.is_empty();
+        if finding.is_same && (has_details || finding.unit_id == self.unit.to_wire()) {
             self.chart = Some(id);
             let was_updated_by_import = finding.version > 1 && !finding.is_changed_by_staff;
             if client.options.is_dry_run && was_updated_by_import && self.differs_from_first_version(client, id).await?
             {
-                self.number = SourceIdState::Overwritten(id);
+                self.id_state = SourceIdState::Overwritten(id);
             }
             return Ok(ItemChange::Unchanged);
         }
@@ -211,8 +227,8 @@ impl IncomingPatient {
 
     /// Whether the first version of registration `id` may be another person, whom an update has overwritten.
     async fn differs_from_first_version(&self, client: &ImportClient, id: Id) -> Result<bool, ItemError> {
-        let original = PersonIdentity::from_stored(&client.patient(id, 1).await?);
-        let ours = PersonIdentity::from_values(&self.who);
+        let original = PersonIdentity::from_stored(&client.read_patient(id, 1).await?);
+        let ours = PersonIdentity::from_values(&self.demographics);
         Ok(identity::compare_same_id(&ours, &original) != IdentityMatch::Same
             && !identity::is_correction(&ours, &original))
     }
@@ -222,29 +238,32 @@ impl IncomingPatient {
         if second.exists && self.decision.is_none() {
             return self.reuse_second_registration(client, second).await;
         }
-        let stored = client.patient(id, 0).await?;
+        let stored = client.read_patient(id, 0).await?;
         let theirs = stored.demographics.clone().unwrap_or_default();
-        let persona = PersonIdentity::from_values(&self.who);
+        let identity = PersonIdentity::from_values(&self.demographics);
         let known = PersonIdentity::from_values(&theirs);
         let under_id =
             if is_uuid(&self.qualified_label) { identity::compare_same_uuid } else { identity::compare_same_id };
-        let mut agreement = under_id(&persona, &known);
+        let mut agreement = under_id(&identity, &known);
         // The line may match the first version, if somebody has since corrected the name and the birth date.
-        if agreement != IdentityMatch::Same && stored.version > 1 && !identity::contradict(&self.who.cpf, &theirs.cpf) {
-            let first = client.patient(id, 1).await?.demographics.unwrap_or_default();
-            if under_id(&persona, &PersonIdentity::from_values(&first)) == IdentityMatch::Same {
+        if agreement != IdentityMatch::Same
+            && stored.version > 1
+            && !identity::values_contradict(&self.demographics.cpf, &theirs.cpf)
+        {
+            let first_version = client.read_patient(id, 1).await?.demographics.unwrap_or_default();
+            if under_id(&identity, &PersonIdentity::from_values(&first_version)) == IdentityMatch::Same {
                 agreement = IdentityMatch::Same;
             }
         }
         let is_in_unit = stored.unit_id == self.unit.to_wire();
         let is_known_source = client.is_named_source(finding.is_of_source);
-        let is_correction = (is_in_unit || is_known_source) && identity::is_correction(&persona, &known);
+        let is_correction = (is_in_unit || is_known_source) && identity::is_correction(&identity, &known);
         // A derived label holds the name and a telephone number, but labels stored by early imports may lack the number.
         let has_same_phone = !self.has_id
-            && self.who.birth_date.is_empty()
-            && self.who.cpf.is_empty()
-            && !self.who.phones.is_empty()
-            && (finding.is_changed_by_staff || persona.compare(&known).phone != Some(false));
+            && self.demographics.birth_date.is_empty()
+            && self.demographics.cpf.is_empty()
+            && !self.demographics.phones.is_empty()
+            && (finding.is_changed_by_staff || identity.compare(&known).phone != Some(false));
         let is_same = match self.decision {
             _ if second.exists => false,
             _ if agreement == IdentityMatch::Same => true,
@@ -259,14 +278,14 @@ impl IncomingPatient {
         } else {
             // A mistyped birth date does not contest the id. It only waits for an update.
             if self.decision.is_none() && !(is_correction && is_known_source) {
-                self.number = SourceIdState::Contested;
+                self.id_state = SourceIdState::Contested;
             }
-            self.decide(client, second, &stored, agreement).await
+            self.apply_user_decision(client, second, &stored, agreement).await
         }
     }
 
     async fn compare_with_cpf_holder(&mut self, client: &ImportClient, id: Id, holder: Id) -> ItemOutcome {
-        let mut finding = client.compare_one(self.query(holder)).await?;
+        let mut finding = client.compare_one(self.item_query(holder)).await?;
         if finding.is_erased {
             return Err(ItemError::Erased);
         }
@@ -278,9 +297,9 @@ impl IncomingPatient {
         if second.exists && self.decision.is_none() {
             return self.reuse_second_registration(client, second).await;
         }
-        let stored = client.patient(holder, 0).await?;
+        let stored = client.read_patient(holder, 0).await?;
         match identity::compare_same_cpf(
-            &PersonIdentity::from_values(&self.who),
+            &PersonIdentity::from_values(&self.demographics),
             &PersonIdentity::from_values(&stored.demographics.clone().unwrap_or_default()),
         ) {
             IdentityMatch::Same if !second.exists => {
@@ -290,39 +309,39 @@ impl IncomingPatient {
             }
             IdentityMatch::Other if self.decision.is_none() => {
                 self.set_cpf_aside();
-                self.register(client, id).await
+                self.register_patient(client, id).await
             }
-            agreement => self.decide(client, second, &stored, agreement).await,
+            agreement => self.apply_user_decision(client, second, &stored, agreement).await,
         }
     }
 
     async fn second_registration(&self, client: &ImportClient) -> Result<v1::ItemFinding, ItemError> {
-        let name = key(&self.who.name);
-        let who = &self.who;
+        let name = comparison_key(&self.demographics.name);
+        let demographics = &self.demographics;
         let parts = [
             self.qualified_label.as_bytes(),
             name.as_bytes(),
-            who.birth_date.as_bytes(),
-            who.cpf.as_bytes(),
+            demographics.birth_date.as_bytes(),
+            demographics.cpf.as_bytes(),
             self.unit.as_bytes(),
         ];
         let id = client.secret_id(content_label("second", &parts)).await?;
-        let second = client.compare_one(self.query(id)).await?;
+        let second = client.compare_one(self.item_query(id)).await?;
         if second.is_erased { Err(ItemError::Erased) } else { Ok(second) }
     }
 
     /// Continues with a second registration that an earlier decision created.
     async fn reuse_second_registration(&mut self, client: &ImportClient, second: v1::ItemFinding) -> ItemOutcome {
-        let id = id_from(&second.id)?;
+        let id = parse_id(&second.id)?;
         if second.is_same {
             self.chart = Some(id);
             return Ok(ItemChange::Unchanged);
         }
-        let stored = client.patient(id, 0).await?;
+        let stored = client.read_patient(id, 0).await?;
         self.update_stored(client, &second, stored).await
     }
 
-    async fn decide(
+    async fn apply_user_decision(
         &mut self,
         client: &ImportClient,
         second: v1::ItemFinding,
@@ -336,8 +355,8 @@ impl IncomingPatient {
             self.set_cpf_aside();
             self.is_cpf_set_aside &= decision == PatientDecision::OtherPerson;
         }
-        let id = id_from(&second.id)?;
-        let change = if second.exists { ItemChange::Unchanged } else { self.register(client, id).await? };
+        let id = parse_id(&second.id)?;
+        let change = if second.exists { ItemChange::Unchanged } else { self.register_patient(client, id).await? };
         self.chart = None;
         if decision == PatientDecision::SamePerson {
             let main_id = if stored.merged_into_id.is_empty() { &stored.id } else { &stored.merged_into_id }.clone();
@@ -351,13 +370,13 @@ impl IncomingPatient {
     fn hold_for_decision(&self, stored: &v1::Patient, agreement: IdentityMatch) -> Result<ItemError, Error> {
         let patient = Box::new(HeldPatient {
             key: self.key.clone(),
-            patient_id: id_from(&stored.id)?,
-            in_source: identity::person(&self.who),
-            in_cluster: identity::person(&stored.demographics.clone().unwrap_or_default()),
+            patient_id: parse_id(&stored.id)?,
+            in_source: identity::person_details(&self.demographics),
+            in_cluster: identity::person_details(&stored.demographics.clone().unwrap_or_default()),
         });
         Ok(ItemError::PossibleMatch {
             agrees: agreement != IdentityMatch::Other,
-            fields: self.differences(stored),
+            fields: self.differing_fields(stored),
             patient,
         })
     }
@@ -370,34 +389,36 @@ impl IncomingPatient {
         finding: &v1::ItemFinding,
         stored: v1::Patient,
     ) -> ItemOutcome {
-        self.chart = Some(id_from(&stored.id)?);
-        let fields = self.differences(&stored);
+        self.chart = Some(parse_id(&stored.id)?);
+        let fields = self.differing_fields(&stored);
         let stored_document = stored.demographics.as_ref().map_or(&[][..], |theirs| &theirs.document);
         // A column that a correction has explained leaves the kept columns. That must not look like a change in the source.
-        let is_explained = !client.options.is_update && lacks_extra_columns(&self.who.document, stored_document);
+        let is_explained =
+            !client.options.is_update && lacks_extra_columns(&self.demographics.document, stored_document);
         let is_own = || {
-            ExportedResource::parse(&self.who.document, &stored.id).is_some_and(|line| line.matches_patient(&stored))
+            ExportedResource::parse(&self.demographics.document, &stored.id)
+                .is_some_and(|line| line.matches_patient(&stored))
         };
         // A node that hides a column reorders the rest, so the documents are compared as JSON.
         let parsed = |document| serde_json::from_slice::<serde_json::Value>(document).ok();
         let is_as_shown = || {
             fields == ["other data"]
-                && parsed(&self.who.document).is_some_and(|ours| Some(ours) == parsed(stored_document))
+                && parsed(&self.demographics.document).is_some_and(|ours| Some(ours) == parsed(stored_document))
         };
         if fields.is_empty() || is_explained || is_own() || is_as_shown() {
             return Ok(ItemChange::Unchanged);
         }
-        client.check_update(finding, fields)?;
+        client.check_update_allowed(finding, fields)?;
         if let Some(export) = &self.export {
-            check_patient(client, export, self.place, &self.who.document, stored_document)?;
+            check_patient_columns(client, export, self.position, &self.demographics.document, stored_document)?;
         }
-        if let Some(theirs) = stored.demographics.as_ref().filter(|_| self.ending != RowEnding::Whole) {
-            check_not_truncated(&self.who.document, &theirs.document)?;
+        if let Some(theirs) = stored.demographics.as_ref().filter(|_| self.row_ending != RowEnding::Whole) {
+            check_not_truncated(&self.demographics.document, &theirs.document)?;
         }
         if !finding.cpf_holder_id.is_empty() {
             self.set_cpf_aside();
         }
-        let mut ours = self.who.clone();
+        let mut ours = self.demographics.clone();
         let theirs = stored.demographics.unwrap_or_default();
         let speaks_of_death = String::from_utf8_lossy(&ours.document).contains("\"deceased");
         let death = plantao_client::patients::death_date(&theirs).filter(|_| !speaks_of_death);
@@ -418,7 +439,7 @@ impl IncomingPatient {
         if ours.phones.is_empty() {
             ours.phones = theirs.phones;
         }
-        let query = self.query(id_from(&stored.id)?);
+        let query = self.item_query(parse_id(&stored.id)?);
         let request = v1::AmendPatientRequest {
             header: None,
             patient_id: stored.id,
@@ -430,21 +451,23 @@ impl IncomingPatient {
         client.ignore_concurrent_duplicate(amended.map(|_| ItemChange::Updated), &query).await
     }
 
-    fn differences(&self, stored: &v1::Patient) -> Vec<&'static str> {
-        identity::differences(&self.who, &stored.demographics.clone().unwrap_or_default())
+    fn differing_fields(&self, stored: &v1::Patient) -> Vec<&'static str> {
+        identity::differing_fields(&self.demographics, &stored.demographics.clone().unwrap_or_default())
     }
 
     pub(crate) fn set_cpf_aside(&mut self) {
-        self.is_cpf_set_aside |= !std::mem::take(&mut self.who.cpf).is_empty();
+        self.is_cpf_set_aside |= !std::mem::take(&mut self.demographics.cpf).is_empty();
     }
 
-    async fn register(&mut self, client: &ImportClient, id: Id) -> ItemOutcome {
+    async fn register_patient(&mut self, client: &ImportClient, id: Id) -> ItemOutcome {
         let patient_id = id.to_wire();
         let unit_id = self.unit.to_wire();
-        let demographics = Some(self.who.clone());
+        let demographics = Some(self.demographics.clone());
         let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics };
         let change = match client.write_batched(Write::RegisterPatient(request)).await? {
-            Some(written) if !written.changed && written.kept_content == v1::KeptContent::Same => ItemChange::Unchanged,
+            Some(written) if !written.changed && written.content_match == v1::KeptContent::Same => {
+                ItemChange::Unchanged
+            }
             Some(written) if !written.changed => return Err(ItemError::Different(Vec::new())),
             _ => ItemChange::New,
         };

@@ -13,9 +13,9 @@ use std::collections::HashSet;
 pub(crate) const UNMATCHED_MAX: usize = 5_000;
 
 impl ImportRun<'_> {
-    pub(crate) fn is_unmatched(&self, arrival: &IncomingPatient, finding: &v1::ItemFinding) -> bool {
+    pub(crate) fn is_unmatched(&self, incoming: &IncomingPatient, finding: &v1::ItemFinding) -> bool {
         let is_unknown = !finding.exists && finding.cpf_holder_id.is_empty() && finding.noted_patient_ids.is_empty();
-        self.client.options.is_update && !arrival.has_id && is_unknown && !finding.is_denied
+        self.client.options.is_update && !incoming.has_id && is_unknown && !finding.is_denied
     }
 
     /// Finds for each unmatched patient a similar patient of this source whom no other row of the export matches.
@@ -24,23 +24,23 @@ impl ImportRun<'_> {
         newcomers: &mut [(IncomingPatient, v1::ItemFinding)],
     ) -> Result<(), ItemError> {
         let present = if newcomers.is_empty() { HashSet::new() } else { self.patient_index.registrations() };
-        for (arrival, _) in newcomers {
-            let persona = PersonIdentity::from_values(&arrival.who);
-            let like = v1::Demographics { document: bytes::Bytes::new(), ..arrival.who.clone() };
-            let mut found = self.search(By::Like(like)).await?.patients;
-            let namesakes = self.search_name(&arrival.who.name).await?.patients.into_iter();
+        for (incoming, _) in newcomers {
+            let identity = PersonIdentity::from_values(&incoming.demographics);
+            let like = v1::Demographics { document: bytes::Bytes::new(), ..incoming.demographics.clone() };
+            let mut found = self.search_patients(By::Like(like)).await?.patients;
+            let namesakes = self.search_name(&incoming.demographics.name).await?.patients.into_iter();
             found.extend(
-                namesakes.filter(|other| persona.compare(&PersonIdentity::from_stored(other)).has_whole_name()),
+                namesakes.filter(|other| identity.compare(&PersonIdentity::from_stored(other)).has_whole_name()),
             );
             for other in found {
                 let is_present = |id| Id::from_wire(id).is_ok_and(|id| present.contains(&id));
                 let has_vanished = !is_present(&other.id) && !other.duplicate_ids.iter().any(|id| is_present(id));
-                let may_be = persona.compare(&PersonIdentity::from_stored(&other)).cpf != Some(false);
+                let may_be = identity.compare(&PersonIdentity::from_stored(&other)).cpf != Some(false);
                 if has_vanished
                     && may_be
                     && (self.client.options.source.is_none() || self.is_from_this_source(&other).await?)
                 {
-                    arrival.lookalike = Some(Box::new(other));
+                    incoming.lookalike = Some(Box::new(other));
                     break;
                 }
             }

@@ -14,7 +14,7 @@ pub(crate) mod roster;
 pub(crate) mod unlisted;
 
 /// Returns the item if there is exactly one.
-pub(crate) fn only<T>(all: impl IntoIterator<Item = T>) -> Option<T> {
+pub(crate) fn single_item<T>(all: impl IntoIterator<Item = T>) -> Option<T> {
     let mut all = all.into_iter();
     all.next().filter(|_| all.next().is_none())
 }

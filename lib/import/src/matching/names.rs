@@ -1,14 +1,14 @@
 //! Compares two written names. Accents, letter case, punctuation and particles such as "da" are ignored.
 
 use plantao_client::clinical::NAME_SUFFIXES;
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 
 const PARTICLES: [&str; 6] = ["de", "da", "do", "das", "dos", "e"];
 const COURTESIES: [&str; 3] = ["sr", "sra", "srta"];
 /// A longer word before a full stop is the end of a sentence, not an abbreviation.
 const ABBREVIATION_CHARS_MAX: usize = 4;
 /// Replaces an accented letter that an earlier export has lost, as in `Jo�o`.
-const LOST: char = char::REPLACEMENT_CHARACTER;
+const LOST_LETTER: char = char::REPLACEMENT_CHARACTER;
 
 /// How one name compares with another, in order of increasing likeness.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -24,11 +24,11 @@ pub(crate) enum NameLikeness {
 }
 
 /// Normalises a name to its significant words, separated by one blank. An abbreviation ends with a full stop.
-pub(crate) fn normalize(name: &str) -> String {
+pub(crate) fn normalize_name(name: &str) -> String {
     // Repairs UTF-8 that was decoded as Latin-1, as in `JoÃ£o`.
     let bytes: Option<Vec<u8>> = name.chars().map(|c| u8::try_from(u32::from(c)).ok()).collect();
     let mended = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
-    let folded = fold(mended.as_deref().unwrap_or(name)).replace(['\'', '’', '`', '´'], "");
+    let folded = fold_case_and_accents(mended.as_deref().unwrap_or(name)).replace(['\'', '’', '`', '´'], "");
     let words = match folded.split_once(',').map(|(family, given)| (words_of(family), words_of(given))) {
         Some((family, given)) if given.first().is_some_and(|word| !NAME_SUFFIXES.contains(&word.as_str())) => {
             [given, family].concat()
@@ -39,8 +39,9 @@ pub(crate) fn normalize(name: &str) -> String {
 }
 
 fn words_of(folded: &str) -> Vec<String> {
-    let pieces =
-        folded.split(|c: char| !(c.is_alphanumeric() || c == '.' || c == LOST)).flat_map(|it| it.split_inclusive('.'));
+    let pieces = folded
+        .split(|c: char| !(c.is_alphanumeric() || c == '.' || c == LOST_LETTER))
+        .flat_map(|it| it.split_inclusive('.'));
     let word = |piece: &str| match (piece.trim_end_matches('.'), piece.ends_with('.')) {
         ("", _) => None,
         ("jr", _) => Some("junior".to_owned()),
@@ -55,31 +56,31 @@ fn words_of(folded: &str) -> Vec<String> {
     pieces.filter_map(word).collect()
 }
 
-/// Compares two names in their [`normalize`] form.
+/// Compares two names in their [`normalize_name`] form.
 pub(super) fn compare_names(ours: &str, theirs: &str) -> NameLikeness {
     if ours == theirs {
         return if ours.is_empty() { NameLikeness::Differs } else { NameLikeness::Equal };
     }
     let [ours, theirs] = [ours, theirs].map(|name| name.split(' ').collect::<Vec<_>>());
-    if same_word(ours[0], theirs[0]) {
-        return in_order(&ours, &theirs);
+    if is_same_word(ours[0], theirs[0]) {
+        return compare_words_in_order(&ours, &theirs);
     }
     // Some programs begin with the family name, and write no comma.
     let is_turned = |turned: &[&str], other: &[&str]| match (turned, other) {
-        ([family, given, ..], [first, .., last]) if same_word(family, last) && same_word(given, first) => {
-            in_order(&[&turned[1..], &turned[..1]].concat(), other) >= NameLikeness::Shorter
+        ([family, given, ..], [first, .., last]) if is_same_word(family, last) && is_same_word(given, first) => {
+            compare_words_in_order(&[&turned[1..], &turned[..1]].concat(), other) >= NameLikeness::Shorter
         }
         _ => false,
     };
     if is_turned(&ours, &theirs) || is_turned(&theirs, &ours) { NameLikeness::Shorter } else { NameLikeness::Differs }
 }
 
-fn in_order(ours: &[&str], theirs: &[&str]) -> NameLikeness {
+fn compare_words_in_order(ours: &[&str], theirs: &[&str]) -> NameLikeness {
     let (short, long) = if ours.len() <= theirs.len() { (ours, theirs) } else { (theirs, ours) };
     let mut wanted = short.iter().peekable();
     let left_out: Vec<&&str> =
-        long.iter().filter(|word| wanted.next_if(|next| may_be_same(next, word)).is_none()).collect();
-    let is_same = |at: usize| same_word(ours[at], theirs[at]);
+        long.iter().filter(|word| wanted.next_if(|next| may_be_same_word(next, word)).is_none()).collect();
+    let is_same = |at: usize| is_same_word(ours[at], theirs[at]);
     match ours.len().cmp(&theirs.len()) {
         _ if wanted.peek().is_some() || left_out.iter().any(|word| NAME_SUFFIXES.contains(word)) => {
             NameLikeness::Differs
@@ -91,17 +92,17 @@ fn in_order(ours: &[&str], theirs: &[&str]) -> NameLikeness {
     }
 }
 
-fn may_be_same(one: &str, other: &str) -> bool {
+fn may_be_same_word(one: &str, other: &str) -> bool {
     let abbreviates = |short: &str, long: &str| short.strip_suffix('.').is_some_and(|start| long.starts_with(start));
-    same_word(one, other) || abbreviates(one, other) || abbreviates(other, one)
+    is_same_word(one, other) || abbreviates(one, other) || abbreviates(other, one)
 }
 
-fn same_word(one: &str, other: &str) -> bool {
-    let (broken, whole) = if one.contains(LOST) { (one, other) } else { (other, one) };
-    match (broken.split_once(LOST), broken.rsplit_once(LOST)) {
+fn is_same_word(one: &str, other: &str) -> bool {
+    let (broken, whole) = if one.contains(LOST_LETTER) { (one, other) } else { (other, one) };
+    match (broken.split_once(LOST_LETTER), broken.rsplit_once(LOST_LETTER)) {
         (Some((before, _)), Some((_, after))) => {
             // Each lost letter has become one or two replacement characters.
-            let marks = broken.matches(LOST).count();
+            let marks = broken.matches(LOST_LETTER).count();
             let chars = broken.chars().count();
             before.len() + after.len() >= 2
                 && whole.starts_with(before)
@@ -119,15 +120,15 @@ pub(crate) fn first_and_last(name: &str) -> (&str, &str) {
 }
 
 pub(super) fn same_first_name(one: &str, other: &str) -> bool {
-    same_word(first_and_last(one).0, first_and_last(other).0)
+    is_same_word(first_and_last(one).0, first_and_last(other).0)
 }
 
 /// Whether only the second names differ, each missing from the other name: "Ana Clara Reis" and "Ana Luísa Reis".
 pub(super) fn may_be_twins(one: &str, other: &str) -> bool {
     let [one, other] = [one, other].map(|name| name.split(' ').collect::<Vec<_>>());
     let ([_, ours, .., our_last], [_, theirs, .., their_last]) = (&one[..], &other[..]) else { return false };
-    let lacks = |name: &[&str], word: &str| !name.iter().any(|own| may_be_same(own, word));
-    same_word(our_last, their_last) && lacks(&one, theirs) && lacks(&other, ours)
+    let lacks = |name: &[&str], word: &str| !name.iter().any(|own| may_be_same_word(own, word));
+    is_same_word(our_last, their_last) && lacks(&one, theirs) && lacks(&other, ours)
 }
 
 /// Whether only one letter of the last name differs, as in "Gonsalves" and "Gonçalves". In a given name, that may mean a sibling.
@@ -144,7 +145,7 @@ pub(super) fn has_mistyped_last_name(one: &str, other: &str) -> bool {
 
 /// Whether a text begins or ends with a particle, which can only occur inside a name.
 pub(super) fn has_dangling_particle(text: &str) -> bool {
-    let text = fold(text);
+    let text = fold_case_and_accents(text);
     [text.split(' ').next(), text.rsplit(' ').next()].into_iter().flatten().any(|word| PARTICLES.contains(&word))
 }
 
@@ -155,7 +156,7 @@ mod tests {
 
     #[test]
     fn spelling_variants_match_and_a_different_word_does_not() {
-        let listed = normalize("Maria Aparecida de Souza");
+        let listed = normalize_name("Maria Aparecida de Souza");
         for (written, expected) in [
             ("MARIA APARECIDA SOUZA", Equal),
             ("Souza, María Aparecida", Equal),
@@ -172,18 +173,18 @@ mod tests {
             ("Maria Aparecida de Souza Filha", Differs),
             ("", Differs),
         ] {
-            assert_eq!(compare_names(&normalize(written), &listed), expected, "{written}");
+            assert_eq!(compare_names(&normalize_name(written), &listed), expected, "{written}");
         }
-        assert_eq!(compare_names(&normalize("José Lima, Jr."), &normalize("José Lima Júnior")), Equal);
+        assert_eq!(compare_names(&normalize_name("José Lima, Jr."), &normalize_name("José Lima Júnior")), Equal);
     }
 
     #[test]
     fn accents_that_an_export_lost_do_not_make_another_person() {
         for (broken, whole) in [("Jo\u{fffd}o Concei\u{fffd}\u{fffd}o", "João Conceição"), ("JoÃ£o", "João")] {
-            assert_eq!(compare_names(&normalize(broken), &normalize(whole)), Equal, "{broken}");
+            assert_eq!(compare_names(&normalize_name(broken), &normalize_name(whole)), Equal, "{broken}");
         }
         for (one, other) in [("Jo\u{fffd}o", "Joaquim"), ("\u{fffd}", "Ana"), ("Ana", "Anabela"), ("", "")] {
-            assert!(!same_first_name(&normalize(one), &normalize(other)), "{one} {other}");
+            assert!(!same_first_name(&normalize_name(one), &normalize_name(other)), "{one} {other}");
         }
     }
 

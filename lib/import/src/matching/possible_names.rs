@@ -4,11 +4,11 @@
 
 use super::identity::PersonIdentity;
 use super::references::patients_of_item;
-use super::unlisted::{REMEMBERED_MAX, chart_of_stored};
+use super::unlisted::{CACHED_LOOKUPS_MAX, chart_of_stored};
 use crate::ImportRun;
 use crate::batches::{BatchReader, HaltReason};
 use crate::ledger::{ChartRef, ItemError, UncertainPatient};
-use plantao_import_read::values::key;
+use plantao_import_read::values::comparison_key;
 use plantao_import_read::{ExportPosition, Fault, PatientRef, Phase};
 use plantao_proto::public::v1;
 use std::collections::HashMap;
@@ -20,29 +20,29 @@ const SAMPLE_CELLS: u32 = 20;
 
 /// Cached search results for the texts in unknown columns.
 #[derive(Default)]
-pub(crate) struct PossibleNames {
+pub(crate) struct NameColumnCache {
     patients_by_name: HashMap<String, Vec<ChartRef>>,
     /// For each table, the searches since its last row that named a patient.
     misses: HashMap<u32, u32>,
     /// The samples, keyed by table and column.
-    samples: HashMap<(u32, usize), Sample>,
+    samples: HashMap<(u32, usize), ColumnSample>,
 }
 
 #[derive(Clone, Copy, Default)]
-struct Sample {
+struct ColumnSample {
     cells: u32,
     /// The number of sampled cells that name the patient of their row.
     fitting: u32,
     is_titled: bool,
 }
 
-impl PossibleNames {
-    fn sample(&self, part: u32, column: usize) -> Sample {
+impl NameColumnCache {
+    fn column_sample(&self, part: u32, column: usize) -> ColumnSample {
         self.samples.get(&(part, column)).copied().unwrap_or_default()
     }
 
     fn is_column_of_names(&self, part: u32, column: usize) -> bool {
-        let Sample { cells, fitting, is_titled } = self.sample(part, column);
+        let ColumnSample { cells, fitting, is_titled } = self.column_sample(part, column);
         is_titled || (fitting > 0 && 2 * fitting >= cells)
     }
 }
@@ -53,38 +53,40 @@ fn abbreviates_patient(title: &str) -> bool {
         let mut letters = word.chars();
         short.len() > 1
             && short.chars().next() == word.chars().next()
-            && short.chars().all(|it| letters.any(|own| own == it))
+            && short.chars().all(|it| letters.any(|letter_of_word| letter_of_word == it))
     };
-    key(title).split(' ').all(|short| ["paciente", "cliente", "nome"].iter().any(|word| is_short_for(short, word)))
+    comparison_key(title)
+        .split(' ')
+        .all(|short| ["paciente", "cliente", "nome"].iter().any(|word| is_short_for(short, word)))
 }
 
 fn is_name_of(text: &str, patient: &v1::Patient) -> bool {
     let reference = PersonIdentity::from_reference(&PatientRef { name: text.to_owned(), ..PatientRef::default() });
-    reference.may_name(&PersonIdentity::from_stored(patient))
+    reference.name_words_occur_in(&PersonIdentity::from_stored(patient))
 }
 
 impl ImportRun<'_> {
     /// Samples the columns ahead of the import, because the row with the wrong name may be the first row.
-    pub(crate) async fn survey_possible_names(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn sample_name_columns(&mut self) -> Result<(), HaltReason> {
         for phase in [Phase::Records, Phase::Appointments, Phase::Images] {
             let tables = (0..).zip(self.export.outlines()).filter(|(_, outline)| outline.entries[phase as usize] > 0);
             let columns: Vec<(u32, usize)> = tables
                 .filter_map(|(part, outline)| Some((part, &outline.table.as_ref()?.questions.possible_names)))
                 .flat_map(|(part, columns)| columns.iter().map(move |column| (part, *column)))
                 .collect();
-            let is_open = |names: &PossibleNames| {
-                columns.iter().any(|(part, column)| names.sample(*part, *column).cells < SAMPLE_CELLS)
+            let is_open = |names: &NameColumnCache| {
+                columns.iter().any(|(part, column)| names.column_sample(*part, *column).cells < SAMPLE_CELLS)
             };
             if !is_open(&self.possible_names) {
                 continue;
             }
-            let mut batches = BatchReader::read(&self.export, phase);
+            let mut batches = BatchReader::spawn(&self.export, phase);
             while is_open(&self.possible_names)
                 && let Some(entries) = batches.next().await?
             {
                 for entry in &entries {
                     for who in entry.item.iter().flat_map(patients_of_item) {
-                        self.sample_names(entry.place, who).await?;
+                        self.sample_row_names(entry.position, who).await?;
                     }
                 }
             }
@@ -92,18 +94,20 @@ impl ImportRun<'_> {
         Ok(())
     }
 
-    async fn sample_names(&mut self, place: ExportPosition, who: &PatientRef) -> Result<(), HaltReason> {
+    async fn sample_row_names(&mut self, position: ExportPosition, who: &PatientRef) -> Result<(), HaltReason> {
         for cell in who.possible_names.chunk_by(|(one, _), (other, _)| one == other) {
             let column = cell[0].0;
-            if self.possible_names.sample(place.part, column).cells >= SAMPLE_CELLS {
+            if self.possible_names.column_sample(position.part, column).cells >= SAMPLE_CELLS {
                 continue;
             }
             let numbered = PatientRef { possible_names: Vec::new(), ..who.clone() };
             self.resolve_labels(vec![&numbered]).await?;
-            let [own] = self.candidate_charts(place, &numbered).await[..] else { continue };
-            let fits = self.names_patient(&Vec::from_iter(cell.iter().map(|(_, text)| text.as_str())), own).await;
-            let table = self.export.outlines().get(place.part as usize).and_then(|outline| outline.table.as_ref());
-            let sample = self.possible_names.samples.entry((place.part, column)).or_default();
+            let [row_chart] = self.candidate_charts(position, &numbered).await[..] else { continue };
+            let fits = self
+                .any_text_names_patient(&Vec::from_iter(cell.iter().map(|(_, text)| text.as_str())), row_chart)
+                .await;
+            let table = self.export.outlines().get(position.part as usize).and_then(|outline| outline.table.as_ref());
+            let sample = self.possible_names.samples.entry((position.part, column)).or_default();
             sample.is_titled =
                 table.and_then(|it| it.columns.get(column)).is_some_and(|it| abbreviates_patient(&it.title));
             sample.cells += 1;
@@ -112,40 +116,41 @@ impl ImportRun<'_> {
         Ok(())
     }
 
-    async fn names_patient(&self, texts: &[&str], own: ChartRef) -> bool {
-        let mut listed = texts.iter().flat_map(|text| self.patient_index.named_by(text));
-        let is_listed = listed.any(|member| member.possible_chart().is_some_and(|chart| chart.patient == own.patient));
+    async fn any_text_names_patient(&self, texts: &[&str], row_chart: ChartRef) -> bool {
+        let mut listed = texts.iter().flat_map(|text| self.patient_index.with_partial_name(text));
+        let is_listed =
+            listed.any(|member| member.possible_chart().is_some_and(|chart| chart.patient == row_chart.patient));
         let is_holders = |holder| texts.iter().any(|text| is_name_of(text, &holder));
-        is_listed || self.client.patient(own.patient, 0).await.is_ok_and(is_holders)
+        is_listed || self.client.read_patient(row_chart.patient, 0).await.is_ok_and(is_holders)
     }
 
     /// `row_chart` is the chart that the row's number leads to.
     pub(super) async fn check_possible_names(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         cells: &[(usize, String)],
-        own: ChartRef,
+        row_chart: ChartRef,
     ) -> Result<(), ItemError> {
         let texts = Vec::from_iter(cells.iter().map(|(_, text)| text.as_str()));
-        let listed: Vec<_> = texts.iter().flat_map(|text| self.patient_index.named_by(text)).collect();
+        let listed: Vec<_> = texts.iter().flat_map(|text| self.patient_index.with_partial_name(text)).collect();
         let is_listed = !listed.is_empty();
         let mut named = Vec::from_iter(listed.iter().filter_map(|member| member.possible_chart()));
-        let has_own = |named: &[ChartRef]| named.iter().any(|chart| chart.patient == own.patient);
+        let has_own = |named: &[ChartRef]| named.iter().any(|chart| chart.patient == row_chart.patient);
         for text in &texts {
             if !has_own(&named) {
-                named.extend(self.patients_by_name(place.part, text).await?);
+                named.extend(self.patients_by_name(position.part, text).await?);
             }
         }
-        let has_name = cells.iter().any(|(column, _)| self.possible_names.is_column_of_names(place.part, *column));
+        let has_name = cells.iter().any(|(column, _)| self.possible_names.is_column_of_names(position.part, *column));
         if !is_listed && !has_name && named.is_empty() {
             return Ok(());
         }
-        self.possible_names.misses.remove(&place.part);
+        self.possible_names.misses.remove(&position.part);
         // A search lists only one page of namesakes, and one registration of a merged patient.
-        if has_own(&named) || self.names_patient(&texts, own).await {
+        if has_own(&named) || self.any_text_names_patient(&texts, row_chart).await {
             return Ok(());
         }
-        Err(UncertainPatient::new(Fault::RivalColumns, named.into_iter().chain([own])).into())
+        Err(UncertainPatient::new(Fault::RivalColumns, named.into_iter().chain([row_chart])).into())
     }
 
     /// Returns the cluster's patients whom a text may name.
@@ -161,7 +166,7 @@ impl ImportRun<'_> {
         let found = self.search_name(text).await?.patients;
         let patients_by_name = found.iter().filter(|patient| is_name_of(text, patient)).map(chart_of_stored);
         let patients_by_name = patients_by_name.collect::<Result<Vec<_>, _>>()?;
-        if self.possible_names.patients_by_name.len() >= REMEMBERED_MAX {
+        if self.possible_names.patients_by_name.len() >= CACHED_LOOKUPS_MAX {
             self.possible_names.patients_by_name.clear();
         }
         self.possible_names.patients_by_name.insert(text.to_owned(), patients_by_name.clone());

@@ -5,7 +5,7 @@ use super::identity::{self, IdentityMatch, NameMatch, PersonIdentity, PersonNumb
 use super::names;
 use crate::labels::{content_label, short_digest};
 use crate::ledger::{ChartRef, ItemError, UncertainPatient};
-use plantao_import_read::values::key;
+use plantao_import_read::values::comparison_key;
 use plantao_import_read::{ExportPosition, Fault, Patient, PatientRef, chart_alias};
 use plantao_net::id::Id;
 use std::collections::hash_map::Entry;
@@ -25,13 +25,13 @@ pub(crate) enum MatchState {
     Absent,
     Accepted(ChartRef),
     /// The patient waits for a decision, and may be the patient of this chart.
-    Perhaps(ChartRef),
+    AwaitsDecision(ChartRef),
     Erased,
 }
 
 pub(crate) struct IndexedPatient {
     /// The patient's first line.
-    pub(crate) place: ExportPosition,
+    pub(crate) position: ExportPosition,
     /// The range of the patient's names in [`PatientIndex::names`].
     names: Range<u32>,
     numbers: PersonNumbers,
@@ -51,16 +51,20 @@ impl IndexedPatient {
         match self.state {
             MatchState::Accepted(chart) if !self.is_contested => Ok(chart),
             MatchState::Erased if !self.is_contested => Err(ItemError::Erased),
-            _ => Err(self.held().into()),
+            _ => Err(self.to_uncertain_patient().into()),
         }
     }
 
-    fn held(&self) -> UncertainPatient {
+    fn to_uncertain_patient(&self) -> UncertainPatient {
         UncertainPatient::new(Fault::OfHeldPatient, self.possible_chart())
     }
 
     pub(super) fn possible_chart(&self) -> Option<ChartRef> {
-        if let MatchState::Accepted(chart) | MatchState::Perhaps(chart) = self.state { Some(chart) } else { None }
+        if let MatchState::Accepted(chart) | MatchState::AwaitsDecision(chart) = self.state {
+            Some(chart)
+        } else {
+            None
+        }
     }
 }
 
@@ -75,18 +79,18 @@ enum KeyKind {
 }
 
 /// Keys have 96 bits, because a collision would put a record into the wrong chart.
-type Key = [u8; 12];
+type IndexKey = [u8; 12];
 
-fn index_key(by: KeyKind, text: &str) -> Key {
+fn index_key(by: KeyKind, text: &str) -> IndexKey {
     short_digest(&[&[by as u8], text.as_bytes()])
 }
 
-fn system_key(alias: &str) -> Key {
+fn system_key(alias: &str) -> IndexKey {
     index_key(KeyKind::System, alias.split_inclusive('|').next().unwrap_or_default())
 }
 
 /// Hashes of the first and of the last name. A collision only adds a patient to those who are compared.
-fn ends_key(name: &str) -> [[u8; 4]; 2] {
+fn first_last_name_key(name: &str) -> [[u8; 4]; 2] {
     <[&str; 2]>::from(names::first_and_last(name)).map(|word| short_digest(&[word.as_bytes()]))
 }
 
@@ -96,9 +100,9 @@ pub(crate) struct PatientIndex {
     /// The names of all members, concatenated.
     names: String,
     /// Maps keys to indices in `members`. A name leads to the last patient who has it.
-    index: HashMap<Key, u32>,
-    /// The members, sorted by [`ends_key`]. Built lazily, because only uncertain references need it.
-    by_ends: OnceLock<Vec<([[u8; 4]; 2], u32)>>,
+    index: HashMap<IndexKey, u32>,
+    /// The members, sorted by [`first_last_name_key`]. Built lazily, because only uncertain references need it.
+    by_first_last_name: OnceLock<Vec<([[u8; 4]; 2], u32)>>,
     /// Maps each line that repeats a patient with different data to that patient. Nothing is imported from such a line.
     repetitions: HashMap<ExportPosition, u32>,
 }
@@ -109,13 +113,13 @@ impl PatientIndex {
         self.index.reserve(patients.saturating_mul(3));
     }
 
-    pub(super) fn persona(&self, member: &IndexedPatient) -> PersonIdentity<'_> {
+    pub(super) fn identity(&self, member: &IndexedPatient) -> PersonIdentity<'_> {
         let names = &self.names[member.names.start as usize..member.names.end as usize];
         PersonIdentity { names: names.into(), numbers: member.numbers }
     }
 
     /// Returns the source's label for a patient. A row without an id is identified by its name and its best other value.
-    pub(crate) fn label(&self, patient: &Patient) -> String {
+    pub(crate) fn source_label(&self, patient: &Patient) -> String {
         if !patient.id.is_empty() {
             return patient.id.clone();
         }
@@ -123,9 +127,9 @@ impl PatientIndex {
             patient.phones.iter().take(1).flat_map(|phone| phone.chars()).filter(char::is_ascii_digit).collect();
         let other = [&patient.birth_date, &patient.cpf, &phone].into_iter().find(|text| !text.is_empty());
         let other = patient.legacy_key.as_ref().or(other).map_or(&[][..], |text| text.as_bytes());
-        let label = content_label("patient", &[key(&patient.name).as_bytes(), other]);
+        let label = content_label("patient", &[comparison_key(&patient.name).as_bytes(), other]);
         let evidence =
-            self.by_label(&label).map(|first| PersonIdentity::from_row(patient).compare(&self.persona(first)));
+            self.by_label(&label).map(|first| PersonIdentity::from_row(patient).compare(&self.identity(first)));
         match evidence {
             Some(it) if it.cpf == Some(false) => content_label("patient", &[label.as_bytes(), patient.cpf.as_bytes()]),
             Some(it) if it.phone == Some(false) && patient.legacy_key.is_some() => {
@@ -137,9 +141,9 @@ impl PatientIndex {
 
     /// Adds a patient, and returns the line of an earlier patient who is probably the same person under another id.
     /// `is_replaced` says that the source merged this registration into another, with which it may share a CPF.
-    pub(crate) fn add(
+    pub(crate) fn add_patient(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         patient: &Patient,
         is_replaced: bool,
     ) -> Option<ExportPosition> {
@@ -148,11 +152,11 @@ impl PatientIndex {
         let number = u32::try_from(self.members.len()).ok()?;
         let start = u32::try_from(self.names.len()).ok()?;
         let names = start..start.checked_add(u32::try_from(persona.names.len()).ok()?)?;
-        match self.index.entry(index_key(KeyKind::Label, &self.label(patient))) {
+        match self.index.entry(index_key(KeyKind::Label, &self.source_label(patient))) {
             Entry::Vacant(free) => free.insert(number),
             Entry::Occupied(taken) => {
                 let first = *taken.get();
-                self.add_repetition(first, place, &persona, document, patient.id.is_empty());
+                self.add_repetition(first, position, &persona, document, patient.id.is_empty());
                 return None;
             }
         };
@@ -162,18 +166,19 @@ impl PatientIndex {
         }
         let (mut twin, mut earlier_namesake) = (None, NONE);
         if !is_replaced {
-            let is_alike = |other: &&IndexedPatient| self.persona(other).resembles(&persona);
+            let is_alike = |other: &&IndexedPatient| self.identity(other).resembles(&persona);
             let has_other_cpf = |other: &IndexedPatient| {
                 persona.numbers.cpf != 0 && ![0, persona.numbers.cpf].contains(&other.numbers.cpf)
             };
             let namesake = self.namesakes(&patient.name).filter(|other| !has_other_cpf(other)).find(is_alike);
-            twin = self.get(KeyKind::Cpf, &patient.cpf).filter(is_alike).or(namesake).map(|other| other.place);
+            twin = self.get(KeyKind::Cpf, &patient.cpf).filter(is_alike).or(namesake).map(|other| other.position);
             self.index_by(KeyKind::Cpf, &patient.cpf, number);
-            earlier_namesake = self.index.insert(index_key(KeyKind::Name, &key(&patient.name)), number).unwrap_or(NONE);
+            earlier_namesake =
+                self.index.insert(index_key(KeyKind::Name, &comparison_key(&patient.name)), number).unwrap_or(NONE);
         }
         self.names.push_str(&persona.names);
         self.members.push(IndexedPatient {
-            place,
+            position,
             names,
             numbers: persona.numbers,
             document,
@@ -189,7 +194,7 @@ impl PatientIndex {
     fn add_repetition(
         &mut self,
         first: u32,
-        place: ExportPosition,
+        position: ExportPosition,
         persona: &PersonIdentity<'_>,
         document: [u8; 4],
         is_label_derived: bool,
@@ -199,10 +204,11 @@ impl PatientIndex {
             return;
         }
         // Equal derived labels already imply that the name and the birth date, CPF or telephone agree.
-        let is_told = is_label_derived && (persona.numbers.cpf != 0 || persona.numbers.phones.count() > 0);
-        let is_same = is_told || identity::compare_same_id(persona, &self.persona(member)) == IdentityMatch::Same;
+        let has_identifier = is_label_derived && (persona.numbers.cpf != 0 || persona.numbers.phones.count() > 0);
+        let is_same =
+            has_identifier || identity::compare_same_id(persona, &self.identity(member)) == IdentityMatch::Same;
         self.members[first as usize].is_contested |= !is_same;
-        self.repetitions.insert(place, first);
+        self.repetitions.insert(position, first);
     }
 
     fn index_by(&mut self, by: KeyKind, text: &str, number: u32) {
@@ -217,22 +223,22 @@ impl PatientIndex {
     }
 
     fn namesakes(&self, name: &str) -> impl Iterator<Item = &IndexedPatient> {
-        let last = self.get(KeyKind::Name, &key(name));
+        let last = self.get(KeyKind::Name, &comparison_key(name));
         std::iter::successors(last, |member| self.members.get(member.earlier_namesake as usize)).take(NAMESAKES_MAX)
     }
 
     /// Returns the patients with a reference's first and last name, or with its lone first name. At most [`NAMESAKES_MAX`].
     fn similar_names(&self, reference: &PersonIdentity<'_>) -> Vec<&IndexedPatient> {
-        let sorted = self.by_ends.get_or_init(|| {
+        let sorted = self.by_first_last_name.get_or_init(|| {
             let mut all = Vec::with_capacity(self.members.len());
             for (number, member) in (0..).zip(&self.members).filter(|(_, member)| !member.is_replaced) {
-                all.extend(self.persona(member).names.split('\n').map(|name| (ends_key(name), number)));
+                all.extend(self.identity(member).names.split('\n').map(|name| (first_last_name_key(name), number)));
             }
             all.sort_unstable();
             all.dedup();
             all
         });
-        let wanted = ends_key(reference.name());
+        let wanted = first_last_name_key(reference.name());
         let compared = if reference.name().contains(' ') { 2 } else { 1 };
         let from = sorted.partition_point(|(ends, _)| ends[..compared] < wanted[..compared]);
         let found = sorted[from..].iter().take_while(|(ends, _)| ends[..compared] == wanted[..compared]);
@@ -240,35 +246,35 @@ impl PatientIndex {
     }
 
     /// Returns the patients whose full name matches the text.
-    pub(super) fn with_name(&self, text: &str) -> Vec<&IndexedPatient> {
+    pub(super) fn with_full_name(&self, text: &str) -> Vec<&IndexedPatient> {
         let reference = PersonIdentity::from_reference(&PatientRef { name: text.to_owned(), ..PatientRef::default() });
         let mut all = self.similar_names(&reference);
-        all.retain(|member| reference.compare(&self.persona(member)).has_whole_name());
+        all.retain(|member| reference.compare(&self.identity(member)).has_whole_name());
         all
     }
 
-    /// Like [`Self::with_name`], but the text may omit a part of the name.
-    pub(super) fn named_by(&self, text: &str) -> Vec<&IndexedPatient> {
+    /// Like [`Self::with_full_name`], but the text may omit a part of the name.
+    pub(super) fn with_partial_name(&self, text: &str) -> Vec<&IndexedPatient> {
         let reference = PersonIdentity::from_reference(&PatientRef { name: text.to_owned(), ..PatientRef::default() });
         let mut all = self.similar_names(&reference);
-        all.retain(|member| reference.may_name(&self.persona(member)));
+        all.retain(|member| reference.name_words_occur_in(&self.identity(member)));
         all
     }
 
     /// The charts of the patients whose names begin with these words.
-    pub(crate) fn beginning_with(&self, text: &str) -> Vec<ChartRef> {
-        let start = names::normalize(text) + " ";
+    pub(crate) fn charts_by_name_prefix(&self, text: &str) -> Vec<ChartRef> {
+        let start = names::normalize_name(text) + " ";
         let first = PatientRef { name: names::first_and_last(&start).0.to_owned(), ..PatientRef::default() };
         let similar_names = self.similar_names(&PersonIdentity::from_reference(&first)).into_iter();
         similar_names
-            .filter(|member| self.persona(member).name().starts_with(&start))
+            .filter(|member| self.identity(member).name().starts_with(&start))
             .filter_map(IndexedPatient::possible_chart)
             .collect()
     }
 
     /// Returns the files' description of the patient of a chart.
-    pub(super) fn persona_of(&self, chart: ChartRef) -> Option<PersonIdentity<'_>> {
-        self.members.iter().find(|member| member.possible_chart() == Some(chart)).map(|member| self.persona(member))
+    pub(super) fn identity_of_chart(&self, chart: ChartRef) -> Option<PersonIdentity<'_>> {
+        self.members.iter().find(|member| member.possible_chart() == Some(chart)).map(|member| self.identity(member))
     }
 
     pub(crate) fn by_label(&self, label: &str) -> Option<&IndexedPatient> {
@@ -276,19 +282,19 @@ impl PatientIndex {
     }
 
     /// Records that a line of this patient is being imported. Returns the patient if an earlier line already was.
-    pub(crate) fn start_patient(&mut self, label: &str) -> Option<&IndexedPatient> {
+    pub(crate) fn mark_started(&mut self, label: &str) -> Option<&IndexedPatient> {
         let member = self.members.get_mut(*self.index.get(&index_key(KeyKind::Label, label))? as usize)?;
         std::mem::replace(&mut member.is_started, true).then_some(member)
     }
 
     /// Whether several patients begin on one line.
-    pub(crate) fn has_several_on_line(&self, place: ExportPosition) -> bool {
-        let first = self.members.partition_point(|member| member.place < place);
-        self.members.get(first + 1).is_some_and(|second| second.place == place)
+    pub(crate) fn has_several_on_line(&self, position: ExportPosition) -> bool {
+        let first = self.members.partition_point(|member| member.position < position);
+        self.members.get(first + 1).is_some_and(|second| second.position == position)
     }
 
     /// Whether this CPF belongs to a patient other than the one with this label.
-    pub(crate) fn is_shared(&self, cpf: &str, label: &str) -> bool {
+    pub(crate) fn is_cpf_shared(&self, cpf: &str, label: &str) -> bool {
         self.has_cpf(cpf)
             && self.index.get(&index_key(KeyKind::Cpf, cpf)) != self.index.get(&index_key(KeyKind::Label, label))
     }
@@ -310,17 +316,25 @@ impl PatientIndex {
     }
 
     /// Returns the chart for the other items in a patient's own row, or `None` if the row is not in a table of patients.
-    pub(super) fn chart_of_row(&self, place: ExportPosition) -> Option<Result<ChartRef, ItemError>> {
-        if let Some(first) = self.repetitions.get(&place) {
+    pub(super) fn chart_of_row(&self, position: ExportPosition) -> Option<Result<ChartRef, ItemError>> {
+        if let Some(first) = self.repetitions.get(&position) {
             let first = &self.members[*first as usize];
-            return Some(Err(if first.state == MatchState::Erased { ItemError::Erased } else { first.held().into() }));
+            return Some(Err(if first.state == MatchState::Erased {
+                ItemError::Erased
+            } else {
+                first.to_uncertain_patient().into()
+            }));
         }
-        let own = self.members.binary_search_by_key(&place, |member| member.place).ok()?;
+        let own = self.members.binary_search_by_key(&position, |member| member.position).ok()?;
         Some(self.members[own].chart())
     }
 
     /// Finds a reference's patient, or `None` if the files do not list them. `seen` are the telephones given with the name.
-    pub(crate) fn find(&self, who: &PatientRef, seen: Phones) -> Result<Option<&IndexedPatient>, UncertainPatient> {
+    pub(crate) fn find_patient(
+        &self,
+        who: &PatientRef,
+        seen: Phones,
+    ) -> Result<Option<&IndexedPatient>, UncertainPatient> {
         let reference = PersonIdentity::from_reference(who);
         let numbered = match who.id.as_str() {
             "" => self.get(KeyKind::Alias, &who.alias),
@@ -331,39 +345,39 @@ impl PatientIndex {
             id => self.by_label(id),
         };
         match numbered {
-            Some(holder) => self.verify_holder(who, &reference, holder).map(Some),
+            Some(holder) => self.verify_id_holder(who, &reference, holder).map(Some),
             None if !who.id.is_empty() => Ok(None),
-            None => self.find_unnumbered(who, &reference, seen),
+            None => self.find_without_id(who, &reference, seen),
         }
     }
 
     /// Like [`Self::find_patient`], for a number that may be an id or a chart number, as in the name of a folder.
     pub(super) fn find_by_any_number(&self, who: &PatientRef) -> Result<Option<&IndexedPatient>, UncertainPatient> {
-        let by_id = self.find(who, Phones::default());
+        let by_id = self.find_patient(who, Phones::default());
         let reference = PersonIdentity::from_reference(who);
         let by_chart = self.get(KeyKind::Alias, &chart_alias(&who.id)).filter(|_| !who.id.is_empty());
-        match (by_id, by_chart.map(|holder| self.verify_holder(who, &reference, holder))) {
-            (Ok(Some(one)), Some(Ok(other))) if one.place != other.place => Err(uncertain_among(&[one, other])),
+        match (by_id, by_chart.map(|holder| self.verify_id_holder(who, &reference, holder))) {
+            (Ok(Some(one)), Some(Ok(other))) if one.position != other.position => Err(uncertain_among(&[one, other])),
             (Ok(Some(one)), _) | (_, Some(Ok(one))) => Ok(Some(one)),
-            (Ok(None), Some(Err(unsure))) => Err(unsure),
+            (Ok(None), Some(Err(uncertain))) => Err(uncertain),
             (by_id, _) => by_id,
         }
     }
 
     /// Checks the patient to whom a number or a CPF leads against the reference's other values.
-    fn verify_holder<'a>(
+    fn verify_id_holder<'a>(
         &'a self,
         who: &PatientRef,
         reference: &PersonIdentity<'_>,
         holder: &'a IndexedPatient,
     ) -> Result<&'a IndexedPatient, UncertainPatient> {
-        let persona = self.persona(holder);
+        let persona = self.identity(holder);
         let has_others_cpf = who.name.is_empty() && holder.numbers.cpf == 0 && self.has_cpf(&who.cpf);
         let others = match identity::weigh_reference(reference, &persona) {
             ReferenceSupport::For if !has_others_cpf => return Ok(holder),
-            ReferenceSupport::ForIfAlone => {
+            ReferenceSupport::ForUnlessCompeting => {
                 let mut rivals = self.similar_names(reference);
-                rivals.retain(|other| identity::is_rival(reference, &persona, &self.persona(other)));
+                rivals.retain(|other| identity::is_competing_match(reference, &persona, &self.identity(other)));
                 if rivals.is_empty() {
                     return Ok(holder);
                 }
@@ -371,28 +385,28 @@ impl PatientIndex {
             }
             ReferenceSupport::For | ReferenceSupport::Against => {
                 let mut named = self.similar_names(reference);
-                named.retain(|other| reference.compare(&self.persona(other)).has_whole_name());
+                named.retain(|other| reference.compare(&self.identity(other)).has_whole_name());
                 named
             }
         };
-        let mut unsure = UncertainPatient {
+        let mut uncertain = UncertainPatient {
             likeliest: holder.chart().ok(),
             ..UncertainPatient::new(Fault::OtherPatient, holder.possible_chart())
         };
-        unsure.suspect(
+        uncertain.add_possible_charts(
             others.into_iter().chain(self.get(KeyKind::Cpf, &who.cpf)).filter_map(IndexedPatient::possible_chart),
         );
-        Err(unsure)
+        Err(uncertain)
     }
 
-    fn find_unnumbered(
+    fn find_without_id(
         &self,
         who: &PatientRef,
         reference: &PersonIdentity<'_>,
         seen: Phones,
     ) -> Result<Option<&IndexedPatient>, UncertainPatient> {
         let cpf_holder = self.get(KeyKind::Cpf, &who.cpf);
-        let by_cpf = cpf_holder.map(|holder| self.verify_holder(who, reference, holder));
+        let by_cpf = cpf_holder.map(|holder| self.verify_id_holder(who, reference, holder));
         if let Some(Ok(holder)) = by_cpf {
             return Ok(Some(holder));
         }
@@ -401,11 +415,11 @@ impl PatientIndex {
             return by_cpf.or(is_shared).transpose();
         }
         let similar_names = self.similar_names(reference);
-        let personas: Vec<PersonIdentity<'_>> = similar_names.iter().map(|member| self.persona(member)).collect();
+        let personas: Vec<PersonIdentity<'_>> = similar_names.iter().map(|member| self.identity(member)).collect();
         let some =
             |indexes: Vec<usize>| uncertain_among(&indexes.into_iter().map(|at| similar_names[at]).collect::<Vec<_>>());
         // A child may use a parent's CPF. If the first name is the CPF holder's, the reference may also mean the holder.
-        let may_be_holder = cpf_holder.is_some_and(|holder| reference.shares_first_name(&self.persona(holder)));
+        let may_be_holder = cpf_holder.is_some_and(|holder| reference.shares_first_name(&self.identity(holder)));
         match identity::match_by_name(reference, seen, &personas) {
             _ if similar_names.len() == NAMESAKES_MAX => Err(UncertainPatient::new(Fault::AmbiguousPatient, None)),
             NameMatch::One(at) if reference.compare(&personas[at]).is_confirmed() => Ok(Some(similar_names[at])),

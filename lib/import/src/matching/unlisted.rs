@@ -1,18 +1,18 @@
 //! Finds patients whom the files do not list: the cluster's patients, and those whom only an agenda names.
 
-use super::chart_lookup::{LookupPurpose, UNKNOWN};
+use super::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
 use super::identity::{NameMatch, PersonIdentity, ReferenceSupport};
 use super::incoming_patient::IncomingPatient;
 use super::names::NameLikeness;
 use super::{identity, names};
 use crate::batches::HaltReason;
-use crate::client::id_from;
+use crate::client::parse_id;
 use crate::labels::{content_label, is_uuid, sha256};
 use crate::ledger::{ChartRef, ItemChange, ItemError, TallyKind, UncertainPatient};
 use crate::{ISSUES_MAX, ImportRun};
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;
-use plantao_import_read::values::key;
+use plantao_import_read::values::comparison_key;
 use plantao_import_read::{ExportPosition, Fault, PatientRef, Phase, is_chart_number};
 use plantao_net::id::Id;
 use plantao_proto::public::v1::{self, find_patients_request::By};
@@ -20,7 +20,7 @@ use serde_json::json;
 use std::collections::{HashMap, HashSet};
 
 /// Limit on the cached lookups. The lines of one patient are usually adjacent.
-pub(crate) const REMEMBERED_MAX: usize = 100_000;
+pub(crate) const CACHED_LOOKUPS_MAX: usize = 100_000;
 /// The shortest name that a node searches for.
 const NAME_CHARS_MIN: usize = 3;
 
@@ -36,7 +36,7 @@ enum LabelTarget {
 
 /// Cached facts about the patients whom the files do not list.
 #[derive(Default)]
-pub(crate) struct UnlistedPatients {
+pub(crate) struct ClusterPatientCache {
     /// The patient of each label.
     ids: HashMap<String, LabelTarget>,
     /// The unit of each patient in the cluster, loaded when a line first needs it.
@@ -51,113 +51,115 @@ pub(crate) struct UnlistedPatients {
 impl ImportRun<'_> {
     /// Looks up in the cluster the labels that the files do not list.
     pub(crate) async fn resolve_labels(&mut self, references: Vec<&PatientRef>) -> Result<(), HaltReason> {
-        if self.unlisted.ids.len() > REMEMBERED_MAX {
-            self.unlisted.ids.clear();
+        if self.cluster_patients.ids.len() > CACHED_LOOKUPS_MAX {
+            self.cluster_patients.ids.clear();
         }
         let is_new = |id: &&String| {
-            !id.is_empty() && self.patient_index.by_label(id).is_none() && !self.unlisted.ids.contains_key(*id)
+            !id.is_empty() && self.patient_index.by_label(id).is_none() && !self.cluster_patients.ids.contains_key(*id)
         };
         let labels: HashSet<&String> = references.into_iter().map(|who| &who.id).collect();
         let labels: Vec<String> = labels.into_iter().filter(is_new).cloned().collect();
-        let named: Vec<String> = labels.iter().map(|label| self.labels.qualify(label)).collect();
+        let named: Vec<String> = labels.iter().map(|label| self.labels.qualify_label(label)).collect();
         let ids = match self.client.secret_ids(&named).await {
             // Without this right, each line reports that its patient is unknown.
             Err(Error::Denied(_)) => return Ok(()),
             ids => ids?,
         };
-        let findings = self.client.compare(ids.iter().map(|id| patient_query(*id)).collect()).await?;
+        let findings = self.client.compare_items(ids.iter().map(|id| patient_query(*id)).collect()).await?;
         let labelled = ids.into_iter().zip(findings).map(|(id, finding)| match finding {
             _ if finding.is_shared || (finding.is_in_doubt && !finding.is_erased) => LabelTarget::Several(id),
             _ if finding.is_erased => LabelTarget::Erased,
             _ => LabelTarget::Patient(id),
         });
-        self.unlisted.ids.extend(labels.into_iter().zip(labelled));
+        self.cluster_patients.ids.extend(labels.into_iter().zip(labelled));
         Ok(())
     }
 
-    pub(super) async fn find_unlisted(
+    pub(super) async fn find_in_cluster_cached(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         who: &PatientRef,
-        need: LookupPurpose,
+        purpose: LookupPurpose,
     ) -> Result<ChartRef, ItemError> {
-        let question = (who.clone(), need);
-        if let Some(answer) = self.unlisted.cache.get(&question) {
-            return answer
-                .clone()
-                .map_err(|unsure| if unsure.fault == UNKNOWN { UNKNOWN.into() } else { unsure.into() });
+        let question = (who.clone(), purpose);
+        if let Some(answer) = self.cluster_patients.cache.get(&question) {
+            return answer.clone().map_err(|uncertain| {
+                if uncertain.fault == UNKNOWN_PATIENT { UNKNOWN_PATIENT.into() } else { uncertain.into() }
+            });
         }
-        let found = Box::pin(self.look_up_unlisted(place, who, need)).await;
+        let found = Box::pin(self.find_in_cluster(position, who, purpose)).await;
         let answer = match &found {
             Ok(chart) => Ok(*chart),
-            Err(ItemError::UncertainPatient(unsure)) => Err(unsure.clone()),
-            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN => Err(UncertainPatient::new(UNKNOWN, None)),
+            Err(ItemError::UncertainPatient(uncertain)) => Err(uncertain.clone()),
+            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT => {
+                Err(UncertainPatient::new(UNKNOWN_PATIENT, None))
+            }
             Err(_) => return found,
         };
-        if self.unlisted.cache.len() >= REMEMBERED_MAX {
-            self.unlisted.cache.clear();
+        if self.cluster_patients.cache.len() >= CACHED_LOOKUPS_MAX {
+            self.cluster_patients.cache.clear();
         }
-        self.unlisted.cache.insert(question, answer);
+        self.cluster_patients.cache.insert(question, answer);
         found
     }
 
-    async fn look_up_unlisted(
+    async fn find_in_cluster(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         who: &PatientRef,
-        need: LookupPurpose,
+        purpose: LookupPurpose,
     ) -> Result<ChartRef, ItemError> {
         if !who.id.is_empty() {
-            return self.find_unlisted_by_id(who, need).await;
+            return self.find_in_cluster_by_id(who, purpose).await;
         }
         // A CPF that several patients of the files share identifies nobody, even if the cluster has it for one of them.
         if !who.cpf.is_empty()
             && !self.patient_index.has_cpf(&who.cpf)
-            && let Some(holder) = self.search(By::Cpf(who.cpf.clone())).await?.patients.first()
+            && let Some(holder) = self.search_patients(By::Cpf(who.cpf.clone())).await?.patients.first()
         {
-            return self.verify_holder(who, holder).await;
+            return self.verify_id_holder(who, holder).await;
         }
-        match need {
-            _ if who.name.is_empty() => Err(UNKNOWN.into()),
+        match purpose {
+            _ if who.name.is_empty() => Err(UNKNOWN_PATIENT.into()),
             LookupPurpose::Visit(unit) | LookupPurpose::Booking(Some(unit)) => {
-                self.find_or_register_from_agenda(place, who, need, unit).await
+                self.find_or_register_from_agenda(position, who, purpose, unit).await
             }
-            _ => self.find_unlisted_by_name(who, need).await,
+            _ => self.find_in_cluster_by_name(who, purpose).await,
         }
     }
 
     /// Finds or registers a patient whom an agenda names.
     async fn find_or_register_from_agenda(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         who: &PatientRef,
-        need: LookupPurpose,
+        purpose: LookupPurpose,
         unit: Id,
     ) -> Result<ChartRef, ItemError> {
-        let name = key(&who.name);
-        let seen = self.seen_phones.of(who);
+        let name = comparison_key(&who.name);
+        let seen = self.seen_phones.phones_for(who);
         let label =
             content_label("agenda", &[unit.as_bytes(), name.as_bytes(), who.birth_date.as_bytes(), who.cpf.as_bytes()]);
-        let named = self.labels.qualify(&label);
+        let named = self.labels.qualify_label(&label);
         let reference = PersonIdentity::from_reference(who);
         let doubt = |chart| {
             UncertainPatient { likeliest: Some(chart), ..UncertainPatient::new(Fault::OtherPatient, Some(chart)) }
                 .into()
         };
-        if let Some((chart, persona)) = self.unlisted.registered.get(&named) {
+        if let Some((chart, identity)) = self.cluster_patients.registered.get(&named) {
             let is_certain =
-                identity::match_by_name(&reference, seen, std::slice::from_ref(persona)) == NameMatch::One(0);
+                identity::match_by_name(&reference, seen, std::slice::from_ref(identity)) == NameMatch::One(0);
             return if is_certain { Ok(*chart) } else { Err(doubt(*chart)) };
         }
         let id = self.client.secret_id(named.clone()).await?;
-        let arrival = IncomingPatient::new(place, named.clone(), unit, self.demographics_from_agenda(who));
-        let query = v1::ItemQuery { phone: who.phone.clone(), ..arrival.first_query(id, self.client) };
+        let incoming = IncomingPatient::new(position, named.clone(), unit, self.demographics_from_agenda(who));
+        let query = v1::ItemQuery { phone: who.phone.clone(), ..incoming.first_query(id, self.client) };
         let finding = self.client.compare_one(query).await?;
         if finding.is_erased && !finding.is_erased_person {
             return Err(ItemError::Erased);
         }
         if finding.exists {
-            let chart = ChartRef { patient: id_from(&finding.id)?, unit };
+            let chart = ChartRef { patient: parse_id(&finding.id)?, unit };
             let is_confirmed = !(who.birth_date.is_empty() && who.cpf.is_empty());
             return if is_confirmed || finding.has_phone.unwrap_or(seen.count() < 2) {
                 Ok(chart)
@@ -165,55 +167,55 @@ impl ImportRun<'_> {
                 Err(doubt(chart))
             };
         }
-        match self.find_unlisted_by_name(who, need).await {
-            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN => {}
+        match self.find_in_cluster_by_name(who, purpose).await {
+            Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT => {}
             found => return found,
         }
         if who.phone.is_empty() && seen.count() > 1 {
             return Err(Fault::AmbiguousPatient.into());
         }
-        let chart = self.register_named(arrival, finding).await?;
-        if self.unlisted.registered.len() < REMEMBERED_MAX {
-            self.unlisted.names.insert(names::normalize(&who.name));
-            self.unlisted.registered.insert(named, (chart, reference));
+        let chart = self.register_referenced_patient(incoming, finding).await?;
+        if self.cluster_patients.registered.len() < CACHED_LOOKUPS_MAX {
+            self.cluster_patients.names.insert(names::normalize_name(&who.name));
+            self.cluster_patients.registered.insert(named, (chart, reference));
         }
         Ok(chart)
     }
 
     /// Registers a patient who has no line of their own.
-    pub(super) async fn register_named(
+    pub(super) async fn register_referenced_patient(
         &mut self,
-        arrival: IncomingPatient,
+        incoming: IncomingPatient,
         finding: v1::ItemFinding,
     ) -> Result<ChartRef, ItemError> {
-        if self.history.may_be_cut(arrival.place) {
+        if self.history.may_be_truncated(incoming.position) {
             return Err(Fault::OpenLine.into());
         }
-        let (arrival, outcome) = arrival.resolve(self.client, finding).await;
+        let (incoming, outcome) = incoming.resolve_chart(self.client, finding).await;
         if outcome? == ItemChange::New {
             self.ledger.count_change(TallyKind::Patient, ItemChange::New);
             let report = &mut self.ledger.report;
             report.patients_from_agenda += 1;
             if report.new_names.len() < ISSUES_MAX {
-                report.new_names.push(arrival.who.name.clone());
+                report.new_names.push(incoming.demographics.name.clone());
             }
         }
-        Ok(ChartRef { patient: arrival.chart.ok_or(Fault::OfHeldPatient)?, unit: arrival.unit })
+        Ok(ChartRef { patient: incoming.chart.ok_or(Fault::OfHeldPatient)?, unit: incoming.unit })
     }
 
     /// Resolves a label that the files do not list. If the files list patients, the label alone is not trusted. If they list
     /// none, they continue an earlier import, provided that the label has named only one person.
-    async fn find_unlisted_by_id(&mut self, who: &PatientRef, need: LookupPurpose) -> Result<ChartRef, ItemError> {
-        let (patient, is_shared) = match *self.unlisted.ids.get(&who.id).ok_or(UNKNOWN)? {
+    async fn find_in_cluster_by_id(&mut self, who: &PatientRef, purpose: LookupPurpose) -> Result<ChartRef, ItemError> {
+        let (patient, is_shared) = match *self.cluster_patients.ids.get(&who.id).ok_or(UNKNOWN_PATIENT)? {
             LabelTarget::Patient(id) => (id, false),
             LabelTarget::Several(id) => (id, true),
             LabelTarget::Erased => return Err(ItemError::Erased),
         };
-        if self.unlisted.units.is_none() {
-            self.unlisted.units = Some(self.client.call_cluster(Box::pin(self.list_patients())).await?);
+        if self.cluster_patients.units.is_none() {
+            self.cluster_patients.units = Some(self.client.call_cluster(Box::pin(self.list_patient_units())).await?);
         }
         let chart = self
-            .unlisted
+            .cluster_patients
             .units
             .as_ref()
             .and_then(|units| units.get(&patient))
@@ -221,8 +223,8 @@ impl ImportRun<'_> {
         if is_shared {
             return Err(UncertainPatient::new(Fault::SharedNumber, chart).into());
         }
-        let chart = chart.ok_or(UNKNOWN)?;
-        if !is_uuid(&who.id) && self.export.count(Phase::Patients) > 0 {
+        let chart = chart.ok_or(UNKNOWN_PATIENT)?;
+        if !is_uuid(&who.id) && self.export.entry_count(Phase::Patients) > 0 {
             // Without a name, the number may come from another program.
             return Err(UncertainPatient::new(
                 Fault::PatientNotListed,
@@ -231,75 +233,77 @@ impl ImportRun<'_> {
             .into());
         }
         let is_bare = who.name.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty();
-        if is_bare && need != LookupPurpose::Folder {
+        if is_bare && purpose != LookupPurpose::Folder {
             return Ok(chart);
         }
-        let holder = self.client.patient(patient, 0).await?;
+        let holder = self.client.read_patient(patient, 0).await?;
         if is_bare && has_other_chart_number(&holder, &who.id) {
             return Err(UncertainPatient::new(Fault::AmbiguousPatient, Some(chart)).into());
         }
-        self.verify_holder(who, &holder).await.map(|_| chart)
+        self.verify_id_holder(who, &holder).await.map(|_| chart)
     }
 
     /// Checks the patient to whom a number or a CPF leads against the reference's other values.
-    async fn verify_holder(&self, who: &PatientRef, holder: &v1::Patient) -> Result<ChartRef, ItemError> {
+    async fn verify_id_holder(&self, who: &PatientRef, holder: &v1::Patient) -> Result<ChartRef, ItemError> {
         let reference = PersonIdentity::from_reference(who);
-        let persona = PersonIdentity::from_stored(holder);
+        let identity = PersonIdentity::from_stored(holder);
         let own = chart_of_stored(holder)?;
-        let weight = identity::weigh_reference(&reference, &persona);
-        let evidence = reference.compare(&persona);
+        let weight = identity::weigh_reference(&reference, &identity);
+        let evidence = reference.compare(&identity);
         if weight == ReferenceSupport::For {
             return Ok(own);
         }
         let mut others = self.search_name(&who.name).await?.patients;
         others.retain(|other| match (PersonIdentity::from_stored(other), weight) {
             _ if other.id == holder.id || other.id == holder.merged_into_id => false,
-            (other, ReferenceSupport::ForIfAlone) => identity::is_rival(&reference, &persona, &other),
+            (other, ReferenceSupport::ForUnlessCompeting) => {
+                identity::is_competing_match(&reference, &identity, &other)
+            }
             (other, _) => reference.compare(&other).has_whole_name(),
         });
         // Without the source's own line for the patient, a lone first name is not enough.
         let is_enough = reference.name().contains(' ')
             || evidence.has_whole_name()
             || [evidence.birth, evidence.cpf].contains(&Some(true));
-        if weight == ReferenceSupport::ForIfAlone && is_enough && others.is_empty() {
+        if weight == ReferenceSupport::ForUnlessCompeting && is_enough && others.is_empty() {
             return Ok(own);
         }
-        let mut unsure =
+        let mut uncertain =
             UncertainPatient { likeliest: Some(own), ..UncertainPatient::new(Fault::OtherPatient, Some(own)) };
-        unsure.suspect(others.iter().filter_map(|other| chart_of_stored(other).ok()));
-        Err(unsure.into())
+        uncertain.add_possible_charts(others.iter().filter_map(|other| chart_of_stored(other).ok()));
+        Err(uncertain.into())
     }
 
-    async fn list_patients(&self) -> Result<HashMap<Id, Id>, Error> {
+    async fn list_patient_units(&self) -> Result<HashMap<Id, Id>, Error> {
         let request = v1::ListPatientsRequest { read: Some(self.client.read), page: None };
         let mut patients = Box::pin(self.client.cluster.patients(request));
         let mut units = HashMap::new();
         while let Some(patient) = patients.try_next().await? {
-            units.insert(id_from(&patient.id)?, id_from(&patient.unit_id)?);
+            units.insert(parse_id(&patient.id)?, parse_id(&patient.unit_id)?);
         }
         Ok(units)
     }
 
-    async fn find_unlisted_by_name(&self, who: &PatientRef, need: LookupPurpose) -> Result<ChartRef, ItemError> {
+    async fn find_in_cluster_by_name(&self, who: &PatientRef, purpose: LookupPurpose) -> Result<ChartRef, ItemError> {
         // The search includes the birth date, so that a common name does not fill the result page.
         let found = match who.birth_date.split('-').collect::<Vec<_>>()[..] {
             [year, month, day] => {
-                self.search(By::Text(format!("{} {day}/{month}/{year}", search_text(&who.name)))).await?
+                self.search_patients(By::Text(format!("{} {day}/{month}/{year}", search_text(&who.name)))).await?
             }
             _ => self.search_name(&who.name).await?,
         };
         let reference = PersonIdentity::from_reference(who);
-        let is_booking = matches!(need, LookupPurpose::Booking(_));
+        let is_booking = matches!(purpose, LookupPurpose::Booking(_));
         let personas: Vec<PersonIdentity<'_>> = found.patients.iter().map(PersonIdentity::from_stored).collect();
-        let indexes = match identity::match_by_name(&reference, self.seen_phones.of(who), &personas) {
+        let indexes = match identity::match_by_name(&reference, self.seen_phones.phones_for(who), &personas) {
             // More than a page of names contain these words, usually because the name is a lone first name.
             NameMatch::Nobody | NameMatch::Partial(_)
-                if found.more && matches!(need, LookupPurpose::Chart | LookupPurpose::Folder) =>
+                if found.more && matches!(purpose, LookupPurpose::Chart | LookupPurpose::Folder) =>
             {
                 Vec::new()
             }
             // Among all patients of a cluster, a partial name always fits somebody.
-            NameMatch::Nobody | NameMatch::Partial(_) => return Err(UNKNOWN.into()),
+            NameMatch::Nobody | NameMatch::Partial(_) => return Err(UNKNOWN_PATIENT.into()),
             NameMatch::One(at) => {
                 let evidence = reference.compare(&personas[at]);
                 let one = &found.patients[at];
@@ -308,7 +312,7 @@ impl ImportRun<'_> {
                     && !is_booking
                     && evidence.cpf != Some(true)
                     && (evidence.name != Some(NameLikeness::Equal)
-                        || (!is_enough && self.finding_of(one).await?.is_in_doubt));
+                        || (!is_enough && self.compare_patient(one).await?.is_in_doubt));
                 if !found.more && !may_be_held && (is_enough || self.is_from_this_source(one).await?) {
                     return chart_of_stored(one);
                 }
@@ -332,14 +336,14 @@ impl ImportRun<'_> {
 
     /// Whether an earlier import under this source's name registered the patient.
     pub(super) async fn is_from_this_source(&self, patient: &v1::Patient) -> Result<bool, ItemError> {
-        Ok(self.client.options.source.is_some() && self.finding_of(patient).await?.is_of_source)
+        Ok(self.client.options.source.is_some() && self.compare_patient(patient).await?.is_of_source)
     }
 
-    async fn finding_of(&self, patient: &v1::Patient) -> Result<v1::ItemFinding, ItemError> {
+    async fn compare_patient(&self, patient: &v1::Patient) -> Result<v1::ItemFinding, ItemError> {
         let query = v1::ItemQuery {
             unit_id: patient.unit_id.clone(),
             sha256: sha256(&[]),
-            ..patient_query(id_from(&patient.id)?)
+            ..patient_query(parse_id(&patient.id)?)
         };
         self.client.compare_one(query).await
     }
@@ -349,10 +353,10 @@ impl ImportRun<'_> {
         if words.chars().count() < NAME_CHARS_MIN {
             return Ok(v1::FindPatientsResponse::default());
         }
-        self.search(By::Name(words)).await
+        self.search_patients(By::Name(words)).await
     }
 
-    pub(super) async fn search(&self, by: By) -> Result<v1::FindPatientsResponse, ItemError> {
+    pub(super) async fn search_patients(&self, by: By) -> Result<v1::FindPatientsResponse, ItemError> {
         let request = v1::FindPatientsRequest { read: Some(self.client.read), by: Some(by) };
         self.client.call_cluster(self.client.cluster.find_patients(request)).await
     }
@@ -372,7 +376,7 @@ impl ImportRun<'_> {
 
 /// Converts a name for a node's search, which matches word prefixes.
 fn search_text(name: &str) -> String {
-    names::normalize(name).replace('.', "").replace(" junior", "")
+    names::normalize_name(name).replace('.', "").replace(" junior", "")
 }
 
 pub(crate) fn patient_query(id: Id) -> v1::ItemQuery {
@@ -386,5 +390,5 @@ fn has_other_chart_number(patient: &v1::Patient, number: &str) -> bool {
 }
 
 pub(super) fn chart_of_stored(patient: &v1::Patient) -> Result<ChartRef, ItemError> {
-    Ok(ChartRef { patient: id_from(&patient.id)?, unit: id_from(&patient.unit_id)? })
+    Ok(ChartRef { patient: parse_id(&patient.id)?, unit: parse_id(&patient.unit_id)? })
 }

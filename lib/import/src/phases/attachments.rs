@@ -8,9 +8,9 @@
 use super::consents::{has_objection, list_consents};
 use crate::ImportRun;
 use crate::batches::HaltReason;
-use crate::client::{ImportClient, concurrently, id_from};
+use crate::client::{ImportClient, parse_id, run_concurrently};
 use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, TallyKind, UncertainPatient};
-use crate::matching::chart_lookup::{LookupPurpose, UNKNOWN};
+use crate::matching::chart_lookup::{LookupPurpose, UNKNOWN_PATIENT};
 use crate::matching::references::patients_of_owner;
 use crate::read_back::ExpectedItem;
 use bytes::Bytes;
@@ -75,64 +75,65 @@ impl ImportRun<'_> {
         let client = self.client;
         let mut state = AttachmentPhase::default();
         let mut batches = self.begin_phase(Phase::Images);
-        while let Some(items) = self.next(&mut batches).await? {
-            let files = items
-                .into_iter()
-                .filter_map(|(place, item)| if let Item::Attachment(file) = item { Some((place, file)) } else { None });
+        while let Some(items) = self.next_items(&mut batches).await? {
+            let files = items.into_iter().filter_map(|(position, item)| {
+                if let Item::Attachment(file) = item { Some((position, file)) } else { None }
+            });
             let files: Vec<(ExportPosition, Attachment)> = files.collect();
             self.resolve_labels(files.iter().flat_map(|(_, file)| patients_of_owner(&file.owner)).collect()).await?;
             let (mut jobs, mut sent) = (Vec::new(), Vec::new());
-            for (place, file) in files {
+            for (position, file) in files {
                 let mut kind = if file.is_document { TallyKind::Document } else { TallyKind::Image };
-                match Box::pin(self.prepare(&mut state, place, file, &mut kind)).await {
+                match Box::pin(self.prepare_upload(&mut state, position, file, &mut kind)).await {
                     Ok(Some(upload)) => {
                         // Such a file stands for a resource that was too large for a record.
                         let is_record = matches!(upload.file.location, AttachmentLocation::Inline(_));
                         let chart =
                             upload.patient.filter(|_| is_record).map(|patient| ChartRef { patient, unit: upload.unit });
-                        let marker = chart.map(|chart| (self.labels.marker("file", &[&upload.content.sha256]), chart));
-                        sent.push((kind, place, upload.consent == Some(NO_CONSENT), marker));
-                        jobs.push(upload.put(client, kind).boxed());
+                        let marker =
+                            chart.map(|chart| (self.labels.marker_label("file", &[&upload.content.sha256]), chart));
+                        sent.push((kind, position, upload.consent == Some(NO_CONSENT), marker));
+                        jobs.push(upload.send(client, kind).boxed());
                     }
                     Ok(None) => self.ledger.count_change(kind, ItemChange::Unchanged),
-                    Err(error) => self.ledger.count(kind, place, Err(error)),
+                    Err(error) => self.ledger.count_outcome(kind, position, Err(error)),
                 }
             }
-            for ((kind, place, lacks_consent, marker), outcome) in
-                sent.into_iter().zip(concurrently(jobs, CONCURRENCY).await)
+            for ((kind, position, lacks_consent, marker), outcome) in
+                sent.into_iter().zip(run_concurrently(jobs, CONCURRENCY).await)
             {
                 if let Some((label, chart)) = marker.filter(|_| outcome.is_err()) {
-                    self.holds.mark(&label, &[chart], v1::HeldReason::Unread);
+                    self.holds.mark_charts(&label, &[chart], v1::HeldReason::Unread);
                 }
                 self.ledger.report.images_without_consent +=
                     u64::from(lacks_consent && matches!(outcome, Ok(ItemChange::New)));
-                self.ledger.count(kind, place, outcome);
+                self.ledger.count_outcome(kind, position, outcome);
             }
         }
         Ok(())
     }
 
     /// Prepares an upload, or returns `None` if the cluster has the file. Sets `kind` from the file's content.
-    async fn prepare(
+    async fn prepare_upload(
         &mut self,
         state: &mut AttachmentPhase,
-        place: ExportPosition,
+        position: ExportPosition,
         file: Attachment,
         kind: &mut TallyKind,
     ) -> Result<Option<Upload>, ItemError> {
-        let content = self.open(&file).await?;
+        let content = self.open_attachment(&file).await?;
         *kind = if content.is_image && !file.is_document { TallyKind::Image } else { TallyKind::Document };
         let (patient, unit) = match &file.owner {
-            AttachmentOwner::Unit(mention) => (None, self.unit_of(place, Some(mention))?),
+            AttachmentOwner::Unit(mention) => (None, self.resolve_unit(position, Some(mention))?),
             owner => {
                 let header = content.patient.as_ref().filter(|_| file.sha256.is_none());
-                let found = self.owner(place, owner, header).await;
-                let marker = || self.labels.marker("file", &[&content.sha256]);
+                let found = self.resolve_owner_chart(position, owner, header).await;
+                let marker = || self.labels.marker_label("file", &[&content.sha256]);
                 let chart = match found {
                     Ok(chart) => chart,
                     Err(error) => {
-                        self.holds.mark_suspects(marker, &error);
-                        Box::pin(self.report_if_stored(place, &Item::Attachment(file), &error)).await;
+                        self.holds.mark_possible_charts(marker, &error);
+                        Box::pin(self.report_if_stored(position, &Item::Attachment(file), &error)).await;
                         return Err(error);
                     }
                 };
@@ -142,11 +143,11 @@ impl ImportRun<'_> {
         };
         if let AttachmentLocation::Part(part) = file.location {
             match state.listed.entry((part, patient)) {
-                Entry::Vacant(unlisted) => _ = unlisted.insert(place),
+                Entry::Vacant(unlisted) => _ = unlisted.insert(position),
                 Entry::Occupied(listed) => {
                     let first = *listed.get();
                     let fault = Fault::Duplicate { first: first.line.into() };
-                    return Err(ItemError::ConflictsWith(fault, self.ledger.name(first)));
+                    return Err(ItemError::ConflictsWith(fault, self.ledger.format_position(first)));
                 }
             }
         }
@@ -155,19 +156,26 @@ impl ImportRun<'_> {
             Some(patient) => Some(self.patient_files(state, ChartRef { patient, unit }).await),
             None => None,
         };
-        let finding =
-            self.assign_id(state, &mut upload, *kind, patient_files.as_ref().and_then(|of| of.as_deref().ok())).await?;
+        let finding = self
+            .assign_id(
+                state,
+                &mut upload,
+                *kind,
+                patient_files.as_ref().and_then(|chart_files| chart_files.as_deref().ok()),
+            )
+            .await?;
         if self.expected.is_some() {
-            let stays_out = !finding.exists && *kind == TallyKind::Image && self.is_refused(state, &mut upload).await;
+            let stays_out =
+                !finding.exists && *kind == TallyKind::Image && self.is_blocked_by_objection(state, &mut upload).await;
             let expected =
-                ExpectedItem::from_finding(*kind, place, &finding, &upload.content.sha256, upload.content.bytes);
+                ExpectedItem::from_finding(*kind, position, &finding, &upload.content.sha256, upload.content.bytes);
             self.expected.get_or_insert_default().extend(expected.filter(|_| !stays_out));
             return Ok(None);
         }
         if let Some(patient) = patient {
-            let marker = || self.labels.clinician_marker(*kind, patient);
+            let marker = || self.labels.clinician_marker_label(*kind, patient);
             if finding.is_denied {
-                self.holds.mark(&marker(), &[ChartRef { patient, unit }], v1::HeldReason::Clinician);
+                self.holds.mark_charts(&marker(), &[ChartRef { patient, unit }], v1::HeldReason::Clinician);
             } else {
                 self.holds.mark_obsolete(marker);
             }
@@ -183,7 +191,7 @@ impl ImportRun<'_> {
         if let Some((patient_files, patient)) = patient_files.transpose()?.zip(patient) {
             self.assign_consent(&mut upload, patient, &patient_files)?;
             if upload.file.date.is_none() && upload.content.taken.is_none() {
-                self.ledger.set_aside(place, Fault::NoCameraDate);
+                self.ledger.report_set_aside(position, Fault::NoCameraDate);
             }
         } else if upload
             .consent
@@ -193,7 +201,7 @@ impl ImportRun<'_> {
             upload.consent = None;
         }
         // The same bytes may lie in a second folder.
-        Ok(self.claims.claim_entry(upload.id, place).is_none().then_some(upload))
+        Ok(self.id_claims.claim_directory_id(upload.id, position).is_none().then_some(upload))
     }
 
     /// Builds an upload with the source's id, which [`Self::assign_id`] may replace.
@@ -208,7 +216,7 @@ impl ImportRun<'_> {
         let moment = file.date.or(content.taken).or(content.modified);
         let linked_id = |kind, label: &str| {
             let id = (!label.is_empty()).then(|| self.labels.item_id(kind, label));
-            id.map(|id| patient.map_or(id, |patient| self.claims.cluster_id(id, patient)))
+            id.map(|id| patient.map_or(id, |patient| self.id_claims.cluster_id(id, patient)))
         };
         let (visit, consent) =
             (linked_id(LabelKind::Appointment, &file.visit), linked_id(LabelKind::Consent, &file.consent));
@@ -222,7 +230,7 @@ impl ImportRun<'_> {
                 (given, _) => given,
             }
             .to_owned(),
-            taken_ms: moment.map_or(TIME_MS_MIN, |moment| self.instant(unit, moment)),
+            taken_ms: moment.map_or(TIME_MS_MIN, |moment| self.utc_ms_in_unit(unit, moment)),
             visit,
             consent,
             earlier_upload: None,
@@ -232,15 +240,15 @@ impl ImportRun<'_> {
         }
     }
 
-    pub(crate) async fn open(&self, file: &Attachment) -> Result<AttachmentContent, Fault> {
+    pub(crate) async fn open_attachment(&self, file: &Attachment) -> Result<AttachmentContent, Fault> {
         let (export, file) = (Arc::clone(&self.export), file.clone());
-        tokio::task::spawn_blocking(move || export.content(&file)).await.unwrap_or(Err(Fault::Damaged))
+        tokio::task::spawn_blocking(move || export.open_attachment(&file)).await.unwrap_or(Err(Fault::Damaged))
     }
 
     /// Finds the chart of a file. `header` is the patient that the file itself names.
-    async fn owner(
+    async fn resolve_owner_chart(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         owner: &AttachmentOwner,
         header: Option<&PatientRef>,
     ) -> Result<ChartRef, ItemError> {
@@ -248,11 +256,11 @@ impl ImportRun<'_> {
             if matches!(owner, AttachmentOwner::OneOf(_)) { LookupPurpose::Folder } else { LookupPurpose::Chart };
         let (mut found, mut doubt, mut faint): (Vec<(&PatientRef, ChartRef)>, _, _) = (Vec::new(), None, None);
         for who in patients_of_owner(owner) {
-            match self.resolve_chart(place, who, need).await {
+            match self.resolve_chart(position, who, need).await {
                 Ok(chart) => found.push((who, chart)),
                 // A folder's name need not mean a patient.
-                Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN => {}
-                Err(ItemError::UncertainPatient(unsure)) if unsure.is_partial_match => faint = Some(unsure),
+                Err(ItemError::Problem(problem)) if problem.fault == UNKNOWN_PATIENT => {}
+                Err(ItemError::UncertainPatient(uncertain)) if uncertain.is_partial_match => faint = Some(uncertain),
                 Err(error) => doubt = Some(error),
             }
         }
@@ -262,28 +270,28 @@ impl ImportRun<'_> {
             Some(ItemError::Erased) if !found.is_empty() => {
                 return Err(UncertainPatient::new(Fault::AmbiguousPatient, charts()).into());
             }
-            Some(ItemError::UncertainPatient(mut unsure)) => {
-                unsure.suspect(charts());
-                return Err(unsure.into());
+            Some(ItemError::UncertainPatient(mut uncertain)) => {
+                uncertain.add_possible_charts(charts());
+                return Err(uncertain.into());
             }
             Some(error) => return Err(error),
             None => {}
         }
         let Some((reference, chart)) = found.first().copied() else {
-            return Err(faint.map_or(UNKNOWN.into(), ItemError::UncertainPatient));
+            return Err(faint.map_or(UNKNOWN_PATIENT.into(), ItemError::UncertainPatient));
         };
         if charts().any(|other| other.patient != chart.patient) {
             return Err(UncertainPatient::new(Fault::AmbiguousPatient, charts()).into());
         }
         // The file name may mean another patient: `Lara Helena Zago/Lara Aparecida.jpg`, if Lara Aparecida Zago exists too.
         for who in patients_of_owner(owner).iter().filter(|who| *who != reference && who.name.contains(' ')) {
-            let others = self.patient_index.beginning_with(&who.name);
+            let others = self.patient_index.charts_by_name_prefix(&who.name);
             if !others.is_empty() && !others.contains(&chart) {
                 return Err(UncertainPatient::new(Fault::AmbiguousPatient, others.into_iter().chain([chart])).into());
             }
         }
         match header {
-            Some(header) if !self.fits_header(reference, chart, header).await? => {
+            Some(header) if !self.matches_dicom_header(reference, chart, header).await? => {
                 Err(UncertainPatient::new(Fault::OtherPatient, Some(chart)).into())
             }
             _ => Ok(chart),
@@ -296,7 +304,7 @@ impl ImportRun<'_> {
         state: &mut AttachmentPhase,
         upload: &mut Upload,
         kind: TallyKind,
-        of: Option<&PatientFiles>,
+        chart_files: Option<&PatientFiles>,
     ) -> Result<v1::ItemFinding, ItemError> {
         let (file, content) = (&upload.file, &upload.content);
         let owner = upload.patient.unwrap_or(upload.unit);
@@ -330,14 +338,17 @@ impl ImportRun<'_> {
             finding = self.client.compare_one(query(self.client.secret_id(by_content).await?.to_wire())).await?;
         }
         // The chart may already have the file from the web app, from `image put`, or from a table.
-        if let Some(of) = of.filter(|_| !finding.exists && file.id.is_empty() && !is_described) {
-            let alike =
-                of.images.iter().filter(|image| image.bytes == content.bytes).map(|image| query(image.id.clone()));
-            let findings = self.client.call_cluster(Box::pin(self.client.compare(alike.collect()))).await?;
+        if let Some(chart_files) = chart_files.filter(|_| !finding.exists && file.id.is_empty() && !is_described) {
+            let alike = chart_files
+                .images
+                .iter()
+                .filter(|image| image.bytes == content.bytes)
+                .map(|image| query(image.id.clone()));
+            let findings = self.client.call_cluster(Box::pin(self.client.compare_items(alike.collect()))).await?;
             finding = findings.into_iter().find(|other| other.exists && other.is_same).unwrap_or(finding);
         }
         if !finding.is_denied {
-            upload.id = id_from(&finding.id)?;
+            upload.id = parse_id(&finding.id)?;
         }
         Ok(finding)
     }
@@ -359,7 +370,7 @@ impl ImportRun<'_> {
         let mut consents = empty_if_not_found(list_consents(client, &patient_id).await)?;
         let foreseen = self.objections.dry_run_consents.get(&chart.patient).into_iter().flatten().cloned();
         for foreseen in foreseen {
-            let id = self.claims.cluster_id(id_from(&foreseen.id)?, chart.patient).to_wire();
+            let id = self.id_claims.cluster_id(parse_id(&foreseen.id)?, chart.patient).to_wire();
             if consents.iter().all(|stored| stored.id != id) {
                 consents.push(v1::Consent { id, ..foreseen });
             }
@@ -376,39 +387,45 @@ impl ImportRun<'_> {
     }
 
     /// Whether an import skips this image because its patient has objected.
-    async fn is_refused(&mut self, state: &mut AttachmentPhase, upload: &mut Upload) -> bool {
+    async fn is_blocked_by_objection(&mut self, state: &mut AttachmentPhase, upload: &mut Upload) -> bool {
         let Some(patient) = upload.patient else { return false };
-        let Ok(of) = self.patient_files(state, ChartRef { patient, unit: upload.unit }).await else { return false };
-        matches!(self.assign_consent(upload, patient, &of), Err(ItemError::Problem(it)) if it.fault == Fault::ImagesRefused)
+        let Ok(chart_files) = self.patient_files(state, ChartRef { patient, unit: upload.unit }).await else {
+            return false;
+        };
+        matches!(self.assign_consent(upload, patient, &chart_files), Err(ItemError::Problem(it)) if it.fault == Fault::ImagesRefused)
     }
 
     /// Gives an image the consent that covers it, or [`NO_CONSENT`].
-    fn assign_consent(&self, upload: &mut Upload, patient: Id, of: &PatientFiles) -> Result<(), ItemError> {
-        if let Some(there) = of.images.iter().find(|image| image.id == upload.id.to_wire()) {
+    fn assign_consent(&self, upload: &mut Upload, patient: Id, chart_files: &PatientFiles) -> Result<(), ItemError> {
+        if let Some(there) = chart_files.images.iter().find(|image| image.id == upload.id.to_wire()) {
             (upload.earlier_upload, upload.consent) =
-                (Some(id_from(&there.upload_id)?), Some(id_from(&there.consent_id)?));
+                (Some(parse_id(&there.upload_id)?), Some(parse_id(&there.consent_id)?));
             return Ok(());
         }
         let now_ms = unix_ms(SystemTime::now());
         let refused_ms = self.objections.by_patient.get(&patient).copied().flatten();
         // A later refusal ends an earlier consent. An undated refusal does not affect a consent that the row names.
         let refused_ms = refused_ms.filter(|refused_ms| *refused_ms < TIME_MS_MAX || upload.consent.is_none());
-        let is_objected =
-            |id: Id| self.objections.consents.iter().any(|objected| self.claims.cluster_id(*objected, patient) == id);
+        let is_objected = |id: Id| {
+            self.objections.consents.iter().any(|objected| self.id_claims.cluster_id(*objected, patient) == id)
+        };
         let covers = |consent: &&v1::Consent| {
             !consent.revoked
                 && consent.valid_from_ms <= now_ms
                 && (consent.valid_until_ms == 0 || now_ms < consent.valid_until_ms)
                 && refused_ms.is_none_or(|refused_ms| consent.valid_from_ms > refused_ms)
                 && upload.consent.is_none_or(|named| named.to_wire() == consent.id)
-                && !Id::from_wire(&consent.id).is_ok_and(|id| of.has_objection && is_objected(id))
+                && !Id::from_wire(&consent.id).is_ok_and(|id| chart_files.has_objection && is_objected(id))
         };
-        let covering =
-            of.consents.iter().filter(covers).min_by_key(|consent| (consent.valid_from_ms, consent.id.clone()));
+        let covering = chart_files
+            .consents
+            .iter()
+            .filter(covers)
+            .min_by_key(|consent| (consent.valid_from_ms, consent.id.clone()));
         // A consent that has expired or has not yet begun is also a limit.
-        let is_limited = of.has_objection || of.consents.iter().any(|consent| !consent.revoked);
+        let is_limited = chart_files.has_objection || chart_files.consents.iter().any(|consent| !consent.revoked);
         upload.consent = Some(match covering {
-            Some(consent) => id_from(&consent.id)?,
+            Some(consent) => parse_id(&consent.id)?,
             None if is_limited => return Err(Fault::ImagesRefused.into()),
             None if upload.consent.is_some() => return Err(Fault::UnknownReference { field: "consent" }.into()),
             None => NO_CONSENT,
@@ -418,7 +435,7 @@ impl ImportRun<'_> {
 }
 
 impl Upload {
-    async fn put(self, client: &ImportClient, kind: TallyKind) -> ItemOutcome {
+    async fn send(self, client: &ImportClient, kind: TallyKind) -> ItemOutcome {
         let source: Arc<dyn ImageSource> = match self.content.body {
             Body::Memory(bytes) => Arc::new(bytes),
             Body::File(file) => Arc::new(FileSource::new(file).map_err(|_| Fault::NoFile)?),
@@ -426,7 +443,7 @@ impl Upload {
         let Some(writer) = client.writer().await? else { return Ok(ItemChange::New) };
         let options = PutOptions {
             sha256: Some(self.content.sha256),
-            is_there: self.earlier_upload.is_some(),
+            is_already_stored: self.earlier_upload.is_some(),
             document: self.resource,
             ..Default::default()
         };
@@ -434,7 +451,7 @@ impl Upload {
         let put = match self.patient.filter(|_| kind == TallyKind::Image) {
             Some(patient_id) => {
                 let image = NewImage {
-                    upload_id: self.earlier_upload.unwrap_or_else(|| images::upload_id(self.id)),
+                    upload_id: self.earlier_upload.unwrap_or_else(|| images::first_upload_id(self.id)),
                     image_id: self.id,
                     patient_id,
                     unit_id: self.unit,
@@ -464,8 +481,8 @@ impl Upload {
                 Box::pin(writer.put_document(&document, source, &options, |_| {})).await
             }
         };
-        client.note_response(if let Err(PutError::Call(error)) = &put { Some(error) } else { None });
-        Ok(if images::is_new(&put?) { ItemChange::New } else { ItemChange::Unchanged })
+        client.track_unanswered_calls(if let Err(PutError::Call(error)) = &put { Some(error) } else { None });
+        Ok(if images::is_new_image(&put?) { ItemChange::New } else { ItemChange::Unchanged })
     }
 }
 

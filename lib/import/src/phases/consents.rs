@@ -12,7 +12,7 @@ use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use plantao_client::error::Error;
-use plantao_fhir::served::Members;
+use plantao_fhir::served::ResourceMembers;
 use plantao_fhir_read::{PURPOSE_SYSTEM, read_resource};
 use plantao_import_read::{Consent, ConsentAnswer, Fault, Item, Purpose};
 use plantao_net::id::Id;
@@ -49,9 +49,9 @@ pub(super) struct SourceConsent {
 }
 
 impl ImportRun<'_> {
-    pub(super) fn source_consent(&mut self, id: Id, chart: ChartRef, consent: Consent) -> SourceConsent {
+    pub(super) fn build_source_consent(&mut self, id: Id, chart: ChartRef, consent: Consent) -> SourceConsent {
         let [from, until] =
-            [consent.valid_from, consent.valid_until].map(|at| at.map(|at| self.instant(chart.unit, at)));
+            [consent.valid_from, consent.valid_until].map(|at| at.map(|at| self.utc_ms_in_unit(chart.unit, at)));
         let has = |purpose| consent.purposes.contains(&purpose);
         // In an objection, treatment stands for "no purpose named".
         let is_exact = consent.answer == ConsentAnswer::Given;
@@ -96,7 +96,7 @@ impl ImportRun<'_> {
 /// Only a consent that Plantão revoked has exactly known terms. Another program's inactive one may never have been a yes.
 fn was_revoked_in_plantao(consent: &Consent) -> bool {
     consent.answer == ConsentAnswer::Withdrawn && consent.valid_from.is_some() && {
-        let provision = Members::parse(&consent.document).get("provision");
+        let provision = ResourceMembers::parse(&consent.document).get("provision");
         provision["purpose"].as_array().into_iter().flatten().any(|one| one["system"] == PURPOSE_SYSTEM)
     }
 }
@@ -123,7 +123,7 @@ impl SourceConsent {
         self.answer == ConsentAnswer::Given
     }
 
-    pub(super) fn is_stored(&self) -> bool {
+    pub(super) fn is_stored_as_consent(&self) -> bool {
         self.is_given() || self.is_revocation
     }
 
@@ -143,7 +143,7 @@ impl SourceConsent {
         if finding.is_same {
             return Ok(ItemChange::Unchanged);
         }
-        client.check_update(finding, Vec::new())?;
+        client.check_update_allowed(finding, Vec::new())?;
         // An import never grants a revoked consent again.
         if finding.is_withdrawn {
             return Err(ItemError::ConflictsWith(Fault::ConsentStaysRevoked, format_id(&finding.id)));
@@ -155,7 +155,7 @@ impl SourceConsent {
         {
             return Ok(ItemChange::Unchanged);
         }
-        self.request.consent_id = client.retract(query, finding).await?;
+        self.request.consent_id = client.retract_item(query, finding).await?;
         self.grant(client).await.map(|_| ItemChange::Updated)
     }
 
@@ -203,11 +203,11 @@ impl SourceConsent {
         let fault = if let ConsentAnswer::Doubtful(fault) = self.answer { fault } else { Fault::ConsentWithdrawn };
         let is_own = |one: &v1::Consent| one.id == finding.id;
         let contested: Vec<_> =
-            stored.iter().filter(|one| !one.revoked && (is_own(one) || self.refuses(one))).collect();
+            stored.iter().filter(|one| !one.revoked && (is_own(one) || self.refuses_purpose_of(one))).collect();
         if contested.is_empty() {
             // If the objection was already noted, an earlier import has reported it.
             let is_repeated = was_noted && (client.options.is_update || client.is_own_extract);
-            let is_known = stored.iter().any(is_own) || (is_repeated && !self.may_limit(&stored));
+            let is_known = stored.iter().any(is_own) || (is_repeated && !self.may_limit_consents(&stored));
             return if is_known { Ok(ItemChange::Unchanged) } else { Err(fault.into()) };
         }
         for one in contested {
@@ -215,7 +215,7 @@ impl SourceConsent {
             if !client.options.is_update || !(is_own(one) || self.is_dated) {
                 return Err(ItemError::ConflictsWith(Fault::ConsentStaysValid, format_id(&one.id)));
             }
-            client.write_batched(revocation(&one.id, one.version)).await?;
+            client.write_batched(revocation_write(&one.id, one.version)).await?;
         }
         Ok(ItemChange::Updated)
     }
@@ -227,7 +227,7 @@ impl SourceConsent {
         // A consent that was revoked before it began has an empty period, which a grant may not have.
         let mut grant = self.request.clone();
         grant.valid_until_ms += i64::from(grant.valid_until_ms == grant.valid_from_ms);
-        let writes = [Write::GrantConsent(grant), revocation(&self.request.consent_id, 1)];
+        let writes = [Write::GrantConsent(grant), revocation_write(&self.request.consent_id, 1)];
         let writes = writes.map(|write| v1::BatchWrite { write: Some(write) }).into();
         let request = v1::WriteBatchRequest { header: None, mode: v1::BatchMode::AllOrNothing.into(), writes };
         for outcome in client.call_cluster(Box::pin(writer.write_batch(request))).await? {
@@ -238,7 +238,7 @@ impl SourceConsent {
 
     /// Whether this statement refuses a purpose of an earlier consent. Treatment does not count, because it also stands for "no
     /// purpose named": a directive against resuscitation revokes no consent.
-    fn refuses(&self, stored: &v1::Consent) -> bool {
+    fn refuses_purpose_of(&self, stored: &v1::Consent) -> bool {
         let is_refused = |purpose: &i32| *purpose != TREATMENT && self.request.purposes.contains(purpose);
         self.answer == ConsentAnswer::Doubtful(Fault::ConsentRefused)
             && stored.purposes.iter().any(is_refused)
@@ -246,7 +246,7 @@ impl SourceConsent {
     }
 
     /// Whether staff must read this objection beside the valid consents. A withdrawn consent affects no other consent.
-    fn may_limit(&self, stored: &[v1::Consent]) -> bool {
+    fn may_limit_consents(&self, stored: &[v1::Consent]) -> bool {
         let is_clear = self.answer == ConsentAnswer::Withdrawn
             || (self.answer == ConsentAnswer::Doubtful(Fault::ConsentRefused)
                 && !self.request.purposes.contains(&TREATMENT));
@@ -254,7 +254,7 @@ impl SourceConsent {
     }
 }
 
-fn revocation(consent: &Bytes, seen_version: u32) -> Write {
+fn revocation_write(consent: &Bytes, seen_version: u32) -> Write {
     let consent_id = consent.clone();
     let reason = REASON_WITHDRAWN.to_owned();
     Write::RevokeConsent(v1::RevokeConsentRequest { header: None, consent_id, seen_version, reason })

@@ -6,9 +6,9 @@
 //! columns.
 
 use super::bookings::{self, BookingItem, BookingPhase};
-use crate::client::{ImportClient, concurrently};
+use crate::client::{ImportClient, run_concurrently};
 use crate::ledger::{ItemError, TallyKind};
-use crate::lost_titles::{columns_to_check, lost_titles, parsed, refuse};
+use crate::lost_titles::{columns_to_check, lost_titles, parse_document, refuse_if_columns_lost};
 use crate::{ITEMS_AT_ONCE, ImportRun};
 use futures_util::FutureExt;
 use plantao_import_read::values::BOOKING_LENGTH;
@@ -18,23 +18,23 @@ use plantao_proto::public::v1::{self, AppointmentState};
 
 const ID: &str = "Código";
 
-async fn check_booking(client: &ImportClient, columns: &[Column], one: &BookingItem) -> Result<(), ItemError> {
-    let stored = bookings::stored(client, &one.finding.id).await?;
+async fn check_booking_columns(client: &ImportClient, columns: &[Column], item: &BookingItem) -> Result<(), ItemError> {
+    let stored = bookings::read_stored_booking(client, &item.finding.id).await?;
     let lacks = |meaning| !columns.iter().any(|it| [Some(meaning), Some(ColumnMeaning::Title)].contains(&it.meaning));
-    let ours = one.booking();
+    let ours = item.booking();
     let has_status = match stored.state() {
         AppointmentState::Booked => stored.confirmed,
         // The import itself cancels a booking that has vanished, and then leaves its document as it is.
         AppointmentState::Cancelled => {
-            lacks(ColumnMeaning::Cancellation) && parsed(&stored.document)["status"] == "cancelled"
+            lacks(ColumnMeaning::Cancellation) && parse_document(&stored.document)["status"] == "cancelled"
         }
         _ => true,
     };
     let was = stored.slot.clone().unwrap_or_default();
-    let slot = one.slot();
+    let slot = item.slot();
     // The document lists the professional, the room and the unit only if the row names them.
-    let participants = |document: &[u8]| parsed(document)["participant"].as_array().map_or(0, Vec::len);
-    let names_fewer = participants(&one.item) < participants(&stored.document);
+    let participants = |document: &[u8]| parse_document(document)["participant"].as_array().map_or(0, Vec::len);
+    let names_fewer = participants(&item.item) < participants(&stored.document);
     let length = |slot: &v1::Slot| i128::from(slot.end_ms - slot.start_ms);
     let is_reset = length(&slot) != length(&was) && length(&slot) == BOOKING_LENGTH.as_millis();
     let changes = [
@@ -46,47 +46,49 @@ async fn check_booking(client: &ImportClient, columns: &[Column], one: &BookingI
     ];
     let lost = changes.into_iter().filter(|(meaning, _, is_changed)| *is_changed && lacks(*meaning));
     let mut titles = Vec::from_iter(lost.map(|(_, title, _)| title.to_owned()));
-    titles.extend(lost_titles(columns, [&one.item, &stored.document]));
-    refuse(&titles)
+    titles.extend(lost_titles(columns, [&item.item, &stored.document]));
+    refuse_if_columns_lost(&titles)
 }
 
 /// Whether the row has no id and matches no stored booking. The id column may be missing, or merely empty.
-fn looks_new(one: &BookingItem) -> bool {
-    !one.has_own_id && !one.finding.exists
+fn is_unmatched_without_id(item: &BookingItem) -> bool {
+    !item.has_own_id && !item.finding.exists
 }
 
 impl ImportRun<'_> {
     /// Returns the columns that the source's history tracks: each title, its trait, and whether this row has a value.
-    fn tracked_columns(&self, agenda: &BookingPhase, one: &BookingItem) -> Option<[(&'static str, u32, bool); 3]> {
-        let table = self.export.outlines().get(one.place.part as usize)?.table.as_ref()?;
-        let blanks = agenda.blanks.get(&one.place)?;
+    fn tracked_columns(&self, agenda: &BookingPhase, item: &BookingItem) -> Option<[(&'static str, u32, bool); 3]> {
+        let table = self.export.outlines().get(item.position.part as usize)?.table.as_ref()?;
+        let blanks = agenda.blanks.get(&item.position)?;
         let has_status =
             !blanks.status || table.columns.iter().any(|it| it.meaning == Some(ColumnMeaning::Cancellation));
-        let watch = |title, is_there| Some((title, self.agenda_trait(one.place, &one.query.unit_id, title)?, is_there));
-        Some([watch(ID, one.has_own_id)?, watch("Situação", has_status)?, watch("Unidade", !blanks.unit)?])
+        let watch = |title, is_there| {
+            Some((title, self.agenda_trait_digest(item.position, &item.query.unit_id, title)?, is_there))
+        };
+        Some([watch(ID, item.has_own_id)?, watch("Situação", has_status)?, watch("Unidade", !blanks.unit)?])
     }
 
     /// Returns the titles of the tracked columns in which this row lacks a value, although all earlier rows of its unit had one.
-    fn lost_column_titles(&self, agenda: &BookingPhase, one: &BookingItem) -> Vec<String> {
+    fn lost_column_titles(&self, agenda: &BookingPhase, item: &BookingItem) -> Vec<String> {
         let tracked_columns =
-            columns_to_check(self.client, &self.export, one.place).and_then(|_| self.tracked_columns(agenda, one));
+            columns_to_check(self.client, &self.export, item.position).and_then(|_| self.tracked_columns(agenda, item));
         let lost =
             tracked_columns.into_iter().flatten().filter(|(_, it, is_there)| !is_there && self.history.had_trait(*it));
         lost.map(|(title, ..)| title.to_owned()).collect()
     }
 
     /// Whether a row without an id repeats a booking that the source has imported under an id.
-    async fn has_lost_id(&self, one: &BookingItem) -> bool {
-        if !looks_new(one) || columns_to_check(self.client, &self.export, one.place).is_none() {
+    async fn has_lost_id(&self, item: &BookingItem) -> bool {
+        if !is_unmatched_without_id(item) || columns_to_check(self.client, &self.export, item.position).is_none() {
             return false;
         }
         let visit = |slot: v1::Slot| (slot.practitioner_id, slot.start_ms);
-        for holder in &one.finding.holders {
+        for holder in &item.finding.holders {
             if holder.is_of_source
                 && holder.resource() == v1::ResourceKind::Patient
-                && Id::from_wire(&holder.id).is_ok_and(|id| !self.claims.has(id))
-                && let Ok(stored) = bookings::stored(self.client, &holder.id).await
-                && stored.slot.map(visit) == Some(visit(one.slot()))
+                && Id::from_wire(&holder.id).is_ok_and(|id| !self.id_claims.is_claimed(id))
+                && let Ok(stored) = bookings::read_stored_booking(self.client, &holder.id).await
+                && stored.slot.map(visit) == Some(visit(item.slot()))
             {
                 return true;
             }
@@ -95,51 +97,53 @@ impl ImportRun<'_> {
     }
 
     /// Counts the bookings that would lose a value as refused, and returns the others.
-    pub(super) async fn without_lost_columns(
+    pub(super) async fn refuse_rows_with_lost_columns(
         &mut self,
         agenda: &mut BookingPhase,
         wanted: Vec<BookingItem>,
     ) -> Vec<BookingItem> {
-        for one in &wanted {
-            if !agenda.without_ids.contains(&one.place.part) && self.has_lost_id(one).await {
-                agenda.without_ids.insert(one.place.part);
+        for item in &wanted {
+            if !agenda.without_ids.contains(&item.position.part) && self.has_lost_id(item).await {
+                agenda.without_ids.insert(item.position.part);
                 self.coverage.has_unread_rows = true;
             }
         }
         // Any other new row of such a table may be a moved or a cancelled booking.
-        let (copies, wanted): (Vec<_>, Vec<_>) =
-            wanted.into_iter().partition(|one| looks_new(one) && agenda.without_ids.contains(&one.place.part));
-        for one in copies {
-            self.coverage.add_held(None, one.slot().start_ms);
-            self.ledger.count(TallyKind::Booking, one.place, Err(ItemError::LostColumns(ID.to_owned())));
+        let (copies, wanted): (Vec<_>, Vec<_>) = wanted
+            .into_iter()
+            .partition(|item| is_unmatched_without_id(item) && agenda.without_ids.contains(&item.position.part));
+        for item in copies {
+            self.coverage.add_held_row(None, item.slot().start_ms);
+            self.ledger.count_outcome(TallyKind::Booking, item.position, Err(ItemError::LostColumns(ID.to_owned())));
         }
         let (client, export) = (self.client, &*self.export);
-        let check = |one: BookingItem| {
+        let check = |item: BookingItem| {
             async move {
-                let is_updated = one.finding.version != 0 && !one.finding.is_same && !one.finding.is_changed_by_staff;
-                let checked = match columns_to_check(client, export, one.place).filter(|_| is_updated) {
-                    Some(columns) => check_booking(client, columns, &one).await,
+                let is_updated =
+                    item.finding.version != 0 && !item.finding.is_same && !item.finding.is_changed_by_staff;
+                let checked = match columns_to_check(client, export, item.position).filter(|_| is_updated) {
+                    Some(columns) => check_booking_columns(client, columns, &item).await,
                     None => Ok(()),
                 };
-                (one, checked)
+                (item, checked)
             }
             .boxed()
         };
         let mut whole = Vec::new();
-        for (one, checked) in concurrently(wanted.into_iter().map(check).collect(), ITEMS_AT_ONCE).await {
-            let lost_column_titles = self.lost_column_titles(agenda, &one);
+        for (item, checked) in run_concurrently(wanted.into_iter().map(check).collect(), ITEMS_AT_ONCE).await {
+            let lost_column_titles = self.lost_column_titles(agenda, &item);
             // Such a row cannot be matched to its booking with certainty.
             self.coverage.has_unread_rows |= !lost_column_titles.is_empty();
-            if let Err(error) = checked.and_then(|()| refuse(&lost_column_titles)) {
-                self.ledger.count(TallyKind::Booking, one.place, Err(error));
+            if let Err(error) = checked.and_then(|()| refuse_if_columns_lost(&lost_column_titles)) {
+                self.ledger.count_outcome(TallyKind::Booking, item.position, Err(error));
                 continue;
             }
             let tracked_columns =
-                self.tracked_columns(agenda, &one).filter(|_| !agenda.without_ids.contains(&one.place.part));
+                self.tracked_columns(agenda, &item).filter(|_| !agenda.without_ids.contains(&item.position.part));
             for (_, it, is_there) in tracked_columns.into_iter().flatten() {
                 *agenda.traits.entry(it).or_insert(true) &= is_there;
             }
-            whole.push(one);
+            whole.push(item);
         }
         whole
     }

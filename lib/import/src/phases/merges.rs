@@ -18,12 +18,12 @@ const CHAIN_MAX: usize = 8;
 struct Link {
     main: String,
     /// The line that states the link.
-    place: ExportPosition,
+    position: ExportPosition,
 }
 
 /// The merges that the files state, in the source's ids.
 #[derive(Default)]
-pub(crate) struct Merges {
+pub(crate) struct SourceMerges {
     /// The links, keyed by the duplicate. The first link wins.
     links: BTreeMap<String, Link>,
     /// Both ends of every link.
@@ -32,10 +32,10 @@ pub(crate) struct Merges {
     new: HashSet<String>,
 }
 
-impl Merges {
+impl SourceMerges {
     /// Notes the links of a patient's line, and says whether another registration replaces this one. Links of another type or
     /// shape only stay in the document.
-    pub(crate) fn read(&mut self, place: ExportPosition, patient: &Patient) -> bool {
+    pub(crate) fn read_links(&mut self, position: ExportPosition, patient: &Patient) -> bool {
         #[derive(Deserialize)]
         struct Reference {
             reference: Option<String>,
@@ -59,7 +59,7 @@ impl Merges {
                 _ => continue,
             };
             self.linked.extend([duplicate.clone(), main.clone()]);
-            self.links.entry(duplicate).or_insert(Link { main, place });
+            self.links.entry(duplicate).or_insert(Link { main, position });
         }
         self.is_replaced(&patient.id)
     }
@@ -68,12 +68,12 @@ impl Merges {
         self.links.contains_key(label)
     }
 
-    pub(super) fn note_new(&mut self, label: &str) {
+    pub(super) fn mark_newly_registered(&mut self, label: &str) {
         self.new.extend(self.linked.get(label).cloned());
     }
 
     /// Returns the registration at the end of the chain of links, or `None` if the links form a cycle.
-    fn main_of<'a>(&'a self, duplicate: &'a str) -> Option<&'a str> {
+    fn main_registration<'a>(&'a self, duplicate: &'a str) -> Option<&'a str> {
         let chain = std::iter::successors(Some(duplicate), |label| Some(self.links.get(*label)?.main.as_str()));
         chain.take(CHAIN_MAX + 1).find(|label| !self.is_replaced(label))
     }
@@ -84,17 +84,17 @@ impl ImportRun<'_> {
     pub(crate) async fn merge_linked(&mut self) {
         let merges = std::mem::take(&mut self.merges);
         for (duplicate, link) in &merges.links {
-            if let Err(error) = self.merge_one(&merges, duplicate).await {
-                self.ledger.add_issue(link.place, error);
+            if let Err(error) = self.merge_duplicate(&merges, duplicate).await {
+                self.ledger.add_issue(link.position, error);
             }
         }
     }
 
-    async fn merge_one(&self, merges: &Merges, duplicate: &str) -> Result<(), ItemError> {
+    async fn merge_duplicate(&self, merges: &SourceMerges, duplicate: &str) -> Result<(), ItemError> {
         let imported = |label: &str| self.patient_index.by_label(label)?.chart().ok().map(|chart| chart.patient);
         // A missing duplicate is no issue: sources omit replaced registrations, and a refused line has its own issue.
         let Some(duplicate_id) = imported(duplicate) else { return Ok(()) };
-        let main = merges.main_of(duplicate).ok_or(Fault::MergedIntoMissing)?;
+        let main = merges.main_registration(duplicate).ok_or(Fault::MergedIntoMissing)?;
         if self.patient_index.by_label(main).is_some_and(|main| main.state == MatchState::Erased) {
             return Ok(());
         }
@@ -119,8 +119,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn links_from_either_side_resolve_to_the_main_registration_and_a_cycle_to_none() {
-        let mut merges = Merges::default();
+    fn merge_links_resolve_to_the_main_registration_unless_cyclic() {
+        let mut merges = SourceMerges::default();
         for (own, kind, other) in [
             ("a", "replaced-by", "b"),
             ("c", "replaces", "b"),
@@ -130,9 +130,14 @@ mod tests {
         ] {
             let document =
                 format!(r#"{{"link":[{{"other":{{"reference":"Patient/{other}"}},"type":"{kind}"}}]}}"#).into();
-            merges
-                .read(ExportPosition { part: 0, line: 1 }, &Patient { id: own.into(), document, ..Patient::default() });
+            merges.read_links(
+                ExportPosition { part: 0, line: 1 },
+                &Patient { id: own.into(), document, ..Patient::default() },
+            );
         }
-        assert_eq!(["a", "b", "d", "x"].map(|own| merges.main_of(own)), [Some("c"), Some("c"), Some("d"), None]);
+        assert_eq!(
+            ["a", "b", "d", "x"].map(|own| merges.main_registration(own)),
+            [Some("c"), Some("c"), Some("d"), None]
+        );
     }
 }

@@ -2,7 +2,7 @@
 
 use super::directory::REMEMBERED_MAX;
 use crate::batches::{BatchReader, HaltReason};
-use crate::client::{concurrently, format_id};
+use crate::client::{format_id, run_concurrently};
 use crate::labels::short_digest;
 use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, TallyKind};
 use crate::matching::incoming_patient::{IncomingPatient, RowEnding, SourceIdState};
@@ -21,26 +21,26 @@ const SURVEY_SHOWN_MIN: u64 = 50_000;
 
 impl ImportRun<'_> {
     /// Fills the index of the files' patients.
-    pub(crate) async fn survey_patients(&mut self) -> Result<(), HaltReason> {
-        let count = self.export.count(Phase::Patients);
+    pub(crate) async fn index_patients(&mut self) -> Result<(), HaltReason> {
+        let count = self.export.entry_count(Phase::Patients);
         self.patient_index.reserve(usize::try_from(count).unwrap_or(0));
         let is_long = count >= SURVEY_SHOWN_MIN;
         if is_long {
-            self.ledger.begin(Phase::Patients);
+            self.ledger.begin_phase(Phase::Patients);
         }
-        let mut batches = BatchReader::read(&self.export, Phase::Patients);
+        let mut batches = BatchReader::spawn(&self.export, Phase::Patients);
         while let Some(entries) = batches.next().await? {
             if is_long {
-                self.ledger.advance(entries.len());
+                self.ledger.advance_progress(entries.len());
             }
             for entry in entries {
                 let Ok(Item::Patient(patient)) = entry.item else { continue };
-                let is_replaced = self.merges.read(entry.place, &patient);
-                if let Some(twin) = self.patient_index.add(entry.place, &patient, is_replaced) {
-                    self.ledger.duplicate(entry.place, self.ledger.name(twin));
+                let is_replaced = self.merges.read_links(entry.position, &patient);
+                if let Some(twin) = self.patient_index.add_patient(entry.position, &patient, is_replaced) {
+                    self.ledger.report_duplicate(entry.position, self.ledger.format_position(twin));
                 }
                 if !self.decisions.unused.is_empty() {
-                    let line = self.ledger.name(entry.place);
+                    let line = self.ledger.format_position(entry.position);
                     for key in [&patient.id, &format!("{line}#{}", patient.id), &line] {
                         self.decisions.unused.remove(key.as_str());
                     }
@@ -59,28 +59,28 @@ impl ImportRun<'_> {
         let client = self.client;
         let mut newcomers = Vec::new();
         let mut batches = self.begin_phase(Phase::Patients);
-        while let Some(items) = self.next(&mut batches).await? {
+        while let Some(items) = self.next_items(&mut batches).await? {
             let mut incoming_patients = Vec::new();
-            for (place, item) in items {
+            for (position, item) in items {
                 let Item::Patient(patient) = item else { continue };
-                match self.incoming(place, patient) {
+                match self.prepare_incoming(position, patient) {
                     Ok(incoming) => incoming_patients.push(incoming),
-                    Err(outcome) => self.ledger.count(TallyKind::Patient, place, outcome),
+                    Err(outcome) => self.ledger.count_outcome(TallyKind::Patient, position, outcome),
                 }
             }
             let labels: Vec<String> =
                 incoming_patients.iter().map(|incoming| incoming.qualified_label.clone()).collect();
             let ids = match client.secret_ids(&labels).await {
                 Err(Error::Denied(_)) => {
-                    incoming_patients
-                        .iter()
-                        .for_each(|it| self.ledger.count(TallyKind::Patient, it.place, Err(Fault::Denied.into())));
+                    incoming_patients.iter().for_each(|it| {
+                        self.ledger.count_outcome(TallyKind::Patient, it.position, Err(Fault::Denied.into()))
+                    });
                     continue;
                 }
                 ids => ids?,
             };
             let findings = client
-                .compare(incoming_patients.iter().zip(ids).map(|(it, id)| it.first_query(id, client)).collect())
+                .compare_items(incoming_patients.iter().zip(ids).map(|(it, id)| it.first_query(id, client)).collect())
                 .await?;
             let mut known = Vec::new();
             for (incoming, finding) in incoming_patients.into_iter().zip(findings) {
@@ -99,40 +99,41 @@ impl ImportRun<'_> {
 
     async fn resolve_patients(&mut self, incoming_patients: Vec<(IncomingPatient, v1::ItemFinding)>) {
         let client = self.client;
-        let jobs = incoming_patients.into_iter().map(|(incoming, finding)| incoming.resolve(client, finding).boxed());
-        for (incoming, outcome) in concurrently(jobs.collect(), ITEMS_AT_ONCE).await {
-            self.record_outcome(incoming, outcome).await;
+        let jobs =
+            incoming_patients.into_iter().map(|(incoming, finding)| incoming.resolve_chart(client, finding).boxed());
+        for (incoming, outcome) in run_concurrently(jobs.collect(), ITEMS_AT_ONCE).await {
+            self.record_patient_outcome(incoming, outcome).await;
         }
     }
 
     /// Prepares a patient for matching. `Err` has the outcome of a line that needs no call.
-    fn incoming(&mut self, place: ExportPosition, patient: Patient) -> Result<IncomingPatient, ItemOutcome> {
-        let label = self.patient_index.label(&patient);
-        if let Some(first) = self.patient_index.start_patient(&label) {
+    fn prepare_incoming(&mut self, position: ExportPosition, patient: Patient) -> Result<IncomingPatient, ItemOutcome> {
+        let label = self.patient_index.source_label(&patient);
+        if let Some(first) = self.patient_index.mark_started(&label) {
             if matches!(first.chart(), Err(ItemError::Erased)) {
                 return Err(Err(ItemError::Erased));
             }
             let is_copy = first.document == short_digest(&[&patient.document]);
-            let is_harmless = is_copy && (first.place.part != place.part || patient.id.is_empty());
+            let is_harmless = is_copy && (first.position.part != position.part || patient.id.is_empty());
             let duplicate = ItemError::ConflictsWith(
-                Fault::Duplicate { first: first.place.line.into() },
-                self.ledger.name(first.place),
+                Fault::Duplicate { first: first.position.line.into() },
+                self.ledger.format_position(first.position),
             );
             return Err(if is_harmless { Ok(ItemChange::Unchanged) } else { Err(duplicate) });
         }
-        let unit = self.unit_of(place, patient.unit.as_ref()).map_err(|fault| Err(fault.into()))?;
-        let key = self.key_of(place, &patient);
+        let unit = self.resolve_unit(position, patient.unit.as_ref()).map_err(|fault| Err(fault.into()))?;
+        let key = self.decision_key(position, &patient);
         let decisions = &self.client.options.decisions;
         let decision = decisions.get(&key).or(decisions.get(&patient.id)).copied();
-        let is_shared = self.patient_index.is_shared(&patient.cpf, &label);
+        let is_shared = self.patient_index.is_cpf_shared(&patient.cpf, &label);
         let Patient { id, name, social_name, cpf, birth_date, phones, email, document, .. } = patient;
         let social_name = Some(social_name).filter(|name| !name.is_empty());
         let who = v1::Demographics { name, cpf, phones, email, birth_date, document, social_name, death: None };
-        let mut incoming = IncomingPatient::new(place, self.labels.qualify(&label), unit, who);
+        let mut incoming = IncomingPatient::new(position, self.labels.qualify_label(&label), unit, who);
         (incoming.label, incoming.key, incoming.decision, incoming.has_id) = (label, key, decision, !id.is_empty());
         incoming.export = Some(self.export.clone());
-        incoming.ending = match self.ledger.is_open_line(place) {
-            _ if self.history.may_be_cut(place) => RowEnding::Lost,
+        incoming.row_ending = match self.ledger.is_unterminated_line(position) {
+            _ if self.history.may_be_truncated(position) => RowEnding::Lost,
             true => RowEnding::Open,
             false => RowEnding::Whole,
         };
@@ -143,18 +144,28 @@ impl ImportRun<'_> {
     }
 
     /// Returns the patient's key, `FILE:LINE`. If a Bundle has several patients on one line, the key includes the id.
-    fn key_of(&self, place: ExportPosition, patient: &Patient) -> String {
-        let line = self.ledger.name(place);
-        if self.patient_index.has_several_on_line(place) { format!("{line}#{}", patient.id) } else { line }
+    fn decision_key(&self, position: ExportPosition, patient: &Patient) -> String {
+        let line = self.ledger.format_position(position);
+        if self.patient_index.has_several_on_line(position) { format!("{line}#{}", patient.id) } else { line }
     }
 
-    async fn record_outcome(&mut self, incoming: IncomingPatient, outcome: ItemOutcome) {
-        let IncomingPatient { place, label, unit, chart, first, is_cpf_set_aside, who, number, .. } = incoming;
+    async fn record_patient_outcome(&mut self, incoming: IncomingPatient, outcome: ItemOutcome) {
+        let IncomingPatient {
+            position,
+            label,
+            unit,
+            chart,
+            first_registration: first,
+            is_cpf_set_aside,
+            demographics: who,
+            id_state: number,
+            ..
+        } = incoming;
         self.decisions.first_registrations.extend(chart.zip(first));
         if let Some(patient) = chart {
             self.patient_index.set_state(&label, MatchState::Accepted(ChartRef { patient, unit }));
             if is_cpf_set_aside && !self.merges.is_replaced(&label) {
-                self.ledger.set_aside(place, Fault::SharedCpf);
+                self.ledger.report_set_aside(position, Fault::SharedCpf);
             }
         }
         match (&outcome, number) {
@@ -162,41 +173,41 @@ impl ImportRun<'_> {
             (Err(ItemError::PossibleMatch { agrees, patient, .. }), _) => {
                 let possible = ChartRef { patient: patient.patient_id, unit };
                 if *agrees {
-                    self.patient_index.set_state(&label, MatchState::Perhaps(possible));
+                    self.patient_index.set_state(&label, MatchState::AwaitsDecision(possible));
                 }
                 // Unnamed sources may be different programs, so equal numbers between them mean nothing.
                 let is_one_source = self.client.options.source.is_some() || self.client.options.is_update;
                 if number == SourceIdState::Contested && is_one_source {
-                    self.holds.hold(holds::item(possible.patient, possible, v1::HeldReason::Number));
+                    self.holds.hold_item(holds::held_item(possible.patient, possible, v1::HeldReason::Number));
                 }
             }
-            (_, SourceIdState::Decided(id)) if chart.is_some() => self.holds.clear(id, id),
+            (_, SourceIdState::Decided(id)) if chart.is_some() => self.holds.clear_held(id, id),
             (_, SourceIdState::Overwritten(id)) => {
-                self.list_stored(place, Phase::Patients, [id, id], code::PATIENT_HELD)
+                self.add_stored_in_doubt(position, Phase::Patients, [id, id], code::PATIENT_HELD)
             }
             _ => {}
         }
         if matches!(outcome, Ok(ItemChange::New)) {
-            self.merges.note_new(&label);
+            self.merges.mark_newly_registered(&label);
             let is_asked =
                 self.client.options.is_dry_run || self.client.options.is_update || self.client.is_own_extract;
             if is_asked && self.expected.is_none() && self.ledger.report.patients.new < ISSUES_MAX as u64 {
-                self.look_for_duplicate(place, who, chart).await;
+                self.look_for_duplicate(position, who, chart).await;
             }
         }
-        self.ledger.count(TallyKind::Patient, place, outcome);
+        self.ledger.count_outcome(TallyKind::Patient, position, outcome);
     }
 
     /// Searches the cluster for a duplicate, and ignores errors. The search reads every name, so a plain import, which follows a
     /// dry run, skips it. An import of the cluster's own extract searches: staff re-register patients lost in a restore.
-    async fn look_for_duplicate(&mut self, place: ExportPosition, who: v1::Demographics, own: Option<Id>) {
+    async fn look_for_duplicate(&mut self, position: ExportPosition, who: v1::Demographics, own: Option<Id>) {
         let like = v1::Demographics { document: bytes::Bytes::new(), ..who };
         let by = Some(v1::find_patients_request::By::Like(like));
         let request = v1::FindPatientsRequest { read: Some(self.client.read), by };
         if let Ok(found) = self.client.call_cluster(self.client.cluster.find_patients(request)).await
             && let Some(other) = found.patients.iter().find(|other| Id::from_wire(&other.id).ok() != own)
         {
-            self.ledger.duplicate(place, format_id(&other.id));
+            self.ledger.report_duplicate(position, format_id(&other.id));
         }
     }
 }

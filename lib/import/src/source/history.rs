@@ -88,11 +88,11 @@ pub(crate) struct SourceHistory {
 
 impl SourceHistory {
     /// Whether the export is probably truncated in this row.
-    pub(crate) fn may_be_cut(&self, place: ExportPosition) -> bool {
-        self.cut.contains(&place)
+    pub(crate) fn may_be_truncated(&self, position: ExportPosition) -> bool {
+        self.cut.contains(&position)
     }
 
-    pub(crate) fn has_cut_rows(&self) -> bool {
+    pub(crate) fn has_truncated_rows(&self) -> bool {
         !self.cut.is_empty()
     }
 
@@ -105,12 +105,12 @@ impl SourceHistory {
     ) {
         let notes = &mut self.notes;
         // A source may be imported by several commands, so each table keeps its own state.
-        for outline in export.outlines().iter().filter(|it| !matches!(it.verdict, ReadStatus::Unread(..))) {
+        for outline in export.outlines().iter().filter(|it| !matches!(it.status, ReadStatus::Unread(..))) {
             let is_open = outline
                 .table
                 .as_ref()
                 .is_some_and(|it| it.questions.are_deferred && !it.questions.table_problems.is_empty());
-            notes.tables.entry(pattern(outline)).and_modify(|table| table.has_deferred = Some(is_open));
+            notes.tables.entry(table_name_pattern(outline)).and_modify(|table| table.has_deferred = Some(is_open));
         }
         let has_deferred = notes.tables.values().any(|table| table.has_deferred == Some(true) && !table.has_ended);
         notes.has_asked_by_values |=
@@ -122,7 +122,7 @@ impl SourceHistory {
         }
         notes.corrections = export.corrections_for_next_export().merge_missing(&notes.corrections);
         for outline in accepted_parts.filter_map(|part| export.outlines().get(part as usize)) {
-            notes.tables.entry(pattern(outline)).and_modify(|table| table.was_imported = true);
+            notes.tables.entry(table_name_pattern(outline)).and_modify(|table| table.was_imported = true);
         }
         while notes.tables.len() > TABLES_MAX {
             let oldest = notes.tables.iter().min_by_key(|(_, table)| table.modified_ms).map(|(name, _)| name.clone());
@@ -134,7 +134,7 @@ impl SourceHistory {
         self.notes.agenda_traits.contains(&digest)
     }
 
-    pub(crate) fn note_traits(&mut self, current: HashMap<u32, bool>) {
+    pub(crate) fn update_traits(&mut self, current: HashMap<u32, bool>) {
         let known = &mut self.notes.agenda_traits;
         known.retain(|digest| current.get(digest) != Some(&false));
         let present = current.into_iter().filter_map(|(digest, is_there)| is_there.then_some(digest));
@@ -165,12 +165,12 @@ pub(crate) async fn fetch_corrections(cluster: &Cluster, options: &ImportOptions
 }
 
 /// Returns the parts with patient data, keyed by name pattern. The newest part represents each pattern.
-fn tables_of(export: &Export) -> BTreeMap<String, (u32, &PartOutline)> {
+fn newest_tables(export: &Export) -> BTreeMap<String, (u32, &PartOutline)> {
     let mut tables: BTreeMap<String, (u32, &PartOutline)> = BTreeMap::new();
-    for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| outline.verdict == ReadStatus::Read) {
+    for (part, outline) in (0..).zip(export.outlines()).filter(|(_, outline)| outline.status == ReadStatus::Read) {
         let phases = [Phase::Patients, Phase::Records, Phase::Appointments];
         if tables.len() < TABLES_MAX && phases.into_iter().any(|phase| outline.entries[phase as usize] > 0) {
-            let newest = tables.entry(pattern(outline)).or_insert((part, outline));
+            let newest = tables.entry(table_name_pattern(outline)).or_insert((part, outline));
             if export.modified_ms(part) > export.modified_ms(newest.0) {
                 *newest = (part, outline);
             }
@@ -183,17 +183,17 @@ fn file_name(outline: &PartOutline) -> &str {
     outline.name.rsplit('/').next().unwrap_or_default()
 }
 
-fn pattern(outline: &PartOutline) -> String {
+fn table_name_pattern(outline: &PartOutline) -> String {
     name_pattern(file_name(outline))
 }
 
 /// Returns a table's name without the export's date. Unlike the pattern, it distinguishes `agenda1.csv` from `agenda2.csv`.
 fn undated_name(outline: &PartOutline) -> String {
-    pattern(outline) + &own_numbers(file_name(outline)).join(" ")
+    table_name_pattern(outline) + &non_date_numbers(file_name(outline)).join(" ")
 }
 
 /// The numbers in a name, such as those of a unit or a year, without the date and the time of the export.
-fn own_numbers(name: &str) -> Vec<&str> {
+fn non_date_numbers(name: &str) -> Vec<&str> {
     let numbers = Vec::from_iter(name.split(|c: char| !c.is_ascii_digit()).filter(|number| !number.is_empty()));
     let digits = Vec::from_iter(numbers.iter().map(|number| number.len()));
     let mut own = Vec::new();
@@ -216,8 +216,8 @@ fn own_numbers(name: &str) -> Vec<&str> {
     own
 }
 
-fn open_line(outline: &PartOutline) -> Option<u32> {
-    outline.table.as_ref()?.open_line
+fn unterminated_line(outline: &PartOutline) -> Option<u32> {
+    outline.table.as_ref()?.unterminated_line
 }
 
 impl ImportRun<'_> {
@@ -229,13 +229,13 @@ impl ImportRun<'_> {
         if name.is_empty() || self.export.has_refused_rows() {
             return Ok(());
         }
-        self.history.every_ms = interval_ms(client).await?;
+        self.history.every_ms = expected_interval_ms(client).await?;
         let (export, known) = (&*self.export, &mut self.history.notes.tables);
-        let current = tables_of(export);
+        let current = newest_tables(export);
         let now_ms = unix_ms(SystemTime::now());
         for (part, outline) in (0..).zip(export.outlines()).filter(|_| !options.trusts_export) {
-            let line =
-                open_line(outline).filter(|_| known.get(&pattern(outline)).is_some_and(|table| table.has_line_end));
+            let line = unterminated_line(outline)
+                .filter(|_| known.get(&table_name_pattern(outline)).is_some_and(|table| table.has_line_end));
             self.history.cut.extend(line.map(|line| ExportPosition { part, line }));
         }
         let is_older = |(name, (part, _)): &(&String, &(u32, &PartOutline))| {
@@ -244,7 +244,7 @@ impl ImportRun<'_> {
         if let Some((_, (part, _))) =
             current.iter().find(is_older).filter(|_| options.is_update && !options.trusts_export)
         {
-            return Err(HaltReason::Older(*part));
+            return Err(HaltReason::OlderExport(*part));
         }
         for (name, (part, outline)) in &current {
             let modified_ms = export.modified_ms(*part).min(now_ms);
@@ -254,11 +254,11 @@ impl ImportRun<'_> {
             }
             table.is_renewed |= options.is_update && options.every.is_some();
             table.modified_ms = if options.trusts_export { modified_ms } else { modified_ms.max(table.modified_ms) };
-            let has_line_end = outline.format == Format::Csv && open_line(outline).is_none();
+            let has_line_end = outline.format == Format::Csv && unterminated_line(outline).is_none();
             table.has_line_end = has_line_end || (table.has_line_end && !options.trusts_export);
         }
-        for (part, outline) in (0..).zip(export.outlines()).filter(|(_, it)| it.verdict == ReadStatus::Read) {
-            let name = pattern(outline);
+        for (part, outline) in (0..).zip(export.outlines()).filter(|(_, it)| it.status == ReadStatus::Read) {
+            let name = table_name_pattern(outline);
             let Some(table) = known.get_mut(&name).filter(|_| !current.contains_key(&name)) else { continue };
             // A table without rows is normal on a day without notes, but an agenda is never empty.
             table.modified_ms = table.modified_ms.max(export.modified_ms(part).min(now_ms));
@@ -266,7 +266,7 @@ impl ImportRun<'_> {
             let is_agenda = outline.table.as_ref().is_some_and(|it| it.kind == Some(TableKind::Agenda));
             if is_agenda && options.is_update && options.missing != MissingBookings::Keep && !table.has_ended {
                 self.history.stopped_tables += 1;
-                self.ledger.report.issue(Issue::from_fault(&outline.name, 0, Fault::TableStopped));
+                self.ledger.report.add_issue(Issue::from_fault(&outline.name, 0, Fault::TableStopped));
             }
         }
         let Some(every_ms) = self.history.every_ms else { return Ok(()) };
@@ -278,7 +278,7 @@ impl ImportRun<'_> {
             table.has_ended = options.trusts_export;
             if let Some(file) = file.filter(|_| !table.has_ended) {
                 self.history.stopped_tables += 1;
-                self.ledger.report.issue(Issue::from_fault(file, 0, Fault::TableStopped));
+                self.ledger.report.add_issue(Issue::from_fault(file, 0, Fault::TableStopped));
             }
         }
         Ok(())
@@ -290,26 +290,27 @@ impl ImportRun<'_> {
             .export
             .outlines()
             .get(part as usize)
-            .and_then(|outline| self.history.notes.tables.get(&pattern(outline)));
+            .and_then(|outline| self.history.notes.tables.get(&table_name_pattern(outline)));
         table.is_some_and(|table| table.was_imported) && self.ledger.accepted_parts.get(&part) != Some(&true)
     }
 
     /// Reports a column whose allergies or deaths are still in the charts, although it has another meaning in this export. After
     /// an undo, its table repeats no stored item, so nothing is reported.
-    pub(crate) fn check_lasting_columns(&mut self) {
+    pub(crate) fn report_remapped_clinical_columns(&mut self) {
         let (options, lasting) = (&self.client.options, &mut self.history.notes.lasting_columns);
         for (part, outline) in (0..).zip(self.export.outlines()) {
             let (Some(table), Some(repeats)) = (&outline.table, self.ledger.accepted_parts.get(&part)) else {
                 continue;
             };
-            let digest =
-                |title: &str| content_label("column", &[pattern(outline).as_bytes(), column_key(title).as_bytes()]);
+            let digest = |title: &str| {
+                content_label("column", &[table_name_pattern(outline).as_bytes(), column_key(title).as_bytes()])
+            };
             let lasts = |meaning| matches!(meaning, Some(ColumnMeaning::Allergies | ColumnMeaning::Death));
             let current =
                 Vec::from_iter(table.columns.iter().filter(|it| lasts(it.meaning)).map(|it| digest(&it.title)));
             for column in table.columns.iter().map(|it| digest(&it.title)).filter(|it| !current.contains(it)) {
                 if lasting.remove(&column) && *repeats && !options.trusts_export {
-                    self.ledger.report.issue(Issue::from_fault(&outline.name, 0, Fault::FormerMeaning));
+                    self.ledger.report.add_issue(Issue::from_fault(&outline.name, 0, Fault::FormerMeaning));
                     // Unnamed sources share one history, so they get this report only once.
                     lasting.extend(options.source.is_some().then_some(column));
                 }
@@ -319,19 +320,24 @@ impl ImportRun<'_> {
     }
 
     /// Hashes a row's table, a unit, and a trait's name. Unnamed sources get `None`, because they are not one source.
-    pub(crate) fn agenda_trait(&self, place: ExportPosition, unit: &[u8], name: &str) -> Option<u32> {
-        let outline = self.client.options.source.as_ref().and(self.export.outlines().get(place.part as usize))?;
+    pub(crate) fn agenda_trait_digest(&self, position: ExportPosition, unit: &[u8], name: &str) -> Option<u32> {
+        let outline = self.client.options.source.as_ref().and(self.export.outlines().get(position.part as usize))?;
         Some(u32::from_le_bytes(short_digest(&[undated_name(outline).as_bytes(), unit, name.as_bytes()])))
     }
 
     /// Returns the trait which says that this command imports bookings of the unit.
-    pub(crate) fn command_trait(&self, place: ExportPosition, unit: &[u8]) -> Option<u32> {
-        self.agenda_trait(place, unit, &format!("--unit {}", self.client.options.unit.as_deref().unwrap_or_default()))
+    pub(crate) fn command_trait_digest(&self, position: ExportPosition, unit: &[u8]) -> Option<u32> {
+        self.agenda_trait_digest(
+            position,
+            unit,
+            &format!("--unit {}", self.client.options.unit.as_deref().unwrap_or_default()),
+        )
     }
 
     /// Returns this import's scope: the source's tables that it has read, its default unit, and the units of its agenda.
-    fn scope(&self) -> UpdateScope {
-        let known = self.export.outlines().iter().filter(|it| self.history.notes.tables.contains_key(&pattern(it)));
+    fn update_scope(&self) -> UpdateScope {
+        let known =
+            self.export.outlines().iter().filter(|it| self.history.notes.tables.contains_key(&table_name_pattern(it)));
         let mut tables = Vec::from_iter(known.map(undated_name));
         // A command without tables, such as one for photographs, has a scope of its own.
         tables.resize(tables.len().max(1), String::new());
@@ -341,13 +347,13 @@ impl ImportRun<'_> {
     }
 
     /// Records what this import has left out. Returns the shortfall of the whole source, unless this import does not affect it.
-    fn note_shortfall(&mut self) -> Option<v1::Shortfall> {
+    fn record_shortfall(&mut self) -> Option<v1::Shortfall> {
         let (options, report) = (&self.client.options, &self.ledger.report);
         let is_update = options.is_update && !self.client.is_own_extract;
         if options.source.is_none() || !(is_update || options.every.is_some()) {
             return None;
         }
-        let scope = self.scope();
+        let scope = self.update_scope();
         let memory = &mut self.history;
         let now_ms = unix_ms(SystemTime::now());
         let is_retired = options.every.is_some_and(|every| every.is_zero());
@@ -369,11 +375,11 @@ impl ImportRun<'_> {
 
     /// Stores the notes for the next import, and this import's result for `status` and e-mail.
     pub(crate) async fn save_history(&mut self) -> Result<(), Error> {
-        let shortfall = self.note_shortfall();
+        let shortfall = self.record_shortfall();
         let client = self.client;
         let options = &self.client.options;
         let memory = &mut self.history;
-        if options.is_dry_run || client.unreachable().is_some() {
+        if options.is_dry_run || client.unreachable_reason().is_some() {
             return Ok(());
         }
         let columns =
@@ -421,7 +427,7 @@ impl ImportRun<'_> {
 }
 
 /// Returns the interval within which the source is expected again, if there is one.
-async fn interval_ms(client: &ImportClient) -> Result<Option<i64>, Error> {
+async fn expected_interval_ms(client: &ImportClient) -> Result<Option<i64>, Error> {
     let every_ms = match client.options.every {
         Some(every) => i64::try_from(every.as_millis()).ok(),
         None if !client.options.is_update => None,
@@ -440,10 +446,10 @@ async fn interval_ms(client: &ImportClient) -> Result<Option<i64>, Error> {
 
 #[cfg(test)]
 mod tests {
-    use super::own_numbers;
+    use super::non_date_numbers;
 
     #[test]
-    fn a_name_keeps_its_numbers_without_the_time_of_the_export() {
+    fn table_name_keeps_its_numbers_but_drops_the_export_timestamp() {
         for (name, own) in [
             ("agenda2.csv", "2"),
             ("evolucoes_2025.csv", "2025"),
@@ -454,7 +460,7 @@ mod tests {
             ("unidade02_04-01-2027.csv", "02"),
             ("1799031600_agenda_03.csv", "03"),
         ] {
-            assert_eq!(own_numbers(name).concat(), own, "{name}");
+            assert_eq!(non_date_numbers(name).concat(), own, "{name}");
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Whether a text names an allergy, or denies one.
 
-use crate::spelling::{key, key_or_symbol};
+use crate::spelling::{comparison_key, key_or_symbol};
 
 /// A text with one of these words, and no others than [`DENIAL_FILLERS`], names no allergy.
 const DENIALS: &str = "nao n nega negado negativo nenhuma nenhum sem nada ndn nda nunca desconhece desconheco no none nkda nka \
@@ -50,14 +50,15 @@ pub fn mentions_allergy(text: &str) -> bool {
     let is_pair = |pair: &[u8]| [b"rg", b"af", b"ax", b"pl"].iter().any(|known| pair.eq_ignore_ascii_case(*known));
     let may = text.as_bytes().windows(2).any(is_pair);
     let begins = |starts: &[&str], word: &str| starts.iter().any(|start| word.starts_with(start));
-    let mentions =
-        |sentence: &str| key(sentence).split(' ').any(|it| begins(&MENTIONS, it) && !begins(&SPECIALITY, it));
+    let mentions = |sentence: &str| {
+        comparison_key(sentence).split(' ').any(|it| begins(&MENTIONS, it) && !begins(&SPECIALITY, it))
+    };
     may && text.split(['.', ';', '\n']).any(|sentence| mentions(sentence) && !denies_allergy(sentence))
 }
 
 /// Whether a title speaks of allergies or reactions.
 pub fn is_allergy_title(title: &str) -> bool {
-    let title = key(title);
+    let title = comparison_key(title);
     IN_TITLES.iter().any(|part| title.contains(part)) || is_reaction_title(&title)
 }
 
@@ -83,6 +84,6 @@ pub fn may_name_allergy(title: &str, value: &str) -> bool {
 
 /// Whether a value under this title may name a medicine that the patient takes.
 pub fn may_name_medicine(title: &str, value: &str) -> bool {
-    let title = key(title);
+    let title = comparison_key(title);
     ["medicam", "medicac", "medicat", "remedio"].iter().any(|part| title.contains(part)) && !denies_allergy(value)
 }

@@ -2,7 +2,7 @@
 //! reads nor deletes it.
 
 use crate::allergies::may_name_allergy;
-use crate::spelling::key;
+use crate::spelling::comparison_key;
 use crate::titles::is_administrative;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
@@ -21,7 +21,7 @@ const DETAILS: [&str; 7] =
 pub type Members = BTreeMap<String, Box<RawValue>>;
 
 /// The title and the value, if the extension is a column.
-pub fn column(extension: &Value) -> Option<(&str, &str)> {
+pub fn parse_column_extension(extension: &Value) -> Option<(&str, &str)> {
     let part = |name| {
         let found = extension["extension"].as_array().into_iter().flatten().find(|part| part["url"] == name);
         found.and_then(|part| part["valueString"].as_str()).unwrap_or_default()
@@ -30,12 +30,12 @@ pub fn column(extension: &Value) -> Option<(&str, &str)> {
 }
 
 /// Whether reception may read a column that nobody has judged. Reception never sees an allergy, in any column.
-pub fn is_plain_column(title: &str, value: &str) -> bool {
+pub fn is_readable_by_reception(title: &str, value: &str) -> bool {
     is_administrative(title) && !may_name_allergy(title, value)
 }
 
 /// Removes the columns that reception may not read, and says whether there was one.
-pub fn hide(resource: &mut Members) -> bool {
+pub fn hide_clinical_columns(resource: &mut Members) -> bool {
     let (hidden, shown): (Vec<_>, _) = extensions(resource).into_iter().partition(|one| may_be_clinical(one));
     if !hidden.is_empty() {
         set_extensions(resource, &shown);
@@ -43,22 +43,22 @@ pub fn hide(resource: &mut Members) -> bool {
     !hidden.is_empty()
 }
 
-/// Puts back what [`hide`] removes from `stored`, and says whether `resource` lacked any of it.
+/// Puts back what [`hide_clinical_columns`] removes from `stored`, and says whether `resource` lacked any of it.
 pub fn restore_hidden(resource: &mut Members, stored: &Members) -> bool {
     restore_unless(resource, stored, |sent, stored| sent == stored)
 }
 
 /// As [`restore_hidden`], for the row of an import, which may correct the value of a hidden column.
 pub fn restore_hidden_titles(resource: &mut Members, stored: &Members) -> bool {
-    let title = |extension: &Value| column(extension).map(|(title, _)| key(title));
+    let title = |extension: &Value| parse_column_extension(extension).map(|(title, _)| comparison_key(title));
     restore_unless(resource, stored, |sent, stored| title(sent) == title(stored))
 }
 
 fn restore_unless(resource: &mut Members, stored: &Members, replaces: impl Fn(&Value, &Value) -> bool) -> bool {
     let mut own = extensions(resource);
-    let sent: Vec<Value> = own.iter().map(|one| parsed(one)).collect();
+    let sent: Vec<Value> = own.iter().map(|one| parse_extension(one)).collect();
     for (place, column) in extensions(stored).into_iter().enumerate() {
-        let kept = parsed(&column);
+        let kept = parse_extension(&column);
         if may_be_clinical(&column) && !sent.iter().any(|sent| replaces(sent, &kept)) {
             own.insert(place.min(own.len()), column);
         }
@@ -71,7 +71,7 @@ fn restore_unless(resource: &mut Members, stored: &Members, replaces: impl Fn(&V
 
 /// The titles and values that only this resource holds.
 pub fn extra_columns(resource: &Value) -> impl Iterator<Item = (&str, &str)> {
-    let all = resource["extension"].as_array().into_iter().flatten().filter_map(column);
+    let all = resource["extension"].as_array().into_iter().flatten().filter_map(parse_column_extension);
     all.filter(|(title, _)| !REPEATED.contains(title))
 }
 
@@ -86,12 +86,13 @@ pub fn booking_details(document: &[u8]) -> String {
     details.to_string()
 }
 
-fn parsed(extension: &RawValue) -> Value {
+fn parse_extension(extension: &RawValue) -> Value {
     serde_json::from_str(extension.get()).unwrap_or_default()
 }
 
 fn may_be_clinical(extension: &RawValue) -> bool {
-    column(&parsed(extension)).is_some_and(|(title, value)| !is_plain_column(title, value))
+    parse_column_extension(&parse_extension(extension))
+        .is_some_and(|(title, value)| !is_readable_by_reception(title, value))
 }
 
 fn extensions(resource: &Members) -> Vec<Box<RawValue>> {

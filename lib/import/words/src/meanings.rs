@@ -1,6 +1,6 @@
 //! The kinds of tables, the meanings of their columns, and the names of both.
 
-use crate::spelling::key;
+use crate::spelling::comparison_key;
 use ColumnMeaning::*;
 use serde::{Deserialize, Serialize};
 
@@ -133,7 +133,7 @@ impl ColumnMeaning {
 
     /// Finds a meaning by its name in either language.
     pub fn from_name(name: &str) -> Option<Self> {
-        let name = key(name).replace(' ', "_");
+        let name = comparison_key(name).replace(' ', "_");
         Self::ALL.into_iter().find(|meaning| meaning.name() == name || meaning.portuguese_name() == name)
     }
 
@@ -170,12 +170,12 @@ impl ColumnMeaning {
     }
 
     /// Whether a row says something else if the wrong one of two such columns is read.
-    pub const fn has_rivals(self) -> bool {
+    pub const fn must_be_unambiguous(self) -> bool {
         matches!(self, PatientId | Name | Cpf | BirthDate | Practitioner | Date | Start | End | Status)
     }
 
     /// Whether a column with this meaning may hold dates.
-    pub const fn is_dated(self) -> bool {
+    pub const fn may_hold_dates(self) -> bool {
         matches!(self, BirthDate | Date | Start | End | Death)
     }
 }

@@ -29,7 +29,7 @@ fn is_invisible(c: char) -> bool {
 
 /// Returns a text's comparison key: its words of letters and digits, in lower case and without accents, with one
 /// blank between them.
-pub fn key(text: &str) -> String {
+pub fn comparison_key(text: &str) -> String {
     let mut key = String::with_capacity(text.len());
     let mut is_word_over = false;
     for c in text.chars().flat_map(char::to_lowercase) {
@@ -56,9 +56,9 @@ pub fn is_symbol(text: &str) -> bool {
         && text.contains(|c: char| !c.is_whitespace() && !is_invisible(c) && !"-–—_/:".contains(c))
 }
 
-/// Like [`key`], but keeps a text of symbols.
+/// Like [`comparison_key`], but keeps a text of symbols.
 pub fn key_or_symbol(text: &str) -> String {
-    if is_symbol(text) { text.trim().to_owned() } else { key(text) }
+    if is_symbol(text) { text.trim().to_owned() } else { comparison_key(text) }
 }
 
 fn without_accent(c: char) -> char {

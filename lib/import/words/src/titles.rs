@@ -1,6 +1,6 @@
 //! Looks up the meaning of a column's title. The words are in `titles.txt`.
 
-use crate::spelling::key;
+use crate::spelling::comparison_key;
 use crate::{ColumnMeaning, TableKind};
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -87,7 +87,7 @@ static VOCABULARY: LazyLock<HashMap<String, Vec<(&str, TitleSense)>>> = LazyLock
         for title in titles.split(", ") {
             rank += 1;
             let rank = if section == "person" { rank + PERSON_RANK } else { rank };
-            for spelling in spellings(title) {
+            for spelling in lookup_keys(title) {
                 vocabulary
                     .entry(spelling)
                     .or_default()
@@ -99,8 +99,8 @@ static VOCABULARY: LazyLock<HashMap<String, Vec<(&str, TitleSense)>>> = LazyLock
 });
 
 /// The forms under which a title is looked up: its letters, and its words without noise and abbreviations.
-fn spellings(title: &str) -> [String; 2] {
-    let words = key(title);
+fn lookup_keys(title: &str) -> [String; 2] {
+    let words = comparison_key(title);
     let full = |word| match word {
         "dt" => "data",
         "hr" => "hora",
@@ -133,7 +133,7 @@ pub fn without_camel_case(title: &str) -> String {
 }
 
 fn look_up(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<TitleSense> {
-    let mut senses = spellings(title)
+    let mut senses = lookup_keys(title)
         .into_iter()
         .filter(|spelling| !spelling.is_empty())
         .filter_map(|it| VOCABULARY.get(&it))
@@ -142,18 +142,18 @@ fn look_up(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<TitleSense> 
 }
 
 /// The sense of "Celular do paciente" or "PATIENTNAME".
-fn look_up_personal(title: &str) -> Option<TitleSense> {
-    let words = key(title);
+fn look_up_patient_title(title: &str) -> Option<TitleSense> {
+    let words = comparison_key(title);
     let word = PATIENT_WORDS.iter().find(|word| words.contains(**word))?;
     let rest = words.replacen(&format!("do{word}"), " ", 1).replacen(word, " ", 1);
     look_up(&rest, &|section| section == "person").map(|sense| TitleSense { rank: sense.rank - PERSON_RANK, ..sense })
 }
 
-fn find(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<TitleSense> {
+fn find_sense(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<TitleSense> {
     if title.len() > TITLE_BYTES_MAX {
         return None;
     }
-    let as_written = |title: &str| look_up(title, is_wanted).or_else(|| look_up_personal(title));
+    let as_written = |title: &str| look_up(title, is_wanted).or_else(|| look_up_patient_title(title));
     // Only a list has numbered columns, such as "Telefone 2". "Nome 2" is somebody else.
     let numbered = || {
         let sense = as_written(title.trim_end_matches(|c: char| !c.is_alphabetic()))?;
@@ -163,21 +163,21 @@ fn find(title: &str, is_wanted: &dyn Fn(&str) -> bool) -> Option<TitleSense> {
 }
 
 /// Returns the title's meaning in a table of this kind.
-pub fn sense(title: &str, kind: TableKind) -> Option<TitleSense> {
-    let found = find(title, &|section| section == "person" || section.split(' ').any(|name| name == kind.name()));
+pub fn title_sense(title: &str, kind: TableKind) -> Option<TitleSense> {
+    let found = find_sense(title, &|section| section == "person" || section.split(' ').any(|name| name == kind.name()));
     found.filter(|sense| ColumnMeaning::for_kind(kind).contains(&sense.meaning))
 }
 
 /// Returns the title's meaning in an address book, if it means nothing in other tables of patients.
-pub fn sense_in_contacts(title: &str) -> Option<TitleSense> {
-    find(title, &|section| section == "contacts")
+pub fn address_book_sense(title: &str) -> Option<TitleSense> {
+    find_sense(title, &|section| section == "contacts")
 }
 
 /// Whether a column that is kept with a registration holds nothing clinical, as far as its title can show that.
 pub fn is_administrative(title: &str) -> bool {
     use ColumnMeaning::*;
-    let is_listed = ADMINISTRATIVE.split(", ").any(|known| known == key(title));
-    let is_known = sense(title, TableKind::Patients).or_else(|| sense_in_contacts(title)).is_some_and(|it| {
+    let is_listed = ADMINISTRATIVE.split(", ").any(|known| known == comparison_key(title));
+    let is_known = title_sense(title, TableKind::Patients).or_else(|| address_book_sense(title)).is_some_and(|it| {
         matches!(it.meaning, Id | PatientId | Name | SocialName | Cpf | BirthDate | Sex | Phone | Email | Address)
             || matches!(it.meaning, Insurance | ImageConsent | Unit | Date | Practitioner | PractitionerId)
     });
@@ -186,22 +186,22 @@ pub fn is_administrative(title: &str) -> bool {
 
 /// Whether a column that is kept with a registration has the number of the chart.
 pub fn is_chart_number(title: &str) -> bool {
-    sense(title, TableKind::Patients).is_some_and(|sense| sense.meaning == ColumnMeaning::PatientId)
+    title_sense(title, TableKind::Patients).is_some_and(|sense| sense.meaning == ColumnMeaning::PatientId)
 }
 
 /// Whether the title means something in any kind of table.
-pub fn is_known(title: &str) -> bool {
-    find(title, &|_| true).is_some()
+pub fn is_known_title(title: &str) -> bool {
+    find_sense(title, &|_| true).is_some()
 }
 
 /// Whether the title says that its column is about a patient.
-pub fn names_patient(title: &str) -> bool {
-    let words = key(title);
+pub fn is_patient_title(title: &str) -> bool {
+    let words = comparison_key(title);
     PATIENT_WORDS.iter().any(|word| words.contains(word))
 }
 
 /// The title as documents show it, whatever its letter case was.
-pub fn label(title: &str) -> String {
+pub fn display_label(title: &str) -> String {
     const ACRONYMS: [&str; 10] = ["cpf", "rg", "cep", "uf", "cns", "cid", "crm", "cro", "sus", "ddd"];
     let mut words: Vec<String> = title.split_whitespace().map(str::to_lowercase).collect();
     for word in words.iter_mut().filter(|word| ACRONYMS.contains(&word.as_str())) {

@@ -13,7 +13,7 @@ const INDENT: usize = 16;
 pub type CommandGroup = (Phrase, &'static str);
 
 /// The template of `--help`. Scripts read the commands from their heading to the next empty line, so no such line parts the groups.
-pub fn template(root: &Command, groups: &[CommandGroup], lang: Lang) -> String {
+pub fn long_help_template(root: &Command, groups: &[CommandGroup], lang: Lang) -> String {
     let [usage, commands, global] =
         [Phrase("help-page-usage"), Phrase("help-page-commands"), Phrase("help-page-global")]
             .map(|phrase| lang.word(phrase));
@@ -28,7 +28,7 @@ pub fn template(root: &Command, groups: &[CommandGroup], lang: Lang) -> String {
 }
 
 /// The page of `-h`: one group, and where to find the rest.
-pub fn short_page(root: &Command, (heading, names): CommandGroup, lang: Lang) -> String {
+pub fn short_help_page(root: &Command, (heading, names): CommandGroup, lang: Lang) -> String {
     let about = root.get_about().map(ToString::to_string).unwrap_or_default();
     let commands = names.split(' ').filter_map(|name| root.find_subcommand(name));
     let entries = String::from_iter(commands.map(command_row));

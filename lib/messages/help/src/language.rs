@@ -9,7 +9,7 @@ const VARIABLE: &str = "PLANTAO_LANG";
 /// The locale variables, in the order of precedence that POSIX defines.
 const LOCALE_VARIABLES: [&str; 3] = ["LC_ALL", "LC_MESSAGES", "LANG"];
 
-/// Makes the parser accept, check and describe `--lang`. Programs get its value from [`language`].
+/// Makes the parser accept, check and describe `--lang`. Programs get its value from [`choose_language`].
 #[derive(Clone, Debug, clap::Args)]
 pub struct LangOption {
     #[arg(long, global = true, env = VARIABLE, value_name = "LANGUAGE",
@@ -19,7 +19,7 @@ pub struct LangOption {
 
 /// The language of this process: `--lang`, then `PLANTAO_LANG`, then the locale. It does not need a command line that parses,
 /// because help pages and usage errors follow it too.
-pub fn language(arguments: &[OsString]) -> Lang {
+pub fn choose_language(arguments: &[OsString]) -> Lang {
     let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
     let named = language_from_flag(arguments).or_else(|| Lang::from_name(variable(VARIABLE)?.to_str()?));
     named.unwrap_or_else(|| {

@@ -8,7 +8,7 @@
 pub mod groups;
 pub mod language;
 
-pub use language::{LangOption, language, wants_json};
+pub use language::{LangOption, choose_language, wants_json};
 
 use clap::builder::{Str, StyledStr};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
@@ -105,7 +105,7 @@ fn localize_arg(arg: Arg, lang: Lang) -> Arg {
 
 fn help_text(id: Option<&StyledStr>, lang: Lang) -> String {
     let id = id.map(StyledStr::to_string).unwrap_or_default();
-    lang.find(&id).map_or(id, str::to_owned)
+    lang.find_phrase(&id).map_or(id, str::to_owned)
 }
 
 /// Translates `[OPTIONS]`, which the parser writes in English only. `command` must already be built.

@@ -5,7 +5,7 @@ use crate::Lang;
 
 /// A server asked to be unlocked, and the unlock server refused.
 #[must_use]
-pub fn refused(unit: &str, at: &str, address: &str, reason: LockReason) -> (String, String) {
+pub fn unlock_refused_mail(unit: &str, at: &str, address: &str, reason: LockReason) -> (String, String) {
     let why = reason.why(Lang::PtBr);
     let remedy = reason.remedy(Lang::PtBr);
     let advice = match reason {
@@ -17,7 +17,7 @@ pub fn refused(unit: &str, at: &str, address: &str, reason: LockReason) -> (Stri
              Se o código se perdeu, há uma cópia junto da chave de recuperação, e a TI faz outro com plantaod lock \
              --new-card.\n\n\
              {}",
-            if_stolen(unit)
+            theft_advice(unit)
         ),
     };
     (
@@ -32,7 +32,7 @@ pub fn refused(unit: &str, at: &str, address: &str, reason: LockReason) -> (Stri
 
 /// The unlock server unlocked a server that had been silent since `since`.
 #[must_use]
-pub fn unlocked(unit: &str, at: &str, address: &str, since: &str) -> (String, String) {
+pub fn unlocked_mail(unit: &str, at: &str, address: &str, since: &str) -> (String, String) {
     (
         format!("O computador de {unit} foi desbloqueado"),
         format!(
@@ -40,26 +40,26 @@ pub fn unlocked(unit: &str, at: &str, address: &str, since: &str) -> (String, St
              parado desde {since}.\n\n\
              Depois de uma falta de energia, isso é normal.\n\n\
              {}",
-            if_stolen(unit)
+            theft_advice(unit)
         ),
     )
 }
 
 /// A unit reports that staff have unlocked it with the unlock code.
 #[must_use]
-pub fn unlocked_by_code(unit: &str, at: &str, address: &str) -> (String, String) {
+pub fn unlocked_by_code_mail(unit: &str, at: &str, address: &str) -> (String, String) {
     (
         format!("O computador de {unit} foi desbloqueado com o código"),
         format!(
             "Em {at}, o computador de {unit} avisou, do endereço {address}, que alguém digitou o código de \
              desbloqueio dele.\n\n\
              {}",
-            if_stolen(unit)
+            theft_advice(unit)
         ),
     )
 }
 
-fn if_stolen(unit: &str) -> String {
+fn theft_advice(unit: &str) -> String {
     format!(
         "Se ele não está na unidade, suspenda agora o desbloqueio automático dele na página Proteção, ou com plantao \
          lock block {unit}. Depois, a TI o retira da rede, como diz a página \"Furto ou perda de segredos\" do manual."

@@ -6,7 +6,7 @@ mod pair;
 mod relay;
 mod restore;
 
-use crate::functions::count;
+use crate::functions::count_with_noun;
 
 /// The sections that every page about a fault has.
 const HEADINGS: &str = "quem age, como saber, o que fazer, como conferir e como voltar";
@@ -67,27 +67,27 @@ impl RunbookCluster {
     }
 
     /// Returns the nodes that may lead after the loss of `gone`: units first, the off-site node last, as the nodes prefer.
-    pub fn successors(&self, gone: u64) -> Vec<&RunbookNode> {
+    pub fn next_leaders(&self, gone: u64) -> Vec<&RunbookNode> {
         let mut left: Vec<&RunbookNode> = self.nodes.iter().filter(|node| node.votes && node.number != gone).collect();
         left.sort_by_key(|node| (!node.keyed, node.number));
         left
     }
 
     /// How many nodes vote.
-    pub fn voters(&self) -> usize {
+    pub fn voter_count(&self) -> usize {
         self.nodes.iter().filter(|node| node.votes).count()
     }
 
     /// How many voters are a majority.
     pub fn majority(&self) -> usize {
-        self.voters() / 2 + 1
+        self.voter_count() / 2 + 1
     }
 }
 
 /// All pages, in the order in which they are read.
-pub fn pages(cluster: &RunbookCluster) -> Vec<RunbookPage> {
+pub fn runbook_pages(cluster: &RunbookCluster) -> Vec<RunbookPage> {
     let mut pages = vec![first_page(cluster), notice_page(cluster), switchover_page(cluster)];
-    let lost_pages = |node: &RunbookNode| match pair::partner(cluster, node) {
+    let lost_pages = |node: &RunbookNode| match pair::other_node_of_pair(cluster, node) {
         Some(other) => pair::lost_partner_page(cluster, node, other),
         None if Some(node.number) == cluster.relay => relay::lost_relay_page(cluster, node),
         None => lost_node_page(cluster, node),
@@ -95,15 +95,15 @@ pub fn pages(cluster: &RunbookCluster) -> Vec<RunbookPage> {
     pages.extend(cluster.nodes.iter().map(lost_pages));
     pages.extend([
         majority(cluster),
-        restore::undo(cluster),
-        restore::everything_lost(cluster),
-        restore::ransomware(cluster),
-        successor_page(cluster),
+        restore::undo_page(cluster),
+        restore::total_loss_page(cluster),
+        restore::ransomware_page(cluster),
+        operator_handover_page(cluster),
     ]);
     pages
 }
 
-fn page(file: String, title: String, cluster: &RunbookCluster, body: &str) -> RunbookPage {
+fn new_page(file: String, title: String, cluster: &RunbookCluster, body: &str) -> RunbookPage {
     let text = format!(
         "# {title}\n\nCluster {} ({}), {}. Gerado em {} com `plantao runbook`.\n\n{}\n",
         cluster.name,
@@ -135,11 +135,11 @@ fn access_command(node: Option<&RunbookNode>) -> String {
     format!("plantao context setup {host}{port} --dir /media/autoridade")
 }
 
-fn names(nodes: &[&RunbookNode]) -> String {
+fn join_names(nodes: &[&RunbookNode]) -> String {
     nodes.iter().map(|node| node.name.as_str()).collect::<Vec<_>>().join(", depois ")
 }
 
-fn kind(node: &RunbookNode) -> &'static str {
+fn node_kind_label(node: &RunbookNode) -> &'static str {
     match (node.keyed, node.votes) {
         (true, true) => "unidade, votante",
         (true, false) => "unidade, sem voto",
@@ -149,16 +149,16 @@ fn kind(node: &RunbookNode) -> &'static str {
 }
 
 /// Says which further failures the cluster tolerates while this many voters are left.
-fn fault_tolerance(left: usize, majority: usize) -> String {
+fn fault_tolerance_text(left: usize, majority: usize) -> String {
     match left.saturating_sub(majority) {
         0 => "se mais um votante parar, o trabalho fica provisório".to_owned(),
-        more => format!("o cluster suporta a perda de mais {}", count(more as u64, "votante", "votantes")),
+        more => format!("o cluster suporta a perda de mais {}", count_with_noun(more as u64, "votante", "votantes")),
     }
 }
 
 fn first_page(cluster: &RunbookCluster) -> RunbookPage {
     let leader = cluster.leader().map_or_else(|| "ninguém: falta a maioria".to_owned(), |node| node.name.clone());
-    let next = cluster.leader.map(|leader| names(&cluster.successors(leader))).filter(|names| !names.is_empty());
+    let next = cluster.leader.map(|leader| join_names(&cluster.next_leaders(leader))).filter(|names| !names.is_empty());
     let rows: String = cluster
         .nodes
         .iter()
@@ -167,7 +167,7 @@ fn first_page(cluster: &RunbookCluster) -> RunbookPage {
                 "| {} | {} | {} | {} | {} | {} | {} |\n",
                 node.name,
                 node.number,
-                kind(node),
+                node_kind_label(node),
                 node.site,
                 node.country,
                 node.medium,
@@ -215,16 +215,16 @@ fn first_page(cluster: &RunbookCluster) -> RunbookPage {
          - Quem guarda o quê, e como trocar de TI: `sucessor.md`\n\
          - O que dizer à equipe: `aviso-a-equipe.md`\n",
         next.unwrap_or_else(|| "–".to_owned()),
-        count(cluster.voters() as u64, "votante", "votantes"),
+        count_with_noun(cluster.voter_count() as u64, "votante", "votantes"),
         cluster.majority(),
-        fault_tolerance(cluster.voters(), cluster.majority()) + &relay::relay_caveat(cluster),
+        fault_tolerance_text(cluster.voter_count(), cluster.majority()) + &relay::relay_caveat(cluster),
         contacts_section(cluster),
         access = access_command(cluster.nodes.last()),
     );
-    page("leia-primeiro.md".to_owned(), "Leia primeiro: roteiros de emergência".to_owned(), cluster, &body)
+    new_page("leia-primeiro.md".to_owned(), "Leia primeiro: roteiros de emergência".to_owned(), cluster, &body)
 }
 
-fn successor_page(cluster: &RunbookCluster) -> RunbookPage {
+fn operator_handover_page(cluster: &RunbookCluster) -> RunbookPage {
     let rows = String::from_iter(cluster.inventory.iter().map(|line| format!("| {line} | ____________________ |\n")));
     let body = format!(
         "Preencha à mão e guarde com um gestor. **Não escreva senhas nesta folha.** Para cada provedor, anote a \
@@ -241,7 +241,7 @@ fn successor_page(cluster: &RunbookCluster) -> RunbookPage {
         if rows.is_empty() { "| **O cluster não informou a lista. Gere esta folha de novo.** | |\n" } else { &rows },
         access_command(cluster.nodes.iter().min_by_key(|node| node.keyed)),
     );
-    page("sucessor.md".to_owned(), "Folha do sucessor".to_owned(), cluster, &body)
+    new_page("sucessor.md".to_owned(), "Folha do sucessor".to_owned(), cluster, &body)
 }
 
 fn notice_page(cluster: &RunbookCluster) -> RunbookPage {
@@ -273,16 +273,16 @@ fn notice_page(cluster: &RunbookCluster) -> RunbookPage {
          > O sistema voltou às ___:___. Podem salvar normalmente. Lancem agora o que foi anotado em papel.\n",
         contacts_section(cluster)
     );
-    page("aviso-a-equipe.md".to_owned(), "Se o sistema parar: aviso à equipe".to_owned(), cluster, &body)
+    new_page("aviso-a-equipe.md".to_owned(), "Se o sistema parar: aviso à equipe".to_owned(), cluster, &body)
 }
 
 fn switchover_page(cluster: &RunbookCluster) -> RunbookPage {
     let (Some(leader), Some(next)) =
-        (cluster.leader(), cluster.leader.and_then(|leader| cluster.successors(leader).into_iter().next()))
+        (cluster.leader(), cluster.leader.and_then(|leader| cluster.next_leaders(leader).into_iter().next()))
     else {
         let body = "Não dá para trocar o líder agora: o cluster está sem líder ou só tem um votante. Comece por \
                     `maioria-perdida.md`.";
-        return page("troca-planejada.md".to_owned(), "Trocar o líder de propósito".to_owned(), cluster, body);
+        return new_page("troca-planejada.md".to_owned(), "Trocar o líder de propósito".to_owned(), cluster, body);
     };
     let body = format!(
         "Faça isto antes de desligar, atualizar ou mudar de lugar o servidor de **{from}**. Nenhum dado se perde; o \
@@ -316,12 +316,12 @@ fn switchover_page(cluster: &RunbookCluster) -> RunbookPage {
         from = leader.name,
         to = next.name
     );
-    page("troca-planejada.md".to_owned(), "Trocar o líder de propósito".to_owned(), cluster, &body)
+    new_page("troca-planejada.md".to_owned(), "Trocar o líder de propósito".to_owned(), cluster, &body)
 }
 
 fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
     let leads = Some(node.number) == cluster.leader;
-    let next = cluster.successors(node.number);
+    let next = cluster.next_leaders(node.number);
     let left = next.len();
     let enough = left >= cluster.majority();
     let happens = match (leads, node.votes, enough) {
@@ -331,7 +331,7 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
         }
         (true, _, true) => format!(
             "Ele é o líder. **{}** assume sozinho em até três segundos; nada do que foi confirmado se perde.",
-            names(&next)
+            join_names(&next)
         ),
         (false, true, true) => "O cluster continua gravando sem ele; ninguém precisa assumir.".to_owned(),
         (false, false, true) => "Ele não vota: o cluster continua como antes, com uma cópia a menos.".to_owned(),
@@ -363,7 +363,7 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
         ""
     };
     let fault_tolerance = if enough {
-        fault_tolerance(left, cluster.majority())
+        fault_tolerance_text(left, cluster.majority())
     } else {
         "nada é confirmado até ele voltar".to_owned()
     };
@@ -404,14 +404,14 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
          Os três terminam sem erro: todos em dia, dados iguais e três cópias comprovadas.\n\n\
          ## Como voltar\n\
          {}\n",
-        capitalised(kind(node)),
+        capitalised(node_kind_label(node)),
         node.site,
         node.country,
         node.medium,
         node.address,
         contacts_section(cluster),
         node.name,
-        count(cluster.voters() as u64, "votante", "votantes"),
+        count_with_noun(cluster.voter_count() as u64, "votante", "votantes"),
         node.name,
         match (leads, next.first()) {
             (true, Some(next)) if enough => format!(
@@ -426,7 +426,7 @@ fn lost_node_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
         access = access_command(cluster.nodes.iter().find(|other| other.number != node.number).or(Some(node))),
         number = node.number,
     );
-    page(format!("queda-{}.md", node.name), format!("O nó {} parou", node.name), cluster, &body)
+    new_page(format!("queda-{}.md", node.name), format!("O nó {} parou", node.name), cluster, &body)
 }
 
 fn capitalised(text: &str) -> String {
@@ -488,12 +488,12 @@ fn majority(cluster: &RunbookCluster) -> RunbookPage {
          ## Como voltar\n\
          Do passo 1, não há nada a desfazer. Do passo 2 **não há volta**: os nós antigos são recusados e precisam \
          entrar de novo, como nós novos.\n",
-        count(cluster.voters() as u64, "votante", "votantes"),
+        count_with_noun(cluster.voter_count() as u64, "votante", "votantes"),
         cluster.majority(),
         contacts_section(cluster),
         cluster.majority(),
         access = access_command(voters.first().copied()),
-        relay = relay::before_recovery(cluster),
+        relay = relay::recovery_warning(cluster),
     );
-    page("maioria-perdida.md".to_owned(), "A maioria dos nós parou".to_owned(), cluster, &body)
+    new_page("maioria-perdida.md".to_owned(), "A maioria dos nós parou".to_owned(), cluster, &body)
 }

@@ -1,10 +1,10 @@
 //! The runbook texts for a cluster of one unit and the off-site node, where neither has a majority alone.
 
-use super::{RunbookCluster, RunbookNode, RunbookPage, access_command, contacts_section, page};
+use super::{RunbookCluster, RunbookNode, RunbookPage, access_command, contacts_section, new_page};
 
 /// The other node, if this is such a cluster.
-pub(super) fn partner<'a>(cluster: &'a RunbookCluster, node: &RunbookNode) -> Option<&'a RunbookNode> {
-    let is_pair = cluster.nodes.len() == 2 && cluster.voters() == 2;
+pub(super) fn other_node_of_pair<'a>(cluster: &'a RunbookCluster, node: &RunbookNode) -> Option<&'a RunbookNode> {
+    let is_pair = cluster.nodes.len() == 2 && cluster.voter_count() == 2;
     cluster.nodes.iter().find(|other| is_pair && other.keyed != node.keyed)
 }
 
@@ -72,5 +72,5 @@ pub(super) fn lost_partner_page(
         contacts = contacts_section(cluster),
         access = access_command(Some(other)),
     );
-    page(format!("queda-{name}.md"), format!("O nó {name} parou"), cluster, &body)
+    new_page(format!("queda-{name}.md"), format!("O nó {name} parou"), cluster, &body)
 }

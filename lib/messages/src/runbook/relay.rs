@@ -1,8 +1,8 @@
 //! The runbook texts about a relay, through which units behind NAT reach each other.
 
-use super::{RunbookCluster, RunbookNode, RunbookPage, contacts_section, page};
+use super::{RunbookCluster, RunbookNode, RunbookPage, contacts_section, new_page};
 
-fn relay(cluster: &RunbookCluster) -> Option<&RunbookNode> {
+fn relay_node(cluster: &RunbookCluster) -> Option<&RunbookNode> {
     cluster.nodes.iter().find(|node| Some(node.number) == cluster.relay)
 }
 
@@ -10,18 +10,18 @@ fn relay(cluster: &RunbookCluster) -> Option<&RunbookNode> {
 pub(super) fn relay_caveat(cluster: &RunbookCluster) -> String {
     let sentence =
         |relay: &RunbookNode| format!(", **menos {}**: as unidades só se alcançam por meio dele", relay.name);
-    relay(cluster).map(sentence).unwrap_or_default()
+    relay_node(cluster).map(sentence).unwrap_or_default()
 }
 
 /// Returns the warning at the top of the page about a lost majority.
-pub(super) fn before_recovery(cluster: &RunbookCluster) -> String {
+pub(super) fn recovery_warning(cluster: &RunbookCluster) -> String {
     let sentence = |RunbookNode { name, .. }: &RunbookNode| {
         format!(
             "**Antes de tudo: {name} responde?** Sem ele as unidades não se enxergam, e parecem paradas mesmo funcionando. Nesse \
              caso siga `queda-{name}.md`, e não o passo 2 abaixo, que jogaria fora o que só as outras unidades têm.\n\n"
         )
     };
-    relay(cluster).map(sentence).unwrap_or_default()
+    relay_node(cluster).map(sentence).unwrap_or_default()
 }
 
 pub(super) fn lost_relay_page(cluster: &RunbookCluster, node: &RunbookNode) -> RunbookPage {
@@ -77,5 +77,5 @@ pub(super) fn lost_relay_page(cluster: &RunbookCluster, node: &RunbookNode) -> R
         site = node.site,
         contacts = contacts_section(cluster),
     );
-    page(format!("queda-{name}.md"), format!("O nó {name} parou"), cluster, &body)
+    new_page(format!("queda-{name}.md"), format!("O nó {name} parou"), cluster, &body)
 }

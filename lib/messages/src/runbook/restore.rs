@@ -1,14 +1,14 @@
 //! The runbooks for days on which data must come back: a mistake, the loss of every server, and ransomware.
 //! They are the short forms of the manual's pages with the same file names.
 
-use super::{RunbookCluster, RunbookPage, contacts_section, page};
+use super::{RunbookCluster, RunbookPage, contacts_section, new_page};
 
 /// The unit that the examples name.
 fn first_unit(cluster: &RunbookCluster) -> &str {
     cluster.nodes.iter().find(|node| node.keyed).map_or("centro", |node| node.name.as_str())
 }
 
-pub(super) fn undo(cluster: &RunbookCluster) -> RunbookPage {
+pub(super) fn undo_page(cluster: &RunbookCluster) -> RunbookPage {
     let body = format!(
         "Alguém cancelou, remarcou ou sobrescreveu dados. O cluster guarda as versões anteriores, e a clínica \
          continua funcionando. **Peça à equipe que não agende tudo de novo.**\n\n\
@@ -44,10 +44,10 @@ pub(super) fn undo(cluster: &RunbookCluster) -> RunbookPage {
         identity = "--cert desfazer.crt --key desfazer.key",
         scope = format_args!("--unit {} --day 2026-12-22 --at '2026-12-22 17:55'", first_unit(cluster)),
     );
-    page("desfazer.md".to_owned(), "Desfazer um engano".to_owned(), cluster, &body)
+    new_page("desfazer.md".to_owned(), "Desfazer um engano".to_owned(), cluster, &body)
 }
 
-pub(super) fn everything_lost(cluster: &RunbookCluster) -> RunbookPage {
+pub(super) fn total_loss_page(cluster: &RunbookCluster) -> RunbookPage {
     let first = first_unit(cluster);
     let others = cluster.nodes.iter().filter(|node| node.name != first);
     let invitations: String = others
@@ -92,10 +92,10 @@ pub(super) fn everything_lost(cluster: &RunbookCluster) -> RunbookPage {
         contacts_section(cluster),
         name = cluster.name,
     );
-    page("tudo-perdido.md".to_owned(), "Todos os servidores se perderam".to_owned(), cluster, &body)
+    new_page("tudo-perdido.md".to_owned(), "Todos os servidores se perderam".to_owned(), cluster, &body)
 }
 
-pub(super) fn ransomware(cluster: &RunbookCluster) -> RunbookPage {
+pub(super) fn ransomware_page(cluster: &RunbookCluster) -> RunbookPage {
     let body = format!(
         "Há arquivos criptografados, um pedido de resgate ou sinais de um invasor. Se alguém só alterou dados, e os \
          servidores estão seguros, use `desfazer.md`.\n\n\
@@ -135,5 +135,5 @@ pub(super) fn ransomware(cluster: &RunbookCluster) -> RunbookPage {
          Não ligue os servidores antigos à rede antes de reinstalar o sistema deles.\n",
         contacts_section(cluster),
     );
-    page("ransomware.md".to_owned(), "Ransomware".to_owned(), cluster, &body)
+    new_page("ransomware.md".to_owned(), "Ransomware".to_owned(), cluster, &body)
 }

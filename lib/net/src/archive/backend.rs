@@ -6,7 +6,7 @@ use bytes::Bytes;
 use std::collections::BTreeMap;
 
 /// A progress callback, which receives the bytes done and the total bytes.
-pub type OnBytes<'a> = &'a (dyn Fn(u64, u64) + Sync);
+pub type ByteProgress<'a> = &'a (dyn Fn(u64, u64) + Sync);
 
 /// A file's metadata in a listing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -24,8 +24,8 @@ pub(super) trait Backend: ArchiveSource {
     async fn remove(&self, path: &str) -> Result<(), Error>;
     async fn list(&self, folder: &str) -> Result<BTreeMap<String, FileMetadata>, Error>;
     /// Checks that the location is suitable for a copy, and locks out other writers until the result is dropped.
-    async fn claim(&self) -> Result<Option<std::fs::File>, Error>;
-    async fn read_back(&self, _: OnBytes<'_>) -> Result<(), Error> {
+    async fn lock_for_writing(&self) -> Result<Option<std::fs::File>, Error>;
+    async fn verify_written_files(&self, _: ByteProgress<'_>) -> Result<(), Error> {
         Ok(())
     }
     async fn renew_object_locks(&self, _now_ms: i64) -> Result<Vec<BucketWarning>, Error> {

@@ -21,7 +21,7 @@ pub(super) const FOLDER: &str = "chunks/lists";
 
 /// The expected and the actual length of a listed chunk.
 #[derive(Clone, Copy, Default, Debug)]
-pub(super) struct Lengths {
+pub(super) struct ChunkLengths {
     /// The length in the chunk list. Lists written by early releases have no lengths.
     pub(super) listed: Option<u64>,
     /// The length of the chunk's file, or `None` if the file is missing.
@@ -31,17 +31,17 @@ pub(super) struct Lengths {
 /// The chunks that a copy should have.
 #[derive(Default)]
 pub(super) struct ChunkListing {
-    pub(super) chunks: BTreeMap<[u8; 32], Lengths>,
+    pub(super) chunks: BTreeMap<[u8; 32], ChunkLengths>,
     pub(super) damaged_lists: Vec<String>,
 }
 
 impl ChunkListing {
-    pub(super) async fn of(location: &ArchiveLocation) -> Result<Self, Error> {
+    pub(super) async fn read_from(location: &ArchiveLocation) -> Result<Self, Error> {
         let entries = location.list("chunks").await?;
         let mut listing = Self::default();
         for path in entries.keys().filter(|path| path.strip_prefix("chunks/").is_some_and(sums::is_list_path)) {
             let list = location.read(path).await?.filter(|list| list_path(list) == *path);
-            let Some(lines) = list.as_deref().and_then(sums::parse) else {
+            let Some(lines) = list.as_deref().and_then(sums::parse_checksum_list) else {
                 listing.damaged_lists.push(path.clone());
                 continue;
             };
@@ -70,13 +70,13 @@ impl ArchiveLocation {
     /// # Errors
     /// The disk or bucket fails.
     pub async fn chunks_in_lists(&self) -> Result<Vec<[u8; 32]>, Error> {
-        Ok(ChunkListing::of(self).await?.chunks.into_keys().collect())
+        Ok(ChunkListing::read_from(self).await?.chunks.into_keys().collect())
     }
 }
 
 /// Formats a chunk's entry for a chunk list.
-pub(super) fn lines(id: &[u8; 32], chunk: &[u8]) -> String {
-    sums::lines(&sha256(chunk), &chunk_path(id), Some(chunk.len() as u64))
+pub(super) fn chunk_list_entry(id: &[u8; 32], chunk: &[u8]) -> String {
+    sums::checksum_line_with_length(&sha256(chunk), &chunk_path(id), Some(chunk.len() as u64))
 }
 
 /// The path of a list with this content.

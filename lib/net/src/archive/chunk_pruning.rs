@@ -7,15 +7,15 @@
 
 use super::backend::FileMetadata;
 use super::chunk_lists::{self, ChunkListing};
-use super::format::catalog::{Catalog, split_head};
+use super::format::catalog::{Catalog, split_head_path};
 use super::format::chunk_count::ChunkCount;
 use super::format::name::{chunk_path, parse_chunk_path};
 use super::format::source::ArchiveSource as _;
 use super::format::sums;
 use super::format::sums::{from_hex, sha256};
 use super::location::ArchiveLocation;
-use super::survey::Survey;
-use super::{DAY_MS, Error, KEPT_DAYS_MIN, Unfit};
+use super::survey::SeriesListing;
+use super::{DAY_MS, Error, KEPT_DAYS_MIN, UnsuitableLocation};
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,7 +47,10 @@ impl UnreferencedChunks {
     /// Returns an empty record if the file is missing or damaged, so that every waiting period starts again.
     async fn read(location: &ArchiveLocation) -> Result<Self, Error> {
         let file = location.read(FILE).await?.and_then(|bytes| serde_json::from_slice::<(Self, String)>(&bytes).ok());
-        Ok(file.filter(|(unnamed, digest)| unnamed.digest() == *digest).map(|(unnamed, _)| unnamed).unwrap_or_default())
+        Ok(file
+            .filter(|(unreferenced, digest)| unreferenced.digest() == *digest)
+            .map(|(unreferenced, _)| unreferenced)
+            .unwrap_or_default())
     }
 }
 
@@ -60,25 +63,26 @@ fn newest_ms(catalogs: &[Catalog]) -> i64 {
     catalogs.iter().map(|catalog| catalog.head.until_ms).max().unwrap_or_default()
 }
 
-/// `named` must hold every chunk of the cluster, as listed after the newest of `catalogs` was made and before `now_ms`.
-pub(super) async fn note_unreferenced(
+/// `referenced` must hold every chunk of the cluster, as listed after the newest of `catalogs` was made and before `now_ms`.
+pub(super) async fn record_unreferenced_chunks(
     location: &ArchiveLocation,
     catalogs: &[Catalog],
-    named: &BTreeSet<ChunkId>,
+    referenced: &BTreeSet<ChunkId>,
     now_ms: i64,
 ) -> Result<(), Error> {
-    let before = UnreferencedChunks::read(location).await?;
+    let previous = UnreferencedChunks::read(location).await?;
     let until_ms = newest_ms(catalogs);
-    let ids = chunk_files(location).await?.into_keys().filter(|id| !named.contains(id)).map(|id| HEXLOWER.encode(&id));
-    let mut unnamed =
-        Vec::from_iter(ids.map(|id| (before.since_ms.get(&id).copied().unwrap_or(now_ms.max(until_ms)), id)));
-    unnamed.sort_unstable();
-    let since_ms = unnamed.into_iter().take(UNREFERENCED_MAX).map(|(since_ms, id)| (id, since_ms)).collect();
-    let unnamed = UnreferencedChunks { until_ms, since_ms };
-    if unnamed == before || (unnamed.since_ms.is_empty() && before.since_ms.is_empty()) {
+    let ids =
+        chunk_files(location).await?.into_keys().filter(|id| !referenced.contains(id)).map(|id| HEXLOWER.encode(&id));
+    let mut unreferenced =
+        Vec::from_iter(ids.map(|id| (previous.since_ms.get(&id).copied().unwrap_or(now_ms.max(until_ms)), id)));
+    unreferenced.sort_unstable();
+    let since_ms = unreferenced.into_iter().take(UNREFERENCED_MAX).map(|(since_ms, id)| (id, since_ms)).collect();
+    let unreferenced = UnreferencedChunks { until_ms, since_ms };
+    if unreferenced == previous || (unreferenced.since_ms.is_empty() && previous.since_ms.is_empty()) {
         return Ok(());
     }
-    location.write(FILE, format!("{}\n", serde_json::json!((&unnamed, unnamed.digest()))).into()).await
+    location.write(FILE, format!("{}\n", serde_json::json!((&unreferenced, unreferenced.digest()))).into()).await
 }
 
 /// A number of chunks, and their size.
@@ -94,11 +98,11 @@ pub struct ChunkAmount {
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub struct ChunkTotals {
     /// Chunks that the cluster referenced at the last backup run.
-    pub named: ChunkAmount,
+    pub referenced: ChunkAmount,
     /// Unreferenced chunks that must stay, because the waiting period has not ended or a restore from this disk may need them.
     pub waiting: ChunkAmount,
     /// Chunks that can be deleted.
-    pub dead: ChunkAmount,
+    pub deletable: ChunkAmount,
 }
 
 /// A plan to delete unreferenced chunks from a disk. No other program writes to the disk while the plan exists.
@@ -106,7 +110,7 @@ pub struct ChunkPruning {
     location: ArchiveLocation,
     /// The files that count the chunks of each head.
     counts: Vec<String>,
-    dead: BTreeSet<ChunkId>,
+    deletable: BTreeSet<ChunkId>,
     totals: ChunkTotals,
     _lock: Option<std::fs::File>,
 }
@@ -117,41 +121,41 @@ impl ChunkPruning {
     /// # Errors
     /// The location is a bucket, is in use, has no archive or a damaged one, or its last backup noted no unused chunks.
     pub async fn plan(location: ArchiveLocation, now_ms: i64) -> Result<Self, Error> {
-        let unfit = |why| Error::Unfit { location: location.to_string(), why };
+        let unfit = |why| Error::UnsuitableLocation { location: location.to_string(), why };
         if location.is_bucket() {
-            return Err(unfit(Unfit::NeverForgets));
+            return Err(unfit(UnsuitableLocation::NeverForgets));
         }
-        let lock = location.backend.claim().await?;
-        let survey = Survey::of(&location).await?;
-        let unnamed = UnreferencedChunks::read(&location).await?;
+        let lock = location.backend.lock_for_writing().await?;
+        let survey = SeriesListing::read_from(&location).await?;
+        let unreferenced = UnreferencedChunks::read(&location).await?;
         let earliest_ms = earliest_ms(&location, &survey).await?;
         // A damaged copy is refused, because lowering its chunk counts would hide a lost list.
-        if let Some(path) = super::verify(&location, super::Recheck::Names, &|_, _| ()).await?.damaged.pop() {
+        if let Some(path) = super::verify(&location, super::RecheckDepth::Names, &|_, _| ()).await?.damaged.pop() {
             return Err(Error::Damaged { path });
         }
         let until_ms = newest_ms(&survey.catalogs);
-        if unnamed.until_ms != until_ms && !unnamed.since_ms.is_empty() {
-            return Err(unfit(Unfit::NotesOutdated));
+        if unreferenced.until_ms != until_ms && !unreferenced.since_ms.is_empty() {
+            return Err(unfit(UnsuitableLocation::NotesOutdated));
         }
         // Uses the earlier of the local time and the newest head's time, so that neither clock can make a chunk look old.
         let old_ms = now_ms.min(until_ms) - i64::from(UNREFERENCED_DAYS_MIN) * DAY_MS;
         let since: BTreeMap<ChunkId, i64> =
-            unnamed.since_ms.iter().filter_map(|(id, since_ms)| Some((from_hex(id)?, *since_ms))).collect();
-        let mut dead = BTreeSet::new();
+            unreferenced.since_ms.iter().filter_map(|(id, since_ms)| Some((from_hex(id)?, *since_ms))).collect();
+        let mut deletable = BTreeSet::new();
         let mut totals = ChunkTotals::default();
         for (id, file) in chunk_files(&location).await? {
             let fate = match since.get(&id) {
-                None => &mut totals.named,
+                None => &mut totals.referenced,
                 Some(since_ms) if *since_ms > old_ms || *since_ms >= earliest_ms => &mut totals.waiting,
                 Some(_) => {
-                    dead.insert(id);
-                    &mut totals.dead
+                    deletable.insert(id);
+                    &mut totals.deletable
                 }
             };
             *fate = ChunkAmount { chunks: fate.chunks + 1, bytes: fate.bytes + file.bytes };
         }
         let counts = survey.entries.into_keys().filter(|path| path.ends_with(".images")).collect();
-        Ok(Self { location, counts, dead, totals, _lock: lock })
+        Ok(Self { location, counts, deletable, totals, _lock: lock })
     }
 
     /// Returns how many chunks [`Self::execute`] deletes, and how many stay.
@@ -165,9 +169,9 @@ impl ChunkPruning {
     /// # Errors
     /// The disk fails.
     pub async fn execute(self, on_chunk: &(dyn Fn() + Sync)) -> Result<(), Error> {
-        let Self { location, counts, dead, .. } = &self;
-        let listing = ChunkListing::of(location).await?;
-        let listed = listing.chunks.keys().filter(|id| !dead.contains(*id)).count() as u64;
+        let Self { location, counts, deletable, .. } = &self;
+        let listing = ChunkListing::read_from(location).await?;
+        let listed = listing.chunks.keys().filter(|id| !deletable.contains(*id)).count() as u64;
         for path in counts {
             let count = location.read(path).await?.as_deref().and_then(ChunkCount::decode);
             if let Some(count) = count.filter(|count| count.listed > listed) {
@@ -176,12 +180,13 @@ impl ChunkPruning {
         }
         for path in location.list(chunk_lists::FOLDER).await?.into_keys() {
             let list = location.read(&path).await?.filter(|list| chunk_lists::list_path(list) == path);
-            let Some(lines) = list.as_deref().and_then(sums::parse) else { continue };
+            let Some(lines) = list.as_deref().and_then(sums::parse_checksum_list) else { continue };
             let is_dead =
-                |line: &&sums::ChecksumEntry<'_>| parse_chunk_path(line.path).is_some_and(|id| dead.contains(&id));
+                |line: &&sums::ChecksumEntry<'_>| parse_chunk_path(line.path).is_some_and(|id| deletable.contains(&id));
             if lines.iter().any(|line| is_dead(&line)) {
                 let kept = lines.iter().filter(|line| !is_dead(line));
-                let kept: String = kept.map(|line| sums::lines(&line.digest, line.path, line.bytes)).collect();
+                let kept: String =
+                    kept.map(|line| sums::checksum_line_with_length(&line.digest, line.path, line.bytes)).collect();
                 if !kept.is_empty() {
                     location.write(&chunk_lists::list_path(kept.as_bytes()), kept.into()).await?;
                 }
@@ -189,7 +194,7 @@ impl ChunkPruning {
             }
         }
         location.write(DELETION_MARKER, bytes::Bytes::new()).await?;
-        for id in dead {
+        for id in deletable {
             location.remove(&chunk_path(id)).await?;
             on_chunk();
         }
@@ -198,11 +203,12 @@ impl ChunkPruning {
 }
 
 /// Returns the earliest time that any head on the disk can restore, including older heads and timelines that were set aside.
-async fn earliest_ms(location: &ArchiveLocation, survey: &Survey) -> Result<i64, Error> {
+async fn earliest_ms(location: &ArchiveLocation, survey: &SeriesListing) -> Result<i64, Error> {
     let mut earliest_ms = i64::MAX;
-    for (series, path) in BTreeSet::from_iter(survey.entries.keys().filter_map(|path| split_head(path))) {
+    for (series, path) in BTreeSet::from_iter(survey.entries.keys().filter_map(|path| split_head_path(path))) {
         let catalog = Catalog::load(location, series, path).await?;
-        let from_ms = catalog.periods().first().filter(|_| catalog.lost_lists.is_empty()).map(|period| period.from_ms);
+        let from_ms =
+            catalog.restorable_periods().first().filter(|_| catalog.lost_lists.is_empty()).map(|period| period.from_ms);
         earliest_ms = earliest_ms.min(from_ms.unwrap_or(i64::MIN));
     }
     Ok(earliest_ms)

@@ -6,18 +6,18 @@
 //! Until the new head is written, the copy restores its previous state, and the next run reuses every file that arrived. An
 //! attacker may control the node, so nothing that the node sends can replace or delete a recent file.
 
-use super::backend::OnBytes;
-use super::chunk_lists::{ChunkListing, Lengths};
-use super::format::catalog::{Catalog, split_head, split_series};
+use super::backend::ByteProgress;
+use super::chunk_lists::{ChunkLengths, ChunkListing};
+use super::format::catalog::{Catalog, split_head_path, split_series_path};
 use super::format::chunk_count::ChunkCount;
 use super::format::name::{FileKind, FileName, chunk_path, parse_chunk_path};
 use super::format::source::ArchiveSource;
 use super::format::sums::{Digest, sha256};
 use super::format::timeline::{Timeline, Timelines};
 use super::location::ArchiveLocation;
-use super::reread_schedule::{Recheck, RereadSchedule};
-use super::survey::Survey;
-use super::verify::Verification;
+use super::reread_schedule::{RecheckDepth, RereadSchedule};
+use super::survey::SeriesListing;
+use super::verify::CopyVerification;
 use super::{DAY_MS, Error, KEPT_DAYS_MIN, chunk_lists, reread_schedule, verify};
 use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -35,7 +35,7 @@ const SMALL_DISK_BYTES: u64 = 1 << 30;
 
 /// The action to take if the copy holds a timeline that the cluster's timeline does not continue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum OtherTimelines {
+pub enum OtherTimelinePolicy {
     /// Refuses the backup, and writes nothing.
     Refuse,
     /// Keeps the other timelines on the copy. A restore uses them only on request.
@@ -60,9 +60,9 @@ pub struct BackupProgress {
 /// A backup copy that is open for writing. No other program writes to it meanwhile.
 pub struct ArchiveCopy {
     location: ArchiveLocation,
-    survey: Survey,
+    survey: SeriesListing,
     /// The chunks that the copy's chunk lists name.
-    chunks: BTreeMap<[u8; 32], Lengths>,
+    chunks: BTreeMap<[u8; 32], ChunkLengths>,
     damaged_lists: Vec<String>,
     /// Files that failed their checksums in this run, and were not replaced yet.
     damaged: BTreeSet<String>,
@@ -70,7 +70,7 @@ pub struct ArchiveCopy {
     reads: Option<RereadSchedule>,
     /// [`SMALL_DISK_BYTES`], except in tests.
     pub(super) small_disk_bytes: u64,
-    recheck: Recheck,
+    recheck: RecheckDepth,
     progress: BackupProgress,
     _lock: Option<std::fs::File>,
 }
@@ -92,7 +92,7 @@ impl Checksum {
 }
 
 /// The outcome of copying one file.
-enum Transfer {
+enum TransferOutcome {
     Kept(Bytes),
     Written(Bytes),
     Repaired(Bytes),
@@ -104,9 +104,9 @@ impl ArchiveLocation {
     ///
     /// # Errors
     /// The disk or bucket fails.
-    pub async fn keys_from_ms(&self) -> Result<Option<i64>, Error> {
+    pub async fn oldest_key_file_ms(&self) -> Result<Option<i64>, Error> {
         let paths = self.list("archive").await?.into_keys();
-        let names = paths.filter_map(|path| FileName::parse(split_series(&path)?.1.trim_end_matches(".new")));
+        let names = paths.filter_map(|path| FileName::parse(split_series_path(&path)?.1.trim_end_matches(".new")));
         Ok(names.filter(|name| name.kind == FileKind::Keys).map(|name| name.time_ms).min())
     }
 }
@@ -116,10 +116,10 @@ impl ArchiveCopy {
     ///
     /// # Errors
     /// The disk or bucket is in use, unsuitable or unreadable.
-    pub async fn open(location: ArchiveLocation, recheck: Recheck) -> Result<Self, Error> {
-        let lock = location.backend.claim().await?;
-        let survey = Survey::of(&location).await?;
-        let ChunkListing { chunks, damaged_lists } = ChunkListing::of(&location).await?;
+    pub async fn open(location: ArchiveLocation, recheck: RecheckDepth) -> Result<Self, Error> {
+        let lock = location.backend.lock_for_writing().await?;
+        let survey = SeriesListing::read_from(&location).await?;
+        let ChunkListing { chunks, damaged_lists } = ChunkListing::read_from(&location).await?;
         let damaged = BTreeSet::new();
         let progress = BackupProgress::default();
         Ok(Self {
@@ -142,14 +142,14 @@ impl ArchiveCopy {
     ///
     /// # Errors
     /// The disk or bucket fails.
-    pub async fn reread(&mut self, now_ms: i64, on_bytes: OnBytes<'_>) -> Result<usize, Error> {
+    pub async fn reread_due_files(&mut self, now_ms: i64, on_bytes: ByteProgress<'_>) -> Result<usize, Error> {
         let is_disk = !self.location.is_bucket();
-        let is_asked = self.recheck == Recheck::Content;
+        let is_asked = self.recheck == RecheckDepth::Content;
         if !is_disk && !is_asked {
             return Ok(0);
         }
         let is_small = self.chunks.values().filter_map(|lengths| lengths.found).sum::<u64>() <= self.small_disk_bytes;
-        let before = if is_asked || is_small { None } else { RereadSchedule::of(&self.location).await? };
+        let before = if is_asked || is_small { None } else { RereadSchedule::read_from(&self.location).await? };
         let is_due = |id: &[u8; 32]| before.is_none_or(|reads| reads.is_due(id));
         let rows = self.survey.catalogs.iter().flat_map(Catalog::content_files).map(|(path, digest)| {
             let bytes = self.survey.entries.get(&path).map_or(0, |entry| entry.bytes);
@@ -162,23 +162,24 @@ impl ArchiveCopy {
             )
         };
         let due = Vec::from_iter(rows.chain(chunks(&is_due)));
-        let mut damaged = find_damaged(&self.location, due, on_bytes).await?;
-        // `check` finds damaged heads and lists, and truncated or missing files. It fails for a copy without a head.
-        let checked = self.check().await.map(|found| found.damaged);
+        let mut damaged = find_damaged_files(&self.location, due, on_bytes).await?;
+        // `verify_copy` finds damaged heads and lists, and truncated or missing files. It fails for a copy without a head.
+        let checked = self.verify_copy().await.map(|found| found.damaged);
         let has_damage = !damaged.is_empty() || !checked.as_ref().is_ok_and(Vec::is_empty);
         if has_damage {
             let rest = chunks(&|id| !is_due(id));
-            damaged.append(&mut find_damaged(&self.location, rest, on_bytes).await?);
+            damaged.append(&mut find_damaged_files(&self.location, rest, on_bytes).await?);
         }
         let found = damaged.len() + checked.iter().flatten().filter(|path| !damaged.contains(*path)).count();
-        let after =
-            before.filter(|_| !has_damage).map_or(RereadSchedule::all_at(now_ms), |reads| reads.advanced(now_ms));
+        let after = before
+            .filter(|_| !has_damage)
+            .map_or(RereadSchedule::all_read_at(now_ms), |reads| reads.after_due_quarter_read(now_ms));
         (self.damaged, self.reads) = (damaged, is_disk.then_some(after));
         Ok(found)
     }
 
     /// Returns the copy's most recent catalog.
-    pub fn newest(&self) -> Option<&Catalog> {
+    pub fn newest_catalog(&self) -> Option<&Catalog> {
         self.survey.catalogs.last()
     }
 
@@ -191,7 +192,7 @@ impl ArchiveCopy {
     ///
     /// # Errors
     /// The copy belongs to another cluster, holds another timeline, or is ahead of the node.
-    pub fn check_continues(&self, catalog: &Catalog, others: OtherTimelines) -> Result<(), Error> {
+    pub fn check_same_timeline(&self, catalog: &Catalog, others: OtherTimelinePolicy) -> Result<(), Error> {
         self.check_cluster(catalog)?;
         let location = self.location.to_string();
         let series = catalog.head.series();
@@ -203,7 +204,7 @@ impl ArchiveCopy {
         }
         let mut timelines = self.other_timelines(catalog);
         timelines.retain(|timeline| !timeline.is_set_aside());
-        if timelines.is_empty() || others == OtherTimelines::SetAside {
+        if timelines.is_empty() || others == OtherTimelinePolicy::SetAside {
             Ok(())
         } else {
             Err(Error::OtherTimeline { location, timelines })
@@ -211,7 +212,12 @@ impl ArchiveCopy {
     }
 
     fn check_cluster(&self, catalog: &Catalog) -> Result<(), Error> {
-        if self.survey.catalogs.iter().any(|ours| ours.head.first_key() != catalog.head.first_key()) {
+        if self
+            .survey
+            .catalogs
+            .iter()
+            .any(|ours| ours.head.original_cluster_key() != catalog.head.original_cluster_key())
+        {
             return Err(Error::Foreign { location: self.location.to_string() });
         }
         Ok(())
@@ -222,7 +228,7 @@ impl ArchiveCopy {
         let series = catalog.head.series();
         let rest = self.survey.catalogs.iter().filter(|ours| ours.head.series() != series);
         let timelines = Timelines::from_catalogs(rest.chain([catalog]).cloned());
-        let others = timelines.of_series(&series).map(|ours| timelines.others(ours));
+        let others = timelines.of_series(&series).map(|ours| timelines.not_continued_by(ours));
         others.into_iter().flatten().cloned().collect()
     }
 
@@ -241,14 +247,14 @@ impl ArchiveCopy {
             return Err(Error::Damaged { path: path.clone() });
         }
         if self.reads.is_some() {
-            self.location.remove_with_sum(reread_schedule::FILE).await?;
+            self.location.remove_with_checksum(reread_schedule::FILE).await?;
         }
         let ours: BTreeMap<String, Digest> = self.survey.catalogs.iter().flat_map(Catalog::content_files).collect();
         (self.progress.held_bytes, self.progress.missing_chunks) = (0, 0);
         let mut wanted = Vec::new();
-        for (path, digest, listed) in catalog.content_lengths() {
+        for (path, digest, listed) in catalog.content_files_with_lengths() {
             let found = self.survey.entries.get(&path).map(|entry| entry.bytes);
-            match (ours.get(&path), self.trusted_bytes(&path, Lengths { listed, found })) {
+            match (ours.get(&path), self.length_if_trusted(&path, ChunkLengths { listed, found })) {
                 (Some(ours), _) if *ours != digest => return Err(Error::Damaged { path }),
                 (Some(_), Some(bytes)) => self.progress.held_bytes += bytes,
                 _ => wanted.push((path, digest)),
@@ -256,15 +262,15 @@ impl ArchiveCopy {
         }
         let location = &self.location;
         let copy = |(path, digest): (String, Digest)| async move {
-            match transfer(location, from, &path, Checksum::Sha256(digest)).await? {
-                Transfer::Unavailable => Err(Error::Damaged { path }),
+            match copy_file(location, from, &path, Checksum::Sha256(digest)).await? {
+                TransferOutcome::Unavailable => Err(Error::Damaged { path }),
                 done => Ok((path, done)),
             }
         };
         let mut transfers = stream::iter(wanted).map(copy).buffered(TRANSFERS_MAX);
         while let Some((path, done)) = transfers.try_next().await? {
             self.damaged.remove(&path);
-            self.progress.count(&done);
+            self.progress.record_transfer(&done);
             on_progress(self.progress);
         }
         Ok(())
@@ -272,7 +278,7 @@ impl ArchiveCopy {
 
     /// Returns a file's length if the file can be trusted without a read. On a disk, that needs a listed length, because an
     /// unplugged disk or a manual copy leaves truncated files. A bucket stores each object whole or not at all.
-    fn trusted_bytes(&self, path: &str, Lengths { listed, found }: Lengths) -> Option<u64> {
+    fn length_if_trusted(&self, path: &str, ChunkLengths { listed, found }: ChunkLengths) -> Option<u64> {
         let is_whole = |found: &u64| listed.map_or(*found > 0 && self.location.is_bucket(), |listed| listed == *found);
         found.filter(|found| is_whole(found) && !self.damaged.contains(path))
     }
@@ -294,27 +300,29 @@ impl ArchiveCopy {
         // Two images may share a chunk, and two transfers of one chunk would share their temporary file.
         let (mut wanted, mut seen) = (Vec::new(), BTreeSet::new());
         for id in ids.iter().filter(|id| seen.insert(**id)) {
-            match self.chunks.get(id).and_then(|lengths| self.trusted_bytes(&chunk_path(id), *lengths)) {
+            match self.chunks.get(id).and_then(|lengths| self.length_if_trusted(&chunk_path(id), *lengths)) {
                 Some(bytes) => self.progress.held_bytes += bytes,
                 None => wanted.push(*id),
             }
         }
         let location = &self.location;
         let copy = |id: [u8; 32]| async move {
-            transfer(location, from, &chunk_path(&id), Checksum::Chunk(id)).await.map(|done| (id, done))
+            copy_file(location, from, &chunk_path(&id), Checksum::Chunk(id)).await.map(|done| (id, done))
         };
         let mut transfers = stream::iter(wanted).map(copy).buffered(TRANSFERS_MAX);
         let mut list = String::new();
         while let Some((id, done)) = transfers.try_next().await? {
-            if let Transfer::Kept(chunk) | Transfer::Written(chunk) | Transfer::Repaired(chunk) = &done {
+            if let TransferOutcome::Kept(chunk) | TransferOutcome::Written(chunk) | TransferOutcome::Repaired(chunk) =
+                &done
+            {
                 self.damaged.remove(&chunk_path(&id));
                 let bytes = Some(chunk.len() as u64);
-                let before = self.chunks.insert(id, Lengths { listed: bytes, found: bytes });
+                let before = self.chunks.insert(id, ChunkLengths { listed: bytes, found: bytes });
                 if before.is_none_or(|before| before.listed.is_none()) {
-                    list.push_str(&chunk_lists::lines(&id, chunk));
+                    list.push_str(&chunk_lists::chunk_list_entry(&id, chunk));
                 }
             }
-            self.progress.count(&done);
+            self.progress.record_transfer(&done);
             on_progress(self.progress);
         }
         if !list.is_empty() {
@@ -363,8 +371,8 @@ impl ArchiveCopy {
     ///
     /// # Errors
     /// The disk or bucket fails or has lost a written file, or the node sent a different head under an existing head's name.
-    pub async fn commit(&mut self, catalog: &Catalog, on_bytes: OnBytes<'_>) -> Result<BackupProgress, Error> {
-        self.location.backend.read_back(on_bytes).await?;
+    pub async fn commit(&mut self, catalog: &Catalog, on_bytes: ByteProgress<'_>) -> Result<BackupProgress, Error> {
+        self.location.backend.verify_written_files(on_bytes).await?;
         let series = catalog.head.series();
         let head = catalog.head.path();
         if Catalog::load(&self.location, &series, &head).await.is_ok_and(|ours| !ours.has_same_head(catalog)) {
@@ -376,7 +384,7 @@ impl ArchiveCopy {
         {
             if self.location.read(&path).await?.as_ref() != Some(&bytes) {
                 self.location.write(&path, bytes.clone()).await?;
-                self.progress.count(&Transfer::Written(bytes));
+                self.progress.record_transfer(&TransferOutcome::Written(bytes));
             }
         }
         self.survey.catalogs.retain(|ours| ours.head.series() != series);
@@ -388,47 +396,48 @@ impl ArchiveCopy {
     ///
     /// # Errors
     /// As [`verify::verify`].
-    pub async fn check(&self) -> Result<Verification, Error> {
-        let is_read = !self.location.is_bucket() || self.recheck == Recheck::Content;
-        // `reread` and `commit` have already read the encrypted files and the chunks.
+    pub async fn verify_copy(&self) -> Result<CopyVerification, Error> {
+        let is_read = !self.location.is_bucket() || self.recheck == RecheckDepth::Content;
+        // `reread_due_files` and `commit` have already read the encrypted files and the chunks.
         let must_read = |path: &str| is_read && !path.ends_with(".plt") && parse_chunk_path(path).is_none();
-        verify::check(&self.location, &must_read, &self.damaged, &|_, _| ()).await
+        verify::verify_files(&self.location, &must_read, &self.damaged, &|_, _| ()).await
     }
 
     /// Reads the last writes back and checks the copy. For a disk, also returns the time since which every file was read.
     ///
     /// # Errors
-    /// As [`Self::check`], or the disk has lost a written file.
-    pub async fn finish(&self) -> Result<(Verification, Option<i64>), Error> {
-        self.location.backend.read_back(&|_, _| ()).await?;
-        let found = self.check().await?;
+    /// As [`Self::verify_copy`], or the disk has lost a written file.
+    pub async fn finish(&self) -> Result<(CopyVerification, Option<i64>), Error> {
+        self.location.backend.verify_written_files(&|_, _| ()).await?;
+        let found = self.verify_copy().await?;
         let Some(reads) = self.reads.filter(|_| found.damaged.is_empty()) else { return Ok((found, None)) };
         reads.save(&self.location).await?;
-        self.location.backend.read_back(&|_, _| ()).await?;
-        Ok((found, Some(reads.oldest_ms())))
+        self.location.backend.verify_written_files(&|_, _| ()).await?;
+        Ok((found, Some(reads.oldest_read_ms())))
     }
 
     /// Records since when each chunk on a disk has been absent from `named`, the cluster's chunks. Call after [`Self::commit`].
     ///
     /// # Errors
     /// The disk fails.
-    pub async fn note_unreferenced(&self, named: &BTreeSet<[u8; 32]>, now_ms: i64) -> Result<(), Error> {
+    pub async fn record_unreferenced_chunks(&self, referenced: &BTreeSet<[u8; 32]>, now_ms: i64) -> Result<(), Error> {
         if self.location.is_bucket() {
             return Ok(());
         }
-        super::chunk_pruning::note_unreferenced(&self.location, &self.survey.catalogs, named, now_ms).await
+        super::chunk_pruning::record_unreferenced_chunks(&self.location, &self.survey.catalogs, referenced, now_ms)
+            .await
     }
 
     /// Sets aside every timeline that the committed `catalog` does not continue. No file is removed.
     ///
     /// # Errors
     /// The disk or bucket fails.
-    pub async fn set_others_aside(&mut self, catalog: &Catalog) -> Result<(), Error> {
+    pub async fn set_other_timelines_aside(&mut self, catalog: &Catalog) -> Result<(), Error> {
         let others = self.other_timelines(catalog);
         let is_other =
             |ours: &Catalog| others.iter().flat_map(|one| &one.catalogs).any(|other| other.head == ours.head);
         for other in self.survey.catalogs.iter_mut().filter(|ours| !ours.is_set_aside && is_other(ours)) {
-            self.location.write(&other.head.aside_path(), Bytes::from_static(b"set aside\n")).await?;
+            self.location.write(&other.head.set_aside_marker_path(), Bytes::from_static(b"set aside\n")).await?;
             other.is_set_aside = true;
         }
         Ok(())
@@ -459,9 +468,11 @@ impl ArchiveCopy {
         }
         let others = self.other_timelines(current);
         let others: Vec<String> = others.iter().flat_map(|one| &one.catalogs).map(|one| one.head.series()).collect();
-        unused.retain(|path| split_series(path).is_none_or(|(series, _)| !others.iter().any(|other| other == series)));
+        unused.retain(|path| {
+            split_series_path(path).is_none_or(|(series, _)| !others.iter().any(|other| other == series))
+        });
         let heads: BTreeMap<(&str, &str), i64> =
-            entries.iter().filter_map(|(path, entry)| Some((split_head(path)?, entry.written_ms))).collect();
+            entries.iter().filter_map(|(path, entry)| Some((split_head_path(path)?, entry.written_ms))).collect();
         let mut heads: Vec<_> = heads.into_iter().map(|(head, written_ms)| (written_ms, head)).collect();
         heads.sort_unstable();
         // `current` is not in the survey, and counts as one of the `HEADS_MIN` heads that stay.
@@ -480,7 +491,8 @@ impl ArchiveCopy {
             }
         }
         // Heads are deleted first, so that after a crash no head lists a missing file.
-        let (heads, others): (Vec<&str>, Vec<&str>) = unused.into_iter().partition(|path| split_head(path).is_some());
+        let (heads, others): (Vec<&str>, Vec<&str>) =
+            unused.into_iter().partition(|path| split_head_path(path).is_some());
         for path in heads.into_iter().chain(others) {
             self.location.remove(path).await?;
         }
@@ -489,25 +501,25 @@ impl ArchiveCopy {
 }
 
 impl BackupProgress {
-    fn count(&mut self, done: &Transfer) {
+    fn record_transfer(&mut self, done: &TransferOutcome) {
         match done {
-            Transfer::Kept(bytes) => self.held_bytes += bytes.len() as u64,
-            Transfer::Written(bytes) | Transfer::Repaired(bytes) => {
-                self.repaired_files += u64::from(matches!(done, Transfer::Repaired(_)));
+            TransferOutcome::Kept(bytes) => self.held_bytes += bytes.len() as u64,
+            TransferOutcome::Written(bytes) | TransferOutcome::Repaired(bytes) => {
+                self.repaired_files += u64::from(matches!(done, TransferOutcome::Repaired(_)));
                 self.held_bytes += bytes.len() as u64;
                 self.written_bytes += bytes.len() as u64;
                 self.written_files += 1;
             }
-            Transfer::Unavailable => self.missing_chunks += 1,
+            TransferOutcome::Unavailable => self.missing_chunks += 1,
         }
     }
 }
 
 /// Reads these files, and returns the paths of those that fail their checksums.
-async fn find_damaged(
+async fn find_damaged_files(
     location: &ArchiveLocation,
     files: Vec<(String, Checksum, u64)>,
-    on_bytes: OnBytes<'_>,
+    on_bytes: ByteProgress<'_>,
 ) -> Result<BTreeSet<String>, Error> {
     let total = files.iter().map(|(_, _, bytes)| bytes).sum();
     let mut done = 0;
@@ -525,19 +537,19 @@ async fn find_damaged(
     Ok(damaged)
 }
 
-async fn transfer(
+async fn copy_file(
     to: &ArchiveLocation,
     from: &dyn ArchiveSource,
     path: &str,
     checksum: Checksum,
-) -> Result<Transfer, Error> {
+) -> Result<TransferOutcome, Error> {
     let is_good = |bytes: &Bytes| checksum.matches(bytes);
     let found = to.read(path).await?;
     let was_there = found.is_some();
     if let Some(bytes) = found.filter(is_good) {
-        return Ok(Transfer::Kept(bytes));
+        return Ok(TransferOutcome::Kept(bytes));
     }
-    let Some(bytes) = from.read(path).await?.filter(is_good) else { return Ok(Transfer::Unavailable) };
+    let Some(bytes) = from.read(path).await?.filter(is_good) else { return Ok(TransferOutcome::Unavailable) };
     to.write(path, bytes.clone()).await?;
-    Ok(if was_there { Transfer::Repaired(bytes) } else { Transfer::Written(bytes) })
+    Ok(if was_there { TransferOutcome::Repaired(bytes) } else { TransferOutcome::Written(bytes) })
 }

@@ -21,7 +21,7 @@ impl ArchiveLocation {
     /// The disk or bucket fails.
     pub async fn put_copy_id(&self, id: Option<Id>) -> Result<Id, Error> {
         let id = id.map_or_else(Id::random, Ok).map_err(Error::Randomness)?;
-        self.write_with_sum(COPY_ID_FILE, format!("{id}\n").into()).await?;
+        self.write_with_checksum(COPY_ID_FILE, format!("{id}\n").into()).await?;
         Ok(id)
     }
 }

@@ -1,9 +1,9 @@
 //! Stores an archive in a directory. The disk may be unplugged or lose acknowledged writes, so reads bypass the page cache.
 
-use super::backend::{Backend, FileMetadata, OnBytes};
+use super::backend::{Backend, ByteProgress, FileMetadata};
 use super::format::source::ArchiveSource;
-use super::{Error, FILE_BYTES_MAX, Unfit};
-use crate::system::files::Readers;
+use super::{Error, FILE_BYTES_MAX, UnsuitableLocation};
+use crate::system::files::FileReaders;
 use crate::system::volume::Mount;
 use crate::system::{files, page_cache};
 use crate::time::unix_ms;
@@ -17,20 +17,20 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The digest and the length of each file, by its path.
-type Written = BTreeMap<String, (blake3::Hash, u64)>;
+type WrittenFiles = BTreeMap<String, (blake3::Hash, u64)>;
 
 #[derive(Clone)]
 pub(super) struct Disk {
     root: PathBuf,
     /// The disk's device number. Unplugging leaves an empty mount point on another device, which must not get the other files.
     device: u64,
-    readers: Readers,
+    readers: FileReaders,
     /// The files that a backup has written and not read back yet. `None` until the disk is claimed for writing.
-    written: Arc<Mutex<Option<Written>>>,
+    written: Arc<Mutex<Option<WrittenFiles>>>,
 }
 
 impl Disk {
-    pub(super) fn open(path: &Path, readers: Readers) -> Result<Self, Error> {
+    pub(super) fn open(path: &Path, readers: FileReaders) -> Result<Self, Error> {
         let open = || {
             let root = path.canonicalize()?;
             fs::read_dir(&root)?;
@@ -43,12 +43,12 @@ impl Disk {
         self.root.display().to_string()
     }
 
-    fn written(&self) -> MutexGuard<'_, Option<Written>> {
+    fn written(&self) -> MutexGuard<'_, Option<WrittenFiles>> {
         self.written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Runs blocking `work` on a path, and checks before and after that the disk is still plugged in.
-    async fn with<T: Send + 'static>(
+    async fn run_on_path<T: Send + 'static>(
         &self,
         path: &str,
         work: impl FnOnce(&Self, &Path) -> io::Result<T> + Send + 'static,
@@ -56,18 +56,18 @@ impl Disk {
         let disk = self.clone();
         let path = self.root.join(path);
         let done = crate::system::work::blocking(move || {
-            disk.check_plugged()?;
+            disk.check_plugged_in()?;
             let done = work(&disk, &path);
-            disk.check_plugged()?;
+            disk.check_plugged_in()?;
             done.map_err(|source| Error::Io { path: path.display().to_string(), source })
         });
         done.await.unwrap_or_else(|error| Err(Error::Io { path: self.name(), source: io::Error::other(error) }))
     }
 
-    fn check_plugged(&self) -> Result<(), Error> {
+    fn check_plugged_in(&self) -> Result<(), Error> {
         match self.root.metadata() {
             Ok(found) if found.dev() == self.device => Ok(()),
-            _ => Err(Error::Unfit { location: self.name(), why: Unfit::Unplugged }),
+            _ => Err(Error::UnsuitableLocation { location: self.name(), why: UnsuitableLocation::Unplugged }),
         }
     }
 
@@ -84,7 +84,7 @@ impl Disk {
         }
     }
 
-    fn walk(&self, folder: &Path) -> io::Result<BTreeMap<String, FileMetadata>> {
+    fn list_recursively(&self, folder: &Path) -> io::Result<BTreeMap<String, FileMetadata>> {
         let mut found = BTreeMap::new();
         let mut folders = vec![folder.to_owned()];
         while let Some(folder) = folders.pop() {
@@ -108,7 +108,7 @@ impl Disk {
 }
 
 fn is_fat(folder: &Path) -> bool {
-    Mount::of(folder).is_some_and(|mount| matches!(mount.kind.as_str(), "vfat" | "msdos" | "fuse.fusefat"))
+    Mount::containing(folder).is_some_and(|mount| matches!(mount.kind.as_str(), "vfat" | "msdos" | "fuse.fusefat"))
 }
 
 fn none_if_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
@@ -129,14 +129,14 @@ fn none_if_unreadable<T>(result: io::Result<T>) -> io::Result<Option<T>> {
 #[tonic::async_trait]
 impl ArchiveSource for Disk {
     async fn read(&self, path: &str) -> Result<Option<Bytes>, Error> {
-        self.with(path, |_, path| {
+        self.run_on_path(path, |_, path| {
             // Opening a pipe would wait for ever.
             if path.metadata().is_ok_and(|found| !found.is_file()) {
                 return Ok(None);
             }
             match File::open(path)
                 .inspect(page_cache::drop_page_cache)
-                .and_then(|file| files::read_open(&file, FILE_BYTES_MAX))
+                .and_then(|file| files::read_open_limited(&file, FILE_BYTES_MAX))
             {
                 Err(error) if error.kind() == ErrorKind::InvalidData => Ok(None),
                 other => none_if_unreadable(other.map(Bytes::from)),
@@ -152,9 +152,9 @@ impl Backend for Disk {
         if let Some(written) = &mut *self.written() {
             written.insert(path.to_owned(), (blake3::hash(&bytes), bytes.len() as u64));
         }
-        self.with(path, move |disk, path| {
+        self.run_on_path(path, move |disk, path| {
             disk.create_parents(path)?;
-            files::write(path, &bytes, disk.readers)
+            files::write_atomically(path, &bytes, disk.readers)
         })
         .await
     }
@@ -163,23 +163,23 @@ impl Backend for Disk {
         if let Some(written) = &mut *self.written() {
             written.remove(path);
         }
-        self.with(path, |_, path| none_if_missing(fs::remove_file(path)).map(drop)).await
+        self.run_on_path(path, |_, path| none_if_missing(fs::remove_file(path)).map(drop)).await
     }
 
     async fn list(&self, folder: &str) -> Result<BTreeMap<String, FileMetadata>, Error> {
-        self.with(folder, Self::walk).await
+        self.run_on_path(folder, Self::list_recursively).await
     }
 
-    async fn claim(&self) -> Result<Option<File>, Error> {
+    async fn lock_for_writing(&self) -> Result<Option<File>, Error> {
         if self.read("identity").await?.is_some() {
-            return Err(Error::Unfit { location: self.name(), why: Unfit::DataDirectory });
+            return Err(Error::UnsuitableLocation { location: self.name(), why: UnsuitableLocation::DataDirectory });
         }
         // A new copy on FAT32 is refused. An existing copy continues for as long as it fits.
-        if self.with("archive", |disk, archive| Ok(is_fat(&disk.root) && !archive.exists())).await? {
-            return Err(Error::Unfit { location: self.name(), why: Unfit::Fat });
+        if self.run_on_path("archive", |disk, archive| Ok(is_fat(&disk.root) && !archive.exists())).await? {
+            return Err(Error::UnsuitableLocation { location: self.name(), why: UnsuitableLocation::Fat });
         }
-        let root = self.with("", |_, root| File::open(root)).await?;
-        *self.written() = Some(Written::new());
+        let root = self.run_on_path("", |_, root| File::open(root)).await?;
+        *self.written() = Some(WrittenFiles::new());
         match root.try_lock() {
             Err(TryLockError::WouldBlock) => Err(Error::InUse { location: self.name() }),
             // Some network file systems have no locks.
@@ -187,7 +187,7 @@ impl Backend for Disk {
         }
     }
 
-    async fn read_back(&self, on_bytes: OnBytes<'_>) -> Result<(), Error> {
+    async fn verify_written_files(&self, on_bytes: ByteProgress<'_>) -> Result<(), Error> {
         let written = self.written().as_mut().map(std::mem::take).unwrap_or_default();
         let total = written.values().map(|(_, bytes)| bytes).sum();
         let mut done = 0;

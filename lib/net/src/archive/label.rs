@@ -24,7 +24,7 @@ pub struct CopyLabel {
 
 impl CopyLabel {
     /// Whether a copy can have this name.
-    pub fn is_name(text: &str) -> bool {
+    pub fn is_valid_name(text: &str) -> bool {
         (1..=NAME_BYTES_MAX).contains(&text.len()) && text.trim() == text && !text.contains(char::is_control)
     }
 }
@@ -37,7 +37,7 @@ impl ArchiveLocation {
     pub async fn label(&self) -> Result<CopyLabel, Error> {
         let file = self.read(FILE).await?.filter(|bytes| bytes.len() <= FILE_BYTES_MAX);
         let label: CopyLabel = file.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
-        Ok(CopyLabel { name: label.name.filter(|name| CopyLabel::is_name(name)), ..label })
+        Ok(CopyLabel { name: label.name.filter(|name| CopyLabel::is_valid_name(name)), ..label })
     }
 
     /// Writes the label, unless the copy has it already.
@@ -45,6 +45,6 @@ impl ArchiveLocation {
     /// # Errors
     /// The disk or bucket fails.
     pub async fn put_label(&self, label: &CopyLabel) -> Result<(), Error> {
-        self.write_with_sum(FILE, format!("{:#}\n", serde_json::json!(label)).into()).await.map(drop)
+        self.write_with_checksum(FILE, format!("{:#}\n", serde_json::json!(label)).into()).await.map(drop)
     }
 }

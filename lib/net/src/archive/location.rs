@@ -6,7 +6,7 @@ use super::disk::Disk;
 use super::format::source::ArchiveSource;
 use super::format::sums::Digest;
 use super::{BucketWarning, Error};
-use crate::system::files::Readers;
+use crate::system::files::FileReaders;
 use bytes::Bytes;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -23,7 +23,7 @@ pub fn is_bucket_url(name: &str) -> bool {
 }
 
 /// Returns the copy's folder if `path` is inside a copy, as `DISK/archive` is. `path` must be absolute and without symlinks.
-pub fn enclosing_copy(path: &Path) -> Option<PathBuf> {
+pub fn enclosing_copy_folder(path: &Path) -> Option<PathBuf> {
     let parts = path.ancestors().filter(|part| part.ends_with("archive") || part.ends_with("chunks"));
     parts.filter_map(Path::parent).find(|folder| folder.join(super::COPY_ID_FILE).is_file()).map(Path::to_owned)
 }
@@ -43,7 +43,7 @@ impl ArchiveLocation {
     /// The directory is not there, or a setting of the bucket is missing.
     pub fn open(name: &str) -> Result<Self, Error> {
         match name.strip_prefix(BUCKET_SCHEME) {
-            None => Self::directory(Path::new(name), Readers::Everybody),
+            None => Self::directory(Path::new(name), FileReaders::Everybody),
             Some(location) => Ok(Self { name: name.to_owned(), backend: Arc::new(Bucket::open(location)?) }),
         }
     }
@@ -52,11 +52,11 @@ impl ArchiveLocation {
     ///
     /// # Errors
     /// The directory does not exist.
-    pub fn private(directory: &Path) -> Result<Self, Error> {
-        Self::directory(directory, Readers::Owner)
+    pub fn open_private(directory: &Path) -> Result<Self, Error> {
+        Self::directory(directory, FileReaders::Owner)
     }
 
-    fn directory(path: &Path, readers: Readers) -> Result<Self, Error> {
+    fn directory(path: &Path, readers: FileReaders) -> Result<Self, Error> {
         let disk = Disk::open(path, readers)?;
         Ok(Self { name: disk.name(), backend: Arc::new(disk) })
     }
@@ -66,7 +66,7 @@ impl ArchiveLocation {
     pub fn no_archive_error(&self) -> Error {
         let folders = std::fs::read_dir(&self.name).into_iter().flatten().flatten().take(FOLDERS_MAX);
         let below = folders.map(|entry| entry.path()).find(|folder| folder.join(super::COPY_ID_FILE).is_file());
-        match below.or_else(|| enclosing_copy(Path::new(&self.name))).filter(|_| !self.is_bucket()) {
+        match below.or_else(|| enclosing_copy_folder(Path::new(&self.name))).filter(|_| !self.is_bucket()) {
             Some(folder) => Error::WrongFolder { location: self.to_string(), folder: folder.display().to_string() },
             None => Error::Empty { location: self.to_string() },
         }
@@ -81,7 +81,7 @@ impl ArchiveLocation {
     ///
     /// # Errors
     /// The disk fails.
-    pub async fn waiting_requests(&self) -> Result<usize, Error> {
+    pub async fn count_outbox_requests(&self) -> Result<usize, Error> {
         if self.is_bucket() {
             return Ok(0);
         }

@@ -37,11 +37,11 @@ mod timeline_tests;
 mod unlisted;
 pub mod verify;
 
-pub use backend::{FileMetadata, OnBytes};
+pub use backend::{ByteProgress, FileMetadata};
 pub use bucket_warning::BucketWarning;
 pub use chunk_pruning::{ChunkAmount, ChunkPruning, ChunkTotals, UNREFERENCED_DAYS_MIN};
-pub use copy::{ArchiveCopy, BackupProgress, OtherTimelines};
-pub use format::catalog::{Catalog, RestorablePeriod, periods};
+pub use copy::{ArchiveCopy, BackupProgress, OtherTimelinePolicy};
+pub use format::catalog::{Catalog, RestorablePeriod, restorable_periods};
 pub use format::erasures::{ErasedKey, ErasureList};
 pub use format::head::{ArchiveGrant, Head, SignedGrant};
 pub use format::lineage::{Fork, TimelineId};
@@ -49,12 +49,12 @@ pub use format::name::{COPY_ID_FILE, FileKind, FileName, chunk_path, parse_chunk
 pub use format::signature::{PublicKey, Signer};
 pub use format::source::ArchiveSource;
 pub use format::sums::{Digest, sha256};
-pub use format::timeline::{Gap, Timeline, TimelineChoiceError, Timelines};
+pub use format::timeline::{RestoreGap, Timeline, TimelineChoiceError, Timelines};
 pub use label::CopyLabel;
-pub use location::{ArchiveLocation, enclosing_copy, is_bucket_url};
-pub use reread_schedule::Recheck;
-pub use survey::{Survey, is_read_by_a_restore};
-pub use verify::{Verification, verify};
+pub use location::{ArchiveLocation, enclosing_copy_folder, is_bucket_url};
+pub use reread_schedule::RecheckDepth;
+pub use survey::{SeriesListing, is_read_by_a_restore};
+pub use verify::{CopyVerification, verify};
 
 /// The size limit of an archive file, which lets each file be read, verified and written as a whole.
 pub const FILE_BYTES_MAX: u64 = 8 << 20;
@@ -135,12 +135,12 @@ pub enum Error {
     },
     /// The directory or bucket is unsuitable, for a reason that the operator must fix first.
     #[error("{}", text!("client-archive-unfit", location))]
-    Unfit {
+    UnsuitableLocation {
         /// Directory or bucket.
         location: String,
         /// The reason why the location cannot hold a copy.
         #[source]
-        why: Unfit,
+        why: UnsuitableLocation,
     },
     /// The call to the node that supplies the files failed.
     #[error(transparent)]
@@ -152,7 +152,7 @@ pub enum Error {
 
 /// Why a location cannot hold a copy.
 #[derive(Debug, thiserror::Error)]
-pub enum Unfit {
+pub enum UnsuitableLocation {
     #[error("{}", Phrase("client-unfit-data-directory"))]
     DataDirectory,
     #[error("{}", Phrase("client-unfit-unplugged"))]

@@ -22,16 +22,16 @@ pub(super) struct RereadSchedule([QuarterRead; QUARTERS as usize]);
 
 impl RereadSchedule {
     /// The record of a run that reads everything.
-    pub(super) fn all_at(read_ms: i64) -> Self {
+    pub(super) fn all_read_at(read_ms: i64) -> Self {
         Self([0, 1, 2, 3].map(|quarter| QuarterRead { quarter, read_ms }))
     }
 
-    pub(super) async fn of(location: &ArchiveLocation) -> Result<Option<Self>, Error> {
-        Ok(location.read_with_sum(FILE).await?.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
+    pub(super) async fn read_from(location: &ArchiveLocation) -> Result<Option<Self>, Error> {
+        Ok(location.read_with_checksum(FILE).await?.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
     }
 
     pub(super) async fn save(self, location: &ArchiveLocation) -> Result<(), Error> {
-        location.write_with_sum(FILE, format!("{}\n", serde_json::json!(self)).into()).await.map(drop)
+        location.write_with_checksum(FILE, format!("{}\n", serde_json::json!(self)).into()).await.map(drop)
     }
 
     /// The last byte of a chunk's id selects its quarter, so that each quarter has a part of every folder.
@@ -40,20 +40,20 @@ impl RereadSchedule {
     }
 
     /// The record once the quarter that is due has been read.
-    pub(super) fn advanced(mut self, read_ms: i64) -> Self {
+    pub(super) fn after_due_quarter_read(mut self, read_ms: i64) -> Self {
         self.0[0].read_ms = read_ms;
         self.0.rotate_left(1);
         self
     }
 
-    pub(super) fn oldest_ms(&self) -> i64 {
+    pub(super) fn oldest_read_ms(&self) -> i64 {
         self.0[0].read_ms
     }
 }
 
 /// How to check the files that a copy already has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Recheck {
+pub enum RecheckDepth {
     /// Checks only names and lengths. A run on a disk still reads all row files and a quarter of the chunks.
     Names,
     /// Reads every file, and copies damaged files again.

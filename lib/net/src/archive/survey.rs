@@ -3,7 +3,7 @@
 
 use super::Error;
 use super::backend::FileMetadata;
-use super::format::catalog::{Catalog, SPARE, split_head, split_series};
+use super::format::catalog::{Catalog, SPARE, split_head_path, split_series_path};
 use super::format::head::Head;
 use super::format::name::{FileName, parse_chunk_path};
 use super::format::sums;
@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The series that were found in a location.
 #[derive(Debug, Default)]
-pub struct Survey {
+pub struct SeriesListing {
     /// The newest readable catalog of each series; the most recent one is the last.
     pub catalogs: Vec<Catalog>,
     /// Heads that are newer than the catalog of their series and do not verify.
@@ -21,23 +21,23 @@ pub struct Survey {
     pub entries: BTreeMap<String, FileMetadata>,
 }
 
-impl Survey {
+impl SeriesListing {
     /// Lists a location and reads its heads.
     ///
     /// # Errors
     /// The location cannot be read.
-    pub async fn of(location: &ArchiveLocation) -> Result<Self, Error> {
+    pub async fn read_from(location: &ArchiveLocation) -> Result<Self, Error> {
         let mut entries = location.list("archive").await?;
-        entries.retain(|path, _| split_series(path).is_some_and(|(_, path)| belongs_to_series(path)));
+        entries.retain(|path, _| split_series_path(path).is_some_and(|(_, path)| belongs_to_series(path)));
         let mut survey = Self::default();
-        let heads: BTreeSet<(&str, &str)> = entries.keys().filter_map(|path| split_head(path)).collect();
+        let heads: BTreeSet<(&str, &str)> = entries.keys().filter_map(|path| split_head_path(path)).collect();
         for (series, path) in heads.into_iter().rev() {
             if survey.catalogs.last().is_some_and(|catalog| catalog.head.series() == series) {
                 continue;
             }
             match Catalog::load(location, series, path).await {
                 Ok(mut catalog) => {
-                    catalog.is_set_aside = entries.contains_key(&catalog.head.aside_path());
+                    catalog.is_set_aside = entries.contains_key(&catalog.head.set_aside_marker_path());
                     survey.catalogs.push(catalog);
                 }
                 Err(Error::Damaged { path }) => survey.damaged_heads.push(path),
@@ -53,7 +53,7 @@ impl Survey {
 pub fn is_read_by_a_restore(path: &str) -> bool {
     parse_chunk_path(path).is_some()
         || path.strip_prefix("chunks/").is_some_and(sums::is_list_path)
-        || split_series(path).is_some_and(|(_, within)| belongs_to_series(within))
+        || split_series_path(path).is_some_and(|(_, within)| belongs_to_series(within))
 }
 
 /// Temporary files of interrupted writes count too, so that pruning deletes them.
@@ -62,6 +62,6 @@ fn belongs_to_series(path: &str) -> bool {
     let index = path.strip_prefix(SPARE).unwrap_or(path);
     FileName::parse(path).is_some()
         || sums::is_list_path(index)
-        || matches!(Head::extension_of(index), Some("sha256" | "sig" | "images" | "aside"))
+        || matches!(Head::head_file_extension(index), Some("sha256" | "sig" | "images" | "aside"))
         || matches!(path, "grant.txt" | "grant.sig" | "network.pub" | "node.pub")
 }

@@ -60,19 +60,19 @@ fn archive(seed: u8, from: u64, to: u64) -> (Catalog, Node) {
 async fn back_up(
     location: &ArchiveLocation,
     (catalog, node): &(Catalog, Node),
-    recheck: Recheck,
+    recheck: RecheckDepth,
     days: i64,
 ) -> Result<BackupProgress, Error> {
     run(ArchiveCopy::open(location.clone(), recheck).await?, catalog, node, days).await
 }
 
 async fn run(mut copy: ArchiveCopy, catalog: &Catalog, node: &Node, days: i64) -> Result<BackupProgress, Error> {
-    copy.reread(days, &|_, _| ()).await?;
+    copy.reread_due_files(days, &|_, _| ()).await?;
     copy.add_files(catalog, node, &|_| ()).await?;
     copy.add_chunks(&node.0.keys().filter_map(|path| parse_chunk_path(path)).collect::<Vec<_>>(), node, &|_| ())
         .await?;
     let progress = copy.commit(catalog, &|_, _| ()).await?;
-    copy.note_unreferenced(&node.0.keys().filter_map(|path| parse_chunk_path(path)).collect(), 0).await?;
+    copy.record_unreferenced_chunks(&node.0.keys().filter_map(|path| parse_chunk_path(path)).collect(), 0).await?;
     copy.finish().await?;
     copy.prune(catalog, crate::time::unix_ms(SystemTime::now()) + days * DAY_MS).await?;
     Ok(progress)
@@ -80,13 +80,13 @@ async fn run(mut copy: ArchiveCopy, catalog: &Catalog, node: &Node, days: i64) -
 
 async fn disk_with(archive: &(Catalog, Node)) -> (tempfile::TempDir, ArchiveLocation) {
     let directory = tempfile::tempdir().unwrap();
-    let location = ArchiveLocation::private(directory.path()).unwrap();
-    back_up(&location, archive, Recheck::Names, 0).await.unwrap();
+    let location = ArchiveLocation::open_private(directory.path()).unwrap();
+    back_up(&location, archive, RecheckDepth::Names, 0).await.unwrap();
     (directory, location)
 }
 
-async fn check(location: &ArchiveLocation) -> Verification {
-    verify(location, Recheck::Content, &|_, _| ()).await.unwrap()
+async fn check(location: &ArchiveLocation) -> CopyVerification {
+    verify(location, RecheckDepth::Content, &|_, _| ()).await.unwrap()
 }
 
 /// Returns the path that a check reports for a damaged file. Damage to a checksum file is reported under the file it covers.
@@ -108,7 +108,7 @@ impl ArchiveSource for FailingDisk {
 impl Backend for FailingDisk {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
         if self.1.fetch_sub(1, Ordering::Relaxed) <= 0 {
-            return Err(Error::Unfit { location: String::new(), why: Unfit::Unplugged });
+            return Err(Error::UnsuitableLocation { location: String::new(), why: UnsuitableLocation::Unplugged });
         }
         // Writes synchronously, because a write that outlived its run would race with the writes of the next run.
         tokio::task::block_in_place(|| tokio::runtime::Handle::current().block_on(self.0.write(path, bytes)))
@@ -122,7 +122,7 @@ impl Backend for FailingDisk {
         self.0.list(folder).await
     }
 
-    async fn claim(&self) -> Result<Option<std::fs::File>, Error> {
+    async fn lock_for_writing(&self) -> Result<Option<std::fs::File>, Error> {
         Ok(None)
     }
 }
@@ -134,14 +134,14 @@ async fn disk_unplugged_at_any_step_holds_the_old_or_the_new_archive() {
         let (_directory, location) = disk_with(&old).await;
         let mut dying = location.clone();
         dying.backend = Arc::new(FailingDisk(location.clone(), writes.into()));
-        let is_done = back_up(&dying, &new, Recheck::Names, 0).await.is_ok();
+        let is_done = back_up(&dying, &new, RecheckDepth::Names, 0).await.is_ok();
         let found = check(&location).await;
         assert!(found.damaged.is_empty(), "after {writes} writes: {:?}", found.damaged);
         assert!(
             found.newest.files == new.0.files || !is_done && found.newest.files == old.0.files,
             "after {writes} writes"
         );
-        let rest = back_up(&location, &new, Recheck::Names, 0).await.unwrap();
+        let rest = back_up(&location, &new, RecheckDepth::Names, 0).await.unwrap();
         assert_eq!(check(&location).await.newest.files, new.0.files);
         if is_done {
             return assert!(writes > 10 && rest.written_files == 0, "{writes}");
@@ -162,7 +162,7 @@ async fn damage_to_any_file_is_reported_and_repaired_and_hides_no_other_file() {
         let found = check(&location).await;
         assert_eq!((found.damaged, &found.newest.files), (vec![reported_path(&path)], &archive.0.files));
         assert_eq!(
-            back_up(&location, &archive, Recheck::Names, 0).await.unwrap().repaired_files,
+            back_up(&location, &archive, RecheckDepth::Names, 0).await.unwrap().repaired_files,
             u64::from(is_content)
         );
     }
@@ -170,7 +170,7 @@ async fn damage_to_any_file_is_reported_and_repaired_and_hides_no_other_file() {
 }
 
 #[tokio::test]
-async fn large_disk_is_reread_within_four_runs_and_fully_after_any_damage() {
+async fn large_disk_is_reread_over_four_backups_or_at_once_after_damage() {
     let (catalog, node) = archive(1, 1, 40);
     let chunks = Vec::from_iter(node.0.keys().filter(|path| parse_chunk_path(path).is_some()));
     let in_quarter = |quarter| chunks.iter().find(|path| parse_chunk_path(path).unwrap()[31] % 4 == quarter).unwrap();
@@ -181,7 +181,7 @@ async fn large_disk_is_reread_within_four_runs_and_fully_after_any_damage() {
         }
         let mut repaired = Vec::new();
         for _ in 0..4 {
-            let mut copy = ArchiveCopy::open(location.clone(), Recheck::Names).await.unwrap();
+            let mut copy = ArchiveCopy::open(location.clone(), RecheckDepth::Names).await.unwrap();
             copy.small_disk_bytes = 0;
             repaired.push(run(copy, &catalog, &node, 0).await.unwrap().repaired_files);
         }
@@ -193,7 +193,7 @@ async fn large_disk_is_reread_within_four_runs_and_fully_after_any_damage() {
 async fn disk_that_loses_a_written_file_gets_no_new_head() {
     let (old, (catalog, node)) = (archive(1, 1, 2), archive(1, 1, 3));
     let (directory, location) = disk_with(&old).await;
-    let mut copy = ArchiveCopy::open(location.clone(), Recheck::Names).await.unwrap();
+    let mut copy = ArchiveCopy::open(location.clone(), RecheckDepth::Names).await.unwrap();
     copy.add_files(&catalog, &node, &|_| ()).await.unwrap();
     let (path, _) = catalog.content_files().find(|(path, _)| !old.1.0.contains_key(path)).unwrap();
     std::fs::write(directory.path().join(&path), vec![0; node.0[&path].len()]).unwrap();
@@ -207,12 +207,12 @@ async fn damaged_or_missing_outbox_file_is_reported() {
     let (_directory, location) = disk_with(&archive(1, 1, 2)).await;
     let paths = ["outbox/0a-1.request", "outbox/0b-1.request", "outbox/0c-1.request"];
     for path in paths {
-        assert!(location.write_with_sum(path, "work".into()).await.unwrap());
+        assert!(location.write_with_checksum(path, "work".into()).await.unwrap());
     }
-    assert!(!location.write_with_sum("outbox/../0d.request", "work".into()).await.unwrap());
+    assert!(!location.write_with_checksum("outbox/../0d.request", "work".into()).await.unwrap());
     location.write(paths[0], "worm".into()).await.unwrap();
     location.remove(paths[1]).await.unwrap();
-    location.remove_with_sum(paths[2]).await.unwrap();
+    location.remove_with_checksum(paths[2]).await.unwrap();
     assert_eq!(check(&location).await.damaged, paths[..2]);
 }
 
@@ -227,10 +227,10 @@ async fn a_short_file_is_noticed_by_its_length_and_copied_again() {
         for (path, length) in location.list("").await.unwrap().into_keys().zip(lengths.into_iter().cycle()) {
             location.write(&path, location.read(&path).await.unwrap().unwrap().slice(..length)).await.unwrap();
             assert_eq!(
-                verify(&location, Recheck::Names, &|_, _| ()).await.unwrap().damaged.is_empty(),
+                verify(&location, RecheckDepth::Names, &|_, _| ()).await.unwrap().damaged.is_empty(),
                 reported_path(&path) == "reads.json"
             );
-            back_up(&location, &archive, Recheck::Names, 0).await.unwrap();
+            back_up(&location, &archive, RecheckDepth::Names, 0).await.unwrap();
             assert_eq!(check(&location).await.damaged, [""; 0], "{path}");
         }
     }
@@ -245,7 +245,7 @@ async fn chunks_lost_with_their_lists_or_never_copied_are_detected() {
     location.remove(&archive.0.head.chunk_count_path()).await.unwrap();
     assert_eq!(check(&location).await.damaged, ["chunks/lists"], "the signed head counts the images too");
     archive.1.0.insert(chunk_path(&[9; 32]), "not that chunk".into());
-    back_up(&location, &archive, Recheck::Names, 0).await.unwrap();
+    back_up(&location, &archive, RecheckDepth::Names, 0).await.unwrap();
     let found = check(&location).await;
     assert_eq!((found.damaged.len(), found.missing_chunks[&archive.0.head.series()]), (0, 1));
 }
@@ -262,7 +262,7 @@ async fn complete_copy_from_an_older_release_verifies_without_a_chunk_count() {
 async fn a_chunk_that_many_images_share_is_copied_once() {
     let ((_, node), directory) = (archive(1, 1, 1), tempfile::tempdir().unwrap());
     let mut copy =
-        ArchiveCopy::open(ArchiveLocation::private(directory.path()).unwrap(), Recheck::Names).await.unwrap();
+        ArchiveCopy::open(ArchiveLocation::open_private(directory.path()).unwrap(), RecheckDepth::Names).await.unwrap();
     let shared = node.0.keys().find_map(|path| parse_chunk_path(path)).unwrap();
     let transfers = AtomicI64::new(0);
     copy.add_chunks(&[shared; 20], &node, &|_| _ = transfers.fetch_add(1, Ordering::Relaxed)).await.unwrap();
@@ -286,7 +286,7 @@ async fn foreign_files_are_neither_reported_as_damage_nor_deleted() {
     for path in &strays {
         location.write(path, "x".into()).await.unwrap();
     }
-    back_up(&location, &archive, Recheck::Content, 400).await.unwrap();
+    back_up(&location, &archive, RecheckDepth::Content, 400).await.unwrap();
     assert_eq!(check(&location).await.damaged, [""; 0]);
     for path in &strays {
         assert!(location.read(path).await.unwrap().is_some(), "{path}");
@@ -296,38 +296,41 @@ async fn foreign_files_are_neither_reported_as_damage_nor_deleted() {
 #[tokio::test]
 async fn error_points_to_a_copy_in_a_subfolder() {
     let disk = tempfile::tempdir().unwrap();
-    let location = ArchiveLocation::private(disk.path()).unwrap();
+    let location = ArchiveLocation::open_private(disk.path()).unwrap();
     assert!(matches!(location.no_archive_error(), Error::Empty { .. }));
     location.write(&format!("Cópia/{COPY_ID_FILE}"), "x".into()).await.unwrap();
-    let refusal = verify(&location, Recheck::Names, &|_, _| ()).await.unwrap_err();
+    let refusal = verify(&location, RecheckDepth::Names, &|_, _| ()).await.unwrap_err();
     assert!(matches!(&refusal, Error::WrongFolder { folder, .. } if folder.ends_with("/Cópia")), "{refusal}");
 }
 
 #[tokio::test]
 async fn rolled_back_node_cannot_continue_a_copy() {
     let (_directory, location) = disk_with(&archive(1, 1, 5)).await;
-    let copy = ArchiveCopy::open(location, Recheck::Names).await.unwrap();
-    assert!(matches!(copy.check_continues(&archive(1, 1, 4).0, OtherTimelines::SetAside), Err(Error::Rewound { .. })));
-    copy.check_continues(&archive(1, 1, 6).0, OtherTimelines::Refuse).unwrap();
+    let copy = ArchiveCopy::open(location, RecheckDepth::Names).await.unwrap();
+    assert!(matches!(
+        copy.check_same_timeline(&archive(1, 1, 4).0, OtherTimelinePolicy::SetAside),
+        Err(Error::Rewound { .. })
+    ));
+    copy.check_same_timeline(&archive(1, 1, 6).0, OtherTimelinePolicy::Refuse).unwrap();
 }
 
 #[tokio::test]
-async fn node_that_drops_its_timeline_cannot_delete_recent_files_from_a_copy() {
+async fn node_that_stops_listing_recent_files_cannot_make_a_copy_delete_them() {
     let timeline = archive(1, 1, 3);
     let (_directory, location) = disk_with(&timeline).await;
     let left = async || {
         let files = location.list("archive").await.unwrap();
         timeline.0.content_files().filter(|(path, _)| files.contains_key(path)).count()
     };
-    back_up(&location, &archive(1, 4, 4), Recheck::Names, 400).await.unwrap();
+    back_up(&location, &archive(1, 4, 4), RecheckDepth::Names, 400).await.unwrap();
     assert_eq!(left().await, 3, "a disk from the drawer keeps what it had");
     for day in 5..8 {
-        back_up(&location, &archive(1, day, day), Recheck::Names, 29).await.unwrap();
+        back_up(&location, &archive(1, day, day), RecheckDepth::Names, 29).await.unwrap();
     }
     assert_eq!(left().await, 3);
-    let same_name = back_up(&location, &archive(1, 3, 3), Recheck::Names, 0).await;
+    let same_name = back_up(&location, &archive(1, 3, 3), RecheckDepth::Names, 0).await;
     assert!(matches!(same_name, Err(Error::Damaged { .. })), "{same_name:?}");
-    back_up(&location, &archive(1, 8, 8), Recheck::Names, 31).await.unwrap();
+    back_up(&location, &archive(1, 8, 8), RecheckDepth::Names, 31).await.unwrap();
     assert_eq!((left().await, check(&location).await.damaged), (0, Vec::new()));
 }
 
@@ -335,7 +338,7 @@ async fn node_that_drops_its_timeline_cannot_delete_recent_files_from_a_copy() {
 async fn disk_after(later: &[(u64, u64)], days: i64) -> (tempfile::TempDir, ArchiveLocation) {
     let (directory, location) = disk_with(&archive(1, 1, 4)).await;
     for (from, to) in later {
-        back_up(&location, &archive(1, *from, *to), Recheck::Names, days).await.unwrap();
+        back_up(&location, &archive(1, *from, *to), RecheckDepth::Names, days).await.unwrap();
     }
     (directory, location)
 }
@@ -344,7 +347,7 @@ async fn disk_after(later: &[(u64, u64)], days: i64) -> (tempfile::TempDir, Arch
 async fn unreferenced_chunk_is_deletable_after_sixty_days_unless_a_head_may_need_it() {
     let dead = async |later: &[(u64, u64)], days, today: i64| {
         let (_directory, location) = disk_after(later, days).await;
-        ChunkPruning::plan(location, today * DAY_MS).await.unwrap().totals().dead.chunks
+        ChunkPruning::plan(location, today * DAY_MS).await.unwrap().totals().deletable.chunks
     };
     assert_eq!(dead(&[(10, 11), (68, 69), (68, 71)], 40, 99).await, 4, "unnamed since day 11");
     assert_eq!(dead(&[(10, 11), (68, 69), (68, 70)], 40, 99).await, 0, "by the network's time, 59 days");
@@ -363,10 +366,10 @@ async fn disk_unplugged_during_chunk_deletion_stays_valid_and_finishes_later() {
         let is_done = ChunkPruning::plan(dying, i64::MAX).await.unwrap().execute(&|| ()).await.is_ok();
         assert_eq!(check(&location).await.damaged, [""; 0], "after {writes} writes");
         let rest = ChunkPruning::plan(location.clone(), i64::MAX).await.unwrap();
-        assert_eq!(rest.totals().dead.chunks == 0, is_done);
+        assert_eq!(rest.totals().deletable.chunks == 0, is_done);
         rest.execute(&|| ()).await.unwrap();
         assert_eq!(check(&location).await.damaged, [""; 0]);
-        let ChunkTotals { named: reported_path, dead, .. } =
+        let ChunkTotals { referenced: reported_path, deletable: dead, .. } =
             ChunkPruning::plan(location, i64::MAX).await.unwrap().totals();
         assert_eq!((reported_path.chunks, dead.chunks), (4, 0));
         if is_done {
@@ -379,14 +382,14 @@ async fn disk_unplugged_during_chunk_deletion_stays_valid_and_finishes_later() {
 async fn copy_refuses_another_cluster_and_a_second_writer() {
     let (_directory, location) = disk_with(&archive(1, 1, 2)).await;
     let before = location.list("").await.unwrap();
-    assert!(matches!(back_up(&location, &archive(2, 1, 3), Recheck::Names, 0).await, Err(Error::Foreign { .. })));
-    let _writer = ArchiveCopy::open(location.clone(), Recheck::Names).await.unwrap();
-    assert!(matches!(back_up(&location, &archive(1, 1, 3), Recheck::Names, 0).await, Err(Error::InUse { .. })));
+    assert!(matches!(back_up(&location, &archive(2, 1, 3), RecheckDepth::Names, 0).await, Err(Error::Foreign { .. })));
+    let _writer = ArchiveCopy::open(location.clone(), RecheckDepth::Names).await.unwrap();
+    assert!(matches!(back_up(&location, &archive(1, 1, 3), RecheckDepth::Names, 0).await, Err(Error::InUse { .. })));
     assert_eq!(location.list("").await.unwrap(), before);
 }
 
 #[test]
-fn periods_hold_exactly_the_indexes_that_a_replay_reaches() {
+fn restorable_periods_cover_exactly_the_indexes_that_a_replay_reaches() {
     let snapshots = [1, 4, 7].map(|index| name(FileKind::Snapshot, 0, index));
     let logs =
         [(2, 2), (2, 3), (3, 5), (4, 4), (6, 6), (6, 8), (9, 9)].map(|(first, last)| name(FileKind::Log, first, last));
@@ -398,7 +401,7 @@ fn periods_hold_exactly_the_indexes_that_a_replay_reaches() {
             .filter(|(_, bit)| chosen >> bit & 1 == 1)
             .map(|(file, _)| file)
             .collect();
-        let (periods, mut is_reached) = (periods(files.iter().copied(), 0), false);
+        let (periods, mut is_reached) = (restorable_periods(files.iter().copied(), 0), false);
         for index in 0..=10 {
             is_reached = files.iter().any(|file| match file.kind {
                 FileKind::Snapshot => file.last == index,
@@ -419,5 +422,5 @@ fn only_the_canonical_spelling_of_a_file_name_parses() {
         (name(FileKind::Log, 2, 3), "log/19700104T000000.000Z-000000000002-000000000003-00000-07070707.plt");
     assert_eq!((name.path(&[7; 32]).as_str(), FileName::parse(path)), (path, Some(name)));
     assert_eq!(FileName::parse(&path.replace("-00000-", "-+0000-")), None);
-    assert_eq!(Head::until_ms_of(&archive(1, 1, 3).0.head.path()), Some(3 * DAY_MS));
+    assert_eq!(Head::time_in_path(&archive(1, 1, 3).0.head.path()), Some(3 * DAY_MS));
 }

@@ -41,17 +41,23 @@ fn series(
 }
 
 fn fork(incarnation: u32, index: u64, at_ms: i64) -> Fork {
-    Fork { timeline: TimelineId::of(&at_ms.to_be_bytes()), incarnation, index, at_ms, parent_last_index: Some(index) }
+    Fork {
+        timeline: TimelineId::derive_from(&at_ms.to_be_bytes()),
+        incarnation,
+        index,
+        at_ms,
+        parent_last_index: Some(index),
+    }
 }
 
 /// The time of the last change of each branch.
 fn branches(catalogs: &[&Catalog]) -> Vec<i64> {
     let timelines = Timelines::from_catalogs(catalogs.iter().copied().cloned());
-    timelines.branches().iter().map(|one| one.last_change_ms()).collect()
+    timelines.restorable_branches().iter().map(|one| one.last_change_ms()).collect()
 }
 
 #[test]
-fn timeline_supersedes_only_ancestors_without_entries_after_the_restore() {
+fn restored_timeline_replaces_its_parent_unless_the_parent_got_new_entries() {
     let (first, longer) = (series((1, 1), 1, &[], 1..=10, 1), series((2, 2), 1, &[], 5..=11, 5));
     let child = series((1, 3), 2, &[fork(2, 10, 100)], 12..=15, 100);
     let sibling = series((1, 4), 2, &[fork(2, 10, 200)], 12..=15, 200);
@@ -99,13 +105,13 @@ fn branch_includes_periods_of_its_ancestors_and_reports_gaps() {
 async fn new_timeline_prunes_nothing_of_its_parent_for_thirty_days() {
     let directory = tempfile::tempdir().unwrap();
     let (location, now_ms) =
-        (ArchiveLocation::private(directory.path()).unwrap(), crate::time::unix_ms(std::time::SystemTime::now()));
+        (ArchiveLocation::open_private(directory.path()).unwrap(), crate::time::unix_ms(std::time::SystemTime::now()));
     let expired = format!("{}/grant.txt", series((1, 1), 1, &[], 1..=9, 0).head.series());
     location.write(&expired, "x".into()).await.unwrap();
     let began_ms = now_ms + 20 * DAY_MS;
     let restored = series((1, 2), 2, &[fork(2, 9, began_ms)], 9..=12, began_ms);
     for (days, is_kept) in [(29, true), (31, false)] {
-        let copy = ArchiveCopy::open(location.clone(), Recheck::Names).await.unwrap();
+        let copy = ArchiveCopy::open(location.clone(), RecheckDepth::Names).await.unwrap();
         copy.prune(&restored, began_ms + days * DAY_MS).await.unwrap();
         assert_eq!(location.read(&expired).await.unwrap().is_some(), is_kept, "after {days} days");
     }

@@ -10,16 +10,16 @@ use super::location::ArchiveLocation;
 use super::{COPY_ID_FILE, Error, label, reread_schedule};
 use bytes::Bytes;
 
-fn sum_path(path: &str) -> String {
+fn checksum_path(path: &str) -> String {
     format!("sums/{path}.sha256")
 }
 
-fn sum(path: &str, bytes: &[u8]) -> Bytes {
-    sums::line(&sha256(bytes), path).into()
+fn checksum_file(path: &str, bytes: &[u8]) -> Bytes {
+    sums::checksum_line(&sha256(bytes), path).into()
 }
 
 /// Whether Plantão writes a file of this name. Other systems leave files of their own in every folder.
-fn is_ours(path: &str) -> bool {
+fn is_known_file_name(path: &str) -> bool {
     let stem =
         path.strip_prefix("outbox/").and_then(|name| name.strip_suffix(".request").or(name.strip_suffix(".part")));
     [COPY_ID_FILE, label::FILE, reread_schedule::FILE].contains(&path)
@@ -31,12 +31,12 @@ impl ArchiveLocation {
     ///
     /// # Errors
     /// The disk or bucket fails.
-    pub async fn write_with_sum(&self, path: &str, bytes: Bytes) -> Result<bool, Error> {
-        if !is_ours(path) {
+    pub async fn write_with_checksum(&self, path: &str, bytes: Bytes) -> Result<bool, Error> {
+        if !is_known_file_name(path) {
             return Ok(false);
         }
-        let sum_path = sum_path(path);
-        let sum = sum(path, &bytes);
+        let sum_path = checksum_path(path);
+        let sum = checksum_file(path, &bytes);
         if self.read(path).await?.as_ref() != Some(&bytes) {
             if !self.is_bucket() {
                 self.remove(&sum_path).await?;
@@ -53,24 +53,24 @@ impl ArchiveLocation {
     ///
     /// # Errors
     /// The disk fails.
-    pub async fn remove_with_sum(&self, path: &str) -> Result<(), Error> {
-        self.remove(&sum_path(path)).await?;
+    pub async fn remove_with_checksum(&self, path: &str) -> Result<(), Error> {
+        self.remove(&checksum_path(path)).await?;
         self.remove(path).await
     }
 
     /// Reads a file from a disk. Returns `None` unless the file matches its checksum.
-    pub(super) async fn read_with_sum(&self, path: &str) -> Result<Option<Bytes>, Error> {
-        let expected = self.read(&sum_path(path)).await?;
-        Ok(self.read(path).await?.filter(|bytes| Some(sum(path, bytes)) == expected))
+    pub(super) async fn read_with_checksum(&self, path: &str) -> Result<Option<Bytes>, Error> {
+        let expected = self.read(&checksum_path(path)).await?;
+        Ok(self.read(path).await?.filter(|bytes| Some(checksum_file(path, bytes)) == expected))
     }
 
     /// Returns the paths that have a checksum in `sums/`, even if their files are missing.
     ///
     /// # Errors
     /// The disk or bucket fails.
-    pub async fn paths_with_sum(&self) -> Result<Vec<String>, Error> {
+    pub async fn paths_with_checksum(&self) -> Result<Vec<String>, Error> {
         let sums = if self.is_bucket() { Default::default() } else { self.list("sums").await? };
         let paths = sums.keys().filter_map(|sum| sum.strip_prefix("sums/")?.strip_suffix(".sha256"));
-        Ok(paths.filter(|path| is_ours(path)).map(str::to_owned).collect())
+        Ok(paths.filter(|path| is_known_file_name(path)).map(str::to_owned).collect())
     }
 }

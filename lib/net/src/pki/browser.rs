@@ -4,10 +4,10 @@
 //! The root is constrained to the web app's names. It signs one certificate for each of 30 years and its key is never stored, so
 //! a computer that trusts the root trusts this web app and nothing else.
 
-use super::{Error, Signer, SubjectName, UncheckedLeaf, Usage, date, params_of, serial};
+use super::{Error, KeyUsage, LeafSigner, SubjectName, UncheckedLeaf, date, rcgen_params, serial};
 use crate::system::files;
-use crate::system::files::Readers;
-use crate::transport::{Marks, unix_seconds};
+use crate::system::files::FileReaders;
+use crate::transport::{CertificateMarks, unix_seconds};
 use rcgen::{
     BasicConstraints, CertificateParams, CidrSubnet, DistinguishedName, DnType, GeneralSubtree, IsCa, Issuer, KeyPair,
     KeyUsagePurpose, NameConstraints, PublicKeyData as _,
@@ -42,8 +42,11 @@ impl BrowserCertificates {
     /// Reads `browser.json`, or creates it and `raiz.crt`. A name that the stored root lacks causes a new root.
     pub fn open(directory: &Path, names: &[SubjectName], now: SystemTime) -> Result<Self, Error> {
         let (file, root) = (directory.join(STORE_FILE), directory.join(ROOT_FILE));
-        let stored =
-            file.exists().then(|| files::read(&file, FILE_BYTES_MAX)).transpose().map_err(Error::read(&file))?;
+        let stored = file
+            .exists()
+            .then(|| files::read_limited(&file, FILE_BYTES_MAX))
+            .transpose()
+            .map_err(Error::read(&file))?;
         let stored = stored.and_then(|bytes| serde_json::from_slice::<Self>(&bytes).ok());
         if let Some(stored) = stored.filter(|stored| names.iter().all(|name| stored.names.contains(&name.to_string())))
         {
@@ -51,16 +54,21 @@ impl BrowserCertificates {
         }
         let made = Self::create(names, unix_seconds(now))?;
         files::create_directory(directory).map_err(Error::write(directory))?;
-        files::write(&root, made.root_pem.as_bytes(), Readers::Everybody).map_err(Error::write(&root))?;
-        files::write(&file, &serde_json::to_vec(&made).expect("it holds only texts and a number"), Readers::Owner)
-            .map_err(Error::write(&file))?;
+        files::write_atomically(&root, made.root_pem.as_bytes(), FileReaders::Everybody)
+            .map_err(Error::write(&root))?;
+        files::write_atomically(
+            &file,
+            &serde_json::to_vec(&made).expect("it holds only texts and a number"),
+            FileReaders::Owner,
+        )
+        .map_err(Error::write(&file))?;
         Ok(made)
     }
 
     /// Fails if the certificates of a root that browsers trust are lost, so that [`Self::open`] would make another root.
-    pub fn check(directory: &Path) -> Result<(), Error> {
+    pub fn check_not_lost(directory: &Path) -> Result<(), Error> {
         let file = directory.join(STORE_FILE);
-        let read = || Ok(serde_json::from_slice::<Self>(&files::read(&file, FILE_BYTES_MAX)?).map(drop)?);
+        let read = || Ok(serde_json::from_slice::<Self>(&files::read_limited(&file, FILE_BYTES_MAX)?).map(drop)?);
         if directory.join(ROOT_FILE).exists() { read().map_err(Error::read(&file)) } else { Ok(()) }
     }
 
@@ -95,10 +103,10 @@ impl BrowserCertificates {
                 names: names.clone(),
                 not_before,
                 not_after,
-                usages: vec![Usage::Server],
-                signer: Signer::Root,
+                usages: vec![KeyUsage::Server],
+                signer: LeafSigner::Root,
             };
-            let mut params = params_of(&leaf, &Marks::default(), &serial()?)?;
+            let mut params = rcgen_params(&leaf, &CertificateMarks::default(), &serial()?)?;
             params.distinguished_name.push(DnType::OrganizationName, "Plantao");
             Ok(params.signed_by(&key, &issuer).map_err(Error::Sign)?.pem())
         });
@@ -137,7 +145,7 @@ mod tests {
     use x509_parser::pem::parse_x509_pem;
 
     #[test]
-    fn one_constrained_root_serves_for_thirty_years() {
+    fn name_constrained_browser_root_signs_certificates_for_thirty_years() {
         let (directory, now) = (tempfile::tempdir().unwrap(), SystemTime::now());
         let open = |name: &str| BrowserCertificates::open(directory.path(), &[name.parse().unwrap()], now).unwrap();
         let made = open("10.0.0.1");

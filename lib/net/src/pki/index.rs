@@ -5,9 +5,9 @@ use super::error::Error;
 use super::revocation_reason::RevokedRecord;
 use crate::identity::Slug;
 use crate::system::files;
-use crate::system::files::Readers;
+use crate::system::files::FileReaders;
 use crate::transport::Fingerprint;
-use crate::transport::{Marks, renewal_due};
+use crate::transport::{CertificateMarks, renewal_due};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 
@@ -27,7 +27,7 @@ const KEPT_AFTER_EXPIRY: i64 = 2 * 365 * 24 * 60 * 60;
 /// One certificate that was issued.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct IssuedRecord {
+pub struct IssuedCertificate {
     /// Serial number, 32 hexadecimal digits.
     pub serial: String,
     /// The SPIFFE URI.
@@ -51,7 +51,7 @@ pub struct IssuedRecord {
     pub marks: String,
 }
 
-impl IssuedRecord {
+impl IssuedCertificate {
     /// Whether the certificate is neither expired nor revoked at `now` (Unix seconds).
     pub fn is_live(&self, now: i64) -> bool {
         self.not_after >= now && self.revoked.is_none()
@@ -64,14 +64,14 @@ impl IssuedRecord {
 
     /// Returns the certificate's parsed marks.
     #[must_use]
-    pub fn marks(&self) -> Marks {
-        Marks::parse(&self.marks)
+    pub fn marks(&self) -> CertificateMarks {
+        CertificateMarks::parse(&self.marks)
     }
 }
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Document {
+struct IndexFile {
     version: u32,
     cluster: String,
     root: String,
@@ -81,7 +81,7 @@ struct Document {
     /// Number of the last revocation list.
     #[serde(default, skip_serializing_if = "is_zero")]
     list_number: u64,
-    issued: Vec<IssuedRecord>,
+    issued: Vec<IssuedCertificate>,
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
@@ -89,23 +89,23 @@ fn is_zero(number: &u64) -> bool {
     *number == 0
 }
 
-pub(super) struct Index {
+pub(super) struct CertificateIndex {
     pub(super) cluster: Slug,
     pub(super) root: Fingerprint,
     pub(super) next_root: Option<Fingerprint>,
     pub(super) list_number: u64,
-    pub(super) issued: Vec<IssuedRecord>,
+    pub(super) issued: Vec<IssuedCertificate>,
 }
 
-impl Index {
+impl CertificateIndex {
     pub(super) fn new(cluster: &Slug, root: Fingerprint) -> Self {
         Self { cluster: cluster.clone(), root, next_root: None, list_number: 0, issued: Vec::new() }
     }
 
     pub(super) fn read(directory: &Path) -> Result<Self, Error> {
         let path = directory.join(FILE);
-        let bytes = files::read(&path, BYTES_MAX).map_err(Error::read(&path))?;
-        let document: Document = serde_json::from_slice(&bytes).map_err(|_| Error::Index)?;
+        let bytes = files::read_limited(&path, BYTES_MAX).map_err(Error::read(&path))?;
+        let document: IndexFile = serde_json::from_slice(&bytes).map_err(|_| Error::Index)?;
         if document.version != VERSION {
             return Err(Error::Index);
         }
@@ -119,7 +119,7 @@ impl Index {
         })
     }
 
-    pub(super) fn add(&mut self, record: IssuedRecord, now: i64) -> Result<(), Error> {
+    pub(super) fn add_certificate(&mut self, record: IssuedCertificate, now: i64) -> Result<(), Error> {
         self.issued.retain(|old| old.not_after.saturating_add(KEPT_AFTER_EXPIRY) >= now);
         if self.issued.len() >= ISSUED_MAX {
             return Err(Error::IndexFull);
@@ -129,7 +129,7 @@ impl Index {
     }
 
     pub(super) fn write(self, directory: &Path) -> Result<(), Error> {
-        let document = Document {
+        let document = IndexFile {
             version: VERSION,
             cluster: self.cluster.to_string(),
             root: self.root.to_string(),
@@ -139,12 +139,12 @@ impl Index {
         };
         let bytes = serde_json::to_vec_pretty(&document).map_err(|_| Error::Index)?;
         let path = directory.join(FILE);
-        files::write(&path, &bytes, Readers::Owner).map_err(Error::write(&path))
+        files::write_atomically(&path, &bytes, FileReaders::Owner).map_err(Error::write(&path))
     }
 }
 
-impl From<&IssuedRecord> for plantao_proto::admin::v1::Certificate {
-    fn from(record: &IssuedRecord) -> Self {
+impl From<&IssuedCertificate> for plantao_proto::admin::v1::Certificate {
+    fn from(record: &IssuedCertificate) -> Self {
         Self {
             serial: record.serial.clone(),
             identity: record.identity.clone(),

@@ -8,7 +8,7 @@
 
 use super::Error;
 use crate::identity::Slug;
-use crate::transport::{ClientTls, Credentials, ExpectedServer, Fingerprint, Target, TimeFloor, TlsVersions};
+use crate::transport::{ClientTls, ConnectTarget, Credentials, ExpectedServer, Fingerprint, TimeFloor, TlsVersions};
 use data_encoding::BASE32_NOPAD;
 use rcgen::{CertificateParams, KeyPair, PKCS_ED25519, SanType};
 use rustls_pki_types::PrivatePkcs8KeyDer;
@@ -26,24 +26,24 @@ const WAIT: &str = "wait=";
 
 /// The invitation that `plantao member add` prints and `plantaod join` reads.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Invitation {
+pub struct NodeInvitation {
     /// The name of the new node.
     pub name: Slug,
-    /// The peer address of the inviting node, or the new server's own address if `is_called` is set.
+    /// The peer address of the inviting node, or the new server's own address if `waits_for_inviter` is set.
     pub address: String,
     /// True if the inviting node connects to the new server, instead of the reverse.
-    pub is_called: bool,
+    pub waits_for_inviter: bool,
     /// The first bytes of the fingerprint of the inviting node's certificate.
     pub pin: [u8; 16],
     secret: [u8; 16],
 }
 
-impl Invitation {
+impl NodeInvitation {
     /// Creates an invitation with a fresh secret. The caller sets `pin` once the node has reported its fingerprint.
     pub fn new(name: Slug, address: String) -> Result<Self, Error> {
         let mut secret = [0; 16];
         getrandom::fill(&mut secret).map_err(|_| Error::Entropy)?;
-        Ok(Self { name, address, is_called: false, pin: [0; 16], secret })
+        Ok(Self { name, address, waits_for_inviter: false, pin: [0; 16], secret })
     }
 
     /// Returns the fingerprint of the public key by which the node recognises the new server.
@@ -60,8 +60,8 @@ impl Invitation {
 
     /// Returns the address and the pinned certificate of the node to which the new server connects.
     #[must_use]
-    pub fn target(&self) -> Target {
-        Target { address: self.address.clone(), expected: ExpectedServer::Pinned(self.pin) }
+    pub fn target(&self) -> ConnectTarget {
+        ConnectTarget { address: self.address.clone(), expected: ExpectedServer::Pinned(self.pin) }
     }
 
     /// The checksum leaves out the address, so that an operator can substitute an address that works from the new server.
@@ -72,14 +72,14 @@ impl Invitation {
     }
 }
 
-impl fmt::Display for Invitation {
+impl fmt::Display for NodeInvitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let wait = if self.is_called { WAIT } else { "" };
+        let wait = if self.waits_for_inviter { WAIT } else { "" };
         write!(f, "{}@{wait}{}/{}", self.name, self.address, BASE32_NOPAD.encode(&self.bytes()))
     }
 }
 
-impl FromStr for Invitation {
+impl FromStr for NodeInvitation {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
@@ -93,7 +93,7 @@ impl FromStr for Invitation {
             let read = Self {
                 name: name.to_ascii_lowercase().parse().ok()?,
                 address: address.strip_prefix(WAIT).unwrap_or(address).to_owned(),
-                is_called: address.starts_with(WAIT),
+                waits_for_inviter: address.starts_with(WAIT),
                 pin: *rest.first_chunk()?,
                 secret: *secret,
             };
@@ -115,10 +115,11 @@ fn self_signed(seed: &[u8; 32], cluster: &str, name: &str) -> Result<Credentials
 }
 
 /// Returns the TLS credentials with which a locked server calls its unlock servers. It verifies them against `roots`.
-pub fn locked_tls(seed: &[u8; 32], cluster: &str, roots: &Path, floor: TimeFloor) -> io::Result<ClientTls> {
+pub fn locked_server_tls(seed: &[u8; 32], cluster: &str, roots: &Path, floor: TimeFloor) -> io::Result<ClientTls> {
     let credentials = self_signed(seed, cluster, "locked").map_err(io::Error::other)?;
-    let credentials = credentials.with_roots(roots, floor.raise(SystemTime::now())).map_err(io::Error::other)?;
-    Ok(ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_floor(floor))
+    let credentials =
+        credentials.with_roots(roots, floor.raise_to_floor(SystemTime::now())).map_err(io::Error::other)?;
+    Ok(ClientTls::new(Arc::new(credentials), TlsVersions::Only13).with_time_floor(floor))
 }
 
 /// Computes the eight digits that the new server and the CLI each show. Equal codes mean that the CA signs this server's key.
@@ -136,18 +137,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_invitation_yields_the_same_key_on_both_sides_and_no_typo_passes() {
-        let made = Invitation::new("jardins".parse().unwrap(), "[fd00::1]:7402".into()).unwrap();
+    fn parsed_invitation_yields_the_same_key_and_any_typo_is_refused() {
+        let made = NodeInvitation::new("jardins".parse().unwrap(), "[fd00::1]:7402".into()).unwrap();
         let text = made.to_string();
-        assert_eq!(text.to_lowercase().parse::<Invitation>().unwrap().key().unwrap(), made.key().unwrap());
+        assert_eq!(text.to_lowercase().parse::<NodeInvitation>().unwrap().key().unwrap(), made.key().unwrap());
         let wrapped = format!("\u{200e}J{}\r\n {}.", &text[1..40], &text[40..]);
-        assert!(wrapped.parse::<Invitation>().unwrap() == made);
-        let called = Invitation { is_called: true, ..made.clone() };
-        assert!(called.to_string().parse::<Invitation>().unwrap() == called && called != text.parse().unwrap());
+        assert!(wrapped.parse::<NodeInvitation>().unwrap() == made);
+        let called = NodeInvitation { waits_for_inviter: true, ..made.clone() };
+        assert!(called.to_string().parse::<NodeInvitation>().unwrap() == called && called != text.parse().unwrap());
         for at in (0..7).chain(text.len() - 56..text.len()) {
             let mut typo = text.clone();
             typo.replace_range(at..=at, if &text[at..=at] == "2" { "3" } else { "2" });
-            assert!(typo.parse::<Invitation>().is_err() && text[..at].parse::<Invitation>().is_err(), "{at}");
+            assert!(typo.parse::<NodeInvitation>().is_err() && text[..at].parse::<NodeInvitation>().is_err(), "{at}");
         }
     }
 }

@@ -27,12 +27,16 @@ pub trait JoinFile: Message + Default {
 
     /// Writes the file durably, or leaves the former one.
     fn save(&self, path: &std::path::Path) -> std::io::Result<()> {
-        crate::system::files::write(path, self.to_text().as_bytes(), crate::system::files::Readers::Everybody)
+        crate::system::files::write_atomically(
+            path,
+            self.to_text().as_bytes(),
+            crate::system::files::FileReaders::Everybody,
+        )
     }
 
     /// Reads a file, and ignores any text around the message. Returns `None` if there is no whole message.
     fn from_text(file: &[u8]) -> Option<Self> {
-        let text = plantao_formats::text_file::decode(file)?;
+        let text = plantao_formats::text_file::decode_unicode(file)?;
         let (_, rest) = text.split_once(&format!("-----BEGIN {}-----", Self::LABEL))?;
         let (lines, _) = rest.split_once(&format!("-----END {}-----", Self::LABEL))?;
         let bytes = BASE64.decode(lines.split_whitespace().collect::<String>().as_bytes()).ok()?;
@@ -66,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_survives_an_e_mail_and_is_refused_when_cut_or_of_the_other_kind() {
+    fn join_file_parses_inside_an_email_but_not_truncated_or_of_the_wrong_kind() {
         let request = ApplyRequest { hosts: vec!["jardins.example".repeat(9)], keyed: true, ..Default::default() };
         let text = request.to_text();
         let mailed = format!("Olá,\r\n{}\r\nAna", text.replace('\n', "\r\n  "));

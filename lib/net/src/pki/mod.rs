@@ -33,32 +33,34 @@ mod succession;
 
 pub use browser::BrowserCertificates;
 pub use error::Error;
-pub use index::IssuedRecord;
-pub use invitation::{Invitation, confirmation_code, locked_tls};
+pub use index::IssuedCertificate;
+pub use invitation::{NodeInvitation, confirmation_code, locked_server_tls};
 pub use join_file::{JoinFile, applicant_of};
 pub use passphrase::Passphrase;
 pub use prepared_leaf::PreparedLeaf;
 pub use report_key::ReportKey;
-pub use request::{KeyRequest, SignedCertificate, matches_request, names_in, serial_ending};
-pub use revocation::{LIST_LIFETIME, LIST_LIFETIME_MAX, SignedLists};
+pub use request::{
+    KeyWithCsr, SignedCertificate, certificate_matches_csr, names_in_certificate, serial_suffix_for_csr,
+};
+pub use revocation::{LIST_LIFETIME, LIST_LIFETIME_MAX, SignedRevocationLists};
 pub use revocation_reason::{ParseReasonError, RevocationReason, RevokedRecord};
-pub use root::roots_in;
+pub use root::root_fingerprints;
 pub use root_follower::{FollowError, RootFollower};
-pub use succession::Predecessor;
+pub use succession::FormerCa;
 
 use crate::identity::{Identity, Kind, Scope, Slug};
 use crate::system::files;
-use crate::system::files::Readers;
-use crate::transport::marks::{DESCRIPTION, Marks};
+use crate::system::files::FileReaders;
+use crate::transport::marks::{CertificateMarks, DESCRIPTION};
 use crate::transport::{Fingerprint, Leaf, unix_seconds};
 use data_encoding::HEXLOWER;
-use index::Index;
+use index::CertificateIndex;
 use rcgen::string::Ia5String;
 use rcgen::{
     CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
     SanType, SerialNumber,
 };
-use root::{make_root, pem_blocks, root_key, roots_of, signing_root};
+use root::{load_signing_root, make_root, parse_root_bundle, pem_blocks, root_key_path};
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 use std::fmt;
@@ -128,7 +130,7 @@ impl fmt::Display for SubjectName {
 
 /// Describes a certificate to issue. The identity decides its role: a node is server and client, all others are only clients.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Request {
+pub struct LeafSpec {
     /// The certificate's identity, which must belong to this CA's cluster.
     pub identity: Identity,
     /// The host names and addresses of a node's server. `localhost`, `127.0.0.1` and `::1` are included only on request.
@@ -143,18 +145,18 @@ pub struct CertificateTerms {
     /// The lifetime; `None` means [`NODE_LIFETIME`] or [`PROGRAM_LIFETIME`]. A leased certificate expires with its root instead.
     pub lifetime: Option<Duration>,
     /// The certificate's properties beyond its identity.
-    pub marks: Marks,
+    pub marks: CertificateMarks,
 }
 
 impl CertificateTerms {
     /// Returns the terms of a leased certificate, which needs no renewal.
     #[must_use]
     pub fn leased() -> Self {
-        Self { lifetime: None, marks: Marks { leased: true, may_name: Vec::new() } }
+        Self { lifetime: None, marks: CertificateMarks { leased: true, may_name: Vec::new() } }
     }
 }
 
-impl Request {
+impl LeafSpec {
     /// Describes the certificate with which the web app beside this node calls the cluster.
     #[must_use]
     pub fn for_web_app(cluster: &Slug, node: u64) -> Self {
@@ -172,7 +174,7 @@ impl Request {
     }
 
     /// Describes a certificate with the same identity, names, lifetime and marks as `record`.
-    pub fn from_record(record: &IssuedRecord) -> Result<Self, Error> {
+    pub fn from_record(record: &IssuedCertificate) -> Result<Self, Error> {
         let life = u64::try_from(record.not_after.saturating_sub(record.not_before)).unwrap_or(0);
         let life = Duration::from_secs(life).saturating_sub(BACKDATED).clamp(Duration::from_secs(1), LIFETIME_MAX);
         Ok(Self {
@@ -187,7 +189,7 @@ impl Request {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct IssuedLeaf {
     /// The certificate's entry in the index.
-    pub record: IssuedRecord,
+    pub record: IssuedCertificate,
     /// The path of the leaf certificate.
     pub certificate: PathBuf,
     /// The path of the private key, which has mode 0600.
@@ -219,7 +221,7 @@ pub enum RenewWhen {
 
 /// What a leaf may be used for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Usage {
+pub enum KeyUsage {
     /// TLS server authentication.
     Server,
     /// TLS client authentication.
@@ -228,7 +230,7 @@ pub enum Usage {
 
 /// The key that signs a leaf certificate.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Signer {
+pub enum LeafSigner {
     /// The current root.
     Root,
     /// The leaf's own key, which makes the certificate self-signed.
@@ -247,9 +249,9 @@ pub struct UncheckedLeaf {
     /// The end of the validity period, in Unix seconds.
     pub not_after: i64,
     /// The extended key usages.
-    pub usages: Vec<Usage>,
+    pub usages: Vec<KeyUsage>,
     /// The key that signs the certificate.
-    pub signer: Signer,
+    pub signer: LeafSigner,
 }
 
 /// A signed leaf with its key, in memory. `Debug` shows the certificate's digest only.
@@ -295,49 +297,49 @@ impl CertificateAuthority {
     /// # Errors
     /// [`Error::AlreadyExists`] if the directory already holds a CA. A root is never overwritten.
     pub fn create(cluster: &Slug, directory: &Path, now: SystemTime) -> Result<Self, Error> {
-        Self::create_with(cluster, directory, None, now)
+        Self::create_with_passphrase(cluster, directory, None, now)
     }
 
     /// As [`Self::create`]. With a passphrase the CA is *protected*: no root key is ever written in clear.
-    pub fn create_with(
+    pub fn create_with_passphrase(
         cluster: &Slug,
         directory: &Path,
         passphrase: Option<Passphrase>,
         now: SystemTime,
     ) -> Result<Self, Error> {
         files::create_directory(directory).map_err(Error::write(directory))?;
-        let _lock = lock(directory)?;
+        let _lock = lock_ca_directory(directory)?;
         let index = directory.join(index::FILE);
         if index.try_exists().map_err(Error::read(&index))? {
             return Err(Error::AlreadyExists { path: index });
         }
         let root = make_root(cluster, directory, passphrase.as_ref(), now)?;
         let bundle = directory.join(BUNDLE);
-        files::write(&bundle, root.pem.as_bytes(), Readers::Everybody).map_err(Error::write(&bundle))?;
-        Index::new(cluster, root.fingerprint).write(directory)?;
-        Self::open_with(directory, passphrase)
+        files::write_atomically(&bundle, root.pem.as_bytes(), FileReaders::Everybody).map_err(Error::write(&bundle))?;
+        CertificateIndex::new(cluster, root.fingerprint).write(directory)?;
+        Self::open_with_passphrase(directory, passphrase)
     }
 
     /// Opens the CA in `directory`.
     pub fn open(directory: &Path) -> Result<Self, Error> {
-        Self::open_with(directory, None)
+        Self::open_with_passphrase(directory, None)
     }
 
     /// Like [`Self::open`]. A protected CA can list certificates without its passphrase, but needs the passphrase to sign.
-    pub fn open_with(directory: &Path, passphrase: Option<Passphrase>) -> Result<Self, Error> {
-        let index = Index::read(directory)?;
+    pub fn open_with_passphrase(directory: &Path, passphrase: Option<Passphrase>) -> Result<Self, Error> {
+        let index = CertificateIndex::read(directory)?;
         let bundle_path = directory.join(BUNDLE);
-        let bundle = files::read(&bundle_path, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle_path))?;
-        let current = roots_of(&bundle)?
+        let bundle = files::read_limited(&bundle_path, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle_path))?;
+        let current = parse_root_bundle(&bundle)?
             .into_iter()
             .find(|root| Fingerprint::of(root) == index.root)
             .ok_or(Error::RootMissing)?;
         let (_, parsed) = x509_parser::parse_x509_certificate(&current).map_err(|_| Error::RootMissing)?;
         let root_not_after = parsed.validity().not_after.timestamp();
-        let issuer = match signing_root(directory, &current, passphrase.as_ref()) {
+        let issuer = match load_signing_root(directory, &current, passphrase.as_ref()) {
             Err(Error::Locked) => None,
             Ok(None) => {
-                return Err(Error::read(&root_key(directory, &index.root))(std::io::ErrorKind::NotFound.into()));
+                return Err(Error::read(&root_key_path(directory, &index.root))(std::io::ErrorKind::NotFound.into()));
             }
             found => found?,
         };
@@ -392,23 +394,29 @@ impl CertificateAuthority {
 
     /// Issues a leaf and writes `<name>.crt`, `<name>.key` and `ca.crt` into `into`, synced. The index is written before the key,
     /// so that no certificate exists that the index does not list.
-    pub fn issue(&self, request: &Request, into: &Path, name: &Slug, now: SystemTime) -> Result<IssuedLeaf, Error> {
-        self.prepare(request, into, name, now)?.write()
+    pub fn issue(&self, request: &LeafSpec, into: &Path, name: &Slug, now: SystemTime) -> Result<IssuedLeaf, Error> {
+        self.prepare_leaf(request, into, name, now)?.write()
     }
 
     /// As [`Self::issue`], but the caller writes the files.
-    pub fn prepare(&self, request: &Request, into: &Path, name: &Slug, now: SystemTime) -> Result<PreparedLeaf, Error> {
+    pub fn prepare_leaf(
+        &self,
+        request: &LeafSpec,
+        into: &Path,
+        name: &Slug,
+        now: SystemTime,
+    ) -> Result<PreparedLeaf, Error> {
         check_file_name(name)?;
         let key = into.join(format!("{name}.key"));
         if key.try_exists().map_err(Error::read(&key))? {
             return Err(Error::AlreadyExists { path: key });
         }
-        self.prepare_overwriting(request, into, name, now)
+        self.prepare_replacement_leaf(request, into, name, now)
     }
 
     /// Returns every issued certificate, oldest first, except those that expired long ago.
-    pub fn list(&self) -> Result<Vec<IssuedRecord>, Error> {
-        Ok(Index::read(&self.directory)?.issued)
+    pub fn issued_certificates(&self) -> Result<Vec<IssuedCertificate>, Error> {
+        Ok(CertificateIndex::read(&self.directory)?.issued)
     }
 
     /// Replaces `<name>.crt` and `<name>.key` in `directory` with a leaf of the same identity, names and lifetime, and a new key.
@@ -431,11 +439,11 @@ impl CertificateAuthority {
     ) -> Result<Renewal<PreparedLeaf>, Error> {
         check_file_name(name)?;
         let path = directory.join(format!("{name}.crt"));
-        let pem = files::read(&path, BUNDLE_BYTES_MAX).map_err(Error::read(&path))?;
+        let pem = files::read_limited(&path, BUNDLE_BYTES_MAX).map_err(Error::read(&path))?;
         let der = CertificateDer::from_pem_slice(&pem).map_err(|_| Error::NotACertificate { path: path.clone() })?;
         let leaf = Leaf::from_der(&der).map_err(|_| Error::NotACertificate { path })?;
         let record = self
-            .list()?
+            .issued_certificates()?
             .into_iter()
             .find(|record| record.fingerprint == leaf.fingerprint.to_string())
             .ok_or(Error::NotIssuedHere)?;
@@ -443,39 +451,39 @@ impl CertificateAuthority {
         if when == RenewWhen::Due && unix_seconds(now) < due_at {
             return Ok(Renewal::NotDue { due_at });
         }
-        self.prepare_overwriting(&Request::from_record(&record)?, directory, name, now).map(Renewal::Renewed)
+        self.prepare_replacement_leaf(&LeafSpec::from_record(&record)?, directory, name, now).map(Renewal::Renewed)
     }
 
     /// Creates a new root and adds it to the bundle. The old root keeps signing until [`Self::switch_root`], because peers
     /// without the new bundle would refuse the new root's certificates. Does nothing if a new root is already pending.
     pub fn add_root(&mut self, now: SystemTime) -> Result<Fingerprint, Error> {
         self.issuer()?;
-        let _lock = lock(&self.directory)?;
-        let mut index = Index::read(&self.directory)?;
+        let _lock = lock_ca_directory(&self.directory)?;
+        let mut index = CertificateIndex::read(&self.directory)?;
         if let Some(waiting) = index.next_root {
             return Ok(waiting);
         }
         let root = make_root(&self.cluster, &self.directory, self.passphrase.as_ref(), now)?;
         let bundle = self.directory.join(BUNDLE);
-        let old = files::read(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
+        let old = files::read_limited(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
         let pem = [old.as_slice(), root.pem.as_bytes()].concat();
-        files::write(&bundle, &pem, Readers::Everybody).map_err(Error::write(&bundle))?;
+        files::write_atomically(&bundle, &pem, FileReaders::Everybody).map_err(Error::write(&bundle))?;
         index.next_root = Some(root.fingerprint);
         index.write(&self.directory)?;
-        *self = Self::open_with(&self.directory, self.passphrase.clone())?;
+        *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
         Ok(root.fingerprint)
     }
 
     /// Makes the pending root the signing root, and puts it first in the bundle. Old roots stay trusted until they are retired.
     /// Returns whether a root was pending.
     pub fn switch_root(&mut self) -> Result<bool, Error> {
-        let _lock = lock(&self.directory)?;
-        let mut index = Index::read(&self.directory)?;
+        let _lock = lock_ca_directory(&self.directory)?;
+        let mut index = CertificateIndex::read(&self.directory)?;
         let Some(root) = index.next_root.take() else {
             return Ok(false);
         };
         let bundle = self.directory.join(BUNDLE);
-        let old = files::read(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
+        let old = files::read_limited(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
         let is_new =
             |block: &Vec<u8>| CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of(&der) == root);
         let (first, rest): (Vec<_>, Vec<_>) = pem_blocks(&old).partition(is_new);
@@ -483,10 +491,10 @@ impl CertificateAuthority {
             return Err(Error::RootMissing);
         }
         let pem = first.into_iter().chain(rest).collect::<Vec<_>>().concat();
-        files::write(&bundle, &pem, Readers::Everybody).map_err(Error::write(&bundle))?;
+        files::write_atomically(&bundle, &pem, FileReaders::Everybody).map_err(Error::write(&bundle))?;
         index.root = root;
         index.write(&self.directory)?;
-        *self = Self::open_with(&self.directory, self.passphrase.clone())?;
+        *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
         Ok(true)
     }
 
@@ -500,15 +508,15 @@ impl CertificateAuthority {
     /// Removes all but the current root from the bundle, so that readers of the new bundle refuse leaves under older roots. The
     /// old keys stay in the directory until an operator destroys them.
     pub fn retire_old_roots(&mut self) -> Result<(), Error> {
-        let _lock = lock(&self.directory)?;
-        let index = Index::read(&self.directory)?;
+        let _lock = lock_ca_directory(&self.directory)?;
+        let index = CertificateIndex::read(&self.directory)?;
         let bundle = self.directory.join(BUNDLE);
-        let old = files::read(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
+        let old = files::read_limited(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
         let current = pem_blocks(&old)
             .find(|block| CertificateDer::from_pem_slice(block).is_ok_and(|der| Fingerprint::of(&der) == index.root))
             .ok_or(Error::RootMissing)?;
-        files::write(&bundle, &current, Readers::Everybody).map_err(Error::write(&bundle))?;
-        *self = Self::open_with(&self.directory, self.passphrase.clone())?;
+        files::write_atomically(&bundle, &current, FileReaders::Everybody).map_err(Error::write(&bundle))?;
+        *self = Self::open_with_passphrase(&self.directory, self.passphrase.clone())?;
         Ok(())
     }
 
@@ -516,16 +524,16 @@ impl CertificateAuthority {
     /// [`CertificateAuthority::issue`] would never make.
     #[doc(hidden)]
     pub fn sign_unchecked(&self, leaf: &UncheckedLeaf) -> Result<SignedLeaf, Error> {
-        self.sign(leaf, &Marks::default())
+        self.sign(leaf, &CertificateMarks::default())
     }
 
-    fn sign(&self, leaf: &UncheckedLeaf, marks: &Marks) -> Result<SignedLeaf, Error> {
+    fn sign(&self, leaf: &UncheckedLeaf, marks: &CertificateMarks) -> Result<SignedLeaf, Error> {
         let serial = serial()?;
-        let params = params_of(leaf, marks, &serial)?;
+        let params = rcgen_params(leaf, marks, &serial)?;
         let key = KeyPair::generate().map_err(Error::Sign)?;
         let certificate = match leaf.signer {
-            Signer::Root => params.signed_by(&key, self.issuer()?),
-            Signer::Itself => params.self_signed(&key),
+            LeafSigner::Root => params.signed_by(&key, self.issuer()?),
+            LeafSigner::Itself => params.self_signed(&key),
         }
         .map_err(Error::Sign)?;
         Ok(SignedLeaf {
@@ -536,14 +544,14 @@ impl CertificateAuthority {
         })
     }
 
-    pub fn prepare_overwriting(
+    pub fn prepare_replacement_leaf(
         &self,
-        request: &Request,
+        request: &LeafSpec,
         into: &Path,
         name: &Slug,
         now: SystemTime,
     ) -> Result<PreparedLeaf, Error> {
-        let leaf = self.plan(request, now)?;
+        let leaf = self.describe_leaf(request, now)?;
         let signed = self.sign(&leaf, &request.terms.marks)?;
         let record = self.record(request, &leaf, signed.serial.clone(), signed.fingerprint);
         files::create_directory(into).map_err(Error::write(into))?;
@@ -560,12 +568,12 @@ impl CertificateAuthority {
 
     pub fn record(
         &self,
-        request: &Request,
+        request: &LeafSpec,
         leaf: &UncheckedLeaf,
         serial: String,
         fingerprint: Fingerprint,
-    ) -> IssuedRecord {
-        IssuedRecord {
+    ) -> IssuedCertificate {
+        IssuedCertificate {
             serial,
             identity: request.identity.to_string(),
             names: request.names.iter().map(SubjectName::to_string).collect(),
@@ -579,14 +587,14 @@ impl CertificateAuthority {
     }
 
     /// Adds the certificate to the index. This must happen before the certificate is handed out.
-    fn add_to_index(&self, record: &IssuedRecord, now: SystemTime) -> Result<(), Error> {
-        let _lock = lock(&self.directory)?;
-        let mut index = Index::read(&self.directory)?;
-        index.add(record.clone(), unix_seconds(now))?;
+    fn add_to_index(&self, record: &IssuedCertificate, now: SystemTime) -> Result<(), Error> {
+        let _lock = lock_ca_directory(&self.directory)?;
+        let mut index = CertificateIndex::read(&self.directory)?;
+        index.add_certificate(record.clone(), unix_seconds(now))?;
         index.write(&self.directory)
     }
 
-    fn plan(&self, request: &Request, now: SystemTime) -> Result<UncheckedLeaf, Error> {
+    fn describe_leaf(&self, request: &LeafSpec, now: SystemTime) -> Result<UncheckedLeaf, Error> {
         let node = request.identity.is_node();
         if *request.identity.cluster() != self.cluster {
             return Err(Error::OtherCluster);
@@ -614,14 +622,14 @@ impl CertificateAuthority {
             not_before: now.saturating_sub(seconds(BACKDATED)),
             not_after,
             // Programs get both usages too, as SPIFFE requires (X509-SVID, 4.4). The identity decides who may act as a server.
-            usages: vec![Usage::Server, Usage::Client],
-            signer: Signer::Root,
+            usages: vec![KeyUsage::Server, KeyUsage::Client],
+            signer: LeafSigner::Root,
         })
     }
 }
 
 /// Converts a leaf's description to rcgen's parameters.
-fn params_of(leaf: &UncheckedLeaf, marks: &Marks, serial: &[u8]) -> Result<CertificateParams, Error> {
+fn rcgen_params(leaf: &UncheckedLeaf, marks: &CertificateMarks, serial: &[u8]) -> Result<CertificateParams, Error> {
     let mut params = CertificateParams::default();
     params.serial_number = Some(SerialNumber::from_slice(serial));
     params.not_before = date(leaf.not_before)?;
@@ -633,13 +641,13 @@ fn params_of(leaf: &UncheckedLeaf, marks: &Marks, serial: &[u8]) -> Result<Certi
     if let Some(last) = leaf.uris.first().and_then(|uri| uri.rsplit('/').next()) {
         params.distinguished_name.push(DnType::CommonName, last);
     }
-    if *marks != Marks::default() {
+    if *marks != CertificateMarks::default() {
         params.distinguished_name.push(DnType::CustomDnType(DESCRIPTION.to_vec()), marks.to_string());
     }
     for usage in &leaf.usages {
         params.extended_key_usages.push(match usage {
-            Usage::Server => ExtendedKeyUsagePurpose::ServerAuth,
-            Usage::Client => ExtendedKeyUsagePurpose::ClientAuth,
+            KeyUsage::Server => ExtendedKeyUsagePurpose::ServerAuth,
+            KeyUsage::Client => ExtendedKeyUsagePurpose::ClientAuth,
         });
     }
     for uri in &leaf.uris {
@@ -659,7 +667,7 @@ pub fn check_file_name(name: &Slug) -> Result<(), Error> {
     if name.as_str() == "ca" || name.as_str().starts_with("root-") { Err(Error::ReservedName) } else { Ok(()) }
 }
 
-fn lock(directory: &Path) -> Result<File, Error> {
+fn lock_ca_directory(directory: &Path) -> Result<File, Error> {
     let path = directory.join(LOCK);
     let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(Error::write(&path))?;
     file.lock().map_err(Error::write(&path))?;
@@ -688,8 +696,8 @@ mod tests;
 
 impl CertificateAuthority {
     /// Prepares a new key and a leased certificate for an operator, to replace the files of that name in `directory`.
-    pub fn prepare_operator(&self, name: &Slug, directory: &Path, now: SystemTime) -> Result<PreparedLeaf, Error> {
+    pub fn prepare_operator_leaf(&self, name: &Slug, directory: &Path, now: SystemTime) -> Result<PreparedLeaf, Error> {
         check_file_name(name)?;
-        self.prepare_overwriting(&Request::for_operator(self.cluster(), name), directory, name, now)
+        self.prepare_replacement_leaf(&LeafSpec::for_operator(self.cluster(), name), directory, name, now)
     }
 }

@@ -1,8 +1,8 @@
 //! The files of a leaf, between signing and writing.
 
-use super::{Error, IssuedLeaf, IssuedRecord};
+use super::{Error, IssuedCertificate, IssuedLeaf};
 use crate::system::files;
-use crate::system::files::Readers;
+use crate::system::files::FileReaders;
 use zeroize::Zeroizing;
 
 /// A signed leaf whose files are not written yet. A leased leaf must not replace a working one before the cluster admits it.
@@ -17,18 +17,20 @@ pub struct PreparedLeaf {
 
 impl PreparedLeaf {
     /// Returns the certificate's entry in the CA's index.
-    pub const fn record(&self) -> &IssuedRecord {
+    pub const fn record(&self) -> &IssuedCertificate {
         &self.issued.record
     }
 
     /// Writes roots, key and certificate, in this order.
     pub fn write(self) -> Result<IssuedLeaf, Error> {
-        let write = |path, pem: &str, readers| files::write(path, pem.as_bytes(), readers).map_err(Error::write(path));
-        write(&self.issued.roots, &self.roots_pem, Readers::Everybody)?;
+        let write = |path, pem: &str, readers| {
+            files::write_atomically(path, pem.as_bytes(), readers).map_err(Error::write(path))
+        };
+        write(&self.issued.roots, &self.roots_pem, FileReaders::Everybody)?;
         if let Some(key_pem) = &self.key_pem {
-            write(&self.issued.key, key_pem, Readers::Owner)?;
+            write(&self.issued.key, key_pem, FileReaders::Owner)?;
         }
-        write(&self.issued.certificate, &self.certificate_pem, Readers::Everybody)?;
+        write(&self.issued.certificate, &self.certificate_pem, FileReaders::Everybody)?;
         Ok(self.issued)
     }
 }

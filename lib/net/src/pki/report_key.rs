@@ -3,7 +3,7 @@
 
 use super::Error;
 use crate::system::files;
-use crate::system::files::Readers;
+use crate::system::files::FileReaders;
 use rcgen::{KeyPair, PKCS_ED25519, SigningKey};
 use std::fmt;
 use std::os::unix::fs::PermissionsExt;
@@ -38,9 +38,10 @@ impl ReportKey {
         }
         let key = KeyPair::generate_for(&PKCS_ED25519).map_err(Error::Sign)?;
         let text = Zeroizing::new(key.serialize_pem());
-        files::write(path, text.as_bytes(), Readers::Owner).map_err(Error::write(path))?;
+        files::write_atomically(path, text.as_bytes(), FileReaders::Owner).map_err(Error::write(path))?;
         let made = Self(key);
-        files::write(&public, made.public_pem().as_bytes(), Readers::Everybody).map_err(Error::write(&public))?;
+        files::write_atomically(&public, made.public_pem().as_bytes(), FileReaders::Everybody)
+            .map_err(Error::write(&public))?;
         Ok((made, public))
     }
 
@@ -53,7 +54,7 @@ impl ReportKey {
         if mode & 0o077 != 0 {
             return Err(Error::KeyReadable { path: path.to_owned() });
         }
-        let bytes = Zeroizing::new(files::read(path, KEY_BYTES_MAX).map_err(Error::read(path))?);
+        let bytes = Zeroizing::new(files::read_limited(path, KEY_BYTES_MAX).map_err(Error::read(path))?);
         let text = std::str::from_utf8(&bytes).map_err(|_| Error::ReportKey { path: path.to_owned() })?;
         let key = KeyPair::from_pem(text).ok().filter(|key| key.algorithm() == &PKCS_ED25519);
         key.map(Self).ok_or_else(|| Error::ReportKey { path: path.to_owned() })
@@ -93,7 +94,7 @@ mod tests {
         let other = home.path().join("other.key");
         let ecdsa = KeyPair::generate().unwrap().serialize_pem();
         for bad in [ecdsa.as_str(), "", "-----BEGIN PRIVATE KEY-----", "\u{fe}"] {
-            files::write(&other, bad.as_bytes(), Readers::Owner).unwrap();
+            files::write_atomically(&other, bad.as_bytes(), FileReaders::Owner).unwrap();
             assert!(matches!(ReportKey::read(&other), Err(Error::ReportKey { .. })), "{bad:?}");
         }
     }

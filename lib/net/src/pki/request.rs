@@ -2,9 +2,9 @@
 //! made it. The request carries the public key and proves that the requester has the private one.
 
 use super::IssuedLeaf;
-use super::index::IssuedRecord;
+use super::index::IssuedCertificate;
 use super::{
-    BUNDLE_BYTES_MAX, CertificateAuthority, CertificateTerms, Error, PreparedLeaf, Request, SubjectName, params_of,
+    BUNDLE_BYTES_MAX, CertificateAuthority, CertificateTerms, Error, LeafSpec, PreparedLeaf, SubjectName, rcgen_params,
     serial,
 };
 use crate::identity::Identity;
@@ -32,32 +32,32 @@ const RANDOM_SERIAL_BYTES: usize = 9;
 const REQUEST_BYTES_MAX: usize = 16 << 10;
 
 /// A new key, and the request for its certificate.
-pub struct KeyRequest {
+pub struct KeyWithCsr {
     key_pem: Zeroizing<String>,
     request_pem: String,
 }
 
-impl fmt::Debug for KeyRequest {
+impl fmt::Debug for KeyWithCsr {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("KeyRequest")
     }
 }
 
-impl KeyRequest {
+impl KeyWithCsr {
     /// Makes a key and asks for a certificate for `identity`.
     ///
     /// # Errors
     /// The system gives no randomness.
     pub fn new(identity: Option<&Identity>) -> Result<Self, Error> {
-        Self::with(&KeyPair::generate().map_err(Error::Sign)?, identity)
+        Self::from_key_pair(&KeyPair::generate().map_err(Error::Sign)?, identity)
     }
 
     /// Creates a certificate request for an existing key.
-    pub(super) fn of_key(key_pem: &str) -> Result<Self, Error> {
-        Self::with(&KeyPair::from_pem(key_pem).map_err(Error::Sign)?, None)
+    pub(super) fn for_existing_key(key_pem: &str) -> Result<Self, Error> {
+        Self::from_key_pair(&KeyPair::from_pem(key_pem).map_err(Error::Sign)?, None)
     }
 
-    fn with(key: &KeyPair, identity: Option<&Identity>) -> Result<Self, Error> {
+    fn from_key_pair(key: &KeyPair, identity: Option<&Identity>) -> Result<Self, Error> {
         let mut params = CertificateParams::default();
         params.distinguished_name = DistinguishedName::new();
         if let Some(identity) = identity {
@@ -84,34 +84,34 @@ impl KeyRequest {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SignedCertificate {
     /// The certificate's entry in the index.
-    pub record: IssuedRecord,
+    pub record: IssuedCertificate,
     /// The leaf, PEM.
     pub certificate_pem: String,
 }
 
 /// Whether a certificate is for the key of a certificate request. Does not check who signed the certificate.
 #[must_use]
-pub fn matches_request(certificate_pem: &[u8], request_pem: &str) -> bool {
+pub fn certificate_matches_csr(certificate_pem: &[u8], request_pem: &str) -> bool {
     let leaf = CertificateDer::from_pem_slice(certificate_pem).ok().and_then(|der| Leaf::from_der(&der).ok());
-    let asked = CertificateSigningRequestParams::from_pem(request_pem).ok();
-    leaf.zip(asked).is_some_and(|(leaf, asked)| leaf.key == Fingerprint::of(asked.public_key.der_bytes()))
+    let csr = CertificateSigningRequestParams::from_pem(request_pem).ok();
+    leaf.zip(csr).is_some_and(|(leaf, csr)| leaf.key == Fingerprint::of(csr.public_key.der_bytes()))
 }
 
 /// Returns how the serial number of each certificate for the key of a certificate request ends. The cluster knows only serial
 /// numbers, and can so tell which node id a request has got, whichever copy of the CA drive signed it.
 #[must_use]
-pub fn serial_ending(request_pem: &str) -> Option<String> {
-    Some(HEXLOWER.encode(&key_mark(&CertificateSigningRequestParams::from_pem(request_pem).ok()?)))
+pub fn serial_suffix_for_csr(request_pem: &str) -> Option<String> {
+    Some(HEXLOWER.encode(&serial_suffix_bytes(&CertificateSigningRequestParams::from_pem(request_pem).ok()?)))
 }
 
-fn key_mark(asked: &CertificateSigningRequestParams) -> [u8; 16 - RANDOM_SERIAL_BYTES] {
-    let digest = Fingerprint::of(asked.public_key.der_bytes());
+fn serial_suffix_bytes(csr: &CertificateSigningRequestParams) -> [u8; 16 - RANDOM_SERIAL_BYTES] {
+    let digest = Fingerprint::of(csr.public_key.der_bytes());
     std::array::from_fn(|at| digest.as_bytes()[at])
 }
 
 /// Returns the host names and addresses in a certificate. Bytes that are no certificate have none.
 #[must_use]
-pub fn names_in(certificate_pem: &[u8]) -> Vec<SubjectName> {
+pub fn names_in_certificate(certificate_pem: &[u8]) -> Vec<SubjectName> {
     let Ok(der) = CertificateDer::from_pem_slice(certificate_pem) else { return Vec::new() };
     let Ok((_, certificate)) = x509_parser::parse_x509_certificate(&der) else { return Vec::new() };
     let name = |name: &GeneralName<'_>| match *name {
@@ -128,31 +128,34 @@ pub fn names_in(certificate_pem: &[u8]) -> Vec<SubjectName> {
 
 impl CertificateAuthority {
     /// Returns the index entry of a certificate that this CA has issued and not revoked.
-    pub fn record_of(&self, certificate_pem: &[u8]) -> Result<Option<IssuedRecord>, Error> {
+    pub fn find_index_entry(&self, certificate_pem: &[u8]) -> Result<Option<IssuedCertificate>, Error> {
         let Ok(der) = CertificateDer::from_pem_slice(certificate_pem) else { return Ok(None) };
         let fingerprint = Fingerprint::of(&der).to_string();
-        Ok(self.list()?.into_iter().find(|record| record.fingerprint == fingerprint && record.revoked.is_none()))
+        Ok(self
+            .issued_certificates()?
+            .into_iter()
+            .find(|record| record.fingerprint == fingerprint && record.revoked.is_none()))
     }
 
     /// Returns the certificate `name` in `directory`, if issuing `wanted` again would gain nothing: it has the same content and
     /// today's roots, and is not due for renewal. It must fit `request_pem`, or else the key beside it.
-    pub fn find_equivalent(
+    pub fn find_reusable_leaf(
         &self,
-        wanted: &Request,
+        wanted: &LeafSpec,
         request_pem: Option<&str>,
         (directory, name): (&Path, &Slug),
         now: SystemTime,
     ) -> Result<Option<IssuedLeaf>, Error> {
         let paths = CredentialsPaths::in_directory(directory, name.as_str());
-        let read = |path| files::read(path, BUNDLE_BYTES_MAX).unwrap_or_default();
+        let read = |path| files::read_limited(path, BUNDLE_BYTES_MAX).unwrap_or_default();
         let pem = read(&paths.certificate);
-        let Some(record) = self.record_of(&pem)? else { return Ok(None) };
-        let fits_key =
-            request_pem.map_or_else(|| Credentials::load(&paths, now).is_ok(), |asked| matches_request(&pem, asked));
-        let issued = Request::from_record(&record)?;
+        let Some(record) = self.find_index_entry(&pem)? else { return Ok(None) };
+        let fits_key = request_pem
+            .map_or_else(|| Credentials::load(&paths, now).is_ok(), |csr| certificate_matches_csr(&pem, csr));
+        let issued = LeafSpec::from_record(&record)?;
         let lifetime = wanted.terms.lifetime.or(issued.terms.lifetime);
         let is_same = issued
-            == Request { terms: CertificateTerms { lifetime, ..wanted.terms.clone() }, ..wanted.clone() }
+            == LeafSpec { terms: CertificateTerms { lifetime, ..wanted.terms.clone() }, ..wanted.clone() }
             && record.root == Some(self.root.to_string())
             && read(&paths.roots) == self.roots_pem.as_bytes()
             && unix_seconds(now) < record.renewal_due();
@@ -165,30 +168,30 @@ impl CertificateAuthority {
     pub fn sign_request(
         &self,
         request_pem: &str,
-        wanted: &Request,
+        wanted: &LeafSpec,
         now: SystemTime,
     ) -> Result<SignedCertificate, Error> {
-        let mut asked = parse(request_pem, wanted)?;
-        let leaf = self.plan(wanted, now)?;
+        let mut csr = parse_csr(request_pem, wanted)?;
+        let leaf = self.describe_leaf(wanted, now)?;
         let mut number = serial()?;
-        number[RANDOM_SERIAL_BYTES..].copy_from_slice(&key_mark(&asked));
-        asked.params = params_of(&leaf, &wanted.terms.marks, &number)?;
-        let certificate = asked.signed_by(self.issuer()?).map_err(Error::Sign)?;
+        number[RANDOM_SERIAL_BYTES..].copy_from_slice(&serial_suffix_bytes(&csr));
+        csr.params = rcgen_params(&leaf, &wanted.terms.marks, &number)?;
+        let certificate = csr.signed_by(self.issuer()?).map_err(Error::Sign)?;
         let record = self.record(wanted, &leaf, HEXLOWER.encode(&number), Fingerprint::of(certificate.der()));
         self.add_to_index(&record, now)?;
         Ok(SignedCertificate { record, certificate_pem: certificate.pem() })
     }
 
     /// Fails if [`Self::sign_request`] would refuse, and issues nothing.
-    pub fn check_request(&self, request_pem: &str, wanted: &Request, now: SystemTime) -> Result<(), Error> {
-        parse(request_pem, wanted).and_then(|_| self.plan(wanted, now)).map(drop)
+    pub fn check_request(&self, request_pem: &str, wanted: &LeafSpec, now: SystemTime) -> Result<(), Error> {
+        parse_csr(request_pem, wanted).and_then(|_| self.describe_leaf(wanted, now)).map(drop)
     }
 
     /// As [`Self::prepare`], for a key that stays with its owner.
-    pub fn prepare_for(
+    pub fn prepare_leaf_for_csr(
         &self,
         request_pem: &str,
-        wanted: &Request,
+        wanted: &LeafSpec,
         into: &Path,
         name: &Slug,
         now: SystemTime,
@@ -203,14 +206,14 @@ impl CertificateAuthority {
 }
 
 /// Reads a certificate request, and refuses one that names another identity than `wanted`.
-fn parse(request_pem: &str, wanted: &Request) -> Result<CertificateSigningRequestParams, Error> {
+fn parse_csr(request_pem: &str, wanted: &LeafSpec) -> Result<CertificateSigningRequestParams, Error> {
     if request_pem.len() > REQUEST_BYTES_MAX {
         return Err(Error::Request);
     }
-    let asked = CertificateSigningRequestParams::from_pem(request_pem).map_err(|_| Error::Request)?;
+    let csr = CertificateSigningRequestParams::from_pem(request_pem).map_err(|_| Error::Request)?;
     let identity = wanted.identity.to_string();
-    if asked.params.subject_alt_names.iter().any(|name| matches!(name, SanType::URI(uri) if uri.as_str() != identity)) {
+    if csr.params.subject_alt_names.iter().any(|name| matches!(name, SanType::URI(uri) if uri.as_str() != identity)) {
         return Err(Error::Request);
     }
-    Ok(asked)
+    Ok(csr)
 }

@@ -2,11 +2,11 @@
 //! list for each root whose key is present, and all of them have the same number. An entry leaves the list when its
 //! certificate expires.
 
-use super::index::{Index, IssuedRecord};
+use super::index::{CertificateIndex, IssuedCertificate};
 use super::revocation_reason::{RevocationReason, RevokedRecord};
 use super::{
-    BACKDATED, BUNDLE, BUNDLE_BYTES_MAX, CertificateAuthority, Error, date, files, lock, roots_of, seconds,
-    signing_root,
+    BACKDATED, BUNDLE, BUNDLE_BYTES_MAX, CertificateAuthority, Error, date, files, load_signing_root,
+    lock_ca_directory, parse_root_bundle, seconds,
 };
 use crate::transport::{Fingerprint, unix_seconds};
 use data_encoding::HEXLOWER_PERMISSIVE;
@@ -24,7 +24,7 @@ const SERIAL_DIGITS_MIN: usize = 8;
 
 /// Signed revocation lists, in the form that nodes read.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct SignedLists {
+pub struct SignedRevocationLists {
     /// PEM, one block for each root.
     pub pem: String,
     /// The CRL number, which all these lists share.
@@ -43,28 +43,28 @@ impl CertificateAuthority {
     ///
     /// # Errors
     /// [`Error::UnknownCertificate`] if nothing matches, [`Error::AmbiguousSerial`] if the prefix matches several serial numbers.
-    pub fn find(&self, selector: &str, now: SystemTime) -> Result<Vec<IssuedRecord>, Error> {
+    pub fn find_certificates(&self, selector: &str, now: SystemTime) -> Result<Vec<IssuedCertificate>, Error> {
         let now = unix_seconds(now);
-        let issued = Index::read(&self.directory)?.issued;
-        let positions = find(&issued, self.cluster.as_str(), selector, now)?;
+        let issued = CertificateIndex::read(&self.directory)?.issued;
+        let positions = find_certificates(&issued, self.cluster.as_str(), selector, now)?;
         Ok(positions.into_iter().filter_map(|at| issued.get(at).cloned()).collect())
     }
 
-    /// Revokes the certificates that [`Self::find`] finds, and returns their updated entries. An earlier revocation keeps its
+    /// Revokes the certificates that [`Self::find_certificates`] finds, and returns their updated entries. An earlier revocation keeps its
     /// time and reason, so the call is idempotent. Nodes learn of the revocation from the next list.
     ///
     /// # Errors
-    /// As [`Self::find`], or the ledger cannot be written.
+    /// As [`Self::find_certificates`], or the ledger cannot be written.
     pub fn revoke(
         &self,
         selector: &str,
         reason: RevocationReason,
         now: SystemTime,
-    ) -> Result<Vec<IssuedRecord>, Error> {
-        let _lock = lock(&self.directory)?;
-        let mut index = Index::read(&self.directory)?;
+    ) -> Result<Vec<IssuedCertificate>, Error> {
+        let _lock = lock_ca_directory(&self.directory)?;
+        let mut index = CertificateIndex::read(&self.directory)?;
         let at = unix_seconds(now);
-        let positions = find(&index.issued, self.cluster.as_str(), selector, at)?;
+        let positions = find_certificates(&index.issued, self.cluster.as_str(), selector, at)?;
         let mut revoked = Vec::new();
         for position in positions {
             if let Some(record) = index.issued.get_mut(position) {
@@ -77,34 +77,34 @@ impl CertificateAuthority {
     }
 
     /// Whether the CA has ever signed a revocation list. From then on, nodes expect a new list before the last one expires.
-    pub fn has_lists(&self) -> Result<bool, Error> {
-        Ok(Index::read(&self.directory)?.list_number > 0)
+    pub fn has_revocation_lists(&self) -> Result<bool, Error> {
+        Ok(CertificateIndex::read(&self.directory)?.list_number > 0)
     }
 
     /// Signs new revocation lists with the next CRL number, valid for `lifetime`.
     ///
     /// # Errors
     /// [`Error::ListLifetime`] below an hour or above [`LIST_LIFETIME_MAX`]; the ledger or a root's key cannot be read.
-    pub fn sign_lists(&self, lifetime: Duration, now: SystemTime) -> Result<SignedLists, Error> {
+    pub fn sign_revocation_lists(&self, lifetime: Duration, now: SystemTime) -> Result<SignedRevocationLists, Error> {
         if lifetime < Duration::from_secs(3600) || lifetime > LIST_LIFETIME_MAX {
             return Err(Error::ListLifetime);
         }
-        let _lock = lock(&self.directory)?;
-        let mut index = Index::read(&self.directory)?;
+        let _lock = lock_ca_directory(&self.directory)?;
+        let mut index = CertificateIndex::read(&self.directory)?;
         let now = unix_seconds(now);
         let bundle = self.directory.join(BUNDLE);
-        let bundle = files::read(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
+        let bundle = files::read_limited(&bundle, BUNDLE_BYTES_MAX).map_err(Error::read(&bundle))?;
         let number = index.list_number.saturating_add(1);
         let next_update = now.saturating_add(seconds(lifetime));
         let mut revoked = Vec::new();
         for record in &index.issued {
             if let (Some(taken), true) = (record.revoked, record.not_after >= now) {
-                revoked.push((bytes_of(&record.serial).ok_or(Error::Index)?, taken));
+                revoked.push((decode_hex(&record.serial).ok_or(Error::Index)?, taken));
             }
         }
         let (mut pem, mut without_key) = (String::new(), Vec::new());
-        for root in roots_of(&bundle)? {
-            let Some(issuer) = signing_root(&self.directory, &root, self.passphrase.as_ref())? else {
+        for root in parse_root_bundle(&bundle)? {
+            let Some(issuer) = load_signing_root(&self.directory, &root, self.passphrase.as_ref())? else {
                 without_key.push(Fingerprint::of(&root));
                 continue;
             };
@@ -131,15 +131,20 @@ impl CertificateAuthority {
         // The number is saved before the list is handed out, so that no CRL number is used twice.
         index.list_number = number;
         index.write(&self.directory)?;
-        Ok(SignedLists { pem, number, next_update, revoked: revoked.len(), without_key })
+        Ok(SignedRevocationLists { pem, number, next_update, revoked: revoked.len(), without_key })
     }
 }
 
-fn find(issued: &[IssuedRecord], cluster: &str, selector: &str, now: i64) -> Result<Vec<usize>, Error> {
+fn find_certificates(
+    issued: &[IssuedCertificate],
+    cluster: &str,
+    selector: &str,
+    now: i64,
+) -> Result<Vec<usize>, Error> {
     let digits = selector.to_ascii_lowercase();
     let is_serial = digits.len() >= SERIAL_DIGITS_MIN && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
     let uri = if selector.contains("://") { selector.to_owned() } else { format!("spiffe://{cluster}/{selector}") };
-    let fits = |record: &IssuedRecord| {
+    let fits = |record: &IssuedCertificate| {
         record.not_after >= now && if is_serial { record.serial.starts_with(&digits) } else { record.identity == uri }
     };
     let found: Vec<usize> = (0..issued.len()).filter(|at| issued.get(*at).is_some_and(fits)).collect();
@@ -150,6 +155,6 @@ fn find(issued: &[IssuedRecord], cluster: &str, selector: &str, now: i64) -> Res
     }
 }
 
-fn bytes_of(hexadecimal: &str) -> Option<Vec<u8>> {
+fn decode_hex(hexadecimal: &str) -> Option<Vec<u8>> {
     HEXLOWER_PERMISSIVE.decode(hexadecimal.as_bytes()).ok()
 }

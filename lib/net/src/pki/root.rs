@@ -4,7 +4,7 @@ use super::passphrase::Passphrase;
 use super::{BACKDATED, BUNDLE_BYTES_MAX, DAY, Error, date, passphrase, seconds, serial};
 use crate::identity::Slug;
 use crate::system::files;
-use crate::system::files::Readers;
+use crate::system::files::FileReaders;
 use crate::transport::{Fingerprint, unix_seconds};
 use data_encoding::HEXLOWER;
 use rcgen::{
@@ -21,17 +21,17 @@ use zeroize::Zeroizing;
 pub(super) const ROOT_LIFETIME: Duration = Duration::from_secs(10_958 * DAY.as_secs());
 
 /// Loads a root with its key, ready to sign. Returns `None` if the key is not in the directory.
-pub(super) fn signing_root(
+pub(super) fn load_signing_root(
     directory: &Path,
     root: &CertificateDer<'_>,
     passphrase: Option<&Passphrase>,
 ) -> Result<Option<Issuer<'static, KeyPair>>, Error> {
-    let key_path = root_key(directory, &Fingerprint::of(root));
+    let key_path = root_key_path(directory, &Fingerprint::of(root));
     if !key_path.try_exists().map_err(Error::read(&key_path))? {
         return Ok(None);
     }
     let (_, parsed) = x509_parser::parse_x509_certificate(root).map_err(|_| Error::RootMissing)?;
-    let key = Zeroizing::new(files::read(&key_path, BUNDLE_BYTES_MAX).map_err(Error::read(&key_path))?);
+    let key = Zeroizing::new(files::read_limited(&key_path, BUNDLE_BYTES_MAX).map_err(Error::read(&key_path))?);
     let key = if passphrase::is_encrypted(&key) { passphrase.ok_or(Error::Locked)?.decrypt(&key)? } else { key };
     let key = std::str::from_utf8(&key).map_err(|_| Error::RootKey)?;
     let key = KeyPair::from_pem(key).map_err(|_| Error::RootKey)?;
@@ -70,14 +70,15 @@ pub(super) fn make_root(
     let key = KeyPair::generate().map_err(Error::Sign)?;
     let certificate = params.self_signed(&key).map_err(Error::Sign)?;
     let fingerprint = Fingerprint::of(certificate.der());
-    let path = root_key(directory, &fingerprint);
+    let path = root_key_path(directory, &fingerprint);
     let pem = Zeroizing::new(key.serialize_pem());
     let sealed = passphrase.map(|passphrase| passphrase.encrypt(pem.as_bytes())).transpose()?;
-    files::write(&path, sealed.as_deref().unwrap_or(pem.as_bytes()), Readers::Owner).map_err(Error::write(&path))?;
+    files::write_atomically(&path, sealed.as_deref().unwrap_or(pem.as_bytes()), FileReaders::Owner)
+        .map_err(Error::write(&path))?;
     Ok(Root { pem: certificate.pem(), fingerprint })
 }
 
-pub(super) fn root_key(directory: &Path, root: &Fingerprint) -> PathBuf {
+pub(super) fn root_key_path(directory: &Path, root: &Fingerprint) -> PathBuf {
     let text: String = root.to_string().chars().take(16).collect();
     directory.join(format!("root-{text}.key"))
 }
@@ -86,11 +87,11 @@ pub(super) fn root_key(directory: &Path, root: &Fingerprint) -> PathBuf {
 ///
 /// # Errors
 /// [`Error::Bundle`] if the bundle is not valid PEM.
-pub fn roots_in(bundle: &[u8]) -> Result<Vec<Fingerprint>, Error> {
-    Ok(roots_of(bundle)?.iter().map(|root| Fingerprint::of(root)).collect())
+pub fn root_fingerprints(bundle: &[u8]) -> Result<Vec<Fingerprint>, Error> {
+    Ok(parse_root_bundle(bundle)?.iter().map(|root| Fingerprint::of(root)).collect())
 }
 
-pub(super) fn roots_of(bundle: &[u8]) -> Result<Vec<CertificateDer<'static>>, Error> {
+pub(super) fn parse_root_bundle(bundle: &[u8]) -> Result<Vec<CertificateDer<'static>>, Error> {
     CertificateDer::pem_slice_iter(bundle).collect::<Result<_, _>>().map_err(|_| Error::Bundle)
 }
 

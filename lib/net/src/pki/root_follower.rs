@@ -3,9 +3,9 @@
 //!
 //! The web app keeps its key. So each step replaces one file, and no crash leaves a key without its certificate.
 
-use super::{BUNDLE_BYTES_MAX, Error, KeyRequest};
+use super::{BUNDLE_BYTES_MAX, Error, KeyWithCsr};
 use crate::system::files;
-use crate::system::files::Readers;
+use crate::system::files::FileReaders;
 use crate::transport::{Credentials, CredentialsError, CredentialsPaths, Fingerprint};
 use plantao_proto::public::v1::{FollowRootRequest, FollowRootResponse};
 use std::collections::BTreeSet;
@@ -40,12 +40,12 @@ impl RootFollower {
 
     /// Builds the next request to the node. It includes a certificate request if the node uses another root.
     pub fn request(&self, current: &Credentials) -> Result<FollowRootRequest, FollowError> {
-        let trusted_roots = trusted(current).iter().map(|root| root.as_bytes().to_vec().into()).collect();
+        let trusted_roots = trusted_fingerprints(current).iter().map(|root| root.as_bytes().to_vec().into()).collect();
         let mut request = FollowRootRequest { trusted_roots, request_pem: String::new() };
         if self.node_root.is_some_and(|root| current.issuing_root().is_some_and(|own| own != root)) {
             let key = read(&self.paths.key)?;
             let key = std::str::from_utf8(&key).map_err(|_| CredentialsError::UnsupportedKey)?;
-            request.request_pem = KeyRequest::of_key(key)?.request_pem().to_owned();
+            request.request_pem = KeyWithCsr::for_existing_key(key)?.request_pem().to_owned();
         }
         Ok(request)
     }
@@ -60,7 +60,7 @@ impl RootFollower {
         self.node_root = Fingerprint::from_bytes(&answer.root);
         let offered: BTreeSet<Fingerprint> = answer.roots.iter().map(|root| Fingerprint::of(root)).collect();
         let CredentialsPaths { certificate, key, roots } = &self.paths;
-        let (path, text) = if offered != trusted(current) {
+        let (path, text) = if offered != trusted_fingerprints(current) {
             (roots, answer.roots.iter().map(|root| pem(root)).collect::<String>())
         } else if answer.certificate_pem.is_empty() {
             return Ok(None);
@@ -72,17 +72,17 @@ impl RootFollower {
         if credentials.leaf().identity != current.leaf().identity {
             return Err(Error::Request.into());
         }
-        files::write(path, text.as_bytes(), Readers::Everybody).map_err(Error::write(path))?;
+        files::write_atomically(path, text.as_bytes(), FileReaders::Everybody).map_err(Error::write(path))?;
         Ok(Some(credentials))
     }
 }
 
-fn trusted(credentials: &Credentials) -> BTreeSet<Fingerprint> {
+fn trusted_fingerprints(credentials: &Credentials) -> BTreeSet<Fingerprint> {
     credentials.root_certificates().iter().map(|root| Fingerprint::of(root)).collect()
 }
 
 fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, Error> {
-    files::read(path, BUNDLE_BYTES_MAX).map(Zeroizing::new).map_err(Error::read(path))
+    files::read_limited(path, BUNDLE_BYTES_MAX).map(Zeroizing::new).map_err(Error::read(path))
 }
 
 fn pem(der: &[u8]) -> String {
@@ -92,7 +92,7 @@ fn pem(der: &[u8]) -> String {
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
-    use super::super::{CertificateAuthority, Request, roots_of};
+    use super::super::{CertificateAuthority, LeafSpec, parse_root_bundle};
     use super::*;
 
     #[test]
@@ -100,12 +100,16 @@ mod tests {
         let (directory, now) = (tempfile::tempdir().unwrap(), SystemTime::now());
         let cluster = "clinica".parse().unwrap();
         let mut ca = CertificateAuthority::create(&cluster, &directory.path().join("authority"), now).unwrap();
-        let wanted = Request::for_web_app(&cluster, 1);
+        let wanted = LeafSpec::for_web_app(&cluster, 1);
         ca.issue(&wanted, directory.path(), &"web".parse().unwrap(), now).unwrap();
         let paths = CredentialsPaths::in_directory(directory.path(), "web");
         let (mut follower, load) = (RootFollower::new(paths.clone()), || Credentials::load(&paths, now).unwrap());
         let answer = |ca: &CertificateAuthority, certificate_pem: String| FollowRootResponse {
-            roots: roots_of(ca.roots_pem().as_bytes()).unwrap().iter().map(|der| der.to_vec().into()).collect(),
+            roots: parse_root_bundle(ca.roots_pem().as_bytes())
+                .unwrap()
+                .iter()
+                .map(|der| der.to_vec().into())
+                .collect(),
             root: ca.root().as_bytes().to_vec().into(),
             certificate_pem,
         };
@@ -117,11 +121,11 @@ mod tests {
         let (before, request) = (load(), follower.request(&load()).unwrap());
         assert_eq!(request.trusted_roots.len(), 2);
         let sign =
-            |pem: &str, wanted: &Request| answer(&ca, ca.sign_request(pem, wanted, now).unwrap().certificate_pem);
-        let (good, other_page) = (sign(&request.request_pem, &wanted), Request::for_web_app(&cluster, 2));
+            |pem: &str, wanted: &LeafSpec| answer(&ca, ca.sign_request(pem, wanted, now).unwrap().certificate_pem);
+        let (good, other_page) = (sign(&request.request_pem, &wanted), LeafSpec::for_web_app(&cluster, 2));
         let mut only_new_root = answer(&ca, String::new());
         only_new_root.roots.truncate(1);
-        let other_key = KeyRequest::new(None).unwrap();
+        let other_key = KeyWithCsr::new(None).unwrap();
         for bad in [&sign(other_key.request_pem(), &wanted), &sign(&request.request_pem, &other_page), &only_new_root] {
             assert!(follower.install(&before, bad, now).is_err());
             assert_eq!((load().leaf(), load().roots_digest()), (before.leaf(), before.roots_digest()));

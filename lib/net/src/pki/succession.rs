@@ -4,20 +4,20 @@
 //! A *successor* CA starts in the state that [`CertificateAuthority::add_root`] leaves: its bundle holds the cluster's roots and its own,
 //! which waits for [`CertificateAuthority::switch_root`]. So an ordinary root rotation moves the cluster to the successor.
 
-use super::index::{Index, IssuedRecord};
+use super::index::{CertificateIndex, IssuedCertificate};
 use super::passphrase::Passphrase;
-use super::root::{make_root, pem_blocks, root_key, roots_in};
-use super::{BUNDLE, BUNDLE_BYTES_MAX, CertificateAuthority, Error, index, lock, passphrase};
+use super::root::{make_root, pem_blocks, root_fingerprints, root_key_path};
+use super::{BUNDLE, BUNDLE_BYTES_MAX, CertificateAuthority, Error, index, lock_ca_directory, passphrase};
 use crate::identity::Slug;
 use crate::system::files;
-use crate::system::files::Readers;
+use crate::system::files::FileReaders;
 use crate::transport::{Fingerprint, unix_seconds};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 /// The cluster's remaining knowledge of a lost CA.
 #[derive(Debug)]
-pub struct Predecessor {
+pub struct FormerCa {
     /// The cluster's short name.
     pub cluster: Slug,
     /// A bundle with the roots that the nodes trust. It may hold others too.
@@ -34,13 +34,14 @@ impl CertificateAuthority {
     /// # Errors
     /// [`Error::AlreadyExists`] if the directory holds a CA; [`Error::RootMissing`] if the bundle has no trusted root.
     pub fn create_successor(
-        former: &Predecessor,
+        former: &FormerCa,
         directory: &Path,
         passphrase: Passphrase,
         now: SystemTime,
     ) -> Result<Self, Error> {
-        let is_trusted =
-            |block: &Vec<u8>| roots_in(block).is_ok_and(|roots| roots.iter().any(|root| former.trusted.contains(root)));
+        let is_trusted = |block: &Vec<u8>| {
+            root_fingerprints(block).is_ok_and(|roots| roots.iter().any(|root| former.trusted.contains(root)))
+        };
         let mut pem = Vec::new();
         for block in pem_blocks(&former.roots_pem).filter(is_trusted) {
             pem.extend(block.trim_ascii_end().iter().chain(b"\n"));
@@ -49,7 +50,7 @@ impl CertificateAuthority {
             return Err(Error::RootMissing);
         }
         files::create_directory(directory).map_err(Error::write(directory))?;
-        let _lock = lock(directory)?;
+        let _lock = lock_ca_directory(directory)?;
         let path = directory.join(index::FILE);
         if path.try_exists().map_err(Error::read(&path))? {
             return Err(Error::AlreadyExists { path });
@@ -57,11 +58,11 @@ impl CertificateAuthority {
         let root = make_root(&former.cluster, directory, Some(&passphrase), now)?;
         pem.extend(root.pem.as_bytes());
         let bundle = directory.join(BUNDLE);
-        files::write(&bundle, &pem, Readers::Everybody).map_err(Error::write(&bundle))?;
-        let mut index = Index::new(&former.cluster, root.fingerprint);
+        files::write_atomically(&bundle, &pem, FileReaders::Everybody).map_err(Error::write(&bundle))?;
+        let mut index = CertificateIndex::new(&former.cluster, root.fingerprint);
         (index.next_root, index.list_number) = (Some(root.fingerprint), former.list_number);
         index.write(directory)?;
-        Self::open_with(directory, Some(passphrase))
+        Self::open_with_passphrase(directory, Some(passphrase))
     }
 
     /// Whether this CA is a successor to which the cluster has not switched yet.
@@ -72,16 +73,16 @@ impl CertificateAuthority {
 
     /// Adds the former CA's certificates to the index, so that a root rotation renews them on the same terms. An existing entry
     /// with the same serial number is replaced only if it has no fingerprint.
-    pub fn adopt(&self, records: Vec<IssuedRecord>, now: SystemTime) -> Result<(), Error> {
-        let _lock = lock(&self.directory)?;
-        let mut index = Index::read(&self.directory)?;
+    pub fn adopt_certificates(&self, records: Vec<IssuedCertificate>, now: SystemTime) -> Result<(), Error> {
+        let _lock = lock_ca_directory(&self.directory)?;
+        let mut index = CertificateIndex::read(&self.directory)?;
         for record in records {
             match index.issued.iter_mut().find(|known| known.serial == record.serial) {
                 Some(known) if known.fingerprint.is_empty() => {
-                    *known = IssuedRecord { revoked: known.revoked, ..record }
+                    *known = IssuedCertificate { revoked: known.revoked, ..record }
                 }
                 Some(_) => {}
-                None => index.add(record, unix_seconds(now))?,
+                None => index.add_certificate(record, unix_seconds(now))?,
             }
         }
         index.write(&self.directory)
@@ -94,12 +95,12 @@ impl CertificateAuthority {
     /// Nothing changes if neither passphrase decrypts the key of a trusted root: [`Error::Locked`] without `former`, else
     /// [`Error::WrongPassphrase`].
     pub fn change_passphrase(&self, former: Option<&Passphrase>, new: &Passphrase) -> Result<usize, Error> {
-        let _lock = lock(&self.directory)?;
-        let roots = roots_in(self.roots_pem.as_bytes())?;
-        let needed: Vec<PathBuf> = roots.iter().map(|root| root_key(&self.directory, root)).collect();
+        let _lock = lock_ca_directory(&self.directory)?;
+        let roots = root_fingerprints(self.roots_pem.as_bytes())?;
+        let needed: Vec<PathBuf> = roots.iter().map(|root| root_key_path(&self.directory, root)).collect();
         let mut changes = Vec::new();
         for path in key_files(&self.directory)? {
-            let file = files::read(&path, BUNDLE_BYTES_MAX).map_err(Error::read(&path))?;
+            let file = files::read_limited(&path, BUNDLE_BYTES_MAX).map_err(Error::read(&path))?;
             if !passphrase::is_encrypted(&file) || new.decrypt(&file).is_ok() {
                 continue;
             }
@@ -111,7 +112,7 @@ impl CertificateAuthority {
             }
         }
         for (path, sealed) in &changes {
-            files::write(path, sealed, Readers::Owner).map_err(Error::write(path))?;
+            files::write_atomically(path, sealed, FileReaders::Owner).map_err(Error::write(path))?;
         }
         Ok(changes.len())
     }
@@ -131,13 +132,18 @@ fn key_files(directory: &Path) -> Result<Vec<PathBuf>, Error> {
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
-    use super::super::{LIST_LIFETIME, Request};
+    use super::super::{LIST_LIFETIME, LeafSpec};
     use super::*;
 
     fn protected(directory: &Path, recovery_key: &str) -> CertificateAuthority {
         let cluster = "clinica".parse().unwrap();
-        CertificateAuthority::create_with(&cluster, directory, Some(Passphrase::new(recovery_key)), SystemTime::now())
-            .unwrap()
+        CertificateAuthority::create_with_passphrase(
+            &cluster,
+            directory,
+            Some(Passphrase::new(recovery_key)),
+            SystemTime::now(),
+        )
+        .unwrap()
     }
 
     #[test]
@@ -146,7 +152,7 @@ mod tests {
         let [old, new, other] = ["AAAA", "BBBB", "CCCC"].map(Passphrase::new);
         let mut ca = protected(place.path(), "AAAA");
         ca.add_root(now).unwrap();
-        let first = root_key(place.path(), &ca.root());
+        let first = root_key_path(place.path(), &ca.root());
         let before = std::fs::read(&first).unwrap();
         assert!(matches!(ca.change_passphrase(Some(&other), &new), Err(Error::WrongPassphrase)));
         assert_eq!(ca.change_passphrase(Some(&old), &new).unwrap(), 2);
@@ -157,9 +163,14 @@ mod tests {
         assert!(matches!(locked.change_passphrase(None, &new), Err(Error::Locked)));
         assert_eq!(locked.change_passphrase(Some(&old), &new).unwrap(), 1);
         assert_eq!(locked.change_passphrase(None, &new).unwrap(), 0);
-        assert!(matches!(CertificateAuthority::open_with(place.path(), Some(old)), Err(Error::WrongPassphrase)));
-        let lists =
-            CertificateAuthority::open_with(place.path(), Some(new)).unwrap().sign_lists(LIST_LIFETIME, now).unwrap();
+        assert!(matches!(
+            CertificateAuthority::open_with_passphrase(place.path(), Some(old)),
+            Err(Error::WrongPassphrase)
+        ));
+        let lists = CertificateAuthority::open_with_passphrase(place.path(), Some(new))
+            .unwrap()
+            .sign_revocation_lists(LIST_LIFETIME, now)
+            .unwrap();
         assert_eq!(lists.pem.matches("BEGIN").count(), 2);
     }
 
@@ -167,7 +178,7 @@ mod tests {
     fn successor_ca_trusts_the_clusters_roots_until_it_retires_them() {
         let (place, now) = (tempfile::tempdir().unwrap(), SystemTime::now());
         let (lost, stranger) = (protected(&place.path().join("a"), "AAAA"), protected(&place.path().join("b"), "AAAA"));
-        let former = Predecessor {
+        let former = FormerCa {
             cluster: lost.cluster().clone(),
             roots_pem: [stranger.roots_pem(), lost.roots_pem().trim_end()].concat().into_bytes(),
             trusted: vec![lost.root()],
@@ -177,18 +188,19 @@ mod tests {
             |directory: &Path| CertificateAuthority::create_successor(&former, directory, Passphrase::new("BBBB"), now);
         assert!(matches!(create_successor(lost.directory()), Err(Error::AlreadyExists { .. })));
         let mut new = create_successor(&place.path().join("c")).unwrap();
-        let (root, roots) = (new.root(), |new: &CertificateAuthority| roots_in(new.roots_pem().as_bytes()).unwrap());
+        let (root, roots) =
+            (new.root(), |new: &CertificateAuthority| root_fingerprints(new.roots_pem().as_bytes()).unwrap());
         assert_eq!(new.add_root(now).unwrap(), root);
         assert!(new.is_waiting_successor() && roots(&new) == [lost.root(), root]);
 
-        let page = Request::for_web_app(lost.cluster(), 1);
+        let page = LeafSpec::for_web_app(lost.cluster(), 1);
         let record = lost.issue(&page, place.path(), &"web".parse().unwrap(), now).unwrap().record;
-        let bare = IssuedRecord { fingerprint: String::new(), ..record.clone() };
-        new.adopt(vec![bare.clone(), record.clone(), bare], now).unwrap();
-        assert_eq!(new.list().unwrap(), [record]);
+        let bare = IssuedCertificate { fingerprint: String::new(), ..record.clone() };
+        new.adopt_certificates(vec![bare.clone(), record.clone(), bare], now).unwrap();
+        assert_eq!(new.issued_certificates().unwrap(), [record]);
 
         assert!(new.switch_root().unwrap() && !new.is_waiting_successor());
         new.retire_old_roots().unwrap();
-        assert_eq!((roots(&new), new.sign_lists(LIST_LIFETIME, now).unwrap().number), (vec![root], 8));
+        assert_eq!((roots(&new), new.sign_revocation_lists(LIST_LIFETIME, now).unwrap().number), (vec![root], 8));
     }
 }

@@ -24,7 +24,7 @@ fn issued_certificate_loads_and_is_listed_after_reopening_the_ca() {
     let now = SystemTime::now();
     let ca = CertificateAuthority::create(&slug("clinica"), &pki, now).unwrap();
     let names = ["centro.clinica.example", "127.0.0.1", "::1"].map(|name| name.parse().unwrap()).to_vec();
-    let request = Request { identity: node("clinica", 1), names, terms: CertificateTerms::default() };
+    let request = LeafSpec { identity: node("clinica", 1), names, terms: CertificateTerms::default() };
     let issued = ca.issue(&request, &into, &slug("centro"), now).unwrap();
     drop(ca);
 
@@ -33,7 +33,7 @@ fn issued_certificate_loads_and_is_listed_after_reopening_the_ca() {
     assert_eq!(credentials.leaf().not_after, unix_seconds(now) + 90 * 24 * 3600);
     let ca = CertificateAuthority::open(&pki).unwrap();
     assert_eq!(ca.cluster().as_str(), "clinica");
-    assert_eq!(ca.list().unwrap(), std::slice::from_ref(&issued.record));
+    assert_eq!(ca.issued_certificates().unwrap(), std::slice::from_ref(&issued.record));
     assert_eq!(issued.record.fingerprint, credentials.leaf().fingerprint.to_string());
     assert_eq!(issued.record.names, ["centro.clinica.example", "127.0.0.1", "::1"]);
 
@@ -47,20 +47,20 @@ fn issued_certificate_loads_and_is_listed_after_reopening_the_ca() {
 
     // A program's certificate has the default lifetime of thirty days.
     let identity: Identity = "spiffe://clinica/unit/rede/operator/o".parse().unwrap();
-    let request = Request { identity, names: Vec::new(), terms: CertificateTerms::default() };
+    let request = LeafSpec { identity, names: Vec::new(), terms: CertificateTerms::default() };
     ca.issue(&request, &into, &slug("operador"), now).unwrap();
     let credentials = Credentials::load(&CredentialsPaths::in_directory(&into, "operador"), now).unwrap();
     assert_eq!(credentials.leaf().not_after, unix_seconds(now) + 30 * 24 * 3600);
-    assert_eq!(ca.list().unwrap().len(), 2);
+    assert_eq!(ca.issued_certificates().unwrap().len(), 2);
 }
 
 #[test]
-fn a_leaf_is_renewed_from_two_thirds_of_its_life_on() {
+fn certificate_is_renewed_only_after_two_thirds_of_its_lifetime() {
     let directory = tempfile::tempdir().unwrap();
     let (pki, into) = (directory.path().join("pki"), directory.path().join("centro"));
     let now = SystemTime::now();
     let ca = CertificateAuthority::create(&slug("clinica"), &pki, now).unwrap();
-    let request = Request {
+    let request = LeafSpec {
         identity: node("clinica", 7),
         names: vec!["localhost".parse().unwrap()],
         terms: CertificateTerms::default(),
@@ -79,7 +79,7 @@ fn a_leaf_is_renewed_from_two_thirds_of_its_life_on() {
     assert_eq!(second.record.not_after, due_at + 90 * 24 * 3600);
     Credentials::load(&CredentialsPaths::in_directory(&into, "centro"), due).unwrap();
     let Renewal::Renewed(_) = renew(RenewWhen::Now, due) else { panic!("not renewed on demand") };
-    assert_eq!(ca.list().unwrap().len(), 3);
+    assert_eq!(ca.issued_certificates().unwrap().len(), 3);
 
     let foreign = CertificateAuthority::create(&slug("clinica"), &directory.path().join("other"), now).unwrap();
     let error = foreign.renew(&into, &slug("centro"), RenewWhen::Now, due).unwrap_err();
@@ -94,12 +94,12 @@ fn invalid_request_is_refused_and_leaves_nothing_behind() {
     let ca = CertificateAuthority::create(&slug("clinica"), &pki, now).unwrap();
     let program: Identity = "spiffe://clinica/unit/centro/integration/agenda".parse().unwrap();
     let localhost: SubjectName = "localhost".parse().unwrap();
-    let request = |identity: Identity, names: Vec<SubjectName>, lifetime| Request {
+    let request = |identity: Identity, names: Vec<SubjectName>, lifetime| LeafSpec {
         identity,
         names,
         terms: CertificateTerms { lifetime, ..CertificateTerms::default() },
     };
-    let issue = |request: &Request, name: &str, at| ca.issue(request, &into, &slug(name), at).unwrap_err();
+    let issue = |request: &LeafSpec, name: &str, at| ca.issue(request, &into, &slug(name), at).unwrap_err();
     let good = request(node("clinica", 1), Vec::new(), None);
     assert!(matches!(issue(&request(node("outra", 1), Vec::new(), None), "n", now), Error::OtherCluster));
     assert!(matches!(issue(&request(program, vec![localhost.clone()], None), "n", now), Error::NamesOfAProgram));
@@ -112,7 +112,7 @@ fn invalid_request_is_refused_and_leaves_nothing_behind() {
     assert!(matches!(issue(&good, "ca", now), Error::ReservedName));
     assert!(matches!(issue(&good, "root-1", now), Error::ReservedName));
     assert!(matches!(issue(&good, "n", now + root::ROOT_LIFETIME), Error::OutlivesRoot { .. }));
-    assert!(ca.list().unwrap().is_empty());
+    assert!(ca.issued_certificates().unwrap().is_empty());
     assert!(!into.exists());
 
     ca.issue(&good, &into, &slug("n"), now).unwrap();
@@ -134,9 +134,9 @@ fn damaged_ca_directory_is_refused() {
     let now = SystemTime::now();
     let mut ca = CertificateAuthority::create(&slug("clinica"), pki, now).unwrap();
     let old_bundle = fs::read(pki.join("ca.crt")).unwrap();
-    let old_key = root_key(pki, &Index::read(pki).unwrap().root);
+    let old_key = root_key_path(pki, &CertificateIndex::read(pki).unwrap().root);
     ca.rotate_root(now).unwrap();
-    let key = root_key(pki, &Index::read(pki).unwrap().root);
+    let key = root_key_path(pki, &CertificateIndex::read(pki).unwrap().root);
     assert_ne!(key, old_key);
     let damage = |file: &Path, bytes: &[u8]| {
         let good = fs::read(file).unwrap();
@@ -172,7 +172,7 @@ fn concurrent_issuing_loses_no_index_entry() {
                 let ca = CertificateAuthority::open(pki).unwrap();
                 for number in 0..4 {
                     let id = thread * 4 + number + 1;
-                    let request = Request {
+                    let request = LeafSpec {
                         identity: node("clinica", id),
                         names: Vec::new(),
                         terms: CertificateTerms::default(),
@@ -182,7 +182,7 @@ fn concurrent_issuing_loses_no_index_entry() {
             });
         }
     });
-    assert_eq!(CertificateAuthority::open(&pki).unwrap().list().unwrap().len(), 16);
+    assert_eq!(CertificateAuthority::open(&pki).unwrap().issued_certificates().unwrap().len(), 16);
 }
 
 /// RFC 5280, 5.2: a reader that does not know a critical extension must not use the list.
@@ -191,8 +191,8 @@ fn partial_revocation_list_is_refused() {
     let directory = tempfile::tempdir().unwrap();
     let now = SystemTime::now();
     let ca = CertificateAuthority::create(&slug("clinica"), directory.path(), now).unwrap();
-    let roots = roots_of(ca.roots_pem().as_bytes()).unwrap();
-    let issuer = signing_root(directory.path(), &roots[0], None).unwrap().unwrap();
+    let roots = parse_root_bundle(ca.roots_pem().as_bytes()).unwrap();
+    let issuer = load_signing_root(directory.path(), &roots[0], None).unwrap().unwrap();
     let list = |part: Option<rcgen::CrlIssuingDistributionPoint>| {
         let list = rcgen::CertificateRevocationListParams {
             this_update: date(unix_seconds(now) - 60).unwrap(),
@@ -212,15 +212,15 @@ fn partial_revocation_list_is_refused() {
 }
 
 #[test]
-fn leaves_have_the_spiffe_usages_and_a_ca_certificate_is_no_identity() {
+fn leaf_has_spiffe_key_usages_and_a_ca_certificate_is_refused_as_a_leaf() {
     let directory = tempfile::tempdir().unwrap();
     let now = SystemTime::now();
     let ca = CertificateAuthority::create(&slug("clinica"), &directory.path().join("pki"), now).unwrap();
     for identity in [node("clinica", 1), "spiffe://clinica/unit/centro/integration/agenda".parse().unwrap()] {
-        let request = Request { identity, names: Vec::new(), terms: CertificateTerms::default() };
-        let usages = ca.plan(&request, now).unwrap().usages;
-        assert!(usages.contains(&Usage::Server) && usages.contains(&Usage::Client));
+        let request = LeafSpec { identity, names: Vec::new(), terms: CertificateTerms::default() };
+        let usages = ca.describe_leaf(&request, now).unwrap().usages;
+        assert!(usages.contains(&KeyUsage::Server) && usages.contains(&KeyUsage::Client));
     }
-    let roots = roots_of(ca.roots_pem().as_bytes()).unwrap();
+    let roots = parse_root_bundle(ca.roots_pem().as_bytes()).unwrap();
     assert_eq!(Leaf::from_der(&roots[0]), Err(LeafError::CertificateAuthority));
 }

@@ -8,14 +8,14 @@ use std::path::{Path, PathBuf};
 
 /// Who may read a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Readers {
+pub(crate) enum FileReaders {
     /// Mode 0600.
     Owner,
     /// Mode 0644.
     Everybody,
 }
 
-impl Readers {
+impl FileReaders {
     pub(crate) const fn mode(self) -> u32 {
         match self {
             Self::Owner => 0o600,
@@ -31,11 +31,11 @@ pub(crate) fn create_directory(path: &Path) -> io::Result<()> {
 
 /// Writes and syncs a temporary file, renames it to `path`, and syncs the directory. A crash leaves the old file or the new file,
 /// and perhaps a temporary file that the next write removes.
-pub(crate) fn write(path: &Path, bytes: &[u8], readers: Readers) -> io::Result<()> {
-    let path = &key_store::write_path(path);
+pub(crate) fn write_atomically(path: &Path, bytes: &[u8], readers: FileReaders) -> io::Result<()> {
+    let path = &key_store::resolve_write_path(path);
     // Fail before changing a key in the key store if the key store cannot be saved.
     key_store::save(path)?;
-    let temporary = temporary(path);
+    let temporary = temporary_path(path);
     match fs::remove_file(&temporary) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         Ok(()) | Err(_) => {}
@@ -54,12 +54,12 @@ pub(crate) fn write(path: &Path, bytes: &[u8], readers: Readers) -> io::Result<(
 }
 
 /// Reads a file of at most `bytes_max` bytes. A longer file is an error, and is not truncated.
-pub(crate) fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
-    read_open(&File::open(path)?, bytes_max)
+pub(crate) fn read_limited(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
+    read_open_limited(&File::open(path)?, bytes_max)
 }
 
-/// As [`read`], for a file that is open.
-pub(crate) fn read_open(file: &File, bytes_max: u64) -> io::Result<Vec<u8>> {
+/// As [`read_limited`], for a file that is open.
+pub(crate) fn read_open_limited(file: &File, bytes_max: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::with_capacity(usize::try_from(file.metadata()?.len().min(bytes_max)).unwrap_or(0));
     file.take(bytes_max.saturating_add(1)).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > bytes_max {
@@ -68,7 +68,7 @@ pub(crate) fn read_open(file: &File, bytes_max: u64) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-fn temporary(path: &Path) -> PathBuf {
+fn temporary_path(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(".new");
     PathBuf::from(name)

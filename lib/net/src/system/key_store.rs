@@ -4,7 +4,7 @@
 //! /etc/plantao/tls/node.key ─ link ─► /run/plantao-keys/USER/NAME     in memory; missing while the key store is locked
 //!                                     /run/plantao-keys/socket        one line of JSON each way
 //! ```
-//! Readers of a key do not need this module. A writer uses [`write_path`], and then [`save`] instead of a directory sync.
+//! Readers of a key do not need this module. A writer uses [`resolve_write_path`], and then [`save`] instead of a directory sync.
 
 use plantao_text::text;
 use serde::de::DeserializeOwned;
@@ -58,11 +58,11 @@ pub enum UnlockCodeResult {
 
 impl KeyFolder {
     /// Returns the folder to which this key file links, if the key is in a key store.
-    pub fn of(key: &Path) -> Option<Self> {
-        Self::holding(&key.read_link().ok()?)
+    pub fn of_key_file(key: &Path) -> Option<Self> {
+        Self::containing_file(&key.read_link().ok()?)
     }
 
-    fn holding(file: &Path) -> Option<Self> {
+    fn containing_file(file: &Path) -> Option<Self> {
         let folder = file.parent()?.parent()?;
         let is_in_memory = ["/run", "/dev/shm"].map(Path::new).contains(&folder.parent()?);
         (is_in_memory && folder.file_name()?.to_str()?.starts_with(FOLDER)).then(|| Self(folder.to_owned()))
@@ -98,11 +98,14 @@ impl KeyFolder {
 }
 
 /// Returns the path to write a new version of this file to. Replacing a key store's symlink would put the new key on the disk.
-pub fn write_path(path: &Path) -> PathBuf {
-    path.read_link().ok().filter(|target| KeyFolder::holding(target).is_some()).unwrap_or_else(|| path.to_owned())
+pub fn resolve_write_path(path: &Path) -> PathBuf {
+    path.read_link()
+        .ok()
+        .filter(|target| KeyFolder::containing_file(target).is_some())
+        .unwrap_or_else(|| path.to_owned())
 }
 
 /// If `place` is in a key store's folder, saves all changes of that folder to the key store on disk.
 pub fn save(place: &Path) -> io::Result<()> {
-    KeyFolder::holding(place).map_or(Ok(()), |folder| folder.call(&UnlockRequest::Save))
+    KeyFolder::containing_file(place).map_or(Ok(()), |folder| folder.call(&UnlockRequest::Save))
 }

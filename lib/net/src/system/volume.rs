@@ -48,12 +48,12 @@ pub struct Volume {
 
 impl Volume {
     /// Finds the volume that holds `path`. The path need not exist, and is not created.
-    pub fn of(path: &Path) -> Self {
+    pub fn containing(path: &Path) -> Self {
         // An automounter mounts a folder only when somebody opens it.
         let _ = fs::read_dir(path);
         let mounts = Mount::all();
-        let mut volume = Self::among(&mounts, path);
-        if SYSTEM_PATHS.iter().any(|own| Self::among(&mounts, Path::new(own)).shares_a_disk_with(&volume)) {
+        let mut volume = Self::find_in_mounts(&mounts, path);
+        if SYSTEM_PATHS.iter().any(|own| Self::find_in_mounts(&mounts, Path::new(own)).shares_a_disk_with(&volume)) {
             volume.kind = VolumeKind::System;
         }
         volume
@@ -65,15 +65,18 @@ impl Volume {
     }
 
     /// Whether the volume is on an internal disk, as opposed to a removable disk, a share or memory.
-    pub fn is_built_in(&self) -> bool {
-        !self.is_memory && (self.kind == VolumeKind::System || self.disks.iter().any(|disk| is_built_in(disk.as_ref())))
+    pub fn is_internal_disk(&self) -> bool {
+        !self.is_memory
+            && (self.kind == VolumeKind::System || self.disks.iter().any(|disk| is_internal_disk(disk.as_ref())))
     }
 
-    fn among(mounts: &[Mount], path: &Path) -> Self {
+    fn find_in_mounts(mounts: &[Mount], path: &Path) -> Self {
         let path = resolve(path);
-        let number = number_at(&path);
-        let mount = Mount::among(mounts, &path).unwrap_or_else(|| Mount { point: "/".into(), ..Mount::default() });
-        let device = BlockDevice::numbered(&mount.number).or_else(|| BlockDevice::at(Path::new(&mount.source)));
+        let number = device_number_at(&path);
+        let mount =
+            Mount::find_in_mounts(mounts, &path).unwrap_or_else(|| Mount { point: "/".into(), ..Mount::default() });
+        let device = BlockDevice::from_device_number(&mount.number)
+            .or_else(|| BlockDevice::from_device_file(Path::new(&mount.source)));
         let pool = mount.source.split('/').next().filter(|_| mount.kind == "zfs").map(|pool| format!("zfs {pool}"));
         let mut disks: BTreeSet<String> = number.into_iter().chain(pool).collect();
         disks.extend(device.iter().flat_map(|device| physical_disks(&device.0)));
@@ -116,13 +119,13 @@ impl BlockDevice {
         devices.filter(|device| device.attribute("size").is_some_and(|sectors| sectors != "0")).collect()
     }
 
-    fn numbered(number: &str) -> Option<Self> {
+    fn from_device_number(number: &str) -> Option<Self> {
         Path::new("/sys/dev/block").join(number).canonicalize().ok().filter(|_| !number.is_empty()).map(Self)
     }
 
-    fn at(node: &Path) -> Option<Self> {
+    fn from_device_file(node: &Path) -> Option<Self> {
         let found = Some(node).filter(|node| node.starts_with("/dev"))?.metadata().ok()?;
-        found.file_type().is_block_device().then(|| Self::numbered(&device_number(found.rdev())))?
+        found.file_type().is_block_device().then(|| Self::from_device_number(&device_number(found.rdev())))?
     }
 
     /// Returns the device's file in `/dev`.
@@ -131,7 +134,7 @@ impl BlockDevice {
     }
 
     /// Returns an id that stays until the disk is unplugged or the computer restarts; 0 if Linux is older than 5.15.
-    pub fn connection(&self) -> u64 {
+    pub fn attachment_id(&self) -> u64 {
         let sequence = self.attribute("diskseq").or_else(|| self.attribute("../diskseq"));
         let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").ok();
         let Some((sequence, boot)) = sequence.zip(boot) else { return 0 };
@@ -142,7 +145,7 @@ impl BlockDevice {
     /// Returns the device's size and content UUID, by which [`Self::is_plugged_in`] recognises it even after a restart. An
     /// encrypted volume uses the values of its underlying partition.
     pub fn fingerprint(&self) -> String {
-        if let Some(part) = parts(&self.0).pop() {
+        if let Some(part) = underlying_devices(&self.0).pop() {
             return Self(part).fingerprint();
         }
         format!("{}/{}", self.attribute("size").unwrap_or_default(), self.uuid().unwrap_or_default())
@@ -156,7 +159,7 @@ impl BlockDevice {
     }
 
     fn uuid(&self) -> Option<String> {
-        probed(&self.probe()?, "ID_FS_UUID=").map(str::to_owned)
+        probed_value(&self.probe()?, "ID_FS_UUID=").map(str::to_owned)
     }
 
     /// Whether the device is mounted, even in another mount namespace. The result is reliable only for root.
@@ -167,26 +170,26 @@ impl BlockDevice {
 
     /// Returns the file system's UUID and type; `None` also for an encrypted or logical volume, which needs opening first.
     pub fn file_system(&self) -> Option<(String, String)> {
-        if !parts(&self.0).is_empty() {
+        if !underlying_devices(&self.0).is_empty() {
             return None;
         }
         let text = self.probe()?;
-        Some((probed(&text, "ID_FS_UUID=")?.to_owned(), probed(&text, "ID_FS_TYPE=")?.to_owned()))
+        Some((probed_value(&text, "ID_FS_UUID=")?.to_owned(), probed_value(&text, "ID_FS_TYPE=")?.to_owned()))
     }
 
     /// Returns the label of the device's file system, as a file manager shows it.
     pub fn label(&self) -> Option<String> {
         // udev replaces a space with an underscore in the plain label, and keeps the space in the encoded label.
         let text = self.probe()?;
-        let spaced = probed(&text, "ID_FS_LABEL_ENC=").map(|label| label.replace("\\x20", " "));
-        spaced.filter(|label| !label.contains('\\')).or_else(|| probed(&text, "ID_FS_LABEL=").map(str::to_owned))
+        let spaced = probed_value(&text, "ID_FS_LABEL_ENC=").map(|label| label.replace("\\x20", " "));
+        spaced.filter(|label| !label.contains('\\')).or_else(|| probed_value(&text, "ID_FS_LABEL=").map(str::to_owned))
     }
 
     fn probe(&self) -> Option<String> {
         // Only root can probe the disk. Other users get the values that udev has stored.
-        let probed = Command::new("/sbin/blkid").args(["--probe", "--output", "udev"]).arg(self.node()).output().ok();
-        match probed.filter(|probed| probed.status.success()) {
-            Some(probed) => String::from_utf8(probed.stdout).ok(),
+        let output = Command::new("/sbin/blkid").args(["--probe", "--output", "udev"]).arg(self.node()).output().ok();
+        match output.filter(|output| output.status.success()) {
+            Some(output) => String::from_utf8(output.stdout).ok(),
             None => fs::read_to_string(format!("/run/udev/data/b{}", self.attribute("dev")?)).ok(),
         }
     }
@@ -196,19 +199,19 @@ impl BlockDevice {
     }
 }
 
-fn probed<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+fn probed_value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.trim_start_matches("E:").strip_prefix(name))
 }
 
 /// Returns the devices that underlie a logical device.
-fn parts(device: &Path) -> Vec<PathBuf> {
+fn underlying_devices(device: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(device.join("slaves")).into_iter().flatten().flatten();
     entries.filter_map(|entry| entry.path().canonicalize().ok()).collect()
 }
 
 fn physical_disks(device: &Path) -> Vec<String> {
     let whole = device.parent().filter(|_| device.join("partition").exists()).unwrap_or(device);
-    let parts = parts(whole);
+    let parts = underlying_devices(whole);
     if parts.is_empty() {
         vec![whole.display().to_string()]
     } else {
@@ -217,7 +220,7 @@ fn physical_disks(device: &Path) -> Vec<String> {
 }
 
 /// Many USB disks do not call themselves removable, so the bus counts too. A loop device has no hardware.
-fn is_built_in(disk: &Path) -> bool {
+fn is_internal_disk(disk: &Path) -> bool {
     let is_pluggable =
         disk.iter().filter_map(|bus| bus.to_str()).any(|bus| bus.starts_with("usb") || bus == "mmc_host");
     let is_fixed = BlockDevice(disk.to_owned()).attribute("removable").as_deref() == Some("0");
@@ -241,8 +244,8 @@ pub struct Mount {
 
 impl Mount {
     /// The mount that holds `path`, or would hold it. `None` without `/proc`.
-    pub fn of(path: &Path) -> Option<Self> {
-        Self::among(&Self::all(), &resolve(path))
+    pub fn containing(path: &Path) -> Option<Self> {
+        Self::find_in_mounts(&Self::all(), &resolve(path))
     }
 
     /// Lists the mounts that this process sees.
@@ -250,8 +253,8 @@ impl Mount {
         mounts(&fs::read("/proc/self/mountinfo").unwrap_or_default())
     }
 
-    fn among(mounts: &[Self], path: &Path) -> Option<Self> {
-        let number = number_at(path);
+    fn find_in_mounts(mounts: &[Self], path: &Path) -> Option<Self> {
+        let number = device_number_at(path);
         // Among several mounts on one folder, the last is visible. On Btrfs, files have another device number than their mount.
         let above = mounts.iter().filter(|mount| path.starts_with(&mount.point));
         above.max_by_key(|mount| (Some(&mount.number) == number.as_ref(), mount.point.components().count())).cloned()
@@ -259,7 +262,7 @@ impl Mount {
 }
 
 /// The device number of `path`, or of the nearest folder above it that exists.
-fn number_at(path: &Path) -> Option<String> {
+fn device_number_at(path: &Path) -> Option<String> {
     path.ancestors().find_map(|path| path.metadata().ok()).map(|found| device_number(found.dev()))
 }
 
@@ -314,12 +317,12 @@ mod tests {
                      2 1 0:902 /sub /nowhere/HD\\040externo rw shared:7 - exfat none rw\n\
                      3 1 0:903 / /nowhere/nas rw - cifs //nas/backup rw\n\
                      4 1 0:904 / /nowhere/auto rw - autofs systemd-1 rw\n";
-        let of = |path: &str| Volume::among(&mounts(table.as_bytes()), Path::new(path));
+        let of = |path: &str| Volume::find_in_mounts(&mounts(table.as_bytes()), Path::new(path));
         let disk = of("/nowhere/nas/../HD externo/plantao/");
         assert_eq!((disk.mount_point, disk.folder), ("/nowhere/HD externo".into(), "/sub/plantao".into()));
         assert_eq!(of("/nowhere/HD externo2").mount_point, Path::new("/"));
         assert_eq!([of("/nowhere/nas/x").kind, of("/nowhere/auto").kind], [VolumeKind::Share, VolumeKind::System]);
-        assert_eq!(Volume::of(&std::env::temp_dir().join("not/there")).kind, VolumeKind::System);
+        assert_eq!(Volume::containing(&std::env::temp_dir().join("not/there")).kind, VolumeKind::System);
     }
 
     #[test]
@@ -328,12 +331,12 @@ mod tests {
                      2 1 0:902 / /media/plugged rw - exfat none rw\n\
                      3 0 0:903 / /run/user/7 rw - ramfs none rw\n";
         let kinds = ["/media/unplugged/plantao", "/run/user/7/plantao", "/media/plugged/plantao"]
-            .map(|path| Volume::among(&mounts(table.as_bytes()), Path::new(path)).kind);
+            .map(|path| Volume::find_in_mounts(&mounts(table.as_bytes()), Path::new(path)).kind);
         assert_eq!(kinds, [VolumeKind::System, VolumeKind::System, VolumeKind::Disk]);
     }
 
     #[test]
-    fn a_second_internal_disk_is_built_in_and_a_usb_disk_is_not() {
+    fn second_fixed_disk_counts_as_internal_and_a_usb_disk_does_not() {
         let sys = tempfile::tempdir().unwrap();
         let disks =
             [("ata2/sdb", "device", "0"), ("usb1/sdc", "device", "0"), ("ata3/sdd", "device", "1"), ("loop0", "", "0")];
@@ -341,13 +344,13 @@ mod tests {
             let disk = sys.path().join(disk);
             fs::create_dir_all(disk.join(hardware)).unwrap();
             fs::write(disk.join("removable"), removable).unwrap();
-            is_built_in(&disk)
+            is_internal_disk(&disk)
         });
         assert_eq!(found, [true, false, false, false]);
     }
 
     #[test]
-    fn a_partition_and_an_encrypted_volume_lead_to_their_disk() {
+    fn partition_and_encrypted_volume_resolve_to_their_physical_disk() {
         let directory = tempfile::tempdir().unwrap();
         let sys = directory.path().canonicalize().unwrap();
         for folder in ["sda/sda1", "sda/sda2", "dm-0/slaves"] {

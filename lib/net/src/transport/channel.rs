@@ -36,14 +36,14 @@ const HANDSHAKE_ROUND_TRIPS: u32 = 3;
 /// The credentials of this program, shared by all its channels and replaced while they are in use.
 #[derive(Clone)]
 pub struct ClientTls {
-    current: Arc<RwLock<Current>>,
+    current: Arc<RwLock<CurrentCredentials>>,
     revocations: Revocations,
     versions: TlsVersions,
     network: Network,
     floor: TimeFloor,
 }
 
-struct Current {
+struct CurrentCredentials {
     credentials: Arc<Credentials>,
     generation: u64,
 }
@@ -57,7 +57,7 @@ impl fmt::Debug for ClientTls {
 impl ClientTls {
     /// Starts with `credentials`, at generation 0.
     pub fn new(credentials: Arc<Credentials>, versions: TlsVersions) -> Self {
-        let current = Arc::new(RwLock::new(Current { credentials, generation: 0 }));
+        let current = Arc::new(RwLock::new(CurrentCredentials { credentials, generation: 0 }));
         Self {
             current,
             revocations: Revocations::default(),
@@ -69,7 +69,7 @@ impl ClientTls {
 
     /// Checks the validity of certificates against the later of the system clock and `floor`.
     #[must_use]
-    pub fn with_floor(mut self, floor: TimeFloor) -> Self {
+    pub fn with_time_floor(mut self, floor: TimeFloor) -> Self {
         self.floor = floor;
         self
     }
@@ -112,7 +112,7 @@ impl ClientTls {
 
     /// Whether the computer at `address` refuses connections, because no process listens there. Silence, other errors and an
     /// unknown name do not count. Nothing is sent.
-    pub async fn is_refused_at(&self, address: &str, time_max: Duration) -> bool {
+    pub async fn refuses_connections(&self, address: &str, time_max: Duration) -> bool {
         let dialled = timeout(time_max, self.network.connect(address, None)).await;
         matches!(dialled, Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused)
     }
@@ -126,7 +126,7 @@ impl ClientTls {
     ///
     /// # Errors
     /// The handshake fails.
-    pub async fn secure(&self, stream: Stream, expected: ExpectedServer) -> Result<ClientConnection, ConnectError> {
+    pub async fn start_tls(&self, stream: Stream, expected: ExpectedServer) -> Result<ClientConnection, ConnectError> {
         self.handshake(stream, expected, ALPN_H2).await
     }
 
@@ -140,7 +140,7 @@ impl ClientTls {
         // The server name is a placeholder that is neither sent nor compared. The verifier checks the identity instead.
         let name = ServerName::from(stream.peer_addr().map_err(ConnectError::Tcp)?.ip());
         let connecting = TlsConnector::from(Arc::new(configuration)).connect(name, stream);
-        let stream = connecting.await.map_err(|error| match ClockFault::of(&error) {
+        let stream = connecting.await.map_err(|error| match ClockFault::from_tls_error(&error) {
             Some(fault) => ConnectError::Clock(fault),
             None => ConnectError::Handshake(error),
         })?;
@@ -157,20 +157,24 @@ impl ClientTls {
     ///
     /// # Errors
     /// See [`ConnectError`].
-    pub async fn dial(&self, target: &Target, options: &ChannelOptions) -> Result<ClientConnection, ConnectError> {
-        self.network.look_up(&target.address).await;
+    pub async fn dial(
+        &self,
+        target: &ConnectTarget,
+        options: &ChannelOptions,
+    ) -> Result<ClientConnection, ConnectError> {
+        self.network.wait_for_dns(&target.address).await;
         let began = tokio::time::Instant::now();
         let time_max = options.connect_timeout;
         let connecting = timeout(time_max, self.network.connect(&target.address, options.send_buffer_bytes));
         let stream = connecting.await.map_err(|_| ConnectError::Timeout(time_max))?.map_err(ConnectError::Tcp)?;
         let time_max = time_max + began.elapsed() * HANDSHAKE_ROUND_TRIPS;
-        let securing = timeout_at(began + time_max, self.secure(stream, target.expected));
+        let securing = timeout_at(began + time_max, self.start_tls(stream, target.expected));
         securing.await.map_err(|_| ConnectError::Timeout(time_max))?
     }
 
     /// Returns the id of the node that authenticates at `address`, if any does.
-    pub async fn node_at(&self, address: &str) -> Option<u64> {
-        let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
+    pub async fn node_id_at(&self, address: &str) -> Option<u64> {
+        let target = ConnectTarget { address: address.to_owned(), expected: ExpectedServer::AnyNode };
         let connection = self.dial(&target, &ChannelOptions::default()).await.ok()?;
         Leaf::from_der(connection.stream.get_ref().1.peer_certificates()?.first()?).ok()?.identity.node_id()
     }
@@ -196,7 +200,7 @@ impl ClientTls {
 
 /// The address of a channel's server, and the identity that the server must have.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Target {
+pub struct ConnectTarget {
     /// `host:port`; an IPv6 address in brackets. A name is resolved at each connection.
     pub address: String,
     /// The node that must answer at this address.
@@ -223,7 +227,7 @@ pub struct ChannelOptions {
     /// from queueing behind this connection.
     pub send_buffer_bytes: Option<u32>,
     /// Connecting fails at once until this time, because the server hung a moment ago.
-    pub shunned_until: Option<Instant>,
+    pub skip_until: Option<Instant>,
 }
 
 impl Default for ChannelOptions {
@@ -236,7 +240,7 @@ impl Default for ChannelOptions {
             stream_window_bytes: 1 << 20,
             connection_window_bytes: 4 << 20,
             send_buffer_bytes: None,
-            shunned_until: None,
+            skip_until: None,
         }
     }
 }
@@ -277,7 +281,7 @@ pub enum ConnectError {
 
 /// Makes a channel to `target` without connecting yet. Clones share one connection, so a caller that must not wait
 /// behind other traffic needs its own channel. Needs a Tokio runtime.
-pub fn channel(tls: &ClientTls, target: &Target, options: &ChannelOptions) -> Result<Channel, ChannelError> {
+pub fn channel(tls: &ClientTls, target: &ConnectTarget, options: &ChannelOptions) -> Result<Channel, ChannelError> {
     let (tls, called, limits) = (tls.clone(), target.clone(), options.clone());
     let dial = move || -> BoxedFuture<'static, _> {
         let (tls, called, limits) = (tls.clone(), called.clone(), limits.clone());
@@ -287,10 +291,10 @@ pub fn channel(tls: &ClientTls, target: &Target, options: &ChannelOptions) -> Re
 }
 
 /// A function that opens each connection of a channel.
-pub type Dial = Arc<dyn Fn() -> BoxedFuture<'static, Result<ClientConnection, ConnectError>> + Send + Sync>;
+pub type Dialer = Arc<dyn Fn() -> BoxedFuture<'static, Result<ClientConnection, ConnectError>> + Send + Sync>;
 
 /// Like [`channel`], for a caller with several routes to the node at `address`. `dial` must enforce its own timeouts.
-pub fn channel_with_dialer(dial: Dial, address: &str, options: &ChannelOptions) -> Result<Channel, ChannelError> {
+pub fn channel_with_dialer(dial: Dialer, address: &str, options: &ChannelOptions) -> Result<Channel, ChannelError> {
     let authority: Authority = address.parse().map_err(|_| ChannelError::Address)?;
     if authority.port_u16().is_none() || authority.as_str().contains('@') || authority.host().is_empty() {
         return Err(ChannelError::Address);
@@ -308,7 +312,7 @@ pub fn channel_with_dialer(dial: Dial, address: &str, options: &ChannelOptions) 
     if let Some(timeout) = options.request_timeout {
         endpoint = endpoint.timeout(timeout);
     }
-    Ok(endpoint.connect_with_connector_lazy(Connector { dial, shunned_until: options.shunned_until }))
+    Ok(endpoint.connect_with_connector_lazy(Connector { dial, skip_until: options.skip_until }))
 }
 
 /// A connection after its handshake.
@@ -318,13 +322,17 @@ pub type ClientConnection = RevocableStream<TlsStream<Stream>>;
 ///
 /// # Errors
 /// See [`ConnectError`].
-pub async fn connect(tls: &ClientTls, target: &Target, timeout: Duration) -> Result<ClientConnection, ConnectError> {
+pub async fn connect(
+    tls: &ClientTls,
+    target: &ConnectTarget,
+    timeout: Duration,
+) -> Result<ClientConnection, ConnectError> {
     tls.dial(target, &ChannelOptions { connect_timeout: timeout, ..ChannelOptions::default() }).await
 }
 
 struct Connector {
-    dial: Dial,
-    shunned_until: Option<Instant>,
+    dial: Dialer,
+    skip_until: Option<Instant>,
 }
 
 impl tower::Service<Uri> for Connector {
@@ -337,7 +345,7 @@ impl tower::Service<Uri> for Connector {
     }
 
     fn call(&mut self, _: Uri) -> Self::Future {
-        if self.shunned_until.is_some_and(|until| Instant::now() < until) {
+        if self.skip_until.is_some_and(|until| Instant::now() < until) {
             let shunned =
                 ConnectError::Tcp(io::Error::new(io::ErrorKind::TimedOut, Phrase("service-no-answer-in-time").local()));
             return Box::pin(std::future::ready(Err(shunned)));

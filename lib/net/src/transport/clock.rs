@@ -71,7 +71,7 @@ impl Error for ClockFault {}
 
 impl ClockFault {
     /// Returns the clock fault that caused a TLS error, if there is one.
-    pub fn of(error: &(dyn Error + 'static)) -> Option<Self> {
+    pub fn from_tls_error(error: &(dyn Error + 'static)) -> Option<Self> {
         // `io::Error` leaves its inner error out of the chain of sources.
         let inner = error.downcast_ref::<io::Error>().and_then(io::Error::get_ref);
         let tls = inner.map_or_else(|| error.downcast_ref::<TlsError>(), |inner| inner.downcast_ref::<TlsError>())?;
@@ -101,7 +101,7 @@ mod tests {
         let at = |seconds| UnixTime::since_unix_epoch(Duration::from_secs(seconds));
         let refused = |error: CertificateError| {
             let error = io::Error::new(io::ErrorKind::InvalidData, TlsError::InvalidCertificate(error));
-            ClockFault::of(&error).map(|fault| fault.to_string()).unwrap_or_default()
+            ClockFault::from_tls_error(&error).map(|fault| fault.to_string()).unwrap_or_default()
         };
         let early =
             refused(CertificateError::NotValidYetContext { time: at(946_684_800), not_before: at(1_795_435_200) });
@@ -111,8 +111,8 @@ mod tests {
         let late = refused(CertificateError::ExpiredContext { time: at(1_795_435_200), not_after: at(946_684_800) });
         assert!(late.contains("not_after: 2000-01-01T00:00:00Z"), "{late}");
         assert_eq!(refused(CertificateError::UnknownIssuer), "");
-        let theirs = ClockFault::of(&TlsError::AlertReceived(AlertDescription::CertificateExpired));
+        let theirs = ClockFault::from_tls_error(&TlsError::AlertReceived(AlertDescription::CertificateExpired));
         assert!(matches!(theirs, Some(ClockFault::RefusedByPeer { .. })));
-        assert_eq!(ClockFault::of(&io::Error::other("cut")), None);
+        assert_eq!(ClockFault::from_tls_error(&io::Error::other("cut")), None);
     }
 }

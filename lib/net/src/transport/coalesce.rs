@@ -45,7 +45,7 @@ impl<S> CoalescingStream<S> {
 }
 
 impl<S: AsyncWrite + Unpin> CoalescingStream<S> {
-    fn send(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+    fn poll_send_buffered(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         while self.waiting.has_remaining() {
             let written = ready!(Pin::new(&mut self.stream).poll_write(cx, &self.waiting))?;
             if written == 0 {
@@ -60,7 +60,7 @@ impl<S: AsyncWrite + Unpin> CoalescingStream<S> {
     fn buffer_write(&mut self, cx: &mut Context<'_>, bufs: &[IoSlice<'_>]) -> Poll<io::Result<Option<usize>>> {
         let bytes = bufs.iter().map(|buf| buf.len()).sum::<usize>();
         if !self.has_read || self.waiting.len() + bytes > BYTES_MAX {
-            ready!(self.send(cx))?;
+            ready!(self.poll_send_buffered(cx))?;
         }
         if !self.has_read || bytes > BYTES_MAX {
             return Poll::Ready(Ok(None));
@@ -108,13 +108,13 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for CoalescingStream<S> {
             cx.waker().wake_by_ref();
             return Poll::Ready(Ok(()));
         }
-        ready!(self.send(cx))?;
+        ready!(self.poll_send_buffered(cx))?;
         self.deferred_flushes = 0;
         Pin::new(&mut self.stream).poll_flush(cx)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        ready!(self.send(cx))?;
+        ready!(self.poll_send_buffered(cx))?;
         Pin::new(&mut self.stream).poll_shutdown(cx)
     }
 }

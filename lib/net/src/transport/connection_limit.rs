@@ -19,31 +19,31 @@ pub struct TrackedConnection {
     /// The source address. All connections with the same address count as one computer.
     pub source: IpAddr,
     /// When the connection was opened, or when its latest request arrived.
-    pub used: watch::Receiver<Instant>,
+    pub last_used: watch::Receiver<Instant>,
     /// The connection's task, which is aborted to evict the connection.
     pub task: JoinHandle<()>,
 }
 
 /// The open connections of one listener.
 pub struct ConnectionLimiter {
-    taken: Vec<TrackedConnection>,
+    connections: Vec<TrackedConnection>,
     count_max: usize,
 }
 
 impl ConnectionLimiter {
     /// Creates an empty set that holds at most `count_max` connections.
     pub const fn new(count_max: usize) -> Self {
-        Self { taken: Vec::new(), count_max }
+        Self { connections: Vec::new(), count_max }
     }
 
     /// Adds a connection. At the limit, evicts a connection and waits until it is closed.
-    pub async fn add(&mut self, seat: TrackedConnection) {
-        self.taken.retain(|seat| !seat.task.is_finished());
-        self.taken.push(seat);
-        if self.taken.len() > self.count_max
+    pub async fn add(&mut self, connection: TrackedConnection) {
+        self.connections.retain(|connection| !connection.task.is_finished());
+        self.connections.push(connection);
+        if self.connections.len() > self.count_max
             && let Some(at) = self.eviction_candidate()
         {
-            let task = self.taken.remove(at).task;
+            let task = self.connections.remove(at).task;
             task.abort();
             // The task ends as cancelled, unless it had just finished.
             let _ = task.await;
@@ -52,11 +52,13 @@ impl ConnectionLimiter {
 
     fn eviction_candidate(&self) -> Option<usize> {
         let mut held = HashMap::<IpAddr, usize>::new();
-        for seat in &self.taken {
-            *held.entry(seat.source).or_default() += 1;
+        for connection in &self.connections {
+            *held.entry(connection.source).or_default() += 1;
         }
-        let claim = |seat: &TrackedConnection| (Reverse(held[&seat.source].max(USUAL_MAX)), *seat.used.borrow());
-        self.taken.iter().enumerate().min_by_key(|(_, seat)| claim(seat)).map(|(at, _)| at)
+        let claim = |connection: &TrackedConnection| {
+            (Reverse(held[&connection.source].max(USUAL_MAX)), *connection.last_used.borrow())
+        };
+        self.connections.iter().enumerate().min_by_key(|(_, connection)| claim(connection)).map(|(at, _)| at)
     }
 }
 
@@ -65,12 +67,12 @@ mod tests {
     use super::*;
 
     /// Adds a connection, and returns a sender that closes when the connection does.
-    async fn open(seats: &mut ConnectionLimiter, last: u8) -> watch::Sender<Instant> {
-        let (requests, used) = watch::channel(Instant::now());
-        seats
+    async fn open(limiter: &mut ConnectionLimiter, last: u8) -> watch::Sender<Instant> {
+        let (requests, last_used) = watch::channel(Instant::now());
+        limiter
             .add(TrackedConnection {
                 source: [10, 0, 0, last].into(),
-                used,
+                last_used,
                 task: tokio::spawn(std::future::pending()),
             })
             .await;
@@ -79,23 +81,23 @@ mod tests {
 
     #[tokio::test]
     async fn a_computer_that_floods_loses_only_its_own_connections() {
-        let mut seats = ConnectionLimiter::new(40);
-        let browser = open(&mut seats, 1).await;
+        let mut limiter = ConnectionLimiter::new(40);
+        let browser = open(&mut limiter, 1).await;
         for _ in 0..100 {
-            open(&mut seats, 2).await;
+            open(&mut limiter, 2).await;
         }
-        let newcomer = open(&mut seats, 3).await;
+        let newcomer = open(&mut limiter, 3).await;
         assert!(!browser.is_closed() && !newcomer.is_closed());
-        assert_eq!(seats.taken.len(), 40);
+        assert_eq!(limiter.connections.len(), 40);
     }
 
     #[tokio::test]
-    async fn a_connection_in_use_outlasts_a_flood_through_the_same_proxy_or_from_many_addresses() {
+    async fn active_connection_is_not_evicted_by_a_flood_from_one_or_many_addresses() {
         for step in [0, 1] {
-            let mut seats = ConnectionLimiter::new(40);
-            let browser = [open(&mut seats, 1).await, open(&mut seats, 1).await];
+            let mut limiter = ConnectionLimiter::new(40);
+            let browser = [open(&mut limiter, 1).await, open(&mut limiter, 1).await];
             for nth in 1..100 {
-                open(&mut seats, 1 + nth * step).await;
+                open(&mut limiter, 1 + nth * step).await;
                 assert!(browser.iter().all(|requests| requests.send(Instant::now()).is_ok()), "{step} {nth}");
             }
         }

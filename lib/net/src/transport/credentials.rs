@@ -182,7 +182,7 @@ impl Credentials {
 
     /// Like [`Self::load`], as of the later of `clock` and the last time that a majority `confirmed`. Also returns the time used,
     /// and `confirmed`. If only `clock` makes the credentials load, `confirmed` came from fast clocks and is dropped.
-    pub fn load_after(
+    pub fn load_with_time_floor(
         confirmed: Option<SystemTime>,
         paths: &CredentialsPaths,
         clock: SystemTime,
@@ -199,8 +199,8 @@ impl Credentials {
     /// Checks three PEM texts as of `now`. Never panics, whatever the bytes.
     pub fn from_pem(certificate: &[u8], key: &[u8], roots: &[u8], now: SystemTime) -> Result<Self, CredentialsError> {
         let seconds = unix_seconds(now);
-        let chain = certificates(CredentialsFile::Certificate, certificate, CHAIN_CERTIFICATES_MAX)?;
-        let key = private_key(key)?;
+        let chain = parse_certificates(CredentialsFile::Certificate, certificate, CHAIN_CERTIFICATES_MAX)?;
+        let key = parse_private_key(key)?;
         let (roots, root_certificates) = root_store(roots, seconds)?;
         let fingerprints: Vec<u8> = root_certificates.iter().flat_map(|der| *Fingerprint::of(der).as_bytes()).collect();
         let roots_digest = *Fingerprint::of(&fingerprints).as_bytes();
@@ -288,14 +288,14 @@ impl Leaf {
     /// The first certificate in a file, unchecked.
     pub fn read(path: &Path) -> Result<Self, CredentialsError> {
         let file = CredentialsFile::Certificate;
-        let chain = certificates(file, &read(file, path)?, CHAIN_CERTIFICATES_MAX)?;
+        let chain = parse_certificates(file, &read(file, path)?, CHAIN_CERTIFICATES_MAX)?;
         Self::from_der(chain.first().ok_or(CredentialsError::Empty(file))?).map_err(CredentialsError::Leaf)
     }
 }
 
 fn read(file: CredentialsFile, path: &Path) -> Result<Zeroizing<Vec<u8>>, CredentialsError> {
     let failed = |source| CredentialsError::Read { file, path: path.to_owned(), source };
-    if !path.exists() && crate::system::key_store::KeyFolder::of(path).is_some() {
+    if !path.exists() && crate::system::key_store::KeyFolder::of_key_file(path).is_some() {
         return Err(failed(io::Error::other(Phrase("server-server-locked").local())));
     }
     let opened = File::open(path).map_err(failed)?;
@@ -319,11 +319,15 @@ fn read(file: CredentialsFile, path: &Path) -> Result<Zeroizing<Vec<u8>>, Creden
 }
 
 /// One PEM block, decoded; wiped when dropped, for it may be a key.
-type Block = (SectionKind, Zeroizing<Vec<u8>>);
+type PemBlock = (SectionKind, Zeroizing<Vec<u8>>);
 
 /// The blocks of a file, in order. Every label is checked, because the PEM reader skips those it does not know: a
 /// truncated or foreign block must not pass unseen. Text outside of blocks (`openssl x509 -text`) is allowed.
-fn blocks(file: CredentialsFile, bytes: &[u8], allowed: fn(&[u8]) -> bool) -> Result<Vec<Block>, CredentialsError> {
+fn parse_pem_blocks(
+    file: CredentialsFile,
+    bytes: &[u8],
+    allowed: fn(&[u8]) -> bool,
+) -> Result<Vec<PemBlock>, CredentialsError> {
     if bytes.len() as u64 > FILE_BYTES_MAX {
         return Err(CredentialsError::TooLarge(file));
     }
@@ -352,21 +356,21 @@ fn blocks(file: CredentialsFile, bytes: &[u8], allowed: fn(&[u8]) -> bool) -> Re
     if found.len() == labels { Ok(found) } else { Err(CredentialsError::Damaged(file)) }
 }
 
-fn certificates(
+fn parse_certificates(
     file: CredentialsFile,
     bytes: &[u8],
     count_max: usize,
 ) -> Result<Vec<CertificateDer<'static>>, CredentialsError> {
-    let found = blocks(file, bytes, |label| label == b"CERTIFICATE")?;
+    let found = parse_pem_blocks(file, bytes, |label| label == b"CERTIFICATE")?;
     if found.len() > count_max {
         return Err(CredentialsError::TooManyBlocks(file));
     }
     Ok(found.into_iter().map(|(_, der)| CertificateDer::from(der.to_vec())).collect())
 }
 
-fn private_key(bytes: &[u8]) -> Result<PrivateKeyDer<'static>, CredentialsError> {
+fn parse_private_key(bytes: &[u8]) -> Result<PrivateKeyDer<'static>, CredentialsError> {
     let allowed = |label: &[u8]| matches!(label, b"PRIVATE KEY" | b"EC PRIVATE KEY" | b"RSA PRIVATE KEY");
-    let mut found = blocks(CredentialsFile::Key, bytes, allowed)?;
+    let mut found = parse_pem_blocks(CredentialsFile::Key, bytes, allowed)?;
     let (kind, der) = found.pop().ok_or(CredentialsError::Empty(CredentialsFile::Key))?;
     if !found.is_empty() {
         return Err(CredentialsError::TooManyBlocks(CredentialsFile::Key));
@@ -388,7 +392,7 @@ fn root_store(bytes: &[u8], now: i64) -> Result<TrustedRoots, CredentialsError> 
     let mut store = RootCertStore::empty();
     let mut trusted = Vec::new();
     let (mut not_before, mut not_after) = (now, now);
-    for der in certificates(CredentialsFile::Roots, bytes, ROOTS_MAX)? {
+    for der in parse_certificates(CredentialsFile::Roots, bytes, ROOTS_MAX)? {
         let (rest, root) =
             x509_parser::parse_x509_certificate(&der).map_err(|_| CredentialsError::Damaged(CredentialsFile::Roots))?;
         if !rest.is_empty() {

@@ -1,13 +1,13 @@
 //! Why a client and a node do not accept each other's certificates. Waiting does not help with any of these.
 
-use super::{ClientTls, ClockFault, ConnectError, CredentialsError, ExpectedServer, Target, connect};
+use super::{ClientTls, ClockFault, ConnectError, ConnectTarget, CredentialsError, ExpectedServer, connect};
 use rustls::{AlertDescription as Alert, CertificateError, Error as TlsError};
 use std::time::Duration;
 use tokio::io::AsyncReadExt as _;
 
 /// The reason for a certificate failure. Each variant has its own remedy.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Distrust {
+pub enum CertificateFailure {
     /// Our certificate has expired.
     Expired,
     /// Our certificate was revoked.
@@ -20,10 +20,10 @@ pub enum Distrust {
     OtherCluster,
 }
 
-impl Distrust {
+impl CertificateFailure {
     /// Classifies an error from loading this client's own credentials.
     #[must_use]
-    pub fn of_credentials(error: &CredentialsError) -> Option<Self> {
+    pub fn from_credentials_error(error: &CredentialsError) -> Option<Self> {
         match error {
             CredentialsError::Expired { .. } => Some(Self::Expired),
             CredentialsError::NotYetValid { .. } | CredentialsError::RootsExpired { .. } => Some(Self::Clock),
@@ -33,8 +33,8 @@ impl Distrust {
     }
 
     /// Probes with a bare TLS connection. In TLS 1.3 a node's refusal follows the handshake, and HTTP/2 would hide its reason.
-    pub async fn find(tls: &ClientTls, address: &str, patience: Duration) -> Option<Self> {
-        let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
+    pub async fn diagnose(tls: &ClientTls, address: &str, patience: Duration) -> Option<Self> {
+        let target = ConnectTarget { address: address.to_owned(), expected: ExpectedServer::AnyNode };
         let error = match connect(tls, &target, patience).await {
             Ok(mut stream) => tokio::time::timeout(patience, stream.read_u8()).await.ok()?.err()?,
             Err(ConnectError::Clock(ClockFault::Expired { .. })) => return Some(Self::NodeExpired),

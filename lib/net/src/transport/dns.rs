@@ -27,7 +27,7 @@ static NAMES: Mutex<BTreeMap<String, DnsEntry>> = Mutex::new(BTreeMap::new());
 
 /// The result of the last DNS lookup of a name.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Lookup {
+pub enum LookupStatus {
     /// The lookup returned an address after this time.
     Answered(Duration),
     /// The lookup returned no address.
@@ -42,7 +42,7 @@ struct DnsEntry {
     found: Vec<SocketAddr>,
     /// The last address that accepted a connection.
     last_working: Option<SocketAddr>,
-    last: Option<Lookup>,
+    last: Option<LookupStatus>,
     /// The start time of the running lookup, and a channel that closes when the lookup ends.
     running_lookup: Option<(Instant, watch::Receiver<()>)>,
 }
@@ -53,29 +53,29 @@ type Resolve = fn(&str) -> io::Result<Vec<SocketAddr>>;
 pub(super) async fn addresses(address: &str) -> Vec<SocketAddr> {
     match address.parse() {
         Ok(literal) => vec![literal],
-        Err(_) => addresses_by(address, system).await,
+        Err(_) => addresses_with_resolver(address, system_resolver).await,
     }
 }
 
 /// Waits until `host:port` has an address to try, so that this time does not count against the time to connect.
 pub(super) async fn wait_until_known(address: &str) {
-    if address.parse::<SocketAddr>().is_err() && known(address).is_empty() {
-        addresses_by(address, system).await;
+    if address.parse::<SocketAddr>().is_err() && known_addresses(address).is_empty() {
+        addresses_with_resolver(address, system_resolver).await;
     }
 }
 
 /// Looks `host:port` up anew, for a diagnosis. `None` for an IP address.
-pub async fn time_lookup(address: &str, time_max: Duration) -> Option<Lookup> {
+pub async fn measure_lookup(address: &str, time_max: Duration) -> Option<LookupStatus> {
     address.parse::<SocketAddr>().err()?;
-    let _ = timeout(time_max, look_up(address, system).changed()).await;
+    let _ = timeout(time_max, start_lookup(address, system_resolver).changed()).await;
     let names = names();
     let name = names.get(address)?;
-    name.running_lookup.as_ref().map(|(began, _)| Lookup::Waiting(began.elapsed())).or(name.last)
+    name.running_lookup.as_ref().map(|(began, _)| LookupStatus::Waiting(began.elapsed())).or(name.last)
 }
 
 /// Whether the last lookup of `host:port` gave no address.
-pub fn has_failed(address: &str) -> bool {
-    names().get(address).is_some_and(|name| name.last == Some(Lookup::Failed))
+pub fn has_lookup_failed(address: &str) -> bool {
+    names().get(address).is_some_and(|name| name.last == Some(LookupStatus::Failed))
 }
 
 /// Returns the last working address of each name, so that a program can save them across a restart.
@@ -84,26 +84,26 @@ pub fn working_addresses() -> BTreeMap<String, SocketAddr> {
 }
 
 /// Records that `last_working` has accepted a connection for `host:port`, now or before a restart.
-pub fn note_working_address(address: &str, last_working: SocketAddr) {
+pub fn record_working_address(address: &str, last_working: SocketAddr) {
     if address.parse::<SocketAddr>().is_err() {
         entry(&mut names(), address).last_working = Some(last_working);
     }
 }
 
-async fn addresses_by(address: &str, resolve: Resolve) -> Vec<SocketAddr> {
-    let wait = if known(address).is_empty() { LOOKUP_TIME_MAX } else { KNOWN_WAIT };
-    let _ = timeout(wait, look_up(address, resolve).changed()).await;
-    known(address)
+async fn addresses_with_resolver(address: &str, resolve: Resolve) -> Vec<SocketAddr> {
+    let wait = if known_addresses(address).is_empty() { LOOKUP_TIME_MAX } else { KNOWN_WAIT };
+    let _ = timeout(wait, start_lookup(address, resolve).changed()).await;
+    known_addresses(address)
 }
 
-fn known(address: &str) -> Vec<SocketAddr> {
+fn known_addresses(address: &str) -> Vec<SocketAddr> {
     let names = names();
     let Some(DnsEntry { found, last_working, .. }) = names.get(address) else { return Vec::new() };
     found.iter().copied().chain(last_working.filter(|last_working| !found.contains(last_working))).collect()
 }
 
 /// Starts a lookup unless one is running. It uses a plain thread, because a Tokio runtime would wait for it at shutdown.
-fn look_up(address: &str, resolve: Resolve) -> watch::Receiver<()> {
+fn start_lookup(address: &str, resolve: Resolve) -> watch::Receiver<()> {
     let mut table = names();
     let name = entry(&mut table, address);
     if let Some((_, ended)) = &name.running_lookup {
@@ -117,7 +117,8 @@ fn look_up(address: &str, resolve: Resolve) -> watch::Receiver<()> {
         found.truncate(ADDRESSES_MAX);
         if let Some(name) = names().get_mut(&asked) {
             name.running_lookup = None;
-            name.last = Some(if found.is_empty() { Lookup::Failed } else { Lookup::Answered(began.elapsed()) });
+            name.last =
+                Some(if found.is_empty() { LookupStatus::Failed } else { LookupStatus::Answered(began.elapsed()) });
             if !found.is_empty() {
                 name.found = found;
             }
@@ -130,7 +131,7 @@ fn look_up(address: &str, resolve: Resolve) -> watch::Receiver<()> {
     ended
 }
 
-fn system(address: &str) -> io::Result<Vec<SocketAddr>> {
+fn system_resolver(address: &str) -> io::Result<Vec<SocketAddr>> {
     address.to_socket_addrs().map(Iterator::collect)
 }
 
@@ -162,21 +163,21 @@ mod tests {
             Ok(vec![at(2)])
         };
         let name = "late.example:7402";
-        note_working_address(name, at(1));
-        assert_eq!(addresses_by(name, slow).await, [at(1)]);
-        let mut ended = look_up(name, slow);
+        record_working_address(name, at(1));
+        assert_eq!(addresses_with_resolver(name, slow).await, [at(1)]);
+        let mut ended = start_lookup(name, slow);
         ANSWER.wait();
         let _ = ended.changed().await;
-        assert_eq!(known(name), [at(2), at(1)]);
+        assert_eq!(known_addresses(name), [at(2), at(1)]);
     }
 
     #[tokio::test]
-    async fn a_failed_lookup_forgets_no_address() {
+    async fn failed_dns_lookup_keeps_the_known_addresses() {
         let (name, failing): (_, Resolve) = ("failing.example:7402", |_| Err(io::ErrorKind::NotFound.into()));
-        assert_eq!(addresses_by(name, failing).await, []);
-        assert!(has_failed(name));
-        assert_eq!(addresses_by(name, |_| Ok(vec![at(3)])).await, [at(3)]);
-        let _ = look_up(name, failing).changed().await;
-        assert_eq!((known(name), has_failed(name)), (vec![at(3)], true));
+        assert_eq!(addresses_with_resolver(name, failing).await, []);
+        assert!(has_lookup_failed(name));
+        assert_eq!(addresses_with_resolver(name, |_| Ok(vec![at(3)])).await, [at(3)]);
+        let _ = start_lookup(name, failing).changed().await;
+        assert_eq!((known_addresses(name), has_lookup_failed(name)), (vec![at(3)], true));
     }
 }

@@ -15,7 +15,7 @@ use tokio_rustls::TlsConnector;
 
 /// A certificate chain and its key, checked against each other and against the gateway's name.
 #[derive(Clone, Debug)]
-pub struct GatewayKey {
+pub struct GatewayCertificate {
     /// The gateway's DNS name.
     pub name: String,
     /// The chain and the key, in the form that a rustls server needs.
@@ -38,7 +38,7 @@ pub enum GatewayKeyError {
     Name,
 }
 
-impl GatewayKey {
+impl GatewayCertificate {
     /// Parses a chain and its key, and checks them against each other and against `name`.
     ///
     /// # Errors
@@ -68,7 +68,7 @@ impl GatewayKey {
 ///
 /// # Errors
 /// No server completes a TLS handshake at that address.
-pub async fn certificate_at(name: &str, port: u16) -> io::Result<Vec<u8>> {
+pub async fn fetch_certificate(name: &str, port: u16) -> io::Result<Vec<u8>> {
     let config = ClientConfig::builder_with_provider(provider())
         .with_safe_default_protocol_versions()
         .map_err(io::Error::other)?
@@ -84,7 +84,7 @@ pub async fn certificate_at(name: &str, port: u16) -> io::Result<Vec<u8>> {
 
 /// Whether a certificate in DER is for this host, and has not expired at this second of Unix time.
 #[must_use]
-pub fn certificate_fits(der: &[u8], host: &str, now: i64) -> bool {
+pub fn is_valid_for_host(der: &[u8], host: &str, now: i64) -> bool {
     let leaf = CertificateDer::from(der);
     let name = ServerName::try_from(host.trim_matches(['[', ']']));
     let names_host = ParsedCertificate::try_from(&leaf)
@@ -95,7 +95,7 @@ pub fn certificate_fits(der: &[u8], host: &str, now: i64) -> bool {
         && x509_parser::parse_x509_certificate(der).is_ok_and(|(_, leaf)| now <= leaf.validity().not_after.timestamp())
 }
 
-/// Accepts any certificate whose key the server holds. Only for [`certificate_at`], which sends no data.
+/// Accepts any certificate whose key the server holds. Only for [`fetch_certificate`], which sends no data.
 #[derive(Debug)]
 struct AcceptAnyCertificate;
 

@@ -36,17 +36,17 @@ pub mod tests;
 pub(crate) use certificate::renewal_due;
 pub use certificate::{Fingerprint, Leaf, LeafError, ParseFingerprintError};
 pub use channel::{
-    ChannelError, ChannelOptions, ClientConnection, ClientTls, ConnectError, Dial, Target, channel,
+    ChannelError, ChannelOptions, ClientConnection, ClientTls, ConnectError, ConnectTarget, Dialer, channel,
     channel_with_dialer, connect,
 };
 pub use clock::ClockFault;
 pub use coalesce::CoalescingStream;
 pub use connection_limit::{ConnectionLimiter, TrackedConnection};
 pub use credentials::{Credentials, CredentialsError, CredentialsFile, CredentialsPaths};
-pub use distrust::{Distrust, is_unknown_issuer};
-pub use gateway_key::{GatewayKey, GatewayKeyError, certificate_at, certificate_fits};
-pub use marks::Marks;
-pub use race::race;
+pub use distrust::{CertificateFailure, is_unknown_issuer};
+pub use gateway_key::{GatewayCertificate, GatewayKeyError, fetch_certificate, is_valid_for_host};
+pub use marks::CertificateMarks;
+pub use race::race_staggered;
 pub use revocable::RevocableStream;
 pub use revocation::{CertificateId, REVOCATION_BYTES_MAX, RevocationError, RevocationList, Revocations};
 pub use send_buffer::PacedTcpStream;

@@ -10,7 +10,10 @@ use tokio::time::sleep;
 ///
 /// # Errors
 /// All failed. The error is that of the first attempt, which is the preferred one; `None` if there was no attempt.
-pub async fn race<T, E>(attempts: Vec<BoxFuture<'_, Result<T, E>>>, head_start: Duration) -> Result<T, Option<E>> {
+pub async fn race_staggered<T, E>(
+    attempts: Vec<BoxFuture<'_, Result<T, E>>>,
+    head_start: Duration,
+) -> Result<T, Option<E>> {
     let mut waiting = attempts.into_iter().enumerate();
     let mut running = FuturesUnordered::new();
     let mut first_error = None;
@@ -43,7 +46,8 @@ mod tests {
             })
         };
         let began = Instant::now();
-        let outcome = race(attempts.iter().enumerate().map(attempt).collect(), Duration::from_millis(100)).await;
+        let outcome =
+            race_staggered(attempts.iter().enumerate().map(attempt).collect(), Duration::from_millis(100)).await;
         (outcome, began.elapsed().as_millis())
     }
 

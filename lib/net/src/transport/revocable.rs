@@ -33,7 +33,7 @@ impl<S> RevocableStream<S> {
         Self { stream, revoked, is_revoked: false }
     }
 
-    fn check(&mut self) -> io::Result<()> {
+    fn check_not_revoked(&mut self) -> io::Result<()> {
         if self.is_revoked {
             return Err(io::Error::new(
                 io::ErrorKind::ConnectionAborted,
@@ -55,14 +55,14 @@ impl<S: AsyncRead + Unpin> AsyncRead for RevocableStream<S> {
         if !self.is_revoked && self.revoked.as_mut().poll(cx).is_ready() {
             self.is_revoked = true;
         }
-        self.check()?;
+        self.check_not_revoked()?;
         Pin::new(&mut self.stream).poll_read(cx, buf)
     }
 }
 
 impl<S: AsyncWrite + Unpin> AsyncWrite for RevocableStream<S> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
-        self.check()?;
+        self.check_not_revoked()?;
         Pin::new(&mut self.stream).poll_write(cx, buf)
     }
 
@@ -71,7 +71,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for RevocableStream<S> {
         cx: &mut Context<'_>,
         bufs: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.check()?;
+        self.check_not_revoked()?;
         Pin::new(&mut self.stream).poll_write_vectored(cx, bufs)
     }
 
@@ -80,7 +80,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for RevocableStream<S> {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.check()?;
+        self.check_not_revoked()?;
         Pin::new(&mut self.stream).poll_flush(cx)
     }
 

@@ -82,7 +82,10 @@ impl CertificateId {
     /// Parses the id from a certificate in DER. Returns `None` if the certificate is malformed.
     pub fn of(certificate: &CertificateDer<'_>) -> Option<Self> {
         let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
-        Some(Self { issuer: name(parsed.issuer().as_raw()), serial: parsed.tbs_certificate.serial.to_bytes_be() })
+        Some(Self {
+            issuer: issuer_digest(parsed.issuer().as_raw()),
+            serial: parsed.tbs_certificate.serial.to_bytes_be(),
+        })
     }
 
     /// The serial number in lowercase hexadecimal, as lists of certificates show it.
@@ -92,7 +95,7 @@ impl CertificateId {
 }
 
 /// Hashes an issuer name. Comparing bytes suffices, because our roots encode their name identically in all that they sign.
-fn name(raw: &[u8]) -> [u8; 32] {
+fn issuer_digest(raw: &[u8]) -> [u8; 32] {
     Sha256::digest(raw).into()
 }
 
@@ -117,7 +120,7 @@ impl fmt::Debug for RevocationList {
 
 impl RevocationList {
     /// Parses a file of lists and verifies it against `roots`. Lists of other roots are skipped, but at least one list must come
-    /// from a trusted root. An overdue list is accepted: see [`Self::check_time`]. Never panics, whatever the bytes.
+    /// from a trusted root. An overdue list is accepted: see [`Self::check_already_valid`]. Never panics, whatever the bytes.
     pub fn from_pem(bytes: &[u8], roots: &[CertificateDer<'_>]) -> Result<Self, RevocationError> {
         if bytes.len() > REVOCATION_BYTES_MAX {
             return Err(RevocationError::TooLarge);
@@ -132,12 +135,12 @@ impl RevocationList {
         }
         let mut read = Self { this_update: i64::MIN, next_update: i64::MAX, ..Self::default() };
         for der in &lists {
-            read.add(der, roots)?;
+            read.add_signed_list(der, roots)?;
         }
         if read.numbers.is_empty() { Err(RevocationError::Foreign) } else { Ok(read) }
     }
 
-    fn add(&mut self, der: &[u8], roots: &[CertificateDer<'_>]) -> Result<(), RevocationError> {
+    fn add_signed_list(&mut self, der: &[u8], roots: &[CertificateDer<'_>]) -> Result<(), RevocationError> {
         let (rest, list) = CertificateRevocationList::from_der(der).map_err(|_| RevocationError::Damaged)?;
         if !rest.is_empty() {
             return Err(RevocationError::Damaged);
@@ -164,13 +167,13 @@ impl RevocationList {
             (true, true) => {}
         }
         let of_entries = list.iter_revoked_certificates().flat_map(|entry| entry.extensions());
-        if !list.extensions().iter().chain(of_entries).all(|it| is_known(&it.oid, it.critical)) {
+        if !list.extensions().iter().chain(of_entries).all(|it| is_ignorable_extension(&it.oid, it.critical)) {
             return Err(RevocationError::Partial);
         }
         let number = list.crl_number().and_then(|number| u64::try_from(number).ok());
         let ends = list.next_update().map(|at| at.timestamp());
         let (Some(number), Some(ends)) = (number, ends) else { return Err(RevocationError::Incomplete) };
-        let issuer = name(issuer);
+        let issuer = issuer_digest(issuer);
         if self.numbers.insert(issuer, number).is_some() {
             return Err(RevocationError::Damaged);
         }
@@ -182,7 +185,7 @@ impl RevocationList {
     }
 
     /// Refuses a list that is not valid yet. A list never expires, because its CRL number protects against older lists.
-    pub fn check_time(&self, now: i64) -> Result<(), RevocationError> {
+    pub fn check_already_valid(&self, now: i64) -> Result<(), RevocationError> {
         if now < self.this_update {
             return Err(RevocationError::NotYetValid { this_update: self.this_update });
         }
@@ -193,7 +196,7 @@ impl RevocationList {
     ///
     /// # Errors
     /// [`RevocationError::NotNewer`] and [`RevocationError::Lacking`].
-    pub fn check_succeeds(&self, old: &Self, roots: &[CertificateDer<'_>]) -> Result<(), RevocationError> {
+    pub fn check_may_replace(&self, old: &Self, roots: &[CertificateDer<'_>]) -> Result<(), RevocationError> {
         for (issuer, in_use) in &old.numbers {
             match self.numbers.get(issuer) {
                 Some(found) if found < in_use => {
@@ -203,7 +206,7 @@ impl RevocationList {
                     return Err(RevocationError::NotNewer { found: *found, in_use: *in_use });
                 }
                 Some(_) => {}
-                None if trusts(roots, issuer) => return Err(RevocationError::Lacking),
+                None if is_trusted_issuer(roots, issuer) => return Err(RevocationError::Lacking),
                 None => {}
             }
         }
@@ -211,7 +214,7 @@ impl RevocationList {
     }
 
     /// Whether the list revokes this certificate.
-    pub fn has(&self, certificate: &CertificateId) -> bool {
+    pub fn is_revoked(&self, certificate: &CertificateId) -> bool {
         self.revoked.contains(certificate)
     }
 
@@ -238,14 +241,15 @@ impl RevocationList {
 
 /// Whether a reader may ignore this extension and still understand the whole list (RFC 5280, 5.2). The mark of a delta
 /// list must be critical; such a list is refused even if it is not.
-fn is_known(extension: &Oid<'_>, is_critical: bool) -> bool {
+fn is_ignorable_extension(extension: &Oid<'_>, is_critical: bool) -> bool {
     let known = [OID_X509_EXT_AUTHORITY_KEY_IDENTIFIER, OID_X509_EXT_CRL_NUMBER].contains(extension);
     known || (!is_critical && *extension != OID_X509_EXT_DELTA_CRL_INDICATOR)
 }
 
-fn trusts(roots: &[CertificateDer<'_>], issuer: &[u8; 32]) -> bool {
+fn is_trusted_issuer(roots: &[CertificateDer<'_>], issuer: &[u8; 32]) -> bool {
     roots.iter().any(|root| {
-        x509_parser::parse_x509_certificate(root).is_ok_and(|(_, root)| name(root.subject().as_raw()) == *issuer)
+        x509_parser::parse_x509_certificate(root)
+            .is_ok_and(|(_, root)| issuer_digest(root.subject().as_raw()) == *issuer)
     })
 }
 
@@ -261,8 +265,8 @@ pub(super) struct RevokedSet {
 }
 
 impl RevokedSet {
-    fn has(&self, certificate: &CertificateId) -> bool {
-        self.list.has(certificate) || self.revoked_serials.contains(&certificate.serial())
+    fn is_revoked(&self, certificate: &CertificateId) -> bool {
+        self.list.is_revoked(certificate) || self.revoked_serials.contains(&certificate.serial())
     }
 }
 
@@ -297,15 +301,15 @@ impl Revocations {
     }
 
     /// Whether the certificate is revoked. A malformed certificate is not on any list, but chain verification refuses it.
-    pub fn refuses(&self, certificate: &CertificateDer<'_>) -> bool {
-        CertificateId::of(certificate).is_some_and(|id| self.0.borrow().has(&id))
+    pub fn is_revoked(&self, certificate: &CertificateDer<'_>) -> bool {
+        CertificateId::of(certificate).is_some_and(|id| self.0.borrow().is_revoked(&id))
     }
 
     /// Completes when the certificate is revoked, and otherwise waits for ever.
     pub async fn revoked(self, certificate: Option<CertificateId>) {
         let Some(certificate) = certificate else { return std::future::pending().await };
         let mut lists = self.0.subscribe();
-        if lists.wait_for(|list| list.has(&certificate)).await.is_err() {
+        if lists.wait_for(|list| list.is_revoked(&certificate)).await.is_err() {
             // The channel cannot close while `self` holds the sender.
             std::future::pending::<()>().await;
         }
@@ -319,10 +323,13 @@ mod tests {
 
     #[test]
     fn partial_revocation_list_is_detected_by_its_extensions() {
-        assert!(is_known(&OID_X509_EXT_CRL_NUMBER, false) && is_known(&OID_X509_EXT_REASON_CODE, false));
-        assert!(!is_known(&OID_X509_EXT_ISSUER_DISTRIBUTION_POINT, true));
+        assert!(
+            is_ignorable_extension(&OID_X509_EXT_CRL_NUMBER, false)
+                && is_ignorable_extension(&OID_X509_EXT_REASON_CODE, false)
+        );
+        assert!(!is_ignorable_extension(&OID_X509_EXT_ISSUER_DISTRIBUTION_POINT, true));
         for is_critical in [true, false] {
-            assert!(!is_known(&OID_X509_EXT_DELTA_CRL_INDICATOR, is_critical));
+            assert!(!is_ignorable_extension(&OID_X509_EXT_DELTA_CRL_INDICATOR, is_critical));
         }
     }
 }

@@ -82,11 +82,11 @@ impl PacedTcpStream {
         }
     }
 
-    fn note(&mut self, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
+    fn record_write_result(&mut self, written: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
         let size = match &written {
-            Poll::Ready(Ok(bytes)) => self.buffer.note_write(*bytes, Instant::now()),
+            Poll::Ready(Ok(bytes)) => self.buffer.record_write(*bytes, Instant::now()),
             Poll::Ready(Err(_)) => None,
-            Poll::Pending => self.buffer.note_full(Instant::now()),
+            Poll::Pending => self.buffer.record_buffer_full(Instant::now()),
         };
         if let Some(bytes) = size {
             self.resize(bytes);
@@ -102,7 +102,7 @@ impl AsyncRead for PacedTcpStream {
             && self.buffer.round_trip.is_none()
             && let Some(at) = self.buffer.first_write
         {
-            let bytes = self.buffer.note_round_trip(at.elapsed());
+            let bytes = self.buffer.record_round_trip(at.elapsed());
             self.resize(bytes);
         }
         read
@@ -125,7 +125,7 @@ impl AsyncWrite for PacedTcpStream {
             Some(first) if is_large => self.poll_send(cx, &[IoSlice::new(first.get(..bytes_max).unwrap_or(first))]),
             _ => self.poll_send(cx, bufs),
         };
-        self.note(written)
+        self.record_write_result(written)
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -151,15 +151,15 @@ struct SendBuffer {
     /// `None` while the writer waits for room, because that wait is no pause.
     last_write: Option<Instant>,
     slow_start_until: Option<Instant>,
-    mode: Mode,
+    mode: SizingMode,
     /// `None` after a change of size, because the next refill then says nothing about the link's rate.
-    refill: Option<Refill>,
+    refill: Option<RefillInterval>,
     drained_bytes: u64,
     drained_time: Duration,
 }
 
 #[derive(Clone, Copy)]
-enum Mode {
+enum SizingMode {
     /// The buffer size follows the measured rate.
     Following,
     /// The buffer can shrink no further.
@@ -169,7 +169,7 @@ enum Mode {
 }
 
 /// The interval between two moments at which the buffer is full. The bytes written in it equal the bytes delivered.
-struct Refill {
+struct RefillInterval {
     full_at: Instant,
     first_write: Option<Instant>,
     bytes: u64,
@@ -184,7 +184,7 @@ impl SendBuffer {
             round_trip: None,
             last_write: None,
             slow_start_until: None,
-            mode: Mode::Following,
+            mode: SizingMode::Following,
             refill: None,
             drained_bytes: 0,
             drained_time: Duration::ZERO,
@@ -192,9 +192,9 @@ impl SendBuffer {
     }
 
     /// Returns the size to begin with.
-    fn note_round_trip(&mut self, round_trip: Duration) -> u32 {
+    fn record_round_trip(&mut self, round_trip: Duration) -> u32 {
         self.round_trip = Some(round_trip);
-        self.set(self.bytes_at(RATE_FIRST).max(BYTES_FIRST), Mode::Following)
+        self.set(self.buffer_bytes_for_rate(RATE_FIRST).max(BYTES_FIRST), SizingMode::Following)
     }
 
     /// Returns the time in which a full buffer should drain.
@@ -203,12 +203,12 @@ impl SendBuffer {
         (self.round_trip.unwrap_or_default() * 5 / 2 + QUEUE_TIME).max(DELAY_MIN)
     }
 
-    fn bytes_at(&self, rate: u128) -> u32 {
+    fn buffer_bytes_for_rate(&self, rate: u128) -> u32 {
         u32::try_from(rate * self.target_delay().as_millis() / 1_000).unwrap_or(u32::MAX)
     }
 
     /// Returns the new size when the time to compete has ended.
-    fn note_write(&mut self, bytes: usize, now: Instant) -> Option<u32> {
+    fn record_write(&mut self, bytes: usize, now: Instant) -> Option<u32> {
         self.first_write.get_or_insert(now);
         if let (Some(before), Some(round_trip)) = (self.last_write.replace(now), self.round_trip)
             && now - before > self.target_delay()
@@ -219,12 +219,12 @@ impl SendBuffer {
             refill.first_write.get_or_insert(now);
             refill.bytes += bytes as u64;
         }
-        let has_ended = matches!(self.mode, Mode::Competing { until } if until <= now);
-        has_ended.then(|| self.set(BYTES_FIRST, Mode::Following))
+        let has_ended = matches!(self.mode, SizingMode::Competing { until } if until <= now);
+        has_ended.then(|| self.set(BYTES_FIRST, SizingMode::Following))
     }
 
     /// Returns the new size when enough has been measured.
-    fn note_full(&mut self, now: Instant) -> Option<u32> {
+    fn record_buffer_full(&mut self, now: Instant) -> Option<u32> {
         self.last_write = None;
         if let Some(refill) = &self.refill {
             let waited = refill.first_write? - refill.full_at;
@@ -235,29 +235,29 @@ impl SendBuffer {
                 self.drained_time += took;
             }
         }
-        self.refill = Some(Refill { full_at: now, first_write: None, bytes: 0 });
+        self.refill = Some(RefillInterval { full_at: now, first_write: None, bytes: 0 });
         let rate = (u128::from(self.drained_bytes) * 1_000_000).checked_div(self.drained_time.as_micros())?;
-        let wanted = self.bytes_at(rate);
+        let wanted = self.buffer_bytes_for_rate(rate);
         let delay = self.target_delay();
         // Spare capacity shows sooner, so measure for less time. A new connection should not start slowly.
         let time_needed = if wanted > self.bytes * 3 / 2 { delay / 2 } else { delay };
-        (self.drained_time >= time_needed).then(|| self.decide(wanted, now))
+        (self.drained_time >= time_needed).then(|| self.choose_size(wanted, now))
     }
 
-    fn decide(&mut self, wanted: u32, now: Instant) -> u32 {
+    fn choose_size(&mut self, wanted: u32, now: Instant) -> u32 {
         let is_starting = self.slow_start_until.is_some_and(|until| now < until);
         let wanted = wanted.clamp(if is_starting { self.bytes } else { self.bytes / STEP_MAX }, self.bytes * STEP_MAX);
         let (bytes, mode) = match self.mode {
-            Mode::Competing { .. } => (self.bytes, self.mode),
-            _ if wanted > BYTES_MIN => (wanted, Mode::Following),
-            Mode::Following => (BYTES_MIN, Mode::AtMinimum { since: now }),
-            Mode::AtMinimum { since } if now - since < YIELD_FOR => (BYTES_MIN, self.mode),
-            Mode::AtMinimum { .. } => (BYTES_COMPETING, Mode::Competing { until: now + COMPETE_FOR }),
+            SizingMode::Competing { .. } => (self.bytes, self.mode),
+            _ if wanted > BYTES_MIN => (wanted, SizingMode::Following),
+            SizingMode::Following => (BYTES_MIN, SizingMode::AtMinimum { since: now }),
+            SizingMode::AtMinimum { since } if now - since < YIELD_FOR => (BYTES_MIN, self.mode),
+            SizingMode::AtMinimum { .. } => (BYTES_COMPETING, SizingMode::Competing { until: now + COMPETE_FOR }),
         };
         self.set(bytes, mode)
     }
 
-    fn set(&mut self, bytes: u32, mode: Mode) -> u32 {
+    fn set(&mut self, bytes: u32, mode: SizingMode) -> u32 {
         (self.refill, self.drained_bytes, self.drained_time) = (None, 0, Duration::ZERO);
         (self.bytes, self.mode) = (bytes.clamp(BYTES_MIN, self.bytes_max), mode);
         self.bytes
@@ -280,8 +280,8 @@ mod tests {
             let third = buffer.bytes / 3;
             *now += under_way / 3;
             arrived += u64::from(third);
-            buffer.note_write(third as usize, *now);
-            buffer.note_full(*now);
+            buffer.record_write(third as usize, *now);
+            buffer.record_buffer_full(*now);
         }
         arrived
     }
@@ -313,21 +313,21 @@ mod tests {
     }
 
     #[test]
-    fn only_a_long_round_trip_begins_with_a_larger_buffer() {
-        let first = |ms| SendBuffer::new(BYTES_MAX).note_round_trip(Duration::from_millis(ms));
+    fn initial_send_buffer_is_larger_only_for_a_long_round_trip() {
+        let first = |ms| SendBuffer::new(BYTES_MAX).record_round_trip(Duration::from_millis(ms));
         assert_eq!([1, 80, 200].map(first), [BYTES_FIRST, BYTES_FIRST, 66_250]);
     }
 
     #[test]
     fn slow_start_after_a_pause_does_not_count_as_a_slow_link() {
         let (mut buffer, mut now, round_trip) = (SendBuffer::new(BYTES_MAX), Instant::now(), ROUND_TRIP * 10);
-        let first = buffer.note_round_trip(round_trip);
-        buffer.note_write(100, now);
+        let first = buffer.record_round_trip(round_trip);
+        buffer.record_write(100, now);
         now += Duration::from_secs(60);
         let mut sizes = Vec::new();
         for _ in 0..8 {
-            buffer.note_write(10_000, now);
-            buffer.note_full(now);
+            buffer.record_write(10_000, now);
+            buffer.record_buffer_full(now);
             sizes.push(buffer.bytes);
             now += round_trip;
         }
@@ -340,9 +340,9 @@ mod tests {
         send(&mut buffer, &mut now, 10, 6_000_000, Duration::ZERO);
         let before = buffer.bytes;
         for _ in 0..5 {
-            buffer.note_write(1_000, now + Duration::from_millis(1));
+            buffer.record_write(1_000, now + Duration::from_millis(1));
             now += Duration::from_secs(60);
-            buffer.note_full(now);
+            buffer.record_buffer_full(now);
         }
         assert_eq!(buffer.bytes, before);
     }

@@ -2,7 +2,7 @@
 //! the same on both. No other file opens a socket.
 
 use super::dns;
-use super::race::race;
+use super::race::race_staggered;
 use super::send_buffer::PacedTcpStream;
 use std::fmt;
 use std::future::Future;
@@ -98,16 +98,16 @@ impl Network {
         // A name often has an IPv4 and an IPv6 address, and a router silently drops calls to one of them.
         let attempt = |at: SocketAddr| -> BoxedFuture<'_, _> {
             Box::pin(async move {
-                connect_tcp(at, send_buffer_bytes).await.inspect(|_| dns::note_working_address(address, at))
+                connect_tcp(at, send_buffer_bytes).await.inspect(|_| dns::record_working_address(address, at))
             })
         };
         let attempts = dns::addresses(address).await.into_iter().map(attempt).collect();
         let no_address = || io::Error::new(io::ErrorKind::NotFound, "the name does not resolve");
-        race(attempts, ADDRESS_HEAD_START).await.map_err(|error| error.unwrap_or_else(no_address))
+        race_staggered(attempts, ADDRESS_HEAD_START).await.map_err(|error| error.unwrap_or_else(no_address))
     }
 
     /// Waits for the lookup of a name that has no known address yet. Call it before a time limit for connecting begins.
-    pub async fn look_up(&self, address: &str) {
+    pub async fn wait_for_dns(&self, address: &str) {
         if let Self::System = self {
             dns::wait_until_known(address).await;
         }
@@ -124,7 +124,7 @@ async fn connect_tcp(address: SocketAddr, send_buffer_bytes: Option<u32>) -> io:
         // The TCP handshake announces the segment size, so the limit holds in both directions.
         socket2::SockRef::from(&socket).set_tcp_mss(SEGMENT_BYTES_MAX)?;
     }
-    Stream::of_tcp(socket.connect(address).await?, address, send_buffer_bytes)
+    Stream::from_tcp(socket.connect(address).await?, address, send_buffer_bytes)
 }
 
 fn is_loopback(address: SocketAddr) -> bool {
@@ -165,7 +165,7 @@ impl Listener {
         match self {
             Self::Tcp(listener) => {
                 let (tcp, from) = listener.accept().await?;
-                Ok((Stream::of_tcp(tcp, from, None)?, from))
+                Ok((Stream::from_tcp(tcp, from, None)?, from))
             }
             Self::Foreign(port) => {
                 let (socket, from) = port.accept().await?;
@@ -192,7 +192,7 @@ impl fmt::Debug for Stream {
 }
 
 impl Stream {
-    fn of_tcp(tcp: TcpStream, peer: SocketAddr, send_buffer_bytes: Option<u32>) -> io::Result<Self> {
+    fn from_tcp(tcp: TcpStream, peer: SocketAddr, send_buffer_bytes: Option<u32>) -> io::Result<Self> {
         tcp.set_nodelay(true)?;
         Ok(if is_loopback(peer) {
             Self::Tcp(tcp)

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::identity::ParseIdentityError;
-use crate::pki::{CertificateAuthority, SignedLeaf, Signer, UncheckedLeaf, Usage};
+use crate::pki::{CertificateAuthority, KeyUsage, LeafSigner, SignedLeaf, UncheckedLeaf};
 use std::path::Path;
 use std::time::Duration;
 
@@ -13,8 +13,8 @@ pub fn leaf() -> UncheckedLeaf {
         names: Vec::new(),
         not_before: now - 3600,
         not_after: now + 3600,
-        usages: vec![Usage::Server, Usage::Client],
-        signer: Signer::Root,
+        usages: vec![KeyUsage::Server, KeyUsage::Client],
+        signer: LeafSigner::Root,
     }
 }
 
@@ -57,8 +57,8 @@ fn inconsistent_credentials_are_refused_with_the_reason() {
     let expired = sign(UncheckedLeaf { not_after: now - 1, ..leaf() });
     let future = sign(UncheckedLeaf { not_before: now + 600, ..leaf() });
     let nobody = sign(UncheckedLeaf { uris: Vec::new(), ..leaf() });
-    let server_only = sign(UncheckedLeaf { usages: vec![Usage::Server], ..leaf() });
-    let own = sign(UncheckedLeaf { signer: Signer::Itself, ..leaf() });
+    let server_only = sign(UncheckedLeaf { usages: vec![KeyUsage::Server], ..leaf() });
+    let own = sign(UncheckedLeaf { signer: LeafSigner::Itself, ..leaf() });
     let strange = sign(UncheckedLeaf { uris: vec!["https://clinica/node/1".to_owned()], ..leaf() });
     let many_roots = roots.repeat(17);
     let long = format!("{certificate}{}", "x".repeat(64 << 10));
@@ -114,7 +114,7 @@ fn old_and_new_roots_are_trusted_together() {
 
 /// No file content causes a panic, and a truncated or corrupted file never loads as different credentials.
 #[test]
-fn every_prefix_and_every_flipped_bit_is_refused_or_harmless() {
+fn truncated_or_corrupted_pem_never_loads_as_different_credentials() {
     let directory = tempfile::tempdir().unwrap();
     let ca = ca(directory.path());
     let signed = ca.sign_unchecked(&leaf()).unwrap();
@@ -173,13 +173,13 @@ fn parsing_a_leaf_from_arbitrary_bytes_never_panics() {
 }
 
 #[tokio::test]
-async fn an_address_is_host_and_port_and_nothing_else() {
+async fn channel_refuses_an_address_that_is_not_host_and_port() {
     let directory = tempfile::tempdir().unwrap();
     let ca = ca(directory.path());
     let credentials = load(&ca.sign_unchecked(&leaf()).unwrap(), ca.roots_pem()).unwrap();
     let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
     let make = |address: &str| {
-        let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
+        let target = ConnectTarget { address: address.to_owned(), expected: ExpectedServer::AnyNode };
         channel(&tls, &target, &ChannelOptions::default()).map(|_| ())
     };
     for address in ["127.0.0.1:1", "[::1]:1", "jardins.clinica.example:7443"] {

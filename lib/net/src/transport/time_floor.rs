@@ -22,12 +22,12 @@ impl TimeFloor {
     }
 
     /// Returns the later of `clock` and the floor.
-    pub fn raise(&self, clock: SystemTime) -> SystemTime {
+    pub fn raise_to_floor(&self, clock: SystemTime) -> SystemTime {
         self.get().map_or(clock, |floor| floor.max(clock))
     }
 
-    /// Like `raise`, for the time type of rustls.
-    pub fn raise_unix(&self, clock: UnixTime) -> UnixTime {
+    /// Like `raise_to_floor`, for the time type of rustls.
+    pub fn raise_unix_to_floor(&self, clock: UnixTime) -> UnixTime {
         let floor = self.get().and_then(|floor| floor.duration_since(UNIX_EPOCH).ok());
         floor.map(UnixTime::since_unix_epoch).map_or(clock, |floor| floor.max(clock))
     }
@@ -41,12 +41,12 @@ mod tests {
     #[test]
     fn time_is_the_later_of_clock_and_floor_and_the_floor_may_drop() {
         let (floor, day) = (TimeFloor::default(), |day: u64| UNIX_EPOCH + Duration::from_secs(day * 86_400));
-        assert_eq!(floor.raise(day(5)), day(5));
+        assert_eq!(floor.raise_to_floor(day(5)), day(5));
         floor.set(Some(day(400)));
-        assert!((day(400)..day(401)).contains(&floor.raise(day(5))));
-        assert_eq!(floor.raise_unix(UnixTime::since_unix_epoch(Duration::ZERO)).as_secs() / 86_400, 400);
-        assert_eq!(floor.raise(day(500)), day(500));
+        assert!((day(400)..day(401)).contains(&floor.raise_to_floor(day(5))));
+        assert_eq!(floor.raise_unix_to_floor(UnixTime::since_unix_epoch(Duration::ZERO)).as_secs() / 86_400, 400);
+        assert_eq!(floor.raise_to_floor(day(500)), day(500));
         floor.set(Some(day(4)));
-        assert_eq!(floor.raise(day(5)), day(5));
+        assert_eq!(floor.raise_to_floor(day(5)), day(5));
     }
 }

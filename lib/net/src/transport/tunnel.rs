@@ -25,7 +25,11 @@ const MESSAGE_BYTES_MAX: u16 = 512;
 ///
 /// # Errors
 /// The handshake fails.
-pub async fn secure(tls: &ClientTls, stream: Stream, node: ExpectedServer) -> Result<ClientConnection, ConnectError> {
+pub async fn start_tunnel_tls(
+    tls: &ClientTls,
+    stream: Stream,
+    node: ExpectedServer,
+) -> Result<ClientConnection, ConnectError> {
     tls.handshake(stream, node, ALPN_TUNNEL).await
 }
 

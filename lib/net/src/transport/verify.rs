@@ -73,7 +73,7 @@ impl NodeVerifier {
         Self { roots, revocations, floor, algorithms: provider().signature_verification_algorithms, cluster, expected }
     }
 
-    fn identity(&self, leaf: &CertificateDer<'_>) -> Result<(), ServerRefused> {
+    fn check_identity(&self, leaf: &CertificateDer<'_>) -> Result<(), ServerRefused> {
         let leaf = Leaf::from_der(leaf).map_err(ServerRefused::Leaf)?;
         if *leaf.identity.cluster() != self.cluster {
             return Err(ServerRefused::OtherCluster);
@@ -105,12 +105,12 @@ impl ServerCertVerifier for NodeVerifier {
             return is_pinned.then(ServerCertVerified::assertion).ok_or_else(|| refuse(ServerRefused::NotPinned));
         }
         let parsed = ParsedCertificate::try_from(end_entity)?;
-        let now = self.floor.raise_unix(now);
+        let now = self.floor.raise_unix_to_floor(now);
         verify_server_cert_signed_by_trust_anchor(&parsed, &self.roots, intermediates, now, self.algorithms.all)?;
-        if self.revocations.refuses(end_entity) {
+        if self.revocations.is_revoked(end_entity) {
             return Err(Error::InvalidCertificate(CertificateError::Revoked));
         }
-        self.identity(end_entity).map_err(refuse)?;
+        self.check_identity(end_entity).map_err(refuse)?;
         Ok(ServerCertVerified::assertion())
     }
 

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use plantao_client::connect::Cluster;
 use plantao_client::error::Error;
-use plantao_client::images::{CHUNK_BYTES, IMAGE_BYTES_MAX, NewImage, PutError, ReadError, upload_id};
+use plantao_client::images::{CHUNK_BYTES, IMAGE_BYTES_MAX, NewImage, PutError, ReadError, first_upload_id};
 use plantao_client::services::LOCAL;
 use plantao_net::id::Id;
 use plantao_proto::public::v1;
@@ -76,7 +76,7 @@ impl ImageGenerator {
         if reads {
             let count = (IMAGES_BYTES / bytes as u64).clamp(1, IMAGES);
             for _ in 0..count {
-                let id = gallery.put(cluster).await?;
+                let id = gallery.put_image(cluster).await?;
                 gallery.images.push(id);
             }
         }
@@ -89,11 +89,11 @@ impl ImageGenerator {
     }
 
     /// Stores a new unique image, waits for the acknowledgement, and returns its id. The image is held in memory meanwhile.
-    pub fn put<'a>(&'a self, cluster: &'a Cluster) -> BoxFuture<'a, Result<Id, Error>> {
+    pub fn put_image<'a>(&'a self, cluster: &'a Cluster) -> BoxFuture<'a, Result<Id, Error>> {
         Box::pin(async move {
-            let image_id = Id::in_order(SystemTime::now()).map_err(Error::Randomness)?;
+            let image_id = Id::new_time_ordered(SystemTime::now()).map_err(Error::Randomness)?;
             let image = NewImage {
-                upload_id: upload_id(image_id),
+                upload_id: first_upload_id(image_id),
                 image_id,
                 patient_id: self.patient,
                 unit_id: self.unit,
@@ -125,7 +125,7 @@ impl ImageGenerator {
     }
 
     /// Reads image `nth` with a local read, and verifies its SHA-256.
-    pub(super) async fn get(&self, cluster: &Cluster, nth: u64) -> Result<(), Error> {
+    pub(super) async fn read_image(&self, cluster: &Cluster, nth: u64) -> Result<(), Error> {
         let at = usize::try_from(nth % self.images.len().max(1) as u64).unwrap_or(0);
         let image_id = self.images.get(at).ok_or(Error::Protocol("a run without images"))?.to_wire();
         let request = v1::ReadImageRequest { read: Some(LOCAL), image_id, ..v1::ReadImageRequest::default() };

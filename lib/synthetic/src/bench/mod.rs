@@ -180,7 +180,10 @@ struct Fixture {
 }
 
 /// Runs the load against `cluster`. Takes `warmup` + `duration` and the time to prepare.
-pub fn run<'a>(cluster: &'a Cluster, options: &'a BenchOptions) -> BoxFuture<'a, Result<BenchReport, BenchError>> {
+pub fn run_benchmark<'a>(
+    cluster: &'a Cluster,
+    options: &'a BenchOptions,
+) -> BoxFuture<'a, Result<BenchReport, BenchError>> {
     Box::pin(async move {
         check_options(options)?;
         let fixture = Arc::new(Box::pin(Fixture::prepare(cluster, options)).await.map_err(BenchError::Prepare)?);
@@ -188,7 +191,7 @@ pub fn run<'a>(cluster: &'a Cluster, options: &'a BenchOptions) -> BoxFuture<'a,
         let end = begin + options.duration;
         let mut clients = JoinSet::new();
         for nth in 0..options.clients {
-            let cluster = cluster.spread(nth % options.connections_max);
+            let cluster = cluster.for_nth_caller(nth % options.connections_max);
             let fixture = Arc::clone(&fixture);
             let kind = options.kind;
             clients.spawn(async move { run_client(&cluster, &fixture, kind, nth, begin, end).await });
@@ -265,7 +268,7 @@ async fn run_client(
         if started >= end {
             return stats;
         }
-        let done = fixture.operation(cluster, kind, nth).await;
+        let done = fixture.run_operation(cluster, kind, nth).await;
         let finished = Instant::now();
         // Only responses within the measured time count, whenever their request began: the rate is one of responses.
         if finished < begin || finished >= end {
@@ -279,7 +282,7 @@ async fn run_client(
             }
             Err(error) => {
                 stats.errors += 1;
-                stats.unknown += u64::from(error.unknown_request().is_some());
+                stats.unknown += u64::from(error.unknown_request_id().is_some());
                 stats.first_error.get_or_insert_with(|| error.to_string());
                 // Without a pause, a node that refuses at once would be called in a busy loop.
                 tokio::time::sleep(Duration::from_millis(20)).await;
@@ -343,10 +346,9 @@ impl Fixture {
             cluster.register_patient(request).await.map(drop)
         })
         .await?;
-        call_concurrently(
-            &made.records,
-            |nth, id| async move { cluster.add_record(made.record(id, nth)).await.map(drop) },
-        )
+        call_concurrently(&made.records, |nth, id| async move {
+            cluster.add_record(made.record_request(id, nth)).await.map(drop)
+        })
         .await?;
         if options.kind.uses_images()
             && let Some(patient) = fixture.patients.first()
@@ -358,7 +360,7 @@ impl Fixture {
         Ok(fixture)
     }
 
-    fn record(&self, id: Id, nth: usize) -> v1::AddRecordRequest {
+    fn record_request(&self, id: Id, nth: usize) -> v1::AddRecordRequest {
         v1::AddRecordRequest {
             header: None,
             record_id: id.to_wire(),
@@ -371,18 +373,18 @@ impl Fixture {
     }
 
     /// Performs one operation, and returns the number of attempts.
-    async fn operation(&self, cluster: &Cluster, kind: BenchKind, client: usize) -> Result<u32, Error> {
+    async fn run_operation(&self, cluster: &Cluster, kind: BenchKind, client: usize) -> Result<u32, Error> {
         let nth = self.next.fetch_add(1, Ordering::Relaxed);
         match kind {
             BenchKind::Write => {
-                let id = Id::in_order(SystemTime::now()).map_err(Error::Randomness)?;
-                Ok(cluster.add_record(self.record(id, client)).await?.attempts)
+                let id = Id::new_time_ordered(SystemTime::now()).map_err(Error::Randomness)?;
+                Ok(cluster.add_record(self.record_request(id, client)).await?.attempts)
             }
             BenchKind::ImagePut | BenchKind::ImageGet => {
                 let images = self.images.as_ref().ok_or(Error::Protocol("a run without images"))?;
                 match kind {
-                    BenchKind::ImagePut => images.put(cluster).await.map(drop)?,
-                    _ => images.get(cluster, nth).await?,
+                    BenchKind::ImagePut => images.put_image(cluster).await.map(drop)?,
+                    _ => images.read_image(cluster, nth).await?,
                 }
                 Ok(1)
             }
@@ -399,7 +401,7 @@ impl Fixture {
                 };
                 let request = v1::BookRequest {
                     header: None,
-                    appointment_id: Id::in_order(SystemTime::now()).map_err(Error::Randomness)?.to_wire(),
+                    appointment_id: Id::new_time_ordered(SystemTime::now()).map_err(Error::Randomness)?.to_wire(),
                     patient_id: self.patients[column].to_wire(),
                     slot: Some(slot),
                     encaixe_reason: String::new(),

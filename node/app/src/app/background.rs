@@ -1,7 +1,7 @@
 //! Starts a node's background work. Each part runs as one of the tasks that `tasks` lists.
 
 use super::storage::run_deferred_checks;
-use super::{App, Core, passphrase_cost, slot_secret};
+use super::{App, NodeCore, passphrase_cost, read_slot_secret};
 use crate::config::Config;
 use futures_util::FutureExt as _;
 use plantao_net::identity::Identity;
@@ -9,23 +9,23 @@ use plantao_node_clinic::images::maintenance::FINDINGS_MAX;
 use plantao_node_clinic::images::{deliver_files, maintenance};
 use plantao_node_clinic::outbox::deliver_requests;
 use plantao_node_clinic::patients::search::index::index_patients;
-use plantao_node_clinic::pipeline::submit_reads;
+use plantao_node_clinic::pipeline::submit_journal_entries;
 use plantao_node_clinic::privacy::dpo::AuditMonitor;
-use plantao_node_ops::erasure::{ErasureDriver, Purger};
+use plantao_node_ops::erasure::{ErasureDriver, KeyPurger};
 use plantao_node_ops::keys::RotationFollower;
 use plantao_node_ops::leadership::{LeadershipPolicyDriver, record_leader_changes};
-use plantao_node_ops::maintenance::compact::Compactor;
+use plantao_node_ops::maintenance::compact::RowCompactor;
 use plantao_node_ops::maintenance::dns_cache;
 use plantao_node_ops::members::join::{RootKeyPeers, RootSlotOptions, fetch_root_key, seeds};
 use plantao_node_ops::tasks::{Supervisor, Task};
 use plantao_node_ops::telemetry::metrics;
 use plantao_node_raft::consensus::leader_tasks::{ClockWarning, LeaderTasks};
 use plantao_node_raft::consensus::{
-    PeerAddresses, TenureWatcher, run_checkpoints, run_snapshots, watch_for_stalled_leader, watch_links,
+    ConfiguredAddresses, TenureWatcher, monitor_peer_links, run_checkpoints, run_snapshots, watch_for_stalled_leader,
 };
 use plantao_node_raft::disk_probe::probe_disk;
 use plantao_node_raft::disk_space_monitor::watch_disk_space;
-use plantao_node_store::crypto::SlotFile;
+use plantao_node_store::crypto::KeySlotFile;
 use plantao_node_store::crypto::slots::SlotOwner;
 use plantao_node_store::storage::fs::DataDir;
 use std::sync::Arc;
@@ -36,16 +36,16 @@ use tracing::warn;
 
 /// Starts the tasks that a node needs as soon as it votes, even before its rows are verified: link probes, peer tracking, disk
 /// monitoring, the cache of host names and TLS reloads.
-pub(super) fn start_peer_tasks(tasks: &mut Supervisor, core: &Core, config: &Config) {
-    let about = PeerAddresses {
+pub(super) fn start_peer_tasks(tasks: &mut Supervisor, core: &NodeCore, config: &Config) {
+    let addresses = ConfiguredAddresses {
         address: config.node.peer_address.clone(),
-        seeds: seeds::read(&core.data),
+        seeds: seeds::read_seeds(&core.data),
         hints: config.node.search_addresses.clone(),
     };
-    let parts = (core.consensus.clone(), core.cluster_identity(), core.channels.clone(), about);
+    let parts = (core.consensus.clone(), core.cluster_identity(), core.channels.clone(), addresses);
     tasks.supervise(Task::Links, move || {
-        let (consensus, local_identity, channels, about) = parts.clone();
-        watch_links(consensus, local_identity, channels, about)
+        let (consensus, local_identity, channels, addresses) = parts.clone();
+        monitor_peer_links(consensus, local_identity, channels, addresses)
     });
     let rollback_detector = core.consensus.rollback_detector().clone();
     tasks.supervise(Task::Peers, move || rollback_detector.clone().keep_saving_peers());
@@ -55,9 +55,9 @@ pub(super) fn start_peer_tasks(tasks: &mut Supervisor, core: &Core, config: &Con
     tasks.supervise(Task::DiskSpace, move || watch_disk_space(directory.clone(), reserve, space.clone()));
     // A simulated node has no disk to time, and no name to look up.
     if !plantao_net::system::work::is_inline() {
-        let probe = core.data.disk_probe();
+        let probe = core.data.disk_probe_file();
         let consensus = core.consensus.clone();
-        let names = core.data.resolved_names();
+        let names = core.data.resolved_names_file();
         tasks.supervise(Task::DiskProbe, move || probe_disk(probe.clone(), consensus.clone()));
         let (data, members) = (core.data.clone(), core.consensus.clone());
         tasks.supervise(Task::Names, move || {
@@ -85,12 +85,12 @@ impl App {
         self.start_key_tasks(&identity, config);
         let audit_monitor = AuditMonitor { requests: self.requests.clone(), identity, zone: config.links.zone.clone() };
         self.tasks.supervise(Task::Oversight, move || audit_monitor.clone().run());
-        let slot = SlotFile::new(&DataDir::new(&config.node.data_dir).slots(), "root");
+        let slot = KeySlotFile::new(&DataDir::new(&config.node.data_dir).slots_dir(), "root");
         if let Some(source) = config.slots.root.as_ref().filter(|_| self.core.identity.keyed && !slot.exists()) {
             let options = RootSlotOptions {
                 owner: SlotOwner { cluster: self.core.identity.cluster, node: self.core.identity.node, serial: 1 },
                 slot,
-                secret: slot_secret(config, source)?,
+                secret: read_slot_secret(config, source)?,
                 cost: passphrase_cost(config)?,
                 entropy: self.core.entropy.clone(),
             };
@@ -114,13 +114,13 @@ impl App {
                 local_identity: self.core.cluster_identity(),
                 channels: self.core.channels.clone(),
             };
-            let chunk_maintenance = RotationFollower {
+            let follower = RotationFollower {
                 requests: requests.clone(),
                 identity: identity.clone(),
                 slots,
-                fetch: peers.for_rotations(),
+                fetch: peers.into_rotation_fetcher(),
             };
-            self.tasks.supervise(Task::Keys, move || chunk_maintenance.clone().run());
+            self.tasks.supervise(Task::Keys, move || follower.clone().run());
         }
         let driver = ErasureDriver {
             requests: requests.clone(),
@@ -130,7 +130,7 @@ impl App {
             is_trial: self.core.is_trial,
         };
         self.tasks.supervise(Task::Erasures, move || driver.clone().run());
-        let purger = Purger {
+        let purger = KeyPurger {
             requests,
             identity,
             archiver: self.archive_sender.archiver().clone(),
@@ -144,14 +144,15 @@ impl App {
 
     /// Starts the tasks for leadership, health status and membership.
     fn start_leadership_tasks(&mut self, identity: &Identity) {
-        let (requests, identity, forced) = (self.requests.clone(), identity.clone(), self.forced_election.clone());
-        let parts = (requests.clone(), identity.clone(), forced, self.core.consensus.clone());
+        let (requests, identity, forced_election) =
+            (self.requests.clone(), identity.clone(), self.forced_election.clone());
+        let parts = (requests.clone(), identity.clone(), forced_election, self.core.consensus.clone());
         self.tasks.supervise(Task::LeadershipHistory, move || {
-            let (requests, identity, forced, consensus) = parts.clone();
-            record_leader_changes(requests, identity, forced, TenureWatcher::watch(consensus))
+            let (requests, identity, forced_election, consensus) = parts.clone();
+            record_leader_changes(requests, identity, forced_election, TenureWatcher::watch(consensus))
         });
-        let (serving, about) = (self.health_publisher.clone(), requests.clone());
-        self.tasks.supervise(Task::Health, move || serving.clone().publish_continuously(about.clone()));
+        let (publisher, served_requests) = (self.health_publisher.clone(), requests.clone());
+        self.tasks.supervise(Task::Health, move || publisher.clone().publish_continuously(served_requests.clone()));
         let consensus = self.core.consensus.clone();
         self.tasks.supervise(Task::Leader, move || {
             let driver = LeadershipPolicyDriver::new(requests.clone(), identity.clone());
@@ -162,8 +163,8 @@ impl App {
         });
         let consensus = self.core.consensus.clone();
         self.tasks.supervise(Task::StalledLeader, move || watch_for_stalled_leader(consensus.clone()));
-        let succession = self.core.fast_failover.clone();
-        self.tasks.supervise(Task::Succession, move || succession.clone().watch());
+        let fast_failover = self.core.fast_failover.clone();
+        self.tasks.supervise(Task::Succession, move || fast_failover.clone().watch_leader());
         let members = self.members.clone();
         self.tasks.supervise(Task::Members, move || members.clone().run());
     }
@@ -172,24 +173,25 @@ impl App {
     fn start_storage_tasks(&mut self, config: &Config) {
         let requests = self.requests.clone();
         let identity = self.core.tls.identity();
-        let has_begun = Arc::new(AtomicBool::new(false));
+        let is_resumed = Arc::new(AtomicBool::new(false));
         self.tasks.supervise(Task::SubmitReads, move || {
-            submit_reads(requests.clone(), identity.clone(), Arc::clone(&has_begun))
+            submit_journal_entries(requests.clone(), identity.clone(), Arc::clone(&is_resumed))
         });
         let (state, consensus) = (Arc::clone(&self.core.state), self.core.consensus.clone());
-        self.tasks
-            .supervise(Task::Checkpoints, move || run_checkpoints(Arc::clone(&state), consensus.watch_progress()));
+        self.tasks.supervise(Task::Checkpoints, move || {
+            run_checkpoints(Arc::clone(&state), consensus.watch_applied_progress())
+        });
         let parts = (self.core.consensus.clone(), Arc::clone(&self.core.state), Arc::clone(&self.core.snapshots));
         let entries = config.raft.snapshot_entries;
         self.tasks.supervise(Task::Snapshots, move || {
             let (consensus, state, kept) = parts.clone();
             run_snapshots(consensus, state, kept, entries)
         });
-        let Core { snapshots, state, .. } = &self.core;
+        let NodeCore { snapshots, state, .. } = &self.core;
         self.tasks.run_once(Task::HistoryCheck, run_deferred_checks(Arc::clone(snapshots), Arc::clone(state)));
-        let compactor = Compactor {
+        let compactor = RowCompactor {
             state: Arc::clone(&self.core.state),
-            directory: self.core.data.state(),
+            directory: self.core.data.state_dir(),
             disk_space: self.core.consensus.disk_space().clone(),
             stopping: self.stopping.clone(),
         };
@@ -206,18 +208,18 @@ impl App {
         let registration = self.registration.clone();
         self.tasks.supervise(Task::RegisterStore, move || registration.clone().run());
         let images = self.images.clone();
-        self.tasks.supervise(Task::Uploads, move || images.clone().sweep_sessions());
-        let (findings, found) = mpsc::channel(FINDINGS_MAX);
+        self.tasks.supervise(Task::Uploads, move || images.clone().expire_idle_sessions());
+        let (findings, bad_copies) = mpsc::channel(FINDINGS_MAX);
         // The mutex only passes the receiver from a failed repair task to its restart, so it is never contended.
         let chunk_maintenance = self.chunk_maintenance.clone();
-        let found = Arc::new(Mutex::new(found));
+        let bad_copies = Arc::new(Mutex::new(bad_copies));
         self.tasks.supervise(Task::Repair, move || {
-            let (chunk_maintenance, found) = (chunk_maintenance.clone(), Arc::clone(&found));
-            async move { maintenance::repair(chunk_maintenance, &mut *found.lock().await).await }
+            let (chunk_maintenance, bad_copies) = (chunk_maintenance.clone(), Arc::clone(&bad_copies));
+            async move { maintenance::run_repair(chunk_maintenance, &mut *bad_copies.lock().await).await }
         });
         let (chunk_maintenance, stopping) = (self.chunk_maintenance.clone(), self.stopping.clone());
         self.tasks.supervise(Task::Scrub, move || {
-            maintenance::scrub(chunk_maintenance.clone(), findings.clone(), stopping.clone())
+            maintenance::run_scrub(chunk_maintenance.clone(), findings.clone(), stopping.clone())
         });
         let chunk_maintenance = self.chunk_maintenance.clone();
         self.tasks.supervise(Task::Collect, move || maintenance::collect_garbage(chunk_maintenance.clone()));
@@ -238,12 +240,13 @@ impl App {
     fn start_metrics_tasks(&mut self, config: &Config, started: Instant) {
         let requests = self.requests.clone();
         let certificate = self.core.tls.status();
-        self.tasks
-            .supervise(Task::NodeMetrics, move || metrics::watch_node(requests.clone(), certificate.clone(), started));
+        self.tasks.supervise(Task::NodeMetrics, move || {
+            metrics::run_node_gauges(requests.clone(), certificate.clone(), started)
+        });
         let disks = [("data", config.node.data_dir.clone()), ("chunks", config.chunk_dir())];
-        self.tasks.supervise(Task::DiskMetrics, move || metrics::watch_disks(disks.clone()));
+        self.tasks.supervise(Task::DiskMetrics, move || metrics::run_disk_gauges(disks.clone()));
         let chunk_maintenance = self.chunk_maintenance.clone();
-        self.tasks.supervise(Task::CopyMetrics, move || metrics::watch_copies(chunk_maintenance.clone()));
+        self.tasks.supervise(Task::CopyMetrics, move || metrics::run_image_copy_gauges(chunk_maintenance.clone()));
     }
 }
 

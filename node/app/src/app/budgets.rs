@@ -21,7 +21,7 @@ const LONG_LIVED_STREAMS: [&str; 4] = [
 
 /// The memory budgets of all ports. Clones share their charges.
 #[derive(Clone)]
-pub(super) struct Budgets {
+pub(super) struct MemoryBudgets {
     public: RequestMemoryBudget,
     admin: RequestMemoryBudget,
     consensus: RequestMemoryBudget,
@@ -29,7 +29,7 @@ pub(super) struct Budgets {
     bulk: RequestMemoryBudget,
 }
 
-impl Budgets {
+impl MemoryBudgets {
     pub(super) fn new() -> Self {
         let budget = |identity_mib: u64, total_mib: u64| {
             let [identity_bytes, total_bytes] = [identity_mib, total_mib].map(|mib| (mib << 20) as usize);
@@ -43,20 +43,24 @@ impl Budgets {
 
     /// Wraps the request's body, so that its memory is charged to the caller.
     #[allow(clippy::result_large_err)]
-    pub(super) fn meter(&self, plane: Plane, request: Request<Body>) -> Result<Request<Body>, Status> {
+    pub(super) fn meter_request(&self, plane: Plane, request: Request<Body>) -> Result<Request<Body>, Status> {
         let (head, body) = request.into_parts();
-        let is_of = |services: &str| head.uri.path().starts_with(services);
+        let is_under = |services: &str| head.uri.path().starts_with(services);
         let budget = match plane {
             Plane::Public => &self.public,
             Plane::Admin => &self.admin,
             // Another node has forwarded a client's request.
-            Plane::Peer if is_of(PUBLIC_SERVICES) => &self.public,
-            Plane::Peer if CONSENSUS_SERVICES.into_iter().any(is_of) => &self.consensus,
+            Plane::Peer if is_under(PUBLIC_SERVICES) => &self.public,
+            Plane::Peer if CONSENSUS_SERVICES.into_iter().any(is_under) => &self.consensus,
             Plane::Peer => &self.bulk,
         };
         let caller = head.extensions.get::<PeerIdentity>().map(|peer| peer.actor_id).unwrap_or_default();
-        let is_lasting = LONG_LIVED_STREAMS.contains(&head.uri.path());
-        let body = if is_lasting { budget.meter_long_lived(caller, body) } else { budget.meter(caller, body) }?;
+        let is_long_lived = LONG_LIVED_STREAMS.contains(&head.uri.path());
+        let body = if is_long_lived {
+            budget.charge_long_lived_stream(caller, body)
+        } else {
+            budget.charge_request(caller, body)
+        }?;
         Ok(Request::from_parts(head, body))
     }
 }

@@ -1,6 +1,6 @@
 //! Tells the other nodes why this one cannot run, so that `status` and the e-mail name the cause and not the link.
 
-use super::node_core::certificates;
+use super::node_core::load_certificates;
 use super::platform::Platform;
 use crate::config::Config;
 use futures_util::future::join_all;
@@ -16,23 +16,25 @@ use std::time::Duration;
 use tonic::Request;
 
 /// The process exits after this time, and reports again when its next start fails.
-const TIME_MAX: Duration = Duration::from_secs(3);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Does nothing if the node lacks its identity, its certificate or a link. Its own log has the cause in any case.
-pub async fn report_failure(config: &Config, why: &Text) {
+pub async fn report_start_failure(config: &Config, cause: &Text) {
     let data = DataDir::new(&config.node.data_dir);
     let platform = Platform::default();
-    let (Ok(identity), Ok(tls)) = (NodeIdentity::load(&data.identity()), certificates(config, &platform.clock)) else {
+    let (Ok(identity), Ok(tls)) =
+        (NodeIdentity::load(&data.identity_file()), load_certificates(config, &platform.clock))
+    else {
         return;
     };
     let local_identity =
         LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
     let channels = PeerChannels::new(tls.client());
-    let tell = async |(node, address): (u64, String)| {
+    let send_report = async |(node, address): (u64, String)| {
         let header = Some(local_identity.header(node));
-        let text = Some(why.into());
-        let request = ReportFailureRequest { header, node_id: 0, message: why.english(), text };
+        let text = Some(cause.into());
+        let request = ReportFailureRequest { header, node_id: 0, message: cause.english(), text };
         rpc::call(channels.channel(node, &address, Lane::Forward).ok()?, Request::new(request)).await.ok()
     };
-    let _ = tokio::time::timeout(TIME_MAX, join_all(seeds::read(&data).into_iter().map(tell))).await;
+    let _ = tokio::time::timeout(REPORT_TIMEOUT, join_all(seeds::read_seeds(&data).into_iter().map(send_report))).await;
 }

@@ -8,19 +8,19 @@
 //! `upgrade` in the services raises the level, and `tasks` holds the clinic's background work back until then.
 
 use super::listeners::{Handler, starting_status};
-use plantao_node_ops::upgrade::level::unserved_status;
+use plantao_node_ops::upgrade::level::unserved_level_status;
 use plantao_node_raft::consensus::Consensus;
 use std::sync::Arc;
 
 /// The operators' services that work at every level.
 const ALWAYS_SERVED: [&str; 7] = ["Cluster", "Health", "Lead", "Members", "Process", "Quorum", "Upgrade"];
 /// The level rises only once every member answers, so a locked server must be able to return before.
-const LOCKS: &str = "/plantao.public.v1.LockService/";
+const LOCK_SERVICE: &str = "/plantao.public.v1.LockService/";
 
 fn needs_served_level(path: &str) -> bool {
     match path.strip_prefix("/plantao.admin.v1.").and_then(|rest| rest.split_once("Service/")) {
         Some((service, _)) => !ALWAYS_SERVED.contains(&service),
-        None => path.starts_with("/plantao.public.v1.") && !path.starts_with(LOCKS),
+        None => path.starts_with("/plantao.public.v1.") && !path.starts_with(LOCK_SERVICE),
     }
 }
 
@@ -28,11 +28,11 @@ fn needs_served_level(path: &str) -> bool {
 pub(super) fn refuse_until_served(consensus: &Consensus, handler: Handler) -> Handler {
     let consensus = consensus.clone();
     Arc::new(move |request| {
-        if consensus.levels().is_served() || !needs_served_level(request.uri().path()) {
+        if consensus.levels().is_level_served() || !needs_served_level(request.uri().path()) {
             return handler(request);
         }
-        let refusal =
-            unserved_status(&consensus).unwrap_or_else(|| starting_status("this node has no data yet".to_owned()));
+        let refusal = unserved_level_status(&consensus)
+            .unwrap_or_else(|| starting_status("this node has no data yet".to_owned()));
         Box::pin(std::future::ready(refusal.into_http()))
     })
 }

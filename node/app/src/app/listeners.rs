@@ -1,12 +1,12 @@
 //! The three listeners of a node. Each begins with the handler of a starting node, which the node's services later replace.
 //! Callers keep their connections across the swap. Each port is a task of `tasks`' list, and the node stops if one fails.
 
-use super::budgets::Budgets;
+use super::budgets::MemoryBudgets;
 use futures_util::future::BoxFuture;
 use http::{Request, Response};
-use plantao_node_ops::tasks::{Supervisor, Task, TaskReport};
+use plantao_node_ops::tasks::{Supervisor, Task, TaskFailures};
 use plantao_node_ops::telemetry::{RequestCounts, RequestMeter};
-use plantao_node_raft::transport::{Acceptor, Plane, PlaneLayer, ServerLimits, server};
+use plantao_node_raft::transport::{Acceptor, Plane, PlaneLayer, ServerLimits, server_builder};
 use plantao_proto::refusal::coded_status;
 use plantao_proto::rpc::Router;
 use plantao_text::code;
@@ -27,29 +27,29 @@ pub(super) struct Listeners {
     public: Listener,
     admin: Listener,
     peer: Listener,
-    budgets: Budgets,
+    budgets: MemoryBudgets,
     servers: Supervisor,
-    report: TaskReport,
+    task_report: TaskFailures,
     stopping: CancellationToken,
 }
 
 impl Listeners {
     /// Takes bound ports that have no handler yet. Their servers drain when `stopping` is cancelled, and a server that ends
-    /// earlier is recorded in `report`.
-    pub(super) fn new([public, admin, peer]: [Listener; 3], report: TaskReport, stopping: CancellationToken) -> Self {
+    /// earlier is recorded in `task_report`.
+    pub(super) fn new([public, admin, peer]: [Listener; 3], report: TaskFailures, stopping: CancellationToken) -> Self {
         Self {
             public,
             admin,
             peer,
-            budgets: Budgets::new(),
+            budgets: MemoryBudgets::new(),
             servers: Supervisor::new(report.clone(), stopping.clone()),
-            report,
+            task_report: report,
             stopping,
         }
     }
 
-    pub(super) fn report(&self) -> &TaskReport {
-        &self.report
+    pub(super) fn task_report(&self) -> &TaskFailures {
+        &self.task_report
     }
 
     /// Returns the token that is cancelled when the node stops.
@@ -64,7 +64,7 @@ impl Listeners {
             Plane::Admin => &mut self.admin,
             Plane::Peer => &mut self.peer,
         };
-        listener.open(metered(&self.budgets, plane, handler), &mut self.servers, &self.stopping);
+        listener.serve_with(with_memory_budget(&self.budgets, plane, handler), &mut self.servers, &self.stopping);
     }
 
     /// Drops all handlers. Until new ones are set, each request is refused with the advice to try another node.
@@ -76,7 +76,7 @@ impl Listeners {
 
     /// Waits until all requests have ended.
     pub(super) async fn wait_until_drained(&mut self) {
-        self.servers.ended().await;
+        self.servers.wait_until_all_ended().await;
     }
 
     /// Aborts the servers without waiting for open requests.
@@ -98,12 +98,12 @@ impl Listener {
         Self { layer, counts, acceptor: Some(acceptor), handler: SwappableService::default() }
     }
 
-    fn open(&mut self, handler: Handler, servers: &mut Supervisor, stopping: &CancellationToken) {
+    fn serve_with(&mut self, handler: Handler, servers: &mut Supervisor, stopping: &CancellationToken) {
         *self.handler.0.write().unwrap_or_else(PoisonError::into_inner) = Some(handler);
         let Some(acceptor) = self.acceptor.take() else { return };
         let plane = self.layer.plane();
-        let server = server(&ServerLimits::for_plane(plane), self.layer.clone())
-            .layer(RequestMeter::for_plane(plane).counting(Arc::clone(&self.counts)));
+        let server = server_builder(&ServerLimits::for_plane(plane), self.layer.clone())
+            .layer(RequestMeter::for_plane(plane).with_counts(Arc::clone(&self.counts)));
         let service = self.handler.clone();
         let stop = stopping.clone().cancelled_owned();
         let serving = server.serve_with_incoming_shutdown(service, acceptor.incoming(), stop);
@@ -120,16 +120,16 @@ impl Listener {
     }
 }
 
-fn metered(budgets: &Budgets, plane: Plane, handler: Handler) -> Handler {
+fn with_memory_budget(budgets: &MemoryBudgets, plane: Plane, handler: Handler) -> Handler {
     let budgets = budgets.clone();
-    Arc::new(move |request| match budgets.meter(plane, request) {
+    Arc::new(move |request| match budgets.meter_request(plane, request) {
         Ok(request) => handler(request),
         Err(refusal) => Box::pin(std::future::ready(refusal.into_http())),
     })
 }
 
 /// Wraps the services of a plane in a handler.
-pub(super) fn handler_for(router: Router) -> Handler {
+pub(super) fn router_handler(router: Router) -> Handler {
     Arc::new(move |request| {
         let answer = router.clone().call(request);
         Box::pin(async move {

@@ -24,13 +24,13 @@ mod verifying;
 use crate::config::Config;
 use anyhow::Context;
 use futures_util::future::BoxFuture;
-use node_core::superseded;
-use plantao_net::system::process::program::StartCheck;
+use node_core::mark_superseded;
+use plantao_net::system::process::program::RehearsalStatus;
 use plantao_net::transport::Network;
 use plantao_node_base::entropy::random;
 use plantao_node_clinic::images::maintenance::{ChunkMaintenance, MaintenanceOptions};
 use plantao_node_clinic::images::{
-    Bandwidth, ChunkPeers, DirectoryRegistration, Images, ImagesDependencies as ImageParts, LocalChunks,
+    BandwidthLimiter, ChunkPeers, DirectoryRegistration, Images, ImagesDependencies as ImageParts, LocalChunks,
 };
 use plantao_node_clinic::journal::{Journal, JournalOptions};
 use plantao_node_clinic::outbox::OutboxRequests;
@@ -38,23 +38,23 @@ use plantao_node_clinic::pipeline::provisional::Outbox;
 use plantao_node_clinic::pipeline::{Requests, RequestsDependencies as RequestParts, node_actor};
 use plantao_node_ops::backup::archive::{ArchivePeers, ArchiveSender, Archiver, ArchiverDependencies as ArchiveParts};
 use plantao_node_ops::backup::drill::Drills;
-use plantao_node_ops::backup::proof::OwnEvidence;
+use plantao_node_ops::backup::proof::LocalStateEvidence;
 use plantao_node_ops::leadership::ForcedElection;
-use plantao_node_ops::lock::{Locks, RemovalShutdown};
-use plantao_node_ops::members::Members;
-use plantao_node_ops::members::join::Invitations;
+use plantao_node_ops::lock::{RemovalShutdown, ServerLocks};
+use plantao_node_ops::members::MembershipReconciler;
+use plantao_node_ops::members::join::JoinInvitations;
 use plantao_node_ops::members::quorum::recovery::{QuorumRecoverer, RecoveryOrder};
 use plantao_node_ops::processes::control::RestartOrder;
-use plantao_node_ops::tasks::{Supervisor, Task, TaskReport};
+use plantao_node_ops::tasks::{Supervisor, Task, TaskFailures};
 use plantao_node_ops::telemetry::RequestCounts;
-use plantao_node_ops::telemetry::grpc_health::HealthPublisher;
+use plantao_node_ops::telemetry::grpc_health::GrpcHealthPublisher;
 use plantao_node_ops::telemetry::scrape::MetricsServer;
 use plantao_node_raft::consensus::{Consensus, RaftStopped, announce_stop};
 use plantao_node_raft::transport::{
     Acceptor, AcceptorOptions, ConnectionSender, Plane, PlaneLayer, TlsReloader, TunnelTargets, Tunnels,
 };
 use plantao_node_rules::{JournalId, NodeId, rows};
-use plantao_node_store::chunks::DirectoryOptions;
+use plantao_node_store::chunks::ChunkDirectoryOptions;
 use plantao_node_store::chunks::scrub::ScrubOptions;
 use plantao_node_store::crypto::JournalCipher;
 use plantao_node_store::outbox::OutboxFiles;
@@ -71,12 +71,14 @@ use tokio_util::sync::CancellationToken;
 use tonic_health::server::HealthReporter;
 use tracing::{info, warn};
 
-pub use failure_report::report_failure;
+pub use failure_report::report_start_failure;
 use listeners::{Listener, Listeners};
-pub use node_core::{Core, certificates, check_start, passphrase_cost, slot_secret, storage_key};
-pub use platform::{Platform, Storage, Store, log_identity};
+pub use node_core::{
+    NodeCore, check_can_start, decrypt_storage_key, load_certificates, passphrase_cost, read_slot_secret,
+};
+pub use platform::{ExternalStore, Platform, StorageBackend, log_identity};
 use services::GatewayIntake;
-pub use storage::owner;
+pub use storage::state_owner;
 
 /// How long open requests may take once the node stops.
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(5);
@@ -85,7 +87,7 @@ const LAST_ARCHIVE_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// The addresses that a node listens on, with the actual ports where the configuration says port 0.
 #[derive(Clone, Copy, Debug)]
-pub struct Addresses {
+pub struct ListenAddresses {
     /// The address that the units' programs and web apps call.
     pub public: SocketAddr,
     /// The address that operators call.
@@ -97,23 +99,23 @@ pub struct Addresses {
 /// A running node.
 pub struct App {
     /// Set once the services run.
-    locks: Option<Locks>,
-    core: Core,
+    locks: Option<ServerLocks>,
+    core: NodeCore,
     requests: Requests,
     images: Images,
     registration: DirectoryRegistration,
-    evidence: OwnEvidence,
+    evidence: LocalStateEvidence,
     chunk_maintenance: ChunkMaintenance,
-    members: Members,
+    members: MembershipReconciler,
     archive_sender: ArchiveSender,
     archive_peers: ArchivePeers,
     drills: Drills,
-    addresses: Addresses,
+    addresses: ListenAddresses,
     stopping: CancellationToken,
     listeners: Listeners,
     tasks: Supervisor,
-    report: TaskReport,
-    health_publisher: HealthPublisher,
+    report: TaskFailures,
+    health_publisher: GrpcHealthPublisher,
     /// Request counts of the public plane and of the admin plane.
     request_counts: (Arc<RequestCounts>, Arc<RequestCounts>),
     forced_election: ForcedElection,
@@ -121,7 +123,7 @@ pub struct App {
     recovery_orders: mpsc::Receiver<RecoveryOrder>,
     restart: mpsc::Sender<RestartOrder>,
     restart_orders: Option<mpsc::Receiver<RestartOrder>>,
-    start_check: Arc<StartCheck>,
+    start_check: Arc<RehearsalStatus>,
     web_settings: watch::Sender<BTreeMap<String, String>>,
     metrics: Option<MetricsServer>,
 }
@@ -132,7 +134,7 @@ impl App {
     /// # Errors
     /// The node cannot serve safely. The message says what to do.
     pub fn start<'a>(config: &'a Config, platform: &'a Platform) -> BoxFuture<'a, anyhow::Result<Self>> {
-        Self::start_with_report(config, platform, TaskReport::default())
+        Self::start_with_report(config, platform, TaskFailures::default())
     }
 
     /// As [`Self::start`], for a test that makes tasks fail.
@@ -140,34 +142,35 @@ impl App {
     pub fn start_with_report<'a>(
         config: &'a Config,
         platform: &'a Platform,
-        report: TaskReport,
+        report: TaskFailures,
     ) -> BoxFuture<'a, anyhow::Result<Self>> {
         // Boxing the future compiles the node once in this crate, instead of again in each crate that awaits it.
         Box::pin(Self::start_unboxed(config, platform, report))
     }
 
-    async fn start_unboxed(config: &Config, platform: &Platform, report: TaskReport) -> anyhow::Result<Self> {
+    async fn start_unboxed(config: &Config, platform: &Platform, report: TaskFailures) -> anyhow::Result<Self> {
         let started = std::time::Instant::now();
         let clock = platform.clock.clone();
         let network = &platform.network;
-        let tls = certificates(config, &clock)?;
-        let public = bind(network, Plane::Public, config.listen.public, &tls).await?;
-        let admin = bind(network, Plane::Admin, config.listen.admin, &tls).await?;
-        let mut peer = bind(network, Plane::Peer, config.listen.peer, &tls).await?;
-        let addresses = Addresses { public: public.local_addr(), admin: admin.local_addr(), peer: peer.local_addr() };
+        let tls = load_certificates(config, &clock)?;
+        let public = bind_port(network, Plane::Public, config.listen.public, &tls).await?;
+        let admin = bind_port(network, Plane::Admin, config.listen.admin, &tls).await?;
+        let mut peer = bind_port(network, Plane::Peer, config.listen.peer, &tls).await?;
+        let addresses =
+            ListenAddresses { public: public.local_addr(), admin: admin.local_addr(), peer: peer.local_addr() };
         let request_counts: (Arc<RequestCounts>, Arc<RequestCounts>) = Default::default();
         let stopping = CancellationToken::new();
         let mut tasks = Supervisor::new(report.clone(), stopping.clone());
 
         let invitations =
-            Invitations::new(Arc::clone(&tls)).with_outgoing_calls(network.clone(), peer.connection_sender());
+            JoinInvitations::new(Arc::clone(&tls)).with_outgoing_calls(network.clone(), peer.connection_sender());
         let tunnels =
             Tunnels::new(tls.client().with_network(network.clone()), u64::from_be_bytes(random(&*platform.entropy)));
         let (web_app, visitors) = ConnectionSender::new();
         let tunnel_targets = tunnel_targets(&public, &admin, &peer, web_app);
         let layer = PlaneLayer::new(Plane::Peer, tls.server(), clock.clone());
-        let intake = GatewayIntake { visitors, takes_programs: tunnel_targets.public.is_some() };
-        tasks.run_once(Task::Tunnels, tunnels.clone().serve(peer.tunnel_calls(), layer, tunnel_targets));
+        let intake = GatewayIntake { connections: visitors, takes_programs: tunnel_targets.public.is_some() };
+        tasks.run_once(Task::Tunnels, tunnels.clone().serve(peer.tunnel_connections(), layer, tunnel_targets));
 
         let listener = |acceptor, plane, counts| {
             Listener::new(acceptor, PlaneLayer::new(plane, tls.server(), clock.clone()), counts)
@@ -191,12 +194,12 @@ impl App {
 
         let health = HealthReporter::new();
         let (core, verification_phase) =
-            verifying::open(config, &tls, &tunnels, platform, &mut listeners, &health).await?;
-        tasks.hold_until_served(Arc::clone(core.consensus.levels()));
+            verifying::open_and_verify(config, &tls, &tunnels, platform, &mut listeners, &health).await?;
+        tasks.defer_until_level_served(Arc::clone(core.consensus.levels()));
 
         let requests = open_request_layer(config, platform, &core).await?;
         let (images, registration) = open_images(config, platform, &core, &requests).await;
-        let evidence = OwnEvidence::new(
+        let evidence = LocalStateEvidence::new(
             Arc::clone(&core.state),
             config.node.data_dir.clone(),
             &config.node.medium,
@@ -210,7 +213,7 @@ impl App {
             images.peers().clone(),
             chunk_maintenance_options(config),
         );
-        let members = Members::new(
+        let members = MembershipReconciler::new(
             requests.clone(),
             chunk_maintenance.clone(),
             core.tls.identity(),
@@ -233,7 +236,7 @@ impl App {
             identity: Arc::clone(&core.identity),
             log: core.log.clone(),
             snapshots: Arc::clone(&core.snapshots),
-            signer: core.storage_seal.archive_signer(),
+            signer: core.storage_cipher.archive_signer(),
             peers: archive_peers.clone(),
             entropy: core.entropy.clone(),
         };
@@ -264,7 +267,7 @@ impl App {
             tasks,
             report,
             stopping,
-            health_publisher: HealthPublisher::new(health.clone()),
+            health_publisher: GrpcHealthPublisher::new(health.clone()),
             request_counts,
             forced_election: ForcedElection::default(),
             recovery_orders,
@@ -275,7 +278,7 @@ impl App {
             metrics,
         };
 
-        app.serve(config, health, recoverer, invitations, intake, started)?;
+        app.start_services(config, health, recoverer, invitations, intake, started)?;
         drop(verification_phase);
         app.start_tasks(config, started)?;
         info!(
@@ -289,7 +292,7 @@ impl App {
         Ok(app)
     }
 
-    pub fn addresses(&self) -> Addresses {
+    pub fn addresses(&self) -> ListenAddresses {
         self.addresses
     }
 
@@ -313,23 +316,23 @@ impl App {
     }
 
     /// Resolves when this node learns that it was removed from the cluster.
-    pub fn removal(&self) -> impl Future<Output = RemovalShutdown> + Send + use<> {
+    pub fn wait_for_removal(&self) -> impl Future<Output = RemovalShutdown> + Send + use<> {
         self.locks.clone().expect("a started node has its services").wait_for_removal()
     }
 
     /// Resolves when the node can no longer continue safely. The process must then exit.
-    pub fn fatal(&self) -> impl Future<Output = RaftStopped> + Send + use<> {
+    pub fn wait_for_fatal_error(&self) -> impl Future<Output = RaftStopped> + Send + use<> {
         let raft = self.core.consensus.wait_for_fatal_error();
         let log = self.core.log.clone();
-        let mut journal = self.requests.journal().backlog();
+        let mut journal = self.requests.journal().progress();
         let data = self.core.data.clone();
-        let ours = self.core.identity.incarnation;
+        let own_incarnation = self.core.identity.incarnation;
         let mut newest = self.core.consensus.incarnations().watch();
         let report = self.report.clone();
         async move {
             let superseded = async {
-                let newer = newest.wait_for(|newest| *newest > ours).await.map(|newest| *newest);
-                newer.map(|newer| RaftStopped { reason: format!("{:#}", superseded(&data, newer)) })
+                let newer = newest.wait_for(|newest| *newest > own_incarnation).await.map(|newest| *newest);
+                newer.map(|newer| RaftStopped { reason: format!("{:#}", mark_superseded(&data, newer)) })
             };
             tokio::select! {
                 stopped = raft => stopped,
@@ -365,14 +368,14 @@ impl App {
     }
 
     /// Returns the place where the process records whether a restart would succeed. Without that, the node is no spare.
-    pub fn start_check(&self) -> Arc<StartCheck> {
+    pub fn start_check(&self) -> Arc<RehearsalStatus> {
         Arc::clone(&self.start_check)
     }
 
     /// Stops the node gracefully: reports not ready, transfers leadership, drains requests, stops Raft and flushes the state.
     pub fn stop(mut self) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            self.health_publisher.stop().await;
+            self.health_publisher.publish_stopping().await;
             // Transfer leadership while this node still responds, so that writers wait for one round instead of an election.
             self.core.hand_over().await;
             self.stopping.cancel();
@@ -391,7 +394,7 @@ impl App {
     }
 }
 
-async fn open_request_layer(config: &Config, platform: &Platform, core: &Core) -> anyhow::Result<Requests> {
+async fn open_request_layer(config: &Config, platform: &Platform, core: &NodeCore) -> anyhow::Result<Requests> {
     let journal = open_journal(config, core)?;
     let requests = Requests::new(RequestParts {
         node: core.identity.node,
@@ -406,7 +409,7 @@ async fn open_request_layer(config: &Config, platform: &Platform, core: &Core) -
         treats_within: config.people.treats_within,
         outbox: Outbox::new(
             config.outbox.clone(),
-            OutboxFiles::new(core.data.outbox(), config.outbox.mirror.clone(), platform.storage.chunks()),
+            OutboxFiles::new(core.data.outbox_dir(), config.outbox.mirror.clone(), platform.storage.chunk_observer()),
         ),
     });
     requests.install_keys().context(Phrase("startup-keys-unreadable"))?;
@@ -422,10 +425,10 @@ async fn open_request_layer(config: &Config, platform: &Platform, core: &Core) -
 async fn open_images(
     config: &Config,
     platform: &Platform,
-    core: &Core,
+    core: &NodeCore,
     requests: &Requests,
 ) -> (Images, DirectoryRegistration) {
-    let bandwidth = Bandwidth::new(
+    let bandwidth = BandwidthLimiter::new(
         config.links.caps.clone(),
         config.links.zone.clone(),
         platform.clock.clone(),
@@ -435,15 +438,15 @@ async fn open_images(
         requests: requests.clone(),
         identity: core.tls.identity(),
         chunks: LocalChunks::new(core.identity.node, Arc::clone(&core.state)),
-        options: DirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes },
+        options: ChunkDirectoryOptions { path: config.chunk_dir(), reserve_bytes: config.chunks.reserve_bytes },
         is_configured: config.chunks.directory.is_some(),
         workers: config.chunks.workers,
         medium: config.node.medium.clone(),
         clock: platform.clock.clone(),
         entropy: core.entropy.clone(),
-        observer: platform.storage.chunks(),
+        observer: platform.storage.chunk_observer(),
     };
-    registration.open().await;
+    registration.open_at_start().await;
     let images = Images::new(ImageParts {
         requests: requests.clone(),
         identity: core.tls.identity(),
@@ -468,7 +471,7 @@ fn chunk_maintenance_options(config: &Config) -> MaintenanceOptions {
     }
 }
 
-async fn bind(
+async fn bind_port(
     network: &Network,
     plane: Plane,
     address: SocketAddr,
@@ -482,21 +485,26 @@ async fn bind(
 /// Selects the ports that tunnels may reach. A tunnel must not expose a port that the operator has bound to loopback.
 fn tunnel_targets(public: &Acceptor, admin: &Acceptor, peer: &Acceptor, web_app: ConnectionSender) -> TunnelTargets {
     let is_local = |port: &Acceptor| port.local_addr().ip().is_loopback();
-    let inlet = |port: &Acceptor| (!is_local(port) || is_local(peer)).then(|| port.connection_sender());
-    TunnelTargets { public: inlet(public), admin: inlet(admin), peer: peer.connection_sender(), web_app: Some(web_app) }
+    let sender_for = |port: &Acceptor| (!is_local(port) || is_local(peer)).then(|| port.connection_sender());
+    TunnelTargets {
+        public: sender_for(public),
+        admin: sender_for(admin),
+        peer: peer.connection_sender(),
+        web_app: Some(web_app),
+    }
 }
 
-fn open_journal(config: &Config, core: &Core) -> anyhow::Result<Journal> {
-    let seal = Arc::clone(&core.storage_seal);
+fn open_journal(config: &Config, core: &NodeCore) -> anyhow::Result<Journal> {
+    let seal = Arc::clone(&core.storage_cipher);
     let journal = Journal::open(JournalOptions {
-        directory: DataDir::new(&config.node.data_dir).journal(),
+        directory: DataDir::new(&config.node.data_dir).journal_dir(),
         bytes_max: config.limits.journal_bytes_max,
         fresh_id: JournalId::from_bytes(random(&*core.entropy)),
         cipher: Box::new(move |id| JournalCipher::new(seal, id)),
     })
     .context(Phrase("startup-journal-unusable"))?;
-    let known = rows::last_journal_sequence(&*core.state, core.identity.node, journal.id())
+    let last_sequence = rows::last_journal_sequence(&*core.state, core.identity.node, journal.id())
         .context(Phrase("startup-database-unreadable"))?;
-    journal.reconcile_with_audit_trail(known).context(Phrase("startup-journal-unwritable"))?;
+    journal.reconcile_with_audit_trail(last_sequence).context(Phrase("startup-journal-unwritable"))?;
     Ok(journal)
 }

@@ -2,7 +2,7 @@
 //! stopped node use these parts. Nothing here listens on a port.
 
 use super::platform::Platform;
-use super::storage::{self, OpenedStorage, RowVerification, StorageLocation, Verification};
+use super::storage::{self, OpenedStorage, RowVerification, StorageLocation, VerificationTask};
 use crate::config::Config;
 use anyhow::{Context, bail};
 use futures_util::future::BoxFuture;
@@ -12,18 +12,19 @@ use plantao_net::transport::{CredentialsPaths, TlsVersions};
 use plantao_node_base::clock::SharedClock;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_clinic::state_machine::ClinicRules;
-use plantao_node_ops::keys::RootSlots;
+use plantao_node_ops::keys::RootKeySlots;
 use plantao_node_ops::maintenance::{dns_cache, time_floor};
 use plantao_node_raft::consensus::clocks::PeerClocks;
 use plantao_node_raft::consensus::log_store::LogStore;
 use plantao_node_raft::consensus::raft_config::ElectionPriority;
 use plantao_node_raft::consensus::{
-    Announcement, Consensus, ConsensusParts as RaftParts, DigestComparer, DiskSpaceTable, FastFailover, Forwarder,
-    LocalIdentity, PeerNetwork, ReplicationPacer, RollbackDetector, StartState, TransferError, offline,
+    Consensus, ConsensusParts as RaftParts, DigestComparer, DiskSpaceTable, FastFailover, Forwarder, HelloAnnouncer,
+    LocalIdentity, PeerNetwork, ReplicationPacer, ResumableState, RollbackDetector, TransferError, offline,
 };
 use plantao_node_raft::transport::{PeerChannels, TlsReloader};
 use plantao_node_store::crypto::{
-    Keyring, PassphraseCost, RootKey, SecretLocationRules, SlotFile, SlotSecret, SlotSource, StorageCipher, StorageKey,
+    KeySlotFile, Keyring, PassphraseCost, RootKey, SecretLocationRules, SlotSecret, SlotSource, StorageCipher,
+    StorageKey,
 };
 use plantao_node_store::storage::directory_lock::DirectoryLock;
 use plantao_node_store::storage::fs::DataDir;
@@ -42,7 +43,7 @@ use tokio::time::Instant;
 use tracing::{info, warn};
 
 /// A node's storage, keys and Raft, without its services. `init` uses them too.
-pub struct Core {
+pub struct NodeCore {
     /// The lock on the data directory, held for as long as the node lives.
     lock: DirectoryLock,
     pub(super) data: DataDir,
@@ -57,26 +58,27 @@ pub struct Core {
     pub(super) fast_failover: FastFailover,
     pub keyring: Arc<Keyring>,
     /// `None` on a node that never holds the root key.
-    pub(super) root_slots: Option<Arc<RootSlots>>,
+    pub(super) root_slots: Option<Arc<RootKeySlots>>,
     /// See [`Platform::is_trial`].
     pub(super) is_trial: bool,
     pub(super) channels: PeerChannels,
-    pub(super) storage_seal: Arc<StorageCipher>,
+    pub(super) storage_cipher: Arc<StorageCipher>,
     pub(super) log: RaftLog,
     pub(super) engine: &'static str,
     pub(super) tls: Arc<TlsReloader>,
     pub(super) clock: SharedClock,
     pub(super) entropy: SharedEntropy,
     /// `Some` while the rows are being verified. Meanwhile no service may start, and this node does not lead.
-    pub(super) verification: Option<Verification>,
+    pub(super) verification: Option<VerificationTask>,
 }
 
 /// Reads a slot's secret under the rules of this configuration.
 ///
 /// # Errors
 /// The secret's source is refused, or the server is locked.
-pub fn slot_secret(config: &Config, source: &SlotSource) -> anyhow::Result<SlotSecret> {
-    let is_in_key_store = source.file().is_some_and(|file| !file.exists() && KeyFolder::of(file).is_some());
+pub fn read_slot_secret(config: &Config, source: &SlotSource) -> anyhow::Result<SlotSecret> {
+    let is_in_key_store =
+        source.secret_path().is_some_and(|file| !file.exists() && KeyFolder::of_key_file(file).is_some());
     anyhow::ensure!(!is_in_key_store, Phrase("server-server-locked"));
     let credentials = std::env::var_os("CREDENTIALS_DIRECTORY");
     let rules =
@@ -99,19 +101,25 @@ pub fn passphrase_cost(config: &Config) -> anyhow::Result<PassphraseCost> {
 ///
 /// # Errors
 /// A file is missing, readable by others, or invalid.
-pub fn certificates(config: &Config, clock: &SharedClock) -> anyhow::Result<Arc<TlsReloader>> {
+pub fn load_certificates(config: &Config, clock: &SharedClock) -> anyhow::Result<Arc<TlsReloader>> {
     let paths = CredentialsPaths {
         certificate: config.tls.certificate.clone(),
         key: config.tls.key.clone(),
         roots: config.tls.roots.clone(),
     };
-    let confirmed = time_floor::load(&DataDir::new(&config.node.data_dir));
-    TlsReloader::start_with_time_floor(confirmed, paths, config.tls.revoked_file(), TlsVersions::Only13, clock.clone())
-        .context(Phrase("server-certificates-cannot-used"))
+    let confirmed_time = time_floor::load_time_floor(&DataDir::new(&config.node.data_dir));
+    TlsReloader::start_with_time_floor(
+        confirmed_time,
+        paths,
+        config.tls.revoked_file(),
+        TlsVersions::Only13,
+        clock.clone(),
+    )
+    .context(Phrase("server-certificates-cannot-used"))
 }
 
 fn load_identity(data: &DataDir) -> anyhow::Result<NodeIdentity> {
-    NodeIdentity::load(&data.identity()).map_err(|error: IdentityError| {
+    NodeIdentity::load(&data.identity_file()).map_err(|error: IdentityError| {
         let help = error.help();
         anyhow::Error::new(error).context(text!("startup-no-node", data = data.root(), help))
     })
@@ -121,12 +129,12 @@ fn load_identity(data: &DataDir) -> anyhow::Result<NodeIdentity> {
 ///
 /// # Errors
 /// The slot is missing or damaged, or the secret is wrong.
-pub fn storage_key(config: &Config, data: &DataDir, identity: &NodeIdentity) -> anyhow::Result<StorageKey> {
-    let loaded = SlotFile::new(&data.slots(), "storage").load().map_err(|error| {
+pub fn decrypt_storage_key(config: &Config, data: &DataDir, identity: &NodeIdentity) -> anyhow::Result<StorageKey> {
+    let loaded = KeySlotFile::new(&data.slots_dir(), "storage").load().map_err(|error| {
         let help = error.help();
         anyhow::Error::new(error).context(text!("server-storage-key-slot-cannot-read", help))
     })?;
-    let secret = slot_secret(config, &config.slots.storage)?;
+    let secret = read_slot_secret(config, &config.slots.storage)?;
     loaded.slot.unwrap_storage_key(identity.cluster, identity.node, &secret).map_err(|error| {
         let help = error.help();
         anyhow::Error::new(error).context(text!("server-storage-key-slot-cannot-decrypted", help))
@@ -134,8 +142,8 @@ pub fn storage_key(config: &Config, data: &DataDir, identity: &NodeIdentity) -> 
 }
 
 /// Decrypts the root key, or returns `None` if the node has no root slot.
-fn root_key(data: &DataDir, identity: &NodeIdentity, secret: &SlotSecret) -> anyhow::Result<Option<RootKey>> {
-    let file = SlotFile::new(&data.slots(), "root");
+fn decrypt_root_key(data: &DataDir, identity: &NodeIdentity, secret: &SlotSecret) -> anyhow::Result<Option<RootKey>> {
+    let file = KeySlotFile::new(&data.slots_dir(), "root");
     if !file.exists() {
         return Ok(None);
     }
@@ -150,18 +158,20 @@ fn root_key(data: &DataDir, identity: &NodeIdentity, secret: &SlotSecret) -> any
 ///
 /// # Errors
 /// A start would fail, or would wait for a key.
-pub fn check_start(config: &Config, clock: &SharedClock) -> anyhow::Result<()> {
+pub fn check_can_start(config: &Config, clock: &SharedClock) -> anyhow::Result<()> {
     let data = DataDir::new(&config.node.data_dir);
     let identity = load_identity(&data)?;
-    storage_key(config, &data, &identity)?;
+    decrypt_storage_key(config, &data, &identity)?;
     if let Some(source) = &config.slots.root {
-        root_key(&data, &identity, &slot_secret(config, source)?)?;
+        decrypt_root_key(&data, &identity, &read_slot_secret(config, source)?)?;
     }
-    certificates(config, clock)?;
-    FormatLevels::for_directory(config.upgrade.level_max, data.identity(), identity).check_mark().map_err(level_error)
+    load_certificates(config, clock)?;
+    FormatLevels::for_directory(config.upgrade.level_max, data.identity_file(), identity)
+        .check_marked_level()
+        .map_err(level_error)
 }
 
-impl Core {
+impl NodeCore {
     /// Opens a node's directory and starts Raft on it. Blocking parts run on a blocking thread.
     ///
     /// # Errors
@@ -172,18 +182,18 @@ impl Core {
         platform: &'a Platform,
     ) -> BoxFuture<'a, anyhow::Result<Self>> {
         let channels = PeerChannels::new(tls.client().with_network(platform.network.clone()));
-        Self::open_rows(config, tls, channels, platform, RowVerification::BeforeRaft, None)
+        Self::open_with_verification(config, tls, channels, platform, RowVerification::BeforeRaft, None)
     }
 
     /// As `open`, but `rows` says when to verify or rebuild the rows. `start_state` is set if this process has already recorded its
     /// start.
-    pub(super) fn open_rows<'a>(
+    pub(super) fn open_with_verification<'a>(
         config: &'a Config,
         tls: Arc<TlsReloader>,
         channels: PeerChannels,
         platform: &'a Platform,
         rows: RowVerification,
-        start_state: Option<StartState>,
+        start_state: Option<ResumableState>,
     ) -> BoxFuture<'a, anyhow::Result<Self>> {
         // The future is boxed for the same reason as in `App::start`.
         Box::pin(Self::open_unboxed(config, tls, channels, platform, rows, start_state))
@@ -195,47 +205,54 @@ impl Core {
         channels: PeerChannels,
         platform: &Platform,
         rows: RowVerification,
-        start_state: Option<StartState>,
+        start_state: Option<ResumableState>,
     ) -> anyhow::Result<Self> {
         let Platform { clock, entropy, storage: parts, .. } = platform.clone();
         let data = DataDir::new(&config.node.data_dir);
-        if !data.identity().exists() {
+        if !data.identity_file().exists() {
             // Fail before taking the lock, or a missing directory would be reported as a failure to lock.
             load_identity(&data)?;
         }
         let lock = data.lock().context(Phrase("startup-directory-in-use"))?;
         let identity = load_identity(&data)?;
-        recovery_markers::check_markers(&data).map_err(marker_error)?;
+        recovery_markers::check_no_recovery_marker(&data).map_err(marker_error)?;
         match tls.identity() {
             Identity::Node { cluster, id } if cluster.as_str() == identity.cluster_name && id == identity.node.0 => {}
             other => {
                 bail!(text!("startup-other-certificate", other, node = identity.node, cluster = identity.cluster_name))
             }
         }
-        let levels = Arc::new(FormatLevels::for_directory(config.upgrade.level_max, data.identity(), identity.clone()));
-        levels.check_mark().map_err(level_error)?;
-        let storage = storage_key(config, &data, &identity)?;
-        let seal = Arc::new(
-            StorageCipher::new(storage, identity.cluster, identity.node, &*entropy).with_levels(Arc::clone(&levels)),
+        let levels =
+            Arc::new(FormatLevels::for_directory(config.upgrade.level_max, data.identity_file(), identity.clone()));
+        levels.check_marked_level().map_err(level_error)?;
+        let storage = decrypt_storage_key(config, &data, &identity)?;
+        let cipher = Arc::new(
+            StorageCipher::new(storage, identity.cluster, identity.node, &*entropy)
+                .with_format_levels(Arc::clone(&levels)),
         );
-        let place = StorageLocation { parts, data: data.clone(), identity: identity.clone(), seal: Arc::clone(&seal) };
+        let location = StorageLocation {
+            backend: parts,
+            data: data.clone(),
+            identity: identity.clone(),
+            cipher: Arc::clone(&cipher),
+        };
         let OpenedStorage { snapshots, state, log, level, verification } =
-            storage::open(place, config.storage.engine, rows).await?;
+            storage::open_storage(location, config.storage.engine, rows).await?;
         // Mark the directory with the rows' format level, in case a crash or a snapshot left the mark out.
         levels.mark_reached(level).map_err(level_error)?;
         let local_identity =
             LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
         let clocks = PeerClocks::new(clock.clone());
-        let pace = ReplicationPacer::with_round_trips(channels.tunnels().round_trips().clone());
+        let pacer = ReplicationPacer::with_round_trips(channels.tunnels().round_trips().clone());
         let rollback_detector = match start_state {
             Some(start_state) => RollbackDetector::resume(start_state, &log, state.meta().applied),
             None => open_rollback_detector(&data, &identity, config, &log, &state, &entropy).await?,
         };
-        dns_cache::load_cache(&data.resolved_names());
+        dns_cache::load_cache(&data.resolved_names_file());
         announce_start(&data, &state, &log, local_identity, levels.newest(), &rollback_detector, &channels).await?;
         let preferred = config.raft.prefer_leader && identity.keyed;
         let consensus = Consensus::start_node(RaftParts {
-            machine: &ClinicRules,
+            state_machine: &ClinicRules,
             node: identity.node.0,
             cluster_name: identity.cluster_name.clone(),
             timers: config.raft.timers,
@@ -245,15 +262,15 @@ impl Core {
             clocks: clocks.clone(),
             skew_max: config.raft.clock_skew_max,
             disk_space: DiskSpaceTable::default(),
-            log: LogStore::new(log.clone()).with_pacer(pace.clone()).with_commit_index_visible(verification.is_none()),
+            log: LogStore::new(log.clone()).with_pacer(pacer.clone()).with_commit_index_visible(verification.is_none()),
             network: PeerNetwork::new(
                 local_identity,
                 channels.clone(),
                 clocks,
-                pace.clone(),
+                pacer.clone(),
                 rollback_detector.clone(),
             ),
-            pacer: pace,
+            pacer,
             rollback_detector,
             store: Arc::clone(&state),
             snapshots: Arc::clone(&snapshots),
@@ -261,11 +278,12 @@ impl Core {
         })
         .await
         .context(Phrase("startup-no-replication"))?;
-        consensus.set_time_floor(tls.floor().clone());
+        consensus.set_time_floor(tls.time_floor().clone());
         let forwarder = Forwarder::new(consensus.clone(), local_identity, channels.clone(), entropy.clone());
         let fast_failover = FastFailover::new(consensus.clone(), local_identity, channels.clone());
-        let keyring = Arc::new(Keyring::sealed(identity.cluster, entropy.clone()));
-        let root_slots = if identity.keyed { unseal(config, &data, &identity, &keyring, &entropy)? } else { None };
+        let keyring = Arc::new(Keyring::without_root_key(identity.cluster, entropy.clone()));
+        let root_slots =
+            if identity.keyed { unseal_keyring(config, &data, &identity, &keyring, &entropy)? } else { None };
         Ok(Self {
             lock,
             data,
@@ -279,7 +297,7 @@ impl Core {
             root_slots,
             is_trial: platform.is_trial,
             channels,
-            storage_seal: seal,
+            storage_cipher: cipher,
             log,
             engine: match config.storage.engine {
                 EngineKind::Fjall => "fjall",
@@ -332,41 +350,47 @@ impl Core {
 
 /// Loads the root key from its slot into the keyring. A keyed node that lacks the slot starts without the root key, and logs a
 /// warning.
-fn unseal(
+fn unseal_keyring(
     config: &Config,
     data: &DataDir,
     identity: &NodeIdentity,
     keyring: &Arc<Keyring>,
     entropy: &SharedEntropy,
-) -> anyhow::Result<Option<Arc<RootSlots>>> {
-    let file = SlotFile::new(&data.slots(), "root");
+) -> anyhow::Result<Option<Arc<RootKeySlots>>> {
+    let file = KeySlotFile::new(&data.slots_dir(), "root");
     if config.slots.root.is_none() || !file.exists() {
         warn!("no root slot: this node is sealed; it votes and replicates, and serves no content");
     }
     let Some(source) = &config.slots.root else { return Ok(None) };
-    let secret = slot_secret(config, source)?;
-    if let Some(root) = root_key(data, identity, &secret)? {
+    let secret = read_slot_secret(config, source)?;
+    if let Some(root) = decrypt_root_key(data, identity, &secret)? {
         keyring.unseal(root).context(Phrase("startup-foreign-root-key"))?;
     }
     let wrapping = (secret, passphrase_cost(config)?);
-    Ok(Some(Arc::new(RootSlots::open(&data.slots(), identity.node, wrapping, Arc::clone(keyring), entropy.clone()))))
+    Ok(Some(Arc::new(RootKeySlots::open(
+        &data.slots_dir(),
+        identity.node,
+        wrapping,
+        Arc::clone(keyring),
+        entropy.clone(),
+    ))))
 }
 
 /// Adds to a startup error its code and the remedy.
-fn cannot_start(code: u32, error: impl Into<anyhow::Error>) -> anyhow::Error {
+fn startup_error(code: u32, error: impl Into<anyhow::Error>) -> anyhow::Error {
     error.into().context(text!("startup-refused", code, remedy = code::fix(code)))
 }
 
 fn level_error(error: LevelError) -> anyhow::Error {
-    cannot_start(error.code(), error)
+    startup_error(error.code(), error)
 }
 
 fn marker_error(mark: MarkerError) -> anyhow::Error {
-    cannot_start(mark.code(), mark)
+    startup_error(mark.code(), mark)
 }
 
 /// Marks the directory so that it never runs again, because the cluster was recovered without this node. Returns the error.
-pub(super) fn superseded(data: &DataDir, incarnation: u32) -> anyhow::Error {
+pub(super) fn mark_superseded(data: &DataDir, incarnation: u32) -> anyhow::Error {
     marker_error(match recovery_markers::mark_superseded(data, incarnation) {
         Ok(()) => MarkerError::Superseded { incarnation },
         Err(error) => error,
@@ -403,23 +427,25 @@ async fn announce_start(
     rollback_detector: &RollbackDetector,
     channels: &PeerChannels,
 ) -> anyhow::Result<()> {
-    let known = offline::membership_of_state(&state.meta().membership).context(Phrase("startup-members-unreadable"))?;
+    let applied_membership =
+        offline::membership_of_state(&state.meta().membership).context(Phrase("startup-members-unreadable"))?;
     let unapplied = offline::unapplied_membership(log, state.meta().applied).await;
-    let voters = unapplied.as_ref().or(known.as_ref()).map(|membership| membership.voters()).unwrap_or_default();
-    let members = known.into_iter().chain(unapplied).flat_map(|membership| membership.members);
+    let voters =
+        unapplied.as_ref().or(applied_membership.as_ref()).map(|membership| membership.voters()).unwrap_or_default();
+    let members = applied_membership.into_iter().chain(unapplied).flat_map(|membership| membership.members);
     let addresses: BTreeMap<u64, String> = members.map(|member| (member.id, member.member.peer_address)).collect();
     let members = Vec::from_iter(addresses);
-    let chains = &DigestComparer::new(local_identity.node, &ClinicRules, state);
-    let announcement = Announcement {
+    let digest_comparer = &DigestComparer::new(local_identity.node, &ClinicRules, state);
+    let announcement = HelloAnnouncer {
         members: &members,
         identity: local_identity,
         newest_level,
         rollback_detector,
-        digest_comparer: chains,
+        digest_comparer,
         channels,
     };
-    match announcement.start(&voters).await {
-        Some(newer) => Err(superseded(data, newer)),
+    match announcement.announce_start(&voters).await {
+        Some(newer) => Err(mark_superseded(data, newer)),
         None => Ok(()),
     }
 }

@@ -19,30 +19,30 @@ use std::fmt;
 use std::sync::Arc;
 
 /// Storage for one node that the caller supplies, such as a simulation's.
-pub trait Store: Send + Sync + 'static {
+pub trait ExternalStore: Send + Sync + 'static {
     /// Returns the log as it survived on the node's disk. It is empty for a new node.
     fn log(&self) -> Arc<dyn ExternalLog>;
 
     /// Returns the function that opens the state's storage engines.
-    fn engines(&self) -> EngineOpener;
+    fn engine_opener(&self) -> EngineOpener;
 
     /// Returns the observer of changes to the files of chunks and the outbox, which stay in the data directory.
-    fn chunks(&self) -> Arc<dyn FileObserver>;
+    fn chunk_observer(&self) -> Arc<dyn FileObserver>;
 }
 
 /// Where the log and the rows are stored. Everything else is always in the data directory.
 #[derive(Clone, Default)]
-pub enum Storage {
+pub enum StorageBackend {
     /// The log and the rows are in the data directory.
     #[default]
     Disk,
     /// The log is in the data directory, and the rows are in supplied engines, through which tests inject delays and faults.
     Engines(EngineOpener),
     /// The log and the rows are in a supplied store.
-    Foreign(Arc<dyn Store>),
+    Foreign(Arc<dyn ExternalStore>),
 }
 
-impl fmt::Debug for Storage {
+impl fmt::Debug for StorageBackend {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Disk => "Disk",
@@ -59,7 +59,7 @@ pub struct Platform {
     pub clock: SharedClock,
     pub entropy: SharedEntropy,
     pub network: Network,
-    pub storage: Storage,
+    pub storage: StorageBackend,
     /// Starts the child process that decodes images.
     pub thumbnailer: Thumbnailer,
     /// The cluster is simulated, so `privacy.minute` applies whatever addresses its members have.
@@ -73,22 +73,27 @@ impl Default for Platform {
             clock: Arc::new(SystemClock),
             entropy: Arc::new(SystemEntropy),
             network: Network::System,
-            storage: Storage::Disk,
+            storage: StorageBackend::Disk,
             thumbnailer: Thumbnailer::default(),
             is_trial: false,
         }
     }
 }
 
-impl Storage {
+impl StorageBackend {
     /// Creates the log of a node that has just been given its id. Blocking.
     ///
     /// # Errors
     /// A log already exists, or cannot be created.
-    pub fn create_log(&self, data: &DataDir, identity: &NodeIdentity, seal: Arc<StorageCipher>) -> anyhow::Result<()> {
+    pub fn create_log(
+        &self,
+        data: &DataDir,
+        identity: &NodeIdentity,
+        cipher: Arc<StorageCipher>,
+    ) -> anyhow::Result<()> {
         match self {
             Self::Disk | Self::Engines(_) => {
-                let wal = Wal::create(data, log_identity(identity), seal, WalOptions::default());
+                let wal = Wal::create(data, log_identity(identity), cipher, WalOptions::default());
                 drop(wal.context(Phrase("startup-log-not-created"))?);
             }
             Self::Foreign(_) => {}
@@ -101,11 +106,11 @@ impl Storage {
         &self,
         data: &DataDir,
         local_identity: &NodeIdentity,
-        seal: &Arc<StorageCipher>,
+        cipher: &Arc<StorageCipher>,
     ) -> anyhow::Result<RaftLog> {
         match self {
             Self::Disk | Self::Engines(_) => {
-                Wal::open(data, log_identity(local_identity), seal.clone(), WalOptions::default())
+                Wal::open(data, log_identity(local_identity), cipher.clone(), WalOptions::default())
                     .map(RaftLog::Wal)
                     .context(Phrase("startup-log-untrusted"))
             }
@@ -114,18 +119,18 @@ impl Storage {
     }
 
     /// Returns the observer of changes to chunk files, if there is one.
-    pub(super) fn chunks(&self) -> Option<Arc<dyn FileObserver>> {
+    pub(super) fn chunk_observer(&self) -> Option<Arc<dyn FileObserver>> {
         match self {
             Self::Disk | Self::Engines(_) => None,
-            Self::Foreign(store) => Some(store.chunks()),
+            Self::Foreign(store) => Some(store.chunk_observer()),
         }
     }
 
-    pub(super) fn engines(&self) -> EngineOpener {
+    pub(super) fn engine_opener(&self) -> EngineOpener {
         match self {
             Self::Disk => default_engine_opener(),
             Self::Engines(engines) => Arc::clone(engines),
-            Self::Foreign(store) => store.engines(),
+            Self::Foreign(store) => store.engine_opener(),
         }
     }
 }

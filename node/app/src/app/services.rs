@@ -2,8 +2,10 @@
 
 use super::App;
 use super::format_level::refuse_until_served;
-use super::forwarding::{ForwardedRequests, RequestForwarder, find_forward_target, forward_while_disk_is_bad};
-use super::listeners::handler_for as services_of;
+use super::forwarding::{
+    ForwardedRequests, RequestForwarder, find_target_while_disk_is_bad, forward_while_disk_is_bad,
+};
+use super::listeners::router_handler as services_of;
 use crate::config::Config;
 use anyhow::Context;
 use plantao_net::transport::Stream;
@@ -19,9 +21,9 @@ use plantao_node_ops::backup::archive::PeerArchiveService;
 use plantao_node_ops::backup::outbox_service::OutboxServices;
 use plantao_node_ops::backup::proof::evidence::service::PeerEvidenceService;
 use plantao_node_ops::backup::proof::service::ProofServices;
-use plantao_node_ops::backup::proof::{ClusterCopySource, EvidencePeers, Prover};
+use plantao_node_ops::backup::proof::{ClusterChunkHolders, Prover, StateEvidenceClient};
 use plantao_node_ops::backup::service::ArchiveServices;
-use plantao_node_ops::certificates::leases::Leases;
+use plantao_node_ops::certificates::leases::CertificateLeases;
 use plantao_node_ops::certificates::service::CertificateServices;
 use plantao_node_ops::cluster::{AdminServices, MembersServices};
 use plantao_node_ops::computers::service::ComputerServices;
@@ -33,20 +35,20 @@ use plantao_node_ops::health::deadlines::Deadlines;
 use plantao_node_ops::health::diagnosis::{EventRing, HealthParts, HealthServices, LogAges, watch_events};
 use plantao_node_ops::health::findings::{CheckedSettings, FindingParts, Findings, ServerSurvey};
 use plantao_node_ops::health::protection::Protection;
-use plantao_node_ops::health::todo::{FindingsCollector, Todo};
+use plantao_node_ops::health::todo::{FindingsCollector, TodoList};
 use plantao_node_ops::keys::service::KeyServices;
 use plantao_node_ops::leadership::service::LeadershipServices;
-use plantao_node_ops::lock::{LockParts, Locks};
+use plantao_node_ops::lock::{LockParts, ServerLocks};
 use plantao_node_ops::maintenance::{time_floor, time_of_day};
-use plantao_node_ops::members::join::{Invitations, JoinServer};
+use plantao_node_ops::members::join::{JoinInvitations, JoinServer};
 use plantao_node_ops::members::quorum::recovery::QuorumRecoverer;
 use plantao_node_ops::members::quorum::service::QuorumServices;
 use plantao_node_ops::notices::Notices;
 use plantao_node_ops::privacy::service::PrivacyServices;
-use plantao_node_ops::processes::control::Processes;
+use plantao_node_ops::processes::control::ProcessControl;
 use plantao_node_ops::signals::mail_check::MailCheck;
-use plantao_node_ops::signals::outages::Outages;
-use plantao_node_ops::signals::web_apps::WebApps;
+use plantao_node_ops::signals::outages::OutageTracker;
+use plantao_node_ops::signals::web_apps::WebAppMonitor;
 use plantao_node_ops::tasks::Task;
 use plantao_node_ops::telemetry::RequestMeter;
 use plantao_node_ops::telemetry::grpc_health::add_reflection;
@@ -64,53 +66,63 @@ use tonic_health::server::{HealthReporter, HealthService};
 
 /// The connections that arrive from the gateway through tunnels.
 pub(super) struct GatewayIntake {
-    pub(super) visitors: mpsc::Receiver<Stream>,
+    pub(super) connections: mpsc::Receiver<Stream>,
     pub(super) takes_programs: bool,
 }
 
 impl App {
-    pub(super) fn serve(
+    pub(super) fn start_services(
         &mut self,
         config: &Config,
         health: HealthReporter,
         recoverer: QuorumRecoverer,
-        invitations: Invitations,
+        invitations: JoinInvitations,
         intake: GatewayIntake,
         started: std::time::Instant,
     ) -> anyhow::Result<()> {
-        let leases = Leases::new(self.requests.clone(), Arc::clone(&self.core.tls));
-        leases.load(None).context(Phrase("startup-leases-unreadable"))?;
+        let leases = CertificateLeases::new(self.requests.clone(), Arc::clone(&self.core.tls));
+        leases.load_into_tls_ports(None).context(Phrase("startup-leases-unreadable"))?;
         self.tasks.supervise(Task::Leases, move || leases.clone().run());
         let join = JoinServer::new(
-            self.authorizer(),
+            self.peer_authorizer(),
             self.requests.clone(),
             self.core.forwarder.clone(),
             Arc::clone(&self.core.identity),
             invitations,
         );
         let outages =
-            Outages::new(self.requests.clone(), self.core.tls.identity(), self.core.data.last_confirmed_read());
+            OutageTracker::new(self.requests.clone(), self.core.tls.identity(), self.core.data.confirmed_read_file());
         let certificates = CertificateServices::new(self.requests.clone(), Arc::clone(&self.core.tls));
-        let web_apps = WebApps::load(self.core.data.expected_web_apps(), config.notices.page_silence);
+        let web_apps = WebAppMonitor::load(self.core.data.expected_web_apps_file(), config.notices.page_silence);
         let gateway = self.start_gateway(intake, outages.clone(), web_apps.clone());
         let survey = ServerSurvey::new(CheckedSettings::new(config, self.addresses.peer), self.core.consensus.clone());
         let claims = self.start_claims(config, outages.clone(), web_apps.clone(), gateway.clone(), survey.clone());
         let locks = self.start_locks(config, outages.clone(), web_apps.clone());
-        let about = self.about(started, web_apps, gateway.clone(), locks.clone(), claims);
+        let components = self.node_components(started, web_apps, gateway.clone(), locks.clone(), claims);
         let findings = Findings::new(FindingParts {
             requests: self.requests.clone(),
-            about: about.clone(),
+            components: components.clone(),
             chunk_maintenance: self.chunk_maintenance.clone(),
             outages: outages.clone(),
             survey,
             has_explanations: config.notices.explanations,
         });
-        let todo = self.todo(config, &about, findings, outages.clone());
-        let notices =
-            self.serve_admin(recoverer, join.clone(), certificates.clone(), (todo, outages.clone()), config, about)?;
+        let todo = self.build_todo(config, &components, findings, outages.clone());
+        let notices = self.serve_admin(
+            recoverer,
+            join.clone(),
+            certificates.clone(),
+            (todo, outages.clone()),
+            config,
+            components,
+        )?;
         let public = self.serve_public(config, health, &notices, certificates, gateway)?;
-        let parts =
-            (self.core.consensus.clone(), outages.clone(), Arc::clone(&self.core.tls), self.core.data.time_floor());
+        let parts = (
+            self.core.consensus.clone(),
+            outages.clone(),
+            Arc::clone(&self.core.tls),
+            self.core.data.time_floor_file(),
+        );
         self.tasks.supervise(Task::TimeFloor, move || {
             let (consensus, outages, tls, file) = parts.clone();
             time_floor::save_continuously(consensus, outages, tls, file)
@@ -125,7 +137,7 @@ impl App {
         Ok(())
     }
 
-    fn start_gateway(&mut self, intake: GatewayIntake, outages: Outages, web_apps: WebApps) -> Gateway {
+    fn start_gateway(&mut self, intake: GatewayIntake, outages: OutageTracker, web_apps: WebAppMonitor) -> Gateway {
         let gateway = Gateway::new(GatewayParts {
             requests: self.requests.clone(),
             identity: self.core.tls.identity(),
@@ -135,8 +147,8 @@ impl App {
             admissions: self.core.tls.server().admissions().clone(),
             is_unit: self.core.identity.keyed,
             listen: self.addresses.peer.ip(),
-            takes_programs: intake.takes_programs,
-            visitors: intake.visitors.into(),
+            accepts_api_tunnels: intake.takes_programs,
+            visitors: intake.connections.into(),
         });
         // A simulated node has no web app and no host name.
         if !plantao_net::system::work::is_inline() {
@@ -146,22 +158,23 @@ impl App {
         gateway
     }
 
-    fn start_locks(&mut self, config: &Config, outages: Outages, web_apps: WebApps) -> Locks {
+    fn start_locks(&mut self, config: &Config, outages: OutageTracker, web_apps: WebAppMonitor) -> ServerLocks {
         let parts = LockParts {
             web_apps,
             requests: self.requests.clone(),
             outages,
             local_identity: self.core.cluster_identity(),
-            authorizer: self.authorizer(),
+            authorizer: self.peer_authorizer(),
             channels: self.core.channels.clone(),
             tls: Arc::clone(&self.core.tls),
             roots: config.tls.roots.clone(),
             settings: config.lock.clone(),
             tls_key: config.tls.key.clone(),
             zone: config.links.zone.clone(),
-            key_files: config.slots.storage.file().into_iter().chain([&config.tls.key]).cloned().collect(),
+            key_files: config.slots.storage.secret_path().into_iter().chain([&config.tls.key]).cloned().collect(),
         };
-        let locks = Locks::open(parts, self.core.data.unlock_server_data(), Arc::clone(&self.core.storage_seal));
+        let locks =
+            ServerLocks::open(parts, self.core.data.unlock_server_file(), Arc::clone(&self.core.storage_cipher));
         self.locks = Some(locks.clone());
         // A simulated node has no key store.
         if !plantao_net::system::work::is_inline() {
@@ -175,8 +188,8 @@ impl App {
     fn start_claims(
         &mut self,
         config: &Config,
-        outages: Outages,
-        web_apps: WebApps,
+        outages: OutageTracker,
+        web_apps: WebAppMonitor,
         gateway: Gateway,
         survey: ServerSurvey,
     ) -> Claims {
@@ -186,9 +199,9 @@ impl App {
             outages,
             web_apps,
             chunks: self.images.chunks().clone(),
-            log: self.core.data.log(),
+            log: self.core.data.log_dir(),
             start_check: self.start_check(),
-            mail: MailCheck::load(self.core.data.mail_check()),
+            mail_check: MailCheck::load(self.core.data.mail_check_file()),
             gateway,
             after: config.notices.after,
             has_keys_in_memory: Box::new(move || keys.has_keys_in_memory()),
@@ -202,18 +215,18 @@ impl App {
         claims
     }
 
-    fn about(
+    fn node_components(
         &self,
         started: std::time::Instant,
-        web_apps: WebApps,
+        web_apps: WebAppMonitor,
         gateway: Gateway,
-        locks: Locks,
+        locks: ServerLocks,
         claims: Claims,
     ) -> NodeComponents {
         NodeComponents {
             node: Arc::clone(&self.core.identity),
             engine: self.core.engine,
-            started,
+            started_at: started,
             certificate: self.core.tls.status(),
             tasks: self.report.clone(),
             archiver: self.archive_sender.archiver().clone(),
@@ -248,45 +261,44 @@ impl App {
             confirms_handovers: config.privacy.confirms_handovers,
         };
         let repositories = Repositories::new(self.images.clone(), config.chunks.backup_free_bytes_min());
-        let mut about = Routes::builder();
-        add_reflection(&mut about, &[plantao_proto::PUBLIC_DESCRIPTORS, tonic_health::pb::FILE_DESCRIPTOR_SET])?;
+        let mut reflection = Routes::builder();
+        add_reflection(&mut reflection, &[plantao_proto::PUBLIC_DESCRIPTORS, tonic_health::pb::FILE_DESCRIPTOR_SET])?;
         let limit = plantao_net::transport::MESSAGE_BYTES_MAX;
-        let routes =
-            Router::new(about.routes().add_service(HealthServer::new(HealthService::from_health_reporter(health))))
-                .with(public::page(certificates))
-                .with(public::browser(gateway.clone()))
-                .with(public::lock(notices.locks.clone()))
-                .with(public::people(services.clone()))
-                .with(public::session(services.clone()))
-                .with(public::directory(services.clone()))
-                .with(public::patient(services.clone()))
-                .with(public::agenda(services.clone()))
-                .with(public::record(services.clone()))
-                .with(public::consent(services.clone()))
-                .with(public::file(services.clone()))
-                .with(public::audit(services.clone()))
-                .with(public::history(services.clone()))
-                .with(public::import(services.clone()))
-                .with(public::batch(services.clone()))
-                .with(public::program(services.clone()))
-                .with(public::privacy(PrivacyServices(services.clone())))
-                .with(public::oversight(PrivacyOfficerServices::new(services.clone(), notices.zone.clone())))
-                .with(public::computer(computers))
-                .with(public::repository(RepositoryServices(repositories)))
-                .with(public::image(ImageServices::new(self.images.clone())).request_bytes_max(limit))
-                .with(
-                    public::outbox(pending::service::OutboxServices::new(self.images.clone())).request_bytes_max(limit),
-                )
-                .with(public::change(services));
-        let direct = ConditionServices { web_apps: Some(notices.web_apps.clone()), ..condition.clone() };
+        let routes = Router::new(
+            reflection.routes().add_service(HealthServer::new(HealthService::from_health_reporter(health))),
+        )
+        .with(public::page(certificates))
+        .with(public::browser(gateway.clone()))
+        .with(public::lock(notices.locks.clone()))
+        .with(public::people(services.clone()))
+        .with(public::session(services.clone()))
+        .with(public::directory(services.clone()))
+        .with(public::patient(services.clone()))
+        .with(public::agenda(services.clone()))
+        .with(public::record(services.clone()))
+        .with(public::consent(services.clone()))
+        .with(public::file(services.clone()))
+        .with(public::audit(services.clone()))
+        .with(public::history(services.clone()))
+        .with(public::import(services.clone()))
+        .with(public::batch(services.clone()))
+        .with(public::program(services.clone()))
+        .with(public::privacy(PrivacyServices(services.clone())))
+        .with(public::oversight(PrivacyOfficerServices::new(services.clone(), notices.zone.clone())))
+        .with(public::computer(computers))
+        .with(public::repository(RepositoryServices(repositories)))
+        .with(public::image(ImageServices::new(self.images.clone())).request_bytes_max(limit))
+        .with(public::outbox(pending::service::OutboxServices::new(self.images.clone())).request_bytes_max(limit))
+        .with(public::change(services));
+        let local_condition = ConditionServices { web_apps: Some(notices.web_apps.clone()), ..condition.clone() };
         let local = services_of(
             routes
                 .clone()
-                .with(public::condition(direct))
+                .with(public::condition(local_condition))
                 .with(public::page_process(notices.todo.collector.processes.clone()))
                 .with(public::door_page(gateway)),
         );
-        let forwarder = self.find_forward_target();
+        let forwarder = self.start_request_forwarder();
         let local = refuse_until_served(&self.core.consensus, local);
         self.listeners
             .set_handler(Plane::Public, forward_while_disk_is_bad(local, self.core.consensus.clone(), forwarder));
@@ -294,15 +306,20 @@ impl App {
     }
 
     /// Returns the forwarder that sends client requests to another node while this node's disk is faulty.
-    fn find_forward_target(&mut self) -> RequestForwarder {
+    fn start_request_forwarder(&mut self) -> RequestForwarder {
         let local_identity = self.core.cluster_identity();
         let channels = self.core.channels.clone();
-        let (found, target) = watch::channel(None);
+        let (target_sender, target) = watch::channel(None);
         // Other nodes refuse requests forwarded by a node without the root key.
         if self.core.identity.keyed {
             let (consensus, channels) = (self.core.consensus.clone(), channels.clone());
             self.tasks.supervise(Task::ForwardTarget, move || {
-                find_forward_target(consensus.clone(), local_identity, channels.clone(), found.clone())
+                find_target_while_disk_is_bad(
+                    consensus.clone(),
+                    local_identity,
+                    channels.clone(),
+                    target_sender.clone(),
+                )
             });
         }
         RequestForwarder::new(local_identity, channels, target, self.core.state.verification())
@@ -313,45 +330,49 @@ impl App {
         recoverer: QuorumRecoverer,
         join: JoinServer,
         certificates: CertificateServices,
-        (todo, outages): (Todo, Outages),
+        (todo, outages): (TodoList, OutageTracker),
         config: &Config,
-        about: NodeComponents,
+        components: NodeComponents,
     ) -> anyhow::Result<Notices> {
-        let gateway = about.gateway.clone();
-        let timeline = LogAges::default();
+        let gateway = components.gateway.clone();
+        let log_ages = LogAges::default();
         let findings = &todo.collector.findings;
-        let services = AdminServices::new(findings.clone(), self.core.entropy.clone(), timeline.clone());
-        let health = self.watch_health(findings.clone(), timeline);
+        let services = AdminServices::new(findings.clone(), self.core.entropy.clone(), log_ages.clone());
+        let health = self.start_health(findings.clone(), log_ages);
         let notices = Notices {
             requests: self.requests.clone(),
             identity: self.core.tls.identity(),
             outages,
-            web_apps: about.web_apps.clone(),
-            locks: about.locks.clone(),
-            claims: about.claims.clone(),
+            web_apps: components.web_apps.clone(),
+            locks: components.locks.clone(),
+            claims: components.claims.clone(),
             todo: todo.clone(),
             zone: config.links.zone.clone(),
             after: config.notices.after,
-            file: self.core.data.incident(),
+            file: self.core.data.incident_file(),
         };
-        let members =
-            MembersServices::new(self.requests.clone(), self.members.clone(), about.clone(), self.core.entropy.clone());
+        let members = MembersServices::new(
+            self.requests.clone(),
+            self.members.clone(),
+            components.clone(),
+            self.core.entropy.clone(),
+        );
         let leadership = LeadershipServices::new(
             self.requests.clone(),
             self.forced_election.clone(),
             self.members.clone(),
-            about.claims.clone(),
+            components.claims.clone(),
         );
         let upgrades = Upgrades::new(self.requests.clone(), self.core.cluster_identity(), self.core.channels.clone());
         let raising = upgrades.clone();
         let node = node_actor(&self.core.tls.identity());
-        self.tasks.supervise(Task::Upgrade, move || raising.clone().raise_until_served(node));
-        let upgrades = UpgradeServices::new(self.requests.clone(), upgrades, about.node.clone());
+        self.tasks.supervise(Task::Upgrade, move || raising.clone().raise_to_minimum_level(node));
+        let upgrades = UpgradeServices::new(self.requests.clone(), upgrades, components.node.clone());
         let quorum = QuorumServices::new(self.requests.clone(), recoverer);
         let archive = ArchiveServices::new(
             self.requests.clone(),
-            about.node.clone(),
-            about.archiver.clone(),
+            components.node.clone(),
+            components.archiver.clone(),
             self.archive_sender.clone(),
             self.drills.clone(),
             self.chunk_maintenance.clone(),
@@ -360,10 +381,11 @@ impl App {
             archive.clone().for_backup_service(&self.core.tls.identity(), notices.todo.protection.disk().clone());
         let (socket, stopping) = (config.archive.socket.clone(), self.stopping.clone());
         self.tasks.supervise(Task::ArchiveSocket, move || {
-            super::archive_socket::serve(socket.clone(), local.clone(), stopping.clone())
+            super::archive_socket::serve_archive_socket(socket.clone(), local.clone(), stopping.clone())
         });
-        let outbox = OutboxServices::new(self.requests.clone(), about.node.clone());
-        let proofs = ProofServices::new(self.requests.clone(), about.node, self.core.entropy.clone(), self.prover());
+        let outbox = OutboxServices::new(self.requests.clone(), components.node.clone());
+        let proofs =
+            ProofServices::new(self.requests.clone(), components.node, self.core.entropy.clone(), self.new_prover());
         let mut reflection = Routes::builder();
         add_reflection(&mut reflection, &[plantao_proto::ADMIN_DESCRIPTORS])?;
         let routes = Router::new(reflection.routes())
@@ -388,43 +410,53 @@ impl App {
         Ok(notices)
     }
 
-    fn todo(&self, config: &Config, about: &NodeComponents, findings: Findings, outages: Outages) -> Todo {
+    fn build_todo(
+        &self,
+        config: &Config,
+        components: &NodeComponents,
+        findings: Findings,
+        outages: OutageTracker,
+    ) -> TodoList {
         let collector = FindingsCollector {
             local_identity: self.core.cluster_identity(),
-            authorizer: self.authorizer(),
+            authorizer: self.peer_authorizer(),
             channels: self.core.channels.clone(),
             findings,
-            processes: Processes::new(
+            processes: ProcessControl::new(
                 self.requests.clone(),
-                about.web_apps.clone(),
+                components.web_apps.clone(),
                 self.restart.clone(),
                 self.web_settings.subscribe(),
             ),
         };
-        let protection = Protection::new(self.requests.clone(), about.clone(), self.prover());
+        let protection = Protection::new(self.requests.clone(), components.clone(), self.new_prover());
         let (requests, zone) = (self.requests.clone(), config.links.zone.clone());
-        let todo = Todo::new(protection, collector, Deadlines { requests, outages, locks: about.locks.clone(), zone });
+        let todo = TodoList::new(
+            protection,
+            collector,
+            Deadlines { requests, outages, locks: components.locks.clone(), zone },
+        );
         if let Some(metrics) = &self.metrics {
             let todo = todo.clone();
-            metrics.add_cluster(Box::new(move || Box::pin(todo.clone().scrape())));
+            metrics.add_cluster_metrics(Box::new(move || Box::pin(todo.clone().render_cluster_metrics())));
         }
         todo
     }
 
     /// Starts the task that records this node's events, and returns the health services that report them.
-    fn watch_health(&mut self, findings: Findings, timeline: LogAges) -> HealthServices {
+    fn start_health(&mut self, findings: Findings, log_ages: LogAges) -> HealthServices {
         let ring = EventRing::new(self.core.clock.now().millis());
-        let parts = (findings.clone(), timeline, ring.clone());
+        let parts = (findings.clone(), log_ages, ring.clone());
         self.tasks.supervise(Task::Events, move || {
-            let (findings, timeline, ring) = parts.clone();
-            watch_events(findings, timeline, ring)
+            let (findings, log_ages, ring) = parts.clone();
+            watch_events(findings, log_ages, ring)
         });
         let (request_counts, stopping) = (self.request_counts.clone(), self.stopping.clone());
         HealthServices::new(HealthParts { findings, ring, request_counts, stopping })
     }
 
-    fn serve_peer(&mut self, public: Router, join: JoinServer, locks: Locks, collector: FindingsCollector) {
-        let authorizer = self.authorizer();
+    fn serve_peer(&mut self, public: Router, join: JoinServer, locks: ServerLocks, collector: FindingsCollector) {
+        let authorizer = self.peer_authorizer();
         let succession = self.core.fast_failover.clone();
         let raft = PeerRaftService::new(
             authorizer.clone(),
@@ -450,31 +482,38 @@ impl App {
             .with(peer::evidence(evidence))
             .with(peer::finding(collector))
             .with(peer::archive(archive))
-            .with(peer::keeper(locks).request_bytes_max(Locks::REQUEST_BYTES_MAX))
+            .with(peer::keeper(locks).request_bytes_max(ServerLocks::REQUEST_BYTES_MAX))
             .with(peer::join(join));
-        let meter = RequestMeter::for_plane(Plane::Public).counting(Arc::clone(&self.request_counts.0));
-        let forwarded =
-            ForwardedRequests::new(authorizer, self.core.consensus.clone(), self.layer(Plane::Public), meter, public);
-        self.listeners
-            .set_handler(Plane::Peer, refuse_until_served(&self.core.consensus, forwarded.wrap(services_of(routes))));
+        let meter = RequestMeter::for_plane(Plane::Public).with_counts(Arc::clone(&self.request_counts.0));
+        let forwarded = ForwardedRequests::new(
+            authorizer,
+            self.core.consensus.clone(),
+            self.plane_layer(Plane::Public),
+            meter,
+            public,
+        );
+        self.listeners.set_handler(
+            Plane::Peer,
+            refuse_until_served(&self.core.consensus, forwarded.wrap_handler(services_of(routes))),
+        );
     }
 
-    fn prover(&self) -> Prover {
+    fn new_prover(&self) -> Prover {
         let local_identity = self.core.cluster_identity();
         let consensus = self.core.consensus.clone();
         let channels = self.core.channels.clone();
         let (chunks, peers) = (self.images.chunks().clone(), self.images.peers().clone());
-        let witnesses = ClusterCopySource::new(chunks, peers, self.core.clock.clone());
-        let evidence = EvidencePeers::new(self.evidence.clone(), local_identity, consensus, channels);
-        Prover::new(Arc::clone(&self.core.state), Arc::new(witnesses), evidence)
+        let copy_source = ClusterChunkHolders::new(chunks, peers, self.core.clock.clone());
+        let evidence = StateEvidenceClient::new(self.evidence.clone(), local_identity, consensus, channels);
+        Prover::new(Arc::clone(&self.core.state), Arc::new(copy_source), evidence)
     }
 
-    fn authorizer(&self) -> PeerAuthorizer {
+    fn peer_authorizer(&self) -> PeerAuthorizer {
         PeerAuthorizer::new(self.core.cluster_identity(), self.core.consensus.clone())
-            .with_rows(Arc::clone(&self.core.state))
+            .with_removed_nodes_from(Arc::clone(&self.core.state))
     }
 
-    fn layer(&self, plane: Plane) -> PlaneLayer {
+    fn plane_layer(&self, plane: Plane) -> PlaneLayer {
         PlaneLayer::new(plane, self.core.tls.server(), self.core.clock.clone())
     }
 }

@@ -8,7 +8,7 @@
 //!                                                        └► damaged: Raft stops, the rows are rebuilt, Raft restarts
 //! ```
 
-use super::platform::Storage;
+use super::platform::StorageBackend;
 use anyhow::Context;
 use plantao_node_base::work::TaskHandle;
 use plantao_node_raft::consensus::offline;
@@ -20,7 +20,7 @@ use plantao_node_store::storage::log::RaftLog;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::open_state;
 use plantao_node_store::storage::open_state::{
-    OpenedState, OpenedUnverified, RebuildReason, StateOptions, StateOrigin, UnverifiedState, VerifyError,
+    OpenOutcome, OpenedState, RebuildReason, StateOptions, StateOrigin, UnverifiedState, VerifyError,
 };
 use plantao_node_store::storage::snapshot::SnapshotStore;
 use plantao_node_store::storage::state::checkpoint::StateOwner;
@@ -36,7 +36,7 @@ const VERIFY_WAIT: Duration = Duration::from_millis(700);
 
 /// With more rows, the history and the snapshot are checked while the node works. Fewer are read in about the time above, and
 /// damage that the start finds needs no restart.
-const ROWS_AT_ONCE_MAX: u64 = 200_000;
+const FULL_CHECK_ROWS_MAX: u64 = 200_000;
 
 /// When a start verifies the rows, or whether it rebuilds them.
 pub(super) enum RowVerification {
@@ -49,15 +49,15 @@ pub(super) enum RowVerification {
 }
 
 /// The task that verifies the rows.
-pub(super) type Verification = TaskHandle<Result<(), VerifyError>>;
+pub(super) type VerificationTask = TaskHandle<Result<(), VerifyError>>;
 
 /// The location, owner and encryption key of a node's storage.
 #[derive(Clone)]
 pub(super) struct StorageLocation {
-    pub(super) parts: Storage,
+    pub(super) backend: StorageBackend,
     pub(super) data: DataDir,
     pub(super) identity: NodeIdentity,
-    pub(super) seal: Arc<StorageCipher>,
+    pub(super) cipher: Arc<StorageCipher>,
 }
 
 /// A node's opened log, snapshots and state.
@@ -68,20 +68,25 @@ pub(super) struct OpenedStorage {
     /// The format level of the rows.
     pub(super) level: u32,
     /// `Some` while the rows are still being verified.
-    pub(super) verification: Option<Verification>,
+    pub(super) verification: Option<VerificationTask>,
 }
 
 /// Opens the log, snapshots and state, and verifies or rebuilds the rows as `rows` says.
-pub(super) async fn open(
-    place: StorageLocation,
+pub(super) async fn open_storage(
+    location: StorageLocation,
     engine: EngineKind,
     rows: RowVerification,
 ) -> anyhow::Result<OpenedStorage> {
-    let StorageLocation { parts, data, identity, seal } = place;
-    let options =
-        StateOptions { dir: data.state(), owner: owner(&identity), engine, cipher: seal.clone(), schema: rows::SCHEMA };
-    let engines = parts.engines();
-    let (can_wait, distrust) = match rows {
+    let StorageLocation { backend, data, identity, cipher } = location;
+    let options = StateOptions {
+        dir: data.state_dir(),
+        owner: state_owner(&identity),
+        engine,
+        cipher: cipher.clone(),
+        schema: rows::SCHEMA,
+    };
+    let engines = backend.engine_opener();
+    let (can_wait, rebuild_reason) = match rows {
         RowVerification::BeforeRaft => (false, None),
         RowVerification::Concurrent => (true, None),
         RowVerification::Rebuild(reason) => (false, Some(reason)),
@@ -89,31 +94,31 @@ pub(super) async fn open(
     let opening = {
         let (options, engines) = (options.clone(), Arc::clone(&engines));
         move || {
-            let log = parts.open_log(&data, &identity, &seal)?;
-            let snapshots = SnapshotStore::open_unverified(&data.snapshots(), seal)
+            let log = backend.open_log(&data, &identity, &cipher)?;
+            let snapshots = SnapshotStore::open_unverified(&data.snapshots_dir(), cipher)
                 .context(Phrase("server-snapshots-cannot-read"))?;
-            let found = match distrust {
+            let unverified = match rebuild_reason {
                 Some(reason) => {
-                    open_state::rebuild(&options, &snapshots, engines, reason).map(OpenedUnverified::OpenedState)
+                    open_state::rebuild(&options, &snapshots, engines, reason).map(OpenOutcome::OpenedState)
                 }
                 None => open_state::open_unverified(&options, &snapshots, engines),
             };
-            anyhow::Ok((log, Arc::new(snapshots), found.context(UNUSABLE)?))
+            anyhow::Ok((log, Arc::new(snapshots), unverified.context(UNUSABLE)?))
         }
     };
-    let (log, snapshots, mut found) = plantao_node_base::work::blocking(opening).await.context(INTERRUPTED)??;
-    if let OpenedUnverified::UnverifiedState(found) = &mut found
-        && found.store.count() > ROWS_AT_ONCE_MAX
+    let (log, snapshots, mut unverified) = plantao_node_base::work::blocking(opening).await.context(INTERRUPTED)??;
+    if let OpenOutcome::UnverifiedState(unverified) = &mut unverified
+        && unverified.store.row_count() > FULL_CHECK_ROWS_MAX
     {
-        found.defer_history();
+        unverified.defer_history_check();
     }
-    let opened = match found {
-        OpenedUnverified::OpenedState(opened) => opened,
-        OpenedUnverified::UnverifiedState(found) if can_wait && can_start_unverified(&found, &log, &snapshots) => {
-            let state = Arc::clone(&found.store);
-            let level = found.level();
-            let kept = Arc::clone(&snapshots);
-            let mut verification = plantao_node_base::work::blocking(move || found.verify(&kept));
+    let opened = match unverified {
+        OpenOutcome::OpenedState(opened) => opened,
+        OpenOutcome::UnverifiedState(unverified) if can_wait && can_start_unverified(&unverified, &log, &snapshots) => {
+            let state = Arc::clone(&unverified.store);
+            let level = unverified.read_format_level();
+            let snapshot_store = Arc::clone(&snapshots);
+            let mut verification = plantao_node_base::work::blocking(move || unverified.verify(&snapshot_store));
             match (timeout(VERIFY_WAIT, &mut verification).await, level) {
                 (Err(_), Ok(level)) => {
                     return Ok(OpenedStorage { snapshots, state, log, level, verification: Some(verification) });
@@ -124,12 +129,14 @@ pub(super) async fn open(
                 (Ok(verified), _) => finish_verification(verified, state, &options, &snapshots, engines).await?,
             }
         }
-        OpenedUnverified::UnverifiedState(found) => {
-            let kept = Arc::clone(&snapshots);
-            plantao_node_base::work::blocking(move || open_state::verify_or_rebuild(*found, &kept, engines))
-                .await
-                .context(INTERRUPTED)?
-                .context(UNUSABLE)?
+        OpenOutcome::UnverifiedState(unverified) => {
+            let snapshot_store = Arc::clone(&snapshots);
+            plantao_node_base::work::blocking(move || {
+                open_state::verify_or_rebuild(*unverified, &snapshot_store, engines)
+            })
+            .await
+            .context(INTERRUPTED)?
+            .context(UNUSABLE)?
         }
     };
     match &opened.origin {
@@ -139,14 +146,14 @@ pub(super) async fn open(
             warn!(%reason, from = from.map_or(0, |id| id.index), "the state was set aside and is rebuilt from the log");
         }
     }
-    let reaching = {
+    let read_level = {
         let (log, snapshots, state) = (log.clone(), Arc::clone(&snapshots), Arc::clone(&opened.store));
         move || {
             snapshot_missing_entries(&log, &snapshots, &*state);
             upgrade::level(&*state)
         }
     };
-    let level = plantao_node_base::work::blocking(reaching)
+    let level = plantao_node_base::work::blocking(read_level)
         .await
         .context(INTERRUPTED)?
         .context(Phrase("startup-database-unreadable"))?;
@@ -158,8 +165,8 @@ const UNUSABLE: Phrase = Phrase("startup-state-unusable");
 
 /// Whether Raft can start before any row is verified: the state needs no conversion, snapshot installation or new snapshot, and
 /// another member exists to lead and to serve requests.
-fn can_start_unverified(found: &UnverifiedState, log: &RaftLog, snapshots: &SnapshotStore) -> bool {
-    let meta = found.store.meta();
+fn can_start_unverified(unverified: &UnverifiedState, log: &RaftLog, snapshots: &SnapshotStore) -> bool {
+    let meta = unverified.store.meta();
     let Some(applied) = meta.applied.map(|entry| entry.index) else { return false };
     let log = log.state();
     let snapshot = snapshots.current().and_then(|snapshot| snapshot.meta().applied);
@@ -167,7 +174,7 @@ fn can_start_unverified(found: &UnverifiedState, log: &RaftLog, snapshots: &Snap
     let purged = log.purged.map(|entry| entry.index);
     let has_others = offline::membership_of_state(&meta.membership)
         .is_ok_and(|known| known.is_some_and(|known| known.members.len() > 1));
-    !found.needs_engine_conversion()
+    !unverified.needs_engine_conversion()
         && has_others
         && log.last.is_some_and(|last| last.index >= applied)
         && purged <= snapshot
@@ -221,8 +228,8 @@ pub(super) fn snapshot_missing_entries(log: &RaftLog, snapshots: &SnapshotStore,
     }
     match snapshots.build_if_behind_log(&log.state(), state) {
         Ok(None) => {}
-        Ok(Some(made)) => {
-            let index = made.meta().applied.map_or(0, |id| id.index);
+        Ok(Some(snapshot)) => {
+            let index = snapshot.meta().applied.map_or(0, |id| id.index);
             info!(index, "the log lacked entries that the state has; a snapshot stands for them");
         }
         // The usual cause is a full disk, and such a node does not lead. It can still vote.
@@ -234,6 +241,6 @@ pub(super) fn snapshot_missing_entries(log: &RaftLog, snapshots: &SnapshotStore,
     }
 }
 
-pub fn owner(identity: &NodeIdentity) -> StateOwner {
+pub fn state_owner(identity: &NodeIdentity) -> StateOwner {
     StateOwner { cluster: identity.cluster, incarnation: identity.incarnation.into(), node: identity.node }
 }

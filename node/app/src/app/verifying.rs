@@ -10,14 +10,14 @@
 
 use super::Platform;
 use super::background::start_peer_tasks;
-use super::forwarding::{HEALTH, RequestForwarder, describe_progress, find_target};
-use super::listeners::{Listeners, handler_for, starting_status};
-use super::node_core::Core;
+use super::forwarding::{HEALTH_PREFIX, RequestForwarder, describe_start_progress, track_forward_target};
+use super::listeners::{Listeners, router_handler, starting_status};
+use super::node_core::NodeCore;
 use super::storage::{RowVerification, snapshot_missing_entries};
 use crate::config::Config;
 use anyhow::{Context, bail};
 use plantao_node_ops::tasks::Supervisor;
-use plantao_node_ops::telemetry::grpc_health::HealthPublisher;
+use plantao_node_ops::telemetry::grpc_health::GrpcHealthPublisher;
 use plantao_node_raft::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
 use plantao_node_raft::transport::{PeerChannels, Plane, TlsReloader, Tunnels};
 use plantao_node_store::storage::open_state::VerifyError;
@@ -40,21 +40,21 @@ use tracing::{error, info};
 const STATE_RELEASE_TIME_MAX: Duration = Duration::from_secs(10);
 const STARTUP_POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long a start waits for a leader. It allows for two elections when all nodes start at once.
-const LEADER_TIME_MAX: Duration = Duration::from_secs(5);
+const LEADER_WAIT_MAX: Duration = Duration::from_secs(5);
 
 /// Opens a node's directory, starts Raft, and returns once the rows are verified. If verification is slow, the node takes part in
 /// Raft meanwhile, [`VerificationPhase`] handles requests until it is dropped, and `health` reports "not serving".
-pub(super) async fn open(
+pub(super) async fn open_and_verify(
     config: &Config,
     tls: &Arc<TlsReloader>,
     tunnels: &Tunnels,
     platform: &Platform,
     listeners: &mut Listeners,
     health: &HealthReporter,
-) -> anyhow::Result<(Core, Option<VerificationPhase>)> {
+) -> anyhow::Result<(NodeCore, Option<VerificationPhase>)> {
     let (mut rows, mut start_state) = (RowVerification::Concurrent, None);
     loop {
-        let mut core = Core::open_rows(
+        let mut core = NodeCore::open_with_verification(
             config,
             Arc::clone(tls),
             PeerChannels::with_tunnels(tunnels.clone()),
@@ -64,11 +64,11 @@ pub(super) async fn open(
         )
         .await?;
         let Some(mut verification) = core.verification.take() else { return Ok((core, None)) };
-        let began = Instant::now();
-        let report = listeners.report().clone();
-        info!(rows = core.state.count(), "this node votes and passes requests on while its rows are verified");
-        HealthPublisher::new(health.clone()).publish_not_serving().await;
-        let verification_phase = VerificationPhase::serve(config, &core, listeners, health.clone());
+        let started_at = Instant::now();
+        let report = listeners.task_report().clone();
+        info!(rows = core.state.row_count(), "this node votes and passes requests on while its rows are verified");
+        GrpcHealthPublisher::new(health.clone()).publish_not_serving().await;
+        let verification_phase = VerificationPhase::start_serving(config, &core, listeners, health.clone());
         let verified = tokio::select! {
             biased;
             verified = &mut verification => verified,
@@ -81,13 +81,13 @@ pub(super) async fn open(
         };
         rows = match verified.context(Phrase("startup-verifying-interrupted"))? {
             Ok(()) => {
-                let took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
+                let took_ms = u64::try_from(started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
                 info!(took_ms, "the rows are verified");
                 let (log, snapshots, state) = (core.log.clone(), Arc::clone(&core.snapshots), Arc::clone(&core.state));
-                let reaching =
+                let snapshotting =
                     plantao_node_base::work::blocking(move || snapshot_missing_entries(&log, &snapshots, &*state));
-                reaching.await.context(Phrase("startup-search-interrupted"))?;
-                core.consensus.set_elections(true);
+                snapshotting.await.context(Phrase("startup-search-interrupted"))?;
+                core.consensus.set_elections_enabled(true);
                 if !has_unapplied_without_leader(&core).await {
                     return Ok((core, Some(verification_phase)));
                 }
@@ -100,7 +100,7 @@ pub(super) async fn open(
                 RowVerification::Rebuild(reason)
             }
         };
-        verification_phase.end(listeners).await;
+        verification_phase.stop_serving(listeners).await;
         // Reuse the recorded start. Peers would mistake a second one for another server with this node's identity.
         start_state = Some(core.consensus.rollback_detector().start_state());
         stop_and_release(core).await?;
@@ -109,11 +109,11 @@ pub(super) async fn open(
 
 /// Whether committed entries are still unapplied and no leader has been heard. Raft started without knowing of that commit, so a
 /// unit that is cut off would show an old agenda, and accept provisional work against it, until its link is back.
-async fn has_unapplied_without_leader(core: &Core) -> bool {
+async fn has_unapplied_without_leader(core: &NodeCore) -> bool {
     let committed = core.log.state().committed.map_or(0, |id| id.index);
-    let until = Instant::now() + LEADER_TIME_MAX;
-    while core.consensus.progress().index < committed && core.consensus.time_since_leader_contact().is_none() {
-        if Instant::now() >= until {
+    let deadline = Instant::now() + LEADER_WAIT_MAX;
+    while core.consensus.applied_progress().index < committed && core.consensus.time_since_leader_contact().is_none() {
+        if Instant::now() >= deadline {
             return true;
         }
         sleep(STARTUP_POLL_INTERVAL).await;
@@ -122,12 +122,12 @@ async fn has_unapplied_without_leader(core: &Core) -> bool {
 }
 
 /// Stops Raft and waits until every handle to the state is dropped, because only then can the rows be reopened.
-async fn stop_and_release(core: Core) -> anyhow::Result<()> {
+async fn stop_and_release(core: NodeCore) -> anyhow::Result<()> {
     let state: Weak<dyn StateStore> = Arc::downgrade(&core.state);
     core.stop().await;
-    let until = Instant::now() + STATE_RELEASE_TIME_MAX;
+    let deadline = Instant::now() + STATE_RELEASE_TIME_MAX;
     while state.strong_count() > 0 {
-        if Instant::now() >= until {
+        if Instant::now() >= deadline {
             bail!(Phrase("startup-state-in-use"));
         }
         sleep(STARTUP_POLL_INTERVAL).await;
@@ -144,17 +144,22 @@ pub(super) struct VerificationPhase {
 }
 
 impl VerificationPhase {
-    fn serve(config: &Config, core: &Core, listeners: &mut Listeners, health: HealthReporter) -> Self {
+    fn start_serving(config: &Config, core: &NodeCore, listeners: &mut Listeners, health: HealthReporter) -> Self {
         let local_identity = core.cluster_identity();
-        let trust = core.state.verification();
+        let verification = core.state.verification();
         let stopping = listeners.stopping().child_token();
-        let mut tasks = Supervisor::new(listeners.report().clone(), stopping.clone());
+        let mut tasks = Supervisor::new(listeners.task_report().clone(), stopping.clone());
         start_peer_tasks(&mut tasks, core, config);
         let mut target_search = JoinSet::new();
-        let (found, target) = watch::channel(None);
+        let (target_sender, target) = watch::channel(None);
         // Other nodes refuse requests forwarded by a node without the root key.
         if core.identity.keyed {
-            target_search.spawn(find_target(core.consensus.clone(), local_identity, core.channels.clone(), found));
+            target_search.spawn(track_forward_target(
+                core.consensus.clone(),
+                local_identity,
+                core.channels.clone(),
+                target_sender,
+            ));
         }
 
         let authorizer = PeerAuthorizer::new(local_identity, core.consensus.clone());
@@ -172,8 +177,8 @@ impl VerificationPhase {
             .with(peer::raft(raft).request_bytes_max(limit))
             .with(peer::succession(succession))
             .with(peer::forward(forward));
-        let peers = handler_for(peers);
-        let unready = trust.clone();
+        let peers = router_handler(peers);
+        let peer_verification = verification.clone();
         let served = [
             raft_service_server::SERVICE_NAME,
             succession_service_server::SERVICE_NAME,
@@ -186,18 +191,18 @@ impl VerificationPhase {
                 if service.is_some_and(|service| served.contains(&service)) {
                     return peers(request);
                 }
-                let refusal = starting_status(describe_progress(&unready)).into_http();
+                let refusal = starting_status(describe_start_progress(&peer_verification)).into_http();
                 Box::pin(async move { refusal })
             }),
         );
 
         let health =
-            handler_for(Router::new(Routes::new(HealthServer::new(HealthService::from_health_reporter(health)))));
-        let forwarder = RequestForwarder::new(local_identity, core.channels.clone(), target, trust.clone());
+            router_handler(Router::new(Routes::new(HealthServer::new(HealthService::from_health_reporter(health)))));
+        let forwarder = RequestForwarder::new(local_identity, core.channels.clone(), target, verification.clone());
         listeners.set_handler(
             Plane::Public,
             Arc::new(move |request| {
-                if request.uri().path().starts_with(HEALTH) {
+                if request.uri().path().starts_with(HEALTH_PREFIX) {
                     return health(request);
                 }
                 let forwarder = forwarder.clone();
@@ -207,7 +212,7 @@ impl VerificationPhase {
         listeners.set_handler(
             Plane::Admin,
             Arc::new(move |_| {
-                let refusal = starting_status(describe_progress(&trust)).into_http();
+                let refusal = starting_status(describe_start_progress(&verification)).into_http();
                 Box::pin(async move { refusal })
             }),
         );
@@ -215,7 +220,7 @@ impl VerificationPhase {
     }
 
     /// Removes the startup handlers and stops their tasks, which releases their handles to the state.
-    async fn end(mut self, listeners: &Listeners) {
+    async fn stop_serving(mut self, listeners: &Listeners) {
         self.stopping.cancel();
         listeners.clear_handlers();
         self.tasks.shutdown().await;

@@ -2,7 +2,7 @@
 
 use super::{Config, ConfigFault, SettingValues, address, keys};
 use plantao_node_base::config::parsers::{address as socket, path};
-use plantao_node_store::crypto::{SlotSource, slot_form};
+use plantao_node_store::crypto::{SlotSource, slot_source_parser};
 use plantao_text::text;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -32,19 +32,19 @@ pub enum LoadError {
     #[error("{}", text!("server-load-syntax", path, message))]
     Syntax { path: PathBuf, message: String },
     /// Values are missing or invalid. All faults are listed.
-    #[error("{}", text!("server-load-faults", count = faults.len(), faults = list(faults)))]
+    #[error("{}", text!("server-load-faults", count = faults.len(), faults = format_faults(faults)))]
     Faults {
         /// Unknown keys come first, then the other faults in the order of the reference configuration.
         faults: Vec<ConfigFault>,
     },
 }
 
-fn list(faults: &[ConfigFault]) -> String {
+fn format_faults(faults: &[ConfigFault]) -> String {
     faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n  ")
 }
 
 /// The sources of settings, from the lowest precedence to the highest.
-pub struct Sources<'a> {
+pub struct ConfigSources<'a> {
     pub file: &'a Path,
     /// The environment. Only known variables that begin with `PLANTAO_` are used.
     pub environment: &'a BTreeMap<String, String>,
@@ -56,7 +56,7 @@ pub struct Sources<'a> {
 ///
 /// # Errors
 /// See [`LoadError`]. All faults are reported together.
-pub fn load(sources: &Sources<'_>) -> Result<Config, LoadError> {
+pub fn load_config(sources: &ConfigSources<'_>) -> Result<Config, LoadError> {
     let path = sources.file.to_path_buf();
     let bytes = plantao_node_store::storage::fs::read_bounded(&path, FILE_BYTES_MAX)
         .map_err(|source| LoadError::Read { path: path.clone(), source })?;
@@ -71,7 +71,7 @@ pub fn load(sources: &Sources<'_>) -> Result<Config, LoadError> {
     let origin = values.origin(PEER_ADDRESS);
     let faults = values.into_faults();
     let Some(mut config) = config.filter(|_| faults.is_empty()) else { return Err(LoadError::Faults { faults }) };
-    let warning = address::check(&config.node.peer_address).err();
+    let warning = address::check_peer_address(&config.node.peer_address).err();
     let warning =
         warning.map(|warning| ConfigFault { key: PEER_ADDRESS.to_owned(), origin, message: warning.to_string() });
     config.doubts.extend(warning);
@@ -80,33 +80,33 @@ pub fn load(sources: &Sources<'_>) -> Result<Config, LoadError> {
 
 fn check_distinct_ports(values: &mut SettingValues) {
     let names = ["listen.public", "listen.admin", "listen.peer", "listen.metrics"];
-    let ports = names.map(|name| values.peek(name, &socket()).map(|address: SocketAddr| address.port()));
+    let ports = names.map(|name| values.read_without_faults(name, &socket()).map(|address: SocketAddr| address.port()));
     for (at, (name, port)) in names.iter().zip(ports).enumerate() {
         // Port 0 selects a different free port each time, so it never conflicts.
         let Some(port) = port.filter(|port| *port != 0) else { continue };
         for (other, _) in names.iter().zip(ports).take(at).filter(|(_, earlier)| *earlier == Some(port)) {
-            values.fault(name, values.origin(name), &format!("port {port} is used by {other} too"));
+            values.add_fault(name, values.origin(name), &format!("port {port} is used by {other} too"));
         }
     }
 }
 
 /// Checks that the data and chunk directories do not overlap, and that neither contains a secret that decrypts it.
 fn check_directory_separation(values: &mut SettingValues) {
-    let data = values.peek(DATA_DIR, &path());
-    let mut chunks = values.peek(CHUNK_DIR, &path());
+    let data = values.read_without_faults(DATA_DIR, &path());
+    let mut chunks = values.read_without_faults(CHUNK_DIR, &path());
     if let (Some(data), Some(apart)) = (&data, &chunks)
         && (apart.starts_with(data) || data.starts_with(apart))
     {
         let message =
             "it must neither be inside node.data_dir nor contain it; omit it to keep chunks in the data directory";
-        values.fault(CHUNK_DIR, values.origin(CHUNK_DIR), message);
+        values.add_fault(CHUNK_DIR, values.origin(CHUNK_DIR), message);
         chunks = None;
     }
     for (name, directory) in [(DATA_DIR, data), (CHUNK_DIR, chunks)] {
         let Some(directory) = directory else { continue };
         for slot_name in ["slots.storage", "slots.root"] {
             let Some(SlotSource::KeyFile(secret) | SlotSource::PassphraseFile(secret)) =
-                values.peek(slot_name, &slot_form())
+                values.read_without_faults(slot_name, &slot_source_parser())
             else {
                 continue;
             };
@@ -114,7 +114,7 @@ fn check_directory_separation(values: &mut SettingValues) {
                 let message = format!(
                     "it lies inside {name}: a thief of the disk would get the key too; put it on another drive"
                 );
-                values.fault(slot_name, values.origin(slot_name), &message);
+                values.add_fault(slot_name, values.origin(slot_name), &message);
             }
         }
     }
@@ -127,37 +127,37 @@ mod tests {
     use plantao_node_ops::telemetry::LogFormat;
     use plantao_node_raft::consensus::raft_config::Timers;
     use plantao_node_store::chunks::bandwidth::calendar::LinkCaps;
-    use plantao_node_store::chunks::bandwidth::zone::Zone;
+    use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
     use plantao_node_store::storage::state::EngineKind;
     use std::time::Duration;
 
-    fn read(text: &str) -> Result<Config, LoadError> {
+    fn load_text(text: &str) -> Result<Config, LoadError> {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("plantaod.toml");
         std::fs::write(&file, text).unwrap();
-        load(&Sources { file: &file, environment: &BTreeMap::new(), flags: &[] })
+        load_config(&ConfigSources { file: &file, environment: &BTreeMap::new(), flags: &[] })
     }
 
     fn faults(text: &str) -> Vec<String> {
-        match read(text) {
+        match load_text(text) {
             Err(LoadError::Faults { faults }) => faults.iter().map(ToString::to_string).collect(),
             other => panic!("expected faults, got {other:?}"),
         }
     }
 
-    fn good() -> String {
-        super::super::reference().lines().filter(|line| !line.starts_with('#')).collect::<Vec<_>>().join("\n")
+    fn valid_config() -> String {
+        super::super::reference_config().lines().filter(|line| !line.starts_with('#')).collect::<Vec<_>>().join("\n")
     }
 
-    fn with(old: &str, new: &str) -> String {
-        let text = good();
+    fn config_with(old: &str, new: &str) -> String {
+        let text = valid_config();
         assert!(text.contains(old), "{old} is not in the reference");
         text.replace(old, new)
     }
 
     #[test]
     fn reference_configuration_loads() {
-        let config = read(&good()).unwrap();
+        let config = load_text(&valid_config()).unwrap();
         assert_eq!(config.tls.reload_interval, Duration::from_secs(10));
         assert_eq!(config.listen.metrics, None);
         assert_eq!(config.slots.passphrase_memory_kib, 64 << 10);
@@ -237,7 +237,7 @@ mod tests {
             log,
             doubts,
             ..
-        } = read(text).unwrap();
+        } = load_text(text).unwrap();
         assert_eq!((node.data_dir, node.name, node.site), ("/d".into(), "n".into(), "s".into()));
         assert_eq!((&*node.country, &*node.medium, &*node.peer_address), ("PT", "m", "10.0.0.1:1"));
         let ports = [Some(listen.public), Some(listen.admin), Some(listen.peer), listen.metrics];
@@ -254,7 +254,7 @@ mod tests {
         let times = [chunks.compare_interval, chunks.delete_after, chunks.orphan_after];
         assert_eq!(times, [13, 14, 15].map(seconds));
         assert_eq!(links.caps, LinkCaps::parse("else 16 Mbit/s").unwrap());
-        assert_eq!(links.zone, Zone::parse("Europe/Lisbon").unwrap());
+        assert_eq!(links.zone, CalendarZone::parse("Europe/Lisbon").unwrap());
         assert_eq!((raft.timers, raft.prefer_leader), (Timers::Lan, false));
         assert_eq!((raft.snapshot_entries, raft.clock_skew_max), (1_700, seconds(18)));
         assert_eq!((members.replace_silent_after, upgrade.level_max), (Some(seconds(19)), 7));
@@ -266,7 +266,8 @@ mod tests {
 
     #[test]
     fn all_faults_are_reported_together_with_their_lines() {
-        let text = with("name = \"centro\"", "name = \"Centro\"\ncolour = \"red\"").replacen("\"10s\"", "\"10\"", 1);
+        let text =
+            config_with("name = \"centro\"", "name = \"Centro\"\ncolour = \"red\"").replacen("\"10s\"", "\"10\"", 1);
         let faults = faults(&text);
         assert_eq!(faults.len(), 3, "{faults:?}");
         assert!(faults.iter().any(|fault| fault.starts_with("node.colour (line 5): no such key")), "{faults:?}");
@@ -292,7 +293,7 @@ mod tests {
             ("\"else unlimited\"", "\"07:00-25:00 fast\"", "not a time of the day"),
             ("America/Sao_Paulo", "America/Sao_Paolo", "name of a time zone"),
         ] {
-            let faults = faults(&with(old, new));
+            let faults = faults(&config_with(old, new));
             assert!(faults.iter().any(|fault| fault.contains(wanted)), "{new}: {faults:?}");
             assert!(!faults.iter().any(|fault| fault.contains("secret\"")), "a secret is quoted: {faults:?}");
         }
@@ -300,64 +301,65 @@ mod tests {
 
     #[test]
     fn unreachable_peer_address_is_a_warning_and_a_malformed_one_a_fault() {
-        let doubts = |address: &str| read(&with("centro.example:7402", address)).unwrap().doubts;
+        let doubts = |address: &str| load_text(&config_with("centro.example:7402", address)).unwrap().doubts;
         assert!(doubts("10.0.0.2:7402").is_empty());
         let warning = doubts("0.0.0.0:7402").remove(0).to_string();
         assert!(warning.starts_with("node.peer_address (line ") && warning.contains("\"0.0.0.0:7402\""), "{warning}");
-        let fault = faults(&with("centro.example:7402", "centro.example")).remove(0);
+        let fault = faults(&config_with("centro.example:7402", "centro.example")).remove(0);
         assert!(fault.contains("write it as \"centro.example:7402\""), "{fault}");
-        assert!(faults(&with("\"centro.example:7402\"", "7402")).remove(0).contains("host:port"));
+        assert!(faults(&config_with("\"centro.example:7402\"", "7402")).remove(0).contains("host:port"));
     }
 
     #[test]
     fn chunk_directory_defaults_to_the_data_directory() {
-        let config = read(&good()).unwrap();
+        let config = load_text(&valid_config()).unwrap();
         assert_eq!(config.chunk_dir(), config.node.data_dir.join("chunks"));
-        let config = read(&with("reserve = \"1 GiB\"", "directory = \"/srv/chunks\"\nreserve = \"0 B\"")).unwrap();
+        let config =
+            load_text(&config_with("reserve = \"1 GiB\"", "directory = \"/srv/chunks\"\nreserve = \"0 B\"")).unwrap();
         assert_eq!((config.chunk_dir(), config.chunks.reserve_bytes), (PathBuf::from("/srv/chunks"), 0));
         let text = "\"cofre = 07:00-20:00 1 Mbit/s, else unlimited\"";
-        let config = read(&with("\"else unlimited\"", text)).unwrap();
+        let config = load_text(&config_with("\"else unlimited\"", text)).unwrap();
         assert_ne!(config.links.caps.calendar_for("cofre"), config.links.caps.calendar_for("jardins"));
-        let all = faults(&with("\"else unlimited\"", "\"a = else fast; B = 7-8 none\""));
+        let all = faults(&config_with("\"else unlimited\"", "\"a = else fast; B = 7-8 none\""));
         assert_eq!(all.len(), 3, "{all:?}");
     }
 
     #[test]
     fn truncated_or_malformed_file_is_refused_without_a_panic() {
-        let text = good();
+        let text = valid_config();
         let required = text.find("[storage]").unwrap();
         for end in (0..required).filter(|end| text.is_char_boundary(*end)) {
             // Keys from `[storage]` on are optional or have defaults. A file that ends before `slots.storage` lacks a required
             // key.
             let missing = text[end..required].contains("storage = ");
-            assert!(!missing || read(&text[..end]).is_err(), "cut at {end}");
+            assert!(!missing || load_text(&text[..end]).is_err(), "cut at {end}");
         }
-        assert!(matches!(read("a = [1,"), Err(LoadError::Syntax { .. })));
+        assert!(matches!(load_text("a = [1,"), Err(LoadError::Syntax { .. })));
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("x");
         std::fs::write(&file, [0xff, 0xfe]).unwrap();
-        let sources = Sources { file: &file, environment: &BTreeMap::new(), flags: &[] };
-        assert!(matches!(load(&sources), Err(LoadError::NotText { .. })));
-        let sources = Sources { file: dir.path(), environment: &BTreeMap::new(), flags: &[] };
-        assert!(matches!(load(&sources), Err(LoadError::Read { .. })));
+        let sources = ConfigSources { file: &file, environment: &BTreeMap::new(), flags: &[] };
+        assert!(matches!(load_config(&sources), Err(LoadError::NotText { .. })));
+        let sources = ConfigSources { file: dir.path(), environment: &BTreeMap::new(), flags: &[] };
+        assert!(matches!(load_config(&sources), Err(LoadError::Read { .. })));
     }
 
     #[test]
     fn flags_override_the_environment_which_overrides_the_file() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("x");
-        std::fs::write(&file, good()).unwrap();
+        std::fs::write(&file, valid_config()).unwrap();
         let environment = BTreeMap::from([
             ("PLANTAO_RAFT_TIMERS".to_string(), "lan".to_string()),
             ("PLANTAO_NODE_SITE".to_string(), "casa".to_string()),
         ]);
         let flags = ["raft.timers=wan".to_string(), "slots.root={ credential = \"raiz\" }".to_string()];
-        let config = load(&Sources { file: &file, environment: &environment, flags: &flags }).unwrap();
+        let config = load_config(&ConfigSources { file: &file, environment: &environment, flags: &flags }).unwrap();
         assert_eq!(config.raft.timers, Timers::Wan);
         assert_eq!(config.node.site, "casa");
         assert_eq!(config.slots.root, Some(SlotSource::Credential("raiz".to_string())));
         let flags = ["raft.tempo=1".to_string(), "raft".to_string()];
-        let refused = load(&Sources { file: &file, environment: &environment, flags: &flags });
+        let refused = load_config(&ConfigSources { file: &file, environment: &environment, flags: &flags });
         assert!(matches!(refused, Err(LoadError::Faults { faults }) if faults.len() == 2));
     }
 }

@@ -12,7 +12,7 @@
 pub mod load;
 mod options;
 
-pub use load::{LoadError, Sources, load};
+pub use load::{ConfigSources, LoadError, load_config};
 pub use plantao_node_base::config::{ConfigFault, LimitSettings, ListenSettings, NodeSettings, ValueOrigin, address};
 
 use plantao_node_base::config::{Presence, SettingKey, SettingValues};
@@ -88,7 +88,7 @@ impl Config {
 }
 
 /// The reference configuration: every key with its meaning and default.
-pub fn reference() -> String {
+pub fn reference_config() -> String {
     let mut text = String::from("# Reference configuration of plantaod. Commented keys show an example.\n");
     let mut section = "";
     for key in keys() {

@@ -30,36 +30,36 @@ impl std::error::Error for AddressError {}
 ///
 /// # Errors
 /// The error has the reason and a valid address as a suggestion.
-pub fn check(text: &str) -> Result<(), AddressError> {
+pub fn check_peer_address(text: &str) -> Result<(), AddressError> {
     find_problem(text).map_err(|(reason, hint)| {
         let suggestion = match hint {
-            Suggestion::Exactly(suggestion) => suggestion,
-            Suggestion::Like(text) => suggest_address(&text),
+            AddressSuggestion::Exactly(suggestion) => suggestion,
+            AddressSuggestion::Like(text) => suggest_address(&text),
         };
         AddressError { given: text.to_owned(), reason, suggestion }
     })
 }
 
 /// The address to suggest instead of an invalid one.
-enum Suggestion {
+enum AddressSuggestion {
     Exactly(String),
     /// Suggest this text, with a port added if it has none.
     Like(String),
 }
 
-fn find_problem(text: &str) -> Result<(), (&'static str, Suggestion)> {
-    let fault = |reason, suggestion| Err((reason, Suggestion::Exactly(suggestion)));
-    let similar = |reason, text: &str| Err((reason, Suggestion::Like(text.to_owned())));
+fn find_problem(text: &str) -> Result<(), (&'static str, AddressSuggestion)> {
+    let fault = |reason, suggestion| Err((reason, AddressSuggestion::Exactly(suggestion)));
+    let similar = |reason, text: &str| Err((reason, AddressSuggestion::Like(text.to_owned())));
     if text.chars().any(|letter| letter.is_whitespace() || letter.is_control()) {
         let bare: String = text.chars().filter(|letter| !letter.is_whitespace() && !letter.is_control()).collect();
         return similar("it contains a space", &bare);
     }
     if text.contains('/') || text.contains('@') {
-        return similar("it is a URL, and not host:port", bare_host(text));
+        return similar("it is a URL, and not host:port", host_of_url(text));
     }
     if text.parse::<Ipv6Addr>().is_ok() {
         // `::1:7402` is also a valid IPv6 address, but the operator almost certainly means a port.
-        return fault("an IPv6 address needs brackets", in_brackets(text));
+        return fault("an IPv6 address needs brackets", bracket_ipv6(text));
     }
     let Some((host, port)) = text.rsplit_once(':') else {
         return similar("it has no port", text);
@@ -135,12 +135,12 @@ fn host(text: &str) -> &str {
 }
 
 /// Whether the host name has no dots, like a container's name. Such a name may resolve only while the container runs.
-pub fn is_bare_name(text: &str) -> bool {
+pub fn is_dotless_host(text: &str) -> bool {
     !host(text).contains(['.', ':'])
 }
 
 /// Whether the host name ends in `.example`, which RFC 2606 reserves for documentation such as the reference configuration.
-pub fn is_example(text: &str) -> bool {
+pub fn is_example_host(text: &str) -> bool {
     host(text).rsplit('.').next() == Some("example")
 }
 
@@ -151,7 +151,7 @@ pub fn is_loopback(text: &str) -> bool {
 }
 
 /// Strips the scheme, the user and the path from a URL.
-fn bare_host(text: &str) -> &str {
+fn host_of_url(text: &str) -> &str {
     let text = text.split_once("://").map_or(text, |(_, rest)| rest);
     let text = text.split('/').next().unwrap_or(text);
     text.rsplit('@').next().unwrap_or(text)
@@ -167,7 +167,7 @@ fn suggest_address(text: &str) -> String {
 }
 
 /// Adds brackets to an IPv6 address, and treats its last group as the port if it looks like one.
-fn in_brackets(text: &str) -> String {
+fn bracket_ipv6(text: &str) -> String {
     let split = text.rsplit_once(':').and_then(|(host, port)| {
         let host = if host.ends_with(':') && !host.ends_with("::") { host.trim_end_matches(':') } else { host };
         let port = port.parse::<u16>().ok().filter(|port| *port >= 1000)?;
@@ -193,7 +193,7 @@ mod tests {
             "[fd00::2]:7402",
             "3com.example:7402",
         ] {
-            assert_eq!(check(text), Ok(()), "{text}");
+            assert_eq!(check_peer_address(text), Ok(()), "{text}");
         }
     }
 
@@ -210,7 +210,7 @@ mod tests {
             ("[fd00::2]:7402", false, false, false),
         ] {
             assert_eq!(
-                (is_bare_name(text), is_example(text), is_loopback(text)),
+                (is_dotless_host(text), is_example_host(text), is_loopback(text)),
                 (bare, suggest_address, loopback),
                 "{text}"
             );
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_suggests_a_valid_address() {
+    fn invalid_address_error_suggests_a_valid_address() {
         for (text, reason, suggestion) in [
             ("::1:7402", "brackets", "[::1]:7402"),
             ("fd00::2", "brackets", "[fd00::2]:7402"),
@@ -244,10 +244,10 @@ mod tests {
             (":7402", "letters", "centro.example:7402"),
             ("", "no port", "centro.example:7402"),
         ] {
-            let fault = check(text).expect_err(text);
+            let fault = check_peer_address(text).expect_err(text);
             assert!(fault.reason.contains(reason), "{fault}");
             assert_eq!(fault.suggestion, suggestion, "{fault}");
-            assert_eq!(check(&fault.suggestion), Ok(()), "{fault}");
+            assert_eq!(check_peer_address(&fault.suggestion), Ok(()), "{fault}");
         }
     }
 }

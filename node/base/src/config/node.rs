@@ -1,7 +1,7 @@
 //! Settings of the node as a whole: its name and location, its listen addresses and its limits.
 
 use super::address;
-use super::parsers::{SettingParser, address, bytes, explained_text, number, path, slug, text};
+use super::parsers::{SettingParser, address, byte_size, number, path, slug, text, text_with_error_details};
 use super::settings;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -46,7 +46,7 @@ settings! {
         /// Maximum number of concurrent requests. The node asks further clients to retry.
         requests_max: usize = "requests", default("1024"), number(16..=65_536);
         /// Maximum size of the local journal of reads not yet sent to the audit trail. When it is full, the node refuses to show records.
-        journal_bytes_max: u64 = "journal", default("\"256 MiB\""), bytes(1 << 20..=1 << 40);
+        journal_bytes_max: u64 = "journal", default("\"256 MiB\""), byte_size(1 << 20..=1 << 40);
     }
 }
 
@@ -58,21 +58,21 @@ fn country() -> SettingParser<String> {
 
 /// Refuses only text that is not `host:port`. Other problems with the address are left to `Config::doubts`.
 fn peer_address() -> SettingParser<String> {
-    explained_text("host:port, as \"centro.example:7402\"", |text| {
+    text_with_error_details("host:port, as \"centro.example:7402\"", |text| {
         let is_host_port = text.rsplit_once(':').is_some_and(|(host, port)| {
             !host.is_empty() && host.len() <= 255 && port.parse::<u16>().is_ok_and(|port| port > 0)
         });
         if is_host_port {
             return Ok(text.to_owned());
         }
-        Err(address::check(text).err().iter().map(ToString::to_string).collect())
+        Err(address::check_peer_address(text).err().iter().map(ToString::to_string).collect())
     })
 }
 
 fn search_addresses() -> SettingParser<Vec<String>> {
-    explained_text("host:port, separated by commas, as \"centro.example:7402\"", |text| {
+    text_with_error_details("host:port, separated by commas, as \"centro.example:7402\"", |text| {
         let listed = text.split(',').map(str::trim).filter(|one| !one.is_empty());
-        let checked = listed.map(|one| address::check(one).map(|()| one.to_owned()));
+        let checked = listed.map(|one| address::check_peer_address(one).map(|()| one.to_owned()));
         checked.collect::<Result<_, _>>().map_err(|fault| vec![fault.to_string()])
     })
 }

@@ -100,7 +100,7 @@ pub fn text<T: 'static>(expected: impl Into<String>, parse: impl Fn(&str) -> Opt
 }
 
 /// Accepts a string that `parse` accepts, and reports each of the parser's error messages.
-pub fn explained_text<T: 'static>(
+pub fn text_with_error_details<T: 'static>(
     expected: impl Into<String>,
     parse: impl Fn(&str) -> Result<T, Vec<String>> + 'static,
 ) -> SettingParser<T> {
@@ -131,7 +131,7 @@ pub fn address() -> SettingParser<SocketAddr> {
 }
 
 /// Accepts one of `words`, and returns the value that is paired with it.
-pub fn word<T: Copy + 'static>(words: &'static [(&'static str, T)]) -> SettingParser<T> {
+pub fn one_of_words<T: Copy + 'static>(words: &'static [(&'static str, T)]) -> SettingParser<T> {
     let expected = words.iter().map(|(word, _)| format!("\"{word}\"")).collect::<Vec<_>>().join(" or ");
     text(expected, |text| words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value))
 }
@@ -159,7 +159,7 @@ pub fn duration(range: RangeInclusive<Duration>) -> SettingParser<Duration> {
 }
 
 /// Accepts a size in bytes with its unit, within `range`.
-pub fn bytes(range: RangeInclusive<u64>) -> SettingParser<u64> {
+pub fn byte_size(range: RangeInclusive<u64>) -> SettingParser<u64> {
     // A bare number may be meant in any unit, and a small `b` may mean bits.
     let parse = |text: &str| Some(text.parse::<ByteSize>().ok().filter(|_| text.trim().ends_with('B'))?.as_u64());
     with_unit("a size with its unit, as \"64 MiB\"", " B", range, parse)

@@ -108,7 +108,11 @@ impl SettingValues {
         for (section, table) in document.get_ref() {
             let line = line_at(section.span().start);
             let DeValue::Table(table) = table.get_ref() else {
-                self.fault(section.get_ref(), ValueOrigin::Line(line), "keys must be inside a section, such as [node]");
+                self.add_fault(
+                    section.get_ref(),
+                    ValueOrigin::Line(line),
+                    "keys must be inside a section, such as [node]",
+                );
                 continue;
             };
             for (key, value) in table {
@@ -117,7 +121,7 @@ impl SettingValues {
                 if self.find_key(&name).is_some() {
                     self.given.insert(name, (SettingValue::from_toml(value.get_ref()), origin));
                 } else {
-                    self.fault(&name, origin, "no such key; `plantaod check-config --reference` lists them");
+                    self.add_fault(&name, origin, "no such key; `plantaod check-config --reference` lists them");
                 }
             }
         }
@@ -142,45 +146,45 @@ impl SettingValues {
                 Some((name, text)) if self.find_key(name).is_some() => {
                     self.given.insert(name.to_string(), (SettingValue::from_text(text), ValueOrigin::Flag));
                 }
-                Some((name, _)) => self.fault(name, ValueOrigin::Flag, "no such key"),
-                None => self.fault(flag, ValueOrigin::Flag, "write it as section.key=value"),
+                Some((name, _)) => self.add_fault(name, ValueOrigin::Flag, "no such key"),
+                None => self.add_fault(flag, ValueOrigin::Flag, "write it as section.key=value"),
             }
         }
     }
 
     /// Reads a required key, and records a fault if it is missing.
-    pub fn given<T: 'static>(&mut self, name: &str, form: &SettingParser<T>) -> Option<T> {
-        let found = self.optional(name, form)?;
-        if found.is_none() {
-            self.fault(name, ValueOrigin::Absent, &format!("it must be given: {}", form.expected));
+    pub fn given<T: 'static>(&mut self, name: &str, parser: &SettingParser<T>) -> Option<T> {
+        let value = self.optional(name, parser)?;
+        if value.is_none() {
+            self.add_fault(name, ValueOrigin::Absent, &format!("it must be given: {}", parser.expected));
         }
-        found
+        value
     }
 
     /// Reads a key that has a default value.
-    pub fn default<T: 'static>(&mut self, name: &str, form: &SettingParser<T>) -> Option<T> {
-        self.optional(name, form)?
+    pub fn default<T: 'static>(&mut self, name: &str, parser: &SettingParser<T>) -> Option<T> {
+        self.optional(name, parser)?
     }
 
     /// Reads an optional key. Returns `None` after a fault, and `Some(None)` if the key is not set.
-    pub fn optional<T: 'static>(&mut self, name: &str, form: &SettingParser<T>) -> Option<Option<T>> {
+    pub fn optional<T: 'static>(&mut self, name: &str, parser: &SettingParser<T>) -> Option<Option<T>> {
         let Some((value, origin)) = self.value(name) else { return Some(None) };
-        match form.read(&value) {
+        match parser.read(&value) {
             Ok(read) => Some(Some(read)),
             Err(faults) if faults.is_empty() => {
-                self.fault(name, origin, &format!("not {}", form.expected));
+                self.add_fault(name, origin, &format!("not {}", parser.expected));
                 None
             }
             Err(faults) => {
-                faults.iter().for_each(|fault| self.fault(name, origin.clone(), fault));
+                faults.iter().for_each(|message| self.add_fault(name, origin.clone(), message));
                 None
             }
         }
     }
 
     /// Reads a key without recording faults, for checks across components. The key's own component has already recorded them.
-    pub fn peek<T: 'static>(&self, name: &str, form: &SettingParser<T>) -> Option<T> {
-        form.read(&self.value(name)?.0).ok()
+    pub fn read_without_faults<T: 'static>(&self, name: &str, parser: &SettingParser<T>) -> Option<T> {
+        parser.read(&self.value(name)?.0).ok()
     }
 
     /// Returns the configured value of a key, or else its default.
@@ -198,7 +202,7 @@ impl SettingValues {
     }
 
     /// Records a fault of `key`.
-    pub fn fault(&mut self, key: &str, origin: ValueOrigin, message: &str) {
+    pub fn add_fault(&mut self, key: &str, origin: ValueOrigin, message: &str) {
         self.faults.push(ConfigFault { key: key.to_string(), origin, message: message.to_string() });
     }
 

@@ -3,10 +3,10 @@
 use super::days::AgendaDays;
 use super::vacancies::{FreeRoom, VacancyQuery};
 use crate::grpc::convert::{
-    Checked, appointment_id, invalid, optional, page_token, parse_page_token, patient_id, practitioner_id, room_id,
-    time_after_1970, unit_id, wire,
+    ApiResult, appointment_id, encode_page_token, id_to_wire, invalid, parse_optional, parse_page_token,
+    parse_time_after_1970, patient_id, practitioner_id, room_id, unit_id,
 };
-use crate::grpc::validate::{REASON_CHARS_MAX, document, line};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_document, check_line};
 use crate::pipeline::booking_details::{TEXT_CHARS_MAX, TEXT_NAMES};
 use crate::pipeline::{Draft, Requests};
 use bytes::Bytes;
@@ -21,51 +21,51 @@ use plantao_proto::limits::APPOINTMENT_DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
-pub(crate) fn agenda_cursor(token: &[u8]) -> Checked<Option<AgendaCursor>> {
+pub(crate) fn parse_agenda_cursor(token: &[u8]) -> ApiResult<Option<AgendaCursor>> {
     Ok(parse_page_token(token)?.map(|(start, id)| AgendaCursor { start, appointment: AppointmentId::from_bytes(id) }))
 }
 
-pub(crate) fn agenda_token(item: &(AppointmentId, rows::AppointmentRow)) -> Bytes {
-    page_token(item.1.slot.interval.start, item.0.as_bytes())
+pub(crate) fn agenda_page_token(item: &(AppointmentId, rows::AppointmentRow)) -> Bytes {
+    encode_page_token(item.1.slot.interval.start, item.0.as_bytes())
 }
 
-pub(crate) fn slot(slot: Option<&v1::Slot>) -> Checked<Slot> {
+pub(crate) fn parse_slot(slot: Option<&v1::Slot>) -> ApiResult<Slot> {
     let Some(slot) = slot else { return invalid("slot", Phrase("request-missing")) };
     Ok(Slot {
         unit: unit_id("slot.unit_id", &slot.unit_id)?,
         practitioner: practitioner_id("slot.practitioner_id", &slot.practitioner_id)?,
         room: room_id("slot.room_id", &slot.room_id)?,
         interval: Interval {
-            start: time_after_1970("slot.start_ms", slot.start_ms)?,
-            end: time_after_1970("slot.end_ms", slot.end_ms)?,
+            start: parse_time_after_1970("slot.start_ms", slot.start_ms)?,
+            end: parse_time_after_1970("slot.end_ms", slot.end_ms)?,
         },
     })
 }
 
-pub(crate) fn encaixe_reason(text: &str) -> Checked<Option<String>> {
-    if text.is_empty() { Ok(None) } else { line("encaixe_reason", text, 1, REASON_CHARS_MAX).map(Some) }
+pub(crate) fn parse_encaixe_reason(text: &str) -> ApiResult<Option<String>> {
+    if text.is_empty() { Ok(None) } else { check_line("encaixe_reason", text, 1, REASON_CHARS_MAX).map(Some) }
 }
 
-pub(crate) fn book_draft(request: &v1::BookRequest) -> Checked<Draft> {
+pub(crate) fn book_draft(request: &v1::BookRequest) -> ApiResult<Draft> {
     Ok(Draft::Book {
         id: appointment_id("appointment_id", &request.appointment_id)?,
         patient: patient_id("patient_id", &request.patient_id)?,
-        slot: slot(request.slot.as_ref())?,
-        encaixe_reason: encaixe_reason(&request.encaixe_reason)?,
-        document: document("document", &request.document, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?,
+        slot: parse_slot(request.slot.as_ref())?,
+        encaixe_reason: parse_encaixe_reason(&request.encaixe_reason)?,
+        document: check_document("document", &request.document, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?,
     })
 }
 
-pub(crate) fn move_draft(request: &v1::MoveAppointmentRequest) -> Checked<Draft> {
+pub(crate) fn move_draft(request: &v1::MoveAppointmentRequest) -> ApiResult<Draft> {
     Ok(Draft::Move {
         id: appointment_id("appointment_id", &request.appointment_id)?,
         seen_version: request.seen_version,
-        slot: slot(request.slot.as_ref())?,
-        encaixe_reason: encaixe_reason(&request.encaixe_reason)?,
+        slot: parse_slot(request.slot.as_ref())?,
+        encaixe_reason: parse_encaixe_reason(&request.encaixe_reason)?,
     })
 }
 
-pub(crate) fn state(state: i32) -> Checked<command::AppointmentState> {
+pub(crate) fn parse_state(state: i32) -> ApiResult<command::AppointmentState> {
     use plantao_proto::public::v1::AppointmentState as Wire;
     Ok(match Wire::try_from(state) {
         Ok(Wire::Booked) => command::AppointmentState::Booked,
@@ -77,22 +77,27 @@ pub(crate) fn state(state: i32) -> Checked<command::AppointmentState> {
     })
 }
 
-pub(crate) fn state_draft(request: &v1::ChangeAppointmentStateRequest) -> Checked<Draft> {
-    let state = state(request.state)?;
-    Ok(Draft::State {
+pub(crate) fn state_draft(request: &v1::ChangeAppointmentStateRequest) -> ApiResult<Draft> {
+    let state = parse_state(request.state)?;
+    Ok(Draft::ChangeState {
         id: appointment_id("appointment_id", &request.appointment_id)?,
         seen_version: request.seen_version,
         state,
-        reason: line("reason", &request.reason, 0, REASON_CHARS_MAX)?,
+        reason: check_line("reason", &request.reason, 0, REASON_CHARS_MAX)?,
     })
 }
 
-pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> Checked<Draft> {
+pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> ApiResult<Draft> {
     use plantao_proto::public::v1::amend_appointment_request::Amendment as Wire;
     let id = appointment_id("appointment_id", &request.appointment_id)?;
     let seen_version = request.seen_version;
     let text_draft = |kind: TextKind, text: &str| {
-        line(TEXT_NAMES[kind], text, 0, TEXT_CHARS_MAX).map(|text| Draft::BookingText { id, seen_version, text, kind })
+        check_line(TEXT_NAMES[kind], text, 0, TEXT_CHARS_MAX).map(|text| Draft::BookingText {
+            id,
+            seen_version,
+            text,
+            kind,
+        })
     };
     match &request.amendment {
         None => invalid("amendment", Phrase("request-missing")),
@@ -100,7 +105,7 @@ pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> Checked<
         Some(Wire::Document(bytes)) => Ok(Draft::BookingDocument {
             id,
             seen_version,
-            document: document("document", bytes, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?,
+            document: check_document("document", bytes, 0, APPOINTMENT_DOCUMENT_BYTES_MAX)?,
         }),
         Some(Wire::Confirmed(is_confirmed)) => {
             let amend = AmendAppointment {
@@ -113,8 +118,8 @@ pub(crate) fn amendment_draft(request: &v1::AmendAppointmentRequest) -> Checked<
     }
 }
 
-pub(crate) fn imported_texts(booking: &v1::Booking) -> Checked<BookingTexts> {
-    Ok(BookingTexts([line("booking.service", &booking.service, 0, TEXT_CHARS_MAX)?]))
+pub(crate) fn imported_texts(booking: &v1::Booking) -> ApiResult<BookingTexts> {
+    Ok(BookingTexts([check_line("booking.service", &booking.service, 0, TEXT_CHARS_MAX)?]))
 }
 
 /// A message that has a field for each text of a booking.
@@ -135,7 +140,7 @@ macro_rules! impl_from_texts {
 
 impl_from_texts!(v1::Appointment, v1::AgendaItem, v1::AppointmentVersion, v1::EarlierVersion);
 
-pub(crate) fn appointment_state(state: command::AppointmentState) -> v1::AppointmentState {
+pub(crate) fn state_to_wire(state: command::AppointmentState) -> v1::AppointmentState {
     use plantao_node_rules::command::AppointmentState as State;
     match state {
         State::Booked => v1::AppointmentState::Booked,
@@ -146,18 +151,22 @@ pub(crate) fn appointment_state(state: command::AppointmentState) -> v1::Appoint
     }
 }
 
-pub(crate) fn wire_slot(slot: &Slot) -> v1::Slot {
+pub(crate) fn slot_to_wire(slot: &Slot) -> v1::Slot {
     v1::Slot {
-        unit_id: wire(slot.unit.as_bytes()),
-        practitioner_id: wire(slot.practitioner.as_bytes()),
-        room_id: wire(slot.room.as_bytes()),
+        unit_id: id_to_wire(slot.unit.as_bytes()),
+        practitioner_id: id_to_wire(slot.practitioner.as_bytes()),
+        room_id: id_to_wire(slot.room.as_bytes()),
         start_ms: slot.interval.start.millis(),
         end_ms: slot.interval.end.millis(),
     }
 }
 
 /// Converts a booking without its document and its texts.
-pub(crate) fn appointment(requests: &Requests, id: AppointmentId, row: &rows::AppointmentRow) -> v1::Appointment {
+pub(crate) fn appointment_to_wire(
+    requests: &Requests,
+    id: AppointmentId,
+    row: &rows::AppointmentRow,
+) -> v1::Appointment {
     appointment_with_content(requests, id, row, Vec::new(), BookingTexts::default())
 }
 
@@ -169,19 +178,19 @@ pub(crate) fn appointment_with_content(
     texts: BookingTexts,
 ) -> v1::Appointment {
     v1::Appointment {
-        id: wire(id.as_bytes()),
-        patient_id: wire(row.patient.as_bytes()),
-        slot: Some(wire_slot(&row.slot)),
-        state: appointment_state(row.state).into(),
+        id: id_to_wire(id.as_bytes()),
+        patient_id: id_to_wire(row.patient.as_bytes()),
+        slot: Some(slot_to_wire(&row.slot)),
+        state: state_to_wire(row.state).into(),
         encaixe: row.encaixe.is_some(),
-        version: requests.shown_version(Object::Appointment(id), row.version),
+        version: requests.version_for_client(Object::Appointment(id), row.version),
         document: document.into(),
         confirmed: row.confirmed_at.is_some(),
         ..v1::Appointment::from_texts(texts)
     }
 }
 
-pub(crate) fn agenda_owner(of: Option<&v1::list_appointments_request::Of>) -> Checked<AgendaOwner> {
+pub(crate) fn parse_agenda_owner(of: Option<&v1::list_appointments_request::Of>) -> ApiResult<AgendaOwner> {
     use plantao_proto::public::v1::list_appointments_request::Of;
     match of {
         None => invalid("of", Phrase("service-missing-say-whose-agenda")),
@@ -193,34 +202,34 @@ pub(crate) fn agenda_owner(of: Option<&v1::list_appointments_request::Of>) -> Ch
 }
 
 /// Parses a search for free times.
-pub(crate) fn vacancy_query(request: &v1::FindFreeTimesRequest) -> Checked<VacancyQuery> {
+pub(crate) fn parse_vacancy_query(request: &v1::FindFreeTimesRequest) -> ApiResult<VacancyQuery> {
     // The search ignores the room, so the unit's id serves as a placeholder.
     let wanted = request.slot.clone().map(|slot| v1::Slot { room_id: slot.unit_id.clone(), ..slot });
     Ok(VacancyQuery {
-        slot: slot(wanted.as_ref())?,
-        patient: optional(&request.patient_id, |id| patient_id("patient_id", id))?,
-        moved: optional(&request.appointment_id, |id| appointment_id("appointment_id", id))?,
+        slot: parse_slot(wanted.as_ref())?,
+        patient: parse_optional(&request.patient_id, |id| patient_id("patient_id", id))?,
+        moved: parse_optional(&request.appointment_id, |id| appointment_id("appointment_id", id))?,
         hours: Interval {
-            start: crate::grpc::convert::time("from_ms", request.from_ms)?,
-            end: crate::grpc::convert::time("to_ms", request.to_ms)?,
+            start: crate::grpc::convert::parse_time("from_ms", request.from_ms)?,
+            end: crate::grpc::convert::parse_time("to_ms", request.to_ms)?,
         },
     })
 }
 
-pub(crate) fn free_times(
+pub(crate) fn free_times_to_wire(
     (rooms, own): (Vec<FreeRoom>, Option<Slot>),
     as_of: Option<v1::AsOf>,
 ) -> v1::FindFreeTimesResponse {
     let rooms = rooms.into_iter().map(|FreeRoom { room, starts, obstacle }| v1::FreeRoom {
-        room_id: wire(room.as_bytes()),
+        room_id: id_to_wire(room.as_bytes()),
         starts_ms: starts.into_iter().map(ClusterTime::millis).collect(),
-        busy: obstacle.map_or(0, |it| crate::grpc::convert::resource(it.resource).kind),
-        holder_id: obstacle.map(|it| wire(it.holder.as_bytes())).unwrap_or_default(),
+        busy: obstacle.map_or(0, |it| crate::grpc::convert::resource_to_wire(it.resource).kind),
+        holder_id: obstacle.map(|it| id_to_wire(it.holder.as_bytes())).unwrap_or_default(),
     });
-    v1::FindFreeTimesResponse { as_of, rooms: rooms.collect(), own: own.as_ref().map(wire_slot) }
+    v1::FindFreeTimesResponse { as_of, rooms: rooms.collect(), own: own.as_ref().map(slot_to_wire) }
 }
 
-pub(crate) fn block_parts(block: Option<&v1::Block>) -> Checked<(Resource, Interval, String)> {
+pub(crate) fn parse_block(block: Option<&v1::Block>) -> ApiResult<(Resource, Interval, String)> {
     let v1::Block { resource, start_ms, end_ms, reason, .. } = block.cloned().unwrap_or_default();
     let resource = resource.unwrap_or_default();
     let resource = match resource.kind() {
@@ -229,14 +238,14 @@ pub(crate) fn block_parts(block: Option<&v1::Block>) -> Checked<(Resource, Inter
         _ => return invalid("block.resource", Phrase("request-missing")),
     };
     let during = Interval {
-        start: crate::grpc::convert::time("block.start_ms", start_ms)?,
-        end: crate::grpc::convert::time("block.end_ms", end_ms)?,
+        start: crate::grpc::convert::parse_time("block.start_ms", start_ms)?,
+        end: crate::grpc::convert::parse_time("block.end_ms", end_ms)?,
     };
-    Ok((resource, during, line("block.reason", &reason, 0, 80)?))
+    Ok((resource, during, check_line("block.reason", &reason, 0, 80)?))
 }
 
-pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> Checked<Draft> {
-    let (resource, during, reason) = block_parts(request.block.as_ref())?;
+pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> ApiResult<Draft> {
+    let (resource, during, reason) = parse_block(request.block.as_ref())?;
     let id = request.block.as_ref().map_or(&[][..], |block| &block.id);
     let block = Block { id: appointment_id("block.id", id)?, during, reason: Sealed::default() };
     let blocking =
@@ -244,7 +253,7 @@ pub(crate) fn block_draft(request: &v1::BlockTimeRequest) -> Checked<Draft> {
     Ok(Draft::Block(blocking, reason))
 }
 
-pub(crate) fn days(
+pub(crate) fn days_to_wire(
     requests: &Requests,
     AgendaDays { bookings, imported_encaixes, patients, blocks, has_more, gaps }: AgendaDays,
     as_of: Option<v1::AsOf>,
@@ -252,7 +261,7 @@ pub(crate) fn days(
     let items = bookings.into_iter().map(|((id, row), texts, arrived_at)| {
         let contact = patients.get(&row.patient).cloned().unwrap_or_default();
         v1::AgendaItem {
-            appointment: Some(appointment(requests, id, &row)),
+            appointment: Some(appointment_to_wire(requests, id, &row)),
             patient_name: contact.name,
             phones: contact.phones,
             patient_has_died: contact.has_died,
@@ -264,16 +273,16 @@ pub(crate) fn days(
     v1::OpenAgendaResponse {
         as_of,
         items: items.collect(),
-        blocks: self::blocks(blocks),
+        blocks: self::blocks_to_wire(blocks),
         more: has_more,
-        gaps: crate::grpc::convert::gaps(gaps),
+        gaps: crate::grpc::convert::gaps_to_wire(gaps),
     }
 }
 
-pub(crate) fn blocks(blocks: Vec<(Resource, Block, String)>) -> Vec<v1::Block> {
+pub(crate) fn blocks_to_wire(blocks: Vec<(Resource, Block, String)>) -> Vec<v1::Block> {
     let blocks = blocks.into_iter().map(|(resource, Block { id, during, .. }, reason)| v1::Block {
-        id: wire(id.as_bytes()),
-        resource: Some(crate::grpc::convert::resource(resource)),
+        id: id_to_wire(id.as_bytes()),
+        resource: Some(crate::grpc::convert::resource_to_wire(resource)),
         start_ms: during.start.millis(),
         end_ms: during.end.millis(),
         reason,

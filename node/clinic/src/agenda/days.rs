@@ -7,7 +7,7 @@ use crate::patients::PatientRegistry;
 use crate::pipeline::Error;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::read::{Booking, sees_agenda_texts};
-use plantao_node_rules::clinic::agenda::{Block, BookingTexts, Slot, blocks, check_in};
+use plantao_node_rules::clinic::agenda::{Block, BookingTexts, Slot, check_in_version, overlapping_blocks};
 use plantao_node_rules::clinic::audit::{Action, Module, OPENED_AGENDA_MS_MAX, Object};
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::Resource;
@@ -43,7 +43,7 @@ pub struct StalePages {
 }
 
 impl StalePages {
-    fn add(&mut self, slot: &Slot) {
+    fn mark_slot_stale(&mut self, slot: &Slot) {
         let Interval { start, end } = slot.interval;
         let hours = [start.millis(), end.millis() - 1].map(|ms| ms.div_euclid(3_600_000));
         self.hours.entry(slot.unit).or_default().extend(hours);
@@ -83,7 +83,7 @@ impl Agenda<'_> {
             }
             let mut texts = BookingTexts::default();
             if shows_names {
-                texts = self.texts_of(id, &row, &row.corrections)?;
+                texts = self.booking_texts(id, &row, &row.corrections)?;
                 if let std::collections::btree_map::Entry::Vacant(unknown) = open.patients.entry(row.patient) {
                     unknown.insert(default_if_erased(self.contact_of(row.patient))?);
                 }
@@ -92,7 +92,7 @@ impl Agenda<'_> {
                 open.imported_encaixes.insert(id);
             }
             let is_here = row.state == AppointmentState::Arrived;
-            let arrival = if is_here { check_in(self.view(), id, &row)? } else { None };
+            let arrival = if is_here { check_in_version(self.view(), id, &row)? } else { None };
             open.bookings.push(((id, row), texts, arrival.map(|version| version.made_at.unwrap_or(version.at))));
             tokio::task::consume_budget().await;
         }
@@ -131,7 +131,7 @@ impl Agenda<'_> {
         for resource in people
             .chain(rows::rooms(view, Some(unit), None, PAGE_ROWS_MAX)?.into_iter().map(|(id, _)| Resource::Room(id)))
         {
-            for block in blocks(view, resource, days)? {
+            for block in overlapping_blocks(view, resource, days)? {
                 let reason = if sees_agenda_texts(actor, unit) {
                     self.decrypt_directory(unit, block.id.as_bytes(), &block.reason)?.name
                 } else {
@@ -144,11 +144,15 @@ impl Agenda<'_> {
     }
 
     /// Returns the open pages that the entries after `after` and up to `index` have made stale.
-    pub fn changed_pages(&self, after: u64, index: u64) -> Result<StalePages, Error> {
+    pub fn stale_pages(&self, after: u64, index: u64) -> Result<StalePages, Error> {
         let view = self.view();
         let mut outdated = StalePages::default();
-        let entries =
-            rows::audit(view, AuditStart::Index(after.saturating_add(1)), index.saturating_add(1), CHANGES_MAX)?;
+        let entries = rows::audit_entries(
+            view,
+            AuditStart::Index(after.saturating_add(1)),
+            index.saturating_add(1),
+            CHANGES_MAX,
+        )?;
         let writes = entries.iter().map(|(_, entry)| entry).filter(|it| it.refusal == 0 && it.action != Action::Read);
         // After a separation, one registration no longer leads to the other.
         if entries.len() == CHANGES_MAX || writes.clone().any(|it| it.action == Action::Separate) {
@@ -164,7 +168,7 @@ impl Agenda<'_> {
                 (Module::Agenda, _, Object::Appointment(id)) => {
                     for number in entry.version.saturating_sub(1).max(1)..=entry.version.max(1) {
                         match rows::appointment_version(view, id, number)? {
-                            Some(version) => outdated.add(&version.slot),
+                            Some(version) => outdated.mark_slot_stale(&version.slot),
                             None => outdated.units.extend([entry.unit]),
                         }
                     }
@@ -173,8 +177,8 @@ impl Agenda<'_> {
                     let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
                     for patient in registrations {
                         let of = AgendaOwner::Patient(patient);
-                        let bookings = rows::agenda(view, of, ever, AgendaFilter::All, None, PAGE_ROWS_MAX)?;
-                        bookings.iter().for_each(|(_, row)| outdated.add(&row.slot));
+                        let bookings = rows::agenda_bookings(view, of, ever, AgendaFilter::All, None, PAGE_ROWS_MAX)?;
+                        bookings.iter().for_each(|(_, row)| outdated.mark_slot_stale(&row.slot));
                     }
                 }
                 // A professional's block applies in every unit.
@@ -200,7 +204,14 @@ fn bookings(view: &dyn View, unit: UnitId, days: Interval) -> Result<(Vec<Bookin
     let mut all: Vec<Booking> = Vec::new();
     for full_pages in 1..=BOOKINGS_MAX / PAGE_ROWS_MAX {
         let after = all.last().map(|(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id });
-        all.extend(rows::agenda(view, AgendaOwner::Unit(unit), days, AgendaFilter::All, after, PAGE_ROWS_MAX)?);
+        all.extend(rows::agenda_bookings(
+            view,
+            AgendaOwner::Unit(unit),
+            days,
+            AgendaFilter::All,
+            after,
+            PAGE_ROWS_MAX,
+        )?);
         if all.len() < full_pages * PAGE_ROWS_MAX {
             break;
         }

@@ -4,7 +4,6 @@ use super::Agenda;
 use crate::drafts::hidden_fields::HiddenFields;
 use crate::pipeline::Error;
 use crate::pipeline::read::{Booking, page_across_registrations};
-#[cfg(feature = "planted")]
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::agenda::BookingTexts;
@@ -19,7 +18,7 @@ impl Agenda<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn appointment(
+    pub async fn read_appointment(
         &self,
         actor: &Actor,
         id: AppointmentId,
@@ -35,8 +34,8 @@ impl Agenda<'_> {
         // The document names the treatment, and often the patient.
         self.authorize_read(actor, Module::Patients, unit, Object::Appointment(id), Some(row.patient)).await?;
         self.audit_read(actor, Object::Appointment(id), Some(row.patient), Some(row.version)).await?;
-        let document = HiddenFields::new(self).document_for(actor, id, &row)?;
-        let texts = self.texts_of(id, &row, &row.corrections)?;
+        let document = HiddenFields::new(self).visible_document(actor, id, &row)?;
+        let texts = self.booking_texts(id, &row, &row.corrections)?;
         Ok((row, document, texts))
     }
 
@@ -45,16 +44,16 @@ impl Agenda<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn agenda(
+    pub async fn list_agenda(
         &self,
         actor: &Actor,
-        of: AgendaOwner,
+        owner: AgendaOwner,
         interval: Interval,
         after: Option<AgendaCursor>,
         limit: usize,
     ) -> Result<(Vec<Booking>, Option<Booking>), Error> {
         let view = self.view();
-        let unit = match of {
+        let unit = match owner {
             AgendaOwner::Unit(unit) => Some(unit),
             AgendaOwner::Practitioner(id) => rows::practitioner(view, id)?.map(|row| row.unit),
             AgendaOwner::Room(id) => rows::room(view, id)?.map(|row| row.unit),
@@ -62,15 +61,15 @@ impl Agenda<'_> {
             AgendaOwner::Patient(_) => actor.unit,
         };
         self.authorize_read(actor, Module::Agenda, unit, Object::Many, None).await?;
-        if let (AgendaOwner::Patient(patient), None) = (of, after) {
+        if let (AgendaOwner::Patient(patient), None) = (owner, after) {
             self.audit_program_list(actor, Object::Patient(patient), patient).await?;
         }
         // The page is read at one log index. It takes many reads, and a booking that is moved or cancelled between them could
         // appear twice, or in a state that never coexisted with the others.
         let mut page = Ok(Vec::new());
         self.read_consistently(&mut |view| {
-            let list = |of| rows::agenda(view, of, interval, AgendaFilter::All, after, limit);
-            page = match of {
+            let list = |owner| rows::agenda_bookings(view, owner, interval, AgendaFilter::All, after, limit);
+            page = match owner {
                 AgendaOwner::Patient(patient) => page_across_registrations(
                     view,
                     patient,
@@ -81,24 +80,23 @@ impl Agenda<'_> {
                 other => list(other),
             };
         });
-        #[cfg(feature = "planted")]
         if planted(Bug::AgendaOfTwoTimes) {
-            let held = rows::agenda(view, of, interval, AgendaFilter::Held, after, limit)?;
+            let held = rows::agenda_bookings(view, owner, interval, AgendaFilter::Held, after, limit)?;
             tokio::time::sleep(std::time::Duration::from_millis(20)).await;
-            page = rows::agenda(view, of, interval, AgendaFilter::All, after, limit).map(|mut all| {
+            page = rows::agenda_bookings(view, owner, interval, AgendaFilter::All, after, limit).map(|mut all| {
                 all.retain(|(_, row)| rows::Occupancy::of(row.state) == rows::Occupancy::Freed);
                 all.extend(held);
                 all
             });
         }
-        let mut found = page?;
-        let last = found.last().filter(|_| found.len() == limit).cloned();
+        let mut bookings = page?;
+        let last = bookings.last().filter(|_| bookings.len() == limit).cloned();
         if actor.unit.is_some() {
             // A professional may work in two units, and this caller may not see the other unit's bookings.
-            found.retain(|(_, row)| {
+            bookings.retain(|(_, row)| {
                 check_access(actor, Module::Agenda, Action::Read, Some(row.slot.unit)) == AccessDecision::Allowed
             });
         }
-        Ok((found, last))
+        Ok((bookings, last))
     }
 }

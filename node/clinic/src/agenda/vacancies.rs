@@ -41,7 +41,11 @@ pub struct FreeRoom {
 
 impl Agenda<'_> {
     /// Returns the unit's rooms with their free times, best first, and the slot that the booking being moved holds in this unit.
-    pub async fn free_times(&self, actor: &Actor, query: VacancyQuery) -> Result<(Vec<FreeRoom>, Option<Slot>), Error> {
+    pub async fn find_free_times(
+        &self,
+        actor: &Actor,
+        query: VacancyQuery,
+    ) -> Result<(Vec<FreeRoom>, Option<Slot>), Error> {
         let view = self.view();
         let VacancyQuery { slot, patient, moved, hours } = query;
         if hours.length_ms() > 2 * LENGTH_MS_MAX || !(1..=LENGTH_MS_MAX).contains(&slot.interval.length_ms()) {
@@ -56,7 +60,7 @@ impl Agenda<'_> {
         }
         let day =
             Interval { start: ClusterTime::saturating_from_millis(hours.start.millis() - USUAL_ROOM_MS), ..hours };
-        let held = |of| rows::agenda_entries(view, of, Occupancy::Held, day, None, PAGE_ROWS_MAX);
+        let held = |owner| rows::agenda_index_entries(view, owner, Occupancy::Held, day, None, PAGE_ROWS_MAX);
         let worked =
             BTreeSet::from_iter(held(AgendaOwner::Practitioner(slot.practitioner))?.iter().map(|it| it.appointment));
         let mut ranked = Vec::new();
@@ -69,7 +73,7 @@ impl Agenda<'_> {
             let obstacle = agenda::first_conflict(view, &slot, patient, &Overlap::Refuse, moved)?;
             let is_usual = uses.iter().any(|entry| worked.contains(&entry.appointment));
             let used_ms: i64 = uses.iter().map(|entry| entry.end.millis() - entry.start.millis()).sum();
-            let starts = agenda::free_starts(view, &slot, hours, patient, moved)?;
+            let starts = agenda::free_start_times(view, &slot, hours, patient, moved)?;
             ranked.push(((obstacle.is_some(), !is_usual, used_ms), FreeRoom { room, starts, obstacle }));
             tokio::task::consume_budget().await;
         }
@@ -81,7 +85,7 @@ impl Agenda<'_> {
 
     /// Returns the unit's bookings that overlap these blocks, and the number of such bookings in other units. If `blocks` is
     /// empty, the existing blocks are used.
-    pub async fn blocked_bookings(
+    pub async fn list_blocked_bookings(
         &self,
         actor: &Actor,
         unit: UnitId,
@@ -94,7 +98,7 @@ impl Agenda<'_> {
         let view = self.view();
         let mut found = BTreeMap::new();
         for (resource, during) in blocks {
-            found.extend(held_bookings(view, (*resource).into(), *during)?);
+            found.extend(slot_holding_bookings(view, (*resource).into(), *during)?);
             tokio::task::consume_budget().await;
         }
         if blocks.is_empty() {
@@ -111,12 +115,12 @@ fn bookings_under_blocks(view: &dyn View, unit: UnitId, now: ClusterTime) -> Res
     let coming = Interval { start: now, end: ClusterTime::MAX };
     let mut blocks = BTreeMap::new();
     let mut found = Vec::new();
-    for (id, row) in held_bookings(view, AgendaOwner::Unit(unit), coming)? {
+    for (id, row) in slot_holding_bookings(view, AgendaOwner::Unit(unit), coming)? {
         let (Interval { start, end }, mut is_blocked) = (row.slot.interval, false);
         for resource in [Resource::Practitioner(row.slot.practitioner), Resource::Room(row.slot.room)] {
             let own = match blocks.entry(resource) {
                 Entry::Occupied(known) => known.into_mut(),
-                Entry::Vacant(new) => new.insert(agenda::blocks(view, resource, coming)?),
+                Entry::Vacant(new) => new.insert(agenda::overlapping_blocks(view, resource, coming)?),
             };
             is_blocked |= own.iter().any(|block| block.during.start < end && start < block.during.end);
         }
@@ -127,11 +131,11 @@ fn bookings_under_blocks(view: &dyn View, unit: UnitId, now: ClusterTime) -> Res
     Ok(found)
 }
 
-fn held_bookings(view: &dyn View, of: AgendaOwner, during: Interval) -> Result<Vec<Booking>, ViewFault> {
+fn slot_holding_bookings(view: &dyn View, owner: AgendaOwner, during: Interval) -> Result<Vec<Booking>, ViewFault> {
     let mut all: Vec<Booking> = Vec::new();
     loop {
         let after = all.last().map(|(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id });
-        let page = rows::agenda(view, of, during, AgendaFilter::Held, after, PAGE_ROWS_MAX)?;
+        let page = rows::agenda_bookings(view, owner, during, AgendaFilter::Held, after, PAGE_ROWS_MAX)?;
         let is_last = page.len() < PAGE_ROWS_MAX;
         all.extend(page);
         if is_last {

@@ -4,12 +4,12 @@ use super::Audit;
 use crate::outbox::OutboxRequests;
 use crate::outbox::gaps::Gap;
 use crate::pipeline::Error;
-use crate::pipeline::content::former_names::name_at;
-use crate::pipeline::profiles::{Profiles, certificates, short_name};
+use crate::pipeline::content::former_names::former_name_at;
+use crate::pipeline::profiles::{Profiles, certificates_by_actor, short_name};
 use plantao_net::time::ZONE_DEFAULT;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object, visit_patient_audit};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, PatientId, UnitId, View, rows};
-use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
@@ -29,34 +29,34 @@ pub struct AccessEvent {
     pub first_at: ClusterTime,
 }
 
-pub struct Access {
+pub struct NamedAccess {
     pub event: AccessEvent,
     pub name: String,
     /// Empty unless the person had another name at that time.
-    pub name_then: String,
+    pub former_name: String,
     pub program: String,
     pub unit: String,
 }
 
 impl Audit<'_> {
-    pub(crate) async fn accesses(&self, actor: &Actor, query: AccessQuery) -> Result<Vec<Access>, Error> {
-        let actor = &self.in_role_for(actor, Module::Audit, Action::Read)?;
+    pub(crate) async fn list_accesses(&self, actor: &Actor, query: AccessQuery) -> Result<Vec<NamedAccess>, Error> {
+        let actor = &self.actor_permitted_to(actor, Module::Audit, Action::Read)?;
         self.authorize_read(actor, Module::Audit, actor.unit, Object::Many, Some(query.patient)).await?;
         let requests = self.requests.clone();
         let actor = *actor;
         plantao_node_base::work::blocking(move || {
-            Audit::new(&requests).with_names(Audit::new(&requests).access_events(&actor, query)?)
+            Audit::new(&requests).add_names(Audit::new(&requests).access_events(&actor, query)?)
         })
         .await
         .map_err(|_| Error::Damaged)?
     }
 
-    /// Returns the reasons why the list of [`Self::accesses`] may be incomplete.
+    /// Returns the reasons why the list of [`Self::list_accesses`] may be incomplete.
     ///
     /// # Errors
     /// The rows cannot be read.
     pub(crate) fn gaps_of_accesses(&self, actor: &Actor, patient: PatientId) -> Result<Vec<Gap>, Error> {
-        let actor = self.in_role_for(actor, Module::Audit, Action::Read)?;
+        let actor = self.actor_permitted_to(actor, Module::Audit, Action::Read)?;
         let mut gaps = OutboxRequests::new(self).gaps_of_cluster(None)?;
         if let Some(unit) = self.unit_filter(&actor, &rows::merged_registrations(self.view(), patient)?)? {
             gaps.push(Gap::OwnUnit { unit, name: self.unit_name(unit)? });
@@ -91,7 +91,7 @@ impl Audit<'_> {
             let key = match entry.object {
                 Object::Agenda { unit, .. } if entry.refusal == 0 => {
                     let zone = zones.entry(unit).or_insert_with(|| zone_of(view, unit));
-                    Err((entry.actor.id, unit, zone.as_ref().map(|zone| zone.local(entry.at).date())))
+                    Err((entry.actor.id, unit, zone.as_ref().map(|zone| zone.local_time(entry.at).date())))
                 }
                 _ => Ok(entry.sequence),
             };
@@ -105,9 +105,9 @@ impl Audit<'_> {
         Ok(page)
     }
 
-    pub(crate) fn with_names(&self, access_events: Vec<AccessEvent>) -> Result<Vec<Access>, Error> {
+    pub(crate) fn add_names(&self, access_events: Vec<AccessEvent>) -> Result<Vec<NamedAccess>, Error> {
         let view = &**self.state();
-        let certificates = certificates(view)?;
+        let certificates = certificates_by_actor(view)?;
         let name =
             |id: ActorId| certificates.get(&id).map(short_name).map_or_else(|| Profiles::new(self).name_of(id), Ok);
         access_events
@@ -115,9 +115,9 @@ impl Audit<'_> {
             .map(|event| {
                 let entry = &event.entry;
                 let former_names = Profiles::new(self).profile_of(entry.actor.id)?.unwrap_or_default().former_names;
-                Ok(Access {
+                Ok(NamedAccess {
                     name: name(entry.actor.id)?,
-                    name_then: name_at(&former_names, entry.at).unwrap_or_default().to_owned(),
+                    former_name: former_name_at(&former_names, entry.at).unwrap_or_default().to_owned(),
                     program: entry
                         .actor
                         .via_program
@@ -137,6 +137,6 @@ impl Audit<'_> {
     }
 }
 
-fn zone_of(view: &dyn View, unit: UnitId) -> Option<Zone> {
-    Zone::parse(rows::unit_zone(view, unit).ok()?.as_deref().unwrap_or(ZONE_DEFAULT)).ok()
+fn zone_of(view: &dyn View, unit: UnitId) -> Option<CalendarZone> {
+    CalendarZone::parse(rows::unit_zone(view, unit).ok()?.as_deref().unwrap_or(ZONE_DEFAULT)).ok()
 }

@@ -13,23 +13,23 @@ impl rpc::public::AuditService for PublicServices {
         &self,
         request: Request<v1::ListEntriesRequest>,
     ) -> Result<Response<v1::ListEntriesResponse>, Status> {
-        let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
+        let (actor, position) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let size = common::page_size(message.page_size).map_err(to_status)?;
+        let size = common::parse_page_size(message.page_size).map_err(to_status)?;
         let filter = AuditFilter {
-            patient: common::optional(&message.patient_id, |t| common::patient_id("patient_id", t))
+            patient: common::parse_optional(&message.patient_id, |t| common::patient_id("patient_id", t))
                 .map_err(to_status)?,
-            by: common::optional(&message.actor_id, |t| common::actor_id("actor_id", t)).map_err(to_status)?,
-            module: convert::module_filter(message.module).map_err(to_status)?,
-            unit: common::optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?,
+            by: common::parse_optional(&message.actor_id, |t| common::actor_id("actor_id", t)).map_err(to_status)?,
+            module: convert::parse_module_filter(message.module).map_err(to_status)?,
+            unit: common::parse_optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?,
         };
         let page = Audit::new(&self.requests)
-            .audit_trail(&actor, filter, message.from_sequence, size)
+            .read_audit_page(&actor, filter, message.from_sequence, size)
             .await
             .map_err(to_status)?;
         Ok(Response::new(v1::ListEntriesResponse {
-            as_of: common::as_of(&reading, self.requests.node()),
-            entries: page.entries.iter().map(convert::audit_entry).collect(),
+            as_of: common::position_to_wire(&position, self.requests.node()),
+            entries: page.entries.iter().map(convert::entry_to_wire).collect(),
             next_sequence: page.next_sequence,
         }))
     }
@@ -38,10 +38,10 @@ impl rpc::public::AuditService for PublicServices {
         &self,
         request: Request<v1::VerifyTrailRequest>,
     ) -> Result<Response<v1::VerifyTrailResponse>, Status> {
-        let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        let check = Audit::new(&self.requests).check_audit_trail(&actor, reading.index).await.map_err(to_status)?;
+        let (actor, position) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
+        let check = Audit::new(&self.requests).verify_audit_trail(&actor, position.index).await.map_err(to_status)?;
         Ok(Response::new(v1::VerifyTrailResponse {
-            as_of: common::as_of(&reading, self.requests.node()),
+            as_of: common::position_to_wire(&position, self.requests.node()),
             entries: check.entries,
             whole: check.broken_at == 0,
             broken_at: check.broken_at,
@@ -53,17 +53,22 @@ impl rpc::public::AuditService for PublicServices {
         &self,
         request: Request<v1::ListAccessesRequest>,
     ) -> Result<Response<v1::ListAccessesResponse>, Status> {
-        let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
+        let (actor, position) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
         let v1::ListAccessesRequest { patient_id, since_ms, after_sequence, .. } = request.into_inner();
         let patient = common::patient_id("patient_id", &patient_id).map_err(to_status)?;
-        let question =
-            AccessQuery { patient, since: common::time("since_ms", since_ms).map_err(to_status)?, after_sequence };
-        let found = Audit::new(&self.requests).accesses(&actor, question).await.map_err(to_status)?;
+        let question = AccessQuery {
+            patient,
+            since: common::parse_time("since_ms", since_ms).map_err(to_status)?,
+            after_sequence,
+        };
+        let found = Audit::new(&self.requests).list_accesses(&actor, question).await.map_err(to_status)?;
         Ok(Response::new(v1::ListAccessesResponse {
-            as_of: common::as_of(&reading, self.requests.node()),
+            as_of: common::position_to_wire(&position, self.requests.node()),
             more: found.len() == PAGE_MAX,
-            accesses: found.into_iter().map(convert::access).collect(),
-            gaps: common::gaps(Audit::new(&self.requests).gaps_of_accesses(&actor, patient).map_err(to_status)?),
+            accesses: found.into_iter().map(convert::access_to_wire).collect(),
+            gaps: common::gaps_to_wire(
+                Audit::new(&self.requests).gaps_of_accesses(&actor, patient).map_err(to_status)?,
+            ),
         }))
     }
 }

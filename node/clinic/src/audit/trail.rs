@@ -73,7 +73,7 @@ impl Audit<'_> {
     ///
     /// # Errors
     /// The caller may not read the audit trail there, or the state cannot be read.
-    pub(crate) async fn audit_trail(
+    pub(crate) async fn read_audit_page(
         &self,
         actor: &Actor,
         filter: AuditFilter,
@@ -85,9 +85,9 @@ impl Audit<'_> {
         self.authorize_read(actor, Module::Audit, filter.unit, Object::Many, filter.patient).await?;
         let mut entries = Vec::new();
         let mut next_sequence = from_sequence.max(1);
-        let mut looked_at = 0;
+        let mut scanned_count = 0;
         let view = &**self.state();
-        while looked_at < SCAN_MAX {
+        while scanned_count < SCAN_MAX {
             let page = match filter.patient {
                 Some(patient) if next_sequence == 1 => rows::audit_of_patient(view, patient, None, SCAN_PAGE)?,
                 Some(patient) => match rows::position_of_sequence(view, next_sequence - 1)? {
@@ -99,7 +99,7 @@ impl Audit<'_> {
             let last = page.len() < SCAN_PAGE;
             for (_, entry) in page {
                 next_sequence = entry.sequence + 1;
-                looked_at += 1;
+                scanned_count += 1;
                 if filter.matches(&entry) {
                     entries.push(entry);
                     if entries.len() == size {
@@ -139,7 +139,7 @@ impl Audit<'_> {
 
     /// Returns the cluster's incarnation and the time of its last recovery or restore. The incarnation starts at 1, and each
     /// recovery or restore raises it. It is 0 while the rows cannot be read.
-    pub(crate) fn incarnation(&self) -> (u32, Option<ClusterTime>) {
+    pub(crate) fn incarnation_and_recovery(&self) -> (u32, Option<ClusterTime>) {
         let Ok(Some(cluster)) = rows::cluster(&**self.state()) else { return (0, None) };
         (cluster.incarnation(), cluster.recoveries.iter().flatten().last().map(|recovery| recovery.at))
     }
@@ -150,7 +150,7 @@ impl Audit<'_> {
     /// # Errors
     /// No leader answers.
     pub(crate) async fn is_log_index_reached(&self, from_index: u64) -> Result<bool, Error> {
-        let is_there = || from_index <= self.consensus().progress().index.saturating_add(1);
+        let is_there = || from_index <= self.consensus().applied_progress().index.saturating_add(1);
         if !is_there() {
             self.wait_for_consistency(Consistency::Linearizable).await?;
         }
@@ -159,7 +159,7 @@ impl Audit<'_> {
 
     /// Starts a watch on the changes from a log index on, in one unit or all units, and in these modules or, if none is named, in
     /// all. The audit trail is never truncated.
-    pub(crate) fn watch(
+    pub(crate) fn start_watch(
         &self,
         actor: Actor,
         unit: Option<UnitId>,
@@ -173,7 +173,7 @@ impl Audit<'_> {
     ///
     /// # Errors
     /// The caller may not read the audit trail, or the state cannot be read.
-    pub(crate) async fn check_audit_trail(&self, actor: &Actor, index: u64) -> Result<AuditChainCheck, Error> {
+    pub(crate) async fn verify_audit_trail(&self, actor: &Actor, index: u64) -> Result<AuditChainCheck, Error> {
         self.authorize_read(actor, Module::Audit, actor.unit, Object::Many, None).await?;
         let state = Arc::clone(self.state());
         let checked = plantao_node_base::work::blocking(move || verify_audit_chain(&*state, index)).await;
@@ -196,8 +196,8 @@ impl ChangeWatch {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub(crate) fn next(&mut self, applied: u64) -> Result<Option<Vec<AuditEntry>>, Error> {
-        let page = rows::audit(&**self.requests.state(), self.from, applied.saturating_add(1), WATCH_PAGE)?;
+    pub(crate) fn next_changes(&mut self, applied: u64) -> Result<Option<Vec<AuditEntry>>, Error> {
+        let page = rows::audit_entries(&**self.requests.state(), self.from, applied.saturating_add(1), WATCH_PAGE)?;
         let Some((place, _)) = page.last() else { return Ok(None) };
         self.from = AuditStart::After(*place);
         let mut changes = Vec::new();
@@ -243,7 +243,7 @@ fn verify_audit_chain(view: &dyn View, index: u64) -> Result<AuditChainCheck, Vi
     let mut head = [0; 32];
     let mut from = AuditStart::Index(0);
     loop {
-        let page = rows::audit(view, from, index.saturating_add(1), SCAN_PAGE)?;
+        let page = rows::audit_entries(view, from, index.saturating_add(1), SCAN_PAGE)?;
         for (_, entry) in &page {
             match verify_chain([entry], entries, head) {
                 Ok(next) => (entries, head) = next,

@@ -44,7 +44,7 @@ impl Audit<'_> {
     ///
     /// # Errors
     /// The caller may not read the unit's agenda with its names, or there are too many changes.
-    pub(crate) async fn unit_changes(
+    pub(crate) async fn list_unit_changes(
         &self,
         actor: &Actor,
         unit: UnitId,
@@ -64,9 +64,9 @@ impl Audit<'_> {
         });
         // The mere fact that a chart has changed is sensitive.
         let is_professional = actor.via_program.is_some() && actor.role == Role::Clinician;
-        for patient in found.iter().filter_map(|(entry, _)| chart_of(entry)).collect::<BTreeSet<_>>() {
+        for patient in found.iter().filter_map(|(entry, _)| changed_chart(entry)).collect::<BTreeSet<_>>() {
             if is_professional && !self.has_chart_access(actor, patient)? {
-                found.retain(|(entry, _)| chart_of(entry) != Some(patient));
+                found.retain(|(entry, _)| changed_chart(entry) != Some(patient));
             } else {
                 self.audit_read(actor, Object::Many, Some(patient), Some(0)).await?;
             }
@@ -87,7 +87,7 @@ fn last_changes(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec
     let mut objects = BTreeMap::new();
     let mut before = None;
     for _ in 0..ENTRIES_MAX / PAGE_ROWS_MAX {
-        let page = rows::audit_newest(view, before, PAGE_ROWS_MAX)?;
+        let page = rows::newest_audit_entries(view, before, PAGE_ROWS_MAX)?;
         let mut is_last_page = page.len() < PAGE_ROWS_MAX;
         before = page.last().map(|(place, _)| *place);
         // Only writes are in time order. A read carries the clock time of the node that served it.
@@ -96,7 +96,7 @@ fn last_changes(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec
                 is_last_page = true;
                 break;
             }
-            if is_by_person_in(&entry, unit) && is_worth_copying(&entry) {
+            if is_by_person_in_unit(&entry, unit) && is_worth_copying(&entry) {
                 let version_before = entry.version.saturating_sub(1);
                 // A merge must not hide that one of its registrations is new.
                 let is_merge = matches!(entry.action, Action::Merge | Action::Separate);
@@ -120,11 +120,11 @@ fn last_changes(view: &dyn View, unit: UnitId, since: ClusterTime) -> Result<Vec
     Err(Error::Invalid { field: "since_ms", why: Phrase("request-too-many-changes-after") })
 }
 
-fn chart_of(entry: &AuditEntry) -> Option<PatientId> {
+fn changed_chart(entry: &AuditEntry) -> Option<PatientId> {
     entry.patient.filter(|_| !matches!(entry.module, Module::Agenda | Module::Patients))
 }
 
-fn is_by_person_in(entry: &AuditEntry, unit: UnitId) -> bool {
+fn is_by_person_in_unit(entry: &AuditEntry, unit: UnitId) -> bool {
     let Actor { role, via_program: through, .. } = entry.actor;
     matches!(role, Role::Reception | Role::Clinician | Role::Manager)
         && through.is_none_or(|through| !through.is_asserted)

@@ -3,7 +3,7 @@
 use super::{Audit, convert};
 use crate::audit::trail::ChangeWatch;
 use crate::calls::Calls;
-use crate::grpc::{PublicServices, caller, convert as common, to_status};
+use crate::grpc::{PublicServices, caller_of, convert as common, to_status};
 use crate::pipeline::Requests;
 use futures_util::{Stream, StreamExt as _};
 use plantao_node_base::work;
@@ -27,21 +27,21 @@ impl rpc::public::ChangeService for PublicServices {
     type WatchStream = Pin<Box<dyn Stream<Item = Result<v1::WatchResponse, Status>> + Send>>;
 
     async fn watch(&self, request: Request<v1::WatchRequest>) -> Result<Response<Self::WatchStream>, Status> {
-        let who = caller(&request)?;
-        let actor = Calls::new(&self.requests).caller(&who).await.map_err(to_status)?;
+        let who = caller_of(&request)?;
+        let actor = Calls::new(&self.requests).identify_caller(&who).await.map_err(to_status)?;
         let message = request.into_inner();
-        let unit = common::optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
-        let modules = convert::module_filters(&message.modules).map_err(to_status)?;
+        let unit = common::parse_optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
+        let modules = convert::parse_module_filters(&message.modules).map_err(to_status)?;
         Audit::new(&self.requests).authorize_watch(&actor, unit, &modules).await.map_err(to_status)?;
-        let place = self.watches.admit(*actor.id.as_bytes())?;
-        let applied = self.requests.consensus().progress().index;
+        let place = self.watches.acquire_permits(*actor.id.as_bytes())?;
+        let applied = self.requests.consensus().applied_progress().index;
         let from_index = if message.from_index == 0 { applied + 1 } else { message.from_index };
         let (sender, stream) = mpsc::channel(64);
-        let following = Audit::new(&self.requests).watch(actor, unit, modules, from_index);
-        let watcher = Watcher {
+        let changes_watch = Audit::new(&self.requests).start_watch(actor, unit, modules, from_index);
+        let watcher = WatchTask {
             who,
             requests: self.requests.clone(),
-            following,
+            changes_watch,
             sender,
             stopping: self.watches.stopping.clone(),
         };
@@ -54,48 +54,48 @@ impl rpc::public::ChangeService for PublicServices {
     }
 }
 
-struct Watcher {
+struct WatchTask {
     requests: Requests,
-    following: ChangeWatch,
+    changes_watch: ChangeWatch,
     sender: mpsc::Sender<Result<v1::WatchResponse, Status>>,
     stopping: CancellationToken,
     who: crate::pipeline::Caller,
 }
 
-impl Watcher {
-    async fn send(&self, event: Event) -> bool {
+impl WatchTask {
+    async fn send_event(&self, event: Event) -> bool {
         self.sender.send(Ok(v1::WatchResponse { event: Some(event) })).await.is_ok()
     }
 
     /// Whether the log has reached `from_index`. Returns `None` if no leader has answered yet.
-    async fn has_reached(&self, from_index: u64) -> Option<bool> {
+    async fn has_log_reached(&self, from_index: u64) -> Option<bool> {
         timeout(READ_INDEX_TIMEOUT, Audit::new(&self.requests).is_log_index_reached(from_index)).await.ok()?.ok()
     }
 
     async fn run(mut self, from_index: u64) {
-        let mut progress = self.requests.consensus().watch_progress();
-        let mut has_reached = self.has_reached(from_index).await;
-        let (incarnation, recovered_at) = Audit::new(&self.requests).incarnation();
+        let mut progress = self.requests.consensus().watch_applied_progress();
+        let mut has_reached = self.has_log_reached(from_index).await;
+        let (incarnation, recovered_at) = Audit::new(&self.requests).incarnation_and_recovery();
         let started = Started { from_index, incarnation, recovered_ms: recovered_at.map_or(0, |at| at.millis()) };
-        if has_reached != Some(false) && !self.send(Event::Started(started)).await {
+        if has_reached != Some(false) && !self.send_event(Event::Started(started)).await {
             return;
         }
         loop {
             // The caller's session may have ended since the watch began.
-            if self.who.person.is_some() && Calls::new(&self.requests).caller(&self.who).await.is_err() {
+            if self.who.person.is_some() && Calls::new(&self.requests).identify_caller(&self.who).await.is_err() {
                 return;
             }
             if has_reached.is_none() {
-                has_reached = self.has_reached(from_index).await;
+                has_reached = self.has_log_reached(from_index).await;
             }
             let applied = progress.borrow_and_update().index;
             if has_reached == Some(false) {
                 // The last entry that the caller saw is not in this log, because a quorum recovery dropped it.
-                self.send(Event::Compacted(Compacted { list_from_index: applied + 1 })).await;
+                self.send_event(Event::Compacted(Compacted { list_from_index: applied + 1 })).await;
                 return;
             }
             loop {
-                let changes = match self.following.next(applied) {
+                let changes = match self.changes_watch.next_changes(applied) {
                     Ok(Some(changes)) => changes,
                     Ok(None) => break,
                     Err(error) => {
@@ -104,7 +104,7 @@ impl Watcher {
                     }
                 };
                 for entry in &changes {
-                    if !self.send(Event::Change(convert::change(entry))).await {
+                    if !self.send_event(Event::Change(convert::change_to_wire(entry))).await {
                         return;
                     }
                 }
@@ -114,7 +114,7 @@ impl Watcher {
                 () = self.stopping.cancelled() => return,
                 changed = progress.changed() => if changed.is_err() { return },
                 () = tokio::time::sleep(KEEPALIVE_INTERVAL) => {
-                    if !self.send(Event::Progress(Progress { index: applied })).await {
+                    if !self.send_event(Event::Progress(Progress { index: applied })).await {
                         return;
                     }
                 }

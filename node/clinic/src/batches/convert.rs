@@ -2,7 +2,7 @@
 
 use crate::agenda;
 use crate::batches::write::BatchDraft;
-use crate::imports::convert::put_draft;
+use crate::imports::convert::put_booking_draft;
 use crate::patients;
 use crate::pipeline::Error;
 use crate::records;
@@ -16,7 +16,7 @@ const _: () = assert!(limits::BATCH_WRITES_MAX == Batch::PARTS_MAX);
 const _: () = assert!(limits::BATCH_BYTES_MAX == plantao_node_rules::codec::ENTRY_BYTES_MAX);
 
 /// Parses the batch's mode. Also checks the batch's size, as far as that is known before encryption.
-pub(super) fn grouping(request: &v1::WriteBatchRequest) -> Result<BatchGrouping, Error> {
+pub(super) fn parse_grouping(request: &v1::WriteBatchRequest) -> Result<BatchGrouping, Error> {
     if !(1..=Batch::PARTS_MAX).contains(&request.writes.len()) {
         return Err(Error::Invalid { field: "writes", why: Phrase("service-must-1-to-256") });
     }
@@ -30,7 +30,7 @@ pub(super) fn grouping(request: &v1::WriteBatchRequest) -> Result<BatchGrouping,
     }
 }
 
-pub(super) fn draft(write: &v1::BatchWrite) -> Result<BatchDraft, Error> {
+pub(super) fn parse_batch_write(write: &v1::BatchWrite) -> Result<BatchDraft, Error> {
     let (header, draft) =
         match write.write.as_ref().ok_or(Error::Invalid { field: "write", why: Phrase("request-missing") })? {
             Write::RegisterPatient(request) => (&request.header, patients::convert::patient_draft(request)?),
@@ -47,13 +47,13 @@ pub(super) fn draft(write: &v1::BatchWrite) -> Result<BatchDraft, Error> {
                 (&request.header, patients::consents::convert::revoke_consent_draft(request)?)
             }
             Write::PutAppointment(request) => {
-                return without_header(request.header.as_ref(), BatchDraft::Import(put_draft(request)?));
+                return refuse_own_header(request.header.as_ref(), BatchDraft::Import(put_booking_draft(request)?));
             }
         };
-    without_header(header.as_ref(), BatchDraft::Write(draft))
+    refuse_own_header(header.as_ref(), BatchDraft::Write(draft))
 }
 
 /// Rejects a write with its own header, because the client would wrongly rely on that request id for a retry.
-fn without_header(header: Option<&v1::RequestHeader>, draft: BatchDraft) -> Result<BatchDraft, Error> {
+fn refuse_own_header(header: Option<&v1::RequestHeader>, draft: BatchDraft) -> Result<BatchDraft, Error> {
     header.map_or(Ok(draft), |_| Err(Error::Invalid { field: "header", why: Phrase("service-belongs-to-batch") }))
 }

@@ -14,16 +14,17 @@ impl rpc::public::BatchService for PublicServices {
         &self,
         request: Request<v1::WriteBatchRequest>,
     ) -> Result<Response<v1::WriteBatchResponse>, Status> {
-        let who = caller_allowing_token(&request)?;
+        let caller = caller_allowing_token(&request)?;
         let message = request.get_ref();
-        let header = convert::header(message.header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
-        let grouping = super::convert::grouping(message).map_err(to_status)?;
+        let header = convert::parse_header(message.header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
+        let grouping = super::convert::parse_grouping(message).map_err(to_status)?;
         let draft = |(number, write)| {
-            super::convert::draft(write).map_err(|error| with_write_position(number, &to_status(error)))
+            super::convert::parse_batch_write(write).map_err(|error| with_write_position(number, &to_status(error)))
         };
         let drafts = message.writes.iter().enumerate().map(draft).collect::<Result<Vec<_>, Status>>()?;
-        let answers =
-            Batches::new(&self.requests).write_batch(&who, header, &message.encode_to_vec(), (grouping, &drafts)).await;
+        let answers = Batches::new(&self.requests)
+            .write_batch(&caller, header, &message.encode_to_vec(), (grouping, &drafts))
+            .await;
         let mut outcomes = Vec::with_capacity(drafts.len());
         for (written, draft) in answers.map_err(to_status)?.into_iter().zip(&drafts) {
             let is_kept = match draft {
@@ -32,7 +33,7 @@ impl rpc::public::BatchService for PublicServices {
                 }
                 _ => None,
             };
-            outcomes.extend(convert::outcome_comparing(written, is_kept));
+            outcomes.extend(convert::compared_outcome_to_wire(written, is_kept));
         }
         Ok(Response::new(v1::WriteBatchResponse { outcomes }))
     }

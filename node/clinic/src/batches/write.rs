@@ -7,11 +7,11 @@ use crate::drafts::hidden_fields::HiddenFields;
 use crate::imports::{ImportDraft, Imports};
 use crate::outbox::OutboxRequests;
 use crate::pipeline::caller::CallerCredential;
-use crate::pipeline::provisional::derived_request;
-use crate::pipeline::write::{envelope, tag};
+use crate::pipeline::provisional::derived_request_id;
+use crate::pipeline::write::{content_tag, new_envelope};
 use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
 use futures_util::future::BoxFuture;
-use plantao_node_base::work::may_block_throughout;
+use plantao_node_base::work::may_block_each_poll;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::command::{Batch, BatchGrouping, BatchPart};
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
@@ -59,25 +59,26 @@ impl Batches<'_> {
         &'a self,
         caller: &'a Caller,
         header: RequestHeader,
-        canonical: &'a [u8],
+        request_bytes: &'a [u8],
         (grouping, drafts): (BatchGrouping, &'a [BatchDraft]),
     ) -> BoxFuture<'a, Result<Vec<WriteResult>, Error>> {
         Box::pin(async move {
             let _permit = self.acquire_permit()?;
             OutboxRequests::new(self).require_majority(caller)?;
-            if caller.import.is_some() && self.consensus().is_any_low_on_memory() {
+            if caller.import.is_some() && self.consensus().is_any_node_low_on_memory() {
                 tokio::time::sleep(LOW_MEMORY_PAUSE).await;
             }
-            let actor = Calls::new(self).caller(caller).await?;
+            let actor = Calls::new(self).identify_caller(caller).await?;
             for draft in drafts {
                 let draft = if let BatchDraft::Write(draft) = draft { Some(draft) } else { None };
-                Calls::new(self).check_write_of_program(caller, draft).await?;
+                Calls::new(self).check_token_permits_write(caller, draft).await?;
             }
-            let tag = self.with_keys(|| tag(self.keyring(), &actor, "WriteBatch", &caller.canonical(canonical)))?;
+            let tag = self
+                .with_keys(|| content_tag(self.keyring(), &actor, "WriteBatch", &caller.tagged_bytes(request_bytes)))?;
             let empty = Command::Batch(Batch { grouping, parts: Vec::new() });
-            let mut outer = envelope(self.node(), header, tag, actor, empty);
+            let mut outer = new_envelope(self.node(), header, tag, actor, empty);
             let sending = self.send_batch(&outer, grouping, drafts.iter().collect(), caller);
-            let mut answers = may_block_throughout(Box::pin(sending)).await?;
+            let mut answers = may_block_each_poll(Box::pin(sending)).await?;
 
             // A rotation has ended the epoch of a new patient's key. The rejected writes are resent under a derived id, which the
             // caller's retry finds too. Other rejected writes are included, because they hold back the writes that build on them.
@@ -89,7 +90,7 @@ impl Batches<'_> {
             if (0..drafts.len()).any(|at| has_old_key(&at)) {
                 let retried = (0..drafts.len()).filter(|at| matches!(answers[*at].outcome, Outcome::Rejected(_)));
                 let retried = Vec::from_iter(retried);
-                outer.request_id = derived_request("batch after a rotation", &[header.request_id.as_bytes()]);
+                outer.request_id = derived_request_id("batch after a rotation", &[header.request_id.as_bytes()]);
                 let drafts = retried.iter().map(|at| &drafts[*at]).collect();
                 // Other writes of the batch may have taken effect, so any failure here is an unknown outcome.
                 let second = self.send_batch(&outer, grouping, drafts, caller).await.or(Err(Error::Unknown))?;
@@ -158,8 +159,8 @@ impl Batches<'_> {
     async fn encrypt_part(&self, actor: &Actor, draft: BatchDraft, caller: &Caller) -> Result<Command, Error> {
         match draft {
             BatchDraft::Write(mut draft) => {
-                HiddenFields::new(self).keep_hidden_members(actor, caller.import, &mut draft).await?;
-                Ok(Drafts::new(self).command(draft).await?.within_import(caller.import))
+                HiddenFields::new(self).preserve_hidden_fields(actor, caller.import, &mut draft).await?;
+                Ok(Drafts::new(self).build_command(draft).await?.wrap_if_import_write(caller.import))
             }
             BatchDraft::Import(draft) => {
                 Box::pin(Imports::new(self).encrypt_for_import(actor, caller.import, draft)).await

@@ -2,7 +2,7 @@
 
 use super::Calls;
 use crate::outbox::PreparedWrite;
-use crate::pipeline::caller::{Caller, CallerCredential, Token};
+use crate::pipeline::caller::{Caller, CallerCredential, SecretToken};
 use crate::pipeline::error::Error;
 use crate::pipeline::node_actor;
 use crate::pipeline::node_envelope;
@@ -15,7 +15,7 @@ use plantao_net::identity::{Identity, Scope};
 use plantao_node_rules::clinic::people::NoteName;
 use plantao_node_rules::clinic::people::programs::{ProgramRow, program};
 use plantao_node_rules::command::ViaProgram;
-use plantao_node_rules::rows::{PersonRow, Ticket};
+use plantao_node_rules::rows::{ExpiringSecret, PersonRow};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, Command, Role, UnitId, rows};
 
 /// Sessions stop working once a node has been cut off for this long, because it does not learn who was dismissed. With
@@ -27,45 +27,46 @@ impl Calls<'_> {
     /// response will reflect.
     ///
     /// # Errors
-    /// As `Requests::wait_for_consistency` and [`Self::caller`].
+    /// As `Requests::wait_for_consistency` and [`Self::identify_caller`].
     pub async fn begin_read(&self, caller: &Caller, consistency: Consistency) -> Result<ReadContext, Error> {
-        let reading = self.wait_for_consistency(consistency).await?;
-        Ok((self.caller(caller).await?, reading))
+        let position = self.wait_for_consistency(consistency).await?;
+        Ok((self.identify_caller(caller).await?, position))
     }
 
     /// Returns the actor of a call. If the call's unit is unknown, the node catches up once, because the unit may be new.
-    pub fn caller<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Actor, Error>> {
+    pub fn identify_caller<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Actor, Error>> {
         Box::pin(async move {
             if let Some(program) = self.calling_program(caller).await? {
                 return Ok(program.actor());
             }
             // A session may have begun or ended while this unit was cut off.
-            let with_view_for = self.with_view_for(caller);
-            let actor = match Calls::new(&with_view_for).resolve_actor(caller) {
+            let requests = self.with_view_for(caller);
+            let actor = match Calls::new(&requests).resolve_actor(caller) {
                 Err(Error::UnknownUnit) => {
-                    with_view_for.catch_up().await.and_then(|_| Calls::new(&with_view_for).resolve_actor(caller))?
+                    requests.catch_up().await.and_then(|_| Calls::new(&requests).resolve_actor(caller))?
                 }
                 other => other?,
             };
             // Record the asserted person's name. With neither a leader nor an outbox, that is left to a later call.
             if let Some(CallerCredential::Asserted { id, name, .. }) = &caller.person
-                && rows::asserted_name(with_view_for.view(), actor.id)?.is_none()
-                && (with_view_for.is_local() || self.consensus().status().leader.is_some())
+                && rows::program_asserted_name(requests.view(), actor.id)?.is_none()
+                && (requests.skips_leader() || self.consensus().status().leader.is_some())
             {
                 let profile = Profile { login: id.clone(), name: name.clone(), former_names: None };
-                let sealed = Profiles::new(self).encrypt_person(actor.id, PROFILE, &profile)?;
-                Box::pin(self.note_name(caller, NoteName(actor.id, sealed))).await?;
+                let encrypted = Profiles::new(self).encrypt_person_part(actor.id, PROFILE, &profile)?;
+                Box::pin(self.record_asserted_name(caller, NoteName(actor.id, encrypted))).await?;
             }
             Ok(actor)
         })
     }
 
-    async fn note_name(&self, caller: &Caller, name: NoteName) -> Result<(), Error> {
-        let actor = self.own_actor(caller);
+    async fn record_asserted_name(&self, caller: &Caller, name: NoteName) -> Result<(), Error> {
+        let actor = self.this_node_actor(caller);
         let now = self.consensus().cluster_time();
-        let own = node_envelope(self.node(), actor, Command::NoteName(name), now, self.entropy());
-        let header = RequestHeader { request_id: own.request_id, not_after: own.not_after };
-        let prepared = PreparedWrite { header, tag: own.content_tag, actor, draft: Draft::Plain(own.command) };
+        let envelope = node_envelope(self.node(), actor, Command::NoteName(name), now, self.entropy());
+        let header = RequestHeader { request_id: envelope.request_id, not_after: envelope.not_after };
+        let prepared =
+            PreparedWrite { header, tag: envelope.content_tag, actor, draft: Draft::Plain(envelope.command) };
         match self.send_or_queue(caller, prepared).await {
             Ok(_) | Err(Error::NeedsMajority | Error::CutOffTooLong | Error::OutboxFull { .. }) => Ok(()),
             Err(error) => Err(error),
@@ -73,12 +74,12 @@ impl Calls<'_> {
     }
 
     fn resolve_actor(&self, caller: &Caller) -> Result<Actor, Error> {
-        let Some(named) = &caller.person else { return self.actor(&caller.leaf.identity) };
+        let Some(credential) = &caller.person else { return self.actor_of_identity(&caller.leaf.identity) };
         let program = ActorId::from_bytes(caller.leaf.identity.actor_id());
-        let (id, role, units): (_, _, Vec<UnitId>) = match named {
+        let (id, role, units): (_, _, Vec<UnitId>) = match credential {
             CallerCredential::Session(token) => {
                 caller.check_is_web_app()?;
-                let (row, _) = self.session(token)?;
+                let (row, _) = self.find_session(token)?;
                 (row.id, row.duties().roles_by_precedence().first().copied().unwrap_or(row.role), row.units)
             }
             CallerCredential::Program(_) => return Err(Error::Denied),
@@ -86,7 +87,7 @@ impl Calls<'_> {
                 let role = role_of(*kind)
                     .filter(|role| *role != Role::Integration && caller.leaf.marks.may_name.contains(kind));
                 (
-                    Profiles::new(self).person_id("asserted", &format!("{program} {id}"))?,
+                    Profiles::new(self).derive_person_id("asserted", &format!("{program} {id}"))?,
                     role.ok_or(Error::Denied)?,
                     Vec::new(),
                 )
@@ -97,7 +98,10 @@ impl Calls<'_> {
             id,
             role,
             unit,
-            via_program: Some(ViaProgram { program, is_asserted: matches!(named, CallerCredential::Asserted { .. }) }),
+            via_program: Some(ViaProgram {
+                program,
+                is_asserted: matches!(credential, CallerCredential::Asserted { .. }),
+            }),
         })
     }
 
@@ -105,23 +109,23 @@ impl Calls<'_> {
     /// Both the certificate and the person must be allowed there. An empty `person_units` allows every unit.
     fn acting_unit(&self, caller: &Caller, person_units: &[UnitId]) -> Result<Option<UnitId>, Error> {
         let certificate_unit = match &caller.leaf.identity {
-            Identity::Unit { unit: Scope::Unit(slug), .. } => Some(self.unit_of(slug.as_str())?),
+            Identity::Unit { unit: Scope::Unit(slug), .. } => Some(self.unit_by_slug(slug.as_str())?),
             _ => None,
         };
-        let named_unit = caller.unit.as_deref().map(|slug| self.unit_of(slug)).transpose()?;
+        let named_unit = caller.unit.as_deref().map(|slug| self.unit_by_slug(slug)).transpose()?;
         let Some(unit) = named_unit.or(certificate_unit).or(person_units.first().copied()) else { return Ok(None) };
         let person_allows = person_units.is_empty() || person_units.contains(&unit);
         let certificate_allows = certificate_unit.is_none_or(|allowed| allowed == unit);
         if person_allows && certificate_allows { Ok(Some(unit)) } else { Err(Error::Denied) }
     }
 
-    pub(crate) fn own_actor(&self, caller: &Caller) -> Actor {
+    pub(crate) fn this_node_actor(&self, caller: &Caller) -> Actor {
         node_actor(&Identity::Node { cluster: caller.leaf.identity.cluster().clone(), id: self.node().0 })
     }
 
-    pub fn session(&self, token: &Token) -> Result<(PersonRow, Ticket), Error> {
-        let is_in_time = Majority::new(self).data_age_ms() <= CUT_OFF_MS_MAX || self.is_local();
-        let row = rows::person(self.view(), token.person)?.filter(|row| is_in_time && !row.awaits_readmission());
+    pub fn find_session(&self, token: &SecretToken) -> Result<(PersonRow, ExpiringSecret), Error> {
+        let is_recent_enough = Majority::new(self).data_age_ms() <= CUT_OFF_MS_MAX || self.skips_leader();
+        let row = rows::person(self.view(), token.person)?.filter(|row| is_recent_enough && !row.awaits_readmission());
         let now = self.time_of_day()?;
         row.and_then(|row| row.session(&token.digest, now).map(|session| (row, session))).ok_or(Error::NoSession)
     }
@@ -139,11 +143,11 @@ impl Calls<'_> {
     pub(crate) async fn find_program_where(
         &self,
         id: ActorId,
-        fits: &(dyn Fn(&ProgramRow, ClusterTime) -> bool + Sync),
+        accepts: &(dyn Fn(&ProgramRow, ClusterTime) -> bool + Sync),
     ) -> Result<ProgramRow, Error> {
         let find = || {
             let now = self.time_of_day()?;
-            program(self.view(), id)?.filter(|row| fits(row, now)).ok_or(Error::NoSession)
+            program(self.view(), id)?.filter(|row| accepts(row, now)).ok_or(Error::NoSession)
         };
         match find() {
             Err(Error::NoSession) => self.catch_up().await.and_then(|_| find()),

@@ -2,7 +2,7 @@
 //! are registered or booked there, and a read-only token writes nothing.
 
 use super::Calls;
-use crate::pipeline::read::{all_pages, readable_registrations};
+use crate::pipeline::read::{collect_pages, readable_registrations};
 use crate::pipeline::{Caller, Draft, Error};
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
@@ -30,35 +30,35 @@ pub(crate) struct ObjectFacts {
 impl ObjectFacts {
     /// Reads the facts from an object's row. Also returns `None` for an erased patient's objects, whose rows are deleted
     /// shortly after the key.
-    pub(crate) fn of(view: &dyn View, object: Object) -> Result<Option<Self>, ViewFault> {
-        let head = |module, patient, unit, is_gone| Self { module, patient, unit, is_gone, is_allergy: false };
+    pub(crate) fn read(view: &dyn View, object: Object) -> Result<Option<Self>, ViewFault> {
+        let facts = |module, patient, unit, is_gone| Self { module, patient, unit, is_gone, is_allergy: false };
         let found = match object {
             Object::Patient(id) => {
-                rows::patient(view, id)?.map(|row| head(Module::Patients, id, row.unit, row.withdrawn_at.is_some()))
+                rows::patient(view, id)?.map(|row| facts(Module::Patients, id, row.unit, row.withdrawn_at.is_some()))
             }
             Object::Appointment(id) => {
-                rows::appointment(view, id)?.map(|row| head(Module::Agenda, row.patient, row.slot.unit, false))
+                rows::appointment(view, id)?.map(|row| facts(Module::Agenda, row.patient, row.slot.unit, false))
             }
             Object::Record(id) => rows::record(view, id)?.map(|row| Self {
                 is_allergy: row.kind == ALLERGY,
-                ..head(Module::Records, row.patient, row.unit, row.withdrawn_in.is_some())
+                ..facts(Module::Records, row.patient, row.unit, row.withdrawn_in.is_some())
             }),
             Object::Consent(id) => {
-                rows::consent(view, id)?.map(|row| head(Module::Consents, row.patient, row.unit, false))
+                rows::consent(view, id)?.map(|row| facts(Module::Consents, row.patient, row.unit, false))
             }
             Object::Image(id) | Object::Document(id) => rows::image(view, id)?
-                .and_then(|row| Some(head(row.category().module(), row.patient?, row.unit, row.withdrawal.is_some()))),
+                .and_then(|row| Some(facts(row.category().module(), row.patient?, row.unit, row.withdrawal.is_some()))),
             _ => None,
         };
         Ok(match found {
-            Some(head) if is_erased_or_hidden(view, head.patient)? || rows::is_withdrawn(view, head.patient)? => {
-                (head.module == Module::Patients).then_some(Self { is_gone: true, ..head })
+            Some(facts) if is_erased_or_hidden(view, facts.patient)? || rows::is_withdrawn(view, facts.patient)? => {
+                (facts.module == Module::Patients).then_some(Self { is_gone: true, ..facts })
             }
             found => found,
         })
     }
 
-    pub(crate) fn is_in_role(self, view: &dyn View, actor: &Actor) -> Result<bool, ViewFault> {
+    pub(crate) fn is_readable_by_role(self, view: &dyn View, actor: &Actor) -> Result<bool, ViewFault> {
         let is_shared =
             self.is_allergy && program(view, actor.id)?.is_some_and(|row| row.grant.all_allergies == Some(true));
         let unit = actor.unit.filter(|_| is_shared).unwrap_or(self.unit);
@@ -66,11 +66,11 @@ impl ObjectFacts {
     }
 }
 
-pub(crate) fn reaches(view: &dyn View, actor: &Actor, patient: PatientId) -> Result<bool, ViewFault> {
-    let Some(own) = actor.unit else { return Ok(true) };
+pub(crate) fn reaches_patient(view: &dyn View, actor: &Actor, patient: PatientId) -> Result<bool, ViewFault> {
+    let Some(home_unit) = actor.unit else { return Ok(true) };
     for id in readable_registrations(view, patient)? {
-        if rows::patient(view, id)?.is_some_and(|row| row.unit == own)
-            || bookings_of(view, id)?.iter().any(|(_, row)| row.slot.unit == own)
+        if rows::patient(view, id)?.is_some_and(|row| row.unit == home_unit)
+            || bookings_of(view, id)?.iter().any(|(_, row)| row.slot.unit == home_unit)
         {
             return Ok(true);
         }
@@ -80,23 +80,23 @@ pub(crate) fn reaches(view: &dyn View, actor: &Actor, patient: PatientId) -> Res
 
 /// Whether the program may have a copy of a patient whom it no longer reaches. Only the audit trail outlasts an erasure.
 pub(crate) fn may_have_copy(view: &dyn View, actor: &Actor, patient: PatientId) -> Result<bool, ViewFault> {
-    let Some(own) = actor.unit else { return Ok(true) };
-    is_in_audit_trail(view, patient, &|entry| {
-        Ok(entry.actor.id == actor.id || (entry.action == Action::Create && entry.unit == Some(own)))
+    let Some(home_unit) = actor.unit else { return Ok(true) };
+    has_audited_access(view, patient, &|entry| {
+        Ok(entry.actor.id == actor.id || (entry.action == Action::Create && entry.unit == Some(home_unit)))
     })
 }
 
 /// Whether the audit trail has a successful, matching access to the patient.
-fn is_in_audit_trail(
+fn has_audited_access(
     view: &dyn View,
     patient: PatientId,
-    fits: &dyn Fn(&AuditEntry) -> Result<bool, ViewFault>,
+    is_match: &dyn Fn(&AuditEntry) -> Result<bool, ViewFault>,
 ) -> Result<bool, ViewFault> {
     let mut after = None;
     loop {
         let page = rows::audit_of_patient(view, patient, after, PAGE_ROWS_MAX)?;
         for (_, entry) in &page {
-            if entry.refusal == 0 && fits(entry)? {
+            if entry.refusal == 0 && is_match(entry)? {
                 return Ok(true);
             }
         }
@@ -106,16 +106,18 @@ fn is_in_audit_trail(
 }
 
 pub(crate) fn bookings_of(view: &dyn View, id: PatientId) -> Result<Vec<(AppointmentId, AppointmentRow)>, ViewFault> {
-    all_pages(
-        |after| rows::agenda(view, AgendaOwner::Patient(id), ALL_TIMES, AgendaFilter::All, after, PAGE_ROWS_MAX),
+    collect_pages(
+        |after| {
+            rows::agenda_bookings(view, AgendaOwner::Patient(id), ALL_TIMES, AgendaFilter::All, after, PAGE_ROWS_MAX)
+        },
         |(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id },
     )
 }
 
 impl Calls<'_> {
     /// Checks that a program's token permits a write. Other callers pass. A `None` draft is a write that no program may make.
-    pub(crate) async fn check_write_of_program(&self, caller: &Caller, draft: Option<&Draft>) -> Result<(), Error> {
-        let Some(actor) = self.writing_program(caller).await? else { return Ok(()) };
+    pub(crate) async fn check_token_permits_write(&self, caller: &Caller, draft: Option<&Draft>) -> Result<(), Error> {
+        let Some(actor) = self.writing_program_actor(caller).await? else { return Ok(()) };
         let object = match draft {
             // The rule checks the unit of a new patient.
             Some(Draft::Patient { .. }) => return Ok(()),
@@ -125,7 +127,7 @@ impl Calls<'_> {
             Some(Draft::AmendPatient { id, .. }) => Object::Patient(*id),
             Some(
                 Draft::Move { id, .. }
-                | Draft::State { id, .. }
+                | Draft::ChangeState { id, .. }
                 | Draft::BookingText { id, .. }
                 | Draft::BookingDocument { id, .. },
             ) => Object::Appointment(*id),
@@ -138,14 +140,14 @@ impl Calls<'_> {
         Box::pin(self.check_reach(&actor, object)).await
     }
 
-    /// As [`Self::check_write_of_program`], for a new file of this patient, or of a unit if `patient` is `None`.
-    pub async fn check_upload_of_program(&self, caller: &Caller, patient: Option<PatientId>) -> Result<(), Error> {
-        let Some(actor) = self.writing_program(caller).await? else { return Ok(()) };
+    /// As [`Self::check_token_permits_write`], for a new file of this patient, or of a unit if `patient` is `None`.
+    pub async fn check_token_permits_upload(&self, caller: &Caller, patient: Option<PatientId>) -> Result<(), Error> {
+        let Some(actor) = self.writing_program_actor(caller).await? else { return Ok(()) };
         Box::pin(self.check_reach(&actor, Object::Patient(patient.ok_or(Error::Denied)?))).await
     }
 
     /// Returns the calling program's actor, and refuses a read-only token. Returns `None` for a call without a program's token.
-    pub async fn writing_program(&self, caller: &Caller) -> Result<Option<Actor>, Error> {
+    pub async fn writing_program_actor(&self, caller: &Caller) -> Result<Option<Actor>, Error> {
         match self.calling_program(caller).await? {
             Some(row) if row.grant.is_read_only => Err(Error::Denied),
             found => Ok(found.map(|row| row.actor())),
@@ -153,9 +155,9 @@ impl Calls<'_> {
     }
 
     /// The unit in which a program writes into a chart: its own, or else the patient's.
-    pub async fn unit_of_chart(&self, actor: &Actor, patient: PatientId) -> Result<UnitId, Error> {
+    pub async fn unit_for_chart_write(&self, actor: &Actor, patient: PatientId) -> Result<UnitId, Error> {
         match actor.unit {
-            Some(own) => Ok(own),
+            Some(home_unit) => Ok(home_unit),
             None => Ok(self.existing_row(ObjectKind::Patient, |view| rows::patient(view, patient)).await?.unit),
         }
     }
@@ -163,25 +165,25 @@ impl Calls<'_> {
     /// Checks that the object is within the program's reach. A missing object passes, because its batch creates it or the rules
     /// reject the write.
     async fn check_reach(&self, actor: &Actor, object: Object) -> Result<(), Error> {
-        let look = || -> Result<_, Error> {
-            let Some(head) = ObjectFacts::of(self.view(), object)? else { return Ok(None) };
+        let patient_and_reach = || -> Result<_, Error> {
+            let Some(facts) = ObjectFacts::read(self.view(), object)? else { return Ok(None) };
             Ok(Some((
-                head.patient,
-                rows::is_erased(self.view(), head.patient)? || reaches(self.view(), actor, head.patient)?,
+                facts.patient,
+                rows::is_erased(self.view(), facts.patient)? || reaches_patient(self.view(), actor, facts.patient)?,
             )))
         };
-        if actor.unit.is_none() || matches!(look()?, Some((_, true))) {
+        if actor.unit.is_none() || matches!(patient_and_reach()?, Some((_, true))) {
             return Ok(());
         }
         self.catch_up().await?;
-        match look()? {
+        match patient_and_reach()? {
             Some((patient, false)) => self.audit_read(actor, object, Some(patient), None).await.and(Err(Error::Denied)),
             _ => Ok(()),
         }
     }
 
     /// Checks that a program may download the file. Other callers always pass.
-    pub async fn check_download_of_program(&self, caller: &Caller, file: ImageId) -> Result<(), Error> {
+    pub async fn check_token_permits_read(&self, caller: &Caller, file: ImageId) -> Result<(), Error> {
         let Some(program) = self.calling_program(caller).await? else { return Ok(()) };
         Box::pin(self.authorize_object(&program.actor(), Object::Image(file), ObjectKind::Image)).await.map(drop)
     }
@@ -194,12 +196,13 @@ impl Calls<'_> {
         what: ObjectKind,
     ) -> Result<ObjectFacts, Error> {
         let view = self.view();
-        let head = ObjectFacts::of(view, object)?.ok_or(Error::NotFound(what))?;
-        if head.is_in_role(view, actor)?
-            && (reaches(view, actor, head.patient)? || (head.is_gone && may_have_copy(view, actor, head.patient)?))
+        let facts = ObjectFacts::read(view, object)?.ok_or(Error::NotFound(what))?;
+        if facts.is_readable_by_role(view, actor)?
+            && (reaches_patient(view, actor, facts.patient)?
+                || (facts.is_gone && may_have_copy(view, actor, facts.patient)?))
         {
-            return Ok(head);
+            return Ok(facts);
         }
-        self.audit_read(actor, object, Some(head.patient), None).await.and(Err(Error::Denied))
+        self.audit_read(actor, object, Some(facts.patient), None).await.and(Err(Error::Denied))
     }
 }

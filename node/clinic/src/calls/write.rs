@@ -4,7 +4,7 @@ use super::Calls;
 use crate::drafts::Drafts;
 use crate::drafts::hidden_fields::HiddenFields;
 use crate::outbox::{OutboxDecision, OutboxRequests, PreparedWrite};
-use crate::pipeline::write::{RequestHeader, WriteResult, envelope, tag};
+use crate::pipeline::write::{RequestHeader, WriteResult, content_tag, new_envelope};
 use crate::pipeline::{Caller, Draft, Error};
 use futures_util::future::BoxFuture;
 use plantao_node_base::entropy::random;
@@ -22,20 +22,20 @@ impl Calls<'_> {
         caller: &'a Caller,
         header: RequestHeader,
         method: &'static str,
-        canonical: &'a [u8],
+        request_bytes: &'a [u8],
         draft: Draft,
     ) -> BoxFuture<'a, Result<WriteResult, Error>> {
         Box::pin(async move {
             let _permit = self.acquire_permit()?;
-            let actor = self.caller(caller).await?;
-            self.check_write_of_program(caller, Some(&draft)).await?;
-            let canonical = caller.canonical(canonical);
-            let tag = self.with_keys(|| tag(self.keyring(), &actor, method, &canonical))?;
+            let actor = self.identify_caller(caller).await?;
+            self.check_token_permits_write(caller, Some(&draft)).await?;
+            let request_bytes = caller.tagged_bytes(request_bytes);
+            let tag = self.with_keys(|| content_tag(self.keyring(), &actor, method, &request_bytes))?;
             let prepared = PreparedWrite { header, tag, actor, draft };
             let written = if caller.accepts_provisional {
                 Box::pin(self.send_or_queue(caller, prepared)).await
             } else {
-                Calls::new(&self.without_forecast()).send(prepared, caller.import).await
+                Calls::new(&self.without_forecast()).encrypt_and_propose(prepared, caller.import).await
             };
             match written {
                 // Building the command found the rejection in this node's rows. The caller gets it as an ordinary outcome.
@@ -47,25 +47,30 @@ impl Calls<'_> {
 
     /// Puts the write into the outbox if the outbox takes it, and otherwise proposes it.
     pub(crate) async fn send_or_queue(&self, caller: &Caller, prepared: PreparedWrite) -> Result<WriteResult, Error> {
-        match OutboxRequests::new(self).offer(caller, prepared).await? {
+        match OutboxRequests::new(self).queue_if_cut_off(caller, prepared).await? {
             OutboxDecision::Answered(written) => Ok(written),
-            OutboxDecision::Passed(prepared) => {
-                Calls::new(&self.without_forecast()).send(*prepared, caller.import).await
+            OutboxDecision::NotQueued(prepared) => {
+                Calls::new(&self.without_forecast()).encrypt_and_propose(*prepared, caller.import).await
             }
         }
     }
 
-    pub(crate) async fn send(&self, prepared: PreparedWrite, import: Option<ImportId>) -> Result<WriteResult, Error> {
+    pub(crate) async fn encrypt_and_propose(
+        &self,
+        prepared: PreparedWrite,
+        import: Option<ImportId>,
+    ) -> Result<WriteResult, Error> {
         let PreparedWrite { header, tag, actor, mut draft } = prepared;
-        HiddenFields::new(self).keep_hidden_members(&actor, import, &mut draft).await?;
+        HiddenFields::new(self).preserve_hidden_fields(&actor, import, &mut draft).await?;
         let creates_key = matches!(draft, Draft::Patient { .. } | Draft::Unit { .. });
         let draft_for_resend = creates_key.then(|| Box::new(draft.clone()));
 
-        let command = Drafts::new(self).command(draft).await?;
+        let command = Drafts::new(self).build_command(draft).await?;
         if let Command::MergePatients(merge) = &command {
-            Box::pin(self.check_opens_no_chart(&actor, merge)).await?;
+            Box::pin(self.check_merge_grants_no_access(&actor, merge)).await?;
         }
-        let written = self.propose(envelope(self.node(), header, tag, actor, command.within_import(import))).await?;
+        let written =
+            self.propose(new_envelope(self.node(), header, tag, actor, command.wrap_if_import_write(import))).await?;
 
         match draft_for_resend {
             Some(draft) if is_key_outdated(&written) => {
@@ -85,9 +90,9 @@ impl Calls<'_> {
         import: Option<ImportId>,
     ) -> Result<WriteResult, Error> {
         let PreparedWrite { header, tag, actor, draft } = prepared;
-        let command = Drafts::new(self).command(draft).await?.within_import(import);
+        let command = Drafts::new(self).build_command(draft).await?.wrap_if_import_write(import);
         let header = RequestHeader { request_id: RequestId::from_bytes(random(self.entropy())), ..header };
-        self.propose(envelope(self.node(), header, tag, actor, command)).await
+        self.propose(new_envelope(self.node(), header, tag, actor, command)).await
     }
 }
 

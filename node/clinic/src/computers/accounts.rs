@@ -2,7 +2,7 @@
 
 use super::ComputerAccounts;
 use crate::pipeline::content;
-use crate::pipeline::frames::Binding;
+use crate::pipeline::frames::FrameBinding;
 use crate::pipeline::{Draft, Error};
 use data_encoding::HEXLOWER;
 use minicbor::{Decode, Encode};
@@ -39,17 +39,17 @@ pub struct NewComputer {
     pub every_ms: u64,
 }
 
-pub(crate) fn binding(unit: UnitId, computer: &ComputerId, version: u32) -> Binding<'_> {
-    Binding { owner: KeyOwner::Unit(unit).into(), object: computer.as_bytes(), version, kind: Kind::Computer }
+pub(crate) fn account_binding(unit: UnitId, computer: &ComputerId, version: u32) -> FrameBinding<'_> {
+    FrameBinding { owner: KeyOwner::Unit(unit).into(), object: computer.as_bytes(), version, kind: Kind::Computer }
 }
 
-fn digest(password: &str) -> Tag {
+fn password_digest(password: &str) -> Tag {
     Tag(blake3::derive_key("plantao 2026-12 account of a computer", password.as_bytes()))
 }
 
 /// Whether this is the password of the computer's account. The timing of the check reveals nothing about the password.
 pub(crate) fn is_password_of(computer: &ComputerRow, password: &str) -> bool {
-    blake3::Hash::from(digest(password).0) == blake3::Hash::from(computer.account.digest.0)
+    blake3::Hash::from(password_digest(password).0) == blake3::Hash::from(computer.account.digest.0)
 }
 
 impl ComputerAccounts<'_> {
@@ -57,8 +57,8 @@ impl ComputerAccounts<'_> {
     ///
     /// # Errors
     /// The actor may not see any computer's backups.
-    pub async fn computers(&self, actor: &Actor) -> Result<Vec<ComputerRow>, Error> {
-        let actor = &self.in_role_for(actor, Module::Backups, Action::Read)?;
+    pub async fn list_computers(&self, actor: &Actor) -> Result<Vec<ComputerRow>, Error> {
+        let actor = &self.actor_permitted_to(actor, Module::Backups, Action::Read)?;
         self.authorize_read(actor, Module::Backups, actor.unit, Object::Many, None).await?;
         let mut all = rows::computers(self.view())?;
         all.retain(|row| check_access(actor, Module::Backups, Action::Read, Some(row.unit)) == AccessDecision::Allowed);
@@ -97,7 +97,7 @@ impl ComputerAccounts<'_> {
                 account: BackupAccount::default(),
             })));
         };
-        let restic_password = self.secrets_of(&row).await?.restic_password.clone();
+        let restic_password = self.decrypt_secrets(&row).await?.restic_password.clone();
         let account = self.new_account((row.unit, row.id), row.account.version + 1, restic_password).await?;
         Ok(Draft::Plain(Command::RenewAccount(RenewAccount { computer: name, account })))
     }
@@ -108,11 +108,11 @@ impl ComputerAccounts<'_> {
     /// The account was renewed since, or this node has no root key.
     pub async fn passwords_to_hand_over(&self, name: &str, version: u32) -> Result<ComputerSecrets, Error> {
         let index = self.catch_up().await?;
-        let row = self.known_computer(name)?;
+        let row = self.computer_named(name)?;
         if row.account.version != version {
             return Err(Error::Rejected(Rejection::HandoverUnconfirmed, index));
         }
-        self.secrets_of(&row).await
+        self.decrypt_secrets(&row).await
     }
 
     /// Records in the audit trail that a computer opens its repository.
@@ -121,7 +121,7 @@ impl ComputerAccounts<'_> {
     }
 
     pub(crate) fn encrypt_small_file(&self, key: &DataKey, computer: &ComputerRow, bytes: &[u8]) -> Sealed {
-        self.encrypt(key, binding(computer.unit, &computer.id, FILE_VERSION), bytes)
+        self.encrypt(key, account_binding(computer.unit, &computer.id, FILE_VERSION), bytes)
     }
 
     pub(crate) fn decrypt_small_file(
@@ -130,10 +130,10 @@ impl ComputerAccounts<'_> {
         computer: &ComputerRow,
         frame: &Sealed,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
-        self.decrypt(key, binding(computer.unit, &computer.id, FILE_VERSION), frame)
+        self.decrypt(key, account_binding(computer.unit, &computer.id, FILE_VERSION), frame)
     }
 
-    fn known_computer(&self, name: &str) -> Result<ComputerRow, Error> {
+    fn computer_named(&self, name: &str) -> Result<ComputerRow, Error> {
         rows::computer(self.view(), name)?.ok_or(Error::NotFound(ObjectKind::Computer))
     }
 
@@ -149,17 +149,18 @@ impl ComputerAccounts<'_> {
     ) -> Result<BackupAccount, Error> {
         // The epoch is read before the key. After a rotation in between, the account is expired; its key never predates its
         // epoch.
-        self.follow_rotations()?;
-        let epoch = self.keyring().generation();
+        self.reload_keys_if_rotated()?;
+        let epoch = self.keyring().current_key_version();
         let key = self.key_of_owner(KeyOwner::Unit(unit)).await?;
         let secrets = ComputerSecrets { account_password: self.new_password(), restic_password };
-        let frame = self.encrypt(&key, binding(unit, &id, version), &Zeroizing::new(content::encode(&secrets)));
-        Ok(BackupAccount { version, epoch, digest: digest(&secrets.account_password), secrets: frame })
+        let frame = self.encrypt(&key, account_binding(unit, &id, version), &Zeroizing::new(content::encode(&secrets)));
+        Ok(BackupAccount { version, epoch, digest: password_digest(&secrets.account_password), secrets: frame })
     }
 
-    async fn secrets_of(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
+    async fn decrypt_secrets(&self, row: &ComputerRow) -> Result<ComputerSecrets, Error> {
         let key = self.key_of_owner(KeyOwner::Unit(row.unit)).await?;
-        let opened = self.decrypt(&key, binding(row.unit, &row.id, row.account.version), &row.account.secrets)?;
+        let opened =
+            self.decrypt(&key, account_binding(row.unit, &row.id, row.account.version), &row.account.secrets)?;
         content::decode(&opened).ok_or(Error::Damaged)
     }
 }

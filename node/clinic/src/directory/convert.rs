@@ -1,7 +1,7 @@
 //! Converts the messages about units, professionals and rooms.
 
-use crate::grpc::convert::{Checked, invalid, practitioner_id, room_id, unit_id, wire};
-use crate::grpc::validate::{NAME_CHARS_MAX, document, line};
+use crate::grpc::convert::{ApiResult, id_to_wire, invalid, practitioner_id, room_id, unit_id};
+use crate::grpc::validate::{NAME_CHARS_MAX, check_document, check_line};
 use crate::pipeline::content::former_names::FormerNames;
 use crate::pipeline::{DirectoryContent, Draft};
 use plantao_node_rules::clinic::directory::DirectoryEntryId;
@@ -11,43 +11,43 @@ use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
-fn directory_content(name: &str, label: &str, document_bytes: &[u8]) -> Checked<DirectoryContent> {
+fn parse_content(name: &str, label: &str, document_bytes: &[u8]) -> ApiResult<DirectoryContent> {
     Ok(DirectoryContent {
-        name: line("name", name, 1, NAME_CHARS_MAX)?,
-        label: line("label", label, 0, 64)?,
-        document: document("document", document_bytes, 0, DOCUMENT_BYTES_MAX)?,
+        name: check_line("name", name, 1, NAME_CHARS_MAX)?,
+        label: check_line("label", label, 0, 64)?,
+        document: check_document("document", document_bytes, 0, DOCUMENT_BYTES_MAX)?,
         former_names: None,
     })
 }
 
-pub(crate) fn unit_draft(request: &v1::RegisterUnitRequest) -> Checked<Draft> {
+pub(crate) fn unit_draft(request: &v1::RegisterUnitRequest) -> ApiResult<Draft> {
     let Some(unit) = &request.unit else { return invalid("unit", Phrase("request-missing")) };
     Ok(Draft::Unit {
         id: unit_id("unit.id", &unit.id)?,
-        slug: line("unit.slug", &unit.slug, 1, 32)?,
-        content: directory_content(&unit.name, "", &unit.document)?,
+        slug: check_line("unit.slug", &unit.slug, 1, 32)?,
+        content: parse_content(&unit.name, "", &unit.document)?,
     })
 }
 
-pub(crate) fn practitioner_draft(request: &v1::RegisterPractitionerRequest) -> Checked<Draft> {
+pub(crate) fn practitioner_draft(request: &v1::RegisterPractitionerRequest) -> ApiResult<Draft> {
     let Some(p) = &request.practitioner else { return invalid("practitioner", Phrase("request-missing")) };
     Ok(Draft::Practitioner {
         id: practitioner_id("practitioner.id", &p.id)?,
         unit: unit_id("practitioner.unit_id", &p.unit_id)?,
-        content: directory_content(&p.name, &p.label, &p.document)?,
+        content: parse_content(&p.name, &p.label, &p.document)?,
     })
 }
 
-pub(crate) fn room_draft(request: &v1::RegisterRoomRequest) -> Checked<Draft> {
+pub(crate) fn room_draft(request: &v1::RegisterRoomRequest) -> ApiResult<Draft> {
     let Some(room) = &request.room else { return invalid("room", Phrase("request-missing")) };
     Ok(Draft::Room {
         id: room_id("room.id", &room.id)?,
         unit: unit_id("room.unit_id", &room.unit_id)?,
-        content: directory_content(&room.name, &room.label, &room.document)?,
+        content: parse_content(&room.name, &room.label, &room.document)?,
     })
 }
 
-fn entry_id(kind: v1::EntryKind, id: &[u8]) -> Checked<DirectoryEntryId> {
+fn parse_entry_id(kind: v1::EntryKind, id: &[u8]) -> ApiResult<DirectoryEntryId> {
     match kind {
         v1::EntryKind::Unspecified => invalid("kind", Phrase("request-missing")),
         v1::EntryKind::Unit => unit_id("id", id).map(DirectoryEntryId::Unit),
@@ -56,16 +56,19 @@ fn entry_id(kind: v1::EntryKind, id: &[u8]) -> Checked<DirectoryEntryId> {
     }
 }
 
-pub(crate) fn rename_draft(request: &v1::RenameEntryRequest) -> Checked<Draft> {
-    Ok(Draft::Rename(entry_id(request.kind(), &request.id)?, line("name", &request.name, 1, NAME_CHARS_MAX)?))
+pub(crate) fn rename_draft(request: &v1::RenameEntryRequest) -> ApiResult<Draft> {
+    Ok(Draft::Rename(
+        parse_entry_id(request.kind(), &request.id)?,
+        check_line("name", &request.name, 1, NAME_CHARS_MAX)?,
+    ))
 }
 
-pub(crate) fn retire_draft(request: &v1::RetireEntryRequest) -> Checked<Draft> {
-    let entry = entry_id(request.kind(), &request.id)?;
+pub(crate) fn retire_draft(request: &v1::RetireEntryRequest) -> ApiResult<Draft> {
+    let entry = parse_entry_id(request.kind(), &request.id)?;
     Ok(Draft::Plain(Command::Retire(Retire { entry, undo: request.undo })))
 }
 
-pub(crate) fn former_names(names: FormerNames) -> Vec<v1::FormerName> {
+pub(crate) fn former_names_to_wire(names: FormerNames) -> Vec<v1::FormerName> {
     let names = names.into_iter().flatten();
     names.map(|former| v1::FormerName { name: former.name, until_ms: former.until.millis() }).collect()
 }
@@ -74,46 +77,46 @@ pub(crate) fn retired_ms(retired_at: Option<ClusterTime>) -> i64 {
     retired_at.map_or(0, ClusterTime::millis)
 }
 
-pub(crate) fn unit(id: UnitId, row: &rows::UnitRow, content: DirectoryContent) -> v1::Unit {
+pub(crate) fn unit_to_wire(id: UnitId, row: &rows::UnitRow, content: DirectoryContent) -> v1::Unit {
     v1::Unit {
-        id: wire(id.as_bytes()),
+        id: id_to_wire(id.as_bytes()),
         slug: row.slug.clone(),
         name: content.name,
         document: content.document.into(),
         retired_ms: retired_ms(row.retired_at),
-        former_names: former_names(content.former_names),
+        former_names: former_names_to_wire(content.former_names),
     }
 }
 
-pub(crate) fn practitioner(
+pub(crate) fn practitioner_to_wire(
     (id, unit, content, retired_at): (PractitionerId, UnitId, DirectoryContent, Option<ClusterTime>),
 ) -> v1::Practitioner {
     v1::Practitioner {
-        id: wire(id.as_bytes()),
-        unit_id: wire(unit.as_bytes()),
+        id: id_to_wire(id.as_bytes()),
+        unit_id: id_to_wire(unit.as_bytes()),
         name: content.name,
         label: content.label,
         document: content.document.into(),
         retired_ms: retired_ms(retired_at),
-        former_names: former_names(content.former_names),
+        former_names: former_names_to_wire(content.former_names),
     }
 }
 
-pub(crate) fn room(
+pub(crate) fn room_to_wire(
     (id, unit, content, retired_at): (RoomId, UnitId, DirectoryContent, Option<ClusterTime>),
 ) -> v1::Room {
     v1::Room {
-        id: wire(id.as_bytes()),
-        unit_id: wire(unit.as_bytes()),
+        id: id_to_wire(id.as_bytes()),
+        unit_id: id_to_wire(unit.as_bytes()),
         name: content.name,
         label: content.label,
         document: content.document.into(),
         retired_ms: retired_ms(retired_at),
-        former_names: former_names(content.former_names),
+        former_names: former_names_to_wire(content.former_names),
     }
 }
 
-pub(crate) fn zone_draft(request: &v1::SetUnitZoneRequest) -> Checked<Draft> {
+pub(crate) fn zone_draft(request: &v1::SetUnitZoneRequest) -> ApiResult<Draft> {
     let v1::UnitZone { unit_id: unit, name } = request.zone.clone().unwrap_or_default();
     // The zone's name is replicated, so it must be in the bundled time zone data. Other servers may lack this system's zones.
     if jiff::tz::TimeZone::get(&name).is_err() {
@@ -125,9 +128,9 @@ pub(crate) fn zone_draft(request: &v1::SetUnitZoneRequest) -> Checked<Draft> {
     ))))
 }
 
-pub(crate) fn zones(view: &dyn View, units: impl Iterator<Item = UnitId>) -> Checked<Vec<v1::UnitZone>> {
+pub(crate) fn unit_zones_to_wire(view: &dyn View, units: impl Iterator<Item = UnitId>) -> ApiResult<Vec<v1::UnitZone>> {
     let zone = |unit: UnitId| {
-        Ok(rows::unit_zone(view, unit)?.map(|name| v1::UnitZone { unit_id: wire(unit.as_bytes()), name }))
+        Ok(rows::unit_zone(view, unit)?.map(|name| v1::UnitZone { unit_id: id_to_wire(unit.as_bytes()), name }))
     };
     units.map(zone).filter_map(Result::transpose).collect()
 }

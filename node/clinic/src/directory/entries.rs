@@ -14,7 +14,7 @@ impl Directory<'_> {
     ///
     /// # Errors
     /// The caller lacks the permission, or this node cannot decrypt names.
-    pub(crate) async fn units(
+    pub(crate) async fn list_units(
         &self,
         actor: &Actor,
         after: Option<UnitId>,
@@ -32,8 +32,8 @@ impl Directory<'_> {
     /// Returns a page of the professionals of one unit or of all units, in id order after the given id.
     ///
     /// # Errors
-    /// As [`Self::units`].
-    pub(crate) async fn practitioners(
+    /// As [`Self::list_units`].
+    pub(crate) async fn list_practitioners(
         &self,
         actor: &Actor,
         unit: Option<UnitId>,
@@ -51,8 +51,8 @@ impl Directory<'_> {
     /// Returns a page of the rooms of one unit or of all units, in id order after the given id.
     ///
     /// # Errors
-    /// As [`Self::units`].
-    pub(crate) async fn rooms(
+    /// As [`Self::list_units`].
+    pub(crate) async fn list_rooms(
         &self,
         actor: &Actor,
         unit: Option<UnitId>,

@@ -22,14 +22,14 @@ writes! {
         &self,
         request: Request<v1::ListUnitsRequest>,
     ) -> Result<Response<v1::ListUnitsResponse>, Status> {
-        let (actor, reading) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
-        let (size, token) = common::page(request.get_ref().page.as_ref()).map_err(to_status)?;
-        let after = common::optional(&token, |t| common::unit_id("page.token", t)).map_err(to_status)?;
-        let found = Directory::new(&self.requests).units(&actor, after, size).await.map_err(to_status)?;
+        let (actor, position) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
+        let (size, token) = common::parse_page(request.get_ref().page.as_ref()).map_err(to_status)?;
+        let after = common::parse_optional(&token, |t| common::unit_id("page.token", t)).map_err(to_status)?;
+        let found = Directory::new(&self.requests).list_units(&actor, after, size).await.map_err(to_status)?;
         let next_page_token = common::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
-        let zones = convert::zones(&**self.requests.state(), found.iter().map(|(id, ..)| *id)).map_err(to_status)?;
-        let as_of = common::as_of(&reading, self.requests.node());
-        let units = found.into_iter().map(|(id, row, content)| convert::unit(id, &row, content)).collect();
+        let zones = convert::unit_zones_to_wire(&**self.requests.state(), found.iter().map(|(id, ..)| *id)).map_err(to_status)?;
+        let as_of = common::position_to_wire(&position, self.requests.node());
+        let units = found.into_iter().map(|(id, row, content)| convert::unit_to_wire(id, &row, content)).collect();
         Ok(Response::new(v1::ListUnitsResponse { as_of, units, next_page_token, zones }))
     }
 
@@ -37,15 +37,15 @@ writes! {
         &self,
         request: Request<v1::ListPractitionersRequest>,
     ) -> Result<Response<v1::ListPractitionersResponse>, Status> {
-        let (actor, reading) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
+        let (actor, position) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = common::page(message.page.as_ref()).map_err(to_status)?;
-        let unit = common::optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
-        let after = common::optional(&token, |t| common::practitioner_id("page.token", t)).map_err(to_status)?;
-        let found = Directory::new(&self.requests).practitioners(&actor, unit, after, size).await.map_err(to_status)?;
+        let (size, token) = common::parse_page(message.page.as_ref()).map_err(to_status)?;
+        let unit = common::parse_optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
+        let after = common::parse_optional(&token, |t| common::practitioner_id("page.token", t)).map_err(to_status)?;
+        let found = Directory::new(&self.requests).list_practitioners(&actor, unit, after, size).await.map_err(to_status)?;
         let next_page_token = common::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
-        let practitioners = found.into_iter().map(convert::practitioner).collect();
-        let as_of = common::as_of(&reading, self.requests.node());
+        let practitioners = found.into_iter().map(convert::practitioner_to_wire).collect();
+        let as_of = common::position_to_wire(&position, self.requests.node());
         Ok(Response::new(v1::ListPractitionersResponse { as_of, practitioners, next_page_token }))
     }
 
@@ -53,15 +53,15 @@ writes! {
         &self,
         request: Request<v1::ListRoomsRequest>,
     ) -> Result<Response<v1::ListRoomsResponse>, Status> {
-        let (actor, reading) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
+        let (actor, position) = self.begin_read_allowing_token(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = common::page(message.page.as_ref()).map_err(to_status)?;
-        let unit = common::optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
-        let after = common::optional(&token, |t| common::room_id("page.token", t)).map_err(to_status)?;
-        let found = Directory::new(&self.requests).rooms(&actor, unit, after, size).await.map_err(to_status)?;
+        let (size, token) = common::parse_page(message.page.as_ref()).map_err(to_status)?;
+        let unit = common::parse_optional(&message.unit_id, |t| common::unit_id("unit_id", t)).map_err(to_status)?;
+        let after = common::parse_optional(&token, |t| common::room_id("page.token", t)).map_err(to_status)?;
+        let found = Directory::new(&self.requests).list_rooms(&actor, unit, after, size).await.map_err(to_status)?;
         let next_page_token = common::next_page_token_of(&found, size, |(id, ..)| id.as_bytes().to_vec().into());
-        let rooms = found.into_iter().map(convert::room).collect();
-        let as_of = common::as_of(&reading, self.requests.node());
+        let rooms = found.into_iter().map(convert::room_to_wire).collect();
+        let as_of = common::position_to_wire(&position, self.requests.node());
         Ok(Response::new(v1::ListRoomsResponse { as_of, rooms, next_page_token }))
     }
 }

@@ -6,12 +6,12 @@ use plantao_node_rules::{NodeId, UnitId, View, ViewFault, rows};
 use std::collections::BTreeSet;
 
 /// A unit's short name; empty if the rows do not know the unit.
-pub fn slug(view: &dyn View, unit: UnitId) -> Result<String, ViewFault> {
+pub fn unit_slug(view: &dyn View, unit: UnitId) -> Result<String, ViewFault> {
     Ok(rows::unit(view, unit)?.map(|row| row.slug).unwrap_or_default())
 }
 
 /// The short name of each unit with open pending items, and their number, which stops at [`PAGE_ROWS_MAX`].
-pub fn with_pending_items(view: &dyn View) -> Result<Vec<(String, usize)>, ViewFault> {
+pub fn pending_counts_by_unit(view: &dyn View) -> Result<Vec<(String, usize)>, ViewFault> {
     let mut found = Vec::new();
     // This function runs every second, and nearly always no item is pending.
     if rows::pending_items(view, None, None, 1)?.is_empty() {
@@ -25,10 +25,10 @@ pub fn with_pending_items(view: &dyn View) -> Result<Vec<(String, usize)>, ViewF
 }
 
 /// The short names of the units in use whose work no other member would take.
-pub fn without_other_node(view: &dyn View, status: &RaftStatus) -> Result<Vec<String>, ViewFault> {
+pub fn units_without_other_node(view: &dyn View, status: &RaftStatus) -> Result<Vec<String>, ViewFault> {
     let mut served = BTreeSet::new();
     for member in status.members.iter().filter(|member| member.id != status.node) {
-        served.extend(rows::home_unit(view, NodeId(member.id))?);
+        served.extend(rows::effective_served_unit(view, NodeId(member.id))?);
     }
     let units = rows::units(view, None, PAGE_ROWS_MAX)?.into_iter();
     Ok(units

@@ -2,11 +2,11 @@
 
 use super::Drafts;
 use crate::pipeline::Error;
-use crate::pipeline::content::former_names::rename;
+use crate::pipeline::content::former_names::rename_keeping_history;
 use crate::pipeline::frames::image_binding;
 use crate::pipeline::frames::{REASON_VERSION, patient_binding};
 use crate::pipeline::profiles::{PROFILE, Profile, Profiles};
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_node_rules::clinic::directory::{DirectoryEntryId, Rename};
 use plantao_node_rules::clinic::images::WithdrawFile;
 use plantao_node_rules::clinic::people::{AmendPerson, InvitePerson};
@@ -25,49 +25,58 @@ impl Drafts<'_> {
     /// Builds an invitation. Only the same person may get an ended login back: another person with that login would appear as the
     /// author of its old notes.
     pub(crate) async fn invite_command(&self, invite: InvitePerson, mut profile: Profile) -> Result<Command, Error> {
-        let id = Profiles::new(self).person_id("login", &profile.login)?;
+        let id = Profiles::new(self).derive_person_id("login", &profile.login)?;
         self.catch_up().await?;
         if let Some(row) = rows::person(self.view(), id)?.filter(|row| row.ended_at.is_some()) {
-            let former = Profiles::new(self).profile(&row)?;
-            if fold(&former.name) != fold(&profile.name) {
+            let former = Profiles::new(self).decrypt_profile(&row)?;
+            if fold_case_and_accents(&former.name) != fold_case_and_accents(&profile.name) {
                 let taken = Rejection::Exists { what: ObjectKind::Person };
-                return Err(Error::Rejected(taken, self.consensus().progress().index));
+                return Err(Error::Rejected(taken, self.consensus().applied_progress().index));
             }
             profile = former;
         }
         Ok(Command::InvitePerson(InvitePerson {
             id,
-            profile: Profiles::new(self).encrypt_person(id, PROFILE, &profile)?,
+            profile: Profiles::new(self).encrypt_person_part(id, PROFILE, &profile)?,
             ..invite
         }))
     }
 
     /// Builds the command that changes a person. If the person is unknown, the rules reject it after they have checked the
     /// caller's permission.
-    pub(crate) async fn amend_command(&self, mut amend: AmendPerson, name: Option<String>) -> Result<Command, Error> {
+    pub(crate) async fn amend_person_command(
+        &self,
+        mut amend: AmendPerson,
+        name: Option<String>,
+    ) -> Result<Command, Error> {
         self.catch_up().await?;
-        let profile = rows::person(self.view(), amend.id)?.map(|row| Profiles::new(self).profile(&row)).transpose()?;
+        let profile =
+            rows::person(self.view(), amend.id)?.map(|row| Profiles::new(self).decrypt_profile(&row)).transpose()?;
         if let Some((profile, name)) = profile.zip(name).filter(|(profile, name)| profile.name != *name) {
-            amend.profile =
-                Some(Profiles::new(self).encrypt_person(amend.id, PROFILE, &self.renamed(profile, name))?);
+            amend.profile = Some(Profiles::new(self).encrypt_person_part(
+                amend.id,
+                PROFILE,
+                &self.renamed_profile(profile, name),
+            )?);
         }
         Ok(Command::AmendPerson(amend))
     }
 
-    fn renamed(&self, mut profile: Profile, name: String) -> Profile {
-        rename(&mut profile.name, &mut profile.former_names, name, self.consensus().cluster_time());
+    fn renamed_profile(&self, mut profile: Profile, name: String) -> Profile {
+        rename_keeping_history(&mut profile.name, &mut profile.former_names, name, self.consensus().cluster_time());
         profile
     }
 
     /// Builds a rename command. The new content is derived from the stored content, so this node catches up first.
     pub(crate) async fn rename_command(&self, id: DirectoryEntryId, name: String) -> Result<Command, Error> {
         let index = self.catch_up().await?;
-        let entry = id.read(&**self.state())?.ok_or(Error::Rejected(Rejection::Unknown { what: id.kind() }, index))?;
+        let entry =
+            id.load_entry(&**self.state())?.ok_or(Error::Rejected(Rejection::Unknown { what: id.kind() }, index))?;
         let mut content = self.decrypt_directory(entry.unit, id.as_bytes(), &entry.content)?;
         if content.name == name {
             return Ok(Command::Rename(Rename { entry: id, content: entry.content }));
         }
-        rename(&mut content.name, &mut content.former_names, name, self.consensus().cluster_time());
+        rename_keeping_history(&mut content.name, &mut content.former_names, name, self.consensus().cluster_time());
         let key = self.existing_key(KeyOwner::Unit(entry.unit), ObjectKind::Unit).await?;
         let content = self.encrypt_directory(&key, entry.unit, id.as_bytes(), &content);
         Ok(Command::Rename(Rename { entry: id, content }))
@@ -81,7 +90,7 @@ impl Drafts<'_> {
         Ok(Command::WithdrawFile(WithdrawFile { image, reason: Some(reason) }))
     }
 
-    pub(crate) async fn hold_command(&self, patient: PatientId, reason: &str) -> Result<Command, Error> {
+    pub(crate) async fn legal_hold_command(&self, patient: PatientId, reason: &str) -> Result<Command, Error> {
         let key = self.key_even_if_hidden(patient).await?;
         let binding = patient_binding(patient, patient.as_bytes(), HOLD_VERSION, Kind::Reason);
         Ok(Command::SetHold(SetHold(patient, self.encrypt_text(&key, binding, reason))))

@@ -5,7 +5,7 @@ use crate::drafts::commands::EMERGENCY_VERSION;
 use crate::drafts::search_tokens::SearchTokens;
 use crate::pipeline::content;
 use crate::pipeline::content::{DemographicsContent, DirectoryContent};
-use crate::pipeline::frames::{Binding, ENCAIXE_VERSION, patient_binding};
+use crate::pipeline::frames::{ENCAIXE_VERSION, FrameBinding, patient_binding};
 use crate::pipeline::{Draft, Error};
 use plantao_node_rules::clinic::agenda::{Book, ChangeAppointmentState, MoveAppointment, Overlap};
 use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
@@ -23,11 +23,13 @@ use zeroize::Zeroizing;
 
 impl Drafts<'_> {
     /// Turns a draft into an encrypted command. Needs the root key.
-    pub(crate) async fn command(&self, draft: Draft) -> Result<Command, Error> {
+    pub(crate) async fn build_command(&self, draft: Draft) -> Result<Command, Error> {
         let description = draft.description();
         match self.encrypt_draft(draft).await {
             // Return a rejection, not an error status, because clients retry on that status.
-            Err(Error::Erased) => Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index)),
+            Err(Error::Erased) => {
+                Err(Error::Rejected(Rejection::PatientErased, self.consensus().applied_progress().index))
+            }
             result => result.inspect(|command| debug_assert_eq!(command.description(), description)),
         }
     }
@@ -41,21 +43,21 @@ impl Drafts<'_> {
             // registration behind the hidden one.
             Draft::Plain(Command::MergePatients(merge))
                 if !merge.undo
-                    && (rows::is_hidden(self.view(), merge.main)?
-                        || rows::is_hidden(self.view(), merge.duplicate)?) =>
+                    && (rows::is_patient_hidden(self.view(), merge.main)?
+                        || rows::is_patient_hidden(self.view(), merge.duplicate)?) =>
             {
                 return Err(Error::Erased);
             }
             Draft::Plain(command) => command,
             Draft::Invite(invite, profile) => self.invite_command(invite, profile).await?,
-            Draft::AmendPerson(amend, name) => self.amend_command(amend, name).await?,
+            Draft::AmendPerson(amend, name) => self.amend_person_command(amend, name).await?,
             Draft::Rename(entry, name) => self.rename_command(entry, name).await?,
             Draft::BreakGlass(patient, reason) => {
                 let key = self.existing_key(KeyOwner::Patient(patient), ObjectKind::Patient).await?;
                 let binding = patient_binding(patient, patient.as_bytes(), EMERGENCY_VERSION, Kind::Reason);
                 Command::BreakGlass(BreakGlass(patient, self.encrypt_text(&key, binding, &reason)))
             }
-            Draft::Hold(patient, reason) => self.hold_command(patient, &reason).await?,
+            Draft::Hold(patient, reason) => self.legal_hold_command(patient, &reason).await?,
             Draft::Block(mut blocking, name) => {
                 let unit = self.existing_row(ObjectKind::Practitioner, |view| blocking.unit(view)).await?;
                 let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
@@ -89,21 +91,21 @@ impl Drafts<'_> {
                 let binding = patient_binding(patient, id.as_bytes(), 1, Kind::Appointment);
                 let content =
                     if document.is_empty() { Sealed::default() } else { self.encrypt(&key, binding, &document) };
-                let overlap = self.overlap(slot.unit, id, encaixe_reason).await?;
+                let overlap = self.encrypt_overlap(slot.unit, id, encaixe_reason).await?;
                 Command::Book(Book {
                     appointment: id,
                     patient,
                     slot,
                     overlap,
                     content,
-                    tokens: SearchTokens::new(self).tokens_of(&document)?,
+                    tokens: SearchTokens::new(self).document_tokens(&document)?,
                 })
             }
             Draft::Move { id, seen_version, slot, encaixe_reason } => {
-                let overlap = self.overlap(slot.unit, id, encaixe_reason).await?;
+                let overlap = self.encrypt_overlap(slot.unit, id, encaixe_reason).await?;
                 Command::MoveAppointment(MoveAppointment { appointment: id, seen_version, slot, overlap })
             }
-            Draft::State { id, seen_version, state, reason } => {
+            Draft::ChangeState { id, seen_version, state, reason } => {
                 let row = self.existing_row(ObjectKind::Appointment, |view| rows::appointment(view, id)).await?;
                 let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
                 let binding = patient_binding(row.patient, id.as_bytes(), seen_version.saturating_add(1), Kind::Reason);
@@ -115,7 +117,7 @@ impl Drafts<'_> {
                 self.amend_booking((id, seen_version), text.as_bytes(), amendment).await?
             }
             Draft::BookingDocument { id, seen_version, document } => {
-                let search_tokens = SearchTokens::new(self).tokens_of(&document)?;
+                let search_tokens = SearchTokens::new(self).document_tokens(&document)?;
                 self.amend_booking((id, seen_version), &document, |it| {
                     clinic::agenda::BookingAmendment::Document(it, search_tokens)
                 })
@@ -184,11 +186,11 @@ impl Drafts<'_> {
         id: PatientId,
         unit: UnitId,
         mut content: DemographicsContent,
-        made: Option<WrappedKey>,
+        proposed_key: Option<WrappedKey>,
     ) -> Result<Command, Error> {
-        content.drop_empty();
-        let (key, wrapped) = self.key_to_register(KeyOwner::Patient(id), made)?;
-        let search_tokens = self.search_tokens(&content)?;
+        content.clear_empty_fields();
+        let (key, wrapped) = self.key_to_register(KeyOwner::Patient(id), proposed_key)?;
+        let search_tokens = self.patient_search_tokens(&content)?;
         let content = self.encrypt_demographics(&key, id, 1, &content);
         Ok(Command::RegisterPatient(RegisterPatient {
             patient: id,
@@ -208,13 +210,13 @@ impl Drafts<'_> {
     ) -> Result<Command, Error> {
         let key = self.existing_key(KeyOwner::Patient(id), ObjectKind::Patient).await?;
         if content.social_name.is_none() || content.death.is_none() {
-            let seen = self.seen_row(seen_version, |view, version| rows::patient_version(view, id, version));
+            let seen = self.seen_version_row(seen_version, |view, version| rows::patient_version(view, id, version));
             if let Some(seen) = seen.await? {
-                content.inherit(self.decrypt_demographics(id, seen_version, &seen.content)?);
+                content.inherit_omitted_fields(self.decrypt_demographics(id, seen_version, &seen.content)?);
             }
         }
-        content.drop_empty();
-        let search_tokens = self.search_tokens(&content)?;
+        content.clear_empty_fields();
+        let search_tokens = self.patient_search_tokens(&content)?;
         let version = seen_version.saturating_add(1);
         let content = self.encrypt_demographics(&key, id, version, &content);
         let binding = patient_binding(id, id.as_bytes(), version, Kind::Reason);
@@ -234,10 +236,10 @@ impl Drafts<'_> {
         let row = self.existing_row(ObjectKind::Record, |view| rows::record(view, id)).await?;
         let key = self.existing_key(KeyOwner::Patient(row.patient), ObjectKind::Patient).await?;
         let binding = |version, kind| patient_binding(row.patient, id.as_bytes(), version, kind);
-        let seen = self.seen_row(document_of, |view, version| rows::record_version(view, id, version));
+        let seen = self.seen_version_row(document_of, |view, version| rows::record_version(view, id, version));
         let Some(seen) = seen.await? else {
             let stale = Rejection::StaleVersion { current: row.version };
-            return Err(Error::Rejected(stale, self.consensus().progress().index));
+            return Err(Error::Rejected(stale, self.consensus().applied_progress().index));
         };
         let document = self.decrypt(&key, binding(document_of, Kind::Record), &seen.content)?;
         let version = seen_version.saturating_add(1);
@@ -254,7 +256,7 @@ impl Drafts<'_> {
         }))
     }
 
-    fn search_tokens(&self, content: &DemographicsContent) -> Result<Vec<Tag>, Error> {
+    fn patient_search_tokens(&self, content: &DemographicsContent) -> Result<Vec<Tag>, Error> {
         let mut search_tokens = Vec::with_capacity(1 + content.phones.len());
         // The first token is the unique one, from the CPF. Without a CPF, `NO_TOKEN` takes its place.
         search_tokens.push(if content.cpf.is_empty() {
@@ -271,7 +273,7 @@ impl Drafts<'_> {
         Ok(search_tokens)
     }
 
-    pub(crate) async fn overlap(
+    pub(crate) async fn encrypt_overlap(
         &self,
         unit: UnitId,
         appointment: AppointmentId,
@@ -279,7 +281,7 @@ impl Drafts<'_> {
     ) -> Result<Overlap, Error> {
         let Some(reason) = reason else { return Ok(Overlap::Refuse) };
         let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
-        let binding = Binding {
+        let binding = FrameBinding {
             owner: FrameOwner::Unit(unit),
             object: appointment.as_bytes(),
             version: ENCAIXE_VERSION,
@@ -295,7 +297,7 @@ impl Drafts<'_> {
         object: &[u8; 16],
         content: &DirectoryContent,
     ) -> Sealed {
-        let binding = Binding { owner: FrameOwner::Unit(unit), object, version: 1, kind: Kind::Directory };
+        let binding = FrameBinding { owner: FrameOwner::Unit(unit), object, version: 1, kind: Kind::Directory };
         self.encrypt(key, binding, &Zeroizing::new(content::encode(content)))
     }
 

@@ -25,46 +25,48 @@ handle! {
 impl HiddenFields<'_> {
     /// Returns the part of a booking's current document that `actor` may read. The caller has checked the permission for the
     /// booking and audited the read.
-    pub(crate) fn document_for(
+    pub(crate) fn visible_document(
         &self,
         actor: &Actor,
         id: AppointmentId,
         row: &AppointmentRow,
     ) -> Result<Vec<u8>, Error> {
-        let mut document = self.document_of(id, row)?;
+        let mut document = self.booking_document(id, row)?;
         if is_document_author(actor, row) {
             return Ok(document);
         }
-        let (clinical, others) = split(&document);
-        if !clinical.is_empty() && !self.reads_chart(actor, row)? {
-            document = bytes(&others);
+        let (clinical, others) = split_clinical(&document);
+        if !clinical.is_empty() && !self.may_read_chart(actor, row)? {
+            document = encode_members(&others);
         }
         hide_columns(actor, &mut document);
         Ok(document)
     }
 
     /// Copies into a draft's new document the stored members that were hidden from its sender. Other drafts stay unchanged.
-    pub(crate) async fn keep_hidden_members(
+    pub(crate) async fn preserve_hidden_fields(
         &self,
         actor: &Actor,
         import: Option<ImportId>,
         draft: &mut Draft,
     ) -> Result<(), Error> {
         if let Draft::BookingDocument { id, seen_version, document } = draft {
-            self.keep_in_booking(actor, *id, *seen_version, document).await?;
+            self.preserve_in_booking(actor, *id, *seen_version, document).await?;
         } else if let Draft::AmendPatient { id, seen_version, content, .. } = draft
             && hides_columns_from(actor)
         {
             match import {
-                Some(_) => self.keep_in_row(actor, (Object::Patient(*id), *seen_version), &mut content.document)?,
-                None => self.keep_in_registration(*id, *seen_version, &mut content.document).await?,
+                Some(_) => {
+                    self.preserve_in_imported_row(actor, (Object::Patient(*id), *seen_version), &mut content.document)?
+                }
+                None => self.preserve_in_registration(*id, *seen_version, &mut content.document).await?,
             }
         }
         Ok(())
     }
 
     /// Copies into an imported row the hidden columns that it has no value for. The importer cannot see that they are missing.
-    pub(crate) fn keep_in_row(
+    pub(crate) fn preserve_in_imported_row(
         &self,
         actor: &Actor,
         (object, seen): (Object, u32),
@@ -73,16 +75,19 @@ impl HiddenFields<'_> {
         if !hides_columns_from(actor) || seen == 0 {
             return Ok(());
         }
-        let mut sent = members(document);
+        let mut sent = parse_members(document);
         if !sent.is_empty()
-            && columns::restore_hidden_titles(&mut sent, &members(&default_if_erased(self.document_at(object, seen))?))
+            && columns::restore_hidden_titles(
+                &mut sent,
+                &parse_members(&default_if_erased(self.document_at(object, seen))?),
+            )
         {
-            *document = bytes(&sent);
+            *document = encode_members(&sent);
         }
         Ok(())
     }
 
-    async fn keep_in_booking(
+    async fn preserve_in_booking(
         &self,
         actor: &Actor,
         id: AppointmentId,
@@ -95,48 +100,58 @@ impl HiddenFields<'_> {
         // A stale or repeated request passes unchanged, because the log decides it.
         let row = rows::appointment(self.view(), id)?.filter(|row| row.version <= seen_version);
         let Some(row) = row.filter(|row| !is_document_author(actor, row)) else { return Ok(()) };
-        let stored = default_if_erased(self.document_of(id, &row))?;
-        let (hidden, _) = split(&stored);
-        if !hidden.is_empty() && !self.reads_chart(actor, &row)? {
-            *document = merge(document, hidden).ok_or_else(|| self.hidden_loss_error())?;
+        let stored = default_if_erased(self.booking_document(id, &row))?;
+        let (hidden, _) = split_clinical(&stored);
+        if !hidden.is_empty() && !self.may_read_chart(actor, &row)? {
+            *document = merge_hidden(document, hidden).ok_or_else(|| self.denied_error())?;
         }
-        if hides_columns_from(actor) { self.keep_columns(document, &stored) } else { Ok(()) }
+        if hides_columns_from(actor) { self.preserve_columns(document, &stored) } else { Ok(()) }
     }
 
-    async fn keep_in_registration(&self, id: PatientId, version: u32, document: &mut Vec<u8>) -> Result<(), Error> {
-        let seen = self.seen_row(version, |view, version| rows::patient_version(view, id, version)).await?;
+    async fn preserve_in_registration(&self, id: PatientId, version: u32, document: &mut Vec<u8>) -> Result<(), Error> {
+        let seen = self.seen_version_row(version, |view, version| rows::patient_version(view, id, version)).await?;
         let Some(seen) = seen else { return Ok(()) };
-        self.keep_columns(document, &default_if_erased(self.decrypt_demographics(id, version, &seen.content))?.document)
+        self.preserve_columns(
+            document,
+            &default_if_erased(self.decrypt_demographics(id, version, &seen.content))?.document,
+        )
     }
 
     /// Copies the stored hidden columns into `document`. If there are any and `document` is empty, the stored document is kept.
-    fn keep_columns(&self, document: &mut Vec<u8>, stored: &[u8]) -> Result<(), Error> {
-        let (mut sent, kept) = (members(document), members(stored));
+    fn preserve_columns(&self, document: &mut Vec<u8>, stored: &[u8]) -> Result<(), Error> {
+        let (mut sent, kept) = (parse_members(document), parse_members(stored));
         if !columns::restore_hidden(&mut sent, &kept) {
             return Ok(());
         }
         *document = if document.is_empty() {
             stored.to_vec()
         } else if resource_type(&sent) == resource_type(&kept) {
-            bytes(&sent)
+            encode_members(&sent)
         } else {
-            return Err(self.hidden_loss_error());
+            return Err(self.denied_error());
         };
         Ok(())
     }
 
     /// Whether reception would remove or change a clinical part by reverting an object from version `seen` to version `to`. A
     /// manager may do that, because somebody must be able to undo everything that a faulty program wrote.
-    pub(crate) fn reverts_hidden(&self, actor: &Actor, object: Object, (seen, to): (u32, u32)) -> Result<bool, Error> {
+    pub(crate) fn reverts_hidden_fields(
+        &self,
+        actor: &Actor,
+        object: Object,
+        (seen, to): (u32, u32),
+    ) -> Result<bool, Error> {
         if actor.role != Role::Reception {
             return Ok(false);
         }
         let [now, then] = [seen, to].map(|version| default_if_erased(self.document_at(object, version)));
         let now = now?;
-        let mut then = members(&then?);
-        let loses_member =
-            split(&now).0.iter().any(|(name, raw)| then.get(name).and_then(|it| value(it)) != value(raw));
-        Ok(loses_member || columns::restore_hidden(&mut then, &members(&now)))
+        let mut then = parse_members(&then?);
+        let loses_member = split_clinical(&now)
+            .0
+            .iter()
+            .any(|(name, raw)| then.get(name).and_then(|it| parse_value(it)) != parse_value(raw));
+        Ok(loses_member || columns::restore_hidden(&mut then, &parse_members(&now)))
     }
 
     /// Returns an object's document at `version`. It is empty if the object hides nothing, or the version was not kept.
@@ -150,16 +165,16 @@ impl HiddenFields<'_> {
         if let Object::Appointment(id) = object
             && let Some((row, kept)) = rows::appointment(view, id)?.zip(rows::appointment_version(view, id, version)?)
         {
-            return self.document_of(id, &AppointmentRow { document: kept.document, ..row });
+            return self.booking_document(id, &AppointmentRow { document: kept.document, ..row });
         }
         Ok(Vec::new())
     }
 
-    fn hidden_loss_error(&self) -> Error {
-        Error::Rejected(Rejection::Denied, self.consensus().progress().index)
+    fn denied_error(&self) -> Error {
+        Error::Rejected(Rejection::Denied, self.consensus().applied_progress().index)
     }
 
-    fn reads_chart(&self, actor: &Actor, row: &AppointmentRow) -> Result<bool, Error> {
+    fn may_read_chart(&self, actor: &Actor, row: &AppointmentRow) -> Result<bool, Error> {
         if actor.via_program.is_some() && actor.role == Role::Clinician {
             return self.has_chart_access(actor, row.patient);
         }
@@ -169,7 +184,7 @@ impl HiddenFields<'_> {
 
 impl DecryptedPatient {
     /// Returns the patient without the columns that `actor` may not read.
-    pub(crate) fn shown_to(mut self, actor: &Actor) -> Self {
+    pub(crate) fn without_hidden_columns(mut self, actor: &Actor) -> Self {
         hide_columns(actor, &mut self.content.document);
         self
     }
@@ -178,16 +193,16 @@ impl DecryptedPatient {
 /// Removes the imported columns that `actor` may not read. A document without such columns keeps its exact bytes.
 pub(crate) fn hide_columns(actor: &Actor, document: &mut Vec<u8>) {
     if hides_columns_from(actor) {
-        let mut resource = members(document);
-        if columns::hide(&mut resource) {
-            *document = bytes(&resource);
+        let mut resource = parse_members(document);
+        if columns::hide_clinical_columns(&mut resource) {
+            *document = encode_members(&resource);
         }
     }
 }
 
 /// Whether a booking's document has anything that is hidden from some callers.
 pub(crate) fn has_hidden_parts(document: &[u8]) -> bool {
-    !split(document).0.is_empty() || columns::hide(&mut members(document))
+    !split_clinical(document).0.is_empty() || columns::hide_clinical_columns(&mut parse_members(document))
 }
 
 /// Whether the node hides imported columns from this actor. For people and tokens the web app filters them instead, because a
@@ -202,42 +217,42 @@ fn is_document_author(actor: &Actor, row: &AppointmentRow) -> bool {
 }
 
 /// Parses the members of a JSON object. Any other document has no members.
-fn members(document: &[u8]) -> Members {
+fn parse_members(document: &[u8]) -> Members {
     serde_json::from_slice(document).unwrap_or_default()
 }
 
-fn bytes(resource: &Members) -> Vec<u8> {
+fn encode_members(resource: &Members) -> Vec<u8> {
     serde_json::to_vec(resource).expect("names and JSON texts make an object")
 }
 
-fn value(raw: &RawValue) -> Option<Value> {
+fn parse_value(raw: &RawValue) -> Option<Value> {
     serde_json::from_str(raw.get()).ok()
 }
 
 fn resource_type(resource: &Members) -> Option<Value> {
-    value(resource.get("resourceType")?)
+    parse_value(resource.get("resourceType")?)
 }
 
-fn appointment(document: &[u8]) -> Option<Members> {
-    Some(members(document)).filter(|resource| resource_type(resource).is_some_and(|name| name == "Appointment"))
+fn parse_appointment(document: &[u8]) -> Option<Members> {
+    Some(parse_members(document)).filter(|resource| resource_type(resource).is_some_and(|name| name == "Appointment"))
 }
 
 /// Splits a booking's document into its clinical members and the others.
-fn split(document: &[u8]) -> (Members, Members) {
-    let members = appointment(document).unwrap_or_default();
+fn split_clinical(document: &[u8]) -> (Members, Members) {
+    let members = parse_appointment(document).unwrap_or_default();
     let has_chart = members.keys().any(|name| is_chart_member(name));
     members.into_iter().partition(|(name, _)| is_chart_member(name) || (has_chart && name == NARRATIVE))
 }
 
 /// Adds the hidden members to `sent`. Returns `None` if `sent` would replace one, or is not an `Appointment` and so could not
 /// keep them hidden.
-fn merge(sent: &[u8], hidden: Members) -> Option<Vec<u8>> {
-    let mut members = appointment(sent)?;
+fn merge_hidden(sent: &[u8], hidden: Members) -> Option<Vec<u8>> {
+    let mut members = parse_appointment(sent)?;
     for (name, stored) in hidden {
-        let kept = value(&stored);
-        if members.insert(name, stored).is_some_and(|own| value(&own) != kept) {
+        let kept = parse_value(&stored);
+        if members.insert(name, stored).is_some_and(|own| parse_value(&own) != kept) {
             return None;
         }
     }
-    Some(bytes(&members))
+    Some(encode_members(&members))
 }

@@ -23,20 +23,28 @@ impl Drafts<'_> {
         let view = self.view();
         Ok(match draft {
             Draft::Unit { id, content, .. } => match rows::unit(view, *id)? {
-                Some(row) => Some(is_same(self.decrypt_directory(*id, id.as_bytes(), &row.content)?, content)),
+                Some(row) => {
+                    Some(is_same_directory_entry(self.decrypt_directory(*id, id.as_bytes(), &row.content)?, content))
+                }
                 None => None,
             },
             Draft::Practitioner { id, content, .. } => match rows::practitioner(view, *id)? {
-                Some(row) => Some(is_same(self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?, content)),
+                Some(row) => Some(is_same_directory_entry(
+                    self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?,
+                    content,
+                )),
                 None => None,
             },
             Draft::Room { id, content, .. } => match rows::room(view, *id)? {
-                Some(row) => Some(is_same(self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?, content)),
+                Some(row) => Some(is_same_directory_entry(
+                    self.decrypt_directory(row.unit, id.as_bytes(), &row.content)?,
+                    content,
+                )),
                 None => None,
             },
             Draft::Patient { id, content, .. } => {
                 let current = rows::patient(view, *id)?.map_or(0, |row| row.version);
-                self.any_version(current, |version| {
+                self.current_or_first_matches(current, |version| {
                     let Some(row) = rows::patient_version(view, *id, version)? else { return Ok(false) };
                     let mut stored = self.decrypt_demographics(*id, version, &row.content)?;
                     // A correction by hand has no document. That is ignored only if the draft has a CPF or a birth date, because
@@ -54,7 +62,7 @@ impl Drafts<'_> {
             }
             Draft::Record { id, document, .. } => {
                 let Some(row) = rows::record(view, *id)? else { return Ok(None) };
-                self.any_version(row.version, |version| {
+                self.current_or_first_matches(row.version, |version| {
                     let Some(stored) = rows::record_version(view, *id, version)? else { return Ok(false) };
                     let stored =
                         self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Record, &stored.content)?;
@@ -84,7 +92,7 @@ impl Drafts<'_> {
             | Draft::Block(..)
             | Draft::WithdrawFile(..)
             | Draft::Move { .. }
-            | Draft::State { .. }
+            | Draft::ChangeState { .. }
             | Draft::BookingText { .. }
             | Draft::AmendRecord { .. }
             | Draft::WithdrawRecord { .. }
@@ -93,22 +101,26 @@ impl Drafts<'_> {
     }
 
     /// Compares the current version and then the first, because an item that was imported once and amended since is not new.
-    fn any_version(&self, current: u32, holds: impl Fn(u32) -> Result<bool, Error>) -> Result<Option<bool>, Error> {
+    fn current_or_first_matches(
+        &self,
+        current: u32,
+        matches: impl Fn(u32) -> Result<bool, Error>,
+    ) -> Result<Option<bool>, Error> {
         Ok(match current {
             0 => None,
-            1 => Some(holds(1)?),
-            current => Some(holds(current)? || holds(1)?),
+            1 => Some(matches(1)?),
+            current => Some(matches(current)? || matches(1)?),
         })
     }
 }
 
 /// Compares directory content leniently. A unit registered by hand has no document, and a source may still use a former name.
-fn is_same(mut stored: DirectoryContent, asked: &DirectoryContent) -> bool {
+fn is_same_directory_entry(mut stored: DirectoryContent, requested: &DirectoryContent) -> bool {
     if stored.document.is_empty() {
-        stored.document.clone_from(&asked.document);
+        stored.document.clone_from(&requested.document);
     }
-    if stored.former_names.take().into_iter().flatten().any(|former| former.name == asked.name) {
-        stored.name.clone_from(&asked.name);
+    if stored.former_names.take().into_iter().flatten().any(|former| former.name == requested.name) {
+        stored.name.clone_from(&requested.name);
     }
-    stored == *asked
+    stored == *requested
 }

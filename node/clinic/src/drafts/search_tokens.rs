@@ -23,7 +23,7 @@ handle! {
 
 impl SearchTokens<'_> {
     /// Returns a document's search tokens. A token leaves out the identifier's system, because a search may leave it out.
-    pub(crate) fn tokens_of(&self, document: &[u8]) -> Result<IdentifierTokens, Error> {
+    pub(crate) fn document_tokens(&self, document: &[u8]) -> Result<IdentifierTokens, Error> {
         let own = identifier_values(document).map(|value| self.keyed_token(IDENTIFIER, value.as_bytes()));
         let replaced = replaced_files(document).into_iter().map(|id| self.keyed_token(REPLACES, &id));
         let tokens = own.chain(replaced).collect::<Result<Vec<_>, _>>()?;
@@ -31,7 +31,7 @@ impl SearchTokens<'_> {
     }
 
     /// The bookings and files that may have an identifier with this value.
-    pub(crate) fn identified_by(&self, value: &str) -> Result<Vec<[u8; 16]>, Error> {
+    pub(crate) fn find_by_identifier(&self, value: &str) -> Result<Vec<[u8; 16]>, Error> {
         let found = objects_with_token(self.view(), self.keyed_token(IDENTIFIER, value.as_bytes())?)?;
         if found.len() == rows::PAGE_ROWS_MAX {
             return Err(Error::Invalid { field: "identifier", why: Phrase("request-matches-too-many-records") });
@@ -41,18 +41,18 @@ impl SearchTokens<'_> {
 
     /// Returns the file that replaces file `id`, if that file is in use and in the same chart.
     pub(crate) fn replacement_of(&self, id: ImageId, row: &ImageRow) -> Result<Option<ImageId>, Error> {
-        replacement(self.view(), &|id| self.keyed_token(REPLACES, id.as_bytes()), id, row, &|id, row| {
-            self.content_of(id, row)
+        find_replacement(self.view(), &|id| self.keyed_token(REPLACES, id.as_bytes()), id, row, &|id, row| {
+            self.decrypt_file_metadata(id, row)
         })
     }
 
     /// Returns the files that file `id` says it replaces. Where those are withdrawn, also returns the files that they replace.
-    pub(crate) fn replaced_by(&self, id: ImageId) -> Result<Vec<ImageId>, Error> {
+    pub(crate) fn files_replaced_by(&self, id: ImageId) -> Result<Vec<ImageId>, Error> {
         let mut chain = vec![id];
-        for at in 0..CHAIN_MAX {
-            let Some(&file) = chain.get(at) else { break };
-            let row = rows::image(self.view(), file)?.filter(|row| at == 0 || row.withdrawal.is_some());
-            match row.map(|row| self.content_of(file, &row)) {
+        for position in 0..CHAIN_MAX {
+            let Some(&file) = chain.get(position) else { break };
+            let row = rows::image(self.view(), file)?.filter(|row| position == 0 || row.withdrawal.is_some());
+            match row.map(|row| self.decrypt_file_metadata(file, &row)) {
                 None | Some(Err(Error::Erased)) => {}
                 Some(content) => chain.extend(replaced_files(content?.document()).into_iter().map(ImageId::from_bytes)),
             }
@@ -60,23 +60,28 @@ impl SearchTokens<'_> {
         Ok(chain.split_off(1))
     }
 
-    fn content_of(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
-        self.decrypt_image_metadata(&*self.key(row.owner())?.ok_or(Error::Erased)?, row.owner(), id, &row.content)
+    fn decrypt_file_metadata(&self, id: ImageId, row: &ImageRow) -> Result<ImageContent, Error> {
+        self.decrypt_image_metadata(
+            &*self.data_key_of(row.owner())?.ok_or(Error::Erased)?,
+            row.owner(),
+            id,
+            &row.content,
+        )
     }
 
     fn keyed_token(&self, purpose: &str, text: &[u8]) -> Result<Tag, Error> {
-        self.with_keys(|| self.keyring().people_digest(purpose, text))
+        self.with_keys(|| self.keyring().account_digest(purpose, text))
     }
 }
 
 type DecryptMetadata<'a> = &'a dyn Fn(ImageId, &ImageRow) -> Result<ImageContent, Error>;
 
-pub(crate) fn replacement(
+pub(crate) fn find_replacement(
     view: &dyn View,
     token: &dyn Fn(ImageId) -> Result<Tag, Error>,
     id: ImageId,
     row: &ImageRow,
-    open: DecryptMetadata<'_>,
+    decrypt: DecryptMetadata<'_>,
 ) -> Result<Option<ImageId>, Error> {
     let mut replaced = vec![id];
     for _ in 0..CHAIN_MAX {
@@ -85,7 +90,7 @@ pub(crate) fn replacement(
             if let Some(newer) = rows::image(view, other)?
                 && let Some((own, theirs)) = row.patient.zip(newer.patient)
                 && readable_registrations(view, own)?.contains(&theirs)
-                && replaced_files(open(other, &newer)?.document()).contains(former.as_bytes())
+                && replaced_files(decrypt(other, &newer)?.document()).contains(former.as_bytes())
             {
                 if newer.withdrawal.is_none() {
                     return Ok(Some(other));

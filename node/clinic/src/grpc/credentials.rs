@@ -1,8 +1,8 @@
 //! Parses the metadata that names a call's person or program.
 
 use crate::grpc::convert::invalid;
-use crate::grpc::validate::{NAME_CHARS_MAX, line};
-use crate::pipeline::caller::{CallerCredential, Token};
+use crate::grpc::validate::{NAME_CHARS_MAX, check_line};
+use crate::pipeline::caller::{CallerCredential, SecretToken};
 use crate::pipeline::{Caller, Error};
 use plantao_node_raft::transport::PeerIdentity;
 use plantao_node_rules::command::Tag;
@@ -15,8 +15,8 @@ use tonic::metadata::MetadataMap;
 /// rights.
 pub(crate) fn parse_caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Result<Caller, Error> {
     let text = |key| metadata.get(key).map(|value| value.to_str().unwrap_or("\0"));
-    if let Some(held) = text(PROGRAM_KEY) {
-        let person = Some(CallerCredential::Program(token(held)?));
+    if let Some(program_token) = text(PROGRAM_KEY) {
+        let person = Some(CallerCredential::Program(parse_token(program_token)?));
         return Ok(Caller { leaf: peer.leaf.clone(), person, unit: None, accepts_provisional: false, import: None });
     }
     let name = metadata
@@ -24,11 +24,11 @@ pub(crate) fn parse_caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Resul
         .map(|name| String::from_utf8_lossy(&name.to_bytes().unwrap_or_default()).into_owned());
     let person = match (text(SESSION_KEY), text(USER_ID_KEY), text(USER_ROLE_KEY), name) {
         (None, None, None, None) => None,
-        (Some(session), None, None, None) => Some(CallerCredential::Session(token(session)?)),
+        (Some(session), None, None, None) => Some(CallerCredential::Session(parse_token(session)?)),
         (None, Some(id), Some(kind), Some(name)) => Some(CallerCredential::Asserted {
-            id: line(USER_ID_KEY, id, 1, 128)?,
+            id: check_line(USER_ID_KEY, id, 1, 128)?,
             kind: kind.parse().map_err(|_| Error::Denied)?,
-            name: line(USER_NAME_KEY, &name, 1, NAME_CHARS_MAX)?,
+            name: check_line(USER_NAME_KEY, &name, 1, NAME_CHARS_MAX)?,
         }),
         _ => return invalid(USER_ID_KEY, Phrase("service-comes-with-plantao-user-role")),
     };
@@ -50,16 +50,18 @@ pub(crate) fn parse_caller(peer: &PeerIdentity, metadata: &MetadataMap) -> Resul
     })
 }
 
-pub(crate) fn digest(secret: &str) -> Result<Tag, Error> {
+pub(crate) fn secret_digest(secret: &str) -> Result<Tag, Error> {
     if !(32..=64).contains(&secret.len()) {
         return invalid("secret", Phrase("service-needs-32-to-64-random"));
     }
     Ok(Tag(blake3::derive_key("plantao 2026-12 secret of a person", secret.as_bytes())))
 }
 
-pub fn token(text: &str) -> Result<Token, Error> {
+pub fn parse_token(text: &str) -> Result<SecretToken, Error> {
     let parts = text.split_once('.');
     parts
-        .and_then(|(person, secret)| Some(Token { person: person.parse().ok()?, digest: digest(secret).ok()? }))
+        .and_then(|(person, secret)| {
+            Some(SecretToken { person: person.parse().ok()?, digest: secret_digest(secret).ok()? })
+        })
         .ok_or(Error::NoSession)
 }

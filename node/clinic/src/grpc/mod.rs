@@ -8,7 +8,7 @@ mod watches;
 use crate::calls::Calls;
 use crate::drafts::Drafts;
 use crate::grpc::credentials::parse_caller;
-use crate::grpc::watches::Watches;
+use crate::grpc::watches::WatchQuotas;
 use crate::outbox::OutboxRequests;
 use crate::pipeline::caller::CallerCredential;
 use crate::pipeline::draft::Draft;
@@ -23,18 +23,18 @@ use tonic::{Request, Status};
 #[derive(Clone)]
 pub struct PublicServices {
     pub(crate) requests: Requests,
-    pub(crate) watches: Watches,
+    pub(crate) watches: WatchQuotas,
 }
 
 impl PublicServices {
     pub fn new(requests: Requests) -> Self {
-        Self { requests, watches: Watches::until(CancellationToken::new()) }
+        Self { requests, watches: WatchQuotas::new(CancellationToken::new()) }
     }
 
     /// Ends the watch streams when `stopping` is cancelled, because an open stream would delay the server's shutdown.
     #[must_use]
     pub fn with_shutdown(self, stopping: CancellationToken) -> Self {
-        Self { requests: self.requests, watches: Watches::until(stopping) }
+        Self { requests: self.requests, watches: WatchQuotas::new(stopping) }
     }
 
     pub fn requests(&self) -> &Requests {
@@ -44,25 +44,25 @@ impl PublicServices {
     /// Proposes one write, and converts its outcome. `parse` makes the draft; see [`Calls::write`] for the other parameters.
     pub async fn write(
         &self,
-        who: &Caller,
+        caller: &Caller,
         header: Option<&v1::RequestHeader>,
-        label: &'static str,
-        canonical: &[u8],
+        method: &'static str,
+        request_bytes: &[u8],
         parse: &(dyn Fn() -> Result<Draft, Error> + Sync),
     ) -> Result<Option<v1::WriteOutcome>, Status> {
-        let header = convert::header(header, self.requests.clock().now()).map_err(to_status)?;
+        let header = convert::parse_header(header, self.requests.clock().now()).map_err(to_status)?;
         let draft = parse().map_err(to_status)?;
         let slot = draft.slot();
         let written =
-            Calls::new(&self.requests).write(who, header, label, canonical, draft).await.map_err(to_status)?;
-        let is_kept = if convert::is_unchanged(&written) {
+            Calls::new(&self.requests).write(caller, header, method, request_bytes, draft).await.map_err(to_status)?;
+        let has_same_content = if convert::is_unchanged(&written) {
             // An unchanged write is rare, so parse the message again instead of keeping a copy of every draft.
             Drafts::new(&self.requests).has_same_content(written.index, &parse().map_err(to_status)?).await
         } else {
             None
         };
-        let mut outcome = convert::outcome_comparing(written, is_kept);
-        if let Some(slot) = slot.filter(|_| who.accepts_provisional) {
+        let mut outcome = convert::compared_outcome_to_wire(written, has_same_content);
+        if let Some(slot) = slot.filter(|_| caller.accepts_provisional) {
             mark_silent_unit(&self.requests, &slot, &mut outcome);
         }
         Ok(outcome)
@@ -74,16 +74,16 @@ impl PublicServices {
         request: &Request<T>,
         read: Option<&v1::ReadOptions>,
     ) -> Result<ReadContext, Status> {
-        self.open_read(request, read).await.map(|(_, asked)| asked)
+        self.begin_read_with_view(request, read).await.map(|(_, context)| context)
     }
 
     /// Like `begin_read`, but also returns the request layer to read from, which includes provisional work if the call opts in.
-    pub(crate) async fn open_read<T>(
+    pub(crate) async fn begin_read_with_view<T>(
         &self,
         request: &Request<T>,
         read: Option<&v1::ReadOptions>,
     ) -> Result<(Requests, ReadContext), Status> {
-        self.open_read_for(&caller(request)?, read).await
+        self.begin_read_as(&caller_of(request)?, read).await
     }
 
     /// Like [`Self::begin_read`], but also accepts a program's token.
@@ -92,30 +92,30 @@ impl PublicServices {
         request: &Request<T>,
         read: Option<&v1::ReadOptions>,
     ) -> Result<ReadContext, Status> {
-        self.open_read_for(&caller_allowing_token(request)?, read).await.map(|(_, asked)| asked)
+        self.begin_read_as(&caller_allowing_token(request)?, read).await.map(|(_, context)| context)
     }
 
-    pub(crate) async fn open_read_for(
+    pub(crate) async fn begin_read_as(
         &self,
-        who: &Caller,
+        caller: &Caller,
         read: Option<&v1::ReadOptions>,
     ) -> Result<(Requests, ReadContext), Status> {
-        let requests = self.request_layer_for(who, read);
-        let consistency = convert::consistency(read).map_err(to_status)?;
-        let asked = Calls::new(&requests).begin_read(who, consistency).await.map_err(to_status)?;
-        Ok((requests, asked))
+        let requests = self.request_layer_for(caller, read);
+        let consistency = convert::parse_consistency(read).map_err(to_status)?;
+        let context = Calls::new(&requests).begin_read(caller, consistency).await.map_err(to_status)?;
+        Ok((requests, context))
     }
 
     /// Chooses the request layer for a read. An explicitly linearizable read never sees provisional work.
-    pub(crate) fn request_layer_for(&self, who: &Caller, read: Option<&v1::ReadOptions>) -> Requests {
+    pub(crate) fn request_layer_for(&self, caller: &Caller, read: Option<&v1::ReadOptions>) -> Requests {
         let is_linearizable = read.is_some_and(|read| read.consistency() == v1::Consistency::Linearizable);
-        if is_linearizable { self.requests.clone() } else { self.requests.with_view_for(who) }
+        if is_linearizable { self.requests.clone() } else { self.requests.with_view_for(caller) }
     }
 }
 
 /// Identifies the caller. Refuses a program's token, because most calls do not enforce the token's narrower rights.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-pub fn caller<T>(request: &Request<T>) -> Result<Caller, Status> {
+pub fn caller_of<T>(request: &Request<T>) -> Result<Caller, Status> {
     let who = caller_allowing_token(request)?;
     if matches!(who.person, Some(CallerCredential::Program(_))) { Err(to_status(Error::Denied)) } else { Ok(who) }
 }
@@ -129,7 +129,7 @@ pub fn to_status(error: Error) -> Status {
     if matches!(error, Error::State(_) | Error::Damaged | Error::Journal(crate::journal::JournalWriteError::Broken)) {
         tracing::error!(%error, code = error.code(), "a request failed on this node's own data");
     }
-    convert::status(&error)
+    convert::error_to_status(&error)
 }
 
 /// Implements a service's unary writes with [`PublicServices::write`]. Each line names the method, its messages, the label of the

@@ -18,7 +18,7 @@ fn is_deceptive(c: char) -> bool {
 }
 
 /// Validates a line of text of `min` to `max` characters.
-pub fn line(field: &'static str, text: &str, min: usize, max: usize) -> Result<String, Error> {
+pub fn check_line(field: &'static str, text: &str, min: usize, max: usize) -> Result<String, Error> {
     let chars = text.chars().count();
     if chars < min || (min > 0 && text.trim().is_empty()) {
         return Err(invalid(field, Phrase("service-must-not-empty")));
@@ -33,7 +33,7 @@ pub fn line(field: &'static str, text: &str, min: usize, max: usize) -> Result<S
 }
 
 /// Validates a document of `min` to `max` bytes.
-pub(crate) fn document(field: &'static str, bytes: &[u8], min: usize, max: usize) -> Result<Vec<u8>, Error> {
+pub(crate) fn check_document(field: &'static str, bytes: &[u8], min: usize, max: usize) -> Result<Vec<u8>, Error> {
     if bytes.len() < min {
         return Err(invalid(field, Phrase("service-must-not-empty")));
     }
@@ -44,7 +44,7 @@ pub(crate) fn document(field: &'static str, bytes: &[u8], min: usize, max: usize
 }
 
 /// Validates a CPF: 11 digits with valid check digits (Receita Federal). Punctuation is allowed, and so is an empty text.
-pub(crate) fn cpf(field: &'static str, text: &str) -> Result<String, Error> {
+pub(crate) fn parse_cpf(field: &'static str, text: &str) -> Result<String, Error> {
     if text.is_empty() {
         return Ok(String::new());
     }
@@ -64,15 +64,15 @@ pub(crate) fn cpf(field: &'static str, text: &str) -> Result<String, Error> {
 }
 
 /// Removes the carrier placeholder from a phone number. Brazilians write "(0xx11)", where `xx` stands for any carrier's code.
-pub(crate) fn without_carrier_mark(text: &str) -> String {
+pub(crate) fn without_carrier_code(text: &str) -> String {
     ["0xx", "0XX", "0 xx", "0 XX", "0(xx)", "0(XX)"]
         .iter()
         .fold(text.to_owned(), |text, mark| text.replacen(mark, "0", 1))
 }
 
 /// Validates a phone number of 8 to 15 digits. Punctuation is allowed.
-pub(crate) fn phone(field: &'static str, text: &str) -> Result<String, Error> {
-    let text = without_carrier_mark(text);
+pub(crate) fn parse_phone(field: &'static str, text: &str) -> Result<String, Error> {
+    let text = without_carrier_code(text);
     let fits =
         text.len() <= 32 && text.chars().all(|c| c.is_ascii_digit() || matches!(c, '+' | '-' | '(' | ')' | ' ' | '.'));
     let digits: String = text.chars().filter(char::is_ascii_digit).collect();
@@ -83,7 +83,7 @@ pub(crate) fn phone(field: &'static str, text: &str) -> Result<String, Error> {
 }
 
 /// Validates a `YYYY-MM-DD` date that exists, from 1900 to 2200. An empty text is allowed.
-pub(crate) fn date(field: &'static str, text: &str) -> Result<String, Error> {
+pub(crate) fn parse_date(field: &'static str, text: &str) -> Result<String, Error> {
     if text.is_empty() {
         return Ok(String::new());
     }
@@ -101,39 +101,39 @@ mod tests {
 
     #[test]
     fn a_cpf_needs_its_check_digits() {
-        assert_eq!(cpf("cpf", "462.587.539-06").unwrap(), "46258753906");
-        assert_eq!(cpf("cpf", "").unwrap(), "");
+        assert_eq!(parse_cpf("cpf", "462.587.539-06").unwrap(), "46258753906");
+        assert_eq!(parse_cpf("cpf", "").unwrap(), "");
         for bad in ["46258753907", "4625875390", "111.111.111-11", "462587539061", "abc", "４６２58753906"] {
-            assert!(cpf("cpf", bad).is_err(), "{bad}");
+            assert!(parse_cpf("cpf", bad).is_err(), "{bad}");
         }
     }
 
     #[test]
     fn deceptive_characters_are_refused() {
-        assert!(line("name", "Antônia d'Ávila", 1, 200).is_ok());
+        assert!(check_line("name", "Antônia d'Ávila", 1, 200).is_ok());
         for bad in ["", "  ", "a\0b", "a\u{202e}b", "a\u{200b}b", "a\nb", "\u{feff}a"] {
-            assert!(line("name", bad, 1, 200).is_err(), "{bad:?}");
+            assert!(check_line("name", bad, 1, 200).is_err(), "{bad:?}");
         }
-        assert!(line("name", &"x".repeat(201), 1, 200).is_err());
+        assert!(check_line("name", &"x".repeat(201), 1, 200).is_err());
     }
 
     #[test]
     fn nonexistent_dates_are_refused() {
         for good in ["1981-01-25", "2000-02-29", ""] {
-            assert!(date("d", good).is_ok(), "{good}");
+            assert!(parse_date("d", good).is_ok(), "{good}");
         }
         for bad in ["1981-13-01", "1900-02-29", "81-01-25", "1981-1-25", "1981-01-32", "0000-01-01", "1981-01-25T00:00"]
         {
-            assert!(date("d", bad).is_err(), "{bad}");
+            assert!(parse_date("d", bad).is_err(), "{bad}");
         }
     }
 
     #[test]
     fn telephone_numbers_are_digits_with_punctuation() {
-        assert_eq!(phone("p", "+55 (48) 98753-9766").unwrap(), "5548987539766");
-        assert_eq!(phone("p", "(0xx48) 98753-9766").unwrap(), "048987539766");
+        assert_eq!(parse_phone("p", "+55 (48) 98753-9766").unwrap(), "5548987539766");
+        assert_eq!(parse_phone("p", "(0xx48) 98753-9766").unwrap(), "048987539766");
         for bad in ["", "1234", "12345678901234567", "98753x9766"] {
-            assert!(phone("p", bad).is_err(), "{bad}");
+            assert!(parse_phone("p", bad).is_err(), "{bad}");
         }
     }
 }

@@ -16,19 +16,19 @@ type CallerId = [u8; 16];
 
 /// The open watches of one node.
 #[derive(Clone)]
-pub(crate) struct Watches {
+pub(crate) struct WatchQuotas {
     pub(crate) all: Arc<Quotas<()>>,
     pub(crate) by_caller: Arc<Quotas<CallerId>>,
     pub(crate) stopping: CancellationToken,
 }
 
-impl Watches {
-    pub(crate) fn until(stopping: CancellationToken) -> Self {
+impl WatchQuotas {
+    pub(crate) fn new(stopping: CancellationToken) -> Self {
         Self { all: Quotas::new(WATCHES_MAX), by_caller: Quotas::new(WATCHES_PER_CALLER_MAX), stopping }
     }
 
     #[allow(clippy::result_large_err)]
-    pub(crate) fn admit(&self, caller: CallerId) -> Result<(QuotaPermit<()>, QuotaPermit<CallerId>), Status> {
+    pub(crate) fn acquire_permits(&self, caller: CallerId) -> Result<(QuotaPermit<()>, QuotaPermit<CallerId>), Status> {
         Quotas::try_acquire(&self.all, ()).zip(Quotas::try_acquire(&self.by_caller, caller)).ok_or_else(|| {
             let text =
                 format!("a node serves {WATCHES_MAX} watches, and {WATCHES_PER_CALLER_MAX} of them to one caller");

@@ -1,9 +1,9 @@
-//! Access checks and audit entries for images and documents. `crate::images` handles their bytes.
+//! Access checks and audit entries for images and documents. `crate::list_images` handles their bytes.
 
 use super::Files;
 use crate::pipeline::Error;
 use crate::pipeline::read::readable_registrations;
-use crate::pipeline::write::{RequestHeader, WriteResult, envelope};
+use crate::pipeline::write::{RequestHeader, WriteResult, new_envelope};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::images::FileCategory;
@@ -20,35 +20,36 @@ impl Files<'_> {
     ///
     /// # Errors
     /// This node has no keys.
-    pub(crate) fn envelope_for(
+    pub(crate) fn request_envelope(
         &self,
         actor: Actor,
         header: RequestHeader,
         method: &'static str,
-        canonical: &[u8],
+        request_bytes: &[u8],
         command: Command,
     ) -> Result<Envelope, Error> {
-        let content_tag = self.with_keys(|| crate::pipeline::write::tag(self.keyring(), &actor, method, canonical))?;
-        Ok(envelope(self.node(), header, content_tag, actor, command))
+        let content_tag =
+            self.with_keys(|| crate::pipeline::write::content_tag(self.keyring(), &actor, method, request_bytes))?;
+        Ok(new_envelope(self.node(), header, content_tag, actor, command))
     }
 
-    /// Proposes an envelope that `envelope_for` has built.
+    /// Proposes an envelope that `request_envelope` has built.
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub(crate) async fn write_request(&self, envelope_for: Envelope) -> Result<WriteResult, Error> {
+    pub(crate) async fn propose_request(&self, envelope: Envelope) -> Result<WriteResult, Error> {
         let _permit = self.acquire_permit()?;
-        self.propose(envelope_for).await
+        self.propose(envelope).await
     }
 
     /// Applies a request to this node's rows without writing anything. The log may decide otherwise.
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub(crate) fn dry_run(&self, envelope_for: &Envelope) -> Result<Applied, ViewFault> {
-        let envelope_for = Envelope { proposed_at: self.consensus().cluster_time(), ..envelope_for.clone() };
+    pub(crate) fn dry_run(&self, envelope: &Envelope) -> Result<ApplyOutput, ViewFault> {
+        let envelope = Envelope { proposed_at: self.consensus().cluster_time(), ..envelope.clone() };
         let last = self.state().meta().applied.unwrap_or_default();
-        apply(self.view(), LogId { term: last.term, index: last.index + 1 }, &envelope_for)
+        apply(self.view(), LogId { term: last.term, index: last.index + 1 }, &envelope)
     }
 
     /// Checks that the caller may perform `action` on an upload, and audits a refusal.
@@ -56,7 +57,7 @@ impl Files<'_> {
     /// # Errors
     /// `Denied`.
     pub(crate) async fn authorize_upload(&self, actor: &Actor, action: Action, row: &UploadRow) -> Result<(), Error> {
-        let actor = &self.in_role_for(actor, row.category().module(), action)?;
+        let actor = &self.actor_permitted_to(actor, row.category().module(), action)?;
         match check_access(actor, row.category().module(), action, Some(row.unit)) {
             AccessDecision::Allowed => Ok(()),
             AccessDecision::Denied => {
@@ -71,7 +72,7 @@ impl Files<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub(crate) async fn readable_image(
+    pub(crate) async fn authorize_image_read(
         &self,
         actor: &Actor,
         id: ImageId,
@@ -80,12 +81,12 @@ impl Files<'_> {
         let unit = row.as_ref().map(|row| row.unit);
         let patient = row.as_ref().and_then(|row| row.patient);
         let category = row.as_ref().map_or(FileCategory::Images, ImageRow::category);
-        let is_for_reception = self.in_role(actor, clinic::images::is_limited_to_consent_forms)?;
+        let is_for_reception = self.actor_in_role(actor, clinic::images::is_limited_to_consent_forms)?;
         if !row.as_ref().is_some_and(|row| clinic::images::may_read_consent_form(&is_for_reception, row)) {
             self.authorize_read(actor, category.module(), unit, category.object(id), patient).await?;
         }
         let row = row.ok_or(Error::NotFound(ObjectKind::Image))?;
-        let blocked = clinic::images::read_rejection(self.view(), &row, self.consensus().progress().time)?;
+        let blocked = clinic::images::read_rejection(self.view(), &row, self.consensus().applied_progress().time)?;
         if blocked.is_some() {
             self.audit_read(actor, category.object(id), row.patient, None).await?;
         }
@@ -104,7 +105,7 @@ impl Files<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub(crate) async fn images(
+    pub(crate) async fn list_images(
         &self,
         actor: &Actor,
         patient: PatientId,
@@ -127,8 +128,13 @@ impl Files<'_> {
     }
 
     /// Returns a file's row for a patient's copy of their data. Withdrawn files are not part of that copy.
-    pub(crate) async fn file_of_copy(&self, actor: &Actor, number: u32, id: ImageId) -> Result<ImageRow, Error> {
-        let (actor, people) = self.copy_permission(actor, number).await?;
+    pub(crate) async fn file_for_patient_copy(
+        &self,
+        actor: &Actor,
+        number: u32,
+        id: ImageId,
+    ) -> Result<ImageRow, Error> {
+        let (actor, people) = self.authorize_patient_copy(actor, number).await?;
         let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Image))?;
         if row.withdrawal.is_some() || row.patient.is_none_or(|patient| !people.contains(&patient)) {
             self.audit_read(&actor, row.category().object(id), row.patient, None).await?;
@@ -138,12 +144,16 @@ impl Files<'_> {
     }
 
     /// Returns the actor as a clinician, and the registrations to which the request grants access. A refusal is audited.
-    pub(crate) async fn copy_permission(&self, actor: &Actor, number: u32) -> Result<(Actor, Vec<PatientId>), Error> {
-        let actor = self.in_role(actor, |role| role == Role::Clinician)?;
+    pub(crate) async fn authorize_patient_copy(
+        &self,
+        actor: &Actor,
+        number: u32,
+    ) -> Result<(Actor, Vec<PatientId>), Error> {
+        let actor = self.actor_in_role(actor, |role| role == Role::Clinician)?;
         let row = matter::<CopyRequestRow>(self.view(), number)?;
         let Some(patient) = row
             .as_ref()
-            .filter(|row| row.permits(&actor, self.consensus().cluster_time()))
+            .filter(|row| row.permits_export(&actor, self.consensus().cluster_time()))
             .map(|row| row.request.patient)
         else {
             self.audit_read(&actor, Object::Many, row.map(|row| row.request.patient), None).await?;

@@ -2,10 +2,10 @@
 
 use crate::drafts::search_tokens::SearchTokens;
 use crate::grpc::convert::{
-    Checked, as_of, consent_id, image_id, invalid, optional, outcome, page_token, parse_page_token, patient_id,
-    rejection, time, unit_id, upload_id, wire,
+    ApiResult, consent_id, encode_page_token, id_to_wire, image_id, invalid, outcome_to_wire, parse_optional,
+    parse_page_token, parse_time, patient_id, position_to_wire, rejection_to_wire, unit_id, upload_id,
 };
-use crate::grpc::validate::{NAME_CHARS_MAX, document, line};
+use crate::grpc::validate::{NAME_CHARS_MAX, check_document, check_line};
 use crate::images::{
     CopyReport, Error, ErrorClass, FinishResult, ImageReader, ImageVariant, NewUpload, UploadProgress,
 };
@@ -30,9 +30,9 @@ const REMARKS_CHARS_MAX: usize = 2_000;
 const CONTENT_BYTES_MAX: usize = 3_700;
 
 /// Converts an error to a status with its error code, its remedy, and whether the request is known to have had no effect.
-pub fn status(error: &Error) -> Status {
+pub fn error_to_status(error: &Error) -> Status {
     let grpc = match (error, error.class()) {
-        (Error::Request(error), _) => return crate::grpc::convert::status(error),
+        (Error::Request(error), _) => return crate::grpc::convert::error_to_status(error),
         (_, Some(ErrorClass::Invalid)) => Code::InvalidArgument,
         (_, Some(ErrorClass::Resume | ErrorClass::NeedsOperator)) => Code::FailedPrecondition,
         (_, Some(ErrorClass::Unavailable) | None) => Code::Unavailable,
@@ -54,7 +54,7 @@ const MEDIA_TYPES: [(MediaType, v1::MediaType); 8] = [
     (MediaType::Document, v1::MediaType::Document),
 ];
 
-fn media_type(value: i32) -> Checked<MediaType> {
+fn parse_media_type(value: i32) -> ApiResult<MediaType> {
     let wanted = v1::MediaType::try_from(value).ok();
     match MEDIA_TYPES.iter().find(|(_, wire)| Some(*wire) == wanted) {
         Some((ours, _)) => Ok(*ours),
@@ -62,11 +62,11 @@ fn media_type(value: i32) -> Checked<MediaType> {
     }
 }
 
-fn wire_media_type(media_type: MediaType) -> i32 {
+fn media_type_to_wire(media_type: MediaType) -> i32 {
     MEDIA_TYPES.iter().find(|(ours, _)| *ours == media_type).map_or(0, |(_, wire)| (*wire).into())
 }
 
-fn wire_content_type(kind: ContentType) -> i32 {
+fn content_type_to_wire(kind: ContentType) -> i32 {
     match kind {
         ContentType::Jpeg => v1::MediaType::Jpeg,
         ContentType::Png => v1::MediaType::Png,
@@ -80,24 +80,24 @@ fn wire_content_type(kind: ContentType) -> i32 {
     .into()
 }
 
-pub(super) fn sha256(field: &'static str, bytes: &[u8]) -> Checked<[u8; 32]> {
+pub(super) fn parse_sha256(field: &'static str, bytes: &[u8]) -> ApiResult<[u8; 32]> {
     match bytes.try_into() {
         Ok(digest) => Ok(digest),
         Err(_) => invalid(field, Phrase("service-must-32-bytes")),
     }
 }
 
-pub(crate) fn begin(request: &v1::BeginUploadRequest, import: Option<ImportId>) -> Checked<NewUpload> {
+pub(crate) fn parse_new_upload(request: &v1::BeginUploadRequest, import: Option<ImportId>) -> ApiResult<NewUpload> {
     if request.bytes == 0 {
         return invalid("bytes", Phrase("service-must-not-zero"));
     }
-    let digest = optional(&request.sha256, |bytes| sha256("sha256", bytes))?;
-    let visit = optional(&request.visit_id, |bytes| crate::grpc::convert::appointment_id("visit_id", bytes))?;
+    let digest = parse_optional(&request.sha256, |bytes| parse_sha256("sha256", bytes))?;
+    let visit = parse_optional(&request.visit_id, |bytes| crate::grpc::convert::appointment_id("visit_id", bytes))?;
     let content = ImageContent {
-        name: line("name", &request.name, 0, NAME_CHARS_MAX)?,
-        remarks: line("remarks", &request.remarks, 0, REMARKS_CHARS_MAX)?,
+        name: check_line("name", &request.name, 0, NAME_CHARS_MAX)?,
+        remarks: check_line("remarks", &request.remarks, 0, REMARKS_CHARS_MAX)?,
         sha256: digest.map(|digest| digest.to_vec()).unwrap_or_default(),
-        document: optional(&request.document, |bytes| document("document", bytes, 0, DOCUMENT_BYTES_MAX))?
+        document: parse_optional(&request.document, |bytes| check_document("document", bytes, 0, DOCUMENT_BYTES_MAX))?
             .map(Into::into),
     };
     if content.name.len() + content.remarks.len() > CONTENT_BYTES_MAX {
@@ -114,28 +114,28 @@ pub(crate) fn begin(request: &v1::BeginUploadRequest, import: Option<ImportId>) 
         visit,
         consent: has_consent.then(|| consent_id("consent_id", &request.consent_id)).transpose()?,
         kind: request.kind.clone(),
-        media_type: media_type(request.media_type)?,
+        media_type: parse_media_type(request.media_type)?,
         bytes: request.bytes,
-        taken_at: time("taken_ms", request.taken_ms)?,
+        taken_at: parse_time("taken_ms", request.taken_ms)?,
         content: Sealed::default(),
         tokens: None,
     };
     Ok(NewUpload { upload: upload_id("upload_id", &request.upload_id)?, image, content })
 }
 
-pub(super) fn upload(bytes: &[u8]) -> Checked<UploadId> {
+pub(super) fn parse_upload_id(bytes: &[u8]) -> ApiResult<UploadId> {
     upload_id("upload_id", bytes)
 }
 
-pub(super) fn image(bytes: &[u8]) -> Checked<ImageId> {
+pub(super) fn parse_image_id(bytes: &[u8]) -> ApiResult<ImageId> {
     image_id("image_id", bytes)
 }
 
-pub(super) fn patient(bytes: &[u8]) -> Checked<plantao_node_rules::PatientId> {
+pub(super) fn parse_patient_id(bytes: &[u8]) -> ApiResult<plantao_node_rules::PatientId> {
     patient_id("patient_id", bytes)
 }
 
-pub(super) fn variant(value: i32) -> Checked<ImageVariant> {
+pub(super) fn parse_variant(value: i32) -> ApiResult<ImageVariant> {
     match v1::ImageVariant::try_from(value) {
         Ok(v1::ImageVariant::Unspecified | v1::ImageVariant::Original) => Ok(ImageVariant::Original),
         Ok(v1::ImageVariant::Thumbnail) => Ok(ImageVariant::Thumbnail),
@@ -143,23 +143,23 @@ pub(super) fn variant(value: i32) -> Checked<ImageVariant> {
     }
 }
 
-pub(crate) fn cursor(token: &[u8]) -> Checked<Option<ImageCursor>> {
+pub(crate) fn parse_cursor(token: &[u8]) -> ApiResult<Option<ImageCursor>> {
     Ok(parse_page_token(token)?.map(|(at, id)| ImageCursor { at, image: ImageId::from_bytes(id) }))
 }
 
-pub(super) fn token(item: &(ImageId, ImageRow)) -> Bytes {
-    page_token(item.1.taken_at, item.0.as_bytes())
+pub(super) fn image_page_token(item: &(ImageId, ImageRow)) -> Bytes {
+    encode_page_token(item.1.taken_at, item.0.as_bytes())
 }
 
-pub(super) fn wire_upload(view: UploadProgress) -> v1::Upload {
+pub(super) fn upload_to_wire(view: UploadProgress) -> v1::Upload {
     let state = match view.state {
         UploadState::Open => v1::UploadState::Open,
         UploadState::Committed(_) => v1::UploadState::Committed,
         UploadState::Closed => v1::UploadState::Closed,
     };
     v1::Upload {
-        id: wire(view.upload.as_bytes()),
-        image_id: wire(view.image.as_bytes()),
+        id: id_to_wire(view.upload.as_bytes()),
+        image_id: id_to_wire(view.image.as_bytes()),
         state: state.into(),
         chunk_bytes: CHUNK_BYTES,
         chunk_count: view.chunks,
@@ -171,40 +171,46 @@ pub(super) fn wire_upload(view: UploadProgress) -> v1::Upload {
 }
 
 /// Builds the response to a `FinishUpload` that is still waiting for a copy at another site.
-fn waiting(view: UploadProgress) -> v1::ImageWaiting {
+fn waiting_to_wire(view: UploadProgress) -> v1::ImageWaiting {
     let message = match view.waits_for_off_site {
         _ if view.next < view.chunks => "waiting for the remaining chunks: send them with Upload",
         true => "waiting for off-site",
         false => "waiting for a second site",
     };
-    v1::ImageWaiting { upload: Some(wire_upload(view)), retry_after_ms: 500, message: message.to_owned() }
+    v1::ImageWaiting { upload: Some(upload_to_wire(view)), retry_after_ms: 500, message: message.to_owned() }
 }
 
-pub(super) fn finished(finished: FinishResult, view: &dyn View, node: NodeId) -> Checked<v1::FinishUploadResponse> {
+pub(super) fn finished_response(
+    finished: FinishResult,
+    view: &dyn View,
+    node: NodeId,
+) -> ApiResult<v1::FinishUploadResponse> {
     use v1::finish_upload_response::Result as Wire;
     let result = match finished {
-        FinishResult::Committed { written, id, row, content, reading } => Wire::Committed(v1::ImageCommitted {
-            as_of: as_of(&reading, node),
-            outcome: outcome(written),
-            image: Some(wire_image(id, &row, Some(&content), view)?),
-        }),
-        FinishResult::Waiting(view) => Wire::Waiting(waiting(view)),
-        FinishResult::Rejected(refused) => Wire::Rejection(rejection(&refused)),
+        FinishResult::Committed { written, id, row, content, reading: position } => {
+            Wire::Committed(v1::ImageCommitted {
+                as_of: position_to_wire(&position, node),
+                outcome: outcome_to_wire(written),
+                image: Some(image_to_wire(id, &row, Some(&content), view)?),
+            })
+        }
+        FinishResult::Waiting(view) => Wire::Waiting(waiting_to_wire(view)),
+        FinishResult::Rejected(refused) => Wire::Rejection(rejection_to_wire(&refused)),
     };
     Ok(v1::FinishUploadResponse { result: Some(result) })
 }
 
 /// Builds the response to a call that ended before the whole image had arrived.
-pub(super) fn unfinished(view: UploadProgress) -> v1::FinishUploadResponse {
-    v1::FinishUploadResponse { result: Some(v1::finish_upload_response::Result::Waiting(waiting(view))) }
+pub(super) fn unfinished_response(view: UploadProgress) -> v1::FinishUploadResponse {
+    v1::FinishUploadResponse { result: Some(v1::finish_upload_response::Result::Waiting(waiting_to_wire(view))) }
 }
 
-pub(crate) fn wire_image(
+pub(crate) fn image_to_wire(
     id: ImageId,
     row: &ImageRow,
     content: Option<&ImageContent>,
     view: &dyn View,
-) -> Checked<v1::Image> {
+) -> ApiResult<v1::Image> {
     let holders = ChunkHolders::read(view).map_err(pipeline::Error::State)?;
     let copies = CopyCounts::read_for(view, &holders, row.upload).map_err(pipeline::Error::State)?;
     let status = match copies.status(&holders) {
@@ -214,24 +220,24 @@ pub(crate) fn wire_image(
         ImageStatus::Replicated => v1::ImageStatus::Replicated,
         ImageStatus::Protected => v1::ImageStatus::Protected,
     };
-    let visit_id = row.visit.as_ref().map(|visit: &AppointmentId| wire(visit.as_bytes())).unwrap_or_default();
+    let visit_id = row.visit.as_ref().map(|visit: &AppointmentId| id_to_wire(visit.as_bytes())).unwrap_or_default();
     Ok(v1::Image {
-        id: wire(id.as_bytes()),
+        id: id_to_wire(id.as_bytes()),
         provisional: row.is_in_outbox(),
         document: Bytes::new(),
         replaced_by_id: Bytes::new(),
         preliminary: content.is_some_and(ImageContent::is_preliminary),
-        upload_id: wire(row.upload.as_bytes()),
-        patient_id: row.patient.map(|patient| wire(patient.as_bytes())).unwrap_or_default(),
-        unit_id: wire(row.unit.as_bytes()),
+        upload_id: id_to_wire(row.upload.as_bytes()),
+        patient_id: row.patient.map(|patient| id_to_wire(patient.as_bytes())).unwrap_or_default(),
+        unit_id: id_to_wire(row.unit.as_bytes()),
         visit_id,
-        consent_id: row.consent.map(|consent| wire(consent.as_bytes())).unwrap_or_default(),
+        consent_id: row.consent.map(|consent| id_to_wire(consent.as_bytes())).unwrap_or_default(),
         kind: row.kind.clone(),
-        media_type: wire_media_type(row.media_type),
+        media_type: media_type_to_wire(row.media_type),
         bytes: row.bytes,
         taken_ms: row.taken_at.millis(),
         committed_ms: row.committed_at.millis(),
-        sender_id: wire(row.sent_by.as_bytes()),
+        sender_id: id_to_wire(row.sent_by.as_bytes()),
         thumbnail: row.thumbnail,
         status: status.into(),
         copies: copies.copies,
@@ -243,24 +249,24 @@ pub(crate) fn wire_image(
     })
 }
 
-pub(super) fn header(
+pub(super) fn image_header(
     id: ImageId,
     reader: &ImageReader,
-    reading: &ReadPosition,
+    position: &ReadPosition,
     view: &dyn View,
     node: NodeId,
-) -> Checked<v1::ImageHeader> {
+) -> ApiResult<v1::ImageHeader> {
     Ok(v1::ImageHeader {
-        as_of: as_of(reading, node),
-        image: Some(wire_image(id, &reader.row, Some(&reader.content), view)?),
-        media_type: wire_content_type(reader.content_type),
+        as_of: position_to_wire(position, node),
+        image: Some(image_to_wire(id, &reader.row, Some(&reader.content), view)?),
+        media_type: content_type_to_wire(reader.content_type),
         bytes: reader.bytes,
         offset: reader.offset,
         length: reader.length,
     })
 }
 
-pub(super) fn copy(report: CopyReport) -> v1::ImageCopy {
+pub(super) fn copy_to_wire(report: CopyReport) -> v1::ImageCopy {
     v1::ImageCopy {
         node_id: report.node.0,
         site: report.site,
@@ -276,19 +282,19 @@ pub(super) fn copy(report: CopyReport) -> v1::ImageCopy {
     }
 }
 
-/// Like [`wire_image`], but adds the sender's document and the file that replaces this image.
-pub(crate) fn wire_image_with_details(
+/// Like [`image_to_wire`], but adds the sender's document and the file that replaces this image.
+pub(crate) fn detailed_image_to_wire(
     id: ImageId,
     row: &ImageRow,
     content: Option<&ImageContent>,
     requests: &pipeline::Requests,
-) -> Checked<v1::Image> {
+) -> ApiResult<v1::Image> {
     Ok(v1::Image {
         document: content.map(|content| Bytes::copy_from_slice(content.document())).unwrap_or_default(),
         replaced_by_id: SearchTokens::new(requests)
             .replacement_of(id, row)?
-            .map(|newer| wire(newer.as_bytes()))
+            .map(|newer| id_to_wire(newer.as_bytes()))
             .unwrap_or_default(),
-        ..wire_image(id, row, content, requests.view())?
+        ..image_to_wire(id, row, content, requests.view())?
     })
 }

@@ -3,7 +3,7 @@
 use crate::pipeline;
 use plantao_node_rules::{Rejection, ViewFault};
 use plantao_node_store::chunks::ContentType;
-use plantao_node_store::chunks::content_type::describe;
+use plantao_node_store::chunks::content_type::describe_detected_type;
 use plantao_text::{Phrase, code, text};
 
 /// Why an upload or a read failed. Each variant calls for a different reaction from the caller.
@@ -33,7 +33,7 @@ pub enum Error {
     #[error("{}", text!("code-OTHER_BYTES.detail", sequence))]
     ChunkDiffers { sequence: u32 },
     /// The file's first bytes do not match its declared type.
-    #[error("{}", text!("code-OTHER_TYPE.detail", declared, found = describe(*found)))]
+    #[error("{}", text!("code-OTHER_TYPE.detail", declared, found = describe_detected_type(*found)))]
     TypeMismatch {
         declared: ContentType,
         /// The detected type; `None` if it is not an accepted type.

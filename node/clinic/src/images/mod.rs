@@ -25,7 +25,7 @@ pub mod service;
 mod uploads;
 mod verify;
 
-pub use chunks::bandwidth::{Bandwidth, TransferPermit};
+pub use chunks::bandwidth::{BandwidthLimiter, TransferPermit};
 pub use chunks::convert::{ChunkReceipt, StoreChunkError};
 pub use chunks::local::LocalChunks;
 pub use chunks::peers::{ChunkPeers, PeerError};
@@ -34,7 +34,7 @@ pub use chunks::upload_notes::{ChunkNote, UploadNotes};
 pub use error::{Error, ErrorClass};
 pub use provisional::{FileChunk, IntakeProgress, deliver_files};
 pub use read::{ImageReader, ImageVariant};
-pub use uploads::single_call::PendingIntent;
+pub use uploads::single_call::PendingUploadIntent;
 pub use uploads::steps::{CALL_TIME_MAX, FinishResult, NewUpload, UploadProgress, UploadSlot};
 pub use verify::{CopyReport, ImageVerification};
 
@@ -78,9 +78,9 @@ pub struct ImagesDependencies {
 pub(crate) struct Inner {
     pub(crate) parts: ImagesDependencies,
     sessions: Mutex<BTreeMap<UploadId, Arc<UploadSession>>>,
-    intakes: Arc<Semaphore>,
+    upload_permits: Arc<Semaphore>,
     readers: Arc<Semaphore>,
-    waiting: provisional::Intakes,
+    waiting: provisional::FileIntakes,
 }
 
 /// The entry point for uploading and reading images on this node. Cheap to clone.
@@ -96,9 +96,9 @@ impl Images {
         let inner = Inner {
             parts,
             sessions: Mutex::default(),
-            intakes: Arc::new(Semaphore::new(INTAKES_MAX)),
+            upload_permits: Arc::new(Semaphore::new(INTAKES_MAX)),
             readers: Arc::new(Semaphore::new(READERS_MAX)),
-            waiting: provisional::Intakes::default(),
+            waiting: provisional::FileIntakes::default(),
         };
         Self { shared: Arc::new(inner), requests }
     }
@@ -130,8 +130,8 @@ impl Images {
         self.chunks().node()
     }
 
-    fn intakes(&self) -> &Arc<Semaphore> {
-        &self.shared.intakes
+    fn upload_permits(&self) -> &Arc<Semaphore> {
+        &self.shared.upload_permits
     }
 
     fn thumbnailer(&self) -> &Thumbnailer {
@@ -142,7 +142,7 @@ impl Images {
         self.shared.sessions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn known_session(&self, upload: UploadId) -> Option<Arc<UploadSession>> {
+    fn find_session(&self, upload: UploadId) -> Option<Arc<UploadSession>> {
         self.sessions().get(&upload).filter(|session| !session.stop.is_cancelled()).cloned()
     }
 
@@ -169,12 +169,12 @@ impl Images {
             sessions.remove(&session.upload);
         }
         if session.is_committed() {
-            self.chunks().notes().forget(session.upload);
+            self.chunks().upload_notes().remove_upload(session.upload);
         }
     }
 
     /// Drops idle upload sessions and updates the metrics, until the node stops.
-    pub async fn sweep_sessions(self) {
+    pub async fn expire_idle_sessions(self) {
         loop {
             let idle: Vec<Arc<UploadSession>> =
                 self.sessions().values().filter(|session| session.idle_for() >= IDLE_TIME_MAX).cloned().collect();

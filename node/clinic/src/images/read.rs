@@ -89,7 +89,7 @@ impl Images {
         if self.requests().keyring().is_sealed() {
             return Err(pipeline::Error::Sealed.into());
         }
-        let (row, blocked) = Files::new(self.requests()).readable_image(actor, id).await?;
+        let (row, blocked) = Files::new(self.requests()).authorize_image_read(actor, id).await?;
         if let Some(rejection) = blocked {
             return Err(Error::Blocked(rejection));
         }
@@ -97,8 +97,8 @@ impl Images {
         Ok(AuthorizedImage { row, key })
     }
 
-    pub(super) fn decrypt_metadata(&self, id: ImageId, opened: &AuthorizedImage) -> Result<ImageContent, Error> {
-        let AuthorizedImage { row, key } = opened;
+    pub(super) fn decrypt_metadata(&self, id: ImageId, authorized: &AuthorizedImage) -> Result<ImageContent, Error> {
+        let AuthorizedImage { row, key } = authorized;
         let mut content = self.requests().decrypt_image_metadata(key, row.owner(), id, &row.content)?;
         content.sha256 = self.requests().decrypt_image_digests(key, id, row)?.sha256;
         Ok(content)
@@ -108,18 +108,18 @@ impl Images {
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn image(&self, actor: &Actor, id: ImageId) -> Result<(ImageRow, ImageContent), Error> {
-        let opened = self.authorize_read(actor, id).await?;
-        Files::new(self.requests()).audit_image_read(actor, id, &opened.row).await?;
-        let content = self.decrypt_metadata(id, &opened)?;
-        Ok((opened.row, content))
+    pub async fn read_metadata(&self, actor: &Actor, id: ImageId) -> Result<(ImageRow, ImageContent), Error> {
+        let authorized = self.authorize_read(actor, id).await?;
+        Files::new(self.requests()).audit_image_read(actor, id, &authorized.row).await?;
+        let content = self.decrypt_metadata(id, &authorized)?;
+        Ok((authorized.row, content))
     }
 
     /// Audits the read, and then starts reading a range of an image. A `length` of 0 reads from `offset` to the end.
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn read(
+    pub async fn read_image(
         &self,
         actor: &Actor,
         id: ImageId,
@@ -130,18 +130,18 @@ impl Images {
         self.begin_read(actor, id, self.authorize_read(actor, id).await?, variant, (offset, length)).await
     }
 
-    /// As [`Self::read`], for an original image that the patient's copy request with this number grants access to.
+    /// As [`Self::read_image`], for an original image that the patient's copy request with this number grants access to.
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn read_for_copy(
+    pub async fn read_for_patient_copy(
         &self,
         actor: &Actor,
         id: ImageId,
         number: u32,
         range: (u64, u64),
     ) -> Result<ImageReader, Error> {
-        let row = Files::new(self.requests()).file_of_copy(actor, number, id).await?;
+        let row = Files::new(self.requests()).file_for_patient_copy(actor, number, id).await?;
         let key = self.requests().key_of_owner(row.owner()).await?;
         self.begin_read(actor, id, AuthorizedImage { row, key }, ImageVariant::Original, range).await
     }
@@ -150,17 +150,17 @@ impl Images {
         &self,
         actor: &Actor,
         id: ImageId,
-        opened: AuthorizedImage,
+        authorized: AuthorizedImage,
         variant: ImageVariant,
         (offset, length): (u64, u64),
     ) -> Result<ImageReader, Error> {
         let waiting = Arc::clone(&self.shared.readers).acquire_owned();
         let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, waiting).await else { return Err(Error::Busy) };
-        let row = &opened.row;
+        let row = &authorized.row;
         let (source, bytes) = if row.is_in_outbox() {
             self.locate_in_outbox(id, variant)?
         } else {
-            self.locate_in_stores(&opened, variant)?
+            self.locate_in_stores(&authorized, variant)?
         };
         if offset >= bytes {
             return Err(pipeline::Error::Invalid { field: "offset", why: Phrase("request-lies-beyond-end") }.into());
@@ -170,17 +170,19 @@ impl Images {
         // The first chunk is fetched before the audit entry is written: a client retries an unreachable image for a minute, and
         // none of those attempts is a read.
         let first = match self.read_chunk_from(&source, row, slices.first().map_or(0, |slice| slice.chunk)).await {
-            Err(Error::NoCopy) if rows::awaits_images(&**self.requests().state())? => return Err(Error::NotRestored),
+            Err(Error::NoCopy) if rows::awaits_image_restore(&**self.requests().state())? => {
+                return Err(Error::NotRestored);
+            }
             first => first?,
         };
         Files::new(self.requests()).audit_image_read(actor, id, row).await?;
-        let content = self.decrypt_metadata(id, &opened)?;
+        let content = self.decrypt_metadata(id, &authorized)?;
         let content_type =
             if variant == ImageVariant::Original { content_type(row.media_type) } else { ContentType::Jpeg };
         let length = end - offset;
         let images = self.clone();
         Ok(ImageReader {
-            row: opened.row,
+            row: authorized.row,
             content,
             content_type,
             bytes,
@@ -201,7 +203,7 @@ impl Images {
         variant: ImageVariant,
     ) -> Result<(ChunkLocation, u64), Error> {
         let (chunks, bytes) = match variant {
-            ImageVariant::Original => (self.manifest(row)?, row.bytes),
+            ImageVariant::Original => (self.manifest_chunks(row)?, row.bytes),
             ImageVariant::Thumbnail => {
                 let of = rows::PartId { upload: row.upload, part: PART_OF_THUMBNAIL };
                 let part = rows::part(&**self.requests().state(), of)?.ok_or(Error::NoThumbnail)?;
@@ -218,9 +220,9 @@ impl Images {
         let file = waiting.entry.file().ok_or(Error::NoCopy)?;
         let (first, bytes) = match variant {
             ImageVariant::Original => (0, file.image.bytes),
-            ImageVariant::Thumbnail => (file.chunks(), file.thumbnail_bytes.ok_or(Error::NoThumbnail)?.into()),
+            ImageVariant::Thumbnail => (file.chunk_count(), file.thumbnail_bytes.ok_or(Error::NoThumbnail)?.into()),
         };
-        Ok((ChunkLocation::Outbox { parts: FileParts::of(&waiting.entry, file), first }, bytes))
+        Ok((ChunkLocation::Outbox { parts: FileParts::of_entry(&waiting.entry, file), first }, bytes))
     }
 
     async fn read_chunk_from(&self, source: &ChunkLocation, row: &ImageRow, chunk: u32) -> Result<Bytes, Error> {
@@ -241,7 +243,7 @@ impl Images {
     }
 
     /// The chunks of an image in order, without the thumbnail.
-    pub(super) fn manifest(&self, row: &ImageRow) -> Result<Vec<ChunkId>, Error> {
+    pub(super) fn manifest_chunks(&self, row: &ImageRow) -> Result<Vec<ChunkId>, Error> {
         let parts = rows::parts(&**self.requests().state(), row.upload, None, PAGE_ROWS_MAX)?;
         let chunks = parts.into_iter().filter(|(part, _)| *part != PART_OF_THUMBNAIL);
         Ok(chunks.flat_map(|(_, part)| part.chunks).map(|entry| entry.chunk).collect())
@@ -288,7 +290,7 @@ impl Images {
     ///
     /// # Errors
     /// No node returned a good copy in time.
-    pub(super) async fn fetch(&self, id: ChunkId, holders: &[NodeId]) -> Result<Bytes, Error> {
+    pub(super) async fn fetch_chunk(&self, id: ChunkId, holders: &[NodeId]) -> Result<Bytes, Error> {
         if holders.contains(&self.node())
             && let Ok(Some(bytes)) = self.chunks().get(id).await
         {
@@ -303,7 +305,7 @@ impl Images {
             match others.next() {
                 Some(node) => {
                     if !is_first {
-                        metrics::chunk_hedged();
+                        metrics::count_hedged_read();
                     }
                     asked.push(async move { self.peers().get(node, id).await });
                 }
@@ -325,13 +327,13 @@ impl Images {
     /// Fetches a chunk from another node. If this node should hold the chunk, it also stores it again.
     async fn fetch_and_heal(&self, id: ChunkId, holders: &[NodeId], is_held_here: bool) -> Result<Bytes, Error> {
         let others: Vec<NodeId> = holders.iter().copied().filter(|node| *node != self.node()).collect();
-        let bytes = self.fetch(id, &others).await?;
+        let bytes = self.fetch_chunk(id, &others).await?;
         if is_held_here {
             let (chunks, bytes) = (self.chunks().clone(), bytes.clone());
             // The reader does not wait for the disk.
             work::spawn(async move {
                 if chunks.put(id, bytes, None).await.is_ok() {
-                    metrics::chunk_healed();
+                    metrics::count_healed_chunk();
                 }
             });
         }
@@ -352,18 +354,18 @@ impl Images {
         let is_held_here = holders.contains(&self.node());
         let here = if is_held_here {
             let opening = opening.clone();
-            self.chunks().get_with(id, opening).await.ok().flatten()
+            self.chunks().get_and_map(id, opening).await.ok().flatten()
         } else {
             None
         };
-        let opened = match here {
-            Some(opened) => opened,
+        let authorized = match here {
+            Some(authorized) => authorized,
             None => {
                 let frame = self.fetch_and_heal(id, holders, is_held_here).await?;
                 work::blocking(move || opening(frame.into())).await.map_err(|_| Error::Busy)?
             }
         };
-        Ok(opened.map_err(|_| pipeline::Error::Damaged)?)
+        Ok(authorized.map_err(|_| pipeline::Error::Damaged)?)
     }
 }
 
@@ -387,7 +389,7 @@ impl ImageReader {
                         return Err(pipeline::Error::Damaged.into());
                     }
                     let piece = whole.slice(slice.bytes);
-                    metrics::image_bytes_out(piece.len());
+                    metrics::count_image_bytes_out(piece.len());
                     Ok(piece)
                 }
             })
@@ -397,12 +399,12 @@ impl ImageReader {
                 let _ = &permit;
                 piece
             })
-            .map_ok(|whole| stream::iter(in_pieces(whole).map(Ok)))
+            .map_ok(|whole| stream::iter(split_into_pieces(whole).map(Ok)))
             .try_flatten()
     }
 }
 
-fn in_pieces(whole: Bytes) -> impl Iterator<Item = Bytes> {
+fn split_into_pieces(whole: Bytes) -> impl Iterator<Item = Bytes> {
     let starts = (0..whole.len()).step_by(PIECE_BYTES);
     starts.map(move |start| whole.slice(start..whole.len().min(start + PIECE_BYTES)))
 }

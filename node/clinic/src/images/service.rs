@@ -31,17 +31,17 @@ impl ImageServices {
         self.images.requests().node()
     }
 
-    async fn actor<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
+    async fn actor_of<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
         let who = &caller_allowing_token(request)?;
-        Calls::new(self.images.requests()).writing_program(who).await.map_err(request_error_status)?;
-        Calls::new(self.images.requests()).caller(who).await.map_err(request_error_status)
+        Calls::new(self.images.requests()).writing_program_actor(who).await.map_err(request_error_status)?;
+        Calls::new(self.images.requests()).identify_caller(who).await.map_err(request_error_status)
     }
 }
 
 pub(crate) fn to_status(error: Error) -> Status {
     match error {
         Error::Request(error) => crate::grpc::to_status(error),
-        error => convert::status(&error),
+        error => convert::error_to_status(&error),
     }
 }
 
@@ -54,7 +54,7 @@ async fn next_message<M>(stream: &mut Streaming<M>, receiver: &mut UploadSlot) -
     let deadline = receiver.deadline();
     tokio::select! {
         biased;
-        () = receiver.superseded() => Err(to_status(Error::Superseded)),
+        () = receiver.wait_until_superseded() => Err(to_status(Error::Superseded)),
         message = timeout_at(deadline, stream.message()) => message.unwrap_or(Ok(None)),
     }
 }
@@ -68,26 +68,27 @@ impl rpc::public::ImageService for ImageServices {
         &self,
         request: Request<v1::BeginUploadRequest>,
     ) -> Result<Response<v1::BeginUploadResponse>, Status> {
-        let who = caller_allowing_token(&request)?;
+        let caller = caller_allowing_token(&request)?;
         let message = request.into_inner();
         let now = self.images.requests().clock().now();
-        let header = common::header(message.header.as_ref(), now).map_err(request_error_status)?;
-        let begin = convert::begin(&message, who.import).map_err(request_error_status)?;
+        let header = common::parse_header(message.header.as_ref(), now).map_err(request_error_status)?;
+        let begin = convert::parse_new_upload(&message, caller.import).map_err(request_error_status)?;
         Calls::new(self.images.requests())
-            .check_upload_of_program(&who, begin.image.patient)
+            .check_token_permits_upload(&caller, begin.image.patient)
             .await
             .map_err(request_error_status)?;
-        let canonical = message.encode_to_vec();
-        let (written, view) = self.images.begin(&who, header, &canonical, begin).await.map_err(to_status)?;
-        let upload = view.map(convert::wire_upload);
-        Ok(Response::new(v1::BeginUploadResponse { outcome: common::outcome(written), upload }))
+        let request_bytes = message.encode_to_vec();
+        let (written, view) =
+            self.images.begin_upload(&caller, header, &request_bytes, begin).await.map_err(to_status)?;
+        let upload = view.map(convert::upload_to_wire);
+        Ok(Response::new(v1::BeginUploadResponse { outcome: common::outcome_to_wire(written), upload }))
     }
 
     async fn upload(
         &self,
         request: Request<Streaming<v1::UploadRequest>>,
     ) -> Result<Response<v1::UploadResponse>, Status> {
-        let actor = self.actor(&request).await?;
+        let actor = self.actor_of(&request).await?;
         let mut stream = request.into_inner();
         let Some(first) = stream.message().await? else {
             return Err(request_error_status(pipeline::Error::Invalid {
@@ -95,7 +96,7 @@ impl rpc::public::ImageService for ImageServices {
                 why: Phrase("request-missing"),
             }));
         };
-        let upload = convert::upload(&first.upload_id).map_err(request_error_status)?;
+        let upload = convert::parse_upload_id(&first.upload_id).map_err(request_error_status)?;
         let mut receiver = self.images.receive(&actor, upload).await.map_err(to_status)?;
         let mut message = Some(first);
         while let Some(v1::UploadRequest { upload_id, sequence, data }) = message {
@@ -108,25 +109,25 @@ impl rpc::public::ImageService for ImageServices {
             message = next_message(&mut stream, &mut receiver).await?;
         }
         let view = receiver.wait_until_durable().await.map_err(to_status)?;
-        Ok(Response::new(v1::UploadResponse { upload: Some(convert::wire_upload(view)) }))
+        Ok(Response::new(v1::UploadResponse { upload: Some(convert::upload_to_wire(view)) }))
     }
 
     async fn upload_status(
         &self,
         request: Request<v1::UploadStatusRequest>,
     ) -> Result<Response<v1::UploadStatusResponse>, Status> {
-        let actor = self.actor(&request).await?;
-        let upload = convert::upload(&request.get_ref().upload_id).map_err(request_error_status)?;
+        let actor = self.actor_of(&request).await?;
+        let upload = convert::parse_upload_id(&request.get_ref().upload_id).map_err(request_error_status)?;
         let view = self.images.upload_status(&actor, upload).await.map_err(to_status)?;
-        Ok(Response::new(v1::UploadStatusResponse { upload: Some(convert::wire_upload(view)) }))
+        Ok(Response::new(v1::UploadStatusResponse { upload: Some(convert::upload_to_wire(view)) }))
     }
 
     async fn finish_upload(
         &self,
         request: Request<v1::FinishUploadRequest>,
     ) -> Result<Response<v1::FinishUploadResponse>, Status> {
-        let actor = self.actor(&request).await?;
-        let finished = self.finish(actor, request.get_ref()).await?;
+        let actor = self.actor_of(&request).await?;
+        let finished = self.commit_upload(actor, request.get_ref()).await?;
         Ok(Response::new(finished))
     }
 
@@ -134,43 +135,43 @@ impl rpc::public::ImageService for ImageServices {
         &self,
         request: Request<v1::AbandonUploadRequest>,
     ) -> Result<Response<v1::AbandonUploadResponse>, Status> {
-        let who = caller_allowing_token(&request)?;
+        let caller = caller_allowing_token(&request)?;
         let message = request.into_inner();
         let now = self.images.requests().clock().now();
-        let header = common::header(message.header.as_ref(), now).map_err(request_error_status)?;
-        let upload = convert::upload(&message.upload_id).map_err(request_error_status)?;
-        let canonical = message.encode_to_vec();
-        Calls::new(self.images.requests()).writing_program(&who).await.map_err(request_error_status)?;
-        let written = self.images.abandon(&who, header, &canonical, upload).await.map_err(to_status)?;
-        Ok(Response::new(v1::AbandonUploadResponse { outcome: common::outcome(written) }))
+        let header = common::parse_header(message.header.as_ref(), now).map_err(request_error_status)?;
+        let upload = convert::parse_upload_id(&message.upload_id).map_err(request_error_status)?;
+        let request_bytes = message.encode_to_vec();
+        Calls::new(self.images.requests()).writing_program_actor(&caller).await.map_err(request_error_status)?;
+        let written = self.images.abandon_upload(&caller, header, &request_bytes, upload).await.map_err(to_status)?;
+        Ok(Response::new(v1::AbandonUploadResponse { outcome: common::outcome_to_wire(written) }))
     }
 
     async fn put_image(
         &self,
         request: Request<Streaming<v1::PutImageRequest>>,
     ) -> Result<Response<v1::PutImageResponse>, Status> {
-        let who = caller_allowing_token(&request)?;
-        let actor = self.actor(&request).await?;
+        let caller = caller_allowing_token(&request)?;
+        let actor = self.actor_of(&request).await?;
         let mut stream = request.into_inner();
         let Some(v1::PutImageRequest { part: Some(Part::Begin(message)) }) = stream.message().await? else {
             return Err(out_of_order_error());
         };
         let now = self.images.requests().clock().now();
-        let header = common::header(message.header.as_ref(), now).map_err(request_error_status)?;
-        let begin = convert::begin(&message, who.import).map_err(request_error_status)?;
+        let header = common::parse_header(message.header.as_ref(), now).map_err(request_error_status)?;
+        let begin = convert::parse_new_upload(&message, caller.import).map_err(request_error_status)?;
         Calls::new(self.images.requests())
-            .check_upload_of_program(&who, begin.image.patient)
+            .check_token_permits_upload(&caller, begin.image.patient)
             .await
             .map_err(request_error_status)?;
         let upload = begin.upload;
-        let canonical = message.encode_to_vec();
-        let (announced, receiver) = self.images.begin_pipelined(&who, header, &canonical, begin).await;
+        let request_bytes = message.encode_to_vec();
+        let (announced, receiver) = self.images.begin_pipelined(&caller, header, &request_bytes, begin).await;
         let ahead = match receiver {
             Some(receiver) => Some(store_chunks(&mut stream, upload, receiver).await?),
             None => None,
         };
-        let (written, view) = announced.outcome().await.map_err(to_status)?;
-        let begun = common::outcome(written);
+        let (written, view) = announced.wait_for_outcome().await.map_err(to_status)?;
+        let begun = common::outcome_to_wire(written);
         let Some(view) = view else { return Ok(Response::new(v1::PutImageResponse { begun, finished: None })) };
         let end = match ahead {
             Some(end) => end,
@@ -181,39 +182,47 @@ impl rpc::public::ImageService for ImageServices {
             }
         };
         let finished = match end {
-            ChunkStreamEnd::Finish(message) => self.finish(actor, &message).await?,
-            ChunkStreamEnd::Unfinished(view) => convert::unfinished(view),
+            ChunkStreamEnd::Finish(message) => self.commit_upload(actor, &message).await?,
+            ChunkStreamEnd::Unfinished(view) => convert::unfinished_response(view),
         };
         Ok(Response::new(v1::PutImageResponse { begun, finished: Some(finished) }))
     }
 
     async fn get_image(&self, request: Request<v1::GetImageRequest>) -> Result<Response<v1::GetImageResponse>, Status> {
-        let (requests, (actor, reading)) = self.common.open_read(&request, request.get_ref().read.as_ref()).await?;
-        let id = convert::image(&request.get_ref().image_id).map_err(request_error_status)?;
-        let (row, content) = self.images.with_requests(requests.clone()).image(&actor, id).await.map_err(to_status)?;
+        let (requests, (actor, position)) =
+            self.common.begin_read_with_view(&request, request.get_ref().read.as_ref()).await?;
+        let id = convert::parse_image_id(&request.get_ref().image_id).map_err(request_error_status)?;
+        let (row, content) =
+            self.images.with_requests(requests.clone()).read_metadata(&actor, id).await.map_err(to_status)?;
         let state = requests.view();
-        let image = convert::wire_image(id, &row, Some(&content), state).map_err(request_error_status)?;
-        Ok(Response::new(v1::GetImageResponse { as_of: common::as_of(&reading, self.node()), image: Some(image) }))
+        let image = convert::image_to_wire(id, &row, Some(&content), state).map_err(request_error_status)?;
+        Ok(Response::new(v1::GetImageResponse {
+            as_of: common::position_to_wire(&position, self.node()),
+            image: Some(image),
+        }))
     }
 
     async fn list_images(
         &self,
         request: Request<v1::ListImagesRequest>,
     ) -> Result<Response<v1::ListImagesResponse>, Status> {
-        let (requests, (actor, reading)) = self.common.open_read(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, position)) =
+            self.common.begin_read_with_view(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = common::page(message.page.as_ref()).map_err(request_error_status)?;
-        let after = convert::cursor(&token).map_err(request_error_status)?;
-        let patient = convert::patient(&message.patient_id).map_err(request_error_status)?;
-        let order = common::order(message.newest_first);
-        let found =
-            Files::new(&requests).images(&actor, patient, order, after, size).await.map_err(request_error_status)?;
-        let next_page_token = common::next_page_token_of(&found, size, convert::token);
+        let (size, token) = common::parse_page(message.page.as_ref()).map_err(request_error_status)?;
+        let after = convert::parse_cursor(&token).map_err(request_error_status)?;
+        let patient = convert::parse_patient_id(&message.patient_id).map_err(request_error_status)?;
+        let order = common::list_order(message.newest_first);
+        let found = Files::new(&requests)
+            .list_images(&actor, patient, order, after, size)
+            .await
+            .map_err(request_error_status)?;
+        let next_page_token = common::next_page_token_of(&found, size, convert::image_page_token);
         let state = requests.view();
         let in_use = found.iter().filter(|(_, row)| row.withdrawal.is_none());
-        let images = in_use.map(|(id, row)| convert::wire_image(*id, row, None, state));
+        let images = in_use.map(|(id, row)| convert::image_to_wire(*id, row, None, state));
         let images = images.collect::<Result<_, _>>().map_err(request_error_status)?;
-        let as_of = common::as_of(&reading, self.node());
+        let as_of = common::position_to_wire(&position, self.node());
         Ok(Response::new(v1::ListImagesResponse { as_of, images, next_page_token }))
     }
 
@@ -224,24 +233,24 @@ impl rpc::public::ImageService for ImageServices {
         request: Request<v1::ReadImageRequest>,
     ) -> Result<Response<Self::ReadImageStream>, Status> {
         use v1::read_image_response::Part;
-        let who = caller_allowing_token(&request)?;
+        let caller = caller_allowing_token(&request)?;
         let message = request.get_ref();
-        let (requests, (actor, reading)) = self.common.open_read_for(&who, message.read.as_ref()).await?;
-        let id = convert::image(&message.image_id).map_err(request_error_status)?;
-        Calls::new(&requests).check_download_of_program(&who, id).await.map_err(request_error_status)?;
-        let variant = convert::variant(message.variant).map_err(request_error_status)?;
+        let (requests, (actor, position)) = self.common.begin_read_as(&caller, message.read.as_ref()).await?;
+        let id = convert::parse_image_id(&message.image_id).map_err(request_error_status)?;
+        Calls::new(&requests).check_token_permits_read(&caller, id).await.map_err(request_error_status)?;
+        let variant = convert::parse_variant(message.variant).map_err(request_error_status)?;
         let reader = match message.copy_request {
             0 => {
                 self.images
                     .with_requests(requests.clone())
-                    .read(&actor, id, variant, message.offset, message.length)
+                    .read_image(&actor, id, variant, message.offset, message.length)
                     .await
             }
-            number => self.images.read_for_copy(&actor, id, number, (message.offset, message.length)).await,
+            number => self.images.read_for_patient_copy(&actor, id, number, (message.offset, message.length)).await,
         };
         let reader = reader.map_err(to_status)?;
         let state = requests.view();
-        let header = convert::header(id, &reader, &reading, state, self.node()).map_err(request_error_status)?;
+        let header = convert::image_header(id, &reader, &position, state, self.node()).map_err(request_error_status)?;
         let answer = |part| v1::ReadImageResponse { part: Some(part) };
         let first = futures_util::stream::iter([Ok(answer(Part::Header(header)))]);
         let rest = reader.into_stream().map(move |piece| piece.map(|data| answer(Part::Data(data))).map_err(to_status));
@@ -252,17 +261,17 @@ impl rpc::public::ImageService for ImageServices {
         &self,
         request: Request<v1::VerifyImageRequest>,
     ) -> Result<Response<v1::VerifyImageResponse>, Status> {
-        let (actor, reading) = self.common.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        let id = convert::image(&request.get_ref().image_id).map_err(request_error_status)?;
-        let verified = self.images.verify(&actor, id).await.map_err(to_status)?;
+        let (actor, position) = self.common.begin_read(&request, request.get_ref().read.as_ref()).await?;
+        let id = convert::parse_image_id(&request.get_ref().image_id).map_err(request_error_status)?;
+        let verified = self.images.verify_image(&actor, id).await.map_err(to_status)?;
         let state = &**self.images.requests().state();
         let image =
-            convert::wire_image(id, &verified.row, Some(&verified.content), state).map_err(request_error_status)?;
+            convert::image_to_wire(id, &verified.row, Some(&verified.content), state).map_err(request_error_status)?;
         Ok(Response::new(v1::VerifyImageResponse {
-            as_of: common::as_of(&reading, self.node()),
+            as_of: common::position_to_wire(&position, self.node()),
             image: Some(image),
             whole: verified.is_intact,
-            copies: verified.copies.into_iter().map(convert::copy).collect(),
+            copies: verified.copies.into_iter().map(convert::copy_to_wire).collect(),
         }))
     }
 }
@@ -318,21 +327,22 @@ fn out_of_order_error() -> Status {
 }
 
 impl ImageServices {
-    async fn finish(
+    async fn commit_upload(
         &self,
         actor: convert::Actor,
         message: &v1::FinishUploadRequest,
     ) -> Result<v1::FinishUploadResponse, Status> {
-        common::header(message.header.as_ref(), self.images.requests().clock().now()).map_err(request_error_status)?;
-        let upload = convert::upload(&message.upload_id).map_err(request_error_status)?;
-        let sha256 = convert::sha256("sha256", &message.sha256).map_err(request_error_status)?;
+        common::parse_header(message.header.as_ref(), self.images.requests().clock().now())
+            .map_err(request_error_status)?;
+        let upload = convert::parse_upload_id(&message.upload_id).map_err(request_error_status)?;
+        let sha256 = convert::parse_sha256("sha256", &message.sha256).map_err(request_error_status)?;
         // The commit runs in its own task, because a client that disconnects halfway would leave the outcome unknown.
         let images = self.images.clone();
         let bytes = message.bytes;
-        let finishing = work::spawn(async move { images.finish(actor, upload, sha256, bytes).await });
+        let finishing = work::spawn(async move { images.finish_upload(actor, upload, sha256, bytes).await });
         let finished =
             finishing.await.map_err(|_| request_error_status(pipeline::Error::Unknown))?.map_err(to_status)?;
         let state = &**self.images.requests().state();
-        convert::finished(finished, state, self.node()).map_err(request_error_status)
+        convert::finished_response(finished, state, self.node()).map_err(request_error_status)
     }
 }

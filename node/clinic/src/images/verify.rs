@@ -11,7 +11,7 @@ use plantao_node_base::entropy::random;
 use plantao_node_rules::clinic::images::{ChunkHolders, CopyCounts, PART_OF_THUMBNAIL};
 use plantao_node_rules::rows::{ImageRow, PAGE_ROWS_MAX};
 use plantao_node_rules::{Actor, ChunkId, ImageId, NodeId, rows};
-use plantao_node_store::chunks::challenge::{self, CHALLENGE_CHUNKS_MAX, PossessionAnswer, proof};
+use plantao_node_store::chunks::challenge::{self, CHALLENGE_CHUNKS_MAX, PossessionAnswer, possession_proof};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -60,15 +60,15 @@ impl Images {
     ///
     /// # Errors
     /// See [`Error`]. A chunk that no node returns is not an error, but sets `is_intact` to `false`.
-    pub async fn verify(&self, actor: &Actor, id: ImageId) -> Result<ImageVerification, Error> {
-        let opened = self.authorize_read(actor, id).await?;
+    pub async fn verify_image(&self, actor: &Actor, id: ImageId) -> Result<ImageVerification, Error> {
+        let authorized = self.authorize_read(actor, id).await?;
         let waiting = Arc::clone(&self.shared.readers).acquire_owned();
         let Ok(Ok(_permit)) = timeout(PERMIT_TIMEOUT, waiting).await else { return Err(Error::Busy) };
-        Files::new(self.requests()).audit_image_read(actor, id, &opened.row).await?;
-        let content = self.decrypt_metadata(id, &opened)?;
-        let mut copies = self.expected_copies(&opened.row)?;
-        let is_intact = self.read_and_challenge(&opened, &content, &mut copies).await?;
-        Ok(ImageVerification { row: opened.row, content, is_intact, copies })
+        Files::new(self.requests()).audit_image_read(actor, id, &authorized.row).await?;
+        let content = self.decrypt_metadata(id, &authorized)?;
+        let mut copies = self.expected_copies(&authorized.row)?;
+        let is_intact = self.read_and_challenge(&authorized, &content, &mut copies).await?;
+        Ok(ImageVerification { row: authorized.row, content, is_intact, copies })
     }
 
     fn expected_copies(&self, row: &ImageRow) -> Result<Vec<CopyReport>, Error> {
@@ -96,14 +96,14 @@ impl Images {
 
     async fn read_and_challenge(
         &self,
-        opened: &AuthorizedImage,
+        authorized: &AuthorizedImage,
         content: &ImageContent,
         copies: &mut [CopyReport],
     ) -> Result<bool, Error> {
         let nonce: [u8; 32] = random(&*self.shared.parts.entropy);
-        let holders = self.holders_of(&opened.row)?;
-        let original = self.manifest(&opened.row)?;
-        let parts = rows::parts(&**self.requests().state(), opened.row.upload, None, PAGE_ROWS_MAX)?;
+        let holders = self.holders_of(&authorized.row)?;
+        let original = self.manifest_chunks(&authorized.row)?;
+        let parts = rows::parts(&**self.requests().state(), authorized.row.upload, None, PAGE_ROWS_MAX)?;
         let small = parts.into_iter().filter(|(part, _)| *part == PART_OF_THUMBNAIL);
         let small: Vec<ChunkId> = small.flat_map(|(_, part)| part.chunks).map(|entry| entry.chunk).collect();
         let mut sha256 = Sha256::new();
@@ -113,16 +113,16 @@ impl Images {
         for batch in all.chunks(CHALLENGE_CHUNKS_MAX) {
             // The holders are challenged before this node reads, so that a copy which the read heals does not count as present.
             let ids: Vec<ChunkId> = batch.iter().map(|(id, _)| *id).collect();
-            let answers = self.challenge_all(&nonce, &ids, copies).await;
+            let answers = self.challenge_holders(&nonce, &ids, copies).await;
             let mut expected: BTreeMap<ChunkId, [u8; 32]> = BTreeMap::new();
             for (id, is_original) in batch {
-                let Ok(frame) = self.fetch(*id, &holders).await else {
+                let Ok(frame) = self.fetch_chunk(*id, &holders).await else {
                     is_intact &= !is_original;
                     continue;
                 };
-                expected.insert(*id, proof(&nonce, id, &frame));
+                expected.insert(*id, possession_proof(&nonce, id, &frame));
                 if *is_original {
-                    match self.plaintext(opened, frame).await {
+                    match self.decrypt_chunk(authorized, frame).await {
                         Some(plaintext) => sha256.update(&plaintext),
                         None => is_intact = false,
                     }
@@ -143,7 +143,7 @@ impl Images {
         Ok(is_intact && found.as_slice() == content.sha256)
     }
 
-    async fn challenge_all(
+    async fn challenge_holders(
         &self,
         nonce: &[u8; 32],
         ids: &[ChunkId],
@@ -163,10 +163,10 @@ impl Images {
         futures_util::future::join_all(asked).await
     }
 
-    async fn plaintext(&self, opened: &AuthorizedImage, frame: Bytes) -> Option<Bytes> {
+    async fn decrypt_chunk(&self, authorized: &AuthorizedImage, frame: Bytes) -> Option<Bytes> {
         let cluster = self.requests().keyring().cluster();
-        let owner = opened.row.owner();
-        let key = Arc::clone(&opened.key);
+        let owner = authorized.row.owner();
+        let key = Arc::clone(&authorized.key);
         let opening = move || plantao_node_store::crypto::decrypt_chunk(cluster, owner, &key, frame.into()).ok();
         plantao_node_base::work::blocking(opening).await.ok()?
     }

@@ -9,11 +9,11 @@ use crate::pipeline::{DemographicsContent, Error, Requests};
 use plantao_import_words::columns::booking_details;
 use plantao_node_base::work;
 use plantao_node_rules::clinic::agenda;
-use plantao_node_rules::clinic::agenda::{Slot, takes_slot};
+use plantao_node_rules::clinic::agenda::{Slot, needs_free_slot};
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::imports::{
-    ImportSubject, LabelTargets, MarkDetail, VersionAndMark, block_version_and_mark, current_subject, label_targets,
-    version_and_mark,
+    ImportSubject, LabelRegistrations, MarkDetail, VersionAndMark, block_version_and_mark, follow_successors,
+    label_registrations, version_and_mark,
 };
 use plantao_node_rules::model::outcome::{ObjectKind, Resource};
 use plantao_node_rules::rows::{AppointmentRow, Occupancy};
@@ -78,7 +78,7 @@ pub struct ItemComparison {
     pub exists: bool,
     pub is_same: bool,
     pub is_changed_by_staff: bool,
-    pub is_of_source: bool,
+    pub is_from_this_source: bool,
     pub version: u32,
     pub patient: Option<PatientId>,
     pub unit: Option<UnitId>,
@@ -88,7 +88,7 @@ pub struct ItemComparison {
     pub cpf_holder: Option<PatientId>,
     pub slot: Option<Slot>,
     pub holders: Vec<SlotHolder>,
-    pub named: LabelTargets,
+    pub named: LabelRegistrations,
     pub has_phone: Option<bool>,
     pub is_dismissed: bool,
     pub is_erased_person: bool,
@@ -101,11 +101,11 @@ pub struct SlotHolder {
     pub id: AppointmentId,
     pub resource: Resource,
     pub is_block: bool,
-    pub is_of_source: bool,
+    pub is_from_this_source: bool,
 }
 
 /// The findings in the order of the queries, and what the caller may do.
-pub struct Comparison {
+pub struct SourceComparison {
     pub findings: Vec<ItemComparison>,
     pub may_encaixe: bool,
     pub may_register_places: bool,
@@ -121,38 +121,39 @@ impl Imports<'_> {
         actor: &Actor,
         source: String,
         queries: Vec<ItemQuery>,
-    ) -> Result<Comparison, Error> {
+    ) -> Result<SourceComparison, Error> {
         let _permit = self.acquire_permit()?;
         if self.keyring().is_sealed() {
             return Err(Error::Sealed);
         }
-        let rights = self.rights_of(actor)?;
-        let comparer = Comparer { requests: self.without_forecast(), actor: *actor, rights: rights.clone(), source };
+        let rights = self.actors_by_role(actor)?;
+        let comparer =
+            ItemComparer { requests: self.without_forecast(), actor: *actor, rights: rights.clone(), source };
         let findings =
             work::blocking(move || queries.iter().map(|query| comparer.compare_item(query)).collect::<Result<_, _>>());
-        Ok(Comparison {
+        Ok(SourceComparison {
             findings: findings.await.map_err(|_| Error::Damaged)??,
-            may_encaixe: rights.has(Module::Agenda, Action::Encaixe, None),
-            may_register_places: rights.has(Module::Directory, Action::Create, None),
+            may_encaixe: rights.has_permission(Module::Agenda, Action::Encaixe, None),
+            may_register_places: rights.has_permission(Module::Directory, Action::Create, None),
         })
     }
 }
 
-struct Comparer {
+struct ItemComparer {
     requests: Requests,
     actor: Actor,
     rights: RoleActors,
     source: String,
 }
 
-impl Comparer {
+impl ItemComparer {
     fn view(&self) -> &dyn View {
         self.requests.view()
     }
 
     fn compare_item(&self, query: &ItemQuery) -> Result<ItemComparison, Error> {
         let denied = ItemComparison { is_denied: true, ..ItemComparison::default() };
-        let (id, may) = (query.id, |module, unit| self.rights.has(module, Action::Create, unit));
+        let (id, may) = (query.id, |module, unit| self.rights.has_permission(module, Action::Create, unit));
         let (module, subject, unit) = match &query.wanted {
             ItemToCompare::Patient { .. } => {
                 (Module::Patients, ImportSubject::Patient(PatientId::from_bytes(id)), query.unit)
@@ -172,7 +173,7 @@ impl Comparer {
             }
             ItemToCompare::File(_) => (Module::Documents, ImportSubject::File(ImageId::from_bytes(id)), query.unit),
             ItemToCompare::Objection if may(Module::Consents, query.unit) => {
-                return self.objection(PatientId::from_bytes(id));
+                return self.compare_objection(PatientId::from_bytes(id));
             }
             ItemToCompare::Objection => return Ok(denied),
         };
@@ -184,15 +185,15 @@ impl Comparer {
         if now.version != 0 {
             (finding.exists, finding.version) = (true, now.version);
             finding.is_changed_by_staff = now.is_changed_by_staff();
-            finding.is_of_source = self.is_of_source(&now)?;
+            finding.is_from_this_source = self.is_from_this_source(&now)?;
         }
         let digest =
             if let ItemToCompare::Booking(booking) = &query.wanted { &booking.digest()[..] } else { &query.sha256 };
-        let mut was_brought = Imports::new(&self.requests).was_imported_elsewhere(subject, &now, digest)?;
+        let mut was_brought = Imports::new(&self.requests).was_in_former_cluster(subject, &now, digest)?;
         if let Some(origin) = now.mark.origin.as_ref().filter(|origin| origin.is_withdrawn && now.version == 0) {
             (finding.exists, finding.is_withdrawn, finding.is_changed_by_staff) = (true, true, true);
             (finding.is_same, finding.unit) = (was_brought || origin.source_digests.is_empty(), unit);
-            finding.is_of_source = self.is_of_source(&now)?;
+            finding.is_from_this_source = self.is_from_this_source(&now)?;
             finding.patient = if let ItemToCompare::Record { patient, .. } = query.wanted { patient } else { None };
             return Ok(finding);
         }
@@ -202,7 +203,7 @@ impl Comparer {
                 finding.has_phone = default_if_erased(self.has_phone(id, now.version, phone))?;
                 self.patient(id, &now, query, &mut finding)?;
                 finding.is_same |= was_brought;
-                finding.named = label_targets(self.view(), id)?;
+                finding.named = label_registrations(self.view(), id)?;
                 finding.cpf_holder = self.cpf_holder(id, cpf)?;
                 let is_new = !finding.exists && !finding.named.is_erased && finding.named.others.is_empty();
                 if is_new && !name.is_empty() && !cpf.is_empty() {
@@ -216,7 +217,7 @@ impl Comparer {
                 return Ok(finding);
             }
             (ImportSubject::Booking(id), ItemToCompare::Booking(booking)) => {
-                self.booking(id, &now, booking, &mut finding)?;
+                self.compare_booking(id, &now, booking, &mut finding)?;
                 if (finding.is_same || was_brought) && self.has_other_details(id, &now, query)? {
                     (finding.is_same, was_brought) = (false, false);
                 }
@@ -228,14 +229,14 @@ impl Comparer {
                     None => {}
                 }
                 if let Some(patient) = patient.filter(|_| !finding.is_same && !was_brought) {
-                    finding.is_dismissed =
-                        Imports::new(&self.requests).is_dismissed(rows::HeldKey { patient, item }, &query.sha256)?;
+                    finding.is_dismissed = Imports::new(&self.requests)
+                        .is_dismissed(rows::HeldItemKey { patient, item }, &query.sha256)?;
                 }
             }
             _ if now.version == 0 => {}
-            (ImportSubject::Consent(id), _) => self.consent(id, query, &mut finding)?,
-            (ImportSubject::File(id), _) => module = self.file(id, query, &mut finding)?,
-            (ImportSubject::Block(_), wanted) => self.block(&now, wanted, &mut finding)?,
+            (ImportSubject::Consent(id), _) => self.compare_consent(id, query, &mut finding)?,
+            (ImportSubject::File(id), _) => module = self.compare_file(id, query, &mut finding)?,
+            (ImportSubject::Block(_), wanted) => self.compare_block(&now, wanted, &mut finding)?,
             _ => {}
         }
         finding.is_same |= was_brought;
@@ -250,7 +251,7 @@ impl Comparer {
         wanted: &ItemToCompare,
     ) -> Result<(ImportSubject, VersionAndMark), Error> {
         let read = |view: &dyn View| {
-            let subject = current_subject(view, subject)?;
+            let subject = follow_successors(view, subject)?;
             let now = match (subject, wanted) {
                 (ImportSubject::Block(id), ItemToCompare::Block { resource, .. }) => {
                     block_version_and_mark(view, id, *resource)?
@@ -264,12 +265,12 @@ impl Comparer {
         found
     }
 
-    fn is_of_source(&self, version_and_mark: &VersionAndMark) -> Result<bool, Error> {
+    fn is_from_this_source(&self, version_and_mark: &VersionAndMark) -> Result<bool, Error> {
         Ok(version_and_mark.mark.source(self.view())?.is_some_and(|source| source == self.source))
     }
 
-    fn objection(&self, patient: PatientId) -> Result<ItemComparison, Error> {
-        let exists = clinic::images::needs_consent(self.view(), patient)?;
+    fn compare_objection(&self, patient: PatientId) -> Result<ItemComparison, Error> {
+        let exists = clinic::images::import_needs_consent(self.view(), patient)?;
         Ok(ItemComparison { id: *patient.as_bytes(), exists, patient: Some(patient), ..ItemComparison::default() })
     }
 
@@ -282,7 +283,7 @@ impl Comparer {
     ) -> Result<(), Error> {
         let Some(row) = rows::patient(self.view(), id)?.filter(|_| now.version != 0) else { return Ok(()) };
         (finding.patient, finding.unit, finding.is_withdrawn) = (Some(id), Some(row.unit), row.withdrawn_at.is_some());
-        finding.is_same = in_either_version(now, |version| {
+        finding.is_same = imported_or_current_matches(now, |version| {
             let Some(kept) = rows::patient_version(self.view(), id, version)? else { return Ok(false) };
             Ok(has_digest(&self.requests.decrypt_demographics(id, version, &kept.content)?.document, query))
         })?;
@@ -324,7 +325,7 @@ impl Comparer {
         let row = rows::record(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Record))?;
         (finding.patient, finding.unit) = (Some(row.patient), Some(row.unit));
         finding.is_withdrawn = row.withdrawn_in.is_some();
-        finding.is_same = in_either_version(now, |version| {
+        finding.is_same = imported_or_current_matches(now, |version| {
             let Some(kept) = rows::record_version(self.view(), id, version)? else { return Ok(false) };
             let kind = crypto::Kind::Record;
             Ok(has_digest(
@@ -338,11 +339,13 @@ impl Comparer {
 
     fn similar_records(&self, wanted: &RecordWithoutId) -> Result<Vec<(RecordId, bool)>, Error> {
         let mut similar_records = Vec::new();
-        for (id, row) in Imports::new(&self.requests).records_at(wanted.patient, &wanted.kind, wanted.authored_at)? {
+        for (id, row) in
+            Imports::new(&self.requests).records_at_time(wanted.patient, &wanted.kind, wanted.authored_at)?
+        {
             let now = version_and_mark(self.view(), ImportSubject::Record(id))?;
-            let is_ours = now.mark.import.is_none() || self.is_of_source(&now)?;
-            if is_ours && self.rights.has(Module::Records, Action::Create, Some(row.unit)) {
-                let was_brought = Imports::new(&self.requests).was_imported_elsewhere(
+            let is_ours = now.mark.import.is_none() || self.is_from_this_source(&now)?;
+            if is_ours && self.rights.has_permission(Module::Records, Action::Create, Some(row.unit)) {
+                let was_brought = Imports::new(&self.requests).was_in_former_cluster(
                     ImportSubject::Record(id),
                     &now,
                     &wanted.essence,
@@ -350,20 +353,20 @@ impl Comparer {
                 similar_records.push((
                     id,
                     was_brought
-                        || default_if_erased(Imports::new(&self.requests).has_essence(id, &row, &wanted.essence))?,
+                        || default_if_erased(Imports::new(&self.requests).has_fingerprint(id, &row, &wanted.essence))?,
                 ));
             }
         }
         similar_records.extend(
             Imports::new(&self.requests)
-                .withdrawn_elsewhere(wanted.patient, &wanted.essence)?
+                .withdrawn_in_former_cluster(wanted.patient, &wanted.essence)?
                 .into_iter()
                 .map(|id| (id, true)),
         );
         Ok(similar_records)
     }
 
-    fn consent(&self, id: ConsentId, query: &ItemQuery, finding: &mut ItemComparison) -> Result<(), Error> {
+    fn compare_consent(&self, id: ConsentId, query: &ItemQuery, finding: &mut ItemComparison) -> Result<(), Error> {
         let both = rows::consent(self.view(), id)?.zip(rows::consent_version(self.view(), id, 1)?);
         let (row, first) = both.ok_or(Error::NotFound(ObjectKind::Consent))?;
         (finding.patient, finding.unit) = (Some(row.patient), Some(row.unit));
@@ -375,12 +378,12 @@ impl Comparer {
     }
 
     /// Compares a file. Returns the stored file's module, because the caller needs the permission for that module too.
-    fn file(&self, id: ImageId, query: &ItemQuery, finding: &mut ItemComparison) -> Result<Module, Error> {
+    fn compare_file(&self, id: ImageId, query: &ItemQuery, finding: &mut ItemComparison) -> Result<Module, Error> {
         let row = rows::image(self.view(), id)?.ok_or(Error::NotFound(ObjectKind::Image))?;
         (finding.patient, finding.unit, finding.version) = (row.patient, Some(row.unit), 1);
         finding.is_withdrawn = row.withdrawal.is_some();
         let is_same = || {
-            let key = self.requests.key(row.owner())?.ok_or(Error::Damaged)?;
+            let key = self.requests.data_key_of(row.owner())?.ok_or(Error::Damaged)?;
             let found = self.requests.decrypt_image_digests(&key, id, &row)?;
             let declared = self.requests.decrypt_image_metadata(&key, row.owner(), id, &row.content)?.sha256;
             Ok(!query.sha256.is_empty() && [found.sha256, found.export_sha256, declared].contains(&query.sha256))
@@ -390,14 +393,19 @@ impl Comparer {
     }
 
     /// A block that the staff removed is reported as withdrawn, not as missing, or each nightly import would bring it back.
-    fn block(&self, now: &VersionAndMark, wanted: &ItemToCompare, finding: &mut ItemComparison) -> Result<(), Error> {
+    fn compare_block(
+        &self,
+        now: &VersionAndMark,
+        wanted: &ItemToCompare,
+        finding: &mut ItemComparison,
+    ) -> Result<(), Error> {
         let (Some(MarkDetail::Block(written)), ItemToCompare::Block { resource, during, reason }) =
             (&now.mark.detail, wanted)
         else {
             return Ok(());
         };
         let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
-        let all = agenda::blocks(self.view(), written.resource, ever)?;
+        let all = agenda::overlapping_blocks(self.view(), written.resource, ever)?;
         let current = all.iter().find(|block| block.id == written.block.id);
         finding.unit = written.unit(self.view())?;
         finding.is_withdrawn = current.is_none() && (written.remove || finding.is_changed_by_staff);
@@ -409,7 +417,7 @@ impl Comparer {
         Ok(())
     }
 
-    fn booking(
+    fn compare_booking(
         &self,
         id: AppointmentId,
         now: &VersionAndMark,
@@ -419,15 +427,16 @@ impl Comparer {
         let row = rows::appointment(self.view(), id)?.filter(|_| now.version != 0);
         if let Some(row) = &row {
             (finding.patient, finding.unit, finding.slot) = (Some(row.patient), Some(row.slot.unit), Some(row.slot));
-            finding.is_same = in_either_version(now, |version| self.matches_booking(id, row, version, wanted))?;
+            finding.is_same =
+                imported_or_current_matches(now, |version| self.matches_booking(id, row, version, wanted))?;
         }
-        if takes_slot(row.as_ref(), &wanted.slot, wanted.state) {
+        if needs_free_slot(row.as_ref(), &wanted.slot, wanted.state) {
             let is_encaixe = row.is_some_and(|row| row.slot == wanted.slot && row.encaixe.is_some());
             let places = [Resource::Practitioner(wanted.slot.practitioner), Resource::Room(wanted.slot.room)];
             // The patient's conflicts come first, because an encaixe cannot resolve them and the list may be truncated.
             let person = rows::merged_registrations(self.view(), wanted.patient)?.into_iter().map(Resource::Patient);
             for resource in person.chain(places.into_iter().filter(|_| !is_encaixe)) {
-                self.add_holders(id, resource, wanted.slot.interval, &mut finding.holders)?;
+                self.add_slot_holders(id, resource, wanted.slot.interval, &mut finding.holders)?;
             }
             finding.holders.truncate(HOLDERS_MAX);
         }
@@ -444,7 +453,7 @@ impl Comparer {
         let Some(kept) = rows::appointment_version(self.view(), id, version)? else { return Ok(false) };
         Ok((kept.slot, kept.state) == (wanted.slot, wanted.state)
             && kept.confirmed_at.is_some() == wanted.details.is_confirmed
-            && self.requests.texts_of(id, row, &kept.corrections)? == wanted.details.texts)
+            && self.requests.booking_texts(id, row, &kept.corrections)? == wanted.details.texts)
     }
 
     /// Whether the source has changed the details of a booking. If staff have also changed the booking, no update applies the
@@ -464,10 +473,10 @@ impl Comparer {
             hide_columns(&self.actor, &mut shown);
             Ok([whole, shown].iter().any(|document| has_digest(booking_details(document).as_bytes(), query)))
         };
-        Ok(!in_either_version(now, is_same)?)
+        Ok(!imported_or_current_matches(now, is_same)?)
     }
 
-    fn add_holders(
+    fn add_slot_holders(
         &self,
         own: AppointmentId,
         resource: Resource,
@@ -476,25 +485,28 @@ impl Comparer {
     ) -> Result<(), Error> {
         let view = self.view();
         // Blocks come first, because an encaixe cannot resolve them either and the list may be truncated.
-        for block in agenda::blocks(view, resource, during)?.into_iter().take(HOLDERS_MAX) {
+        for block in agenda::overlapping_blocks(view, resource, during)?.into_iter().take(HOLDERS_MAX) {
             let now = version_and_mark(view, ImportSubject::Block(block.id))?;
-            let is_of_source = !now.is_changed_by_staff() && self.is_of_source(&now)?;
-            holders.push(SlotHolder { id: block.id, resource, is_block: true, is_of_source });
+            let is_of_source = !now.is_changed_by_staff() && self.is_from_this_source(&now)?;
+            holders.push(SlotHolder { id: block.id, resource, is_block: true, is_from_this_source: is_of_source });
         }
-        let held = rows::agenda_entries(view, resource.into(), Occupancy::Held, during, None, HOLDERS_MAX + 1)?;
+        let held = rows::agenda_index_entries(view, resource.into(), Occupancy::Held, during, None, HOLDERS_MAX + 1)?;
         for id in held.into_iter().map(|entry| entry.appointment).filter(|id| *id != own) {
             let now = version_and_mark(view, ImportSubject::Booking(id))?;
             let slot =
                 |version| Ok::<_, ViewFault>(rows::appointment_version(view, id, version)?.map(|kept| kept.slot));
-            let is_of_source = self.is_of_source(&now)? && slot(now.imported_version())? == slot(now.version)?;
-            holders.push(SlotHolder { id, resource, is_block: false, is_of_source });
+            let is_of_source = self.is_from_this_source(&now)? && slot(now.imported_version())? == slot(now.version)?;
+            holders.push(SlotHolder { id, resource, is_block: false, is_from_this_source: is_of_source });
         }
         Ok(())
     }
 }
 
 /// Whether `is_same` holds for the last imported version or the current version. Content whose key is gone equals nothing.
-fn in_either_version(now: &VersionAndMark, is_same: impl Fn(u32) -> Result<bool, Error>) -> Result<bool, Error> {
+fn imported_or_current_matches(
+    now: &VersionAndMark,
+    is_same: impl Fn(u32) -> Result<bool, Error>,
+) -> Result<bool, Error> {
     let imported = now.imported_version();
     Ok(default_if_erased(is_same(imported))? || (imported != now.version && default_if_erased(is_same(now.version))?))
 }

@@ -1,7 +1,7 @@
 //! Converts the messages that record the origin of imported items.
 
-use super::{ErasedElsewhere, OriginDraft};
-use crate::grpc::convert::{Checked, invalid};
+use super::{ForeignErasures, OriginDraft};
+use crate::grpc::convert::{ApiResult, invalid};
 use crate::pipeline::Error;
 use plantao_node_rules::clinic::imports::ImportSubject;
 use plantao_node_rules::command::Tag;
@@ -13,18 +13,18 @@ use plantao_text::Phrase;
 /// A label must fit a source's name, a colon and an id of 64 bytes.
 const LABEL_BYTES_MAX: usize = 256;
 
-pub(super) fn erased(request: &v1::NoteOriginsRequest) -> Checked<ErasedElsewhere<'_>> {
+pub(super) fn parse_erased(request: &v1::NoteOriginsRequest) -> ApiResult<ForeignErasures<'_>> {
     let tag = |bytes: &bytes::Bytes| {
         bytes[..].try_into().map(Tag).or_else(|_| invalid("erasure_tokens", Phrase("service-must-32-bytes")))
     };
-    Ok(ErasedElsewhere {
+    Ok(ForeignErasures {
         labels: &request.erased_labels,
-        keys: request.erasure_keys.iter().map(tag).collect::<Checked<_>>()?,
-        tokens: request.erasure_tokens.iter().map(tag).collect::<Checked<_>>()?,
+        keys: request.erasure_keys.iter().map(tag).collect::<ApiResult<_>>()?,
+        tokens: request.erasure_tokens.iter().map(tag).collect::<ApiResult<_>>()?,
     })
 }
 
-pub(super) fn drafts(request: &v1::NoteOriginsRequest) -> Checked<Vec<OriginDraft>> {
+pub(super) fn parse_origins(request: &v1::NoteOriginsRequest) -> ApiResult<Vec<OriginDraft>> {
     if request.origins.len() + request.erased_labels.len() > COMPARED_MAX {
         return invalid("origins", Phrase("service-must-at-most-500"));
     }
@@ -37,10 +37,10 @@ pub(super) fn drafts(request: &v1::NoteOriginsRequest) -> Checked<Vec<OriginDraf
     {
         return invalid("origins.label", Phrase("service-too-long"));
     }
-    request.origins.iter().map(draft).collect()
+    request.origins.iter().map(parse_origin).collect()
 }
 
-fn draft(origin: &v1::ItemOrigin) -> Checked<OriginDraft> {
+fn parse_origin(origin: &v1::ItemOrigin) -> ApiResult<OriginDraft> {
     let id = (*origin.id)
         .try_into()
         .map_err(|_| Error::Invalid { field: "origins.id", why: Phrase("service-must-16-bytes") })?;
@@ -62,7 +62,7 @@ fn draft(origin: &v1::ItemOrigin) -> Checked<OriginDraft> {
         subject,
         source: origin.source.clone(),
         label: Some(origin.label.clone()).filter(|label| !label.is_empty()),
-        brought: origin.brought.iter().map(digest).collect::<Checked<_>>()?,
+        brought: origin.brought.iter().map(digest).collect::<ApiResult<_>>()?,
         is_changed_by_staff: origin.is_changed_by_staff,
         is_withdrawn: origin.is_withdrawn,
         is_superseded: origin.is_superseded,

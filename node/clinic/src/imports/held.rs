@@ -7,15 +7,15 @@ use crate::pipeline::Error;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::frames::patient_binding;
 use crate::records::Records;
-use crate::records::held::{DecryptedHeldItem, HeldDraft, PlainRecord};
+use crate::records::held::{DecryptedHeldItem, HeldItemDraft, PlainRecord};
 use plantao_client::record_fingerprint::fingerprint;
 use plantao_node_base::work;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
-use plantao_node_rules::clinic::imports::{HeldVerdict, HoldItem, ImportSubject, SettleHeld, current_subject};
+use plantao_node_rules::clinic::imports::{HeldVerdict, HoldItem, ImportSubject, SettleHeld, follow_successors};
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::model::outcome::ObjectKind;
-use plantao_node_rules::rows::{HeldKey, HeldList, HeldReason, HeldRecord, HeldRow, KeyOwner};
+use plantao_node_rules::rows::{HeldItemKey, HeldItemList, HeldReason, HeldRecord, HeldRow, KeyOwner};
 use plantao_node_rules::{
     Actor, ClusterTime, Command, ImportId, Interval, Outcome, PatientId, RecordId, Rejection, rows,
 };
@@ -28,11 +28,11 @@ const ALIKE_MAX: usize = 32;
 impl Imports<'_> {
     /// # Errors
     /// The caller may not import, the import is not theirs, or a write has an unknown outcome.
-    pub(crate) async fn hold_items(
+    pub(crate) async fn hold_for_review(
         &self,
         actor: &Actor,
         import: ImportId,
-        drafts: Vec<HeldDraft>,
+        drafts: Vec<HeldItemDraft>,
     ) -> Result<(), Error> {
         let _permit = self.acquire_permit()?;
         self.authorize_import(actor).await?;
@@ -44,15 +44,15 @@ impl Imports<'_> {
                 .collect::<Result<Vec<_>, _>>()
         });
         let holds = sealed.await.map_err(|_| Error::Damaged)??.into_iter().flatten();
-        self.propose_about_held(actor, holds.map(Command::HoldItem).collect()).await
+        self.propose_held_commands(actor, holds.map(Command::HoldItem).collect()).await
     }
 
     /// Encrypts an item to hold. Returns `None` if the cluster already has the item, either held or in the chart.
-    fn encrypt_held(&self, import: ImportId, draft: HeldDraft) -> Result<Option<HoldItem>, Error> {
-        let HeldDraft { mut key, unit, mut reason, record, is_nameless } = draft;
+    fn encrypt_held(&self, import: ImportId, draft: HeldItemDraft) -> Result<Option<HoldItem>, Error> {
+        let HeldItemDraft { mut key, unit, mut reason, record, is_nameless } = draft;
         let text = record.as_ref().map(|it| self.text_tag(key.patient, &Sha256::digest(&it.document))).transpose()?;
         if let Some((plain, text)) = record.as_ref().zip(text) {
-            key.item = RecordId::from_bytes(current_subject(self.view(), ImportSubject::Record(key.item))?.id());
+            key.item = RecordId::from_bytes(follow_successors(self.view(), ImportSubject::Record(key.item))?.id());
             match rows::record(self.view(), key.item)? {
                 Some(row)
                     if row.patient == key.patient
@@ -64,11 +64,11 @@ impl Imports<'_> {
                     reason = if row.patient == key.patient { HeldReason::OtherVersion } else { reason };
                     key.item = id_of_other_version(key.item, text);
                 }
-                None if is_nameless && self.has_alike(key.patient, plain)? => return Ok(None),
+                None if is_nameless && self.has_equivalent_record(key.patient, plain)? => return Ok(None),
                 None => {}
             }
         }
-        let is_known = match rows::held(self.view(), key)? {
+        let is_known = match rows::held_item(self.view(), key)? {
             Some(held) => held.text_digest == text,
             None => rows::record(self.view(), key.item)?.is_some(),
         };
@@ -76,7 +76,8 @@ impl Imports<'_> {
             return Ok(None);
         }
         let seal = |PlainRecord { kind, authored_at, document }| {
-            let secret = self.key(KeyOwner::Patient(key.patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
+            let secret =
+                self.data_key_of(KeyOwner::Patient(key.patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
             let content =
                 self.encrypt(&secret, patient_binding(key.patient, key.item.as_bytes(), 1, Kind::Record), &document);
             Ok::<_, Error>(HeldRecord { kind, authored_at, content })
@@ -103,12 +104,12 @@ impl Imports<'_> {
         Ok(false)
     }
 
-    pub(super) fn has_essence(&self, id: RecordId, row: &rows::RecordRow, wanted: &[u8]) -> Result<bool, Error> {
+    pub(super) fn has_fingerprint(&self, id: RecordId, row: &rows::RecordRow, wanted: &[u8]) -> Result<bool, Error> {
         self.any_version_matches(id, row, &|document| fingerprint(document) == wanted)
     }
 
     /// Returns the records of one registration with this kind and time, except those that an import has undone.
-    pub(super) fn records_at(
+    pub(super) fn records_at_time(
         &self,
         patient: PatientId,
         kind: &str,
@@ -126,9 +127,9 @@ impl Imports<'_> {
         Ok(found)
     }
 
-    fn has_alike(&self, patient: PatientId, plain: &PlainRecord) -> Result<bool, Error> {
-        for (id, row) in self.records_at(patient, &plain.kind, plain.authored_at)? {
-            if self.has_essence(id, &row, &fingerprint(&plain.document))? {
+    fn has_equivalent_record(&self, patient: PatientId, plain: &PlainRecord) -> Result<bool, Error> {
+        for (id, row) in self.records_at_time(patient, &plain.kind, plain.authored_at)? {
+            if self.has_fingerprint(id, &row, &fingerprint(&plain.document))? {
                 return Ok(true);
             }
         }
@@ -137,19 +138,19 @@ impl Imports<'_> {
 
     /// Returns a tag for a record's text. The tag derives from a secret key, so it cannot confirm a guess at the content.
     fn text_tag(&self, patient: PatientId, sha256: &[u8]) -> Result<Tag, Error> {
-        let canonical = [&b"held text"[..], patient.as_bytes(), sha256].concat();
-        self.with_keys(|| self.keyring().content_tag(&canonical))
+        let tagged_bytes = [&b"held text"[..], patient.as_bytes(), sha256].concat();
+        self.with_keys(|| self.keyring().content_tag(&tagged_bytes))
     }
 
     /// Whether a clinician has dismissed this text, as a new record or as another version of a stored one.
-    pub(super) fn is_dismissed(&self, key: HeldKey, sha256: &[u8]) -> Result<bool, Error> {
-        if rows::held_of_patient(self.view(), key.patient, None, 1)?.is_empty() {
+    pub(super) fn is_dismissed(&self, key: HeldItemKey, sha256: &[u8]) -> Result<bool, Error> {
+        if rows::held_items_of_patient(self.view(), key.patient, None, 1)?.is_empty() {
             return Ok(false);
         }
         let text = self.text_tag(key.patient, sha256)?;
         let dismisses = |item| {
-            let row = rows::held(self.view(), HeldKey { item, ..key })?;
-            Ok::<_, Error>(row.is_some_and(|row| row.dismisses(Some(text))))
+            let row = rows::held_item(self.view(), HeldItemKey { item, ..key })?;
+            Ok::<_, Error>(row.is_some_and(|row| row.is_dismissed_for_text(Some(text))))
         };
         Ok(dismisses(key.item)? || dismisses(id_of_other_version(key.item, text))?)
     }
@@ -162,27 +163,27 @@ impl Imports<'_> {
         &self,
         actor: &Actor,
         verdict: HeldVerdict,
-        keys: Vec<HeldKey>,
+        keys: Vec<HeldItemKey>,
     ) -> Result<(), Error> {
         let _permit = self.acquire_permit()?;
         let rights = self.authorize_import(actor).await?;
         let mut commands = Vec::new();
         for key in keys {
-            let Some(row) = rows::held(self.view(), key)?.filter(|row| !row.is_dismissed) else { continue };
-            if verdict != HeldVerdict::Cleared && !is_routine(&rights, &row, verdict) {
-                let reader = self.in_role_for(actor, Module::Records, Action::Create)?;
+            let Some(row) = rows::held_item(self.view(), key)?.filter(|row| !row.is_dismissed) else { continue };
+            if verdict != HeldVerdict::Cleared && !needs_no_chart_access(&rights, &row, verdict) {
+                let reader = self.actor_permitted_to(actor, Module::Records, Action::Create)?;
                 let object = Object::Record(key.item);
                 self.authorize_read(&reader, Module::Records, Some(row.unit), object, Some(key.patient)).await?;
             }
             commands.push(Command::SettleHeld(SettleHeld { key, verdict }));
         }
-        self.propose_about_held(actor, commands).await
+        self.propose_held_commands(actor, commands).await
     }
 
     /// Proposes the commands, and returns once this node has applied them. A rejection because the patient was erased or
     /// withdrawn meanwhile is ignored.
-    pub(super) async fn propose_about_held(&self, actor: &Actor, commands: Vec<Command>) -> Result<(), Error> {
-        let answers = self.without_forecast().propose_each(*actor, commands).await?;
+    pub(super) async fn propose_held_commands(&self, actor: &Actor, commands: Vec<Command>) -> Result<(), Error> {
+        let answers = self.without_forecast().propose_all(*actor, commands).await?;
         let index = answers.iter().map(|written| written.index).max().unwrap_or(0);
         self.wait_applied(index).await?;
         answers.into_iter().try_for_each(|written| match written.outcome {
@@ -197,26 +198,27 @@ impl Imports<'_> {
     ///
     /// # Errors
     /// The caller may not import.
-    pub(crate) async fn list_held(
+    pub(crate) async fn list_held_items(
         &self,
         actor: &Actor,
-        (list, source): (HeldList, Option<&str>),
+        (list, source): (HeldItemList, Option<&str>),
         (after, limit): (&[u8], usize),
     ) -> Result<(Vec<DecryptedHeldItem>, Vec<u8>), Error> {
         let rights = self.authorize_import(actor).await?;
         let mut items = Vec::new();
-        if list == HeldList::Records && !rights.has(Module::Records, Action::Create, None) {
+        if list == HeldItemList::Records && !rights.has_permission(Module::Records, Action::Create, None) {
             return Ok(Default::default());
         }
-        let page = rows::waiting_items(self.view(), list, source, after, limit)?;
+        let page = rows::undecided_held_items(self.view(), list, source, after, limit)?;
         let next = page.last().filter(|_| page.len() == limit).map(|last| last.cursor.clone()).unwrap_or_default();
         for waiting in page {
-            let Some(row) = rows::held(self.view(), waiting.key)? else { continue };
-            let is_own = list == HeldList::Markers || rights.has(Module::Records, Action::Create, Some(row.unit));
+            let Some(row) = rows::held_item(self.view(), waiting.key)? else { continue };
+            let is_own =
+                list == HeldItemList::Markers || rights.has_permission(Module::Records, Action::Create, Some(row.unit));
             let is_in_use = self.check_not_erased(waiting.key.patient).is_ok()
                 && !rows::is_withdrawn(self.view(), waiting.key.patient)?;
             if is_own && is_in_use {
-                items.push(Records::new(self).shown_held(waiting.key, &row, None)?);
+                items.push(Records::new(self).describe_held_item(waiting.key, &row, None)?);
             }
         }
         Ok((items, next))
@@ -230,7 +232,7 @@ fn id_of_other_version(record: RecordId, text: Tag) -> RecordId {
 
 /// Whether the verdict does only what the caller's own import of the same file would do. Other verdicts require access to the
 /// chart.
-fn is_routine(rights: &RoleActors, row: &HeldRow, verdict: HeldVerdict) -> bool {
+fn needs_no_chart_access(rights: &RoleActors, row: &HeldRow, verdict: HeldVerdict) -> bool {
     (verdict, row.reason) == (HeldVerdict::Approved, HeldReason::Clinician)
-        && rights.has(Module::Records, Action::Create, Some(row.unit))
+        && rights.has_permission(Module::Records, Action::Create, Some(row.unit))
 }

@@ -12,10 +12,10 @@ pub(crate) mod source_notes;
 mod undo;
 mod write;
 
-pub use compare::{Comparison, ItemComparison, ItemQuery, ItemToCompare, RecordWithoutId, SlotHolder};
+pub use compare::{ItemComparison, ItemQuery, ItemToCompare, RecordWithoutId, SlotHolder, SourceComparison};
 pub(super) use origins::mask_digests;
-pub use origins::{ErasedElsewhere, OriginDraft, essence_in_chart};
-pub use source_notes::{SourceDetails, SourceSelector};
+pub use origins::{ForeignErasures, OriginDraft, chart_fingerprint};
+pub use source_notes::{ImportSourceDetails, SourceSelector};
 pub use undo::{UndoMode, UndoPart, UndoResult, UndoTally};
 pub use write::{ImportDraft, ImportedBooking};
 
@@ -55,12 +55,12 @@ struct RoleActors(Vec<Actor>);
 
 impl RoleActors {
     /// Whether any of the roles has the permission. A `unit` of `None` means the caller's own unit.
-    fn has(&self, module: Module, action: Action, unit: Option<UnitId>) -> bool {
+    fn has_permission(&self, module: Module, action: Action, unit: Option<UnitId>) -> bool {
         self.0.iter().any(|actor| check_access(actor, module, action, unit.or(actor.unit)) == AccessDecision::Allowed)
     }
 
     fn may_import(&self) -> bool {
-        self.has(Module::Patients, Action::Create, None)
+        self.has_permission(Module::Patients, Action::Create, None)
     }
 }
 
@@ -91,13 +91,13 @@ impl Imports<'_> {
         Ok(ImportsPage { imports, authors, next, sources })
     }
 
-    fn rights_of(&self, actor: &Actor) -> Result<RoleActors, Error> {
-        Ok(RoleActors([vec![*actor], self.in_other_roles(actor)?].concat()))
+    fn actors_by_role(&self, actor: &Actor) -> Result<RoleActors, Error> {
+        Ok(RoleActors([vec![*actor], self.actors_in_other_roles(actor)?].concat()))
     }
 
     /// Checks that the caller may import, and audits a refusal.
     async fn authorize_import(&self, actor: &Actor) -> Result<RoleActors, Error> {
-        let rights = self.rights_of(actor)?;
+        let rights = self.actors_by_role(actor)?;
         if !rights.may_import() {
             self.audit_read(actor, Object::Many, None, None).await?;
             return Err(Error::Denied);

@@ -27,7 +27,7 @@ pub struct OriginDraft {
 }
 
 /// How to recognise erased patients of whom this cluster has no registration.
-pub struct ErasedElsewhere<'a> {
+pub struct ForeignErasures<'a> {
     pub labels: &'a [String],
     pub keys: Vec<Tag>,
     pub tokens: Vec<Tag>,
@@ -50,18 +50,18 @@ impl ImportedBooking {
 impl Imports<'_> {
     /// # Errors
     /// The caller may not import, the import is not theirs, or a write has an unknown outcome.
-    pub(crate) async fn note_origins(
+    pub(crate) async fn record_origins(
         &self,
         (actor, import): (&Actor, ImportId),
         drafts: Vec<OriginDraft>,
-        erased: ErasedElsewhere<'_>,
+        erased: ForeignErasures<'_>,
     ) -> Result<(), Error> {
         let _permit = self.acquire_permit()?;
         self.authorize_import(actor).await?;
         let mut commands = Vec::new();
         for OriginDraft { subject, source, label, brought, is_changed_by_staff, is_withdrawn, is_superseded } in drafts
         {
-            let label = label.map(|label| self.with_keys(|| self.keyring().patient_id(&label))).transpose()?;
+            let label = label.map(|label| self.with_keys(|| self.keyring().derive_patient_id(&label))).transpose()?;
             let (subject, label) = match (subject, label) {
                 (ImportSubject::Record(_), Some(id)) if is_withdrawn => {
                     (ImportSubject::Record(RecordId::from_bytes(id)), None)
@@ -94,22 +94,26 @@ impl Imports<'_> {
                 label: PatientRegistry::new(self).patient_of_label(label)?,
             }));
         }
-        self.propose_about_held(actor, commands).await
+        self.propose_held_commands(actor, commands).await
     }
 
     /// Returns the import marks of records with this essence digest that another cluster had withdrawn from this person's chart.
-    pub(super) fn withdrawn_elsewhere(&self, patient: PatientId, essence: &[u8]) -> Result<Vec<RecordId>, Error> {
+    pub(super) fn withdrawn_in_former_cluster(
+        &self,
+        patient: PatientId,
+        essence: &[u8],
+    ) -> Result<Vec<RecordId>, Error> {
         let mut found = Vec::new();
         for patient in rows::merged_registrations(self.view(), patient)? {
-            let label = HEXLOWER.encode(&essence_in_chart(patient, essence));
-            let id = RecordId::from_bytes(self.with_keys(|| self.keyring().patient_id(&label))?);
+            let label = HEXLOWER.encode(&chart_fingerprint(patient, essence));
+            let id = RecordId::from_bytes(self.with_keys(|| self.keyring().derive_patient_id(&label))?);
             found.extend(rows::import_mark(self.view(), ImportSubject::Record(id))?.map(|_| id));
         }
         Ok(found)
     }
 
     /// Whether the item's source had imported content with this digest into the cluster that had the item before.
-    pub(super) fn was_imported_elsewhere(
+    pub(super) fn was_in_former_cluster(
         &self,
         subject: ImportSubject,
         now: &VersionAndMark,
@@ -126,7 +130,7 @@ impl Imports<'_> {
 
 /// Identifies a record that has no id, in the same way in every cluster. In hexadecimal, the result is the label of a withdrawn
 /// record's import mark.
-pub fn essence_in_chart(patient: PatientId, essence: &[u8]) -> [u8; 32] {
+pub fn chart_fingerprint(patient: PatientId, essence: &[u8]) -> [u8; 32] {
     Sha256::digest([patient.as_bytes(), essence].concat()).into()
 }
 

@@ -2,7 +2,7 @@
 
 use super::Imports;
 use crate::calls::Calls;
-use crate::pipeline::frames::Binding;
+use crate::pipeline::frames::FrameBinding;
 use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::imports::{ImportSubject, NoteSource};
@@ -18,7 +18,7 @@ pub enum SourceSelector {
     Patient(PatientId),
 }
 
-pub struct SourceDetails {
+pub struct ImportSourceDetails {
     pub name: String,
     /// Empty for a caller who may not import.
     pub notes: Vec<u8>,
@@ -29,7 +29,11 @@ pub struct SourceDetails {
 impl Imports<'_> {
     /// # Errors
     /// The caller may not read patients.
-    pub(crate) async fn source(&self, actor: &Actor, of: SourceSelector) -> Result<SourceDetails, Error> {
+    pub(crate) async fn read_import_source(
+        &self,
+        actor: &Actor,
+        of: SourceSelector,
+    ) -> Result<ImportSourceDetails, Error> {
         self.authorize_read(actor, Module::Patients, actor.unit, Object::Many, None).await?;
         let name = match of {
             SourceSelector::Name(name) => name,
@@ -39,24 +43,24 @@ impl Imports<'_> {
             }
         };
         let memory = rows::source_state(self.view(), &name)?;
-        let may_import = self.rights_of(actor)?.may_import();
+        let may_import = self.actors_by_role(actor)?.may_import();
         let notes = match memory.notes.filter(|_| may_import) {
             Some(SourceNotes { unit, content }) => {
-                let key = self.key(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
-                self.decrypt(&key, binding(unit, &object(&name)), &content)?.to_vec()
+                let key = self.data_key_of(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
+                self.decrypt(&key, source_binding(unit, &source_object_id(&name)), &content)?.to_vec()
             }
             None => Vec::new(),
         };
-        Ok(SourceDetails { name, notes, shortfall: memory.shortfall, open_titles: memory.non_clinical_titles })
+        Ok(ImportSourceDetails { name, notes, shortfall: memory.shortfall, open_titles: memory.non_clinical_titles })
     }
 
     /// As `Calls::write`. `notes` are encrypted into `note`.
     ///
     /// # Errors
     /// As `Requests::write`.
-    pub(crate) async fn note_source(
+    pub(crate) async fn update_import_source(
         &self,
-        (caller, header, canonical): (&Caller, RequestHeader, &[u8]),
+        (caller, header, request_bytes): (&Caller, RequestHeader, &[u8]),
         mut note: NoteSource,
         notes: Option<Vec<u8>>,
     ) -> Result<WriteResult, Error> {
@@ -64,20 +68,24 @@ impl Imports<'_> {
             // Any unit's key will do: no unit is ever removed, and every node with keys has them all.
             let (unit, _) = rows::units(self.view(), None, 1)?.pop().ok_or(Error::NotFound(ObjectKind::Unit))?;
             let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
-            note.notes =
-                Some(SourceNotes { unit, content: self.encrypt(&key, binding(unit, &object(&note.source)), &notes) });
+            note.notes = Some(SourceNotes {
+                unit,
+                content: self.encrypt(&key, source_binding(unit, &source_object_id(&note.source)), &notes),
+            });
         }
-        Calls::new(self).write(caller, header, "NoteSource", canonical, Draft::Plain(Command::NoteSource(note))).await
+        Calls::new(self)
+            .write(caller, header, "NoteSource", request_bytes, Draft::Plain(Command::NoteSource(note)))
+            .await
     }
 }
 
-pub(crate) fn object(source: &str) -> [u8; 16] {
+pub(crate) fn source_object_id(source: &str) -> [u8; 16] {
     blake3::derive_key("plantao 2026-12 notes of a source", source.as_bytes())
         .first_chunk()
         .copied()
         .unwrap_or_default()
 }
 
-fn binding(unit: UnitId, object: &[u8; 16]) -> Binding<'_> {
-    Binding { owner: FrameOwner::Unit(unit), object, version: 1, kind: Kind::Directory }
+fn source_binding(unit: UnitId, object: &[u8; 16]) -> FrameBinding<'_> {
+    FrameBinding { owner: FrameOwner::Unit(unit), object, version: 1, kind: Kind::Directory }
 }

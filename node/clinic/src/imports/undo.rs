@@ -16,11 +16,11 @@ use plantao_node_rules::clinic::agenda::RestoreTarget;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::images::{AbandonUpload, FileCategory};
 use plantao_node_rules::clinic::imports::{
-    BeginUndo, HeldVerdict, ImportAction, ImportSubject, KeepReason, SettleHeld, UndoAction, UndoPlanner,
+    BeginUndo, HeldVerdict, ImportAction, ImportSubject, LeaveReason, SettleHeld, UndoAction, UndoPlanner,
     WithdrawPatient,
 };
 use plantao_node_rules::model::outcome::ObjectKind;
-use plantao_node_rules::rows::{HeldList, ImportItem, ItemCursor, PAGE_ROWS_MAX};
+use plantao_node_rules::rows::{HeldItemList, ImportItem, ItemCursor, PAGE_ROWS_MAX};
 use plantao_node_rules::{Actor, ClusterTime, Command, ImportId, Outcome, Rejection, RestoreId, rows};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -33,7 +33,7 @@ const ITEMS_AHEAD: usize = 128;
 /// Limit on the ids that one `UndoTally` lists.
 const LISTED_MAX: usize = 20;
 /// The cursor of an undo while it is still removing held items.
-const BEFORE_ALL_ITEMS: ItemCursor = ItemCursor { stage: 0, number: u64::MAX };
+const BEFORE_ALL_ITEMS: ItemCursor = ItemCursor { undo_stage: 0, number: u64::MAX };
 /// The reason of an undo. It is in Portuguese because staff read it in the history of each object.
 const REASON: &str = "importação desfeita";
 
@@ -49,7 +49,7 @@ pub enum UndoMode {
 pub enum UndoResult {
     Withdrawn,
     Restored,
-    Left(KeepReason),
+    Left(LeaveReason),
 }
 
 /// The items of one kind that had the same result.
@@ -89,19 +89,19 @@ impl Imports<'_> {
         let row = row.ok_or(Error::NotFound(ObjectKind::Import))?;
         let requests = self.without_forecast();
         let is_author = row.author.id == actor.id;
-        let undoer = Undoer { requests, actor: *actor, is_author, rights, import, begun_at: row.started_at };
+        let undoer = ImportUndoer { requests, actor: *actor, is_author, rights, import, begun_at: row.started_at };
         if mode == UndoMode::Apply
             && row.undone_at.is_none()
-            && let Some(Some(rejection)) = undoer.propose(vec![Command::BeginUndo(BeginUndo(import))]).await?.pop()
+            && let Some(Some(rejection)) = undoer.propose_all(vec![Command::BeginUndo(BeginUndo(import))]).await?.pop()
         {
-            return Err(Error::Rejected(rejection, self.consensus().progress().index));
+            return Err(Error::Rejected(rejection, self.consensus().applied_progress().index));
         }
         undoer.undo_part(mode, after).await
     }
 }
 
 #[derive(Clone)]
-struct Undoer {
+struct ImportUndoer {
     requests: Requests,
     actor: Actor,
     /// Whether the actor made the import.
@@ -114,21 +114,25 @@ struct Undoer {
 /// Objects, each with the result of the undo.
 type UndoResults = Vec<(ImportSubject, UndoResult)>;
 
-impl Undoer {
+impl ImportUndoer {
     async fn undo_part(&self, mode: UndoMode, mut after: Option<ItemCursor>) -> Result<UndoPart, Error> {
         let mut undo_part = UndoPart::default();
         let end = Instant::now() + PART_TIME;
-        if mode == UndoMode::Apply && after.is_none_or(|at| at == BEFORE_ALL_ITEMS) && !self.clear_held(end).await? {
+        if mode == UndoMode::Apply
+            && after.is_none_or(|at| at == BEFORE_ALL_ITEMS)
+            && !self.remove_held_items(end).await?
+        {
             return Ok(UndoPart { next: Some(BEFORE_ALL_ITEMS), ..undo_part });
         }
         loop {
             let undoer = self.clone();
-            let planned = work::blocking(move || undoer.plan(mode, after)).await.map_err(|_| Error::Damaged)??;
+            let planned =
+                work::blocking(move || undoer.plan_next_items(mode, after)).await.map_err(|_| Error::Damaged)??;
             let Some((last, _)) = planned.last() else { return Ok(undo_part) };
             after = Some(last.cursor());
             let steps = match mode {
-                UndoMode::Count => planned.iter().map(|(item, fate)| predicted_results(item, fate)).collect(),
-                UndoMode::Apply => self.apply(&planned).await?,
+                UndoMode::Count => planned.iter().map(|(item, action)| predicted_results(item, action)).collect(),
+                UndoMode::Apply => self.apply_planned(&planned).await?,
             };
             for (subject, step) in steps.into_iter().flatten() {
                 let tally = undo_part.counts.entry((self.kind_of(subject)?, step)).or_default();
@@ -144,47 +148,53 @@ impl Undoer {
     }
 
     /// Removes the import's held items, and returns whether all are gone. It stops after `end`, once it has made progress.
-    async fn clear_held(&self, end: Instant) -> Result<bool, Error> {
+    async fn remove_held_items(&self, end: Instant) -> Result<bool, Error> {
         let view = self.requests.view();
         let source = rows::import(view, self.import)?.map(|row| row.source);
-        for shelf in [HeldList::Markers, HeldList::Records] {
-            let mut page = rows::waiting_items(view, shelf, source.as_deref(), &[], PAGE_ROWS_MAX)?;
+        for shelf in [HeldItemList::Markers, HeldItemList::Records] {
+            let mut page = rows::undecided_held_items(view, shelf, source.as_deref(), &[], PAGE_ROWS_MAX)?;
             while let Some(last) = page.last() {
                 let own = page.iter().filter(|item| item.import == self.import);
                 let clear = |key| Command::SettleHeld(SettleHeld { key, verdict: HeldVerdict::Cleared });
                 let commands: Vec<Command> = own.map(|item| clear(item.key)).collect();
                 if !commands.is_empty() {
-                    Imports::new(&self.requests).propose_about_held(&self.actor, commands).await?;
+                    Imports::new(&self.requests).propose_held_commands(&self.actor, commands).await?;
                     if Instant::now() >= end {
                         return Ok(false);
                     }
                 }
-                page = rows::waiting_items(view, shelf, source.as_deref(), &last.cursor, PAGE_ROWS_MAX)?;
+                page = rows::undecided_held_items(view, shelf, source.as_deref(), &last.cursor, PAGE_ROWS_MAX)?;
             }
         }
         Ok(true)
     }
 
     /// The next items that can be written together, each with its action. Blocks.
-    fn plan(&self, mode: UndoMode, after: Option<ItemCursor>) -> Result<Vec<(ImportItem, UndoAction)>, Error> {
+    fn plan_next_items(
+        &self,
+        mode: UndoMode,
+        after: Option<ItemCursor>,
+    ) -> Result<Vec<(ImportItem, UndoAction)>, Error> {
         let mut items = rows::import_items(self.requests.view(), self.import, after, ITEMS_AHEAD)?;
         if mode == UndoMode::Apply {
-            let stage = items.first().map(|item| item.subject.stage());
-            let together =
-                items.iter().take_while(|item| Some(item.subject.stage()) == stage && !may_wait(item)).count();
+            let stage = items.first().map(|item| item.subject.undo_stage());
+            let together = items
+                .iter()
+                .take_while(|item| Some(item.subject.undo_stage()) == stage && !may_depend_on_newer(item))
+                .count();
             items.truncate(together.max(1));
         }
-        let may = |module, action, unit| self.rights.has(module, action, unit);
+        let may = |module, action, unit| self.rights.has_permission(module, action, unit);
         let undo = UndoPlanner { view: self.requests.view(), import: self.import, has_right: &may };
         items.into_iter().map(|item| Ok((item.clone(), self.deny_hidden_reverts(undo.plan(&item)?)?))).collect()
     }
 
     /// Denies an action that would revert hidden columns. Reception may undo the clinical columns of its own import, which it has
     /// seen, but of no other.
-    fn deny_hidden_reverts(&self, fate: UndoAction) -> Result<UndoAction, Error> {
+    fn deny_hidden_reverts(&self, action: UndoAction) -> Result<UndoAction, Error> {
         let reverts =
-            |object, seen, to| HiddenFields::new(&self.requests).reverts_hidden(&self.actor, object, (seen, to));
-        let is_denied = match &fate {
+            |object, seen, to| HiddenFields::new(&self.requests).reverts_hidden_fields(&self.actor, object, (seen, to));
+        let is_denied = match &action {
             _ if self.is_author => false,
             UndoAction::RestorePatient { id, seen, to } => reverts(Object::Patient(*id), *seen, *to)?,
             UndoAction::ReturnBookings { items, .. } => items.iter().try_fold(false, |found, one| match one.to {
@@ -195,24 +205,24 @@ impl Undoer {
             })?,
             _ => false,
         };
-        Ok(if is_denied { UndoAction::Leave(KeepReason::Denied) } else { fate })
+        Ok(if is_denied { UndoAction::Leave(LeaveReason::Denied) } else { action })
     }
 
-    async fn apply(&self, planned: &[(ImportItem, UndoAction)]) -> Result<Vec<UndoResults>, Error> {
+    async fn apply_planned(&self, planned: &[(ImportItem, UndoAction)]) -> Result<Vec<UndoResults>, Error> {
         let (mut steps, mut sent, mut commands) = (Vec::new(), Vec::new(), Vec::new());
-        for (item, fate) in planned {
-            match Box::pin(self.command(fate.clone())).await {
+        for (item, action) in planned {
+            match Box::pin(self.command_for(action.clone())).await {
                 Ok(Some(command)) => {
-                    sent.push((item, fate));
+                    sent.push((item, action));
                     commands.push(command);
                 }
-                Ok(None) => steps.push(predicted_results(item, fate)),
-                Err(Error::Erased) => steps.push(predicted_results(item, &UndoAction::Leave(KeepReason::Changed))),
+                Ok(None) => steps.push(predicted_results(item, action)),
+                Err(Error::Erased) => steps.push(predicted_results(item, &UndoAction::Leave(LeaveReason::Changed))),
                 Err(error) => return Err(error),
             }
         }
-        for ((item, fate), refusal) in sent.into_iter().zip(self.propose(commands).await?) {
-            steps.push(self.results_of(item, fate, refusal)?);
+        for ((item, action), refusal) in sent.into_iter().zip(self.propose_all(commands).await?) {
+            steps.push(self.results_of(item, action, refusal)?);
         }
         Ok(steps)
     }
@@ -220,11 +230,11 @@ impl Undoer {
     fn results_of(
         &self,
         item: &ImportItem,
-        fate: &UndoAction,
+        action: &UndoAction,
         refusal: Option<Rejection>,
     ) -> Result<UndoResults, Error> {
         let left = |why| Ok(predicted_results(item, &UndoAction::Leave(why)));
-        match (refusal, fate) {
+        match (refusal, action) {
             // The entry's other bookings are counted here, because their items are deleted and no later step sees them.
             (None, UndoAction::ReturnBookings { items, .. }) => {
                 let step = |to: &RestoreTarget| {
@@ -232,22 +242,22 @@ impl Undoer {
                 };
                 Ok(items.iter().map(|one| (ImportSubject::Booking(one.appointment), step(&one.to))).collect())
             }
-            (None, _) => Ok(predicted_results(item, fate)),
+            (None, _) => Ok(predicted_results(item, action)),
             // A concurrent undo has already handled the item, and counts it.
             _ if rows::import_item(self.requests.view(), self.import, item.cursor())?.is_none() => {
                 Ok(UndoResults::new())
             }
-            (Some(Rejection::Denied), _) => left(KeepReason::Denied),
-            (Some(Rejection::SlotTaken { .. } | Rejection::Duplicate { .. }), _) => left(KeepReason::Taken),
-            (Some(_), _) => left(KeepReason::Changed),
+            (Some(Rejection::Denied), _) => left(LeaveReason::Denied),
+            (Some(Rejection::SlotTaken { .. } | Rejection::Duplicate { .. }), _) => left(LeaveReason::Taken),
+            (Some(_), _) => left(LeaveReason::Changed),
         }
     }
 
     /// Returns the command for an action, or `None` if there is nothing to write.
-    async fn command(&self, fate: UndoAction) -> Result<Option<Command>, Error> {
+    async fn command_for(&self, action: UndoAction) -> Result<Option<Command>, Error> {
         let requests = &self.requests;
         let reason = REASON.to_owned();
-        let draft = match fate {
+        let draft = match action {
             UndoAction::Nothing | UndoAction::Leave(_) => return Ok(None),
             UndoAction::AbandonUpload(upload) => return Ok(Some(Command::AbandonUpload(AbandonUpload { upload }))),
             UndoAction::WithdrawFile(id) => Draft::WithdrawFile(id, reason),
@@ -261,21 +271,21 @@ impl Undoer {
                 Draft::WithdrawRecord { id, seen_version: seen, reason, undo: false, document_of: seen }
             }
             UndoAction::RestoreRecord { id, patient, seen, to } => {
-                Undo::new(requests).record_as_it_was(patient, id, (seen, to), reason)?
+                Undo::new(requests).record_restore_draft(patient, id, (seen, to), reason)?
             }
             UndoAction::RevokeConsent { id, seen } => Draft::RevokeConsent { id, seen_version: seen, reason },
             UndoAction::Separate(merge) => Draft::Plain(Command::MergePatients(merge)),
             UndoAction::WithdrawPatient(id) => Draft::Plain(Command::WithdrawPatient(WithdrawPatient(id))),
             UndoAction::RestorePatient { id, seen, to } => {
-                Undo::new(requests).patient_as_it_was(id, (seen, to), reason)?
+                Undo::new(requests).patient_restore_draft(id, (seen, to), reason)?
             }
         };
-        Ok(Some(Drafts::new(requests).command(draft).await?.for_import(self.import, ImportAction::Undo)))
+        Ok(Some(Drafts::new(requests).build_command(draft).await?.wrap_in_import(self.import, ImportAction::Undo)))
     }
 
     /// Proposes the commands, waits until this node has applied them, and returns each command's rejection, if any.
-    async fn propose(&self, commands: Vec<Command>) -> Result<Vec<Option<Rejection>>, Error> {
-        let answers = self.requests.propose_each(self.actor, commands).await?;
+    async fn propose_all(&self, commands: Vec<Command>) -> Result<Vec<Option<Rejection>>, Error> {
+        let answers = self.requests.propose_all(self.actor, commands).await?;
         let index = answers.iter().map(|written| written.index).max().unwrap_or(0);
         self.requests.wait_applied(index).await?;
         let refusal = |outcome| if let Outcome::Rejected(rejection) = outcome { Some(rejection) } else { None };
@@ -305,7 +315,7 @@ impl Undoer {
 }
 
 /// Whether undoing the item may need a slot, a CPF or a chart that a newer item has to release first.
-fn may_wait(item: &ImportItem) -> bool {
+fn may_depend_on_newer(item: &ImportItem) -> bool {
     match item.subject {
         ImportSubject::Booking(_) | ImportSubject::Patient(_) => item.before.is_some(),
         ImportSubject::Merge(_) => true,
@@ -314,8 +324,8 @@ fn may_wait(item: &ImportItem) -> bool {
 }
 
 /// Returns the result that an action predicts for the item's own object.
-fn predicted_results(item: &ImportItem, fate: &UndoAction) -> UndoResults {
-    let step = match fate {
+fn predicted_results(item: &ImportItem, action: &UndoAction) -> UndoResults {
+    let step = match action {
         _ if !item.is_counted => return UndoResults::new(),
         UndoAction::Nothing | UndoAction::AbandonUpload(_) => return UndoResults::new(),
         UndoAction::Leave(why) => UndoResult::Left(*why),

@@ -64,12 +64,12 @@ impl Imports<'_> {
         caller: &Caller,
         header: RequestHeader,
         method: &'static str,
-        canonical: &[u8],
+        request_bytes: &[u8],
         draft: ImportDraft,
     ) -> Result<WriteResult, Error> {
-        let actor = Calls::new(self).caller(caller).await?;
+        let actor = Calls::new(self).identify_caller(caller).await?;
         match Box::pin(self.encrypt_for_import(&actor, caller.import, draft)).await {
-            Ok(command) => Calls::new(self).write(caller, header, method, canonical, Draft::Plain(command)).await,
+            Ok(command) => Calls::new(self).write(caller, header, method, request_bytes, Draft::Plain(command)).await,
             Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
             Err(error) => Err(error),
         }
@@ -85,12 +85,18 @@ impl Imports<'_> {
             return Err(Error::Invalid { field: "plantao-import", why: Phrase("request-missing-only-import-may") });
         };
         if let ImportDraft::Put { id, seen_version, document, .. } = &mut draft {
-            HiddenFields::new(self).keep_in_row(actor, (Object::Appointment(*id), *seen_version), document)?;
+            HiddenFields::new(self).preserve_in_imported_row(
+                actor,
+                (Object::Appointment(*id), *seen_version),
+                document,
+            )?;
         }
         let action = if matches!(draft, ImportDraft::Put { .. }) { ImportAction::Write } else { ImportAction::Retract };
         match self.import_command(draft).await {
-            Err(Error::Erased) => Err(Error::Rejected(Rejection::PatientErased, self.consensus().progress().index)),
-            sealed => Ok(sealed?.for_import(import, action)),
+            Err(Error::Erased) => {
+                Err(Error::Rejected(Rejection::PatientErased, self.consensus().applied_progress().index))
+            }
+            sealed => Ok(sealed?.wrap_in_import(import, action)),
         }
     }
 
@@ -112,7 +118,7 @@ impl Imports<'_> {
                 let changed = kept.map(|kept| kept.diff(&details));
                 let BookingDetails { texts, is_confirmed } = details;
                 let is_first = is_new && !document.is_empty();
-                let is_later = !is_new && !document.is_empty() && !self.has_document(id, &document)?;
+                let is_later = !is_new && !document.is_empty() && !self.has_same_document(id, &document)?;
                 let next = binding(seen_version.saturating_add(1));
                 Ok(Command::PutAppointment(PutAppointment {
                     appointment: id,
@@ -125,19 +131,29 @@ impl Imports<'_> {
                         let is_changed = changed.is_none_or(|changed| changed.texts[kind]);
                         is_changed.then(|| self.encrypt_text(&key, next, &texts[kind]))
                     }),
-                    overlap: Drafts::new(self).overlap(slot.unit, id, encaixe_reason).await?,
-                    tokens: if is_first || is_later { SearchTokens::new(self).tokens_of(&document)? } else { None },
+                    overlap: Drafts::new(self).encrypt_overlap(slot.unit, id, encaixe_reason).await?,
+                    tokens: if is_first || is_later {
+                        SearchTokens::new(self).document_tokens(&document)?
+                    } else {
+                        None
+                    },
                     content: if is_first { self.encrypt(&key, binding(1), &document) } else { Sealed::default() },
                     document: is_later.then(|| self.encrypt(&key, next, &document)),
                 }))
             }
             ImportDraft::RetractRecord { id, seen_version, reason } => {
                 Drafts::new(self)
-                    .command(Draft::WithdrawRecord { id, seen_version, reason, undo: false, document_of: seen_version })
+                    .build_command(Draft::WithdrawRecord {
+                        id,
+                        seen_version,
+                        reason,
+                        undo: false,
+                        document_of: seen_version,
+                    })
                     .await
             }
             ImportDraft::RetractConsent { id, seen_version, reason } => {
-                Drafts::new(self).command(Draft::RevokeConsent { id, seen_version, reason }).await
+                Drafts::new(self).build_command(Draft::RevokeConsent { id, seen_version, reason }).await
             }
             ImportDraft::RetractBlock(id) => {
                 let written = self.existing_row(ObjectKind::Appointment, |view| {
@@ -151,14 +167,14 @@ impl Imports<'_> {
         }
     }
 
-    fn has_document(&self, id: AppointmentId, document: &[u8]) -> Result<bool, Error> {
-        rows::appointment(self.view(), id)?.map_or(Ok(false), |row| Ok(self.document_of(id, &row)? == document))
+    fn has_same_document(&self, id: AppointmentId, document: &[u8]) -> Result<bool, Error> {
+        rows::appointment(self.view(), id)?.map_or(Ok(false), |row| Ok(self.booking_document(id, &row)? == document))
     }
 
     /// Returns a booking's details at `version`, or `None` if there is no such version. The rules then reject the write.
     async fn seen_details(&self, id: AppointmentId, version: u32) -> Result<Option<BookingDetails>, Error> {
-        let seen = self.seen_row(version, |view, version| rows::appointment_version(view, id, version)).await?;
+        let seen = self.seen_version_row(version, |view, version| rows::appointment_version(view, id, version)).await?;
         let both = seen.zip(rows::appointment(self.view(), id)?);
-        both.map(|(seen, row)| self.details_of(id, &row, &seen)).transpose()
+        both.map(|(seen, row)| self.booking_details(id, &row, &seen)).transpose()
     }
 }

@@ -81,7 +81,7 @@ pub struct JournalOptions {
 pub struct Journal {
     id: JournalId,
     queue: mpsc::Sender<writer::WriteRequest>,
-    backlog: watch::Receiver<JournalProgress>,
+    progress: watch::Receiver<JournalProgress>,
     shared: Arc<Mutex<segment::Segments>>,
     submitted: Arc<watch::Sender<JournalProgress>>,
 }
@@ -94,14 +94,17 @@ impl Journal {
     pub fn open(options: JournalOptions) -> Result<Self, JournalError> {
         let (id, segments) =
             segment::Segments::open(options.directory, options.fresh_id, options.bytes_max, options.cipher)?;
-        let start =
-            JournalProgress { written: segments.last(), submitted: segments.first().saturating_sub(1), broken: false };
-        let (backlog_sender, backlog) = watch::channel(start);
+        let start = JournalProgress {
+            written: segments.last_sequence(),
+            submitted: segments.first_sequence().saturating_sub(1),
+            broken: false,
+        };
+        let (backlog_sender, progress) = watch::channel(start);
         let shared = Arc::new(Mutex::new(segments));
         let submitted = Arc::new(backlog_sender);
         let (queue, requests) = mpsc::channel(QUEUE_MAX);
-        writer::start(Arc::clone(&shared), Arc::clone(&submitted), requests).map_err(JournalError::Thread)?;
-        Ok(Self { id, queue, backlog, shared, submitted })
+        writer::start_writer(Arc::clone(&shared), Arc::clone(&submitted), requests).map_err(JournalError::Thread)?;
+        Ok(Self { id, queue, progress, shared, submitted })
     }
 
     /// Describes the damaged tail that was truncated when the journal was opened, if any.
@@ -125,8 +128,8 @@ impl Journal {
     }
 
     /// Subscribes to the journal's progress.
-    pub fn backlog(&self) -> watch::Receiver<JournalProgress> {
-        self.backlog.clone()
+    pub fn progress(&self) -> watch::Receiver<JournalProgress> {
+        self.progress.clone()
     }
 
     /// Returns at most `limit` entries after `sequence`, in order.
@@ -143,7 +146,7 @@ impl Journal {
     /// See [`JournalError`].
     pub fn mark_submitted_through(&self, sequence: u64) -> Result<(), JournalError> {
         let removed = self.shared.lock().unwrap_or_else(PoisonError::into_inner).remove_segments_through(sequence);
-        self.submitted.send_modify(|backlog| backlog.submitted = backlog.submitted.max(sequence));
+        self.submitted.send_modify(|progress| progress.submitted = progress.submitted.max(sequence));
         removed
     }
 
@@ -156,9 +159,9 @@ impl Journal {
         // The writer publishes its progress after it releases the lock, so both sides keep the larger number.
         let mut segments = self.shared.lock().unwrap_or_else(PoisonError::into_inner);
         segments.renumber_after(sequence)?;
-        self.submitted.send_modify(|backlog| {
-            backlog.submitted = backlog.submitted.max(sequence);
-            backlog.written = backlog.written.max(segments.last());
+        self.submitted.send_modify(|progress| {
+            progress.submitted = progress.submitted.max(sequence);
+            progress.written = progress.written.max(segments.last_sequence());
         });
         Ok(())
     }

@@ -71,8 +71,8 @@ pub enum JournalError {
 
 struct Segment {
     path: PathBuf,
-    first: u64,
-    last: u64,
+    first_sequence: u64,
+    last_sequence: u64,
     /// Bytes of notes, without the preallocated space.
     bytes: u64,
 }
@@ -101,7 +101,7 @@ pub(super) struct Segments {
     segments: VecDeque<Segment>,
     open: Option<OpenSegment>,
     recent: VecDeque<ReadNote>,
-    last: u64,
+    last_sequence: u64,
     /// The sequence of the last note on disk when the journal was opened.
     last_at_open: u64,
     broken: bool,
@@ -147,18 +147,18 @@ fn list_first_sequences(directory: &Path, suffix: &str) -> Result<Vec<u64>, Jour
 }
 
 /// The suffix names the audit trail's sequence, so that a copy counts only for the renumbering that made it.
-fn copy_suffix(audit_sequence: u64) -> String {
+fn renumbered_suffix(audit_sequence: u64) -> String {
     format!(".after-{audit_sequence:016x}")
 }
 
-fn copy_path(directory: &Path, first: u64, audit_sequence: u64) -> PathBuf {
-    directory.join(format!("{first:016x}{}", copy_suffix(audit_sequence)))
+fn renumbered_path(directory: &Path, first: u64, audit_sequence: u64) -> PathBuf {
+    directory.join(format!("{first:016x}{}", renumbered_suffix(audit_sequence)))
 }
 
 /// Finishes a renumbering, which a crash may have interrupted. The copies become segments, and the old segments are deleted.
 fn finish_renumbering(directory: &Path, audit_sequence: u64) -> Result<(), JournalError> {
-    for first in list_first_sequences(directory, &copy_suffix(audit_sequence))? {
-        let copy = copy_path(directory, first, audit_sequence);
+    for first in list_first_sequences(directory, &renumbered_suffix(audit_sequence))? {
+        let copy = renumbered_path(directory, first, audit_sequence);
         rename_durably(&copy, &segment_path(directory, first)).map_err(JournalError::File)?;
     }
     for first in list_first_sequences(directory, ".seg")?.into_iter().filter(|first| *first <= audit_sequence) {
@@ -201,28 +201,28 @@ impl Segments {
             segments: VecDeque::new(),
             open: None,
             recent: VecDeque::new(),
-            last: firsts.first().map_or(audit_sequence.unwrap_or(0), |first| first.saturating_sub(1)),
+            last_sequence: firsts.first().map_or(audit_sequence.unwrap_or(0), |first| first.saturating_sub(1)),
             last_at_open: 0,
             broken: false,
             truncated_tail: None,
         };
         for (i, first) in firsts.iter().enumerate() {
-            this.load(*first, i + 1 == firsts.len())?;
+            this.load_segment(*first, i + 1 == firsts.len())?;
         }
-        this.last_at_open = this.last;
+        this.last_at_open = this.last_sequence;
         Ok((id, this))
     }
 
     /// Loads one segment. Only the last segment may end in a torn entry, which is truncated.
-    fn load(&mut self, first: u64, is_last: bool) -> Result<(), JournalError> {
+    fn load_segment(&mut self, first: u64, is_last: bool) -> Result<(), JournalError> {
         let path = segment_path(&self.directory, first);
-        if first != self.last + 1 {
-            return Err(JournalError::Damaged { sequence: self.last + 1 });
+        if first != self.last_sequence + 1 {
+            return Err(JournalError::Damaged { sequence: self.last_sequence + 1 });
         }
         let mut reads = 0;
         let (bytes, notes, valid_bytes) = loop {
             let bytes = read_bounded(&path, SEGMENT_BYTES * 2).map_err(JournalError::File)?;
-            let (notes, valid_bytes) = self.decode(&bytes, first);
+            let (notes, valid_bytes) = self.decode_notes(&bytes, first);
             reads += 1;
             // Read again before truncating: a read error may be transient, and truncation is permanent.
             if reads == READS_MAX || trim_preallocation(bytes.get(valid_bytes..).unwrap_or_default()).is_empty() {
@@ -237,7 +237,7 @@ impl Segments {
             }
             let file = OpenOptions::new().write(true).open(&path).map_err(JournalError::Open)?;
             file.set_len(valid_bytes as u64).map_err(JournalError::Open)?;
-            let after = self.last + notes.len() as u64;
+            let after = self.last_sequence + notes.len() as u64;
             let had_complete_note = contains_valid_frame(lost);
             // A torn entry's read was never answered, but a corrupted entry's may have been. The two look alike, so always warn.
             tracing::warn!(
@@ -252,13 +252,18 @@ impl Segments {
             // Rewrite and sync the last segment with its preallocated space, because both may exist only in the page cache.
             overwrite_in_place(&path, 0, kept).map_err(JournalError::File)?;
         }
-        self.last += notes.len() as u64;
-        self.segments.push_back(Segment { path, first, last: self.last, bytes: valid_bytes as u64 });
-        notes.into_iter().for_each(|note| self.remember(note));
+        self.last_sequence += notes.len() as u64;
+        self.segments.push_back(Segment {
+            path,
+            first_sequence: first,
+            last_sequence: self.last_sequence,
+            bytes: valid_bytes as u64,
+        });
+        notes.into_iter().for_each(|note| self.cache_note(note));
         Ok(())
     }
 
-    fn decode(&self, bytes: &[u8], first: u64) -> (Vec<ReadNote>, usize) {
+    fn decode_notes(&self, bytes: &[u8], first: u64) -> (Vec<ReadNote>, usize) {
         let mut notes = Vec::new();
         let mut rest = bytes;
         while let Some((head, body)) = rest.split_first_chunk::<8>() {
@@ -278,19 +283,19 @@ impl Segments {
         (notes, bytes.len() - rest.len())
     }
 
-    fn remember(&mut self, note: ReadNote) {
+    fn cache_note(&mut self, note: ReadNote) {
         if self.recent.len() == RECENT_MAX {
             self.recent.pop_front();
         }
         self.recent.push_back(note);
     }
 
-    pub(super) fn first(&self) -> u64 {
-        self.segments.front().map_or(self.last + 1, |segment| segment.first)
+    pub(super) fn first_sequence(&self) -> u64 {
+        self.segments.front().map_or(self.last_sequence + 1, |segment| segment.first_sequence)
     }
 
-    pub(super) fn last(&self) -> u64 {
-        self.last
+    pub(super) fn last_sequence(&self) -> u64 {
+        self.last_sequence
     }
 
     pub(super) fn truncated_tail(&self) -> Option<TruncatedTail> {
@@ -322,16 +327,22 @@ impl Segments {
             note.sequence = number;
         }
         // Delete the copies of an earlier, uncommitted renumbering, so that this one does not adopt them.
-        for first in list_first_sequences(&self.directory, &copy_suffix(sequence))? {
-            remove_durably(&copy_path(&self.directory, first, sequence)).map_err(JournalError::File)?;
+        for first in list_first_sequences(&self.directory, &renumbered_suffix(sequence))? {
+            remove_durably(&renumbered_path(&self.directory, first, sequence)).map_err(JournalError::File)?;
         }
         let mut segments = VecDeque::new();
         for notes in renumbered.chunks(MOVED_NOTES_PER_SEGMENT) {
             let (Some(first), Some(last)) = (notes.first(), notes.last()) else { continue };
             let path = segment_path(&self.directory, first.sequence);
             let bytes: Vec<u8> = notes.iter().flat_map(|note| encode_record(note, &self.cipher)).collect();
-            write_durably(&copy_path(&self.directory, first.sequence, sequence), &bytes).map_err(JournalError::File)?;
-            segments.push_back(Segment { path, first: first.sequence, last: last.sequence, bytes: bytes.len() as u64 });
+            write_durably(&renumbered_path(&self.directory, first.sequence, sequence), &bytes)
+                .map_err(JournalError::File)?;
+            segments.push_back(Segment {
+                path,
+                first_sequence: first.sequence,
+                last_sequence: last.sequence,
+                bytes: bytes.len() as u64,
+            });
         }
         write_durably(&self.directory.join(AUDIT_TRAIL_POSITION_FILE), audit_position_text(sequence).as_bytes())
             .map_err(JournalError::File)?;
@@ -344,10 +355,10 @@ impl Segments {
             moved_count,
             "the disk of this node lost notes of reads that the trail has"
         );
-        self.last = sequence + renumbered.len() as u64;
+        self.last_sequence = sequence + renumbered.len() as u64;
         (self.last_at_open, self.segments, self.open) = (sequence, segments, None);
         self.recent.clear();
-        renumbered.into_iter().for_each(|note| self.remember(note));
+        renumbered.into_iter().for_each(|note| self.cache_note(note));
         Ok(())
     }
 
@@ -368,7 +379,7 @@ impl Segments {
         let mut notes = Vec::new();
         for read in reads {
             let note = ReadNote {
-                sequence: self.last + notes.len() as u64 + 1,
+                sequence: self.last_sequence + notes.len() as u64 + 1,
                 actor: read.actor,
                 at: read.at,
                 object: read.object,
@@ -391,42 +402,50 @@ impl Segments {
         }
         open.file.write_all_at(&bytes, segment.bytes)?;
         open.file.sync_data()?;
-        self.last += notes.len() as u64;
-        (segment.last, segment.bytes) = (self.last, end);
-        notes.into_iter().for_each(|note| self.remember(note));
+        self.last_sequence += notes.len() as u64;
+        (segment.last_sequence, segment.bytes) = (self.last_sequence, end);
+        notes.into_iter().for_each(|note| self.cache_note(note));
         Ok(())
     }
 
     fn start_segment(&mut self) -> io::Result<()> {
-        let first = self.last + 1;
+        let first = self.last_sequence + 1;
         let path = segment_path(&self.directory, first);
         // Truncate, because an earlier run that wrote no complete note may have left a segment of the same name.
         let file = OpenOptions::new().create(true).write(true).truncate(true).mode(0o600).open(&path)?;
         sync_dir(&self.directory).map_err(io::Error::other)?;
-        if self.segments.back().is_none_or(|segment| segment.first != first) {
-            self.segments.push_back(Segment { path, first, last: self.last, bytes: 0 });
+        if self.segments.back().is_none_or(|segment| segment.first_sequence != first) {
+            self.segments.push_back(Segment {
+                path,
+                first_sequence: first,
+                last_sequence: self.last_sequence,
+                bytes: 0,
+            });
         }
         self.open = Some(OpenSegment { file, bytes: 0 });
         Ok(())
     }
 
     pub(super) fn after(&mut self, sequence: u64, limit: usize) -> Result<Vec<ReadNote>, JournalError> {
-        let remembered = self.recent.front().map_or(self.last + 1, |note| note.sequence);
+        let remembered = self.recent.front().map_or(self.last_sequence + 1, |note| note.sequence);
         if sequence + 1 >= remembered {
             let skip = usize::try_from(sequence + 1 - remembered).unwrap_or(usize::MAX);
             return Ok(self.recent.iter().skip(skip).take(limit).cloned().collect());
         }
-        let Some(segment) = self.segments.iter().find(|segment| segment.last > sequence) else { return Ok(Vec::new()) };
+        let Some(segment) = self.segments.iter().find(|segment| segment.last_sequence > sequence) else {
+            return Ok(Vec::new());
+        };
         let bytes = read_bounded(&segment.path, SEGMENT_BYTES * 2).map_err(JournalError::File)?;
-        let (notes, _) = self.decode(&bytes, segment.first);
-        if segment.first + (notes.len() as u64) <= segment.last {
-            return Err(JournalError::Damaged { sequence: segment.first + notes.len() as u64 });
+        let (notes, _) = self.decode_notes(&bytes, segment.first_sequence);
+        if segment.first_sequence + (notes.len() as u64) <= segment.last_sequence {
+            return Err(JournalError::Damaged { sequence: segment.first_sequence + notes.len() as u64 });
         }
         Ok(notes.into_iter().filter(|note| note.sequence > sequence).take(limit).collect())
     }
 
     pub(super) fn remove_segments_through(&mut self, sequence: u64) -> Result<(), JournalError> {
-        while let Some(segment) = self.segments.front().filter(|segment| segment.last <= sequence && segment.bytes > 0)
+        while let Some(segment) =
+            self.segments.front().filter(|segment| segment.last_sequence <= sequence && segment.bytes > 0)
         {
             if self.segments.len() == 1 {
                 if segment.bytes < SEGMENT_BYTES && !self.is_full() {
@@ -442,7 +461,7 @@ impl Segments {
 }
 
 /// For `plantao_node::fuzzing`: decodes the valid notes at the start of a segment, and returns them with their length in bytes.
-pub fn reencode(bytes: &[u8], first: u64, cipher: JournalCipher) -> (Vec<ReadNote>, usize) {
+pub fn decode_for_fuzzing(bytes: &[u8], first: u64, cipher: JournalCipher) -> (Vec<ReadNote>, usize) {
     let segments = Segments {
         directory: PathBuf::new(),
         cipher,
@@ -450,12 +469,12 @@ pub fn reencode(bytes: &[u8], first: u64, cipher: JournalCipher) -> (Vec<ReadNot
         segments: VecDeque::new(),
         open: None,
         recent: VecDeque::new(),
-        last: 0,
+        last_sequence: 0,
         last_at_open: 0,
         broken: false,
         truncated_tail: None,
     };
-    segments.decode(bytes, first)
+    segments.decode_notes(bytes, first)
 }
 
 /// Encodes one note as a record of a segment.

@@ -24,7 +24,7 @@ fn storage_cipher() -> Arc<StorageCipher> {
     }))
 }
 
-fn read(n: u8) -> ReadEvent {
+fn read_event(n: u8) -> ReadEvent {
     ReadEvent {
         actor: Actor { id: ActorId::from_bytes([n; 16]), role: Role::Clinician, unit: None, via_program: None },
         at: ClusterTime::from_millis(1_000).unwrap(),
@@ -37,7 +37,7 @@ fn read(n: u8) -> ReadEvent {
 async fn journal_with_notes(directory: &Path, count: u8) -> Journal {
     let journal = Journal::open(options(directory, 1 << 30)).unwrap();
     for n in 0..count {
-        journal.record_read(read(n)).await.unwrap();
+        journal.record_read(read_event(n)).await.unwrap();
     }
     journal
 }
@@ -48,7 +48,7 @@ fn note_bytes(segment: &[u8]) -> usize {
 }
 
 #[tokio::test]
-async fn notes_survive_a_restart_in_order() {
+async fn journal_entries_survive_a_restart_in_order() {
     let dir = tempfile::tempdir().unwrap();
     let journal = journal_with_notes(dir.path(), 20).await;
     assert_eq!(journal.entries_after(0, 100).unwrap().len(), 20);
@@ -57,12 +57,12 @@ async fn notes_survive_a_restart_in_order() {
     let notes = journal.entries_after(5, 10).unwrap();
     assert_eq!(notes.iter().map(|note| note.sequence).collect::<Vec<_>>(), (6..16).collect::<Vec<_>>());
     assert!(notes.iter().all(|note| note.allowed && note.version == Some(note.sequence as u32 - 1)));
-    journal.record_read(read(1)).await.unwrap();
-    assert_eq!(journal.backlog().borrow().written, 21);
+    journal.record_read(read_event(1)).await.unwrap();
+    assert_eq!(journal.progress().borrow().written, 21);
 }
 
 #[tokio::test]
-async fn a_flipped_bit_in_the_id_is_an_error_and_truncates_no_note() {
+async fn corrupt_journal_id_fails_the_open_without_truncating_entries() {
     let dir = tempfile::tempdir().unwrap();
     drop(journal_with_notes(dir.path(), 3).await);
     let (id, segment) = (dir.path().join("id"), dir.path().join("0000000000000001.seg"));
@@ -80,7 +80,7 @@ async fn a_flipped_bit_in_the_id_is_an_error_and_truncates_no_note() {
 }
 
 #[tokio::test]
-async fn a_torn_tail_is_dropped_and_damage_before_it_is_not_served() {
+async fn torn_tail_is_dropped_and_corrupt_entries_are_not_returned() {
     let dir = tempfile::tempdir().unwrap();
     drop(journal_with_notes(dir.path(), 10).await);
     let path = dir.path().join(format!("{:016x}.seg", 1));
@@ -117,7 +117,7 @@ async fn a_torn_tail_is_dropped_and_damage_before_it_is_not_served() {
 
 /// The audit trail drops a sequence number that it has seen, so a note written after a data loss must be renumbered.
 #[tokio::test]
-async fn notes_written_after_data_loss_are_renumbered_past_the_audit_trail() {
+async fn entries_written_after_data_loss_are_renumbered_past_the_audit_trail() {
     let dir = tempfile::tempdir().unwrap();
     drop(journal_with_notes(dir.path(), 10).await);
     let path = dir.path().join(format!("{:016x}.seg", 1));
@@ -131,12 +131,12 @@ async fn notes_written_after_data_loss_are_renumbered_past_the_audit_trail() {
     assert_eq!(seen(&journal, 4), [(5, Some(0)), (6, Some(1)), (7, Some(2))]);
     // Nothing is renumbered if the disk had every note that the audit trail has.
     journal.reconcile_with_audit_trail(4).unwrap();
-    assert_eq!(journal.backlog().borrow().written, 7);
+    assert_eq!(journal.progress().borrow().written, 7);
     journal.reconcile_with_audit_trail(10).unwrap();
     let moved = [(11, Some(0)), (12, Some(1)), (13, Some(2))];
     assert_eq!(seen(&journal, 10), moved);
-    assert_eq!(journal.backlog().borrow().unsubmitted(), 3);
-    journal.record_read(read(9)).await.unwrap();
+    assert_eq!(journal.progress().borrow().unsubmitted(), 3);
+    journal.record_read(read_event(9)).await.unwrap();
     drop(journal);
     assert_eq!(seen(&Journal::open(options(dir.path(), 1 << 30)).unwrap(), 10)[..3], moved);
 
@@ -155,18 +155,18 @@ async fn notes_written_after_data_loss_are_renumbered_past_the_audit_trail() {
     let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
     journal.reconcile_with_audit_trail(20).unwrap();
     assert!(!stale.exists() && !stale.with_extension("seg").exists());
-    journal.record_read(read(5)).await.unwrap();
+    journal.record_read(read_event(5)).await.unwrap();
     assert_eq!(seen(&journal, 20), [(21, Some(5))]);
 }
 
 /// Preallocated space is not read as notes, and no restart mistakes it for damage.
 #[tokio::test]
-async fn preallocated_space_is_neither_a_note_nor_damage_and_grows_when_used_up() {
+async fn preallocated_space_grows_and_is_ignored_on_reopening() {
     let dir = tempfile::tempdir().unwrap();
     for start in 1..=3_u64 {
         let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
-        assert_eq!((journal.truncated_tail(), journal.backlog().borrow().written), (None, (start - 1) * 2_000));
-        let notes: Vec<_> = (0..2_000).map(|_| journal.record_read(read(7))).collect();
+        assert_eq!((journal.truncated_tail(), journal.progress().borrow().written), (None, (start - 1) * 2_000));
+        let notes: Vec<_> = (0..2_000).map(|_| journal.record_read(read_event(7))).collect();
         for noted in futures_util::future::join_all(notes).await {
             noted.unwrap();
         }
@@ -180,41 +180,41 @@ async fn preallocated_space_is_neither_a_note_nor_damage_and_grows_when_used_up(
     *flipped.last_mut().unwrap() ^= 1;
     std::fs::write(&last, flipped).unwrap();
     let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
-    assert_eq!(journal.backlog().borrow().written, 6_000);
+    assert_eq!(journal.progress().borrow().written, 6_000);
     assert!(journal.truncated_tail().is_some_and(|cut| cut.after == 6_000 && !cut.had_complete_note));
 }
 
 #[tokio::test]
-async fn a_full_journal_refuses_notes_until_the_audit_trail_catches_up() {
+async fn full_journal_refuses_reads_until_the_audit_trail_catches_up() {
     let dir = tempfile::tempdir().unwrap();
     let journal = Journal::open(options(dir.path(), 600)).unwrap();
     let mut noted = 0;
     let refused = loop {
-        match journal.record_read(read(1)).await {
+        match journal.record_read(read_event(1)).await {
             Ok(()) => noted += 1,
             Err(refused) => break refused,
         }
         assert!(noted < 100, "the bound is not kept");
     };
     assert_eq!(refused, JournalWriteError::Full);
-    assert_eq!(journal.backlog().borrow().unsubmitted(), noted);
+    assert_eq!(journal.progress().borrow().unsubmitted(), noted);
     journal.mark_submitted_through(noted).unwrap();
-    journal.record_read(read(2)).await.unwrap();
-    assert_eq!(journal.backlog().borrow().unsubmitted(), 1);
+    journal.record_read(read_event(2)).await.unwrap();
+    assert_eq!(journal.progress().borrow().unsubmitted(), 1);
     assert_eq!(journal.entries_after(noted, 10).unwrap().len(), 1);
 }
 
 /// `/dev/full` fails the write. `/dev/null` accepts the write and fails the sync.
 #[tokio::test]
-async fn a_note_succeeds_only_when_synced_and_a_disk_failure_is_permanent() {
+async fn failed_write_or_sync_breaks_the_journal_permanently() {
     for liar in ["/dev/full", "/dev/null"] {
         let dir = tempfile::tempdir().unwrap();
         let journal = Journal::open(options(dir.path(), 1 << 30)).unwrap();
         std::os::unix::fs::symlink(liar, dir.path().join(format!("{:016x}.seg", 1))).unwrap();
         for n in 0..3 {
-            assert_eq!(journal.record_read(read(n)).await, Err(JournalWriteError::Broken), "{liar}");
+            assert_eq!(journal.record_read(read_event(n)).await, Err(JournalWriteError::Broken), "{liar}");
         }
-        let backlog = *journal.backlog().borrow();
+        let backlog = *journal.progress().borrow();
         assert!(backlog.broken && backlog.unsubmitted() == 0, "{liar}: {backlog:?}");
         assert!(journal.entries_after(0, 10).unwrap().is_empty(), "{liar}");
     }

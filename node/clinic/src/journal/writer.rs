@@ -16,13 +16,13 @@ pub(super) struct WriteRequest {
     pub(super) answer: oneshot::Sender<Result<(), JournalWriteError>>,
 }
 
-pub(super) fn start(
+pub(super) fn start_writer(
     segments: Arc<Mutex<Segments>>,
     backlog: Arc<watch::Sender<JournalProgress>>,
     requests: mpsc::Receiver<WriteRequest>,
 ) -> io::Result<()> {
     let work = move |group: &mut Vec<WriteRequest>| {
-        if catch_unwind(AssertUnwindSafe(|| write(&segments, &backlog, group))).is_err() {
+        if catch_unwind(AssertUnwindSafe(|| write_group(&segments, &backlog, group))).is_err() {
             // After a panic the journal's state is unknown. The waiting callers get an error, and the node stops.
             backlog.send_modify(|backlog| backlog.broken = true);
             group.clear();
@@ -31,7 +31,7 @@ pub(super) fn start(
     QueueWorker::start("journal", requests, GROUP_MAX, work).map(drop)
 }
 
-fn write(segments: &Mutex<Segments>, backlog: &watch::Sender<JournalProgress>, group: &mut Vec<WriteRequest>) {
+fn write_group(segments: &Mutex<Segments>, backlog: &watch::Sender<JournalProgress>, group: &mut Vec<WriteRequest>) {
     let mut segments = segments.lock().unwrap_or_else(PoisonError::into_inner);
     if segments.is_full() {
         for request in group.drain(..) {
@@ -41,7 +41,7 @@ fn write(segments: &Mutex<Segments>, backlog: &watch::Sender<JournalProgress>, g
     }
     let result =
         if segments.is_broken() { Err(()) } else { segments.append(group.iter().map(|request| &request.read)) };
-    let last = segments.last();
+    let last = segments.last_sequence();
     drop(segments);
     let answer = match result {
         Ok(()) => {

@@ -9,7 +9,7 @@ use crate::pipeline::provisional::forecast::Forecast;
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use crate::pipeline::provisional::state::OutboxState;
-use crate::pipeline::write::{RequestHeader, WriteResult, envelope};
+use crate::pipeline::write::{RequestHeader, WriteResult, new_envelope};
 use crate::pipeline::{Caller, DeadlineTimes, Draft, Error};
 use plantao_node_base::work;
 use plantao_node_rules::clinic::audit::Object;
@@ -21,7 +21,7 @@ use plantao_node_rules::command::Tag;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::DeliveryState;
 use plantao_node_rules::{
-    Actor, Command, Outcome, Rejection, RequestId, UnitId, outcome_before_rule, predict, rows, stays_in_unit,
+    Actor, Command, Outcome, Rejection, RequestId, UnitId, outcome_before_rule, predict_outcome, rows, stays_in_unit,
 };
 use plantao_node_store::outbox::OutboxFiles;
 use plantao_node_store::storage::fs::FsError;
@@ -46,32 +46,36 @@ pub(crate) struct PreparedWrite {
 pub(crate) enum OutboxDecision {
     Answered(WriteResult),
     /// The outbox did not take the write, so it goes to the log like any other.
-    Passed(Box<PreparedWrite>),
+    NotQueued(Box<PreparedWrite>),
 }
 
 impl OutboxRequests<'_> {
     /// Puts the write into the outbox if its caller opts in, and this node is cut off or is still delivering earlier requests.
-    pub(crate) async fn offer(&self, caller: &Caller, offer: PreparedWrite) -> Result<OutboxDecision, Error> {
+    pub(crate) async fn queue_if_cut_off(
+        &self,
+        caller: &Caller,
+        prepared: PreparedWrite,
+    ) -> Result<OutboxDecision, Error> {
         if !caller.accepts_provisional {
-            return Ok(OutboxDecision::Passed(Box::new(offer)));
+            return Ok(OutboxDecision::NotQueued(Box::new(prepared)));
         }
-        if let Some(written) = self.answer_for_retry(offer.header.request_id, offer.tag)? {
+        if let Some(written) = self.answer_for_retry(prepared.header.request_id, prepared.tag)? {
             return Ok(OutboxDecision::Answered(written));
         }
-        if !self.with_view_for(caller).is_local() {
-            return self.pass_to_log(offer);
+        if !self.with_view_for(caller).skips_leader() {
+            return self.pass_to_log(prepared);
         }
         // A separate task does the work, so a disconnecting client cannot leave a request on the disk that the queue lacks.
         let requests = self.without_forecast();
         let certificate = caller.leaf.serial.clone();
-        work::spawn(async move { OutboxRequests::new(&requests).accept(offer, certificate).await })
+        work::spawn(async move { OutboxRequests::new(&requests).accept_write(prepared, certificate).await })
             .await
             .map_err(|_| Error::Unknown)?
     }
 
     /// Fails at once instead of waiting for a leader, if the caller opts in and this node is cut off.
     pub fn require_majority(&self, caller: &Caller) -> Result<(), Error> {
-        if self.with_view_for(caller).is_local() && Majority::new(self).is_cut_off() {
+        if self.with_view_for(caller).skips_leader() && Majority::new(self).is_cut_off() {
             Err(Error::NeedsMajority)
         } else {
             Ok(())
@@ -80,37 +84,37 @@ impl OutboxRequests<'_> {
 
     /// Passes a write on to the log. It translates the version first, because a form may still carry a provisional version whose
     /// request has been delivered.
-    fn pass_to_log(&self, mut offer: PreparedWrite) -> Result<OutboxDecision, Error> {
-        if let Some(((_, object), seen)) = offer.draft.action_and_object().zip(offer.draft.seen_version())
-            && let Some(maker) = self.request_that_made(object, seen)
-            && let Some(version) = self.without_forecast().version_of(maker)?
+    fn pass_to_log(&self, mut prepared: PreparedWrite) -> Result<OutboxDecision, Error> {
+        if let Some(((_, object), seen)) = prepared.draft.action_and_object().zip(prepared.draft.seen_version())
+            && let Some(maker) = self.request_of_version(object, seen)
+            && let Some(version) = self.without_forecast().version_made_by(maker)?
         {
-            offer.draft.set_seen_version(version);
+            prepared.draft.set_seen_version(version);
         }
-        Ok(OutboxDecision::Passed(Box::new(offer)))
+        Ok(OutboxDecision::NotQueued(Box::new(prepared)))
     }
 
-    async fn accept(&self, offer: PreparedWrite, certificate: String) -> Result<OutboxDecision, Error> {
+    async fn accept_write(&self, prepared: PreparedWrite, certificate: String) -> Result<OutboxDecision, Error> {
         let _accepting = self.outbox().accept_lock.lock().await;
-        if let Some(written) = self.answer_for_retry(offer.header.request_id, offer.tag)? {
+        if let Some(written) = self.answer_for_retry(prepared.header.request_id, prepared.tag)? {
             return Ok(OutboxDecision::Answered(written));
         }
         let (state, unit) = self.outbox_state()?;
-        let Some(unit) = unit.filter(|_| self.is_queueing(state)) else { return self.pass_to_log(offer) };
-        let object = offer.draft.action_and_object().filter(|_| offer.actor.unit.is_none_or(|own| own == unit));
+        let Some(unit) = unit.filter(|_| self.is_queueing(state)) else { return self.pass_to_log(prepared) };
+        let object = prepared.draft.action_and_object().filter(|_| prepared.actor.unit.is_none_or(|own| own == unit));
         let mut answer = None;
         if let Some((action, object)) = object {
             if state == OutboxState::CutOffTooLong && action != OutboxAction::SignIn {
                 return Err(Error::CutOffTooLong);
             }
             let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
-            let with_view_for = self.with_forecast(&forecast);
-            answer = match OutboxRequests::new(&with_view_for)
-                .check_and_append(&forecast, &offer, (unit, object), certificate)
+            let requests = self.with_forecast(&forecast);
+            answer = match OutboxRequests::new(&requests)
+                .check_and_append(&forecast, &prepared, (unit, object), certificate)
                 .await
             {
                 Err(Error::Rejected(rejection, _)) => {
-                    Some(OutboxRequests::new(&with_view_for).refusal(object, rejection, &offer))
+                    Some(OutboxRequests::new(&requests).rejected_result(object, rejection, &prepared))
                 }
                 other => other?,
             };
@@ -118,7 +122,7 @@ impl OutboxRequests<'_> {
         match answer {
             Some(written) => Ok(OutboxDecision::Answered(written)),
             None if Majority::new(self).is_cut_off() => Err(Error::NeedsMajority),
-            None => self.pass_to_log(offer),
+            None => self.pass_to_log(prepared),
         }
     }
 
@@ -126,34 +130,35 @@ impl OutboxRequests<'_> {
     async fn check_and_append(
         &self,
         forecast: &Arc<Forecast>,
-        offer: &PreparedWrite,
+        prepared: &PreparedWrite,
         (unit, object): (UnitId, Object),
         certificate: String,
     ) -> Result<Option<WriteResult>, Error> {
-        let PreparedWrite { header, tag, actor, .. } = *offer;
+        let PreparedWrite { header, tag, actor, .. } = *prepared;
         // The index is read before the stored outcomes are checked, so a copy applied in between is found in the audit trail.
-        let since_index = self.consensus().progress().index;
-        let mut draft = offer.draft.clone();
+        let since_index = self.consensus().applied_progress().index;
+        let mut draft = prepared.draft.clone();
         if let Draft::Patient { content, .. } = &mut draft {
-            content.drop_empty();
+            content.clear_empty_fields();
         }
         let after = self.translate_version(forecast, object, &mut draft)?;
-        HiddenFields::new(self).keep_hidden_members(&actor, None, &mut draft).await?;
-        let mut request = envelope(self.node(), header, tag, actor, Drafts::new(self).command(draft.clone()).await?);
+        HiddenFields::new(self).preserve_hidden_fields(&actor, None, &mut draft).await?;
+        let mut request =
+            new_envelope(self.node(), header, tag, actor, Drafts::new(self).build_command(draft.clone()).await?);
         self.choose_role(&mut request)?;
         if let Some(written) = self.translate_to_cluster_time(&mut request).await? {
             return Ok(Some(written));
         }
-        request.proposed_at = Majority::new(self).time_of_request(request.not_after);
+        request.proposed_at = Majority::new(self).time_for_expiry_check(request.not_after);
         match outcome_before_rule(&**self.state(), &request)? {
             None => {}
             Some(Outcome::Rejected(rejection)) => return Err(Error::Rejected(rejection, 0)),
-            Some(outcome) => return Ok(Some(WriteResult::new(outcome, self.consensus().progress().index))),
+            Some(outcome) => return Ok(Some(WriteResult::new(outcome, self.consensus().applied_progress().index))),
         }
         if !stays_in_unit(self.view(), &request.command, unit)? {
             return Ok(None);
         }
-        let (outcome, rows) = predict(self.view(), &request)?;
+        let (outcome, rows) = predict_outcome(self.view(), &request)?;
         let answer = match &outcome {
             Outcome::Rejected(Rejection::SignInRefused) => ProvisionalAnswer::SignInRefused,
             Outcome::Rejected(rejection) => return Err(Error::Rejected(rejection.clone(), 0)),
@@ -181,11 +186,11 @@ impl OutboxRequests<'_> {
             answer,
             work: OutboxWork::Request(Box::new(draft)),
         };
-        self.check_room(&entry)?;
-        let waiting = self.append(entry).await?;
+        self.check_outbox_room(&entry)?;
+        let waiting = self.append_entry(entry).await?;
         forecast.add_request(waiting.position, &waiting.entry, &outcome, rows);
-        self.publish(forecast, &waiting);
-        Ok(Some(answer_of(&waiting)))
+        self.enqueue_with_forecast(forecast, &waiting);
+        Ok(Some(stored_answer(&waiting)))
     }
 
     /// Answers a request that changed nothing. If its content differs, the cluster would silently keep the stored content.
@@ -194,7 +199,7 @@ impl OutboxRequests<'_> {
         if Drafts::new(self).compare_content(draft)? == Some(false) {
             return Err(Error::Rejected(exists_rejection(object), 0));
         }
-        Ok(ProvisionalAnswer::Unchanged(self.shown_version(object, version)))
+        Ok(ProvisionalAnswer::Unchanged(self.version_for_client(object, version)))
     }
 
     /// Translates the draft's provisional version into the forecast's number. Returns the request that created this version.
@@ -206,34 +211,35 @@ impl OutboxRequests<'_> {
     ) -> Result<Option<RequestId>, Error> {
         let Some(seen) = draft.seen_version() else { return Ok(None) };
         if seen >= VERSION_MIN {
-            let maker = self.request_that_made(object, seen);
-            let version = maker.map(|maker| self.version_of(maker)).transpose()?.flatten();
+            let maker = self.request_of_version(object, seen);
+            let version = maker.map(|maker| self.version_made_by(maker)).transpose()?.flatten();
             draft.set_seen_version(version.unwrap_or(NO_VERSION));
             return Ok(maker);
         }
         // The caller saw the cluster's version with this number, but the forecast has a different version under the same number.
-        if let Some(maker) = forecast.request_that_made(object, seen)
-            && self.without_forecast().version_of(maker)? != Some(seen)
+        if let Some(maker) = forecast.request_of_version(object, seen)
+            && self.without_forecast().version_made_by(maker)? != Some(seen)
         {
             draft.set_seen_version(NO_VERSION);
         }
         Ok(None)
     }
 
-    fn request_that_made(&self, object: Object, version: u32) -> Option<RequestId> {
+    fn request_of_version(&self, object: Object, version: u32) -> Option<RequestId> {
         self.outbox().queue().request_at(version.checked_sub(VERSION_MIN)?, object)
     }
 
-    fn refusal(&self, object: Object, rejection: Rejection, offer: &PreparedWrite) -> WriteResult {
-        let late = DeadlineTimes { not_after: offer.header.not_after, now: Majority::new(self).outbox_time() };
-        let late = (rejection == Rejection::LifetimeTooLong).then_some(late);
+    fn rejected_result(&self, object: Object, rejection: Rejection, prepared: &PreparedWrite) -> WriteResult {
+        let times =
+            DeadlineTimes { not_after: prepared.header.not_after, now: Majority::new(self).provisional_timestamp() };
+        let times = (rejection == Rejection::LifetimeTooLong).then_some(times);
         let rejection = match rejection {
             Rejection::StaleVersion { current } => {
-                Rejection::StaleVersion { current: self.shown_version(object, current) }
+                Rejection::StaleVersion { current: self.version_for_client(object, current) }
             }
             other => other,
         };
-        WriteResult { late, ..WriteResult::provisional(Outcome::Rejected(rejection)) }
+        WriteResult { wrong_clock: times, ..WriteResult::provisional(Outcome::Rejected(rejection)) }
     }
 
     /// Returns the response for a retry of a request that is in this outbox, or that some outbox has delivered.
@@ -241,10 +247,10 @@ impl OutboxRequests<'_> {
         let reused = || WriteResult::provisional(Outcome::Rejected(Rejection::RequestIdReused));
         // The queue is read before the results, because a request leaves the queue only after it has a result.
         if let Some(waiting) = self.outbox().queue().get(request) {
-            return Ok(Some(if waiting.entry.origin.tag == tag { answer_of(&waiting) } else { reused() }));
+            return Ok(Some(if waiting.entry.origin.tag == tag { stored_answer(&waiting) } else { reused() }));
         }
-        let Some(result) = rows::request_result(&**self.state(), request)? else { return Ok(None) };
-        let index = self.consensus().progress().index;
+        let Some(result) = rows::delivery_result(&**self.state(), request)? else { return Ok(None) };
+        let index = self.consensus().applied_progress().index;
         Ok(Some(match result.state {
             _ if result.tag != tag => reused(),
             DeliveryState::Confirmed { version } => {
@@ -257,14 +263,14 @@ impl OutboxRequests<'_> {
         }))
     }
 
-    fn check_room(&self, entry: &OutboxEntry) -> Result<(), Error> {
+    fn check_outbox_room(&self, entry: &OutboxEntry) -> Result<(), Error> {
         let queue = self.outbox().queue();
         match entry.is_change() {
             true if self.has_bad_disk() => Err(Error::OutboxFull { why: Phrase("request-on-disk-full-or-fails") }),
             true if queue.is_full(&self.outbox().settings) => {
                 Err(Error::OutboxFull { why: Phrase("request-reached-limit") })
             }
-            false if queue.sign_ins() >= SIGN_INS_MAX => {
+            false if queue.sign_in_count() >= SIGN_INS_MAX => {
                 Err(Error::OutboxFull { why: Phrase("request-holds-too-many-sign-ins") })
             }
             _ => Ok(()),
@@ -272,7 +278,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Encrypts an entry and syncs it at the next position. The caller must hold `accept_lock`, and add the entry to the queue.
-    pub(super) async fn append(&self, entry: OutboxEntry) -> Result<Arc<QueuedEntry>, Error> {
+    pub(super) async fn append_entry(&self, entry: OutboxEntry) -> Result<Arc<QueuedEntry>, Error> {
         let bytes = self.encrypt_entry(&entry)?;
         let position = {
             let mut queue = self.outbox().queue();
@@ -280,13 +286,13 @@ impl OutboxRequests<'_> {
             queue.last_position
         };
         let waiting = QueuedEntry::new(position, bytes.len(), entry);
-        let name = waiting.name();
+        let name = waiting.file_name();
         let write = move |files: &OutboxFiles| files.write(name, &bytes).inspect_err(|_| files.remove(name));
-        self.outbox().on_disk(write).await?.map_err(disk_error)?;
+        self.outbox().with_files_blocking(write).await?.map_err(disk_error)?;
         Ok(waiting)
     }
 
-    pub(super) fn publish(&self, forecast: &Arc<Forecast>, waiting: &Arc<QueuedEntry>) {
+    pub(super) fn enqueue_with_forecast(&self, forecast: &Arc<Forecast>, waiting: &Arc<QueuedEntry>) {
         let mut queue = self.outbox().queue();
         queue.insert(waiting);
         queue.forecast = Some(Arc::clone(forecast));
@@ -295,7 +301,7 @@ impl OutboxRequests<'_> {
     }
 }
 
-pub(super) fn answer_of(waiting: &QueuedEntry) -> WriteResult {
+pub(super) fn stored_answer(waiting: &QueuedEntry) -> WriteResult {
     WriteResult::provisional(match waiting.entry.answer {
         ProvisionalAnswer::Changed => {
             Outcome::Confirmed { version: VERSION_MIN.saturating_add(waiting.position), changed: true, node: None }

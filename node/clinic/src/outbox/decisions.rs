@@ -3,7 +3,7 @@
 //! A client may have sent a request just before the link failed, lost the response, and sent it again into the outbox. The
 //! cluster keeps outcomes only for minutes, but it keeps the audit trail permanently.
 
-use crate::pipeline::clock_ahead::is_decision;
+use crate::pipeline::clock_ahead::is_rules_decision;
 use crate::pipeline::provisional::queue::QueuedEntry;
 use crate::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::audit::Object;
@@ -42,7 +42,7 @@ pub(super) struct DecisionSearch {
 
 impl DecisionSearch {
     /// Returns the first decision about a request, searching up to a log index that this node has applied.
-    pub(super) async fn find(
+    pub(super) async fn find_decision(
         &mut self,
         requests: &Requests,
         waiting: &QueuedEntry,
@@ -57,16 +57,16 @@ impl DecisionSearch {
         }
         let state = Arc::clone(requests.state());
         let mut this = std::mem::take(self);
-        let searching = plantao_node_base::work::blocking(move || this.search(&*state, index).map(|()| this));
+        let searching = plantao_node_base::work::blocking(move || this.scan_audit_trail(&*state, index).map(|()| this));
         *self = searching.await.map_err(|_| Error::Busy)??;
         Ok(self.sought.get(&request).and_then(|(_, decision)| *decision))
     }
 
-    fn search(&mut self, view: &dyn View, index: u64) -> Result<(), ViewFault> {
+    fn scan_audit_trail(&mut self, view: &dyn View, index: u64) -> Result<(), ViewFault> {
         let mut from = AuditStart::Index(self.index.saturating_add(1));
         loop {
-            let page = rows::audit(view, from, index.saturating_add(1), PAGE_ROWS_MAX)?;
-            for (_, entry) in page.iter().filter(|(_, entry)| is_decision(entry.refusal)) {
+            let page = rows::audit_entries(view, from, index.saturating_add(1), PAGE_ROWS_MAX)?;
+            for (_, entry) in page.iter().filter(|(_, entry)| is_rules_decision(entry.refusal)) {
                 if let Some((object, decision)) = entry.request_id.and_then(|request| self.sought.get_mut(&request))
                     && *object == entry.object
                 {

@@ -13,7 +13,7 @@
 use super::OutboxRequests;
 use super::decisions::{DecisionSearch, RuleDecision};
 use crate::pipeline::batch::EntryBudget;
-use crate::pipeline::clock_ahead::is_decision;
+use crate::pipeline::clock_ahead::is_rules_decision;
 use crate::pipeline::provisional::entry::OutboxEntry;
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::provisional::queue::QueuedEntry;
@@ -53,7 +53,7 @@ pub async fn deliver_requests(requests: Requests, identity: Identity) {
     };
     let mut warned: Option<Instant> = None;
     // A node without the root key cannot read its outbox, but must still report that the outbox is not empty.
-    let has_files = deliverer.requests.outbox().on_disk(OutboxFiles::has_requests).await.unwrap_or(false);
+    let has_files = deliverer.requests.outbox().with_files_blocking(OutboxFiles::has_requests).await.unwrap_or(false);
     loop {
         deliverer.announce_undelivered(has_files);
         match deliverer.deliver_next().await {
@@ -101,17 +101,17 @@ impl OutboxDeliverer {
         let next = requests.outbox().queue().requests.values().next().cloned();
         let Some(waiting) = next else {
             self.decisions = DecisionSearch::default();
-            OutboxRequests::new(&requests).report_damaged(&self.identity).await?;
-            self.announce_unit().await?;
+            OutboxRequests::new(&requests).report_damaged_files(&self.identity).await?;
+            self.announce_home_unit().await?;
             return Ok(DeliveryStep::Idle);
         };
         let entry = OutboxRequests::new(&requests).with_unique_id(&waiting.entry)?;
-        let is_open = || Ok::<_, Error>(rows::request_result(&**requests.state(), entry.origin.request)?.is_none());
+        let is_open = || Ok::<_, Error>(rows::delivery_result(&**requests.state(), entry.origin.request)?.is_none());
         if is_open()? {
             self.send_first_batch().await?;
         }
         if is_open()? {
-            self.deliver(&waiting, &entry).await?;
+            self.deliver_request(&waiting, &entry).await?;
         }
         OutboxRequests::new(&requests).count_delivered(&entry)?;
         OutboxRequests::new(&requests).remove_delivered(&waiting).await?;
@@ -124,7 +124,7 @@ impl OutboxDeliverer {
             let queue = self.requests.outbox().queue();
             if queue.is_loaded { queue.has_changes() } else { has_files }
         };
-        self.requests.consensus().reachability().note_undelivered(has_work, Instant::now().into_std());
+        self.requests.consensus().reachability().set_has_undelivered_work(has_work, Instant::now().into_std());
     }
 
     async fn refresh_forecast(&mut self) -> Result<(), Error> {
@@ -133,7 +133,7 @@ impl OutboxDeliverer {
             (queue.forecast.clone(), queue.requests.is_empty())
         };
         let Some(forecast) = forecast else { return Ok(()) };
-        let has_moved = forecast.index != self.requests.consensus().progress().index;
+        let has_moved = forecast.index != self.requests.consensus().applied_progress().index;
         let has_ended = is_drained && forecast.has_requests();
         if has_ended || (has_moved && Instant::now() >= self.rebuild_at) {
             let began = Instant::now();
@@ -161,7 +161,8 @@ impl OutboxDeliverer {
             if needs_earlier || !objects.insert(entry.object()) {
                 break;
             }
-            let Some(delivery) = self.first_delivery(waiting).await?.filter(|delivery| room.try_add(delivery)) else {
+            let Some(delivery) = self.batchable_envelope(waiting).await?.filter(|delivery| room.try_add(delivery))
+            else {
                 break;
             };
             run.push(delivery);
@@ -176,30 +177,30 @@ impl OutboxDeliverer {
     }
 
     /// Returns the envelope for a request that the cluster has never decided, or `None` if it must be delivered on its own.
-    async fn first_delivery(&mut self, waiting: &QueuedEntry) -> Result<Option<Envelope>, Error> {
+    async fn batchable_envelope(&mut self, waiting: &QueuedEntry) -> Result<Option<Envelope>, Error> {
         let requests = self.requests.clone();
         let entry = &waiting.entry;
-        if rows::request_result(&**requests.state(), entry.origin.request)?.is_some() {
+        if rows::delivery_result(&**requests.state(), entry.origin.request)?.is_some() {
             return Ok(None);
         }
-        let Ok(draft) = self.draft_of(entry)? else { return Ok(None) };
-        let progress = requests.consensus().progress();
+        let Ok(draft) = self.draft_with_real_version(entry)? else { return Ok(None) };
+        let progress = requests.consensus().applied_progress();
         if self.earlier_decision(waiting, entry, progress).await?.is_some() {
             return Ok(None);
         }
         match self.delivery_envelope(entry, draft, progress).await {
             Ok(mut delivery) => requests.choose_role(&mut delivery).map(|()| Some(delivery)),
-            Err(error) if error.is_final() => Ok(None),
+            Err(error) if error.is_permanent() => Ok(None),
             Err(error) => Err(error),
         }
     }
 
     /// Returns the draft with the real version that it builds on. If the request that was to create that version was not
     /// confirmed, returns that request's delivery state, if any.
-    fn draft_of(&self, entry: &OutboxEntry) -> Result<Result<Draft, Option<DeliveryState>>, Error> {
+    fn draft_with_real_version(&self, entry: &OutboxEntry) -> Result<Result<Draft, Option<DeliveryState>>, Error> {
         let mut draft = entry.draft().ok_or(Error::Damaged)?.clone();
         if let Some(after) = entry.after.filter(|_| !planted(Bug::ProvisionalVersionPlain)) {
-            match rows::request_result(&**self.requests.state(), after)?.map(|row| row.state) {
+            match rows::delivery_result(&**self.requests.state(), after)?.map(|row| row.state) {
                 Some(DeliveryState::Confirmed { version }) => draft.set_seen_version(version),
                 failed => return Ok(Err(failed)),
             }
@@ -208,41 +209,45 @@ impl OutboxDeliverer {
     }
 
     /// Delivers one request, and returns once this node's rows have its result.
-    async fn deliver(&mut self, waiting: &Arc<QueuedEntry>, entry: &OutboxEntry) -> Result<(), Error> {
+    async fn deliver_request(&mut self, waiting: &Arc<QueuedEntry>, entry: &OutboxEntry) -> Result<(), Error> {
         let requests = self.requests.clone();
-        let draft = match self.draft_of(entry)? {
+        let draft = match self.draft_with_real_version(entry)? {
             Ok(draft) => draft,
             Err(failed) => {
                 return OutboxRequests::new(&requests)
-                    .note_delivery(&self.identity, entry, OutboxRequests::new(&requests).hold_dependent(entry, failed)?)
+                    .record_verdict(
+                        &self.identity,
+                        entry,
+                        OutboxRequests::new(&requests).hold_dependent(entry, failed)?,
+                    )
                     .await;
             }
         };
-        let decision = match self.decide(waiting, entry, &draft).await {
-            Err(error) if error.is_final() => RuleDecision::Refused { code: error.code() },
+        let decision = match self.get_or_propose_decision(waiting, entry, &draft).await {
+            Err(error) if error.is_permanent() => RuleDecision::Refused { code: error.code() },
             other => other?,
         };
-        if rows::request_result(&**requests.state(), entry.origin.request)?.is_some() {
+        if rows::delivery_result(&**requests.state(), entry.origin.request)?.is_some() {
             return Ok(());
         }
         let verdict = match OutboxRequests::new(&requests).judge_delivery(entry, &draft, decision) {
             // The cluster's stored content cannot be decrypted. The request is held, so it does not block later ones.
-            Err(error) if error.is_final() => {
+            Err(error) if error.is_permanent() => {
                 OutboxRequests::new(&requests).hold_as_pending(entry, error.code(), None)?
             }
             other => other?,
         };
-        OutboxRequests::new(&requests).note_delivery(&self.identity, entry, verdict).await
+        OutboxRequests::new(&requests).record_verdict(&self.identity, entry, verdict).await
     }
 
-    async fn decide(
+    async fn get_or_propose_decision(
         &mut self,
         waiting: &QueuedEntry,
         entry: &OutboxEntry,
         draft: &Draft,
     ) -> Result<RuleDecision, Error> {
         let requests = self.requests.clone();
-        let progress = requests.consensus().progress();
+        let progress = requests.consensus().applied_progress();
         let now = requests.consensus().cluster_time();
         let decision = match self.earlier_decision(waiting, entry, progress).await? {
             Some(decision) => decision,
@@ -258,7 +263,7 @@ impl OutboxDeliverer {
         let old_key = Rejection::Invalid { field: Field::Content };
         let is_mended = [duplicate, old_key].iter().any(|it| decision == (RuleDecision::Refused { code: it.code() }));
         if matches!(draft, Draft::Patient { .. }) && is_mended {
-            let command = OutboxRequests::new(&requests).delivery(entry, draft.clone(), now).await?.command;
+            let command = OutboxRequests::new(&requests).build_delivery(entry, draft.clone(), now).await?.command;
             let again = node_envelope(requests.node(), entry.actor, command, now, requests.entropy());
             return OutboxRequests::new(&requests).propose_and_apply(again).await;
         }
@@ -273,7 +278,7 @@ impl OutboxDeliverer {
         progress: AppliedProgress,
     ) -> Result<Option<RuleDecision>, Error> {
         let is_searched = entry.origin.request == waiting.entry.origin.request && !planted(Bug::TrailNotSearched);
-        if is_searched { self.decisions.find(&self.requests, waiting, progress.index).await } else { Ok(None) }
+        if is_searched { self.decisions.find_decision(&self.requests, waiting, progress.index).await } else { Ok(None) }
     }
 
     /// Builds the envelope for a delivery. `progress` is the point up to which the audit trail was searched.
@@ -286,17 +291,17 @@ impl OutboxDeliverer {
         let now = self.requests.consensus().cluster_time();
         let is_alive = (progress.time..=add_ms(now, Envelope::AHEAD_MS_MAX)).contains(&entry.not_after);
         let not_after = if is_alive { entry.not_after } else { add_ms(now, Envelope::LIFETIME_MS / 2) };
-        OutboxRequests::new(&self.encrypting_handle(entry)).delivery(entry, draft, not_after).await
+        OutboxRequests::new(&self.requests_for_encryption(entry)).build_delivery(entry, draft, not_after).await
     }
 
     /// A delivery uses the cluster's keys, because the unit and the cluster may each have a different key for one patient.
-    fn encrypting_handle(&mut self, entry: &OutboxEntry) -> Requests {
+    fn requests_for_encryption(&mut self, entry: &OutboxEntry) -> Requests {
         if planted(Bug::ForecastKeyKept)
             && let Some(patient) = entry.patient
         {
             self.forecast_keys.extend(entry.key.clone().map(|key| (patient, key)));
             let forecast = self.requests.empty_forecast();
-            let row = |key| (rows::data_key_key(KeyOwner::Patient(patient)), Some(codec::encode_row(key)));
+            let row = |key| (rows::data_key_row_key(KeyOwner::Patient(patient)), Some(codec::encode_row(key)));
             forecast.add_rows(self.forecast_keys.get(&patient).map(row).into_iter().collect::<Changes>());
             return self.requests.with_forecast(&forecast);
         }
@@ -304,14 +309,14 @@ impl OutboxDeliverer {
     }
 
     /// Announces this node's home unit. Other nodes must know it, to warn before they book for that unit.
-    async fn announce_unit(&self) -> Result<(), Error> {
+    async fn announce_home_unit(&self) -> Result<(), Error> {
         let requests = &self.requests;
         let view = &**self.requests.state();
         let named = requests.outbox().settings.unit.as_deref();
         let unit = named.map(|slug| rows::unit_by_slug(view, slug)).transpose()?.flatten();
-        if rows::served_unit(view, requests.node())? != unit {
+        if rows::declared_served_unit(view, requests.node())? != unit {
             let written = propose_as_node(requests, &self.identity, Command::ServeUnit(ServeUnit(unit))).await?;
-            requests.wait_until_applied(written).await?.confirmed()?;
+            requests.wait_until_applied(written).await?.confirmed_version()?;
         }
         Ok(())
     }
@@ -321,7 +326,7 @@ impl OutboxRequests<'_> {
     async fn propose_and_apply(&self, envelope: Envelope) -> Result<RuleDecision, Error> {
         match RuleDecision::from(&self.wait_until_applied(self.propose(envelope).await?).await?.outcome) {
             // An expiry is not a decision. Its entry has advanced cluster time, so the next attempt gets a new time limit.
-            RuleDecision::Refused { code } if !is_decision(code) && code != Rejection::RequestIdReused.code() => {
+            RuleDecision::Refused { code } if !is_rules_decision(code) && code != Rejection::RequestIdReused.code() => {
                 Err(Error::Busy)
             }
             decision => Ok(decision),
@@ -329,7 +334,7 @@ impl OutboxRequests<'_> {
     }
 
     pub(crate) fn count_delivered(&self, entry: &OutboxEntry) -> Result<(), Error> {
-        let result = rows::request_result(&**self.state(), entry.origin.request)?.ok_or(Error::Unknown)?;
+        let result = rows::delivery_result(&**self.state(), entry.origin.request)?.ok_or(Error::Unknown)?;
         let round = &mut self.outbox().contact().round;
         match result.state {
             DeliveryState::Confirmed { .. } if entry.is_change() => round.confirmed += 1,

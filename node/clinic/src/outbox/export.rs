@@ -19,9 +19,9 @@ impl OutboxRequests<'_> {
         let queue = self.outbox().queue();
         let firsts = [&queue.requests, &queue.files].map(|all| all.range((from, Unbounded)).next());
         let (&(_, request), next) = firsts.into_iter().flatten().min_by_key(|(place, _)| **place)?;
-        let parts = (0..next.entry.file().map_or(0, |file| file.parts()))
+        let parts = (0..next.entry.file().map_or(0, |file| file.part_count()))
             .map(|number| OutboxFileName::Part { request, number });
-        Some((next.name(), parts.collect()))
+        Some((next.file_name(), parts.collect()))
     }
 
     /// Reads an outbox file. Returns `None` if no copy of it can be decrypted, so that damage never replaces a good backup.
@@ -31,19 +31,19 @@ impl OutboxRequests<'_> {
         };
         let opens = move |bytes: &Vec<u8>| match (name, waiting.entry.file()) {
             (OutboxFileName::Part { number, .. }, Some(file)) => OutboxRequests::new(&this)
-                .decrypt_part(&super::FileParts::of(&waiting.entry, file), number, bytes.clone())
+                .decrypt_part(&super::FileParts::of_entry(&waiting.entry, file), number, bytes.clone())
                 .is_ok(),
             _ => matches!(this.decrypt_entry(bytes), Ok(Ok(_))),
         };
         self.outbox()
-            .on_disk(move |files| files.read(name, |bytes| Some(bytes).filter(&opens)))
+            .with_files_blocking(move |files| files.read(name, |bytes| Some(bytes).filter(&opens)))
             .await?
             .map_err(disk_error)
     }
 
     /// Whether the cluster has the request. A held or approved file is not delivered: only its parts have its bytes.
     pub fn is_delivered(&self, name: OutboxFileName) -> Result<bool, Error> {
-        let result = rows::request_result(&**self.state(), name.request())?;
+        let result = rows::delivery_result(&**self.state(), name.request())?;
         Ok(result.is_some_and(|row| {
             !matches!(
                 (name, row.state),

@@ -82,16 +82,16 @@ impl OutboxRequests<'_> {
             return Ok(None);
         }
         let last = rows::pending_requests(self.view(), item.id)?.pop();
-        match default_if_erased(last.map(|step| self.decrypt_step(&step)).transpose())?
+        match default_if_erased(last.map(|step| self.decrypt_pending_step(&step)).transpose())?
             .as_ref()
             .and_then(OutboxEntry::draft)
         {
-            Some(Draft::AmendPatient { id, content, .. }) => self.other_with_cpf(*id, &content.cpf),
+            Some(Draft::AmendPatient { id, content, .. }) => self.other_patient_with_cpf(*id, &content.cpf),
             _ => Ok(None),
         }
     }
 
-    pub(crate) fn other_with_cpf(&self, patient: PatientId, cpf: &str) -> Result<Option<PatientId>, Error> {
+    pub(crate) fn other_patient_with_cpf(&self, patient: PatientId, cpf: &str) -> Result<Option<PatientId>, Error> {
         if cpf.is_empty() {
             return Ok(None);
         }
@@ -121,7 +121,8 @@ impl OutboxRequests<'_> {
         let mut nodes = self.consensus().reachability().nodes_with_undelivered_work();
         // This node's own outbox is not a gap if the read uses the forecast, which includes the outbox.
         nodes.retain(|node| NodeId(*node) != self.node() || !self.is_provisional());
-        let units = nodes.into_iter().filter_map(|node| rows::home_unit(self.view(), NodeId(node)).transpose());
+        let units =
+            nodes.into_iter().filter_map(|node| rows::effective_served_unit(self.view(), NodeId(node)).transpose());
         for unit in units.collect::<Result<BTreeSet<_>, _>>()? {
             if is_asked(&unit) && !silent.contains_key(&unit) {
                 gaps.push(Gap::Undelivered { unit, name: self.unit_name(unit)? });

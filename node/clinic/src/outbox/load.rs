@@ -3,7 +3,7 @@
 use super::parts::FileParts;
 use super::{MirrorState, OutboxRequests, accept};
 use crate::pipeline::Error;
-use crate::pipeline::provisional::derived_request;
+use crate::pipeline::provisional::derived_request_id;
 use crate::pipeline::provisional::entry::{EntryDecryptError, OutboxEntry};
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::provisional::queue::QueuedEntry;
@@ -50,7 +50,8 @@ impl OutboxRequests<'_> {
     pub async fn load_outbox(&self) -> Result<(), Error> {
         let accept_lock = self.outbox().accept_lock.lock().await;
         let requests = self.requests.clone();
-        let found = self.outbox().on_disk(move |files| OutboxRequests::new(&requests).read_files(files)).await??;
+        let found =
+            self.outbox().with_files_blocking(move |files| OutboxRequests::new(&requests).read_files(files)).await??;
         let is_news = !found.entries.is_empty();
         {
             let mut queue = self.outbox().queue();
@@ -70,7 +71,7 @@ impl OutboxRequests<'_> {
     }
 
     fn read_files(&self, files: &OutboxFiles) -> Result<UnqueuedFiles, Error> {
-        let names = files.load().map_err(accept::disk_error)?;
+        let names = files.load_file_names().map_err(accept::disk_error)?;
         let mut found = UnqueuedFiles { position: files.position(), ..UnqueuedFiles::default() };
         let mut seen = BTreeSet::new();
         for name in &names {
@@ -85,7 +86,7 @@ impl OutboxRequests<'_> {
                 // The request is a duplicate at a second position, as when both a mirror and an import supplied it.
                 Some(_) if !seen.insert(request) || known.is_some() => files.remove(*name),
                 Some((entry, bytes)) => {
-                    let fate = rows::request_result(&**self.state(), request)?.map(|row| row.state);
+                    let fate = rows::delivery_result(&**self.state(), request)?.map(|row| row.state);
                     let waiting = QueuedEntry::new(position, bytes, entry);
                     waiting
                         .set_held(waiting.entry.file().is_some() && matches!(fate, Some(DeliveryState::Held { .. })));
@@ -105,7 +106,7 @@ impl OutboxRequests<'_> {
     fn read_entry(&self, files: &OutboxFiles, name: OutboxFileName) -> Result<Option<(OutboxEntry, usize)>, Error> {
         let opened = files.read(name, |bytes| match self.decrypt_entry(&bytes) {
             Ok(Ok(entry)) => (entry.origin.request == name.request()).then_some(Ok((entry, bytes.len()))),
-            Ok(Err(EntryDecryptError::UnknownUnit)) if self.may_lag() => {
+            Ok(Err(EntryDecryptError::UnknownUnit)) if self.may_rows_lag() => {
                 Some(Err(Error::Unavailable { why: Phrase("request-node-lags") }))
             }
             Ok(Err(_)) => None,
@@ -115,34 +116,39 @@ impl OutboxRequests<'_> {
     }
 
     /// Whether this node's rows may still lag. A node that has just joined finds its predecessor's mirror before it has any row.
-    fn may_lag(&self) -> bool {
+    fn may_rows_lag(&self) -> bool {
         !Majority::new(self).has_majority() && !self.outbox_state().is_ok_and(|(_, unit)| unit.is_some())
     }
 
     /// Loads the files that could not be loaded at the start, repairs the mirror, and drops abandoned files.
     pub(super) async fn maintain_files(&self) -> Result<(), Error> {
         let is_failing =
-            self.outbox().files.mirror() == MirrorState::Failing && self.outbox().queue().is_mirror_retry_due();
-        let has_more = is_failing && self.outbox().on_disk(OutboxFiles::resync_mirror).await?;
+            self.outbox().files.mirror() == MirrorState::Failing && self.outbox().queue().take_mirror_retry_turn();
+        let has_more = is_failing && self.outbox().with_files_blocking(OutboxFiles::resync_mirror).await?;
         let is_loaded = self.outbox().queue().is_loaded;
-        if self.drop_idle_arrivals() || has_more || !is_loaded {
+        if self.drop_idle_uploads() || has_more || !is_loaded {
             self.load_outbox().await?;
         }
         Ok(())
     }
 
     /// Sets aside each file that cannot be decrypted, and opens a pending item which says that work may be lost.
-    pub(super) async fn report_damaged(&self, identity: &Identity) -> Result<(), Error> {
+    pub(super) async fn report_damaged_files(&self, identity: &Identity) -> Result<(), Error> {
         let Some(name) = self.outbox().queue().damaged.first().copied() else { return Ok(()) };
         let view = &**self.state();
         let now = self.consensus().cluster_time();
         let unit = self.home_unit()?.or(rows::units(view, None, 1)?.first().map(|(id, _)| *id));
-        if let (None, Some(unit)) = (rows::request_result(view, name.request())?, unit) {
+        if let (None, Some(unit)) = (rows::delivery_result(view, name.request())?, unit) {
             error!(file = %name, "a request in the outbox is damaged, or of another cluster; it is set aside");
             // The item gets a derived id, so that a good copy of the request can still be imported.
-            let id = derived_request("damaged", &[name.request().as_bytes()]);
-            let written_at = self.outbox().on_disk(move |files| files.written_at(name)).await?.unwrap_or(now).min(now);
-            self.note_lost(
+            let id = derived_request_id("damaged", &[name.request().as_bytes()]);
+            let written_at = self
+                .outbox()
+                .with_files_blocking(move |files| files.file_modified_at(name))
+                .await?
+                .unwrap_or(now)
+                .min(now);
+            self.report_lost_work(
                 identity,
                 (id, Object::Node(self.node())),
                 unit,
@@ -151,18 +157,19 @@ impl OutboxRequests<'_> {
             .await?;
         }
         let position = self.outbox().queue().last_position;
-        let set_aside = move |files: &OutboxFiles| files.save_position(position).map(|()| files.set_aside(name));
+        let set_aside =
+            move |files: &OutboxFiles| files.save_position(position).map(|()| files.set_damaged_request_aside(name));
         let _accepting = self.outbox().accept_lock.lock().await;
-        self.outbox().on_disk(set_aside).await?.map_err(accept::disk_error)?;
+        self.outbox().with_files_blocking(set_aside).await?.map_err(accept::disk_error)?;
         self.outbox().queue().damaged.remove(&name);
         Ok(())
     }
 
     /// Removes an entry from the outbox once the cluster has its result.
     pub(crate) async fn remove_delivered(&self, waiting: &Arc<QueuedEntry>) -> Result<(), Error> {
-        let name = waiting.name();
+        let name = waiting.file_name();
         let request = waiting.entry.origin.request;
-        let parts = waiting.entry.file().map_or(0, |file| file.parts());
+        let parts = waiting.entry.file().map_or(0, |file| file.part_count());
         let accept_lock = self.outbox().accept_lock.lock().await;
         let is_last = self.outbox().queue().last_position == waiting.position;
         let position = waiting.position;
@@ -173,7 +180,7 @@ impl OutboxRequests<'_> {
             files.remove(name);
             Ok(())
         };
-        self.outbox().on_disk(remove).await?.map_err(accept::disk_error)?;
+        self.outbox().with_files_blocking(remove).await?.map_err(accept::disk_error)?;
         self.outbox().queue().remove(waiting);
         drop(accept_lock);
         if parts > 0 {
@@ -182,7 +189,7 @@ impl OutboxRequests<'_> {
             let remove = move |files: &OutboxFiles| {
                 (0..parts).for_each(|number| files.remove(OutboxFileName::Part { request, number }))
             };
-            self.outbox().on_disk(remove).await?;
+            self.outbox().with_files_blocking(remove).await?;
         }
         Ok(())
     }
@@ -193,12 +200,12 @@ impl OutboxRequests<'_> {
     /// This node has no keys, or the outbox has no room.
     pub async fn import_request(&self, request: Bytes, part: Bytes) -> Result<OutboxImportResult, Error> {
         let requests = self.without_forecast();
-        work::spawn(async move { OutboxRequests::new(&requests).import(&request, part).await })
+        work::spawn(async move { OutboxRequests::new(&requests).import_entry(&request, part).await })
             .await
             .map_err(|_| Error::Unknown)?
     }
 
-    async fn import(&self, request: &[u8], part: Bytes) -> Result<OutboxImportResult, Error> {
+    async fn import_entry(&self, request: &[u8], part: Bytes) -> Result<OutboxImportResult, Error> {
         if self.keyring().is_sealed() || !self.outbox().queue().is_loaded {
             return Err(Error::Sealed);
         }
@@ -210,7 +217,8 @@ impl OutboxRequests<'_> {
             Some(_) => return Err(Error::Busy),
             None => {}
         }
-        match rows::request_result(&**self.state(), self.with_unique_id(&entry)?.origin.request)?.map(|row| row.state) {
+        match rows::delivery_result(&**self.state(), self.with_unique_id(&entry)?.origin.request)?.map(|row| row.state)
+        {
             // A held or approved file is still imported, because its bytes exist nowhere else.
             Some(DeliveryState::Held { .. } | DeliveryState::Resolved) if entry.file().is_some() => {}
             Some(_) => return Ok(OutboxImportResult::AlreadyDelivered),
@@ -220,28 +228,28 @@ impl OutboxRequests<'_> {
             return Err(Error::OutboxFull { why: Phrase("request-reached-limit") });
         }
         if let Some(file) = entry.file() {
-            let parts = FileParts::of(&entry, file);
-            let mut next = self.next_part(&parts);
-            if !part.is_empty() && next < file.parts() {
+            let parts = FileParts::of_entry(&entry, file);
+            let mut next = self.next_missing_part(&parts);
+            if !part.is_empty() && next < file.part_count() {
                 let Ok(plaintext) = self.decrypt_part(&parts, next, part.to_vec()) else {
                     return Ok(OutboxImportResult::Unreadable);
                 };
                 self.store_part(&parts, next, &plaintext).await?;
                 next += 1;
             }
-            if next < file.parts() {
+            if next < file.part_count() {
                 return Ok(OutboxImportResult::NeedsPart(
                     OutboxFileName::Part { request: parts.request, number: next }.to_string(),
                 ));
             }
         }
         // After a quorum recovery, the log may be shorter than that of the node that accepted the request.
-        let since_index = entry.since_index.min(self.consensus().progress().index);
-        let waiting = self.append(OutboxEntry { since_index, ..entry }).await?;
+        let since_index = entry.since_index.min(self.consensus().applied_progress().index);
+        let waiting = self.append_entry(OutboxEntry { since_index, ..entry }).await?;
         let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
         self.outbox().queue().arrivals.remove(&waiting.entry.origin.request);
-        let shown = OutboxRequests::new(&self.with_forecast(&forecast)).replay(&forecast, &waiting).await;
-        self.publish(&forecast, &waiting);
+        let shown = OutboxRequests::new(&self.with_forecast(&forecast)).replay_request(&forecast, &waiting).await;
+        self.enqueue_with_forecast(&forecast, &waiting);
         shown.map(|()| OutboxImportResult::Taken)
     }
 }

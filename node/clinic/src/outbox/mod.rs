@@ -28,7 +28,7 @@ pub use gaps::PendingWarnings;
 pub use load::OutboxImportResult;
 pub use plantao_node_store::outbox::MirrorState;
 pub use report::{EntrySummary, OutboxReport, RequestState};
-pub use verdict::lost_before_restore;
+pub use verdict::lost_work_commands;
 
 pub(super) use accept::{OutboxDecision, PreparedWrite};
 pub(crate) use parts::FileParts;

@@ -2,8 +2,8 @@
 //! chunk store, because that store deletes chunks that no image refers to.
 
 use super::OutboxRequests;
-use super::accept::{answer_of, disk_error, exists_rejection};
-use crate::pipeline::frames::Binding;
+use super::accept::{disk_error, exists_rejection, stored_answer};
+use crate::pipeline::frames::FrameBinding;
 use crate::pipeline::provisional::entry::{OutboxEntry, OutboxWork, ProvisionalAnswer, WaitingFile};
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::provisional::queue::{IncomingParts, QueuedEntry};
@@ -42,14 +42,14 @@ pub(crate) struct FileParts {
 }
 
 impl FileParts {
-    pub(crate) fn of(entry: &OutboxEntry, file: &WaitingFile) -> Self {
+    pub(crate) fn of_entry(entry: &OutboxEntry, file: &WaitingFile) -> Self {
         Self { request: entry.origin.request, unit: entry.origin.unit, bytes: file.image.bytes }
     }
 
-    fn binding(&self, number: u32) -> Binding<'_> {
+    fn binding(&self, number: u32) -> FrameBinding<'_> {
         let owner = KeyOwner::Unit(self.unit).into();
         let object = self.request.as_bytes();
-        Binding { owner, object, version: number, kind: Kind::OutboxPart }
+        FrameBinding { owner, object, version: number, kind: Kind::OutboxPart }
     }
 }
 
@@ -60,9 +60,9 @@ impl OutboxRequests<'_> {
         let (state, unit) = self.outbox_state()?;
         let is_own = unit == Some(image.unit) && actor.unit.is_none_or(|own| own == image.unit);
         match state {
-            _ if !self.is_local() || !state.can_accept() => Ok(None),
+            _ if !self.skips_leader() || !state.can_accept() => Ok(None),
             OutboxState::CutOffTooLong => Err(Error::CutOffTooLong),
-            _ if is_own => Ok(Some(self.in_role_for(actor, image.category().module(), Action::Create)?)),
+            _ if is_own => Ok(Some(self.actor_permitted_to(actor, image.category().module(), Action::Create)?)),
             _ if Majority::new(self).is_cut_off() => Err(Error::NeedsMajority),
             _ => Ok(None),
         }
@@ -77,11 +77,13 @@ impl OutboxRequests<'_> {
         sha256: &[u8],
     ) -> Result<Option<WriteResult>, Error> {
         let refused = |rejection| Ok(Some(WriteResult::provisional(Outcome::Rejected(rejection))));
-        if let Some(rejection) = image.refusal(self.view(), Majority::new(self).outbox_time(), actor)? {
+        if let Some(rejection) =
+            image.upload_rejection(self.view(), Majority::new(self).provisional_timestamp(), actor)?
+        {
             return refused(rejection);
         }
         let waiting = self.outbox().queue().get(request);
-        let is_delivered = rows::request_result(&**self.state(), request)?.is_some();
+        let is_delivered = rows::delivery_result(&**self.state(), request)?.is_some();
         let Some(row) = rows::image(self.view(), image.image)?.filter(|row| !(row.is_in_outbox() && is_delivered))
         else {
             return match (is_delivered, waiting) {
@@ -99,7 +101,7 @@ impl OutboxRequests<'_> {
         let unchanged = |version| Outcome::Confirmed { version, changed: false, node: None };
         Ok(Some(match row.is_in_outbox() {
             true => WriteResult::provisional(unchanged(VERSION_MIN)),
-            false => WriteResult::new(unchanged(1), self.consensus().progress().index),
+            false => WriteResult::new(unchanged(1), self.consensus().applied_progress().index),
         }))
     }
 
@@ -107,12 +109,12 @@ impl OutboxRequests<'_> {
         if row.owner() != image.owner() {
             return Ok(false);
         }
-        let key = self.key(row.owner())?.ok_or(Error::NotFound(ObjectKind::Patient))?;
+        let key = self.data_key_of(row.owner())?.ok_or(Error::NotFound(ObjectKind::Patient))?;
         Ok(self.decrypt_image_digests(&key, image.image, row)?.sha256 == sha256)
     }
 
     /// The first part that is not on the disk yet.
-    pub(crate) fn next_part(&self, parts: &FileParts) -> u32 {
+    pub(crate) fn next_missing_part(&self, parts: &FileParts) -> u32 {
         self.outbox().queue().arrivals.get(&parts.request).map_or(0, |arrival| arrival.next)
     }
 
@@ -125,23 +127,23 @@ impl OutboxRequests<'_> {
     /// Writes one part. The caller must hold `accept_lock`.
     pub(super) async fn store_part(&self, parts: &FileParts, number: u32, plaintext: &[u8]) -> Result<(), Error> {
         let is_waiting = self.outbox().queue().get(parts.request).is_some();
-        if is_waiting || (number > 0 && number != self.next_part(parts)) {
+        if is_waiting || (number > 0 && number != self.next_missing_part(parts)) {
             return Err(Error::Busy);
         }
         if number == 0 {
-            self.check_room_for(parts).await?;
+            self.check_room_for_file(parts).await?;
         }
-        let key = self.key(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
+        let key = self.data_key_of(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         let name = OutboxFileName::Part { request: parts.request, number };
         let frame = self.encrypt(&key, parts.binding(number), plaintext);
-        self.outbox().on_disk(move |files| files.write(name, &frame.0)).await?.map_err(disk_error)?;
+        self.outbox().with_files_blocking(move |files| files.write(name, &frame.0)).await?.map_err(disk_error)?;
         let arrival = IncomingParts { bytes: parts.bytes, next: number + 1, touched: Instant::now() };
         self.outbox().queue().arrivals.insert(parts.request, arrival);
         Ok(())
     }
 
-    async fn check_room_for(&self, parts: &FileParts) -> Result<(), Error> {
-        let free_bytes = self.outbox().on_disk(|files| files.free_bytes()).await?;
+    async fn check_room_for_file(&self, parts: &FileParts) -> Result<(), Error> {
+        let free_bytes = self.outbox().with_files_blocking(|files| files.free_bytes()).await?;
         let queue = self.outbox().queue();
         let arriving =
             queue.arrivals.iter().filter(|(request, _)| **request != parts.request).map(|(_, arrival)| arrival.bytes);
@@ -161,16 +163,20 @@ impl OutboxRequests<'_> {
         let parts = *parts;
         let name = OutboxFileName::Part { request: parts.request, number };
         let open = move |frame| OutboxRequests::new(&requests).decrypt_part(&parts, number, frame).ok();
-        self.outbox().on_disk(move |files| files.read(name, open)).await?.map_err(disk_error)?.ok_or(Error::Damaged)
+        self.outbox()
+            .with_files_blocking(move |files| files.read(name, open))
+            .await?
+            .map_err(disk_error)?
+            .ok_or(Error::Damaged)
     }
 
     pub(super) fn decrypt_part(&self, parts: &FileParts, number: u32, frame: Vec<u8>) -> Result<Bytes, Error> {
-        let key = self.key(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
+        let key = self.data_key_of(KeyOwner::Unit(parts.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         Ok(Bytes::copy_from_slice(&self.decrypt(&key, parts.binding(number), &Sealed(frame))?))
     }
 
     /// Drops idle unfinished files, and returns whether there were any. The next load removes their parts.
-    pub(super) fn drop_idle_arrivals(&self) -> bool {
+    pub(super) fn drop_idle_uploads(&self) -> bool {
         let arrivals = &mut self.outbox().queue().arrivals;
         let before = arrivals.len();
         arrivals.retain(|_, arrival| arrival.touched.elapsed() < IDLE_TIME_MAX);
@@ -186,37 +192,35 @@ impl OutboxRequests<'_> {
     ) -> Result<WriteResult, Error> {
         let _accepting = self.outbox().accept_lock.lock().await;
         let forecast = self.outbox().queue().forecast.clone().unwrap_or_else(|| self.empty_forecast());
-        let with_view_for = self.with_forecast(&forecast);
-        if let Some(written) = OutboxRequests::new(&with_view_for).answer_for_known_file(
-            request,
-            &actor,
-            &file.image,
-            &file.found.sha256,
-        )? {
+        let requests = self.with_forecast(&forecast);
+        if let Some(written) =
+            OutboxRequests::new(&requests).answer_for_known_file(request, &actor, &file.image, &file.digests.sha256)?
+        {
             return Ok(written);
         }
-        if self.outbox().queue().arrivals.get(&request).is_none_or(|arrival| arrival.next != file.parts()) {
+        if self.outbox().queue().arrivals.get(&request).is_none_or(|arrival| arrival.next != file.part_count()) {
             return Err(Error::Busy);
         }
-        let canonical = [file.image.image.as_bytes().as_slice(), &file.found.sha256].concat();
-        let tag = self.with_keys(|| crate::pipeline::write::tag(self.keyring(), &actor, "KeepFile", &canonical))?;
-        let made_at = Majority::new(self).outbox_time();
+        let request_bytes = [file.image.image.as_bytes().as_slice(), &file.digests.sha256].concat();
+        let tag =
+            self.with_keys(|| crate::pipeline::write::content_tag(self.keyring(), &actor, "KeepFile", &request_bytes))?;
+        let made_at = Majority::new(self).provisional_timestamp();
         let entry = OutboxEntry {
             origin: RequestOrigin { request, tag, unit: file.image.unit, made_at, certificate },
             actor,
             patient: file.image.patient,
             work: OutboxWork::File(Box::new(file.clone())),
             not_after: made_at,
-            since_index: self.consensus().progress().index,
+            since_index: self.consensus().applied_progress().index,
             after: None,
             key: None,
             answer: ProvisionalAnswer::Changed,
         };
-        let waiting = self.append(entry).await?;
+        let waiting = self.append_entry(entry).await?;
         self.outbox().queue().arrivals.remove(&request);
-        let shown = OutboxRequests::new(&with_view_for).add_file_to_forecast(&forecast, &waiting, &file).await;
-        self.publish(&forecast, &waiting);
-        shown.map(|()| answer_of(&waiting)).map_err(|_| Error::Unknown)
+        let shown = OutboxRequests::new(&requests).add_file_to_forecast(&forecast, &waiting, &file).await;
+        self.enqueue_with_forecast(&forecast, &waiting);
+        shown.map(|()| stored_answer(&waiting)).map_err(|_| Error::Unknown)
     }
 
     /// The entry of a file that only the outbox has.
@@ -237,7 +241,7 @@ impl OutboxRequests<'_> {
     }
 
     /// Removes the file's visit if the cluster has rejected that booking, because the photograph must not wait for the booking.
-    pub(crate) fn without_lost_visit(&self, image: &NewImage) -> Result<NewImage, Error> {
+    pub(crate) fn without_rejected_visit(&self, image: &NewImage) -> Result<NewImage, Error> {
         let Some((visit, patient)) = image.visit.zip(image.patient) else { return Ok(image.clone()) };
         let own = rows::merged_registrations(self.view(), patient)?;
         let is_there = rows::appointment(self.view(), visit)?.is_some_and(|row| own.contains(&row.patient));
@@ -245,17 +249,18 @@ impl OutboxRequests<'_> {
     }
 
     /// Returns the file as a person approves it. If its consent has ended, it uses another consent of its patient.
-    pub(crate) fn as_approved(&self, image: &NewImage) -> Result<NewImage, Error> {
+    pub(crate) fn with_valid_consent(&self, image: &NewImage) -> Result<NewImage, Error> {
         let view = self.view();
         let now = self.consensus().cluster_time();
-        let image = self.without_lost_visit(image)?;
+        let image = self.without_rejected_visit(image)?;
         let Some(patient) = image.patient.filter(|_| image.category() == FileCategory::Images) else {
             return Ok(image);
         };
         let mut covering = Vec::new();
         for id in rows::merged_registrations(view, patient)? {
             for (consent, row) in rows::consents_of_patient(view, id, None, PAGE_ROWS_MAX)? {
-                covering.extend(consents::covers_now(view, &row, Purpose::ClinicalImages, now)?.then_some(consent));
+                covering
+                    .extend(consents::covers_purpose_now(view, &row, Purpose::ClinicalImages, now)?.then_some(consent));
             }
         }
         let own = image.consent.filter(|own| covering.contains(own));

@@ -4,7 +4,7 @@ use super::parts::{FILE_BYTES_MAX, FILES_MAX};
 use super::{MirrorState, OutboxRequests};
 use crate::pipeline::Error;
 use crate::pipeline::provisional::majority::{DeliveryRound, Majority};
-use crate::pipeline::provisional::queue::{CHANGE_BYTES_MAX, Queue};
+use crate::pipeline::provisional::queue::{CHANGE_BYTES_MAX, OutboxQueue};
 use crate::pipeline::provisional::settings::OutboxSettings;
 use crate::pipeline::provisional::state::OutboxState;
 use plantao_node_rules::clinic::provisional::OutboxAction;
@@ -63,7 +63,7 @@ pub enum RequestState {
     Delivered(DeliveryResultRow),
 }
 
-impl Queue {
+impl OutboxQueue {
     /// Estimates the time until the first limit is reached, if the outbox keeps filling as in the last `age_ms`.
     fn ms_until_full(&self, settings: &OutboxSettings, age_ms: i64) -> Option<i64> {
         let limits = [
@@ -72,12 +72,12 @@ impl Queue {
             (self.files.len() as u64, FILES_MAX as u64),
             (self.files.values().map(|file| file.file_bytes()).sum(), FILE_BYTES_MAX),
         ];
-        let lasts = |(used, max)| lasts_ms(used, max, age_ms);
+        let lasts = |(used, max)| ms_until_limit(used, max, age_ms);
         i64::try_from(limits.into_iter().filter_map(lasts).min()?).ok().filter(|ms| *ms <= FORECAST_MS_MAX)
     }
 }
 
-fn lasts_ms(used: u64, max: u64, age_ms: i64) -> Option<u64> {
+fn ms_until_limit(used: u64, max: u64, age_ms: i64) -> Option<u64> {
     let pace_ms = age_ms.max(if used < max / 4 { PACE_MS_MIN } else { 0 }).unsigned_abs();
     pace_ms.saturating_mul(max.saturating_sub(used)).checked_div(used)
 }
@@ -97,7 +97,7 @@ impl OutboxRequests<'_> {
             |limit_ms: Option<i64>| Some(ClusterTime::saturating_from_millis(start_ms?.saturating_add(limit_ms?)));
         let limit_ms = Majority::new(self).limit_ms();
         let is_extended = Majority::new(self).extended_ms().is_some();
-        let next_ms = Majority::new(self).next_limit_ms();
+        let next_ms = Majority::new(self).limit_if_extended_ms();
         let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
         let queue = self.outbox().queue();
         let first_change = queue.requests.values().find(|waiting| waiting.entry.is_change());
@@ -117,7 +117,7 @@ impl OutboxRequests<'_> {
             requests: queue.changes,
             files: count(files),
             file_bytes: queue.unheld_files().map(|file| file.file_bytes()).sum(),
-            sign_ins: queue.sign_ins(),
+            sign_ins: queue.sign_in_count(),
             held_files: count(queue.files.len() - files),
             oldest: first_change
                 .into_iter()
@@ -155,7 +155,7 @@ impl OutboxRequests<'_> {
     pub fn request_state(&self, request: RequestId) -> Result<RequestState, Error> {
         // The queue is read before the results, because a request leaves the queue only after it has a result.
         let waiting = self.outbox().queue().get(request);
-        Ok(match (rows::request_result(&**self.state(), request)?, waiting) {
+        Ok(match (rows::delivery_result(&**self.state(), request)?, waiting) {
             // An approved file still has to be uploaded.
             (None | Some(DeliveryResultRow { state: DeliveryState::Resolved, .. }), Some(waiting)) => {
                 RequestState::Waiting { made_at: waiting.entry.origin.made_at }
@@ -169,8 +169,8 @@ impl OutboxRequests<'_> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_burst_is_extrapolated_at_its_own_rate_once_the_outbox_is_a_quarter_full() {
-        let lasts = [0, 10, 30].map(|used| super::lasts_ms(used, 60, 30_000));
+    fn time_until_full_uses_the_actual_rate_once_a_quarter_is_used() {
+        let lasts = [0, 10, 30].map(|used| super::ms_until_limit(used, 60, 30_000));
         assert_eq!(lasts, [None, Some(40 * 3_600_000), Some(30_000)]);
     }
 }

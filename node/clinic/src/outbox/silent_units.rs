@@ -24,7 +24,7 @@ impl OutboxRequests<'_> {
     pub fn silent_units(&self, slot: &Slot) -> Result<BTreeMap<UnitId, Duration>, Error> {
         let mut units = BTreeMap::new();
         for (unit, lasting) in self.all_silent_units()? {
-            if lasting <= PROVISIONAL_SPAN_MAX && (unit == slot.unit || self.works_in(slot, unit)?) {
+            if lasting <= PROVISIONAL_SPAN_MAX && (unit == slot.unit || self.practitioner_works_in(slot, unit)?) {
                 units.insert(unit, lasting);
             }
         }
@@ -48,7 +48,7 @@ impl OutboxRequests<'_> {
                 None => to_it().map(|link| link.state_age).max().filter(|_| !is_reached),
             };
             if let Some(lasting) = lasting.filter(|lasting| *lasting >= SILENCE_MIN.min(self.outbox().settings.after))
-                && let Some(unit) = rows::home_unit(view, NodeId(node))?
+                && let Some(unit) = rows::effective_served_unit(view, NodeId(node))?
             {
                 units.insert(unit, lasting);
             }
@@ -58,10 +58,10 @@ impl OutboxRequests<'_> {
 
     /// Whether this node itself is the one that is cut off.
     pub(crate) fn is_isolated_from_peers(&self) -> bool {
-        self.is_local() || (Majority::new(self).is_cut_off() && !Majority::new(self).has_majority())
+        self.skips_leader() || (Majority::new(self).is_cut_off() && !Majority::new(self).has_majority())
     }
 
-    fn works_in(&self, slot: &Slot, unit: UnitId) -> Result<bool, Error> {
+    fn practitioner_works_in(&self, slot: &Slot, unit: UnitId) -> Result<bool, Error> {
         let view = &**self.state();
         let practitioner = slot.practitioner;
         if rows::practitioner(view, practitioner)?.is_some_and(|row| row.unit == unit) {
@@ -72,7 +72,7 @@ impl OutboxRequests<'_> {
         for near in
             [Interval { start, end: moved(WORKS_WITHIN_MS) }, Interval { start: moved(-WORKS_WITHIN_MS), end: start }]
         {
-            let bookings = rows::agenda(
+            let bookings = rows::agenda_bookings(
                 view,
                 AgendaOwner::Practitioner(practitioner),
                 near,

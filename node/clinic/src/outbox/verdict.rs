@@ -8,7 +8,7 @@ use super::OutboxRequests;
 use super::accept::exists_rejection;
 use super::decisions::RuleDecision;
 use crate::drafts::Drafts;
-use crate::pipeline::provisional::derived_request;
+use crate::pipeline::provisional::derived_request_id;
 use crate::pipeline::provisional::entry::OutboxEntry;
 use crate::pipeline::{Draft, Error, node_actor};
 use plantao_net::identity::Identity;
@@ -79,7 +79,7 @@ impl OutboxRequests<'_> {
             }
             _ => KeyOwner::Unit(entry.origin.unit),
         };
-        let content = self.encrypt_step(owner, &OutboxEntry { key: None, ..entry.clone() })?;
+        let content = self.encrypt_pending_step(owner, &OutboxEntry { key: None, ..entry.clone() })?;
         let author = entry.actor;
         let patient = entry.patient;
         let object = entry.object();
@@ -96,11 +96,11 @@ impl OutboxRequests<'_> {
             Draft::Move { id, slot, .. } => {
                 booking(*id, &|row| row.slot == *slot && rows::Occupancy::of(row.state) == rows::Occupancy::Held)
             }
-            Draft::State { id, state, .. } => booking(*id, &|row| {
+            Draft::ChangeState { id, state, .. } => booking(*id, &|row| {
                 row.state == *state || (*state, row.state) == (AppointmentState::Arrived, AppointmentState::Closed)
             }),
             Draft::BookingText { id, kind, text, .. } => {
-                booking(*id, &|row| self.texts_of(*id, row, &row.corrections).is_ok_and(|now| now[*kind] == *text))
+                booking(*id, &|row| self.booking_texts(*id, row, &row.corrections).is_ok_and(|now| now[*kind] == *text))
             }
             Draft::BookingDocument { id, seen_version, .. } => booking(*id, &|row| row.version > *seen_version),
             Draft::Plain(Command::AmendAppointment(amend)) => booking(amend.appointment, &|row| {
@@ -109,8 +109,8 @@ impl OutboxRequests<'_> {
             Draft::AmendPatient { id, content, .. } => match rows::patient(view, *id)? {
                 Some(row) => self.decrypt_patient(*id, &row, row.version).map(|open| {
                     let mut asked = content.clone();
-                    asked.inherit(open.content.clone());
-                    asked.drop_empty();
+                    asked.inherit_omitted_fields(open.content.clone());
+                    asked.clear_empty_fields();
                     open.content == asked
                 }),
                 None => Ok(false),
@@ -145,7 +145,7 @@ impl OutboxRequests<'_> {
             | Draft::Block(..) => Ok(false),
         };
         match holds {
-            Err(error) if error.is_final() => Ok(false),
+            Err(error) if error.is_permanent() => Ok(false),
             other => other,
         }
     }
@@ -154,63 +154,60 @@ impl OutboxRequests<'_> {
     /// requests from a client that reuses ids.
     pub(crate) fn with_unique_id<'a>(&self, entry: &'a OutboxEntry) -> Result<Cow<'a, OutboxEntry>, Error> {
         let RequestOrigin { request, tag, .. } = entry.origin;
-        if rows::request_result(&**self.state(), request)?.is_none_or(|result| result.tag == tag) {
+        if rows::delivery_result(&**self.state(), request)?.is_none_or(|result| result.tag == tag) {
             return Ok(Cow::Borrowed(entry));
         }
-        let request = derived_request("reused", &[request.as_bytes(), &tag.0]);
+        let request = derived_request_id("reused", &[request.as_bytes(), &tag.0]);
         Ok(Cow::Owned(OutboxEntry { origin: RequestOrigin { request, ..entry.origin.clone() }, ..entry.clone() }))
     }
 
     /// Records a request's verdict in the log, and returns once this node's rows have the result.
-    pub(crate) async fn note_delivery(
+    pub(crate) async fn record_verdict(
         &self,
         identity: &Identity,
         entry: &OutboxEntry,
-        judge_delivery: DeliveryVerdict,
+        verdict: DeliveryVerdict,
     ) -> Result<(), Error> {
-        let earlier = rows::request_result(&**self.state(), entry.origin.request)?;
+        let earlier = rows::delivery_result(&**self.state(), entry.origin.request)?;
         let is_after_approval =
             entry.file().is_some() && earlier.is_some_and(|row| row.state == DeliveryState::Resolved);
-        self.propose_note(
-            identity,
-            NoteDelivery { origin: entry.origin.clone(), verdict: judge_delivery, is_after_approval },
-        )
-        .await
+        self.propose_delivery_note(identity, NoteDelivery { origin: entry.origin.clone(), verdict, is_after_approval })
+            .await
     }
 
     /// Opens a pending item which says that the work of a removed node may be lost. A second call changes nothing.
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub async fn note_lost_outbox(
+    pub async fn report_lost_outbox(
         &self,
         identity: &Identity,
         node: NodeId,
         unit: UnitId,
         period: Interval,
     ) -> Result<(), Error> {
-        self.note_lost(identity, (lost_node_id(node), Object::Node(node)), unit, period).await
+        self.report_lost_work(identity, (lost_outbox_item_id(node), Object::Node(node)), unit, period).await
     }
 
     /// # Errors
     /// The state cannot be read.
-    pub fn has_noted_lost_outbox(&self, node: NodeId) -> Result<bool, Error> {
-        Ok(rows::request_result(&**self.state(), lost_node_id(node))?.is_some())
+    pub fn is_lost_outbox_reported(&self, node: NodeId) -> Result<bool, Error> {
+        Ok(rows::delivery_result(&**self.state(), lost_outbox_item_id(node))?.is_some())
     }
 
-    pub(super) async fn note_lost(
+    pub(super) async fn report_lost_work(
         &self,
         identity: &Identity,
         (request, object): (RequestId, Object),
         unit: UnitId,
         period: Interval,
     ) -> Result<(), Error> {
-        self.propose_note(identity, lost_work_note((request, object), unit, period)).await
+        self.propose_delivery_note(identity, lost_work_note((request, object), unit, period)).await
     }
 
-    async fn propose_note(&self, identity: &Identity, note: NoteDelivery) -> Result<(), Error> {
+    async fn propose_delivery_note(&self, identity: &Identity, note: NoteDelivery) -> Result<(), Error> {
         let written = self.propose_once(node_actor(identity), Command::NoteDelivery(note)).await?;
-        self.wait_until_applied(written).await?.confirmed().map(drop)
+        self.wait_until_applied(written).await?.confirmed_version().map(drop)
     }
 }
 
@@ -219,21 +216,21 @@ impl OutboxRequests<'_> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn lost_before_restore(view: &dyn View, restored: NodeId, gap: Interval) -> Result<Vec<Command>, ViewFault> {
+pub fn lost_work_commands(view: &dyn View, restored: NodeId, gap: Interval) -> Result<Vec<Command>, ViewFault> {
     let standings = layout::effective_roles(view)?;
     let mut items = Vec::new();
     let is_lone_voter = |node| !standings.iter().any(|(id, standing)| *standing == DesiredRole::Voter && *id != node);
     for (&node, _) in standings.iter().filter(|(_, standing)| **standing != DesiredRole::Removed) {
         // A lone voter always has its majority, so it accepts no provisional work.
-        let Some(unit) = rows::home_unit(view, node)?.filter(|_| !is_lone_voter(node)) else { continue };
+        let Some(unit) = rows::effective_served_unit(view, node)?.filter(|_| !is_lone_voter(node)) else { continue };
         // A unit already silent at the backup has worked alone for longer. Only a cluster with e-mail alerts has this row.
         let silence = rows::incident(view, &format!("silent-{}", node.0))?.filter(|one| one.ended.is_none());
         let period = Interval { start: silence.map_or(gap.start, |one| one.since.min(gap.start)), ..gap };
         // The restored node keeps its id and may be lost again, so its item's id includes the time.
         let request = if node == restored {
-            derived_request("lost computer", &[&node.0.to_be_bytes(), &gap.end.millis().to_be_bytes()])
+            derived_request_id("lost computer", &[&node.0.to_be_bytes(), &gap.end.millis().to_be_bytes()])
         } else {
-            lost_node_id(node)
+            lost_outbox_item_id(node)
         };
         if period.start < period.end {
             items.push(Command::NoteDelivery(lost_work_note((request, Object::Node(node)), unit, period)));
@@ -248,6 +245,6 @@ fn lost_work_note((request, object): (RequestId, Object), unit: UnitId, period: 
     NoteDelivery { origin, verdict: DeliveryVerdict::Lost(period.end, object), is_after_approval: false }
 }
 
-fn lost_node_id(node: NodeId) -> RequestId {
-    derived_request("lost node", &[&node.0.to_be_bytes()])
+fn lost_outbox_item_id(node: NodeId) -> RequestId {
+    derived_request_id("lost node", &[&node.0.to_be_bytes()])
 }

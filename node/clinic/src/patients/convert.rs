@@ -1,7 +1,9 @@
 //! Converts the messages about patients and patient searches.
 
-use crate::grpc::convert::{Checked, invalid, patient_id, unit_id, wire};
-use crate::grpc::validate::{NAME_CHARS_MAX, cpf, date, document, line, phone, without_carrier_mark};
+use crate::grpc::convert::{ApiResult, id_to_wire, invalid, patient_id, unit_id};
+use crate::grpc::validate::{
+    NAME_CHARS_MAX, check_document, check_line, parse_cpf, parse_date, parse_phone, without_carrier_code,
+};
 use crate::patients::search::PatientSearch;
 use crate::pipeline::read::DecryptedPatient;
 use crate::pipeline::{DemographicsContent, Draft, Requests};
@@ -11,69 +13,69 @@ use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
-pub(crate) fn demographics_content(demographics: Option<&v1::Demographics>) -> Checked<DemographicsContent> {
+pub(crate) fn parse_demographics(demographics: Option<&v1::Demographics>) -> ApiResult<DemographicsContent> {
     let Some(d) = demographics else { return invalid("demographics", Phrase("request-missing")) };
     if d.phones.len() > 8 {
         return invalid("demographics.phones", Phrase("service-more-than-8"));
     }
     let social_name =
-        d.social_name.as_deref().map(|name| line("demographics.social_name", name.trim(), 0, NAME_CHARS_MAX));
+        d.social_name.as_deref().map(|name| check_line("demographics.social_name", name.trim(), 0, NAME_CHARS_MAX));
     Ok(DemographicsContent {
-        name: line("demographics.name", &d.name, 1, NAME_CHARS_MAX)?,
-        cpf: cpf("demographics.cpf", &d.cpf)?,
-        phones: d.phones.iter().map(|text| phone("demographics.phones", text)).collect::<Checked<_>>()?,
-        email: line("demographics.email", &d.email, 0, 254)?,
-        birth_date: date("demographics.birth_date", &d.birth_date)?,
-        document: document("demographics.document", &d.document, 0, DOCUMENT_BYTES_MAX)?,
+        name: check_line("demographics.name", &d.name, 1, NAME_CHARS_MAX)?,
+        cpf: parse_cpf("demographics.cpf", &d.cpf)?,
+        phones: d.phones.iter().map(|text| parse_phone("demographics.phones", text)).collect::<ApiResult<_>>()?,
+        email: check_line("demographics.email", &d.email, 0, 254)?,
+        birth_date: parse_date("demographics.birth_date", &d.birth_date)?,
+        document: check_document("demographics.document", &d.document, 0, DOCUMENT_BYTES_MAX)?,
         social_name: social_name.transpose()?,
         death: match d.death.as_deref() {
             None | Some(plantao_client::clinical::UNKNOWN_DAY) => d.death.clone(),
-            Some(day) => Some(date("demographics.death", day)?),
+            Some(day) => Some(parse_date("demographics.death", day)?),
         },
     })
 }
 
-pub(crate) fn patient_draft(request: &v1::RegisterPatientRequest) -> Checked<Draft> {
+pub(crate) fn patient_draft(request: &v1::RegisterPatientRequest) -> ApiResult<Draft> {
     Ok(Draft::Patient {
         id: patient_id("patient_id", &request.patient_id)?,
         unit: unit_id("unit_id", &request.unit_id)?,
-        content: demographics_content(request.demographics.as_ref())?,
+        content: parse_demographics(request.demographics.as_ref())?,
     })
 }
 
-pub(crate) fn amend_patient_draft(request: &v1::AmendPatientRequest) -> Checked<Draft> {
+pub(crate) fn amend_patient_draft(request: &v1::AmendPatientRequest) -> ApiResult<Draft> {
     Ok(Draft::AmendPatient {
         id: patient_id("patient_id", &request.patient_id)?,
         seen_version: request.seen_version,
-        content: demographics_content(request.demographics.as_ref())?,
+        content: parse_demographics(request.demographics.as_ref())?,
         reason: String::new(),
     })
 }
 
-pub(crate) fn patient(requests: &Requests, open: DecryptedPatient) -> v1::Patient {
+pub(crate) fn patient_to_wire(requests: &Requests, open: DecryptedPatient) -> v1::Patient {
     let DecryptedPatient { id, unit, version, content, merged_into, duplicates, combined } = open;
     v1::Patient {
-        id: wire(id.as_bytes()),
-        unit_id: wire(unit.as_bytes()),
-        version: requests.shown_version(Object::Patient(id), version),
-        merged_into_id: merged_into.map(|main| wire(main.as_bytes())).unwrap_or_default(),
-        duplicate_ids: duplicates.iter().map(|duplicate| wire(duplicate.as_bytes())).collect(),
-        demographics: Some(demographics(content)),
-        combined: combined.map(demographics),
+        id: id_to_wire(id.as_bytes()),
+        unit_id: id_to_wire(unit.as_bytes()),
+        version: requests.version_for_client(Object::Patient(id), version),
+        merged_into_id: merged_into.map(|main| id_to_wire(main.as_bytes())).unwrap_or_default(),
+        duplicate_ids: duplicates.iter().map(|duplicate| id_to_wire(duplicate.as_bytes())).collect(),
+        demographics: Some(demographics_to_wire(content)),
+        combined: combined.map(demographics_to_wire),
         withdrawn: rows::is_withdrawn(requests.view(), id).unwrap_or(false),
     }
 }
 
-pub(crate) fn demographics(content: DemographicsContent) -> v1::Demographics {
+pub(crate) fn demographics_to_wire(content: DemographicsContent) -> v1::Demographics {
     let DemographicsContent { name, cpf, phones, email, birth_date, document, social_name, death } = content;
     v1::Demographics { name, cpf, phones, email, birth_date, document: document.into(), social_name, death }
 }
 
-pub(crate) fn patient_summary(requests: &Requests, id: PatientId, row: &rows::PatientRow) -> v1::PatientSummary {
+pub(crate) fn summary_to_wire(requests: &Requests, id: PatientId, row: &rows::PatientRow) -> v1::PatientSummary {
     v1::PatientSummary {
-        id: wire(id.as_bytes()),
-        unit_id: wire(row.unit.as_bytes()),
-        version: requests.shown_version(Object::Patient(id), row.version),
+        id: id_to_wire(id.as_bytes()),
+        unit_id: id_to_wire(row.unit.as_bytes()),
+        version: requests.version_for_client(Object::Patient(id), row.version),
     }
 }
 
@@ -82,7 +84,7 @@ const LABELS_MAX: usize = 500;
 /// A FHIR id has at most 64 characters; the rest is for the name of its source.
 const LABEL_BYTES_MAX: usize = 160;
 
-pub(crate) fn labels(labels: &[String]) -> Checked<&[String]> {
+pub(crate) fn check_labels(labels: &[String]) -> ApiResult<&[String]> {
     if labels.is_empty() || labels.len() > LABELS_MAX {
         return invalid("labels", Phrase("service-not-1-to-500"));
     }
@@ -91,68 +93,68 @@ pub(crate) fn labels(labels: &[String]) -> Checked<&[String]> {
     if labels.iter().all(is_plain) { Ok(labels) } else { invalid("labels", Phrase("service-not-all-1-to-160")) }
 }
 
-pub(crate) fn search(by: Option<&v1::find_patients_request::By>) -> Checked<PatientSearch> {
+pub(crate) fn parse_search(by: Option<&v1::find_patients_request::By>) -> ApiResult<PatientSearch> {
     use plantao_proto::public::v1::find_patients_request::By;
     match by {
         None => invalid("by", Phrase("service-missing-give-cpf-telephone-number")),
         Some(By::Cpf(text)) if text.is_empty() => invalid("by.cpf", Phrase("service-must-not-empty")),
-        Some(By::Cpf(text)) => Ok(PatientSearch::Cpf(cpf("by.cpf", text)?)),
-        Some(By::Phone(text)) => last_digits(text).map(PatientSearch::Phone),
-        Some(By::Name(text)) => name_words(text).map(PatientSearch::Name),
-        Some(By::Text(text) | By::Typing(text)) => typed_search(text),
-        Some(By::Like(who) | By::Erased(who)) => demographics_content(Some(who)).map(PatientSearch::ProbableDuplicate),
+        Some(By::Cpf(text)) => Ok(PatientSearch::Cpf(parse_cpf("by.cpf", text)?)),
+        Some(By::Phone(text)) => parse_phone_digits(text).map(PatientSearch::Phone),
+        Some(By::Name(text)) => parse_name_words(text).map(PatientSearch::Name),
+        Some(By::Text(text) | By::Typing(text)) => parse_typed_search(text),
+        Some(By::Like(who) | By::Erased(who)) => parse_demographics(Some(who)).map(PatientSearch::ProbableDuplicate),
     }
 }
 
 /// Infers the kind of search from the form of the text that a person typed into the single search field.
-fn typed_search(text: &str) -> Checked<PatientSearch> {
+fn parse_typed_search(text: &str) -> ApiResult<PatientSearch> {
     if text.contains('@') {
-        return line("by.text", text.trim(), 3, NAME_CHARS_MAX).map(PatientSearch::Email);
+        return check_line("by.text", text.trim(), 3, NAME_CHARS_MAX).map(PatientSearch::Email);
     }
-    if let Some((word, birth_date)) = text.split_whitespace().find_map(|word| Some((word, typed_date(word)?))) {
+    if let Some((word, birth_date)) = text.split_whitespace().find_map(|word| Some((word, parse_typed_date(word)?))) {
         return Ok(PatientSearch::Typed {
-            words: line("by.name", &text.replacen(word, "", 1), 0, NAME_CHARS_MAX)?,
+            words: check_line("by.name", &text.replacen(word, "", 1), 0, NAME_CHARS_MAX)?,
             birth_date,
         });
     }
-    if without_carrier_mark(text).contains(char::is_alphabetic) {
-        return Ok(PatientSearch::Typed { words: name_words(text)?, birth_date: String::new() });
+    if without_carrier_code(text).contains(char::is_alphabetic) {
+        return Ok(PatientSearch::Typed { words: parse_name_words(text)?, birth_date: String::new() });
     }
-    let digits = last_digits(text)?;
-    if let Ok(cpf) = cpf("by.cpf", &digits) {
+    let digits = parse_phone_digits(text)?;
+    if let Ok(cpf) = parse_cpf("by.cpf", &digits) {
         return Ok(PatientSearch::CpfOrPhone(cpf));
     }
     let as_date = (digits.len() == 8).then(|| format!("{}/{}/{}", &digits[..2], &digits[2..4], &digits[4..]));
-    Ok(match as_date.as_deref().and_then(typed_date) {
+    Ok(match as_date.as_deref().and_then(parse_typed_date) {
         Some(birth_date) => PatientSearch::BirthDateOrPhone { birth_date, digits },
         None => PatientSearch::Phone(digits),
     })
 }
 
 /// Converts `12/4/1990`, `12.04.1990` or `1990-04-12` to the stored form. `12/4/90` stays without its century.
-fn typed_date(word: &str) -> Option<String> {
+fn parse_typed_date(word: &str) -> Option<String> {
     let [first, month, last] = word.splitn(4, ['/', '-', '.']).collect::<Vec<_>>()[..] else { return None };
     let (year, day) = if first.len() == 4 { (first, last) } else { (last, first) };
     // A two-digit year needs slashes. With other separators, the word may be the end of a telephone number.
     if year.len() == 2 && word.contains('/') {
-        let whole = date("by.text", &format!("20{year}-{month:0>2}-{day:0>2}")).ok()?;
+        let whole = parse_date("by.text", &format!("20{year}-{month:0>2}-{day:0>2}")).ok()?;
         return whole.strip_prefix("20").map(str::to_owned);
     }
-    date("by.text", &format!("{year}-{month:0>2}-{day:0>2}")).ok()
+    parse_date("by.text", &format!("{year}-{month:0>2}-{day:0>2}")).ok()
 }
 
-fn name_words(text: &str) -> Checked<String> {
+fn parse_name_words(text: &str) -> ApiResult<String> {
     if text.chars().count() < 3 {
         return invalid("by.name", Phrase("service-fewer-than-3-characters"));
     }
-    line("by.name", text, 3, NAME_CHARS_MAX)
+    check_line("by.name", text, 3, NAME_CHARS_MAX)
 }
 
 /// A telephone number has at most 15 digits, and may be preceded by `00` and a carrier's code.
 const DIALLED_DIGITS_MAX: usize = 19;
 
-pub(crate) fn last_digits(text: &str) -> Checked<String> {
-    let text = without_carrier_mark(text);
+pub(crate) fn parse_phone_digits(text: &str) -> ApiResult<String> {
+    let text = without_carrier_code(text);
     let digits: String = text.chars().filter(char::is_ascii_digit).take(DIALLED_DIGITS_MAX + 1).collect();
     if (4..=DIALLED_DIGITS_MAX).contains(&digits.len()) && !text.contains(char::is_alphabetic) {
         Ok(digits)
@@ -161,12 +163,12 @@ pub(crate) fn last_digits(text: &str) -> Checked<String> {
     }
 }
 
-pub(crate) fn not_duplicates_draft(request: &v1::TellPatientsApartRequest) -> Checked<Draft> {
+pub(crate) fn not_duplicates_draft(request: &v1::TellPatientsApartRequest) -> ApiResult<Draft> {
     let pair = [patient_id("patient_id", &request.patient_id)?, patient_id("other_id", &request.other_id)?];
     Ok(Draft::Plain(Command::TellApart(plantao_node_rules::clinic::patients::TellApart { pair, undo: request.undo })))
 }
 
-pub(crate) fn merge_draft(request: &v1::MergePatientsRequest) -> Checked<Draft> {
+pub(crate) fn merge_draft(request: &v1::MergePatientsRequest) -> ApiResult<Draft> {
     let (duplicate, main) =
         (patient_id("duplicate_id", &request.duplicate_id)?, patient_id("main_id", &request.main_id)?);
     Ok(Draft::Plain(Command::MergePatients(plantao_node_rules::clinic::patients::MergePatients {
@@ -182,7 +184,7 @@ mod tests {
 
     #[test]
     fn search_field_accepts_names_dates_numbers_and_addresses() {
-        let understood = |text| match typed_search(text) {
+        let understood = |text| match parse_typed_search(text) {
             Ok(PatientSearch::Typed { words, birth_date }) => format!("name {} born {birth_date}", words.trim()),
             Ok(PatientSearch::BirthDateOrPhone { birth_date, .. }) => format!("phone or born {birth_date}"),
             Ok(PatientSearch::Phone(_)) => "phone".to_owned(),

@@ -4,14 +4,14 @@ use super::PatientRegistry;
 use crate::pipeline::content;
 use crate::pipeline::content::documents::identifier_values;
 use crate::pipeline::frames::patient_binding;
-use crate::pipeline::profiles::{Profiles, binding, people_key};
+use crate::pipeline::profiles::{Profiles, people_key, person_binding};
 use crate::pipeline::{DemographicsContent, Error};
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_node_rules::base::digest;
 use plantao_node_rules::clinic::people::programs::program;
 use plantao_node_rules::command::Tag;
 use plantao_node_rules::security::privacy::{
-    NoteErasureTokens, foreign_erasure_keys, is_erased_person, patients_with_erasure_token,
+    NoteErasureTokens, foreign_erasure_keys, matches_erased_patient, patients_with_erasure_token,
 };
 use plantao_node_rules::{Actor, ActorId, PatientId, Rejection, Sealed, View, ViewFault, rows};
 use plantao_node_store::crypto::{DataKey, KeyError, Keyring, Kind};
@@ -26,7 +26,7 @@ impl PatientRegistry<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub async fn erasure_tokens(&self, patient: PatientId) -> Result<Option<NoteErasureTokens>, Error> {
+    pub async fn erasure_tokens_command(&self, patient: PatientId) -> Result<Option<NoteErasureTokens>, Error> {
         match self.key_even_if_hidden(patient).await {
             Err(Error::Sealed | Error::Damaged | Error::Erased | Error::NotFound(_)) => Ok(None),
             key => Ok(missing_erasure_tokens(self.keyring(), self.view(), patient, &*key?)?),
@@ -37,9 +37,9 @@ impl PatientRegistry<'_> {
     ///
     /// # Errors
     /// This person was erased, or the caller is not a program.
-    pub fn check_erasure_tokens(&self, actor: &Actor, content: &DemographicsContent) -> Result<(), Error> {
+    pub fn check_person_not_erased(&self, actor: &Actor, content: &DemographicsContent) -> Result<(), Error> {
         if program(self.view(), actor.id)?.is_none() {
-            return Err(Error::Rejected(Rejection::Denied, self.consensus().progress().index));
+            return Err(Error::Rejected(Rejection::Denied, self.consensus().applied_progress().index));
         }
         if self.is_erased_person(content, None)? { Err(Error::Erased) } else { Ok(()) }
     }
@@ -54,17 +54,17 @@ impl PatientRegistry<'_> {
         let keys = erasure_keys(self.keyring(), self.view())?;
         let mut tokens = Vec::new();
         for text in texts_to_tokenize(person) {
-            tokens.extend(keys.iter().map(|key| token(key, &text)));
+            tokens.extend(keys.iter().map(|key| erasure_token(key, &text)));
             // Version 0.4.0 stored the tokens in this form.
-            tokens.push(self.with_keys(|| self.keyring().people_digest("erased", text.as_bytes()))?);
+            tokens.push(self.with_keys(|| self.keyring().account_digest("erased", text.as_bytes()))?);
         }
-        Ok(is_erased_person(self.view(), &tokens, label)?)
+        Ok(matches_erased_patient(self.view(), &tokens, label)?)
     }
 
     /// Returns the name and the encrypted form of another cluster's erasure key.
     pub(crate) fn encrypt_erasure_key(&self, key: Tag) -> Result<(Tag, Sealed), Error> {
-        let name = self.with_keys(|| self.keyring().people_digest("foreign erasure key", &key.0))?;
-        Ok((name, Profiles::new(self).encrypt_person(NOBODY, FOREIGN_KEY, &key)?))
+        let name = self.with_keys(|| self.keyring().account_digest("foreign erasure key", &key.0))?;
+        Ok((name, Profiles::new(self).encrypt_person_part(NOBODY, FOREIGN_KEY, &key)?))
     }
 }
 
@@ -82,7 +82,7 @@ pub fn missing_erasure_tokens(
     let mut is_missing = false;
     for version in (1..=row.version).rev() {
         let context =
-            patient_binding(patient, patient.as_bytes(), version, Kind::Demographics).context(keyring.cluster());
+            patient_binding(patient, patient.as_bytes(), version, Kind::Demographics).frame_context(keyring.cluster());
         let stored = rows::patient_version(view, patient, version)?;
         // A version that cannot be decrypted must not block the erasure.
         let Some(person) =
@@ -90,7 +90,7 @@ pub fn missing_erasure_tokens(
         else {
             continue;
         };
-        for token in texts_to_tokenize(&person).iter().map(|text| token(&own_key, text)) {
+        for token in texts_to_tokenize(&person).iter().map(|text| erasure_token(&own_key, text)) {
             if tokens.len() < NoteErasureTokens::TOKENS_MAX && !tokens.contains(&token) {
                 is_missing |= !patients_with_erasure_token(view, token)?.contains(&patient);
                 tokens.push(token);
@@ -105,7 +105,7 @@ pub(crate) fn erasure_keys(keyring: &Keyring, view: &dyn View) -> Result<Vec<Tag
     let mut keys = vec![own_erasure_key(keyring).map_err(|_| Error::Sealed)?];
     for sealed in foreign_erasure_keys(view)? {
         let key = people_key(keyring);
-        let context = binding(&NOBODY, FOREIGN_KEY).context(keyring.cluster());
+        let context = person_binding(&NOBODY, FOREIGN_KEY).frame_context(keyring.cluster());
         let opened = key.ok().and_then(|key| keyring.decrypt(&key, &context, &sealed).ok());
         keys.push(opened.and_then(|plain| content::decode(&plain)).ok_or(Error::Damaged)?);
     }
@@ -113,17 +113,17 @@ pub(crate) fn erasure_keys(keyring: &Keyring, view: &dyn View) -> Result<Vec<Tag
 }
 
 fn own_erasure_key(keyring: &Keyring) -> Result<Tag, KeyError> {
-    keyring.people_digest("erasure key", &[])
+    keyring.account_digest("erasure key", &[])
 }
 
-fn token(key: &Tag, text: &str) -> Tag {
+fn erasure_token(key: &Tag, text: &str) -> Tag {
     Tag(digest::of_bytes(&[&key.0, text.as_bytes()].concat()))
 }
 
 /// Returns the texts to tokenize: each identifier with the whole name, and with the first name and the birth date. An identifier
 /// alone may be a family's, or mean another person in another system. Systems are left out, because imported tables name none.
 fn texts_to_tokenize(person: &DemographicsContent) -> Vec<String> {
-    let name = fold(&person.name);
+    let name = fold_case_and_accents(&person.name);
     let born = &person.birth_date;
     let words = Vec::from_iter(name.split_whitespace());
     let by_birth = words.first().filter(|_| !born.is_empty()).map(|first| format!("{first}\t{born}"));

@@ -4,7 +4,7 @@ use super::PatientRegistry;
 use crate::pipeline::Error;
 use crate::pipeline::content::DemographicsContent;
 use crate::pipeline::error::default_if_erased;
-use crate::pipeline::read::{DecryptedPatient, shown};
+use crate::pipeline::read::{DecryptedPatient, version_to_show};
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::{rows, *};
@@ -14,20 +14,20 @@ impl PatientRegistry<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn patient(&self, actor: &Actor, id: PatientId, version: u32) -> Result<DecryptedPatient, Error> {
+    pub async fn read_patient(&self, actor: &Actor, id: PatientId, version: u32) -> Result<DecryptedPatient, Error> {
         let row = rows::patient(self.view(), id)?;
         let unit = row.as_ref().map(|row| row.unit);
         self.authorize_read(actor, Module::Patients, unit, Object::Patient(id), Some(id)).await?;
         let row = row.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.check_not_erased(id)?;
-        let version = shown(ObjectKind::Patient, version, row.version)?;
+        let version = version_to_show(ObjectKind::Patient, version, row.version)?;
         self.audit_read(actor, Object::Patient(id), Some(id), Some(version)).await?;
         let open = if version == row.version {
             self.decrypt_with_duplicates(id, &row)
         } else {
             self.decrypt_patient(id, &row, version)
         };
-        Ok(open?.shown_to(actor))
+        Ok(open?.without_hidden_columns(actor))
     }
 
     /// The current version of a registration, with what its duplicates add.
@@ -50,7 +50,7 @@ impl PatientRegistry<'_> {
                 death: open.content.day_of_death(),
                 ..open.content.clone()
             };
-            open.combined.get_or_insert_with(own).fill_from(other);
+            open.combined.get_or_insert_with(own).fill_missing_from(other);
             open.duplicates.push(duplicate);
         }
         Ok(open)
@@ -75,7 +75,7 @@ impl PatientRegistry<'_> {
             let Some((last, _)) = page.last() else { break };
             after = Some(*last);
             for (id, row) in page {
-                visible.extend((!rows::is_hidden(view, id)?).then_some((id, row)));
+                visible.extend((!rows::is_patient_hidden(view, id)?).then_some((id, row)));
             }
         }
         Ok(visible)

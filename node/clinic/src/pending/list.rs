@@ -69,12 +69,12 @@ impl PendingItems<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub(crate) async fn pending(
+    pub(crate) async fn list_pending(
         &self,
         actor: &Actor,
         query: PendingQuery,
     ) -> Result<(Vec<PendingItem>, Option<RequestId>), Error> {
-        let actor = &self.in_role_for(actor, Module::Pending, Action::Confirm)?;
+        let actor = &self.actor_permitted_to(actor, Module::Pending, Action::Confirm)?;
         let view = &**self.state();
         let unit = query.unit.or(actor.unit);
         if check_access(actor, Module::Pending, Action::Confirm, unit) == AccessDecision::Denied {
@@ -114,7 +114,7 @@ impl PendingItems<'_> {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub(crate) fn pending_count(&self, unit: UnitId, person: &PersonRow) -> Result<u32, Error> {
+    pub(crate) fn decidable_item_count(&self, unit: UnitId, person: &PersonRow) -> Result<u32, Error> {
         let through = Some(ViaProgram { program: ActorId::default(), is_asserted: false });
         let actor = Actor { id: person.id, role: person.role, unit: Some(unit), via_program: through };
         let mut count = 0;
@@ -136,7 +136,7 @@ impl PendingItems<'_> {
         discard: bool,
     ) -> Result<Option<Actor>, Error> {
         let may = |role| if discard { item.may_discard(role) } else { item.may_apply(role) };
-        let actor = self.in_role(actor, may)?;
+        let actor = self.actor_in_role(actor, may)?;
         let is_colleague = actor.via_program.is_some() && actor.role == Role::Clinician && actor.id != item.author.id;
         if let Some(patient) = item
             .patient
@@ -162,7 +162,7 @@ impl PendingItems<'_> {
         if row.patient.is_some() || !steps.is_empty() {
             self.audit_read(reader, Object::Pending(row.id), row.patient, Some(row.count)).await?;
         }
-        content.steps = default_if_erased(steps.iter().map(|step| self.decrypt_step(step)).collect())?;
+        content.steps = default_if_erased(steps.iter().map(|step| self.decrypt_pending_step(step)).collect())?;
         if let Some(patient) = row.patient
             && rows::patient(self.view(), patient)?.is_some()
         {
@@ -177,12 +177,12 @@ impl PendingItems<'_> {
                     if let Draft::Patient { id, content: who, .. } | Draft::AmendPatient { id, content: who, .. } =
                         &**draft
                     {
-                        content.existing_patient = OutboxRequests::new(self).other_with_cpf(*id, &who.cpf)?;
+                        content.existing_patient = OutboxRequests::new(self).other_patient_with_cpf(*id, &who.cpf)?;
                     }
                 }
             }
         }
-        content.wanted_patient = default_if_erased(self.wanted_patient(&content.steps))?;
+        content.wanted_patient = default_if_erased(self.requested_demographics(&content.steps))?;
         let of_steps = content.steps.iter_mut().filter_map(|step| match &mut step.work {
             OutboxWork::Request(draft) => draft.demographics_mut(),
             OutboxWork::File(_) => None,
@@ -190,13 +190,14 @@ impl PendingItems<'_> {
         of_steps.chain(&mut content.wanted_patient).for_each(|who| hide_columns(reader, &mut who.document));
         if let Object::Appointment(id) = row.object {
             content.wanted = self.requested_booking(id, &content.steps)?;
-            content.holder = content.wanted.as_ref().map(|wanted| self.holder_of(row, wanted)).transpose()?.flatten();
+            content.holder =
+                content.wanted.as_ref().map(|wanted| self.find_slot_holder(row, wanted)).transpose()?.flatten();
             // If the booking has moved to another unit, the item shows its time there, but not its texts.
             if let Some(current) =
                 rows::appointment(self.view(), id)?.filter(|current| Some(current.patient) == row.patient)
             {
                 let is_own = current.slot.unit == row.unit;
-                let texts = is_own.then(|| self.texts_of(id, &current, &current.corrections)).transpose()?;
+                let texts = is_own.then(|| self.booking_texts(id, &current, &current.corrections)).transpose()?;
                 content.current = Some((current, texts.unwrap_or_default()));
             }
         }
@@ -208,7 +209,7 @@ impl PendingItems<'_> {
 
     /// Finds the booking or block that occupies the wanted slot. It checks the patient first, because the unit and the cluster
     /// may have made the same booking.
-    pub(crate) fn holder_of(
+    pub(crate) fn find_slot_holder(
         &self,
         item: &PendingRow,
         requested_booking: &RequestedBooking,
@@ -218,7 +219,7 @@ impl PendingItems<'_> {
         let patients = rows::merged_registrations(view, requested_booking.patient)?.into_iter().map(Resource::Patient);
         let resources = patients.chain([Resource::Practitioner(slot.practitioner), Resource::Room(slot.room)]);
         for resource in resources.filter(|_| requested_booking.holds_slot()) {
-            let other = agenda::first_overlap(view, resource, slot.interval, Some(requested_booking.id))?;
+            let other = agenda::first_overlapping_booking(view, resource, slot.interval, Some(requested_booking.id))?;
             if let Some(row) = other.map(|entry| rows::appointment(view, entry.appointment)).transpose()?.flatten() {
                 let is_own = row.slot.unit == item.unit;
                 let name = is_own.then(|| default_if_erased(Agenda::new(self).contact_of(row.patient))).transpose()?;
@@ -229,7 +230,7 @@ impl PendingItems<'_> {
                     patient: name.map(|contact| (row.patient, contact.name)),
                 }));
             }
-            if !agenda::blocks(view, resource, slot.interval)?.is_empty() {
+            if !agenda::overlapping_blocks(view, resource, slot.interval)?.is_empty() {
                 return Ok(Some(SlotHolder { resource, booking: None, unit_name: String::new(), patient: None }));
             }
         }

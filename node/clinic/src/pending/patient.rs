@@ -7,7 +7,7 @@ use plantao_node_rules::rows;
 
 impl PendingItems<'_> {
     /// Returns the cluster's registration with the unit's corrections, if the item begins by correcting a known version.
-    pub(crate) fn wanted_patient(&self, steps: &[OutboxEntry]) -> Result<Option<DemographicsContent>, Error> {
+    pub(crate) fn requested_demographics(&self, steps: &[OutboxEntry]) -> Result<Option<DemographicsContent>, Error> {
         let first = steps.first().and_then(OutboxEntry::draft);
         let last = steps.last().and_then(OutboxEntry::draft);
         let (Some(Draft::AmendPatient { id, seen_version, .. }), Some(Draft::AmendPatient { content, .. })) =
@@ -28,20 +28,20 @@ fn merge_demographics(
     unit: DemographicsContent,
     cluster: DemographicsContent,
 ) -> DemographicsContent {
-    fn pick<T: PartialEq>(seen: &T, unit: T, cluster: T) -> T {
+    fn merge_field<T: PartialEq>(seen: &T, unit: T, cluster: T) -> T {
         if unit == *seen { cluster } else { unit }
     }
-    fn pick_optional(seen: Option<&str>, unit: Option<String>, cluster: Option<String>) -> Option<String> {
+    fn merge_optional_field(seen: Option<&str>, unit: Option<String>, cluster: Option<String>) -> Option<String> {
         Some(unit.filter(|unit| unit != seen.unwrap_or_default()).or(cluster).unwrap_or_default())
     }
     DemographicsContent {
-        name: pick(&seen.name, unit.name, cluster.name),
-        cpf: pick(&seen.cpf, unit.cpf, cluster.cpf),
-        phones: pick(&seen.phones, unit.phones, cluster.phones),
-        email: pick(&seen.email, unit.email, cluster.email),
-        birth_date: pick(&seen.birth_date, unit.birth_date, cluster.birth_date),
-        document: pick(&seen.document, unit.document, cluster.document),
-        social_name: pick_optional(seen.social_name.as_deref(), unit.social_name, cluster.social_name),
-        death: pick_optional(seen.death.as_deref(), unit.death, cluster.death),
+        name: merge_field(&seen.name, unit.name, cluster.name),
+        cpf: merge_field(&seen.cpf, unit.cpf, cluster.cpf),
+        phones: merge_field(&seen.phones, unit.phones, cluster.phones),
+        email: merge_field(&seen.email, unit.email, cluster.email),
+        birth_date: merge_field(&seen.birth_date, unit.birth_date, cluster.birth_date),
+        document: merge_field(&seen.document, unit.document, cluster.document),
+        social_name: merge_optional_field(seen.social_name.as_deref(), unit.social_name, cluster.social_name),
+        death: merge_optional_field(seen.death.as_deref(), unit.death, cluster.death),
     }
 }

@@ -8,8 +8,8 @@ use crate::outbox::{OutboxRequests, PreparedWrite};
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::provisional::draft_properties::version_and_patient;
 use crate::pipeline::provisional::entry::OutboxEntry;
-use crate::pipeline::provisional::{derived_id, derived_request};
-use crate::pipeline::write::{RequestHeader, WriteResult, envelope, tag};
+use crate::pipeline::provisional::{derived_id, derived_request_id};
+use crate::pipeline::write::{RequestHeader, WriteResult, content_tag, new_envelope};
 use crate::pipeline::{Caller, Draft, Error};
 use plantao_node_rules::clinic::agenda::Slot;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
@@ -37,12 +37,12 @@ impl PendingItems<'_> {
         &self,
         caller: &Caller,
         header: RequestHeader,
-        canonical: &[u8],
+        request_bytes: &[u8],
         resolution: Resolution,
     ) -> Result<WriteResult, Error> {
         let _permit = self.acquire_permit()?;
         OutboxRequests::new(self).require_majority(caller)?;
-        let mut actor = Calls::new(self).caller(caller).await?;
+        let mut actor = Calls::new(self).identify_caller(caller).await?;
         self.catch_up().await?;
         let resolve = resolution.resolve;
         // If the item is missing, the rules reject the command, or a retry gets its stored outcome.
@@ -53,7 +53,10 @@ impl PendingItems<'_> {
             };
             let Some(decider) = self.deciding_actor(&actor, &item, resolve.discard)?.filter(is_own) else {
                 self.audit_read(&actor, Object::Pending(item.id), item.patient, None).await?;
-                return Ok(WriteResult::new(Outcome::Rejected(Rejection::Denied), self.consensus().progress().index));
+                return Ok(WriteResult::new(
+                    Outcome::Rejected(Rejection::Denied),
+                    self.consensus().applied_progress().index,
+                ));
             };
             actor = decider;
             if !resolve.discard {
@@ -65,8 +68,9 @@ impl PendingItems<'_> {
                 }
             }
         }
-        let tag = self.with_keys(|| tag(self.keyring(), &actor, "ResolvePending", canonical))?;
-        let written = self.propose(envelope(self.node(), header, tag, actor, Command::ResolvePending(resolve))).await?;
+        let tag = self.with_keys(|| content_tag(self.keyring(), &actor, "ResolvePending", request_bytes))?;
+        let written =
+            self.propose(new_envelope(self.node(), header, tag, actor, Command::ResolvePending(resolve))).await?;
         self.wait_until_applied(written).await
     }
 
@@ -78,50 +82,55 @@ impl PendingItems<'_> {
         resolution: Resolution,
     ) -> Result<(), Error> {
         let steps = rows::pending_requests(self.view(), item.id)?;
-        let steps: Vec<OutboxEntry> = steps.iter().map(|step| self.decrypt_step(step)).collect::<Result<_, _>>()?;
-        for (number, mut draft) in (0_u32..).zip(self.drafts_of(item, &steps, actor, resolution)?) {
+        let steps: Vec<OutboxEntry> =
+            steps.iter().map(|step| self.decrypt_pending_step(step)).collect::<Result<_, _>>()?;
+        for (number, mut draft) in (0_u32..).zip(self.drafts_to_apply(item, &steps, actor, resolution)?) {
             if OutboxRequests::new(self).is_already_satisfied(&draft)? {
                 continue;
             }
             if let Some((_, object)) = draft.action_and_object() {
                 draft.set_seen_version(version_and_patient(self.view(), object)?.map_or(0, |(version, _)| version));
             }
-            let actor = self.checked_in_by(item, &steps, &draft)?.unwrap_or(actor);
-            let request_id = derived_request("step", &[header.request_id.as_bytes(), &number.to_be_bytes()]);
-            let tag = self.with_keys(|| tag(self.keyring(), &actor, "ResolvePending", request_id.as_bytes()))?;
+            let actor = self.check_in_author(item, &steps, &draft)?.unwrap_or(actor);
+            let request_id = derived_request_id("step", &[header.request_id.as_bytes(), &number.to_be_bytes()]);
+            let tag =
+                self.with_keys(|| content_tag(self.keyring(), &actor, "ResolvePending", request_id.as_bytes()))?;
             let written = Calls::new(self)
-                .send(PreparedWrite { header: RequestHeader { request_id, ..header }, tag, actor, draft }, None)
+                .encrypt_and_propose(
+                    PreparedWrite { header: RequestHeader { request_id, ..header }, tag, actor, draft },
+                    None,
+                )
                 .await?;
-            self.wait_until_applied(written).await?.confirmed()?;
+            self.wait_until_applied(written).await?.confirmed_version()?;
         }
         Ok(())
     }
 
     /// Returns the original author of a check-in, who stays its author unless they lack the permission. If the deciding
     /// professional were the author, the check-in would not give them access to the chart.
-    fn checked_in_by(&self, item: &PendingRow, steps: &[OutboxEntry], draft: &Draft) -> Result<Option<Actor>, Error> {
-        let Draft::State { id, state: Arrived, .. } = draft else { return Ok(None) };
+    fn check_in_author(&self, item: &PendingRow, steps: &[OutboxEntry], draft: &Draft) -> Result<Option<Actor>, Error> {
+        let Draft::ChangeState { id, state: Arrived, .. } = draft else { return Ok(None) };
         let unit = rows::appointment(self.view(), *id)?.map(|row| row.slot.unit);
-        let step = steps.iter().rfind(|step| matches!(step.draft(), Some(Draft::State { state: Arrived, .. })));
+        let step = steps.iter().rfind(|step| matches!(step.draft(), Some(Draft::ChangeState { state: Arrived, .. })));
         Ok(step.map(|step| step.actor).filter(|author| {
             item.code != Rejection::Denied.code()
                 && check_access(author, Module::Agenda, Action::ChangeState, unit) == AccessDecision::Allowed
         }))
     }
 
-    fn drafts_of(
+    fn drafts_to_apply(
         &self,
         item: &PendingRow,
         steps: &[OutboxEntry],
         decider: Actor,
         resolution: Resolution,
     ) -> Result<Vec<Draft>, Error> {
-        let refused = |rejection| Error::Rejected(rejection, self.consensus().progress().index);
+        let refused = |rejection| Error::Rejected(rejection, self.consensus().applied_progress().index);
         if item.topic != PendingItemTopic::Booking && (resolution.slot.is_some() || resolution.encaixe_reason.is_some())
         {
             return Err(Error::Invalid { field: "slot", why: Phrase("request-given-and-item-not-booking") });
         }
-        if let (Object::Patient(id), Some(content)) = (item.object, self.wanted_patient(steps)?) {
+        if let (Object::Patient(id), Some(content)) = (item.object, self.requested_demographics(steps)?) {
             return Ok(vec![Draft::AmendPatient { id, seen_version: 0, content, reason: String::new() }]);
         }
         match (item.topic, item.object) {
@@ -129,10 +138,10 @@ impl PendingItems<'_> {
                 let unknown = || refused(Rejection::Unknown { what: ObjectKind::Appointment });
                 let mut wanted = self.requested_booking(id, steps)?.ok_or_else(unknown)?;
                 wanted.rebook(resolution.slot, resolution.encaixe_reason, self.consensus().cluster_time());
-                let mut drafts = wanted.drafts(item.id, rows::appointment(self.view(), id)?.as_ref());
-                let is_author = item.author.id == decider.id && is_created(steps);
+                let mut drafts = wanted.into_drafts(item.id, rows::appointment(self.view(), id)?.as_ref());
+                let is_author = item.author.id == decider.id && begins_with_creation(steps);
                 if !is_author {
-                    disown_document(&mut drafts);
+                    add_document_rewrite(&mut drafts);
                 }
                 Ok(drafts)
             }
@@ -143,7 +152,7 @@ impl PendingItems<'_> {
             // The node that has the file's bytes uploads them once the item is closed.
             (PendingItemTopic::File, _) => {
                 for (step, file) in steps.iter().filter_map(|step| Some((step, step.file()?))) {
-                    let refusal = OutboxRequests::new(self).as_approved(&file.image)?.refusal(
+                    let refusal = OutboxRequests::new(self).with_valid_consent(&file.image)?.upload_rejection(
                         self.view(),
                         self.consensus().cluster_time(),
                         &step.actor,
@@ -153,7 +162,8 @@ impl PendingItems<'_> {
                 Ok(Vec::new())
             }
             _ => {
-                let is_taken = is_created(steps) && item.code == Rejection::Exists { what: ObjectKind::Record }.code();
+                let is_taken =
+                    begins_with_creation(steps) && item.code == Rejection::Exists { what: ObjectKind::Record }.code();
                 let names = Profiles::new(self).author_names(steps.iter().map(|step| step.actor.id))?;
                 let other = |id| (id != decider.id).then(|| names.get(&id).map_or("outra pessoa", String::as_str));
                 let drafts = steps
@@ -161,20 +171,20 @@ impl PendingItems<'_> {
                     .filter_map(|step| Some(with_author_in_reason(step.draft()?.clone(), other(step.actor.id))));
                 let mut drafts: Vec<Draft> =
                     drafts.map(|draft| if is_taken { resolve_id_conflict(item, draft) } else { draft }).collect();
-                drafts.extend(return_to_chart(&drafts));
+                drafts.extend(undo_withdrawal_draft(&drafts));
                 Ok(drafts)
             }
         }
     }
 }
 
-fn is_created(steps: &[OutboxEntry]) -> bool {
+fn begins_with_creation(steps: &[OutboxEntry]) -> bool {
     steps.first().and_then(OutboxEntry::draft).is_some_and(Draft::is_creation)
 }
 
 /// The actor who books may read the whole document until it is replaced. The deciding person did not write the document, so this
 /// replaces it with an identical copy.
-fn disown_document(drafts: &mut Vec<Draft>) {
+fn add_document_rewrite(drafts: &mut Vec<Draft>) {
     if let Some(Draft::Book { id, document, .. }) = drafts.first()
         && has_hidden_parts(document)
     {
@@ -194,7 +204,7 @@ fn with_author_in_reason(mut draft: Draft, author: Option<&str>) -> Draft {
 
 /// Returns a draft that undoes a withdrawal: a text that a person has accepted must be visible, even if the cluster has withdrawn
 /// its record. If the record is not withdrawn, the draft is skipped.
-fn return_to_chart(drafts: &[Draft]) -> Option<Draft> {
+fn undo_withdrawal_draft(drafts: &[Draft]) -> Option<Draft> {
     let Draft::AmendRecord { id, reason, .. } = drafts.last()? else { return None };
     let is_withdrawn_here = drafts.iter().any(|draft| matches!(draft, Draft::WithdrawRecord { .. }));
     let draft = Draft::WithdrawRecord { id: *id, seen_version: 0, reason: reason.clone(), undo: true, document_of: 0 };
@@ -219,7 +229,7 @@ fn resolve_id_conflict(item: &PendingRow, mut draft: Draft) -> Draft {
         | Draft::Room { .. }
         | Draft::Book { .. }
         | Draft::Move { .. }
-        | Draft::State { .. }
+        | Draft::ChangeState { .. }
         | Draft::BookingText { .. }
         | Draft::WithdrawFile(..)
         | Draft::Plain(..)

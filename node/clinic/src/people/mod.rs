@@ -11,9 +11,9 @@ use crate::drafts::commands::EMERGENCY_VERSION;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::handle;
 use crate::pipeline::profiles::{Profile, Profiles};
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
-use plantao_node_rules::clinic::people::oversees;
+use plantao_node_rules::clinic::people::oversees_units;
 use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::rows::{EmergencyRow, PersonRow};
 use plantao_node_rules::{Actor, ActorId, ClusterTime, rows};
@@ -33,28 +33,28 @@ handle! {
 }
 
 impl People<'_> {
-    pub async fn people(&self, actor: &Actor) -> Result<Vec<(PersonRow, Profile)>, Error> {
+    pub async fn list_people(&self, actor: &Actor) -> Result<Vec<(PersonRow, Profile)>, Error> {
         self.authorize_read(actor, Module::People, None, Object::Many, None).await?;
         let mut found = Vec::new();
         for row in rows::people(self.view())? {
-            if oversees(self.view(), actor, &row.units)? {
-                let profile = Profiles::new(self).profile(&row)?;
+            if oversees_units(self.view(), actor, &row.units)? {
+                let profile = Profiles::new(self).decrypt_profile(&row)?;
                 found.push((row, profile));
             }
         }
-        found.sort_by_cached_key(|(row, profile)| (row.ended_at.is_some(), fold(&profile.name)));
+        found.sort_by_cached_key(|(row, profile)| (row.ended_at.is_some(), fold_case_and_accents(&profile.name)));
         Ok(found)
     }
 
     /// Lists emergency accesses. A reason may reveal health data, so only unreviewed ones are decrypted, each as an audited read.
-    pub async fn emergencies(&self, actor: &Actor) -> Result<Vec<EmergencyAccess>, Error> {
-        let actor = &self.in_role_for(actor, Module::People, Action::Review)?;
+    pub async fn list_emergencies(&self, actor: &Actor) -> Result<Vec<EmergencyAccess>, Error> {
+        let actor = &self.actor_permitted_to(actor, Module::People, Action::Review)?;
         if check_access(actor, Module::People, Action::Review, None) == AccessDecision::Denied {
             return Err(Error::Denied);
         }
         let mut found = Vec::new();
-        for row in rows::emergencies(self.view(), ClusterTime::default())? {
-            if !oversees(self.view(), actor, row.actor.unit.as_slice())? {
+        for row in rows::emergency_accesses(self.view(), ClusterTime::default())? {
+            if !oversees_units(self.view(), actor, row.actor.unit.as_slice())? {
                 continue;
             }
             let mut reason = Vec::new();
@@ -79,12 +79,12 @@ impl People<'_> {
 
     /// Returns the declaration time of each unreviewed emergency. No two share a time.
     pub fn unreviewed_emergencies(&self) -> Result<Vec<ClusterTime>, Error> {
-        let all = rows::emergencies(self.view(), ClusterTime::default())?;
+        let all = rows::emergency_accesses(self.view(), ClusterTime::default())?;
         Ok(all.iter().filter(|row| row.reviewed_by.is_none()).map(|row| row.at).collect())
     }
 
     /// The key with which a person's browser encrypts unsaved text. It outlives sessions, so that a lock loses nothing.
-    pub fn draft_key(&self, person: ActorId) -> Result<[u8; 32], Error> {
-        Ok(self.with_keys(|| self.keyring().people_digest("drafts", person.as_bytes()))?.0)
+    pub fn unsaved_text_key(&self, person: ActorId) -> Result<[u8; 32], Error> {
+        Ok(self.with_keys(|| self.keyring().account_digest("drafts", person.as_bytes()))?.0)
     }
 }

@@ -4,7 +4,7 @@ use super::People;
 use crate::calls::Calls;
 use crate::outbox::{OutboxRequests, PreparedWrite};
 use crate::people::SECRETS;
-use crate::pipeline::caller::Token;
+use crate::pipeline::caller::SecretToken;
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::{Caller, Draft, Error, RequestHeader, WriteResult};
@@ -15,7 +15,7 @@ use plantao_node_rules::command::Tag;
 use plantao_node_rules::ops::gateway::rows::has_signed_in_at_clinic;
 use plantao_node_rules::rows::PersonRow;
 use plantao_node_rules::{ActorId, Command, Outcome, Rejection, rows};
-use plantao_node_store::crypto::login_factors::{LoginSecrets, is_guessable};
+use plantao_node_store::crypto::login_factors::{LoginSecrets, is_password_guessable};
 use plantao_text::Phrase;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
@@ -27,7 +27,7 @@ const CUT_OFF_TRIES_MAX: u32 = 10;
 const CUT_OFF_LOCKOUT: Duration = Duration::from_secs(15 * 60);
 
 pub struct Enrolment {
-    pub token: Token,
+    pub token: SecretToken,
     pub password: Zeroizing<String>,
     pub authenticator: Vec<u8>,
     pub code: String,
@@ -35,13 +35,13 @@ pub struct Enrolment {
 }
 
 pub struct PasswordChange {
-    pub token: Token,
+    pub token: SecretToken,
     pub password: Zeroizing<String>,
     pub new_password: Zeroizing<String>,
 }
 
 pub struct SignInAttempt {
-    pub claim: SignInClaim,
+    pub claim: SignInCredential,
     pub password: Zeroizing<String>,
     pub is_outside: bool,
     /// Identifies the browser, if the attempt comes through the gateway from an address outside the clinic.
@@ -50,13 +50,13 @@ pub struct SignInAttempt {
     pub extends: bool,
 }
 
-pub enum SignInClaim {
+pub enum SignInCredential {
     New { login: String, code: String, session: Tag },
-    Unlock(Token),
+    Unlock(SecretToken),
 }
 
 /// A password, compared with the secrets that this node's rows have for a person.
-struct TriedPassword {
+struct PasswordCheck {
     id: ActorId,
     row: Option<PersonRow>,
     /// The digest of the secrets against which the password was checked.
@@ -74,37 +74,38 @@ pub struct RetryableCall<'a> {
 }
 
 impl People<'_> {
-    pub async fn invitation(&self, token: &Token) -> Result<PersonRow, Error> {
+    pub async fn find_invited_person(&self, token: &SecretToken) -> Result<PersonRow, Error> {
         self.catch_up().await?;
         let now = self.time_of_day()?;
         rows::person(self.view(), token.person)?
-            .filter(|row| row.is_invited(&token.digest, now))
+            .filter(|row| row.accepts_invitation(&token.digest, now))
             .ok_or(Error::NoSession)
     }
 
     pub async fn enrol(&self, call: RetryableCall<'_>, enrolment: Enrolment) -> Result<WriteResult, Error> {
         OutboxRequests::new(self).require_majority(call.caller)?;
         let Enrolment { token, password, authenticator, code, recovery_codes } = enrolment;
-        let row = match self.invitation(&token).await {
+        let row = match self.find_invited_person(&token).await {
             // The first attempt may have used up the invitation and lost its response.
             Err(Error::NoSession) => return self.stored_outcome(call)?.ok_or(Error::NoSession),
             other => other?,
         };
-        self.check_password(&row, &password)?;
+        self.check_new_password(&row, &password)?;
         let salt = random(self.entropy());
         let is_without = authenticator.is_empty() && is_staff(row.role);
         let secrets = self.run_password_hash(move || LoginSecrets::new(&password, salt, authenticator)).await?;
-        let step =
-            secrets.totp_step_of(&code, self.consensus().corrected_clock_time().millis()).or(is_without.then_some(0));
+        let step = secrets
+            .matching_totp_step(&code, self.consensus().corrected_clock_time().millis())
+            .or(is_without.then_some(0));
         let step =
             step.ok_or(Error::Invalid { field: "code", why: Phrase("request-not-one-authenticator-shows-now") })?;
         let recovery_codes = recovery_codes
             .iter()
             .filter(|_| !is_without)
-            .map(|code| self.recovery_digest(code))
+            .map(|code| self.recovery_code_digest(code))
             .collect::<Result<_, _>>()?;
-        let secrets = Profiles::new(self).encrypt_person(row.id, SECRETS, &secrets)?;
-        self.authenticate(
+        let secrets = Profiles::new(self).encrypt_person_part(row.id, SECRETS, &secrets)?;
+        self.propose_auth_step(
             call,
             row.id,
             AuthStep::Enrol { invitation: token.digest, secrets, recovery_codes, step },
@@ -121,7 +122,7 @@ impl People<'_> {
     ) -> Result<(WriteResult, ActorId), Error> {
         // The permission to sign in from outside must be checked against the cluster's current state.
         let with_view_for = self.with_view_for(call.caller);
-        if attempt.is_outside && matches!(attempt.claim, SignInClaim::New { .. }) && with_view_for.is_local() {
+        if attempt.is_outside && matches!(attempt.claim, SignInCredential::New { .. }) && with_view_for.skips_leader() {
             // With slow round trips, a node can count as cut off while its last confirmation is still valid.
             OutboxRequests::new(self).require_majority(call.caller)?;
             if !Majority::new(self).has_majority() {
@@ -140,24 +141,28 @@ impl People<'_> {
         let is_inside = !is_outside && away_browser.is_none();
         let mut tried = self.try_password(&claim, &password, None).await?;
         // The rules recheck a success, so only a failure must be judged on current rows. All failures take equally long.
-        if matches!(claim, SignInClaim::New { .. }) && !(is_inside && self.will_sign_in(&claim, &tried)?) {
+        if matches!(claim, SignInCredential::New { .. }) && !(is_inside && self.will_sign_in(&claim, &tried)?) {
             self.catch_up().await?;
             tried = self.try_password(&claim, &password, Some(tried)).await?;
         }
-        let TriedPassword { id, row, checked, secrets, fits } = tried;
+        let PasswordCheck { id, row, checked, secrets, fits } = tried;
         let (factor, session) = match &claim {
-            SignInClaim::Unlock(token) => (
-                (!is_outside || Calls::new(self).session(token)?.1.has_second_factor).then_some(SecondFactor::Session),
+            SignInCredential::Unlock(token) => (
+                (!is_outside || Calls::new(self).find_session(token)?.1.has_second_factor)
+                    .then_some(SecondFactor::Session),
                 token.digest,
             ),
-            SignInClaim::New { code, session, .. } if code.is_empty() => {
+            SignInCredential::New { code, session, .. } if code.is_empty() => {
                 let is_own =
                     away_browser.map_or(Ok(true), |browser| has_signed_in_at_clinic(self.view(), &browser, id))?;
                 ((is_own && !is_outside).then_some(SecondFactor::None), *session)
             }
-            SignInClaim::New { code, session, .. } => {
-                let step = secrets.totp_step_of(code, self.consensus().corrected_clock_time().millis());
-                (Some(step.map_or(SecondFactor::Recovery(self.recovery_digest(code)?), SecondFactor::Code)), *session)
+            SignInCredential::New { code, session, .. } => {
+                let step = secrets.matching_totp_step(code, self.consensus().corrected_clock_time().millis());
+                (
+                    Some(step.map_or(SecondFactor::Recovery(self.recovery_code_digest(code)?), SecondFactor::Code)),
+                    *session,
+                )
             }
         };
         // The rules below format level 8 know no readmission. A correct password must not count as a failure here, or staff would
@@ -169,7 +174,7 @@ impl People<'_> {
         let step = match (factor.filter(|_| fits && waiting.is_none()), &row) {
             (Some(factor), _) if !extends => AuthStep::SignIn { checked, factor, session },
             (Some(factor @ (SecondFactor::Code(_) | SecondFactor::Recovery(_))), Some(row)) => {
-                match Majority::new(self).extension_by(row) {
+                match Majority::new(self).extension_granted_by(row) {
                     // A distinct error would confirm the password, even during a lockout.
                     Err(Error::Denied) => AuthStep::Fail,
                     term_ms => AuthStep::Extend { checked, factor, session, duration_ms: term_ms? },
@@ -179,11 +184,11 @@ impl People<'_> {
         };
         let is_read_only =
             self.consensus().status().leader.is_none() || self.consensus().low_disks_that_block_writes().is_some();
-        let unlocking = row.filter(|_| matches!(claim, SignInClaim::Unlock(_)));
-        if let Some(row) = unlocking.as_ref().filter(|_| is_read_only && !self.is_local()) {
+        let unlocking = row.filter(|_| matches!(claim, SignInCredential::Unlock(_)));
+        if let Some(row) = unlocking.as_ref().filter(|_| is_read_only && !self.skips_leader()) {
             return Ok((self.unlock_while_cut_off(row, &step), id));
         }
-        match (self.authenticate(call, id, step.clone(), !is_inside).await, unlocking) {
+        match (self.propose_auth_step(call, id, step.clone(), !is_inside).await, unlocking) {
             (Err(Error::OutboxFull { .. }), Some(row)) => Ok((self.unlock_while_cut_off(&row, &step), id)),
             (written, _) => Ok((written?, id)),
         }
@@ -192,36 +197,36 @@ impl People<'_> {
     /// Hashes the password, unless `earlier` has tried it against the same secrets.
     async fn try_password(
         &self,
-        claim: &SignInClaim,
+        claim: &SignInCredential,
         password: &Zeroizing<String>,
-        earlier: Option<TriedPassword>,
-    ) -> Result<TriedPassword, Error> {
+        earlier: Option<PasswordCheck>,
+    ) -> Result<PasswordCheck, Error> {
         let id = match claim {
-            SignInClaim::New { login, .. } => Profiles::new(self).person_id("login", login)?,
-            SignInClaim::Unlock(token) => Calls::new(self).session(token)?.0.id,
+            SignInCredential::New { login, .. } => Profiles::new(self).derive_person_id("login", login)?,
+            SignInCredential::Unlock(token) => Calls::new(self).find_session(token)?.0.id,
         };
         let row = rows::person(self.view(), id)?;
         let sealed = row.as_ref().map(|row| row.access.secrets.clone()).unwrap_or_default();
         let checked = Tag(digest::of_bytes(&sealed.0));
         if let Some(earlier) = earlier.filter(|earlier| earlier.id == id && earlier.checked == checked) {
-            return Ok(TriedPassword { row, ..earlier });
+            return Ok(PasswordCheck { row, ..earlier });
         }
         let secrets: LoginSecrets = if sealed.0.is_empty() {
             LoginSecrets::default()
         } else {
-            Profiles::new(self).decrypt_person(id, SECRETS, &sealed)?
+            Profiles::new(self).decrypt_person_part(id, SECRETS, &sealed)?
         };
         let password = password.clone();
         let (fits, secrets) = self.run_password_hash(move || (secrets.matches_password(&password), secrets)).await?;
-        Ok(TriedPassword { id, row, checked, secrets, fits })
+        Ok(PasswordCheck { id, row, checked, secrets, fits })
     }
 
     /// Whether the sign-in would succeed according to this node's rows.
-    fn will_sign_in(&self, claim: &SignInClaim, tried: &TriedPassword) -> Result<bool, Error> {
-        let (SignInClaim::New { code, .. }, Some(row), true) = (claim, &tried.row, tried.fits) else {
+    fn will_sign_in(&self, claim: &SignInCredential, tried: &PasswordCheck) -> Result<bool, Error> {
+        let (SignInCredential::New { code, .. }, Some(row), true) = (claim, &tried.row, tried.fits) else {
             return Ok(false);
         };
-        let step = tried.secrets.totp_step_of(code, self.consensus().corrected_clock_time().millis());
+        let step = tried.secrets.matching_totp_step(code, self.consensus().corrected_clock_time().millis());
         let has_factor = if code.is_empty() { is_staff(row.role) } else { step > Some(row.access.last_totp_step) };
         Ok(has_factor && row.ended_at.is_none() && !row.awaits_readmission() && !row.is_locked(self.time_of_day()?))
     }
@@ -231,35 +236,35 @@ impl People<'_> {
         let PasswordChange { token, password, new_password } = change;
         OutboxRequests::new(self).require_majority(call.caller)?;
         self.catch_up().await?;
-        let (row, _) = Calls::new(self).session(&token)?;
-        self.check_password(&row, &new_password)?;
-        let secrets: LoginSecrets = Profiles::new(self).decrypt_person(row.id, SECRETS, &row.access.secrets)?;
+        let (row, _) = Calls::new(self).find_session(&token)?;
+        self.check_new_password(&row, &new_password)?;
+        let secrets: LoginSecrets = Profiles::new(self).decrypt_person_part(row.id, SECRETS, &row.access.secrets)?;
         let salt = random(self.entropy());
         let change = move || secrets.matches_password(&password).then(|| secrets.with_password(&new_password, salt));
         let step = match self.run_password_hash(change).await? {
             Some(secrets) => AuthStep::ChangePassword {
                 checked: Tag(digest::of_bytes(&row.access.secrets.0)),
-                secrets: Profiles::new(self).encrypt_person(row.id, SECRETS, &secrets)?,
+                secrets: Profiles::new(self).encrypt_person_part(row.id, SECRETS, &secrets)?,
                 session: token.digest,
             },
             None => AuthStep::Fail,
         };
-        match self.authenticate(call, row.id, step, false).await {
+        match self.propose_auth_step(call, row.id, step, false).await {
             Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
             other => other,
         }
     }
 
-    fn check_password(&self, row: &PersonRow, password: &str) -> Result<(), Error> {
-        let profile = Profiles::new(self).profile(row)?;
-        if is_guessable(password, &format!("{} {}", profile.login, profile.name)) {
+    fn check_new_password(&self, row: &PersonRow, password: &str) -> Result<(), Error> {
+        let profile = Profiles::new(self).decrypt_profile(row)?;
+        if is_password_guessable(password, &format!("{} {}", profile.login, profile.name)) {
             return Err(Error::Invalid { field: "password", why: Phrase("request-too-easy-to-guess") });
         }
         Ok(())
     }
 
-    pub async fn sign_out(&self, call: RetryableCall<'_>, token: Token) -> Result<WriteResult, Error> {
-        self.authenticate(call, token.person, AuthStep::SignOut(token.digest), false).await
+    pub async fn sign_out(&self, call: RetryableCall<'_>, token: SecretToken) -> Result<WriteResult, Error> {
+        self.propose_auth_step(call, token.person, AuthStep::SignOut(token.digest), false).await
     }
 
     fn unlock_while_cut_off(&self, row: &PersonRow, step: &AuthStep) -> WriteResult {
@@ -276,35 +281,35 @@ impl People<'_> {
         WriteResult::new(Outcome::Rejected(Rejection::SignInRefused), 0)
     }
 
-    async fn authenticate(
+    async fn propose_auth_step(
         &self,
         call: RetryableCall<'_>,
         id: ActorId,
         step: AuthStep,
         is_outside: bool,
     ) -> Result<WriteResult, Error> {
-        let tag = self.tag_of(call)?;
+        let tag = self.content_tag_of(call)?;
         let command = Command::Authenticate(Authenticate::new(self.view(), id, step, is_outside)?);
-        let actor = Calls::new(self).own_actor(call.caller);
+        let actor = Calls::new(self).this_node_actor(call.caller);
         let draft = Draft::Plain(command);
         let _permit = self.acquire_permit()?;
         Calls::new(self).send_or_queue(call.caller, PreparedWrite { header: call.header, tag, actor, draft }).await
     }
 
     fn stored_outcome(&self, call: RetryableCall<'_>) -> Result<Option<WriteResult>, Error> {
-        let tag = self.tag_of(call)?;
+        let tag = self.content_tag_of(call)?;
         let stored = rows::outcome(self.view(), call.header.request_id)?;
-        let index = self.consensus().progress().index;
+        let index = self.consensus().applied_progress().index;
         Ok(stored.filter(|stored| stored.content_tag == tag).map(|stored| WriteResult::new(stored.outcome, index)))
     }
 
     /// Returns the request's tag. It is the same on all nodes, because a retry through another must get the same outcome.
-    fn tag_of(&self, call: RetryableCall<'_>) -> Result<Tag, Error> {
-        self.with_keys(|| self.keyring().people_digest("request", call.canonical))
+    fn content_tag_of(&self, call: RetryableCall<'_>) -> Result<Tag, Error> {
+        self.with_keys(|| self.keyring().account_digest("request", call.canonical))
     }
 
-    fn recovery_digest(&self, code: &str) -> Result<Tag, Error> {
-        self.with_keys(|| self.keyring().people_digest("recovery", code.as_bytes()))
+    fn recovery_code_digest(&self, code: &str) -> Result<Tag, Error> {
+        self.with_keys(|| self.keyring().account_digest("recovery", code.as_bytes()))
     }
 
     /// Runs a password hash. The permit moves into the task, because the task continues if the caller disconnects.

@@ -35,7 +35,7 @@ impl Requests {
     /// Proposes the batch with the header and the actor of `outer`, and returns one outcome for each part.
     pub(crate) async fn propose_batch(&self, outer: &Envelope, batch: Batch) -> Result<Vec<WriteResult>, Error> {
         let count = batch.parts.len();
-        let written = self.propose_or_refuse(Envelope { command: Command::Batch(batch), ..*outer }).await?;
+        let written = self.propose_for_outcome(Envelope { command: Command::Batch(batch), ..*outer }).await?;
         match written.outcome {
             Outcome::Batch(parts) if parts.len() == count => {
                 Ok(parts.into_iter().map(|part| WriteResult::new(part.into(), written.index)).collect())
@@ -47,18 +47,18 @@ impl Requests {
 
     /// Proposes idempotent commands in as few entries as possible, and returns one outcome for each. The commands must not depend
     /// on each other's order.
-    pub(crate) async fn propose_each(&self, actor: Actor, commands: Vec<Command>) -> Result<Vec<WriteResult>, Error> {
+    pub(crate) async fn propose_all(&self, actor: Actor, commands: Vec<Command>) -> Result<Vec<WriteResult>, Error> {
         let mut groups = Vec::<Vec<Envelope>>::new();
-        let mut room = EntryBudget::default();
+        let mut budget = EntryBudget::default();
         for command in commands {
             let mut single =
                 node_envelope(self.node(), actor, command, self.consensus().cluster_time(), self.entropy());
             self.choose_role(&mut single)?;
-            match (room.try_add(&single), groups.last_mut()) {
+            match (budget.try_add(&single), groups.last_mut()) {
                 (true, Some(group)) => group.push(single),
                 _ => {
-                    room = EntryBudget::default();
-                    room.try_add(&single);
+                    budget = EntryBudget::default();
+                    budget.try_add(&single);
                     groups.push(vec![single]);
                 }
             }
@@ -70,14 +70,14 @@ impl Requests {
     async fn propose_group(&self, group: Vec<Envelope>) -> Result<Vec<WriteResult>, Error> {
         let first = group[0].clone();
         if group.len() == 1 {
-            return Ok(vec![self.propose_or_refuse(first).await?]);
+            return Ok(vec![self.propose_for_outcome(first).await?]);
         }
         let parts = group.into_iter().map(|single| BatchPart::write(single, None)).collect();
         self.propose_batch(&first, Batch { grouping: BatchGrouping::Each, parts }).await
     }
 
     /// Proposes an envelope. A rejection that this node finds before proposing is returned as an outcome too.
-    async fn propose_or_refuse(&self, envelope: Envelope) -> Result<WriteResult, Error> {
+    async fn propose_for_outcome(&self, envelope: Envelope) -> Result<WriteResult, Error> {
         match self.propose(envelope).await {
             Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
             other => other,

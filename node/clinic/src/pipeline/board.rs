@@ -3,9 +3,9 @@
 use crate::pipeline::{Error, Requests, propose_as_node};
 use plantao_messages::todo::CA_DRIVE;
 use plantao_net::identity::Identity;
-use plantao_node_rules::ops::backup::restored_at;
+use plantao_node_rules::ops::backup::last_restored_at;
 use plantao_node_rules::ops::notices::{NoticeIncident, QueueNotice};
-use plantao_node_rules::ops::todo::{done_at, todo_decisions};
+use plantao_node_rules::ops::todo::{step_done_at, todo_decisions};
 use plantao_node_rules::{ActorId, ClusterTime, Command, NodeId, View, ViewFault, rows};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -30,7 +30,7 @@ pub enum PostedFact {
 
 impl PostedFact {
     /// The tilde sorts behind all real incidents, whose list is bounded.
-    fn topic(self) -> String {
+    fn row_topic(self) -> String {
         match self {
             Self::OutboxTimeLimit(node) => format!("~term-{node}"),
             Self::FarewellKey(node) => format!("~farewell-{node}"),
@@ -44,37 +44,39 @@ impl PostedFact {
 
     /// Returns the fact and the time of its last change.
     pub fn read(self, view: &dyn View) -> Result<Option<(String, ClusterTime)>, ViewFault> {
-        Ok(rows::incident(view, &self.topic())?.filter(|row| !row.title.is_empty()).map(|row| (row.title, row.since)))
+        Ok(rows::incident(view, &self.row_topic())?
+            .filter(|row| !row.title.is_empty())
+            .map(|row| (row.title, row.since)))
     }
 
     /// Writes the fact if it has changed. An empty text withdraws the fact.
-    pub async fn post(self, title: String, requests: &Requests, own: &Identity) -> Result<(), Error> {
-        let topic = self.topic();
+    pub async fn post(self, title: String, requests: &Requests, identity: &Identity) -> Result<(), Error> {
+        let topic = self.row_topic();
         let now = requests.consensus().cluster_time();
-        let seen = rows::incident(requests.view(), &topic)?;
-        if seen.as_ref().map_or("", |seen| &seen.title) == title {
+        let stored = rows::incident(requests.view(), &topic)?;
+        if stored.as_ref().map_or("", |stored| &stored.title) == title {
             return Ok(());
         }
         let incident = NoticeIncident { topic, title, since: now, ended: Some(now), is_relapse: false };
-        propose_as_node(requests, own, Command::QueueNotice(QueueNotice { seen, incident, notice: None }))
+        propose_as_node(requests, identity, Command::QueueNotice(QueueNotice { seen: stored, incident, notice: None }))
             .await?
-            .confirmed()?;
+            .confirmed_version()?;
         requests.catch_up_committed().await.map(drop)
     }
 }
 
 /// Whether an operator has marked this step as done since `at`. A restore makes a new CA drive.
-pub fn is_done_since(view: &dyn View, step: &str, at: ClusterTime) -> Result<bool, ViewFault> {
-    Ok(done_at(view, step)?.max(restored_at(view)?.filter(|_| step == CA_DRIVE)) >= Some(at))
+pub fn is_step_done_since(view: &dyn View, step: &str, at: ClusterTime) -> Result<bool, ViewFault> {
+    Ok(step_done_at(view, step)?.max(last_restored_at(view)?.filter(|_| step == CA_DRIVE)) >= Some(at))
 }
 
 /// Returns the ids of the accepted risks. Returns none on a read error, because unreadable rows stop the node.
-pub fn accepted_ids(requests: &Requests) -> BTreeSet<String> {
+pub fn accepted_risk_ids(requests: &Requests) -> BTreeSet<String> {
     let all = todo_decisions(requests.view()).unwrap_or_default();
     let now = requests.consensus().cluster_time();
     all.into_iter().filter(|remark| remark.acceptance(now).is_some()).map(|remark| remark.id).collect()
 }
 
-pub fn time_before(time: ClusterTime, by: Duration) -> ClusterTime {
+pub fn subtract_duration(time: ClusterTime, by: Duration) -> ClusterTime {
     ClusterTime::saturating_from_millis(time.millis().saturating_sub(i64::try_from(by.as_millis()).unwrap_or(i64::MAX)))
 }

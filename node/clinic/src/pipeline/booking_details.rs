@@ -46,14 +46,14 @@ pub(crate) fn corrected_texts(
 
 impl Requests {
     /// Decrypts a booking's current document. The caller has checked the permission and audited the read.
-    pub(crate) fn document_of(&self, id: AppointmentId, row: &AppointmentRow) -> Result<Vec<u8>, Error> {
-        let (version, frame) = row.document_frame(row.document.as_ref());
+    pub(crate) fn booking_document(&self, id: AppointmentId, row: &AppointmentRow) -> Result<Vec<u8>, Error> {
+        let (version, frame) = row.document_ciphertext(row.document.as_ref());
         self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Appointment, frame)
     }
 
     /// Decrypts a booking's texts. `corrections` are those of the wanted version. The caller has checked the permission and
     /// audited the read.
-    pub(crate) fn texts_of(
+    pub(crate) fn booking_texts(
         &self,
         id: AppointmentId,
         row: &AppointmentRow,
@@ -69,14 +69,14 @@ impl Requests {
         )
     }
 
-    /// Like [`Self::texts_of`], but returns all details of `version`.
-    pub(crate) fn details_of(
+    /// Like [`Self::booking_texts`], but returns all details of `version`.
+    pub(crate) fn booking_details(
         &self,
         id: AppointmentId,
         row: &AppointmentRow,
         version: &AppointmentVersionRow,
     ) -> Result<BookingDetails, Error> {
-        let texts = self.texts_of(id, row, &version.corrections)?;
+        let texts = self.booking_texts(id, row, &version.corrections)?;
         Ok(BookingDetails { texts, is_confirmed: version.confirmed_at.is_some() })
     }
 }

@@ -23,9 +23,9 @@ pub struct Caller {
 
 #[derive(Clone)]
 pub enum CallerCredential {
-    Session(Token),
+    Session(SecretToken),
     /// A program that has signed in with its secret, and not a person.
-    Program(Token),
+    Program(SecretToken),
     Asserted {
         id: String,
         kind: Kind,
@@ -35,7 +35,7 @@ pub enum CallerCredential {
 
 impl Caller {
     /// Returns the bytes that a request's tag covers. The same message in another import is a different request.
-    pub(crate) fn canonical<'a>(&self, message: &'a [u8]) -> Cow<'a, [u8]> {
+    pub(crate) fn tagged_bytes<'a>(&self, message: &'a [u8]) -> Cow<'a, [u8]> {
         self.import.map_or(Cow::Borrowed(message), |import| [message, import.as_bytes()].concat().into())
     }
 
@@ -47,7 +47,7 @@ impl Caller {
 
 /// The token of a session or an invitation.
 #[derive(Clone, Copy)]
-pub struct Token {
+pub struct SecretToken {
     pub person: ActorId,
     pub digest: Tag,
 }

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 /// How long the node waits to apply the rejected entry before it searches the audit trail.
 const APPLIED_TIME_MAX: Duration = Duration::from_secs(1);
-const PAGE: usize = 1_000;
+const PAGE_ENTRIES: usize = 1_000;
 /// Limit on the audit entries that are searched. It is far more than a busy clinic writes while a request may be retried.
 const ENTRIES_MAX: usize = 20_000;
 
@@ -26,17 +26,17 @@ impl Requests {
         outcome: &Outcome,
         index: u64,
     ) -> Option<DeadlineTimes> {
-        let explain_expiry = DeadlineTimes { not_after, now: self.consensus().corrected_clock_time() };
+        let times = DeadlineTimes { not_after, now: self.consensus().corrected_clock_time() };
         match outcome {
             // A limit that is too far ahead now was also too far ahead for any earlier copy.
-            Outcome::Rejected(Rejection::LifetimeTooLong) => Some(explain_expiry),
-            Outcome::Rejected(Rejection::Expired) if not_after < explain_expiry.now => {
-                self.consensus().wait_applied(index, deadline::deadline_within(APPLIED_TIME_MAX)).await.ok()?;
+            Outcome::Rejected(Rejection::LifetimeTooLong) => Some(times),
+            Outcome::Rejected(Rejection::Expired) if not_after < times.now => {
+                self.consensus().wait_until_applied(index, deadline::deadline_within(APPLIED_TIME_MAX)).await.ok()?;
                 let requests = self.clone();
-                let asked = plantao_node_base::work::blocking(move || {
+                let search = plantao_node_base::work::blocking(move || {
                     was_never_decided(&**requests.state(), request, not_after)
                 });
-                asked.await.ok()?.ok()?.then_some(explain_expiry)
+                search.await.ok()?.ok()?.then_some(times)
             }
             _ => None,
         }
@@ -52,20 +52,20 @@ pub(super) fn was_never_decided(
 ) -> Result<bool, ViewFault> {
     let oldest = not_after.millis().saturating_sub(Envelope::AHEAD_MS_MAX);
     let mut before = None;
-    for _ in 0..ENTRIES_MAX / PAGE {
-        let page = rows::audit_newest(view, before, PAGE)?;
-        for (place, entry) in &page {
-            before = Some(*place);
+    for _ in 0..ENTRIES_MAX / PAGE_ENTRIES {
+        let page = rows::newest_audit_entries(view, before, PAGE_ENTRIES)?;
+        for (position, entry) in &page {
+            before = Some(*position);
             // Reads are skipped, because they carry the clock times of the nodes that served them.
             let Some(decided) = entry.request_id else { continue };
             if entry.at.millis() < oldest {
                 return Ok(true);
             }
-            if decided == request && super::clock_ahead::is_decision(entry.refusal) {
+            if decided == request && super::clock_ahead::is_rules_decision(entry.refusal) {
                 return Ok(false);
             }
         }
-        if page.len() < PAGE {
+        if page.len() < PAGE_ENTRIES {
             return Ok(true);
         }
     }

@@ -44,13 +44,13 @@ use tokio::time::Instant;
 pub(crate) const AHEAD_MS_MIN: i64 = 5_000;
 /// Limit on the audit entries searched for earlier requests. It covers hours of a busy clinic, and takes under a second.
 const ENTRIES_MAX: usize = 100_000;
-const PAGE: usize = 1_000;
+const PAGE_ENTRIES: usize = 1_000;
 /// Minimum time between two reads of the audit trail, even if cluster time advances meanwhile.
 const REREAD_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Cluster time and the time of day, as one node knows them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct TimePair {
+pub(super) struct ClusterAndWallTime {
     /// The cluster time of the last entry that this node has applied.
     pub(crate) cluster_time: ClusterTime,
     /// The time of day, according to the clocks of the cluster's nodes.
@@ -71,14 +71,14 @@ pub(super) enum LimitTranslation {
 }
 
 /// The limit that every node gives to a request that it translates.
-pub(super) fn translated_limit(times: TimePair) -> ClusterTime {
+pub(super) fn substitute_limit(times: ClusterAndWallTime) -> ClusterTime {
     ClusterTime::saturating_from_millis(times.cluster_time.millis().saturating_add(Envelope::LIFETIME_MS))
 }
 
 /// Decides a request's limit. `view` must have reached `times.cluster_time`, and may be newer.
 pub(super) fn translate_limit(
     view: &dyn View,
-    times: TimePair,
+    times: ClusterAndWallTime,
     request: RequestId,
     not_after: ClusterTime,
 ) -> Result<LimitTranslation, ViewFault> {
@@ -87,18 +87,18 @@ pub(super) fn translate_limit(
     if not_after >= times.cluster_time || ahead_ms < AHEAD_MS_MIN || !(0..=Envelope::AHEAD_MS_MAX).contains(&left_ms) {
         return Ok(LimitTranslation::Unchanged);
     }
-    if let Some(kept) = rows::outcome(view, request)? {
-        let is_kept_on = kept.not_after >= times.cluster_time;
-        return Ok(if is_kept_on {
-            LimitTranslation::NotAfter(kept.not_after)
+    if let Some(stored) = rows::outcome(view, request)? {
+        let is_still_valid = stored.not_after >= times.cluster_time;
+        return Ok(if is_still_valid {
+            LimitTranslation::NotAfter(stored.not_after)
         } else {
-            LimitTranslation::Decided(kept)
+            LimitTranslation::Decided(stored)
         });
     }
     // The purge time is read after the outcome, so that an outcome which was purged in between is detected.
     let purged = rows::audit_head(view)?.purged_time;
     let is_forgotten = purged.is_some_and(|purged| purged >= not_after);
-    Ok(if is_forgotten { LimitTranslation::MaybeDecided } else { LimitTranslation::NotAfter(translated_limit(times)) })
+    Ok(if is_forgotten { LimitTranslation::MaybeDecided } else { LimitTranslation::NotAfter(substitute_limit(times)) })
 }
 
 /// The requests that were decided before cluster time reached its current value.
@@ -113,23 +113,28 @@ struct DecidedRequests {
 
 impl DecidedRequests {
     /// Reads the audit trail backwards.
-    fn read(view: &dyn View, times: TimePair, read_at: Instant, entries_max: usize) -> Result<Self, ViewFault> {
+    fn read(
+        view: &dyn View,
+        times: ClusterAndWallTime,
+        read_at: Instant,
+        entries_max: usize,
+    ) -> Result<Self, ViewFault> {
         let oldest = times.time_of_day.millis().saturating_sub(Envelope::AHEAD_MS_MAX);
         let mut requests = BTreeSet::new();
         let (mut before, mut seen, mut is_complete) = (None, 0, false);
         while seen < entries_max && !is_complete {
-            let wanted = PAGE.min(entries_max - seen);
-            let page = rows::audit_newest(view, before, wanted)?;
+            let wanted = PAGE_ENTRIES.min(entries_max - seen);
+            let page = rows::newest_audit_entries(view, before, wanted)?;
             is_complete = page.len() < wanted;
-            for (place, entry) in page {
-                (before, seen) = (Some(place), seen + 1);
+            for (position, entry) in page {
+                (before, seen) = (Some(position), seen + 1);
                 // Reads are skipped, because they carry the clock times of the nodes that served them.
                 let Some(request) = entry.request_id else { continue };
                 if entry.at.millis() < oldest {
                     is_complete = true;
                     break;
                 }
-                if entry.at < times.cluster_time && is_decision(entry.refusal) {
+                if entry.at < times.cluster_time && is_rules_decision(entry.refusal) {
                     requests.insert(request);
                 }
             }
@@ -138,12 +143,12 @@ impl DecidedRequests {
     }
 
     /// Whether this set is valid for a request with this limit at the current cluster time.
-    fn covers(&self, times: TimePair, not_after: ClusterTime) -> bool {
+    fn covers(&self, times: ClusterAndWallTime, not_after: ClusterTime) -> bool {
         self.cluster_time == times.cluster_time && self.from <= not_after
     }
 
     /// Whether the request was certainly not decided before.
-    fn is_new(&self, times: TimePair, request: RequestId, not_after: ClusterTime, now: Instant) -> bool {
+    fn is_new(&self, times: ClusterAndWallTime, request: RequestId, not_after: ClusterTime, now: Instant) -> bool {
         if !self.covers(times, not_after) || self.requests.contains(&request) {
             return false;
         }
@@ -155,7 +160,7 @@ impl DecidedRequests {
 
 /// Whether an audit entry with this code means that the rules decided the request, so that its outcome was stored. The other
 /// codes are rejections before the rules run, and such a request may be sent again.
-pub(crate) fn is_decision(refusal: u32) -> bool {
+pub(crate) fn is_rules_decision(refusal: u32) -> bool {
     let early_rejections =
         [Rejection::Expired, Rejection::RequestIdReused, Rejection::LifetimeTooLong, Rejection::TimeOutOfRange];
     !early_rejections.iter().any(|rejection| rejection.code() == refusal)
@@ -171,7 +176,7 @@ impl DecidedRequestsCache {
     fn is_new(
         &self,
         view: &dyn View,
-        times: TimePair,
+        times: ClusterAndWallTime,
         request: RequestId,
         not_after: ClusterTime,
         now: Instant,
@@ -202,23 +207,24 @@ impl Requests {
         envelope: &mut Envelope,
     ) -> Result<Option<WriteResult>, Error> {
         // The time is read before the rows, so that the rows are at least as new as the time.
-        let progress = self.consensus().progress();
+        let progress = self.consensus().applied_progress();
         if envelope.not_after >= progress.time {
             return Ok(None);
         }
-        let times = TimePair { cluster_time: progress.time, time_of_day: self.consensus().corrected_clock_time() };
+        let times =
+            ClusterAndWallTime { cluster_time: progress.time, time_of_day: self.consensus().corrected_clock_time() };
         let (request, not_after) = (envelope.request_id, envelope.not_after);
         match translate_limit(&**self.state(), times, request, not_after)? {
             LimitTranslation::Unchanged => {}
             LimitTranslation::NotAfter(limit) => envelope.not_after = limit,
-            LimitTranslation::Decided(kept) => {
-                let is_same = kept.content_tag == envelope.content_tag;
-                let outcome = if is_same { kept.outcome } else { Outcome::Rejected(Rejection::RequestIdReused) };
+            LimitTranslation::Decided(stored) => {
+                let is_same = stored.content_tag == envelope.content_tag;
+                let outcome = if is_same { stored.outcome } else { Outcome::Rejected(Rejection::RequestIdReused) };
                 return Ok(Some(WriteResult::new(outcome, progress.index)));
             }
             LimitTranslation::MaybeDecided => {
                 let requests = self.clone();
-                let asked = plantao_node_base::work::blocking(move || {
+                let lookup = plantao_node_base::work::blocking(move || {
                     requests.shared.decided_requests.is_new(
                         &**requests.state(),
                         times,
@@ -227,8 +233,8 @@ impl Requests {
                         Instant::now(),
                     )
                 });
-                if asked.await.map_err(|_| Error::Damaged)?? {
-                    envelope.not_after = translated_limit(times);
+                if lookup.await.map_err(|_| Error::Damaged)?? {
+                    envelope.not_after = substitute_limit(times);
                 }
             }
         }

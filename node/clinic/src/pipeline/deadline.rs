@@ -24,7 +24,7 @@ pub struct CallerTimeout(Duration);
 impl CallerTimeout {
     /// The shorter of the `grpc-timeout` header and the port's `limit`. `None` if there is neither.
     pub fn from_headers(headers: &http::HeaderMap, limit: Option<Duration>) -> Option<Self> {
-        let requested = headers.get("grpc-timeout").and_then(|value| parse(value.to_str().ok()?));
+        let requested = headers.get("grpc-timeout").and_then(|value| parse_grpc_timeout(value.to_str().ok()?));
         requested.into_iter().chain(limit).min().map(Self)
     }
 
@@ -32,28 +32,28 @@ impl CallerTimeout {
     pub async fn run<T>(self, request: impl Future<Output = T>) -> Option<T> {
         let now = Instant::now();
         let margin = RESPONSE_MARGIN.min(self.0 / 5);
-        let by = now + (self.0 - margin);
-        tokio::time::timeout_at(by + margin / 2, ANSWER_BY.scope(by, request)).await.ok()
+        let deadline = now + (self.0 - margin);
+        tokio::time::timeout_at(deadline + margin / 2, ANSWER_BY.scope(deadline, request)).await.ok()
     }
 }
 
 /// The instant `at_most` from now, or the deadline of the current request if that is earlier.
 pub(crate) fn deadline_within(at_most: Duration) -> Instant {
-    let most = Instant::now() + at_most;
-    ANSWER_BY.try_with(|by| most.min(*by)).unwrap_or(most)
+    let latest = Instant::now() + at_most;
+    ANSWER_BY.try_with(|deadline| latest.min(*deadline)).unwrap_or(latest)
 }
 
 /// Sets `grpc-timeout` to the time that remains, for a request that this node forwards to another node.
-pub fn propagate(headers: &mut http::HeaderMap) {
-    let Ok(by) = ANSWER_BY.try_with(|by| *by) else { return };
-    let left = by.saturating_duration_since(Instant::now()).as_millis().clamp(1, 99_999_999);
+pub fn set_remaining_timeout(headers: &mut http::HeaderMap) {
+    let Ok(deadline) = ANSWER_BY.try_with(|deadline| *deadline) else { return };
+    let left = deadline.saturating_duration_since(Instant::now()).as_millis().clamp(1, 99_999_999);
     if let Ok(value) = http::HeaderValue::try_from(format!("{left}m")) {
         headers.insert("grpc-timeout", value);
     }
 }
 
 /// Parses a `grpc-timeout` value. The gRPC over HTTP/2 specification allows at most eight digits and a unit.
-fn parse(text: &str) -> Option<Duration> {
+fn parse_grpc_timeout(text: &str) -> Option<Duration> {
     let (digits, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
     if digits.is_empty() || digits.len() > 8 || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;
@@ -78,10 +78,10 @@ mod tests {
     fn grpc_timeout_header_is_parsed() {
         let good = [("5S", 5_000), ("4999m", 4_999), ("2M", 120_000), ("1H", 3_600_000), ("99999999u", 99_999)];
         for (text, millis) in good {
-            assert_eq!(parse(text).map(|time| time.as_millis()), Some(millis), "{text}");
+            assert_eq!(parse_grpc_timeout(text).map(|time| time.as_millis()), Some(millis), "{text}");
         }
         for bad in ["", "S", "5", "5s", "-5S", "+5S", "999999999m", "5 S", "é"] {
-            assert_eq!(parse(bad), None, "{bad}");
+            assert_eq!(parse_grpc_timeout(bad), None, "{bad}");
         }
     }
 
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_answer_is_ready_before_its_caller_gives_up() {
+    async fn handler_deadline_is_earlier_than_the_callers_timeout() {
         let ten = Duration::from_secs(10);
         assert_eq!(deadline_within(ten), Instant::now() + ten, "nobody waits");
         for (patience, ready) in [(5_000, 4_800), (500, 400), (30_000, 10_000)] {
@@ -107,9 +107,12 @@ mod tests {
             assert_eq!(start.elapsed().as_millis(), ready);
         }
         let mut headers = http::HeaderMap::new();
-        propagate(&mut headers);
+        set_remaining_timeout(&mut headers);
         assert!(headers.is_empty(), "nobody waits");
-        assert_eq!(CallerTimeout(Duration::from_secs(5)).run(async { propagate(&mut headers) }).await, Some(()));
+        assert_eq!(
+            CallerTimeout(Duration::from_secs(5)).run(async { set_remaining_timeout(&mut headers) }).await,
+            Some(())
+        );
         assert_eq!(headers["grpc-timeout"], "4800m");
         let start = Instant::now();
         assert_eq!(CallerTimeout(Duration::from_secs(5)).run(std::future::pending::<()>()).await, None);

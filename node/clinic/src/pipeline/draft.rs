@@ -102,7 +102,7 @@ pub enum Draft {
     },
     /// Changes the state of a booking.
     #[n(7)]
-    State {
+    ChangeState {
         #[n(0)]
         id: AppointmentId,
         /// The version that the caller saw.
@@ -262,17 +262,18 @@ impl Draft {
     #[deny(clippy::wildcard_enum_match_arm)]
     pub(crate) fn description(&self) -> CommandDescription {
         use plantao_node_rules::clinic::imports::ImportAction::{Retract, Undo, Write};
-        let (creation, change) = (CommandDescription::creation, CommandDescription::change);
+        let (creation, change) = (CommandDescription::for_creation, CommandDescription::for_new_version);
         match *self {
             Self::Patient { id, .. } => {
-                creation(OutboxAction::RegisterPatient, Object::Patient(id), id).imported(&[Write])
+                creation(OutboxAction::RegisterPatient, Object::Patient(id), id).with_import_actions(&[Write])
             }
             Self::AmendPatient { id, seen_version, .. } => {
-                change(OutboxAction::AmendPatient, Object::Patient(id), seen_version).imported(&[Write, Undo])
+                change(OutboxAction::AmendPatient, Object::Patient(id), seen_version)
+                    .with_import_actions(&[Write, Undo])
             }
             Self::Book { id, patient, .. } => creation(OutboxAction::Book, Object::Appointment(id), patient),
             Self::Move { id, seen_version, .. } => change(OutboxAction::Move, Object::Appointment(id), seen_version),
-            Self::State { id, seen_version, .. } => {
+            Self::ChangeState { id, seen_version, .. } => {
                 change(OutboxAction::ChangeState, Object::Appointment(id), seen_version)
             }
             Self::BookingText { id, seen_version, .. } => {
@@ -283,25 +284,26 @@ impl Draft {
                 ..change(OutboxAction::AmendBooking, Object::Appointment(id), seen_version)
             },
             Self::Record { id, patient, .. } => {
-                creation(OutboxAction::AddRecord, Object::Record(id), patient).imported(&[Write])
+                creation(OutboxAction::AddRecord, Object::Record(id), patient).with_import_actions(&[Write])
             }
             Self::AmendRecord { id, seen_version, .. } => {
-                change(OutboxAction::AmendRecord, Object::Record(id), seen_version).imported(&[Write, Undo])
+                change(OutboxAction::AmendRecord, Object::Record(id), seen_version).with_import_actions(&[Write, Undo])
             }
             Self::WithdrawRecord { id, seen_version, undo, .. } => {
                 let deeds: &[_] = if undo { &[Write, Undo] } else { &[Write, Retract, Undo] };
-                change(OutboxAction::WithdrawRecord, Object::Record(id), seen_version).imported(deeds)
+                change(OutboxAction::WithdrawRecord, Object::Record(id), seen_version).with_import_actions(deeds)
             }
             Self::Consent { id, patient, .. } => {
-                creation(OutboxAction::GrantConsent, Object::Consent(id), patient).imported(&[Write])
+                creation(OutboxAction::GrantConsent, Object::Consent(id), patient).with_import_actions(&[Write])
             }
             Self::RevokeConsent { id, seen_version, .. } => {
-                change(OutboxAction::RevokeConsent, Object::Consent(id), seen_version).imported(&[Write, Retract, Undo])
+                change(OutboxAction::RevokeConsent, Object::Consent(id), seen_version)
+                    .with_import_actions(&[Write, Retract, Undo])
             }
             Self::BreakGlass(patient, _) => {
-                CommandDescription::provisional(OutboxAction::Emergency, Object::Patient(patient))
+                CommandDescription::for_outbox_write(OutboxAction::Emergency, Object::Patient(patient))
             }
-            Self::WithdrawFile(..) => CommandDescription::STANDALONE.imported(&[Undo]),
+            Self::WithdrawFile(..) => CommandDescription::STANDALONE.with_import_actions(&[Undo]),
             Self::Block(ref blocking, _) => Command::BlockTime(blocking.clone()).description(),
             Self::Plain(ref command) => command.description(),
             Self::Unit { .. }

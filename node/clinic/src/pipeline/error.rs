@@ -134,7 +134,7 @@ impl Error {
     }
 
     /// Whether the same request would fail in the same way later.
-    pub(crate) const fn is_final(&self) -> bool {
+    pub(crate) const fn is_permanent(&self) -> bool {
         matches!(
             self,
             Self::Invalid { .. } | Self::Denied | Self::NotFound(_) | Self::Rejected(..) | Self::Erased | Self::Damaged
@@ -152,6 +152,6 @@ fn format_time(time: ClusterTime) -> String {
 }
 
 /// Returns the default value if the patient is erased, so that one erased patient does not fail a whole list.
-pub(crate) fn default_if_erased<T: Default>(opened: Result<T, Error>) -> Result<T, Error> {
-    if matches!(opened, Err(Error::Erased)) { Ok(T::default()) } else { opened }
+pub(crate) fn default_if_erased<T: Default>(result: Result<T, Error>) -> Result<T, Error> {
+    if matches!(result, Err(Error::Erased)) { Ok(T::default()) } else { result }
 }

@@ -24,45 +24,45 @@ pub(crate) const REASON_VERSION: u32 = 3;
 
 /// The context to which an encrypted frame is bound, apart from the cluster id.
 #[derive(Clone, Copy)]
-pub(crate) struct Binding<'a> {
+pub(crate) struct FrameBinding<'a> {
     pub(crate) owner: FrameOwner,
     pub(crate) object: &'a [u8; 16],
     pub(crate) version: u32,
     pub(crate) kind: Kind,
 }
 
-impl<'a> Binding<'a> {
-    pub(crate) fn context(self, cluster: ClusterId) -> FrameContext<'a> {
+impl<'a> FrameBinding<'a> {
+    pub(crate) fn frame_context(self, cluster: ClusterId) -> FrameContext<'a> {
         let Self { owner, object, version, kind } = self;
         FrameContext { cluster, owner, object, object_version: version.into(), kind, schema: SCHEMA }
     }
 }
 
 impl Requests {
-    pub(crate) fn encrypt(&self, key: &DataKey, binding: Binding<'_>, plaintext: &[u8]) -> Sealed {
-        self.keyring().encrypt(key, &binding.context(self.keyring().cluster()), plaintext)
+    pub(crate) fn encrypt(&self, key: &DataKey, binding: FrameBinding<'_>, plaintext: &[u8]) -> Sealed {
+        self.keyring().encrypt(key, &binding.frame_context(self.keyring().cluster()), plaintext)
     }
 
     /// Encrypts a text. An empty text stays an empty frame: it has nothing to hide, and the rules check whether it is empty.
-    pub(crate) fn encrypt_text(&self, key: &DataKey, binding: Binding<'_>, text: &str) -> Sealed {
+    pub(crate) fn encrypt_text(&self, key: &DataKey, binding: FrameBinding<'_>, text: &str) -> Sealed {
         if text.is_empty() { Sealed::default() } else { self.encrypt(key, binding, text.as_bytes()) }
     }
 
     pub(crate) fn decrypt(
         &self,
         key: &DataKey,
-        binding: Binding<'_>,
+        binding: FrameBinding<'_>,
         frame: &Sealed,
     ) -> Result<Zeroizing<Vec<u8>>, Error> {
-        self.keyring().decrypt(key, &binding.context(self.keyring().cluster()), frame).map_err(|_| Error::Damaged)
+        self.keyring().decrypt(key, &binding.frame_context(self.keyring().cluster()), frame).map_err(|_| Error::Damaged)
     }
 
     /// Whether `reason` is the one that an import gives an encaixe. The result only chooses a label, so a frame that cannot be
     /// decrypted counts as another reason.
     pub(crate) fn is_imported_encaixe(&self, unit: UnitId, id: AppointmentId, reason: Option<&Sealed>) -> bool {
         let Some(frame) = reason else { return false };
-        let Ok(Some(key)) = self.key(KeyOwner::Unit(unit)) else { return false };
-        let binding = Binding {
+        let Ok(Some(key)) = self.data_key_of(KeyOwner::Unit(unit)) else { return false };
+        let binding = FrameBinding {
             owner: FrameOwner::Unit(unit),
             object: id.as_bytes(),
             version: ENCAIXE_VERSION,
@@ -78,8 +78,8 @@ impl Requests {
         object: &[u8; 16],
         frame: &Sealed,
     ) -> Result<DirectoryContent, Error> {
-        let key = self.key(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
-        let binding = Binding { owner: FrameOwner::Unit(unit), object, version: 1, kind: Kind::Directory };
+        let key = self.data_key_of(KeyOwner::Unit(unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
+        let binding = FrameBinding { owner: FrameOwner::Unit(unit), object, version: 1, kind: Kind::Directory };
         content::decode(&self.decrypt(&key, binding, frame)?).ok_or(Error::Damaged)
     }
 
@@ -89,7 +89,7 @@ impl Requests {
         version: u32,
         frame: &Sealed,
     ) -> Result<DemographicsContent, Error> {
-        let key = self.key(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
+        let key = self.data_key_of(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
         self.decrypt_demographics_with(&key, patient, version, frame)
     }
 
@@ -100,7 +100,7 @@ impl Requests {
         version: u32,
         frame: &Sealed,
     ) -> Result<DemographicsContent, Error> {
-        let binding = Binding {
+        let binding = FrameBinding {
             owner: FrameOwner::Patient(patient),
             object: patient.as_bytes(),
             version,
@@ -120,8 +120,8 @@ impl Requests {
         if frame.0.is_empty() {
             return Ok(Vec::new());
         }
-        let key = self.key(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
-        let binding = Binding { owner: FrameOwner::Patient(patient), object, version, kind };
+        let key = self.data_key_of(KeyOwner::Patient(patient))?.ok_or(Error::NotFound(ObjectKind::Patient))?;
+        let binding = FrameBinding { owner: FrameOwner::Patient(patient), object, version, kind };
         Ok(self.decrypt(&key, binding, frame)?.to_vec())
     }
 
@@ -142,9 +142,9 @@ impl Requests {
         key: &DataKey,
         owner: KeyOwner,
         image: ImageId,
-        found: &ImageDigests,
+        digests: &ImageDigests,
     ) -> Sealed {
-        self.encrypt(key, image_binding(owner, &image, DIGESTS_VERSION), &content::encode(found))
+        self.encrypt(key, image_binding(owner, &image, DIGESTS_VERSION), &content::encode(digests))
     }
 
     /// Decrypts an image's metadata.
@@ -171,10 +171,10 @@ impl Requests {
     }
 }
 
-pub(crate) fn patient_binding(patient: PatientId, object: &[u8; 16], version: u32, kind: Kind) -> Binding<'_> {
-    Binding { owner: FrameOwner::Patient(patient), object, version, kind }
+pub(crate) fn patient_binding(patient: PatientId, object: &[u8; 16], version: u32, kind: Kind) -> FrameBinding<'_> {
+    FrameBinding { owner: FrameOwner::Patient(patient), object, version, kind }
 }
 
-pub(crate) fn image_binding(owner: KeyOwner, image: &ImageId, version: u32) -> Binding<'_> {
-    Binding { owner: owner.into(), object: image.as_bytes(), version, kind: Kind::Image }
+pub(crate) fn image_binding(owner: KeyOwner, image: &ImageId, version: u32) -> FrameBinding<'_> {
+    FrameBinding { owner: owner.into(), object: image.as_bytes(), version, kind: Kind::Image }
 }

@@ -32,7 +32,7 @@ pub(crate) fn usable_key(view: &dyn View, owner: KeyOwner) -> Result<Option<Wrap
     let Some(wrapped) = rows::data_key(view, owner)? else { return Ok(None) };
     match owner {
         _ if wrapped.is_erased() => Err(Error::Erased),
-        KeyOwner::Patient(patient) if rows::is_hidden(view, patient)? => Err(Error::Erased),
+        KeyOwner::Patient(patient) if rows::is_patient_hidden(view, patient)? => Err(Error::Erased),
         _ => Ok(Some(wrapped)),
     }
 }
@@ -50,18 +50,18 @@ impl Requests {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn follow_rotations(&self) -> Result<(), ViewFault> {
-        let next = rows::cluster_signing_keys_key(self.keyring().generation().saturating_add(1));
+    pub fn reload_keys_if_rotated(&self) -> Result<(), ViewFault> {
+        let next = rows::cluster_signing_keys_key(self.keyring().current_key_version().saturating_add(1));
         if self.state().get(&next)?.is_some() { self.install_keys() } else { Ok(()) }
     }
 
     /// The key of `owner`, or `None` when there is no such owner on this node.
-    pub(crate) fn key(&self, owner: KeyOwner) -> Result<Option<Arc<DataKey>>, Error> {
-        let open = || usable_key(self.view(), owner)?.map(|wrapped| self.unwrap_key(owner, &wrapped)).transpose();
-        match open() {
+    pub(crate) fn data_key_of(&self, owner: KeyOwner) -> Result<Option<Arc<DataKey>>, Error> {
+        let unwrap = || usable_key(self.view(), owner)?.map(|wrapped| self.unwrap_key(owner, &wrapped)).transpose();
+        match unwrap() {
             // The last entry of a rotation may have replaced the row, and ended its epoch, between the two steps.
-            Err(Error::Damaged) => open(),
-            opened => opened,
+            Err(Error::Damaged) => unwrap(),
+            result => result,
         }
     }
 
@@ -75,9 +75,9 @@ impl Requests {
         owner: KeyOwner,
         proposed_key: Option<WrappedKey>,
     ) -> Result<(Arc<DataKey>, WrappedKey), Error> {
-        self.follow_rotations()?;
+        self.reload_keys_if_rotated()?;
         // A unit that was cut off may have created the key under an epoch that has ended.
-        let proposed_key = proposed_key.filter(|key| key.epoch == self.keyring().generation());
+        let proposed_key = proposed_key.filter(|key| key.epoch == self.keyring().current_key_version());
         match usable_key(self.view(), owner)?.or(proposed_key) {
             Some(wrapped) => Ok((self.unwrap_key(owner, &wrapped)?, wrapped)),
             None => self.with_keys(|| self.keyring().new_data_key(owner)),
@@ -86,7 +86,7 @@ impl Requests {
 
     /// Runs an operation that needs keys. If the keyring did not know an epoch yet, reloads the keyring and retries once.
     pub(crate) fn with_keys<T>(&self, run: impl Fn() -> Result<T, KeyError>) -> Result<T, Error> {
-        self.follow_rotations()?;
+        self.reload_keys_if_rotated()?;
         match run() {
             Ok(value) => return Ok(value),
             Err(_) => self.install_keys()?,

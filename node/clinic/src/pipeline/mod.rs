@@ -33,7 +33,7 @@ pub use caller::Caller;
 pub use content::{DemographicsContent, DirectoryContent, ImageContent, ImageDigests};
 pub use draft::Draft;
 pub use error::Error;
-pub use node_proposals::{node_actor, node_envelope, propose_as_node, submit_reads};
+pub use node_proposals::{node_actor, node_envelope, propose_as_node, submit_journal_entries};
 pub use read::{Consistency, DecryptedPatient, DecryptedRecord, ReadPosition};
 pub use write::{DeadlineTimes, RequestHeader, WriteResult};
 
@@ -88,12 +88,12 @@ pub type ReadContext = (Actor, ReadPosition);
 /// A handle to the request layer. Cheap to clone. It sees the node's rows, or a forecast: see [`Requests::with_view_for`].
 #[derive(Clone)]
 pub struct Requests {
-    pub(crate) shared: Arc<Inner>,
+    pub(crate) shared: Arc<SharedState>,
     /// `None` for a handle that sees only the committed rows.
     pub(crate) forecast_view: Option<ForecastView>,
 }
 
-pub struct Inner {
+pub struct SharedState {
     pub(crate) parts: RequestsDependencies,
     pub(crate) permits: Semaphore,
     pub(crate) index: SearchIndex,
@@ -117,9 +117,9 @@ impl Default for SignInState {
 
 /// The rest of the list of affected patients that is being read page by page.
 #[derive(Default)]
-pub(crate) struct AffectedListCache(pub(crate) Mutex<Option<RestOfList>>);
+pub(crate) struct AffectedListCache(pub(crate) Mutex<Option<AffectedListRest>>);
 
-pub(crate) struct RestOfList {
+pub(crate) struct AffectedListRest {
     pub(crate) scope: AffectedScope,
     pub(crate) after: Option<PatientId>,
     /// The last audit trail entry that the list reflects.
@@ -156,7 +156,7 @@ pub(crate) use handle;
 impl Requests {
     pub fn new(parts: RequestsDependencies) -> Self {
         let permits = Semaphore::new(parts.requests_max);
-        let inner = Inner {
+        let inner = SharedState {
             parts,
             permits,
             index: SearchIndex::default(),
@@ -204,14 +204,14 @@ impl Requests {
     ///
     /// # Errors
     /// The unit is not known on this node.
-    pub fn actor(&self, identity: &Identity) -> Result<Actor, Error> {
+    pub fn actor_of_identity(&self, identity: &Identity) -> Result<Actor, Error> {
         let Identity::Unit { unit: scope, kind, .. } = identity else {
             return Ok(node_actor(identity));
         };
         let id = ActorId::from_bytes(identity.actor_id());
         let unit = match scope {
             Scope::Cluster => None,
-            Scope::Unit(slug) => Some(self.unit_of(slug.as_str())?),
+            Scope::Unit(slug) => Some(self.unit_by_slug(slug.as_str())?),
         };
         Ok(Actor { id, role: role_of(*kind).ok_or(Error::Denied)?, unit, via_program: None })
     }
@@ -220,8 +220,8 @@ impl Requests {
     ///
     /// # Errors
     /// [`Error::Denied`] for everybody else.
-    pub fn operator(&self, identity: &Identity) -> Result<Actor, Error> {
-        let actor = self.actor(identity).map_err(|error| match error {
+    pub fn authorize_operator(&self, identity: &Identity) -> Result<Actor, Error> {
+        let actor = self.actor_of_identity(identity).map_err(|error| match error {
             // The caller is a manager of a unit that this node does not know yet, which gives no operator permission.
             Error::UnknownUnit => Error::Denied,
             other => other,
@@ -242,14 +242,14 @@ impl Requests {
 
     /// Returns the support contact that staff should call.
     pub fn support_contact(&self) -> Result<String, Error> {
-        Ok(rows::mail(&**self.state())?.contact)
+        Ok(rows::mail_settings(&**self.state())?.contact)
     }
 
     /// Returns the cluster's format level as this node's rows have it. The real level may already be higher.
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn level(&self) -> Result<u32, Error> {
+    pub fn format_level(&self) -> Result<u32, Error> {
         Ok(plantao_node_rules::ops::upgrade::level(&**self.state())?)
     }
 
@@ -257,11 +257,11 @@ impl Requests {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn nodes(&self) -> Result<Vec<(NodeId, NodeRow)>, Error> {
+    pub fn all_nodes(&self) -> Result<Vec<(NodeId, NodeRow)>, Error> {
         Ok(rows::every_node(&**self.state())?)
     }
 
-    pub(crate) fn unit_of(&self, slug: &str) -> Result<UnitId, Error> {
+    pub(crate) fn unit_by_slug(&self, slug: &str) -> Result<UnitId, Error> {
         rows::unit_by_slug(&**self.state(), slug)?.ok_or(Error::UnknownUnit)
     }
 }

@@ -1,6 +1,6 @@
 //! Proposals that a node makes by itself: audit entries for reads, and the steps of joining.
 
-use super::write::{RequestHeader, WriteResult, envelope};
+use super::write::{RequestHeader, WriteResult, new_envelope};
 use crate::journal::{Journal, JournalError};
 use crate::pipeline::{Error, Requests};
 use plantao_net::identity::Identity;
@@ -19,7 +19,7 @@ const BATCH_MAX: usize = 256;
 /// How long recorded reads are collected into a batch.
 const BATCH_DELAY: Duration = Duration::from_millis(100);
 /// Pause after a failure.
-const RETRY: Duration = Duration::from_millis(500);
+const RETRY_DELAY: Duration = Duration::from_millis(500);
 
 /// Builds an envelope for a command that a node proposes for itself or for an operator. Each call has a new request id that
 /// nobody retries, so the command must be idempotent. `now` is the node's estimate of cluster time.
@@ -28,7 +28,7 @@ pub fn node_envelope(via: NodeId, actor: Actor, command: Command, now: ClusterTi
     let not_after = ClusterTime::saturating_from_millis(now.millis().saturating_add(Envelope::LIFETIME_MS / 2));
     // A request id that nobody else can know needs no keyed tag, and a node without the tag key has none.
     let tag = Tag(blake3::derive_key("plantao 2026-11 request of a node", request_id.as_bytes()));
-    envelope(via, RequestHeader { request_id, not_after }, tag, actor, command)
+    new_envelope(via, RequestHeader { request_id, not_after }, tag, actor, command)
 }
 
 /// Returns the actor for a node that acts in its own name, from its certificate.
@@ -58,15 +58,15 @@ impl Requests {
 
 /// Sends the journal's entries to the audit trail until the node stops. `is_resumed` is shared across restarts of this task, so
 /// that the journal checks for lost entries only once, before anything is sent.
-pub async fn submit_reads(requests: Requests, identity: Identity, is_resumed: Arc<AtomicBool>) {
+pub async fn submit_journal_entries(requests: Requests, identity: Identity, is_resumed: Arc<AtomicBool>) {
     while !is_resumed.load(Ordering::Relaxed) {
         match resume_numbering(&requests).await {
             Ok(()) => is_resumed.store(true, Ordering::Relaxed),
-            Err(_) => sleep(RETRY).await,
+            Err(_) => sleep(RETRY_DELAY).await,
         }
     }
     let journal = requests.journal().clone();
-    let mut backlog = journal.backlog();
+    let mut backlog = journal.progress();
     loop {
         if backlog.borrow_and_update().unsubmitted() == 0 && backlog.changed().await.is_err() {
             return;
@@ -78,11 +78,11 @@ pub async fn submit_reads(requests: Requests, identity: Identity, is_resumed: Ar
         if backlog.borrow_and_update().unsubmitted() == 0 {
             continue;
         }
-        if let Err(error) = submit_batch(&requests, &identity).await {
+        if let Err(error) = submit_journal_batch(&requests, &identity).await {
             if !matches!(error, Error::Unavailable { .. } | Error::Busy | Error::Unknown) {
                 warn!(%error, "notes of reads do not reach the trail");
             }
-            sleep(RETRY).await;
+            sleep(RETRY_DELAY).await;
         }
     }
 }
@@ -91,15 +91,15 @@ pub async fn submit_reads(requests: Requests, identity: Identity, is_resumed: Ar
 /// first, because its own rows may lag after a start.
 async fn resume_numbering(requests: &Requests) -> Result<(), Error> {
     requests.catch_up_committed().await?;
-    let known = rows::last_journal_sequence(&**requests.state(), requests.node(), requests.journal().id())?;
-    run_blocking(requests.journal(), move |journal| journal.reconcile_with_audit_trail(known)).await
+    let last_sequence = rows::last_journal_sequence(&**requests.state(), requests.node(), requests.journal().id())?;
+    run_blocking(requests.journal(), move |journal| journal.reconcile_with_audit_trail(last_sequence)).await
 }
 
-async fn submit_batch(requests: &Requests, identity: &Identity) -> Result<(), Error> {
+async fn submit_journal_batch(requests: &Requests, identity: &Identity) -> Result<(), Error> {
     let journal = requests.journal();
     // Entries that this node's copy of the audit trail already has need not be sent.
-    let known = rows::last_journal_sequence(&**requests.state(), requests.node(), journal.id())?;
-    let from = known.max(journal.backlog().borrow().submitted);
+    let last_sequence = rows::last_journal_sequence(&**requests.state(), requests.node(), journal.id())?;
+    let from = last_sequence.max(journal.progress().borrow().submitted);
     let reads = run_blocking(journal, move |journal| journal.entries_after(from, BATCH_MAX)).await?;
     let Some(last) = reads.last().map(|note| note.sequence) else {
         return run_blocking(journal, move |journal| journal.mark_submitted_through(from)).await;
@@ -118,8 +118,8 @@ async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce(&Journal) -> Result<T, JournalError> + Send + 'static,
 ) -> Result<T, Error> {
     let journal = journal.clone();
-    let done = plantao_node_base::work::blocking(move || work(&journal)).await.map_err(|_| Error::Damaged)?;
-    done.map_err(|error| {
+    let result = plantao_node_base::work::blocking(move || work(&journal)).await.map_err(|_| Error::Damaged)?;
+    result.map_err(|error| {
         warn!(%error, "the journal of reads cannot be used");
         Error::Damaged
     })

@@ -3,7 +3,7 @@
 use super::Error;
 use crate::pipeline::content;
 pub use crate::pipeline::content::Profile;
-use crate::pipeline::frames::Binding;
+use crate::pipeline::frames::FrameBinding;
 use crate::pipeline::handle;
 use minicbor::{Decode, Encode};
 use plantao_net::identity::Identity;
@@ -25,8 +25,8 @@ handle! {
 }
 
 impl Profiles<'_> {
-    pub fn profile(&self, row: &PersonRow) -> Result<Profile, Error> {
-        self.decrypt_person(row.id, PROFILE, &row.profile)
+    pub fn decrypt_profile(&self, row: &PersonRow) -> Result<Profile, Error> {
+        self.decrypt_person_part(row.id, PROFILE, &row.profile)
     }
 
     /// Returns a person's name, or an empty string if the actor is not a known person.
@@ -36,26 +36,27 @@ impl Profiles<'_> {
 
     /// Returns the profile of a web app user, or of a person whom a program has named.
     pub(crate) fn profile_of(&self, id: ActorId) -> Result<Option<Profile>, Error> {
-        let sealed = rows::person(self.view(), id)?.map(|row| row.profile).or(rows::asserted_name(self.view(), id)?);
-        sealed.map(|sealed| self.decrypt_person(id, PROFILE, &sealed)).transpose()
+        let sealed =
+            rows::person(self.view(), id)?.map(|row| row.profile).or(rows::program_asserted_name(self.view(), id)?);
+        sealed.map(|sealed| self.decrypt_person_part(id, PROFILE, &sealed)).transpose()
     }
 
-    pub(crate) fn person_id(&self, purpose: &str, text: &str) -> Result<ActorId, Error> {
-        let digest = self.with_keys(|| self.keyring().people_digest(purpose, text.as_bytes()))?;
+    pub(crate) fn derive_person_id(&self, purpose: &str, text: &str) -> Result<ActorId, Error> {
+        let digest = self.with_keys(|| self.keyring().account_digest(purpose, text.as_bytes()))?;
         Ok(ActorId::from_bytes(*digest.0.first_chunk().expect("a digest has 32 bytes")))
     }
 
-    pub(crate) fn encrypt_person(&self, id: ActorId, part: u32, value: &impl Encode<()>) -> Result<Sealed, Error> {
-        Ok(self.encrypt(&self.people_key()?, binding(&id, part), &Zeroizing::new(content::encode(value))))
+    pub(crate) fn encrypt_person_part(&self, id: ActorId, part: u32, value: &impl Encode<()>) -> Result<Sealed, Error> {
+        Ok(self.encrypt(&self.people_key()?, person_binding(&id, part), &Zeroizing::new(content::encode(value))))
     }
 
-    pub(crate) fn decrypt_person<T: for<'b> Decode<'b, ()>>(
+    pub(crate) fn decrypt_person_part<T: for<'b> Decode<'b, ()>>(
         &self,
         id: ActorId,
         part: u32,
         sealed: &Sealed,
     ) -> Result<T, Error> {
-        content::decode(&self.decrypt(&self.people_key()?, binding(&id, part), sealed)?).ok_or(Error::Damaged)
+        content::decode(&self.decrypt(&self.people_key()?, person_binding(&id, part), sealed)?).ok_or(Error::Damaged)
     }
 
     fn people_key(&self) -> Result<DataKey, Error> {
@@ -66,8 +67,8 @@ impl Profiles<'_> {
     ///
     /// # Errors
     /// The rows cannot be read, or the node has no root key.
-    pub fn authors(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
-        let certificates = certificates(&**self.state())?;
+    pub fn author_logins(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
+        let certificates = certificates_by_actor(&**self.state())?;
         let mut authors = Authors::new();
         for id in ids.collect::<BTreeSet<_>>() {
             let name = match certificates.get(&id) {
@@ -82,7 +83,7 @@ impl Profiles<'_> {
     /// The names of these authors as staff know them: a person's full name, or the name of a certificate.
     ///
     /// # Errors
-    /// As [`Self::authors`].
+    /// As [`Self::author_logins`].
     pub fn author_names(&self, ids: impl Iterator<Item = ActorId>) -> Result<Authors, Error> {
         let (mut names, mut programs) = (Authors::new(), Vec::new());
         for id in ids.collect::<BTreeSet<_>>() {
@@ -92,7 +93,7 @@ impl Profiles<'_> {
             }
         }
         if !programs.is_empty() {
-            names.extend(self.authors(programs.into_iter())?);
+            names.extend(self.author_logins(programs.into_iter())?);
         }
         Ok(names)
     }
@@ -100,16 +101,16 @@ impl Profiles<'_> {
 
 /// Returns the key that encrypts profiles and secrets.
 pub(crate) fn people_key(keyring: &Keyring) -> Result<DataKey, KeyError> {
-    let material = keyring.people_digest("key", &[])?;
-    keyring.newest_version(DataKey::from_material(Zeroizing::new(material.0), DataKey::FIRST_VERSION))
+    let material = keyring.account_digest("key", &[])?;
+    keyring.derive_newest_version(DataKey::from_material(Zeroizing::new(material.0), DataKey::FIRST_VERSION))
 }
 
-pub(crate) fn binding(id: &ActorId, version: u32) -> Binding<'_> {
-    Binding { owner: FrameOwner::Cluster, object: id.as_bytes(), version, kind: Kind::Person }
+pub(crate) fn person_binding(id: &ActorId, version: u32) -> FrameBinding<'_> {
+    FrameBinding { owner: FrameOwner::Cluster, object: id.as_bytes(), version, kind: Kind::Person }
 }
 
 /// Returns the certificates that the cluster has recorded, by their actor id in the audit trail.
-pub(crate) fn certificates(view: &dyn View) -> Result<BTreeMap<ActorId, Identity>, Error> {
+pub(crate) fn certificates_by_actor(view: &dyn View) -> Result<BTreeMap<ActorId, Identity>, Error> {
     let identities = rows::certificates(view)?.into_iter().filter_map(|row| row.certificate.identity.parse().ok());
     Ok(identities.map(|one: Identity| (ActorId::from_bytes(one.actor_id()), one)).collect())
 }

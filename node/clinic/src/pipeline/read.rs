@@ -86,15 +86,15 @@ pub struct DecryptedRecord {
 /// A booking with its id.
 pub(crate) type Booking = (AppointmentId, rows::AppointmentRow);
 
-const fn lag_error(_: plantao_node_raft::consensus::NotApplied) -> Error {
+const fn lag_error(_: plantao_node_raft::consensus::ApplyTimeout) -> Error {
     Error::Unavailable { why: Phrase("request-node-lags-behind-leader") }
 }
 
 impl Requests {
     /// Waits until this node has applied every entry that was committed when the call began. A forecast does not wait.
     pub async fn catch_up(&self) -> Result<u64, Error> {
-        if self.is_local() {
-            return Ok(self.consensus().progress().index);
+        if self.skips_leader() {
+            return Ok(self.consensus().applied_progress().index);
         }
         let deadline = deadline::deadline_within(REQUEST_TIME_MAX);
         let index = self
@@ -107,14 +107,14 @@ impl Requests {
         if planted(Bug::ReadWithoutWaiting) {
             return Ok(index);
         }
-        self.consensus().wait_applied(index, deadline).await.map_err(lag_error)?;
+        self.consensus().wait_until_applied(index, deadline).await.map_err(lag_error)?;
         Ok(index)
     }
 
     /// Waits until this node has applied the log index that a write returned.
     pub(crate) async fn wait_applied(&self, index: u64) -> Result<(), Error> {
         self.consensus()
-            .wait_applied(index, deadline::deadline_within(REQUEST_TIME_MAX))
+            .wait_until_applied(index, deadline::deadline_within(REQUEST_TIME_MAX))
             .await
             .map(drop)
             .map_err(lag_error)
@@ -128,7 +128,7 @@ impl Requests {
         Box::pin(async move {
             let any_age = Consistency::Local { staleness_ms_max: None, index_min: 0 };
             let consistency =
-                if self.is_local() && consistency == Consistency::Linearizable { any_age } else { consistency };
+                if self.skips_leader() && consistency == Consistency::Linearizable { any_age } else { consistency };
             let staleness_ms = match consistency {
                 Consistency::Linearizable if planted(Bug::ReadWithoutIndex) => 0,
                 Consistency::Linearizable => {
@@ -147,7 +147,7 @@ impl Requests {
                     }
                 }
             };
-            let mut progress = self.consensus().progress();
+            let mut progress = self.consensus().applied_progress();
             if planted(Bug::AsOfAhead) {
                 progress.index += 20;
             }
@@ -178,10 +178,10 @@ impl Requests {
             None => check_access(actor, module, Action::Read, unit) == AccessDecision::Allowed,
         };
         // A clinician's permission depends on the patient, so that role is never a fallback.
-        let may_instead = |other: &Actor| {
+        let is_allowed_as = |other: &Actor| {
             other.role != Role::Clinician && check_access(other, module, Action::Read, unit) == AccessDecision::Allowed
         };
-        if !is_allowed && !self.in_other_roles(actor)?.iter().any(may_instead) {
+        if !is_allowed && !self.actors_in_other_roles(actor)?.iter().any(is_allowed_as) {
             self.audit_read(actor, object, patient, None).await?;
             return Err(Error::Denied);
         }
@@ -218,16 +218,16 @@ impl Requests {
         if Majority::new(self).is_overdue_for(actor) {
             return Majority::new(self).is_booked_today(actor, patient);
         }
-        if Majority::new(self).phase() == OutagePhase::Extended
-            && !Majority::new(self).is_of_home_unit(actor, patient, reach_ms)?
+        if Majority::new(self).outage_phase() == OutagePhase::Extended
+            && !Majority::new(self).is_patient_of_home_unit(actor, patient, reach_ms)?
         {
-            return Ok(plantao_node_rules::clinic::people::has_emergency(self.view(), actor, patient, now)?);
+            return Ok(plantao_node_rules::clinic::people::has_emergency_access(self.view(), actor, patient, now)?);
         }
         Ok(plantao_node_rules::clinic::people::may_open_chart(self.view(), actor, patient, now, reach_ms)?
             || self.has_pending_booking(actor, patient, reach_ms)?)
     }
 
-    /// Records a read for the audit trail. `shown` is the version that the response shows; `None` records a refused read.
+    /// Records a read for the audit trail. `version_to_show` is the version that the response shows; `None` records a refused read.
     pub(crate) async fn audit_read(
         &self,
         actor: &Actor,
@@ -241,7 +241,7 @@ impl Requests {
         // All content passes here before it is shown.
         if shown.is_some()
             && Majority::new(self).is_overdue_for(actor)
-            && !Majority::new(self).stays_readable(actor, object, patient)?
+            && !Majority::new(self).is_readable_when_overdue(actor, object, patient)?
         {
             return Err(Error::CutOffTooLong);
         }
@@ -255,10 +255,10 @@ impl Requests {
         row: &rows::PatientRow,
         version: u32,
     ) -> Result<DecryptedPatient, Error> {
-        let Some(kept) = rows::patient_version(self.view(), id, version)? else {
+        let Some(stored) = rows::patient_version(self.view(), id, version)? else {
             return self.check_not_erased(id).and(Err(Error::NotFound(ObjectKind::Patient)));
         };
-        let content = self.decrypt_demographics(id, version, &kept.content)?.with_whole_name(version);
+        let content = self.decrypt_demographics(id, version, &stored.content)?.with_name_suffix(version);
         let merged_into = rows::merged_registrations(self.view(), id)?.first().copied().filter(|main| *main != id);
         Ok(DecryptedPatient {
             id,
@@ -277,17 +277,17 @@ impl Requests {
         row: rows::RecordRow,
         version: u32,
     ) -> Result<DecryptedRecord, Error> {
-        let kept = rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(ObjectKind::Record))?;
-        let document = self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Record, &kept.content)?;
-        let reason = match &kept.reason {
+        let stored = rows::record_version(self.view(), id, version)?.ok_or(Error::NotFound(ObjectKind::Record))?;
+        let document = self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Record, &stored.content)?;
+        let reason = match &stored.reason {
             Some(reason) => {
                 let text = self.decrypt_for_patient(row.patient, id.as_bytes(), version, Kind::Reason, reason)?;
                 String::from_utf8(text).map_err(|_| Error::Damaged)?
             }
             None => String::new(),
         };
-        let is_withdrawn = kept.withdrawn_in.is_some();
-        let (written_at, made_at, author) = (kept.at, kept.made_at, kept.by);
+        let is_withdrawn = stored.withdrawn_in.is_some();
+        let (written_at, made_at, author) = (stored.at, stored.made_at, stored.by);
         Ok(DecryptedRecord { id, row, version, written_at, made_at, author, is_withdrawn, reason, document })
     }
 
@@ -311,11 +311,11 @@ impl Requests {
     /// Returns the key of an existing owner. This node may lag behind the node that registered the owner, so absence is certain
     /// only at the read index.
     pub(crate) async fn existing_key(&self, owner: KeyOwner, what: ObjectKind) -> Result<Arc<DataKey>, Error> {
-        if let Some(key) = self.key(owner)? {
+        if let Some(key) = self.data_key_of(owner)? {
             return Ok(key);
         }
         let index = self.catch_up().await?;
-        self.key(owner)?.ok_or(Error::Rejected(Rejection::Unknown { what }, index))
+        self.data_key_of(owner)?.ok_or(Error::Rejected(Rejection::Unknown { what }, index))
     }
 
     /// Returns a row that must exist. If this node lacks the row, it catches up once before it rejects the request.
@@ -332,7 +332,7 @@ impl Requests {
     }
 
     /// The row of a version that the caller saw, perhaps on a node that is ahead of this one.
-    pub(crate) async fn seen_row<T>(
+    pub(crate) async fn seen_version_row<T>(
         &self,
         version: u32,
         find: impl Fn(&dyn View, u32) -> Result<Option<T>, ViewFault>,
@@ -364,7 +364,7 @@ impl Requests {
     pub(crate) async fn key_even_if_hidden(&self, patient: PatientId) -> Result<Arc<DataKey>, Error> {
         let owner = KeyOwner::Patient(patient);
         match rows::data_key(self.view(), owner)? {
-            Some(wrapped) if !wrapped.is_erased() && rows::is_hidden(self.view(), patient)? => {
+            Some(wrapped) if !wrapped.is_erased() && rows::is_patient_hidden(self.view(), patient)? => {
                 self.unwrap_key(owner, &wrapped)
             }
             _ => self.existing_key(owner, ObjectKind::Patient).await,
@@ -378,11 +378,11 @@ pub(crate) fn sees_agenda_texts(actor: &Actor, unit: UnitId) -> bool {
 }
 
 /// Returns the version that a response shows: the requested one, or the current one for 0.
-pub(crate) fn shown(what: ObjectKind, asked: u32, current: u32) -> Result<u32, Error> {
-    match asked {
+pub(crate) fn version_to_show(what: ObjectKind, requested: u32, current: u32) -> Result<u32, Error> {
+    match requested {
         0 => Ok(current),
         // Versions count from 1 without gaps.
-        asked if asked <= current => Ok(asked),
+        requested if requested <= current => Ok(requested),
         _ => Err(Error::NotFound(what)),
     }
 }
@@ -402,13 +402,13 @@ pub(crate) fn page_across_registrations<T, P: Ord>(
     patient: PatientId,
     (order, limit): (Order, usize),
     list: impl Fn(PatientId) -> Result<Vec<T>, ViewFault>,
-    place: impl Fn(&T) -> P,
+    sort_key: impl Fn(&T) -> P,
 ) -> Result<Vec<T>, ViewFault> {
     let mut all = Vec::new();
     for id in readable_registrations(view, patient)? {
         all.extend(list(id)?);
     }
-    all.sort_by_key(place);
+    all.sort_by_key(sort_key);
     if order == Order::Descending {
         all.reverse();
     }
@@ -417,7 +417,7 @@ pub(crate) fn page_across_registrations<T, P: Ord>(
 }
 
 /// Collects all pages of one patient's rows of one kind.
-pub(crate) fn all_pages<T, C>(
+pub(crate) fn collect_pages<T, C>(
     page: impl Fn(Option<C>) -> Result<Vec<T>, ViewFault>,
     cursor: impl Fn(&T) -> C,
 ) -> Result<Vec<T>, ViewFault> {

@@ -10,11 +10,11 @@
 use crate::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::audit::{Action, Module};
 use plantao_node_rules::engine::access::{RightScope, scope};
-use plantao_node_rules::{Actor, Envelope, Role, has_permission, rows};
+use plantao_node_rules::{Actor, Envelope, Role, actor_has_right, rows};
 
 impl Requests {
     /// Returns the actor in each of the person's other roles. Certificates, and people whom a program names, have no other roles.
-    pub(crate) fn in_other_roles(&self, actor: &Actor) -> Result<Vec<Actor>, Error> {
+    pub(crate) fn actors_in_other_roles(&self, actor: &Actor) -> Result<Vec<Actor>, Error> {
         if actor.via_program.is_none_or(|through| through.is_asserted) {
             return Ok(Vec::new());
         }
@@ -24,28 +24,28 @@ impl Requests {
     }
 
     /// Returns the actor in a suitable role. If no role is suitable, returns the actor unchanged, and the caller's check refuses it.
-    pub fn in_role(&self, actor: &Actor, fits: impl Fn(Role) -> bool) -> Result<Actor, Error> {
-        if fits(actor.role) {
+    pub fn actor_in_role(&self, actor: &Actor, is_suitable: impl Fn(Role) -> bool) -> Result<Actor, Error> {
+        if is_suitable(actor.role) {
             return Ok(*actor);
         }
-        Ok(self.in_other_roles(actor)?.into_iter().find(|other| fits(other.role)).unwrap_or(*actor))
+        Ok(self.actors_in_other_roles(actor)?.into_iter().find(|other| is_suitable(other.role)).unwrap_or(*actor))
     }
 
-    /// As [`Self::in_role`], for a role that has the given permission.
-    pub(crate) fn in_role_for(&self, actor: &Actor, module: Module, action: Action) -> Result<Actor, Error> {
-        self.in_role(actor, |role| scope(role, module, action) != RightScope::Nowhere)
+    /// As [`Self::actor_in_role`], for a role that has the given permission.
+    pub(crate) fn actor_permitted_to(&self, actor: &Actor, module: Module, action: Action) -> Result<Actor, Error> {
+        self.actor_in_role(actor, |role| scope(role, module, action) != RightScope::Nowhere)
     }
 
     /// Puts the envelope's actor into a role that may send its command, if there is one.
     pub(crate) fn choose_role(&self, envelope: &mut Envelope) -> Result<(), Error> {
         let first = envelope.actor;
-        let others = self.in_other_roles(&first)?;
+        let others = self.actors_in_other_roles(&first)?;
         if others.is_empty() {
             return Ok(());
         }
         for actor in std::iter::once(first).chain(others) {
             envelope.actor = actor;
-            if has_permission(self.view(), envelope)? {
+            if actor_has_right(self.view(), envelope)? {
                 return Ok(());
             }
         }

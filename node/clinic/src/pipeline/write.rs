@@ -38,14 +38,14 @@ pub struct WriteResult {
     /// The log index at which the request was decided.
     pub index: u64,
     /// Set if the caller's wrong clock explains a rejection.
-    pub late: Option<DeadlineTimes>,
+    pub wrong_clock: Option<DeadlineTimes>,
     /// Whether the outcome comes only from this node's forecast.
     pub is_provisional: bool,
 }
 
 impl WriteResult {
     pub(crate) fn new(outcome: Outcome, index: u64) -> Self {
-        Self { outcome, index, late: None, is_provisional: false }
+        Self { outcome, index, wrong_clock: None, is_provisional: false }
     }
 
     pub(crate) fn provisional(outcome: Outcome) -> Self {
@@ -56,7 +56,7 @@ impl WriteResult {
     ///
     /// # Errors
     /// The rules refused.
-    pub fn confirmed(self) -> Result<u32, Error> {
+    pub fn confirmed_version(self) -> Result<u32, Error> {
         match self.outcome {
             Outcome::Confirmed { version, .. } => Ok(version),
             Outcome::ConfirmedWithConflict { .. } => Ok(1),
@@ -88,8 +88,8 @@ impl Requests {
             // Every node applied the same outcome. If this node cannot decode it, its version is too old to report what happened.
             let outcome = codec::decode_outcome(&applied.outcome).map_err(|_| Error::Unknown)?;
             let (outcome, index) = with_planted_bugs(outcome, applied.index);
-            let late = self.explain_expiry(request, not_after, &outcome, index).await;
-            Ok(WriteResult { late, ..WriteResult::new(outcome, index) })
+            let wrong_clock = self.explain_expiry(request, not_after, &outcome, index).await;
+            Ok(WriteResult { wrong_clock, ..WriteResult::new(outcome, index) })
         })
     }
 
@@ -97,7 +97,7 @@ impl Requests {
     /// Every proposal of this node passes here. Lagging rows can only show a level that is too low.
     fn check_format_level(&self, command: &Command) -> Result<(), Error> {
         if let Err(rejection) = upgrade::check_level(&**self.state(), command)? {
-            return Err(Error::Rejected(rejection, self.consensus().progress().index));
+            return Err(Error::Rejected(rejection, self.consensus().applied_progress().index));
         }
         Ok(())
     }
@@ -146,21 +146,21 @@ fn with_planted_bugs(outcome: Outcome, index: u64) -> (Outcome, u64) {
 }
 
 /// Returns the keyed digest by which the rules tell a retry from a different request with the same id.
-pub(crate) fn tag(
+pub(crate) fn content_tag(
     keyring: &Keyring,
     actor: &Actor,
     method: &str,
-    canonical: &[u8],
+    request_bytes: &[u8],
 ) -> Result<Tag, plantao_node_store::crypto::KeyError> {
-    let mut bytes = Vec::with_capacity(canonical.len() + 64);
+    let mut bytes = Vec::with_capacity(request_bytes.len() + 64);
     bytes.extend_from_slice(actor.id.as_bytes());
     bytes.extend_from_slice(&(method.len() as u64).to_be_bytes());
     bytes.extend_from_slice(method.as_bytes());
-    bytes.extend_from_slice(canonical);
+    bytes.extend_from_slice(request_bytes);
     keyring.content_tag(&bytes)
 }
 
-pub(crate) fn envelope(
+pub(crate) fn new_envelope(
     via: NodeId,
     header: RequestHeader,
     content_tag: Tag,

@@ -4,7 +4,7 @@ use super::Privacy;
 use crate::patients::PatientRegistry;
 use crate::pipeline::profiles::{Profiles, short_name};
 use crate::pipeline::read::readable_registrations;
-use crate::pipeline::{DemographicsContent, Error, RestOfList};
+use crate::pipeline::{AffectedListRest, DemographicsContent, Error};
 use futures_util::future::try_join_all;
 use minicbor::bytes::ByteVec;
 use plantao_net::identity::Identity;
@@ -12,7 +12,7 @@ use plantao_node_base::work::blocking;
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
-use plantao_node_rules::security::dpo::{AffectedScope, Grantee, affected_patients, may_affect_others};
+use plantao_node_rules::security::dpo::{AffectedScope, Grantee, affected_patients, may_be_outdated_since};
 use plantao_node_rules::{
     Actor, ActorId, AppointmentId, ClusterTime, Interval, PatientId, RecordId, Role, Sealed, UnitId, rows,
 };
@@ -63,7 +63,11 @@ impl Privacy<'_> {
         if text.is_empty() {
             return Ok(Sealed::default());
         }
-        Profiles::new(self).encrypt_person(ActorId::from_bytes(*object), DPO_TEXT_PART, &ByteVec::from(text.to_vec()))
+        Profiles::new(self).encrypt_person_part(
+            ActorId::from_bytes(*object),
+            DPO_TEXT_PART,
+            &ByteVec::from(text.to_vec()),
+        )
     }
 
     /// # Errors
@@ -72,7 +76,9 @@ impl Privacy<'_> {
         if sealed.0.is_empty() {
             return Ok(Vec::new());
         }
-        Ok(Profiles::new(self).decrypt_person::<ByteVec>(ActorId::from_bytes(*object), DPO_TEXT_PART, sealed)?.into())
+        Ok(Profiles::new(self)
+            .decrypt_person_part::<ByteVec>(ActorId::from_bytes(*object), DPO_TEXT_PART, sealed)?
+            .into())
     }
 
     /// Describes a grantee for people. `role_name` supplies the display name of each role.
@@ -130,7 +136,7 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// `Denied` unless the actor may read the audit trail of the whole cluster.
-    pub async fn affected_page(
+    pub async fn read_affected_patients(
         &self,
         actor: &Actor,
         scope: AffectedScope,
@@ -139,7 +145,7 @@ impl Privacy<'_> {
         self.authorize_read(actor, Module::Audit, None, Object::Many, None).await?;
         let requests = self.requests.clone();
         let opening = blocking(move || {
-            let page = Privacy::new(&requests).next_affected(scope, after)?.into_iter();
+            let page = Privacy::new(&requests).next_affected_patients(scope, after)?.into_iter();
             page.map(|id| Ok((id, Privacy::new(&requests).demographics_of(id)?))).collect::<Result<Vec<_>, Error>>()
         });
         let page = opening.await.map_err(|_| Error::Busy)??;
@@ -151,18 +157,18 @@ impl Privacy<'_> {
 
     /// Returns the next page of affected patients. The list is computed for the first page, and again only if new audit entries
     /// affect it. Blocks.
-    fn next_affected(&self, scope: AffectedScope, after: Option<PatientId>) -> Result<Vec<PatientId>, Error> {
+    fn next_affected_patients(&self, scope: AffectedScope, after: Option<PatientId>) -> Result<Vec<PatientId>, Error> {
         let view = self.view();
         let open = || self.shared.affected.0.lock().unwrap_or_else(PoisonError::into_inner);
         let seen = rows::audit_head(view)?.sequence;
         let kept = open().take_if(|rest| rest.after == after && rest.scope == scope);
         let mut patients = match kept {
-            Some(rest) if !may_affect_others(view, &scope, rest.seen)? => rest.patients,
+            Some(rest) if !may_be_outdated_since(view, &scope, rest.seen)? => rest.patients,
             _ => affected_patients(view, &scope)?.into_iter().filter(|id| Some(*id) > after).collect(),
         };
         let page = Vec::from_iter(std::iter::from_fn(|| patients.pop_first()).take(AFFECTED_PAGE));
         if !patients.is_empty() {
-            *open() = Some(RestOfList { scope, after: page.last().copied(), seen, patients });
+            *open() = Some(AffectedListRest { scope, after: page.last().copied(), seen, patients });
         }
         Ok(page)
     }
@@ -171,7 +177,7 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub fn each_person_in(
+    pub fn for_each_person_in(
         &self,
         period: Interval,
         visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>),
@@ -182,7 +188,7 @@ impl Privacy<'_> {
         loop {
             let page = rows::patients(view, after, PAGE_ROWS_MAX)?;
             let (Some((first, _)), Some((last, _))) = (page.first(), page.last()) else {
-                return self.count(uncounted, visit);
+                return self.visit_batch(uncounted, visit);
             };
             after = Some(*last);
             // `places` maps each registration to its person's index in `uncounted.people`.
@@ -198,24 +204,24 @@ impl Privacy<'_> {
                 }
             }
             for patients in &ranges {
-                rows::each_booking_of(view, patients, &mut |patient, entry| {
+                rows::for_each_patient_booking(view, patients, &mut |patient, entry| {
                     let place = places.get(&patient).filter(|_| entry.start < period.end && entry.end > period.start);
                     uncounted.bookings.extend(place.map(|place| (entry.appointment, *place)));
                 })?;
-                rows::each_record_of(view, patients, &mut |patient, cursor| {
+                rows::for_each_patient_record(view, patients, &mut |patient, cursor| {
                     let place =
                         places.get(&patient).filter(|_| (period.start..period.end).contains(&cursor.authored_at));
                     uncounted.records.extend(place.map(|place| (cursor.record, *place)));
                 })?;
             }
             if uncounted.people.len() + uncounted.bookings.len() + uncounted.records.len() >= COUNTED_AT_ONCE {
-                self.count(std::mem::take(&mut uncounted), visit)?;
+                self.visit_batch(std::mem::take(&mut uncounted), visit)?;
             }
         }
     }
 
     /// Reads the rows in the order of their ids. In the order of their patients, each row would cost a disk block.
-    fn count(
+    fn visit_batch(
         &self,
         uncounted: StatisticsBatch,
         visit: &mut dyn FnMut(&str, Vec<StatisticsEvent>),

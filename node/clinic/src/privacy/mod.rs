@@ -23,7 +23,9 @@ use plantao_node_rules::engine::access::{AccessDecision, check_access};
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::rows::ListSignature;
 use plantao_node_rules::security::privacy;
-use plantao_node_rules::security::privacy::{ErasureListEntry, HoldRow, LIST_ENTRIES_MAX, LoadErasureList, Retention};
+use plantao_node_rules::security::privacy::{
+    ErasureListEntry, HoldRow, LIST_ENTRIES_MAX, LoadErasureList, RetentionPeriod,
+};
 use plantao_node_rules::{Actor, ClusterTime, Command, KeyId, PatientId, View, ViewFault, rows};
 use plantao_node_store::crypto::Kind;
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
@@ -63,7 +65,7 @@ impl Privacy<'_> {
     /// # Errors
     /// `Denied`.
     pub async fn authorize_privacy(&self, actor: &Actor, action: Action) -> Result<Actor, Error> {
-        let actor = self.in_role_for(actor, Module::Privacy, action)?;
+        let actor = self.actor_permitted_to(actor, Module::Privacy, action)?;
         if check_access(&actor, Module::Privacy, action, None) == AccessDecision::Denied {
             self.audit_read(&actor, Object::Many, None, None).await?;
             return Err(Error::Denied);
@@ -75,19 +77,19 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn retention(
+    pub async fn read_retention(
         &self,
         actor: &Actor,
         patient: PatientId,
-    ) -> Result<Result<(Retention, Vec<LegalHold>), ClusterTime>, Error> {
+    ) -> Result<Result<(RetentionPeriod, Vec<LegalHold>), ClusterTime>, Error> {
         let actor = self.authorize_privacy(actor, Action::Review).await?;
         let row = rows::patient(self.view(), patient)?.ok_or(Error::NotFound(ObjectKind::Patient))?;
-        let Some(term) = privacy::retention(self.view(), patient)? else {
+        let Some(term) = privacy::retention_period(self.view(), patient)? else {
             return Ok(Err(row.erased_at.unwrap_or_default()));
         };
         let mut holds = Vec::new();
         for id in &term.registrations {
-            if let Some(row) = rows::hold(self.view(), *id)? {
+            if let Some(row) = rows::legal_hold(self.view(), *id)? {
                 holds.push(self.decrypt_hold(&actor, *id, row).await?);
             }
         }
@@ -98,26 +100,31 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn expired(
+    pub async fn list_expired(
         &self,
         actor: &Actor,
         after: Option<PatientId>,
         limit: usize,
-    ) -> Result<(Vec<Retention>, Option<PatientId>), Error> {
+    ) -> Result<(Vec<RetentionPeriod>, Option<PatientId>), Error> {
         self.authorize_privacy(actor, Action::Review).await?;
         let state = self.state().clone();
         let now = self.consensus().cluster_time();
-        Ok(blocking(move || expired(&*state, now, after, limit)).await.map_err(|_| Error::Busy)??)
+        Ok(blocking(move || list_expired(&*state, now, after, limit)).await.map_err(|_| Error::Busy)??)
     }
 
     /// Returns a page of legal holds. Decrypting each reason is an audited read.
     ///
     /// # Errors
     /// See [`Error`].
-    pub async fn holds(&self, actor: &Actor, after: Option<PatientId>, limit: usize) -> Result<Vec<LegalHold>, Error> {
+    pub async fn list_legal_holds(
+        &self,
+        actor: &Actor,
+        after: Option<PatientId>,
+        limit: usize,
+    ) -> Result<Vec<LegalHold>, Error> {
         let actor = self.authorize_privacy(actor, Action::Review).await?;
         let mut holds = Vec::new();
-        for (patient, row) in rows::holds(self.view(), after, limit)? {
+        for (patient, row) in rows::legal_holds(self.view(), after, limit)? {
             holds.push(self.decrypt_hold(&actor, patient, row).await?);
         }
         Ok(holds)
@@ -148,7 +155,7 @@ impl Privacy<'_> {
     /// This node has no root key.
     pub fn sign_erasure_list(&self, until: ClusterTime) -> Result<ErasureList, Error> {
         let keys = self.signing_keys()?;
-        let mut list = self.erasure_list(keys.signer().public(), until)?;
+        let mut list = self.unsigned_erasure_list(keys.signer().public(), until)?;
         list.signature = keys.signer().sign(list.signed_text().as_bytes());
         Ok(list)
     }
@@ -163,11 +170,11 @@ impl Privacy<'_> {
         else {
             return Ok(None);
         };
-        let list = ErasureList { signature: signature.to_vec(), ..self.erasure_list(PublicKey(key), until)? };
+        let list = ErasureList { signature: signature.to_vec(), ..self.unsigned_erasure_list(PublicKey(key), until)? };
         Ok(list.is_signed_by(&list.cluster_key).then_some(list))
     }
 
-    fn erasure_list(&self, cluster_key: PublicKey, until: ClusterTime) -> Result<ErasureList, Error> {
+    fn unsigned_erasure_list(&self, cluster_key: PublicKey, until: ClusterTime) -> Result<ErasureList, Error> {
         Ok(ErasureList {
             cluster_id: Id::from_bytes(*self.keyring().cluster().as_bytes()),
             cluster_key,
@@ -194,18 +201,18 @@ impl Privacy<'_> {
             (loaded.is_verified, loaded.until_ms) =
                 (list.is_signed_by(&self.signing_keys()?.signer().public()), list.until_ms);
             let state = self.state().clone();
-            let keys = by_key(&list.keys);
+            let keys = erasure_times_by_key(&list.keys);
             lines =
                 blocking(move || privacy::resolve_list_entries(&*state, &keys)).await.map_err(|_| Error::Busy)??;
         }
         for patient in Vec::from_iter(lines.iter().filter_map(|line| line.patient)) {
-            if let Some(note) = PatientRegistry::new(self).erasure_tokens(patient).await? {
+            if let Some(note) = PatientRegistry::new(self).erasure_tokens_command(patient).await? {
                 let note = Command::NoteErasureTokens(privacy::NoteErasureTokens { is_listed: true, ..note });
-                self.propose_once(actor, note).await?.confirmed()?;
+                self.propose_once(actor, note).await?.confirmed_version()?;
             }
         }
         if loaded.is_verified {
-            lines = self.hide_changed(actor, lines, &mut loaded).await?;
+            lines = self.hide_changed_patients(actor, lines, &mut loaded).await?;
         }
         // The last, empty part ends the warning.
         for part in lines.chunks(LIST_ENTRIES_MAX).chain([[].as_slice()]) {
@@ -213,7 +220,7 @@ impl Privacy<'_> {
             let number = self
                 .wait_until_applied(self.propose_once(actor, Command::LoadErasureList(load)).await?)
                 .await?
-                .confirmed()?;
+                .confirmed_version()?;
             if let Some(row) = rows::erasure(self.view(), number)? {
                 loaded.erasures.push(number);
                 loaded.patients += row.patients.len();
@@ -224,7 +231,7 @@ impl Privacy<'_> {
 
     /// Hides the patients who may have changed since their listed erasure, and returns the other lines. Each hidden patient gets
     /// a separate doubted erasure, because each needs a separate decision.
-    async fn hide_changed(
+    async fn hide_changed_patients(
         &self,
         actor: Actor,
         lines: Vec<ErasureListEntry>,
@@ -232,7 +239,7 @@ impl Privacy<'_> {
     ) -> Result<Vec<ErasureListEntry>, Error> {
         let state = self.state().clone();
         let judging = blocking(move || {
-            let judge = |line| may_be_changed(&*state, &line).map(|is_changed| (line, is_changed));
+            let judge = |line| may_have_changed_since_erasure(&*state, &line).map(|is_changed| (line, is_changed));
             lines.into_iter().map(judge).collect::<Result<Vec<_>, _>>()
         });
         let mut others = Vec::new();
@@ -241,7 +248,7 @@ impl Privacy<'_> {
                 let load = LoadErasureList { entries: vec![line], is_verified: false };
                 self.wait_until_applied(self.propose_once(actor, Command::LoadErasureList(load)).await?)
                     .await?
-                    .confirmed()?;
+                    .confirmed_version()?;
                 loaded.hidden += 1;
             } else {
                 others.push(line);
@@ -254,9 +261,9 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub async fn forget_patients(&self) -> Result<(), ViewFault> {
+    pub async fn wipe_patients_from_memory(&self) -> Result<(), ViewFault> {
         PatientRegistry::new(self).drop_erased_names().await;
-        self.keyring().forget_data_keys();
+        self.keyring().clear_key_cache();
         self.install_keys()
     }
 }
@@ -264,7 +271,7 @@ impl Privacy<'_> {
 /// As [`privacy::is_changed_since_restore`], which assumes that an erasure is older than a restore. A newer erasure comes from a parallel
 /// timeline, and the point where the timelines forked is unknown. The rule itself must not change, because existing logs hold
 /// entries that it has accepted.
-fn may_be_changed(view: &dyn View, line: &ErasureListEntry) -> Result<bool, ViewFault> {
+fn may_have_changed_since_erasure(view: &dyn View, line: &ErasureListEntry) -> Result<bool, ViewFault> {
     match rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default().last() {
         Some(last) if last.at >= line.at => privacy::is_changed_since_restore(view, line),
         Some(_) => privacy::is_changed_since_restore(view, &ErasureListEntry { at: ClusterTime::MIN, ..*line }),
@@ -274,20 +281,20 @@ fn may_be_changed(view: &dyn View, line: &ErasureListEntry) -> Result<bool, View
 
 /// The erasure list of these rows.
 pub fn erased_keys(view: &dyn View) -> Result<Vec<ErasedKey>, ViewFault> {
-    let list = rows::erased_keys(view)?.into_iter();
+    let list = rows::erasure_list(view)?.into_iter();
     Ok(list.map(|(key, at)| ErasedKey { key: *key.as_bytes(), at_ms: at.millis() }).collect())
 }
 
-pub fn by_key(keys: &[ErasedKey]) -> BTreeMap<KeyId, ClusterTime> {
+pub fn erasure_times_by_key(keys: &[ErasedKey]) -> BTreeMap<KeyId, ClusterTime> {
     keys.iter().map(|one| (KeyId::from_bytes(one.key), ClusterTime::saturating_from_millis(one.at_ms))).collect()
 }
 
-fn expired(
+fn list_expired(
     view: &dyn View,
     now: ClusterTime,
     mut after: Option<PatientId>,
     limit: usize,
-) -> Result<(Vec<Retention>, Option<PatientId>), ViewFault> {
+) -> Result<(Vec<RetentionPeriod>, Option<PatientId>), ViewFault> {
     let mut found = Vec::new();
     for _ in 0..SCANNED_MAX / rows::PAGE_ROWS_MAX {
         let page = rows::all_patient_ids(view, after, rows::PAGE_ROWS_MAX)?;

@@ -11,12 +11,12 @@
 
 use super::Privacy;
 use crate::audit::Audit;
-use crate::audit::accesses::{Access, AccessQuery, PAGE_MAX};
+use crate::audit::accesses::{AccessQuery, NamedAccess, PAGE_MAX};
 use crate::images::Files;
 use crate::outbox::OutboxRequests;
 use crate::outbox::gaps::Gap;
 use crate::patients::PatientRegistry;
-use crate::pipeline::read::all_pages;
+use crate::pipeline::read::collect_pages;
 use crate::pipeline::{DecryptedPatient, DemographicsContent, Error, ImageContent};
 use crate::records::Records;
 use crate::records::chart::ChartRecord;
@@ -39,18 +39,18 @@ const PAGE_BYTES: usize = 2 << 20;
 const EARLIER_MAX: usize = 100;
 /// About the size of one earlier version of a booking.
 const EARLIER_BYTES: usize = 1 << 10;
-const SECTIONS: [Section; 7] = [
-    Section::Registrations,
-    Section::Accesses,
-    Section::Bookings,
-    Section::Consents,
-    Section::Records,
-    Section::Images,
-    Section::Documents,
+const SECTIONS: [CopySection; 7] = [
+    CopySection::Registrations,
+    CopySection::Accesses,
+    CopySection::Bookings,
+    CopySection::Consents,
+    CopySection::Records,
+    CopySection::Images,
+    CopySection::Documents,
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Section {
+enum CopySection {
     Registrations,
     Accesses,
     Bookings,
@@ -71,7 +71,7 @@ pub struct CopyCursor {
 }
 
 impl CopyCursor {
-    pub fn token(self) -> Vec<u8> {
+    pub fn page_token(self) -> Vec<u8> {
         [&[self.section][..], &self.after.0, &self.after.1.to_be_bytes()].concat()
     }
 
@@ -86,7 +86,7 @@ impl CopyCursor {
 
 pub enum CopyItem {
     Patient(DecryptedPatient),
-    Access(Access),
+    Access(NamedAccess),
     /// A booking with its document and its texts.
     Booking(AppointmentId, rows::AppointmentRow, Vec<u8>, BookingTexts),
     Consent(ConsentId, rows::ConsentRow, Vec<u8>),
@@ -103,7 +103,7 @@ pub enum EarlierVersion {
 
 impl CopyItem {
     /// Returns the object, patient and version to audit for this item. Reading the accesses is not a read of the chart.
-    fn read(&self) -> Option<(Object, Option<PatientId>, u32)> {
+    fn audited_read(&self) -> Option<(Object, Option<PatientId>, u32)> {
         Some(match self {
             Self::Patient(open) => (Object::Patient(open.id), Some(open.id), open.version),
             Self::Access(_) => return None,
@@ -120,19 +120,19 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// `Denied` unless the request permits it to this actor; or see [`Error`].
-    pub async fn read_copy(
+    pub async fn read_patient_copy(
         &self,
         actor: &Actor,
         number: u32,
         from: CopyCursor,
     ) -> Result<(Vec<CopyItem>, Option<CopyCursor>), Error> {
-        let (actor, people) = Files::new(self).copy_permission(actor, number).await?;
+        let (actor, people) = Files::new(self).authorize_patient_copy(actor, number).await?;
         let requests = self.requests.clone();
-        let page = blocking(move || Privacy::new(&requests).copy_page(&actor, &people, from))
+        let page = blocking(move || Privacy::new(&requests).build_copy_page(&actor, &people, from))
             .await
             .map_err(|_| Error::Busy)?;
         let (items, after) = page?;
-        let notes = items.iter().filter_map(CopyItem::read);
+        let notes = items.iter().filter_map(CopyItem::audited_read);
         let notes = notes.map(|(object, patient, version)| self.audit_read(&actor, object, patient, Some(version)));
         try_join_all(notes.collect::<Vec<_>>()).await?;
         let section = from.section + u8::from(after.is_none());
@@ -140,7 +140,7 @@ impl Privacy<'_> {
         Ok((items, (usize::from(section) < SECTIONS.len()).then_some(next)))
     }
 
-    /// Returns the earlier versions of an item from [`Self::read_copy`], newest first. A record's versions are items themselves.
+    /// Returns the earlier versions of an item from [`Self::read_patient_copy`], newest first. A record's versions are items themselves.
     ///
     /// # Errors
     /// See [`Error`].
@@ -162,7 +162,7 @@ impl Privacy<'_> {
             CopyItem::Booking(id, row, ..) => {
                 for version in before(row.version) {
                     let Some(kept) = rows::appointment_version(self.view(), *id, version)? else { continue };
-                    let texts = self.texts_of(*id, row, &kept.corrections)?;
+                    let texts = self.booking_texts(*id, row, &kept.corrections)?;
                     all.push(EarlierVersion::Booking(kept, texts));
                 }
             }
@@ -171,7 +171,7 @@ impl Privacy<'_> {
         Ok(all)
     }
 
-    /// Returns the copy's gaps and the patient's denial of allergies. Call it only after [`Self::read_copy`] succeeded.
+    /// Returns the copy's gaps and the patient's denial of allergies. Call it only after [`Self::read_patient_copy`] succeeded.
     ///
     /// # Errors
     /// The rows cannot be read.
@@ -190,19 +190,19 @@ impl Privacy<'_> {
     }
 
     /// Builds one page. Also returns the page's last item if its section has more.
-    fn copy_page(
+    fn build_copy_page(
         &self,
         actor: &Actor,
         people: &[PatientId],
         from: CopyCursor,
     ) -> Result<(Vec<CopyItem>, Option<ItemPosition>), Error> {
         let section = SECTIONS[usize::from(from.section)];
-        if section == Section::Accesses {
+        if section == CopySection::Accesses {
             let after_sequence = u64::try_from(u128::from_be_bytes(from.after.0)).unwrap_or(u64::MAX);
             let patient = *people.first().ok_or(Error::Erased)?;
             let query = AccessQuery { patient, since: ClusterTime::MIN, after_sequence };
             let found =
-                Audit::new(self).with_names(Audit::new(self).access_events(&Actor { unit: None, ..*actor }, query)?)?;
+                Audit::new(self).add_names(Audit::new(self).access_events(&Actor { unit: None, ..*actor }, query)?)?;
             let last = found.last().filter(|_| found.len() == PAGE_MAX).map(|last| last.event.entry.sequence);
             return Ok((
                 found.into_iter().map(CopyItem::Access).collect(),
@@ -211,17 +211,17 @@ impl Privacy<'_> {
         }
         let mut places = Vec::new();
         for patient in people {
-            add_positions(self.view(), section, *patient, &mut places)?;
+            collect_item_positions(self.view(), section, *patient, &mut places)?;
         }
         // The few registrations fit into one page, and keep the main one first.
-        if section != Section::Registrations {
+        if section != CopySection::Registrations {
             places.retain(|place| *place > from.after);
             places.sort_unstable();
         }
         let mut items = Vec::new();
         let mut bytes = 0;
         for place in &places {
-            let (item, size) = self.copy_item(section, *place)?;
+            let (item, size) = self.read_copy_item(section, *place)?;
             items.push(item);
             bytes += size;
             if items.len() == PAGE_ITEMS || bytes > PAGE_BYTES {
@@ -232,23 +232,23 @@ impl Privacy<'_> {
     }
 
     /// Reads one item, and returns its approximate size too.
-    fn copy_item(&self, section: Section, (id, version): ItemPosition) -> Result<(CopyItem, usize), Error> {
+    fn read_copy_item(&self, section: CopySection, (id, version): ItemPosition) -> Result<(CopyItem, usize), Error> {
         let view = self.view();
         Ok(match section {
-            Section::Registrations | Section::Accesses => {
+            CopySection::Registrations | CopySection::Accesses => {
                 let id = PatientId::from_bytes(id);
                 let row = rows::patient(view, id)?.ok_or(Error::Erased)?;
                 (CopyItem::Patient(PatientRegistry::new(self).decrypt_with_duplicates(id, &row)?), 0)
             }
-            Section::Bookings => {
+            CopySection::Bookings => {
                 let id = AppointmentId::from_bytes(id);
                 let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
-                let document = self.document_of(id, &row)?;
-                let texts = self.texts_of(id, &row, &row.corrections)?;
+                let document = self.booking_document(id, &row)?;
+                let texts = self.booking_texts(id, &row, &row.corrections)?;
                 let size = document.len() + EARLIER_BYTES * EARLIER_MAX.min(row.version as usize);
                 (CopyItem::Booking(id, row, document, texts), size)
             }
-            Section::Consents => {
+            CopySection::Consents => {
                 let id = ConsentId::from_bytes(id);
                 let (row, first) =
                     rows::consent(view, id)?.zip(rows::consent_version(view, id, 1)?).ok_or(Error::Erased)?;
@@ -257,16 +257,16 @@ impl Privacy<'_> {
                 let size = document.len();
                 (CopyItem::Consent(id, row, document), size)
             }
-            Section::Records => {
+            CopySection::Records => {
                 let id = RecordId::from_bytes(id);
                 let open = self.decrypt_record(id, rows::record(view, id)?.ok_or(Error::Erased)?, version)?;
                 let size = open.document.len() + open.reason.len();
-                (CopyItem::Record(Records::new(self).with_authors(vec![open])?.pop().ok_or(Error::Damaged)?), size)
+                (CopyItem::Record(Records::new(self).add_author_names(vec![open])?.pop().ok_or(Error::Damaged)?), size)
             }
-            Section::Images | Section::Documents => {
+            CopySection::Images | CopySection::Documents => {
                 let id = ImageId::from_bytes(id);
                 let row = rows::image(view, id)?.ok_or(Error::Erased)?;
-                let key = self.key(row.owner())?.ok_or(Error::Erased)?;
+                let key = self.data_key_of(row.owner())?.ok_or(Error::Erased)?;
                 let sha256 = self.decrypt_image_digests(&key, id, &row)?.sha256;
                 let content =
                     ImageContent { sha256, ..self.decrypt_image_metadata(&key, row.owner(), id, &row.content)? };
@@ -277,33 +277,33 @@ impl Privacy<'_> {
     }
 }
 
-fn add_positions(
+fn collect_item_positions(
     view: &dyn View,
-    section: Section,
+    section: CopySection,
     patient: PatientId,
     places: &mut Vec<ItemPosition>,
 ) -> Result<(), ViewFault> {
     let file = |(id, row): &(ImageId, ImageRow)| ImageCursor { at: row.taken_at, image: *id };
     let in_use = |(id, row): (ImageId, ImageRow)| row.withdrawal.is_none().then_some((*id.as_bytes(), 1));
     match section {
-        Section::Registrations => places.push((*patient.as_bytes(), 1)),
-        Section::Accesses => {}
-        Section::Bookings => {
+        CopySection::Registrations => places.push((*patient.as_bytes(), 1)),
+        CopySection::Accesses => {}
+        CopySection::Bookings => {
             let of = AgendaOwner::Patient(patient);
             let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
-            let found = all_pages(
-                |after| rows::agenda(view, of, ever, AgendaFilter::All, after, PAGE_ROWS_MAX),
+            let found = collect_pages(
+                |after| rows::agenda_bookings(view, of, ever, AgendaFilter::All, after, PAGE_ROWS_MAX),
                 |(id, row)| AgendaCursor { start: row.slot.interval.start, appointment: *id },
             );
             places.extend(found?.into_iter().map(|(id, _)| (*id.as_bytes(), 1)));
         }
-        Section::Consents => {
+        CopySection::Consents => {
             let found =
-                all_pages(|after| rows::consents_of_patient(view, patient, after, PAGE_ROWS_MAX), |(id, _)| *id);
+                collect_pages(|after| rows::consents_of_patient(view, patient, after, PAGE_ROWS_MAX), |(id, _)| *id);
             places.extend(found?.into_iter().map(|(id, _)| (*id.as_bytes(), 1)));
         }
-        Section::Records => {
-            let found = all_pages(
+        CopySection::Records => {
+            let found = collect_pages(
                 |after| rows::records_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX),
                 |(id, row)| RecordCursor { authored_at: row.authored_at, record: *id },
             );
@@ -311,14 +311,16 @@ fn add_positions(
                 places.extend((1..=row.version).map(|version| (*id.as_bytes(), version)));
             }
         }
-        Section::Images => {
-            let found =
-                all_pages(|after| rows::images_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX), file);
+        CopySection::Images => {
+            let found = collect_pages(
+                |after| rows::images_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX),
+                file,
+            );
             places.extend(found?.into_iter().filter_map(in_use));
         }
-        Section::Documents => {
+        CopySection::Documents => {
             let found =
-                all_pages(|after| rows::documents_of_patient(view, patient, Ascending, after, PAGE_ROWS_MAX), file);
+                collect_pages(|after| rows::documents_of_patient(view, patient, Ascending, after, PAGE_ROWS_MAX), file);
             places.extend(found?.into_iter().filter_map(in_use));
         }
     }

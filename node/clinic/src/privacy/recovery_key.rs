@@ -8,7 +8,7 @@ use plantao_node_base::work::blocking;
 use plantao_node_rules::clinic::people::{AccessChange, ManagePerson};
 use plantao_node_rules::security::rotation::{NoteRecoveryKeyCheck, ProposeRotation, RotationCause, RotationStage};
 use plantao_node_rules::{Actor, ActorId, Command, KeyId, NodeId, Rejection, Sealed, rows};
-use plantao_node_store::crypto::{PassphraseCost, RecoveryKey, RootKey, Slot};
+use plantao_node_store::crypto::{KeySlot, PassphraseCost, RecoveryKey, RootKey};
 use zeroize::Zeroizing;
 
 impl Privacy<'_> {
@@ -24,7 +24,7 @@ impl Privacy<'_> {
         cost: PassphraseCost,
     ) -> Result<(KeyId, Zeroizing<String>), Error> {
         if cause == RotationCause::RecoveryKeyLost {
-            self.check_is_unit().await?;
+            self.check_has_root_key().await?;
         } else {
             self.decrypt_with_recovery_key(recovery_key, None).await?;
         }
@@ -32,12 +32,12 @@ impl Privacy<'_> {
         let entropy = self.shared.parts.entropy.clone();
         let making = blocking(move || {
             let (root, phrase) = (RootKey::generate(&*entropy), RecoveryKey::generate(&*entropy));
-            Slot::wrap_for_recovery(&root, cluster, &phrase, cost, &*entropy)
+            KeySlot::wrap_for_recovery(&root, cluster, &phrase, cost, &*entropy)
                 .map(|slot| (root.id(), slot, phrase.to_text()))
         });
         let (root, slot, text) = making.await.map_err(|_| Error::Busy)?.map_err(|_| Error::Busy)?;
         let propose = ProposeRotation { root, recovery_slot: Sealed(slot.encode()), cause, units };
-        self.propose_once(operator, Command::ProposeRotation(propose)).await?.confirmed()?;
+        self.propose_once(operator, Command::ProposeRotation(propose)).await?.confirmed_version()?;
         Ok((root, text))
     }
 
@@ -46,7 +46,7 @@ impl Privacy<'_> {
     /// # Errors
     /// The recovery key is wrong, or this node has no root key.
     pub async fn decrypt_with_recovery_key(&self, typed: &str, proposed: Option<KeyId>) -> Result<RootKey, Error> {
-        let index = self.check_is_unit().await?;
+        let index = self.check_has_root_key().await?;
         let slot = match proposed {
             None => rows::recovery_slot(self.view())?.ok_or(Error::Damaged)?,
             Some(root) => {
@@ -55,7 +55,7 @@ impl Privacy<'_> {
                 row.ok_or(Error::Rejected(Rejection::WrongStage, index))?.recovery_slot
             }
         };
-        let slot = Slot::decode(&slot.0).map_err(|_| Error::Damaged)?;
+        let slot = KeySlot::decode(&slot.0).map_err(|_| Error::Damaged)?;
         let phrase = RecoveryKey::parse(typed.trim().trim_end_matches('.')).map_err(|_| Error::WrongRecoveryKey)?;
         let cluster = self.keyring().cluster();
         let opened =
@@ -79,21 +79,21 @@ impl Privacy<'_> {
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub async fn vouch_for(&self, operator: Actor, person: ActorId) -> Result<WriteResult, Error> {
+    pub async fn confirm_by_recovery_key(&self, operator: Actor, person: ActorId) -> Result<WriteResult, Error> {
         let change = AccessChange::by_recovery_key(self.view())?;
         self.propose_once(operator, Command::ManagePerson(ManagePerson(person, change))).await
     }
 
     /// Returns how many rotations led to this cluster key.
-    pub fn rotations_until(&self, key: &PublicKey) -> Result<u32, Error> {
+    pub fn rotation_count_of(&self, key: &PublicKey) -> Result<u32, Error> {
         let mut rotations = (1..).zip(rows::cluster_signing_keys(&**self.state())?);
         Ok(rotations.find(|(_, row)| row.after.0 == key.0).map_or(0, |(count, _)| count))
     }
 
     /// Catches up, checks that this node has the root key, and returns the log index.
-    async fn check_is_unit(&self) -> Result<u64, Error> {
+    async fn check_has_root_key(&self) -> Result<u64, Error> {
         let index = self.catch_up().await?;
-        self.follow_rotations()?;
+        self.reload_keys_if_rotated()?;
         if self.keyring().is_sealed() { Err(Error::Sealed) } else { Ok(index) }
     }
 }

@@ -1,13 +1,13 @@
 //! Lists the objects that may belong to a selection, in its order. Nothing here decrypts content or checks a permission.
 
-use super::selection::{Bookings, ResourceType, SearchToken, SelectionCursor};
+use super::selection::{BookingQuery, ResourceType, SearchToken, SelectionCursor};
 use crate::calls::reach::bookings_of;
 use crate::drafts::search_tokens::SearchTokens;
-use crate::pipeline::read::{all_pages, page_across_registrations, readable_registrations};
+use crate::pipeline::read::{collect_pages, page_across_registrations, readable_registrations};
 use crate::pipeline::{Error, Requests};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::base::view::Order::Ascending;
-use plantao_node_rules::clinic::agenda::{Block, blocks};
+use plantao_node_rules::clinic::agenda::{Block, overlapping_blocks};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::command::AppointmentState;
 use plantao_node_rules::model::outcome::Resource;
@@ -43,14 +43,14 @@ pub(super) struct CandidateBatch {
 }
 
 impl CandidateBatch {
-    pub(super) fn of(objects: impl IntoIterator<Item = (i64, Object)>, is_last: bool) -> Self {
+    pub(super) fn from_objects(objects: impl IntoIterator<Item = (i64, Object)>, is_last: bool) -> Self {
         let candidates =
             objects.into_iter().map(|(rank, object)| (SelectionCursor::of(rank, object), Candidate::Object(object)));
         Self { candidates: candidates.collect(), is_last }
     }
 
     /// Sorts a step that holds a whole list.
-    pub(super) fn in_order(mut self, order: Order) -> Self {
+    pub(super) fn sorted(mut self, order: Order) -> Self {
         if order != Ascending {
             self.candidates.iter_mut().for_each(|(place, _)| place.rank = place.rank.saturating_neg());
         }
@@ -58,38 +58,41 @@ impl CandidateBatch {
     }
 }
 
-pub(super) fn all_patients(view: &dyn View, after: Option<SelectionCursor>) -> Result<CandidateBatch, ViewFault> {
+pub(super) fn patient_candidates(view: &dyn View, after: Option<SelectionCursor>) -> Result<CandidateBatch, ViewFault> {
     let ids = rows::all_patient_ids(view, after.map(|after| PatientId::from_bytes(after.id)), BATCH_ROWS)?;
-    Ok(CandidateBatch::of(ids.iter().map(|id| (0, Object::Patient(*id))), ids.len() < BATCH_ROWS))
+    Ok(CandidateBatch::from_objects(ids.iter().map(|id| (0, Object::Patient(*id))), ids.len() < BATCH_ROWS))
 }
 
-pub(super) fn bookings(
+pub(super) fn booking_candidates(
     requests: &Requests,
-    asked: &Bookings,
+    query: &BookingQuery,
     after: Option<SelectionCursor>,
 ) -> Result<CandidateBatch, Error> {
-    let mut all = next_bookings(requests, asked, after.filter(|_| asked.order == Ascending))?;
-    while asked.order != Ascending && !all.is_last {
+    let mut all = next_bookings(requests, query, after.filter(|_| query.order == Ascending))?;
+    while query.order != Ascending && !all.is_last {
         if all.candidates.len() > REVERSED_MAX {
             return Err(Error::Invalid { field: "_sort", why: Phrase("request-reverses-at-most-10-000") });
         }
         let last = all.candidates.iter().map(|(place, _)| *place).max();
-        let CandidateBatch { candidates, is_last } = next_bookings(requests, asked, last)?;
+        let CandidateBatch { candidates, is_last } = next_bookings(requests, query, last)?;
         all.candidates.extend(candidates.into_iter().filter(|(place, _)| Some(*place) > last));
         all.is_last = is_last;
     }
-    Ok(all.in_order(asked.order))
+    Ok(all.sorted(query.order))
 }
 
 fn ids_with_identifiers(requests: &Requests, identifiers: &[SearchToken]) -> Result<BTreeSet<[u8; 16]>, Error> {
     let found = identifiers
         .iter()
-        .map(|one| SearchTokens::new(requests).identified_by(&one.value))
+        .map(|one| SearchTokens::new(requests).find_by_identifier(&one.value))
         .collect::<Result<Vec<_>, _>>()?;
     Ok(found.into_iter().flatten().collect())
 }
 
-pub(super) fn identified_files(requests: &Requests, identifiers: &[SearchToken]) -> Result<Vec<DatedObject>, Error> {
+pub(super) fn files_with_identifiers(
+    requests: &Requests,
+    identifiers: &[SearchToken],
+) -> Result<Vec<DatedObject>, Error> {
     let mut found = Vec::new();
     for id in ids_with_identifiers(requests, identifiers)?.into_iter().map(ImageId::from_bytes) {
         found.extend(
@@ -101,7 +104,7 @@ pub(super) fn identified_files(requests: &Requests, identifiers: &[SearchToken])
 
 fn next_bookings(
     requests: &Requests,
-    asked: &Bookings,
+    query: &BookingQuery,
     last: Option<SelectionCursor>,
 ) -> Result<CandidateBatch, Error> {
     let view = requests.view();
@@ -109,19 +112,19 @@ fn next_bookings(
         start: ClusterTime::saturating_from_millis(rank),
         appointment: AppointmentId::from_bytes(id),
     });
-    let is_only = |occupancy| asked.states.iter().all(|state| rows::Occupancy::of(*state) == occupancy);
+    let is_only = |occupancy| query.states.iter().all(|state| rows::Occupancy::of(*state) == occupancy);
     let show = match (is_only(rows::Occupancy::Held), is_only(rows::Occupancy::Freed)) {
         (true, false) => AgendaFilter::Held,
         (false, true) => AgendaFilter::Freed,
         _ => AgendaFilter::All,
     };
-    let list = |of| rows::agenda(view, of, asked.start, show, after, BATCH_ROWS);
+    let list = |of| rows::agenda_bookings(view, of, query.start, show, after, BATCH_ROWS);
     let place = |(id, row): &(AppointmentId, AppointmentRow)| {
         SelectionCursor::of(row.slot.interval.start.millis(), Object::Appointment(*id))
     };
     let found = match (
-        asked.patient,
-        asked.practitioner.map(AgendaOwner::Practitioner).or(asked.room.map(AgendaOwner::Room)),
+        query.patient,
+        query.practitioner.map(AgendaOwner::Practitioner).or(query.room.map(AgendaOwner::Room)),
     ) {
         (Some(patient), _) => page_across_registrations(
             view,
@@ -133,10 +136,10 @@ fn next_bookings(
         (None, Some(of)) => list(of)?,
         (None, None) => {
             let mut found = Vec::new();
-            for id in ids_with_identifiers(requests, &asked.identifiers)?.into_iter().map(AppointmentId::from_bytes) {
+            for id in ids_with_identifiers(requests, &query.identifiers)?.into_iter().map(AppointmentId::from_bytes) {
                 found.extend(rows::appointment(view, id)?.map(|row| (id, row)).filter(|one| Some(place(one)) > last));
             }
-            for unit in asked.start_by_unit.keys().filter(|_| asked.identifiers.is_empty()) {
+            for unit in query.start_by_unit.keys().filter(|_| query.identifiers.is_empty()) {
                 found.extend(list(AgendaOwner::Unit(*unit))?);
             }
             found.sort_by_key(place);
@@ -144,14 +147,14 @@ fn next_bookings(
             found
         }
     };
-    let has_state = |state| asked.states.is_empty() || asked.states.contains(&state);
+    let has_state = |state| query.states.is_empty() || query.states.contains(&state);
     let fits = |row: &AppointmentRow| {
-        let start = asked.start_by_unit.get(&row.slot.unit).unwrap_or(&asked.start);
+        let start = query.start_by_unit.get(&row.slot.unit).unwrap_or(&query.start);
         (start.start..start.end).contains(&row.slot.interval.start)
-            && asked.unit.is_none_or(|id| id == row.slot.unit)
+            && query.unit.is_none_or(|id| id == row.slot.unit)
             && has_state(row.state)
-            && asked.practitioner.is_none_or(|id| id == row.slot.practitioner)
-            && asked.room.is_none_or(|id| id == row.slot.room)
+            && query.practitioner.is_none_or(|id| id == row.slot.practitioner)
+            && query.room.is_none_or(|id| id == row.slot.room)
     };
     let candidate = |one: &(AppointmentId, AppointmentRow)| {
         (place(one), if fits(&one.1) { Candidate::Object(Object::Appointment(one.0)) } else { Candidate::Skipped })
@@ -159,8 +162,9 @@ fn next_bookings(
     let mut candidates = Vec::from_iter(found.iter().map(candidate));
     let end = found.get(BATCH_ROWS - 1).map(place);
     // A holiday that began last week also covers today, so a block matches over its whole length.
-    for resource in resources(asked).filter(|_| asked.patient.is_none() && has_state(AppointmentState::Booked)) {
-        for block in blocks(view, resource, asked.start)? {
+    for resource in queried_resources(query).filter(|_| query.patient.is_none() && has_state(AppointmentState::Booked))
+    {
+        for block in overlapping_blocks(view, resource, query.start)? {
             let place = SelectionCursor::of(block.during.start.millis(), Object::Appointment(block.id));
             candidates.extend(end.is_none_or(|end| place < end).then_some((place, Candidate::Block(resource, block))));
         }
@@ -168,15 +172,15 @@ fn next_bookings(
     Ok(CandidateBatch { candidates, is_last: end.is_none() })
 }
 
-pub(super) fn resources(asked: &Bookings) -> impl Iterator<Item = Resource> {
-    asked.practitioner.map(Resource::Practitioner).into_iter().chain(asked.room.map(Resource::Room))
+pub(super) fn queried_resources(query: &BookingQuery) -> impl Iterator<Item = Resource> {
+    query.practitioner.map(Resource::Practitioner).into_iter().chain(query.room.map(Resource::Room))
 }
 
 /// An object of a chart, with its date and its unit. Registrations have neither.
 pub(super) type DatedObject = (Option<(ClusterTime, UnitId)>, Object);
 
 /// Returns the chart objects of all registrations of a person, including withdrawn objects.
-pub(super) fn chart(
+pub(super) fn chart_objects(
     view: &dyn View,
     patient: PatientId,
     only: Option<ResourceType>,
@@ -193,7 +197,7 @@ pub(super) fn chart(
         }
         if wants(ResourceType::Consent) {
             let page = |after| rows::consents_of_patient(view, id, after, PAGE_ROWS_MAX);
-            for (id, row) in all_pages(page, |(id, _)| *id)? {
+            for (id, row) in collect_pages(page, |(id, _)| *id)? {
                 add(row.valid_from, row.unit, Object::Consent(id));
             }
         }
@@ -214,7 +218,7 @@ pub(super) fn chart(
 }
 
 fn records_of(view: &dyn View, patient: PatientId) -> Result<Vec<(RecordId, RecordRow)>, ViewFault> {
-    all_pages(
+    collect_pages(
         |after| rows::records_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX),
         |(id, row)| RecordCursor { authored_at: row.authored_at, record: *id },
     )
@@ -223,7 +227,10 @@ fn records_of(view: &dyn View, patient: PatientId) -> Result<Vec<(RecordId, Reco
 fn files_of(view: &dyn View, patient: PatientId) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
     let place = |(id, row): &(ImageId, ImageRow)| ImageCursor { at: row.taken_at, image: *id };
     let mut files =
-        all_pages(|after| rows::images_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX), place)?;
-    files.extend(all_pages(|after| rows::documents_of_patient(view, patient, Ascending, after, PAGE_ROWS_MAX), place)?);
+        collect_pages(|after| rows::images_of_patient(view, patient, None, Ascending, after, PAGE_ROWS_MAX), place)?;
+    files.extend(collect_pages(
+        |after| rows::documents_of_patient(view, patient, Ascending, after, PAGE_ROWS_MAX),
+        place,
+    )?);
     Ok(files)
 }

@@ -1,7 +1,7 @@
 //! Finds the objects that audit trail entries may have changed for a program. Some entries change more than their own object: a
 //! consent can block photographs, and a booking can bring a whole chart into a unit's reach.
 
-use super::candidates::{BATCH_ROWS, Candidate, CandidateBatch, chart};
+use super::candidates::{BATCH_ROWS, Candidate, CandidateBatch, chart_objects};
 use super::selection::{ResourceType, SelectionCursor};
 use crate::drafts::search_tokens::SearchTokens;
 use crate::pipeline::{Error, Requests};
@@ -24,42 +24,46 @@ pub(super) fn next_changes(
     let view = requests.view();
     let entries = match after {
         Some(after) => rows::audit_from_sequence(view, after.rank.unsigned_abs(), PAGE_ROWS_MAX)?,
-        None => rows::audit(view, AuditStart::Index(rows::audit_index_at(view, since)?), u64::MAX, PAGE_ROWS_MAX)?,
+        None => rows::audit_entries(
+            view,
+            AuditStart::Index(rows::log_index_at_time(view, since)?),
+            u64::MAX,
+            PAGE_ROWS_MAX,
+        )?,
     };
-    let mut next_changes = CandidateBatch { candidates: Vec::new(), is_last: entries.len() < PAGE_ROWS_MAX };
+    let mut batch = CandidateBatch { candidates: Vec::new(), is_last: entries.len() < PAGE_ROWS_MAX };
     let mut objects = 0;
     for (_, entry) in entries {
         if objects >= BATCH_ROWS {
-            return Ok(CandidateBatch { is_last: false, ..next_changes });
+            return Ok(CandidateBatch { is_last: false, ..batch });
         }
         let rank = i64::try_from(entry.sequence).unwrap_or(i64::MAX);
         let end = SelectionCursor { rank, id: [u8::MAX; 16] };
         let is_change = entry.refusal == 0 && entry.action != Action::Read && entry.at >= since && after < Some(end);
         if is_change {
-            let mut changed = changed_by(view, actor, &entry)?;
+            let mut changed = objects_changed_by(view, actor, &entry)?;
             if let Object::Image(file) | Object::Document(file) = entry.object {
-                for former in SearchTokens::new(requests).replaced_by(file)? {
+                for former in SearchTokens::new(requests).files_replaced_by(file)? {
                     changed.extend(rows::image(view, former)?.map(|row| row.category().object(former)));
                 }
             }
             for object in changed {
                 let is_own = entry.module == Module::Agenda && entry.unit == actor.unit && object == entry.object;
                 let candidate = if is_own { Candidate::OwnBooking(object) } else { Candidate::Object(object) };
-                next_changes.candidates.push((SelectionCursor::of(rank, object), candidate));
+                batch.candidates.push((SelectionCursor::of(rank, object), candidate));
                 objects += 1;
             }
         }
-        next_changes
-            .candidates
-            .push((end, entry.patient.filter(|_| is_change).map_or(Candidate::Skipped, Candidate::Chart)));
+        batch.candidates.push((end, entry.patient.filter(|_| is_change).map_or(Candidate::Skipped, Candidate::Chart)));
     }
-    Ok(next_changes)
+    Ok(batch)
 }
 
-fn changed_by(view: &dyn View, actor: &Actor, entry: &AuditEntry) -> Result<Vec<Object>, ViewFault> {
+fn objects_changed_by(view: &dyn View, actor: &Actor, entry: &AuditEntry) -> Result<Vec<Object>, ViewFault> {
     let Some(patient) = entry.patient else { return Ok(Vec::new()) };
-    let of_chart =
-        |only| Ok::<_, ViewFault>(Vec::from_iter(chart(view, patient, only)?.into_iter().map(|(_, object)| object)));
+    let of_chart = |only| {
+        Ok::<_, ViewFault>(Vec::from_iter(chart_objects(view, patient, only)?.into_iter().map(|(_, object)| object)))
+    };
     let is_visit = entry.module == Module::Agenda
         && actor.unit.is_some()
         && entry.unit == actor.unit

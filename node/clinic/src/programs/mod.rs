@@ -16,17 +16,17 @@ mod service;
 mod walk;
 
 pub use selection::{
-    Bookings, Chart, Page, Patients, ResourceType, ResultExtent, SearchToken, SelectedContent, SelectedObject,
-    Selection, SelectionCursor,
+    BookingQuery, ChartQuery, Page, PatientQuery, ResourceType, ResultExtent, SearchToken, SelectedContent,
+    SelectedObject, Selection, SelectionCursor,
 };
 
 use crate::calls::Calls;
-use crate::pipeline::caller::Token;
+use crate::pipeline::caller::SecretToken;
 use crate::pipeline::profiles::{PROFILE, Profile, Profiles};
 use crate::pipeline::{Caller, Error, handle};
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_node_rules::clinic::audit::{Module, Object};
-use plantao_node_rules::clinic::people::oversees;
+use plantao_node_rules::clinic::people::oversees_units;
 use plantao_node_rules::clinic::people::programs::{IssueToken, ProgramRow, programs};
 use plantao_node_rules::{Actor, ActorId, Command, Sealed};
 
@@ -45,35 +45,43 @@ handle! {
 
 impl Programs<'_> {
     /// Returns the id and the encrypted name of the program with this name.
-    pub(crate) fn program_named(&self, name: &str) -> Result<(ActorId, Sealed), Error> {
-        let id = Profiles::new(self).person_id("program", &fold(name))?;
+    pub(crate) fn program_id_and_profile(&self, name: &str) -> Result<(ActorId, Sealed), Error> {
+        let id = Profiles::new(self).derive_person_id("program", &fold_case_and_accents(name))?;
         // The suffix keeps a program's notes from looking like a colleague's.
         let profile = Profile { login: name.to_owned(), name: format!("{name} (programa)"), former_names: None };
-        Ok((id, Profiles::new(self).encrypt_person(id, PROFILE, &profile)?))
+        Ok((id, Profiles::new(self).encrypt_person_part(id, PROFILE, &profile)?))
     }
 
-    pub(crate) async fn programs(&self, actor: &Actor) -> Result<Vec<ProgramDetails>, Error> {
+    pub(crate) async fn list_programs(&self, actor: &Actor) -> Result<Vec<ProgramDetails>, Error> {
         self.authorize_read(actor, Module::People, None, Object::Many, None).await?;
         let now = self.time_of_day()?;
         let mut found = Vec::new();
         for row in programs(self.view())? {
-            if oversees(self.view(), actor, row.grant.unit.as_slice())? {
+            if oversees_units(self.view(), actor, row.grant.unit.as_slice())? {
                 let name = Profiles::new(self).profile_of(row.id)?.unwrap_or_default().login;
                 let proposer =
                     row.proposal.map(|one| Profiles::new(self).name_of(one.by.id)).transpose()?.unwrap_or_default();
                 found.push(ProgramDetails { has_access: row.has_access(now), row, name, proposer });
             }
         }
-        found.sort_by_cached_key(|one| (one.row.is_ended, fold(&one.name)));
+        found.sort_by_cached_key(|one| (one.row.is_ended, fold_case_and_accents(&one.name)));
         Ok(found)
     }
 
     /// Issues a token for a program's secret. Anybody on the internet can call this, so only a correct secret reaches the log.
-    pub(crate) async fn issue_token(&self, caller: &Caller, secret: Token, token: Token) -> Result<(), Error> {
+    pub(crate) async fn issue_token(
+        &self,
+        caller: &Caller,
+        secret: SecretToken,
+        token: SecretToken,
+    ) -> Result<(), Error> {
         caller.check_is_web_app()?;
         let _permit = self.acquire_permit()?;
         Calls::new(self).find_program_where(secret.person, &|row, now| row.accepts_secret(secret.digest, now)).await?;
         let issue = IssueToken { program: secret.person, secret: secret.digest, token: token.digest };
-        self.propose_once(Calls::new(self).own_actor(caller), Command::IssueToken(issue)).await?.confirmed().map(drop)
+        self.propose_once(Calls::new(self).this_node_actor(caller), Command::IssueToken(issue))
+            .await?
+            .confirmed_version()
+            .map(drop)
     }
 }

@@ -2,12 +2,12 @@
 
 use super::document::type_of_record;
 use super::selection::{
-    Chart, Page, Patients, ResourceType, ResultExtent, SelectedContent, SelectedObject, Selection, id_of,
+    ChartQuery, Page, PatientQuery, ResourceType, ResultExtent, SelectedContent, SelectedObject, Selection, id_of,
 };
 use super::walk::SelectionScan;
 use super::{Programs, candidates, changes};
 use crate::calls::Calls;
-use crate::calls::reach::{ObjectFacts, reaches};
+use crate::calls::reach::{ObjectFacts, reaches_patient};
 use crate::drafts::hidden_fields::HiddenFields;
 use crate::drafts::search_tokens::SearchTokens;
 use crate::outbox::OutboxRequests;
@@ -60,7 +60,7 @@ impl Programs<'_> {
             ResourceType::Document => rows::image(self.view(), file)?.map_or(record, |row| row.category().object(file)),
             ResourceType::Record(_) => record,
         };
-        let (_, what) = kind.area();
+        let (_, what) = kind.module_and_kind();
         let found =
             self.decrypt_selected(actor, object, Calls::new(self).authorize_object(actor, object, what).await?)?;
         if found.kind == kind { Ok(found) } else { Err(Error::NotFound(what)) }
@@ -70,26 +70,31 @@ impl Programs<'_> {
         let mut page = Page { time: rows::audit_head(self.view())?.last_time.unwrap_or_default(), ..Page::default() };
         let mut indexed = None;
         match &selection {
-            Selection::Patients(asked) if *asked != Patients::default() => {
+            Selection::PatientQuery(asked) if *asked != PatientQuery::default() => {
                 indexed = Some(self.patients_for_program(asked).await?)
             }
-            Selection::Chart(Chart { patient: None, .. }) => {
+            Selection::ChartQuery(ChartQuery { patient: None, .. }) => {
                 self.authorize_read(&actor, Module::Documents, actor.unit, Object::Many, None).await?;
                 page.gaps = OutboxRequests::new(self).gaps_of_cluster(actor.unit)?;
             }
-            Selection::Chart(Chart { patient: Some(patient), only, .. }) => {
-                self.begin_list_of(&actor, *patient, only.map_or(Module::Records, |kind| kind.area().0)).await?;
+            Selection::ChartQuery(ChartQuery { patient: Some(patient), only, .. }) => {
+                self.authorize_and_audit_list(
+                    &actor,
+                    *patient,
+                    only.map_or(Module::Records, |kind| kind.module_and_kind().0),
+                )
+                .await?;
                 page.gaps = self.gaps_for_program(&actor, *patient).await?;
             }
-            Selection::Bookings(asked) => {
+            Selection::BookingQuery(asked) => {
                 let mut unit = asked.unit.or(actor.unit);
                 self.authorize_read(&actor, Module::Agenda, unit, Object::Many, None).await?;
-                for resource in candidates::resources(asked) {
+                for resource in candidates::queried_resources(asked) {
                     unit = Some(self.unit_of_resource(resource)?);
                     self.authorize_read(&actor, Module::Agenda, unit, Object::Many, None).await?;
                 }
                 if let Some(patient) = asked.patient {
-                    self.begin_list_of(&actor, patient, Module::Agenda).await?;
+                    self.authorize_and_audit_list(&actor, patient, Module::Agenda).await?;
                 }
                 page.gaps = OutboxRequests::new(self).gaps_of_cluster(unit)?;
             }
@@ -122,7 +127,7 @@ impl Programs<'_> {
             let is_known = match &gap {
                 Gap::Duplicates(others) => others
                     .iter()
-                    .map(|id| reaches(self.view(), actor, *id))
+                    .map(|id| reaches_patient(self.view(), actor, *id))
                     .collect::<Result<Vec<_>, _>>()?
                     .contains(&true),
                 _ => true,
@@ -133,7 +138,7 @@ impl Programs<'_> {
     }
 
     /// Even an empty list or a count reveals something about a patient, so it is audited as a read.
-    async fn begin_list_of(&self, actor: &Actor, patient: PatientId, module: Module) -> Result<(), Error> {
+    async fn authorize_and_audit_list(&self, actor: &Actor, patient: PatientId, module: Module) -> Result<(), Error> {
         let object = if module == Module::Agenda { Object::Patient(patient) } else { Object::Many };
         self.authorize_read(actor, module, actor.unit, object, Some(patient)).await?;
         if Calls::new(self).authorize_object(actor, Object::Patient(patient), ObjectKind::Patient).await?.is_gone {
@@ -173,14 +178,14 @@ impl Programs<'_> {
                     row.version,
                     at,
                     SelectedContent::Patient(
-                        PatientRegistry::new(self).decrypt_with_duplicates(id, &row)?.shown_to(actor),
+                        PatientRegistry::new(self).decrypt_with_duplicates(id, &row)?.without_hidden_columns(actor),
                     ),
                 )
             }
             Object::Appointment(id) => {
                 let row = rows::appointment(view, id)?.ok_or(Error::Erased)?;
-                let document = HiddenFields::new(self).document_for(actor, id, &row)?;
-                let texts = self.texts_of(id, &row, &row.corrections)?;
+                let document = HiddenFields::new(self).visible_document(actor, id, &row)?;
+                let texts = self.booking_texts(id, &row, &row.corrections)?;
                 (
                     ResourceType::Appointment,
                     row.version,
@@ -232,10 +237,10 @@ impl Programs<'_> {
     }
 
     fn metadata_if_readable(&self, id: ImageId, row: &rows::ImageRow) -> Result<Option<ImageContent>, Error> {
-        if images::read_rejection(self.view(), row, self.consensus().progress().time)?.is_some() {
+        if images::read_rejection(self.view(), row, self.consensus().applied_progress().time)?.is_some() {
             return Ok(None);
         }
-        let key = self.key(row.owner())?.ok_or(Error::Erased)?;
+        let key = self.data_key_of(row.owner())?.ok_or(Error::Erased)?;
         let sha256 = self.decrypt_image_digests(&key, id, row)?.sha256;
         Ok(Some(ImageContent { sha256, ..self.decrypt_image_metadata(&key, row.owner(), id, &row.content)? }))
     }

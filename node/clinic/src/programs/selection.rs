@@ -14,14 +14,14 @@ use std::collections::BTreeMap;
 #[derive(Clone)]
 pub enum Selection {
     One(ResourceType, [u8; 16]),
-    Patients(Patients),
-    Bookings(Bookings),
-    Chart(Chart),
+    PatientQuery(PatientQuery),
+    BookingQuery(BookingQuery),
+    ChartQuery(ChartQuery),
     Changes { since: Option<ClusterTime> },
 }
 
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct Patients {
+pub struct PatientQuery {
     pub cpf: String,
     pub identifier: Option<SearchToken>,
     pub name: String,
@@ -32,7 +32,7 @@ pub struct Patients {
 }
 
 #[derive(Clone)]
-pub struct Bookings {
+pub struct BookingQuery {
     pub patient: Option<PatientId>,
     pub practitioner: Option<PractitionerId>,
     pub room: Option<RoomId>,
@@ -45,7 +45,7 @@ pub struct Bookings {
 }
 
 #[derive(Clone)]
-pub struct Chart {
+pub struct ChartQuery {
     pub patient: Option<PatientId>,
     pub only: Option<ResourceType>,
     pub date: Option<Interval>,
@@ -87,7 +87,7 @@ impl ResourceType {
         }
     }
 
-    pub(super) const fn area(self) -> (Module, ObjectKind) {
+    pub(super) const fn module_and_kind(self) -> (Module, ObjectKind) {
         match self {
             Self::Patient => (Module::Patients, ObjectKind::Patient),
             Self::Appointment => (Module::Agenda, ObjectKind::Appointment),
@@ -174,7 +174,7 @@ impl SelectedContent {
     }
 
     /// Estimates the content's size in a response.
-    pub(super) fn bytes(&self) -> usize {
+    pub(super) fn estimated_bytes(&self) -> usize {
         if let Self::File(row, _) = self { row.content.0.len() } else { self.document().len() }
     }
 }

@@ -2,12 +2,12 @@
 
 use super::candidates::{Candidate, CandidateBatch};
 use super::changes;
-use super::document::{has_codes, has_name_parts, lasts_until};
+use super::document::{has_codes, has_name_parts, record_lasts_until};
 use super::selection::{
     Page, ResourceType, ResultExtent, SearchToken, SelectedContent, SelectedObject, Selection, SelectionCursor,
 };
 use super::{Programs, candidates};
-use crate::calls::reach::{ObjectFacts, may_have_copy, reaches};
+use crate::calls::reach::{ObjectFacts, may_have_copy, reaches_patient};
 use crate::drafts::search_tokens::SearchTokens;
 use crate::outbox::gaps::Gap;
 use crate::pipeline::{Error, Requests};
@@ -56,11 +56,11 @@ impl SelectionScan {
         };
         let (mut after, mut count, mut bytes) = (first, 0, 0);
         loop {
-            let CandidateBatch { mut candidates, is_last } = self.step(after)?;
+            let CandidateBatch { mut candidates, is_last } = self.next_candidates(after)?;
             candidates.retain(|(place, _)| after < Some(*place));
             candidates.sort_by_key(|(place, _)| *place);
             for (place, candidate) in candidates {
-                let found = match self.select(candidate) {
+                let found = match self.evaluate_candidate(candidate) {
                     Err(Error::Erased) => None,
                     found => found?,
                 };
@@ -74,7 +74,7 @@ impl SelectionScan {
                 (after, looks, count) = (Some(place), looks.saturating_sub(1), count + u32::from(found.is_some()));
                 match found {
                     Some(found) if size.is_some() => {
-                        bytes += found.content.bytes();
+                        bytes += found.content.estimated_bytes();
                         self.page.objects.push(found);
                     }
                     Some(_) if count > IDENTIFYING_COUNT_MAX => self.page.objects.clear(),
@@ -88,27 +88,27 @@ impl SelectionScan {
         }
     }
 
-    fn step(&mut self, after: Option<SelectionCursor>) -> Result<CandidateBatch, Error> {
+    fn next_candidates(&mut self, after: Option<SelectionCursor>) -> Result<CandidateBatch, Error> {
         let view = self.requests.view();
         Ok(match (&self.selection, self.indexed.take()) {
-            (_, Some(ids)) => CandidateBatch::of(ids.into_iter().map(|id| (0, Object::Patient(id))), true),
-            (Selection::Patients(_), None) => candidates::all_patients(view, after)?,
-            (Selection::Bookings(asked), _) => candidates::bookings(&self.requests, asked, after)?,
+            (_, Some(ids)) => CandidateBatch::from_objects(ids.into_iter().map(|id| (0, Object::Patient(id))), true),
+            (Selection::PatientQuery(_), None) => candidates::patient_candidates(view, after)?,
+            (Selection::BookingQuery(asked), _) => candidates::booking_candidates(&self.requests, asked, after)?,
             (Selection::Changes { since }, _) => {
                 changes::next_changes(&self.requests, &self.actor, since.unwrap_or(ClusterTime::MIN), after)?
             }
-            (Selection::Chart(asked), _) => {
+            (Selection::ChartQuery(asked), _) => {
                 let all = match asked.patient {
-                    Some(patient) => candidates::chart(view, patient, asked.only)?,
-                    None => candidates::identified_files(&self.requests, &asked.identifiers)?,
+                    Some(patient) => candidates::chart_objects(view, patient, asked.only)?,
+                    None => candidates::files_with_identifiers(&self.requests, &asked.identifiers)?,
                 };
                 // A search by identifier reports no gap, which would reveal that another unit has such a file.
                 for (dated, object) in all.iter().filter(|_| asked.patient.is_some()) {
                     let Some(unit) = self.actor.unit.filter(|own| dated.is_some_and(|(_, unit)| unit != *own)) else {
                         continue;
                     };
-                    if let Some(head) = ObjectFacts::of(view, *object)?
-                        && !head.is_in_role(view, &self.actor)?
+                    if let Some(head) = ObjectFacts::read(view, *object)?
+                        && !head.is_readable_by_role(view, &self.actor)?
                     {
                         self.page.gaps.push(Gap::OwnUnit { unit, name: self.requests.unit_name(unit)? });
                         break;
@@ -121,13 +121,13 @@ impl SelectionScan {
                     (Some((at, _)), Some(date)) if at < date.start && !matches!(object, Object::Record(_)) => None,
                     (Some((at, _)), _) => Some((at.millis(), object)),
                 });
-                CandidateBatch::of(ranked, true).in_order(asked.order)
+                CandidateBatch::from_objects(ranked, true).sorted(asked.order)
             }
-            (Selection::One(..), _) => CandidateBatch::of([], true),
+            (Selection::One(..), _) => CandidateBatch::from_objects([], true),
         })
     }
 
-    fn select(&mut self, candidate: Candidate) -> Result<Option<SelectedObject>, Error> {
+    fn evaluate_candidate(&mut self, candidate: Candidate) -> Result<Option<SelectedObject>, Error> {
         let (object, was_own) = match candidate {
             Candidate::Object(object) => (object, false),
             Candidate::OwnBooking(object) => (object, true),
@@ -136,19 +136,20 @@ impl SelectionScan {
                 let content = SelectedContent::Block(resource, block);
                 let found =
                     SelectedObject { kind: ResourceType::Appointment, id, changed_at: None, content, read: None };
-                return Ok(self.fits(&found)?.then_some(found));
+                return Ok(self.matches_content(&found)?.then_some(found));
             }
-            Candidate::Chart(patient) => return self.chart_of(patient).map(|_| None),
+            Candidate::Chart(patient) => return self.followed_chart(patient).map(|_| None),
             Candidate::Skipped => return Ok(None),
         };
-        let Some(head) = ObjectFacts::of(self.requests.view(), object)?.filter(|_| !self.listed.contains(&object))
+        let Some(head) = ObjectFacts::read(self.requests.view(), object)?.filter(|_| !self.listed.contains(&object))
         else {
             return Ok(None);
         };
-        let is_visible = self.reaches(head.patient)? && head.is_in_role(self.requests.view(), &self.actor)?;
+        let is_visible =
+            self.reaches_patient(head.patient)? && head.is_readable_by_role(self.requests.view(), &self.actor)?;
         if !is_visible
             && head.module == Module::Records
-            && let Some(is_lacking) = self.chart_of(head.patient)?
+            && let Some(is_lacking) = self.followed_chart(head.patient)?
         {
             *is_lacking = true;
         }
@@ -170,45 +171,46 @@ impl SelectionScan {
             object,
             ObjectFacts { is_gone: head.is_gone || !is_visible, ..head },
         )?;
-        Ok(self.fits(&found)?.then_some(found))
+        Ok(self.matches_content(&found)?.then_some(found))
     }
 
-    fn reaches(&mut self, patient: PatientId) -> Result<bool, Error> {
+    fn reaches_patient(&mut self, patient: PatientId) -> Result<bool, Error> {
         Ok(match self.reached.entry(patient) {
             Entry::Occupied(known) => *known.get(),
-            Entry::Vacant(unknown) => *unknown.insert(reaches(self.requests.view(), &self.actor, patient)?),
+            Entry::Vacant(unknown) => *unknown.insert(reaches_patient(self.requests.view(), &self.actor, patient)?),
         })
     }
 
     /// Returns the patient's entry in [`Page::charts`], if the program follows that chart.
-    fn chart_of(&mut self, patient: PatientId) -> Result<Option<&mut bool>, Error> {
+    fn followed_chart(&mut self, patient: PatientId) -> Result<Option<&mut bool>, Error> {
         let follows = matches!(self.selection, Selection::Changes { .. }) && self.actor.role == Role::Integration;
-        Ok((follows && self.reaches(patient)?).then(|| self.page.charts.entry(patient).or_default()))
+        Ok((follows && self.reaches_patient(patient)?).then(|| self.page.charts.entry(patient).or_default()))
     }
 
     /// Applies the selection's criteria that need the decrypted content.
-    fn fits(&mut self, found: &SelectedObject) -> Result<bool, Error> {
+    fn matches_content(&mut self, found: &SelectedObject) -> Result<bool, Error> {
         let is_identified = |tokens: &[SearchToken]| {
-            tokens.is_empty() || tokens.iter().any(|token| token.identifies(found.content.document()))
+            tokens.is_empty() || tokens.iter().any(|token| token.matches_identifier_in(found.content.document()))
         };
         let is_among = |tokens: &[SearchToken], status| tokens.is_empty() || tokens.iter().any(|it| it.value == status);
         Ok(match (&self.selection, &found.content) {
-            (Selection::Patients(asked), SelectedContent::Patient(open)) => {
+            (Selection::PatientQuery(asked), SelectedContent::Patient(open)) => {
                 ((!asked.cpf.is_empty() && open.content.cpf == asked.cpf) || is_identified(asked.identifier.as_slice()))
                     && has_name_parts(asked, &open.content)
             }
-            (Selection::Bookings(asked), _) => is_identified(&asked.identifiers),
-            (Selection::Chart(asked), _) if !is_identified(&asked.identifiers) => false,
-            (Selection::Chart(asked), SelectedContent::Consent(row, _)) => {
+            (Selection::BookingQuery(asked), _) => is_identified(&asked.identifiers),
+            (Selection::ChartQuery(asked), _) if !is_identified(&asked.identifiers) => false,
+            (Selection::ChartQuery(asked), SelectedContent::Consent(row, _)) => {
                 is_among(&asked.statuses, if row.revoked_at.is_some() { "inactive" } else { "active" })
             }
-            (Selection::Chart(asked), SelectedContent::File(row, _)) => {
+            (Selection::ChartQuery(asked), SelectedContent::File(row, _)) => {
                 let newer = SearchTokens::new(&self.requests).replacement_of(ImageId::from_bytes(found.id), row)?;
                 is_among(&asked.statuses, if newer.is_some() { "superseded" } else { "current" })
             }
-            (Selection::Chart(asked), SelectedContent::Record(open)) => {
-                let is_over =
-                    |from: ClusterTime| open.row.authored_at < from && !lasts_until(&open.document, from.millis());
+            (Selection::ChartQuery(asked), SelectedContent::Record(open)) => {
+                let is_over = |from: ClusterTime| {
+                    open.row.authored_at < from && !record_lasts_until(&open.document, from.millis())
+                };
                 if asked.date.is_some_and(|date| is_over(date.start)) {
                     return Ok(false);
                 }

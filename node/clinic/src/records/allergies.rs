@@ -9,9 +9,9 @@ use super::Records;
 use crate::outbox::PendingWarnings;
 use crate::outbox::gaps::Gap;
 use crate::pipeline::profiles::Profiles;
-use crate::pipeline::read::{all_pages, readable_registrations};
+use crate::pipeline::read::{collect_pages, readable_registrations};
 use crate::pipeline::{DecryptedRecord, Error};
-use plantao_client::clinical::Allergy;
+use plantao_client::clinical::AllergyStatus;
 use plantao_node_rules::base::view::Order::Ascending;
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::imports::ImportSubject;
@@ -46,24 +46,24 @@ impl Records<'_> {
         patient: PatientId,
         duplicates: &[DuplicateAllergy],
     ) -> Result<Option<AllergyDenial>, Error> {
-        let all = self.allergies(patient)?;
+        let all = self.allergy_records(patient)?;
         let now = self.time_of_day()?.millis();
         let mut standing = Vec::new();
         let is_doubted = duplicates.len() >= DUPLICATES_MAX
             || duplicates.iter().any(|(_, has_allergy)| *has_allergy != Some(false))
-            || self.holds_allergy(patient)?;
-        for (open, _) in all.iter().filter(|(open, says)| *says == Allergy::Denied && !open.is_withdrawn) {
+            || self.has_allergy(patient)?;
+        for (open, _) in all.iter().filter(|(open, says)| *says == AllergyStatus::Denied && !open.is_withdrawn) {
             let first = self.decrypt_record(open.id, open.row.clone(), 1)?;
             let made_at = first.made_at.unwrap_or(first.written_at);
             // A date in the future must not keep a denial fresh.
             let authored_at = open.row.authored_at.min(made_at);
-            let ends_it = |(other, says): &(DecryptedRecord, Allergy)| match says {
-                Allergy::Present if !other.is_withdrawn => true,
-                Allergy::Present | Allergy::Ended => {
+            let ends_it = |(other, says): &(DecryptedRecord, AllergyStatus)| match says {
+                AllergyStatus::Present if !other.is_withdrawn => true,
+                AllergyStatus::Present | AllergyStatus::Ended => {
                     let changed_at = other.made_at.unwrap_or(other.written_at);
                     changed_at >= made_at || other.row.authored_at.min(changed_at) >= authored_at
                 }
-                Allergy::Denied | Allergy::Remark => false,
+                AllergyStatus::Denied | AllergyStatus::Remark => false,
             };
             // After a wrong merge, the denial may be the other person's, and so may an allergy.
             if !all.iter().any(ends_it) && !is_separated_since(self.view(), open.row.patient, made_at)? {
@@ -107,32 +107,35 @@ impl Records<'_> {
                 }
                 self.audit_read(reader, Object::Many, Some(other), Some(0)).await?;
             }
-            let is_present =
-                self.allergies(other)?.iter().any(|(open, says)| *says == Allergy::Present && !open.is_withdrawn);
-            found.push((other, Some(is_present || self.holds_allergy(other)?)));
+            let is_present = self
+                .allergy_records(other)?
+                .iter()
+                .any(|(open, says)| *says == AllergyStatus::Present && !open.is_withdrawn);
+            found.push((other, Some(is_present || self.has_allergy(other)?)));
         }
         Ok(found)
     }
 
-    fn holds_allergy(&self, patient: PatientId) -> Result<bool, Error> {
-        Ok(self.held_in_chart(patient)?.iter().any(|(_, row)| row.record.as_ref().is_some_and(|it| it.kind == ALLERGY)))
+    fn has_allergy(&self, patient: PatientId) -> Result<bool, Error> {
+        Ok(self.held_items_of(patient)?.iter().any(|(_, row)| row.record.as_ref().is_some_and(|it| it.kind == ALLERGY)))
     }
 
     /// Returns the patient's allergy records, including withdrawn ones, without their documents.
-    fn allergies(&self, patient: PatientId) -> Result<Vec<(DecryptedRecord, Allergy)>, Error> {
+    fn allergy_records(&self, patient: PatientId) -> Result<Vec<(DecryptedRecord, AllergyStatus)>, Error> {
         let view = self.view();
         let mut found = Vec::new();
         for registration in readable_registrations(view, patient)? {
             let page = |after| rows::records_of_patient(view, registration, None, Ascending, after, PAGE_ROWS_MAX);
-            for (id, row) in all_pages(page, cursor)?.into_iter().filter(|(_, row)| row.kind == ALLERGY) {
+            for (id, row) in collect_pages(page, record_cursor)?.into_iter().filter(|(_, row)| row.kind == ALLERGY) {
                 let mut open = self.decrypt_current(id, row)?;
-                let mut says = Allergy::of(&std::mem::take(&mut open.document));
+                let mut says = AllergyStatus::classify(&std::mem::take(&mut open.document));
                 // If a program has overwritten an allergy with a denial, the record counts as an ended allergy.
-                if matches!(says, Allergy::Denied | Allergy::Remark)
+                if matches!(says, AllergyStatus::Denied | AllergyStatus::Remark)
                     && open.version > 1
-                    && Allergy::of(&self.decrypt_record(id, open.row.clone(), 1)?.document) == Allergy::Present
+                    && AllergyStatus::classify(&self.decrypt_record(id, open.row.clone(), 1)?.document)
+                        == AllergyStatus::Present
                 {
-                    says = Allergy::Ended;
+                    says = AllergyStatus::Ended;
                 }
                 found.push((open, says));
             }
@@ -141,6 +144,6 @@ impl Records<'_> {
     }
 }
 
-pub(super) fn cursor((id, row): &(RecordId, RecordRow)) -> RecordCursor {
+pub(super) fn record_cursor((id, row): &(RecordId, RecordRow)) -> RecordCursor {
     RecordCursor { authored_at: row.authored_at, record: *id }
 }

@@ -11,10 +11,10 @@ use crate::pipeline::profiles::Profiles;
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::read::readable_registrations;
 use crate::pipeline::{DecryptedRecord, Error};
-use crate::records::allergies::{AllergyDenial, DuplicateAllergy, cursor};
+use crate::records::allergies::{AllergyDenial, DuplicateAllergy, record_cursor};
 use crate::records::held::DecryptedHeldItem;
 use futures_util::future::try_join_all;
-use plantao_client::clinical::Allergy;
+use plantao_client::clinical::AllergyStatus;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::rows::{PAGE_ROWS_MAX, RecordCursor, RecordRow};
@@ -62,10 +62,10 @@ impl Records<'_> {
         after: Option<RecordCursor>,
         pinned_kinds: &[String],
     ) -> Result<Chart, Error> {
-        let mut page = self.records(actor, patient, Order::Descending, after, PAGE_RECORDS).await?;
+        let mut page = self.list_records(actor, patient, Order::Descending, after, PAGE_RECORDS).await?;
         let is_overdue = Majority::new(self).is_overdue_for(actor);
         page.retain(|_| !is_overdue);
-        let next = page.last().filter(|_| page.len() == PAGE_RECORDS).map(cursor);
+        let next = page.last().filter(|_| page.len() == PAGE_RECORDS).map(record_cursor);
         let mut found = self.records_of_kinds(patient, pinned_kinds).await?;
         found.retain(|(_, row)| !is_overdue || row.kind == ALLERGY);
         // A person sees the whole chart. A program of one unit is refused if the chart would silently lack another unit's record.
@@ -87,12 +87,12 @@ impl Records<'_> {
         }
         let page = page.into_iter().map(|(id, row)| self.decrypt_current(id, row)).collect::<Result<Vec<_>, _>>()?;
 
-        let all_held = self.held_in_chart(patient)?;
+        let all_held = self.held_items_of(patient)?;
         let undecided = OutboxRequests::new(self).pending_warnings(patient)?;
         let mut held = all_held.clone();
         held.retain(|(_, row)| !is_overdue || row.record.as_ref().is_some_and(|record| record.kind == ALLERGY));
         held.retain(|(_, row)| actor.via_program.is_some() || actor.unit.is_none_or(|own| own == row.unit));
-        let held = self.decrypt_held(held, pinned_kinds)?;
+        let held = self.decrypt_held_items(held, pinned_kinds)?;
 
         let mut shown: BTreeMap<_, _> =
             page.iter().chain(&pinned).map(|open| ((open.id, open.version), open.row.patient)).collect();
@@ -102,14 +102,17 @@ impl Records<'_> {
             .into_iter()
             .map(|((id, version), patient)| self.audit_read(actor, Object::Record(id), Some(patient), Some(version)));
         // The search for duplicates runs while the audit entries are being synced.
-        let (_, gaps) =
-            tokio::try_join!(try_join_all(notes.collect::<Vec<_>>()), self.gaps_with(patient, &all_held, &undecided))?;
+        let (_, gaps) = tokio::try_join!(
+            try_join_all(notes.collect::<Vec<_>>()),
+            self.chart_gaps_from(patient, &all_held, &undecided)
+        )?;
         let duplicates = self.allergies_of_duplicates(Some(actor), &gaps, &undecided).await?;
-        let has_denial =
-            pinned.iter().any(|open| open.row.kind == ALLERGY && Allergy::of(&open.document) == Allergy::Denied);
+        let has_denial = pinned
+            .iter()
+            .any(|open| open.row.kind == ALLERGY && AllergyStatus::classify(&open.document) == AllergyStatus::Denied);
         let denial = if has_denial { self.allergy_denial(patient, &duplicates)? } else { None };
         let has_more_pinned = pinned.len() < count || (is_overdue && pinned_kinds != [ALLERGY]);
-        let (records, pinned) = (self.with_authors(page)?, self.with_authors(pinned)?);
+        let (records, pinned) = (self.add_author_names(page)?, self.add_author_names(pinned)?);
         Ok(Chart {
             records,
             next,
@@ -139,7 +142,7 @@ impl Records<'_> {
             let mut after = None;
             loop {
                 let page = rows::records_of_patient(view, registration, None, Order::Ascending, after, PAGE_ROWS_MAX)?;
-                after = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(cursor);
+                after = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(record_cursor);
                 found.extend(page.into_iter().filter(|(_, row)| row.withdrawn_in.is_none() && rank(row).is_some()));
                 found.sort_by_key(|(id, row)| (rank(row), Reverse(row.authored_at), *id));
                 found.truncate(PINNED_MAX + 1);
@@ -157,7 +160,7 @@ impl Records<'_> {
         self.decrypt_record(id, row, version)
     }
 
-    pub(crate) fn with_authors(&self, records: Vec<DecryptedRecord>) -> Result<Vec<ChartRecord>, Error> {
+    pub(crate) fn add_author_names(&self, records: Vec<DecryptedRecord>) -> Result<Vec<ChartRecord>, Error> {
         let mut first_authors = Vec::new();
         for open in &records {
             first_authors.push(if open.version == 1 { open.author } else { self.record_version_row(open.id, 1)?.by });

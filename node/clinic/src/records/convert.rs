@@ -2,9 +2,10 @@
 
 use super::Records;
 use crate::grpc::convert::{
-    Checked, gaps, invalid, page_token, parse_page_token, patient_id, record_id, time, unit_id, wire,
+    ApiResult, encode_page_token, gaps_to_wire, id_to_wire, invalid, parse_page_token, parse_time, patient_id,
+    record_id, unit_id,
 };
-use crate::grpc::validate::{REASON_CHARS_MAX, document, line};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_document, check_line};
 use crate::pipeline::read::DecryptedRecord;
 use crate::pipeline::{Draft, Requests};
 use crate::records::allergies::AllergyDenial;
@@ -29,79 +30,79 @@ pub(crate) const HELD_REASONS: [(HeldReason, v1::HeldReason); 6] = [
     (HeldReason::Clinician, v1::HeldReason::Clinician),
 ];
 
-pub(crate) fn record_cursor(token: &[u8]) -> Checked<Option<RecordCursor>> {
+pub(crate) fn parse_record_cursor(token: &[u8]) -> ApiResult<Option<RecordCursor>> {
     Ok(parse_page_token(token)?.map(|(authored_at, id)| RecordCursor { authored_at, record: RecordId::from_bytes(id) }))
 }
 
-pub(crate) fn record_token(item: &(RecordId, rows::RecordRow)) -> Bytes {
-    page_token(item.1.authored_at, item.0.as_bytes())
+pub(crate) fn record_page_token(item: &(RecordId, rows::RecordRow)) -> Bytes {
+    encode_page_token(item.1.authored_at, item.0.as_bytes())
 }
 
-pub(crate) fn record_draft(request: &v1::AddRecordRequest) -> Checked<Draft> {
+pub(crate) fn record_draft(request: &v1::AddRecordRequest) -> ApiResult<Draft> {
     Ok(Draft::Record {
         id: record_id("record_id", &request.record_id)?,
         patient: patient_id("patient_id", &request.patient_id)?,
         unit: unit_id("unit_id", &request.unit_id)?,
-        kind: line("kind", &request.kind, 1, 64)?,
-        authored_at: time("authored_ms", request.authored_ms)?,
-        document: document("document", &request.document, 1, DOCUMENT_BYTES_MAX)?,
+        kind: check_line("kind", &request.kind, 1, 64)?,
+        authored_at: parse_time("authored_ms", request.authored_ms)?,
+        document: check_document("document", &request.document, 1, DOCUMENT_BYTES_MAX)?,
     })
 }
 
-pub(crate) fn amend_record_draft(request: &v1::AmendRecordRequest) -> Checked<Draft> {
+pub(crate) fn amend_record_draft(request: &v1::AmendRecordRequest) -> ApiResult<Draft> {
     Ok(Draft::AmendRecord {
-        authored_at: request.authored_ms.map(|ms| time("authored_ms", ms)).transpose()?,
+        authored_at: request.authored_ms.map(|ms| parse_time("authored_ms", ms)).transpose()?,
         id: record_id("record_id", &request.record_id)?,
         seen_version: request.seen_version,
-        reason: line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
-        document: document("document", &request.document, 1, DOCUMENT_BYTES_MAX)?,
+        reason: check_line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+        document: check_document("document", &request.document, 1, DOCUMENT_BYTES_MAX)?,
     })
 }
 
-pub(crate) fn withdraw_record_draft(request: &v1::WithdrawRecordRequest) -> Checked<Draft> {
+pub(crate) fn withdraw_record_draft(request: &v1::WithdrawRecordRequest) -> ApiResult<Draft> {
     Ok(Draft::WithdrawRecord {
         id: record_id("record_id", &request.record_id)?,
         seen_version: request.seen_version,
-        reason: line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+        reason: check_line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
         undo: request.undo,
         document_of: request.seen_version,
     })
 }
 
-pub(crate) fn pinned_kinds(kinds: &[String]) -> Checked<&[String]> {
+pub(crate) fn check_pinned_kinds(kinds: &[String]) -> ApiResult<&[String]> {
     if kinds.len() > PINNED_KINDS_MAX { invalid("pinned_kinds", Phrase("service-more-than-8")) } else { Ok(kinds) }
 }
 
-pub(crate) fn chart(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) -> v1::OpenChartResponse {
-    let record = |record| chart_record(requests, record);
+pub(crate) fn chart_to_wire(requests: &Requests, chart: Chart, as_of: Option<v1::AsOf>) -> v1::OpenChartResponse {
+    let record = |record| chart_record_to_wire(requests, record);
     v1::OpenChartResponse {
         as_of,
         records: chart.records.into_iter().map(record).collect(),
         next_page_token: chart
             .next
-            .map(|last| page_token(last.authored_at, last.record.as_bytes()))
+            .map(|last| encode_page_token(last.authored_at, last.record.as_bytes()))
             .unwrap_or_default(),
         pinned: chart.pinned.into_iter().map(record).collect(),
         more_pinned: chart.has_more_pinned,
         has_pending: chart.undecided.has_clinical_write,
-        same_cpf_patient_ids: chart.undecided.same_cpf.iter().map(|id| wire(id.as_bytes())).collect(),
-        gaps: gaps(chart.gaps),
-        denial: chart.denial.map(denial),
+        same_cpf_patient_ids: chart.undecided.same_cpf.iter().map(|id| id_to_wire(id.as_bytes())).collect(),
+        gaps: gaps_to_wire(chart.gaps),
+        denial: chart.denial.map(denial_to_wire),
         takes_denial: true,
         duplicates: Vec::from_iter(
             chart
                 .duplicates
                 .into_iter()
-                .map(|(id, has_allergy)| v1::ProbableDuplicate { patient_id: wire(id.as_bytes()), has_allergy }),
+                .map(|(id, has_allergy)| v1::ProbableDuplicate { patient_id: id_to_wire(id.as_bytes()), has_allergy }),
         ),
-        held: chart.held.0.into_iter().map(held_item).collect(),
+        held: chart.held.0.into_iter().map(held_item_to_wire).collect(),
         held_count: u32::try_from(chart.held.1).unwrap_or(u32::MAX),
     }
 }
 
-pub(crate) fn denial(denial: AllergyDenial) -> v1::AllergyDenial {
+pub(crate) fn denial_to_wire(denial: AllergyDenial) -> v1::AllergyDenial {
     v1::AllergyDenial {
-        record_id: wire(denial.record.as_bytes()),
+        record_id: id_to_wire(denial.record.as_bytes()),
         author_name: denial.author_name,
         authored_ms: denial.authored_at.millis(),
         imported: denial.is_imported,
@@ -110,40 +111,44 @@ pub(crate) fn denial(denial: AllergyDenial) -> v1::AllergyDenial {
     }
 }
 
-pub(crate) fn chart_record(requests: &Requests, record: ChartRecord) -> v1::ChartRecord {
+pub(crate) fn chart_record_to_wire(requests: &Requests, record: ChartRecord) -> v1::ChartRecord {
     let ChartRecord { open, author_name, first_author_name } = record;
-    let head = Some(open_record_head(requests, &open));
+    let head = Some(decrypted_head_to_wire(requests, &open));
     v1::ChartRecord { head, document: open.document.into(), reason: open.reason, author_name, first_author_name }
 }
 
 /// The head of a record at its current version.
-pub(crate) fn record_head(requests: &Requests, id: RecordId, row: &rows::RecordRow) -> Checked<v1::RecordHead> {
+pub(crate) fn current_head_to_wire(
+    requests: &Requests,
+    id: RecordId,
+    row: &rows::RecordRow,
+) -> ApiResult<v1::RecordHead> {
     let step = Records::new(requests).record_version_row(id, row.version)?;
     Ok(v1::RecordHead {
         written_ms: step.at.millis(),
         made_ms: step.made_at.map_or(0, ClusterTime::millis),
-        author_id: wire(step.by.as_bytes()),
+        author_id: id_to_wire(step.by.as_bytes()),
         withdrawn: row.withdrawn_in.is_some(),
-        ..head_at(requests, id, row, row.version)
+        ..head_at_version(requests, id, row, row.version)
     })
 }
 
-pub(crate) fn open_record_head(requests: &Requests, open: &DecryptedRecord) -> v1::RecordHead {
+pub(crate) fn decrypted_head_to_wire(requests: &Requests, open: &DecryptedRecord) -> v1::RecordHead {
     v1::RecordHead {
         written_ms: open.written_at.millis(),
         made_ms: open.made_at.map_or(0, ClusterTime::millis),
-        author_id: wire(open.author.as_bytes()),
+        author_id: id_to_wire(open.author.as_bytes()),
         withdrawn: open.is_withdrawn,
-        ..head_at(requests, open.id, &open.row, open.version)
+        ..head_at_version(requests, open.id, &open.row, open.version)
     }
 }
 
-fn head_at(requests: &Requests, id: RecordId, row: &rows::RecordRow, number: u32) -> v1::RecordHead {
-    let version = requests.shown_version(Object::Record(id), number);
+fn head_at_version(requests: &Requests, id: RecordId, row: &rows::RecordRow, number: u32) -> v1::RecordHead {
+    let version = requests.version_for_client(Object::Record(id), number);
     v1::RecordHead {
-        id: wire(id.as_bytes()),
-        patient_id: wire(row.patient.as_bytes()),
-        unit_id: wire(row.unit.as_bytes()),
+        id: id_to_wire(id.as_bytes()),
+        patient_id: id_to_wire(row.patient.as_bytes()),
+        unit_id: id_to_wire(row.unit.as_bytes()),
         kind: row.kind.clone(),
         authored_ms: row.authored_at.millis(),
         version,
@@ -152,18 +157,18 @@ fn head_at(requests: &Requests, id: RecordId, row: &rows::RecordRow, number: u32
     }
 }
 
-pub(crate) fn held_item(DecryptedHeldItem { item, source, has_record }: DecryptedHeldItem) -> v1::HeldItem {
+pub(crate) fn held_item_to_wire(DecryptedHeldItem { item, source, has_record }: DecryptedHeldItem) -> v1::HeldItem {
     let reason = HELD_REASONS.iter().find(|(reason, _)| *reason == item.reason).map_or(0, |(_, wire)| *wire as i32);
     let record = item.record.map(|record| v1::HeldRecord {
         kind: record.kind,
         authored_ms: record.authored_at.millis(),
         document: record.document.into(),
     });
-    let (id, patient_id) = (wire(item.key.item.as_bytes()), wire(item.key.patient.as_bytes()));
+    let (id, patient_id) = (id_to_wire(item.key.item.as_bytes()), id_to_wire(item.key.patient.as_bytes()));
     v1::HeldItem {
         id,
         patient_id,
-        unit_id: wire(item.unit.as_bytes()),
+        unit_id: id_to_wire(item.unit.as_bytes()),
         reason,
         record,
         source,

@@ -8,7 +8,7 @@ use crate::patients::PatientRegistry;
 use crate::pipeline::Error;
 use plantao_node_rules::PatientId;
 use plantao_node_rules::clinic::wrong_merge::wrong_merge_since;
-use plantao_node_rules::rows::{HeldKey, HeldReason, HeldRow};
+use plantao_node_rules::rows::{HeldItemKey, HeldReason, HeldRow};
 use std::time::Duration;
 
 /// After a large import, a chart opens with a gap rather than wait for the index.
@@ -20,17 +20,21 @@ impl Records<'_> {
     /// # Errors
     /// The rows cannot be read.
     pub(crate) async fn gaps_of_chart(&self, patient: PatientId) -> Result<Vec<Gap>, Error> {
-        self.gaps_with(patient, &self.held_in_chart(patient)?, &OutboxRequests::new(self).pending_warnings(patient)?)
-            .await
+        self.chart_gaps_from(
+            patient,
+            &self.held_items_of(patient)?,
+            &OutboxRequests::new(self).pending_warnings(patient)?,
+        )
+        .await
     }
 
-    pub(super) async fn gaps_with(
+    pub(super) async fn chart_gaps_from(
         &self,
         patient: PatientId,
-        held: &[(HeldKey, HeldRow)],
+        held: &[(HeldItemKey, HeldRow)],
         undecided: &PendingWarnings,
     ) -> Result<Vec<Gap>, Error> {
-        let awaits_clinician = |(_, row): &(HeldKey, HeldRow)| row.reason == HeldReason::Clinician;
+        let awaits_clinician = |(_, row): &(HeldItemKey, HeldRow)| row.reason == HeldReason::Clinician;
         let own = [
             (held.iter().any(|item| !awaits_clinician(item)), Gap::HeldImport),
             (held.iter().any(awaits_clinician), Gap::AwaitsClinician),
@@ -40,7 +44,9 @@ impl Records<'_> {
         let mut gaps = OutboxRequests::new(self).gaps_of_cluster(None)?;
         gaps.extend(own.into_iter().filter_map(|(is_so, gap)| is_so.then_some(gap)));
         gaps.extend(wrong_merge_since(self.view(), patient)?.map(|since| Gap::Separated { since }));
-        match tokio::time::timeout(INDEX_WAIT_MAX, Box::pin(PatientRegistry::new(self).pairs_of(patient))).await {
+        match tokio::time::timeout(INDEX_WAIT_MAX, Box::pin(PatientRegistry::new(self).duplicate_pairs_of(patient)))
+            .await
+        {
             Ok(Ok(pairs)) => {
                 let others = Vec::from_iter(pairs.iter().filter(|pair| !pair.is_told_apart).map(|pair| pair.ids[1]));
                 gaps.extend((!others.is_empty()).then_some(Gap::Duplicates(others)));

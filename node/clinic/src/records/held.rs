@@ -2,8 +2,8 @@
 
 use super::Records;
 use crate::pipeline::Error;
-use crate::pipeline::read::{all_pages, readable_registrations};
-use plantao_node_rules::rows::{HeldKey, HeldReason, HeldRecord, HeldRow, PAGE_ROWS_MAX};
+use crate::pipeline::read::{collect_pages, readable_registrations};
+use plantao_node_rules::rows::{HeldItemKey, HeldReason, HeldRecord, HeldRow, PAGE_ROWS_MAX};
 use plantao_node_rules::{ClusterTime, PatientId, UnitId, rows};
 use plantao_node_store::crypto::Kind;
 
@@ -11,8 +11,8 @@ use plantao_node_store::crypto::Kind;
 pub(crate) const SHOWN_MAX: usize = 20;
 
 /// An item as an importer sends it.
-pub(crate) struct HeldDraft {
-    pub key: HeldKey,
+pub(crate) struct HeldItemDraft {
+    pub key: HeldItemKey,
     pub unit: UnitId,
     pub reason: HeldReason,
     pub record: Option<PlainRecord>,
@@ -29,29 +29,31 @@ pub(crate) struct PlainRecord {
 
 /// A held item as a reader gets it. Its record is included only when a chart is opened.
 pub(crate) struct DecryptedHeldItem {
-    pub item: HeldDraft,
+    pub item: HeldItemDraft,
     pub source: String,
     pub has_record: bool,
 }
 
 impl Records<'_> {
     /// Returns all held items of a person's chart.
-    pub(crate) fn held_in_chart(&self, patient: PatientId) -> Result<Vec<(HeldKey, HeldRow)>, Error> {
+    pub(crate) fn held_items_of(&self, patient: PatientId) -> Result<Vec<(HeldItemKey, HeldRow)>, Error> {
         let view = self.view();
         let mut all = Vec::new();
         for patient in readable_registrations(view, patient)? {
-            let rows =
-                all_pages(|after| rows::held_of_patient(view, patient, after, PAGE_ROWS_MAX), |(item, _)| *item)?;
+            let rows = collect_pages(
+                |after| rows::held_items_of_patient(view, patient, after, PAGE_ROWS_MAX),
+                |(item, _)| *item,
+            )?;
             let waiting = rows.into_iter().filter(|(_, row)| !row.is_dismissed && row.reason != HeldReason::Number);
-            all.extend(waiting.map(|(item, row)| (HeldKey { patient, item }, row)));
+            all.extend(waiting.map(|(item, row)| (HeldItemKey { patient, item }, row)));
         }
         Ok(all)
     }
 
     /// Decrypts the first held items of a chart, those of the pinned kinds first. The caller must audit the reads.
-    pub(crate) fn decrypt_held(
+    pub(crate) fn decrypt_held_items(
         &self,
-        mut all: Vec<(HeldKey, HeldRow)>,
+        mut all: Vec<(HeldItemKey, HeldRow)>,
         pinned_kinds: &[String],
     ) -> Result<Vec<DecryptedHeldItem>, Error> {
         all.sort_by_key(|(key, row)| {
@@ -64,23 +66,23 @@ impl Records<'_> {
             )
         });
         let shown = all.iter().take(SHOWN_MAX);
-        shown.map(|(key, row)| self.shown_held(*key, row, self.decrypt_held_record(*key, row)?)).collect()
+        shown.map(|(key, row)| self.describe_held_item(*key, row, self.decrypt_held_record(*key, row)?)).collect()
     }
 
-    fn decrypt_held_record(&self, key: HeldKey, row: &HeldRow) -> Result<Option<PlainRecord>, Error> {
+    fn decrypt_held_record(&self, key: HeldItemKey, row: &HeldRow) -> Result<Option<PlainRecord>, Error> {
         let Some(HeldRecord { kind, authored_at, content }) = &row.record else { return Ok(None) };
         let document = self.decrypt_for_patient(key.patient, key.item.as_bytes(), 1, Kind::Record, content)?;
         Ok(Some(PlainRecord { kind: kind.clone(), authored_at: *authored_at, document }))
     }
 
-    pub(crate) fn shown_held(
+    pub(crate) fn describe_held_item(
         &self,
-        key: HeldKey,
+        key: HeldItemKey,
         row: &HeldRow,
         record: Option<PlainRecord>,
     ) -> Result<DecryptedHeldItem, Error> {
         let source = rows::import(self.view(), row.import)?.map(|import| import.source).unwrap_or_default();
-        let item = HeldDraft { key, unit: row.unit, reason: row.reason, record, is_nameless: false };
+        let item = HeldItemDraft { key, unit: row.unit, reason: row.reason, record, is_nameless: false };
         Ok(DecryptedHeldItem { item, source, has_record: row.record.is_some() })
     }
 }

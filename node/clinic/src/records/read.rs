@@ -2,7 +2,7 @@
 
 use super::Records;
 use crate::calls::Calls;
-use crate::pipeline::read::{Consistency, DecryptedRecord, ReadPosition, page_across_registrations, shown};
+use crate::pipeline::read::{Consistency, DecryptedRecord, ReadPosition, page_across_registrations, version_to_show};
 use crate::pipeline::{Caller, Error};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::base::view::Order;
@@ -18,13 +18,18 @@ impl Records<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub(crate) async fn record(&self, actor: &Actor, id: RecordId, version: u32) -> Result<DecryptedRecord, Error> {
-        let (row, version) = self.record_to_show(actor, id, version).await?;
+    pub(crate) async fn read_record(
+        &self,
+        actor: &Actor,
+        id: RecordId,
+        version: u32,
+    ) -> Result<DecryptedRecord, Error> {
+        let (row, version) = self.authorize_record_read(actor, id, version).await?;
         self.audit_read(actor, Object::Record(id), Some(row.patient), Some(version)).await?;
         self.decrypt_record(id, row, version)
     }
 
-    /// Equivalent to `Calls::begin_read` followed by [`Self::record`], but faster: it audits the expected version while it
+    /// Equivalent to `Calls::begin_read` followed by [`Self::read_record`], but faster: it audits the expected version while it
     /// waits for the leader. If the record changed meanwhile, the audit trail has both versions. If no leader answers, the trail
     /// has a read that returned nothing. A real read is never missing from the trail.
     ///
@@ -50,13 +55,13 @@ impl Records<'_> {
         };
         let calls = Calls::new(self);
         let (asked, noted) = tokio::join!(calls.begin_read(caller, consistency), noting);
-        let (actor, reading) = asked?;
+        let (actor, position) = asked?;
         noted?;
-        let (row, version) = self.record_to_show(&actor, id, version).await?;
+        let (row, version) = self.authorize_record_read(&actor, id, version).await?;
         if predicted_read != Some((actor, row.patient, version)) {
             self.audit_read(&actor, Object::Record(id), Some(row.patient), Some(version)).await?;
         }
-        Ok((self.decrypt_record(id, row, version)?, reading))
+        Ok((self.decrypt_record(id, row, version)?, position))
     }
 
     /// Predicts the read's actor, patient and version from this node's current rows.
@@ -66,22 +71,31 @@ impl Records<'_> {
         id: RecordId,
         version: u32,
     ) -> Result<Option<(Actor, PatientId, u32)>, Error> {
-        let (Ok(actor), Some(row)) = (self.actor(&caller.leaf.identity), rows::record(self.view(), id)?) else {
+        let (Ok(actor), Some(row)) = (self.actor_of_identity(&caller.leaf.identity), rows::record(self.view(), id)?)
+        else {
             return Ok(None);
         };
         let is_allowed = check_access(&actor, Module::Records, Action::Read, Some(row.unit)) == AccessDecision::Allowed;
-        let version = shown(ObjectKind::Record, version, row.version).ok().filter(|_| is_allowed);
+        let version = version_to_show(ObjectKind::Record, version, row.version).ok().filter(|_| is_allowed);
         Ok(version.map(|version| (actor, row.patient, version)))
     }
 
     /// Checks the caller's permission, and returns the record and the version to show.
-    async fn record_to_show(&self, actor: &Actor, id: RecordId, version: u32) -> Result<(rows::RecordRow, u32), Error> {
+    async fn authorize_record_read(
+        &self,
+        actor: &Actor,
+        id: RecordId,
+        version: u32,
+    ) -> Result<(rows::RecordRow, u32), Error> {
         let row = rows::record(self.view(), id)?;
         let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
         self.authorize_read(actor, Module::Records, unit, Object::Record(id), patient).await?;
         let row = row.ok_or(Error::NotFound(ObjectKind::Record))?;
-        let mut version = shown(ObjectKind::Record, version, row.version)?;
-        if planted(Bug::OlderVersionShown) && version > 1 && self.consensus().progress().index.is_multiple_of(16) {
+        let mut version = version_to_show(ObjectKind::Record, version, row.version)?;
+        if planted(Bug::OlderVersionShown)
+            && version > 1
+            && self.consensus().applied_progress().index.is_multiple_of(16)
+        {
             version -= 1;
         }
         Ok((row, version))
@@ -91,7 +105,7 @@ impl Records<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub(crate) async fn records(
+    pub(crate) async fn list_records(
         &self,
         actor: &Actor,
         patient: PatientId,

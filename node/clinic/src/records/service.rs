@@ -1,7 +1,7 @@
 //! The public service for patient records.
 
 use super::{Records, convert};
-use crate::grpc::{PublicServices, caller, convert as common, to_status};
+use crate::grpc::{PublicServices, caller_of, convert as common, to_status};
 use crate::pipeline::Error;
 use crate::pipeline::profiles::Profiles;
 use crate::writes;
@@ -28,21 +28,21 @@ writes! {
         &self,
         request: Request<v1::GetRecordRequest>,
     ) -> Result<Response<v1::GetRecordResponse>, Status> {
-        let who = &caller(&request)?;
+        let who = &caller_of(&request)?;
         let message = request.get_ref();
-        let consistency = common::consistency(message.read.as_ref()).map_err(to_status)?;
+        let consistency = common::parse_consistency(message.read.as_ref()).map_err(to_status)?;
         let id = common::record_id("record_id", &message.record_id).map_err(to_status)?;
         let requests = self.request_layer_for(who, message.read.as_ref());
         let records = Records::new(&requests);
-        let reading = records.read_record_pipelined(who, consistency, id, message.version);
-        let (open, reading) = reading.await.map_err(to_status)?;
+        let position = records.read_record_pipelined(who, consistency, id, message.version);
+        let (open, position) = position.await.map_err(to_status)?;
         // Only a person gets the author's name. Programs read at a high rate, and finding a certificate's name costs a scan.
         let authors = who.person.iter().map(|_| open.author);
         let author_name = Profiles::new(&requests).author_names(authors).map_err(to_status)?.into_values().next().unwrap_or_default();
         Ok(Response::new(v1::GetRecordResponse {
             author_name,
-            as_of: common::as_of(&reading, self.requests.node()),
-            head: Some(convert::open_record_head(&requests, &open)),
+            as_of: common::position_to_wire(&position, self.requests.node()),
+            head: Some(convert::decrypted_head_to_wire(&requests, &open)),
             document: open.document.into(),
             reason: open.reason,
         }))
@@ -52,33 +52,33 @@ writes! {
         &self,
         request: Request<v1::ListRecordsRequest>,
     ) -> Result<Response<v1::ListRecordsResponse>, Status> {
-        let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, position)) = self.begin_read_with_view(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
-        let (size, token) = common::page(message.page.as_ref()).map_err(to_status)?;
-        let after = convert::record_cursor(&token).map_err(to_status)?;
+        let (size, token) = common::parse_page(message.page.as_ref()).map_err(to_status)?;
+        let after = convert::parse_record_cursor(&token).map_err(to_status)?;
         let patient = common::patient_id("patient_id", &message.patient_id).map_err(to_status)?;
-        let order = common::order(message.newest_first);
-        let found = Records::new(&requests).records(&actor, patient, order, after, size).await.map_err(to_status)?;
-        let next_page_token = common::next_page_token_of(&found, size, convert::record_token);
+        let order = common::list_order(message.newest_first);
+        let found = Records::new(&requests).list_records(&actor, patient, order, after, size).await.map_err(to_status)?;
+        let next_page_token = common::next_page_token_of(&found, size, convert::record_page_token);
         let listed = found.iter().filter(|(_, row)| message.with_withdrawn || row.withdrawn_in.is_none());
-        let records = listed.map(|(id, row)| convert::record_head(&requests, *id, row));
+        let records = listed.map(|(id, row)| convert::current_head_to_wire(&requests, *id, row));
         let records = records.collect::<Result<_, Error>>().map_err(to_status)?;
-        let as_of = common::as_of(&reading, requests.node());
+        let as_of = common::position_to_wire(&position, requests.node());
         let gaps = if after.is_none() { Records::new(&requests).gaps_of_chart(patient).await.map_err(to_status)? } else { Vec::new() };
-        Ok(Response::new(v1::ListRecordsResponse { as_of, records, next_page_token, gaps: common::gaps(gaps) }))
+        Ok(Response::new(v1::ListRecordsResponse { as_of, records, next_page_token, gaps: common::gaps_to_wire(gaps) }))
     }
 
     async fn open_chart(
         &self,
         request: Request<v1::OpenChartRequest>,
     ) -> Result<Response<v1::OpenChartResponse>, Status> {
-        let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, position)) = self.begin_read_with_view(&request, request.get_ref().read.as_ref()).await?;
         let message = request.get_ref();
         let patient = common::patient_id("patient_id", &message.patient_id).map_err(to_status)?;
-        let after = convert::record_cursor(&message.page_token).map_err(to_status)?;
-        let kinds = convert::pinned_kinds(&message.pinned_kinds).map_err(to_status)?;
+        let after = convert::parse_record_cursor(&message.page_token).map_err(to_status)?;
+        let kinds = convert::check_pinned_kinds(&message.pinned_kinds).map_err(to_status)?;
         let chart = Records::new(&requests).open_chart(&actor, patient, after, kinds).await.map_err(to_status)?;
-        Ok(Response::new(convert::chart(&requests, chart, common::as_of(&reading, requests.node()))))
+        Ok(Response::new(convert::chart_to_wire(&requests, chart, common::position_to_wire(&position, requests.node()))))
     }
 
     type ReadRecordsStream = Pin<Box<dyn Stream<Item = Result<v1::ReadRecordsResponse, Status>> + Send>>;
@@ -87,22 +87,22 @@ writes! {
         &self,
         request: Request<v1::ReadRecordsRequest>,
     ) -> Result<Response<Self::ReadRecordsStream>, Status> {
-        let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, position)) = self.begin_read_with_view(&request, request.get_ref().read.as_ref()).await?;
         let patient = common::patient_id("patient_id", &request.get_ref().patient_id).map_err(to_status)?;
-        let as_of = common::as_of(&reading, requests.node());
+        let as_of = common::position_to_wire(&position, requests.node());
         // Read the first page before streaming, so that a denied permission fails the call itself and not the stream.
-        let order = common::order(false);
-        let mut page = Records::new(&requests).records(&actor, patient, order, None, STREAM_PAGE).await.map_err(to_status)?;
+        let order = common::list_order(false);
+        let mut page = Records::new(&requests).list_records(&actor, patient, order, None, STREAM_PAGE).await.map_err(to_status)?;
         let (sender, answers) = tokio::sync::mpsc::channel(1);
         work::spawn(async move {
             let records = Records::new(&requests);
             loop {
                 let ids: Vec<_> = page.iter().filter(|(_, row)| row.withdrawn_in.is_none()).map(|(id, _)| *id).collect();
-                let mut opened = stream::iter(ids).map(|id| records.record(&actor, id, 0)).buffered(STREAM_AHEAD);
+                let mut opened = stream::iter(ids).map(|id| records.read_record(&actor, id, 0)).buffered(STREAM_AHEAD);
                 while let Some(open) = opened.next().await {
                     let answer = open.map_err(to_status).map(|open| v1::ReadRecordsResponse {
                         as_of,
-                        head: Some(convert::open_record_head(&requests, &open)),
+                        head: Some(convert::decrypted_head_to_wire(&requests, &open)),
                         document: open.document.into(),
                     });
                     let failed = answer.is_err();
@@ -110,12 +110,12 @@ writes! {
                         return;
                     }
                 }
-                let token = common::next_page_token_of(&page, STREAM_PAGE, convert::record_token);
+                let token = common::next_page_token_of(&page, STREAM_PAGE, convert::record_page_token);
                 if token.is_empty() {
                     return;
                 }
-                let next = match convert::record_cursor(&token) {
-                    Ok(after) => Records::new(&requests).records(&actor, patient, order, after, STREAM_PAGE).await,
+                let next = match convert::parse_record_cursor(&token) {
+                    Ok(after) => Records::new(&requests).list_records(&actor, patient, order, after, STREAM_PAGE).await,
                     Err(error) => Err(error),
                 };
                 match next {

@@ -9,12 +9,12 @@
 
 use super::Undo;
 use super::bookings::booking_to_restore;
-use super::history::reason_of;
+use super::history::restore_reason_binding;
 use super::plan::{PlanItem, UndoPlan, UndoSubject};
 use super::scope::UndoScope;
 use crate::calls::Calls;
 use crate::drafts::Drafts;
-use crate::pipeline::write::{envelope, tag};
+use crate::pipeline::write::{content_tag, new_envelope};
 use crate::pipeline::{Caller, Consistency, Draft, Error, RequestHeader, Requests, WriteResult};
 use plantao_node_rules::clinic::agenda::{BookingToRestore, ReturnAppointments};
 use plantao_node_rules::clinic::audit::{Action, Module};
@@ -70,15 +70,15 @@ impl Undo<'_> {
         let mut seen = restore.seen;
         let mut until = None;
         for round in 0_u32.. {
-            let (actor, reading) = Calls::new(self).begin_read(caller, Consistency::Linearizable).await?;
+            let (actor, position) = Calls::new(self).begin_read(caller, Consistency::Linearizable).await?;
             let began = rows::restore(&**self.state(), restore.id)?.filter(|row| row.by == actor.id).map(|row| row.at);
             if began.is_some() {
                 // The restore has already begun, so the plan that the caller saw cannot match any more.
                 seen = None;
             }
-            let until = *until.get_or_insert_with(|| began.unwrap_or(reading.time));
+            let until = *until.get_or_insert_with(|| began.unwrap_or(position.time));
             let plan = self.plan_restore(&actor, &restore.scope, restore.at, Some(until)).await?;
-            let left = plan.items.iter().filter(|item| item.is_to_do()).count();
+            let left = plan.items.iter().filter(|item| item.needs_write()).count();
             // An empty plan is not a mismatch: somebody else has restored the same objects.
             if left > 0 && seen.take().is_some_and(|seen| seen != plan.digest()) {
                 return Err(Error::PlanChanged);
@@ -89,8 +89,8 @@ impl Undo<'_> {
                 return Ok(plan);
             }
             let writer = UndoWriter { requests: self, actor, restore, round };
-            writer.bookings(&plan, progress).await?;
-            writer.documents(&plan, progress).await?;
+            writer.restore_bookings(&plan, progress).await?;
+            writer.restore_documents(&plan, progress).await?;
         }
         Err(Error::Busy)
     }
@@ -104,12 +104,12 @@ impl Undo<'_> {
         items: Vec<BookingToRestore>,
     ) -> Result<Command, Error> {
         let key = self.existing_key(KeyOwner::Unit(unit), ObjectKind::Unit).await?;
-        let reason = self.encrypt(&key, reason_of(&restore, unit), reason.as_bytes());
+        let reason = self.encrypt(&key, restore_reason_binding(&restore, unit), reason.as_bytes());
         Ok(Command::ReturnAppointments(ReturnAppointments { restore, unit, reason, at, items }))
     }
 
     /// Builds a new version of a record, with the document and the withdrawal state of version `to`.
-    pub(crate) fn record_as_it_was(
+    pub(crate) fn record_restore_draft(
         &self,
         patient: PatientId,
         id: RecordId,
@@ -122,7 +122,7 @@ impl Undo<'_> {
                 id,
                 seen_version,
                 reason,
-                document: self.old_record(patient, id, to)?,
+                document: self.decrypt_record_version(patient, id, to)?,
                 authored_at: plantao_node_rules::rows::former_date(self.view(), id, to)?,
             }
         } else {
@@ -131,13 +131,13 @@ impl Undo<'_> {
     }
 
     /// A new version of a patient, with the demographics of version `to`.
-    pub(crate) fn patient_as_it_was(
+    pub(crate) fn patient_restore_draft(
         &self,
         id: PatientId,
         (seen_version, to): (u32, u32),
         reason: String,
     ) -> Result<Draft, Error> {
-        let mut content = self.old_patient(id, to)?;
+        let mut content = self.decrypt_patient_version(id, to)?;
         // An empty name removes a social name that was added since.
         content.social_name.get_or_insert_default();
         content.death.get_or_insert_default();
@@ -155,10 +155,10 @@ struct UndoWriter<'a> {
 
 impl UndoWriter<'_> {
     /// Restores the plan's bookings, entry by entry in the plan's order. Each entry is atomic.
-    async fn bookings(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result<(), Error> {
+    async fn restore_bookings(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result<(), Error> {
         for entry in &plan.entries {
             let items: Vec<&PlanItem> = entry.iter().filter_map(|at| plan.items.get(*at)).collect();
-            if is_done(&self.return_bookings(&items).await?) {
+            if is_confirmed(&self.propose_bookings(&items).await?) {
                 let ids = items.iter().map(|item| *item.id()).collect();
                 if progress.send(RestoredObjects { module: Module::Agenda, ids }).await.is_err() {
                     return Ok(());
@@ -168,7 +168,7 @@ impl UndoWriter<'_> {
         Ok(())
     }
 
-    async fn return_bookings(&self, items: &[&PlanItem]) -> Result<WriteResult, Error> {
+    async fn propose_bookings(&self, items: &[&PlanItem]) -> Result<WriteResult, Error> {
         let requests = self.requests;
         // The plan has only items in whose units the caller may restore.
         let may = |unit: &_| {
@@ -179,31 +179,32 @@ impl UndoWriter<'_> {
         let booking_to_restore = items.iter().filter_map(|item| booking_to_restore(item)).collect();
         let command =
             Undo::new(requests).restore_bookings_command(*id, (unit, reason), *at, booking_to_restore).await?;
-        let (header, canonical) = self.request(items);
-        let tag = requests.with_keys(|| tag(requests.keyring(), &self.actor, "ReturnAppointments", &canonical))?;
-        match requests.propose(envelope(requests.node(), header, tag, self.actor, command)).await {
+        let (header, request_bytes) = self.header_and_bytes_for(items);
+        let tag = requests
+            .with_keys(|| content_tag(requests.keyring(), &self.actor, "ReturnAppointments", &request_bytes))?;
+        match requests.propose(new_envelope(requests.node(), header, tag, self.actor, command)).await {
             Err(Error::Rejected(rejection, index)) => Ok(WriteResult::new(Outcome::Rejected(rejection), index)),
             other => other,
         }
     }
 
     /// Restores patients and records, each as a new version with the old content.
-    async fn documents(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result<(), Error> {
-        let is_document = |item: &&PlanItem| item.is_to_do() && item.module() != Module::Agenda;
+    async fn restore_documents(&self, plan: &UndoPlan, progress: &mpsc::Sender<RestoredObjects>) -> Result<(), Error> {
+        let is_document = |item: &&PlanItem| item.needs_write() && item.module() != Module::Agenda;
         let items: Vec<&PlanItem> = plan.items.iter().filter(is_document).collect();
         for some in items.chunks(WRITES_AHEAD) {
             let (mut sent, mut commands) = (Vec::new(), Vec::new());
             for item in some {
-                match Drafts::new(self.requests).command(self.document(item)?).await {
+                match Drafts::new(self.requests).build_command(self.restoring_draft(item)?).await {
                     // The next plan shows the obstacle.
                     Err(Error::Rejected(..)) => continue,
                     command => commands.push(command?),
                 }
                 sent.push(*item);
             }
-            for (item, written) in sent.into_iter().zip(self.requests.propose_each(self.actor, commands).await?) {
+            for (item, written) in sent.into_iter().zip(self.requests.propose_all(self.actor, commands).await?) {
                 let restored = RestoredObjects { module: item.module(), ids: vec![*item.id()] };
-                if is_done(&written) && progress.send(restored).await.is_err() {
+                if is_confirmed(&written) && progress.send(restored).await.is_err() {
                     return Ok(());
                 }
             }
@@ -211,36 +212,36 @@ impl UndoWriter<'_> {
         Ok(())
     }
 
-    fn document(&self, item: &PlanItem) -> Result<Draft, Error> {
+    fn restoring_draft(&self, item: &PlanItem) -> Result<Draft, Error> {
         let versions = (item.seen, item.to.unwrap_or(item.seen));
         let reason = self.restore.reason.clone();
         match item.subject {
             UndoSubject::Record { id, .. } => {
-                Undo::new(self.requests).record_as_it_was(item.patient, id, versions, reason)
+                Undo::new(self.requests).record_restore_draft(item.patient, id, versions, reason)
             }
-            _ => Undo::new(self.requests).patient_as_it_was(item.patient, versions, reason),
+            _ => Undo::new(self.requests).patient_restore_draft(item.patient, versions, reason),
         }
     }
 
     /// Derives the request id from the items, so that a retry after a broken stream gets the first outcome.
-    fn request(&self, items: &[&PlanItem]) -> (RequestHeader, Vec<u8>) {
-        let mut canonical = self.restore.id.as_bytes().to_vec();
-        canonical.extend_from_slice(&self.round.to_be_bytes());
+    fn header_and_bytes_for(&self, items: &[&PlanItem]) -> (RequestHeader, Vec<u8>) {
+        let mut request_bytes = self.restore.id.as_bytes().to_vec();
+        request_bytes.extend_from_slice(&self.round.to_be_bytes());
         for item in items {
-            canonical.extend_from_slice(item.id());
-            canonical.extend_from_slice(&item.seen.to_be_bytes());
+            request_bytes.extend_from_slice(item.id());
+            request_bytes.extend_from_slice(&item.seen.to_be_bytes());
         }
         let mut id = [0; 16];
         blake3::Hasher::new_derive_key("plantao 2026-12 request of a restore")
-            .update(&canonical)
+            .update(&request_bytes)
             .finalize_xof()
             .fill(&mut id);
         let limit = self.requests.consensus().cluster_time().millis().saturating_add(Envelope::LIFETIME_MS / 2);
         let not_after = ClusterTime::saturating_from_millis(limit);
-        (RequestHeader { request_id: RequestId::from_bytes(id), not_after }, canonical)
+        (RequestHeader { request_id: RequestId::from_bytes(id), not_after }, request_bytes)
     }
 }
 
-fn is_done(written: &WriteResult) -> bool {
+fn is_confirmed(written: &WriteResult) -> bool {
     !matches!(written.outcome, Outcome::Rejected(_))
 }

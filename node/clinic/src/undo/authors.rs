@@ -7,7 +7,7 @@
 //! ```
 
 use super::{Undo, changed_objects};
-use crate::pipeline::profiles::{PROFILE, Profile, Profiles, certificates};
+use crate::pipeline::profiles::{PROFILE, Profile, Profiles, certificates_by_actor};
 use crate::pipeline::{Error, role_of};
 use crate::scan::scan_rows;
 use plantao_client::Id;
@@ -24,7 +24,7 @@ impl Undo<'_> {
     pub(super) fn find_authors(&self, cluster: &str, name: &str) -> Result<BTreeMap<ActorId, Vec<UnitId>>, Error> {
         let view = &**self.state();
         let name = name.trim().to_lowercase();
-        let certificates = certificates(view)?;
+        let certificates = certificates_by_actor(view)?;
         let mut ids = Vec::new();
         let mut identity = None;
         if let Ok(id) = name.parse::<Id>() {
@@ -35,11 +35,11 @@ impl Undo<'_> {
             identity = format!("spiffe://{cluster}/unit/{name}").parse().ok();
             // A login may have characters that the name of a certificate may not.
             if let Ok(place) = format!("spiffe://{cluster}/unit/{place}/x").parse::<Identity>() {
-                let person = rows::person(view, Profiles::new(self).person_id("login", login)?)?;
-                ids.extend(person.filter(|person| self.works_as(person, &place)).map(|person| person.id));
+                let person = rows::person(view, Profiles::new(self).derive_person_id("login", login)?)?;
+                ids.extend(person.filter(|person| self.has_role_and_unit_of(person, &place)).map(|person| person.id));
             }
         } else {
-            ids = self.people_called(&name)?;
+            ids = self.people_with_login(&name)?;
             if ids.is_empty() {
                 let is_called =
                     |one: &Identity| matches!(one, Identity::Unit { name: own, .. } if own.as_str() == name);
@@ -53,13 +53,13 @@ impl Undo<'_> {
             let units = match (rows::person(view, id)?, certificates.get(&id)) {
                 (Some(person), _) => Some(person.units),
                 (None, Some(Identity::Unit { unit: Scope::Unit(slug), .. })) => {
-                    Some(Vec::from_iter(self.unit_of(slug.as_str()).ok()))
+                    Some(Vec::from_iter(self.unit_by_slug(slug.as_str()).ok()))
                 }
                 (None, Some(_)) => Some(Vec::new()),
                 // Only the audit trail knows a certificate that the cluster has not recorded.
-                (None, None) => match changed_objects::last_role_of(view, id)? {
+                (None, None) => match changed_objects::last_actor_of(view, id)? {
                     Some(actor) => Some(Vec::from_iter(actor.unit)),
-                    None => rows::asserted_name(view, id)?.map(|_| Vec::new()),
+                    None => rows::program_asserted_name(view, id)?.map(|_| Vec::new()),
                 },
             };
             found.extend(units.map(|units| (id, units)));
@@ -68,13 +68,14 @@ impl Undo<'_> {
     }
 
     /// Returns the web app user with this login, and the people whom programs name by it.
-    fn people_called(&self, login: &str) -> Result<Vec<ActorId>, Error> {
+    fn people_with_login(&self, login: &str) -> Result<Vec<ActorId>, Error> {
         let view = &**self.state();
-        let mut ids =
-            Vec::from_iter(rows::person(view, Profiles::new(self).person_id("login", login)?)?.map(|person| person.id));
+        let mut ids = Vec::from_iter(
+            rows::person(view, Profiles::new(self).derive_person_id("login", login)?)?.map(|person| person.id),
+        );
         for row in scan_rows::<Sealed>(view, prefix::ASSERTED_NAME).take(ASSERTED_MAX) {
             let (id, sealed) = row.map(|(id, sealed)| (ActorId::from_bytes(id), sealed))?;
-            if Profiles::new(self).decrypt_person::<Profile>(id, PROFILE, &sealed)?.login.to_lowercase() == login {
+            if Profiles::new(self).decrypt_person_part::<Profile>(id, PROFILE, &sealed)?.login.to_lowercase() == login {
                 ids.push(id);
             }
         }
@@ -82,12 +83,12 @@ impl Undo<'_> {
     }
 
     /// Whether the person has the role of `place`, and works in its unit.
-    fn works_as(&self, person: &PersonRow, place: &Identity) -> bool {
+    fn has_role_and_unit_of(&self, person: &PersonRow, place: &Identity) -> bool {
         let Identity::Unit { unit, kind, .. } = place else { return false };
         let works_there = match unit {
-            Scope::Unit(slug) => {
-                self.unit_of(slug.as_str()).is_ok_and(|unit| person.units.is_empty() || person.units.contains(&unit))
-            }
+            Scope::Unit(slug) => self
+                .unit_by_slug(slug.as_str())
+                .is_ok_and(|unit| person.units.is_empty() || person.units.contains(&unit)),
             _ => person.units.is_empty(),
         };
         works_there && role_of(*kind).is_some_and(|role| person.duties().roles().contains(&role))

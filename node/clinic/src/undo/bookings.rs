@@ -1,20 +1,20 @@
 //! Plans the restore of bookings: the earlier state of each, and the log entries that restore them. It only reads rows,
 //! and the rules still decide.
 
-use super::cycles::{self, Move};
+use super::cycles::{self, BookingMove};
 use super::plan::{
     BookingState, ItemWithUnits, PlanItem, UndoObstacle, UndoPlan, UndoStep, UndoSubject, UndoTarget, VersionOrigin,
     find_target,
 };
 use super::scope::UndoScope;
 use plantao_node_rules::clinic::agenda::{
-    BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, is_retired, restore_conflicts,
+    BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, booking_restore_conflicts, is_slot_retired,
 };
 use plantao_node_rules::rows::AppointmentRow;
 use plantao_node_rules::{AppointmentId, ClusterTime, View, ViewFault, rows};
 
 /// Compares a booking with its earlier state. Returns `None` if it is unchanged or not in the scope.
-pub(super) fn compare(
+pub(super) fn plan_booking(
     view: &dyn View,
     scope: &UndoScope,
     since: ClusterTime,
@@ -24,7 +24,7 @@ pub(super) fn compare(
     if row.changed_at <= since || !scope.covers_patient(row.patient) {
         return Ok(None);
     }
-    if rows::is_withdrawn(view, row.patient)? || rows::is_hidden(view, row.patient)? {
+    if rows::is_withdrawn(view, row.patient)? || rows::is_patient_hidden(view, row.patient)? {
         return Ok(None);
     }
     let now = BookingState::from(&row);
@@ -34,7 +34,7 @@ pub(super) fn compare(
     };
     let found = match find_target(row.version, since, scope.changed_by, written)? {
         // The row itself says when it was booked, and by whom.
-        UndoTarget::NotKept if is_made_by(&row, since, scope) => {
+        UndoTarget::NotKept if is_created_in_scope(&row, since, scope) => {
             UndoTarget::Absent { later: is_changed_by_others(&row, scope) }
         }
         found => found,
@@ -42,7 +42,7 @@ pub(super) fn compare(
     let (step, to, then) = match found {
         UndoTarget::Untouched => return Ok(None),
         UndoTarget::NotKept => (UndoStep::Leave(UndoObstacle::NotKept), None, None),
-        UndoTarget::Absent { .. } if !now.is_held() => return Ok(None),
+        UndoTarget::Absent { .. } if !now.holds_slot() => return Ok(None),
         UndoTarget::Absent { later: true } => (UndoStep::Leave(UndoObstacle::ChangedLater), None, None),
         UndoTarget::Absent { .. } if scope.cancel_new || scope.changed_by.is_some() => (UndoStep::Cancel, None, None),
         UndoTarget::Absent { .. } => (UndoStep::Leave(UndoObstacle::MadeSince), None, None),
@@ -56,7 +56,7 @@ pub(super) fn compare(
                 None => (UndoStep::Leave(UndoObstacle::NotKept), None, None),
                 Some(then) if then == now && !is_amended => return Ok(None),
                 then if later => (UndoStep::Leave(UndoObstacle::ChangedLater), Some(to), then),
-                Some(then) if then.is_held() && is_retired(view, &then.slot)? => {
+                Some(then) if then.holds_slot() && is_slot_retired(view, &then.slot)? => {
                     (UndoStep::Leave(UndoObstacle::Retired), Some(to), Some(then))
                 }
                 then => (UndoStep::Return, Some(to), then),
@@ -64,7 +64,7 @@ pub(super) fn compare(
         }
     };
     let places: Vec<&BookingState> = std::iter::once(&now).chain(&then).collect();
-    if !scope.covers_places(&places) {
+    if !scope.covers_booking_states(&places) {
         return Ok(None);
     }
     let units = places.iter().map(|place| place.slot.unit).collect();
@@ -81,7 +81,7 @@ pub(super) fn compare(
     Ok(Some((item, units)))
 }
 
-fn is_made_by(row: &AppointmentRow, since: ClusterTime, scope: &UndoScope) -> bool {
+fn is_created_in_scope(row: &AppointmentRow, since: ClusterTime, scope: &UndoScope) -> bool {
     row.booked_at > since && scope.changed_by.is_none_or(|identity| identity == row.booked_by)
 }
 
@@ -94,20 +94,20 @@ fn is_changed_by_others(row: &AppointmentRow, scope: &UndoScope) -> bool {
 /// Groups the plan's bookings into log entries, and marks as left the bookings whose old slot is not available.
 pub(super) fn group_into_entries(view: &dyn View, plan: &mut UndoPlan) -> Result<(), ViewFault> {
     let (mut moves, mut places) = (Vec::new(), Vec::new());
-    for (at, item) in plan.items.iter().enumerate().filter(|(_, item)| item.is_to_do()) {
+    for (at, item) in plan.items.iter().enumerate().filter(|(_, item)| item.needs_write()) {
         let UndoSubject::Appointment { id, then, .. } = item.subject else { continue };
-        let takes = then.filter(BookingState::is_held);
+        let takes = then.filter(BookingState::holds_slot);
         let old = match item.to.filter(|_| takes.is_some()) {
             Some(to) => rows::appointment_version(view, id, to)?,
             None => None,
         };
         let holders = match old {
             Some(old) => {
-                restore_conflicts(view, id, item.patient, &old)?.into_iter().map(|(_, holder)| holder).collect()
+                booking_restore_conflicts(view, id, item.patient, &old)?.into_iter().map(|(_, holder)| holder).collect()
             }
             None => Vec::new(),
         };
-        moves.push(Move { id, patient: item.patient, takes, holders });
+        moves.push(BookingMove { id, patient: item.patient, takes, holders });
         places.push(at);
     }
     let sorted = cycles::entries(&moves, RESTORE_BOOKINGS_MAX);

@@ -33,14 +33,14 @@ pub(super) fn changed_objects(
     } else if let Some(id) = scope.record {
         objects.insert(Object::Record(id));
     } else if let Some(patient) = scope.patient {
-        of_patient(view, scope, patient, &mut objects)?;
+        add_objects_of_patient(view, scope, patient, &mut objects)?;
     } else {
         let (mut before, mut read) = (None, 0);
         'trail: loop {
-            let page = rows::audit_newest(view, before, PAGE_ROWS_MAX)?;
+            let page = rows::newest_audit_entries(view, before, PAGE_ROWS_MAX)?;
             read += page.len();
             if read > ENTRIES_MAX {
-                return Err(too_many());
+                return Err(too_many_changes_error());
             }
             for (place, entry) in &page {
                 before = Some(*place);
@@ -48,26 +48,26 @@ pub(super) fn changed_objects(
                 if entry.request_id.is_some() && entry.at <= since {
                     break 'trail;
                 }
-                if is_change(entry, scope) {
+                if is_change_in_scope(entry, scope) {
                     objects.insert(entry.object);
                 }
             }
             if page.len() < PAGE_ROWS_MAX {
                 break;
             }
-            check(&objects)?;
+            check_object_limit(&objects)?;
         }
     }
-    check(&objects)?;
-    objects.retain(|object| module_of(*object).is_some_and(|module| scope.has(module)));
+    check_object_limit(&objects)?;
+    objects.retain(|object| module_of(*object).is_some_and(|module| scope.covers_module(module)));
     Ok(objects)
 }
 
 /// Returns the role and unit with which `id` last acted, within the audit entries that a plan may read.
-pub(super) fn last_role_of(view: &dyn View, id: ActorId) -> Result<Option<Actor>, ViewFault> {
+pub(super) fn last_actor_of(view: &dyn View, id: ActorId) -> Result<Option<Actor>, ViewFault> {
     let mut before = None;
     for _ in 0..ENTRIES_MAX / PAGE_ROWS_MAX {
-        let page = rows::audit_newest(view, before, PAGE_ROWS_MAX)?;
+        let page = rows::newest_audit_entries(view, before, PAGE_ROWS_MAX)?;
         if let Some((_, entry)) = page.iter().find(|(_, entry)| entry.actor.id == id) {
             return Ok(Some(entry.actor));
         }
@@ -77,14 +77,14 @@ pub(super) fn last_role_of(view: &dyn View, id: ActorId) -> Result<Option<Actor>
     Ok(None)
 }
 
-fn check(objects: &BTreeSet<Object>) -> Result<(), Error> {
+fn check_object_limit(objects: &BTreeSet<Object>) -> Result<(), Error> {
     if objects.len() <= OBJECTS_MAX {
         return Ok(());
     }
-    Err(too_many())
+    Err(too_many_changes_error())
 }
 
-fn too_many() -> Error {
+fn too_many_changes_error() -> Error {
     Error::Invalid { field: "scope", why: Phrase("request-too-many-changes-after-choose-one") }
 }
 
@@ -98,16 +98,16 @@ fn module_of(object: Object) -> Option<Module> {
 }
 
 /// Whether an audit entry is a change within the scope. Most entries are reads, and a rejected request changed nothing.
-fn is_change(entry: &AuditEntry, scope: &UndoScope) -> bool {
+fn is_change_in_scope(entry: &AuditEntry, scope: &UndoScope) -> bool {
     !matches!(entry.action, Action::Read | Action::Review)
         && entry.refusal == 0
         // A booking that moved between units has an entry for each unit.
         && scope.unit.is_none_or(|unit| entry.unit == Some(unit))
         && scope.changed_by.is_none_or(|identity| entry.actor.id == identity)
-        && module_of(entry.object).is_some_and(|module| module == entry.module && scope.has(module))
+        && module_of(entry.object).is_some_and(|module| module == entry.module && scope.covers_module(module))
 }
 
-fn of_patient(
+fn add_objects_of_patient(
     view: &dyn View,
     scope: &UndoScope,
     patient: PatientId,
@@ -115,7 +115,7 @@ fn of_patient(
 ) -> Result<(), ViewFault> {
     objects.insert(Object::Patient(patient));
     let mut after = None;
-    while scope.has(Module::Records) && objects.len() <= OBJECTS_MAX {
+    while scope.covers_module(Module::Records) && objects.len() <= OBJECTS_MAX {
         let page = rows::records_of_patient(view, patient, None, Order::Ascending, after, PAGE_ROWS_MAX)?;
         objects.extend(page.iter().map(|(id, _)| Object::Record(*id)));
         match page.last() {
@@ -128,8 +128,8 @@ fn of_patient(
     let of = AgendaOwner::Patient(patient);
     let always = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
     let mut after = None;
-    while scope.has(Module::Agenda) && objects.len() <= OBJECTS_MAX {
-        let page = rows::agenda(view, of, always, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
+    while scope.covers_module(Module::Agenda) && objects.len() <= OBJECTS_MAX {
+        let page = rows::agenda_bookings(view, of, always, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
         objects.extend(page.iter().map(|(id, _)| Object::Appointment(*id)));
         match page.last() {
             Some((id, row)) if page.len() == PAGE_ROWS_MAX => {

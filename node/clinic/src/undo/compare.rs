@@ -27,7 +27,7 @@ fn required_action(module: Module) -> Action {
 
 impl Undo<'_> {
     /// Builds the plan. Blocks while it reads rows.
-    pub(super) fn plan_since(
+    pub(super) fn build_plan(
         &self,
         actor: &Actor,
         scope: &UndoScope,
@@ -38,13 +38,13 @@ impl Undo<'_> {
         let mut plan = UndoPlan::default();
         for object in changed_objects::changed_objects(view, scope, since)? {
             let found = match object {
-                Object::Appointment(id) => bookings::compare(view, scope, since, id)?,
-                Object::Record(id) => self.record_since(scope, since, id)?,
-                Object::Patient(id) => self.patient_since(scope, since, id)?,
+                Object::Appointment(id) => bookings::plan_booking(view, scope, since, id)?,
+                Object::Record(id) => self.plan_record(scope, since, id)?,
+                Object::Patient(id) => self.plan_patient(scope, since, id)?,
                 _ => None,
             };
             let Some((mut item, units)) = found else { continue };
-            if until.is_some_and(|until| item.changed_at > until) && item.is_to_do() {
+            if until.is_some_and(|until| item.changed_at > until) && item.needs_write() {
                 let is_new = item.step == UndoStep::Cancel;
                 item.step = UndoStep::Leave(if is_new { UndoObstacle::MadeSince } else { UndoObstacle::ChangedLater });
             }
@@ -53,27 +53,29 @@ impl Undo<'_> {
                 check_access(actor, module, required_action(module), Some(*unit)) == AccessDecision::Allowed
             };
             let mut deny = |module| {
-                plan.denied.entry(module).or_insert_with(|| DeniedObjects { count: 0, roles: roles(module) }).count +=
-                    1;
+                plan.denied
+                    .entry(module)
+                    .or_insert_with(|| DeniedObjects { count: 0, roles: roles_that_may_restore(module) })
+                    .count += 1;
             };
             if !units.iter().all(may) {
                 if item.step != UndoStep::Leave(UndoObstacle::MadeSince) {
                     deny(module);
                 }
             } else if let Some(to) = item.to.filter(|_| item.step == UndoStep::Return)
-                && HiddenFields::new(self).reverts_hidden(actor, object, (item.seen, to))?
+                && HiddenFields::new(self).reverts_hidden_fields(actor, object, (item.seen, to))?
             {
                 deny(Module::Records);
             } else {
                 plan.items.push(item);
             }
         }
-        plan.items.sort_by_key(PlanItem::order);
+        plan.items.sort_by_key(PlanItem::sort_key);
         bookings::group_into_entries(view, &mut plan)?;
         Ok(plan)
     }
 
-    fn record_since(&self, scope: &UndoScope, since: ClusterTime, id: RecordId) -> Result<ItemWithUnits, Error> {
+    fn plan_record(&self, scope: &UndoScope, since: ClusterTime, id: RecordId) -> Result<ItemWithUnits, Error> {
         let view = &**self.state();
         let Some(row) = rows::record(view, id)? else { return Ok(None) };
         if !scope.covers_unit(row.unit) || !scope.covers_patient(row.patient) || is_erased_or_hidden(view, row.patient)?
@@ -86,16 +88,17 @@ impl Undo<'_> {
         let is_same = |to| {
             Ok::<_, Error>(
                 self.was_withdrawn(id, to)? == row.withdrawn_in.is_some()
-                    && self.old_record(row.patient, id, to)? == self.old_record(row.patient, id, row.version)?,
+                    && self.decrypt_record_version(row.patient, id, to)?
+                        == self.decrypt_record_version(row.patient, id, row.version)?,
             )
         };
-        let Some((step, to)) = step_of(found, is_same)? else { return Ok(None) };
+        let Some((step, to)) = choose_step(found, is_same)? else { return Ok(None) };
         let Some(last) = written(row.version)? else { return Ok(None) };
         let subject = UndoSubject::Record { id, kind: row.kind, authored_at: row.authored_at };
-        Ok(item(subject, row.patient, row.unit, row.version, (to, step), last))
+        Ok(plan_item(subject, row.patient, row.unit, row.version, (to, step), last))
     }
 
-    fn patient_since(&self, scope: &UndoScope, since: ClusterTime, id: PatientId) -> Result<ItemWithUnits, Error> {
+    fn plan_patient(&self, scope: &UndoScope, since: ClusterTime, id: PatientId) -> Result<ItemWithUnits, Error> {
         let view = &**self.state();
         let Some(row) = rows::patient(view, id)? else { return Ok(None) };
         if !scope.covers_unit(row.unit) || is_erased_or_hidden(view, id)? {
@@ -104,19 +107,26 @@ impl Undo<'_> {
         let written =
             |version| Ok(rows::patient_version(view, id, version)?.map(|row| VersionOrigin { at: row.at, by: row.by }));
         let found = find_target::<ViewFault>(row.version, since, scope.changed_by, written)?;
-        let is_same = |to| Ok::<_, Error>(self.old_patient(id, to)? == self.old_patient(id, row.version)?);
-        let Some((mut step, to)) = step_of(found, is_same)? else { return Ok(None) };
+        let is_same = |to| {
+            Ok::<_, Error>(self.decrypt_patient_version(id, to)? == self.decrypt_patient_version(id, row.version)?)
+        };
+        let Some((mut step, to)) = choose_step(found, is_same)? else { return Ok(None) };
         if let Some(to) = to.filter(|_| step == UndoStep::Return)
-            && has_others_cpf(view, id, to)?
+            && is_cpf_taken(view, id, to)?
         {
             step = UndoStep::Leave(UndoObstacle::DuplicatePatient);
         }
         let Some(last) = written(row.version)? else { return Ok(None) };
-        Ok(item(UndoSubject::Patient, id, row.unit, row.version, (to, step), last))
+        Ok(plan_item(UndoSubject::Patient, id, row.unit, row.version, (to, step), last))
     }
 
     /// Decrypts a version of a record. The caller of a restore learns nothing of its content, so this is not an audited read.
-    pub(super) fn old_record(&self, patient: PatientId, id: RecordId, version: u32) -> Result<Vec<u8>, Error> {
+    pub(super) fn decrypt_record_version(
+        &self,
+        patient: PatientId,
+        id: RecordId,
+        version: u32,
+    ) -> Result<Vec<u8>, Error> {
         let row = rows::record_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?;
         self.decrypt_for_patient(patient, id.as_bytes(), version, Kind::Record, &row.content)
     }
@@ -125,8 +135,8 @@ impl Undo<'_> {
         Ok(rows::record_version(&**self.state(), id, version)?.ok_or(Error::Damaged)?.withdrawn_in.is_some())
     }
 
-    /// As [`Self::old_record`], for a version of a patient's demographics.
-    pub(super) fn old_patient(
+    /// As [`Self::decrypt_record_version`], for a version of a patient's demographics.
+    pub(super) fn decrypt_patient_version(
         &self,
         id: PatientId,
         version: u32,
@@ -136,7 +146,7 @@ impl Undo<'_> {
     }
 }
 
-fn item(
+fn plan_item(
     subject: UndoSubject,
     patient: PatientId,
     unit: UnitId,
@@ -148,7 +158,7 @@ fn item(
 }
 
 /// Chooses the step for a record or a patient, or `None` if it is unchanged. Records and patients are never removed.
-fn step_of<E>(
+fn choose_step<E>(
     found: UndoTarget,
     is_same: impl FnOnce(u32) -> Result<bool, E>,
 ) -> Result<Option<(UndoStep, Option<u32>)>, E> {
@@ -163,7 +173,7 @@ fn step_of<E>(
 }
 
 /// Whether another patient now has the CPF that this version had.
-fn has_others_cpf(view: &dyn View, id: PatientId, version: u32) -> Result<bool, ViewFault> {
+fn is_cpf_taken(view: &dyn View, id: PatientId, version: u32) -> Result<bool, ViewFault> {
     let old = rows::patient_version(view, id, version)?;
     let Some(cpf) = old.and_then(|old| old.tokens.first().copied()).filter(|token| *token != NO_TOKEN) else {
         return Ok(false);
@@ -183,7 +193,7 @@ fn has_others_cpf(view: &dyn View, id: PatientId, version: u32) -> Result<bool, 
     }
 }
 
-fn roles(module: Module) -> Vec<Role> {
+fn roles_that_may_restore(module: Module) -> Vec<Role> {
     let may = |role: &Role| access::scope(*role, module, required_action(module)) != access::RightScope::Nowhere;
     ROLES.into_iter().filter(may).collect()
 }

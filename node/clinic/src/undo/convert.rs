@@ -9,8 +9,8 @@ use crate::agenda::convert::FromTexts;
 use crate::audit;
 use crate::audit::unit_changes::UnitChanges;
 use crate::grpc::convert as common;
-use crate::grpc::convert::{Checked, invalid, optional, wire};
-use crate::grpc::validate::{REASON_CHARS_MAX, line};
+use crate::grpc::convert::{ApiResult, id_to_wire, invalid, parse_optional};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_line};
 use crate::pipeline::profiles::Authors;
 use plantao_node_rules::clinic::audit::Module;
 use plantao_node_rules::{ClusterTime, RestoreId};
@@ -28,51 +28,56 @@ pub(super) struct PlanNames {
 }
 
 /// Parses the scope of a restore and the time to restore to.
-pub(super) fn parse_scope_and_time(scope: Option<&v1::RestoreScope>, at_ms: i64) -> Checked<(UndoScope, ClusterTime)> {
+pub(super) fn parse_scope_and_time(
+    scope: Option<&v1::RestoreScope>,
+    at_ms: i64,
+) -> ApiResult<(UndoScope, ClusterTime)> {
     let Some(wire_scope) = scope else { return invalid("scope", Phrase("request-missing")) };
-    let scope = self::scope(wire_scope)?;
+    let scope = self::parse_scope(wire_scope)?;
     if scope == (UndoScope { cancel_new: scope.cancel_new, ..UndoScope::default() }) {
         return invalid("scope", Phrase("service-empty-name-booking-record-patient"));
     }
-    Ok((scope, common::time_after_1970("at_ms", at_ms)?))
+    Ok((scope, common::parse_time_after_1970("at_ms", at_ms)?))
 }
 
 /// Parses the scope to describe, and the name of the author whose changes it covers.
-pub(super) fn to_describe(request: &v1::DescribeRestoreScopeRequest) -> Checked<(UndoScope, String)> {
-    let scope = request.scope.as_ref().map(scope).transpose()?.unwrap_or_default();
-    Ok((scope, line("changed_by", &request.changed_by, 0, AUTHOR_CHARS_MAX)?))
+pub(super) fn parse_describe_request(request: &v1::DescribeRestoreScopeRequest) -> ApiResult<(UndoScope, String)> {
+    let scope = request.scope.as_ref().map(parse_scope).transpose()?.unwrap_or_default();
+    Ok((scope, check_line("changed_by", &request.changed_by, 0, AUTHOR_CHARS_MAX)?))
 }
 
-pub(super) fn description(description: &ScopeDescription) -> v1::DescribeRestoreScopeResponse {
+pub(super) fn description_to_wire(description: &ScopeDescription) -> v1::DescribeRestoreScopeResponse {
     v1::DescribeRestoreScopeResponse {
-        changed_by_ids: description.authors.iter().map(|id| wire(id.as_bytes())).collect(),
-        unit_ids: description.units.iter().map(|id| wire(id.as_bytes())).collect(),
-        merged_patient_ids: description.merged.iter().map(|id| wire(id.as_bytes())).collect(),
+        changed_by_ids: description.authors.iter().map(|id| id_to_wire(id.as_bytes())).collect(),
+        unit_ids: description.units.iter().map(|id| id_to_wire(id.as_bytes())).collect(),
+        merged_patient_ids: description.merged.iter().map(|id| id_to_wire(id.as_bytes())).collect(),
     }
 }
 
-fn scope(wire_scope: &v1::RestoreScope) -> Checked<UndoScope> {
+fn parse_scope(wire_scope: &v1::RestoreScope) -> ApiResult<UndoScope> {
     let day = match (wire_scope.day_from_ms, wire_scope.day_to_ms) {
         (0, 0) => None,
-        (from_ms, to_ms) => Some(common::interval(from_ms, to_ms)?),
+        (from_ms, to_ms) => Some(common::parse_interval(from_ms, to_ms)?),
     };
-    let module = audit::convert::module_filter(wire_scope.module)?;
+    let module = audit::convert::parse_module_filter(wire_scope.module)?;
     if !matches!(module, None | Some(Module::Agenda | Module::Patients | Module::Records)) {
         return invalid("scope.module", Phrase("service-not-agenda"));
     }
     Ok(UndoScope {
-        appointment: optional(&wire_scope.appointment_id, |id| common::appointment_id("scope.appointment_id", id))?,
-        record: optional(&wire_scope.record_id, |id| common::record_id("scope.record_id", id))?,
-        patient: optional(&wire_scope.patient_id, |id| common::patient_id("scope.patient_id", id))?,
-        unit: optional(&wire_scope.unit_id, |id| common::unit_id("scope.unit_id", id))?,
+        appointment: parse_optional(&wire_scope.appointment_id, |id| {
+            common::appointment_id("scope.appointment_id", id)
+        })?,
+        record: parse_optional(&wire_scope.record_id, |id| common::record_id("scope.record_id", id))?,
+        patient: parse_optional(&wire_scope.patient_id, |id| common::patient_id("scope.patient_id", id))?,
+        unit: parse_optional(&wire_scope.unit_id, |id| common::unit_id("scope.unit_id", id))?,
         module,
         day,
-        changed_by: optional(&wire_scope.changed_by_id, |id| common::actor_id("scope.changed_by_id", id))?,
+        changed_by: parse_optional(&wire_scope.changed_by_id, |id| common::actor_id("scope.changed_by_id", id))?,
         cancel_new: wire_scope.cancel_new,
     })
 }
 
-pub(super) fn restore(request: &v1::ApplyRestoreRequest) -> Checked<UndoRequest> {
+pub(super) fn parse_undo_request(request: &v1::ApplyRestoreRequest) -> ApiResult<UndoRequest> {
     let (scope, at) = parse_scope_and_time(request.scope.as_ref(), request.at_ms)?;
     let seen = match <[u8; 32]>::try_from(request.plan_digest.as_ref()) {
         Ok(digest) => Some(digest),
@@ -83,12 +88,12 @@ pub(super) fn restore(request: &v1::ApplyRestoreRequest) -> Checked<UndoRequest>
         id: RestoreId::from_bytes(common::parse_id_bytes("restore_id", &request.restore_id)?),
         scope,
         at,
-        reason: line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+        reason: check_line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
         seen,
     })
 }
 
-pub(super) fn history(
+pub(super) fn history_to_wire(
     as_of: Option<v1::AsOf>,
     history: BookingHistory,
     (authors, author_names): (&Authors, &Authors),
@@ -96,10 +101,10 @@ pub(super) fn history(
     let versions = history.versions.into_iter().map(|one| v1::AppointmentVersion {
         version: one.version,
         at_ms: one.row.at.millis(),
-        author_id: wire(one.row.by.as_bytes()),
+        author_id: id_to_wire(one.row.by.as_bytes()),
         author: authors.get(&one.row.by).cloned().unwrap_or_default(),
-        slot: Some(agenda::convert::wire_slot(&one.row.slot)),
-        state: agenda::convert::appointment_state(one.row.state).into(),
+        slot: Some(agenda::convert::slot_to_wire(&one.row.slot)),
+        state: agenda::convert::state_to_wire(one.row.state).into(),
         encaixe: one.row.encaixe.is_some(),
         is_imported_encaixe: one.is_imported_encaixe,
         author_name: author_names.get(&one.row.by).cloned().unwrap_or_default(),
@@ -110,15 +115,15 @@ pub(super) fn history(
     });
     v1::ListAppointmentVersionsResponse {
         as_of,
-        patient_id: wire(history.patient.as_bytes()),
+        patient_id: id_to_wire(history.patient.as_bytes()),
         versions: versions.collect(),
         older_missing: history.older_missing,
     }
 }
 
-pub(super) fn unit_changes(as_of: Option<v1::AsOf>, found: UnitChanges) -> v1::ListUnitChangesResponse {
+pub(super) fn unit_changes_to_wire(as_of: Option<v1::AsOf>, found: UnitChanges) -> v1::ListUnitChangesResponse {
     let changes = found.changes.into_iter().map(|one| v1::UnitChange {
-        last: Some(audit::convert::change(&one.entry)),
+        last: Some(audit::convert::change_to_wire(&one.entry)),
         author_name: one.author,
         version_before: one.version_before,
     });
@@ -126,43 +131,43 @@ pub(super) fn unit_changes(as_of: Option<v1::AsOf>, found: UnitChanges) -> v1::L
 }
 
 /// Converts a restore plan to a stream of responses: each item, then the summary.
-pub(super) fn plan(
+pub(super) fn plan_responses(
     plan: &UndoPlan,
     names: &PlanNames,
     as_of: Option<v1::AsOf>,
 ) -> Vec<Result<v1::PlanRestoreResponse, Status>> {
     use v1::plan_restore_response::Part;
-    let items = plan.items.iter().map(|one| Part::Item(item(one, names)));
-    let parts = items.chain([Part::Summary(summary(plan, as_of))]);
+    let items = plan.items.iter().map(|one| Part::Item(item_to_wire(one, names)));
+    let parts = items.chain([Part::Summary(summary_to_wire(plan, as_of))]);
     parts.map(|part| Ok(v1::PlanRestoreResponse { part: Some(part) })).collect()
 }
 
-/// Like [`plan`], for the items that are left after a restore was applied.
+/// Like [`plan_responses`], for the items that are left after a restore was applied.
 pub(super) fn remaining_items(
     plan: &UndoPlan,
     names: &PlanNames,
     as_of: Option<v1::AsOf>,
 ) -> Vec<Result<v1::ApplyRestoreResponse, Status>> {
     use v1::apply_restore_response::Part;
-    let items = plan.items.iter().map(|one| Part::Left(item(one, names)));
-    let parts = items.chain([Part::Summary(summary(plan, as_of))]);
+    let items = plan.items.iter().map(|one| Part::Left(item_to_wire(one, names)));
+    let parts = items.chain([Part::Summary(summary_to_wire(plan, as_of))]);
     parts.map(|part| Ok(v1::ApplyRestoreResponse { part: Some(part) })).collect()
 }
 
 pub(super) fn applied_response(restored: &RestoredObjects) -> v1::ApplyRestoreResponse {
     let done = v1::apply_restore_response::Done {
-        module: audit::convert::module(restored.module),
-        ids: restored.ids.iter().map(wire).collect(),
+        module: audit::convert::module_to_wire(restored.module),
+        ids: restored.ids.iter().map(id_to_wire).collect(),
     };
     v1::ApplyRestoreResponse { part: Some(v1::apply_restore_response::Part::Done(done)) }
 }
 
-fn summary(plan: &UndoPlan, as_of: Option<v1::AsOf>) -> v1::RestoreSummary {
-    let [returns, cancels, left] = plan.counts();
+fn summary_to_wire(plan: &UndoPlan, as_of: Option<v1::AsOf>) -> v1::RestoreSummary {
+    let [returns, cancels, left] = plan.step_counts();
     let denied = plan.denied.iter().map(|(module, denied)| v1::restore_summary::Denied {
-        module: audit::convert::module(*module),
+        module: audit::convert::module_to_wire(*module),
         count: denied.count,
-        roles: denied.roles.iter().map(|role| crate::grpc::convert::role(*role).to_owned()).collect(),
+        roles: denied.roles.iter().map(|role| crate::grpc::convert::role_name(*role).to_owned()).collect(),
     });
     v1::RestoreSummary {
         as_of,
@@ -175,36 +180,36 @@ fn summary(plan: &UndoPlan, as_of: Option<v1::AsOf>) -> v1::RestoreSummary {
     }
 }
 
-fn item(item: &PlanItem, names: &PlanNames) -> v1::RestoreItem {
+fn item_to_wire(item: &PlanItem, names: &PlanNames) -> v1::RestoreItem {
     let name = |version| names.patients.get(&(item.patient, version)).cloned().unwrap_or_default();
     let (action, obstacle, holder) = match item.step {
         UndoStep::Return => (v1::RestoreAction::Return, v1::RestoreObstacle::Unspecified, None),
         UndoStep::Cancel => (v1::RestoreAction::Cancel, v1::RestoreObstacle::Unspecified, None),
         UndoStep::Leave(obstacle) => {
-            let (why, holder) = why(obstacle);
+            let (why, holder) = obstacle_to_wire(obstacle);
             (v1::RestoreAction::Leave, why, holder)
         }
     };
     let mut wired = v1::RestoreItem {
-        module: audit::convert::module(item.module()),
-        id: wire(item.id()),
-        patient_id: wire(item.patient.as_bytes()),
+        module: audit::convert::module_to_wire(item.module()),
+        id: id_to_wire(item.id()),
+        patient_id: id_to_wire(item.patient.as_bytes()),
         patient_name: name(0),
-        unit_id: wire(item.unit.as_bytes()),
+        unit_id: id_to_wire(item.unit.as_bytes()),
         action: action.into(),
         obstacle: obstacle.into(),
         seen_version: item.seen,
         to_version: item.to.unwrap_or(0),
         holder_appointment_id: holder.unwrap_or_default(),
         changed_ms: item.changed_at.millis(),
-        changed_by_id: wire(item.changed_by.as_bytes()),
+        changed_by_id: id_to_wire(item.changed_by.as_bytes()),
         changed_by: names.authors.get(&item.changed_by).cloned().unwrap_or_default(),
         ..v1::RestoreItem::default()
     };
     match &item.subject {
         UndoSubject::Appointment { now, then, .. } => {
-            wired.now = Some(place(item, now, item.seen));
-            wired.then = then.as_ref().map(|then| place(item, then, wired.to_version));
+            wired.now = Some(booking_to_wire(item, now, item.seen));
+            wired.then = then.as_ref().map(|then| booking_to_wire(item, then, wired.to_version));
         }
         UndoSubject::Record { kind, authored_at, .. } => {
             wired.record_kind.clone_from(kind);
@@ -215,12 +220,12 @@ fn item(item: &PlanItem, names: &PlanNames) -> v1::RestoreItem {
     wired
 }
 
-fn why(obstacle: UndoObstacle) -> (v1::RestoreObstacle, Option<bytes::Bytes>) {
+fn obstacle_to_wire(obstacle: UndoObstacle) -> (v1::RestoreObstacle, Option<bytes::Bytes>) {
     match obstacle {
         UndoObstacle::ChangedLater => (v1::RestoreObstacle::ChangedLater, None),
         UndoObstacle::MadeSince => (v1::RestoreObstacle::MadeSince, None),
-        UndoObstacle::SlotTaken(holder) => (v1::RestoreObstacle::SlotTaken, Some(wire(holder.as_bytes()))),
-        UndoObstacle::WaitsFor(holder) => (v1::RestoreObstacle::WaitsForAnother, Some(wire(holder.as_bytes()))),
+        UndoObstacle::SlotTaken(holder) => (v1::RestoreObstacle::SlotTaken, Some(id_to_wire(holder.as_bytes()))),
+        UndoObstacle::WaitsFor(holder) => (v1::RestoreObstacle::WaitsForAnother, Some(id_to_wire(holder.as_bytes()))),
         UndoObstacle::CircleTooLarge => (v1::RestoreObstacle::CircleTooLarge, None),
         UndoObstacle::DuplicatePatient => (v1::RestoreObstacle::DuplicatePatient, None),
         UndoObstacle::Retired => (v1::RestoreObstacle::Retired, None),
@@ -228,12 +233,12 @@ fn why(obstacle: UndoObstacle) -> (v1::RestoreObstacle, Option<bytes::Bytes>) {
     }
 }
 
-fn place(item: &PlanItem, place: &BookingState, version: u32) -> v1::Appointment {
+fn booking_to_wire(item: &PlanItem, place: &BookingState, version: u32) -> v1::Appointment {
     v1::Appointment {
-        id: wire(item.id()),
-        patient_id: wire(item.patient.as_bytes()),
-        slot: Some(agenda::convert::wire_slot(&place.slot)),
-        state: agenda::convert::appointment_state(place.state).into(),
+        id: id_to_wire(item.id()),
+        patient_id: id_to_wire(item.patient.as_bytes()),
+        slot: Some(agenda::convert::slot_to_wire(&place.slot)),
+        state: agenda::convert::state_to_wire(place.state).into(),
         encaixe: place.encaixe,
         version,
         ..v1::Appointment::default()

@@ -7,7 +7,7 @@
 //! left               the old slot is held by one that stays,    and all that wait for it
 //!                    or the cycle is larger than an entry
 //! ```
-//! The functions are pure. [`Move::holders`] carries what the rows say about other bookings.
+//! The functions are pure. [`BookingMove::holders`] carries what the rows say about other bookings.
 
 use super::plan::{BookingState, UndoObstacle};
 use plantao_node_rules::model::outcome::Resource;
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 
 /// A booking that returns to its earlier state.
 #[derive(Clone, Debug)]
-pub(super) struct Move {
+pub(super) struct BookingMove {
     pub(super) id: AppointmentId,
     pub(super) patient: PatientId,
     /// The slot that the booking takes; `None` if it is to hold no slot.
@@ -35,11 +35,11 @@ pub(super) struct GroupedMoves {
 }
 
 /// Sorts moves into entries of at most `entry_max`. If two moves want one slot, the first in the list gets it.
-pub(super) fn entries(moves: &[Move], entry_max: usize) -> GroupedMoves {
+pub(super) fn entries(moves: &[BookingMove], entry_max: usize) -> GroupedMoves {
     let places: BTreeMap<AppointmentId, usize> = moves.iter().enumerate().map(|(at, one)| (one.id, at)).collect();
     let mut left: BTreeMap<usize, UndoObstacle> = BTreeMap::new();
     let mut waits = vec![Vec::new(); moves.len()];
-    let wanted = WantedIntervals::of(moves);
+    let wanted = WantedIntervals::from_moves(moves);
     for (at, one) in moves.iter().enumerate() {
         for holder in &one.holders {
             match places.get(holder) {
@@ -56,13 +56,13 @@ pub(super) fn entries(moves: &[Move], entry_max: usize) -> GroupedMoves {
         }
     }
     propagate_blocked(moves, &waits, &mut left);
-    let strongly_connected = strongly_connected(&waits, &left);
-    for circle in strongly_connected.iter().filter(|circle| circle.len() > entry_max) {
+    let components = strong_components(&waits, &left);
+    for circle in components.iter().filter(|circle| circle.len() > entry_max) {
         left.extend(circle.iter().map(|at| (*at, UndoObstacle::CircleTooLarge)));
     }
     propagate_blocked(moves, &waits, &mut left);
     let mut entries: Vec<Vec<usize>> = Vec::new();
-    for mut circle in strongly_connected.into_iter().filter(|circle| circle.iter().all(|at| !left.contains_key(at))) {
+    for mut circle in components.into_iter().filter(|circle| circle.iter().all(|at| !left.contains_key(at))) {
         match entries.last_mut() {
             Some(entry) if entry.len() + circle.len() <= entry_max => entry.append(&mut circle),
             _ => entries.push(circle),
@@ -72,7 +72,7 @@ pub(super) fn entries(moves: &[Move], entry_max: usize) -> GroupedMoves {
 }
 
 /// Marks as left every move that waits for a move that is left.
-fn propagate_blocked(moves: &[Move], waits: &[Vec<usize>], left: &mut BTreeMap<usize, UndoObstacle>) {
+fn propagate_blocked(moves: &[BookingMove], waits: &[Vec<usize>], left: &mut BTreeMap<usize, UndoObstacle>) {
     let mut waiting = vec![Vec::new(); moves.len()];
     for (at, others) in waits.iter().enumerate() {
         others.iter().for_each(|other| waiting[*other].push(at));
@@ -90,14 +90,14 @@ fn propagate_blocked(moves: &[Move], waits: &[Vec<usize>], left: &mut BTreeMap<u
 
 /// Returns the strongly connected components of the remaining moves (Tarjan), each after all that it waits for. It uses an
 /// explicit stack, because a chain may be as long as the list.
-fn strongly_connected(arrows: &[Vec<usize>], left: &BTreeMap<usize, UndoObstacle>) -> Vec<Vec<usize>> {
+fn strong_components(edges: &[Vec<usize>], left: &BTreeMap<usize, UndoObstacle>) -> Vec<Vec<usize>> {
     const NEW: usize = usize::MAX;
-    let (mut number, mut low) = (vec![NEW; arrows.len()], vec![0; arrows.len()]);
-    let mut is_open = vec![false; arrows.len()];
+    let (mut number, mut low) = (vec![NEW; edges.len()], vec![0; edges.len()]);
+    let mut is_open = vec![false; edges.len()];
     let mut open = Vec::new();
     let mut found = Vec::new();
     let mut count = 0;
-    for start in (0..arrows.len()).filter(|at| !left.contains_key(at)) {
+    for start in (0..edges.len()).filter(|at| !left.contains_key(at)) {
         if number[start] != NEW {
             continue;
         }
@@ -108,7 +108,7 @@ fn strongly_connected(arrows: &[Vec<usize>], left: &BTreeMap<usize, UndoObstacle
                 count += 1;
                 open.push(at);
             }
-            match arrows[at].get(arrow) {
+            match edges[at].get(arrow) {
                 Some(other) => {
                     path.push((at, arrow + 1));
                     if left.contains_key(other) {
@@ -141,10 +141,10 @@ fn strongly_connected(arrows: &[Vec<usize>], left: &BTreeMap<usize, UndoObstacle
 struct WantedIntervals(BTreeMap<Resource, Vec<(ClusterTime, ClusterTime, usize)>>);
 
 impl WantedIntervals {
-    fn of(moves: &[Move]) -> Self {
+    fn from_moves(moves: &[BookingMove]) -> Self {
         let mut days: BTreeMap<Resource, Vec<_>> = BTreeMap::new();
         for (at, one) in moves.iter().enumerate() {
-            for (resource, place) in occupied(one) {
+            for (resource, place) in exclusive_resources(one) {
                 let interval = place.slot.interval;
                 days.entry(resource).or_default().push((interval.start, interval.end, at));
             }
@@ -154,8 +154,8 @@ impl WantedIntervals {
     }
 
     /// Returns the moves that want a part of the same slot as move `at`, and cannot share it.
-    fn conflicting_moves(&self, moves: &[Move], at: usize) -> impl Iterator<Item = usize> {
-        occupied(&moves[at]).flat_map(move |(resource, place)| {
+    fn conflicting_moves(&self, moves: &[BookingMove], at: usize) -> impl Iterator<Item = usize> {
+        exclusive_resources(&moves[at]).flat_map(move |(resource, place)| {
             let interval = place.slot.interval;
             // No booking is longer than `LENGTH_MS_MAX`, so one that starts earlier cannot overlap.
             let earliest = interval.start.millis().saturating_sub(plantao_node_rules::clinic::agenda::LENGTH_MS_MAX);
@@ -168,7 +168,7 @@ impl WantedIntervals {
 }
 
 /// Returns a booking's exclusive resources. An encaixe shares its professional and its room, but never its patient.
-fn occupied(one: &Move) -> impl Iterator<Item = (Resource, BookingState)> + use<> {
+fn exclusive_resources(one: &BookingMove) -> impl Iterator<Item = (Resource, BookingState)> + use<> {
     let patient = one.patient;
     one.takes.into_iter().flat_map(move |place| {
         let shared = [Resource::Practitioner(place.slot.practitioner), Resource::Room(place.slot.room)];
@@ -210,17 +210,17 @@ mod tests {
 
     /// Whether `held` conflicts with `then`, by the same rule as `rules::clinic::agenda::holders`.
     fn conflicts(patients: [usize; 2], then: &BookingState, held: &BookingState) -> bool {
-        let same_time = then.slot.interval.overlaps(&held.slot.interval) && then.is_held() && held.is_held();
+        let same_time = then.slot.interval.overlaps(&held.slot.interval) && then.holds_slot() && held.holds_slot();
         let same_place = then.slot.practitioner == held.slot.practitioner || then.slot.room == held.slot.room;
         same_time && (patients[0] == patients[1] || same_place && !then.encaixe && !held.encaixe)
     }
 
     /// Builds the moves. Each booking has a different patient.
-    fn moves(of: &[(BookingState, BookingState)]) -> Vec<Move> {
-        let one = |(at, (_, then)): (usize, &(BookingState, BookingState))| Move {
+    fn moves(of: &[(BookingState, BookingState)]) -> Vec<BookingMove> {
+        let one = |(at, (_, then)): (usize, &(BookingState, BookingState))| BookingMove {
             id: id(at),
             patient: PatientId::from_bytes(*id(at).as_bytes()),
-            takes: Some(*then).filter(BookingState::is_held),
+            takes: Some(*then).filter(BookingState::holds_slot),
             holders: (0..of.len())
                 .filter(|other| *other != at && conflicts([at, *other], then, &of[*other].0))
                 .map(id)

@@ -35,12 +35,12 @@ impl Undo<'_> {
         let requests = self.requests.clone();
         let own = actor.unit;
         let described = plantao_node_base::work::blocking(move || {
-            Undo::new(&requests).describe(own, &scope, &cluster, &changed_by)
+            Undo::new(&requests).describe_scope(own, &scope, &cluster, &changed_by)
         });
         described.await.map_err(|_| Error::Damaged)?
     }
 
-    fn describe(
+    fn describe_scope(
         &self,
         own: Option<UnitId>,
         scope: &UndoScope,

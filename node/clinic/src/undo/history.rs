@@ -2,7 +2,7 @@
 
 use super::Undo;
 use crate::pipeline::Error;
-use crate::pipeline::frames::Binding;
+use crate::pipeline::frames::FrameBinding;
 use crate::pipeline::read::sees_agenda_texts;
 use plantao_node_rules::clinic::agenda::BookingTexts;
 use plantao_node_rules::clinic::audit::{Action, Module, Object};
@@ -37,8 +37,8 @@ pub struct BookingHistory {
 }
 
 /// The reason of a restore is one text for all its bookings, in whichever units.
-pub(super) fn reason_of(restore: &RestoreId, unit: UnitId) -> Binding<'_> {
-    Binding { owner: FrameOwner::Unit(unit), object: restore.as_bytes(), version: 1, kind: Kind::Reason }
+pub(super) fn restore_reason_binding(restore: &RestoreId, unit: UnitId) -> FrameBinding<'_> {
+    FrameBinding { owner: FrameOwner::Unit(unit), object: restore.as_bytes(), version: 1, kind: Kind::Reason }
 }
 
 impl Undo<'_> {
@@ -65,10 +65,10 @@ impl Undo<'_> {
             let (mut reason, mut texts) = Default::default();
             if sees_agenda_texts(actor, kept.slot.unit) {
                 reason = self.reason_of_change(row.patient, id, version, &kept)?;
-                texts = self.texts_of(id, &row, &kept.corrections)?;
+                texts = self.booking_texts(id, &row, &kept.corrections)?;
             }
             versions.push(BookingVersion {
-                version: self.shown_version(Object::Appointment(id), version),
+                version: self.version_for_client(Object::Appointment(id), version),
                 is_imported_encaixe: self.is_imported_encaixe(kept.slot.unit, id, kept.encaixe.as_ref()),
                 row: kept,
                 reason,
@@ -98,7 +98,7 @@ impl Undo<'_> {
 
     fn reason_of_restore(&self, id: RestoreId) -> Result<Vec<u8>, Error> {
         let restore = rows::restore(&**self.state(), id)?.ok_or(Error::Damaged)?;
-        let key = self.key(KeyOwner::Unit(restore.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
-        Ok(self.decrypt(&key, reason_of(&id, restore.unit), &restore.reason)?.to_vec())
+        let key = self.data_key_of(KeyOwner::Unit(restore.unit))?.ok_or(Error::NotFound(ObjectKind::Unit))?;
+        Ok(self.decrypt(&key, restore_reason_binding(&id, restore.unit), &restore.reason)?.to_vec())
     }
 }

@@ -73,7 +73,7 @@ impl Undo<'_> {
         let requests = self.requests.clone();
         let actor = *actor;
         let compared =
-            plantao_node_base::work::blocking(move || Undo::new(&requests).plan_since(&actor, &scope, at, until)).await;
+            plantao_node_base::work::blocking(move || Undo::new(&requests).build_plan(&actor, &scope, at, until)).await;
         compared.map_err(|_| Error::Damaged)?
     }
 
@@ -113,13 +113,14 @@ impl Undo<'_> {
     ///
     /// # Errors
     /// As `PatientRegistry::patient`.
-    pub(crate) async fn names_in(&self, actor: &Actor, plan: &UndoPlan) -> Result<PatientNames, Error> {
+    pub(crate) async fn read_patient_names(&self, actor: &Actor, plan: &UndoPlan) -> Result<PatientNames, Error> {
         let now = plan.items.iter().map(|item| (item.patient, 0));
         let then = plan.items.iter().filter(|item| item.subject == UndoSubject::Patient);
         let then = then.filter_map(|item| Some((item.patient, item.to?)));
         let wanted: BTreeSet<(PatientId, u32)> = now.chain(then).collect();
         let read = |(id, version)| async move {
-            let name = PatientRegistry::new(self).patient(actor, id, version).await.map(|patient| patient.content.name);
+            let name =
+                PatientRegistry::new(self).read_patient(actor, id, version).await.map(|patient| patient.content.name);
             Ok(((id, version), default_if_erased(name)?))
         };
         stream::iter(wanted).map(read).buffer_unordered(NAMES_AHEAD).try_collect().await

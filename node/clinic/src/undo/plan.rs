@@ -26,7 +26,7 @@ pub struct BookingState {
 
 impl BookingState {
     /// Whether the slot is occupied.
-    pub(super) fn is_held(&self) -> bool {
+    pub(super) fn holds_slot(&self) -> bool {
         Occupancy::of(self.state) == Occupancy::Held
     }
 }
@@ -131,12 +131,12 @@ impl PlanItem {
         }
     }
 
-    pub(super) fn is_to_do(&self) -> bool {
+    pub(super) fn needs_write(&self) -> bool {
         !matches!(self.step, UndoStep::Leave(_))
     }
 
     /// Returns an item's sort key: patients first, then bookings by start, then records by date.
-    pub(super) fn order(&self) -> (Module, i64, [u8; 16]) {
+    pub(super) fn sort_key(&self) -> (Module, i64, [u8; 16]) {
         let time = match &self.subject {
             UndoSubject::Appointment { now, then, .. } => then.as_ref().unwrap_or(now).slot.interval.start.millis(),
             UndoSubject::Record { authored_at, .. } => authored_at.millis(),
@@ -161,7 +161,7 @@ pub struct DeniedObjects {
 /// The changes that a restore would make.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct UndoPlan {
-    /// The items, sorted by `PlanItem::order`.
+    /// The items, sorted by `PlanItem::sort_key`.
     pub items: Vec<PlanItem>,
     /// The objects that the caller may not change, by module.
     pub denied: BTreeMap<Module, DeniedObjects>,
@@ -173,7 +173,7 @@ impl UndoPlan {
     /// Returns a digest that is equal for plans with the same steps on the same versions. Unchanged items do not count.
     pub fn digest(&self) -> [u8; 32] {
         let mut hasher = blake3::Hasher::new_derive_key("plantao 2026-12 plan of a restore");
-        for item in self.items.iter().filter(|item| item.is_to_do()) {
+        for item in self.items.iter().filter(|item| item.needs_write()) {
             hasher.update(item.id());
             hasher.update(&item.seen.to_be_bytes());
             hasher.update(&item.to.filter(|_| item.step == UndoStep::Return).unwrap_or(0).to_be_bytes());
@@ -182,7 +182,7 @@ impl UndoPlan {
     }
 
     /// How many items are returned, cancelled and left.
-    pub fn counts(&self) -> [u64; 3] {
+    pub fn step_counts(&self) -> [u64; 3] {
         let mut counts = [0; 3];
         for item in &self.items {
             counts[match item.step {
@@ -250,7 +250,7 @@ mod tests {
     const SINCE: i64 = 100;
 
     /// `versions` starts at the first version. Each has its time in minutes from `SINCE`, and its author.
-    fn of(versions: &[(i64, u8)], changed_by: Option<u8>) -> UndoTarget {
+    fn target_of(versions: &[(i64, u8)], changed_by: Option<u8>) -> UndoTarget {
         let actor = |by: u8| ActorId::from_bytes([by; 16]);
         let time = |ms| ClusterTime::from_millis(ms).unwrap();
         let written = |version: u32| {
@@ -263,31 +263,31 @@ mod tests {
     }
 
     #[test]
-    fn targets_match_the_table_in_the_module_comment() {
+    fn undo_target_depends_on_who_wrote_the_later_versions() {
         let (x, y) = (1, 2);
         let (before, after) = ([(-9, y), (-5, y)], |one, two| [(-9, y), (-5, y), (1, one), (2, two)]);
-        assert_eq!(of(&before, None), UndoTarget::Untouched);
-        assert_eq!(of(&before, Some(y)), UndoTarget::Untouched);
+        assert_eq!(target_of(&before, None), UndoTarget::Untouched);
+        assert_eq!(target_of(&before, Some(y)), UndoTarget::Untouched);
         for last in [after(x, x), after(x, y), after(y, x)] {
-            assert_eq!(of(&last, None), UndoTarget::Version { to: 2, later: false });
+            assert_eq!(target_of(&last, None), UndoTarget::Version { to: 2, later: false });
         }
-        assert_eq!(of(&after(x, x), Some(x)), UndoTarget::Version { to: 2, later: false });
-        assert_eq!(of(&after(x, y), Some(x)), UndoTarget::Version { to: 2, later: true });
-        assert_eq!(of(&after(y, x), Some(x)), UndoTarget::Version { to: 3, later: false });
-        assert_eq!(of(&[(1, x)], None), UndoTarget::Absent { later: false });
-        assert_eq!(of(&[(1, x), (2, y)], Some(x)), UndoTarget::Absent { later: true });
+        assert_eq!(target_of(&after(x, x), Some(x)), UndoTarget::Version { to: 2, later: false });
+        assert_eq!(target_of(&after(x, y), Some(x)), UndoTarget::Version { to: 2, later: true });
+        assert_eq!(target_of(&after(y, x), Some(x)), UndoTarget::Version { to: 3, later: false });
+        assert_eq!(target_of(&[(1, x)], None), UndoTarget::Absent { later: false });
+        assert_eq!(target_of(&[(1, x), (2, y)], Some(x)), UndoTarget::Absent { later: true });
     }
 
     /// A version written exactly at the restore time is part of the restored state.
     #[test]
-    fn a_version_written_exactly_at_the_restore_time_is_kept() {
-        assert_eq!(of(&[(-1, 1), (0, 1), (1, 1)], None), UndoTarget::Version { to: 2, later: false });
+    fn version_written_exactly_at_the_restore_time_is_not_undone() {
+        assert_eq!(target_of(&[(-1, 1), (0, 1), (1, 1)], None), UndoTarget::Version { to: 2, later: false });
     }
 
     #[test]
-    fn a_version_that_was_not_kept_is_not_guessed() {
-        assert_eq!(of(&[(-9, 0), (-5, 0), (1, 1)], None), UndoTarget::NotKept);
-        assert_eq!(of(&[(-9, 0), (-5, 2), (1, 1)], None), UndoTarget::Version { to: 2, later: false });
+    fn missing_version_makes_the_undo_target_unknown() {
+        assert_eq!(target_of(&[(-9, 0), (-5, 0), (1, 1)], None), UndoTarget::NotKept);
+        assert_eq!(target_of(&[(-9, 0), (-5, 2), (1, 1)], None), UndoTarget::Version { to: 2, later: false });
     }
 
     proptest! {
@@ -302,7 +302,7 @@ mod tests {
                 then if usize::try_from(then).unwrap() == times.len() => UndoTarget::Untouched,
                 to => UndoTarget::Version { to, later: false },
             };
-            prop_assert_eq!(of(&versions, None), expected);
+            prop_assert_eq!(target_of(&versions, None), expected);
         }
     }
 }

@@ -26,7 +26,7 @@ pub struct UndoScope {
 
 impl UndoScope {
     /// Whether the scope can contain objects of `module`.
-    pub(super) fn has(&self, module: Module) -> bool {
+    pub(super) fn covers_module(&self, module: Module) -> bool {
         let can_be = match module {
             Module::Agenda => self.record.is_none(),
             Module::Records => self.appointment.is_none() && self.day.is_none(),
@@ -45,7 +45,7 @@ impl UndoScope {
     }
 
     /// Whether the scope contains a booking that was at these places.
-    pub(super) fn covers_places(&self, places: &[&BookingState]) -> bool {
+    pub(super) fn covers_booking_states(&self, places: &[&BookingState]) -> bool {
         let is_there = |place: &&BookingState| {
             self.covers_unit(place.slot.unit) && self.day.is_none_or(|day| day.overlaps(&place.slot.interval))
         };
@@ -60,7 +60,8 @@ mod tests {
     #[test]
     fn a_scope_for_a_day_covers_only_bookings() {
         let of = |scope: UndoScope| {
-            [Module::Agenda, Module::Patients, Module::Records, Module::Consents].map(|module| scope.has(module))
+            [Module::Agenda, Module::Patients, Module::Records, Module::Consents]
+                .map(|module| scope.covers_module(module))
         };
         let day = Interval { start: Default::default(), end: Default::default() };
         assert_eq!(of(UndoScope::default()), [true, true, true, false]);

@@ -3,7 +3,7 @@
 use super::{PatientNames, Undo, UndoPlan, convert};
 use crate::audit::Audit;
 use crate::calls::Calls;
-use crate::grpc::{PublicServices, caller, convert as common, to_status};
+use crate::grpc::{PublicServices, caller_of, convert as common, to_status};
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::{Consistency, Error, Requests};
 use futures_util::{Stream, StreamExt, stream};
@@ -25,37 +25,45 @@ impl rpc::public::HistoryService for PublicServices {
         &self,
         request: Request<v1::ListAppointmentVersionsRequest>,
     ) -> Result<Response<v1::ListAppointmentVersionsResponse>, Status> {
-        let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
+        let (requests, (actor, position)) =
+            self.begin_read_with_view(&request, request.get_ref().read.as_ref()).await?;
         let id = common::appointment_id("appointment_id", &request.get_ref().appointment_id).map_err(to_status)?;
         let history = Undo::new(&requests).appointment_history(&actor, id).await.map_err(to_status)?;
         let authors =
-            Profiles::new(&requests).authors(history.versions.iter().map(|one| one.row.by)).map_err(to_status)?;
+            Profiles::new(&requests).author_logins(history.versions.iter().map(|one| one.row.by)).map_err(to_status)?;
         let names =
             Profiles::new(&requests).author_names(history.versions.iter().map(|one| one.row.by)).map_err(to_status)?;
-        Ok(Response::new(convert::history(common::as_of(&reading, requests.node()), history, (&authors, &names))))
+        Ok(Response::new(convert::history_to_wire(
+            common::position_to_wire(&position, requests.node()),
+            history,
+            (&authors, &names),
+        )))
     }
 
     async fn list_unit_changes(
         &self,
         request: Request<v1::ListUnitChangesRequest>,
     ) -> Result<Response<v1::ListUnitChangesResponse>, Status> {
-        let (actor, reading) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
+        let (actor, position) = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
         let unit = common::unit_id("unit_id", &request.get_ref().unit_id).map_err(to_status)?;
-        let since = common::time_after_1970("since_ms", request.get_ref().since_ms).map_err(to_status)?;
-        let found = Audit::new(&self.requests).unit_changes(&actor, unit, since).await.map_err(to_status)?;
-        Ok(Response::new(convert::unit_changes(common::as_of(&reading, self.requests.node()), found)))
+        let since = common::parse_time_after_1970("since_ms", request.get_ref().since_ms).map_err(to_status)?;
+        let found = Audit::new(&self.requests).list_unit_changes(&actor, unit, since).await.map_err(to_status)?;
+        Ok(Response::new(convert::unit_changes_to_wire(
+            common::position_to_wire(&position, self.requests.node()),
+            found,
+        )))
     }
 
     async fn describe_restore_scope(
         &self,
         request: Request<v1::DescribeRestoreScopeRequest>,
     ) -> Result<Response<v1::DescribeRestoreScopeResponse>, Status> {
-        let (scope, changed_by) = convert::to_describe(request.get_ref()).map_err(to_status)?;
-        let cluster = caller(&request)?.leaf.identity.cluster().to_string();
+        let (scope, changed_by) = convert::parse_describe_request(request.get_ref()).map_err(to_status)?;
+        let cluster = caller_of(&request)?.leaf.identity.cluster().to_string();
         let (actor, _) = self.begin_read(&request, None).await?;
         let description =
             Undo::new(&self.requests).describe_restore(&actor, scope, cluster, changed_by).await.map_err(to_status)?;
-        Ok(Response::new(convert::description(&description)))
+        Ok(Response::new(convert::description_to_wire(&description)))
     }
 
     type PlanRestoreStream = ResponseStream<v1::PlanRestoreResponse>;
@@ -66,18 +74,18 @@ impl rpc::public::HistoryService for PublicServices {
     ) -> Result<Response<Self::PlanRestoreStream>, Status> {
         let (scope, at) = convert::parse_scope_and_time(request.get_ref().scope.as_ref(), request.get_ref().at_ms)
             .map_err(to_status)?;
-        let (actor, reading) = self.begin_read(&request, None).await?;
+        let (actor, position) = self.begin_read(&request, None).await?;
         // Cheap checks fail the call itself. The search runs inside the stream, because it may outlast the caller's response
         // timeout.
         Undo::new(&self.requests).check_restore(&actor, &scope, at).await.map_err(to_status)?;
         let requests = self.requests.clone();
         let planned = async move {
             let plan = Undo::new(&requests).plan_restore(&actor, &scope, at, None).await?;
-            let names = plan_names(&requests, Undo::new(&requests).names_in(&actor, &plan).await?, &plan)?;
-            Ok((plan, names, common::as_of(&reading, requests.node())))
+            let names = plan_names(&requests, Undo::new(&requests).read_patient_names(&actor, &plan).await?, &plan)?;
+            Ok((plan, names, common::position_to_wire(&position, requests.node())))
         };
         let answers = stream::once(planned).flat_map(|planned| match planned {
-            Ok((plan, names, as_of)) => stream::iter(convert::plan(&plan, &names, as_of)),
+            Ok((plan, names, as_of)) => stream::iter(convert::plan_responses(&plan, &names, as_of)),
             Err(error) => stream::iter(vec![Err(to_status(error))]),
         });
         Ok(Response::new(Box::pin(answers)))
@@ -89,8 +97,8 @@ impl rpc::public::HistoryService for PublicServices {
         &self,
         request: Request<v1::ApplyRestoreRequest>,
     ) -> Result<Response<Self::ApplyRestoreStream>, Status> {
-        let who = caller(&request)?;
-        let restore = convert::restore(request.get_ref()).map_err(to_status)?;
+        let who = caller_of(&request)?;
+        let restore = convert::parse_undo_request(request.get_ref()).map_err(to_status)?;
         let (actor, _) = self.begin_read(&request, None).await?;
         Undo::new(&self.requests).check_restore(&actor, &restore.scope, restore.at).await.map_err(to_status)?;
         let (sender, done) = mpsc::channel(RESULTS_QUEUE_MAX);
@@ -99,9 +107,9 @@ impl rpc::public::HistoryService for PublicServices {
         let applied = work::spawn(async move {
             let left = Undo::new(&requests).apply_restore(&who, &restore, &sender).await?;
             drop(sender);
-            let (actor, reading) = Calls::new(&requests).begin_read(&who, Consistency::Linearizable).await?;
-            let names = plan_names(&requests, Undo::new(&requests).names_in(&actor, &left).await?, &left)?;
-            Ok::<_, Error>((left, names, common::as_of(&reading, requests.node())))
+            let (actor, position) = Calls::new(&requests).begin_read(&who, Consistency::Linearizable).await?;
+            let names = plan_names(&requests, Undo::new(&requests).read_patient_names(&actor, &left).await?, &left)?;
+            Ok::<_, Error>((left, names, common::position_to_wire(&position, requests.node())))
         });
         let done = ReceiverStream::new(done).map(|restored| Ok(convert::applied_response(&restored)));
         let end = stream::once(applied).flat_map(|applied| match applied {
@@ -116,6 +124,6 @@ impl rpc::public::HistoryService for PublicServices {
 fn plan_names(requests: &Requests, patients: PatientNames, plan: &UndoPlan) -> Result<convert::PlanNames, Error> {
     Ok(convert::PlanNames {
         patients,
-        authors: Profiles::new(requests).authors(plan.items.iter().map(|item| item.changed_by))?,
+        authors: Profiles::new(requests).author_logins(plan.items.iter().map(|item| item.changed_by))?,
     })
 }

@@ -1,7 +1,7 @@
 //! Today in the invented clinic: a full agenda in two units, and something to do for each login.
 //! The demonstration's people write it through their own sessions, so the charts and histories name them.
 
-use super::{Unit, charts};
+use super::{UnitSessions, charts};
 use anyhow::Context as _;
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
@@ -20,9 +20,9 @@ const SERVICES: [(&str, i64); 5] =
 pub(super) const WAITING: &str = "Débora Sant'Anna";
 
 /// Fills today's agenda. A second start on the same day changes nothing.
-pub(crate) async fn fill(centro: &Unit, jardins: &Unit) -> anyhow::Result<()> {
+pub(crate) async fn fill_todays_agenda(centro: &UnitSessions, jardins: &UnitSessions) -> anyhow::Result<()> {
     let now = jiff::Timestamp::now().to_zoned_datetime(find_zone(ZONE_DEFAULT).ok().context("no time zone")?);
-    let (debora, is_new) = register_featured(centro).await?;
+    let (debora, is_new) = register_example_patients(centro).await?;
     let request = v1::ListPatientsRequest { read: Some(LINEARIZABLE), page: None };
     let mut others: Vec<Bytes> = centro.reception.patients(request).map_ok(|one| one.id).try_collect().await?;
     others.retain(|id| ![debora, patient_id("debora-2")].iter().any(|own| own.to_wire() == *id));
@@ -47,7 +47,7 @@ pub(crate) async fn fill(centro: &Unit, jardins: &Unit) -> anyhow::Result<()> {
             // The third and the fourth professional share a room, by morning and afternoon.
             let practitioner = if room == 3 && hour > 12 { 4 } else { room };
             let service = SERVICES[if is_debora { 0 } else { (row + 2 * room) % SERVICES.len() }];
-            bookings.push(book(unit, Booking { patient, practitioner, room, start_ms, service, state }));
+            bookings.push(book_if_free(unit, Booking { patient, practitioner, room, start_ms, service, state }));
             if room == 1 && !is_debora {
                 treated.push((unit, patient));
             }
@@ -58,11 +58,14 @@ pub(crate) async fn fill(centro: &Unit, jardins: &Unit) -> anyhow::Result<()> {
         let in_three_weeks = now.with().time(jiff::civil::time(7, 30, 0, 0)).build()? + jiff::Span::new().days(21);
         let start_ms = in_three_weeks.timestamp().as_millisecond();
         let state = AppointmentState::Booked;
-        book(jardins, Booking { patient: debora, practitioner: 1, room: 1, start_ms, service: SERVICES[3], state })
-            .await?;
-        charts::write_featured(centro, jardins, debora).await?;
+        book_if_free(
+            jardins,
+            Booking { patient: debora, practitioner: 1, room: 1, start_ms, service: SERVICES[3], state },
+        )
+        .await?;
+        charts::write_full_chart(centro, jardins, debora).await?;
         for (nth, (unit, patient)) in treated.into_iter().enumerate() {
-            charts::write_ordinary(unit, patient, nth).await?;
+            charts::write_ordinary_chart(unit, patient, nth).await?;
         }
     }
     Ok(())
@@ -78,7 +81,7 @@ pub(crate) fn patient_id(label: &str) -> Id {
 
 /// Débora, her second registration for the manager to merge, and a patient with a social name.
 /// Returns Débora, and whether she is new.
-async fn register_featured(unit: &Unit) -> anyhow::Result<(Id, bool)> {
+async fn register_example_patients(unit: &UnitSessions) -> anyhow::Result<(Id, bool)> {
     let person = |name: &str, born: &str, phone: &str| v1::Demographics {
         name: name.into(),
         birth_date: born.into(),
@@ -114,7 +117,7 @@ struct Booking {
 }
 
 /// Makes a booking, unless the imported agenda or an earlier start has taken the slot.
-async fn book(unit: &Unit, booking: Booking) -> anyhow::Result<()> {
+async fn book_if_free(unit: &UnitSessions, booking: Booking) -> anyhow::Result<()> {
     let Booking { patient, practitioner, room, start_ms, service: (service, minutes), state } = booking;
     let appointment_id = Id::random()?.to_wire();
     let request = v1::BookRequest {

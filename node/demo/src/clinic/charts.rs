@@ -1,9 +1,9 @@
 //! Fills the charts of today's patients in the demo with notes, allergies, photographs and a PDF.
 
-use super::{Unit, samples};
+use super::{UnitSessions, samples};
 use plantao_client::Id;
 use plantao_client::clinical::{NO_KNOWN_ALLERGY, SNOMED};
-use plantao_client::images::{NewDocument, NewImage, PutOptions, upload_id};
+use plantao_client::images::{NewDocument, NewImage, PutOptions, first_upload_id};
 use plantao_net::time::unix_ms;
 use plantao_proto::public::v1;
 use serde_json::{Value, json};
@@ -21,13 +21,13 @@ const ALLERGIES: [(&str, &str); 3] =
 const ILLUSTRATED_MAX: usize = 4;
 
 /// Writes the chart that has every kind of content. The other unit writes most of it.
-pub(super) async fn write_featured(here: &Unit, there: &Unit, patient: Id) -> anyhow::Result<()> {
-    add(there, patient, 400, allergy("Lidocaína", "anafilaxia")).await?;
+pub(super) async fn write_full_chart(here: &UnitSessions, there: &UnitSessions, patient: Id) -> anyhow::Result<()> {
+    add_record(there, patient, 400, allergy_resource("Lidocaína", "anafilaxia")).await?;
     let medicine = json!({
         "resourceType": "MedicationStatement", "status": "active",
         "medicationCodeableConcept": { "text": "Varfarina" }, "dosage": [{ "text": "5 mg por dia" }],
     });
-    add(here, patient, 30, medicine).await?;
+    add_record(here, patient, 30, medicine).await?;
     let anamnesis = json!({
         "resourceType": "QuestionnaireResponse", "status": "completed",
         "item": [
@@ -36,39 +36,46 @@ pub(super) async fn write_featured(here: &Unit, there: &Unit, patient: Id) -> an
             { "linkId": "3", "text": "Tem queloide?", "answer": [{ "valueString": "sim, no ombro" }] },
         ],
     });
-    add(there, patient, 22, anamnesis).await?;
-    let session = |side| note(&format!("Primeira sessão de laser na face {side}, bem tolerada. Retorno em 21 dias."));
+    add_record(there, patient, 22, anamnesis).await?;
+    let session =
+        |side| note_resource(&format!("Primeira sessão de laser na face {side}, bem tolerada. Retorno em 21 dias."));
     let correction = v1::AmendRecordRequest {
         header: None,
-        record_id: add(there, patient, 21, session("direita")).await?.to_wire(),
+        record_id: add_record(there, patient, 21, session("direita")).await?.to_wire(),
         seen_version: 1,
         reason: "lado trocado".into(),
-        document: about(patient, session("esquerda")).into(),
+        document: with_patient_reference(patient, session("esquerda")).into(),
         authored_ms: None,
     };
     there.clinician.amend_record(correction).await?;
-    illustrate(here, patient).await
+    add_photographs(here, patient).await
 }
 
-pub(super) async fn write_ordinary(unit: &Unit, patient: Id, nth: usize) -> anyhow::Result<()> {
-    add(unit, patient, 7, note(NOTES[nth % NOTES.len()])).await?;
+pub(super) async fn write_ordinary_chart(unit: &UnitSessions, patient: Id, nth: usize) -> anyhow::Result<()> {
+    add_record(unit, patient, 7, note_resource(NOTES[nth % NOTES.len()])).await?;
     if let Some((substance, reaction)) = ALLERGIES.get(nth % (2 * ALLERGIES.len())) {
-        add(unit, patient, 200, allergy(substance, reaction)).await?;
+        add_record(unit, patient, 200, allergy_resource(substance, reaction)).await?;
     } else if nth % 2 == 1 {
-        add(unit, patient, 0, active(&json!({ "coding": [{ "system": SNOMED, "code": NO_KNOWN_ALLERGY }] }))).await?;
+        add_record(
+            unit,
+            patient,
+            0,
+            active_resource(&json!({ "coding": [{ "system": SNOMED, "code": NO_KNOWN_ALLERGY }] })),
+        )
+        .await?;
     }
-    if nth < ILLUSTRATED_MAX { illustrate(unit, patient).await } else { Ok(()) }
+    if nth < ILLUSTRATED_MAX { add_photographs(unit, patient).await } else { Ok(()) }
 }
 
 /// Adds a consent, before and after photographs, and the result of a blood test.
-async fn illustrate(unit: &Unit, patient_id: Id) -> anyhow::Result<()> {
+async fn add_photographs(unit: &UnitSessions, patient_id: Id) -> anyhow::Result<()> {
     let consent_id = Id::random()?;
     let consent = v1::GrantConsentRequest {
         consent_id: consent_id.to_wire(),
         patient_id: patient_id.to_wire(),
         unit_id: unit.id.to_wire(),
         purposes: vec![v1::Purpose::Treatment.into(), v1::Purpose::ClinicalImages.into()],
-        valid_from_ms: days_ago(22),
+        valid_from_ms: days_ago_ms(22),
         document: "Termo assinado em papel.".into(),
         ..Default::default()
     };
@@ -76,7 +83,7 @@ async fn illustrate(unit: &Unit, patient_id: Id) -> anyhow::Result<()> {
     for (kind, days, darkness) in [("before", 21, 100), ("after", 7, 35)] {
         let image_id = Id::random()?;
         let image = NewImage {
-            upload_id: upload_id(image_id),
+            upload_id: first_upload_id(image_id),
             image_id,
             patient_id,
             unit_id: unit.id,
@@ -84,11 +91,11 @@ async fn illustrate(unit: &Unit, patient_id: Id) -> anyhow::Result<()> {
             consent_id,
             kind: kind.to_owned(),
             media_type: v1::MediaType::Jpeg,
-            taken_ms: days_ago(days),
+            taken_ms: days_ago_ms(days),
             name: String::new(),
             remarks: "Face esquerda, luz natural".to_owned(),
         };
-        Box::pin(unit.clinician.put_image(&image, Arc::new(samples::photograph(darkness)?), |_| {})).await?;
+        Box::pin(unit.clinician.put_image(&image, Arc::new(samples::draw_photograph(darkness)?), |_| {})).await?;
     }
     let report = NewDocument {
         id: Id::random()?,
@@ -96,23 +103,24 @@ async fn illustrate(unit: &Unit, patient_id: Id) -> anyhow::Result<()> {
         unit_id: unit.id,
         consent_id: None,
         kind: "report".to_owned(),
-        date_ms: days_ago(28),
+        date_ms: days_ago_ms(28),
         name: "Exames de sangue.pdf".to_owned(),
         remarks: String::new(),
     };
-    let pdf = samples::pdf(&["Exames de sangue - dados inventados", "Hemoglobina: 13,2 g/dL", "Plaquetas: 240 mil"]);
+    let pdf =
+        samples::build_pdf(&["Exames de sangue - dados inventados", "Hemoglobina: 13,2 g/dL", "Plaquetas: 240 mil"]);
     Box::pin(unit.clinician.put_document(&report, Arc::new(pdf), &PutOptions::default(), |_| {})).await?;
     Ok(())
 }
 
-async fn add(unit: &Unit, patient: Id, days: i64, mut resource: Value) -> anyhow::Result<Id> {
+async fn add_record(unit: &UnitSessions, patient: Id, days: i64, mut resource: Value) -> anyhow::Result<Id> {
     let dates = [
         ("ClinicalImpression", "date"),
         ("AllergyIntolerance", "recordedDate"),
         ("MedicationStatement", "dateAsserted"),
     ];
     if let Some((_, member)) = dates.into_iter().find(|(kind, _)| resource["resourceType"] == *kind) {
-        resource[member] = plantao_net::time::format_rfc3339(days_ago(days)).into();
+        resource[member] = plantao_net::time::format_rfc3339(days_ago_ms(days)).into();
     }
     let id = Id::random()?;
     let request = v1::AddRecordRequest {
@@ -121,30 +129,30 @@ async fn add(unit: &Unit, patient: Id, days: i64, mut resource: Value) -> anyhow
         patient_id: patient.to_wire(),
         unit_id: unit.id.to_wire(),
         kind: resource["resourceType"].as_str().unwrap_or_default().to_owned(),
-        authored_ms: days_ago(days),
-        document: about(patient, resource).into(),
+        authored_ms: days_ago_ms(days),
+        document: with_patient_reference(patient, resource).into(),
     };
     unit.clinician.add_record(request).await?;
     Ok(id)
 }
 
-fn about(patient: Id, mut resource: Value) -> String {
+fn with_patient_reference(patient: Id, mut resource: Value) -> String {
     let field = if resource["resourceType"] == "AllergyIntolerance" { "patient" } else { "subject" };
     resource[field] = json!({ "reference": format!("Patient/{patient}") });
     resource.to_string()
 }
 
-fn note(text: &str) -> Value {
+fn note_resource(text: &str) -> Value {
     json!({ "resourceType": "ClinicalImpression", "status": "completed", "summary": text })
 }
 
-fn allergy(substance: &str, reaction: &str) -> Value {
-    let mut allergy = active(&json!({ "text": substance }));
+fn allergy_resource(substance: &str, reaction: &str) -> Value {
+    let mut allergy = active_resource(&json!({ "text": substance }));
     allergy["note"] = json!([{ "text": reaction }]);
     allergy
 }
 
-fn active(code: &Value) -> Value {
+fn active_resource(code: &Value) -> Value {
     let system = "http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical";
     json!({
         "resourceType": "AllergyIntolerance", "clinicalStatus": { "coding": [{ "system": system, "code": "active" }] },
@@ -153,7 +161,7 @@ fn active(code: &Value) -> Value {
 }
 
 /// Returns 10:00 in São Paulo on that day, in Unix milliseconds, or the current time if `days` is 0.
-fn days_ago(days: i64) -> i64 {
+fn days_ago_ms(days: i64) -> i64 {
     const DAY_MS: i64 = 86_400_000;
     let now = unix_ms(SystemTime::now());
     if days == 0 { now } else { (now / DAY_MS - days) * DAY_MS + 13 * 3_600_000 }

@@ -2,7 +2,7 @@
 
 use crate::gateway::Gateway;
 use anyhow::Context as _;
-use plantao_client::services::{LINEARIZABLE, secret};
+use plantao_client::services::{LINEARIZABLE, new_secret};
 use plantao_client::{Cluster, Id};
 use plantao_messages::{Lang, say};
 use plantao_proto::public::v1;
@@ -11,12 +11,12 @@ use plantao_proto::public::v1::manage_program_request::Step;
 const NAME: &str = "Agenda na Nuvem";
 
 #[derive(Clone)]
-pub(crate) struct Sandbox {
+pub(crate) struct FhirSandbox {
     id: Id,
     secret: String,
 }
 
-impl Sandbox {
+impl FhirSandbox {
     /// Registers the program. If a cluster kept from an earlier run has it already, the program gets a new secret.
     pub(crate) async fn register(manager: &Cluster, officer: &Cluster, unit: Id) -> anyhow::Result<Self> {
         let request = |step| v1::ManageProgramRequest { header: None, name: NAME.into(), step: Some(step) };
@@ -24,7 +24,7 @@ impl Sandbox {
             let all = manager.list_programs(v1::ListProgramsRequest { read: Some(LINEARIZABLE) }).await?.programs;
             anyhow::Ok(all.into_iter().find(|one| one.name == NAME && !one.ended))
         };
-        let secret = secret()?;
+        let secret = new_secret()?;
         let grant =
             Some(v1::ProgramGrant { role: "integration".into(), unit_id: unit.to_wire(), ..Default::default() });
         let step = match find().await? {
@@ -38,11 +38,11 @@ impl Sandbox {
     }
 
     pub(crate) fn instructions(&self, lang: Lang, gateway: &Gateway) -> String {
-        say!(lang, "demo-try-fhir", program = NAME, commands = self.commands(gateway))
+        say!(lang, "demo-try-fhir", program = NAME, commands = self.example_commands(gateway))
     }
 
     /// Returns shell commands that try the FHIR API. They retry, because the web apps may still be starting.
-    pub(crate) fn commands(&self, gateway: &Gateway) -> String {
+    pub(crate) fn example_commands(&self, gateway: &Gateway) -> String {
         format!(
             r#"  export FHIR={}/fhir FHIR_CA={}
   export CLIENT_ID={} CLIENT_SECRET={}

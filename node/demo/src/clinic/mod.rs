@@ -10,7 +10,7 @@ pub(crate) mod samples;
 use plantao_client::{Cluster, Id};
 
 /// The signed-in people of one unit.
-pub(crate) struct Unit {
+pub(crate) struct UnitSessions {
     pub(crate) slug: &'static str,
     pub(crate) id: Id,
     reception: Cluster,

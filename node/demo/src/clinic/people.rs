@@ -1,11 +1,11 @@
 //! The invented people of the demonstration, and what each of them can try.
 
 use super::agenda::WAITING;
-use super::fhir::Sandbox;
-use super::{Unit, agenda};
+use super::fhir::FhirSandbox;
+use super::{UnitSessions, agenda};
 use crate::printer::Printer;
 use anyhow::Context as _;
-use plantao_client::services::{Acting, LINEARIZABLE};
+use plantao_client::services::{ActingPerson, LINEARIZABLE};
 use plantao_client::{Cluster, ConnectOptions, Id};
 use plantao_messages::say;
 use plantao_net::identity::{Kind, Scope};
@@ -38,22 +38,22 @@ pub(crate) const CODE: &str = "demo-codigo-";
 /// A fixed authenticator key, so that the demo can sign the office users in again in a cluster kept from an earlier run.
 const AUTHENTICATOR_KEY: &[u8; 20] = b"plantao demonstracao";
 
-pub(crate) struct Welcome {
+pub(crate) struct WelcomeInfo {
     /// One manager gets an invitation, which shows how an authenticator app is set up.
     invitation: String,
     /// `None` for an imported clinic.
-    today: Option<anyhow::Result<Sandbox>>,
+    today: Option<anyhow::Result<FhirSandbox>>,
 }
 
-impl Welcome {
-    pub(crate) fn sandbox(&self) -> Option<Sandbox> {
+impl WelcomeInfo {
+    pub(crate) fn sandbox(&self) -> Option<FhirSandbox> {
         self.today.as_ref()?.as_ref().ok().cloned()
     }
 
     pub(crate) fn text(&self, address: &str, printer: &Printer) -> String {
         let tasks = match &self.today {
             None => String::new(),
-            Some(Err(error)) => say!(printer.lang, "demo-day-incomplete", why = printer.reason(error)),
+            Some(Err(error)) => say!(printer.lang, "demo-day-incomplete", why = printer.format_error(error)),
             Some(Ok(_)) => say!(printer.lang, "demo-tasks", patient = WAITING, code = CODE),
         };
         say!(
@@ -67,9 +67,9 @@ impl Welcome {
 }
 
 /// Invites the people, or resets them. In the invented clinic they also fill today.
-pub(crate) async fn invite(cluster: &LocalCluster, is_invented: bool) -> anyhow::Result<Welcome> {
+pub(crate) async fn invite_people(cluster: &LocalCluster, is_invented: bool) -> anyhow::Result<WelcomeInfo> {
     let (web_app, manager) =
-        (connect(cluster, WEB_APP_IDENTITY, Kind::Web)?, connect(cluster, "gerencia", Kind::Manager)?);
+        (connect_as(cluster, WEB_APP_IDENTITY, Kind::Web)?, connect_as(cluster, "gerencia", Kind::Manager)?);
     let read = Some(LINEARIZABLE);
     let known = manager.list_people(v1::ListPeopleRequest { read }).await?.people;
     let units = manager.list_units(v1::ListUnitsRequest { read, page: None }).await?.units;
@@ -87,8 +87,8 @@ pub(crate) async fn invite(cluster: &LocalCluster, is_invented: bool) -> anyhow:
             ..Default::default()
         };
         let invited = match known.iter().find(|person| person.login == login) {
-            Some(person) => manager.reset(Id::from_wire(&person.id)?).await?,
-            None => manager.invite(request).await?,
+            Some(person) => manager.reset_sign_in(Id::from_wire(&person.id)?).await?,
+            None => manager.invite_with_new_secret(request).await?,
         };
         if invited.person.state() == v1::PersonState::Unconfirmed {
             let person_id = invited.person.id;
@@ -97,12 +97,12 @@ pub(crate) async fn invite(cluster: &LocalCluster, is_invented: bool) -> anyhow:
         }
         anyhow::Ok(invited.token)
     };
-    let mut second_person = connect(cluster, "operador", Kind::Operator)?;
+    let mut second_person = connect_as(cluster, "operador", Kind::Operator)?;
     for person @ (login, _, role) in STAFF.into_iter().chain(OFFICE.into_iter().filter(|_| is_invented)) {
         // Nobody could confirm a reset of the manager.
         let is_active = |one: &v1::Person| one.login == login && one.state() == v1::PersonState::Active;
         if role != Kind::Manager || !known.iter().any(is_active) {
-            web_app.enrol(enrolment(invite(person, &second_person).await?, role)).await?;
+            web_app.enrol(enrol_request(invite(person, &second_person).await?, role)).await?;
         }
         if role == Kind::Manager {
             second_person = sign_in_with_code(&web_app, login).await?;
@@ -110,14 +110,14 @@ pub(crate) async fn invite(cluster: &LocalCluster, is_invented: bool) -> anyhow:
     }
     let invitation = invite(("renata", "Renata Lima", Kind::Manager), &second_person).await?;
     let today = if is_invented { Some(Box::pin(fill_clinic(&web_app, &second_person, &units)).await) } else { None };
-    Ok(Welcome { invitation, today })
+    Ok(WelcomeInfo { invitation, today })
 }
 
 const fn is_staff(role: Kind) -> bool {
     matches!(role, Kind::Reception | Kind::Clinician | Kind::Finance)
 }
 
-fn enrolment(token: String, role: Kind) -> v1::EnrolRequest {
+fn enrol_request(token: String, role: Kind) -> v1::EnrolRequest {
     let mut request = v1::EnrolRequest { token, password: PASSWORD.into(), ..Default::default() };
     if !is_staff(role) {
         request.authenticator_key = AUTHENTICATOR_KEY.to_vec().into();
@@ -143,10 +143,10 @@ async fn sign_in_with_code(web_app: &Cluster, login: &str) -> anyhow::Result<Clu
             token = with(login_factors::totp_code(AUTHENTICATOR_KEY, unix_ms(SystemTime::now()) + ahead_ms)).await;
         }
     }
-    Ok(web_app.acting_for(&Acting::Session { token: &token?, unit: "" })?)
+    Ok(web_app.acting_for(&ActingPerson::Session { token: &token?, unit: "" })?)
 }
 
-async fn fill_clinic(web_app: &Cluster, manager: &Cluster, units: &[v1::Unit]) -> anyhow::Result<Sandbox> {
+async fn fill_clinic(web_app: &Cluster, manager: &Cluster, units: &[v1::Unit]) -> anyhow::Result<FhirSandbox> {
     let sign_in = async |login: &str| {
         let request = v1::SignInRequest { login: login.into(), password: PASSWORD.into(), ..Default::default() };
         let token = web_app.sign_in(request).await?;
@@ -159,24 +159,24 @@ async fn fill_clinic(web_app: &Cluster, manager: &Cluster, units: &[v1::Unit]) -
         let (token, person_id) = sign_in(login).await?;
         let practitioner_id = agenda::practitioner_id(slug, 1);
         manager.amend_person(v1::AmendPersonRequest { person_id, practitioner_id, ..Default::default() }).await?;
-        anyhow::Ok(Unit {
+        anyhow::Ok(UnitSessions {
             slug,
             id: Id::from_wire(&units.iter().find(|unit| unit.slug == slug).context(Phrase("server-unit-missing"))?.id)?,
-            reception: web_app.acting_for(&Acting::Session { token: &reception, unit: slug })?,
-            clinician: web_app.acting_for(&Acting::Session { token: &token, unit: slug })?,
+            reception: web_app.acting_for(&ActingPerson::Session { token: &reception, unit: slug })?,
+            clinician: web_app.acting_for(&ActingPerson::Session { token: &token, unit: slug })?,
         })
     };
     let centro = open("centro", "eduardo").await?;
-    agenda::fill(&centro, &open("jardins", "helena").await?).await?;
+    agenda::fill_todays_agenda(&centro, &open("jardins", "helena").await?).await?;
     let officer = sign_in_with_code(web_app, "denise").await?;
-    let curious = web_app.acting_for(&Acting::Session { token: &reception, unit: "centro" })?;
-    super::privacy::fill(&officer, &curious).await?;
-    Sandbox::register(manager, &officer, centro.id).await
+    let curious = web_app.acting_for(&ActingPerson::Session { token: &reception, unit: "centro" })?;
+    super::privacy::fill_privacy_tasks(&officer, &curious).await?;
+    FhirSandbox::register(manager, &officer, centro.id).await
 }
 
-fn connect(cluster: &LocalCluster, name: &str, kind: Kind) -> anyhow::Result<Cluster> {
+fn connect_as(cluster: &LocalCluster, name: &str, kind: Kind) -> anyhow::Result<Cluster> {
     if !cluster.context(name).cert.exists() {
-        cluster.issue(name, Scope::Cluster, kind)?;
+        cluster.issue_certificate(name, Scope::Cluster, kind)?;
     }
     Ok(Cluster::open(&cluster.context(name), &ConnectOptions::default())?)
 }

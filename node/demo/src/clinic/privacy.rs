@@ -28,14 +28,14 @@ const CLASSES: [(DataClass, &str, &str); 8] = [
 
 /// Creates the officer's data, unless an earlier start did. `curious` lacks the officer's rights, and its refused reads raise an
 /// alert.
-pub(crate) async fn fill(officer: &Cluster, curious: &Cluster) -> anyhow::Result<()> {
+pub(crate) async fn fill_privacy_tasks(officer: &Cluster, curious: &Cluster) -> anyhow::Result<()> {
     let read = Some(LINEARIZABLE);
     let now_ms = unix_ms(SystemTime::now());
     let review = officer.get_access_review(v1::GetAccessReviewRequest { read, number: 0 }).await?;
     if !review.reviews.is_empty() {
         return Ok(());
     }
-    officer.set_statement(v1::SetStatementRequest { header: None, statement: Some(statement()) }).await?;
+    officer.set_statement(v1::SetStatementRequest { header: None, statement: Some(sample_statement()) }).await?;
     for node in
         officer.get_residency(v1::GetResidencyRequest { read }).await?.places.iter().filter(|one| one.node_id != 0)
     {
@@ -60,10 +60,10 @@ pub(crate) async fn fill(officer: &Cluster, curious: &Cluster) -> anyhow::Result
     officer.open_copy_request(copy).await?;
     let attempts = join_all((0..REFUSED_READS).map(|_| curious.get_desk(v1::GetDeskRequest { read }))).await;
     ensure!(attempts.iter().all(Result::is_err), "reception has opened the officer's desk");
-    practise(officer, now_ms).await
+    add_practice_incident(officer, now_ms).await
 }
 
-fn statement() -> v1::Statement {
+fn sample_statement() -> v1::Statement {
     let class = |(class, purpose, legal_basis): (DataClass, &str, &str)| v1::ClassStatement {
         class: class.into(),
         purpose: purpose.into(),
@@ -79,7 +79,7 @@ fn statement() -> v1::Statement {
 }
 
 /// Records a practice incident, and leaves its notices for the visitor to write.
-async fn practise(officer: &Cluster, now_ms: i64) -> anyhow::Result<()> {
+async fn add_practice_incident(officer: &Cluster, now_ms: i64) -> anyhow::Result<()> {
     let id = Id::random()?.to_wire();
     let title = "Furto do disco de backup".to_owned();
     let number = officer

@@ -8,7 +8,7 @@ const WIDTH: u16 = 480;
 const HEIGHT: u16 = 360;
 
 /// A patch of skin with a dark spot. `darkness` is from 0 to 100, so a series shows a treatment that works.
-pub(crate) fn photograph(darkness: i32) -> anyhow::Result<Bytes> {
+pub(crate) fn draw_photograph(darkness: i32) -> anyhow::Result<Bytes> {
     let mut pixels = Vec::with_capacity(3 * usize::from(WIDTH) * usize::from(HEIGHT));
     for y in 0..i32::from(HEIGHT) {
         for x in 0..i32::from(WIDTH) {
@@ -23,7 +23,7 @@ pub(crate) fn photograph(darkness: i32) -> anyhow::Result<Bytes> {
 }
 
 /// Builds a one-page PDF with these lines, which must be ASCII without parentheses.
-pub(super) fn pdf(lines: &[&str]) -> Bytes {
+pub(super) fn build_pdf(lines: &[&str]) -> Bytes {
     let text = format!("BT /F1 14 Tf 24 TL 72 770 Td ({}) Tj ET", lines.join(") Tj T* ("));
     let objects = [
         "<< /Type /Catalog /Pages 2 0 R >>",

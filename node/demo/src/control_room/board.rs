@@ -6,7 +6,7 @@ use plantao_client::AdminNode;
 use plantao_json::{Object, object};
 use plantao_messages::Lang;
 use plantao_node_local::local_cluster::LocalCluster;
-use plantao_node_local::local_cluster::load::Load;
+use plantao_node_local::local_cluster::load::WriteLoad;
 use plantao_proto::admin::v1::{GetStatusResponse, NodeRole};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
@@ -22,7 +22,7 @@ const EVENTS_MAX: usize = 20;
 
 /// The links and commands that the control room offers to the visitor.
 #[derive(Default, Serialize)]
-pub(crate) struct Guide {
+pub(crate) struct VisitorGuide {
     #[serde(rename = "tool")]
     pub cli: String,
     pub fhir: String,
@@ -54,13 +54,13 @@ pub(super) struct FaultOrder {
 }
 
 #[derive(Serialize)]
-pub(super) struct Event {
+pub(super) struct FaultEvent {
     pub(super) order: FaultOrder,
-    pub(super) outcome: Result<Proof, String>,
+    pub(super) outcome: Result<RecoveryProof, String>,
 }
 
 #[derive(Serialize)]
-pub(super) struct Proof {
+pub(super) struct RecoveryProof {
     pub(super) former_leader: Option<usize>,
     pub(super) leader: Option<usize>,
     pub(super) pause_ms: u64,
@@ -71,8 +71,8 @@ pub(super) struct Proof {
 
 pub(super) struct Dashboard {
     pub(super) port: u16,
-    pub(super) guide: Guide,
-    pub(super) load: OnceLock<Load>,
+    pub(super) guide: VisitorGuide,
+    pub(super) load: OnceLock<WriteLoad>,
     lang: Lang,
     state: Mutex<State>,
 }
@@ -84,7 +84,7 @@ struct State {
     /// The order that is waiting or being carried out.
     order: Option<FaultOrder>,
     /// Recent events, newest first.
-    events: VecDeque<Event>,
+    events: VecDeque<FaultEvent>,
 }
 
 struct ObservedNode {
@@ -94,13 +94,13 @@ struct ObservedNode {
 }
 
 impl Dashboard {
-    pub(super) fn new(cluster: &LocalCluster, port: u16, lang: Lang, guide: Guide) -> Self {
+    pub(super) fn new(cluster: &LocalCluster, port: u16, lang: Lang, guide: VisitorGuide) -> Self {
         let nodes = cluster.nodes().iter().map(|node| ObservedNode {
             id: node.id(),
             description: object! {
                 name: &str = node.name(),
                 is_unit: bool = node.spec().keyed,
-                address: String = node.public(),
+                address: String = node.public_address(),
             },
             status: None,
         });
@@ -117,7 +117,7 @@ impl Dashboard {
         format!("http://127.0.0.1:{}", self.port)
     }
 
-    pub(super) async fn watch(self: Arc<Self>, node: AdminNode) {
+    pub(super) async fn poll_node_status(self: Arc<Self>, node: AdminNode) {
         let mut id = 0;
         loop {
             let status = timeout(SILENT_AFTER, node.get_status()).await.ok().and_then(Result::ok);
@@ -129,7 +129,7 @@ impl Dashboard {
         }
     }
 
-    pub(super) fn is_watched(&self) -> bool {
+    pub(super) fn has_viewer(&self) -> bool {
         self.state().looked_at.is_some_and(|at| at.elapsed() < WATCHED_FOR)
     }
 
@@ -138,7 +138,7 @@ impl Dashboard {
     }
 
     /// Waits briefly for a leader that satisfies `may_lead`, because the nodes' last status may be older than their last writes.
-    pub(super) async fn next_leader(&self, may_lead: impl Fn(usize) -> bool) -> Option<usize> {
+    pub(super) async fn wait_for_leader(&self, may_lead: impl Fn(usize) -> bool) -> Option<usize> {
         let started_at = Instant::now();
         while !self.leader().is_some_and(&may_lead) && started_at.elapsed() < 4 * SILENT_AFTER {
             sleep(ASK_EVERY).await;
@@ -161,7 +161,7 @@ impl Dashboard {
         true
     }
 
-    pub(super) fn finish(&self, event: Event) {
+    pub(super) fn finish_order(&self, event: FaultEvent) {
         let mut state = self.state();
         state.order = None;
         state.events.push_front(event);
@@ -169,22 +169,22 @@ impl Dashboard {
     }
 
     /// Returns the data that never changes while the control room runs.
-    pub(super) fn introduction(&self) -> Object {
+    pub(super) fn static_json(&self) -> Object {
         object! {
             lang: &str = if self.lang == Lang::PtBr { "pt-BR" } else { "en" },
             nodes: Vec<&Object> = self.state().nodes.iter().map(|seen| &seen.description).collect(),
-            guide: &Guide = &self.guide,
+            guide: &VisitorGuide = &self.guide,
             password: &str = PASSWORD,
             code: &str = CODE,
-            has_browser: bool = super::chromium().is_some(),
+            has_browser: bool = super::find_chromium().is_some(),
         }
     }
 
-    pub(super) fn snapshot(&self) -> Object {
+    pub(super) fn state_json(&self) -> Object {
         let mut state = self.state();
         state.looked_at = Some(Instant::now());
         let reached_by = |from: &ObservedNode| {
-            let links = &from.fresh()?.links;
+            let links = &from.recent_status()?.links;
             let reaches = |to: &ObservedNode| {
                 links.iter().any(|it| (it.from_node_id, it.to_node_id, it.reachable) == (from.id, to.id, true))
             };
@@ -193,10 +193,10 @@ impl Dashboard {
         object! {
             reaches: Vec<Option<Vec<bool>>> = state.nodes.iter().map(reached_by).collect(),
             leader: Option<usize> = state.leader(),
-            confirmed: usize = self.load.get().map_or(0, Load::acknowledged_count),
+            confirmed: usize = self.load.get().map_or(0, WriteLoad::acknowledged_count),
             order: &Option<FaultOrder> = &state.order,
             fault: Option<FaultOrder> = state.fault(),
-            events: &VecDeque<Event> = &state.events,
+            events: &VecDeque<FaultEvent> = &state.events,
         }
     }
 
@@ -208,15 +208,16 @@ impl Dashboard {
 impl State {
     /// Returns the leader that a majority names, because a leader that is cut off may still claim to lead.
     fn leader(&self) -> Option<usize> {
-        let followers =
-            |id| self.nodes.iter().filter_map(ObservedNode::fresh).filter(|status| status.leader_id == id).count();
-        let leads = |seen: &ObservedNode| seen.fresh().is_some_and(|status| status.role() == NodeRole::Leader);
+        let followers = |id| {
+            self.nodes.iter().filter_map(ObservedNode::recent_status).filter(|status| status.leader_id == id).count()
+        };
+        let leads = |seen: &ObservedNode| seen.recent_status().is_some_and(|status| status.role() == NodeRole::Leader);
         self.nodes.iter().position(|seen| leads(seen) && followers(seen.id) * 2 > self.nodes.len())
     }
 
     fn fault(&self) -> Option<FaultOrder> {
         // A damaged photograph whose repair failed does not block the next fault.
-        let is_open = |event: &&Event| match event.outcome {
+        let is_open = |event: &&FaultEvent| match event.outcome {
             Ok(_) => !event.order.mends,
             Err(_) => event.order.fault != Fault::Rot,
         };
@@ -225,7 +226,7 @@ impl State {
 }
 
 impl ObservedNode {
-    fn fresh(&self) -> Option<&GetStatusResponse> {
+    fn recent_status(&self) -> Option<&GetStatusResponse> {
         self.status.as_ref().filter(|(at, _)| at.elapsed() < SILENT_AFTER).map(|(_, status)| status)
     }
 }

@@ -7,7 +7,7 @@
 mod board;
 mod server;
 
-pub(super) use board::Guide;
+pub(super) use board::VisitorGuide;
 
 use super::figures::millis;
 use super::link_switches::LinkSwitches;
@@ -15,11 +15,11 @@ use super::printer::Printer;
 use super::scenarios::damage;
 use super::web_apps::WebApp;
 use anyhow::{Context as _, ensure};
-use board::{Dashboard, Event, Fault, FaultOrder, Proof};
+use board::{Dashboard, Fault, FaultEvent, FaultOrder, RecoveryProof};
 use plantao_client::{Cluster, ConnectOptions};
 use plantao_messages::Lang;
-use plantao_node_local::local_cluster::checks::check_acknowledged;
-use plantao_node_local::local_cluster::load::{Load, LoadOptions, WriteMix};
+use plantao_node_local::local_cluster::checks::check_acknowledged_writes;
+use plantao_node_local::local_cluster::load::{LoadOptions, WriteLoad, WriteMix};
 use plantao_node_local::local_cluster::{LocalCluster, Node};
 use plantao_text::Phrase;
 use rustix::process::{Pid, Signal, kill_process};
@@ -41,7 +41,7 @@ const WRITES_TO_CONFIRM: usize = 20;
 pub(super) struct DemoParts {
     pub(super) switches: LinkSwitches,
     pub(super) web_apps: Vec<WebApp>,
-    pub(super) guide: Guide,
+    pub(super) guide: VisitorGuide,
 }
 
 pub(super) struct ControlRoom {
@@ -52,14 +52,14 @@ pub(super) struct ControlRoom {
 }
 
 impl ControlRoom {
-    pub(super) async fn open(cluster: &LocalCluster, lang: Lang, guide: Guide) -> anyhow::Result<Self> {
+    pub(super) async fn open(cluster: &LocalCluster, lang: Lang, guide: VisitorGuide) -> anyhow::Result<Self> {
         let port = super::ports::free_port(USUAL_PORT)?;
         let listener =
             TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await.context(Phrase("server-control-room-no-port"))?;
         let board = Arc::new(Dashboard::new(cluster, port, lang, guide));
         let mut tasks = JoinSet::new();
         for node in Cluster::open(&cluster.context("operador"), &ConnectOptions::default())?.admin_nodes() {
-            tasks.spawn(Arc::clone(&board).watch(node.clone()));
+            tasks.spawn(Arc::clone(&board).poll_node_status(node.clone()));
         }
         tasks.spawn(server::serve(listener, Arc::clone(&board)));
         Ok(Self { board, client: cluster.connect(&ConnectOptions::default())?, _tasks: tasks })
@@ -72,11 +72,11 @@ impl ControlRoom {
     /// Carries out the waiting order. The load runs only while a browser watches, so a forgotten demo does not fill the disk.
     pub(super) async fn run_pending_order(&self, cluster: &mut LocalCluster, stage: &mut DemoParts, printer: &Printer) {
         let order = self.board.order();
-        let is_needed = order.is_some() || self.board.is_watched();
+        let is_needed = order.is_some() || self.board.has_viewer();
         // The load cannot start without a majority. The next call tries again.
         if is_needed
             && self.board.load.get().is_none()
-            && let Ok(load) = Load::start(&self.client, &LOAD).await
+            && let Ok(load) = WriteLoad::start(&self.client, &LOAD).await
         {
             self.board.load.get_or_init(|| load);
         }
@@ -84,18 +84,18 @@ impl ControlRoom {
         load.set_paused(!is_needed);
         let Some(mut order) = order else { return };
         let outcome = async {
-            load.acknowledged_after(Instant::now(), usize::from(!order.mends)).await?;
+            load.wait_for_acknowledged(Instant::now(), usize::from(!order.mends)).await?;
             let since = Instant::now();
             let former_leader = self.board.leader();
-            self.carry_out(&mut order, cluster, stage, printer).await?;
-            load.acknowledged_after(Instant::now(), WRITES_TO_CONFIRM).await?;
-            Ok(Proof { former_leader, ..self.prove(order, cluster, load, since).await? })
+            self.carry_out_order(&mut order, cluster, stage, printer).await?;
+            load.wait_for_acknowledged(Instant::now(), WRITES_TO_CONFIRM).await?;
+            Ok(RecoveryProof { former_leader, ..self.verify_confirmed_writes(order, cluster, load, since).await? })
         };
-        let outcome = outcome.await.map_err(|error: anyhow::Error| printer.reason(error));
-        self.board.finish(Event { order, outcome });
+        let outcome = outcome.await.map_err(|error: anyhow::Error| printer.format_error(error));
+        self.board.finish_order(FaultEvent { order, outcome });
     }
 
-    async fn carry_out(
+    async fn carry_out_order(
         &self,
         order: &mut FaultOrder,
         cluster: &mut LocalCluster,
@@ -116,58 +116,65 @@ impl ControlRoom {
                 cluster.start(at).await?;
                 web_app.map_or(Ok(()), WebApp::plug_in)?;
             }
-            (Fault::Cut, false) => std::fs::write(stage.switches.file(node), [])?,
-            (Fault::Cut, true) => drop(std::fs::remove_file(stage.switches.file(node))),
-            (Fault::Hang, false) => signal(node, Signal::STOP)?,
-            (Fault::Hang, true) => signal(node, Signal::CONT)?,
+            (Fault::Cut, false) => std::fs::write(stage.switches.switch_file(node), [])?,
+            (Fault::Cut, true) => drop(std::fs::remove_file(stage.switches.switch_file(node))),
+            (Fault::Hang, false) => send_signal(node, Signal::STOP)?,
+            (Fault::Hang, true) => send_signal(node, Signal::CONT)?,
             (Fault::Rot, _) => {
                 let photographs = damage::DamageSetup::new(cluster, &self.client).await?;
                 order.at = photographs.at;
                 if mends {
-                    ensure!(photographs.repair().await?.is_whole(), "the proof finds no whole copy");
+                    ensure!(photographs.repair_by_reading().await?.is_all_good(), "the proof finds no whole copy");
                 } else {
-                    photographs.damage_one().await?;
+                    photographs.damage_one_chunk().await?;
                 }
             }
         }
-        stage.switches.apply_files(cluster, printer)?;
+        stage.switches.sync_links_with_files(cluster, printer)?;
         if mends {
-            cluster.settle().await?;
+            cluster.wait_until_settled().await?;
         }
         Ok(())
     }
 
     /// Reads every confirmed write from each unit that can answer.
-    async fn prove(
+    async fn verify_confirmed_writes(
         &self,
         order: FaultOrder,
         cluster: &LocalCluster,
-        load: &Load,
+        load: &WriteLoad,
         since: Instant,
-    ) -> anyhow::Result<Proof> {
+    ) -> anyhow::Result<RecoveryProof> {
         let ledger = load.ledger();
         let confirmed = ledger.acknowledged.len() as u64;
         let mut readers = Vec::new();
         let answers = |at| order.mends || order.fault == Fault::Rot || at != order.at;
         for (at, node) in cluster.nodes().iter().enumerate().filter(|(at, node)| node.spec().keyed && answers(*at)) {
-            let only = self.client.only(&node.public()).context("a unit is not among the endpoints")?;
-            let found = check_acknowledged(&only, load.stage(), &ledger).await?.found;
+            let only =
+                self.client.with_only_endpoint(&node.public_address()).context("a unit is not among the endpoints")?;
+            let found = check_acknowledged_writes(&only, load.fixture(), &ledger).await?.found;
             ensure!(found == confirmed, "{} has only {found} of {confirmed} confirmed writes", node.name());
             readers.push(at);
         }
-        let pause_ms = millis(ledger.interruption(since).context("no write was confirmed")?.length());
-        Ok(Proof { former_leader: None, leader: self.board.next_leader(answers).await, pause_ms, confirmed, readers })
+        let pause_ms = millis(ledger.longest_interruption(since).context("no write was confirmed")?.length());
+        Ok(RecoveryProof {
+            former_leader: None,
+            leader: self.board.wait_for_leader(answers).await,
+            pause_ms,
+            confirmed,
+            readers,
+        })
     }
 }
 
-pub(super) fn signal(node: &Node, signal: Signal) -> anyhow::Result<()> {
+pub(super) fn send_signal(node: &Node, signal: Signal) -> anyhow::Result<()> {
     let pid = node.pid().and_then(|pid| Pid::from_raw(pid.try_into().ok()?)).context("the node is not running")?;
     Ok(kill_process(pid, signal)?)
 }
 
 const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 
-fn chromium() -> Option<PathBuf> {
+fn find_chromium() -> Option<PathBuf> {
     std::env::split_paths(&std::env::var_os("PATH")?)
         .flat_map(|folder| BROWSERS.map(|name| folder.join(name)))
         .find(|it| it.is_file())

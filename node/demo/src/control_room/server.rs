@@ -2,7 +2,7 @@
 //! button.
 
 use super::board::Dashboard;
-use super::chromium;
+use super::find_chromium;
 use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
@@ -54,10 +54,10 @@ async fn respond(board: Arc<Dashboard>, request: Request<Incoming>) -> hyper::ht
     let is_ours = ["127.0.0.1", "localhost"].iter().any(|name| host == format!("{name}:{}", board.port));
     let (status, (media_type, body)) = match *request.method() {
         Method::GET if is_ours => {
-            read(&board, path).map_or((StatusCode::NOT_FOUND, Default::default()), |it| (StatusCode::OK, it))
+            get_resource(&board, path).map_or((StatusCode::NOT_FOUND, Default::default()), |it| (StatusCode::OK, it))
         }
         Method::POST if is_ours && header("origin") == format!("http://{host}") => (
-            if press(&board, path).await == Some(true) { StatusCode::ACCEPTED } else { StatusCode::CONFLICT },
+            if press_button(&board, path).await == Some(true) { StatusCode::ACCEPTED } else { StatusCode::CONFLICT },
             Default::default(),
         ),
         _ => (StatusCode::FORBIDDEN, ("", board.address())),
@@ -74,21 +74,21 @@ async fn respond(board: Arc<Dashboard>, request: Request<Incoming>) -> hyper::ht
         .body(body)
 }
 
-fn read(board: &Dashboard, path: &str) -> Option<(&'static str, String)> {
+fn get_resource(board: &Dashboard, path: &str) -> Option<(&'static str, String)> {
     match path {
-        "/state" => Some(("application/json", board.snapshot().to_string())),
-        "/introduction" => Some(("application/json", board.introduction().to_string())),
+        "/state" => Some(("application/json", board.state_json().to_string())),
+        "/introduction" => Some(("application/json", board.static_json().to_string())),
         _ => {
             FILES.iter().find(|(name, ..)| *name == path).map(|(_, media_type, text)| (*media_type, (*text).to_owned()))
         }
     }
 }
 
-async fn press(board: &Dashboard, path: &str) -> Option<bool> {
+async fn press_button(board: &Dashboard, path: &str) -> Option<bool> {
     match path.strip_prefix('/')? {
         "mend" => Some(board.queue_order(None)),
         "browser" => {
-            let mut command = tokio::process::Command::new(chromium()?);
+            let mut command = tokio::process::Command::new(find_chromium()?);
             command.args(&board.guide.browser_flags).args(["--no-first-run", &format!("{}/#trusted", board.address())]);
             let mut browser = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok()?;
             Some(

@@ -1,12 +1,12 @@
 //! The demo scenario in which a unit loses its internet link, keeps working, and delivers that work afterwards.
 
 use crate::clinic::samples;
-use crate::figures::{Figures, millis};
+use crate::figures::{DemoFigures, millis};
 use crate::printer::Printer;
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
-use plantao_client::images::{NewImage, upload_id};
+use plantao_client::images::{NewImage, first_upload_id};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
 use plantao_messages::say;
@@ -43,39 +43,39 @@ struct ProvisionalWork {
 pub(crate) async fn run_scenario(
     cluster: &mut LocalCluster,
     client: &Cluster,
-    figures: &mut Figures,
+    figures: &mut DemoFigures,
     printer: &Printer,
 ) -> anyhow::Result<()> {
     let lang = printer.lang;
-    printer.step(&say!(lang, "demo-cut-off-step", unit = UNIT));
+    printer.print_step(&say!(lang, "demo-cut-off-step", unit = UNIT));
     restart_with_proxies(cluster).await?;
     let (at, inside) = client_for_node(cluster, client, UNIT)?;
     // These calls do not opt in to provisional work, so they wait until the restarted node has found its leader.
-    let slot = free_slot(&inside).await?;
+    let slot = create_free_slot(&inside).await?;
     let inside = inside.accepting_provisional();
     let outside = client_for_node(cluster, client, OTHER_UNIT)?.1;
     let unit = Id::from_wire(&slot.unit_id)?;
 
     cluster.cut_off(at)?;
-    wait_for(&inside, "to take provisional work", |outbox| outbox.accepting).await?;
+    wait_for_outbox(&inside, "to take provisional work", |outbox| outbox.accepting).await?;
     let work = Box::pin(write_while_cut_off(&inside, unit, &slot)).await.context("the cut-off unit took no work")?;
     let text = say!(lang, "demo-provisional-accepted", unit = UNIT);
-    printer.detail(&text);
-    figures.claim("provisional_work_accepted", work.is_provisional, text);
-    let rival = booking(register(&outside, unit, "Rita Campos").await?.0, &slot)?;
+    printer.print_detail(&text);
+    figures.record_claim("provisional_work_accepted", work.is_provisional, text);
+    let rival = book_request(register_patient(&outside, unit, "Rita Campos").await?.0, &slot)?;
     outside.book(rival.clone()).await?;
-    printer.detail(&say!(lang, "demo-rival-booking", unit = OTHER_UNIT));
+    printer.print_detail(&say!(lang, "demo-rival-booking", unit = OTHER_UNIT));
 
     cluster.reconnect(at)?;
-    let took = wait_for(&inside, "to deliver", |outbox| outbox.requests + outbox.files == 0).await?;
-    let text = printer.timed(&say!(lang, "demo-delivered"), took);
-    printer.detail(&text);
-    let goal = say!(lang, "demo-with-goal", text, limit = printer.seconds(DELIVERY_MAX));
-    figures.goal("delivery_ms", millis(took), millis(DELIVERY_MAX), goal);
+    let took = wait_for_outbox(&inside, "to deliver", |outbox| outbox.requests + outbox.files == 0).await?;
+    let text = printer.with_duration(&say!(lang, "demo-delivered"), took);
+    printer.print_detail(&text);
+    let goal = say!(lang, "demo-with-goal", text, limit = printer.format_seconds(DELIVERY_MAX));
+    figures.record_goal("delivery_ms", millis(took), millis(DELIVERY_MAX), goal);
 
     let text = say!(lang, "demo-provisional-read", reader = OTHER_UNIT, unit = UNIT);
-    let has_arrived = has_arrived(&outside, &work).await?;
-    figures.claim("provisional_work_delivered", has_arrived, text);
+    let has_arrived = is_work_delivered(&outside, &work).await?;
+    figures.record_claim("provisional_work_delivered", has_arrived, text);
     let request = v1::ListPendingRequest { unit_id: unit.to_wire(), ..Default::default() };
     let mut items: Vec<v1::Pending> = outside.pending(request).try_collect().await?;
     // A cluster kept from an earlier run also has that run's pending items.
@@ -85,28 +85,33 @@ pub(crate) async fn run_scenario(
     let request = v1::GetAppointmentRequest { appointment_id: rival.appointment_id, ..Default::default() };
     let confirmed = outside.get_appointment(request).await?.appointment.unwrap_or_default();
     let text = say!(lang, "demo-collision", unit = UNIT, count = items.len());
-    printer.detail(&text);
-    figures.claim("collision_is_pending", is_one && confirmed.version == 1, text);
-    Ok(cluster.settle().await?)
+    printer.print_detail(&text);
+    figures.record_claim("collision_is_pending", is_one && confirmed.version == 1, text);
+    Ok(cluster.wait_until_settled().await?)
 }
 
 /// Restarts the nodes behind proxies that can cut their links. The other scenarios run without them, because they add latency.
 async fn restart_with_proxies(cluster: &mut LocalCluster) -> anyhow::Result<()> {
     cluster.stop_all().await?;
     cluster.use_proxies();
-    cluster.set_settings([crate::settings(), vec![SHORT_OUTBOX_DELAY.to_owned()]].concat());
+    cluster.set_settings([crate::simulated_disk_settings(), vec![SHORT_OUTBOX_DELAY.to_owned()]].concat());
     cluster.start_all().await?;
-    Ok(cluster.settle().await?)
+    Ok(cluster.wait_until_settled().await?)
 }
 
 /// Returns the named node's position, and a client that connects to that node only.
 fn client_for_node(cluster: &LocalCluster, client: &Cluster, name: &str) -> anyhow::Result<(usize, Cluster)> {
     let at = cluster.nodes().iter().position(|node| node.name() == name).context(Phrase("server-unit-node-missing"))?;
-    Ok((at, client.only(&cluster.nodes()[at].public()).context("a unit is not among the endpoints")?))
+    Ok((
+        at,
+        client
+            .with_only_endpoint(&cluster.nodes()[at].public_address())
+            .context("a unit is not among the endpoints")?,
+    ))
 }
 
 /// Creates a professional and a room, and returns their next half hour. An imported clinic may also lack the unit.
-async fn free_slot(client: &Cluster) -> anyhow::Result<v1::Slot> {
+async fn create_free_slot(client: &Cluster) -> anyhow::Result<v1::Slot> {
     let start_ms = unix_ms(SystemTime::now());
     let request = v1::ListUnitsRequest { read: Some(LINEARIZABLE), page: None };
     let units: Vec<v1::Unit> = client.units(request).try_collect().await?;
@@ -135,7 +140,7 @@ async fn free_slot(client: &Cluster) -> anyhow::Result<v1::Slot> {
 }
 
 /// Waits for the node to reach a state, and returns how long that took.
-async fn wait_for(
+async fn wait_for_outbox(
     node: &Cluster,
     what: &str,
     condition: impl Fn(&v1::OutboxCondition) -> bool,
@@ -149,8 +154,8 @@ async fn wait_for(
 }
 
 async fn write_while_cut_off(node: &Cluster, unit: Id, slot: &v1::Slot) -> anyhow::Result<ProvisionalWork> {
-    let (patient, registered) = register(node, unit, "Marta Queiroz").await?;
-    let booked = node.book(booking(patient, slot)?).await?;
+    let (patient, registered) = register_patient(node, unit, "Marta Queiroz").await?;
+    let booked = node.book(book_request(patient, slot)?).await?;
     let (note, consent, image) = (Id::random()?, Id::random()?, Id::random()?);
     let request = v1::AddRecordRequest {
         header: None,
@@ -172,7 +177,7 @@ async fn write_while_cut_off(node: &Cluster, unit: Id, slot: &v1::Slot) -> anyho
     };
     let granted = node.grant_consent(request).await?;
     let description = NewImage {
-        upload_id: upload_id(image),
+        upload_id: first_upload_id(image),
         image_id: image,
         patient_id: patient,
         unit_id: unit,
@@ -184,14 +189,14 @@ async fn write_while_cut_off(node: &Cluster, unit: Id, slot: &v1::Slot) -> anyho
         name: String::new(),
         remarks: String::new(),
     };
-    let photograph = samples::photograph(80)?;
+    let photograph = samples::draw_photograph(80)?;
     let kept = node.put_image(&description, Arc::new(photograph.clone()), |_| {}).await?;
     let is_provisional = [&registered, &booked, &noted, &granted].iter().all(|written| written.is_provisional)
         && kept.image.is_some_and(|image| image.provisional);
     Ok(ProvisionalWork { patient, booking_request: booked.request_id, note, image, photograph, is_provisional })
 }
 
-async fn has_arrived(node: &Cluster, work: &ProvisionalWork) -> anyhow::Result<bool> {
+async fn is_work_delivered(node: &Cluster, work: &ProvisionalWork) -> anyhow::Result<bool> {
     let note = node.get_record(v1::GetRecordRequest { record_id: work.note.to_wire(), ..Default::default() }).await?;
     let mut photograph = Vec::new();
     let request = v1::ReadImageRequest { image_id: work.image.to_wire(), ..Default::default() };
@@ -204,7 +209,11 @@ async fn has_arrived(node: &Cluster, work: &ProvisionalWork) -> anyhow::Result<b
     Ok(is_in_chart && note.document == NOTE && photograph == work.photograph)
 }
 
-pub(crate) async fn register(node: &Cluster, unit: Id, name: &str) -> anyhow::Result<(Id, plantao_client::Written)> {
+pub(crate) async fn register_patient(
+    node: &Cluster,
+    unit: Id,
+    name: &str,
+) -> anyhow::Result<(Id, plantao_client::WriteConfirmation)> {
     let patient = Id::random()?;
     let request = v1::RegisterPatientRequest {
         header: None,
@@ -215,7 +224,7 @@ pub(crate) async fn register(node: &Cluster, unit: Id, name: &str) -> anyhow::Re
     Ok((patient, node.register_patient(request).await?))
 }
 
-fn booking(patient: Id, slot: &v1::Slot) -> anyhow::Result<v1::BookRequest> {
+fn book_request(patient: Id, slot: &v1::Slot) -> anyhow::Result<v1::BookRequest> {
     Ok(v1::BookRequest {
         appointment_id: Id::random()?.to_wire(),
         patient_id: patient.to_wire(),

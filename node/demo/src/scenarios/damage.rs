@@ -2,8 +2,8 @@
 //! touches a node's files; this part does because it simulates a broken disk.
 
 use super::{ImageOutput, all_images};
-use crate::figures::{Damage, millis};
-use crate::name;
+use crate::figures::{DamageFigures, millis};
+use crate::node_name;
 use anyhow::Context;
 use futures_util::TryStreamExt;
 use futures_util::stream::{self, StreamExt};
@@ -40,13 +40,13 @@ pub(crate) struct ChunkTotals {
 }
 
 impl ChunkTotals {
-    pub(crate) fn is_whole(&self) -> bool {
+    pub(crate) fn is_all_good(&self) -> bool {
         self.chunks > 0 && self.good == self.chunks && (self.bad, self.unknown, self.unreceipted) == (0, 0, 0)
     }
 }
 
 /// Requests the proof of every image through `cluster`, and sums the results for `node`.
-async fn copies(client: &Cluster, images: &[v1::Image], node: u64) -> anyhow::Result<ChunkTotals> {
+async fn verify_copies_on(client: &Cluster, images: &[v1::Image], node: u64) -> anyhow::Result<ChunkTotals> {
     let asking: Vec<_> = images
         .iter()
         .map(|image| {
@@ -70,8 +70,8 @@ async fn copies(client: &Cluster, images: &[v1::Image], node: u64) -> anyhow::Re
 async fn wait_until_repaired(client: &Cluster, images: &[v1::Image], node: u64) -> anyhow::Result<ChunkTotals> {
     let deadline = Instant::now() + HEALED_MAX;
     loop {
-        let now = copies(client, images, node).await?;
-        if now.is_whole() || Instant::now() >= deadline {
+        let now = verify_copies_on(client, images, node).await?;
+        if now.is_all_good() || Instant::now() >= deadline {
             return Ok(now);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -95,14 +95,15 @@ impl DamageSetup {
         let at = cluster.nodes().iter().rposition(|it| keyed(&it)).context("there is no unit")?;
         let node = cluster.nodes().get(at).context("there is no unit")?;
         let first = cluster.nodes().iter().find(keyed).context("there is no unit")?;
-        let through = |address: String| client.only(&address).context("a unit is not among the endpoints");
+        let through =
+            |address: String| client.with_only_endpoint(&address).context("a unit is not among the endpoints");
         Ok(Self {
             at,
             node: node.id(),
-            unit: name(cluster, at)?,
+            unit: node_name(cluster, at)?,
             chunks: node.data_dir().join("chunks"),
-            prover: through(first.public())?,
-            damaged: through(node.public())?,
+            prover: through(first.public_address())?,
+            damaged: through(node.public_address())?,
             images: all_images(client).await?,
         })
     }
@@ -111,28 +112,29 @@ impl DamageSetup {
     async fn flip_bits(&self, files_max: usize) -> anyhow::Result<(u64, ChunkTotals)> {
         let files = chunk_files(&self.chunks)?;
         let spread = files.iter().step_by((files.len() / files_max).max(1)).take(files_max);
-        let flipped = spread.map(|file| flip(file)).collect::<anyhow::Result<Vec<_>>>()?;
-        Ok((flipped.len() as u64, copies(&self.prover, &self.images, self.node).await?))
+        let flipped = spread.map(|file| flip_one_bit(file)).collect::<anyhow::Result<Vec<_>>>()?;
+        Ok((flipped.len() as u64, verify_copies_on(&self.prover, &self.images, self.node).await?))
     }
 
     /// Damages one chunk of an image. A chunk's name does not show its owner, so a flip that the proof of the images misses is
     /// undone, and the next file is tried.
-    pub(crate) async fn damage_one(&self) -> anyhow::Result<()> {
+    pub(crate) async fn damage_one_chunk(&self) -> anyhow::Result<()> {
         anyhow::ensure!(!self.images.is_empty(), Phrase("server-clinic-no-photograph"));
         for file in chunk_files(&self.chunks)?.iter().take(2 * DAMAGED_FILE_COUNT) {
             let before = count_quarantined(&self.chunks)?;
-            flip(file)?;
-            if copies(&self.prover, &self.images, self.node).await?.bad > 0 || count_quarantined(&self.chunks)? > before
+            flip_one_bit(file)?;
+            if verify_copies_on(&self.prover, &self.images, self.node).await?.bad > 0
+                || count_quarantined(&self.chunks)? > before
             {
                 return Ok(());
             }
-            flip(file)?;
+            flip_one_bit(file)?;
         }
         anyhow::bail!("the proof has not found the damage")
     }
 
     /// Reads every image through the damaged unit. The reads return correct bytes, and make the unit replace its bad copy.
-    pub(crate) async fn repair(&self) -> anyhow::Result<ChunkTotals> {
+    pub(crate) async fn repair_by_reading(&self) -> anyhow::Result<ChunkTotals> {
         for image in &self.images {
             let variants = [Some(v1::ImageVariant::Original), image.thumbnail.then_some(v1::ImageVariant::Thumbnail)];
             for variant in variants.into_iter().flatten() {
@@ -150,7 +152,7 @@ impl DamageSetup {
 }
 
 /// Removes a stopped unit's chunk directory, and waits until the unit has fetched all chunks again.
-pub(super) async fn lose_directory(
+pub(super) async fn lose_chunk_directory(
     cluster: &mut LocalCluster,
     client: &Cluster,
     account: &mut ImageOutput<'_>,
@@ -158,23 +160,29 @@ pub(super) async fn lose_directory(
     let stage = DamageSetup::new(cluster, client).await?;
     let unit = stage.unit.clone();
     let printer = account.printer;
-    printer.step(&say!(printer.lang, "demo-directory-step", node = unit));
+    printer.print_step(&say!(printer.lang, "demo-directory-step", node = unit));
     cluster.stop(stage.at).await?;
     let files = chunk_files(&stage.chunks)?.len() as u64;
     fs::remove_dir_all(&stage.chunks)
         .with_context(|| text!("server-cannot-remove", chunks = stage.chunks.display()))?;
     cluster.start(stage.at).await?;
-    cluster.settle().await?;
+    cluster.wait_until_settled().await?;
     let started_at = Instant::now();
     let now = Box::pin(wait_until_repaired(&stage.prover, &stage.images, stage.node)).await?;
     let took = started_at.elapsed();
     let [lost, good, chunks] = [files, now.good, now.chunks].map(|count| printer.format_number(count));
-    let text =
-        printer.timed(&say!(printer.lang, "demo-directory-healed", node = unit, files = lost, good, chunks), took);
-    printer.detail(&text);
-    account.figures.claim("lost_directory_healed", files > 0 && now.is_whole(), text);
-    account.found.lost_directory =
-        Some(Damage { node: unit, files, found: files, set_aside: 0, healed: now.good, healed_ms: millis(took) });
+    let text = printer
+        .with_duration(&say!(printer.lang, "demo-directory-healed", node = unit, files = lost, good, chunks), took);
+    printer.print_detail(&text);
+    account.figures.record_claim("lost_directory_healed", files > 0 && now.is_all_good(), text);
+    account.found.lost_directory = Some(DamageFigures {
+        node: unit,
+        files,
+        found: files,
+        set_aside: 0,
+        healed: now.good,
+        healed_ms: millis(took),
+    });
     Ok(())
 }
 
@@ -187,17 +195,17 @@ pub(super) async fn corrupt_chunks(
     let stage = DamageSetup::new(cluster, client).await?;
     let unit = stage.unit.clone();
     let printer = account.printer;
-    printer.step(&say!(printer.lang, "demo-rot-step", files = DAMAGED_FILE_COUNT, node = unit));
+    printer.print_step(&say!(printer.lang, "demo-rot-step", files = DAMAGED_FILE_COUNT, node = unit));
     // Start with only good copies, so that any damage found later comes from this scenario.
     let before = Box::pin(wait_until_repaired(&stage.prover, &stage.images, stage.node)).await?;
     let aside_before = count_quarantined(&stage.chunks)?;
     let (count, rotten) = stage.flip_bits(DAMAGED_FILE_COUNT).await?;
     let started_at = Instant::now();
-    let now = stage.repair().await?;
+    let now = stage.repair_by_reading().await?;
     let took = started_at.elapsed();
     let set_aside = count_quarantined(&stage.chunks)?.saturating_sub(aside_before);
     let [good, chunks] = [now.good, now.chunks].map(|count| printer.format_number(count));
-    let text = printer.timed(
+    let text = printer.with_duration(
         &say!(
             printer.lang,
             "demo-rot-healed",
@@ -210,10 +218,10 @@ pub(super) async fn corrupt_chunks(
         ),
         took,
     );
-    printer.detail(&text);
-    let holds = before.is_whole() && count > 0 && set_aside >= count && now.is_whole();
-    account.figures.claim("rot_found_and_healed", holds, text);
-    account.found.rot = Some(Damage {
+    printer.print_detail(&text);
+    let holds = before.is_all_good() && count > 0 && set_aside >= count && now.is_all_good();
+    account.figures.record_claim("rot_found_and_healed", holds, text);
+    account.found.rot = Some(DamageFigures {
         node: unit,
         files: count,
         found: rotten.bad,
@@ -250,7 +258,7 @@ fn count_quarantined(chunks: &Path) -> anyhow::Result<u64> {
 }
 
 /// Flips one bit in the middle of a file.
-fn flip(file: &Path) -> anyhow::Result<()> {
+fn flip_one_bit(file: &Path) -> anyhow::Result<()> {
     let told = || format!("cannot change {}", file.display());
     let open = OpenOptions::new().read(true).write(true).open(file).with_context(told)?;
     let middle = open.metadata().with_context(told)?.len() / 2;

@@ -2,17 +2,17 @@
 //! survives the loss of the node that receives it.
 
 use super::{ImageOutput, all_images, damage};
-use crate::figures::{Figures, ImageFigures, InterruptedUpload, millis};
-use crate::name;
-use crate::printer::{Printer, issues};
+use crate::figures::{DemoFigures, ImageFigures, InterruptedUpload, millis};
+use crate::node_name;
+use crate::printer::{Printer, print_issues};
 use anyhow::Context;
 use bytes::Bytes;
 use futures_util::TryStreamExt;
-use plantao_client::images::{NewImage, Progress, sha256_of, upload_id};
+use plantao_client::images::{NewImage, UploadProgress, first_upload_id, sha256_of};
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Id};
 use plantao_import::read_back_images;
-use plantao_messages::{say, size};
+use plantao_messages::{format_size, say};
 use plantao_node_local::local_cluster::LocalCluster;
 use plantao_proto::public::v1;
 use std::path::Path;
@@ -31,23 +31,23 @@ pub(crate) async fn run_scenario(
     cluster: &mut LocalCluster,
     client: &Cluster,
     files: &Path,
-    figures: &mut Figures,
+    figures: &mut DemoFigures,
     printer: &Printer,
 ) -> anyhow::Result<()> {
     let imported = figures.import.as_ref().map_or(0, |import| import.images.accepted());
     let mut output = ImageOutput { found: ImageFigures::default(), figures, printer };
     if imported > 0 {
-        Box::pin(read_back(cluster, client, files, imported, &mut output)).await?;
+        Box::pin(read_images_back(cluster, client, files, imported, &mut output)).await?;
         check_off_site_copies(client, imported, &mut output).await?;
     }
     Box::pin(interrupt_upload(cluster, client, &mut output)).await?;
-    Box::pin(damage::lose_directory(cluster, client, &mut output)).await?;
+    Box::pin(damage::lose_chunk_directory(cluster, client, &mut output)).await?;
     Box::pin(damage::corrupt_chunks(cluster, client, &mut output)).await?;
     output.figures.images = Some(output.found);
     Ok(())
 }
 
-async fn read_back(
+async fn read_images_back(
     cluster: &LocalCluster,
     client: &Cluster,
     files: &Path,
@@ -55,10 +55,10 @@ async fn read_back(
     output: &mut ImageOutput<'_>,
 ) -> anyhow::Result<()> {
     let (printer, lang) = (output.printer, output.printer.lang);
-    printer.step(&say!(lang, "demo-images-step"));
+    printer.print_step(&say!(lang, "demo-images-step"));
     for node in cluster.nodes().iter().filter(|node| node.spec().keyed) {
-        let only = client.only(&node.public()).context("a unit is not among the endpoints")?;
-        let on_progress = |progress| printer.progress(node.name(), progress);
+        let only = client.with_only_endpoint(&node.public_address()).context("a unit is not among the endpoints")?;
+        let on_progress = |progress| printer.print_progress(node.name(), progress);
         let report = read_back_images(&only, files, LINEARIZABLE, &on_progress).await?;
         let [identical, expected] = [report.identical, report.expected].map(|count| printer.format_number(count));
         let text = say!(
@@ -67,12 +67,12 @@ async fn read_back(
             node = node.name(),
             identical,
             expected,
-            size = size(lang, report.bytes)
+            size = format_size(lang, report.bytes)
         );
-        printer.detail(&printer.timed(&text, Duration::from_millis(report.elapsed_ms)));
-        issues(&report.issues, printer);
+        printer.print_detail(&printer.with_duration(&text, Duration::from_millis(report.elapsed_ms)));
+        print_issues(&report.issues, printer);
         let holds = report.all_identical() && report.identical == imported;
-        output.figures.claim("images_read_back", holds, text);
+        output.figures.record_claim("images_read_back", holds, text);
         output.found.read_back.insert(node.name().to_owned(), report);
     }
     Ok(())
@@ -98,8 +98,8 @@ async fn check_off_site_copies(client: &Cluster, imported: u64, output: &mut Ima
         count = printer.format_number(off_site),
         all = printer.format_number(all)
     );
-    printer.detail(&text);
-    output.figures.claim("images_protected", all >= imported && off_site == all, text);
+    printer.print_detail(&text);
+    output.figures.record_claim("images_protected", all >= imported && off_site == all, text);
     Ok(())
 }
 
@@ -139,13 +139,13 @@ async fn interrupt_upload(
 ) -> anyhow::Result<()> {
     // The endpoints are the keyed nodes, and the upload starts at the first of them.
     let at = cluster.nodes().iter().position(|node| node.spec().keyed).context("there is no unit")?;
-    let killed = name(cluster, at)?;
+    let killed = node_name(cluster, at)?;
     let (printer, lang) = (output.printer, output.printer.lang);
-    printer.step(&say!(lang, "demo-upload-step", size = size(lang, LARGE_BYTES as u64), node = killed));
+    printer.print_step(&say!(lang, "demo-upload-step", size = format_size(lang, LARGE_BYTES as u64), node = killed));
     let (patient_id, unit_id, consent_id) = patient_with_consent(client).await?;
     let image_id = Id::random()?;
     let image = NewImage {
-        upload_id: upload_id(image_id),
+        upload_id: first_upload_id(image_id),
         image_id,
         patient_id,
         unit_id,
@@ -163,16 +163,16 @@ async fn interrupt_upload(
     let mut half = Some(half);
     let mut resumed_at = None;
     let sender = |progress| match progress {
-        Progress::Sent { bytes } if bytes >= LARGE_BYTES as u64 / 2 => {
+        UploadProgress::Sent { bytes } if bytes >= LARGE_BYTES as u64 / 2 => {
             if let Some(half) = half.take() {
                 // The send cannot fail, because the receiver outlives the upload.
                 let _ = half.send(());
             }
         }
-        Progress::Resumed { bytes } => resumed_at = Some(bytes),
-        Progress::Sent { .. } | Progress::Waiting { .. } => {}
+        UploadProgress::Resumed { bytes } => resumed_at = Some(bytes),
+        UploadProgress::Sent { .. } | UploadProgress::Waiting { .. } => {}
     };
-    let through = client.spread(0);
+    let through = client.for_nth_caller(0);
     let putting = through.put_image(&image, Arc::new(content.clone()), sender);
     let killing = async {
         // An upload that fails before the halfway point drops the sender, and reports its own error.
@@ -187,14 +187,14 @@ async fn interrupt_upload(
     let put = put.context("the upload did not outlive its node")?;
     let sites = put.image.map_or(0, |image| image.sites);
     let resumed_at = resumed_at.unwrap_or_default();
-    let text = say!(lang, "demo-upload-resumed", node = killed, size = size(lang, resumed_at), sites);
-    printer.detail(&printer.timed(&text, took));
+    let text = say!(lang, "demo-upload-resumed", node = killed, size = format_size(lang, resumed_at), sites);
+    printer.print_detail(&printer.with_duration(&text, took));
     cluster.start(at).await?;
-    cluster.settle().await?;
+    cluster.wait_until_settled().await?;
     let expected = sha256_of(&content);
     let mut same = true;
     for node in cluster.nodes().iter().filter(|node| node.spec().keyed) {
-        let only = client.only(&node.public()).context("a unit is not among the endpoints")?;
+        let only = client.with_only_endpoint(&node.public_address()).context("a unit is not among the endpoints")?;
         let mut read = Vec::with_capacity(LARGE_BYTES);
         let request = v1::ReadImageRequest {
             read: Some(LINEARIZABLE),
@@ -208,8 +208,8 @@ async fn interrupt_upload(
         .await?;
         same &= sha256_of(&read) == expected;
     }
-    printer.detail(&if same { say!(lang, "demo-upload-same") } else { say!(lang, "demo-upload-differs") });
-    output.figures.claim("upload_resumed", same && sites >= 2, text);
+    printer.print_detail(&if same { say!(lang, "demo-upload-same") } else { say!(lang, "demo-upload-differs") });
+    output.figures.record_claim("upload_resumed", same && sites >= 2, text);
     output.found.interrupted_upload = Some(InterruptedUpload {
         killed,
         bytes: LARGE_BYTES as u64,

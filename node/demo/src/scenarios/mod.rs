@@ -8,7 +8,7 @@ mod images;
 mod proof;
 pub(crate) mod sequence;
 
-use crate::figures::{Figures, ImageFigures};
+use crate::figures::{DemoFigures, ImageFigures};
 use crate::printer::Printer;
 use futures_util::TryStreamExt;
 use plantao_client::Cluster;
@@ -19,7 +19,7 @@ use plantao_proto::public::v1;
 struct ImageOutput<'a> {
     /// The image figures, which are added to `figures` only after the last image scenario.
     found: ImageFigures,
-    figures: &'a mut Figures,
+    figures: &'a mut DemoFigures,
     printer: &'a Printer,
 }
 

@@ -1,7 +1,7 @@
 //! The demo's last scenario: one node challenges the others to prove 3-2-1. Three processes on one computer share its disk, so
 //! the demo's cluster declares simulated media, and the verdict says so.
 
-use crate::figures::{Figures, ProofFigures, millis};
+use crate::figures::{DemoFigures, ProofFigures, millis};
 use crate::printer::Printer;
 use anyhow::Context;
 use plantao_client::{Cluster, ConnectOptions};
@@ -17,16 +17,16 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Runs the proof and prints its verdict.
 pub(crate) async fn run_scenario(
     cluster: &LocalCluster,
-    figures: &mut Figures,
+    figures: &mut DemoFigures,
     printer: &Printer,
 ) -> anyhow::Result<()> {
     let lang = printer.lang;
-    printer.step(&say!(lang, "demo-proof-step"));
+    printer.print_step(&say!(lang, "demo-proof-step"));
     let operator = Cluster::open(&cluster.context("operador"), &ConnectOptions::default())?;
     let node = operator.admin_nodes().first().context("the cluster has no admin endpoint")?.clone();
     let started_at = Instant::now();
     let proof = loop {
-        let asked = node.prove(ProveRequest::default(), |_| {}).await;
+        let asked = node.prove_backup_rule(ProveRequest::default(), |_| {}).await;
         let is_over = started_at.elapsed() > PROVEN_MAX;
         match asked {
             Ok(proof) if is_over || proof.verdict() == Verdict::HoldsSimulated => break proof,
@@ -42,25 +42,25 @@ pub(crate) async fn run_scenario(
             [holder.held_chunks, holder.lost_chunks + holder.awaited_chunks].map(|it| printer.format_number(it));
         let chunks =
             say!(lang, "demo-holder", chunks = held, proved = holder.proved, challenged = holder.challenged, missing);
-        printer.detail(&format!("{} ({}, {place}): {chunks}", holder.name, holder.medium));
+        printer.print_detail(&format!("{} ({}, {place}): {chunks}", holder.name, holder.medium));
     }
     let verdict = match proof.verdict() {
         Verdict::Holds => say!(lang, "demo-holds"),
         Verdict::HoldsSimulated => say!(lang, "demo-holds-simulated"),
         Verdict::DoesNotHold | Verdict::Unspecified => say!(lang, "demo-does-not-hold"),
     };
-    printer.detail(&printer.timed(&verdict, Duration::from_millis(proof.took_ms)));
+    printer.print_detail(&printer.with_duration(&verdict, Duration::from_millis(proof.took_ms)));
     let held = proof.verdict() == Verdict::HoldsSimulated;
-    figures.claim(
+    figures.record_claim(
         "proof_321",
         held,
         say!(lang, "demo-with-findings", verdict, count = printer.format_number(proof.findings_total)),
     );
-    figures.proof = Some(of(&proof, started_at.elapsed()));
+    figures.proof = Some(proof_figures(&proof, started_at.elapsed()));
     Ok(())
 }
 
-fn of(proof: &Proof, waited: Duration) -> ProofFigures {
+fn proof_figures(proof: &Proof, waited: Duration) -> ProofFigures {
     ProofFigures {
         verdict: match proof.verdict() {
             Verdict::Holds => "holds",

@@ -1,7 +1,7 @@
 //! The checks that run after faults were injected. Each node with keys must have every acknowledged write, and no
 //! professional, room or patient may be booked twice. The checks read only through the client, as any program does.
 
-use super::load::{LoadFixture, ObjectKind, WriteLedger, document};
+use super::load::{LoadFixture, ObjectKind, WriteLedger, record_document};
 use futures_util::TryStreamExt;
 use plantao_client::services::LINEARIZABLE;
 use plantao_client::{Cluster, Error, Id};
@@ -42,16 +42,16 @@ impl AcknowledgedReport {
 }
 
 /// Looks for each acknowledged write through `client`. To check one node, pass [`Cluster::only`] of that node.
-pub async fn check_acknowledged(
+pub async fn check_acknowledged_writes(
     client: &Cluster,
-    stage: &LoadFixture,
+    fixture: &LoadFixture,
     ledger: &WriteLedger,
 ) -> Result<AcknowledgedReport, Error> {
     let mut report = AcknowledgedReport::default();
-    let bookings = agenda_of(client, stage.unit()).await?;
+    let bookings = agenda_of(client, fixture.unit()).await?;
     let bookings: BTreeMap<Vec<u8>, _> = bookings.into_iter().map(|it| (it.id.to_vec(), it.slot)).collect();
     let mut documents = BTreeMap::new();
-    for patient in stage.patients() {
+    for patient in fixture.patients() {
         let request = v1::ReadRecordsRequest { read: Some(LINEARIZABLE), patient_id: patient.to_wire() };
         let mut records = client.read_records(request).await?;
         loop {
@@ -65,14 +65,14 @@ pub async fn check_acknowledged(
     for done in &ledger.acknowledged {
         let id = done.id.as_bytes().as_slice();
         known.insert(id);
-        let same = match done.object {
+        let same = match done.object_kind {
             ObjectKind::Booking => {
                 report.bookings += 1;
-                bookings.get(id).map(|slot| *slot == Some(stage.slot(done.nth)))
+                bookings.get(id).map(|slot| *slot == Some(fixture.slot(done.nth)))
             }
             ObjectKind::Record => {
                 report.records += 1;
-                documents.get(id).map(|found| *found == document(done.nth))
+                documents.get(id).map(|found| *found == record_document(done.nth))
             }
         };
         match same {
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn check_of_no_data_does_not_pass() {
+    fn reports_without_any_data_do_not_pass() {
         assert!(!OverlapReport::default().passed());
         assert!(!AcknowledgedReport::default().passed());
         let lost = AcknowledgedReport { records: 2, found: 1, missing: 1, ..AcknowledgedReport::default() };

@@ -178,10 +178,10 @@ impl NodeFiles {
             made.map_err(Error::file("make", directory))?;
         }
         let storage = self.keys.join("storage.key");
-        write_key(&storage)?;
+        write_random_key(&storage)?;
         let root = self.keys.join("root.key");
         if spec.keyed {
-            write_key(&root)?;
+            write_random_key(&root)?;
         }
         let config = Config {
             node: NodeSection {
@@ -211,7 +211,7 @@ impl NodeFiles {
             raft: RaftSection { timers, prefer_leader: spec.prefer_leader },
         };
         let text = toml::to_string(&config).map_err(|_| Error::PathNotText { path: self.directory.clone() })?;
-        write_private(&self.config, text.as_bytes())
+        write_private_file(&self.config, text.as_bytes())
     }
 }
 
@@ -273,14 +273,14 @@ struct RaftSection {
     prefer_leader: bool,
 }
 
-fn write_key(path: &Path) -> Result<(), Error> {
+fn write_random_key(path: &Path) -> Result<(), Error> {
     let mut key = Zeroizing::new([0_u8; 32]);
     getrandom::fill(&mut *key).map_err(Error::Randomness)?;
-    write_private(path, &*key)
+    write_private_file(path, &*key)
 }
 
 /// Writes a new file that only its owner can read.
-pub(super) fn write_private(path: &Path, bytes: &[u8]) -> Result<(), Error> {
+pub(super) fn write_private_file(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
     file.and_then(|mut file| file.write_all(bytes)).map_err(Error::file("write", path))
 }
@@ -329,7 +329,7 @@ impl ClusterDescription {
         let bytes =
             serde_json::to_vec_pretty(self).map_err(|source| Error::Description { path: path.clone(), source })?;
         let temporary = cluster_dir.join("network.json.new");
-        write_private(&temporary, &bytes)?;
+        write_private_file(&temporary, &bytes)?;
         fs::rename(&temporary, &path).map_err(Error::file("write", &path))
     }
 }

@@ -24,11 +24,11 @@ const REFUSAL_PAUSE: Duration = Duration::from_millis(200);
 
 /// The nodes' processes, the links that are cut or delayed, and the connections open on each link.
 #[derive(Debug, Default)]
-pub struct Links(Mutex<LinksState>);
+pub struct LinkProxies(Mutex<LinksState>);
 
 /// The two ends that one proxy connects.
 #[derive(Clone, Debug)]
-pub struct Route {
+pub struct ProxyRoute {
     /// The node to which every connection is attributed. If `None`, the calling process identifies the node.
     pub caller: Option<String>,
     /// The node that listens at `target`.
@@ -50,9 +50,9 @@ struct LinksState {
     connections: u64,
 }
 
-impl Links {
+impl LinkProxies {
     /// Starts a proxy that runs until the process ends, and returns its address.
-    pub fn start_proxy(self: &Arc<Self>, route: Route) -> io::Result<SocketAddr> {
+    pub fn start_proxy(self: &Arc<Self>, route: ProxyRoute) -> io::Result<SocketAddr> {
         let listener = TcpListener::bind(route.listen)?;
         let address = listener.local_addr()?;
         let links = Arc::clone(self);
@@ -89,30 +89,30 @@ impl Links {
     }
 
     /// Gives a link this round trip time. Its connections are closed, and the nodes make new ones.
-    pub fn delay(&self, a: &str, b: &str, round_trip: Duration) {
+    pub fn set_round_trip(&self, a: &str, b: &str, round_trip: Duration) {
         let mut state = self.state();
         state.delays.insert(link(a, b), round_trip / 2);
         state.close(&link(a, b));
     }
 
     /// Counts the open connections between two nodes.
-    pub fn open_between(&self, a: &str, b: &str) -> usize {
+    pub fn open_connection_count(&self, a: &str, b: &str) -> usize {
         let wanted = link(a, b);
         self.state().open.values().filter(|(link, _)| *link == wanted).count()
     }
 
-    fn forward(&self, route: &Route, caller: &TcpStream) -> io::Result<()> {
+    fn forward(&self, route: &ProxyRoute, caller: &TcpStream) -> io::Result<()> {
         let name = match &route.caller {
             Some(name) => name.clone(),
-            None => self.owner(caller)?,
+            None => self.calling_node_name(caller)?,
         };
         let link = link(&name, &route.callee);
         let callee = TcpStream::connect(route.target)?;
         caller.set_nodelay(true)?;
         callee.set_nodelay(true)?;
         let ends = [caller.try_clone()?, callee.try_clone()?];
-        let Some((number, delay)) = self.state().admit(link, ends) else {
-            hang_up(&callee);
+        let Some((number, delay)) = self.state().register_connection(link, ends) else {
+            close_connection(&callee);
             thread::sleep(REFUSAL_PAUSE);
             return Ok(());
         };
@@ -125,10 +125,10 @@ impl Links {
     }
 
     /// Returns the name of the node that made this connection, or an empty string for any other program.
-    fn owner(&self, connection: &TcpStream) -> io::Result<String> {
+    fn calling_node_name(&self, connection: &TcpStream) -> io::Result<String> {
         let inode = socket_inode(connection.peer_addr()?, connection.local_addr()?);
         let processes = self.state().processes.clone();
-        let found = processes.into_iter().find(|(_, process)| inode.is_some_and(|inode| owns(*process, inode)));
+        let found = processes.into_iter().find(|(_, process)| inode.is_some_and(|inode| owns_socket(*process, inode)));
         Ok(found.map(|(name, _)| name).unwrap_or_default())
     }
 
@@ -139,7 +139,7 @@ impl Links {
 
 impl LinksState {
     /// Registers a connection, and returns its number and one-way delay. Returns `None` if the link is cut.
-    fn admit(&mut self, link: Link, ends: [TcpStream; 2]) -> Option<(u64, Duration)> {
+    fn register_connection(&mut self, link: Link, ends: [TcpStream; 2]) -> Option<(u64, Duration)> {
         if self.cut.contains(&link) {
             return None;
         }
@@ -151,7 +151,7 @@ impl LinksState {
 
     fn close(&mut self, closed: &Link) {
         for (_, (_, ends)) in self.open.extract_if(.., |_, (link, _)| link == closed) {
-            ends.iter().for_each(hang_up);
+            ends.iter().for_each(close_connection);
         }
     }
 }
@@ -174,11 +174,11 @@ fn copy_one_direction(from: &TcpStream, mut to: &TcpStream, delay: Duration) {
                     break;
                 }
             }
-            hang_up(from);
+            close_connection(from);
         });
     }
-    hang_up(to);
-    hang_up(from);
+    close_connection(to);
+    close_connection(from);
 }
 
 fn read_pieces(mut from: &TcpStream, mut pass_on: impl FnMut(&[u8]) -> bool) {
@@ -191,7 +191,7 @@ fn read_pieces(mut from: &TcpStream, mut pass_on: impl FnMut(&[u8]) -> bool) {
 }
 
 /// Closes a connection. That fails only if the connection is already closed.
-fn hang_up(end: &TcpStream) {
+fn close_connection(end: &TcpStream) {
     let _ = end.shutdown(Shutdown::Both);
 }
 
@@ -203,7 +203,7 @@ fn socket_inode(local: SocketAddr, remote: SocketAddr) -> Option<u64> {
     sockets.iter().find(|it| (it.local_address, it.remote_address) == (local, remote)).map(|it| it.inode)
 }
 
-fn owns(process: u32, inode: u64) -> bool {
+fn owns_socket(process: u32, inode: u64) -> bool {
     let wanted = format!("socket:[{inode}]");
     std::fs::read_dir(format!("/proc/{process}/fd"))
         .into_iter()
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn link_is_cut_restored_and_delayed_by_calling_process() {
+    fn proxy_cuts_and_delays_links_by_identifying_the_calling_process() {
         let server = TcpListener::bind("127.0.0.1:0").unwrap();
         let (listen, target) = ("127.0.0.1:0".parse().unwrap(), server.local_addr().unwrap());
         thread::spawn(move || {
@@ -230,9 +230,10 @@ mod tests {
                 thread::spawn(move || io::copy(&mut &connection, &mut &connection));
             }
         });
-        let links = Arc::new(Links::default());
+        let links = Arc::new(LinkProxies::default());
         links.set_process("jardins", std::process::id());
-        let proxy = links.start_proxy(Route { caller: None, callee: "centro".to_owned(), listen, target }).unwrap();
+        let proxy =
+            links.start_proxy(ProxyRoute { caller: None, callee: "centro".to_owned(), listen, target }).unwrap();
         let call = || TcpStream::connect(proxy).unwrap();
 
         let first = call();
@@ -242,7 +243,7 @@ mod tests {
         assert!(!echoes(&first) && !echoes(&call()));
 
         links.restore_link("jardins", "centro");
-        links.delay("jardins", "centro", Duration::from_millis(50));
+        links.set_round_trip("jardins", "centro", Duration::from_millis(50));
         let began = Instant::now();
         assert!(echoes(&call()));
         assert!(began.elapsed() >= Duration::from_millis(50));

@@ -8,10 +8,10 @@
 //! ```
 //! Of A and B, sent through different nodes at almost the same time, at most one may ever be acknowledged.
 
-use super::{CLUSTER_TIME_MAX, Error, pause_until};
+use super::{CLUSTER_TIME_MAX, Error, sleep_or_time_out};
 use bytes::Bytes;
 use plantao_client::retry::RetryPolicy;
-use plantao_client::services::Written;
+use plantao_client::services::WriteConfirmation;
 use plantao_client::{Cluster, Id};
 use plantao_proto::public::v1;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -89,7 +89,7 @@ pub enum ObjectKind {
 pub struct AcknowledgedWrite {
     /// The id of the created object.
     pub id: Id,
-    pub object: ObjectKind,
+    pub object_kind: ObjectKind,
     /// The write's number in the load.
     pub nth: u64,
     /// The log index of the write.
@@ -132,7 +132,7 @@ impl Interruption {
 
 impl WriteLedger {
     /// Returns the longest gap between acknowledgements that ends after `since`, or `None` if there is no such gap.
-    pub fn interruption(&self, since: Instant) -> Option<Interruption> {
+    pub fn longest_interruption(&self, since: Instant) -> Option<Interruption> {
         let mut times: Vec<Instant> = self.acknowledged.iter().map(|done| done.at).collect();
         times.sort_unstable();
         let pairs = times.windows(2).filter(|pair| pair[1] > since);
@@ -140,20 +140,20 @@ impl WriteLedger {
         Some(Interruption { from: longest[0], to: longest[1] })
     }
 
-    fn after(&self, since: Instant) -> usize {
+    fn acknowledged_since(&self, since: Instant) -> usize {
         self.acknowledged.iter().rev().filter(|done| done.at > since).count()
     }
 }
 
 #[derive(Debug, Default)]
-struct Shared {
+struct LoadState {
     ledger: Mutex<WriteLedger>,
     stopping: AtomicBool,
     is_paused: AtomicBool,
 }
 
-impl Shared {
-    fn with<T>(&self, look: impl FnOnce(&mut WriteLedger) -> T) -> T {
+impl LoadState {
+    fn with_ledger<T>(&self, look: impl FnOnce(&mut WriteLedger) -> T) -> T {
         // A poisoned lock is harmless, because each change is a single push or addition.
         look(&mut self.ledger.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -161,42 +161,42 @@ impl Shared {
 
 /// A running load. Dropping it stops it at once.
 #[derive(Debug)]
-pub struct Load {
-    stage: LoadFixture,
-    shared: Arc<Shared>,
+pub struct WriteLoad {
+    fixture: LoadFixture,
+    shared: Arc<LoadState>,
     sending: JoinHandle<()>,
 }
 
-impl Drop for Load {
+impl Drop for WriteLoad {
     fn drop(&mut self) {
         self.sending.abort();
     }
 }
 
-impl Load {
+impl WriteLoad {
     /// Registers the load's own data, and starts sending writes round-robin through the endpoints of `client`.
     pub async fn start(client: &Cluster, options: &LoadOptions) -> Result<Self, Error> {
-        let stage = Box::pin(LoadFixture::prepare(client, options.work)).await.map_err(Error::Call)?;
-        let shared = Arc::new(Shared::default());
+        let stage = Box::pin(LoadFixture::register(client, options.work)).await.map_err(Error::Call)?;
+        let shared = Arc::new(LoadState::default());
         let policy = RetryPolicy { write_lifetime: WRITE_LIFETIME, ..RetryPolicy::default() };
         let endpoints = client.addresses().len();
-        let clients = (0..endpoints).map(|nth| client.with_policy(policy.clone()).spread(nth)).collect();
-        let sending = tokio::spawn(send(clients, stage.clone(), Arc::clone(&shared), *options));
-        Ok(Self { stage, shared, sending })
+        let clients = (0..endpoints).map(|nth| client.with_policy(policy.clone()).for_nth_caller(nth)).collect();
+        let sending = tokio::spawn(send_writes(clients, stage.clone(), Arc::clone(&shared), *options));
+        Ok(Self { fixture: stage, shared, sending })
     }
 
-    pub fn stage(&self) -> &LoadFixture {
-        &self.stage
+    pub fn fixture(&self) -> &LoadFixture {
+        &self.fixture
     }
 
     /// Returns the outcomes of all writes so far.
     pub fn ledger(&self) -> WriteLedger {
-        self.shared.with(|ledger| ledger.clone())
+        self.shared.with_ledger(|ledger| ledger.clone())
     }
 
     /// How many writes were acknowledged so far.
     pub fn acknowledged_count(&self) -> usize {
-        self.shared.with(|ledger| ledger.acknowledged.len())
+        self.shared.with_ledger(|ledger| ledger.acknowledged.len())
     }
 
     /// Pauses or resumes the load. Writes in flight continue during a pause.
@@ -205,10 +205,10 @@ impl Load {
     }
 
     /// Waits until `count` writes were acknowledged after `since`.
-    pub async fn acknowledged_after(&self, since: Instant, count: usize) -> Result<(), Error> {
+    pub async fn wait_for_acknowledged(&self, since: Instant, count: usize) -> Result<(), Error> {
         let deadline = Instant::now() + CLUSTER_TIME_MAX;
-        while self.shared.with(|ledger| ledger.after(since)) < count {
-            pause_until(deadline, "writes that succeed").await?;
+        while self.shared.with_ledger(|ledger| ledger.acknowledged_since(since)) < count {
+            sleep_or_time_out(deadline, "writes that succeed").await?;
         }
         Ok(())
     }
@@ -220,11 +220,11 @@ impl Load {
         if tokio::time::timeout(waited, &mut self.sending).await.is_err() {
             return Err(Error::TimedOut { what: "answers to writes".to_owned(), waited });
         }
-        Ok((self.stage.clone(), self.ledger()))
+        Ok((self.fixture.clone(), self.ledger()))
     }
 }
 
-async fn send(clients: Vec<Cluster>, stage: LoadFixture, shared: Arc<Shared>, options: LoadOptions) {
+async fn send_writes(clients: Vec<Cluster>, stage: LoadFixture, shared: Arc<LoadState>, options: LoadOptions) {
     let stage = Arc::new(stage);
     let mut under_way = JoinSet::new();
     let mut ticks = tokio::time::interval(options.every);
@@ -238,29 +238,29 @@ async fn send(clients: Vec<Cluster>, stage: LoadFixture, shared: Arc<Shared>, op
         }
         let client = clients[nth as usize % clients.len()].clone();
         let (stage, shared) = (Arc::clone(&stage), Arc::clone(&shared));
-        under_way.spawn(async move { write(&client, &stage, &shared, nth).await });
+        under_way.spawn(async move { send_write(&client, &stage, &shared, nth).await });
         nth += 1;
     }
     while under_way.join_next().await.is_some() {}
 }
 
-async fn write(client: &Cluster, stage: &LoadFixture, shared: &Shared, nth: u64) {
-    let Ok(id) = Id::in_order(SystemTime::now()) else {
-        shared.with(|ledger| ledger.failed += 1);
+async fn send_write(client: &Cluster, stage: &LoadFixture, shared: &LoadState, nth: u64) {
+    let Ok(id) = Id::new_time_ordered(SystemTime::now()) else {
+        shared.with_ledger(|ledger| ledger.failed += 1);
         return;
     };
-    let object = stage.object(nth);
+    let object = stage.object_kind(nth);
     let sent = Instant::now();
     let written = match object {
-        ObjectKind::Booking => client.book(stage.booking(id, nth)).await,
-        ObjectKind::Record => client.add_record(stage.record(id, nth)).await,
+        ObjectKind::Booking => client.book(stage.book_request(id, nth)).await,
+        ObjectKind::Record => client.add_record(stage.record_request(id, nth)).await,
     };
     let at = Instant::now();
-    shared.with(|ledger| match written {
-        Ok(Written { attempts, index, .. }) => {
-            ledger.acknowledged.push(AcknowledgedWrite { id, object, nth, index, sent, at, attempts });
+    shared.with_ledger(|ledger| match written {
+        Ok(WriteConfirmation { attempts, index, .. }) => {
+            ledger.acknowledged.push(AcknowledgedWrite { id, object_kind: object, nth, index, sent, at, attempts });
         }
-        Err(plantao_client::Error::Refused(refusal)) if refusal.held.is_some() => ledger.refused += 1,
+        Err(plantao_client::Error::Refused(refusal)) if refusal.slot_conflict.is_some() => ledger.refused += 1,
         // The client has retried under one request id until the request's deadline.
         Err(plantao_client::Error::Unknown { .. }) => ledger.undecided.push(id),
         Err(error) => {
@@ -271,14 +271,14 @@ async fn write(client: &Cluster, stage: &LoadFixture, shared: &Shared, nth: u64)
 }
 
 /// The document of the `nth` write.
-pub(super) fn document(nth: u64) -> Bytes {
+pub(super) fn record_document(nth: u64) -> Bytes {
     let note = "Evolução de carga: ".to_owned() + &"sem intercorrências; ".repeat(8);
     Bytes::from(format!("{{\"resourceType\":\"Observation\",\"id\":\"carga-{nth}\",\"note\":\"{note}\"}}"))
 }
 
 impl LoadFixture {
     /// Registers a unit with professionals, rooms and patients that nobody else has.
-    pub async fn prepare(client: &Cluster, work: WriteMix) -> Result<Self, plantao_client::Error> {
+    pub async fn register(client: &Cluster, work: WriteMix) -> Result<Self, plantao_client::Error> {
         let random = || Id::random().map_err(plantao_client::Error::Randomness);
         let ids = || (0..COLUMNS).map(|_| random()).collect::<Result<Vec<_>, _>>();
         let stage = Self { work, unit: random()?, practitioners: ids()?, rooms: ids()?, patients: ids()? };
@@ -319,7 +319,7 @@ impl LoadFixture {
         Ok(stage)
     }
 
-    fn object(&self, nth: u64) -> ObjectKind {
+    fn object_kind(&self, nth: u64) -> ObjectKind {
         let bookings = match self.work {
             WriteMix::Contended => 2,
             WriteMix::Ordinary => 3,
@@ -328,7 +328,7 @@ impl LoadFixture {
     }
 
     /// Returns the number of the slot that the `nth` write books. Under contention, two consecutive writes book the same slot.
-    fn place(&self, nth: u64) -> u64 {
+    fn slot_number(&self, nth: u64) -> u64 {
         match self.work {
             WriteMix::Contended => nth / 4,
             WriteMix::Ordinary => nth,
@@ -337,7 +337,7 @@ impl LoadFixture {
 
     /// Returns the slot that the `nth` write books.
     pub(super) fn slot(&self, nth: u64) -> v1::Slot {
-        let place = self.place(nth);
+        let place = self.slot_number(nth);
         let column = (place % COLUMNS as u64) as usize;
         let start_ms = AGENDA_START_MS + (place / COLUMNS as u64) as i64 * SLOT_MS;
         v1::Slot {
@@ -349,8 +349,8 @@ impl LoadFixture {
         }
     }
 
-    fn booking(&self, id: Id, nth: u64) -> v1::BookRequest {
-        let column = (self.place(nth) % COLUMNS as u64) as usize;
+    fn book_request(&self, id: Id, nth: u64) -> v1::BookRequest {
+        let column = (self.slot_number(nth) % COLUMNS as u64) as usize;
         v1::BookRequest {
             header: None,
             appointment_id: id.to_wire(),
@@ -361,7 +361,7 @@ impl LoadFixture {
         }
     }
 
-    fn record(&self, id: Id, nth: u64) -> v1::AddRecordRequest {
+    fn record_request(&self, id: Id, nth: u64) -> v1::AddRecordRequest {
         v1::AddRecordRequest {
             header: None,
             record_id: id.to_wire(),
@@ -369,7 +369,7 @@ impl LoadFixture {
             unit_id: self.unit.to_wire(),
             kind: "Observation".to_owned(),
             authored_ms: AGENDA_START_MS,
-            document: document(nth),
+            document: record_document(nth),
         }
     }
 }
@@ -379,18 +379,24 @@ impl LoadFixture {
 mod tests {
     use super::*;
 
-    fn stage(work: WriteMix) -> LoadFixture {
+    fn fixture(work: WriteMix) -> LoadFixture {
         let ids = |kind: u8| (0..COLUMNS as u8).map(|nth| Id::from_bytes([kind * 16 + nth; 16])).collect();
         LoadFixture { work, unit: Id::from_bytes([1; 16]), practitioners: ids(2), rooms: ids(3), patients: ids(4) }
     }
 
     #[test]
-    fn contended_load_books_each_slot_with_exactly_one_pair() {
-        let stage = stage(WriteMix::Contended);
+    fn contended_load_sends_exactly_two_bookings_per_slot() {
+        let stage = fixture(WriteMix::Contended);
         let mut seen = std::collections::BTreeSet::new();
         for nth in (0..4_000).step_by(4) {
-            let (a, b) = (stage.booking(Id::from_bytes([5; 16]), nth), stage.booking(Id::from_bytes([6; 16]), nth + 1));
-            assert_eq!((stage.object(nth), stage.object(nth + 1)), (ObjectKind::Booking, ObjectKind::Booking));
+            let (a, b) = (
+                stage.book_request(Id::from_bytes([5; 16]), nth),
+                stage.book_request(Id::from_bytes([6; 16]), nth + 1),
+            );
+            assert_eq!(
+                (stage.object_kind(nth), stage.object_kind(nth + 1)),
+                (ObjectKind::Booking, ObjectKind::Booking)
+            );
             assert_eq!((a.slot.clone(), &a.patient_id), (b.slot, &b.patient_id));
             let slot = a.slot.unwrap();
             assert!(seen.insert((slot.room_id.to_vec(), slot.start_ms)));
@@ -399,10 +405,10 @@ mod tests {
 
     #[test]
     fn ordinary_load_has_no_overlapping_bookings() {
-        let stage = stage(WriteMix::Ordinary);
+        let stage = fixture(WriteMix::Ordinary);
         let mut seen = std::collections::BTreeSet::new();
-        for nth in (0..4_000).filter(|nth| stage.object(*nth) == ObjectKind::Booking) {
-            let booking = stage.booking(Id::from_bytes([5; 16]), nth);
+        for nth in (0..4_000).filter(|nth| stage.object_kind(*nth) == ObjectKind::Booking) {
+            let booking = stage.book_request(Id::from_bytes([5; 16]), nth);
             let slot = booking.slot.unwrap();
             for who in [&slot.room_id, &slot.practitioner_id, &booking.patient_id] {
                 assert!(seen.insert((who.to_vec(), slot.start_ms)));
@@ -412,15 +418,15 @@ mod tests {
     }
 
     #[test]
-    fn the_interruption_is_the_longest_silence_that_ends_after_the_fault() {
+    fn interruption_is_the_longest_acknowledgement_gap_after_the_fault() {
         let start = Instant::now();
         let mut ledger = WriteLedger::default();
-        assert_eq!(ledger.interruption(start), None);
+        assert_eq!(ledger.longest_interruption(start), None);
         // Acknowledgements arrive out of order. The gap before the fault at 2,000 ms does not count.
         for ms in [0, 1_500, 1_990, 2_003, 4_400, 4_410, 2_001] {
             ledger.acknowledged.push(AcknowledgedWrite {
                 id: Id::from_bytes([0; 16]),
-                object: ObjectKind::Record,
+                object_kind: ObjectKind::Record,
                 nth: 0,
                 index: 1,
                 sent: start,
@@ -428,8 +434,8 @@ mod tests {
                 attempts: 1,
             });
         }
-        let found = ledger.interruption(start + Duration::from_millis(2_000)).unwrap();
+        let found = ledger.longest_interruption(start + Duration::from_millis(2_000)).unwrap();
         assert_eq!(found.length(), Duration::from_millis(4_400 - 2_003));
-        assert_eq!(ledger.after(start + Duration::from_millis(4_000)), 2);
+        assert_eq!(ledger.acknowledged_since(start + Duration::from_millis(4_000)), 2);
     }
 }

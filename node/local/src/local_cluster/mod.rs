@@ -25,9 +25,9 @@ mod process;
 
 pub use error::Error;
 pub use layout::{Endpoints, Engine, NodeSpec, Timers};
-pub use links::{Links, Route};
+pub use links::{LinkProxies, ProxyRoute};
 pub use node::Node;
-pub use process::{ReadyLine, parse_ready, resident_bytes, show_sockets_to_owner, wait_for_owner_exit};
+pub use process::{ReadyLine, parse_ready_line, resident_bytes, show_sockets_to_owner, wait_for_owner_exit};
 
 use layout::{ClusterDescription, NodeFiles};
 use plantao_client::{Cluster, ConnectOptions};
@@ -105,7 +105,7 @@ pub struct LocalCluster {
     /// The position of the only node that can be called, if the others are behind NAT.
     relay_node: Option<usize>,
     /// Set once connections between nodes pass through proxies.
-    links: Option<Arc<Links>>,
+    links: Option<Arc<LinkProxies>>,
     /// The position of the last node whose process exited unexpectedly.
     last_crash: tokio::sync::watch::Sender<usize>,
 }
@@ -117,20 +117,20 @@ impl LocalCluster {
     /// # Errors
     /// Any step fails. Started processes are then killed, and written files stay for inspection.
     pub async fn create(directory: &Path, options: &ClusterOptions) -> Result<Self, Error> {
-        let mut cluster = Self::begin(directory, options)?;
-        cluster.populate(&options.nodes).await?;
+        let mut cluster = Self::create_empty(directory, options)?;
+        cluster.add_and_start_nodes(&options.nodes).await?;
         Ok(cluster)
     }
 
     /// The second half of [`Self::create`]: adds `nodes` to a cluster that has none yet, and starts them.
-    pub async fn populate(&mut self, nodes: &[NodeSpec]) -> Result<(), Error> {
+    pub async fn add_and_start_nodes(&mut self, nodes: &[NodeSpec]) -> Result<(), Error> {
         for (spec, endpoints) in nodes.iter().zip(layout::pick_endpoints(nodes.len(), &[])?) {
-            self.prepare(spec.clone(), endpoints)?;
+            self.prepare_node(spec.clone(), endpoints)?;
         }
-        for at in 0..self.nodes.len() {
-            self.admit(at).await?;
-            self.start(at).await?;
-            self.settle().await?;
+        for position in 0..self.nodes.len() {
+            self.admit_node(position).await?;
+            self.start(position).await?;
+            self.wait_until_settled().await?;
         }
         self.write_node_list()
     }
@@ -197,8 +197,8 @@ impl LocalCluster {
 
     /// Sets a wrapper command, such as `ip netns exec NAME`, for the node's later commands. The wrapper must `exec` the program,
     /// because signals go to the process that was started.
-    pub fn set_wrapper(&mut self, at: usize, words: Vec<String>) -> Result<(), Error> {
-        self.node_mut(at)?.wrapper = words;
+    pub fn set_wrapper(&mut self, position: usize, words: Vec<String>) -> Result<(), Error> {
+        self.node_mut(position)?.wrapper = words;
         Ok(())
     }
 
@@ -209,8 +209,8 @@ impl LocalCluster {
         Context {
             cluster: self.cluster.to_string(),
             label: CONTEXT.to_owned(),
-            endpoints: self.nodes.iter().filter(|node| node.spec.keyed).map(Node::public).collect(),
-            admin_endpoints: self.nodes.iter().map(Node::admin).collect(),
+            endpoints: self.nodes.iter().filter(|node| node.spec.keyed).map(Node::public_address).collect(),
+            admin_endpoints: self.nodes.iter().map(Node::admin_address).collect(),
             ca: identities.join("ca.crt"),
             cert: identities.join(format!("{identity}.crt")),
             key: identities.join(format!("{identity}.key")),
@@ -221,7 +221,7 @@ impl LocalCluster {
     }
 
     /// Makes new nodes join through the node at position `relay_node`, as the only node that can be called.
-    pub fn join_through(&mut self, relay_node: usize) {
+    pub fn set_relay_node(&mut self, relay_node: usize) {
         self.relay_node = Some(relay_node);
     }
 
@@ -231,17 +231,17 @@ impl LocalCluster {
     }
 
     /// Starts a node, waits until it is ready, and returns how long that took. A running node is left alone.
-    pub async fn start(&mut self, at: usize) -> Result<Duration, Error> {
-        self.spawn(at)?;
-        self.ready(at).await
+    pub async fn start(&mut self, position: usize) -> Result<Duration, Error> {
+        self.spawn(position)?;
+        self.wait_until_ready(position).await
     }
 
     /// Starts a node's process without waiting. A running node is left alone.
-    pub fn spawn(&mut self, at: usize) -> Result<(), Error> {
-        let program = self.program_of(at)?;
+    pub fn spawn(&mut self, position: usize) -> Result<(), Error> {
+        let program = self.program_of(position)?;
         let mut settings = self.settings.clone();
-        settings.extend(self.move_behind_proxy(at)?);
-        let node = self.nodes.get_mut(at).ok_or(Error::NoSuchNode)?;
+        settings.extend(self.move_behind_proxy(position)?);
+        let node = self.nodes.get_mut(position).ok_or(Error::NoSuchNode)?;
         // A process that has exited by itself must not count as running.
         if !node.running.as_mut().is_some_and(NodeProcess::is_running) {
             node.running = Some(NodeProcess::spawn(&program, &node.spec.name, &node.files, &settings)?);
@@ -256,11 +256,11 @@ impl LocalCluster {
     ///
     /// # Errors
     /// [`Error::Exited`] or [`Error::TimedOut`]. The node is not running afterwards.
-    pub async fn ready(&mut self, at: usize) -> Result<Duration, Error> {
+    pub async fn wait_until_ready(&mut self, position: usize) -> Result<Duration, Error> {
         let last_crash = self.last_crash.clone();
-        let node = self.node_mut(at)?;
+        let node = self.node_mut(position)?;
         let Some(running) = &mut node.running else { return Err(Error::NoSuchNode) };
-        let ready = running.ready(move || last_crash.send_modify(|last| *last = at)).await;
+        let ready = running.wait_until_ready(move || last_crash.send_modify(|last| *last = position)).await;
         if ready.is_err() {
             node.running = None;
         }
@@ -269,12 +269,12 @@ impl LocalCluster {
 
     /// Starts all nodes at once, and returns how long each took to be ready, in the nodes' order.
     pub async fn start_all(&mut self) -> Result<Vec<Duration>, Error> {
-        for at in 0..self.nodes.len() {
-            self.spawn(at)?;
+        for position in 0..self.nodes.len() {
+            self.spawn(position)?;
         }
         let mut took = Vec::new();
-        for at in 0..self.nodes.len() {
-            took.push(self.ready(at).await?);
+        for position in 0..self.nodes.len() {
+            took.push(self.wait_until_ready(position).await?);
         }
         Ok(took)
     }
@@ -283,8 +283,8 @@ impl LocalCluster {
     ///
     /// # Errors
     /// [`Error::Exited`] if its exit code is not 0; [`Error::TimedOut`] if it did not exit and was killed.
-    pub async fn stop(&mut self, at: usize) -> Result<(), Error> {
-        match self.node_mut(at)?.running.take() {
+    pub async fn stop(&mut self, position: usize) -> Result<(), Error> {
+        match self.node_mut(position)?.running.take() {
             Some(running) => running.stop().await,
             None => Ok(()),
         }
@@ -292,15 +292,15 @@ impl LocalCluster {
 
     /// Stops all nodes one by one, in reverse order, so that leadership ends up on a unit.
     pub async fn stop_all(&mut self) -> Result<(), Error> {
-        for at in (0..self.nodes.len()).rev() {
-            self.stop(at).await?;
+        for position in (0..self.nodes.len()).rev() {
+            self.stop(position).await?;
         }
         Ok(())
     }
 
     /// Sends SIGKILL to a node, and waits until it exits.
-    pub async fn kill(&mut self, at: usize) -> Result<(), Error> {
-        match self.node_mut(at)?.running.take() {
+    pub async fn kill(&mut self, position: usize) -> Result<(), Error> {
+        match self.node_mut(position)?.running.take() {
             Some(running) => running.kill().await,
             None => Ok(()),
         }
@@ -319,14 +319,14 @@ impl LocalCluster {
     }
 
     /// Returns the position of the node with this Raft id.
-    pub fn position(&self, id: u64) -> Result<usize, Error> {
+    pub fn position_of(&self, id: u64) -> Result<usize, Error> {
         self.nodes.iter().position(|node| node.id == id).ok_or(Error::NoSuchNode)
     }
 
     /// Waits until a running node reports that it leads and a majority of its voters follow it. Returns that node's position.
-    pub async fn leader(&self) -> Result<usize, Error> {
+    pub async fn wait_for_leader(&self) -> Result<usize, Error> {
         let leader = self
-            .until("a leader that the others follow", |statuses| {
+            .poll_statuses_until("a leader that the others follow", |statuses| {
                 let leaders = statuses.iter().filter(|status| status.role() == admin::NodeRole::Leader);
                 let leader = leaders.max_by_key(|status| status.term)?;
                 let voters: Vec<u64> = leader
@@ -341,15 +341,15 @@ impl LocalCluster {
                 (statuses.iter().filter(follows).count() * 2 > voters.len()).then_some(leader.node_id)
             })
             .await?;
-        self.position(leader)
+        self.position_of(leader)
     }
 
     /// Waits until every running node follows one leader, has its intended role, and has the root key if it should. Then waits
     /// until all have applied what was committed at that moment.
-    pub async fn settle(&self) -> Result<(), Error> {
+    pub async fn wait_until_settled(&self) -> Result<(), Error> {
         let running = self.nodes.iter().filter(|node| node.running.is_some()).count();
         let mut goal = None;
-        self.until("every node as it should be", |statuses| {
+        self.poll_statuses_until("every node as it should be", |statuses| {
             let leader = statuses.iter().find(|status| status.role() == admin::NodeRole::Leader)?;
             let followed =
                 statuses.len() == running && statuses.iter().all(|status| status.leader_id == leader.node_id);
@@ -372,8 +372,8 @@ impl LocalCluster {
 
     /// Returns by name how many entries each responding node is behind the commit index. All nodes are asked at once, so under
     /// load the error is what commits during one request.
-    pub async fn lags(&self) -> Result<BTreeMap<String, u64>, Error> {
-        self.until("the index of each node", |statuses| {
+    pub async fn lag_by_node(&self) -> Result<BTreeMap<String, u64>, Error> {
+        self.poll_statuses_until("the index of each node", |statuses| {
             let committed = statuses.iter().map(|status| status.committed_index).max()?;
             let named = statuses.iter().filter_map(|status| {
                 let node = self.nodes.iter().find(|node| node.id == status.node_id)?;
@@ -409,29 +409,29 @@ impl LocalCluster {
                 });
                 return named.collect();
             }
-            pause_until(deadline, "digests at one index").await?;
+            sleep_or_time_out(deadline, "digests at one index").await?;
         }
     }
 
-    fn node_mut(&mut self, at: usize) -> Result<&mut Node, Error> {
-        self.nodes.get_mut(at).ok_or(Error::NoSuchNode)
+    fn node_mut(&mut self, position: usize) -> Result<&mut Node, Error> {
+        self.nodes.get_mut(position).ok_or(Error::NoSuchNode)
     }
 
-    fn program_of(&self, at: usize) -> Result<Program, Error> {
-        let node = self.nodes.get(at).ok_or(Error::NoSuchNode)?;
+    fn program_of(&self, position: usize) -> Result<Program, Error> {
+        let node = self.nodes.get(position).ok_or(Error::NoSuchNode)?;
         Ok(Program { path: self.program.clone(), wrapper: node.wrapper.clone() })
     }
 
     /// Returns a client for only the admin ports of the nodes that `which` selects.
     fn admin_client(&self, which: impl Fn(&Node) -> bool) -> Result<Cluster, Error> {
         let mut context = self.context("operador");
-        context.admin_endpoints = self.nodes.iter().filter(|node| which(node)).map(Node::admin).collect();
+        context.admin_endpoints = self.nodes.iter().filter(|node| which(node)).map(Node::admin_address).collect();
         let mut options = ConnectOptions::default();
         options.retry.attempt_timeout = Duration::from_secs(2);
         Cluster::open(&context, &options).map_err(Error::Open)
     }
 
-    async fn until<T>(
+    async fn poll_statuses_until<T>(
         &self,
         what: &str,
         mut condition: impl FnMut(&[admin::GetStatusResponse]) -> Option<T>,
@@ -445,7 +445,7 @@ impl LocalCluster {
             if let Some(found) = condition(&statuses) {
                 return Ok(found);
             }
-            pause_until(deadline, what).await?;
+            sleep_or_time_out(deadline, what).await?;
         }
     }
 
@@ -475,7 +475,7 @@ impl LocalCluster {
 }
 
 /// Sleeps for one polling interval, or fails if `deadline` has passed.
-async fn pause_until(deadline: Instant, what: &str) -> Result<(), Error> {
+async fn sleep_or_time_out(deadline: Instant, what: &str) -> Result<(), Error> {
     if Instant::now() >= deadline {
         return Err(Error::TimedOut { what: what.to_owned(), waited: CLUSTER_TIME_MAX });
     }

@@ -32,22 +32,22 @@ impl Node {
     }
 
     /// `host:port` for programs.
-    pub fn public(&self) -> String {
+    pub fn public_address(&self) -> String {
         self.endpoints.public.to_string()
     }
 
     /// `host:port` for operators.
-    pub fn admin(&self) -> String {
+    pub fn admin_address(&self) -> String {
         self.endpoints.admin.to_string()
     }
 
     /// The `host:port` on which the node itself listens for peers, behind any proxy.
-    pub fn peer(&self) -> String {
+    pub fn peer_address(&self) -> String {
         self.endpoints.peer.to_string()
     }
 
     /// The `host:port` of the node's metrics.
-    pub fn metrics(&self) -> String {
+    pub fn metrics_address(&self) -> String {
         self.endpoints.metrics.to_string()
     }
 
@@ -66,12 +66,12 @@ impl Node {
     }
 
     /// The node's configuration file.
-    pub fn config(&self) -> &Path {
+    pub fn config_file(&self) -> &Path {
         &self.files.config
     }
 
     /// The node's log file, which covers all its runs.
-    pub fn log(&self) -> &Path {
+    pub fn log_file(&self) -> &Path {
         &self.files.log
     }
 

@@ -65,7 +65,7 @@ pub async fn wait_for_owner_exit() {
 }
 
 /// Parses `ready node=N public=ADDR admin=ADDR peer=ADDR`, and ignores any further words.
-pub fn parse_ready(line: &str) -> Option<ReadyLine> {
+pub fn parse_ready_line(line: &str) -> Option<ReadyLine> {
     let mut words = line.split_ascii_whitespace();
     if words.next() != Some("ready") {
         return None;
@@ -164,7 +164,10 @@ impl NodeProcess {
     }
 
     /// Waits for the ready line, and returns the time since the start. Calls `on_crash` if the process later exits by itself.
-    pub(super) async fn ready(&mut self, on_crash: impl FnOnce() + Send + 'static) -> Result<Duration, Error> {
+    pub(super) async fn wait_until_ready(
+        &mut self,
+        on_crash: impl FnOnce() + Send + 'static,
+    ) -> Result<Duration, Error> {
         let Some(mut lines) = self.lines.take() else { return Ok(Duration::ZERO) };
         let left = NODE_TIME_MAX.saturating_sub(self.started.elapsed());
         let line = match timeout(left, lines.next_line()).await {
@@ -174,9 +177,9 @@ impl NodeProcess {
                 return Err(Error::TimedOut { what, waited: NODE_TIME_MAX });
             }
         };
-        let Some(line) = line else { return Err(self.ended("run").await) };
+        let Some(line) = line else { return Err(self.exit_error("run").await) };
         let took = self.started.elapsed();
-        if parse_ready(&line).is_none() {
+        if parse_ready_line(&line).is_none() {
             return Err(Error::UnexpectedOutput { node: self.node.clone(), command: "run", line });
         }
         let (wanted, is_wanted) = oneshot::channel();
@@ -191,9 +194,9 @@ impl NodeProcess {
         Ok(took)
     }
 
-    pub(super) async fn ended(&mut self, command: &'static str) -> Error {
+    pub(super) async fn exit_error(&mut self, command: &'static str) -> Error {
         match timeout(NODE_TIME_MAX, self.child.wait()).await {
-            Ok(Ok(status)) => Error::Exited { node: self.node.clone(), command, status, tail: tail(&self.log) },
+            Ok(Ok(status)) => Error::Exited { node: self.node.clone(), command, status, tail: log_tail(&self.log) },
             _ => Error::UnexpectedOutput { node: self.node.clone(), command, line: String::new() },
         }
     }
@@ -202,7 +205,7 @@ impl NodeProcess {
         self.signal(Signal::TERM)?;
         match timeout(NODE_TIME_MAX, self.child.wait()).await {
             Ok(Ok(status)) if status.success() => Ok(()),
-            Ok(_) => Err(self.ended("run").await),
+            Ok(_) => Err(self.exit_error("run").await),
             Err(_) => {
                 let what = format!("the end of {}; it was killed", self.node);
                 self.kill().await?;
@@ -249,7 +252,7 @@ impl Drop for NodeProcess {
 }
 
 /// Runs `init` or `join` to completion, and returns the last lines of its output.
-pub(super) async fn run_once(
+pub(super) async fn run_to_completion(
     program: &Program,
     node: &str,
     files: &NodeFiles,
@@ -274,14 +277,16 @@ pub(super) async fn run_once(
     };
     match timeout(NODE_TIME_MAX, running).await {
         Ok(Ok(status)) if status.success() => Ok(output),
-        Ok(Ok(status)) => Err(Error::Exited { node: node.to_owned(), command: name, status, tail: tail(&files.log) }),
+        Ok(Ok(status)) => {
+            Err(Error::Exited { node: node.to_owned(), command: name, status, tail: log_tail(&files.log) })
+        }
         Ok(Err(source)) => Err(Error::Spawn { program: program.path.clone(), source }),
         Err(_) => Err(Error::TimedOut { what: format!("`plantaod {name}` of {node}"), waited: NODE_TIME_MAX }),
     }
 }
 
 /// Returns the end of a log, for an error message.
-fn tail(log: &Path) -> String {
+fn log_tail(log: &Path) -> String {
     let read = || -> std::io::Result<String> {
         let mut file = File::open(log)?;
         let length = file.metadata()?.len();
@@ -305,10 +310,11 @@ mod tests {
 
     #[test]
     fn only_a_valid_ready_line_is_parsed() {
-        let ready = parse_ready("ready node=2 public=127.0.0.1:1 admin=127.0.0.1:2 peer=127.0.0.1:3 more=x").unwrap();
+        let ready =
+            parse_ready_line("ready node=2 public=127.0.0.1:1 admin=127.0.0.1:2 peer=127.0.0.1:3 more=x").unwrap();
         assert_eq!((ready.node, ready.peer.as_str()), (2, "127.0.0.1:3"));
         for bad in ["", "ready", "ready node=x public=a admin=b peer=c", "node=1 public=a admin=b peer=c ready"] {
-            assert_eq!(parse_ready(bad), None, "{bad}");
+            assert_eq!(parse_ready_line(bad), None, "{bad}");
         }
     }
 
@@ -332,7 +338,7 @@ mod tests {
         let (mut program, files) = fake_program(dir.path(), &script);
         program.wrapper = ["env", "PLACE=there", "sh"].map(ToOwned::to_owned).to_vec();
         let mut running = NodeProcess::spawn(&program, "centro", &files, &[]).unwrap();
-        running.ready(|| ()).await.unwrap();
+        running.wait_until_ready(|| ()).await.unwrap();
         running.stop().await.unwrap();
     }
 
@@ -343,7 +349,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let (program, files) = fake_program(dir.path(), "echo damaged >&2; exit 3");
         let mut running = NodeProcess::spawn(&program, "centro", &files, &[]).unwrap();
-        match running.ready(|| ()).await {
+        match running.wait_until_ready(|| ()).await {
             Err(Error::Exited { status, tail, .. }) => {
                 assert_eq!(status.code(), Some(3));
                 assert_eq!(tail, "damaged\n");
@@ -358,13 +364,13 @@ mod tests {
         let script = format!("trap 'exit 0' TERM; {READY}; while :; do sleep 0.05; done");
         let (program, files) = fake_program(dir.path(), &script);
         let mut running = NodeProcess::spawn(&program, "centro", &files, &[]).unwrap();
-        running.ready(|| ()).await.unwrap();
+        running.wait_until_ready(|| ()).await.unwrap();
         assert!(running.is_running());
         assert!(resident_bytes(running.pid().unwrap()).unwrap() > 0);
         running.stop().await.unwrap();
 
         let mut running = NodeProcess::spawn(&program, "centro", &files, &[]).unwrap();
-        running.ready(|| ()).await.unwrap();
+        running.wait_until_ready(|| ()).await.unwrap();
         let pid = running.pid().unwrap();
         drop(running);
         let deadline = Instant::now() + Duration::from_secs(30);
@@ -378,10 +384,10 @@ mod tests {
     async fn nonzero_exit_code_is_an_error() {
         let dir = tempfile::tempdir().unwrap();
         let (program, files) = fake_program(dir.path(), "echo node 2; exit 1");
-        let ended = run_once(&program, "centro", &files, "join", &["--peer", "x"]).await;
+        let ended = run_to_completion(&program, "centro", &files, "join", &["--peer", "x"]).await;
         assert!(matches!(ended, Err(Error::Exited { command: "join", .. })));
         let (program, files) = fake_program(dir.path(), "echo node 2; test \"$1 $4\" = 'join --peer'");
-        let output = run_once(&program, "centro", &files, "join", &["--peer", "x"]).await.unwrap();
+        let output = run_to_completion(&program, "centro", &files, "join", &["--peer", "x"]).await.unwrap();
         assert_eq!(output, ["node 2"]);
     }
 }

@@ -3,14 +3,14 @@
 use super::archive::Archiver;
 use super::archive::{ArchiveSender, ArchiveState, chunks_of_upload};
 use super::drill::{DRILLS_READ_MAX, ScenarioResults, module_name};
-use crate::backup::copies::Backup;
+use crate::backup::copies::BackupCopy;
 use bytes::Bytes;
 use plantao_node_clinic::images::maintenance::{ImagesReport, MissingChunks, MissingCursor};
 use plantao_node_clinic::pipeline::{Error, Requests};
 pub(super) use plantao_node_rules::Actor;
 use plantao_node_rules::ops::backup::{
     CopyCheck, CopyContent, CopyEvent, CopyKind, CopyMedium, DrillRow, DrillScenario, DrillVerdict, GiveUpChunks,
-    LOST_CHUNKS_MAX, NoteCopy, ReportCopy, TrialRestoreKey, records_checks,
+    LOST_CHUNKS_MAX, NoteCopy, ReportCopy, TrialRestoreKey, can_record_checks,
 };
 use plantao_node_rules::{ChunkId, ClusterTime, Command, CopyId, Interval, Role, UploadId, rows};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
@@ -24,7 +24,7 @@ const PAGE_IMAGES_MAX: usize = 256;
 /// A page ends with the first image that takes it past this number of chunks.
 const PAGE_CHUNKS: usize = 2_000;
 
-pub(super) const fn wire_state(state: ArchiveState) -> v1::ArchiveState {
+pub(super) const fn archive_state_to_wire(state: ArchiveState) -> v1::ArchiveState {
     match state {
         ArchiveState::Starting => v1::ArchiveState::Starting,
         ArchiveState::Running => v1::ArchiveState::Running,
@@ -42,23 +42,23 @@ pub(super) fn archive_status(
 ) -> Result<v1::GetArchiveResponse, Error> {
     let status = archiver.status();
     let now = requests.consensus().cluster_time();
-    let applied_index = requests.consensus().progress().index;
-    let copies = Backup::all(&**requests.state(), now)?.into_iter().map(|backup| wire_copy(&backup));
+    let applied_index = requests.consensus().applied_progress().index;
+    let copies = BackupCopy::read_all(&**requests.state(), now)?.into_iter().map(|backup| copy_to_wire(&backup));
     let backlog = images.nodes.iter().find(|one| one.node == requests.node()).map(|one| &one.backlog);
-    let backlog_time = backlog.and_then(|backlog| backlog.time).unwrap_or_default();
+    let backlog_time = backlog.and_then(|backlog| backlog.estimated_time).unwrap_or_default();
     Ok(v1::GetArchiveResponse {
         node_id: requests.node().0,
         node_name: node.name.clone(),
         unsealed: !requests.keyring().is_sealed(),
         now_ms: now.millis(),
-        state: wire_state(status.state).into(),
+        state: archive_state_to_wire(status.state).into(),
         periods: status
             .periods
             .iter()
             .map(|one| v1::ArchivePeriod { from_ms: one.from_ms, to_ms: one.to_ms })
             .collect(),
         bytes: status.bytes,
-        first_network_key: status.head.as_ref().map(|head| head.first_key().to_string()).unwrap_or_default(),
+        first_network_key: status.head.as_ref().map(|head| head.original_cluster_key().to_string()).unwrap_or_default(),
         network_key: status.head.map(|head| head.grant.cluster_key.to_string()).unwrap_or_default(),
         image_bytes: images.head.image_bytes,
         image_backlog_bytes: backlog.map_or(0, |backlog| backlog.amount.bytes),
@@ -67,7 +67,7 @@ pub(super) fn archive_status(
         has_leader: has_leader(requests),
         copies: copies.collect(),
         records_kinds: true,
-        awaits_images: rows::awaits_images(&**requests.state())?,
+        awaits_images: rows::awaits_image_restore(&**requests.state())?,
         records_names: true,
         papers: recovery_keys(requests)?,
     })
@@ -87,7 +87,7 @@ fn has_leader(requests: &Requests) -> bool {
     requests.consensus().time_since_leader_contact().is_some_and(|silence| silence < LEADER_SILENCE_MAX)
 }
 
-fn wire_copy(backup: &Backup) -> v1::ArchiveCopy {
+fn copy_to_wire(backup: &BackupCopy) -> v1::ArchiveCopy {
     let content = &backup.row.content;
     let medium = backup.row.medium.as_ref();
     let text = |of: fn(&CopyMedium) -> &String| medium.map(of).cloned().unwrap_or_default();
@@ -95,19 +95,19 @@ fn wire_copy(backup: &Backup) -> v1::ArchiveCopy {
     v1::ArchiveCopy {
         offline: backup.is_offline(),
         restorable: backup.is_restorable(),
-        trial_due: backup.is_trial_due(),
+        trial_due: backup.is_trial_restore_due(),
         tried_ms: checks.and_then(|checks| checks.trial_restore_at).map_or(0, ClusterTime::millis),
         tried_with_key_ms: checks.and_then(|checks| checks.recovery_key_trial_at).map_or(0, ClusterTime::millis),
         read_since_ms: checks.map_or(0, |checks| checks.read_since.millis()),
         id: Bytes::copy_from_slice(backup.id.as_bytes()),
-        place: backup.place().to_owned(),
+        place: backup.location().to_owned(),
         period: Some(v1::ArchivePeriod { from_ms: content.period.start.millis(), to_ms: content.period.end.millis() }),
         bytes: content.bytes,
         missing_chunks: content.missing_chunks,
         keys_from_ms: medium.and_then(|medium| medium.oldest_keys_at).map_or(0, |time| time.millis()),
         seen_ms: backup.row.backed_up_at.millis(),
         overdue: backup.is_overdue(),
-        kind: backup.kind().map_or(v1::CopyKind::Unspecified, wire_copy_kind).into(),
+        kind: backup.kind().map_or(v1::CopyKind::Unspecified, copy_kind_to_wire).into(),
         mount_point: text(|medium| &medium.mount_point),
         volume: text(|medium| &medium.volume),
         folder: text(|medium| &medium.folder),
@@ -121,7 +121,7 @@ fn wire_copy(backup: &Backup) -> v1::ArchiveCopy {
     }
 }
 
-const fn wire_copy_kind(kind: CopyKind) -> v1::CopyKind {
+const fn copy_kind_to_wire(kind: CopyKind) -> v1::CopyKind {
     match kind {
         CopyKind::Disk => v1::CopyKind::Disk,
         CopyKind::Folder => v1::CopyKind::Folder,
@@ -130,7 +130,7 @@ const fn wire_copy_kind(kind: CopyKind) -> v1::CopyKind {
     }
 }
 
-pub(super) fn image_chunks(requests: &Requests, token: &[u8]) -> Result<v1::ListImageChunksResponse, Error> {
+pub(super) fn list_image_chunks(requests: &Requests, token: &[u8]) -> Result<v1::ListImageChunksResponse, Error> {
     let after = if token.is_empty() { None } else { Some(UploadId::from_bytes(parse_id("page_token", token)?)) };
     let mut page = v1::ListImageChunksResponse::default();
     for (upload, row) in rows::uploads(requests.state(), after, PAGE_IMAGES_MAX)? {
@@ -153,7 +153,7 @@ pub(super) fn image_chunks(requests: &Requests, token: &[u8]) -> Result<v1::List
 
 pub(super) const END_IMAGE_WAIT: Command = Command::EndImageWait(plantao_node_rules::ops::backup::EndImageWait);
 
-pub(super) fn chunk_id(bytes: &[u8]) -> Result<ChunkId, Error> {
+pub(super) fn parse_chunk_id(bytes: &[u8]) -> Result<ChunkId, Error> {
     bytes
         .try_into()
         .map(ChunkId::from_bytes)
@@ -161,7 +161,7 @@ pub(super) fn chunk_id(bytes: &[u8]) -> Result<ChunkId, Error> {
 }
 
 /// Builds the command that gives up the requested chunks that no node can supply. Returns `None` if all can be supplied.
-pub(super) async fn give_up_command(
+pub(super) async fn give_up_chunks_command(
     archive_sender: &ArchiveSender,
     request: &v1::GiveUpChunksRequest,
 ) -> Result<Option<Command>, Error> {
@@ -170,7 +170,7 @@ pub(super) async fn give_up_command(
     }
     let mut lost = Vec::new();
     for id in &request.ids {
-        let id = chunk_id(id)?;
+        let id = parse_chunk_id(id)?;
         if archive_sender.read_local_chunk(id).await.is_none() && archive_sender.fetch_peer_chunk(id).await.is_none() {
             lost.push(id);
         }
@@ -190,7 +190,7 @@ pub(super) fn parse_page_token(token: &[u8]) -> Result<MissingCursor, Error> {
     }
 }
 
-pub(super) fn missing_chunks(from: MissingCursor, page: MissingChunks) -> v1::ListMissingChunksResponse {
+pub(super) fn missing_chunks_to_wire(from: MissingCursor, page: MissingChunks) -> v1::ListMissingChunksResponse {
     let token = |letter: u8, after: Option<UploadId>| {
         std::iter::once(letter).chain(after.into_iter().flat_map(|upload| *upload.as_bytes())).collect()
     };
@@ -206,11 +206,11 @@ pub(super) fn missing_chunks(from: MissingCursor, page: MissingChunks) -> v1::Li
     }
 }
 
-pub(super) fn note_copy(request: v1::NoteCopyRequest, actor: &Actor) -> Result<Command, Error> {
+pub(super) fn note_copy_command(request: v1::NoteCopyRequest, actor: &Actor) -> Result<Command, Error> {
     let copy = request.copy.unwrap_or_default();
     let is_unattended = actor.role == Role::Node;
     let kinds = [CopyKind::Disk, CopyKind::Folder, CopyKind::Share, CopyKind::Bucket];
-    let found = kinds.into_iter().find(|one| wire_copy_kind(*one) == copy.kind());
+    let found = kinds.into_iter().find(|one| copy_kind_to_wire(*one) == copy.kind());
     let medium = found.filter(|_| !request.forget).map(|kind| CopyMedium {
         kind,
         mount_point: copy.mount_point,
@@ -239,7 +239,7 @@ pub(super) fn note_copy(request: v1::NoteCopyRequest, actor: &Actor) -> Result<C
     }
 }
 
-pub(super) fn note_copy_event(
+pub(super) fn copy_event_commands(
     requests: &Requests,
     request: &v1::NoteCopyEventRequest,
     actor: &Actor,
@@ -257,7 +257,7 @@ pub(super) fn note_copy_event(
         v1::CopyEvent::Unplugged if is_unattended => vec![CopyEvent::Unplugged],
         // The rules accept an unplug only from the node that has the disk, so this node first reports the disk as plugged in.
         v1::CopyEvent::Unplugged => vec![CopyEvent::PluggedIn, CopyEvent::Unplugged],
-        _ if !records_checks(requests.view())? => Vec::new(),
+        _ if !can_record_checks(requests.view())? => Vec::new(),
         v1::CopyEvent::PluggedIn => vec![CopyEvent::Reconnected],
         v1::CopyEvent::Read => checked(None),
         v1::CopyEvent::Tried => checked(Some(TrialRestoreKey::RootKey)),
@@ -271,7 +271,7 @@ fn parse_id(field: &'static str, bytes: &[u8]) -> Result<[u8; 16], Error> {
     bytes.try_into().map_err(|_| Error::Invalid { field, why: Phrase("service-must-16-bytes") })
 }
 
-const fn wire_scenario(scenario: DrillScenario) -> v1::DrillScenario {
+const fn scenario_to_wire(scenario: DrillScenario) -> v1::DrillScenario {
     match scenario {
         DrillScenario::Deletion => v1::DrillScenario::Deletion,
         DrillScenario::Corruption => v1::DrillScenario::Corruption,
@@ -282,27 +282,27 @@ const fn wire_scenario(scenario: DrillScenario) -> v1::DrillScenario {
 }
 
 pub(super) fn parse_scenario(wire: v1::DrillScenario) -> Result<DrillScenario, Error> {
-    let found = DrillScenario::ALL.into_iter().find(|one| wire_scenario(*one) == wire);
+    let found = DrillScenario::ALL.into_iter().find(|one| scenario_to_wire(*one) == wire);
     found.ok_or(Error::Invalid { field: "scenario", why: Phrase("request-missing") })
 }
 
-pub(super) fn drills(requests: &Requests) -> Result<v1::ListDrillsResponse, Error> {
+pub(super) fn list_drills(requests: &Requests) -> Result<v1::ListDrillsResponse, Error> {
     let drills = rows::drills(requests.state(), DRILLS_READ_MAX)?;
     let now = requests.consensus().cluster_time();
-    let nodes = requests.nodes()?;
+    let nodes = requests.all_nodes()?;
     let scenarios = DrillScenario::ALL.map(|one| {
         let record = ScenarioResults::from_drills(one, &drills);
         let restored_ms = record.restored_at.map_or(0, ClusterTime::millis);
-        v1::DrillDue { scenario: wire_scenario(one).into(), restored_ms, overdue: record.is_overdue(now) }
+        v1::DrillDue { scenario: scenario_to_wire(one).into(), restored_ms, overdue: record.is_overdue(now) }
     });
     let named = drills.into_iter().map(|row| {
         let node = nodes.iter().find(|(id, _)| *id == row.node);
-        wire_drill(row, node.map(|(_, node)| node.description.name.clone()).unwrap_or_default(), now)
+        drill_to_wire(row, node.map(|(_, node)| node.description.name.clone()).unwrap_or_default(), now)
     });
     Ok(v1::ListDrillsResponse { drills: named.collect(), scenarios: scenarios.into() })
 }
 
-fn wire_drill(row: DrillRow, node_name: String, now: ClusterTime) -> v1::Drill {
+fn drill_to_wire(row: DrillRow, node_name: String, now: ClusterTime) -> v1::Drill {
     let verdict = match row.verdict(now) {
         None => v1::DrillVerdict::Unspecified,
         Some(DrillVerdict::Passed) => v1::DrillVerdict::Passed,
@@ -312,7 +312,7 @@ fn wire_drill(row: DrillRow, node_name: String, now: ClusterTime) -> v1::Drill {
     };
     let begun = v1::Drill {
         number: row.number,
-        scenario: wire_scenario(row.scenario).into(),
+        scenario: scenario_to_wire(row.scenario).into(),
         node_name,
         started_ms: row.started_at.millis(),
         verdict: verdict.into(),

@@ -1,10 +1,10 @@
 //! Judges the copies of the archive: which are offline, which can be restored, and which need attention. Every view asks this module.
 
-use crate::signals::finding::{Finding, first_explains_rest, kinds};
+use crate::signals::finding::{Finding, hide_all_but_first, kinds};
 use plantao_net::archive::{DAY_MS, is_bucket_url};
 use plantao_net::system::shell::shell_word;
 use plantao_node_clinic::pipeline::Error;
-use plantao_node_rules::ops::backup::{CopyKind, CopyRow, records_checks, restored_at};
+use plantao_node_rules::ops::backup::{CopyKind, CopyRow, can_record_checks, last_restored_at};
 use plantao_node_rules::{ClusterTime, CopyId, NodeId, View, rows};
 
 pub(crate) const HOUR_MS: i64 = DAY_MS / 24;
@@ -44,7 +44,7 @@ kinds! {
 }
 
 /// A copy of the archive, as of `now`.
-pub(crate) struct Backup {
+pub(crate) struct BackupCopy {
     pub(crate) id: CopyId,
     pub(crate) row: CopyRow,
     now: ClusterTime,
@@ -55,11 +55,11 @@ pub(crate) struct Backup {
     pub(crate) predates_restore: bool,
 }
 
-impl Backup {
-    pub(crate) fn all(view: &dyn View, now: ClusterTime) -> Result<Vec<Self>, Error> {
+impl BackupCopy {
+    pub(crate) fn read_all(view: &dyn View, now: ClusterTime) -> Result<Vec<Self>, Error> {
         let incarnation = rows::cluster(view)?.map_or(0, |row| row.incarnation());
-        let restored_at = restored_at(view)?;
-        let records_checks = records_checks(view)?;
+        let restored_at = last_restored_at(view)?;
+        let records_checks = can_record_checks(view)?;
         let copy = |(id, row): (CopyId, CopyRow)| {
             let predates_restore = Some(row.backed_up_at) < restored_at;
             Self { id, row, now, incarnation, records_checks, predates_restore }
@@ -76,41 +76,42 @@ impl Backup {
         }
     }
 
-    pub(crate) fn place(&self) -> &str {
+    pub(crate) fn location(&self) -> &str {
         self.row.content.location.strip_suffix("/.").unwrap_or(&self.row.content.location)
     }
 
     /// Returns the copy's name in warnings. Disks that alternate at one path are separate incidents, so the name tells them
     /// apart.
-    pub(crate) fn display_name(&self, all: &[Self]) -> String {
-        let is_ambiguous = all.iter().any(|other| other.id != self.id && other.place() == self.place());
-        if is_ambiguous || self.row.name().is_some() { self.row.label(self.id) } else { self.place().to_owned() }
+    pub(crate) fn display_name(&self, all_copies: &[Self]) -> String {
+        let is_ambiguous = all_copies.iter().any(|other| other.id != self.id && other.location() == self.location());
+        if is_ambiguous || self.row.name().is_some() { self.row.label(self.id) } else { self.location().to_owned() }
     }
 
     /// Returns the reasons why a restore from this copy could fail. The first finding explains the others.
-    pub(crate) fn faults(&self, name: &str) -> Vec<Finding> {
+    pub(crate) fn fault_findings(&self, name: &str) -> Vec<Finding> {
         let hours = self.age_ms() / HOUR_MS;
         let days = self.age_ms() / DAY_MS;
         let missing = self.row.content.missing_chunks;
         let late = self.is_overdue().then(|| match self.kind() {
-            Some(CopyKind::Bucket) => BUCKET_LATE.with([&name, &hours]),
-            _ if self.predates_restore => COPY_LATE_SINCE_RESTORE.with([&name, &days]),
-            _ => COPY_LATE.with([&name, &days]),
+            Some(CopyKind::Bucket) => BUCKET_LATE.finding_with([&name, &hours]),
+            _ if self.predates_restore => COPY_LATE_SINCE_RESTORE.finding_with([&name, &days]),
+            _ => COPY_LATE.finding_with([&name, &days]),
         });
-        let lacks =
-            (missing > 0).then(|| COPY_LACKS.with([&missing, &name, &shell_word(self.place()), &self.short_id()]));
-        let faults = first_explains_rest([self.row.failure.map(|code| COPY_FAILED.with([&name, &code])), late, lacks]);
-        faults.into_iter().map(|fault| fault.about(0, name)).collect()
+        let lacks = (missing > 0)
+            .then(|| COPY_LACKS.finding_with([&missing, &name, &shell_word(self.location()), &self.short_id()]));
+        let faults =
+            hide_all_but_first([self.row.failure.map(|code| COPY_FAILED.finding_with([&name, &code])), late, lacks]);
+        faults.into_iter().map(|fault| fault.about_subject(0, name)).collect()
     }
 
     /// Returns the finding that no recent trial has restored this copy. A trial is a task only where the cluster would record it.
-    pub(crate) fn untried_finding(&self, name: &str) -> Finding {
-        let place = shell_word(self.place());
+    pub(crate) fn untested_restore_finding(&self, name: &str) -> Finding {
+        let place = shell_word(self.location());
         let copy = self.short_id();
         match self.kind().filter(|_| self.records_checks) {
-            Some(CopyKind::Disk) => DISK_UNTRIED.with([&name, &place, &copy]),
-            Some(CopyKind::Bucket) => BUCKET_UNTRIED.with([&name, &place, &copy]),
-            _ => COPY_UNTRIED.with([]),
+            Some(CopyKind::Disk) => DISK_UNTRIED.finding_with([&name, &place, &copy]),
+            Some(CopyKind::Bucket) => BUCKET_UNTRIED.finding_with([&name, &place, &copy]),
+            _ => COPY_UNTRIED.finding_with([]),
         }
     }
 
@@ -123,17 +124,17 @@ impl Backup {
     }
 
     pub(crate) fn is_overdue(&self) -> bool {
-        self.now.millis() > self.due_ms()
+        self.now.millis() > self.update_due_at_ms()
     }
 
     /// Returns the deadline of the copy's next update.
-    pub(crate) fn due_ms(&self) -> i64 {
+    pub(crate) fn update_due_at_ms(&self) -> i64 {
         self.row.backed_up_at.millis()
             + if self.kind() == Some(CopyKind::Bucket) { BUCKET_AGE_MS_MAX } else { DISK_AGE_MS_MAX }
     }
 
     pub(crate) fn is_automatic(&self) -> bool {
-        self.row.automatic_volume(self.incarnation).is_some()
+        self.row.auto_backup_volume(self.incarnation).is_some()
     }
 
     /// A backup is made while its disk is plugged in, so restored rows say nothing about where the disk is.
@@ -169,7 +170,7 @@ impl Backup {
     }
 
     /// Returns the age of the last trial restore, unless that trial is too old to count.
-    pub(crate) fn recent_trial_age_ms(&self) -> Option<i64> {
+    pub(crate) fn recent_trial_restore_age_ms(&self) -> Option<i64> {
         let is_bucket = self.kind() == Some(CopyKind::Bucket);
         let age_ms_max = if is_bucket { BUCKET_TRIAL_AGE_MS_MAX } else { TRIAL_EVERY_MS + DISK_AGE_MS_MAX };
         self.trial_age_ms().filter(|age_ms| *age_ms <= age_ms_max)
@@ -179,7 +180,7 @@ impl Backup {
         Some(self.now.millis() - self.row.checks?.read_since.millis())
     }
 
-    pub(crate) fn is_trial_due(&self) -> bool {
+    pub(crate) fn is_trial_restore_due(&self) -> bool {
         self.row.failure.is_some()
             || self.row.confirmed_incarnation != Some(self.incarnation)
             || self.trial_age_ms().is_none_or(|age_ms| age_ms >= TRIAL_EVERY_MS)
@@ -187,7 +188,9 @@ impl Backup {
 
     /// Whether the copy's last backup was complete, and a recent trial has restored from it.
     pub(crate) fn is_restorable(&self) -> bool {
-        self.row.failure.is_none() && self.row.content.missing_chunks == 0 && self.recent_trial_age_ms().is_some()
+        self.row.failure.is_none()
+            && self.row.content.missing_chunks == 0
+            && self.recent_trial_restore_age_ms().is_some()
     }
 }
 
@@ -195,19 +198,19 @@ impl Backup {
 mod tests {
     use super::*;
     use plantao_node_rules::Interval;
-    use plantao_node_rules::ops::backup::{CopyChecks, CopyContent, CopyMedium};
+    use plantao_node_rules::ops::backup::{CopyCheckSummary, CopyContent, CopyMedium};
 
     fn hour(hours: i64) -> ClusterTime {
         ClusterTime::saturating_from_millis(hours * HOUR_MS)
     }
 
     /// Builds a copy whose last backup ran at hour 100.
-    fn backup(place: &str, now: i64, change: impl FnOnce(&mut CopyRow)) -> Backup {
+    fn backup(place: &str, now: i64, change: impl FnOnce(&mut CopyRow)) -> BackupCopy {
         let period = Interval { start: hour(0), end: hour(100) };
         let mut row =
             CopyRow::new(CopyContent { location: place.into(), period, bytes: 1, missing_chunks: 0 }, hour(100));
         change(&mut row);
-        Backup {
+        BackupCopy {
             id: CopyId::from_bytes([1; 16]),
             row,
             now: hour(now),
@@ -219,7 +222,7 @@ mod tests {
 
     #[test]
     fn bucket_is_overdue_within_two_days_and_folder_is_never_offline() {
-        let judge = |backup: Backup| (backup.is_overdue(), backup.is_offline());
+        let judge = |backup: BackupCopy| (backup.is_overdue(), backup.is_offline());
         assert_eq!(judge(backup("s3://b", 125, |_| {})), (false, true));
         assert_eq!(judge(backup("s3://b", 147, |_| {})), (true, false));
         assert_eq!(judge(backup("s3://b", 101, |row| row.failure = Some(9080))), (false, false));
@@ -228,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_is_offline_only_once_it_was_seen_to_leave() {
+    fn disk_is_offline_only_after_a_recorded_unplug() {
         let judge = |now, since: Option<i64>, plugged_into: Option<u64>, confirmed_in| {
             let disk = backup("/media/cofre", now, |row| {
                 let (mount_point, volume, folder) = ("/media/cofre".into(), "1f".into(), "/".into());
@@ -255,13 +258,14 @@ mod tests {
     }
 
     #[test]
-    fn a_trial_is_due_after_four_weeks_and_counts_until_the_next_backup_is_overdue() {
+    fn trial_restore_is_due_after_four_weeks_and_expires_later() {
         let judge = |place, days: i64, failure| {
             let copy = backup(place, 100 + 24 * days, |row| {
-                row.checks = Some(CopyChecks { trial_restore_at: Some(hour(100)), ..CopyChecks::default() });
+                row.checks =
+                    Some(CopyCheckSummary { trial_restore_at: Some(hour(100)), ..CopyCheckSummary::default() });
                 (row.confirmed_incarnation, row.failure) = (Some(1), failure);
             });
-            (copy.is_trial_due(), copy.is_restorable())
+            (copy.is_trial_restore_due(), copy.is_restorable())
         };
         assert_eq!(
             [21, 28, 59].map(|days| judge("/media/cofre", days, None)),

@@ -14,7 +14,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(10);
 pub struct PluggedDisk(Arc<Mutex<Option<(Instant, ShowDiskRequest)>>>);
 
 impl PluggedDisk {
-    pub(crate) fn set(&self, last_report: ShowDiskRequest) {
+    pub(crate) fn store_report(&self, last_report: ShowDiskRequest) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), last_report));
     }
 
@@ -27,7 +27,7 @@ impl PluggedDisk {
         self.last_report().progress
     }
 
-    pub(crate) fn get(&self) -> BackupDisk {
+    pub(crate) fn disk_state(&self) -> BackupDisk {
         match self.last_report().state() {
             DiskState::Unspecified => BackupDisk::Unspecified,
             DiskState::Done => BackupDisk::Done,

@@ -3,15 +3,15 @@
 use super::archive::ArchiveSender;
 use super::archive::Archiver;
 use super::convert;
-use super::drill::{BackupFileStream, Drills, signed_report};
+use super::drill::{BackupFileStream, Drills, signed_drill_report};
 use super::outbox_service::OutboxServices;
 use crate::backup::plugged_disk::PluggedDisk;
 use futures_util::stream::BoxStream;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use plantao_net::identity::Identity;
 use plantao_node_base::work;
-use plantao_node_clinic::grpc::convert::status as status_of;
-use plantao_node_clinic::images::convert::status as image_status;
+use plantao_node_clinic::grpc::convert::error_to_status as status_of;
+use plantao_node_clinic::images::convert::error_to_status as image_status;
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
 use plantao_node_clinic::pipeline::{Error, Requests, node_actor};
 use plantao_node_raft::transport::peer_identity;
@@ -60,12 +60,12 @@ impl ArchiveServices {
 
     /// Adapts the service to the local socket. The caller may copy the archive, and the audit trail names it as the node `own`.
     #[must_use]
-    pub fn for_backup_service(self, own: &Identity, disk: PluggedDisk) -> Self {
-        Self { backup_service: Some((node_actor(own), disk)), ..self }
+    pub fn for_backup_service(self, node_identity: &Identity, disk: PluggedDisk) -> Self {
+        Self { backup_service: Some((node_actor(node_identity), disk)), ..self }
     }
 
     /// Returns an outbox service for the same kind of caller: on the admin port, or on the local socket.
-    pub fn outbox(&self) -> OutboxServices {
+    pub fn outbox_service(&self) -> OutboxServices {
         let services = OutboxServices::new(self.requests.clone(), self.node.clone());
         OutboxServices { is_local_socket: self.backup_service.is_some(), ..services }
     }
@@ -76,7 +76,7 @@ impl ArchiveServices {
     }
 
     fn authorize_operator<T>(&self, request: &Request<T>) -> Result<convert::Actor, Status> {
-        self.requests.operator(&peer_identity(request)?.identity).map_err(|error| status_of(&error))
+        self.requests.authorize_operator(&peer_identity(request)?.identity).map_err(|error| status_of(&error))
     }
 }
 
@@ -84,7 +84,7 @@ impl rpc::admin::ArchiveService for ArchiveServices {
     async fn get_archive(&self, _: Request<v1::GetArchiveRequest>) -> RpcResult<v1::GetArchiveResponse> {
         respond(
             self.chunk_maintenance
-                .own_report()
+                .local_report()
                 .and_then(|images| convert::archive_status(&self.requests, &self.node, &self.archiver, &images)),
         )
     }
@@ -98,7 +98,7 @@ impl rpc::admin::ArchiveService for ArchiveServices {
             series,
             head,
             complete,
-            state: convert::wire_state(status.state).into(),
+            state: convert::archive_state_to_wire(status.state).into(),
         }))
     }
 
@@ -109,7 +109,7 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         request: Request<v1::ReadArchiveFileRequest>,
     ) -> RpcResult<Self::ReadArchiveFileStream> {
         self.authorize_copier(&request)?;
-        let pieces = self.archive_sender.send(request.into_inner().path, None);
+        let pieces = self.archive_sender.stream_file(request.into_inner().path, None);
         respond(Ok(pieces.map_ok(|piece| v1::ReadArchiveFileResponse { piece }).boxed()))
     }
 
@@ -118,17 +118,18 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         request: Request<v1::ListImageChunksRequest>,
     ) -> RpcResult<v1::ListImageChunksResponse> {
         self.authorize_copier(&request)?;
-        respond(convert::image_chunks(&self.requests, &request.get_ref().page_token))
+        respond(convert::list_image_chunks(&self.requests, &request.get_ref().page_token))
     }
 
     async fn note_copy(&self, request: Request<v1::NoteCopyRequest>) -> RpcResult<v1::NoteCopyResponse> {
         let actor = self.authorize_copier(&request)?;
-        let noting = async {
-            let written = self.requests.propose_once(actor, convert::note_copy(request.into_inner(), &actor)?).await?;
-            self.requests.wait_until_applied(written).await?.confirmed()?;
+        let proposal = async {
+            let written =
+                self.requests.propose_once(actor, convert::note_copy_command(request.into_inner(), &actor)?).await?;
+            self.requests.wait_until_applied(written).await?.confirmed_version()?;
             Ok(v1::NoteCopyResponse {})
         };
-        respond(noting.await)
+        respond(proposal.await)
     }
 
     async fn note_copy_event(
@@ -136,19 +137,19 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         request: Request<v1::NoteCopyEventRequest>,
     ) -> RpcResult<v1::NoteCopyEventResponse> {
         let actor = self.authorize_copier(&request)?;
-        let noting = async {
-            for command in convert::note_copy_event(&self.requests, request.get_ref(), &actor)? {
+        let proposals = async {
+            for command in convert::copy_event_commands(&self.requests, request.get_ref(), &actor)? {
                 let written = self.requests.propose_once(actor, command).await?;
-                self.requests.wait_until_applied(written).await?.confirmed()?;
+                self.requests.wait_until_applied(written).await?.confirmed_version()?;
             }
             Ok(v1::NoteCopyEventResponse {})
         };
-        respond(noting.await)
+        respond(proposals.await)
     }
 
     async fn show_disk(&self, request: Request<v1::ShowDiskRequest>) -> RpcResult<v1::ShowDiskResponse> {
         let Some((_, disk)) = &self.backup_service else { return respond(Err(Error::Denied)) };
-        disk.set(request.into_inner());
+        disk.store_report(request.into_inner());
         respond(Ok(v1::ShowDiskResponse {}))
     }
 
@@ -162,13 +163,13 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         let listed = work::blocking(move || chunk_maintenance.missing_chunks(from))
             .await
             .map_err(|_| status_of(&Error::Damaged))?;
-        Ok(Response::new(convert::missing_chunks(from, listed.map_err(|error| image_status(&error))?)))
+        Ok(Response::new(convert::missing_chunks_to_wire(from, listed.map_err(|error| image_status(&error))?)))
     }
 
     async fn return_chunk(&self, request: Request<v1::ReturnChunkRequest>) -> RpcResult<v1::ReturnChunkResponse> {
         self.authorize_operator(&request)?;
         let v1::ReturnChunkRequest { id, content } = request.into_inner();
-        let id = convert::chunk_id(&id).map_err(|error| status_of(&error))?;
+        let id = convert::parse_chunk_id(&id).map_err(|error| status_of(&error))?;
         let intact =
             self.chunk_maintenance.store_chunk_from_backup(id, content).await.map_err(|error| image_status(&error))?;
         Ok(Response::new(v1::ReturnChunkResponse { intact }))
@@ -178,7 +179,7 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         let actor = self.authorize_operator(&request)?;
         let ending = async {
             let written = self.requests.propose_once(actor, convert::END_IMAGE_WAIT).await?;
-            self.requests.wait_until_applied(written).await?.confirmed()?;
+            self.requests.wait_until_applied(written).await?.confirmed_version()?;
             Ok(v1::EndImageWaitResponse {})
         };
         respond(ending.await)
@@ -187,11 +188,11 @@ impl rpc::admin::ArchiveService for ArchiveServices {
     async fn give_up_chunks(&self, request: Request<v1::GiveUpChunksRequest>) -> RpcResult<v1::GiveUpChunksResponse> {
         let actor = self.authorize_operator(&request)?;
         let giving_up = async {
-            if let Some(command) = convert::give_up_command(&self.archive_sender, request.get_ref()).await? {
+            if let Some(command) = convert::give_up_chunks_command(&self.archive_sender, request.get_ref()).await? {
                 self.requests
                     .wait_until_applied(self.requests.propose_once(actor, command).await?)
                     .await?
-                    .confirmed()?;
+                    .confirmed_version()?;
             }
             Ok(v1::GiveUpChunksResponse {})
         };
@@ -203,7 +204,8 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         let request = request.into_inner();
         let starting = async {
             let scenario = convert::parse_scenario(request.scenario())?;
-            let number = self.drills.start(actor, scenario, Some(request.copy).filter(|copy| !copy.is_empty())).await?;
+            let number =
+                self.drills.start_drill(actor, scenario, Some(request.copy).filter(|copy| !copy.is_empty())).await?;
             Ok(v1::StartDrillResponse { number })
         };
         respond(starting.await)
@@ -217,13 +219,15 @@ impl rpc::admin::ArchiveService for ArchiveServices {
     ) -> RpcResult<Self::RestoreOnTrialStream> {
         let actor = self.authorize_copier(&request)?;
         let (answers, receiver) = mpsc::unbounded_channel();
-        let started =
-            self.drills.start_trial(actor, BackupFileStream { pieces: request.into_inner(), responses: answers }).await;
+        let started = self
+            .drills
+            .start_trial_restore(actor, BackupFileStream { pieces: request.into_inner(), responses: answers })
+            .await;
         respond(started.map(|()| UnboundedReceiverStream::new(receiver).map(Ok).boxed()))
     }
 
     async fn list_drills(&self, _: Request<v1::ListDrillsRequest>) -> RpcResult<v1::ListDrillsResponse> {
-        respond(convert::drills(&self.requests))
+        respond(convert::list_drills(&self.requests))
     }
 
     async fn get_drill_report(
@@ -231,7 +235,7 @@ impl rpc::admin::ArchiveService for ArchiveServices {
         request: Request<v1::GetDrillReportRequest>,
     ) -> RpcResult<v1::GetDrillReportResponse> {
         peer_identity(&request)?;
-        respond(signed_report(&self.requests, request.get_ref().number).map(|(report, signature, key)| {
+        respond(signed_drill_report(&self.requests, request.get_ref().number).map(|(report, signature, key)| {
             v1::GetDrillReportResponse { report: report.into(), signature: signature.into(), public_key: key.pem() }
         }))
     }

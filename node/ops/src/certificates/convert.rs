@@ -1,30 +1,32 @@
 //! Converts certificate leases between protobuf messages and the rules' types.
 
 use crate::certificates::leases::lease_of;
-use plantao_node_clinic::grpc::convert::time;
+use plantao_node_clinic::grpc::convert::parse_time;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_rules::ops::certificates::{AdmitCertificate, Certificate, Lease, RevokeCertificates};
 use plantao_node_rules::{ClusterTime, Command, View, rows};
 use plantao_proto::admin::v1;
 use plantao_text::Phrase;
 
-pub(super) fn admit_command(request: &v1::AdmitCertificateRequest) -> Result<Command, Error> {
-    Ok(Command::AdmitCertificate(AdmitCertificate(certificate(&request.certificate.clone().unwrap_or_default())?)))
+pub(super) fn admit_certificate_command(request: &v1::AdmitCertificateRequest) -> Result<Command, Error> {
+    Ok(Command::AdmitCertificate(AdmitCertificate(parse_certificate(
+        &request.certificate.clone().unwrap_or_default(),
+    )?)))
 }
 
-pub(super) fn revoke_command(request: &v1::RevokeCertificatesRequest) -> Result<Command, Error> {
+pub(super) fn revoke_certificates_command(request: &v1::RevokeCertificatesRequest) -> Result<Command, Error> {
     Ok(Command::RevokeCertificates(RevokeCertificates(
-        request.certificates.iter().map(certificate).collect::<Result<_, _>>()?,
+        request.certificates.iter().map(parse_certificate).collect::<Result<_, _>>()?,
     )))
 }
 
-fn certificate(wire: &v1::Certificate) -> Result<Certificate, Error> {
+fn parse_certificate(wire: &v1::Certificate) -> Result<Certificate, Error> {
     let identity =
         wire.identity.parse().map_err(|_| Error::Invalid { field: "identity", why: Phrase("service-not-identity") })?;
     Ok(Certificate {
         serial: wire.serial.clone(),
         identity: wire.identity.clone(),
-        not_after: time("not_after_ms", wire.not_after_ms)?,
+        not_after: parse_time("not_after_ms", wire.not_after_ms)?,
         lease: if wire.leased { lease_of(&identity) } else { Lease::None },
     })
 }

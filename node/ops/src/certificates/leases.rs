@@ -7,8 +7,10 @@
 use plantao_net::identity::{Identity, Kind};
 use plantao_net::transport::Leaf;
 use plantao_node_clinic::pipeline::{Error, Requests, propose_as_node};
-use plantao_node_raft::transport::{Admissions, TlsReloader};
-use plantao_node_rules::ops::certificates::{BATCH_MAX, Certificate, Lease, LeaseClock, NoteCertificateUse, Validity};
+use plantao_node_raft::transport::{AdmissionLists, TlsReloader};
+use plantao_node_rules::ops::certificates::{
+    BATCH_MAX, Certificate, CertificateValidity, Lease, LeaseClock, NoteCertificateUse,
+};
 use plantao_node_rules::{ClusterTime, Command, rows};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,29 +19,29 @@ use tokio::time::sleep;
 use tracing::debug;
 
 /// A changed row reaches the ports within this time.
-pub(crate) const FOLLOW_EVERY: Duration = Duration::from_millis(250);
+pub(crate) const LOAD_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Clone)]
-pub struct Leases {
+pub struct CertificateLeases {
     requests: Requests,
     tls: Arc<TlsReloader>,
-    admissions: Admissions,
+    admissions: AdmissionLists,
 }
 
-impl Leases {
+impl CertificateLeases {
     pub fn new(requests: Requests, tls: Arc<TlsReloader>) -> Self {
         Self { requests, admissions: tls.server().admissions().clone(), tls }
     }
 
     /// Passes the valid and ended certificates from the rows to the TLS ports, unless the clock row still equals `seen`.
-    pub fn load(&self, seen: Option<LeaseClock>) -> Result<LeaseClock, Error> {
+    pub fn load_into_tls_ports(&self, seen: Option<LeaseClock>) -> Result<LeaseClock, Error> {
         let state = &**self.requests.state();
         let clock = rows::lease_clock(state)?;
         if seen != Some(clock) {
             let all = rows::certificates(state)?;
-            let valid = all.iter().filter(|row| row.validity(&clock) == Validity::Valid);
+            let valid = all.iter().filter(|row| row.validity(&clock) == CertificateValidity::Valid);
             self.admissions.set_valid_leases(valid.map(|row| row.certificate.serial.clone()).collect());
-            let ended = all.iter().filter(|row| row.has_ended(&clock));
+            let ended = all.iter().filter(|row| row.is_permanently_invalid(&clock));
             self.tls.revocations().replace_revoked_serials(ended.map(|row| row.certificate.serial.clone()).collect());
         }
         Ok(clock)
@@ -51,17 +53,17 @@ impl Leases {
             let mut seen = None;
             loop {
                 self.admissions.set_route_to_leader(self.route_to_leader());
-                seen = self.load(seen).ok();
-                sleep(FOLLOW_EVERY).await;
+                seen = self.load_into_tls_ports(seen).ok();
+                sleep(LOAD_INTERVAL).await;
             }
         };
         let report = async {
             let mut reported = ReportedUses::default();
             loop {
-                if let Err(error) = self.report(&mut reported).await {
+                if let Err(error) = self.report_certificate_uses(&mut reported).await {
                     debug!(%error, "the use of certificates is reported later");
                 }
-                sleep(FOLLOW_EVERY).await;
+                sleep(LOAD_INTERVAL).await;
             }
         };
         tokio::join!(follow, report);
@@ -78,10 +80,10 @@ impl Leases {
         own.and_then(|link| link.route.relay()).into_iter().chain([leader]).collect()
     }
 
-    async fn report(&self, reported: &mut ReportedUses) -> Result<(), Error> {
+    async fn report_certificate_uses(&self, reported: &mut ReportedUses) -> Result<(), Error> {
         let state = &**self.requests.state();
         let clock = rows::lease_clock(state)?;
-        let today = clock.advanced(self.requests.consensus().cluster_time()).day;
+        let today = clock.advanced_to(self.requests.consensus().cluster_time()).day;
         if reported.day != today {
             *reported = ReportedUses { day: today, serials: BTreeSet::new() };
         }

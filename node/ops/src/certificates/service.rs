@@ -3,12 +3,12 @@
 //! `transport` validates and installs certificates; this module reads no file.
 
 use super::{convert, web_app_service};
-use crate::certificates::leases::FOLLOW_EVERY;
+use crate::certificates::leases::LOAD_INTERVAL;
 use crate::operator::propose_for_operator;
 use plantao_net::identity::Kind;
-use plantao_net::pki::KeyRequest;
+use plantao_net::pki::KeyWithCsr;
 use plantao_net::transport::CertificateId;
-use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::transport::{InstallError, TlsReloader, peer_identity};
 use plantao_proto::admin::v1;
@@ -24,7 +24,7 @@ use tonic::{Code, Request, Response, Status};
 const REQUEST_TTL: Duration = Duration::from_secs(3600);
 
 /// A pending certificate request and the time of its creation.
-type PendingRequest = (Instant, Arc<KeyRequest>);
+type PendingRequest = (Instant, Arc<KeyWithCsr>);
 
 /// The certificate service of one node.
 #[derive(Clone)]
@@ -33,21 +33,24 @@ pub struct CertificateServices {
     pub(super) tls: Arc<TlsReloader>,
     /// The pending certificate request. Its private key is not written to disk until the certificate arrives.
     pending: Arc<Mutex<Option<PendingRequest>>>,
-    pub(super) mailboxes: web_app_service::Mailboxes,
+    pub(super) mailboxes: web_app_service::CertificateMailboxes,
 }
 
 impl CertificateServices {
     pub fn new(requests: Requests, tls: Arc<TlsReloader>) -> Self {
-        Self { requests, tls, pending: Arc::default(), mailboxes: web_app_service::Mailboxes::default() }
+        Self { requests, tls, pending: Arc::default(), mailboxes: web_app_service::CertificateMailboxes::default() }
     }
 
     #[allow(clippy::result_large_err, reason = "as all of tonic's")]
     fn authorize_operator<T>(&self, request: &Request<T>) -> Result<(), Status> {
-        self.requests.operator(&peer_identity(request)?.identity).map(|_| ()).map_err(|error| status_of(&error))
+        self.requests
+            .authorize_operator(&peer_identity(request)?.identity)
+            .map(|_| ())
+            .map_err(|error| status_of(&error))
     }
 
     /// Runs `work` on a blocking thread, because it waits for the disk.
-    async fn install<T: Send + 'static>(
+    async fn run_blocking_install<T: Send + 'static>(
         &self,
         work: impl FnOnce(&TlsReloader) -> Result<T, InstallError> + Send + 'static,
     ) -> Result<T, Status> {
@@ -56,24 +59,24 @@ impl CertificateServices {
         done.map_err(|_| Status::internal("the installation was interrupted; check the node's log"))?.map_err(to_status)
     }
 
-    pub(super) fn request(&self) -> Result<Arc<KeyRequest>, InstallError> {
+    pub(super) fn request(&self) -> Result<Arc<KeyWithCsr>, InstallError> {
         let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((made, request)) = pending.as_ref()
-            && made.elapsed() < REQUEST_TTL
+        if let Some((key_request, request)) = pending.as_ref()
+            && key_request.elapsed() < REQUEST_TTL
         {
             return Ok(Arc::clone(request));
         }
-        let request = Arc::new(self.tls.request()?);
+        let request = Arc::new(self.tls.new_key_request()?);
         *pending = Some((Instant::now(), Arc::clone(&request)));
         Ok(request)
     }
 
-    fn pending_request(&self) -> Option<Arc<KeyRequest>> {
+    fn pending_request(&self) -> Option<Arc<KeyWithCsr>> {
         let pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
         pending.as_ref().map(|(_, request)| Arc::clone(request))
     }
 
-    fn clear_pending_request(&self, answered: &Arc<KeyRequest>) {
+    fn clear_pending_request(&self, answered: &Arc<KeyWithCsr>) {
         let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
         if pending.as_ref().is_some_and(|(_, request)| Arc::ptr_eq(request, answered)) {
             *pending = None;
@@ -130,8 +133,8 @@ impl rpc::admin::CertificateService for CertificateServices {
         request: Request<v1::RequestCertificateRequest>,
     ) -> Result<Response<v1::RequestCertificateResponse>, Status> {
         self.authorize_operator(&request)?;
-        let made = self.request().map_err(to_status)?;
-        Ok(Response::new(v1::RequestCertificateResponse { request_pem: made.request_pem().to_owned() }))
+        let key_request = self.request().map_err(to_status)?;
+        Ok(Response::new(v1::RequestCertificateResponse { request_pem: key_request.request_pem().to_owned() }))
     }
 
     async fn install_certificate(
@@ -142,7 +145,7 @@ impl rpc::admin::CertificateService for CertificateServices {
         let pending = self.pending_request().ok_or_else(|| to_status(InstallError::NotRequested))?;
         let pem = request.into_inner().certificate_pem;
         let key = Arc::clone(&pending);
-        let leaf = self.install(move |tls| tls.install_certificate(&key, pem.as_bytes())).await?;
+        let leaf = self.run_blocking_install(move |tls| tls.install_certificate(&key, pem.as_bytes())).await?;
         self.clear_pending_request(&pending);
         let credentials = self.tls.client().credentials();
         let id = credentials.certified_key().cert.first().and_then(CertificateId::of);
@@ -158,7 +161,7 @@ impl rpc::admin::CertificateService for CertificateServices {
     ) -> Result<Response<v1::InstallRootsResponse>, Status> {
         self.authorize_operator(&request)?;
         let pem = request.into_inner().roots_pem;
-        self.install(move |tls| tls.install_roots(pem.as_bytes())).await?;
+        self.run_blocking_install(move |tls| tls.install_roots(pem.as_bytes())).await?;
         tracing::info!("new roots were installed");
         Ok(Response::new(v1::InstallRootsResponse {}))
     }
@@ -169,7 +172,7 @@ impl rpc::admin::CertificateService for CertificateServices {
     ) -> Result<Response<v1::InstallRevocationsResponse>, Status> {
         self.authorize_operator(&request)?;
         let pem = request.into_inner().lists_pem;
-        let list = self.install(move |tls| tls.install_revocations(pem.as_bytes())).await?;
+        let list = self.run_blocking_install(move |tls| tls.install_revocations(pem.as_bytes())).await?;
         tracing::info!(number = list.number(), revoked = list.len(), "a revocation list was installed");
         let revoked_count = u32::try_from(list.len()).unwrap_or(u32::MAX);
         Ok(Response::new(v1::InstallRevocationsResponse { number: list.number(), revoked_count }))
@@ -187,9 +190,9 @@ impl rpc::admin::CertificateService for CertificateServices {
         &self,
         request: Request<v1::AdmitCertificateRequest>,
     ) -> Result<Response<v1::AdmitCertificateResponse>, Status> {
-        propose_for_operator(&self.requests, &request, convert::admit_command).await?;
+        propose_for_operator(&self.requests, &request, convert::admit_certificate_command).await?;
         // Wait until the TLS ports have the new lease, because the caller uses the certificate next.
-        tokio::time::sleep(2 * FOLLOW_EVERY).await;
+        tokio::time::sleep(2 * LOAD_INTERVAL).await;
         Ok(Response::new(v1::AdmitCertificateResponse {}))
     }
 
@@ -197,7 +200,7 @@ impl rpc::admin::CertificateService for CertificateServices {
         &self,
         request: Request<v1::RevokeCertificatesRequest>,
     ) -> Result<Response<v1::RevokeCertificatesResponse>, Status> {
-        propose_for_operator(&self.requests, &request, convert::revoke_command).await?;
+        propose_for_operator(&self.requests, &request, convert::revoke_certificates_command).await?;
         Ok(Response::new(v1::RevokeCertificatesResponse {}))
     }
 
@@ -214,7 +217,7 @@ impl rpc::admin::CertificateService for CertificateServices {
         request: Request<v1::InstallPageCertificateRequest>,
     ) -> Result<Response<v1::InstallPageCertificateResponse>, Status> {
         self.authorize_operator(&request)?;
-        self.mailboxes.deliver(request.into_inner())?;
+        self.mailboxes.deliver_certificate(request.into_inner())?;
         Ok(Response::new(v1::InstallPageCertificateResponse {}))
     }
 }

@@ -25,21 +25,21 @@ const MESSAGE_BYTES_MAX: usize = 16 << 10;
 
 /// The mailboxes, keyed by the web app's public key, which stays the same when the web app gets a new certificate.
 #[derive(Clone, Default)]
-pub(super) struct Mailboxes(Arc<Mutex<BTreeMap<Fingerprint, Mailbox>>>);
+pub(super) struct CertificateMailboxes(Arc<Mutex<BTreeMap<Fingerprint, CertificateMailbox>>>);
 
-struct Mailbox {
+struct CertificateMailbox {
     expires_at: Instant,
     web_app: CallingPage,
     certificate_pem: String,
 }
 
-impl Mailboxes {
+impl CertificateMailboxes {
     pub(super) fn web_apps(&self) -> Vec<CallingPage> {
         self.live_mailboxes().values().map(|mailbox| mailbox.web_app.clone()).collect()
     }
 
-    pub(super) fn deliver(&self, answer: InstallPageCertificateRequest) -> Result<(), Status> {
-        check_size(answer.encoded_len())?;
+    pub(super) fn deliver_certificate(&self, answer: InstallPageCertificateRequest) -> Result<(), Status> {
+        check_message_size(answer.encoded_len())?;
         let mut all = self.live_mailboxes();
         let mailbox = all.values_mut().find(|mailbox| mailbox.web_app.fingerprint == answer.fingerprint);
         mailbox.ok_or_else(|| Status::not_found("no web app is connected with this certificate"))?.certificate_pem =
@@ -49,7 +49,7 @@ impl Mailboxes {
 
     /// Records a web app's call, and returns the certificate that is waiting for that web app.
     pub(super) fn record_call(&self, leaf: &Leaf, request: FollowRootRequest) -> Result<String, Status> {
-        check_size(request.encoded_len())?;
+        check_message_size(request.encoded_len())?;
         let web_app = CallingPage {
             identity: leaf.identity.to_string(),
             fingerprint: leaf.fingerprint.as_bytes().to_vec().into(),
@@ -63,17 +63,17 @@ impl Mailboxes {
         }
         let certificate_pem = before.map(|before| before.certificate_pem).unwrap_or_default();
         let expires_at = Instant::now() + MAILBOX_TTL;
-        all.insert(leaf.key, Mailbox { expires_at, web_app, certificate_pem: certificate_pem.clone() });
+        all.insert(leaf.key, CertificateMailbox { expires_at, web_app, certificate_pem: certificate_pem.clone() });
         Ok(certificate_pem)
     }
 
-    fn live_mailboxes(&self) -> MutexGuard<'_, BTreeMap<Fingerprint, Mailbox>> {
+    fn live_mailboxes(&self) -> MutexGuard<'_, BTreeMap<Fingerprint, CertificateMailbox>> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, mailbox| mailbox.expires_at > Instant::now());
         all
     }
 }
 
-fn check_size(bytes: usize) -> Result<(), Status> {
+fn check_message_size(bytes: usize) -> Result<(), Status> {
     if bytes > MESSAGE_BYTES_MAX { Err(Status::invalid_argument("the message is larger than 16 KiB")) } else { Ok(()) }
 }

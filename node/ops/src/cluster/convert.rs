@@ -1,7 +1,7 @@
 //! Converts between the admin API's protobuf messages and the rules' types.
 
 use crate::health::diagnosis::node_role;
-use plantao_node_clinic::grpc::convert::refusal;
+use plantao_node_clinic::grpc::convert::rejection_text;
 use plantao_node_clinic::images::maintenance::ImagesReport;
 use plantao_node_clinic::pipeline::WriteResult;
 use plantao_node_raft::consensus::MemberStatus;
@@ -16,20 +16,20 @@ use tonic::{Code, Status};
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(crate) fn ensure_accepted(written: &WriteResult) -> Result<(), Status> {
     match &written.outcome {
-        Outcome::Rejected(rejection) => Err(localized_status(Code::FailedPrecondition, refusal(rejection))),
+        Outcome::Rejected(rejection) => Err(localized_status(Code::FailedPrecondition, rejection_text(rejection))),
         _ => Ok(()),
     }
 }
 
 /// Combines a member's Raft status with its row in the replicated state, which is written a moment later. `behind` is
 /// how long the member has lacked an entry, as the leader sees it.
-pub(crate) fn wire_member(
+pub(crate) fn member_to_wire(
     member: &MemberStatus,
-    described: Option<&NodeDescription>,
+    description: Option<&NodeDescription>,
     leader: Option<u64>,
     behind: Option<Duration>,
 ) -> admin::Member {
-    let text = |of: fn(&NodeDescription) -> &String| described.map(of).cloned().unwrap_or_default();
+    let text = |of: fn(&NodeDescription) -> &String| description.map(of).cloned().unwrap_or_default();
     admin::Member {
         node_id: member.id,
         name: member.member.name.clone(),
@@ -54,7 +54,7 @@ pub(crate) fn wire_member(
     }
 }
 
-pub(crate) fn image_copies(report: &ImagesReport) -> admin::ImageCopies {
+pub(crate) fn image_copies_to_wire(report: &ImagesReport) -> admin::ImageCopies {
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let nodes = report.nodes.iter().map(|copies| admin::NodeCopies {
         node_id: copies.node.0,
@@ -66,7 +66,7 @@ pub(crate) fn image_copies(report: &ImagesReport) -> admin::ImageCopies {
         backlog_parts: copies.backlog.amount.parts,
         backlog_chunks: copies.backlog.amount.chunks,
         backlog_bytes: copies.backlog.amount.bytes,
-        backlog_ms: copies.backlog.time.map(millis),
+        backlog_ms: copies.backlog.estimated_time.map(millis),
         held: copies.directory.map(|held| admin::CopiesHeld {
             chunks: held.chunks,
             bytes: held.bytes,

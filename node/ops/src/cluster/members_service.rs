@@ -1,9 +1,9 @@
 //! The admin service that lists and changes members. `members` and the rules decide which changes are safe.
 
 use crate::health::about::NodeComponents;
-use crate::members::{Members, convert};
+use crate::members::{MembershipReconciler, convert};
 use plantao_node_base::entropy::SharedEntropy;
-use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
@@ -13,14 +13,19 @@ use tonic::{Request, Response, Status};
 #[derive(Clone)]
 pub struct MembersServices {
     requests: Requests,
-    members: Members,
-    about: NodeComponents,
+    members: MembershipReconciler,
+    components: NodeComponents,
     entropy: SharedEntropy,
 }
 
 impl MembersServices {
-    pub fn new(requests: Requests, members: Members, about: NodeComponents, entropy: SharedEntropy) -> Self {
-        Self { requests, members, about, entropy }
+    pub fn new(
+        requests: Requests,
+        members: MembershipReconciler,
+        components: NodeComponents,
+        entropy: SharedEntropy,
+    ) -> Self {
+        Self { requests, members, components, entropy }
     }
 }
 
@@ -29,16 +34,16 @@ impl rpc::admin::MembersService for MembersServices {
         &self,
         request: Request<v1::GetMembersRequest>,
     ) -> Result<Response<v1::GetMembersResponse>, Status> {
-        let count = convert::reliance(&self.members, request.get_ref().count_files_of);
+        let count = convert::count_reliant_files(&self.members, request.get_ref().count_files_of);
         let reliance = count.await.map_err(|error| status_of(&error))?;
         let (status, plan) = self.members.plan().map_err(|error| status_of(&error))?;
-        let nodes =
-            convert::nodes(&**self.requests.state(), &status, &self.members).map_err(|error| status_of(&error))?;
+        let nodes = convert::list_joined_nodes(&**self.requests.state(), &status, &self.members)
+            .map_err(|error| status_of(&error))?;
         let layout_version = convert::layout_version(self.requests.view()).map_err(|error| status_of(&error))?;
         let after = self.members.replace_silent_after();
         Ok(Response::new(v1::GetMembersResponse {
-            cluster_id: self.about.node.cluster.as_bytes().to_vec().into(),
-            cluster_name: self.about.node.cluster_name.clone(),
+            cluster_id: self.components.node.cluster.as_bytes().to_vec().into(),
+            cluster_name: self.components.node.cluster_name.clone(),
             node_id: status.node,
             leader_id: status.leader.unwrap_or(0),
             term: status.term,
@@ -46,7 +51,11 @@ impl rpc::admin::MembersService for MembersServices {
             layout_version,
             nodes,
             reliance,
-            steps: if status.is_leader() { plan.pending.iter().map(convert::wire_step).collect() } else { Vec::new() },
+            steps: if status.is_leader() {
+                plan.pending.iter().map(convert::pending_change_to_wire).collect()
+            } else {
+                Vec::new()
+            },
             now_ms: self.requests.clock().now().millis(),
             replace_silent_after_ms: after.map_or(0, convert::millis),
         }))
@@ -56,30 +65,34 @@ impl rpc::admin::MembersService for MembersServices {
         &self,
         request: Request<v1::ChangeMembersRequest>,
     ) -> Result<Response<v1::ChangeMembersResponse>, Status> {
-        let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+        let actor =
+            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
         let is_dry_run = request.get_ref().dry_run;
-        let order = convert::order(request.into_inner()).map_err(|error| status_of(&error))?;
-        let (command, forecast) = self.members.prepare(order).await.map_err(|refusal| convert::to_status(&refusal))?;
-        let spare = self.about.claims.spare_with(&forecast.verdict.voters).map_err(|error| status_of(&error))?;
+        let order = convert::parse_membership_order(request.into_inner()).map_err(|error| status_of(&error))?;
+        let (command, forecast) =
+            self.members.prepare_change(order).await.map_err(|refusal| convert::to_status(&refusal))?;
+        let spare =
+            self.components.claims.spare_sites_with(&forecast.verdict.voters).map_err(|error| status_of(&error))?;
         let mut decided = (forecast.version, false);
         if !is_dry_run {
             let written = self.requests.propose_once(actor, command).await.map_err(|error| status_of(&error))?;
-            decided = convert::layout_outcome(&written)?;
+            decided = convert::layout_version_and_changed(&written)?;
         }
-        Ok(Response::new(convert::forecast(&forecast, spare, decided)))
+        Ok(Response::new(convert::forecast_to_wire(&forecast, spare, decided)))
     }
 
     async fn plan_replacement(
         &self,
         request: Request<v1::PlanReplacementRequest>,
     ) -> Result<Response<v1::PlanReplacementResponse>, Status> {
-        let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+        let actor =
+            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
         let now = self.requests.clock().now();
-        let new = convert::replacement(request.get_ref(), now, &*self.entropy)?;
+        let new = convert::new_replacement_token(request.get_ref(), now, &*self.entropy)?;
         let keyed =
             convert::has_root_key(&**self.requests.state(), request.get_ref().node_id).map_err(|e| status_of(&e))?;
         let written = self.requests.propose_once(actor, new.command).await.map_err(|error| status_of(&error))?;
-        convert::layout_outcome(&written)?;
+        convert::layout_version_and_changed(&written)?;
         Ok(Response::new(v1::PlanReplacementResponse { token: new.token, not_after_ms: new.not_after_ms, keyed }))
     }
 }

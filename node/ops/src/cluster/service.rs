@@ -7,16 +7,16 @@ use crate::health::diagnosis;
 use crate::health::diagnosis::LogAges;
 use crate::health::findings::Findings;
 use crate::leadership::hand_over;
-use crate::leadership::service::{handover, policy, to_status};
-use crate::members::join::token::join_token;
+use crate::leadership::service::{parse_handover, policy_to_wire, to_status};
+use crate::members::join::token::generate_join_token;
 use crate::signals::finding::Finding;
 use crate::signals::links;
 use plantao_messages::claims::Claim;
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work;
-use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::Requests;
-use plantao_node_clinic::pipeline::board::accepted_ids;
+use plantao_node_clinic::pipeline::board::accepted_risk_ids;
 use plantao_node_raft::consensus::RaftRole;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
@@ -31,7 +31,7 @@ const TRANSFER_TIME_MAX: Duration = Duration::from_secs(10);
 #[derive(Clone)]
 pub struct AdminServices {
     requests: Requests,
-    about: NodeComponents,
+    components: NodeComponents,
     entropy: SharedEntropy,
     findings: Findings,
     log_ages: LogAges,
@@ -40,42 +40,43 @@ pub struct AdminServices {
 impl AdminServices {
     /// `log_ages` gives the age of log entries.
     pub fn new(findings: Findings, entropy: SharedEntropy, log_ages: LogAges) -> Self {
-        let (requests, about) = (findings.parts.requests.clone(), findings.parts.about.clone());
-        Self { requests, about, entropy, findings, log_ages }
+        let (requests, components) = (findings.parts.requests.clone(), findings.parts.components.clone());
+        Self { requests, components, entropy, findings, log_ages }
     }
 
     fn certificate_not_after(&self) -> i64 {
-        self.about.certificate.borrow().not_after.saturating_mul(1000)
+        self.components.certificate.borrow().not_after.saturating_mul(1000)
     }
 }
 
 impl rpc::admin::ClusterService for AdminServices {
     async fn get_status(&self, _: Request<v1::GetStatusRequest>) -> Result<Response<v1::GetStatusResponse>, Status> {
         let status = self.requests.consensus().status();
-        let described = self.requests.nodes().map_err(|error| status_of(&error))?;
+        let described = self.requests.all_nodes().map_err(|error| status_of(&error))?;
         let me = status.node;
-        let mut unproved = self.about.claims.unproved_members(&status).map_err(|error| status_of(&error))?;
+        let mut unproved =
+            self.components.claims.members_without_evidence(&status).map_err(|error| status_of(&error))?;
         let report = self.findings.report().map_err(|error| status_of(&error))?;
-        let claims = Vec::from_iter(report.claims.iter().map(JudgedClaim::wire));
+        let claims = Vec::from_iter(report.claims.iter().map(JudgedClaim::to_wire));
         // Evidence may have arrived between the two reads above.
         unproved.retain(|node| {
             claims.iter().any(|one| one.node_id == *node && one.kind == Claim::Saves.name() && !one.cause.is_empty())
         });
         let members = status.members.iter().map(|member| {
             let described = described.iter().find(|(id, _)| id.0 == member.id).map(|(_, row)| &row.description);
-            let behind = member.matched.map(|matched| self.log_ages.age_after(matched, Instant::now()));
+            let behind = member.matched.map(|matched| self.log_ages.age_of_entry_after(matched, Instant::now()));
             let disk_fails = self.requests.consensus().disk_fault(member.id).is_some();
-            let lock = self.about.locks.may_hold_old_keys(member.id).ok().flatten();
+            let lock = self.components.locks.may_hold_old_keys(member.id).ok().flatten();
             let is_locked = lock.is_some();
             let may_hold_old_keys = lock == Some(true);
             v1::Member {
-                medium: crate::members::medium(self.requests.view(), member.id).unwrap_or_default(),
+                medium: crate::members::declared_medium(self.requests.view(), member.id).unwrap_or_default(),
                 disk_fails,
                 is_locked,
                 may_hold_old_keys,
                 lacks_evidence: unproved.contains(&member.id),
                 has_stand_in: self.requests.consensus().is_temporary_relay(member.id),
-                ..convert::wire_member(member, described, status.leader, behind)
+                ..convert::member_to_wire(member, described, status.leader, behind)
             }
         });
         let links = links::known_links(self.requests.consensus(), &status);
@@ -83,15 +84,18 @@ impl rpc::admin::ClusterService for AdminServices {
         let contact = self.requests.consensus().time_since_leader_contact();
         let now_ms = self.requests.clock().now().millis();
         let lead = self.requests.leadership_policy().map_err(|error| status_of(&error))?;
-        let lead =
-            policy(&lead, self.requests.consensus().cluster_time(), self.requests.consensus().elections_enabled());
-        let images = self.findings.parts.chunk_maintenance.report().await.map_err(|error| status_of(&error))?;
+        let lead = policy_to_wire(
+            &lead,
+            self.requests.consensus().cluster_time(),
+            self.requests.consensus().elections_enabled(),
+        );
+        let images = self.findings.parts.chunk_maintenance.cluster_report().await.map_err(|error| status_of(&error))?;
         Ok(Response::new(v1::GetStatusResponse {
-            cluster_id: self.about.node.cluster.as_bytes().to_vec().into(),
-            cluster_name: self.about.node.cluster_name.clone(),
-            incarnation: self.about.node.incarnation,
+            cluster_id: self.components.node.cluster.as_bytes().to_vec().into(),
+            cluster_name: self.components.node.cluster_name.clone(),
+            incarnation: self.components.node.incarnation,
             node_id: me,
-            node_name: self.about.node.name.clone(),
+            node_name: self.components.node.name.clone(),
             role: diagnosis::node_role(status.role == RaftRole::Leader, voter, status.leader.is_some()).into(),
             term: status.term,
             leader_id: status.leader.unwrap_or(0),
@@ -105,22 +109,22 @@ impl rpc::admin::ClusterService for AdminServices {
             version: env!("CARGO_PKG_VERSION").to_string(),
             now_ms,
             certificate_not_after_ms: self.certificate_not_after(),
-            engine: self.about.engine.to_string(),
-            uptime_ms: u64::try_from(self.about.started.elapsed().as_millis()).unwrap_or(u64::MAX),
+            engine: self.components.engine.to_string(),
+            uptime_ms: u64::try_from(self.components.started_at.elapsed().as_millis()).unwrap_or(u64::MAX),
             leader_contact_ms: contact.map_or(u64::MAX, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX)),
-            journal_backlog: self.requests.journal().backlog().borrow().unsubmitted(),
-            warnings: self.findings.open_faults(&report).into_iter().map(Finding::wire).collect(),
+            journal_backlog: self.requests.journal().progress().borrow().unsubmitted(),
+            warnings: self.findings.unaccepted_faults(&report).into_iter().map(Finding::to_wire).collect(),
             claims,
-            accepted_risks: Vec::from_iter(accepted_ids(&self.requests)),
-            links: links.iter().map(|link| links::wire(link, now_ms)).collect(),
-            images: Some(convert::image_copies(&images)),
+            accepted_risks: Vec::from_iter(accepted_risk_ids(&self.requests)),
+            links: links.iter().map(|link| links::link_to_wire(link, now_ms)).collect(),
+            images: Some(convert::image_copies_to_wire(&images)),
             lead: Some(lead),
             door: Some(
-                crate::gateway::admin_service::convert::gateway(&self.about.gateway)
+                crate::gateway::admin_service::convert::gateway(&self.components.gateway)
                     .map_err(|error| status_of(&error))?,
             ),
             lost_hub_node_id: self.requests.consensus().reachability().lost_relay().unwrap_or(0),
-            format_level: self.requests.level().map_err(|error| status_of(&error))?,
+            format_level: self.requests.format_level().map_err(|error| status_of(&error))?,
             format_level_max: self.requests.consensus().levels().newest(),
         }))
     }
@@ -128,12 +132,12 @@ impl rpc::admin::ClusterService for AdminServices {
     async fn get_digest(&self, _: Request<v1::GetDigestRequest>) -> Result<Response<v1::GetDigestResponse>, Status> {
         let meta = self.requests.state().meta();
         Ok(Response::new(v1::GetDigestResponse {
-            node_id: self.about.node.node.0,
+            node_id: self.components.node.node.0,
             applied_index: meta.applied.map_or(0, |id| id.index),
             content: meta.content.to_vec().into(),
             chain: meta.chain.to_vec().into(),
             rows: meta.rows,
-            engine: self.about.engine.to_string(),
+            engine: self.components.engine.to_string(),
         }))
     }
 
@@ -141,8 +145,9 @@ impl rpc::admin::ClusterService for AdminServices {
         &self,
         request: Request<v1::TransferLeadershipRequest>,
     ) -> Result<Response<v1::TransferLeadershipResponse>, Status> {
-        let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
-        let wanted = handover(request.get_ref()).map_err(|error| status_of(&error))?;
+        let actor =
+            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+        let wanted = parse_handover(request.get_ref()).map_err(|error| status_of(&error))?;
         let started = Instant::now();
         let deadline = tokio::time::Instant::now() + TRANSFER_TIME_MAX;
         // The transfer runs in its own task, so that a disconnecting operator cannot cancel it halfway.
@@ -165,9 +170,10 @@ impl rpc::admin::ClusterService for AdminServices {
         &self,
         request: Request<v1::CreateJoinTokenRequest>,
     ) -> Result<Response<v1::CreateJoinTokenResponse>, Status> {
-        let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+        let actor =
+            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
         let now = self.requests.consensus().cluster_time();
-        let new = join_token(request.get_ref(), now, &*self.entropy)?;
+        let new = generate_join_token(request.get_ref(), now, &*self.entropy)?;
         // The operator compares the expiry with a wall clock, so subtract the amount by which cluster time is ahead.
         let ahead_ms = self.requests.time_of_day().map_or(0, |day| now.millis().saturating_sub(day.millis()).max(0));
         let written = self.requests.propose_once(actor, new.command).await.map_err(|error| status_of(&error))?;

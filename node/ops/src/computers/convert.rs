@@ -5,7 +5,7 @@ use plantao_node_clinic::computers::ComputerAccounts;
 use plantao_node_clinic::computers::accounts::NewComputer;
 use plantao_node_clinic::directory::units;
 use plantao_node_clinic::grpc::convert;
-use plantao_node_clinic::grpc::convert::{Checked, wire};
+use plantao_node_clinic::grpc::convert::{ApiResult, id_to_wire};
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
 use plantao_node_clinic::pipeline::{Draft, Error, ReadContext, Requests, WriteResult};
 use plantao_node_rules::model::outcome::ObjectKind;
@@ -20,7 +20,7 @@ use plantao_text::Phrase;
 /// The limit on incomplete snapshots in a response. It is small because a person reads the list.
 const INCOMPLETE_MAX: usize = 20;
 
-fn name(text: &str) -> Checked<String> {
+fn parse_computer_name(text: &str) -> ApiResult<String> {
     let is_sign = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     if (1..=32).contains(&text.len()) && text.bytes().all(is_sign) && !text.starts_with('-') {
         Ok(text.to_owned())
@@ -29,63 +29,71 @@ fn name(text: &str) -> Checked<String> {
     }
 }
 
-pub(super) async fn add_draft(requests: &Requests, message: &v1::AddComputerRequest) -> Checked<Draft> {
-    let name = name(&message.name)?;
+pub(super) async fn add_computer_draft(requests: &Requests, message: &v1::AddComputerRequest) -> ApiResult<Draft> {
+    let name = parse_computer_name(&message.name)?;
     let unit = convert::unit_id("unit_id", &message.unit_id)?;
     let new = NewComputer { name, unit, quota_bytes: message.quota_bytes, every_ms: message.every_ms };
     ComputerAccounts::new(requests).add_computer_draft(new).await
 }
 
-pub(super) async fn renew_draft(requests: &Requests, message: &v1::RenewAccountRequest) -> Checked<Draft> {
-    ComputerAccounts::new(requests).renew_account_draft(name(&message.name)?).await
+pub(super) async fn renew_account_draft(requests: &Requests, message: &v1::RenewAccountRequest) -> ApiResult<Draft> {
+    ComputerAccounts::new(requests).renew_account_draft(parse_computer_name(&message.name)?).await
 }
 
-pub(super) fn change(message: &v1::ChangeComputerRequest) -> Checked<Draft> {
+pub(super) fn change_computer_draft(message: &v1::ChangeComputerRequest) -> ApiResult<Draft> {
     let change = ChangeComputer {
-        computer: name(&message.name)?,
+        computer: parse_computer_name(&message.name)?,
         quota_bytes: message.quota_bytes,
         interval_ms: message.every_ms,
     };
     Ok(Draft::Plain(Command::ChangeComputer(change)))
 }
 
-pub(super) fn remove_draft(message: &v1::RemoveComputerRequest) -> Checked<Draft> {
-    Ok(Draft::Plain(Command::RemoveComputer(RemoveComputer { computer: name(&message.name)? })))
+pub(super) fn remove_computer_draft(message: &v1::RemoveComputerRequest) -> ApiResult<Draft> {
+    Ok(Draft::Plain(Command::RemoveComputer(RemoveComputer { computer: parse_computer_name(&message.name)? })))
 }
 
-pub(super) fn prune_draft(message: &v1::AllowPruningRequest) -> Checked<Draft> {
-    Ok(Draft::Plain(Command::AllowPruning(AllowPruning { computer: name(&message.name)?, for_ms: message.for_ms })))
+pub(super) fn allow_pruning_draft(message: &v1::AllowPruningRequest) -> ApiResult<Draft> {
+    Ok(Draft::Plain(Command::AllowPruning(AllowPruning {
+        computer: parse_computer_name(&message.name)?,
+        for_ms: message.for_ms,
+    })))
 }
 
-pub(super) fn restore_draft(message: &v1::RestoreDeletedRequest) -> Checked<Draft> {
+pub(super) fn restore_deleted_draft(message: &v1::RestoreDeletedRequest) -> ApiResult<Draft> {
     let since = ClusterTime::saturating_from_millis(message.since_ms);
-    Ok(Draft::Plain(Command::RestoreDeleted(RestoreDeleted { computer: name(&message.name)?, since })))
+    Ok(Draft::Plain(Command::RestoreDeleted(RestoreDeleted { computer: parse_computer_name(&message.name)?, since })))
 }
 
-pub(super) fn ask_handover_draft(message: &v1::AskHandoverRequest) -> Checked<Draft> {
-    Ok(Draft::Plain(Command::AskHandover(AskHandover { computer: name(&message.name)? })))
+pub(super) fn ask_handover_draft(message: &v1::AskHandoverRequest) -> ApiResult<Draft> {
+    Ok(Draft::Plain(Command::AskHandover(AskHandover { computer: parse_computer_name(&message.name)? })))
 }
 
-pub(super) fn confirm_handover_draft(message: &v1::ConfirmHandoverRequest) -> Checked<Draft> {
-    let decision = DecideHandover { computer: name(&message.name)?, number: message.number, is_confirmed: true };
+pub(super) fn confirm_handover_draft(message: &v1::ConfirmHandoverRequest) -> ApiResult<Draft> {
+    let decision =
+        DecideHandover { computer: parse_computer_name(&message.name)?, number: message.number, is_confirmed: true };
     Ok(Draft::Plain(Command::DecideHandover(decision)))
 }
 
-pub(super) fn decline_handover_draft(message: &v1::DeclineHandoverRequest) -> Checked<Draft> {
-    let decision = DecideHandover { computer: name(&message.name)?, number: message.number, is_confirmed: false };
+pub(super) fn decline_handover_draft(message: &v1::DeclineHandoverRequest) -> ApiResult<Draft> {
+    let decision =
+        DecideHandover { computer: parse_computer_name(&message.name)?, number: message.number, is_confirmed: false };
     Ok(Draft::Plain(Command::DecideHandover(decision)))
 }
 
-pub(super) fn collect_secrets_draft(message: &v1::CollectSecretsRequest, is_trial: bool) -> Checked<Draft> {
-    Ok(Draft::Plain(Command::CollectSecrets(CollectSecrets { computer: name(&message.name)?, is_trial })))
+pub(super) fn collect_secrets_draft(message: &v1::CollectSecretsRequest, is_trial: bool) -> ApiResult<Draft> {
+    Ok(Draft::Plain(Command::CollectSecrets(CollectSecrets {
+        computer: parse_computer_name(&message.name)?,
+        is_trial,
+    })))
 }
 
 /// Returns `None` if the rules rejected the handover of the passwords.
-pub(super) async fn secrets(
+pub(super) async fn released_secrets(
     requests: &Requests,
     name: &str,
     written: &WriteResult,
-) -> Checked<Option<v1::ComputerSecrets>> {
+) -> ApiResult<Option<v1::ComputerSecrets>> {
     let Outcome::Confirmed { version, .. } = written.outcome else { return Ok(None) };
     let secrets = ComputerAccounts::new(requests).passwords_to_hand_over(name, version).await?;
     Ok(Some(v1::ComputerSecrets {
@@ -94,25 +102,31 @@ pub(super) async fn secrets(
     }))
 }
 
-pub(super) async fn list(
+pub(super) async fn list_computers(
     requests: &Requests,
     chunk_maintenance: &ChunkMaintenance,
     (actor, reading): ReadContext,
-) -> Checked<v1::ListComputersResponse> {
+) -> ApiResult<v1::ListComputersResponse> {
     let view = requests.view();
     let now = requests.consensus().cluster_time();
     let by_links_ms = chunk_maintenance.time_to_next_site()?.and_then(|time| u64::try_from(time.as_millis()).ok());
-    let mut list = v1::ListComputersResponse { as_of: convert::as_of(&reading, requests.node()), ..Default::default() };
+    let mut list =
+        v1::ListComputersResponse { as_of: convert::position_to_wire(&reading, requests.node()), ..Default::default() };
     for (row, status_of_backup) in
-        status::backup_statuses(requests, ComputerAccounts::new(requests).computers(&actor).await?)?
+        status::backup_statuses(requests, ComputerAccounts::new(requests).list_computers(&actor).await?)?
     {
-        let time_left_ms = status::time_left_ms(view, (&row, status_of_backup.waiting_bytes), by_links_ms, now)?;
-        let unit = units::slug(view, row.unit)?;
+        let time_left_ms = status::copy_time_left_ms(view, (&row, status_of_backup.waiting_bytes), by_links_ms, now)?;
+        let unit = units::unit_slug(view, row.unit)?;
         let needs_script = status::needs_new_script(view, &row, status_of_backup)?;
-        list.computers.push(v1::Computer { unit, needs_script, time_left_ms, ..computer(&row, status_of_backup, now) });
+        list.computers.push(v1::Computer {
+            unit,
+            needs_script,
+            time_left_ms,
+            ..computer_to_wire(&row, status_of_backup, now)
+        });
     }
     let status = requests.consensus().status();
-    for (node, server) in plantao_node_rules::security::computers::rows::servers(view)? {
+    for (node, server) in plantao_node_rules::security::computers::rows::restic_servers(view)? {
         let Some(member) = status.member(node.0) else { continue };
         list.servers.push(v1::RepositoryServer {
             node: member.member.name.clone(),
@@ -128,9 +142,9 @@ pub(super) async fn last_snapshots(
     requests: &Requests,
     (actor, reading): ReadContext,
     message: &v1::ListSnapshotsRequest,
-) -> Checked<v1::ListSnapshotsResponse> {
+) -> ApiResult<v1::ListSnapshotsResponse> {
     let found =
-        ComputerAccounts::new(requests).computers(&actor).await?.into_iter().find(|row| row.name == message.name);
+        ComputerAccounts::new(requests).list_computers(&actor).await?.into_iter().find(|row| row.name == message.name);
     let as_of = (message.as_of_ms != 0).then(|| ClusterTime::saturating_from_millis(message.as_of_ms));
     let all = snapshots(requests.view(), &found.ok_or(Error::NotFound(ObjectKind::Computer))?, as_of)?;
     let snapshot = |one: &ResticSnapshot| v1::ComputerSnapshot {
@@ -138,17 +152,17 @@ pub(super) async fn last_snapshots(
         arrived_at_ms: one.stored_at.millis(),
     };
     Ok(v1::ListSnapshotsResponse {
-        as_of: convert::as_of(&reading, requests.node()),
+        as_of: convert::position_to_wire(&reading, requests.node()),
         last_complete: all.iter().find(|one| one.is_complete).map(snapshot),
         newer_incomplete: all.iter().take_while(|one| !one.is_complete).take(INCOMPLETE_MAX).map(snapshot).collect(),
     })
 }
 
-fn unit_of(requests: &Requests, node: NodeId) -> Checked<bytes::Bytes> {
-    Ok(rows::home_unit(requests.view(), node)?.map(|unit| wire(unit.as_bytes())).unwrap_or_default())
+fn unit_of(requests: &Requests, node: NodeId) -> ApiResult<bytes::Bytes> {
+    Ok(rows::effective_served_unit(requests.view(), node)?.map(|unit| id_to_wire(unit.as_bytes())).unwrap_or_default())
 }
 
-fn computer(row: &ComputerRow, status_of_backup: BackupStatus, now: ClusterTime) -> v1::Computer {
+fn computer_to_wire(row: &ComputerRow, status_of_backup: BackupStatus, now: ClusterTime) -> v1::Computer {
     let millis = |time: Option<ClusterTime>| time.map_or(0, ClusterTime::millis);
     let state = match status_of_backup.state {
         ComputerBackupState::NoBackup => v1::BackupState::NoBackup,
@@ -159,8 +173,8 @@ fn computer(row: &ComputerRow, status_of_backup: BackupStatus, now: ClusterTime)
     };
     v1::Computer {
         name: row.name.clone(),
-        id: wire(row.id.as_bytes()),
-        unit_id: wire(row.unit.as_bytes()),
+        id: id_to_wire(row.id.as_bytes()),
+        unit_id: id_to_wire(row.unit.as_bytes()),
         state: state.into(),
         added_at_ms: row.added_at.millis(),
         last_backup_ms: millis(status_of_backup.last_backup),
@@ -176,11 +190,11 @@ fn computer(row: &ComputerRow, status_of_backup: BackupStatus, now: ClusterTime)
         waiting_bytes: status_of_backup.waiting_bytes,
         pruning_until_ms: millis(row.pruning_until.filter(|_| row.may_prune(now))),
         restorable_until_ms: millis(row.restorable_until()),
-        lost_files: row.damage.map_or(0, |damage| damage.files).saturating_add(row.missing_packs()),
-        handover: row.open_handover(now).map(|open| v1::Handover {
+        lost_files: row.damage.map_or(0, |damage| damage.files).saturating_add(row.missing_pack_count()),
+        handover: row.unexpired_handover(now).map(|open| v1::Handover {
             number: row.handovers,
             asked_at_ms: open.requested_at.millis(),
-            asked_by: wire(open.requested_by.as_bytes()),
+            asked_by: id_to_wire(open.requested_by.as_bytes()),
             confirmed: open.confirmed_by.is_some(),
         }),
         ..v1::Computer::default()

@@ -3,7 +3,7 @@
 use super::convert as wire;
 use crate::erasure::is_on_one_server;
 use plantao_node_clinic::calls::Calls;
-use plantao_node_clinic::grpc::{caller, convert, to_status};
+use plantao_node_clinic::grpc::{caller_of, convert, to_status};
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
 use plantao_node_clinic::pipeline::{Draft, Error, Requests, WriteResult};
 use plantao_proto::public::v1;
@@ -19,21 +19,21 @@ pub struct ComputerServices {
 }
 
 impl ComputerServices {
-    fn is_trial(&self) -> bool {
+    fn skips_handover_approval(&self) -> bool {
         !self.confirms_handovers && is_on_one_server(&self.requests)
     }
 
-    async fn write<T: prost::Message>(
+    async fn submit_draft<T: prost::Message>(
         &self,
         request: &Request<T>,
         (method, header): (&'static str, &Option<v1::RequestHeader>),
         draft: Result<Draft, Error>,
     ) -> Result<WriteResult, Status> {
-        let who = caller(request)?;
+        let request_caller = caller_of(request)?;
         let canonical = request.get_ref().encode_to_vec();
-        let header = convert::header(header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
+        let header = convert::parse_header(header.as_ref(), self.requests.clock().now()).map_err(to_status)?;
         let written = match draft {
-            Ok(draft) => Calls::new(&self.requests).write(&who, header, method, &canonical, draft).await,
+            Ok(draft) => Calls::new(&self.requests).write(&request_caller, header, method, &canonical, draft).await,
             Err(error) => Err(error),
         };
         written.map_err(to_status)
@@ -47,8 +47,8 @@ macro_rules! service {
             $(async fn $method(&self, request: Request<v1::$request>) -> Result<Response<v1::$response>, Status> {
                 let $own = self;
 let $message = request.get_ref();
-                let written = $own.write(&request, ($label, &$message.header), $draft).await?;
-                Ok(Response::new(v1::$response { outcome: convert::outcome(written) }))
+                let written = $own.submit_draft(&request, ($label, &$message.header), $draft).await?;
+                Ok(Response::new(v1::$response { outcome: convert::outcome_to_wire(written) }))
             })*
             $($rest)*
         }
@@ -57,12 +57,12 @@ let $message = request.get_ref();
 
 service! {
     |own, message|
-    add_computer: AddComputerRequest -> AddComputerResponse, "AddComputer", wire::add_draft(&own.requests, message).await;
-    change_computer: ChangeComputerRequest -> ChangeComputerResponse, "ChangeComputer", wire::change(message);
-    remove_computer: RemoveComputerRequest -> RemoveComputerResponse, "RemoveComputer", wire::remove_draft(message);
-    renew_account: RenewAccountRequest -> RenewAccountResponse, "RenewAccount", wire::renew_draft(&own.requests, message).await;
-    allow_pruning: AllowPruningRequest -> AllowPruningResponse, "AllowPruning", wire::prune_draft(message);
-    restore_deleted: RestoreDeletedRequest -> RestoreDeletedResponse, "RestoreDeleted", wire::restore_draft(message);
+    add_computer: AddComputerRequest -> AddComputerResponse, "AddComputer", wire::add_computer_draft(&own.requests, message).await;
+    change_computer: ChangeComputerRequest -> ChangeComputerResponse, "ChangeComputer", wire::change_computer_draft(message);
+    remove_computer: RemoveComputerRequest -> RemoveComputerResponse, "RemoveComputer", wire::remove_computer_draft(message);
+    renew_account: RenewAccountRequest -> RenewAccountResponse, "RenewAccount", wire::renew_account_draft(&own.requests, message).await;
+    allow_pruning: AllowPruningRequest -> AllowPruningResponse, "AllowPruning", wire::allow_pruning_draft(message);
+    restore_deleted: RestoreDeletedRequest -> RestoreDeletedResponse, "RestoreDeleted", wire::restore_deleted_draft(message);
     ask_handover: AskHandoverRequest -> AskHandoverResponse, "AskHandover", wire::ask_handover_draft(message);
     confirm_handover: ConfirmHandoverRequest -> ConfirmHandoverResponse, "ConfirmHandover", wire::confirm_handover_draft(message);
     decline_handover: DeclineHandoverRequest -> DeclineHandoverResponse, "DeclineHandover", wire::decline_handover_draft(message);
@@ -71,18 +71,18 @@ service! {
         &self,
         request: Request<v1::ListComputersRequest>,
     ) -> Result<Response<v1::ListComputersResponse>, Status> {
-        let consistency = convert::consistency(request.get_ref().read.as_ref()).map_err(to_status)?;
-        let asked = Calls::new(&self.requests).begin_read(&caller(&request)?, consistency).await.map_err(to_status)?;
-        let list = wire::list(&self.requests, &self.chunk_maintenance, asked).await.map_err(to_status)?;
-        Ok(Response::new(v1::ListComputersResponse { trial: self.is_trial(), ..list }))
+        let consistency = convert::parse_consistency(request.get_ref().read.as_ref()).map_err(to_status)?;
+        let asked = Calls::new(&self.requests).begin_read(&caller_of(&request)?, consistency).await.map_err(to_status)?;
+        let list = wire::list_computers(&self.requests, &self.chunk_maintenance, asked).await.map_err(to_status)?;
+        Ok(Response::new(v1::ListComputersResponse { trial: self.skips_handover_approval(), ..list }))
     }
 
     async fn list_snapshots(
         &self,
         request: Request<v1::ListSnapshotsRequest>,
     ) -> Result<Response<v1::ListSnapshotsResponse>, Status> {
-        let consistency = convert::consistency(request.get_ref().read.as_ref()).map_err(to_status)?;
-        let asked = Calls::new(&self.requests).begin_read(&caller(&request)?, consistency).await.map_err(to_status)?;
+        let consistency = convert::parse_consistency(request.get_ref().read.as_ref()).map_err(to_status)?;
+        let asked = Calls::new(&self.requests).begin_read(&caller_of(&request)?, consistency).await.map_err(to_status)?;
         Ok(Response::new(wire::last_snapshots(&self.requests, asked, request.get_ref()).await.map_err(to_status)?))
     }
 
@@ -91,9 +91,9 @@ service! {
         request: Request<v1::CollectSecretsRequest>,
     ) -> Result<Response<v1::CollectSecretsResponse>, Status> {
         let message = request.get_ref();
-        let draft = wire::collect_secrets_draft(message, self.is_trial());
-        let written = self.write(&request, ("CollectSecrets", &message.header), draft).await?;
-        let secrets = wire::secrets(&self.requests, &message.name, &written).await.map_err(to_status)?;
-        Ok(Response::new(v1::CollectSecretsResponse { outcome: convert::outcome(written), secrets }))
+        let draft = wire::collect_secrets_draft(message, self.skips_handover_approval());
+        let written = self.submit_draft(&request, ("CollectSecrets", &message.header), draft).await?;
+        let secrets = wire::released_secrets(&self.requests, &message.name, &written).await.map_err(to_status)?;
+        Ok(Response::new(v1::CollectSecretsResponse { outcome: convert::outcome_to_wire(written), secrets }))
     }
 }

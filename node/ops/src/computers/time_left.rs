@@ -25,7 +25,7 @@ struct CopyRate {
 }
 
 /// `by_links_ms` is this node's estimate from its links.
-pub(crate) fn time_left_ms(
+pub(crate) fn copy_time_left_ms(
     view: &dyn View,
     (computer, waiting_bytes): (&ComputerRow, u64),
     by_links_ms: Option<u64>,
@@ -35,7 +35,7 @@ pub(crate) fn time_left_ms(
         return Ok(None);
     };
     let (mut pace, mut since) = (CopyRate::default(), ClusterTime::default());
-    let recent = computers::rows::arrivals(
+    let recent = computers::rows::file_arrivals(
         view,
         computer.id,
         first.number.saturating_sub(RECENT_FILES),
@@ -51,14 +51,14 @@ pub(crate) fn time_left_ms(
             since = since.max(copied_at);
         }
     }
-    Ok(estimate(waiting_bytes, pace, by_links_ms, millis_between(since, now)))
+    Ok(estimate_time_left_ms(waiting_bytes, pace, by_links_ms, millis_between(since, now)))
 }
 
 fn millis_between(earlier: ClusterTime, later: ClusterTime) -> u64 {
     u64::try_from(later.millis().saturating_sub(earlier.millis())).unwrap_or(0)
 }
 
-fn estimate(waiting_bytes: u64, pace: CopyRate, by_links_ms: Option<u64>, waited_ms: u64) -> Option<u64> {
+fn estimate_time_left_ms(waiting_bytes: u64, pace: CopyRate, by_links_ms: Option<u64>, waited_ms: u64) -> Option<u64> {
     let by_pace = (pace.bytes >= PACE_BYTES_MIN).then(|| waiting_bytes.saturating_mul(pace.busy_ms) / pace.bytes);
     by_pace.max(by_links_ms).filter(|ms| waited_ms <= ms.saturating_mul(2).saturating_add(SLACK_MS))
 }
@@ -68,12 +68,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_slower_of_pace_and_links_counts_until_the_copy_has_stalled() {
+    fn estimate_uses_slower_of_copy_rate_and_link_rate_unless_stalled() {
         let (slow, unknown) = (CopyRate { bytes: 16 << 20, busy_ms: 128_000 }, CopyRate { bytes: 500, busy_ms: 2_000 });
-        assert_eq!(estimate(32 << 20, slow, Some(1_000), 0), Some(256_000));
-        assert_eq!(estimate(32 << 20, slow, Some(900_000), 0), Some(900_000));
-        assert_eq!(estimate(32 << 20, unknown, Some(1_000), 5_000), Some(1_000));
-        assert_eq!(estimate(32 << 20, unknown, Some(1_000), 60_000), None);
-        assert_eq!(estimate(32 << 20, unknown, None, 0), None);
+        assert_eq!(estimate_time_left_ms(32 << 20, slow, Some(1_000), 0), Some(256_000));
+        assert_eq!(estimate_time_left_ms(32 << 20, slow, Some(900_000), 0), Some(900_000));
+        assert_eq!(estimate_time_left_ms(32 << 20, unknown, Some(1_000), 5_000), Some(1_000));
+        assert_eq!(estimate_time_left_ms(32 << 20, unknown, Some(1_000), 60_000), None);
+        assert_eq!(estimate_time_left_ms(32 << 20, unknown, None, 0), None);
     }
 }

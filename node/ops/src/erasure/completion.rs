@@ -54,11 +54,16 @@ impl ErasureDriver {
             if let ErasureProgress::Waiting(due) = row.stage
                 && due <= minute
             {
-                self.report_drained(due, minute).await?;
+                self.report_empty_outbox(due, minute).await?;
                 if leads
-                    && privacy::undrained_units(self.view(), due, self.requests.consensus().cluster_time())?.is_empty()
+                    && privacy::units_without_drained_report(
+                        self.view(),
+                        due,
+                        self.requests.consensus().cluster_time(),
+                    )?
+                    .is_empty()
                 {
-                    self.submit(Command::Erase(Erase(row.number))).await?;
+                    self.propose_and_wait(Command::Erase(Erase(row.number))).await?;
                 }
             }
             let is_sweeping = || {
@@ -66,7 +71,7 @@ impl ErasureDriver {
                 Ok::<_, Error>(matches!(stage, Some(ErasureProgress::Erased { purge: None, .. })))
             };
             while leads && is_sweeping()? {
-                self.submit(Command::Sweep(Sweep(row.number))).await?;
+                self.propose_and_wait(Command::Sweep(Sweep(row.number))).await?;
             }
         }
         Ok(())
@@ -81,7 +86,7 @@ impl ErasureDriver {
         if minutes >= STEP_MINUTES {
             // Counting continues from here only if this proposal moves the wait clock; otherwise the next round starts over.
             *counting = Some((seen + minutes, Instant::now()));
-            self.submit(Command::CountMinutes(CountMinutes { seen, minutes })).await?;
+            self.propose_and_wait(Command::CountMinutes(CountMinutes { seen, minutes })).await?;
         }
         Ok(())
     }
@@ -93,32 +98,34 @@ impl ErasureDriver {
     }
 
     /// Reports that this unit's outbox is empty. The caller must read `minute` before this function checks the outbox.
-    async fn report_drained(&self, due: u64, minute: u64) -> Result<(), Error> {
+    async fn report_empty_outbox(&self, due: u64, minute: u64) -> Result<(), Error> {
         let now_ms = self.requests.consensus().cluster_time().millis();
         let is_fresh =
             |word: rows::OutboxDrained| word.minute >= due && now_ms - word.at.millis() < DRAINED_REPORT_TTL_MS / 2;
-        let has_reported = rows::outbox_drained(self.view(), self.requests.node())?.is_some_and(is_fresh);
+        let has_reported = rows::outbox_drained_report(self.view(), self.requests.node())?.is_some_and(is_fresh);
         if self.is_unit && !has_reported && OutboxRequests::new(&self.requests).is_outbox_drained() {
             // A unit logs the tokens of every due erasure first: the leader may lack the root key, and one report releases them
             // all.
             for row in rows::open_erasures(self.view())? {
                 if matches!(row.stage, ErasureProgress::Waiting(due) if due <= minute) {
                     for one in row.patients {
-                        if let Some(note) = PatientRegistry::new(&self.requests).erasure_tokens(one.patient).await? {
-                            self.submit(Command::NoteErasureTokens(note)).await?;
+                        if let Some(note) =
+                            PatientRegistry::new(&self.requests).erasure_tokens_command(one.patient).await?
+                        {
+                            self.propose_and_wait(Command::NoteErasureTokens(note)).await?;
                         }
                     }
                 }
             }
-            self.submit(Command::NoteDrained(NoteDrained(minute))).await?;
+            self.propose_and_wait(Command::NoteDrained(NoteDrained(minute))).await?;
         }
         Ok(())
     }
 
     /// Proposes `command`, and returns once this node has applied it.
-    async fn submit(&self, command: Command) -> Result<(), Error> {
+    async fn propose_and_wait(&self, command: Command) -> Result<(), Error> {
         let written = propose_as_node(&self.requests, &self.identity, command).await?;
-        self.requests.wait_until_applied(written).await?.confirmed().map(drop)
+        self.requests.wait_until_applied(written).await?.confirmed_version().map(drop)
     }
 
     fn view(&self) -> &dyn View {

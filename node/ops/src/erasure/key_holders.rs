@@ -5,7 +5,7 @@ use plantao_net::time::format_rfc3339;
 use plantao_node_clinic::pipeline::profiles::Profiles;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_clinic::privacy::Privacy;
-use plantao_node_rules::ops::backup::restored_at;
+use plantao_node_rules::ops::backup::last_restored_at;
 use plantao_node_rules::ops::purge;
 use plantao_node_rules::security::privacy::{ErasureProgress, ErasureReason, ErasureRow, KeyHolder};
 use plantao_node_rules::{Actor, ClusterTime, NodeId, PatientId, View, ViewFault, layout, rows};
@@ -39,9 +39,9 @@ pub(crate) struct KeyLocation {
 pub(crate) struct ErasureReport {
     pub(crate) erasure: ErasureRow,
     erased_at: ClusterTime,
-    pub(crate) places: Vec<KeyLocation>,
+    pub(crate) locations: Vec<KeyLocation>,
     /// The number of pending items for the erased patients, from work that was delivered after the erasure.
-    pub(crate) pending_items: u32,
+    pub(crate) pending_item_count: u32,
     /// The time of a restore after the erasure. A restore forgets the places that were first used after its backup.
     pub(crate) restored_at: Option<ClusterTime>,
 }
@@ -52,12 +52,14 @@ impl ErasureReport {
         let ErasureProgress::Erased { at: erased_at, purge: number } = erasure.stage else { return Ok(None) };
         let patients: BTreeSet<PatientId> = erasure.patients.iter().map(|one| one.patient).collect();
         let chunks = chunks_left(view, &patients)?;
-        let mut places = Vec::new();
+        let mut locations = Vec::new();
         let state = |holder, is_in_use: bool, clean_since: Option<ClusterTime>| {
             // `Stolen` takes precedence, because a stolen disk may have been copied before it was found and destroyed.
-            let destroyed = rows::destroyed_at(view, holder)?.map(KeyLocationState::Destroyed);
-            let declared =
-                rows::stolen_at(view, holder)?.map(KeyLocationState::Stolen).or(destroyed).filter(|_| !is_in_use);
+            let destroyed = rows::declared_destroyed_at(view, holder)?.map(KeyLocationState::Destroyed);
+            let declared = rows::declared_stolen_at(view, holder)?
+                .map(KeyLocationState::Stolen)
+                .or(destroyed)
+                .filter(|_| !is_in_use);
             Ok::<_, ViewFault>(
                 clean_since.map(KeyLocationState::Clean).or(declared).unwrap_or(KeyLocationState::Waiting),
             )
@@ -70,7 +72,7 @@ impl ErasureReport {
             let chunks_left = chunks.get(&node).copied().unwrap_or(0);
             let label = format!("{} ({node})", row.description.name);
             let name = row.description.name;
-            places.push(KeyLocation {
+            locations.push(KeyLocation {
                 holder,
                 name,
                 label,
@@ -90,9 +92,9 @@ impl ErasureReport {
             let name = row.content.location;
             // A restore learns what its archive copy holds, but not when that copy was last updated.
             let seen_at =
-                restored_at(view)?.filter(|_| is_in_use).map_or(row.backed_up_at, |at| at.max(row.backed_up_at));
+                last_restored_at(view)?.filter(|_| is_in_use).map_or(row.backed_up_at, |at| at.max(row.backed_up_at));
             let state = state(holder, is_in_use, (keys_from >= Some(erased_at)).then_some(seen_at))?;
-            places.push(KeyLocation {
+            locations.push(KeyLocation {
                 holder,
                 is_bucket: is_bucket_url(&name),
                 name,
@@ -103,16 +105,22 @@ impl ErasureReport {
                 updated_at: Some(row.backed_up_at).filter(|at| *at > erased_at),
             });
         }
-        let restored_at = restored_at(view)?.filter(|at| *at >= erased_at);
-        Ok(Some(Self { pending_items: pending_items(view, &patients)?, erasure, erased_at, places, restored_at }))
+        let restored_at = last_restored_at(view)?.filter(|at| *at >= erased_at);
+        Ok(Some(Self {
+            pending_item_count: pending_item_count(view, &patients)?,
+            erasure,
+            erased_at,
+            locations,
+            restored_at,
+        }))
     }
 
     pub(crate) fn is_complete(&self) -> bool {
-        self.pending_items == 0 && self.places.iter().all(|place| place.state != KeyLocationState::Waiting)
+        self.pending_item_count == 0 && self.locations.iter().all(|place| place.state != KeyLocationState::Waiting)
     }
 
     /// Returns the report as JSON, its signature, and the cluster's public key.
-    pub(crate) fn sign(&self, requests: &Requests) -> Result<(String, Vec<u8>, PublicKey), Error> {
+    pub(crate) fn signed_json(&self, requests: &Requests) -> Result<(String, Vec<u8>, PublicKey), Error> {
         let view = &**requests.state();
         let keys = Privacy::new(requests).signing_keys()?;
         let erasure = &self.erasure;
@@ -120,7 +128,7 @@ impl ErasureReport {
         let person = |actor: Option<Actor>| {
             let Some(actor) = actor else { return Ok::<_, Error>(None) };
             let name = rows::person(view, actor.id)?
-                .map(|row| Profiles::new(requests).profile(&row))
+                .map(|row| Profiles::new(requests).decrypt_profile(&row))
                 .transpose()?
                 .map(|one| one.name);
             Ok(Some(json!({ "id": actor.id.to_string(), "name": name })))
@@ -134,7 +142,7 @@ impl ErasureReport {
         let patients = erasure.patients.iter().map(|one| {
             json!({ "id": one.patient.to_string(), "has_chart": one.has_chart, "last_entry_at": time(one.last_entry) })
         });
-        let places = self.places.iter().map(|place| {
+        let locations = self.locations.iter().map(|place| {
             let (kind, id) = match place.holder {
                 KeyHolder::Node(node) => ("node", node.to_string()),
                 KeyHolder::Copy(copy) => (if place.is_bucket { "bucket" } else { "disk" }, copy.to_string()),
@@ -165,9 +173,9 @@ impl ErasureReport {
             "confirmed_at": erasure.confirmed.and_then(|(_, at)| time(at)),
             "erased_at": time(self.erased_at),
             "patients": patients.collect::<Vec<_>>(),
-            "places": places.collect::<Vec<_>>(),
+            "places": locations.collect::<Vec<_>>(),
             "sources_to_clean": erasure.sources,
-            "pending_items": self.pending_items,
+            "pending_items": self.pending_item_count,
             "restored_at": self.restored_at.and_then(time),
             "complete": self.is_complete(),
         });
@@ -199,7 +207,7 @@ fn chunks_left(view: &dyn View, patients: &BTreeSet<PatientId>) -> Result<BTreeM
     }
 }
 
-fn pending_items(view: &dyn View, patients: &BTreeSet<PatientId>) -> Result<u32, ViewFault> {
+fn pending_item_count(view: &dyn View, patients: &BTreeSet<PatientId>) -> Result<u32, ViewFault> {
     let (mut count, mut after) = (0, None);
     loop {
         let page = rows::pending_items(view, None, after, rows::PAGE_ROWS_MAX)?;

@@ -16,7 +16,7 @@ mod settings;
 
 pub use completion::ErasureDriver;
 pub(crate) use key_holders::{ErasureReport, KeyLocation, KeyLocationState};
-pub use purger::Purger;
+pub use purger::KeyPurger;
 pub use settings::PrivacySettings;
 
 use plantao_node_base::config::address::is_loopback;
@@ -27,7 +27,7 @@ use plantao_node_rules::{ActorId, ClusterTime, NodeId, Role, View, ViewFault, ro
 
 /// Whether the officer must still confirm that no erasure list is newer than the archive or node from which the cluster was
 /// recovered. A cluster that never had an officer has erased nobody.
-pub(crate) fn is_list_unchecked(view: &dyn View) -> Result<bool, ViewFault> {
+pub(crate) fn is_erasure_list_unconfirmed(view: &dyn View) -> Result<bool, ViewFault> {
     let (Some(cluster), Some(since), head) =
         (rows::cluster(view)?, level_reached_at(view, LEVEL_5)?, rows::privacy_head(view)?)
     else {
@@ -43,17 +43,17 @@ pub(crate) fn is_list_unchecked(view: &dyn View) -> Result<bool, ViewFault> {
 /// Returns the time up to which the erasure list is complete. A recovered cluster may lack erasures, so until that is settled,
 /// this is the time of the last erasure that it knows.
 pub(crate) fn erasure_list_complete_until(view: &dyn View, now: ClusterTime) -> Result<ClusterTime, ViewFault> {
-    if !is_list_unchecked(view)? && rows::privacy_head(view)?.hiding.is_empty() {
+    if !is_erasure_list_unconfirmed(view)? && rows::privacy_head(view)?.hiding.is_empty() {
         return Ok(now);
     }
     let Some(cluster) = rows::cluster(view)? else { return Ok(now) };
     let end = cluster.recoveries.iter().flatten().last().map_or(now, |recovery| recovery.at);
-    let known = rows::erased_keys(view)?.into_iter().map(|(_, at)| at).filter(|at| *at <= end).max();
+    let known = rows::erasure_list(view)?.into_iter().map(|(_, at)| at).filter(|at| *at <= end).max();
     Ok(known.unwrap_or(cluster.created_at))
 }
 
 /// Returns when a key rotation began `epoch`. For all but the latest rotation, only the time of the proposal is known.
-pub(crate) fn rotated_at(view: &dyn View, epoch: u32) -> Result<Option<ClusterTime>, ViewFault> {
+pub(crate) fn epoch_began_at(view: &dyn View, epoch: u32) -> Result<Option<ClusterTime>, ViewFault> {
     match rows::rotation(view)?.filter(|row| row.epoch == epoch).map(|row| row.stage) {
         Some(rotation::RotationStage::Switched { at, .. }) => Ok(Some(at)),
         _ if epoch > 1 => rows::recovery_key_made_at(view, epoch),
@@ -63,11 +63,11 @@ pub(crate) fn rotated_at(view: &dyn View, epoch: u32) -> Result<Option<ClusterTi
 
 /// The time of the last rotation that followed an exposure or a loss.
 pub(crate) fn exposure_ended_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
-    rotated_at(view, rows::first_unexposed_epoch(view, rows::cluster(view)?.map_or(0, |row| row.epoch))?)
+    epoch_began_at(view, rows::first_unexposed_epoch(view, rows::cluster(view)?.map_or(0, |row| row.epoch))?)
 }
 
 /// Returns when an operator removed the node, or when a restore or a quorum recovery dropped it.
-pub(crate) fn left_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
+pub(crate) fn node_left_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
     let removal = rows::desired_role(view, node)?.filter(|row| row.role == rows::DesiredRole::Removed);
     let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
     let recovery = recoveries.iter().find(|row| node < row.next_node && !row.recovery.kept.contains(&node));
@@ -75,7 +75,7 @@ pub(crate) fn left_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTim
 }
 
 /// The people whose authenticator is older than the last rotation.
-pub(crate) fn exposed_people(view: &dyn View) -> Result<Vec<ActorId>, ViewFault> {
+pub(crate) fn people_with_exposed_authenticator(view: &dyn View) -> Result<Vec<ActorId>, ViewFault> {
     if rows::cluster_signing_keys(view)?.is_empty() {
         return Ok(Vec::new());
     }

@@ -37,7 +37,7 @@ const RETRY_MAX: Duration = Duration::from_secs(10 * 60);
 const FOLLOWERS_WAIT_MAX: Duration = Duration::from_secs(60);
 
 #[derive(Clone)]
-pub struct Purger {
+pub struct KeyPurger {
     pub requests: Requests,
     pub identity: Identity,
     pub archiver: Archiver,
@@ -47,7 +47,7 @@ pub struct Purger {
     pub stopping: CancellationToken,
 }
 
-impl Purger {
+impl KeyPurger {
     pub async fn run(self) {
         let mut pause = POLL_INTERVAL;
         loop {
@@ -69,30 +69,30 @@ impl Purger {
         if purge::requested(view)?.requested <= done || self.requests.catch_up_committed().await.is_err() {
             return Ok(());
         }
-        Privacy::new(&self.requests).forget_patients().await?;
+        Privacy::new(&self.requests).wipe_patients_from_memory().await?;
         self.wait_until(STEP_TIME_MAX, || Ok(!self.lower_member_must_purge_first()?)).await?;
         let wanted = purge::requested(view)?;
-        self.purge(wanted, done).await?;
-        self.report(wanted.requested).await?;
+        self.purge_destroyed_keys(wanted, done).await?;
+        self.report_purge(wanted.requested).await?;
         info!(purge = wanted.requested, "no file of this node holds a destroyed key");
         Ok(())
     }
 
-    async fn purge(&self, wanted: PurgeRow, done: u64) -> anyhow::Result<()> {
+    async fn purge_destroyed_keys(&self, wanted: PurgeRow, done: u64) -> anyhow::Result<()> {
         let consensus = self.requests.consensus();
         ensure!(
-            consensus.disk_space().own() <= DiskSpace::Enough,
+            consensus.disk_space().local_space() <= DiskSpace::Enough,
             "the disk has no room for a new copy of the database"
         );
         ensure!(
-            self.archiver.has_fresh_keys(wanted.key_changes, STEP_TIME_MAX).await,
+            self.archiver.refresh_key_files(wanted.key_changes, STEP_TIME_MAX).await,
             "the archive has not replaced its keys; if it is turned off, remove its folder"
         );
 
-        self.log.close_file().await?;
+        self.log.start_new_file().await?;
         let old_files = self.closed_log_files()?;
         // A log file is deleted only when a later entry is purged, so append one.
-        let mut index = self.report(done).await?;
+        let mut index = self.report_purge(done).await?;
         let has_it = |member: &plantao_node_raft::consensus::MemberStatus| {
             member.matched >= Some(index) || !links::is_reachable(consensus, member.id)
         };
@@ -109,15 +109,15 @@ impl Purger {
             // index.
             if consensus.status().term != term {
                 term = consensus.status().term;
-                index = self.report(done).await?;
+                index = self.report_purge(done).await?;
             }
         }
 
         let (snapshots, state, stopping) =
             (Arc::clone(&self.snapshots), Arc::clone(self.requests.state()), self.stopping.clone());
         let rewriting = blocking(move || {
-            snapshots.remove_older()?;
-            anyhow::Ok(state.rewrite(&|| !stopping.is_cancelled())?)
+            snapshots.remove_all_but_current()?;
+            anyhow::Ok(state.rewrite_to_new_directory(&|| !stopping.is_cancelled())?)
         });
         let old_rows = rewriting.await??;
         let is_gone = || Ok(old_files.iter().chain([&old_rows]).all(|path| !path.exists()));
@@ -125,10 +125,10 @@ impl Purger {
             self.wait_until(STEP_TIME_MAX, is_gone).await?,
             "old files of the log or of the database are still there"
         );
-        let folders = [self.data.log(), self.data.state()];
+        let folders = [self.data.log_dir(), self.data.state_dir()];
         blocking(move || folders.iter().filter(|folder| folder.exists()).try_for_each(|folder| sync_dir(folder)))
             .await??;
-        Ok(Privacy::new(&self.requests).forget_patients().await?)
+        Ok(Privacy::new(&self.requests).wipe_patients_from_memory().await?)
     }
 
     /// Whether a responding member with a lower node id has not purged yet.
@@ -149,7 +149,7 @@ impl Purger {
     fn closed_log_files(&self) -> std::io::Result<Vec<PathBuf>> {
         let mut files = Vec::new();
         if matches!(self.log, RaftLog::Wal(_)) {
-            for entry in std::fs::read_dir(self.data.log())? {
+            for entry in std::fs::read_dir(self.data.log_dir())? {
                 files.extend(Some(entry?.path()).filter(|path| path.extension().is_some_and(|end| end == "wal")));
             }
         }
@@ -159,15 +159,19 @@ impl Purger {
     }
 
     /// Proposes a purge report, and returns its log index once this node has applied it.
-    async fn report(&self, number: u64) -> anyhow::Result<u64> {
+    async fn report_purge(&self, number: u64) -> anyhow::Result<u64> {
         let written = propose_as_node(&self.requests, &self.identity, Command::NotePurged(NotePurged(number))).await?;
         Ok(self.requests.wait_until_applied(written).await?.index)
     }
 
     /// Waits until `holds` returns `true`. Returns `false` on a timeout.
-    async fn wait_until(&self, timeout: Duration, holds: impl Fn() -> anyhow::Result<bool>) -> anyhow::Result<bool> {
+    async fn wait_until(
+        &self,
+        timeout: Duration,
+        condition: impl Fn() -> anyhow::Result<bool>,
+    ) -> anyhow::Result<bool> {
         let started_at = Instant::now();
-        while !holds()? {
+        while !condition()? {
             if started_at.elapsed() >= timeout {
                 return Ok(false);
             }

@@ -9,7 +9,7 @@ use instant_acme::{
     Identifier, NewAccount, NewOrder, OrderStatus, RetryPolicy, RevocationRequest,
 };
 use plantao_net::transport;
-use plantao_net::transport::GatewayKey;
+use plantao_net::transport::GatewayCertificate;
 use plantao_node_clinic::people::gateway_secrets::AcmeAccount;
 use plantao_node_rules::ClusterTime;
 use plantao_text::Phrase;
@@ -30,7 +30,11 @@ pub(super) struct AcmeSession {
 
 impl AcmeSession {
     /// Creates an ACME account, which also accepts the CA's terms of service.
-    pub(super) async fn register(directory: &str, roots_pem: &str, generation: u32) -> anyhow::Result<AcmeAccount> {
+    pub(super) async fn register_account(
+        directory: &str,
+        roots_pem: &str,
+        generation: u32,
+    ) -> anyhow::Result<AcmeAccount> {
         let terms = NewAccount { contact: &[], terms_of_service_agreed: true, only_return_existing: false };
         let builder = Account::builder_with_http(Box::new(AcmeHttpClient::new(roots_pem)?));
         let (_, credentials) = builder.create(&terms, directory.to_owned(), None).await?;
@@ -45,7 +49,7 @@ impl AcmeSession {
         Ok(Self { account, http, directory: stored.directory.clone() })
     }
 
-    pub(super) fn url(&self) -> &str {
+    pub(super) fn account_url(&self) -> &str {
         self.account.id()
     }
 
@@ -64,18 +68,23 @@ impl AcmeSession {
 
     /// Returns when the CA wants this certificate renewed, and when to ask again (RFC 9773). Returns `None` if the CA gives no
     /// advice.
-    pub(super) async fn renewal_advice(&self, key: &GatewayKey) -> Option<(ClusterTime, Duration)> {
-        let (advice, pause) = self.account.renewal_info(&identifier(key)?).await.ok()?;
+    pub(super) async fn renewal_advice(&self, key: &GatewayCertificate) -> Option<(ClusterTime, Duration)> {
+        let (advice, pause) = self.account.renewal_info(&certificate_identifier(key)?).await.ok()?;
         let from_ms = advice.suggested_window.start.unix_timestamp().saturating_mul(1_000);
         Some((ClusterTime::saturating_from_millis(from_ms), pause))
     }
 
     /// Returns the new chain and key, both in PEM. CAs exempt an order from their rate limits if it names the `former`
     /// certificate.
-    pub(super) async fn order(&self, name: &str, former: Option<&GatewayKey>) -> anyhow::Result<(String, String)> {
+    pub(super) async fn order_certificate(
+        &self,
+        name: &str,
+        former: Option<&GatewayCertificate>,
+    ) -> anyhow::Result<(String, String)> {
         let names = [Identifier::Dns(name.to_owned())];
-        let replacing =
-            async { self.account.new_order(&NewOrder::new(&names).replaces(identifier(former?)?)).await.ok() };
+        let replacing = async {
+            self.account.new_order(&NewOrder::new(&names).replaces(certificate_identifier(former?)?)).await.ok()
+        };
         let mut order = match replacing.await {
             Some(order) => order,
             None => self.account.new_order(&NewOrder::new(&names)).await?,
@@ -110,15 +119,18 @@ impl AcmeSession {
     }
 }
 
-fn identifier(key: &GatewayKey) -> Option<CertificateIdentifier<'static>> {
+fn certificate_identifier(key: &GatewayCertificate) -> Option<CertificateIdentifier<'static>> {
     CertificateIdentifier::try_from(&key.leaf().into()).ok()
 }
 
 /// Requests a challenge from the gateway, as the CA will. This uses up none of the few failed validations that a CA allows.
-pub(super) async fn try_challenge(name: &str, port: u16, thumbprint: &str) -> anyhow::Result<()> {
+pub(super) async fn probe_http_challenge(name: &str, port: u16, thumbprint: &str) -> anyhow::Result<()> {
     const TOKEN: &str = "plantao";
-    let answer =
-        AcmeHttpClient::new("")?.0.get(format!("http://{name}:{port}{}{TOKEN}", challenge::PATH)).send().await?;
+    let answer = AcmeHttpClient::new("")?
+        .0
+        .get(format!("http://{name}:{port}{}{TOKEN}", challenge::CHALLENGE_PATH))
+        .send()
+        .await?;
     ensure!(
         read_body(answer).await? == format!("{TOKEN}.{thumbprint}").as_bytes(),
         Phrase("service-another-server-answers")

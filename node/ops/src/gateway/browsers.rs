@@ -31,7 +31,7 @@ pub(crate) enum AdmissionReason<'a> {
     AnswerLate { co_located: &'a [u64] },
 }
 
-pub(crate) enum Admission {
+pub(crate) enum BrowserAdmission {
     Granted(Browser),
     /// The unit's web app has lost its address. That can last for weeks, so only the unit's own internet link counts as inside.
     WebAppMoved(Browser),
@@ -61,7 +61,7 @@ struct UnitOutage {
 
 impl UnitOutages {
     /// Returns the outage of `node` that is ongoing, or that ended less than [`ADMISSION_GRACE`] ago.
-    fn current(&mut self, node: NodeId, is_down: bool) -> Option<&mut UnitOutage> {
+    fn ongoing_or_recent(&mut self, node: NodeId, is_down: bool) -> Option<&mut UnitOutage> {
         self.0.retain(|_, outage| outage.last_seen.elapsed() <= ADMISSION_GRACE);
         if is_down {
             let now = Instant::now();
@@ -79,25 +79,25 @@ impl Gateway {
         let view = &**self.requests().state();
         let now = self.requests().time_of_day()?;
         let Some(browser) = rows::browser(view, id)? else { return Ok(None) };
-        let standing = browser.status(view, now)?;
-        Ok((standing != BrowserStatus::Lapsed).then_some((browser, standing)))
+        let status = browser.status(view, now)?;
+        Ok((status != BrowserStatus::Lapsed).then_some((browser, status)))
     }
 
     /// Lists all browsers that have not lapsed.
-    pub(crate) fn browsers(&self) -> Result<Vec<(Browser, BrowserStatus)>, Error> {
+    pub(crate) fn list_browsers_in_use(&self) -> Result<Vec<(Browser, BrowserStatus)>, Error> {
         let view = &**self.requests().state();
         let now = self.requests().time_of_day()?;
         let judged = rows::browsers(view)?.into_iter().map(|browser| Ok((browser.status(view, now)?, browser)));
         let judged: Vec<_> = judged.collect::<Result<_, Error>>()?;
         Ok(judged
             .into_iter()
-            .filter(|(standing, _)| *standing != BrowserStatus::Lapsed)
-            .map(|(standing, browser)| (browser, standing))
+            .filter(|(status, _)| *status != BrowserStatus::Lapsed)
+            .map(|(status, browser)| (browser, status))
             .collect())
     }
 
     /// Records that `person` has signed in with this browser at this node's web app.
-    pub(crate) async fn note_browser(&self, id: Tag, kind: String, person: ActorId) -> Result<(), Error> {
+    pub(crate) async fn record_browser_sign_in(&self, id: Tag, kind: String, person: ActorId) -> Result<(), Error> {
         let requests = self.requests();
         let now = self.requests().time_of_day()?;
         let is_fresh = |known: &Browser| {
@@ -113,59 +113,64 @@ impl Gateway {
     }
 
     /// Decides whether to admit a browser. Access is granted only after the use, which triggers the e-mail, is in the log.
-    pub(crate) async fn admit(
+    pub(crate) async fn admit_browser_in_outage(
         &self,
         id: Tag,
         person: Option<ActorId>,
         reason: AdmissionReason<'_>,
-    ) -> Result<Admission, Error> {
+    ) -> Result<BrowserAdmission, Error> {
         let browser = match self.browser(&id)? {
-            None => return Ok(Admission::Unknown),
-            Some((_, BrowserStatus::Suspended)) => return Ok(Admission::Suspended),
+            None => return Ok(BrowserAdmission::Unknown),
+            Some((_, BrowserStatus::Suspended)) => return Ok(BrowserAdmission::Suspended),
             Some((browser, _)) => browser,
         };
         let home = browser.node.0;
         let offers = match reason {
-            AdmissionReason::Ordinary => self.capabilities_of(&self.requests().consensus().status(), home),
+            AdmissionReason::Ordinary => self.reported_signs_of(&self.requests().consensus().status(), home),
             // The unit's link carries this request, and its server answers neither inside the clinic nor over that link.
-            AdmissionReason::AnswerLate { co_located } if co_located.contains(&home) && self.is_overdue(home) => None,
-            AdmissionReason::AnswerLate { .. } => return Ok(Admission::NotNeeded),
+            AdmissionReason::AnswerLate { co_located } if co_located.contains(&home) && self.is_peer_overdue(home) => {
+                None
+            }
+            AdmissionReason::AnswerLate { .. } => return Ok(BrowserAdmission::NotNeeded),
         };
         let has = |sign| offers.is_some_and(|offers| offers.has(sign));
         let is_down = !has(Sign::ServesOwnStaff) || has(Sign::WebAppLostAddress);
-        let is_address_lost = self.observations().outages.current(browser.node, is_down).is_none_or(|outage| {
-            if is_down {
-                outage.is_address_lost = has(Sign::ServesOwnStaff);
-            }
-            outage.is_address_lost
-        });
+        let is_address_lost =
+            self.observations().outages.ongoing_or_recent(browser.node, is_down).is_none_or(|outage| {
+                if is_down {
+                    outage.is_address_lost = has(Sign::ServesOwnStaff);
+                }
+                outage.is_address_lost
+            });
         let use_state = || {
             let mut observations = self.observations();
-            let Some(outage) = observations.outages.current(browser.node, is_down) else { return BrowserUse::NoOutage };
+            let Some(outage) = observations.outages.ongoing_or_recent(browser.node, is_down) else {
+                return BrowserUse::NoOutage;
+            };
             if outage.logged_at.get(&(id, person)).is_some_and(|at| at.elapsed() < USE_NOTED_EVERY) {
                 return BrowserUse::Logged;
             }
             BrowserUse::Unlogged(NoteGatewayUse { browser: id, is_first: outage.logged_at.is_empty(), person })
         };
         match use_state() {
-            BrowserUse::NoOutage => return Ok(Admission::NotNeeded),
+            BrowserUse::NoOutage => return Ok(BrowserAdmission::NotNeeded),
             BrowserUse::Logged => {}
             BrowserUse::Unlogged(_) => {
                 let _turn = self.0.admission_lock.lock().await;
                 // Another admission may have logged a use while this one waited for the lock.
                 if let BrowserUse::Unlogged(note) = use_state() {
                     self.propose_as_node(Command::NoteGatewayUse(note)).await?;
-                    if let Some(outage) = self.observations().outages.current(browser.node, is_down) {
+                    if let Some(outage) = self.observations().outages.ongoing_or_recent(browser.node, is_down) {
                         outage.logged_at.insert((id, person), Instant::now());
                     }
                 }
             }
         }
-        Ok(if is_address_lost { Admission::WebAppMoved(browser) } else { Admission::Granted(browser) })
+        Ok(if is_address_lost { BrowserAdmission::WebAppMoved(browser) } else { BrowserAdmission::Granted(browser) })
     }
 
     pub(super) async fn propose_as_node(&self, command: Command) -> Result<(), Error> {
-        propose_as_node(self.requests(), &self.0.parts.identity, command).await?.confirmed().map(drop)
+        propose_as_node(self.requests(), &self.0.parts.identity, command).await?.confirmed_version().map(drop)
     }
 }
 
@@ -174,13 +179,15 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn outage_admits_browsers_of_one_unit_until_five_minutes_after_it_ends() {
+    async fn units_browsers_stay_admitted_for_five_minutes_after_its_outage() {
         let (mut outages, [centro, jardins]) = (UnitOutages::default(), [1, 2].map(NodeId));
-        assert!(outages.current(centro, false).is_none());
-        assert!(outages.current(centro, true).is_some() && outages.current(jardins, false).is_none());
+        assert!(outages.ongoing_or_recent(centro, false).is_none());
+        assert!(
+            outages.ongoing_or_recent(centro, true).is_some() && outages.ongoing_or_recent(jardins, false).is_none()
+        );
         tokio::time::advance(ADMISSION_GRACE).await;
-        assert!(outages.current(centro, false).is_some());
+        assert!(outages.ongoing_or_recent(centro, false).is_some());
         tokio::time::advance(Duration::from_secs(1)).await;
-        assert!(outages.current(centro, false).is_none());
+        assert!(outages.ongoing_or_recent(centro, false).is_none());
     }
 }

@@ -30,13 +30,13 @@ pub(super) async fn is_restricted_to(name: &str, record: &str) -> anyhow::Result
             found => Vec::from_iter(found?.answers().iter().filter_map(|record| property(&record.data))),
         };
         if !properties.is_empty() {
-            return Ok(allow_only(&properties, record));
+            return Ok(allows_only_account(&properties, record));
         }
     }
     Ok(false)
 }
 
-fn allow_only(properties: &[CaaProperty], ours: &str) -> bool {
+fn allows_only_account(properties: &[CaaProperty], ours: &str) -> bool {
     let issuers = properties.iter().filter(|(tag, _)| tag.eq_ignore_ascii_case("issue")).map(|(_, value)| value);
     // A record that names no CA allows nobody.
     let mut allowed =
@@ -58,7 +58,7 @@ mod tests {
         let binds = |records: &[(&str, &str)]| {
             let properties =
                 Vec::from_iter(records.iter().map(|(tag, value)| ((*tag).to_owned(), (*value).to_owned())));
-            allow_only(&properties, &record("ca.example", "https://ca.example/7"))
+            allows_only_account(&properties, &record("ca.example", "https://ca.example/7"))
         };
         let ours = ("issue", "ca.example; validationmethods=http-01;accounturi=https://ca.example/7");
         assert!(binds(&[ours]) && binds(&[ours, ("iodef", "mailto:ti@clinica.example"), ("issue", ";")]));

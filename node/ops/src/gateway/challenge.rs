@@ -9,25 +9,25 @@ use hyper_util::rt::TokioIo;
 use plantao_net::transport::Stream;
 use std::convert::Infallible;
 
-pub(super) const PATH: &str = "/.well-known/acme-challenge/";
+pub(super) const CHALLENGE_PATH: &str = "/.well-known/acme-challenge/";
 /// The smallest buffer that hyper allows.
 const HEAD_BYTES_MAX: usize = 8 << 10;
 const TOKEN_BYTES_MAX: usize = 128;
 
-pub(super) async fn answer(visitor: Stream, thumbprint: String) -> hyper::Result<()> {
+pub(super) async fn serve_acme_challenge(visitor: Stream, thumbprint: String) -> hyper::Result<()> {
     let service = service_fn(|request: Request<_>| {
-        std::future::ready(Ok::<_, Infallible>(response(request.uri().path(), &thumbprint)))
+        std::future::ready(Ok::<_, Infallible>(challenge_response(request.uri().path(), &thumbprint)))
     });
     let mut server = hyper::server::conn::http1::Builder::new();
     server.keep_alive(false).max_buf_size(HEAD_BYTES_MAX).serve_connection(TokioIo::new(visitor), service).await
 }
 
-fn response(path: &str, thumbprint: &str) -> Response<String> {
+fn challenge_response(path: &str, thumbprint: &str) -> Response<String> {
     let is_token = |token: &&str| {
         (1..=TOKEN_BYTES_MAX).contains(&token.len())
             && token.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_".contains(&b))
     };
-    let token = path.strip_prefix(PATH).filter(is_token);
+    let token = path.strip_prefix(CHALLENGE_PATH).filter(is_token);
     let mut response = Response::new(token.map(|token| format!("{token}.{thumbprint}")).unwrap_or_default());
     if token.is_none() {
         *response.status_mut() = StatusCode::NOT_FOUND;
@@ -41,9 +41,14 @@ mod tests {
 
     #[test]
     fn challenge_response_echoes_only_a_valid_token() {
-        assert_eq!(response(&format!("{PATH}a-1_B"), "key").body(), "a-1_B.key");
-        for path in ["/".to_owned(), PATH.to_owned(), format!("{PATH}<script>"), format!("{PATH}../x")] {
-            assert_eq!(response(&path, "key").status(), StatusCode::NOT_FOUND, "{path}");
+        assert_eq!(challenge_response(&format!("{CHALLENGE_PATH}a-1_B"), "key").body(), "a-1_B.key");
+        for path in [
+            "/".to_owned(),
+            CHALLENGE_PATH.to_owned(),
+            format!("{CHALLENGE_PATH}<script>"),
+            format!("{CHALLENGE_PATH}../x"),
+        ] {
+            assert_eq!(challenge_response(&path, "key").status(), StatusCode::NOT_FOUND, "{path}");
         }
     }
 }

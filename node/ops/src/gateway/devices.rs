@@ -28,10 +28,10 @@ impl Gateway {
     }
 
     /// Records a browser's evidence, and returns whether a manager has excused that browser.
-    pub(crate) async fn note_device(&self, note: NoteDevice) -> Result<bool, Error> {
+    pub(crate) async fn record_failover_evidence(&self, note: NoteDevice) -> Result<bool, Error> {
         let known = device(self.requests().view(), &note.id)?;
         // A browser's failure is not recorded while this unit cannot reach the open gateway either.
-        if note.evidence.is_none() && self.is_out_of_reach().await {
+        if note.evidence.is_none() && self.probe_is_unreachable().await {
             return Err(Error::Busy);
         }
         self.propose_as_node(Command::NoteDevice(note)).await?;
@@ -39,9 +39,9 @@ impl Gateway {
     }
 
     /// Returns the name of the browser's last user, or "somebody" on a node without the root key, which cannot read names.
-    pub(crate) fn last_user(&self, device: &ClinicDevice, lang: Lang) -> String {
+    pub(crate) fn last_user_name(&self, device: &ClinicDevice, lang: Lang) -> String {
         let row = rows::person(self.requests().view(), device.last_use.person).ok().flatten();
-        row.and_then(|row| Profiles::new(self.requests()).profile(&row).ok())
+        row.and_then(|row| Profiles::new(self.requests()).decrypt_profile(&row).ok())
             .map_or_else(|| say!(lang, "claim-somebody"), |profile| profile.name)
     }
 
@@ -52,17 +52,20 @@ impl Gateway {
             sleep(POLL_INTERVAL).await;
             let mark = self.0.parts.web_apps.own_fingerprint(self.requests().node().0);
             if let Some(new) = mark.filter(|_| mark != followed)
-                && self.invalidate_evidence(new).await.is_ok()
+                && self.invalidate_failover_evidence(new).await.is_ok()
             {
                 followed = mark;
             }
         }
     }
 
-    async fn invalidate_evidence(&self, web_app_mark: u64) -> Result<(), Error> {
+    async fn invalidate_failover_evidence(&self, web_app_mark: u64) -> Result<(), Error> {
         // After a power cut, the rows may still lack the newest evidence.
         self.requests().wait_for_consistency(plantao_node_clinic::pipeline::Consistency::Linearizable).await?;
-        if devices(self.requests().view())?.iter().any(|device| device.predates(self.requests().node(), web_app_mark)) {
+        if devices(self.requests().view())?
+            .iter()
+            .any(|device| device.has_outdated_evidence(self.requests().node(), web_app_mark))
+        {
             self.propose_as_node(Command::NoteWebAppFingerprint(NoteWebAppFingerprint(web_app_mark))).await?;
         }
         Ok(())

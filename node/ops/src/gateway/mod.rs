@@ -26,20 +26,20 @@ mod public_service;
 pub(crate) mod readiness;
 mod renewal;
 
-pub(crate) use browsers::{Admission, AdmissionReason};
-pub(crate) use opening::{CertificateSource, OpenError, OpenRequest};
+pub(crate) use browsers::{AdmissionReason, BrowserAdmission};
+pub(crate) use opening::{CertificateSource, OpenGatewayError, OpenGatewayRequest};
 pub(crate) use own_web_app::WebAppReport;
 pub(crate) use readiness::{FailoverProblem, FailoverReadiness};
 
-use crate::signals::outages::Outages;
-use crate::signals::web_apps::WebApps;
+use crate::signals::outages::OutageTracker;
+use crate::signals::web_apps::WebAppMonitor;
 use plantao_net::identity::Identity;
-use plantao_net::transport::{GatewayKey, Stream};
+use plantao_net::transport::{GatewayCertificate, Stream};
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::GatewaySecrets;
 use plantao_node_clinic::pipeline::{Error, Requests};
-use plantao_node_raft::transport::{Admissions, Tunnels};
+use plantao_node_raft::transport::{AdmissionLists, Tunnels};
 use plantao_node_rules::ops::gateway as rules;
 use plantao_node_rules::ops::gateway::GatewayConfig as Row;
 use std::net::IpAddr;
@@ -48,22 +48,22 @@ use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::time::sleep;
 
-const READ_EVERY: Duration = Duration::from_millis(500);
+const ROW_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The parts of the node that the gateway depends on.
 pub struct GatewayParts {
     pub requests: Requests,
     pub identity: Identity,
-    pub outages: Outages,
-    pub web_apps: WebApps,
+    pub outages: OutageTracker,
+    pub web_apps: WebAppMonitor,
     pub tunnels: Tunnels,
-    pub admissions: Admissions,
+    pub admissions: AdmissionLists,
     /// Whether this node may hold the root key. The nodes that may not serve the gateway's ports.
     pub is_unit: bool,
     /// The address on which the gateway's ports listen.
     pub listen: IpAddr,
     /// Whether tunnels may reach this node's public port.
-    pub takes_programs: bool,
+    pub accepts_api_tunnels: bool,
     /// The visitors' connections that arrive through tunnels for this unit's web app.
     pub visitors: tokio::sync::Mutex<mpsc::Receiver<Stream>>,
 }
@@ -89,7 +89,7 @@ pub struct Inner {
 pub(crate) struct OpenGateway {
     pub(crate) row: Row,
     /// `None` on a node without the root key, and until the first certificate has arrived.
-    pub(crate) secrets: Option<(GatewaySecrets, GatewayKey)>,
+    pub(crate) secrets: Option<(GatewaySecrets, GatewayCertificate)>,
 }
 
 /// This node's observations since it started. They are not stored.
@@ -122,14 +122,14 @@ impl Gateway {
     pub async fn run(self) {
         if self.0.parts.is_unit {
             tokio::join!(
-                self.follow_row(),
+                self.poll_config_row(),
                 self.watch_web_app_fingerprint(),
                 self.forward_visitors(),
                 self.run_probes(),
-                self.renew()
+                self.run_certificate_renewal()
             );
         } else {
-            tokio::join!(self.follow_row(), self.listen_on_ports());
+            tokio::join!(self.poll_config_row(), self.listen_on_ports());
         }
     }
 
@@ -144,26 +144,26 @@ impl Gateway {
 
     /// Reads the gateway's current row, whether the gateway is open or closed.
     pub(crate) fn row(&self) -> Result<Option<Row>, Error> {
-        Ok(rules::rows::gateway(&**self.requests().state())?)
+        Ok(rules::rows::gateway_config(&**self.requests().state())?)
     }
 
-    async fn follow_row(&self) {
+    async fn poll_config_row(&self) {
         loop {
             // Read on another thread, because the gateway's ports must keep working while this node's disk hangs.
             let this = self.clone();
-            let _ = blocking(move || this.read_row()).await;
-            sleep(READ_EVERY).await;
+            let _ = blocking(move || this.refresh_cached_row()).await;
+            sleep(ROW_POLL_INTERVAL).await;
         }
     }
 
     /// Refreshes the cached row. Ignores a read error, because unreadable rows stop the node.
-    fn read_row(&self) {
+    fn refresh_cached_row(&self) {
         let Ok(row) = self.row() else { return };
         let known = self.open_state();
         let row = row.filter(|row| row.is_open);
         let secrets = |row: &Row| {
             let secrets = People::new(self.requests()).decrypt_gateway_secrets(&row.secrets).ok()?;
-            let key = GatewayKey::from_pem(&row.name, &secrets.certificate_pem, &secrets.key_pem).ok()?;
+            let key = GatewayCertificate::from_pem(&row.name, &secrets.certificate_pem, &secrets.key_pem).ok()?;
             Some((secrets, key))
         };
         let is_same = known.as_ref().map(|known| &known.row) == row.as_ref();

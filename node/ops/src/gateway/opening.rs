@@ -8,10 +8,10 @@
 //! the record printed in the error stays correct.
 
 use super::acme::{self, AcmeSession};
-use super::renewal::{renewal_time, validity};
+use super::renewal::{certificate_validity, renewal_time};
 use super::{Gateway, caa};
 use crate::signals::self_checks::Sign;
-use plantao_net::transport::{GatewayKey, Network, certificate_at};
+use plantao_net::transport::{GatewayCertificate, Network, fetch_certificate};
 use plantao_node_base::entropy::{SystemEntropy, random};
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::{AcmeAccount, GatewaySecrets};
@@ -24,9 +24,9 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 /// The off-site node and the web apps take a few seconds to act on a changed row.
 const PROPAGATION_TIME_MAX: Duration = Duration::from_secs(15);
-const TRY_EVERY: Duration = Duration::from_millis(250);
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
-pub(crate) struct OpenRequest {
+pub(crate) struct OpenGatewayRequest {
     pub(crate) name: String,
     pub(crate) ports: GatewayPorts,
     pub(crate) source: CertificateSource,
@@ -49,7 +49,7 @@ pub(crate) enum CertificateSource {
 
 /// The reason why a request left the gateway unchanged.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum OpenError {
+pub(crate) enum OpenGatewayError {
     #[error("{}", Phrase("service-obstacle-no-gate"))]
     NoOffSiteNode,
     #[error("{}", text!("service-obstacle-name", value = _0))]
@@ -83,18 +83,18 @@ struct OrderingAccount {
 }
 
 impl GatewayDraft {
-    fn key(&self) -> Option<GatewayKey> {
-        GatewayKey::from_pem(&self.row.name, &self.secrets.certificate_pem, &self.secrets.key_pem).ok()
+    fn key(&self) -> Option<GatewayCertificate> {
+        GatewayCertificate::from_pem(&self.row.name, &self.secrets.certificate_pem, &self.secrets.key_pem).ok()
     }
 
-    fn adopt(&mut self, OrderingAccount { stored, session, caa_record }: &OrderingAccount) {
-        self.row.validity.take_if(|_| self.row.account != session.url());
-        (self.row.account, self.row.thumbprint) = (session.url().to_owned(), session.thumbprint().to_owned());
+    fn use_account(&mut self, OrderingAccount { stored, session, caa_record }: &OrderingAccount) {
+        self.row.validity.take_if(|_| self.row.account != session.account_url());
+        (self.row.account, self.row.thumbprint) = (session.account_url().to_owned(), session.thumbprint().to_owned());
         (self.row.caa_record, self.secrets.account) = (caa_record.clone(), Some(stored.clone()));
         self.secrets.next_account.take_if(|next| next.credentials == stored.credentials);
     }
 
-    fn closed(mut self) -> Self {
+    fn into_closed(mut self) -> Self {
         self.row.is_open = false;
         self
     }
@@ -105,31 +105,33 @@ impl Gateway {
     pub(crate) async fn open_gateway(
         &self,
         operator: Actor,
-        request: OpenRequest,
-    ) -> Result<Option<String>, OpenError> {
+        request: OpenGatewayRequest,
+    ) -> Result<Option<String>, OpenGatewayError> {
         let _turn = self.0.operator_lock.lock().await;
-        let mut before = self.prepare(&request).await?;
+        let mut previous = self.check_and_load_gateway(&request).await?;
         let account = match &request.source {
             CertificateSource::Acme { directory, roots_pem, .. } => {
-                Some(self.ensure_account(operator, &mut before, directory, roots_pem).await?)
+                Some(self.ensure_acme_account(operator, &mut previous, directory, roots_pem).await?)
             }
             CertificateSource::Supplied { .. } | CertificateSource::LastSupplied => None,
         };
-        let mut next = self.draft(&before, account.as_ref(), request).await?;
+        let mut next = self.build_draft(&previous, account.as_ref(), request).await?;
         let exposed =
-            before.secrets.account.clone().filter(|own| own.generation != self.key_generation() && account.is_some());
-        let exposed = before.secrets.exposed_account.clone().or(exposed);
-        if let Err(obstacle) = self.activate(operator, &before, &mut next, account.as_ref().map(|it| &it.session)).await
+            previous.secrets.account.clone().filter(|own| own.generation != self.key_generation() && account.is_some());
+        let exposed = previous.secrets.exposed_account.clone().or(exposed);
+        if let Err(obstacle) =
+            self.activate_gateway(operator, &previous, &mut next, account.as_ref().map(|it| &it.session)).await
         {
             // Keep a first certificate despite the failure, because CAs issue only a few for one name.
-            let is_first = before.key().is_none() && next.key().is_some();
-            self.store(operator, &if is_first { next.closed() } else { before }).await?;
+            let is_first = previous.key().is_none() && next.key().is_some();
+            self.store_draft(operator, &if is_first { next.into_closed() } else { previous }).await?;
             return Err(obstacle);
         }
         let Some(exposed) = &exposed else { return Ok(None) };
-        let key = before.key();
-        let retiring =
-            async { AcmeSession::open(exposed).await?.revoke_and_deactivate(key.as_ref().map(GatewayKey::leaf)).await };
+        let key = previous.key();
+        let retiring = async {
+            AcmeSession::open(exposed).await?.revoke_and_deactivate(key.as_ref().map(GatewayCertificate::leaf)).await
+        };
         Ok(retiring.await.err().map(|error| format!("{error:#}")))
     }
 
@@ -137,22 +139,22 @@ impl Gateway {
         let _turn = self.0.operator_lock.lock().await;
         self.requests().catch_up_committed().await?;
         let Some(row) = self.row()?.filter(|row| row.is_open) else { return Ok(()) };
-        self.propose(operator, Row { is_open: false, ..row }).await
+        self.propose_config_row(operator, Row { is_open: false, ..row }).await
     }
 
     /// Runs the checks that change nothing, and returns the current gateway. If none ever existed, it is closed and has no
     /// secrets.
-    async fn prepare(&self, request: &OpenRequest) -> Result<GatewayDraft, OpenError> {
+    async fn check_and_load_gateway(&self, request: &OpenGatewayRequest) -> Result<GatewayDraft, OpenGatewayError> {
         let requests = self.requests();
         requests.catch_up_committed().await?;
         if !self.reaches_off_site_node(&requests.consensus().status()) {
-            return Err(OpenError::NoOffSiteNode);
+            return Err(OpenGatewayError::NoOffSiteNode);
         }
         let lookup =
             timeout_at(Instant::now() + PROPAGATION_TIME_MAX, tokio::net::lookup_host((request.name.as_str(), 0)))
                 .await;
         if !matches!(lookup, Ok(Ok(_))) {
-            return Err(OpenError::Name(request.name.clone()));
+            return Err(OpenGatewayError::Name(request.name.clone()));
         }
         let Some(row) = self.row()? else {
             let row = Row {
@@ -173,13 +175,13 @@ impl Gateway {
     }
 
     /// Registers an ACME account, unless the gateway has one at this CA that no key rotation has marked as exposed.
-    async fn ensure_account(
+    async fn ensure_acme_account(
         &self,
         operator: Actor,
         gateway: &mut GatewayDraft,
         directory: &str,
         roots_pem: &str,
-    ) -> Result<OrderingAccount, OpenError> {
+    ) -> Result<OrderingAccount, OpenGatewayError> {
         let generation = self.key_generation();
         let mut own = gateway.secrets.account.iter().chain(&gateway.secrets.next_account);
         let known = own.find(|own| own.directory == directory && own.generation == generation).cloned();
@@ -188,36 +190,36 @@ impl Gateway {
         let opening = async {
             let stored = match known.clone() {
                 Some(own) => AcmeAccount { roots_pem, ..own },
-                None => AcmeSession::register(directory, &roots_pem, generation).await?,
+                None => AcmeSession::register_account(directory, &roots_pem, generation).await?,
             };
             let session = AcmeSession::open(&stored).await?;
             Ok(OrderingAccount {
-                caa_record: caa::record(&session.caa_identity().await?, session.url()),
+                caa_record: caa::record(&session.caa_identity().await?, session.account_url()),
                 stored,
                 session,
             })
         };
-        let account = opening.await.map_err(OpenError::CertificateAuthority)?;
+        let account = opening.await.map_err(OpenGatewayError::CertificateAuthority)?;
         if known.is_none() {
             gateway.secrets.next_account = Some(account.stored.clone());
             if gateway.key().is_none() && gateway.secrets.account.is_none() {
-                gateway.adopt(&account);
+                gateway.use_account(&account);
             }
-            self.store(operator, gateway).await?;
+            self.store_draft(operator, gateway).await?;
         }
         Ok(account)
     }
 
     /// Builds the requested gateway, without ordering a new certificate yet.
-    async fn draft(
+    async fn build_draft(
         &self,
-        before: &GatewayDraft,
+        previous: &GatewayDraft,
         account: Option<&OrderingAccount>,
-        request: OpenRequest,
-    ) -> Result<GatewayDraft, OpenError> {
-        let OpenRequest { name, ports, source } = request;
-        let mut next = before.clone();
-        account.into_iter().for_each(|account| next.adopt(account));
+        request: OpenGatewayRequest,
+    ) -> Result<GatewayDraft, OpenGatewayError> {
+        let OpenGatewayRequest { name, ports, source } = request;
+        let mut next = previous.clone();
+        account.into_iter().for_each(|account| next.use_account(account));
         let GatewayDraft { mut row, mut secrets } = next;
         let generation = self.key_generation();
         let is_exposed = row.generation != generation;
@@ -231,9 +233,11 @@ impl Gateway {
             CertificateSource::Acme { needs_caa, .. } => {
                 let record = || format!("{name}. CAA {}", row.caa_record);
                 if needs_caa
-                    && !caa::is_restricted_to(&name, &row.caa_record).await.map_err(|_| OpenError::Dns(record()))?
+                    && !caa::is_restricted_to(&name, &row.caa_record)
+                        .await
+                        .map_err(|_| OpenGatewayError::Dns(record()))?
                 {
-                    return Err(OpenError::Caa(record()));
+                    return Err(OpenGatewayError::Caa(record()));
                 }
                 return Ok(GatewayDraft { row: Row { is_open: true, name, ports, needs_caa, ..row }, secrets });
             }
@@ -247,14 +251,14 @@ impl Gateway {
                 );
             }
         };
-        let key = GatewayKey::from_pem(&name, &certificate_pem, &key_pem)
-            .map_err(|error| OpenError::Certificate(Text::of(&error)))?;
-        let (from, until) = validity(&key);
+        let key = GatewayCertificate::from_pem(&name, &certificate_pem, &key_pem)
+            .map_err(|error| OpenGatewayError::Certificate(Text::of(&error)))?;
+        let (from, until) = certificate_validity(&key);
         if !(from..until).contains(&self.requests().consensus().corrected_clock_time()) {
-            return Err(OpenError::Certificate(Phrase("service-not-valid-today").into()));
+            return Err(OpenGatewayError::Certificate(Phrase("service-not-valid-today").into()));
         }
         if is_exposed && key_pem == secrets.key_pem {
-            return Err(OpenError::Certificate(Phrase("service-key-in-use-before-key").into()));
+            return Err(OpenGatewayError::Certificate(Phrase("service-key-in-use-before-key").into()));
         }
         secrets = GatewaySecrets { certificate_pem, key_pem, account: None, ..secrets };
         (row.account, row.thumbprint, row.caa_record) = Default::default();
@@ -263,51 +267,53 @@ impl Gateway {
     }
 
     /// Tests the ports from this unit, orders a certificate if one is needed, and probes the gateway as a browser would.
-    async fn activate(
+    async fn activate_gateway(
         &self,
         operator: Actor,
-        before: &GatewayDraft,
+        previous: &GatewayDraft,
         gateway: &mut GatewayDraft,
         session: Option<&AcmeSession>,
-    ) -> Result<(), OpenError> {
+    ) -> Result<(), OpenGatewayError> {
         let name = gateway.row.name.clone();
         let ports = gateway.row.ports;
-        let mut meanwhile = if before.row.is_open { before.clone() } else { gateway.clone() };
+        let mut meanwhile = if previous.row.is_open { previous.clone() } else { gateway.clone() };
         if session.is_some() {
             (meanwhile.row.thumbprint, meanwhile.row.ports.challenge) =
                 (gateway.row.thumbprint.clone(), ports.challenge);
         }
-        if meanwhile.row != before.row {
-            self.store(operator, &meanwhile).await?;
+        if meanwhile.row != previous.row {
+            self.store_draft(operator, &meanwhile).await?;
         }
         let open = meanwhile.row.ports;
         test_ports(&name, ports, |port| [open.browsers, open.programs].contains(&port)).await?;
         if let Some(session) = session {
             retry_until_reachable(&name, ports.challenge, || {
-                acme::try_challenge(&name, ports.challenge, session.thumbprint())
+                acme::probe_http_challenge(&name, ports.challenge, session.thumbprint())
             })
             .await?;
             let own = gateway.row.validity.and(gateway.key());
             let now = self.requests().consensus().corrected_clock_time();
             let advice = async { session.renewal_advice(own.as_ref()?).await }.await.map(|(from, _)| from);
             if gateway.row.validity.is_none_or(|validity| renewal_time(validity, advice) <= now) {
-                (gateway.secrets.certificate_pem, gateway.secrets.key_pem) =
-                    session.order(&name, own.as_ref()).await.map_err(OpenError::CertificateAuthority)?;
+                (gateway.secrets.certificate_pem, gateway.secrets.key_pem) = session
+                    .order_certificate(&name, own.as_ref())
+                    .await
+                    .map_err(OpenGatewayError::CertificateAuthority)?;
             }
         }
         let key = gateway.key().ok_or_else(|| {
-            OpenError::CertificateAuthority(anyhow::anyhow!(Phrase("service-certificate-for-another-name")))
+            OpenGatewayError::CertificateAuthority(anyhow::anyhow!(Phrase("service-certificate-for-another-name")))
         })?;
-        (gateway.row.validity, gateway.row.generation) = (Some(validity(&key)), self.key_generation());
+        (gateway.row.validity, gateway.row.generation) = (Some(certificate_validity(&key)), self.key_generation());
         gateway.secrets.exposed_account = None;
-        self.store(operator, gateway).await?;
+        self.store_draft(operator, gateway).await?;
         test_ports(&name, ports, |_| true).await?;
         // A cluster that serves only programs has no web app that could answer the probe.
         if self.units_offering(&self.requests().consensus().status(), Sign::ServesOwnStaff).is_empty() {
             return Ok(());
         }
         let probe = || async {
-            let shown = certificate_at(&name, ports.browsers).await?;
+            let shown = fetch_certificate(&name, ports.browsers).await?;
             let open = self.open_state();
             // A unit may have renewed the certificate already, if the CA advised that.
             let current = open.as_ref().and_then(|open| open.secrets.as_ref()).map_or(&key, |(_, current)| current);
@@ -317,8 +323,8 @@ impl Gateway {
         retry_until_reachable(&name, ports.browsers, probe).await
     }
 
-    async fn store(&self, operator: Actor, gateway: &GatewayDraft) -> Result<(), Error> {
-        self.propose(
+    async fn store_draft(&self, operator: Actor, gateway: &GatewayDraft) -> Result<(), Error> {
+        self.propose_config_row(
             operator,
             Row {
                 secrets: People::new(self.requests()).encrypt_gateway_secrets(&gateway.secrets)?,
@@ -328,15 +334,15 @@ impl Gateway {
         .await
     }
 
-    async fn propose(&self, operator: Actor, row: Row) -> Result<(), Error> {
-        self.requests().propose_once(operator, Command::SetGateway(row)).await?.confirmed()?;
+    async fn propose_config_row(&self, operator: Actor, row: Row) -> Result<(), Error> {
+        self.requests().propose_once(operator, Command::SetGateway(row)).await?.confirmed_version()?;
         self.requests().catch_up_committed().await?;
-        self.read_row();
+        self.refresh_cached_row();
         Ok(())
     }
 }
 
-async fn test_ports(name: &str, ports: GatewayPorts, is_open: impl Fn(u16) -> bool) -> Result<(), OpenError> {
+async fn test_ports(name: &str, ports: GatewayPorts, is_open: impl Fn(u16) -> bool) -> Result<(), OpenGatewayError> {
     for port in [ports.browsers, ports.programs] {
         if port != 0 && is_open(port) {
             let address = format!("{name}:{port}");
@@ -349,7 +355,7 @@ async fn test_ports(name: &str, ports: GatewayPorts, is_open: impl Fn(u16) -> bo
     Ok(())
 }
 
-async fn retry_until_reachable<F>(name: &str, port: u16, attempt: impl Fn() -> F) -> Result<(), OpenError>
+async fn retry_until_reachable<F>(name: &str, port: u16, attempt: impl Fn() -> F) -> Result<(), OpenGatewayError>
 where
     F: Future<Output = anyhow::Result<()>>,
 {
@@ -358,9 +364,9 @@ where
     while let Ok(tried) = timeout_at(deadline, attempt()).await {
         let Err(error) = tried else { return Ok(()) };
         why = error_text(error.root_cause());
-        if timeout_at(deadline, sleep(TRY_EVERY)).await.is_err() {
+        if timeout_at(deadline, sleep(RETRY_INTERVAL)).await.is_err() {
             break;
         }
     }
-    Err(OpenError::Port(format!("{name}:{port}"), why))
+    Err(OpenGatewayError::Port(format!("{name}:{port}"), why))
 }

@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn origin_names_nodes_on_the_same_link_and_changed_or_truncated_bytes_read_differently() {
+    async fn origin_lists_co_located_nodes_and_round_trips() {
         let nodes: BTreeMap<_, _> =
             (1..).zip(["2001:db8::1", "2001:db8:0:1::1", "192.0.2.1"].map(|ip| ip.parse().unwrap())).collect();
         let origin = VisitorOrigin::of_visitor("2001:db8::77".parse().unwrap(), &nodes);

@@ -26,7 +26,7 @@ pub(crate) struct WebAppReport {
 }
 
 impl Gateway {
-    pub(crate) fn note_web_app(&self, report: WebAppReport) {
+    pub(crate) fn record_web_app_report(&self, report: WebAppReport) {
         self.observations().web_app = Some((report, Instant::now()));
     }
 

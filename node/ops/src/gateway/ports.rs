@@ -33,7 +33,7 @@ const BIND_EVERY: Duration = Duration::from_secs(1);
 const TLS_HANDSHAKE: u8 = 0x16;
 
 /// The connection and source address of a visitor who has sent [`TLS_HANDSHAKE`].
-type Arrival = (Stream, IpAddr);
+type VisitorConnection = (Stream, IpAddr);
 
 impl Gateway {
     /// Listens on the ports that the gateway's row names, and follows changes to them.
@@ -47,7 +47,7 @@ impl Gateway {
                     tokio::join!(
                         self.forward_port(web_apps, TunnelPort::Page, Sign::ServesVisitors),
                         self.forward_port(programs, TunnelPort::Public, Sign::ServesPrograms),
-                        self.answer_challenges(challenge)
+                        self.serve_acme_challenges(challenge)
                     );
                 }
                 std::future::pending::<()>().await;
@@ -60,7 +60,7 @@ impl Gateway {
     }
 
     async fn forward_port(&self, port: u16, to: TunnelPort, offer: Sign) {
-        let Some(listener) = self.bind(port).await else { return };
+        let Some(listener) = self.bind_with_retry(port).await else { return };
         let serving_unit = watch::Sender::new(None);
         let (arrive, mut arrivals) = mpsc::channel(1);
         let seating = async {
@@ -69,10 +69,16 @@ impl Gateway {
                 let (uses, used) = watch::channel(Instant::now());
                 let carrying = forward_connection((visitor, source), self.clone(), to, serving_unit.subscribe(), uses);
                 // An error on a visitor's connection needs no handling.
-                seats.add(TrackedConnection { source, used, task: tokio::spawn(async { drop(carrying.await) }) }).await;
+                seats
+                    .add(TrackedConnection {
+                        source,
+                        last_used: used,
+                        task: tokio::spawn(async { drop(carrying.await) }),
+                    })
+                    .await;
             }
         };
-        tokio::join!(run_lobby(&listener, arrive), seating, self.choose_serving_unit(offer, &serving_unit));
+        tokio::join!(queue_new_connections(&listener, arrive), seating, self.choose_serving_unit(offer, &serving_unit));
     }
 
     /// Keeps the same serving unit until it is silent, or until it cannot work and another unit can.
@@ -82,11 +88,11 @@ impl Gateway {
             let mut fit = self.units_offering(&status, offer);
             let current = *serving_unit.borrow();
             // The staff of an overdue unit are about to arrive. Programs are connected all day, and a false alarm would cut them.
-            if offer == Sign::ServesVisitors && fit.iter().any(|node| !self.is_overdue(*node)) {
-                fit.retain(|node| !self.is_overdue(*node));
+            if offer == Sign::ServesVisitors && fit.iter().any(|node| !self.is_peer_overdue(*node)) {
+                fit.retain(|node| !self.is_peer_overdue(*node));
             }
             let stays =
-                |node: &u64| fit.contains(node) || (fit.is_empty() && self.capabilities_of(&status, *node).is_some());
+                |node: &u64| fit.contains(node) || (fit.is_empty() && self.reported_signs_of(&status, *node).is_some());
             let chosen = current.filter(stays).or(fit.first().copied());
             if chosen != current {
                 info!(node = chosen, ?offer, "the gateway has another serving unit");
@@ -96,19 +102,21 @@ impl Gateway {
         }
     }
 
-    async fn answer_challenges(&self, port: u16) {
-        let Some(listener) = self.bind(port).await else { return };
+    async fn serve_acme_challenges(&self, port: u16) {
+        let Some(listener) = self.bind_with_retry(port).await else { return };
         let mut seats = ConnectionLimiter::new(CONNECTIONS_MAX);
         loop {
-            let (visitor, source) = accept(&listener).await;
+            let (visitor, source) = accept_connection(&listener).await;
             let thumbprint = self.open_state().map(|open| open.row.thumbprint.clone()).unwrap_or_default();
-            let task = tokio::spawn(async { drop(timeout(WAIT_MAX, challenge::answer(visitor, thumbprint)).await) });
-            seats.add(TrackedConnection { source, used: watch::channel(Instant::now()).1, task }).await;
+            let task = tokio::spawn(async {
+                drop(timeout(WAIT_MAX, challenge::serve_acme_challenge(visitor, thumbprint)).await)
+            });
+            seats.add(TrackedConnection { source, last_used: watch::channel(Instant::now()).1, task }).await;
         }
     }
 
     /// Binds the port, and retries until that succeeds. Returns `None` for port 0.
-    async fn bind(&self, port: u16) -> Option<Listener> {
+    async fn bind_with_retry(&self, port: u16) -> Option<Listener> {
         let address = (port != 0).then(|| SocketAddr::new(self.0.parts.listen, port))?;
         loop {
             match Network::System.listen(address).await {
@@ -126,7 +134,7 @@ impl Gateway {
     }
 }
 
-async fn run_lobby(listener: &Listener, arrive: mpsc::Sender<Arrival>) {
+async fn queue_new_connections(listener: &Listener, arrive: mpsc::Sender<VisitorConnection>) {
     // All visitors share one timer. If it restarted whenever the next visitor is evicted, a steady flood would let nobody
     // through.
     let mut pace = interval(TUNNEL_EVERY);
@@ -134,7 +142,7 @@ async fn run_lobby(listener: &Listener, arrive: mpsc::Sender<Arrival>) {
     let mut lobby = ConnectionLimiter::new(CONNECTIONS_MAX);
     let turns = Arc::new(Mutex::new(pace));
     loop {
-        let (mut visitor, source) = accept(listener).await;
+        let (mut visitor, source) = accept_connection(listener).await;
         let arrive = arrive.clone();
         let turns = Arc::clone(&turns);
         let task = tokio::spawn(async move {
@@ -144,12 +152,12 @@ async fn run_lobby(listener: &Listener, arrive: mpsc::Sender<Arrival>) {
                 let _ = arrive.send((visitor, source)).await;
             }
         });
-        lobby.add(TrackedConnection { source, used: watch::channel(Instant::now()).1, task }).await;
+        lobby.add(TrackedConnection { source, last_used: watch::channel(Instant::now()).1, task }).await;
     }
 }
 
 /// Returns the next connection, and the source address under which the connection limits count it.
-async fn accept(listener: &Listener) -> Arrival {
+async fn accept_connection(listener: &Listener) -> VisitorConnection {
     loop {
         match listener.accept().await {
             Ok((visitor, from)) => return (visitor, subscriber_prefix(from.ip())),
@@ -161,7 +169,7 @@ async fn accept(listener: &Listener) -> Arrival {
 
 /// Forwards a visitor's bytes. Ends when the serving unit changes or the gateway closes, so that the visitor reconnects at once.
 async fn forward_connection(
-    (visitor, source): Arrival,
+    (visitor, source): VisitorConnection,
     gateway: Gateway,
     to: TunnelPort,
     mut serving_unit: watch::Receiver<Option<u64>>,
@@ -174,7 +182,7 @@ async fn forward_connection(
             timeout(WAIT_MAX, gateway.0.parts.tunnels.open_to_port(node, to)).await?.map_err(io::Error::other)?;
         if to == TunnelPort::Page {
             let consensus = gateway.requests().consensus();
-            unit.write_all(&VisitorOrigin::of_visitor(source, &consensus.reachability().sources()).encode()).await?;
+            unit.write_all(&VisitorOrigin::of_visitor(source, &consensus.reachability().caller_ips()).encode()).await?;
         }
         unit.write_u8(TLS_HANDSHAKE).await?;
         splice(visitor, unit, || _ = uses.send_replace(Instant::now())).await

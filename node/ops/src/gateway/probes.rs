@@ -2,7 +2,7 @@
 
 use super::{Gateway, OpenGateway, caa};
 use crate::signals::self_checks::Sign;
-use plantao_net::transport::{GatewayKey, certificate_at};
+use plantao_net::transport::{GatewayCertificate, fetch_certificate};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -51,7 +51,7 @@ impl Gateway {
                     Some(ProbeFault::ForeignCertificate) if changed_at.elapsed() < SWITCH_TIME_MAX => POLL_INTERVAL,
                     fault => {
                         failures = if fault.is_some() { failures + 1 } else { 0 };
-                        self.observations().probe.note(fault, failures);
+                        self.observations().probe.record_probe(fault, failures);
                         fault.map_or(PROBE_EVERY, |_| (RETRY_AFTER * (1 << failures.min(8))).min(RETRY_AFTER_MAX))
                     }
                 },
@@ -73,10 +73,10 @@ impl Gateway {
 
     /// Whether the gateway is open but unreachable from this unit. Also starts the regular probes at once, which warn if that
     /// lasts.
-    pub(super) async fn is_out_of_reach(&self) -> bool {
+    pub(super) async fn probe_is_unreachable(&self) -> bool {
         let Some(open) = self.open_state() else { return false };
         self.0.probe_now.notify_one();
-        !matches!(timeout(PROBE_TIME_MAX, certificate_at(&open.row.name, open.row.ports.browsers)).await, Ok(Ok(_)))
+        !matches!(timeout(PROBE_TIME_MAX, fetch_certificate(&open.row.name, open.row.ports.browsers)).await, Ok(Ok(_)))
     }
 
     async fn wait_for_config_change(&self, fingerprint: u64) {
@@ -89,7 +89,7 @@ impl Gateway {
 }
 
 impl ProbeResult {
-    fn note(&mut self, fault: Option<ProbeFault>, failures: u32) {
+    fn record_probe(&mut self, fault: Option<ProbeFault>, failures: u32) {
         let is_lasting = failures >= FAILURES_MIN;
         self.reached_gateway =
             matches!(fault, None | Some(ProbeFault::NoCaaRecord)) || (self.reached_gateway && !is_lasting);
@@ -97,8 +97,8 @@ impl ProbeResult {
     }
 }
 
-async fn probe_once(OpenGateway { row, .. }: &OpenGateway, key: &GatewayKey) -> Result<(), ProbeFault> {
-    let shown = timeout(PROBE_TIME_MAX, certificate_at(&row.name, row.ports.browsers)).await;
+async fn probe_once(OpenGateway { row, .. }: &OpenGateway, key: &GatewayCertificate) -> Result<(), ProbeFault> {
+    let shown = timeout(PROBE_TIME_MAX, fetch_certificate(&row.name, row.ports.browsers)).await;
     if shown.ok().and_then(Result::ok).ok_or(ProbeFault::Unreachable)? != key.leaf() {
         return Err(ProbeFault::ForeignCertificate);
     }

@@ -69,7 +69,7 @@ pub(crate) enum FailoverProblem {
 
 impl FailoverProblem {
     /// Returns the name of the matching case of check D38.
-    pub(crate) const fn check_case(self) -> &'static str {
+    pub(crate) const fn doctor_case_name(self) -> &'static str {
         match self {
             Self::SecondUnit => "one-unit",
             Self::Gateway => "closed",
@@ -98,21 +98,21 @@ pub(crate) struct FailoverReadiness {
 }
 
 impl Gateway {
-    pub(crate) fn readiness(&self) -> Result<Vec<FailoverReadiness>, Error> {
+    pub(crate) fn failover_readiness(&self) -> Result<Vec<FailoverReadiness>, Error> {
         let consensus = self.requests().consensus();
         let open = self.open_state();
         let status = consensus.status();
-        let browsers = self.browsers()?;
+        let browsers = self.list_browsers_in_use()?;
         let view = self.requests().view();
         let now = self.requests().time_of_day()?;
         let mark = self.config_fingerprint();
-        let stores = |node: &u64| self.capabilities_of(&status, *node).is_some_and(|signs| signs.has(Sign::CanStore));
+        let stores = |node: &u64| self.reported_signs_of(&status, *node).is_some_and(|signs| signs.has(Sign::CanStore));
         let unfit = status.members.iter().map(|one| one.id).filter(|node| !stores(node));
-        let topology = open
-            .as_ref()
-            .map(|_| links::topology(consensus, &status, &links::known_links(consensus, &status)).with_unfit(unfit));
+        let topology = open.as_ref().map(|_| {
+            links::topology(consensus, &status, &links::known_links(consensus, &status)).with_storage_faults(unfit)
+        });
         let judge = |device: ClinicDevice| {
-            let is_ready = device.is_ready(view, mark, now)? && status.member(device.node.0).is_some();
+            let is_ready = device.is_ready_for_failover(view, mark, now)? && status.member(device.node.0).is_some();
             Ok::<_, Error>((device, is_ready))
         };
         let every_node = plantao_node_rules::rows::every_node(view)?;
@@ -125,7 +125,7 @@ impl Gateway {
             .is_some_and(|(_, end)| consensus.corrected_clock_time() < end);
         let units = Vec::from_iter(status.members.iter().filter(|one| one.member.keyed));
         let of = |node: u64, name: &str| {
-            let offers = |offer| self.capabilities_of(&status, node).is_some_and(|offers| offers.has(offer));
+            let offers = |offer| self.reported_signs_of(&status, node).is_some_and(|offers| offers.has(offer));
             let browsers = browsers
                 .iter()
                 .filter(|(one, standing)| one.node.0 == node && *standing == BrowserStatus::Allowed)
@@ -144,7 +144,7 @@ impl Gateway {
                 (FailoverProblem::OffSiteNode, open.is_none() || has_off_site_node),
                 (FailoverProblem::SecondUnit, units.len() > 1),
                 (FailoverProblem::Gateway, open.is_some()),
-                (FailoverProblem::Majority, topology.as_ref().is_some_and(|topology| topology.survives(node))),
+                (FailoverProblem::Majority, topology.as_ref().is_some_and(|topology| topology.survives_loss_of(node))),
                 (FailoverProblem::ServingUnit, serving_units.iter().any(|other| *other != node)),
                 (FailoverProblem::Certificate, is_certified),
                 (FailoverProblem::OwnWebApp, offers(Sign::ServesOwnStaff)),
@@ -165,17 +165,17 @@ impl Gateway {
     pub(crate) fn check_failover(&self) -> Result<Vec<Finding>, Error> {
         let result = |unit: FailoverReadiness| {
             let finding = match unit.problem {
-                None => STAFF_GO_ON.with([]),
-                Some(problem @ FailoverProblem::Evidence) => STAFF_UNPROVED.with([&problem.check_case()]),
-                Some(problem) => STAFF_LACK.with([&problem.check_case()]),
+                None => STAFF_GO_ON.finding_with([]),
+                Some(problem @ FailoverProblem::Evidence) => STAFF_UNPROVED.finding_with([&problem.doctor_case_name()]),
+                Some(problem) => STAFF_LACK.finding_with([&problem.doctor_case_name()]),
             };
-            finding.about(unit.node, &unit.name)
+            finding.about_subject(unit.node, &unit.name)
         };
-        Ok(self.readiness()?.into_iter().filter(|_| self.open_state().is_some()).map(result).collect())
+        Ok(self.failover_readiness()?.into_iter().filter(|_| self.open_state().is_some()).map(result).collect())
     }
 
     /// Checks an open gateway.
-    pub(crate) fn check(&self, status: &RaftStatus, found: &mut Vec<Finding>) {
+    pub(crate) fn check_open_gateway(&self, status: &RaftStatus, findings: &mut Vec<Finding>) {
         let Some(open) = self.open_state() else { return };
         let (row, name) = (&open.row, &open.row.name);
         let (fault, unbound) = {
@@ -185,44 +185,48 @@ impl Gateway {
         match fault {
             None => {}
             Some(ProbeFault::Unreachable) => {
-                found.push(DOOR_UNREACHED.with([&format!("{name}:{}", row.ports.browsers)]))
+                findings.push(DOOR_UNREACHED.finding_with([&format!("{name}:{}", row.ports.browsers)]))
             }
-            Some(ProbeFault::ForeignCertificate) => found.push(DOOR_FOREIGN.with([name])),
-            Some(ProbeFault::NoCaaRecord) => found.push(DOOR_LACKS_CAA.with([name])),
+            Some(ProbeFault::ForeignCertificate) => findings.push(DOOR_FOREIGN.finding_with([name])),
+            Some(ProbeFault::NoCaaRecord) => findings.push(DOOR_LACKS_CAA.finding_with([name])),
         }
         for (port, why) in unbound {
-            found.push(DOOR_PORT_TAKEN.with([&port, &why]));
+            findings.push(DOOR_PORT_TAKEN.finding_with([&port, &why]));
         }
         if status.is_leader() {
-            self.check_for_cluster(&open.row, found);
+            self.check_certificate_and_browsers(&open.row, findings);
         }
     }
 
     /// Returns the generation of the cluster's keys that began after the last exposure.
     pub(super) fn key_generation(&self) -> u32 {
-        let newest = self.requests().keyring().generation();
+        let newest = self.requests().keyring().current_key_version();
         // A read error can be ignored here, because unreadable rows stop the node.
         plantao_node_rules::rows::first_unexposed_epoch(&**self.requests().state(), newest).unwrap_or(newest)
     }
 
-    fn check_for_cluster(&self, row: &plantao_node_rules::ops::gateway::GatewayConfig, found: &mut Vec<Finding>) {
+    fn check_certificate_and_browsers(
+        &self,
+        row: &plantao_node_rules::ops::gateway::GatewayConfig,
+        findings: &mut Vec<Finding>,
+    ) {
         let now_ms = self.requests().consensus().corrected_clock_time().millis();
         let (left_ms, life_ms) =
             row.validity.map_or((0, 0), |(from, end)| (end.millis() - now_ms, end.millis() - from.millis()));
         if left_ms < 0 {
-            found.push(DOOR_CERTIFICATE_EXPIRED.with([]));
+            findings.push(DOOR_CERTIFICATE_EXPIRED.finding_with([]));
         } else if left_ms <= EXPIRY_WARNING_MS.min(life_ms / 6) {
             let days = left_ms / DAY_MS;
-            found.push(DOOR_CERTIFICATE_ENDS.with([&days]));
+            findings.push(DOOR_CERTIFICATE_ENDS.finding_with([&days]));
         }
         if row.generation != self.key_generation() {
-            found.push(DOOR_KEY_EXPOSED.with([]));
+            findings.push(DOOR_KEY_EXPOSED.finding_with([]));
         }
         // A read error can be ignored here, because unreadable rows stop the node.
-        let browsers = self.browsers().unwrap_or_default();
+        let browsers = self.list_browsers_in_use().unwrap_or_default();
         let count = browsers.iter().filter(|(_, standing)| *standing == BrowserStatus::Suspended).count();
         if count > 0 {
-            found.push(BROWSERS_SUSPENDED.with([&count]));
+            findings.push(BROWSERS_SUSPENDED.finding_with([&count]));
         }
     }
 }

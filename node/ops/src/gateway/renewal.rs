@@ -7,7 +7,7 @@ use super::acme::AcmeSession;
 use super::{Gateway, OpenGateway};
 use crate::signals::self_checks::Sign;
 use anyhow::Context as _;
-use plantao_net::transport::GatewayKey;
+use plantao_net::transport::GatewayCertificate;
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::people::gateway_secrets::GatewaySecrets;
 use plantao_node_clinic::pipeline::propose_as_node;
@@ -27,7 +27,7 @@ const TURN_MAX: Duration = Duration::from_secs(15 * 60);
 const PAUSE_MAX: Duration = Duration::from_secs(6 * 3_600);
 const ADVICE_PAUSE_MIN: Duration = Duration::from_secs(60);
 
-pub(super) fn validity(key: &GatewayKey) -> (ClusterTime, ClusterTime) {
+pub(super) fn certificate_validity(key: &GatewayCertificate) -> (ClusterTime, ClusterTime) {
     let time = |seconds: i64| ClusterTime::saturating_from_millis(seconds.saturating_mul(1_000));
     (time(key.validity.0), time(key.validity.1))
 }
@@ -39,7 +39,7 @@ pub(super) fn renewal_time((from, until): (ClusterTime, ClusterTime), advice: Op
 }
 
 impl Gateway {
-    pub(super) async fn renew(&self) {
+    pub(super) async fn run_certificate_renewal(&self) {
         // Successful attempts count too, so that retries back off even if the CA declares every new certificate due.
         let mut attempts = 0;
         loop {
@@ -94,13 +94,13 @@ impl Gateway {
         let seen = Tag(digest::of_bytes(&row.secrets.0));
         if let Some(validity) = row.validity.filter(|_| row.thumbprint != session.thumbprint()) {
             let thumbprint = Some(session.thumbprint().to_owned());
-            self.note_renewal(RenewGateway { seen, validity, secrets: row.secrets.clone(), thumbprint }).await?;
+            self.propose_renewal(RenewGateway { seen, validity, secrets: row.secrets.clone(), thumbprint }).await?;
             anyhow::bail!(
                 "an interrupted `gateway open` left another account's challenge response; the next attempt renews the certificate"
             );
         }
-        let (certificate_pem, key_pem) = session.order(&row.name, Some(former)).await?;
-        let validity = validity(&GatewayKey::from_pem(&row.name, &certificate_pem, &key_pem)?);
+        let (certificate_pem, key_pem) = session.order_certificate(&row.name, Some(former)).await?;
+        let validity = certificate_validity(&GatewayCertificate::from_pem(&row.name, &certificate_pem, &key_pem)?);
         // Without this check, clocks that are ahead would cause a new order every second.
         anyhow::ensure!(
             self.requests().consensus().corrected_clock_time() < renewal_time(validity, None),
@@ -111,13 +111,15 @@ impl Gateway {
             key_pem,
             ..secrets.clone()
         })?;
-        self.note_renewal(RenewGateway { seen, validity, secrets, thumbprint: None }).await
+        self.propose_renewal(RenewGateway { seen, validity, secrets, thumbprint: None }).await
     }
 
-    async fn note_renewal(&self, renewal: RenewGateway) -> anyhow::Result<()> {
-        propose_as_node(self.requests(), &self.0.parts.identity, Command::RenewGateway(renewal)).await?.confirmed()?;
+    async fn propose_renewal(&self, renewal: RenewGateway) -> anyhow::Result<()> {
+        propose_as_node(self.requests(), &self.0.parts.identity, Command::RenewGateway(renewal))
+            .await?
+            .confirmed_version()?;
         self.requests().catch_up_committed().await?;
-        self.read_row();
+        self.refresh_cached_row();
         Ok(())
     }
 }

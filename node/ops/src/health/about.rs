@@ -3,9 +3,9 @@
 use crate::backup::archive::Archiver;
 use crate::gateway::Gateway;
 use crate::health::claims::Claims;
-use crate::lock::Locks;
-use crate::signals::web_apps::WebApps;
-use crate::tasks::TaskReport;
+use crate::lock::ServerLocks;
+use crate::signals::web_apps::WebAppMonitor;
+use crate::tasks::TaskFailures;
 use plantao_node_raft::transport::ReloadStatus;
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_node_store::storage::snapshot::SnapshotStore;
@@ -19,13 +19,13 @@ pub struct NodeComponents {
     pub node: Arc<NodeIdentity>,
     /// `fjall` or `sled`.
     pub engine: &'static str,
-    pub started: Instant,
+    pub started_at: Instant,
     pub certificate: watch::Receiver<ReloadStatus>,
-    pub tasks: TaskReport,
+    pub tasks: TaskFailures,
     pub archiver: Archiver,
-    pub web_apps: WebApps,
+    pub web_apps: WebAppMonitor,
     pub gateway: Gateway,
-    pub locks: Locks,
+    pub locks: ServerLocks,
     pub claims: Claims,
     pub snapshots: Arc<SnapshotStore>,
 }

@@ -1,8 +1,8 @@
 //! Every limit that will end work by itself, with its time. `todo` lists them, and `notices` announces them.
 
-use crate::lock::Locks;
+use crate::lock::ServerLocks;
 use crate::signals::links;
-use crate::signals::outages::Outages;
+use crate::signals::outages::OutageTracker;
 use plantao_messages::{Lang, say};
 use plantao_net::archive::DAY_MS;
 use plantao_node_clinic::outbox::OutboxRequests;
@@ -14,7 +14,7 @@ use plantao_node_rules::clinic::people::programs::{IDLE_DAYS_MAX, programs};
 use plantao_node_rules::ops::certificates::LEASE_DAYS;
 use plantao_node_rules::ops::gateway;
 use plantao_node_rules::{ClusterTime, NodeId, rows};
-use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use std::collections::BTreeMap;
 
 pub(crate) struct Deadline {
@@ -22,7 +22,7 @@ pub(crate) struct Deadline {
     pub(crate) id: String,
     pub(crate) at_ms: i64,
     /// The warning comes this long before the deadline.
-    pub(crate) notice_ms: i64,
+    pub(crate) warning_lead_ms: i64,
     /// A text from `plantao_messages::deadlines`.
     pub(crate) text: String,
 }
@@ -31,37 +31,37 @@ impl Deadline {
     fn new(topic: &str, since_ms: i64, term_ms: i64, text: String) -> Self {
         let id = format!("{topic}.{since_ms}.{term_ms}");
         let at_ms = since_ms.saturating_add(term_ms);
-        Self { id, at_ms, notice_ms: DAY_MS.min(term_ms / 3), text }
+        Self { id, at_ms, warning_lead_ms: DAY_MS.min(term_ms / 3), text }
     }
 }
 
 #[derive(Clone)]
 pub struct Deadlines {
     pub requests: Requests,
-    pub outages: Outages,
-    pub locks: Locks,
-    pub zone: Zone,
+    pub outages: OutageTracker,
+    pub locks: ServerLocks,
+    pub zone: CalendarZone,
 }
 
 impl Deadlines {
     pub(crate) fn format_time(&self, lang: Lang, at_ms: i64) -> String {
         let form = if lang == Lang::En { "%Y-%m-%d at %H:%M" } else { "%d/%m/%Y às %H:%M" };
-        self.zone.local(ClusterTime::saturating_from_millis(at_ms)).strftime(form).to_string()
+        self.zone.local_time(ClusterTime::saturating_from_millis(at_ms)).strftime(form).to_string()
     }
 
     /// Returns the deadlines of this node's own provisional work.
-    pub(crate) fn of_own_outbox(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
+    pub(crate) fn own_outbox_deadlines(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
         let report = OutboxRequests::new(&self.requests).outbox_report()?;
         let status = self.requests.consensus().status();
-        let since_ms = self.outages.condition().confirmed_at.unwrap_or_default().millis();
-        let name = links::name(&status, status.node);
+        let since_ms = self.outages.availability().confirmed_at.unwrap_or_default().millis();
+        let name = links::member_name(&status, status.node);
         let topic = |what| format!("{what}-{}", status.node);
         let remedy = report.extension_until.map(|_| say!(lang, "deadline-may-extend")).unwrap_or_default();
         let work =
             Deadline::new(&topic("work"), since_ms, report.limit_ms, say!(lang, "deadline-own-work", name, remedy));
         let is_full = report.state == OutboxState::Full && report.cut_off_since.is_some() && report.requests > 0;
         let text = if is_full { say!(lang, "deadline-no-room", name) } else { say!(lang, "deadline-room", name) };
-        let room = Deadline { notice_ms: DAY_MS, ..Deadline::new(&topic("room"), since_ms, 0, text) };
+        let room = Deadline { warning_lead_ms: DAY_MS, ..Deadline::new(&topic("room"), since_ms, 0, text) };
         let all = [
             (work, report.until),
             (room, report.full_at.or(is_full.then(|| self.requests.consensus().cluster_time()))),
@@ -71,11 +71,17 @@ impl Deadlines {
 
     /// Returns the deadlines of a unit that has been silent since `since`. Without internet, the unit cannot announce them
     /// itself.
-    pub(crate) fn of_silent_unit(&self, lang: Lang, node: NodeId, since: ClusterTime) -> Result<Vec<Deadline>, Error> {
+    pub(crate) fn silent_unit_deadlines(
+        &self,
+        lang: Lang,
+        node: NodeId,
+        since: ClusterTime,
+    ) -> Result<Vec<Deadline>, Error> {
         let view = self.requests.view();
         let name = self.locks.name_of(node);
         let set_ms = PostedFact::OutboxTimeLimit(node).read(view)?.and_then(|(ms, _)| ms.parse().ok());
-        let term_ms = rows::home_unit(view, node)?.and(Majority::new(&self.requests).limit_for(set_ms));
+        let term_ms =
+            rows::effective_served_unit(view, node)?.and(Majority::new(&self.requests).time_limit_for(set_ms));
         let all = [
             ("unheard", term_ms, say!(lang, "deadline-silent-work", name)),
             ("opening", self.locks.open_within_ms(node)?, say!(lang, "deadline-opening", name)),
@@ -86,29 +92,29 @@ impl Deadlines {
         Ok(all.into_iter().filter_map(deadline).collect())
     }
 
-    pub(crate) fn of_silent_units(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
+    pub(crate) fn all_silent_unit_deadlines(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
         let consensus = self.requests.consensus();
-        let condition = self.outages.condition();
+        let condition = self.outages.availability();
         let mut all = Vec::new();
         for one in consensus.status().members.iter().filter(|one| consensus.reachability().silent_for(one.id).is_some())
         {
             let incident = rows::incident(self.requests.view(), &format!("silent-{}", one.id))?;
             let logged = incident.filter(|row| row.ended.is_none()).map(|row| row.since);
             if let Some(since) = logged.or(condition.confirmed_at.filter(|_| !condition.is_confirmed)) {
-                all.extend(self.of_silent_unit(lang, NodeId(one.id), since)?);
+                all.extend(self.silent_unit_deadlines(lang, NodeId(one.id), since)?);
             }
         }
         Ok(all)
     }
 
     /// Returns the deadlines of certificates and secrets. Only each holder's longest-lasting certificate counts.
-    pub(crate) fn of_credentials(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
+    pub(crate) fn credential_deadlines(&self, lang: Lang) -> Result<Vec<Deadline>, Error> {
         let view = self.requests.view();
         let mut longest = BTreeMap::<String, Deadline>::new();
-        let ending = |id, at_ms, text| Deadline { id, at_ms, notice_ms: DAY_MS, text };
+        let ending = |id, at_ms, text| Deadline { id, at_ms, warning_lead_ms: DAY_MS, text };
         // Leases stand still without a majority.
         let clock = rows::lease_clock(view)?;
-        let is_running = self.outages.condition().is_confirmed;
+        let is_running = self.outages.availability().is_confirmed;
         for row in rows::certificates(view)?.into_iter().filter(|row| row.revoked_at.is_none()) {
             let name = row.certificate.identity.splitn(4, '/').last().unwrap_or_default();
             let serial = &row.certificate.serial;
@@ -135,12 +141,12 @@ impl Deadlines {
             ));
         }
         if let Some((from, until)) =
-            gateway::rows::gateway(view)?.filter(|row| row.is_open).and_then(|row| row.validity)
+            gateway::rows::gateway_config(view)?.filter(|row| row.is_open).and_then(|row| row.validity)
         {
             let gateway =
                 Deadline::new("door", from.millis(), until.millis() - from.millis(), say!(lang, "deadline-door"));
             // The units renew the gateway's certificate with a third of its life left.
-            all.push(Deadline { notice_ms: DAY_MS.min((gateway.at_ms - from.millis()) / 9), ..gateway });
+            all.push(Deadline { warning_lead_ms: DAY_MS.min((gateway.at_ms - from.millis()) / 9), ..gateway });
         }
         Ok(all)
     }

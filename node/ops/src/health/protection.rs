@@ -1,7 +1,7 @@
 //! Gathers the facts of the monthly report and of the page *Proteção*. `plantao_messages::protection` judges and words them.
 
 use crate::backup::archive::ArchiveState;
-use crate::backup::copies::Backup;
+use crate::backup::copies::BackupCopy;
 use crate::backup::drill::DRILLS_READ_MAX;
 use crate::backup::plugged_disk::PluggedDisk;
 use crate::backup::proof;
@@ -18,7 +18,7 @@ use plantao_node_clinic::people::People;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::ops::backup::{CopyKind, DrillVerdict};
 use plantao_node_rules::ops::certificates::Lease;
-use plantao_node_rules::ops::notices::stoppages;
+use plantao_node_rules::ops::notices::merge_outages;
 use plantao_node_rules::security::computers::{
     BackupStatus, ComputerBackupState as BackupState, ComputerRow, rows as computer_rows,
 };
@@ -42,15 +42,15 @@ const PROOF: proof::ProofOptions =
 #[derive(Clone)]
 pub struct Protection {
     requests: Requests,
-    about: NodeComponents,
+    components: NodeComponents,
     prover: Prover,
     cached_proof: Cached<Option<Arc<proof::ProofReport>>>,
     disk: PluggedDisk,
 }
 
 impl Protection {
-    pub fn new(requests: Requests, about: NodeComponents, prover: Prover) -> Self {
-        Self { requests, about, prover, cached_proof: Cached::default(), disk: PluggedDisk::default() }
+    pub fn new(requests: Requests, components: NodeComponents, prover: Prover) -> Self {
+        Self { requests, components, prover, cached_proof: Cached::default(), disk: PluggedDisk::default() }
     }
 
     /// The backup disk that is plugged into this server.
@@ -62,13 +62,13 @@ impl Protection {
     pub(crate) fn facts(&self, period: Interval, proof: Option<&proof::ProofReport>) -> Result<ProtectionFacts, Error> {
         let view = &**self.requests.state();
         let now = self.requests.consensus().cluster_time();
-        let archive = self.about.archiver.status();
+        let archive = self.components.archiver.status();
         let whole =
-            stoppages(&rows::outages(view, period.start)?).into_iter().filter(|stoppage| stoppage.node.is_none());
+            merge_outages(&rows::outages(view, period.start)?).into_iter().filter(|stoppage| stoppage.node.is_none());
         let within =
             whole.map(|one| one.during.end.min(period.end).millis() - one.during.start.max(period.start).millis());
         let everybody = rows::people(view)?;
-        let restored_at = plantao_node_rules::ops::backup::restored_at(view)?;
+        let restored_at = plantao_node_rules::ops::backup::last_restored_at(view)?;
         let now_of_day = self.requests.time_of_day()?;
         let people = PeopleFacts {
             failed_sign_ins: rows::failed_sign_ins(view, period)?,
@@ -76,33 +76,33 @@ impl Protection {
             reviews_due: everybody.iter().filter(|one| one.needs_review(now, restored_at)).count(),
             emergencies: People::new(&self.requests).unreviewed_emergencies()?.len(),
         };
-        let backups = Backup::all(view, now)?;
+        let backups = BackupCopy::read_all(view, now)?;
         let offline =
             backups.iter().filter(|one| one.is_offline()).min_by_key(|one| (!one.is_restorable(), one.age_ms()));
         let mut computers = status::backup_statuses(&self.requests, computer_rows::computers(view)?)?;
         computers.retain(|(_, status)| status.state != BackupState::Removed);
         Ok(ProtectionFacts {
             people: (!everybody.is_empty() || people.emergencies > 0).then_some(people),
-            copies: proof.map(copies),
+            copies: proof.map(copy_facts),
             archived_ms: archive
                 .periods
                 .last()
                 .filter(|_| archive.state == ArchiveState::Running)
                 .map(|last| now.millis() - last.from_ms),
-            backed_up_ms_ago: offline.map(Backup::age_ms),
-            trial_restore_ms_ago: offline.and_then(Backup::recent_trial_age_ms),
-            has_plugged_disk: backups.iter().any(Backup::is_plugged_in),
+            backed_up_ms_ago: offline.map(BackupCopy::age_ms),
+            trial_restore_ms_ago: offline.and_then(BackupCopy::recent_trial_restore_age_ms),
+            has_plugged_disk: backups.iter().any(BackupCopy::is_plugged_in),
             has_folder: backups.iter().any(|one| matches!(one.kind(), Some(CopyKind::Folder | CopyKind::Share))),
-            is_offline_overdue: offline.is_some_and(Backup::is_overdue),
+            is_offline_overdue: offline.is_some_and(BackupCopy::is_overdue),
             drill: last_drill(view, now)?,
             stoppages_ms: within.filter(|length| *length > 0).collect(),
             is_restored: restored_at.is_some_and(|at| at > period.start),
-            certificates: self.certificates(view, now)?,
+            certificates: self.certificate_facts(view, now)?,
             sources: import_sources::regular_sources(&self.requests)?,
             left_out: import_sources::incomplete_sources(&self.requests)?,
             computers: computers
                 .into_iter()
-                .map(|(row, status)| computer(&self.requests, row, status, now))
+                .map(|(row, status)| computer_facts(&self.requests, row, status, now))
                 .collect::<Result<_, _>>()?,
         })
     }
@@ -114,30 +114,31 @@ impl Protection {
     }
 
     /// Proves the copies again if the last proof is too old. The proof goes on if the caller stops waiting.
-    pub(crate) async fn prove(&self, silent: BTreeSet<NodeId>, accepts_old: bool) {
-        let last = self.last_proof().flatten();
-        let holds = silent.is_empty() && last.as_ref().is_some_and(|last| copies(last).holds);
+    pub(crate) async fn refresh_copy_proof(&self, silent: BTreeSet<NodeId>, accepts_old: bool) {
+        let last = self.last_copy_proof().flatten();
+        let holds = silent.is_empty() && last.as_ref().is_some_and(|last| copy_facts(last).holds);
         let accepts_old = accepts_old && last.is_some();
         let age_max = if holds { PROOF_AGE_MAX } else { FAILED_PROOF_AGE_MAX };
         let prover = self.prover.clone().without_nodes(silent);
         let proving = async move {
-            let report = timeout(PROOF_TIME_MAX, prover.prove(PROOF, random(&SystemEntropy), false, |_| {})).await;
+            let report =
+                timeout(PROOF_TIME_MAX, prover.prove_copies(PROOF, random(&SystemEntropy), false, |_| {})).await;
             Some(report.ok().and_then(Result::ok).map(Arc::new))
         };
         self.cached_proof.refresh(age_max * if accepts_old { OLD_PROOF_FACTOR } else { 1 }, proving).await;
     }
 
     /// Returns `None` until a proof has ended, and `Some(None)` if the last one has ended without a result.
-    pub(crate) fn last_proof(&self) -> Option<Option<Arc<proof::ProofReport>>> {
+    pub(crate) fn last_copy_proof(&self) -> Option<Option<Arc<proof::ProofReport>>> {
         self.cached_proof.last().map(|(_, report)| Option::clone(&report))
     }
 
     /// Counts identities by their longest-lasting certificate. One that ended a month ago is out of use. The list of findings
     /// says how many are ending.
-    fn certificates(&self, view: &dyn View, now: ClusterTime) -> Result<CertificateFacts, Error> {
-        let own = format!("spiffe://{}/node/{}", self.about.node.cluster_name, self.about.node.node);
+    fn certificate_facts(&self, view: &dyn View, now: ClusterTime) -> Result<CertificateFacts, Error> {
+        let own = format!("spiffe://{}/node/{}", self.components.node.cluster_name, self.components.node.node);
         let mut days_left =
-            BTreeMap::from([(own, (self.about.certificate.borrow().not_after * 1_000 - now.millis()) / DAY_MS)]);
+            BTreeMap::from([(own, (self.components.certificate.borrow().not_after * 1_000 - now.millis()) / DAY_MS)]);
         let clock = rows::lease_clock(view)?;
         let mut leased = 0;
         for row in rows::certificates(view)?
@@ -153,7 +154,7 @@ impl Protection {
     }
 }
 
-fn copies(report: &proof::ProofReport) -> CopyFacts {
+fn copy_facts(report: &proof::ProofReport) -> CopyFacts {
     CopyFacts {
         holds: report.verdict() != proof::ProofVerdict::DoesNotHold,
         is_simulated: report.verdict() == proof::ProofVerdict::HoldsSimulated,
@@ -161,13 +162,13 @@ fn copies(report: &proof::ProofReport) -> CopyFacts {
     }
 }
 
-fn computer(
+fn computer_facts(
     requests: &Requests,
     row: ComputerRow,
     status: BackupStatus,
     now: ClusterTime,
 ) -> Result<ComputerFacts, Error> {
-    let fault = status::faults(requests, &row, status)?.first().map(|fault| fault.sentences());
+    let fault = status::backup_faults(requests, &row, status)?.first().map(|fault| fault.sentences());
     Ok(ComputerFacts {
         name: row.name,
         protected_ms_ago: status.last_protected.map(|at| now.millis() - at.millis()),

@@ -13,6 +13,6 @@ pub(super) fn rotation_cause(request: &v1::ProposeRotationRequest) -> RotationCa
     }
 }
 
-pub(super) fn units(request: &v1::ProposeRotationRequest) -> Vec<NodeId> {
+pub(super) fn named_unit_ids(request: &v1::ProposeRotationRequest) -> Vec<NodeId> {
     request.units.iter().copied().map(NodeId).collect()
 }

@@ -13,5 +13,5 @@ pub mod service;
 mod slots;
 
 pub use rotation::{FetchRootKey, RotationFollower};
-pub(crate) use rotation::{WantedRoots, has_missed_rotation, has_root_key_source, may_fetch};
-pub use slots::RootSlots;
+pub(crate) use rotation::{WantedRootKeys, has_missed_rotation, has_root_key_source, may_fetch_root_key};
+pub use slots::RootKeySlots;

@@ -1,6 +1,6 @@
 //! The task with which a unit follows a key rotation. Its only state is the key slots, so it resumes after any crash.
 
-use super::RootSlots;
+use super::RootKeySlots;
 use crate::signals::links;
 use futures_util::future::BoxFuture;
 use plantao_net::identity::Identity;
@@ -30,13 +30,13 @@ pub type FetchRootKey = Arc<dyn Fn(KeyId) -> BoxFuture<'static, Option<RootKey>>
 
 /// The root keys that a unit should hold. A cluster that never rotated its keys has neither.
 #[derive(Clone, Copy)]
-pub(crate) struct WantedRoots {
+pub(crate) struct WantedRootKeys {
     pub(crate) current: Option<KeyId>,
     /// The root key of a proposed rotation, once some unit has derived it from the recovery key.
     pub(crate) next: Option<KeyId>,
 }
 
-impl WantedRoots {
+impl WantedRootKeys {
     pub(crate) fn read(view: &dyn View) -> Result<Self, ViewFault> {
         let epoch = rows::cluster(view)?.map_or(1, |row| row.epoch);
         let frame = if epoch > 1 { rows::epoch_key(view, epoch)? } else { None };
@@ -50,21 +50,21 @@ impl WantedRoots {
 }
 
 /// Whether the member unit `node` may fetch this root key: it needs the key, and has never reported having it.
-pub(crate) fn may_fetch(view: &dyn View, node: NodeId, root: KeyId) -> Result<bool, ViewFault> {
-    let WantedRoots { current, next } = WantedRoots::read(view)?;
-    let held = rows::root_held(view, node)?;
+pub(crate) fn may_fetch_root_key(view: &dyn View, node: NodeId, root: KeyId) -> Result<bool, ViewFault> {
+    let WantedRootKeys { current, next } = WantedRootKeys::read(view)?;
+    let held = rows::newest_root_key_of(view, node)?;
     let has_next = next.is_some() && held == next;
     Ok([current, next].contains(&Some(root))
         && held != Some(root)
         && !has_next
-        && layout::keyed_members(view)?.contains(&node))
+        && layout::members_with_root_key(view)?.contains(&node))
 }
 
 /// Whether this unit lacks the current root key because the keys were rotated while it was offline.
 pub(crate) fn has_missed_rotation(requests: &Requests) -> bool {
     let view = &**requests.state();
-    let current = WantedRoots::read(view).ok().and_then(|wanted| wanted.current);
-    requests.keyring().is_sealed() && current.is_some() && requests.keyring().has_any_root()
+    let current = WantedRootKeys::read(view).ok().and_then(|wanted| wanted.current);
+    requests.keyring().is_sealed() && current.is_some() && requests.keyring().has_any_root_key()
 }
 
 /// A silent unit counts as a key source for this long, because a newly started node needs seconds to reach a unit behind NAT.
@@ -74,9 +74,9 @@ const KEY_SOURCE_SILENCE_MAX: Duration = Duration::from_secs(10);
 pub(crate) fn has_root_key_source(requests: &Requests) -> Result<bool, ViewFault> {
     let view = &**requests.state();
     let consensus = requests.consensus();
-    let WantedRoots { current, next } = WantedRoots::read(view)?;
+    let WantedRootKeys { current, next } = WantedRootKeys::read(view)?;
     for unit in consensus.status().members.iter().filter(|one| one.member.keyed && one.id != consensus.node()) {
-        let held = rows::root_held(view, NodeId(unit.id))?;
+        let held = rows::newest_root_key_of(view, NodeId(unit.id))?;
         let has_key = current.is_none() || held == current || (next.is_some() && held == next);
         if has_key && consensus.reachability().silent_for(unit.id).is_none_or(|silent| silent < KEY_SOURCE_SILENCE_MAX)
         {
@@ -92,14 +92,14 @@ enum RotationStep {
     Switch(KeyId),
     /// Rewrap the keys, starting at this row.
     Rewrap(Vec<u8>),
-    SignList,
+    SignErasureList,
 }
 
 #[derive(Clone)]
 pub struct RotationFollower {
     pub requests: Requests,
     pub identity: Identity,
-    pub slots: Arc<RootSlots>,
+    pub slots: Arc<RootKeySlots>,
     pub fetch: FetchRootKey,
 }
 
@@ -118,7 +118,7 @@ impl RotationFollower {
     }
 
     async fn run_once(&self, waiting: &mut Option<(RotationStep, Instant)>) -> anyhow::Result<()> {
-        self.requests.follow_rotations()?;
+        self.requests.reload_keys_if_rotated()?;
         self.sync_root_keys().await?;
         let Some(mut step) = self.due_step()? else {
             *waiting = None;
@@ -126,13 +126,13 @@ impl RotationFollower {
         };
         waiting.take_if(|(known, _)| *known != step);
         let (_, since) = waiting.get_or_insert((step.clone(), Instant::now()));
-        let before = layout::keyed_members(self.view())?.range(..=self.requests.node()).count();
+        let before = layout::members_with_root_key(self.view())?.range(..=self.requests.node()).count();
         if !self.requests.consensus().is_leader() && since.elapsed() < STEP_DELAY_PER_RANK * u32::try_from(before)? {
             return Ok(());
         }
         loop {
-            self.submit(self.command(step)?).await?;
-            self.requests.follow_rotations()?;
+            self.propose_and_wait(self.command_for_step(step)?).await?;
+            self.requests.reload_keys_if_rotated()?;
             let Some(next @ RotationStep::Rewrap(_)) = self.due_step()? else { return Ok(()) };
             step = next;
         }
@@ -140,26 +140,26 @@ impl RotationFollower {
 
     /// Fetches, stores and reports the root keys that the rows ask for. A joining unit gets its first root key in `join`.
     async fn sync_root_keys(&self) -> anyhow::Result<()> {
-        let WantedRoots { current, next } = WantedRoots::read(self.view())?;
+        let WantedRootKeys { current, next } = WantedRootKeys::read(self.view())?;
         let keyring = self.requests.keyring();
         let mut newest = None;
         for id in [current, next].into_iter().flatten() {
-            if !keyring.has_root(id) {
-                let fetched = if self.slots.has_root() { (self.fetch)(id).await } else { None };
+            if !keyring.has_root_key(id) {
+                let fetched = if self.slots.has_root_key() { (self.fetch)(id).await } else { None };
                 let Some(root) = fetched.filter(|root| root.id() == id) else { break };
                 let (slots, state) = (Arc::clone(&self.slots), Arc::clone(self.requests.state()));
-                blocking(move || slots.store_next(root, &*state)).await??;
+                blocking(move || slots.store_next_key(root, &*state)).await??;
                 info!("this node has the root key of a rotation");
             }
             newest = Some(id);
         }
-        if current.is_some() && self.slots.next_root() == current {
+        if current.is_some() && self.slots.next_root_key_id() == current {
             let (slots, state) = (Arc::clone(&self.slots), Arc::clone(self.requests.state()));
-            blocking(move || slots.promote(&*state)).await??;
+            blocking(move || slots.promote_next_key(&*state)).await??;
         }
-        let reported = rows::root_held(self.view(), self.requests.node())?;
+        let reported = rows::newest_root_key_of(self.view(), self.requests.node())?;
         match newest.filter(|id| Some(*id) != reported) {
-            Some(id) => self.submit(Command::NoteRoot(NoteRoot(id))).await,
+            Some(id) => self.propose_and_wait(Command::NoteRoot(NoteRoot(id))).await,
             None => Ok(()),
         }
     }
@@ -177,8 +177,8 @@ impl RotationFollower {
         {
             // Wait until every reachable unit has the new key, or the switch would briefly leave a unit without a root key.
             let mut is_ready = true;
-            for unit in layout::keyed_members(view)? {
-                is_ready &= rows::root_held(view, unit)? == Some(row.root)
+            for unit in layout::members_with_root_key(view)? {
+                is_ready &= rows::newest_root_key_of(view, unit)? == Some(row.root)
                     || !links::is_reachable(self.requests.consensus(), unit.0);
             }
             if is_ready {
@@ -190,10 +190,11 @@ impl RotationFollower {
         let is_current = |signed: &ListSignature| {
             signed.list_length == head.list_length && key.is_none_or(|key| key == signed.cluster_key)
         };
-        Ok((head.list_length > 0 && !head.signature.as_ref().is_some_and(is_current)).then_some(RotationStep::SignList))
+        Ok((head.list_length > 0 && !head.signature.as_ref().is_some_and(is_current))
+            .then_some(RotationStep::SignErasureList))
     }
 
-    fn command(&self, step: RotationStep) -> anyhow::Result<Command> {
+    fn command_for_step(&self, step: RotationStep) -> anyhow::Result<Command> {
         let keyring = self.requests.keyring();
         Ok(match step {
             RotationStep::Switch(root) => {
@@ -202,13 +203,13 @@ impl RotationFollower {
             }
             RotationStep::Rewrap(_) => {
                 let keys = rotation::keys_to_rewrap(self.view())?.unwrap_or_default().into_iter();
-                let rewrapped = keys.map(|(owner, key)| keyring.rewrap(owner, &key).map(|key| (owner, key)));
+                let rewrapped = keys.map(|(owner, key)| keyring.rewrap_data_key(owner, &key).map(|key| (owner, key)));
                 Command::RewrapKeys(RewrapKeys(rewrapped.collect::<Result<_, _>>()?))
             }
-            RotationStep::SignList => {
+            RotationStep::SignErasureList => {
                 let until = crate::erasure::erasure_list_complete_until(
                     self.view(),
-                    self.requests.consensus().progress().time,
+                    self.requests.consensus().applied_progress().time,
                 )?;
                 let list = Privacy::new(&self.requests).sign_erasure_list(until)?;
                 let listed = list.keys.len() as u64;
@@ -225,7 +226,7 @@ impl RotationFollower {
     }
 
     /// Proposes the command, and returns once this node has applied it. A rejection means that another unit took the step first.
-    async fn submit(&self, command: Command) -> anyhow::Result<()> {
+    async fn propose_and_wait(&self, command: Command) -> anyhow::Result<()> {
         self.requests.wait_until_applied(propose_as_node(&self.requests, &self.identity, command).await?).await?;
         Ok(())
     }

@@ -1,9 +1,9 @@
 //! The admin service for the calls that carry a recovery key.
 
 use super::convert;
-use crate::keys::RootSlots;
+use crate::keys::RootKeySlots;
 use plantao_node_base::work::blocking;
-use plantao_node_clinic::grpc::convert::{actor_id, key_id, optional, status};
+use plantao_node_clinic::grpc::convert::{actor_id, error_to_status, key_id, parse_optional};
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_clinic::privacy::Privacy;
 use plantao_node_raft::transport::peer_identity;
@@ -18,17 +18,17 @@ use tonic::{Code, Request, Response, Status};
 pub struct KeyServices {
     requests: Requests,
     /// The root key slots, or `None` on the off-site node.
-    slots: Option<Arc<RootSlots>>,
+    slots: Option<Arc<RootKeySlots>>,
     /// Limits passphrase stretching to one call at a time, because each takes 64 MiB or more.
     stretching_permit: Arc<Semaphore>,
 }
 
 impl KeyServices {
-    pub fn new(requests: Requests, slots: Option<Arc<RootSlots>>) -> Self {
+    pub fn new(requests: Requests, slots: Option<Arc<RootKeySlots>>) -> Self {
         Self { requests, slots, stretching_permit: Arc::new(Semaphore::new(1)) }
     }
 
-    fn slots(&self) -> Result<Arc<RootSlots>, Error> {
+    fn slots(&self) -> Result<Arc<RootKeySlots>, Error> {
         self.slots.clone().ok_or(Error::Sealed)
     }
 }
@@ -38,15 +38,15 @@ impl rpc::admin::KeyService for KeyServices {
         &self,
         request: Request<v1::ProposeRotationRequest>,
     ) -> Result<Response<v1::ProposeRotationResponse>, Status> {
-        let operator = self.requests.operator(&peer_identity(&request)?.identity).map_err(to_status)?;
+        let operator = self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(to_status)?;
         let message = request.get_ref();
-        let cost = self.slots().map_err(to_status)?.cost();
+        let cost = self.slots().map_err(to_status)?.passphrase_cost();
         let _turn = self.stretching_permit.acquire().await;
         let privacy = Privacy::new(&self.requests);
         let proposing = privacy.propose_rotation(
             operator,
             (&message.paper, convert::rotation_cause(message)),
-            convert::units(message),
+            convert::named_unit_ids(message),
             cost,
         );
         let (root, recovery_key) = proposing.await.map_err(to_status)?;
@@ -60,11 +60,12 @@ impl rpc::admin::KeyService for KeyServices {
         &self,
         request: Request<v1::CheckPaperRequest>,
     ) -> Result<Response<v1::CheckPaperResponse>, Status> {
-        let operator = self.requests.operator(&peer_identity(&request)?.identity).map_err(to_status)?;
+        let operator = self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(to_status)?;
         let message = request.get_ref();
         let slots = self.slots().map_err(to_status)?;
-        let proposed = optional(&message.rotation_id, |id| key_id("rotation_id", id)).map_err(to_status)?;
-        let person = optional(&message.confirm_person_id, |id| actor_id("confirm_person_id", id)).map_err(to_status)?;
+        let proposed = parse_optional(&message.rotation_id, |id| key_id("rotation_id", id)).map_err(to_status)?;
+        let person =
+            parse_optional(&message.confirm_person_id, |id| actor_id("confirm_person_id", id)).map_err(to_status)?;
         let _turn = self.stretching_permit.acquire().await;
         let root = Privacy::new(&self.requests)
             .decrypt_with_recovery_key(&message.paper, proposed)
@@ -72,7 +73,8 @@ impl rpc::admin::KeyService for KeyServices {
             .map_err(to_status)?;
         if proposed.is_some() {
             let state = Arc::clone(self.requests.state());
-            let stored = blocking(move || slots.store_next(root, &*state)).await.map_err(|_| to_status(Error::Busy))?;
+            let stored =
+                blocking(move || slots.store_next_key(root, &*state)).await.map_err(|_| to_status(Error::Busy))?;
             stored.map_err(|error| {
                 Status::internal(format!("the new root key cannot be stored: {error:#}; check the disk"))
             })?;
@@ -80,13 +82,13 @@ impl rpc::admin::KeyService for KeyServices {
         Privacy::new(&self.requests)
             .record_recovery_key_check(operator, proposed)
             .await
-            .and_then(|noted| noted.confirmed())
+            .and_then(|noted| noted.confirmed_version())
             .map_err(to_status)?;
         if let Some(person) = person.filter(|_| proposed.is_none()) {
             Privacy::new(&self.requests)
-                .vouch_for(operator, person)
+                .confirm_by_recovery_key(operator, person)
                 .await
-                .and_then(|done| done.confirmed())
+                .and_then(|done| done.confirmed_version())
                 .map_err(to_status)?;
         }
         Ok(Response::new(v1::CheckPaperResponse {}))
@@ -97,6 +99,6 @@ impl rpc::admin::KeyService for KeyServices {
 fn to_status(error: Error) -> Status {
     match error {
         Error::Rejected(no, _) => coded_status(Code::FailedPrecondition, &no, no.code(), true),
-        other => status(&other),
+        other => error_to_status(&other),
     }
 }

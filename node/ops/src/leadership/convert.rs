@@ -1,7 +1,7 @@
 //! Converts leadership requests and history between protobuf messages and the rules' types.
 
 use crate::leadership::Handover;
-use plantao_node_clinic::grpc::convert::upcoming_time;
+use plantao_node_clinic::grpc::convert::parse_upcoming_time;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_rules::cluster::NodeRow;
 use plantao_node_rules::model::limits::REASON_BYTES_MAX;
@@ -17,7 +17,7 @@ use plantao_proto::admin::v1;
 use plantao_text::Phrase;
 
 /// Parses an operator's request for a switchover.
-pub(crate) fn handover(request: &v1::TransferLeadershipRequest) -> Result<Handover, Error> {
+pub(crate) fn parse_handover(request: &v1::TransferLeadershipRequest) -> Result<Handover, Error> {
     if request.failback && request.to_node_id != 0 {
         return Err(Error::Invalid { field: "to_node_id", why: Phrase("service-failback-always-goes-to-preferred") });
     }
@@ -31,7 +31,7 @@ pub(crate) fn handover(request: &v1::TransferLeadershipRequest) -> Result<Handov
 }
 
 /// Lists the changes of leader since `since_ms`, newest first.
-pub(super) fn history(
+pub(super) fn leader_change_history(
     state: &dyn StateStore,
     nodes: &[(NodeId, NodeRow)],
     limit: u32,
@@ -40,33 +40,33 @@ pub(super) fn history(
     let limit = usize::try_from(limit).unwrap_or(LEADER_CHANGES_MAX).min(LEADER_CHANGES_MAX);
     let found = rows::leader_changes(state, limit)?;
     let recent = found.iter().filter(|row| since_ms == 0 || row.at.millis() >= since_ms);
-    Ok(recent.map(|row| change(row, nodes)).collect())
+    Ok(recent.map(|row| leader_change_to_wire(row, nodes)).collect())
 }
 
 /// Lists the quorum recoveries since `since_ms`, newest first.
-pub(super) fn recoveries(
+pub(super) fn list_quorum_recoveries(
     state: &dyn StateStore,
     nodes: &[(NodeId, NodeRow)],
     since_ms: i64,
 ) -> Result<Vec<v1::QuorumRecovery>, Error> {
     let kept = rows::cluster(state)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
     let recent = kept.iter().rev().filter(|row| since_ms == 0 || row.at.millis() >= since_ms);
-    recent.map(|row| recovery(state, nodes, row)).collect()
+    recent.map(|row| recovery_to_wire(state, nodes, row)).collect()
 }
 
-fn recovery(
+fn recovery_to_wire(
     state: &dyn StateStore,
     nodes: &[(NodeId, NodeRow)],
     row: &RecoveryRow,
 ) -> Result<v1::QuorumRecovery, Error> {
     let recorded = &row.recovery;
     let after = AuditPosition { index: recorded.last_index.saturating_add(1), ordinal: 0 };
-    let last_write = rows::audit_newest(state, Some(after), 1)?;
+    let last_write = rows::newest_audit_entries(state, Some(after), 1)?;
     Ok(v1::QuorumRecovery {
         incarnation: recorded.incarnation,
         at_ms: row.at.millis(),
         kept_node_ids: recorded.kept.iter().map(|node| node.0).collect(),
-        kept_names: recorded.kept.iter().map(|node| name(*node, nodes)).collect(),
+        kept_names: recorded.kept.iter().map(|node| node_name(*node, nodes)).collect(),
         last_term: recorded.last_term,
         last_index: recorded.last_index,
         last_write_ms: last_write.first().map(|(_, entry)| entry.at.millis()),
@@ -74,19 +74,19 @@ fn recovery(
     })
 }
 
-fn name(node: NodeId, nodes: &[(NodeId, NodeRow)]) -> String {
+fn node_name(node: NodeId, nodes: &[(NodeId, NodeRow)]) -> String {
     let known = nodes.iter().find(|(id, _)| *id == node);
     known.map(|(_, row)| row.description.name.clone()).unwrap_or_default()
 }
 
-fn change(row: &LeaderChangeRow, nodes: &[(NodeId, NodeRow)]) -> v1::LeadershipChange {
-    let name = |node| name(node, nodes);
+fn leader_change_to_wire(row: &LeaderChangeRow, nodes: &[(NodeId, NodeRow)]) -> v1::LeadershipChange {
+    let name = |node| node_name(node, nodes);
     let recorded = &row.report;
     v1::LeadershipChange {
         term: recorded.term,
         at_ms: row.at.millis(),
-        kind: wire_kind(recorded.kind).into(),
-        cause: wire_cause(recorded.cause).into(),
+        kind: change_kind_to_wire(recorded.kind).into(),
+        cause: change_cause_to_wire(recorded.cause).into(),
         reason: row.reason.clone(),
         from_node_id: recorded.from.map_or(0, |node| node.0),
         from_name: recorded.from.map(name).unwrap_or_default(),
@@ -97,7 +97,7 @@ fn change(row: &LeaderChangeRow, nodes: &[(NodeId, NodeRow)]) -> v1::LeadershipC
     }
 }
 
-fn wire_kind(kind: LeaderChangeKind) -> v1::LeadKind {
+fn change_kind_to_wire(kind: LeaderChangeKind) -> v1::LeadKind {
     match kind {
         LeaderChangeKind::Planned => v1::LeadKind::Planned,
         LeaderChangeKind::Automatic => v1::LeadKind::Automatic,
@@ -106,7 +106,7 @@ fn wire_kind(kind: LeaderChangeKind) -> v1::LeadKind {
     }
 }
 
-fn wire_cause(cause: LeaderChangeCause) -> v1::LeadCause {
+fn change_cause_to_wire(cause: LeaderChangeCause) -> v1::LeadCause {
     match cause {
         LeaderChangeCause::Silence => v1::LeadCause::Silence,
         LeaderChangeCause::Start => v1::LeadCause::Start,
@@ -136,7 +136,7 @@ pub(super) fn parse_policy_change(
 ) -> Result<LeadershipPolicyChange, Error> {
     use v1::set_lead_policy_request::Change;
     let node = |field, id: u64| if id == 0 { Err(missing_field(field)) } else { Ok(NodeId(id)) };
-    let time = |field, ms: i64| if ms == 0 { Err(missing_field(field)) } else { upcoming_time(field, ms, now) };
+    let time = |field, ms: i64| if ms == 0 { Err(missing_field(field)) } else { parse_upcoming_time(field, ms, now) };
     let some = |id: u64| (id != 0).then_some(NodeId(id));
     Ok(match change.ok_or_else(|| missing_field("change"))? {
         Change::PreferNodeId(id) => LeadershipPolicyChange::Prefer { node: some(id) },
@@ -161,7 +161,7 @@ pub(super) fn parse_policy_change(
 }
 
 /// Returns the node that the others must be able to do without before this change is accepted.
-pub(super) fn absent_node(request: &v1::SetLeadPolicyRequest) -> Option<u64> {
+pub(super) fn node_to_go_offline(request: &v1::SetLeadPolicyRequest) -> Option<u64> {
     match &request.change {
         Some(v1::set_lead_policy_request::Change::NodeMaintenance(wanted)) if !wanted.force => Some(wanted.node_id),
         _ => None,
@@ -173,7 +173,7 @@ fn missing_field(field: &'static str) -> Error {
 }
 
 /// The policy in force at `now`, without the parts that have expired.
-pub(crate) fn policy(policy: &LeadershipPolicy, now: ClusterTime, stands_for_election: bool) -> v1::LeadPolicy {
+pub(crate) fn policy_to_wire(policy: &LeadershipPolicy, now: ClusterTime, stands_for_election: bool) -> v1::LeadPolicy {
     let pause = |pause: Option<&PauseWindow>| {
         pause.filter(|pause| pause.is_active(now)).map(|pause| v1::LeadPause {
             since_ms: pause.since.millis(),
@@ -185,7 +185,7 @@ pub(crate) fn policy(policy: &LeadershipPolicy, now: ClusterTime, stands_for_ele
         preferred_node_id: policy.preferred.map_or(0, |node| node.0),
         pause: pause(policy.pause.as_ref()),
         maintenance: pause(policy.maintenance.as_ref()),
-        maintained_node_id: policy.maintained_node(now).map_or(0, |node| node.0),
+        maintained_node_id: policy.node_in_maintenance(now).map_or(0, |node| node.0),
         node_maintenance: pause(policy.node_maintenance.as_ref().map(|it| &it.window)),
         schedule: policy.schedule.as_ref().map(|schedule| v1::LeadSchedule {
             at_ms: schedule.at.millis(),
@@ -198,12 +198,12 @@ pub(crate) fn policy(policy: &LeadershipPolicy, now: ClusterTime, stands_for_ele
     }
 }
 
-pub(super) fn stoppages(
+pub(super) fn list_stoppages(
     view: &dyn View,
     nodes: &[(NodeId, NodeRow)],
     since_ms: i64,
 ) -> Result<Vec<v1::Stoppage>, Error> {
-    let found = plantao_node_rules::ops::notices::stoppages(&rows::outages(
+    let found = plantao_node_rules::ops::notices::merge_outages(&rows::outages(
         view,
         ClusterTime::saturating_from_millis(since_ms),
     )?);

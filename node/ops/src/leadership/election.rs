@@ -69,7 +69,7 @@ pub async fn force_election(
         return Err(Error::LeaderHeard { leader });
     }
     require_majority(consensus, &status)?;
-    forced.set(actor, reason);
+    forced.attribute_to(actor, reason);
     let started_at = Instant::now();
     let mut tried = started_at;
     consensus.start_election().await?;

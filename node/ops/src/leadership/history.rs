@@ -19,7 +19,7 @@ use tracing::{info, warn};
 /// The retry delay while no leader accepts the entry.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
 /// The limit on attempts for one term. With the request layer's own timeouts, they last more than half an hour.
-const TRIES_MAX: u32 = 200;
+const ATTEMPTS_MAX: u32 = 200;
 
 /// The operator and the reason behind a forced election, kept until this node leads. Clones share their state.
 #[derive(Clone, Default)]
@@ -27,16 +27,16 @@ pub struct ForcedElection(Arc<Mutex<Option<(Actor, String)>>>);
 
 impl ForcedElection {
     /// Attributes the next term in which this node leads to this operator.
-    pub(super) fn set(&self, actor: Actor, reason: &str) {
+    pub(super) fn attribute_to(&self, actor: Actor, reason: &str) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((actor, reason.to_owned()));
     }
 
     /// Forgets the operator, because this node was not elected.
     pub(super) fn clear(&self) {
-        self.take();
+        self.take_operator();
     }
 
-    fn take(&self) -> Option<(Actor, String)> {
+    fn take_operator(&self) -> Option<(Actor, String)> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 }
@@ -48,10 +48,10 @@ pub async fn record_leader_changes(
     forced: ForcedElection,
     mut tenures: TenureWatcher,
 ) {
-    while let Some(tenure) = tenures.next().await {
-        let mut change = leadership(NodeId(requests.consensus().node()), &tenure);
+    while let Some(tenure) = tenures.next_tenure().await {
+        let mut change = leader_change_report(NodeId(requests.consensus().node()), &tenure);
         // The operator's request is used up even if this term began with a handover, so that no later term is attributed to it.
-        if let Some((actor, reason)) = forced.take()
+        if let Some((actor, reason)) = forced.take_operator()
             && !tenure.handed_over
         {
             change.kind = LeaderChangeKind::Forced;
@@ -66,7 +66,7 @@ pub async fn record_leader_changes(
             gap_ms = change.gap_ms,
             "this node leads"
         );
-        propose_change(&requests, &identity, change).await;
+        propose_leader_change(&requests, &identity, change).await;
     }
 }
 
@@ -91,8 +91,8 @@ async fn audit_forced_election(requests: &Requests, actor: Actor, change: &Leade
 }
 
 /// Proposes the change of leader, with retries. The entry describes the past, so a later leader can accept it too.
-async fn propose_change(requests: &Requests, identity: &Identity, change: LeaderChangeReport) {
-    for _ in 0..TRIES_MAX {
+async fn propose_leader_change(requests: &Requests, identity: &Identity, change: LeaderChangeReport) {
+    for _ in 0..ATTEMPTS_MAX {
         match propose_as_node(requests, identity, Command::NoteLeadership(change)).await.map(|written| written.outcome)
         {
             Ok(Outcome::Rejected(rejection)) => {
@@ -106,7 +106,7 @@ async fn propose_change(requests: &Requests, identity: &Identity, change: Leader
     warn!(term = change.term, "the change of leader is not in the history: no leader took it");
 }
 
-fn leadership(node: NodeId, tenure: &Tenure) -> LeaderChangeReport {
+fn leader_change_report(node: NodeId, tenure: &Tenure) -> LeaderChangeReport {
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let (kind, cause) = match (tenure.handed_over, tenure.previous_leader) {
         (true, _) => (LeaderChangeKind::Planned, LeaderChangeCause::HandedOver),
@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn kind_and_cause_of_a_leader_change_follow_from_the_previous_leadership() {
+    fn leader_change_kind_and_cause_depend_on_the_previous_leader() {
         let tenure = Tenure {
             term: 7,
             previous_leader: Some(2),
@@ -143,7 +143,7 @@ mod tests {
             (Tenure { previous_leader: None, ..tenure }, (LeaderChangeKind::Automatic, LeaderChangeCause::Start)),
         ];
         for (tenure, expected) in kinds {
-            let change = leadership(NodeId(1), &tenure);
+            let change = leader_change_report(NodeId(1), &tenure);
             assert_eq!((change.kind, change.cause), expected);
             assert_eq!(
                 (change.term, change.to, change.detected_ms, change.gap_ms),

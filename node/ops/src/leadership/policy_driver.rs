@@ -68,7 +68,7 @@ impl LeadershipPolicyDriver {
                 consensus.timers().election_max(),
             )
         {
-            consensus.note_handover(term);
+            consensus.record_leadership_given_up(term);
         }
     }
 }
@@ -109,14 +109,14 @@ impl HandoverDriver for LeadershipPolicyDriver {
         consensus.set_leader_preference(leader_preference(&policy, now));
         let voters = consensus.status().members.iter().filter(|member| member.voter).count();
         // A sole voter ignores the pause, because no other node could take leadership or give it back.
-        consensus.set_elections(!paused || voters <= 1 || consensus.is_leadership_vacant());
+        consensus.set_elections_enabled(!paused || voters <= 1 || consensus.is_leadership_vacant());
         HandoverPlan {
             scheduled: policy
                 .schedule
                 .as_ref()
                 .filter(|schedule| schedule.is_due(now))
                 .map(|schedule| schedule.to.map(|node| node.0)),
-            automatic_transfers_paused: paused || policy.is_maintained(now),
+            automatic_transfers_paused: paused || policy.is_in_maintenance(now),
         }
     }
 
@@ -149,7 +149,7 @@ mod tests {
     use plantao_node_rules::ActorId;
 
     #[test]
-    fn a_pause_ends_by_the_clock_or_by_its_length() {
+    fn pause_ends_at_its_end_time_or_after_its_full_duration() {
         let time = ClusterTime::saturating_from_millis;
         let pause =
             PauseWindow { since: time(1_000), until: time(61_000), reason: String::new(), by: ActorId::default() };

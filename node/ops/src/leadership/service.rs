@@ -4,9 +4,9 @@ use super::convert;
 use crate::health::claims::Claims;
 use crate::leadership;
 use crate::leadership::ForcedElection;
-use crate::members::{Members, MembershipRefusal};
+use crate::members::{MembershipReconciler, MembershipRefusal};
 use plantao_node_base::work;
-use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::consensus::TransferError;
 use plantao_node_raft::transport::peer_identity;
@@ -16,7 +16,7 @@ use plantao_proto::rpc;
 use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status};
 
-pub(crate) use super::convert::{handover, policy};
+pub(crate) use super::convert::{parse_handover, policy_to_wire};
 
 /// The number of leader changes in a response, unless the request gives a limit.
 const HISTORY_DEFAULT: u32 = 100;
@@ -27,19 +27,28 @@ const ELECTIONS_MAX: u32 = 5;
 pub struct LeadershipServices {
     requests: Requests,
     forced_election: ForcedElection,
-    members: Members,
+    members: MembershipReconciler,
     claims: Claims,
 }
 
 impl LeadershipServices {
     /// `forced_election` is shared with the task that records changes of leader.
-    pub fn new(requests: Requests, forced_election: ForcedElection, members: Members, claims: Claims) -> Self {
+    pub fn new(
+        requests: Requests,
+        forced_election: ForcedElection,
+        members: MembershipReconciler,
+        claims: Claims,
+    ) -> Self {
         Self { requests, forced_election, members, claims }
     }
 
-    fn check_absence(&self, node: u64) -> Result<(), MembershipRefusal> {
+    fn check_node_may_go_offline(&self, node: u64) -> Result<(), MembershipRefusal> {
         let status = self.requests.consensus().status();
-        self.members.check_absence(node, self.claims.unproved_members(&status)?, &self.claims.serving_units(&status)?)
+        self.members.check_node_may_go_offline(
+            node,
+            self.claims.members_without_evidence(&status)?,
+            &self.claims.serving_units(&status)?,
+        )
     }
 }
 
@@ -65,16 +74,19 @@ impl rpc::admin::LeadService for LeadershipServices {
         let state = self.requests.state();
         // Read the applied index before the rows, so that the rows are at least as new as the index.
         let applied_index = state.meta().applied.map_or(0, |id| id.index);
-        let nodes = self.requests.nodes().map_err(|error| status_of(&error))?;
-        let changes = convert::history(&**state, &nodes, limit, request.since_ms).map_err(|error| status_of(&error))?;
-        let recoveries = convert::recoveries(&**state, &nodes, request.since_ms).map_err(|error| status_of(&error))?;
+        let nodes = self.requests.all_nodes().map_err(|error| status_of(&error))?;
+        let changes = convert::leader_change_history(&**state, &nodes, limit, request.since_ms)
+            .map_err(|error| status_of(&error))?;
+        let recoveries =
+            convert::list_quorum_recoveries(&**state, &nodes, request.since_ms).map_err(|error| status_of(&error))?;
         Ok(Response::new(v1::GetHistoryResponse {
             node_id: self.requests.node().0,
             applied_index,
             leader_id: self.requests.consensus().status().leader.unwrap_or(0),
             changes,
             recoveries,
-            stoppages: convert::stoppages(&**state, &nodes, request.since_ms).map_err(|error| status_of(&error))?,
+            stoppages: convert::list_stoppages(&**state, &nodes, request.since_ms)
+                .map_err(|error| status_of(&error))?,
         }))
     }
 
@@ -82,12 +94,13 @@ impl rpc::admin::LeadService for LeadershipServices {
         &self,
         request: Request<v1::SetLeadPolicyRequest>,
     ) -> Result<Response<v1::SetLeadPolicyResponse>, Status> {
-        let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+        let actor =
+            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
         let request = request.into_inner();
         let change = convert::parse_policy_change(request.change, self.requests.clock().now())
             .map_err(|error| status_of(&error))?;
-        if let Some(node) = convert::absent_node(&request) {
-            self.check_absence(node).map_err(|refusal| crate::members::convert::to_status(&refusal))?;
+        if let Some(node) = convert::node_to_go_offline(&request) {
+            self.check_node_may_go_offline(node).map_err(|refusal| crate::members::convert::to_status(&refusal))?;
         }
         tracing::info!(?change, "an operator changes the leadership policy");
         let changed = leadership::change_policy(&self.requests, actor, change, request.reason).await;
@@ -98,7 +111,8 @@ impl rpc::admin::LeadService for LeadershipServices {
         &self,
         request: Request<v1::StandForElectionRequest>,
     ) -> Result<Response<v1::StandForElectionResponse>, Status> {
-        let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+        let actor =
+            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
         let request = request.into_inner();
         let node = self.requests.node().0;
         if request.node_id != node {

@@ -1,6 +1,6 @@
 //! Checks the locks of this server and of the others.
 
-use super::Locks;
+use super::ServerLocks;
 use crate::signals::finding::{Finding, kinds};
 use plantao_messages::lock::LockReason;
 use plantao_net::identity::{Identity, Kind};
@@ -25,35 +25,35 @@ kinds! {
     };
 }
 
-impl Locks {
-    pub(crate) fn check(&self, status: &RaftStatus, found: &mut Vec<Finding>) -> Result<(), ViewFault> {
+impl ServerLocks {
+    pub(crate) fn check_all_locks(&self, status: &RaftStatus, findings: &mut Vec<Finding>) -> Result<(), ViewFault> {
         let own = self.0.own_lock.borrow().clone();
         if own.lacks_unlock_server {
-            found.push(NO_KEEPER.with([]));
+            findings.push(NO_KEEPER.finding_with([]));
         }
         if own.unlock_code_checked_ms.is_some_and(|at| self.now_ms() - at > UNLOCK_CODE_CHECK_MS) {
-            found.push(CARD_UNCHECKED.with([]));
+            findings.push(CARD_UNCHECKED.finding_with([]));
         }
         if let Some(fault) = own.fault {
-            found.push(LOCK_FAULT.with([&fault]));
+            findings.push(LOCK_FAULT.finding_with([&fault]));
         }
-        self.check_other_locks(status, found)
+        self.check_other_locks(status, findings)
     }
 
-    fn check_other_locks(&self, status: &RaftStatus, found: &mut Vec<Finding>) -> Result<(), ViewFault> {
+    fn check_other_locks(&self, status: &RaftStatus, findings: &mut Vec<Finding>) -> Result<(), ViewFault> {
         let mut stored_operators = Vec::new();
         for member in &status.members {
             let unit = NodeId(member.id);
             let name = &member.member.name;
             let Some(row) = lock(self.view(), unit)? else { continue };
-            let orders = self.orders_of(unit)?;
+            let orders = self.unlock_orders_of(unit)?;
             let refusal =
                 self.0.state_file.with_state(|book| book.ledgers.get(&unit)?.refusal.as_deref().map(LockReason::named));
             let is_refused = refusal.is_some_and(|why| {
-                why == LockReason::SilentTooLong || (why == LockReason::OtherRouter && orders.has_moved())
+                why == LockReason::SilentTooLong || (why == LockReason::OtherRouter && orders.has_router_changed())
             });
             if is_refused || (orders.order.blocks && (status.is_leader() || status.leader.is_none())) {
-                found.push(OPENING_REFUSED.with([name]).about(member.id, name));
+                findings.push(OPENING_REFUSED.finding_with([name]).about_subject(member.id, name));
             }
             stored_operators.extend(row.lock.operators);
         }
@@ -61,7 +61,7 @@ impl Locks {
             && !stored_operators.is_empty()
             && !self.has_operator_outside_key_store(&stored_operators)?
         {
-            found.push(OPERATORS_LOCKED_IN.with([]));
+            findings.push(OPERATORS_LOCKED_IN.finding_with([]));
         }
         Ok(())
     }

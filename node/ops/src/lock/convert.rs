@@ -1,8 +1,8 @@
 //! The client and server sides of the calls between units and unlock servers.
 
-use super::Locks;
+use super::ServerLocks;
 use super::UnlockServerAddress;
-use super::ledger::{Deposit, UnlockCall, UnlockOrders};
+use super::ledger::{UnlockCall, UnlockDeposit, UnlockOrders};
 use super::orders::Ledgers;
 use anyhow::Context as _;
 use plantao_messages::lock::LockReason;
@@ -18,16 +18,16 @@ use tonic::{Request, Response, Status};
 
 const FAREWELL_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(4);
 
-impl Locks {
+impl ServerLocks {
     /// The request size limit, which fits the orders about a thousand servers.
     pub const REQUEST_BYTES_MAX: usize = 64 << 10;
 
-    pub(super) fn channel(&self, node: NodeId) -> anyhow::Result<Channel> {
+    pub(super) fn peer_channel(&self, node: NodeId) -> anyhow::Result<Channel> {
         let member = self.requests().consensus().member(node.0).context("that node is not a member")?;
         Ok(self.0.parts.channels.channel(node.0, &member.peer_address, Lane::Forward)?)
     }
 
-    pub(super) async fn send_orders(
+    pub(super) async fn send_unlock_orders(
         &self,
         channel: Channel,
         to: NodeId,
@@ -55,12 +55,12 @@ impl Locks {
         Ok((answer.removed_node_id == local_identity.node, answer.incarnation))
     }
 
-    pub(super) async fn send_deposit(&self, to: NodeId, deposit: &Deposit) -> anyhow::Result<()> {
+    pub(super) async fn send_deposit(&self, to: NodeId, deposit: &UnlockDeposit) -> anyhow::Result<()> {
         let request = v1::DepositRequest {
             header: Some(self.0.parts.local_identity.header(to.0)),
             report: minicbor::to_vec(deposit)?.into(),
         };
-        rpc::call(self.channel(to)?, Request::new(request)).await?;
+        rpc::call(self.peer_channel(to)?, Request::new(request)).await?;
         Ok(())
     }
 }
@@ -73,7 +73,7 @@ fn malformed_error<E>(_: E) -> Status {
     Status::invalid_argument("the message cannot be decoded")
 }
 
-impl rpc::peer::KeeperService for Locks {
+impl rpc::peer::KeeperService for ServerLocks {
     async fn farewell(&self, request: Request<v1::FarewellRequest>) -> Result<Response<v1::FarewellResponse>, Status> {
         let key = peer_identity(&request)?.leaf.key.as_bytes();
         let local_identity = &self.0.parts.local_identity;
@@ -100,10 +100,10 @@ impl rpc::peer::KeeperService for Locks {
             deposit.secret.map(|_| Vec::new()).ok_or(LockReason::UnlockCodeOnly)
         } else {
             // Rate limit: a thief must not be able to make this node call its peers and sync its disk continuously.
-            if !self.allow_request(unit) {
+            if !self.admit_within_rate_limit(unit) {
                 return Err(Status::resource_exhausted("that server has just asked to be unlocked"));
             }
-            self.answer(unit, &deposit, &UnlockCall { routers, attempt, address })
+            self.answer_unlock_call(unit, &deposit, &UnlockCall { routers, attempt, address })
                 .await
                 .map_err(internal_error)?
                 .map(Vec::from)
@@ -113,8 +113,11 @@ impl rpc::peer::KeeperService for Locks {
     }
 
     async fn deposit(&self, request: Request<v1::DepositRequest>) -> Result<Response<v1::DepositResponse>, Status> {
-        let unit =
-            self.0.parts.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let unit = self
+            .0
+            .parts
+            .authorizer
+            .authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
         let address = peer_identity(&request)?.remote_addr.ip().to_canonical().to_string();
         let deposit = minicbor::decode(&request.get_ref().report).map_err(malformed_error)?;
         self.store_deposit(NodeId(unit), deposit, &address).await.map_err(internal_error)?;
@@ -125,9 +128,12 @@ impl rpc::peer::KeeperService for Locks {
         &self,
         request: Request<v1::ShareLedgersRequest>,
     ) -> Result<Response<v1::ShareLedgersResponse>, Status> {
-        self.0.parts.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        self.0
+            .parts
+            .authorizer
+            .authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
         let orders = minicbor::decode(&request.get_ref().orders).map_err(malformed_error)?;
-        let ledgers = self.accept_orders(&orders).await.map_err(internal_error)?;
+        let ledgers = self.store_received_orders(&orders).await.map_err(internal_error)?;
         Ok(Response::new(v1::ShareLedgersResponse {
             ledgers: minicbor::to_vec(ledgers).map_err(|error| internal_error(error.into()))?.into(),
         }))

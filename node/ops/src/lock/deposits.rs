@@ -5,11 +5,11 @@
 //! it is reachable ─► the row names it ─► the key store has its slot ─► it has the secret ─► a test unlock request reaches it
 //! ```
 
-use super::ledger::Deposit;
-use super::{Locks, Secret, UnlockClient, UnlockServerAddress};
+use super::ledger::UnlockDeposit;
+use super::{ServerLocks, UnlockClient, UnlockServerAddress, UnlockServerSecret};
 use futures_util::future::join_all;
 use plantao_messages::lock::LockReason;
-use plantao_net::pki::locked_tls;
+use plantao_net::pki::locked_server_tls;
 use plantao_net::system::key_store::{KeyFolder, UnlockRequest};
 use plantao_node_base::work::{blocking, may_block};
 use plantao_node_clinic::pipeline::board::PostedFact;
@@ -27,9 +27,9 @@ use tracing::debug;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Deposits repeat at this interval, because the unlock servers measure a unit's silence from its last deposit.
-const DEPOSIT_EVERY: Duration = Duration::from_secs(60);
+const DEPOSIT_INTERVAL: Duration = Duration::from_secs(60);
 /// The longest pause between probes, and between calls to a candidate unlock server. Each needs its own connection.
-const CALL_EVERY_MAX: Duration = Duration::from_secs(3_600);
+const CALL_INTERVAL_MAX: Duration = Duration::from_secs(3_600);
 const CALL_TIME_MAX: Duration = Duration::from_secs(5);
 /// A second unlock server covers for the first. Each further one is another node that an order to block must reach.
 const UNLOCK_SERVERS_WANTED: usize = 2;
@@ -42,7 +42,7 @@ pub struct KeyStoreState {
     /// The seed of the key with which the locked server calls unlock servers.
     pub seed: [u8; 32],
     #[serde(rename = "keepers")]
-    pub unlock_servers: Vec<(UnlockServerAddress, Secret)>,
+    pub unlock_servers: Vec<(UnlockServerAddress, UnlockServerSecret)>,
     pub routers: Vec<String>,
     /// One of the routers is portable, so a thief could take it along.
     #[serde(default)]
@@ -78,12 +78,12 @@ struct DepositTracker {
 }
 
 struct ConfirmedDeposit {
-    target: (UnlockServerAddress, Deposit),
-    deposited: Instant,
-    probed: Instant,
+    target: (UnlockServerAddress, UnlockDeposit),
+    deposited_at: Instant,
+    probed_at: Instant,
 }
 
-impl Locks {
+impl ServerLocks {
     /// Maintains this server's own lock. Every unit runs this, because the row must also show when a lock was removed.
     pub async fn maintain_own_lock(self) {
         let mut tracker = DepositTracker::default();
@@ -103,8 +103,9 @@ impl Locks {
         let mut state = self.query_key_store(&folder, None).await?;
         let tls = &self.0.parts.tls;
         let cluster = tls.identity().cluster().to_string();
-        let client =
-            UnlockClient(may_block(|| locked_tls(&state.seed, &cluster, &self.0.parts.roots, tls.floor().clone()))?);
+        let client = UnlockClient(may_block(|| {
+            locked_server_tls(&state.seed, &cluster, &self.0.parts.roots, tls.time_floor().clone())
+        })?);
         let key = *client.0.credentials().leaf().key.as_bytes();
         // With `open_within` at 0, remove the slots at once, because an offline unlock server would not learn of the setting.
         let is_code_only = self.0.parts.settings.open_within_ms() == Some(0);
@@ -113,7 +114,7 @@ impl Locks {
         }
         let held = Vec::from_iter(state.unlock_servers.iter().map(|(unlock_server, _)| unlock_server.clone()));
         self.deposit_with_all(&client, &state, tracker).await;
-        if self.is_current() {
+        if self.are_rows_current() {
             let chosen = if is_code_only { Vec::new() } else { self.choose_unlock_servers(&held, tracker).await? };
             let unlock_servers = chosen.iter().map(|unlock_server| NodeId(unlock_server.node)).collect();
             let operators = state.operators.clone();
@@ -158,7 +159,7 @@ impl Locks {
         if lock(self.view(), self.requests().node())?.map(|row| row.lock) != own {
             propose_as_node(self.requests(), &self.0.parts.tls.identity(), Command::NoteLock(NoteLock(own)))
                 .await?
-                .confirmed()?;
+                .confirmed_version()?;
         }
         Ok(())
     }
@@ -197,12 +198,12 @@ impl Locks {
             let channel = unlock_server.channel(&self.0.parts.tls.client())?;
             let nothing = BTreeMap::new();
             if let Ok(Ok(_)) =
-                timeout(CALL_TIME_MAX, self.send_orders(channel, NodeId(unlock_server.node), &nothing)).await
+                timeout(CALL_TIME_MAX, self.send_unlock_orders(channel, NodeId(unlock_server.node), &nothing)).await
             {
                 chosen.push((is_unit, unlock_server));
             } else {
                 let pause = tracker.unreachable.get(&id(&unlock_server)).map_or(POLL_INTERVAL, |(_, pause)| *pause * 2);
-                let pause = pause.min(if is_unit { CALL_EVERY_MAX } else { DEPOSIT_EVERY });
+                let pause = pause.min(if is_unit { CALL_INTERVAL_MAX } else { DEPOSIT_INTERVAL });
                 tracker.unreachable.insert(id(&unlock_server), (Instant::now() + pause, pause));
             }
         }
@@ -214,7 +215,7 @@ impl Locks {
         let open_within_ms = self.0.parts.settings.open_within_ms();
         let mut supplying = Vec::new();
         for (unlock_server, secret) in &state.unlock_servers {
-            let deposit = Deposit {
+            let deposit = UnlockDeposit {
                 key: *client.0.credentials().leaf().key.as_bytes(),
                 secret: Some(*secret),
                 routers: state.routers.clone(),
@@ -240,21 +241,21 @@ impl Locks {
     async fn deposit_and_probe(
         &self,
         client: &UnlockClient,
-        target: (UnlockServerAddress, Deposit),
+        target: (UnlockServerAddress, UnlockDeposit),
         last: Option<ConfirmedDeposit>,
     ) -> Option<ConfirmedDeposit> {
         let (unlock_server, deposit) = &target;
         let last = last.filter(|last| last.target == target);
         let is_heard = self.requests().consensus().reachability().silent_for(unlock_server.node).is_none();
-        if is_heard && last.as_ref().is_some_and(|last| last.deposited.elapsed() < DEPOSIT_EVERY) {
+        if is_heard && last.as_ref().is_some_and(|last| last.deposited_at.elapsed() < DEPOSIT_INTERVAL) {
             return last;
         }
         timeout(CALL_TIME_MAX, self.send_deposit(NodeId(unlock_server.node), deposit)).await.ok()?.ok()?;
-        let probed = match last.filter(|last| last.probed.elapsed() < CALL_EVERY_MAX) {
-            Some(last) => last.probed,
+        let probed_at = match last.filter(|last| last.probed_at.elapsed() < CALL_INTERVAL_MAX) {
+            Some(last) => last.probed_at,
             None if client.probe(unlock_server).await == Err(LockReason::NoAnswer) => return None,
             None => Instant::now(),
         };
-        Some(ConfirmedDeposit { target, deposited: Instant::now(), probed })
+        Some(ConfirmedDeposit { target, deposited_at: Instant::now(), probed_at })
     }
 }

@@ -1,6 +1,6 @@
 //! A node's state about one locked unit, and the rules by which an unlock server decides. Nothing here reads a clock or a disk.
 
-use super::Secret;
+use super::UnlockServerSecret;
 use minicbor::{Decode, Encode};
 use plantao_messages::lock::LockReason;
 use plantao_node_rules::ops::lock::UnlockOrder;
@@ -38,7 +38,7 @@ pub(crate) struct UnlockOrders {
 
 impl UnlockOrders {
     /// Returns the state after a person's new order to block or to allow unlocking.
-    pub(super) fn next(self, blocks: bool, now_ms: i64) -> Self {
+    pub(super) fn with_new_order(self, blocks: bool, now_ms: i64) -> Self {
         let order = UnlockOrder { serial: now_ms.max(self.order.serial.saturating_add(1)), blocks };
         if blocks {
             Self { order, spent: self.allowed, ..self }
@@ -47,20 +47,20 @@ impl UnlockOrders {
         }
     }
 
-    pub(crate) const fn has_moved(&self) -> bool {
+    pub(crate) const fn has_router_changed(&self) -> bool {
         self.moved > self.returned
     }
 }
 
 /// The secret and facts that an unlocked unit leaves with an unlock server, which never passes them on.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
-pub(super) struct Deposit {
+pub(super) struct UnlockDeposit {
     /// The fingerprint of the key with which the locked server calls.
     #[cbor(n(0), with = "minicbor::bytes")]
     pub(super) key: [u8; 32],
     /// `None` once the secret is destroyed, or if only the unlock code may unlock the key store.
     #[cbor(n(1), with = "minicbor::bytes")]
-    pub(super) secret: Option<Secret>,
+    pub(super) secret: Option<UnlockServerSecret>,
     #[n(2)]
     pub(super) routers: Vec<String>,
     #[n(3)]
@@ -151,7 +151,7 @@ impl UnlockLedger {
         self.orders.order = self.orders.order.max(order);
     }
 
-    pub(super) fn merge(&mut self, other: UnlockOrders, now_ms: i64) {
+    pub(super) fn merge_orders(&mut self, other: UnlockOrders, now_ms: i64) {
         let own = self.orders;
         if other.key != own.key {
             return;
@@ -182,8 +182,8 @@ impl UnlockLedger {
     /// Records a deposit by the unlocked unit. Returns whether the unlock code was used since the `former` deposit.
     pub(super) fn record_deposit(
         &mut self,
-        former: Option<&Deposit>,
-        new: &Deposit,
+        former: Option<&UnlockDeposit>,
+        new: &UnlockDeposit,
         address: &str,
         now_ms: i64,
     ) -> bool {
@@ -201,16 +201,16 @@ impl UnlockLedger {
     }
 
     /// Decides an unlock request. Also returns whether the decision is a new event, because a waiting server repeats its request.
-    pub(super) fn answer(
+    pub(super) fn answer_unlock_call(
         &mut self,
-        deposit: &Deposit,
+        deposit: &UnlockDeposit,
         call: &UnlockCall,
         now: UnlockContext,
-    ) -> (Result<Secret, LockReason>, bool) {
+    ) -> (Result<UnlockServerSecret, LockReason>, bool) {
         self.advance_silence(0, now.now_ms);
         let is_repeated =
             self.answered.is_some_and(|(attempt, then)| attempt == call.attempt && self.silence_ms - then < REPEAT_MS);
-        let answer = self.decide(deposit, call, now, is_repeated);
+        let answer = self.decide_unlock(deposit, call, now, is_repeated);
         let is_new_event = match answer {
             Ok(_) => !is_repeated,
             Err(LockReason::NoRouter) => false,
@@ -235,13 +235,13 @@ impl UnlockLedger {
         (answer, is_new_event)
     }
 
-    fn decide(
+    fn decide_unlock(
         &mut self,
-        deposit: &Deposit,
+        deposit: &UnlockDeposit,
         call: &UnlockCall,
         now: UnlockContext,
         is_repeated: bool,
-    ) -> Result<Secret, LockReason> {
+    ) -> Result<UnlockServerSecret, LockReason> {
         let within_ms = deposit.open_within_ms.into_iter().chain(now.open_within_ms).min().unwrap_or(UNLOCK_WITHIN_MS);
         let secret = match deposit.secret {
             _ if !now.is_member => return Err(LockReason::Removed),
@@ -253,7 +253,7 @@ impl UnlockLedger {
         if is_repeated || self.orders.allowed > self.orders.spent {
             return Ok(secret);
         }
-        if !deposit.routers.is_empty() && !self.orders.has_moved() {
+        if !deposit.routers.is_empty() && !self.orders.has_router_changed() {
             if call.routers.is_empty() {
                 return Err(LockReason::NoRouter);
             }
@@ -262,7 +262,7 @@ impl UnlockLedger {
             }
         }
         match self.silence_ms {
-            _ if self.orders.has_moved() => Err(LockReason::OtherRouter),
+            _ if self.orders.has_router_changed() => Err(LockReason::OtherRouter),
             silence_ms if silence_ms >= within_ms => Err(LockReason::SilentTooLong),
             _ => Ok(secret),
         }

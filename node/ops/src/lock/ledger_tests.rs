@@ -7,7 +7,7 @@ const HOME: &[&str] = &["home"];
 
 struct UnlockServer {
     ledger: UnlockLedger,
-    deposit: Deposit,
+    deposit: UnlockDeposit,
     now: UnlockContext,
     attempt: u64,
 }
@@ -15,7 +15,7 @@ struct UnlockServer {
 impl UnlockServer {
     fn new() -> Self {
         let routers = vec!["home".to_owned()];
-        let deposit = Deposit {
+        let deposit = UnlockDeposit {
             key: [1; 32],
             secret: Some([2; 32]),
             routers,
@@ -37,16 +37,16 @@ impl UnlockServer {
             attempt: self.attempt,
             address: String::new(),
         };
-        self.ledger.answer(&self.deposit, &call, self.now).0.err()
+        self.ledger.answer_unlock_call(&self.deposit, &call, self.now).0.err()
     }
 
     fn order(&mut self, blocks: bool) {
-        self.ledger.merge(self.ledger.orders.next(blocks, self.now.now_ms), self.now.now_ms);
+        self.ledger.merge_orders(self.ledger.orders.with_new_order(blocks, self.now.now_ms), self.now.now_ms);
     }
 
     fn deposit_after_unlock_code(&mut self) {
         let former = self.deposit.clone();
-        self.deposit = Deposit {
+        self.deposit = UnlockDeposit {
             unlock_id: former.unlock_id + 1,
             unlock_code_uses: former.unlock_code_uses + 1,
             ..former.clone()
@@ -68,7 +68,7 @@ fn missing_router_allows_a_retry_but_a_wrong_router_blocks_further_guesses() {
     );
     assert_eq!(unlock_server.ledger.events.len(), 2, "a repeated refusal is no news");
     let mut other = UnlockServer::new();
-    other.ledger.merge(unlock_server.ledger.orders, START_MS);
+    other.ledger.merge_orders(unlock_server.ledger.orders, START_MS);
     assert_eq!(other.refusal(HOME), Some(LockReason::OtherRouter));
 }
 
@@ -84,7 +84,7 @@ fn unlock_code_clears_a_router_block_but_not_a_block_ordered_by_a_person() {
 }
 
 #[test]
-fn neither_unlock_requests_nor_clock_changes_shorten_the_silence() {
+fn unlock_requests_and_clock_changes_do_not_reduce_offline_time() {
     let mut by_calendar = UnlockServer::new();
     for (day, refusal) in [(4, None), (5, Some(LockReason::SilentTooLong)), (0, Some(LockReason::SilentTooLong))] {
         by_calendar.now.now_ms = START_MS + day * DAY_MS;
@@ -96,7 +96,7 @@ fn neither_unlock_requests_nor_clock_changes_shorten_the_silence() {
 }
 
 #[test]
-fn allowance_unlocks_once_within_an_hour_and_the_attempt_can_be_repeated() {
+fn allow_order_permits_one_repeatable_unlock_within_an_hour() {
     let mut unlock_server = UnlockServer::new();
     unlock_server.now.now_ms += 9 * DAY_MS;
     unlock_server.order(false);
@@ -109,7 +109,7 @@ fn allowance_unlocks_once_within_an_hour_and_the_attempt_can_be_repeated() {
 }
 
 #[test]
-fn allowance_never_unlocks_a_clone_a_removed_server_or_a_code_only_server() {
+fn allow_order_never_unlocks_a_clone_or_a_removed_or_code_only_server() {
     let now = UnlockServer::new().now;
     for (now, refusal) in [
         (UnlockContext { is_running: true, ..now }, LockReason::Copy),
@@ -123,7 +123,7 @@ fn allowance_never_unlocks_a_clone_a_removed_server_or_a_code_only_server() {
 }
 
 #[test]
-fn refusals_never_evict_an_unlock_event() {
+fn refusal_events_never_push_an_unlock_event_out_of_the_ledger() {
     let mut unlock_server = UnlockServer::new();
     unlock_server.now.now_ms += HOUR_MS;
     unlock_server.refusal(HOME);
@@ -144,6 +144,6 @@ fn block_does_not_apply_to_another_key_store_with_the_same_node_id() {
     unlock_server.order(true);
     let of_stolen = unlock_server.ledger.orders;
     unlock_server.ledger.adopt_logged_order([9; 32], UnlockOrder::default());
-    unlock_server.ledger.merge(of_stolen, START_MS);
+    unlock_server.ledger.merge_orders(of_stolen, START_MS);
     assert_eq!(unlock_server.refusal(HOME), None);
 }

@@ -23,12 +23,12 @@ pub use deposits::KeyStoreState;
 pub(crate) use ledger::{TheftVerdict, UnlockEventKind};
 pub(crate) use orders::LockSummary;
 pub use removal::RemovalShutdown;
-pub(crate) use removal::locked_at;
+pub(crate) use removal::removed_node_locked_at;
 pub use settings::LockSettings;
 pub use unlock_client::{UnlockClient, UnlockServerAddress};
 
-use crate::signals::outages::Outages;
-use crate::signals::web_apps::WebApps;
+use crate::signals::outages::OutageTracker;
+use crate::signals::web_apps::WebAppMonitor;
 use plantao_net::identity::Identity;
 use plantao_net::system::key_store::KeyFolder;
 use plantao_net::time::unix_ms;
@@ -39,7 +39,7 @@ use plantao_node_raft::transport::{PeerChannels, TlsReloader, system_time};
 use plantao_node_rules::ops::lock;
 use plantao_node_rules::ops::notices::Notice;
 use plantao_node_rules::{NodeId, View, ViewFault, rows};
-use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use plantao_node_store::crypto::StorageCipher;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -49,29 +49,29 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 /// The secret that decrypts one unlock server's slot in a key store.
-pub type Secret = [u8; 32];
+pub type UnlockServerSecret = [u8; 32];
 
 pub struct LockParts {
     pub requests: Requests,
-    pub outages: Outages,
+    pub outages: OutageTracker,
     pub local_identity: LocalIdentity,
     pub authorizer: PeerAuthorizer,
-    pub web_apps: WebApps,
+    pub web_apps: WebAppMonitor,
     pub channels: PeerChannels,
     pub tls: Arc<TlsReloader>,
     pub roots: PathBuf,
     pub tls_key: PathBuf,
     pub settings: LockSettings,
-    pub zone: Zone,
+    pub zone: CalendarZone,
     /// The key files that may be in this server's own key store, if it has one.
     pub key_files: Vec<PathBuf>,
 }
 
 /// This node's part in locking, both for its own server and as an unlock server for others. Cheap to clone.
 #[derive(Clone)]
-pub struct Locks(Arc<Shared>);
+pub struct ServerLocks(Arc<LocksInner>);
 
-pub struct Shared {
+pub struct LocksInner {
     parts: LockParts,
     state_file: ledger_file::LockStateFile,
     /// The time of each locked server's last unlock request, for rate limiting.
@@ -82,14 +82,17 @@ pub struct Shared {
     posted_key_generation: AtomicU64,
 }
 
-impl Locks {
+impl ServerLocks {
     /// Loads from `file` the secrets and ledgers that this node holds for other units. Blocks the thread.
     pub fn open(parts: LockParts, file: PathBuf, seal: Arc<StorageCipher>) -> Self {
         let state_file = ledger_file::LockStateFile::load(file, seal);
         state_file.with_state(|state_file| {
-            state_file.deposits.values().for_each(|one| parts.tls.server().admissions().pin_locked(one.key))
+            state_file
+                .deposits
+                .values()
+                .for_each(|one| parts.tls.server().admissions().admit_locked_server_key(one.key))
         });
-        Self(Arc::new(Shared {
+        Self(Arc::new(LocksInner {
             parts,
             state_file,
             last_request_at: Mutex::default(),
@@ -104,13 +107,14 @@ impl Locks {
     }
 
     /// Returns this unlock server's e-mails that have not reached all recipients yet.
-    pub(crate) fn unsent(&self) -> Vec<Notice> {
+    pub(crate) fn unsent_notices(&self) -> Vec<Notice> {
         self.0.state_file.with_state(|state_file| state_file.unsent.clone())
     }
 
-    pub(crate) async fn mark_sent(&self, id: &str) {
+    pub(crate) async fn mark_notice_sent(&self, id: &str) {
         // A write error can be ignored here, because other tasks report a failing disk.
-        let _ = self.0.state_file.change(|state_file| state_file.unsent.retain(|notice| notice.id != id)).await;
+        let _ =
+            self.0.state_file.update_and_save(|state_file| state_file.unsent.retain(|notice| notice.id != id)).await;
     }
 
     /// Whether the server of `node` may still hold old keys. Returns `None` if that server has no lock.
@@ -132,16 +136,16 @@ impl Locks {
     }
 
     fn key_folder(&self) -> Option<KeyFolder> {
-        self.0.parts.key_files.iter().find_map(|file| KeyFolder::of(file))
+        self.0.parts.key_files.iter().find_map(|file| KeyFolder::of_key_file(file))
     }
 
     /// Whether a majority confirms that the rows are current.
-    fn is_current(&self) -> bool {
-        self.0.parts.outages.condition().is_confirmed
+    fn are_rows_current(&self) -> bool {
+        self.0.parts.outages.availability().is_confirmed
     }
 
     /// Returns the clock's time, but never a time before the last one that a majority agreed on.
     fn now_ms(&self) -> i64 {
-        unix_ms(self.0.parts.tls.floor().raise(system_time(self.requests().clock().now())))
+        unix_ms(self.0.parts.tls.time_floor().raise_to_floor(system_time(self.requests().clock().now())))
     }
 }

@@ -1,6 +1,6 @@
 //! Delivers a person's block or allow order to the unlock servers, and collects their ledgers. Neither needs a majority.
 
-use super::Locks;
+use super::ServerLocks;
 use super::ledger::{TheftVerdict, UnlockEvent, UnlockLedger, UnlockOrders, may_be_unlocked_by_thief};
 use futures_util::future::join_all;
 use plantao_node_clinic::pipeline::{Error, node_actor};
@@ -35,7 +35,7 @@ pub(crate) struct LockSummary {
     pub(crate) events: Vec<UnlockEvent>,
 }
 
-impl Locks {
+impl ServerLocks {
     pub(crate) async fn summarize_locks(
         &self,
         units: &[NodeId],
@@ -68,7 +68,7 @@ impl Locks {
             _ => TheftVerdict::NotUnlocked,
         };
         Ok(LockSummary {
-            orders: self.orders_of(unit)?,
+            orders: self.unlock_orders_of(unit)?,
             is_running: answers.contains_key(&unit),
             has_router: ledgers.iter().any(|ledger| ledger.has_router),
             unlock_servers: unlock_servers
@@ -86,7 +86,7 @@ impl Locks {
 
     /// Blocks or allows the unlocking of `unit`. Returns the unlock servers' state afterwards, and whether the order is in the
     /// log.
-    pub(crate) async fn order(
+    pub(crate) async fn order_block_or_allow(
         &self,
         actor: Actor,
         unit: NodeId,
@@ -99,8 +99,8 @@ impl Locks {
             .values()
             .filter_map(|all| all.get(&unit))
             .filter_map(|one| one.last_deposit_ms?.checked_add(one.silence_ms));
-        let orders = self.orders_of(unit)?.next(blocks, clocks.fold(self.now_ms(), i64::max));
-        self.merge([(unit, orders)]);
+        let orders = self.unlock_orders_of(unit)?.with_new_order(blocks, clocks.fold(self.now_ms(), i64::max));
+        self.merge_orders([(unit, orders)]);
         let units = [unit];
         let (is_logged, surveys) =
             tokio::join!(self.propose_order(actor, unit, orders), self.summarize_locks(&units, None));
@@ -110,7 +110,7 @@ impl Locks {
     /// Retries the orders that are not in the log yet.
     pub(super) async fn retry_unlogged_orders(&self) -> Result<(), Error> {
         for unit in self.0.state_file.with_state(|book| Vec::from_iter(book.ledgers.keys().copied())) {
-            let orders = self.orders_of(unit)?;
+            let orders = self.unlock_orders_of(unit)?;
             if lock(self.view(), unit)?.is_some_and(|row| row.order < orders.order) {
                 self.exchange_orders(&[unit], self.unlock_servers_of(unit)?.into_iter().collect()).await?;
                 self.propose_order(node_actor(&self.0.parts.tls.identity()), unit, orders).await;
@@ -124,7 +124,7 @@ impl Locks {
             self.requests().propose_once(actor, Command::OrderLock(OrderLock { node, order, by: actor.role }));
         timeout(STEP_TIME_MAX, proposing)
             .await
-            .is_ok_and(|written| written.and_then(|written| written.confirmed()).is_ok())
+            .is_ok_and(|written| written.and_then(|written| written.confirmed_version()).is_ok())
     }
 
     /// Exchanges the orders about `units` with `nodes`. Every node that responds, including this one, has synced the orders to
@@ -136,37 +136,41 @@ impl Locks {
     ) -> Result<LedgersByNode, ViewFault> {
         let own = self.requests().node();
         nodes.extend(units.first().map(|_| own));
-        let orders = &units.iter().map(|unit| Ok((*unit, self.orders_of(*unit)?))).collect::<Result<_, ViewFault>>()?;
+        let orders =
+            &units.iter().map(|unit| Ok((*unit, self.unlock_orders_of(*unit)?))).collect::<Result<_, ViewFault>>()?;
         let ask = |node| async move {
             let asking = async {
                 if node == own {
-                    self.accept_orders(orders).await
+                    self.store_received_orders(orders).await
                 } else {
-                    self.send_orders(self.channel(node)?, node, orders).await
+                    self.send_unlock_orders(self.peer_channel(node)?, node, orders).await
                 }
             };
             Some((node, timeout(STEP_TIME_MAX, asking).await.ok()?.ok()?))
         };
         let answers = LedgersByNode::from_iter(join_all(nodes.into_iter().map(ask)).await.into_iter().flatten());
-        let told = answers.values().flatten().filter(|(unit, _)| units.contains(unit));
-        self.merge(told.map(|(unit, ledger)| (*unit, ledger.orders)));
+        let responses = answers.values().flatten().filter(|(unit, _)| units.contains(unit));
+        self.merge_orders(responses.map(|(unit, ledger)| (*unit, ledger.orders)));
         Ok(answers)
     }
 
-    pub(super) async fn accept_orders(&self, orders: &BTreeMap<NodeId, UnlockOrders>) -> anyhow::Result<Ledgers> {
+    pub(super) async fn store_received_orders(
+        &self,
+        orders: &BTreeMap<NodeId, UnlockOrders>,
+    ) -> anyhow::Result<Ledgers> {
         // An unlock server only wants to know whether this unit runs. Skip the disk, so that a hanging disk cannot hide that.
         if orders.keys().all(|unit| *unit == self.requests().node()) {
             return Ok(Ledgers::new());
         }
-        orders.keys().try_for_each(|unit| self.orders_of(*unit).map(drop))?;
-        self.merge(orders.clone());
-        let mut ledgers = self.0.state_file.change(|book| book.ledgers.clone()).await?;
+        orders.keys().try_for_each(|unit| self.unlock_orders_of(*unit).map(drop))?;
+        self.merge_orders(orders.clone());
+        let mut ledgers = self.0.state_file.update_and_save(|book| book.ledgers.clone()).await?;
         ledgers.retain(|unit, _| orders.contains_key(unit));
         Ok(ledgers)
     }
 
     /// Returns the orders about `unit`, merged from this node's stored state and the replicated rows.
-    pub(crate) fn orders_of(&self, unit: NodeId) -> Result<UnlockOrders, ViewFault> {
+    pub(crate) fn unlock_orders_of(&self, unit: NodeId) -> Result<UnlockOrders, ViewFault> {
         if let Some(row) = lock(self.view(), unit)? {
             self.0
                 .state_file
@@ -175,10 +179,11 @@ impl Locks {
         Ok(self.0.state_file.with_state(|book| book.ledgers.get(&unit).map(|ledger| ledger.orders).unwrap_or_default()))
     }
 
-    fn merge(&self, all: impl IntoIterator<Item = (NodeId, UnlockOrders)>) {
+    fn merge_orders(&self, all: impl IntoIterator<Item = (NodeId, UnlockOrders)>) {
         let now_ms = self.now_ms();
         self.0.state_file.with_state(|book| {
-            all.into_iter().for_each(|(unit, orders)| book.ledgers.entry(unit).or_default().merge(orders, now_ms))
+            all.into_iter()
+                .for_each(|(unit, orders)| book.ledgers.entry(unit).or_default().merge_orders(orders, now_ms))
         });
     }
 

@@ -12,9 +12,9 @@
 //! it was removed and it has no vote, but it cannot confirm that. No node confirms its removal before its web app has
 //! learned of it too, and has dropped its sessions and keys.
 
-use super::{Locks, UnlockServerAddress};
+use super::{ServerLocks, UnlockServerAddress};
 use data_encoding::HEXLOWER;
-use plantao_net::pki::locked_tls;
+use plantao_net::pki::locked_server_tls;
 use plantao_net::system::key_store::UnlockRequest;
 use plantao_net::transport::ClientTls;
 use plantao_node_base::work::blocking;
@@ -30,12 +30,12 @@ use zeroize::Zeroizing;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The longest pause between two removal checks. The pause grows with the length of the outage.
-const ASK_EVERY_MAX: Duration = Duration::from_secs(20);
+const ASK_INTERVAL_MAX: Duration = Duration::from_secs(20);
 const WEB_APP_LEARNS_WITHIN: Duration = Duration::from_secs(10);
 const CONFIRMATIONS_MAX: usize = 30;
 
 /// Returns when a removed node confirmed that it had locked itself. Ignores a server that had the same id before a restore.
-pub(crate) fn locked_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
+pub(crate) fn removed_node_locked_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterTime>, ViewFault> {
     let joined_at = rows::node(view, node)?.map(|row| row.joined_at);
     Ok(PostedFact::LockConfirmed(node)
         .read(view)?
@@ -45,7 +45,7 @@ pub(crate) fn locked_at(view: &dyn View, node: NodeId) -> Result<Option<ClusterT
 
 /// The state that a node needs to shut down and confirm, once it has learned of its removal.
 pub struct RemovalShutdown {
-    locks: Locks,
+    locks: ServerLocks,
     tls: ClientTls,
     /// Empty if this node has posted no farewell key.
     members: Vec<UnlockServerAddress>,
@@ -65,25 +65,25 @@ impl RemovalShutdown {
             return error!(what_now = "switch this computer off", "this removed computer may still be open");
         }
         for _ in 0..CONFIRMATIONS_MAX {
-            if self.members.is_empty() || self.ask_members(true).await.contains(&true) {
+            if self.members.is_empty() || self.ask_members_about_removal(true).await.contains(&true) {
                 return;
             }
             sleep(POLL_INTERVAL).await;
         }
     }
 
-    async fn ask_members(&self, has_locked: bool) -> Vec<bool> {
-        let asking = self.members.iter().map(|member| self.ask_member(member, has_locked));
+    async fn ask_members_about_removal(&self, has_locked: bool) -> Vec<bool> {
+        let asking = self.members.iter().map(|member| self.ask_member_about_removal(member, has_locked));
         futures_util::future::join_all(asking).await.into_iter().flatten().collect()
     }
 
     /// Asks `member` about the removal, or else a newer node that has taken its address, as a new relay does.
-    async fn ask_member(&self, member: &UnlockServerAddress, has_locked: bool) -> Option<bool> {
+    async fn ask_member_about_removal(&self, member: &UnlockServerAddress, has_locked: bool) -> Option<bool> {
         let own = self.locks.0.parts.local_identity.incarnation;
         if let Ok((is_removed, incarnation)) = self.locks.ask_if_removed(member, &self.tls, has_locked).await {
             return (incarnation >= own).then_some(is_removed);
         }
-        let node = self.tls.node_at(&member.address).await.filter(|node| *node >= self.next_node)?;
+        let node = self.tls.node_id_at(&member.address).await.filter(|node| *node >= self.next_node)?;
         let newer = UnlockServerAddress { node, ..member.clone() };
         let (is_removed, incarnation) = self.locks.ask_if_removed(&newer, &self.tls, has_locked).await.ok()?;
         // Trust only this incarnation. The rehearsal of a restore has newer nodes too, and counts every real node as removed.
@@ -91,8 +91,8 @@ impl RemovalShutdown {
     }
 }
 
-impl Locks {
-    pub(crate) fn has_left(&self) -> bool {
+impl ServerLocks {
+    pub(crate) fn knows_of_own_removal(&self) -> bool {
         self.0.has_left.load(Ordering::Relaxed)
     }
 
@@ -104,15 +104,15 @@ impl Locks {
                 Ok(None) => {}
                 Err(error) => debug!(%error, "the question about a removal is repeated later"),
             }
-            let outage = Some(self.0.parts.outages.condition()).filter(|it| !it.is_confirmed);
-            sleep(outage.map_or(POLL_INTERVAL, |it| (it.lasting / 5).clamp(POLL_INTERVAL, ASK_EVERY_MAX))).await;
+            let outage = Some(self.0.parts.outages.availability()).filter(|it| !it.is_confirmed);
+            sleep(outage.map_or(POLL_INTERVAL, |it| (it.lasting / 5).clamp(POLL_INTERVAL, ASK_INTERVAL_MAX))).await;
         }
     }
 
     async fn check_removal(&self) -> anyhow::Result<Option<RemovalShutdown>> {
         let parts = &self.0.parts;
         let own = self.requests().node();
-        let is_well = self.is_current() && !is_removed(self.view(), own.0);
+        let is_well = self.are_rows_current() && !is_removed(self.view(), own.0);
         let identity = parts.tls.identity();
         if is_well && self.0.posted_key_generation.load(Ordering::Relaxed) == parts.tls.server().generation() {
             return Ok(None);
@@ -125,7 +125,7 @@ impl Locks {
             let cluster_name = this.0.parts.tls.identity().cluster().to_string();
             let seed =
                 blake3::derive_key("plantao 2027-01 farewell key", &Zeroizing::new(std::fs::read(&parts.tls_key)?));
-            locked_tls(&seed, &cluster_name, &parts.roots, parts.tls.floor().clone())
+            locked_server_tls(&seed, &cluster_name, &parts.roots, parts.tls.time_floor().clone())
         });
         let tls = tls.await??.with_revocations(parts.tls.revocations().clone());
         if is_well {
@@ -152,7 +152,7 @@ impl Locks {
             let has_left = is_removed(self.view(), own.0) && !may_vote;
             return Ok(has_left.then_some(RemovalShutdown { members: Vec::new(), ..farewell }));
         }
-        let answers = farewell.ask_members(false).await;
+        let answers = farewell.ask_members_about_removal(false).await;
         // The node counts as removed only if no responding member disagrees.
         Ok((answers.contains(&true) && !answers.contains(&false)).then_some(farewell))
     }

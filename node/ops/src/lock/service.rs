@@ -1,9 +1,9 @@
 //! The public service that lists locked servers, and blocks or allows their automatic unlocking.
 
-use crate::erasure::{exposure_ended_at, left_at};
-use crate::lock::{LockSummary, Locks, TheftVerdict, UnlockEventKind};
+use crate::erasure::{exposure_ended_at, node_left_at};
+use crate::lock::{LockSummary, ServerLocks, TheftVerdict, UnlockEventKind};
 use plantao_node_clinic::calls::Calls;
-use plantao_node_clinic::grpc::{caller, to_status};
+use plantao_node_clinic::grpc::{caller_of, to_status};
 use plantao_node_clinic::people::convert::may_see_protection;
 use plantao_node_clinic::pipeline::board::PostedFact;
 use plantao_node_clinic::pipeline::{Caller, Error};
@@ -16,14 +16,16 @@ use plantao_proto::rpc;
 use plantao_text::Phrase;
 use tonic::{Request, Response, Status};
 
-impl rpc::public::LockService for Locks {
+impl rpc::public::LockService for ServerLocks {
     async fn list_locks(
         &self,
         request: Request<v1::ListLocksRequest>,
     ) -> Result<Response<v1::ListLocksResponse>, Status> {
-        authorize_role(self, &caller(&request)?, may_see_protection).await.map_err(to_status)?;
+        authorize_role(self, &caller_of(&request)?, may_see_protection).await.map_err(to_status)?;
         let stolen_ms = Some(request.get_ref().since_ms).filter(|since_ms| *since_ms > 0);
-        Ok(Response::new(v1::ListLocksResponse { computers: list_servers(self, stolen_ms).await.map_err(to_status)? }))
+        Ok(Response::new(v1::ListLocksResponse {
+            computers: list_server_locks(self, stolen_ms).await.map_err(to_status)?,
+        }))
     }
 
     async fn order_lock(
@@ -31,40 +33,42 @@ impl rpc::public::LockService for Locks {
         request: Request<v1::OrderLockRequest>,
     ) -> Result<Response<v1::OrderLockResponse>, Status> {
         let may_order = |role| matches!(role, Role::Manager | Role::Operator);
-        let actor = authorize_role(self, &caller(&request)?, may_order).await.map_err(to_status)?;
+        let actor = authorize_role(self, &caller_of(&request)?, may_order).await.map_err(to_status)?;
         let unit = NodeId(request.get_ref().node_id);
         let blocks = request.get_ref().block;
         if lock_state(self, unit).map_err(to_status)? == v1::LockState::NotLocked {
             return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-server-not-locked")));
         }
-        let was_blocked = self.orders_of(unit).is_ok_and(|orders| orders.order.blocks);
-        let (survey, is_logged) = self.order(actor, unit, blocks).await.map_err(|fault| to_status(fault.into()))?;
-        if !blocks && !was_blocked && survey.as_ref().is_some_and(|survey| survey.is_code_only) {
+        let was_blocked = self.unlock_orders_of(unit).is_ok_and(|orders| orders.order.blocks);
+        let (summary, is_logged) =
+            self.order_block_or_allow(actor, unit, blocks).await.map_err(|fault| to_status(fault.into()))?;
+        if !blocks && !was_blocked && summary.as_ref().is_some_and(|summary| summary.is_code_only) {
             return Err(localized_status(tonic::Code::InvalidArgument, Phrase("service-no-other-node-can-unlock")));
         }
         Ok(Response::new(v1::OrderLockResponse {
-            computer: Some(server_lock(self, unit, survey).map_err(to_status)?),
+            computer: Some(server_lock_to_wire(self, unit, summary).map_err(to_status)?),
             is_logged,
         }))
     }
 }
 
-async fn authorize_role(locks: &Locks, caller: &Caller, is_allowed: fn(Role) -> bool) -> Result<Actor, Error> {
-    let actor = locks.requests().in_role(&Calls::new(locks.requests()).caller(caller).await?, is_allowed)?;
+async fn authorize_role(locks: &ServerLocks, caller: &Caller, is_allowed: fn(Role) -> bool) -> Result<Actor, Error> {
+    let actor =
+        locks.requests().actor_in_role(&Calls::new(locks.requests()).identify_caller(caller).await?, is_allowed)?;
     if is_allowed(actor.role) { Ok(actor) } else { Err(Error::Denied) }
 }
 
-async fn list_servers(locks: &Locks, stolen_ms: Option<i64>) -> Result<Vec<v1::ComputerLock>, Error> {
+async fn list_server_locks(locks: &ServerLocks, stolen_ms: Option<i64>) -> Result<Vec<v1::ComputerLock>, Error> {
     let units = Vec::from_iter(
-        locks.requests().nodes()?.into_iter().filter(|(_, row)| row.description.keyed).map(|(id, _)| id),
+        locks.requests().all_nodes()?.into_iter().filter(|(_, row)| row.description.keyed).map(|(id, _)| id),
     );
     let locked = units.iter().copied().filter(|unit| !matches!(lock_state(locks, *unit), Ok(v1::LockState::NotLocked)));
     let locked = Vec::from_iter(locked);
-    let mut surveys = locks.summarize_locks(&locked, stolen_ms).await?;
-    units.iter().map(|unit| server_lock(locks, *unit, surveys.remove(unit))).collect()
+    let mut summaries = locks.summarize_locks(&locked, stolen_ms).await?;
+    units.iter().map(|unit| server_lock_to_wire(locks, *unit, summaries.remove(unit))).collect()
 }
 
-fn lock_state(locks: &Locks, unit: NodeId) -> Result<v1::LockState, Error> {
+fn lock_state(locks: &ServerLocks, unit: NodeId) -> Result<v1::LockState, Error> {
     Ok(match locks.may_hold_old_keys(unit.0)? {
         None => v1::LockState::NotLocked,
         Some(true) => v1::LockState::OldKeysMayRemain,
@@ -72,20 +76,24 @@ fn lock_state(locks: &Locks, unit: NodeId) -> Result<v1::LockState, Error> {
     })
 }
 
-fn server_lock(locks: &Locks, unit: NodeId, survey: Option<LockSummary>) -> Result<v1::ComputerLock, Error> {
+fn server_lock_to_wire(
+    locks: &ServerLocks,
+    unit: NodeId,
+    summary: Option<LockSummary>,
+) -> Result<v1::ComputerLock, Error> {
     let view = locks.requests().view();
-    let left = left_at(view, unit)?;
+    let left = node_left_at(view, unit)?;
     let rotated = exposure_ended_at(view)?;
     let plain = v1::ComputerLock {
         node_id: unit.0,
         name: locks.name_of(unit),
         state: lock_state(locks, unit)?.into(),
         is_removed: is_removed(view, unit.0),
-        closed_ms: crate::lock::locked_at(view, unit)?.map_or(0, |at| at.millis()),
+        closed_ms: crate::lock::removed_node_locked_at(view, unit)?.map_or(0, |at| at.millis()),
         has_portable_router: PostedFact::PortableRouter(unit).read(view)?.is_some(),
         keys_replaced: left.is_some() && left <= rotated,
-        is_destroyed: rows::destroyed_at(view, KeyHolder::Node(unit))?.is_some()
-            && rows::stolen_at(view, KeyHolder::Node(unit))?.is_none(),
+        is_destroyed: rows::declared_destroyed_at(view, KeyHolder::Node(unit))?.is_some()
+            && rows::declared_stolen_at(view, KeyHolder::Node(unit))?.is_none(),
         ..v1::ComputerLock::default()
     };
     let Some(LockSummary {
@@ -97,7 +105,7 @@ fn server_lock(locks: &Locks, unit: NodeId, survey: Option<LockSummary>) -> Resu
         last_unlocked_ms: last_open_ms,
         events,
         ..
-    }) = survey
+    }) = summary
     else {
         return Ok(plain);
     };
@@ -122,7 +130,7 @@ fn server_lock(locks: &Locks, unit: NodeId, survey: Option<LockSummary>) -> Resu
     Ok(v1::ComputerLock {
         is_running,
         is_blocked: orders.order.blocks,
-        has_moved: orders.has_moved(),
+        has_moved: orders.has_router_changed(),
         has_router,
         keepers: unlock_servers.collect(),
         verdict: verdict.into(),

@@ -1,9 +1,9 @@
 //! The calls from a locked server to an unlock server. An unlocked unit tests its unlock servers with the same code, key and
 //! address.
 
-use super::Secret;
+use super::UnlockServerSecret;
 use plantao_messages::lock::LockReason;
-use plantao_net::transport::{ChannelError, ChannelOptions, ClientTls, ExpectedServer, Target, channel};
+use plantao_net::transport::{ChannelError, ChannelOptions, ClientTls, ConnectTarget, ExpectedServer, channel};
 use plantao_proto::peer::v1::UnlockRequest;
 use plantao_proto::rpc;
 use std::time::Duration;
@@ -26,7 +26,7 @@ pub struct UnlockServerAddress {
 
 impl UnlockServerAddress {
     pub(super) fn channel(&self, tls: &ClientTls) -> Result<Channel, ChannelError> {
-        let target = Target { address: self.address.clone(), expected: ExpectedServer::Node(self.node) };
+        let target = ConnectTarget { address: self.address.clone(), expected: ExpectedServer::Node(self.node) };
         channel(tls, &target, &ChannelOptions::default())
     }
 }
@@ -41,7 +41,7 @@ impl UnlockClient {
         unlock_server: &UnlockServerAddress,
         routers: Vec<String>,
         attempt: u64,
-    ) -> Result<Secret, LockReason> {
+    ) -> Result<UnlockServerSecret, LockReason> {
         let secret = self.call(unlock_server, UnlockRequest { routers, attempt, is_probe: false }).await?;
         secret[..].try_into().map_err(|_| LockReason::NoAnswer)
     }

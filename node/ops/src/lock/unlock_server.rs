@@ -1,8 +1,8 @@
 //! An unlock server. It stores the deposits of unlocked units, answers locked ones, and tracks how long each has been silent.
 
-use super::ledger::{Deposit, ROUTERS_MAX, UNLOCK_WITHIN_MS, UnlockCall, UnlockContext};
+use super::ledger::{ROUTERS_MAX, UNLOCK_WITHIN_MS, UnlockCall, UnlockContext, UnlockDeposit};
 use super::ledger_file::LockState;
-use super::{Locks, Secret};
+use super::{ServerLocks, UnlockServerSecret};
 use anyhow::ensure;
 use plantao_messages::lock::{LockReason, mail};
 use plantao_node_clinic::state_machine::is_removed;
@@ -25,7 +25,7 @@ const UNSENT_MAX: usize = 64;
 /// A restart forgets at most this much running time.
 const SAVE_EVERY: Duration = Duration::from_secs(60);
 
-impl Locks {
+impl ServerLocks {
     /// Runs the unlock server. Every node runs it, because any node may hold a person's order that is not in the log yet.
     pub async fn run_unlock_server(self) {
         let mut counted = Instant::now();
@@ -34,15 +34,15 @@ impl Locks {
             let ran = std::mem::replace(&mut counted, Instant::now()).elapsed();
             let ran_ms = i64::try_from(ran.as_millis()).unwrap_or(i64::MAX);
             let now_ms = self.now_ms();
-            self.0
-                .state_file
-                .with_state(|book| book.ledgers.values_mut().for_each(|ledger| ledger.advance_silence(ran_ms, now_ms)));
+            self.0.state_file.with_state(|state| {
+                state.ledgers.values_mut().for_each(|ledger| ledger.advance_silence(ran_ms, now_ms))
+            });
             if self.destroy_stale_secrets() || saved.is_none_or(|at| at.elapsed() >= SAVE_EVERY) {
                 saved = self.0.state_file.save().await.ok().map(|()| Instant::now());
             }
             // A read error can be ignored here, because unreadable rows stop the node.
             for (_, key) in self.farewell_keys().unwrap_or_default() {
-                self.0.parts.tls.server().admissions().pin_locked(key);
+                self.0.parts.tls.server().admissions().admit_locked_server_key(key);
             }
             if let Err(error) = self.retry_unlogged_orders().await {
                 debug!(%error, "the orders about locked servers are logged later");
@@ -53,7 +53,7 @@ impl Locks {
 
     /// Returns for how long after its last contact `unit` is unlocked automatically, by the settings that this node knows.
     pub(crate) fn open_within_ms(&self, unit: NodeId) -> Result<Option<i64>, ViewFault> {
-        let of_unit = self.0.state_file.with_state(|book| book.deposits.get(&unit)?.open_within_ms);
+        let of_unit = self.0.state_file.with_state(|state| state.deposits.get(&unit)?.open_within_ms);
         let within_ms =
             of_unit.into_iter().chain(self.0.parts.settings.open_within_ms()).min().unwrap_or(UNLOCK_WITHIN_MS);
         Ok(lock(self.view(), unit)?.filter(|row| !row.lock.unlock_servers.is_empty()).map(|_| within_ms))
@@ -61,71 +61,77 @@ impl Locks {
 
     /// Destroys the secrets of units that were removed or no longer use this unlock server. Returns whether there were any.
     fn destroy_stale_secrets(&self) -> bool {
-        let mut unwanted = self.0.state_file.with_state(|book| book.deposits.clone());
+        let mut unwanted = self.0.state_file.with_state(|state| state.deposits.clone());
         unwanted.retain(|unit, deposit| {
-            let is_over = || self.is_current() && self.is_unlock_server_of(*unit, deposit).is_ok_and(|keeps| !keeps);
+            let is_over =
+                || self.are_rows_current() && self.is_unlock_server_of(*unit, deposit).is_ok_and(|keeps| !keeps);
             deposit.secret.is_some() && (is_removed(self.view(), unit.0) || is_over())
         });
-        self.0.state_file.with_state(|book| {
-            let same = book.deposits.iter_mut().filter(|(unit, deposit)| unwanted.get(unit) == Some(deposit));
+        self.0.state_file.with_state(|state| {
+            let same = state.deposits.iter_mut().filter(|(unit, deposit)| unwanted.get(unit) == Some(deposit));
             same.for_each(|(_, deposit)| deposit.secret = None);
         });
         !unwanted.is_empty()
     }
 
-    fn is_unlock_server_of(&self, unit: NodeId, deposit: &Deposit) -> anyhow::Result<bool> {
+    fn is_unlock_server_of(&self, unit: NodeId, deposit: &UnlockDeposit) -> anyhow::Result<bool> {
         let row = lock(self.view(), unit)?;
         Ok(row.is_some_and(|row| {
             row.lock.key.0 == deposit.key && row.lock.unlock_servers.contains(&self.requests().node())
         }))
     }
 
-    pub(super) async fn store_deposit(&self, unit: NodeId, mut deposit: Deposit, address: &str) -> anyhow::Result<()> {
+    pub(super) async fn store_deposit(
+        &self,
+        unit: NodeId,
+        mut deposit: UnlockDeposit,
+        address: &str,
+    ) -> anyhow::Result<()> {
         ensure!(self.is_unlock_server_of(unit, &deposit)?, "this node is not registered as an unlock server yet");
         deposit.routers.truncate(ROUTERS_MAX);
         deposit.secret.take_if(|_| self.0.parts.settings.open_within_ms() == Some(0));
         let key = deposit.key;
         let name = self.name_of(unit);
         let now_ms = self.now_ms();
-        let taking = self.0.state_file.change(|book| {
-            let former = book.deposits.remove(&unit).filter(|former| former.key == key);
+        let taking = self.0.state_file.update_and_save(|state| {
+            let former = state.deposits.remove(&unit).filter(|former| former.key == key);
             // Keep the former routers if the deposit only lacks some, because a missing router may just be restarting.
             if let Some(former) =
                 former.as_ref().filter(|former| deposit.routers.iter().all(|one| former.routers.contains(one)))
             {
                 deposit.routers.clone_from(&former.routers);
             }
-            if book.ledgers.entry(unit).or_default().record_deposit(former.as_ref(), &deposit, address, now_ms) {
-                self.queue_notice(book, unit, mail::unlocked_by_code(&name, &self.format_time(now_ms), address));
+            if state.ledgers.entry(unit).or_default().record_deposit(former.as_ref(), &deposit, address, now_ms) {
+                self.queue_notice(state, unit, mail::unlocked_by_code_mail(&name, &self.format_time(now_ms), address));
             }
-            book.deposits.insert(unit, deposit);
+            state.deposits.insert(unit, deposit);
         });
         taking.await?;
-        self.0.parts.tls.server().admissions().pin_locked(key);
+        self.0.parts.tls.server().admissions().admit_locked_server_key(key);
         Ok(())
     }
 
     /// Finds the deposit for `key`. A server that has rejoined has its key under two node ids, and the later id counts.
-    pub(super) fn deposit_of(&self, key: &[u8; 32]) -> Option<(NodeId, Deposit)> {
-        self.0.state_file.with_state(|book| {
-            book.deposits.iter().rfind(|(_, one)| one.key == *key).map(|(unit, one)| (*unit, one.clone()))
+    pub(super) fn deposit_of(&self, key: &[u8; 32]) -> Option<(NodeId, UnlockDeposit)> {
+        self.0.state_file.with_state(|state| {
+            state.deposits.iter().rfind(|(_, one)| one.key == *key).map(|(unit, one)| (*unit, one.clone()))
         })
     }
 
     /// Rate-limits unlock requests. Returns whether `unit` may make one now.
-    pub(super) fn allow_request(&self, unit: NodeId) -> bool {
+    pub(super) fn admit_within_rate_limit(&self, unit: NodeId) -> bool {
         let mut asked = self.0.last_request_at.lock().unwrap_or_else(PoisonError::into_inner);
         asked.retain(|_, at| at.elapsed() < ASK_PAUSE_MIN);
         !asked.contains_key(&unit) && asked.insert(unit, Instant::now()).is_none()
     }
 
     /// Decides an unlock request. The decision is synced to disk before it is returned.
-    pub(super) async fn answer(
+    pub(super) async fn answer_unlock_call(
         &self,
         unit: NodeId,
-        deposit: &Deposit,
+        deposit: &UnlockDeposit,
         call: &UnlockCall,
-    ) -> anyhow::Result<Result<Secret, LockReason>> {
+    ) -> anyhow::Result<Result<UnlockServerSecret, LockReason>> {
         // Ask the others first: this node may have missed an order to block the unit. If the unit itself responds, the caller is
         // a clone.
         let unlock_servers = self.unlock_servers_of(unit)?;
@@ -149,19 +155,19 @@ impl Locks {
         };
         let name = self.name_of(unit);
         let at = self.format_time(now.now_ms);
-        let deciding = self.0.state_file.change(|book| {
-            let ledger = book.ledgers.entry(unit).or_default();
-            let (answer, is_new_event) = ledger.answer(deposit, call, now);
+        let deciding = self.0.state_file.update_and_save(|state| {
+            let ledger = state.ledgers.entry(unit).or_default();
+            let (answer, is_new_event) = ledger.answer_unlock_call(deposit, call, now);
             let since = ledger
                 .last_deposit_ms
                 .filter(|_| ledger.silence_ms > SILENCE_NOTIFY_AFTER_MS)
                 .map(|heard| self.format_time(heard));
             match (answer, since) {
                 (Err(closure), _) if is_new_event => {
-                    self.queue_notice(book, unit, mail::refused(&name, &at, &call.address, closure))
+                    self.queue_notice(state, unit, mail::unlock_refused_mail(&name, &at, &call.address, closure))
                 }
                 (Ok(_), Some(since)) if is_new_event => {
-                    self.queue_notice(book, unit, mail::unlocked(&name, &at, &call.address, &since))
+                    self.queue_notice(state, unit, mail::unlocked_mail(&name, &at, &call.address, &since))
                 }
                 _ => {}
             }
@@ -179,16 +185,21 @@ impl Locks {
         Ok(answer)
     }
 
-    fn queue_notice(&self, book: &mut LockState, unit: NodeId, (subject, body): (String, String)) {
+    fn queue_notice(&self, state: &mut LockState, unit: NodeId, (subject, body): (String, String)) {
         let at = ClusterTime::saturating_from_millis(self.now_ms());
-        if book.unsent.len() >= UNSENT_MAX {
-            book.unsent.remove(0);
+        if state.unsent.len() >= UNSENT_MAX {
+            state.unsent.remove(0);
         }
         let id = format!("lock-{unit}-{}.{}", self.requests().node(), at.millis());
-        book.unsent.push(Notice { id, at, subject, body, ..Notice::default() });
+        state.unsent.push(Notice { id, at, subject, body, ..Notice::default() });
     }
 
     fn format_time(&self, at_ms: i64) -> String {
-        self.0.parts.zone.local(ClusterTime::saturating_from_millis(at_ms)).strftime("%d/%m/%Y às %H:%M").to_string()
+        self.0
+            .parts
+            .zone
+            .local_time(ClusterTime::saturating_from_millis(at_ms))
+            .strftime("%d/%m/%Y às %H:%M")
+            .to_string()
     }
 }

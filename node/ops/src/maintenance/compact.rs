@@ -19,7 +19,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(3_600);
 const IDLE_ROW_CHANGE_MAX: u64 = 1_000;
 
 #[derive(Clone)]
-pub struct Compactor {
+pub struct RowCompactor {
     pub state: Arc<dyn StateStore>,
     /// The directory that holds the storage engine's files.
     pub directory: PathBuf,
@@ -27,17 +27,17 @@ pub struct Compactor {
     pub stopping: CancellationToken,
 }
 
-impl Compactor {
+impl RowCompactor {
     pub async fn run(self) {
-        let mut rows = self.state.count();
+        let mut rows = self.state.row_count();
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
-            let before = std::mem::replace(&mut rows, self.state.count());
+            let before = std::mem::replace(&mut rows, self.state.row_count());
             if rows.abs_diff(before) > IDLE_ROW_CHANGE_MAX || !self.may_compact() {
                 continue;
             }
             let this = self.clone();
-            if let Ok(Err(error)) = blocking(move || this.compact()).await
+            if let Ok(Err(error)) = blocking(move || this.compact_if_due()).await
                 && !self.stopping.is_cancelled()
             {
                 warn!(error = format!("{error:#}"), "the files of the rows were not rewritten");
@@ -47,18 +47,18 @@ impl Compactor {
     }
 
     fn may_compact(&self) -> bool {
-        !self.stopping.is_cancelled() && self.disk_space.own() == DiskSpace::Enough
+        !self.stopping.is_cancelled() && self.disk_space.local_space() == DiskSpace::Enough
     }
 
     /// Rewrites the rows if the engine asks for it. Blocks the thread.
-    fn compact(&self) -> anyhow::Result<()> {
+    fn compact_if_due(&self) -> anyhow::Result<()> {
         if !self.state.needs_rewrite() {
             return Ok(());
         }
         let before = disk_usage_bytes(&self.directory);
         let has_room = free_bytes(&self.directory).is_some_and(|free| free > 2 * before);
         anyhow::ensure!(has_room, "the disk has no room for a second copy of the database");
-        self.state.rewrite(&|| self.may_compact())?;
+        self.state.rewrite_to_new_directory(&|| self.may_compact())?;
         info!(before, after = disk_usage_bytes(&self.directory), "the files of the rows were rewritten");
         Ok(())
     }
@@ -79,11 +79,11 @@ mod tests {
         let (state, _) = place.open();
         let (disk_space, stopping) = (DiskSpaceTable::default(), CancellationToken::new());
         let compactor =
-            Compactor { state: Arc::clone(&state), directory: place.options.dir.clone(), disk_space, stopping };
+            RowCompactor { state: Arc::clone(&state), directory: place.options.dir.clone(), disk_space, stopping };
         let is_rewritten = || {
-            let before = place.generation();
-            compactor.compact().unwrap();
-            place.generation() != before
+            let before = place.generation_dir();
+            compactor.compact_if_due().unwrap();
+            place.generation_dir() != before
         };
         assert!(!is_rewritten());
 
@@ -94,7 +94,7 @@ mod tests {
         }
         let meta = state.checkpoint().unwrap();
         assert_eq!([is_rewritten(), is_rewritten()], [true, false]);
-        assert!(disk_usage_bytes(&place.generation().join("db")) > 20_000 * 400);
+        assert!(disk_usage_bytes(&place.generation_dir().join("db")) > 20_000 * 400);
         assert_eq!(state.meta(), meta);
         assert!((1..=100).flat_map(rows).all(|key| state.get(&key).unwrap() == Some(vec![7; 400])));
     }

@@ -14,8 +14,8 @@ const FILE_BYTES_MAX: u64 = 128 << 10;
 
 /// Loads the addresses in `file` into the process's cache. A missing or damaged file only costs a lookup. Blocks the thread.
 pub fn load_cache(file: &Path) {
-    for (name, address) in read(file) {
-        dns::note_working_address(&name, address);
+    for (name, address) in read_cached_addresses(file) {
+        dns::record_working_address(&name, address);
     }
 }
 
@@ -36,7 +36,7 @@ pub async fn save_continuously(file: PathBuf) {
     }
 }
 
-fn read(file: &Path) -> Vec<(String, SocketAddr)> {
+fn read_cached_addresses(file: &Path) -> Vec<(String, SocketAddr)> {
     let bytes = read_bounded(file, FILE_BYTES_MAX).unwrap_or_default();
     let entry = |line: &str| line.split_once(' ').and_then(|(name, at)| Some((name.to_owned(), at.parse().ok()?)));
     String::from_utf8_lossy(&bytes).lines().filter_map(entry).collect()

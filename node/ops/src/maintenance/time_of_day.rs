@@ -24,11 +24,11 @@ pub async fn run(requests: Requests, identity: Identity) {
 async fn log_time_if_due(requests: &Requests, identity: &Identity) -> Result<(), Error> {
     let consensus = requests.consensus();
     let view = &**requests.state();
-    if consensus.time_ahead().is_none() || consensus.status().leader != Some(consensus.node()) {
+    if consensus.cluster_time_ahead().is_none() || consensus.status().leader != Some(consensus.node()) {
         return Ok(());
     }
-    let Some(note) = consensus.agreed_time().map(NoteTimeOfDay) else { return Ok(()) };
-    let noted = time_of_day(view, consensus.progress().time)?;
+    let Some(note) = consensus.majority_agreed_time().map(NoteTimeOfDay) else { return Ok(()) };
+    let noted = time_of_day(view, consensus.applied_progress().time)?;
     let is_due = noted.millis().abs_diff(note.0.millis()) >= STEP_MS;
     if is_due && note.is_plausible(view)? {
         propose_as_node(requests, identity, Command::NoteTimeOfDay(note)).await?;

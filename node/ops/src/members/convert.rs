@@ -1,12 +1,12 @@
 //! Converts membership requests and plans between protobuf messages and the rules' types.
 
-use super::join::token::{NewJoinToken, join_token};
+use super::join::token::{NewJoinToken, generate_join_token};
 use crate::members::{
-    ChangeForecast, Members, MembershipOrder, MembershipRefusal, PendingChange, RemovalUrgency, WaitReason,
-    peer_address,
+    ChangeForecast, MembershipOrder, MembershipReconciler, MembershipRefusal, PendingChange, RemovalUrgency,
+    WaitReason, peer_address,
 };
 use plantao_node_base::entropy::Entropy;
-use plantao_node_clinic::grpc::convert::status;
+use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_node_clinic::pipeline::{Error, WriteResult};
 use plantao_node_raft::consensus::RaftStatus as Seen;
 use plantao_node_rules::layout::{DesiredRole, MemberChange};
@@ -28,11 +28,14 @@ pub(crate) fn layout_version(view: &dyn View) -> Result<u32, Error> {
 }
 
 /// Counts the files that rely on `node`. Returns `None` if `node` is 0, which names no node.
-pub(crate) async fn reliance(members: &Members, node: u64) -> Result<Option<v1::Reliance>, Error> {
+pub(crate) async fn count_reliant_files(
+    members: &MembershipReconciler,
+    node: u64,
+) -> Result<Option<v1::Reliance>, Error> {
     if node == 0 {
         return Ok(None);
     }
-    let counted = members.reliance([NodeId(node)].into()).await?;
+    let counted = members.count_reliant_files([NodeId(node)].into()).await?;
     Ok(Some(v1::Reliance { single_files: counted.single_files, lost_files: counted.lost_files }))
 }
 
@@ -41,7 +44,7 @@ pub(crate) fn has_root_key(view: &dyn View, node: u64) -> Result<bool, Error> {
     Ok(rows::node(view, NodeId(node))?.ok_or(Error::NotFound(ObjectKind::Node))?.description.keyed)
 }
 
-fn wire_role(value: DesiredRole) -> i32 {
+fn role_to_wire(value: DesiredRole) -> i32 {
     match value {
         DesiredRole::Voter => v1::Standing::Voter,
         DesiredRole::Learner => v1::Standing::Learner,
@@ -52,7 +55,7 @@ fn wire_role(value: DesiredRole) -> i32 {
 }
 
 /// Parses an operator's request to change the membership.
-pub(crate) fn order(value: v1::ChangeMembersRequest) -> Result<MembershipOrder, Error> {
+pub(crate) fn parse_membership_order(value: v1::ChangeMembersRequest) -> Result<MembershipOrder, Error> {
     let change = |change: &v1::MemberChange| {
         let to = match change.to() {
             v1::Standing::Voter => DesiredRole::Voter,
@@ -84,15 +87,15 @@ pub(crate) fn order(value: v1::ChangeMembersRequest) -> Result<MembershipOrder, 
 
 /// Generates a join token, and the command that reserves it for the replacement of one node.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-pub(crate) fn replacement(
+pub(crate) fn new_replacement_token(
     value: &v1::PlanReplacementRequest,
     now: ClusterTime,
     entropy: &dyn Entropy,
 ) -> Result<NewJoinToken, Status> {
     let any = v1::CreateJoinTokenRequest { keyed: false, voter: false, lifetime_ms: value.lifetime_ms };
-    let new = join_token(&any, now, entropy)?;
+    let new = generate_join_token(&any, now, entropy)?;
     let Command::CreateJoinToken(CreateJoinToken { token, not_after, .. }) = new.command else {
-        return Err(status(&Error::Damaged));
+        return Err(error_to_status(&Error::Damaged));
     };
     let command = Command::PlanReplacement(PlanReplacement {
         token,
@@ -105,24 +108,24 @@ pub(crate) fn replacement(
 
 /// Returns the layout's version after a membership command, and whether the command changed anything.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-pub(crate) fn layout_outcome(written: &WriteResult) -> Result<(u32, bool), Status> {
+pub(crate) fn layout_version_and_changed(written: &WriteResult) -> Result<(u32, bool), Status> {
     match &written.outcome {
         Outcome::Confirmed { version, changed, .. } => Ok((*version, *changed)),
         Outcome::Rejected(rejection) => Err(to_status(&MembershipRefusal::Rules(rejection.clone()))),
-        Outcome::ConfirmedWithConflict { .. } | Outcome::Batch(_) => Err(status(&Error::Unknown)),
+        Outcome::ConfirmedWithConflict { .. } | Outcome::Batch(_) => Err(error_to_status(&Error::Unknown)),
     }
 }
 
 /// Converts a refusal to a status with its error code and remedy.
 pub(crate) fn to_status(refusal: &MembershipRefusal) -> Status {
     match refusal {
-        MembershipRefusal::Request(error) => status(error),
+        MembershipRefusal::Request(error) => error_to_status(error),
         other => coded_status(Code::FailedPrecondition, other, other.code(), true),
     }
 }
 
 /// Converts the effect of a membership change, whether only planned or already made.
-pub(crate) fn forecast(
+pub(crate) fn forecast_to_wire(
     value: &ChangeForecast,
     may_lose: usize,
     (layout_version, changed): (u32, bool),
@@ -139,7 +142,7 @@ pub(crate) fn forecast(
 }
 
 /// Converts a membership step that is still pending.
-pub(crate) fn wire_step(value: &PendingChange) -> v1::MemberStep {
+pub(crate) fn pending_change_to_wire(value: &PendingChange) -> v1::MemberStep {
     let (state, lag_entries, files) = match value.wait {
         WaitReason::Next => (v1::StepState::Next, 0, 0),
         WaitReason::CatchingUp { lag } => (v1::StepState::CatchingUp, lag, 0),
@@ -152,11 +155,15 @@ pub(crate) fn wire_step(value: &PendingChange) -> v1::MemberStep {
     };
     // A client that asked for a removal sees `Removed` as the goal, not the intermediate `Leaving`.
     let to = if value.to == DesiredRole::Leaving { DesiredRole::Removed } else { value.to };
-    v1::MemberStep { node_id: value.node, to: wire_role(to), state: state.into(), lag_entries, files }
+    v1::MemberStep { node_id: value.node, to: role_to_wire(to), state: state.into(), lag_entries, files }
 }
 
 /// Lists every node that ever joined.
-pub(crate) fn nodes(view: &dyn View, seen: &Seen, members: &Members) -> Result<Vec<v1::NodeStanding>, Error> {
+pub(crate) fn list_joined_nodes(
+    view: &dyn View,
+    seen: &Seen,
+    members: &MembershipReconciler,
+) -> Result<Vec<v1::NodeStanding>, Error> {
     let standings = layout::effective_roles(view)?;
     let mut nodes = Vec::new();
     for (id, row) in rows::every_node(view)? {
@@ -166,18 +173,18 @@ pub(crate) fn nodes(view: &dyn View, seen: &Seen, members: &Members) -> Result<V
         let address = peer_address(seen, id, &row.description);
         let about = row.description;
         nodes.push(v1::NodeStanding {
-            closed_ms: crate::lock::locked_at(view, id)?.map_or(0, |at| at.millis()),
+            closed_ms: crate::lock::removed_node_locked_at(view, id)?.map_or(0, |at| at.millis()),
             node_id: id.0,
             name: about.name,
             site: about.site,
             country: about.country,
-            medium: crate::members::medium(view, id.0)?,
+            medium: crate::members::declared_medium(view, id.0)?,
             peer_address: address,
             keyed: about.keyed,
-            standing: wire_role(standings.get(&id).copied().unwrap_or(DesiredRole::Learner)),
+            standing: role_to_wire(standings.get(&id).copied().unwrap_or(DesiredRole::Learner)),
             member: member.is_some(),
             voter: member.is_some_and(|member| member.voter),
-            lag_entries: seen.lag(id.0),
+            lag_entries: seen.entries_behind(id.0),
             lag_ms: member.and_then(|member| members.lag_time(member.matched?)).map(millis),
             last_contact_ms: member.and_then(|member| member.silent_for).map(millis),
             joined_ms: row.joined_at.millis(),

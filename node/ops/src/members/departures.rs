@@ -27,16 +27,16 @@ const LOST_AFTER: Duration = Duration::from_secs(5);
 pub(super) struct Departures {
     requests: Requests,
     pub(super) chunk_maintenance: ChunkMaintenance,
-    counted: Arc<Mutex<BTreeMap<NodeId, Departure>>>,
+    counts: Arc<Mutex<BTreeMap<NodeId, Departure>>>,
 }
 
 impl Departures {
     pub(super) fn new(requests: Requests, chunk_maintenance: ChunkMaintenance) -> Self {
-        Self { requests, chunk_maintenance, counted: Arc::default() }
+        Self { requests, chunk_maintenance, counts: Arc::default() }
     }
 
     pub(super) fn departure_of(&self, node: NodeId) -> Option<Departure> {
-        self.counted().get(&node).copied()
+        self.counts().get(&node).copied()
     }
 
     /// Runs for as long as the node does. `silence` returns for how long this leader has not heard from a node.
@@ -44,15 +44,15 @@ impl Departures {
         let mut verified = BTreeSet::new();
         loop {
             let started_at = Instant::now();
-            let counted = self.count(&silence, &mut verified).await;
-            *self.counted() = counted
+            let counted = self.count_reliant_files(&silence, &mut verified).await;
+            *self.counts() = counted
                 .inspect_err(|error| warn!(%error, "the files of leaving nodes cannot be counted"))
                 .unwrap_or_default();
             sleep(PAUSE.max(started_at.elapsed())).await;
         }
     }
 
-    async fn count(
+    async fn count_reliant_files(
         &self,
         silence: impl Fn(u64) -> Duration,
         verified: &mut BTreeSet<(UploadId, NodeId)>,
@@ -93,7 +93,7 @@ impl Departures {
         Ok(counted)
     }
 
-    fn counted(&self) -> MutexGuard<'_, BTreeMap<NodeId, Departure>> {
-        self.counted.lock().unwrap_or_else(PoisonError::into_inner)
+    fn counts(&self) -> MutexGuard<'_, BTreeMap<NodeId, Departure>> {
+        self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -103,7 +103,7 @@ impl MembershipRefusal {
 }
 
 /// Checks the votes, files and sites that would result from `changes`. `status` must be the leader's.
-pub(super) fn check_change(
+pub(super) fn check_membership_change(
     wanted: &DesiredMembership,
     status: &RaftStatus,
     changes: &[MemberChange],
@@ -115,7 +115,7 @@ pub(super) fn check_change(
         had.extend((want.role == DesiredRole::Voter).then_some(*id));
         voters.extend((change_of(*id).unwrap_or(want.role) == DesiredRole::Voter).then_some(*id));
     }
-    if had != voters && !has_quorum(status, &voters) {
+    if had != voters && !has_responding_majority(status, &voters) {
         let answering = voters.iter().filter(|id| is_responding(status, **id)).count();
         return Err(MembershipRefusal::NoQuorum { voters: voters.len(), answering });
     }
@@ -125,7 +125,7 @@ pub(super) fn check_change(
     // A sole voter promotes its successor first, so the successor need not be a voter yet.
     let can_lead = |id: &u64| {
         (had.len() == 1 || status.member(*id).is_some_and(|member| member.voter))
-            && readiness(status, *id) == WaitReason::Next
+            && promotion_wait_reason(status, *id) == WaitReason::Next
     };
     if had.contains(&status.node) && !voters.contains(&status.node) && !voters.iter().any(can_lead) {
         return Err(MembershipRefusal::NoSuccessor { node: status.node });
@@ -146,15 +146,16 @@ pub(super) fn check_change(
 }
 
 /// Refuses if the others cannot carry on while `node` is off. Only nodes that have caught up count. `status` must be the leader's.
-pub(super) fn check_absence(
+pub(super) fn check_node_may_go_offline(
     status: &RaftStatus,
     topology: Topology,
     units: &BTreeSet<u64>,
     node: u64,
 ) -> Result<(), MembershipRefusal> {
     let name = |id: u64| status.member(id).map_or_else(|| id.to_string(), |member| member.member.name.clone());
-    let is_ready = |id: &u64| readiness(status, *id) == WaitReason::Next;
-    let topology = topology.with_unfit(status.members.iter().map(|member| member.id).filter(|id| !is_ready(id)));
+    let is_ready = |id: &u64| promotion_wait_reason(status, *id) == WaitReason::Next;
+    let topology =
+        topology.with_storage_faults(status.members.iter().map(|member| member.id).filter(|id| !is_ready(id)));
     let why = match topology.outage_obstacle(node, &units.iter().copied().filter(is_ready).collect()) {
         None => return Ok(()),
         Some(OutageObstacle::Majority) => text!("code-NODE_NEEDED.majority", node = name(node)),
@@ -229,17 +230,17 @@ pub(super) fn responding_members(status: &RaftStatus) -> BTreeSet<NodeId> {
 }
 
 /// Returns `WaitReason::Next` if a member responds and has nearly caught up, or else the reason to wait for it.
-pub(super) fn readiness(status: &RaftStatus, id: u64) -> WaitReason {
+pub(super) fn promotion_wait_reason(status: &RaftStatus, id: u64) -> WaitReason {
     if !is_responding(status, id) {
         return WaitReason::Silent;
     }
-    match status.lag(id) {
+    match status.entries_behind(id) {
         Some(lag) if lag <= LAG_MAX => WaitReason::Next,
         lag => WaitReason::CatchingUp { lag: lag.unwrap_or(status.last_index) },
     }
 }
 
 /// Whether a majority of `voters` responds.
-pub(super) fn has_quorum(status: &RaftStatus, voters: &BTreeSet<u64>) -> bool {
+pub(super) fn has_responding_majority(status: &RaftStatus, voters: &BTreeSet<u64>) -> bool {
     voters.iter().filter(|id| is_responding(status, **id)).count() > voters.len() / 2
 }

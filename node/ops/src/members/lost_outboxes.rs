@@ -9,7 +9,7 @@
 use crate::signals::links;
 use plantao_net::identity::Identity;
 use plantao_node_clinic::outbox::OutboxRequests;
-use plantao_node_clinic::pipeline::board::time_before;
+use plantao_node_clinic::pipeline::board::subtract_duration;
 use plantao_node_clinic::pipeline::provisional::settings::PROVISIONAL_SPAN_MAX;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::ops::upgrade::{LEVEL_5, level_reached_at};
@@ -35,18 +35,18 @@ enum LeaderContact {
 
 /// How a node left the cluster.
 #[derive(Clone, Copy)]
-enum Departure {
+enum DepartureKind {
     Removed(ClusterTime),
     LeftOutByRecovery(ClusterTime),
 }
 
-pub(super) struct LostOutboxes {
+pub(super) struct LostOutboxWatcher {
     requests: Requests,
     identity: Identity,
     contacts: BTreeMap<NodeId, LeaderContact>,
 }
 
-impl LostOutboxes {
+impl LostOutboxWatcher {
     pub(super) fn new(requests: Requests, identity: Identity) -> Self {
         Self { requests, identity, contacts: BTreeMap::new() }
     }
@@ -69,16 +69,16 @@ impl LostOutboxes {
             return Ok(());
         }
         for (node, row) in rows::every_node(view)? {
-            let Some(unit) = rows::home_unit(view, node)? else { continue };
-            let Some(departure) = departure(view, node)? else {
-                self.observe(leader, node);
+            let Some(unit) = rows::effective_served_unit(view, node)? else { continue };
+            let Some(departure) = departure_of(view, node)? else {
+                self.record_leader_contact(leader, node);
                 continue;
             };
-            let Some(Interval { start, end }) = self.silence(node, departure)? else { continue };
+            let Some(Interval { start, end }) = self.silence_before_departure(node, departure)? else { continue };
             // A node cannot have accepted provisional work before it joined, or at an older format level.
             let period = Interval { start: start.max(row.joined_at).max(since), end };
-            if period.start < period.end && !OutboxRequests::new(&requests).has_noted_lost_outbox(node)? {
-                OutboxRequests::new(&requests).note_lost_outbox(&self.identity, node, unit, period).await?;
+            if period.start < period.end && !OutboxRequests::new(&requests).is_lost_outbox_reported(node)? {
+                OutboxRequests::new(&requests).report_lost_outbox(&self.identity, node, unit, period).await?;
                 info!(node = node.0, "an unresponsive node has left the cluster; its provisional work may be lost");
             }
         }
@@ -87,14 +87,14 @@ impl LostOutboxes {
 
     /// Records whether the leader reaches `node`. Only the leader's link counts, because a cut-off node sees all others as
     /// silent.
-    fn observe(&mut self, leader: u64, node: NodeId) {
+    fn record_leader_contact(&mut self, leader: u64, node: NodeId) {
         let consensus = self.requests.consensus();
         let links = links::known_links(consensus, &consensus.status());
         let contact = match links.iter().find(|link| (link.from, link.to) == (leader, node.0)) {
             _ if node.0 == leader => LeaderContact::Responding,
             Some(link) if link.reachable => LeaderContact::Responding,
             Some(link) => {
-                let since = time_before(consensus.cluster_time(), link.state_age);
+                let since = subtract_duration(consensus.cluster_time(), link.state_age);
                 // Keep the earliest start, because a restarted leader has seen only the last part of the silence.
                 match self.contacts.get(&node) {
                     Some(LeaderContact::SilentSince(known)) => LeaderContact::SilentSince(since.min(*known)),
@@ -107,20 +107,20 @@ impl LostOutboxes {
     }
 
     /// Returns the time from a node's last contact to its departure. `None` if it responded to the end, or if not yet known.
-    fn silence(&self, node: NodeId, departure: Departure) -> Result<Option<Interval>, Error> {
+    fn silence_before_departure(&self, node: NodeId, departure: DepartureKind) -> Result<Option<Interval>, Error> {
         let view = &**self.requests.state();
-        let (Departure::Removed(end) | Departure::LeftOutByRecovery(end)) = departure;
+        let (DepartureKind::Removed(end) | DepartureKind::LeftOutByRecovery(end)) = departure;
         // This row survives restarts, but exists only in a cluster that sends e-mail.
         let incident = rows::incident(view, &format!("silent-{}", node.0))?;
         let incident = incident.filter(|one| one.since < end && one.ended.is_none_or(|ended| ended >= end));
         let reported = incident.as_ref().map(|one| one.since);
         let since = match (departure, self.contacts.get(&node)) {
-            (Departure::LeftOutByRecovery(_), _) => {
-                if end > time_before(self.requests.consensus().cluster_time(), OUTAGE_REPORTED_AFTER) {
+            (DepartureKind::LeftOutByRecovery(_), _) => {
+                if end > subtract_duration(self.requests.consensus().cluster_time(), OUTAGE_REPORTED_AFTER) {
                     return Ok(None);
                 }
                 let known = [majority_lost_at(view, end)?, reported].into_iter().flatten().min();
-                Some(known.unwrap_or(time_before(end, PROVISIONAL_SPAN_MAX)))
+                Some(known.unwrap_or(subtract_duration(end, PROVISIONAL_SPAN_MAX)))
             }
             (_, Some(LeaderContact::Responding)) => None,
             (_, Some(LeaderContact::SilentSince(seen))) => Some(reported.map_or(*seen, |since| since.min(*seen))),
@@ -129,18 +129,18 @@ impl LostOutboxes {
         };
         Ok(since
             .filter(|since| *since < end)
-            .map(|since| Interval { start: time_before(since, LINK_DOWN_DETECTION_TIME), end }))
+            .map(|since| Interval { start: subtract_duration(since, LINK_DOWN_DETECTION_TIME), end }))
     }
 }
 
 /// Returns how `node` left, or `None` if it still belongs to the cluster.
-fn departure(view: &dyn View, node: NodeId) -> Result<Option<Departure>, Error> {
+fn departure_of(view: &dyn View, node: NodeId) -> Result<Option<DepartureKind>, Error> {
     if let Some(row) = rows::desired_role(view, node)?.filter(|row| row.role == DesiredRole::Removed) {
-        return Ok(Some(Departure::Removed(row.changed_at)));
+        return Ok(Some(DepartureKind::Removed(row.changed_at)));
     }
     let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
     let first = recoveries.iter().find(|row| node < row.next_node && !row.recovery.kept.contains(&node));
-    Ok(first.map(|row| Departure::LeftOutByRecovery(row.at)))
+    Ok(first.map(|row| DepartureKind::LeftOutByRecovery(row.at)))
 }
 
 /// Returns the start of the outage that the quorum recovery at `recovered_at` ended.

@@ -22,7 +22,7 @@ mod settings;
 
 pub use judge::{MembershipRefusal, RemovalUrgency, WaitReason};
 pub use plan::{MembershipPlan, MembershipStep, PendingChange};
-pub use reconcile::{ChangeForecast, Members, MembershipOrder};
+pub use reconcile::{ChangeForecast, MembershipOrder, MembershipReconciler};
 pub use settings::MemberSettings;
 
 use plantao_node_raft::consensus::RaftStatus;
@@ -36,7 +36,7 @@ pub fn peer_address(status: &RaftStatus, node: NodeId, joined: &NodeDescription)
 }
 
 /// Returns the kind of disk that a node has declared last. It declares one when it joins, and again with its image directory.
-pub(crate) fn medium(view: &dyn View, node: u64) -> Result<String, ViewFault> {
+pub(crate) fn declared_medium(view: &dyn View, node: u64) -> Result<String, ViewFault> {
     let registered = rows::store(view, NodeId(node))?.map(|store| store.medium);
     Ok(registered.or(rows::node(view, NodeId(node))?.map(|row| row.description.medium)).unwrap_or_default())
 }

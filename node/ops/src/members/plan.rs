@@ -17,8 +17,8 @@
 //! that an operator has demoted.
 
 use super::judge::{
-    Departure, DesiredMember, DesiredMembership, MembershipRefusal, ReliantFiles, WaitReason, check_change, has_quorum,
-    is_responding, readiness,
+    Departure, DesiredMember, DesiredMembership, MembershipRefusal, ReliantFiles, WaitReason, check_membership_change,
+    has_responding_majority, is_responding, promotion_wait_reason,
 };
 use plantao_node_raft::consensus::types::Member;
 use plantao_node_raft::consensus::{MemberStatus, RaftStatus};
@@ -30,7 +30,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Reads the desired membership from the rows. `actor_of` returns the actor id under which a node proposes.
-pub(super) fn wanted(
+pub(super) fn read_desired_membership(
     view: &dyn View,
     actor_of: impl Fn(NodeId) -> ActorId,
     departure_of: impl Fn(NodeId) -> Option<Departure>,
@@ -112,7 +112,7 @@ pub struct MembershipPlan {
 }
 
 impl MembershipPlan {
-    fn add(&mut self, node: u64, to: DesiredRole, wait: WaitReason, step: Option<MembershipStep>) {
+    fn add_pending(&mut self, node: u64, to: DesiredRole, wait: WaitReason, step: Option<MembershipStep>) {
         let wait = if wait == WaitReason::Next && self.next.is_some() { WaitReason::Later } else { wait };
         if wait == WaitReason::Next {
             self.next = step;
@@ -129,7 +129,7 @@ pub(super) struct SilentVoterPolicy {
     /// How long this node has been the leader. A member that it never heard from has been silent for at least that long.
     pub(super) leading_for: Duration,
     /// The node under maintenance, which neither loses nor gets a vote automatically.
-    pub(super) maintained: Option<NodeId>,
+    pub(super) node_in_maintenance: Option<NodeId>,
 }
 
 impl SilentVoterPolicy {
@@ -140,30 +140,30 @@ impl SilentVoterPolicy {
         after: Option<Duration>,
         leading_for: Duration,
     ) -> Self {
-        let after = after.filter(|_| !policy.is_paused(now) && !policy.is_maintained(now));
-        Self { after, leading_for, maintained: policy.maintained_node(now) }
+        let after = after.filter(|_| !policy.is_paused(now) && !policy.is_in_maintenance(now));
+        Self { after, leading_for, node_in_maintenance: policy.node_in_maintenance(now) }
     }
 }
 
 /// Computes the next step and the pending changes for a leader with this status.
-pub(super) fn plan(
-    wanted: &DesiredMembership,
+pub(super) fn plan_membership(
+    desired: &DesiredMembership,
     status: &RaftStatus,
     replacement_policy: SilentVoterPolicy,
 ) -> MembershipPlan {
     let mut plan = MembershipPlan::default();
-    plan_non_voter_handover(wanted, status, &mut plan);
-    for (id, want) in wanted {
+    plan_non_voter_handover(desired, status, &mut plan);
+    for (id, want) in desired {
         if want.role != DesiredRole::Removed && status.member(*id).is_none() {
             let step = MembershipStep::Add { node: *id, member: want.member.clone() };
-            plan.add(*id, want.role, WaitReason::Next, Some(step));
+            plan.add_pending(*id, want.role, WaitReason::Next, Some(step));
         }
     }
-    plan_replacements(wanted, status, &mut plan);
-    plan_vote_changes(wanted, status, &mut plan);
+    plan_replacements(desired, status, &mut plan);
+    plan_vote_changes(desired, status, &mut plan);
     for member in status.members.iter().filter(|member| !member.voter && member.id != status.node) {
-        if wanted.get(&member.id).is_some_and(|want| want.role == DesiredRole::Removed) {
-            plan.add(
+        if desired.get(&member.id).is_some_and(|want| want.role == DesiredRole::Removed) {
+            plan.add_pending(
                 member.id,
                 DesiredRole::Removed,
                 WaitReason::Next,
@@ -171,16 +171,16 @@ pub(super) fn plan(
             );
         }
     }
-    plan_departures(wanted, status, &mut plan);
+    plan_departures(desired, status, &mut plan);
     // Changes that wait for files do not hold up moving a vote, because copying may take days.
     if plan
         .pending
         .iter()
         .all(|pending| matches!(pending.wait, WaitReason::Copying { .. } | WaitReason::OnlyCopy { .. }))
-        && let Some((old, new)) = find_vote_to_move(wanted, status, replacement_policy)
+        && let Some((old, new)) = find_vote_to_move(desired, status, replacement_policy)
     {
         let step = MembershipStep::RecordReplacement { old, new, keep_old: true };
-        plan.add(new, DesiredRole::Voter, WaitReason::Next, Some(step));
+        plan.add_pending(new, DesiredRole::Voter, WaitReason::Next, Some(step));
     }
     if status.is_membership_changing {
         plan.next = None;
@@ -189,17 +189,17 @@ pub(super) fn plan(
 }
 
 /// Plans a handover if the leader is no voter. A node can be elected before its demotion commits, and then leads forever.
-fn plan_non_voter_handover(wanted: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
-    let Some(want) = wanted.get(&status.node).filter(|want| want.role != DesiredRole::Voter) else { return };
+fn plan_non_voter_handover(desired: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
+    let Some(want) = desired.get(&status.node).filter(|want| want.role != DesiredRole::Voter) else { return };
     if status.member(status.node).is_some_and(|member| !member.voter) {
         let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
-        let (wait, step) = hand_over(status, voters);
-        plan.add(status.node, want.role, wait, step);
+        let (wait, step) = plan_handover(status, voters);
+        plan.add_pending(status.node, want.role, wait, step);
     }
 }
 
-fn hand_over(status: &RaftStatus, voters: impl Iterator<Item = u64>) -> (WaitReason, Option<MembershipStep>) {
-    let to = BTreeSet::from_iter(voters.filter(|id| readiness(status, *id) == WaitReason::Next));
+fn plan_handover(status: &RaftStatus, voters: impl Iterator<Item = u64>) -> (WaitReason, Option<MembershipStep>) {
+    let to = BTreeSet::from_iter(voters.filter(|id| promotion_wait_reason(status, *id) == WaitReason::Next));
     if to.is_empty() {
         (WaitReason::NoSuccessor, None)
     } else {
@@ -208,41 +208,53 @@ fn hand_over(status: &RaftStatus, voters: impl Iterator<Item = u64>) -> (WaitRea
 }
 
 /// Plans the steps for nodes that joined to replace others.
-fn plan_replacements(wanted: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
-    for (new, want) in wanted {
+fn plan_replacements(desired: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
+    for (new, want) in desired {
         let Some(old) = want.replaces.filter(|_| want.role == DesiredRole::Learner) else { continue };
         let stays = |old: &&DesiredMember| matches!(old.role, DesiredRole::Voter | DesiredRole::Learner);
-        let Some(of_old) = wanted.get(&old).filter(stays).filter(|_| status.member(*new).is_some()) else { continue };
-        let wait = match readiness(status, *new) {
-            WaitReason::Next => {
-                wait_for(wanted, status, &[change(*new, of_old.role), change(old, of_old.role_after_replacement)])
-            }
+        let Some(of_old) = desired.get(&old).filter(stays).filter(|_| status.member(*new).is_some()) else { continue };
+        let wait = match promotion_wait_reason(status, *new) {
+            WaitReason::Next => wait_reason_for(
+                desired,
+                status,
+                &[role_change(*new, of_old.role), role_change(old, of_old.role_after_replacement)],
+            ),
             wait => wait,
         };
-        plan.add(*new, of_old.role, wait, Some(MembershipStep::RecordReplacement { old, new: *new, keep_old: false }));
+        plan.add_pending(
+            *new,
+            of_old.role,
+            wait,
+            Some(MembershipStep::RecordReplacement { old, new: *new, keep_old: false }),
+        );
     }
 }
 
 /// Plans the removal of leaving nodes that have already given up their votes.
-fn plan_departures(wanted: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
-    for (id, want) in wanted {
+fn plan_departures(desired: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
+    for (id, want) in desired {
         if want.role == DesiredRole::Leaving && status.member(*id).is_some_and(|member| !member.voter) {
             let step = want.departure.map(|departure| MembershipStep::Release(departure.release));
-            plan.add(*id, DesiredRole::Removed, wait_for(wanted, status, &[change(*id, DesiredRole::Removed)]), step);
+            plan.add_pending(
+                *id,
+                DesiredRole::Removed,
+                wait_reason_for(desired, status, &[role_change(*id, DesiredRole::Removed)]),
+                step,
+            );
         }
     }
 }
 
-const fn change(node: u64, to: DesiredRole) -> MemberChange {
+const fn role_change(node: u64, to: DesiredRole) -> MemberChange {
     MemberChange { node: NodeId(node), to }
 }
 
 /// Returns what a change that the leader itself starts must wait for.
-fn wait_for(wanted: &DesiredMembership, status: &RaftStatus, changes: &[MemberChange]) -> WaitReason {
+fn wait_reason_for(desired: &DesiredMembership, status: &RaftStatus, changes: &[MemberChange]) -> WaitReason {
     let removed = changes.iter().find(|change| change.to == DesiredRole::Removed);
     let files =
-        removed.map_or(Some(ReliantFiles::default()), |change| Some(wanted.get(&change.node.0)?.departure?.files));
-    match files.map(|files| check_change(wanted, status, changes, files)) {
+        removed.map_or(Some(ReliantFiles::default()), |change| Some(desired.get(&change.node.0)?.departure?.files));
+    match files.map(|files| check_membership_change(desired, status, changes, files)) {
         Some(Ok(verdict)) if verdict.awaited_files == 0 => WaitReason::Next,
         Some(Ok(verdict)) => WaitReason::Copying { files: verdict.awaited_files },
         Some(Err(MembershipRefusal::LosesFiles { files })) => WaitReason::OnlyCopy { files },
@@ -253,9 +265,9 @@ fn wait_for(wanted: &DesiredMembership, status: &RaftStatus, changes: &[MemberCh
     }
 }
 
-fn plan_vote_changes(wanted: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
+fn plan_vote_changes(desired: &DesiredMembership, status: &RaftStatus, plan: &mut MembershipPlan) {
     // A member without a row keeps its role, because this node's rows may be a moment behind.
-    let to_vote = |member: &&MemberStatus| wanted.get(&member.id).map(|want| want.role == DesiredRole::Voter);
+    let to_vote = |member: &&MemberStatus| desired.get(&member.id).map(|want| want.role == DesiredRole::Voter);
     let voters: BTreeSet<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
     let come = status.members.iter().filter(|member| !member.voter && to_vote(member) == Some(true));
     let come: Vec<u64> = come.map(|member| member.id).collect();
@@ -263,17 +275,17 @@ fn plan_vote_changes(wanted: &DesiredMembership, status: &RaftStatus, plan: &mut
     let mut go: Vec<u64> = go.map(|member| member.id).collect();
     // Demote the leader last, and silent voters first.
     go.sort_by_key(|id| (*id == status.node, is_responding(status, *id), *id));
-    let role = |id: &u64| wanted.get(id).map_or(DesiredRole::Learner, |want| want.role);
-    let promoted = come.iter().find(|id| readiness(status, **id) == WaitReason::Next).copied();
+    let role = |id: &u64| desired.get(id).map_or(DesiredRole::Learner, |want| want.role);
+    let promoted = come.iter().find(|id| promotion_wait_reason(status, **id) == WaitReason::Next).copied();
     let demoted = go.first().copied();
     let after: BTreeSet<u64> = voters.iter().copied().filter(|id| Some(*id) != demoted).chain(promoted).collect();
-    let decided = wanted.values().filter(|want| want.role == DesiredRole::Voter).count();
+    let decided = desired.values().filter(|want| want.role == DesiredRole::Voter).count();
     let (wait, step) = match (promoted, demoted) {
         (None, None) => (WaitReason::Later, None),
-        _ if !has_quorum(status, &after) => (WaitReason::Unsafe, None),
+        _ if !has_responding_majority(status, &after) => (WaitReason::Unsafe, None),
         (None, Some(_)) if after.len() < decided => (WaitReason::Later, None),
         (Some(node), Some(_)) if voters.len() == 1 => (WaitReason::Next, Some(MembershipStep::Promote { node })),
-        (_, Some(demoted)) if demoted == status.node => hand_over(status, after.intersection(&voters).copied()),
+        (_, Some(demoted)) if demoted == status.node => plan_handover(status, after.intersection(&voters).copied()),
         (Some(promoted), Some(demoted)) => (WaitReason::Next, Some(MembershipStep::Swap { promoted, demoted })),
         (Some(node), None) => (WaitReason::Next, Some(MembershipStep::Promote { node })),
         (None, Some(node)) => (WaitReason::Next, Some(MembershipStep::Demote { node })),
@@ -281,32 +293,32 @@ fn plan_vote_changes(wanted: &DesiredMembership, status: &RaftStatus, plan: &mut
     let (wait, mut step) =
         if plan.next.is_some() && wait == WaitReason::Next { (WaitReason::Later, None) } else { (wait, step) };
     for id in &come {
-        match (promoted == Some(*id), readiness(status, *id)) {
+        match (promoted == Some(*id), promotion_wait_reason(status, *id)) {
             (true, _) if wait == WaitReason::Next && demoted.is_some() => {
                 // The step itself is added with the demoted voter, which is the other half of the same swap.
                 plan.pending.push(PendingChange { node: *id, to: DesiredRole::Voter, wait });
             }
-            (true, _) => plan.add(*id, DesiredRole::Voter, wait, step.take()),
-            (false, WaitReason::Next) => plan.add(*id, DesiredRole::Voter, WaitReason::Later, None),
-            (false, waits) => plan.add(*id, DesiredRole::Voter, waits, None),
+            (true, _) => plan.add_pending(*id, DesiredRole::Voter, wait, step.take()),
+            (false, WaitReason::Next) => plan.add_pending(*id, DesiredRole::Voter, WaitReason::Later, None),
+            (false, waits) => plan.add_pending(*id, DesiredRole::Voter, waits, None),
         }
     }
     for id in &go {
         let wait = if demoted == Some(*id) { wait } else { WaitReason::Later };
-        plan.add(*id, role(id), wait, if demoted == Some(*id) { step.take() } else { None });
+        plan.add_pending(*id, role(id), wait, if demoted == Some(*id) { step.take() } else { None });
     }
 }
 
 /// The voter that should give its vote to a learner, and that learner. The voter has been silent for too long, or is in a site
 /// that has a majority of the votes.
 fn find_vote_to_move(
-    wanted: &DesiredMembership,
+    desired: &DesiredMembership,
     status: &RaftStatus,
     replacement_policy: SilentVoterPolicy,
 ) -> Option<(u64, u64)> {
     let after = replacement_policy.after?;
     let crowding = |changes: &[MemberChange]| {
-        let verdict = check_change(wanted, status, changes, ReliantFiles::default()).ok()?;
+        let verdict = check_membership_change(desired, status, changes, ReliantFiles::default()).ok()?;
         Some(verdict.crowded_site.map_or(0, |(_, votes)| votes))
     };
     let crowding_now = crowding(&[])?;
@@ -316,12 +328,13 @@ fn find_vote_to_move(
         let is_silent = old.id != status.node && old.silent_for.unwrap_or(replacement_policy.leading_for) >= after;
         // One off-site vote is enough. More would let the cluster commit without the units.
         let may_be_off_site = !old.member.keyed || voters().all(|voter| voter.member.keyed);
-        for (new, want) in wanted.iter().filter(|_| is_silent || crowding_now > 0) {
-            let is_free = want.role == DesiredRole::Learner && readiness(status, *new) == WaitReason::Next;
+        for (new, want) in desired.iter().filter(|_| is_silent || crowding_now > 0) {
+            let is_free = want.role == DesiredRole::Learner && promotion_wait_reason(status, *new) == WaitReason::Next;
             if is_free
-                && replacement_policy.maintained.is_none_or(|node| ![old.id, *new].contains(&node.0))
+                && replacement_policy.node_in_maintenance.is_none_or(|node| ![old.id, *new].contains(&node.0))
                 && (want.member.keyed || may_be_off_site)
-                && let Some(votes) = crowding(&[change(*new, DesiredRole::Voter), change(old.id, DesiredRole::Learner)])
+                && let Some(votes) =
+                    crowding(&[role_change(*new, DesiredRole::Voter), role_change(old.id, DesiredRole::Learner)])
                 && (is_silent || votes < crowding_now && !want.is_by_operator)
             {
                 let is_other_kind = want.member.keyed != old.member.keyed;

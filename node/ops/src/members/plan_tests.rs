@@ -3,7 +3,7 @@
 
 use super::*;
 use crate::members::RemovalUrgency;
-use crate::members::judge::check_absence;
+use crate::members::judge::check_node_may_go_offline;
 use DesiredRole::{Learner as L, Removed as R, Voter as V};
 use plantao_client::topology::Topology;
 use plantao_node_clinic::images::maintenance::FilesAtRisk;
@@ -12,7 +12,7 @@ use plantao_proto::admin::v1::Link;
 use std::collections::BTreeMap;
 
 const NEVER: SilentVoterPolicy =
-    SilentVoterPolicy { after: None, leading_for: Duration::from_secs(3600), maintained: None };
+    SilentVoterPolicy { after: None, leading_for: Duration::from_secs(3600), node_in_maintenance: None };
 const SECOND: Duration = Duration::from_secs(1);
 
 fn member(id: u64) -> Member {
@@ -50,8 +50,8 @@ fn status_of_leader(leader: u64, nodes: &[(u64, bool, u64, u64)]) -> RaftStatus 
     }
 }
 
-fn desired_membership(standings: &[DesiredRole]) -> DesiredMembership {
-    (1..).zip(standings).map(|(id, role)| (id, desired(id, *role))).collect()
+fn desired_membership(roles: &[DesiredRole]) -> DesiredMembership {
+    (1..).zip(roles).map(|(id, role)| (id, desired(id, *role))).collect()
 }
 
 fn desired(id: u64, role: DesiredRole) -> DesiredMember {
@@ -73,11 +73,8 @@ fn file_count(id: u64, unsafe_files: u64, lost_files: u64, urgency: RemovalUrgen
     Some(Departure { files, release: ReleaseMember { node: NodeId(id), version: 1, received: Default::default() } })
 }
 
-fn step(
-    standings: &[DesiredRole],
-    nodes: &[(u64, bool, u64, u64)],
-) -> (Option<MembershipStep>, Vec<(u64, WaitReason)>) {
-    let plan = plan(&desired_membership(standings), &leader_status(nodes), NEVER);
+fn step(roles: &[DesiredRole], nodes: &[(u64, bool, u64, u64)]) -> (Option<MembershipStep>, Vec<(u64, WaitReason)>) {
+    let plan = plan_membership(&desired_membership(roles), &leader_status(nodes), NEVER);
     (plan.next, plan.pending.iter().map(|pending| (pending.node, pending.wait)).collect())
 }
 
@@ -95,7 +92,7 @@ fn plan_takes_one_step_at_a_time_and_none_once_membership_matches() {
     assert_eq!(step(&[V, V, V, L, L, V], &FIVE), (Some(add), vec![(6, WaitReason::Next)]));
     let mut changing = leader_status(&FIVE);
     changing.is_membership_changing = true;
-    assert_eq!(plan(&desired_membership(&[V, V, V, V, V]), &changing, NEVER).next, None);
+    assert_eq!(plan_membership(&desired_membership(&[V, V, V, V, V]), &changing, NEVER).next, None);
     assert_eq!(step(&[V, V, V, L, R], &FIVE), (Some(MembershipStep::Remove { node: 5 }), vec![(5, WaitReason::Next)]));
     assert_eq!(step(&[V, V, V, L, R], &FIVE[..4]), (None, vec![]), "gone");
 }
@@ -149,16 +146,16 @@ fn departing_leader_hands_over_to_a_remaining_voter() {
 fn replacement_is_recorded_in_the_log_once_it_has_caught_up() {
     let mut wanted = desired_membership(&[V, V, V, L]);
     wanted.get_mut(&4).unwrap().replaces = Some(2);
-    let told = MembershipStep::RecordReplacement { old: 2, new: 4, keep_old: false };
-    assert_eq!(plan(&wanted, &leader_status(&FIVE[..4]), NEVER).next, Some(told));
+    let record_step = MembershipStep::RecordReplacement { old: 2, new: 4, keep_old: false };
+    assert_eq!(plan_membership(&wanted, &leader_status(&FIVE[..4]), NEVER).next, Some(record_step));
     let mut lagging = FIVE;
     lagging[3].3 = 5_000;
-    let waits = plan(&wanted, &leader_status(&lagging[..4]), NEVER);
+    let waits = plan_membership(&wanted, &leader_status(&lagging[..4]), NEVER);
     assert_eq!((waits.next, waits.pending[0].wait), (None, WaitReason::CatchingUp { lag: 5_000 }));
     wanted.get_mut(&2).unwrap().role = R;
     wanted.get_mut(&4).unwrap().role = V;
     assert_eq!(
-        plan(&wanted, &leader_status(&FIVE[..4]), NEVER).next,
+        plan_membership(&wanted, &leader_status(&FIVE[..4]), NEVER).next,
         Some(MembershipStep::Swap { promoted: 4, demoted: 2 })
     );
 }
@@ -169,7 +166,7 @@ fn long_silent_voter_is_replaced_if_a_learner_is_ready() {
     let mut nodes = FIVE;
     nodes[2].2 = 50;
     let next = |nodes: &[_], replacement_policy| {
-        plan(&desired_membership(&[V, V, V, L, L]), &leader_status(nodes), replacement_policy).next
+        plan_membership(&desired_membership(&[V, V, V, L, L]), &leader_status(nodes), replacement_policy).next
     };
     assert_eq!(next(&nodes, NEVER), None);
     assert_eq!(next(&nodes, after(51)), None, "not yet");
@@ -182,29 +179,32 @@ fn long_silent_voter_is_replaced_if_a_learner_is_ready() {
     let mut unheard = leader_status(&FIVE);
     unheard.members[2].silent_for = None;
     let wanted = desired_membership(&[V, V, V, L, L]);
-    assert_eq!(plan(&wanted, &unheard, after(101)).next, None);
-    assert!(plan(&wanted, &unheard, after(100)).next.is_some());
+    assert_eq!(plan_membership(&wanted, &unheard, after(101)).next, None);
+    assert!(plan_membership(&wanted, &unheard, after(100)).next.is_some());
     // A unit's vote moves to an off-site node only if no off-site node votes yet.
     let (mut off_site, mut wanted) = (leader_status(&nodes), wanted);
     off_site.members[4].matched = Some(10_000);
     wanted.get_mut(&5).unwrap().member.keyed = false;
-    assert!(matches!(plan(&wanted, &off_site, after(50)).next, Some(MembershipStep::RecordReplacement { new: 5, .. })));
+    assert!(matches!(
+        plan_membership(&wanted, &off_site, after(50)).next,
+        Some(MembershipStep::RecordReplacement { new: 5, .. })
+    ));
     off_site.members[0].member.keyed = false;
-    assert_eq!(plan(&wanted, &off_site, after(50)).next, None);
+    assert_eq!(plan_membership(&wanted, &off_site, after(50)).next, None);
 }
 
 #[test]
-fn a_node_that_is_leaving_gives_up_its_vote_at_once_and_stays_until_its_files_are_copied() {
+fn leaving_node_is_demoted_at_once_and_removed_after_files_are_copied() {
     let mut wanted = desired_membership(&[V, V, DesiredRole::Leaving, V, L]);
     assert_eq!(
-        plan(&wanted, &leader_status(&FIVE), NEVER).next,
+        plan_membership(&wanted, &leader_status(&FIVE), NEVER).next,
         Some(MembershipStep::Swap { promoted: 4, demoted: 3 })
     );
     let mut nodes = FIVE;
     (nodes[2].1, nodes[3].1) = (false, true);
     let mut wait = |departure| {
         wanted.get_mut(&3).unwrap().departure = departure;
-        let plan = plan(&wanted, &leader_status(&nodes), NEVER);
+        let plan = plan_membership(&wanted, &leader_status(&nodes), NEVER);
         assert_eq!(matches!(plan.next, Some(MembershipStep::Release(_))), plan.pending[0].wait == WaitReason::Next);
         plan.pending[0].wait
     };
@@ -216,7 +216,8 @@ fn a_node_that_is_leaving_gives_up_its_vote_at_once_and_stays_until_its_files_ar
 
     wanted.get_mut(&3).unwrap().departure = file_count(3, 6, 0, RemovalUrgency::AfterCopying);
     nodes[1].2 = 100;
-    let moved = plan(&wanted, &leader_status(&nodes), SilentVoterPolicy { after: Some(SECOND * 60), ..NEVER }).next;
+    let moved =
+        plan_membership(&wanted, &leader_status(&nodes), SilentVoterPolicy { after: Some(SECOND * 60), ..NEVER }).next;
     assert_eq!(
         moved,
         Some(MembershipStep::RecordReplacement { old: 2, new: 5, keep_old: true }),
@@ -225,13 +226,13 @@ fn a_node_that_is_leaving_gives_up_its_vote_at_once_and_stays_until_its_files_ar
 }
 
 #[test]
-fn below_level_8_a_replacement_waits_until_the_files_are_copied() {
+fn below_format_level_8_node_replacement_waits_for_file_copies() {
     let mut wanted = desired_membership(&[V, V, V, L]);
     wanted.get_mut(&4).unwrap().replaces = Some(2);
     let mut next = |unsafe_files| {
         let old = wanted.get_mut(&2).unwrap();
         (old.role_after_replacement, old.departure) = (R, file_count(2, unsafe_files, 0, RemovalUrgency::AfterCopying));
-        plan(&wanted, &leader_status(&FIVE[..4]), NEVER).next
+        plan_membership(&wanted, &leader_status(&FIVE[..4]), NEVER).next
     };
     assert_eq!([next(1), next(0)], [None, Some(MembershipStep::RecordReplacement { old: 2, new: 4, keep_old: false })]);
 }
@@ -254,29 +255,33 @@ fn no_site_keeps_a_majority_of_the_votes_if_a_learner_elsewhere_is_ready() {
     };
     let mut silent = FIVE;
     silent[1].2 = 100;
-    assert_eq!(plan(&with_sites(["a", "b", "c", "a", "d"]), &leader_status(&silent), policy).next, moved(2, 5));
     assert_eq!(
-        plan(&with_sites(["a", "b", "c", "a", "a"]), &leader_status(&silent), policy).next,
+        plan_membership(&with_sites(["a", "b", "c", "a", "d"]), &leader_status(&silent), policy).next,
+        moved(2, 5)
+    );
+    assert_eq!(
+        plan_membership(&with_sites(["a", "b", "c", "a", "a"]), &leader_status(&silent), policy).next,
         moved(2, 4),
         "no other choice"
     );
 
     let mut crowded = with_sites(["a", "b", "a", "b", "c"]);
-    assert_eq!(plan(&crowded, &leader_status(&FIVE), policy).next, moved(3, 5));
+    assert_eq!(plan_membership(&crowded, &leader_status(&FIVE), policy).next, moved(3, 5));
     crowded.get_mut(&5).unwrap().is_by_operator = true;
     assert_eq!(
-        plan(&crowded, &leader_status(&FIVE), policy).next,
+        plan_membership(&crowded, &leader_status(&FIVE), policy).next,
         None,
         "node 5 was demoted, and node 4 only moves the majority"
     );
 }
 
 #[test]
-fn only_the_node_under_maintenance_keeps_its_vote_or_stays_without_one() {
+fn maintenance_freezes_only_the_maintained_nodes_voter_role() {
     let mut nodes = FIVE;
     nodes[2].2 = 9;
     let moved = |maintained| {
-        let policy = SilentVoterPolicy { after: Some(SECOND * 5), maintained: Some(NodeId(maintained)), ..NEVER };
+        let policy =
+            SilentVoterPolicy { after: Some(SECOND * 5), node_in_maintenance: Some(NodeId(maintained)), ..NEVER };
         find_vote_to_move(&desired_membership(&[V, V, V, L, L]), &leader_status(&nodes), policy)
     };
     assert_eq!([2, 3, 4].map(moved), [Some((3, 4)), None, Some((3, 5))]);
@@ -295,7 +300,7 @@ fn a_node_may_be_switched_off_only_if_the_others_can_carry_on() {
         };
         let links = Vec::from_iter(relayed.iter().map(link));
         let topology = Topology::new(voters, &nodes.iter().map(|one| one.0).collect(), &links);
-        let judged = check_absence(&leader_status(nodes), topology, &units.iter().copied().collect(), node);
+        let judged = check_node_may_go_offline(&leader_status(nodes), topology, &units.iter().copied().collect(), node);
         judged.err().map(|refusal| refusal.to_string()).unwrap_or_default()
     };
     let (three, no_majority) = (&FIVE[..3], "no majority");
@@ -465,7 +470,8 @@ fn every_intermediate_membership_of_fifty_nodes_is_safe() {
             if numbers.below(4) == 0 {
                 cluster.elect(&cluster.voters(), numbers);
             }
-            let MembershipPlan { next: Some(step), .. } = plan(&cluster.wanted, &cluster.status(), replacement_policy)
+            let MembershipPlan { next: Some(step), .. } =
+                plan_membership(&cluster.wanted, &cluster.status(), replacement_policy)
             else {
                 break;
             };
@@ -473,18 +479,18 @@ fn every_intermediate_membership_of_fifty_nodes_is_safe() {
             let decided = cluster.wanted.values().filter(|want| want.role == V).count();
             cluster.apply_step(step.clone(), numbers);
             let after = cluster.voters();
-            let told = format!("seed {seed}, {step:?}: {before:?} to {after:?}, silent {:?}", cluster.silent);
-            assert!(after.difference(&before).count() <= 1 && before.difference(&after).count() <= 1, "{told}");
-            assert!(after.len() >= before.len().min(decided), "{told}");
-            assert!(after.contains(&cluster.leader), "{told}");
-            assert!(after.difference(&before).all(|id| !cluster.silent.contains(id)), "{told}");
+            let context = format!("seed {seed}, {step:?}: {before:?} to {after:?}, silent {:?}", cluster.silent);
+            assert!(after.difference(&before).count() <= 1 && before.difference(&after).count() <= 1, "{context}");
+            assert!(after.len() >= before.len().min(decided), "{context}");
+            assert!(after.contains(&cluster.leader), "{context}");
+            assert!(after.difference(&before).all(|id| !cluster.silent.contains(id)), "{context}");
             let answering = after.difference(&cluster.silent).count();
-            assert!(answering > after.len() / 2, "{told}");
+            assert!(answering > after.len() / 2, "{context}");
             steps += 1;
-            assert!(steps < 1_000, "{told}: it does not end");
+            assert!(steps < 1_000, "{context}: it does not end");
         }
         let status = cluster.status();
-        let pending = plan(&cluster.wanted, &status, replacement_policy).pending;
+        let pending = plan_membership(&cluster.wanted, &status, replacement_policy).pending;
         if is_healthy {
             assert_eq!(pending, [], "seed {seed}");
             for (id, want) in &cluster.wanted {

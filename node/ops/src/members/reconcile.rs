@@ -3,11 +3,11 @@
 
 use super::departures::Departures;
 use super::judge::{
-    ChangeEffect, DesiredMembership, MembershipRefusal, ReliantFiles, RemovalUrgency, check_absence, check_change,
-    is_responding, responding_members,
+    ChangeEffect, DesiredMembership, MembershipRefusal, ReliantFiles, RemovalUrgency, check_membership_change,
+    check_node_may_go_offline, is_responding, responding_members,
 };
-use super::lost_outboxes::LostOutboxes;
-use super::plan::{MembershipPlan, MembershipStep, SilentVoterPolicy, plan, wanted};
+use super::lost_outboxes::LostOutboxWatcher;
+use super::plan::{MembershipPlan, MembershipStep, SilentVoterPolicy, plan_membership, read_desired_membership};
 use crate::signals::links;
 use plantao_net::identity::Identity;
 use plantao_node_clinic::images::maintenance::{ChunkMaintenance, FilesAtRisk};
@@ -33,7 +33,7 @@ const LOG_END_SAMPLES_MAX: usize = 1_000;
 
 /// Reconciles the membership, and reports the pending steps. Cheap to clone.
 #[derive(Clone)]
-pub struct Members {
+pub struct MembershipReconciler {
     requests: Requests,
     identity: Identity,
     /// A learner replaces a voter that is silent for this long.
@@ -82,7 +82,7 @@ enum StepError {
     Refused(#[source] plantao_node_rules::Rejection),
 }
 
-impl Members {
+impl MembershipReconciler {
     /// `identity` is the identity under which this node proposes commands.
     pub fn new(
         requests: Requests,
@@ -105,7 +105,7 @@ impl Members {
     /// The state cannot be read.
     pub fn plan(&self) -> Result<(RaftStatus, MembershipPlan), Error> {
         let status = self.requests.consensus().status();
-        let plan = plan(&self.wanted()?, &status, self.silent_voter_policy()?);
+        let plan = plan_membership(&self.desired_membership()?, &status, self.silent_voter_policy()?);
         Ok((status, plan))
     }
 
@@ -113,7 +113,7 @@ impl Members {
     ///
     /// # Errors
     /// This node does not lead, or the state cannot be read.
-    pub async fn reliance(&self, nodes: BTreeSet<NodeId>) -> Result<FilesAtRisk, Error> {
+    pub async fn count_reliant_files(&self, nodes: BTreeSet<NodeId>) -> Result<FilesAtRisk, Error> {
         Ok(self.departures.chunk_maintenance.files_at_risk(nodes, responding_members(&self.leader_status()?)).await?.0)
     }
 
@@ -121,7 +121,7 @@ impl Members {
     ///
     /// # Errors
     /// See [`MembershipRefusal`].
-    pub async fn prepare(&self, order: MembershipOrder) -> Result<(Command, ChangeForecast), MembershipRefusal> {
+    pub async fn prepare_change(&self, order: MembershipOrder) -> Result<(Command, ChangeForecast), MembershipRefusal> {
         let MembershipOrder { mut changes, version, reason, allow_fewer_voters, urgency } = order;
         let view = self.requests.view();
         self.leader_status()?;
@@ -137,16 +137,16 @@ impl Members {
             }
         }
         let is_counted = !removed.is_empty() && urgency != RemovalUrgency::AcceptingLoss;
-        let reliance = if is_counted { self.reliance(removed).await? } else { FilesAtRisk::default() };
+        let reliance = if is_counted { self.count_reliant_files(removed).await? } else { FilesAtRisk::default() };
 
         let (status, plan) = self.plan()?;
-        let wanted = self.wanted()?;
+        let wanted = self.desired_membership()?;
         let votes = |change: &MemberChange| before.get(&change.node) == Some(&DesiredRole::Voter);
         let moves_vote = changes.iter().any(|change| votes(change) != (change.to == DesiredRole::Voter));
         if moves_vote && (status.is_membership_changing || plan.next.is_some()) {
             return Err(MembershipRefusal::ChangeInProgress);
         }
-        let verdict = check_change(&wanted, &status, &changes, ReliantFiles { reliance, urgency })?;
+        let verdict = check_membership_change(&wanted, &status, &changes, ReliantFiles { reliance, urgency })?;
         if verdict.awaited_files > 0 {
             // The node must wait as one that is leaving. The rules refuse that until the upgrade is finalized.
             changes.iter_mut().filter(|it| it.to == DesiredRole::Removed).for_each(|it| it.to = DesiredRole::Leaving);
@@ -160,7 +160,7 @@ impl Members {
 
     /// Refuses the maintenance of `node` unless the others can carry on without it. The `unproved` voters do not count, and the
     /// `units` can write for a patient.
-    pub(crate) fn check_absence(
+    pub(crate) fn check_node_may_go_offline(
         &self,
         node: u64,
         unproved: BTreeSet<u64>,
@@ -169,7 +169,7 @@ impl Members {
         let status = self.leader_status()?;
         let consensus = self.requests.consensus();
         let topology = links::topology(consensus, &status, &links::known_links(consensus, &status));
-        check_absence(&status, topology.with_unfit(unproved), units, node)
+        check_node_may_go_offline(&status, topology.with_storage_faults(unproved), units, node)
     }
 
     /// Returns how long a node with the last index `matched` has been behind. Returns `None` if that is longer than the samples
@@ -187,7 +187,7 @@ impl Members {
 
     /// Reconciles the membership for as long as the node runs.
     pub async fn run(self) {
-        let lost_outboxes = LostOutboxes::new(self.requests.clone(), self.identity.clone());
+        let lost_outboxes = LostOutboxWatcher::new(self.requests.clone(), self.identity.clone());
         let silence = |node| {
             let status = self.requests.consensus().status();
             let unheard = || if node == status.node { Duration::ZERO } else { self.leading_for() };
@@ -204,7 +204,7 @@ impl Members {
                 last_error = None;
                 continue;
             }
-            match self.step().await {
+            match self.take_next_step().await {
                 Ok(()) => last_error = None,
                 Err(error) => {
                     let text = format_with_cause(&error);
@@ -238,7 +238,7 @@ impl Members {
         true
     }
 
-    async fn step(&self) -> Result<(), StepError> {
+    async fn take_next_step(&self) -> Result<(), StepError> {
         let (status, plan) = self.plan()?;
         let consensus = self.requests.consensus();
         let deadline = Instant::now() + CHANGE_TIME_MAX;
@@ -255,11 +255,11 @@ impl Members {
                 info!(node, "node added as learner");
             }
             MembershipStep::Promote { node } => {
-                consensus.promote(node, deadline).await?;
+                consensus.promote_learner(node, deadline).await?;
                 info!(node, "learner promoted to voter");
             }
             MembershipStep::Demote { node } => {
-                consensus.demote(node, deadline).await?;
+                consensus.demote_voter(node, deadline).await?;
                 info!(node, "voter demoted to learner");
             }
             MembershipStep::Swap { promoted, demoted } => {
@@ -267,7 +267,7 @@ impl Members {
                 info!(comes = promoted, goes = demoted, "the vote of one node went to another");
             }
             MembershipStep::Remove { node } => {
-                consensus.remove(node, deadline).await?;
+                consensus.remove_member(node, deadline).await?;
                 info!(node, "node removed from the membership");
             }
             MembershipStep::HandOver { to } => {
@@ -304,9 +304,9 @@ impl Members {
             .ok_or(Error::Unavailable { why: Phrase("raft-propose-not-leader") })
     }
 
-    fn wanted(&self) -> Result<DesiredMembership, Error> {
+    fn desired_membership(&self) -> Result<DesiredMembership, Error> {
         let actor_of = |NodeId(id)| node_actor(&Identity::Node { cluster: self.identity.cluster().clone(), id }).id;
-        Ok(wanted(self.requests.view(), actor_of, |node| self.departures.departure_of(node))?)
+        Ok(read_desired_membership(self.requests.view(), actor_of, |node| self.departures.departure_of(node))?)
     }
 
     fn leading_for(&self) -> Duration {
@@ -323,7 +323,7 @@ impl Members {
         let known = status.members.iter().map(|member| (member.id, member.member.peer_address.as_str()));
         for (node, address) in consensus.reachability().moved_members(known, std::time::Instant::now()) {
             info!(node, address, "the membership takes the new address of a node");
-            consensus.set_address(node, address, deadline).await?;
+            consensus.set_member_address(node, address, deadline).await?;
         }
         Ok(())
     }

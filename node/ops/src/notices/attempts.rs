@@ -20,13 +20,13 @@ const FAST_ATTEMPTS_MAX: usize = 3;
 /// The limit on concurrent attempts, including slow ones.
 const RUNNING_MAX: usize = 32;
 /// A notice that keeps failing is retried ten times less often after this many attempts.
-const QUICK_TRIES: u32 = 20;
+const QUICK_ATTEMPTS: u32 = 20;
 /// A notice is given up after as long as a mail server would keep trying (RFC 5321, 4.5.4.1).
 const GIVE_UP_AFTER_MS: i64 = 5 * 86_400_000;
 
 /// One notice for one recipient.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Delivery {
+pub(super) struct NoticeDelivery {
     at: ClusterTime,
     id: String,
     pub(super) to: String,
@@ -34,14 +34,14 @@ pub(super) struct Delivery {
     is_former: bool,
 }
 
-impl Delivery {
-    fn of(notice: &Notice, to: &str) -> Self {
+impl NoticeDelivery {
+    fn new(notice: &Notice, to: &str) -> Self {
         Self { at: notice.at, id: notice.id.clone(), to: to.to_owned(), is_former: notice.former_mail.is_some() }
     }
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Attempt {
+enum DeliveryAttempt {
     Running { since: Instant, tries: u32 },
     Accepted,
     Failed { refusal: SmtpRefusal, tries: u32, retry_at: Instant },
@@ -51,7 +51,7 @@ enum Attempt {
 #[derive(PartialEq, Eq, Debug)]
 pub(super) struct DeliveryProgress {
     /// The recipients who need no further attempt.
-    pub(super) served: Vec<String>,
+    pub(super) served_recipients: Vec<String>,
     /// The notice can leave the outbox.
     pub(super) is_done: bool,
 }
@@ -59,7 +59,7 @@ pub(super) struct DeliveryProgress {
 /// This node's delivery attempts.
 #[derive(Default)]
 pub(super) struct DeliverySchedule {
-    attempts: BTreeMap<Delivery, Attempt>,
+    attempts: BTreeMap<NoticeDelivery, DeliveryAttempt>,
     known: BTreeSet<(ClusterTime, String)>,
 }
 
@@ -69,28 +69,28 @@ impl DeliverySchedule {
         let known: BTreeSet<_> = outbox.iter().map(|notice| (notice.at, notice.id.clone())).collect();
         let has_new = !known.is_subset(&self.known);
         self.attempts.retain(|delivery, attempt| {
-            if let (true, Attempt::Failed { retry_at, .. }) = (has_new, &mut *attempt) {
+            if let (true, DeliveryAttempt::Failed { retry_at, .. }) = (has_new, &mut *attempt) {
                 *retry_at = now;
             }
-            matches!(attempt, Attempt::Running { .. }) || known.contains(&(delivery.at, delivery.id.clone()))
+            matches!(attempt, DeliveryAttempt::Running { .. }) || known.contains(&(delivery.at, delivery.id.clone()))
         });
         self.known = known;
     }
 
     /// The attempts that may start, each with its notice. `notices` are oldest first.
-    pub(super) fn due<'a>(
+    pub(super) fn due_deliveries<'a>(
         &self,
         notices: &[&'a Notice],
         current: &MailSettings,
         now: Instant,
-    ) -> Vec<(Delivery, &'a Notice)> {
+    ) -> Vec<(NoticeDelivery, &'a Notice)> {
         // Indexed by `is_former`.
         let (mut fresh, mut running) = ([0, 0], [0, 0]);
         // Each notice with former settings may have another server, so it is a queue of its own.
-        let queue = |delivery: &Delivery| (delivery.is_former.then(|| delivery.id.clone()), delivery.to.clone());
+        let queue = |delivery: &NoticeDelivery| (delivery.is_former.then(|| delivery.id.clone()), delivery.to.clone());
         let mut held = BTreeSet::new();
         for (delivery, attempt) in &self.attempts {
-            if let Attempt::Running { since, .. } = attempt {
+            if let DeliveryAttempt::Running { since, .. } = attempt {
                 running[usize::from(delivery.is_former)] += 1;
                 if now < *since + SLOW_AFTER {
                     fresh[usize::from(delivery.is_former)] += 1;
@@ -100,17 +100,17 @@ impl DeliverySchedule {
         }
         let mut next = Vec::new();
         for notice in notices {
-            let mail = notice.mail(current);
-            let served = self.served(notice, current);
+            let mail = notice.mail_settings(current);
+            let served = self.served_recipients(notice, current);
             for to in mail.to.iter().filter(|to| !mail.server.is_empty() && !served.contains(to)) {
-                let delivery = Delivery::of(notice, to);
+                let delivery = NoticeDelivery::new(notice, to);
                 let tries = match self.attempts.get(&delivery) {
-                    Some(Attempt::Running { .. } | Attempt::Accepted) => continue,
-                    Some(Attempt::Failed { refusal, retry_at, .. }) if now < *retry_at => {
+                    Some(DeliveryAttempt::Running { .. } | DeliveryAttempt::Accepted) => continue,
+                    Some(DeliveryAttempt::Failed { refusal, retry_at, .. }) if now < *retry_at => {
                         held.extend(refusal.is_server_wide.then(|| queue(&delivery)));
                         continue;
                     }
-                    Some(Attempt::Failed { tries, .. }) => *tries,
+                    Some(DeliveryAttempt::Failed { tries, .. }) => *tries,
                     None => 0,
                 };
                 if held.insert(queue(&delivery)) {
@@ -129,50 +129,58 @@ impl DeliverySchedule {
         next.into_iter().map(|(_, delivery, notice)| (delivery, notice)).collect()
     }
 
-    pub(super) fn begin(&mut self, delivery: Delivery, now: Instant) {
+    pub(super) fn begin_attempt(&mut self, delivery: NoticeDelivery, now: Instant) {
         let tries = match self.attempts.get(&delivery) {
-            Some(Attempt::Failed { tries, .. }) => tries.saturating_add(1),
+            Some(DeliveryAttempt::Failed { tries, .. }) => tries.saturating_add(1),
             _ => 1,
         };
-        self.attempts.insert(delivery, Attempt::Running { since: now, tries });
+        self.attempts.insert(delivery, DeliveryAttempt::Running { since: now, tries });
     }
 
-    pub(super) fn end(&mut self, delivery: &Delivery, result: Result<(), SmtpRefusal>, pause: Duration, now: Instant) {
+    pub(super) fn end_attempt(
+        &mut self,
+        delivery: &NoticeDelivery,
+        result: Result<(), SmtpRefusal>,
+        pause: Duration,
+        now: Instant,
+    ) {
         let Some(attempt) = self.attempts.get_mut(delivery) else { return };
-        let Attempt::Running { tries, .. } = *attempt else { return };
+        let DeliveryAttempt::Running { tries, .. } = *attempt else { return };
         *attempt = result.map_or_else(
             |refusal| {
                 // The current server is needed as soon as it is back.
-                let is_urgent = tries < QUICK_TRIES || (refusal.is_server_wide && !delivery.is_former);
-                Attempt::Failed { refusal, tries, retry_at: now + if is_urgent { pause } else { pause * 10 } }
+                let is_urgent = tries < QUICK_ATTEMPTS || (refusal.is_server_wide && !delivery.is_former);
+                DeliveryAttempt::Failed { refusal, tries, retry_at: now + if is_urgent { pause } else { pause * 10 } }
             },
-            |()| Attempt::Accepted,
+            |()| DeliveryAttempt::Accepted,
         );
     }
 
     /// A notice that nobody has received waits for better settings, unless it is bound to former ones.
     pub(super) fn progress(&self, notice: &Notice, current: &MailSettings, now: ClusterTime) -> DeliveryProgress {
-        let mail = notice.mail(current);
-        let served = self.served(notice, current);
+        let mail = notice.mail_settings(current);
+        let served = self.served_recipients(notice, current);
         let is_old = now.millis().saturating_sub(notice.at.millis()) > GIVE_UP_AFTER_MS;
         let may_give_up = is_old && (!served.is_empty() || notice.former_mail.is_some());
-        let has_failed =
-            |to: &str| matches!(self.attempts.get(&Delivery::of(notice, to)), Some(Attempt::Failed { .. }));
+        let has_failed = |to: &str| {
+            matches!(self.attempts.get(&NoticeDelivery::new(notice, to)), Some(DeliveryAttempt::Failed { .. }))
+        };
         let is_done =
             !mail.server.is_empty() && mail.to.iter().all(|to| served.contains(to) || (may_give_up && has_failed(to)));
-        DeliveryProgress { served, is_done }
+        DeliveryProgress { served_recipients: served, is_done }
     }
 
     /// A permanent refusal of everybody points to wrong settings, so it counts only once somebody has the notice.
     /// Former settings cannot be corrected, and repeating an old password could lock the account.
-    pub(super) fn served(&self, notice: &Notice, current: &MailSettings) -> Vec<String> {
-        let attempt = |to: &str| self.attempts.get(&Delivery::of(notice, to));
-        let has_it = |to: &str| notice.is_done_for(to) || matches!(attempt(to), Some(Attempt::Accepted));
-        let recipients = &notice.mail(current).to;
+    pub(super) fn served_recipients(&self, notice: &Notice, current: &MailSettings) -> Vec<String> {
+        let attempt = |to: &str| self.attempts.get(&NoticeDelivery::new(notice, to));
+        let has_it = |to: &str| notice.is_done_for(to) || matches!(attempt(to), Some(DeliveryAttempt::Accepted));
+        let recipients = &notice.mail_settings(current).to;
         let works = recipients.iter().any(|to| has_it(to));
         let is_closed = |to: &str| match attempt(to) {
-            Some(Attempt::Failed {
-                refusal: SmtpRefusal { is_permanent: true, is_server_wide: is_of_server }, ..
+            Some(DeliveryAttempt::Failed {
+                refusal: SmtpRefusal { is_permanent: true, is_server_wide: is_of_server },
+                ..
             }) => {
                 if *is_of_server {
                     notice.former_mail.is_some()
@@ -214,15 +222,15 @@ mod tests {
         let mut made = Vec::new();
         attempts.sync_with_outbox(outbox, now);
         loop {
-            let due = attempts.due(&outbox.iter().collect::<Vec<_>>(), &mail(), now);
+            let due = attempts.due_deliveries(&outbox.iter().collect::<Vec<_>>(), &mail(), now);
             if due.is_empty() {
                 return made;
             }
             for (delivery, _) in due {
                 let name = format!("{} {}", delivery.id, delivery.to);
-                attempts.begin(delivery.clone(), now);
+                attempts.begin_attempt(delivery.clone(), now);
                 if let Some(result) = answer(&name) {
-                    attempts.end(&delivery, result, PAUSE, now);
+                    attempts.end_attempt(&delivery, result, PAUSE, now);
                 }
                 made.push(name);
             }
@@ -238,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_mailbox_delays_only_its_own_copies_and_for_five_days_at_most() {
+    fn full_mailbox_is_retried_for_five_days_without_delaying_others() {
         let (mut attempts, now, outbox) = (DeliverySchedule::default(), Instant::now(), [notice("a"), notice("b")]);
         assert_eq!(round(&mut attempts, &outbox, now, only_ti(FULL)), ["a ti", "a dona", "b ti", "b dona"]);
         assert_eq!(round(&mut attempts, &outbox, now + PAUSE / 2, only_ti(FULL)), [""; 0]);
@@ -248,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn a_closed_mailbox_is_dropped_only_if_another_one_works() {
+    fn permanently_refused_recipient_is_dropped_only_if_another_accepts() {
         let (mut attempts, now, outbox) = (DeliverySchedule::default(), Instant::now(), [notice("a")]);
         round(&mut attempts, &outbox, now, |_| Some(Err(CLOSED)));
         assert!(!is_done(&attempts, &outbox[0], GIVE_UP_AFTER_MS + 1));
@@ -265,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn unreachable_server_is_retried_with_oldest_notice_first() {
+    fn unreachable_mail_server_is_retried_with_oldest_notice_first() {
         let (mut attempts, now, outbox) = (DeliverySchedule::default(), Instant::now(), [notice("a"), notice("b")]);
         assert_eq!(round(&mut attempts, &outbox[..1], now, |_| Some(Err(SERVER_DOWN))), ["a ti", "a dona"]);
         assert_eq!(round(&mut attempts, &outbox, now, |_| Some(Err(SERVER_DOWN))), ["a ti", "a dona"]);

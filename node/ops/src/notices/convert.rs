@@ -5,13 +5,13 @@ use crate::notices::wording::with_wording;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_rules::ops::notices::{MailSettings, MailTlsMode, Password};
 use plantao_node_rules::{Command, View, rows};
-use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use plantao_proto::admin::v1::{self, MailSecurity};
 
 /// Returns the e-mail settings that result from applying `request` to the stored settings.
-pub(super) fn merged_settings(view: &dyn View, request: &v1::SetMailRequest) -> Result<MailSettings, Error> {
-    let old = rows::mail(view)?;
-    let new = mail(request.mail.clone().unwrap_or_default());
+pub(super) fn merged_mail_settings(view: &dyn View, request: &v1::SetMailRequest) -> Result<MailSettings, Error> {
+    let old = rows::mail_settings(view)?;
+    let new = parse_mail_settings(request.mail.clone().unwrap_or_default());
     let pick = |keep| if keep { &old } else { &new };
     let mut mail = MailSettings {
         from: pick(request.keep_from).from.clone(),
@@ -33,7 +33,7 @@ pub(super) fn merged_settings(view: &dyn View, request: &v1::SetMailRequest) -> 
     Ok(mail)
 }
 
-fn mail(wire: v1::Mail) -> MailSettings {
+fn parse_mail_settings(wire: v1::Mail) -> MailSettings {
     let security = match wire.security() {
         MailSecurity::Unspecified if wire.server.ends_with(":465") => MailTlsMode::Tls,
         MailSecurity::Unspecified | MailSecurity::Starttls => MailTlsMode::StartTls,
@@ -44,16 +44,17 @@ fn mail(wire: v1::Mail) -> MailSettings {
     MailSettings { server, security, roots, user, password: Password(password), from, to, contact, monitor: None }
 }
 
-pub(super) fn is_stored(view: &dyn View, mail: &MailSettings) -> Result<bool, Error> {
-    Ok(rows::mail(view)? == *mail)
+pub(super) fn are_settings_stored(view: &dyn View, mail: &MailSettings) -> Result<bool, Error> {
+    Ok(rows::mail_settings(view)? == *mail)
 }
 
 pub(super) fn set_mail_command(mail: MailSettings) -> Command {
     Command::SetMail(mail)
 }
 
-pub(super) fn settings(view: &dyn View, zone: &Zone) -> Result<v1::GetMailResponse, Error> {
-    let MailSettings { server, security, roots: roots_pem, user, from, to, contact, monitor, .. } = rows::mail(view)?;
+pub(super) fn get_mail_response(view: &dyn View, zone: &CalendarZone) -> Result<v1::GetMailResponse, Error> {
+    let MailSettings { server, security, roots: roots_pem, user, from, to, contact, monitor, .. } =
+        rows::mail_settings(view)?;
     let security = match security {
         MailTlsMode::StartTls => MailSecurity::Starttls,
         MailTlsMode::Tls => MailSecurity::Tls,

@@ -1,6 +1,6 @@
 //! Runs the attempts that `attempts` chooses, side by side, so that the caller never waits for the mail server.
 
-use super::attempts::{Delivery, DeliverySchedule};
+use super::attempts::{DeliverySchedule, NoticeDelivery};
 use super::smtp::{self, SmtpRefusal};
 use super::{Notices, wording};
 use crate::signals::mail_check::MailAttempt;
@@ -16,30 +16,30 @@ use tracing::warn;
 #[derive(Default)]
 pub(super) struct MailSender {
     pub(super) attempts: DeliverySchedule,
-    running: JoinSet<(Delivery, Result<(), SmtpRefusal>)>,
+    running: JoinSet<(NoticeDelivery, Result<(), SmtpRefusal>)>,
 }
 
 impl MailSender {
     /// Starts the attempts that are due for these notices.
-    pub(super) fn start(&mut self, notices: &Notices, waiting: &[&Notice], current: &MailSettings) {
+    pub(super) fn start_due_attempts(&mut self, notices: &Notices, waiting: &[&Notice], current: &MailSettings) {
         // Some notices carry mail settings of their own.
         if is_mail_held(notices.requests.view()).unwrap_or(true) {
             return;
         }
-        let is_paused = notices.claims.mail().pauses_sending(current, notices.now().millis());
+        let is_paused = notices.claims.mail_check().pauses_sending(current, notices.now().millis());
         let waiting =
             Vec::from_iter(waiting.iter().copied().filter(|notice| !is_paused || notice.former_mail.is_some()));
-        for (delivery, notice) in self.attempts.due(&waiting, current, Instant::now()) {
-            self.attempts.begin(delivery.clone(), Instant::now());
-            let mail = notice.mail(current).clone();
+        for (delivery, notice) in self.attempts.due_deliveries(&waiting, current, Instant::now()) {
+            self.attempts.begin_attempt(delivery.clone(), Instant::now());
+            let mail = notice.mail_settings(current).clone();
             let cluster = notices.identity.cluster().as_str().to_owned();
             let notice = wording::with_wording(notice.clone(), &notices.zone);
-            let list = wording::attachment(&notice, &notices.requests);
+            let list = wording::erasure_list_attachment(&notice, &notices.requests);
             // One full mailbox, or a former server, says nothing about this node's access to the mail server.
-            let check = notice.former_mail.is_none().then(|| notices.claims.mail().clone());
+            let check = notice.former_mail.is_none().then(|| notices.claims.mail_check().clone());
             let began_ms = notices.now().millis();
             self.running.spawn(async move {
-                let sending = Box::pin(smtp::send(&mail, &cluster, (&notice, list), &delivery.to));
+                let sending = Box::pin(smtp::send_notice(&mail, &cluster, (&notice, list), &delivery.to));
                 // Without an answer the attempt would count as running for ever.
                 let sent = AssertUnwindSafe(sending).catch_unwind().await;
                 match (check, &sent) {
@@ -63,8 +63,8 @@ impl MailSender {
         }
     }
 
-    /// Waits until an attempt ends, or for `time_max`, and records the results of all finished attempts.
-    pub(super) async fn collect(&mut self, time_max: Duration, retry_pause: Duration) {
+    /// Waits until an attempt ends, or for `seed_timeout`, and records the results of all finished attempts.
+    pub(super) async fn collect_results(&mut self, time_max: Duration, retry_pause: Duration) {
         let mut ended = tokio::select! {
             biased;
             Some(ended) = self.running.join_next() => Some(ended),
@@ -72,7 +72,7 @@ impl MailSender {
         };
         while let Some(joined) = ended {
             if let Ok((delivery, result)) = joined {
-                self.attempts.end(&delivery, result, retry_pause, Instant::now());
+                self.attempts.end_attempt(&delivery, result, retry_pause, Instant::now());
             }
             ended = self.running.try_join_next();
         }

@@ -12,7 +12,7 @@ use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::provisional::majority::Majority;
 use plantao_node_rules::codec;
-use plantao_node_rules::ops::backup::active_mail;
+use plantao_node_rules::ops::backup::active_mail_settings;
 use plantao_node_rules::ops::notices::Notice;
 use plantao_node_rules::{ClusterTime, NodeId, rows};
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
@@ -33,13 +33,17 @@ impl Notices {
         let mut due = Vec::<Notice>::new();
         let off_ms = self.outages.off_since.map_or(0..0, |since| since.millis()..self.now().millis());
         loop {
-            sender.collect(POLL_INTERVAL * 3, self.retry_pause()).await;
+            sender.collect_results(POLL_INTERVAL * 3, self.retry_pause()).await;
             // A read error can be ignored here, because unreadable rows stop the node.
-            let Some(mail) = active_mail(self.requests.view()).ok().filter(|mail| !mail.server.is_empty()) else {
+            let Some(mail) = active_mail_settings(self.requests.view()).ok().filter(|mail| !mail.server.is_empty())
+            else {
                 continue;
             };
-            let unsent =
-                self.due_notices(&off_ms).unwrap_or_default().into_iter().filter(|notice| !sent.contains(&notice.id));
+            let unsent = self
+                .due_deadline_notices(&off_ms)
+                .unwrap_or_default()
+                .into_iter()
+                .filter(|notice| !sent.contains(&notice.id));
             // The sender identifies a notice by its id and its time.
             let first_time =
                 |new: &Notice| due.iter().find(|known| known.id == new.id).map_or(new.at, |known| known.at);
@@ -47,7 +51,7 @@ impl Notices {
             sender.attempts.sync_with_outbox(&due, Instant::now());
             let (done, waiting): (Vec<_>, Vec<_>) =
                 due.iter().partition(|notice| sender.attempts.progress(notice, &mail, self.now()).is_done);
-            sender.start(self, &waiting, &mail);
+            sender.start_due_attempts(self, &waiting, &mail);
             if !done.is_empty() {
                 sent.extend(done.iter().map(|notice| notice.id.clone()));
                 sent.drain(..sent.len().saturating_sub(SENT_MAX));
@@ -59,14 +63,14 @@ impl Notices {
         }
     }
 
-    fn due_notices(&self, off_ms: &Range<i64>) -> Result<Vec<Notice>, Error> {
+    fn due_deadline_notices(&self, off_ms: &Range<i64>) -> Result<Vec<Notice>, Error> {
         let deadlines = &self.todo.deadlines;
-        let condition = self.outages.condition();
+        let condition = self.outages.availability();
         // A node that has just started, or has just got its link back, does not know yet who is silent.
         if condition.lasting < self.retry_pause() {
             return Ok(Vec::new());
         }
-        let mut all = deadlines.of_own_outbox(PtBr)?;
+        let mut all = deadlines.own_outbox_deadlines(PtBr)?;
         let leads = condition.is_confirmed && self.requests.consensus().is_leader();
         let report = OutboxRequests::new(&self.requests).outbox_report()?;
         let now = self.now();
@@ -80,36 +84,36 @@ impl Notices {
                 )
             }));
         if leads || (!condition.is_confirmed && report.unit.is_none()) {
-            all.extend(deadlines.of_silent_units(PtBr)?);
+            all.extend(deadlines.all_silent_unit_deadlines(PtBr)?);
         }
         if leads || !condition.is_confirmed {
-            all.extend(deadlines.of_credentials(PtBr)?);
+            all.extend(deadlines.credential_deadlines(PtBr)?);
         }
         // The rows of a node that has returned and does not lead may lack a renewal.
         for one in all.iter().filter(|one| is_worth_announcing(one, now.millis(), leads.then_some(off_ms))) {
             let has_ended = one.at_ms <= now.millis();
             let id = format!("{}.{}", one.id, if has_ended { "ended" } else { "near" });
-            due.push(notice(id, say::mail(&one.text, &deadlines.format_time(PtBr, one.at_ms), has_ended)));
+            due.push(notice(id, say::deadline_mail(&one.text, &deadlines.format_time(PtBr, one.at_ms), has_ended)));
         }
         Ok(due)
     }
 
     /// Returns the text about an incident's deadlines for its first e-mail.
-    pub(super) fn deadlines_of(&self, topic: &str, since: ClusterTime) -> Result<String, Error> {
+    pub(super) fn incident_deadlines_text(&self, topic: &str, since: ClusterTime) -> Result<String, Error> {
         let deadlines = &self.todo.deadlines;
-        let is_unit = |node| rows::home_unit(self.requests.view(), node);
-        let all = match (topic.split('-').next(), super::nodes_of(topic).next().map(NodeId)) {
+        let is_unit = |node| rows::effective_served_unit(self.requests.view(), node);
+        let all = match (topic.split('-').next(), super::nodes_of_topic(topic).next().map(NodeId)) {
             // A node that the cluster confirms has another fault, and does not work provisionally.
-            (Some("silent"), Some(node)) if self.claims.is_confirmed(node.0) => return Ok(String::new()),
-            (Some("silent"), Some(node)) => deadlines.of_silent_unit(PtBr, node, since)?,
-            (Some("alone"), Some(node)) if is_unit(node)?.is_none() => deadlines.of_silent_units(PtBr)?,
+            (Some("silent"), Some(node)) if self.claims.has_confirmed_read(node.0) => return Ok(String::new()),
+            (Some("silent"), Some(node)) => deadlines.silent_unit_deadlines(PtBr, node, since)?,
+            (Some("alone"), Some(node)) if is_unit(node)?.is_none() => deadlines.all_silent_unit_deadlines(PtBr)?,
             // It may not take provisional work yet.
             (Some("alone"), Some(node))
                 if OutboxRequests::new(&self.requests).outbox_report()?.cut_off_since.is_none() =>
             {
-                deadlines.of_silent_unit(PtBr, node, since)?
+                deadlines.silent_unit_deadlines(PtBr, node, since)?
             }
-            (Some("alone"), _) => deadlines.of_own_outbox(PtBr)?,
+            (Some("alone"), _) => deadlines.own_outbox_deadlines(PtBr)?,
             _ => return Ok(String::new()),
         };
         let line = |one: &Deadline| {
@@ -117,7 +121,7 @@ impl Notices {
             format!("\nPrazo: {title}.\n{rest}\n")
         };
         let has_term = all.iter().any(|one| one.id.starts_with("unheard"))
-            || Majority::new(&self.requests).limit_for(Majority::new(&self.requests).accept_for_ms()).is_some();
+            || Majority::new(&self.requests).time_limit_for(Majority::new(&self.requests).accept_for_ms()).is_some();
         // The notice and its row share 16 KiB.
         Ok(all.iter().take(10).map(line).chain((!has_term).then(|| format!("\n{}", say::NO_DEADLINE))).collect())
     }
@@ -126,7 +130,7 @@ impl Notices {
 /// Whether a deadline is recent enough to announce. One that passed while this node was off counts from the node's start.
 fn is_worth_announcing(deadline: &Deadline, now_ms: i64, off_ms: Option<&Range<i64>>) -> bool {
     let at_ms = off_ms.filter(|off| off.contains(&deadline.at_ms)).map_or(deadline.at_ms, |off| off.end);
-    (-ENDED_MS_MAX..=deadline.notice_ms).contains(&(at_ms - now_ms))
+    (-ENDED_MS_MAX..=deadline.warning_lead_ms).contains(&(at_ms - now_ms))
 }
 
 #[cfg(test)]
@@ -136,7 +140,8 @@ mod tests {
     #[test]
     fn deadline_missed_while_off_is_announced_for_a_week_after_start() {
         let is_sent = |day: i64, today: i64| {
-            let deadline = Deadline { id: String::new(), at_ms: day * DAY_MS, notice_ms: DAY_MS, text: String::new() };
+            let deadline =
+                Deadline { id: String::new(), at_ms: day * DAY_MS, warning_lead_ms: DAY_MS, text: String::new() };
             is_worth_announcing(&deadline, today * DAY_MS, Some(&(10 * DAY_MS..40 * DAY_MS)))
         };
         assert_eq!([9, 11, 41, 42].map(|day| is_sent(day, 40)), [false, true, true, false]);

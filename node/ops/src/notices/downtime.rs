@@ -37,7 +37,7 @@ impl Downtime {
     }
 
     /// Forgets the trouble that an e-mail has reported as resolved `ago`.
-    pub(super) fn close(&mut self, ago: Duration, now: Instant) {
+    pub(super) fn forget_resolved(&mut self, ago: Duration, now: Instant) {
         self.spans.retain(|span| now - span.start < ago || (self.is_down && span.end == now));
     }
 
@@ -47,13 +47,14 @@ impl Downtime {
 
     /// How long ago the trouble began, once its total time reaches `threshold`.
     pub(super) fn alarm_due(&self, threshold: Duration, now: Instant) -> Option<Duration> {
-        let first = self.spans.first().filter(|_| self.is_down && self.lengths().sum::<Duration>() >= threshold)?;
+        let first =
+            self.spans.first().filter(|_| self.is_down && self.span_lengths().sum::<Duration>() >= threshold)?;
         Some(now - first.start)
     }
 
     pub(super) fn is_intermittent(&self, threshold: Duration) -> bool {
-        (self.spans.len() > 1 && self.lengths().all(|length| length < threshold))
-            || capped_sum(self.lengths(), threshold) > threshold
+        (self.spans.len() > 1 && self.span_lengths().all(|length| length < threshold))
+            || capped_sum(self.span_lengths(), threshold) > threshold
     }
 
     /// How long ago the trouble ended, once the end is credible. Intermittent trouble must first stay away for two of its usual
@@ -64,7 +65,7 @@ impl Downtime {
         Some(now - self.healthy_since?).filter(|calm| *calm >= threshold.max(turns))
     }
 
-    fn lengths(&self) -> impl Iterator<Item = Duration> {
+    fn span_lengths(&self) -> impl Iterator<Item = Duration> {
         self.spans.iter().map(|span| span.end - span.start)
     }
 }
@@ -74,7 +75,7 @@ mod tests {
     use super::*;
 
     /// The seconds of an hour at which an incident begins or ends.
-    fn mails(seen: impl Fn(u64) -> Observation) -> Vec<u64> {
+    fn mail_times(seen: impl Fn(u64) -> Observation) -> Vec<u64> {
         let (start, threshold, mut downtime, mut mails) =
             (Instant::now(), Duration::from_secs(45), Downtime::default(), Vec::new());
         for second in 0..3_600 {
@@ -83,7 +84,7 @@ mod tests {
             if mails.len() % 2 == 0 {
                 mails.extend(downtime.alarm_due(threshold, now).map(|_| second));
             } else if let Some(calm) = downtime.all_clear_due(threshold, now) {
-                downtime.close(calm, now);
+                downtime.forget_resolved(calm, now);
                 mails.push(second);
             }
         }
@@ -96,20 +97,20 @@ mod tests {
 
     #[test]
     fn flapping_link_sends_one_alarm_and_one_all_clear() {
-        assert_eq!(mails(|second| down(second < 680 && second % 34 < 30)), [49, 721]);
-        assert_eq!(mails(|second| down(second < 3_000 && second % 150 < 30)), [165, 3_120]);
+        assert_eq!(mail_times(|second| down(second < 680 && second % 34 < 30)), [49, 721]);
+        assert_eq!(mail_times(|second| down(second < 3_000 && second % 150 < 30)), [165, 3_120]);
     }
 
     #[test]
-    fn short_trouble_is_forgotten_and_so_is_an_incident_that_has_ended() {
-        assert_eq!(mails(|second| down(second % 900 < 30)), [0; 0]);
-        assert_eq!(mails(|second| down(second < 100 || (200..210).contains(&second))), [45, 145]);
+    fn short_outages_and_resolved_incidents_do_not_count_towards_an_alarm() {
+        assert_eq!(mail_times(|second| down(second % 900 < 30)), [0; 0]);
+        assert_eq!(mail_times(|second| down(second < 100 || (200..210).contains(&second))), [45, 145]);
     }
 
     #[test]
     fn muted_observation_does_not_end_an_incident() {
         assert_eq!(
-            mails(|second| if (100..1_000).contains(&second) { Observation::Muted } else { down(second < 100) }),
+            mail_times(|second| if (100..1_000).contains(&second) { Observation::Muted } else { down(second < 100) }),
             [45, 1_045]
         );
     }

@@ -27,23 +27,23 @@ pub(crate) use own_path::monitor_origin;
 pub use settings::NoticeSettings;
 
 use crate::health::claims::Claims;
-use crate::health::todo::{Todo, TodoReader};
-use crate::lock::Locks;
+use crate::health::todo::{TodoList, TodoReader};
+use crate::lock::ServerLocks;
 use crate::signals::links;
-use crate::signals::outages::Outages;
-use crate::signals::web_apps::WebApps;
+use crate::signals::outages::OutageTracker;
+use crate::signals::web_apps::WebAppMonitor;
 use downtime::{Downtime, Observation};
 use plantao_messages::notices as say;
 use plantao_messages::notices::ProblemNotice;
 use plantao_net::identity::Identity;
-use plantao_node_clinic::pipeline::board::{PostedFact, time_before};
+use plantao_node_clinic::pipeline::board::{PostedFact, subtract_duration};
 use plantao_node_clinic::pipeline::provisional::majority::Majority;
 use plantao_node_clinic::pipeline::{Error, Requests, propose_as_node};
-use plantao_node_rules::ops::backup::active_mail;
+use plantao_node_rules::ops::backup::active_mail_settings;
 use plantao_node_rules::ops::notices::{Notice, NoticeIncident, QueueNotice, TopicState};
 use plantao_node_rules::{ClusterTime, Command, Interval, rows};
-use plantao_node_store::chunks::bandwidth::zone::Zone;
-use stalled::DeliveryWatch;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
+use stalled::OutboxStallDetector;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -60,12 +60,12 @@ const MONTHLY_REPORT_TOPIC: &str = "report";
 pub struct Notices {
     pub requests: Requests,
     pub identity: Identity,
-    pub outages: Outages,
-    pub web_apps: WebApps,
-    pub locks: Locks,
+    pub outages: OutageTracker,
+    pub web_apps: WebAppMonitor,
+    pub locks: ServerLocks,
     pub claims: Claims,
-    pub todo: Todo,
-    pub zone: Zone,
+    pub todo: TodoList,
+    pub zone: CalendarZone,
     pub after: Duration,
     /// Holds an incident that began without a majority.
     pub file: PathBuf,
@@ -76,11 +76,11 @@ impl Notices {
         let watch = async {
             let mut seen = BTreeMap::new();
             let mut minority = without_majority::MinorityNotifier::load(&self.file);
-            let mut delivery = DeliveryWatch::default();
+            let mut delivery = OutboxStallDetector::default();
             loop {
                 sleep(POLL_INTERVAL).await;
                 if let Err(error) =
-                    self.run_once(&mut seen, &mut minority, &mut delivery).await.and(self.post_facts().await)
+                    self.run_once(&mut seen, &mut minority, &mut delivery).await.and(self.post_unit_facts().await)
                 {
                     debug!(%error, "notices are queued later");
                 }
@@ -88,13 +88,13 @@ impl Notices {
         };
         tokio::join!(
             watch,
-            self.deliver(),
+            self.run_delivery(),
             self.deliver_unlock_notices(),
             self.web_apps.run(),
             self.check_mail_server(),
             self.check_internet(),
             self.announce_deadlines(),
-            self.call_monitor()
+            self.run_monitor_calls()
         );
     }
 
@@ -102,17 +102,17 @@ impl Notices {
         &self,
         seen: &mut BTreeMap<String, Downtime>,
         minority: &mut without_majority::MinorityNotifier,
-        delivery: &mut DeliveryWatch,
+        delivery: &mut OutboxStallDetector,
     ) -> Result<(), Error> {
         let view = &**self.requests.state();
-        if active_mail(view)?.server.is_empty() {
+        if active_mail_settings(view)?.server.is_empty() {
             seen.clear();
             return Ok(());
         }
         minority.run_once(self).await?;
-        let condition = self.outages.condition();
+        let condition = self.outages.availability();
         if !condition.is_confirmed {
-            *delivery = DeliveryWatch::default();
+            *delivery = OutboxStallDetector::default();
             seen.retain(|_, _| condition.lasting < self.after);
             seen.values_mut().for_each(|downtime| downtime.record(Observation::Muted, Instant::now()));
             return Ok(());
@@ -120,7 +120,7 @@ impl Notices {
         let scan = TroubleScan::collect(self, delivery)?;
         let leads = self.requests.consensus().is_leader();
         // A node that has left cannot end its own incidents.
-        let is_ours = |topic: &str| scan.covers(topic) || (leads && self.has_left(topic));
+        let is_ours = |topic: &str| scan.watches_topic(topic) || (leads && self.is_about_removed_node(topic));
         let open = rows::incidents(view)?.into_iter().filter(|one| one.ended.is_none() && is_ours(&one.topic));
         let current: BTreeSet<String> = open.map(|one| one.topic).chain(scan.troubles.keys().cloned()).collect();
         seen.retain(|topic, downtime| current.contains(topic) || !downtime.is_empty());
@@ -135,13 +135,15 @@ impl Notices {
             downtime
                 .record(found.map_or(quiet, |found| Observation::Trouble(found.lasting.min(condition.lasting))), now);
             if let Some(ended) = last.as_ref().and_then(|last| last.ended) {
-                downtime.close(Duration::from_millis(self.now().millis().abs_diff(ended.millis())), now);
+                downtime.forget_resolved(Duration::from_millis(self.now().millis().abs_diff(ended.millis())), now);
             }
             let ago = found.map_or_else(
                 || downtime.all_clear_due(self.after, now),
                 |found| downtime.alarm_due(found.threshold, now),
             );
-            let Some(since) = ago.filter(|_| is_ours(topic)).map(|ago| time_before(self.now(), ago)) else { continue };
+            let Some(since) = ago.filter(|_| is_ours(topic)).map(|ago| subtract_duration(self.now(), ago)) else {
+                continue;
+            };
             if let Some((incident, mut notice)) =
                 self.next_incident(topic, last.as_ref(), found.map(|found| &found.trouble), since)
             {
@@ -152,18 +154,18 @@ impl Notices {
             }
         }
         for (last, incident, notice) in due {
-            self.queue(last, incident, Some(notice)).await?;
+            self.queue_incident_notice(last, incident, Some(notice)).await?;
         }
         // After a start, the first majority would report the slowest node as missing.
         let is_settled = leads && condition.lasting >= self.after;
-        if is_settled { self.queue_reminder().await.and(self.queue_report().await) } else { Ok(()) }
+        if is_settled { self.queue_reminder().await.and(self.queue_monthly_report().await) } else { Ok(()) }
     }
 
     /// Posts the facts that other nodes need to announce this unit's deadline, and to list the tasks after its move.
-    async fn post_facts(&self) -> Result<(), Error> {
+    async fn post_unit_facts(&self) -> Result<(), Error> {
         let requests = &self.requests;
         let node = self.requests.node();
-        if !self.outages.condition().is_confirmed {
+        if !self.outages.availability().is_confirmed {
             return Ok(());
         }
         let term = Majority::new(requests).accept_for_ms().map(|ms| ms.to_string()).unwrap_or_default();
@@ -189,22 +191,24 @@ impl Notices {
         let turn = trouble
             .map_or(TopicState::Healthy { since }, |trouble| TopicState::Failing { title: &trouble.title, since });
         // A node that has left cannot fail again, so the last message does not wait for an hour of calm.
-        let last =
-            last.map(|last| NoticeIncident { is_relapse: last.is_relapse && !self.has_left(topic), ..last.clone() });
-        let incident = NoticeIncident::next(topic, last.as_ref(), turn, self.now(), 0)?;
+        let last = last.map(|last| NoticeIncident {
+            is_relapse: last.is_relapse && !self.is_about_removed_node(topic),
+            ..last.clone()
+        });
+        let incident = NoticeIncident::next_incident(topic, last.as_ref(), turn, self.now(), 0)?;
         let moment = wording::format_time(&self.zone, since);
         let (subject, body) = match trouble {
             Some(trouble) => {
-                let deadlines = self.deadlines_of(topic, since).unwrap_or_default();
+                let deadlines = self.incident_deadlines_text(topic, since).unwrap_or_default();
                 (
                     trouble.title.clone(),
                     trouble.first_body(&moment) + &deadlines + if incident.is_relapse { say::UNSTABLE } else { "" },
                 )
             }
-            None if self.has_left(topic) => say::node_left(&incident.title),
-            None => match self.still_silent(&incident) {
+            None if self.is_about_removed_node(topic) => say::node_removed_mail(&incident.title),
+            None => match self.still_silent_nodes(&incident) {
                 names if names.is_empty() => {
-                    say::ended_mail(&incident.title, &moment, since.millis() - incident.since.millis())
+                    say::incident_ended_mail(&incident.title, &moment, since.millis() - incident.since.millis())
                 }
                 names => say::majority_back_mail(&incident.title, &moment, &names.join(", ")),
             },
@@ -214,12 +218,12 @@ impl Notices {
     }
 
     /// Whether this topic is about a node that is no member any more.
-    fn has_left(&self, topic: &str) -> bool {
-        nodes_of(topic).any(|node| self.requests.consensus().member(node).is_none())
+    fn is_about_removed_node(&self, topic: &str) -> bool {
+        nodes_of_topic(topic).any(|node| self.requests.consensus().member(node).is_none())
     }
 
     /// Lists the nodes whose loss cost this node its majority, and that have not come back.
-    fn still_silent(&self, incident: &NoticeIncident) -> Vec<String> {
+    fn still_silent_nodes(&self, incident: &NoticeIncident) -> Vec<String> {
         let consensus = self.requests.consensus();
         let status = self.requests.consensus().status();
         let silent = links::known_links(consensus, &status)
@@ -228,17 +232,17 @@ impl Notices {
         let is_named = |name: &String| {
             incident.topic.starts_with("alone-") && incident.title.split([' ', ',']).any(|word| word == name)
         };
-        silent.map(|link| links::name(&status, link.to)).filter(is_named).collect()
+        silent.map(|link| links::member_name(&status, link.to)).filter(is_named).collect()
     }
 
-    async fn queue_report(&self) -> Result<(), Error> {
+    async fn queue_monthly_report(&self) -> Result<(), Error> {
         let last = rows::incident(&**self.requests.state(), MONTHLY_REPORT_TOPIC)?;
         let month = self.month_start(self.now());
         let notice = match &last {
-            Some(last) if !self.is_report_due(last) => return Ok(()),
+            Some(last) if !self.is_monthly_report_due(last) => return Ok(()),
             Some(_) => {
-                let start = self.month_start(time_before(month, Duration::from_secs(1)));
-                let (subject, body) = self.report(Interval { start, end: month }).await?;
+                let start = self.month_start(subtract_duration(month, Duration::from_secs(1)));
+                let (subject, body) = self.monthly_report_text(Interval { start, end: month }).await?;
                 let id = format!("{MONTHLY_REPORT_TOPIC}.{}", month.millis());
                 Some(Notice { id, at: self.now(), subject, body, ..Notice::default() })
             }
@@ -251,27 +255,27 @@ impl Notices {
             ended: Some(month),
             is_relapse: false,
         };
-        self.queue(last, row, notice).await
+        self.queue_incident_notice(last, row, notice).await
     }
 
     /// Whether the next monthly report is due. The check allows for leaders in other time zones, whose month starts hours apart.
-    fn is_report_due(&self, last: &NoticeIncident) -> bool {
-        last.since <= time_before(self.month_start(self.now()), Duration::from_secs(86_400))
+    fn is_monthly_report_due(&self, last: &NoticeIncident) -> bool {
+        last.since <= subtract_duration(self.month_start(self.now()), Duration::from_secs(86_400))
     }
 
-    async fn report(&self, period: Interval) -> Result<(String, String), Error> {
-        let month = self.zone.local(period.start).strftime("%m/%Y").to_string();
-        Ok(say::report(&month, &self.todo.report(TodoReader::Owner, period).await?.monthly_lines()))
+    async fn monthly_report_text(&self, period: Interval) -> Result<(String, String), Error> {
+        let month = self.zone.local_time(period.start).strftime("%m/%Y").to_string();
+        Ok(say::monthly_report_mail(&month, &self.todo.report(TodoReader::Owner, period).await?.monthly_report_lines()))
     }
 
-    async fn queue(
+    async fn queue_incident_notice(
         &self,
         seen: Option<NoticeIncident>,
         incident: NoticeIncident,
         notice: Option<Notice>,
     ) -> Result<(), Error> {
         let command = Command::QueueNotice(QueueNotice { seen, incident, notice });
-        propose_as_node(&self.requests, &self.identity, command).await?.confirmed().map(drop)
+        propose_as_node(&self.requests, &self.identity, command).await?.confirmed_version().map(drop)
     }
 
     fn retry_pause(&self) -> Duration {
@@ -279,7 +283,7 @@ impl Notices {
     }
 
     fn month_start(&self, time: ClusterTime) -> ClusterTime {
-        let start = self.zone.local(time).first_of_month().and_then(|first| first.start_of_day());
+        let start = self.zone.local_time(time).first_of_month().and_then(|first| first.start_of_day());
         start.map_or(time, |start| ClusterTime::saturating_from_millis(start.timestamp().as_millisecond()))
     }
 
@@ -289,7 +293,7 @@ impl Notices {
 }
 
 /// The nodes that a topic is about.
-fn nodes_of(topic: &str) -> impl Iterator<Item = u64> {
+fn nodes_of_topic(topic: &str) -> impl Iterator<Item = u64> {
     let mut parts = topic.split('-');
     let count = match parts.next() {
         Some("link") => 2,

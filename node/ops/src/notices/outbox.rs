@@ -2,43 +2,43 @@
 
 use super::courier::MailSender;
 use super::{Notices, POLL_INTERVAL};
-use crate::signals::mail_check::is_overdue;
+use crate::signals::mail_check::is_notice_overdue;
 use plantao_node_clinic::pipeline::{Error, propose_as_node};
-use plantao_node_rules::ops::backup::active_mail;
+use plantao_node_rules::ops::backup::active_mail_settings;
 use plantao_node_rules::ops::notices::{NoteSent, NoteServed, Notice};
 use plantao_node_rules::{ClusterTime, Command, rows};
 use tokio::time::Instant;
 use tracing::{debug, warn};
 
 impl Notices {
-    pub(super) async fn deliver(&self) {
+    pub(super) async fn run_delivery(&self) {
         let mut sender = MailSender::default();
         loop {
-            sender.collect(POLL_INTERVAL, self.retry_pause()).await;
+            sender.collect_results(POLL_INTERVAL, self.retry_pause()).await;
             // A failure to record must not keep later notices back.
-            let recorded = self.record(&mut sender).await;
-            let started = self.start_due(&mut sender).await;
+            let recorded = self.record_deliveries(&mut sender).await;
+            let started = self.start_due_deliveries(&mut sender).await;
             if let Err(error) = recorded.and(started) {
                 debug!(%error, "notices are sent later");
             }
         }
     }
 
-    async fn record(&self, sender: &mut MailSender) -> Result<(), Error> {
+    async fn record_deliveries(&self, sender: &mut MailSender) -> Result<(), Error> {
         let view = &**self.requests.state();
         let outbox = rows::unsent_notices(view)?;
-        let current = active_mail(view)?;
+        let current = active_mail_settings(view)?;
         sender.attempts.sync_with_outbox(&outbox, Instant::now());
         for notice in outbox {
             let progress = sender.attempts.progress(&notice, &current, self.now());
-            let has_news = progress.served.iter().any(|to| !notice.is_done_for(to));
+            let has_news = progress.served_recipients.iter().any(|to| !notice.is_done_for(to));
             let command = if progress.is_done {
-                if progress.served.len() < notice.mail(&current).to.len() {
+                if progress.served_recipients.len() < notice.mail_settings(&current).to.len() {
                     warn!(notice = notice.id, "a recipient has not accepted a notice for five days; it is dropped");
                 }
                 Command::NoteSent(NoteSent(notice.at, notice.id))
             } else if has_news {
-                Command::NoteServed(NoteServed(notice.at, notice.id, progress.served))
+                Command::NoteServed(NoteServed(notice.at, notice.id, progress.served_recipients))
             } else {
                 continue;
             };
@@ -47,34 +47,39 @@ impl Notices {
         Ok(())
     }
 
-    async fn start_due(&self, sender: &mut MailSender) -> Result<(), Error> {
+    async fn start_due_deliveries(&self, sender: &mut MailSender) -> Result<(), Error> {
         let view = &**self.requests.state();
-        let own = self.own_notices(sender)?;
-        if sender.attempts.due(&own.iter().collect::<Vec<_>>(), &active_mail(view)?, Instant::now()).is_empty() {
+        let own = self.notices_to_send_here(sender)?;
+        if sender
+            .attempts
+            .due_deliveries(&own.iter().collect::<Vec<_>>(), &active_mail_settings(view)?, Instant::now())
+            .is_empty()
+        {
             return Ok(());
         }
         // A deposed leader must not send what the new one sends.
         self.requests.catch_up_committed().await?;
-        let current = active_mail(view)?;
-        let own = self.own_notices(sender)?;
-        sender.start(self, &own.iter().collect::<Vec<_>>(), &current);
+        let current = active_mail_settings(view)?;
+        let own = self.notices_to_send_here(sender)?;
+        sender.start_due_attempts(self, &own.iter().collect::<Vec<_>>(), &current);
         Ok(())
     }
 
     /// The leader sends, or the first node that the mail server accepts if the leader is not among them. Other members get their
     /// turn only with overdue notices that nobody has received.
-    fn own_notices(&self, sender: &MailSender) -> Result<Vec<Notice>, Error> {
+    fn notices_to_send_here(&self, sender: &MailSender) -> Result<Vec<Notice>, Error> {
         let view = &**self.requests.state();
         let status = self.requests.consensus().status();
         let mut outbox = rows::unsent_notices(view)?;
-        let current = active_mail(view)?;
+        let current = active_mail_settings(view)?;
         let members: Vec<u64> = status.members.iter().map(|member| member.id).collect();
         let is_blocked = status.leader.is_some_and(|leader| self.claims.lacks_mail_server(&status, leader));
-        let deputy = self.claims.first_sender(&status).filter(|_| is_blocked);
+        let deputy = self.claims.first_mail_sender(&status).filter(|_| is_blocked);
         let fallback = fallback_sender(&members, self.now());
         let sends = deputy.map_or(self.requests.consensus().is_leader(), |node| node == status.node);
         outbox.retain(|notice| {
-            let is_stuck = is_overdue(notice, self.now()) && sender.attempts.served(notice, &current).is_empty();
+            let is_stuck =
+                is_notice_overdue(notice, self.now()) && sender.attempts.served_recipients(notice, &current).is_empty();
             fallback.filter(|_| is_stuck).map_or(sends, |node| node == status.node)
         });
         Ok(outbox)

@@ -27,9 +27,10 @@ impl Notices {
             is_relapse: false,
         };
         // The day of the installation is quiet.
-        let Some(last) = rows::incident(view, TOPIC)? else { return self.queue(None, row, None).await };
+        let Some(last) = rows::incident(view, TOPIC)? else { return self.queue_incident_notice(None, row, None).await };
         // The monthly report has the whole list, and counts as a reminder.
-        let is_reported = rows::incident(view, MONTHLY_REPORT_TOPIC)?.is_some_and(|report| self.is_report_due(&report));
+        let is_reported =
+            rows::incident(view, MONTHLY_REPORT_TOPIC)?.is_some_and(|report| self.is_monthly_report_due(&report));
         let is_time = now.millis() - last.since.millis() >= DAY_MS;
         if !is_time && !is_reported {
             return Ok(());
@@ -38,19 +39,19 @@ impl Notices {
             self.todo.items(Lang::PtBr).await?.into_iter().filter(TodoEntry::needs_reminder).take(ITEMS_MAX),
         );
         row.title = Vec::from_iter(items.iter().map(|item| item.wire.id.as_str())).join(" ");
-        let notice = (!is_reported && is_due(&last, &row.title, now)).then(|| {
+        let notice = (!is_reported && is_reminder_due(&last, &row.title, now)).then(|| {
             let (subject, body) =
-                say::todo_reminder(items.iter().map(|item| (item.for_owner(), item.wire.remedy.as_str())));
+                say::todo_reminder(items.iter().map(|item| (item.heading_and_details(), item.wire.remedy.as_str())));
             Notice { id: format!("{TOPIC}.{}", now.millis()), at: now, subject, body, ..Notice::default() }
         });
         if notice.is_none() && !is_reported {
             row.ended = last.ended;
         }
-        self.queue(Some(last), row, notice).await
+        self.queue_incident_notice(Some(last), row, notice).await
     }
 }
 
-fn is_due(last: &NoticeIncident, ids: &str, now: ClusterTime) -> bool {
+fn is_reminder_due(last: &NoticeIncident, ids: &str, now: ClusterTime) -> bool {
     let is_week_over = last.ended.is_none_or(|sent| now.millis() - sent.millis() >= 7 * DAY_MS);
     ids.split_whitespace().any(|id| is_week_over || last.title.split(' ').all(|known| known != id))
 }
@@ -60,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn new_item_is_mailed_next_day_and_known_item_weekly() {
+    fn new_todo_item_is_mailed_next_day_and_known_item_weekly() {
         let day = |days: i64| ClusterTime::saturating_from_millis(days * DAY_MS);
         let last = NoticeIncident {
             topic: TOPIC.into(),
@@ -69,8 +70,8 @@ mod tests {
             ended: Some(day(0)),
             is_relapse: false,
         };
-        let due =
-            [("drill", 6), ("drill stick", 1), ("drill", 7), ("", 9)].map(|(ids, days)| is_due(&last, ids, day(days)));
+        let due = [("drill", 6), ("drill stick", 1), ("drill", 7), ("", 9)]
+            .map(|(ids, days)| is_reminder_due(&last, ids, day(days)));
         assert_eq!(due, [false, true, true, false]);
     }
 }

@@ -12,7 +12,7 @@ use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS};
 use lettre::transport::smtp::client::{AsyncSmtpConnection, Certificate, TlsParameters};
 use lettre::transport::smtp::commands;
 use lettre::transport::smtp::extension::ClientId;
-use plantao_messages::notices::{ERASURE_LIST_FILE, whom_to_call};
+use plantao_messages::notices::{ERASURE_LIST_FILE, contact_footer};
 use plantao_net::transport::is_unknown_issuer;
 use plantao_node_rules::ops::notices::{MailSettings, MailTlsMode, Notice};
 use plantao_text::{Phrase, Text, text};
@@ -45,16 +45,16 @@ pub(super) struct SmtpRefusal {
 }
 
 impl SendError {
-    fn of_server(error: anyhow::Error) -> Self {
+    fn server_failure(error: anyhow::Error) -> Self {
         let refusal = SmtpRefusal { is_server_wide: true, is_permanent: is_permanent(&error) };
         Self { refusal, is_refused_login: false, error: connection_fault(&error).map_or(error, anyhow::Error::new) }
     }
 
-    fn of_login(error: anyhow::Error) -> Self {
-        Self { is_refused_login: is_permanent(&error), ..Self::of_server(error) }
+    fn login_failure(error: anyhow::Error) -> Self {
+        Self { is_refused_login: is_permanent(&error), ..Self::server_failure(error) }
     }
 
-    fn of_message(error: anyhow::Error) -> Self {
+    fn message_failure(error: anyhow::Error) -> Self {
         let refusal = SmtpRefusal { is_server_wide: false, is_permanent: is_permanent(&error) };
         Self { refusal, is_refused_login: false, error }
     }
@@ -77,42 +77,48 @@ fn is_permanent(error: &anyhow::Error) -> bool {
 /// Refuses settings with which no message can ever be sent.
 pub(crate) fn check_settings(mail: &MailSettings) -> anyhow::Result<()> {
     ensure!(!mail.from.is_empty() && !mail.to.is_empty(), Phrase("service-mail-server-needs"));
-    message(mail, "", &Notice::default(), None)?;
+    build_message(mail, "", &Notice::default(), None)?;
     SmtpServer::from_settings(mail).map(drop)
 }
 
-pub(super) async fn send(
+pub(super) async fn send_notice(
     mail: &MailSettings,
     cluster: &str,
     (notice, list): (&Notice, Option<String>),
     to: &str,
 ) -> Result<(), SendError> {
-    let letter = || anyhow::Ok((mailbox(&mail.from)?.email, mailbox(to)?.email, message(mail, cluster, notice, list)?));
-    let (from, to, message) = letter().map_err(SendError::of_message)?;
-    let greeting = ClientId::Domain(greeting(from.domain(), cluster));
-    let envelope = Envelope::new(Some(from), vec![to]).map_err(|error| SendError::of_message(error.into()))?;
+    let letter = || {
+        anyhow::Ok((
+            parse_mailbox(&mail.from)?.email,
+            parse_mailbox(to)?.email,
+            build_message(mail, cluster, notice, list)?,
+        ))
+    };
+    let (from, to, message) = letter().map_err(SendError::message_failure)?;
+    let greeting = ClientId::Domain(ehlo_name(from.domain(), cluster));
+    let envelope = Envelope::new(Some(from), vec![to]).map_err(|error| SendError::message_failure(error.into()))?;
     let mut connection = log_in(mail, &greeting).await?;
     let sending = async { anyhow::Ok(connection.send(&envelope, &message.formatted()).await?) };
-    with_timeout(MESSAGE_TIME_MAX, sending).await.map_err(SendError::of_message)?;
+    with_timeout(MESSAGE_TIME_MAX, sending).await.map_err(SendError::message_failure)?;
     let _ = timeout(QUIT_TIME_MAX, connection.quit()).await;
     Ok(())
 }
 
 /// Goes as far as a message would, until the server accepts a recipient, and sends none.
-pub(super) async fn probe(mail: &MailSettings, cluster: &str) -> Result<(), SendError> {
-    let from = mailbox(&mail.from).map_err(SendError::of_message)?.email;
-    let greeting = ClientId::Domain(greeting(from.domain(), cluster));
+pub(super) async fn probe_mail_server(mail: &MailSettings, cluster: &str) -> Result<(), SendError> {
+    let from = parse_mailbox(&mail.from).map_err(SendError::message_failure)?.email;
+    let greeting = ClientId::Domain(ehlo_name(from.domain(), cluster));
     let mut connection = log_in(mail, &greeting).await?;
     let asking = async {
         connection.command(commands::Mail::new(Some(from), Vec::new())).await?;
         for to in &mail.to {
-            if connection.command(commands::Rcpt::new(mailbox(to)?.email, Vec::new())).await.is_ok() {
+            if connection.command(commands::Rcpt::new(parse_mailbox(to)?.email, Vec::new())).await.is_ok() {
                 return Ok(());
             }
         }
         Err(anyhow!("no recipient is accepted"))
     };
-    let asked = with_timeout(LOGIN_TIME_MAX, asking).await.map_err(SendError::of_message);
+    let asked = with_timeout(LOGIN_TIME_MAX, asking).await.map_err(SendError::message_failure);
     let _ = timeout(QUIT_TIME_MAX, connection.quit()).await;
     asked
 }
@@ -123,11 +129,11 @@ async fn with_timeout<T>(limit: Duration, step: impl Future<Output = anyhow::Res
 
 async fn log_in(mail: &MailSettings, greeting: &ClientId) -> Result<AsyncSmtpConnection, SendError> {
     let mut connection =
-        with_timeout(LOGIN_TIME_MAX, Box::pin(connect(mail, greeting))).await.map_err(SendError::of_server)?;
+        with_timeout(LOGIN_TIME_MAX, Box::pin(connect(mail, greeting))).await.map_err(SendError::server_failure)?;
     if !mail.user.is_empty() {
         let credentials = Credentials::new(mail.user.clone(), mail.password.0.clone());
         let asking = async { anyhow::Ok(connection.auth(DEFAULT_MECHANISMS, &credentials).await?) };
-        with_timeout(LOGIN_TIME_MAX, asking).await.map_err(SendError::of_login)?;
+        with_timeout(LOGIN_TIME_MAX, asking).await.map_err(SendError::login_failure)?;
     }
     Ok(connection)
 }
@@ -144,27 +150,27 @@ async fn connect(mail: &MailSettings, greeting: &ClientId) -> anyhow::Result<Asy
 }
 
 /// Relays refuse a client that calls itself `localhost` or `[127.0.0.1]`, and a clinic's server seldom has a public name.
-fn greeting(sender_domain: &str, cluster: &str) -> String {
+fn ehlo_name(sender_domain: &str, cluster: &str) -> String {
     let is_name = sender_domain.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-".contains(&byte));
     let is_public = sender_domain.contains('.') && !sender_domain.starts_with("localhost.");
     if is_name && is_public { sender_domain.to_owned() } else { format!("{cluster}.plantao") }
 }
 
-fn mailbox(text: &str) -> anyhow::Result<Mailbox> {
+fn parse_mailbox(text: &str) -> anyhow::Result<Mailbox> {
     text.parse().ok().with_context(|| text!("service-e-mail-address-not-valid", text = format!("{text:?}")))
 }
 
-fn message(mail: &MailSettings, cluster: &str, notice: &Notice, list: Option<String>) -> anyhow::Result<Message> {
+fn build_message(mail: &MailSettings, cluster: &str, notice: &Notice, list: Option<String>) -> anyhow::Result<Message> {
     let mut builder = Message::builder()
-        .from(mailbox(&mail.from)?)
+        .from(parse_mailbox(&mail.from)?)
         .message_id(Some(format!("<{}@{cluster}.plantao>", notice.id)))
         .date(plantao_node_raft::transport::system_time(notice.at))
         .subject(format!("[{cluster}] {}", notice.subject))
         .header(MIME_VERSION_1_0);
     for to in &mail.to {
-        builder = builder.to(mailbox(to)?);
+        builder = builder.to(parse_mailbox(to)?);
     }
-    let body = notice.body.clone() + &whom_to_call(&mail.contact);
+    let body = notice.body.clone() + &contact_footer(&mail.contact);
     let Some(list) = list else { return Ok(builder.header(ContentType::TEXT_PLAIN).body(body)?) };
     let list = Attachment::new(ERASURE_LIST_FILE.to_owned()).body(list, ContentType::TEXT_PLAIN);
     Ok(builder.multipart(MultiPart::mixed().singlepart(SinglePart::plain(body)).singlepart(list))?)
@@ -200,15 +206,15 @@ mod tests {
     use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 
     #[test]
-    fn the_greeting_is_never_a_loopback_name() {
-        assert_eq!(greeting("clinica.example", "sul"), "clinica.example");
+    fn ehlo_name_is_never_a_loopback_name() {
+        assert_eq!(ehlo_name("clinica.example", "sul"), "clinica.example");
         for domain in ["localhost", "localhost.localdomain", "[127.0.0.1]", "clínica.example"] {
-            assert_eq!(greeting(domain, "sul"), "sul.plantao");
+            assert_eq!(ehlo_name(domain, "sul"), "sul.plantao");
         }
     }
 
     #[tokio::test]
-    async fn a_server_may_take_minutes_to_confirm_the_data() {
+    async fn send_waits_minutes_for_the_mail_server_to_accept_data() {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let mail = MailSettings {
             server: listener.local_addr().unwrap().to_string(),
@@ -234,7 +240,7 @@ mod tests {
             heard
         };
         let notice = Notice::default();
-        let (heard, sent) = tokio::join!(server, Box::pin(send(&mail, "sul", (&notice, None), &mail.to[1])));
+        let (heard, sent) = tokio::join!(server, Box::pin(send_notice(&mail, "sul", (&notice, None), &mail.to[1])));
         sent.unwrap();
         assert_eq!(
             [&*heard[0], &heard[2], &heard[3]],

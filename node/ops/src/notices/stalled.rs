@@ -19,11 +19,11 @@ pub(super) struct OutboxBacklog {
 
 /// The last observed backlog of this node's outbox, and when delivery last made progress.
 #[derive(Default)]
-pub(super) struct DeliveryWatch {
+pub(super) struct OutboxStallDetector {
     last: Option<(OutboxBacklog, Instant)>,
 }
 
-impl DeliveryWatch {
+impl OutboxStallDetector {
     /// For how long a delivery has been overdue. Ask only while the node has a majority.
     pub(super) fn overdue_for(&mut self, waiting: OutboxBacklog, now: Instant) -> Option<Duration> {
         let count = |waiting: &OutboxBacklog| waiting.requests + waiting.files;
@@ -42,8 +42,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_delivery_without_progress_is_overdue() {
-        let (mut watch, start) = (DeliveryWatch::default(), Instant::now());
+    fn outbox_is_overdue_only_while_delivery_makes_no_progress() {
+        let (mut watch, start) = (OutboxStallDetector::default(), Instant::now());
         let mut look = |second, waiting| {
             watch.overdue_for(waiting, start + Duration::from_secs(second)).map(|overdue| overdue.as_secs())
         };

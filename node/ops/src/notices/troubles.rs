@@ -1,7 +1,7 @@
 //! Chooses the findings that get an e-mail now, by their kinds' rules. The leader reports the cluster, and each node reports itself.
 
-use super::stalled::{DeliveryWatch, OutboxBacklog};
-use super::{Notices, nodes_of};
+use super::stalled::{OutboxBacklog, OutboxStallDetector};
+use super::{Notices, nodes_of_topic};
 use crate::gateway::readiness::DOOR_UNREACHED;
 use crate::health::claims::causes::MAIL_FAILS;
 use crate::health::claims::{ClaimState, JudgedClaim};
@@ -13,7 +13,7 @@ use crate::signals::{links, mail_check};
 use plantao_messages::claims::Claim;
 use plantao_messages::notices::ProblemNotice;
 use plantao_node_clinic::outbox::OutboxRequests;
-use plantao_node_clinic::pipeline::board::time_before;
+use plantao_node_clinic::pipeline::board::subtract_duration;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::consensus::{MemberStatus, RaftStatus};
 use plantao_node_rules::{NodeId, rows};
@@ -44,65 +44,67 @@ pub(super) struct TroubleScan<'a> {
 }
 
 impl<'a> TroubleScan<'a> {
-    pub(super) fn collect(notices: &'a Notices, delivery: &mut DeliveryWatch) -> Result<Self, Error> {
+    pub(super) fn collect(notices: &'a Notices, delivery: &mut OutboxStallDetector) -> Result<Self, Error> {
         let requests = &notices.requests;
         let status = notices.requests.consensus().status();
-        let report = notices.todo.collector.findings.recent()?;
+        let report = notices.todo.collector.findings.recent_report()?;
         let policy = requests.leadership_policy()?;
         let watched = vec![format!("node-{}-", status.node)];
         let mut scan = Self { notices, status, troubles: BTreeMap::new(), watched, muted: BTreeSet::new() };
-        if !policy.is_maintained(notices.now()) {
-            scan.add_web_apps();
-            scan.add_claims(&report.claims);
+        if !policy.is_in_maintenance(notices.now()) {
+            scan.add_web_app_troubles();
+            scan.add_failed_claims(&report.claims);
             if scan.status.is_leader() {
                 scan.watched.extend(["network-", "silent-", "failed-", "link-", "mail-"].map(str::to_owned));
             }
         }
         for finding in &report.all {
             // Every node keeps count of the others' absence, so that a new leader does not begin at zero.
-            let is_counted = !policy.is_maintained(notices.now()) && !finding.topic().starts_with("node-");
-            if finding.urgency().is_some() && (is_counted || scan.covers(&finding.topic())) {
+            let is_counted = !policy.is_in_maintenance(notices.now()) && !finding.topic().starts_with("node-");
+            if finding.urgency().is_some() && (is_counted || scan.watches_topic(&finding.topic())) {
                 scan.add_finding(finding, &report.all)?;
             }
         }
-        let undelivered = scan.own(UNDELIVERED_WORK.with([&0, &0]));
-        match delivery.overdue_for(waiting(requests)?, Instant::now()) {
-            Some(overdue) if overdue >= notices.after => scan.add(undelivered.topic(), &undelivered).lasting = overdue,
-            Some(_) => scan.mute(undelivered.topic()),
+        let undelivered = scan.about_this_node(UNDELIVERED_WORK.finding_with([&0, &0]));
+        match delivery.overdue_for(outbox_backlog(requests)?, Instant::now()) {
+            Some(overdue) if overdue >= notices.after => {
+                scan.add_trouble(undelivered.topic(), &undelivered).lasting = overdue
+            }
+            Some(_) => scan.mute_topic(undelivered.topic()),
             None => {}
         }
-        if let Some(node) = policy.maintained_node(notices.now()) {
-            scan.mute_absence(node.0);
+        if let Some(node) = policy.node_in_maintenance(notices.now()) {
+            scan.mute_topics_of_offline_node(node.0);
         }
         Ok(scan)
     }
 
     /// Mutes what follows from switching this node's server off: its silence, its links, its web app and its gateway.
-    fn mute_absence(&mut self, node: u64) {
+    fn mute_topics_of_offline_node(&mut self, node: u64) {
         let has_gateway = self.status.member(node).is_some_and(|member| !member.member.keyed);
         let follows = |topic: &String, _: &mut ActiveTrouble| match topic.split('-').next() {
-            Some("silent" | "failed" | "link" | "page") => nodes_of(topic).any(|named| named == node),
+            Some("silent" | "failed" | "link" | "page") => nodes_of_topic(topic).any(|named| named == node),
             Some("node") => has_gateway && topic.ends_with(&format!("-{}", DOOR_UNREACHED.code)),
             _ => false,
         };
         self.muted.extend(self.troubles.extract_if(.., follows).map(|(topic, _)| topic));
     }
 
-    pub(super) fn covers(&self, topic: &str) -> bool {
+    pub(super) fn watches_topic(&self, topic: &str) -> bool {
         self.watched.iter().any(|start| topic.starts_with(start))
     }
 
-    fn own(&self, finding: Finding) -> Finding {
-        finding.about(self.status.node, &links::name(&self.status, self.status.node))
+    fn about_this_node(&self, finding: Finding) -> Finding {
+        finding.about_subject(self.status.node, &links::member_name(&self.status, self.status.node))
     }
 
-    fn add(&mut self, topic: String, finding: &Finding) -> &mut ActiveTrouble {
+    fn add_trouble(&mut self, topic: String, finding: &Finding) -> &mut ActiveTrouble {
         let found =
             || ActiveTrouble { trouble: finding.notice(), lasting: finding.lasting, threshold: self.notices.after };
         self.troubles.entry(topic).or_insert_with(found)
     }
 
-    fn mute(&mut self, topic: String) {
+    fn mute_topic(&mut self, topic: String) {
         self.muted.insert(topic);
     }
 
@@ -117,25 +119,27 @@ impl<'a> TroubleScan<'a> {
             || (finding.topic().starts_with("silent-") && self.awaits_first_start(finding.node)?);
         match finding.kind.mail {
             MailRule::Separately | MailRule::Reminded | MailRule::NotSent => {}
-            _ if is_muted => self.mute(finding.topic()),
-            MailRule::After(seconds) if finding.lasting < Duration::from_secs(seconds) => self.mute(finding.topic()),
-            MailRule::Sent | MailRule::After(_) => _ = self.add(finding.topic(), finding),
-            MailRule::AtOnce => self.add(finding.topic(), finding).threshold = Duration::ZERO,
+            _ if is_muted => self.mute_topic(finding.topic()),
+            MailRule::After(seconds) if finding.lasting < Duration::from_secs(seconds) => {
+                self.mute_topic(finding.topic())
+            }
+            MailRule::Sent | MailRule::After(_) => _ = self.add_trouble(finding.topic(), finding),
+            MailRule::AtOnce => self.add_trouble(finding.topic(), finding).threshold = Duration::ZERO,
         }
         Ok(())
     }
 
-    fn add_web_apps(&mut self) {
+    fn add_web_app_troubles(&mut self) {
         let topics = format!("page-{}-", self.status.node);
         let notices = self.notices;
         for (address, reach) in notices.claims.web_app_reachability() {
             let topic = format!("{topics}{:08x}", crc32fast::hash(address.as_bytes()));
             match reach {
                 Reachability::Confirmed(_) | Reachability::Unchecked => {}
-                Reachability::Awaited => self.mute(topic),
-                Reachability::LostAddress(cause) => _ = self.add(topic, &self.own(cause)),
+                Reachability::Awaited => self.mute_topic(topic),
+                Reachability::LostAddress(cause) => _ = self.add_trouble(topic, &self.about_this_node(cause)),
                 Reachability::Late(lasting) | Reachability::Silent(lasting) => {
-                    let found = self.add(topic, &self.own(PAGE_SILENT.with([&address])));
+                    let found = self.add_trouble(topic, &self.about_this_node(PAGE_SILENT.finding_with([&address])));
                     (found.lasting, found.threshold) = (lasting, notices.after.max(notices.web_apps.silence_max()));
                 }
             }
@@ -144,15 +148,17 @@ impl<'a> TroubleScan<'a> {
     }
 
     /// A node's incidents end only when its claims hold again, and not when one cause gives way to another.
-    fn add_claims(&mut self, claims: &[JudgedClaim]) {
+    fn add_failed_claims(&mut self, claims: &[JudgedClaim]) {
         let can_report = claims.iter().any(|one| one.claim == Claim::Mail && one.state.cause().is_none());
         for one in claims {
-            let Some(cause) = one.finding().filter(|_| one.wire().status() != "limit") else { continue };
+            let Some(cause) = one.finding().filter(|_| one.to_wire().status() != "limit") else { continue };
             match (one.claim, &one.state) {
                 (Claim::Mail, ClaimState::Fails(_)) if can_report => {
-                    self.add(cause.topic(), &cause).threshold = mail_check::OUTAGE_TOLERANCE;
+                    self.add_trouble(cause.topic(), &cause).threshold = mail_check::OUTAGE_TOLERANCE;
                 }
-                (Claim::Mail, _) => self.mute(MAIL_FAILS.with([]).about(one.node, &one.subject).topic()),
+                (Claim::Mail, _) => {
+                    self.mute_topic(MAIL_FAILS.finding_with([]).about_subject(one.node, &one.subject).topic())
+                }
                 // A unit is back only when its staff reach it too.
                 (Claim::Saves | Claim::Reached, _) => {
                     self.muted.extend(["silent", "failed"].map(|it| format!("{it}-{}", one.node)))
@@ -167,16 +173,16 @@ impl<'a> TroubleScan<'a> {
     fn awaits_first_start(&self, node: u64) -> Result<bool, Error> {
         let requests = &self.notices.requests;
         let joined_at = rows::node(requests.view(), NodeId(node))?.map(|row| row.joined_at);
-        let offers = requests.consensus().reachability().offers(node, std::time::Instant::now());
+        let offers = requests.consensus().reachability().offer_flags(node, std::time::Instant::now());
         let has_stored = offers.is_some_and(|(signs, _)| signs & Sign::CanStore as u32 != 0);
         let has_never_run =
             |one: &MemberStatus| !has_stored && !one.voter && one.matched.is_none_or(|index| index == 0);
-        Ok(joined_at > Some(time_before(self.notices.now(), FIRST_START_WITHIN))
+        Ok(joined_at > Some(subtract_duration(self.notices.now(), FIRST_START_WITHIN))
             && self.status.member(node).is_some_and(has_never_run))
     }
 }
 
-fn waiting(requests: &Requests) -> Result<OutboxBacklog, Error> {
+fn outbox_backlog(requests: &Requests) -> Result<OutboxBacklog, Error> {
     let report = OutboxRequests::new(requests).outbox_report()?;
     let delivered = report.round.confirmed + report.round.held;
     Ok(OutboxBacklog { requests: report.requests, files: report.files, file_bytes: report.file_bytes, delivered })

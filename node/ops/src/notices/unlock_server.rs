@@ -2,23 +2,25 @@
 
 use super::courier::MailSender;
 use super::{Notices, POLL_INTERVAL};
-use plantao_node_rules::ops::backup::active_mail;
+use plantao_node_rules::ops::backup::active_mail_settings;
 use tokio::time::Instant;
 
 impl Notices {
     pub(super) async fn deliver_unlock_notices(&self) {
         let mut sender = MailSender::default();
         loop {
-            sender.collect(POLL_INTERVAL, self.retry_pause()).await;
-            let unsent = self.locks.unsent();
+            sender.collect_results(POLL_INTERVAL, self.retry_pause()).await;
+            let unsent = self.locks.unsent_notices();
             sender.attempts.sync_with_outbox(&unsent, Instant::now());
-            let Some(Ok(mail)) = unsent.first().map(|_| active_mail(&**self.requests.state())) else { continue };
+            let Some(Ok(mail)) = unsent.first().map(|_| active_mail_settings(&**self.requests.state())) else {
+                continue;
+            };
             let is_done =
                 |notice: &&_| mail.server.is_empty() || sender.attempts.progress(notice, &mail, self.now()).is_done;
             let (done, waiting): (Vec<_>, Vec<_>) = unsent.iter().partition(is_done);
-            sender.start(self, &waiting, &mail);
+            sender.start_due_attempts(self, &waiting, &mail);
             for notice in done {
-                self.locks.mark_sent(&notice.id).await;
+                self.locks.mark_notice_sent(&notice.id).await;
             }
         }
     }

@@ -11,10 +11,10 @@ use crate::health::claims::causes::CANNOT_RUN;
 use crate::health::claims::steadiness::RecentOutages;
 use plantao_messages::notices::ProblemNotice;
 use plantao_node_clinic::pipeline::Error;
-use plantao_node_clinic::pipeline::board::time_before;
+use plantao_node_clinic::pipeline::board::subtract_duration;
 use plantao_node_raft::consensus::MemberStatus;
 use plantao_node_rules::codec;
-use plantao_node_rules::ops::backup::active_mail;
+use plantao_node_rules::ops::backup::active_mail_settings;
 use plantao_node_rules::ops::notices::{Notice, NoticeIncident};
 use plantao_node_rules::rows;
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
@@ -40,7 +40,7 @@ impl MinorityNotifier {
 
     pub(super) async fn run_once(&mut self, notices: &Notices) -> Result<(), Error> {
         let before = self.unlogged.clone();
-        let result = self.advance(notices).await;
+        let result = self.advance_incident(notices).await;
         if self.unlogged != before {
             let file = notices.file.clone();
             let bytes = codec::encode_row(&self.unlogged);
@@ -50,15 +50,15 @@ impl MinorityNotifier {
         result
     }
 
-    async fn advance(&mut self, notices: &Notices) -> Result<(), Error> {
+    async fn advance_incident(&mut self, notices: &Notices) -> Result<(), Error> {
         let view = &**notices.requests.state();
-        let condition = notices.outages.condition();
+        let condition = notices.outages.availability();
         let topic = format!("alone-{}", notices.requests.node());
         let logged = rows::incident(view, &topic)?;
         self.unlogged.take_if(|(incident, _)| {
             incident.topic != topic || logged.as_ref().is_some_and(|row| row.since >= incident.since)
         });
-        self.note_progress(notices).await?;
+        self.record_recipients(notices).await?;
         let recent = RecentOutages::read(view, notices.now(), notices.after)?;
         if condition.is_confirmed {
             // The leader would send a second copy of a message that is under way.
@@ -68,11 +68,11 @@ impl MinorityNotifier {
             let ended = || {
                 let calm = Some(condition.lasting)
                     .filter(|calm| *calm >= notices.after.max(recent.flapping_interval() * 2))?;
-                notices.next_incident(&topic, logged.as_ref(), None, time_before(notices.now(), calm))
+                notices.next_incident(&topic, logged.as_ref(), None, subtract_duration(notices.now(), calm))
             };
             let next = self.unlogged.clone().or_else(|| ended().map(|(incident, notice)| (incident, Some(notice))));
             if let Some((incident, notice)) = next {
-                notices.queue(logged, incident, notice).await?;
+                notices.queue_incident_notice(logged, incident, notice).await?;
             }
             return Ok(());
         }
@@ -81,41 +81,42 @@ impl MinorityNotifier {
             notices.after.saturating_sub(recent.earlier_stoppage_time()).max(ELECTION_TIME_MAX.min(notices.after));
         // The time of the last confirmation survives a restart, and with it the Message-ID.
         if let Some(since) = condition.confirmed_at.filter(|_| self.unlogged.is_none() && condition.lasting >= patience)
-            && let Some(trouble) = trouble(notices, condition.lasting)?
+            && let Some(trouble) = trouble_to_report(notices, condition.lasting)?
         {
             self.unlogged = notices
                 .next_incident(&topic, logged.as_ref(), Some(&trouble), since)
                 .map(|(incident, notice)| (incident, Some(notice)));
         }
         if let Some((_, Some(notice))) = &self.unlogged {
-            self.sender.start(notices, &[notice], &active_mail(view)?);
+            self.sender.start_due_attempts(notices, &[notice], &active_mail_settings(view)?);
         }
         Ok(())
     }
 
     /// Notes in the unsent message who has received it, and drops it when all have.
-    async fn note_progress(&mut self, notices: &Notices) -> Result<(), Error> {
-        self.sender.collect(Duration::ZERO, notices.retry_pause()).await;
+    async fn record_recipients(&mut self, notices: &Notices) -> Result<(), Error> {
+        self.sender.collect_results(Duration::ZERO, notices.retry_pause()).await;
         let Some((_, unsent)) = &mut self.unlogged else { return Ok(()) };
         self.sender.attempts.sync_with_outbox(unsent.as_slice(), Instant::now());
         let Some(notice) = unsent else { return Ok(()) };
-        let progress = self.sender.attempts.progress(notice, &active_mail(&**notices.requests.state())?, notices.now());
+        let progress =
+            self.sender.attempts.progress(notice, &active_mail_settings(&**notices.requests.state())?, notices.now());
         if progress.is_done {
             *unsent = None;
-        } else if !progress.served.is_empty() {
-            notice.done_recipients = Some(progress.served);
+        } else if !progress.served_recipients.is_empty() {
+            notice.done_recipients = Some(progress.served_recipients);
         }
         Ok(())
     }
 }
 
 /// Returns the trouble to report, or `None` if another node sends the e-mail.
-fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<ProblemNotice>, Error> {
+fn trouble_to_report(notices: &Notices, lasting: Duration) -> Result<Option<ProblemNotice>, Error> {
     let consensus = notices.requests.consensus();
     let status = notices.requests.consensus().status();
     let (silent, reached): (Vec<_>, Vec<_>) =
         status.members.iter().partition(|one| consensus.reachability().silent_for(one.id).is_some());
-    let maintained = notices.requests.leadership_policy()?.maintained_node(notices.now()).map(|node| node.0);
+    let maintained = notices.requests.leadership_policy()?.node_in_maintenance(notices.now()).map(|node| node.0);
     // A unit under maintenance expects to be cut off, for example while its router is replaced.
     if matches!(reached[..], [own] if own.member.keyed && maintained == Some(own.id)) {
         return Ok(None);
@@ -123,7 +124,8 @@ fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<ProblemNotice>
     // Learners exchange no Hello, so a learner of a unit never knows enough.
     let able = reached.into_iter().filter(|one| one.voter || !one.member.keyed);
     let is_blocked = |node| notices.claims.lacks_mail_server(&status, node);
-    let rank = |one: &&MemberStatus| (is_blocked(one.id), consensus.cannot_store(one.id), one.member.keyed, one.id);
+    let rank =
+        |one: &&MemberStatus| (is_blocked(one.id), consensus.cannot_store_entries(one.id), one.member.keyed, one.id);
     let Some(own) = able.min_by_key(rank).filter(|one| one.id == status.node) else {
         return Ok(None);
     };
@@ -134,7 +136,10 @@ fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<ProblemNotice>
         return Ok(Some(ProblemNotice::writes_stall(&bad_disks, &names)));
     }
     if let Some(relay) = consensus.reachability().lost_relay().filter(|_| status.leader.is_none()) {
-        return Ok(Some(ProblemNotice::lost_relay(&own.member.name, &crate::signals::links::name(&status, relay))));
+        return Ok(Some(ProblemNotice::lost_relay(
+            &own.member.name,
+            &crate::signals::links::member_name(&status, relay),
+        )));
     }
     if own.member.keyed && lasting < UNIT_DELAY {
         for off_site in silent.iter().filter(|one| !one.member.keyed && maintained != Some(one.id)) {
@@ -145,7 +150,7 @@ fn trouble(notices: &Notices, lasting: Duration) -> Result<Option<ProblemNotice>
         }
     }
     // A node that has a leader and only catches up needs no e-mail.
-    let report = notices.todo.collector.findings.recent()?;
-    let failures = report.all.iter().filter(|one| one.is(&CANNOT_RUN)).map(|one| one.notice().title);
+    let report = notices.todo.collector.findings.recent_report()?;
+    let failures = report.all.iter().filter(|one| one.is_of_kind(&CANNOT_RUN)).map(|one| one.notice().title);
     Ok(status.leader.is_none().then(|| ProblemNotice::no_majority(&own.member.name, &names, &Vec::from_iter(failures))))
 }

@@ -8,10 +8,10 @@ use plantao_node_clinic::pipeline::Requests;
 use plantao_node_clinic::privacy::Privacy;
 use plantao_node_rules::ops::notices::{Notice, SensitiveKind};
 use plantao_node_rules::{ClusterTime, Role};
-use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 
 /// The notice with its subject and body.
-pub(crate) fn with_wording(notice: Notice, zone: &Zone) -> Notice {
+pub(crate) fn with_wording(notice: Notice, zone: &CalendarZone) -> Notice {
     let Some(change) = notice.change else { return notice };
     let at = format_time(zone, change.at);
     let by = match change.by {
@@ -20,12 +20,12 @@ pub(crate) fn with_wording(notice: Notice, zone: &Zone) -> Notice {
         _ => say::BY_MANAGER,
     };
     let (subject, body) = match change.kind {
-        SensitiveKind::ManagerEnded => say::sensitive_change(say::MANAGER_ENDED, by, &at),
-        SensitiveKind::ManagerReset => say::sensitive_change(say::MANAGER_RESET, by, &at),
-        SensitiveKind::OwnDutiesChanged => say::sensitive_change(say::OWN_DUTIES_CHANGED, by, &at),
-        SensitiveKind::ManagerDutiesChanged => say::sensitive_change(say::MANAGER_DUTIES_CHANGED, by, &at),
-        SensitiveKind::MailChanged => say::sensitive_change(say::MAIL_CHANGED, by, &at),
-        SensitiveKind::MailEnded => say::sensitive_change(say::MAIL_ENDED, by, &at),
+        SensitiveKind::ManagerEnded => say::sensitive_change_mail(say::MANAGER_ENDED, by, &at),
+        SensitiveKind::ManagerReset => say::sensitive_change_mail(say::MANAGER_RESET, by, &at),
+        SensitiveKind::OwnDutiesChanged => say::sensitive_change_mail(say::OWN_DUTIES_CHANGED, by, &at),
+        SensitiveKind::ManagerDutiesChanged => say::sensitive_change_mail(say::MANAGER_DUTIES_CHANGED, by, &at),
+        SensitiveKind::MailChanged => say::sensitive_change_mail(say::MAIL_CHANGED, by, &at),
+        SensitiveKind::MailEnded => say::sensitive_change_mail(say::MAIL_ENDED, by, &at),
         SensitiveKind::RotationProposed => say::step_mail(say::ROTATION_PROPOSED, &at),
         SensitiveKind::RotationWaits => say::step_mail(say::ROTATION_WAITS, &at),
         SensitiveKind::RotationCancelled => say::step_mail(say::ROTATION_CANCELLED, &at),
@@ -34,13 +34,13 @@ pub(crate) fn with_wording(notice: Notice, zone: &Zone) -> Notice {
         SensitiveKind::ErasureWaits => say::step_mail(say::ERASURE_WAITS, &at),
         SensitiveKind::ErasureCancelled => say::step_mail(say::ERASURE_CANCELLED, &at),
         SensitiveKind::ErasuresListed => say::step_mail(say::ERASURES_LISTED, &at),
-        SensitiveKind::HandoverAsked => say::step_mail(say::HANDOVER_ASKED, &at),
-        SensitiveKind::HandedOver => say::step_mail(say::HANDED_OVER, &at),
+        SensitiveKind::HandoverAsked => say::step_mail(say::BACKUP_PASSWORDS_REQUESTED, &at),
+        SensitiveKind::HandedOver => say::step_mail(say::BACKUP_PASSWORDS_RELEASED, &at),
         SensitiveKind::ComputerRemoved => say::step_mail(say::COMPUTER_REMOVED, &at),
         SensitiveKind::PruningAllowed => say::step_mail(say::PRUNING_ALLOWED, &at),
         SensitiveKind::PruningUndone => say::step_mail(say::PRUNING_UNDONE, &at),
         SensitiveKind::WorkExtended => say::step_mail(say::WORK_EXTENDED, &at),
-        SensitiveKind::ManagerVouched => say::step_mail(say::MANAGER_VOUCHED, &at),
+        SensitiveKind::ManagerVouched => say::step_mail(say::MANAGER_CONFIRMED_BY_KEY, &at),
         SensitiveKind::ManagerWaits => say::step_mail(say::MANAGER_WAITS, &at),
         SensitiveKind::VoteMoved => say::step_mail(say::VOTE_MOVED, &at),
         SensitiveKind::GatewayEnabled => say::step_mail(say::GATEWAY_ENABLED, &at),
@@ -54,11 +54,11 @@ pub(crate) fn with_wording(notice: Notice, zone: &Zone) -> Notice {
 }
 
 /// The signed erasure list, for the notice that announces it.
-pub(super) fn attachment(notice: &Notice, requests: &Requests) -> Option<String> {
+pub(super) fn erasure_list_attachment(notice: &Notice, requests: &Requests) -> Option<String> {
     notice.change.filter(|change| change.kind == SensitiveKind::ErasuresListed)?;
     Some(Privacy::new(requests).signed_erasure_list().ok()??.text())
 }
 
-pub(super) fn format_time(zone: &Zone, time: ClusterTime) -> String {
-    zone.local(time).strftime("%d/%m/%Y às %H:%M").to_string()
+pub(super) fn format_time(zone: &CalendarZone, time: ClusterTime) -> String {
+    zone.local_time(time).strftime("%d/%m/%Y às %H:%M").to_string()
 }

@@ -1,12 +1,15 @@
 //! Converts retention periods, legal holds and erasures.
 
-use super::convert_keys::{keys, node_name};
-use crate::erasure::{ErasureReport, KeyLocation, KeyLocationState, erasure_list_complete_until, is_list_unchecked};
+use super::convert_keys::{key_status, node_name};
+use crate::erasure::{
+    ErasureReport, KeyLocation, KeyLocationState, erasure_list_complete_until, is_erasure_list_unconfirmed,
+};
 use bytes::Bytes;
 use plantao_node_clinic::grpc::convert::{
-    Checked, as_of, copy_id, invalid, next_page_token_of, optional, page, patient_id, wire,
+    ApiResult, copy_id, id_to_wire, invalid, next_page_token_of, parse_optional, parse_page, patient_id,
+    position_to_wire,
 };
-use plantao_node_clinic::grpc::validate::line;
+use plantao_node_clinic::grpc::validate::check_line;
 use plantao_node_clinic::pipeline::{Draft, Error, ReadContext, Requests};
 use plantao_node_clinic::privacy::{LegalHold, Privacy};
 use plantao_node_rules::clinic::audit::Action;
@@ -14,7 +17,7 @@ use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::model::wait_clock;
 use plantao_node_rules::security::privacy;
 use plantao_node_rules::security::privacy::{
-    CancellationCause, ErasureProgress, ErasureReason, ErasureRow, KeyHolder, Retention,
+    CancellationCause, ErasureProgress, ErasureReason, ErasureRow, KeyHolder, RetentionPeriod,
 };
 use plantao_node_rules::{Actor, Command, NodeId, PatientId, View, rows};
 use plantao_proto::public::v1;
@@ -25,23 +28,23 @@ const REASON_CHARS_MAX: usize = 500;
 /// Pages are small, because one erasure may name 800 patient registrations.
 const ERASURES_PER_PAGE_MAX: usize = 100;
 
-pub(super) fn retention_draft(request: &v1::SetRetentionRequest) -> Checked<Draft> {
+pub(super) fn set_retention_draft(request: &v1::SetRetentionRequest) -> ApiResult<Draft> {
     let years = u16::try_from(request.chart_years).unwrap_or(u16::MAX);
     Ok(Draft::Plain(Command::SetRetention(privacy::SetRetention(years))))
 }
 
-pub(super) fn hold_draft(request: &v1::SetHoldRequest) -> Checked<Draft> {
+pub(super) fn set_hold_draft(request: &v1::SetHoldRequest) -> ApiResult<Draft> {
     Ok(Draft::Hold(
         patient_id("patient_id", &request.patient_id)?,
-        line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
+        check_line("reason", &request.reason, 1, REASON_CHARS_MAX)?,
     ))
 }
 
-pub(super) fn lift_draft(request: &v1::LiftHoldRequest) -> Checked<Draft> {
+pub(super) fn lift_hold_draft(request: &v1::LiftHoldRequest) -> ApiResult<Draft> {
     Ok(Draft::Plain(Command::LiftHold(privacy::LiftHold(patient_id("patient_id", &request.patient_id)?))))
 }
 
-pub(super) fn request_draft(request: &v1::RequestErasureRequest) -> Checked<Draft> {
+pub(super) fn request_erasure_draft(request: &v1::RequestErasureRequest) -> ApiResult<Draft> {
     let basis = match request.basis() {
         v1::ErasureBasis::Expired => ErasureReason::Expired,
         v1::ErasureBasis::Request => ErasureReason::Request,
@@ -50,23 +53,23 @@ pub(super) fn request_draft(request: &v1::RequestErasureRequest) -> Checked<Draf
     if !(1..=privacy::PATIENTS_MAX).contains(&request.patient_ids.len()) {
         return invalid("patient_ids", Phrase("service-must-name-1-to-100"));
     }
-    let patients = request.patient_ids.iter().map(|id| patient_id("patient_ids", id)).collect::<Checked<_>>()?;
+    let patients = request.patient_ids.iter().map(|id| patient_id("patient_ids", id)).collect::<ApiResult<_>>()?;
     Ok(Draft::Plain(Command::RequestErasure(privacy::RequestErasure { patients, basis })))
 }
 
-pub(super) fn confirm_draft(request: &v1::ConfirmErasureRequest) -> Checked<Draft> {
+pub(super) fn confirm_erasure_draft(request: &v1::ConfirmErasureRequest) -> ApiResult<Draft> {
     Ok(Draft::Plain(Command::ConfirmErasure(privacy::ConfirmErasure(request.number))))
 }
 
-pub(super) fn cancel_draft(request: &v1::CancelErasureRequest) -> Checked<Draft> {
+pub(super) fn cancel_erasure_draft(request: &v1::CancelErasureRequest) -> ApiResult<Draft> {
     Ok(Draft::Plain(Command::CancelErasure(privacy::CancelErasure(request.number))))
 }
 
-pub(super) fn release_draft(request: &v1::ReleasePatientRequest) -> Checked<Draft> {
+pub(super) fn release_patient_draft(request: &v1::ReleasePatientRequest) -> ApiResult<Draft> {
     Ok(Draft::Plain(Command::ReleasePatient(privacy::ReleasePatient(patient_id("patient_id", &request.patient_id)?))))
 }
 
-pub(super) fn destroyed_draft(request: &v1::DeclareDestroyedRequest) -> Checked<Draft> {
+pub(super) fn declare_destroyed_draft(request: &v1::DeclareDestroyedRequest) -> ApiResult<Draft> {
     use v1::declare_destroyed_request::Place;
     let holder = match &request.place {
         Some(Place::NodeId(node)) => KeyHolder::Node(NodeId(*node)),
@@ -79,55 +82,58 @@ pub(super) fn destroyed_draft(request: &v1::DeclareDestroyedRequest) -> Checked<
     }))
 }
 
-pub(super) async fn privacy(requests: &Requests, (actor, reading): ReadContext) -> Checked<v1::GetPrivacyResponse> {
+pub(super) async fn get_privacy(
+    requests: &Requests,
+    (actor, reading): ReadContext,
+) -> ApiResult<v1::GetPrivacyResponse> {
     Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
     let head = rows::privacy_head(view)?;
     Ok(v1::GetPrivacyResponse {
-        as_of: as_of(&reading, requests.node()),
+        as_of: position_to_wire(&reading, requests.node()),
         chart_years: head.chart_years().into(),
         erased_keys: head.list_length,
-        list_unchecked: is_list_unchecked(view)?,
-        keys: Some(keys(requests)?),
+        list_unchecked: is_erasure_list_unconfirmed(view)?,
+        keys: Some(key_status(requests)?),
     })
 }
 
-pub(super) async fn erasures(
+pub(super) async fn list_erasures(
     requests: &Requests,
     (actor, reading): ReadContext,
     request: &v1::ListErasuresRequest,
-) -> Checked<v1::ListErasuresResponse> {
+) -> ApiResult<v1::ListErasuresResponse> {
     Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
-    let (size, token) = page(request.page.as_ref())?;
+    let (size, token) = parse_page(request.page.as_ref())?;
     let number = |token: &[u8]| {
         token.try_into().map(u32::from_be_bytes).or(invalid("page.token", Phrase("service-not-valid-token-of-list")))
     };
     let size = size.min(ERASURES_PER_PAGE_MAX);
-    let found = rows::erasures(&**requests.state(), optional(&token, number)?, size)?;
+    let found = rows::erasures(&**requests.state(), parse_optional(&token, number)?, size)?;
     Ok(v1::ListErasuresResponse {
-        as_of: as_of(&reading, requests.node()),
+        as_of: position_to_wire(&reading, requests.node()),
         next_page_token: next_page_token_of(&found, size, |row| row.number.to_be_bytes().to_vec().into()),
-        erasures: found.iter().map(|row| erasure(requests, row)).collect::<Checked<_>>()?,
+        erasures: found.iter().map(|row| erasure_to_wire(requests, row)).collect::<ApiResult<_>>()?,
     })
 }
 
-pub(super) async fn report(
+pub(super) async fn get_erasure_report(
     requests: &Requests,
     (actor, reading): ReadContext,
     number: u32,
-) -> Checked<v1::GetErasureReportResponse> {
+) -> ApiResult<v1::GetErasureReportResponse> {
     Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
     let row = rows::erasure(view, number)?.ok_or(Error::NotFound(ObjectKind::Erasure))?;
     let Some(report) = ErasureReport::build(view, row)? else {
         return invalid("number", Phrase("service-erasure-not-carried-out"));
     };
-    let (json, signature, key) = report.sign(requests)?;
+    let (json, signature, key) = report.signed_json(requests)?;
     Ok(v1::GetErasureReportResponse {
-        as_of: as_of(&reading, requests.node()),
-        erasure: Some(erasure(requests, &report.erasure)?),
-        places: report.places.iter().map(place).collect(),
-        pending_items: report.pending_items,
+        as_of: position_to_wire(&reading, requests.node()),
+        erasure: Some(erasure_to_wire(requests, &report.erasure)?),
+        places: report.locations.iter().map(key_location_to_wire).collect(),
+        pending_items: report.pending_item_count,
         complete: report.is_complete(),
         restored_ms: report.restored_at.map_or(0, |at| at.millis()),
         report: json,
@@ -136,77 +142,78 @@ pub(super) async fn report(
     })
 }
 
-pub(super) async fn erasure_list(
+pub(super) async fn get_erasure_list(
     requests: &Requests,
     (actor, reading): ReadContext,
-) -> Checked<v1::GetErasureListResponse> {
+) -> ApiResult<v1::GetErasureListResponse> {
     Privacy::new(requests).authorize_privacy(&actor, Action::Read).await?;
     let view = &**requests.state();
-    if is_list_unchecked(view)? {
+    if is_erasure_list_unconfirmed(view)? {
         return invalid("list", Phrase("service-after-restore"));
     }
     let list = Privacy::new(requests)
-        .sign_erasure_list(erasure_list_complete_until(view, requests.consensus().progress().time)?)?;
-    Ok(v1::GetErasureListResponse { as_of: as_of(&reading, requests.node()), list: list.text() })
+        .sign_erasure_list(erasure_list_complete_until(view, requests.consensus().applied_progress().time)?)?;
+    Ok(v1::GetErasureListResponse { as_of: position_to_wire(&reading, requests.node()), list: list.text() })
 }
 
-pub(super) async fn retention(
+pub(super) async fn get_retention(
     requests: &Requests,
     (actor, reading): ReadContext,
     request: &v1::GetRetentionRequest,
-) -> Checked<v1::GetRetentionResponse> {
-    let mut answer = v1::GetRetentionResponse { as_of: as_of(&reading, requests.node()), ..Default::default() };
-    match Privacy::new(requests).retention(&actor, patient_id("patient_id", &request.patient_id)?).await? {
+) -> ApiResult<v1::GetRetentionResponse> {
+    let mut answer =
+        v1::GetRetentionResponse { as_of: position_to_wire(&reading, requests.node()), ..Default::default() };
+    match Privacy::new(requests).read_retention(&actor, patient_id("patient_id", &request.patient_id)?).await? {
         Ok((found, holds)) => {
-            answer.retention = Some(wire_retention(&**requests.state(), &found)?);
-            answer.holds = holds.into_iter().map(hold).collect();
+            answer.retention = Some(retention_to_wire(&**requests.state(), &found)?);
+            answer.holds = holds.into_iter().map(legal_hold_to_wire).collect();
         }
         Err(erased_at) => answer.erased_ms = erased_at.millis(),
     }
     Ok(answer)
 }
 
-pub(super) async fn expired(
+pub(super) async fn list_expired_patients(
     requests: &Requests,
     (actor, reading): ReadContext,
     request: &v1::ListExpiredRequest,
-) -> Checked<v1::ListExpiredResponse> {
-    let (size, after) = page_of_patients(request.page.as_ref())?;
-    let (found, last) = Privacy::new(requests).expired(&actor, after, size).await?;
+) -> ApiResult<v1::ListExpiredResponse> {
+    let (size, after) = parse_patient_page(request.page.as_ref())?;
+    let (found, last) = Privacy::new(requests).list_expired(&actor, after, size).await?;
     Ok(v1::ListExpiredResponse {
-        as_of: as_of(&reading, requests.node()),
-        expired: found.iter().map(|one| wire_retention(&**requests.state(), one)).collect::<Checked<_>>()?,
-        next_page_token: last.map(|id| wire(id.as_bytes())).unwrap_or_default(),
+        as_of: position_to_wire(&reading, requests.node()),
+        expired: found.iter().map(|one| retention_to_wire(&**requests.state(), one)).collect::<ApiResult<_>>()?,
+        next_page_token: last.map(|id| id_to_wire(id.as_bytes())).unwrap_or_default(),
     })
 }
 
-pub(super) async fn holds(
+pub(super) async fn list_legal_holds(
     requests: &Requests,
     (actor, reading): ReadContext,
     request: &v1::ListHoldsRequest,
-) -> Checked<v1::ListHoldsResponse> {
-    let (size, after) = page_of_patients(request.page.as_ref())?;
-    let found = Privacy::new(requests).holds(&actor, after, size).await?;
+) -> ApiResult<v1::ListHoldsResponse> {
+    let (size, after) = parse_patient_page(request.page.as_ref())?;
+    let found = Privacy::new(requests).list_legal_holds(&actor, after, size).await?;
     Ok(v1::ListHoldsResponse {
-        as_of: as_of(&reading, requests.node()),
-        next_page_token: next_page_token_of(&found, size, |one| wire(one.patient.as_bytes())),
-        holds: found.into_iter().map(hold).collect(),
+        as_of: position_to_wire(&reading, requests.node()),
+        next_page_token: next_page_token_of(&found, size, |one| id_to_wire(one.patient.as_bytes())),
+        holds: found.into_iter().map(legal_hold_to_wire).collect(),
     })
 }
 
-fn page_of_patients(asked: Option<&v1::Page>) -> Checked<(usize, Option<PatientId>)> {
-    let (size, token) = page(asked)?;
-    Ok((size, optional(&token, |token| patient_id("page.token", token))?))
+fn parse_patient_page(requested: Option<&v1::Page>) -> ApiResult<(usize, Option<PatientId>)> {
+    let (size, token) = parse_page(requested)?;
+    Ok((size, parse_optional(&token, |token| patient_id("page.token", token))?))
 }
 
-fn wire_retention(view: &dyn View, found: &Retention) -> Checked<v1::Retention> {
+fn retention_to_wire(view: &dyn View, found: &RetentionPeriod) -> ApiResult<v1::Retention> {
     let (mut on_hold, mut erasure) = (false, None);
     for id in &found.registrations {
-        on_hold |= rows::hold(view, *id)?.is_some();
+        on_hold |= rows::legal_hold(view, *id)?.is_some();
         erasure = erasure.or(rows::undecided_erasure_of(view, *id)?);
     }
     Ok(v1::Retention {
-        patient_ids: found.registrations.iter().map(|id| wire(id.as_bytes())).collect(),
+        patient_ids: found.registrations.iter().map(|id| id_to_wire(id.as_bytes())).collect(),
         has_chart: found.has_chart,
         last_entry_ms: found.last_entry.millis(),
         until_ms: found.until.millis(),
@@ -215,13 +222,13 @@ fn wire_retention(view: &dyn View, found: &Retention) -> Checked<v1::Retention> 
     })
 }
 
-fn hold(LegalHold { patient, row, reason }: LegalHold) -> v1::Hold {
-    let set_by = person(Some(row.by));
-    let lifted_by = person(row.lifted_by);
-    v1::Hold { patient_id: wire(patient.as_bytes()), set_ms: row.at.millis(), set_by, reason, lifted_by }
+fn legal_hold_to_wire(LegalHold { patient, row, reason }: LegalHold) -> v1::Hold {
+    let set_by = actor_id_bytes(Some(row.by));
+    let lifted_by = actor_id_bytes(row.lifted_by);
+    v1::Hold { patient_id: id_to_wire(patient.as_bytes()), set_ms: row.at.millis(), set_by, reason, lifted_by }
 }
 
-fn erasure(requests: &Requests, row: &ErasureRow) -> Checked<v1::Erasure> {
+fn erasure_to_wire(requests: &Requests, row: &ErasureRow) -> ApiResult<v1::Erasure> {
     let view = &**requests.state();
     let basis = match row.basis {
         ErasureReason::Expired => v1::ErasureBasis::Expired,
@@ -230,7 +237,7 @@ fn erasure(requests: &Requests, row: &ErasureRow) -> Checked<v1::Erasure> {
         ErasureReason::Doubted => v1::ErasureBasis::Doubted,
     };
     let patients = row.patients.iter().map(|one| v1::ErasurePatient {
-        patient_id: wire(one.patient.as_bytes()),
+        patient_id: id_to_wire(one.patient.as_bytes()),
         has_chart: one.has_chart,
         last_entry_ms: one.last_entry.millis(),
     });
@@ -239,10 +246,10 @@ fn erasure(requests: &Requests, row: &ErasureRow) -> Checked<v1::Erasure> {
         basis: basis.into(),
         patients: patients.collect(),
         opened_ms: row.opened_at.millis(),
-        requested_by: person(row.requested_by),
-        confirmed_by: person(row.confirmed.map(|(manager, _)| manager)),
+        requested_by: actor_id_bytes(row.requested_by),
+        confirmed_by: actor_id_bytes(row.confirmed.map(|(manager, _)| manager)),
         confirmed_ms: row.confirmed.map_or(0, |(_, at)| at.millis()),
-        cancelled_by: person(row.cancelled_by),
+        cancelled_by: actor_id_bytes(row.cancelled_by),
         sources: row.sources.clone(),
         ..v1::Erasure::default()
     };
@@ -252,8 +259,8 @@ fn erasure(requests: &Requests, row: &ErasureRow) -> Checked<v1::Erasure> {
         ErasureProgress::Waiting(due) => {
             shown.minutes_left = due.saturating_sub(wait_clock::current_minute(view)?);
             if shown.minutes_left == 0 {
-                let units = privacy::undrained_units(view, due, requests.consensus().cluster_time())?;
-                shown.awaited_units = units.into_iter().map(|node| node_name(view, node)).collect::<Checked<_>>()?;
+                let units = privacy::units_without_drained_report(view, due, requests.consensus().cluster_time())?;
+                shown.awaited_units = units.into_iter().map(|node| node_name(view, node)).collect::<ApiResult<_>>()?;
             }
             v1::ErasureStage::Waiting
         }
@@ -276,11 +283,11 @@ fn erasure(requests: &Requests, row: &ErasureRow) -> Checked<v1::Erasure> {
     Ok(v1::Erasure { stage: stage.into(), ..shown })
 }
 
-fn place(place: &KeyLocation) -> v1::ErasurePlace {
+fn key_location_to_wire(place: &KeyLocation) -> v1::ErasurePlace {
     let (kind, node_id, copy_id) = match place.holder {
         KeyHolder::Node(node) => (v1::PlaceKind::Node, node.0, Bytes::new()),
-        KeyHolder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, wire(copy.as_bytes())),
-        KeyHolder::Copy(copy) => (v1::PlaceKind::Disk, 0, wire(copy.as_bytes())),
+        KeyHolder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, id_to_wire(copy.as_bytes())),
+        KeyHolder::Copy(copy) => (v1::PlaceKind::Disk, 0, id_to_wire(copy.as_bytes())),
     };
     let (state, since_ms) = match place.state {
         KeyLocationState::Waiting => (v1::PlaceState::Waiting, 0),
@@ -302,6 +309,6 @@ fn place(place: &KeyLocation) -> v1::ErasurePlace {
     }
 }
 
-fn person(actor: Option<Actor>) -> Bytes {
-    actor.map(|actor| wire(actor.id.as_bytes())).unwrap_or_default()
+fn actor_id_bytes(actor: Option<Actor>) -> Bytes {
+    actor.map(|actor| id_to_wire(actor.id.as_bytes())).unwrap_or_default()
 }

@@ -1,12 +1,12 @@
 //! Converts the state of the cluster's keys, and the steps of a key rotation that the public port accepts.
 
-use crate::erasure::exposed_people;
-use crate::health::todo::has_drill_since;
-use crate::keys::WantedRoots;
+use crate::erasure::people_with_exposed_authenticator;
+use crate::health::todo::has_successful_drill_since;
+use crate::keys::WantedRootKeys;
 use crate::signals::links;
 use plantao_messages::todo::CA_DRIVE;
-use plantao_node_clinic::grpc::convert::{Checked, key_id, wire};
-use plantao_node_clinic::pipeline::board::is_done_since;
+use plantao_node_clinic::grpc::convert::{ApiResult, id_to_wire, key_id};
+use plantao_node_clinic::pipeline::board::is_step_done_since;
 use plantao_node_clinic::pipeline::{Draft, Requests};
 use plantao_node_rules::ops::purge;
 use plantao_node_rules::security::rotation::{
@@ -15,43 +15,46 @@ use plantao_node_rules::security::rotation::{
 use plantao_node_rules::{Command, NodeId, View, layout, rows};
 use plantao_proto::public::v1;
 
-pub(super) fn confirm_draft(request: &v1::ConfirmRotationRequest) -> Checked<Draft> {
+pub(super) fn confirm_rotation_draft(request: &v1::ConfirmRotationRequest) -> ApiResult<Draft> {
     Ok(Draft::Plain(Command::ConfirmRotation(ConfirmRotation(key_id("rotation_id", &request.rotation_id)?))))
 }
 
-pub(super) fn cancel_draft(request: &v1::CancelRotationRequest) -> Checked<Draft> {
+pub(super) fn cancel_rotation_draft(request: &v1::CancelRotationRequest) -> ApiResult<Draft> {
     Ok(Draft::Plain(Command::CancelRotation(CancelRotation(key_id("rotation_id", &request.rotation_id)?))))
 }
 
-pub(super) fn keys(requests: &Requests) -> Checked<v1::Keys> {
+pub(super) fn key_status(requests: &Requests) -> ApiResult<v1::Keys> {
     let view = &**requests.state();
     let consensus = requests.consensus();
     let latest = rows::rotation(view)?;
-    let wanted = WantedRoots::read(view)?;
+    let wanted = WantedRootKeys::read(view)?;
     let newest =
         latest.as_ref().filter(|row| row.stage == RotationStage::Proposed).map(|row| row.root).or(wanted.current);
     let mut units = Vec::new();
-    for node in layout::keyed_members(view)? {
+    for node in layout::members_with_root_key(view)? {
         units.push(v1::KeyHolder {
             node_id: node.0,
             name: node_name(view, node)?,
             answers: links::is_reachable(consensus, node.0),
-            has_new_root: newest.is_some() && rows::root_held(view, node)? == newest,
+            has_new_root: newest.is_some() && rows::newest_root_key_of(view, node)? == newest,
         });
     }
     let epoch = rows::cluster(view)?.map_or(0, |row| row.epoch);
     Ok(v1::Keys {
         epoch,
-        paper_made_ms: recovery_key_made_ms(view, epoch)?,
+        paper_made_ms: recovery_key_created_ms(view, epoch)?,
         paper_checked_ms: rows::recovery_key_checked_at(view)?.unwrap_or_default().millis(),
         paper_check_due: rows::is_recovery_key_check_due(view, consensus.cluster_time())?,
         units,
-        rotation: latest.map(|row| rotation(view, &row)).transpose()?,
-        exposed_person_ids: exposed_people(view)?.iter().map(|id| wire(id.as_bytes())).collect(),
+        rotation: latest.map(|row| rotation_to_wire(view, &row)).transpose()?,
+        exposed_person_ids: people_with_exposed_authenticator(view)?
+            .iter()
+            .map(|id| id_to_wire(id.as_bytes()))
+            .collect(),
     })
 }
 
-fn rotation(view: &dyn View, row: &RotationRow) -> Checked<v1::Rotation> {
+fn rotation_to_wire(view: &dyn View, row: &RotationRow) -> ApiResult<v1::Rotation> {
     use v1::RotationStage as Shown;
     let (stage, ended) = match row.stage {
         RotationStage::Proposed if !row.is_recovery_key_typed => (Shown::AwaitsPaper, None),
@@ -68,13 +71,13 @@ fn rotation(view: &dyn View, row: &RotationRow) -> Checked<v1::Rotation> {
         RotationCause::CaDriveLost => v1::RotationCause::StickLost,
     };
     let mut shown = v1::Rotation {
-        id: wire(row.root.as_bytes()),
+        id: id_to_wire(row.root.as_bytes()),
         epoch: row.epoch,
         cause: cause.into(),
         stage: stage.into(),
         proposed_ms: row.proposed_at.millis(),
-        proposed_by: wire(row.proposed_by.id.as_bytes()),
-        confirmed_by: row.confirmed_by.map(|manager| wire(manager.id.as_bytes())).unwrap_or_default(),
+        proposed_by: id_to_wire(row.proposed_by.id.as_bytes()),
+        confirmed_by: row.confirmed_by.map(|manager| id_to_wire(manager.id.as_bytes())).unwrap_or_default(),
         minutes_left: row.minutes_left(view)?.unwrap_or(0),
         ended_ms: ended.map_or(0, |at| at.millis()),
         ..v1::Rotation::default()
@@ -98,18 +101,19 @@ fn rotation(view: &dyn View, row: &RotationRow) -> Checked<v1::Rotation> {
         shown.outdated.push(v1::OutdatedCopy {
             label: copy.label(id),
             paper: recovery_key,
-            paper_made_ms: recovery_key_made_ms(view, recovery_key)?,
+            paper_made_ms: recovery_key_created_ms(view, recovery_key)?,
         });
         shown.outdated_copies.push(copy.content.location);
     }
-    (shown.has_passed_drill, shown.stick_checked) = (has_drill_since(view, at)?, is_done_since(view, CA_DRIVE, at)?);
+    (shown.has_passed_drill, shown.stick_checked) =
+        (has_successful_drill_since(view, at)?, is_step_done_since(view, CA_DRIVE, at)?);
     Ok(shown)
 }
 
-fn recovery_key_made_ms(view: &dyn View, number: u32) -> Checked<i64> {
+fn recovery_key_created_ms(view: &dyn View, number: u32) -> ApiResult<i64> {
     Ok(rows::recovery_key_made_at(view, number)?.map_or(0, |at| at.millis()))
 }
 
-pub(super) fn node_name(view: &dyn View, node: NodeId) -> Checked<String> {
+pub(super) fn node_name(view: &dyn View, node: NodeId) -> ApiResult<String> {
     Ok(rows::node(view, node)?.map_or_else(|| node.to_string(), |row| row.description.name))
 }

@@ -21,21 +21,21 @@ impl std::ops::Deref for PrivacyServices {
 
 writes! {
     PrivacyService for PrivacyServices;
-    set_retention: SetRetentionRequest -> SetRetentionResponse, "SetRetention", wire::retention_draft;
-    set_hold: SetHoldRequest -> SetHoldResponse, "SetHold", wire::hold_draft;
-    lift_hold: LiftHoldRequest -> LiftHoldResponse, "LiftHold", wire::lift_draft;
-    request_erasure: RequestErasureRequest -> RequestErasureResponse, "RequestErasure", wire::request_draft;
-    confirm_erasure: ConfirmErasureRequest -> ConfirmErasureResponse, "ConfirmErasure", wire::confirm_draft;
-    cancel_erasure: CancelErasureRequest -> CancelErasureResponse, "CancelErasure", wire::cancel_draft;
-    release_patient: ReleasePatientRequest -> ReleasePatientResponse, "ReleasePatient", wire::release_draft;
-    declare_destroyed: DeclareDestroyedRequest -> DeclareDestroyedResponse, "DeclareDestroyed", wire::destroyed_draft;
-    confirm_rotation: ConfirmRotationRequest -> ConfirmRotationResponse, "ConfirmRotation", convert_keys::confirm_draft;
-    cancel_rotation: CancelRotationRequest -> CancelRotationResponse, "CancelRotation", convert_keys::cancel_draft;
+    set_retention: SetRetentionRequest -> SetRetentionResponse, "SetRetention", wire::set_retention_draft;
+    set_hold: SetHoldRequest -> SetHoldResponse, "SetHold", wire::set_hold_draft;
+    lift_hold: LiftHoldRequest -> LiftHoldResponse, "LiftHold", wire::lift_hold_draft;
+    request_erasure: RequestErasureRequest -> RequestErasureResponse, "RequestErasure", wire::request_erasure_draft;
+    confirm_erasure: ConfirmErasureRequest -> ConfirmErasureResponse, "ConfirmErasure", wire::confirm_erasure_draft;
+    cancel_erasure: CancelErasureRequest -> CancelErasureResponse, "CancelErasure", wire::cancel_erasure_draft;
+    release_patient: ReleasePatientRequest -> ReleasePatientResponse, "ReleasePatient", wire::release_patient_draft;
+    declare_destroyed: DeclareDestroyedRequest -> DeclareDestroyedResponse, "DeclareDestroyed", wire::declare_destroyed_draft;
+    confirm_rotation: ConfirmRotationRequest -> ConfirmRotationResponse, "ConfirmRotation", convert_keys::confirm_rotation_draft;
+    cancel_rotation: CancelRotationRequest -> CancelRotationResponse, "CancelRotation", convert_keys::cancel_rotation_draft;
     ;
 
     async fn get_privacy(&self, request: Request<v1::GetPrivacyRequest>) -> Result<Response<v1::GetPrivacyResponse>, Status> {
         let context = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        wire::privacy(self.requests(), context).await.map(Response::new).map_err(to_status)
+        wire::get_privacy(self.requests(), context).await.map(Response::new).map_err(to_status)
     }
 
     async fn list_erasures(
@@ -43,7 +43,7 @@ writes! {
         request: Request<v1::ListErasuresRequest>,
     ) -> Result<Response<v1::ListErasuresResponse>, Status> {
         let context = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        wire::erasures(self.requests(), context, request.get_ref()).await.map(Response::new).map_err(to_status)
+        wire::list_erasures(self.requests(), context, request.get_ref()).await.map(Response::new).map_err(to_status)
     }
 
     async fn get_erasure_report(
@@ -51,7 +51,7 @@ writes! {
         request: Request<v1::GetErasureReportRequest>,
     ) -> Result<Response<v1::GetErasureReportResponse>, Status> {
         let context = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        wire::report(self.requests(), context, request.get_ref().number).await.map(Response::new).map_err(to_status)
+        wire::get_erasure_report(self.requests(), context, request.get_ref().number).await.map(Response::new).map_err(to_status)
     }
 
     async fn get_erasure_list(
@@ -59,7 +59,7 @@ writes! {
         request: Request<v1::GetErasureListRequest>,
     ) -> Result<Response<v1::GetErasureListResponse>, Status> {
         let context = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        wire::erasure_list(self.requests(), context).await.map(Response::new).map_err(to_status)
+        wire::get_erasure_list(self.requests(), context).await.map(Response::new).map_err(to_status)
     }
 
     async fn load_erasure_list(
@@ -82,16 +82,16 @@ writes! {
         request: Request<v1::GetRetentionRequest>,
     ) -> Result<Response<v1::GetRetentionResponse>, Status> {
         let context = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        wire::retention(self.requests(), context, request.get_ref()).await.map(Response::new).map_err(to_status)
+        wire::get_retention(self.requests(), context, request.get_ref()).await.map(Response::new).map_err(to_status)
     }
 
     async fn list_expired(&self, request: Request<v1::ListExpiredRequest>) -> Result<Response<v1::ListExpiredResponse>, Status> {
         let context = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        wire::expired(self.requests(), context, request.get_ref()).await.map(Response::new).map_err(to_status)
+        wire::list_expired_patients(self.requests(), context, request.get_ref()).await.map(Response::new).map_err(to_status)
     }
 
     async fn list_holds(&self, request: Request<v1::ListHoldsRequest>) -> Result<Response<v1::ListHoldsResponse>, Status> {
         let context = self.begin_read(&request, request.get_ref().read.as_ref()).await?;
-        wire::holds(self.requests(), context, request.get_ref()).await.map(Response::new).map_err(to_status)
+        wire::list_legal_holds(self.requests(), context, request.get_ref()).await.map(Response::new).map_err(to_status)
     }
 }

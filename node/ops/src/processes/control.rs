@@ -5,7 +5,7 @@
 //!                     └► a web app's run: noted ─► the answer to its next report ─► the web app does the same
 //! ```
 
-use crate::signals::web_apps::WebApps;
+use crate::signals::web_apps::WebAppMonitor;
 use plantao_net::system::process::{program, recent_log};
 use plantao_node_base::work;
 use plantao_node_clinic::pipeline::Requests;
@@ -27,9 +27,9 @@ const WEB_APP_LOG_BYTES_MAX: usize = 32 << 10;
 pub type RestartOrder = oneshot::Sender<Result<(), String>>;
 
 #[derive(Clone)]
-pub struct Processes {
+pub struct ProcessControl {
     pub(crate) requests: Requests,
-    web_apps: WebApps,
+    web_apps: WebAppMonitor,
     /// Each web app's last report, by address. The report stays after the web app exits, because its log is needed most then.
     reports: Arc<Mutex<BTreeMap<String, WebAppReport>>>,
     orders: mpsc::Sender<RestartOrder>,
@@ -39,14 +39,14 @@ pub struct Processes {
 
 struct WebAppReport {
     process: Process,
-    at: Instant,
+    received_at: Instant,
     ordered_at: Option<Instant>,
 }
 
-impl Processes {
+impl ProcessControl {
     pub fn new(
         requests: Requests,
-        web_apps: WebApps,
+        web_apps: WebAppMonitor,
         orders: mpsc::Sender<RestartOrder>,
         web_settings: watch::Receiver<BTreeMap<String, String>>,
     ) -> Self {
@@ -54,21 +54,21 @@ impl Processes {
     }
 
     /// Lists this node's process and then each expected web app, with the last `lines` lines of each log.
-    pub(crate) async fn all(&self, lines: usize) -> Vec<Process> {
+    pub(crate) async fn list_with_logs(&self, lines: usize) -> Vec<Process> {
         // Use a timeout, because the executable may be on a disk that hangs.
-        let outdated = tokio::time::timeout(Duration::from_secs(2), work::blocking(program::is_outdated)).await;
+        let outdated = tokio::time::timeout(Duration::from_secs(2), work::blocking(program::is_binary_replaced)).await;
         let own = Process {
             run: program::run_id(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             answers: true,
             outdated: matches!(outdated, Ok(Ok(true))),
-            log: recent_log::last(lines),
+            log: recent_log::last_lines(lines),
             ..Process::default()
         };
         let web_apps = self.web_apps.states().into_iter().map(|(web_app, _)| match self.reports().get(&web_app) {
-            Some(WebAppReport { process, at, .. }) => {
+            Some(WebAppReport { process, received_at, .. }) => {
                 let log = process.log[process.log.len().saturating_sub(lines)..].to_vec();
-                Process { answers: at.elapsed() < REPORTS_WITHIN, log, ..process.clone() }
+                Process { answers: received_at.elapsed() < REPORTS_WITHIN, log, ..process.clone() }
             }
             None => Process { page: web_app, ..Process::default() },
         });
@@ -76,7 +76,7 @@ impl Processes {
     }
 
     /// Restarts the process with this run id. Does nothing if that run has already ended.
-    pub(crate) async fn restart(&self, run: u64) -> Result<(), String> {
+    pub(crate) async fn restart_by_run_id(&self, run: u64) -> Result<(), String> {
         if run == program::run_id() {
             let (order, answer) = oneshot::channel();
             // If the channel is closed, the node is already stopping.
@@ -91,14 +91,16 @@ impl Processes {
     pub(crate) fn record_report(&self, report: ReportProcessRequest) -> ReportProcessResponse {
         let ReportProcessRequest { page: web_app, run, version, outdated, obstacle, obstacle_id, log, would_not_start } =
             report;
-        self.web_apps.note_start_check(&web_app, would_not_start);
+        self.web_apps.record_start_check(&web_app, would_not_start);
         let obstacle_text = (!obstacle_id.is_empty())
             .then(|| plantao_proto::public::v1::Text { id: format!("{obstacle_id:.100}"), ..Default::default() });
         let expected = self.web_apps.states();
         let mut reports = self.reports();
         let before = reports.remove(&web_app).filter(|before| before.process.run == run);
-        let restart =
-            before.as_ref().and_then(|before| before.ordered_at).is_some_and(|at| at.elapsed() < REPORTS_WITHIN);
+        let restart = before
+            .as_ref()
+            .and_then(|before| before.ordered_at)
+            .is_some_and(|order_time| order_time.elapsed() < REPORTS_WITHIN);
         let before = before.map(|before| before.process).unwrap_or_default();
         let process = Process {
             page: web_app.clone(),
@@ -108,11 +110,11 @@ impl Processes {
             outdated,
             obstacle_text: if obstacle.is_empty() { before.obstacle_text } else { obstacle_text },
             obstacle: if obstacle.is_empty() { before.obstacle } else { format!("{obstacle:.1000}") },
-            log: if log.is_empty() { before.log } else { tail(log) },
+            log: if log.is_empty() { before.log } else { log_tail(log) },
         };
         let needs_log = process.log.is_empty();
-        reports.insert(web_app, WebAppReport { process, at: Instant::now(), ordered_at: None });
-        // `WebApps` limits the number of expected web apps, which bounds this map.
+        reports.insert(web_app, WebAppReport { process, received_at: Instant::now(), ordered_at: None });
+        // `WebAppMonitor` limits the number of expected web apps, which bounds this map.
         reports.retain(|web_app, _| expected.iter().any(|(address, _)| address == web_app));
         ReportProcessResponse { restart, needs_log, ..Default::default() }
     }
@@ -122,7 +124,7 @@ impl Processes {
     }
 }
 
-fn tail(mut log: Vec<String>) -> Vec<String> {
+fn log_tail(mut log: Vec<String>) -> Vec<String> {
     let mut bytes = 0;
     let fits = |line: &&String| {
         bytes += line.len();

@@ -170,7 +170,7 @@ impl FindingKind {
 pub(crate) struct DeclaredKind<const N: usize>(pub(crate) &'static FindingKind);
 
 impl<const N: usize> DeclaredKind<N> {
-    pub(crate) fn with(&self, values: [&dyn Display; N]) -> Finding {
+    pub(crate) fn finding_with(&self, values: [&dyn Display; N]) -> Finding {
         Finding::new(self.0, &values)
     }
 }
@@ -205,15 +205,15 @@ impl Finding {
         Self { kind, values, severity, node: 0, subject: String::new(), lasting: Duration::ZERO, is_hidden: false }
     }
 
-    pub(crate) fn about(self, node: u64, subject: &str) -> Self {
+    pub(crate) fn about_subject(self, node: u64, subject: &str) -> Self {
         Self { node, subject: subject.to_owned(), ..self }
     }
 
-    pub(crate) fn hidden(self) -> Self {
+    pub(crate) fn into_hidden(self) -> Self {
         Self { is_hidden: true, ..self }
     }
 
-    pub(crate) fn is(&self, kind: &FindingKind) -> bool {
+    pub(crate) fn is_of_kind(&self, kind: &FindingKind) -> bool {
         self.kind.name == kind.name
     }
 
@@ -230,7 +230,7 @@ impl Finding {
         }
     }
 
-    pub(crate) fn value(&self, name: &str) -> String {
+    pub(crate) fn named_value(&self, name: &str) -> String {
         let named = self.kind.values.iter().zip(&self.values).find(|(known, _)| **known == name);
         named.map(|(_, value)| value.english()).unwrap_or_default()
     }
@@ -246,7 +246,7 @@ impl Finding {
     /// Returns the finding's id in `todo`, which stays the same while the cause lasts.
     pub(crate) fn id(&self) -> String {
         match self.kind {
-            FindingKind { id, .. } if !id.is_empty() => self.fill(id),
+            FindingKind { id, .. } if !id.is_empty() => self.fill_template(id),
             FindingKind { code: 0, check: "", .. } => self.kind.short_name(),
             FindingKind { code: 0, check, .. } => check.to_lowercase().replace(' ', "-"),
             FindingKind { code, checksum_of: "", .. } => format!("{code}-{}", self.node),
@@ -258,8 +258,8 @@ impl Finding {
     pub(crate) fn topic(&self) -> String {
         match self.kind {
             FindingKind { topic, values, .. } if !topic.is_empty() => {
-                let first = values.first().map(|name| self.value(name)).unwrap_or_default();
-                self.fill(&topic.replace('#', &format!("{:08x}", crc32fast::hash(first.as_bytes()))))
+                let first = values.first().map(|name| self.named_value(name)).unwrap_or_default();
+                self.fill_template(&topic.replace('#', &format!("{:08x}", crc32fast::hash(first.as_bytes()))))
             }
             FindingKind { code: 0, scope: Scope::Unspecified, .. } => {
                 format!("node-{}-{}", self.node, self.kind.short_name())
@@ -276,13 +276,13 @@ impl Finding {
                 let place = (self.kind.scope == Scope::Unspecified).then_some(self.subject.as_str());
                 let [what, remedy] = self.sentences().map(|text| Lang::PtBr.say(text));
                 let can_work = self.kind.can_work.replace("{name}", &self.subject);
-                ProblemNotice::of_finding(place, self.kind.code, [what, can_work, remedy])
+                ProblemNotice::from_finding(place, self.kind.code, [what, can_work, remedy])
             },
             |notice| notice(self),
         )
     }
 
-    pub(crate) fn wire(&self) -> Warning {
+    pub(crate) fn to_wire(&self) -> Warning {
         let [what, remedy] = self.sentences();
         Warning {
             code: self.kind.code,
@@ -306,7 +306,7 @@ impl Finding {
     /// Converts the finding to a result of `doctor`, if its kind has a check.
     pub(crate) fn check(&self) -> Option<Check> {
         let (id, case) = self.kind.check.split_once(' ')?;
-        let finding = self.wire();
+        let finding = self.to_wire();
         let verdict = match self.severity {
             Severity::Fault(_) | Severity::Task(_) | Severity::Missing(_) | Severity::Effect => finding.verdict(),
             Severity::Unknown => CheckVerdict::Unknown,
@@ -314,7 +314,7 @@ impl Finding {
         };
         Some(Check {
             id: id.to_owned(),
-            case: self.fill(case),
+            case: self.fill_template(case),
             verdict: verdict.into(),
             seen: finding.message.clone(),
             help: finding.help.clone(),
@@ -323,12 +323,12 @@ impl Finding {
         })
     }
 
-    fn fill(&self, template: &str) -> String {
-        self.fill_with(template, |value| value)
+    fn fill_template(&self, template: &str) -> String {
+        self.fill_template_with(template, |value| value)
     }
 
-    fn fill_with(&self, template: &str, shorten: fn(String) -> String) -> String {
-        let fill = |text: String, name: &&str| text.replace(&format!("{{{name}}}"), &shorten(self.value(name)));
+    fn fill_template_with(&self, template: &str, shorten: fn(String) -> String) -> String {
+        let fill = |text: String, name: &&str| text.replace(&format!("{{{name}}}"), &shorten(self.named_value(name)));
         self.kind.values.iter().fold(template.to_owned(), fill).replace("{node}", &self.node.to_string())
     }
 
@@ -338,7 +338,7 @@ impl Finding {
             true => value.split(' ').filter(|word| word.parse::<u64>().is_err()).collect(),
             false => value,
         };
-        crc32fast::hash(self.fill_with(self.kind.checksum_of, without_counts).as_bytes())
+        crc32fast::hash(self.fill_template_with(self.kind.checksum_of, without_counts).as_bytes())
     }
 }
 
@@ -348,6 +348,6 @@ pub(crate) fn may_accept(kind: &FindingKind, urgency: Urgency) -> bool {
 }
 
 /// The first finding explains the others, which are hidden.
-pub(crate) fn first_explains_rest<const N: usize>(findings: [Option<Finding>; N]) -> Vec<Finding> {
+pub(crate) fn hide_all_but_first<const N: usize>(findings: [Option<Finding>; N]) -> Vec<Finding> {
     findings.into_iter().flatten().enumerate().map(|(at, one)| Finding { is_hidden: at > 0, ..one }).collect()
 }

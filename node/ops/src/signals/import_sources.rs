@@ -15,21 +15,24 @@ kinds! {
     IMPORT_INCOMPLETE(name, problems, tables): Fault(Soon) => {
         code: code::IMPORT_INCOMPLETE, claim: Some(Restorable), scope: Leader,
         checksum_of: "thelastimportfrom{name}isincomplete(rowsorfilesleftout:{problems};tablesthatstopped:{tables})",
-        mail: Sent, topic: "network-left-out-#", notice: Some(incomplete_notice), task: tasks::IMPORT,
+        mail: Sent, topic: "network-left-out-#", notice: Some(incomplete_import_notice), task: tasks::IMPORT,
     };
 }
 
 /// Returns the late imports, and then those that left something out.
-pub(crate) fn faults(requests: &Requests) -> Result<Vec<Finding>, ViewFault> {
-    let late_sources = late_sources(requests)?.into_iter().map(|name| IMPORT_LATE.with([&name]).about(0, &name));
+pub(crate) fn import_faults(requests: &Requests) -> Result<Vec<Finding>, ViewFault> {
+    let late_sources =
+        late_sources(requests)?.into_iter().map(|name| IMPORT_LATE.finding_with([&name]).about_subject(0, &name));
     let incomplete = incomplete_sources(requests)?.into_iter().map(|left| {
-        IMPORT_INCOMPLETE.with([&left.source, &left.problems, &left.stopped_tables]).about(0, &left.source)
+        IMPORT_INCOMPLETE
+            .finding_with([&left.source, &left.problems, &left.stopped_tables])
+            .about_subject(0, &left.source)
     });
     Ok(late_sources.chain(incomplete).collect())
 }
 
-fn incomplete_notice(finding: &Finding) -> plantao_messages::notices::ProblemNotice {
-    let (problems, stopped_tables) = (finding.value("problems").parse(), finding.value("tables").parse());
+fn incomplete_import_notice(finding: &Finding) -> plantao_messages::notices::ProblemNotice {
+    let (problems, stopped_tables) = (finding.named_value("problems").parse(), finding.named_value("tables").parse());
     plantao_messages::notices::ProblemNotice::incomplete_import(&IncompleteImport {
         source: finding.subject.clone(),
         problems: problems.unwrap_or_default(),
@@ -42,7 +45,11 @@ pub(crate) fn regular_sources(requests: &Requests) -> Result<Vec<SourceFacts>, V
     let now = requests.consensus().cluster_time();
     let sources = rows::regular_sources(&**requests.state())?.into_iter();
     Ok(sources
-        .map(|(name, row)| SourceFacts { name, ms_ago: now.millis() - row.last.millis(), is_late: row.is_late(now) })
+        .map(|(name, row)| SourceFacts {
+            name,
+            ms_ago: now.millis() - row.last_export_at.millis(),
+            is_late: row.is_late(now),
+        })
         .collect())
 }
 

@@ -13,7 +13,7 @@ pub(crate) fn known_links(consensus: &Consensus, status: &RaftStatus) -> Vec<Lin
 }
 
 /// The cut links, one for each pair of nodes, and whether the other direction is cut too.
-pub(crate) fn cut_pairs(links: &[Link]) -> impl Iterator<Item = (&Link, bool)> {
+pub(crate) fn cut_link_pairs(links: &[Link]) -> impl Iterator<Item = (&Link, bool)> {
     let is_cut = |from, to| links.iter().any(|link| link.is_cut && (link.from, link.to) == (from, to));
     let cut = links.iter().filter(|link| link.is_cut).map(move |link| (link, is_cut(link.to, link.from)));
     cut.filter(|(link, both)| !both || link.from < link.to)
@@ -23,8 +23,8 @@ pub(crate) fn cut_pairs(links: &[Link]) -> impl Iterator<Item = (&Link, bool)> {
 pub(crate) fn topology(consensus: &Consensus, status: &RaftStatus, links: &[Link]) -> Topology {
     let own = links.iter().filter(|link| link.from == status.node && (link.reachable || link.is_cut));
     let running = own.map(|link| link.to).chain([status.node]).collect();
-    Topology::new(voters(status), &running, &links.iter().map(|link| wire(link, 0)).collect::<Vec<_>>())
-        .with_unfit(voters(status).into_iter().filter(|voter| consensus.cannot_store(*voter)))
+    Topology::new(voters(status), &running, &links.iter().map(|link| link_to_wire(link, 0)).collect::<Vec<_>>())
+        .with_storage_faults(voters(status).into_iter().filter(|voter| consensus.cannot_store_entries(*voter)))
 }
 
 /// Whether this node's own link leads to a node that is down. A node counts as down while a temporary relay answers for it.
@@ -39,12 +39,12 @@ pub(crate) fn is_reachable(consensus: &Consensus, node: u64) -> bool {
 }
 
 /// A member's name, or its number if it has left.
-pub(crate) fn name(status: &RaftStatus, node: u64) -> String {
+pub(crate) fn member_name(status: &RaftStatus, node: u64) -> String {
     status.member(node).map_or_else(|| node.to_string(), |member| member.member.name.clone())
 }
 
 /// Converts a link to its protobuf message, with times on this node's clock.
-pub(crate) fn wire(link: &Link, now_ms: i64) -> admin::Link {
+pub(crate) fn link_to_wire(link: &Link, now_ms: i64) -> admin::Link {
     let lasting_ms = i64::try_from(link.state_age.as_millis()).unwrap_or(i64::MAX);
     admin::Link {
         from_node_id: link.from,

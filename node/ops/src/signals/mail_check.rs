@@ -3,7 +3,7 @@
 //! The file `mail-check` carries it over a restart, so a node that keeps restarting does not keep trying a wrong password.
 
 use minicbor::{Decode, Encode};
-use plantao_node_clinic::pipeline::board::time_before;
+use plantao_node_clinic::pipeline::board::subtract_duration;
 use plantao_node_rules::ClusterTime;
 use plantao_node_rules::codec;
 use plantao_node_rules::ops::notices::{MailSettings, Notice, Password};
@@ -77,12 +77,14 @@ impl MailEvidence {
         }
     }
 
-    fn after(self, attempt: MailAttempt, now_ms: i64) -> Self {
+    fn after_attempt(self, attempt: MailAttempt, now_ms: i64) -> Self {
         let since_ms = self.failed_ms.unwrap_or(now_ms);
         let failed = Self { failed_ms: Some(since_ms), ..self };
         let refused = Self { due_ms: now_ms + DAY_MS, is_certain: true, ..failed };
         match attempt {
-            MailAttempt::Delivered => Self { needs_message: false, ..self.after(MailAttempt::Accepted, now_ms) },
+            MailAttempt::Delivered => {
+                Self { needs_message: false, ..self.after_attempt(MailAttempt::Accepted, now_ms) }
+            }
             MailAttempt::MessageRefused => Self { needs_message: true, ..refused },
             MailAttempt::Accepted => Self {
                 accepted_ms: Some(now_ms),
@@ -129,7 +131,7 @@ impl MailCheck {
         self.state().record.status(now_ms)
     }
 
-    pub(crate) fn is_due(&self, mail: &MailSettings, now_ms: i64) -> bool {
+    pub(crate) fn is_check_due(&self, mail: &MailSettings, now_ms: i64) -> bool {
         // Cluster time goes back in a restore.
         !(1..=DAY_MS + HOUR_MS).contains(&(self.state_for(mail).record.due_ms - now_ms)) && !mail.server.is_empty()
     }
@@ -141,11 +143,11 @@ impl MailCheck {
 
     pub(crate) fn record_attempt(&self, mail: &MailSettings, attempt: MailAttempt, now_ms: i64) {
         let record = &mut self.state_for(mail).record;
-        *record = record.after(attempt, now_ms);
+        *record = record.after_attempt(attempt, now_ms);
     }
 
     /// Records an operator's test. The operator has seen its outcome, so no report may show a better one.
-    pub(crate) fn note_test(&self, mail: &MailSettings, attempt: MailAttempt, now_ms: i64) {
+    pub(crate) fn record_test_result(&self, mail: &MailSettings, attempt: MailAttempt, now_ms: i64) {
         self.record_attempt(mail, attempt, now_ms);
         self.state().record.is_certain = attempt != MailAttempt::Delivered;
     }
@@ -173,7 +175,7 @@ impl MailCheck {
     }
 
     /// Records whether the mail server is reachable. One that failed before the outage says nothing about the internet link.
-    pub(crate) fn record_internet(&self, is_reached: Option<bool>) {
+    pub(crate) fn record_internet_reachability(&self, is_reached: Option<bool>) {
         let mut state = self.state();
         let has_worked = state.record.accepted_ms.is_some() && state.record.failed_ms.is_none();
         state.has_internet = is_reached.filter(|is_reached| *is_reached || has_worked);
@@ -207,8 +209,8 @@ impl MailCheck {
 }
 
 /// Whether a notice has waited so long that `status` says so, and other nodes try to send it too.
-pub(crate) fn is_overdue(notice: &Notice, now: ClusterTime) -> bool {
-    notice.at < time_before(now, OUTAGE_TOLERANCE)
+pub(crate) fn is_notice_overdue(notice: &Notice, now: ClusterTime) -> bool {
+    notice.at < subtract_duration(now, OUTAGE_TOLERANCE)
 }
 
 #[cfg(test)]
@@ -217,27 +219,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn evidence_lasts_a_day_and_a_failure_becomes_certain_after_five_minutes() {
-        let accepted = MailEvidence::default().after(MailAttempt::Accepted, 0);
+    fn mail_check_is_daily_and_fails_after_five_minutes_of_errors() {
+        let accepted = MailEvidence::default().after_attempt(MailAttempt::Accepted, 0);
         assert_eq!(
             [accepted.due_ms, DAY_MS].map(|ms| accepted.status(ms)),
             [MailStatus::Accepted { at_ms: 0 }, MailStatus::Untried]
         );
-        let failed = accepted.after(MailAttempt::Failed, 1_000).after(MailAttempt::Failed, 200_000);
+        let failed = accepted.after_attempt(MailAttempt::Failed, 1_000).after_attempt(MailAttempt::Failed, 200_000);
         assert_eq!([300_000, 301_000].map(|ms| failed.status(ms)), [MailStatus::Retried, MailStatus::Fails]);
     }
 
     #[test]
-    fn after_a_refused_message_only_an_accepted_message_is_evidence() {
-        let checked = MailEvidence::default().after(MailAttempt::MessageRefused, 0).after(MailAttempt::Accepted, 1);
+    fn refused_message_is_cleared_only_by_a_delivered_message() {
+        let checked = MailEvidence::default()
+            .after_attempt(MailAttempt::MessageRefused, 0)
+            .after_attempt(MailAttempt::Accepted, 1);
         assert_eq!(
-            [checked, checked.after(MailAttempt::Delivered, 2)].map(|it| it.status(3)),
+            [checked, checked.after_attempt(MailAttempt::Delivered, 2)].map(|it| it.status(3)),
             [MailStatus::Retried, MailStatus::Accepted { at_ms: 2 }]
         );
     }
 
     #[tokio::test]
-    async fn a_refused_password_waits_for_the_next_day_or_for_another_password_also_after_a_restart() {
+    async fn refused_password_is_not_retried_for_a_day_even_after_a_restart() {
         let (folder, mail) =
             (tempfile::tempdir().unwrap(), MailSettings { server: "smtp:587".into(), ..MailSettings::default() });
         let first = MailCheck::load(folder.path().join("check"));
@@ -246,11 +250,13 @@ mod tests {
         let check = MailCheck::load(first.file);
         check.recheck_soon();
         assert!(
-            !check.is_due(&mail, DAY_MS - 1) && check.is_due(&mail, DAY_MS) && check.status(1) == MailStatus::Fails
+            !check.is_check_due(&mail, DAY_MS - 1)
+                && check.is_check_due(&mail, DAY_MS)
+                && check.status(1) == MailStatus::Fails
         );
         assert_eq!([HOUR_MS - 1, HOUR_MS].map(|ms| check.pauses_sending(&mail, ms)), [true, false]);
         let corrected = MailSettings { password: Password("new".into()), ..mail };
-        assert!(check.is_due(&corrected, 1) && !check.pauses_sending(&corrected, 1));
+        assert!(check.is_check_due(&corrected, 1) && !check.pauses_sending(&corrected, 1));
         assert_eq!(check.status(1), MailStatus::Untried);
     }
 }

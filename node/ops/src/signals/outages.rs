@@ -7,7 +7,7 @@
 
 use plantao_net::identity::Identity;
 use plantao_node_base::work::{TaskHandle, blocking};
-use plantao_node_clinic::pipeline::board::time_before;
+use plantao_node_clinic::pipeline::board::subtract_duration;
 use plantao_node_clinic::pipeline::provisional::majority::Majority;
 use plantao_node_clinic::pipeline::{Requests, propose_as_node};
 use plantao_node_raft::consensus::DiskFault;
@@ -24,13 +24,13 @@ use tokio::time::{Instant, sleep, timeout};
 const OUTAGE_MIN: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// A read is tried this often, and sooner if the leader misses a heartbeat.
-const TRY_EVERY: Duration = Duration::from_secs(1);
+const READ_PROBE_INTERVAL: Duration = Duration::from_secs(1);
 const HEARTBEAT_LATE: Duration = Duration::from_millis(400);
-const TRY_TIME_MAX: Duration = Duration::from_secs(2);
+const READ_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 const UNREPORTED_MAX: usize = 256;
 
 #[derive(Clone)]
-pub struct Outages {
+pub struct OutageTracker {
     requests: Requests,
     identity: Identity,
     file: PathBuf,
@@ -57,21 +57,22 @@ pub(crate) struct Availability {
     pub(crate) confirmed_at: Option<ClusterTime>,
 }
 
-impl Outages {
+impl OutageTracker {
     pub fn new(requests: Requests, identity: Identity, file: PathBuf) -> Self {
-        let confirmed_at = read_number(&file).map(ClusterTime::saturating_from_millis);
+        let confirmed_at = read_checked_number(&file).map(ClusterTime::saturating_from_millis);
         if let Some(at) = confirmed_at {
-            let waited_ms = read_number(&waited_file(&file)).map_or(0, |until| until.saturating_sub(at.millis()));
+            let waited_ms =
+                read_checked_number(&waited_file(&file)).map_or(0, |until| until.saturating_sub(at.millis()));
             Majority::new(&requests).restore_contact(at, Duration::from_millis(waited_ms.try_into().unwrap_or(0)));
         }
         let state = OutageState { working_since: None, waiting_since: Some(Instant::now()), confirmed_at };
         Self { requests, identity, file, state: Arc::new(Mutex::new(state)), off_since: confirmed_at }
     }
 
-    pub(crate) fn condition(&self) -> Availability {
+    pub(crate) fn availability(&self) -> Availability {
         let state = self.state();
         let waited = state.waiting_since.map_or(Duration::ZERO, |since| since.elapsed());
-        let working = state.working_since.filter(|_| waited <= self.pause_max()).map(|since| since.elapsed());
+        let working = state.working_since.filter(|_| waited <= self.tolerated_pause()).map(|since| since.elapsed());
         Availability {
             is_confirmed: working.is_some(),
             lasting: working.unwrap_or(waited),
@@ -84,24 +85,25 @@ impl Outages {
         let report = async {
             while let Some(outage) = unreported.recv().await {
                 while propose_as_node(&self.requests, &self.identity, Command::NoteOutage(outage)).await.is_err() {
-                    sleep(TRY_EVERY).await;
+                    sleep(READ_PROBE_INTERVAL).await;
                 }
             }
         };
-        tokio::join!(self.measure(measured), report);
+        tokio::join!(self.measure_outages(measured), report);
     }
 
     /// Returns the longest wait for a read that is not an outage. On high-latency links every read takes some round trips.
-    fn pause_max(&self) -> Duration {
+    fn tolerated_pause(&self) -> Duration {
         OUTAGE_MIN + self.requests.consensus().round_trips().longest() * 3
     }
 
     async fn is_available(&self) -> bool {
         let consensus = self.requests.consensus();
         // Only a read ends an outage.
-        let is_confirmed = (self.condition().is_confirmed && consensus.is_current_with_quorum())
+        let is_confirmed = (self.availability().is_confirmed && consensus.could_serve_linearizable_read())
             || matches!(
-                timeout(TRY_TIME_MAX - OUTAGE_MIN + self.pause_max(), self.requests.catch_up_committed()).await,
+                timeout(READ_PROBE_TIMEOUT - OUTAGE_MIN + self.tolerated_pause(), self.requests.catch_up_committed())
+                    .await,
                 Ok(Ok(_))
             );
         // A full disk still serves reads, and the web app names it as the reason.
@@ -109,7 +111,7 @@ impl Outages {
         is_confirmed && !consensus.are_writes_stalled() && disk_works
     }
 
-    async fn measure(&self, measured: mpsc::Sender<Outage>) {
+    async fn measure_outages(&self, measured: mpsc::Sender<Outage>) {
         let consensus = self.requests.consensus();
         let mut files = BackgroundWriter::default();
         loop {
@@ -117,34 +119,37 @@ impl Outages {
             let mut has_waited = self.state().working_since.is_none();
             while !self.is_available().await {
                 sleep(POLL_INTERVAL).await;
-                let confirmed_at = self.state().confirmed_at.filter(|_| saved.elapsed() >= TRY_EVERY);
+                let confirmed_at = self.state().confirmed_at.filter(|_| saved.elapsed() >= READ_PROBE_INTERVAL);
                 if let Some(at) = confirmed_at {
                     let waited_ms =
                         i64::try_from(Majority::new(&self.requests).uptime_since_confirmation().as_millis())
                             .unwrap_or(i64::MAX);
                     let file = waited_file(&self.file);
-                    files.change(move || write_number(&file, at.millis().saturating_add(waited_ms))).await;
+                    files
+                        .run_unless_busy(move || write_checked_number(&file, at.millis().saturating_add(waited_ms)))
+                        .await;
                     (saved, has_waited) = (Instant::now(), true);
                 }
             }
             let confirmed = Instant::now();
             let now = consensus.cluster_time();
-            if let Some(outage) = self.end_wait(now) {
+            if let Some(outage) = self.end_outage(now) {
                 let _ = measured.try_send(outage);
             }
             Majority::new(&self.requests).record_read_confirmed(now);
             let file = self.file.clone();
             let save = move || {
-                write_number(&file, now.millis());
+                write_checked_number(&file, now.millis());
                 if has_waited {
                     let _ = std::fs::remove_file(waited_file(&file));
                 }
             };
-            files.change(save).await;
+            files.run_unless_busy(save).await;
             let silence = loop {
                 sleep(POLL_INTERVAL).await;
                 let silence = consensus.time_since_leader_contact().unwrap_or(Duration::MAX).min(confirmed.elapsed());
-                if silence > HEARTBEAT_LATE + consensus.round_trips().longest() * 2 || confirmed.elapsed() >= TRY_EVERY
+                if silence > HEARTBEAT_LATE + consensus.round_trips().longest() * 2
+                    || confirmed.elapsed() >= READ_PROBE_INTERVAL
                 {
                     break silence;
                 }
@@ -155,22 +160,22 @@ impl Outages {
         }
     }
 
-    fn end_wait(&self, end: ClusterTime) -> Option<Outage> {
+    fn end_outage(&self, end: ClusterTime) -> Option<Outage> {
         let mut state = self.state();
         let waited = state.waiting_since.take()?.elapsed();
         let was_stopped = state.working_since.is_none();
         let before = state.confirmed_at.replace(end);
-        if waited <= self.pause_max() && !was_stopped {
+        if waited <= self.tolerated_pause() && !was_stopped {
             return None;
         }
         state.working_since = Some(Instant::now());
-        let start = if was_stopped { before? } else { time_before(end, waited) };
+        let start = if was_stopped { before? } else { subtract_duration(end, waited) };
         let node = self.requests.node();
         let status = self.requests.consensus().status();
         let voters = status.members.iter().filter(|member| member.voter).count();
         let majority =
             u32::try_from(voters / 2 + 1).ok().filter(|_| status.member(node.0).is_some_and(|own| own.voter));
-        (start < time_before(end, OUTAGE_MIN)).then_some(Outage {
+        (start < subtract_duration(end, OUTAGE_MIN)).then_some(Outage {
             node,
             during: Interval { start, end },
             majority,
@@ -189,7 +194,7 @@ struct BackgroundWriter(Option<TaskHandle<()>>);
 
 impl BackgroundWriter {
     /// Runs the write in the background, or skips it if an earlier change has not finished.
-    async fn change(&mut self, change: impl FnOnce() + Send + 'static) {
+    async fn run_unless_busy(&mut self, change: impl FnOnce() + Send + 'static) {
         if self.is_idle().await {
             self.0 = Some(blocking(change));
         }
@@ -206,7 +211,7 @@ fn waited_file(confirmed: &Path) -> PathBuf {
 }
 
 /// Reads a number that is stored twice, the second time inverted, so that a torn or zeroed file gives `None`.
-pub(crate) fn read_number(file: &Path) -> Option<i64> {
+pub(crate) fn read_checked_number(file: &Path) -> Option<i64> {
     match plantao_node_store::storage::fs::read_bounded(file, 16).ok()?.as_chunks().0 {
         [number, check] => Some(i64::from_be_bytes(*number)).filter(|number| *number == !i64::from_be_bytes(*check)),
         _ => None,
@@ -214,7 +219,7 @@ pub(crate) fn read_number(file: &Path) -> Option<i64> {
 }
 
 /// Blocks the thread. Ignores a failure, which costs one measurement at most; other tasks report a failing disk.
-pub(crate) fn write_number(file: &Path, number: i64) {
+pub(crate) fn write_checked_number(file: &Path, number: i64) {
     let bytes = [number, !number].map(i64::to_be_bytes).concat();
     let opened = std::fs::File::options().create(true).truncate(false).write(true).mode(0o600).open(file);
     let _ = opened.and_then(|file| file.write_all_at(&bytes, 0));

@@ -48,12 +48,12 @@ pub(crate) enum Sign {
 }
 
 #[derive(Clone, Copy, Default, Debug)]
-pub(crate) struct Signs {
+pub(crate) struct SelfCheckSigns {
     bits: u32,
     pub(crate) age: Duration,
 }
 
-impl Signs {
+impl SelfCheckSigns {
     /// Returns the signs that `node` last reported, or `None` if it is silent. Two nodes of which one votes exchange their reports every second.
     pub(crate) fn reported_by(
         consensus: &Consensus,
@@ -61,14 +61,14 @@ impl Signs {
         node: u64,
         silence_max: Duration,
     ) -> Option<Self> {
-        let (bits, age) = consensus.reachability().offers(node, Instant::now())?;
+        let (bits, age) = consensus.reachability().offer_flags(node, Instant::now())?;
         let votes = |node| status.member(node).is_some_and(|member| member.voter);
         let silence_max = if votes(node) || votes(status.node) { silence_max } else { INDIRECT_SILENCE_MAX };
         (age <= silence_max + consensus.round_trips().to_peer(node) * 2).then_some(Self { bits, age })
     }
 
     pub(crate) fn announce(self, consensus: &Consensus) {
-        consensus.reachability().note_offers(self.bits, Instant::now());
+        consensus.reachability().set_offer_flags(self.bits, Instant::now());
     }
 
     pub(crate) const fn has(self, sign: Sign) -> bool {
@@ -86,7 +86,7 @@ impl Signs {
     }
 
     /// Returns the time since the mail server accepted the node. It may be up to a minute too long.
-    pub(crate) fn mail_age(self, now_ms: i64) -> Duration {
+    pub(crate) fn mail_accepted_age(self, now_ms: i64) -> Duration {
         /// The other node's time may be this far ahead.
         const AHEAD_MS: i64 = 3_600_000;
         let since_ms = now_ms + AHEAD_MS - i64::from(self.bits >> MINUTE_SHIFT) % MINUTES * 60_000;

@@ -41,7 +41,7 @@ kinds! {
     PAGES_OK(count): Passed => { check: "D26 ok" };
     PAGE_SILENT(address): Fault(Today) => {
         code: code::PAGE_SILENT, check: "D26 silent", claim: Some(Reached), mail: Separately,
-        notice: Some(|it| ProblemNotice::silent_web_app(&it.subject, &it.value("address"))), task: tasks::WEB_APP,
+        notice: Some(|it| ProblemNotice::silent_web_app(&it.subject, &it.named_value("address"))), task: tasks::WEB_APP,
     };
     PAGE_WOULD_NOT_START(address): Fault(Today) => { check: "D26 unstartable", mail: Sent, task: tasks::LISTED };
     PAGE_MOVED(old, new): Fault(Today) => {
@@ -85,14 +85,14 @@ pub(crate) enum Reachability {
 
 /// The web apps of one node. Cheap to clone.
 #[derive(Clone)]
-pub struct WebApps {
+pub struct WebAppMonitor {
     known: Arc<Mutex<KnownWebApps>>,
     /// The content of the file. The lock orders the writes.
     saved: Arc<Mutex<String>>,
     file: PathBuf,
 }
 
-impl WebApps {
+impl WebAppMonitor {
     pub fn load(file: PathBuf, silence_max: Duration) -> Self {
         let saved = String::from_utf8_lossy(&read_bounded(&file, FILE_BYTES_MAX).unwrap_or_default()).into_owned();
         Self {
@@ -107,20 +107,20 @@ impl WebApps {
         self.known().record_call(address, identity);
     }
 
-    pub(crate) fn note_address(&self, report: ReportAddressRequest) {
+    pub(crate) fn record_address_report(&self, report: ReportAddressRequest) {
         if let Some(web_app) = self.known().web_apps.get_mut(&report.page_address) {
             (web_app.report, web_app.unreported) = (Some(report), Duration::ZERO);
         }
     }
 
-    pub(crate) fn note_start_check(&self, address: &str, would_not_start: bool) {
+    pub(crate) fn record_start_check(&self, address: &str, would_not_start: bool) {
         if let Some(web_app) = self.known().web_apps.get_mut(address) {
             web_app.would_not_start = would_not_start;
         }
     }
 
     /// Returns the addresses of the web apps that run, and would not start again.
-    pub(crate) fn unstartable(&self) -> Vec<String> {
+    pub(crate) fn unstartable_addresses(&self) -> Vec<String> {
         let known = self.known();
         let failing = known
             .web_apps
@@ -159,7 +159,7 @@ impl WebApps {
     }
 
     /// The addresses of the web apps that are down.
-    pub(crate) fn silent(&self) -> Vec<String> {
+    pub(crate) fn silent_addresses(&self) -> Vec<String> {
         let silent = self.states().into_iter().filter(|(_, state)| matches!(state, WebAppState::Silent(_)));
         silent.map(|(address, _)| address).collect()
     }
@@ -179,10 +179,10 @@ impl WebApps {
     }
 
     /// Forgets the web apps that do not call, and returns their addresses.
-    pub(crate) async fn retire(&self) -> anyhow::Result<Vec<String>> {
+    pub(crate) async fn forget_silent(&self) -> anyhow::Result<Vec<String>> {
         let before = self.known().calls;
         sleep(CALLS_WITHIN).await;
-        let retired = self.known().retire(before);
+        let retired = self.known().forget_silent(before);
         self.save().await?;
         retired.iter().for_each(|address| info!(address, "an operator retired a page"));
         Ok(retired)
@@ -192,7 +192,8 @@ impl WebApps {
         loop {
             sleep(TICK).await;
             self.known().tick();
-            metrics::gauge!(PAGES_SILENT).set(f64::from(u32::try_from(self.silent().len()).unwrap_or(u32::MAX)));
+            metrics::gauge!(PAGES_SILENT)
+                .set(f64::from(u32::try_from(self.silent_addresses().len()).unwrap_or(u32::MAX)));
             // Other tasks report a failing disk, and the next tick tries again.
             let _ = self.save().await;
         }
@@ -202,7 +203,7 @@ impl WebApps {
         let this = self.clone();
         let write = move || {
             let mut saved = this.saved.lock().unwrap_or_else(PoisonError::into_inner);
-            let text = this.known().text();
+            let text = this.known().to_file_text();
             if text != *saved {
                 write_durably(&this.file, text.as_bytes())?;
                 *saved = text;
@@ -255,10 +256,10 @@ impl WebApp {
         match report.finding() {
             Finding::LeadsHere if age.as_millis() <= Claim::Reached.fresh_ms().into() => Reachability::Confirmed(age),
             Finding::LeadsHere | Finding::Unspecified => Reachability::Unchecked,
-            Finding::Moved => Reachability::LostAddress(PAGE_MOVED.with([address, &local])),
-            Finding::Blocked => Reachability::LostAddress(PAGE_BLOCKED.with([address])),
-            Finding::NoSuchName => Reachability::LostAddress(PAGE_NAME_FAILS.with([address])),
-            Finding::BadCertificate => Reachability::LostAddress(PAGE_CERTIFICATE.with([address])),
+            Finding::Moved => Reachability::LostAddress(PAGE_MOVED.finding_with([address, &local])),
+            Finding::Blocked => Reachability::LostAddress(PAGE_BLOCKED.finding_with([address])),
+            Finding::NoSuchName => Reachability::LostAddress(PAGE_NAME_FAILS.finding_with([address])),
+            Finding::BadCertificate => Reachability::LostAddress(PAGE_CERTIFICATE.finding_with([address])),
         }
     }
 }
@@ -272,7 +273,7 @@ impl KnownWebApps {
         Self { web_apps: web_apps.collect(), calls: 0, silence_max }
     }
 
-    fn text(&self) -> String {
+    fn to_file_text(&self) -> String {
         self.web_apps.iter().map(|(address, web_app)| format!("{address} {}\n", web_app.identity)).collect()
     }
 
@@ -327,7 +328,7 @@ impl KnownWebApps {
     }
 
     /// Removes the web apps that made no call after the one with this number.
-    fn retire(&mut self, call: u64) -> Vec<String> {
+    fn forget_silent(&mut self, call: u64) -> Vec<String> {
         let (calling, retired): (BTreeMap<_, _>, BTreeMap<_, _>) =
             std::mem::take(&mut self.web_apps).into_iter().partition(|(_, web_app)| web_app.last_call > call);
         self.web_apps = calling;
@@ -353,7 +354,7 @@ mod tests {
     const LIMIT: Duration = Duration::from_secs(30);
 
     /// The states after some seconds in which these web apps call.
-    fn after(known: &mut KnownWebApps, seconds: u32, calling: &[(&str, &str)]) -> Vec<WebAppState> {
+    fn states_after(known: &mut KnownWebApps, seconds: u32, calling: &[(&str, &str)]) -> Vec<WebAppState> {
         for _ in 0..seconds {
             calling.iter().for_each(|(address, identity)| known.record_call(address, identity));
             known.tick();
@@ -364,34 +365,38 @@ mod tests {
     #[test]
     fn only_a_web_app_that_once_called_is_reported_silent_even_after_restart() {
         let mut known = KnownWebApps::parse("", LIMIT);
-        assert_eq!(after(&mut known, 99, &[("", "web"), ("a\nb", "web")]), []);
-        after(&mut known, 1, &[("a:7443", "web")]);
-        assert_eq!(after(&mut known, 29, &[]), [WebAppState::Calling], "a restart of the page");
-        let mut known = KnownWebApps::parse(&known.text(), LIMIT);
-        assert_eq!(after(&mut known, 30, &[]), [WebAppState::Awaited]);
-        assert_eq!(after(&mut known, 1, &[]), [WebAppState::Silent(LIMIT + TICK)]);
-        assert_eq!(after(&mut known, 1, &[("a:7443", "another certificate")]), [WebAppState::Calling]);
+        assert_eq!(states_after(&mut known, 99, &[("", "web"), ("a\nb", "web")]), []);
+        states_after(&mut known, 1, &[("a:7443", "web")]);
+        assert_eq!(states_after(&mut known, 29, &[]), [WebAppState::Calling], "a restart of the page");
+        let mut known = KnownWebApps::parse(&known.to_file_text(), LIMIT);
+        assert_eq!(states_after(&mut known, 30, &[]), [WebAppState::Awaited]);
+        assert_eq!(states_after(&mut known, 1, &[]), [WebAppState::Silent(LIMIT + TICK)]);
+        assert_eq!(states_after(&mut known, 1, &[("a:7443", "another certificate")]), [WebAppState::Calling]);
     }
 
     #[test]
-    fn links_name_the_newest_address_of_the_web_app_that_came_with_the_node() {
+    fn own_address_is_the_newest_of_the_web_app_installed_with_the_node() {
         let mut known = KnownWebApps::parse("localhost:7443 web/other\n", LIMIT);
         assert_eq!(known.own_address(1), None);
-        after(&mut known, 1, &[("old:7443", "web/node-1"), ("new:7443", "web/node-1"), ("guest:7443", "web/guest")]);
+        states_after(
+            &mut known,
+            1,
+            &[("old:7443", "web/node-1"), ("new:7443", "web/node-1"), ("guest:7443", "web/guest")],
+        );
         assert_eq!(known.own_address(1).as_deref(), Some("new:7443"));
     }
 
     #[test]
-    fn a_web_app_may_move_but_a_second_web_app_does_not_hide_the_first() {
+    fn moved_web_app_replaces_its_address_but_a_second_web_app_does_not() {
         let mut known = KnownWebApps::parse("old:7443 web\n", LIMIT);
-        assert_eq!(after(&mut known, 99, &[("a:7443", "web"), ("b:7443", "web")]), [WebAppState::Calling; 2]);
+        assert_eq!(states_after(&mut known, 99, &[("a:7443", "web"), ("b:7443", "web")]), [WebAppState::Calling; 2]);
         assert!(matches!(
-            after(&mut known, 99, &[("b:7443", "web")])[..],
+            states_after(&mut known, 99, &[("b:7443", "web")])[..],
             [WebAppState::Silent(_), WebAppState::Calling]
         ));
         let before = known.calls;
         known.record_call("b:7443", "web");
-        assert_eq!(known.retire(before), ["a:7443"]);
-        assert_eq!(known.text(), "b:7443 web\n");
+        assert_eq!(known.forget_silent(before), ["a:7443"]);
+        assert_eq!(known.to_file_text(), "b:7443 web\n");
     }
 }

@@ -18,12 +18,15 @@ pub(super) struct Panic {
 
 impl Panic {
     fn from_hook(info: &PanicHookInfo<'_>) -> Self {
-        Self { location: info.location().map(ToString::to_string).unwrap_or_default(), reason: literal(info.payload()) }
+        Self {
+            location: info.location().map(ToString::to_string).unwrap_or_default(),
+            reason: literal_message(info.payload()),
+        }
     }
 }
 
 /// Returns the panic's message if it is a string literal, or else an empty string.
-fn literal(payload: &(dyn Any + Send)) -> &'static str {
+fn literal_message(payload: &(dyn Any + Send)) -> &'static str {
     payload.downcast_ref::<&'static str>().copied().unwrap_or_default()
 }
 
@@ -68,7 +71,7 @@ mod tests {
 
     #[test]
     fn formatted_panic_message_is_not_logged() {
-        let said = |panic: fn()| literal(&*catch_unwind(panic).expect_err("it panics"));
+        let said = |panic: fn()| literal_message(&*catch_unwind(panic).expect_err("it panics"));
         assert_eq!(said(|| panic!("a literal")), "a literal");
         assert_eq!(said(|| panic!("no {} of a patient", black_box("name"))), "");
         assert_eq!(said(|| black_box(Err::<(), _>("Maria da Silva")).expect("a result")), "");

@@ -1,31 +1,31 @@
 //! Lets a test make a running task panic. It is not behind `cfg(test)`, because the test of a whole node is in another crate.
 
-use super::{Task, TaskReport};
+use super::{Task, TaskFailures};
 use futures_util::future::BoxFuture;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::Notify;
 
 /// For each task: how often it started, and the signal that makes it panic.
-type Starts = BTreeMap<Task, (u64, Arc<Notify>)>;
+type TaskStarts = BTreeMap<Task, (u64, Arc<Notify>)>;
 
 /// Makes the tasks of one node panic. Cheap to clone.
 #[derive(Clone, Default)]
-pub struct PanicSwitch(Arc<Mutex<Starts>>);
+pub struct PanicSwitch(Arc<Mutex<TaskStarts>>);
 
 impl PanicSwitch {
     /// Returns a report whose tasks this switch can kill.
-    pub fn report(&self) -> TaskReport {
-        TaskReport::new(Some(self.clone()))
+    pub fn task_failures(&self) -> TaskFailures {
+        TaskFailures::new(Some(self.clone()))
     }
 
     /// Makes a running task panic.
-    pub fn kill(&self, task: Task) {
+    pub fn panic_task(&self, task: Task) {
         self.lock().entry(task).or_default().1.notify_one();
     }
 
     /// How often a task started.
-    pub fn starts(&self, task: Task) -> u64 {
+    pub fn start_count(&self, task: Task) -> u64 {
         self.lock().get(&task).map_or(0, |(times, _)| *times)
     }
 
@@ -43,7 +43,7 @@ impl PanicSwitch {
         })
     }
 
-    fn lock(&self) -> MutexGuard<'_, Starts> {
+    fn lock(&self) -> MutexGuard<'_, TaskStarts> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -3,13 +3,16 @@
 use super::*;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-fn supervisor() -> (Supervisor, TaskReport, CancellationToken) {
-    let (report, stopping) = (TaskReport::default(), CancellationToken::new());
+fn supervisor() -> (Supervisor, TaskFailures, CancellationToken) {
+    let (report, stopping) = (TaskFailures::default(), CancellationToken::new());
     (Supervisor::new(report.clone(), stopping.clone()), report, stopping)
 }
 
 /// Returns a start counter and a task factory. Each run lasts for `runs_for`, and then returns or panics.
-fn counted(runs_for: Duration, panics: bool) -> (Arc<AtomicU64>, impl FnMut() -> BoxFuture<'static, ()> + Send) {
+fn counting_task_factory(
+    runs_for: Duration,
+    panics: bool,
+) -> (Arc<AtomicU64>, impl FnMut() -> BoxFuture<'static, ()> + Send) {
     let made = Arc::new(AtomicU64::new(0));
     let counter = Arc::clone(&made);
     let make = move || -> BoxFuture<'static, ()> {
@@ -31,13 +34,13 @@ async fn restart_delay_of_a_failing_task_grows_up_to_one_minute() {
     for panics in [true, false] {
         let (mut tasks, report, _stopping) = supervisor();
         let start = Instant::now();
-        let (made, make) = counted(Duration::ZERO, panics);
+        let (made, make) = counting_task_factory(Duration::ZERO, panics);
         tasks.supervise(Task::Tls, make);
         for (seconds, expected) in [(0, 1), (1, 2), (3, 3), (7, 4), (15, 5), (31, 6), (63, 7), (123, 8), (183, 9)] {
             tokio::time::sleep_until(start + Duration::from_millis(seconds * 1_000 + 500)).await;
             assert_eq!(made.load(Ordering::Relaxed), expected, "after {seconds} s");
         }
-        let failed: Vec<(Task, u64)> = report.failed_lately().iter().map(|(task, of)| (*task, of.times)).collect();
+        let failed: Vec<(Task, u64)> = report.recent_failures().iter().map(|(task, of)| (*task, of.times)).collect();
         assert_eq!(failed, [(Task::Tls, 9)]);
         assert!(is_pending(report.fatal()).await);
     }
@@ -46,7 +49,7 @@ async fn restart_delay_of_a_failing_task_grows_up_to_one_minute() {
 #[tokio::test(start_paused = true)]
 async fn long_run_resets_the_restart_delay_and_failures_expire_after_a_day() {
     let (mut tasks, report, _stopping) = supervisor();
-    let (made, make) = counted(BACKOFF_RESET_AFTER, true);
+    let (made, make) = counting_task_factory(BACKOFF_RESET_AFTER, true);
     tasks.supervise(Task::Tls, make);
     for _ in 0..5 {
         sleep(BACKOFF_RESET_AFTER + PAUSE_MIN).await;
@@ -54,9 +57,9 @@ async fn long_run_resets_the_restart_delay_and_failures_expire_after_a_day() {
     sleep(PAUSE_MIN).await;
     assert_eq!(made.load(Ordering::Relaxed), 6);
     tasks.shutdown().await;
-    assert_eq!(report.failed_lately().len(), 1);
+    assert_eq!(report.recent_failures().len(), 1);
     sleep(WARN_FOR).await;
-    assert!(report.failed_lately().is_empty());
+    assert!(report.recent_failures().is_empty());
 }
 
 #[tokio::test(start_paused = true)]
@@ -66,7 +69,7 @@ async fn failure_of_an_essential_task_stops_the_node() {
         let (mut tasks, report, _stopping) = supervisor();
         tasks.run_once(task, async {});
         assert_eq!(report.fatal().await, task);
-        assert_eq!(report.failed_lately().len(), 1);
+        assert_eq!(report.recent_failures().len(), 1);
     }
 }
 
@@ -74,11 +77,11 @@ async fn failure_of_an_essential_task_stops_the_node() {
 async fn task_that_may_end_is_reported_only_if_it_panics() {
     let (mut tasks, report, _stopping) = supervisor();
     tasks.run_once(Task::Unseal, async {});
-    tasks.ended().await;
-    assert!(report.failed_lately().is_empty());
+    tasks.wait_until_all_ended().await;
+    assert!(report.recent_failures().is_empty());
     tasks.run_once(Task::Unseal, async { panic!("as the test wants") });
-    tasks.ended().await;
-    assert_eq!(report.failed_lately().len(), 1);
+    tasks.wait_until_all_ended().await;
+    assert_eq!(report.recent_failures().len(), 1);
     assert!(is_pending(report.fatal()).await);
 }
 
@@ -90,8 +93,8 @@ async fn tasks_that_end_during_shutdown_are_not_failures() {
     let token = stopping.clone();
     tasks.supervise(Task::Scrub, move || token.clone().cancelled_owned());
     stopping.cancel();
-    tasks.ended().await;
-    assert!(report.failed_lately().is_empty());
+    tasks.wait_until_all_ended().await;
+    assert!(report.recent_failures().is_empty());
     assert!(is_pending(report.fatal()).await);
 }
 

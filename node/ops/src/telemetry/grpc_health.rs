@@ -61,12 +61,12 @@ impl ServingFacts {
 
 /// Publishes the serving status for gRPC health checks. Clones share their state.
 #[derive(Clone)]
-pub struct HealthPublisher {
+pub struct GrpcHealthPublisher {
     reporter: HealthReporter,
     is_stopping: Arc<AtomicBool>,
 }
 
-impl HealthPublisher {
+impl GrpcHealthPublisher {
     /// `reporter` must belong to the health service that the port serves.
     pub fn new(reporter: HealthReporter) -> Self {
         Self { reporter, is_stopping: Arc::default() }
@@ -103,7 +103,7 @@ impl HealthPublisher {
                 (drained, reading) = (read.unwrap_or(drained), None);
             }
             let has_bad_disk = requests.consensus().disk_fault(requests.node().0).is_some();
-            let is_served = requests.consensus().levels().is_served();
+            let is_served = requests.consensus().levels().is_level_served();
             let should_avoid = drained || has_bad_disk || !is_served || self.is_stopping.load(Ordering::Relaxed);
             let now = ServingFacts { should_avoid, sealed: requests.keyring().is_sealed() };
             if published != Some(now) {
@@ -118,7 +118,7 @@ impl HealthPublisher {
     }
 
     /// Reports every service as not serving from here on, because the node is stopping.
-    pub async fn stop(&self) {
+    pub async fn publish_stopping(&self) {
         self.is_stopping.store(true, Ordering::Relaxed);
         self.publish(ServingFacts { should_avoid: true, sealed: false }).await;
     }
@@ -146,9 +146,10 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn health_is_per_service_and_excludes_those_that_need_a_missing_root_key() {
+    async fn sealed_node_reports_only_services_without_root_key_as_serving() {
         let reporter = HealthReporter::new();
-        let (serving, health) = (HealthPublisher::new(reporter.clone()), HealthService::from_health_reporter(reporter));
+        let (serving, health) =
+            (GrpcHealthPublisher::new(reporter.clone()), HealthService::from_health_reporter(reporter));
         let check = async |service: &str| health.check(about(service)).await.map(|answer| answer.get_ref().status);
         let (open, closed) = (ServingStatus::Serving as i32, ServingStatus::NotServing as i32);
         let published = async |condition| {
@@ -170,10 +171,11 @@ mod tests {
     #[tokio::test]
     async fn health_watch_reports_the_shutdown_and_then_ends() {
         let reporter = HealthReporter::new();
-        let (serving, health) = (HealthPublisher::new(reporter.clone()), HealthService::from_health_reporter(reporter));
+        let (serving, health) =
+            (GrpcHealthPublisher::new(reporter.clone()), HealthService::from_health_reporter(reporter));
         let mut stream = health.watch(about(WHOLE_SERVER)).await.unwrap().into_inner();
         assert_eq!(stream.next().await.unwrap().unwrap().status, ServingStatus::Serving as i32);
-        serving.stop().await;
+        serving.publish_stopping().await;
         assert_eq!(stream.next().await.unwrap().unwrap().status, ServingStatus::NotServing as i32);
         serving.end_streams().await;
         assert!(stream.next().await.is_none());

@@ -11,7 +11,7 @@ use tracing_subscriber::fmt::writer::MakeWriterExt as _;
 /// Quiets noisy libraries. The info lines of openraft and h2 matter only when debugging those crates. openraft warns of every
 /// failed call to a peer, but `health::diagnosis::events` already reports silent peers. Its `management` module logs an error when a leader
 /// loses office during a membership change, but the caller gets that error and retries.
-const QUIET: &str = "openraft=warn,openraft::core=error,openraft::replication=error,\
+const QUIET_LIBRARIES_FILTER: &str = "openraft=warn,openraft::core=error,openraft::replication=error,\
     openraft::engine::handler::replication_handler=error,openraft::raft::api::management=off,\
     h2=warn,hyper=warn,sled=warn,fjall=warn,lsm_tree=warn,raft_log=warn,chunked_wal=warn";
 
@@ -30,8 +30,8 @@ pub enum LogError {
 ///
 /// # Errors
 /// See [`LogError`].
-pub fn start(level: &str, format: LogFormat) -> Result<(), LogError> {
-    let filter = EnvFilter::builder().parse(format!("{QUIET},{level}")).map_err(LogError::Filter)?;
+pub fn start_logging(level: &str, format: LogFormat) -> Result<(), LogError> {
+    let filter = EnvFilter::builder().parse(format!("{QUIET_LIBRARIES_FILTER},{level}")).map_err(LogError::Filter)?;
     // Debug lines of libraries may contain anything, so they stay out of the recent log, which leaves this server.
     let recent = (|| RecentLog).with_max_level(tracing::Level::INFO);
     let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(recent.and(std::io::stderr));
@@ -49,7 +49,7 @@ struct RecentLog;
 
 impl std::io::Write for RecentLog {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-        recent_log::push(&String::from_utf8_lossy(bytes));
+        recent_log::push_lines(&String::from_utf8_lossy(bytes));
         Ok(bytes.len())
     }
 

@@ -16,37 +16,38 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 /// Refreshes the gauges about images and their copies, for as long as the node runs.
-pub async fn watch_copies(chunk_maintenance: ChunkMaintenance) {
+pub async fn run_image_copy_gauges(chunk_maintenance: ChunkMaintenance) {
     let mut tick = tokio::time::interval(Duration::from_secs(2));
     loop {
         tick.tick().await;
         let (chunks, bytes) = chunk_maintenance.counters().fetched();
         counter!(COPIES_FETCHED).absolute(chunks);
         counter!(COPIES_FETCHED_BYTES).absolute(bytes);
-        counter!(COPIES_UNLINKED).absolute(chunk_maintenance.counters().unlinked());
-        gauge!(COPIES_WITHOUT_SOURCE).set(as_gauge(chunk_maintenance.counters().without_source()));
-        if let Some(directory) = chunk_maintenance.own_directory() {
+        counter!(COPIES_UNLINKED).absolute(chunk_maintenance.counters().unlinked_count());
+        gauge!(COPIES_WITHOUT_SOURCE).set(as_gauge(chunk_maintenance.counters().sourceless_chunk_count()));
+        if let Some(directory) = chunk_maintenance.local_directory_state() {
             gauge!(COPIES_OLDEST_CHECK).set(directory.oldest_check_age.as_secs_f64());
         }
         // A read error can be ignored here, because an unreadable state stops the node.
-        if let Ok(ImagesReport { head, nodes, .. }) = chunk_maintenance.own_report() {
+        if let Ok(ImagesReport { head, nodes, .. }) = chunk_maintenance.local_report() {
             gauge!(TOMBSTONES).set(as_gauge(head.tombstones));
             if let Some(own) = nodes.first() {
                 gauge!(COPIES_EXPECTED_BYTES).set(as_gauge(own.expected.bytes));
                 gauge!(COPIES_BACKLOG).set(as_gauge(own.backlog.amount.chunks));
                 gauge!(COPIES_BACKLOG_BYTES).set(as_gauge(own.backlog.amount.bytes));
-                gauge!(COPIES_BACKLOG_SECONDS).set(own.backlog.time.map_or(f64::NAN, |time| time.as_secs_f64()));
+                gauge!(COPIES_BACKLOG_SECONDS)
+                    .set(own.backlog.estimated_time.map_or(f64::NAN, |time| time.as_secs_f64()));
             }
         }
     }
 }
 
 /// Refreshes the disk space gauges, for as long as the node runs. `places` pairs each metric label with its directory.
-pub async fn watch_disks(places: [(&'static str, PathBuf); 2]) {
+pub async fn run_disk_gauges(directories: [(&'static str, PathBuf); 2]) {
     let mut tick = tokio::time::interval(Duration::from_secs(10));
     loop {
         tick.tick().await;
-        for (place, directory) in &places {
+        for (place, directory) in &directories {
             let directory = directory.clone();
             // `statvfs` can block on a network file system.
             let asked = plantao_node_base::work::blocking(move || rustix::fs::statvfs(&directory)).await;
@@ -60,7 +61,7 @@ pub async fn watch_disks(places: [(&'static str, PathBuf); 2]) {
 }
 
 /// Refreshes the gauges for as long as the node runs.
-pub async fn watch_node(requests: Requests, certificate: watch::Receiver<ReloadStatus>, started: Instant) {
+pub async fn run_node_gauges(requests: Requests, certificate: watch::Receiver<ReloadStatus>, started: Instant) {
     // Publish each counter as zero first, because an alert on an increase needs a starting value.
     for task in Task::ALL.iter().map(|task| task.name()).chain(["other"]) {
         counter!(TASK_FAILURES, "task" => task).increment(0);
@@ -73,7 +74,8 @@ pub async fn watch_node(requests: Requests, certificate: watch::Receiver<ReloadS
         let voters: Vec<u64> = members.iter().filter(|member| member.voter).map(|member| member.id).collect();
         let links = requests.consensus().reachability().links(&voters, Instant::now());
         gauge!(LINKS_CUT).set(as_gauge(links.iter().filter(|link| link.is_cut).count() as u64));
-        gauge!(TIME_AHEAD).set(requests.consensus().time_ahead().map_or(0.0, |ahead| ahead.by.as_secs_f64()));
+        gauge!(TIME_AHEAD)
+            .set(requests.consensus().cluster_time_ahead().map_or(0.0, |ahead| ahead.amount.as_secs_f64()));
         gauge!(RAFT_TERM).set(as_gauge(term));
         gauge!(RAFT_LEADER).set(f64::from(u8::from(role == RaftRole::Leader)));
         gauge!(RAFT_LEADER_KNOWN).set(f64::from(u8::from(leader.is_some())));
@@ -83,8 +85,8 @@ pub async fn watch_node(requests: Requests, certificate: watch::Receiver<ReloadS
         // If the node has never heard from a leader, report its uptime as the silence.
         let contact = requests.consensus().time_since_leader_contact().unwrap_or_else(|| started.elapsed());
         gauge!(RAFT_LEADER_CONTACT).set(contact.as_secs_f64());
-        gauge!(STATE_ROWS).set(as_gauge(requests.state().count()));
-        gauge!(JOURNAL_BACKLOG).set(as_gauge(requests.journal().backlog().borrow().unsubmitted()));
+        gauge!(STATE_ROWS).set(as_gauge(requests.state().row_count()));
+        gauge!(JOURNAL_BACKLOG).set(as_gauge(requests.journal().progress().borrow().unsubmitted()));
         gauge!(KEYRING_UNSEALED).set(f64::from(u8::from(!requests.keyring().is_sealed())));
         let now = requests.clock().now().millis() / 1000;
         let left = certificate.borrow().not_after.saturating_sub(now);
@@ -113,7 +115,7 @@ fn refresh_provisional_work(requests: &Requests) {
         gauge!(OUTBOX_OLDEST).set(as_gauge(u64::try_from(age_ms / 1_000).unwrap_or(0)));
         gauge!(OUTBOX_MIRROR_FAILING).set(u8::from(outbox.mirror == MirrorState::Failing));
     }
-    if let Ok(open) = units::with_pending_items(&**requests.state()) {
+    if let Ok(open) = units::pending_counts_by_unit(&**requests.state()) {
         gauge!(PENDING_ITEMS).set(as_gauge(open.iter().map(|(_, count)| *count as u64).sum()));
     }
 }

@@ -58,7 +58,7 @@ impl RequestMeter {
 
     /// Also adds each request to `counts`.
     #[must_use]
-    pub fn counting(self, counts: Arc<RequestCounts>) -> Self {
+    pub fn with_counts(self, counts: Arc<RequestCounts>) -> Self {
         Self { counts, ..self }
     }
 }
@@ -123,7 +123,7 @@ where
                 None => answer.await,
                 Some(patience) => patience.run(answer).await.unwrap_or_else(|| Ok(deadline_exceeded_response())),
             };
-            open.result = answer.as_ref().map_or("failed", result_of);
+            open.result = answer.as_ref().map_or("failed", grpc_code_name);
             answer
         })
     }
@@ -135,7 +135,7 @@ fn deadline_exceeded_response() -> http::Response<Body> {
 }
 
 /// Returns the name of the response's gRPC code. A response that began successfully has no code in its headers.
-fn result_of<Body>(response: &http::Response<Body>) -> &'static str {
+fn grpc_code_name<Body>(response: &http::Response<Body>) -> &'static str {
     let Some(code) = response.headers().get("grpc-status") else { return "ok" };
     match code.as_bytes() {
         b"0" => "ok",
@@ -165,7 +165,7 @@ mod tests {
     /// Calls a service that answers after `takes`, for a caller with this timeout who gives up after `waits`.
     async fn call(takes: Duration, timeout: &'static str, waits: Duration) -> (Option<Option<i32>>, u64, u64) {
         let counts = Arc::new(RequestCounts::default());
-        let meter = RequestMeter::for_plane(Plane::Public).counting(Arc::clone(&counts));
+        let meter = RequestMeter::for_plane(Plane::Public).with_counts(Arc::clone(&counts));
         let mut service = meter.layer(service_fn(move |_: http::Request<()>| async move {
             tokio::time::sleep(takes).await;
             Ok::<_, Infallible>(http::Response::new(Body::empty()))

@@ -61,7 +61,7 @@ impl MetricsServer {
     }
 
     /// Adds the metrics of the cluster, once the node has started.
-    pub fn add_cluster(&self, render: Box<ClusterMetrics>) {
+    pub fn add_cluster_metrics(&self, render: Box<ClusterMetrics>) {
         self.cluster.get_or_init(|| render);
     }
 
@@ -88,13 +88,13 @@ impl MetricsServer {
     }
 
     async fn serve(&self, stream: TcpStream) {
-        let service = service_fn(|request| self.answer(request));
+        let service = service_fn(|request| self.answer_scrape(request));
         let serving = http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);
         // Prometheus reports a scrape that fails.
         let _ = timeout(SCRAPE_TIME_MAX, serving).await;
     }
 
-    async fn answer(&self, request: Request<Incoming>) -> Result<Response<String>, Infallible> {
+    async fn answer_scrape(&self, request: Request<Incoming>) -> Result<Response<String>, Infallible> {
         let cluster = match self.cluster.get() {
             Some(render) if request.uri().path() != OWN_PATH => render().await,
             _ => String::new(),

@@ -1,6 +1,6 @@
 //! Settings of log lines.
 
-use plantao_node_base::config::parsers::{text, word};
+use plantao_node_base::config::parsers::{one_of_words, text};
 use plantao_node_base::config::settings;
 use tracing_subscriber::EnvFilter;
 
@@ -21,6 +21,6 @@ settings! {
             (!text.is_empty() && text.parse::<EnvFilter>().is_ok()).then(|| text.to_owned())
         });
         /// Log format: "json" or "text".
-        format: LogFormat = "format", default("\"json\""), word(&[("json", LogFormat::Json), ("text", LogFormat::Text)]);
+        format: LogFormat = "format", default("\"json\""), one_of_words(&[("json", LogFormat::Json), ("text", LogFormat::Text)]);
     }
 }

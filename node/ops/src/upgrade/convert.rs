@@ -1,7 +1,7 @@
 //! Converts format levels and program versions to protobuf messages.
 
 use crate::upgrade::level::{NodeProgram, UpgradeRefusal, UpgradeStatus};
-use plantao_node_clinic::grpc::convert::status;
+use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::coded_status;
 use tonic::{Code, Status};
@@ -9,32 +9,32 @@ use tonic::{Code, Status};
 /// Converts a refusal to a status with its error code and remedy.
 pub(super) fn to_status(refusal: &UpgradeRefusal) -> Status {
     match refusal {
-        UpgradeRefusal::Request(error) => status(error),
+        UpgradeRefusal::Request(error) => error_to_status(error),
         other => coded_status(Code::FailedPrecondition, other, other.code(), true),
     }
 }
 
 /// Converts the format level and the nodes' program versions. The caller fills in which node is responding.
-pub(super) fn upgrade_status(of: UpgradeStatus) -> v1::GetUpgradeResponse {
+pub(super) fn upgrade_status_to_wire(status: UpgradeStatus) -> v1::GetUpgradeResponse {
     // An empty reason means that the cluster was created at this level and never upgraded.
-    let raised = of.raised.filter(|row| !row.reason.is_empty());
+    let raised = status.raised.filter(|row| !row.reason.is_empty());
     v1::GetUpgradeResponse {
-        level: of.level,
+        level: status.level,
         raised_ms: raised.as_ref().map_or(0, |row| row.raised_at.millis()),
         raised_by: raised.as_ref().map(|row| row.by.as_bytes().to_vec().into()).unwrap_or_default(),
         reason: raised.map(|row| row.reason).unwrap_or_default(),
-        nodes: of.nodes.into_iter().map(node).collect(),
+        nodes: status.nodes.into_iter().map(node_program_to_wire).collect(),
         ..v1::GetUpgradeResponse::default()
     }
 }
 
-fn node(of: NodeProgram) -> v1::NodeProgram {
-    let answers = of.program.is_some();
-    let program = of.program.as_ref();
+fn node_program_to_wire(node_program: NodeProgram) -> v1::NodeProgram {
+    let answers = node_program.program.is_some();
+    let program = node_program.program.as_ref();
     v1::NodeProgram {
-        node_id: of.node.0,
-        name: of.name,
-        voter: of.voter,
+        node_id: node_program.node.0,
+        name: node_program.name,
+        voter: node_program.voter,
         answers,
         version: program.map(|program| program.version.clone()).unwrap_or_default(),
         level_min: program.map_or(0, |program| program.oldest_level),

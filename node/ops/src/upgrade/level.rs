@@ -18,7 +18,7 @@ use plantao_node_raft::transport::PeerChannels;
 use plantao_node_rules::cluster::NodeRow;
 use plantao_node_rules::layout::DesiredRole;
 use plantao_node_rules::ops::upgrade;
-use plantao_node_rules::ops::upgrade::{LEVEL_SERVED, LevelRow, NodeCapability, RaiseLevel};
+use plantao_node_rules::ops::upgrade::{LEVEL_SERVED, LevelRow, NodeLevelSupport, RaiseLevel};
 use plantao_node_rules::{Actor, Command, NodeId, Outcome, Rejection, Role, layout, rows};
 use plantao_node_store::storage::metadata::level::{LEVEL_FIRST, PROGRAM_VERSION};
 use plantao_proto::refusal::error_status;
@@ -111,13 +111,13 @@ impl Upgrades {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub async fn survey_nodes(&self) -> Result<UpgradeStatus, Error> {
-        let rows_now = &**self.requests.state();
+    pub async fn survey_node_programs(&self) -> Result<UpgradeStatus, Error> {
+        let view = &**self.requests.state();
         let newest = self.requests.consensus().levels().newest();
-        let standings = layout::effective_roles(rows_now)?;
+        let standings = layout::effective_roles(view)?;
         let here = |node: &NodeId| standings.get(node).is_some_and(|standing| *standing != DesiredRole::Removed);
-        let nodes: Vec<_> = self.requests.nodes()?.into_iter().filter(|(node, _)| here(node)).collect();
-        let raised = rows::level(rows_now)?;
+        let nodes: Vec<_> = self.requests.all_nodes()?.into_iter().filter(|(node, _)| here(node)).collect();
+        let raised = rows::level(view)?;
         let seen = self.requests.consensus().status();
         let address = |(node, row): &(NodeId, NodeRow)| (node.0, peer_address(&seen, *node, &row.description));
         let addresses = nodes.iter().map(address).collect();
@@ -128,7 +128,7 @@ impl Upgrades {
                 version: PROGRAM_VERSION.to_owned(),
                 oldest_level: LEVEL_FIRST,
                 newest_level: newest,
-                applied_index: self.requests.consensus().progress().index,
+                applied_index: self.requests.consensus().applied_progress().index,
                 suspended: self.requests.consensus().rollback_detector().suspension().is_some(),
             },
         );
@@ -149,7 +149,7 @@ impl Upgrades {
     ///
     /// # Errors
     /// See [`UpgradeRefusal`]. Only after [`Error::Unknown`] may the level have been raised.
-    pub async fn finalize(
+    pub async fn raise_format_level(
         &self,
         actor: Actor,
         seen: u32,
@@ -158,7 +158,7 @@ impl Upgrades {
         is_dry_run: bool,
     ) -> Result<(u32, bool), UpgradeRefusal> {
         self.requests.wait_for_consistency(Consistency::Linearizable).await?;
-        let status = self.survey_nodes().await?;
+        let status = self.survey_node_programs().await?;
         if to <= status.level {
             return Ok((status.level, false));
         }
@@ -173,7 +173,7 @@ impl Upgrades {
             if newest < to {
                 return Err(UpgradeRefusal::TooOld { node, name, version, newest, to });
             }
-            programs.push(NodeCapability { node, newest });
+            programs.push(NodeLevelSupport { node, newest });
         }
         if is_dry_run {
             return Ok((status.level, false));
@@ -189,19 +189,21 @@ impl Upgrades {
 
     /// Runs for as long as the node does. The leader raises a level that is not served as soon as every member answers
     /// and runs this version. Until then the data stays as the former version left it, so the operator can go back.
-    pub async fn raise_until_served(self, node: Actor) {
+    pub async fn raise_to_minimum_level(self, node: Actor) {
         let consensus = self.requests.consensus();
         let started_at = Instant::now();
         let mut logged = None;
-        while !consensus.levels().is_served() {
-            if let (Some(finding), Ok(status)) = (unserved_level_finding(consensus), self.survey_nodes().await) {
+        while !consensus.levels().is_level_served() {
+            if let (Some(finding), Ok(status)) = (unserved_level_finding(consensus), self.survey_node_programs().await)
+            {
                 let is_ready =
                     |one: &&NodeProgram| one.program.as_ref().is_some_and(|it| it.version == PROGRAM_VERSION);
                 let waits_for: Vec<_> = status.nodes.iter().filter(|one| !is_ready(one)).map(|one| &one.name).collect();
                 if waits_for.is_empty() && consensus.is_leader() {
                     // A failure leaves the level as it is, and the next round asks again.
-                    let _ =
-                        self.finalize(as_operator(node), status.level, LEVEL_SERVED, OWN_REASON.into(), false).await;
+                    let _ = self
+                        .raise_format_level(as_operator(node), status.level, LEVEL_SERVED, OWN_REASON.into(), false)
+                        .await;
                 } else if started_at.elapsed() > SILENT_WAIT_MAX {
                     let waits_for = format!("{waits_for:?}");
                     if logged.replace(waits_for.clone()).as_ref() != Some(&waits_for) {
@@ -224,7 +226,7 @@ fn as_operator(node: Actor) -> Actor {
 /// Returns the command with which `node`, the only member of a restored cluster, raises `level` to a served level, if needed.
 pub fn raise_command_for_restore(actor: Actor, node: NodeId, level: u32) -> Option<(Actor, Command)> {
     let to = LEVEL_SERVED;
-    let programs = vec![NodeCapability { node, newest: LEVEL_SERVED }];
+    let programs = vec![NodeLevelSupport { node, newest: LEVEL_SERVED }];
     (level < to).then(|| {
         (as_operator(actor), Command::RaiseLevel(RaiseLevel { seen: level, to, programs, reason: OWN_REASON.into() }))
     })
@@ -239,11 +241,12 @@ kinds! {
 /// Returns a finding if this node's data has a level that it does not serve. A new member has no data yet, and gets none.
 pub(crate) fn unserved_level_finding(consensus: &Consensus) -> Option<Finding> {
     let levels = consensus.levels();
-    (!levels.is_served() && consensus.progress().index > 0).then(|| LEVEL_NOT_SERVED.with([&levels.reached()]))
+    (!levels.is_level_served() && consensus.applied_progress().index > 0)
+        .then(|| LEVEL_NOT_SERVED.finding_with([&levels.reached_level()]))
 }
 
 /// Returns the finding about an unserved level as a status that refuses a call. The caller may try another node.
-pub fn unserved_status(consensus: &Consensus) -> Option<Status> {
-    let finding = unserved_level_finding(consensus)?.wire();
+pub fn unserved_level_status(consensus: &Consensus) -> Option<Status> {
+    let finding = unserved_level_finding(consensus)?.to_wire();
     Some(error_status(Code::Unavailable, finding.message, finding.code, &finding.help, true))
 }

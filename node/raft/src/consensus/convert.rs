@@ -96,7 +96,11 @@ impl LocalIdentity {
     ///
     /// # Errors
     /// The first header field that does not match.
-    pub fn check_header(&self, header: Option<&wire::PeerHeader>, certified: Option<u64>) -> Result<u64, HeaderError> {
+    pub fn check_header(
+        &self,
+        header: Option<&wire::PeerHeader>,
+        certificate_node: Option<u64>,
+    ) -> Result<u64, HeaderError> {
         let header = header.ok_or(HeaderError::Missing)?;
         if header.cluster_id != self.cluster.as_bytes().as_slice() {
             return Err(HeaderError::Cluster);
@@ -108,7 +112,7 @@ impl LocalIdentity {
         if header.to_node_id != self.node {
             return Err(HeaderError::WrongReceiver { wanted: header.to_node_id, node: self.node });
         }
-        if certified != Some(header.from_node_id) {
+        if certificate_node != Some(header.from_node_id) {
             return Err(HeaderError::WrongSender { claimed: header.from_node_id });
         }
         Ok(header.from_node_id)
@@ -134,13 +138,13 @@ pub(super) fn wire_vote(vote: &Vote) -> wire::VoteState {
 
 pub(super) fn wire_entry(entry: &Entry) -> io::Result<wire::Entry> {
     let id = Some(wire_log_id(&entry.log_id));
-    Ok(wire::Entry { id, payload: log_store::encode(&entry.payload)? })
+    Ok(wire::Entry { id, payload: log_store::encode_payload(&entry.payload)? })
 }
 
 fn entry(entry: wire::Entry) -> Result<Entry, ConvertError> {
     let log_id = log_id(entry.id.ok_or(ConvertError::Missing { field: "entries.id" })?);
-    let payload =
-        log_store::decode(&entry.payload).map_err(|source| ConvertError::Entry { index: log_id.index, source })?;
+    let payload = log_store::decode_payload(&entry.payload)
+        .map_err(|source| ConvertError::Entry { index: log_id.index, source })?;
     Ok(Entry { log_id, payload })
 }
 
@@ -163,18 +167,20 @@ pub(super) fn wire_append_request(
     }
 }
 
-pub(super) fn append_request(request: wire::AppendRequest) -> Result<AppendEntriesRequest<TypeConfig>, ConvertError> {
+pub(super) fn parse_append_request(
+    request: wire::AppendRequest,
+) -> Result<AppendEntriesRequest<TypeConfig>, ConvertError> {
     if request.entries.len() > ENTRIES_MAX {
         return Err(ConvertError::TooManyEntries { count: request.entries.len() });
     }
     let prev_log_id = request.previous.map(log_id);
     let entries = request.entries.into_iter().map(entry).collect::<Result<Vec<_>, _>>()?;
-    let mut before = prev_log_id.as_ref().map(|id| id.index);
+    let mut previous_index = prev_log_id.as_ref().map(|id| id.index);
     for index in entries.iter().map(|entry| entry.log_id.index) {
-        if before.is_some_and(|before| before.checked_add(1) != Some(index)) {
+        if previous_index.is_some_and(|previous_index| previous_index.checked_add(1) != Some(index)) {
             return Err(ConvertError::Gap { index });
         }
-        before = Some(index);
+        previous_index = Some(index);
     }
     Ok(AppendEntriesRequest {
         vote: vote(request.vote, "vote")?,
@@ -202,7 +208,7 @@ pub(super) fn wire_append_response(result: &AppendResult<TypeConfig>, clocks: Cl
 }
 
 /// Reads the answer to a request that carried the entries after `previous` up to `last`.
-pub(super) fn append_result(
+pub(super) fn parse_append_result(
     response: wire::AppendResponse,
     previous: Option<LogId>,
     last: Option<LogId>,
@@ -230,7 +236,10 @@ pub(super) fn wire_vote_request(request: &VoteRequest<TypeConfig>, header: wire:
 
 /// Decodes a vote request; `leader` is the node that this node follows. A transfer starts the term after its leader's term, so a
 /// delayed request of an earlier transfer names an outdated vote, and the current leader keeps its lease.
-pub(super) fn vote_request(request: wire::VoteRequest, leader: u64) -> Result<VoteRequest<TypeConfig>, ConvertError> {
+pub(super) fn parse_vote_request(
+    request: wire::VoteRequest,
+    leader: u64,
+) -> Result<VoteRequest<TypeConfig>, ConvertError> {
     let vote = vote(request.vote, "vote")?;
     let handed_over_in = vote.leader_id.term.checked_sub(1).filter(|_| request.leadership_transfer);
     let leadership_transfer_from = handed_over_in.map(|term| Vote::new_committed(term, leader));
@@ -246,7 +255,7 @@ pub(super) fn wire_vote_response(response: &VoteResponse<TypeConfig>) -> wire::V
     }
 }
 
-pub(super) fn vote_response(response: wire::VoteResponse) -> Result<VoteResponse<TypeConfig>, ConvertError> {
+pub(super) fn parse_vote_response(response: wire::VoteResponse) -> Result<VoteResponse<TypeConfig>, ConvertError> {
     let granted_by = vote(response.vote, "vote")?;
     Ok(VoteResponse::new(granted_by, response.last.map(log_id), response.granted))
 }
@@ -263,7 +272,7 @@ pub(super) fn wire_transfer_request(
     }
 }
 
-pub(super) fn transfer_request(
+pub(super) fn parse_transfer_request(
     request: wire::TransferLeaderRequest,
 ) -> Result<TransferLeaderRequest<TypeConfig>, ConvertError> {
     let from = vote(request.from_leader, "from_leader")?;
@@ -286,7 +295,7 @@ pub(super) fn wire_transfer_response(response: TransferLeaderResponse<TypeConfig
     wire::TransferLeaderResponse { result: Some(result) }
 }
 
-pub(super) fn transfer_response(
+pub(super) fn parse_transfer_response(
     response: wire::TransferLeaderResponse,
 ) -> Result<TransferLeaderResponse<TypeConfig>, ConvertError> {
     use wire::transfer_leader_response::Result;
@@ -307,17 +316,17 @@ pub(super) fn wire_install_response(response: &SnapshotResponse<TypeConfig>) -> 
     wire::InstallSnapshotResponse { vote: Some(wire_vote(&response.vote)) }
 }
 
-pub(super) fn install_response(
+pub(super) fn parse_install_response(
     response: wire::InstallSnapshotResponse,
 ) -> Result<SnapshotResponse<TypeConfig>, ConvertError> {
     Ok(SnapshotResponse::new(vote(response.vote, "vote")?))
 }
 
-pub(super) fn stored_id(id: wire::EntryId) -> EntryId {
+pub(super) fn parse_stored_entry_id(id: wire::EntryId) -> EntryId {
     EntryId { term: id.term, node: id.leader_id, index: id.index }
 }
 
-pub(super) fn wire_stored_id(id: EntryId) -> wire::EntryId {
+pub(super) fn wire_stored_entry_id(id: EntryId) -> wire::EntryId {
     wire::EntryId { term: id.term, leader_id: id.node, index: id.index }
 }
 
@@ -343,7 +352,7 @@ pub(crate) fn wire_propose_result(result: Result<ApplyResponse, ProposeError>) -
 }
 
 /// Decodes the response to a proposal. An empty response means that the outcome is unknown.
-pub(super) fn propose_result(response: wire::ProposeResponse) -> Result<ApplyResponse, ProposeError> {
+pub(super) fn parse_propose_result(response: wire::ProposeResponse) -> Result<ApplyResponse, ProposeError> {
     use wire::propose_response::Result;
     match response.result {
         Some(Result::Applied(applied)) => Ok(ApplyResponse {
@@ -370,7 +379,7 @@ pub(crate) fn wire_read_index_result(result: Result<u64, ReadIndexError>) -> wir
     wire::ReadIndexResponse { result: Some(result) }
 }
 
-pub(super) fn read_index_result(response: wire::ReadIndexResponse) -> Result<u64, ReadIndexError> {
+pub(super) fn parse_read_index_result(response: wire::ReadIndexResponse) -> Result<u64, ReadIndexError> {
     use wire::read_index_response::Result;
     match response.result {
         Some(Result::Index(index)) => Ok(index),
@@ -385,7 +394,16 @@ fn millis(duration: Duration) -> u64 {
 
 pub(crate) fn wire_link_reports(reports: Vec<LinkReport>) -> Vec<wire::LinkReport> {
     let place = |(node_id, address)| wire::link_report::Place { node_id, address };
-    let report = |LinkReport { node, age, address, peers, detours, elsewhere, has_undelivered, offers }: LinkReport| {
+    let report = |LinkReport {
+                      node,
+                      age,
+                      address,
+                      peers,
+                      detours,
+                      moved_addresses: elsewhere,
+                      has_undelivered,
+                      offer_flags: offers,
+                  }: LinkReport| {
         let peer = |(node_id, reachable, lasting): (u64, bool, Duration)| {
             let route = detours.get(&node_id).copied().unwrap_or_default();
             let reverse = route == RouteKind::Reverse;
@@ -405,7 +423,7 @@ pub(crate) fn wire_link_reports(reports: Vec<LinkReport>) -> Vec<wire::LinkRepor
     reports.into_iter().map(report).collect()
 }
 
-pub(crate) fn link_reports(reports: Vec<wire::LinkReport>) -> Vec<LinkReport> {
+pub(crate) fn parse_link_reports(reports: Vec<wire::LinkReport>) -> Vec<LinkReport> {
     let peer = |peer: wire::link_report::Peer| (peer.node_id, peer.reachable, Duration::from_millis(peer.lasting_ms));
     let detour = |peer: &wire::link_report::Peer| {
         let route =
@@ -418,9 +436,9 @@ pub(crate) fn link_reports(reports: Vec<wire::LinkReport>) -> Vec<LinkReport> {
         address: Some(report.address).filter(|address| !address.is_empty()),
         detours: report.peers.iter().filter_map(detour).collect(),
         peers: report.peers.into_iter().map(peer).collect(),
-        elsewhere: report.elsewhere.into_iter().map(|place| (place.node_id, place.address)).collect(),
+        moved_addresses: report.elsewhere.into_iter().map(|place| (place.node_id, place.address)).collect(),
         has_undelivered: report.has_undelivered,
-        offers: report.offers,
+        offer_flags: report.offers,
     };
     reports.into_iter().map(report).collect()
 }
@@ -431,22 +449,22 @@ fn optional_node_id(id: u64) -> Option<u64> {
 }
 
 /// Decodes `bytes` as an append request and as a vote request, and encodes each again, for `plantao_node::fuzzing`.
-pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 2] {
+pub fn reencode_for_fuzzing(bytes: &[u8]) -> [Option<Vec<u8>>; 2] {
     use prost::Message;
-    let appended = || {
+    let reencode_append = || {
         let request = wire::AppendRequest::decode(bytes).ok()?;
         let header = request.header.clone();
         let clocks = ClockReadings { wall_ms: request.now_ms, steady_ms: request.network_ms };
-        let read = append_request(request).ok()?;
+        let read = parse_append_request(request).ok()?;
         let entries = read.entries.iter().map(wire_entry).collect::<Result<_, _>>().ok()?;
         Some(wire_append_request(&read, header.unwrap_or_default(), entries, clocks).encode_to_vec())
     };
-    let voted = || {
+    let reencode_vote = || {
         let request = wire::VoteRequest::decode(bytes).ok()?;
         let header = request.header.clone();
-        Some(wire_vote_request(&vote_request(request, 1).ok()?, header.unwrap_or_default()).encode_to_vec())
+        Some(wire_vote_request(&parse_vote_request(request, 1).ok()?, header.unwrap_or_default()).encode_to_vec())
     };
-    [appended(), voted()]
+    [reencode_append(), reencode_vote()]
 }
 
 #[cfg(test)]
@@ -486,7 +504,7 @@ mod tests {
     #[test]
     fn messages_survive_a_wire_round_trip() {
         let request = sample_append();
-        let back = append_request(encode_append(&request)).unwrap();
+        let back = parse_append_request(encode_append(&request)).unwrap();
         assert_eq!(back.vote, request.vote);
         assert_eq!(back.prev_log_id, request.prev_log_id);
         assert_eq!(back.leader_commit, request.leader_commit);
@@ -497,32 +515,39 @@ mod tests {
         let conflict = AppendError::Conflict { log_id: previous, hint: None };
         for result in [Ok(last), Err(conflict), Err(AppendError::HigherVote(Vote::new(9, 3)))] {
             assert_eq!(
-                append_result(wire_append_response(&result, ClockReadings::default()), Some(previous), last).unwrap(),
+                parse_append_result(wire_append_response(&result, ClockReadings::default()), Some(previous), last)
+                    .unwrap(),
                 result
             );
         }
         for leadership_transfer_from in [None, Some(Vote::new_committed(8, 2))] {
             let request = VoteRequest { vote: Vote::new(9, 3), last_log_id: last, leadership_transfer_from };
-            assert_eq!(vote_request(wire_vote_request(&request, local_identity().header(2)), 2).unwrap(), request);
+            assert_eq!(
+                parse_vote_request(wire_vote_request(&request, local_identity().header(2)), 2).unwrap(),
+                request
+            );
         }
         // A refused vote must stay refused: an unset field must never decode as a grant.
         for granted in [true, false] {
             let response = VoteResponse::new(Vote::new(9, 3), None, granted);
-            assert_eq!(vote_response(wire_vote_response(&response)).unwrap(), response);
+            assert_eq!(parse_vote_response(wire_vote_response(&response)).unwrap(), response);
         }
         assert!(
-            !vote_response(wire::VoteResponse { vote: Some(wire_vote(&Vote::new(1, 1))), ..Default::default() })
+            !parse_vote_response(wire::VoteResponse { vote: Some(wire_vote(&Vote::new(1, 1))), ..Default::default() })
                 .unwrap()
                 .vote_granted
         );
         let request = TransferLeaderRequest::new(Vote::new_committed(2, 1), 3, Some(id(1, 2, 3)));
-        assert_eq!(transfer_request(wire_transfer_request(&request, local_identity().header(3))).unwrap(), request);
+        assert_eq!(
+            parse_transfer_request(wire_transfer_request(&request, local_identity().header(3))).unwrap(),
+            request
+        );
         for response in [
             Ok(()),
             Err(TransferLeaderError::VoteChanged { expected: Vote::new(1, 1), actual: Vote::new(2, 2) }),
             Err(TransferLeaderError::LogNotFlushed { expected: Some(id(1, 2, 3)), actual: None }),
         ] {
-            assert_eq!(transfer_response(wire_transfer_response(response.clone())).unwrap(), response);
+            assert_eq!(parse_transfer_response(wire_transfer_response(response.clone())).unwrap(), response);
         }
     }
 
@@ -530,7 +555,7 @@ mod tests {
     #[test]
     fn damaged_append_requests_never_panic() {
         let bytes = encode_append(&sample_append()).encode_to_vec();
-        let read = |bytes: &[u8]| wire::AppendRequest::decode(bytes).map(append_request).is_ok();
+        let read = |bytes: &[u8]| wire::AppendRequest::decode(bytes).map(parse_append_request).is_ok();
         assert!(read(&bytes));
         for end in 0..bytes.len() {
             read(&bytes[..end]);
@@ -540,10 +565,13 @@ mod tests {
             bytes[bit / 8] ^= 1 << (bit % 8);
             read(&bytes);
         }
-        assert!(matches!(append_request(wire::AppendRequest::default()), Err(ConvertError::Missing { field: "vote" })));
+        assert!(matches!(
+            parse_append_request(wire::AppendRequest::default()),
+            Err(ConvertError::Missing { field: "vote" })
+        ));
         let many = vec![wire::Entry::default(); ENTRIES_MAX + 1];
         let request = wire::AppendRequest { entries: many, ..encode_append(&sample_append()) };
-        assert!(matches!(append_request(request), Err(ConvertError::TooManyEntries { .. })));
+        assert!(matches!(parse_append_request(request), Err(ConvertError::TooManyEntries { .. })));
     }
 
     #[test]

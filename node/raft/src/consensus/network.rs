@@ -13,7 +13,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use super::adapter::log_store::{APPEND_BYTES_MAX, ballot, entry_id};
+use super::adapter::log_store::{APPEND_BYTES_MAX, entry_id, to_stored_vote};
 use super::adapter::pacer::ReplicationPacer;
 use super::adapter::types::{LogId, Member, Snapshot, TypeConfig, Vote};
 use crate::consensus::identity::rollback_detector::{RequestBaseline, RollbackDetector};
@@ -85,14 +85,14 @@ impl PeerNetwork {
         Self { identity, channels, clocks, pacer, rollback_detector }
     }
 
-    fn peer(&self, target: u64, member: &Member, lane: Lane) -> PeerClient {
+    fn peer_client(&self, target: u64, member: &Member, lane: Lane) -> PeerClient {
         PeerClient {
             network: self.clone(),
             target,
             address: member.peer_address.clone(),
             lane,
             bytes_max: INITIAL_APPEND_BYTES_MAX,
-            answered_at: None,
+            heartbeat_answered_at: None,
         }
     }
 }
@@ -101,15 +101,15 @@ impl RaftNetworkFactory<TypeConfig> for PeerNetwork {
     type Network = PeerClient;
 
     async fn new_client(&mut self, target: u64, member: &Member) -> PeerClient {
-        self.peer(target, member, Lane::Entries)
+        self.peer_client(target, member, Lane::Entries)
     }
 
     async fn new_heartbeat_client(&mut self, target: u64, member: &Member) -> PeerClient {
-        self.peer(target, member, Lane::Heartbeat)
+        self.peer_client(target, member, Lane::Heartbeat)
     }
 
     async fn new_snapshot_client(&mut self, target: u64, member: &Member) -> PeerClient {
-        self.peer(target, member, Lane::Snapshot)
+        self.peer_client(target, member, Lane::Snapshot)
     }
 }
 
@@ -122,7 +122,7 @@ pub struct PeerClient {
     /// Byte limit of the next append. An append may always carry one entry, however large.
     bytes_max: usize,
     /// When the last heartbeat was answered.
-    answered_at: Option<Instant>,
+    heartbeat_answered_at: Option<Instant>,
 }
 
 type RaftClient = RaftServiceClient<Channel>;
@@ -137,11 +137,11 @@ impl StreamingMethod for RaftClient {
     type CallState = (AbridgeState<wire::AppendRequest>, AbridgeState<wire::AppendResponse>);
 
     /// Leaves out the fields that repeat the previous request on this call (see `links::abridge`).
-    fn abridge((sent, _): &mut Self::CallState, request: Self::Request) -> Self::Request {
-        sent.abridge(request)
+    fn abridge_request((abridger, _): &mut Self::CallState, request: Self::Request) -> Self::Request {
+        abridger.abridge(request)
     }
 
-    fn restore((_, received): &mut Self::CallState, answer: Self::Response) -> Result<Self::Response, Status> {
+    fn restore_response((_, received): &mut Self::CallState, answer: Self::Response) -> Result<Self::Response, Status> {
         received.restore(answer)
     }
 
@@ -154,45 +154,45 @@ impl StreamingMethod for RaftClient {
 }
 
 /// Builds the error that makes openraft back off, for a peer that is silent, refuses connections or refuses this node.
-fn unreachable<E: std::error::Error + 'static>(error: &E) -> RPCError<TypeConfig> {
+fn unreachable_error<E: std::error::Error + 'static>(error: &E) -> RPCError<TypeConfig> {
     RPCError::Unreachable(Unreachable::new(error))
 }
 
-fn malformed(error: &ConvertError) -> RPCError<TypeConfig> {
+fn malformed_error(error: &ConvertError) -> RPCError<TypeConfig> {
     RPCError::Network(NetworkError::new(error))
 }
 
 async fn with_timeout<T>(
-    deadline: Duration,
+    call_timeout: Duration,
     call: impl Future<Output = Result<T, Status>>,
 ) -> Result<T, RPCError<TypeConfig>> {
-    match tokio::time::timeout(deadline, call).await {
-        Err(elapsed) => Err(unreachable(&elapsed)),
-        Ok(Err(status)) => Err(unreachable(&status)),
+    match tokio::time::timeout(call_timeout, call).await {
+        Err(elapsed) => Err(unreachable_error(&elapsed)),
+        Ok(Err(status)) => Err(unreachable_error(&status)),
         Ok(Ok(answer)) => Ok(answer),
     }
 }
 
 async fn response_with_timeout<T>(
-    deadline: Duration,
+    call_timeout: Duration,
     call: impl Future<Output = Result<Response<T>, Status>>,
 ) -> Result<T, RPCError<TypeConfig>> {
-    with_timeout(deadline, async { call.await.map(Response::into_inner) }).await
+    with_timeout(call_timeout, async { call.await.map(Response::into_inner) }).await
 }
 
 impl PeerClient {
     /// Returns a client on `lane`. Votes and transfers are small and urgent, so they choose their lane regardless of `self.lane`.
     fn client(&self, lane: Lane) -> Result<RaftClient, RPCError<TypeConfig>> {
-        self.network.rollback_detector.check_not_suspended().map_err(|suspended| unreachable(&suspended))?;
+        self.network.rollback_detector.check_not_suspended().map_err(|suspended| unreachable_error(&suspended))?;
         let channel = self.network.channels.channel(self.target, &self.address, lane);
-        Ok(client(channel.map_err(|error| unreachable(&error))?))
+        Ok(client(channel.map_err(|error| unreachable_error(&error))?))
     }
 
     /// Whether this heartbeat was queued on a high-latency link, and should be dropped. openraft dates a response by the time
     /// when its heartbeat was queued, and stops all heartbeats for seconds once the newest response is older than the lease. On
     /// such a link, only fresh heartbeats keep the leadership.
-    fn is_stale_heartbeat(&mut self) -> bool {
-        self.answered_at.take().is_some_and(|at| at.elapsed() < QUEUED_WITHIN)
+    fn take_stale_heartbeat(&mut self) -> bool {
+        self.heartbeat_answered_at.take().is_some_and(|at| at.elapsed() < QUEUED_WITHIN)
             && self.network.pacer.round_trips.to_peer(self.target) >= LONG_ROUND_TRIP
     }
 
@@ -203,28 +203,28 @@ impl PeerClient {
 
     fn header(&self) -> wire::PeerHeader {
         wire::PeerHeader {
-            standing: self.network.rollback_detector.progress_report(),
+            standing: self.network.rollback_detector.position_report(),
             ..self.network.identity.header(self.target)
         }
     }
 
     /// Captures what this node knows of the peer, before it sends a request under `vote`.
     fn baseline(&self, vote: &Vote) -> RequestBaseline {
-        self.network.rollback_detector.request_baseline(self.target, Some(ballot(vote)))
+        self.network.rollback_detector.request_baseline(self.target, Some(to_stored_vote(vote)))
     }
 
     /// Rejects the response if the peer's reported progress shows a rollback or a clone. Otherwise waits until the id of the
     /// peer's current start is on disk.
-    async fn admit(
+    async fn check_peer_not_rolled_back(
         &self,
         baseline: &RequestBaseline,
-        progress: Option<wire::Standing>,
+        position_report: Option<wire::Standing>,
     ) -> Result<(), RPCError<TypeConfig>> {
         self.network
             .rollback_detector
-            .admit_response(baseline, progress)
-            .map_err(|objection| unreachable(&objection))?;
-        self.network.rollback_detector.save_start(self.target).await;
+            .check_response_report(baseline, position_report)
+            .map_err(|objection| unreachable_error(&objection))?;
+        self.network.rollback_detector.save_peer_start(self.target).await;
         Ok(())
     }
 
@@ -236,13 +236,15 @@ impl PeerClient {
         answer: &AppendResult<TypeConfig>,
     ) -> Result<(), RPCError<TypeConfig>> {
         let rollback_detector = &self.network.rollback_detector;
-        let vote = ballot(vote);
+        let vote = to_stored_vote(vote);
         match answer {
-            Ok(matched) => rollback_detector.note_acknowledged(self.target, vote, matched.as_ref().map(entry_id)),
+            Ok(matched) => {
+                rollback_detector.record_acknowledged_entry(self.target, vote, matched.as_ref().map(entry_id))
+            }
             Err(AppendError::Conflict { log_id, .. }) => {
                 rollback_detector
-                    .check_log_conflict(baseline, vote, Some(entry_id(log_id)))
-                    .map_err(|reverted| unreachable(&reverted))?;
+                    .check_acknowledged_not_denied(baseline, vote, Some(entry_id(log_id)))
+                    .map_err(|reverted| unreachable_error(&reverted))?;
             }
             Err(AppendError::HigherVote(_)) => {}
         }
@@ -250,7 +252,7 @@ impl PeerClient {
     }
 
     /// Returns the first entries that fit into the byte limit, and their size in bytes.
-    fn fitting_entries(
+    fn entries_within_byte_limit(
         &self,
         request: &AppendEntriesRequest<TypeConfig>,
     ) -> Result<(Vec<wire::Entry>, usize), RPCError<TypeConfig>> {
@@ -268,17 +270,17 @@ impl PeerClient {
     }
 
     /// Adjusts the byte limit after an append of `bytes`. `took` is `None` if the append failed.
-    fn adjust_byte_limit(&mut self, bytes: usize, took: Option<Duration>) {
-        let Some(took) = took else {
+    fn adjust_byte_limit(&mut self, bytes: usize, duration: Option<Duration>) {
+        let Some(duration) = duration else {
             self.bytes_max = (self.bytes_max / 2).max(1);
             return;
         };
         if bytes >= MEASURED_BYTES_MIN.min(self.bytes_max) {
-            let micros = took.as_micros().max(1);
-            let share = bytes as u128 * APPEND_DURATION_TARGET.as_micros() / micros;
-            let share = usize::try_from(share).unwrap_or(APPEND_BYTES_MAX);
+            let micros = duration.as_micros().max(1);
+            let target_bytes = bytes as u128 * APPEND_DURATION_TARGET.as_micros() / micros;
+            let target_bytes = usize::try_from(target_bytes).unwrap_or(APPEND_BYTES_MAX);
             // Move only halfway to the measured value, so that one unusually fast or slow append does not decide the limit.
-            self.bytes_max = self.bytes_max.midpoint(share).clamp(1, APPEND_BYTES_MAX);
+            self.bytes_max = self.bytes_max.midpoint(target_bytes).clamp(1, APPEND_BYTES_MAX);
         }
     }
 }
@@ -291,23 +293,23 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
-        let deadline = match self.lane {
+        let call_timeout = match self.lane {
             Lane::Heartbeat => self.timeout_with_round_trips(option.soft_ttl()),
             _ => APPEND_TIMEOUT,
         };
-        self.network.rollback_detector.check_not_suspended().map_err(|suspended| unreachable(&suspended))?;
+        self.network.rollback_detector.check_not_suspended().map_err(|suspended| unreachable_error(&suspended))?;
         if self.network.pacer.are_appends_paused(request.vote.leader_id.term) {
-            return Err(unreachable(&std::io::Error::other("this leader is stepping down")));
+            return Err(unreachable_error(&std::io::Error::other("this leader is stepping down")));
         }
-        if self.is_stale_heartbeat() {
-            return Err(unreachable(&std::io::Error::other("a fresh heartbeat follows")));
+        if self.take_stale_heartbeat() {
+            return Err(unreachable_error(&std::io::Error::other("a fresh heartbeat follows")));
         }
 
         // Send as many of the entries as the link can take.
-        let (entries, bytes) = self.fitting_entries(&request)?;
+        let (entries, bytes) = self.entries_within_byte_limit(&request)?;
         let count = entries.len();
         let readings = self.network.clocks.readings();
-        let has_majority = self.lane == Lane::Heartbeat && self.network.pacer.has_majority();
+        let has_majority = self.lane == Lane::Heartbeat && self.network.pacer.has_recent_majority_ack();
         let message = wire::AppendRequest {
             has_majority,
             ..convert::wire_append_request(&request, self.header(), entries, readings)
@@ -315,30 +317,30 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         // Look the channel up for every request, because a new certificate or address replaces the channel.
         let channel =
             self.network.channels.channel_with_state::<CallPool<RaftClient>>(self.target, &self.address, self.lane);
-        let (channel, calls) = channel.map_err(|error| unreachable(&error))?;
-        let sent = Instant::now();
+        let (channel, calls) = channel.map_err(|error| unreachable_error(&error))?;
+        let sent_at = Instant::now();
         let baseline = self.baseline(&request.vote);
-        let response = with_timeout(deadline, calls.send_request(client(channel), message)).await;
+        let response = with_timeout(call_timeout, calls.send_request(client(channel), message)).await;
 
         // Measure the link and the clock.
         if count > 0 {
-            self.adjust_byte_limit(bytes, response.is_ok().then(|| sent.elapsed()));
+            self.adjust_byte_limit(bytes, response.is_ok().then(|| sent_at.elapsed()));
         }
         let mut response = response?;
         if count == 0 {
             // Only heartbeats measure the peer's clock. With entries, the peer's flush would count as latency.
-            self.network.clocks.note_response(self.target, response.now_ms, sent);
+            self.network.clocks.record_response_time(self.target, response.now_ms, sent_at);
         }
 
         // Check the response before openraft sees it.
-        self.admit(&baseline, response.standing.take()).await?;
-        self.network.clocks.steady().adopt_if_unset(tokio::time::Instant::now(), response.network_ms);
+        self.check_peer_not_rolled_back(&baseline, response.standing.take()).await?;
+        self.network.clocks.steady_clock().adopt_if_unset(tokio::time::Instant::now(), response.network_ms);
         let last = request.entries[..count].last().map(|last| last.log_id).or(request.prev_log_id);
-        let answered =
-            convert::append_result(response, request.prev_log_id, last).map_err(|error| malformed(&error))?;
-        self.check_append_result(&baseline, &request.vote, &answered)?;
-        self.answered_at = (self.lane == Lane::Heartbeat).then(Instant::now);
-        Ok(answered)
+        let result = convert::parse_append_result(response, request.prev_log_id, last)
+            .map_err(|error| malformed_error(&error))?;
+        self.check_append_result(&baseline, &request.vote, &result)?;
+        self.heartbeat_answered_at = (self.lane == Lane::Heartbeat).then(Instant::now);
+        Ok(result)
     }
 
     fn stream_append<'s, S>(
@@ -373,8 +375,8 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         // Wait a whole election timeout, because the voter syncs its log and its watermark before it responds.
         let mut response =
             response_with_timeout(self.timeout_with_round_trips(option.hard_ttl()), client.vote(message)).await?;
-        self.admit(&baseline, response.standing.take()).await?;
-        convert::vote_response(response).map_err(|error| malformed(&error))
+        self.check_peer_not_rolled_back(&baseline, response.standing.take()).await?;
+        convert::parse_vote_response(response).map_err(|error| malformed_error(&error))
     }
 
     /// This override is required, because openraft's default implementation grants every pre-vote.
@@ -388,8 +390,8 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let baseline = self.baseline(&request.vote);
         let mut response =
             response_with_timeout(self.timeout_with_round_trips(option.soft_ttl()), client.pre_vote(message)).await?;
-        self.admit(&baseline, response.standing.take()).await?;
-        convert::vote_response(response).map_err(|error| malformed(&error))
+        self.check_peer_not_rolled_back(&baseline, response.standing.take()).await?;
+        convert::parse_vote_response(response).map_err(|error| malformed_error(&error))
     }
 
     async fn transfer_leader(
@@ -402,7 +404,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         let response =
             response_with_timeout(self.timeout_with_round_trips(option.soft_ttl()), client.transfer_leader(message))
                 .await?;
-        convert::transfer_response(response).map_err(|error| malformed(&error))
+        convert::parse_transfer_response(response).map_err(|error| malformed_error(&error))
     }
 
     /// Sends a snapshot, and resumes where an earlier attempt stopped. That attempt may be another leader's, because a snapshot
@@ -418,9 +420,9 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         tokio::select! {
             biased;
             closed = cancel => Err(StreamingError::Closed(closed)),
-            sent = tokio::time::timeout(option.soft_ttl(), send) => match sent {
-                Ok(sent) => sent.map_err(StreamingError::from),
-                Err(elapsed) => Err(StreamingError::from(unreachable(&elapsed))),
+            result = tokio::time::timeout(option.soft_ttl(), send) => match result {
+                Ok(result) => result.map_err(StreamingError::from),
+                Err(elapsed) => Err(StreamingError::from(unreachable_error(&elapsed))),
             },
         }
     }
@@ -434,8 +436,8 @@ impl PeerClient {
         last: Option<LogId>,
     ) -> Result<SnapshotResponse<TypeConfig>, RPCError<TypeConfig>> {
         let mut client = self.client(Lane::Snapshot)?;
-        let description = Bytes::copy_from_slice(snapshot.id());
-        let request = wire::SnapshotProgressRequest { header: Some(self.header()), description: description.clone() };
+        let snapshot_id = Bytes::copy_from_slice(snapshot.id());
+        let request = wire::SnapshotProgressRequest { header: Some(self.header()), description: snapshot_id.clone() };
         let progress = response_with_timeout(APPEND_TIMEOUT, client.snapshot_progress(request)).await?;
         let first_part = progress.next_part.min(u64::from(snapshot.parts()));
         let header = wire::SnapshotHeader {
@@ -444,29 +446,30 @@ impl PeerClient {
             last: last.as_ref().map(convert::wire_log_id),
             membership_id: None,
             membership: Bytes::new(),
-            description,
+            description: snapshot_id,
             first_part,
         };
         let (parts, queue) = mpsc::channel(PARTS_AHEAD);
-        let reading = blocking_future(async move { send_parts(&snapshot, header, &parts).await });
+        let reading = blocking_future(async move { send_snapshot_parts(&snapshot, header, &parts).await });
         let installed = client.install_snapshot(ReceiverStream::new(queue)).await;
         // This does not block: the finished call has dropped the queue, and a closed queue ends the reader.
         let read = reading.await;
         match (installed, read) {
             (Ok(response), _) => {
-                let installed = convert::install_response(response.into_inner()).map_err(|error| malformed(&error))?;
+                let installed =
+                    convert::parse_install_response(response.into_inner()).map_err(|error| malformed_error(&error))?;
                 if installed.vote == vote {
-                    self.network.rollback_detector.note_acknowledged(
+                    self.network.rollback_detector.record_acknowledged_entry(
                         self.target,
-                        ballot(&vote),
+                        to_stored_vote(&vote),
                         last.as_ref().map(entry_id),
                     );
                 }
                 Ok(installed)
             }
             // The local error explains more than the receiver's complaint about an incomplete stream.
-            (Err(_), Ok(Err(unsent))) => Err(unreachable(&unsent)),
-            (Err(status), _) => Err(unreachable(&status)),
+            (Err(_), Ok(Err(unsent))) => Err(unreachable_error(&unsent)),
+            (Err(status), _) => Err(unreachable_error(&status)),
         }
     }
 }
@@ -481,7 +484,7 @@ enum SnapshotSendError {
 }
 
 /// Reads the snapshot's parts from disk, and queues each part when the link can take it. Must run on a thread that may block.
-async fn send_parts(
+async fn send_snapshot_parts(
     snapshot: &Arc<VerifiedSnapshot>,
     header: wire::SnapshotHeader,
     parts: &mpsc::Sender<wire::SnapshotPart>,

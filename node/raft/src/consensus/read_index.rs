@@ -67,7 +67,7 @@ impl ReadIndexBatcher {
     /// Starts the task. Each round calls `fetch_index`, which must have its own timeout.
     pub(super) fn start(fetch_index: impl Fn() -> BoxFuture<'static, ReadIndexResult> + Send + 'static) -> Self {
         let (queue, waiting) = mpsc::channel(WAITING_MAX);
-        let task = work::spawn(run(fetch_index, waiting)).abort_handle();
+        let task = work::spawn(serve_read_rounds(fetch_index, waiting)).abort_handle();
         Self { queue, task }
     }
 
@@ -86,7 +86,7 @@ impl ReadIndexBatcher {
     }
 
     /// Returns the read index from a round that begins after this call. Cancel safe.
-    pub(super) async fn index(&self) -> ReadIndexResult {
+    pub(super) async fn fetch_read_index(&self) -> ReadIndexResult {
         let (reply, answer) = oneshot::channel();
         self.queue.try_send(reply).map_err(|refused| match refused {
             mpsc::error::TrySendError::Full(_) => ReadIndexError::Busy,
@@ -107,7 +107,7 @@ impl Drop for ReadIndexBatcher {
     }
 }
 
-async fn run(
+async fn serve_read_rounds(
     fetch_index: impl Fn() -> BoxFuture<'static, ReadIndexResult>,
     mut waiting: mpsc::Receiver<oneshot::Sender<ReadIndexResult>>,
 ) {
@@ -181,7 +181,7 @@ mod tests {
         let spawn = || {
             tokio::spawn({
                 let rounds = Arc::clone(&rounds);
-                async move { rounds.index().await }
+                async move { rounds.fetch_read_index().await }
             })
         };
         // Start the maximum number of rounds, with one reader each.
@@ -216,7 +216,7 @@ mod tests {
                 Ok(number)
             })
         });
-        assert_eq!(rounds.index().await, Err(ReadIndexError::Unreachable));
-        assert_eq!(rounds.index().await, Ok(1));
+        assert_eq!(rounds.fetch_read_index().await, Err(ReadIndexError::Unreachable));
+        assert_eq!(rounds.fetch_read_index().await, Ok(1));
     }
 }

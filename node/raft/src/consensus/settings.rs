@@ -1,7 +1,7 @@
 //! Settings of Raft.
 
 use super::raft_config::Timers;
-use plantao_node_base::config::parsers::{boolean, duration, number, word};
+use plantao_node_base::config::parsers::{boolean, duration, number, one_of_words};
 use plantao_node_base::config::settings;
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ settings! {
     /// How this node replicates.
     pub struct RaftSettings in "raft" {
         /// Raft heartbeat interval and shortest and longest election timeout: "wan" (250/800/1200 ms) or "lan" (100/400/600 ms).
-        timers: Timers = "timers", default("\"wan\""), word(&[("wan", Timers::Wan), ("lan", Timers::Lan)]);
+        timers: Timers = "timers", default("\"wan\""), one_of_words(&[("wan", Timers::Wan), ("lan", Timers::Lan)]);
         /// Whether this node should lead when it can.
         prefer_leader: bool = "prefer_leader", default("true"), boolean();
         /// Number of log entries between Raft snapshots; a large database uses up to five times as many. The log keeps the entries until then.

@@ -5,7 +5,7 @@
 //! Sixteen new rows count as one entry towards a checkpoint or a snapshot, or an import would fill the log without
 //! causing one.
 
-use super::adapter::raft_config::{SNAPSHOT_TIMEOUT, snapshot_distance};
+use super::adapter::raft_config::{SNAPSHOT_TIMEOUT, entries_between_snapshots};
 use super::adapter::state_machine::AppliedProgress;
 use crate::consensus::disk::space::DiskSpace;
 use crate::consensus::handle::Consensus;
@@ -33,16 +33,16 @@ const SNAPSHOT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Writes checkpoints until Raft stops or the store fails. A failed store also stops the applier, and with it the node.
 pub async fn run_checkpoints(store: Arc<dyn StateStore>, mut progress: watch::Receiver<AppliedProgress>) {
-    let mut rows = store.count();
+    let mut rows = store.row_count();
     loop {
-        let durable = store.checkpointed().map_or(0, |entry| entry.index);
+        let durable = store.last_checkpoint().map_or(0, |entry| entry.index);
         let is_due = |progress: &AppliedProgress| {
-            work_in_entries(progress.index.saturating_sub(durable), rows, store.count()) >= CHECKPOINT_ENTRIES
+            work_in_entries(progress.index.saturating_sub(durable), rows, store.row_count()) >= CHECKPOINT_ENTRIES
         };
         if progress.wait_for(is_due).await.is_err() {
             return;
         }
-        rows = store.count();
+        rows = store.row_count();
         let store = Arc::clone(&store);
         match plantao_node_base::work::blocking(move || store.checkpoint()).await {
             Ok(Ok(_)) => sleep(CHECKPOINT_PAUSE).await,
@@ -80,18 +80,18 @@ async fn replace_damaged_snapshot(
     let mut pause = CHECKPOINT_PAUSE;
     loop {
         sleep(pause).await;
-        if !snapshot_store.is_damaged() || consensus.disk_space().own() > DiskSpace::Enough {
+        if !snapshot_store.is_damaged() || consensus.disk_space().local_space() > DiskSpace::Enough {
             pause = CHECKPOINT_PAUSE;
             continue;
         }
         warn!(code = "PLT-3104", "the snapshot cannot be read, so this node makes a new one from its rows");
         let (store, snapshot_store) = (Arc::clone(store), Arc::clone(snapshot_store));
-        let making = work::blocking(move || {
+        let rebuild = work::blocking(move || {
             let frozen = store.freeze().map_err(snapshot::Error::State)?;
             snapshot_store.build(&mut ThrottledScan::new(frozen, work::sleep_blocking))?;
             store.checkpoint().map_err(snapshot::Error::State)
         });
-        match making.await {
+        match rebuild.await {
             Ok(Ok(_)) => info!("a new snapshot has replaced the damaged one"),
             Ok(Err(error)) => warn!(%error, "the damaged snapshot is not replaced yet"),
             Err(error) => warn!(%error, "the new snapshot was cut off"),
@@ -106,32 +106,32 @@ async fn request_snapshot_when_due(
     snapshot_store: &SnapshotStore,
     entries: u64,
 ) {
-    let mut progress = consensus.watch_progress();
-    let distance = || snapshot_distance(entries, store.count(), consensus.node());
+    let mut progress = consensus.watch_applied_progress();
+    let distance = || entries_between_snapshots(entries, store.row_count(), consensus.node());
     let mut last_requested = (0, 0);
     loop {
         // A snapshot received from a leader also counts as the last snapshot.
-        let made =
+        let last_snapshot =
             snapshot_store.current().and_then(|snapshot| Some((snapshot.meta().applied?.index, snapshot.meta().rows)));
-        let (last, rows) = made.unwrap_or_default().max(last_requested);
+        let (last, rows) = last_snapshot.unwrap_or_default().max(last_requested);
         let due = distance();
         let is_due = |progress: &AppliedProgress| {
-            work_in_entries(progress.index.saturating_sub(last), rows, store.count()) >= due
+            work_in_entries(progress.index.saturating_sub(last), rows, store.row_count()) >= due
         };
         let Ok(index) = progress.wait_for(is_due).await.map(|progress| progress.index) else { return };
         // The distance grows with the rows, so the snapshot may no longer be due.
-        if work_in_entries(index.saturating_sub(last), rows, store.count()) < distance() {
+        if work_in_entries(index.saturating_sub(last), rows, store.row_count()) < distance() {
             continue;
         }
         // A snapshot needs about as much space as the rows, and must not fill the disk.
-        if consensus.disk_space().own() > DiskSpace::Enough {
+        if consensus.disk_space().local_space() > DiskSpace::Enough {
             sleep(SNAPSHOT_POLL_INTERVAL).await;
             continue;
         }
-        if consensus.make_snapshot().await.is_err() {
+        if consensus.trigger_snapshot().await.is_err() {
             return;
         }
-        last_requested = (index, store.count());
+        last_requested = (index, store.row_count());
         // openraft keeps a number of entries behind a snapshot. If they are batches, that may be the whole log.
         let since = index.saturating_sub(last);
         if since < entries / 4 {
@@ -180,16 +180,16 @@ mod tests {
                 store.apply(batch(index, changes)).unwrap();
                 AppliedProgress { index, time: ClusterTime::default() }
             };
-            let before = store.checkpointed();
+            let before = store.last_checkpoint();
             // The task checks the last progress before it notices the closed channel, so it has decided by the time it returns.
             let (tell, progress) = watch::channel(apply(CHECKPOINT_ENTRIES - 1));
             drop(tell);
             run_checkpoints(Arc::clone(&store), progress).await;
-            assert_eq!(store.checkpointed(), before, "too few entries for one");
+            assert_eq!(store.last_checkpoint(), before, "too few entries for one");
             let (tell, progress) = watch::channel(apply(CHECKPOINT_ENTRIES));
             let task = tokio::spawn(run_checkpoints(Arc::clone(&store), progress));
             let done = timeout(Duration::from_secs(30), async {
-                while store.checkpointed().is_none_or(|entry| entry.index < CHECKPOINT_ENTRIES) {
+                while store.last_checkpoint().is_none_or(|entry| entry.index < CHECKPOINT_ENTRIES) {
                     sleep(Duration::from_millis(5)).await;
                 }
             });

@@ -68,7 +68,7 @@ impl RaftStatus {
         metrics: &Metrics,
         clocks: &PeerClocks,
         contact: Option<Duration>,
-        silence: Duration,
+        silence_max: Duration,
     ) -> Self {
         let index = |id: &Option<LogId>| id.as_ref().map_or(0, |id| id.index);
         let membership = metrics.membership_config.membership();
@@ -96,15 +96,15 @@ impl RaftStatus {
         let quorum_silent_for =
             metrics.last_quorum_acked.map(|acked| if is_alone { Duration::ZERO } else { acked.elapsed() });
         let is_leader = metrics.state == ServerState::Leader;
-        let heard = if is_leader {
-            is_alone || quorum_silent_for.is_some_and(|silent| silent <= silence)
+        let is_leader_alive = if is_leader {
+            is_alone || quorum_silent_for.is_some_and(|silent| silent <= silence_max)
         } else {
-            contact.is_some_and(|contact| contact <= silence)
+            contact.is_some_and(|contact| contact <= silence_max)
         };
         Self {
             node: metrics.id,
             role: match metrics.state {
-                ServerState::Leader if !heard => RaftRole::Candidate,
+                ServerState::Leader if !is_leader_alive => RaftRole::Candidate,
                 ServerState::Leader => RaftRole::Leader,
                 ServerState::Follower => RaftRole::Follower,
                 ServerState::Candidate => RaftRole::Candidate,
@@ -112,7 +112,7 @@ impl RaftStatus {
                 ServerState::Shutdown => RaftRole::Stopped,
             },
             term: metrics.current_term,
-            leader: metrics.current_leader.filter(|_| heard),
+            leader: metrics.current_leader.filter(|_| is_leader_alive),
             last_index: metrics.last_log_index.unwrap_or(0),
             committed_index: index(&metrics.cluster_committed),
             applied_index: index(&metrics.last_applied),
@@ -141,7 +141,7 @@ impl RaftStatus {
     }
 
     /// How many entries a member is behind this leader; `None` where that is not known.
-    pub fn lag(&self, id: u64) -> Option<u64> {
+    pub fn entries_behind(&self, id: u64) -> Option<u64> {
         Some(self.last_index.saturating_sub(self.member(id)?.matched?))
     }
 }

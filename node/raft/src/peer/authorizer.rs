@@ -35,12 +35,12 @@ impl PeerAuthorizer {
     }
 
     /// Also refuses nodes that these rows list as removed, even if this node never saw them as members.
-    pub fn with_rows(self, rows: Arc<dyn StateStore>) -> Self {
+    pub fn with_removed_nodes_from(self, rows: Arc<dyn StateStore>) -> Self {
         Self { rows: Some(rows), ..self }
     }
 
-    fn is_removed(&self, from: u64) -> bool {
-        self.rows.as_ref().is_some_and(|rows| self.consensus.machine().is_removed(&**rows, from))
+    fn is_node_removed(&self, from: u64) -> bool {
+        self.rows.as_ref().is_some_and(|rows| self.consensus.state_machine().is_node_removed(&**rows, from))
     }
 
     /// Admits a call, and returns the caller's node id. `header` must be the header of the caller's request.
@@ -49,15 +49,16 @@ impl PeerAuthorizer {
     /// `INVALID_ARGUMENT`, `FAILED_PRECONDITION` or `PERMISSION_DENIED`, with what, why and what to do.
     // A status is large, and tonic's handlers return it by value everywhere.
     #[allow(clippy::result_large_err)]
-    pub fn admit(&self, caller: CallerNode, header: Option<&PeerHeader>) -> Result<u64, Status> {
-        let from = self.identity.check_header(header, Some(caller.0)).map_err(|error| self.refuse(caller, error))?;
+    pub fn authorize_call(&self, caller: CallerNode, header: Option<&PeerHeader>) -> Result<u64, Status> {
+        let from =
+            self.identity.check_header(header, Some(caller.0)).map_err(|error| self.refuse_header(caller, error))?;
         let member = self.consensus.member(from).is_some();
         let mut seen_members = self.seen_members.lock().unwrap_or_else(PoisonError::into_inner);
         if member {
             if seen_members.len() < REMEMBERED_NODES_MAX {
                 seen_members.insert(from);
             }
-        } else if seen_members.contains(&from) || self.is_removed(from) {
+        } else if seen_members.contains(&from) || self.is_node_removed(from) {
             return Err(Status::permission_denied(format!(
                 "node {from} was removed from the cluster; stop it, and let it join again as a new node"
             )));
@@ -66,12 +67,12 @@ impl PeerAuthorizer {
     }
 
     /// Builds the refusal. A caller of another incarnation is sent this node's incarnation, and a newer incarnation is recorded.
-    fn refuse(&self, caller: CallerNode, error: HeaderError) -> Status {
+    fn refuse_header(&self, caller: CallerNode, error: HeaderError) -> Status {
         let mut status = refusal(error);
         if let HeaderError::Incarnation { theirs, ours } = error {
-            incarnations::attach_to_refusal(&mut status, ours);
+            incarnations::attach_incarnation(&mut status, ours);
             if theirs > ours {
-                self.consensus.incarnations().note(theirs);
+                self.consensus.incarnations().record_incarnation(theirs);
             } else {
                 let mut logged_old_nodes = self.logged_old_nodes.lock().unwrap_or_else(PoisonError::into_inner);
                 if logged_old_nodes.len() < REMEMBERED_NODES_MAX && logged_old_nodes.insert(caller.0) {
@@ -121,7 +122,10 @@ impl CallerNode {
     #[allow(clippy::result_large_err)]
     pub fn connection<T>(request: &Request<T>) -> Result<CallerConnection, Status> {
         let peer = peer_identity(request)?;
-        Ok(CallerConnection { from: peer.remote_addr.ip().to_string(), is_open: Arc::new(peer.is_open()) })
+        Ok(CallerConnection {
+            from: peer.remote_addr.ip().to_string(),
+            is_open: Arc::new(peer.connection_liveness_check()),
+        })
     }
 }
 

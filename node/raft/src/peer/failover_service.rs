@@ -25,7 +25,7 @@ impl SuccessionService for PeerSuccessionService {
     ) -> Result<Response<wire::ConfirmLeaderGoneResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
-        self.authorizer.admit(caller, request.header.as_ref())?;
+        self.authorizer.authorize_call(caller, request.header.as_ref())?;
         Ok(Response::new(self.failover.confirm_leader_gone(request.leader).await))
     }
 }

@@ -42,7 +42,7 @@ impl PeerForwardService {
         request: wire::ProposeManyRequest,
     ) -> Result<wire::ProposeManyResponse, Status> {
         let wire::ProposeManyRequest { header, envelopes } = request;
-        let from = self.authorizer.admit(caller, header.as_ref())?;
+        let from = self.authorizer.authorize_call(caller, header.as_ref())?;
         if envelopes.len() > BATCH_PROPOSALS_MAX {
             return Err(Status::invalid_argument(format!(
                 "{} proposals came in one message, and {BATCH_PROPOSALS_MAX} is the most; send them in several",
@@ -67,9 +67,9 @@ impl PeerForwardService {
         request: wire::ReadIndexRequest,
     ) -> Result<wire::ReadIndexResponse, Status> {
         let wire::ReadIndexRequest { header, hops } = request;
-        let from = self.authorizer.admit(caller, header.as_ref())?;
+        let from = self.authorizer.authorize_call(caller, header.as_ref())?;
         check_hops(hops)?;
-        let index = self.forwarder.serve_read(from, hops, Instant::now() + READ_TIMEOUT).await;
+        let index = self.forwarder.serve_read_index(from, hops, Instant::now() + READ_TIMEOUT).await;
         Ok(wire_read_index_result(index))
     }
 
@@ -79,7 +79,7 @@ impl PeerForwardService {
         connection: &CallerConnection,
         request: wire::HelloRequest,
     ) -> Result<wire::HelloResponse, Status> {
-        let from = self.authorizer.admit(caller, request.header.as_ref())?;
+        let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
         Ok(respond_to_hello(self.forwarder.consensus(), from, connection, request).await)
     }
 }
@@ -98,7 +98,7 @@ impl ForwardService for PeerForwardService {
     async fn propose(&self, request: Request<wire::ProposeRequest>) -> Result<Response<wire::ProposeResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let wire::ProposeRequest { header, envelope, hops } = request.into_inner();
-        let from = self.authorizer.admit(caller, header.as_ref())?;
+        let from = self.authorizer.authorize_call(caller, header.as_ref())?;
         check_hops(hops)?;
         let deadline = Instant::now() + PROPOSE_TIMEOUT;
         match self.forwarder.serve_propose(from, envelope, hops, deadline).await {

@@ -2,7 +2,7 @@
 
 use plantao_proto::peer::v1 as wire;
 
-use crate::consensus::convert::{link_reports, wire_link_reports};
+use crate::consensus::convert::{parse_link_reports, wire_link_reports};
 use crate::consensus::{CallerConnection, Consensus, DiskFault, DiskSpace};
 use plantao_node_store::storage::metadata::level::{LEVEL_FIRST, PROGRAM_VERSION};
 
@@ -13,7 +13,7 @@ pub(super) async fn respond_to_hello(
     connection: &CallerConnection,
     mut request: wire::HelloRequest,
 ) -> wire::HelloResponse {
-    consensus.round_trips().note_reported(from, request.round_trip_ms);
+    consensus.round_trips().record_reported_longest(from, request.round_trip_ms);
     let progress = request.header.as_mut().and_then(|header| header.standing.take());
     let is_active = !progress.as_ref().is_some_and(|progress| progress.suspended);
     let status = consensus.status();
@@ -24,15 +24,17 @@ pub(super) async fn respond_to_hello(
     let committed_entry = rollback_detector.committed_entry_at_caller_index(progress.as_ref()).await;
     let start_id = progress.as_ref().and_then(|progress| progress.start_ids.first().copied());
     let objection = rollback_detector.on_hello(from, progress, request.objection, connection, hears_leader).await;
-    let start_unsaved = !rollback_detector.confirm_start(from, start_id).await;
+    let start_unsaved = !rollback_detector.confirm_start_saved(from, start_id).await;
     let digest_verdict = consensus.digest_comparer().compare_peer_digest(from, request.chain).await;
 
     // A suspended or refused caller's link reports are not trusted.
     let now = std::time::Instant::now();
     if is_active && objection.is_none() {
-        consensus.reachability().merge_reports(link_reports(request.links), consensus.round_trips().sent_at(from, now));
+        consensus
+            .reachability()
+            .merge_reports(parse_link_reports(request.links), consensus.round_trips().earliest_send_time(from, now));
         if let Ok(source) = connection.from.parse() {
-            consensus.reachability().note_source(from, source);
+            consensus.reachability().record_caller_ip(from, source);
         }
     }
 
@@ -43,11 +45,11 @@ pub(super) async fn respond_to_hello(
         format_max: consensus.levels().newest(),
         now_ms: consensus.clocks().now_ms(),
         leader_id: consensus.leader().unwrap_or(0),
-        applied_index: consensus.progress().index,
+        applied_index: consensus.applied_progress().index,
         version: PROGRAM_VERSION.to_owned(),
         links: wire_link_reports(consensus.reachability().reports_for_peer(from, now)),
-        low_on_room: consensus.disk_space().own() > DiskSpace::Enough,
-        standing: rollback_detector.hello_report(hears_leader),
+        low_on_room: consensus.disk_space().local_space() > DiskSpace::Enough,
+        standing: rollback_detector.hello_position_report(hears_leader),
         objection,
         in_place: committed_entry,
         chain: digest_verdict.into(),

@@ -21,7 +21,7 @@ pub struct PeerRaftService {
     consensus: Consensus,
     snapshots: Arc<SnapshotStore>,
     /// Allows one incoming snapshot at a time, because a second sender would write into the same file.
-    receiving: Arc<Mutex<()>>,
+    snapshot_receive_lock: Arc<Mutex<()>>,
     stopping: CancellationToken,
     failover: Option<FastFailover>,
 }
@@ -35,7 +35,7 @@ impl PeerRaftService {
         snapshots: Arc<SnapshotStore>,
         stopping: CancellationToken,
     ) -> Self {
-        Self { authorizer, consensus, snapshots, receiving: Arc::default(), stopping, failover: None }
+        Self { authorizer, consensus, snapshots, snapshot_receive_lock: Arc::default(), stopping, failover: None }
     }
 
     /// Reports to `failover` which nodes have open streams of entries or heartbeats.
@@ -44,14 +44,18 @@ impl PeerRaftService {
         Self { failover: Some(failover), ..self }
     }
 
-    async fn answer(&self, caller: CallerNode, request: wire::AppendRequest) -> Result<wire::AppendResponse, Status> {
-        let from = self.authorizer.admit(caller, request.header.as_ref())?;
+    async fn serve_append(
+        &self,
+        caller: CallerNode,
+        request: wire::AppendRequest,
+    ) -> Result<wire::AppendResponse, Status> {
+        let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
         self.consensus.on_append(from, request).await.map_err(inbound_status)
     }
 
     #[allow(clippy::result_large_err)]
-    fn receiving(&self) -> Result<tokio::sync::OwnedMutexGuard<()>, Status> {
-        Arc::clone(&self.receiving)
+    fn snapshot_receive_lock(&self) -> Result<tokio::sync::OwnedMutexGuard<()>, Status> {
+        Arc::clone(&self.snapshot_receive_lock)
             .try_lock_owned()
             .map_err(|_| Status::aborted("another snapshot is being received; send it again later"))
     }
@@ -82,7 +86,7 @@ fn snapshot_status(error: snapshot::Error) -> Status {
 }
 
 #[allow(clippy::result_large_err)]
-fn snapshot_id(description: &[u8]) -> Result<SnapshotId, Status> {
+fn parse_snapshot_id(description: &[u8]) -> Result<SnapshotId, Status> {
     description.try_into().map_err(|_| Status::invalid_argument("the description of the snapshot is not its id"))
 }
 
@@ -104,15 +108,17 @@ impl RaftService for PeerRaftService {
         request: Request<Streaming<wire::AppendRequest>>,
     ) -> Result<Response<Self::AppendsStream>, Status> {
         let caller = CallerNode::from_request(&request)?;
-        let open = Arc::new((self.clone(), OnceLock::new()));
+        let stream_state = Arc::new((self.clone(), OnceLock::new()));
         Ok(respond_in_order_abridged(request.into_inner(), &self.stopping, move |request| {
-            let open = Arc::clone(&open);
+            let stream_state = Arc::clone(&stream_state);
             async move {
-                let (service, call) = &*open;
-                let answer = service.answer(caller, request).await?;
+                let (service, call) = &*stream_state;
+                let response = service.serve_append(caller, request).await?;
                 // The stream counts as open from its first valid request until it ends and drops `open`.
-                call.get_or_init(|| service.failover.as_ref().map(|failover| failover.begin_call(caller.node())));
-                Ok(answer)
+                call.get_or_init(|| {
+                    service.failover.as_ref().map(|failover| failover.begin_append_call(caller.node()))
+                });
+                Ok(response)
             }
         }))
     }
@@ -120,14 +126,14 @@ impl RaftService for PeerRaftService {
     async fn vote(&self, request: Request<wire::VoteRequest>) -> Result<Response<wire::VoteResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
-        let from = self.authorizer.admit(caller, request.header.as_ref())?;
+        let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
         self.consensus.on_vote(from, request).await.map(Response::new).map_err(inbound_status)
     }
 
     async fn pre_vote(&self, request: Request<wire::VoteRequest>) -> Result<Response<wire::VoteResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
-        let from = self.authorizer.admit(caller, request.header.as_ref())?;
+        let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
         self.consensus.on_pre_vote(from, request).await.map(Response::new).map_err(inbound_status)
     }
 
@@ -137,7 +143,7 @@ impl RaftService for PeerRaftService {
     ) -> Result<Response<wire::TransferLeaderResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
-        let from = self.authorizer.admit(caller, request.header.as_ref())?;
+        let from = self.authorizer.authorize_call(caller, request.header.as_ref())?;
         self.consensus.on_transfer(from, request).await.map(Response::new).map_err(inbound_status)
     }
 
@@ -150,17 +156,17 @@ impl RaftService for PeerRaftService {
         let Some(wire::SnapshotPart { part: Some(Part::Header(header)) }) = parts.message().await? else {
             return Err(Status::invalid_argument("a snapshot begins with its header"));
         };
-        let from = self.authorizer.admit(caller, header.header.as_ref())?;
-        self.consensus.check_snapshot(from, &header).await.map_err(inbound_status)?;
-        let id = snapshot_id(&header.description)?;
-        let _guard = self.receiving()?;
+        let from = self.authorizer.authorize_call(caller, header.header.as_ref())?;
+        self.consensus.check_snapshot_header(from, &header).await.map_err(inbound_status)?;
+        let id = parse_snapshot_id(&header.description)?;
+        let _guard = self.snapshot_receive_lock()?;
         let snapshots = Arc::clone(&self.snapshots);
-        let receiver = blocking(move || snapshots.receive(id)).await?;
+        let receiver = blocking(move || snapshots.start_receiving(id)).await?;
         let received = receive_parts(receiver, &mut parts).await?;
         let snapshots = Arc::clone(&self.snapshots);
-        let verified: Arc<VerifiedSnapshot> = blocking(move || snapshots.adopt(received)).await?;
-        let installed = self.consensus.on_snapshot(from, header.vote, verified).await;
-        installed.map(Response::new).map_err(inbound_status)
+        let verified: Arc<VerifiedSnapshot> = blocking(move || snapshots.finish_and_make_current(received)).await?;
+        let result = self.consensus.on_snapshot(from, header.vote, verified).await;
+        result.map(Response::new).map_err(inbound_status)
     }
 
     async fn snapshot_progress(
@@ -169,11 +175,11 @@ impl RaftService for PeerRaftService {
     ) -> Result<Response<wire::SnapshotProgressResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
-        self.authorizer.admit(caller, request.header.as_ref())?;
-        let id = snapshot_id(&request.description)?;
-        let _guard = self.receiving()?;
+        self.authorizer.authorize_call(caller, request.header.as_ref())?;
+        let id = parse_snapshot_id(&request.description)?;
+        let _guard = self.snapshot_receive_lock()?;
         let snapshots = Arc::clone(&self.snapshots);
-        let next_part = blocking(move || Ok(snapshots.receive(id)?.next_part())).await?;
+        let next_part = blocking(move || Ok(snapshots.start_receiving(id)?.next_part())).await?;
         Ok(Response::new(wire::SnapshotProgressResponse { next_part: u64::from(next_part) }))
     }
 }

@@ -36,7 +36,7 @@ where
     let received = Mutex::new(AbridgeState::default());
     let sent = Arc::new(Mutex::new(AbridgeState::default()));
     respond_in_order(requests, stopping, move |mut request: Q| {
-        let is_abridged = !request.steps().is_empty();
+        let is_abridged = !request.abridged_steps().is_empty();
         let sent = Arc::clone(&sent);
         let answering = received.lock().unwrap_or_else(PoisonError::into_inner).restore(request).map(&answer);
         async move {

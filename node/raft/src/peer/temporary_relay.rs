@@ -26,7 +26,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::transport::{
     Acceptor, AcceptorOptions, BindError, Plane, PlaneLayer, ServerLimits, TlsReloader, TunnelMap, TunnelTargets,
-    Tunnels, server,
+    Tunnels, server_builder,
 };
 
 /// A node counts as present for this long after its last Hello. Nodes send one every second.
@@ -60,12 +60,12 @@ impl TemporaryRelay {
         let hello_service = RelayHelloService { node, clock, tunnels: tunnels.clone(), callers: Arc::default() };
         let mut tasks = JoinSet::new();
         let targets = TunnelTargets { public: None, admin: None, web_app: None, peer: acceptor.connection_sender() };
-        tasks.spawn(tunnels.serve(acceptor.tunnel_calls(), layer.clone(), targets));
+        tasks.spawn(tunnels.serve(acceptor.tunnel_connections(), layer.clone(), targets));
         // A Hello of fifty nodes has a few kilobytes.
         let service = peer::forward(hello_service.clone()).request_bytes_max(256 << 10);
         let routes = Router::default().with(service);
-        let serving =
-            server(&ServerLimits::for_plane(Plane::Admin), layer).serve_with_incoming(routes, acceptor.incoming());
+        let serving = server_builder(&ServerLimits::for_plane(Plane::Admin), layer)
+            .serve_with_incoming(routes, acceptor.incoming());
         tasks.spawn(async move { drop(serving.await) });
         Ok(Self { hello_service, tasks })
     }
@@ -87,11 +87,11 @@ impl TemporaryRelay {
     }
 
     /// Returns a `Network` in which every connection leads to the peer port of the unit that `tls` accepts as `expected`.
-    pub async fn tunnel_to(&self, tls: &ClientTls, expected: ExpectedServer) -> Option<Network> {
+    pub async fn network_to_server(&self, tls: &ClientTls, expected: ExpectedServer) -> Option<Network> {
         for node in self.relayed_nodes() {
             let tunnel = TunnelNetwork { tunnels: self.hello_service.tunnels.clone(), node };
             let securing =
-                async { tls.secure(tunnel.tunnels.open_to_port(node, wire::Port::Peer).await?, expected).await };
+                async { tls.start_tls(tunnel.tunnels.open_to_port(node, wire::Port::Peer).await?, expected).await };
             if let Ok(Ok(_)) = timeout(CONNECT_TIMEOUT, securing).await {
                 return Some(Network::Foreign(Arc::new(tunnel)));
             }
@@ -125,7 +125,7 @@ impl SocketProvider for TunnelNetwork {
 
 /// A node that has sent a Hello recently.
 struct RecentCaller {
-    at: Instant,
+    heard_at: Instant,
     /// The peers that the node lists in its own link report.
     members: BTreeSet<u64>,
 }
@@ -141,21 +141,21 @@ struct RelayHelloService {
 impl RelayHelloService {
     fn callers(&self) -> MutexGuard<'_, BTreeMap<u64, RecentCaller>> {
         let mut callers = self.callers.lock().unwrap_or_else(PoisonError::into_inner);
-        callers.retain(|_, caller| caller.at.elapsed() <= CALLER_TTL);
+        callers.retain(|_, caller| caller.heard_at.elapsed() <= CALLER_TTL);
         callers
     }
 
-    fn note(&self, from: u64, hello: &wire::HelloRequest) {
-        let own = hello.links.iter().filter(|report| report.node_id == from);
-        let members = own.flat_map(|report| &report.peers).map(|peer| peer.node_id).take(NODES_MAX).collect();
+    fn record_hello(&self, from: u64, hello: &wire::HelloRequest) {
+        let own_reports = hello.links.iter().filter(|report| report.node_id == from);
+        let members = own_reports.flat_map(|report| &report.peers).map(|peer| peer.node_id).take(NODES_MAX).collect();
         let mut callers = self.callers();
         if callers.len() < NODES_MAX || callers.contains_key(&from) {
-            callers.insert(from, RecentCaller { at: Instant::now(), members });
+            callers.insert(from, RecentCaller { heard_at: Instant::now(), members });
         }
         // The map needs no addresses, because a temporary relay never dials; it only asks units to call back.
         let members = callers.keys().chain([&self.node]).map(|node| (*node, String::new())).collect();
-        self.tunnels.set_map(TunnelMap { members, ..TunnelMap::default() });
-        self.tunnels.round_trips().note_reported(from, hello.round_trip_ms);
+        self.tunnels.set_tunnel_map(TunnelMap { members, ..TunnelMap::default() });
+        self.tunnels.round_trips().record_reported_longest(from, hello.round_trip_ms);
     }
 }
 
@@ -170,7 +170,7 @@ impl ForwardService for RelayHelloService {
 
     async fn hello(&self, request: Request<wire::HelloRequest>) -> Result<Response<wire::HelloResponse>, Status> {
         let hello = request.get_ref();
-        self.note(CallerNode::from_request(&request)?.node(), hello);
+        self.record_hello(CallerNode::from_request(&request)?.node(), hello);
         Ok(Response::new(wire::HelloResponse {
             node_id: self.node,
             format_min: LEVEL_FIRST,

@@ -34,7 +34,7 @@ use tracing::debug;
 /// Limit on connections that have finished the handshake and wait for the server to take them.
 const READY_MAX: usize = 32;
 
-/// Pause after a failed `accept`: with no file descriptor left it fails at once, and the loop would spin.
+/// Pause after a failed `accept_connection`: with no file descriptor left it fails at once, and the loop would spin.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// The time that calls under way get to end, once their connection has reached its age.
@@ -140,7 +140,7 @@ pub struct Acceptor {
     meter: AcceptorMeter,
     connection_sender: ConnectionSender,
     injected: mpsc::Receiver<Stream>,
-    tunnels: Option<mpsc::Sender<TunnelCall>>,
+    tunnels: Option<mpsc::Sender<TunnelConnection>>,
 }
 
 /// Hands an acceptor connections that this node opened itself, for callers that cannot reach its port. These connections pass the
@@ -156,13 +156,13 @@ impl ConnectionSender {
     }
 
     /// Waits for room in the acceptor's queue. The stream is closed if the acceptor has ended.
-    pub async fn accept(&self, stream: Stream) {
+    pub async fn accept_connection(&self, stream: Stream) {
         let _ = self.0.send(stream).await;
     }
 }
 
 /// A connection whose caller has passed the handshake and asks for a tunnel.
-pub struct TunnelCall {
+pub struct TunnelConnection {
     pub(super) connection: Box<dyn Socket>,
     pub(super) caller: PeerIdentity,
 }
@@ -175,9 +175,9 @@ impl Acceptor {
 
     /// As [`Self::bind`], but on `network`, which may be simulated.
     pub async fn bind_on(network: &Network, options: AcceptorOptions, tls: ServerTls) -> Result<Self, BindError> {
-        let failed = |source| BindError { address: options.address, source };
-        let listener = network.listen(options.address).await.map_err(failed)?;
-        let local_addr = listener.local_addr().map_err(failed)?;
+        let bind_error = |source| BindError { address: options.address, source };
+        let listener = network.listen(options.address).await.map_err(bind_error)?;
+        let local_addr = listener.local_addr().map_err(bind_error)?;
         let meter = AcceptorMeter(Arc::default());
         let (connection_sender, injected) = ConnectionSender::new();
         Ok(Self { listener, local_addr, options, tls, meter, connection_sender, injected, tunnels: None })
@@ -189,7 +189,7 @@ impl Acceptor {
     }
 
     /// Returns the queue of callers that ask for a tunnel. Unless this is called, the acceptor closes their connections.
-    pub fn tunnel_calls(&mut self) -> mpsc::Receiver<TunnelCall> {
+    pub fn tunnel_connections(&mut self) -> mpsc::Receiver<TunnelConnection> {
         let (sender, calls) = mpsc::channel(READY_MAX);
         self.tunnels = Some(sender);
         calls
@@ -206,23 +206,23 @@ impl Acceptor {
 
     /// Starts to accept, in a task that ends when the stream is dropped, which also closes the port. The stream ends
     /// only if that task does.
-    pub fn incoming(self) -> Incoming {
+    pub fn incoming(self) -> IncomingConnections {
         let (ready, connections) = mpsc::channel(READY_MAX);
         let mut task = JoinSet::new();
-        task.spawn(accept(self, ready));
-        Incoming { connections, _task: task }
+        task.spawn(accept_connection(self, ready));
+        IncomingConnections { connections, _task: task }
     }
 }
 
 /// The stream for `serve_with_incoming_shutdown`. It never yields an error: the acceptor closes a connection whose
 /// handshake fails.
 #[derive(Debug)]
-pub struct Incoming {
+pub struct IncomingConnections {
     connections: mpsc::Receiver<TlsConnection>,
     _task: JoinSet<()>,
 }
 
-impl futures_util::Stream for Incoming {
+impl futures_util::Stream for IncomingConnections {
     type Item = io::Result<TlsConnection>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
@@ -299,10 +299,10 @@ struct HandshakeContext {
     addresses: Arc<Quotas<IpAddr>>,
     identities: Arc<Quotas<[u8; 16]>>,
     ready: mpsc::Sender<TlsConnection>,
-    tunnels: Option<mpsc::Sender<TunnelCall>>,
+    tunnels: Option<mpsc::Sender<TunnelConnection>>,
 }
 
-async fn accept(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
+async fn accept_connection(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
     let Acceptor { listener, options, tls, meter, mut injected, tunnels, .. } = acceptor;
     let connection_permits = Arc::new(Semaphore::new(options.connections_max.min(Semaphore::MAX_PERMITS)));
     let context = Arc::new(HandshakeContext {
@@ -323,7 +323,7 @@ async fn accept(acceptor: Acceptor, ready: mpsc::Sender<TlsConnection>) {
                     let permit = Arc::clone(&connection_permits).try_acquire_owned().ok();
                     let quota_permit = Quotas::try_acquire(&context.addresses, remote_addr.ip());
                     if let (Some(permit), Some(quota_permit)) = (permit, quota_permit) {
-                        handshakes.spawn(Arc::clone(&context).admit(tcp, remote_addr, permit, quota_permit));
+                        handshakes.spawn(Arc::clone(&context).admit_connection(tcp, remote_addr, permit, quota_permit));
                     } else {
                         context.counters.over_limit.fetch_add(1, Ordering::Relaxed);
                     }
@@ -352,7 +352,7 @@ async fn next_connection(
 }
 
 impl HandshakeContext {
-    async fn admit(
+    async fn admit_connection(
         self: Arc<Self>,
         tcp: Stream,
         remote_addr: SocketAddr,
@@ -374,27 +374,28 @@ impl HandshakeContext {
         };
         let (stream, mut peer) = connection;
         let wants_tunnel = stream.get_ref().1.alpn_protocol() == Some(ALPN_TUNNEL);
-        let guarded = RevocableStream::new(stream, peer.presented_chain.chain.first(), self.tls.revocations());
+        let revocable = RevocableStream::new(stream, peer.presented_chain.chain.first(), self.tls.revocations());
         if wants_tunnel {
             // Tunnels have limits of their own, so that they leave room for this node's own callers.
             if let Some(tunnels) = &self.tunnels {
-                let _ = tunnels.send(TunnelCall { connection: Box::new(guarded), caller: peer }).await;
+                let _ = tunnels.send(TunnelConnection { connection: Box::new(revocable), caller: peer }).await;
             }
             return;
         }
-        let Some(of_identity) = Quotas::try_acquire(&self.identities, peer.actor_id) else {
+        let Some(identity_permit) = Quotas::try_acquire(&self.identities, peer.actor_id) else {
             self.counters.over_limit.fetch_add(1, Ordering::Relaxed);
             debug!(identity = %peer.identity, "too many connections of one identity");
             return;
         };
         drop(quota_permit);
         self.counters.accepted.fetch_add(1, Ordering::Relaxed);
-        self.tls.note_open_connection(&peer.presented_chain);
-        let stream = CoalescingStream::new(guarded);
+        self.tls.track_open_connection(&peer.presented_chain);
+        let stream = CoalescingStream::new(revocable);
         let open = Arc::new(());
         peer.open = Arc::downgrade(&open);
         let end = self.lifetime.map(|lifetime| Box::pin(sleep(lifetime)));
-        let connection = TlsConnection { stream, peer, end, _open: open, _permit: permit, _quota_permit: of_identity };
+        let connection =
+            TlsConnection { stream, peer, end, _open: open, _permit: permit, _quota_permit: identity_permit };
         // Sending fails only when the server is gone, so the connection can be dropped too.
         let _ = self.ready.send(connection).await;
     }

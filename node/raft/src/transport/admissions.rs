@@ -2,7 +2,7 @@
 //! keep them current.
 
 use plantao_net::identity::Identity;
-use plantao_net::transport::{Fingerprint, GatewayKey, Leaf, TimeFloor};
+use plantao_net::transport::{Fingerprint, GatewayCertificate, Leaf, TimeFloor};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::time::Instant;
@@ -12,7 +12,7 @@ const USED_CERTIFICATES_MAX: usize = 4_096;
 
 /// The leases, invitations and pinned keys that the three ports of a node share.
 #[derive(Clone, Default, Debug)]
-pub struct Admissions(Arc<Mutex<AdmissionState>>);
+pub struct AdmissionLists(Arc<Mutex<AdmissionState>>);
 
 #[derive(Default, Debug)]
 struct AdmissionState {
@@ -25,19 +25,19 @@ struct AdmissionState {
     invitations: Vec<(Fingerprint, Instant)>,
     /// The keys of the locked servers for which this node is an unlock server.
     locked_server_keys: BTreeSet<[u8; 32]>,
-    floor: TimeFloor,
+    time_floor: TimeFloor,
     /// Set while the gateway admits clients.
-    gateway_key: Option<GatewayKey>,
+    gateway_key: Option<GatewayCertificate>,
 }
 
-impl Admissions {
+impl AdmissionLists {
     /// Returns the time floor. Callers' certificates are never checked against an earlier time.
-    pub(super) fn floor(&self) -> TimeFloor {
-        self.state().floor.clone()
+    pub(super) fn time_floor(&self) -> TimeFloor {
+        self.state().time_floor.clone()
     }
 
     /// Returns whether a request with this certificate may pass, and records the use of a client's certificate.
-    pub(super) fn admit(&self, leaf: &Arc<Leaf>) -> bool {
+    pub(super) fn check_lease_and_record_use(&self, leaf: &Arc<Leaf>) -> bool {
         let mut state = self.state();
         let lacks_lease = leaf.marks.leased
             && state.valid_leases.as_ref().is_some_and(|valid_leases| !valid_leases.contains(&leaf.serial));
@@ -54,11 +54,11 @@ impl Admissions {
         !lacks_lease
     }
 
-    pub fn set_gateway_key(&self, gateway_key: Option<GatewayKey>) {
+    pub fn set_gateway_key(&self, gateway_key: Option<GatewayCertificate>) {
         self.state().gateway_key = gateway_key;
     }
 
-    pub(super) fn gateway_key(&self) -> Option<GatewayKey> {
+    pub(super) fn gateway_key(&self) -> Option<GatewayCertificate> {
         self.state().gateway_key.clone()
     }
 
@@ -78,7 +78,7 @@ impl Admissions {
     }
 
     /// Lets the holder of this key through the handshake, as a joining node that has no id yet.
-    pub fn invite(&self, key: Fingerprint, until: Instant) {
+    pub fn admit_invited_key(&self, key: Fingerprint, until: Instant) {
         let mut state = self.state();
         let now = Instant::now();
         state.invitations.retain(|(other, until)| *other != key && *until > now);
@@ -91,11 +91,11 @@ impl Admissions {
     }
 
     /// Lets the holder of this key through the handshake, to ask to unlock its key store or to ask about its removal.
-    pub fn pin_locked(&self, key: [u8; 32]) {
+    pub fn admit_locked_server_key(&self, key: [u8; 32]) {
         self.state().locked_server_keys.insert(key);
     }
 
-    pub(super) fn is_locked(&self, leaf: &Leaf) -> bool {
+    pub(super) fn is_locked_server(&self, leaf: &Leaf) -> bool {
         matches!(leaf.identity, Identity::NewNode { .. })
             && self.state().locked_server_keys.contains(leaf.key.as_bytes())
     }

@@ -64,67 +64,67 @@ impl RequestMemoryBudget {
     /// # Errors
     /// There is no room for one more request.
     #[allow(clippy::result_large_err)]
-    pub fn meter(&self, caller: CallerId, body: Body) -> Result<Body, Status> {
-        self.metered(caller, body, None)
+    pub fn charge_request(&self, caller: CallerId, body: Body) -> Result<Body, Status> {
+        self.wrap_body(caller, body, None)
     }
 
-    /// As `meter`, for a stream that stays open for months. The stream is charged only while a message arrives, although its
+    /// As `charge_request`, for a stream that stays open for months. The stream is charged only while a message arrives, although its
     /// decoder keeps the buffer, so the number of such streams is limited instead.
     ///
     /// # Errors
     /// The caller has too many streams, or the budget is exhausted.
     #[allow(clippy::result_large_err)]
-    pub fn meter_long_lived(&self, caller: CallerId, body: Body) -> Result<Body, Status> {
+    pub fn charge_long_lived_stream(&self, caller: CallerId, body: Body) -> Result<Body, Status> {
         let mut streams = self.streams.lock().unwrap_or_else(PoisonError::into_inner);
         streams.retain(|_, token| Arc::strong_count(token) > 1);
         let token = streams.entry(caller).or_default();
         if Arc::strong_count(token) > STREAMS_MAX {
             return Err(exhausted_status(0));
         }
-        self.metered(caller, body, Some(token.clone()))
+        self.wrap_body(caller, body, Some(token.clone()))
     }
 
     #[allow(clippy::result_large_err)]
-    fn metered(&self, caller: CallerId, body: Body, stream_token: Option<Arc<()>>) -> Result<Body, Status> {
-        let mut charge = Charge { budget: self.clone(), caller, bytes: 0 };
-        if !charge.set(BASE_BYTES) {
+    fn wrap_body(&self, caller: CallerId, body: Body, stream_token: Option<Arc<()>>) -> Result<Body, Status> {
+        let mut charge = MemoryCharge { budget: self.clone(), caller, bytes: 0 };
+        if !charge.try_set_bytes(BASE_BYTES) {
             return Err(exhausted_status(0));
         }
         Ok(Body::new(MeteredBody { body, charge, framing: MessageFraming::default(), stream_token }))
     }
 }
 
-struct Charge {
+struct MemoryCharge {
     budget: RequestMemoryBudget,
     caller: CallerId,
     bytes: usize,
 }
 
-impl Charge {
+impl MemoryCharge {
     /// Changes the charge to `bytes`, and returns `false` if the budget has no room. Lowering a charge always succeeds.
-    fn set(&mut self, bytes: usize) -> bool {
+    fn try_set_bytes(&mut self, bytes: usize) -> bool {
         let BudgetLimits { identity_bytes, total_bytes } = self.budget.limits;
         let mut used = self.budget.used.lock().unwrap_or_else(PoisonError::into_inner);
-        let own = used.by_caller.get(&self.caller).copied().unwrap_or(0) - self.bytes + bytes;
+        let caller_bytes = used.by_caller.get(&self.caller).copied().unwrap_or(0) - self.bytes + bytes;
         let total = used.total - self.bytes + bytes;
         let usable_limit =
             |limit: usize| if bytes > BASE_BYTES { limit - limit / SMALL_MESSAGE_RESERVE_DIVISOR } else { limit };
-        if bytes > self.bytes && (own > usable_limit(identity_bytes) || total > usable_limit(total_bytes)) {
+        if bytes > self.bytes && (caller_bytes > usable_limit(identity_bytes) || total > usable_limit(total_bytes)) {
             return false;
         }
-        if own == 0 {
+        if caller_bytes == 0 {
             used.by_caller.remove(&self.caller);
         } else {
-            used.by_caller.insert(self.caller, own);
+            used.by_caller.insert(self.caller, caller_bytes);
         }
         (used.total, self.bytes) = (total, bytes);
         true
     }
 }
 
-impl Drop for Charge {
+impl Drop for MemoryCharge {
     fn drop(&mut self) {
-        self.set(0);
+        self.try_set_bytes(0);
     }
 }
 
@@ -139,7 +139,7 @@ struct MessageFraming {
 
 impl MessageFraming {
     /// Returns the length of the longest message that begins in `data`.
-    fn consume(&mut self, mut data: &[u8]) -> usize {
+    fn scan_frame(&mut self, mut data: &[u8]) -> usize {
         let mut longest = 0;
         loop {
             let skipped = self.missing_bytes.min(data.len());
@@ -158,7 +158,7 @@ impl MessageFraming {
 
 struct MeteredBody {
     body: Body,
-    charge: Charge,
+    charge: MemoryCharge,
     framing: MessageFraming,
     stream_token: Option<Arc<()>>,
 }
@@ -170,17 +170,17 @@ impl HttpBody for MeteredBody {
     fn poll_frame(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
         let Self { body, charge, framing, stream_token } = self.get_mut();
         if framing.missing_bytes == 0 && charge.bytes > BASE_BYTES && stream_token.is_some() {
-            charge.set(BASE_BYTES);
+            charge.try_set_bytes(BASE_BYTES);
         }
         let frame = ready!(Pin::new(body).poll_frame(context));
         if let Some(Ok(frame)) = &frame
             && let Some(data) = frame.data_ref()
         {
             let messages_started = framing.messages_started;
-            let longest = framing.consume(data);
+            let longest = framing.scan_frame(data);
             // The decoder refuses an oversized message before it reserves memory, and that refusal is final, so nothing is
             // charged.
-            if (charge.bytes + 1..=MESSAGE_BYTES_MAX).contains(&longest) && !charge.set(longest) {
+            if (charge.bytes + 1..=MESSAGE_BYTES_MAX).contains(&longest) && !charge.try_set_bytes(longest) {
                 return Poll::Ready(Some(Err(exhausted_status(messages_started))));
             }
         }
@@ -216,7 +216,7 @@ mod tests {
         let bytes = lengths.map(message).concat();
         for size in 1..bytes.len() + 1 {
             let mut framing = MessageFraming::default();
-            let longest = bytes.chunks(size).map(|frame| framing.consume(frame)).max();
+            let longest = bytes.chunks(size).map(|frame| framing.scan_frame(frame)).max();
             assert_eq!(
                 (longest, framing.messages_started, framing.missing_bytes),
                 (Some(700), lengths.len(), 0),
@@ -231,7 +231,7 @@ mod tests {
         for _ in 0..20_000 {
             seed = seed.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
             let bytes = [0, 0, 0, 0, (seed >> 24) as u8 % 9, 0, 0, (seed >> 16) as u8];
-            framing.consume(&bytes[..(seed >> 8) as usize % 9]);
+            framing.scan_frame(&bytes[..(seed >> 8) as usize % 9]);
             assert!(framing.prefix.len() < PREFIX_BYTES);
             framing.missing_bytes %= 64;
         }
@@ -242,7 +242,7 @@ mod tests {
         let budget = RequestMemoryBudget::new(BudgetLimits { identity_bytes: 16 * MIB, total_bytes: 24 * MIB });
         let fill = |caller| {
             Vec::from_iter(std::iter::from_fn(|| {
-                budget.meter_long_lived([caller; 16], Body::new(String::from("open"))).ok()
+                budget.charge_long_lived_stream([caller; 16], Body::new(String::from("open"))).ok()
             }))
         };
         let held = [fill(1), fill(2), fill(1)];
@@ -256,8 +256,8 @@ mod tests {
         let limits = BudgetLimits { identity_bytes: 16 * MIB, total_bytes: 24 * MIB };
         let budget = RequestMemoryBudget::new(limits);
         let consume = |caller: u8, bytes| {
-            let mut charge = Charge { budget: budget.clone(), caller: [caller; 16], bytes: 0 };
-            charge.set(bytes).then_some(charge)
+            let mut charge = MemoryCharge { budget: budget.clone(), caller: [caller; 16], bytes: 0 };
+            charge.try_set_bytes(bytes).then_some(charge)
         };
         let fill = |caller| Vec::from_iter(std::iter::from_fn(|| consume(caller, 4 * MIB)));
         let (first, second) = (fill(1), fill(2));

@@ -32,7 +32,7 @@ pub struct PeerIdentity {
 
 impl PeerIdentity {
     /// Returns a function that reports whether the connection is still open.
-    pub fn is_open(&self) -> impl Fn() -> bool + Send + Sync + use<> {
+    pub fn connection_liveness_check(&self) -> impl Fn() -> bool + Send + Sync + use<> {
         let open = Weak::clone(&self.open);
         move || open.strong_count() > 0
     }

@@ -10,8 +10,8 @@
 
 use super::pending_files::{finish_interrupted_replacement, pending_path, sync_directory};
 use super::reload::{ReloadError, ReloadPart, TlsReloader};
-use super::tls::prepare;
-use plantao_net::pki::KeyRequest;
+use super::tls::prepare_server_tls;
+use plantao_net::pki::KeyWithCsr;
 use plantao_net::system::key_store;
 use plantao_net::transport::{
     Credentials, CredentialsError, CredentialsPaths, Leaf, RevocationError, RevocationList, Revocations, unix_seconds,
@@ -98,19 +98,19 @@ impl TlsReloader {
     ///
     /// # Errors
     /// The system gives no randomness.
-    pub fn request(&self) -> Result<KeyRequest, InstallError> {
-        KeyRequest::new(Some(&self.identity())).map_err(InstallError::Key)
+    pub fn new_key_request(&self) -> Result<KeyWithCsr, InstallError> {
+        KeyWithCsr::new(Some(&self.identity())).map_err(InstallError::Key)
     }
 
-    /// Installs the certificate that was issued for `request`'s key. Blocks for a few small synced writes.
+    /// Installs the certificate that was issued for `new_key_request`'s key. Blocks for a few small synced writes.
     ///
     /// # Errors
     /// The certificate has another key or identity, is revoked, fails under the current roots, or does not outlast the current
     /// one.
-    pub fn install_certificate(&self, request: &KeyRequest, certificate: &[u8]) -> Result<Leaf, InstallError> {
+    pub fn install_certificate(&self, request: &KeyWithCsr, certificate: &[u8]) -> Result<Leaf, InstallError> {
         self.change_and_reload(ReloadPart::Credentials, || {
             let now = self.now();
-            let roots = read(&self.paths.roots)?;
+            let roots = read_file(&self.paths.roots)?;
             let key = request.key_pem().as_bytes();
             let refused = |error| InstallError::Certificate(ReloadError::Credentials(error));
             let credentials = Credentials::from_pem(certificate, key, &roots, now).map_err(refused)?;
@@ -122,11 +122,17 @@ impl TlsReloader {
             if new.not_after <= current.leaf().not_after {
                 return Err(InstallError::NoLaterExpiry);
             }
-            if credentials.certified_key().cert.first().is_some_and(|leaf| self.revocations.refuses(leaf)) {
+            if credentials.certified_key().cert.first().is_some_and(|leaf| self.revocations.is_revoked(leaf)) {
                 return Err(InstallError::Revoked);
             }
-            prepare(&credentials, self.versions, &Revocations::default(), &super::Admissions::default(), now)
-                .map_err(|error| InstallError::Certificate(ReloadError::Server(error)))?;
+            prepare_server_tls(
+                &credentials,
+                self.versions,
+                &Revocations::default(),
+                &super::AdmissionLists::default(),
+                now,
+            )
+            .map_err(|error| InstallError::Certificate(ReloadError::Server(error)))?;
             replace_credentials(&self.paths, key, certificate)?;
             Ok(new)
         })
@@ -139,18 +145,23 @@ impl TlsReloader {
     pub fn install_roots(&self, roots: &[u8]) -> Result<(), InstallError> {
         self.change_and_reload(ReloadPart::Credentials, || {
             let now = self.now();
-            let certificate = read(&self.paths.certificate)?;
-            let key = zeroize::Zeroizing::new(read(&self.paths.key)?);
+            let certificate = read_file(&self.paths.certificate)?;
+            let key = zeroize::Zeroizing::new(read_file(&self.paths.key)?);
             let credentials = Credentials::from_pem(&certificate, &key, roots, now).map_err(InstallError::Roots)?;
-            let prepared =
-                prepare(&credentials, self.versions, &Revocations::default(), &super::Admissions::default(), now)
-                    .map_err(|error| InstallError::Certificate(ReloadError::Server(error)))?;
+            let prepared = prepare_server_tls(
+                &credentials,
+                self.versions,
+                &Revocations::default(),
+                &super::AdmissionLists::default(),
+                now,
+            )
+            .map_err(|error| InstallError::Certificate(ReloadError::Server(error)))?;
             if let Some(node) = self.server().first_node_rejected_by(&prepared, now) {
                 return Err(InstallError::WouldDisconnectNode { node });
             }
             let path = pending_path(&self.paths.roots);
-            write(&path, roots, 0o644)?;
-            rename(&path, &self.paths.roots)
+            write_synced(&path, roots, 0o644)?;
+            rename_synced(&path, &self.paths.roots)
         })
     }
 
@@ -163,11 +174,11 @@ impl TlsReloader {
             let credentials = self.client.credentials();
             let roots = credentials.root_certificates();
             let list = RevocationList::from_pem(lists, roots).map_err(InstallError::Revocations)?;
-            list.check_time(unix_seconds(self.now())).map_err(InstallError::Revocations)?;
-            list.check_succeeds(&self.revocations.current(), roots).map_err(InstallError::Revocations)?;
+            list.check_already_valid(unix_seconds(self.now())).map_err(InstallError::Revocations)?;
+            list.check_may_replace(&self.revocations.current(), roots).map_err(InstallError::Revocations)?;
             let path = pending_path(&self.revoked);
-            write(&path, lists, 0o644)?;
-            rename(&path, &self.revoked)?;
+            write_synced(&path, lists, 0o644)?;
+            rename_synced(&path, &self.revoked)?;
             Ok(Arc::new(list))
         })
     }
@@ -181,17 +192,17 @@ pub fn replace_credentials(paths: &CredentialsPaths, key: &[u8], certificate: &[
     // An earlier attempt may have failed between its two renames.
     finish_interrupted_replacement(paths).map_err(|source| InstallError::Write { path: paths.key.clone(), source })?;
     let (key_next, certificate_next) = (pending_path(&paths.key), pending_path(&paths.certificate));
-    write(&key_next, key, 0o600)?;
-    write(&certificate_next, certificate, 0o644)?;
-    rename(&key_next, &key_store::write_path(&paths.key))?;
-    rename(&certificate_next, &paths.certificate)
+    write_synced(&key_next, key, 0o600)?;
+    write_synced(&certificate_next, certificate, 0o644)?;
+    rename_synced(&key_next, &key_store::resolve_write_path(&paths.key))?;
+    rename_synced(&certificate_next, &paths.certificate)
 }
 
-fn read(path: &Path) -> Result<Vec<u8>, InstallError> {
+fn read_file(path: &Path) -> Result<Vec<u8>, InstallError> {
     fs::read(path).map_err(|source| InstallError::Read { path: path.to_owned(), source })
 }
 
-fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), InstallError> {
+fn write_synced(path: &Path, bytes: &[u8], mode: u32) -> Result<(), InstallError> {
     let writing = || {
         match fs::remove_file(path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -211,7 +222,7 @@ fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), InstallError> {
     writing().map_err(|source| InstallError::Write { path: path.to_owned(), source })
 }
 
-fn rename(from: &Path, to: &Path) -> Result<(), InstallError> {
+fn rename_synced(from: &Path, to: &Path) -> Result<(), InstallError> {
     let renaming = || {
         fs::rename(from, to)?;
         sync_directory(to)

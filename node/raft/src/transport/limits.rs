@@ -79,7 +79,7 @@ impl ServerLimits {
 /// Builds a server with `limits` for the plane that `layer` guards. It serves nothing yet. Add services with
 /// [`plantao_net::transport::MESSAGE_BYTES_MAX`] as their decoding limit (tonic's default, 4 MiB, is the same) and
 /// serve it with [`super::Incoming`].
-pub fn server(limits: &ServerLimits, layer: PlaneLayer) -> Server<Stack<PlaneLayer, Identity>> {
+pub fn server_builder(limits: &ServerLimits, layer: PlaneLayer) -> Server<Stack<PlaneLayer, Identity>> {
     let mut server = Server::builder()
         .max_concurrent_streams(limits.streams_max)
         .http2_max_header_list_size(HEADER_BYTES_MAX)

@@ -29,14 +29,14 @@ mod tunnels;
 mod tests;
 
 pub use acceptor::{
-    Acceptor, AcceptorCounts, AcceptorMeter, AcceptorOptions, BindError, ConnectionSender, Incoming, TlsConnection,
-    TunnelCall,
+    Acceptor, AcceptorCounts, AcceptorMeter, AcceptorOptions, BindError, ConnectionSender, IncomingConnections,
+    TlsConnection, TunnelConnection,
 };
-pub use admissions::Admissions;
+pub use admissions::AdmissionLists;
 pub use budget::{BudgetLimits, RequestMemoryBudget};
 pub use identity::PeerIdentity;
 pub use install::{InstallError, replace_credentials};
-pub use limits::{ServerLimits, server};
+pub use limits::{ServerLimits, server_builder};
 pub use peer_channels::{Lane, PeerChannels};
 pub use plane::{Plane, PlaneLayer, PlaneService, peer_identity};
 pub use quota::{QuotaPermit, Quotas};

@@ -1,13 +1,13 @@
 //! Channels to other nodes, with one connection per lane, so that one kind of traffic never waits behind another. Each
 //! channel expects one node number in TLS, so it detects an address that now belongs to another server before any Raft
-//! data flows. It is therefore safe to look for a node at any address. [`PeerChannels::set_address`] records where it was
+//! data flows. It is therefore safe to look for a node at any address. [`PeerChannels::set_node_address`] records where it was
 //! found.
 
 use super::ROUND_TRIP_MAX;
 use super::tunnels::{RouteKind, Tunnels};
 use plantao_net::transport::{
-    BoxedFuture, ChannelError, ChannelOptions, ClientTls, ConnectError, ExpectedServer, Target, channel_with_dialer,
-    connect,
+    BoxedFuture, ChannelError, ChannelOptions, ClientTls, ConnectError, ConnectTarget, ExpectedServer,
+    channel_with_dialer, connect,
 };
 use plantao_node_base::work;
 use std::any::Any;
@@ -58,7 +58,7 @@ impl Lane {
             keep_alive_interval: time,
             keep_alive_timeout: time,
             request_timeout: None,
-            shunned_until: None,
+            skip_until: None,
             stream_window_bytes,
             connection_window_bytes,
             send_buffer_bytes: (self == Self::Capped).then_some(CAPPED_WINDOW_BYTES),
@@ -67,7 +67,7 @@ impl Lane {
 
     /// Extends the ping timeout on a high-latency link. A late ping closes the connection, and reconnecting there outlasts the
     /// election timeout.
-    fn options_on(self, is_high_latency: bool) -> ChannelOptions {
+    fn options_for_latency(self, is_high_latency: bool) -> ChannelOptions {
         let mut options = self.options();
         if is_high_latency {
             options.keep_alive_timeout += ROUND_TRIP_MAX * 2;
@@ -109,7 +109,7 @@ struct OpenChannels {
     channels: BTreeMap<(u64, Lane), CachedChannel>,
     /// The address at which each node was found. It overrides the caller's address, because openraft keeps the address that a
     /// node had when its replication stream began.
-    found: BTreeMap<u64, String>,
+    found_addresses: BTreeMap<u64, String>,
 }
 
 /// The channels of this node to others: at most one per node and lane, so bounded by the membership.
@@ -144,7 +144,7 @@ impl PeerChannels {
     /// Pins the addresses of these nodes, overriding the address that a caller passes. Use it where this node reaches a peer at
     /// another address than the other nodes do, such as through a tunnel or a forwarded port.
     #[must_use]
-    pub fn with_routes(mut self, routes: BTreeMap<u64, String>) -> Self {
+    pub fn with_pinned_addresses(mut self, routes: BTreeMap<u64, String>) -> Self {
         self.routes = Arc::new(routes);
         self
     }
@@ -157,10 +157,10 @@ impl PeerChannels {
     }
 
     /// Sends all later calls for `node` to `address`, overriding the address that a caller passes.
-    pub fn set_address(&self, node: u64, address: &str) {
+    pub fn set_node_address(&self, node: u64, address: &str) {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-        if open.found.get(&node).is_none_or(|found| found != address) {
-            open.found.insert(node, address.to_owned());
+        if open.found_addresses.get(&node).is_none_or(|known_address| known_address != address) {
+            open.found_addresses.insert(node, address.to_owned());
         }
     }
 
@@ -193,15 +193,16 @@ impl PeerChannels {
     }
 
     /// Whether the server of `node` refuses a new connection, as it does when the process has ended; see
-    /// [`ClientTls::is_refused_at`]. Always `false` for a node that is not reached directly, because the refusal would come from
+    /// [`ClientTls::refuses_connections`]. Always `false` for a node that is not reached directly, because the refusal would come from
     /// a router.
     pub async fn refuses_connections(&self, node: u64, address: &str, time_max: Duration) -> bool {
         if self.tunnels.route(node) != RouteKind::Direct {
             return false;
         }
-        let found = self.open.lock().unwrap_or_else(PoisonError::into_inner).found.get(&node).cloned();
-        let address = self.routes.get(&node).or(found.as_ref()).map_or(address, String::as_str);
-        self.tunnels.tls().is_refused_at(address, time_max).await
+        let found_address =
+            self.open.lock().unwrap_or_else(PoisonError::into_inner).found_addresses.get(&node).cloned();
+        let address = self.routes.get(&node).or(found_address.as_ref()).map_or(address, String::as_str);
+        self.tunnels.tls().refuses_connections(address, time_max).await
     }
 
     /// Returns the route of the latest connection to `node` on this lane.
@@ -219,7 +220,7 @@ impl PeerChannels {
 
     /// Whether `node` answers a direct call in time for a heartbeat.
     pub async fn answers_directly(&self, node: u64, address: &str) -> bool {
-        let target = Target { address: address.to_owned(), expected: ExpectedServer::Node(node) };
+        let target = ConnectTarget { address: address.to_owned(), expected: ExpectedServer::Node(node) };
         connect(self.tunnels.tls(), &target, Lane::Heartbeat.options().connect_timeout).await.is_ok()
     }
 
@@ -227,7 +228,7 @@ impl PeerChannels {
     pub fn switch_route(&self, node: u64, route: RouteKind) {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         open.channels.retain(|(id, _), channel| *id != node || channel.route() <= route);
-        self.tunnels.note_route(node, route);
+        self.tunnels.record_route(node, route);
     }
 
     fn with_cached_channel<T>(
@@ -240,19 +241,20 @@ impl PeerChannels {
         let generation = self.tunnels.tls().generation();
         let has_long_ping_timeout = self.tunnels.round_trips().to_peer(node) > PING_ROUND_TRIP_MAX;
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-        let OpenChannels { channels: channels_by_lane, found: places } = &mut *open;
-        let address = self.routes.get(&node).or_else(|| places.get(&node)).map_or(address, String::as_str);
-        if let Some(found) = channels_by_lane.get_mut(&(node, lane))
-            && found.generation == generation
-            && found.address == address
-            && (found.has_long_ping_timeout || !has_long_ping_timeout)
+        let OpenChannels { channels: channels_by_lane, found_addresses } = &mut *open;
+        let address = self.routes.get(&node).or_else(|| found_addresses.get(&node)).map_or(address, String::as_str);
+        if let Some(cached) = channels_by_lane.get_mut(&(node, lane))
+            && cached.generation == generation
+            && cached.address == address
+            && (cached.has_long_ping_timeout || !has_long_ping_timeout)
         {
-            return Ok(access(found));
+            return Ok(access(cached));
         }
         // Drop outdated channels of all lanes, or a rarely used lane would keep presenting the old certificate.
         channels_by_lane.retain(|_, channels_by_lane| channels_by_lane.generation == generation);
         let route = Arc::new(Mutex::new(self.tunnels.route(node)));
-        let channel = self.open_channel(node, address, lane.options_on(has_long_ping_timeout), Arc::clone(&route))?;
+        let channel =
+            self.open_channel(node, address, lane.options_for_latency(has_long_ping_timeout), Arc::clone(&route))?;
         let mut entry = CachedChannel {
             address: address.to_owned(),
             generation,
@@ -275,17 +277,17 @@ impl PeerChannels {
         used_route: Arc<Mutex<RouteKind>>,
     ) -> Result<Channel, ChannelError> {
         let tunnels = self.tunnels.clone();
-        let called = address.to_owned();
-        let dialled = options.clone();
+        let dial_address = address.to_owned();
+        let dial_options = options.clone();
         let dial = move || -> BoxedFuture<'static, _> {
             let tunnels = tunnels.clone();
-            let called = called.clone();
+            let dial_address = dial_address.clone();
             let used_route = Arc::clone(&used_route);
-            let options = dialled.clone();
+            let options = dial_options.clone();
             // Dial in a task. A channel only makes progress while a call waits, and on a high-latency link no call waits long
             // enough.
             let dialling = work::spawn(async move {
-                let (connection, route) = tunnels.dial(node, &called, &options).await?;
+                let (connection, route) = tunnels.dial(node, &dial_address, &options).await?;
                 *used_route.lock().unwrap_or_else(PoisonError::into_inner) = route;
                 Ok(connection)
             });
@@ -299,9 +301,9 @@ impl PeerChannels {
     }
 
     /// Closes the channels to a node that was removed, once the calls on them have ended.
-    pub fn forget(&self, node: u64) {
+    pub fn forget_node(&self, node: u64) {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         open.channels.retain(|(id, _), _| *id != node);
-        open.found.remove(&node);
+        open.found_addresses.remove(&node);
     }
 }

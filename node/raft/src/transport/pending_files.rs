@@ -31,7 +31,7 @@ pub(super) fn finish_interrupted_replacement(paths: &CredentialsPaths) -> io::Re
 }
 
 pub(super) fn pending_path(path: &Path) -> PathBuf {
-    let mut name = key_store::write_path(path).into_os_string();
+    let mut name = key_store::resolve_write_path(path).into_os_string();
     name.push(".next");
     PathBuf::from(name)
 }

@@ -66,7 +66,7 @@ impl Plane {
         }
     }
 
-    fn refusal(self) -> Phrase {
+    fn wrong_plane_message(self) -> Phrase {
         match self {
             Self::Public => Phrase("raft-certificate-may-not-use-public"),
             Self::Admin => Phrase("raft-certificate-may-not-use-admin"),
@@ -129,30 +129,30 @@ impl PlaneLayer {
     /// Checks that the certificate of an open connection is still valid.
     #[allow(clippy::result_large_err)]
     pub(super) fn check_certificate(&self, peer: &PeerIdentity) -> Result<(), Status> {
-        let now = self.tls.admissions().floor().raise(system_time(self.clock.now()));
+        let now = self.tls.admissions().time_floor().raise_to_floor(system_time(self.clock.now()));
         if unix_seconds(now) > peer.not_after {
             return Err(localized_status(
                 tonic::Code::Unauthenticated,
                 Phrase("raft-certificate-expired-while-connected"),
             ));
         }
-        self.tls.recheck(peer, now).map_err(|_| {
+        self.tls.reverify_if_roots_changed(peer, now).map_err(|_| {
             Status::unauthenticated(
                 "the certificate is no longer trusted: its root was withdrawn; get one under the current root and \
                  connect again",
             )
         })?;
-        if self.tls.admissions().admit(&peer.leaf) { Ok(()) } else { Err(no_lease_status(peer)) }
+        if self.tls.admissions().check_lease_and_record_use(&peer.leaf) { Ok(()) } else { Err(no_lease_status(peer)) }
     }
 
     #[allow(clippy::result_large_err)]
-    fn check(&self, peer: Option<&PeerIdentity>, path: &str) -> Result<(), Status> {
+    fn check_request(&self, peer: Option<&PeerIdentity>, path: &str) -> Result<(), Status> {
         let peer = peer.ok_or_else(no_identity_status)?;
         self.check_certificate(peer)?;
         if !self.plane.admits(&peer.identity) {
-            return Err(coded_status(Code::PermissionDenied, self.plane.refusal(), code::DENIED, true));
+            return Err(coded_status(Code::PermissionDenied, self.plane.wrong_plane_message(), code::DENIED, true));
         }
-        if self.tls.admissions().is_locked(&peer.leaf) {
+        if self.tls.admissions().is_locked_server(&peer.leaf) {
             let refusal = || Status::permission_denied("a locked server may only ask to be unlocked");
             return PINNED_METHODS.contains(&path).then_some(()).ok_or_else(refusal);
         }
@@ -194,7 +194,7 @@ where
     }
 
     fn call(&mut self, request: http::Request<RequestBody>) -> Self::Future {
-        match self.layer.check(request.extensions().get(), request.uri().path()) {
+        match self.layer.check_request(request.extensions().get(), request.uri().path()) {
             Ok(()) => Either::Left(self.inner.call(request)),
             Err(status) => Either::Right(ready(Ok(status.into_http()))),
         }

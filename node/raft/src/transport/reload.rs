@@ -10,7 +10,7 @@
 
 use super::pending_files::finish_interrupted_replacement;
 use super::system_time;
-use super::tls::{PreparedServerTls, ServerTls, ServerTlsError, prepare};
+use super::tls::{PreparedServerTls, ServerTls, ServerTlsError, prepare_server_tls};
 use plantao_net::identity::Identity;
 use plantao_net::transport::{
     ClientTls, Credentials, CredentialsError, CredentialsPaths, REVOCATION_BYTES_MAX, RevocationError, RevocationList,
@@ -145,16 +145,16 @@ impl fmt::Debug for TlsReloader {
 }
 
 impl TlsReloader {
-    /// As [`Self::start_with`], with the revocation list in [`REVOKED_FILE`] beside the roots.
+    /// As [`Self::start_with_revocation_file`], with the revocation list in [`REVOKED_FILE`] beside the roots.
     pub fn start(paths: CredentialsPaths, versions: TlsVersions, clock: SharedClock) -> Result<Arc<Self>, ReloadError> {
         let revoked = paths.roots.with_file_name(REVOKED_FILE);
-        Self::start_with(paths, revoked, versions, clock)
+        Self::start_with_revocation_file(paths, revoked, versions, clock)
     }
 
     /// Loads the files for the first time; a node does not start with invalid ones. The file at `revoked` may be absent. A list
     /// past its next update stays in force, and a list of an untrusted root is only reported. Neither prevents the start, because
     /// a stopped node protects nobody. Blocks for four small reads.
-    pub fn start_with(
+    pub fn start_with_revocation_file(
         paths: CredentialsPaths,
         revoked: PathBuf,
         versions: TlsVersions,
@@ -163,7 +163,7 @@ impl TlsReloader {
         Self::start_with_time_floor(None, paths, revoked, versions, clock)
     }
 
-    /// As [`Self::start_with`], for a node that has saved a time which a majority `confirmed`.
+    /// As [`Self::start_with_revocation_file`], for a node that has saved a time which a majority `confirmed`.
     pub fn start_with_time_floor(
         confirmed: Option<SystemTime>,
         paths: CredentialsPaths,
@@ -173,10 +173,13 @@ impl TlsReloader {
     ) -> Result<Arc<Self>, ReloadError> {
         finish_interrupted_replacement(&paths).map_err(ReloadError::Installation)?;
         let (credentials, now, confirmed) =
-            Credentials::load_after(confirmed, &paths, system_time(clock.now())).map_err(ReloadError::Credentials)?;
+            Credentials::load_with_time_floor(confirmed, &paths, system_time(clock.now()))
+                .map_err(ReloadError::Credentials)?;
         let credentials = Arc::new(credentials);
         let revocations = Revocations::default();
-        match read_list(&revoked)?.map(|bytes| RevocationList::from_pem(&bytes, credentials.root_certificates())) {
+        match read_revocation_file(&revoked)?
+            .map(|bytes| RevocationList::from_pem(&bytes, credentials.root_certificates()))
+        {
             Some(Ok(list)) => revocations.replace(Arc::new(list)),
             Some(Err(RevocationError::Foreign)) | None => {}
             Some(Err(error)) => return Err(ReloadError::Revocations(error)),
@@ -193,30 +196,30 @@ impl TlsReloader {
             list_failure: None,
             failures: 0,
         });
-        let floor = server.admissions().floor();
+        let floor = server.admissions().time_floor();
         floor.set(confirmed);
-        let client = ClientTls::new(credentials, versions).with_revocations(revocations.clone()).with_floor(floor);
+        let client = ClientTls::new(credentials, versions).with_revocations(revocations.clone()).with_time_floor(floor);
         let reloading = Mutex::default();
         Ok(Arc::new(Self { paths, revoked, versions, clock, client, server, revocations, reloading, status }))
     }
 
     /// Returns the time floor. Certificates are never checked against an earlier time.
-    pub fn floor(&self) -> &TimeFloor {
+    pub fn time_floor(&self) -> &TimeFloor {
         self.client.floor()
     }
 
     /// Sets the time floor to `now`, which a majority agrees on. A time outside this node's certificate's lifetime is wrong, and
     /// is ignored.
-    pub fn confirm_time(&self, now: SystemTime) {
+    pub fn set_agreed_time(&self, now: SystemTime) {
         let credentials = self.client.credentials();
         if (credentials.leaf().not_before..=credentials.leaf().not_after).contains(&unix_seconds(now)) {
-            self.floor().set(Some(now));
+            self.time_floor().set(Some(now));
         }
     }
 
     /// Returns the time against which certificates are checked: the clock, raised to the time floor.
     pub(super) fn now(&self) -> SystemTime {
-        self.floor().raise(system_time(self.clock.now()))
+        self.time_floor().raise_to_floor(system_time(self.clock.now()))
     }
 
     /// Returns the TLS configuration for outgoing connections.
@@ -248,7 +251,7 @@ impl TlsReloader {
     /// revocation list are reloaded independently, and each keeps its current value after an error.
     pub fn reload(&self) -> Result<ReloadOutcome, Arc<ReloadError>> {
         let mut history = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
-        let (credentials, list) = self.reload_both(&mut history);
+        let (credentials, list) = self.reload_credentials_and_list(&mut history);
         match (credentials?, list?) {
             (ReloadOutcome::Unchanged, ReloadOutcome::Unchanged) => Ok(ReloadOutcome::Unchanged),
             _ => Ok(ReloadOutcome::Swapped),
@@ -266,7 +269,7 @@ impl TlsReloader {
     {
         let mut history = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
         let changed = change()?;
-        let (credentials, list) = self.reload_both(&mut history);
+        let (credentials, list) = self.reload_credentials_and_list(&mut history);
         match part {
             ReloadPart::Credentials => credentials?,
             ReloadPart::RevocationList => list?,
@@ -274,9 +277,9 @@ impl TlsReloader {
         Ok(changed)
     }
 
-    fn reload_both(&self, history: &mut ReloadHistory) -> (ReloadResult, ReloadResult) {
+    fn reload_credentials_and_list(&self, history: &mut ReloadHistory) -> (ReloadResult, ReloadResult) {
         let credentials = self.reload_credentials(history);
-        let list = self.reload_list(history);
+        let list = self.reload_revocation_list(history);
         let revoked = is_revoked(&self.client.credentials(), &self.revocations);
         self.status.send_if_modified(|status| std::mem::replace(&mut status.revoked, revoked) != revoked);
         (credentials, list)
@@ -286,7 +289,7 @@ impl TlsReloader {
         match self.prepare() {
             Err(error) => {
                 let error = Arc::new(error);
-                if is_new_failure(&mut history.failure, &error) {
+                if record_failure_if_new(&mut history.failure, &error) {
                     error!(error = %error_chain_text(error.as_ref()), "credentials not reloaded, the old ones stay in use");
                 }
                 self.status.send_modify(|status| {
@@ -318,11 +321,11 @@ impl TlsReloader {
         }
     }
 
-    fn reload_list(&self, history: &mut ReloadHistory) -> Result<ReloadOutcome, Arc<ReloadError>> {
+    fn reload_revocation_list(&self, history: &mut ReloadHistory) -> Result<ReloadOutcome, Arc<ReloadError>> {
         match self.load_revocation_list() {
             Err(error) => {
                 let error = Arc::new(error);
-                if is_new_failure(&mut history.list_failure, &error) {
+                if record_failure_if_new(&mut history.list_failure, &error) {
                     error!(error = %error_chain_text(error.as_ref()), "the revocation list needs attention; what it said last holds");
                 }
                 self.status.send_modify(|status| {
@@ -331,10 +334,10 @@ impl TlsReloader {
                 });
                 Err(error)
             }
-            Ok(taken) => {
+            Ok(outcome) => {
                 history.list_failure = None;
                 self.status.send_if_modified(|status| status.list_failure.take().is_some());
-                Ok(taken)
+                Ok(outcome)
             }
         }
     }
@@ -342,7 +345,7 @@ impl TlsReloader {
     /// Validates the revocation list on disk, even if it is unchanged, and puts it in force if it is newer.
     fn load_revocation_list(&self) -> Result<ReloadOutcome, ReloadError> {
         let current = self.revocations.current();
-        let Some(bytes) = read_list(&self.revoked)? else {
+        let Some(bytes) = read_revocation_file(&self.revoked)? else {
             return if current.number() == 0 {
                 Ok(ReloadOutcome::Unchanged)
             } else {
@@ -352,11 +355,11 @@ impl TlsReloader {
         let credentials = self.client.credentials();
         let roots = credentials.root_certificates();
         let list = RevocationList::from_pem(&bytes, roots).map_err(ReloadError::Revocations)?;
-        list.check_time(unix_seconds(self.now())).map_err(ReloadError::Revocations)?;
+        list.check_already_valid(unix_seconds(self.now())).map_err(ReloadError::Revocations)?;
         if list == *current {
             return Ok(ReloadOutcome::Unchanged);
         }
-        list.check_succeeds(&current, roots).map_err(ReloadError::Revocations)?;
+        list.check_may_replace(&current, roots).map_err(ReloadError::Revocations)?;
         info!(number = list.number(), revoked = list.len(), "revocation list in force");
         self.revocations.replace(Arc::new(list));
         Ok(ReloadOutcome::Swapped)
@@ -386,37 +389,38 @@ impl TlsReloader {
         }
         // A node that has joined replaces its first certificate with one that has its id. This is the only allowed change of
         // identity.
-        let numbered = matches!(current.leaf().identity, Identity::NewNode { .. })
+        let has_joined = matches!(current.leaf().identity, Identity::NewNode { .. })
             && credentials.leaf().identity.node_id().is_some()
             && credentials.leaf().identity.cluster() == current.leaf().identity.cluster();
-        if credentials.leaf().identity != current.leaf().identity && !numbered {
+        if credentials.leaf().identity != current.leaf().identity && !has_joined {
             return Err(ReloadError::IdentityChanged);
         }
-        let prepared = prepare(&credentials, self.versions, &self.revocations, self.server().admissions(), now)
-            .map_err(ReloadError::Server)?;
+        let prepared =
+            prepare_server_tls(&credentials, self.versions, &self.revocations, self.server().admissions(), now)
+                .map_err(ReloadError::Server)?;
         Ok(Some((credentials, prepared)))
     }
 }
 
 /// Reads the file of the revocation list, or returns `None` if it does not exist.
-fn read_list(path: &Path) -> Result<Option<Vec<u8>>, ReloadError> {
+fn read_revocation_file(path: &Path) -> Result<Option<Vec<u8>>, ReloadError> {
     let file = match File::open(path) {
         Ok(file) => file,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(ReloadError::ReadRevocations(error)),
     };
     let mut bytes = Vec::new();
-    let room = u64::try_from(REVOCATION_BYTES_MAX).unwrap_or(u64::MAX).saturating_add(1);
-    file.take(room).read_to_end(&mut bytes).map_err(ReloadError::ReadRevocations)?;
+    let bytes_max = u64::try_from(REVOCATION_BYTES_MAX).unwrap_or(u64::MAX).saturating_add(1);
+    file.take(bytes_max).read_to_end(&mut bytes).map_err(ReloadError::ReadRevocations)?;
     Ok(Some(bytes))
 }
 
 fn is_revoked(credentials: &Credentials, revocations: &Revocations) -> bool {
-    credentials.certified_key().cert.first().is_some_and(|leaf| revocations.refuses(leaf))
+    credentials.certified_key().cert.first().is_some_and(|leaf| revocations.is_revoked(leaf))
 }
 
 /// Records `error` in `last`, and returns whether it differs from the previous failure.
-fn is_new_failure(last: &mut Option<String>, error: &ReloadError) -> bool {
+fn record_failure_if_new(last: &mut Option<String>, error: &ReloadError) -> bool {
     let text = format!("{error:?}");
     let is_new = last.as_ref() != Some(&text);
     *last = Some(text);

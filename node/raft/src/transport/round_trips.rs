@@ -27,12 +27,14 @@ pub struct RoundTrips(Arc<Mutex<BTreeMap<u64, (PeerRoundTrips, Instant)>>>);
 
 impl RoundTrips {
     /// Records the duration of a call to `peer`.
-    pub fn note(&self, peer: u64, took: Duration) {
-        self.change(peer, |trips| (trips.own, trips.latest) = (took.min(trips.latest), took.min(ROUND_TRIP_MAX)));
+    pub fn record_round_trip(&self, peer: u64, duration: Duration) {
+        self.change(peer, |trips| {
+            (trips.own, trips.latest) = (duration.min(trips.latest), duration.min(ROUND_TRIP_MAX))
+        });
     }
 
     /// Records the [`Self::longest_own_ms`] that `peer` reported.
-    pub fn note_reported(&self, peer: u64, longest_ms: u32) {
+    pub fn record_reported_longest(&self, peer: u64, longest_ms: u32) {
         self.change(peer, |trips| trips.reported = Duration::from_millis(longest_ms.into()).min(ROUND_TRIP_MAX));
     }
 
@@ -49,7 +51,7 @@ impl RoundTrips {
 
     /// Returns the earliest time at which `peer` may have sent a message that arrives `now`. Without this correction, two nodes
     /// would keep a dead node's report fresh by passing it back and forth.
-    pub fn sent_at(&self, peer: u64, now: std::time::Instant) -> std::time::Instant {
+    pub fn earliest_send_time(&self, peer: u64, now: std::time::Instant) -> std::time::Instant {
         now.checked_sub(self.to_peer(peer)).unwrap_or(now)
     }
 
@@ -83,15 +85,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn short_round_trips_count_as_zero_and_long_ones_are_learned_from_peers() {
+    fn short_round_trip_is_ignored_and_longest_includes_peers_reports() {
         let (trips, ms) = (RoundTrips::default(), Duration::from_millis);
-        trips.note(2, ms(40));
-        trips.note(2, ms(1_900));
+        trips.record_round_trip(2, ms(40));
+        trips.record_round_trip(2, ms(1_900));
         assert_eq!([trips.to_peer(2), trips.to_peer(3), trips.longest()], [Duration::ZERO; 3]);
-        trips.note_reported(2, 800);
+        trips.record_reported_longest(2, 800);
         assert_eq!((trips.to_peer(2), trips.longest(), trips.longest_own_ms()), (Duration::ZERO, ms(800), 40));
-        trips.note(3, ms(60_000));
-        trips.note(3, ms(60_000));
+        trips.record_round_trip(3, ms(60_000));
+        trips.record_round_trip(3, ms(60_000));
         assert_eq!([trips.to_peer(3), trips.longest()], [ROUND_TRIP_MAX; 2]);
     }
 }

@@ -3,11 +3,11 @@
 use super::*;
 use plantao_net::identity::{Identity, Kind};
 use plantao_net::pki::{
-    CertificateAuthority, CertificateTerms, RenewWhen, Request as Wanted, SignedLeaf, Signer, UncheckedLeaf, Usage,
+    CertificateAuthority, CertificateTerms, KeyUsage, LeafSigner, LeafSpec, RenewWhen, SignedLeaf, UncheckedLeaf,
 };
 use plantao_net::transport::{
-    ChannelOptions, ClientTls, Credentials, CredentialsError, CredentialsPaths, ExpectedServer, Fingerprint,
-    Revocations, Target, TlsVersions, channel, provider, unix_seconds,
+    ChannelOptions, ClientTls, ConnectTarget, Credentials, CredentialsError, CredentialsPaths, ExpectedServer,
+    Fingerprint, Revocations, TlsVersions, channel, provider, unix_seconds,
 };
 use plantao_node_base::clock::{Clock, ScriptedClock, SharedClock, SystemClock};
 use rustls::pki_types::pem::PemObject;
@@ -56,7 +56,7 @@ impl TestPki {
         let names = if identity.is_node() { vec!["localhost".parse().unwrap()] } else { Vec::new() };
         let into = self.directory.path().join(path.replace('/', "-"));
         let name = "leaf".parse().unwrap();
-        let wanted = Wanted { identity, names, terms: CertificateTerms::default() };
+        let wanted = LeafSpec { identity, names, terms: CertificateTerms::default() };
         self.ca.issue(&wanted, &into, &name, SystemTime::now()).unwrap();
         CredentialsPaths::in_directory(&into, "leaf")
     }
@@ -83,8 +83,8 @@ fn leaf() -> UncheckedLeaf {
         names: Vec::new(),
         not_before: now - HOUR,
         not_after: now + HOUR,
-        usages: vec![Usage::Client],
-        signer: Signer::Root,
+        usages: vec![KeyUsage::Client],
+        signer: LeafSigner::Root,
     }
 }
 
@@ -133,18 +133,21 @@ async fn serve_with(tls: ServerTls, plane: Plane, options: AcceptorOptions, cloc
     });
     let mut task = JoinSet::new();
     task.spawn(async move {
-        server(&ServerLimits { connection_age, ..ServerLimits::for_plane(plane) }, PlaneLayer::new(plane, tls, clock))
-            .add_service(health)
-            .serve_with_incoming_shutdown(acceptor.incoming(), std::future::pending())
-            .await
-            .unwrap();
+        server_builder(
+            &ServerLimits { connection_age, ..ServerLimits::for_plane(plane) },
+            PlaneLayer::new(plane, tls, clock),
+        )
+        .add_service(health)
+        .serve_with_incoming_shutdown(acceptor.incoming(), std::future::pending())
+        .await
+        .unwrap();
     });
     TestServer { address, meter, seen, _task: task }
 }
 
 fn dial(tls: &ClientTls, address: SocketAddr, expected: ExpectedServer) -> Channel {
     let options = ChannelOptions { connect_timeout: DEADLINE, ..ChannelOptions::default() };
-    channel(tls, &Target { address: address.to_string(), expected }, &options).unwrap()
+    channel(tls, &ConnectTarget { address: address.to_string(), expected }, &options).unwrap()
 }
 
 async fn check(channel: Channel) -> Result<(), Status> {
@@ -224,8 +227,8 @@ async fn bad_certificates_are_refused_in_the_handshake() {
         ("expired", Some(pki.sign(&UncheckedLeaf { not_after: now - 60, ..leaf() })), "CertificateExpired"),
         ("not yet valid", Some(pki.sign(&UncheckedLeaf { not_before: now + 600, ..leaf() })), "alert"),
         ("of a foreign authority", Some(foreign.sign(&leaf())), "UnknownCA"),
-        ("self-signed", Some(pki.sign(&UncheckedLeaf { signer: Signer::Itself, ..leaf() })), "UnknownCA"),
-        ("for servers only", Some(pki.sign(&UncheckedLeaf { usages: vec![Usage::Server], ..leaf() })), "alert"),
+        ("self-signed", Some(pki.sign(&UncheckedLeaf { signer: LeafSigner::Itself, ..leaf() })), "UnknownCA"),
+        ("for servers only", Some(pki.sign(&UncheckedLeaf { usages: vec![KeyUsage::Server], ..leaf() })), "alert"),
         ("without a URI", Some(pki.sign(&UncheckedLeaf { uris: Vec::new(), ..leaf() })), "alert"),
         (
             "with a URI that is no identity",
@@ -291,7 +294,7 @@ async fn silent_caller_times_out_without_blocking_other_callers() {
 }
 
 #[tokio::test]
-async fn an_old_connection_takes_no_new_calls_and_is_closed_later() {
+async fn connection_past_its_maximum_age_is_drained_and_closed() {
     let pki = TestPki::new();
     let options = AcceptorOptions { lifetime: Some(Duration::from_secs(8)), ..options(Plane::Public) };
     let served = serve_with(pki.reloader("node/1").server(), Plane::Public, options, Arc::new(SystemClock)).await;
@@ -385,12 +388,12 @@ async fn dialer_accepts_only_the_expected_node() {
     assert!(format!("{status:?}").contains("UnexpectedNode"), "{status:?}");
 
     let now = SystemTime::now();
-    let server_of = |uri: &str, usages: Vec<Usage>| {
+    let server_of = |uri: &str, usages: Vec<KeyUsage>| {
         let signed = pki.sign(&UncheckedLeaf { uris: vec![uri.to_owned()], usages, ..leaf() });
         let roots = pki.ca.roots_pem().as_bytes();
         Credentials::from_pem(signed.certificate_pem.as_bytes(), signed.key_pem.as_bytes(), roots, now).unwrap()
     };
-    let both = || vec![Usage::Server, Usage::Client];
+    let both = || vec![KeyUsage::Server, KeyUsage::Client];
     for (uri, why) in [("spiffe://outra/node/2", "OtherCluster"), ("spiffe://clinica/node/new/n", "NotANode")] {
         let tls = ServerTls::new(&server_of(uri, both()), TlsVersions::Only13, Revocations::default(), now).unwrap();
         let served = serve(tls, Plane::Peer).await;
@@ -406,7 +409,7 @@ async fn dialer_accepts_only_the_expected_node() {
     let program = server_of("spiffe://clinica/unit/centro/integration/x", both());
     let server = |credentials| ServerTls::new(credentials, TlsVersions::Only13, Revocations::default(), now);
     assert!(matches!(server(&program), Err(ServerTlsError::NotANode)));
-    let client_only = server_of("spiffe://clinica/node/2", vec![Usage::Client]);
+    let client_only = server_of("spiffe://clinica/node/2", vec![KeyUsage::Client]);
     assert!(matches!(server(&client_only), Err(ServerTlsError::NotForServers(_))));
 }
 
@@ -536,7 +539,7 @@ async fn renewed_certificate_is_reloaded_automatically_and_new_channels_present_
 }
 
 #[tokio::test]
-async fn each_lane_has_a_connection_of_its_own_and_follows_the_address() {
+async fn each_lane_has_its_own_connection_and_reconnects_at_a_new_address() {
     let pki = TestPki::new();
     let first = serve(pki.reloader("node/2").server(), Plane::Peer).await;
     let peers = PeerChannels::new(pki.client("node/1"));
@@ -554,7 +557,7 @@ async fn each_lane_has_a_connection_of_its_own_and_follows_the_address() {
     let status = check(peers.channel(2, &moved.address.to_string(), Lane::Entries).unwrap()).await.unwrap_err();
     assert!(format!("{status:?}").contains("UnexpectedNode"), "{status:?}");
     check(peers.channel(2, &address, Lane::Entries).unwrap()).await.unwrap();
-    peers.forget(2);
+    peers.forget_node(2);
     check(peers.channel(2, &address, Lane::Entries).unwrap()).await.unwrap();
     assert!(peers.channel(2, "no-port", Lane::Entries).is_err());
 }

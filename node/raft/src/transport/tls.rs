@@ -2,11 +2,13 @@
 //! valid now, is meant for clients, and names an identity of our cluster. A reload swaps the whole configuration, roots
 //! included.
 
-use super::Admissions;
+use super::AdmissionLists;
 use super::identity::{PeerIdentity, PresentedChain};
 use plantao_net::identity::Slug;
 use plantao_net::transport::tunnel::ALPN_TUNNEL;
-use plantao_net::transport::{ALPN_H2, Credentials, GatewayKey, Leaf, LeafError, Revocations, TlsVersions, provider};
+use plantao_net::transport::{
+    ALPN_H2, Credentials, GatewayCertificate, Leaf, LeafError, Revocations, TlsVersions, provider,
+};
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::pki_types::{CertificateDer, UnixTime};
@@ -65,7 +67,7 @@ struct ServerTlsState {
     revocations: Revocations,
     /// The certificate chains of open connections. Entries of closed connections are pruned lazily.
     open: Mutex<Vec<Weak<PresentedChain>>>,
-    admissions: Admissions,
+    admissions: AdmissionLists,
 }
 
 impl fmt::Debug for ServerTls {
@@ -83,8 +85,8 @@ impl ServerTls {
         revocations: Revocations,
         now: SystemTime,
     ) -> Result<Self, ServerTlsError> {
-        let admissions = Admissions::default();
-        let current = RwLock::new(prepare(credentials, versions, &revocations, &admissions, now)?);
+        let admissions = AdmissionLists::default();
+        let current = RwLock::new(prepare_server_tls(credentials, versions, &revocations, &admissions, now)?);
         Ok(Self(Arc::new(ServerTlsState {
             current,
             generation: AtomicU64::new(0),
@@ -94,7 +96,7 @@ impl ServerTls {
         })))
     }
 
-    pub fn admissions(&self) -> &Admissions {
+    pub fn admissions(&self) -> &AdmissionLists {
         &self.0.admissions
     }
 
@@ -120,7 +122,7 @@ impl ServerTls {
     }
 
     /// Remembers a connection's certificate chain for as long as the connection is open.
-    pub(super) fn note_open_connection(&self, presented: &Arc<PresentedChain>) {
+    pub(super) fn track_open_connection(&self, presented: &Arc<PresentedChain>) {
         let mut open = self.0.open.lock().unwrap_or_else(PoisonError::into_inner);
         // Prune only when the vector is full and about to double. This bounds it by twice the connections of all planes.
         if open.len() == open.capacity() {
@@ -148,7 +150,7 @@ impl ServerTls {
 
     /// Verifies an open connection's certificate again if the roots were swapped since its last check. A withdrawn root must not
     /// stay trusted on connections that never close.
-    pub(super) fn recheck(&self, peer: &PeerIdentity, now: SystemTime) -> Result<(), Error> {
+    pub(super) fn reverify_if_roots_changed(&self, peer: &PeerIdentity, now: SystemTime) -> Result<(), Error> {
         let generation = self.generation();
         if peer.presented_chain.generation.load(Ordering::Acquire) == generation {
             return Ok(());
@@ -162,18 +164,18 @@ impl ServerTls {
 }
 
 /// Builds a new configuration, so that every step that can fail happens before the swap.
-pub(super) fn prepare(
+pub(super) fn prepare_server_tls(
     credentials: &Credentials,
     versions: TlsVersions,
     revocations: &Revocations,
-    admissions: &Admissions,
+    admissions: &AdmissionLists,
     now: SystemTime,
 ) -> Result<PreparedServerTls, ServerTlsError> {
     if !credentials.leaf().identity.is_node() {
         return Err(ServerTlsError::NotANode);
     }
     let certified = credentials.certified_key();
-    check_purpose(credentials, &certified.cert, now).map_err(ServerTlsError::NotForServers)?;
+    check_valid_for_server(credentials, &certified.cert, now).map_err(ServerTlsError::NotForServers)?;
     let webpki = WebPkiClientVerifier::builder_with_provider(credentials.roots(), provider())
         .build()
         .map_err(ServerTlsError::Roots)?;
@@ -197,12 +199,12 @@ pub(super) fn prepare(
 #[derive(Debug)]
 struct SniCertResolver {
     own: Arc<CertifiedKey>,
-    admissions: Admissions,
+    admissions: AdmissionLists,
 }
 
 impl ResolvesServerCert for SniCertResolver {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        let is_called = |gateway_key: &GatewayKey| {
+        let is_called = |gateway_key: &GatewayCertificate| {
             hello.server_name().is_some_and(|name| name.eq_ignore_ascii_case(&gateway_key.name))
         };
         Some(
@@ -214,7 +216,11 @@ impl ResolvesServerCert for SniCertResolver {
     }
 }
 
-fn check_purpose(credentials: &Credentials, chain: &[CertificateDer<'_>], now: SystemTime) -> Result<(), Error> {
+fn check_valid_for_server(
+    credentials: &Credentials,
+    chain: &[CertificateDer<'_>],
+    now: SystemTime,
+) -> Result<(), Error> {
     let (leaf, intermediates) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
     let algorithms = provider().signature_verification_algorithms.all;
     let parsed = ParsedCertificate::try_from(leaf)?;
@@ -231,7 +237,7 @@ struct CallerVerifier {
     webpki: Arc<dyn ClientCertVerifier>,
     revocations: Revocations,
     cluster: Slug,
-    admissions: Admissions,
+    admissions: AdmissionLists,
 }
 
 impl ClientCertVerifier for CallerVerifier {
@@ -246,13 +252,13 @@ impl ClientCertVerifier for CallerVerifier {
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
         if Leaf::from_der(end_entity)
-            .is_ok_and(|leaf| self.admissions.is_invited(&leaf) || self.admissions.is_locked(&leaf))
+            .is_ok_and(|leaf| self.admissions.is_invited(&leaf) || self.admissions.is_locked_server(&leaf))
         {
             return Ok(ClientCertVerified::assertion());
         }
-        let now = self.admissions.floor().raise_unix(now);
+        let now = self.admissions.time_floor().raise_unix_to_floor(now);
         let verified = self.webpki.verify_client_cert(end_entity, intermediates, now)?;
-        if self.revocations.refuses(end_entity) {
+        if self.revocations.is_revoked(end_entity) {
             return Err(Error::InvalidCertificate(CertificateError::Revoked));
         }
         let refused = match Leaf::from_der(end_entity) {

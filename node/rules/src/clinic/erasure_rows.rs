@@ -11,7 +11,7 @@ use crate::base::id::{CopyId, KeyId, NodeId, PatientId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::model::row::{
-    Edit, KeyRange, PAGE_ROWS_MAX, decode, for_each_row, key, last_id, page_by_id, prefix, read, read_range,
+    Edit, KeyRange, PAGE_ROWS_MAX, decode, for_each_row, key, page_by_id, prefix, read, read_range, trailing_id,
 };
 use crate::model::values::{Actor, Sealed, Tag};
 use minicbor::{Decode, Encode};
@@ -269,19 +269,23 @@ pub fn privacy_head(view: &dyn View) -> Result<PrivacyHead, ViewFault> {
     Ok(read(view, &privacy_head_key())?.unwrap_or_default())
 }
 
-pub(crate) fn hold_key(patient: PatientId) -> Vec<u8> {
+pub(crate) fn legal_hold_key(patient: PatientId) -> Vec<u8> {
     key(prefix::HOLD, &[patient.as_bytes()])
 }
 
 /// The legal hold that was set on this registration.
-pub fn hold(view: &dyn View, patient: PatientId) -> Result<Option<HoldRow>, ViewFault> {
-    read(view, &hold_key(patient))
+pub fn legal_hold(view: &dyn View, patient: PatientId) -> Result<Option<HoldRow>, ViewFault> {
+    read(view, &legal_hold_key(patient))
 }
 
 /// Legal holds in order of their patients' ids, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn holds(view: &dyn View, after: Option<PatientId>, limit: usize) -> Result<Vec<(PatientId, HoldRow)>, ViewFault> {
-    let found = page_by_id(view, prefix::HOLD, after.map(|id| *id.as_bytes()), limit)?;
-    found.iter().map(|(id, key, value)| Ok((PatientId::from_bytes(*id), decode(key, value)?))).collect()
+pub fn legal_holds(
+    view: &dyn View,
+    after: Option<PatientId>,
+    limit: usize,
+) -> Result<Vec<(PatientId, HoldRow)>, ViewFault> {
+    let rows = page_by_id(view, prefix::HOLD, after.map(|id| *id.as_bytes()), limit)?;
+    rows.iter().map(|(id, key, value)| Ok((PatientId::from_bytes(*id), decode(key, value)?))).collect()
 }
 
 fn erasure_key(number: u32) -> Vec<u8> {
@@ -313,42 +317,42 @@ pub fn undecided_erasure_of(view: &dyn View, patient: PatientId) -> Result<Optio
 }
 
 /// Whether a doubted erasure hides this patient, whose key must not be used then.
-pub fn is_hidden(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+pub fn is_patient_hidden(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
     let hiding = privacy_head(view)?.hiding;
     Ok(!hiding.is_empty() && undecided_erasure_of(view, patient)?.is_some_and(|number| hiding.contains(&number)))
 }
 
-pub(crate) fn drained_key(node: NodeId) -> Vec<u8> {
+pub(crate) fn outbox_drained_key(node: NodeId) -> Vec<u8> {
     key(prefix::DRAINED, &[&node.0.to_be_bytes()])
 }
 
 /// Returns a unit's last report that it had no provisional writes left.
-pub fn outbox_drained(view: &dyn View, node: NodeId) -> Result<Option<OutboxDrained>, ViewFault> {
-    read(view, &drained_key(node))
+pub fn outbox_drained_report(view: &dyn View, node: NodeId) -> Result<Option<OutboxDrained>, ViewFault> {
+    read(view, &outbox_drained_key(node))
 }
 
-pub(crate) fn erased_key_key(id: KeyId) -> Vec<u8> {
+pub(crate) fn erasure_list_row_key(id: KeyId) -> Vec<u8> {
     key(prefix::ERASED_KEY, &[id.as_bytes()])
 }
 
 /// The erasure list: the id of each destroyed key and the time of its erasure, in order of the ids.
-pub fn erased_keys(view: &dyn View) -> Result<Vec<(KeyId, ClusterTime)>, ViewFault> {
+pub fn erasure_list(view: &dyn View) -> Result<Vec<(KeyId, ClusterTime)>, ViewFault> {
     let mut list = Vec::new();
     for_each_row(view, KeyRange::with_prefix(key(prefix::ERASED_KEY, &[])), &mut |key, value| {
-        list.push((KeyId::from_bytes(last_id(key)?), decode(key, value)?));
+        list.push((KeyId::from_bytes(trailing_id(key)?), decode(key, value)?));
         Ok(())
     })?;
     Ok(list)
 }
 
-pub(crate) fn destroyed_key(holder: KeyHolder) -> Vec<u8> {
+pub(crate) fn destruction_row_key(holder: KeyHolder) -> Vec<u8> {
     match holder {
         KeyHolder::Node(node) => key(prefix::DESTROYED, &[&[0], &u128::from(node.0).to_be_bytes()]),
         KeyHolder::Copy(copy) => key(prefix::DESTROYED, &[&[1], copy.as_bytes()]),
     }
 }
 
-pub(crate) fn stolen_key(holder: KeyHolder) -> Vec<u8> {
+pub(crate) fn theft_row_key(holder: KeyHolder) -> Vec<u8> {
     match holder {
         KeyHolder::Node(node) => key(prefix::DESTROYED, &[&[2], &u128::from(node.0).to_be_bytes()]),
         KeyHolder::Copy(copy) => key(prefix::DESTROYED, &[&[3], copy.as_bytes()]),
@@ -356,11 +360,11 @@ pub(crate) fn stolen_key(holder: KeyHolder) -> Vec<u8> {
 }
 
 /// Returns when an operator declared a node's server or a backup copy stolen or lost.
-pub fn stolen_at(view: &dyn View, holder: KeyHolder) -> Result<Option<ClusterTime>, ViewFault> {
-    read(view, &stolen_key(holder))
+pub fn declared_stolen_at(view: &dyn View, holder: KeyHolder) -> Result<Option<ClusterTime>, ViewFault> {
+    read(view, &theft_row_key(holder))
 }
 
 /// Returns when an operator declared a node's disks or a backup copy destroyed.
-pub fn destroyed_at(view: &dyn View, holder: KeyHolder) -> Result<Option<ClusterTime>, ViewFault> {
-    read(view, &destroyed_key(holder))
+pub fn declared_destroyed_at(view: &dyn View, holder: KeyHolder) -> Result<Option<ClusterTime>, ViewFault> {
+    read(view, &destruction_row_key(holder))
 }

@@ -12,7 +12,7 @@ use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::model::level::{LEVEL_7, LEVEL_FIRST};
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, key, last_id, mark, prefix};
+use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, key, prefix, put_marker, trailing_id};
 use crate::model::values::Tag;
 
 /// Allows 16 identifiers per object, plus 16 files that the object replaces.
@@ -21,11 +21,11 @@ const TOKENS_MAX: usize = 32;
 /// An object's identifier tokens. `None` below format level 7, and for an object without identifiers.
 pub type IdentifierTokens = Option<Vec<Tag>>;
 
-pub(crate) const fn level(tokens: &IdentifierTokens) -> u32 {
+pub(crate) const fn level_for_tokens(tokens: &IdentifierTokens) -> u32 {
     if tokens.is_some() { LEVEL_7 } else { LEVEL_FIRST }
 }
 
-pub(crate) fn add(
+pub(crate) fn index_tokens(
     changes: &mut Changes,
     patient: PatientId,
     object: &[u8; 16],
@@ -33,8 +33,8 @@ pub(crate) fn add(
 ) -> Result<(), Rejection> {
     require(tokens.as_ref().map_or(0, Vec::len) <= TOKENS_MAX, Field::Tokens)?;
     for Tag(token) in tokens.iter().flatten() {
-        mark(changes, key(prefix::IDENTIFIER, &[token, object]));
-        mark(changes, key(prefix::IDENTIFIER_BY_PATIENT, &[patient.as_bytes(), token, object]));
+        put_marker(changes, key(prefix::IDENTIFIER, &[token, object]));
+        put_marker(changes, key(prefix::IDENTIFIER_BY_PATIENT, &[patient.as_bytes(), token, object]));
     }
     Ok(())
 }
@@ -42,16 +42,19 @@ pub(crate) fn add(
 /// The objects that have had this token, at most [`PAGE_ROWS_MAX`].
 pub fn objects_with_token(view: &dyn View, token: Tag) -> Result<Vec<[u8; 16]>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::IDENTIFIER, &[&token.0]));
-    view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?.iter().map(|(key, _)| last_id(key)).collect()
+    view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?
+        .iter()
+        .map(|(key, _)| trailing_id(key))
+        .collect()
 }
 
 /// Deletes at most `limit` of the patient's tokens, and returns how many it deleted.
-pub(crate) fn erase(edit: &mut Edit<'_>, patient: PatientId, limit: usize) -> Result<usize, ViewFault> {
+pub(crate) fn erase_tokens(edit: &mut Edit<'_>, patient: PatientId, limit: usize) -> Result<usize, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::IDENTIFIER_BY_PATIENT, &[patient.as_bytes()]));
-    let found = edit.range(&range.from, &range.to, Order::Ascending, limit)?;
-    for (own, _) in &found {
-        edit.delete(key(prefix::IDENTIFIER, &[own.get(range.from.len()..).unwrap_or_default()]));
-        edit.delete(own.to_vec());
+    let rows = edit.range(&range.from, &range.to, Order::Ascending, limit)?;
+    for (patient_row_key, _) in &rows {
+        edit.delete(key(prefix::IDENTIFIER, &[patient_row_key.get(range.from.len()..).unwrap_or_default()]));
+        edit.delete(patient_row_key.to_vec());
     }
-    Ok(found.len())
+    Ok(rows.len())
 }

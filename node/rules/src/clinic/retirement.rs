@@ -28,11 +28,11 @@ pub struct Retire {
 }
 
 impl Rule for Retire {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        self.entry.right(view, Action::ChangeState)
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        self.entry.right_on_entry(view, Action::ChangeState)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -41,18 +41,18 @@ impl Rule for Retire {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let entry = self.entry.read(context.view)?.ok_or(Rejection::Unknown { what: self.entry.kind() })?;
-        let retired_at = (!self.undo).then_some(context.at);
+        let entry = self.entry.load_entry(context.view)?.ok_or(Rejection::Unknown { what: self.entry.kind() })?;
+        let retired_at = (!self.undo).then_some(context.now);
         if entry.retired_at.is_some() == retired_at.is_some() {
             return Ok(Effects::unchanged(1));
         }
         if !self.undo
-            && let Some(first) = first_open_booking(context.view, self.entry, context.at)?
+            && let Some(first) = first_open_booking(context.view, self.entry, context.now)?
         {
             return Err(Rejection::StillBooked { first }.into());
         }
         let unit = entry.unit;
-        let mut effects = self.entry.write(context.view, DirectoryEntry { retired_at, ..entry })?;
+        let mut effects = self.entry.update_entry(context.view, DirectoryEntry { retired_at, ..entry })?;
         if self.undo
             && let DirectoryEntryId::Room(room) = self.entry
         {
@@ -74,8 +74,8 @@ fn first_open_booking(
         DirectoryEntryId::Room(id) => AgendaOwner::Room(id),
     };
     let coming = Interval { start: now, end: ClusterTime::MAX };
-    let held = agenda::agenda(view, owner, coming, AgendaFilter::Held, None, PAGE_ROWS_MAX)?;
-    let open = held.iter().find(|(_, row)| row.state != AppointmentState::Closed);
+    let bookings = agenda::agenda_bookings(view, owner, coming, AgendaFilter::Held, None, PAGE_ROWS_MAX)?;
+    let open = bookings.iter().find(|(_, row)| row.state != AppointmentState::Closed);
     // A full page of closed bookings may hide an open one behind it.
-    Ok(open.or(held.get(PAGE_ROWS_MAX - 1)).map(|(id, _)| *id))
+    Ok(open.or(bookings.get(PAGE_ROWS_MAX - 1)).map(|(id, _)| *id))
 }

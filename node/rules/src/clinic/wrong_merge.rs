@@ -54,8 +54,8 @@ pub fn wrong_merge_since(view: &dyn View, patient: PatientId) -> Result<Option<C
             {
                 separations.push(Separation { pair: [id, other], position, at: entry.at });
             }
-            review = review.or_else(|| is_review(view, entry).then_some((position, entry.at)));
-            review.is_none_or(|(_, reviewed_at)| is_soon_after(reviewed_at, entry.at))
+            review = review.or_else(|| is_chart_review(view, entry).then_some((position, entry.at)));
+            review.is_none_or(|(_, reviewed_at)| is_within_cut_off_limit(reviewed_at, entry.at))
         })?;
         // A registration that has a `merged_registrations` row but is alone in it was separated at some time.
         if !is_complete && review.is_none() && group.len() == 1 {
@@ -67,7 +67,7 @@ pub fn wrong_merge_since(view: &dyn View, patient: PatientId) -> Result<Option<C
     for separation in &separations {
         let [one, other] = separation.pair;
         for (registration, partner) in [(one, other), (other, one)] {
-            let mixed = separation.change_while_merged(view, registration, partner)?;
+            let mixed = separation.find_change_while_merged(view, registration, partner)?;
             starts.extend(mixed.filter(|(_, warns_from)| Some(*warns_from) > reviewed).map(|(start, _)| start));
         }
     }
@@ -91,7 +91,7 @@ pub fn is_separated_since(view: &dyn View, patient: PatientId, since: ClusterTim
 impl Separation {
     /// If somebody changed the chart of `patient` while it was joint, returns the time of the merge, and the place in the audit
     /// trail from which the warning applies.
-    fn change_while_merged(
+    fn find_change_while_merged(
         &self,
         view: &dyn View,
         patient: PatientId,
@@ -100,7 +100,8 @@ impl Separation {
         let mut start = self.at;
         let mut last_change = None;
         let is_complete = walk_audit_backwards(view, patient, &mut |position, entry| {
-            let is_unaware = position < self.position || entry.made_at.is_some_and(|made| is_soon_after(made, self.at));
+            let is_unaware = position < self.position
+                || entry.made_at.is_some_and(|made_at| is_within_cut_off_limit(made_at, self.at));
             last_change = last_change.or((is_unaware && is_chart_change(entry)).then_some(position));
             start = start.min(entry.at);
             position > self.position || (entry.action, entry.object) != (Action::Merge, Object::Patient(other))
@@ -117,7 +118,7 @@ fn first_audit_time(view: &dyn View, patient: PatientId) -> Result<Option<Cluste
     Ok(audit_of_patient(view, patient, None, 1)?.first().map(|(_, entry)| entry.at))
 }
 
-fn is_soon_after(later: ClusterTime, earlier: ClusterTime) -> bool {
+fn is_within_cut_off_limit(later: ClusterTime, earlier: ClusterTime) -> bool {
     later.millis() - earlier.millis() <= CUT_OFF_MS_MAX
 }
 
@@ -133,10 +134,10 @@ fn is_chart_change(entry: &AuditEntry) -> bool {
 /// Whether this entry shows that a professional has reviewed the chart. Only the web app's chart asks for that review. Another
 /// program, an import or a cut-off unit does not, nor does the approval of a held or pending record, which has an earlier date.
 /// An unreadable row keeps the warning too.
-fn is_review(view: &dyn View, entry: &AuditEntry) -> bool {
+fn is_chart_review(view: &dyn View, entry: &AuditEntry) -> bool {
     let (Action::Create, Object::Record(id)) = (entry.action, entry.object) else { return false };
     entry.actor.role == Role::Clinician
-        && entry.actor.via_program.is_some_and(|through| !through.is_asserted)
+        && entry.actor.via_program.is_some_and(|via_program| !via_program.is_asserted)
         && entry.made_at.is_none()
         && matches!(import_mark(view, ImportSubject::Record(id)), Ok(None))
         && matches!(record(view, id), Ok(Some(row)) if row.authored_at.millis() >= entry.at.millis() - NOTE_SAVE_DELAY_MS_MAX)

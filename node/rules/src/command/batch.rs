@@ -110,13 +110,13 @@ impl BatchPart {
 impl Rule for Batch {
     /// Returns the first part's right, for the audit entry of a batch that is rejected as a whole. Each part is checked
     /// separately.
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let of_none = || Ok(Right::new(Module::Patients, Action::Amend, Object::Many));
-        self.commands().next().map_or_else(of_none, |first| first.right(view))
+        self.commands().next().map_or_else(of_none, |first| first.required_right(view))
     }
 
-    fn level(&self) -> u32 {
-        self.commands().map(Rule::level).fold(LEVEL_5, u32::max)
+    fn required_level(&self) -> u32 {
+        self.commands().map(Rule::required_level).fold(LEVEL_5, u32::max)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -133,7 +133,7 @@ impl Rule for Batch {
 
 impl Command {
     /// Returns the commands inside a batch, a delivery or an import. Any other command returns itself.
-    pub fn all_inner_mut(&mut self) -> Vec<&mut Self> {
+    pub fn inner_commands_mut(&mut self) -> Vec<&mut Self> {
         let Self::Batch(batch) = self else { return vec![self.inner_mut()] };
         let carried = batch.parts.iter_mut().filter_map(|part| match part {
             BatchPart::Write { command, .. } | BatchPart::Request { command, .. } => Some(command.inner_mut()),
@@ -145,9 +145,9 @@ impl Command {
 
 /// Rejects a batch inside a batch, because one entry could nest deeply enough to overflow the stack.
 fn decode_part<C>(decoder: &mut Decoder<'_>, context: &mut C) -> Result<Box<Command>, Error> {
-    let mut ahead = decoder.probe();
-    ahead.array()?;
-    if ahead.u32()? == Batch::NUMBER {
+    let mut lookahead = decoder.probe();
+    lookahead.array()?;
+    if lookahead.u32()? == Batch::NUMBER {
         return Err(Error::message("a batch carries another"));
     }
     Command::decode(decoder, context).map(Box::new)

@@ -26,14 +26,14 @@ pub struct Deliver {
 }
 
 impl Rule for Deliver {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        self.command.right(view)
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        self.command.required_right(view)
     }
 
     // Inlined, this makes `Command::level` call itself, and Rust 1.95 then drops a `max` in release builds (docs/testing.md).
     #[inline(never)]
-    fn level(&self) -> u32 {
-        self.command.level().max(LEVEL_5)
+    fn required_level(&self) -> u32 {
+        self.command.required_level().max(LEVEL_5)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
@@ -67,9 +67,9 @@ impl Command {
 
 /// Rejects a wrapper command inside another, because one entry could nest deeply enough to overflow the stack.
 pub(super) fn decode_wrapped<C>(decoder: &mut Decoder<'_>, context: &mut C) -> Result<Box<Command>, Error> {
-    let mut ahead = decoder.probe();
-    ahead.array()?;
-    if WRAPPER_COMMANDS.contains(&ahead.u32()?) {
+    let mut lookahead = decoder.probe();
+    lookahead.array()?;
+    if WRAPPER_COMMANDS.contains(&lookahead.u32()?) {
         return Err(Error::message("a carried command carries another"));
     }
     Command::decode(decoder, context).map(Box::new)

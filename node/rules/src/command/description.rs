@@ -51,23 +51,23 @@ impl CommandDescription {
     };
 
     /// Describes a write that creates a patient's object. Batches and outboxes accept it.
-    pub fn creation(action: OutboxAction, object: Object, patient: PatientId) -> Self {
-        Self { patient: Some(patient), is_creation: true, fits_a_batch: true, ..Self::provisional(action, object) }
+    pub fn for_creation(action: OutboxAction, object: Object, patient: PatientId) -> Self {
+        Self { patient: Some(patient), is_creation: true, fits_a_batch: true, ..Self::for_outbox_write(action, object) }
     }
 
     /// Describes a write that adds a version to a patient's object. Batches and outboxes accept it.
-    pub fn change(action: OutboxAction, object: Object, seen_version: u32) -> Self {
-        Self { seen_version: Some(seen_version), fits_a_batch: true, ..Self::provisional(action, object) }
+    pub fn for_new_version(action: OutboxAction, object: Object, seen_version: u32) -> Self {
+        Self { seen_version: Some(seen_version), fits_a_batch: true, ..Self::for_outbox_write(action, object) }
     }
 
     /// Describes an unversioned write that outboxes accept.
-    pub fn provisional(action: OutboxAction, object: Object) -> Self {
+    pub fn for_outbox_write(action: OutboxAction, object: Object) -> Self {
         Self { outbox: Some(action), ..Self::for_object(object) }
     }
 
     /// Lets imports wrap the command in these roles.
     #[must_use]
-    pub fn imported(self, import_actions: &'static [ImportAction]) -> Self {
+    pub fn with_import_actions(self, import_actions: &'static [ImportAction]) -> Self {
         Self { import_actions, ..self }
     }
 
@@ -80,33 +80,37 @@ impl CommandDescription {
 impl Command {
     /// Describes this command itself, not a command that it wraps.
     pub fn description(&self) -> CommandDescription {
-        self.describe().0
+        self.describe_with_targets().0
     }
 
     /// Returns the description, and the objects that an import marks when it wraps the command.
-    pub(super) fn describe(&self) -> (CommandDescription, Vec<ImportTarget>) {
+    pub(super) fn describe_with_targets(&self) -> (CommandDescription, Vec<ImportTarget>) {
         use ImportAction::{Retract, Undo, Write};
         let whole = |subject| vec![ImportTarget { subject, detail: None, replaces_content: true }];
         let partly = |subject| vec![ImportTarget { subject, detail: None, replaces_content: false }];
         let unmarked = |description| (description, Vec::new());
         match self {
             Self::RegisterPatient(RegisterPatient { patient, .. }) => (
-                CommandDescription::creation(OutboxAction::RegisterPatient, Object::Patient(*patient), *patient)
-                    .imported(&[Write]),
+                CommandDescription::for_creation(OutboxAction::RegisterPatient, Object::Patient(*patient), *patient)
+                    .with_import_actions(&[Write]),
                 whole(ImportSubject::Patient(*patient)),
             ),
             Self::AmendPatient(AmendPatient { patient, seen_version, .. }) => (
-                CommandDescription::change(OutboxAction::AmendPatient, Object::Patient(*patient), *seen_version)
-                    .imported(&[Write, Undo]),
+                CommandDescription::for_new_version(
+                    OutboxAction::AmendPatient,
+                    Object::Patient(*patient),
+                    *seen_version,
+                )
+                .with_import_actions(&[Write, Undo]),
                 whole(ImportSubject::Patient(*patient)),
             ),
             Self::MergePatients(merge) => {
                 let subject = ImportSubject::Merge(merge.duplicate);
                 if merge.undo {
-                    (CommandDescription::STANDALONE.imported(&[Undo]), partly(subject))
+                    (CommandDescription::STANDALONE.with_import_actions(&[Undo]), partly(subject))
                 } else {
                     (
-                        CommandDescription::STANDALONE.imported(&[Write]),
+                        CommandDescription::STANDALONE.with_import_actions(&[Write]),
                         vec![ImportTarget {
                             subject,
                             detail: Some(MarkDetail::Main(merge.main)),
@@ -116,25 +120,35 @@ impl Command {
                 }
             }
             Self::WithdrawPatient(withdraw) => (
-                CommandDescription::for_object(Object::Patient(withdraw.0)).imported(&[Undo]),
+                CommandDescription::for_object(Object::Patient(withdraw.0)).with_import_actions(&[Undo]),
                 partly(ImportSubject::Patient(withdraw.0)),
             ),
 
-            Self::Book(Book { appointment, patient, .. }) => {
-                unmarked(CommandDescription::creation(OutboxAction::Book, Object::Appointment(*appointment), *patient))
+            Self::Book(Book { appointment, patient, .. }) => unmarked(CommandDescription::for_creation(
+                OutboxAction::Book,
+                Object::Appointment(*appointment),
+                *patient,
+            )),
+            Self::MoveAppointment(MoveAppointment { appointment, seen_version, .. }) => {
+                unmarked(CommandDescription::for_new_version(
+                    OutboxAction::Move,
+                    Object::Appointment(*appointment),
+                    *seen_version,
+                ))
             }
-            Self::MoveAppointment(MoveAppointment { appointment, seen_version, .. }) => unmarked(
-                CommandDescription::change(OutboxAction::Move, Object::Appointment(*appointment), *seen_version),
-            ),
-            Self::ChangeAppointmentState(ChangeAppointmentState { appointment, seen_version, .. }) => unmarked(
-                CommandDescription::change(OutboxAction::ChangeState, Object::Appointment(*appointment), *seen_version),
-            ),
+            Self::ChangeAppointmentState(ChangeAppointmentState { appointment, seen_version, .. }) => {
+                unmarked(CommandDescription::for_new_version(
+                    OutboxAction::ChangeState,
+                    Object::Appointment(*appointment),
+                    *seen_version,
+                ))
+            }
             Self::AmendAppointment(AmendAppointment {
                 appointment,
                 seen_version,
                 amendment: BookingAmendment::Document(..),
             }) => {
-                let change = CommandDescription::change(
+                let change = CommandDescription::for_new_version(
                     OutboxAction::AmendBooking,
                     Object::Appointment(*appointment),
                     *seen_version,
@@ -142,7 +156,7 @@ impl Command {
                 unmarked(CommandDescription { outbox: None, ..change })
             }
             Self::AmendAppointment(AmendAppointment { appointment, seen_version, .. }) => {
-                unmarked(CommandDescription::change(
+                unmarked(CommandDescription::for_new_version(
                     OutboxAction::AmendBooking,
                     Object::Appointment(*appointment),
                     *seen_version,
@@ -153,19 +167,19 @@ impl Command {
                     patient: Some(put.patient),
                     is_creation: put.seen_version == 0,
                     seen_version: (put.seen_version > 0).then_some(put.seen_version),
-                    ..CommandDescription::for_object(Object::Appointment(put.appointment)).imported(&[Write])
+                    ..CommandDescription::for_object(Object::Appointment(put.appointment)).with_import_actions(&[Write])
                 },
                 whole(ImportSubject::Booking(put.appointment)),
             ),
             Self::ReturnAppointments(ReturnAppointments { items, .. }) => (
-                CommandDescription::STANDALONE.imported(&[Undo]),
+                CommandDescription::STANDALONE.with_import_actions(&[Undo]),
                 items.iter().flat_map(|item| partly(ImportSubject::Booking(item.appointment))).collect(),
             ),
             Self::BlockTime(blocking) => {
                 let subject = ImportSubject::Block(blocking.block.id);
                 let detail = Some(MarkDetail::Block(blocking.clone()));
                 (
-                    CommandDescription::STANDALONE.imported(if blocking.remove {
+                    CommandDescription::STANDALONE.with_import_actions(if blocking.remove {
                         &[Write, Retract, Undo]
                     } else {
                         &[Write, Undo]
@@ -175,42 +189,54 @@ impl Command {
             }
 
             Self::AddRecord(AddRecord { record, patient, .. }) => (
-                CommandDescription::creation(OutboxAction::AddRecord, Object::Record(*record), *patient)
-                    .imported(&[Write]),
+                CommandDescription::for_creation(OutboxAction::AddRecord, Object::Record(*record), *patient)
+                    .with_import_actions(&[Write]),
                 whole(ImportSubject::Record(*record)),
             ),
             Self::AmendRecord(AmendRecord { record, seen_version, .. }) => (
-                CommandDescription::change(OutboxAction::AmendRecord, Object::Record(*record), *seen_version)
-                    .imported(&[Write, Undo]),
+                CommandDescription::for_new_version(OutboxAction::AmendRecord, Object::Record(*record), *seen_version)
+                    .with_import_actions(&[Write, Undo]),
                 whole(ImportSubject::Record(*record)),
             ),
             Self::WithdrawRecord(withdraw) => (
-                CommandDescription::change(
+                CommandDescription::for_new_version(
                     OutboxAction::WithdrawRecord,
                     Object::Record(withdraw.record),
                     withdraw.seen_version,
                 )
-                .imported(if withdraw.undo { &[Write, Undo] } else { &[Write, Retract, Undo] }),
+                .with_import_actions(if withdraw.undo {
+                    &[Write, Undo]
+                } else {
+                    &[Write, Retract, Undo]
+                }),
                 partly(ImportSubject::Record(withdraw.record)),
             ),
             Self::GrantConsent(GrantConsent { consent, patient, .. }) => (
-                CommandDescription::creation(OutboxAction::GrantConsent, Object::Consent(*consent), *patient)
-                    .imported(&[Write]),
+                CommandDescription::for_creation(OutboxAction::GrantConsent, Object::Consent(*consent), *patient)
+                    .with_import_actions(&[Write]),
                 whole(ImportSubject::Consent(*consent)),
             ),
             Self::RevokeConsent(RevokeConsent { consent, seen_version, .. }) => (
-                CommandDescription::change(OutboxAction::RevokeConsent, Object::Consent(*consent), *seen_version)
-                    .imported(&[Write, Retract, Undo]),
+                CommandDescription::for_new_version(
+                    OutboxAction::RevokeConsent,
+                    Object::Consent(*consent),
+                    *seen_version,
+                )
+                .with_import_actions(&[Write, Retract, Undo]),
                 partly(ImportSubject::Consent(*consent)),
             ),
 
             Self::OpenUpload(OpenUpload { image, .. }) => (
-                CommandDescription { patient: image.patient, ..CommandDescription::STANDALONE.imported(&[Write]) },
+                CommandDescription {
+                    patient: image.patient,
+                    ..CommandDescription::STANDALONE.with_import_actions(&[Write])
+                },
                 whole(ImportSubject::File(image.image)),
             ),
-            Self::WithdrawFile(withdraw) => {
-                (CommandDescription::STANDALONE.imported(&[Undo]), partly(ImportSubject::File(withdraw.image)))
-            }
+            Self::WithdrawFile(withdraw) => (
+                CommandDescription::STANDALONE.with_import_actions(&[Undo]),
+                partly(ImportSubject::File(withdraw.image)),
+            ),
             Self::AbandonUpload(_)
             | Self::Import(_)
             | Self::Deliver(_)
@@ -223,20 +249,22 @@ impl Command {
             }
 
             Self::BreakGlass(glass) => {
-                unmarked(CommandDescription::provisional(OutboxAction::Emergency, Object::Patient(glass.0)))
+                unmarked(CommandDescription::for_outbox_write(OutboxAction::Emergency, Object::Patient(glass.0)))
             }
             Self::NoteName(name) => {
-                unmarked(CommandDescription::provisional(OutboxAction::NoteName, Object::Person(name.0)))
+                unmarked(CommandDescription::for_outbox_write(OutboxAction::NoteName, Object::Person(name.0)))
             }
             Self::ManagePerson(ManagePerson(person, change)) => unmarked(match change {
-                AccessChange::End => CommandDescription::provisional(OutboxAction::EndAccess, Object::Person(*person)),
+                AccessChange::End => {
+                    CommandDescription::for_outbox_write(OutboxAction::EndAccess, Object::Person(*person))
+                }
                 AccessChange::Confirm | AccessChange::Reset(_) | AccessChange::Keep | AccessChange::Vouch => {
                     CommandDescription::STANDALONE
                 }
             }),
             Self::Authenticate(Authenticate(person, step, _)) => unmarked(match step {
                 AuthStep::SignIn { .. } | AuthStep::Extend { .. } | AuthStep::Fail | AuthStep::SignOut(_) => {
-                    CommandDescription::provisional(OutboxAction::SignIn, Object::Person(*person))
+                    CommandDescription::for_outbox_write(OutboxAction::SignIn, Object::Person(*person))
                 }
                 AuthStep::Enrol { .. } | AuthStep::ChangePassword { .. } => CommandDescription::STANDALONE,
             }),

@@ -25,23 +25,23 @@ pub struct Import {
 }
 
 impl Rule for Import {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        self.command.right(view)
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        self.command.required_right(view)
     }
 
     // For the same reason as in `Deliver`.
     #[inline(never)]
-    fn level(&self) -> u32 {
-        self.command.level().max(LEVEL_5)
+    fn required_level(&self) -> u32 {
+        self.command.required_level().max(LEVEL_5)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        require(!self.command.targets(self.action).is_empty(), Field::Kind)?;
+        require(!self.command.import_targets(self.action).is_empty(), Field::Kind)?;
         self.command.check_limits()
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let targets = self.command.targets(self.action);
+        let targets = self.command.import_targets(self.action);
         ImportedCommand { import: self.import, action: self.action, rule: &*self.command, targets }.decide(context)
     }
 }
@@ -49,10 +49,10 @@ impl Rule for Import {
 impl Command {
     /// Wraps the command as a write of `import`. A command that imports do not track, such as a new room, is returned unchanged.
     #[must_use]
-    pub fn within_import(self, import: Option<ImportId>) -> Self {
+    pub fn wrap_if_import_write(self, import: Option<ImportId>) -> Self {
         match import {
             Some(import) if self.description().import_actions.contains(&ImportAction::Write) => {
-                self.for_import(import, ImportAction::Write)
+                self.wrap_in_import(import, ImportAction::Write)
             }
             _ => self,
         }
@@ -60,7 +60,7 @@ impl Command {
 
     /// Wraps the command in an import, with this import action.
     #[must_use]
-    pub fn for_import(self, import: ImportId, action: ImportAction) -> Self {
+    pub fn wrap_in_import(self, import: ImportId, action: ImportAction) -> Self {
         Self::Import(Import { import, action, command: Box::new(self) })
     }
 
@@ -73,8 +73,8 @@ impl Command {
     }
 
     /// Returns the objects that the import marks, or none if an import may not wrap the command with this import action.
-    fn targets(&self, action: ImportAction) -> Vec<ImportTarget> {
-        let (description, targets) = self.describe();
+    fn import_targets(&self, action: ImportAction) -> Vec<ImportTarget> {
+        let (description, targets) = self.describe_with_targets();
         if description.import_actions.contains(&action) { targets } else { Vec::new() }
     }
 }

@@ -200,12 +200,12 @@ commands! {
 }
 
 impl Rule for Command {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        self.rule().right(view)
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        self.rule().required_right(view)
     }
 
-    fn level(&self) -> u32 {
-        self.rule().level()
+    fn required_level(&self) -> u32 {
+        self.rule().required_level()
     }
 
     fn level_to_write(&self) -> u32 {

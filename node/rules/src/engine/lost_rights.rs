@@ -30,17 +30,17 @@ type CancelPending = fn(&RuleContext<'_>, &mut Edit<'_>, ActorId) -> Result<(), 
 
 /// Lists every kind of action that takes effect later, or gives its author a secret to use later.
 const PENDING_ACTIONS: [CancelPending; 11] = [
-    people::end_invitations_by,
-    people::end_proposals_by,
-    people::programs::end_proposals_by,
-    rotation::end_rotation_by,
-    privacy::end_erasures_by,
-    privacy::end_cancellations_by,
-    privacy::end_lift_approvals_by,
-    computers::end_handovers_by,
-    computers::end_pruning_by,
-    leadership::end_policy_changes_by,
-    members::cluster::end_join_tokens_by,
+    people::cancel_invitations_by,
+    people::drop_duty_proposals_by,
+    people::programs::drop_grant_proposals_by,
+    rotation::revoke_rotation_steps_by,
+    privacy::cancel_erasures_by,
+    privacy::drop_cancel_approvals_by,
+    privacy::drop_lift_approvals_by,
+    computers::cancel_handovers_by,
+    computers::cancel_pruning_by,
+    leadership::cancel_policy_changes_by,
+    members::cluster::revoke_join_tokens_by,
 ];
 
 /// Adds to `effects` the cancellation of the pending actions of each actor who loses a right through those effects.
@@ -63,8 +63,8 @@ pub(crate) fn cancel_pending_actions(
         for (before, after) in &people {
             let Some(before) = before.as_ref().filter(|before| has_lost_a_right(before, after)) else { continue };
             authors.insert(after.id);
-            people::remember_manager(&mut edit, before, after);
-            if is_manager_of(before, before) && !is_manager_of(after, before) {
+            people::mark_former_manager(&mut edit, before, after);
+            if manages_units_of(before, before) && !manages_units_of(after, before) {
                 people::programs::mark_secrets_exposed(&mut edit, after.id)?;
             }
         }
@@ -88,7 +88,7 @@ fn has_lost_a_right(before: &PersonRow, after: &PersonRow) -> bool {
 }
 
 /// Whether `row` is a manager of all the units that `former` had.
-fn is_manager_of(row: &PersonRow, former: &PersonRow) -> bool {
+fn manages_units_of(row: &PersonRow, former: &PersonRow) -> bool {
     row.ended_at.is_none() && row.role == Role::Manager && people::includes_units(&row.units, &former.units)
 }
 
@@ -102,15 +102,15 @@ fn cancel_below_level_8(
 ) -> Result<(), ViewFault> {
     for (before, after) in people {
         if before.as_ref().is_some_and(|before| before.ended_at.is_none()) && after.ended_at.is_some() {
-            people::end_proposals_by(context, edit, after.id)?;
+            people::drop_duty_proposals_by(context, edit, after.id)?;
         }
     }
     let (Module::People, Object::Person(person)) = (right.module, right.object) else { return Ok(()) };
     if matches!(right.action, Action::Reset | Action::Revoke) && is_changed && context.actor.role != Role::Node {
-        privacy::end_erasures_by(context, edit, person)?;
+        privacy::cancel_erasures_by(context, edit, person)?;
     }
     if matches!(right.action, Action::Create | Action::Reset | Action::Revoke) && level(context.view)? >= LEVEL_6 {
-        privacy::end_lift_approvals_by(context, edit, person)?;
+        privacy::drop_lift_approvals_by(context, edit, person)?;
     }
     Ok(())
 }

@@ -10,7 +10,7 @@ use crate::base::id::RequestId;
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::model::outcome::Outcome;
-use crate::model::row::{KeyRange, key, last_id, prefix, prefix_of, read};
+use crate::model::row::{KeyRange, key, prefix, prefix_of, read, trailing_id};
 use crate::model::values::Tag;
 use minicbor::{Decode, Encode};
 
@@ -27,13 +27,13 @@ pub struct StoredOutcome {
     pub outcome: Outcome,
 }
 
-pub fn outcome_key(request: RequestId) -> Vec<u8> {
+pub fn stored_outcome_key(request: RequestId) -> Vec<u8> {
     key(prefix::OUTCOME, &[request.as_bytes()])
 }
 
 /// Returns the stored outcome of a request, unless it has been purged.
 pub fn outcome(view: &dyn View, request: RequestId) -> Result<Option<StoredOutcome>, ViewFault> {
-    read(view, &outcome_key(request))
+    read(view, &stored_outcome_key(request))
 }
 
 /// Key of the index row that orders stored outcomes by expiry.
@@ -44,22 +44,21 @@ pub fn outcome_expiry_key(not_after: ClusterTime, request: RequestId) -> Vec<u8>
 /// Lists up to `limit` stored outcomes with `not_after < now`, in expiry order, after the cursor.
 pub(crate) fn expired_outcomes(
     view: &dyn View,
-    beyond: Option<(ClusterTime, RequestId)>,
+    cursor: Option<(ClusterTime, RequestId)>,
     now: ClusterTime,
     limit: usize,
 ) -> Result<Vec<(ClusterTime, RequestId)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::OUTCOME_EXPIRY, &[]));
-    if let Some((time, request)) = beyond {
+    if let Some((time, request)) = cursor {
         range = range.after(&outcome_expiry_key(time, request));
     }
     range = range.before(outcome_expiry_key(now, RequestId::default()));
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit)?;
-    found
-        .iter()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit)?;
+    rows.iter()
         .map(|(mark, _)| {
             let time = mark.get(1..).and_then(<[u8]>::first_chunk::<8>);
             let time = time.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?;
-            Ok((ClusterTime::from_key(*time), RequestId::from_bytes(last_id(mark)?)))
+            Ok((ClusterTime::from_key(*time), RequestId::from_bytes(trailing_id(mark)?)))
         })
         .collect()
 }

@@ -106,7 +106,7 @@ pub(crate) fn raise_restored_level(edit: &mut Edit<'_>, to: u32, at: ClusterTime
 }
 
 /// Returns the lowest level at which a binary can read the whole command.
-pub fn level_needed(command: &impl NeedsFormatLevel) -> u32 {
+pub fn level_needed_to_read(command: &impl NeedsFormatLevel) -> u32 {
     command.level_to_read()
 }
 

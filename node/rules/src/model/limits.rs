@@ -22,27 +22,27 @@ pub(crate) fn require(condition: bool, field: Field) -> Result<(), Rejection> {
 }
 
 /// Whether `text` consists of 1 to 32 lowercase letters, digits and hyphens.
-pub(crate) fn is_name(text: &str) -> bool {
+pub(crate) fn is_valid_name(text: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&text.len())
         && text.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-')
 }
 
 /// Whether `text` consists of 1 to 64 letters and digits.
-pub(crate) fn is_kind(text: &str) -> bool {
+pub(crate) fn is_valid_kind(text: &str) -> bool {
     (1..=KIND_BYTES_MAX).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_alphanumeric())
 }
 
 /// Rejects encrypted content that is too long.
-pub(crate) fn check_contents(contents: &[&Sealed]) -> Result<(), Rejection> {
+pub(crate) fn check_content_sizes(contents: &[&Sealed]) -> Result<(), Rejection> {
     require(contents.iter().all(|content| content.0.len() <= CONTENT_BYTES_MAX), Field::Content)
 }
 
 /// Rejects the command if any of its ids is nil. The ids have different types, so the caller passes `is_nil()` of each.
-pub(crate) fn check_ids(nil: &[bool]) -> Result<(), Rejection> {
+pub(crate) fn check_not_nil(nil: &[bool]) -> Result<(), Rejection> {
     require(!nil.contains(&true), Field::Id)
 }
 
-pub(crate) fn check_times(times: &[ClusterTime]) -> Result<(), Rejection> {
+pub(crate) fn check_time_range(times: &[ClusterTime]) -> Result<(), Rejection> {
     if times.iter().all(|time| time.is_valid()) { Ok(()) } else { Err(Rejection::TimeOutOfRange) }
 }
 
@@ -64,15 +64,15 @@ mod tests {
     fn names_and_kinds_are_limited_in_characters_and_length() {
         let long = "a".repeat(33);
         for bad in ["", "Centro", "são", "a b", "a_b", "a\0", "a\u{202e}", long.as_str()] {
-            assert!(!is_name(bad), "{bad:?}");
+            assert!(!is_valid_name(bad), "{bad:?}");
         }
         for good in ["a", "centro", "jardins-2", &long[..32]] {
-            assert!(is_name(good), "{good}");
+            assert!(is_valid_name(good), "{good}");
         }
         let long = "K".repeat(65);
         for bad in ["", "Obs ervation", "é", "a-b", "../x", long.as_str()] {
-            assert!(!is_kind(bad), "{bad:?}");
+            assert!(!is_valid_kind(bad), "{bad:?}");
         }
-        assert!(is_kind("Observation") && is_kind(&long[..64]));
+        assert!(is_valid_kind("Observation") && is_valid_kind(&long[..64]));
     }
 }

@@ -19,17 +19,17 @@ use crate::model::values::Actor;
 pub(crate) trait Rule {
     /// Returns the right that the command needs, which the audit trail also records. `apply` calls this first, so the rows that
     /// the command names may not exist.
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault>;
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault>;
 
     /// Returns the lowest format level whose binaries can read the whole command. Every addition to the log, even a field of an
     /// old command, needs a new level, because a node stops at an entry that it cannot read.
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_FIRST
     }
 
     /// Returns the lowest cluster level at which the command may be written.
     fn level_to_write(&self) -> u32 {
-        self.level()
+        self.required_level()
     }
 
     /// Rejects values outside their limits. Reads no row.
@@ -41,7 +41,7 @@ pub(crate) trait Rule {
 
 impl<T: Rule> NeedsFormatLevel for T {
     fn level_to_read(&self) -> u32 {
-        self.level()
+        self.required_level()
     }
 
     fn level_to_write(&self) -> u32 {
@@ -97,12 +97,12 @@ pub(crate) struct RuleContext<'a> {
     /// The rows before the command.
     pub(crate) view: &'a dyn View,
     /// The cluster time, which never goes back.
-    pub(crate) at: ClusterTime,
+    pub(crate) now: ClusterTime,
     /// The command's author. Their access was already checked.
     pub(crate) actor: Actor,
     /// The node through which the command was proposed.
     pub(crate) via: NodeId,
-    /// When a cut-off unit accepted the command; never after `at`.
+    /// When a cut-off unit accepted the command; never after `now`.
     pub(crate) made_at: Option<ClusterTime>,
     /// The import that the command is part of, or that the command undoes.
     pub(crate) import: Option<ImportId>,

@@ -27,7 +27,7 @@ pub fn current_minute(view: &dyn View) -> Result<u64, ViewFault> {
 
 /// Returns the minute at which a wait that begins now is over. Adds one step, because the step that is being counted began
 /// earlier.
-pub(crate) fn due_after(view: &dyn View, days: u64) -> Result<u64, ViewFault> {
+pub(crate) fn due_minute_after(view: &dyn View, days: u64) -> Result<u64, ViewFault> {
     Ok(current_minute(view)?.saturating_add(days * DAY_MINUTES + STEP_MINUTES))
 }
 

@@ -59,7 +59,7 @@ pub fn last_purge(view: &dyn View, node: NodeId) -> Result<LastPurge, ViewFault>
 }
 
 /// Makes each archive replace its set of keys.
-pub(crate) fn note_key_change(edit: &mut Edit<'_>, at: ClusterTime) -> Result<(), ViewFault> {
+pub(crate) fn record_key_change(edit: &mut Edit<'_>, at: ClusterTime) -> Result<(), ViewFault> {
     let row = requested(edit)?;
     edit.put(purge_row_key(), &PurgeRow { key_changes: row.key_changes.saturating_add(1), keys_changed_at: at, ..row });
     Ok(())
@@ -79,11 +79,11 @@ pub(crate) fn request_purge(edit: &mut Edit<'_>) -> Result<u64, ViewFault> {
 pub struct NotePurged(#[n(0)] pub u64);
 
 impl Rule for NotePurged {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -100,7 +100,7 @@ impl Rule for NotePurged {
         }
         Ok(Effects {
             node: Some(context.via),
-            ..Effects::row(last_purge_key(context.via), &LastPurge { number: self.0, at: context.at })
+            ..Effects::row(last_purge_key(context.via), &LastPurge { number: self.0, at: context.now })
         })
     }
 }

@@ -69,7 +69,7 @@ pub fn todo_decision(view: &dyn View, id: &str) -> Result<Option<TodoDecisionRow
 }
 
 /// When an operator last took this step.
-pub fn done_at(view: &dyn View, id: &str) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn step_done_at(view: &dyn View, id: &str) -> Result<Option<ClusterTime>, ViewFault> {
     Ok(todo_decision(view, id)?.filter(|row| row.decision == TodoDecision::Done).map(|row| row.at))
 }
 
@@ -85,11 +85,11 @@ pub struct SettleTodo {
 }
 
 impl Rule for SettleTodo {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
@@ -105,13 +105,13 @@ impl Rule for SettleTodo {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut edit = Edit::new(context.view);
         let stays = |row: &TodoDecisionRow| {
-            row.id != self.id && (row.decision == TodoDecision::Done || row.acceptance(context.at).is_some())
+            row.id != self.id && (row.decision == TodoDecision::Done || row.acceptance(context.now).is_some())
         };
         let (kept, ended): (Vec<_>, Vec<_>) = todo_decisions(context.view)?.into_iter().partition(stays);
         ended.iter().for_each(|row| edit.delete(todo_decision_key(&row.id)));
         if let Some(decision) = self.decision.clone() {
             require(kept.len() < DECISIONS_MAX, Field::Content)?;
-            edit.put(todo_decision_key(&self.id), &TodoDecisionRow { id: self.id.clone(), decision, at: context.at });
+            edit.put(todo_decision_key(&self.id), &TodoDecisionRow { id: self.id.clone(), decision, at: context.now });
         }
         Ok(Effects::changed(0, edit.into_changes()))
     }

@@ -31,7 +31,7 @@ pub struct RowKind {
     /// A cluster below this format level has no such row.
     pub level: u32,
     pub on_erasure: OnErasure,
-    reencode: fn(&[u8]) -> Result<Reencoded, DecodeError>,
+    reencode: fn(&[u8]) -> Result<ReencodedValue, DecodeError>,
 }
 
 /// The effect of a patient's erasure on a kind of row. A *patient's row* holds the id of the patient, or that of one of their
@@ -107,7 +107,7 @@ impl RowKind {
     ///
     /// # Errors
     /// The bytes are not a value of this kind.
-    pub fn reencode(&self, value: &[u8]) -> Result<Reencoded, DecodeError> {
+    pub fn reencode(&self, value: &[u8]) -> Result<ReencodedValue, DecodeError> {
         (self.reencode)(value)
     }
 }
@@ -121,14 +121,14 @@ impl fmt::Display for RowKind {
 
 /// A value that was decoded and encoded again.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Reencoded {
+pub struct ReencodedValue {
     /// The value as this binary encodes it.
     pub bytes: Vec<u8>,
     /// Whether `bytes` decode to an equal value. If not, the encoder loses something.
     pub is_same_value: bool,
 }
 
-impl Reencoded {
+impl ReencodedValue {
     /// Decodes a `T`, and encodes it again.
     ///
     /// # Errors
@@ -144,14 +144,14 @@ impl Reencoded {
 trait Value {
     const IS_MARK: bool;
 
-    fn reencode(bytes: &[u8]) -> Result<Reencoded, DecodeError>;
+    fn reencode(bytes: &[u8]) -> Result<ReencodedValue, DecodeError>;
 }
 
 impl<T: PartialEq + Encode<()> + for<'b> Decode<'b, ()>> Value for T {
     const IS_MARK: bool = false;
 
-    fn reencode(bytes: &[u8]) -> Result<Reencoded, DecodeError> {
-        Reencoded::of::<T>(bytes)
+    fn reencode(bytes: &[u8]) -> Result<ReencodedValue, DecodeError> {
+        ReencodedValue::of::<T>(bytes)
     }
 }
 
@@ -161,7 +161,10 @@ enum Mark {}
 impl Value for Mark {
     const IS_MARK: bool = true;
 
-    fn reencode(bytes: &[u8]) -> Result<Reencoded, DecodeError> {
-        bytes.is_empty().then_some(Reencoded { bytes: Vec::new(), is_same_value: true }).ok_or(DecodeError::Trailing)
+    fn reencode(bytes: &[u8]) -> Result<ReencodedValue, DecodeError> {
+        bytes
+            .is_empty()
+            .then_some(ReencodedValue { bytes: Vec::new(), is_same_value: true })
+            .ok_or(DecodeError::Trailing)
     }
 }

@@ -2,8 +2,8 @@
 
 use super::kinds::prefix;
 use crate::base::view::{View, ViewFault};
-use crate::clinic::agenda::rows::{owner_key, window_bytes};
-use crate::clinic::audit::rows::{AuditPosition, audit_head, audit_key, audit_newest};
+use crate::clinic::agenda::rows::{owner_key, window_prefix_bytes};
+use crate::clinic::audit::rows::{AuditPosition, audit_head, audit_key, newest_audit_entries};
 use crate::model::level::{level, level_key};
 use crate::model::row::{PAGE_ROWS_MAX, prefix_of};
 use plantao_node_types::schema::RowSchema;
@@ -15,10 +15,10 @@ const RECENT_PAGES: usize = 10;
 pub const SCHEMA: &RowSchema = &RowSchema {
     is_never_overwritten,
     owner_key,
-    window_bytes,
+    window_prefix_len: window_prefix_bytes,
     history_kinds: &[prefix::APPOINTMENT_VERSION, prefix::RECORD_VERSION, prefix::AUDIT, prefix::AUDIT_BY_PATIENT],
     audit_trail_kind: prefix::AUDIT,
-    recent_audit_trail,
+    gapless_audit_start: gapless_audit_start_key,
     level_key,
     level,
 };
@@ -43,12 +43,12 @@ pub fn is_never_overwritten(key: &[u8]) -> bool {
 }
 
 /// Returns the key from which the audit trail's sequence numbers are found to run up to its head without a gap.
-fn recent_audit_trail(view: &dyn View) -> Result<Vec<u8>, ViewFault> {
+fn gapless_audit_start_key(view: &dyn View) -> Result<Vec<u8>, ViewFault> {
     let head = audit_head(view)?;
     let mut oldest = AuditPosition { index: head.index + 1, ordinal: 0 };
     let mut wanted = head.sequence;
     for _ in 0..RECENT_PAGES {
-        for (position, entry) in audit_newest(view, Some(oldest), PAGE_ROWS_MAX)? {
+        for (position, entry) in newest_audit_entries(view, Some(oldest), PAGE_ROWS_MAX)? {
             if entry.sequence != wanted {
                 return Ok(audit_key(oldest));
             }

@@ -27,11 +27,11 @@ impl NoteTimeOfDay {
 }
 
 impl Rule for NoteTimeOfDay {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
@@ -40,12 +40,12 @@ impl Rule for NoteTimeOfDay {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let day = self.0.min(context.at);
+        let day = self.0.min(context.now);
         let mut changes = Changes::new();
         if !self.is_plausible(context.view)? {
             return Err(Rejection::TimeOutOfRange.into());
         }
-        put(&mut changes, time_of_day_key(), &TimeOfDayRow { cluster_time: context.at, time_of_day: day });
+        put(&mut changes, time_of_day_key(), &TimeOfDayRow { cluster_time: context.now, time_of_day: day });
         // A lockout or session that began while the clocks were ahead would otherwise last until the real date catches up.
         for mut person in people::rows::people(context.view)? {
             let access = person.access.clone().cap_expiries(day);
@@ -56,7 +56,7 @@ impl Rule for NoteTimeOfDay {
         }
         // A join token expires by cluster time, which stands still. So its expiry moves back by the real time since the last
         // report.
-        let passed_ms = day.millis().saturating_sub(time_of_day(context.view, context.at)?.millis());
+        let passed_ms = day.millis().saturating_sub(time_of_day(context.view, context.now)?.millis());
         if passed_ms > 0 {
             for mut row in members::rows::join_tokens(context.view, members::TOKENS_MAX)? {
                 row.not_after = ClusterTime::saturating_from_millis(row.not_after.millis().saturating_sub(passed_ms));

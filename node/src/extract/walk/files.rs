@@ -18,23 +18,23 @@ use std::fs::File;
 use std::io::Write as _;
 
 impl Extractor<'_> {
-    pub(super) fn file(&mut self, id: [u8; 16], row: &ImageRow) -> Result<()> {
+    pub(super) fn write_image_or_document(&mut self, id: [u8; 16], row: &ImageRow) -> Result<()> {
         let file = ImageId::from_bytes(id);
-        let about = self.plain.image(file, row)?;
+        let about = self.plain.decrypt_image_metadata(file, row)?;
         let owner = Id::from_bytes(row.patient.map_or(*row.unit.as_bytes(), |patient| *patient.as_bytes()));
         let by_content = content_digest(owner, &about.sha256);
         if row.withdrawal.is_some() {
             let imported_digests = about.sha256[..].try_into().into_iter().chain([by_content]);
-            self.withdrawn_file(ImportSubject::File(file), &Vec::from_iter(imported_digests))?;
+            self.write_withdrawn_file(ImportSubject::File(file), &Vec::from_iter(imported_digests))?;
         }
         let media_type = content_type(row.media_type).as_str();
-        let (folder, ending) = match plantao_client::images::named(media_type) {
+        let (folder, ending) = match plantao_client::images::from_mime_type(media_type) {
             Some(known) => ("images", plantao_client::images::extension(known)),
             None => ("documents", plantao_client::images::document_extension(&about.name)),
         };
         let folder = if row.withdrawal.is_some() { "withdrawn" } else { folder };
         let path = format!("{folder}/{file}.{ending}");
-        if !self.copy_bytes(row, &path)? {
+        if !self.copy_file_bytes(row, &path)? {
             let is_given_up = |chunk| rows::is_chunk_lost(self.plain.view(), chunk);
             let given_up =
                 chunks_of_image(self.plain.view(), row)?.into_iter().map(is_given_up).collect::<Result<Vec<_>, _>>()?;
@@ -46,7 +46,7 @@ impl Extractor<'_> {
         if row.withdrawal.is_none()
             && newer.is_none()
             && row.category() != FileCategory::Images
-            && self.is_by_content(id, &by_content)?
+            && self.is_id_from_content(id, &by_content)?
         {
             self.write_import_state(&CarriedLine::FileByContent { id: file.to_string() })?;
         }
@@ -58,8 +58,8 @@ impl Extractor<'_> {
         }
         if let Some(patient) = row.patient.filter(|_| about.document.is_some() || newer.is_some()) {
             let folder = if row.withdrawal.is_some() { folder } else { "records" };
-            let resource = convert::file(file, row, &about, newer, &path).to_string();
-            self.current(
+            let resource = convert::file_to_fhir(file, row, &about, newer, &path).to_string();
+            self.write_current_version(
                 &DocumentVersion { folder, id, patient, kind: "DocumentReference", version: 1 },
                 resource.as_bytes(),
             )?;
@@ -71,39 +71,39 @@ impl Extractor<'_> {
         let id = super::uuid(id);
         let bytes = row.bytes.to_string();
         let sha256 = HEXLOWER.encode(&about.sha256);
-        let date = convert::time(row.taken_at);
+        let date = convert::format_time(row.taken_at);
         let (kind, name, remarks) = (&row.kind, &about.name, &about.remarks);
         match (&row.withdrawal, row.category()) {
             (Some(withdrawal), _) => {
                 let reason = self.plain.withdrawal_reason(file, row)?;
-                let at = convert::time(withdrawal.at);
+                let at = convert::format_time(withdrawal.at);
                 let reason = String::from_utf8_lossy(&reason);
                 let cells = [path.as_str(), &patient, &unit, kind, &sha256, &id, name, &at, &reason];
-                self.out.file_row(WITHDRAWN_TABLE, &cells)?;
+                self.out.append_file_row(WITHDRAWN_TABLE, &cells)?;
             }
             (None, FileCategory::Images) => {
                 let cells =
                     [path.as_str(), &patient, kind, media_type, &bytes, &sha256, &date, &id, &consent, name, remarks];
-                self.out.file_row(IMAGES_TABLE, &cells)?;
+                self.out.append_file_row(IMAGES_TABLE, &cells)?;
             }
             (None, FileCategory::Documents | FileCategory::UnitDocuments) => {
                 let cells =
                     [path.as_str(), &patient, &unit, kind, &bytes, &sha256, &date, &id, &consent, name, remarks];
-                self.out.file_row(DOCUMENTS_TABLE, &cells)?;
+                self.out.append_file_row(DOCUMENTS_TABLE, &cells)?;
             }
         }
         Ok(())
     }
 
     /// Copies the image's bytes to `path`. If the source lacks a chunk, leaves no file and returns `false`.
-    fn copy_bytes(&self, row: &ImageRow, path: &str) -> Result<bool> {
+    fn copy_file_bytes(&self, row: &ImageRow, path: &str) -> Result<bool> {
         let mut file = File::create_new(self.out.path(path))?;
         for (chunk, _) in chunks_of_image(self.plain.view(), row)?.into_iter().zip(0..chunk_count(row.bytes)) {
             let Some(sealed) = (self.chunks)(chunk)? else {
                 std::fs::remove_file(self.out.path(path))?;
                 return Ok(false);
             };
-            file.write_all(&self.plain.chunk(row.owner(), sealed)?)?;
+            file.write_all(&self.plain.decrypt_chunk(row.owner(), sealed)?)?;
         }
         Ok(true)
     }

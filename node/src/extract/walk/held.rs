@@ -14,12 +14,12 @@ use plantao_node_store::storage::fs::create_dir_durably;
 const FOLDER: &str = "held";
 
 impl Extractor<'_> {
-    pub(super) fn held(&mut self, patient: PatientId) -> Result<()> {
+    pub(super) fn write_held_items(&mut self, patient: PatientId) -> Result<()> {
         let mut after = None;
         loop {
-            let page = rows::held_of_patient(self.plain.view(), patient, after, PAGE_ROWS_MAX)?;
+            let page = rows::held_items_of_patient(self.plain.view(), patient, after, PAGE_ROWS_MAX)?;
             for (item, row) in page.iter().filter(|(_, row)| !row.is_dismissed) {
-                self.held_item(patient, *item, row)?;
+                self.write_held_item(patient, *item, row)?;
             }
             after = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(|(item, _)| *item);
             if after.is_none() {
@@ -28,12 +28,12 @@ impl Extractor<'_> {
         }
     }
 
-    fn held_item(&mut self, patient: PatientId, item: RecordId, row: &HeldRow) -> Result<()> {
+    fn write_held_item(&mut self, patient: PatientId, item: RecordId, row: &HeldRow) -> Result<()> {
         let source = rows::import(self.plain.view(), row.import)?.map(|import| import.source).unwrap_or_default();
         let mut line = object! {
             patient: String = patient.to_string(),
             source: &str = &source,
-            reason: &str = reason(row.reason),
+            reason: &str = held_reason_name(row.reason),
         };
         let mut carried = None;
         if let Some(record) = &row.record {
@@ -45,14 +45,14 @@ impl Extractor<'_> {
             line.extend(object! {
                 kind: &str = &record.kind,
                 path: &str = &path,
-                authored_at: String = convert::time(record.authored_at),
+                authored_at: String = convert::format_time(record.authored_at),
             });
             let kind = record.kind.clone();
             let authored_ms = record.authored_at.millis();
             carried = Some(CarriedRecord { kind, authored_ms, base64: BASE64.encode(&document) });
         }
         let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
-        let reason = reason(row.reason).to_owned();
+        let reason = held_reason_name(row.reason).to_owned();
         self.write_import_state(&CarriedLine::Held {
             id: item.to_string(),
             patient: patient.to_string(),
@@ -61,11 +61,11 @@ impl Extractor<'_> {
             record: carried,
         })?;
         self.totals.held_items += 1;
-        Ok(self.out.line("held.ndjson", line)?)
+        Ok(self.out.append_line("held.ndjson", line)?)
     }
 }
 
-const fn reason(reason: HeldReason) -> &'static str {
+const fn held_reason_name(reason: HeldReason) -> &'static str {
     match reason {
         HeldReason::Identity => "identity",
         HeldReason::Number => "number",

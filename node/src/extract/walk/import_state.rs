@@ -1,7 +1,7 @@
 //! Writes out the state that a cluster which imports the extract needs to continue this one (docs/decisions/application.md).
 
 use super::{Extractor, uuid};
-use crate::extract::convert::demographics;
+use crate::extract::convert::demographics_to_wire;
 use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_client::Id;
@@ -12,7 +12,7 @@ use plantao_node_clinic::pipeline::DemographicsContent;
 use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::clinic::agenda;
 use plantao_node_rules::clinic::imports::{
-    ImportSubject, VersionAndMark, all_label_notes, current_subject, is_erased_or_hidden, label_targets,
+    ImportSubject, VersionAndMark, all_label_notes, follow_successors, is_erased_or_hidden, label_registrations,
     patient_of_label, version_and_mark,
 };
 use plantao_node_rules::model::outcome::Resource;
@@ -27,10 +27,10 @@ const NUMBERS_MAX: u64 = 5_000_000;
 /// The patterns of the patient numbers that sources use, each with the highest number seen. A pattern is the prefix before the
 /// digits, and the minimum number of digits.
 #[derive(Default)]
-pub(super) struct Numbering(BTreeMap<(String, usize), u64>);
+pub(super) struct PatientNumberPatterns(BTreeMap<(String, usize), u64>);
 
-impl Numbering {
-    fn add(&mut self, label: &str) {
+impl PatientNumberPatterns {
+    fn add_label(&mut self, label: &str) {
         let (start, digits) = label.split_at(label.trim_end_matches(|c: char| c.is_ascii_digit()).len());
         if let Some(number) = digits.parse::<u64>().ok().filter(|number| *number < NUMBERS_MAX && !start.contains('#'))
         {
@@ -40,7 +40,7 @@ impl Numbering {
         }
     }
 
-    fn labels(&self) -> impl Iterator<Item = String> {
+    fn candidate_labels(&self) -> impl Iterator<Item = String> {
         let of_form = |((start, width), highest): (&(String, usize), &u64)| {
             let start = start.clone();
             let width = *width;
@@ -51,7 +51,7 @@ impl Numbering {
 }
 
 /// Returns the subject's kind, spelled as in `ItemKind`.
-pub(super) const fn kind(subject: ImportSubject) -> &'static str {
+pub(super) const fn item_kind_name(subject: ImportSubject) -> &'static str {
     match subject {
         ImportSubject::Patient(_) | ImportSubject::Merge(_) => "patient",
         ImportSubject::Booking(_) => "appointment",
@@ -66,24 +66,24 @@ pub(super) fn hexadecimal(digests: &[[u8; 32]]) -> Vec<String> {
     digests.iter().map(|digest| HEXLOWER.encode(digest)).collect()
 }
 
-fn with_source(source: &str, label: &str) -> String {
+fn label_with_source(source: &str, label: &str) -> String {
     if source.is_empty() { label.to_owned() } else { format!("{source}:{label}") }
 }
 
 impl Extractor<'_> {
     pub(super) fn write_import_state(&mut self, line: &CarriedLine) -> Result<()> {
-        Ok(self.out.line(CARRIED_FILE, serde_json::to_string(line)?)?)
+        Ok(self.out.append_line(CARRIED_FILE, serde_json::to_string(line)?)?)
     }
 
     /// Returns the item's import status and the name of its source, or `None` if no import wrote the item.
-    pub(super) fn imported(&self, subject: ImportSubject) -> Result<Option<(VersionAndMark, String)>> {
+    pub(super) fn import_status(&self, subject: ImportSubject) -> Result<Option<(VersionAndMark, String)>> {
         let now = version_and_mark(self.plain.view(), subject)?;
         Ok(now.mark.source(self.plain.view())?.map(|source| (now, source)))
     }
 
     /// Writes an item's origin. `imported_digests` has the digests of what this cluster stored from the source; digests recorded by an
     /// earlier cluster take precedence.
-    pub(super) fn origin(
+    pub(super) fn write_origin(
         &mut self,
         subject: ImportSubject,
         (now, source): (VersionAndMark, String),
@@ -91,7 +91,7 @@ impl Extractor<'_> {
         imported_digests: &[[u8; 32]],
     ) -> Result<()> {
         let imported_digests = hexadecimal(&self.imported_digests(subject, &now.mark, imported_digests)?);
-        let kind = kind(subject).to_owned();
+        let kind = item_kind_name(subject).to_owned();
         let id = uuid(subject.id());
         let changed_by_staff = now.is_changed_by_staff();
         self.write_import_state(&CarriedLine::Origin {
@@ -115,13 +115,13 @@ impl Extractor<'_> {
     }
 
     /// Returns the patient ids that a label can map to in this cluster.
-    fn ids_of(&self, label: &str) -> Result<[PatientId; 2]> {
+    fn patient_ids_of_label(&self, label: &str) -> Result<[PatientId; 2]> {
         let public = *id_for_label(LabelKind::Patient, label).as_bytes();
-        Ok([self.plain.secret_id(label)?, public].map(PatientId::from_bytes))
+        Ok([self.plain.id_from_label(label)?, public].map(PatientId::from_bytes))
     }
 
     /// Returns the source's label for this patient, if the patient's first or last imported version contains it.
-    pub(super) fn label(
+    pub(super) fn find_source_label(
         &mut self,
         patient: PatientId,
         unit: UnitId,
@@ -129,16 +129,17 @@ impl Extractor<'_> {
         versions: [&DemographicsContent; 2],
     ) -> Result<Option<String>> {
         let view = self.plain.view();
-        for who in versions.map(demographics) {
-            for label in
-                possible_labels(&who, Id::from_bytes(*unit.as_bytes())).iter().map(|label| with_source(source, label))
+        for who in versions.map(demographics_to_wire) {
+            for label in possible_labels(&who, Id::from_bytes(*unit.as_bytes()))
+                .iter()
+                .map(|label| label_with_source(source, label))
             {
-                for id in self.ids_of(&label)? {
-                    if current_subject(view, ImportSubject::Patient(patient_of_label(view, id)?))?
+                for id in self.patient_ids_of_label(&label)? {
+                    if follow_successors(view, ImportSubject::Patient(patient_of_label(view, id)?))?
                         == ImportSubject::Patient(patient)
                     {
-                        self.numbering.add(&label);
-                        self.carry_notes(&label, patient)?;
+                        self.numbering.add_label(&label);
+                        self.queue_label_notes(&label, patient)?;
                         return Ok(Some(label));
                     }
                 }
@@ -147,8 +148,8 @@ impl Extractor<'_> {
         Ok(None)
     }
 
-    fn carry_notes(&mut self, label: &str, id: PatientId) -> Result<()> {
-        for other in label_targets(self.plain.view(), id)?.others {
+    fn queue_label_notes(&mut self, label: &str, id: PatientId) -> Result<()> {
+        for other in label_registrations(self.plain.view(), id)?.others {
             if !is_erased_or_hidden(self.plain.view(), other)? {
                 self.notes.push(CarriedLine::Noted { label: label.to_owned(), patient: other.to_string() });
             }
@@ -158,32 +159,32 @@ impl Extractor<'_> {
 
     /// Writes the labels that map to an erased patient or to another registration. No row contains them, so candidate numbers are
     /// tried. Returns how many erased, imported patients have no label that was found.
-    pub(super) fn unlisted_labels(&mut self) -> Result<u64> {
+    pub(super) fn write_labels_without_rows(&mut self) -> Result<u64> {
         let view = self.plain.view();
         let mut wanted: BTreeSet<PatientId> = all_label_notes(view)?.into_keys().collect();
         let (mut erased, mut unfound) = (Vec::new(), BTreeSet::new());
         for row in scan_rows::<PatientRow>(view, prefix::PATIENT) {
             let id = PatientId::from_bytes(row?.0);
-            if !label_targets(view, id)?.is_erased {
+            if !label_registrations(view, id)?.is_erased {
                 wanted.remove(&id);
                 continue;
             }
-            let imported = self.imported(ImportSubject::Patient(id))?;
+            let imported = self.import_status(ImportSubject::Patient(id))?;
             if imported.as_ref().is_none_or(|(now, _)| !now.mark.is_superseded) {
-                imported.iter().for_each(|(_, source)| self.numbering.add(&with_source(source, "1")));
+                imported.iter().for_each(|(_, source)| self.numbering.add_label(&label_with_source(source, "1")));
                 unfound.extend(imported.map(|_| id));
                 wanted.insert(id);
                 erased.push(id.to_string());
             }
         }
-        for label in std::mem::take(&mut self.numbering).labels().take_while(|_| !wanted.is_empty()) {
-            for id in self.ids_of(&label)?.into_iter().filter(|id| wanted.contains(id)) {
-                let found = label_targets(view, id)?;
+        for label in std::mem::take(&mut self.numbering).candidate_labels().take_while(|_| !wanted.is_empty()) {
+            for id in self.patient_ids_of_label(&label)?.into_iter().filter(|id| wanted.contains(id)) {
+                let found = label_registrations(view, id)?;
                 if found.is_erased {
                     unfound.retain(|patient| *patient != id && !found.others.contains(patient));
                     erased.push(label.clone());
                 } else if patient_of_label(view, id)? == id {
-                    self.carry_notes(&label, id)?;
+                    self.queue_label_notes(&label, id)?;
                 }
             }
         }
@@ -192,8 +193,8 @@ impl Extractor<'_> {
         Ok(unfound.len() as u64)
     }
 
-    pub(super) fn erasure_tokens(&mut self) -> Result<()> {
-        let tokens = plantao_node_rules::security::privacy::erased_tokens(self.plain.view())?;
+    pub(super) fn write_erasure_tokens(&mut self) -> Result<()> {
+        let tokens = plantao_node_rules::security::privacy::tokens_of_erased_patients(self.plain.view())?;
         let keys = if tokens.is_empty() { Vec::new() } else { self.plain.erasure_keys()? };
         keys.iter()
             .try_for_each(|key| self.write_import_state(&CarriedLine::ErasureKey { key: HEXLOWER.encode(&key.0) }))?;
@@ -202,7 +203,7 @@ impl Extractor<'_> {
         })
     }
 
-    pub(super) fn sources(&mut self) -> Result<()> {
+    pub(super) fn write_import_sources(&mut self) -> Result<()> {
         for (name, memory) in rows::source_states(self.plain.view())? {
             let notes =
                 memory.notes.map(|notes| self.plain.source_notes(&name, &notes)).transpose()?.unwrap_or_default();
@@ -215,12 +216,12 @@ impl Extractor<'_> {
     }
 
     /// Writes the agenda blocks of `resource` that had not ended at the time of the cluster's last change.
-    pub(super) fn blocks(&mut self, resource: Resource, id: [u8; 16], unit: UnitId) -> Result<()> {
+    pub(super) fn write_agenda_blocks(&mut self, resource: Resource, id: [u8; 16], unit: UnitId) -> Result<()> {
         let view = self.plain.view();
         let is_room = matches!(resource, Resource::Room(_));
         let ahead = Interval { start: rows::audit_head(view)?.last_time.unwrap_or_default(), end: ClusterTime::MAX };
-        for block in agenda::blocks(view, resource, ahead)? {
-            let reason = self.plain.directory(unit, block.id.as_bytes(), &block.reason)?.name;
+        for block in agenda::overlapping_blocks(view, resource, ahead)? {
+            let reason = self.plain.decrypt_directory(unit, block.id.as_bytes(), &block.reason)?.name;
             let (start_ms, end_ms) = (block.during.start.millis(), block.during.end.millis());
             let unit = self.directory_entry(prefix::UNIT, unit.as_bytes())?.fhir_id;
             self.write_import_state(&CarriedLine::Block {

@@ -21,7 +21,7 @@ use plantao_net::time::TIME_MS_MIN;
 use plantao_node_clinic::imports::ImportedBooking;
 use plantao_node_clinic::pipeline::booking_details::BookingDetails;
 use plantao_node_clinic::pipeline::{DemographicsContent, Error};
-use plantao_node_clinic::plaintext::Plaintext;
+use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_clinic::scan::{ItemCounts, scan_rows};
 use plantao_node_rules::clinic::agenda::TextKind;
 use plantao_node_rules::clinic::imports::ImportSubject;
@@ -40,7 +40,7 @@ use std::collections::BTreeMap;
 pub(super) type ChunkFetcher<'a> = &'a dyn Fn(ChunkId) -> Result<Option<Vec<u8>>>;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Versions {
+pub(super) enum VersionSelection {
     Current,
     All,
 }
@@ -66,14 +66,14 @@ struct DirectoryEntry {
 }
 
 pub(super) struct Extractor<'a> {
-    plain: Plaintext<'a>,
+    plain: RowDecryptor<'a>,
     out: OutputFiles,
     chunks: ChunkFetcher<'a>,
-    versions: Versions,
+    versions: VersionSelection,
     /// Units, professionals and rooms, keyed by row prefix and id.
     directory: BTreeMap<(u8, [u8; 16]), DirectoryEntry>,
     authors: BTreeMap<ActorId, String>,
-    numbering: import_state::Numbering,
+    numbering: import_state::PatientNumberPatterns,
     /// Notes about labels are held back, because they must be written after the origins of all patients.
     notes: Vec<CarriedLine>,
     totals: ExtractTotals,
@@ -97,19 +97,19 @@ struct VersionChange<'a> {
 }
 
 /// A row that is left out of the extract if the undo of an import has withdrawn its patient.
-trait OfPatient {
+trait PatientOwnedRow {
     fn patient(&self, _id: [u8; 16]) -> Option<PatientId> {
         None
     }
 }
 
-impl OfPatient for UnitRow {}
-impl OfPatient for PractitionerRow {}
-impl OfPatient for RoomRow {}
+impl PatientOwnedRow for UnitRow {}
+impl PatientOwnedRow for PractitionerRow {}
+impl PatientOwnedRow for RoomRow {}
 /// A pending item stays in the extract even then, because a person still has to resolve it.
-impl OfPatient for rows::PendingRow {}
+impl PatientOwnedRow for rows::PendingRow {}
 
-impl OfPatient for PatientRow {
+impl PatientOwnedRow for PatientRow {
     fn patient(&self, id: [u8; 16]) -> Option<PatientId> {
         Some(PatientId::from_bytes(id))
     }
@@ -117,7 +117,7 @@ impl OfPatient for PatientRow {
 
 macro_rules! of_patient {
     ($($row:ty),*) => {$(
-        impl OfPatient for $row {
+        impl PatientOwnedRow for $row {
             fn patient(&self, _: [u8; 16]) -> Option<PatientId> {
                 self.patient.into()
             }
@@ -127,40 +127,46 @@ macro_rules! of_patient {
 of_patient!(AppointmentRow, rows::ConsentRow, rows::RecordRow, rows::ImageRow);
 
 impl<'a> Extractor<'a> {
-    pub(super) fn new(plain: Plaintext<'a>, out: OutputFiles, chunks: ChunkFetcher<'a>, versions: Versions) -> Self {
+    pub(super) fn new(
+        plain: RowDecryptor<'a>,
+        out: OutputFiles,
+        chunks: ChunkFetcher<'a>,
+        versions: VersionSelection,
+    ) -> Self {
         let (directory, authors, numbering, notes, totals) = Default::default();
         Self { plain, out, chunks, versions, directory, authors, numbering, notes, totals }
     }
 
     pub(super) fn run(mut self) -> Result<ExtractTotals> {
-        self.write_import_state(&CarriedLine::Cluster { id: uuid(self.plain.secret_id(CLUSTER_LABEL)?) })?;
-        self.write_each(prefix::UNIT, Self::unit)?;
-        self.write_each(prefix::PRACTITIONER, Self::practitioner)?;
-        self.write_each(prefix::ROOM, Self::room)?;
-        self.people()?;
-        self.sources()?;
+        self.write_import_state(&CarriedLine::Cluster { id: uuid(self.plain.id_from_label(CLUSTER_LABEL)?) })?;
+        self.write_each(prefix::UNIT, Self::write_unit)?;
+        self.write_each(prefix::PRACTITIONER, Self::write_practitioner)?;
+        self.write_each(prefix::ROOM, Self::write_room)?;
+        self.write_people()?;
+        self.write_import_sources()?;
         self.totals.counts.patients = self.write_each(prefix::PATIENT, Self::patient)?;
-        self.totals.without_label += self.unlisted_labels()?;
-        self.erasure_tokens()?;
+        self.totals.without_label += self.write_labels_without_rows()?;
+        self.write_erasure_tokens()?;
         // Overbookings (encaixes) are written last, because an import makes the later of two overlapping bookings the encaixe.
         for is_encaixe in [false, true] {
             let is_due = |row: &AppointmentRow| row.encaixe.is_some() == is_encaixe;
-            self.totals.counts.bookings += self.write_each_matching(prefix::APPOINTMENT, is_due, Self::booking)?;
+            self.totals.counts.bookings +=
+                self.write_each_matching(prefix::APPOINTMENT, is_due, Self::write_booking)?;
         }
-        self.totals.counts.consents = self.write_each(prefix::CONSENT, Self::consent)?;
-        self.totals.counts.records = self.write_each(prefix::RECORD, Self::record)?;
+        self.totals.counts.consents = self.write_each(prefix::CONSENT, Self::write_consent)?;
+        self.totals.counts.records = self.write_each(prefix::RECORD, Self::write_record)?;
         self.totals.counts.images =
-            self.write_each(prefix::IMAGE, Self::file)? - self.totals.incomplete_images.len() as u64;
-        self.marks_without_items()?;
-        self.undone_imports()?;
-        self.totals.pending_items = self.write_each(prefix::PENDING, Self::pending)?;
-        self.totals.audit_trail_entries = self.audit_trail()?;
+            self.write_each(prefix::IMAGE, Self::write_image_or_document)? - self.totals.incomplete_images.len() as u64;
+        self.write_marks_without_items()?;
+        self.write_undone_imports()?;
+        self.totals.pending_items = self.write_each(prefix::PENDING, Self::write_pending_item)?;
+        self.totals.audit_trail_entries = self.write_audit_trail()?;
         self.out.finish()?;
         Ok(self.totals)
     }
 
     /// Writes the items of one kind, apart from those of erased, hidden or withdrawn patients, and counts them.
-    fn write_each<T: OfPatient + for<'b> Decode<'b, ()>>(
+    fn write_each<T: PatientOwnedRow + for<'b> Decode<'b, ()>>(
         &mut self,
         kind: u8,
         write: fn(&mut Self, [u8; 16], &T) -> Result<()>,
@@ -168,7 +174,7 @@ impl<'a> Extractor<'a> {
         self.write_each_matching(kind, |_| true, write)
     }
 
-    fn write_each_matching<T: OfPatient + for<'b> Decode<'b, ()>>(
+    fn write_each_matching<T: PatientOwnedRow + for<'b> Decode<'b, ()>>(
         &mut self,
         kind: u8,
         is_due: impl Fn(&T) -> bool,
@@ -193,7 +199,7 @@ impl<'a> Extractor<'a> {
                 }
                 Err(error) => return Err(error.context(text!("server-cannot-written-out", id = uuid(id)))),
             }
-            progress.show(text!("server-counts-and-more", counts = self.totals.counts, count));
+            progress.print_if_due(text!("server-counts-and-more", counts = self.totals.counts, count));
         }
         Ok(count)
     }
@@ -202,10 +208,10 @@ impl<'a> Extractor<'a> {
         self.directory.get(&(kind, *id)).cloned().context(Phrase("server-refers-to-unit"))
     }
 
-    fn unit(&mut self, id: [u8; 16], row: &UnitRow) -> Result<()> {
-        let content = self.plain.directory(UnitId::from_bytes(id), &id, &row.content)?;
-        let organization = plantao_fhir::organization(&row.slug, &content.name, &content.document);
-        self.out.line(
+    fn write_unit(&mut self, id: [u8; 16], row: &UnitRow) -> Result<()> {
+        let content = self.plain.decrypt_directory(UnitId::from_bytes(id), &id, &row.content)?;
+        let organization = plantao_fhir::organization_resource(&row.slug, &content.name, &content.document);
+        self.out.append_line(
             "organizations.ndjson",
             plantao_fhir::with_retirement(organization, row.retired_at.map(ClusterTime::millis)),
         )?;
@@ -214,107 +220,127 @@ impl<'a> Extractor<'a> {
         zone.map_or(Ok(()), |zone| self.write_import_state(&CarriedLine::Zone { unit: row.slug.clone(), zone }))
     }
 
-    fn practitioner(&mut self, id: [u8; 16], row: &PractitionerRow) -> Result<()> {
-        let content = self.plain.directory(row.unit, &id, &row.content)?;
+    fn write_practitioner(&mut self, id: [u8; 16], row: &PractitionerRow) -> Result<()> {
+        let content = self.plain.decrypt_directory(row.unit, &id, &row.content)?;
         // The ids of bookings may derive from this id, so it must stay the same in the cluster that imports the extract.
-        let fhir_id = label_of(LabelKind::Practitioner, id, &content.label).unwrap_or_else(|| uuid(id));
+        let fhir_id = fhir_label_of(LabelKind::Practitioner, id, &content.label).unwrap_or_else(|| uuid(id));
         let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
-        self.out.line("roles.ndjson", plantao_fhir::practitioner_role(&fhir_id, &unit))?;
-        let practitioner = plantao_fhir::practitioner(&fhir_id, &content.name, &content.document);
-        self.out.line(
+        self.out.append_line("roles.ndjson", plantao_fhir::practitioner_role(&fhir_id, &unit))?;
+        let practitioner = plantao_fhir::practitioner_resource(&fhir_id, &content.name, &content.document);
+        self.out.append_line(
             "practitioners.ndjson",
             plantao_fhir::with_retirement(practitioner, row.retired_at.map(ClusterTime::millis)),
         )?;
         self.directory.insert((prefix::PRACTITIONER, id), DirectoryEntry { fhir_id, name: content.name });
-        self.blocks(Resource::Practitioner(PractitionerId::from_bytes(id)), id, row.unit)
+        self.write_agenda_blocks(Resource::Practitioner(PractitionerId::from_bytes(id)), id, row.unit)
     }
 
-    fn room(&mut self, id: [u8; 16], row: &RoomRow) -> Result<()> {
-        let content = self.plain.directory(row.unit, &id, &row.content)?;
+    fn write_room(&mut self, id: [u8; 16], row: &RoomRow) -> Result<()> {
+        let content = self.plain.decrypt_directory(row.unit, &id, &row.content)?;
         let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?;
-        let fhir_id = label_of(LabelKind::Room, id, &content.label).unwrap_or_else(|| uuid(id));
-        let location = plantao_fhir::location(&fhir_id, &unit.fhir_id, &content.name, &content.document);
-        self.out.line(
+        let fhir_id = fhir_label_of(LabelKind::Room, id, &content.label).unwrap_or_else(|| uuid(id));
+        let location = plantao_fhir::location_resource(&fhir_id, &unit.fhir_id, &content.name, &content.document);
+        self.out.append_line(
             "locations.ndjson",
             plantao_fhir::with_retirement(location, row.retired_at.map(ClusterTime::millis)),
         )?;
         self.directory.insert((prefix::ROOM, id), DirectoryEntry { fhir_id, name: content.name });
-        self.blocks(Resource::Room(RoomId::from_bytes(id)), id, row.unit)
+        self.write_agenda_blocks(Resource::Room(RoomId::from_bytes(id)), id, row.unit)
     }
 
-    fn person(&self, patient: PatientId, version: u32) -> Result<(DemographicsContent, rows::PatientVersionRow)> {
+    fn decrypt_demographics(
+        &self,
+        patient: PatientId,
+        version: u32,
+    ) -> Result<(DemographicsContent, rows::PatientVersionRow)> {
         let stored =
             rows::patient_version(self.plain.view(), patient, version)?.context(Phrase("server-version-missing"))?;
-        Ok((self.plain.demographics(patient, version, &stored.content)?, stored))
+        Ok((self.plain.decrypt_demographics(patient, version, &stored.content)?, stored))
     }
 
     fn patient(&mut self, id: [u8; 16], row: &PatientRow) -> Result<()> {
         let patient = PatientId::from_bytes(id);
         let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?;
         let document = DocumentVersion { folder: "patients", id, patient, kind: "Patient", version: row.version };
-        let (person, _) = self.person(patient, row.version)?;
+        let (person, _) = self.decrypt_demographics(patient, row.version)?;
         let group = rows::merged_registrations(self.plain.view(), patient)?;
-        let resource = convert::patient(patient, &unit.fhir_id, &person, &group).to_string();
-        self.current(&document, if person.document.is_empty() { resource.as_bytes() } else { &person.document })?;
-        self.out.line("patients.ndjson", resource)?;
+        let resource = convert::patient_to_fhir(patient, &unit.fhir_id, &person, &group).to_string();
+        self.write_current_version(
+            &document,
+            if person.document.is_empty() { resource.as_bytes() } else { &person.document },
+        )?;
+        self.out.append_line("patients.ndjson", resource)?;
         if rows::has_objection(self.plain.view(), patient)? {
-            self.out.line("records.ndjson", plantao_fhir::objection(convert::id(patient)))?;
+            self.out.append_line(
+                "records.ndjson",
+                plantao_fhir::objection_resource(convert::patient_id_to_wire(patient)),
+            )?;
         }
         let DemographicsContent { name, cpf, birth_date, phones, email, .. } = &person;
         let main = group.first().filter(|main| **main != patient).map(ToString::to_string).unwrap_or_default();
         let social_name = person.social_name.clone().unwrap_or_default();
         let cells: [&str; 9] =
             [name, cpf, birth_date, &phones.join(" "), email, &unit.name, &uuid(id), &main, &social_name];
-        self.out.row(PATIENTS_TABLE, &cells)?;
-        self.held(patient)?;
-        if let Some(imported) = self.imported(ImportSubject::Patient(patient))? {
-            let [first, last] = [self.person(patient, 1)?.0, self.person(patient, imported.0.imported_version())?.0];
-            let label = self.label(patient, row.unit, &imported.1, [&first, &last])?;
+        self.out.append_row(PATIENTS_TABLE, &cells)?;
+        self.write_held_items(patient)?;
+        if let Some(imported) = self.import_status(ImportSubject::Patient(patient))? {
+            let [first, last] = [
+                self.decrypt_demographics(patient, 1)?.0,
+                self.decrypt_demographics(patient, imported.0.imported_version())?.0,
+            ];
+            let label = self.find_source_label(patient, row.unit, &imported.1, [&first, &last])?;
             let has_own_uuid = String::from_utf8_lossy(&last.document).contains(&uuid(id));
             self.totals.without_label += u64::from(label.is_none() && !has_own_uuid);
-            self.origin(ImportSubject::Patient(patient), imported, label, &[Sha256::digest(&last.document).into()])?;
+            self.write_origin(
+                ImportSubject::Patient(patient),
+                imported,
+                label,
+                &[Sha256::digest(&last.document).into()],
+            )?;
         }
         for version in self.version_range(row.version) {
-            let (person, stored) = self.person(patient, version)?;
+            let (person, stored) = self.decrypt_demographics(patient, version)?;
             let change =
                 VersionChange { at: stored.at, by: stored.by, reason: Some(version).zip(stored.reason.as_ref()) };
             self.write_listed_version(
                 &DocumentVersion { version, ..document },
                 &change,
-                convert::patient(patient, &unit.fhir_id, &person, &[]).to_string().as_bytes(),
+                convert::patient_to_fhir(patient, &unit.fhir_id, &person, &[]).to_string().as_bytes(),
             )?;
         }
         Ok(())
     }
 
-    fn booking(&mut self, id: [u8; 16], row: &AppointmentRow) -> Result<()> {
+    fn write_booking(&mut self, id: [u8; 16], row: &AppointmentRow) -> Result<()> {
         let view = self.plain.view();
         let patient = row.patient;
         let slot = row.slot;
         let appointment = AppointmentId::from_bytes(id);
-        let (person, _) =
-            self.person(patient, rows::patient(view, patient)?.context(Phrase("server-patient-missing"))?.version)?;
+        let (person, _) = self.decrypt_demographics(
+            patient,
+            rows::patient(view, patient)?.context(Phrase("server-patient-missing"))?.version,
+        )?;
         let open = |walk: &Self, (version, frame): (u32, &Sealed)| {
             walk.plain.decrypt_for_patient(patient, &id, version, Kind::Appointment, frame)
         };
-        let stored = open(self, row.document_frame(row.document.as_ref()))?;
+        let stored = open(self, row.document_ciphertext(row.document.as_ref()))?;
         let resource = |walk: &Self, then: &rows::AppointmentVersionRow| {
             let slot = then.slot;
             let service = then.corrections[TextKind::Service].as_ref();
             let service = service.map(|it| open(walk, (it.version, &it.text))).transpose()?;
             let practitioner = &walk.directory_entry(prefix::PRACTITIONER, slot.practitioner.as_bytes())?.fhir_id;
             let room = &walk.directory_entry(prefix::ROOM, slot.room.as_bytes())?.fhir_id;
-            let booking = plantao_fhir::Booking {
-                patient: convert::id(patient),
+            let booking = plantao_fhir::BookingRow {
+                patient: convert::patient_id_to_wire(patient),
                 practitioner,
                 room,
                 start_ms: slot.interval.start.millis(),
                 end_ms: slot.interval.end.millis(),
-                state: convert::state(then.state),
-                document: &open(walk, row.document_frame(then.document.as_ref()))?,
+                state: convert::appointment_state_to_wire(then.state),
+                document: &open(walk, row.document_ciphertext(then.document.as_ref()))?,
                 service: service.as_deref().map(Vec::as_slice),
             };
-            anyhow::Ok(plantao_fhir::appointment(&uuid(id), &booking))
+            anyhow::Ok(plantao_fhir::appointment_resource(&uuid(id), &booking))
         };
         let document =
             DocumentVersion { folder: "appointments", id, patient, kind: "Appointment", version: row.version };
@@ -323,12 +349,12 @@ impl<'a> Extractor<'a> {
             row.confirmed_at.is_some(),
         )
         .to_string();
-        self.current(&document, if stored.is_empty() { now.as_bytes() } else { &stored })?;
+        self.write_current_version(&document, if stored.is_empty() { now.as_bytes() } else { &stored })?;
         // A superseded booking is left out: it has another id in its source, and the importing cluster must find that one.
         if !rows::import_mark(view, ImportSubject::Booking(appointment))?
             .is_some_and(|mark| mark.is_superseded && mark.version == row.version)
         {
-            self.out.line("appointments.ndjson", now)?;
+            self.out.append_line("appointments.ndjson", now)?;
         }
         let encaixe =
             row.encaixe.as_ref().map(|frame| self.plain.encaixe_reason(slot.unit, appointment, frame)).transpose()?;
@@ -347,14 +373,15 @@ impl<'a> Extractor<'a> {
             zone.iana_name().unwrap_or_default(),
         ];
         let texts = self.plain.texts(appointment, row, &row.corrections)?;
-        self.out.row(AGENDA_TABLE, &Vec::from_iter(cells.into_iter().chain(texts.0.iter().map(String::as_str))))?;
-        if let Some(imported) = self.imported(ImportSubject::Booking(appointment))?
+        self.out
+            .append_row(AGENDA_TABLE, &Vec::from_iter(cells.into_iter().chain(texts.0.iter().map(String::as_str))))?;
+        if let Some(imported) = self.import_status(ImportSubject::Booking(appointment))?
             && let Some(then) = rows::appointment_version(view, appointment, imported.0.imported_version())?
         {
             let texts = self.plain.texts(appointment, row, &then.corrections)?;
             let details = BookingDetails { texts, is_confirmed: then.confirmed_at.is_some() };
             let imported_digests = ImportedBooking { patient, slot: then.slot, state: then.state, details }.digest();
-            self.origin(ImportSubject::Booking(appointment), imported, None, &[imported_digests])?;
+            self.write_origin(ImportSubject::Booking(appointment), imported, None, &[imported_digests])?;
         }
         for version in self.version_range(row.version) {
             // Clusters below format level 3 kept no earlier versions of a booking.
@@ -370,27 +397,27 @@ impl<'a> Extractor<'a> {
         Ok(())
     }
 
-    fn consent(&mut self, id: [u8; 16], row: &ConsentRow) -> Result<()> {
+    fn write_consent(&mut self, id: [u8; 16], row: &ConsentRow) -> Result<()> {
         let stored = rows::consent_version(self.plain.view(), ConsentId::from_bytes(id), 1)?
             .context(Phrase("server-document-missing"))?;
         let bytes = self.plain.decrypt_for_patient(row.patient, &id, 1, Kind::Consent, &stored.content)?;
-        self.current(
+        self.write_current_version(
             &DocumentVersion { folder: "consents", id, patient: row.patient, kind: "Consent", version: row.version },
             &bytes,
         )?;
-        if let Some(imported) = self.imported(ImportSubject::Consent(ConsentId::from_bytes(id)))? {
-            self.origin(
+        if let Some(imported) = self.import_status(ImportSubject::Consent(ConsentId::from_bytes(id)))? {
+            self.write_origin(
                 ImportSubject::Consent(ConsentId::from_bytes(id)),
                 imported,
                 None,
                 &[Sha256::digest(&bytes).into()],
             )?;
         }
-        Ok(self.out.line("records.ndjson", convert::consent(&uuid(id), row, &bytes))?)
+        Ok(self.out.append_line("records.ndjson", convert::consent_to_fhir(&uuid(id), row, &bytes))?)
     }
 
-    fn record(&mut self, id: [u8; 16], row: &RecordRow) -> Result<()> {
-        let open = |plain: &Plaintext<'_>, version| {
+    fn write_record(&mut self, id: [u8; 16], row: &RecordRow) -> Result<()> {
+        let open = |plain: &RowDecryptor<'_>, version| {
             let stored = rows::record_version(plain.view(), RecordId::from_bytes(id), version)?
                 .context(Phrase("server-version-missing"))?;
             anyhow::Ok((plain.decrypt_for_patient(row.patient, &id, version, Kind::Record, &stored.content)?, stored))
@@ -401,29 +428,29 @@ impl<'a> Extractor<'a> {
         let by = open(&self.plain, 1)?.1.by;
         let unit = self.directory_entry(prefix::UNIT, row.unit.as_bytes())?.fhir_id;
         let ending = if row.withdrawn_in.is_some() { ".withdrawn" } else { "" };
-        let file = self.store(&document, format!("records/{}{ending}", uuid(id)), &bytes)?;
+        let file = self.write_document_file(&document, format!("records/{}{ending}", uuid(id)), &bytes)?;
         let mut line = object! {
             authored_at: Option<String> = (row.authored_at.millis() > TIME_MS_MIN)
-                .then(|| convert::time(row.authored_at)),
+                .then(|| convert::format_time(row.authored_at)),
             unit: &str = &unit,
             by: String = by.to_string(),
             author: Option<&String> = self.authors.get(&by),
             ..file,
         };
         let subject = ImportSubject::Record(RecordId::from_bytes(id));
-        let imported = self.imported(subject)?;
+        let imported = self.import_status(subject)?;
         let imported_digests =
             imported.as_ref().map(|(now, _)| open(&self.plain, now.imported_version())).transpose()?;
         let imported_digests =
             imported_digests.map(|(bytes, _)| [Sha256::digest(&bytes).into(), fingerprint(&bytes)]).unwrap_or_default();
         if let Some(version) = row.withdrawn_in {
-            self.withdrawn_record(subject, row.patient, &imported_digests)?;
+            self.write_withdrawn_record(subject, row.patient, &imported_digests)?;
             // A withdrawn record stays in the extract, but an import must not put it back into the chart.
             let frame = open(&self.plain, version)?.1.reason.unwrap_or_default();
             let reason = self.plain.decrypt_for_patient(row.patient, &id, version, Kind::Reason, &frame)?;
             line.extend(object! { withdrawn: &str = &String::from_utf8_lossy(&reason) });
         } else {
-            let mut resource = convert::record(&uuid(id), row, &bytes);
+            let mut resource = convert::record_to_fhir(&uuid(id), row, &bytes);
             // An imported record keeps the authorship that its source gave it. The person who imported it is not its author.
             let author = self.authors.get(&by).filter(|_| imported.is_none());
             if imported.as_ref().is_none_or(|(now, _)| now.is_changed_by_staff())
@@ -436,12 +463,12 @@ impl<'a> Extractor<'a> {
                     author.map(String::as_str),
                 );
             }
-            self.out.line("records.ndjson", resource)?;
+            self.out.append_line("records.ndjson", resource)?;
             if let Some(imported) = imported {
-                self.origin(subject, imported, None, &imported_digests)?;
+                self.write_origin(subject, imported, None, &imported_digests)?;
             }
         }
-        self.out.line("index.ndjson", line)?;
+        self.out.append_line("index.ndjson", line)?;
         for version in self.version_range(row.version) {
             let (bytes, stored) = open(&self.plain, version)?;
             let change =
@@ -453,12 +480,12 @@ impl<'a> Extractor<'a> {
 
     /// Returns the range of versions to write: all versions of a changed item if they were requested, and otherwise none.
     fn version_range(&self, current: u32) -> std::ops::RangeInclusive<u32> {
-        1..=if self.versions == Versions::All && current > 1 { current } else { 0 }
+        1..=if self.versions == VersionSelection::All && current > 1 { current } else { 0 }
     }
 
-    fn current(&mut self, document: &DocumentVersion<'_>, bytes: &[u8]) -> Result<()> {
-        let line = self.store(document, format!("{}/{}", document.folder, uuid(document.id)), bytes)?;
-        Ok(self.out.line("index.ndjson", line)?)
+    fn write_current_version(&mut self, document: &DocumentVersion<'_>, bytes: &[u8]) -> Result<()> {
+        let line = self.write_document_file(document, format!("{}/{}", document.folder, uuid(document.id)), bytes)?;
+        Ok(self.out.append_line("index.ndjson", line)?)
     }
 
     fn write_listed_version(
@@ -467,10 +494,13 @@ impl<'a> Extractor<'a> {
         change: &VersionChange<'_>,
         bytes: &[u8],
     ) -> Result<()> {
-        let mut line =
-            self.store(document, format!("{}/{}.v{}", document.folder, uuid(document.id), document.version), bytes)?;
+        let mut line = self.write_document_file(
+            document,
+            format!("{}/{}.v{}", document.folder, uuid(document.id), document.version),
+            bytes,
+        )?;
         line.extend(object! {
-            at: String = convert::time(change.at),
+            at: String = convert::format_time(change.at),
             by: String = change.by.to_string(),
             author: Option<&String> = self.authors.get(&change.by),
         });
@@ -479,10 +509,10 @@ impl<'a> Extractor<'a> {
                 self.plain.decrypt_for_patient(document.patient, &document.id, version, Kind::Reason, frame)?;
             line.extend(object! { reason: &str = &String::from_utf8_lossy(&reason) });
         }
-        Ok(self.out.line("versions.ndjson", line)?)
+        Ok(self.out.append_line("versions.ndjson", line)?)
     }
 
-    fn store(&self, document: &DocumentVersion<'_>, path: String, bytes: &[u8]) -> Result<Object> {
+    fn write_document_file(&self, document: &DocumentVersion<'_>, path: String, bytes: &[u8]) -> Result<Object> {
         std::fs::write(self.out.path(&path), bytes)?;
         let DocumentVersion { patient, kind, version, .. } = document;
         Ok(object! {
@@ -500,7 +530,7 @@ fn uuid(id: [u8; 16]) -> String {
 }
 
 /// Returns the label if it is a valid FHIR id and an import derives `id` from it.
-fn label_of(kind: LabelKind, id: [u8; 16], label: &str) -> Option<String> {
+fn fhir_label_of(kind: LabelKind, id: [u8; 16], label: &str) -> Option<String> {
     (is_fhir_id(label) && *id_for_label(kind, label).as_bytes() == id).then(|| label.to_owned())
 }
 

@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 const FOLDER: &str = "pending";
 
 impl Extractor<'_> {
-    pub(super) fn pending(&mut self, _: [u8; 16], row: &PendingRow) -> Result<()> {
+    pub(super) fn write_pending_item(&mut self, _: [u8; 16], row: &PendingRow) -> Result<()> {
         // A request that arrived after the patient's erasure is encrypted with the unit's key, so it would still decrypt.
         if row.patient.map_or(Ok(false), |patient| is_erased_or_hidden(self.plain.view(), patient))? {
             return Err(Error::Erased.into());
@@ -32,20 +32,20 @@ impl Extractor<'_> {
             topic: &str = row.topic.name(),
             code: u32 = row.code,
             patient: Option<String> = row.patient.map(|patient| patient.to_string()),
-            made_at: String = convert::time(row.made_at),
-            last_made_at: String = convert::time(row.last_made_at),
+            made_at: String = convert::format_time(row.made_at),
+            last_made_at: String = convert::format_time(row.last_made_at),
             node: u64 = row.node.0,
-            requests: Vec<Object> = requests.iter().map(|entry| self.request(entry)).collect::<Result<Vec<_>>>()?,
+            requests: Vec<Object> = requests.iter().map(|entry| self.write_request(entry)).collect::<Result<Vec<_>>>()?,
         };
-        Ok(self.out.line("pending.ndjson", line)?)
+        Ok(self.out.append_line("pending.ndjson", line)?)
     }
 
-    fn request(&self, entry: &OutboxEntry) -> Result<Object> {
+    fn write_request(&self, entry: &OutboxEntry) -> Result<Object> {
         let mut line = object! {
             action: Option<&str> = entry.action().map(OutboxAction::name),
-            made_at: String = convert::time(entry.origin.made_at),
+            made_at: String = convert::format_time(entry.origin.made_at),
             by: String = entry.actor.id.to_string(),
-            ..entry.draft().map(|draft| self.fields(draft)).unwrap_or_default(),
+            ..entry.draft().map(|draft| self.request_fields(draft)).unwrap_or_default(),
         };
         if let Some(file) = entry.file() {
             line.extend(object! {
@@ -54,11 +54,11 @@ impl Extractor<'_> {
                     name: &str = &file.content.name,
                     remarks: &str = &file.content.remarks,
                     bytes: u64 = file.image.bytes,
-                    sha256: String = HEXLOWER.encode(&file.found.sha256),
+                    sha256: String = HEXLOWER.encode(&file.digests.sha256),
                 },
             });
         }
-        if let Some(document) = entry.draft().map(document).filter(|document| !document.is_empty()) {
+        if let Some(document) = entry.draft().map(request_document).filter(|document| !document.is_empty()) {
             let path = format!("{FOLDER}/{}", entry.origin.request);
             create_dir_durably(&self.out.path(FOLDER))?;
             std::fs::write(self.out.path(&path), document)?;
@@ -68,15 +68,15 @@ impl Extractor<'_> {
     }
 
     /// Returns the fields of a request, without its document.
-    fn fields(&self, draft: &Draft) -> Object {
+    fn request_fields(&self, draft: &Draft) -> Object {
         match draft {
-            Draft::Patient { content, .. } | Draft::AmendPatient { content, .. } => person(content),
+            Draft::Patient { content, .. } | Draft::AmendPatient { content, .. } => demographics_json(content),
             Draft::Book { id, slot, encaixe_reason, .. } | Draft::Move { id, slot, encaixe_reason, .. } => object! {
                 booking: String = id.to_string(),
-                slot: Object = self.slot(slot),
+                slot: Object = self.slot_json(slot),
                 encaixe_reason: Option<&str> = encaixe_reason.as_deref(),
             },
-            Draft::State { id, state, reason, .. } => object! {
+            Draft::ChangeState { id, state, reason, .. } => object! {
                 booking: String = id.to_string(),
                 state: &str = state_in_portuguese(*state),
                 reason: &str = reason,
@@ -95,7 +95,7 @@ impl Extractor<'_> {
             }
             Draft::Consent { id, purposes, .. } => {
                 let purposes: Vec<_> =
-                    purposes.iter().map(|purpose| purpose_code(&convert::purpose(purpose))).collect();
+                    purposes.iter().map(|purpose| purpose_code(&convert::purpose_to_wire(purpose))).collect();
                 object! { consent: String = id.to_string(), purposes: &[&str] = &purposes }
             }
             Draft::RevokeConsent { id, reason, .. } => {
@@ -118,18 +118,18 @@ impl Extractor<'_> {
         }
     }
 
-    fn slot(&self, slot: &Slot) -> Object {
+    fn slot_json(&self, slot: &Slot) -> Object {
         let name = |kind, id| self.directory_entry(kind, id).ok().map(|directory_entry| directory_entry.name);
         object! {
-            start: String = convert::time(slot.interval.start),
-            end: String = convert::time(slot.interval.end),
+            start: String = convert::format_time(slot.interval.start),
+            end: String = convert::format_time(slot.interval.end),
             practitioner: Option<String> = name(prefix::PRACTITIONER, slot.practitioner.as_bytes()),
             room: Option<String> = name(prefix::ROOM, slot.room.as_bytes()),
         }
     }
 }
 
-fn person(content: &DemographicsContent) -> Object {
+fn demographics_json(content: &DemographicsContent) -> Object {
     let DemographicsContent { name, social_name, cpf, birth_date, phones, email, death, document: _ } = content;
     object! {
         name: &str = name,
@@ -143,7 +143,7 @@ fn person(content: &DemographicsContent) -> Object {
 }
 
 /// Returns the request's document, exactly as the client sent it.
-fn document(draft: &Draft) -> &[u8] {
+fn request_document(draft: &Draft) -> &[u8] {
     match draft {
         Draft::Patient { content, .. } | Draft::AmendPatient { content, .. } => &content.document,
         Draft::Book { document, .. }
@@ -154,7 +154,7 @@ fn document(draft: &Draft) -> &[u8] {
         | Draft::Practitioner { .. }
         | Draft::Room { .. }
         | Draft::Move { .. }
-        | Draft::State { .. }
+        | Draft::ChangeState { .. }
         | Draft::BookingText { .. }
         | Draft::WithdrawRecord { .. }
         | Draft::RevokeConsent { .. }

@@ -1,35 +1,35 @@
 //! Writes out which items are withdrawn or superseded. Imports into the next cluster then neither restore nor duplicate them, and
 //! another timeline of this cluster can list them.
 
-use super::import_state::{hexadecimal, kind};
+use super::import_state::{hexadecimal, item_kind_name};
 use super::{Extractor, uuid};
 use anyhow::Result;
 use data_encoding::HEXLOWER;
 use plantao_import::{CarriedLine, label_by_content};
-use plantao_node_clinic::imports::essence_in_chart;
+use plantao_node_clinic::imports::chart_fingerprint;
 use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::clinic::agenda;
-use plantao_node_rules::clinic::imports::{ImportSubject, MarkDetail, current_subject};
+use plantao_node_rules::clinic::imports::{ImportSubject, MarkDetail, follow_successors};
 use plantao_node_rules::rows::{ImportMark, ImportRow, prefix};
 use plantao_node_rules::{AppointmentId, ConsentId, ImageId, PatientId, RecordId, rows};
 
 impl Extractor<'_> {
     /// Writes out a withdrawn record. If its source gave it no id, the next cluster recognises it only by a digest of its
     /// content.
-    pub(super) fn withdrawn_record(
+    pub(super) fn write_withdrawn_record(
         &mut self,
         subject: ImportSubject,
         patient: PatientId,
         imported_digests: &[[u8; 32]],
     ) -> Result<()> {
-        self.withdrawn(subject)?;
-        let Some(mark) = self.withdrawn_by_staff(subject)? else { return Ok(()) };
+        self.write_withdrawal(subject)?;
+        let Some(mark) = self.staff_withdrawal_mark(subject)? else { return Ok(()) };
         self.write_removed(subject, &mark, imported_digests)?;
         let Some(essence) = self.imported_digests(subject, &mark, imported_digests)?.pop() else { return Ok(()) };
-        let kind = kind(subject).to_owned();
+        let kind = item_kind_name(subject).to_owned();
         let id = uuid(subject.id());
         let source = mark.source(self.plain.view())?.unwrap_or_default();
-        let imported_digests = hexadecimal(&[essence_in_chart(patient, &essence)]);
+        let imported_digests = hexadecimal(&[chart_fingerprint(patient, &essence)]);
         self.write_import_state(&CarriedLine::Gone {
             kind,
             id,
@@ -40,22 +40,25 @@ impl Extractor<'_> {
         })
     }
 
-    pub(super) fn withdrawn_file(&mut self, subject: ImportSubject, imported_digests: &[[u8; 32]]) -> Result<()> {
-        self.withdrawn(subject)?;
-        self.withdrawn_by_staff(subject)?.map_or(Ok(()), |mark| self.write_removed(subject, &mark, imported_digests))
+    pub(super) fn write_withdrawn_file(&mut self, subject: ImportSubject, imported_digests: &[[u8; 32]]) -> Result<()> {
+        self.write_withdrawal(subject)?;
+        self.staff_withdrawal_mark(subject)?.map_or(Ok(()), |mark| self.write_removed(subject, &mark, imported_digests))
     }
 
-    fn withdrawn(&mut self, subject: ImportSubject) -> Result<()> {
-        self.write_import_state(&CarriedLine::Withdrawn { kind: kind(subject).to_owned(), id: uuid(subject.id()) })
+    fn write_withdrawal(&mut self, subject: ImportSubject) -> Result<()> {
+        self.write_import_state(&CarriedLine::Withdrawn {
+            kind: item_kind_name(subject).to_owned(),
+            id: uuid(subject.id()),
+        })
     }
 
     /// Returns the import mark of a withdrawn item, unless the source itself withdrew the item and so may send it again.
-    fn withdrawn_by_staff(&self, subject: ImportSubject) -> Result<Option<ImportMark>> {
-        let now = self.imported(subject)?.map(|(now, _)| now);
+    fn staff_withdrawal_mark(&self, subject: ImportSubject) -> Result<Option<ImportMark>> {
+        let now = self.import_status(subject)?.map(|(now, _)| now);
         Ok(now.filter(|now| now.is_changed_by_staff() && !now.mark.is_superseded).map(|now| now.mark))
     }
 
-    pub(super) fn undone_imports(&mut self) -> Result<()> {
+    pub(super) fn write_undone_imports(&mut self) -> Result<()> {
         for row in scan_rows::<ImportRow>(self.plain.view(), prefix::IMPORT) {
             if let (id, ImportRow { undone_at: Some(_), .. }) = row? {
                 self.write_import_state(&CarriedLine::Undone { id: uuid(id) })?;
@@ -66,13 +69,15 @@ impl Extractor<'_> {
 
     /// Writes the facts that exist only as import marks: superseded ids, blocks that staff removed, and an earlier cluster's
     /// withdrawals.
-    pub(super) fn marks_without_items(&mut self) -> Result<()> {
+    pub(super) fn write_marks_without_items(&mut self) -> Result<()> {
         let view = self.plain.view();
         for row in scan_rows::<ImportMark>(view, prefix::IMPORT_MARK) {
             let (id, mark) = row?;
             let is_removed = match &mark.detail {
                 Some(MarkDetail::Block(set)) if !set.remove => {
-                    agenda::blocks(view, set.resource, set.block.during)?.iter().all(|block| block.id != set.block.id)
+                    agenda::overlapping_blocks(view, set.resource, set.block.during)?
+                        .iter()
+                        .all(|block| block.id != set.block.id)
                         && set.block.during.end > rows::audit_head(view)?.last_time.unwrap_or_default()
                 }
                 _ => false,
@@ -104,13 +109,13 @@ impl Extractor<'_> {
     ) -> Result<()> {
         let imported_digests = self.imported_digests(subject, mark, imported_digests)?;
         let by_content = match (subject, imported_digests.last()) {
-            (ImportSubject::File(id), Some(digest)) => self.is_by_content(*id.as_bytes(), digest)?,
+            (ImportSubject::File(id), Some(digest)) => self.is_id_from_content(*id.as_bytes(), digest)?,
             (ImportSubject::Record(id), Some(digest)) => {
-                self.plain.secret_id(&HEXLOWER.encode(digest))? == *id.as_bytes()
+                self.plain.id_from_label(&HEXLOWER.encode(digest))? == *id.as_bytes()
             }
             _ => false,
         };
-        let kind = kind(subject).to_owned();
+        let kind = item_kind_name(subject).to_owned();
         let id = uuid(subject.id());
         let imported_digests = hexadecimal(&imported_digests);
         let source = mark.source(self.plain.view())?.unwrap_or_default();
@@ -125,8 +130,8 @@ impl Extractor<'_> {
     }
 
     /// Whether an import has derived this id from the file's content.
-    pub(super) fn is_by_content(&self, id: [u8; 16], content_digest: &[u8]) -> Result<bool> {
-        let first = ImageId::from_bytes(self.plain.secret_id(&label_by_content(content_digest))?);
-        Ok(current_subject(self.plain.view(), ImportSubject::File(first))?.id() == id)
+    pub(super) fn is_id_from_content(&self, id: [u8; 16], content_digest: &[u8]) -> Result<bool> {
+        let first = ImageId::from_bytes(self.plain.id_from_label(&label_by_content(content_digest))?);
+        Ok(follow_successors(self.plain.view(), ImportSubject::File(first))?.id() == id)
     }
 }

@@ -38,7 +38,7 @@ pub struct TooManyChunks {
 }
 
 /// Computes a digest that only a node that had `bytes` after the nonce was chosen can know.
-pub fn proof(nonce: &[u8; 32], id: &ChunkId, bytes: &[u8]) -> [u8; 32] {
+pub fn possession_proof(nonce: &[u8; 32], id: &ChunkId, bytes: &[u8]) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_keyed(nonce);
     hasher.update(id.as_bytes());
     hasher.update(bytes);
@@ -59,16 +59,17 @@ pub async fn answer_challenge(
     }
     let mut answers = Vec::with_capacity(chunks.len());
     for id in chunks {
-        let possession = store.on_worker(store.readers(), move |directory| possession(directory, &nonce, id)).await;
-        answers.push(possession.unwrap_or(PossessionAnswer::ReadFailed));
+        let answer =
+            store.run_on_worker(store.reader_permits(), move |directory| prove_possession(directory, &nonce, id)).await;
+        answers.push(answer.unwrap_or(PossessionAnswer::ReadFailed));
     }
     Ok(answers)
 }
 
-fn possession(directory: &ChunkDirectory, nonce: &[u8; 32], id: ChunkId) -> PossessionAnswer {
+fn prove_possession(directory: &ChunkDirectory, nonce: &[u8; 32], id: ChunkId) -> PossessionAnswer {
     // Bypass the page cache: a copy that is good only in memory does not count.
-    match directory.check(id) {
-        Ok(bytes) => PossessionAnswer::Proof(proof(nonce, &id, &bytes)),
+    match directory.verify_on_disk(id) {
+        Ok(bytes) => PossessionAnswer::Proof(possession_proof(nonce, &id, &bytes)),
         Err(GetError::Missing { .. } | GetError::Quarantined { .. }) => PossessionAnswer::None,
         Err(GetError::Read { .. } | GetError::Stopped) => PossessionAnswer::ReadFailed,
     }
@@ -77,21 +78,21 @@ fn possession(directory: &ChunkDirectory, nonce: &[u8; 32], id: ChunkId) -> Poss
 /// Draws a sample of distinct chunks in one pass. Nobody can predict it without `seed`, which must be fresh. The same
 /// seed and set give the same sample, so holders of the same chunks get the same challenge.
 #[derive(Clone, Debug)]
-pub struct ChunkSample {
+pub struct ChunkSampler {
     seed: [u8; 32],
     count: usize,
     /// The chunks with the smallest keyed digests.
     chosen: BTreeMap<[u8; 32], ChunkId>,
 }
 
-impl ChunkSample {
+impl ChunkSampler {
     /// Starts a sample of at most `count` chunks.
     pub fn new(seed: [u8; 32], count: usize) -> Self {
         Self { seed, count, chosen: BTreeMap::new() }
     }
 
     /// Considers a chunk for the sample.
-    pub fn offer(&mut self, id: ChunkId) {
+    pub fn offer_chunk(&mut self, id: ChunkId) {
         let rank = *blake3::keyed_hash(&self.seed, id.as_bytes()).as_bytes();
         let full = self.chosen.len() >= self.count;
         if full && self.chosen.last_key_value().is_none_or(|(last, _)| rank >= *last) {
@@ -125,11 +126,11 @@ mod tests {
         for chunk in [&good, &rotten] {
             store.directory().put(chunk_id(chunk), chunk).unwrap();
         }
-        let path = testing::path_of(home.path(), &chunk_id(&rotten));
+        let path = testing::chunk_path(home.path(), &chunk_id(&rotten));
         std::fs::write(path, vec![3; 900]).unwrap();
         let asked = vec![chunk_id(&good), chunk_id(&rotten), chunk_id(b"never here")];
         let answers = answer_challenge(&store, [7; 32], asked.clone()).await.unwrap();
-        let expected = PossessionAnswer::Proof(proof(&[7; 32], &chunk_id(&good), &good));
+        let expected = PossessionAnswer::Proof(possession_proof(&[7; 32], &chunk_id(&good), &good));
         assert_eq!(answers, [expected, PossessionAnswer::None, PossessionAnswer::None]);
         // A new nonce gives a different proof, and the bad copy is in quarantine.
         assert_ne!(answer_challenge(&store, [8; 32], asked).await.unwrap()[0], expected);
@@ -143,11 +144,11 @@ mod tests {
 
     #[test]
     fn a_proof_depends_on_nonce_name_and_bytes() {
-        let base = proof(&[1; 32], &chunk_id(b"a"), b"bytes");
+        let base = possession_proof(&[1; 32], &chunk_id(b"a"), b"bytes");
         for other in [
-            proof(&[2; 32], &chunk_id(b"a"), b"bytes"),
-            proof(&[1; 32], &chunk_id(b"b"), b"bytes"),
-            proof(&[1; 32], &chunk_id(b"a"), b"byteS"),
+            possession_proof(&[2; 32], &chunk_id(b"a"), b"bytes"),
+            possession_proof(&[1; 32], &chunk_id(b"b"), b"bytes"),
+            possession_proof(&[1; 32], &chunk_id(b"a"), b"byteS"),
         ] {
             assert_ne!(base, other);
         }
@@ -161,8 +162,8 @@ mod tests {
         let chosen = |seed: u16, ids: &mut dyn Iterator<Item = &ChunkId>| {
             let mut key = [0; 32];
             key[..2].copy_from_slice(&seed.to_le_bytes());
-            let mut sample = ChunkSample::new(key, SAMPLE_CHUNKS);
-            ids.for_each(|id| sample.offer(*id));
+            let mut sample = ChunkSampler::new(key, SAMPLE_CHUNKS);
+            ids.for_each(|id| sample.offer_chunk(*id));
             sample.into_chunks()
         };
         let mut found = 0;

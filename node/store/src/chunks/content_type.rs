@@ -64,12 +64,12 @@ impl ContentType {
 
     /// Detects a supported type from the start of a file. The first [`SNIFFED_BYTES`] are enough.
     pub fn sniff(head: &[u8]) -> Option<Self> {
-        media_type::detect(head).and_then(|found| Self::from_media_type(media_type::name(found)))
+        media_type::detect(head).and_then(|found| Self::from_media_type(media_type::mime_type(found)))
     }
 }
 
 /// Names a detected type for an error message. `None` stands for an unsupported format.
-pub fn describe(found: Option<ContentType>) -> &'static str {
+pub fn describe_detected_type(found: Option<ContentType>) -> &'static str {
     found.map_or("an unsupported format", ContentType::as_str)
 }
 

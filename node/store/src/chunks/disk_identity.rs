@@ -32,8 +32,8 @@ fn disk_id_with_roots(path: &Path, sys: &Path, machine_id: &Path) -> io::Result<
     let minor = rustix::fs::minor(device);
     let mut names = BTreeSet::new();
     let block = sys.join(format!("dev/block/{major}:{minor}"));
-    let known = fs::canonicalize(&block).is_ok_and(|device| collect_serials(&device, &mut names, &mut 0));
-    if !known || names.is_empty() {
+    let has_serials = fs::canonicalize(&block).is_ok_and(|device| collect_serials(&device, &mut names, &mut 0));
+    if !has_serials || names.is_empty() {
         let stats = rustix::fs::statvfs(path)?;
         let machine = fs::read(machine_id).unwrap_or_default();
         names = BTreeSet::from([b"machine ".to_vec(), machine, stats.f_fsid.to_be_bytes().to_vec()]);
@@ -55,11 +55,11 @@ fn collect_serials(device: &Path, names: &mut BTreeSet<Vec<u8>>, visited: &mut u
         return false;
     }
     // Mapped and mirrored devices list their underlying devices in `slaves`.
-    let below: Vec<PathBuf> = fs::read_dir(device.join("slaves"))
+    let underlying: Vec<PathBuf> = fs::read_dir(device.join("slaves"))
         .map(|entries| entries.filter_map(|entry| fs::canonicalize(entry.ok()?.path()).ok()).collect())
         .unwrap_or_default();
-    if !below.is_empty() {
-        return below.iter().all(|device| collect_serials(device, names, visited));
+    if !underlying.is_empty() {
+        return underlying.iter().all(|device| collect_serials(device, names, visited));
     }
     if device.join("partition").exists() {
         return device.parent().is_some_and(|disk| collect_serials(disk, names, visited));

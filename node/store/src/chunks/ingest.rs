@@ -8,7 +8,9 @@
 //! A resumed upload uses a new [`Chunker`] that gets the same bytes from the beginning. It produces the same chunks,
 //! which the store already has. If the client does not resend those bytes, the ingress node reads its own copies.
 
-use super::content_type::{ContentType, DICOM_PREAMBLE_BYTES, SNIFFED_BYTES, describe, has_dicom_preamble};
+use super::content_type::{
+    ContentType, DICOM_PREAMBLE_BYTES, SNIFFED_BYTES, describe_detected_type, has_dicom_preamble,
+};
 use crate::crypto::chunk_cipher::CHUNK_PLAINTEXT_BYTES_MAX;
 use plantao_text::{Phrase, text};
 use sha2::{Digest, Sha256};
@@ -56,7 +58,7 @@ pub enum IngestError {
     #[error("{bytes} of the declared {declared} bytes came")]
     TooShort { bytes: u64, declared: u64 },
     /// The first bytes do not match the declared type.
-    #[error("{}", text!("code-OTHER_TYPE.detail", declared, found = describe(*found)))]
+    #[error("{}", text!("code-OTHER_TYPE.detail", declared, found = describe_detected_type(*found)))]
     TypeMismatch {
         declared: ContentType,
         /// The detected type, or `None` for an unsupported format.
@@ -91,10 +93,10 @@ impl Chunker {
             0 => Err(IngestError::Empty),
             bytes if bytes > IMAGE_BYTES_MAX => Err(IngestError::TooLarge { bytes }),
             bytes => {
-                let room = usize::try_from(bytes.min(CHUNK_PLAINTEXT_BYTES)).unwrap_or(CHUNK_PLAINTEXT_BYTES_MAX);
+                let capacity = usize::try_from(bytes.min(CHUNK_PLAINTEXT_BYTES)).unwrap_or(CHUNK_PLAINTEXT_BYTES_MAX);
                 Ok(Self {
                     declared,
-                    buffer: Zeroizing::new(Vec::with_capacity(room)),
+                    buffer: Zeroizing::new(Vec::with_capacity(capacity)),
                     bytes: 0,
                     chunks: 0,
                     sha256: Sha256::new(),
@@ -129,10 +131,10 @@ impl Chunker {
         }
         self.bytes += piece.len() as u64;
         while !piece.is_empty() {
-            let room = CHUNK_PLAINTEXT_BYTES_MAX - self.buffer.len();
-            let (now, later) = piece.split_at(room.min(piece.len()));
-            self.buffer.extend_from_slice(now);
-            piece = later;
+            let capacity = CHUNK_PLAINTEXT_BYTES_MAX - self.buffer.len();
+            let (head, tail) = piece.split_at(capacity.min(piece.len()));
+            self.buffer.extend_from_slice(head);
+            piece = tail;
             if self.buffer.len() == CHUNK_PLAINTEXT_BYTES_MAX {
                 self.emit_chunk(&mut chunk)?;
             }

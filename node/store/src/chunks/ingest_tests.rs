@@ -11,7 +11,7 @@ fn jpeg(bytes: usize) -> Vec<u8> {
     image
 }
 
-fn declared(image: &[u8]) -> DeclaredImage {
+fn declaration_of(image: &[u8]) -> DeclaredImage {
     DeclaredImage {
         bytes: image.len() as u64,
         content_type: ContentType::Jpeg,
@@ -20,7 +20,11 @@ fn declared(image: &[u8]) -> DeclaredImage {
 }
 
 /// Feeds `image` to a `Chunker`, cycling through the sizes in `pieces`.
-fn cut(declared: DeclaredImage, image: &[u8], pieces: &[usize]) -> Result<(Vec<Vec<u8>>, ReceivedImage), IngestError> {
+fn split_into_chunks(
+    declared: DeclaredImage,
+    image: &[u8],
+    pieces: &[usize],
+) -> Result<(Vec<Vec<u8>>, ReceivedImage), IngestError> {
     let mut cutter = Chunker::new(declared)?;
     let chunks = std::cell::RefCell::new(Vec::new());
     let keep = |chunk: &[u8]| {
@@ -47,7 +51,7 @@ proptest! {
         pieces in proptest::collection::vec(1..700_000_usize, 1..5),
     ) {
         let image = jpeg(bytes);
-        let (chunks, whole) = cut(declared(&image), &image, &pieces).unwrap();
+        let (chunks, whole) = split_into_chunks(declaration_of(&image), &image, &pieces).unwrap();
         prop_assert!(chunks.concat() == image);
         let (last, full) = chunks.split_last().unwrap();
         prop_assert!(full.iter().all(|chunk| chunk.len() == MIB) && !last.is_empty() && last.len() <= MIB);
@@ -71,27 +75,30 @@ proptest! {
 }
 
 #[test]
-fn wrong_lengths_are_refused() {
+fn upload_that_is_empty_or_differs_from_its_declared_length_is_refused() {
     let image = jpeg(MIB + 10);
-    let told = |bytes| DeclaredImage { bytes, ..declared(&image) };
-    assert_eq!(cut(told(0), &image, &[9_999]).unwrap_err(), IngestError::Empty);
+    let told = |bytes| DeclaredImage { bytes, ..declaration_of(&image) };
+    assert_eq!(split_into_chunks(told(0), &image, &[9_999]).unwrap_err(), IngestError::Empty);
     assert_eq!(
-        cut(told(IMAGE_BYTES_MAX + 1), &image, &[9_999]).unwrap_err(),
+        split_into_chunks(told(IMAGE_BYTES_MAX + 1), &image, &[9_999]).unwrap_err(),
         IngestError::TooLarge { bytes: IMAGE_BYTES_MAX + 1 }
     );
     let declared = image.len() as u64;
-    assert_eq!(cut(told(declared - 1), &image, &[9_999]).unwrap_err(), IngestError::TooLong { declared: declared - 1 });
+    assert_eq!(
+        split_into_chunks(told(declared - 1), &image, &[9_999]).unwrap_err(),
+        IngestError::TooLong { declared: declared - 1 }
+    );
     let short = IngestError::TooShort { bytes: declared, declared: declared + 1 };
-    assert_eq!(cut(told(declared + 1), &image, &[9_999]).unwrap_err(), short);
+    assert_eq!(split_into_chunks(told(declared + 1), &image, &[9_999]).unwrap_err(), short);
 }
 
 #[test]
 fn a_wrong_digest_is_refused_whether_sent_first_or_last() {
     let image = jpeg(5_000);
-    let wrong = DeclaredImage { sha256: Some([1; 32]), ..declared(&image) };
-    assert_eq!(cut(wrong, &image, &[100]).unwrap_err(), IngestError::DigestMismatch);
-    for (at_the_end, taken) in [(Some([1; 32]), false), (declared(&image).sha256, true), (None, true)] {
-        let mut cutter = Chunker::new(DeclaredImage { sha256: None, ..declared(&image) }).unwrap();
+    let wrong = DeclaredImage { sha256: Some([1; 32]), ..declaration_of(&image) };
+    assert_eq!(split_into_chunks(wrong, &image, &[100]).unwrap_err(), IngestError::DigestMismatch);
+    for (at_the_end, taken) in [(Some([1; 32]), false), (declaration_of(&image).sha256, true), (None, true)] {
+        let mut cutter = Chunker::new(DeclaredImage { sha256: None, ..declaration_of(&image) }).unwrap();
         cutter.push(&image, |_| Ok::<_, IngestError>(())).unwrap();
         assert_eq!(cutter.finish(at_the_end).is_ok(), taken);
     }
@@ -102,7 +109,7 @@ fn a_wrong_digest_is_refused_whether_sent_first_or_last() {
 fn a_file_of_another_type_than_declared_is_refused_before_it_is_stored() {
     let mut image = jpeg(3 * MIB);
     image[..8].copy_from_slice(b"\x89PNG\r\n\x1a\n");
-    let mut cutter = Chunker::new(declared(&image)).unwrap();
+    let mut cutter = Chunker::new(declaration_of(&image)).unwrap();
     let pushed = cutter.push(&image, |_| -> Result<(), IngestError> { panic!("a chunk was given on") });
     let other = IngestError::TypeMismatch { declared: ContentType::Jpeg, found: Some(ContentType::Png) };
     assert_eq!(pushed, Err(other));
@@ -110,7 +117,7 @@ fn a_file_of_another_type_than_declared_is_refused_before_it_is_stored() {
     assert_eq!(cutter.finish(None), Err(IngestError::AlreadyFailed));
     let text = b"not an image".to_vec();
     let nothing = IngestError::TypeMismatch { declared: ContentType::Jpeg, found: None };
-    assert_eq!(cut(declared(&text), &text, &[5]).unwrap_err(), nothing);
+    assert_eq!(split_into_chunks(declaration_of(&text), &text, &[5]).unwrap_err(), nothing);
     assert!(nothing.to_string().contains("an unsupported format"));
 }
 
@@ -125,18 +132,18 @@ fn upload_fails_when_the_store_refuses_a_chunk() {
         }
     }
     let image = jpeg(MIB);
-    let mut cutter = Chunker::new(declared(&image)).unwrap();
+    let mut cutter = Chunker::new(declaration_of(&image)).unwrap();
     assert_eq!(cutter.push(&image, |_| Err(Full)), Err(Full));
     assert_eq!(cutter.finish(None), Err(IngestError::AlreadyFailed));
 }
 
 #[test]
-fn a_dicom_preamble_is_kept_and_its_export_has_a_digest() {
+fn dicom_preamble_is_stored_and_the_digest_without_it_is_reported() {
     for bytes in [140, MIB + 500] {
         let mut image = jpeg(bytes);
         image[128..132].copy_from_slice(b"DICM");
-        let dicom = DeclaredImage { content_type: ContentType::Dicom, ..declared(&image) };
-        let (chunks, whole) = cut(dicom, &image, &[333_333]).unwrap();
+        let dicom = DeclaredImage { content_type: ContentType::Dicom, ..declaration_of(&image) };
+        let (chunks, whole) = split_into_chunks(dicom, &image, &[333_333]).unwrap();
         assert!(chunks.concat() == image, "bytes are kept exactly");
         let mut exported = image.clone();
         super::super::content_type::zero_dicom_preamble(&mut exported);
@@ -144,8 +151,8 @@ fn a_dicom_preamble_is_kept_and_its_export_has_a_digest() {
         assert!(exported != image && whole.export_sha256 == Some(digest));
 
         let zeroed = DeclaredImage { sha256: Some(digest), ..dicom };
-        assert_eq!(cut(zeroed, &exported, &[333_333]).unwrap().1.export_sha256, None);
-        let as_jpeg = declared(&image);
-        assert!(matches!(cut(as_jpeg, &image, &[333_333]), Err(IngestError::TypeMismatch { .. })));
+        assert_eq!(split_into_chunks(zeroed, &exported, &[333_333]).unwrap().1.export_sha256, None);
+        let as_jpeg = declaration_of(&image);
+        assert!(matches!(split_into_chunks(as_jpeg, &image, &[333_333]), Err(IngestError::TypeMismatch { .. })));
     }
 }

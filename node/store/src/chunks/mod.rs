@@ -74,10 +74,10 @@ pub mod thumbnail;
 
 pub use content_type::ContentType;
 pub use directory::index::{ChunkTotals, StoredChunk};
-pub use directory::layout::OpenFindings;
+pub use directory::layout::DirectoryScanReport;
 pub use directory::syscalls::FileObserver;
-pub use directory::{ChunkDirectory, DirectoryOptions, DirectoryStats, Receipt, RemovalFacts, RemovalOutcome};
+pub use directory::{ChunkDirectory, ChunkDirectoryOptions, DirectoryStats, Receipt, RemovalFacts, RemovalOutcome};
 pub use error::{ChunkFault, GetError, OpenStoreError, PutError, RemoveError};
-pub use set_digest::{PARTITIONS, SetDigest, partition_of};
+pub use set_digest::{ChunkSetDigest, PARTITIONS, partition_of};
 pub use settings::{ChunkSettings, LinkSettings};
 pub use store::ChunkStore;

@@ -91,7 +91,7 @@ pub fn place_copies(
     if ranked.is_empty() {
         return Err(PlacementError::NoCountry);
     }
-    ranked.sort_by_key(|candidate| (std::cmp::Reverse(score(key, candidate.node)), candidate.node));
+    ranked.sort_by_key(|candidate| (std::cmp::Reverse(rendezvous_score(key, candidate.node)), candidate.node));
     let sites = ranked.iter().map(|candidate| &candidate.site).collect::<BTreeSet<_>>().len();
     if sites < SITES_MIN {
         return Err(PlacementError::TooFewSites { sites });
@@ -106,7 +106,7 @@ pub fn place_copies(
     for sites in (SITES_MIN..=sites.min(copies)).rev() {
         for media in (1..=media.min(rules.media).min(copies).max(1)).rev() {
             let wanted = PlacementTarget { copies, sites, media, off_site: rules.off_site_min };
-            if let Some(set) = first_set(&ranked, &wanted) {
+            if let Some(set) = first_satisfying_set(&ranked, &wanted) {
                 return Ok(set.iter().map(|candidate| candidate.node).collect());
             }
         }
@@ -122,7 +122,10 @@ struct PlacementTarget {
     off_site: usize,
 }
 
-fn distinct<'a>(set: &[&'a PlacementCandidate], attribute: impl Fn(&'a PlacementCandidate) -> &'a String) -> usize {
+fn count_distinct<'a>(
+    set: &[&'a PlacementCandidate],
+    attribute: impl Fn(&'a PlacementCandidate) -> &'a String,
+) -> usize {
     let mut seen: [Option<&String>; COPIES_MAX] = [None; COPIES_MAX];
     let mut count = 0;
     for value in set.iter().map(|candidate| attribute(candidate)) {
@@ -135,8 +138,11 @@ fn distinct<'a>(set: &[&'a PlacementCandidate], attribute: impl Fn(&'a Placement
 }
 
 /// Returns the first set, in ranking order, that satisfies `wanted`. The search prunes partial sets that cannot satisfy it.
-fn first_set<'a>(ranked: &[&'a PlacementCandidate], wanted: &PlacementTarget) -> Option<Vec<&'a PlacementCandidate>> {
-    fn extend<'a>(
+fn first_satisfying_set<'a>(
+    ranked: &[&'a PlacementCandidate],
+    wanted: &PlacementTarget,
+) -> Option<Vec<&'a PlacementCandidate>> {
+    fn extend_set<'a>(
         set: &mut Vec<&'a PlacementCandidate>,
         rest: &[&'a PlacementCandidate],
         wanted: &PlacementTarget,
@@ -144,17 +150,17 @@ fn first_set<'a>(ranked: &[&'a PlacementCandidate], wanted: &PlacementTarget) ->
         let missing = wanted.copies - set.len();
         let off_site = set.iter().filter(|candidate| candidate.is_off_site).count();
         let is_feasible = off_site + missing >= wanted.off_site
-            && distinct(set, |candidate| &candidate.site) + missing >= wanted.sites
-            && distinct(set, |candidate| &candidate.medium) + missing >= wanted.media;
+            && count_distinct(set, |candidate| &candidate.site) + missing >= wanted.sites
+            && count_distinct(set, |candidate| &candidate.medium) + missing >= wanted.media;
         if !is_feasible || rest.len() < missing {
             return false;
         }
         if missing == 0 {
             return true;
         }
-        for (at, candidate) in rest.iter().enumerate() {
+        for (position, candidate) in rest.iter().enumerate() {
             set.push(candidate);
-            if extend(set, &rest[at + 1..], wanted) {
+            if extend_set(set, &rest[position + 1..], wanted) {
                 return true;
             }
             set.pop();
@@ -162,10 +168,10 @@ fn first_set<'a>(ranked: &[&'a PlacementCandidate], wanted: &PlacementTarget) ->
         false
     }
     let mut set = Vec::with_capacity(wanted.copies);
-    extend(&mut set, ranked, wanted).then_some(set)
+    extend_set(&mut set, ranked, wanted).then_some(set)
 }
 
-fn score(key: &[u8], node: NodeId) -> u64 {
+fn rendezvous_score(key: &[u8], node: NodeId) -> u64 {
     let mut hasher = blake3::Hasher::new();
     hasher.update(b"plantao place 1");
     hasher.update(key);

@@ -47,7 +47,7 @@ fn best_by_trying_all(
     let allowed: Vec<&PlacementCandidate> = {
         let mut allowed: Vec<_> =
             candidates.iter().filter(|c| rules.countries.is_empty() || rules.countries.contains(&c.country)).collect();
-        allowed.sort_by_key(|c| (std::cmp::Reverse(score(key, c.node)), c.node));
+        allowed.sort_by_key(|c| (std::cmp::Reverse(rendezvous_score(key, c.node)), c.node));
         allowed
     };
     let copies = rules.copies.min(allowed.len());
@@ -112,7 +112,7 @@ proptest! {
     }
 
     #[test]
-    fn a_new_node_takes_a_copy_or_changes_nothing(
+    fn added_node_either_gets_a_copy_or_leaves_the_placement_unchanged(
         nodes in clusters(), rules in rules(), key: [u8; 16], site in 0..8_u8, medium in 0..3_u8, off_site: bool,
     ) {
         let Ok(before) = place_copies(&key, &nodes, &rules) else { return Ok(()) };
@@ -175,7 +175,7 @@ fn placement_error_names_the_rule_that_cannot_be_met() {
 
 /// In the typical cluster of two units and an off-site node, every node holds every chunk.
 #[test]
-fn three_nodes_hold_all_copies_and_two_when_one_is_down() {
+fn three_nodes_get_three_copies_and_two_nodes_get_two() {
     let all = [candidate(1, 1, 0, 0, false), candidate(2, 2, 0, 0, false), candidate(3, 3, 0, 1, true)];
     assert_eq!(set_of(&place_copies(b"key", &all, &PlacementRules::default()).unwrap()).len(), 3);
     let one_down = [all[0].clone(), all[2].clone()];
@@ -203,7 +203,7 @@ fn placement_in_the_largest_cluster_is_fast() {
 
 /// `docs/formats.md` publishes these scores, because every node must compute the same placement.
 #[test]
-fn scores_match_the_published_vectors() {
-    let score = score(&[0xb1; 16], NodeId(3));
+fn rendezvous_scores_match_the_published_vectors() {
+    let score = rendezvous_score(&[0xb1; 16], NodeId(3));
     assert!(include_str!("../../../../docs/formats.md").contains(&format!("{score:016x}")), "{score:016x}");
 }

@@ -65,33 +65,33 @@ impl Scrubber {
     }
 
     /// Checks the next due copy if the budget allows. Blocks while it reads one chunk.
-    pub fn step(&mut self, now: Instant) -> ScrubStep {
+    pub fn check_next_chunk(&mut self, now: Instant) -> ScrubStep {
         if let Some(wait) = self.bucket.wait_time(now) {
             return ScrubStep::Wait(wait);
         }
         if now.saturating_duration_since(self.saved_at) >= SAVE_INTERVAL {
-            self.save();
+            self.save_check_times();
             self.saved_at = now;
         }
         loop {
             let Some(id) = self.due.pop_front() else {
-                self.save();
-                let Some((partition, due)) = self.directory.most_overdue(self.interval) else {
+                self.save_check_times();
+                let Some((partition, due)) = self.directory.most_overdue_chunks(self.interval) else {
                     self.partition = None;
                     return ScrubStep::Wait(IDLE_WAIT.min(self.interval));
                 };
                 (self.partition, self.due) = (Some(partition), due.into());
                 continue;
             };
-            let fault = match self.directory.check(id) {
+            let fault = match self.directory.verify_on_disk(id) {
                 Ok(bytes) => {
-                    self.bucket.spend(bytes.len() as u64);
+                    self.bucket.spend_bytes(bytes.len() as u64);
                     None
                 }
                 // The chunk was removed after the list of due copies was made.
                 Err(GetError::Missing { .. }) => continue,
                 Err(GetError::Quarantined { fault, .. }) => {
-                    self.bucket.spend(1 << 20);
+                    self.bucket.spend_bytes(1 << 20);
                     Some(fault)
                 }
                 Err(GetError::Read { .. } | GetError::Stopped) => {
@@ -103,10 +103,10 @@ impl Scrubber {
         }
     }
 
-    fn save(&self) {
+    fn save_check_times(&self) {
         if let Some(partition) = self.partition {
             // The next save retries. If the node stops first, it only forgets that these copies were checked.
-            let _ = self.directory.save_checks(partition);
+            let _ = self.directory.save_check_times(partition);
         }
     }
 
@@ -114,11 +114,11 @@ impl Scrubber {
     /// the channel is full or closed, the report is dropped, and repair finds the missing chunk by itself.
     pub async fn run(mut self, bad_copies: mpsc::Sender<(ChunkId, ChunkFault)>, stopping: CancellationToken) {
         while !stopping.is_cancelled() {
-            let stepped = plantao_node_base::work::blocking(move || {
-                let step = self.step(Instant::now());
+            let task = plantao_node_base::work::blocking(move || {
+                let step = self.check_next_chunk(Instant::now());
                 (self, step)
             });
-            let Ok((scrub, step)) = stepped.await else { return };
+            let Ok((scrub, step)) = task.await else { return };
             self = scrub;
             match step {
                 ScrubStep::Checked { id, fault: Some(fault) } => {
@@ -133,7 +133,7 @@ impl Scrubber {
                 }
             }
         }
-        let _ = plantao_node_base::work::blocking(move || self.save()).await;
+        let _ = plantao_node_base::work::blocking(move || self.save_check_times()).await;
     }
 }
 

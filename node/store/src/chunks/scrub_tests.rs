@@ -9,7 +9,7 @@ use std::path::Path;
 const DAY: Duration = Duration::from_secs(86_400);
 const OPTIONS: ScrubOptions = ScrubOptions { bytes_per_second: 1 << 30, interval: DAY };
 
-fn fill(directory: &ChunkDirectory, chunks: u32) -> Vec<ChunkId> {
+fn put_chunks(directory: &ChunkDirectory, chunks: u32) -> Vec<ChunkId> {
     let put = |number: u32| {
         let bytes = number.to_le_bytes().repeat(100);
         directory.put(chunk_id(&bytes), &bytes).unwrap().id
@@ -18,9 +18,9 @@ fn fill(directory: &ChunkDirectory, chunks: u32) -> Vec<ChunkId> {
 }
 
 /// Checks every due copy, and returns the results in the order of the checks.
-fn round(scrub: &mut Scrubber) -> Vec<(ChunkId, Option<ChunkFault>)> {
+fn scrub_all_due(scrub: &mut Scrubber) -> Vec<(ChunkId, Option<ChunkFault>)> {
     let mut looked_at = Vec::new();
-    while let ScrubStep::Checked { id, fault } = scrub.step(Instant::now()) {
+    while let ScrubStep::Checked { id, fault } = scrub.check_next_chunk(Instant::now()) {
         looked_at.push((id, fault));
     }
     looked_at
@@ -35,19 +35,19 @@ fn every_copy_is_checked_once_per_interval_and_bit_rot_is_found() {
     let home = tempfile::tempdir().unwrap();
     let clock = Arc::new(ScriptedClock::new(testing::NOW));
     let directory = directory(home.path(), &clock);
-    let ids = fill(&directory, 60);
+    let ids = put_chunks(&directory, 60);
     let mut scrub = Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now());
-    assert_eq!(round(&mut scrub), [], "what was just written is not due");
+    assert_eq!(scrub_all_due(&mut scrub), [], "what was just written is not due");
 
     clock.set(testing::NOW + 86_400_000);
-    std::fs::write(testing::path_of(home.path(), &ids[7]), b"rotten").unwrap();
-    let looked_at = round(&mut scrub);
+    std::fs::write(testing::chunk_path(home.path(), &ids[7]), b"rotten").unwrap();
+    let looked_at = scrub_all_due(&mut scrub);
     assert_eq!(looked_at.len(), 60);
     let bad: Vec<_> = looked_at.iter().filter(|(_, fault)| fault.is_some()).collect();
     assert_eq!(bad, [&(ids[7], Some(ChunkFault::Digest))]);
-    assert_eq!(directory.stats().held.count, 59);
-    assert_eq!(directory.stats().held.oldest_check.unwrap().millis(), testing::NOW + 86_400_000);
-    assert_eq!(round(&mut scrub), [], "once an interval");
+    assert_eq!(directory.stats().stored.count, 59);
+    assert_eq!(directory.stats().stored.oldest_check.unwrap().millis(), testing::NOW + 86_400_000);
+    assert_eq!(scrub_all_due(&mut scrub), [], "once an interval");
 }
 
 /// The saved check times are the scrub's cursor, so a restart does not repeat finished work.
@@ -57,30 +57,30 @@ fn a_scrub_resumes_after_a_restart() {
     let clock = Arc::new(ScriptedClock::new(testing::NOW));
     let ids = {
         let directory = directory(home.path(), &clock);
-        let ids = fill(&directory, 100);
+        let ids = put_chunks(&directory, 100);
         clock.set(testing::NOW + 2 * 86_400_000);
         let mut scrub = Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now());
         for _ in 0..40 {
-            assert!(matches!(scrub.step(Instant::now()), ScrubStep::Checked { fault: None, .. }));
+            assert!(matches!(scrub.check_next_chunk(Instant::now()), ScrubStep::Checked { fault: None, .. }));
         }
-        scrub.save();
+        scrub.save_check_times();
         ids
     };
     let directory = directory(home.path(), &clock);
     assert_eq!(directory.open_findings().unusable_check_files, 0);
-    let rest = round(&mut Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now()));
+    let rest = scrub_all_due(&mut Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now()));
     assert_eq!(rest.len(), ids.len() - 40);
 
     // If a check file is damaged, the scrub falls back to the chunk files' times, so those copies are due again.
     clock.set(testing::NOW + 4 * 86_400_000);
     let mut scrub = Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now());
-    assert_eq!(round(&mut scrub).len(), 100);
+    assert_eq!(scrub_all_due(&mut scrub).len(), 100);
     drop((scrub, directory));
     let partition = ids[0].as_bytes()[0];
     std::fs::write(home.path().join(format!("chunks/checks/{partition:02x}")), b"rotten").unwrap();
     let directory = self::directory(home.path(), &clock);
     assert_eq!(directory.open_findings().unusable_check_files, 1);
-    let due = round(&mut Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now()));
+    let due = scrub_all_due(&mut Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now()));
     let of_partition = ids.iter().filter(|id| id.as_bytes()[0] == partition).count();
     assert_eq!(due.len(), of_partition);
 }
@@ -101,7 +101,7 @@ fn the_scrub_reads_no_faster_than_its_budget() {
     let mut scrub = Scrubber::new(Arc::clone(&directory), options, start);
     let mut checked = 0;
     while checked < 6 {
-        match scrub.step(now) {
+        match scrub.check_next_chunk(now) {
             ScrubStep::Checked { .. } => checked += 1,
             ScrubStep::Wait(wait) => now += wait,
         }
@@ -116,10 +116,10 @@ async fn the_scrub_task_reports_bad_copies_and_stops_when_cancelled() {
     let home = tempfile::tempdir().unwrap();
     let clock = Arc::new(ScriptedClock::new(testing::NOW));
     let directory = directory(home.path(), &clock);
-    let ids = fill(&directory, 20);
+    let ids = put_chunks(&directory, 20);
     clock.set(testing::NOW + 2 * 86_400_000);
-    std::fs::remove_file(testing::path_of(home.path(), &ids[3])).unwrap();
-    std::fs::create_dir(testing::path_of(home.path(), &ids[3])).unwrap();
+    std::fs::remove_file(testing::chunk_path(home.path(), &ids[3])).unwrap();
+    std::fs::create_dir(testing::chunk_path(home.path(), &ids[3])).unwrap();
     let (found, mut told) = mpsc::channel(4);
     let stopping = CancellationToken::new();
     let scrub = Scrubber::new(Arc::clone(&directory), OPTIONS, Instant::now());

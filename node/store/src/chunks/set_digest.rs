@@ -14,25 +14,25 @@ pub const PARTITIONS: usize = 256;
 
 /// The digest of a set of chunks. The empty set is all zeros.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub struct SetDigest([u64; 4]);
+pub struct ChunkSetDigest([u64; 4]);
 
-impl SetDigest {
+impl ChunkSetDigest {
     /// Computes the digest of `ids`, which must not contain duplicates.
     pub fn from_ids<'a>(ids: impl IntoIterator<Item = &'a ChunkId>) -> Self {
         ids.into_iter().fold(Self::default(), |mut digest, id| {
-            digest.add(id);
+            digest.add_chunk(id);
             digest
         })
     }
 
     /// Adds a chunk, which must not be in the set yet.
-    pub fn add(&mut self, id: &ChunkId) {
-        self.merge(Self(lanes(id)));
+    pub fn add_chunk(&mut self, id: &ChunkId) {
+        self.merge(Self(hash_words(id)));
     }
 
     /// Removes a chunk, which must be in the set.
-    pub fn remove(&mut self, id: &ChunkId) {
-        for (lane, term) in self.0.iter_mut().zip(lanes(id)) {
+    pub fn remove_chunk(&mut self, id: &ChunkId) {
+        for (lane, term) in self.0.iter_mut().zip(hash_words(id)) {
             *lane = lane.wrapping_sub(term);
         }
     }
@@ -44,7 +44,7 @@ impl SetDigest {
         }
     }
 
-    /// Encodes the four `u64` words in order, little-endian.
+    /// Encodes the four `take_u64` words in order, little-endian.
     pub fn to_bytes(self) -> [u8; 32] {
         let mut bytes = [0; 32];
         for (place, lane) in bytes.as_chunks_mut().0.iter_mut().zip(self.0) {
@@ -55,11 +55,11 @@ impl SetDigest {
 
     /// The inverse of [`Self::to_bytes`].
     pub fn from_bytes(bytes: [u8; 32]) -> Self {
-        Self(split(&bytes))
+        Self(bytes_to_words(&bytes))
     }
 }
 
-impl fmt::Debug for SetDigest {
+impl fmt::Debug for ChunkSetDigest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         data_encoding::HEXLOWER.encode_write(&self.to_bytes(), f)
     }
@@ -69,11 +69,11 @@ pub fn partition_of(id: &ChunkId) -> u8 {
     id.as_bytes()[0]
 }
 
-fn lanes(id: &ChunkId) -> [u64; 4] {
-    split(blake3::hash(id.as_bytes()).as_bytes())
+fn hash_words(id: &ChunkId) -> [u64; 4] {
+    bytes_to_words(blake3::hash(id.as_bytes()).as_bytes())
 }
 
-fn split(bytes: &[u8; 32]) -> [u64; 4] {
+fn bytes_to_words(bytes: &[u8; 32]) -> [u64; 4] {
     let mut lanes = [0; 4];
     for (lane, chunk) in lanes.iter_mut().zip(bytes.as_chunks().0) {
         *lane = u64::from_le_bytes(*chunk);
@@ -94,16 +94,16 @@ mod tests {
             steps in proptest::collection::vec((any::<u8>(), any::<bool>()), 0..60),
         ) {
             let id = |byte: u8| ChunkId::from_bytes([byte; 32]);
-            let (mut digest, mut set) = (SetDigest::default(), BTreeSet::new());
+            let (mut digest, mut set) = (ChunkSetDigest::default(), BTreeSet::new());
             for (byte, joins) in steps {
                 match joins {
-                    true => if set.insert(id(byte)) { digest.add(&id(byte)) },
-                    false => if set.remove(&id(byte)) { digest.remove(&id(byte)) },
+                    true => if set.insert(id(byte)) { digest.add_chunk(&id(byte)) },
+                    false => if set.remove(&id(byte)) { digest.remove_chunk(&id(byte)) },
                 }
-                prop_assert_eq!(digest, SetDigest::from_ids(set.iter().rev()));
+                prop_assert_eq!(digest, ChunkSetDigest::from_ids(set.iter().rev()));
             }
-            prop_assert_eq!(SetDigest::from_bytes(digest.to_bytes()), digest);
-            prop_assert_eq!(digest == SetDigest::default(), set.is_empty());
+            prop_assert_eq!(ChunkSetDigest::from_bytes(digest.to_bytes()), digest);
+            prop_assert_eq!(digest == ChunkSetDigest::default(), set.is_empty());
         }
     }
 
@@ -111,7 +111,7 @@ mod tests {
     #[test]
     fn the_digest_matches_the_published_vector() {
         let ids = [ChunkId::from_bytes([0x11; 32]), ChunkId::from_bytes([0x12; 32])];
-        let digest = format!("{:?}", SetDigest::from_ids(&ids));
+        let digest = format!("{:?}", ChunkSetDigest::from_ids(&ids));
         assert!(include_str!("../../../../docs/formats.md").contains(&digest), "{digest}");
     }
 }

@@ -1,8 +1,10 @@
 //! Settings of the chunk directory, and bandwidth limits for sending chunks to other nodes.
 
 use super::bandwidth::calendar::LinkCaps;
-use super::bandwidth::zone::Zone;
-use plantao_node_base::config::parsers::{YEAR, boolean, bytes, duration, explained_text, number, path, text};
+use super::bandwidth::zone::CalendarZone;
+use plantao_node_base::config::parsers::{
+    YEAR, boolean, byte_size, duration, number, path, text, text_with_error_details,
+};
 use plantao_node_base::config::settings;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -16,13 +18,13 @@ settings! {
         /// Absolute path, outside node.data_dir, for the encrypted chunks of images. If unset, they are stored inside node.data_dir.
         directory: Option<PathBuf> = "directory", optional("\"/srv/plantao/chunks\""), path();
         /// Space to keep free on the image disk, for the Raft log and the database. The node refuses images that would use it.
-        reserve_bytes: u64 = "reserve", default("\"1 GiB\""), bytes(0..=1 << 50);
+        reserve_bytes: u64 = "reserve", default("\"1 GiB\""), byte_size(0..=1 << 50);
         /// Additional space to keep free for the agenda, charts and images. The node refuses computers' backups that would use it.
-        backup_reserve_bytes: u64 = "backup_reserve", default("\"5 GiB\""), bytes(0..=1 << 50);
+        backup_reserve_bytes: u64 = "backup_reserve", default("\"5 GiB\""), byte_size(0..=1 << 50);
         /// Maximum number of concurrent chunk writes, and of concurrent chunk reads.
         workers: usize = "workers", default("4"), number(1..=64);
         /// Bytes per second that the scrub reads to find damaged chunks.
-        scrub_bytes_per_second: u64 = "scrub_rate", default("\"4 MiB\""), bytes(1 << 10..=1 << 34);
+        scrub_bytes_per_second: u64 = "scrub_rate", default("\"4 MiB\""), byte_size(1 << 10..=1 << 34);
         /// Time between two checks of the same chunk by the scrub.
         scrub_interval: Duration = "scrub_interval", default("\"30d\""), duration(SECOND..=YEAR);
         /// For trials on one computer: counts this node's disk as a separate disk, and marks each 3-2-1 proof as simulated.
@@ -48,11 +50,11 @@ settings! {
     pub struct LinkSettings in "links" {
         /// Bandwidth limits for images by node and time of day, such as "cofre = 07:00-20:00 1 Mbit/s, else unlimited; * = else 20 Mbit/s". The name "archive" limits backups to disks and buckets.
         caps: LinkCaps = "bulk", default("\"else unlimited\""),
-            explained_text("text, as \"cofre = 07:00-20:00 1 Mbit/s, else unlimited\"", |text| {
+            text_with_error_details("text, as \"cofre = 07:00-20:00 1 Mbit/s, else unlimited\"", |text| {
                 LinkCaps::parse(text).map_err(|faults| faults.iter().map(ToString::to_string).collect())
             });
         /// Time zone of the hours in links.bulk.
-        zone: Zone = "zone", default("\"America/Sao_Paulo\""),
-            text("the name of a time zone, as \"America/Sao_Paulo\"", |text| Zone::parse(text).ok());
+        zone: CalendarZone = "zone", default("\"America/Sao_Paulo\""),
+            text("the name of a time zone, as \"America/Sao_Paulo\"", |text| CalendarZone::parse(text).ok());
     }
 }

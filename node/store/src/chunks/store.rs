@@ -19,16 +19,16 @@ use tokio::sync::Semaphore;
 #[derive(Clone)]
 pub struct ChunkStore {
     directory: Arc<ChunkDirectory>,
-    writers: Arc<Semaphore>,
-    readers: Arc<Semaphore>,
+    writer_permits: Arc<Semaphore>,
+    reader_permits: Arc<Semaphore>,
 }
 
 impl ChunkStore {
     /// Allows `workers` concurrent writes and `workers` concurrent reads, at least one of each.
     pub fn new(directory: Arc<ChunkDirectory>, workers: usize) -> Self {
         let workers = workers.max(1);
-        let (writers, readers) = (Arc::new(Semaphore::new(workers)), Arc::new(Semaphore::new(workers)));
-        Self { directory, writers, readers }
+        let (writer_permits, reader_permits) = (Arc::new(Semaphore::new(workers)), Arc::new(Semaphore::new(workers)));
+        Self { directory, writer_permits, reader_permits }
     }
 
     /// Returns the directory, for calls that do not block: counters, listings and the incarnation.
@@ -39,23 +39,23 @@ impl ChunkStore {
     /// Runs [`ChunkDirectory::put`] on a worker. If the call is cancelled, the chunk is durable or absent, and the receipt is
     /// lost.
     pub async fn put(&self, id: ChunkId, bytes: Bytes) -> Result<Receipt, PutError> {
-        self.on_worker(&self.writers, move |directory| directory.put(id, &bytes))
+        self.run_on_worker(&self.writer_permits, move |directory| directory.put(id, &bytes))
             .await
             .unwrap_or(Err(PutError::Stopped))
     }
 
     /// Runs [`ChunkDirectory::get`] on a worker. Cancel safe. There is no range read, because verifying needs the whole chunk.
     pub async fn get(&self, id: ChunkId) -> Result<Bytes, GetError> {
-        self.get_with(id, Bytes::from).await
+        self.get_and_map(id, Bytes::from).await
     }
 
     /// As [`Self::get`], but also runs `with` on the worker thread, while the bytes are still in its CPU cache.
-    pub async fn get_with<T: Send + 'static>(
+    pub async fn get_and_map<T: Send + 'static>(
         &self,
         id: ChunkId,
-        with: impl FnOnce(Vec<u8>) -> T + Send + 'static,
+        map: impl FnOnce(Vec<u8>) -> T + Send + 'static,
     ) -> Result<T, GetError> {
-        let read = self.on_worker(&self.readers, move |directory| directory.get(id).map(with)).await;
+        let read = self.run_on_worker(&self.reader_permits, move |directory| directory.get(id).map(map)).await;
         read.unwrap_or(Err(GetError::Stopped))
     }
 
@@ -65,13 +65,13 @@ impl ChunkStore {
         id: ChunkId,
         may_remove: impl FnOnce(&RemovalFacts) -> bool + Send + 'static,
     ) -> Result<RemovalOutcome, RemoveError> {
-        let removed = self.on_worker(&self.writers, move |directory| directory.remove(id, may_remove)).await;
+        let removed = self.run_on_worker(&self.writer_permits, move |directory| directory.remove(id, may_remove)).await;
         removed.unwrap_or(Err(RemoveError::Stopped))
     }
 
     /// Runs `work` on a blocking thread, which holds a permit until `work` ends. Returns `None` if the thread panicked or the
     /// runtime is shutting down.
-    pub(super) async fn on_worker<T: Send + 'static>(
+    pub(super) async fn run_on_worker<T: Send + 'static>(
         &self,
         permits: &Arc<Semaphore>,
         work: impl FnOnce(&ChunkDirectory) -> T + Send + 'static,
@@ -79,16 +79,16 @@ impl ChunkStore {
         let permit = Arc::clone(permits).acquire_owned().await.ok()?;
         let directory = Arc::clone(&self.directory);
         let run = move || {
-            let done = work(&directory);
+            let result = work(&directory);
             drop(permit);
-            done
+            result
         };
         plantao_node_base::work::blocking(run).await.ok()
     }
 
     /// Returns the readers' semaphore, for other code that reads whole chunks.
-    pub(super) fn readers(&self) -> &Arc<Semaphore> {
-        &self.readers
+    pub(super) fn reader_permits(&self) -> &Arc<Semaphore> {
+        &self.reader_permits
     }
 }
 
@@ -119,7 +119,7 @@ mod tests {
         assert_eq!(kept, RemovalOutcome::Kept);
         let removed = store.remove(chunk_id(&chunks[0]), |_| true).await.unwrap();
         assert_eq!(removed, RemovalOutcome::Removed { bytes: 3_000 });
-        assert_eq!(store.directory().stats().held.count, 39);
+        assert_eq!(store.directory().stats().stored.count, 39);
     }
 
     /// A client that disconnects must not leave a partial chunk, so the worker finishes the put.
@@ -137,11 +137,11 @@ mod tests {
         task.abort();
         let _ = task.await;
         // Once the only writer permit is free again, any put that started has finished.
-        drop(Arc::clone(&store.writers).acquire_owned().await.unwrap());
+        drop(Arc::clone(&store.writer_permits).acquire_owned().await.unwrap());
         match store.get(id).await {
             Ok(bytes) => assert_eq!(bytes, chunk),
             Err(error) => assert!(matches!(error, GetError::Missing { .. }), "{error}"),
         }
-        assert_eq!(testing::names(&home.path().join("chunks/incoming")), Vec::<String>::new());
+        assert_eq!(testing::file_names(&home.path().join("chunks/incoming")), Vec::<String>::new());
     }
 }

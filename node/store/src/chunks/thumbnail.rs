@@ -13,7 +13,7 @@
 
 mod child;
 
-pub use child::{ThumbnailPermit, ThumbnailProcess, Thumbnailer, serve};
+pub use child::{ThumbnailPermit, ThumbnailProcess, Thumbnailer, run_thumbnail_child};
 
 use super::content_type::ContentType;
 use zeroize::Zeroizing;
@@ -55,24 +55,24 @@ pub enum ThumbnailError {
 }
 
 /// Makes a JPEG of at most [`EDGE_PIXELS_MAX`] pixels per side. Takes up to a second, and about `DECODED_BYTES_MAX` of memory.
-pub fn thumbnail(kind: ContentType, image: &[u8]) -> Result<Vec<u8>, ThumbnailError> {
+pub fn make_thumbnail(kind: ContentType, image: &[u8]) -> Result<Vec<u8>, ThumbnailError> {
     if image.len() > SOURCE_BYTES_MAX {
         return Err(ThumbnailError::TooLarge);
     }
     let small = match kind {
-        ContentType::Jpeg => from_jpeg(image)?,
-        ContentType::Png => from_png(image).map(|(small, orientation)| small.upright(orientation))?,
+        ContentType::Jpeg => downscale_jpeg(image)?,
+        ContentType::Png => downscale_png(image).map(|(small, orientation)| small.rotated_upright(orientation))?,
         _ => return Err(ThumbnailError::ContentType(kind)),
     };
-    encode(&small)
+    encode_jpeg(&small)
 }
 
 /// Ignores the EXIF orientation, because the HEIC decoder rotates the pixels but still copies that tag into its PNG.
 fn thumbnail_of_upright_png(image: &[u8]) -> Result<Vec<u8>, ThumbnailError> {
-    encode(&from_png(image)?.0)
+    encode_jpeg(&downscale_png(image)?.0)
 }
 
-fn encode(small: &RgbImage) -> Result<Vec<u8>, ThumbnailError> {
+fn encode_jpeg(small: &RgbImage) -> Result<Vec<u8>, ThumbnailError> {
     let side = |pixels: u32| u16::try_from(pixels).map_err(|_| ThumbnailError::Encode);
     let mut out = Vec::new();
     jpeg_encoder::Encoder::new(&mut out, QUALITY)
@@ -88,7 +88,7 @@ struct RgbImage {
     rgb: Vec<u8>,
 }
 
-fn from_jpeg(image: &[u8]) -> Result<RgbImage, ThumbnailError> {
+fn downscale_jpeg(image: &[u8]) -> Result<RgbImage, ThumbnailError> {
     let options = DecoderOptions::default().jpeg_set_out_colorspace(ColorSpace::RGB).jpeg_set_max_scans(SCANS_MAX);
     let mut decoder = JpegDecoder::new_with_options(ZCursor::new(image), options);
     decoder.decode_headers().map_err(|_| ThumbnailError::Decode)?;
@@ -107,9 +107,9 @@ fn from_jpeg(image: &[u8]) -> Result<RgbImage, ThumbnailError> {
     let orientation = decoder.exif().and_then(|exif| exif_orientation(exif)).unwrap_or(1);
     let pixels = Zeroizing::new(decoder.decode().map_err(|_| ThumbnailError::Decode)?);
     for row in pixels.chunks_exact(frame.width as usize * 3) {
-        downscaler.row(row);
+        downscaler.add_source_row(row);
     }
-    downscaler.finish().map(|small| small.upright(orientation)).ok_or(ThumbnailError::Decode)
+    downscaler.finish().map(|small| small.rotated_upright(orientation)).ok_or(ThumbnailError::Decode)
 }
 
 /// The fields of a JPEG's frame header that determine the cost of decoding.
@@ -131,7 +131,7 @@ impl JpegFrame {
 }
 
 /// Returns the downscaled pixels without rotating them, and their EXIF orientation.
-fn from_png(image: &[u8]) -> Result<(RgbImage, u8), ThumbnailError> {
+fn downscale_png(image: &[u8]) -> Result<(RgbImage, u8), ThumbnailError> {
     let limits = png::Limits { bytes: usize::try_from(DECODED_BYTES_MAX).unwrap_or(usize::MAX) };
     let mut decoder = png::Decoder::new_with_limits(std::io::Cursor::new(image), limits);
     decoder.set_transformations(png::Transformations::normalize_to_color8());
@@ -150,7 +150,7 @@ fn from_png(image: &[u8]) -> Result<(RgbImage, u8), ThumbnailError> {
     let mut take = |row: &[u8]| {
         rgb.clear();
         row.chunks_exact(samples).for_each(|pixel| rgb.extend_from_slice(&blend_over_white(pixel)));
-        downscaler.row(&rgb);
+        downscaler.add_source_row(&rgb);
     };
     if is_interlaced {
         // An interlaced PNG arrives in seven passes, so the whole image must be in memory.
@@ -225,17 +225,17 @@ impl Downscaler {
         })
     }
 
-    fn row(&mut self, rgb: &[u8]) {
+    fn add_source_row(&mut self, rgb: &[u8]) {
         if self.rows_received == self.height {
             return;
         }
         for (column, pixel) in (0_u64..).zip(rgb.as_chunks::<3>().0.iter().take(self.width as usize)) {
-            let at = column * u64::from(self.target_width) / u64::from(self.width);
-            let at = usize::try_from(at).unwrap_or_default();
-            for (sum, value) in self.sums[at].iter_mut().zip(pixel) {
+            let offset = column * u64::from(self.target_width) / u64::from(self.width);
+            let offset = usize::try_from(offset).unwrap_or_default();
+            for (sum, value) in self.sums[offset].iter_mut().zip(pixel) {
                 *sum += u64::from(*value);
             }
-            self.counts[at] += 1;
+            self.counts[offset] += 1;
         }
         let target = |row: u32| u64::from(row) * u64::from(self.target_height) / u64::from(self.height);
         let is_last_of_its_row = target(self.rows_received + 1) != target(self.rows_received);
@@ -258,7 +258,7 @@ impl Downscaler {
 
 impl RgbImage {
     /// Undoes an EXIF orientation (1 to 8).
-    fn upright(self, orientation: u8) -> Self {
+    fn rotated_upright(self, orientation: u8) -> Self {
         let (w, h) = (self.width as usize, self.height as usize);
         let is_turned = (5..=8).contains(&orientation);
         let (width, height) = if is_turned { (h, w) } else { (w, h) };
@@ -276,8 +276,8 @@ impl RgbImage {
                     8 => (w - 1 - y, x),
                     _ => (x, y),
                 };
-                let at = (from_y * w + from_x) * 3;
-                rgb.extend_from_slice(self.rgb.get(at..at + 3).unwrap_or(&[255; 3]));
+                let offset = (from_y * w + from_x) * 3;
+                rgb.extend_from_slice(self.rgb.get(offset..offset + 3).unwrap_or(&[255; 3]));
             }
         }
         Self {

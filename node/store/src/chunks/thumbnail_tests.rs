@@ -50,7 +50,7 @@ fn png(width: u32, height: u32, colour: png::ColorType, pixels: &[u8]) -> Vec<u8
 struct DecodedThumbnail(u32, u32, Vec<u8>);
 
 impl DecodedThumbnail {
-    fn of(thumbnail: &[u8]) -> Self {
+    fn decode(thumbnail: &[u8]) -> Self {
         let mut decoder = JpegDecoder::new(ZCursor::new(thumbnail));
         let pixels = decoder.decode().unwrap();
         let info = decoder.info().unwrap();
@@ -58,7 +58,7 @@ impl DecodedThumbnail {
         Self(u32::from(info.width), u32::from(info.height), pixels)
     }
 
-    fn at(&self, x: u32, y: u32) -> &'static str {
+    fn colour_at(&self, x: u32, y: u32) -> &'static str {
         let at = ((self.1 * y / 10) * self.0 + self.0 * x / 10) as usize * 3;
         match self.2[at..at + 3] {
             [200..=255, 0..=60, 0..=60] => "red",
@@ -73,13 +73,16 @@ impl DecodedThumbnail {
 fn thumbnail_is_smaller_and_resembles_the_photograph() {
     for is_progressive in [false, true] {
         let image = jpeg(1_600, 900, None, is_progressive);
-        let seen = DecodedThumbnail::of(&thumbnail(ContentType::Jpeg, &image).unwrap());
+        let seen = DecodedThumbnail::decode(&make_thumbnail(ContentType::Jpeg, &image).unwrap());
         assert_eq!((seen.0, seen.1), (320, 180));
-        assert_eq!([seen.at(1, 1), seen.at(3, 7), seen.at(8, 1), seen.at(8, 8)], ["white", "red", "blue", "blue"]);
+        assert_eq!(
+            [seen.colour_at(1, 1), seen.colour_at(3, 7), seen.colour_at(8, 1), seen.colour_at(8, 8)],
+            ["white", "red", "blue", "blue"]
+        );
     }
-    let small = DecodedThumbnail::of(&thumbnail(ContentType::Jpeg, &jpeg(64, 48, None, false)).unwrap());
+    let small = DecodedThumbnail::decode(&make_thumbnail(ContentType::Jpeg, &jpeg(64, 48, None, false)).unwrap());
     assert_eq!((small.0, small.1), (64, 48), "nothing is made larger");
-    let thin = DecodedThumbnail::of(&thumbnail(ContentType::Jpeg, &jpeg(3_000, 8, None, false)).unwrap());
+    let thin = DecodedThumbnail::decode(&make_thumbnail(ContentType::Jpeg, &jpeg(3_000, 8, None, false)).unwrap());
     assert_eq!((thin.0, thin.1), (320, 1));
 }
 
@@ -89,15 +92,16 @@ fn a_photograph_is_turned_upright() {
     // Where the white corner goes, for each orientation: (x, y) in tenths.
     let corners = [(1, 1), (8, 1), (8, 8), (1, 8), (1, 1), (8, 1), (8, 8), (1, 8)];
     for (orientation, (x, y)) in (1..=8).zip(corners) {
-        let seen =
-            DecodedThumbnail::of(&thumbnail(ContentType::Jpeg, &jpeg(800, 400, Some(orientation), false)).unwrap());
+        let seen = DecodedThumbnail::decode(
+            &make_thumbnail(ContentType::Jpeg, &jpeg(800, 400, Some(orientation), false)).unwrap(),
+        );
         let size = if orientation < 5 { (320, 160) } else { (160, 320) };
         assert_eq!((seen.0, seen.1), size, "{orientation}");
-        assert_eq!(seen.at(x, y), "white", "{orientation}");
+        assert_eq!(seen.colour_at(x, y), "white", "{orientation}");
         let red = if orientation < 5 {
-            seen.at(if x == 1 { 3 } else { 6 }, 5)
+            seen.colour_at(if x == 1 { 3 } else { 6 }, 5)
         } else {
-            seen.at(5, if y == 1 { 3 } else { 6 })
+            seen.colour_at(5, if y == 1 { 3 } else { 6 })
         };
         assert_eq!(red, "red", "{orientation}");
     }
@@ -120,10 +124,10 @@ fn a_png_is_rotated_whether_exif_precedes_or_follows_the_pixels() {
             }
         }
         drop(writer);
-        let seen = DecodedThumbnail::of(&thumbnail(ContentType::Png, &image).unwrap());
-        assert_eq!((seen.0, seen.1, seen.at(8, 1)), (160, 320, "white"), "behind the pixels: {is_behind}");
-        let of_heic = DecodedThumbnail::of(&thumbnail_of_upright_png(&image).unwrap());
-        assert_eq!((of_heic.0, of_heic.1, of_heic.at(1, 1)), (320, 160, "white"), "a HEIC is not turned twice");
+        let seen = DecodedThumbnail::decode(&make_thumbnail(ContentType::Png, &image).unwrap());
+        assert_eq!((seen.0, seen.1, seen.colour_at(8, 1)), (160, 320, "white"), "behind the pixels: {is_behind}");
+        let of_heic = DecodedThumbnail::decode(&thumbnail_of_upright_png(&image).unwrap());
+        assert_eq!((of_heic.0, of_heic.1, of_heic.colour_at(1, 1)), (320, 160, "white"), "a HEIC is not turned twice");
     }
 }
 
@@ -138,15 +142,18 @@ fn png_of_every_colour_type_is_read_and_its_text_is_dropped() {
         (png::ColorType::Grayscale, grey, "mixed"),
     ] {
         let image = png(640, 400, colour, &pixels);
-        let made = thumbnail(ContentType::Png, &image).unwrap();
+        let made = make_thumbnail(ContentType::Png, &image).unwrap();
         assert!(!made.windows(8).any(|window| window == b"somebody"));
-        let seen = DecodedThumbnail::of(&made);
+        let seen = DecodedThumbnail::decode(&made);
         assert_eq!((seen.0, seen.1), (320, 200));
-        assert_eq!(seen.at(1, 1), "white", "{colour:?}");
-        assert_eq!(seen.at(3, 7), red, "{colour:?}");
+        assert_eq!(seen.colour_at(1, 1), "white", "{colour:?}");
+        assert_eq!(seen.colour_at(3, 7), red, "{colour:?}");
     }
     let invisible = png(4, 4, png::ColorType::GrayscaleAlpha, &[0; 32]);
-    assert_eq!(DecodedThumbnail::of(&thumbnail(ContentType::Png, &invisible).unwrap()).at(5, 5), "white");
+    assert_eq!(
+        DecodedThumbnail::decode(&make_thumbnail(ContentType::Png, &invisible).unwrap()).colour_at(5, 5),
+        "white"
+    );
 }
 
 /// The header alone decides, so the large buffer is never allocated.
@@ -155,12 +162,12 @@ fn an_image_too_large_for_memory_is_refused_before_decoding() {
     let mut bomb = jpeg(64, 64, None, false);
     let frame = bomb.windows(2).position(|pair| pair == [0xff, 0xc0]).unwrap();
     bomb[frame + 5..frame + 9].copy_from_slice(&[0x30, 0, 0x30, 0]);
-    assert_eq!(thumbnail(ContentType::Jpeg, &bomb), Err(ThumbnailError::TooLarge));
+    assert_eq!(make_thumbnail(ContentType::Jpeg, &bomb), Err(ThumbnailError::TooLarge));
     // The pixels of 6,144 by 6,144 fit, but not together with the coefficients of a progressive file.
     let mut bomb = jpeg(64, 64, None, true);
     let frame = bomb.windows(2).position(|pair| pair == [0xff, 0xc2]).unwrap();
     bomb[frame + 5..frame + 9].copy_from_slice(&[0x18, 0, 0x18, 0]);
-    assert_eq!(thumbnail(ContentType::Jpeg, &bomb), Err(ThumbnailError::TooLarge));
+    assert_eq!(make_thumbnail(ContentType::Jpeg, &bomb), Err(ThumbnailError::TooLarge));
     let frame =
         |is_progressive, samples_percent| JpegFrame { width: 4_000, height: 3_000, is_progressive, samples_percent };
     assert!(frame(false, 300).decoded_bytes() <= DECODED_BYTES_MAX, "twelve megapixels are usual");
@@ -173,10 +180,10 @@ fn an_image_too_large_for_memory_is_refused_before_decoding() {
     let wide = png(1, 1, png::ColorType::Grayscale, &[0]);
     let mut wide = wide;
     wide[16..20].copy_from_slice(&0x7fff_ffff_u32.to_be_bytes());
-    assert!(thumbnail(ContentType::Png, &wide).is_err());
-    assert_eq!(thumbnail(ContentType::Jpeg, &vec![0; SOURCE_BYTES_MAX + 1]), Err(ThumbnailError::TooLarge));
+    assert!(make_thumbnail(ContentType::Png, &wide).is_err());
+    assert_eq!(make_thumbnail(ContentType::Jpeg, &vec![0; SOURCE_BYTES_MAX + 1]), Err(ThumbnailError::TooLarge));
     for kind in [ContentType::Dicom, ContentType::Heic, ContentType::Webp] {
-        assert_eq!(thumbnail(kind, b"x"), Err(ThumbnailError::ContentType(kind)));
+        assert_eq!(make_thumbnail(kind, b"x"), Err(ThumbnailError::ContentType(kind)));
     }
 }
 
@@ -198,7 +205,7 @@ proptest! {
             image[at] ^= byte;
         }
         image.truncate(image.len() - usize::from(cut) % (image.len() / 2));
-        let _ = thumbnail(kind, &image);
+        let _ = make_thumbnail(kind, &image);
     }
 
     #[test]
@@ -213,9 +220,9 @@ proptest! {
 async fn only_one_thumbnail_is_made_at_a_time() {
     use futures_util::FutureExt as _;
     let worker = Thumbnailer::default();
-    let first = worker.turn().await.unwrap();
-    assert!(worker.turn().now_or_never().is_none());
+    let first = worker.acquire_permit().await.unwrap();
+    assert!(worker.acquire_permit().now_or_never().is_none());
     drop(first);
-    assert!(worker.turn().now_or_never().is_some());
+    assert!(worker.acquire_permit().now_or_never().is_some());
     assert!(worker.can_decode(ContentType::Jpeg) && !Thumbnailer::disabled().can_decode(ContentType::Jpeg));
 }

@@ -1,7 +1,7 @@
 //! AES-256-GCM in place, under a key that seals one message. The nonce is zero, because no key is used twice
 //! (`frame.rs`).
 //!
-//! Two libraries compute the same result. `aes-gcm` handles short messages. From [`LONG_BYTES`] on, `ring` is three to
+//! Two libraries compute the same result. `aes-gcm` handles short messages. From [`LONG_MESSAGE_BYTES_MIN`] on, `ring` is three to
 //! four times as fast, and TLS needs it anyway (docs/decisions/security.md).
 //!
 //! `ring` does not wipe its expanded key. That is acceptable, because the key seals one message, whose plaintext is in the same
@@ -20,7 +20,7 @@ pub(super) const KEY_BYTES: usize = 32;
 pub(super) const TAG_BYTES: usize = 16;
 
 /// Messages of this size or more use `ring`. Below it both libraries take about the same time, mostly for key setup.
-const LONG_BYTES: usize = 16 << 10;
+const LONG_MESSAGE_BYTES_MIN: usize = 16 << 10;
 
 const SIZE_INVARIANT: &str = "a plaintext is far below the 64 GiB that GCM takes";
 
@@ -30,7 +30,7 @@ pub(super) struct AuthenticationFailed;
 
 /// Encrypts `body` in place and returns its tag.
 pub(super) fn encrypt(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
-    if body.len() < LONG_BYTES {
+    if body.len() < LONG_MESSAGE_BYTES_MIN {
         encrypt_short(key, associated_data, body)
     } else {
         encrypt_long(key, associated_data, body)
@@ -47,7 +47,7 @@ pub(super) fn decrypt(
     body: &mut [u8],
     tag: &[u8; TAG_BYTES],
 ) -> Result<(), AuthenticationFailed> {
-    if body.len() < LONG_BYTES {
+    if body.len() < LONG_MESSAGE_BYTES_MIN {
         decrypt_short(key, associated_data, body, tag)
     } else {
         decrypt_long(key, associated_data, body, tag)
@@ -74,7 +74,7 @@ fn decrypt_short(
     decrypted.map_err(|_| AuthenticationFailed)
 }
 
-fn long_key(key: &[u8; KEY_BYTES]) -> long::LessSafeKey {
+fn ring_key(key: &[u8; KEY_BYTES]) -> long::LessSafeKey {
     long::LessSafeKey::new(long::UnboundKey::new(&long::AES_256_GCM, key).expect("AES-256 takes 32 bytes"))
 }
 
@@ -83,7 +83,7 @@ fn zero_nonce() -> long::Nonce {
 }
 
 fn encrypt_long(key: &[u8; KEY_BYTES], associated_data: &[u8], body: &mut [u8]) -> [u8; TAG_BYTES] {
-    let tag = long_key(key)
+    let tag = ring_key(key)
         .seal_in_place_separate_tag(zero_nonce(), long::Aad::from(associated_data), body)
         .expect(SIZE_INVARIANT);
     *tag.as_ref().first_chunk().expect("a tag of GCM has 16 bytes")
@@ -97,7 +97,7 @@ fn decrypt_long(
 ) -> Result<(), AuthenticationFailed> {
     let associated_data = long::Aad::from(associated_data);
     let tag = long::Tag::from(*tag);
-    let decrypted = long_key(key).open_in_place_separate_tag(zero_nonce(), associated_data, tag, body, 0..);
+    let decrypted = ring_key(key).open_in_place_separate_tag(zero_nonce(), associated_data, tag, body, 0..);
     decrypted.map(drop).map_err(|_| AuthenticationFailed)
 }
 
@@ -109,7 +109,18 @@ mod tests {
     #[test]
     fn both_libraries_produce_the_same_ciphertext_and_reject_the_same_damage() {
         let (key, associated_data) = ([7; KEY_BYTES], b"header, commitment, context");
-        for length in [0, 1, 15, 16, 17, 256, LONG_BYTES - 1, LONG_BYTES, LONG_BYTES + 1, 1 << 20] {
+        for length in [
+            0,
+            1,
+            15,
+            16,
+            17,
+            256,
+            LONG_MESSAGE_BYTES_MIN - 1,
+            LONG_MESSAGE_BYTES_MIN,
+            LONG_MESSAGE_BYTES_MIN + 1,
+            1 << 20,
+        ] {
             let plaintext: Vec<u8> = (0..length).map(|at| (at * 31) as u8).collect();
             let (mut short, mut long) = (plaintext.clone(), plaintext.clone());
             let tag = encrypt_short(&key, associated_data, &mut short);

@@ -34,8 +34,8 @@ pub struct ArchiveKeys {
 impl ArchiveKeys {
     /// Derives the archive keys from the root key, so every unit and any holder of the recovery key gets the same keys.
     pub fn derive_from_root(root: &RootKey, cluster: ClusterId) -> Self {
-        let secret = root.data_key().derive(b"plt1 archive recipient");
-        let signer = Signer::from_seed(&root.data_key().derive(b"plt1 archive network key"));
+        let secret = root.data_key().derive_secret(b"plt1 archive recipient");
+        let signer = Signer::from_seed(&root.data_key().derive_secret(b"plt1 archive network key"));
         Self {
             cluster,
             recipient: x25519(*secret, X25519_BASEPOINT_BYTES),
@@ -46,7 +46,7 @@ impl ArchiveKeys {
     }
 
     /// Returns the private decryption key as a data key, so that the next epoch can wrap it.
-    pub(super) fn secret_as_key(&self) -> DataKey {
+    pub(super) fn private_key_as_data_key(&self) -> DataKey {
         DataKey::from_material(self.secret.clone(), DataKey::FIRST_VERSION)
     }
 
@@ -71,7 +71,7 @@ impl ArchiveKeys {
         let past_epoch_keys = self.past_epoch_keys.iter().rev().map(|(secret, recipient)| (secret, recipient));
         [(&self.secret, &self.recipient)].into_iter().chain(past_epoch_keys).find_map(|(secret, recipient)| {
             let shared = Zeroizing::new(x25519(**secret, *ephemeral));
-            open(&file_key(&shared, ephemeral, recipient), &context(self.cluster), frame).ok()
+            open(&derive_file_key(&shared, ephemeral, recipient), &archive_file_context(self.cluster), frame).ok()
         })
     }
 }
@@ -81,21 +81,21 @@ pub fn encrypt_file(cluster: ClusterId, recipient: &[u8; 32], plaintext: &[u8], 
     // Mix the plaintext into the key, because a virtual machine that is rolled back repeats its random numbers.
     let secret = Zeroizing::new(*blake3::keyed_hash(&random(entropy), plaintext).as_bytes());
     let ephemeral = x25519(*secret, X25519_BASEPOINT_BYTES);
-    let key = file_key(&Zeroizing::new(x25519(*secret, *recipient)), &ephemeral, recipient);
-    [MAGIC.as_slice(), &ephemeral, &seal(&key, &context(cluster), plaintext, &ephemeral)].concat()
+    let key = derive_file_key(&Zeroizing::new(x25519(*secret, *recipient)), &ephemeral, recipient);
+    [MAGIC.as_slice(), &ephemeral, &seal(&key, &archive_file_context(cluster), plaintext, &ephemeral)].concat()
 }
 
 /// Derives the key with which a node signs its archive heads.
-pub(super) fn node_signer(storage: &StorageKey) -> Signer {
-    Signer::from_seed(&storage.data_key().derive(b"plt1 archive node key"))
+pub(super) fn derive_node_signer(storage: &StorageKey) -> Signer {
+    Signer::from_seed(&storage.data_key().derive_secret(b"plt1 archive node key"))
 }
 
-fn file_key(shared: &[u8; 32], ephemeral: &[u8; 32], recipient: &[u8; 32]) -> DataKey {
+fn derive_file_key(shared: &[u8; 32], ephemeral: &[u8; 32], recipient: &[u8; 32]) -> DataKey {
     let (material, _) = Hkdf::<Sha256>::extract(Some(&[*ephemeral, *recipient].concat()), shared);
     DataKey::from_material(Zeroizing::new(material.into()), DataKey::FIRST_VERSION)
 }
 
-fn context(cluster: ClusterId) -> FrameContext<'static> {
+fn archive_file_context(cluster: ClusterId) -> FrameContext<'static> {
     FrameContext {
         cluster,
         owner: FrameOwner::Cluster,

@@ -10,7 +10,7 @@
 //! in order, and each id is the digest of its frame (docs/decisions/storage.md). Equal bytes of two patients give
 //! different frames, because `key.id` differs.
 //!
-//! A node that decrypts a chunk does not derive its `uniq` again, because only a holder of the patient's key could have
+//! A node that decrypts a chunk does not derive its `chunk_uniq` again, because only a holder of the patient's key could have
 //! chosen another, and would gain nothing.
 
 use super::data_key::DataKey;
@@ -45,7 +45,7 @@ pub fn encrypt_chunk(
     key: &DataKey,
     plaintext: &[u8],
 ) -> EncryptedChunk {
-    let frame = seal(key, &context(cluster, owner.into()), plaintext, &uniq(key, plaintext));
+    let frame = seal(key, &chunk_context(cluster, owner.into()), plaintext, &chunk_uniq(key, plaintext));
     EncryptedChunk { id: chunk_id(&frame), frame }
 }
 
@@ -60,15 +60,15 @@ pub fn decrypt_chunk(
     key: &DataKey,
     mut frame: Vec<u8>,
 ) -> Result<Bytes, DecryptError> {
-    let plaintext = open_in_place(key, &context(cluster, owner.into()), &mut frame)?;
+    let plaintext = open_in_place(key, &chunk_context(cluster, owner.into()), &mut frame)?;
     Ok(Bytes::from(frame).slice(plaintext))
 }
 
-fn uniq(key: &DataKey, plaintext: &[u8]) -> [u8; 32] {
-    *blake3::keyed_hash(key.identity(), plaintext).as_bytes()
+fn chunk_uniq(key: &DataKey, plaintext: &[u8]) -> [u8; 32] {
+    *blake3::keyed_hash(key.digest_key(), plaintext).as_bytes()
 }
 
-fn context(cluster: ClusterId, owner: FrameOwner) -> FrameContext<'static> {
+fn chunk_context(cluster: ClusterId, owner: FrameOwner) -> FrameContext<'static> {
     FrameContext { cluster, owner, object: &[], object_version: 0, kind: Kind::Chunk, schema: SCHEMA }
 }
 

@@ -91,21 +91,21 @@ fn encrypted_chunks_match_the_published_vectors() {
         let chunk = encrypt_chunk(CLUSTER, PATIENT, &ascending(), &plaintext);
         assert_eq!(hex(&chunk.frame), vector["frame"]);
         assert_eq!(hex(chunk.id.as_bytes()), vector["chunk id"]);
-        assert_eq!(hex(&uniq(&ascending(), &plaintext)), vector["uniq"]);
+        assert_eq!(hex(&chunk_uniq(&ascending(), &plaintext)), vector["uniq"]);
     }
 }
 
 /// Prints the blocks of `docs/formats.md`.
 #[test]
 #[allow(clippy::print_stdout)]
-fn chunk_vectors_are_printed() {
+fn chunk_test_vectors_are_printed_for_the_docs() {
     for plaintext in [b"\xff\xd8\xff\xe0 a small image".as_slice(), b""] {
         let key = ascending();
         let chunk = encrypt_chunk(CLUSTER, PATIENT, &key, plaintext);
         let material: Vec<u8> = (0..32).collect();
         println!("```plt1-vector\nkey            = {}\nkey version    = 1", hex(&material));
-        println!("key id         = {}\nkey.id         = {}", hex(key.id().as_bytes()), hex(key.identity()));
-        println!("uniq           = {}", hex(&uniq(&key, plaintext)));
+        println!("key id         = {}\nkey.id         = {}", hex(key.id().as_bytes()), hex(key.digest_key()));
+        println!("uniq           = {}", hex(&chunk_uniq(&key, plaintext)));
         println!("cluster id     = {}", hex(CLUSTER.as_bytes()));
         println!("owner          = patient {}", hex(PATIENT.as_bytes()));
         println!("object id      = \nobject version = 0\nkind           = 48\nschema         = 1");

@@ -23,10 +23,12 @@ pub(super) struct CompactRowCipher(Zeroizing<[u8; 32]>);
 
 impl CompactRowCipher {
     pub(super) fn new(storage: &DataKey, cluster: ClusterId, node: NodeId) -> Self {
-        Self(storage.derive(&[b"plt1 light rows".as_slice(), cluster.as_bytes(), &node.0.to_be_bytes()].concat()))
+        Self(
+            storage.derive_secret(&[b"plt1 light rows".as_slice(), cluster.as_bytes(), &node.0.to_be_bytes()].concat()),
+        )
     }
 
-    fn key(&self, uniq: &[u8]) -> Zeroizing<[u8; 32]> {
+    fn message_key(&self, uniq: &[u8]) -> Zeroizing<[u8; 32]> {
         Zeroizing::new(blake3::keyed_hash(&self.0, uniq).into())
     }
 
@@ -38,7 +40,7 @@ impl CompactRowCipher {
         ciphertext.push(VERSION);
         ciphertext.extend_from_slice(uniq);
         ciphertext.extend_from_slice(plaintext);
-        let tag = aead::encrypt(&self.key(uniq), row_key, &mut ciphertext[1 + UNIQ_BYTES..]);
+        let tag = aead::encrypt(&self.message_key(uniq), row_key, &mut ciphertext[1 + UNIQ_BYTES..]);
         ciphertext.extend_from_slice(&tag);
         ciphertext
     }
@@ -48,7 +50,7 @@ impl CompactRowCipher {
         let (uniq, rest) = rest.split_at_checked(UNIQ_BYTES).ok_or(RowDecryptError)?;
         let (body, tag) = rest.split_last_chunk().ok_or(RowDecryptError)?;
         let mut plaintext = body.to_vec();
-        aead::decrypt(&self.key(uniq), row_key, &mut plaintext, tag).map_err(|_| RowDecryptError)?;
+        aead::decrypt(&self.message_key(uniq), row_key, &mut plaintext, tag).map_err(|_| RowDecryptError)?;
         Ok(plaintext)
     }
 }

@@ -20,7 +20,7 @@ pub struct DataKey {
     material: Zeroizing<[u8; 32]>,
     /// Holds the HMAC key schedule, so that a message needs no key setup.
     pub(super) enc: Hkdf<Sha256>,
-    identity: Zeroizing<[u8; 32]>,
+    digest_key: Zeroizing<[u8; 32]>,
     /// Derives the other versions of the owner's key, in a cluster that has rotated its keys.
     versions: Option<Arc<KeyVersions>>,
 }
@@ -36,19 +36,26 @@ impl DataKey {
     /// Builds a key from 32 uniformly random bytes. The id is derived from them, so equal keys have equal ids, and a wrong key
     /// can be distinguished from a damaged frame.
     pub fn from_material(material: Zeroizing<[u8; 32]>, version: u32) -> Self {
-        let schedule = schedule(&material);
+        let schedule = hkdf_from_key(&material);
         let mut enc = Zeroizing::new([0; 32]);
-        let mut identity = Zeroizing::new([0; 32]);
+        let mut digest_key = Zeroizing::new([0; 32]);
         let mut id = [0; 16];
-        expand(&schedule, &[b"plt1 enc"], &mut *enc);
-        expand(&schedule, &[b"plt1 id"], &mut *identity);
-        expand(&schedule, &[b"plt1 key id"], &mut id);
-        Self { id: KeyId::from_bytes(id), version, enc: self::schedule(&enc), material, identity, versions: None }
+        hkdf_expand(&schedule, &[b"plt1 enc"], &mut *enc);
+        hkdf_expand(&schedule, &[b"plt1 id"], &mut *digest_key);
+        hkdf_expand(&schedule, &[b"plt1 key id"], &mut id);
+        Self {
+            id: KeyId::from_bytes(id),
+            version,
+            enc: self::hkdf_from_key(&enc),
+            material,
+            digest_key,
+            versions: None,
+        }
     }
 
     /// Derives another version of this key. `None` if it is this version, or if no rotation has made it.
-    pub(super) fn other_version(&self, version: u32) -> Option<Self> {
-        self.versions.as_ref().filter(|_| version != self.version)?.version(version)
+    pub(super) fn derive_other_version(&self, version: u32) -> Option<Self> {
+        self.versions.as_ref().filter(|_| version != self.version)?.derive_version(version)
     }
 
     /// Returns the key's id, which is not secret.
@@ -67,23 +74,23 @@ impl DataKey {
     }
 
     /// Derives a secret for another kind of key. Each `label` gives an independent secret.
-    pub(super) fn derive(&self, label: &[u8]) -> Zeroizing<[u8; 32]> {
+    pub(super) fn derive_secret(&self, label: &[u8]) -> Zeroizing<[u8; 32]> {
         let mut secret = Zeroizing::new([0; 32]);
-        expand(&schedule(&self.material), &[label], &mut *secret);
+        hkdf_expand(&hkdf_from_key(&self.material), &[label], &mut *secret);
         secret
     }
 
     /// The subkey for keyed digests (`DEK.id`): tags, tokens, the `uniq` of chunks.
-    pub(super) fn identity(&self) -> &[u8; 32] {
-        &self.identity
+    pub(super) fn digest_key(&self) -> &[u8; 32] {
+        &self.digest_key
     }
 }
 
-fn schedule(key: &[u8; 32]) -> Hkdf<Sha256> {
+fn hkdf_from_key(key: &[u8; 32]) -> Hkdf<Sha256> {
     Hkdf::from_prk(key).expect("32 bytes are a whole SHA-256 output")
 }
 
-pub(super) fn expand(schedule: &Hkdf<Sha256>, info: &[&[u8]], out: &mut [u8]) {
+pub(super) fn hkdf_expand(schedule: &Hkdf<Sha256>, info: &[&[u8]], out: &mut [u8]) {
     schedule.expand_multi_info(info, out).expect("at most 64 bytes are asked for");
 }
 
@@ -93,10 +100,10 @@ pub(super) struct RotationSecrets(pub(super) BTreeMap<u32, DataKey>);
 
 impl RotationSecrets {
     /// Derives the newest version of a stored key. The result also decrypts the frames of every earlier version.
-    pub(super) fn newest(self: &Arc<Self>, stored: DataKey) -> DataKey {
+    pub(super) fn derive_newest_version(self: &Arc<Self>, stored: DataKey) -> DataKey {
         let Some(version) = self.0.keys().next_back().copied() else { return stored };
         let versions = Arc::new(KeyVersions { stored, generations: Arc::clone(self) });
-        versions.version(version).expect("the generation is there")
+        versions.derive_version(version).expect("the generation is there")
     }
 }
 
@@ -108,12 +115,12 @@ struct KeyVersions {
 
 impl KeyVersions {
     /// `None` if no rotation has made that version.
-    fn version(self: &Arc<Self>, version: u32) -> Option<DataKey> {
+    fn derive_version(self: &Arc<Self>, version: u32) -> Option<DataKey> {
         let material = if version == self.stored.version() {
             Zeroizing::new(*self.stored.material())
         } else {
             let secret = self.generations.0.get(&version)?.material();
-            self.stored.derive(&Zeroizing::new([b"plt1 generation".as_slice(), secret].concat()))
+            self.stored.derive_secret(&Zeroizing::new([b"plt1 generation".as_slice(), secret].concat()))
         };
         Some(DataKey { versions: Some(Arc::clone(self)), ..DataKey::from_material(material, version) })
     }

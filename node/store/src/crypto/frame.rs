@@ -12,7 +12,7 @@
 //! supplies it, so a frame that was moved to another place does not open. `docs/formats.md` publishes test vectors.
 
 use super::aead::{self, KEY_BYTES, TAG_BYTES};
-use super::data_key::{DataKey, expand};
+use super::data_key::{DataKey, hkdf_expand};
 use plantao_node_types::keys::KeyOwner;
 use plantao_node_types::{ClusterId, KeyId, NodeId, PatientId, UnitId};
 use sha2::{Digest, Sha256};
@@ -207,8 +207,8 @@ pub enum DecryptError {
 
 impl DataKey {
     /// Derives the version of this key that encrypted `frame`, if that version differs from this one.
-    pub fn version_of(&self, frame: &[u8]) -> Option<Self> {
-        self.other_version(frame_key_id(frame).ok()?.1)
+    pub fn version_for_frame(&self, frame: &[u8]) -> Option<Self> {
+        self.derive_other_version(frame_key_id(frame).ok()?.1)
     }
 }
 
@@ -227,7 +227,7 @@ pub fn seal(key: &DataKey, context: &FrameContext<'_>, plaintext: &[u8], uniq: &
     frame.extend_from_slice(&key.version().to_be_bytes());
     frame.extend_from_slice(uniq);
     let mut associated_data = AssociatedData::new(&frame, context);
-    let secrets = message_secrets(key, &associated_data);
+    let secrets = derive_message_secrets(key, &associated_data);
     frame.extend_from_slice(secrets.commitment());
     associated_data.set_commitment(secrets.commitment());
 
@@ -238,7 +238,7 @@ pub fn seal(key: &DataKey, context: &FrameContext<'_>, plaintext: &[u8], uniq: &
     }
     frame.extend_from_slice(plaintext);
     frame.resize(body + padded_bytes, 0);
-    let tag = aead::encrypt(secrets.key(), associated_data.aad(), &mut frame[body..]);
+    let tag = aead::encrypt(secrets.key(), associated_data.as_bytes(), &mut frame[body..]);
     frame.extend_from_slice(&tag);
     frame
 }
@@ -248,10 +248,10 @@ pub fn open(key: &DataKey, context: &FrameContext<'_>, frame: &[u8]) -> Result<Z
     let fields = FrameFields::split(frame)?;
     let (secrets, associated_data) = verify_frame_head(key, context, &fields)?;
     let mut plaintext = Zeroizing::new(fields.ciphertext.to_vec());
-    aead::decrypt(secrets.key(), associated_data.aad(), &mut plaintext, &fields.tag)
+    aead::decrypt(secrets.key(), associated_data.as_bytes(), &mut plaintext, &fields.tag)
         .map_err(|_| DecryptError::Damaged)?;
     if context.kind.is_padded() {
-        unpad(&mut plaintext)?;
+        remove_padding(&mut plaintext)?;
     }
     Ok(plaintext)
 }
@@ -267,7 +267,7 @@ pub(super) fn open_in_place(
     let (secrets, associated_data) = verify_frame_head(key, context, &fields)?;
     let tag = fields.tag;
     let body = HEAD_BYTES..HEAD_BYTES + fields.ciphertext.len();
-    aead::decrypt(secrets.key(), associated_data.aad(), &mut frame[body.clone()], &tag)
+    aead::decrypt(secrets.key(), associated_data.as_bytes(), &mut frame[body.clone()], &tag)
         .map_err(|_| DecryptError::Damaged)?;
     Ok(body)
 }
@@ -281,13 +281,13 @@ fn verify_frame_head(
     if fields.kind != context.kind {
         return Err(DecryptError::KindMismatch { expected: context.kind, found: fields.kind });
     }
-    let other = key.other_version(fields.key_version);
+    let other = key.derive_other_version(fields.key_version);
     let key = other.as_ref().unwrap_or(key);
     if fields.key_id != key.id() || fields.key_version != key.version() {
         return Err(DecryptError::KeyMismatch { found: fields.key_id, version: fields.key_version });
     }
     let mut associated_data = AssociatedData::new(fields.header, context);
-    let secrets = message_secrets(key, &associated_data);
+    let secrets = derive_message_secrets(key, &associated_data);
     if !bool::from(secrets.commitment().as_slice().ct_eq(fields.commitment)) {
         return Err(DecryptError::Commitment);
     }
@@ -311,7 +311,7 @@ const fn padded_bytes(plaintext_bytes: usize) -> usize {
 }
 
 /// Removes the padding. Accepts only the padding that [`seal`] writes, so that a plaintext has exactly one padded form.
-fn unpad(plaintext: &mut Vec<u8>) -> Result<(), DecryptError> {
+fn remove_padding(plaintext: &mut Vec<u8>) -> Result<(), DecryptError> {
     let Some(prefix) = plaintext.first_chunk::<LENGTH_BYTES>() else {
         return Err(DecryptError::Padding);
     };
@@ -346,9 +346,9 @@ impl MessageSecrets {
     }
 }
 
-fn message_secrets(key: &DataKey, associated_data: &AssociatedData) -> MessageSecrets {
+fn derive_message_secrets(key: &DataKey, associated_data: &AssociatedData) -> MessageSecrets {
     let mut secrets = MessageSecrets([0; 64]);
-    expand(&key.enc, &[SEAL_LABEL, &associated_data.digest()], &mut secrets.0);
+    hkdf_expand(&key.enc, &[SEAL_LABEL, &associated_data.digest()], &mut secrets.0);
     secrets
 }
 
@@ -405,19 +405,19 @@ impl AssociatedData {
         let mut associated_data = Self { inline: [0; INLINE_BYTES], spilled: Vec::new(), length: 0 };
         associated_data.push(header);
         associated_data.push(&[0; COMMITMENT_BYTES]);
-        associated_data.field(context.cluster.as_bytes());
+        associated_data.push_field(context.cluster.as_bytes());
         let mut owner = [0_u8; 17];
-        associated_data.field(owner_bytes(context.owner, &mut owner));
-        associated_data.field(context.object);
-        associated_data.field(&context.object_version.to_be_bytes());
-        associated_data.field(&[context.kind as u8]);
-        associated_data.field(&context.schema.to_be_bytes());
+        associated_data.push_field(encode_owner(context.owner, &mut owner));
+        associated_data.push_field(context.object);
+        associated_data.push_field(&context.object_version.to_be_bytes());
+        associated_data.push_field(&[context.kind as u8]);
+        associated_data.push_field(&context.schema.to_be_bytes());
         associated_data
     }
 
     /// Appends a length-prefixed field. A field of 65,535 bytes or more, which no caller makes, gets the prefix 65,535 and then
     /// its full length, so that every context still has exactly one encoding.
-    fn field(&mut self, bytes: &[u8]) {
+    fn push_field(&mut self, bytes: &[u8]) {
         match u16::try_from(bytes.len()) {
             Ok(length) if length < u16::MAX => self.push(&length.to_be_bytes()),
             _ => {
@@ -448,17 +448,17 @@ impl AssociatedData {
 
     /// SHA-256 of header and context, without the commitment between them.
     fn digest(&self) -> [u8; 32] {
-        let all = self.aad();
+        let all = self.as_bytes();
         Sha256::new().chain_update(&all[..HEADER_BYTES]).chain_update(&all[HEAD_BYTES..]).finalize().into()
     }
 
-    fn aad(&self) -> &[u8] {
+    fn as_bytes(&self) -> &[u8] {
         if self.spilled.is_empty() { &self.inline[..self.length] } else { &self.spilled }
     }
 }
 
 /// Encodes an owner as one byte for its kind, followed by its id.
-fn owner_bytes(owner: FrameOwner, into: &mut [u8; 17]) -> &[u8] {
+fn encode_owner(owner: FrameOwner, into: &mut [u8; 17]) -> &[u8] {
     let (code, id): (u8, &[u8]) = match &owner {
         FrameOwner::Patient(id) => (1, id.as_bytes()),
         FrameOwner::Unit(id) => (2, id.as_bytes()),

@@ -73,7 +73,7 @@ fn frames_match_the_published_vectors() {
         let material: [u8; 32] = unhex(&vector["key"]).try_into().unwrap();
         let key = DataKey::from_material(Zeroizing::new(material), vector["key version"].parse().unwrap());
         assert_eq!(hex(key.id().as_bytes()), vector["key id"]);
-        assert_eq!(hex(key.identity()), vector["key.id"]);
+        assert_eq!(hex(key.digest_key()), vector["key.id"]);
         let object = unhex(&vector["object id"]);
         let kind = Kind::from_code(vector["kind"].parse().unwrap()).unwrap();
         let context = FrameContext {
@@ -187,7 +187,9 @@ fn different_contexts_have_different_encodings() {
     let forms: Vec<Vec<u8>> = [b"".as_slice(), &[0], &[0, 0], &[7; 300], &[7; 65_534], &[7; 65_535], &[7; 65_536]]
         .into_iter()
         .map(|object| {
-            AssociatedData::new(&[0; HEADER_BYTES], &FrameContext { object, ..context(Kind::StateRow) }).aad().to_vec()
+            AssociatedData::new(&[0; HEADER_BYTES], &FrameContext { object, ..context(Kind::StateRow) })
+                .as_bytes()
+                .to_vec()
         })
         .collect();
     for (i, form) in forms.iter().enumerate() {
@@ -198,7 +200,7 @@ fn different_contexts_have_different_encodings() {
 }
 
 #[test]
-fn a_wrong_key_a_wrong_version_and_a_forged_commitment_are_distinguished() {
+fn wrong_key_wrong_version_and_forged_commitment_give_distinct_errors() {
     let frame = seal(&key(1), &context(Kind::Record), b"content", &[2; 32]);
     let needed = DecryptError::KeyMismatch { found: key(1).id(), version: 1 };
     assert_eq!(open(&key(2), &context(Kind::Record), &frame).err(), Some(needed));
@@ -215,7 +217,7 @@ fn a_wrong_key_a_wrong_version_and_a_forged_commitment_are_distinguished() {
 }
 
 #[test]
-fn unknown_algorithms_and_kinds_are_reported() {
+fn frame_with_an_unknown_algorithm_or_kind_is_refused_as_unknown() {
     let frame = seal(&key(1), &context(Kind::Record), b"content", &[2; 32]);
     let altered = |at: usize, byte: u8| {
         let mut frame = frame.clone();
@@ -253,7 +255,7 @@ fn only_canonical_padding_is_accepted() {
         let mut bytes = vec![0; total];
         bytes[..4].copy_from_slice(&prefix.to_be_bytes());
         bytes[total - 1] = last;
-        unpad(&mut bytes).map(|()| bytes.len())
+        remove_padding(&mut bytes).map(|()| bytes.len())
     };
     assert_eq!(padded(3, 256, 0), Ok(3));
     assert_eq!(padded(252, 256, 5), Ok(252));
@@ -261,8 +263,8 @@ fn only_canonical_padding_is_accepted() {
     assert_eq!(padded(253, 256, 0), Err(DecryptError::Padding), "longer than there is");
     assert_eq!(padded(3, 256, 1), Err(DecryptError::Padding), "not zero");
     assert_eq!(padded(u32::MAX, 256, 0), Err(DecryptError::Padding));
-    assert_eq!(unpad(&mut Vec::new()), Err(DecryptError::Padding));
-    assert_eq!(unpad(&mut vec![0, 0, 0]), Err(DecryptError::Padding));
+    assert_eq!(remove_padding(&mut Vec::new()), Err(DecryptError::Padding));
+    assert_eq!(remove_padding(&mut vec![0, 0, 0]), Err(DecryptError::Padding));
 }
 
 proptest! {
@@ -295,7 +297,7 @@ proptest! {
 /// `cargo test --release -p plantao-node-store --lib seal_and_open_timings -- --nocapture`.
 #[test]
 #[allow(clippy::print_stdout)]
-fn seal_cost_is_printed() {
+fn seal_and_open_timings_are_printed() {
     const BATCHES: u32 = 100;
     const ROUNDS: u32 = 20;
     let (key, plaintext) = (key(1), [7_u8; 256]);
@@ -315,7 +317,7 @@ fn seal_cost_is_printed() {
     }
     let source = UniqSource::new(&SystemEntropy);
     time("uniq from the source, 256 B", &mut || {
-        std::hint::black_box(source.next(&plaintext));
+        std::hint::black_box(source.next_uniq(&plaintext));
     });
     time("uniq from the operating system", &mut || {
         std::hint::black_box(random::<32>(&SystemEntropy));
@@ -326,7 +328,7 @@ fn seal_cost_is_printed() {
 /// Prints the vectors for `docs/formats.md`, for use when a kind is added. Another test checks the published vectors.
 #[test]
 #[allow(clippy::print_stdout)]
-fn vectors_are_printed() {
+fn frame_test_vectors_are_printed_for_the_docs() {
     let ascending: Vec<u8> = (0..32).collect();
     let material: [u8; 32] = ascending.clone().try_into().unwrap();
     let (a1, b1) = ([0xa1; 16], [0xb1; 16]);
@@ -347,7 +349,7 @@ fn vectors_are_printed() {
         let context = FrameContext { owner, object, object_version: version, kind, schema: 1, ..context(kind) };
         let uniq = [u8::try_from(i).unwrap() + 1; 32];
         println!("```plt1-vector\nkey            = {}\nkey version    = 1", hex(&material));
-        println!("key id         = {}\nkey.id         = {}", hex(key.id().as_bytes()), hex(key.identity()));
+        println!("key id         = {}\nkey.id         = {}", hex(key.id().as_bytes()), hex(key.digest_key()));
         println!("uniq           = {}\ncluster id     = {}", hex(&uniq), hex(context.cluster.as_bytes()));
         println!(
             "owner          = {}",

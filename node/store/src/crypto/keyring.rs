@@ -128,7 +128,7 @@ enum ClusterKeyName {
 
 impl Keyring {
     /// Creates a keyring without the root key.
-    pub fn sealed(cluster: ClusterId, entropy: SharedEntropy) -> Self {
+    pub fn without_root_key(cluster: ClusterId, entropy: SharedEntropy) -> Self {
         Self::with_cache_size(cluster, entropy, CACHED_KEYS_MAX)
     }
 
@@ -150,15 +150,15 @@ impl Keyring {
 
     /// Whether the keyring lacks the root key, and therefore cannot decrypt content.
     pub fn is_sealed(&self) -> bool {
-        read(&self.hierarchy).root().is_none()
+        read_lock(&self.hierarchy).root().is_none()
     }
 
     /// Installs the root key. Fails and changes nothing if an epoch key is known and `root` does not unwrap it.
     pub fn unseal(&self, root: RootKey) -> Result<(), KeyError> {
-        let mut hierarchy = write(&self.hierarchy);
+        let mut hierarchy = write_lock(&self.hierarchy);
         if let Some((epoch, frame)) = hierarchy.epoch_frames.last_key_value() {
             let unwrapped = root
-                .unwrap_epoch(self.cluster, *epoch, frame)
+                .unwrap_epoch_key(self.cluster, *epoch, frame)
                 .map_err(|source| KeyError::WrongRootKey { epoch: *epoch, source })?;
             let epoch = *epoch;
             hierarchy.epochs.insert(epoch, Arc::new(unwrapped));
@@ -169,8 +169,8 @@ impl Keyring {
 
     /// Installs a wrapped epoch key from the replicated state, even without the root key. The key is unwrapped on first use. New
     /// data keys are wrapped under the highest epoch. The state's number of epochs limits how many keys are held.
-    pub fn install_epoch(&self, epoch: u32, frame: Sealed) {
-        let mut hierarchy = write(&self.hierarchy);
+    pub fn install_epoch_key(&self, epoch: u32, frame: Sealed) {
+        let mut hierarchy = write_lock(&self.hierarchy);
         if hierarchy.epoch_frames.get(&epoch) != Some(&frame) {
             hierarchy.epochs.remove(&epoch);
             hierarchy.epoch_frames.insert(epoch, frame);
@@ -179,7 +179,7 @@ impl Keyring {
 
     /// Installs the cluster's wrapped search key and tag key from the replicated state, even without the root key.
     pub fn install_cluster_keys(&self, search: WrappedKey, tag: WrappedKey) {
-        let mut hierarchy = write(&self.hierarchy);
+        let mut hierarchy = write_lock(&self.hierarchy);
         hierarchy.search = ClusterKey { wrapped: Some(search), mac: None };
         hierarchy.tag = ClusterKey { wrapped: Some(tag), mac: None };
     }
@@ -187,12 +187,12 @@ impl Keyring {
     /// Exports the root key, for two uses only. A joining unit gets it once, over its own TLS channel, after its token,
     /// certificate and committed membership were checked. The sandbox of a drill gets it through a pipe.
     pub fn export_root_key(&self) -> Result<Zeroizing<[u8; KEY_BYTES]>, KeyError> {
-        read(&self.hierarchy).root().map(RootKey::to_bytes).ok_or(KeyError::Sealed)
+        read_lock(&self.hierarchy).root().map(RootKey::to_bytes).ok_or(KeyError::Sealed)
     }
 
     /// Derives the keys that decrypt archives, and sign grants and reports.
     pub fn archive_keys(&self) -> Result<ArchiveKeys, KeyError> {
-        read(&self.hierarchy)
+        read_lock(&self.hierarchy)
             .root()
             .map(|root| ArchiveKeys::derive_from_root(root, self.cluster))
             .ok_or(KeyError::Sealed)
@@ -200,30 +200,32 @@ impl Keyring {
 
     /// Unwraps a data key, which must belong to `owner`. A cached key costs only a read lock and a lookup.
     pub fn data_key(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<Arc<DataKey>, KeyError> {
-        let shard = self.shard(wrapped.key_id);
-        if let Some(key) = read(shard).get(owner, wrapped.key_id).filter(|key| key.version() == self.generation()) {
+        let shard = self.cache_shard(wrapped.key_id);
+        if let Some(key) =
+            read_lock(shard).get(owner, wrapped.key_id).filter(|key| key.version() == self.current_key_version())
+        {
             return Ok(key);
         }
-        let key = Arc::new(self.uncached_key(owner, wrapped)?);
-        write(shard).insert(owner, wrapped.key_id, Arc::clone(&key), self.shard_keys_max);
+        let key = Arc::new(self.uncached_data_key(owner, wrapped)?);
+        write_lock(shard).insert(owner, wrapped.key_id, Arc::clone(&key), self.shard_keys_max);
         Ok(key)
     }
 
     /// As [`Self::data_key`], but bypasses the cache, so that a pass over all patients does not evict the keys in use.
-    pub fn uncached_key(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<DataKey, KeyError> {
-        self.newest_version(self.unwrap(owner, wrapped)?)
+    pub fn uncached_data_key(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<DataKey, KeyError> {
+        self.derive_newest_version(self.unwrap_stored_key(owner, wrapped)?)
     }
 
     /// Unwraps the key in its stored version, bypassing the cache.
-    fn unwrap(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<DataKey, KeyError> {
-        let unwrapped = self.epoch_key(wrapped.epoch)?.unwrap(self.cluster, owner, wrapped);
+    fn unwrap_stored_key(&self, owner: KeyOwner, wrapped: &WrappedKey) -> Result<DataKey, KeyError> {
+        let unwrapped = self.epoch_key(wrapped.epoch)?.unwrap_key(self.cluster, owner, wrapped);
         unwrapped.map_err(|source| KeyError::Unwrap { key: wrapped.key_id, source })
     }
 
     /// Makes a data key for `owner`, wrapped under the newest epoch.
     pub fn new_data_key(&self, owner: KeyOwner) -> Result<(Arc<DataKey>, WrappedKey), KeyError> {
         let newest = {
-            let hierarchy = read(&self.hierarchy);
+            let hierarchy = read_lock(&self.hierarchy);
             if hierarchy.root().is_none() {
                 return Err(KeyError::Sealed);
             }
@@ -231,26 +233,31 @@ impl Keyring {
         };
         let epoch = self.epoch_key(newest)?;
         let stored = DataKey::generate(&*self.entropy);
-        let wrapped = epoch.wrap(self.cluster, owner, &stored, &*self.entropy);
-        let key = Arc::new(self.newest_version(stored)?);
-        write(self.shard(wrapped.key_id)).insert(owner, wrapped.key_id, Arc::clone(&key), self.shard_keys_max);
+        let wrapped = epoch.wrap_key(self.cluster, owner, &stored, &*self.entropy);
+        let key = Arc::new(self.derive_newest_version(stored)?);
+        write_lock(self.cache_shard(wrapped.key_id)).insert(
+            owner,
+            wrapped.key_id,
+            Arc::clone(&key),
+            self.shard_keys_max,
+        );
         Ok((key, wrapped))
     }
 
     /// Generates the next epoch's key, wrapped by the root key, for the replicated state. The caller passes it to
-    /// [`Self::install_epoch`] once it is committed.
-    pub fn new_epoch(&self) -> Result<(u32, Sealed), KeyError> {
-        let hierarchy = read(&self.hierarchy);
+    /// [`Self::install_epoch_key`] once it is committed.
+    pub fn generate_epoch_key(&self) -> Result<(u32, Sealed), KeyError> {
+        let hierarchy = read_lock(&self.hierarchy);
         let root = hierarchy.root().ok_or(KeyError::Sealed)?;
         let number =
             hierarchy.epoch_frames.last_key_value().map_or(super::keys::FIRST_EPOCH, |(n, _)| n.saturating_add(1));
         let key = EpochKey::generate(number, &*self.entropy);
-        Ok((number, root.wrap_epoch(self.cluster, &key, &*self.entropy)))
+        Ok((number, root.wrap_epoch_key(self.cluster, &key, &*self.entropy)))
     }
 
     /// Calls [`seal()`] with a `uniq` from this keyring's own source.
     pub fn encrypt(&self, key: &DataKey, context: &FrameContext<'_>, plaintext: &[u8]) -> Sealed {
-        Sealed(seal(key, context, plaintext, &self.uniq.next(plaintext)))
+        Sealed(seal(key, context, plaintext, &self.uniq.next_uniq(plaintext)))
     }
 
     /// Calls [`open()`]. It exists only for symmetry with `encrypt`.
@@ -286,7 +293,7 @@ impl Keyring {
     /// Derives the id of the patient whom a source calls `label`: the first 16 bytes of an HMAC-SHA-256 under the cluster's
     /// search key. That key never changes, because all search tokens depend on it; a new epoch only rewraps it. Without the key,
     /// not even trying all CPFs reveals the label.
-    pub fn patient_id(&self, label: &str) -> Result<[u8; 16], KeyError> {
+    pub fn derive_patient_id(&self, label: &str) -> Result<[u8; 16], KeyError> {
         let mac = self.cluster_mac(ClusterKeyName::Search)?;
         let Tag(tag) = compute_tag(&mac, &[PATIENT_ID_LABEL, label.as_bytes()]);
         let mut id = [0; 16];
@@ -296,7 +303,7 @@ impl Keyring {
 
     /// Computes a keyed digest for people's ids, their recovery codes, or the key of their rows. `purpose` must contain no zero
     /// byte.
-    pub fn people_digest(&self, purpose: &str, text: &[u8]) -> Result<Tag, KeyError> {
+    pub fn account_digest(&self, purpose: &str, text: &[u8]) -> Result<Tag, KeyError> {
         Ok(compute_tag(
             &*self.cluster_mac(ClusterKeyName::Search)?,
             &[b"plantao people ", purpose.as_bytes(), &[0], text],
@@ -304,20 +311,21 @@ impl Keyring {
     }
 
     fn epoch_key(&self, number: u32) -> Result<Arc<EpochKey>, KeyError> {
-        if let Some(key) = read(&self.hierarchy).epochs.get(&number) {
+        if let Some(key) = read_lock(&self.hierarchy).epochs.get(&number) {
             return Ok(Arc::clone(key));
         }
-        let former = read(&self.hierarchy).rotated.get(&KeyOwner::FormerEpoch).cloned();
+        let former = read_lock(&self.hierarchy).rotated.get(&KeyOwner::FormerEpoch).cloned();
         if let Some(former) = former.filter(|former| number.checked_add(1) == Some(former.epoch)) {
-            let key = Arc::new(EpochKey::from_data_key(number, self.unwrap(KeyOwner::FormerEpoch, &former)?));
-            write(&self.hierarchy).epochs.insert(number, Arc::clone(&key));
+            let key =
+                Arc::new(EpochKey::from_data_key(number, self.unwrap_stored_key(KeyOwner::FormerEpoch, &former)?));
+            write_lock(&self.hierarchy).epochs.insert(number, Arc::clone(&key));
             return Ok(key);
         }
-        let mut hierarchy = write(&self.hierarchy);
+        let mut hierarchy = write_lock(&self.hierarchy);
         let root = hierarchy.root().ok_or(KeyError::Sealed)?;
         let frame = hierarchy.epoch_frames.get(&number).ok_or(KeyError::UnknownEpoch(number))?;
         let key = root
-            .unwrap_epoch(self.cluster, number, frame)
+            .unwrap_epoch_key(self.cluster, number, frame)
             .map_err(|source| KeyError::WrongRootKey { epoch: number, source })?;
         let key = Arc::new(key);
         hierarchy.epochs.insert(number, Arc::clone(&key));
@@ -326,7 +334,7 @@ impl Keyring {
 
     fn cluster_mac(&self, name: ClusterKeyName) -> Result<Arc<Hmac<Sha256>>, KeyError> {
         let wrapped = {
-            let hierarchy = read(&self.hierarchy);
+            let hierarchy = read_lock(&self.hierarchy);
             if hierarchy.root().is_none() {
                 return Err(KeyError::Sealed);
             }
@@ -340,18 +348,18 @@ impl Keyring {
             ClusterKeyName::Search => KeyOwner::Search,
             ClusterKeyName::Tag => KeyOwner::ContentTag,
         };
-        let key = self.unwrap(owner, &wrapped)?;
-        let mac = Arc::new(Hmac::new_from_slice(key.identity()).expect("HMAC takes a key of any length"));
-        let mut hierarchy = write(&self.hierarchy);
-        let place = hierarchy.cluster_key_mut(name);
+        let key = self.unwrap_stored_key(owner, &wrapped)?;
+        let mac = Arc::new(Hmac::new_from_slice(key.digest_key()).expect("HMAC takes a key of any length"));
+        let mut hierarchy = write_lock(&self.hierarchy);
+        let cluster_key_slot = hierarchy.cluster_key_mut(name);
         // Cache the result only if no other wrapped key was installed meanwhile. A later call unwraps that key.
-        if place.wrapped.as_ref() == Some(&wrapped) {
-            place.mac = Some(Arc::clone(&mac));
+        if cluster_key_slot.wrapped.as_ref() == Some(&wrapped) {
+            cluster_key_slot.mac = Some(Arc::clone(&mac));
         }
         Ok(mac)
     }
 
-    fn shard(&self, key: KeyId) -> &RwLock<KeyCacheShard> {
+    fn cache_shard(&self, key: KeyId) -> &RwLock<KeyCacheShard> {
         &self.key_cache[usize::from(key.as_bytes()[0]) % SHARDS]
     }
 }
@@ -428,11 +436,11 @@ impl KeyCacheShard {
 }
 
 /// Ignores lock poisoning. Every change is a single insertion, so a panic leaves no partial change.
-fn read<T>(lock: &RwLock<T>) -> RwLockReadGuard<'_, T> {
+fn read_lock<T>(lock: &RwLock<T>) -> RwLockReadGuard<'_, T> {
     lock.read().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn write<T>(lock: &RwLock<T>) -> RwLockWriteGuard<'_, T> {
+fn write_lock<T>(lock: &RwLock<T>) -> RwLockWriteGuard<'_, T> {
     lock.write().unwrap_or_else(PoisonError::into_inner)
 }
 

@@ -14,7 +14,7 @@ fn patient(byte: u8) -> KeyOwner {
 
 fn keyring(new: &NewClusterKeys, recent_keys_max: usize) -> Keyring {
     let keyring = Keyring::with_cache_size(CLUSTER, Arc::new(SystemEntropy), recent_keys_max);
-    keyring.install_epoch(FIRST_EPOCH, new.epoch_key.clone());
+    keyring.install_epoch_key(FIRST_EPOCH, new.epoch_key.clone());
     keyring.install_cluster_keys(new.search_key.clone(), new.tag_key.clone());
     keyring
 }
@@ -36,9 +36,9 @@ fn no_key_is_available_until_the_root_key_is_installed() {
     assert_eq!(node.new_data_key(patient(2)).err(), Some(KeyError::Sealed));
     assert_eq!(node.content_tag(b"request"), Err(KeyError::Sealed));
     assert_eq!(node.search_token(SearchTerm::Cpf, "12345678909"), Err(KeyError::Sealed));
-    assert_eq!(node.patient_id("12345678909"), Err(KeyError::Sealed));
+    assert_eq!(node.derive_patient_id("12345678909"), Err(KeyError::Sealed));
     assert_eq!(node.export_root_key().err(), Some(KeyError::Sealed));
-    assert_eq!(node.new_epoch().err(), Some(KeyError::Sealed));
+    assert_eq!(node.generate_epoch_key().err(), Some(KeyError::Sealed));
 
     node.unseal(RootKey::from_bytes(&unit.export_root_key().unwrap())).unwrap();
     assert!(!node.is_sealed());
@@ -77,7 +77,7 @@ fn the_key_cache_is_bounded_and_evicted_keys_unwrap_again() {
     let node = keyring(&new, 2 * SHARDS);
     node.unseal(copy(&new.root)).unwrap();
     let all: Vec<_> = (0..200).map(|i| (patient(i), node.new_data_key(patient(i)).unwrap())).collect();
-    let held = |node: &Keyring| node.key_cache.iter().map(|shard| read(shard).keys.len()).sum::<usize>();
+    let held = |node: &Keyring| node.key_cache.iter().map(|shard| read_lock(shard).keys.len()).sum::<usize>();
     assert!(held(&node) <= 2 * SHARDS, "{}", held(&node));
     for (owner, (key, wrapped)) in &all {
         assert_eq!(node.data_key(*owner, wrapped).unwrap().id(), key.id());
@@ -86,7 +86,7 @@ fn the_key_cache_is_bounded_and_evicted_keys_unwrap_again() {
     }
     assert!(held(&node) <= 2 * SHARDS);
     for shard in &node.key_cache {
-        assert_eq!(read(shard).keys.len(), read(shard).ring.len());
+        assert_eq!(read_lock(shard).keys.len(), read_lock(shard).ring.len());
     }
 }
 
@@ -96,9 +96,9 @@ fn keys_of_old_epochs_unwrap_and_new_keys_use_the_newest() {
     let node = keyring(&new, 100);
     node.unseal(copy(&new.root)).unwrap();
     let (_, old) = node.new_data_key(patient(1)).unwrap();
-    let (number, frame) = node.new_epoch().unwrap();
+    let (number, frame) = node.generate_epoch_key().unwrap();
     assert_eq!(number, FIRST_EPOCH + 1);
-    node.install_epoch(number, frame.clone());
+    node.install_epoch_key(number, frame.clone());
     let (_, young) = node.new_data_key(patient(2)).unwrap();
     assert_eq!((old.epoch, young.epoch), (FIRST_EPOCH, number));
 
@@ -106,20 +106,20 @@ fn keys_of_old_epochs_unwrap_and_new_keys_use_the_newest() {
     late.unseal(copy(&new.root)).unwrap();
     assert!(late.data_key(patient(1), &old).is_ok());
     assert_eq!(late.data_key(patient(2), &young).err(), Some(KeyError::UnknownEpoch(number)));
-    late.install_epoch(number, frame);
+    late.install_epoch_key(number, frame);
     assert!(late.data_key(patient(2), &young).is_ok());
 }
 
 #[test]
-fn missing_cluster_keys_are_reported() {
-    let node = Keyring::sealed(CLUSTER, Arc::new(SystemEntropy));
+fn keyring_without_epoch_or_cluster_keys_reports_which_is_missing() {
+    let node = Keyring::without_root_key(CLUSTER, Arc::new(SystemEntropy));
     node.unseal(RootKey::generate(&SystemEntropy)).unwrap();
     assert_eq!(node.content_tag(b"request"), Err(KeyError::NoClusterKeys));
     assert_eq!(node.new_data_key(patient(1)).err(), Some(KeyError::UnknownEpoch(FIRST_EPOCH)));
 }
 
 #[test]
-fn tags_and_tokens_differ_by_content_term_and_cluster() {
+fn content_tags_and_search_tokens_differ_by_input_and_by_cluster() {
     let (new, other) =
         (NewClusterKeys::generate(CLUSTER, &SystemEntropy), NewClusterKeys::generate(CLUSTER, &SystemEntropy));
     let (node, foreign) = (keyring(&new, 100), keyring(&other, 100));
@@ -140,10 +140,10 @@ fn tags_and_tokens_differ_by_content_term_and_cluster() {
         assert!(!all[i + 1..].contains(tag), "{i}");
     }
     // A patient id uses the search key too, but is not part of any token, and differs between clusters.
-    let id = node.patient_id("12345678909").unwrap();
-    assert_eq!(id, node.patient_id("12345678909").unwrap());
-    assert_ne!(id, foreign.patient_id("12345678909").unwrap());
-    assert_ne!(id, node.patient_id("12345678908").unwrap());
+    let id = node.derive_patient_id("12345678909").unwrap();
+    assert_eq!(id, node.derive_patient_id("12345678909").unwrap());
+    assert_ne!(id, foreign.derive_patient_id("12345678909").unwrap());
+    assert_ne!(id, node.derive_patient_id("12345678908").unwrap());
     assert!(all.iter().all(|tag| tag.0[..16] != id));
     for text in ["", "123.456.789-09", "1234567890123456", "１２３"] {
         assert_eq!(node.search_token(SearchTerm::Phone, text), Err(KeyError::NotDigits), "{text}");
@@ -175,8 +175,8 @@ fn concurrent_readers_get_valid_keys_while_epochs_are_installed() {
             });
         }
         for _ in 0..10 {
-            let (number, frame) = node.new_epoch().unwrap();
-            node.install_epoch(number, frame);
+            let (number, frame) = node.generate_epoch_key().unwrap();
+            node.install_epoch_key(number, frame);
             assert!(node.new_data_key(patient(2)).unwrap().1.epoch >= number);
         }
     });
@@ -199,7 +199,7 @@ fn keys_from_before_a_rotation_decrypt_only_old_content() {
     let (key, wrapped) = unit.new_data_key(owner).unwrap();
     let before = unit.encrypt(&key, &context, b"before");
 
-    unit.add_root(copy(&next));
+    unit.add_root_key(copy(&next));
     let switch = unit.prepare_root_switch(next.id()).unwrap();
     let mut keys = BTreeMap::from([
         (KeyOwner::FormerEpoch, switch.former_epoch),
@@ -208,7 +208,7 @@ fn keys_from_before_a_rotation_decrypt_only_old_content() {
     ]);
     unit.install_current_epoch(2, switch.epoch_key.clone(), keys.clone());
     let after = unit.encrypt(&unit.data_key(owner, &wrapped).unwrap(), &context, b"after");
-    let rewrapped = unit.rewrap(owner, &wrapped).unwrap();
+    let rewrapped = unit.rewrap_data_key(owner, &wrapped).unwrap();
 
     let stolen = thief.data_key(owner, &wrapped).unwrap();
     assert!(thief.decrypt(&stolen, &context, &before).is_ok());
@@ -217,7 +217,7 @@ fn keys_from_before_a_rotation_decrypt_only_old_content() {
     keys.remove(&KeyOwner::FormerEpoch);
     absent.install_current_epoch(2, switch.epoch_key, keys);
     assert!(absent.is_sealed());
-    absent.add_root(next);
+    absent.add_root_key(next);
     assert!(!absent.can_unwrap(owner, &wrapped), "a leftover of the former epoch is useless with the new keys");
     let key = absent.data_key(owner, &rewrapped).unwrap();
     assert_eq!(*absent.decrypt(&key, &context, &before).unwrap(), b"before");

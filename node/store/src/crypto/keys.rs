@@ -69,20 +69,20 @@ impl RootKey {
     }
 
     /// Wraps an epoch's key for the replicated state.
-    pub fn wrap_epoch(&self, cluster: ClusterId, key: &EpochKey, entropy: &dyn Entropy) -> Sealed {
+    pub fn wrap_epoch_key(&self, cluster: ClusterId, key: &EpochKey, entropy: &dyn Entropy) -> Sealed {
         let number = key.number.to_be_bytes();
-        wrap(&self.0, &epoch_context(cluster, &number), &key.key, entropy)
+        wrap_key(&self.0, &epoch_context(cluster, &number), &key.key, entropy)
     }
 
     /// Unwraps the key of epoch `number`.
-    pub fn unwrap_epoch(&self, cluster: ClusterId, number: u32, frame: &Sealed) -> Result<EpochKey, UnwrapError> {
-        let key = unwrap(&self.0, &epoch_context(cluster, &number.to_be_bytes()), frame)?;
+    pub fn unwrap_epoch_key(&self, cluster: ClusterId, number: u32, frame: &Sealed) -> Result<EpochKey, UnwrapError> {
+        let key = unwrap_key(&self.0, &epoch_context(cluster, &number.to_be_bytes()), frame)?;
         Ok(EpochKey { number, key })
     }
 
     /// Exports the key for a slot, a joining unit, or the sandbox of a drill.
     pub fn to_bytes(&self) -> Zeroizing<[u8; KEY_BYTES]> {
-        key_bytes(&self.0)
+        key_to_bytes(&self.0)
     }
 
     /// The inverse of [`Self::to_bytes`]. Any 36 bytes form a key, so the caller must check the resulting id.
@@ -121,19 +121,24 @@ impl EpochKey {
     }
 
     /// Wraps a data key of `owner` for the replicated state.
-    pub fn wrap(&self, cluster: ClusterId, owner: KeyOwner, key: &DataKey, entropy: &dyn Entropy) -> WrappedKey {
+    pub fn wrap_key(&self, cluster: ClusterId, owner: KeyOwner, key: &DataKey, entropy: &dyn Entropy) -> WrappedKey {
         let key_id = key.id();
         let context = data_key_context(cluster, owner, &key_id, self.number);
-        WrappedKey { key_id, epoch: self.number, frame: wrap(&self.key, &context, key, entropy) }
+        WrappedKey { key_id, epoch: self.number, frame: wrap_key(&self.key, &context, key, entropy) }
     }
 
     /// Unwraps a data key, which must be `owner`'s.
-    pub fn unwrap(&self, cluster: ClusterId, owner: KeyOwner, wrapped: &WrappedKey) -> Result<DataKey, UnwrapError> {
+    pub fn unwrap_key(
+        &self,
+        cluster: ClusterId,
+        owner: KeyOwner,
+        wrapped: &WrappedKey,
+    ) -> Result<DataKey, UnwrapError> {
         if wrapped.epoch != self.number {
             return Err(UnwrapError::EpochMismatch { epoch: self.number, found: wrapped.epoch });
         }
         let context = data_key_context(cluster, owner, &wrapped.key_id, self.number);
-        let key = unwrap(&self.key, &context, &wrapped.frame)?;
+        let key = unwrap_key(&self.key, &context, &wrapped.frame)?;
         if key.id() == wrapped.key_id {
             Ok(key)
         } else {
@@ -157,7 +162,7 @@ impl StorageKey {
 
     /// Exports the key, only for its slot.
     pub(super) fn to_bytes(&self) -> Zeroizing<[u8; KEY_BYTES]> {
-        key_bytes(&self.0)
+        key_to_bytes(&self.0)
     }
 
     pub(super) fn from_bytes(bytes: &[u8; KEY_BYTES]) -> Self {
@@ -185,9 +190,9 @@ impl NewClusterKeys {
     pub fn generate(cluster: ClusterId, entropy: &dyn Entropy) -> Self {
         let root = RootKey::generate(entropy);
         let epoch = EpochKey::generate(FIRST_EPOCH, entropy);
-        let epoch_key = root.wrap_epoch(cluster, &epoch, entropy);
-        let search_key = epoch.wrap(cluster, KeyOwner::Search, &DataKey::generate(entropy), entropy);
-        let tag_key = epoch.wrap(cluster, KeyOwner::ContentTag, &DataKey::generate(entropy), entropy);
+        let epoch_key = root.wrap_epoch_key(cluster, &epoch, entropy);
+        let search_key = epoch.wrap_key(cluster, KeyOwner::Search, &DataKey::generate(entropy), entropy);
+        let tag_key = epoch.wrap_key(cluster, KeyOwner::ContentTag, &DataKey::generate(entropy), entropy);
         Self { root, epoch_key, search_key, tag_key }
     }
 }
@@ -214,7 +219,7 @@ fn data_key_context(cluster: ClusterId, owner: KeyOwner, key_id: &KeyId, epoch: 
     }
 }
 
-pub(super) fn key_bytes(key: &DataKey) -> Zeroizing<[u8; KEY_BYTES]> {
+pub(super) fn key_to_bytes(key: &DataKey) -> Zeroizing<[u8; KEY_BYTES]> {
     let mut bytes = Zeroizing::new([0; KEY_BYTES]);
     bytes[..4].copy_from_slice(&key.version().to_be_bytes());
     bytes[4..].copy_from_slice(key.material());
@@ -229,11 +234,11 @@ pub(super) fn key_from_bytes(bytes: &[u8; KEY_BYTES]) -> DataKey {
     DataKey::from_material(material, u32::from_be_bytes(version))
 }
 
-fn wrap(wrapping_key: &DataKey, context: &FrameContext<'_>, key: &DataKey, entropy: &dyn Entropy) -> Sealed {
-    Sealed(seal(wrapping_key, context, &*key_bytes(key), &random(entropy)))
+fn wrap_key(wrapping_key: &DataKey, context: &FrameContext<'_>, key: &DataKey, entropy: &dyn Entropy) -> Sealed {
+    Sealed(seal(wrapping_key, context, &*key_to_bytes(key), &random(entropy)))
 }
 
-fn unwrap(wrapping_key: &DataKey, context: &FrameContext<'_>, frame: &Sealed) -> Result<DataKey, UnwrapError> {
+fn unwrap_key(wrapping_key: &DataKey, context: &FrameContext<'_>, frame: &Sealed) -> Result<DataKey, UnwrapError> {
     let plaintext = open(wrapping_key, context, &frame.0).map_err(UnwrapError::Decrypt)?;
     match <&[u8; KEY_BYTES]>::try_from(plaintext.as_slice()) {
         Ok(bytes) => Ok(key_from_bytes(bytes)),

@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
-use crate::crypto::{Keyring, PassphraseCost, RecoveryKey, Slot};
+use crate::crypto::{KeySlot, Keyring, PassphraseCost, RecoveryKey};
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_types::{PatientId, RecordId};
 use std::sync::Arc;
@@ -18,43 +18,43 @@ fn is_refused(error: Option<UnwrapError>) -> bool {
 }
 
 #[test]
-fn keys_unwrap_under_their_own_level_number_and_owner_only() {
+fn wrapped_key_unwraps_only_with_its_parent_key_epoch_and_owner() {
     let (root, other_root) = (RootKey::generate(ENTROPY), RootKey::generate(ENTROPY));
     let epoch = EpochKey::generate(3, ENTROPY);
-    let frame = root.wrap_epoch(CLUSTER, &epoch, ENTROPY);
-    assert_eq!(root.unwrap_epoch(CLUSTER, 3, &frame).unwrap().id(), epoch.id());
-    assert!(is_refused(root.unwrap_epoch(CLUSTER, 4, &frame).err()));
-    assert!(is_refused(root.unwrap_epoch(ClusterId::from_bytes([1; 16]), 3, &frame).err()));
-    assert!(is_refused(other_root.unwrap_epoch(CLUSTER, 3, &frame).err()));
+    let frame = root.wrap_epoch_key(CLUSTER, &epoch, ENTROPY);
+    assert_eq!(root.unwrap_epoch_key(CLUSTER, 3, &frame).unwrap().id(), epoch.id());
+    assert!(is_refused(root.unwrap_epoch_key(CLUSTER, 4, &frame).err()));
+    assert!(is_refused(root.unwrap_epoch_key(ClusterId::from_bytes([1; 16]), 3, &frame).err()));
+    assert!(is_refused(other_root.unwrap_epoch_key(CLUSTER, 3, &frame).err()));
 
     let key = DataKey::generate(ENTROPY);
-    let wrapped = epoch.wrap(CLUSTER, patient(1), &key, ENTROPY);
-    let opened = epoch.unwrap(CLUSTER, patient(1), &wrapped).unwrap();
+    let wrapped = epoch.wrap_key(CLUSTER, patient(1), &key, ENTROPY);
+    let opened = epoch.unwrap_key(CLUSTER, patient(1), &wrapped).unwrap();
     assert_eq!((opened.id(), opened.version(), opened.material()), (key.id(), 1, key.material()));
-    assert!(is_refused(epoch.unwrap(CLUSTER, patient(2), &wrapped).err()));
-    assert!(is_refused(epoch.unwrap(CLUSTER, KeyOwner::Search, &wrapped).err()));
+    assert!(is_refused(epoch.unwrap_key(CLUSTER, patient(2), &wrapped).err()));
+    assert!(is_refused(epoch.unwrap_key(CLUSTER, KeyOwner::Search, &wrapped).err()));
     let renumbered = WrappedKey { epoch: 4, ..wrapped.clone() };
     let expected = UnwrapError::EpochMismatch { epoch: 3, found: 4 };
-    assert_eq!(epoch.unwrap(CLUSTER, patient(1), &renumbered).err(), Some(expected));
-    assert!(is_refused(EpochKey::generate(4, ENTROPY).unwrap(CLUSTER, patient(1), &renumbered).err()));
+    assert_eq!(epoch.unwrap_key(CLUSTER, patient(1), &renumbered).err(), Some(expected));
+    assert!(is_refused(EpochKey::generate(4, ENTROPY).unwrap_key(CLUSTER, patient(1), &renumbered).err()));
     let renamed = WrappedKey { key_id: KeyId::from_bytes([9; 16]), ..wrapped };
-    assert!(is_refused(epoch.unwrap(CLUSTER, patient(1), &renamed).err()));
+    assert!(is_refused(epoch.unwrap_key(CLUSTER, patient(1), &renamed).err()));
 }
 
 /// Both frames decrypt; only their plaintext is wrong.
 #[test]
-fn a_valid_frame_with_another_key_or_no_key_inside_is_refused() {
+fn unwrapping_refuses_an_authentic_frame_with_the_wrong_plaintext() {
     let epoch = EpochKey::generate(1, ENTROPY);
     let (announced, inside) = (DataKey::generate(ENTROPY), DataKey::generate(ENTROPY));
     let (key_id, found) = (announced.id(), inside.id());
     let context = data_key_context(CLUSTER, patient(1), &key_id, 1);
-    let frame = wrap(&epoch.key, &context, &inside, ENTROPY);
+    let frame = wrap_key(&epoch.key, &context, &inside, ENTROPY);
     let wrapped = WrappedKey { key_id, epoch: 1, frame };
     let expected = UnwrapError::KeyIdMismatch { announced: key_id, found };
-    assert_eq!(epoch.unwrap(CLUSTER, patient(1), &wrapped).err(), Some(expected));
+    assert_eq!(epoch.unwrap_key(CLUSTER, patient(1), &wrapped).err(), Some(expected));
     let frame = Sealed(seal(&epoch.key, &context, b"short", &[1; 32]));
     let wrapped = WrappedKey { key_id, epoch: 1, frame };
-    assert_eq!(epoch.unwrap(CLUSTER, patient(1), &wrapped).err(), Some(UnwrapError::Length { bytes: 5 }));
+    assert_eq!(epoch.unwrap_key(CLUSTER, patient(1), &wrapped).err(), Some(UnwrapError::Length { bytes: 5 }));
 }
 
 /// After a fire destroys both units, the recovery key and the off-site node's data must suffice to read every record.
@@ -73,9 +73,9 @@ fn the_recovery_key_and_replicated_bytes_suffice_to_read_a_record() {
         let phrase = RecoveryKey::generate(ENTROPY);
         let NewClusterKeys { root, epoch_key, search_key, tag_key } = NewClusterKeys::generate(CLUSTER, ENTROPY);
         let cost = PassphraseCost::cheap_for_tests();
-        let slot = Slot::wrap_for_recovery(&root, CLUSTER, &phrase, cost, ENTROPY).unwrap().encode();
-        let unit = Keyring::sealed(CLUSTER, Arc::new(SystemEntropy));
-        unit.install_epoch(FIRST_EPOCH, epoch_key.clone());
+        let slot = KeySlot::wrap_for_recovery(&root, CLUSTER, &phrase, cost, ENTROPY).unwrap().encode();
+        let unit = Keyring::without_root_key(CLUSTER, Arc::new(SystemEntropy));
+        unit.install_epoch_key(FIRST_EPOCH, epoch_key.clone());
         unit.install_cluster_keys(search_key.clone(), tag_key.clone());
         unit.unseal(root).unwrap();
         let (key, wrapped) = unit.new_data_key(patient(1)).unwrap();
@@ -84,9 +84,9 @@ fn the_recovery_key_and_replicated_bytes_suffice_to_read_a_record() {
         (phrase.to_text().to_lowercase(), slot, epoch_key, search_key, tag_key, wrapped, frame, tag)
     };
     let phrase = RecoveryKey::parse(&recovery_key).unwrap();
-    let root = Slot::decode(&recovery_slot).unwrap().unwrap_with_recovery_key(CLUSTER, &phrase).unwrap();
-    let vault = Keyring::sealed(CLUSTER, Arc::new(SystemEntropy));
-    vault.install_epoch(FIRST_EPOCH, epoch_key);
+    let root = KeySlot::decode(&recovery_slot).unwrap().unwrap_with_recovery_key(CLUSTER, &phrase).unwrap();
+    let vault = Keyring::without_root_key(CLUSTER, Arc::new(SystemEntropy));
+    vault.install_epoch_key(FIRST_EPOCH, epoch_key);
     vault.install_cluster_keys(search_key, tag_key);
     vault.unseal(root).unwrap();
     let key = vault.data_key(patient(1), &wrapped).unwrap();

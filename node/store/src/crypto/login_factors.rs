@@ -5,7 +5,7 @@
 
 use argon2::{Algorithm, Argon2, Params, Version};
 use minicbor::{Decode, Encode};
-use plantao_net::normalize::{compose, fold};
+use plantao_net::normalize::{compose_accents, fold_case_and_accents};
 use subtle::ConstantTimeEq as _;
 use totp_rs::Totp;
 use zeroize::{ZeroizeOnDrop, Zeroizing};
@@ -27,32 +27,32 @@ pub struct LoginSecrets {
     hash: [u8; 32],
     /// The authenticator's key. Empty if the person has no second factor.
     #[cbor(n(2), with = "minicbor::bytes")]
-    authenticator: Vec<u8>,
+    totp_key: Vec<u8>,
 }
 
 impl LoginSecrets {
     /// Hashes the password. Blocks for tens of milliseconds, like [`Self::matches_password`].
-    pub fn new(password: &str, salt: [u8; 16], authenticator: Vec<u8>) -> Self {
-        Self { salt, hash: hash(&Zeroizing::new(compose(password)), &salt), authenticator }
+    pub fn new(password: &str, salt: [u8; 16], totp_key: Vec<u8>) -> Self {
+        Self { salt, hash: hash(&Zeroizing::new(compose_accents(password)), &salt), totp_key }
     }
 
     /// Replaces the password and keeps the authenticator. Blocks like [`Self::new`].
     #[must_use]
     pub fn with_password(&self, password: &str, salt: [u8; 16]) -> Self {
-        Self::new(password, salt, self.authenticator.clone())
+        Self::new(password, salt, self.totp_key.clone())
     }
 
     /// Checks a password. Some stored hashes were made without joining accents, so the password is also tried as typed.
     /// The number of hashes depends only on the input, so the timing reveals nothing about the account.
     pub fn matches_password(&self, password: &str) -> bool {
         let matches_hash = |form: &str| bool::from(hash(form, &self.salt).ct_eq(&self.hash));
-        let composed = Zeroizing::new(compose(password));
+        let composed = Zeroizing::new(compose_accents(password));
         matches_hash(&composed) | (*composed != password && matches_hash(password))
     }
 
     /// Returns the time step for which the typed code is valid, if any. The phone's clock may be one step off.
-    pub fn totp_step_of(&self, typed: &str, now_ms: i64) -> Option<u64> {
-        totp(&self.authenticator).check(typed, seconds(now_ms)).filter(|_| !self.authenticator.is_empty())
+    pub fn matching_totp_step(&self, typed: &str, now_ms: i64) -> Option<u64> {
+        build_totp(&self.totp_key).check(typed, unix_seconds(now_ms)).filter(|_| !self.totp_key.is_empty())
     }
 }
 
@@ -68,21 +68,21 @@ fn hash(password: &str, salt: &[u8; 16]) -> [u8; 32] {
 /// The six digits that an authenticator with this key shows.
 #[must_use]
 pub fn totp_code(key: &[u8], now_ms: i64) -> String {
-    totp(key).generate(seconds(now_ms)).to_string()
+    build_totp(key).generate(unix_seconds(now_ms)).to_string()
 }
 
 /// Uses the defaults of RFC 6238. The key may be empty, so that an account without one takes as long to check.
-fn totp(key: &[u8]) -> Totp {
+fn build_totp(key: &[u8]) -> Totp {
     totp_rs::Builder::new().with_secret(key).build_noncompliant()
 }
 
-fn seconds(now_ms: i64) -> u64 {
+fn unix_seconds(now_ms: i64) -> u64 {
     u64::try_from(now_ms / 1_000).unwrap_or_default()
 }
 
 /// Whether a password is among the first that an attacker would try, given the owner's login and name.
-pub fn is_guessable(password: &str, about_owner: &str) -> bool {
-    let (folded, owner) = (fold(password), fold(about_owner));
+pub fn is_password_guessable(password: &str, about_owner: &str) -> bool {
+    let (folded, owner) = (fold_case_and_accents(password), fold_case_and_accents(about_owner));
     let letters: String = folded.chars().filter(|c| c.is_alphabetic()).collect();
     let distinct: std::collections::BTreeSet<char> = folded.chars().collect();
     distinct.len() < 5
@@ -100,18 +100,19 @@ mod tests {
     fn totp_codes_match_the_rfc_vectors() {
         let at = |seconds: i64| totp_code(b"12345678901234567890", seconds * 1_000);
         assert_eq!([59, 1_111_111_109, 20_000_000_000].map(at), ["287082", "081804", "353130"]);
-        assert_eq!(LoginSecrets::default().totp_step_of(&totp_code(b"", 60_000), 60_000), None);
+        assert_eq!(LoginSecrets::default().matching_totp_step(&totp_code(b"", 60_000), 60_000), None);
     }
 
     #[test]
-    fn a_code_is_valid_in_its_own_step_and_in_the_two_beside_it() {
-        let secrets = LoginSecrets { salt: [0; 16], hash: [0; 32], authenticator: b"12345678901234567890".to_vec() };
-        let steps = [-31, -30, 0, 59, 60].map(|off: i64| secrets.totp_step_of("081804", (1_111_111_080 + off) * 1_000));
+    fn totp_code_is_valid_in_its_time_step_and_the_two_adjacent_steps() {
+        let secrets = LoginSecrets { salt: [0; 16], hash: [0; 32], totp_key: b"12345678901234567890".to_vec() };
+        let steps =
+            [-31, -30, 0, 59, 60].map(|off: i64| secrets.matching_totp_step("081804", (1_111_111_080 + off) * 1_000));
         assert_eq!(steps, [None, Some(37_037_036), Some(37_037_036), Some(37_037_036), None]);
     }
 
     #[test]
-    fn a_password_matches_with_composed_or_separate_accents_and_with_an_older_hash() {
+    fn password_matches_whether_its_accents_are_composed_or_decomposed() {
         let forms = ["maçã verde na janela", "mac\u{327}a\u{303} verde na janela"];
         for chosen in forms {
             let secrets = LoginSecrets::new(chosen, [1; 16], Vec::new());
@@ -119,16 +120,16 @@ mod tests {
                 forms.iter().all(|typed| secrets.matches_password(typed))
                     && !secrets.matches_password("maca verde na janela")
             );
-            let older = LoginSecrets { salt: [1; 16], hash: hash(chosen, &[1; 16]), authenticator: Vec::new() };
+            let older = LoginSecrets { salt: [1; 16], hash: hash(chosen, &[1; 16]), totp_key: Vec::new() };
             assert!(older.matches_password(chosen));
         }
     }
 
     #[test]
-    fn common_passwords_and_the_own_name_are_guessable() {
+    fn common_passwords_and_the_owners_name_count_as_guessable() {
         for password in ["Senha@2026", "iloveyou", "01021985", "aaaabbbb", "Júlia123!", "1q2w3e4r"] {
-            assert!(is_guessable(password, "julia Júlia Prado"), "{password}");
+            assert!(is_password_guessable(password, "julia Júlia Prado"), "{password}");
         }
-        assert!(!is_guessable("cavalo azul na ponte", "julia Júlia Prado"));
+        assert!(!is_password_guessable("cavalo azul na ponte", "julia Júlia Prado"));
     }
 }

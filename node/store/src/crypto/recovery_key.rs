@@ -110,7 +110,7 @@ impl RecoveryKey {
     }
 
     /// Returns the secret from which the recovery slot's key is derived.
-    pub(super) fn bytes(&self) -> &[u8; RANDOM_BYTES] {
+    pub(super) fn secret_bytes(&self) -> &[u8; RANDOM_BYTES] {
         &self.0
     }
 }
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn one_wrong_symbol_or_two_swapped_ones_are_typing_errors() {
+    fn checksum_detects_one_wrong_symbol_or_two_swapped_symbols() {
         let text = RecoveryKey::generate(&SystemEntropy).to_text();
         let symbols: Vec<char> = text.chars().filter(|c| *c != '-').collect();
         for position in 0..SYMBOL_COUNT {

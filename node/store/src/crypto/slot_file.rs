@@ -8,7 +8,7 @@
 //! A copy is overwritten in place. A replaced or deleted file would leave its blocks on the disk, and the unchanged key file
 //! would still decrypt them. This module neither interprets nor decrypts a slot.
 
-use super::slots::{SLOT_BYTES, Slot, SlotError};
+use super::slots::{KeySlot, SLOT_BYTES, SlotError};
 use crate::storage::fs::{
     FsError, create_dir_durably, overwrite_in_place, read_bounded, remove_durably, write_durably,
 };
@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 
 /// The two files of a slot: `NAME.slot` and `NAME.slot2` in one directory.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct SlotFile {
+pub struct KeySlotFile {
     first: PathBuf,
     second: PathBuf,
 }
@@ -26,14 +26,14 @@ pub struct SlotFile {
 #[derive(Clone, PartialEq, Eq)]
 pub struct LoadedSlot {
     /// The newest valid copy.
-    pub slot: Slot,
-    /// If the other copy differs, calling [`SlotFile::store`] with the same slot repairs it.
-    pub other: OtherCopy,
+    pub slot: KeySlot,
+    /// If the other copy differs, calling [`KeySlotFile::store`] with the same slot repairs it.
+    pub other: OtherCopyState,
 }
 
 /// The state of the copy that was not used.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum OtherCopy {
+pub enum OtherCopyState {
     /// Both copies are identical.
     Same,
     /// The copy is older, because a crash came between the two writes. A secret that was meant to be replaced may still decrypt
@@ -92,13 +92,13 @@ impl SlotFileError {
 }
 
 enum CopyState {
-    Valid(Slot),
+    Valid(KeySlot),
     Missing,
     Invalid(SlotError),
     Unreadable(FsError),
 }
 
-impl SlotFile {
+impl KeySlotFile {
     /// `name` is a plain word such as `root` or `storage`.
     pub fn new(directory: &Path, name: &str) -> Self {
         Self { first: directory.join(format!("{name}.slot")), second: directory.join(format!("{name}.slot2")) }
@@ -116,7 +116,7 @@ impl SlotFile {
 
     /// Writes both copies durably, and creates the directory if needed. Blocking. A crash at any point leaves at least one valid
     /// copy, old or new. After an error the caller cannot tell which.
-    pub fn store(&self, slot: &Slot) -> Result<(), SlotFileError> {
+    pub fn store(&self, slot: &KeySlot) -> Result<(), SlotFileError> {
         let bytes = slot.encode();
         if let Some(directory) = self.first.parent() {
             create_dir_durably(directory).map_err(|source| SlotFileError::Write { path: directory.into(), source })?;
@@ -124,7 +124,7 @@ impl SlotFile {
         // A crash may tear the copy being written, so overwrite the current copy only after the other copy is durable.
         let first_is_current = matches!((read_copy(&self.first), self.load()), (CopyState::Valid(first), Ok(newest)) if first == newest.slot);
         for path in if first_is_current { [&self.second, &self.first] } else { [&self.first, &self.second] } {
-            replace(path, &bytes).map_err(|source| SlotFileError::Write { path: path.clone(), source })?;
+            overwrite_copy(path, &bytes).map_err(|source| SlotFileError::Write { path: path.clone(), source })?;
         }
         Ok(())
     }
@@ -132,7 +132,7 @@ impl SlotFile {
     /// Overwrites both copies, and removes them durably. Blocking.
     pub fn remove(&self) -> Result<(), FsError> {
         [&self.second, &self.first].into_iter().try_for_each(|path| {
-            wipe(path);
+            overwrite_with_zeros(path);
             remove_durably(path)
         })
     }
@@ -142,15 +142,17 @@ impl SlotFile {
         let path = || self.first.clone();
         let loaded = |slot, other| Ok(LoadedSlot { slot, other });
         match (read_copy(&self.first), read_copy(&self.second)) {
-            (CopyState::Valid(first), CopyState::Valid(second)) if first == second => loaded(first, OtherCopy::Same),
+            (CopyState::Valid(first), CopyState::Valid(second)) if first == second => {
+                loaded(first, OtherCopyState::Same)
+            }
             (CopyState::Valid(first), CopyState::Valid(second)) => {
                 let newer = if second.owner().serial > first.owner().serial { second } else { first };
-                loaded(newer, OtherCopy::Older)
+                loaded(newer, OtherCopyState::Older)
             }
             (CopyState::Valid(slot), CopyState::Missing) | (CopyState::Missing, CopyState::Valid(slot)) => {
-                loaded(slot, OtherCopy::Missing)
+                loaded(slot, OtherCopyState::Missing)
             }
-            (CopyState::Valid(slot), _) | (_, CopyState::Valid(slot)) => loaded(slot, OtherCopy::Damaged),
+            (CopyState::Valid(slot), _) | (_, CopyState::Valid(slot)) => loaded(slot, OtherCopyState::Damaged),
             (CopyState::Missing, CopyState::Missing) => Err(SlotFileError::Missing { path: path() }),
             (CopyState::Invalid(source), _) | (_, CopyState::Invalid(source)) => {
                 Err(SlotFileError::NoValidCopy { path: path(), source })
@@ -162,17 +164,17 @@ impl SlotFile {
     }
 }
 
-fn replace(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
+fn overwrite_copy(path: &Path, bytes: &[u8]) -> Result<(), FsError> {
     if path.metadata().is_ok_and(|file| file.len() == bytes.len() as u64) && overwrite_in_place(path, 0, bytes).is_ok()
     {
         return Ok(());
     }
-    wipe(path);
+    overwrite_with_zeros(path);
     write_durably(path, bytes)
 }
 
 /// Overwrites a file with zeros. Ignores errors, because a bad sector must not prevent replacing a slot.
-fn wipe(path: &Path) {
+fn overwrite_with_zeros(path: &Path) {
     if let Ok(file) = path.metadata() {
         let _ = overwrite_in_place(path, 0, &vec![0; file.len().min(SLOT_BYTES_READ_MAX) as usize]);
     }
@@ -180,7 +182,7 @@ fn wipe(path: &Path) {
 
 fn read_copy(path: &Path) -> CopyState {
     match read_bounded(path, SLOT_BYTES_READ_MAX) {
-        Ok(bytes) => Slot::decode(&bytes).map_or_else(CopyState::Invalid, CopyState::Valid),
+        Ok(bytes) => KeySlot::decode(&bytes).map_or_else(CopyState::Invalid, CopyState::Valid),
         Err(error) if error.is_not_found() => CopyState::Missing,
         Err(error) => CopyState::Unreadable(error),
     }

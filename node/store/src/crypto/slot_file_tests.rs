@@ -10,28 +10,28 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use zeroize::Zeroizing;
 
-fn slot(serial: u64) -> Slot {
+fn slot(serial: u64) -> KeySlot {
     let place = SlotOwner { cluster: ClusterId::from_bytes([1; 16]), node: NodeId(1), serial };
     let secret = SlotSecret::Key(Zeroizing::new([1; 32]));
     let root = RootKey::generate(&SystemEntropy);
-    Slot::wrap_root_key(&root, place, &secret, PassphraseCost::cheap_for_tests(), &SystemEntropy).unwrap()
+    KeySlot::wrap_root_key(&root, place, &secret, PassphraseCost::cheap_for_tests(), &SystemEntropy).unwrap()
 }
 
-fn loaded(file: &SlotFile) -> (u64, OtherCopy) {
+fn loaded(file: &KeySlotFile) -> (u64, OtherCopyState) {
     let LoadedSlot { slot, other } = file.load().ok().unwrap();
     (slot.owner().serial, other)
 }
 
 #[test]
-fn a_stored_slot_is_read_back_and_is_private() {
+fn stored_slot_is_read_back_and_has_owner_only_permissions() {
     let directory = tempfile::tempdir().unwrap();
-    let file = SlotFile::new(&directory.path().join("slots"), "root");
+    let file = KeySlotFile::new(&directory.path().join("slots"), "root");
     assert!(matches!(file.load().err(), Some(SlotFileError::Missing { .. })));
     assert!(!file.exists());
     file.store(&slot(1)).unwrap();
-    assert_eq!(loaded(&file), (1, OtherCopy::Same));
+    assert_eq!(loaded(&file), (1, OtherCopyState::Same));
     file.store(&slot(2)).unwrap();
-    assert_eq!(loaded(&file), (2, OtherCopy::Same));
+    assert_eq!(loaded(&file), (2, OtherCopyState::Same));
     for path in [&file.first, &file.second] {
         assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o077, 0);
     }
@@ -41,20 +41,20 @@ fn a_stored_slot_is_read_back_and_is_private() {
 #[test]
 fn the_newer_of_two_valid_copies_is_loaded() {
     let directory = tempfile::tempdir().unwrap();
-    let file = SlotFile::new(directory.path(), "root");
+    let file = KeySlotFile::new(directory.path(), "root");
     file.store(&slot(1)).unwrap();
     fs::write(&file.second, slot(2).encode()).unwrap();
-    assert_eq!(loaded(&file), (2, OtherCopy::Older));
+    assert_eq!(loaded(&file), (2, OtherCopyState::Older));
     fs::write(&file.first, slot(3).encode()).unwrap();
-    assert_eq!(loaded(&file), (3, OtherCopy::Older));
+    assert_eq!(loaded(&file), (3, OtherCopyState::Older));
     fs::remove_file(&file.second).unwrap();
-    assert_eq!(loaded(&file), (3, OtherCopy::Missing));
+    assert_eq!(loaded(&file), (3, OtherCopyState::Missing));
 }
 
 #[test]
 fn a_slot_survives_any_damage_to_one_copy() {
     let directory = tempfile::tempdir().unwrap();
-    let file = SlotFile::new(directory.path(), "root");
+    let file = KeySlotFile::new(directory.path(), "root");
     let slot = slot(7);
     file.store(&slot).unwrap();
     let bytes = slot.encode();
@@ -67,19 +67,19 @@ fn a_slot_survives_any_damage_to_one_copy() {
     for damaged in truncated.chain(flipped).chain([vec![0; 1 << 20]]) {
         for path in [&file.first, &file.second] {
             fs::write(path, &damaged).unwrap();
-            assert_eq!(loaded(&file), (7, OtherCopy::Damaged));
+            assert_eq!(loaded(&file), (7, OtherCopyState::Damaged));
             fs::write(path, &bytes).unwrap();
         }
     }
     fs::remove_file(&file.first).unwrap();
     fs::create_dir(&file.first).unwrap();
-    assert_eq!(loaded(&file), (7, OtherCopy::Damaged));
+    assert_eq!(loaded(&file), (7, OtherCopyState::Damaged));
 }
 
 #[test]
-fn two_damaged_copies_are_not_a_missing_slot() {
+fn slot_with_two_damaged_copies_is_reported_as_damaged_not_missing() {
     let directory = tempfile::tempdir().unwrap();
-    let file = SlotFile::new(directory.path(), "root");
+    let file = KeySlotFile::new(directory.path(), "root");
     fs::write(&file.first, b"PLTS").unwrap();
     assert!(matches!(file.load().err(), Some(SlotFileError::NoValidCopy { .. })));
     fs::write(&file.second, b"").unwrap();
@@ -91,12 +91,12 @@ fn two_damaged_copies_are_not_a_missing_slot() {
 #[test]
 fn replacing_or_removing_a_slot_overwrites_its_disk_blocks() {
     let directory = tempfile::tempdir().unwrap();
-    let (file, blocks) = (SlotFile::new(directory.path(), "root"), SlotFile::new(directory.path(), "blocks"));
+    let (file, blocks) = (KeySlotFile::new(directory.path(), "root"), KeySlotFile::new(directory.path(), "blocks"));
     file.store(&slot(1)).unwrap();
     fs::hard_link(&file.first, &blocks.first).unwrap();
     fs::hard_link(&file.second, &blocks.second).unwrap();
     file.store(&slot(2)).unwrap();
-    assert_eq!(loaded(&blocks), (2, OtherCopy::Same));
+    assert_eq!(loaded(&blocks), (2, OtherCopyState::Same));
     file.remove().unwrap();
     assert!(blocks.load().is_err() && !file.exists());
 }

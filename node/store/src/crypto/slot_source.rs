@@ -116,7 +116,7 @@ impl SlotSourceError {
 
 impl SlotSource {
     /// Returns the secret's path, or `None` if systemd or this process provides the secret.
-    pub const fn file(&self) -> Option<&PathBuf> {
+    pub const fn secret_path(&self) -> Option<&PathBuf> {
         match self {
             Self::KeyFile(path) | Self::PassphraseFile(path) => Some(path),
             Self::Credential(_) | Self::Process => None,
@@ -127,7 +127,7 @@ impl SlotSource {
     pub fn read(&self, rules: SecretLocationRules<'_>) -> Result<SlotSecret, SlotSourceError> {
         match self {
             Self::PassphraseFile(path) => read_passphrase(path, rules),
-            Self::KeyFile(path) => read_secret(path, rules, 0o077).and_then(|bytes| key(path, &bytes)),
+            Self::KeyFile(path) => read_secret_file(path, rules, 0o077).and_then(|bytes| parse_key(path, &bytes)),
             Self::Process => {
                 static KEY: LazyLock<[u8; SECRET_KEY_BYTES]> = LazyLock::new(|| random(&SystemEntropy));
                 Ok(SlotSecret::Key(Zeroizing::new(*KEY)))
@@ -135,7 +135,7 @@ impl SlotSource {
             Self::Credential(name) => {
                 let path = credential_path(name, rules)?;
                 // systemd may grant the service's user access by an ACL, whose mask shows as the group's bits.
-                read_secret(&path, rules, 0o007).and_then(|bytes| key(&path, &bytes))
+                read_secret_file(&path, rules, 0o007).and_then(|bytes| parse_key(&path, &bytes))
             }
         }
     }
@@ -153,44 +153,44 @@ fn credential_path(name: &str, rules: SecretLocationRules<'_>) -> Result<PathBuf
 }
 
 fn read_passphrase(path: &Path, rules: SecretLocationRules<'_>) -> Result<SlotSecret, SlotSourceError> {
-    let bytes = read_secret(path, rules, 0o077)?;
-    let refused = || SlotSourceError::NotAPassphrase { path: path.to_owned() };
-    let text = plantao_formats::text_file::decode(&bytes).ok_or_else(refused)?;
+    let bytes = read_secret_file(path, rules, 0o077)?;
+    let to_error = || SlotSourceError::NotAPassphrase { path: path.to_owned() };
+    let text = plantao_formats::text_file::decode_unicode(&bytes).ok_or_else(to_error)?;
     let line = text.strip_suffix('\n').unwrap_or(&text);
     let line = line.strip_suffix('\r').unwrap_or(line);
     if line.chars().count() < PASSPHRASE_CHARACTERS_MIN || line.chars().any(char::is_control) {
-        return Err(refused());
+        return Err(to_error());
     }
     Ok(SlotSecret::Passphrase(Zeroizing::new(line.to_owned())))
 }
 
 /// Checks type and permissions on the open handle, so that the file cannot be swapped between the check and the read.
-fn read_secret(
+fn read_secret_file(
     path: &Path,
     rules: SecretLocationRules<'_>,
-    mode_refused: u32,
+    forbidden_mode_bits: u32,
 ) -> Result<Zeroizing<Vec<u8>>, SlotSourceError> {
-    let failed = |source| SlotSourceError::Read { path: path.to_owned(), source };
-    let real = path.canonicalize().map_err(failed)?;
+    let to_error = |source| SlotSourceError::Read { path: path.to_owned(), source };
+    let canonical = path.canonicalize().map_err(to_error)?;
     // A data directory that does not exist yet holds nothing.
     if let Ok(data_dir) = rules.data_dir.canonicalize()
-        && real.starts_with(&data_dir)
+        && canonical.starts_with(&data_dir)
     {
-        return Err(SlotSourceError::InsideDataDir { path: real, data_dir });
+        return Err(SlotSourceError::InsideDataDir { path: canonical, data_dir });
     }
     // Without NONBLOCK, opening a named pipe would wait for its writer.
     let flags = OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
-    let flags = i32::try_from(flags.bits()).map_err(|_| failed(io::ErrorKind::InvalidInput.into()))?;
-    let file = OpenOptions::new().read(true).custom_flags(flags).open(&real).map_err(failed)?;
-    let metadata = file.metadata().map_err(failed)?;
+    let flags = i32::try_from(flags.bits()).map_err(|_| to_error(io::ErrorKind::InvalidInput.into()))?;
+    let file = OpenOptions::new().read(true).custom_flags(flags).open(&canonical).map_err(to_error)?;
+    let metadata = file.metadata().map_err(to_error)?;
     if !metadata.is_file() {
         return Err(SlotSourceError::NotAFile { path: path.to_owned() });
     }
     let mode = metadata.mode() & 0o777;
-    if mode & mode_refused != 0 {
+    if mode & forbidden_mode_bits != 0 {
         return Err(SlotSourceError::Exposed { path: path.to_owned(), mode });
     }
-    let bytes = read_bounded(file).map_err(failed)?;
+    let bytes = read_bounded(file).map_err(to_error)?;
     if bytes.len() > SECRET_FILE_BYTES_MAX {
         return Err(SlotSourceError::TooLarge { path: path.to_owned() });
     }
@@ -204,7 +204,7 @@ fn read_bounded(file: File) -> io::Result<Zeroizing<Vec<u8>>> {
     Ok(bytes)
 }
 
-fn key(path: &Path, bytes: &[u8]) -> Result<SlotSecret, SlotSourceError> {
+fn parse_key(path: &Path, bytes: &[u8]) -> Result<SlotSecret, SlotSourceError> {
     let mut key = Zeroizing::new([0_u8; SECRET_KEY_BYTES]);
     let is_read = if bytes.len() == SECRET_KEY_BYTES {
         key.copy_from_slice(bytes);
@@ -223,7 +223,7 @@ fn key(path: &Path, bytes: &[u8]) -> Result<SlotSecret, SlotSourceError> {
     Ok(SlotSecret::Key(key))
 }
 
-/// Decodes straight into `key`, so that no copy of it stays in memory.
+/// Decodes straight into `parse_key`, so that no copy of it stays in memory.
 fn decode_key(encoding: &Encoding, text: &[u8], key: &mut [u8; SECRET_KEY_BYTES]) -> bool {
     encoding.decode_len(text.len()) == Ok(SECRET_KEY_BYTES) && encoding.decode_mut(text, key).is_ok()
 }

@@ -55,7 +55,7 @@ fn is_key(secret: Result<SlotSecret, SlotSourceError>) -> bool {
 }
 
 #[test]
-fn a_key_is_read_plain_in_hexadecimal_and_in_base64() {
+fn key_file_is_read_as_raw_bytes_hexadecimal_or_base64() {
     let media = Media::new();
     let forms: [&[u8]; 7] = [
         &KEY,
@@ -116,7 +116,7 @@ fn a_secret_inside_the_data_directory_is_refused_links_included() {
 }
 
 #[test]
-fn a_secret_open_to_others_is_refused() {
+fn secret_file_readable_by_other_users_is_refused() {
     let media = Media::new();
     for mode in [0o640, 0o604, 0o620, 0o602, 0o644, 0o666] {
         let path = media.file("key", &KEY, mode);

@@ -190,7 +190,7 @@ impl SlotError {
 
 /// A wrapped root or storage key. It is not secret by itself, but an attacker who has it can try passphrases offline.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Slot {
+pub struct KeySlot {
     head: SlotHeader,
     frame: Vec<u8>,
 }
@@ -215,7 +215,7 @@ pub struct SlotOwner {
     pub serial: u64,
 }
 
-impl Slot {
+impl KeySlot {
     /// Wraps the root key for one unit.
     pub fn wrap_root_key(
         root: &RootKey,
@@ -224,7 +224,7 @@ impl Slot {
         cost: PassphraseCost,
         entropy: &dyn Entropy,
     ) -> Result<Self, SlotError> {
-        Self::wrap(SlotPurpose::Root, &root.to_bytes(), owner, secret, cost, entropy)
+        Self::wrap_under_slot_secret(SlotPurpose::Root, &root.to_bytes(), owner, secret, cost, entropy)
     }
 
     /// Wraps a node's storage key.
@@ -235,7 +235,7 @@ impl Slot {
         cost: PassphraseCost,
         entropy: &dyn Entropy,
     ) -> Result<Self, SlotError> {
-        Self::wrap(SlotPurpose::Storage, &key.to_bytes(), owner, secret, cost, entropy)
+        Self::wrap_under_slot_secret(SlotPurpose::Storage, &key.to_bytes(), owner, secret, cost, entropy)
     }
 
     /// Wraps the root key under the recovery key. The slot belongs to no node; [`Self::encode`] gives the bytes to replicate.
@@ -247,14 +247,14 @@ impl Slot {
         entropy: &dyn Entropy,
     ) -> Result<Self, SlotError> {
         let owner = SlotOwner { cluster, node: NodeId(0), serial: 1 };
-        let secret = Secret { kind: SecretKind::RecoveryPhrase, bytes: recovery_key.bytes() };
-        Self::wrap_with(SlotPurpose::Recovery, &root.to_bytes(), owner, secret, cost, entropy)
+        let secret = SecretBytes { kind: SecretKind::RecoveryPhrase, bytes: recovery_key.secret_bytes() };
+        Self::wrap_under_secret(SlotPurpose::Recovery, &root.to_bytes(), owner, secret, cost, entropy)
     }
 
     /// Unwraps the root key of a unit.
     pub fn unwrap_root_key(&self, cluster: ClusterId, node: NodeId, secret: &SlotSecret) -> Result<RootKey, SlotError> {
         self.check_owner(SlotPurpose::Root, cluster, node)?;
-        Ok(RootKey::from_bytes(&*self.unwrap_key(Secret::of(secret))?))
+        Ok(RootKey::from_bytes(&*self.unwrap_key(SecretBytes::from_slot_secret(secret))?))
     }
 
     /// Unwraps a node's storage key.
@@ -265,7 +265,7 @@ impl Slot {
         secret: &SlotSecret,
     ) -> Result<StorageKey, SlotError> {
         self.check_owner(SlotPurpose::Storage, cluster, node)?;
-        Ok(StorageKey::from_bytes(&*self.unwrap_key(Secret::of(secret))?))
+        Ok(StorageKey::from_bytes(&*self.unwrap_key(SecretBytes::from_slot_secret(secret))?))
     }
 
     /// Unwraps the root key with the recovery key.
@@ -275,7 +275,7 @@ impl Slot {
         recovery_key: &RecoveryKey,
     ) -> Result<RootKey, SlotError> {
         self.check_owner(SlotPurpose::Recovery, cluster, NodeId(0))?;
-        let secret = Secret { kind: SecretKind::RecoveryPhrase, bytes: recovery_key.bytes() };
+        let secret = SecretBytes { kind: SecretKind::RecoveryPhrase, bytes: recovery_key.secret_bytes() };
         Ok(RootKey::from_bytes(&*self.unwrap_key(secret)?))
     }
 
@@ -333,7 +333,7 @@ impl Slot {
         Ok(Self { head, frame: frame.to_vec() })
     }
 
-    fn wrap(
+    fn wrap_under_slot_secret(
         purpose: SlotPurpose,
         key: &[u8; KEY_BYTES],
         owner: SlotOwner,
@@ -341,21 +341,22 @@ impl Slot {
         cost: PassphraseCost,
         entropy: &dyn Entropy,
     ) -> Result<Self, SlotError> {
-        Self::wrap_with(purpose, key, owner, Secret::of(secret), cost, entropy)
+        Self::wrap_under_secret(purpose, key, owner, SecretBytes::from_slot_secret(secret), cost, entropy)
     }
 
-    fn wrap_with(
+    fn wrap_under_secret(
         purpose: SlotPurpose,
         key: &[u8; KEY_BYTES],
         owner: SlotOwner,
-        secret: Secret<'_>,
+        secret: SecretBytes<'_>,
         cost: PassphraseCost,
         entropy: &dyn Entropy,
     ) -> Result<Self, SlotError> {
         let SlotOwner { cluster, node, serial } = owner;
         let salt = random(entropy);
         let head = SlotHeader { purpose, secret: secret.kind, cost, salt, cluster, node, serial };
-        let frame = seal(&head.wrapping_key(secret)?, &head.context(&head.encode()), key, &random(entropy));
+        let frame =
+            seal(&head.derive_wrapping_key(secret)?, &head.frame_context(&head.encode()), key, &random(entropy));
         Ok(Self { head, frame })
     }
 
@@ -373,23 +374,23 @@ impl Slot {
         Ok(())
     }
 
-    fn unwrap_key(&self, secret: Secret<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
-        match self.unwrap_exactly(secret) {
+    fn unwrap_key(&self, secret: SecretBytes<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
+        match self.unwrap_with_exact_secret(secret) {
             // Programs up to format level 4 treated a file's byte order mark as part of the passphrase.
             Err(SlotError::WrongSecret) if secret.kind == SecretKind::Passphrase => {
-                let marked = Zeroizing::new(["\u{feff}".as_bytes(), secret.bytes].concat());
-                self.unwrap_exactly(Secret { bytes: &marked, ..secret })
+                let with_bom = Zeroizing::new(["\u{feff}".as_bytes(), secret.bytes].concat());
+                self.unwrap_with_exact_secret(SecretBytes { bytes: &with_bom, ..secret })
             }
-            opened => opened,
+            result => result,
         }
     }
 
-    fn unwrap_exactly(&self, secret: Secret<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
+    fn unwrap_with_exact_secret(&self, secret: SecretBytes<'_>) -> Result<Zeroizing<[u8; KEY_BYTES]>, SlotError> {
         if secret.kind != self.head.secret {
             return Err(SlotError::OtherSecretKind { expected: self.head.secret, given: secret.kind });
         }
-        let wrapping_key = self.head.wrapping_key(secret)?;
-        let plaintext = match open(&wrapping_key, &self.head.context(&self.head.encode()), &self.frame) {
+        let wrapping_key = self.head.derive_wrapping_key(secret)?;
+        let plaintext = match open(&wrapping_key, &self.head.frame_context(&self.head.encode()), &self.frame) {
             Ok(plaintext) => plaintext,
             Err(DecryptError::KeyMismatch { .. }) => return Err(SlotError::WrongSecret),
             Err(_) => return Err(SlotError::Damaged(SlotDamage::Key)),
@@ -404,13 +405,13 @@ impl Slot {
 }
 
 #[derive(Clone, Copy)]
-struct Secret<'a> {
+struct SecretBytes<'a> {
     kind: SecretKind,
     bytes: &'a [u8],
 }
 
-impl<'a> Secret<'a> {
-    fn of(secret: &'a SlotSecret) -> Self {
+impl<'a> SecretBytes<'a> {
+    fn from_slot_secret(secret: &'a SlotSecret) -> Self {
         match secret {
             SlotSecret::Passphrase(text) => Self { kind: SecretKind::Passphrase, bytes: text.as_bytes() },
             SlotSecret::Key(bytes) => Self { kind: SecretKind::Key, bytes: &**bytes },
@@ -421,10 +422,10 @@ impl<'a> Secret<'a> {
 impl SlotHeader {
     fn encode(&self) -> [u8; HEAD_BYTES] {
         let mut bytes = [0; HEAD_BYTES];
-        let mut at = 0;
+        let mut offset = 0;
         let mut push = |field: &[u8]| {
-            bytes[at..at + field.len()].copy_from_slice(field);
-            at += field.len();
+            bytes[offset..offset + field.len()].copy_from_slice(field);
+            offset += field.len();
         };
         push(&MAGIC);
         push(&[VERSION, self.purpose as u8, self.secret as u8, 0]);
@@ -440,9 +441,9 @@ impl SlotHeader {
     }
 
     fn decode(bytes: &[u8; HEAD_BYTES]) -> Option<Self> {
-        let array = |at: usize| -> Option<[u8; 16]> { bytes.get(at..)?.first_chunk().copied() };
-        let number = |at: usize| -> Option<u32> { Some(u32::from_be_bytes(*bytes.get(at..)?.first_chunk()?)) };
-        let long = |at: usize| -> Option<u64> { Some(u64::from_be_bytes(*bytes.get(at..)?.first_chunk()?)) };
+        let array = |offset: usize| -> Option<[u8; 16]> { bytes.get(offset..)?.first_chunk().copied() };
+        let number = |offset: usize| -> Option<u32> { Some(u32::from_be_bytes(*bytes.get(offset..)?.first_chunk()?)) };
+        let long = |offset: usize| -> Option<u64> { Some(u64::from_be_bytes(*bytes.get(offset..)?.first_chunk()?)) };
         let head = Self {
             purpose: SlotPurpose::from_code(bytes[5])?,
             secret: SecretKind::from_code(bytes[6])?,
@@ -456,7 +457,7 @@ impl SlotHeader {
         (head.cost.is_within_cost_limits() && head.encode() == *bytes).then_some(head)
     }
 
-    fn context<'a>(&self, head: &'a [u8; HEAD_BYTES]) -> FrameContext<'a> {
+    fn frame_context<'a>(&self, head: &'a [u8; HEAD_BYTES]) -> FrameContext<'a> {
         let owner = match self.purpose {
             SlotPurpose::Recovery => FrameOwner::Cluster,
             SlotPurpose::Root | SlotPurpose::Storage => FrameOwner::Node(self.node),
@@ -465,7 +466,7 @@ impl SlotHeader {
         FrameContext { cluster: self.cluster, owner, object: head, object_version: self.serial, kind, schema: SCHEMA }
     }
 
-    fn wrapping_key(&self, secret: Secret<'_>) -> Result<DataKey, SlotError> {
+    fn derive_wrapping_key(&self, secret: SecretBytes<'_>) -> Result<DataKey, SlotError> {
         let mut material = Zeroizing::new([0_u8; 32]);
         match secret.kind {
             SecretKind::Key => Hkdf::<Sha256>::from_prk(secret.bytes)

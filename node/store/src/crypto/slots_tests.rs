@@ -17,8 +17,8 @@ fn key(byte: u8) -> SlotSecret {
     SlotSecret::Key(Zeroizing::new([byte; 32]))
 }
 
-fn root_slot(root: &RootKey, secret: &SlotSecret) -> Slot {
-    Slot::wrap_root_key(root, OWNER, secret, PassphraseCost::cheap_for_tests(), ENTROPY).unwrap()
+fn root_slot(root: &RootKey, secret: &SlotSecret) -> KeySlot {
+    KeySlot::wrap_root_key(root, OWNER, secret, PassphraseCost::cheap_for_tests(), ENTROPY).unwrap()
 }
 
 /// Recomputes the digest of altered bytes, as an attacker would.
@@ -34,21 +34,24 @@ fn each_slot_decrypts_with_its_own_secret() {
     let (root, storage) = (RootKey::generate(ENTROPY), StorageKey::generate(ENTROPY));
     for secret in [passphrase("correct horse battery"), key(1)] {
         let cost = PassphraseCost::cheap_for_tests();
-        let slot = Slot::decode(&root_slot(&root, &secret).encode()).unwrap();
+        let slot = KeySlot::decode(&root_slot(&root, &secret).encode()).unwrap();
         assert_eq!(slot.unwrap_root_key(CLUSTER, NODE, &secret).unwrap().id(), root.id());
-        let slot = Slot::wrap_storage_key(&storage, OWNER, &secret, cost, ENTROPY).unwrap();
+        let slot = KeySlot::wrap_storage_key(&storage, OWNER, &secret, cost, ENTROPY).unwrap();
         assert_eq!(slot.encode().len(), SLOT_BYTES);
-        let slot = Slot::decode(&slot.encode()).unwrap();
+        let slot = KeySlot::decode(&slot.encode()).unwrap();
         assert_eq!(slot.unwrap_storage_key(CLUSTER, NODE, &secret).unwrap().id(), storage.id());
     }
 }
 
 #[test]
-fn slot_made_with_a_byte_order_mark_decrypts_without_it() {
+fn slot_whose_passphrase_had_a_byte_order_mark_opens_without_the_mark() {
     let root = RootKey::generate(ENTROPY);
     let slot = root_slot(&root, &passphrase("\u{feff}salva no Bloco de Notas"));
-    assert!(slot.unwrap_key(Secret::of(&passphrase("salva no Bloco de Notas"))).is_ok());
-    assert!(matches!(slot.unwrap_key(Secret::of(&passphrase("outra senha comprida"))), Err(SlotError::WrongSecret)));
+    assert!(slot.unwrap_key(SecretBytes::from_slot_secret(&passphrase("salva no Bloco de Notas"))).is_ok());
+    assert!(matches!(
+        slot.unwrap_key(SecretBytes::from_slot_secret(&passphrase("outra senha comprida"))),
+        Err(SlotError::WrongSecret)
+    ));
 }
 
 /// The two errors call for different actions: type the secret again, or fetch the second copy.
@@ -67,22 +70,23 @@ fn a_wrong_secret_and_a_damaged_slot_give_different_errors() {
     for bit in 0..bytes.len() * 8 {
         let mut flipped = bytes.clone();
         flipped[bit / 8] ^= 1 << (bit % 8);
-        let error = Slot::decode(&flipped).err().unwrap();
+        let error = KeySlot::decode(&flipped).err().unwrap();
         assert!(matches!(error, SlotError::Damaged(_)), "bit {bit}: {error}");
         // The same flip with a digest that matches must not give the key either.
-        let opened = Slot::decode(&with_digest(flipped)).and_then(|slot| slot.unwrap_root_key(CLUSTER, NODE, &right));
+        let opened =
+            KeySlot::decode(&with_digest(flipped)).and_then(|slot| slot.unwrap_root_key(CLUSTER, NODE, &right));
         assert!(opened.is_err() || bit / 8 >= bytes.len() - DIGEST_BYTES, "bit {bit}");
     }
     for length in 0..bytes.len() {
-        let error = Slot::decode(&bytes[..length]).err().unwrap();
+        let error = KeySlot::decode(&bytes[..length]).err().unwrap();
         assert_eq!(error, SlotError::Damaged(SlotDamage::Length(length)), "{length}");
     }
     let longer = [bytes.as_slice(), &[0]].concat();
-    assert_eq!(Slot::decode(&longer).err(), Some(SlotError::Damaged(SlotDamage::Length(SLOT_BYTES + 1))));
+    assert_eq!(KeySlot::decode(&longer).err(), Some(SlotError::Damaged(SlotDamage::Length(SLOT_BYTES + 1))));
 }
 
 #[test]
-fn a_misplaced_slot_is_refused_with_a_specific_error() {
+fn slot_of_another_cluster_node_or_purpose_is_refused_with_its_own_error() {
     let root = RootKey::generate(ENTROPY);
     let secret = key(1);
     let slot = root_slot(&root, &secret);
@@ -95,7 +99,7 @@ fn a_misplaced_slot_is_refused_with_a_specific_error() {
     assert_eq!(slot.unwrap_storage_key(CLUSTER, NODE, &secret).err(), Some(expected));
     let mut later = slot.encode();
     later[4] = 2;
-    assert_eq!(Slot::decode(&with_digest(later)).err(), Some(SlotError::UnknownVersion(2)));
+    assert_eq!(KeySlot::decode(&with_digest(later)).err(), Some(SlotError::UnknownVersion(2)));
 }
 
 /// A slot is untrusted input, and must not exhaust the node's memory.
@@ -105,11 +109,11 @@ fn excessive_argon2_parameters_are_refused_before_hashing() {
     for (at, value) in [(8, MEMORY_KIB_MAX + 1), (8, u32::MAX), (12, 65), (16, 65)] {
         let mut altered = bytes.clone();
         altered[at..at + 4].copy_from_slice(&value.to_be_bytes());
-        assert_eq!(Slot::decode(&with_digest(altered)).err(), Some(SlotError::Damaged(SlotDamage::Head)));
+        assert_eq!(KeySlot::decode(&with_digest(altered)).err(), Some(SlotError::Damaged(SlotDamage::Head)));
     }
     let mut none = bytes;
     none[8..20].fill(0);
-    let slot = Slot::decode(&with_digest(none)).unwrap();
+    let slot = KeySlot::decode(&with_digest(none)).unwrap();
     let opened = slot.unwrap_root_key(CLUSTER, NODE, &passphrase("correct horse battery")).err();
     assert!(matches!(opened, Some(SlotError::KeyDerivation(_))), "{opened:?}");
 }
@@ -119,8 +123,8 @@ fn recovery_slot_decrypts_with_the_recovery_key_on_any_node() {
     let root = RootKey::generate(ENTROPY);
     let (phrase, other) = (RecoveryKey::generate(ENTROPY), RecoveryKey::generate(ENTROPY));
     let cost = PassphraseCost::cheap_for_tests();
-    let slot = Slot::wrap_for_recovery(&root, CLUSTER, &phrase, cost, ENTROPY).unwrap();
-    let slot = Slot::decode(&slot.encode()).unwrap();
+    let slot = KeySlot::wrap_for_recovery(&root, CLUSTER, &phrase, cost, ENTROPY).unwrap();
+    let slot = KeySlot::decode(&slot.encode()).unwrap();
     assert_eq!(slot.unwrap_with_recovery_key(CLUSTER, &phrase).unwrap().id(), root.id());
     assert_eq!(slot.unwrap_with_recovery_key(CLUSTER, &other).err(), Some(SlotError::WrongSecret));
     let expected = SlotError::OtherPurpose { expected: SlotPurpose::Root, found: SlotPurpose::Recovery };
@@ -134,8 +138,8 @@ fn the_default_cost_is_at_least_64_mib_and_is_stored_in_the_slot() {
     assert_eq!(PassphraseCost::with_memory_kib(MEMORY_KIB_MAX + 1), None);
     let root = RootKey::generate(ENTROPY);
     let secret = passphrase("correct horse battery");
-    let slot = Slot::wrap_root_key(&root, OWNER, &secret, PassphraseCost::default(), ENTROPY).unwrap();
-    let slot = Slot::decode(&slot.encode()).unwrap();
+    let slot = KeySlot::wrap_root_key(&root, OWNER, &secret, PassphraseCost::default(), ENTROPY).unwrap();
+    let slot = KeySlot::decode(&slot.encode()).unwrap();
     assert_eq!(slot.head.cost, PassphraseCost::default());
     assert_eq!(slot.unwrap_root_key(CLUSTER, NODE, &secret).unwrap().id(), root.id());
 }
@@ -143,11 +147,11 @@ fn the_default_cost_is_at_least_64_mib_and_is_stored_in_the_slot() {
 proptest! {
     #[test]
     fn decoding_any_bytes_never_panics(mut bytes in proptest::collection::vec(any::<u8>(), 0..300)) {
-        let _ = Slot::decode(&bytes);
+        let _ = KeySlot::decode(&bytes);
         if bytes.len() > DIGEST_BYTES + MAGIC.len() {
             bytes[..MAGIC.len()].copy_from_slice(&MAGIC);
             bytes[MAGIC.len()] = VERSION;
-            let _ = Slot::decode(&with_digest(bytes));
+            let _ = KeySlot::decode(&with_digest(bytes));
         }
     }
 }

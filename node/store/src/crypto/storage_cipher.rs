@@ -14,7 +14,7 @@ use super::compact_row_cipher::CompactRowCipher;
 use super::frame::{DecryptError, FrameContext, FrameOwner, Kind, open, seal as seal_frame};
 use super::keys::StorageKey;
 use super::uniq::UniqSource;
-use crate::storage::keyspaces::SNAPSHOT_PART;
+use crate::storage::keyspaces::SNAPSHOT_PART_PREFIX;
 use crate::storage::metadata::level::FormatLevels;
 use crate::storage::state::row_cipher;
 use crate::storage::state::row_cipher::RowCipher;
@@ -46,27 +46,33 @@ impl StorageCipher {
 
     /// Switches rows to the compact form as soon as `levels` reports that the directory has reached format level 6.
     #[must_use]
-    pub fn with_levels(self, levels: Arc<FormatLevels>) -> Self {
+    pub fn with_format_levels(self, levels: Arc<FormatLevels>) -> Self {
         Self { levels: Some(levels), ..self }
     }
 
     /// The key with which this node signs its archive.
     pub fn archive_signer(&self) -> plantao_net::archive::Signer {
-        super::archive_cipher::node_signer(&self.key)
+        super::archive_cipher::derive_node_signer(&self.key)
     }
 
-    fn encrypt_at(&self, kind: Kind, object: &[u8], version: u64, plaintext: &[u8]) -> Vec<u8> {
-        let uniq = self.uniq.next(plaintext);
-        seal_frame(self.key.data_key(), &self.context(kind, object, version), plaintext, &uniq)
+    fn encrypt_object(&self, kind: Kind, object: &[u8], version: u64, plaintext: &[u8]) -> Vec<u8> {
+        let uniq = self.uniq.next_uniq(plaintext);
+        seal_frame(self.key.data_key(), &self.frame_context(kind, object, version), plaintext, &uniq)
     }
 
-    fn decrypt_at(&self, kind: Kind, object: &[u8], version: u64, ciphertext: &[u8]) -> Result<Vec<u8>, DecryptError> {
-        let mut plaintext = open(self.key.data_key(), &self.context(kind, object, version), ciphertext)?;
+    fn decrypt_object(
+        &self,
+        kind: Kind,
+        object: &[u8],
+        version: u64,
+        ciphertext: &[u8],
+    ) -> Result<Vec<u8>, DecryptError> {
+        let mut plaintext = open(self.key.data_key(), &self.frame_context(kind, object, version), ciphertext)?;
         // The plaintext need not be wiped, because the storage layer also keeps it in ordinary buffers before encryption.
         Ok(std::mem::take(&mut *plaintext))
     }
 
-    fn context<'a>(&self, kind: Kind, object: &'a [u8], object_version: u64) -> FrameContext<'a> {
+    fn frame_context<'a>(&self, kind: Kind, object: &'a [u8], object_version: u64) -> FrameContext<'a> {
         let owner = FrameOwner::Node(self.node);
         FrameContext { cluster: self.cluster, owner, object, object_version, kind, schema: SCHEMA }
     }
@@ -74,34 +80,34 @@ impl StorageCipher {
 
 impl PayloadCipher for StorageCipher {
     fn encrypt(&self, index: u64, plaintext: &[u8]) -> Vec<u8> {
-        self.encrypt_at(Kind::LogPayload, &index.to_be_bytes(), 0, plaintext)
+        self.encrypt_object(Kind::LogPayload, &index.to_be_bytes(), 0, plaintext)
     }
 
     fn decrypt(&self, index: u64, ciphertext: &[u8]) -> Result<Vec<u8>, payload_cipher::PayloadDecryptError> {
-        self.decrypt_at(Kind::LogPayload, &index.to_be_bytes(), 0, ciphertext)
+        self.decrypt_object(Kind::LogPayload, &index.to_be_bytes(), 0, ciphertext)
             .map_err(|_| payload_cipher::PayloadDecryptError::Rejected)
     }
 }
 
 impl RowCipher for StorageCipher {
     fn encrypt(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8> {
-        let is_allowed = self.levels.as_ref().is_some_and(|levels| levels.reached() >= LEVEL_6);
+        let is_allowed = self.levels.as_ref().is_some_and(|levels| levels.reached_level() >= LEVEL_6);
         // Snapshot parts are too long for the compact form to save anything.
-        if is_allowed && row_key.first() != Some(&SNAPSHOT_PART) {
-            return self.compact.encrypt(row_key, plaintext, &self.uniq.next_at(row_key, plaintext));
+        if is_allowed && row_key.first() != Some(&SNAPSHOT_PART_PREFIX) {
+            return self.compact.encrypt(row_key, plaintext, &self.uniq.next_uniq_for_row(row_key, plaintext));
         }
-        self.encrypt_at(Kind::StateRow, row_key, 0, plaintext)
+        self.encrypt_object(Kind::StateRow, row_key, 0, plaintext)
     }
 
     fn decrypt(&self, row_key: &[u8], ciphertext: &[u8]) -> Result<Vec<u8>, row_cipher::RowDecryptError> {
         if ciphertext.first() == Some(&compact_row_cipher::VERSION) {
             return self.compact.decrypt(row_key, ciphertext);
         }
-        self.decrypt_at(Kind::StateRow, row_key, 0, ciphertext).map_err(|_| row_cipher::RowDecryptError)
+        self.decrypt_object(Kind::StateRow, row_key, 0, ciphertext).map_err(|_| row_cipher::RowDecryptError)
     }
 
     fn checksum_key(&self) -> [u8; 16] {
-        *self.key.data_key().derive(b"plt1 row checksum").first_chunk().expect("a derived key has 32 bytes")
+        *self.key.data_key().derive_secret(b"plt1 row checksum").first_chunk().expect("a derived key has 32 bytes")
     }
 }
 
@@ -119,12 +125,12 @@ impl JournalCipher {
 
     /// Encrypts the entry that will have number `sequence`.
     pub fn encrypt(&self, sequence: u64, plaintext: &[u8]) -> Vec<u8> {
-        self.storage.encrypt_at(Kind::JournalEntry, self.journal.as_bytes(), sequence, plaintext)
+        self.storage.encrypt_object(Kind::JournalEntry, self.journal.as_bytes(), sequence, plaintext)
     }
 
     /// Decrypts entry number `sequence`.
     pub fn decrypt(&self, sequence: u64, ciphertext: &[u8]) -> Result<Vec<u8>, DecryptError> {
-        self.storage.decrypt_at(Kind::JournalEntry, self.journal.as_bytes(), sequence, ciphertext)
+        self.storage.decrypt_object(Kind::JournalEntry, self.journal.as_bytes(), sequence, ciphertext)
     }
 }
 
@@ -156,9 +162,9 @@ mod tests {
     }
 
     #[test]
-    fn rows_switch_to_the_compact_form_at_its_level_and_stay_bound_to_their_key() {
-        let levels = Arc::new(FormatLevels::unmarked(LEVEL_6));
-        let storage = test_cipher(1, 1, 1).with_levels(Arc::clone(&levels));
+    fn rows_are_compact_from_format_level_6_and_decrypt_only_under_their_key() {
+        let levels = Arc::new(FormatLevels::without_directory(LEVEL_6));
+        let storage = test_cipher(1, 1, 1).with_format_levels(Arc::clone(&levels));
         let encrypt = || RowCipher::encrypt(&storage, b"patient/1", b"value");
         levels.mark_reached(LEVEL_6 - 1).unwrap();
         let full = encrypt();

@@ -27,12 +27,12 @@ impl UniqSource {
     }
 
     /// Returns a new `uniq` for the frame that will hold `plaintext`.
-    pub fn next(&self, plaintext: &[u8]) -> [u8; 32] {
-        self.next_at(&[], plaintext)
+    pub fn next_uniq(&self, plaintext: &[u8]) -> [u8; 32] {
+        self.next_uniq_for_row(&[], plaintext)
     }
 
-    /// As [`Self::next`], but also mixes in `row_key`. Compact rows need that, because their message key does not depend on the row key.
-    pub(super) fn next_at(&self, row_key: &[u8], plaintext: &[u8]) -> [u8; 32] {
+    /// As [`Self::next_uniq`], but also mixes in `row_key`. Compact rows need that, because their message key does not depend on the row key.
+    pub(super) fn next_uniq_for_row(&self, row_key: &[u8], plaintext: &[u8]) -> [u8; 32] {
         let count = self.counter.fetch_add(1, Ordering::Relaxed);
         let mut hasher = blake3::Hasher::new_keyed(&self.seed);
         hasher.update(&count.to_le_bytes());
@@ -52,8 +52,9 @@ mod tests {
     fn threads_that_share_a_source_never_get_the_same_uniq() {
         let source = UniqSource::new(&SystemEntropy);
         let all: Vec<[u8; 32]> = std::thread::scope(|scope| {
-            let threads: Vec<_> =
-                (0..4).map(|_| scope.spawn(|| (0..5_000).map(|_| source.next(b"same")).collect::<Vec<_>>())).collect();
+            let threads: Vec<_> = (0..4)
+                .map(|_| scope.spawn(|| (0..5_000).map(|_| source.next_uniq(b"same")).collect::<Vec<_>>()))
+                .collect();
             threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
         });
         assert_eq!(all.iter().collect::<BTreeSet<_>>().len(), 20_000);
@@ -61,7 +62,7 @@ mod tests {
 
     /// A virtual machine that is rolled back while it runs repeats its random state.
     #[test]
-    fn a_repeated_random_state_gives_another_uniq_for_another_plaintext() {
+    fn uniq_differs_by_plaintext_even_if_the_random_seed_repeats() {
         struct FixedEntropy;
         impl Entropy for FixedEntropy {
             fn fill(&self, bytes: &mut [u8]) {
@@ -69,7 +70,7 @@ mod tests {
             }
         }
         let (before, after) = (UniqSource::new(&FixedEntropy), UniqSource::new(&FixedEntropy));
-        assert_eq!(before.next(b"row"), after.next(b"row"));
-        assert_ne!(before.next(b"row a"), after.next(b"row b"));
+        assert_eq!(before.next_uniq(b"row"), after.next_uniq(b"row"));
+        assert_ne!(before.next_uniq(b"row a"), after.next_uniq(b"row b"));
     }
 }

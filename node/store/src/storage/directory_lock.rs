@@ -39,12 +39,13 @@ impl DirectoryLock {
     /// Takes the lock at `path` without waiting. The file stays after the release: removing it would let two processes lock two
     /// different files with the same name.
     pub fn acquire(path: &Path) -> Result<Self, LockError> {
-        let failed = |source| LockError::Io { path: path.to_owned(), source };
-        let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path).map_err(failed)?;
+        let to_error = |source| LockError::Io { path: path.to_owned(), source };
+        let file =
+            OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path).map_err(to_error)?;
         match file.try_lock() {
             Ok(()) => Ok(Self { file, path: path.to_owned() }),
             Err(TryLockError::WouldBlock) => Err(LockError::Held { path: path.to_owned() }),
-            Err(TryLockError::Error(source)) => Err(failed(source)),
+            Err(TryLockError::Error(source)) => Err(to_error(source)),
         }
     }
 
@@ -59,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_directory_has_one_holder_at_a_time() {
+    fn second_lock_on_a_directory_is_refused_until_the_first_is_dropped() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("lock");
         let first = DirectoryLock::acquire(&path).unwrap();

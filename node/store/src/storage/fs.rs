@@ -129,7 +129,7 @@ pub fn read_bounded(path: &Path, bytes_max: u64) -> Result<Vec<u8>, FsError> {
 }
 
 /// Refuses a secret's file that is not a regular file, or that group or others may read, write or run.
-pub fn check_private(path: &Path) -> Result<(), FsError> {
+pub fn check_owner_only_file(path: &Path) -> Result<(), FsError> {
     let metadata = fs::metadata(path).map_err(io_error("read", path))?;
     if !metadata.is_file() {
         return Err(FsError::NotAFile { path: path.to_owned() });
@@ -161,10 +161,17 @@ impl DataDir {
         Self { root: root.into() }
     }
 
-    /// Creates the root and every named directory except `log`, which [`Wal::create`](crate::storage) makes:
+    /// Creates the root and every named directory except `log_dir`, which [`Wal::create`](crate::storage) makes:
     /// a log directory that appeared by itself would look like a log that was lost.
     pub fn create(&self) -> Result<(), FsError> {
-        for path in [self.root.clone(), self.state(), self.snapshots(), self.slots(), self.journal(), self.chunks()] {
+        for path in [
+            self.root.clone(),
+            self.state_dir(),
+            self.snapshots_dir(),
+            self.slots_dir(),
+            self.journal_dir(),
+            self.chunks_dir(),
+        ] {
             create_dir_durably(&path)?;
         }
         Ok(())
@@ -181,7 +188,7 @@ impl DataDir {
     }
 
     /// The sandbox of a drill.
-    pub fn drill(&self) -> PathBuf {
+    pub fn drill_dir(&self) -> PathBuf {
         self.root.join("drill")
     }
 
@@ -190,108 +197,108 @@ impl DataDir {
     }
 
     /// File: this node's identity. Written first, so that the node notices a lost disk.
-    pub fn identity(&self) -> PathBuf {
+    pub fn identity_file(&self) -> PathBuf {
         self.root.join("identity")
     }
 
     /// File: a quorum recovery that this node has started and not finished.
-    pub fn recovery(&self) -> PathBuf {
+    pub fn recovery_marker(&self) -> PathBuf {
         self.root.join("recovery")
     }
 
     /// File: marks that the cluster has continued without this node.
-    pub fn superseded(&self) -> PathBuf {
+    pub fn superseded_marker(&self) -> PathBuf {
         self.root.join("superseded")
     }
 
     /// File: when the node last confirmed a read.
     #[must_use]
-    pub fn last_confirmed_read(&self) -> PathBuf {
+    pub fn confirmed_read_file(&self) -> PathBuf {
         self.root.join("confirmed")
     }
 
     /// File: the last time of day that a majority agreed on.
-    pub fn time_floor(&self) -> PathBuf {
+    pub fn time_floor_file(&self) -> PathBuf {
         self.root.join("time")
     }
 
     /// File: the probe with which the node measures its disk's latency.
-    pub fn disk_probe(&self) -> PathBuf {
+    pub fn disk_probe_file(&self) -> PathBuf {
         self.root.join("probe")
     }
 
     /// File: the last working address for each host name of another node.
-    pub fn resolved_names(&self) -> PathBuf {
+    pub fn resolved_names_file(&self) -> PathBuf {
         self.root.join("names")
     }
 
     /// File: the web apps that this node expects to connect.
-    pub fn expected_web_apps(&self) -> PathBuf {
+    pub fn expected_web_apps_file(&self) -> PathBuf {
         self.root.join("pages")
     }
 
     /// File: the data that this node keeps as an unlock server for locked units.
-    pub fn unlock_server_data(&self) -> PathBuf {
+    pub fn unlock_server_file(&self) -> PathBuf {
         self.root.join("kept-locks")
     }
 
     /// File: this node's last check of the mail server.
-    pub fn mail_check(&self) -> PathBuf {
+    pub fn mail_check_file(&self) -> PathBuf {
         self.root.join("mail-check")
     }
 
     /// File: an incident that is not in the Raft log yet.
-    pub fn incident(&self) -> PathBuf {
+    pub fn incident_file(&self) -> PathBuf {
         self.root.join("incident")
     }
 
     /// File: how many times a node has started on this directory.
-    pub fn starts(&self) -> PathBuf {
+    pub fn starts_file(&self) -> PathBuf {
         self.root.join("starts")
     }
 
     /// File: each peer's last known log position.
-    pub fn peers(&self) -> PathBuf {
+    pub fn peers_file(&self) -> PathBuf {
         self.root.join("peers")
     }
 
     /// File: the log's last position, recorded outside the log.
-    pub fn watermark(&self) -> PathBuf {
+    pub fn watermark_file(&self) -> PathBuf {
         self.root.join("watermark")
     }
 
     /// Directory: the Raft log and vote.
-    pub fn log(&self) -> PathBuf {
+    pub fn log_dir(&self) -> PathBuf {
         self.root.join("log")
     }
 
     /// Directory: the state machine's data, and its checkpoint file.
-    pub fn state(&self) -> PathBuf {
+    pub fn state_dir(&self) -> PathBuf {
         self.root.join("state")
     }
 
     /// Directory: snapshots, made here or received.
-    pub fn snapshots(&self) -> PathBuf {
+    pub fn snapshots_dir(&self) -> PathBuf {
         self.root.join("snapshots")
     }
 
     /// Directory: wrapped keys.
-    pub fn slots(&self) -> PathBuf {
+    pub fn slots_dir(&self) -> PathBuf {
         self.root.join("slots")
     }
 
     /// Directory: audit entries on their way into the log.
-    pub fn journal(&self) -> PathBuf {
+    pub fn journal_dir(&self) -> PathBuf {
         self.root.join("journal")
     }
 
     /// Directory: provisional work on its way into the log.
-    pub fn outbox(&self) -> PathBuf {
+    pub fn outbox_dir(&self) -> PathBuf {
         self.root.join("outbox")
     }
 
     /// Directory: encrypted chunks of images.
-    pub fn chunks(&self) -> PathBuf {
+    pub fn chunks_dir(&self) -> PathBuf {
         self.root.join("chunks")
     }
 }
@@ -310,11 +317,11 @@ mod tests {
         write_durably(&path, b"second").unwrap();
         assert_eq!(read_bounded(&path, 6).unwrap(), b"second");
         assert_eq!(fs::read_dir(directory.path()).unwrap().count(), 1);
-        check_private(&path).unwrap();
+        check_owner_only_file(&path).unwrap();
     }
 
     #[test]
-    fn a_file_beyond_the_bound_is_refused() {
+    fn read_bounded_refuses_a_file_above_the_size_limit() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("large");
         write_durably(&path, &[7; 9]).unwrap();
@@ -331,19 +338,19 @@ mod tests {
         write_durably(&path, b"secret").unwrap();
         for mode in [0o640, 0o604, 0o620, 0o601] {
             fs::set_permissions(&path, fs::Permissions::from_mode(mode)).unwrap();
-            assert!(matches!(check_private(&path), Err(FsError::Exposed { .. })), "{mode:o}");
+            assert!(matches!(check_owner_only_file(&path), Err(FsError::Exposed { .. })), "{mode:o}");
         }
         fs::set_permissions(&path, fs::Permissions::from_mode(0o400)).unwrap();
-        check_private(&path).unwrap();
+        check_owner_only_file(&path).unwrap();
     }
 
     #[test]
-    fn directories_are_made_with_their_parents_and_closed_to_others() {
+    fn directories_are_created_with_their_parents_and_owner_only_permissions() {
         let directory = tempfile::tempdir().unwrap();
         let data = DataDir::new(directory.path().join("a/b"));
         data.create().unwrap();
         data.create().unwrap();
-        assert!(!data.log().exists());
-        assert_eq!(fs::metadata(data.journal()).unwrap().mode() & 0o777, 0o700);
+        assert!(!data.log_dir().exists());
+        assert_eq!(fs::metadata(data.journal_dir()).unwrap().mode() & 0o777, 0o700);
     }
 }

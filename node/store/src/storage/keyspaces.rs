@@ -12,17 +12,17 @@
 //! ```
 
 /// Key of the meta row.
-pub const META: &[u8] = &[0x00];
+pub const META_KEY: &[u8] = &[0x00];
 /// Key of the membership row.
-pub const MEMBERSHIP: &[u8] = &[0x00, 0x01];
+pub const MEMBERSHIP_KEY: &[u8] = &[0x00, 0x01];
 /// Key of the checksum row.
-pub const CHECKSUM: &[u8] = &[0x00, 0x02];
+pub const CHECKSUM_KEY: &[u8] = &[0x00, 0x02];
 /// First byte of the meta, membership and checksum rows.
 pub const META_PREFIX: u8 = 0x00;
 /// First byte of a part row.
-pub const PART: u8 = 0x01;
+pub const PART_PREFIX: u8 = 0x01;
 /// First byte of the encryption context of a snapshot part.
-pub const SNAPSHOT_PART: u8 = 0x02;
+pub const SNAPSHOT_PART_PREFIX: u8 = 0x02;
 /// Smallest domain key.
 pub const DOMAIN_FROM: &[u8] = &[0x10];
 /// Exclusive upper bound of the domain keys.
@@ -42,7 +42,7 @@ pub fn is_domain_key(key: &[u8]) -> bool {
 pub fn part_key(key: &[u8], part: u16) -> Vec<u8> {
     let length = u16::try_from(key.len()).expect("domain keys are at most KEY_BYTES_MAX long");
     let mut bytes = Vec::with_capacity(key.len() + 5);
-    bytes.push(PART);
+    bytes.push(PART_PREFIX);
     bytes.extend_from_slice(&length.to_be_bytes());
     bytes.extend_from_slice(key);
     bytes.extend_from_slice(&part.to_be_bytes());
@@ -50,8 +50,8 @@ pub fn part_key(key: &[u8], part: u16) -> Vec<u8> {
 }
 
 /// Returns the context to which the encryption of part `part` of snapshot `id` is bound.
-pub fn snapshot_context(id: &[u8; 16], part: u32) -> [u8; 21] {
-    let mut bytes = [SNAPSHOT_PART; 21];
+pub fn snapshot_part_context(id: &[u8; 16], part: u32) -> [u8; 21] {
+    let mut bytes = [SNAPSHOT_PART_PREFIX; 21];
     bytes[1..17].copy_from_slice(id);
     bytes[17..].copy_from_slice(&part.to_be_bytes());
     bytes
@@ -64,9 +64,9 @@ mod tests {
     #[test]
     fn domain_keys_never_collide_with_internal_keys() {
         assert!(!is_domain_key(&[]));
-        assert!(!is_domain_key(META));
+        assert!(!is_domain_key(META_KEY));
         assert!(!is_domain_key(&part_key(&[0x10], 0)));
-        assert!(!is_domain_key(&snapshot_context(&[0x10; 16], 0)));
+        assert!(!is_domain_key(&snapshot_part_context(&[0x10; 16], 0)));
         assert!(!is_domain_key(DOMAIN_TO));
         assert!(is_domain_key(DOMAIN_FROM) && is_domain_key(&[0xEF, 0xFF]));
         assert!(is_domain_key(&[0x10; KEY_BYTES_MAX]) && !is_domain_key(&[0x10; KEY_BYTES_MAX + 1]));

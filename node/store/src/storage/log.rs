@@ -26,19 +26,19 @@ pub trait ExternalLog: Send + Sync + 'static {
     ///
     /// # Errors
     /// The entries do not follow the last one.
-    fn append(&self, entries: Vec<LogEntry>, synced: SyncCallback) -> Result<(), WalError>;
+    fn append(&self, entries: Vec<LogEntry>, on_synced: SyncCallback) -> Result<(), WalError>;
 
     /// As [`Wal::save_vote`].
     ///
     /// # Errors
     /// The vote would go back.
-    fn save_vote(&self, ballot: StoredVote, synced: SyncCallback) -> Result<(), WalError>;
+    fn save_vote(&self, vote: StoredVote, on_synced: SyncCallback) -> Result<(), WalError>;
 
     /// As [`Wal::save_committed`].
     fn save_committed(&self, committed: EntryId);
 
     /// As [`Wal::truncate_after`].
-    fn truncate_after(&self, keep: Option<EntryId>);
+    fn truncate_after(&self, last_kept: Option<EntryId>);
 
     /// As [`Wal::purge`].
     fn purge(&self, upto: EntryId);
@@ -86,22 +86,22 @@ impl RaftLog {
     pub async fn append(
         &self,
         entries: Vec<LogEntry>,
-        synced: impl FnOnce(Result<(), WalError>) + Send + 'static,
+        on_synced: impl FnOnce(Result<(), WalError>) + Send + 'static,
     ) -> Result<(), WalError> {
         match self {
-            Self::Wal(wal) => wal.append(entries, synced).await,
-            Self::External(log) => log.append(entries, Box::new(synced)),
+            Self::Wal(wal) => wal.append(entries, on_synced).await,
+            Self::External(log) => log.append(entries, Box::new(on_synced)),
         }
     }
 
     /// As [`Wal::save_vote`].
-    pub async fn save_vote(&self, ballot: StoredVote) -> Result<(), WalError> {
+    pub async fn save_vote(&self, vote: StoredVote) -> Result<(), WalError> {
         match self {
-            Self::Wal(wal) => wal.save_vote(ballot).await,
+            Self::Wal(wal) => wal.save_vote(vote).await,
             Self::External(log) => {
-                let (sender, saved) = oneshot::channel();
-                log.save_vote(ballot, Box::new(move |outcome| drop(sender.send(outcome))))?;
-                saved.await.unwrap_or(Err(WalError::Closed))
+                let (sender, receiver) = oneshot::channel();
+                log.save_vote(vote, Box::new(move |outcome| drop(sender.send(outcome))))?;
+                receiver.await.unwrap_or(Err(WalError::Closed))
             }
         }
     }
@@ -116,10 +116,10 @@ impl RaftLog {
     }
 
     /// As [`Wal::truncate_after`].
-    pub async fn truncate_after(&self, keep: Option<EntryId>) -> Result<(), WalError> {
+    pub async fn truncate_after(&self, last_kept: Option<EntryId>) -> Result<(), WalError> {
         match self {
-            Self::Wal(wal) => return wal.truncate_after(keep).await,
-            Self::External(log) => log.truncate_after(keep),
+            Self::Wal(wal) => return wal.truncate_after(last_kept).await,
+            Self::External(log) => log.truncate_after(last_kept),
         }
         Ok(())
     }
@@ -133,10 +133,10 @@ impl RaftLog {
         Ok(())
     }
 
-    /// As [`Wal::close_file`]. A supplied log has no files.
-    pub async fn close_file(&self) -> Result<(), WalError> {
+    /// As [`Wal::start_new_file`]. A supplied log has no files.
+    pub async fn start_new_file(&self) -> Result<(), WalError> {
         match self {
-            Self::Wal(wal) => wal.close_file().await,
+            Self::Wal(wal) => wal.start_new_file().await,
             Self::External(_) => Ok(()),
         }
     }

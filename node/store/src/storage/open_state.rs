@@ -13,10 +13,10 @@
 use super::fs::{FsError, create_dir_durably, io_error, remove_durably, sync_dir};
 use super::snapshot::{self, PART_BYTES_MAX, SnapshotStore};
 use super::state::checkpoint::{CheckpointFile, CheckpointRecord, StateOwner};
-use super::state::encrypted::{DISTRUST, EncryptedState, FrozenRows, OpenedEngine};
+use super::state::encrypted::{DISTRUST_FILE, EncryptedState, FrozenRows, OpenedEngine};
 use super::state::instance::{EngineInstance, EngineOpener, NoRows, generation_dir, read_meta};
 use super::state::row_cipher::RowCipher;
-use super::state::scanner::{ScanResult, scan, scan_without_history};
+use super::state::scanner::{ScanResult, scan_rows, scan_without_history};
 use super::state::{
     EngineKind, EntryId, Error, RowSource, RowsVerification, StateMeta, StateStore, checkpoint, instance, rows,
 };
@@ -33,8 +33,8 @@ const SET_ASIDE_KEPT: usize = 2;
 /// The state directory is set aside after this many starts have died while opening or scanning it. Two kills in a row may be bad
 /// luck; after a third, the directory is assumed to be the cause.
 const OPEN_ATTEMPTS_MAX: u64 = 3;
-const CHECKPOINT: &str = "CHECKPOINT";
-const OPENING: &str = "OPENING";
+const CHECKPOINT_FILE: &str = "CHECKPOINT";
+const OPENING_FILE: &str = "OPENING";
 
 /// How to open the state.
 #[derive(Clone)]
@@ -163,8 +163,8 @@ pub enum OpenStateError {
 
 /// The files that a start found in the state directory.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct DirectoryFindings {
-    checkpoint: FoundCheckpoint,
+pub(crate) struct StateDirectoryContents {
+    checkpoint: CheckpointStatus,
     /// The numbers of the engine directories, in ascending order.
     generations: Vec<u64>,
     has_distrust_marker: bool,
@@ -173,7 +173,7 @@ pub(crate) struct DirectoryFindings {
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-enum FoundCheckpoint {
+enum CheckpointStatus {
     Missing,
     Damaged,
     Valid(CheckpointRecord),
@@ -196,14 +196,14 @@ pub(crate) enum OpenPlan {
 }
 
 /// Decides whether to create, verify, rebuild or refuse the state. Does no I/O.
-pub(crate) fn plan(found: &DirectoryFindings, owner: &StateOwner) -> OpenPlan {
+pub(crate) fn plan_opening(found: &StateDirectoryContents, owner: &StateOwner) -> OpenPlan {
     let record = match &found.checkpoint {
-        FoundCheckpoint::Missing if found.generations.is_empty() && !found.has_snapshot => {
+        CheckpointStatus::Missing if found.generations.is_empty() && !found.has_snapshot => {
             return OpenPlan::Create;
         }
-        FoundCheckpoint::Missing => return OpenPlan::Rebuild(RebuildReason::CheckpointMissing),
-        FoundCheckpoint::Damaged => return OpenPlan::Rebuild(RebuildReason::CheckpointDamaged),
-        FoundCheckpoint::Valid(record) => record,
+        CheckpointStatus::Missing => return OpenPlan::Rebuild(RebuildReason::CheckpointMissing),
+        CheckpointStatus::Damaged => return OpenPlan::Rebuild(RebuildReason::CheckpointDamaged),
+        CheckpointStatus::Valid(record) => record,
     };
     if record.owner.cluster != owner.cluster || record.owner.node != owner.node {
         return OpenPlan::RefuseForeign { cluster: record.owner.cluster, node: record.owner.node };
@@ -248,7 +248,7 @@ fn check_scan_against_meta(found: &ScanResult, meta: &StateMeta) -> Result<(), R
 }
 
 /// The result of opening a directory, before its rows are verified.
-pub enum OpenedUnverified {
+pub enum OpenOutcome {
     /// The state is new or rebuilt, and needs no verification.
     OpenedState(OpenedState),
     /// The meta row is read, and the rows still have to be verified.
@@ -289,15 +289,15 @@ impl UnverifiedState {
     ///
     /// # Errors
     /// The row is damaged, so the state is too.
-    pub fn level(&self) -> Result<u32, Error> {
+    pub fn read_format_level(&self) -> Result<u32, Error> {
         let key = (self.options.schema.level_key)();
-        let value = rows::get(self.instance.engine(), &*self.options.cipher, &key)?;
+        let value = rows::get_row(self.instance.engine(), &*self.options.cipher, &key)?;
         self.options.schema.level_of_row(value).map_err(|_| Error::Damaged { prefix: key[0] })
     }
 
     /// Lets [`Self::verify`] leave out the history and the snapshot. The caller then runs [`StateStore::check_history`] and
     /// [`SnapshotStore::verify_newest_while_serving`] while the node works.
-    pub fn defer_history(&mut self) {
+    pub fn defer_history_check(&mut self) {
         self.defers_history = !self.needs_engine_conversion();
     }
 
@@ -310,7 +310,7 @@ impl UnverifiedState {
         let verification = self.store.verification();
         let meta = self.store.meta();
         let verified = self
-            .read_rows(&verification, &meta)
+            .verify_rows(&verification, &meta)
             .map_err(VerifyError::Untrusted)
             .and_then(|()| Ok(self.remove_leftovers(snapshots)?));
         match verified {
@@ -320,18 +320,19 @@ impl UnverifiedState {
         verified
     }
 
-    fn read_rows(&self, verification: &RowsVerification, meta: &StateMeta) -> Result<(), RebuildReason> {
+    fn verify_rows(&self, verification: &RowsVerification, meta: &StateMeta) -> Result<(), RebuildReason> {
         let engine = self.instance.engine();
         let cipher = &*self.options.cipher;
         let schema = self.options.schema;
         let failed = |error| rebuild_reason(&error);
         if self.defers_history
-            && let Some(written) = scan_without_history(engine, cipher, schema, meta, verification).map_err(failed)?
+            && let Some(stored_checksum) =
+                scan_without_history(engine, cipher, schema, meta, verification).map_err(failed)?
         {
-            *self.instance.checksum() = written;
-            return self.state.history().begin(&self.instance, cipher).map_err(failed);
+            *self.instance.checksum() = stored_checksum;
+            return self.state.history_check().begin(&self.instance, cipher).map_err(failed);
         }
-        let found = scan(engine, cipher, schema, meta, verification).map_err(failed)?;
+        let found = scan_rows(engine, cipher, schema, meta, verification).map_err(failed)?;
         *self.instance.checksum() = found.checksum;
         check_scan_against_meta(&found, meta)
     }
@@ -343,24 +344,24 @@ impl UnverifiedState {
             remove_tree(&generation_dir(dir, *generation))?;
         }
         clear_open_attempts(dir)?;
-        if self.defers_history { Ok(()) } else { check_snapshot(snapshots) }
+        if self.defers_history { Ok(()) } else { verify_newest_snapshot(snapshots) }
     }
 }
 
 /// Opens the state: verified, converted, rebuilt or new. It reads every row, so its time grows with them.
 pub fn open(options: &StateOptions, snapshots: &SnapshotStore) -> Result<OpenedState, OpenStateError> {
-    open_with(options, snapshots, instance::default_engine_opener())
+    open_with_engines(options, snapshots, instance::default_engine_opener())
 }
 
 /// As [`open`], with the caller's engines. Tests inject faults this way, and the simulation supplies its own engine.
-pub fn open_with(
+pub fn open_with_engines(
     options: &StateOptions,
     snapshots: &SnapshotStore,
     engines: EngineOpener,
 ) -> Result<OpenedState, OpenStateError> {
     match open_unverified(options, snapshots, Arc::clone(&engines))? {
-        OpenedUnverified::OpenedState(opened) => Ok(opened),
-        OpenedUnverified::UnverifiedState(found) => verify_or_rebuild(*found, snapshots, engines),
+        OpenOutcome::OpenedState(opened) => Ok(opened),
+        OpenOutcome::UnverifiedState(found) => verify_or_rebuild(*found, snapshots, engines),
     }
 }
 
@@ -386,7 +387,7 @@ pub fn verify_or_rebuild(
     let mut frozen = store.freeze().map_err(OpenStateError::Rebuild)?;
     let meta = Arc::clone(frozen.meta());
     let mut rows = FrozenRows::new(&mut *frozen, PART_BYTES_MAX / 2);
-    store.install(&meta, &mut rows).map_err(OpenStateError::Rebuild)?;
+    store.install_snapshot(&meta, &mut rows).map_err(OpenStateError::Rebuild)?;
     drop(frozen);
     Ok(OpenedState { store, origin: StateOrigin::Converted { from } })
 }
@@ -399,7 +400,7 @@ pub fn rebuild(
     reason: RebuildReason,
 ) -> Result<OpenedState, OpenStateError> {
     let (found, _) = inspect_directory(options, snapshots)?;
-    match plan(&found, &options.owner) {
+    match plan_opening(&found, &options.owner) {
         OpenPlan::RefuseForeign { cluster, node } => Err(OpenStateError::Foreign { cluster, node }),
         OpenPlan::RefuseIncarnation { found } => {
             Err(OpenStateError::NewerIncarnation { found, ours: options.owner.incarnation })
@@ -413,22 +414,22 @@ pub fn rebuild(
 fn inspect_directory(
     options: &StateOptions,
     snapshots: &SnapshotStore,
-) -> Result<(DirectoryFindings, Option<CheckpointFile>), OpenStateError> {
+) -> Result<(StateDirectoryContents, Option<CheckpointFile>), OpenStateError> {
     create_dir_durably(&options.dir)?;
-    let path = options.dir.join(CHECKPOINT);
+    let path = options.dir.join(CHECKPOINT_FILE);
     let (file, checkpoint) = match CheckpointFile::read(&path)? {
-        checkpoint::LoadedCheckpoint::Missing => (None, FoundCheckpoint::Missing),
-        checkpoint::LoadedCheckpoint::Damaged => (None, FoundCheckpoint::Damaged),
+        checkpoint::LoadedCheckpoint::Missing => (None, CheckpointStatus::Missing),
+        checkpoint::LoadedCheckpoint::Damaged => (None, CheckpointStatus::Damaged),
         checkpoint::LoadedCheckpoint::Valid(file) => {
             let record = file.record().clone();
-            (Some(*file), FoundCheckpoint::Valid(record))
+            (Some(*file), CheckpointStatus::Valid(record))
         }
     };
-    let found = DirectoryFindings {
+    let found = StateDirectoryContents {
         checkpoint,
         generations: list_generations(&options.dir)?,
-        has_distrust_marker: options.dir.join(DISTRUST).exists(),
-        open_attempts: fs::metadata(options.dir.join(OPENING)).map_or(0, |file| file.len()),
+        has_distrust_marker: options.dir.join(DISTRUST_FILE).exists(),
+        open_attempts: fs::metadata(options.dir.join(OPENING_FILE)).map_or(0, |file| file.len()),
         has_snapshot: snapshots.current().is_some(),
     };
     Ok((found, file))
@@ -439,24 +440,22 @@ pub fn open_unverified(
     options: &StateOptions,
     snapshots: &SnapshotStore,
     engines: EngineOpener,
-) -> Result<OpenedUnverified, OpenStateError> {
+) -> Result<OpenOutcome, OpenStateError> {
     let (found, file) = inspect_directory(options, snapshots)?;
-    let decided = plan(&found, &options.owner);
-    let mut opening = StateOpener { options, snapshots, engines, found };
-    match (decided, file) {
+    let open_plan = plan_opening(&found, &options.owner);
+    let mut opener = StateOpener { options, snapshots, engines, found };
+    match (open_plan, file) {
         (OpenPlan::RefuseForeign { cluster, node }, _) => Err(OpenStateError::Foreign { cluster, node }),
         (OpenPlan::RefuseIncarnation { found }, _) => {
             Err(OpenStateError::NewerIncarnation { found, ours: options.owner.incarnation })
         }
         (OpenPlan::Create, _) => {
-            let store = opening.create_generation(&StateMeta::default(), &mut NoRows)?;
-            Ok(OpenedUnverified::OpenedState(OpenedState { store: Arc::new(store), origin: StateOrigin::Created }))
+            let store = opener.create_generation(&StateMeta::default(), &mut NoRows)?;
+            Ok(OpenOutcome::OpenedState(OpenedState { store: Arc::new(store), origin: StateOrigin::Created }))
         }
-        (OpenPlan::Verify(record), Some(file)) => opening.open(record, file),
-        (OpenPlan::Verify(_), None) => {
-            opening.rebuild(RebuildReason::CheckpointMissing).map(OpenedUnverified::OpenedState)
-        }
-        (OpenPlan::Rebuild(reason), _) => opening.rebuild(reason).map(OpenedUnverified::OpenedState),
+        (OpenPlan::Verify(record), Some(file)) => opener.open(record, file),
+        (OpenPlan::Verify(_), None) => opener.rebuild(RebuildReason::CheckpointMissing).map(OpenOutcome::OpenedState),
+        (OpenPlan::Rebuild(reason), _) => opener.rebuild(reason).map(OpenOutcome::OpenedState),
     }
 }
 
@@ -464,11 +463,11 @@ struct StateOpener<'a> {
     options: &'a StateOptions,
     snapshots: &'a SnapshotStore,
     engines: EngineOpener,
-    found: DirectoryFindings,
+    found: StateDirectoryContents,
 }
 
 impl StateOpener<'_> {
-    fn open(&mut self, record: CheckpointRecord, mut file: CheckpointFile) -> Result<OpenedUnverified, OpenStateError> {
+    fn open(&mut self, record: CheckpointRecord, mut file: CheckpointFile) -> Result<OpenOutcome, OpenStateError> {
         let options = self.options;
         record_open_attempt(&options.dir)?;
         let dir = generation_dir(&options.dir, record.generation);
@@ -483,11 +482,11 @@ impl StateOpener<'_> {
                 clear_open_attempts(&options.dir)?;
                 return Err(OpenStateError::Busy);
             }
-            Err(error) => return self.rebuild(rebuild_reason(&error)).map(OpenedUnverified::OpenedState),
+            Err(error) => return self.rebuild(rebuild_reason(&error)).map(OpenOutcome::OpenedState),
         };
         if let Err(reason) = check_meta_against_checkpoint(&meta, &record.meta) {
             drop(instance);
-            return self.rebuild(reason).map(OpenedUnverified::OpenedState);
+            return self.rebuild(reason).map(OpenOutcome::OpenedState);
         }
         if record.owner != options.owner {
             file.write(CheckpointRecord { owner: options.owner, ..record.clone() })?;
@@ -499,7 +498,7 @@ impl StateOpener<'_> {
         let state =
             Arc::new(self.build_store(file, OpenedEngine { instance: Arc::clone(&instance), meta, verification }));
         let (store, options) = (state.clone(), options.clone());
-        Ok(OpenedUnverified::UnverifiedState(Box::new(UnverifiedState {
+        Ok(OpenOutcome::UnverifiedState(Box::new(UnverifiedState {
             store,
             options,
             record,
@@ -513,18 +512,22 @@ impl StateOpener<'_> {
     fn rebuild(&mut self, reason: RebuildReason) -> Result<OpenedState, OpenStateError> {
         for generation in self.found.generations.clone() {
             // Keep one generation for diagnosis: the one that CHECKPOINT names, or else the newest.
-            let named = match &self.found.checkpoint {
-                FoundCheckpoint::Valid(record) => record.generation,
+            let checkpointed_generation = match &self.found.checkpoint {
+                CheckpointStatus::Valid(record) => record.generation,
                 _ => self.found.generations.last().copied().unwrap_or_default(),
             };
             let dir = generation_dir(&self.options.dir, generation);
-            if generation == named { set_aside(&self.options.dir, &dir)? } else { remove_tree(&dir)? }
+            if generation == checkpointed_generation {
+                set_generation_aside(&self.options.dir, &dir)?
+            } else {
+                remove_tree(&dir)?
+            }
         }
         // So far, only the header of the newest snapshot may have been read.
-        check_snapshot(self.snapshots)?;
+        verify_newest_snapshot(self.snapshots)?;
         let (store, from) = match self.snapshots.current() {
             Some(snapshot) => {
-                let mut rows = snapshot.rows().map_err(|_| OpenStateError::Rebuild(Error::SnapshotMismatch))?;
+                let mut rows = snapshot.row_source().map_err(|_| OpenStateError::Rebuild(Error::SnapshotMismatch))?;
                 (self.create_generation(snapshot.meta(), &mut rows)?, snapshot.meta().applied)
             }
             None => (self.create_generation(&StateMeta::default(), &mut NoRows)?, None),
@@ -538,16 +541,16 @@ impl StateOpener<'_> {
         meta: &StateMeta,
         rows: &mut dyn RowSource,
     ) -> Result<EncryptedState, OpenStateError> {
-        let named = match &self.found.checkpoint {
-            FoundCheckpoint::Valid(record) => record.generation,
+        let checkpointed_generation = match &self.found.checkpoint {
+            CheckpointStatus::Valid(record) => record.generation,
             _ => 0,
         };
-        let highest = self.found.generations.last().copied().unwrap_or_default().max(named);
+        let highest = self.found.generations.last().copied().unwrap_or_default().max(checkpointed_generation);
         let generation = highest.saturating_add(1);
         let options = self.options;
         let dir = generation_dir(&options.dir, generation);
         let instance = EngineInstance::create(&self.engines, options.engine, dir, &*options.cipher, options.schema)
-            .and_then(|empty| empty.fill(&*options.cipher, meta, rows, Parallelism::Several))
+            .and_then(|empty| empty.fill_from_rows(&*options.cipher, meta, rows, Parallelism::Several))
             .map_err(OpenStateError::Rebuild)?;
         let record = CheckpointRecord {
             owner: options.owner,
@@ -556,8 +559,8 @@ impl StateOpener<'_> {
             meta: StateMeta { membership: Vec::new(), ..meta.clone() },
         };
         sync_dir(&options.dir)?;
-        let file = CheckpointFile::create(&options.dir.join(CHECKPOINT), record)?;
-        remove_durably(&options.dir.join(DISTRUST))?;
+        let file = CheckpointFile::create(&options.dir.join(CHECKPOINT_FILE), record)?;
+        remove_durably(&options.dir.join(DISTRUST_FILE))?;
         clear_open_attempts(&options.dir)?;
         let verification = RowsVerification::verified();
         Ok(self.build_store(file, OpenedEngine { instance: Arc::new(instance), meta: meta.clone(), verification }))
@@ -570,7 +573,7 @@ impl StateOpener<'_> {
 }
 
 /// Verifies the newest snapshot. A damaged file is set aside, so only I/O errors are returned.
-fn check_snapshot(snapshots: &SnapshotStore) -> Result<(), FsError> {
+fn verify_newest_snapshot(snapshots: &SnapshotStore) -> Result<(), FsError> {
     match snapshots.verify_newest() {
         Err(snapshot::Error::File(error)) => Err(error),
         Ok(()) | Err(_) => Ok(()),
@@ -578,7 +581,7 @@ fn check_snapshot(snapshots: &SnapshotStore) -> Result<(), FsError> {
 }
 
 fn record_open_attempt(dir: &Path) -> Result<(), FsError> {
-    let path = dir.join(OPENING);
+    let path = dir.join(OPENING_FILE);
     OpenOptions::new()
         .create(true)
         .append(true)
@@ -592,7 +595,7 @@ fn record_open_attempt(dir: &Path) -> Result<(), FsError> {
 }
 
 fn clear_open_attempts(dir: &Path) -> Result<(), FsError> {
-    remove_durably(&dir.join(OPENING))
+    remove_durably(&dir.join(OPENING_FILE))
 }
 
 fn rebuild_reason(error: &Error) -> RebuildReason {
@@ -605,7 +608,7 @@ fn rebuild_reason(error: &Error) -> RebuildReason {
 }
 
 /// Returns the numbers that follow `prefix` in the names of the directory's entries, in ascending order.
-fn numbered_entries(dir: &Path, prefix: &str) -> Result<Vec<u64>, FsError> {
+fn list_numbered_entries(dir: &Path, prefix: &str) -> Result<Vec<u64>, FsError> {
     let mut numbers = Vec::new();
     for entry in fs::read_dir(dir).map_err(io_error("list", dir))? {
         let name = entry.map_err(io_error("list", dir))?.file_name();
@@ -618,7 +621,7 @@ fn numbered_entries(dir: &Path, prefix: &str) -> Result<Vec<u64>, FsError> {
 }
 
 fn list_generations(dir: &Path) -> Result<Vec<u64>, FsError> {
-    numbered_entries(dir, "gen-")
+    list_numbered_entries(dir, "gen-")
 }
 
 fn remove_tree(path: &Path) -> Result<(), FsError> {
@@ -628,12 +631,12 @@ fn remove_tree(path: &Path) -> Result<(), FsError> {
     }
 }
 
-fn set_aside(dir: &Path, bad: &Path) -> Result<(), FsError> {
-    let mut kept = numbered_entries(dir, instance::SET_ASIDE_PREFIX)?;
-    let next = kept.last().copied().unwrap_or_default().saturating_add(1);
+fn set_generation_aside(dir: &Path, bad: &Path) -> Result<(), FsError> {
+    let mut numbers = list_numbered_entries(dir, instance::SET_ASIDE_PREFIX)?;
+    let next = numbers.last().copied().unwrap_or_default().saturating_add(1);
     fs::rename(bad, dir.join(format!("{}{next}", instance::SET_ASIDE_PREFIX))).map_err(io_error("rename", bad))?;
-    kept.push(next);
-    for old in kept.iter().take(kept.len().saturating_sub(SET_ASIDE_KEPT)) {
+    numbers.push(next);
+    for old in numbers.iter().take(numbers.len().saturating_sub(SET_ASIDE_KEPT)) {
         remove_tree(&dir.join(format!("{}{old}", instance::SET_ASIDE_PREFIX)))?;
     }
     sync_dir(dir)

@@ -1,7 +1,7 @@
 //! Settings of the log, the rows and the format level.
 
 use super::state::EngineKind;
-use plantao_node_base::config::parsers::{SettingParser, bytes, word};
+use plantao_node_base::config::parsers::{SettingParser, byte_size, one_of_words};
 use plantao_node_base::config::{SettingValue, settings};
 use plantao_node_types::level::{LEVEL_NEWEST, LEVEL_SERVED};
 
@@ -9,9 +9,9 @@ settings! {
     /// How the node stores its log and rows.
     pub struct StorageSettings in "storage" {
         /// Space to keep free on the disk of node.data_dir. The cluster refuses writes unless a majority of the voters have this much.
-        reserve_bytes: u64 = "reserve", default("\"256 MiB\""), bytes(0..=1 << 50);
+        reserve_bytes: u64 = "reserve", default("\"256 MiB\""), byte_size(0..=1 << 50);
         /// Database engine: "fjall" (units) or "sled" (off-site).
-        engine: EngineKind = "engine", default("\"fjall\""), word(&[("fjall", EngineKind::Fjall), ("sled", EngineKind::Sled)]);
+        engine: EngineKind = "engine", default("\"fjall\""), one_of_words(&[("fjall", EngineKind::Fjall), ("sled", EngineKind::Sled)]);
     }
 }
 

@@ -21,10 +21,10 @@ pub const ENGINES: [EngineKind; 2] = [EngineKind::Fjall, EngineKind::Sled];
 pub const TEST_SCHEMA: &RowSchema = &RowSchema {
     is_never_overwritten: |key| matches!(key.first(), Some(0x51 | 0x61 | 0x70)),
     owner_key: |_| None,
-    window_bytes: |_| None,
+    window_prefix_len: |_| None,
     history_kinds: &[0x51, 0x70],
     audit_trail_kind: 0x70,
-    recent_audit_trail: |_| Ok(vec![0x70]),
+    gapless_audit_start: |_| Ok(vec![0x70]),
     level_key: || vec![0x1b],
     level: |view| Ok(view.get(&[0x1b])?.map_or(LEVEL_FIRST, |value| value[0].into())),
 };
@@ -40,15 +40,15 @@ impl TestRowCipher {
         Arc::new(Self { key: [node; 32], nonce: AtomicU64::new(1) })
     }
 
-    fn keyed(&self, what: u8, row_key: &[u8], nonce: &[u8]) -> blake3::Hasher {
+    fn keyed_hasher(&self, what: u8, row_key: &[u8], nonce: &[u8]) -> blake3::Hasher {
         let mut hasher = blake3::Hasher::new_keyed(&self.key);
         hasher.update(&[what]).update(&(row_key.len() as u64).to_le_bytes()).update(row_key).update(nonce);
         hasher
     }
 
-    fn stream(&self, row_key: &[u8], nonce: &[u8], text: &[u8]) -> Vec<u8> {
+    fn xor_key_stream(&self, row_key: &[u8], nonce: &[u8], text: &[u8]) -> Vec<u8> {
         let mut stream = vec![0; text.len()];
-        self.keyed(0, row_key, nonce).finalize_xof().fill(&mut stream);
+        self.keyed_hasher(0, row_key, nonce).finalize_xof().fill(&mut stream);
         stream.iter().zip(text).map(|(a, b)| a ^ b).collect()
     }
 }
@@ -56,18 +56,18 @@ impl TestRowCipher {
 impl RowCipher for TestRowCipher {
     fn encrypt(&self, row_key: &[u8], plaintext: &[u8]) -> Vec<u8> {
         let nonce = self.nonce.fetch_add(1, Ordering::Relaxed).to_le_bytes();
-        let text = self.stream(row_key, &nonce, plaintext);
-        let tag = self.keyed(1, row_key, &nonce).update(&text).finalize();
+        let text = self.xor_key_stream(row_key, &nonce, plaintext);
+        let tag = self.keyed_hasher(1, row_key, &nonce).update(&text).finalize();
         [&nonce, &tag.as_bytes()[..16], &text].concat()
     }
 
     fn decrypt(&self, row_key: &[u8], ciphertext: &[u8]) -> Result<Vec<u8>, RowDecryptError> {
         let (nonce, rest) = ciphertext.split_at_checked(8).ok_or(RowDecryptError)?;
         let (tag, text) = rest.split_at_checked(16).ok_or(RowDecryptError)?;
-        if self.keyed(1, row_key, nonce).update(text).finalize().as_bytes()[..16] != *tag {
+        if self.keyed_hasher(1, row_key, nonce).update(text).finalize().as_bytes()[..16] != *tag {
             return Err(RowDecryptError);
         }
-        Ok(self.stream(row_key, nonce, text))
+        Ok(self.xor_key_stream(row_key, nonce, text))
     }
 
     fn checksum_key(&self) -> [u8; 16] {
@@ -117,16 +117,16 @@ impl TestStorage {
     }
 
     pub fn open_with(&self, engines: EngineOpener) -> Arc<dyn StateStore> {
-        open_state::open_with(&self.options, &self.snapshots(), engines).unwrap().store
+        open_state::open_with_engines(&self.options, &self.snapshots(), engines).unwrap().store
     }
 
-    pub fn generation(&self) -> PathBuf {
-        let mut found: Vec<_> = std::fs::read_dir(&self.options.dir)
+    pub fn generation_dir(&self) -> PathBuf {
+        let mut dirs: Vec<_> = std::fs::read_dir(&self.options.dir)
             .unwrap()
             .map(|entry| entry.unwrap().path())
             .filter(|path| path.file_name().unwrap().to_str().unwrap().starts_with("gen-"))
             .collect();
-        assert_eq!(found.len(), 1, "{found:?}");
-        found.remove(0)
+        assert_eq!(dirs.len(), 1, "{dirs:?}");
+        dirs.remove(0)
     }
 }

@@ -19,7 +19,7 @@ pub enum Parallelism {
 
 impl Parallelism {
     /// Produces `items` on this thread while `work` consumes them. Production stops when `work` returns.
-    pub(crate) fn pipeline<T: Send, R: Send>(
+    pub(crate) fn run_pipeline<T: Send, R: Send>(
         self,
         mut items: impl Iterator<Item = T>,
         work: impl FnOnce(&mut dyn Iterator<Item = T>) -> R + Send,
@@ -29,11 +29,11 @@ impl Parallelism {
         }
         thread::scope(|scope| {
             let (sender, receiver) = sync_channel(ITEMS_AHEAD);
-            let working = scope.spawn(|| work(&mut receiver.into_iter()));
+            let consumer = scope.spawn(|| work(&mut receiver.into_iter()));
             // A send fails only when `work` has ended, and its result says why.
             let _ = items.try_for_each(|item| sender.send(item));
             drop(sender);
-            working.join().unwrap_or_else(|panic| resume_unwind(panic))
+            consumer.join().unwrap_or_else(|panic| resume_unwind(panic))
         })
     }
 }
@@ -45,9 +45,9 @@ mod tests {
     #[test]
     fn items_arrive_in_order_and_stop_when_the_consumer_returns() {
         for threads in [Parallelism::One, Parallelism::Several] {
-            assert_eq!(threads.pipeline(0..100, |items| Vec::from_iter(items)), Vec::from_iter(0..100));
+            assert_eq!(threads.run_pipeline(0..100, |items| Vec::from_iter(items)), Vec::from_iter(0..100));
             let mut made = 0;
-            let first = threads.pipeline((0..1_000).inspect(|_| made += 1), |items| items.next());
+            let first = threads.run_pipeline((0..1_000).inspect(|_| made += 1), |items| items.next());
             assert_eq!(first, Some(0));
             assert!(made <= 2 + ITEMS_AHEAD, "{made}");
         }

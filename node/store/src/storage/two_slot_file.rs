@@ -18,7 +18,7 @@ use super::fs::{FsError, overwrite_in_place, read_bounded, write_durably};
 const FORMAT: u32 = 1;
 const SLOT_STRIDE: usize = 16 * 1024;
 /// Writes are padded to this size and not to a whole slot, so that a small record costs a small write.
-const BLOCK: usize = 4096;
+const BLOCK_BYTES: usize = 4096;
 const DIGEST_BYTES: usize = 64;
 
 #[derive(Serialize, Deserialize)]
@@ -36,7 +36,7 @@ pub struct TwoSlotFile<T> {
     /// The sequence of the newest slot, or `None` if the file is missing or has no valid slot.
     sequence: Option<u64>,
     content: Option<T>,
-    damaged: bool,
+    is_damaged: bool,
 }
 
 impl<T: Serialize + DeserializeOwned> TwoSlotFile<T> {
@@ -48,17 +48,17 @@ impl<T: Serialize + DeserializeOwned> TwoSlotFile<T> {
         let bytes = match read_bounded(path, 2 * SLOT_STRIDE as u64) {
             Ok(bytes) => bytes,
             Err(error) if error.is_not_found() => {
-                return Ok(Self { path: path.to_owned(), sequence: None, content: None, damaged: false });
+                return Ok(Self { path: path.to_owned(), sequence: None, content: None, is_damaged: false });
             }
             Err(FsError::TooLarge { .. }) => Vec::new(),
             Err(error) => return Err(error),
         };
-        let slots = [0, 1].map(|slot| decode::<T>(&bytes, slot));
+        let slots = [0, 1].map(|slot| decode_slot::<T>(&bytes, slot));
         let newest = slots.into_iter().flatten().max_by_key(|slot| slot.sequence);
-        let damaged = newest.is_none();
+        let is_damaged = newest.is_none();
         // Without a valid slot, the next write recreates the file.
         let (sequence, content) = newest.map(|slot| (slot.sequence, slot.content)).unzip();
-        Ok(Self { path: path.to_owned(), sequence, content, damaged })
+        Ok(Self { path: path.to_owned(), sequence, content, is_damaged })
     }
 
     /// Returns the newest record.
@@ -68,7 +68,7 @@ impl<T: Serialize + DeserializeOwned> TwoSlotFile<T> {
 
     /// Whether the file exists but has no valid slot.
     pub fn is_damaged(&self) -> bool {
-        self.damaged
+        self.is_damaged
     }
 
     /// Writes into the older slot and syncs it.
@@ -78,20 +78,20 @@ impl<T: Serialize + DeserializeOwned> TwoSlotFile<T> {
     pub fn write(&mut self, content: T) -> Result<(), FsError> {
         let sequence = self.sequence.map_or(0, |sequence| sequence.wrapping_add(1));
         let slot = Slot { format: FORMAT, sequence, content };
-        let mut bytes = encode(&slot);
+        let mut bytes = encode_slot(&slot);
         if bytes.len() > SLOT_STRIDE {
             return Err(FsError::TooLarge { path: self.path.clone(), bytes_max: SLOT_STRIDE as u64 });
         }
         if self.sequence.is_some() {
-            bytes.resize(bytes.len().next_multiple_of(BLOCK), 0);
-            overwrite_in_place(&self.path, offset(sequence) as u64, &bytes)?;
+            bytes.resize(bytes.len().next_multiple_of(BLOCK_BYTES), 0);
+            overwrite_in_place(&self.path, slot_offset(sequence) as u64, &bytes)?;
         } else {
             bytes.resize(2 * SLOT_STRIDE, 0);
             write_durably(&self.path, &bytes)?;
         }
         self.sequence = Some(sequence);
         self.content = Some(slot.content);
-        self.damaged = false;
+        self.is_damaged = false;
         Ok(())
     }
 
@@ -105,16 +105,16 @@ impl<T: Serialize + DeserializeOwned> TwoSlotFile<T> {
     }
 }
 
-fn offset(sequence: u64) -> usize {
+fn slot_offset(sequence: u64) -> usize {
     if sequence.is_multiple_of(2) { 0 } else { SLOT_STRIDE }
 }
 
-fn encode<T: Serialize>(slot: &Slot<T>) -> Vec<u8> {
+fn encode_slot<T: Serialize>(slot: &Slot<T>) -> Vec<u8> {
     let json = serde_json::to_string(slot).expect("numbers, texts and lists are JSON");
     format!("{json}\n{}\n", blake3::hash(json.as_bytes()).to_hex()).into_bytes()
 }
 
-fn decode<T: DeserializeOwned>(file: &[u8], slot: usize) -> Option<Slot<T>> {
+fn decode_slot<T: DeserializeOwned>(file: &[u8], slot: usize) -> Option<Slot<T>> {
     let bytes = file.get(slot * SLOT_STRIDE..)?;
     let bytes = bytes.get(..SLOT_STRIDE).unwrap_or(bytes);
     let end = bytes.iter().position(|byte| *byte == b'\n')?;
@@ -124,12 +124,12 @@ fn decode<T: DeserializeOwned>(file: &[u8], slot: usize) -> Option<Slot<T>> {
         return None;
     }
     let read: Slot<T> = serde_json::from_slice(json).ok()?;
-    (read.format == FORMAT && offset(read.sequence) == slot * SLOT_STRIDE).then_some(read)
+    (read.format == FORMAT && slot_offset(read.sequence) == slot * SLOT_STRIDE).then_some(read)
 }
 
 /// For `plantao_node::fuzzing`: decodes a whole file, and encodes each valid slot again.
-pub fn reencode<T: Serialize + DeserializeOwned>(file: &[u8]) -> [Option<Vec<u8>>; 2] {
-    [0, 1].map(|slot| Some(encode(&decode::<T>(file, slot)?)))
+pub fn reencode_slots<T: Serialize + DeserializeOwned>(file: &[u8]) -> [Option<Vec<u8>>; 2] {
+    [0, 1].map(|slot| Some(encode_slot(&decode_slot::<T>(file, slot)?)))
 }
 
 #[cfg(test)]
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_that_was_written_twice_survives_any_flipped_bit() {
+    fn record_written_to_both_slots_survives_any_flipped_bit() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("record");
         open(&path).write_both_slots(vec![1, 2]).unwrap();
@@ -176,7 +176,7 @@ mod tests {
         for at in (0..written * 8).chain(SLOT_STRIDE * 8..(SLOT_STRIDE + written) * 8) {
             let mut bad = good.clone();
             bad[at / 8] ^= 1 << (at % 8);
-            let slots = [0, 1].map(|slot| decode::<Vec<u64>>(&bad, slot).map(|slot| slot.content));
+            let slots = [0, 1].map(|slot| decode_slot::<Vec<u64>>(&bad, slot).map(|slot| slot.content));
             assert_eq!(slots.iter().flatten().collect::<Vec<_>>(), [&vec![1, 2]], "bit {at}");
         }
     }

@@ -1,6 +1,6 @@
 //! A client with its own unit, professional, room and patient, for timed writes and visits.
 
-use plantao_client::{Cluster, Id, Written};
+use plantao_client::{Cluster, Id, WriteConfirmation};
 use plantao_proto::public::v1;
 use std::cell::Cell;
 
@@ -18,7 +18,7 @@ pub struct BookingClient {
 
 impl BookingClient {
     /// Registers the client's unit, practitioner, room and first patient.
-    pub async fn open(client: Cluster) -> anyhow::Result<Self> {
+    pub async fn register(client: Cluster) -> anyhow::Result<Self> {
         let [unit, practitioner, room] = [Id::random()?, Id::random()?, Id::random()?];
         let (unit_id, name) = (unit.to_wire(), format!("desk-{}", &unit.to_string()[..8]));
         let unit = v1::Unit { id: unit_id.clone(), slug: name.clone(), name: name.clone(), ..Default::default() };
@@ -35,12 +35,12 @@ impl BookingClient {
         let room = Some(v1::Room { id: room.to_wire(), unit_id: unit_id(), name: name(), ..Default::default() });
         client.register_room(v1::RegisterRoomRequest { header: None, room }).await?;
         let mut booking_client = Self { client, slot, patient: Id::random()?, booked: Cell::new(0) };
-        booking_client.take_patient(v1::Demographics { name: name(), ..Default::default() }).await?;
+        booking_client.switch_to_new_patient(v1::Demographics { name: name(), ..Default::default() }).await?;
         Ok(booking_client)
     }
 
     /// Registers a new patient, whom all later bookings and records refer to.
-    pub async fn take_patient(&mut self, demographics: v1::Demographics) -> anyhow::Result<()> {
+    pub async fn switch_to_new_patient(&mut self, demographics: v1::Demographics) -> anyhow::Result<()> {
         self.patient = Id::random()?;
         let (patient_id, unit_id, demographics) =
             (self.patient.to_wire(), self.slot.unit_id.clone(), Some(demographics));
@@ -51,7 +51,7 @@ impl BookingClient {
     }
 
     /// Runs a visit as staff do: books, marks the arrival, opens the chart `openings` times, adds a note, and closes the visit.
-    pub async fn visit(&self, openings: usize, note_bytes: usize) -> anyhow::Result<()> {
+    pub async fn run_visit(&self, openings: usize, note_bytes: usize) -> anyhow::Result<()> {
         let id = Id::random()?;
         let change = |seen_version, state: v1::AppointmentState| {
             let request = v1::ChangeAppointmentStateRequest {
@@ -62,7 +62,7 @@ impl BookingClient {
             };
             self.client.change_appointment_state(request)
         };
-        self.book_as(id, &self.client).await?;
+        self.book_with_id(id, &self.client).await?;
         change(1, v1::AppointmentState::Arrived).await?;
         for _ in 0..openings {
             self.client
@@ -74,16 +74,16 @@ impl BookingClient {
     }
 
     /// Books the next free slot.
-    pub async fn book(&self) -> anyhow::Result<()> {
+    pub async fn book_next_slot(&self) -> anyhow::Result<()> {
         self.book_through(&self.client).await.map(drop)
     }
 
     /// Books the next free slot through the given connection instead of this client's own.
-    pub async fn book_through(&self, client: &Cluster) -> anyhow::Result<Written> {
-        self.book_as(Id::random()?, client).await
+    pub async fn book_through(&self, client: &Cluster) -> anyhow::Result<WriteConfirmation> {
+        self.book_with_id(Id::random()?, client).await
     }
 
-    async fn book_as(&self, id: Id, client: &Cluster) -> anyhow::Result<Written> {
+    async fn book_with_id(&self, id: Id, client: &Cluster) -> anyhow::Result<WriteConfirmation> {
         let start_ms = FIRST_SLOT_MS + self.booked.replace(self.booked.get() + 1) * SLOT_MS;
         let request = v1::BookRequest {
             appointment_id: id.to_wire(),

@@ -5,7 +5,9 @@ use crate::command::{pass_or_fail, print_line};
 use anyhow::Context;
 use plantao_client::Cluster;
 use plantao_node_local::local_cluster::LocalCluster;
-use plantao_node_local::local_cluster::checks::{AcknowledgedReport, OverlapReport, check_acknowledged, find_overlaps};
+use plantao_node_local::local_cluster::checks::{
+    AcknowledgedReport, OverlapReport, check_acknowledged_writes, find_overlaps,
+};
 use plantao_node_local::local_cluster::load::{LoadFixture, WriteLedger};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -26,14 +28,14 @@ pub struct FinalChecks {
 
 impl FinalChecks {
     /// Waits for the cluster to settle, then runs the checks. The load must have ended.
-    pub async fn of(
+    pub async fn run(
         cluster: &LocalCluster,
         client: &Cluster,
-        stage: &LoadFixture,
+        fixture: &LoadFixture,
         ledger: WriteLedger,
     ) -> anyhow::Result<Self> {
         Ok(Self {
-            acknowledged: check_writes_on_each_node(cluster, client, stage, &ledger).await?,
+            acknowledged: check_writes_on_each_node(cluster, client, fixture, &ledger).await?,
             undecided: ledger.undecided.len() as u64,
             failed: ledger.failed,
             first_failure: ledger.first_failure,
@@ -73,14 +75,14 @@ impl FinalChecks {
 pub async fn check_writes_on_each_node(
     cluster: &LocalCluster,
     client: &Cluster,
-    stage: &LoadFixture,
+    fixture: &LoadFixture,
     ledger: &WriteLedger,
 ) -> anyhow::Result<BTreeMap<String, AcknowledgedReport>> {
-    cluster.settle().await?;
+    cluster.wait_until_settled().await?;
     let mut found = BTreeMap::new();
     for node in cluster.nodes().iter().filter(|node| node.spec().keyed) {
-        let only = client.only(&node.public()).context("a unit is not among the endpoints")?;
-        found.insert(node.name().to_owned(), check_acknowledged(&only, stage, ledger).await?);
+        let only = client.with_only_endpoint(&node.public_address()).context("a unit is not among the endpoints")?;
+        found.insert(node.name().to_owned(), check_acknowledged_writes(&only, fixture, ledger).await?);
     }
     Ok(found)
 }

@@ -1,6 +1,6 @@
 //! Helpers for tests of images: sample images, consents, raw upload calls, and the resulting chunk files.
 
-use crate::clinic::world::{DAY, NOON, SOFTWARE, World, id};
+use crate::clinic::world::{ClinicFixture, DAY, NOON, SOFTWARE, random_id};
 use crate::probes::raw;
 use crate::wait::until;
 use bytes::Bytes;
@@ -19,7 +19,7 @@ use tonic::{Request, Status};
 pub const MIB: usize = CHUNK_BYTES as usize;
 
 /// Generates bytes that start like a DICOM file, and differ for each `seed`.
-pub fn dicom(seed: u8, bytes: usize) -> Bytes {
+pub fn sample_dicom(seed: u8, bytes: usize) -> Bytes {
     let mut image: Vec<u8> = (0..bytes).map(|at| (at * 31 / 7 + at / 4096 + usize::from(seed)) as u8).collect();
     image[..132].fill(0);
     image[128..132].copy_from_slice(b"DICM");
@@ -27,13 +27,13 @@ pub fn dicom(seed: u8, bytes: usize) -> Bytes {
 }
 
 /// Generates a valid, uncompressed grey PNG of `edge` by `edge` pixels.
-pub fn png(edge: u32) -> Bytes {
+pub fn sample_png(edge: u32) -> Bytes {
     fn crc(bytes: &[u8]) -> u32 {
         !bytes.iter().fold(!0_u32, |crc, byte| {
             (0..8).fold(crc ^ u32::from(*byte), |crc, _| if crc & 1 == 1 { crc >> 1 ^ 0xedb8_8320 } else { crc >> 1 })
         })
     }
-    fn block(kind: &[u8], body: &[u8]) -> Vec<u8> {
+    fn png_block(kind: &[u8], body: &[u8]) -> Vec<u8> {
         let named = [kind, body].concat();
         [&u32::try_from(body.len()).unwrap().to_be_bytes()[..], &named, &crc(&named).to_be_bytes()].concat()
     }
@@ -53,12 +53,14 @@ pub fn png(edge: u32) -> Bytes {
     });
     pixels.extend_from_slice(&(b << 16 | a).to_be_bytes());
     let head = [&edge.to_be_bytes()[..], &edge.to_be_bytes(), &[8, 0, 0, 0, 0]].concat();
-    [&b"\x89PNG\r\n\x1a\n"[..], &block(b"IHDR", &head), &block(b"IDAT", &pixels), &block(b"IEND", b"")].concat().into()
+    [&b"\x89PNG\r\n\x1a\n"[..], &png_block(b"IHDR", &head), &png_block(b"IDAT", &pixels), &png_block(b"IEND", b"")]
+        .concat()
+        .into()
 }
 
 /// Records a patient's consent to clinical images.
-pub async fn consent(world: &World, patient: Id) -> Id {
-    let consent = id();
+pub async fn record_image_consent(world: &ClinicFixture, patient: Id) -> Id {
+    let consent = random_id();
     let request = wire::GrantConsentRequest {
         header: None,
         consent_id: consent.to_wire(),
@@ -73,10 +75,10 @@ pub async fn consent(world: &World, patient: Id) -> Id {
     consent
 }
 
-pub fn image(world: &World, patient: Id, consent_id: Id, media_type: MediaType) -> NewImage {
+pub fn new_image(world: &ClinicFixture, patient: Id, consent_id: Id, media_type: MediaType) -> NewImage {
     NewImage {
-        upload_id: id(),
-        image_id: id(),
+        upload_id: random_id(),
+        image_id: random_id(),
         patient_id: patient,
         unit_id: world.centro.unit,
         visit_id: None,
@@ -89,7 +91,11 @@ pub fn image(world: &World, patient: Id, consent_id: Id, media_type: MediaType) 
     }
 }
 
-pub async fn put(cluster: &Cluster, image: &NewImage, bytes: &Bytes) -> Result<wire::ImageCommitted, PutError> {
+pub async fn upload_image(
+    cluster: &Cluster,
+    image: &NewImage,
+    bytes: &Bytes,
+) -> Result<wire::ImageCommitted, PutError> {
     cluster.put_image(image, Arc::new(bytes.clone()), |_| {}).await
 }
 
@@ -97,7 +103,7 @@ pub fn read_request(image_id: Id) -> wire::ReadImageRequest {
     wire::ReadImageRequest { image_id: image_id.to_wire(), ..Default::default() }
 }
 
-pub async fn get(
+pub async fn download_image(
     cluster: &Cluster,
     request: wire::ReadImageRequest,
 ) -> Result<(wire::ImageHeader, Vec<u8>), ReadError> {
@@ -111,9 +117,9 @@ pub async fn get(
     Ok((header, all))
 }
 
-pub async fn assert_reads_back(world: &World, image_id: Id, bytes: &Bytes, from: &[&str]) {
+pub async fn assert_reads_back(world: &ClinicFixture, image_id: Id, bytes: &Bytes, from: &[&str]) {
     for node in from {
-        let (header, found) = get(&world.client_of(node), read_request(image_id)).await.unwrap();
+        let (header, found) = download_image(&world.client_of(node), read_request(image_id)).await.unwrap();
         assert!(found == *bytes, "{node} gives other bytes");
         assert_eq!(header.bytes, bytes.len() as u64);
     }
@@ -124,13 +130,18 @@ pub async fn get_image(cluster: &Cluster, image_id: Id) -> wire::Image {
     cluster.get_image(request).await.unwrap().image.unwrap()
 }
 
-pub fn client(world: &World, node: &str) -> ImageServiceClient<Channel> {
+pub fn image_client(world: &ClinicFixture, node: &str) -> ImageServiceClient<Channel> {
     let (certificate, key) = world.cluster.credentials(SOFTWARE);
-    ImageServiceClient::new(raw::with_files(&world.cluster, &certificate, &key, &world.cluster.node(node).public()))
+    ImageServiceClient::new(raw::channel_with_certificate(
+        &world.cluster,
+        &certificate,
+        &key,
+        &world.cluster.node(node).public_address(),
+    ))
 }
 
 /// Sends these chunks unchanged in one call.
-pub async fn send(
+pub async fn send_chunks(
     client: &mut ImageServiceClient<Channel>,
     upload: Id,
     chunks: Vec<(u32, Bytes)>,
@@ -143,16 +154,20 @@ pub async fn send(
     Ok(client.upload(Request::new(stream::iter(messages))).await?.into_inner().upload.unwrap())
 }
 
-pub fn chunks(bytes: &Bytes) -> Vec<(u32, Bytes)> {
+pub fn split_into_chunks(bytes: &Bytes) -> Vec<(u32, Bytes)> {
     let starts = (0..bytes.len()).step_by(MIB);
     (0..).zip(starts.map(|start| bytes.slice(start..bytes.len().min(start + MIB)))).collect()
 }
 
-pub async fn begin(world: &World, new: &NewImage, bytes: u64) -> Result<wire::Upload, plantao_client::Error> {
-    world.client_of("centro").begin_upload(begin_request(new, bytes)).await
+pub async fn start_upload(
+    world: &ClinicFixture,
+    new: &NewImage,
+    bytes: u64,
+) -> Result<wire::Upload, plantao_client::Error> {
+    world.client_of("centro").begin_upload(begin_upload_request(new, bytes)).await
 }
 
-pub fn begin_request(new: &NewImage, bytes: u64) -> wire::BeginUploadRequest {
+pub fn begin_upload_request(new: &NewImage, bytes: u64) -> wire::BeginUploadRequest {
     wire::BeginUploadRequest {
         header: None,
         document: Default::default(),
@@ -172,10 +187,10 @@ pub fn begin_request(new: &NewImage, bytes: u64) -> wire::BeginUploadRequest {
     }
 }
 
-pub fn number(status: &Status) -> Option<&str> {
+pub fn error_code_of(status: &Status) -> Option<&str> {
     status.metadata().get(CODE_KEY)?.to_str().ok()
 }
-pub fn chunk_files(world: &World, node: &str) -> Vec<PathBuf> {
+pub fn chunk_files(world: &ClinicFixture, node: &str) -> Vec<PathBuf> {
     let root = world.cluster.node(node).data_dir().join("chunks");
     let mut files = Vec::new();
     for partition in fs::read_dir(&root).unwrap().map(|entry| entry.unwrap().path()) {
@@ -192,7 +207,7 @@ pub fn chunk_files(world: &World, node: &str) -> Vec<PathBuf> {
     files
 }
 /// Waits until each node has all chunks that are placed on it, after which no new files appear.
-pub async fn wait_for_copies(world: &World) {
+pub async fn wait_for_copies(world: &ClinicFixture) {
     until("every copy in its place", || async {
         let status = world.cluster.status("centro").await.map_err(|error| error.to_string())?;
         let nodes = status.images.map(|images| images.nodes).unwrap_or_default();
@@ -203,7 +218,7 @@ pub async fn wait_for_copies(world: &World) {
 }
 
 /// Waits for the copy that is off-site, the last of the three.
-pub async fn wait_for_off_site_copy(world: &World, image_id: Id) {
+pub async fn wait_for_off_site_copy(world: &ClinicFixture, image_id: Id) {
     until("the off-site copy", || async {
         let now = get_image(&world.client_of("centro"), image_id).await;
         if now.status() == ImageStatus::Protected { Ok(()) } else { Err(format!("{:?}", now.status())) }
@@ -212,12 +227,15 @@ pub async fn wait_for_off_site_copy(world: &World, image_id: Id) {
 }
 
 /// Stores an image whose bytes, name and remarks contain identifying text.
-pub async fn store_identifying_image(world: &World, patient: Id, text: &str) {
-    let agreed = consent(world, patient).await;
-    let mut bytes = dicom(5, MIB + 300).to_vec();
+pub async fn store_identifying_image(world: &ClinicFixture, patient: Id, text: &str) {
+    let agreed = record_image_consent(world, patient).await;
+    let mut bytes = sample_dicom(5, MIB + 300).to_vec();
     bytes[200..200 + text.len()].copy_from_slice(text.as_bytes());
-    let new =
-        NewImage { name: text.to_owned(), remarks: text.to_owned(), ..image(world, patient, agreed, MediaType::Dicom) };
-    put(&world.client_of("centro"), &new, &bytes.into()).await.unwrap();
+    let new = NewImage {
+        name: text.to_owned(),
+        remarks: text.to_owned(),
+        ..new_image(world, patient, agreed, MediaType::Dicom)
+    };
+    upload_image(&world.client_of("centro"), &new, &bytes.into()).await.unwrap();
     wait_for_off_site_copy(world, new.image_id).await;
 }

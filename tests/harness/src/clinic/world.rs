@@ -34,14 +34,14 @@ pub struct UnitFixture {
     pub rooms: [Id; 2],
 }
 
-pub struct World {
+pub struct ClinicFixture {
     pub cluster: TestCluster,
     pub centro: UnitFixture,
     pub jardins: UnitFixture,
     pub patients: [Id; 3],
 }
 
-pub fn id() -> Id {
+pub fn random_id() -> Id {
     Id::random().unwrap()
 }
 
@@ -53,9 +53,9 @@ pub fn refusal_code<T: std::fmt::Debug>(result: Result<T, Error>) -> u32 {
     }
 }
 
-impl World {
+impl ClinicFixture {
     pub async fn start(settings: &[&str]) -> Self {
-        Self::start_program(programs::daemon(), settings).await
+        Self::start_program(programs::daemon_path(), settings).await
     }
 
     /// Starts the fixture with another `plantaod` program.
@@ -65,7 +65,7 @@ impl World {
         let software = cluster.client(SOFTWARE, &["centro", "jardins"]);
         let centro = UnitFixture::register(&software, "centro").await;
         let jardins = UnitFixture::register(&software, "jardins").await;
-        let mut patients = [id(), id(), id()];
+        let mut patients = [random_id(), random_id(), random_id()];
         for (patient, (name, cpf, phone, email)) in patients.iter_mut().zip(PEOPLE) {
             let demographics = Demographics {
                 name: name.to_owned(),
@@ -104,7 +104,7 @@ impl World {
     }
 
     /// A small record of a patient, written in the first unit.
-    pub fn record(&self, record: Id, patient: Id) -> AddRecordRequest {
+    pub fn record_request(&self, record: Id, patient: Id) -> AddRecordRequest {
         AddRecordRequest {
             header: None,
             record_id: record.to_wire(),
@@ -117,7 +117,7 @@ impl World {
     }
 
     /// Lists everything that a refused request could have changed, as the public plane shows it.
-    pub async fn listing(&self) -> Vec<String> {
+    pub async fn list_all_data(&self) -> Vec<String> {
         let software = self.client_of("centro");
         let mut lines = Vec::new();
         for place in [self.centro, self.jardins] {
@@ -149,7 +149,8 @@ pub async fn appointments(cluster: &Cluster, unit: Id) -> Vec<plantao_proto::pub
 
 impl UnitFixture {
     pub async fn register(software: &Cluster, name: &str) -> Self {
-        let place = Self { unit: id(), practitioners: [id(), id()], rooms: [id(), id()] };
+        let place =
+            Self { unit: random_id(), practitioners: [random_id(), random_id()], rooms: [random_id(), random_id()] };
         let unit = Unit {
             id: place.unit.to_wire(),
             slug: name.to_owned(),
@@ -192,10 +193,10 @@ impl UnitFixture {
     }
 }
 
-pub fn booking(patient: Id, slot: Slot) -> BookRequest {
+pub fn book_request(patient: Id, slot: Slot) -> BookRequest {
     BookRequest {
         header: None,
-        appointment_id: id().to_wire(),
+        appointment_id: random_id().to_wire(),
         patient_id: patient.to_wire(),
         slot: Some(slot),
         encaixe_reason: String::new(),
@@ -205,7 +206,7 @@ pub fn booking(patient: Id, slot: Slot) -> BookRequest {
 
 /// A retry policy for calls that the only known node will refuse. Such a refusal is final, so the long deadline only allows for a
 /// slow machine.
-pub fn patient_retry_policy() -> plantao_client::retry::RetryPolicy {
-    let patience = crate::wait::PATIENCE;
+pub fn long_deadline_retry_policy() -> plantao_client::retry::RetryPolicy {
+    let patience = crate::wait::DEFAULT_TIMEOUT;
     plantao_client::retry::RetryPolicy { read_deadline: patience, attempt_timeout: patience, ..Default::default() }
 }

@@ -11,14 +11,14 @@ pub const FAKETIME: &str = if cfg!(target_arch = "aarch64") {
     "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
 };
 
-pub fn library() -> Option<&'static Path> {
+pub fn faketime_library() -> Option<&'static Path> {
     Some(Path::new(FAKETIME)).filter(|path| path.is_file())
 }
 
 /// Whether a test can fake clocks. Otherwise its check is left out.
 #[track_caller]
 pub fn has_faketime() -> bool {
-    plantao_test_needs::has("faketime", library().is_some())
+    plantao_test_needs::require("faketime", faketime_library().is_some())
 }
 
 /// Returns a command prefix that makes a program read its clock offset from `file`. The monotonic clock is not faked, so timers

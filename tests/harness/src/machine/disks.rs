@@ -117,7 +117,7 @@ impl Tmpfs {
     }
 
     /// Takes all free space except `left` bytes with one file, and returns its path.
-    pub fn fill(&self, left: u64) -> anyhow::Result<PathBuf> {
+    pub fn fill_free_space(&self, left: u64) -> anyhow::Result<PathBuf> {
         let ballast = self.0.join(BALLAST);
         let mut file = File::create(&ballast)?;
         let free = rustix::fs::statvfs(&self.0).context("cannot measure a disk")?;
@@ -133,8 +133,8 @@ impl Tmpfs {
         Ok(ballast)
     }
 
-    /// Frees the space that [`Self::fill`] took.
-    pub fn empty(&self) -> anyhow::Result<()> {
+    /// Frees the space that [`Self::fill_free_space`] took.
+    pub fn remove_ballast(&self) -> anyhow::Result<()> {
         fs::remove_file(self.0.join(BALLAST)).context("cannot remove the ballast")
     }
 }

@@ -7,7 +7,7 @@
 //! The proxy runs as a separate process (`chaos relay`). It reads commands from stdin: `delay LEAST MOST`, in milliseconds.
 
 use crate::command::print_line;
-use crate::programs::prefixed;
+use crate::programs::prefixed_command;
 use crate::seed::SeededRng;
 use anyhow::{Context, bail};
 use bytes::{Bytes, BytesMut};
@@ -49,11 +49,11 @@ pub async fn serve(arguments: &ProxyArgs) -> anyhow::Result<ExitCode> {
     let listener =
         TcpListener::bind(arguments.listen).await.with_context(|| format!("cannot listen on {}", arguments.listen))?;
     let (delay_sender, delay) = watch::channel([Duration::ZERO; 2]);
-    tokio::spawn(accept(listener, arguments.to, delay, SeededRng::new(arguments.seed, 0)));
+    tokio::spawn(accept_connections(listener, arguments.to, delay, SeededRng::new(arguments.seed, 0)));
     print_line("ready");
     let mut lines = tokio::io::BufReader::new(tokio::io::stdin()).lines();
     while let Some(line) = lines.next_line().await? {
-        match parse(&line) {
+        match parse_delay_command(&line) {
             Some(delay) => {
                 delay_sender.send_replace(delay);
                 print_line("ok");
@@ -64,13 +64,18 @@ pub async fn serve(arguments: &ProxyArgs) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn parse(line: &str) -> Option<DelayRange> {
+fn parse_delay_command(line: &str) -> Option<DelayRange> {
     let (least, most) = line.strip_prefix("delay ")?.split_once(' ')?;
     let millis = |text: &str| text.parse().ok().map(Duration::from_millis);
     Some([millis(least)?, millis(most)?]).filter(|[least, most]| least <= most)
 }
 
-async fn accept(listener: TcpListener, to: SocketAddr, delay: watch::Receiver<DelayRange>, mut rng: SeededRng) {
+async fn accept_connections(
+    listener: TcpListener,
+    to: SocketAddr,
+    delay: watch::Receiver<DelayRange>,
+    mut rng: SeededRng,
+) {
     let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let Ok(place) = Arc::clone(&places).acquire_owned().await else { return };
@@ -82,7 +87,10 @@ async fn accept(listener: TcpListener, to: SocketAddr, delay: watch::Receiver<De
             if let Ok(node) = TcpStream::connect(to).await {
                 let _ = (caller.set_nodelay(true), node.set_nodelay(true));
                 let ((from_caller, to_caller), (from_node, to_node)) = (caller.into_split(), node.into_split());
-                tokio::join!(pump(from_caller, to_node, delay.clone(), there), pump(from_node, to_caller, delay, back));
+                tokio::join!(
+                    forward_delayed(from_caller, to_node, delay.clone(), there),
+                    forward_delayed(from_node, to_caller, delay, back)
+                );
             }
             drop(place);
         });
@@ -90,7 +98,7 @@ async fn accept(listener: TcpListener, to: SocketAddr, delay: watch::Receiver<De
 }
 
 /// Forwards one direction until EOF. Bytes that were read before EOF are still delivered.
-async fn pump(
+async fn forward_delayed(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
     delay: watch::Receiver<DelayRange>,
@@ -107,7 +115,7 @@ async fn pump(
             }
             let [least, most] = *delay.borrow();
             // Bytes must not overtake bytes that were read earlier.
-            due = due.max(Instant::now() + rng.between(least, most));
+            due = due.max(Instant::now() + rng.duration_between(least, most));
             if send.send((due, buffer.split().freeze())).await.is_err() {
                 return;
             }
@@ -138,7 +146,7 @@ impl DelayProxy {
     /// Starts a proxy with a command prefix, such as `ip netns exec NAME`, and waits until it listens.
     pub fn start(prefix: &[String], listen: SocketAddr, to: SocketAddr, seed: u64) -> anyhow::Result<Self> {
         let program = std::env::current_exe().context("cannot find this program's own file")?;
-        let mut command = prefixed(prefix, program).into_std();
+        let mut command = prefixed_command(prefix, program).into_std();
         command.args(["relay", "--listen", &listen.to_string(), "--to", &to.to_string()]);
         command.args(["--seed", &seed.to_string()]).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child =
@@ -151,7 +159,7 @@ impl DelayProxy {
     }
 
     /// Sets the minimum and maximum delay, in milliseconds.
-    pub fn delay(&mut self, [least, most]: [u64; 2]) -> anyhow::Result<()> {
+    pub fn set_delay(&mut self, [least, most]: [u64; 2]) -> anyhow::Result<()> {
         writeln!(self.commands, "delay {least} {most}").context("a relay takes no order")?;
         self.expect_response("ok")
     }
@@ -181,9 +189,9 @@ mod tests {
 
     #[test]
     fn delay_command_takes_a_minimum_and_then_a_maximum() {
-        assert_eq!(parse("delay 5 20"), Some([Duration::from_millis(5), Duration::from_millis(20)]));
+        assert_eq!(parse_delay_command("delay 5 20"), Some([Duration::from_millis(5), Duration::from_millis(20)]));
         for line in ["", "delay", "delay 5", "delay 20 5", "delay a b", "delay -1 5", "late 1 2"] {
-            assert_eq!(parse(line), None, "{line}");
+            assert_eq!(parse_delay_command(line), None, "{line}");
         }
     }
 
@@ -193,7 +201,7 @@ mod tests {
         let (to, mut other) = tokio::io::duplex(1 << 16);
         let delay = Duration::from_millis(50)..=Duration::from_millis(400);
         let (_tell, told) = watch::channel([*delay.start(), *delay.end()]);
-        tokio::spawn(pump(from, to, told, SeededRng::new(7, 0)));
+        tokio::spawn(forward_delayed(from, to, told, SeededRng::new(7, 0)));
         let began = Instant::now();
         // Stay below `WAITING_MAX`: bytes that wait for room in the queue would be delayed for longer.
         for nth in 0..50_u8 {

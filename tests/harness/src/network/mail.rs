@@ -37,7 +37,7 @@ impl MailServer {
     }
 
     /// The message ids of the e-mails about incidents that have arrived, such as `silent-2.TIME.began`.
-    pub fn incidents(&self) -> BTreeSet<String> {
+    pub fn incident_message_ids(&self) -> BTreeSet<String> {
         let ids = std::fs::read_to_string(self.directory.path().join(MESSAGE_IDS)).unwrap_or_default();
         ids.lines().filter(|id| id.ends_with(".began") || id.ends_with(".ended")).map(str::to_owned).collect()
     }

@@ -21,7 +21,7 @@ impl NameServer {
         task.spawn(async move {
             let mut query = [0; 512];
             while let Ok((length, caller)) = socket.recv_from(&mut query).await {
-                if let Some(answer) = answer(&query[..length], &zone) {
+                if let Some(answer) = answer_query(&query[..length], &zone) {
                     let _ = socket.send_to(&answer, caller).await;
                 }
             }
@@ -31,7 +31,7 @@ impl NameServer {
 }
 
 /// Answers a DNS query (RFC 1035, section 4). An unknown name or another record type gets a response without records.
-fn answer(query: &[u8], zone: &[(&str, Ipv4Addr)]) -> Option<Vec<u8>> {
+fn answer_query(query: &[u8], zone: &[(&str, Ipv4Addr)]) -> Option<Vec<u8>> {
     let question = query.get(HEADER_BYTES..)?;
     let question = question.get(..question.iter().position(|byte| *byte == 0)? + 1 + IPV4_RECORD.len())?;
     let label = question.get(1..=usize::from(question[0]))?;

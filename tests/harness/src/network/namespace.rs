@@ -61,12 +61,12 @@ impl Namespace {
 
     /// Makes the programs that start from now on use this name server.
     pub(super) fn use_name_server(&self, address: &str) -> io::Result<()> {
-        fs::create_dir_all(self.settings())?;
-        fs::write(self.settings().join("resolv.conf"), format!("nameserver {address}\n"))
+        fs::create_dir_all(self.etc_overlay_dir())?;
+        fs::write(self.etc_overlay_dir().join("resolv.conf"), format!("nameserver {address}\n"))
     }
 
     /// `ip netns exec` mounts the files of this folder over those in `/etc`.
-    fn settings(&self) -> PathBuf {
+    fn etc_overlay_dir(&self) -> PathBuf {
         Path::new("/etc/netns").join(&self.name)
     }
 }
@@ -75,7 +75,7 @@ impl Drop for Namespace {
     fn drop(&mut self) {
         // Errors are ignored, because `drop` cannot report them.
         let _ = ip(&["netns", "delete", &self.name]);
-        let _ = fs::remove_dir_all(self.settings());
+        let _ = fs::remove_dir_all(self.etc_overlay_dir());
     }
 }
 

@@ -82,7 +82,7 @@ impl VirtualNetwork {
                     ["root", "tbf", "rate", &shaping.rate, "burst", &shaping.burst, "latency", &shaping.latency];
                 bridge.tc(&[&["qdisc", "add", "dev", &outer][..], &shape].concat())?;
                 namespace.tc(&[&["qdisc", "add", "dev", "eth0"][..], &shape].concat())?;
-                virtual_network.create_management(&namespace)?;
+                virtual_network.create_management_link(&namespace)?;
             }
             virtual_network.namespaces.push(namespace);
         }
@@ -91,7 +91,7 @@ impl VirtualNetwork {
 
     /// Adds an unshaped link for admin and metrics requests. The link bypasses the bridge, so that neither end answers there for
     /// the other's address.
-    fn create_management(&self, namespace: &Namespace) -> Result<(), SetupError> {
+    fn create_management_link(&self, namespace: &Namespace) -> Result<(), SetupError> {
         let outer = &self.management;
         ip(&["link", "add", outer, "type", "veth", "peer", "name", "mgmt", "netns", &namespace.name])?;
         ip(&["address", "add", &format!("198.19.{}.1/30", self.net), "dev", outer])?;
@@ -101,9 +101,9 @@ impl VirtualNetwork {
     }
 
     /// Returns the listening addresses of the node at position `at`.
-    pub fn endpoints(&self, at: usize) -> Endpoints {
-        let is_thin = self.is_thin && at + 1 == self.namespaces.len();
-        let own = IpAddr::V4(self.address(at));
+    pub fn endpoints(&self, position: usize) -> Endpoints {
+        let is_thin = self.is_thin && position + 1 == self.namespaces.len();
+        let own = IpAddr::V4(self.address(position));
         let asked = if is_thin { IpAddr::V4(Ipv4Addr::new(198, 19, self.net, 2)) } else { own };
         let peer = SocketAddr::new(own, PEER);
         Endpoints {
@@ -116,8 +116,8 @@ impl VirtualNetwork {
     }
 
     /// Address of the node at position `at` on the bridge.
-    pub fn address(&self, at: usize) -> Ipv4Addr {
-        Ipv4Addr::new(198, 18, self.net, u8::try_from(at + 1).unwrap_or(u8::MAX))
+    pub fn address(&self, position: usize) -> Ipv4Addr {
+        Ipv4Addr::new(198, 18, self.net, u8::try_from(position + 1).unwrap_or(u8::MAX))
     }
 
     /// Address of this program on the bridge.
@@ -126,34 +126,34 @@ impl VirtualNetwork {
     }
 
     /// Returns the command prefix that runs a program in the namespace of the node at position `at`.
-    pub fn command_prefix(&self, at: usize) -> Vec<String> {
-        self.namespaces[at].command_prefix()
+    pub fn command_prefix(&self, position: usize) -> Vec<String> {
+        self.namespaces[position].command_prefix()
     }
 
     /// Replaces the nftables rules of the node at position `at`.
-    pub fn set_filter_rules(&self, at: usize, rules: &str) -> Result<(), SetupError> {
-        self.namespaces[at].run(&["nft", "-f", "-"], rules).map(drop)
+    pub fn set_filter_rules(&self, position: usize, rules: &str) -> Result<(), SetupError> {
+        self.namespaces[position].run(&["nft", "-f", "-"], rules).map(drop)
     }
 
     /// Runs `ip address VERB` for an additional address of the node at position `at`.
-    pub fn change_address(&self, at: usize, verb: &str, address: Ipv4Addr) -> Result<(), SetupError> {
-        self.namespaces[at].ip(&["address", verb, &format!("{address}/32"), "dev", "eth0"])
+    pub fn change_address(&self, position: usize, verb: &str, address: Ipv4Addr) -> Result<(), SetupError> {
+        self.namespaces[position].ip(&["address", verb, &format!("{address}/32"), "dev", "eth0"])
     }
 
     /// Flushes the connection tracking table of the node at position `at`. Needs `conntrack`.
-    pub fn forget_connections(&self, at: usize) -> Result<(), SetupError> {
-        self.namespaces[at].run(&["conntrack", "--flush"], "").map(drop)
+    pub fn forget_connections(&self, position: usize) -> Result<(), SetupError> {
+        self.namespaces[position].run(&["conntrack", "--flush"], "").map(drop)
     }
 
     /// Limits the outgoing traffic of the node at position `at` to `kbit` kilobits per second. `None` removes the limit.
-    pub fn limit_rate(&self, at: usize, kbit: Option<u32>) -> Result<(), SetupError> {
+    pub fn limit_rate(&self, position: usize, kbit: Option<u32>) -> Result<(), SetupError> {
         match kbit {
             Some(kbit) => {
                 let rate = format!("{kbit}kbit");
                 let shape = ["root", "tbf", "rate", &rate, "burst", "16kb", "latency", "400ms"];
-                self.namespaces[at].tc(&[&["qdisc", "replace", "dev", "eth0"][..], &shape].concat())
+                self.namespaces[position].tc(&[&["qdisc", "replace", "dev", "eth0"][..], &shape].concat())
             }
-            None => self.namespaces[at].tc(&["qdisc", "delete", "dev", "eth0", "root"]),
+            None => self.namespaces[position].tc(&["qdisc", "delete", "dev", "eth0", "root"]),
         }
     }
 }

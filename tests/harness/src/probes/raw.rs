@@ -1,11 +1,11 @@
 //! Calls as a broken or hostile program makes them: with any certificate, any bytes, and no retry.
 
 use crate::cluster::TestCluster;
-use crate::wait::PATIENCE;
+use crate::wait::DEFAULT_TIMEOUT;
 use bytes::{Buf, BufMut, Bytes};
 use plantao_net::pki::SignedLeaf;
 use plantao_net::transport::{
-    ChannelOptions, ClientTls, Credentials, CredentialsPaths, ExpectedServer, Target, TlsVersions, channel,
+    ChannelOptions, ClientTls, ConnectTarget, Credentials, CredentialsPaths, ExpectedServer, TlsVersions, channel,
 };
 use std::path::Path;
 use std::sync::Arc;
@@ -16,13 +16,14 @@ use tonic::transport::Channel;
 use tonic::{Request, Status};
 
 /// Opens a channel to `address` with this certificate and key.
-pub fn with_files(cluster: &TestCluster, certificate: &Path, key: &Path, address: &str) -> Channel {
-    let paths = CredentialsPaths { certificate: certificate.into(), key: key.into(), roots: cluster.roots() };
+pub fn channel_with_certificate(cluster: &TestCluster, certificate: &Path, key: &Path, address: &str) -> Channel {
+    let paths = CredentialsPaths { certificate: certificate.into(), key: key.into(), roots: cluster.roots_file() };
     let credentials = Credentials::load(&paths, SystemTime::now()).unwrap();
     let tls = ClientTls::new(Arc::new(credentials), TlsVersions::Only13);
-    let target = Target { address: address.to_owned(), expected: ExpectedServer::AnyNode };
+    let target = ConnectTarget { address: address.to_owned(), expected: ExpectedServer::AnyNode };
     // The timeouts are long, because these calls are never retried.
-    let options = ChannelOptions { connect_timeout: PATIENCE, keep_alive_timeout: PATIENCE, ..Default::default() };
+    let options =
+        ChannelOptions { connect_timeout: DEFAULT_TIMEOUT, keep_alive_timeout: DEFAULT_TIMEOUT, ..Default::default() };
     channel(&tls, &target, &options).unwrap()
 }
 
@@ -37,7 +38,7 @@ pub fn write_leaf(directory: &Path, name: &str, leaf: &SignedLeaf) -> (std::path
 }
 
 /// Sends arbitrary bytes as the message of a unary call, and returns the bytes of the response.
-pub async fn call(channel: Channel, path: &'static str, body: Bytes) -> Result<Bytes, Status> {
+pub async fn call_with_raw_bytes(channel: Channel, path: &'static str, body: Bytes) -> Result<Bytes, Status> {
     let mut grpc = Grpc::new(channel);
     grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
     let answer =

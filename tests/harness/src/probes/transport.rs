@@ -15,26 +15,26 @@ const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 
 /// A TLS client, with the certificate and key that it offers.
 #[derive(Debug, Default)]
-pub struct Probe {
+pub struct RawTlsClient {
     /// The PEM certificate, or `None` to offer no certificate.
     pub certificate: Option<PathBuf>,
     /// Its PEM key.
     pub key: Option<PathBuf>,
 }
 
-impl Probe {
+impl RawTlsClient {
     /// Connects, speaks first, and waits for the server's first bytes: a TLS 1.3 client learns only then whether its
     /// certificate was taken.
     ///
     /// # Errors
     /// The server did not respond. The error describes what it did instead.
-    pub async fn first_bytes(&self, address: &str) -> Result<(), String> {
+    pub async fn wait_for_first_bytes(&self, address: &str) -> Result<(), String> {
         let provider = plantao_net::transport::provider();
         let builder = ClientConfig::builder_with_provider(provider.clone())
             .with_protocol_versions(&[&rustls::version::TLS13])
             .unwrap()
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(AnyServer(provider)));
+            .with_custom_certificate_verifier(Arc::new(AcceptAnyServer(provider)));
         let mut config = match (&self.certificate, &self.key) {
             (Some(certificate), Some(key)) => {
                 let chain = CertificateDer::pem_file_iter(certificate).unwrap().map(Result::unwrap).collect();
@@ -58,9 +58,9 @@ impl Probe {
 
 /// Accepts any server certificate, because the tests check only what the server accepts.
 #[derive(Debug)]
-struct AnyServer(Arc<rustls::crypto::CryptoProvider>);
+struct AcceptAnyServer(Arc<rustls::crypto::CryptoProvider>);
 
-impl ServerCertVerifier for AnyServer {
+impl ServerCertVerifier for AcceptAnyServer {
     fn verify_server_cert(
         &self,
         _: &CertificateDer<'_>,

@@ -14,7 +14,7 @@ impl Year {
     /// Waits for a majority, and then lists the cluster's patients.
     pub(super) fn list_patients(&self) -> Vec<(String, Id)> {
         let expected_text =
-            self.site.until(&self.office, &format!("{SOFTWARE} patient find --name paciente -o json"), 0, "");
+            self.site.repeat_until(&self.office, &format!("{SOFTWARE} patient find --name paciente -o json"), 0, "");
         let found: Value = serde_json::from_str(&expected_text).unwrap();
         let text = |patient: &Value, key| patient[key].as_str().unwrap().to_owned();
         let patients = found["patients"].as_array().unwrap().iter();
@@ -24,7 +24,7 @@ impl Year {
     /// Checks that no patient is missing, duplicated, or back after an erasure.
     pub(super) fn check_patients(&mut self) {
         self.list_patients();
-        self.note_erasures();
+        self.record_finished_erasures();
         let found = eventually(|| {
             let found = Vec::from_iter(self.list_patients().into_iter().map(|(name, _)| name));
             let missing = self.ledger.patients.difference(&self.doomed).find(|name| !found.contains(name));
@@ -35,7 +35,7 @@ impl Year {
     }
 
     pub(super) fn check_disks(&self) {
-        self.mount_anew();
+        self.remount_disks();
         for (number, disk) in self.disks.iter().enumerate().filter_map(|(at, disk)| Some((at, disk.as_ref()?))) {
             (0..self.recovery_keys.0).for_each(|recovery_key| self.check_disk(number, disk, recovery_key));
         }
@@ -44,7 +44,7 @@ impl Year {
     fn check_disk(&self, number: usize, disk: &Disk, recovery_key: usize) {
         let open = format!("/media/{number} --recovery-file /media/paper{recovery_key}");
         let checks = ["plantao backup verify", "plantaod verify --from"]
-            .map(|command| self.site.spawn(LAPTOP, &format!("{command} {open}")).end());
+            .map(|command| self.site.spawn(LAPTOP, &format!("{command} {open}")).wait_for_exit_code());
         let is_approved = checks.each_ref().map(|(code, _)| *code == 0);
         assert!(
             recovery_key != disk.recovery_key || is_approved == [true; 2],
@@ -52,7 +52,7 @@ impl Year {
         );
         if is_approved.contains(&true) {
             let extract = format!("rm -rf out && plantaod extract --from {open} --out out && grep -rh '' out");
-            let (code, all) = self.site.spawn(LAPTOP, &extract).end();
+            let (code, all) = self.site.spawn(LAPTOP, &extract).wait_for_exit_code();
             let mut owed = disk.ledger.patients.difference(&self.doomed).chain(&disk.ledger.notes);
             let missing = owed.find(|entry| code != 0 || !all.contains(*entry));
             assert_eq!(
@@ -66,16 +66,16 @@ impl Year {
     pub(super) fn restore_computer(&self) {
         let restore =
             "rm -rf plantao-restore-* && plantao computer restore servidor >restore.sh && sh restore.sh files";
-        let expected_text = self.site.until(&self.office, &format!("{ON_COMPUTER} && {restore}"), 0, "");
+        let expected_text = self.site.repeat_until(&self.office, &format!("{ON_COMPUTER} && {restore}"), 0, "");
         let read = self.site.run(&self.office, "find plantao-restore-servidor -name a.txt -exec cat {} +");
         assert_eq!(self.ledger.files.iter().find(|file| !read.contains(*file)), None, "{expected_text}");
     }
 
     /// Loses all nodes and restores a disk. The restore reports the disk's last change, and need not have later writes.
-    pub(super) fn lose_all(&mut self, number: usize, relay: RelayDisk) {
+    pub(super) fn lose_all_nodes_and_restore(&mut self, number: usize, relay: RelayDisk) {
         let Some(disk) = self.disks[number].clone() else { return };
         self.power_all_off();
-        self.mount_anew();
+        self.remount_disks();
         let data = self.site.path(&self.servers["centro"]).join("data").display().to_string();
         let mut flags = format!("--restore /media/{number} --manager gerente");
         match relay {
@@ -115,7 +115,7 @@ impl Year {
     fn check_cluster(&mut self) {
         self.check_patients();
         for note in &self.ledger.notes {
-            self.site.until(&self.office, &format!("{SOFTWARE} record get {note} --raw"), 0, note);
+            self.site.repeat_until(&self.office, &format!("{SOFTWARE} record get {note} --raw"), 0, note);
         }
         let listed =
             self.runtime.block_on(async { self.people().officer().await.list_incidents(Default::default()).await });

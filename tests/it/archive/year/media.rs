@@ -55,7 +55,7 @@ impl Year {
     }
 
     /// Unmounts and mounts the disks, so that the page cache holds nothing of them.
-    pub(super) fn mount_anew(&self) {
+    pub(super) fn remount_disks(&self) {
         self.unplug();
         self.plug_in();
     }
@@ -65,7 +65,7 @@ impl Year {
         self.back_up_to_disk(0);
         let id = self.site.run(LAPTOP, "tr -d '\\n-' </media/0/copy.id");
         let is_offline = || {
-            let copies = self.site.json(&self.office, "plantao backup status")["copies"].take();
+            let copies = self.site.run_json(&self.office, "plantao backup status")["copies"].take();
             copies.as_array().unwrap().iter().find(|copy| copy["id"] == id).unwrap()["offline"] == true
         };
         assert!(!is_offline(), "the disk is still plugged in");
@@ -77,7 +77,7 @@ impl Year {
     }
 
     /// Zeroes the archive's newest file underneath the mounted file system, while the page cache still has the good bytes.
-    pub(super) fn rot(&mut self, disk: usize) {
+    pub(super) fn corrupt_newest_file(&mut self, disk: usize) {
         self.write();
         self.back_up_to_disk(disk);
         let file = format!("$(ls -t /media/{disk}/archive/*/*/*.plt | head -n 1)");
@@ -86,7 +86,8 @@ impl Year {
             LAPTOP,
             &format!("cksum {file} && dd if=/dev/zero of=disk{disk} bs=1024 seek={block} count=1 conv=notrunc"),
         );
-        let (code, expected_text) = self.site.spawn(LAPTOP, &format!("plantao backup verify /media/{disk}")).end();
+        let (code, expected_text) =
+            self.site.spawn(LAPTOP, &format!("plantao backup verify /media/{disk}")).wait_for_exit_code();
         assert_eq!(code, 9, "{expected_text}");
         assert!(self.back_up_to_disk(disk).contains("danificados que foram substituídos: 1"));
     }
@@ -98,7 +99,7 @@ impl Year {
         std::fs::write(self.site.path("drop.c"), DROP_WRITES).unwrap();
         self.site.run(LAPTOP, "cc -shared -fPIC -o ../drop.so ../drop.c");
         let back_up_to_disk = format!("LD_PRELOAD=\"$PWD/../drop.so $LD_PRELOAD\" plantao backup attach /media/{disk}");
-        let (code, expected_text) = self.site.spawn(&self.office, &back_up_to_disk).end();
+        let (code, expected_text) = self.site.spawn(&self.office, &back_up_to_disk).wait_for_exit_code();
         assert!(code == 9 && expected_text.contains("PLT-9086"), "{code}: {expected_text}");
         self.check_disks();
     }

@@ -13,7 +13,7 @@ mod work;
 use super::model::{SeededRng, seeds, site_with_programs};
 use crate::privacy::People;
 use plantao_test_harness::machine::clocks::has_faketime;
-use plantao_test_harness::site::Site;
+use plantao_test_harness::site::SimulatedSite;
 use plantao_test_needs::has_tools;
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::runtime::Runtime;
@@ -101,7 +101,7 @@ struct Disk {
 struct Year {
     /// This field comes first, so that the disks are unmounted before their directory is removed.
     ports: Vec<media::MountPoint>,
-    site: Site,
+    site: SimulatedSite,
     runtime: Runtime,
     people: Option<People>,
     /// The operator's computer. Each restore has a new one.
@@ -165,7 +165,7 @@ impl Year {
             names: 0,
             pairs: BTreeSet::new(),
         };
-        year.found_cluster();
+        year.create_cluster();
         events.iter().for_each(|event| year.run_event(*event));
         year
     }
@@ -211,29 +211,29 @@ impl Year {
             Event::Write => self.write(),
             Event::Import => self.import(),
             Event::Incident => self.open_incident(),
-            Event::Erase => self.erase(),
+            Event::Erase => self.begin_erasure(),
             Event::Backup => self.back_up(),
             Event::FailBackup => self.fail_backup(),
             Event::RestoreComputer => self.restore_computer(),
             Event::Format => self.format_disks(),
             Event::BackUpToDisk(disk) => drop(self.back_up_to_disk(disk)),
-            Event::Rot(disk) => self.rot(disk),
+            Event::Rot(disk) => self.corrupt_newest_file(disk),
             Event::DropWrites(disk) => self.drop_writes(disk),
             Event::Swap => self.swap_disks(),
             Event::Check => self.check_disks(),
-            Event::Rotate => self.rotate(),
+            Event::Rotate => self.rotate_keys(),
             Event::Absence => self.switch_off("jardins"),
             Event::CutOff => self.cut_off(),
-            Event::Theft => self.theft(),
+            Event::Theft => self.steal_second_unit(),
             Event::LoseRelay => self.lose_relay(),
             Event::PowerCut => self.power_cut(),
             Event::Blackout => self.blackout(),
-            Event::LoseAll(disk, relay) => self.lose_all(disk, relay),
+            Event::LoseAll(disk, relay) => self.lose_all_nodes_and_restore(disk, relay),
         }
     }
 
     /// Generates a unique name. All names are letters only and of equal length, so that none contains another.
-    fn name(&mut self, kind: &str) -> String {
+    fn unique_name(&mut self, kind: &str) -> String {
         self.names += 1;
         let letters = format!("{:03}", self.names).into_bytes().into_iter().map(|digit| char::from(b'a' + digit % 16));
         kind.chars().chain(letters).collect()
@@ -244,7 +244,7 @@ impl Year {
     }
 }
 
-fn draw(rng: &mut SeededRng) -> Event {
+fn random_event(rng: &mut SeededRng) -> Event {
     use Event::*;
     let (disk, relay) = (rng.below(DISKS), [RelayDisk::Lost, RelayDisk::Readable][rng.below(2)]);
     let work = [
@@ -276,7 +276,7 @@ fn random_year_restores_or_reports_every_entry() {
     for seed in seeds() {
         println!("PLANTAO_MODEL_SEEDS={seed}..{seed} tests/run year::random_year");
         let mut rng = SeededRng(seed);
-        let drawn = Vec::from_iter((0..EVENTS).map(|_| draw(&mut rng)));
+        let drawn = Vec::from_iter((0..EVENTS).map(|_| random_event(&mut rng)));
         let keys = if seed % 2 == 1 { KeyStorage::Locked } else { KeyStorage::OnDisk };
         let end = [BackUpToDisk(0), Check, LoseAll(0, RelayDisk::Lost)];
         pairs.append(
@@ -315,7 +315,7 @@ fn a_former_recovery_key_is_not_approved_for_a_newer_disk() {
 
 #[test]
 #[ignore = "tier long"]
-fn a_restore_names_the_work_that_a_cut_off_relay_took() {
+fn restore_reports_provisional_work_of_a_cut_off_relay_node() {
     use Event::*;
     Year::with_units(1, KeyStorage::OnDisk, &[Write, CutOff, BackUpToDisk(0), LoseAll(0, RelayDisk::Lost)]);
     Year::simulate(KeyStorage::OnDisk, &[BackUpToDisk(0), CutOff, LoseAll(0, RelayDisk::Readable)]);
@@ -323,7 +323,7 @@ fn a_restore_names_the_work_that_a_cut_off_relay_took() {
 
 #[test]
 #[ignore = "tier long"]
-fn locked_units_outlive_power_cuts_a_rotation_a_theft_and_the_loss_of_every_unlock_server() {
+fn locked_units_lose_no_data_in_power_cuts_rotation_and_theft() {
     use Event::*;
     if has_faketime() {
         let end = LoseAll(0, RelayDisk::Readable);
@@ -333,7 +333,7 @@ fn locked_units_outlive_power_cuts_a_rotation_a_theft_and_the_loss_of_every_unlo
 
 #[test]
 #[ignore = "tier long"]
-fn a_computer_comes_back_from_its_last_complete_backup() {
+fn computer_is_restored_from_its_last_complete_backup() {
     use Event::*;
     if has_tools("restic curl flock setpriv") {
         Year::simulate(KeyStorage::OnDisk, &[Backup, FailBackup, RestoreComputer]);

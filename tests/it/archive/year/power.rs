@@ -15,7 +15,7 @@ impl Year {
 
     pub(super) fn lock_flags(&self, node: &str, server: &str) -> String {
         if self.is_locked(node) {
-            format!("--lock --card-file {}", self.site.unlock_code(server).display())
+            format!("--lock --card-file {}", self.site.unlock_code_file(server).display())
         } else {
             String::new()
         }
@@ -30,7 +30,7 @@ impl Year {
         let is_kept =
             |unit: &Value| unit["removed"] == true || unit["keepers"].as_array().unwrap().iter().any(is_off_site);
         eventually(|| {
-            let expected_text = self.site.until(&self.office, "plantao lock status -q -o json", 0, "");
+            let expected_text = self.site.repeat_until(&self.office, "plantao lock status -q -o json", 0, "");
             let status: Value = serde_json::from_str(&expected_text).unwrap();
             status["locks"].as_array().unwrap().iter().all(is_kept).then_some(()).ok_or(expected_text)
         });
@@ -70,8 +70,10 @@ impl Year {
         assert!(needs_unlock_code || !is_overdue, "the network opened {node} after three weeks of silence");
         if needs_unlock_code {
             let server = &self.servers[node];
-            self.site
-                .run(server, &format!("plantaod lock card --card-file {}", self.site.unlock_code(server).display()));
+            self.site.run(
+                server,
+                &format!("plantaod lock card --card-file {}", self.site.unlock_code_file(server).display()),
+            );
         }
     }
 

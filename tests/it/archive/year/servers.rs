@@ -17,7 +17,7 @@ const SETTINGS: &str =
     "--set drills.monthly=false --set privacy.confirm_handovers=false --set 'privacy.minute=\"2ms\"'";
 
 impl Year {
-    pub(super) fn found_cluster(&mut self) {
+    pub(super) fn create_cluster(&mut self) {
         fs::create_dir(self.site.path("media")).unwrap();
         if self.days_behind > 0 {
             self.set_clocks();
@@ -37,7 +37,7 @@ impl Year {
 
     /// Installs the relay, the other units and an off-site server. Returns the output of `setup`.
     pub(super) fn install(&mut self, flags: &str) -> String {
-        let (relay, ca) = (self.name("machine"), self.name("/media/authority"));
+        let (relay, ca) = (self.unique_name("machine"), self.unique_name("/media/authority"));
         let (host, lock) = (self.site.address(&relay), self.lock_flags("centro", &relay));
         let mut setup = self.site.spawn(
             &relay,
@@ -46,9 +46,9 @@ impl Year {
                  --recovery-file papel.txt {SETTINGS} {lock} {flags} </dev/null"
             ),
         );
-        let expected_text = setup.succeed();
-        self.site.adopt(&relay, &mut setup);
-        (self.office, self.servers) = (self.name("office"), [("centro", relay)].into());
+        let expected_text = setup.expect_success();
+        self.site.adopt_processes(&relay, &mut setup);
+        (self.office, self.servers) = (self.unique_name("office"), [("centro", relay)].into());
         self.off.clear();
         self.overdue.clear();
         self.site.run(
@@ -65,14 +65,14 @@ impl Year {
     }
 
     fn add_server(&mut self, node: &'static str, command: &str) {
-        let server = self.name("machine");
+        let server = self.unique_name("machine");
         let inviting = self.site.spawn(&self.office, command);
         let recovery_key = if self.others.is_empty() && node == "centro" { "--recovery-file papel.txt" } else { "" };
         self.site.join(inviting, &server, &format!("{SETTINGS} {recovery_key} {}", self.lock_flags(node, &server)));
         self.overdue.remove(node);
         self.servers.insert(node, server);
         let active = self.servers.len().to_string();
-        self.site.until(&self.office, "plantao backup status --lang en | grep -c ' active '", 0, &active);
+        self.site.repeat_until(&self.office, "plantao backup status --lang en | grep -c ' active '", 0, &active);
         self.wait_for_unlock_server();
     }
 
@@ -134,11 +134,11 @@ impl Year {
         self.ledger.patients.append(&mut self.provisional);
         self.check_patients();
         if nodes.contains(&"jardins") {
-            self.site.until(&self.office, "plantao digest", 0, "");
+            self.site.repeat_until(&self.office, "plantao digest", 0, "");
         }
     }
 
-    pub(super) fn rotate(&mut self) {
+    pub(super) fn rotate_keys(&mut self) {
         let absent = if self.off.contains("jardins") { "--absent jardins" } else { "" };
         let recovery_key = format!("/media/paper{}", self.recovery_keys.0);
         let mut rotating = self.site.spawn(
@@ -147,12 +147,12 @@ impl Year {
         );
         rotating.word_after("/privacidade");
         self.runtime.block_on(self.people().confirm_rotation());
-        rotating.succeed();
+        rotating.expect_success();
         self.site.run(&self.office, &format!("cp {recovery_key} papel.txt"));
         self.recovery_keys = (self.recovery_keys.0 + 1, self.recovery_keys.0);
     }
 
-    pub(super) fn theft(&mut self) {
+    pub(super) fn steal_second_unit(&mut self) {
         self.switch_off("jardins");
         self.site.run(
             &self.office,
@@ -160,7 +160,7 @@ impl Year {
         );
         self.check_stays_locked("jardins");
         self.off.clear();
-        self.rotate();
+        self.rotate_keys();
         self.add_server("jardins", "plantao member add jardins");
     }
 
@@ -168,7 +168,7 @@ impl Year {
         self.power_off("centro");
         if self.others.is_empty() {
             let recover = format!("plantao quorum recover --keep cofre --reason queimou --confirm {CLUSTER_NAME}");
-            self.site.until(&self.office, &recover, 0, "");
+            self.site.repeat_until(&self.office, &recover, 0, "");
             self.add_server("centro", "plantao member add centro");
             return self.connect_to_web_app();
         }
@@ -179,7 +179,7 @@ impl Year {
 
     pub(super) fn power_cut(&mut self) {
         let running = self.power_all_off();
-        self.come_back(&running);
+        self.restart_nodes(&running);
     }
 
     pub(super) fn blackout(&mut self) {
@@ -189,10 +189,10 @@ impl Year {
         self.set_clocks();
         // The web apps' faked clocks read their file once a second.
         std::thread::sleep(Duration::from_millis(1_200));
-        self.come_back(&running);
+        self.restart_nodes(&running);
     }
 
-    fn come_back(&mut self, nodes: &[&'static str]) {
+    fn restart_nodes(&mut self, nodes: &[&'static str]) {
         self.power_on(nodes);
         // Create new clients: each remembers its offset from the cluster's clock, and no real one survives a blackout.
         self.connect_to_web_app();

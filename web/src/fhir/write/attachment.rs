@@ -1,15 +1,15 @@
 //! Stores the data of an `Attachment` as a file of the patient.
 
 use crate::common::time;
-use crate::fhir::issue::Issue;
-use crate::fhir::program::Program;
+use crate::fhir::issue::FhirError;
+use crate::fhir::program::CallingProgram;
 use crate::upload;
 use axum::body::Bytes;
 use data_encoding::BASE64;
 use plantao_client::images::{KIND_CONSENT_FORM, NewDocument, NewImage, PutOptions};
 use plantao_client::{Id, images};
 use plantao_fhir::served;
-use plantao_fhir::served::{DOCUMENT_TYPES, Members};
+use plantao_fhir::served::{DOCUMENT_TYPES, ResourceMembers};
 use plantao_import::matching::dicom_header;
 use plantao_import::matching::dicom_header::HeaderMatch;
 use plantao_net::id::{LabelKind, id_for_label};
@@ -40,14 +40,17 @@ pub(super) struct ConsentForm {
 
 impl ConsentForm {
     /// Replaces the attachment's data with the URL of a new file. A retried PUT of `consent` gets the same URL.
-    pub(super) fn take(members: &mut Members, consent: Option<Id>) -> Result<Option<Self>, Issue> {
+    pub(super) fn split_from_consent(
+        members: &mut ResourceMembers,
+        consent: Option<Id>,
+    ) -> Result<Option<Self>, FhirError> {
         let mut attachment = members.get("sourceAttachment");
-        let mut about = Members::default();
+        let mut about = ResourceMembers::default();
         let Some(data) = take_data(&mut attachment) else { return Ok(None) };
         about.set("type", &json!({ "text": KIND_CONSENT_FORM }));
-        let (file, bytes) = tokio::task::block_in_place(|| describe(&about, &attachment, data))?;
+        let (file, bytes) = tokio::task::block_in_place(|| decode_attachment(&about, &attachment, data))?;
         let consent =
-            consent.map_or_else(|| Id::in_order(time::now()), Ok).map_err(plantao_client::Error::Randomness)?;
+            consent.map_or_else(|| Id::new_time_ordered(time::now()), Ok).map_err(plantao_client::Error::Randomness)?;
         let id = id_for_label(LabelKind::Consent, &format!("{KIND_CONSENT_FORM} {consent} {}", bytes.len()));
         attachment["url"] = format!("Binary/{id}").into();
         members.set("sourceAttachment", &attachment);
@@ -55,23 +58,28 @@ impl ConsentForm {
     }
 
     /// Stores the consent form. Call this before writing the consent, so that no consent refers to a missing form.
-    pub(super) async fn store(&self, program: &Program, consent: &v1::Consent) -> Result<(), Issue> {
-        let patient = Id::from_wire(&consent.patient_id).map_err(|_| Issue::unavailable())?;
+    pub(super) async fn store(&self, program: &CallingProgram, consent: &v1::Consent) -> Result<(), FhirError> {
+        let patient = Id::from_wire(&consent.patient_id).map_err(|_| FhirError::unavailable())?;
         let file = v1::Image { taken_ms: consent.valid_from_ms, ..self.file.clone() };
         store(program, self.id, patient, &file, self.bytes.clone()).await
     }
 }
 
-pub(super) fn describe(sent: &Members, attachment: &Value, data: String) -> Result<(v1::Image, Bytes), Issue> {
+pub(super) fn decode_attachment(
+    sent: &ResourceMembers,
+    attachment: &Value,
+    data: String,
+) -> Result<(v1::Image, Bytes), FhirError> {
     let mut data = data.into_bytes();
     data.retain(|byte| !byte.is_ascii_whitespace());
-    let bytes =
-        BASE64.decode(&data).map_err(|_| Issue::new(400, "attachment.data is not Base64", "encode it with padding"))?;
+    let bytes = BASE64
+        .decode(&data)
+        .map_err(|_| FhirError::new(400, "attachment.data is not Base64", "encode it with padding"))?;
     if bytes.len() > FILE_BYTES_MAX {
-        return Err(Issue::new(413, "the file is larger than 16 MiB", "send it through the web app or over gRPC"));
+        return Err(FhirError::new(413, "the file is larger than 16 MiB", "send it through the web app or over gRPC"));
     }
     if attachment["size"].as_u64().is_some_and(|size| size != bytes.len() as u64) {
-        return Err(Issue::new(422, "attachment.size is not the size of the data", "send the whole file"));
+        return Err(FhirError::new(422, "attachment.size is not the size of the data", "send the whole file"));
     }
     let (named, description) = (sent.get("type"), sent.get("description"));
     let named = named["text"].as_str().or(named["coding"][0]["display"].as_str()).unwrap_or_default();
@@ -98,26 +106,33 @@ pub(super) fn describe(sent: &Members, attachment: &Value, data: String) -> Resu
     Ok((file, bytes.into()))
 }
 
-pub(super) async fn store(program: &Program, id: Id, patient: Id, file: &v1::Image, bytes: Bytes) -> Result<(), Issue> {
+pub(super) async fn store(
+    program: &CallingProgram,
+    id: Id,
+    patient: Id,
+    file: &v1::Image,
+    bytes: Bytes,
+) -> Result<(), FhirError> {
     if let Some(header) = dicom_header::read_header_patient(&bytes) {
         let request = v1::GetPatientRequest { patient_id: patient.to_wire(), ..Default::default() };
-        let found = program.client.get_patient(request).await.map_err(|error| Issue::from(error).of_reference())?;
-        let found = found.patient.unwrap_or_default();
-        if HeaderMatch::compare(&header, &found.combined.or(found.demographics).unwrap_or_default())
+        let response =
+            program.client.get_patient(request).await.map_err(|error| FhirError::from(error).for_reference())?;
+        let response = response.patient.unwrap_or_default();
+        if HeaderMatch::compare(&header, &response.combined.or(response.demographics).unwrap_or_default())
             == HeaderMatch::Other
         {
-            return Err(Issue::new(
+            return Err(FhirError::new(
                 422,
                 "the DICOM header names another person",
                 "check the subject, or correct the header",
             ));
         }
     }
-    let unit_id = Id::from_wire(&program.unit_of_chart(patient).await?).map_err(|_| Issue::unavailable())?;
+    let unit_id = Id::from_wire(&program.unit_of_chart(patient).await?).map_err(|_| FhirError::unavailable())?;
     let v1::Image { kind, name, remarks, taken_ms, .. } = file.clone();
     let media_type = file.media_type();
     let source = Arc::new(bytes);
-    let options = PutOptions { document: file.document.clone(), ..upload::options() };
+    let options = PutOptions { document: file.document.clone(), ..upload::put_options() };
     if media_type == v1::MediaType::Document {
         let document = NewDocument {
             id,
@@ -131,8 +146,8 @@ pub(super) async fn store(program: &Program, id: Id, patient: Id, file: &v1::Ima
         };
         program.client.put_document(&document, source, &options, |_| {}).await?;
     } else {
-        let upload_id = images::upload_id(id);
-        let consent_id = consent_for_images(program, patient).await?;
+        let upload_id = images::first_upload_id(id);
+        let consent_id = find_image_consent(program, patient).await?;
         let (image_id, patient_id, visit_id) = (id, patient, None);
         let image = NewImage {
             upload_id,
@@ -153,9 +168,9 @@ pub(super) async fn store(program: &Program, id: Id, patient: Id, file: &v1::Ima
 }
 
 /// Returns the patient's newest valid consent for images. The node checks the consent again.
-async fn consent_for_images(program: &Program, patient: Id) -> Result<Id, Issue> {
+async fn find_image_consent(program: &CallingProgram, patient: Id) -> Result<Id, FhirError> {
     let consents = v1::ChartSelection { patient_id: patient.to_wire(), r#type: "Consent".into(), ..Default::default() };
-    let consents = program.select(Selection::Chart(consents)).await.map_err(Issue::of_reference)?;
+    let consents = program.select_first_page(Selection::Chart(consents)).await.map_err(FhirError::for_reference)?;
     let now = time::now_ms();
     let valid = consents.into_iter().rev().find_map(|found| {
         let Some(Content::Consent(consent)) = found.content else { return None };
@@ -169,6 +184,6 @@ async fn consent_for_images(program: &Program, patient: Id) -> Result<Id, Issue>
     let fix =
         "create a Consent for clinical-images; for the picture of a paper, set type.text to report, term or contract";
     valid.ok_or_else(|| {
-        Issue::new(422, "the patient has no valid consent for photographs", fix).with_code(code::NO_IMAGE_CONSENT)
+        FhirError::new(422, "the patient has no valid consent for photographs", fix).with_code(code::NO_IMAGE_CONSENT)
     })
 }

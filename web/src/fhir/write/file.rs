@@ -3,16 +3,16 @@
 //! The file arrives as one JSON string, so a spool on the disk would save nothing. Each program sends one large file at a time,
 //! and the web app takes two, so no program can block the uploads of the others.
 
-use super::attachment::{describe, store, take_data};
+use super::attachment::{decode_attachment, store, take_data};
 use super::{REASON, SubmittedResource, WriteTarget, check_same_patient, patient_id, record, submitted};
 use crate::common::time;
-use crate::fhir::issue::Issue;
-use crate::fhir::program::Program;
-use crate::fhir::reply::Reply;
+use crate::fhir::issue::FhirError;
+use crate::fhir::program::CallingProgram;
+use crate::fhir::reply::FhirReply;
 use plantao_client::Id;
 use plantao_client::clinical::referenced_file_id;
 use plantao_fhir::served;
-use plantao_fhir::served::Members;
+use plantao_fhir::served::ResourceMembers;
 use plantao_fhir::validation::search_interval;
 use plantao_import_read::{DOCUMENT_BYTES_MAX, Item, Record};
 use plantao_proto::fhir::IDENTIFIERS_MAX;
@@ -20,77 +20,86 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::selected::Content;
 use serde_json::Value;
 
-pub(super) async fn write(program: &Program, mut sent: SubmittedResource) -> Result<Reply, Issue> {
+pub(super) async fn write_document_reference(
+    program: &CallingProgram,
+    mut sent: SubmittedResource,
+) -> Result<FhirReply, FhirError> {
     let mut content = sent.members.get("content");
     let data = content.pointer_mut("/0/attachment").and_then(take_data);
     sent.members.set("content", &Value::Null);
-    let Item::Record(submitted) = submitted::item(sent.members.json().as_bytes())? else {
-        return Err(Issue::not_found());
+    let Item::Record(submitted) = submitted::parse_import_item(sent.members.to_json().as_bytes())? else {
+        return Err(FhirError::not_found());
     };
     let patient = patient_id(&submitted.patient)?;
-    let target = WriteTarget::of(program, &sent).await?;
+    let target = WriteTarget::resolve(program, &sent).await?;
     sent.check_version(target.current())?;
     let is_withdrawn = submitted.is_entered_in_error || sent.members.get("docStatus") == "entered-in-error";
     if let Some(current) = target.current().filter(|_| is_withdrawn) {
         sent.require_version()?;
-        return withdraw(program, patient, current).await;
+        return withdraw_file(program, patient, current).await;
     }
     sent.members.set("content", &content);
     if let Some(current) = target.current() {
-        tokio::task::block_in_place(|| check_repetition(program, &sent, (&submitted, data), current))?;
+        tokio::task::block_in_place(|| check_file_unchanged(program, &sent, (&submitted, data), current))?;
         return Ok(target.reply(program, &sent, current.clone(), &[]));
     }
     if is_withdrawn || sent.members.get("status") != "current" {
-        return Err(Issue::new(
+        return Err(FhirError::new(
             422,
             "a new file has the status current, and its docStatus is not entered-in-error",
             "to withdraw one, update it with the status entered-in-error",
         ));
     }
     let (Some(data), None) = (data, content.get(1)) else {
-        return Err(Issue::new(
+        return Err(FhirError::new(
             422,
             "a DocumentReference holds exactly one file",
             "send it in content[0].attachment.data",
         ));
     };
     let attachment = &content[0]["attachment"];
-    let (mut file, bytes) = tokio::task::block_in_place(|| describe(&sent.members, attachment, data))?;
+    let (mut file, bytes) = tokio::task::block_in_place(|| decode_attachment(&sent.members, attachment, data))?;
     let date = submitted.authored.or_else(|| Some(search_interval(attachment["creation"].as_str()?)?.0));
-    file.taken_ms = date.map_or_else(time::now_ms, |date| program.own_zone().to_utc_ms(date));
+    file.taken_ms = date.map_or_else(time::now_ms, |date| program.search_zone().to_utc_ms(date));
     (file.id, file.patient_id) = (target.id.to_wire(), patient.to_wire());
-    check_replaced(program, &sent.members, patient).await?;
+    check_replaced_reports(program, &sent.members, patient).await?;
     file.document = sent.document(target.id).into();
     if file.document.len() > DOCUMENT_BYTES_MAX {
-        return Err(Issue::new(413, "without its file, the resource is larger than 48 KiB", "shorten its narrative"));
+        return Err(FhirError::new(
+            413,
+            "without its file, the resource is larger than 48 KiB",
+            "shorten its narrative",
+        ));
     }
     Box::pin(store(program, target.id, patient, &file, bytes)).await?;
     Ok(target.reply(program, &sent, Content::File(file), &[]))
 }
 
 /// Files are immutable, so an update must either repeat the create or match the response to a read.
-fn check_repetition(
-    program: &Program,
+fn check_file_unchanged(
+    program: &CallingProgram,
     sent: &SubmittedResource,
     (submitted, data): (&Record, Option<String>),
     current: &Content,
-) -> Result<(), Issue> {
-    let refusal =
-        || Issue::unchangeable("a file", "create another whose relatesTo replaces it, or set it to entered-in-error");
+) -> Result<(), FhirError> {
+    let refusal = || {
+        FhirError::unchangeable("a file", "create another whose relatesTo replaces it, or set it to entered-in-error")
+    };
     let Content::File(stored) = current else { return Err(refusal()) };
     check_same_patient(&stored.patient_id, patient_id(&submitted.patient)?)?;
-    let file =
-        data.map(|data| describe(&sent.members, &sent.members.get("content")[0]["attachment"], data)).transpose()?;
-    let resent = Content::File(v1::Image { document: sent.members.json().into(), ..stored.clone() });
-    let [kept, wanted] = [current, &resent].map(|item| served::members(sent.kind.name, item));
+    let file = data
+        .map(|data| decode_attachment(&sent.members, &sent.members.get("content")[0]["attachment"], data))
+        .transpose()?;
+    let resent = Content::File(v1::Image { document: sent.members.to_json().into(), ..stored.clone() });
+    let [kept, wanted] = [current, &resent].map(|item| served::to_resource(sent.kind.name, item));
     let reads_so = kept.names().chain(wanted.names()).all(|name| kept.get(name) == wanted.get(name));
     let is_same = match file {
         // A file has no stored resource if it came without FHIR, or before format level 7.
         Some((file, _)) if stored.document.is_empty() => {
             (&file.sha256, &file.kind, &file.name, &file.remarks)
                 == (&stored.sha256, &stored.kind, &stored.name, &stored.remarks)
-                && submitted.authored.is_none_or(|date| program.own_zone().to_utc_ms(date) == stored.taken_ms)
-                && sent.members.raw("relatesTo").is_none()
+                && submitted.authored.is_none_or(|date| program.search_zone().to_utc_ms(date) == stored.taken_ms)
+                && sent.members.raw_json("relatesTo").is_none()
         }
         file => reads_so && file.is_none_or(|(file, _)| file.sha256 == stored.sha256),
     };
@@ -100,12 +109,16 @@ fn check_repetition(
 }
 
 /// Checks that each replaced report is a file of this chart, because staff must see it marked as replaced.
-async fn check_replaced(program: &Program, sent: &Members, patient: Id) -> Result<(), Issue> {
+async fn check_replaced_reports(
+    program: &CallingProgram,
+    sent: &ResourceMembers,
+    patient: Id,
+) -> Result<(), FhirError> {
     let relations = sent.get("relatesTo");
     let replaced = relations.as_array().into_iter().flatten().filter(|item| item["code"] == "replaces");
     for (nth, relation) in replaced.enumerate() {
         let unknown = || {
-            Issue::new(
+            FhirError::new(
                 422,
                 "relatesTo replaces no file of this patient",
                 "refer to at most 16 files as DocumentReference/ID, which a search by identifier gives",
@@ -114,7 +127,7 @@ async fn check_replaced(program: &Program, sent: &Members, patient: Id) -> Resul
         let id = referenced_file_id(&relation["target"]["reference"])
             .filter(|_| nth < IDENTIFIERS_MAX)
             .ok_or_else(unknown)?;
-        let former = match program.find("DocumentReference", id).await {
+        let former = match program.find_object("DocumentReference", id).await {
             // A withdrawn file needs no mark, because no list shows it.
             Err(issue) if issue.status == 410 => continue,
             found => found?.map(|stored| stored.content),
@@ -128,13 +141,13 @@ async fn check_replaced(program: &Program, sent: &Members, patient: Id) -> Resul
 }
 
 /// Merged registrations count as one patient.
-pub(super) async fn is_of_patient(program: &Program, file: &v1::Image, patient: Id) -> Result<bool, Issue> {
-    let found = program.find("Patient", patient).await?;
-    let Some(Content::Patient(own)) = found.map(|stored| stored.content) else { return Ok(false) };
+pub(super) async fn is_of_patient(program: &CallingProgram, file: &v1::Image, patient: Id) -> Result<bool, FhirError> {
+    let registration = program.find_object("Patient", patient).await?;
+    let Some(Content::Patient(own)) = registration.map(|stored| stored.content) else { return Ok(false) };
     Ok([own.id, own.merged_into_id].iter().chain(&own.duplicate_ids).any(|id| *id == file.patient_id))
 }
 
-async fn withdraw(program: &Program, patient: Id, current: &Content) -> Result<Reply, Issue> {
+async fn withdraw_file(program: &CallingProgram, patient: Id, current: &Content) -> Result<FhirReply, FhirError> {
     match current {
         Content::File(file) => {
             check_same_patient(&file.patient_id, patient)?;
@@ -143,11 +156,11 @@ async fn withdraw(program: &Program, patient: Id, current: &Content) -> Result<R
         }
         Content::Record(v1::ChartRecord { head: Some(head), .. }) => {
             check_same_patient(&head.patient_id, patient)?;
-            program.client.write_alone(record::withdrawal(head)).await?;
+            program.client.write_unbatched(record::withdrawal_write(head)).await?;
         }
-        _ => return Err(Issue::not_found()),
+        _ => return Err(FhirError::not_found()),
     }
-    let mut withdrawn = served::members("DocumentReference", current);
+    let mut withdrawn = served::to_resource("DocumentReference", current);
     withdrawn.set("status", &"entered-in-error".into());
-    Ok(Reply::of(withdrawn.json()))
+    Ok(FhirReply::from_json(withdrawn.to_json()))
 }

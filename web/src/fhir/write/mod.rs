@@ -18,17 +18,17 @@ pub(super) mod transaction;
 pub(super) use submitted::SubmittedResource;
 pub(super) use transaction::transaction;
 
-use super::issue::Issue;
+use super::issue::FhirError;
 use super::metadata::ResourceFamily;
-use super::program::{Program, StoredObject};
-use super::reply::Reply;
+use super::program::{CallingProgram, StoredObject};
+use super::reply::FhirReply;
 use crate::common::time;
 use axum::body::Bytes;
 use axum::http::StatusCode;
 use futures_util::future::BoxFuture;
-use plantao_client::{Error, Id, Written};
+use plantao_client::{Error, Id, WriteConfirmation};
 use plantao_fhir::served;
-use plantao_fhir::served::Members;
+use plantao_fhir::served::ResourceMembers;
 use plantao_import_read::{Item, PatientRef};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
@@ -52,7 +52,7 @@ struct WritePlan {
 
 /// The inputs for planning the writes of one resource.
 struct PlanInputs<'a> {
-    program: &'a Program,
+    program: &'a CallingProgram,
     sent: &'a SubmittedResource,
     id: Id,
     current: Option<&'a Content>,
@@ -61,79 +61,82 @@ struct PlanInputs<'a> {
     new_patients: &'a [v1::Patient],
 }
 
-pub(super) async fn write_one(program: &Program, sent: SubmittedResource) -> Result<Reply, Issue> {
+pub(super) async fn write_resource(program: &CallingProgram, sent: SubmittedResource) -> Result<FhirReply, FhirError> {
     if sent.kind.family == ResourceFamily::Document {
-        return Box::pin(file::write(program, sent)).await;
+        return Box::pin(file::write_document_reference(program, sent)).await;
     }
     // The loser of a race to create finds the winner's resource at the second attempt.
-    match attempt(program, &sent).await {
+    match try_write_resource(program, &sent).await {
         Err(issue) if ALREADY_EXISTS_CODES.contains(&issue.code) && sent.is_repeatable() => {
-            attempt(program, &sent).await
+            try_write_resource(program, &sent).await
         }
         done => done,
     }
 }
 
-async fn attempt(program: &Program, sent: &SubmittedResource) -> Result<Reply, Issue> {
-    let target = WriteTarget::of(program, sent).await?;
-    let WritePlan { writes, after } = target.change(program, sent, sent.document(target.id), &[]).await?;
+async fn try_write_resource(program: &CallingProgram, sent: &SubmittedResource) -> Result<FhirReply, FhirError> {
+    let target = WriteTarget::resolve(program, sent).await?;
+    let WritePlan { writes, after } = target.plan_writes(program, sent, sent.document(target.id), &[]).await?;
     if let (Some(consent_form), Content::Consent(consent @ v1::Consent { revoked: false, .. })) =
         (&sent.consent_form, &after)
     {
         Box::pin(consent_form.store(program, consent)).await?;
     }
-    let written = commit(program, writes).await.map_err(|(_, issue)| issue)?;
+    let written = commit_writes(program, writes).await.map_err(|(_, issue)| issue)?;
     if target.has_lost_race(&written) {
-        return Err(Issue::new(409, "another resource has this id", "choose a new UUID"));
+        return Err(FhirError::new(409, "another resource has this id", "choose a new UUID"));
     }
     Ok(target.reply(program, sent, after, &written))
 }
 
 /// Commits the writes atomically. An error includes the index of the refused write, if there is one.
-async fn commit(program: &Program, writes: Vec<Write>) -> Result<Vec<Written>, (Option<usize>, Issue)> {
+async fn commit_writes(
+    program: &CallingProgram,
+    writes: Vec<Write>,
+) -> Result<Vec<WriteConfirmation>, (Option<usize>, FhirError)> {
     let outcomes = match <[Write; 1]>::try_from(writes) {
-        Ok([write]) => vec![program.client.write_alone(write).await],
+        Ok([write]) => vec![program.client.write_unbatched(write).await],
         Err(writes) if writes.is_empty() => Vec::new(),
         Err(writes) => {
             let writes = writes.into_iter().map(|write| v1::BatchWrite { write: Some(write) }).collect();
             let request = v1::WriteBatchRequest { header: None, mode: v1::BatchMode::AllOrNothing.into(), writes };
-            program.client.write_batch(request).await.map_err(|error| (None, Issue::from(error).of_reference()))?
+            program.client.write_batch(request).await.map_err(|error| (None, FhirError::from(error).for_reference()))?
         }
     };
     let refusals = outcomes.iter().enumerate().filter_map(|(place, outcome)| Some((place, outcome.as_ref().err()?)));
     match refusals.min_by_key(|(_, error)| error.code() == Some(code::BATCH_BROKEN)) {
-        Some((place, error)) => Err((Some(place), Issue::from(error.clone()).of_reference())),
+        Some((place, error)) => Err((Some(place), FhirError::from(error.clone()).for_reference())),
         None => Ok(outcomes.into_iter().flatten().collect()),
     }
 }
 
 impl WriteTarget {
-    async fn of(program: &Program, sent: &SubmittedResource) -> Result<Self, Issue> {
+    async fn resolve(program: &CallingProgram, sent: &SubmittedResource) -> Result<Self, FhirError> {
         match (sent.id, &sent.condition) {
-            (Some(id), _) => Ok(Self { id, stored: program.find(sent.kind.name, id).await? }),
-            (None, Some(asked)) => Box::pin(condition::target(program, sent, asked)).await,
+            (Some(id), _) => Ok(Self { id, stored: program.find_object(sent.kind.name, id).await? }),
+            (None, Some(selection)) => Box::pin(condition::conditional_create_target(program, sent, selection)).await,
             (None, None) if sent.kind.family == ResourceFamily::Patient => {
-                Box::pin(condition::unconditional(program, sent)).await
+                Box::pin(condition::unconditional_create_target(program, sent)).await
             }
-            (None, None) => Self::fresh(),
+            (None, None) => Self::with_new_id(),
         }
     }
 
-    fn fresh() -> Result<Self, Issue> {
-        Ok(Self { id: Id::in_order(time::now()).map_err(Error::Randomness)?, stored: None })
+    fn with_new_id() -> Result<Self, FhirError> {
+        Ok(Self { id: Id::new_time_ordered(time::now()).map_err(Error::Randomness)?, stored: None })
     }
 
     fn current(&self) -> Option<&Content> {
         self.stored.as_ref().map(|stored| &stored.content)
     }
 
-    fn change<'a>(
+    fn plan_writes<'a>(
         &'a self,
-        program: &'a Program,
+        program: &'a CallingProgram,
         sent: &'a SubmittedResource,
         mut document: String,
         new_patients: &'a [v1::Patient],
-    ) -> BoxFuture<'a, Result<WritePlan, Issue>> {
+    ) -> BoxFuture<'a, Result<WritePlan, FhirError>> {
         Box::pin(async move {
             let current = self.current();
             let unchanged = |current: &Content| WritePlan { writes: Vec::new(), after: current.clone() };
@@ -141,18 +144,18 @@ impl WriteTarget {
                 return Ok(unchanged(found));
             }
             sent.check_version(current)?;
-            if let Some(current) = current.filter(|_| !program.reads_charts()) {
-                let mut members = Members::parse(document.as_bytes());
-                members.restore_hidden(&served::members(sent.kind.name, current));
-                document = members.json();
+            if let Some(current) = current.filter(|_| !program.may_read_charts()) {
+                let mut members = ResourceMembers::parse(document.as_bytes());
+                members.restore_hidden(&served::to_resource(sent.kind.name, current));
+                document = members.to_json();
             }
             let planning = PlanInputs { program, sent, id: self.id, current, document: document.into(), new_patients };
-            let change = match submitted::item(&planning.document)? {
-                Item::Patient(submitted) => patient::change(&planning, submitted)?,
-                Item::Booking(submitted) => booking::change(&planning, submitted).await?,
-                Item::Consent(submitted) => consent::change(&planning, submitted).await?,
-                Item::Record(submitted) => record::change(&planning, submitted).await?,
-                _ => return Err(Issue::not_found()),
+            let change = match submitted::parse_import_item(&planning.document)? {
+                Item::Patient(submitted) => patient::plan_patient_writes(&planning, submitted)?,
+                Item::Booking(submitted) => booking::plan_booking_writes(&planning, submitted).await?,
+                Item::Consent(submitted) => consent::plan_consent_writes(&planning, submitted).await?,
+                Item::Record(submitted) => record::plan_record_writes(&planning, submitted).await?,
+                _ => return Err(FhirError::not_found()),
             };
             match current {
                 Some(current) if change.writes.is_empty() => Ok(unchanged(current)),
@@ -162,16 +165,27 @@ impl WriteTarget {
         })
     }
 
-    fn has_lost_race(&self, written: &[Written]) -> bool {
+    fn has_lost_race(&self, written: &[WriteConfirmation]) -> bool {
         self.stored.is_none() && written.first().is_some_and(|creation| !creation.changed)
     }
 
     /// Builds the response from the request. Reading the resource back would cost a second call and an audit trail entry.
-    fn reply(&self, program: &Program, sent: &SubmittedResource, after: Content, written: &[Written]) -> Reply {
-        let version = written.last().map_or(served::version(&after), |last| last.version);
+    fn reply(
+        &self,
+        program: &CallingProgram,
+        sent: &SubmittedResource,
+        after: Content,
+        written: &[WriteConfirmation],
+    ) -> FhirReply {
+        let version = written.last().map_or(served::content_version(&after), |last| last.version);
         let changed_ms = self.stored.as_ref().filter(|_| written.is_empty()).map_or(0, |stored| stored.changed_ms);
-        let mut reply =
-            Reply::versioned(program, sent.kind.name, self.id, &StoredObject { content: after, changed_ms }, version);
+        let mut reply = FhirReply::versioned(
+            program,
+            sent.kind.name,
+            self.id,
+            &StoredObject { content: after, changed_ms },
+            version,
+        );
         if changed_ms == 0 {
             reply.changed_ms = time::now_ms();
         }
@@ -183,7 +197,7 @@ impl WriteTarget {
 }
 
 impl PlanInputs<'_> {
-    async fn unit_of_chart(&self, patient: Id) -> Result<Bytes, Issue> {
+    async fn unit_of_chart(&self, patient: Id) -> Result<Bytes, FhirError> {
         match self.new_patients.iter().find(|new_patient| new_patient.id == patient.to_wire()) {
             Some(newcomer) => Ok(newcomer.unit_id.clone()),
             None => self.program.unit_of_chart(patient).await,
@@ -191,8 +205,8 @@ impl PlanInputs<'_> {
     }
 
     /// Whether a program would read `after` as it reads the stored resource. Libraries escape and order JSON as they like.
-    fn is_stored(&self, after: &Content) -> bool {
-        let text = |content| served::members(self.sent.kind.name, content).json();
+    fn equals_stored(&self, after: &Content) -> bool {
+        let text = |content| served::to_resource(self.sent.kind.name, content).to_json();
         let value = |text: &str| serde_json::from_str::<serde_json::Value>(text).ok();
         self.current.map(text).is_some_and(|stored| {
             let sent = text(after);
@@ -200,20 +214,22 @@ impl PlanInputs<'_> {
         })
     }
 
-    fn unless_stored(&self, write: Write, after: Content) -> WritePlan {
-        WritePlan { writes: Vec::from_iter((!self.is_stored(&after)).then_some(write)), after }
+    fn plan_unless_stored(&self, write: Write, after: Content) -> WritePlan {
+        WritePlan { writes: Vec::from_iter((!self.equals_stored(&after)).then_some(write)), after }
     }
 }
 
 /// Accepts only an id as a reference to a patient, because a name or a number could match somebody else.
-fn patient_id(who: &PatientRef) -> Result<Id, Issue> {
-    who.id.parse().map_err(|_| Issue::new(422, "the resource does not name its patient by id", "refer to Patient/UUID"))
+fn patient_id(who: &PatientRef) -> Result<Id, FhirError> {
+    who.id
+        .parse()
+        .map_err(|_| FhirError::new(422, "the resource does not name its patient by id", "refer to Patient/UUID"))
 }
 
-fn check_same_patient(stored: &[u8], sent: Id) -> Result<(), Issue> {
+fn check_same_patient(stored: &[u8], sent: Id) -> Result<(), FhirError> {
     if stored == sent.as_bytes() {
         Ok(())
     } else {
-        Err(Issue::unchangeable("the patient", "take this one back, and create another"))
+        Err(FhirError::unchangeable("the patient", "take this one back, and create another"))
     }
 }

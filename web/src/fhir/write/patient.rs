@@ -1,15 +1,15 @@
 //! Turns a `Patient` into a registration or a correction.
 
 use super::{PlanInputs, WritePlan};
-use crate::fhir::issue::Issue;
+use crate::fhir::issue::FhirError;
 use axum::body::Bytes;
-use plantao_fhir::served::Members;
+use plantao_fhir::served::ResourceMembers;
 use plantao_fhir::{name_parts, served};
 use plantao_fhir_read::is_cpf_system;
 use plantao_import::is_other_person;
 use plantao_import_read::{DirectoryRef, Patient};
-use plantao_net::id::{LabelKind, id_of};
-use plantao_net::normalize::fold;
+use plantao_net::id::{LabelKind, uuid_or_label_id};
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_proto::fhir::{IDENTIFIER_BYTES_MAX, IDENTIFIERS_MAX};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
@@ -17,14 +17,18 @@ use plantao_proto::public::v1::selected::Content;
 use plantao_text::code;
 use serde_json::Value;
 
-pub(super) fn change(planning: &PlanInputs<'_>, mut submitted: Patient) -> Result<WritePlan, Issue> {
-    let no_unit = || Issue::new(422, "the patient has no unit", "let managingOrganization refer to Organization/ID");
+pub(super) fn plan_patient_writes(planning: &PlanInputs<'_>, mut submitted: Patient) -> Result<WritePlan, FhirError> {
+    let no_unit =
+        || FhirError::new(422, "the patient has no unit", "let managingOrganization refer to Organization/ID");
     let sent = &planning.sent.members;
     let patient_id = planning.id.to_wire();
-    check_values(sent, &submitted)?;
-    check_against(sent, &planning.current.map(|current| served::members("Patient", current)).unwrap_or_default())?;
+    check_values_searchable(sent, &submitted)?;
+    check_changes_visible(
+        sent,
+        &planning.current.map(|current| served::to_resource("Patient", current)).unwrap_or_default(),
+    )?;
     let unit = match submitted.unit.take() {
-        Some(DirectoryRef::Id(unit)) => Some(id_of(LabelKind::Unit, &unit).to_wire()),
+        Some(DirectoryRef::Id(unit)) => Some(uuid_or_label_id(LabelKind::Unit, &unit).to_wire()),
         Some(DirectoryRef::Named { .. }) => return Err(no_unit()),
         None => None,
     };
@@ -42,12 +46,12 @@ pub(super) fn change(planning: &PlanInputs<'_>, mut submitted: Patient) -> Resul
         return Ok(WritePlan { writes: vec![Write::RegisterPatient(register)], after: Content::Patient(after) });
     };
     if unit.is_some_and(|unit| unit != stored.unit_id) {
-        return Err(Issue::unchangeable("managingOrganization", "keep it; any unit can book this patient"));
+        return Err(FhirError::unchangeable("managingOrganization", "keep it; any unit can book this patient"));
     }
     if is_other_person(&person, stored) {
         let what = "this id is another person's: the name differs, and so does the birth date or the CPF";
         return Err(
-            Issue::new(409, what, "check the id; staff can make such a correction").with_code(code::NOT_ONE_PERSON)
+            FhirError::new(409, what, "check the id; staff can make such a correction").with_code(code::NOT_ONE_PERSON)
         );
     }
     // A death that staff have recorded stays, until a program gives another day. Many send `deceasedBoolean: false` for everybody.
@@ -59,7 +63,7 @@ pub(super) fn change(planning: &PlanInputs<'_>, mut submitted: Patient) -> Resul
     person.death.get_or_insert_default();
     let amend =
         v1::AmendPatientRequest { header: None, patient_id, seen_version: stored.version, demographics: Some(person) };
-    Ok(planning.unless_stored(Write::AmendPatient(amend), after))
+    Ok(planning.plan_unless_stored(Write::AmendPatient(amend), after))
 }
 
 pub(super) fn demographics(submitted: Patient, document: Bytes) -> v1::Demographics {
@@ -68,52 +72,52 @@ pub(super) fn demographics(submitted: Patient, document: Bytes) -> v1::Demograph
     v1::Demographics { name, cpf, phones, email, birth_date, document, social_name, death: None }
 }
 
-fn list(members: &Members, name: &str) -> Vec<Value> {
+fn array_member(members: &ResourceMembers, name: &str) -> Vec<Value> {
     if let Value::Array(items) = members.get(name) { items } else { Vec::new() }
 }
 
 /// Refuses values that no search could find again.
-fn check_values(sent: &Members, submitted: &Patient) -> Result<(), Issue> {
-    let identifiers = list(sent, "identifier");
+fn check_values_searchable(sent: &ResourceMembers, submitted: &Patient) -> Result<(), FhirError> {
+    let identifiers = array_member(sent, "identifier");
     let value = |entry: &Value| entry["value"].as_str().unwrap_or_default().to_owned();
     if identifiers.len() > IDENTIFIERS_MAX || identifiers.iter().any(|entry| value(entry).len() > IDENTIFIER_BYTES_MAX)
     {
         let what = format!("a patient has at most {IDENTIFIERS_MAX} identifiers of {IDENTIFIER_BYTES_MAX} bytes");
-        return Err(Issue::new(422, what, "put the others into an extension"));
+        return Err(FhirError::new(422, what, "put the others into an extension"));
     }
     let mut cpfs = identifiers.iter().filter(|entry| entry["system"].as_str().is_some_and(is_cpf_system));
     if cpfs.any(|cpf| value(cpf).replace(['.', '-', ' '], "") != submitted.cpf) {
-        return Err(Issue::new(
+        return Err(FhirError::new(
             400,
             "the patient has two CPFs, or one that is not valid",
             "send the 11 digits, or no CPF",
         ));
     }
     if sent.get("birthDate").as_str().unwrap_or_default() != submitted.birth_date {
-        return Err(Issue::new(400, "birthDate is not a whole day of birth", "send YYYY-MM-DD, or leave it out"));
+        return Err(FhirError::new(400, "birthDate is not a whole day of birth", "send YYYY-MM-DD, or leave it out"));
     }
     Ok(())
 }
 
 /// Refuses changes that staff would never see.
-fn check_against(sent: &Members, stored: &Members) -> Result<(), Issue> {
-    let (links, names) = (list(stored, "link"), list(stored, "name"));
+fn check_changes_visible(sent: &ResourceMembers, stored: &ResourceMembers) -> Result<(), FhirError> {
+    let (links, names) = (array_member(stored, "link"), array_member(stored, "name"));
     let is_merge = |link: &Value| link["type"] == "replaces" || link["type"] == "replaced-by";
-    if list(sent, "link").iter().any(|link| is_merge(link) && !links.contains(link)) {
-        return Err(Issue::new(
+    if array_member(sent, "link").iter().any(|link| is_merge(link) && !links.contains(link)) {
+        return Err(FhirError::new(
             422,
             "a program cannot merge patients",
             "leave the link out, and ask staff to merge them",
         ));
     }
     let has_stale_text = |name: &Value| {
-        let Some(text) = name["text"].as_str().map(fold) else { return false };
+        let Some(text) = name["text"].as_str().map(fold_case_and_accents) else { return false };
         let is_kept =
             names.iter().any(|former| former["text"] == name["text"] && name_parts(former) != name_parts(name));
-        is_kept && !name_parts(name).iter().all(|part| text.contains(&fold(part)))
+        is_kept && !name_parts(name).iter().all(|part| text.contains(&fold_case_and_accents(part)))
     };
-    if list(sent, "name").iter().any(has_stale_text) {
-        return Err(Issue::new(
+    if array_member(sent, "name").iter().any(has_stale_text) {
+        return Err(FhirError::new(
             422,
             "given or family has changed, but text, which staff see, has not",
             "change or remove name.text",

@@ -2,21 +2,21 @@
 
 use super::{PlanInputs, REASON, WritePlan, check_same_patient, patient_id};
 use crate::common::time;
-use crate::fhir::issue::Issue;
+use crate::fhir::issue::FhirError;
 use plantao_fhir_read::read_resource;
 use plantao_import_read::{Item, Record};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
 use plantao_proto::public::v1::selected::Content;
 
-pub(super) async fn change(planning: &PlanInputs<'_>, submitted: Record) -> Result<WritePlan, Issue> {
-    let Some(Content::Record(stored)) = planning.current else { return add(planning, submitted).await };
+pub(super) async fn plan_record_writes(planning: &PlanInputs<'_>, submitted: Record) -> Result<WritePlan, FhirError> {
+    let Some(Content::Record(stored)) = planning.current else { return plan_new_record(planning, submitted).await };
     let head = stored.head.clone().unwrap_or_default();
     let document = planning.document.clone();
     check_same_patient(&head.patient_id, patient_id(&submitted.patient)?)?;
     let after = Content::Record(v1::ChartRecord { document: document.clone(), ..stored.clone() });
     if submitted.is_entered_in_error {
-        return Ok(WritePlan { writes: vec![withdrawal(&head)], after });
+        return Ok(WritePlan { writes: vec![withdrawal_write(&head)], after });
     }
     let zone = planning.program.zone(&head.unit_id);
     let is_kept =
@@ -31,10 +31,10 @@ pub(super) async fn change(planning: &PlanInputs<'_>, submitted: Record) -> Resu
         document,
         authored_ms,
     };
-    Ok(planning.unless_stored(Write::AmendRecord(amend), after))
+    Ok(planning.plan_unless_stored(Write::AmendRecord(amend), after))
 }
 
-pub(super) fn withdrawal(head: &v1::RecordHead) -> Write {
+pub(super) fn withdrawal_write(head: &v1::RecordHead) -> Write {
     let record_id = head.id.clone();
     let seen_version = head.version;
     Write::WithdrawRecord(v1::WithdrawRecordRequest {
@@ -45,9 +45,9 @@ pub(super) fn withdrawal(head: &v1::RecordHead) -> Write {
     })
 }
 
-async fn add(planning: &PlanInputs<'_>, submitted: Record) -> Result<WritePlan, Issue> {
+async fn plan_new_record(planning: &PlanInputs<'_>, submitted: Record) -> Result<WritePlan, FhirError> {
     if submitted.is_entered_in_error {
-        return Err(Issue::new(
+        return Err(FhirError::new(
             422,
             "a new record cannot be entered-in-error",
             "update the record that you want to withdraw",

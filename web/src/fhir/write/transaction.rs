@@ -1,10 +1,10 @@
 //! Several resources as one all-or-nothing batch of writes.
 
-use super::{ALREADY_EXISTS_CODES, SubmittedResource, WritePlan, WriteTarget, commit};
-use crate::fhir::issue::Issue;
+use super::{ALREADY_EXISTS_CODES, SubmittedResource, WritePlan, WriteTarget, commit_writes};
+use crate::fhir::issue::FhirError;
 use crate::fhir::metadata::ResourceFamily;
-use crate::fhir::program::Program;
-use crate::fhir::reply::Reply;
+use crate::fhir::program::CallingProgram;
+use crate::fhir::reply::FhirReply;
 use plantao_proto::public::v1::KeptContent;
 use plantao_proto::public::v1::selected::Content;
 use plantao_text::code;
@@ -13,25 +13,28 @@ use serde_json::json;
 /// The `fullUrl` by which other entries refer to a resource, and the resource.
 type TransactionEntry = (Option<String>, SubmittedResource);
 
-pub(in crate::fhir) async fn transaction(program: &Program, entries: &[TransactionEntry]) -> Result<Vec<Reply>, Issue> {
-    match attempt(program, entries).await {
+pub(in crate::fhir) async fn transaction(
+    program: &CallingProgram,
+    entries: &[TransactionEntry],
+) -> Result<Vec<FhirReply>, FhirError> {
+    match try_transaction(program, entries).await {
         Err(issue) if ALREADY_EXISTS_CODES.contains(&issue.code) || issue.code == code::BATCH_BROKEN => {
-            attempt(program, entries).await
+            try_transaction(program, entries).await
         }
         done => done,
     }
 }
 
-async fn attempt(program: &Program, entries: &[TransactionEntry]) -> Result<Vec<Reply>, Issue> {
-    let targets = targets(program, entries).await?;
-    let changes = changes(program, entries, &targets).await?;
+async fn try_transaction(program: &CallingProgram, entries: &[TransactionEntry]) -> Result<Vec<FhirReply>, FhirError> {
+    let targets = resolve_targets(program, entries).await?;
+    let changes = plan_entries(program, entries, &targets).await?;
     let (mut owners, mut writes) = (Vec::new(), Vec::new());
     for (index, change) in &changes {
         writes.extend_from_slice(&change.writes);
         owners.resize(writes.len(), *index);
     }
-    let mut written = commit(program, writes).await.map_err(|(place, issue)| match place {
-        Some(place) => issue.in_entry(owners[place]),
+    let mut written = commit_writes(program, writes).await.map_err(|(place, issue)| match place {
+        Some(place) => issue.in_bundle_entry(owners[place]),
         None => issue,
     })?;
     let mut replies = Vec::new();
@@ -41,9 +44,9 @@ async fn attempt(program: &Program, entries: &[TransactionEntry]) -> Result<Vec<
         let own = Vec::from_iter(written.drain(..writes.len()));
         let mut reply = target.reply(program, sent, after, &own);
         if target.has_lost_race(&own) {
-            if own[0].kept_content == KeptContent::Different {
+            if own[0].content_match == KeptContent::Different {
                 let what = "another request took this id at the same moment; the other entries were written";
-                return Err(Issue::new(504, what, "read the resources back").in_entry(index));
+                return Err(FhirError::new(504, what, "read the resources back").in_bundle_entry(index));
             }
             reply.status = axum::http::StatusCode::OK;
         }
@@ -53,19 +56,24 @@ async fn attempt(program: &Program, entries: &[TransactionEntry]) -> Result<Vec<
     Ok(replies.into_iter().map(|(_, reply)| reply).collect())
 }
 
-async fn targets(program: &Program, entries: &[TransactionEntry]) -> Result<Vec<WriteTarget>, Issue> {
+async fn resolve_targets(
+    program: &CallingProgram,
+    entries: &[TransactionEntry],
+) -> Result<Vec<WriteTarget>, FhirError> {
     let mut targets = Vec::<WriteTarget>::new();
     for (index, (full_url, sent)) in entries.iter().enumerate() {
         if sent.consent_form.is_some() {
-            return Err(Issue::new(413, "the consent is larger than 48 KiB", "send it by itself").in_entry(index));
+            return Err(
+                FhirError::new(413, "the consent is larger than 48 KiB", "send it by itself").in_bundle_entry(index)
+            );
         }
         if sent.kind.family == ResourceFamily::Document {
-            return Err(Issue::new(422, "a transaction takes no files", "send each DocumentReference by itself")
-                .in_entry(index));
+            return Err(FhirError::new(422, "a transaction takes no files", "send each DocumentReference by itself")
+                .in_bundle_entry(index));
         }
-        let mut target = WriteTarget::of(program, sent).await.map_err(|issue| issue.in_entry(index))?;
+        let mut target = WriteTarget::resolve(program, sent).await.map_err(|issue| issue.in_bundle_entry(index))?;
         if sent.id.is_none() && sent.condition.is_none() && targets.iter().any(|earlier| earlier.id == target.id) {
-            target = WriteTarget::fresh()?;
+            target = WriteTarget::with_new_id()?;
         }
         let is_repeated = entries.iter().zip(&targets).any(|((other_url, other), earlier)| {
             earlier.id == target.id
@@ -73,12 +81,12 @@ async fn targets(program: &Program, entries: &[TransactionEntry]) -> Result<Vec<
                 || (sent.condition.is_some() && other.condition == sent.condition)
         });
         if is_repeated {
-            return Err(Issue::new(
+            return Err(FhirError::new(
                 400,
                 "an earlier entry has the same id, fullUrl or condition",
                 "send each resource once",
             )
-            .in_entry(index));
+            .in_bundle_entry(index));
         }
         targets.push(target);
     }
@@ -86,11 +94,11 @@ async fn targets(program: &Program, entries: &[TransactionEntry]) -> Result<Vec<
 }
 
 /// Returns the changes in write order, each with its entry's index. Patients come first, then updates, which may free a slot.
-async fn changes(
-    program: &Program,
+async fn plan_entries(
+    program: &CallingProgram,
     entries: &[TransactionEntry],
     targets: &[WriteTarget],
-) -> Result<Vec<(usize, WritePlan)>, Issue> {
+) -> Result<Vec<(usize, WritePlan)>, FhirError> {
     let mut order = Vec::from_iter(0..entries.len());
     order.sort_by_key(|index| {
         (entries[*index].1.kind.family != ResourceFamily::Patient, targets[*index].stored.is_none())
@@ -99,8 +107,10 @@ async fn changes(
     for index in order {
         let ((_, sent), target) = (&entries[index], &targets[index]);
         let document = resolve_references(&sent.document(target.id), entries, targets);
-        let change =
-            target.change(program, sent, document, &new_patients).await.map_err(|issue| issue.in_entry(index))?;
+        let change = target
+            .plan_writes(program, sent, document, &new_patients)
+            .await
+            .map_err(|issue| issue.in_bundle_entry(index))?;
         if let (None, Content::Patient(patient)) = (&target.stored, &change.after) {
             new_patients.push(patient.clone());
         }

@@ -7,8 +7,8 @@ use crate::session::browser_request::BrowserRequest;
 use askama::Template;
 use axum::response::IntoResponse as _;
 use data_encoding::BASE32_NOPAD;
-use plantao_client::services::secret;
-use plantao_net::normalize::compose;
+use plantao_client::services::new_secret;
+use plantao_net::normalize::compose_accents;
 use plantao_proto::public::v1;
 use qrcode::QrCode;
 use qrcode::render::svg;
@@ -31,16 +31,16 @@ struct RecoveryCodesPage<'a> {
     codes: &'a [String],
 }
 
-pub(crate) async fn form(http: BrowserRequest) -> PageResult {
+pub(crate) async fn show_form(http: BrowserRequest) -> PageResult {
     let invitation =
-        http.cluster_view.client().get_invitation(v1::GetInvitationRequest { token: token(&http) }).await?;
+        http.cluster_view.client().get_invitation(v1::GetInvitationRequest { token: invitation_token(&http) }).await?;
     let person = invitation.person.unwrap_or_default();
     // Reuse the key after a mistake or a reload, because the authenticator app already has it. A URL can never supply the key.
     let sent = if http.problem.is_some() { http.fields.get("chave") } else { "" };
     let is_key = |text: &&str| BASE32_NOPAD.decode(text.as_bytes()).is_ok_and(|key| key.len() == KEY_BYTES);
     let key = match [sent, http.cookie(Cookie::InvitationKey)].into_iter().find(is_key) {
         Some(shown) => shown.to_owned(),
-        None => secret()?,
+        None => new_secret()?,
     };
     let code = QrCode::new(format!("otpauth://totp/Plantao:{}?secret={key}&issuer=Plantao", person.login))
         .map_err(|_| Problem::field("chave"))?;
@@ -50,8 +50,8 @@ pub(crate) async fn form(http: BrowserRequest) -> PageResult {
     Ok(([http.set_cookie(Cookie::InvitationKey, &key)], http.page(None, "Convite", &form)?).into_response())
 }
 
-pub(crate) async fn accept(mut http: BrowserRequest) -> PageResult {
-    match enrol(&http).await {
+pub(crate) async fn accept_invitation(mut http: BrowserRequest) -> PageResult {
+    match enrol_account(&http).await {
         Ok(codes) => {
             let page = http.page(None, "Convite", &RecoveryCodesPage { codes: &codes })?;
             // The key is a second factor from here on, and must not stay in the browser.
@@ -59,20 +59,20 @@ pub(crate) async fn accept(mut http: BrowserRequest) -> PageResult {
         }
         Err(problem) => {
             http.problem = Some(problem);
-            form(http).await
+            show_form(http).await
         }
     }
 }
 
 /// Returns the recovery codes.
-async fn enrol(http: &BrowserRequest) -> Result<Vec<String>, Problem> {
-    http.count_attempt()?;
+async fn enrol_account(http: &BrowserRequest) -> Result<Vec<String>, Problem> {
+    http.count_password_attempt()?;
     let fields = &http.fields;
-    if compose(fields.get("senha")) != compose(fields.get("repetida")) {
+    if compose_accents(fields.get("senha")) != compose_accents(fields.get("repetida")) {
         return Err(Problem::invalid("As duas senhas são diferentes."));
     }
     let mut request = v1::EnrolRequest {
-        token: token(http),
+        token: invitation_token(http),
         password: fields.get("senha").into(),
         code: fields.get("codigo").into(),
         ..Default::default()
@@ -81,13 +81,13 @@ async fn enrol(http: &BrowserRequest) -> Result<Vec<String>, Problem> {
         request.authenticator_key =
             BASE32_NOPAD.decode(fields.get("chave").as_bytes()).map_err(|_| Problem::field("chave"))?.into();
         request.recovery_codes = (0..RECOVERY_CODES)
-            .map(|_| secret().map(|text| format!("{}-{}", &text[..5], &text[5..10])))
+            .map(|_| new_secret().map(|text| format!("{}-{}", &text[..5], &text[5..10])))
             .collect::<Result<_, _>>()?;
     }
     http.cluster_view.client().enrol(request.clone()).await?;
     Ok(request.recovery_codes)
 }
 
-fn token(http: &BrowserRequest) -> String {
+fn invitation_token(http: &BrowserRequest) -> String {
     http.head.uri.path().rsplit('/').next().unwrap_or_default().to_owned()
 }

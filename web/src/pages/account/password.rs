@@ -4,32 +4,32 @@ use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
-use plantao_net::normalize::compose;
+use plantao_net::normalize::compose_accents;
 use plantao_proto::public::v1;
 use plantao_text::code;
 
 #[derive(Template)]
 #[template(path = "password.html")]
-struct Form<'a> {
+struct PasswordForm<'a> {
     req: &'a StaffRequest,
     is_done: bool,
 }
 
 pub(crate) async fn form(req: StaffRequest) -> PageResult {
-    req.page("Senha", &Form { req: &req, is_done: req.http.fields.has("trocada") })
+    req.page("Senha", &PasswordForm { req: &req, is_done: req.http.fields.has("trocada") })
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
-    match req.change_with_majority(write(&req)).await {
+    match req.run_majority_change(change_password(&req)).await {
         Err(problem) => form(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
-    req.http.count_attempt()?;
+async fn change_password(req: &StaffRequest) -> Result<String, Problem> {
+    req.http.count_password_attempt()?;
     let fields = &req.http.fields;
-    if compose(fields.get("senha")) != compose(fields.get("repetida")) {
+    if compose_accents(fields.get("senha")) != compose_accents(fields.get("repetida")) {
         return Err(Problem::invalid("As duas senhas novas são diferentes."));
     }
     let request = v1::ChangePasswordRequest {

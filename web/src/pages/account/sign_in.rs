@@ -9,7 +9,7 @@ use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use axum::response::{AppendHeaders, IntoResponse as _, Redirect};
-use plantao_client::services::secret;
+use plantao_client::services::new_secret;
 use plantao_net::identity::Kind;
 use plantao_proto::public::v1;
 use plantao_text::code;
@@ -47,7 +47,7 @@ pub(crate) async fn sign_in(mut http: BrowserRequest) -> PageResult {
     }
 }
 
-pub(crate) async fn home(req: StaffRequest) -> Redirect {
+pub(crate) async fn redirect_home(req: StaffRequest) -> Redirect {
     if req.http.cluster_view.staff_await_readmission && req.has_any_role(&[Kind::Manager]) {
         return req.redirect("/pessoas");
     }
@@ -58,7 +58,7 @@ pub(crate) async fn home(req: StaffRequest) -> Redirect {
     req.redirect(req.menu().next().map_or("/", |(path, _)| path))
 }
 
-pub(crate) async fn lock(http: BrowserRequest) -> Redirect {
+pub(crate) async fn lock_session(http: BrowserRequest) -> Redirect {
     http.app.unlocked_sessions.lock(http.cookie(Cookie::Ticket));
     Redirect::to("/entrar")
 }
@@ -67,7 +67,7 @@ pub(crate) async fn sign_out(http: BrowserRequest) -> PageResult {
     let token =
         http.app.unlocked_sessions.lock(http.cookie(Cookie::Ticket)).map(|unlocked| unlocked.token).unwrap_or_default();
     http.app.imports.discard(&token);
-    let others: Vec<&str> = tokens(&http).filter(|other| *other != token).collect();
+    let others: Vec<&str> = session_tokens(&http).filter(|other| *other != token).collect();
     if http.cluster_view.can_sign_in() {
         // If this fails, the browser has forgotten the token all the same, and it is useless without the password.
         let _ = http.cluster_view.client().sign_out(v1::SignOutRequest { header: None, token }).await;
@@ -76,7 +76,7 @@ pub(crate) async fn sign_out(http: BrowserRequest) -> PageResult {
 }
 
 async fn unlock_session(http: &BrowserRequest) -> PageResult {
-    http.count_attempt()?;
+    http.count_password_attempt()?;
     let fields = &http.fields;
     let login = http.fields.get("usuario").to_lowercase();
     let (own, others): (Vec<_>, Vec<_>) =
@@ -87,7 +87,7 @@ async fn unlock_session(http: &BrowserRequest) -> PageResult {
         return Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "Desta vez, é preciso também o código.", fix));
     }
     // A new session lasts longer, so staff get one whenever the password alone is enough for it.
-    let renews = |person: &v1::Person| fields.has("codigo") || !needs_code(http, person);
+    let renews = |person: &v1::Person| fields.has("codigo") || !needs_authenticator_code(http, person);
     // A new session would end the old one, and with it an import that outlasted the lock.
     let stays = |token: &str, person: &v1::Person| {
         http.app.imports.of_session(token).is_some() || !(http.cluster_view.works_fully() && renews(person))
@@ -107,7 +107,7 @@ async fn unlock_session(http: &BrowserRequest) -> PageResult {
         ..Default::default()
     };
     let token = http.cluster_view.client().sign_in(request).await?;
-    let ticket = secret()?;
+    let ticket = new_secret()?;
     if let Some((replaced, _)) = own.first().filter(|(old, _)| *old != token) {
         // Sign out in the background: the browser forgets the old token, which is useless without the password anyway.
         let client = http.cluster_view.client().for_new_task();
@@ -125,32 +125,33 @@ async fn unlock_session(http: &BrowserRequest) -> PageResult {
     Ok((AppendHeaders(cookies), Redirect::to(back.unwrap_or("/inicio"))).into_response())
 }
 
-fn needs_code(http: &BrowserRequest, person: &v1::Person) -> bool {
+fn needs_authenticator_code(http: &BrowserRequest, person: &v1::Person) -> bool {
     http.is_outside()
         || http.away_browser().is_some()
         || !matches!(person.role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance))
 }
 
 /// Returns the cookie that lists the `brought` sessions before the browser's others. Only each person's first session is kept.
-pub(crate) fn remember_sessions<'a>(
+pub(crate) fn session_list_cookie<'a>(
     http: &'a BrowserRequest,
-    brought: impl Iterator<Item = &'a str>,
+    new_tokens: impl Iterator<Item = &'a str>,
 ) -> (&'static str, String) {
     let mut people = BTreeSet::new();
-    let kept = brought.chain(tokens(http)).filter(|token| people.insert(token.split('.').next()));
+    let kept = new_tokens.chain(session_tokens(http)).filter(|token| people.insert(token.split('.').next()));
     http.set_cookie(Cookie::People, &Vec::from_iter(kept.take(PEOPLE_MAX)).join("|"))
 }
 
 /// Returns this browser's sessions that a password alone can unlock, most recent first.
 async fn unlockable_sessions(http: &BrowserRequest) -> Vec<(&str, v1::Person)> {
     let mut sessions = Vec::new();
-    for token in tokens(http) {
-        let session = http.session(token).await.ok().filter(|session| session.has_second_factor || !http.is_outside());
+    for token in session_tokens(http) {
+        let session =
+            http.fetch_session(token).await.ok().filter(|session| session.has_second_factor || !http.is_outside());
         sessions.extend(session.and_then(|session| Some((token, session.person?))));
     }
     sessions
 }
 
-fn tokens(http: &BrowserRequest) -> impl Iterator<Item = &str> {
+fn session_tokens(http: &BrowserRequest) -> impl Iterator<Item = &str> {
     http.cookie(Cookie::People).split_terminator('|').take(PEOPLE_MAX)
 }

@@ -52,10 +52,10 @@ struct ChangeRow {
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
-    req.http.fields.suggest("dia", req.zone.today());
-    req.http.fields.suggest("hora", "00:00");
+    req.http.fields.set_if_empty("dia", req.zone.today());
+    req.http.fields.set_if_empty("hora", "00:00");
     let mut list = None;
-    match read(&req).await {
+    match read_change_list(&req).await {
         Ok(found) => list = Some(found),
         Err(problem) if problem.status == StatusCode::UNPROCESSABLE_ENTITY => req = req.with_problem(problem),
         Err(problem) => return Err(problem),
@@ -63,36 +63,37 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     req.page("Agenda", &ChangesPage { req: &req, fields: &req.http.fields, list })
 }
 
-async fn read(req: &StaffRequest) -> Result<ChangeList, Problem> {
-    let since_ms = req.zone.typed(&req.http.fields, "dia", "hora")?;
+async fn read_change_list(req: &StaffRequest) -> Result<ChangeList, Problem> {
+    let since_ms = req.zone.parse_fields_ms(&req.http.fields, "dia", "hora")?;
     if since_ms > time::now_ms() {
         return Err(Problem::invalid("Essa hora ainda não chegou."));
     }
     let request = v1::ListUnitChangesRequest { read: Some(LOCAL), unit_id: req.unit.id.clone(), since_ms };
-    let found = req.client.list_unit_changes(request).await?;
-    let lasts: Vec<v1::Change> = found.changes.iter().map(|change| change.last.clone().unwrap_or_default()).collect();
-    let patient_ids = lasts.iter().map(|last| last.patient_id.clone()).collect();
+    let response = req.client.list_unit_changes(request).await?;
+    let latest_changes: Vec<v1::Change> =
+        response.changes.iter().map(|change| change.last.clone().unwrap_or_default()).collect();
+    let patient_ids = latest_changes.iter().map(|last| last.patient_id.clone()).collect();
     let patients = PatientList::read(req, patient_ids).await?;
-    let histories = histories_of(req, &lasts).await?;
+    let histories = read_booking_histories(req, &latest_changes).await?;
     let mut directory = Directory::of(req).await?;
     let slots: Vec<&v1::Slot> = histories.values().flat_map(BookingHistory::slots).collect();
-    directory.add_guests(req, &slots).await?;
+    directory.add_guests_and_retired(req, &slots).await?;
 
     let mut merges = BTreeSet::new();
     let mut sections = SECTIONS.map(|title| (title, Vec::new()));
-    for (change, last) in found.changes.iter().zip(&lasts) {
+    for (change, last) in response.changes.iter().zip(&latest_changes) {
         let patient = patients.get(&last.patient_id);
         // The audit trail lists a merge once for each of its registrations.
         if last.action == "merge" && !merges.insert(last.at_ms) {
             continue;
         }
         let (section, mut row) = match last.module() {
-            v1::Module::Patients => (0, of_registration(change, last, patient)),
+            v1::Module::Patients => (0, registration_row(change, last, patient)),
             v1::Module::Agenda if last.object_kind == "appointment" => {
-                (1, of_booking(change, histories.get(&last.object_id), req, &directory))
+                (1, booking_row(change, histories.get(&last.object_id), req, &directory))
             }
-            v1::Module::Agenda => (1, of_blocks(directory.name(&last.object_id))),
-            _ => (2, of_chart(last, req)),
+            v1::Module::Agenda => (1, blocks_row(directory.name(&last.object_id))),
+            _ => (2, chart_row(last, req)),
         };
         if row.name.is_empty() {
             row.name = patients.name(&last.patient_id);
@@ -104,29 +105,29 @@ async fn read(req: &StaffRequest) -> Result<ChangeList, Problem> {
         sections[section].1.push(row);
     }
     let sections = sections.into_iter().filter(|(_, rows)| !rows.is_empty()).collect();
-    Ok(ChangeList { since: req.zone.moment(since_ms), sections, hidden: found.hidden })
+    Ok(ChangeList { since: req.zone.moment(since_ms), sections, hidden: response.hidden })
 }
 
 /// Reads the histories of the changed bookings. Omits a booking that moved to a unit which this person cannot read.
-pub(super) async fn histories_of(
+pub(super) async fn read_booking_histories(
     req: &StaffRequest,
     changes: &[v1::Change],
 ) -> Result<BTreeMap<Bytes, BookingHistory>, Problem> {
     let of_bookings = changes.iter().filter(|one| one.object_kind == "appointment");
     let ids = Vec::from_iter(of_bookings.map(|one| one.object_id.clone()));
-    let mut found = BTreeMap::new();
+    let mut histories = BTreeMap::new();
     for some in ids.chunks(READS_AT_ONCE) {
         let answers = join_all(some.iter().map(|id| BookingHistory::read(req, id.clone(), LOCAL))).await;
         for (id, answer) in some.iter().zip(answers) {
             if !matches!(answer, Err(Error::Denied(_))) {
-                found.insert(id.clone(), answer?);
+                histories.insert(id.clone(), answer?);
             }
         }
     }
-    Ok(found)
+    Ok(histories)
 }
 
-fn of_registration(change: &v1::UnitChange, last: &v1::Change, patient: Option<&patients::PatientView>) -> ChangeRow {
+fn registration_row(change: &v1::UnitChange, last: &v1::Change, patient: Option<&patients::PatientView>) -> ChangeRow {
     let action = match last.action.as_str() {
         "merge" => "Cadastros unidos",
         "separate" => "Cadastros separados",
@@ -150,38 +151,38 @@ fn of_registration(change: &v1::UnitChange, last: &v1::Change, patient: Option<&
     }
 }
 
-fn of_booking(
+fn booking_row(
     change: &v1::UnitChange,
-    found: Option<&BookingHistory>,
+    history: Option<&BookingHistory>,
     req: &StaffRequest,
     directory: &Directory,
 ) -> ChangeRow {
-    let Some(found) = found else {
+    let Some(history) = history else {
         return ChangeRow { action: "Agendamento transferido para outra unidade".to_owned(), ..ChangeRow::default() };
     };
-    let now = booking_history::summary(req, directory, &found.now);
-    let before = found.earlier.iter().find(|version| version.version == change.version_before);
-    let (action, mut details) = match before.map(|version| booking_history::summary(req, directory, version)) {
-        None if change.version_before == 0 && found.now.state() == v1::AppointmentState::Cancelled => {
+    let now = booking_history::summary(req, directory, &history.now);
+    let previous = history.earlier.iter().find(|version| version.version == change.version_before);
+    let (action, mut details) = match previous.map(|version| booking_history::summary(req, directory, version)) {
+        None if change.version_before == 0 && history.now.state() == v1::AppointmentState::Cancelled => {
             ("Criado e cancelado: não precisa copiar", vec![now])
         }
         None if change.version_before == 0 => ("Novo agendamento", vec![now]),
         None => ("Agendamento alterado", vec![now]),
-        Some(before) if before == now => ("Mudou e voltou ao que era", vec![now]),
-        Some(before) => ("Agendamento alterado", vec![format!("Antes: {before}"), format!("Agora: {now}")]),
+        Some(previous) if previous == now => ("Mudou e voltou ao que era", vec![now]),
+        Some(previous) => ("Agendamento alterado", vec![format!("Antes: {previous}"), format!("Agora: {now}")]),
     };
-    if !found.now.reason.is_empty() {
-        details.push(format!("Motivo: {}", found.now.reason));
+    if !history.now.reason.is_empty() {
+        details.push(format!("Motivo: {}", history.now.reason));
     }
     ChangeRow {
         action: action.to_owned(),
         details,
-        is_provisional: is_provisional(found.now.version),
+        is_provisional: is_provisional(history.now.version),
         ..ChangeRow::default()
     }
 }
 
-fn of_blocks(name: &str) -> ChangeRow {
+fn blocks_row(name: &str) -> ChangeRow {
     ChangeRow {
         name: name.to_owned(),
         action: "Bloqueios alterados: confira na agenda".to_owned(),
@@ -190,7 +191,7 @@ fn of_blocks(name: &str) -> ChangeRow {
 }
 
 /// The list holds no clinical text, because it is printed and lies in the open.
-fn of_chart(last: &v1::Change, req: &StaffRequest) -> ChangeRow {
+fn chart_row(last: &v1::Change, req: &StaffRequest) -> ChangeRow {
     let action = if last.action == "commit" { "criou".to_owned() } else { words::translate_audit_key(&last.action) };
     let chart = format!("/prontuario?paciente={}", id_text(&last.patient_id));
     let href = if req.is_clinician() { chart } else { String::new() };

@@ -20,7 +20,7 @@ pub(super) struct CardPosition {
 }
 
 /// `cards` are in the order of their start.
-pub(super) fn lay_out(cards: impl Iterator<Item = Range<i64>>) -> Vec<CardPosition> {
+pub(super) fn lay_out_cards(cards: impl Iterator<Item = Range<i64>>) -> Vec<CardPosition> {
     let mut positions = Vec::<CardPosition>::new();
     let mut lane_ends = Vec::<i64>::new();
     let mut group_start = 0;
@@ -41,13 +41,13 @@ pub(super) fn lay_out(cards: impl Iterator<Item = Range<i64>>) -> Vec<CardPositi
 }
 
 /// The minutes of `day` in which somebody can still be booked. Today they begin with the present quarter of an hour.
-pub(super) fn hours_left(zone: &Zone, day: Date) -> Range<i64> {
+pub(super) fn bookable_minutes(zone: &Zone, day: Date) -> Range<i64> {
     let now = zone.minute(day, time::now_ms());
     (HOURS.start * 60).max(now - now % CARD_MINUTES_MIN)..HOURS.end * 60
 }
 
 /// Returns the parts of `open` that overlap nothing in `busy` and are long enough for a card.
-pub(crate) fn gaps(open: Range<i64>, mut busy: Vec<Range<i64>>) -> Vec<Range<i64>> {
+pub(crate) fn free_ranges(open: Range<i64>, mut busy: Vec<Range<i64>>) -> Vec<Range<i64>> {
     busy.sort_by_key(|minutes| minutes.start);
     let mut gaps = Vec::new();
     let mut free_from = open.start;
@@ -65,12 +65,12 @@ mod tests {
     #[test]
     fn gaps_are_the_free_ranges_between_busy_ranges() {
         let busy = vec![200..300, 0..70, 100..160, 110..120, 165..170];
-        assert_eq!(super::gaps(60..240, busy), [70..100, 170..200]);
+        assert_eq!(super::free_ranges(60..240, busy), [70..100, 170..200]);
     }
 
     #[test]
-    fn no_card_hides_another() {
-        let lay_out = super::lay_out([0..60, 10..15, 20..40, 30..50, 60..90].into_iter());
+    fn overlapping_cards_get_separate_lanes() {
+        let lay_out = super::lay_out_cards([0..60, 10..15, 20..40, 30..50, 60..90].into_iter());
         assert_eq!(
             lay_out.iter().map(|place| (place.lane, place.lanes)).collect::<Vec<_>>(),
             [(0, 3), (1, 3), (2, 3), (1, 3), (0, 1)]

@@ -19,13 +19,13 @@ const BOOKINGS_MAX: usize = 20_000;
 pub(super) const OTHER_TIME: &str = "Nada foi alterado. Escolha outro horário.";
 
 /// Words an error. A conflict names the slot's holder, as far as this person may see it. `during` is the requested time.
-pub(super) async fn explain_error(req: &StaffRequest, error: Error, during: Range<i64>) -> Problem {
-    let Some(held) = (if let Error::Refused(refusal) = &error { refusal.held } else { None }) else {
+pub(super) async fn explain_booking_error(req: &StaffRequest, error: Error, during: Range<i64>) -> Problem {
+    let Some(conflict) = (if let Error::Refused(refusal) = &error { refusal.slot_conflict } else { None }) else {
         return error.into();
     };
     Problem::new(
         StatusCode::CONFLICT,
-        &describe_conflict(req, held.kind, held.holder.to_wire(), during).await,
+        &describe_conflict(req, conflict.kind, conflict.holder.to_wire(), during).await,
         OTHER_TIME,
     )
 }
@@ -41,8 +41,8 @@ pub(super) async fn describe_conflict(
         v1::ResourceKind::Patient => "O paciente já tem agendamento",
         _ => "O profissional está ocupado",
     };
-    let blocks = blocks(req, during).await.unwrap_or_default();
-    let is_closed = |directory| of_whole_unit(&blocks, &directory).contains(&holder_id);
+    let blocks = list_blocks(req, during).await.unwrap_or_default();
+    let is_closed = |directory| whole_unit_block_ids(&blocks, &directory).contains(&holder_id);
     let busy = if Directory::of(req).await.is_ok_and(is_closed) { "A unidade está fechada" } else { busy };
     format!("{busy} neste horário: {}", describe_holder(req, holder_id, &blocks).await)
 }
@@ -61,22 +61,22 @@ pub(super) async fn describe_holder(req: &StaffRequest, appointment_id: Bytes, b
         let booking = req.client.get_appointment(request).await?.appointment.unwrap_or_default();
         let slot = booking.slot.unwrap_or_default();
         let mut directory = Directory::of(req).await?;
-        directory.add_guests(req, &[&slot]).await?;
-        let patient = patients::get(req, booking.patient_id).await?;
-        Ok::<_, Problem>(format!("{}, {}", patient.name, booking_history::place(req, &directory, &slot)))
+        directory.add_guests_and_retired(req, &[&slot]).await?;
+        let patient = patients::read_patient(req, booking.patient_id).await?;
+        Ok::<_, Problem>(format!("{}, {}", patient.name, booking_history::format_slot(req, &directory, &slot)))
     };
     described.await.unwrap_or_else(|_| "outro compromisso ou um bloqueio, talvez em outra unidade".to_owned())
 }
 
 /// Returns the unit's blocks that overlap `during`.
-pub(crate) async fn blocks(req: &StaffRequest, during: Range<i64>) -> Result<Vec<v1::Block>, Error> {
+pub(crate) async fn list_blocks(req: &StaffRequest, during: Range<i64>) -> Result<Vec<v1::Block>, Error> {
     let unit_id = req.unit.id.clone();
     let request = v1::ListBlocksRequest { read: Some(LOCAL), unit_id, from_ms: during.start, to_ms: during.end };
     Ok(req.client.list_blocks(request).await?.blocks)
 }
 
 /// Returns the unit's bookings that overlap `during`, without names. Bookings that have released their slot are included.
-pub(super) async fn all_bookings(req: &StaffRequest, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
+pub(super) async fn list_bookings(req: &StaffRequest, during: Range<i64>) -> Result<Vec<v1::Appointment>, Error> {
     let request = v1::ListAppointmentsRequest {
         read: Some(LOCAL),
         of: Some(v1::list_appointments_request::Of::UnitId(req.unit.id.clone())),
@@ -88,7 +88,7 @@ pub(super) async fn all_bookings(req: &StaffRequest, during: Range<i64>) -> Resu
 }
 
 /// The ids of the blocks that close every room.
-pub(super) fn of_whole_unit(blocks: &[v1::Block], directory: &Directory) -> BTreeSet<Bytes> {
+pub(super) fn whole_unit_block_ids(blocks: &[v1::Block], directory: &Directory) -> BTreeSet<Bytes> {
     let pairs: BTreeSet<(&Bytes, &Bytes)> =
         blocks.iter().filter_map(|block| Some((&block.id, &block.resource.as_ref()?.id))).collect();
     let is_everywhere = |id: &&Bytes| directory.rooms.iter().all(|room| pairs.contains(&(*id, &room.resource.id)));

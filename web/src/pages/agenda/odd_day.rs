@@ -18,11 +18,11 @@ pub(crate) struct OddDay {
 }
 
 /// Refuses an odd day, unless the field `confirmado` repeats it.
-pub(crate) fn check(req: &StaffRequest, day: Date) -> Result<(), Problem> {
+pub(crate) fn check_day_confirmed(req: &StaffRequest, day: Date) -> Result<(), Problem> {
     if day.year() < YEAR_MIN {
         return Err(Problem::invalid(&format!("O ano {} não pode estar certo.", day.year())));
     }
-    let Some(OddDay { spoken, is_confirmed: false, .. }) = of(req, day) else { return Ok(()) };
+    let Some(OddDay { spoken, is_confirmed: false, .. }) = detect(req, day) else { return Ok(()) };
     let why = if day < req.zone.today() { "já passou" } else { "é daqui a mais de um ano" };
     Err(Problem::new(
         StatusCode::CONFLICT,
@@ -31,7 +31,7 @@ pub(crate) fn check(req: &StaffRequest, day: Date) -> Result<(), Problem> {
     ))
 }
 
-pub(crate) fn of(req: &StaffRequest, day: Date) -> Option<OddDay> {
+pub(crate) fn detect(req: &StaffRequest, day: Date) -> Option<OddDay> {
     let today = req.zone.today();
     let is_usual = (today..=today.saturating_add(Span::new().years(1))).contains(&day);
     (!is_usual && day.year() >= YEAR_MIN).then(|| OddDay {

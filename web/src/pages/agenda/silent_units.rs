@@ -15,7 +15,7 @@ pub(super) struct SilentUnitWarning {
 }
 
 impl SilentUnitWarning {
-    pub(crate) async fn about(req: &StaffRequest, slot: v1::Slot) -> Option<Self> {
+    pub(crate) async fn for_slot(req: &StaffRequest, slot: v1::Slot) -> Option<Self> {
         // To a unit that is cut off, all others are silent, and its pages say so already.
         if !req.works_fully() {
             return None;
@@ -34,21 +34,22 @@ impl SilentUnitWarning {
     }
 
     /// Returns the warning for the professional that is selected in the form.
-    pub(super) async fn about_form(req: &StaffRequest) -> Option<Self> {
+    pub(super) async fn for_form(req: &StaffRequest) -> Option<Self> {
         let fields = &req.http.fields;
         // The answer does not depend on the time or the room, which a new form does not have yet.
-        let start_ms = req.zone.typed(fields, "dia", "hora").unwrap_or_else(|_| crate::common::time::now_ms());
+        let start_ms =
+            req.zone.parse_fields_ms(fields, "dia", "hora").unwrap_or_else(|_| crate::common::time::now_ms());
         let practitioner_id = fields.id("profissional").ok()?;
         let room_id = fields.id("sala").unwrap_or_else(|_| practitioner_id.clone());
         let unit_id = req.unit.id.clone();
-        Self::about(req, v1::Slot { unit_id, practitioner_id, room_id, start_ms, end_ms: start_ms + 60_000 }).await
+        Self::for_slot(req, v1::Slot { unit_id, practitioner_id, room_id, start_ms, end_ms: start_ms + 60_000 }).await
     }
 }
 
 /// Whether the form must come back with a warning that the person has not seen yet.
-pub(super) async fn must_ask(req: &StaffRequest) -> bool {
+pub(super) async fn must_show_warning(req: &StaffRequest) -> bool {
     let fields = &req.http.fields;
     fields.has("ciente")
         && fields.get("ciente") != fields.get("profissional")
-        && SilentUnitWarning::about_form(req).await.is_some()
+        && SilentUnitWarning::for_form(req).await.is_some()
 }

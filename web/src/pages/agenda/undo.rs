@@ -17,20 +17,20 @@ use plantao_text::code;
 
 const REASON: &str = "Desfeito na página";
 
-pub(super) async fn last_change(req: &StaffRequest) -> Result<String, Problem> {
-    let receipt = agenda_view::receipt(req);
+pub(super) async fn undo_last_change(req: &StaffRequest) -> Result<String, Problem> {
+    let receipt = agenda_view::requested_receipt(req);
     let undo = receipt.as_ref().and_then(|receipt| receipt.undo.as_ref());
     if undo.is_some_and(|undo| !undo.only_cancels()) {
         req.require_majority()?;
     }
     let (action, undo) = match undo {
-        Some(Undo::Bookings(steps)) => return bookings(req, steps).await,
+        Some(Undo::Bookings(steps)) => return undo_booking_steps(req, steps).await,
         Some(Undo::RemoveBlocks(list)) => {
-            blocks::remove(req, list).await?;
+            blocks::remove_blocks(req, list).await?;
             ("Bloqueio desfeito", Undo::AddBlocks(list.clone()))
         }
         Some(Undo::AddBlocks(list)) => {
-            blocks::add(req, list, blocks::OverlapPolicy::Refuse).await?;
+            blocks::add_blocks(req, list, blocks::OverlapPolicy::Refuse).await?;
             ("Bloqueado de novo", Undo::RemoveBlocks(list.clone()))
         }
         Some(Undo::Day { .. }) | None => {
@@ -40,11 +40,11 @@ pub(super) async fn last_change(req: &StaffRequest) -> Result<String, Problem> {
     };
     let detail = receipt.map(|receipt| receipt.detail.clone()).unwrap_or_default();
     let view = AgendaView::of(&req.http.fields, req.http.fields.parsed("dia")?);
-    view.confirm(req, Receipt { action, detail, undo: Some(undo), ..Receipt::default() })
+    view.url_with_receipt(req, Receipt { action, detail, undo: Some(undo), ..Receipt::default() })
 }
 
 /// Applies each undo step that is still possible. The receipt names the steps that were not.
-pub(crate) async fn bookings(req: &StaffRequest, steps: &[UndoStep]) -> Result<String, Problem> {
+pub(crate) async fn undo_booking_steps(req: &StaffRequest, steps: &[UndoStep]) -> Result<String, Problem> {
     let (mut done, mut refusals) = (Vec::new(), Vec::new());
     for step in steps {
         match apply_step(req, step).await {
@@ -70,12 +70,12 @@ pub(crate) async fn bookings(req: &StaffRequest, steps: &[UndoStep]) -> Result<S
     let redo = done.iter().map(|(step, now)| UndoStep {
         booking: step.booking.clone(),
         seen_version: now.version,
-        to: step.seen_version,
+        target_version: step.seen_version,
     });
     let mut receipt = Receipt {
         action: "Desfeito",
         booking: first.booking.clone(),
-        detail: booking_history::join_parts(&[&booking_history::time(req, &slot), &outcome]),
+        detail: booking_history::join_parts(&[&booking_history::format_slot_time(req, &slot), &outcome]),
         undo: Some(Undo::Bookings(redo.collect())),
         ..Receipt::default()
     };
@@ -92,16 +92,20 @@ pub(crate) async fn bookings(req: &StaffRequest, steps: &[UndoStep]) -> Result<S
     if !left.is_empty() {
         receipt.caveat = format!("Sessões que ficaram como estavam: {}.", left.join(", "));
     }
-    AgendaView::of(&req.http.fields, req.zone.day(slot.start_ms)).confirm(req, receipt)
+    AgendaView::of(&req.http.fields, req.zone.day(slot.start_ms)).url_with_receipt(req, receipt)
 }
 
 /// Applies one undo step, and returns the resulting booking.
 async fn apply_step(req: &StaffRequest, step: &UndoStep) -> Result<v1::AppointmentVersion, Problem> {
-    let found = BookingHistory::read(req, step.booking.clone(), FRESHEST).await?;
-    if found.now.version != step.seen_version {
-        return if is_repetition(req, &found.now, step) { Ok(found.now) } else { Err(changed_later(&found.now)) };
+    let history = BookingHistory::read(req, step.booking.clone(), FRESHEST).await?;
+    if history.now.version != step.seen_version {
+        return if is_already_undone(req, &history.now, step) {
+            Ok(history.now)
+        } else {
+            Err(changed_later_problem(&history.now))
+        };
     }
-    if step.to == UndoStep::BEFORE_CREATION {
+    if step.target_version == UndoStep::BEFORE_CREATION {
         let state = v1::AppointmentState::Cancelled.into();
         let appointment_id = step.booking.clone();
         let reason = REASON.to_owned();
@@ -112,52 +116,55 @@ async fn apply_step(req: &StaffRequest, step: &UndoStep) -> Result<v1::Appointme
             state,
             reason,
         };
-        let version = req.note_write(req.client.change_appointment_state(request).await?).version;
-        return Ok(v1::AppointmentVersion { version, state, ..found.now });
+        let version = req.track_write(req.client.change_appointment_state(request).await?).version;
+        return Ok(v1::AppointmentVersion { version, state, ..history.now });
     }
     req.require_majority()?;
     if is_provisional(step.seen_version) {
         let what = "Este agendamento ainda está sendo enviado";
         return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi desfeito. Tente de novo em instantes."));
     }
-    let then = found.earlier.into_iter().find(|one| one.version == step.to).ok_or_else(Problem::not_found)?;
+    let then =
+        history.earlier.into_iter().find(|one| one.version == step.target_version).ok_or_else(Problem::not_found)?;
     let at_ms = then.at_ms;
     let slot = then.slot.clone().unwrap_or_default();
     let scope = Some(v1::RestoreScope { appointment_id: step.booking.clone(), ..Default::default() });
     let plan = req.client.plan_restore(v1::PlanRestoreRequest { scope: scope.clone(), at_ms }).await?;
-    check_nothing_stays(req, &plan, &slot).await?;
+    check_plan_restores_all(req, &plan, &slot).await?;
     match plan.items.first() {
         // The booking already matches the target version.
-        None => return Ok(found.now),
-        Some(item) if (item.seen_version, item.to_version) != (step.seen_version, step.to) => return Err(other_plan()),
+        None => return Ok(history.now),
+        Some(item) if (item.seen_version, item.to_version) != (step.seen_version, step.target_version) => {
+            return Err(plan_changed_problem());
+        }
         Some(_) => {}
     }
     let restore_id = Id::random().map_err(Error::Randomness)?.to_wire();
     let plan_digest = plan.summary.plan_digest;
     let request = v1::ApplyRestoreRequest { scope, at_ms, reason: REASON.to_owned(), restore_id, plan_digest };
-    let (_, left) = apply(req, request).await?;
-    check_nothing_stays(req, &left, &slot).await?;
+    let (_, left) = apply_restore(req, request).await?;
+    check_plan_restores_all(req, &left, &slot).await?;
     Ok(v1::AppointmentVersion { version: step.seen_version + 1, ..then })
 }
 
 /// Whether the current version results from this same undo step, as after a double click.
-fn is_repetition(req: &StaffRequest, now: &v1::AppointmentVersion, step: &UndoStep) -> bool {
+fn is_already_undone(req: &StaffRequest, current: &v1::AppointmentVersion, step: &UndoStep) -> bool {
     // Provisional version numbers count the whole unit's changes, so they need not be consecutive.
-    (now.version.checked_sub(1) == Some(step.seen_version) || is_provisional(now.version))
-        && now.author_id == req.person.id
-        && now.restored_version == step.to
-        && now.reason == REASON
+    (current.version.checked_sub(1) == Some(step.seen_version) || is_provisional(current.version))
+        && current.author_id == req.person.id
+        && current.restored_version == step.target_version
+        && current.reason == REASON
 }
 
 /// Applies a restore. Returns the number of restored bookings, and the remaining plan.
-pub(crate) async fn apply(
+pub(crate) async fn apply_restore(
     req: &StaffRequest,
     request: v1::ApplyRestoreRequest,
 ) -> Result<(usize, RestorePlan), Problem> {
     let mut count = 0;
     match req.client.apply_restore(request, |done| count += done.ids.len()).await {
         Ok(left) => Ok((count, left)),
-        Err(error) if error.code() == Some(code::OTHER_PLAN) => Err(other_plan()),
+        Err(error) if error.code() == Some(code::OTHER_PLAN) => Err(plan_changed_problem()),
         // The outcome is unknown, because the stream may have broken after a write.
         Err(Error::Unavailable(_)) => Err(Problem::new(
             StatusCode::GATEWAY_TIMEOUT,
@@ -168,14 +175,14 @@ pub(crate) async fn apply(
     }
 }
 
-async fn check_nothing_stays(req: &StaffRequest, plan: &RestorePlan, slot: &v1::Slot) -> Result<(), Problem> {
+async fn check_plan_restores_all(req: &StaffRequest, plan: &RestorePlan, slot: &v1::Slot) -> Result<(), Problem> {
     if !plan.summary.denied.is_empty() {
         return Err(Problem::denied());
     }
     let Some(item) = plan.items.iter().find(|item| item.action() == v1::RestoreAction::Leave) else { return Ok(()) };
-    let mut why = obstacle(item).to_owned();
+    let mut why = obstacle_text(item).to_owned();
     if item.obstacle() == RestoreObstacle::SlotTaken {
-        let blocks = occupancy::blocks(req, slot.start_ms..slot.end_ms).await.unwrap_or_default();
+        let blocks = occupancy::list_blocks(req, slot.start_ms..slot.end_ms).await.unwrap_or_default();
         why =
             format!("{why} por {}", occupancy::describe_holder(req, item.holder_appointment_id.clone(), &blocks).await);
     }
@@ -184,7 +191,7 @@ async fn check_nothing_stays(req: &StaffRequest, plan: &RestorePlan, slot: &v1::
 }
 
 /// Explains why a booking cannot be restored.
-pub(crate) fn obstacle(item: &v1::RestoreItem) -> &'static str {
+pub(crate) fn obstacle_text(item: &v1::RestoreItem) -> &'static str {
     match item.obstacle() {
         RestoreObstacle::SlotTaken | RestoreObstacle::WaitsForAnother => "o horário antigo está ocupado",
         RestoreObstacle::ChangedLater => "outra pessoa mudou depois",
@@ -195,12 +202,12 @@ pub(crate) fn obstacle(item: &v1::RestoreItem) -> &'static str {
     }
 }
 
-fn changed_later(now: &v1::AppointmentVersion) -> Problem {
-    let what = format!("{} mudou este agendamento depois", booking_history::author(now));
+fn changed_later_problem(current: &v1::AppointmentVersion) -> Problem {
+    let what = format!("{} mudou este agendamento depois", booking_history::author(current));
     Problem::new(StatusCode::CONFLICT, &what, "Nada foi desfeito. Abra o agendamento e veja o histórico.")
 }
 
-fn other_plan() -> Problem {
+fn plan_changed_problem() -> Problem {
     Problem::new(
         StatusCode::CONFLICT,
         "Alguém mudou a agenda agora há pouco",

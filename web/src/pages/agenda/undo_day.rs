@@ -1,6 +1,6 @@
 //! *Desfazer mudanças deste dia*: the person chooses a time, reads the plan, and confirms exactly that plan.
 
-use super::changes::histories_of;
+use super::changes::read_booking_histories;
 use super::{occupancy, undo};
 use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
@@ -66,7 +66,7 @@ pub(crate) async fn plan(mut req: StaffRequest) -> PageResult {
     if !req.can_book() {
         return Err(Problem::denied());
     }
-    req.http.fields.suggest("dia", req.zone.today());
+    req.http.fields.set_if_empty("dia", req.zone.today());
     req.http.fields.suggest_new_id()?;
     let day = req.http.fields.parsed("dia")?;
     let (mut at_ms, mut plan) = (0, None);
@@ -75,8 +75,8 @@ pub(crate) async fn plan(mut req: StaffRequest) -> PageResult {
         Err(problem) => req = req.with_problem(problem),
     }
     if plan.is_some() {
-        req.http.fields.suggest("quando", req.zone.day(at_ms));
-        req.http.fields.suggest("momento", req.zone.clock(at_ms));
+        req.http.fields.set_if_empty("quando", req.zone.day(at_ms));
+        req.http.fields.set_if_empty("momento", req.zone.clock(at_ms));
     }
     // Errors are ignored, because the person can still type a time, for example when there are too many changes to list.
     let latest = latest(&req, day).await.unwrap_or_default();
@@ -84,13 +84,13 @@ pub(crate) async fn plan(mut req: StaffRequest) -> PageResult {
 }
 
 pub(crate) async fn apply(req: StaffRequest) -> PageResult {
-    match req.change_with_majority(write(&req)).await {
+    match req.run_majority_change(apply_day_plan(&req)).await {
         Err(problem) => plan(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+async fn apply_day_plan(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let (day, at_ms) = (fields.parsed("dia")?, fields.parsed("instante")?);
     // Without a digest, the node would accept any plan.
@@ -98,10 +98,10 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
     let plan_digest = digest.ok_or_else(|| Problem::field("plano"))?.into();
     let reason = Some(fields.get("motivo")).filter(|text| !text.is_empty()).ok_or_else(|| Problem::field("motivo"))?;
     let before_ms = fetch_plan(req, day, at_ms).await?.summary.as_of.unwrap_or_default().time_ms;
-    let scope = Some(scope(req, day)?);
+    let scope = Some(day_scope(req, day)?);
     let restore_id = fields.id("novo")?;
     let request = v1::ApplyRestoreRequest { scope, at_ms, reason: reason.to_owned(), restore_id, plan_digest };
-    let (count, left) = undo::apply(req, request).await?;
+    let (count, left) = undo::apply_restore(req, request).await?;
 
     let subject = if count == 1 { "agendamento voltou" } else { "agendamentos voltaram" };
     let mut receipt = Receipt {
@@ -114,7 +114,7 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
     if stuck > 0 {
         receipt.caveat = format!("Não puderam voltar: {stuck}. Veja quais em “Desfazer mudanças deste dia”.");
     }
-    AgendaView::of(fields, day).confirm(req, receipt)
+    AgendaView::of(fields, day).url_with_receipt(req, receipt)
 }
 
 async fn read_plan(req: &StaffRequest, day: Date) -> Result<(i64, UndoPlan), Problem> {
@@ -122,7 +122,7 @@ async fn read_plan(req: &StaffRequest, day: Date) -> Result<(i64, UndoPlan), Pro
     let at_ms = if fields.has("instante") {
         fields.parsed("instante")?
     } else if fields.has("quando") || fields.has("momento") {
-        req.zone.typed(fields, "quando", "momento")?
+        req.zone.parse_fields_ms(fields, "quando", "momento")?
     } else {
         (time::now_ms() / 60_000 - LOOK_BACK_MINUTES) * 60_000
     };
@@ -130,7 +130,7 @@ async fn read_plan(req: &StaffRequest, day: Date) -> Result<(i64, UndoPlan), Pro
     let mut directory = Directory::of(req).await?;
     let bookings = items.iter().flat_map(|item| [&item.now, &item.then]).flatten();
     let slots: Vec<&v1::Slot> = bookings.filter_map(|booking| booking.slot.as_ref()).collect();
-    directory.add_guests(req, &slots).await?;
+    directory.add_guests_and_retired(req, &slots).await?;
     let patient_ids = items.iter().map(|item| item.patient_id.clone()).collect();
     let patients = PatientList::read(req, patient_ids).await?;
     let plan = UndoPlan {
@@ -149,7 +149,7 @@ async fn latest(req: &StaffRequest, day: Date) -> Result<Vec<RecentChange>, Prob
     let request = v1::ListUnitChangesRequest { read: Some(LOCAL), unit_id, since_ms };
     let changes = req.client.list_unit_changes(request).await?.changes;
     let during = req.zone.days(day, 1)?;
-    let bookings = occupancy::all_bookings(req, during.clone()).await?;
+    let bookings = occupancy::list_bookings(req, during.clone()).await?;
     let lasts = changes.into_iter().rev().map(|change| (change.last.unwrap_or_default(), change.author_name));
     let lasts: Vec<(v1::Change, String)> = lasts.filter(|(last, _)| last.object_kind == "appointment").collect();
     let here = |last: &v1::Change| bookings.iter().find(|booking| booking.id == last.object_id);
@@ -157,7 +157,7 @@ async fn latest(req: &StaffRequest, day: Date) -> Result<Vec<RecentChange>, Prob
     let changed = || lasts.iter().map(|(last, _)| last).filter(|last| last.version > 1);
     let elsewhere = changed().filter(|last| here(last).is_none()).take(LATEST_MAX);
     let wanted = elsewhere.chain(changed().filter(|last| here(last).is_some()).take(LATEST_MAX));
-    let histories = histories_of(req, &wanted.cloned().collect::<Vec<_>>()).await?;
+    let histories = read_booking_histories(req, &wanted.cloned().collect::<Vec<_>>()).await?;
     let has_left = |last: &v1::Change| {
         histories
             .get(&last.object_id)
@@ -190,10 +190,10 @@ async fn fetch_plan(req: &StaffRequest, day: Date, at_ms: i64) -> Result<Restore
     if at_ms > time::now_ms() {
         return Err(Problem::invalid("Essa hora ainda não chegou."));
     }
-    Ok(req.client.plan_restore(v1::PlanRestoreRequest { scope: Some(scope(req, day)?), at_ms }).await?)
+    Ok(req.client.plan_restore(v1::PlanRestoreRequest { scope: Some(day_scope(req, day)?), at_ms }).await?)
 }
 
-fn scope(req: &StaffRequest, day: Date) -> Result<v1::RestoreScope, Problem> {
+fn day_scope(req: &StaffRequest, day: Date) -> Result<v1::RestoreScope, Problem> {
     let during = req.zone.days(day, 1)?;
     Ok(v1::RestoreScope {
         unit_id: req.unit.id.clone(),
@@ -208,7 +208,7 @@ impl PlanItem {
     fn of(item: &v1::RestoreItem, req: &StaffRequest, directory: &Directory, patients: &PatientList) -> Self {
         let described = |booking: &Option<v1::Appointment>| {
             let booking = booking.clone().unwrap_or_default();
-            let place = booking_history::place(req, directory, &booking.slot.clone().unwrap_or_default());
+            let place = booking_history::format_slot(req, directory, &booking.slot.clone().unwrap_or_default());
             booking_history::join_parts(&[&place, words::state_label(booking.state())])
         };
         let (now, then) = (described(&item.now), described(&item.then));
@@ -216,7 +216,9 @@ impl PlanItem {
             RestoreAction::Return if now == then => "Volta a ter o serviço e a confirmação de antes".to_owned(),
             RestoreAction::Return => format!("Volta a ser: {then}"),
             RestoreAction::Cancel => "Será cancelado".to_owned(),
-            RestoreAction::Leave | RestoreAction::Unspecified => format!("Fica como está: {}", undo::obstacle(item)),
+            RestoreAction::Leave | RestoreAction::Unspecified => {
+                format!("Fica como está: {}", undo::obstacle_text(item))
+            }
         };
         Self {
             id: id_text(&item.id),

@@ -12,7 +12,7 @@ use askama::Template;
 use axum::response::IntoResponse as _;
 use jiff::civil::{Date, Time};
 use plantao_client::services::LINEARIZABLE;
-use plantao_fhir::readable::access::{COLUMNS, action_time_ms, actor_name, describe_action, row};
+use plantao_fhir::readable::access::{COLUMNS, access_cells, action_time_ms, actor_name, describe_action};
 use plantao_net::identity::Kind;
 use plantao_privacy::spreadsheets;
 use plantao_proto::public::v1;
@@ -55,14 +55,14 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
         return req.page("Acessos", &page);
     }
     let accesses;
-    (accesses, page.gaps) = self::accesses(&req).await?;
+    (accesses, page.gaps) = self::read_accesses(&req).await?;
     if is_detailed {
-        page.rows = accesses.iter().rev().map(|access| row(access, &req.zone)).collect();
+        page.rows = accesses.iter().rev().map(|access| access_cells(access, &req.zone)).collect();
     } else {
-        page.days = summary::by_day(&accesses, &req.zone);
+        page.days = summary::summarize_by_day(&accesses, &req.zone);
     }
     if req.offers_page("/pacientes") {
-        page.name = match patients::get(&req, fields.id("paciente")?).await {
+        page.name = match patients::read_patient(&req, fields.id("paciente")?).await {
             // The audit trail outlives the patient's data.
             Err(problem) if problem.is_erased() => "um paciente eliminado ou oculto".to_owned(),
             other => other?.name,
@@ -72,8 +72,8 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
 }
 
 /// Downloads the accesses as CSV, with a byte order mark and semicolons, as spreadsheets in Brazil expect.
-pub(super) async fn export(req: StaffRequest) -> PageResult {
-    let (accesses, gaps) = accesses(&req).await?;
+pub(super) async fn export_csv(req: StaffRequest) -> PageResult {
+    let (accesses, gaps) = read_accesses(&req).await?;
     let warning = |gap: String| {
         std::array::from_fn(
             |at| if at == 0 { format!("Esta lista pode estar incompleta. {gap}") } else { String::new() },
@@ -81,7 +81,7 @@ pub(super) async fn export(req: StaffRequest) -> PageResult {
     };
     let lines = [COLUMNS.map(str::to_owned)]
         .into_iter()
-        .chain(accesses.iter().map(|access| row(access, &req.zone)))
+        .chain(accesses.iter().map(|access| access_cells(access, &req.zone)))
         .chain(gaps.into_iter().map(warning))
         .map(|row| spreadsheets::csv_row(&row, b';') + "\r\n");
     let headers = [("content-type", "text/csv; charset=utf-8"), ("content-disposition", "attachment")];
@@ -89,10 +89,10 @@ pub(super) async fn export(req: StaffRequest) -> PageResult {
 }
 
 /// Returns the accesses for the period and person in the URL, oldest first, and the reasons why some may be missing.
-async fn accesses(req: &StaffRequest) -> Result<(Vec<v1::Access>, Vec<String>), Problem> {
+async fn read_accesses(req: &StaffRequest) -> Result<(Vec<v1::Access>, Vec<String>), Problem> {
     let fields = &req.http.fields;
     let day = |name| fields.has(name).then(|| fields.parsed::<Date>(name)).transpose();
-    let midnight = |day: Date| req.zone.instant(day, Time::MIN);
+    let midnight = |day: Date| req.zone.to_instant_ms(day, Time::MIN);
     let since_ms = day("de")?.map(midnight).transpose()?.unwrap_or(0).max(0);
     let until_ms = day("ate")?.map(|last| midnight(time::add_days(last, 1))).transpose()?.unwrap_or(i64::MAX);
     if until_ms <= since_ms {
@@ -108,13 +108,13 @@ async fn accesses(req: &StaffRequest) -> Result<(Vec<v1::Access>, Vec<String>), 
         since_ms,
         after_sequence: 0,
     };
-    let (mut accesses, gaps) = req.client_for_all_units()?.accesses_with_gaps(request).await?;
+    let (mut accesses, gaps) = req.client_for_all_units()?.patient_accesses_with_gaps(request).await?;
     let is_asked = |entry: &v1::AuditEntry| {
         (since_ms..until_ms).contains(&action_time_ms(entry))
             && (!fields.has("quem") || id_text(&entry.actor_id) == fields.get("quem"))
     };
     accesses.retain(|access| access.entry.as_ref().is_some_and(is_asked));
-    Ok((accesses, crate::session::gaps::as_reported(req, &gaps)))
+    Ok((accesses, crate::session::gaps::describe_reported_gaps(req, &gaps)))
 }
 
 impl AuditTrailPage<'_> {

@@ -44,12 +44,12 @@ pub(super) struct ActorSummary {
 }
 
 /// Groups the accesses by day, newest first. Within a day, the people who opened the chart come first.
-pub(super) fn by_day(accesses: &[v1::Access], zone: &Zone) -> Vec<DaySummary> {
+pub(super) fn summarize_by_day(accesses: &[v1::Access], zone: &Zone) -> Vec<DaySummary> {
     let mut days: BTreeMap<Date, BTreeMap<&[u8], ActorSummary>> = BTreeMap::new();
     for access in accesses {
         let Some(entry) = &access.entry else { continue };
         let lines = days.entry(zone.day(action_time_ms(entry))).or_default();
-        lines.entry(&entry.actor_id).or_insert_with(|| ActorSummary::new(access, entry)).add(access, entry);
+        lines.entry(&entry.actor_id).or_insert_with(|| ActorSummary::new(access, entry)).add_access(access, entry);
     }
     let day = |(date, lines): (Date, BTreeMap<&[u8], ActorSummary>)| {
         let mut lines: Vec<ActorSummary> = lines.into_values().collect();
@@ -116,7 +116,7 @@ impl ActorSummary {
         }
     }
 
-    fn add(&mut self, access: &v1::Access, entry: &v1::AuditEntry) {
+    fn add_access(&mut self, access: &v1::Access, entry: &v1::AuditEntry) {
         let weight = AccessCategory::of(entry);
         self.weight = self.weight.min(weight);
         // Reads enter the audit trail in batches, so the trail is not strictly in time order.
@@ -139,14 +139,14 @@ impl ActorSummary {
 
     /// "consultou: registro (22×), criou: registro"
     pub(super) fn actions(&self) -> String {
-        let told =
-            self.counts.iter().map(|((weight, deed), count)| match (*weight == AccessCategory::Refused, *count) {
-                (false, 1) => deed.clone(),
-                (false, count) => format!("{deed} ({count}×)"),
-                (true, 1) => format!("{deed} (recusado)"),
-                (true, count) => format!("{deed} (recusado {count}×)"),
+        let parts =
+            self.counts.iter().map(|((weight, action), count)| match (*weight == AccessCategory::Refused, *count) {
+                (false, 1) => action.clone(),
+                (false, count) => format!("{action} ({count}×)"),
+                (true, 1) => format!("{action} (recusado)"),
+                (true, count) => format!("{action} (recusado {count}×)"),
             });
-        told.collect::<Vec<_>>().join(", ")
+        parts.collect::<Vec<_>>().join(", ")
     }
 }
 
@@ -171,12 +171,12 @@ mod tests {
     }
 
     #[test]
-    fn each_person_has_one_line_a_day_and_readers_of_the_chart_come_first() {
+    fn summary_has_one_line_per_person_and_day_with_chart_readers_first() {
         let mut accesses = vec![read(1, 8, Module::Agenda, "agenda"); 81];
         accesses.extend([read(2, 9, Module::Agenda, "agenda"), read(3, 10, Module::Patients, "patient")]);
         accesses.extend(vec![read(2, 23, Module::Records, "record"); 22]);
         accesses.push(read(1, 24, Module::Agenda, "agenda"));
-        let days = by_day(&accesses, &Zone::named("America/Sao_Paulo"));
+        let days = summarize_by_day(&accesses, &Zone::from_name("America/Sao_Paulo"));
         let lines = days.iter().flat_map(|day| day.lines.iter().map(move |line| (day.date.day(), line)));
         let told: Vec<_> =
             lines.map(|(day, line)| format!("{day} {} {} {}", line.name, line.time, line.actions())).collect();

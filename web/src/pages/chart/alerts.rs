@@ -1,17 +1,17 @@
 //! The top of a chart: the allergy status, warnings that the chart may be incomplete, and the medicines in one line.
 
 use super::held_items::HeldItems;
-use super::imported_columns::{ImportedColumns, is_mark};
+use super::imported_columns::{ImportedColumns, is_tick_mark};
 use super::record::RecordView;
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
 use crate::session::staff_request::StaffRequest;
 use data_encoding::HEXLOWER;
-use plantao_client::clinical::Allergy;
+use plantao_client::clinical::AllergyStatus;
 use plantao_client::images::sha256_of;
 use plantao_client::services::LOCAL;
 use plantao_fhir::readable::{AllergyAnswer, Fact, MEDICINE_KINDS, Medicine};
-use plantao_import_read::values::{key, may_name_allergy, may_name_medicine};
+use plantao_import_read::values::{comparison_key, may_name_allergy, may_name_medicine};
 use plantao_proto::fhir::ALLERGY;
 use plantao_proto::public::v1::{self, GapKind};
 use std::collections::BTreeSet;
@@ -33,7 +33,7 @@ pub(crate) struct ChartAlerts {
     pub(super) offers_denial: bool,
     /// Negations that deny only some allergies.
     pub(crate) remarks: Vec<RecordView>,
-    pub(crate) duplicates: Vec<Duplicate>,
+    pub(crate) duplicates: Vec<DuplicateChart>,
     pub(crate) has_more: bool,
     pub(super) has_pending: bool,
     /// The other reasons why the chart may be incomplete.
@@ -47,7 +47,7 @@ pub(crate) struct ChartAlerts {
     pub(crate) digest: String,
 }
 
-pub(crate) struct Duplicate {
+pub(crate) struct DuplicateChart {
     pub(crate) id: String,
     pub(super) has_same_cpf: bool,
     /// Whether the duplicate's chart lists an allergy. `None` if the reader may not open that chart.
@@ -59,12 +59,12 @@ impl ChartAlerts {
         req: &StaffRequest,
         chart: &v1::OpenChartResponse,
         pinned: Vec<RecordView>,
-        (held, kept): (&HeldItems, &ImportedColumns),
+        (held_items, columns): (&HeldItems, &ImportedColumns),
     ) -> Self {
         // These kinds of gap get their own sentences, with links.
         let has_own_line =
             |gap: &v1::Gap| matches!(gap.kind(), GapKind::Pending | GapKind::SameCpf | GapKind::Duplicate);
-        let gaps = crate::session::gaps::for_staff(
+        let gaps = crate::session::gaps::describe_gaps_for_staff(
             req,
             &Vec::from_iter(chart.gaps.iter().filter(|gap| !has_own_line(gap)).cloned()),
         );
@@ -85,8 +85,8 @@ impl ChartAlerts {
             pinned.into_iter().partition(|entry| MEDICINE_KINDS.iter().any(|(kind, _)| *kind == entry.head.kind));
         let medicines = Medicine::group_records(medicines, |entry| (&entry.head, &entry.summary));
         (top.stopped, top.medicines) = medicines.into_iter().partition(|medicine| medicine.is_stopped);
-        others.into_iter().filter(|entry| !entry.summary.has_ended).for_each(|entry| top.add(entry));
-        top.add_possible(held, kept);
+        others.into_iter().filter(|entry| !entry.summary.has_ended).for_each(|entry| top.add_pinned_record(entry));
+        top.add_possible_allergies(held_items, columns);
         if !top.alerts.iter().any(|(_, entry)| entry.head.kind == ALLERGY) {
             let may_have =
                 !top.possible_allergies.is_empty() || top.duplicates.iter().any(|it| it.has_allergy == Some(true));
@@ -106,28 +106,28 @@ impl ChartAlerts {
         top
     }
 
-    fn add(&mut self, entry: RecordView) {
+    fn add_pinned_record(&mut self, entry: RecordView) {
         let Some((_, word)) = PINNED.into_iter().find(|(kind, _)| *kind == entry.head.kind) else { return };
         match entry.summary.allergy {
-            Some(Allergy::Denied) => {}
-            Some(Allergy::Remark) => self.remarks.push(entry),
+            Some(AllergyStatus::Denied) => {}
+            Some(AllergyStatus::Remark) => self.remarks.push(entry),
             _ => self.alerts.push((word, entry)),
         }
     }
 
     /// Adds possible allergies and medicines that appear only in held records or imported columns.
-    fn add_possible(&mut self, held: &HeldItems, kept: &ImportedColumns) {
-        let summaries = held.items.iter().filter_map(|item| item.summary.as_ref());
-        let allergies = summaries.filter(|summary| summary.allergy == Some(Allergy::Present));
+    fn add_possible_allergies(&mut self, held_items: &HeldItems, columns: &ImportedColumns) {
+        let summaries = held_items.items.iter().filter_map(|item| item.summary.as_ref());
+        let allergies = summaries.filter(|summary| summary.allergy == Some(AllergyStatus::Present));
         self.possible_allergies.extend(allergies.map(|summary| (summary.title.clone(), "retidos")));
         let recorded = self.alerts.iter().map(|it| &it.1).chain(self.medicines.iter().map(|it| &it.newest));
         let shown = recorded.map(|it| &it.summary.title).chain(self.possible_allergies.iter().map(|(text, _)| text));
-        let shown = Vec::from_iter(shown.flat_map(|text| text.split(" · ").chain([text.as_str()])).map(key));
+        let shown = Vec::from_iter(shown.flat_map(|text| text.split(" · ").chain([text.as_str()])).map(comparison_key));
         let mut of_columns = Vec::new();
-        for Fact { label, value } in kept.columns.iter().map(|column| &column.fact) {
-            let text = if is_mark(value) { format!("{label}: {value}") } else { value.clone() };
+        for Fact { label, value } in columns.columns.iter().map(|column| &column.fact) {
+            let text = if is_tick_mark(value) { format!("{label}: {value}") } else { value.clone() };
             match () {
-                () if shown.contains(&key(&text)) => {}
+                () if shown.contains(&comparison_key(&text)) => {}
                 () if may_name_allergy(label, value) => of_columns.push(text),
                 () if may_name_medicine(label, value) => self.possible_medicines.push(text),
                 () => {}
@@ -149,17 +149,17 @@ fn digest<'a>(heads: impl Iterator<Item = &'a v1::RecordHead>, gaps: &[v1::Gap])
 }
 
 /// Returns the digest for an open chart's heartbeat. This opens no record, but listing the records is an audited read.
-pub(crate) async fn current_digest(req: &StaffRequest) -> Result<String, Problem> {
+pub(crate) async fn current_alerts_digest(req: &StaffRequest) -> Result<String, Problem> {
     let patient_id = req.http.fields.id("prontuario")?;
     let mut all = v1::ListRecordsResponse::default();
     loop {
         let page = Some(v1::Page { size: HEADS_PER_PAGE, token: all.next_page_token });
         let request =
             v1::ListRecordsRequest { read: Some(LOCAL), patient_id: patient_id.clone(), page, ..Default::default() };
-        let found = req.client.list_records(request).await?;
-        all.records.extend(found.records);
-        all.gaps.extend(found.gaps);
-        all.next_page_token = found.next_page_token;
+        let response = req.client.list_records(request).await?;
+        all.records.extend(response.records);
+        all.gaps.extend(response.gaps);
+        all.next_page_token = response.next_page_token;
         if all.next_page_token.is_empty() {
             return Ok(digest(all.records.iter(), &all.gaps));
         }
@@ -168,12 +168,12 @@ pub(crate) async fn current_digest(req: &StaffRequest) -> Result<String, Problem
 
 /// Whether a fact of an allergy is routine, unlike its substance and danger. With eight allergies, such facts fill the screen.
 pub(super) fn is_routine(entry: &RecordView, fact: &Fact) -> bool {
-    let is_named = entry.summary.allergy == Some(Allergy::Present) && !entry.summary.title.is_empty();
+    let is_named = entry.summary.allergy == Some(AllergyStatus::Present) && !entry.summary.title.is_empty();
     is_named && matches!((&*fact.label, &*fact.value), ("Tipo", "alergia") | ("Categoria" | "Início" | "Registro", _))
 }
 
-fn duplicates(chart: &v1::OpenChartResponse) -> Vec<Duplicate> {
-    let duplicate = |one: &v1::ProbableDuplicate| Duplicate {
+fn duplicates(chart: &v1::OpenChartResponse) -> Vec<DuplicateChart> {
+    let duplicate = |one: &v1::ProbableDuplicate| DuplicateChart {
         id: id_text(&one.patient_id),
         has_same_cpf: chart.same_cpf_patient_ids.contains(&one.patient_id),
         has_allergy: one.has_allergy,

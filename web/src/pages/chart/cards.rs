@@ -41,20 +41,20 @@ struct NewestFiles {
 }
 
 impl<'a> ChartCards<'a> {
-    pub(crate) async fn of(req: &'a StaffRequest, found: &crate::pages::shared::patients::PatientView) -> Self {
-        let patient = &found.stored.id;
-        let duplicates = found.duplicates();
+    pub(crate) async fn of(req: &'a StaffRequest, patient_view: &crate::pages::shared::patients::PatientView) -> Self {
+        let patient = &patient_view.stored.id;
+        let duplicates = patient_view.duplicates();
         let consents =
             v1::ListConsentsRequest { read: Some(LOCAL), patient_id: patient.clone(), page: None, to_revoke: false };
         let (photographs, documents, consents) = tokio::join!(
-            newest(req, Of::ImagesOfPatientId(patient.clone())),
-            newest(req, Of::DocumentsOfPatientId(patient.clone())),
+            read_newest_files(req, Of::ImagesOfPatientId(patient.clone())),
+            read_newest_files(req, Of::DocumentsOfPatientId(patient.clone())),
             req.client.consents(consents).try_collect::<Vec<_>>(),
         );
         Self { req, patient: id_text(patient), duplicates, photographs, documents, consents: consents.ok() }
     }
 
-    fn camera(&self) -> photos::PhotoUploadForm<'_> {
+    fn upload_form(&self) -> photos::PhotoUploadForm<'_> {
         let req = self.req;
         let has_consent = self.consents.iter().flatten().any(consents::covers_images);
         photos::PhotoUploadForm {
@@ -100,7 +100,7 @@ impl<'a> ChartCards<'a> {
     }
 }
 
-async fn newest(req: &StaffRequest, of: Of) -> Option<NewestFiles> {
+async fn read_newest_files(req: &StaffRequest, of: Of) -> Option<NewestFiles> {
     let page = Some(v1::Page { size: FILES_REQUESTED, token: Bytes::new() });
     let request = v1::ListFilesRequest { read: Some(LOCAL), of: Some(of), newest_first: true, page, withdrawn: false };
     let list = req.client.list_files(request).await.ok()?;

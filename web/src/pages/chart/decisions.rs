@@ -18,10 +18,10 @@ pub(crate) async fn decide_held_item(req: StaffRequest) -> PageResult {
         };
         let item = v1::HeldItem { id: fields.id("item")?, patient_id: fields.id("cadastro")?, ..Default::default() };
         req.client.settle_held(v1::SettleHeldRequest { verdict: verdict.into(), items: vec![item] }).await?;
-        crate::session::menu::import_tasks::forget(&req);
+        crate::session::menu::import_tasks::clear_cached_count(&req);
         Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?))
     };
-    match req.change_with_majority(deciding).await {
+    match req.run_majority_change(deciding).await {
         Err(problem) => super::overview::show(req.with_problem(problem)).await,
         done => done,
     }
@@ -33,17 +33,17 @@ pub(crate) async fn decide_column(req: StaffRequest) -> PageResult {
     }
     let deciding = async {
         let fields = &req.http.fields;
-        let asked =
+        let query =
             v1::GetSourceRequest { read: Some(LOCAL), patient_id: fields.id("cadastro")?, ..Default::default() };
         let mut request =
-            v1::NoteSourceRequest { name: req.client.get_source(asked).await?.name, ..Default::default() };
+            v1::NoteSourceRequest { name: req.client.get_source(query).await?.name, ..Default::default() };
         let titles =
             if fields.get("decisao") == "abrir" { &mut request.open_titles } else { &mut request.close_titles };
         titles.push(readable::column_key(fields.get("titulo")));
-        req.note_write(req.client.note_source(request).await?);
+        req.track_write(req.client.note_source(request).await?);
         Ok(format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?))
     };
-    match req.change_with_majority(deciding).await {
+    match req.run_majority_change(deciding).await {
         Err(problem) => super::overview::show(req.with_problem(problem)).await,
         done => done,
     }

@@ -13,9 +13,9 @@ use plantao_proto::public::v1::AppointmentState::{Arrived, Booked, Closed};
 const OTHER_PATIENT: &str = "Este agendamento é de outro paciente.";
 
 /// Finishes the booking and returns the next URL. Any note is already saved, so no failure here may report the note as refused.
-pub(crate) async fn finish(req: &StaffRequest) -> Result<String, Problem> {
+pub(crate) async fn finish_booking(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let receipt = match (close(req).await, fields.has("texto")) {
+    let receipt = match (close_booking(req).await, fields.has("texto")) {
         (Ok(receipt), true) => Receipt { detail: format!("{}. Evolução salva", receipt.detail), ..receipt },
         // Return to the chart, because the agenda's receipt would name the booking's patient, who did not get the note.
         (Err(problem), true) if problem.what == OTHER_PATIENT => {
@@ -30,16 +30,18 @@ pub(crate) async fn finish(req: &StaffRequest) -> Result<String, Problem> {
         },
         (closed, false) => closed?,
     };
-    AgendaView::of(fields, req.zone.today()).confirm(req, receipt)
+    AgendaView::of(fields, req.zone.today()).url_with_receipt(req, receipt)
 }
 
 /// Closes the booking from its current version, because reception may have checked the patient in while the chart was open.
-async fn close(req: &StaffRequest) -> Result<Receipt, Problem> {
+async fn close_booking(req: &StaffRequest) -> Result<Receipt, Problem> {
     let (id, patient) = (req.http.fields.id("concluir")?, req.http.fields.id("paciente")?);
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
     let booking = req.client.get_appointment(request).await?.appointment.unwrap_or_default();
     // The booking may belong to a registration that was merged into this one.
-    if booking.patient_id != patient && patients::get(req, booking.patient_id.clone()).await?.stored.id != patient {
+    if booking.patient_id != patient
+        && patients::read_patient(req, booking.patient_id.clone()).await?.stored.id != patient
+    {
         return Err(Problem::invalid(OTHER_PATIENT));
     }
     let slot = booking.slot.clone().unwrap_or_default();
@@ -60,13 +62,13 @@ async fn close(req: &StaffRequest) -> Result<Receipt, Problem> {
             state: state.into(),
             ..Default::default()
         };
-        version = req.note_write(req.client.change_appointment_state(request).await?).version;
+        version = req.track_write(req.client.change_appointment_state(request).await?).version;
     }
-    let back = UndoStep { booking: id.clone(), seen_version: version, to: booking.version };
+    let back = UndoStep { booking: id.clone(), seen_version: version, target_version: booking.version };
     Ok(Receipt {
         action: words::state_label(Closed),
         booking: id,
-        detail: booking_history::time(req, &slot),
+        detail: booking_history::format_slot_time(req, &slot),
         undo: (!steps.is_empty()).then(|| Undo::Bookings(vec![back])),
         ..Receipt::default()
     })

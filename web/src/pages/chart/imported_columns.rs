@@ -36,9 +36,9 @@ pub(crate) struct ImportedColumns {
 
 /// The facts of a registration that reception may read, and whether it has others.
 pub(crate) async fn facts_for_reception(req: &StaffRequest, registration: &PatientView) -> (Vec<Fact>, bool) {
-    let all = readable::extra_facts(&registration.own().document);
+    let all = readable::extra_facts(&registration.own_demographics().document);
     let count = all.len();
-    let open = open_titles(req, registration, &all).await;
+    let open = non_clinical_titles(req, registration, &all).await;
     let shown: Vec<Fact> = all.into_iter().filter(|fact| is_plain(fact) || is_open(fact, &open)).collect();
     let has_others = shown.len() < count;
     (shown, has_others)
@@ -51,16 +51,17 @@ impl ImportedColumns {
     }
 
     /// Returns the titles of unreviewed columns that hold a mark. "APLV" with an X is an allergy that no word list knows.
-    pub(crate) fn marked(&self) -> String {
+    pub(crate) fn marked_titles(&self) -> String {
         let facts = self.columns.iter().filter(|column| !column.is_open).map(|column| &column.fact);
-        let unknown = facts.filter(|fact| is_mark(&fact.value) && !values::may_name_allergy(&fact.label, &fact.value));
+        let unknown =
+            facts.filter(|fact| is_tick_mark(&fact.value) && !values::may_name_allergy(&fact.label, &fact.value));
         Vec::from_iter(unknown.map(|fact| fact.label.as_str())).join(", ")
     }
 
     /// Returns the other unreviewed columns, for a chart that lists no allergy. "RAM: Dipirona" must appear beside a denial.
-    pub(crate) fn unexplained(&self) -> String {
+    pub(crate) fn unreviewed_texts(&self) -> String {
         let facts = self.columns.iter().filter(|column| !column.is_open).map(|column| &column.fact);
-        let texts = facts.filter(|fact| !is_mark(&fact.value) && !values::denies_allergy(&fact.value));
+        let texts = facts.filter(|fact| !is_tick_mark(&fact.value) && !values::denies_allergy(&fact.value));
         Vec::from_iter(texts.map(|Fact { label, value }| format!("{label}: {value}"))).join(" · ")
     }
 
@@ -71,15 +72,15 @@ impl ImportedColumns {
     ) -> Result<Self, Problem> {
         let mut duplicates = Vec::new();
         for id in &patient.stored.duplicate_ids {
-            match patients::registration(req, id.clone(), 0).await {
+            match patients::read_registration(req, id.clone(), 0).await {
                 Err(problem) if problem.is_erased() => {}
                 other => duplicates.push(other?),
             }
         }
         let mut columns = Vec::new();
         for registration in [patient].into_iter().chain(&duplicates) {
-            let all = readable::extra_facts(&registration.own().document);
-            let open = open_titles(req, registration, &all).await;
+            let all = readable::extra_facts(&registration.own_demographics().document);
+            let open = non_clinical_titles(req, registration, &all).await;
             let column = |fact| ImportedColumn { is_open: is_open(&fact, &open), owner: registration.id.clone(), fact };
             columns.extend(all.into_iter().filter(|fact| !is_plain(fact)).map(column));
         }
@@ -90,12 +91,12 @@ impl ImportedColumns {
 }
 
 /// Whether a value is a mere mark, such as "X" or "sim", whose meaning lies in the column's title.
-pub(super) fn is_mark(value: &str) -> bool {
-    matches!(values::key(value).as_str(), "" | "x" | "s" | "sim" | "1")
+pub(super) fn is_tick_mark(value: &str) -> bool {
+    matches!(values::comparison_key(value).as_str(), "" | "x" | "s" | "sim" | "1")
 }
 
 fn is_plain(fact: &Fact) -> bool {
-    readable::is_plain_column(&fact.label, &fact.value)
+    readable::is_readable_by_reception(&fact.label, &fact.value)
 }
 
 fn is_open(fact: &Fact, open: &[String]) -> bool {
@@ -103,7 +104,7 @@ fn is_open(fact: &Fact, open: &[String]) -> bool {
 }
 
 /// Returns the titles of the columns that were declared not clinical. Returns none if the node does not answer.
-async fn open_titles(req: &StaffRequest, registration: &PatientView, facts: &[Fact]) -> Vec<String> {
+async fn non_clinical_titles(req: &StaffRequest, registration: &PatientView, facts: &[Fact]) -> Vec<String> {
     if facts.iter().all(is_plain) {
         return Vec::new();
     }

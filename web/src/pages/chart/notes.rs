@@ -21,7 +21,7 @@ pub(super) enum NoteKind {
 
 impl NoteKind {
     /// Returns the kind of note that the form's field `tipo` selects.
-    pub(crate) fn chosen(value: &str) -> Self {
+    pub(crate) fn from_form_value(value: &str) -> Self {
         match value {
             "alergia" => Self::Allergy,
             "medicamento" => Self::Medicine,
@@ -48,15 +48,15 @@ impl NoteKind {
             Self::Medicine => json!({ "status": "active", "subject": patient, "dateAsserted": time }),
         };
         resource["resourceType"] = self.kind().into();
-        replace(resource.to_string().as_bytes(), self.text_fields(text))
+        replace_fields(resource.to_string().as_bytes(), self.text_fields(text))
     }
 
-    fn of(resource: &Value) -> Option<Self> {
+    fn from_resource(resource: &Value) -> Option<Self> {
         [Self::Progress, Self::Allergy, Self::Medicine].into_iter().find(|note| resource["resourceType"] == note.kind())
     }
 
     /// Returns the names of the FHIR fields for the note's first line and for its other lines.
-    const fn parts(self) -> Option<(&'static str, &'static str)> {
+    const fn fhir_field_names(self) -> Option<(&'static str, &'static str)> {
         match self {
             Self::Progress => None,
             Self::Allergy => Some(("code", "note")),
@@ -66,7 +66,7 @@ impl NoteKind {
 
     /// Returns the FHIR fields that hold `text`. Null stands for a field that is absent.
     fn text_fields(self, text: &str) -> Vec<(&'static str, Value)> {
-        let Some((first_field, rest_field)) = self.parts() else { return vec![("summary", text.into())] };
+        let Some((first_field, rest_field)) = self.fhir_field_names() else { return vec![("summary", text.into())] };
         let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
         let rest = if rest.trim().is_empty() { Value::Null } else { json!([{ "text": rest.trim() }]) };
         vec![(first_field, json!({ "text": first.trim() })), (rest_field, rest)]
@@ -74,18 +74,18 @@ impl NoteKind {
 }
 
 /// The record of a patient who has no known allergy.
-pub(super) fn denial(patient: &str, time: &str) -> Vec<u8> {
+pub(super) fn no_known_allergy_document(patient: &str, time: &str) -> Vec<u8> {
     let code = json!({ "coding": [{ "system": SNOMED, "code": NO_KNOWN_ALLERGY }], "text": "Nega alergias" });
-    replace(&NoteKind::Allergy.document(patient, time, ""), vec![("code", code)])
+    replace_fields(&NoteKind::Allergy.document(patient, time, ""), vec![("code", code)])
 }
 
 /// The text that a correction may change. `None` if the document has more structure than a text box can keep.
-pub(crate) fn text_of(document: &[u8]) -> Option<String> {
+pub(crate) fn editable_text(document: &[u8]) -> Option<String> {
     let Ok(resource @ Value::Object(_)) = serde_json::from_slice(document) else {
         return readable::as_text(document).map(str::to_owned);
     };
-    let note = NoteKind::of(&resource)?;
-    let text = match note.parts() {
+    let note = NoteKind::from_resource(&resource)?;
+    let text = match note.fhir_field_names() {
         None => resource["summary"].as_str()?.to_owned(),
         Some((first, rest)) => {
             let rest = resource[rest][0]["text"].as_str().unwrap_or_default();
@@ -95,17 +95,17 @@ pub(crate) fn text_of(document: &[u8]) -> Option<String> {
     note.text_fields(&text).iter().all(|(field, value)| resource[field] == *value).then_some(text)
 }
 
-/// `None` unless [`text_of`] has a text for the document.
+/// `None` unless [`editable_text`] has a text for the document.
 pub(super) fn with_text(document: &[u8], text: &str) -> Option<Vec<u8>> {
-    text_of(document)?;
-    Some(match serde_json::from_slice(document).ok().as_ref().and_then(NoteKind::of) {
-        Some(note) => replace(document, note.text_fields(text)),
+    editable_text(document)?;
+    Some(match serde_json::from_slice(document).ok().as_ref().and_then(NoteKind::from_resource) {
+        Some(note) => replace_fields(document, note.text_fields(text)),
         None => text.into(),
     })
 }
 
 /// Marks an allergy, a medicine or an alert as over, or as applying again. `None` for other documents.
-pub(super) fn with_end(document: &[u8], has_ended: bool) -> Option<Vec<u8>> {
+pub(super) fn with_ended_status(document: &[u8], has_ended: bool) -> Option<Vec<u8>> {
     let state = |ended| if has_ended { ended } else { "active" };
     let field = match serde_json::from_slice::<Value>(document).ok()?["resourceType"].as_str()? {
         "AllergyIntolerance" => ("clinicalStatus", allergy_state(state("inactive"))),
@@ -113,7 +113,7 @@ pub(super) fn with_end(document: &[u8], has_ended: bool) -> Option<Vec<u8>> {
         "Flag" => ("status", state("inactive").into()),
         _ => return None,
     };
-    Some(replace(document, vec![field]))
+    Some(replace_fields(document, vec![field]))
 }
 
 fn allergy_state(code: &str) -> Value {
@@ -121,7 +121,7 @@ fn allergy_state(code: &str) -> Value {
 }
 
 /// Replaces `fields`. The other fields keep their exact JSON text, because in FHIR 1.50 is more precise than 1.5.
-pub(crate) fn replace(document: &[u8], fields: Vec<(&str, Value)>) -> Vec<u8> {
+pub(crate) fn replace_fields(document: &[u8], fields: Vec<(&str, Value)>) -> Vec<u8> {
     let mut resource: BTreeMap<String, Box<RawValue>> = serde_json::from_slice(document).unwrap_or_default();
     for (field, value) in fields {
         resource.remove(field);
@@ -139,18 +139,18 @@ mod tests {
     fn notes_written_by_the_web_app_can_be_corrected() {
         for note in [NoteKind::Progress, NoteKind::Allergy, NoteKind::Medicine] {
             let written = note.document("7", "2026-12-04T13:00:00Z", "Látex \"<b>\"\nurticária\n\ngrave");
-            assert_eq!(text_of(&written).unwrap(), "Látex \"<b>\"\nurticária\n\ngrave", "{note:?}");
-            assert_eq!(text_of(&with_text(&written, "Iodo").unwrap()).unwrap(), "Iodo", "{note:?}");
-            assert_eq!(with_end(&written, true).is_some(), note != NoteKind::Progress);
+            assert_eq!(editable_text(&written).unwrap(), "Látex \"<b>\"\nurticária\n\ngrave", "{note:?}");
+            assert_eq!(editable_text(&with_text(&written, "Iodo").unwrap()).unwrap(), "Iodo", "{note:?}");
+            assert_eq!(with_ended_status(&written, true).is_some(), note != NoteKind::Progress);
         }
     }
 
     #[test]
-    fn a_correction_never_drops_what_another_program_stored() {
+    fn note_correction_keeps_fields_that_other_programs_stored() {
         let coded = br#"{"resourceType":"MedicationStatement","medicationCodeableConcept":{"text":"Varfarina"},
             "dosage":[{"text":"noite","doseAndRate":[{"doseQuantity":{"value":2.50}}]}]}"#;
         assert_eq!(with_text(coded, "Varfarina"), None);
-        let ended = String::from_utf8(with_end(coded, true).unwrap()).unwrap();
+        let ended = String::from_utf8(with_ended_status(coded, true).unwrap()).unwrap();
         assert!(ended.contains("2.50") && ended.contains(r#""status":"stopped""#), "{ended}");
         assert_eq!(with_text(b"%PDF-1.4", "texto"), None);
         assert_eq!(with_text(b"texto livre", "outro").unwrap(), b"outro");

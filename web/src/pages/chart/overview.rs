@@ -3,7 +3,7 @@
 
 use super::alerts::{ChartAlerts, PINNED};
 use super::cards::ChartCards;
-use super::finish_booking::finish;
+use super::finish_booking::finish_booking;
 use super::held_items::HeldItems;
 use super::imported_columns::ImportedColumns;
 use super::notes::{self, NoteKind};
@@ -12,8 +12,8 @@ use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::pages::shared::agenda_view::AgendaView;
-use crate::pages::shared::patient_bookings::{BookingLimits, PatientBookings};
-use crate::pages::shared::patient_header::{PatientHeader, Tab};
+use crate::pages::shared::patient_bookings::{BookingListLimits, PatientBookings};
+use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
 use crate::pages::shared::patients::PatientView;
 use crate::pages::shared::units::UnitDirectory;
 use crate::pages::shared::{patients, separation};
@@ -29,7 +29,7 @@ use plantao_net::time::format_rfc3339;
 use plantao_proto::public::v1;
 use plantao_text::code;
 
-const BOOKING_LIMITS: BookingLimits = BookingLimits { coming: 4, past: 0, has_cancelled: false };
+const BOOKING_LIMITS: BookingListLimits = BookingListLimits { coming: 4, past: 0, has_cancelled: false };
 /// A note's time may lie this far in the future, because the user's clock and this server's may differ.
 const AHEAD_MS_MAX: i64 = 5 * 60_000;
 /// For this long, a resubmitted note keeps the time of its first submission.
@@ -68,17 +68,17 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     if req.http.fields.get("ver") == "imagens" {
         return crate::pages::files::photos::show(req).await;
     }
-    req.http.fields.suggest("agora", time::now_ms());
+    req.http.fields.set_if_empty("agora", time::now_ms());
     req.http.fields.suggest_new_id()?;
     match show_open_chart(&req).await {
-        Err(_) if req.http.problem.is_some() && req.http.fields.has("texto") => record::unsaved(&req),
+        Err(_) if req.http.problem.is_some() && req.http.fields.has("texto") => record::unsaved_text_page(&req),
         other => other,
     }
 }
 
 async fn show_open_chart(req: &StaffRequest) -> PageResult {
     let fields = &req.http.fields;
-    let patient = patients::get(req, fields.id("paciente")?).await?;
+    let patient = patients::read_patient(req, fields.id("paciente")?).await?;
     let request = v1::OpenChartRequest {
         read: Some(LOCAL),
         patient_id: patient.stored.id.clone(),
@@ -101,17 +101,17 @@ async fn show_open_chart(req: &StaffRequest) -> PageResult {
     );
     let mut visits = visits?;
     let other_data = Box::pin(ImportedColumns::of(req, &patient, &visits)).await?;
-    let today = visits.take_today(req).await;
+    let today = visits.take_todays_booking(req).await;
 
     let held = HeldItems::of(req, &places, &patient.id, &mut chart);
     let entry = |record| RecordView::of(req, &places, record);
     let pinned = std::mem::take(&mut chart.pinned).into_iter().map(entry).collect();
     let page = ChartPage {
         fields,
-        header: PatientHeader::new(req, &patient, Tab::Chart).with_today(today.as_ref()),
+        header: PatientHeader::new(req, &patient, PatientTab::Chart).with_today(today.as_ref()),
         unfinished: today.as_ref().and_then(|today| today.unfinished.as_deref()),
         patient: &patient,
-        warns_of_merge: separation::has_warning(&chart.gaps),
+        warns_of_merge: separation::has_wrong_merge_warning(&chart.gaps),
         top: ChartAlerts::of(req, &chart, pinned, (&held, &other_data)),
         version: req.http.cluster_view.chart_version(id),
         new_denial: id_text(&fields.nth_new_id(u8::MAX)?),
@@ -128,7 +128,11 @@ async fn show_open_chart(req: &StaffRequest) -> PageResult {
 /// Saves a note or a denial of allergies from an open chart, or the reason for emergency access from a closed chart.
 pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
     let is_note = req.http.fields.all("texto").next().is_some() || req.http.fields.has("nega");
-    let changed = if is_note { req.change(write(&req)).await } else { req.change(declare_emergency(&req)).await };
+    let changed = if is_note {
+        req.run_change(save_chart_form(&req)).await
+    } else {
+        req.run_change(declare_emergency_access(&req)).await
+    };
     match changed {
         Err(problem) if problem.code == Some(code::ALREADY_EXISTS) => {
             req.http.fields.remove("novo");
@@ -141,18 +145,18 @@ pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
     }
 }
 
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
-    Box::pin(separation::check_form(req)).await?;
+async fn save_chart_form(req: &StaffRequest) -> Result<String, Problem> {
+    Box::pin(separation::check_not_separated(req)).await?;
     Box::pin(separation::check_warning_seen(req)).await?;
     let fields = &req.http.fields;
     if fields.has("nega") {
-        add_denial(req).await?;
+        record_no_known_allergy(req).await?;
     } else if fields.has("texto") || !fields.has("concluir") {
         // No note is added if the form only finishes an appointment, whose note may have been saved earlier.
         add_note(req).await?;
     }
     if fields.has("concluir") {
-        return Box::pin(finish(req)).await;
+        return Box::pin(finish_booking(req)).await;
     }
     let mut next = format!("/prontuario?paciente={}&salvo=1", fields.parsed::<Id>("paciente")?);
     if let Ok(booking) = fields.parsed::<Id>("agendamento") {
@@ -177,15 +181,19 @@ fn new_record(
         unit_id: req.unit.id.clone(),
         kind: note.kind().to_owned(),
         authored_ms,
-        document: record::within_limit(document(&patient.to_string(), &time))?,
+        document: record::check_document_size(document(&patient.to_string(), &time))?,
     })
 }
 
-async fn add_denial(req: &StaffRequest) -> Result<(), Problem> {
-    match req.client.add_record(new_record(req, req.http.fields.id("nega")?, NoteKind::Allergy, notes::denial)?).await {
+async fn record_no_known_allergy(req: &StaffRequest) -> Result<(), Problem> {
+    match req
+        .client
+        .add_record(new_record(req, req.http.fields.id("nega")?, NoteKind::Allergy, notes::no_known_allergy_document)?)
+        .await
+    {
         // The button was pressed twice.
-        Err(error) if error.code() == Some(code::ALREADY_EXISTS) => req.catch_up().await,
-        written => _ = req.note_write(written?),
+        Err(error) if error.code() == Some(code::ALREADY_EXISTS) => req.wait_for_confirmed_writes().await,
+        written => _ = req.track_write(written?),
     }
     Ok(())
 }
@@ -193,20 +201,20 @@ async fn add_denial(req: &StaffRequest) -> Result<(), Problem> {
 async fn add_note(req: &StaffRequest) -> Result<(), Problem> {
     let fields = &req.http.fields;
     let (patient, record_id): (Id, _) = (fields.parsed("paciente")?, fields.id("novo")?);
-    let note = NoteKind::chosen(fields.get("tipo"));
+    let note = NoteKind::from_form_value(fields.get("tipo"));
     let text = record::typed_text(fields)?;
     let request = new_record(req, record_id.clone(), note, |patient, time| note.document(patient, time, text))?;
-    let written = notes::text_of(&request.document);
-    match req.client.add_record(request).await.map(|written| req.note_write(written)) {
+    let written = notes::editable_text(&request.document);
+    match req.client.add_record(request).await.map(|written| req.track_write(written)) {
         Ok(done) if done.changed => return Ok(()),
         Err(error) if error.code() != Some(code::ALREADY_EXISTS) => return Err(error.into()),
         _ => {}
     }
     // The form was submitted before. The retry counts as a success only if the stored note has exactly this text.
-    req.catch_up().await;
+    req.wait_for_confirmed_writes().await;
     let first = req.client.get_record(v1::GetRecordRequest { read: Some(LOCAL), record_id, version: 1 }).await?;
     let is_same_kind = first.head.is_some_and(|head| head.kind == note.kind() && head.patient_id == patient.to_wire());
-    if is_same_kind && notes::text_of(&first.document) == written {
+    if is_same_kind && notes::editable_text(&first.document) == written {
         return Ok(());
     }
     Err(Problem::id_in_use())
@@ -228,14 +236,14 @@ fn authored_ms(req: &StaffRequest) -> Result<i64, Problem> {
     if !fields.has("horario") {
         return Err(Problem::invalid("Falta a hora da evolução."));
     }
-    let typed = req.zone.instant(day, fields.parsed("horario")?)?;
+    let typed = req.zone.to_instant_ms(day, fields.parsed("horario")?)?;
     if typed > now + AHEAD_MS_MAX {
         return Err(Problem::invalid("A data da evolução está no futuro."));
     }
     Ok(typed)
 }
 
-async fn declare_emergency(req: &StaffRequest) -> Result<String, Problem> {
+async fn declare_emergency_access(req: &StaffRequest) -> Result<String, Problem> {
     let patient: Id = req.http.fields.parsed("paciente")?;
     req.client
         .break_glass(v1::BreakGlassRequest {

@@ -4,7 +4,7 @@ use super::notes;
 use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::files::download::send_attachment;
-use crate::pages::shared::patient_header::{PatientHeader, Tab};
+use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
 use crate::pages::shared::patients;
 use crate::pages::shared::units::UnitDirectory;
 use crate::session::staff_request::StaffRequest;
@@ -13,7 +13,7 @@ use axum::body::Bytes;
 use futures_util::future::try_join_all;
 use plantao_client::services::LOCAL;
 use plantao_fhir::readable::RecordSummary;
-pub(super) use plantao_fhir::readable::author;
+pub(super) use plantao_fhir::readable::author_label;
 use plantao_net::time::TIME_MS_MIN;
 use plantao_proto::provisional::is_provisional;
 use plantao_proto::public::v1;
@@ -55,7 +55,7 @@ impl RecordView {
             ms => (zone.date(ms), zone.moment(ms)),
         };
         let summary = RecordSummary::from_document(&head.kind, &record.document, head.authored_ms, &zone);
-        let writer = author(&record.first_author_name);
+        let writer = author_label(&record.first_author_name);
         let unit = places.name(&head.unit_id);
         let is_by_person = writer == record.first_author_name;
         // A version from a unit that was cut off reached the cluster later than it was written.
@@ -67,7 +67,7 @@ impl RecordView {
             ("", true) => format!("{time} · {writer} · {unit} · transcrito em {}", zone.date(written_ms)),
             (named, _) => format!("{time} · {named} · {unit} · trazido por {writer}"),
         };
-        let mut change = format!("{} por {}", zone.moment(written_ms), author(&record.author_name));
+        let mut change = format!("{} por {}", zone.moment(written_ms), author_label(&record.author_name));
         if !record.reason.is_empty() {
             change += &format!(": {}", record.reason);
         }
@@ -94,15 +94,15 @@ impl RecordView {
     }
 
     fn text(&self) -> Option<String> {
-        notes::text_of(&self.document)
+        notes::editable_text(&self.document)
     }
 
     fn is_denial(&self) -> bool {
-        self.summary.allergy == Some(plantao_client::clinical::Allergy::Denied)
+        self.summary.allergy == Some(plantao_client::clinical::AllergyStatus::Denied)
     }
 
     fn can_end(&self) -> bool {
-        !self.is_denial() && notes::with_end(&self.document, true).is_some()
+        !self.is_denial() && notes::with_ended_status(&self.document, true).is_some()
     }
 }
 
@@ -127,31 +127,33 @@ struct UnsavedTextPage<'a> {
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
-    let (patient, current, earlier) = match read(&req).await {
-        Err(_) if req.http.problem.is_some() && req.http.fields.has("texto") => return unsaved(&req),
+    let (patient, current, earlier) = match read_record_versions(&req).await {
+        Err(_) if req.http.problem.is_some() && req.http.fields.has("texto") => return unsaved_text_page(&req),
         other => other?,
     };
     let fields = &mut req.http.fields;
-    fields.suggest("texto", current.text().unwrap_or_default());
-    fields.suggest("situacao", if current.summary.has_ended { "encerrado" } else { "vale" });
-    fields.suggest("versao", current.head.version);
-    let header = PatientHeader::new(&req, &patient, Tab::Chart);
+    fields.set_if_empty("texto", current.text().unwrap_or_default());
+    fields.set_if_empty("situacao", if current.summary.has_ended { "encerrado" } else { "vale" });
+    fields.set_if_empty("versao", current.head.version);
+    let header = PatientHeader::new(&req, &patient, PatientTab::Chart);
     req.page("Pacientes", &RecordPage { fields: &req.http.fields, header, current, earlier })
 }
 
 /// Renders a fallback page that keeps the text for resubmission, when a write failed and the form's page cannot be read either.
-pub(super) fn unsaved(req: &StaffRequest) -> PageResult {
+pub(super) fn unsaved_text_page(req: &StaffRequest) -> PageResult {
     req.page("Pacientes", &UnsavedTextPage { fields: &req.http.fields })
 }
 
-async fn read(req: &StaffRequest) -> Result<(patients::PatientView, RecordView, Vec<RecordView>), Problem> {
-    let current = version(req, 0).await?;
+async fn read_record_versions(
+    req: &StaffRequest,
+) -> Result<(patients::PatientView, RecordView, Vec<RecordView>), Problem> {
+    let current = read_version(req, 0).await?;
     let head = current.head.clone().unwrap_or_default();
     let newest = number(&head);
     let numbers = (1..newest).rev().filter(|number| *number == 1 || newest - number <= VERSIONS_SHOWN);
-    let earlier = try_join_all(numbers.map(|number| version(req, number)).collect::<Vec<_>>()).await?;
+    let earlier = try_join_all(numbers.map(|number| read_version(req, number)).collect::<Vec<_>>()).await?;
     let first_author = earlier.last().unwrap_or(&current).author_name.clone();
-    let patient = patients::get(req, head.patient_id).await?;
+    let patient = patients::read_patient(req, head.patient_id).await?;
     let places = UnitDirectory::of(req).await?;
     let entry = |v1::GetRecordResponse { head, document, reason, author_name, .. }| {
         let first_author_name = first_author.clone();
@@ -161,15 +163,15 @@ async fn read(req: &StaffRequest) -> Result<(patients::PatientView, RecordView, 
 }
 
 /// Reads one version of the record. Version 0 is the current version.
-async fn version(req: &StaffRequest, version: u32) -> Result<v1::GetRecordResponse, Problem> {
+async fn read_version(req: &StaffRequest, version: u32) -> Result<v1::GetRecordResponse, Problem> {
     let record_id = req.http.fields.id("id")?;
     Ok(req.client.get_record(v1::GetRecordRequest { read: Some(LOCAL), record_id, version }).await?)
 }
 
 pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
-    match req.change(write(&req)).await {
+    match req.run_change(change_record(&req)).await {
         Err(problem) if problem.code == Some(code::STALE_VERSION) => {
-            req.catch_up().await;
+            req.wait_for_confirmed_writes().await;
             req.http.fields.remove("versao");
             let fix =
                 "O que você digitou ainda não foi salvo. Confira a versão atual, abaixo, antes de repetir.".to_owned();
@@ -180,13 +182,13 @@ pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
     }
 }
 
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+async fn change_record(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let v1::GetRecordResponse { head, document, .. } = version(req, 0).await?;
+    let v1::GetRecordResponse { head, document, .. } = read_version(req, 0).await?;
     let head = head.unwrap_or_default();
     let seen_version = fields.parsed("versao")?;
     let unit = req.units.iter().find(|unit| unit.id == head.unit_id).ok_or_else(Problem::denied)?;
-    let client = req.client_in(unit)?;
+    let client = req.client_in_unit(unit)?;
     let record_id = head.id.clone();
     let next = format!("/prontuario?paciente={}&salvo=1", id_text(&head.patient_id));
     // A resubmitted form finds that its change is already made, and succeeds.
@@ -195,11 +197,11 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
         let reason = typed_reason(fields, "porque")?;
         if head.withdrawn == undo || head.version == seen_version {
             let request = v1::WithdrawRecordRequest { header: None, record_id, seen_version, reason, undo };
-            req.note_write(client.withdraw_record(request).await?);
+            req.track_write(client.withdraw_record(request).await?);
         }
         return Ok(next);
     }
-    let corrected = corrected(req, &head, &document)?;
+    let corrected = corrected_document(req, &head, &document)?;
     let reason = typed_reason(fields, "motivo")?;
     if corrected != document {
         let request = v1::AmendRecordRequest {
@@ -210,30 +212,30 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
             document: corrected,
             authored_ms: None,
         };
-        req.note_write(client.amend_record(request).await?);
+        req.track_write(client.amend_record(request).await?);
     } else if head.version == seen_version {
         return Err(Problem::invalid("A correção é igual ao que já está no prontuário."));
     }
     Ok(next)
 }
 
-fn corrected(req: &StaffRequest, head: &v1::RecordHead, document: &[u8]) -> Result<Bytes, Problem> {
+fn corrected_document(req: &StaffRequest, head: &v1::RecordHead, document: &[u8]) -> Result<Bytes, Problem> {
     let fields = &req.http.fields;
     let mut corrected = document.to_vec();
-    if notes::text_of(document).is_some_and(|text| text != fields.get("texto")) {
+    if notes::editable_text(document).is_some_and(|text| text != fields.get("texto")) {
         corrected = notes::with_text(&corrected, typed_text(fields)?).unwrap_or(corrected);
     }
     let has_ended =
         |document: &[u8]| RecordSummary::from_document(&head.kind, document, head.authored_ms, &req.zone).has_ended;
     let shall_end = fields.get("situacao") == "encerrado";
     if fields.has("situacao") && shall_end != has_ended(&corrected) {
-        corrected = notes::with_end(&corrected, shall_end).unwrap_or(corrected);
+        corrected = notes::with_ended_status(&corrected, shall_end).unwrap_or(corrected);
         // The status may not take effect, because another field, such as an end date, can also end the record.
         if shall_end != has_ended(&corrected) {
             return Err(Problem::invalid("Este registro não pode voltar a valer. Escreva um novo no prontuário."));
         }
     }
-    within_limit(corrected)
+    check_document_size(corrected)
 }
 
 pub(crate) fn typed_text(fields: &FormFields) -> Result<&str, Problem> {
@@ -244,7 +246,7 @@ fn typed_reason(fields: &FormFields, name: &'static str) -> Result<String, Probl
     fields.has(name).then(|| fields.get(name).to_owned()).ok_or_else(|| Problem::invalid("Falta o motivo."))
 }
 
-pub(super) fn within_limit(document: Vec<u8>) -> Result<Bytes, Problem> {
+pub(super) fn check_document_size(document: Vec<u8>) -> Result<Bytes, Problem> {
     if document.len() > DOCUMENT_BYTES_MAX {
         return Err(Problem::invalid(
             "O texto é longo demais. Divida-o em partes menores: cabem cerca de 40 mil letras, e as acentuadas contam em dobro.",
@@ -253,6 +255,6 @@ pub(super) fn within_limit(document: Vec<u8>) -> Result<Bytes, Problem> {
     Ok(document.into())
 }
 
-pub(crate) async fn file(req: StaffRequest) -> PageResult {
-    send_attachment(&req, &version(&req, req.http.fields.parsed("versao")?).await?.document)
+pub(crate) async fn download_attachment(req: StaffRequest) -> PageResult {
+    send_attachment(&req, &read_version(&req, req.http.fields.parsed("versao")?).await?.document)
 }

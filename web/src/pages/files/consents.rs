@@ -6,7 +6,7 @@ use super::list::FileView;
 use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
 use crate::common::time::{add_days, now_ms};
-use crate::pages::shared::patient_header::{PatientHeader, Tab};
+use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
 use crate::pages::shared::patients;
 use crate::session::staff_request::StaffRequest;
 use crate::upload::{self, Upload, UploadedFile, UploadedFiles};
@@ -85,7 +85,7 @@ impl ConsentsPage<'_> {
 
     /// Returns each purpose's form value, its caption, and whether it is ticked.
     fn choices(&self) -> Vec<(&'static str, &'static str, bool)> {
-        let ticked = ticked(self.fields);
+        let ticked = ticked_purposes(self.fields);
         PURPOSES.iter().map(|(purpose, value, caption)| (*value, *caption, ticked.contains(purpose))).collect()
     }
 }
@@ -164,7 +164,7 @@ impl ConsentRow {
     }
 }
 
-async fn list(
+async fn list_consents(
     req: &StaffRequest,
     patient_id: Bytes,
     read: v1::ReadOptions,
@@ -177,9 +177,9 @@ async fn list(
 }
 
 /// The consent that covers a new photograph, if there is one.
-pub(super) async fn for_images(req: &StaffRequest, patient_id: Bytes) -> Result<Option<Id>, Problem> {
+pub(super) async fn find_image_consent(req: &StaffRequest, patient_id: Bytes) -> Result<Option<Id>, Problem> {
     let find = async |read| {
-        let all = list(req, patient_id.clone(), read, false).await?;
+        let all = list_consents(req, patient_id.clone(), read, false).await?;
         Ok(all.into_iter().find(covers_images).and_then(|it| Id::from_wire(&it.id).ok()))
     };
     // A stale read is safe, because the rules refuse a consent that was revoked meanwhile. But it may miss a consent that the
@@ -190,24 +190,24 @@ pub(super) async fn for_images(req: &StaffRequest, patient_id: Bytes) -> Result<
     }
 }
 
-pub(crate) fn ticked(fields: &FormFields) -> BTreeSet<Purpose> {
+pub(crate) fn ticked_purposes(fields: &FormFields) -> BTreeSet<Purpose> {
     let is_ticked = |value: &str| fields.all("finalidade").any(|ticked| ticked == value);
     PURPOSES.iter().filter(|(_, value, _)| is_ticked(value)).map(|(purpose, ..)| *purpose).collect()
 }
 
 /// Derives a consent's id, so that a resubmitted form grants one consent. After a revocation, the same form can grant another.
-pub(super) fn id_of_form(fields: &FormFields, revoked: usize) -> Result<Id, Problem> {
+pub(super) fn derive_consent_id(fields: &FormFields, revoked: usize) -> Result<Id, Problem> {
     Ok(id_for_label(LabelKind::Consent, &format!("{} {revoked}", fields.parsed::<Id>("novo")?)))
 }
 
 pub(super) async fn revoked_count(req: &StaffRequest) -> Result<usize, Problem> {
     let read = if req.can_write() { FRESHEST } else { LOCAL };
-    Ok(list(req, req.http.fields.id("paciente")?, read, false).await?.iter().filter(|one| one.revoked).count())
+    Ok(list_consents(req, req.http.fields.id("paciente")?, read, false).await?.iter().filter(|one| one.revoked).count())
 }
 
 /// Adds to a form's error that its consent was saved nevertheless, if it was.
-pub(super) async fn with_what_was_saved(req: &StaffRequest, consent: Id, problem: Problem) -> Problem {
-    req.catch_up().await;
+pub(super) async fn mention_saved_consent(req: &StaffRequest, consent: Id, problem: Problem) -> Problem {
+    req.wait_for_confirmed_writes().await;
     let request = v1::GetConsentRequest { read: Some(LOCAL), consent_id: consent.to_wire() };
     let Ok(Some(stored)) = req.client.get_consent(request).await.map(|found| found.consent) else { return problem };
     let saved = format!(
@@ -221,7 +221,7 @@ pub(super) async fn with_what_was_saved(req: &StaffRequest, consent: Id, problem
 }
 
 /// Registers a consent that was signed by hand.
-pub(crate) async fn grant(
+pub(crate) async fn grant_consent(
     req: &StaffRequest,
     id: Id,
     purposes: BTreeSet<Purpose>,
@@ -229,7 +229,7 @@ pub(crate) async fn grant(
     last_day: Option<Date>,
 ) -> Result<Id, Problem> {
     let fields = &req.http.fields;
-    let start_of = |day| req.zone.instant(day, Time::midnight());
+    let start_of = |day| req.zone.to_instant_ms(day, Time::midnight());
     let request = v1::GrantConsentRequest {
         header: None,
         consent_id: id.to_wire(),
@@ -240,7 +240,7 @@ pub(crate) async fn grant(
         valid_until_ms: last_day.map_or(Ok(0), |day| start_of(add_days(day, 1)))?,
         document: format!("Termo assinado em papel em {}.", signed.strftime("%d/%m/%Y")).into(),
     };
-    req.note_write(req.client.grant_consent(request).await?);
+    req.track_write(req.client.grant_consent(request).await?);
     Ok(id)
 }
 
@@ -253,9 +253,9 @@ pub(super) async fn attach_consent_forms(
 ) -> Result<(), Problem> {
     for consent_form in consent_forms {
         let document = NewDocument {
-            id: consent_form.id(req, &format!("{KIND_CONSENT_FORM} {consent}")).await?,
+            id: consent_form.derive_id(req, &format!("{KIND_CONSENT_FORM} {consent}")).await?,
             patient_id: Some(req.http.fields.parsed("paciente")?),
-            unit_id: list::own_unit(req)?,
+            unit_id: list::owning_unit(req)?,
             consent_id: Some(consent),
             kind: KIND_CONSENT_FORM.to_owned(),
             date_ms,
@@ -268,26 +268,26 @@ pub(super) async fn attach_consent_forms(
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
-    list::suggest_upload(&mut req)?;
-    list::or_closed_chart(&req, page(&req).await)
+    list::prefill_upload_form(&mut req)?;
+    list::redirect_if_chart_closed(&req, render_page(&req).await)
 }
 
-async fn page(req: &StaffRequest) -> PageResult {
+async fn render_page(req: &StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     let patient_id = req.http.fields.id("paciente")?;
     let whole = match req.has_any_role(&[Kind::Clinician, Kind::Dpo]) {
-        true => Box::pin(with_documents(req, &patient_id)).await,
+        true => Box::pin(read_consents_and_forms(req, &patient_id)).await,
         false => Err(Problem::denied()),
     };
     let is_brief = whole.as_ref().is_err_and(|problem| problem.status == StatusCode::FORBIDDEN);
     let (consents, documents) =
-        if is_brief { (list(req, patient_id.clone(), LOCAL, true).await?, Vec::new()) } else { whole? };
-    let patient = patients::get(req, patient_id).await?;
+        if is_brief { (list_consents(req, patient_id.clone(), LOCAL, true).await?, Vec::new()) } else { whole? };
+    let patient = patients::read_patient(req, patient_id).await?;
     let page = ConsentsPage {
         is_brief,
         req,
         fields,
-        header: PatientHeader::new(req, &patient, Tab::Consents).render()?,
+        header: PatientHeader::new(req, &patient, PatientTab::Consents).render()?,
         address: format!("/termos?paciente={}", patient.id),
         duplicates: patient.duplicates(),
         rows: consents.into_iter().map(|consent| ConsentRow::of(req, consent, &documents)).collect(),
@@ -295,8 +295,11 @@ async fn page(req: &StaffRequest) -> PageResult {
     req.page("Pacientes", &page)
 }
 
-async fn with_documents(req: &StaffRequest, patient_id: &Bytes) -> Result<(Vec<v1::Consent>, Vec<v1::File>), Problem> {
-    let mut consents = list(req, patient_id.clone(), LOCAL, false).await?;
+async fn read_consents_and_forms(
+    req: &StaffRequest,
+    patient_id: &Bytes,
+) -> Result<(Vec<v1::Consent>, Vec<v1::File>), Problem> {
+    let mut consents = list_consents(req, patient_id.clone(), LOCAL, false).await?;
     for consent in &mut consents {
         match document(req, consent.id.clone()).await {
             // Another unit owns the consent, so its document is left out.
@@ -310,8 +313,8 @@ async fn with_documents(req: &StaffRequest, patient_id: &Bytes) -> Result<(Vec<v
 }
 
 async fn document(req: &StaffRequest, consent_id: Bytes) -> Result<Bytes, Problem> {
-    let found = req.client.get_consent(v1::GetConsentRequest { read: Some(LOCAL), consent_id }).await?;
-    Ok(found.consent.unwrap_or_default().document)
+    let response = req.client.get_consent(v1::GetConsentRequest { read: Some(LOCAL), consent_id }).await?;
+    Ok(response.consent.unwrap_or_default().document)
 }
 
 pub(crate) async fn inline_consent_form(req: StaffRequest) -> PageResult {
@@ -324,11 +327,11 @@ pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
         return Err(Problem::denied());
     }
     let sent = body.read(&mut req).await;
-    let done = req.change(async { store(&req, &sent?).await }).await;
-    match upload::answer_script(&req, done) {
+    let done = req.run_change(async { store_consent(&req, &sent?).await }).await;
+    match upload::to_script_response(&req, done) {
         Err(problem) => {
             if !req.http.fields.has("id") {
-                req.http.fields.suggest("adicionar", 1);
+                req.http.fields.set_if_empty("adicionar", 1);
             }
             show(req.with_problem(problem)).await
         }
@@ -336,15 +339,15 @@ pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
     }
 }
 
-async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
-    Box::pin(crate::pages::shared::separation::check_form(req)).await?;
+async fn store_consent(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
+    Box::pin(crate::pages::shared::separation::check_not_separated(req)).await?;
     let fields = &req.http.fields;
     let is_new = !fields.has("id");
-    let consent_forms = sent.of("arquivo");
-    let consent = if is_new { id_of_form(fields, 0)? } else { fields.parsed("id")? };
+    let consent_forms = sent.in_field("arquivo");
+    let consent = if is_new { derive_consent_id(fields, 0)? } else { fields.parsed("id")? };
     let saving = async {
         for consent_form in &consent_forms {
-            consent_form.check(req, false).await?;
+            consent_form.check_storable(req, false).await?;
         }
         let patient = fields.parsed::<Id>("paciente")?;
         let date_ms = fields.parsed("agora")?;
@@ -355,15 +358,15 @@ async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Probl
         Ok(format!("/termos?paciente={patient}&feito={}", if is_new { "termo" } else { "documento" }))
     };
     match Box::pin(saving).await {
-        Err(problem) if is_new => Err(with_what_was_saved(req, consent, problem).await),
+        Err(problem) if is_new => Err(mention_saved_consent(req, consent, problem).await),
         done => done,
     }
 }
 
 async fn grant_from_form(req: &StaffRequest, id: Id) -> Result<Id, Problem> {
     let fields = &req.http.fields;
-    let purposes = ticked(fields);
-    let signed = req.zone.day(list::typed_date(req)?);
+    let purposes = ticked_purposes(fields);
+    let signed = req.zone.day(list::form_date_ms(req)?);
     let last_day: Option<Date> = fields.has("validade").then(|| fields.parsed("validade")).transpose()?;
     if purposes.is_empty() {
         return Err(Problem::invalid("Marque o que o paciente autorizou."));
@@ -371,7 +374,7 @@ async fn grant_from_form(req: &StaffRequest, id: Id) -> Result<Id, Problem> {
     if last_day.is_some_and(|day| day < signed) {
         return Err(Problem::invalid("A validade termina antes da assinatura."));
     }
-    grant(req, id, purposes, signed, last_day).await
+    grant_consent(req, id, purposes, signed, last_day).await
 }
 
 pub(crate) async fn revoke(req: StaffRequest) -> PageResult {
@@ -384,10 +387,10 @@ pub(crate) async fn revoke(req: StaffRequest) -> PageResult {
             reason: fields.get("motivo").to_owned(),
         };
         let client = list::client_in_owning_unit(&req).unwrap_or_else(|_| req.client.clone());
-        req.note_write(client.revoke_consent(request).await?);
+        req.track_write(client.revoke_consent(request).await?);
         Ok(format!("/termos?paciente={}&feito=revogar", fields.parsed::<Id>("paciente")?))
     };
-    match req.change(revoking).await {
+    match req.run_change(revoking).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }

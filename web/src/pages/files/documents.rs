@@ -4,7 +4,7 @@ use super::list;
 use super::list::FileList;
 use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
-use crate::pages::shared::patient_header::{PatientHeader, Tab};
+use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
 use crate::pages::shared::patients;
 use crate::session::staff_request::StaffRequest;
 use crate::upload::{self, Upload, UploadedFiles};
@@ -58,15 +58,15 @@ impl DocumentsPage<'_> {
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
-    list::suggest_upload(&mut req)?;
-    list::or_closed_chart(&req, page(&req).await)
+    list::prefill_upload_form(&mut req)?;
+    list::redirect_if_chart_closed(&req, render_page(&req).await)
 }
 
-async fn page(req: &StaffRequest) -> PageResult {
+async fn render_page(req: &StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     let (title, header, duplicates, address, of) = if fields.has("paciente") {
-        let patient = patients::get(req, fields.id("paciente")?).await?;
-        let header = PatientHeader::new(req, &patient, Tab::Documents).render()?;
+        let patient = patients::read_patient(req, fields.id("paciente")?).await?;
+        let header = PatientHeader::new(req, &patient, PatientTab::Documents).render()?;
         let address = format!("/documentos?paciente={}", patient.id);
         ("Pacientes", header, patient.duplicates(), address, Of::DocumentsOfPatientId(fields.id("paciente")?))
     } else {
@@ -83,37 +83,37 @@ pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
         return Err(Problem::denied());
     }
     let sent = body.read(&mut req).await;
-    let done = req.change(async { store(&req, &sent?).await }).await;
-    match upload::answer_script(&req, done) {
+    let done = req.run_change(async { store_documents(&req, &sent?).await }).await;
+    match upload::to_script_response(&req, done) {
         Err(problem) => {
-            req.http.fields.suggest("adicionar", 1);
+            req.http.fields.set_if_empty("adicionar", 1);
             show(req.with_problem(problem)).await
         }
         done => done,
     }
 }
 
-async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
-    Box::pin(crate::pages::shared::separation::check_form(req)).await?;
+async fn store_documents(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
+    Box::pin(crate::pages::shared::separation::check_not_separated(req)).await?;
     let fields = &req.http.fields;
-    let uploads = sent.of("arquivo");
+    let uploads = sent.in_field("arquivo");
     let patient_id: Option<Id> = fields.has("paciente").then(|| fields.parsed("paciente")).transpose()?;
     let (kind, _) =
         KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::field("tipo"))?;
-    let date_ms = list::typed_date(req)?;
+    let date_ms = list::form_date_ms(req)?;
     if uploads.is_empty() {
         return Err(Problem::invalid("Nenhum arquivo foi escolhido."));
     }
     let mut headers = Vec::new();
     for recovery_key in &uploads {
-        headers.push(recovery_key.check(req, false).await?);
+        headers.push(recovery_key.check_storable(req, false).await?);
     }
     let of = patient_id.map_or(Of::DocumentsOfUnitId(req.unit.id.clone()), |id| Of::DocumentsOfPatientId(id.to_wire()));
     let request = ListFilesRequest { read: Some(LOCAL), of: Some(of), ..Default::default() };
     let stored: Vec<_> = req.client.files(request).try_collect().await?;
     let stored = Vec::from_iter(stored.into_iter().filter_map(|file| Some(file.stored?.id)));
     for (saved, (recovery_key, header)) in uploads.iter().zip(headers).enumerate() {
-        let id_as = recovery_key.id_by_description(req).await?;
+        let id_as = recovery_key.id_deriver(req).await?;
         let id_as = |kind| id_as(&format!("{kind} {date_ms}"));
         // Skip a file that is stored under another kind. After a later file is refused, people change the kind and resend all.
         if KINDS.into_iter().any(|(other, _)| other != kind && stored.contains(&id_as(other).to_wire())) {
@@ -122,17 +122,17 @@ async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Probl
         let document = NewDocument {
             id: id_as(kind),
             patient_id,
-            unit_id: list::own_unit(req)?,
+            unit_id: list::owning_unit(req)?,
             consent_id: None,
             kind: kind.to_owned(),
             date_ms,
             name: recovery_key.name.clone(),
-            remarks: upload::remarks(fields, header),
+            remarks: upload::upload_remarks(fields, header),
         };
         recovery_key
             .store_as_document(req, &document)
             .await
-            .map_err(|problem| upload::after_saving(saved, uploads.len(), problem))?;
+            .map_err(|problem| upload::mention_saved_files(saved, uploads.len(), problem))?;
     }
     let whose = patient_id.map(|patient| format!("paciente={patient}&")).unwrap_or_default();
     Ok(format!("/documentos?{whose}feito=documento&quantos={}", uploads.len()))

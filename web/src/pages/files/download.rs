@@ -24,7 +24,7 @@ const RANGE_BYTES: u32 = 4 << 20;
 const PIXELS_MAX: u64 = 110_000_000;
 
 /// A file whose first range has arrived.
-struct OpenedFile {
+struct FileDownload {
     client: Cluster,
     request: v1::ReadImageRequest,
     header: v1::ImageHeader,
@@ -32,15 +32,15 @@ struct OpenedFile {
 }
 
 /// Serves `/imagem` for an `<img>`. With `tela`, a file that the browser must not decode is replaced by a placeholder.
-pub(crate) async fn send(req: StaffRequest) -> PageResult {
+pub(crate) async fn serve_image(req: StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     let variant = if fields.has("miniatura") { ImageVariant::Thumbnail } else { ImageVariant::Original };
-    let opened = OpenedFile::of(&req, variant).await?;
+    let opened = FileDownload::open(&req, variant).await?;
     Ok(match displayable_type(&opened.first) {
         Some(media_type) => {
             // A picture opened in its own tab has no script to lock it, so a `Refresh` header does that after the idle timeout.
             let lock = format!("{}; url=/entrar", req.http.app.options.idle_seconds);
-            ([("refresh", lock)], opened.respond(images::name(media_type), "inline")).into_response()
+            ([("refresh", lock)], opened.respond(images::mime_type(media_type), "inline")).into_response()
         }
         None if fields.has("tela") => {
             ([("content-type", "image/svg+xml")], include_str!("../../../assets/no-preview.svg")).into_response()
@@ -51,7 +51,7 @@ pub(crate) async fn send(req: StaffRequest) -> PageResult {
 
 /// `/arquivo`: any file as a download.
 pub(crate) async fn download(req: StaffRequest) -> PageResult {
-    Ok(OpenedFile::of(&req, ImageVariant::Original).await?.download())
+    Ok(FileDownload::open(&req, ImageVariant::Original).await?.download())
 }
 
 fn displayable_type(head: &[u8]) -> Option<MediaType> {
@@ -61,8 +61,8 @@ fn displayable_type(head: &[u8]) -> Option<MediaType> {
     ((size.width as u64).saturating_mul(size.height as u64) <= PIXELS_MAX).then_some(media_type)
 }
 
-impl OpenedFile {
-    async fn of(req: &StaffRequest, variant: ImageVariant) -> Result<Self, Problem> {
+impl FileDownload {
+    async fn open(req: &StaffRequest, variant: ImageVariant) -> Result<Self, Problem> {
         let request = v1::ReadImageRequest {
             read: Some(LOCAL),
             image_id: req.http.fields.id("id")?,
@@ -87,7 +87,7 @@ impl OpenedFile {
             MediaType::Document => {
                 ("application/octet-stream", format!("documento.{}", images::document_extension(name)))
             }
-            image => (images::name(image), format!("imagem.{}", images::extension(image))),
+            image => (images::mime_type(image), format!("imagem.{}", images::extension(image))),
         };
         self.respond(media_type, &format!("attachment; filename={file}"))
     }
@@ -121,7 +121,7 @@ pub(crate) fn send_attachment(req: &StaffRequest, document: &[u8]) -> PageResult
     let fields = &req.http.fields;
     let files = RecordSummary::from_document("", document, 0, &req.zone).files;
     let file = files.into_iter().nth(fields.parsed("n")?).ok_or_else(Problem::not_found)?;
-    let (media_type, ending) = file.format();
+    let (media_type, ending) = file.media_type_and_extension();
     let disposition = format!("attachment; filename=registro.{ending}");
     Ok(([("content-type", media_type), ("content-disposition", &disposition)], file.bytes).into_response())
 }

@@ -53,7 +53,7 @@ impl FileView {
             kind: kind.next().into_iter().flat_map(char::to_uppercase).chain(kind).collect(),
             date: day(req, stored.taken_ms),
             sender: file.sender_name,
-            size: plantao_messages::size(Lang::PtBr, stored.bytes),
+            size: plantao_messages::format_size(Lang::PtBr, stored.bytes),
             may_open: file.closed_code == 0,
             is_revoked: file.closed_code == code::CONSENT_REVOKED,
             may_change: is_allowed && req.works_fully() && !stored.provisional && may_write_in(req, &stored.unit_id),
@@ -76,7 +76,7 @@ impl FileView {
         matches!(self.stored.media_type(), MediaType::Tiff | MediaType::Bmp | MediaType::Dicom)
     }
 
-    pub(super) fn replacement(&self) -> Option<Id> {
+    pub(super) fn replacement_id(&self) -> Option<Id> {
         Id::from_wire(&self.stored.replaced_by_id).ok()
     }
 
@@ -85,7 +85,7 @@ impl FileView {
     }
 
     /// Returns the URL of the file's picture, or `None` if the file can only be downloaded.
-    pub(crate) fn picture(&self) -> Option<String> {
+    pub(crate) fn picture_url(&self) -> Option<String> {
         let variant = match self.stored.media_type() {
             MediaType::Document if !matches!(document_extension(&self.stored.name), "jpg" | "jpeg" | "png") => {
                 return None;
@@ -118,7 +118,7 @@ pub(crate) fn day(req: &StaffRequest, ms: i64) -> String {
 }
 
 /// Returns the unit that will own the files that this person adds.
-pub(crate) fn own_unit(req: &StaffRequest) -> Result<Id, Problem> {
+pub(crate) fn owning_unit(req: &StaffRequest) -> Result<Id, Problem> {
     Id::from_wire(&req.unit.id).map_err(|_| Problem::denied())
 }
 
@@ -133,7 +133,7 @@ pub(super) fn may_write_in(req: &StaffRequest, unit: &[u8]) -> bool {
 pub(super) fn client_in_owning_unit(req: &StaffRequest) -> Result<Cluster, Problem> {
     let owner = req.http.fields.id("dona")?;
     let unit = req.units.iter().find(|unit| unit.id == owner).ok_or_else(Problem::denied)?;
-    Ok(req.client_in(unit)?)
+    Ok(req.client_in_unit(unit)?)
 }
 
 /// One page of a list, newest first.
@@ -162,7 +162,7 @@ impl FileList {
 }
 
 /// Sends a professional to the chart, which says why it is closed and offers emergency access.
-pub(super) fn or_closed_chart(req: &StaffRequest, answer: PageResult) -> PageResult {
+pub(super) fn redirect_if_chart_closed(req: &StaffRequest, answer: PageResult) -> PageResult {
     match (answer, req.http.fields.parsed::<Id>("paciente")) {
         (Err(problem), Ok(patient)) if problem.status == StatusCode::FORBIDDEN && req.is_clinician() => {
             Ok(req.redirect(&format!("/prontuario?paciente={patient}")).into_response())
@@ -172,20 +172,20 @@ pub(super) fn or_closed_chart(req: &StaffRequest, answer: PageResult) -> PageRes
 }
 
 /// Prefills the fields that let an upload form be submitted twice without storing its files twice.
-pub(super) fn suggest_upload(req: &mut StaffRequest) -> Result<(), Problem> {
+pub(super) fn prefill_upload_form(req: &mut StaffRequest) -> Result<(), Problem> {
     let today = req.zone.today();
-    req.http.fields.suggest("agora", now_ms());
-    req.http.fields.suggest("data", today);
+    req.http.fields.set_if_empty("agora", now_ms());
+    req.http.fields.set_if_empty("data", today);
     req.http.fields.suggest_new_id()
 }
 
 /// The instant that a form's date stands for: when the form was opened, or noon of an earlier day.
-pub(super) fn typed_date(req: &StaffRequest) -> Result<i64, Problem> {
+pub(super) fn form_date_ms(req: &StaffRequest) -> Result<i64, Problem> {
     let (opened_ms, day): (i64, Date) = (req.http.fields.parsed("agora")?, req.http.fields.parsed("data")?);
     if day > req.zone.today() || day.year() < 1900 {
         return Err(Problem::invalid("A data não pode estar no futuro nem antes de 1900."));
     }
-    if day == req.zone.day(opened_ms) { Ok(opened_ms) } else { req.zone.instant(day, time(12, 0, 0, 0)) }
+    if day == req.zone.day(opened_ms) { Ok(opened_ms) } else { req.zone.to_instant_ms(day, time(12, 0, 0, 0)) }
 }
 
 /// Returns the line that confirms the last change, or an empty string if there was none.
@@ -193,10 +193,10 @@ pub(super) fn confirmation(req: &StaffRequest) -> String {
     let fields = &req.http.fields;
     let count = fields.parsed::<u8>("quantos").unwrap_or(1);
     if req.http.follows_provisional_change() {
-        return if req.http.cluster_view.is_settled() {
+        return if req.http.cluster_view.is_outbox_settled() {
             String::new()
         } else {
-            provisional_line(fields.get("feito"), count)
+            provisional_confirmation(fields.get("feito"), count)
         };
     }
     let line = match (fields.get("feito"), count) {
@@ -215,7 +215,7 @@ pub(super) fn confirmation(req: &StaffRequest) -> String {
 }
 
 /// Returns the confirmation for provisional files. They are on only one disk, so the person must keep the originals.
-fn provisional_line(action: &str, count: u8) -> String {
+fn provisional_confirmation(action: &str, count: u8) -> String {
     let (saved, advice) = match (action, count) {
         ("foto", ..=1) => ("Foto salva".to_owned(), "Não a apague do aparelho ainda."),
         ("foto", _) => (format!("{count} fotos salvas"), "Não as apague do aparelho ainda."),
@@ -229,11 +229,11 @@ fn provisional_line(action: &str, count: u8) -> String {
 }
 
 /// Withdraws, removes or restores a file, and returns to its list.
-pub(crate) async fn change(req: StaffRequest) -> PageResult {
-    req.change_with_majority(apply(&req)).await
+pub(crate) async fn change_file(req: StaffRequest) -> PageResult {
+    req.run_majority_change(apply_file_change(&req)).await
 }
 
-async fn apply(req: &StaffRequest) -> Result<String, Problem> {
+async fn apply_file_change(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let client = client_in_owning_unit(req)?;
     let file_id = fields.id("id")?;

@@ -5,14 +5,14 @@ use super::{consents, list};
 use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
-use crate::pages::shared::patient_header::{PatientHeader, Tab};
+use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
 use crate::pages::shared::{booking_history, patient_bookings, patients};
 use crate::session::staff_request::StaffRequest;
 use crate::upload::{self, Upload, UploadedFiles};
 use askama::Template;
 use jiff::civil::{Date, Time};
 use plantao_client::Id;
-use plantao_client::images::{NewImage, upload_id};
+use plantao_client::images::{NewImage, first_upload_id};
 use plantao_proto::public::v1::{MediaType, Purpose, list_files_request::Of};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -54,7 +54,7 @@ pub(crate) struct PhotoUploadForm<'a> {
 
 impl PhotoDay<'_> {
     /// Returns the URL that compares the first "before" photograph with the first "after" photograph.
-    fn comparison(&self) -> Option<String> {
+    fn comparison_url(&self) -> Option<String> {
         let first = |kind: &str| self.files.iter().find(|file| file.may_open && file.stored.kind == kind);
         Some(format!("/foto?id={}&id={}", first("before")?.id, first("after")?.id))
     }
@@ -97,8 +97,8 @@ impl Gallery<'_> {
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
-    list::suggest_upload(&mut req)?;
-    list::or_closed_chart(&req, page(&req).await)
+    list::prefill_upload_form(&mut req)?;
+    list::redirect_if_chart_closed(&req, page(&req).await)
 }
 
 async fn page(req: &StaffRequest) -> PageResult {
@@ -107,14 +107,14 @@ async fn page(req: &StaffRequest) -> PageResult {
     if !req.is_clinician() {
         return Err(Problem::denied());
     }
-    let patient = patients::get(req, patient_id.clone()).await?;
-    let header = PatientHeader::new(req, &patient, Tab::Photos).render()?;
+    let patient = patients::read_patient(req, patient_id.clone()).await?;
+    let header = PatientHeader::new(req, &patient, PatientTab::Photos).render()?;
     let address = format!("/fotos?paciente={}", patient.id);
     let list = FileList::read(req, Of::ImagesOfPatientId(patient_id.clone())).await?;
     let days: Vec<Date> = list.files.iter().map(|file| req.zone.day(file.stored.taken_ms)).collect();
     // The services only complete the headings, so the gallery opens even if this read fails.
-    let services = Box::pin(patient_bookings::services_on(req, &patient_id, &days)).await.unwrap_or_default();
-    let has_consent = consents::for_images(req, patient_id).await?.is_some();
+    let services = Box::pin(patient_bookings::read_services_on_days(req, &patient_id, &days)).await.unwrap_or_default();
+    let has_consent = consents::find_image_consent(req, patient_id).await?.is_some();
     let form = PhotoUploadForm {
         req,
         fields,
@@ -131,19 +131,19 @@ pub(crate) async fn add(Upload(mut req, body): Upload) -> PageResult {
         return Err(Problem::denied());
     }
     let sent = body.read(&mut req).await;
-    let done = req.change(async { store(&req, &sent?).await }).await;
-    match upload::answer_script(&req, done) {
+    let done = req.run_change(async { store_photos(&req, &sent?).await }).await;
+    match upload::to_script_response(&req, done) {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
-    Box::pin(crate::pages::shared::separation::check_form(req)).await?;
+async fn store_photos(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Problem> {
+    Box::pin(crate::pages::shared::separation::check_not_separated(req)).await?;
     let fields = &req.http.fields;
-    let photos = sent.of("arquivo");
+    let photos = sent.in_field("arquivo");
     let (patient_id, opened_ms): (Id, i64) = (fields.parsed("paciente")?, fields.parsed("agora")?);
-    let typed_ms = fields.has("data").then(|| list::typed_date(req)).transpose()?;
+    let typed_ms = fields.has("data").then(|| list::form_date_ms(req)).transpose()?;
     let (kind, _) =
         KINDS.into_iter().find(|(key, _)| *key == fields.get("tipo")).ok_or_else(|| Problem::field("tipo"))?;
     if photos.is_empty() {
@@ -151,18 +151,18 @@ async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Probl
     }
     let mut headers = Vec::new();
     for photo in &photos {
-        headers.push(photo.check(req, true).await?);
+        headers.push(photo.check_storable(req, true).await?);
     }
-    for term in sent.of("termo") {
-        term.check(req, false).await?;
+    for term in sent.in_field("termo") {
+        term.check_storable(req, false).await?;
     }
-    let (consent_id, is_new) = match consents::for_images(req, patient_id.to_wire()).await? {
+    let (consent_id, is_new) = match consents::find_image_consent(req, patient_id.to_wire()).await? {
         Some(consent) => (consent, false),
         None if fields.has("assinado") => {
-            let id = consents::id_of_form(fields, consents::revoked_count(req).await?)?;
-            let mut purposes = consents::ticked(fields);
+            let id = consents::derive_consent_id(fields, consents::revoked_count(req).await?)?;
+            let mut purposes = consents::ticked_purposes(fields);
             purposes.insert(Purpose::ClinicalImages);
-            (consents::grant(req, id, purposes, req.zone.today(), None).await?, true)
+            (consents::grant_consent(req, id, purposes, req.zone.today(), None).await?, true)
         }
         None => {
             let what = "Não há termo válido para fotos deste paciente.";
@@ -175,34 +175,34 @@ async fn store(req: &StaffRequest, sent: &UploadedFiles) -> Result<String, Probl
     let mut saved = 0;
     let saving = async {
         // After a refused photograph, the consent form is resent with the next one, so its time must not depend on a photograph.
-        let signed_ms = req.zone.instant(req.zone.today(), Time::midnight())?;
-        consents::attach_consent_forms(req, consent_id, &sent.of("termo"), signed_ms).await?;
+        let signed_ms = req.zone.to_instant_ms(req.zone.today(), Time::midnight())?;
+        consents::attach_consent_forms(req, consent_id, &sent.in_field("termo"), signed_ms).await?;
         for (photo, header) in photos.iter().zip(headers) {
             let taken_ms = match typed_ms {
                 Some(typed_ms) => typed_ms,
                 None => photo.taken_ms(req).await?.unwrap_or(opened_ms),
             };
-            let image_id = photo.id(req, &format!("{kind} {taken_ms} {consent_id}")).await?;
+            let image_id = photo.derive_id(req, &format!("{kind} {taken_ms} {consent_id}")).await?;
             let image = NewImage {
-                upload_id: upload_id(image_id),
+                upload_id: first_upload_id(image_id),
                 image_id,
                 patient_id,
-                unit_id: list::own_unit(req)?,
+                unit_id: list::owning_unit(req)?,
                 visit_id: None,
                 consent_id,
                 kind: kind.to_owned(),
                 media_type: MediaType::Unspecified,
                 taken_ms,
                 name: String::new(),
-                remarks: upload::remarks(fields, header),
+                remarks: upload::upload_remarks(fields, header),
             };
             photo.store_as_image(req, &image).await?;
             saved += 1;
         }
         Ok(format!("/fotos?paciente={patient_id}&feito=foto&quantos={}", photos.len()))
     };
-    match Box::pin(saving).await.map_err(|problem| upload::after_saving(saved, photos.len(), problem)) {
-        Err(problem) if is_new => Err(consents::with_what_was_saved(req, consent_id, problem).await),
+    match Box::pin(saving).await.map_err(|problem| upload::mention_saved_files(saved, photos.len(), problem)) {
+        Err(problem) if is_new => Err(consents::mention_saved_consent(req, consent_id, problem).await),
         done => done,
     }
 }

@@ -2,7 +2,7 @@
 
 use super::list::FileView;
 use crate::common::problem::{PageResult, Problem};
-use crate::pages::shared::patient_header::{PatientHeader, Tab};
+use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
 use crate::pages::shared::patients;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -14,7 +14,7 @@ use plantao_proto::public::v1::{self, MediaType, list_files_request::Of};
 
 #[derive(Template)]
 #[template(path = "viewer.html")]
-struct Viewer {
+struct FileViewerPage {
     header: String,
     /// The patient's name is repeated, because full-screen mode hides the header.
     patient_name: String,
@@ -27,10 +27,10 @@ struct Viewer {
     later: Option<String>,
 }
 
-impl Viewer {
+impl FileViewerPage {
     /// Whether these are photographs that the browser can show.
     fn has_lightbox(&self) -> bool {
-        self.files.iter().all(|file| !file.is_document() && file.picture().is_some())
+        self.files.iter().all(|file| !file.is_document() && file.picture_url().is_some())
     }
 }
 
@@ -54,10 +54,10 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let (header, patient_name, list, of) = if patient_id.is_empty() {
         (String::new(), String::new(), "/documentos".to_owned(), Of::DocumentsOfUnitId(first.unit_id.clone()))
     } else {
-        let patient = patients::get(&req, patient_id.clone()).await?;
+        let patient = patients::read_patient(&req, patient_id.clone()).await?;
         let (tab, page, of) = match is_document {
-            true => (Tab::Documents, "documentos", Of::DocumentsOfPatientId(patient_id)),
-            false => (Tab::Photos, "fotos", Of::ImagesOfPatientId(patient_id)),
+            true => (PatientTab::Documents, "documentos", Of::DocumentsOfPatientId(patient_id)),
+            false => (PatientTab::Photos, "fotos", Of::ImagesOfPatientId(patient_id)),
         };
         (
             PatientHeader::new(&req, &patient, tab).render()?,
@@ -87,5 +87,5 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
         return Err(Problem::not_found());
     }
     let title = if header.is_empty() { "Unidade" } else { "Pacientes" };
-    req.page(title, &Viewer { header, patient_name, list, files, earlier, later })
+    req.page(title, &FileViewerPage { header, patient_name, list, files, earlier, later })
 }

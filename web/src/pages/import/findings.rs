@@ -31,13 +31,13 @@ struct IssueGroup {
     places: Vec<String>,
 }
 
-struct Download<'a> {
+struct RefusedRowsDownload<'a> {
     part: u32,
     file: &'a str,
     rows: String,
 }
 
-struct Duplicate {
+struct DuplicateRow {
     place: String,
     other: DuplicateOf,
 }
@@ -99,7 +99,7 @@ impl<'a> ImportFindings<'a> {
     }
 
     /// Returns the importer's guesses, for the person to glance at: a wrong guess shows as a strange name.
-    fn guesses(&self) -> Vec<(&'static str, &'a [String])> {
+    fn importer_guesses(&self) -> Vec<(&'static str, &'a [String])> {
         let all = [
             ("Nomes que ganham um cadastro", &self.report.new_names),
             ("Profissionais, salas e unidades novos", &self.report.new_places),
@@ -137,10 +137,10 @@ impl<'a> ImportFindings<'a> {
         lists
     }
 
-    fn downloads(&self) -> Vec<Download<'a>> {
+    fn downloads(&self) -> Vec<RefusedRowsDownload<'a>> {
         let mut counts: BTreeMap<u32, usize> = BTreeMap::new();
         for row in &self.report.refused_rows {
-            *counts.entry(row.place.part).or_default() += 1;
+            *counts.entry(row.position.part).or_default() += 1;
         }
         let downloads = counts.into_iter().filter_map(|(part, count)| {
             let file = self.report.files.get(part as usize).filter(|file| file.table.is_some())?;
@@ -149,13 +149,13 @@ impl<'a> ImportFindings<'a> {
             } else {
                 "as linhas recusadas".to_owned()
             };
-            Some(Download { part, file: &file.file, rows })
+            Some(RefusedRowsDownload { part, file: &file.file, rows })
         });
         downloads.collect()
     }
 
-    fn duplicates(&self) -> Vec<Duplicate> {
-        let shown = |one: &ProbableDuplicate| Duplicate {
+    fn duplicates(&self) -> Vec<DuplicateRow> {
+        let shown = |one: &ProbableDuplicate| DuplicateRow {
             place: words::place(&one.file, one.line),
             other: one
                 .other
@@ -172,12 +172,12 @@ impl IssueGroup {
         let mut own: Vec<&Issue> = own.collect();
         own.sort_by_key(|issue| (&issue.file, issue.line));
         let by_code = ImportProblem { code: cause.code, ..ImportProblem::default() };
-        let problem = own.first().map_or(by_code, |issue| words::of_issue(issue));
+        let problem = own.first().map_or(by_code, |issue| words::issue_to_problem(issue));
         let places = own.into_iter().take(PLACES_MAX).map(words::place_of_issue).collect();
         Self { count: cause.count, what: problem.cause(Lang::PtBr), fix: problem.remedy(Frontend::WebApp), places }
     }
 
-    fn unlisted(&self) -> u64 {
+    fn unlisted_count(&self) -> u64 {
         self.count.saturating_sub(self.places.len() as u64)
     }
 }

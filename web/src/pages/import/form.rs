@@ -44,7 +44,7 @@ const STATUSES: [(&str, &str, BookingStatus); 6] = [
     ("faltou", "Faltou", BookingStatus::NoShow),
 ];
 
-fn chosen<T: Copy>(all: &[(&str, &str, T)], sent: Option<&str>) -> Option<T> {
+fn parse_option<T: Copy>(all: &[(&str, &str, T)], sent: Option<&str>) -> Option<T> {
     all.iter().find(|(value, ..)| Some(*value) == sent).map(|(.., meaning)| *meaning)
 }
 
@@ -86,8 +86,8 @@ pub(super) struct PossibleMatch<'a> {
 }
 
 /// Returns the parts with the tables first. Within each group, the parts that need attention come first.
-pub(super) fn parts(report: &ImportReport) -> Vec<FilePart<'_>> {
-    let mut files: Vec<(usize, &FileReport)> = listed(report).collect();
+pub(super) fn file_parts(report: &ImportReport) -> Vec<FilePart<'_>> {
+    let mut files: Vec<(usize, &FileReport)> = listed_files(report).collect();
     files.sort_by_key(|(_, file)| (file.table.is_none(), !file.needs_attention));
     let mut parts = Vec::new();
     let mut columns = 0;
@@ -100,12 +100,12 @@ pub(super) fn parts(report: &ImportReport) -> Vec<FilePart<'_>> {
 }
 
 /// Returns the files to list, with their indexes. An archive that was read is omitted, because its members are listed.
-pub(super) fn listed(report: &ImportReport) -> impl Iterator<Item = (usize, &FileReport)> {
+pub(super) fn listed_files(report: &ImportReport) -> impl Iterator<Item = (usize, &FileReport)> {
     report.files.iter().enumerate().filter(|(_, file)| !(file.is_read && file.format == Format::Archive))
 }
 
 /// Returns the doubtful patients. The decided patients come first, in the order of `choices`.
-pub(super) fn doubts<'a>(choices: &'a ImportChoices, report: &'a ImportReport) -> Vec<PossibleMatch<'a>> {
+pub(super) fn possible_matches<'a>(choices: &'a ImportChoices, report: &'a ImportReport) -> Vec<PossibleMatch<'a>> {
     let decided = choices.decided.iter().map(|(held, decision)| PossibleMatch { held, decision: Some(*decision) });
     let is_open = |held: &&HeldPatient| choices.decided.iter().all(|(other, _)| other.key != held.key);
     let open =
@@ -114,23 +114,23 @@ pub(super) fn doubts<'a>(choices: &'a ImportChoices, report: &'a ImportReport) -
 }
 
 /// Parses the submitted form. `before` and `report` must be the values from which the form was rendered.
-pub(super) fn read(
+pub(super) fn parse_choices(
     fields: &FormFields,
-    before: &ImportChoices,
+    previous: &ImportChoices,
     report: Option<&ImportReport>,
 ) -> Result<ImportChoices, Problem> {
     let mut choices = ImportChoices {
         unit: fields.get("destino").to_owned(),
-        source: source_name(fields.get("origem"))?,
+        source: parse_source_name(fields.get("origem"))?,
         is_update: fields.has("corrigir"),
         allows_encaixes: fields.has("encaixes"),
         trusts_export: fields.has("conferido"),
-        missing: chosen(&MISSING, fields.find("sumidos")).unwrap_or_default(),
-        ..before.clone()
+        missing: parse_option(&MISSING, fields.find("sumidos")).unwrap_or_default(),
+        ..previous.clone()
     };
     if let Some(report) = report {
-        parts(report).iter().for_each(|part| read_table(fields, part, &mut choices));
-        let decided = doubts(before, report).into_iter().enumerate().filter_map(|(at, doubt)| {
+        file_parts(report).iter().for_each(|part| parse_table_choices(fields, part, &mut choices));
+        let decided = possible_matches(previous, report).into_iter().enumerate().filter_map(|(at, doubt)| {
             let decision = match fields.find(&format!("pessoa-{at}"))? {
                 "mesma" => PatientDecision::SamePerson,
                 "outra" => PatientDecision::OtherPerson,
@@ -141,14 +141,14 @@ pub(super) fn read(
         choices.decided = decided.collect();
     }
     // Drop the decisions, because with other choices the same line may be compared with another patient.
-    if !choices.yields_same_patients(before) {
+    if !choices.yields_same_patients(previous) {
         choices.decided.clear();
     }
     Ok(choices)
 }
 
 /// Records only the person's changes as corrections, so after a change of kind, the other columns are matched again.
-fn read_table(fields: &FormFields, part: &FilePart<'_>, choices: &mut ImportChoices) {
+fn parse_table_choices(fields: &FormFields, part: &FilePart<'_>, choices: &mut ImportChoices) {
     let (Some(layout), name) = (part.layout, &part.file.file) else { return };
     let sent = fields.find(&format!("tabela-{}", part.index));
     let kind = TableKind::ALL.into_iter().find(|kind| Some(kind.name()) == sent);
@@ -168,19 +168,19 @@ fn read_table(fields: &FormFields, part: &FilePart<'_>, choices: &mut ImportChoi
         }
     }
     for (at, word) in layout.questions.statuses.iter().enumerate() {
-        let status = chosen(&STATUSES, fields.find(&format!("situacao-{}-{at}", part.index)));
+        let status = parse_option(&STATUSES, fields.find(&format!("situacao-{}-{at}", part.index)));
         choices
             .statuses
             .extend(status.filter(|_| status != word.status).map(|it| ((name.clone(), word.word.clone()), it)));
     }
     for (field, answers) in [("anotacoes", &mut choices.notes), ("riscadas", &mut choices.struck)] {
         answers.extend(
-            chosen(&MARKS, fields.find(&format!("{field}-{}", part.index))).map(|answer| (name.clone(), answer)),
+            parse_option(&MARKS, fields.find(&format!("{field}-{}", part.index))).map(|answer| (name.clone(), answer)),
         );
     }
 }
 
-fn source_name(typed: &str) -> Result<String, Problem> {
+fn parse_source_name(typed: &str) -> Result<String, Problem> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '.';
     if typed.len() > SOURCE_CHARS_MAX || !typed.chars().all(is_allowed) {
         return Err(Problem::invalid("O nome da origem aceita até 32 letras sem acento, números, hífens e pontos."));
@@ -230,8 +230,8 @@ impl FilePart<'_> {
             (questions.has_notes, "anotacoes", "Anotações nas células", &choices.notes),
             (questions.has_struck_rows, "riscadas", "Linhas riscadas", &choices.struck),
         ];
-        let asked = all.into_iter().filter(|(is_there, ..)| *is_there || is_unread);
-        asked
+        let open_questions = all.into_iter().filter(|(is_there, ..)| *is_there || is_unread);
+        open_questions
             .map(|(_, field, label, answers)| (field, label, select_options(&MARKS, answers.get(&self.file.file))))
             .collect()
     }

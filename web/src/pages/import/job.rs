@@ -56,19 +56,19 @@ struct ResultPage<'a> {
     findings: ImportFindings<'a>,
 }
 
-pub(super) fn address(job: &ImportJob) -> String {
+pub(super) fn job_url(job: &ImportJob) -> String {
     format!("/importacao?id={}", job.id)
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
-    let job = match find(&req) {
+    let job = match find_session_job(&req) {
         Ok(job) => job,
         Err(problem) => return super::show(req.with_problem(problem)).await,
     };
-    let state = job.state_within(TIMEOUT).await;
+    let state = job.wait_for_state(TIMEOUT).await;
     match &state.stage {
         JobStage::Working(step, advance) => {
-            req.reload_soon(&address(&job));
+            req.reload_soon(&job_url(&job));
             req.page(TITLE, &ProgressPage { job: &job, step: *step, advance: *advance })
         }
         JobStage::Previewed { report, has_changed } => {
@@ -81,7 +81,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         JobStage::Failed(problem) => req
             .page(TITLE, &PreviewPage { failure: Some(problem.clone()), ..PreviewPage::of(&req, &job, &state, None) }),
         JobStage::Done(report) => {
-            req.catch_up().await;
+            req.wait_for_confirmed_writes().await;
             let findings = ImportFindings::of(&req, &job, report);
             req.page(TITLE, &ResultPage { job: &job, revision: state.revision, findings })
         }
@@ -89,15 +89,15 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 }
 
 pub(crate) async fn submit(req: StaffRequest) -> PageResult {
-    match change(&req) {
+    match apply_job_action(&req) {
         Ok(next) => Ok(req.redirect(&next).into_response()),
         Err(problem) => show(req.with_problem(problem)).await,
     }
 }
 
 /// Downloads the refused rows of one table, each with its reason.
-pub(crate) async fn download(req: StaffRequest) -> PageResult {
-    let (job, part): (_, u32) = (find(&req)?, req.http.fields.parsed("parte")?);
+pub(crate) async fn download_refused_rows(req: StaffRequest) -> PageResult {
+    let (job, part): (_, u32) = (find_session_job(&req)?, req.http.fields.parsed("parte")?);
     let (JobStage::Previewed { report, .. } | JobStage::Done(report)) = job.state().stage else {
         return Err(Problem::not_found());
     };
@@ -105,19 +105,20 @@ pub(crate) async fn download(req: StaffRequest) -> PageResult {
     let layout = file.table.as_ref().ok_or_else(Problem::not_found)?;
     let issues = report.issues.iter().filter(|issue| issue.file == file.file);
     let issues: HashMap<_, _> = issues.map(|issue| ((issue.line, issue.code), issue)).collect();
-    let rows = report.refused_rows.iter().filter(|row| row.place.part == part).take(DOWNLOADED_ROWS_MAX).map(|row| {
-        let issue = issues.get(&(u64::from(row.place.line), row.code)).copied();
-        (row.place.line, words::reason(row, layout, issue))
-    });
+    let rows =
+        report.refused_rows.iter().filter(|row| row.position.part == part).take(DOWNLOADED_ROWS_MAX).map(|row| {
+            let issue = issues.get(&(u64::from(row.position.line), row.code)).copied();
+            (row.position.line, words::refusal_reason(row, layout, issue))
+        });
     let rows = rows.collect();
-    let client = cluster_for(&req, &job.state().choices)?;
+    let client = import_client(&req, &job.state().choices)?;
     let table = job.refused_rows(&client, part, rows, req.http.app.imports.try_permit()?).await?;
     let name = format!("attachment; filename=\"linhas-recusadas-{}.csv\"", part + 1);
     Ok(([("content-type", "text/csv; charset=utf-8"), ("content-disposition", name.as_str())], table).into_response())
 }
 
 /// Finds this session's job. Another person's job gets the same error as a job that never existed.
-fn find(req: &StaffRequest) -> Result<Arc<ImportJob>, Problem> {
+fn find_session_job(req: &StaffRequest) -> Result<Arc<ImportJob>, Problem> {
     check_role(req)?;
     let id = req.http.fields.parsed("id").ok();
     id.and_then(|id| req.http.app.imports.get(id, req.token())).ok_or_else(|| {
@@ -128,20 +129,20 @@ fn find(req: &StaffRequest) -> Result<Arc<ImportJob>, Problem> {
 }
 
 /// Returns the address of the next page.
-fn change(req: &StaffRequest) -> Result<String, Problem> {
-    let job = find(req)?;
+fn apply_job_action(req: &StaffRequest) -> Result<String, Problem> {
+    let job = find_session_job(req)?;
     match req.http.fields.get("acao") {
         "descartar" => {
             req.http.app.imports.discard(req.token());
             return Ok("/importar".to_owned());
         }
         "parar" => job.stop(),
-        action => proceed(req, &job, action)?,
+        action => preview_or_confirm(req, &job, action)?,
     }
-    Ok(address(&job))
+    Ok(job_url(&job))
 }
 
-fn proceed(req: &StaffRequest, job: &Arc<ImportJob>, action: &str) -> Result<(), Problem> {
+fn preview_or_confirm(req: &StaffRequest, job: &Arc<ImportJob>, action: &str) -> Result<(), Problem> {
     let (state, seen): (_, u32) = (job.state(), req.http.fields.parsed("previa")?);
     let report = match &state.stage {
         JobStage::Previewed { .. } if state.revision != seen && action == "importar" => {
@@ -160,18 +161,18 @@ fn proceed(req: &StaffRequest, job: &Arc<ImportJob>, action: &str) -> Result<(),
     req.require_majority()?;
     let choices = match action {
         "repetir" => ImportChoices::clone(&state.choices),
-        _ => form::read(&req.http.fields, &state.choices, report)?,
+        _ => form::parse_choices(&req.http.fields, &state.choices, report)?,
     };
     if !may_merge(req) && choices.decided.iter().any(|(_, decision)| *decision == PatientDecision::SamePerson) {
         return Err(Problem::denied());
     }
-    let client = cluster_for(req, &choices)?;
+    let client = import_client(req, &choices)?;
     if action != "importar" {
-        job.preview(seen, choices, client);
+        job.start_preview(seen, choices, client);
     } else if choices == *state.choices {
-        job.confirm(seen, client);
+        job.start_import(seen, client);
     } else {
-        job.preview(seen, choices, client);
+        job.start_preview(seen, choices, client);
         let what = "Você mudou alguma escolha, e por isso a prévia foi refeita.";
         return Err(Problem::new(StatusCode::CONFLICT, what, "Nada foi importado. Confira abaixo e confirme de novo."));
     }
@@ -183,7 +184,7 @@ fn may_merge(req: &StaffRequest) -> bool {
     req.has_role(Kind::Manager)
 }
 
-fn cluster_for(req: &StaffRequest, choices: &ImportChoices) -> Result<Cluster, Problem> {
+fn import_client(req: &StaffRequest, choices: &ImportChoices) -> Result<Cluster, Problem> {
     let unit = req.units.iter().find(|unit| unit.slug == choices.unit).ok_or_else(Problem::denied)?;
     Ok(req.import_client_in(unit)?)
 }
@@ -196,8 +197,8 @@ impl<'a> PreviewPage<'a> {
             revision: state.revision,
             choices: &state.choices,
             findings: report.map(|report| ImportFindings::of(req, job, report)),
-            parts: report.map(form::parts).unwrap_or_default(),
-            doubts: report.map(|report| form::doubts(&state.choices, report)).unwrap_or_default(),
+            parts: report.map(form::file_parts).unwrap_or_default(),
+            doubts: report.map(|report| form::possible_matches(&state.choices, report)).unwrap_or_default(),
             has_changed: false,
             earlier_sources: Vec::new(),
             failure: None,
@@ -229,7 +230,7 @@ impl<'a> PreviewPage<'a> {
     }
 
     fn unlisted_parts(&self) -> usize {
-        self.findings.as_ref().map_or(0, |findings| form::listed(findings.report).count() - self.parts.len())
+        self.findings.as_ref().map_or(0, |findings| form::listed_files(findings.report).count() - self.parts.len())
     }
 
     /// Counts the held patients that do not fit on this page.

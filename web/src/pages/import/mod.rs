@@ -46,7 +46,7 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let token = HEXLOWER.decode(req.http.fields.get("antes").as_bytes()).map_err(|_| Problem::not_found())?;
     let (imports, obstacle) = match req.require_majority() {
-        Ok(()) => (list(&req, LISTED, token.into()).await?, None),
+        Ok(()) => (list_imports(&req, LISTED, token.into()).await?, None),
         Err(obstacle) => (v1::ListImportsResponse::default(), Some(obstacle)),
     };
     let tasks = if obstacle.is_none() { Box::pin(tasks::ClinicianTasks::of(&req)).await? } else { Default::default() };
@@ -54,51 +54,51 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
     req.page(TITLE, &ImportPage { req: &req, fields: &req.http.fields, obstacle, open, imports, tasks })
 }
 
-pub(super) async fn receive(Upload(mut req, unread): Upload) -> PageResult {
-    let started = Box::pin(start(&mut req, unread)).await.map(|next| req.redirect(&next).into_response());
-    match upload::answer_script(&req, started) {
+pub(super) async fn receive_upload(Upload(mut req, unread): Upload) -> PageResult {
+    let started = Box::pin(start_import_job(&mut req, unread)).await.map(|next| req.redirect(&next).into_response());
+    match upload::to_script_response(&req, started) {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn start(req: &mut StaffRequest, unread: UnreadBody) -> Result<String, Problem> {
+async fn start_import_job(req: &mut StaffRequest, unread: UnreadBody) -> Result<String, Problem> {
     check_role(req)?;
     req.require_majority()?;
     // The rest of the form is a few hundred bytes.
     if upload::announced_bytes(req).is_some_and(|bytes| bytes > FILE_BYTES_MAX + (64 << 10)) {
-        return Err(too_large());
+        return Err(too_large_problem());
     }
     let mut files = unread.read(req).await?;
-    let file = match files.of("arquivo")[..] {
+    let file = match files.in_field("arquivo")[..] {
         [file] if files.bytes() <= FILE_BYTES_MAX => file.clone(),
-        [_] => return Err(too_large()),
+        [_] => return Err(too_large_problem()),
         _ => return Err(Problem::invalid("Escolha um arquivo.")),
     };
-    files.release_spare_room();
+    files.shrink_reservation();
     let client = req.import_client_in(&req.unit)?;
     let job = req.http.app.imports.add(req.token(), file, files)?;
-    job.preview(0, ImportChoices { unit: req.unit.slug.clone(), ..ImportChoices::default() }, client);
-    Ok(job::address(&job))
+    job.start_preview(0, ImportChoices { unit: req.unit.slug.clone(), ..ImportChoices::default() }, client);
+    Ok(job::job_url(&job))
 }
 
 fn check_role(req: &StaffRequest) -> Result<(), Problem> {
     if req.offers_page("/importar") { Ok(()) } else { Err(Problem::denied()) }
 }
 
-async fn list(req: &StaffRequest, size: u32, token: Bytes) -> Result<v1::ListImportsResponse, Problem> {
+async fn list_imports(req: &StaffRequest, size: u32, token: Bytes) -> Result<v1::ListImportsResponse, Problem> {
     let request = v1::ListImportsRequest { read: Some(LOCAL), page: Some(v1::Page { size, token }) };
     Ok(req.import_client_in(&req.unit)?.list_imports(request).await?)
 }
 
 /// Returns the source names of recent imports. Errors are ignored, because the preview is useful without the names.
 async fn recent_sources(req: &StaffRequest) -> Vec<String> {
-    let imports = list(req, LISTED, Bytes::new()).await.unwrap_or_default().imports;
+    let imports = list_imports(req, LISTED, Bytes::new()).await.unwrap_or_default().imports;
     let names = imports.into_iter().filter(|import| import.undone_ms == 0).map(|import| import.source);
     names.filter(|name| !name.is_empty()).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
-fn too_large() -> Problem {
+fn too_large_problem() -> Problem {
     Problem::new(
         StatusCode::PAYLOAD_TOO_LARGE,
         &format!("O arquivo tem mais de {} MiB.", FILE_BYTES_MAX >> 20),
@@ -111,7 +111,7 @@ impl ImportPage<'_> {
         FILE_BYTES_MAX >> 20
     }
 
-    fn older(&self) -> String {
+    fn next_page_token(&self) -> String {
         HEXLOWER.encode(&self.imports.next_page_token)
     }
 

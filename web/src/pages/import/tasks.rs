@@ -34,7 +34,7 @@ impl ClinicianTasks {
         if !req.is_clinician() {
             return Ok(Self::default());
         }
-        let (records, has_more) = import_tasks::first(req, true, COUNTED_PAGES).await?;
+        let (records, has_more) = import_tasks::read_held_items(req, true, COUNTED_PAGES).await?;
         req.http.app.held_records.insert(req, records.len());
         let mut tasks = Self { has_more, ..Self::default() };
         let mut asked = BTreeSet::new();
@@ -46,16 +46,16 @@ impl ClinicianTasks {
         }
         tasks.questions.1 = asked.len();
         for id in asked.into_iter().take(PATIENTS_SHOWN) {
-            tasks.questions.0.push((id_text(&id), patients::get(req, id).await?.name));
+            tasks.questions.0.push((id_text(&id), patients::read_patient(req, id).await?.name));
         }
-        let markers = import_tasks::first(req, false, COUNTED_PAGES).await?.0.into_iter();
+        let markers = import_tasks::read_held_items(req, false, COUNTED_PAGES).await?.0.into_iter();
         let own = markers.filter(|item| item.reason() == HeldReason::Clinician && item.unit_id == req.unit.id);
         tasks.with_files = own.map(|item| item.patient_id).collect::<BTreeSet<_>>().len();
         Ok(tasks)
     }
 }
 
-pub(crate) async fn approve(req: StaffRequest) -> PageResult {
+pub(crate) async fn approve_held_records(req: StaffRequest) -> PageResult {
     if !req.is_clinician() {
         return Err(Problem::denied());
     }
@@ -65,18 +65,18 @@ pub(crate) async fn approve(req: StaffRequest) -> PageResult {
         let mut token = Bytes::new();
         loop {
             let v1::ListHeldResponse { mut items, next_page_token, .. } =
-                import_tasks::page(&req, true, &token).await?;
+                import_tasks::read_held_page(&req, true, &token).await?;
             items.retain(|item| item.reason() == HeldReason::Clinician && item.source == source);
             req.client.settle_held(v1::SettleHeldRequest { verdict: v1::HeldVerdict::Approved.into(), items }).await?;
             token = next_page_token;
             if token.is_empty() || began.elapsed() >= APPROVING_TIME {
-                import_tasks::forget(&req);
-                req.catch_up().await;
+                import_tasks::clear_cached_count(&req);
+                req.wait_for_confirmed_writes().await;
                 return Ok("/importar?salvo=1".to_owned());
             }
         }
     };
-    match req.change_with_majority(approving).await {
+    match req.run_majority_change(approving).await {
         Err(problem) => super::show(req.with_problem(problem)).await,
         done => done,
     }

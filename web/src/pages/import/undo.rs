@@ -1,6 +1,6 @@
 //! *Desfazer uma importação*: previews the undo of an import, and afterwards lists the items that remain.
 
-use super::{TITLE, check_role, list, words};
+use super::{TITLE, check_role, list_imports, words};
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patient_list::PatientList;
@@ -43,25 +43,25 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     req.require_majority()?;
     let id: Id = req.http.fields.parsed("id")?;
-    let import = find(&req, id).await?;
+    let import = find_import(&req, id).await?;
     let counts = undo_import(&req.import_client_in(&req.unit)?, id, UndoMode::Count, &|_| {}).await?;
     let (steps, left): (Vec<_>, Vec<_>) = counts
         .iter()
         .filter(|count| count.count > 0)
         .partition(|count| matches!(count.step(), UndoStep::Withdrawn | UndoStep::Restored));
-    let (steps, left) = (lines(&req, steps).await?, lines(&req, left).await?);
+    let (steps, left) = (undo_rows(&req, steps).await?, undo_rows(&req, left).await?);
     req.page(TITLE, &UndoPage { req: &req, import, steps, left })
 }
 
 pub(crate) async fn apply(req: StaffRequest) -> PageResult {
     check_role(&req)?;
-    match req.change_with_majority(undo(&req)).await {
+    match req.run_majority_change(apply_undo(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn undo(req: &StaffRequest) -> Result<String, Problem> {
+async fn apply_undo(req: &StaffRequest) -> Result<String, Problem> {
     let (id, imports): (Id, _) = (req.http.fields.parsed("id")?, &req.http.app.imports);
     if imports.of_session(req.token()).is_some_and(|job| job.state().stage.is_confirmed()) {
         let what = "Você tem uma importação em andamento.";
@@ -82,10 +82,10 @@ async fn undo(req: &StaffRequest) -> Result<String, Problem> {
     Ok(format!("/importar/desfazer?id={id}"))
 }
 
-async fn find(req: &StaffRequest, id: Id) -> Result<v1::Import, Problem> {
+async fn find_import(req: &StaffRequest, id: Id) -> Result<v1::Import, Problem> {
     let mut token = Bytes::new();
     for _ in 0..PAGES_MAX {
-        let page = list(req, PAGE_SIZE, token).await?;
+        let page = list_imports(req, PAGE_SIZE, token).await?;
         if let Some(import) = page.imports.into_iter().find(|import| import.id == id.to_wire()) {
             return Ok(import);
         }
@@ -97,7 +97,7 @@ async fn find(req: &StaffRequest, id: Id) -> Result<v1::Import, Problem> {
     Err(Problem::not_found())
 }
 
-async fn lines(req: &StaffRequest, counts: Vec<&v1::UndoCount>) -> Result<Vec<UndoRow>, Problem> {
+async fn undo_rows(req: &StaffRequest, counts: Vec<&v1::UndoCount>) -> Result<Vec<UndoRow>, Problem> {
     let mut lines = Vec::new();
     for count in counts {
         let mut links = match count.kind() {

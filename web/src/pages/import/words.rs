@@ -15,7 +15,7 @@ pub(super) fn meaning(meaning: ColumnMeaning) -> String {
     say!(PtBr, "import-meaning", key = meaning.name())
 }
 
-pub(super) fn of_issue(issue: &Issue) -> ImportProblem<'_> {
+pub(super) fn issue_to_problem(issue: &Issue) -> ImportProblem<'_> {
     let Issue { file, line, column, code, fields, texts, .. } = issue;
     let [why, help] = texts.clone();
     ImportProblem { file, line: *line, column: column.as_deref(), code: *code, fields, other: None, why, help }
@@ -25,15 +25,15 @@ pub(super) fn of_issue(issue: &Issue) -> ImportProblem<'_> {
 pub(super) fn place_of_issue(issue: &Issue) -> String {
     // The id of an object would mean nothing to the reader.
     let other = issue.other.as_deref().filter(|other| other.contains(':')).map(place_of_key);
-    let problem = ImportProblem { other: other.as_deref(), ..of_issue(issue) };
+    let problem = ImportProblem { other: other.as_deref(), ..issue_to_problem(issue) };
     match problem.detail(PtBr) {
-        Some(detail) => format!("{}: {detail}", problem.place(Frontend::WebApp)),
-        None => problem.place(Frontend::WebApp),
+        Some(detail) => format!("{}: {detail}", problem.location(Frontend::WebApp)),
+        None => problem.location(Frontend::WebApp),
     }
 }
 
 pub(super) fn place(file: &str, line: u64) -> String {
-    ImportProblem { file, line, ..ImportProblem::default() }.place(Frontend::WebApp)
+    ImportProblem { file, line, ..ImportProblem::default() }.location(Frontend::WebApp)
 }
 
 /// "pacientes.csv, linha 7" for `pacientes.csv:7`.
@@ -43,10 +43,10 @@ pub(super) fn place_of_key(key: &str) -> String {
 }
 
 /// Returns a row's reason for the file of refused rows. A report lists only its first issues; other rows have only a code.
-pub(super) fn reason(row: &RefusedRow, layout: &TableLayout, issue: Option<&Issue>) -> String {
+pub(super) fn refusal_reason(row: &RefusedRow, layout: &TableLayout, issue: Option<&Issue>) -> String {
     let column = row.column.and_then(|at| layout.columns.get(usize::from(at))).map(|column| column.title.as_str());
     match (issue, row.code) {
-        (Some(issue), _) => of_issue(issue).reason(Frontend::WebApp),
+        (Some(issue), _) => issue_to_problem(issue).reason(Frontend::WebApp),
         (None, Some(_)) => {
             ImportProblem { code: row.code, column, ..ImportProblem::default() }.reason(Frontend::WebApp)
         }
@@ -78,18 +78,18 @@ pub(super) const fn state(import: &v1::Import) -> (&'static str, &'static str) {
 
 /// "Renata Lima · origem iclinic · 120 itens novos · 1 corrigido"
 pub(super) fn about(import: &v1::Import) -> String {
-    let mut parts = vec![plantao_fhir::readable::author(&import.author_name)];
+    let mut parts = vec![plantao_fhir::readable::author_label(&import.author_name)];
     parts.extend((!import.source.is_empty()).then(|| format!("origem {}", import.source)));
-    parts.push(counted(import.created, "item novo", "itens novos"));
-    parts.extend((import.changed > 0).then(|| counted(import.changed, "atualizado", "atualizados")));
+    parts.push(pluralize(import.created, "item novo", "itens novos"));
+    parts.extend((import.changed > 0).then(|| pluralize(import.changed, "atualizado", "atualizados")));
     parts.join(" · ")
 }
 
 pub(super) fn items(count: u64) -> String {
-    counted(count, "item", "itens")
+    pluralize(count, "item", "itens")
 }
 
-fn counted(count: u64, one: &str, several: &str) -> String {
+fn pluralize(count: u64, one: &str, several: &str) -> String {
     format!("{} {}", number(count), if count == 1 { one } else { several })
 }
 

@@ -6,7 +6,7 @@ use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
-use plantao_client::services::{LINEARIZABLE, LOCAL, secret};
+use plantao_client::services::{LINEARIZABLE, LOCAL, new_secret};
 use plantao_net::identity::Kind;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::manage_program_request::Step;
@@ -17,7 +17,7 @@ const ROLES: [(&str, &str); 2] =
 
 #[derive(Template)]
 #[template(path = "programs.html")]
-struct Programs<'a> {
+struct ProgramsPage<'a> {
     req: &'a StaffRequest,
     fields: &'a FormFields,
     programs: Vec<v1::RegisteredProgram>,
@@ -27,7 +27,7 @@ struct Programs<'a> {
 
 #[derive(Template)]
 #[template(path = "program_secret.html")]
-struct Secret {
+struct NewSecretPage {
     program: v1::RegisteredProgram,
     secret: String,
     origin: String,
@@ -38,13 +38,16 @@ pub(crate) async fn list(req: StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     let programs = req.client.list_programs(v1::ListProgramsRequest { read: Some(LOCAL) }).await?.programs;
     let narrowest = v1::ProgramGrant { role: ROLES[0].0.into(), unit_id: req.unit.id.clone(), ..Default::default() };
-    req.page("Pessoas", &Programs { req: &req, fields, programs, usual: grant(fields).unwrap_or(narrowest) })
+    req.page(
+        "Pessoas",
+        &ProgramsPage { req: &req, fields, programs, usual: grant_from_form(fields).unwrap_or(narrowest) },
+    )
 }
 
 pub(crate) async fn change(req: StaffRequest) -> PageResult {
     let answer = match req.http.fields.get("acao") {
-        "cadastrar" | "segredo" => give_secret(&req).await,
-        _ => req.change_with_majority(write(&req)).await,
+        "cadastrar" | "segredo" => issue_secret(&req).await,
+        _ => req.run_majority_change(apply_program_action(&req)).await,
     };
     match answer {
         Err(problem) => list(req.with_problem(problem)).await,
@@ -52,40 +55,40 @@ pub(crate) async fn change(req: StaffRequest) -> PageResult {
     }
 }
 
-async fn give_secret(req: &StaffRequest) -> PageResult {
+async fn issue_secret(req: &StaffRequest) -> PageResult {
     req.require_majority()?;
     let fields = &req.http.fields;
-    let secret = secret()?;
+    let secret = new_secret()?;
     let (name, step) = if fields.get("acao") == "cadastrar" {
         let country = fields.get("pais").to_uppercase();
-        let grant = Some(grant(fields)?);
+        let grant = Some(grant_from_form(fields)?);
         (fields.get("nome"), Step::Register(v1::ProgramRegistration { country, grant, secret: secret.clone() }))
     } else {
         (fields.get("programa"), Step::NewSecret(secret.clone()))
     };
-    manage(req, name, step).await?;
+    change_program(req, name, step).await?;
     let all = req.client.list_programs(v1::ListProgramsRequest { read: Some(LINEARIZABLE) }).await?.programs;
     let program = all.into_iter().find(|one| one.name == name.trim()).ok_or_else(Problem::not_found)?;
     let gateway = req.http.app.gateway.origin();
     let has_gateway = gateway.is_some();
-    let origin = gateway.unwrap_or_else(|| req.http.origin_for_others());
-    req.page("Pessoas", &Secret { program, secret, origin, has_gateway })
+    let origin = gateway.unwrap_or_else(|| req.http.origin_for_links());
+    req.page("Pessoas", &NewSecretPage { program, secret, origin, has_gateway })
 }
 
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+async fn apply_program_action(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let step = match fields.get("acao") {
-        "alterar" => Step::Regrant(grant(fields)?),
+        "alterar" => Step::Regrant(grant_from_form(fields)?),
         "confirmar" => Step::ConfirmVersion(fields.parsed("versao")?),
         "recusar" => Step::Decline(true),
         "encerrar" => Step::End(true),
         _ => return Err(Problem::not_found()),
     };
-    manage(req, fields.get("programa"), step).await?;
+    change_program(req, fields.get("programa"), step).await?;
     Ok("/programas?salvo=1".to_owned())
 }
 
-async fn manage(req: &StaffRequest, name: &str, step: Step) -> Result<(), Problem> {
+async fn change_program(req: &StaffRequest, name: &str, step: Step) -> Result<(), Problem> {
     let request = v1::ManageProgramRequest { header: None, name: name.to_owned(), step: Some(step) };
     let refused = |what, fix| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
     req.client.manage_program(request).await.map(drop).map_err(|error| match error.code() {
@@ -101,7 +104,7 @@ async fn manage(req: &StaffRequest, name: &str, step: Step) -> Result<(), Proble
     })
 }
 
-fn grant(fields: &FormFields) -> Result<v1::ProgramGrant, Problem> {
+fn grant_from_form(fields: &FormFields) -> Result<v1::ProgramGrant, Problem> {
     let unit_id = if fields.get("alcance") == "rede" { Bytes::new() } else { fields.id("alcance")? };
     Ok(v1::ProgramGrant {
         role: fields.get("perfil").to_owned(),
@@ -111,16 +114,16 @@ fn grant(fields: &FormFields) -> Result<v1::ProgramGrant, Problem> {
     })
 }
 
-impl Programs<'_> {
-    fn manages(&self) -> bool {
+impl ProgramsPage<'_> {
+    fn may_manage(&self) -> bool {
         self.req.has_role(Kind::Manager) && self.req.works_fully()
     }
 
-    fn confirms(&self) -> bool {
+    fn may_confirm(&self) -> bool {
         self.req.has_any_role(&[Kind::Manager, Kind::Dpo]) && self.req.works_fully()
     }
 
-    fn ends(&self) -> bool {
+    fn may_end(&self) -> bool {
         self.req.has_any_role(&[Kind::Manager, Kind::Operator]) && self.req.works_fully()
     }
 

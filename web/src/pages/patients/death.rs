@@ -11,9 +11,9 @@ use plantao_proto::public::v1;
 use serde_json::Value;
 
 /// Refuses a booking of a patient who has died, until the form confirms it.
-pub(crate) async fn check_booking(req: &StaffRequest) -> Result<(), Problem> {
+pub(crate) async fn check_deceased_booking(req: &StaffRequest) -> Result<(), Problem> {
     let fields = &req.http.fields;
-    match patients::get(req, fields.id("paciente")?).await.ok().and_then(|patient| patient.death()) {
+    match patients::read_patient(req, fields.id("paciente")?).await.ok().and_then(|patient| patient.death_label()) {
         Some(death) if !fields.has("apesar_do_obito") => {
             let fix = "Nada foi agendado. Confira se é o paciente certo, e confirme no formulário.";
             Err(Problem::new(StatusCode::CONFLICT, &format!("Este paciente faleceu. {death}"), fix))
@@ -22,22 +22,27 @@ pub(crate) async fn check_booking(req: &StaffRequest) -> Result<(), Problem> {
     }
 }
 
-pub(super) async fn write(req: &StaffRequest) -> Result<String, Problem> {
-    let patient = patients::get(req, req.http.fields.id("id")?).await?;
+pub(super) async fn save_death_status(req: &StaffRequest) -> Result<String, Problem> {
+    let patient = patients::read_patient(req, req.http.fields.id("id")?).await?;
     if req.http.fields.get("obito") == "registrar" {
-        amend(req, &patient, v1::Demographics { death: Some(typed_day(req, &patient.who)?), ..patient.own() }).await?;
+        amend_demographics(
+            req,
+            &patient,
+            v1::Demographics { death: Some(death_day_from_form(req, &patient.who)?), ..patient.own_demographics() },
+        )
+        .await?;
     } else {
         for id in [&patient.stored.id].into_iter().chain(&patient.stored.duplicate_ids) {
-            let one = patients::registration(req, id.clone(), 0).await?;
-            if death_date(&one.own()).is_some() {
-                amend(req, &one, alive(one.own())).await?;
+            let one = patients::read_registration(req, id.clone(), 0).await?;
+            if death_date(&one.own_demographics()).is_some() {
+                amend_demographics(req, &one, without_death(one.own_demographics())).await?;
             }
         }
     }
     Ok(format!("/paciente?id={}&salvo=1", patient.id))
 }
 
-fn typed_day(req: &StaffRequest, who: &v1::Demographics) -> Result<String, Problem> {
+fn death_day_from_form(req: &StaffRequest, who: &v1::Demographics) -> Result<String, Problem> {
     if !req.http.fields.has("dia_do_obito") {
         return Ok(UNKNOWN_DAY.to_owned());
     }
@@ -48,18 +53,22 @@ fn typed_day(req: &StaffRequest, who: &v1::Demographics) -> Result<String, Probl
     Ok(day.to_string())
 }
 
-fn alive(mut who: v1::Demographics) -> v1::Demographics {
+fn without_death(mut who: v1::Demographics) -> v1::Demographics {
     if clinical::date_of_death(None, &who.document).is_some() {
         let fields = vec![("deceasedBoolean", Value::Null), ("deceasedDateTime", Value::Null)];
-        who.document = crate::pages::chart::notes::replace(&who.document, fields).into();
+        who.document = crate::pages::chart::notes::replace_fields(&who.document, fields).into();
     }
     v1::Demographics { death: Some(String::new()), ..who }
 }
 
-async fn amend(req: &StaffRequest, patient: &patients::PatientView, who: v1::Demographics) -> Result<(), Problem> {
+async fn amend_demographics(
+    req: &StaffRequest,
+    patient: &patients::PatientView,
+    who: v1::Demographics,
+) -> Result<(), Problem> {
     let patient_id = patient.stored.id.clone();
     let seen_version = patient.stored.version;
     let request = v1::AmendPatientRequest { header: None, patient_id, seen_version, demographics: Some(who) };
-    req.note_write(req.client.amend_patient(request).await?);
+    req.track_write(req.client.amend_patient(request).await?);
     Ok(())
 }

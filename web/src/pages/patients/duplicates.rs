@@ -1,6 +1,6 @@
 //! *Cadastros parecidos*: the probable duplicates of one patient or of the cluster, and the decision that a pair is two people.
 
-use super::merge::Comparison;
+use super::merge::RegistrationComparison;
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patient_list::PatientList;
@@ -18,12 +18,12 @@ struct DuplicatesPage<'a> {
     /// The patient's id. Empty when the page lists the whole cluster.
     patient: String,
     /// The pairs, each with whether somebody has declared it to be two people.
-    pairs: Vec<(Comparison, bool)>,
+    pairs: Vec<(RegistrationComparison, bool)>,
     /// How many pairs the next page skips.
     next: Option<usize>,
 }
 
-pub(crate) async fn list(
+pub(crate) async fn list_duplicates(
     req: &StaffRequest,
     patient_id: Bytes,
     skip: u32,
@@ -35,28 +35,28 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     let patient = fields.id("paciente").unwrap_or_default();
     let skip = fields.parsed("depois").unwrap_or(0);
-    let found = list(&req, patient.clone(), skip).await?;
-    let ids = found.pairs.iter().flat_map(|pair| [pair.patient_id.clone(), pair.other_id.clone()]);
+    let response = list_duplicates(&req, patient.clone(), skip).await?;
+    let ids = response.pairs.iter().flat_map(|pair| [pair.patient_id.clone(), pair.other_id.clone()]);
     let patients = PatientList::read(&req, ids.collect()).await?;
-    let pairs = Vec::from_iter(found.pairs.iter().filter_map(|pair| {
+    let pairs = Vec::from_iter(response.pairs.iter().filter_map(|pair| {
         let [main, other] = [&pair.patient_id, &pair.other_id].map(|id| patients.get(id).cloned());
-        Some((Comparison { main: main?, other: other? }, pair.told_apart))
+        Some((RegistrationComparison { main: main?, other: other? }, pair.told_apart))
     }));
-    let next = found.more.then_some(skip as usize + found.pairs.len());
+    let next = response.more.then_some(skip as usize + response.pairs.len());
     req.page("Pacientes", &DuplicatesPage { req: &req, patient: id_text(&patient), pairs, next })
 }
 
-pub(crate) async fn decide(req: StaffRequest) -> PageResult {
+pub(crate) async fn declare_distinct(req: StaffRequest) -> PageResult {
     let deciding = async {
         let fields = &req.http.fields;
         let patient_id = fields.id("id")?;
         let other_id = fields.id("outro")?;
         let undo = fields.get("acao") == "desfazer";
         let request = v1::TellPatientsApartRequest { header: None, patient_id, other_id, undo };
-        req.note_write(req.client.tell_patients_apart(request).await?);
+        req.track_write(req.client.tell_patients_apart(request).await?);
         Ok(format!("/parecidos?paciente={}&salvo=1", id_text(&fields.id("paciente").unwrap_or_default())))
     };
-    match req.change_with_majority(deciding).await {
+    match req.run_majority_change(deciding).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }

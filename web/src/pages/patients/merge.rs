@@ -15,7 +15,7 @@ use plantao_text::code;
 
 #[derive(Template)]
 #[template(path = "merge_search.html")]
-struct Search<'a> {
+struct MergeSearchPage<'a> {
     fields: &'a FormFields,
     main: PatientView,
     candidates: Vec<PatientView>,
@@ -23,19 +23,19 @@ struct Search<'a> {
 
 #[derive(Template)]
 #[template(path = "merge.html")]
-pub(super) struct Comparison {
+pub(super) struct RegistrationComparison {
     pub(crate) main: PatientView,
     pub(crate) other: PatientView,
 }
 
-impl Comparison {
+impl RegistrationComparison {
     fn is_merged(&self) -> bool {
         self.other.stored.merged_into_id == self.main.stored.id
     }
 
     /// Returns each field's label and its value in each of the two registrations.
     pub(crate) fn rows(&self) -> Vec<(&'static str, String, String)> {
-        let (main, other) = (self.main.own(), self.other.own());
+        let (main, other) = (self.main.own_demographics(), self.other.own_demographics());
         let row = |label, value: fn(&v1::Demographics) -> String| (label, value(&main), value(&other));
         vec![
             row("Nome", |who| who.name.clone()),
@@ -44,7 +44,7 @@ impl Comparison {
             row("CPF", |who| readable::format_cpf(&who.cpf)),
             row("Telefones", |who| words::phones(&who.phones)),
             row("E-mail", |who| who.email.clone()),
-            row("Óbito", |who| plantao_fhir::readable::death(who).unwrap_or_default()),
+            row("Óbito", |who| plantao_fhir::readable::describe_death(who).unwrap_or_default()),
         ]
     }
 
@@ -66,41 +66,41 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     if req.http.problem.is_none() {
         req.require_majority()?;
     }
-    let main = patients::get(&req, req.http.fields.id("id")?).await?;
+    let main = patients::read_patient(&req, req.http.fields.id("id")?).await?;
     if req.http.fields.has("outro") {
-        let other = patients::registration(&req, req.http.fields.id("outro")?, 0).await?;
-        return req.page("Pacientes", &Comparison { main, other });
+        let other = patients::read_registration(&req, req.http.fields.id("outro")?, 0).await?;
+        return req.page("Pacientes", &RegistrationComparison { main, other });
     }
     let matches = if req.http.fields.has("busca") {
-        patients::find_typed(&mut req).await?
+        patients::search_from_form(&mut req).await?
     } else {
-        patients::find(&req, By::Like(main.who.clone())).await?
+        patients::find_patients(&req, By::Like(main.who.clone())).await?
     };
     let candidates = matches.found.into_iter().filter(|one| one.id != main.id).collect();
-    req.page("Pacientes", &Search { fields: &req.http.fields, main, candidates })
+    req.page("Pacientes", &MergeSearchPage { fields: &req.http.fields, main, candidates })
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
     if !req.http.fields.has("acao") {
         return show(req).await;
     }
-    match req.change_with_majority(merge(&req)).await {
+    match req.run_majority_change(merge_or_separate(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn merge(req: &StaffRequest) -> Result<String, Problem> {
+async fn merge_or_separate(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let main = patients::registration(req, fields.id("id")?, 0).await?;
+    let main = patients::read_registration(req, fields.id("id")?, 0).await?;
     let main_id = main.stored.id;
     let duplicate_id = fields.id("outro")?;
     let undo = fields.get("acao") == "separar";
     // Two registrations are often of two units, and a call in one unit's name has no right in the other.
     let client = if req.person.unit_ids.is_empty() {
-        req.client_in(&v1::SessionUnit::default())?
+        req.client_in_unit(&v1::SessionUnit::default())?
     } else {
-        req.client_in(req.units.iter().find(|unit| unit.id == main.stored.unit_id).unwrap_or(&req.unit))?
+        req.client_in_unit(req.units.iter().find(|unit| unit.id == main.stored.unit_id).unwrap_or(&req.unit))?
     };
     let refused = |what, fix| Problem::new(StatusCode::UNPROCESSABLE_ENTITY, what, fix);
     let apart = v1::TellPatientsApartRequest {
@@ -121,13 +121,13 @@ async fn merge(req: &StaffRequest) -> Result<String, Problem> {
             Err(refused("Os dois cadastros têm o mesmo CPF.", "Apague o CPF do cadastro errado e separe de novo."))
         }
         Err(error) => Err(match Problem::from(error) {
-            denied if denied.status == StatusCode::FORBIDDEN => Problem { fix: why_denied(req), ..denied },
+            denied if denied.status == StatusCode::FORBIDDEN => Problem { fix: explain_merge_denial(req), ..denied },
             other => other,
         }),
     }
 }
 
-fn why_denied(req: &StaffRequest) -> String {
+fn explain_merge_denial(req: &StaffRequest) -> String {
     let of_unit = "Cadastros de outra unidade só são juntados pelo gestor de toda a rede.";
     let of_chart = "Quem também atende só junta prontuários que estão abertos para si, ou vazios. \
         Peça a outro gestor ou à TI, ou abra antes o prontuário fechado pelo acesso de emergência.";

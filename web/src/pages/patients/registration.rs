@@ -3,8 +3,8 @@
 use crate::cluster::service_state::ServiceState;
 use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
-use crate::pages::shared::patient_bookings::{BookingLimits, PatientBookings};
-use crate::pages::shared::patient_header::{PatientHeader, Tab};
+use crate::pages::shared::patient_bookings::{BookingListLimits, PatientBookings};
+use crate::pages::shared::patient_header::{PatientHeader, PatientTab};
 use crate::pages::shared::patients::{PatientMatches, PatientView};
 use crate::pages::shared::units::UnitDirectory;
 use crate::pages::shared::{patients, words};
@@ -21,7 +21,7 @@ use plantao_proto::public::v1;
 use plantao_proto::public::v1::find_patients_request::By;
 use plantao_text::code;
 
-/// The fields of the form with their labels, in the order of [`values`].
+/// The fields of the form with their labels, in the order of [`form_values`].
 const FIELDS: [(&str, &str); 6] = [
     ("nome", "Nome completo"),
     ("social", "Nome social"),
@@ -30,7 +30,7 @@ const FIELDS: [(&str, &str); 6] = [
     ("telefones", "Telefones"),
     ("email", "E-mail"),
 ];
-const BOOKING_LIMITS: BookingLimits = BookingLimits { coming: 24, past: 8, has_cancelled: true };
+const BOOKING_LIMITS: BookingListLimits = BookingListLimits { coming: 24, past: 8, has_cancelled: true };
 
 #[derive(Template)]
 #[template(path = "new_patient.html")]
@@ -64,29 +64,29 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
     if !req.http.fields.has("id") {
         return new_form(req, PatientMatches::default());
     }
-    let patient = patients::get(&req, req.http.fields.id("id")?).await?;
+    let patient = patients::read_patient(&req, req.http.fields.id("id")?).await?;
     let mut duplicates = Vec::new();
     for id in &patient.stored.duplicate_ids {
-        match patients::registration(&req, id.clone(), 0).await {
+        match patients::read_registration(&req, id.clone(), 0).await {
             // A doubted erasure can hide one registration of a person.
             Err(problem) if problem.is_erased() => {}
             other => duplicates.push(other?),
         }
     }
     let edited = duplicates.iter().find(|one| one.id == req.http.fields.get("cadastro")).unwrap_or(&patient);
-    for ((name, _), value) in FIELDS.into_iter().zip(values(&edited.own())) {
-        req.http.fields.suggest(name, value);
+    for ((name, _), value) in FIELDS.into_iter().zip(form_values(&edited.own_demographics())) {
+        req.http.fields.set_if_empty(name, value);
     }
-    req.http.fields.suggest("versao", edited.stored.version);
+    req.http.fields.set_if_empty("versao", edited.stored.version);
     let mut visits = None;
     if req.offers_page("/agenda") {
         visits =
             Some(PatientBookings::of(&req, &UnitDirectory::of(&req).await?, &patient.stored.id, BOOKING_LIMITS).await?);
     }
-    let header = PatientHeader::new(&req, &patient, Tab::Registration);
+    let header = PatientHeader::new(&req, &patient, PatientTab::Registration);
     let fields = &req.http.fields;
     let (other_data, has_closed_data) = crate::pages::chart::imported_columns::facts_for_reception(&req, edited).await;
-    let pairs = super::duplicates::list(&req, patient.stored.id.clone(), 0).await.unwrap_or_default().pairs;
+    let pairs = super::duplicates::list_duplicates(&req, patient.stored.id.clone(), 0).await.unwrap_or_default().pairs;
     let page = RegistrationPage {
         req: &req,
         fields,
@@ -104,8 +104,8 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
 
 fn new_form(mut req: StaffRequest, matches: PatientMatches) -> PageResult {
     let searched = req.http.fields.get("busca").to_owned();
-    if let Some((name, value)) = field_of_search(&searched) {
-        req.http.fields.suggest(name, value);
+    if let Some((name, value)) = field_for_search_text(&searched) {
+        req.http.fields.set_if_empty(name, value);
     }
     req.http.fields.suggest_new_id()?;
     req.page("Pacientes", &NewPatientPage { req: &req, fields: &req.http.fields, matches })
@@ -117,7 +117,7 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
         return Box::pin(save_death(req)).await;
     }
     if fields.has("id") {
-        return correct(req).await;
+        return save_correction(req).await;
     }
     // The search posts its text here, which keeps a name out of the browser's history.
     if fields.has("abrir") {
@@ -125,23 +125,24 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
     }
     if !fields.has("outra") {
         // A failed search is ignored, because the registration below reports an invalid field.
-        let mut matches = patients::find(&req, By::Like(demographics_from_form(fields))).await.unwrap_or_default();
+        let mut matches =
+            patients::find_patients(&req, By::Like(demographics_from_form(fields))).await.unwrap_or_default();
         matches.found.retain(|one| one.id != fields.get("novo"));
         if !matches.found.is_empty() {
             return new_form(req, matches);
         }
     }
-    match req.change(register(&req)).await {
-        Err(problem) if problem.code == Some(code::ALREADY_EXISTS) => already_registered(req).await,
+    match req.run_change(register_patient(&req)).await {
+        Err(problem) if problem.code == Some(code::ALREADY_EXISTS) => ask_correct_or_new(req).await,
         Err(problem) => form(req.with_problem(problem)).await,
         done => done,
     }
 }
 
 /// Asks whether a changed, resubmitted form corrects the registered patient or describes a new one. Only the person knows.
-async fn already_registered(mut req: StaffRequest) -> PageResult {
-    req.catch_up().await;
-    let found = vec![patients::get(&req, req.http.fields.id("novo")?).await?];
+async fn ask_correct_or_new(mut req: StaffRequest) -> PageResult {
+    req.wait_for_confirmed_writes().await;
+    let found = vec![patients::read_patient(&req, req.http.fields.id("novo")?).await?];
     req.http.fields.remove("novo");
     let what = "Este cadastro já tinha sido salvo, com outros dados.";
     let fix = "A sua mudança não foi salva. Se é a mesma pessoa, clique no nome dela e corrija o cadastro.";
@@ -149,27 +150,27 @@ async fn already_registered(mut req: StaffRequest) -> PageResult {
     new_form(req.with_problem(problem), PatientMatches { found, ..PatientMatches::default() })
 }
 
-async fn register(req: &StaffRequest) -> Result<String, Problem> {
+async fn register_patient(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let who = demographics_from_form(&req.http.fields);
-    check(&who, &v1::Demographics::default(), req.zone.today())?;
+    check_for_typos(&who, &v1::Demographics::default(), req.zone.today())?;
     let patient_id = fields.id("novo")?;
     let next = patients::href(fields, &id_text(&patient_id)) + "&salvo=1";
     let unit_id = req.unit.id.clone();
-    let sent = values(&who);
+    let sent = form_values(&who);
     let request = v1::RegisterPatientRequest { header: None, patient_id, unit_id, demographics: Some(who) };
-    if !req.note_write(req.client.register_patient(request).await?).changed {
+    if !req.track_write(req.client.register_patient(request).await?).changed {
         // The name is encrypted, so the rules would treat a different patient on the same form as a retry.
-        req.catch_up().await;
-        if values(&patients::registration(req, fields.id("novo")?, 0).await?.own()) != sent {
+        req.wait_for_confirmed_writes().await;
+        if form_values(&patients::read_registration(req, fields.id("novo")?, 0).await?.own_demographics()) != sent {
             return Err(Problem::id_in_use());
         }
     }
     Ok(next)
 }
 
-async fn correct(mut req: StaffRequest) -> PageResult {
-    match req.change(amend(&req)).await {
+async fn save_correction(mut req: StaffRequest) -> PageResult {
+    match req.run_change(amend_patient(&req)).await {
         Err(problem) if problem.code == Some(code::STALE_VERSION) => {
             let problem = merge_concurrent_change(&mut req).await?;
             form(req.with_problem(problem)).await
@@ -179,16 +180,16 @@ async fn correct(mut req: StaffRequest) -> PageResult {
     }
 }
 
-async fn amend(req: &StaffRequest) -> Result<String, Problem> {
+async fn amend_patient(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let patient_id = edited_id(fields)?;
-    let stored = patients::registration(req, patient_id.clone(), 0).await?.own();
+    let stored = patients::read_registration(req, patient_id.clone(), 0).await?.own_demographics();
     let mut who = demographics_from_form(fields);
-    check(&who, &stored, req.zone.today())?;
+    check_for_typos(&who, &stored, req.zone.today())?;
     if stored.social_name.is_some() && fields.all("social").next().is_some() {
         who.social_name.get_or_insert_default();
     }
-    let is_as_stored = values(&who) == values(&stored);
+    let is_as_stored = form_values(&who) == form_values(&stored);
     // Keep the document that other programs stored with the patient.
     let demographics = Some(v1::Demographics { document: stored.document, ..who });
     let request =
@@ -196,7 +197,7 @@ async fn amend(req: &StaffRequest) -> Result<String, Problem> {
     match req.client.amend_patient(request).await {
         // The form was sent twice.
         Err(error) if error.code() == Some(code::STALE_VERSION) && is_as_stored => {}
-        other => _ = req.note_write(other?),
+        other => _ = req.track_write(other?),
     }
     Ok(patients::href(fields, &id_text(&fields.id("id")?)) + "&salvo=1")
 }
@@ -206,15 +207,15 @@ async fn amend(req: &StaffRequest) -> Result<String, Problem> {
 async fn merge_concurrent_change(req: &mut StaffRequest) -> Result<Problem, Problem> {
     let id = edited_id(&req.http.fields)?;
     let seen_version = req.http.fields.parsed("versao")?;
-    req.catch_up().await;
-    let current = patients::registration(req, id.clone(), 0).await?;
-    let seen = match patients::registration(req, id, seen_version).await {
+    req.wait_for_confirmed_writes().await;
+    let current = patients::read_registration(req, id.clone(), 0).await?;
+    let seen = match patients::read_registration(req, id, seen_version).await {
         // The node may no longer have a provisional version. The person is then shown every difference.
         Err(_) if is_provisional(seen_version) => None,
-        seen => Some(values(&seen?.own())),
+        seen => Some(form_values(&seen?.own_demographics())),
     };
-    let theirs = values(&current.own());
-    let ours = values(&demographics_from_form(&req.http.fields));
+    let theirs = form_values(&current.own_demographics());
+    let ours = form_values(&demographics_from_form(&req.http.fields));
     let before = seen.as_ref().unwrap_or(&ours);
     let mut changes = Vec::new();
     for (at, (name, label)) in FIELDS.into_iter().enumerate().filter(|(at, _)| theirs[*at] != before[*at]) {
@@ -236,7 +237,7 @@ fn edited_id(fields: &FormFields) -> Result<Bytes, Problem> {
     fields.id(if fields.has("cadastro") { "cadastro" } else { "id" })
 }
 
-fn values(who: &v1::Demographics) -> [String; FIELDS.len()] {
+fn form_values(who: &v1::Demographics) -> [String; FIELDS.len()] {
     let digits = |text: &str| text.replace(|c: char| !c.is_ascii_digit(), "");
     let phones: Vec<String> = who.phones.iter().map(|phone| digits(phone)).collect();
     [
@@ -258,7 +259,7 @@ fn demographics_from_form(fields: &FormFields) -> v1::Demographics {
 }
 
 /// Refuses typos that the node accepts because imports contain them. A value that is already stored may stay.
-fn check(who: &v1::Demographics, stored: &v1::Demographics, today: Date) -> Result<(), Problem> {
+fn check_for_typos(who: &v1::Demographics, stored: &v1::Demographics, today: Date) -> Result<(), Problem> {
     if who.birth_date != stored.birth_date && who.birth_date.parse().is_ok_and(|born: Date| born > today) {
         return Err(Problem::invalid("A data de nascimento está no futuro."));
     }
@@ -278,13 +279,13 @@ fn is_email(text: &str) -> bool {
 }
 
 /// Chooses the form field to prefill with a search text. Bare digits may be a CPF or part of a phone number, so they fill none.
-fn field_of_search(text: &str) -> Option<(&'static str, String)> {
+fn field_for_search_text(text: &str) -> Option<(&'static str, String)> {
     let digits = text.matches(|c: char| c.is_ascii_digit()).count();
     if text.contains('@') {
         Some(("email", text.to_owned()))
     } else if let Ok(born) = Date::strptime("%d/%m/%Y", text) {
         Some(("nascimento", born.to_string()))
-    } else if (8..=10).contains(&digits) || digits == 11 && plantao_import_read::values::cpf(text).is_err() {
+    } else if (8..=10).contains(&digits) || digits == 11 && plantao_import_read::values::parse_cpf(text).is_err() {
         Some(("telefones", text.to_owned()))
     } else {
         (!text.contains(|c: char| c.is_ascii_digit())).then(|| ("nome", text.to_owned()))
@@ -292,7 +293,7 @@ fn field_of_search(text: &str) -> Option<(&'static str, String)> {
 }
 
 async fn save_death(req: StaffRequest) -> PageResult {
-    match req.change(super::death::write(&req)).await {
+    match req.run_change(super::death::save_death_status(&req)).await {
         Err(problem) => form(req.with_problem(problem)).await,
         done => done,
     }
@@ -311,8 +312,11 @@ mod tests {
         };
         let today = jiff::civil::date(2026, 12, 4);
         for wrong in [who("2085-01-01", ""), who("", "maria@"), who("", "maria@exemplo"), who("", "a b@c.d")] {
-            assert!(check(&wrong, &who("", ""), today).is_err() && check(&wrong, &wrong, today).is_ok(), "{wrong:?}");
+            assert!(
+                check_for_typos(&wrong, &who("", ""), today).is_err() && check_for_typos(&wrong, &wrong, today).is_ok(),
+                "{wrong:?}"
+            );
         }
-        assert!(check(&who("2026-12-04", "maria+1@exemplo.com.br"), &who("", ""), today).is_ok());
+        assert!(check_for_typos(&who("2026-12-04", "maria+1@exemplo.com.br"), &who("", ""), today).is_ok());
     }
 }

@@ -1,6 +1,6 @@
 //! The people and programs that have access, as the inventory and the review list them.
 
-use super::{problem, words};
+use super::{privacy_problem, words};
 use crate::common::problem::Problem;
 use crate::pages::shared::words::roles;
 use crate::session::staff_request::StaffRequest;
@@ -18,7 +18,7 @@ const UNUSED_CERTIFICATES: Phrase = Phrase("privacy-unused-certificates");
 
 #[derive(Template)]
 #[template(path = "privacy/actors.html")]
-pub(super) struct Actors {
+pub(super) struct ActorList {
     /// The groups of actors, each with its heading.
     groups: Vec<(String, Vec<ActorRow>)>,
     pub(super) is_partial: bool,
@@ -33,14 +33,14 @@ struct ActorRow {
 }
 
 /// Returns all actors, including those whose access has ended.
-pub(super) async fn all(req: &StaffRequest) -> Result<Vec<v1::KnownActor>, Problem> {
-    Ok(req.client.list_actors(v1::ListActorsRequest { read: Some(LOCAL) }).await.map_err(problem)?.actors)
+pub(super) async fn list_actors(req: &StaffRequest) -> Result<Vec<v1::KnownActor>, Problem> {
+    Ok(req.client.list_actors(v1::ListActorsRequest { read: Some(LOCAL) }).await.map_err(privacy_problem)?.actors)
 }
 
-impl Actors {
+impl ActorList {
     pub(super) fn new(actors: &[v1::KnownActor], is_partial: bool) -> Self {
         let group = |belongs: fn(&v1::KnownActor) -> bool, one, many| {
-            let lines: Vec<ActorRow> = actors.iter().filter(|actor| belongs(actor)).map(line).collect();
+            let lines: Vec<ActorRow> = actors.iter().filter(|actor| belongs(actor)).map(actor_row).collect();
             (words::counted(lines.len(), one, many), lines)
         };
         let mut groups = vec![
@@ -53,7 +53,7 @@ impl Actors {
     }
 }
 
-fn line(actor: &v1::KnownActor) -> ActorRow {
+fn actor_row(actor: &v1::KnownActor) -> ActorRow {
     let units = if actor.units.is_empty() { "toda a rede".to_owned() } else { actor.units.join(", ") };
     let login = if actor.program { String::new() } else { format!("{} · ", actor.login) };
     let last = if actor.program { "Último uso" } else { "Última entrada" };

@@ -1,6 +1,9 @@
 //! *Alertas*: unusual use that waits for an explanation, or for an incident.
 
-use super::{acts_as_officer, change, check_role, page, problem, refusal, requested_page, typed_text};
+use super::{
+    acts_as_officer, check_role, check_text_length, privacy_problem, refusal, render_page, requested_page,
+    run_privacy_change,
+};
 use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -19,7 +22,7 @@ const SEARCHED_PAGES: usize = 20;
 
 #[derive(Template)]
 #[template(path = "privacy/alerts.html")]
-struct Alerts<'a> {
+struct AlertsPage<'a> {
     req: &'a StaffRequest,
     alerts: Vec<v1::Alert>,
     only_waiting: bool,
@@ -32,28 +35,28 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
     let only_waiting = req.http.head.uri.path() == PATH;
     let request =
         v1::ListAlertsRequest { read: Some(LOCAL), page: Some(requested_page(&req, PAGE_SIZE)?), only_waiting };
-    let answer = req.client.list_alerts(request).await.map_err(problem)?;
+    let answer = req.client.list_alerts(request).await.map_err(privacy_problem)?;
     let next = HEXLOWER.encode(&answer.next_page_token);
     let is_officer = acts_as_officer(&req);
-    page(&req, PATH, &Alerts { req: &req, alerts: answer.alerts, only_waiting, is_officer, next })
+    render_page(&req, PATH, &AlertsPage { req: &req, alerts: answer.alerts, only_waiting, is_officer, next })
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match change(&req, review(&req)).await {
+    match run_privacy_change(&req, review_alert(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn review(req: &StaffRequest) -> Result<String, Problem> {
+async fn review_alert(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let explanation = typed_text(fields.get("explicacao"), "Explicação", 1..=500)?;
+    let explanation = check_text_length(fields.get("explicacao"), "Explicação", 1..=500)?;
     let request = v1::ReviewAlertRequest { header: None, number: fields.parsed("alerta")?, explanation };
-    req.client.review_alert(request).await.map_err(refused)?;
+    req.client.review_alert(request).await.map_err(review_problem)?;
     Ok(format!("{PATH}?salvo=1"))
 }
 
-fn refused(error: plantao_client::Error) -> Problem {
+fn review_problem(error: plantao_client::Error) -> Problem {
     match error.code() {
         code @ Some(code::NEEDS_SECOND_PERSON) => Problem {
             code,
@@ -62,18 +65,18 @@ fn refused(error: plantao_client::Error) -> Problem {
                 "Nada foi alterado. Peça a revisão a um gestor ou a outro encarregado de dados.",
             )
         },
-        _ => problem(error),
+        _ => privacy_problem(error),
     }
 }
 
 /// Returns `None` if the alert does not exist, or is too old for the search to reach.
-pub(super) async fn find(req: &StaffRequest, number: u32) -> Result<Option<v1::Alert>, Problem> {
+pub(super) async fn find_alert(req: &StaffRequest, number: u32) -> Result<Option<v1::Alert>, Problem> {
     let mut page = v1::Page { size: 100, ..Default::default() };
     for _ in 0..SEARCHED_PAGES {
         let request = v1::ListAlertsRequest { read: Some(LOCAL), page: Some(page.clone()), only_waiting: false };
-        let answer = req.client.list_alerts(request).await.map_err(problem)?;
-        if let Some(found) = answer.alerts.into_iter().find(|one| one.number <= number) {
-            return Ok((found.number == number).then_some(found));
+        let answer = req.client.list_alerts(request).await.map_err(privacy_problem)?;
+        if let Some(alert) = answer.alerts.into_iter().find(|one| one.number <= number) {
+            return Ok((alert.number == number).then_some(alert));
         }
         if answer.next_page_token.is_empty() {
             break;
@@ -121,22 +124,22 @@ fn advice(alert: &v1::Alert) -> &'static str {
     }
 }
 
-impl Alerts<'_> {
+impl AlertsPage<'_> {
     fn path(&self) -> &'static str {
         if self.only_waiting { PATH } else { ALL_PATH }
     }
 
     /// Returns the text that was typed for this alert in a refused form.
-    fn typed(&self, alert: &v1::Alert) -> &str {
+    fn typed_explanation(&self, alert: &v1::Alert) -> &str {
         let fields = &self.req.http.fields;
         if fields.get("alerta") == alert.number.to_string() { fields.get("explicacao") } else { "" }
     }
 
-    fn when(&self, alert: &v1::Alert) -> String {
+    fn time_text(&self, alert: &v1::Alert) -> String {
         format!("Alerta nº {} · {}", alert.number, self.req.zone.weekday_moment(alert.at_ms))
     }
 
-    fn reviewed(&self, alert: &v1::Alert) -> String {
+    fn review_text(&self, alert: &v1::Alert) -> String {
         format!("Revisado por {} em {}", alert.reviewed_by, self.req.zone.moment(alert.reviewed_ms))
     }
 }

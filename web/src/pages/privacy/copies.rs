@@ -1,6 +1,8 @@
 //! *Pedidos de cópia*: the officer opens a request on `patient`, a clinician exports on `export`, and the officer ends it here.
 
-use super::{actors, acts_as_officer, change_as_officer, check_role, page, problem, requested_page, words};
+use super::{
+    actors, acts_as_officer, change_as_officer, check_role, privacy_problem, render_page, requested_page, words,
+};
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
@@ -21,7 +23,7 @@ const PAGE_SIZE: u32 = 50;
 
 #[derive(Template)]
 #[template(path = "privacy/copies.html")]
-struct Copies {
+struct CopyRequestsPage {
     /// The requests, with the open ones first.
     lines: Vec<CopyRequestRow>,
     is_officer: bool,
@@ -44,42 +46,42 @@ pub(super) struct CopyRequestRow {
 pub(super) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let request = v1::ListCopyRequestsRequest { read: Some(LOCAL), page: Some(requested_page(&req, PAGE_SIZE)?) };
-    let answer = req.client.list_copy_requests(request).await.map_err(problem)?;
+    let answer = req.client.list_copy_requests(request).await.map_err(privacy_problem)?;
     let mut lines = lines(&req, &answer.requests).await?;
     lines.sort_by_key(|line| !line.is_open);
-    page(
+    render_page(
         &req,
         PATH,
-        &Copies { lines, is_officer: acts_as_officer(&req), next: HEXLOWER.encode(&answer.next_page_token) },
+        &CopyRequestsPage { lines, is_officer: acts_as_officer(&req), next: HEXLOWER.encode(&answer.next_page_token) },
     )
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match change_as_officer(&req, end(&req)).await {
+    match change_as_officer(&req, close_copy_request(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn end(req: &StaffRequest) -> Result<String, Problem> {
+async fn close_copy_request(req: &StaffRequest) -> Result<String, Problem> {
     let delivered = match req.http.fields.get("acao") {
         "entregar" => true,
         "cancelar" => false,
         _ => return Err(Problem::not_found()),
     };
     let request = v1::EndCopyRequestRequest { header: None, number: req.http.fields.parsed("pedido")?, delivered };
-    req.client.end_copy_request(request).await.map_err(problem)?;
+    req.client.end_copy_request(request).await.map_err(privacy_problem)?;
     Ok(format!("{PATH}?salvo=1"))
 }
 
 /// Returns the id and name of each person whom a request can name. Only the CLI names certificates: they cannot use the web app.
-pub(super) async fn clinicians(req: &StaffRequest) -> Result<Vec<(String, String)>, Problem> {
+pub(super) async fn list_clinicians(req: &StaffRequest) -> Result<Vec<(String, String)>, Problem> {
     let treats = |one: &v1::KnownActor| one.roles.iter().any(|role| role == Kind::Clinician.as_str());
-    let all = actors::all(req).await?.into_iter().filter(|one| !one.program && !one.ended && treats(one));
+    let all = actors::list_actors(req).await?.into_iter().filter(|one| !one.program && !one.ended && treats(one));
     Ok(all.map(|one| (id_text(&one.id), format!("{} ({})", one.name, one.login))).collect())
 }
 
-pub(super) async fn open(req: &StaffRequest) -> Result<String, Problem> {
+pub(super) async fn open_copy_request(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let received: Date = fields.parsed("recebido")?;
     if received > req.zone.today() {
@@ -91,9 +93,9 @@ pub(super) async fn open(req: &StaffRequest) -> Result<String, Problem> {
         patient_id: fields.id("id")?,
         clinician_id: fields.id("exporta").map_err(|_| Problem::field("Quem prepara a cópia"))?,
         // Noon is the same day in every zone of the country.
-        received_ms: req.zone.instant(received, time(12, 0, 0, 0))?,
+        received_ms: req.zone.to_instant_ms(received, time(12, 0, 0, 0))?,
     };
-    req.client.open_copy_request(request).await.map_err(problem)?;
+    req.client.open_copy_request(request).await.map_err(privacy_problem)?;
     Ok(format!("{PATH}?salvo=1"))
 }
 
@@ -101,7 +103,7 @@ pub(super) async fn lines(req: &StaffRequest, requests: &[v1::CopyRequest]) -> R
     let patients = PatientList::read(req, requests.iter().map(|one| one.patient_id.clone()).collect()).await?;
     // A clinician may not list people, and sees only their own requests.
     let is_known = !req.is_clinician() || req.offers_page("/privacidade");
-    let people = if is_known { super::actors::all(req).await.unwrap_or_default() } else { Vec::new() };
+    let people = if is_known { super::actors::list_actors(req).await.unwrap_or_default() } else { Vec::new() };
     let zone = &req.zone;
     let line = |one: &v1::CopyRequest| {
         let has_left = people.iter().any(|person| person.id == one.clinician_id && person.ended);

@@ -7,7 +7,7 @@
 //! failed download instead of saving half a ZIP.
 
 use super::copies::{self, CopyRequestRow};
-use super::{export_permit, problem};
+use super::{export_permit, privacy_problem};
 use crate::common::problem::{PageResult, Problem};
 use crate::session::menu::copy_tasks;
 use crate::session::staff_request::StaffRequest;
@@ -16,7 +16,7 @@ use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
 use futures_util::{Stream, StreamExt as _, stream};
-use plantao_fhir::patient_copy::{ExportError, export};
+use plantao_fhir::patient_copy::{ExportError, export_patient_copy};
 use std::io::{self, Write};
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,12 +32,12 @@ const STALL_MAX: Duration = Duration::from_secs(60);
 
 #[derive(Template)]
 #[template(path = "privacy/export.html")]
-struct Requests<'a> {
+struct CopyExportPage<'a> {
     req: &'a StaffRequest,
     lines: Vec<CopyRequestRow>,
 }
 
-struct Pipe {
+struct ChannelWriter {
     pieces: mpsc::Sender<Bytes>,
     runtime: Handle,
 }
@@ -46,39 +46,42 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     if !req.is_clinician() {
         return Err(Problem::denied());
     }
-    let own = copy_tasks::own(&req).await.map_err(problem)?;
+    let own = copy_tasks::list_own_requests(&req).await.map_err(privacy_problem)?;
     if req.works_fully() {
-        req.copy_tasks = copy_tasks::count_among(&req, &own);
+        req.copy_tasks = copy_tasks::count_and_cache(&req, &own);
     }
     let lines = copies::lines(&req, &own).await?;
-    req.page("Cópias", &Requests { req: &req, lines })
+    req.page("Cópias", &CopyExportPage { req: &req, lines })
 }
 
 /// The download is a `POST`, because the cluster records the export.
 pub(super) async fn download(req: StaffRequest) -> PageResult {
-    match begin(&req).await {
+    match start_export(&req).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn begin(req: &StaffRequest) -> PageResult {
+async fn start_export(req: &StaffRequest) -> PageResult {
     req.require_majority()?;
     let number: u32 = req.http.fields.parsed("pedido")?;
-    if !req.is_clinician() || !copy_tasks::own(req).await.map_err(problem)?.iter().any(|one| one.number == number) {
+    if !req.is_clinician()
+        || !copy_tasks::list_own_requests(req).await.map_err(privacy_problem)?.iter().any(|one| one.number == number)
+    {
         let what = "Este pedido não está com você, ou já foi encerrado.";
         return Err(Problem::new(StatusCode::FORBIDDEN, what, "Fale com o encarregado de dados."));
     }
     let permit = export_permit(req).await?;
     let (pieces, mut received) = mpsc::channel(PIECES_MAX);
-    let work = export(req.client.clone(), number, Pipe { pieces, runtime: Handle::current() }, |_| {});
+    let work =
+        export_patient_copy(req.client.clone(), number, ChannelWriter { pieces, runtime: Handle::current() }, |_| {});
     let app = Arc::clone(&req.http.app);
     // When the browser leaves, the next write fails, and that ends the task.
     let task = tokio::spawn(async move {
         let outcome = work.await;
         app.copy_requests.clear();
         drop(permit);
-        outcome.map(drop).map_err(explain)
+        outcome.map(drop).map_err(export_problem)
     });
     // A failure before the first byte can still be shown as an error page.
     let Some(first) = received.recv().await else {
@@ -86,10 +89,10 @@ async fn begin(req: &StaffRequest) -> PageResult {
     };
     let disposition = format!("attachment; filename=\"copia-{number}.zip\"");
     let headers = [("content-type", "application/zip".to_owned()), ("content-disposition", disposition)];
-    Ok((headers, Body::from_stream(stream::iter([Ok(first)]).chain(rest(received, task)))).into_response())
+    Ok((headers, Body::from_stream(stream::iter([Ok(first)]).chain(remaining_body(received, task)))).into_response())
 }
 
-fn rest(
+fn remaining_body(
     mut received: mpsc::Receiver<Bytes>,
     task: JoinHandle<Result<(), Problem>>,
 ) -> impl Stream<Item = io::Result<Bytes>> {
@@ -101,17 +104,17 @@ fn rest(
 }
 
 /// Converts the error and logs its reason, because a download that has begun cannot show one.
-fn explain(error: ExportError) -> Problem {
+fn export_problem(error: ExportError) -> Problem {
     match error {
         ExportError::Write(_) => Problem::unavailable(),
         ExportError::Call(error) | ExportError::File { source: error, .. } => {
             crate::log(format_args!("warning: the export of a patient's copy failed: {error}"));
-            problem(error)
+            privacy_problem(error)
         }
     }
 }
 
-impl Write for Pipe {
+impl Write for ChannelWriter {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let length = bytes.len().min(PIECE_BYTES_MAX);
         let sent = self.runtime.block_on(self.pieces.send_timeout(Bytes::copy_from_slice(&bytes[..length]), STALL_MAX));
@@ -131,12 +134,12 @@ mod tests {
     /// Returns, for each item of the response body, whether it is data and not an error.
     async fn body_of(outcome: Result<(), Problem>) -> Vec<bool> {
         let (pieces, received) = mpsc::channel(1);
-        let mut pipe = Pipe { pieces, runtime: Handle::current() };
+        let mut pipe = ChannelWriter { pieces, runtime: Handle::current() };
         let task = tokio::task::spawn_blocking(move || {
             pipe.write_all(&vec![0; PIECE_BYTES_MAX + 1]).unwrap();
             outcome
         });
-        rest(received, task).map(|item| item.is_ok()).collect().await
+        remaining_body(received, task).map(|item| item.is_ok()).collect().await
     }
 
     #[tokio::test]

@@ -1,8 +1,8 @@
 //! *Incidentes*: the list, and opening a file. `incident` is the file itself.
 
 use super::{
-    acts_as_officer, alerts, change_as_officer, check_role, page, problem, requested_page, typed_past, typed_text,
-    words,
+    acts_as_officer, alerts, change_as_officer, check_role, check_text_length, past_time_from_form, privacy_problem,
+    render_page, requested_page, words,
 };
 use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
@@ -24,7 +24,7 @@ const TITLE_MAX: usize = 200;
 
 #[derive(Template)]
 #[template(path = "privacy/incidents.html")]
-struct List<'a> {
+struct IncidentListPage<'a> {
     zone: &'a Zone,
     incidents: Vec<v1::Incident>,
     is_officer: bool,
@@ -33,17 +33,17 @@ struct List<'a> {
 
 #[derive(Template)]
 #[template(path = "privacy/new_incident.html")]
-struct Form<'a> {
+struct NewIncidentForm<'a> {
     fields: &'a FormFields,
 }
 
 pub(super) async fn list(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let request = v1::ListIncidentsRequest { read: Some(LOCAL), page: Some(requested_page(&req, PAGE_SIZE)?) };
-    let answer = req.client.list_incidents(request).await.map_err(problem)?;
+    let answer = req.client.list_incidents(request).await.map_err(privacy_problem)?;
     let next = HEXLOWER.encode(&answer.next_page_token);
     let is_officer = acts_as_officer(&req);
-    page(&req, PATH, &List { zone: &req.zone, incidents: answer.incidents, is_officer, next })
+    render_page(&req, PATH, &IncidentListPage { zone: &req.zone, incidents: answer.incidents, is_officer, next })
 }
 
 pub(super) async fn form(mut req: StaffRequest) -> PageResult {
@@ -52,32 +52,34 @@ pub(super) async fn form(mut req: StaffRequest) -> PageResult {
         return list(req).await;
     }
     if req.http.fields.has("id") {
-        let alert = alerts::find(&req, req.http.fields.parsed("id")?).await?.ok_or_else(Problem::not_found)?;
-        req.http.fields.suggest("titulo", alerts::incident_title(&alert).chars().take(TITLE_MAX).collect::<String>());
+        let alert = alerts::find_alert(&req, req.http.fields.parsed("id")?).await?.ok_or_else(Problem::not_found)?;
+        req.http
+            .fields
+            .set_if_empty("titulo", alerts::incident_title(&alert).chars().take(TITLE_MAX).collect::<String>());
     }
-    req.http.fields.suggest("quando", req.zone.field_moment(time::now_ms()));
+    req.http.fields.set_if_empty("quando", req.zone.datetime_local_value(time::now_ms()));
     req.http.fields.suggest_new_id()?;
-    page(&req, PATH, &Form { fields: &req.http.fields })
+    render_page(&req, PATH, &NewIncidentForm { fields: &req.http.fields })
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match change_as_officer(&req, open(&req)).await {
+    match change_as_officer(&req, open_incident(&req)).await {
         Err(problem) => form(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn open(req: &StaffRequest) -> Result<String, Problem> {
+async fn open_incident(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let request = v1::OpenIncidentRequest {
         header: None,
         id: fields.id("novo")?,
-        title: typed_text(fields.get("titulo"), "O que aconteceu", 1..=TITLE_MAX)?,
-        known_ms: typed_past(req, "quando")?,
+        title: check_text_length(fields.get("titulo"), "O que aconteceu", 1..=TITLE_MAX)?,
+        known_ms: past_time_from_form(req, "quando")?,
         practice: fields.has("simulado"),
         alert: if fields.has("id") { fields.parsed("id")? } else { 0 },
     };
-    Ok(href(req.client.open_incident(request).await.map_err(problem)?.version))
+    Ok(href(req.client.open_incident(request).await.map_err(privacy_problem)?.version))
 }
 
 /// "Incidente nº 3"

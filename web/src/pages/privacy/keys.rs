@@ -1,7 +1,7 @@
 //! *Chaves*: a manager confirms or cancels the key rotation that an operator has proposed.
 
 use super::staff::StaffNames;
-use super::{change, check_role, check_tick, page, problem, words};
+use super::{check_acknowledged, check_role, privacy_problem, render_page, run_privacy_change, words};
 use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -16,7 +16,7 @@ pub(super) const PATH: &str = "/privacidade/chaves";
 
 #[derive(Template)]
 #[template(path = "privacy/keys.html")]
-struct Keys<'a> {
+struct KeysPage<'a> {
     req: &'a StaffRequest,
     keys: v1::Keys,
     staff: StaffNames,
@@ -25,11 +25,12 @@ struct Keys<'a> {
 pub(super) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let reading = async {
-        let privacy = req.client.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
+        let privacy =
+            req.client.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(privacy_problem)?;
         Ok::<_, Problem>((privacy.keys.unwrap_or_default(), StaffNames::read(&req).await?))
     };
     match reading.await {
-        Ok((keys, staff)) => page(&req, PATH, &Keys { req: &req, keys, staff }),
+        Ok((keys, staff)) => render_page(&req, PATH, &KeysPage { req: &req, keys, staff }),
         // The switch to the new keys ends every session, often while this page loads after the confirmation.
         Err(problem) if problem.code == Some(code::NO_SESSION) => Ok(Redirect::to("/entrar").into_response()),
         Err(problem) => Err(problem),
@@ -37,25 +38,25 @@ pub(super) async fn show(req: StaffRequest) -> PageResult {
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match change(&req, write(&req)).await {
+    match run_privacy_change(&req, decide_rotation(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
 /// The form names the rotation that the person saw, so it never confirms a later one.
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+async fn decide_rotation(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let rotation_id = HEXLOWER.decode(fields.get("troca").as_bytes()).map_err(|_| Problem::field("troca"))?.into();
     match fields.get("acao") {
         "confirmar" => {
-            check_tick(req)?;
+            check_acknowledged(req)?;
             req.client.confirm_rotation(v1::ConfirmRotationRequest { header: None, rotation_id }).await
         }
         "cancelar" => req.client.cancel_rotation(v1::CancelRotationRequest { header: None, rotation_id }).await,
         _ => return Err(Problem::not_found()),
     }
-    .map_err(problem)?;
+    .map_err(privacy_problem)?;
     Ok(PATH.to_owned())
 }
 
@@ -88,8 +89,8 @@ fn is_undecided(rotation: &v1::Rotation) -> bool {
     matches!(rotation.stage(), RotationStage::AwaitsPaper | RotationStage::AwaitsManager | RotationStage::Waiting)
 }
 
-impl Keys<'_> {
-    fn confirms(&self, rotation: &v1::Rotation) -> bool {
+impl KeysPage<'_> {
+    fn may_confirm(&self, rotation: &v1::Rotation) -> bool {
         self.req.works_fully() && self.req.has_role(Kind::Manager) && rotation.stage() == RotationStage::AwaitsManager
     }
 

@@ -86,7 +86,7 @@ const PERMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Template)]
 #[template(path = "privacy/frame.html")]
-struct Frame<'a> {
+struct PrivacyFrame<'a> {
     req: &'a StaffRequest,
     /// The address of the current tab.
     tab: &'static str,
@@ -112,7 +112,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
         )
         .route(
             "/privacidade/lista/arquivo",
-            get_post(retention::erasure_list::download, retention::erasure_list::receive),
+            get_post(retention::erasure_list::download, retention::erasure_list::receive_upload),
         )
         .route(keys::PATH, get_post(keys::show, keys::save))
         .route(copies::PATH, get_post(copies::show, copies::save))
@@ -123,7 +123,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route(incidents::PATH, get(incidents::list))
         .route(incidents::NEW_PATH, get_post(incidents::form, incidents::save))
         .route(incidents::INCIDENT_PATH, get_post(incident::show, incident::save))
-        .route("/privacidade/afetados.csv", get(incident::affected))
+        .route("/privacidade/afetados.csv", get(incident::download_affected))
         .route(reports::inventory::PATH, get(reports::inventory::show))
         .route(reports::statement::PATH, get_post(reports::statement::show, reports::statement::save))
         .route(reports::countries::PATH, get_post(reports::countries::show, reports::countries::save))
@@ -131,10 +131,10 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route(reports::statistics::PATH, get(reports::statistics::show))
 }
 
-fn page(req: &StaffRequest, tab: &'static str, content: &impl Template) -> PageResult {
+fn render_page(req: &StaffRequest, tab: &'static str, content: &impl Template) -> PageResult {
     let (group, tabs) =
         GROUPS.into_iter().find(|(_, tabs)| tabs.iter().any(|(path, _)| *path == tab)).unwrap_or(GROUPS[0]);
-    req.page("Privacidade", &Frame { req, tab, group, tabs, content: content.render()? })
+    req.page("Privacidade", &PrivacyFrame { req, tab, group, tabs, content: content.render()? })
 }
 
 fn check_role(req: &StaffRequest) -> Result<(), Problem> {
@@ -146,21 +146,21 @@ fn acts_as_officer(req: &StaffRequest) -> bool {
     req.has_role(Kind::Dpo) && req.works_fully()
 }
 
-/// Like [`StaffRequest::change_with_majority`], and also clears the menu's cached count.
-async fn change(req: &StaffRequest, change: impl Future<Output = Result<String, Problem>>) -> PageResult {
+/// Like [`StaffRequest::run_majority_change`], and also clears the menu's cached count.
+async fn run_privacy_change(req: &StaffRequest, change: impl Future<Output = Result<String, Problem>>) -> PageResult {
     check_role(req)?;
-    let answer = req.change_with_majority(change).await;
+    let answer = req.run_majority_change(change).await;
     req.http.app.privacy.clear();
     req.http.app.copy_requests.clear();
     answer
 }
 
-/// Like [`change`], for changes that only an officer may make.
+/// Like [`run_privacy_change`], for changes that only an officer may make.
 async fn change_as_officer(req: &StaffRequest, write: impl Future<Output = Result<String, Problem>>) -> PageResult {
     if !req.has_role(Kind::Dpo) {
         return Err(Problem::denied());
     }
-    change(req, write).await
+    run_privacy_change(req, write).await
 }
 
 /// Evidence needs a linearizable read. A unit that is cut off reads locally, and the page then offers no signed files.
@@ -169,14 +169,14 @@ fn freshest_read(req: &StaffRequest) -> Option<v1::ReadOptions> {
 }
 
 /// The instant in an `<input type="datetime-local">`.
-fn typed_moment(req: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
+fn time_from_form(req: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
     let typed: DateTime = req.http.fields.parsed(name)?;
-    req.zone.instant(typed.date(), typed.time())
+    req.zone.to_instant_ms(typed.date(), typed.time())
 }
 
-/// Like [`typed_moment`], for a time that must not be in the future.
-fn typed_past(req: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
-    match typed_moment(req, name)? {
+/// Like [`time_from_form`], for a time that must not be in the future.
+fn past_time_from_form(req: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
+    match time_from_form(req, name)? {
         ..=0 => Err(Problem::field(name)),
         ms if ms > time::now_ms() => Err(Problem::invalid("A data e a hora não podem estar no futuro.")),
         ms => Ok(ms),
@@ -184,7 +184,7 @@ fn typed_past(req: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
 }
 
 /// Checks a text against the node's length limits. The error names the field by its caption on the page.
-fn typed_text(text: &str, caption: &str, lengths: RangeInclusive<usize>) -> Result<String, Problem> {
+fn check_text_length(text: &str, caption: &str, lengths: RangeInclusive<usize>) -> Result<String, Problem> {
     match text.chars().count() {
         length if lengths.contains(&length) => Ok(text.to_owned()),
         0 => Err(Problem::field(caption)),
@@ -207,9 +207,9 @@ async fn export_permit(req: &StaffRequest) -> Result<OwnedSemaphorePermit, Probl
     })
 }
 
-fn spreadsheet(req: &StaffRequest, name: &str, mut csv: String) -> Response {
+fn csv_response(req: &StaffRequest, name: &str, mut csv: String) -> Response {
     let warning =
-        crate::session::gaps::of_other_units(req).map(|why| format!("Esta lista pode estar incompleta. {why}"));
+        crate::session::gaps::other_units_warning(req).map(|why| format!("Esta lista pode estar incompleta. {why}"));
     csv.extend(warning.map(|line| plantao_privacy::spreadsheets::csv_row(&[line], b';') + "\r\n"));
     let disposition = format!("attachment; filename=\"{name}.csv\"");
     ([("content-type", "text/csv; charset=utf-8".to_owned()), ("content-disposition", disposition)], csv)
@@ -217,7 +217,7 @@ fn spreadsheet(req: &StaffRequest, name: &str, mut csv: String) -> Response {
 }
 
 /// Checks that the checkbox `ciente` is ticked, which every irreversible step requires.
-pub(super) fn check_tick(req: &StaffRequest) -> Result<(), Problem> {
+pub(super) fn check_acknowledged(req: &StaffRequest) -> Result<(), Problem> {
     if req.http.fields.has("ciente") {
         return Ok(());
     }
@@ -229,7 +229,7 @@ fn refusal(what: &str, fix: &str) -> Problem {
 }
 
 /// Words an error of the privacy service. The page that shows the error also shows the current state.
-pub(super) fn problem(error: Error) -> Problem {
+pub(super) fn privacy_problem(error: Error) -> Problem {
     let code = error.code();
     let (what, fix) = match code {
         Some(code::NOT_THIS_STEP) => ("Isto já foi feito, ou a situação mudou.", "Confira abaixo como está agora."),

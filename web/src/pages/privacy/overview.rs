@@ -1,10 +1,10 @@
 //! *Resumo*: the duties that are due, then the work in progress, the next deadlines, and the retention period of charts.
 
 use super::retention::{erasure_list, holds, patient};
-use super::{HOME, acts_as_officer, change, check_role, duties, keys, page, problem, words};
+use super::{HOME, acts_as_officer, check_role, duties, keys, privacy_problem, render_page, run_privacy_change, words};
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::patient_list::PatientList;
-use crate::session::menu::privacy_tasks::{OpenMatters, duty_awaits, erasure_awaits};
+use crate::session::menu::privacy_tasks::{OpenPrivacyMatters, duty_awaits_person, erasure_awaits_person};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use futures_util::{StreamExt as _, TryStreamExt as _};
@@ -19,7 +19,7 @@ const DECIDE: &str = "Ver e decidir";
 
 #[derive(Template)]
 #[template(path = "privacy/overview.html")]
-struct Overview<'a> {
+struct OverviewPage<'a> {
     req: &'a StaffRequest,
     /// The tasks that this person can do now.
     tasks: Vec<OverviewItem>,
@@ -46,29 +46,29 @@ struct OverviewItem {
 
 pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     check_role(&req)?;
-    let open = OpenMatters::read(&req).await.map_err(problem)?;
+    let open = OpenPrivacyMatters::read(&req).await.map_err(privacy_problem)?;
     if req.works_fully() {
         req.privacy_tasks = open.count_for(&req);
     }
     // The deadlines of the law come first, then the decisions, then the upkeep.
     let of = |is_wanted: fn(&v1::Duty) -> bool| -> Vec<OverviewItem> {
-        open.duties().iter().filter(|one| is_wanted(one)).map(|one| duty(&req, one)).collect()
+        open.duties().iter().filter(|one| is_wanted(one)).map(|one| duty_item(&req, one)).collect()
     };
     let mut items = of(|one| one.number != 0);
-    items.extend(rotation(&req, &open).into_iter().chain(unchecked_list(&req, &open)));
+    items.extend(rotation_item(&req, &open).into_iter().chain(unchecked_list_item(&req, &open)));
     items.extend(open.erasures.iter().rev().map(|one| OverviewItem {
         href: format!("/privacidade/eliminacao?id={}", one.number),
         title: format!("Eliminação nº {}", one.number),
         detail: words::summary(&req.zone, one),
         state: words::stage(one),
-        is_task: erasure_awaits(&req, one),
+        is_task: erasure_awaits_person(&req, one),
         action: DECIDE,
     }));
-    items.extend(half_lifted_holds(&req).await?);
+    items.extend(half_lifted_hold_items(&req).await?);
     items.extend(of(|one| one.number == 0 && one.due));
     let (tasks, others) = items.into_iter().partition(|item| item.is_task);
-    let is_late = |one: &&v1::Duty| one.due && one.days_left < 0 && !duty_awaits(&req, one);
-    let overview = Overview {
+    let is_late = |one: &&v1::Duty| one.due && one.days_left < 0 && !duty_awaits_person(&req, one);
+    let overview = OverviewPage {
         req: &req,
         tasks,
         others,
@@ -77,11 +77,11 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
         lacks_mail: !open.dpo_tasks.sends_mail,
         chart_years: open.privacy.chart_years,
     };
-    page(&req, HOME, &overview)
+    render_page(&req, HOME, &overview)
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match change(&req, set_retention(&req)).await {
+    match run_privacy_change(&req, set_retention(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
@@ -92,43 +92,50 @@ async fn set_retention(req: &StaffRequest) -> Result<String, Problem> {
     if !CHART_YEARS.contains(&chart_years) {
         return Err(Problem::invalid("O prazo dos prontuários vai de 20 a 100 anos."));
     }
-    req.client.set_retention(v1::SetRetentionRequest { header: None, chart_years }).await.map_err(problem)?;
+    req.client.set_retention(v1::SetRetentionRequest { header: None, chart_years }).await.map_err(privacy_problem)?;
     Ok(format!("{HOME}?salvo=1"))
 }
 
-fn duty(req: &StaffRequest, duty: &v1::Duty) -> OverviewItem {
+fn duty_item(req: &StaffRequest, duty: &v1::Duty) -> OverviewItem {
     let duties::DutyText { href, title, detail } = duties::describe_duty(&req.zone, duty);
-    OverviewItem { href, title, detail, state: duties::state(duty), is_task: duty_awaits(req, duty), action: "Abrir" }
+    OverviewItem {
+        href,
+        title,
+        detail,
+        state: duties::state(duty),
+        is_task: duty_awaits_person(req, duty),
+        action: "Abrir",
+    }
 }
 
-fn rotation(req: &StaffRequest, open: &OpenMatters) -> Option<OverviewItem> {
+fn rotation_item(req: &StaffRequest, open: &OpenPrivacyMatters) -> Option<OverviewItem> {
     let one = open.rotation().filter(|one| !matches!(one.stage(), RotationStage::Done | RotationStage::Cancelled))?;
     Some(OverviewItem {
         href: keys::PATH.to_owned(),
         title: "Troca de chaves".to_owned(),
         detail: format!("Pedida pela TI em {}", req.zone.moment(one.proposed_ms)),
         state: keys::stage(one),
-        is_task: open.rotation_awaits(req),
+        is_task: open.rotation_awaits_person(req),
         action: DECIDE,
     })
 }
 
-fn unchecked_list(req: &StaffRequest, open: &OpenMatters) -> Option<OverviewItem> {
+fn unchecked_list_item(req: &StaffRequest, open: &OpenPrivacyMatters) -> Option<OverviewItem> {
     open.privacy.list_unchecked.then(|| OverviewItem {
         href: erasure_list::PATH.to_owned(),
         title: "Conferir a lista de eliminações".to_owned(),
         detail: "A rede foi restaurada, e pacientes eliminados podem ter voltado".to_owned(),
         state: ("Aguarda o encarregado".to_owned(), "warn"),
-        is_task: open.list_awaits(req),
+        is_task: open.list_awaits_person(req),
         action: DECIDE,
     })
 }
 
-async fn half_lifted_holds(req: &StaffRequest) -> Result<Vec<OverviewItem>, Problem> {
+async fn half_lifted_hold_items(req: &StaffRequest) -> Result<Vec<OverviewItem>, Problem> {
     let all = req.client.holds(v1::ListHoldsRequest { read: Some(LOCAL), page: None });
-    let mut found: Vec<v1::Hold> = all.take(HOLDS_MAX).try_collect().await?;
-    found.retain(|hold| !hold.lifted_by.is_empty());
-    let patients = PatientList::read(req, found.iter().map(|hold| hold.patient_id.clone()).collect()).await?;
+    let mut holds: Vec<v1::Hold> = all.take(HOLDS_MAX).try_collect().await?;
+    holds.retain(|hold| !hold.lifted_by.is_empty());
+    let patients = PatientList::read(req, holds.iter().map(|hold| hold.patient_id.clone()).collect()).await?;
     let item = |hold: &v1::Hold| OverviewItem {
         href: patient::href(&hold.patient_id),
         title: format!("Retirar o bloqueio legal de {}", patients.name(&hold.patient_id)),
@@ -137,11 +144,11 @@ async fn half_lifted_holds(req: &StaffRequest) -> Result<Vec<OverviewItem>, Prob
         is_task: hold.lifted_by != req.person.id,
         action: DECIDE,
     };
-    Ok(found.iter().map(item).collect())
+    Ok(holds.iter().map(item).collect())
 }
 
-impl Overview<'_> {
-    fn sets_retention(&self) -> bool {
+impl OverviewPage<'_> {
+    fn may_set_retention(&self) -> bool {
         acts_as_officer(self.req)
     }
 }

@@ -1,6 +1,6 @@
 //! *Ajustes*: the limits of alerts, and the calendar of deadlines.
 
-use super::{acts_as_officer, change_as_officer, check_role, page, problem};
+use super::{acts_as_officer, change_as_officer, check_role, privacy_problem, render_page};
 use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
@@ -16,7 +16,7 @@ const LEAP_YEAR: i16 = 2024;
 
 #[derive(Template)]
 #[template(path = "privacy/settings.html")]
-struct Settings<'a> {
+struct SettingsPage<'a> {
     fields: &'a FormFields,
     is_officer: bool,
 }
@@ -24,7 +24,7 @@ struct Settings<'a> {
 pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     check_role(&req)?;
     if req.http.problem.is_none() || !acts_as_officer(&req) {
-        let dpo_tasks = req.client.get_desk(v1::GetDeskRequest { read: Some(LOCAL) }).await.map_err(problem)?;
+        let dpo_tasks = req.client.get_desk(v1::GetDeskRequest { read: Some(LOCAL) }).await.map_err(privacy_problem)?;
         let now = dpo_tasks.settings.unwrap_or_default();
         let fields = &mut req.http.fields;
         fields.replace("prontuarios", now.charts_per_hour);
@@ -36,17 +36,17 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
         let days: Vec<String> = now.holidays.iter().map(|day| day.rsplit('-').collect::<Vec<_>>().join("/")).collect();
         fields.replace("texto", days.join("\n"));
     }
-    page(&req, PATH, &Settings { fields: &req.http.fields, is_officer: acts_as_officer(&req) })
+    render_page(&req, PATH, &SettingsPage { fields: &req.http.fields, is_officer: acts_as_officer(&req) })
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
-    match change_as_officer(&req, write(&req)).await {
+    match change_as_officer(&req, save_settings(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+async fn save_settings(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let number = |name| fields.get(name).parse::<u32>().ok();
     let limit = |name| {
@@ -62,17 +62,18 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
         failed_sign_ins: limit("tentativas")?,
         refused_reads: limit("recusas")?,
         small_business: fields.has("pequeno"),
-        holidays: holidays(fields.get("texto"))?,
+        holidays: parse_holidays(fields.get("texto"))?,
     };
     let request = v1::SetDeskSettingsRequest { header: None, settings: Some(settings) };
-    req.client.set_desk_settings(request).await.map_err(problem)?;
+    req.client.set_desk_settings(request).await.map_err(privacy_problem)?;
     Ok(format!("{PATH}?salvo=1"))
 }
 
-fn holidays(text: &str) -> Result<Vec<String>, Problem> {
+fn parse_holidays(text: &str) -> Result<Vec<String>, Problem> {
     let typed = text.split([' ', '\n', ',', ';']).filter(|word| !word.is_empty());
     let unknown = |word| Problem::invalid(&format!("O feriado “{word}” não é uma data como 25/01 ou 09/02/2027."));
-    let days: Vec<String> = typed.map(|word| holiday(word).ok_or_else(|| unknown(word))).collect::<Result<_, _>>()?;
+    let days: Vec<String> =
+        typed.map(|word| parse_holiday(word).ok_or_else(|| unknown(word))).collect::<Result<_, _>>()?;
     if days.len() > HOLIDAYS_MAX {
         return Err(Problem::invalid(&format!(
             "Cabem até {HOLIDAYS_MAX} feriados. Apague os dos anos que já passaram."
@@ -82,7 +83,7 @@ fn holidays(text: &str) -> Result<Vec<String>, Problem> {
 }
 
 /// Converts "25/01" or "09/02/2027" to the node's format.
-fn holiday(typed: &str) -> Option<String> {
+fn parse_holiday(typed: &str) -> Option<String> {
     let date = |year, month: &str, day: &str| Date::new(year, month.parse().ok()?, day.parse().ok()?).ok();
     match typed.split('/').collect::<Vec<_>>()[..] {
         [day, month] => Some(date(LEAP_YEAR, month, day)?.strftime("%m-%d").to_string()),
@@ -94,8 +95,8 @@ fn holiday(typed: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn holidays_are_typed_with_the_day_first() {
-        let read = |text| super::holidays(text).ok();
+    fn holiday_input_is_parsed_as_day_then_month() {
+        let read = |text| super::parse_holidays(text).ok();
         assert_eq!(read("25/1\n29/02, 09/02/2027"), Some(["01-25", "02-29", "2027-02-09"].map(String::from).into()));
         assert_eq!(["31/02", "01/25", "09/02/27", "Carnaval"].map(read), [None, None, None, None]);
     }

@@ -99,7 +99,7 @@ pub(super) fn summary(zone: &Zone, erasure: &v1::Erasure) -> String {
 }
 
 /// Explains why an erasure was cancelled. `person` is who cancelled it, if a person did.
-pub(super) fn why_cancelled(cause: ErasureInterruption, person: &str) -> String {
+pub(super) fn cancellation_reason(cause: ErasureInterruption, person: &str) -> String {
     match cause {
         ErasureInterruption::Person => return format!("Quem cancelou foi {person}."),
         ErasureInterruption::Hold => "Um dos pacientes foi posto sob bloqueio legal.",
@@ -118,7 +118,7 @@ pub(super) fn why_cancelled(cause: ErasureInterruption, person: &str) -> String 
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_deadline_is_red_from_its_last_day_on() {
+    fn deadline_is_shown_red_from_its_last_day() {
         let told = [-3, -1, 0, 1, 15].map(super::days_left).map(|(word, tone)| format!("{word} {tone}"));
         assert_eq!(
             told,
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn the_time_left_is_rounded_up() {
+    fn remaining_wait_is_rounded_up() {
         let told = [7 * 1_440 + 10, 6 * 1_440 + 20, 1_440, 61, 10].map(super::time_left);
         assert_eq!(
             told,

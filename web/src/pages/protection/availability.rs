@@ -20,18 +20,18 @@ pub(super) struct AvailabilityBar {
 }
 
 /// Returns the time range of each day, oldest first. Today's range ends at `now_ms`.
-fn periods(zone: &Zone, now_ms: i64) -> impl Iterator<Item = Range<i64>> {
+fn day_ranges(zone: &Zone, now_ms: i64) -> impl Iterator<Item = Range<i64>> {
     let days = (1 - DAYS..=0).filter_map(move |back| zone.days(time::add_days(zone.day(now_ms), back), 1).ok());
     days.map(move |day| day.start..day.end.min(now_ms))
 }
 
 pub(super) fn first_day(zone: &Zone, report: &v1::GetProtectionResponse) -> String {
-    periods(zone, report.now_ms).next().map(|day| zone.short_day(day.start)).unwrap_or_default()
+    day_ranges(zone, report.now_ms).next().map(|day| zone.short_day(day.start)).unwrap_or_default()
 }
 
 /// For each day, whether a restore reaches it.
-pub(super) fn restorable(zone: &Zone, report: &v1::GetProtectionResponse) -> Vec<bool> {
-    periods(zone, report.now_ms).map(|day| (1..=day.end).contains(&report.archived_since_ms)).collect()
+pub(super) fn restorable_days(zone: &Zone, report: &v1::GetProtectionResponse) -> Vec<bool> {
+    day_ranges(zone, report.now_ms).map(|day| (1..=day.end).contains(&report.archived_since_ms)).collect()
 }
 
 impl AvailabilityBar {
@@ -39,7 +39,7 @@ impl AvailabilityBar {
         let mut days = Vec::new();
         let mut total_ms = 0;
         let mut last = None;
-        for day in periods(zone, now_ms) {
+        for day in day_ranges(zone, now_ms) {
             let out_ms: i64 =
                 place.outages.iter().map(|one| (one.to_ms.min(day.end) - one.from_ms.max(day.start)).max(0)).sum();
             let is_out_now = day.end == now_ms && place.outages.iter().any(|one| one.to_ms == now_ms);
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_day_is_green_only_if_it_is_known_and_an_outage_counts_on_each_of_its_days() {
+    fn day_is_green_only_if_monitored_and_free_of_outages() {
         // 19 April 2027 in São Paulo is day 0.
         let at = |day: i64, minute: i64| 1_808_103_600_000 + day * 86_400_000 + minute * 60_000;
         let place = v1::ProtectionPlace {
@@ -78,7 +78,7 @@ mod tests {
             known_to_ms: at(-1, 600),
             ..Default::default()
         };
-        let bar = AvailabilityBar::of(&place, &Zone::named("America/Sao_Paulo"), at(0, 600));
+        let bar = AvailabilityBar::of(&place, &Zone::from_name("America/Sao_Paulo"), at(0, 600));
         let tones = Vec::from_iter(bar.days.iter().map(|(tone, _)| *tone));
         assert_eq!(tones[23..], ["mute", "good", "warn", "bad", "good", "mute", "mute"]);
         assert!(bar.summary.starts_with("1 h 35 min fora; última vez em 16 abr"), "{}", bar.summary);

@@ -3,7 +3,7 @@
 use crate::common::time;
 use crate::common::time::Zone;
 use plantao_messages::protection::duration;
-use plantao_messages::{Lang, size};
+use plantao_messages::{Lang, format_size};
 use plantao_proto::public::v1::{self, BackupState};
 
 pub(super) struct ComputerCard {
@@ -69,7 +69,7 @@ fn facts(computer: &v1::Computer, zone: &Zone) -> Vec<String> {
     }
     let mut facts = vec![match computer.last_protected_ms {
         0 => "Nenhum backup protegido.".to_owned(),
-        at => format!("Último backup protegido: {} ({}).", zone.weekday_moment(at), time::ago(at)),
+        at => format!("Último backup protegido: {} ({}).", zone.weekday_moment(at), time::format_age(at)),
     }];
     if computer.state() == BackupState::OnlyInUnit {
         let left = match computer.time_left_ms.map(|ms| i64::try_from(ms).unwrap_or(i64::MAX)) {
@@ -84,7 +84,7 @@ fn facts(computer: &v1::Computer, zone: &Zone) -> Vec<String> {
     if computer.pruning_until_ms != 0 {
         facts.push(format!("A TI liberou a exclusão de backups até as {}.", zone.clock(computer.pruning_until_ms)));
     }
-    let [used, quota] = [computer.used_bytes, computer.quota_bytes].map(|bytes| size(Lang::PtBr, bytes));
+    let [used, quota] = [computer.used_bytes, computer.quota_bytes].map(|bytes| format_size(Lang::PtBr, bytes));
     facts.push(format!("Usa {used} de {quota}."));
     facts
 }
@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     fn card(computer: &v1::Computer) -> ComputerCard {
-        ComputerCard::of(computer, "Centro", &Zone::named("America/Sao_Paulo"))
+        ComputerCard::of(computer, "Centro", &Zone::from_name("America/Sao_Paulo"))
     }
 
     fn in_state(state: BackupState) -> v1::Computer {
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_protected_backup_hides_no_problem() {
+    fn computer_card_shows_problems_despite_an_earlier_protected_backup() {
         let protected = || in_state(BackupState::Protected);
         assert_eq!((card(&protected()).word, card(&protected()).tone), ("Protegido", "good"));
         for (computer, word) in [
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_backup_at_one_site_shows_the_time_left_if_it_is_known() {
+    fn single_site_backup_shows_time_until_protected_if_known() {
         let facts = |time_left_ms| card(&v1::Computer { time_left_ms, ..in_state(BackupState::OnlyInUnit) }).facts;
         assert!(facts(Some(402_000))[1].ends_with("segunda cópia: 6 min 42 s."));
         assert!(facts(None)[1].ends_with("não há previsão para a segunda cópia."));

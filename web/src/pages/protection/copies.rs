@@ -7,15 +7,15 @@ use plantao_proto::public::v1::{self, protection_place::State};
 /// A table cell's CSS class and text.
 pub(super) type Cell = (&'static str, String);
 
-pub(super) struct Row<'a> {
+pub(super) struct CopyRow<'a> {
     pub(super) name: &'a str,
     pub(super) kind: &'static str,
     /// The records, the images, and the last check.
     pub(super) cells: [Cell; 3],
 }
 
-pub(super) fn rows<'a>(zone: &Zone, report: &'a v1::GetProtectionResponse) -> Vec<Row<'a>> {
-    report.backups.iter().map(|backup| of_backup(zone, backup, report.now_ms)).collect()
+pub(super) fn rows<'a>(zone: &Zone, report: &'a v1::GetProtectionResponse) -> Vec<CopyRow<'a>> {
+    report.backups.iter().map(|backup| backup_row(zone, backup, report.now_ms)).collect()
 }
 
 /// Whether the clinic lacks a backup disk. A bucket counts as a disk, and a folder does not.
@@ -23,7 +23,7 @@ pub(super) fn lacks_disk(report: &v1::GetProtectionResponse) -> bool {
     report.backups.iter().all(|backup| backup.folder)
 }
 
-pub(super) fn of_place(zone: &Zone, place: &v1::ProtectionPlace) -> [Cell; 2] {
+pub(super) fn node_copy_cells(zone: &Zone, place: &v1::ProtectionPlace) -> [Cell; 2] {
     let unknown = || ("mute", "não se sabe".to_owned());
     // Ignore a silent node's proof of its copy, because the proof may predate the silence.
     let copy = place.copy.filter(|_| !matches!(place.state(), State::Silent | State::Unspecified));
@@ -37,7 +37,7 @@ pub(super) fn of_place(zone: &Zone, place: &v1::ProtectionPlace) -> [Cell; 2] {
     };
     let images = copy.map_or_else(unknown, |copy| match copy.missing_chunks {
         0 if copy.expected_chunks == 0 => ("good", "nenhuma".to_owned()),
-        0 => ("good", format!("lidas {}", time::ago(copy.checked_ms))),
+        0 => ("good", format!("lidas {}", time::format_age(copy.checked_ms))),
         missing => {
             ("warn", format!("faltam {} %", missing.saturating_mul(100).div_ceil(copy.expected_chunks.max(missing))))
         }
@@ -45,7 +45,7 @@ pub(super) fn of_place(zone: &Zone, place: &v1::ProtectionPlace) -> [Cell; 2] {
     [records, images]
 }
 
-fn of_backup<'a>(zone: &Zone, backup: &'a v1::ProtectionBackup, now_ms: i64) -> Row<'a> {
+fn backup_row<'a>(zone: &Zone, backup: &'a v1::ProtectionBackup, now_ms: i64) -> CopyRow<'a> {
     let is_late = now_ms > backup.due_ms;
     let until = format!("até {}", zone.short_day(backup.updated_ms));
     let records = (if is_late { "warn" } else { "good" }, until);
@@ -55,7 +55,7 @@ fn of_backup<'a>(zone: &Zone, backup: &'a v1::ProtectionBackup, now_ms: i64) -> 
         _ if is_late => ("warn", format!("atrasada desde {}", zone.short_day(backup.due_ms))),
         v1::ProtectionBackup { plugged_in: true, .. } => ("warn", "continua conectado".to_owned()),
         v1::ProtectionBackup { tried_ms: 0, folder: false, .. } => ("warn", "falta restaurar em teste".to_owned()),
-        _ if backup.bucket || backup.folder => ("", time::ago(backup.updated_ms)),
+        _ if backup.bucket || backup.folder => ("", time::format_age(backup.updated_ms)),
         _ => ("booked", format!("conecte até {}", zone.short_day(backup.due_ms))),
     };
     let kind = match (backup.bucket, backup.folder) {
@@ -64,5 +64,5 @@ fn of_backup<'a>(zone: &Zone, backup: &'a v1::ProtectionBackup, now_ms: i64) -> 
         _ => "disco",
     };
     let name = backup.name.split_once("://").map_or(backup.name.as_str(), |(_, name)| name);
-    Row { name, kind, cells: [records, images, next] }
+    CopyRow { name, kind, cells: [records, images, next] }
 }

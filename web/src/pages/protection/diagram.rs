@@ -58,7 +58,7 @@ impl<'a> ClusterDiagram<'a> {
             boxes.push(NodeBox { place, x: nth % 2 * (WIDTH - BOX_WIDTH), y, is_on_top: false });
         }
         let mut links = Vec::new();
-        let mut sentences = succession(&report.places);
+        let mut sentences = describe_next_failure(&report.places);
         for link in &report.links {
             let mut ends =
                 boxes.iter().filter(|one| [link.one_node_id, link.other_node_id].contains(&one.place.node_id));
@@ -114,7 +114,7 @@ impl NodeBox<'_> {
 }
 
 /// Describes the consequences if one more server stops.
-fn succession(places: &[v1::ProtectionPlace]) -> Vec<String> {
+fn describe_next_failure(places: &[v1::ProtectionPlace]) -> Vec<String> {
     let names = |holds: fn(&v1::ProtectionPlace) -> bool| {
         Vec::from_iter(places.iter().filter(|place| holds(place)).map(|place| place.name.as_str())).join(" ou ")
     };

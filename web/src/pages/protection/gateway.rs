@@ -33,11 +33,11 @@ impl<'a> GatewaySection<'a> {
     }
 
     /// Returns the browsers that use this server and must keep working in an outage.
-    pub(super) fn needed_at(&self, node: &str) -> impl Iterator<Item = &v1::Device> {
+    pub(super) fn required_devices_at(&self, node: &str) -> impl Iterator<Item = &v1::Device> {
         self.devices.iter().filter(move |device| device.node_name == node && !device.excused)
     }
 
-    fn decides(&self) -> bool {
+    fn may_decide(&self) -> bool {
         self.req.has_role(Kind::Manager)
     }
 
@@ -47,7 +47,7 @@ impl<'a> GatewaySection<'a> {
         let is_ready = self.units.iter().any(|unit| {
             unit.node_name == http.cluster_view.name && ["", "unready-browser", UNPROVED].contains(&unit.lack.as_str())
         });
-        self.decides() && is_ready && http.gateway_client().is_none() && !http.app.gateway.is_rehearsing()
+        self.may_decide() && is_ready && http.gateway_client().is_none() && !http.app.gateway.is_rehearsing()
     }
 
     fn suspended(&self) -> usize {
@@ -60,17 +60,17 @@ fn hexadecimal(id: &[u8]) -> String {
 }
 
 /// Handles this section's forms. Returns `None` if the form belongs to another section.
-pub(super) async fn change(req: &StaffRequest) -> Option<Result<String, Problem>> {
+pub(super) async fn handle_gateway_form(req: &StaffRequest) -> Option<Result<String, Problem>> {
     Some(match req.http.fields.get("acao") {
-        "ensaiar" => rehearse(req).await,
-        "dispensar" | "contar" => excuse(req).await,
+        "ensaiar" => start_rehearsal(req).await,
+        "dispensar" | "contar" => excuse_device(req).await,
         "manter" => decide_on_browsers(req, true).await,
         "encerrar" => decide_on_browsers(req, false).await,
         _ => return None,
     })
 }
 
-async fn rehearse(req: &StaffRequest) -> Result<String, Problem> {
+async fn start_rehearsal(req: &StaffRequest) -> Result<String, Problem> {
     if !GatewaySection::of(req).await.is_some_and(|section| section.can_rehearse()) {
         return Err(Problem::new(
             StatusCode::CONFLICT,
@@ -78,11 +78,11 @@ async fn rehearse(req: &StaffRequest) -> Result<String, Problem> {
             "Veja na linha desta unidade o que falta.",
         ));
     }
-    req.http.app.gateway.rehearse();
+    req.http.app.gateway.start_rehearsal();
     Ok("/protecao?ensaio=1".to_owned())
 }
 
-async fn excuse(req: &StaffRequest) -> Result<String, Problem> {
+async fn excuse_device(req: &StaffRequest) -> Result<String, Problem> {
     let (fields, gateway) = (&req.http.fields, &req.http.app.gateway);
     let id = HEXLOWER.decode(fields.get("aparelho").as_bytes()).map_err(|_| Problem::field("aparelho"))?;
     let excused = fields.get("acao") == "dispensar";

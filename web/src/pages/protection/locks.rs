@@ -2,14 +2,14 @@
 
 use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
-use crate::pages::privacy::check_tick;
+use crate::pages::privacy::check_acknowledged;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::http::StatusCode;
 use plantao_client::Error;
 use plantao_messages::{Lang, say};
 use plantao_net::identity::Kind;
-use plantao_privacy::theft::{describe_state, unresponsive_unlock_servers, with_lock_timeouts};
+use plantao_privacy::theft::{lock_state_texts, unresponsive_unlock_servers, with_lock_timeouts};
 use plantao_proto::public::v1::{self, LockState};
 
 #[derive(Template)]
@@ -36,11 +36,11 @@ struct LockTile {
 #[derive(Template)]
 #[template(path = "protection_order.html")]
 struct LocksOnlyPage {
-    outcome: Option<OrderOutcome>,
+    outcome: Option<LockOrderOutcome>,
     section: LocksSection,
 }
 
-pub(super) struct OrderOutcome {
+pub(super) struct LockOrderOutcome {
     is_complete: bool,
     title: String,
     lines: Vec<String>,
@@ -62,7 +62,7 @@ impl LocksSection {
     }
 
     /// Returns the CSS class and label of a server's lock, for that server's row.
-    pub(super) fn of_node(&self, node_id: u64) -> Option<(&'static str, String)> {
+    pub(super) fn node_lock_label(&self, node_id: u64) -> Option<(&'static str, String)> {
         let tile = self.tiles.iter().flatten().find(|tile| tile.node_id == node_id)?;
         Some((tile.tone, tile.word.to_lowercase()))
     }
@@ -71,7 +71,7 @@ impl LocksSection {
         self.tiles.iter().flatten().any(|tile| tile.can_block || tile.can_allow)
     }
 
-    pub(super) fn alone(self, req: &StaffRequest, outcome: Option<OrderOutcome>) -> PageResult {
+    pub(super) fn render_as_page(self, req: &StaffRequest, outcome: Option<LockOrderOutcome>) -> PageResult {
         req.page("Proteção", &LocksOnlyPage { outcome, section: self })
     }
 }
@@ -79,7 +79,7 @@ impl LocksSection {
 impl LockTile {
     fn of(req: &StaffRequest, server: &v1::ComputerLock) -> Self {
         let state = server.state();
-        let (word, meaning) = describe_state(Lang::PtBr, server.state());
+        let (word, meaning) = lock_state_texts(Lang::PtBr, server.state());
         let has_lock = matches!(state, LockState::Locked | LockState::OldKeysMayRemain);
         let mut facts = vec![meaning];
         match state {
@@ -88,7 +88,7 @@ impl LockTile {
             _ => facts.push("Peça à TI para trancá-lo. Se ele foi furtado, ligue para ela agora.".to_owned()),
         }
         if has_lock {
-            facts.extend(condition(req, server));
+            facts.extend(describe_lock_state(req, server));
         }
         let decides = has_lock && req.has_role(Kind::Manager);
         let http = &req.http;
@@ -110,7 +110,7 @@ impl LockTile {
 }
 
 /// Describes the current state of a server that has a lock.
-fn condition(req: &StaffRequest, server: &v1::ComputerLock) -> Vec<String> {
+fn describe_lock_state(req: &StaffRequest, server: &v1::ComputerLock) -> Vec<String> {
     let mut facts = vec![match server.last_open_ms {
         _ if server.is_running => "Está ligado e funcionando.".to_owned(),
         0 => "Não responde.".to_owned(),
@@ -152,15 +152,15 @@ impl LockOrder {
             Ok(answer) => {
                 let tiles = Some(answer.computer.iter().map(|one| LockTile::of(&req, one)).collect());
                 LocksSection { tiles, is_through_gateway: req.http.gateway_client().is_some() }
-                    .alone(&req, Some(self.outcome(&answer)))
+                    .render_as_page(&req, Some(self.outcome(&answer)))
             }
-            Err(problem) => LocksSection::of(&req).await.alone(&req.with_problem(problem), None),
+            Err(problem) => LocksSection::of(&req).await.render_as_page(&req.with_problem(problem), None),
         }
     }
 
     async fn send(self, req: &StaffRequest) -> Result<v1::OrderLockResponse, Problem> {
         if self == Self::Allow {
-            check_tick(req)?;
+            check_acknowledged(req)?;
         }
         let request = v1::OrderLockRequest { node_id: req.http.fields.parsed("no")?, block: self == Self::Block };
         with_lock_timeouts(&req.client).order_lock(request).await.map_err(|error| match error {
@@ -173,14 +173,14 @@ impl LockOrder {
         })
     }
 
-    fn outcome(self, answer: &v1::OrderLockResponse) -> OrderOutcome {
+    fn outcome(self, answer: &v1::OrderLockResponse) -> LockOrderOutcome {
         let server = answer.computer.clone().unwrap_or_default();
         let name = &server.name;
         let silent = unresponsive_unlock_servers(&server);
         let blocks = self == Self::Block;
         if server.is_blocked != blocks {
             let lines = vec!["Outra pessoa pode ter dado a ordem contrária. Repita, e ligue para a TI.".to_owned()];
-            return OrderOutcome { is_complete: false, title: "A ordem não está valendo".to_owned(), lines };
+            return LockOrderOutcome { is_complete: false, title: "A ordem não está valendo".to_owned(), lines };
         }
         let is_complete = silent.is_empty() && answer.is_logged;
         let title = match self {
@@ -226,7 +226,7 @@ impl LockOrder {
                     .to_owned(),
             );
         }
-        OrderOutcome { is_complete, title, lines }
+        LockOrderOutcome { is_complete, title, lines }
     }
 }
 

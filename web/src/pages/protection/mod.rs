@@ -11,7 +11,7 @@ mod rows;
 mod tasks;
 mod verdict;
 
-use super::privacy::{check_tick, problem};
+use super::privacy::{check_acknowledged, privacy_problem};
 use super::shared::claims::ClaimView;
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
@@ -46,7 +46,7 @@ struct ProtectionPage<'a> {
     req: &'a StaffRequest,
     report: &'a v1::GetProtectionResponse,
     rows: Vec<rows::ServerRow<'a>>,
-    tasks: tasks::Tasks,
+    tasks: tasks::ManagerTasks,
     /// The backup clients, those with problems first.
     computers: Vec<ComputerCard>,
     decides: bool,
@@ -60,24 +60,24 @@ pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     let patient = req.client.with_policy(policy);
     let report = async {
         let protection = patient.get_protection(v1::GetProtectionRequest {}).await?;
-        Ok::<_, Problem>((protection, handover_tasks::computers(&req).await?))
+        Ok::<_, Problem>((protection, handover_tasks::list_computers(&req).await?))
     };
     let (report, locks) = tokio::join!(report, locks::LocksSection::of(&req));
     let (report, all) = match report {
         Ok(report) => report,
         // Show the locks even without the report: a theft may have cost the majority, and blocking a server needs none.
-        Err(problem) if locks.has_buttons() => return locks.alone(&req.with_problem(problem), None),
+        Err(problem) if locks.has_buttons() => return locks.render_as_page(&req.with_problem(problem), None),
         Err(problem) => return Err(problem),
     };
     // Reload the cluster's state, because the report can take seconds, and the header must not contradict it.
     req.http.cluster_view = req.http.app.cluster_view.borrow().clone();
-    req.handover_tasks = handover_tasks::count_among(&req, &all);
+    req.handover_tasks = handover_tasks::count_and_cache(&req, &all);
     let mut computers: Vec<ComputerCard> =
         all.iter().map(|one| ComputerCard::of(one, unit_name(&req, one), &req.zone)).collect();
     computers.sort_by_key(|card| card.advice.is_empty());
     let decides = handover_tasks::can_decide(&req);
     let gateway = gateway::GatewaySection::of(&req).await;
-    let (report, tasks) = (&report, tasks::Tasks::of(&report));
+    let (report, tasks) = (&report, tasks::ManagerTasks::of(&report));
     let rows = rows::ServerRow::all(report, &req.zone, &locks, gateway.as_ref());
     req.page("Proteção", &ProtectionPage { req: &req, report, rows, tasks, computers, decides, locks, gateway })
 }
@@ -107,7 +107,7 @@ impl ProtectionPage<'_> {
     }
 
     /// The page on which this person can do a task.
-    fn button<'t>(&self, task: &'t tasks::Task) -> Option<&'t (String, String)> {
+    fn button<'t>(&self, task: &'t tasks::ManagerTask) -> Option<&'t (String, String)> {
         let may_act = |address: &str| {
             address.starts_with("/ajuda") || (self.req.has_role(Kind::Manager) && self.req.works_fully())
         };
@@ -122,7 +122,7 @@ pub(super) async fn save(req: StaffRequest) -> PageResult {
     if let Some(order) = locks::LockOrder::of(&req.http.fields) {
         return order.submit(req).await;
     }
-    let answer = req.change_with_majority(decide(&req)).await;
+    let answer = req.run_majority_change(decide_handover(&req)).await;
     req.http.app.handovers.clear();
     match answer {
         Err(problem) => show(req.with_problem(problem)).await,
@@ -131,29 +131,29 @@ pub(super) async fn save(req: StaffRequest) -> PageResult {
 }
 
 /// The form names the handover that the person saw, so it never confirms a later one.
-async fn decide(req: &StaffRequest) -> Result<String, Problem> {
-    if let Some(changed) = gateway::change(req).await {
+async fn decide_handover(req: &StaffRequest) -> Result<String, Problem> {
+    if let Some(changed) = gateway::handle_gateway_form(req).await {
         return changed;
     }
     let fields = &req.http.fields;
     let name = fields.get("computador").to_owned();
     let number = fields.parsed("pedido")?;
-    let all = handover_tasks::computers(req).await?;
+    let all = handover_tasks::list_computers(req).await?;
     let computer = all.iter().find(|one| one.name == name).ok_or_else(Problem::not_found)?;
     // The manager's right holds in the computer's unit, which need not be the unit of this page.
     let client = match req.units.iter().find(|unit| unit.id == computer.unit_id) {
-        Some(unit) => req.client_in(unit)?,
+        Some(unit) => req.client_in_unit(unit)?,
         None => req.client_for_all_units()?,
     };
     match fields.get("acao") {
         "confirmar" => {
-            check_tick(req)?;
+            check_acknowledged(req)?;
             client.confirm_handover(v1::ConfirmHandoverRequest { header: None, name, number }).await
         }
         "recusar" => client.decline_handover(v1::DeclineHandoverRequest { header: None, name, number }).await,
         _ => return Err(Problem::not_found()),
     }
-    .map_err(problem)?;
+    .map_err(privacy_problem)?;
     Ok("/protecao?salvo=1".to_owned())
 }
 
@@ -162,6 +162,6 @@ fn unit_name<'a>(req: &'a StaffRequest, computer: &'a v1::Computer) -> &'a str {
 }
 
 /// Formats the requester as `plantao audit list` does. A manager cannot look up the name in an operator's certificate.
-fn asker(handover: &v1::Handover) -> String {
+fn requester_name(handover: &v1::Handover) -> String {
     id_text(&handover.asked_by)
 }

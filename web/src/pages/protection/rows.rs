@@ -28,17 +28,18 @@ impl<'a> ServerRow<'a> {
             let mut cells = Vec::from_iter(report.claims.iter().filter(is_shown).filter_map(ClaimView::of));
             let failing = cells.iter().filter(|cell| cell.tone == "warn");
             let mut remarks = Vec::from_iter(failing.map(|cell| format!("{}? {}.", cell.title, cell.answer)));
-            let needed = Vec::from_iter(gateway.into_iter().flat_map(|gateway| gateway.needed_at(&place.name)));
+            let needed =
+                Vec::from_iter(gateway.into_iter().flat_map(|gateway| gateway.required_devices_at(&place.name)));
             let unready = needed.iter().filter(|device| !device.ready);
             remarks.extend(unready.clone().map(|device| format!("Falta o de {} ({}).", device.last_user, device.kind)));
             let ready = needed.len() - unready.count();
             let browsers = (!needed.is_empty())
                 .then(|| (if ready == needed.len() { "good" } else { "warn" }, format!("{ready} de {}", needed.len())));
-            let [records, images] = copies::of_place(zone, place);
+            let [records, images] = copies::node_copy_cells(zone, place);
             let others = [
                 ("Dados", Some(records)),
                 ("Imagens", Some(images)),
-                ("Tranca", locks.of_node(place.node_id)),
+                ("Tranca", locks.node_lock_label(place.node_id)),
                 ("Navegadores", browsers),
             ];
             cells.extend(others.into_iter().filter_map(|(label, cell)| {

@@ -4,14 +4,14 @@ use plantao_messages::manager_tasks::USE_FINDING_TITLE;
 use plantao_proto::public::v1::{self, ProtectionUrgency as Urgency};
 
 #[derive(Default)]
-pub(super) struct Tasks {
+pub(super) struct ManagerTasks {
     /// The open tasks, most urgent first.
-    pub(super) open: Vec<Task>,
+    pub(super) open: Vec<ManagerTask>,
     /// The known risks, the limits and the accepted risks.
-    pub(super) risks: Vec<Task>,
+    pub(super) risks: Vec<ManagerTask>,
 }
 
-pub(super) struct Task {
+pub(super) struct ManagerTask {
     pub(super) tone: &'static str,
     pub(super) urgency: String,
     pub(super) title: String,
@@ -21,14 +21,14 @@ pub(super) struct Task {
     pub(super) button: Option<(String, String)>,
 }
 
-impl Tasks {
+impl ManagerTasks {
     /// Items that the manager could not tell apart become one task.
     pub(super) fn of(report: &v1::GetProtectionResponse) -> Self {
         let mut tasks = Self::default();
         for item in &report.todo {
             let is_risk = matches!(item.urgency(), Urgency::Risk | Urgency::Limit | Urgency::Accepted);
             let list = if is_risk { &mut tasks.risks } else { &mut tasks.open };
-            let task = Task::of(item);
+            let task = ManagerTask::of(item);
             match list.iter_mut().find(|known| (&known.title, &known.step) == (&task.title, &task.step)) {
                 Some(known) => {
                     known.nodes.extend(task.nodes);
@@ -42,7 +42,7 @@ impl Tasks {
     }
 }
 
-impl Task {
+impl ManagerTask {
     fn of(item: &v1::ProtectionLine) -> Self {
         let (tone, step) = match item.urgency() {
             Urgency::Stopped => ("bad", item.step.clone()),

@@ -9,36 +9,36 @@ use plantao_proto::public::v1;
 
 #[derive(Template)]
 #[template(path = "extension.html")]
-struct Form<'a> {
+struct ExtensionForm<'a> {
     http: &'a BrowserRequest,
     until: String,
     is_done: bool,
 }
 
-fn page(http: &BrowserRequest, is_done: bool) -> PageResult {
-    let (Some(until_ms), Some(outbox)) = (http.cluster_view.extension(), &http.cluster_view.outbox) else {
+fn render_page(http: &BrowserRequest, is_done: bool) -> PageResult {
+    let (Some(until_ms), Some(outbox)) = (http.cluster_view.extended_deadline_ms(), &http.cluster_view.outbox) else {
         return Ok(Redirect::to("/").into_response());
     };
     http.page(
         None,
         "Prorrogar",
-        &Form { http, until: Zone::named(&outbox.time_zone).weekday_moment(until_ms), is_done },
+        &ExtensionForm { http, until: Zone::from_name(&outbox.time_zone).weekday_moment(until_ms), is_done },
     )
 }
 
 pub(crate) async fn form(http: BrowserRequest) -> PageResult {
-    page(&http, false)
+    render_page(&http, false)
 }
 
 pub(crate) async fn save(mut http: BrowserRequest) -> PageResult {
-    if http.cluster_view.extension().is_some() {
-        http.problem = extend(&http).await.err();
+    if http.cluster_view.extended_deadline_ms().is_some() {
+        http.problem = extend_provisional_work(&http).await.err();
     }
-    page(&http, http.problem.is_none())
+    render_page(&http, http.problem.is_none())
 }
 
-async fn extend(http: &BrowserRequest) -> Result<String, Problem> {
-    http.count_attempt()?;
+async fn extend_provisional_work(http: &BrowserRequest) -> Result<String, Problem> {
+    http.count_password_attempt()?;
     let [login, password, code] = ["usuario", "senha", "codigo"].map(|name| http.fields.get(name).to_owned());
     let request =
         v1::SignInRequest { login, password, code, outside: http.is_outside(), extend: true, ..Default::default() };

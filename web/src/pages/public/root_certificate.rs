@@ -21,7 +21,7 @@ struct TrustPage {
 
 pub(crate) async fn show(http: BrowserRequest) -> PageResult {
     let pem = http.root_pem()?;
-    let origin = http.origin_for_others();
+    let origin = http.origin_for_links();
     let host = origin.trim_start_matches("https://").rsplit_once(':').map_or("", |(host, _)| host);
     let address = format!("http://{host}:{}/certificado", http.app.options.http.port());
     let code = QrCode::new(&address).map_err(|_| Problem::not_found())?;

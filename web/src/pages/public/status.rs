@@ -6,7 +6,7 @@ use crate::common::problem::PageResult;
 use crate::common::time;
 use crate::gateway;
 use crate::gateway::BrowserId;
-use crate::pages::chart::alerts::current_digest;
+use crate::pages::chart::alerts::current_alerts_digest;
 use crate::pages::shared::claims::ClaimView;
 use crate::server::cookies::Cookie;
 use crate::session::banner::Banner;
@@ -96,7 +96,7 @@ async fn readiness(http: &BrowserRequest) -> String {
         return format!("Este navegador ({}) está usando outra unidade, pela internet.", gateway_client.code);
     }
     let unknown = format!("{NOT_READY}. Instale o certificado e entre uma vez em {}.", http.origin());
-    let browser = match (http.app.gateway.is_enabled(), BrowserId::of(&http.head.headers)) {
+    let browser = match (http.app.gateway.is_enabled(), BrowserId::from_headers(&http.head.headers)) {
         _ if http.cluster_view.service_state == ServiceState::Down || http.is_outside() => return String::new(),
         (None, _) => return String::new(),
         (Some(false), _) => return format!("{NOT_READY}: a TI não abriu o acesso de contingência."),
@@ -124,14 +124,14 @@ async fn readiness(http: &BrowserRequest) -> String {
     }
 }
 
-pub(crate) async fn root(http: BrowserRequest) -> PageResult {
+pub(crate) async fn download_root_certificate(http: BrowserRequest) -> PageResult {
     let headers = [("content-type", "application/x-pem-file"), ("content-disposition", "attachment")];
     Ok((headers, http.root_pem()?.to_owned()).into_response())
 }
 
 pub(crate) async fn heartbeat(http: BrowserRequest) -> PageResult {
-    let cluster_view = next_cluster_view(&http, None).await;
-    Ok(json(&heartbeat_body(&http, &cluster_view.version(None), cluster_view.service_state)))
+    let cluster_view = wait_for_view_change(&http, None).await;
+    Ok(json_response(&heartbeat_body(&http, &cluster_view.version(None), cluster_view.service_state)))
 }
 
 /// Answers the heartbeat of a signed-in page. The page must clear itself if its user has left or changed.
@@ -146,19 +146,19 @@ pub(crate) async fn heartbeat_of_person(http: BrowserRequest) -> PageResult {
     else {
         return Ok(StatusCode::UNAUTHORIZED.into_response());
     };
-    req.http.cluster_view = next_cluster_view(&req.http, Some(&req.unit.id)).await;
+    req.http.cluster_view = wait_for_view_change(&req.http, Some(&req.unit.id)).await;
     let version = req.http.cluster_view.current_version_of(Some(&req.unit.id), req.http.fields.get("versao"));
     let mut heartbeat_body = heartbeat_body(&req.http, &version, req.service_state());
     if req.service_state() != ServiceState::Down {
         let banner = Banner::of(&req.http, Some(&req)).shown.iter().map(Template::render).collect::<Result<_, _>>()?;
-        heartbeat_body["banner"] = unit_links::in_page(banner, &req.unit.slug).into();
+        heartbeat_body["banner"] = unit_links::add_unit_to_page(banner, &req.unit.slug).into();
         heartbeat_body["pending"] = req.pending().into();
         heartbeat_body["privacy"] = req.privacy_tasks.into();
         heartbeat_body["protection"] = req.handover_tasks.into();
         heartbeat_body["copies"] = req.copy_tasks.into();
         let version = req.http.fields.id("prontuario").ok().map(|id| req.http.cluster_view.chart_version(&id));
         if let Some(version) = version.filter(|version| version.as_str() != req.http.fields.get("visto")) {
-            match tokio::time::timeout(CHART_WAIT_MAX, Box::pin(current_digest(&req))).await {
+            match tokio::time::timeout(CHART_WAIT_MAX, Box::pin(current_alerts_digest(&req))).await {
                 Ok(Ok(digest)) => heartbeat_body["chart"] = serde_json::json!({"digest": digest, "version": version}),
                 // Each refusal is audited, so the page must stop asking.
                 Ok(Err(problem)) if problem.status.is_client_error() => heartbeat_body["chart"] = serde_json::json!({}),
@@ -166,11 +166,11 @@ pub(crate) async fn heartbeat_of_person(http: BrowserRequest) -> PageResult {
             }
         }
     }
-    Ok(json(&heartbeat_body))
+    Ok(json_response(&heartbeat_body))
 }
 
 /// Waits for the cluster's next state, and returns as soon as the open page's version is outdated.
-async fn next_cluster_view(http: &BrowserRequest, unit: Option<&[u8]>) -> ClusterView {
+async fn wait_for_view_change(http: &BrowserRequest, unit: Option<&[u8]>) -> ClusterView {
     let mut cluster_view = http.app.cluster_view.clone();
     let seen = http.fields.get("versao");
     drop(
@@ -192,6 +192,6 @@ fn heartbeat_body(http: &BrowserRequest, version: &str, service_state: ServiceSt
     serde_json::json!({"version": version, "tone": tone, "word": word, "door": gateway, "unlocked": unlocked})
 }
 
-fn json(heartbeat_body: &serde_json::Value) -> Response {
+fn json_response(heartbeat_body: &serde_json::Value) -> Response {
     ([("content-type", "application/json")], heartbeat_body.to_string()).into_response()
 }

@@ -26,7 +26,7 @@ impl AgendaView {
         Self { day, is_week: span == "semana", by_room: by == "sala", only: only.parse().ok() }
     }
 
-    pub(crate) fn of_agenda(fields: &FormFields, day: Date) -> Self {
+    pub(crate) fn from_agenda_query(fields: &FormFields, day: Date) -> Self {
         if fields.has("vista") {
             return Self::of(fields, day);
         }
@@ -36,7 +36,7 @@ impl AgendaView {
 
     /// Encodes the view as the value of the field `vista`.
     pub(crate) fn token(self) -> String {
-        format!("{}_{}_{}", self.span(), self.by(), self.only_text())
+        format!("{}_{}_{}", self.span_parameter(), self.grouping_parameter(), self.only_text())
     }
 
     pub(crate) fn href(self) -> String {
@@ -57,20 +57,20 @@ impl AgendaView {
     }
 
     /// Stores the receipt, and returns the URL at which this view shows it.
-    pub(crate) fn confirm(self, req: &StaffRequest, receipt: Receipt) -> Result<String, Problem> {
+    pub(crate) fn url_with_receipt(self, req: &StaffRequest, receipt: Receipt) -> Result<String, Problem> {
         Ok(format!("{}&feito={}", self.href(), store_receipt(req, receipt)?))
     }
 
-    pub(crate) const fn length(self) -> i8 {
+    pub(crate) const fn length_days(self) -> i8 {
         if self.is_week { 7 } else { 1 }
     }
 
-    pub(crate) fn first(self) -> Date {
+    pub(crate) fn first_day(self) -> Date {
         time::add_days(self.day, if self.is_week { -self.day.weekday().to_monday_zero_offset() } else { 0 })
     }
 
-    pub(crate) fn step(self, steps: i8) -> Self {
-        Self { day: time::add_days(self.day, steps * self.length()), ..self }
+    pub(crate) fn shifted_by(self, steps: i8) -> Self {
+        Self { day: time::add_days(self.day, steps * self.length_days()), ..self }
     }
 
     pub(crate) const fn as_day(self) -> Self {
@@ -82,19 +82,19 @@ impl AgendaView {
     }
 
     /// Switches the view between professionals and rooms.
-    pub(crate) const fn turned(self) -> Self {
+    pub(crate) const fn with_other_grouping(self) -> Self {
         Self { by_room: !self.by_room, only: None, ..self }
     }
 
-    pub(crate) fn narrowed(self, id: &str) -> Self {
+    pub(crate) fn filtered_to(self, id: &str) -> Self {
         Self { only: id.parse().ok(), ..self }
     }
 
-    pub(crate) const fn span(self) -> &'static str {
+    pub(crate) const fn span_parameter(self) -> &'static str {
         if self.is_week { "semana" } else { "dia" }
     }
 
-    pub(crate) const fn by(self) -> &'static str {
+    pub(crate) const fn grouping_parameter(self) -> &'static str {
         if self.by_room { "sala" } else { "profissional" }
     }
 
@@ -112,9 +112,9 @@ pub(crate) fn store_receipt(req: &StaffRequest, receipt: Receipt) -> Result<Id, 
 }
 
 /// Returns the receipt that the field `feito` names, unless expired. A provisional change's receipt expires on delivery.
-pub(crate) fn receipt(req: &StaffRequest) -> Option<Arc<Receipt>> {
+pub(crate) fn requested_receipt(req: &StaffRequest) -> Option<Arc<Receipt>> {
     let receipt = req.http.app.receipts.get(req.http.fields.get("feito").parse().ok()?, &req.person.id);
-    receipt.filter(|receipt| !(receipt.is_provisional && req.http.cluster_view.is_settled()))
+    receipt.filter(|receipt| !(receipt.is_provisional && req.http.cluster_view.is_outbox_settled()))
 }
 
 #[cfg(test)]
@@ -125,10 +125,14 @@ mod tests {
     fn view_round_trips_through_its_url_and_its_token() {
         let day = Date::constant(2026, 12, 22);
         let plain = AgendaView { day, is_week: false, by_room: false, only: None };
-        for view in [plain, AgendaView { only: Some(Id::from_bytes([7; 16])), ..plain.turned().as_week() }] {
+        for view in [plain, AgendaView { only: Some(Id::from_bytes([7; 16])), ..plain.with_other_grouping().as_week() }]
+        {
             let (href, token) = (view.href(), format!("vista={}", view.token()));
-            assert_eq!(AgendaView::of_agenda(&FormFields::parse(b"", href.trim_start_matches("/agenda?")), day), view);
-            assert_eq!(AgendaView::of_agenda(&FormFields::parse(b"", &token), day), view);
+            assert_eq!(
+                AgendaView::from_agenda_query(&FormFields::parse(b"", href.trim_start_matches("/agenda?")), day),
+                view
+            );
+            assert_eq!(AgendaView::from_agenda_query(&FormFields::parse(b"", &token), day), view);
         }
     }
 }

@@ -32,10 +32,10 @@ impl BookingHistory {
     /// Reads all versions of a booking in one audited read.
     pub(crate) async fn read(req: &StaffRequest, appointment_id: Bytes, read: v1::ReadOptions) -> Result<Self, Error> {
         let request = v1::ListAppointmentVersionsRequest { read: Some(read), appointment_id };
-        let found = req.client.list_appointment_versions(request).await?;
-        let mut versions = found.versions.into_iter();
+        let response = req.client.list_appointment_versions(request).await?;
+        let mut versions = response.versions.into_iter();
         let now = versions.next().ok_or(Error::Protocol("a booking without a version"))?;
-        Ok(Self { patient_id: found.patient_id, now, earlier: versions.collect() })
+        Ok(Self { patient_id: response.patient_id, now, earlier: versions.collect() })
     }
 
     pub(crate) fn slot(&self) -> v1::Slot {
@@ -65,7 +65,7 @@ impl BookingHistory {
         recent.map(|(at, version)| (version, describe_change(version, self.earlier.get(at + 1))))
     }
 
-    pub(crate) fn lines(&self, req: &StaffRequest, directory: &Directory) -> Vec<VersionRow> {
+    pub(crate) fn version_rows(&self, req: &StaffRequest, directory: &Directory) -> Vec<VersionRow> {
         let now = summary(req, directory, &self.now);
         let lines = self.versions().enumerate().map(|(at, version)| {
             let summary = summary(req, directory, version);
@@ -88,32 +88,32 @@ pub(crate) fn author(version: &v1::AppointmentVersion) -> &str {
     [&version.author_name, &version.author].into_iter().find(|name| !name.is_empty()).map_or("Alguém", String::as_str)
 }
 
-fn describe_change(version: &v1::AppointmentVersion, before: Option<&v1::AppointmentVersion>) -> &'static str {
-    let Some(before) = before else {
+fn describe_change(version: &v1::AppointmentVersion, previous: Option<&v1::AppointmentVersion>) -> &'static str {
+    let Some(previous) = previous else {
         return if version.version == 1 || is_provisional(version.version) { "agendou" } else { "alterou" };
     };
     match version.state() {
         _ if version.restored_version > 0 => "voltou a uma versão anterior",
-        state if state == before.state() => match (version.confirmed, before.confirmed) {
-            _ if (&version.slot, version.encaixe) != (&before.slot, before.encaixe) => "remarcou",
+        state if state == previous.state() => match (version.confirmed, previous.confirmed) {
+            _ if (&version.slot, version.encaixe) != (&previous.slot, previous.encaixe) => "remarcou",
             (true, false) => "anotou a confirmação",
             (false, true) => "retirou a confirmação",
-            _ if version.service != before.service => "corrigiu o serviço",
+            _ if version.service != previous.service => "corrigiu o serviço",
             _ => "alterou outros dados",
         },
         Arrived => "registrou a chegada",
         Closed => "encerrou o atendimento",
         Cancelled => "cancelou",
         NoShow => "registrou a falta",
-        Booked if before.state() == Cancelled => "desfez o cancelamento",
-        Booked if before.state() == Arrived => "remarcou",
+        Booked if previous.state() == Cancelled => "desfez o cancelamento",
+        Booked if previous.state() == Arrived => "remarcou",
         Booked | Unspecified => "desfez a falta",
     }
 }
 
 /// "terça, 22 de dezembro, 11:00–11:30 · Eduardo Rocha · Sala 1 · Retorno · Chegou"
 pub(crate) fn summary(req: &StaffRequest, directory: &Directory, version: &v1::AppointmentVersion) -> String {
-    let place = place(req, directory, &version.slot.clone().unwrap_or_default());
+    let place = format_slot(req, directory, &version.slot.clone().unwrap_or_default());
     let state =
         if version.confirmed && version.state() == Booked { "Confirmou" } else { words::state_label(version.state()) };
     let encaixe = if version.encaixe { words::encaixe(version.is_imported_encaixe) } else { "" };
@@ -121,12 +121,12 @@ pub(crate) fn summary(req: &StaffRequest, directory: &Directory, version: &v1::A
 }
 
 /// "terça, 22 de dezembro, 11:00–11:30 · Eduardo Rocha · Sala 1"
-pub(crate) fn place(req: &StaffRequest, directory: &Directory, slot: &v1::Slot) -> String {
-    join_parts(&[&time(req, slot), directory.name(&slot.practitioner_id), directory.name(&slot.room_id)])
+pub(crate) fn format_slot(req: &StaffRequest, directory: &Directory, slot: &v1::Slot) -> String {
+    join_parts(&[&format_slot_time(req, slot), directory.name(&slot.practitioner_id), directory.name(&slot.room_id)])
 }
 
 /// "terça, 22 de dezembro, 11:00–11:30"
-pub(crate) fn time(req: &StaffRequest, slot: &v1::Slot) -> String {
+pub(crate) fn format_slot_time(req: &StaffRequest, slot: &v1::Slot) -> String {
     format!("{}, {}", req.zone.spoken(req.zone.day(slot.start_ms)), req.zone.span(slot.start_ms, slot.end_ms))
 }
 

@@ -1,7 +1,7 @@
 //! Formats a claim that the node has already evaluated, for *Proteção* and *Posso atender?*. This module does no I/O.
 
 use plantao_messages::claims::Claim;
-use plantao_messages::{Lang, claims, span};
+use plantao_messages::{Lang, claims, format_span};
 use plantao_proto::public::v1;
 
 pub(crate) struct ClaimView {
@@ -18,14 +18,15 @@ impl ClaimView {
     /// Returns `None` for a kind of claim that only a newer release knows.
     pub(crate) fn of(claim: &v1::Claim) -> Option<Self> {
         let kind = Claim::from_name(&claim.kind)?;
-        let why = Lang::PtBr.say(claim.why());
+        let why = Lang::PtBr.say(claim.cause_text());
         let (tone, brief) = match claim.status() {
-            "holds" => ("good", format!("há {}", span(claim.age_ms))),
+            "holds" => ("good", format!("há {}", format_span(claim.age_ms))),
             "limit" => ("mute", "sem garantia".to_owned()),
             "fails" => ("warn", "não".to_owned()),
             _ => ("mute", "não se sabe".to_owned()),
         };
-        let answer = claims::answer(Lang::PtBr, claim.status(), (claim.age_ms, claim.read_age_ms), claim.left_ms, &why);
+        let answer =
+            claims::answer_sentence(Lang::PtBr, claim.status(), (claim.age_ms, claim.read_age_ms), claim.left_ms, &why);
         Some(Self { tone, label: kind.label(), title: kind.title(Lang::PtBr), answer, brief })
     }
 }

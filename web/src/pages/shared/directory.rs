@@ -5,7 +5,7 @@ use crate::session::staff_request::StaffRequest;
 use futures_util::TryStreamExt as _;
 use plantao_client::Error;
 use plantao_client::services::LOCAL;
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::ResourceKind;
 
@@ -37,23 +37,27 @@ impl Directory {
         let professionals =
             req.client.practitioners(v1::ListPractitionersRequest { read, unit_id: unit_id.clone(), page: None });
         let rooms = req.client.rooms(v1::ListRoomsRequest { read, unit_id, page: None });
-        let mut found = Self { professionals: Vec::new(), rooms: Vec::new(), retired: Vec::new() };
+        let mut directory = Self { professionals: Vec::new(), rooms: Vec::new(), retired: Vec::new() };
         for one in professionals.try_collect::<Vec<_>>().await? {
-            let list = if one.retired_ms == 0 { &mut found.professionals } else { &mut found.retired };
+            let list = if one.retired_ms == 0 { &mut directory.professionals } else { &mut directory.retired };
             list.push(entry(ResourceKind::Practitioner, one.id, one.name));
         }
         for one in rooms.try_collect::<Vec<_>>().await? {
-            let list = if one.retired_ms == 0 { &mut found.rooms } else { &mut found.retired };
+            let list = if one.retired_ms == 0 { &mut directory.rooms } else { &mut directory.retired };
             list.push(entry(ResourceKind::Room, one.id, one.name));
         }
-        for entries in [&mut found.professionals, &mut found.rooms, &mut found.retired] {
-            entries.sort_by_cached_key(|entry| fold(&entry.name));
+        for entries in [&mut directory.professionals, &mut directory.rooms, &mut directory.retired] {
+            entries.sort_by_cached_key(|entry| fold_case_and_accents(&entry.name));
         }
-        Ok(found)
+        Ok(directory)
     }
 
     /// Adds the professionals of other units, and the retired professionals and rooms, that have one of these slots.
-    pub(crate) async fn add_guests(&mut self, req: &StaffRequest, slots: &[&v1::Slot]) -> Result<(), Error> {
+    pub(crate) async fn add_guests_and_retired(
+        &mut self,
+        req: &StaffRequest,
+        slots: &[&v1::Slot],
+    ) -> Result<(), Error> {
         let is_booked = |one: &mut DirectoryEntry| {
             slots.iter().any(|slot| [&slot.practitioner_id, &slot.room_id].contains(&&one.resource.id))
         };

@@ -11,7 +11,7 @@ use axum::body::Bytes;
 use futures_util::TryStreamExt as _;
 use futures_util::future::try_join_all;
 use jiff::civil::Date;
-use plantao_client::patients::overlaps_another;
+use plantao_client::patients::overlaps_another_booking;
 use plantao_client::services::LOCAL;
 use plantao_client::{Cluster, Error};
 use plantao_fhir::readable;
@@ -23,7 +23,7 @@ use plantao_proto::public::v1::{self, AppointmentState};
 const REACH_MS: i64 = 100 * 365 * 86_400_000;
 
 /// How many bookings a page shows. The service of each is an audited read.
-pub(crate) struct BookingLimits {
+pub(crate) struct BookingListLimits {
     pub(crate) coming: usize,
     pub(crate) past: usize,
     pub(crate) has_cancelled: bool,
@@ -78,13 +78,15 @@ impl PatientBookings {
         req: &StaffRequest,
         places: &UnitDirectory,
         patient: &Bytes,
-        wanted: BookingLimits,
+        wanted: BookingListLimits,
     ) -> Result<Self, Problem> {
-        let lists = try_join_all(req.units.iter().map(|unit| in_unit(req, unit, patient)).collect::<Vec<_>>()).await?;
+        let lists =
+            try_join_all(req.units.iter().map(|unit| list_bookings_in_unit(req, unit, patient)).collect::<Vec<_>>())
+                .await?;
         let mut all: Vec<v1::Appointment> = lists.into_iter().flatten().collect();
         all.retain(|booking| wanted.has_cancelled || booking.state() != AppointmentState::Cancelled);
         all.sort_by_key(start_ms);
-        let midnight = req.zone.instant(req.zone.today(), jiff::civil::Time::MIN)?;
+        let midnight = req.zone.to_instant_ms(req.zone.today(), jiff::civil::Time::MIN)?;
         let (past, coming) = all.split_at(all.partition_point(|booking| start_ms(booking) < midnight));
         let shown: Vec<_> = coming.iter().take(wanted.coming).chain(past.iter().rev().take(wanted.past)).collect();
 
@@ -99,8 +101,8 @@ impl PatientBookings {
         Ok(Self {
             past: rows.split_off(coming.len().min(wanted.coming)),
             coming: rows,
-            gaps: crate::session::gaps::of_other_units(req),
-            undecided: pending_bookings::bookings(req, |whose, _| whose == patient).await,
+            gaps: crate::session::gaps::other_units_warning(req),
+            undecided: pending_bookings::list_pending_bookings(req, |whose, _| whose == patient).await,
             cancelling: (coming.len() > 1 && req.can_book())
                 .then(|| format!("/agendamento/cancelar?paciente={}", id_text(patient))),
             more_coming: coming.len().saturating_sub(wanted.coming),
@@ -113,11 +115,11 @@ impl PatientBookings {
     }
 
     /// Removes and returns today's booking in this unit from `coming`. Of several, prefers the booking that the URL names.
-    pub(crate) async fn take_today(&mut self, req: &StaffRequest) -> Option<TodaysBooking> {
+    pub(crate) async fn take_todays_booking(&mut self, req: &StaffRequest) -> Option<TodaysBooking> {
         let is_today =
             |row: &BookingRow| row.slot.unit_id == req.unit.id && req.zone.day(row.slot.start_ms) == req.zone.today();
         let is_named = |row: &BookingRow| id_text(&row.booking.id) == req.http.fields.get("agendamento");
-        let is_own = |row: &BookingRow| is_named(row) || req.attends_for(&row.slot.practitioner_id);
+        let is_own = |row: &BookingRow| is_named(row) || req.may_attend_patients_of(&row.slot.practitioner_id);
         let is_open =
             |row: &BookingRow| matches!(row.booking.state(), AppointmentState::Booked | AppointmentState::Arrived);
         let rank = |row: &BookingRow| {
@@ -130,7 +132,9 @@ impl PatientBookings {
         let printed_line = booking_history::join_parts(&[&format!("horário em {}", row.full_time), &row.service]);
         let state = match row.booking.state() {
             AppointmentState::Booked => String::new(),
-            AppointmentState::Arrived => format!("chegou {}", waiting(req, &row.booking).await).trim().to_owned(),
+            AppointmentState::Arrived => {
+                format!("chegou {}", format_waiting_time(req, &row.booking).await).trim().to_owned()
+            }
             _ => row.state.to_lowercase(),
         };
         let mut parts = vec![format!("hoje às {}", req.zone.clock(row.slot.start_ms)), row.service, state];
@@ -163,7 +167,7 @@ impl BookingRow {
         }
         let professional = professionals.iter().find(|one| one.id == slot.practitioner_id).map_or("", |one| &one.name);
         let (state, tone) = words::state(booking.state());
-        let content = with_content(&req.client_in(unit)?, booking).await?;
+        let content = read_booking_content(&req.client_in_unit(unit)?, booking).await?;
         Ok(Self {
             address: format!("/agendamento?id={}&unidade={}", id_text(&booking.id), unit.slug),
             time,
@@ -173,7 +177,7 @@ impl BookingRow {
             place: format!("{professional} · {}", unit.name),
             state,
             tone,
-            overlaps: overlaps_another(booking, coming),
+            overlaps: overlaps_another_booking(booking, coming),
             booking: booking.clone(),
             slot,
         })
@@ -181,29 +185,29 @@ impl BookingRow {
 }
 
 /// The services for which the patient came on these days, in the person's units. Each is an audited read.
-pub(crate) async fn services_on(
+pub(crate) async fn read_services_on_days(
     req: &StaffRequest,
     patient: &Bytes,
     days: &[Date],
 ) -> Result<Vec<(Date, String)>, Error> {
     let mut reads = Vec::new();
     for unit in &req.units {
-        for booking in in_unit(req, unit, patient).await? {
+        for booking in list_bookings_in_unit(req, unit, patient).await? {
             let day = req.zone.day(start_ms(&booking));
             let is_missed = matches!(booking.state(), AppointmentState::Cancelled | AppointmentState::NoShow);
             if days.contains(&day) && !is_missed {
-                reads.push((day, req.client_in(unit)?, booking));
+                reads.push((day, req.client_in_unit(unit)?, booking));
             }
         }
     }
     reads.sort_by_key(|(day, ..)| std::cmp::Reverse(*day));
     reads.truncate(READS_AT_ONCE);
-    let contents: Vec<_> = reads.iter().map(|(_, client, booking)| with_content(client, booking)).collect();
+    let contents: Vec<_> = reads.iter().map(|(_, client, booking)| read_booking_content(client, booking)).collect();
     let contents = try_join_all(contents).await?;
     Ok(reads.iter().zip(contents).map(|((day, ..), content)| (*day, content.service)).collect())
 }
 
-pub(crate) async fn in_unit(
+pub(crate) async fn list_bookings_in_unit(
     req: &StaffRequest,
     unit: &v1::SessionUnit,
     patient: &Bytes,
@@ -216,21 +220,21 @@ pub(crate) async fn in_unit(
         to_ms: now + REACH_MS,
         page: None,
     };
-    req.client_in(unit)?.appointments(request).try_collect().await
+    req.client_in_unit(unit)?.appointments(request).try_collect().await
 }
 
-async fn with_content(client: &Cluster, booking: &v1::Appointment) -> Result<v1::Appointment, Error> {
+async fn read_booking_content(client: &Cluster, booking: &v1::Appointment) -> Result<v1::Appointment, Error> {
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: booking.id.clone(), content: true };
     Ok(client.get_appointment(request).await?.appointment.unwrap_or_default())
 }
 
 /// Returns the waiting time, such as "há 6 min". The text is optional, so a failure leaves it empty.
-async fn waiting(req: &StaffRequest, booking: &v1::Appointment) -> String {
+async fn format_waiting_time(req: &StaffRequest, booking: &v1::Appointment) -> String {
     let request = v1::ListAppointmentVersionsRequest { read: Some(LOCAL), appointment_id: booking.id.clone() };
     let mut versions = req.client.list_appointment_versions(request).await.unwrap_or_default().versions;
     versions.sort_by_key(|version| std::cmp::Reverse(version.version));
     let since_arrival = versions.iter().take_while(|version| version.state() == AppointmentState::Arrived);
-    since_arrival.last().map(|arrival| time::ago(arrival.at_ms)).unwrap_or_default()
+    since_arrival.last().map(|arrival| time::format_age(arrival.at_ms)).unwrap_or_default()
 }
 
 fn start_ms(booking: &v1::Appointment) -> i64 {

@@ -10,7 +10,7 @@ use plantao_net::identity::Kind;
 use plantao_net::identity::Kind::{Clinician, Dpo, Manager, Reception};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Tab {
+pub(crate) enum PatientTab {
     Chart,
     Photos,
     Documents,
@@ -19,12 +19,12 @@ pub(crate) enum Tab {
 }
 
 /// Each tab with its URL up to the patient's id, its caption, and the roles that see it.
-const TABS: [(Tab, &str, &str, &[Kind]); 5] = [
-    (Tab::Chart, "/prontuario?paciente=", "Prontuário", &[Clinician]),
-    (Tab::Photos, "/fotos?paciente=", "Fotos", &[Clinician]),
-    (Tab::Documents, "/documentos?paciente=", "Documentos", &[Clinician, Reception, Dpo]),
-    (Tab::Consents, "/termos?paciente=", "Termos", &[Clinician, Dpo, Kind::Reception, Kind::Manager]),
-    (Tab::Registration, "/paciente?id=", "Cadastro", &[Clinician, Reception, Manager, Dpo]),
+const TABS: [(PatientTab, &str, &str, &[Kind]); 5] = [
+    (PatientTab::Chart, "/prontuario?paciente=", "Prontuário", &[Clinician]),
+    (PatientTab::Photos, "/fotos?paciente=", "Fotos", &[Clinician]),
+    (PatientTab::Documents, "/documentos?paciente=", "Documentos", &[Clinician, Reception, Dpo]),
+    (PatientTab::Consents, "/termos?paciente=", "Termos", &[Clinician, Dpo, Kind::Reception, Kind::Manager]),
+    (PatientTab::Registration, "/paciente?id=", "Cadastro", &[Clinician, Reception, Manager, Dpo]),
 ];
 
 #[derive(Template)]
@@ -32,12 +32,12 @@ const TABS: [(Tab, &str, &str, &[Kind]); 5] = [
 pub(crate) struct PatientHeader<'a> {
     req: &'a StaffRequest,
     patient: &'a PatientView,
-    current: Tab,
+    current: PatientTab,
     today: Option<&'a TodaysBooking>,
 }
 
 impl<'a> PatientHeader<'a> {
-    pub(crate) fn new(req: &'a StaffRequest, patient: &'a PatientView, current: Tab) -> Self {
+    pub(crate) fn new(req: &'a StaffRequest, patient: &'a PatientView, current: PatientTab) -> Self {
         Self { req, patient, current, today: None }
     }
 
@@ -58,7 +58,7 @@ impl<'a> PatientHeader<'a> {
     }
 
     fn booking_caption(&self) -> &'static str {
-        if self.current == Tab::Chart { "Agendar retorno" } else { "Agendar" }
+        if self.current == PatientTab::Chart { "Agendar retorno" } else { "Agendar" }
     }
 }
 
@@ -78,7 +78,7 @@ mod tests {
     use jiff::civil::date;
 
     #[test]
-    fn an_age_changes_on_the_birthday() {
+    fn displayed_age_increases_on_the_birthday() {
         let age = |year, month, day| super::age(date(year, month, day), date(2026, 12, 4)).unwrap_or_default();
         let ages = [age(1985, 12, 4), age(1985, 12, 5), age(2026, 7, 1), age(2085, 1, 1)];
         assert_eq!(ages, ["41 anos", "40 anos", "5 meses", ""]);

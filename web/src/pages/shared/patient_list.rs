@@ -17,17 +17,17 @@ impl PatientList {
     /// An empty id stands for no patient.
     pub(crate) async fn read(req: &StaffRequest, ids: BTreeSet<Bytes>) -> Result<Self, Problem> {
         let ids: Vec<Bytes> = ids.into_iter().filter(|id| !id.is_empty()).collect();
-        let mut found = BTreeMap::new();
+        let mut patients = BTreeMap::new();
         for some in ids.chunks(READS_AT_ONCE) {
-            let answers = join_all(some.iter().map(|id| patients::get(req, id.clone()))).await;
+            let answers = join_all(some.iter().map(|id| patients::read_patient(req, id.clone()))).await;
             for (id, answer) in some.iter().zip(answers) {
                 // One erased patient must not hide the whole list.
                 if !answer.as_ref().is_err_and(|problem| problem.status.is_client_error()) {
-                    found.insert(id.clone(), answer?);
+                    patients.insert(id.clone(), answer?);
                 }
             }
         }
-        Ok(Self(found))
+        Ok(Self(patients))
     }
 
     pub(crate) fn get(&self, id: &Bytes) -> Option<&PatientView> {
@@ -42,7 +42,7 @@ impl PatientList {
 /// Returns a patient's name and details, or a placeholder: nobody can read the name of a patient whom a doubted erasure hides.
 pub(crate) fn name_and_birth(patients: &PatientList, id: &axum::body::Bytes) -> (String, String) {
     match patients.get(id) {
-        Some(found) => (found.name.clone(), crate::pages::shared::words::about(&found.who)),
+        Some(patient) => (patient.name.clone(), crate::pages::shared::words::about(&patient.who)),
         None => ("Paciente oculto".to_owned(), format!("código {}", id_text(id))),
     }
 }

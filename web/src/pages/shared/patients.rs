@@ -1,4 +1,4 @@
-//! The patient search, and the lookup of one patient for all other pages. `registration` has the form.
+//! The patient search, and the lookup of one patient for all other pages. `read_registration` has the form.
 
 use super::words;
 use crate::common::fields::{FormFields, id_text};
@@ -52,7 +52,7 @@ impl SearchPage<'_> {
     /// Returns the time of the free slot that led to this search, such as "terça, 22 de dezembro, às 11:00".
     fn chosen_time(&self) -> Option<String> {
         let zone = &self.req.zone;
-        let ms = zone.typed(self.fields, "dia", "hora").ok()?;
+        let ms = zone.parse_fields_ms(self.fields, "dia", "hora").ok()?;
         Some(format!("{}, às {}", zone.spoken(zone.day(ms)), zone.clock(ms)))
     }
 }
@@ -62,30 +62,30 @@ pub(crate) async fn search(mut req: StaffRequest) -> PageResult {
         return Err(Problem::denied());
     }
     if req.http.fields.has("digitando") {
-        return suggest(&req).await;
+        return render_matches(&req).await;
     }
-    let matches = find_typed(&mut req).await?;
+    let matches = search_from_form(&mut req).await?;
     let fields = &req.http.fields;
     req.page("Pacientes", &SearchPage { req: &req, fields, answers: MatchList { fields, matches } })
 }
 
 /// Renders only the list of matches, for `search.js`.
-async fn suggest(req: &StaffRequest) -> PageResult {
+async fn render_matches(req: &StaffRequest) -> PageResult {
     let fields = &req.http.fields;
-    let list = match find(req, By::Typing(fields.get("busca").into())).await {
+    let list = match find_patients(req, By::Typing(fields.get("busca").into())).await {
         // A partly typed date is not reported as an error.
         Err(Error::Invalid(_)) => "<p>Continue digitando, ou tecle Enter para buscar.</p>".to_owned(),
         matches => MatchList { fields, matches: matches? }.render()?,
     };
-    Ok(Html(unit_links::in_page(list, &req.unit.slug)).into_response())
+    Ok(Html(unit_links::add_unit_to_page(list, &req.unit.slug)).into_response())
 }
 
 /// Searches for the field `busca`. A text that is too short becomes the page's problem.
-pub(crate) async fn find_typed(req: &mut StaffRequest) -> Result<PatientMatches, Problem> {
+pub(crate) async fn search_from_form(req: &mut StaffRequest) -> Result<PatientMatches, Problem> {
     if !req.http.fields.has("busca") {
         return Ok(PatientMatches::default());
     }
-    match find(req, By::Text(req.http.fields.get("busca").into())).await {
+    match find_patients(req, By::Text(req.http.fields.get("busca").into())).await {
         Err(Error::Invalid(_)) => {
             let what = "A busca precisa de 3 letras do nome, de 4 números do telefone ou de uma data como 31/01/1980.";
             req.http.problem = Some(Problem::invalid(what));
@@ -95,23 +95,27 @@ pub(crate) async fn find_typed(req: &mut StaffRequest) -> Result<PatientMatches,
     }
 }
 
-pub(crate) async fn find(req: &StaffRequest, by: By) -> Result<PatientMatches, Error> {
+pub(crate) async fn find_patients(req: &StaffRequest, by: By) -> Result<PatientMatches, Error> {
     let answer = req.client.find_patients(v1::FindPatientsRequest { read: Some(LOCAL), by: Some(by) }).await?;
     let found = answer.patients.into_iter().map(PatientView::from).collect();
     Ok(PatientMatches { found, has_more: answer.more, is_approximate: answer.approximate })
 }
 
 /// Reads a patient. The id of a merged registration resolves to the main registration.
-pub(crate) async fn get(req: &StaffRequest, id: Bytes) -> Result<PatientView, Problem> {
-    let patient = registration(req, id, 0).await?;
+pub(crate) async fn read_patient(req: &StaffRequest, id: Bytes) -> Result<PatientView, Problem> {
+    let patient = read_registration(req, id, 0).await?;
     if patient.stored.merged_into_id.is_empty() {
         return Ok(patient);
     }
-    registration(req, patient.stored.merged_into_id, 0).await
+    read_registration(req, patient.stored.merged_into_id, 0).await
 }
 
 /// Reads exactly this registration, even if it was merged into another. Version 0 is the current version.
-pub(crate) async fn registration(req: &StaffRequest, patient_id: Bytes, version: u32) -> Result<PatientView, Problem> {
+pub(crate) async fn read_registration(
+    req: &StaffRequest,
+    patient_id: Bytes,
+    version: u32,
+) -> Result<PatientView, Problem> {
     let answer = req.client.get_patient(v1::GetPatientRequest { read: Some(LOCAL), patient_id, version }).await?;
     answer.patient.map(PatientView::from).ok_or_else(Problem::not_found)
 }
@@ -136,12 +140,12 @@ impl PatientView {
     }
 
     /// "Óbito em 01/03/2026"
-    pub(crate) fn death(&self) -> Option<String> {
-        plantao_fhir::readable::death(&self.who)
+    pub(crate) fn death_label(&self) -> Option<String> {
+        plantao_fhir::readable::describe_death(&self.who)
     }
 
     /// Returns this registration's own demographics, without those of merged registrations.
-    pub(crate) fn own(&self) -> v1::Demographics {
+    pub(crate) fn own_demographics(&self) -> v1::Demographics {
         self.stored.demographics.clone().unwrap_or_default()
     }
 }

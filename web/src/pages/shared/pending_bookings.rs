@@ -19,24 +19,27 @@ pub(crate) struct PendingBooking {
 }
 
 /// Returns this unit's pending bookings that match `is_wanted`. Errors are ignored, because the menu counts these items too.
-pub(crate) async fn bookings(req: &StaffRequest, is_wanted: impl Fn(&Bytes, &v1::Slot) -> bool) -> Vec<PendingBooking> {
+pub(crate) async fn list_pending_bookings(
+    req: &StaffRequest,
+    is_wanted: impl Fn(&Bytes, &v1::Slot) -> bool,
+) -> Vec<PendingBooking> {
     if req.unit.pending == 0 {
         return Vec::new();
     }
-    let items = Box::pin(read(req, Bytes::new(), Bytes::new())).await.unwrap_or_default().items;
+    let items = Box::pin(read_pending_items(req, Bytes::new(), Bytes::new())).await.unwrap_or_default().items;
     let undecided = items.into_iter().filter_map(|item| {
         let content = item.content?;
         let wanted = content.wanted.filter(|wanted| !matches!(wanted.state(), Cancelled | NoShow))?;
         let slot = wanted.slot.as_ref().filter(|slot| is_wanted(&content.patient_id, slot))?;
         let address = format!("/pendencia?id={}", id_text(&item.id));
-        let time = booking_history::time(req, slot);
+        let time = booking_history::format_slot_time(req, slot);
         Some(PendingBooking { address, patient: content.patient_name, time, state: words::state_label(wanted.state()) })
     });
     undecided.collect()
 }
 
 /// Reads pending items in one audited read.
-pub(crate) async fn read(
+pub(crate) async fn read_pending_items(
     req: &StaffRequest,
     pending_id: Bytes,
     token: Bytes,

@@ -13,16 +13,16 @@ use std::sync::Arc;
 pub(crate) type Route = MethodRouter<Arc<App>>;
 
 /// The extractor that a page's handler takes, such as a [`crate::session::staff_request::StaffRequest`].
-pub(crate) trait Input: FromRequest<Arc<App>> + Send + 'static {}
+pub(crate) trait HandlerInput: FromRequest<Arc<App>> + Send + 'static {}
 
-impl<In: FromRequest<Arc<App>> + Send + 'static> Input for In {}
+impl<In: FromRequest<Arc<App>> + Send + 'static> HandlerInput for In {}
 
 /// A page's handler.
-pub(crate) trait Page<In>: Send + Sync + 'static {
+pub(crate) trait PageHandler<In>: Send + Sync + 'static {
     fn answer(&self, input: In) -> BoxFuture<'static, Response>;
 }
 
-impl<In, F, Fut> Page<In> for F
+impl<In, F, Fut> PageHandler<In> for F
 where
     F: Fn(In) -> Fut + Send + Sync + 'static,
     Fut: Future<Output: IntoResponse + 'static> + Send + 'static,
@@ -32,24 +32,27 @@ where
     }
 }
 
-pub(crate) fn get<In: Input>(page: impl Page<In>) -> Route {
-    on(MethodFilter::GET, Arc::new(page))
+pub(crate) fn get<In: HandlerInput>(page: impl PageHandler<In>) -> Route {
+    boxed_route(MethodFilter::GET, Arc::new(page))
 }
 
-pub(crate) fn post<In: Input>(page: impl Page<In>) -> Route {
-    on(MethodFilter::POST, Arc::new(page))
+pub(crate) fn post<In: HandlerInput>(page: impl PageHandler<In>) -> Route {
+    boxed_route(MethodFilter::POST, Arc::new(page))
 }
 
 /// Returns a route that `show` answers for GET, and `save` for POST.
-pub(crate) fn get_post<Get: Input, Post: Input>(show: impl Page<Get>, save: impl Page<Post>) -> Route {
+pub(crate) fn get_post<Get: HandlerInput, Post: HandlerInput>(
+    show: impl PageHandler<Get>,
+    save: impl PageHandler<Post>,
+) -> Route {
     get(show).merge(post(save))
 }
 
 /// Wraps a handler that writes several times, so that it is not cancelled halfway if the person navigates away.
-pub(crate) fn uncancellable<In: Input>(page: impl Page<In>) -> impl Page<In> {
+pub(crate) fn uncancellable<In: HandlerInput>(page: impl PageHandler<In>) -> impl PageHandler<In> {
     move |input: In| tokio::spawn(page.answer(input)).map(|ended| ended.map_err(|_| StatusCode::INTERNAL_SERVER_ERROR))
 }
 
-fn on<In: Input>(method: MethodFilter, page: Arc<dyn Page<In>>) -> Route {
+fn boxed_route<In: HandlerInput>(method: MethodFilter, page: Arc<dyn PageHandler<In>>) -> Route {
     axum::routing::on(method, move |input: In| page.answer(input))
 }

@@ -13,19 +13,21 @@ use plantao_fhir::readable;
 use plantao_proto::public::v1;
 
 /// Refuses a form whose page included a registration that is now another person's.
-pub(crate) async fn check_form(req: &StaffRequest) -> Result<(), Problem> {
+pub(crate) async fn check_not_separated(req: &StaffRequest) -> Result<(), Problem> {
     let fields = &req.http.fields;
     let others = fields.get("juntos").split(' ').filter(|id| *id != fields.get("paciente"));
     let others: Vec<Id> = others.filter_map(|id| id.parse().ok()).collect();
     if others.is_empty() {
         return Ok(());
     }
-    req.catch_up().await;
-    let main = patients::get(req, fields.id("paciente")?).await?;
+    req.wait_for_confirmed_writes().await;
+    let main = patients::read_patient(req, fields.id("paciente")?).await?;
     let is_apart = |id: &Id| id.to_wire() != main.stored.id && !main.stored.duplicate_ids.contains(&id.to_wire());
     let Some(apart) = others.into_iter().find(is_apart) else { return Ok(()) };
-    let other = patients::get(req, apart.to_wire()).await.map_or_else(|_| "outra pessoa".to_owned(), |it| who(&it));
-    Err(question(&who(&main), &other))
+    let other = patients::read_patient(req, apart.to_wire())
+        .await
+        .map_or_else(|_| "outra pessoa".to_owned(), |it| describe_patient(&it));
+    Err(which_patient_problem(&describe_patient(&main), &other))
 }
 
 /// A new record ends the chart's warning of a wrong merge, so its author must say that they have checked the chart.
@@ -39,8 +41,8 @@ pub(crate) async fn check_warning_seen(req: &StaffRequest) -> Result<(), Problem
     let page = Some(v1::Page { size: 1, ..Default::default() });
     let request = v1::ListRecordsRequest { read: Some(LOCAL), patient_id, page, ..Default::default() };
     // A failed read does not block the note, because a chart that cannot be read may still accept writes.
-    if req.client.list_records(request).await.is_ok_and(|found| has_warning(&found.gaps)) {
-        let main = who(&patients::get(req, fields.id("paciente")?).await?);
+    if req.client.list_records(request).await.is_ok_and(|found| has_wrong_merge_warning(&found.gaps)) {
+        let main = describe_patient(&patients::read_patient(req, fields.id("paciente")?).await?);
         let what = format!("Ainda não foi salvo: o cadastro de {main} foi separado do de outra pessoa.");
         let fix = "Confira se o paciente é este e se as alergias e os registros são dele. Depois marque “Conferi” e salve de novo.";
         return Err(Problem::new(StatusCode::PRECONDITION_FAILED, &what, fix));
@@ -48,12 +50,12 @@ pub(crate) async fn check_warning_seen(req: &StaffRequest) -> Result<(), Problem
     Ok(())
 }
 
-pub(crate) fn has_warning(gaps: &[v1::Gap]) -> bool {
+pub(crate) fn has_wrong_merge_warning(gaps: &[v1::Gap]) -> bool {
     gaps.iter().any(|gap| gap.kind() == v1::GapKind::Separated)
 }
 
 /// Describes a patient by more than the name, because people who were merged by mistake often have the same name.
-fn who(patient: &patients::PatientView) -> String {
+fn describe_patient(patient: &patients::PatientView) -> String {
     let v1::Demographics { birth_date, phones, .. } = &patient.who;
     let born = (!birth_date.is_empty()).then(|| format!("nascimento {}", readable::format_date(birth_date)));
     let facts = Vec::from_iter(born.into_iter().chain(phones.first().map(|number| readable::format_phone(number))));
@@ -61,7 +63,7 @@ fn who(patient: &patients::PatientView) -> String {
 }
 
 /// Builds the error that asks which patient is meant. `upload.js` recognizes this error by its HTTP status.
-fn question(main: &str, other: &str) -> Problem {
+fn which_patient_problem(main: &str, other: &str) -> Problem {
     let what = format!("Ainda não foi salvo: o cadastro de {main} foi separado do de {other}.");
     let fix = format!(
         "Esta página é só de {main}. Se é o paciente certo, salve de novo. \

@@ -35,6 +35,6 @@ impl UnitDirectory {
     }
 
     pub(crate) fn zone(&self, unit: &[u8]) -> Zone {
-        Zone::named(self.zones.get(unit).map_or("", String::as_str))
+        Zone::from_name(self.zones.get(unit).map_or("", String::as_str))
     }
 }

@@ -45,7 +45,7 @@ pub(crate) fn phones(numbers: &[String]) -> String {
 }
 
 /// Formats a number for a `tel:` link. With the country code, a phone can dial it from any area.
-pub(crate) fn dialled(digits: &str) -> String {
+pub(crate) fn tel_link_number(digits: &str) -> String {
     match digits.len() {
         10 | 11 if !digits.starts_with('0') => format!("+55{digits}"),
         12 | 13 if digits.starts_with("55") => format!("+{digits}"),
@@ -59,12 +59,13 @@ pub(crate) fn birth_date(who: &Demographics) -> String {
 
 /// Returns the details that tell namesakes apart.
 pub(crate) fn about(who: &Demographics) -> String {
-    let mut parts = vec![plantao_fhir::readable::death(who).unwrap_or_default(), birth_date(who), phones(&who.phones)];
+    let mut parts =
+        vec![plantao_fhir::readable::describe_death(who).unwrap_or_default(), birth_date(who), phones(&who.phones)];
     parts.retain(|part| !part.is_empty());
     parts.join(" · ")
 }
 
 /// Marks a deceased patient's name in a list of people to telephone. The mark comes first, because a narrow card cuts the end.
-pub(crate) fn with_death(name: &str, has_died: bool) -> String {
+pub(crate) fn with_deceased_mark(name: &str, has_died: bool) -> String {
     if has_died { format!("(Óbito) {name}") } else { name.to_owned() }
 }

@@ -15,23 +15,23 @@ use tokio_rustls::TlsAcceptor;
 
 const LOAD_EVERY: Duration = Duration::from_secs(60);
 
-pub(crate) struct Certificate {
-    source: Source,
+pub(crate) struct ListenerCertificate {
+    source: CertificateSource,
     acceptor: TlsAcceptor,
     loaded: Instant,
 }
 
-enum Source {
+enum CertificateSource {
     Clinic { chain: PathBuf, key: PathBuf },
     Own(BrowserCertificates),
     Gateway { chain_pem: String, key_pem: String },
 }
 
-impl Certificate {
+impl ListenerCertificate {
     pub(crate) fn open(options: &Options) -> anyhow::Result<Self> {
         let source = match options.certificate.clone().zip(options.key.clone()) {
-            Some((chain, key)) => Source::Clinic { chain, key },
-            None => Source::Own(BrowserCertificates::open(&options.dir, &options.host, time::now())?),
+            Some((chain, key)) => CertificateSource::Clinic { chain, key },
+            None => CertificateSource::Own(BrowserCertificates::open(&options.dir, &options.host, time::now())?),
         };
         let acceptor =
             source.load().context("the certificate for browsers cannot be used: check --certificate and --key")?;
@@ -39,12 +39,12 @@ impl Certificate {
     }
 
     pub(crate) fn for_gateway(chain_pem: String, key_pem: String) -> anyhow::Result<Self> {
-        let source = Source::Gateway { chain_pem, key_pem };
+        let source = CertificateSource::Gateway { chain_pem, key_pem };
         Ok(Self { acceptor: source.load()?, source, loaded: Instant::now() })
     }
 
     pub(crate) fn root_pem(&self) -> Option<String> {
-        if let Source::Own(own) = &self.source { Some(own.root_pem.clone()) } else { None }
+        if let CertificateSource::Own(own) = &self.source { Some(own.root_pem.clone()) } else { None }
     }
 
     pub(super) fn acceptor(&mut self) -> TlsAcceptor {
@@ -61,7 +61,7 @@ impl Certificate {
     }
 }
 
-impl Source {
+impl CertificateSource {
     fn load(&self) -> anyhow::Result<TlsAcceptor> {
         let (chain, key) = match self {
             Self::Clinic { chain, key } => {

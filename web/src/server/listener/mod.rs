@@ -2,7 +2,7 @@
 
 mod certificate;
 
-pub(crate) use certificate::Certificate;
+pub(crate) use certificate::ListenerCertificate;
 
 use crate::server::networks::{NetworkSide, Networks, Peer};
 use anyhow::Context as _;
@@ -45,7 +45,7 @@ static POSTS_IN_FLIGHT: LazyLock<watch::Sender<()>> = LazyLock::new(watch::Sende
 pub(crate) struct RemotePort(pub(crate) u16);
 
 /// Returns at a moment when no form or upload is under way.
-pub(crate) async fn wait_for_posts() {
+pub(crate) async fn wait_until_no_posts() {
     /// The time allowed for the last response to be sent.
     const SENDING: Duration = Duration::from_millis(200);
     while POSTS_IN_FLIGHT.receiver_count() > 0 {
@@ -63,7 +63,7 @@ pub(crate) async fn bind(address: SocketAddr) -> anyhow::Result<TcpListener> {
 /// Accepts connections, each in its own task, with TLS if `certificate` is given. Never returns.
 pub(crate) async fn serve(
     listener: &TcpListener,
-    mut certificate: Option<Certificate>,
+    mut certificate: Option<ListenerCertificate>,
     networks: &Networks,
     router: Router,
 ) {
@@ -75,10 +75,10 @@ pub(crate) async fn serve(
             continue;
         };
         let (Ok(local_address), Ok(())) = (stream.local_addr(), stream.set_nodelay(true)) else { continue };
-        let peer = networks.peer(address.ip(), local_address.ip());
+        let peer = networks.classify_peer(address.ip(), local_address.ip());
         let port = RemotePort(address.port());
         let (request_times, last_request) = watch::channel(Instant::now());
-        let tls = certificate.as_mut().map(Certificate::acceptor);
+        let tls = certificate.as_mut().map(ListenerCertificate::acceptor);
         let router = router.clone();
         let task = tokio::spawn(async move {
             match tls {
@@ -95,7 +95,7 @@ pub(crate) async fn serve(
             NetworkSide::Proxy => &mut proxy,
             NetworkSide::Outside => &mut outside,
         };
-        limiter.add(TrackedConnection { source: peer.rate_limit_key(), used: last_request, task }).await;
+        limiter.add(TrackedConnection { source: peer.rate_limit_key(), last_used: last_request, task }).await;
     }
 }
 

@@ -16,7 +16,7 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Default)]
 pub(crate) struct BlockedCountCache(Mutex<HashMap<Bytes, (usize, String)>>);
 
-pub(crate) async fn list(req: &StaffRequest) -> Result<Vec<v1::Appointment>, Error> {
+pub(crate) async fn list_blocked_bookings(req: &StaffRequest) -> Result<Vec<v1::Appointment>, Error> {
     if !req.can_book() {
         return Ok(Vec::new());
     }
@@ -26,7 +26,7 @@ pub(crate) async fn list(req: &StaffRequest) -> Result<Vec<v1::Appointment>, Err
 }
 
 /// Counts the blocked bookings. Only a new block can add any, so a count of 0 stays cached across new bookings.
-pub(crate) async fn count(req: &StaffRequest) -> usize {
+pub(crate) async fn count_blocked_bookings(req: &StaffRequest) -> usize {
     let (cluster_view, unit) = (&req.http.cluster_view, &req.unit.id);
     let counts = || req.http.app.blocked.0.lock().unwrap_or_else(PoisonError::into_inner);
     let version = |count| match count {
@@ -37,7 +37,7 @@ pub(crate) async fn count(req: &StaffRequest) -> usize {
     if !req.can_book() || known.is_some() {
         return known.filter(|_| req.can_book()).unwrap_or(0);
     }
-    let Ok(Ok(found)) = tokio::time::timeout(TIMEOUT, Box::pin(list(req))).await else { return 0 };
+    let Ok(Ok(found)) = tokio::time::timeout(TIMEOUT, Box::pin(list_blocked_bookings(req))).await else { return 0 };
     counts().insert(unit.clone(), (found.len(), version(found.len())));
     found.len()
 }

@@ -13,20 +13,20 @@ pub(crate) struct PerPersonCache<T>(Mutex<HashMap<String, (Instant, T)>>);
 
 impl<T: Copy> PerPersonCache<T> {
     pub(crate) fn get(&self, req: &StaffRequest) -> Option<T> {
-        self.fresh().get(&req.id()).map(|(_, value)| *value)
+        self.lock_unexpired().get(&req.id()).map(|(_, value)| *value)
     }
 
     pub(crate) fn insert(&self, req: &StaffRequest, value: T) -> T {
-        self.fresh().insert(req.id(), (Instant::now(), value));
+        self.lock_unexpired().insert(req.id(), (Instant::now(), value));
         value
     }
 
     /// Clears the cache after a change, so that the next page reads from the node.
     pub(crate) fn clear(&self) {
-        self.fresh().clear();
+        self.lock_unexpired().clear();
     }
 
-    fn fresh(&self) -> MutexGuard<'_, HashMap<String, (Instant, T)>> {
+    fn lock_unexpired(&self) -> MutexGuard<'_, HashMap<String, (Instant, T)>> {
         let mut values = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         values.retain(|_, (since, _)| since.elapsed() < LIFETIME);
         values

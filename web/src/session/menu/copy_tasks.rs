@@ -13,7 +13,7 @@ const SEARCHED_MAX: u32 = 200;
 const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns the copy requests that this person may export, oldest first.
-pub(crate) async fn own(req: &StaffRequest) -> Result<Vec<v1::CopyRequest>, Error> {
+pub(crate) async fn list_own_requests(req: &StaffRequest) -> Result<Vec<v1::CopyRequest>, Error> {
     let page = Some(v1::Page { size: SEARCHED_MAX, ..Default::default() });
     let mut all =
         req.client.list_copy_requests(v1::ListCopyRequestsRequest { read: Some(LOCAL), page }).await?.requests;
@@ -27,12 +27,12 @@ pub(crate) fn is_open(request: &v1::CopyRequest) -> bool {
 }
 
 /// Counts the requests that await export, and refreshes the cache. Returns `None` if there is no request at all.
-pub(crate) fn count_among(req: &StaffRequest, own: &[v1::CopyRequest]) -> Option<usize> {
+pub(crate) fn count_and_cache(req: &StaffRequest, own: &[v1::CopyRequest]) -> Option<usize> {
     let waiting = own.iter().filter(|one| one.stage() == CopyRequestStage::AwaitsExport).count();
     req.http.app.copy_requests.insert(req, (!own.is_empty()).then_some(waiting))
 }
 
-pub(crate) async fn count(req: &StaffRequest) -> Option<usize> {
+pub(crate) async fn count_awaiting_export(req: &StaffRequest) -> Option<usize> {
     if !req.is_clinician() || !req.works_fully() {
         return None;
     }
@@ -40,6 +40,6 @@ pub(crate) async fn count(req: &StaffRequest) -> Option<usize> {
         return count;
     }
     // A timeout is cached as "no requests", so that a slow node is not asked again for each page.
-    let read = tokio::time::timeout(TIMEOUT, Box::pin(own(req))).await;
-    count_among(req, &read.ok().and_then(Result::ok).unwrap_or_default())
+    let read = tokio::time::timeout(TIMEOUT, Box::pin(list_own_requests(req))).await;
+    count_and_cache(req, &read.ok().and_then(Result::ok).unwrap_or_default())
 }

@@ -12,11 +12,11 @@ use std::time::Duration;
 const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns the backup clients of all of this person's units, sorted by name.
-pub(crate) async fn computers(req: &StaffRequest) -> Result<Vec<v1::Computer>, Error> {
+pub(crate) async fn list_computers(req: &StaffRequest) -> Result<Vec<v1::Computer>, Error> {
     let clusters = if req.person.unit_ids.is_empty() {
         vec![req.client_for_all_units()?]
     } else {
-        req.units.iter().map(|unit| req.client_in(unit)).collect::<Result<_, _>>()?
+        req.units.iter().map(|unit| req.client_in_unit(unit)).collect::<Result<_, _>>()?
     };
     // The map removes duplicates, because an operator sees all computers from each unit.
     let mut by_name = BTreeMap::new();
@@ -33,7 +33,7 @@ pub(crate) fn can_decide(req: &StaffRequest) -> bool {
 }
 
 /// Counts the handovers that wait for this person, and refreshes the cache.
-pub(crate) fn count_among(req: &StaffRequest, computers: &[v1::Computer]) -> usize {
+pub(crate) fn count_and_cache(req: &StaffRequest, computers: &[v1::Computer]) -> usize {
     if !can_decide(req) {
         return 0;
     }
@@ -41,7 +41,7 @@ pub(crate) fn count_among(req: &StaffRequest, computers: &[v1::Computer]) -> usi
     req.http.app.handovers.insert(req, count)
 }
 
-pub(crate) async fn count(req: &StaffRequest) -> usize {
+pub(crate) async fn count_awaiting_handovers(req: &StaffRequest) -> usize {
     if !can_decide(req) {
         return 0;
     }
@@ -49,6 +49,6 @@ pub(crate) async fn count(req: &StaffRequest) -> usize {
         return count;
     }
     // A timeout is cached as "no handovers", so that a slow node is not asked again for each page.
-    let read = tokio::time::timeout(TIMEOUT, Box::pin(computers(req))).await;
-    count_among(req, &read.ok().and_then(Result::ok).unwrap_or_default())
+    let read = tokio::time::timeout(TIMEOUT, Box::pin(list_computers(req))).await;
+    count_and_cache(req, &read.ok().and_then(Result::ok).unwrap_or_default())
 }

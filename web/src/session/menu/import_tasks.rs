@@ -13,13 +13,17 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 const COUNTED_PAGES: usize = 4;
 
 /// Returns one page of the items that imports have held back: those with a record, or those without.
-pub(crate) async fn page(req: &StaffRequest, with_record: bool, token: &[u8]) -> Result<v1::ListHeldResponse, Error> {
+pub(crate) async fn read_held_page(
+    req: &StaffRequest,
+    with_record: bool,
+    token: &[u8],
+) -> Result<v1::ListHeldResponse, Error> {
     let page = Some(v1::Page { size: PAGE_ITEMS, token: token.to_vec().into() });
     req.client.list_held(v1::ListHeldRequest { read: Some(LOCAL), source: None, with_record, page }).await
 }
 
 /// Returns the held items on the first `pages` pages, and whether there are more.
-pub(crate) async fn first(
+pub(crate) async fn read_held_items(
     req: &StaffRequest,
     with_record: bool,
     pages: usize,
@@ -27,7 +31,7 @@ pub(crate) async fn first(
     let mut items = Vec::new();
     let mut token = axum::body::Bytes::new();
     for _ in 0..pages {
-        let answer = page(req, with_record, &token).await?;
+        let answer = read_held_page(req, with_record, &token).await?;
         items.extend(answer.items);
         token = answer.next_page_token;
         if token.is_empty() {
@@ -37,7 +41,7 @@ pub(crate) async fn first(
     Ok((items, true))
 }
 
-pub(crate) async fn count(req: &StaffRequest) -> usize {
+pub(crate) async fn count_held_records(req: &StaffRequest) -> usize {
     if !req.is_clinician() || !req.works_fully() {
         return 0;
     }
@@ -45,11 +49,11 @@ pub(crate) async fn count(req: &StaffRequest) -> usize {
         return count;
     }
     // A timeout is cached as 0, so that a slow node is not asked again for each page.
-    let read = tokio::time::timeout(TIMEOUT, Box::pin(first(req, true, COUNTED_PAGES))).await;
+    let read = tokio::time::timeout(TIMEOUT, Box::pin(read_held_items(req, true, COUNTED_PAGES))).await;
     req.http.app.held_records.insert(req, read.ok().and_then(Result::ok).map_or(0, |(items, _)| items.len()))
 }
 
 /// Clears the cached count after a decision.
-pub(crate) fn forget(req: &StaffRequest) {
+pub(crate) fn clear_cached_count(req: &StaffRequest) {
     req.http.app.held_records.clear();
 }

@@ -19,7 +19,7 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The open privacy matters. All officers and managers share one value, because their rights here cover the whole cluster.
 #[derive(Default)]
-pub(crate) struct OpenMatters {
+pub(crate) struct OpenPrivacyMatters {
     pub(crate) privacy: v1::GetPrivacyResponse,
     /// The erasures that are neither carried out nor cancelled, newest first.
     pub(crate) erasures: Vec<v1::Erasure>,
@@ -27,9 +27,9 @@ pub(crate) struct OpenMatters {
 }
 
 #[derive(Default)]
-pub(crate) struct PrivacyTaskCache(Mutex<Option<(Instant, Arc<OpenMatters>)>>);
+pub(crate) struct PrivacyTaskCache(Mutex<Option<(Instant, Arc<OpenPrivacyMatters>)>>);
 
-impl OpenMatters {
+impl OpenPrivacyMatters {
     /// Reads the open matters from the node, and refreshes the cache.
     pub(crate) async fn read(req: &StaffRequest) -> Result<Arc<Self>, Error> {
         let privacy = req.client.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await?;
@@ -50,18 +50,18 @@ impl OpenMatters {
         self.privacy.keys.as_ref()?.rotation.as_ref()
     }
 
-    pub(crate) fn rotation_awaits(&self, req: &StaffRequest) -> bool {
+    pub(crate) fn rotation_awaits_person(&self, req: &StaffRequest) -> bool {
         req.has_role(Kind::Manager) && self.rotation().is_some_and(|one| one.stage() == RotationStage::AwaitsManager)
     }
 
-    pub(crate) fn list_awaits(&self, req: &StaffRequest) -> bool {
+    pub(crate) fn list_awaits_person(&self, req: &StaffRequest) -> bool {
         req.has_role(Kind::Dpo) && self.privacy.list_unchecked
     }
 
     pub(crate) fn count_for(&self, req: &StaffRequest) -> usize {
-        let erasures = self.erasures.iter().filter(|one| erasure_awaits(req, one)).count();
-        let duties = self.duties().iter().filter(|one| duty_awaits(req, one)).count();
-        erasures + duties + usize::from(self.rotation_awaits(req)) + usize::from(self.list_awaits(req))
+        let erasures = self.erasures.iter().filter(|one| erasure_awaits_person(req, one)).count();
+        let duties = self.duties().iter().filter(|one| duty_awaits_person(req, one)).count();
+        erasures + duties + usize::from(self.rotation_awaits_person(req)) + usize::from(self.list_awaits_person(req))
     }
 }
 
@@ -71,33 +71,33 @@ impl PrivacyTaskCache {
         *self.slot() = None;
     }
 
-    fn fresh(&self) -> Option<Arc<OpenMatters>> {
+    fn get_unexpired(&self) -> Option<Arc<OpenPrivacyMatters>> {
         self.slot().as_ref().filter(|(since, _)| since.elapsed() < LIFETIME).map(|(_, open)| Arc::clone(open))
     }
 
-    fn store(&self, open: OpenMatters) -> Arc<OpenMatters> {
+    fn store(&self, open: OpenPrivacyMatters) -> Arc<OpenPrivacyMatters> {
         let open = Arc::new(open);
         *self.slot() = Some((Instant::now(), Arc::clone(&open)));
         open
     }
 
-    fn slot(&self) -> MutexGuard<'_, Option<(Instant, Arc<OpenMatters>)>> {
+    fn slot(&self) -> MutexGuard<'_, Option<(Instant, Arc<OpenPrivacyMatters>)>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Returns the menu's count. It is 0 while the unit is cut off, because nobody can decide anything there.
-pub(crate) async fn count(req: &StaffRequest) -> usize {
+pub(crate) async fn count_privacy_tasks(req: &StaffRequest) -> usize {
     if !req.offers_page("/privacidade") || !req.works_fully() {
         return 0;
     }
     let cache = &req.http.app.privacy;
-    let open = match cache.fresh() {
+    let open = match cache.get_unexpired() {
         Some(open) => open,
-        None => match tokio::time::timeout(TIMEOUT, Box::pin(OpenMatters::read(req))).await {
+        None => match tokio::time::timeout(TIMEOUT, Box::pin(OpenPrivacyMatters::read(req))).await {
             Ok(Ok(open)) => open,
             // A failure is cached as "nothing open", so that a slow node is not asked again for each page.
-            _ => cache.store(OpenMatters::default()),
+            _ => cache.store(OpenPrivacyMatters::default()),
         },
     };
     open.count_for(req)
@@ -108,7 +108,7 @@ pub(crate) fn is_open(erasure: &v1::Erasure) -> bool {
 }
 
 /// Whether this person can take the erasure's next step.
-pub(crate) fn erasure_awaits(req: &StaffRequest, erasure: &v1::Erasure) -> bool {
+pub(crate) fn erasure_awaits_person(req: &StaffRequest, erasure: &v1::Erasure) -> bool {
     match erasure.stage() {
         ErasureStage::AwaitsOfficer if erasure.cancelled_by.is_empty() => req.has_role(Kind::Dpo),
         ErasureStage::AwaitsOfficer => erasure.cancelled_by != req.person.id,
@@ -118,6 +118,6 @@ pub(crate) fn erasure_awaits(req: &StaffRequest, erasure: &v1::Erasure) -> bool 
 }
 
 /// Whether the duty is due, and this person can act on it.
-pub(crate) fn duty_awaits(req: &StaffRequest, duty: &v1::Duty) -> bool {
+pub(crate) fn duty_awaits_person(req: &StaffRequest, duty: &v1::Duty) -> bool {
     duty.due && (req.has_role(Kind::Dpo) || matches!(duty.kind(), DutyKind::Alerts | DutyKind::AccessReview))
 }

@@ -27,7 +27,7 @@ pub(in crate::clinic::import) fn files(report: &ImportReport, lang: Lang) -> Vec
     for file in report.files.iter().filter(|file| file.needs_attention && report.is_dry_run) {
         if let Some(layout) = &file.table {
             lines.push(say!(lang, "import-columns-of-unread", file = file.file));
-            lines.extend(with_samples(layout, lang).into_iter().map(|line| format!("    {line}")));
+            lines.extend(describe_columns_with_samples(layout, lang).into_iter().map(|line| format!("    {line}")));
         }
     }
     let passed_over: u64 = report.files.iter().map(|file| file.passed_over).sum();
@@ -36,8 +36,8 @@ pub(in crate::clinic::import) fn files(report: &ImportReport, lang: Lang) -> Vec
     }
     let ignored = report.files.iter().filter(|file| !file.is_read && !file.needs_attention).collect();
     for files in group_by_key(ignored, |file| file.code) {
-        let why = files[0].code.and_then(codes::find).map(|code| code.what(lang)).unwrap_or_default();
-        lines.push(say!(lang, "import-files-ignored", why, names = names(&files, lang)));
+        let why = files[0].code.and_then(codes::find_code).map(|code| code.what(lang)).unwrap_or_default();
+        lines.push(say!(lang, "import-files-ignored", why, names = join_file_names(&files, lang)));
     }
     if report.is_dry_run && !tables.is_empty() {
         lines.push(say!(lang, "import-how-to-match"));
@@ -58,13 +58,14 @@ fn describe_tables(files: &[&FileReport], report: &ImportReport, lang: Lang) -> 
         say!(
             lang,
             "import-file-read",
-            name = names(files, lang),
+            name = join_file_names(files, lang),
             format = say!(lang, "import-table-kind", key = kind),
             entries
         )
     )];
     // The text of a nightly import ends up in logs, so only a dry run shows values.
-    let mut explained = if is_dry_run { with_samples(layout, lang) } else { titles(layout, lang) };
+    let mut explained =
+        if is_dry_run { describe_columns_with_samples(layout, lang) } else { describe_column_mapping(layout, lang) };
     let mut words: Vec<String> = Vec::new();
     for it in files.iter().filter_map(|file| file.table.as_ref()).flat_map(|layout| &layout.questions.statuses) {
         let word = format!("“{}” → {}", it.word, say!(lang, "import-status", key = &json_key(it.status)));
@@ -75,7 +76,7 @@ fn describe_tables(files: &[&FileReport], report: &ImportReport, lang: Lang) -> 
     lines
 }
 
-fn titles(TableLayout { columns, .. }: &TableLayout, lang: Lang) -> Vec<String> {
+fn describe_column_mapping(TableLayout { columns, .. }: &TableLayout, lang: Lang) -> Vec<String> {
     let matched = columns.iter().filter_map(|column| Some((&column.title, json_key(column.meaning?))));
     let mut explained =
         wrap_lines(matched.map(|(title, key)| format!("{title} → {}", say!(lang, "import-meaning", key))));
@@ -88,7 +89,7 @@ fn titles(TableLayout { columns, .. }: &TableLayout, lang: Lang) -> Vec<String> 
 }
 
 /// Returns one line for each column: the field that it maps to, and sample values.
-fn with_samples(TableLayout { columns, questions, .. }: &TableLayout, lang: Lang) -> Vec<String> {
+fn describe_columns_with_samples(TableLayout { columns, questions, .. }: &TableLayout, lang: Lang) -> Vec<String> {
     let heads = Vec::from_iter(columns.iter().enumerate().map(|(at, column)| {
         let title = if column.title.is_empty() { format!("#{}", at + 1) } else { column.title.clone() };
         let becomes = column.meaning.map_or_else(
@@ -116,7 +117,7 @@ fn describe_format(files: &[&FileReport], lang: Lang) -> Vec<String> {
         .collect()
 }
 
-fn names(files: &[&FileReport], lang: Lang) -> String {
+fn join_file_names(files: &[&FileReport], lang: Lang) -> String {
     abbreviate_list(&files.iter().map(|file| file.file.as_str()).collect::<Vec<_>>(), NAMES_SHOWN, lang)
 }
 

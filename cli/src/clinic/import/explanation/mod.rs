@@ -8,7 +8,7 @@ pub(super) use files::files;
 
 use super::command_line::CommandLine;
 use super::proofs::ImportChecks;
-use super::words::problem;
+use super::words::issue_to_problem;
 use crate::output::escape::sanitize;
 use plantao_import::{ImportReport, IssueKind, StoredInDoubt};
 use plantao_messages::import::{Frontend, ImportProblem};
@@ -36,11 +36,11 @@ impl ImportExplanation<'_> {
     pub(super) fn lines(&self) -> Vec<String> {
         let paragraphs = [
             self.remarks(),
-            self.new_names(),
-            self.set_aside(),
-            self.duplicates(),
-            self.problems(),
-            self.held(),
+            self.new_name_lines(),
+            self.set_aside_lines(),
+            self.duplicate_lines(),
+            self.problem_lines(),
+            self.held_patient_lines(),
             self.rows_with_doubtful_patient(),
             self.proofs(),
             self.closing_lines(),
@@ -72,7 +72,7 @@ impl ImportExplanation<'_> {
 
     /// Lists new names, which reveal a misread column. Only a dry run prints them, because a nightly import's text ends up in
     /// logs.
-    fn new_names(&self) -> Vec<String> {
+    fn new_name_lines(&self) -> Vec<String> {
         let Self { report, lang, .. } = *self;
         let list = |title, texts: &[String]| {
             with_title(title, texts.iter().filter(|_| report.is_dry_run).map(|text| format!("  {text}")))
@@ -89,7 +89,7 @@ impl ImportExplanation<'_> {
         let Self { report, lang, .. } = *self;
         let line = |it: &StoredInDoubt| {
             let place = ImportProblem { file: &it.file, line: it.line, ..ImportProblem::default() }
-                .place(Frontend::Terminal(lang));
+                .location(Frontend::Terminal(lang));
             format!(
                 "  {}",
                 say!(lang, "import-stored-item", place, id = it.id, patient = it.patient_id, code = it.code)
@@ -101,19 +101,19 @@ impl ImportExplanation<'_> {
         )
     }
 
-    fn set_aside(&self) -> Vec<String> {
+    fn set_aside_lines(&self) -> Vec<String> {
         let causes = self.report.causes.iter().filter(|cause| cause.what == IssueKind::SetAside);
-        let lines = causes.flat_map(|cause| causes::lines(cause, self.report, self.lang));
+        let lines = causes.flat_map(|cause| causes::describe_cause(cause, self.report, self.lang));
         with_title(say!(self.lang, "import-set-aside", count = self.report.set_aside_count), lines)
     }
 
-    fn problems(&self) -> Vec<String> {
+    fn problem_lines(&self) -> Vec<String> {
         let causes = self.report.causes.iter().filter(|cause| cause.what != IssueKind::SetAside);
-        let lines = causes.flat_map(|cause| causes::lines(cause, self.report, self.lang));
+        let lines = causes.flat_map(|cause| causes::describe_cause(cause, self.report, self.lang));
         with_title(say!(self.lang, "import-problems", count = self.report.issue_count), lines)
     }
 
-    fn duplicates(&self) -> Vec<String> {
+    fn duplicate_lines(&self) -> Vec<String> {
         let Self { report, lang, .. } = *self;
         let pairs = report.duplicates.iter().take(EXAMPLES_SHOWN);
         let pairs = pairs.map(|one| format!("  {}:{} ≈ {}", one.file, one.line, one.other));
@@ -123,7 +123,7 @@ impl ImportExplanation<'_> {
     }
 
     /// Lists the held patients without their names, because this text ends up in logs.
-    fn held(&self) -> Vec<String> {
+    fn held_patient_lines(&self) -> Vec<String> {
         let Self { report, lang, command_line, .. } = *self;
         let choices = report.held.iter().take(EXAMPLES_SHOWN).flat_map(|patient| {
             let command = |flag: &str| format!("{} {flag} {}", command_line.command, shell_word(&patient.key));
@@ -141,7 +141,7 @@ impl ImportExplanation<'_> {
     fn proofs(&self) -> Vec<String> {
         let Self { proofs, lang, .. } = *self;
         let issues = proofs.issues().take(PROOF_ISSUES_SHOWN);
-        let issues = issues.map(|issue| format!("▲ {}", problem(issue).sentence(Frontend::Terminal(lang))));
+        let issues = issues.map(|issue| format!("▲ {}", issue_to_problem(issue).sentence(Frontend::Terminal(lang))));
         let mut lines = with_title(say!(lang, "import-problems-of-proof"), issues);
         for (endpoint, report) in proofs.images_read_back.iter().filter(|(_, report)| report.all_identical()) {
             lines.push(say!(lang, "cli-images-read-back", endpoint, images = report.identical));
@@ -163,7 +163,7 @@ impl ImportExplanation<'_> {
             ));
         }
         if let Some(why) = &report.stopped {
-            let known = report.stopped_code.and_then(codes::find);
+            let known = report.stopped_code.and_then(codes::find_code);
             let why = known.map_or_else(|| why.clone(), |code| format!("{} (PLT-{:04})", code.what(lang), code.number));
             let is_denied = report.stopped_code == Some(code::DENIED);
             lines.push(if is_denied {
@@ -173,12 +173,12 @@ impl ImportExplanation<'_> {
             });
             lines.extend(report.is_dry_run.then(|| say!(lang, "import-dry-run")));
         } else {
-            lines.push(self.verdict());
+            lines.push(self.verdict_line());
         }
         lines
     }
 
-    fn verdict(&self) -> String {
+    fn verdict_line(&self) -> String {
         let Self { report, proofs, lang, .. } = *self;
         let has_remarks = report.set_aside_count + report.duplicate_count > 0 || !self.remarks().is_empty();
         match (report.changes(), report.issue_count) {

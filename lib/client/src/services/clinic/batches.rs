@@ -3,7 +3,7 @@
 use crate::connect::Cluster;
 use crate::error::Error;
 use crate::retry::{CallKind, RetriedResponse};
-use crate::services::{Written, into_write_result};
+use crate::services::{WriteConfirmation, into_write_result};
 use futures_util::future::BoxFuture;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::batch_write::Write;
@@ -14,31 +14,33 @@ impl Cluster {
     pub fn write_batch(
         &self,
         mut request: v1::WriteBatchRequest,
-    ) -> BoxFuture<'_, Result<Vec<Result<Written, Error>>, Error>> {
+    ) -> BoxFuture<'_, Result<Vec<Result<WriteConfirmation, Error>>, Error>> {
         Box::pin(async move {
             let is_new = request.header.is_none();
-            let header = self.header(request.header.take())?;
+            let header = self.header_or_new(request.header.take())?;
             request.header = Some(header.clone());
             let (request_id, until) = self.id_and_deadline(&header);
-            let answered = self.retry(CallKind::Write { request_id }, until, Call::new(request.clone())).await?;
+            let response =
+                self.send_with_retries(CallKind::Write { request_id }, until, Call::new(request.clone())).await?;
             let RetriedResponse { message, attempts, may_be_applied, may_be_in_outbox, endpoint } =
-                answered.map(Decoded::response_to::<v1::WriteBatchRequest>);
+                response.map(Decoded::response_to::<v1::WriteBatchRequest>);
             if message.outcomes.len() != request.writes.len() {
                 return Err(Error::Protocol("the number of outcomes differs from the number of writes"));
             }
             let answer = |outcome| {
-                self.note_outcome(Some(&outcome));
-                let answered = RetriedResponse {
+                self.record_written_index(Some(&outcome));
+                let response = RetriedResponse {
                     message: (Some(outcome), ()),
                     attempts,
                     may_be_applied,
                     may_be_in_outbox,
                     endpoint: endpoint.clone(),
                 };
-                into_write_result(request_id, answered).map(|(written, ())| written)
+                into_write_result(request_id, response).map(|(written, ())| written)
             };
             let answers = Vec::from_iter(message.outcomes.into_iter().map(answer));
-            let next = answers.first().filter(|_| is_new).and_then(|first| self.redated_if_refused(&header, first));
+            let next =
+                answers.first().filter(|_| is_new).and_then(|first| self.header_with_corrected_clock(&header, first));
             let Some(next) = next else { return Ok(answers) };
             // The retry carries its own header, so it is not redated and sent a third time.
             request.header = Some(next);
@@ -47,7 +49,7 @@ impl Cluster {
     }
 
     /// Makes one write of a batch as a call of its own.
-    pub fn write_alone(&self, write: Write) -> BoxFuture<'_, Result<Written, Error>> {
+    pub fn write_unbatched(&self, write: Write) -> BoxFuture<'_, Result<WriteConfirmation, Error>> {
         match write {
             Write::RegisterPatient(request) => self.register_patient(request),
             Write::AmendPatient(request) => self.amend_patient(request),

@@ -38,11 +38,17 @@ impl Cluster {
     ///
     /// # Errors
     /// As any write.
-    pub fn collect_secrets(&self, name: String) -> BoxFuture<'_, Result<v1::ComputerSecrets, Error>> {
-        Box::pin(async move { self.with_new_header(|header| self.collect_under(header, name.clone())).await })
+    pub fn collect_computer_passwords(&self, name: String) -> BoxFuture<'_, Result<v1::ComputerSecrets, Error>> {
+        Box::pin(async move {
+            self.with_new_header(|header| self.collect_passwords_with_header(header, name.clone())).await
+        })
     }
 
-    async fn collect_under(&self, header: v1::RequestHeader, name: String) -> Result<v1::ComputerSecrets, Error> {
+    async fn collect_passwords_with_header(
+        &self,
+        header: v1::RequestHeader,
+        name: String,
+    ) -> Result<v1::ComputerSecrets, Error> {
         let request = v1::CollectSecretsRequest { header: Some(header.clone()), name };
         let split = |answer: Decoded| {
             let answer = answer.response_to::<v1::CollectSecretsRequest>();

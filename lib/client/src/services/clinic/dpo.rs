@@ -15,7 +15,7 @@ impl Cluster {
     /// Returns a clone with longer timeouts, for calls that make a node scan all patients or much of the audit trail.
     /// An incident entry that sets the scope is such a call.
     #[must_use]
-    pub fn patiently(&self) -> Self {
+    pub fn with_scan_timeouts(&self) -> Self {
         let attempt_timeout = SCAN_TIME_MAX;
         let all = SCAN_TIME_MAX + self.policy().read_deadline;
         self.with_policy(RetryPolicy {
@@ -40,11 +40,11 @@ reads! {
     list_incidents(ListIncidentsRequest) -> v1::ListIncidentsResponse;
     /// Returns an incident with all its entries and the drafts of its notices.
     get_incident(GetIncidentRequest) -> v1::GetIncidentResponse;
-    /// One page of the patients of an incident; audited. It needs [`Cluster::patiently`].
+    /// One page of the patients of an incident; audited. It needs [`Cluster::with_scan_timeouts`].
     list_affected(ListAffectedRequest) -> v1::ListAffectedResponse;
-    /// Returns the signed data inventory. The call needs [`Cluster::patiently`].
+    /// Returns the signed data inventory. The call needs [`Cluster::with_scan_timeouts`].
     get_inventory(GetInventoryRequest) -> v1::GetInventoryResponse;
-    /// Returns one year's statistics, without identities. The call needs [`Cluster::patiently`].
+    /// Returns one year's statistics, without identities. The call needs [`Cluster::with_scan_timeouts`].
     get_statistics(GetStatisticsRequest) -> v1::GetStatisticsResponse;
     /// Returns a signed access review, or the current access rights.
     get_access_review(GetAccessReviewRequest) -> v1::GetAccessReviewResponse;

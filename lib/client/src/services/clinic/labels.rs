@@ -15,7 +15,7 @@ impl Cluster {
     ///
     /// # Errors
     /// As every read.
-    pub fn patient_ids<'a>(
+    pub fn patient_ids_for_labels<'a>(
         &'a self,
         labels: &'a [String],
         read: v1::ReadOptions,

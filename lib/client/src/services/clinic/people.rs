@@ -16,12 +16,12 @@ const ACCESS_PAGES_MAX: usize = 100;
 /// The person on whose behalf a program calls. `unit` is a unit's short name, or empty.
 #[derive(Clone, Copy)]
 #[expect(missing_docs, reason = "the names say it")]
-pub enum Acting<'a> {
+pub enum ActingPerson<'a> {
     Session { token: &'a str, unit: &'a str },
     Asserted { id: &'a str, role: Kind, name: &'a str, unit: &'a str },
 }
 
-impl Acting<'_> {
+impl ActingPerson<'_> {
     pub(crate) fn metadata(&self) -> Option<MetadataMap> {
         let mut metadata = MetadataMap::new();
         let texts = match *self {
@@ -39,7 +39,7 @@ impl Acting<'_> {
 }
 
 /// A person with a fresh invitation.
-pub struct Invited {
+pub struct InvitedPerson {
     /// The person as the cluster stores them after the call.
     pub person: v1::Person,
     /// The token at the end of the invitation link.
@@ -47,7 +47,7 @@ pub struct Invited {
 }
 
 /// A person after a change.
-pub struct Amended {
+pub struct AmendedPerson {
     /// The person as the cluster stores them after the call.
     pub person: v1::Person,
     /// The token of a new invitation link. The person needs it to set up a second factor once the new duties take effect.
@@ -62,12 +62,12 @@ pub fn roles_of(person: &v1::Person) -> &[String] {
 
 /// Whether these roles sign in inside the clinic with a password alone.
 #[must_use]
-pub fn are_staff(roles: &[String]) -> bool {
+pub fn are_password_only_roles(roles: &[String]) -> bool {
     roles.iter().all(|role| matches!(role.parse(), Ok(Kind::Reception | Kind::Clinician | Kind::Finance)))
 }
 
 /// Returns a new secret: 160 random bits as 32 characters of base 32.
-pub fn secret() -> Result<String, Error> {
+pub fn new_secret() -> Result<String, Error> {
     let mut bytes = [0; 20];
     getrandom::fill(&mut bytes).map_err(Error::Randomness)?;
     Ok(data_encoding::BASE32_NOPAD.encode(&bytes))
@@ -75,21 +75,21 @@ pub fn secret() -> Result<String, Error> {
 
 impl Cluster {
     /// Returns a clone that makes each call on behalf of `person`.
-    pub fn acting_for(&self, person: &Acting<'_>) -> Result<Self, Error> {
-        Ok(self.with_person(person.metadata().ok_or(Error::Protocol("the id is not valid"))?))
+    pub fn acting_for(&self, person: &ActingPerson<'_>) -> Result<Self, Error> {
+        Ok(self.with_caller_metadata(person.metadata().ok_or(Error::Protocol("the id is not valid"))?))
     }
 
     /// Invites a person with a new secret.
-    pub async fn invite(&self, request: v1::InvitePersonRequest) -> Result<Invited, Error> {
-        let secret = secret()?;
+    pub async fn invite_with_new_secret(&self, request: v1::InvitePersonRequest) -> Result<InvitedPerson, Error> {
+        let secret = new_secret()?;
         let login = request.login.trim().to_lowercase();
         self.invite_person(v1::InvitePersonRequest { secret: secret.clone(), ..request }).await?;
-        self.invited(&secret, |person| person.login == login).await
+        self.find_invited_person(&secret, |person| person.login == login).await
     }
 
     /// Resets a person's password and second factor, and invites the person again.
-    pub async fn reset(&self, id: Id) -> Result<Invited, Error> {
-        let secret = secret()?;
+    pub async fn reset_sign_in(&self, id: Id) -> Result<InvitedPerson, Error> {
+        let secret = new_secret()?;
         let change = v1::PersonChange::Reset.into();
         self.manage_person(v1::ManagePersonRequest {
             header: None,
@@ -98,36 +98,49 @@ impl Cluster {
             secret: secret.clone(),
         })
         .await?;
-        self.invited(&secret, |person| person.id == id.to_wire()).await
+        self.find_invited_person(&secret, |person| person.id == id.to_wire()).await
     }
 
     /// Changes a person. `before` is the person as the caller last read them.
-    pub async fn amend(&self, before: &v1::Person, request: v1::AmendPersonRequest) -> Result<Amended, Error> {
-        let is_promoted =
-            are_staff(roles_of(before)) && request.duties.as_ref().is_some_and(|new| !are_staff(&new.roles));
-        let secret = secret()?;
+    pub async fn amend_with_invitation(
+        &self,
+        before: &v1::Person,
+        request: v1::AmendPersonRequest,
+    ) -> Result<AmendedPerson, Error> {
+        let is_promoted = are_password_only_roles(roles_of(before))
+            && request.duties.as_ref().is_some_and(|new| !are_password_only_roles(&new.roles));
+        let secret = new_secret()?;
         self.amend_person(v1::AmendPersonRequest { person_id: before.id.clone(), secret: secret.clone(), ..request })
             .await?;
-        let Invited { person, token } = self.invited(&secret, |person| person.id == before.id).await?;
-        Ok(Amended { token: (is_promoted && !person.has_authenticator).then_some(token), person })
+        let InvitedPerson { person, token } =
+            self.find_invited_person(&secret, |person| person.id == before.id).await?;
+        Ok(AmendedPerson { token: (is_promoted && !person.has_authenticator).then_some(token), person })
     }
 
-    async fn invited(&self, secret: &str, is_meant: impl FnMut(&v1::Person) -> bool) -> Result<Invited, Error> {
+    async fn find_invited_person(
+        &self,
+        secret: &str,
+        is_meant: impl FnMut(&v1::Person) -> bool,
+    ) -> Result<InvitedPerson, Error> {
         let people = self.list_people(v1::ListPeopleRequest { read: Some(LINEARIZABLE) }).await?.people;
         let person = people.into_iter().find(is_meant).unwrap_or_default();
         let id = Id::from_wire(&person.id).map_err(|_| Error::Protocol(Phrase("cli-id-wrong-length").local()))?;
-        Ok(Invited { person, token: format!("{id}.{secret}") })
+        Ok(InvitedPerson { person, token: format!("{id}.{secret}") })
     }
 
     /// Signs a person in, and returns the session's token.
     pub fn sign_in(&self, request: v1::SignInRequest) -> BoxFuture<'_, Result<String, Error>> {
         Box::pin(async move {
-            let request = &v1::SignInRequest { secret: secret()?, ..request };
-            self.with_new_header(|header| self.sign_in_under(header, request)).await
+            let request = &v1::SignInRequest { secret: new_secret()?, ..request };
+            self.with_new_header(|header| self.sign_in_with_header(header, request)).await
         })
     }
 
-    async fn sign_in_under(&self, header: v1::RequestHeader, request: &v1::SignInRequest) -> Result<String, Error> {
+    async fn sign_in_with_header(
+        &self,
+        header: v1::RequestHeader,
+        request: &v1::SignInRequest,
+    ) -> Result<String, Error> {
         let request = v1::SignInRequest { header: Some(header.clone()), ..request.clone() };
         let split = |answer: Decoded| {
             let answer = answer.response_to::<v1::SignInRequest>();
@@ -137,12 +150,12 @@ impl Cluster {
     }
 
     /// Fetches all pages of one patient's audit trail.
-    pub async fn accesses(&self, request: v1::ListAccessesRequest) -> Result<Vec<v1::Access>, Error> {
-        Ok(self.accesses_with_gaps(request).await?.0)
+    pub async fn patient_accesses(&self, request: v1::ListAccessesRequest) -> Result<Vec<v1::Access>, Error> {
+        Ok(self.patient_accesses_with_gaps(request).await?.0)
     }
 
-    /// Like [`Self::accesses`], and also returns the reasons why entries may be missing.
-    pub async fn accesses_with_gaps(
+    /// Like [`Self::patient_accesses`], and also returns the reasons why entries may be missing.
+    pub async fn patient_accesses_with_gaps(
         &self,
         mut request: v1::ListAccessesRequest,
     ) -> Result<(Vec<v1::Access>, Vec<v1::Gap>), Error> {

@@ -2,7 +2,7 @@
 
 use crate::connect::Cluster;
 use crate::error::Error;
-use crate::services::Written;
+use crate::services::WriteConfirmation;
 use futures_util::future::BoxFuture;
 use plantao_net::transport::MESSAGE_BYTES_MAX;
 use plantao_proto::public::v1;
@@ -12,7 +12,7 @@ macro_rules! writes {
     ($($(#[$doc:meta])* $name:ident($request:ident);)*) => {
         impl Cluster {$(
             $(#[$doc])*
-            pub fn $name(&self, mut request: v1::$request) -> BoxFuture<'_, Result<Written, Error>> {
+            pub fn $name(&self, mut request: v1::$request) -> BoxFuture<'_, Result<WriteConfirmation, Error>> {
                 let given = request.header.take();
                 let call = move |header| $crate::services::size_limited_call(v1::$request { header: Some(header), ..request.clone() });
                 self.write(given, Box::new(call), |answer| answer.response_to::<v1::$request>().outcome)
@@ -26,7 +26,7 @@ macro_rules! reads {
         impl Cluster {$(
             $(#[$doc])*
             pub fn $name(&self, request: v1::$request) -> BoxFuture<'_, Result<$response, Error>> {
-                $crate::services::typed::<v1::$request>(self.read_unary($crate::services::size_limited_call(request)))
+                $crate::services::typed_response::<v1::$request>(self.read_unary($crate::services::size_limited_call(request)))
             }
         )*}
     };

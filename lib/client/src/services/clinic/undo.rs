@@ -30,13 +30,13 @@ fn client(channel: Channel) -> HistoryServiceClient<Channel> {
 }
 
 /// The next message; `None` at the end.
-async fn next<T>(stream: &mut Streaming<T>) -> Result<Option<T>, Status> {
+async fn next_message<T>(stream: &mut Streaming<T>) -> Result<Option<T>, Status> {
     let silent = |_| Status::deadline_exceeded("the node stopped sending");
     tokio::time::timeout(SILENCE_MAX, stream.message()).await.map_err(silent)?
 }
 
 /// A plan without a summary comes from a stream that ended early.
-fn is_whole(plan: &RestorePlan) -> bool {
+fn is_plan_complete(plan: &RestorePlan) -> bool {
     !plan.summary.plan_digest.is_empty()
 }
 
@@ -58,7 +58,7 @@ impl Cluster {
                 let mut stream = stream.await?;
                 let mut plan = RestorePlan::default();
                 let broken = loop {
-                    match next(&mut stream).await {
+                    match next_message(&mut stream).await {
                         Ok(Some(message)) => match message.part {
                             Some(Part::Item(item)) => plan.items.push(item),
                             Some(Part::Summary(summary)) => plan.summary = summary,
@@ -68,7 +68,7 @@ impl Cluster {
                         Err(status) => break status,
                     }
                 };
-                if is_whole(&plan) {
+                if is_plan_complete(&plan) {
                     return Ok(plan);
                 }
                 self.fail_over_after_broken_stream(&broken, until).await?;
@@ -95,7 +95,7 @@ impl Cluster {
             let mut stream = stream.await?;
             let mut left = RestorePlan::default();
             let broken = loop {
-                match next(&mut stream).await {
+                match next_message(&mut stream).await {
                     Ok(Some(message)) => match message.part {
                         Some(Part::Done(done)) => {
                             on_done(&done);
@@ -111,7 +111,7 @@ impl Cluster {
                     Err(status) => break status,
                 }
             };
-            if is_whole(&left) {
+            if is_plan_complete(&left) {
                 return Ok(left);
             }
             self.fail_over_after_broken_stream(&broken, until).await?;
@@ -120,10 +120,10 @@ impl Cluster {
 
     /// Fails over after a broken stream, unless a retry is useless or the deadline has passed.
     async fn fail_over_after_broken_stream(&self, broken: &Status, until: Instant) -> Result<(), Error> {
-        let at = self.current();
+        let at = self.current_endpoint();
         // `Aborted` means that the plan has changed.
-        if Error::is_final(broken.code()) || broken.code() == Code::Aborted || Instant::now() >= until {
-            return Err(Error::of_stream(broken, self.endpoint(at).address()));
+        if Error::is_final_code(broken.code()) || broken.code() == Code::Aborted || Instant::now() >= until {
+            return Err(Error::from_stream_status(broken, self.endpoint(at).address()));
         }
         self.fail_over(at);
         tokio::time::sleep(self.policy().pause_max).await;

@@ -68,13 +68,13 @@ struct WatchPosition {
 
 impl WatchPosition {
     /// Prepares for a new stream that starts at index `next`.
-    fn resume(&mut self) {
+    fn prepare_to_resume(&mut self) {
         self.skip = self.skip.max(self.delivered);
         self.delivered = 0;
     }
 
     /// Advances the position, and returns the item to deliver for `event`, if any.
-    fn accept(&mut self, event: Event) -> Option<Result<WatchEvent, WatchError>> {
+    fn advance_past(&mut self, event: Event) -> Option<Result<WatchEvent, WatchError>> {
         match event {
             Event::Started(start) => {
                 let is_later_incarnation = self.incarnation != 0 && start.incarnation > self.incarnation;
@@ -139,7 +139,9 @@ impl WatchStream {
                 },
                 Some((at, mut stream)) => {
                     let message = tokio::time::timeout(SILENCE_MAX, stream.message());
-                    let message = Watchdog::for_idle_stream(&self.cluster).guard(&self.cluster, at, message).await;
+                    let message = Watchdog::for_idle_stream(&self.cluster)
+                        .run_unless_node_silent(&self.cluster, at, message)
+                        .await;
                     match message {
                         Ok(Ok(Ok(Some(message)))) => {
                             self.stream = Some((at, stream));
@@ -148,7 +150,7 @@ impl WatchStream {
                                     if !matches!(event, Event::Started(_)) {
                                         self.lost_since = None;
                                     }
-                                    self.position.accept(event)
+                                    self.position.advance_past(event)
                                 }
                                 // Skip event kinds that a later version added.
                                 None => None,
@@ -179,11 +181,11 @@ impl WatchStream {
         }
         if self.position.started {
             self.request.from_index = self.position.next;
-            self.position.resume();
+            self.position.prepare_to_resume();
         }
         let opened = self
             .cluster
-            .open_stream(|channel, _| {
+            .read_with_endpoint(|channel, _| {
                 // No deadline: it would end the stream.
                 let message = self.cluster.request(self.request.clone());
                 async move { ChangeServiceClient::new(channel).watch(message).await }
@@ -225,7 +227,7 @@ mod tests {
     }
 
     fn delivered(position: &mut WatchPosition, event: Event) -> Option<(u64, u32)> {
-        match position.accept(event) {
+        match position.advance_past(event) {
             Some(Ok(WatchEvent::Change(change))) => Some((change.index, change.version)),
             _ => None,
         }
@@ -235,23 +237,23 @@ mod tests {
     #[test]
     fn resumed_watch_neither_loses_nor_repeats_a_change() {
         let mut position = WatchPosition::default();
-        position.accept(Event::Started(Started { from_index: 5, incarnation: 1, recovered_ms: 0 }));
+        position.advance_past(Event::Started(Started { from_index: 5, incarnation: 1, recovered_ms: 0 }));
         assert_eq!(delivered(&mut position, change(5, 1)), Some((5, 1)));
         assert_eq!(delivered(&mut position, change(7, 1)), Some((7, 1)));
         assert_eq!(delivered(&mut position, change(7, 2)), Some((7, 2)));
         for _ in 0..2 {
             assert_eq!(position.next, 7);
-            position.resume();
+            position.prepare_to_resume();
             assert!(matches!(
-                position.accept(Event::Started(Started { from_index: 7, incarnation: 1, recovered_ms: 0 })),
+                position.advance_past(Event::Started(Started { from_index: 7, incarnation: 1, recovered_ms: 0 })),
                 Some(Ok(WatchEvent::Resumed { from_index: 7 }))
             ));
             assert_eq!(delivered(&mut position, change(7, 1)), None);
             assert_eq!(delivered(&mut position, change(7, 2)), None);
         }
         assert_eq!(delivered(&mut position, change(7, 3)), Some((7, 3)));
-        position.accept(Event::Progress(Progress { index: 9 }));
-        position.resume();
+        position.advance_past(Event::Progress(Progress { index: 9 }));
+        position.prepare_to_resume();
         assert_eq!(position.next, 10);
         assert_eq!(delivered(&mut position, change(10, 1)), Some((10, 1)));
     }
@@ -260,14 +262,14 @@ mod tests {
     fn watch_ends_when_the_log_has_a_new_incarnation() {
         let started = |incarnation| Event::Started(Started { from_index: 7, incarnation, recovered_ms: 0 });
         let mut position = WatchPosition::default();
-        assert!(matches!(position.accept(started(1)), Some(Ok(WatchEvent::Started { .. }))));
-        assert!(matches!(position.accept(started(1)), Some(Ok(WatchEvent::Resumed { .. }))));
-        assert!(matches!(position.accept(started(2)), Some(Err(WatchError::Compacted { list_from_index: 7 }))));
+        assert!(matches!(position.advance_past(started(1)), Some(Ok(WatchEvent::Started { .. }))));
+        assert!(matches!(position.advance_past(started(1)), Some(Ok(WatchEvent::Resumed { .. }))));
+        assert!(matches!(position.advance_past(started(2)), Some(Err(WatchError::Compacted { list_from_index: 7 }))));
 
         let restored = |recovered_ms| Event::Started(Started { from_index: 7, incarnation: 2, recovered_ms });
-        assert!(matches!(position.accept(restored(10)), Some(Ok(WatchEvent::Resumed { .. }))));
+        assert!(matches!(position.advance_past(restored(10)), Some(Ok(WatchEvent::Resumed { .. }))));
         assert!(
-            matches!(position.accept(restored(20)), Some(Err(WatchError::Compacted { .. }))),
+            matches!(position.advance_past(restored(20)), Some(Err(WatchError::Compacted { .. }))),
             "the same backup again"
         );
     }
@@ -275,12 +277,12 @@ mod tests {
     #[test]
     fn connection_lost_during_replay_still_skips_all_delivered_changes() {
         let mut position = WatchPosition::default();
-        position.accept(Event::Started(Started { from_index: 7, incarnation: 1, recovered_ms: 0 }));
+        position.advance_past(Event::Started(Started { from_index: 7, incarnation: 1, recovered_ms: 0 }));
         assert_eq!(delivered(&mut position, change(7, 1)), Some((7, 1)));
         assert_eq!(delivered(&mut position, change(7, 2)), Some((7, 2)));
-        position.resume();
+        position.prepare_to_resume();
         assert_eq!(delivered(&mut position, change(7, 1)), None);
-        position.resume();
+        position.prepare_to_resume();
         assert_eq!(delivered(&mut position, change(7, 1)), None);
         assert_eq!(delivered(&mut position, change(7, 2)), None);
         assert_eq!(delivered(&mut position, change(7, 3)), Some((7, 3)));

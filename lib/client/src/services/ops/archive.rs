@@ -61,7 +61,7 @@ impl AdminNode {
     ///
     /// # Errors
     /// The disk or bucket fails, or the node cannot run a drill now.
-    pub async fn restore_on_trial(
+    pub async fn run_trial_restore(
         &self,
         place: &ArchiveLocation,
         catalog: &Catalog,
@@ -75,11 +75,13 @@ impl AdminNode {
             Ok((answers, number, samples))
         };
         let begun = timeout(PIECE_TIMEOUT, beginning).await.unwrap_or_else(|_| Err(timed_out()));
-        let (_open_call, number, samples) = begun.map_err(|status| self.error(&status))?;
+        let (_open_call, number, samples) = begun.map_err(|status| self.status_to_error(&status))?;
         let samples = samples.iter().filter_map(|id| Some(chunk_path(id.as_ref().try_into().ok()?)));
         // A failed send is not an error: if the node has ended the drill, the drill's result gives the reason.
         let send = async |request| timeout(PIECE_TIMEOUT, sender.send(request)).await.is_ok_and(|sent| sent.is_ok());
-        'files: for path in catalog.newest_paths().into_iter().chain(place.chunk_lists().await?).chain(samples) {
+        'files: for path in
+            catalog.paths_for_latest_state().into_iter().chain(place.chunk_lists().await?).chain(samples)
+        {
             let Some(mut rest) = place.read(&path).await? else { continue };
             while !rest.is_empty() {
                 let piece = rest.split_to(rest.len().min(PIECE_BYTES));
@@ -118,7 +120,7 @@ impl ArchiveSource for AdminNode {
             let pieces = client.read_archive_file(v1::ReadArchiveFileRequest { path: path.to_owned() }).await?;
             Ok(pieces.into_inner().map_ok(|piece| piece.piece))
         };
-        receive_file(call).await.map_err(|status| self.error(&status).into())
+        receive_file(call).await.map_err(|status| self.status_to_error(&status).into())
     }
 }
 

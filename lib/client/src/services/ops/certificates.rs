@@ -4,7 +4,7 @@ use super::single_attempt::admin_calls;
 use crate::Cluster;
 use crate::error::Error;
 use futures_util::future::BoxFuture;
-use plantao_net::pki::IssuedRecord;
+use plantao_net::pki::IssuedCertificate;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc::Call;
 use std::time::Duration;
@@ -33,18 +33,19 @@ admin_calls! {
 
 impl Cluster {
     /// Starts the lease of a certificate. Waits for a leader.
-    pub fn admit(&self, certificate: v1::Certificate) -> BoxFuture<'_, Result<(), Error>> {
+    pub fn admit_certificate(&self, certificate: v1::Certificate) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
             let request = v1::AdmitCertificateRequest { certificate: Some(certificate) };
-            self.ask_any_admin(Call::new(request)).await.map(drop)
+            self.call_any_admin_node(Call::new(request)).await.map(drop)
         })
     }
 
     /// Revokes certificates on every node. Waits for a leader.
-    pub fn revoke(&self, certificates: Vec<v1::Certificate>) -> BoxFuture<'_, Result<(), Error>> {
+    pub fn revoke_certificates(&self, certificates: Vec<v1::Certificate>) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
             for batch in certificates.chunks(REVOKED_AT_ONCE) {
-                self.ask_any_admin(Call::new(v1::RevokeCertificatesRequest { certificates: batch.to_vec() })).await?;
+                self.call_any_admin_node(Call::new(v1::RevokeCertificatesRequest { certificates: batch.to_vec() }))
+                    .await?;
             }
             Ok(())
         })
@@ -53,13 +54,13 @@ impl Cluster {
     /// Lists the certificates that the cluster knows, from the first node that responds.
     pub fn certificates(&self) -> BoxFuture<'_, Result<Vec<v1::KnownCertificate>, Error>> {
         Box::pin(async move {
-            let listed = self.ask_any_admin(Call::new(v1::ListCertificatesRequest {})).await?;
+            let listed = self.call_any_admin_node(Call::new(v1::ListCertificatesRequest {})).await?;
             Ok(listed.response_to::<v1::ListCertificatesRequest>().certificates)
         })
     }
 
     /// Whether the cluster accepts this certificate: it is not revoked, and has a lease if it needs one.
-    pub fn accepts<'a>(&'a self, record: &'a IssuedRecord) -> BoxFuture<'a, Result<bool, Error>> {
+    pub fn accepts_certificate<'a>(&'a self, record: &'a IssuedCertificate) -> BoxFuture<'a, Result<bool, Error>> {
         Box::pin(async move {
             let is_it =
                 |known: &v1::KnownCertificate| known.certificate.as_ref().is_some_and(|it| it.serial == record.serial);

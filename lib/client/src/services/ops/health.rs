@@ -27,7 +27,7 @@ admin_calls! {
 
 impl AdminNode {
     /// Streams the events that this node has kept, and with `follow` also its future events.
-    pub fn events(&self, follow: bool) -> EventFollower {
+    pub fn stream_events(&self, follow: bool) -> EventFollower {
         EventFollower { node: self.clone(), follow, started_ms: 0, after: 0, stream: None, ended: false, lost: false }
     }
 }
@@ -80,7 +80,7 @@ impl EventFollower {
                         sleep(RETRY_PAUSE).await;
                     }
                     if first {
-                        return Some(EventItem::Lost(self.node.error(&status)));
+                        return Some(EventItem::Lost(self.node.status_to_error(&status)));
                     }
                 }
             }
@@ -110,10 +110,10 @@ impl EventFollower {
             self.ended = true;
             return Ok(None);
         };
-        Ok(self.accept(message))
+        Ok(self.accept_message(message))
     }
 
-    fn accept(&mut self, message: v1::WatchEventsResponse) -> Option<EventItem> {
+    fn accept_message(&mut self, message: v1::WatchEventsResponse) -> Option<EventItem> {
         let again = std::mem::replace(&mut self.lost, false);
         if let Some(of) = message.of {
             let other = of.started_ms != self.started_ms;

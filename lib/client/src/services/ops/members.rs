@@ -22,13 +22,13 @@ admin_calls! {
 
 impl AdminNode {
     /// Counts the files that rely on a node. Only a leader of version 0.5.0 or later returns a count.
-    pub fn reliance_on(&self, node_id: u64) -> BoxFuture<'_, Result<Option<v1::Reliance>, Error>> {
+    pub fn count_files_relying_on(&self, node_id: u64) -> BoxFuture<'_, Result<Option<v1::Reliance>, Error>> {
         let request = v1::GetMembersRequest { count_files_of: node_id };
         Box::pin(async move { Ok(self.call_once_without_deadline(request, DECISION_TIMEOUT).await?.reliance) })
     }
 
     /// Opens an invitation on this node, or keeps it open.
-    pub fn invite(&self, request: v1::InviteRequest) -> BoxFuture<'_, Result<v1::InviteResponse, Error>> {
+    pub fn open_node_invitation(&self, request: v1::InviteRequest) -> BoxFuture<'_, Result<v1::InviteResponse, Error>> {
         self.call_once_without_deadline(request, self.policy().attempt_timeout)
     }
 

@@ -2,7 +2,7 @@
 
 use crate::connect::AdminNode;
 use crate::error::{Error, ErrorStatus};
-use crate::services::typed;
+use crate::services::typed_response;
 use futures_util::future::BoxFuture;
 use plantao_proto::refusal::localized_status;
 use plantao_proto::rpc::{Call, Decoded, Unary};
@@ -45,7 +45,7 @@ impl AdminNode {
     ) -> BoxFuture<'_, Result<R::Response, Error>> {
         let mut envelope = Request::new(());
         envelope.set_timeout(timeout);
-        typed::<R>(self.send(Call::new(request), envelope, timeout))
+        typed_response::<R>(self.send(Call::new(request), envelope, timeout))
     }
 
     /// Makes one call without retries, and does not send the timeout to the node.
@@ -54,7 +54,7 @@ impl AdminNode {
         request: R,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<R::Response, Error>> {
-        typed::<R>(self.send(Call::new(request), Request::new(()), timeout))
+        typed_response::<R>(self.send(Call::new(request), Request::new(()), timeout))
     }
 
     /// Waits a little longer than `timeout`, so that the node's own timeout error arrives first.
@@ -65,11 +65,11 @@ impl AdminNode {
             let answer = answer.unwrap_or_else(|_| {
                 Err(localized_status(tonic::Code::DeadlineExceeded, Phrase("service-no-answer-in-time")))
             });
-            answer.map(Response::into_inner).map_err(|status| self.error(&status))
+            answer.map(Response::into_inner).map_err(|status| self.status_to_error(&status))
         })
     }
 
-    pub(crate) fn error(&self, status: &Status) -> Error {
+    pub(crate) fn status_to_error(&self, status: &Status) -> Error {
         let answer = Box::new(ErrorStatus::from_status(status, self.address()));
         match status.code() {
             Code::InvalidArgument | Code::OutOfRange | Code::Unimplemented => Error::Invalid(answer),

@@ -48,21 +48,21 @@ admin_calls! {
 impl AdminNode {
     /// Asks this node to prove the 3-2-1 backup rule, and reports progress to `on_progress`. The proof may take any time, as long
     /// as the node keeps reporting progress.
-    pub async fn prove(
+    pub async fn prove_backup_rule(
         &self,
         request: v1::ProveRequest,
         mut on_progress: impl FnMut(v1::ProofProgress),
     ) -> Result<v1::Proof, Error> {
         let mut client = ProofServiceClient::new(self.channel());
-        let silent = || self.error(&Status::deadline_exceeded("the node stopped answering"));
+        let silent = || self.status_to_error(&Status::deadline_exceeded("the node stopped answering"));
         let opened = timeout(PROOF_SILENCE_MAX, client.prove(request)).await.map_err(|_| silent())?;
-        let mut parts = opened.map_err(|status| self.error(&status))?.into_inner();
+        let mut parts = opened.map_err(|status| self.status_to_error(&status))?.into_inner();
         loop {
             let part = timeout(PROOF_SILENCE_MAX, parts.message()).await.map_err(|_| silent())?;
-            match part.map_err(|status| self.error(&status))?.and_then(|response| response.part) {
+            match part.map_err(|status| self.status_to_error(&status))?.and_then(|response| response.part) {
                 Some(v1::prove_response::Part::Progress(progress)) => on_progress(progress),
                 Some(v1::prove_response::Part::Proof(proof)) => return Ok(proof),
-                None => return Err(self.error(&Status::unavailable("the node ended without a proof"))),
+                None => return Err(self.status_to_error(&Status::unavailable("the node ended without a proof"))),
             }
         }
     }
@@ -76,7 +76,7 @@ impl AdminNode {
 impl Cluster {
     /// Finds the admin node that reports itself as the leader. While most nodes answer and none leads, this waits for their
     /// election. Returns `None` if no endpoint leads after that.
-    pub fn leader(&self) -> BoxFuture<'_, Option<(AdminNode, v1::GetStatusResponse)>> {
+    pub fn find_leader(&self) -> BoxFuture<'_, Option<(AdminNode, v1::GetStatusResponse)>> {
         Box::pin(async move {
             let nodes = self.admin_nodes();
             let deadline = Instant::now() + ELECTION_TIME_MAX.min(self.policy().read_deadline);
@@ -103,7 +103,7 @@ impl Cluster {
         &self,
         request: v1::TransferLeadershipRequest,
     ) -> Result<v1::TransferLeadershipResponse, TransferError> {
-        let (leader, _) = self.leader().await.ok_or(TransferError::NoLeader)?;
+        let (leader, _) = self.find_leader().await.ok_or(TransferError::NoLeader)?;
         leader.transfer_leadership(request).await.map_err(TransferError::Call)
     }
 }

@@ -6,10 +6,10 @@ use plantao_import_items::item::{Consent, ConsentAnswer, Moment, Purpose};
 fn consent(members: &Value) -> Consent {
     let plain = json!({"resourceType": "Consent", "id": "c", "status": "active", "dateTime": "2025-06-01",
         "patient": {"reference": "Patient/1"}, "scope": {"coding": [{"code": "patient-privacy"}]}});
-    items!(Consent, read_all(&[with(plain, members.clone())])).remove(0)
+    items!(Consent, read_all(&[with_members(plain, members.clone())])).remove(0)
 }
 
-fn called(text: &str) -> Value {
+fn with_category_text(text: &str) -> Value {
     json!({"category": [{"text": text}]})
 }
 
@@ -30,16 +30,16 @@ fn a_consent_with_any_limit_grants_nothing() {
         json!({"modifierExtension": [{"url": "x", "valueBoolean": false}]}),
         json!({"text": {"div": "<div><p>The patient <b>withholds</b> the data of January.</p></div>"}}),
         json!({"text": {"div": "<div>N&atilde;o autorizo.</div>"}}),
-        called("Imagens para fins clínicos, exceto o rosto"),
-        called("Tratamento somente com a Dra. Ana"),
+        with_category_text("Imagens para fins clínicos, exceto o rosto"),
+        with_category_text("Tratamento somente com a Dra. Ana"),
     ]) {
         assert_eq!(consent(&members).answer, ConsentAnswer::Doubtful(Fault::ConsentRefused), "{members}");
     }
 }
 
 #[test]
-fn a_refusal_in_words_also_concerns_clinical_images() {
-    assert_eq!(consent(&called("Não autorizo fotos nem divulgação")).purposes, [ClinicalImages, Marketing]);
+fn free_text_refusal_also_covers_clinical_images() {
+    assert_eq!(consent(&with_category_text("Não autorizo fotos nem divulgação")).purposes, [ClinicalImages, Marketing]);
 }
 
 #[test]
@@ -71,16 +71,16 @@ fn purposes_are_read_from_codes_and_from_words() {
         "provision": {"purpose": [{"system": PURPOSE_SYSTEM, "code": "sharing"}]}});
     let cases: [(Value, &[Purpose]); 13] = [
         (json!({}), &[Treatment]),
-        (called("care"), &[Treatment]),
-        (called("atendimento"), &[Treatment]),
-        (called("clinical-images"), &[Treatment, ClinicalImages]),
-        (called("marketing-images"), &[Treatment, Marketing]),
+        (with_category_text("care"), &[Treatment]),
+        (with_category_text("atendimento"), &[Treatment]),
+        (with_category_text("clinical-images"), &[Treatment, ClinicalImages]),
+        (with_category_text("marketing-images"), &[Treatment, Marketing]),
         (as_extracted, &[Sharing]),
-        (called("Termo de Consentimento Livre e Esclarecido"), &[Treatment]),
-        (called("Autorização de uso de imagem para fins clínicos"), &[ClinicalImages]),
-        (called("Autorização de uso de imagem para divulgação"), &[Marketing]),
-        (called("Fotos para divulgação de casos clínicos e do tratamento"), &[Marketing]),
-        (called("Tratamento de dados para pesquisa"), &[Research]),
+        (with_category_text("Termo de Consentimento Livre e Esclarecido"), &[Treatment]),
+        (with_category_text("Autorização de uso de imagem para fins clínicos"), &[ClinicalImages]),
+        (with_category_text("Autorização de uso de imagem para divulgação"), &[Marketing]),
+        (with_category_text("Fotos para divulgação de casos clínicos e do tratamento"), &[Marketing]),
+        (with_category_text("Tratamento de dados para pesquisa"), &[Research]),
         (json!({"scope": {"coding": [{"code": "patient-privacy"}], "text": "Fotos nas redes sociais"}}), &[Marketing]),
         (json!({"text": {"div": "<div>Autorizo minhas fotos no Instagram.</div>"}}), &[Marketing]),
     ];
@@ -93,17 +93,17 @@ fn purposes_are_read_from_codes_and_from_words() {
 #[test]
 fn a_privacy_notice_grants_no_purpose_beyond_its_scope() {
     for text in ["aviso de privacidade", "Política de Privacidade", "Privacy notice"] {
-        let consent = consent(&called(text));
+        let consent = consent(&with_category_text(text));
         assert_eq!((consent.answer, consent.is_treatment_assumed), (ConsentAnswer::Given, true), "{text}");
     }
 }
 
 #[test]
-fn words_that_are_not_understood_grant_nothing() {
+fn consent_with_unknown_wording_grants_nothing() {
     for members in [
-        called("Autorização de uso de imagem pela clínica"),
-        called("Autorização para débito em conta"),
-        called("Divulgação de dados ao convênio"),
+        with_category_text("Autorização de uso de imagem pela clínica"),
+        with_category_text("Autorização para débito em conta"),
+        with_category_text("Divulgação de dados ao convênio"),
         json!({"text": {"div": "O procedimento tem riscos, descritos em pesquisas. ".repeat(5)}}),
         json!({"category": [{"coding": [{"code": "59284-0"}], "text": "Débito em conta"}]}),
         json!({"provision": {"purpose": [{"code": "ETREAT"}]}}),

@@ -46,7 +46,7 @@ macro_rules! items {
 }
 use items;
 
-fn with(mut resource: Value, members: Value) -> Value {
+fn with_members(mut resource: Value, members: Value) -> Value {
     resource.as_object_mut().unwrap().extend(members.as_object().unwrap().clone());
     resource
 }

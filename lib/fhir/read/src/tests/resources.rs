@@ -4,12 +4,15 @@ use plantao_import_items::item::{
     AttachmentLocation, AttachmentOwner, BookingStatus, DirectoryRef, Moment, PatientRef,
 };
 
-fn someone(id: &str) -> Value {
+fn patient_resource(id: &str) -> Value {
     json!({"resourceType": "Patient", "id": id, "name": [{"text": "Ana Lima"}]})
 }
 
 fn appointment(members: Value) -> Value {
-    with(json!({"resourceType": "Appointment", "id": "a", "status": "booked", "start": "2027-01-12T09:00:00"}), members)
+    with_members(
+        json!({"resourceType": "Appointment", "id": "a", "status": "booked", "start": "2027-01-12T09:00:00"}),
+        members,
+    )
 }
 
 fn by_id(id: &str) -> PatientRef {
@@ -33,14 +36,17 @@ fn bad_values_are_set_aside_and_the_patient_is_imported() {
             {"system": "phone", "period": {"end": "2999-01-01"}, "value": "11 3333-0003 (recado)"},
             {"system": "phone", "value": "333-0244"}, {"system": "phone"}, {"system": "email", "value": "não tem"}],
     });
-    let entries = read_all(&[with(someone("nº 1"), untidy), with(someone("2"), json!({"birthDate": "04/03/1980"}))]);
+    let entries = read_all(&[
+        with_members(patient_resource("nº 1"), untidy),
+        with_members(patient_resource("2"), json!({"birthDate": "04/03/1980"})),
+    ]);
     assert_eq!(faults(&entries[0]), [Fault::BadCpf, Fault::BadBirthDate, Fault::BadPhone, Fault::BadEmail]);
     let patients = items!(Patient, entries);
     let ana = &patients[0];
     assert_eq!([&ana.id, &ana.name, &ana.social_name, &ana.cpf], ["nº 1", "Ana Lima", "Aninha", ""]);
     assert_eq!([&ana.phones[..], &ana.aliases[..]], [["11 3333-0003"], ["urn:x|7"]]);
     assert_eq!(patients[1].birth_date, "1980-03-04");
-    let standard = read_files(&[someone("nº 1").to_string().as_bytes()], Some(Phase::Records));
+    let standard = read_files(&[patient_resource("nº 1").to_string().as_bytes()], Some(Phase::Records));
     assert_eq!(faults(&standard[0]), [Fault::BadId]);
 }
 
@@ -60,27 +66,27 @@ fn every_kind_of_reference_leads_to_the_patient() {
         ),
         (json!({"patient": {"identifier": {"system": "urn:cpf", "value": "462.587.539-06"}}}), cpf),
         (json!({"subject": {"display": "Ana Lima"}}), named.clone()),
-        (json!({"subject": {"reference": "#p"}, "contained": [someone("p")]}), named),
+        (json!({"subject": {"reference": "#p"}, "contained": [patient_resource("p")]}), named),
     ] {
-        let entries = read_all(&[with(json!({"resourceType": "Task"}), members.clone())]);
+        let entries = read_all(&[with_members(json!({"resourceType": "Task"}), members.clone())]);
         assert_eq!(items!(Record, entries)[0].patient, who, "{members}");
     }
 }
 
 #[test]
 fn two_bundles_with_the_same_full_url_keep_their_patients_apart() {
-    let record = with(finding(""), json!({"subject": {"reference": "urn:uuid:p"}}));
-    let of = |id| bundle(&[("urn:uuid:r", record.clone()), ("urn:uuid:p", someone(id))]);
+    let record = with_members(finding(""), json!({"subject": {"reference": "urn:uuid:p"}}));
+    let of = |id| bundle(&[("urn:uuid:r", record.clone()), ("urn:uuid:p", patient_resource(id))]);
     let records = items!(Record, read_all(&[of("1"), of("2"), of("")]));
     assert_eq!(Vec::from_iter(records.iter().map(|record| &record.patient.id)), ["1", "2", "p"]);
     assert_eq!(records[0].id, "r");
 }
 
 #[test]
-fn a_patient_of_another_server_is_not_the_one_with_the_same_id() {
-    let about = |url: &str| ("", with(finding("r"), json!({"subject": {"reference": url}})));
+fn reference_to_another_fhir_server_matches_no_local_patient() {
+    let about = |url: &str| ("", with_members(finding("r"), json!({"subject": {"reference": url}})));
     let entries = read_all(&[bundle(&[
-        ("http://a.example/fhir/Patient/2", someone("2")),
+        ("http://a.example/fhir/Patient/2", patient_resource("2")),
         about("https://A.example:8443/Patient/2"),
         about("http://b.example/fhir/Patient/2"),
     ])]);
@@ -102,7 +108,7 @@ fn only_resource_types_that_concern_no_patient_are_skipped() {
     let group = json!({"subject": {"reference": "Group/1"}});
     let kinds =
         ["Provenance", "ValueSet", "Bundle", "AllergyIntolerance", "Binary"].map(|kind| json!({"resourceType": kind}));
-    let entries = read_all(&[kinds.as_slice(), &[with(finding("a"), group)]].concat());
+    let entries = read_all(&[kinds.as_slice(), &[with_members(finding("a"), group)]].concat());
     let expected = [Fault::Missing { field: "subject" }, Fault::NoOwner, Fault::NotARecord];
     assert_eq!(Vec::from_iter(entries.iter().flat_map(faults)), expected);
 }
@@ -117,17 +123,18 @@ fn a_record_takes_its_first_date_or_is_imported_without_one() {
         (json!({"meta": {"lastUpdated": "1970-01-01T00:00:01Z"}}), Some(Moment::Instant(1000))),
         (json!({"date": "ontem"}), None),
     ] {
-        let entries = read_all(&[with(finding("a"), members)]);
+        let entries = read_all(&[with_members(finding("a"), members)]);
         assert_eq!(items!(Record, entries)[0].authored, authored);
         assert_eq!(faults(&entries[0]), Vec::from_iter(authored.is_none().then_some(Fault::BadDate)));
     }
     let never_true = json!({"verificationStatus": {"coding": [{"code": "entered-in-error"}]}});
-    assert!(items!(Record, read_all(&[with(finding("a"), never_true)]))[0].is_entered_in_error);
+    assert!(items!(Record, read_all(&[with_members(finding("a"), never_true)]))[0].is_entered_in_error);
 }
 
 #[test]
-fn a_prescription_names_its_drug_except_in_the_standard_layout() {
-    let prescription = with(finding("a"), json!({"medicationReference": {"reference": "Medication/m"}})).to_string();
+fn prescription_gains_its_drug_name_except_in_the_standard_layout() {
+    let prescription =
+        with_members(finding("a"), json!({"medicationReference": {"reference": "Medication/m"}})).to_string();
     let drug =
         json!({"resourceType": "Medication", "id": "m", "code": {"coding": [{"display": "Varfarina"}]}}).to_string();
     let document =
@@ -195,8 +202,8 @@ fn an_oversized_resource_becomes_an_attachment() {
     let consent =
         json!({"resourceType": "Consent", "status": "active", "dateTime": "2024", "sourceAttachment": attachment});
     let report = json!({"resourceType": "DocumentReference", "content": [{"attachment": attachment}]});
-    let long = with(finding("3"), json!({"valueString": "x".repeat(DOCUMENT_BYTES_MAX)}));
-    let entries = read_all(&[with(finding("1"), consent), with(finding("2"), report), long.clone()]);
+    let long = with_members(finding("3"), json!({"valueString": "x".repeat(DOCUMENT_BYTES_MAX)}));
+    let entries = read_all(&[with_members(finding("1"), consent), with_members(finding("2"), report), long.clone()]);
     let [record] = &items!(Record, entries)[..] else { panic!("{} entries", entries.len()) };
     assert_eq!(
         serde_json::from_slice::<Value>(&record.document).unwrap()["content"],

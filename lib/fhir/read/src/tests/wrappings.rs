@@ -4,13 +4,13 @@ use proptest::prelude::*;
 use std::io::Read;
 
 /// The line of each entry, and its record's id or its fault.
-fn outline(text: &[u8]) -> Vec<(u32, Result<String, Fault>)> {
+fn lines_and_results(text: &[u8]) -> Vec<(u32, Result<String, Fault>)> {
     let id = |entry: &ExportEntry| entry.item.clone().map(|_| items!(Record, [entry])[0].id.clone());
-    read_files(&[text], None).iter().map(|entry| (entry.place.line, id(entry).map_err(|it| it.fault))).collect()
+    read_files(&[text], None).iter().map(|entry| (entry.position.line, id(entry).map_err(|it| it.fault))).collect()
 }
 
 fn ids(text: &str) -> Vec<String> {
-    outline(text.as_bytes()).into_iter().map(|(_, id)| id.unwrap_or_else(|_| "bad".to_owned())).collect()
+    lines_and_results(text.as_bytes()).into_iter().map(|(_, id)| id.unwrap_or_else(|_| "bad".to_owned())).collect()
 }
 
 #[test]
@@ -23,8 +23,8 @@ fn an_ndjson_line_is_stored_unchanged_and_other_resources_are_compacted() {
 }
 
 #[test]
-fn every_wrapping_gives_the_same_resources() {
-    let [a, b] = ["a", "b"].map(|id| with(finding(id), json!({"note": "}] \"entry\": [{\\"})));
+fn ndjson_arrays_and_bundles_give_the_same_resources() {
+    let [a, b] = ["a", "b"].map(|id| with_members(finding(id), json!({"note": "}] \"entry\": [{\\"})));
     let nested = bundle(&[("", a.clone()), ("", bundle(&[("", b.clone())]))]);
     let both = json!([a, b]);
     for text in [
@@ -42,12 +42,12 @@ fn every_wrapping_gives_the_same_resources() {
     ] {
         assert_eq!(ids(&text), ["a", "b"], "{text}");
     }
-    assert_eq!(outline(format!("[\n\n{a},\n{b:#}]").as_bytes()), [(3, Ok("a".into())), (4, Ok("b".into()))]);
+    assert_eq!(lines_and_results(format!("[\n\n{a},\n{b:#}]").as_bytes()), [(3, Ok("a".into())), (4, Ok("b".into()))]);
 }
 
 #[test]
 fn a_list_resource_is_not_split_like_a_bundle() {
-    let list = with(finding("l"), json!({"resourceType": "List", "entry": [{"item": {"display": "a"}}]}));
+    let list = with_members(finding("l"), json!({"resourceType": "List", "entry": [{"item": {"display": "a"}}]}));
     assert_eq!(items!(Record, read_all(std::slice::from_ref(&list)))[0].document, list.to_string());
 }
 
@@ -67,12 +67,15 @@ fn a_bad_line_does_not_affect_other_lines() {
     for (bad, fault) in cases {
         let text = [bad, b"\n", good.as_bytes(), b"\n", bad, b"\n\n", good.as_bytes(), b"\n{\"id\":"].concat();
         let a = || Ok("a".to_owned());
-        assert_eq!(outline(&text), [(1, Err(fault)), (2, a()), (3, Err(fault)), (5, a()), (6, Err(Fault::Truncated))]);
+        assert_eq!(
+            lines_and_results(&text),
+            [(1, Err(fault)), (2, a()), (3, Err(fault)), (5, a()), (6, Err(Fault::Truncated))]
+        );
     }
 }
 
 #[test]
-fn a_resource_that_a_stray_brace_ends_early_is_not_taken_for_the_whole() {
+fn resource_cut_short_by_a_stray_brace_is_refused() {
     let cut = format!("{},\"status\":\"entered-in-error\"}}", finding("a"));
     for text in [cut.clone(), format!("[{cut}]"), format!("{{\"entry\":[{{\"resource\":{cut}}}]}}")] {
         assert!(ids(&text).iter().all(|id| id == "bad") && !ids(&text).is_empty(), "{text}");
@@ -83,11 +86,11 @@ fn a_resource_that_a_stray_brace_ends_early_is_not_taken_for_the_whole() {
 fn a_truncated_bundle_yields_its_complete_resources_and_a_fault() {
     let text = bundle(&[("", finding("a")), ("", finding("b"))]).to_string();
     let cut = &text.as_bytes()[..text.rfind("Patient/1").unwrap()];
-    assert_eq!(outline(cut), [(1, Ok("a".into())), (1, Err(Fault::Truncated))]);
+    assert_eq!(lines_and_results(cut), [(1, Ok("a".into())), (1, Err(Fault::Truncated))]);
 }
 
 #[test]
-fn only_a_single_resource_has_a_size_limit() {
+fn size_limit_applies_to_each_resource_and_not_to_the_file() {
     let start = b"{\"entry\":[{\"resource\":{\"note\":\"".as_slice();
     let end = format!("\"}}}},{{\"resource\":{}}}]}}", finding("a"));
     let text = start.chain(io::repeat(b'x').take(RESOURCE_BYTES_MAX as u64 * 2)).chain(end.as_bytes());
@@ -108,7 +111,7 @@ proptest! {
         let good = finding("a").to_string();
         let bad = finding("b").to_string();
         let text = format!("{good}\n{}{damage}\n{good}\n{good}\n", &bad[..at.min(bad.len())]);
-        let good_lines = outline(text.as_bytes()).into_iter().filter(|(_, id)| id.as_deref() == Ok("a"));
+        let good_lines = lines_and_results(text.as_bytes()).into_iter().filter(|(_, id)| id.as_deref() == Ok("a"));
         prop_assert_eq!(Vec::from_iter(good_lines.map(|(line, _)| line)), [1, 3, 4]);
     }
 }

@@ -1,6 +1,6 @@
 //! CPFs, telephone numbers and e-mail addresses.
 
-use super::{key, single_line};
+use super::{comparison_key, single_line};
 use crate::fault::Fault;
 use std::ops::RangeInclusive;
 
@@ -16,7 +16,7 @@ const FIELD_CHARS_MAX: usize = 1000;
 ///
 /// # Errors
 /// [`Fault::BadCpf`] if the check digits do not fit, even with the leading zeros that a spreadsheet drops.
-pub fn cpf(text: &str) -> Result<String, Fault> {
+pub fn parse_cpf(text: &str) -> Result<String, Fault> {
     let text = single_line(text, FIELD_CHARS_MAX);
     let digits: String = without_zero_fraction(&text).chars().filter(|c| c.is_alphanumeric()).collect();
     if digits.is_empty() {
@@ -26,11 +26,11 @@ pub fn cpf(text: &str) -> Result<String, Fault> {
         return Err(Fault::BadCpf);
     }
     let cpf = format!("{digits:0>11}");
-    if has_check_digits(cpf.as_bytes()) { Ok(cpf) } else { Err(Fault::BadCpf) }
+    if has_valid_check_digits(cpf.as_bytes()) { Ok(cpf) } else { Err(Fault::BadCpf) }
 }
 
 /// Applies the Receita Federal's rule, but rejects eleven equal digits, which people type to get past a form.
-fn has_check_digits(cpf: &[u8]) -> bool {
+fn has_valid_check_digits(cpf: &[u8]) -> bool {
     let digit = |at: usize| usize::from(cpf[at] - b'0');
     let fits = |count: usize| {
         let sum: usize = (0..count).map(|at| digit(at) * (count + 1 - at)).sum();
@@ -47,7 +47,7 @@ fn without_zero_fraction(text: &str) -> &str {
 
 /// Returns the telephone numbers in one field, each as written, without remarks and extensions. The fault is set if part of the
 /// field was not a valid number.
-pub fn phones(text: &str) -> (Vec<String>, Option<Fault>) {
+pub fn parse_phones(text: &str) -> (Vec<String>, Option<Fault>) {
     let text = single_line(&text.replace('\n', ";"), FIELD_CHARS_MAX);
     let text = without_zero_fraction(&text);
     if is_phone(text) {
@@ -68,7 +68,7 @@ pub fn phones(text: &str) -> (Vec<String>, Option<Fault>) {
 }
 
 /// The two digits of a *DDD* such as `11`, `011` or `(11)`.
-pub fn area_code(text: &str) -> Option<&str> {
+pub fn parse_area_code(text: &str) -> Option<&str> {
     let code = text.trim_matches(['(', ')']).trim_start_matches('0');
     (code.len() == 2 && count_digits(code) == 2).then_some(code)
 }
@@ -111,7 +111,8 @@ fn runs_of_digits(text: &str) -> Vec<String> {
     while let Some(start) = rest.find(|c: char| c.is_ascii_digit() || matches!(c, '+' | '(')) {
         let (words, from_run) = rest.split_at(start);
         let (run, after) = from_run.split_at(from_run.find(|c| !is_phone_char(c)).unwrap_or(from_run.len()));
-        let is_extension = matches!(key(words).rsplit(' ').next(), Some("ramal" | "ram" | "r" | "ext" | "x"));
+        let is_extension =
+            matches!(comparison_key(words).rsplit(' ').next(), Some("ramal" | "ram" | "r" | "ext" | "x"));
         if !is_extension || PHONE_DIGITS.contains(&count_digits(run)) {
             runs.push(run.trim_end_matches(|c: char| !c.is_ascii_digit()).to_owned());
         }
@@ -144,7 +145,7 @@ fn split_at_blanks(run: &str) -> Vec<String> {
 ///
 /// # Errors
 /// [`Fault::BadEmail`] if the field has a text, but no address.
-pub fn email(text: &str) -> Result<String, Fault> {
+pub fn parse_email(text: &str) -> Result<String, Fault> {
     let text = single_line(text, FIELD_CHARS_MAX);
     if !text.contains(char::is_alphanumeric) {
         return Ok(String::new());

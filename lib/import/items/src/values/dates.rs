@@ -1,6 +1,6 @@
 //! Dates and times, as ISO 8601, Brazilians, Americans and spreadsheets write them.
 
-use super::key;
+use super::comparison_key;
 use crate::fault::Fault;
 use crate::item::Moment;
 use jiff::civil::{self, Date, DateTime, Time};
@@ -40,8 +40,8 @@ pub enum DateOrder {
 }
 
 /// Returns the order that this value proves, if it is a valid date in only one order.
-pub fn date_order(text: &str) -> Option<DateOrder> {
-    match (date(text, DateOrder::DayFirst), date(text, DateOrder::MonthFirst)) {
+pub fn proven_date_order(text: &str) -> Option<DateOrder> {
+    match (parse_date(text, DateOrder::DayFirst), parse_date(text, DateOrder::MonthFirst)) {
         (Some(_), None) => Some(DateOrder::DayFirst),
         (None, Some(_)) => Some(DateOrder::MonthFirst),
         _ => None,
@@ -49,18 +49,19 @@ pub fn date_order(text: &str) -> Option<DateOrder> {
 }
 
 /// Parses a date from 1900 on, which may be followed by a time. A five-digit number is an Excel day number.
-pub fn date(text: &str, order: DateOrder) -> Option<Date> {
+pub fn parse_date(text: &str, order: DateOrder) -> Option<Date> {
     ParsedDate::read(text, order).map(|written| written.clock.date())
 }
 
 /// A time of day: `14:30`, `14:30:15.5`, `14h30`, `14h` or `2:30 PM`.
-pub fn time(text: &str) -> Option<Time> {
+pub fn parse_time(text: &str) -> Option<Time> {
     let text = text.trim().to_ascii_lowercase();
     let unit_at = text.rfind(|c: char| c.is_ascii_digit())? + 1;
     let (digits, unit) = text.split_at(unit_at);
     let unit = unit.replace(|c: char| c == '.' || c.is_whitespace(), "");
     let (digits, fraction) = digits.split_once(['.', ',']).unwrap_or((digits, ""));
-    let fields: Vec<i8> = digits.split([':', 'h', 'm']).map(|field| number(field.trim(), 2)).collect::<Option<_>>()?;
+    let fields: Vec<i8> =
+        digits.split([':', 'h', 'm']).map(|field| parse_digits(field.trim(), 2)).collect::<Option<_>>()?;
     let (hour, minute, second) = match fields[..] {
         [hour] if !unit.is_empty() && !unit.starts_with('m') && fraction.is_empty() => (hour, 0, 0),
         [hour, minute] if fraction.is_empty() => (hour, minute, 0),
@@ -74,12 +75,12 @@ pub fn time(text: &str) -> Option<Time> {
         "" | "h" | "hs" | "hr" | "hrs" | "horas" | "m" | "min" | "s" => hour,
         _ => return None,
     };
-    let nanoseconds = if fraction.is_empty() { 0 } else { number(&format!("{fraction:0<9.9}"), 9)? };
+    let nanoseconds = if fraction.is_empty() { 0 } else { parse_digits(&format!("{fraction:0<9.9}"), 9)? };
     Time::new(hour, minute, second, nanoseconds).ok()
 }
 
 /// Parses a date with or without a time. The result is an instant only if the text has a UTC offset.
-pub fn moment(text: &str, order: DateOrder) -> Option<Moment> {
+pub fn parse_moment(text: &str, order: DateOrder) -> Option<Moment> {
     let written = ParsedDate::read(text, order)?;
     let Some(offset) = written.offset else { return Some(Moment::Local(written.clock)) };
     let since_1970 = written.clock.duration_since(civil::date(1970, 1, 1).at(0, 0, 0, 0)) - offset;
@@ -93,7 +94,7 @@ pub fn moment(text: &str, order: DateOrder) -> Option<Moment> {
 /// # Errors
 /// [`Fault::BadBirthDate`] for a text that is not a complete date, for a day in the future, and for 01/01/1900, which programs
 /// write when they do not know the day.
-pub fn birth_date(text: &str, order: DateOrder) -> Result<String, Fault> {
+pub fn parse_birth_date(text: &str, order: DateOrder) -> Result<String, Fault> {
     if !text.contains(char::is_alphanumeric) {
         return Ok(String::new());
     }
@@ -135,29 +136,30 @@ impl ParsedDate {
         if text.len() > TEXT_BYTES_MAX {
             return None;
         }
-        if let Some(clock) = spreadsheet_number(text) {
+        if let Some(clock) = parse_serial_date(text) {
             return Some(Self { clock, offset: None, has_short_year: false });
         }
         let (day, rest) = text.split_at(start_of_time(text).unwrap_or(text.len()));
         let day = day.strip_suffix(['T', 't']).filter(|_| !rest.is_empty()).unwrap_or(day);
         let (day, has_short_year) = read_day(day, order)?;
         let (clock, offset) = split_offset(rest)?;
-        let clock = if rest.is_empty() { Time::midnight() } else { time(clock).or_else(|| compact_time(clock))? };
+        let clock =
+            if rest.is_empty() { Time::midnight() } else { parse_time(clock).or_else(|| parse_compact_time(clock))? };
         (day.year() >= 1900).then(|| Self { clock: day.to_datetime(clock), offset, has_short_year })
     }
 }
 
 /// A number of at most `digits_max` digits, without a sign.
-fn number<T: std::str::FromStr>(text: &str, digits_max: usize) -> Option<T> {
+fn parse_digits<T: std::str::FromStr>(text: &str, digits_max: usize) -> Option<T> {
     let is_plain = text.len() <= digits_max && text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|_| is_plain)
 }
 
 /// Parses days since 30 December 1899, with the time as the fraction. Needs five digits: four look like a year, and end in 1927.
-fn spreadsheet_number(text: &str) -> Option<DateTime> {
+fn parse_serial_date(text: &str) -> Option<DateTime> {
     let (days, fraction) = text.split_once(['.', ',']).unwrap_or((text, "0"));
-    let days: i64 = number(days, 5).filter(|days| (10_000..73_051).contains(days))?;
-    let billionths: i64 = number(&format!("{fraction:0<9.9}"), 9)?;
+    let days: i64 = parse_digits(days, 5).filter(|days| (10_000..73_051).contains(days))?;
+    let billionths: i64 = parse_digits(&format!("{fraction:0<9.9}"), 9)?;
     let seconds = days * 86_400 + (billionths * 86_400 + 500_000_000) / 1_000_000_000;
     civil::date(1899, 12, 30).at(0, 0, 0, 0).checked_add(SignedDuration::from_secs(seconds)).ok()
 }
@@ -179,7 +181,7 @@ fn start_of_time(text: &str) -> Option<usize> {
 
 /// The day, and whether its year has two digits.
 fn read_day(text: &str, order: DateOrder) -> Option<(Date, bool)> {
-    let key = key(text);
+    let key = comparison_key(text);
     let is_filler = |word: &str| word.len() > 1 && FILLERS.iter().any(|filler| filler.starts_with(word));
     let words: Vec<&str> = key.split(' ').filter(|word| !is_filler(word)).collect();
     let in_order = |first, second, year| match order {
@@ -193,9 +195,9 @@ fn read_day(text: &str, order: DateOrder) -> Option<(Date, bool)> {
             let year_last = || in_order(&digits[..2], &digits[2..4], &digits[4..]).filter(|(day, _)| day.year() < 2100);
             year_first.or_else(year_last)
         }
-        [year, month, day] if number::<i16>(year, 4).is_some() && year.len() == 4 => day_of(year, month, day),
-        [day, month, year] if month_named(month).is_some() => day_of(year, month, day),
-        [month, day, year] if month_named(month).is_some() => day_of(year, month, day),
+        [year, month, day] if parse_digits::<i16>(year, 4).is_some() && year.len() == 4 => day_of(year, month, day),
+        [day, month, year] if month_by_name(month).is_some() => day_of(year, month, day),
+        [month, day, year] if month_by_name(month).is_some() => day_of(year, month, day),
         [first, second, year] => in_order(first, second, year),
         _ => None,
     }
@@ -203,18 +205,18 @@ fn read_day(text: &str, order: DateOrder) -> Option<(Date, bool)> {
 
 fn day_of(year: &str, month: &str, day: &str) -> Option<(Date, bool)> {
     let has_short_year = year.len() == 2;
-    let year = match number::<i16>(year, 4)? {
+    let year = match parse_digits::<i16>(year, 4)? {
         short if has_short_year && short < SHORT_YEAR_PIVOT => 2000 + short,
         short if has_short_year => 1900 + short,
         year => year,
     };
-    let month = number(month, 2).or_else(|| month_named(month))?;
+    let month = parse_digits(month, 2).or_else(|| month_by_name(month))?;
     // The first of a month is written "1º".
-    let day = number(day.trim_end_matches('o'), 2)?;
+    let day = parse_digits(day.trim_end_matches('o'), 2)?;
     Some((Date::new(year, month, day).ok()?, has_short_year))
 }
 
-fn month_named(word: &str) -> Option<i8> {
+fn month_by_name(word: &str) -> Option<i8> {
     let is_named = |names: &[&str; 2]| word.len() >= 3 && names.iter().any(|name| name.starts_with(word));
     (1..).zip(&MONTHS).find(|(_, names)| is_named(names)).map(|(month, _)| month)
 }
@@ -227,7 +229,7 @@ fn split_offset(text: &str) -> Option<(&str, Option<SignedDuration>)> {
     };
     let (clock, offset) = text.split_at(sign_at);
     let digits = offset[1..].replace(':', "");
-    let (hours, minutes) = match number::<i64>(&digits, 4)? {
+    let (hours, minutes) = match parse_digits::<i64>(&digits, 4)? {
         hours if digits.len() <= 2 => (hours, 0),
         both => (both / 100, both % 100),
     };
@@ -239,7 +241,7 @@ fn split_offset(text: &str) -> Option<(&str, Option<SignedDuration>)> {
 }
 
 /// Parses a time such as `143000`, as calendars write it.
-fn compact_time(text: &str) -> Option<Time> {
-    let digits: i32 = number(text, 6).filter(|_| text.len() == 6)?;
-    time(&format!("{}:{}:{}", digits / 10_000, digits / 100 % 100, digits % 100))
+fn parse_compact_time(text: &str) -> Option<Time> {
+    let digits: i32 = parse_digits(text, 6).filter(|_| text.len() == 6)?;
+    parse_time(&format!("{}:{}:{}", digits / 10_000, digits / 100 % 100, digits % 100))
 }

@@ -7,14 +7,14 @@ mod statuses;
 #[cfg(test)]
 mod tests;
 
-pub use contact::{PHONES_MAX, cpf, email, phones};
-pub use contact::{add_area_code, area_code};
-pub use dates::{DateOrder, birth_date, date, date_order, moment, time};
+pub use contact::{PHONES_MAX, parse_cpf, parse_email, parse_phones};
+pub use contact::{add_area_code, parse_area_code};
+pub use dates::{DateOrder, parse_birth_date, parse_date, parse_moment, parse_time, proven_date_order};
 pub use plantao_import_words::allergies::{denies_allergy, may_name_allergy, may_name_medicine};
 pub use plantao_import_words::allergies::{is_allergy_title, is_reaction_title, mentions_allergy, mentions_reaction};
+pub use plantao_import_words::spelling::{comparison_key, single_line};
 pub use plantao_import_words::spelling::{is_symbol, key_or_symbol};
-pub use plantao_import_words::spelling::{key, single_line};
-pub use statuses::{is_outcome_in_future, status};
+pub use statuses::{is_outcome_in_future, parse_status};
 
 pub use dates::{INSTANT_MS_MAX, add_duration, today};
 
@@ -32,7 +32,7 @@ pub const ID_BYTES_MAX: usize = 64;
 pub const BOOKING_LENGTH: SignedDuration = SignedDuration::from_mins(30);
 
 /// Returns the text itself if it is a valid id, else its hash.
-pub fn short_id(text: &str) -> String {
+pub fn id_or_hash(text: &str) -> String {
     if text.len() <= ID_BYTES_MAX && single_line(text, ID_BYTES_MAX) == text {
         return text.to_owned();
     }
@@ -43,13 +43,13 @@ pub fn short_id(text: &str) -> String {
 /// Whether the text names a room, as "Sala 2" and "Consultório 1" do. An address that includes a room does not.
 pub fn is_room_name(text: &str) -> bool {
     const ROOMS: [&str; 7] = ["sala", "consultorio", "box", "cabine", "cadeira", "gabinete", "room"];
-    let key = key(text);
+    let key = comparison_key(text);
     let first = key.split(' ').next().unwrap_or_default().trim_end_matches(|c: char| c.is_ascii_digit());
     ROOMS.contains(&first) && (first.len() < key.len()) && key.split(' ').count() <= 4 && !text.contains(',')
 }
 
 pub fn has_doctor_title(name: &str) -> bool {
-    matches!(key(name).split(' ').next(), Some("dr" | "dra" | "doutor" | "doutora"))
+    matches!(comparison_key(name).split(' ').next(), Some("dr" | "dra" | "doutor" | "doutora"))
 }
 
 /// Replaces each number in a file's or a sheet's name with `*`, so that the name is the same in each nightly export.
@@ -99,11 +99,15 @@ pub fn compose_accents(text: &str) -> String {
 }
 
 /// Formats a time as "24/11/2026 14:45", or as the day alone if it is midnight.
-pub fn local_text(clock: DateTime) -> String {
+pub fn format_local_time(clock: DateTime) -> String {
     let day = clock.strftime("%d/%m/%Y");
-    if clock.time() == Time::midnight() { day.to_string() } else { format!("{day} {}", time_text(clock.time())) }
+    if clock.time() == Time::midnight() {
+        day.to_string()
+    } else {
+        format!("{day} {}", format_time_of_day(clock.time()))
+    }
 }
 
-pub fn time_text(time: Time) -> String {
+pub fn format_time_of_day(time: Time) -> String {
     time.strftime(if time.second() == 0 { "%H:%M" } else { "%H:%M:%S" }).to_string()
 }

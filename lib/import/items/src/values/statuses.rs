@@ -1,6 +1,6 @@
 //! Parses the status of a booking. The whole text must match: "Falta confirmar" is not "Falta".
 
-use super::key;
+use super::comparison_key;
 use crate::item::{BookingStatus, Moment};
 
 /// The phrases for each status, normalised by [`comparison_key`]. A trailing `*` matches "o" or "a".
@@ -24,8 +24,8 @@ const NOUNS: [&str; 5] = ["paciente", "cliente", "consulta", "atendimento", "age
 const REMARKS: [&str; 7] = ["pelo", "pela", "por", "via", "by", "com", "sem"];
 
 /// Parses the status of a booking, in Portuguese or English, or as FHIR writes it.
-pub fn status(text: &str) -> Option<BookingStatus> {
-    let key = key(text);
+pub fn parse_status(text: &str) -> Option<BookingStatus> {
+    let key = comparison_key(text);
     let words: Vec<&str> = key.split(' ').skip_while(|word| NOUNS.contains(word)).collect();
     let (status, rest) = leading_status(&words)?;
     let has_further = || (0..rest.len()).any(|at| leading_status(&rest[at..]).is_some());

@@ -64,12 +64,12 @@ pub(super) struct Event {
 }
 
 impl Event {
-    pub(super) fn all(&self, name: &'static str) -> impl Iterator<Item = &Property> {
+    pub(super) fn properties_named(&self, name: &'static str) -> impl Iterator<Item = &Property> {
         self.properties.iter().filter(move |property| property.name == name)
     }
 
     pub(super) fn get(&self, name: &'static str) -> Option<&Property> {
-        self.all(name).next()
+        self.properties_named(name).next()
     }
 
     /// Returns the empty string if the property is missing.
@@ -81,7 +81,7 @@ impl Event {
         self.text(name).eq_ignore_ascii_case(value)
     }
 
-    fn add(&mut self, property: Result<Property, Fault>, bytes: usize) {
+    fn add_property(&mut self, property: Result<Property, Fault>, bytes: usize) {
         let parts = property.as_ref().map_or(0, |property| 1 + property.parameters.len());
         self.bytes = self.bytes.saturating_add(bytes + parts * OVERHEAD_BYTES);
         match property {
@@ -124,7 +124,7 @@ impl<'a> EventReader<'a> {
         let mut depth = 0_u32;
         let mut bytes = Vec::new();
         let mut zone = None::<ZoneDefinition>;
-        while let Some(line) = self.unfolded_line(&mut bytes)? {
+        while let Some(line) = self.read_unfolded_line(&mut bytes)? {
             let (name, rest) = bytes.split_at(bytes.iter().position(|byte| b":;".contains(byte)).unwrap_or(0));
             let is = |word: &str| name.eq_ignore_ascii_case(word.as_bytes());
             let is_of =
@@ -144,11 +144,11 @@ impl<'a> EventReader<'a> {
             } else if is("BEGIN") && is_of("VTIMEZONE") {
                 zone = Some(ZoneDefinition::default());
             } else if let Some(ended) = zone.take_if(|_| is("END") && is_of("VTIMEZONE")) {
-                let found = ended.zone().filter(|_| self.header.defined_zones.len() < ZONES_MAX);
+                let found = ended.to_time_zone().filter(|_| self.header.defined_zones.len() < ZONES_MAX);
                 Arc::make_mut(&mut self.header.defined_zones).extend(found.map(|found| (ended.name, found)));
             } else if let Some(zone) = zone.as_mut().filter(|_| event.is_none()) {
                 let value = String::from_utf8_lossy(rest.splitn(2, |byte| *byte == b':').last().unwrap_or_default());
-                zone.add(
+                zone.add_property(
                     &String::from_utf8_lossy(name).to_ascii_uppercase(),
                     values::single_line(&value, NAME_CHARS_MAX),
                 );
@@ -158,7 +158,7 @@ impl<'a> EventReader<'a> {
                 depth = depth.saturating_sub(1);
             } else if let Some(name) = PROPERTIES_READ.iter().find(|name| depth == 0 && is(name)) {
                 match &mut event {
-                    Some(event) => event.add(Property::parse(name, rest), bytes.len()),
+                    Some(event) => event.add_property(Property::parse(name, rest), bytes.len()),
                     None => self.add_to_header(Property::parse(name, rest).ok()),
                 }
             }
@@ -178,14 +178,14 @@ impl<'a> EventReader<'a> {
     }
 
     /// Reads a line and its continuation lines, and returns its number. Works on bytes, as a fold may split a character.
-    fn unfolded_line(&mut self, bytes: &mut Vec<u8>) -> io::Result<Option<u32>> {
+    fn read_unfolded_line(&mut self, bytes: &mut Vec<u8>) -> io::Result<Option<u32>> {
         bytes.clear();
         if self.text.fill_buf()?.is_empty() {
             return Ok(None);
         }
         let first = self.line.saturating_add(1);
         loop {
-            self.add_line(bytes)?;
+            self.append_next_line(bytes)?;
             self.line = self.line.saturating_add(1);
             if !matches!(self.text.fill_buf()?.first(), Some(b' ' | b'\t')) {
                 return Ok(Some(first));
@@ -195,7 +195,7 @@ impl<'a> EventReader<'a> {
     }
 
     /// Appends the next line, which may end in LF, CRLF or CR. Drops the bytes beyond the line length limit.
-    fn add_line(&mut self, bytes: &mut Vec<u8>) -> io::Result<()> {
+    fn append_next_line(&mut self, bytes: &mut Vec<u8>) -> io::Result<()> {
         loop {
             let buffer = self.text.fill_buf()?;
             let length = buffer.iter().position(|byte| matches!(byte, b'\r' | b'\n')).unwrap_or(buffer.len());

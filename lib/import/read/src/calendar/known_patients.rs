@@ -1,10 +1,10 @@
 //! Finds the name of a known patient in the title of an event. A known name overrides any guess based on the title's words.
 
-use super::subject::{self, BLOCKS, CANCELLING_WORDS, ERRANDS, LINKS, list_contains};
+use super::subject::{self, BLOCK_WORDS, CANCELLING_WORDS, ERRAND_WORDS, LINKING_WORDS, list_contains};
 use crate::fault::Fault;
 use crate::folders::is_common_name;
 use crate::item::BookingStatus;
-use crate::values::{self, key};
+use crate::values::{self, comparison_key};
 use std::ops::Range;
 
 const NAME_WORDS_MAX: usize = 8;
@@ -42,19 +42,19 @@ pub fn find_patient_in_title(title: &str, is_known: &dyn Fn(&str) -> bool) -> Op
     let before = &title[..start];
     let name = &title[start..end];
     let after = &title[end..];
-    let keys = |text: &str| key(text).split(' ').map(str::to_owned).collect::<Vec<_>>();
+    let keys = |text: &str| comparison_key(text).split(' ').map(str::to_owned).collect::<Vec<_>>();
     let (keys_before, keys_after) = (keys(before), keys(after));
-    if list_contains(ERRANDS, &keys_before[0]) || keys_before.iter().any(|word| list_contains(BLOCKS, word)) {
+    if list_contains(ERRAND_WORDS, &keys_before[0]) || keys_before.iter().any(|word| list_contains(BLOCK_WORDS, word)) {
         return None;
     }
     let has = |list: &[&str]| keys_before.iter().chain(&keys_after).any(|word| list_contains(list, word));
     let mut parts = subject::split_summary(&format!("{before} | {after}"));
-    let mut stated = parts.iter().enumerate().filter_map(|(at, part)| Some((at, values::status(part)?)));
+    let mut stated = parts.iter().enumerate().filter_map(|(index, part)| Some((index, values::parse_status(part)?)));
     let stated = stated.next().filter(|_| stated.next().is_none());
     let status =
         stated.map(|(_, status)| status).or_else(|| parts.iter_mut().find_map(|it| subject::take_status(it, name)));
-    if let Some((at, _)) = stated.filter(|(_, status)| *status != BookingStatus::Booked) {
-        parts.remove(at);
+    if let Some((index, _)) = stated.filter(|(_, status)| *status != BookingStatus::Booked) {
+        parts.remove(index);
     }
     let is_called_off = matches!(status, Some(BookingStatus::Cancelled | BookingStatus::NoShow));
     let doubt = match () {
@@ -69,39 +69,49 @@ pub fn find_patient_in_title(title: &str, is_known: &dyn Fn(&str) -> bool) -> Op
 fn word_ranges(title: &str) -> Vec<Range<usize>> {
     let is_of_word = |c: char| c.is_alphabetic() || matches!(c, '\'' | '’' | '\u{300}'..='\u{36f}');
     let mut words: Vec<Range<usize>> = Vec::new();
-    for (at, letter) in title.char_indices().filter(|(_, letter)| is_of_word(*letter)) {
+    for (offset, letter) in title.char_indices().filter(|(_, letter)| is_of_word(*letter)) {
         match words.last_mut() {
-            Some(word) if word.end == at => word.end += letter.len_utf8(),
-            _ => words.push(at..at + letter.len_utf8()),
+            Some(word) if word.end == offset => word.end += letter.len_utf8(),
+            _ => words.push(offset..offset + letter.len_utf8()),
         }
     }
     words
 }
 
 /// Whether word `word_index` and the next word are separated only by characters that can occur inside a name.
-fn is_joined(title: &str, words: &[Range<usize>], at: usize) -> bool {
-    words.get(at + 1).is_some_and(|next| matches!(&title[words[at].end..next.start], " " | "-" | "." | ". "))
+fn is_joined_to_next_word(title: &str, words: &[Range<usize>], word_index: usize) -> bool {
+    words
+        .get(word_index + 1)
+        .is_some_and(|next| matches!(&title[words[word_index].end..next.start], " " | "-" | "." | ". "))
 }
 
 /// Returns the longest known names in the title, as ranges of word indices.
 fn known_name_ranges(title: &str, words: &[Range<usize>], is_known: &dyn Fn(&str) -> bool) -> Vec<Range<usize>> {
-    let mut found = Vec::new();
+    let mut ranges = Vec::new();
     let mut first = 0;
     while first < words.len() {
-        let further = (first..).take(NAME_WORDS_MAX).take_while(|at| is_joined(title, words, *at)).count();
+        let further = (first..)
+            .take(NAME_WORDS_MAX)
+            .take_while(|word_index| is_joined_to_next_word(title, words, *word_index))
+            .count();
         let last = (first + 1..=first + further).rfind(|last| is_known(&title[words[first].start..words[*last].end]));
-        found.extend(last.map(|last| first..last + 1));
+        ranges.extend(last.map(|last| first..last + 1));
         first = last.unwrap_or(first) + 1;
     }
-    found
+    ranges
 }
 
 /// Whether an adjacent word may extend the known name to another person's, as in "Maria Joana Freitas" or "Joana Freitas Lima".
 fn may_extend_name(title: &str, words: &[Range<usize>], name: &Range<usize>) -> bool {
-    let word = |at: usize| &title[words[at].clone()];
-    let is_before = name.start.checked_sub(1).is_some_and(|at| is_joined(title, words, at) && is_common_name(word(at)));
-    let behind =
-        (name.end..).take_while(|at| is_joined(title, words, at - 1)).map(word).find(|it| !list_contains(LINKS, it));
+    let word = |word_index: usize| &title[words[word_index].clone()];
+    let is_before = name
+        .start
+        .checked_sub(1)
+        .is_some_and(|word_index| is_joined_to_next_word(title, words, word_index) && is_common_name(word(word_index)));
+    let behind = (name.end..)
+        .take_while(|word_index| is_joined_to_next_word(title, words, word_index - 1))
+        .map(word)
+        .find(|it| !list_contains(LINKING_WORDS, it));
     // If the name itself is not capitalised, the next word's letter case is no evidence.
     let has_case = word(name.end - 1).starts_with(char::is_uppercase);
     let is_behind = behind.is_some_and(|it| {

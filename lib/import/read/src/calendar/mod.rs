@@ -18,7 +18,7 @@ pub(crate) use subject::{CANCELLING_WORDS, EventSubject};
 use crate::fault::{Fault, Problem};
 use crate::item::{Booking, BookingStatus, DirectoryRef, Doubt, ExportEntry, ExportPosition, Item, Phase};
 use crate::values::{self, NAME_CHARS_MAX};
-use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, Sink};
+use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, EntrySink};
 use bytes::Bytes;
 use events::{CalendarHeader, Event, EventReader};
 use jiff::civil::Date;
@@ -27,12 +27,12 @@ use serde::Serialize;
 use std::collections::{HashMap, HashSet};
 use std::io::{self, BufRead};
 use std::ops::ControlFlow;
-use times::{EventTime, OccurrenceNames, Period, Series};
+use times::{EventPeriod, EventTime, OccurrenceNames, Series};
 
 /// A series without an end is expanded this far ahead.
 const YEARS_AHEAD: i16 = 2;
 /// Memory limit per file for buffered series and for the events that change their occurrences.
-const WAITING_BYTES_MAX: usize = 64 << 20;
+const BUFFERED_BYTES_MAX: usize = 64 << 20;
 /// Limit on bookings per file. A few lines of a calendar can expand to thousands.
 const ENTRIES_MAX: u32 = 1_000_000;
 /// Limit per file on recurrence rules that run out of matching days, because searching such a rule is slow.
@@ -46,27 +46,27 @@ pub(crate) fn read(
     part: u32,
     file_stem: &str,
     text: &mut dyn BufRead,
-    sink: Sink<'_>,
+    sink: EntrySink<'_>,
 ) -> io::Result<Result<(), (Fault, u32)>> {
     let horizon = values::today().saturating_add(YEARS_AHEAD.years());
     let (namings, overridden) = Default::default();
     let mut reader =
         CalendarReader { part, file_stem, sink, horizon, namings, overridden, entries: 0, exhausted_rules: 0 };
     match reader.read(EventReader::new(text))? {
-        ControlFlow::Continue(()) | ControlFlow::Break(StopReason::Unwanted) => Ok(Ok(())),
+        ControlFlow::Continue(()) | ControlFlow::Break(StopReason::SinkStopped) => Ok(Ok(())),
         ControlFlow::Break(StopReason::TooLarge { line }) => Ok(Err((Fault::TooLarge, line))),
     }
 }
 
 enum StopReason {
-    Unwanted,
+    SinkStopped,
     TooLarge { line: u32 },
 }
 
 struct CalendarReader<'a, 'b> {
     part: u32,
     file_stem: &'a str,
-    sink: Sink<'b>,
+    sink: EntrySink<'b>,
     horizon: Date,
     /// The naming scheme of each series, by `UID`.
     namings: HashMap<String, OccurrenceNames>,
@@ -93,38 +93,38 @@ impl CalendarReader<'_, '_> {
             } else if let stop @ ControlFlow::Break(_) = self.emit_entries(&event, header) {
                 return Ok(stop);
             }
-            if waiting_bytes > WAITING_BYTES_MAX {
+            if waiting_bytes > BUFFERED_BYTES_MAX {
                 return Ok(ControlFlow::Break(StopReason::TooLarge { line }));
             }
         }
         waiting.sort_by_key(|(event, _)| is_series(event));
         let flow = waiting.iter().try_for_each(|(event, header)| self.emit_entries(event, header));
         let is_cut_short = events.is_open && flow.is_continue();
-        Ok(if is_cut_short { self.emit(events.line, Err(Fault::Truncated), &[]) } else { flow })
+        Ok(if is_cut_short { self.emit_booking(events.line, Err(Fault::Truncated), &[]) } else { flow })
     }
 
     fn emit_entries(&mut self, event: &Event, header: &CalendarHeader) -> ControlFlow<StopReason> {
-        let (draft, occurrences) = match self.occurrences(event, header) {
+        let (draft, occurrences) = match self.expand_occurrences(event, header) {
             Ok(Some(found)) => found,
             Ok(None) => return ControlFlow::Continue(()),
-            Err(fault) => return self.emit(event.line, Err(fault), &[]),
+            Err(fault) => return self.emit_booking(event.line, Err(fault), &[]),
         };
         if draft.is_incomplete {
-            self.emit(event.line, Err(Fault::SeriesInPart), &[])?;
+            self.emit_booking(event.line, Err(Fault::SeriesInPart), &[])?;
         }
         // A value that is set aside is listed once for the whole series.
         let mut set_aside = draft.subject.set_aside.as_slice();
         for Occurrence { id, start, status } in occurrences {
             for booking in draft.bookings(&id, &start) {
                 let booking = booking.map(|booking| Booking { status, ..booking });
-                self.emit(event.line, booking, std::mem::take(&mut set_aside))?;
+                self.emit_booking(event.line, booking, std::mem::take(&mut set_aside))?;
             }
         }
         ControlFlow::Continue(())
     }
 
     /// Expands an event into its occurrences. Returns `None` for an event that takes nobody's time, such as a birthday.
-    fn occurrences(
+    fn expand_occurrences(
         &mut self,
         event: &Event,
         header: &CalendarHeader,
@@ -132,9 +132,9 @@ impl CalendarReader<'_, '_> {
         let uid = event.text("UID");
         let id_at = |naming: &OccurrenceNames, start: &EventTime| match uid {
             "" => String::new(),
-            uid => values::short_id(&format!("{uid}-{}", naming.name(start))),
+            uid => values::id_or_hash(&format!("{uid}-{}", naming.name(start))),
         };
-        let mut id = values::short_id(uid);
+        let mut id = values::id_or_hash(uid);
         if let Some(original) = event.get("RECURRENCE-ID") {
             let original = EventTime::parse_from(original, header).ok_or(Fault::BadTime { field: "RECURRENCE-ID" })?;
             let without_series = OccurrenceNames::parse_from(event, &original, header);
@@ -153,14 +153,19 @@ impl CalendarReader<'_, '_> {
         draft.is_incomplete |= series.is_incomplete;
         let naming = OccurrenceNames::parse_from(event, &first, header);
         let all = series.starts.iter().map(|clock| {
-            let start = first.at(*clock);
+            let start = first.with_clock_time(*clock);
             let status = if series.deleted.contains(clock) { BookingStatus::Cancelled } else { status };
             Occurrence { id: id_at(&naming, &start), start, status }
         });
         Ok(Some((draft, all.filter(|occurrence| !self.overridden.contains(&occurrence.id)).collect())))
     }
 
-    fn emit(&mut self, line: u32, booking: Result<Booking, Fault>, set_aside: &[Problem]) -> ControlFlow<StopReason> {
+    fn emit_booking(
+        &mut self,
+        line: u32,
+        booking: Result<Booking, Fault>,
+        set_aside: &[Problem],
+    ) -> ControlFlow<StopReason> {
         self.entries += 1;
         if self.entries > ENTRIES_MAX || self.exhausted_rules > EXHAUSTED_RULES_MAX {
             return ControlFlow::Break(StopReason::TooLarge { line });
@@ -173,7 +178,7 @@ impl CalendarReader<'_, '_> {
         );
         let doubt = is_premature.then(|| Doubt::Meaning(Fault::FutureStatus.into()));
         let entry = ExportEntry { set_aside: set_aside.to_vec(), doubt, ..entry };
-        (self.sink)(Phase::Appointments, entry).map_break(|()| StopReason::Unwanted)
+        (self.sink)(Phase::Appointments, entry).map_break(|()| StopReason::SinkStopped)
     }
 }
 
@@ -190,7 +195,7 @@ fn is_series(event: &Event) -> bool {
 
 /// The values that all occurrences of an event share.
 struct EventTemplate {
-    period: Period,
+    period: EventPeriod,
     subject: EventSubject,
     practitioner_name: String,
     room: Option<DirectoryRef>,
@@ -202,7 +207,7 @@ struct EventTemplate {
 
 impl EventTemplate {
     fn from_event(event: &Event, header: &CalendarHeader, file_stem: &str) -> Result<Option<Self>, Fault> {
-        let period = Period::parse_from(event, header)?;
+        let period = EventPeriod::parse_from(event, header)?;
         let practitioner_name = practitioner_name(event, header, file_stem);
         let mut subject = EventSubject::from_event(event, &practitioner_name);
         if period.is_all_day {
@@ -219,7 +224,7 @@ impl EventTemplate {
             if event.has_value("STATUS", "CANCELLED") { Some(BookingStatus::Cancelled) } else { subject.status };
         let place = values::single_line(event.text("LOCATION"), NAME_CHARS_MAX);
         let appointment_document = appointment_document(event, &place, &mut subject);
-        let room = values::is_room_name(&place).then(|| mention_by_name(place));
+        let room = values::is_room_name(&place).then(|| directory_ref_by_name(place));
         let is_incomplete = event.get("RECURRENCE-ID").is_some_and(|it| !it.parameter("RANGE").is_empty());
         Ok(Some(Self {
             period,
@@ -243,7 +248,7 @@ impl EventTemplate {
         let days = (0..BLOCK_DAYS_MAX).map(|day| (day, BLOCK_LENGTH_MAX * day));
         let blocks = days.take_while(|(_, from)| *from < self.period.length).map(|(day, from)| {
             // A meeting has the same `UID` in every participant's calendar.
-            let own = values::short_id(&format!("{id}-{day}-{}", values::key(&self.practitioner_name)));
+            let own = values::id_or_hash(&format!("{id}-{day}-{}", values::comparison_key(&self.practitioner_name)));
             let id = if id.is_empty() { String::new() } else { own };
             self.booking(id, start, from, self.period.length.min(from + BLOCK_LENGTH_MAX))
         });
@@ -257,11 +262,12 @@ impl EventTemplate {
         from: SignedDuration,
         to: SignedDuration,
     ) -> Result<Booking, Fault> {
-        let after = |length| start.at(start.clock.checked_add(length).ok()?).moment();
+        let after = |length| start.with_clock_time(start.clock.checked_add(length).ok()?).to_moment();
         Ok(Booking {
             id,
             patient: self.subject.patient.clone(),
-            practitioner: (!self.practitioner_name.is_empty()).then(|| mention_by_name(self.practitioner_name.clone())),
+            practitioner: (!self.practitioner_name.is_empty())
+                .then(|| directory_ref_by_name(self.practitioner_name.clone())),
             room: self.room.clone(),
             unit: None,
             start: after(from).ok_or(Fault::BadTime { field: "start" })?,
@@ -276,7 +282,7 @@ impl EventTemplate {
     }
 }
 
-fn mention_by_name(name: String) -> DirectoryRef {
+fn directory_ref_by_name(name: String) -> DirectoryRef {
     DirectoryRef::Named { code: String::new(), name }
 }
 
@@ -292,7 +298,8 @@ fn practitioner_name(event: &Event, header: &CalendarHeader, file_stem: &str) ->
 /// Reduces a calendar's name such as "Agenda da Dra. Ana" to "Dra. Ana".
 pub(crate) fn without_calendar_words(name: &str) -> String {
     let name = values::single_line(name, NAME_CHARS_MAX);
-    let is_noun = |word: &&str| matches!(values::key(word).as_str(), "" | "agenda" | "calendario" | "calendar");
+    let is_noun =
+        |word: &&str| matches!(values::comparison_key(word).as_str(), "" | "agenda" | "calendario" | "calendar");
     let is_link = |word: &&str| matches!(*word, "da" | "do" | "de");
     let mut words: Vec<&str> = name.split(' ').skip_while(|word| is_noun(word) || is_link(word)).collect();
     while words.pop_if(|word| is_noun(word)).is_some() {}

@@ -7,7 +7,7 @@ use crate::document;
 use crate::document::ExtraColumns;
 use crate::fault::Problem;
 use crate::item::{BookingStatus, EventTitle, PatientRef};
-use crate::values::{self, DateOrder, NAME_CHARS_MAX, SERVICE_CHARS_MAX, key};
+use crate::values::{self, DateOrder, NAME_CHARS_MAX, SERVICE_CHARS_MAX, comparison_key};
 
 /// Only this much of a description is searched.
 const DESCRIPTION_LINES_MAX: usize = 200;
@@ -15,7 +15,7 @@ const NAME_WORDS_MAX: usize = 10;
 
 // These lists hold whole words, normalised by `values::comparison_key`.
 #[rustfmt::skip]
-pub(super) const BLOCKS: &[&str] = &[
+pub(super) const BLOCK_WORDS: &[&str] = &[
     "almoco", "jantar", "cafe", "lanche", "intervalo", "pausa", "reuniao", "reunioes", "ferias", "feriado", "folga", "recesso",
     "licenca", "bloqueio", "bloqueado", "bloqueada", "indisponivel", "fechado", "fechada", "ocupado", "compromisso", "congresso",
     "curso", "aula", "palestra", "treinamento", "viagem", "plantao", "academia", "representante", "lunch", "break", "meeting",
@@ -23,19 +23,19 @@ pub(super) const BLOCKS: &[&str] = &[
 ];
 /// Beside a name, these words are a remark about the patient. On their own, they make the event a block.
 #[rustfmt::skip]
-const REMARKS: &[&str] = &[
+const REMARK_WORDS: &[&str] = &[
     "particular", "convenio", "plano", "unimed", "amil", "bradesco", "sulamerica", "hapvida", "sus", "cortesia", "pago", "online",
     "presencial", "urgente", "novo", "nova", "vez", "tel", "telefone", "cel", "celular", "whatsapp", "cpf", "sala", "consultorio",
     "paciente", "pac", "cliente", "patient", "sr", "sra",
 ];
 /// An event that begins with one of these is an errand, even if a name follows.
 #[rustfmt::skip]
-pub(super) const ERRANDS: &[&str] = &[
+pub(super) const ERRAND_WORDS: &[&str] = &[
     "aniversario", "niver", "birthday", "comprar", "pagar", "ligar", "buscar", "levar", "pegar", "enviar", "fazer", "ir", "ver",
     "lembrete", "lembrar", "entrega", "visita", "evento", "festa", "banco", "horario", "agenda", "nao", "sem", "fora", "dia", "call",
 ];
 #[rustfmt::skip]
-const SERVICES: &[&str] = &[
+const SERVICE_WORDS: &[&str] = &[
     "consulta", "teleconsulta", "retorno", "avaliacao", "reavaliacao", "revisao", "sessao", "exame", "exames", "procedimento",
     "cirurgia", "atendimento", "encaixe", "primeira", "1a", "inicial", "rotina", "urgencia", "emergencia", "orcamento", "tratamento",
     "manutencao", "aplicacao", "retoque", "limpeza", "pele", "botox", "toxina", "botulinica", "preenchimento", "labial", "facial",
@@ -56,7 +56,8 @@ const OTHER_STATUS_WORDS: &[&str] = &[
     "nao", "quase", "remarcou", "remarcado", "remarcada", "reagendou", "reagendado", "reagendada", "confirmou", "confirmado",
     "confirmada",
 ];
-pub(super) const LINKS: &[&str] = &["de", "da", "do", "das", "dos", "e", "com", "para", "c", "p", "with", "for", "and"];
+pub(super) const LINKING_WORDS: &[&str] =
+    &["de", "da", "do", "das", "dos", "e", "com", "para", "c", "p", "with", "for", "and"];
 
 /// The patient and the service of an event.
 pub(crate) struct EventSubject {
@@ -86,17 +87,17 @@ impl EventSubject {
         let summary = values::single_line(summary, NAME_CHARS_MAX);
         let description = plain_text(description);
         let mut parts = split_summary(&summary);
-        let status = parts.iter().enumerate().find_map(|(at, part)| Some((at, status_in(part)?)));
+        let status = parts.iter().enumerate().find_map(|(at, part)| Some((at, find_status(part)?)));
         if let Some((at, _)) = status.filter(|(_, status)| *status != BookingStatus::Booked) {
             parts.remove(at);
         }
         let is_absence = parts.iter().enumerate().any(|(at, part)| {
             let searched = if at == 0 { usize::MAX } else { 1 };
-            key(part).split(' ').take(searched).any(|word| BLOCKS.contains(&word))
+            comparison_key(part).split(' ').take(searched).any(|word| BLOCK_WORDS.contains(&word))
         });
         let is_errand =
-            parts.first().is_some_and(|part| list_contains(ERRANDS, part.split(' ').next().unwrap_or_default()));
-        let mut contact = Contact::read(&summary, &description);
+            parts.first().is_some_and(|part| list_contains(ERRAND_WORDS, part.split(' ').next().unwrap_or_default()));
+        let mut contact = PatientDetails::read(&summary, &description);
         let is_for_patient = !contact.who.cpf.is_empty() || !contact.who.phone.is_empty() || has_service(&summary);
         let in_summary = || {
             let found = best_name(&parts, practitioner);
@@ -110,8 +111,9 @@ impl EventSubject {
         let mut title = EventTitle {
             text: if in_description.is_some() { String::new() } else { summary.clone() },
             names_a_person: in_description.is_some() || !contact.who.cpf.is_empty() || !contact.who.phone.is_empty(),
-            possible_allergy: allergy
-                .map(|line| document::allergy(&PatientRef::default(), line, None, None, &ExtraColumns::default())),
+            possible_allergy: allergy.map(|line| {
+                document::allergy_document(&PatientRef::default(), line, None, None, &ExtraColumns::default())
+            }),
         };
         let Some(name) = in_description.or_else(|| if is_absence || is_errand { None } else { in_summary() }) else {
             return Self { is_absence, title, ..Self::block(&summary) };
@@ -133,21 +135,24 @@ impl EventSubject {
 
 /// Whether `name` contains a common name, or each of its words is capitalised.
 fn looks_like_a_name(name: &str) -> bool {
-    let mut words = name.split(' ').filter(|word| !list_contains(LINKS, word));
+    let mut words = name.split(' ').filter(|word| !list_contains(LINKING_WORDS, word));
     words.clone().any(crate::folders::is_common_name) || words.all(|word| word.starts_with(char::is_uppercase))
 }
 
 pub(super) fn list_contains(list: &[&str], word: &str) -> bool {
-    key(word).split(' ').all(|word| list.contains(&word))
+    comparison_key(word).split(' ').all(|word| list.contains(&word))
 }
 
 fn has_service(text: &str) -> bool {
-    key(text).split(' ').any(|word| SERVICES.contains(&word) || matches!(word, "paciente" | "cliente" | "patient"))
+    comparison_key(text)
+        .split(' ')
+        .any(|word| SERVICE_WORDS.contains(&word) || matches!(word, "paciente" | "cliente" | "patient"))
 }
 
 /// Splits a summary at dashes, colons and brackets. A hyphen inside a word splits it only if one half is a service.
 pub(super) fn split_summary(summary: &str) -> Vec<String> {
-    let is_hyphenated_service = |word: &str| word.split('-').filter(|half| list_contains(SERVICES, half)).count() == 1;
+    let is_hyphenated_service =
+        |word: &str| word.split('-').filter(|half| list_contains(SERVICE_WORDS, half)).count() == 1;
     let words =
         summary.split(' ').map(|word| if is_hyphenated_service(word) { word.replace('-', "|") } else { word.into() });
     let text = words.collect::<Vec<String>>().join(" ").replace("- ", "|").replace(" -", "|");
@@ -155,35 +160,37 @@ pub(super) fn split_summary(summary: &str) -> Vec<String> {
     parts.filter(|part| part.contains(char::is_alphabetic)).map(str::to_owned).collect()
 }
 
-fn status_in(part: &str) -> Option<BookingStatus> {
-    let key = key(part);
+fn find_status(part: &str) -> Option<BookingStatus> {
+    let key = comparison_key(part);
     let is_one_word = !key.strip_prefix("nao ").unwrap_or(&key).contains(' ');
-    values::status(&key).filter(|status| is_one_word || *status == BookingStatus::Cancelled)
+    values::parse_status(&key).filter(|status| is_one_word || *status == BookingStatus::Cancelled)
 }
 
 /// Removes a cancelling word from a part that otherwise has only the name and services, as in "Retorno cancelado". Among other
 /// words, it may refer to another booking, as in "vaga de quem cancelou".
 pub(super) fn take_status(part: &mut String, name: &str) -> Option<BookingStatus> {
     let (called_off, rest): (Vec<&str>, Vec<&str>) =
-        part.split_whitespace().partition(|word| CANCELLING_WORDS.contains(&key(word).as_str()));
+        part.split_whitespace().partition(|word| CANCELLING_WORDS.contains(&comparison_key(word).as_str()));
     let is_known = |word: &&str| {
         name.split(' ').any(|from_event| from_event == *word)
-            || list_contains(SERVICES, word)
-            || list_contains(LINKS, word)
+            || list_contains(SERVICE_WORDS, word)
+            || list_contains(LINKING_WORDS, word)
     };
-    let status = values::status(called_off.first()?).filter(|_| rest.iter().all(is_known))?;
+    let status = values::parse_status(called_off.first()?).filter(|_| rest.iter().all(is_known))?;
     *part = rest.join(" ");
     Some(status)
 }
 
 /// Returns the part that looks most like a person's name. The first part wins a tie.
 fn best_name(parts: &[String], practitioner: &str) -> Option<String> {
-    let untitled = |name: &str| key(name).split(' ').filter(|it| !values::has_doctor_title(it)).collect::<String>();
-    let named = parts.iter().filter(|part| status_in(part).is_none()).filter_map(|part| Some((part, name_in(part)?)));
+    let untitled =
+        |name: &str| comparison_key(name).split(' ').filter(|it| !values::has_doctor_title(it)).collect::<String>();
+    let named =
+        parts.iter().filter(|part| find_status(part).is_none()).filter_map(|part| Some((part, find_name(part)?)));
     let others = named.filter(|(_, name)| !values::has_doctor_title(name) && untitled(name) != untitled(practitioner));
     let best = others.min_by_key(|(part, name)| {
         let is_capitalised =
-            name.split(' ').all(|word| list_contains(LINKS, word) || word.starts_with(char::is_uppercase));
+            name.split(' ').all(|word| list_contains(LINKING_WORDS, word) || word.starts_with(char::is_uppercase));
         (!name.contains(' '), !is_capitalised, has_service(part))
     });
     best.map(|(_, name)| name)
@@ -192,33 +199,34 @@ fn best_name(parts: &[String], practitioner: &str) -> Option<String> {
 pub(super) fn is_name_word(word: &str) -> bool {
     let is_word =
         word.chars().all(|c| c.is_alphabetic() || matches!(c, '\'' | '’' | '.' | '-' | '\u{300}'..='\u{36f}'));
-    let lists = [SERVICES, REMARKS, CANCELLING_WORDS, OTHER_STATUS_WORDS, &["com", "para", "with", "for"]];
+    let lists = [SERVICE_WORDS, REMARK_WORDS, CANCELLING_WORDS, OTHER_STATUS_WORDS, &["com", "para", "with", "for"]];
     is_word && word.starts_with(char::is_alphabetic) && !lists.iter().any(|list| list_contains(list, word))
 }
 
 /// The first run of words that are neither services nor numbers.
-fn name_in(part: &str) -> Option<String> {
-    let from_name = part.split_whitespace().skip_while(|word| !is_name_word(word) || list_contains(LINKS, word));
+fn find_name(part: &str) -> Option<String> {
+    let from_name =
+        part.split_whitespace().skip_while(|word| !is_name_word(word) || list_contains(LINKING_WORDS, word));
     let mut words: Vec<&str> = from_name.take_while(|word| is_name_word(word)).collect();
     // In "Maria Silva Dra. Ana" the title begins another name.
     words.truncate(1 + words.iter().skip(1).take_while(|word| !values::has_doctor_title(word)).count());
-    while words.pop_if(|word| word.len() > 1 && list_contains(LINKS, word)).is_some() {}
+    while words.pop_if(|word| word.len() > 1 && list_contains(LINKING_WORDS, word)).is_some() {}
     (1..=NAME_WORDS_MAX).contains(&words.len()).then(|| words.join(" "))
 }
 
 /// Returns the summary's text without the name and the numbers.
 pub(super) fn service_without_name(name: &str, parts: &[String]) -> String {
-    let name = key(name);
+    let name = comparison_key(name);
     let labels = ["paciente", "cliente", "patient", "sr", "sra", "tel", "cel", "cpf"];
     let rest = parts.iter().map(|part| {
         let is_name_word = |word: &&str| {
-            !list_contains(LINKS, word)
-                && key(word).split(' ').all(|it| name.split(' ').any(|from_event| from_event == it))
+            !list_contains(LINKING_WORDS, word)
+                && comparison_key(word).split(' ').all(|it| name.split(' ').any(|from_event| from_event == it))
         };
         let is_number = |word: &&str| word.bytes().filter(u8::is_ascii_digit).count() >= 4;
         let is_kept = |word: &&str| !is_name_word(word) && !is_number(word) && !list_contains(&labels, word);
         let words: Vec<&str> = part.split_whitespace().filter(is_kept).collect();
-        let says_something = |word: &&str| word.contains(char::is_alphabetic) && !list_contains(LINKS, word);
+        let says_something = |word: &&str| word.contains(char::is_alphabetic) && !list_contains(LINKING_WORDS, word);
         let range = words.iter().position(says_something).zip(words.iter().rposition(says_something));
         range.map(|(first, last)| words[first..=last].join(" "))
     });
@@ -229,11 +237,11 @@ pub(super) fn service_without_name(name: &str, parts: &[String]) -> String {
 fn only_attendee(event: &Event, practitioner: &str) -> Option<String> {
     let is_guest = |attendee: &&Property| {
         let is_person = matches!(attendee.parameter("CUTYPE").to_ascii_uppercase().as_str(), "" | "INDIVIDUAL");
-        let is_staff =
-            event.has_value("ORGANIZER", &attendee.value) || key(attendee.parameter("CN")) == key(practitioner);
+        let is_staff = event.has_value("ORGANIZER", &attendee.value)
+            || comparison_key(attendee.parameter("CN")) == comparison_key(practitioner);
         is_person && !is_staff
     };
-    let [guest] = event.all("ATTENDEE").filter(is_guest).collect::<Vec<_>>()[..] else { return None };
+    let [guest] = event.properties_named("ATTENDEE").filter(is_guest).collect::<Vec<_>>()[..] else { return None };
     let name = values::single_line(guest.parameter("CN"), NAME_CHARS_MAX);
     (name.contains(' ') && !name.contains('@') && !values::has_doctor_title(&name)).then_some(name)
 }
@@ -254,17 +262,17 @@ fn plain_text(description: &str) -> Vec<String> {
 /// Returns the text after the colon of a line that begins with one of `labels`.
 fn labelled_value<'a>(lines: &'a [String], labels: &[&str]) -> Option<&'a str> {
     let mut pairs = lines.iter().filter_map(|line| line.split_once(':'));
-    pairs.find(|(label, _)| labels.contains(&key(label).as_str())).map(|(_, value)| value.trim())
+    pairs.find(|(label, _)| labels.contains(&comparison_key(label).as_str())).map(|(_, value)| value.trim())
 }
 
 /// Details that distinguish patients of the same name.
 #[derive(Default)]
-struct Contact {
+struct PatientDetails {
     who: PatientRef,
     set_aside: Vec<Problem>,
 }
 
-impl Contact {
+impl PatientDetails {
     fn read(summary: &str, description: &[String]) -> Self {
         let mut contact = Self::default();
         for line in std::iter::once(summary).chain(description.iter().map(String::as_str)) {
@@ -272,7 +280,7 @@ impl Contact {
         }
         let born =
             labelled_value(description, &["nascimento", "data de nascimento", "data nasc", "nasc", "dn", "birth date"]);
-        match values::birth_date(born.unwrap_or_default(), DateOrder::DayFirst) {
+        match values::parse_birth_date(born.unwrap_or_default(), DateOrder::DayFirst) {
             Ok(day) => contact.who.birth_date = day,
             Err(fault) => contact.set_aside.push(fault.into()),
         }
@@ -288,19 +296,19 @@ impl Contact {
             let (words, from_number) = rest.split_at(start);
             let (number, after) =
                 from_number.split_at(from_number.find(|c| !is_of_number(c)).unwrap_or(from_number.len()));
-            let words = key(words);
+            let words = comparison_key(words);
             let number = number.trim_end_matches(|c: char| !c.is_ascii_digit());
             let label = words.trim_end_matches(" do paciente").trim_end_matches(" da paciente");
             let label = label.rsplit(' ').next().unwrap_or_default();
             let has_cpf_form = number.len() == 14 && number.matches('.').count() == 2;
             if label == "cpf" || (has_cpf_form && label.is_empty()) {
-                match values::cpf(number.split(' ').next().filter(|first| first.len() >= 9).unwrap_or(number)) {
+                match values::parse_cpf(number.split(' ').next().filter(|first| first.len() >= 9).unwrap_or(number)) {
                     Ok(cpf) if self.who.cpf.is_empty() => self.who.cpf = cpf,
                     Ok(_) => {}
                     Err(fault) => self.set_aside.push(fault.into()),
                 }
             } else if self.who.phone.is_empty() && (PHONE_LABELS.contains(&label) || has_phone_form(number)) {
-                self.who.phone = values::phones(number).0.into_iter().next().unwrap_or_default();
+                self.who.phone = values::parse_phones(number).0.into_iter().next().unwrap_or_default();
             }
             rest = after;
         }

@@ -12,7 +12,7 @@ fn read_all(text: &[u8]) -> Vec<Result<Booking, (Fault, u32)>> {
     let mut keep = |_, entry: ExportEntry| {
         found.push(match entry.item {
             Ok(Item::Booking(booking)) => Ok(booking),
-            other => Err((other.unwrap_err().fault, entry.place.line)),
+            other => Err((other.unwrap_err().fault, entry.position.line)),
         });
         ControlFlow::Continue(())
     };
@@ -87,7 +87,7 @@ fn an_event_without_a_patient_is_a_block() {
 }
 
 #[test]
-fn a_description_or_the_one_guest_names_the_patient() {
+fn patient_is_taken_from_the_description_or_the_only_guest() {
     let description = r"DESCRIPTION:<b>Paciente:</b> Maria Silva<br>CPF da mãe: 111.444.777-35\nCPF: 462.587.539-06\, Tel: 1133334444";
     let who = single_booking(&format!("SUMMARY:Retorno\n{description}")).patient.unwrap();
     assert_eq!([who.name, who.cpf, who.phone], ["Maria Silva", "46258753906", "1133334444"]);
@@ -99,9 +99,12 @@ fn a_description_or_the_one_guest_names_the_patient() {
 #[test]
 fn the_professionals_name_comes_from_calendar_then_organiser_then_file_name() {
     let of = |header, lines| bookings(header, &[&format!("{AT_NINE}\n{lines}")]).remove(0).practitioner.unwrap();
-    assert_eq!(of("X-WR-CALNAME:Agenda da Dra. Ana", "ORGANIZER;CN=Bia:mailto:b"), mention_by_name("Dra. Ana".into()));
-    assert_eq!(of("X-WR-CALNAME:Calendário", "ORGANIZER;CN=Bia:mailto:b"), mention_by_name("Bia".into()));
-    assert_eq!(of("", ""), mention_by_name("Dr. Rui".into()));
+    assert_eq!(
+        of("X-WR-CALNAME:Agenda da Dra. Ana", "ORGANIZER;CN=Bia:mailto:b"),
+        directory_ref_by_name("Dra. Ana".into())
+    );
+    assert_eq!(of("X-WR-CALNAME:Calendário", "ORGANIZER;CN=Bia:mailto:b"), directory_ref_by_name("Bia".into()));
+    assert_eq!(of("", ""), directory_ref_by_name("Dr. Rui".into()));
 }
 
 #[test]
@@ -114,7 +117,7 @@ fn status_and_room_are_read_only_from_unambiguous_properties() {
     );
     let rooms =
         ["LOCATION:Consultório 1", r"LOCATION:Av. Paulista\, 1000\, sala 2"].map(|lines| single_booking(lines).room);
-    assert_eq!(rooms, [Some(mention_by_name("Consultório 1".into())), None]);
+    assert_eq!(rooms, [Some(directory_ref_by_name("Consultório 1".into())), None]);
 }
 
 #[test]
@@ -150,7 +153,7 @@ fn a_zone_defined_in_the_calendar_is_used_and_an_unknown_zone_refuses_the_event(
 }
 
 #[test]
-fn a_vacation_blocks_each_day_and_a_birthday_blocks_nothing() {
+fn all_day_vacation_blocks_each_day_and_a_birthday_blocks_none() {
     let all_day = |rest| format!("UID:u\nDTSTART;VALUE=DATE:20240304\nDTEND;VALUE=DATE:20240306\n{rest}");
     let midnight = |day| Moment::Local(date(2024, 3, day).into());
     for lines in ["SUMMARY:Férias\nTRANSP:TRANSPARENT", "SUMMARY:São Paulo"] {

@@ -43,7 +43,7 @@ fn zone_named(name: &str, header: &CalendarHeader) -> Option<TimeZone> {
     if let Some(zone) = endings.find_map(|ending| TimeZone::get(ending).ok()) {
         return Some(zone);
     }
-    let key = values::key(name);
+    let key = values::comparison_key(name);
     let is_named = |words: &str| key.starts_with(words) || key.ends_with(words);
     if let Some((_, iana)) = WINDOWS_ZONES.iter().find(|(words, _)| is_named(words)) {
         return TimeZone::get(iana).ok();
@@ -76,7 +76,7 @@ impl EventTime {
     fn read(text: &str, zone_name: &str, header: &CalendarHeader) -> Option<Self> {
         let is_date = !text.contains(['T', 't']);
         let calendars_zone = || zone_named(&header.zone, header);
-        let (clock, zone) = match values::moment(text, DateOrder::DayFirst)? {
+        let (clock, zone) = match values::parse_moment(text, DateOrder::DayFirst)? {
             Moment::Local(clock) if is_date => (clock, None),
             Moment::Local(clock) => match [zone_name, &header.zone].into_iter().find(|name| !name.is_empty()) {
                 Some(name) => (clock, Some(zone_named(name, header)?)),
@@ -91,11 +91,11 @@ impl EventTime {
         Some(Self { clock, zone, is_date })
     }
 
-    pub(super) fn at(&self, clock: DateTime) -> Self {
+    pub(super) fn with_clock_time(&self, clock: DateTime) -> Self {
         Self { clock, ..self.clone() }
     }
 
-    pub(super) fn moment(&self) -> Option<Moment> {
+    pub(super) fn to_moment(&self) -> Option<Moment> {
         let Some(zone) = &self.zone else { return Some(Moment::Local(self.clock)) };
         values::add_duration(
             Moment::Instant(zone.to_timestamp(self.clock).ok()?.as_millisecond()),
@@ -110,7 +110,7 @@ impl EventTime {
     }
 
     /// Converts this time to the time zone of a series. A date without a time gets the series' time of day.
-    fn in_series(&self, first: &Self) -> DateTime {
+    fn in_series_zone(&self, first: &Self) -> DateTime {
         if self.is_date { self.clock.date().to_datetime(first.clock.time()) } else { self.in_zone_of(first) }
     }
 }
@@ -125,28 +125,28 @@ pub(super) struct OccurrenceNames {
 impl OccurrenceNames {
     pub(super) fn parse_from(event: &Event, first: &EventTime, header: &CalendarHeader) -> Self {
         let added =
-            listed_times(event, "RDATE", header).unwrap_or_default().into_iter().map(|when| when.in_series(first));
+            listed_times(event, "RDATE", header).unwrap_or_default().into_iter().map(|when| when.in_series_zone(first));
         Self { first: first.clone(), added: added.filter(|clock| clock.time() != first.clock.time()).collect() }
     }
 
     /// Returns the name of an occurrence, which does not depend on the zone in which its original start is written.
     pub(super) fn name(&self, original: &EventTime) -> String {
-        let clock = original.in_series(&self.first);
+        let clock = original.in_series_zone(&self.first);
         clock.strftime(if self.added.contains(&clock) { "%Y%m%dT%H%M%S" } else { "%Y%m%d" }).to_string()
     }
 }
 
 /// The first occurrence of an event.
-pub(super) struct Period {
+pub(super) struct EventPeriod {
     pub(super) start: EventTime,
     pub(super) length: SignedDuration,
     pub(super) is_all_day: bool,
 }
 
-impl Period {
+impl EventPeriod {
     pub(super) fn parse_from(event: &Event, header: &CalendarHeader) -> Result<Self, Fault> {
         let start = event.get("DTSTART").ok_or(Fault::Missing { field: "start" })?;
-        let is_time = values::moment(&start.value, DateOrder::DayFirst).is_some();
+        let is_time = values::parse_moment(&start.value, DateOrder::DayFirst).is_some();
         let start = EventTime::parse_from(start, header).ok_or(if is_time {
             Fault::UnknownZone
         } else {
@@ -190,13 +190,13 @@ impl Series {
             let rule = RecurrenceRule::read(&rule.value, first, header).ok_or(Fault::BadTime { field: "RRULE" })?;
             is_exhausted = rule.add_starts(&mut starts, horizon);
         }
-        let on_clock = |when: &EventTime| when.in_series(first);
+        let on_clock = |when: &EventTime| when.in_series_zone(first);
         starts.extend(listed_times(event, "RDATE", header)?.iter().map(on_clock));
         let deleted = listed_times(event, "EXDATE", header)?.iter().map(on_clock).collect();
         let mut starts: Vec<DateTime> = starts.into_iter().collect();
         let is_incomplete = starts.len() > OCCURRENCES_MAX
-            || event.all("RRULE").count() > 1
-            || event.all("RDATE").any(|it| it.value.contains('/'));
+            || event.properties_named("RRULE").count() > 1
+            || event.properties_named("RDATE").any(|it| it.value.contains('/'));
         starts.drain(..starts.len().saturating_sub(OCCURRENCES_MAX));
         Ok(Self { starts, deleted, is_exhausted, is_incomplete })
     }
@@ -204,7 +204,7 @@ impl Series {
 
 fn listed_times(event: &Event, field: &'static str, header: &CalendarHeader) -> Result<Vec<EventTime>, Fault> {
     let mut all = Vec::new();
-    for property in event.all(field) {
+    for property in event.properties_named(field) {
         for text in property.value.split(',').filter(|text| !text.is_empty()) {
             let start = text.split_once('/').map_or(text, |(start, _)| start);
             all.push(EventTime::read(start, property.parameter("TZID"), header).ok_or(Fault::BadTime { field })?);

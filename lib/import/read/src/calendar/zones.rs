@@ -22,7 +22,7 @@ struct Observance {
 
 impl ZoneDefinition {
     /// Adds one line. Keeps at most two observances of each kind, because more would not change the result of [`Self::to_time_zone`].
-    pub(super) fn add(&mut self, name: &str, value: String) {
+    pub(super) fn add_property(&mut self, name: &str, value: String) {
         if name == "BEGIN" {
             self.is_in_daylight = value.eq_ignore_ascii_case("DAYLIGHT");
         }
@@ -39,18 +39,18 @@ impl ZoneDefinition {
     }
 
     /// Supports one offset, or two that alternate by a yearly rule. A zone with more rules has a name in the zone database.
-    pub(super) fn zone(&self) -> Option<TimeZone> {
+    pub(super) fn to_time_zone(&self) -> Option<TimeZone> {
         match (&self.standard[..], &self.daylight[..]) {
             ([standard], [daylight]) if standard.offset != daylight.offset => {
                 // POSIX counts the hours west of Greenwich.
                 let west = |it: &Observance| {
-                    Some(-it.seconds()?)
+                    Some(-it.offset_seconds()?)
                         .map(|s| format!("{}{}:{:02}", if s < 0 { "-" } else { "" }, s.abs() / 3600, s.abs() / 60 % 60))
                 };
-                let (begins, ends) = (daylight.onset()?, standard.onset()?);
+                let (begins, ends) = (daylight.posix_rule()?, standard.posix_rule()?);
                 TimeZone::posix(&format!("STD{}DST{},{begins},{ends}", west(standard)?, west(daylight)?)).ok()
             }
-            ([only], [] | [_]) => Offset::from_seconds(only.seconds()?).ok().map(TimeZone::fixed),
+            ([only], [] | [_]) => Offset::from_seconds(only.offset_seconds()?).ok().map(TimeZone::fixed),
             _ => None,
         }
     }
@@ -58,13 +58,13 @@ impl ZoneDefinition {
 
 impl Observance {
     /// Converts an offset such as `-0300` to seconds.
-    fn seconds(&self) -> Option<i32> {
+    fn offset_seconds(&self) -> Option<i32> {
         let number: i32 = self.offset.get(..5)?.parse().ok()?;
         Some(number / 100 * 3600 + number % 100 * 60)
     }
 
     /// Returns the rule in POSIX form: `FREQ=YEARLY;BYDAY=3SU;BYMONTH=10` at two o'clock is `M10.3.0/02:00`.
-    fn onset(&self) -> Option<String> {
+    fn posix_rule(&self) -> Option<String> {
         let part = |name: &str| self.rule.split(';').find_map(|part| part.strip_prefix(name));
         let day = part("BYDAY=").filter(|_| part("UNTIL=").is_none())?;
         let (week, weekday) = day.split_at_checked(day.len().checked_sub(2)?)?;

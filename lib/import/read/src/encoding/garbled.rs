@@ -20,7 +20,7 @@ use std::io::{self, BufRead, Read};
 const RIGHT_PER_WRONG_MIN: u64 = 10;
 /// This many right accents settle a Unicode text, whose decoding involves no guess. In any other text, a usual accent is from then
 /// on right without a comparison, which would slow the import.
-const RIGHT_ENOUGH: u64 = 200;
+const RIGHT_ACCENTS_ENOUGH: u64 = 200;
 /// A character is wrong if another code page improves its rating by this much.
 const WRONG_GAIN_MIN: i8 = 3;
 
@@ -40,7 +40,7 @@ pub(crate) fn first_garbled_line(mut text: Utf8Reader<impl Read>) -> io::Result<
             }
             line = line.saturating_add(1);
         }
-        if tally.is_unicode && tally.right >= RIGHT_ENOUGH {
+        if tally.is_unicode && tally.right >= RIGHT_ACCENTS_ENOUGH {
             break;
         }
         piece.clear();
@@ -51,7 +51,9 @@ pub(crate) fn first_garbled_line(mut text: Utf8Reader<impl Read>) -> io::Result<
 /// Whether a name would be garbled in the code page of MS-DOS.
 pub(crate) fn is_garbled_in_dos(name: &[u8]) -> bool {
     let mut tally = AccentTally::default();
-    (0..name.len()).filter(|at| !name[*at].is_ascii()).for_each(|at| tally.add(name, at, [Dos, Windows, Macintosh], 0));
+    (0..name.len())
+        .filter(|at| !name[*at].is_ascii())
+        .for_each(|at| tally.add_byte(name, at, [Dos, Windows, Macintosh], 0));
     tally.garbled_line().is_some()
 }
 
@@ -85,22 +87,23 @@ impl AccentTally {
             if at < doubled_to {
                 continue;
             }
-            doubled_to = at + doubled_bytes(&bytes, at);
+            doubled_to = at + double_encoded_length(&bytes, at);
             match doubled_to > at {
-                false => self.add(&bytes, at, [Windows, Dos, Macintosh], line),
+                false => self.add_byte(&bytes, at, [Windows, Dos, Macintosh], line),
                 // The source holds this damage itself, and the import matches names despite it.
                 true if self.is_unicode => self.right += 1,
-                true => self.add_wrong(line),
+                true => self.count_wrong_accent(line),
             }
         }
     }
 
     /// Compares a byte's reading in the first code page with its readings in the others.
-    fn add(&mut self, bytes: &[u8], at: usize, pages: [CodePage; 3], line: u32) {
+    fn add_byte(&mut self, bytes: &[u8], at: usize, pages: [CodePage; 3], line: u32) {
         let [page, others @ ..] = pages;
-        let read = page.rate(bytes, at);
-        let others =
-            others.map(|other| if read == 0 && self.right >= RIGHT_ENOUGH { 1 } else { other.rate(bytes, at) });
+        let read = page.rate_implausibility(bytes, at);
+        let others = others.map(|other| {
+            if read == 0 && self.right >= RIGHT_ACCENTS_ENOUGH { 1 } else { other.rate_implausibility(bytes, at) }
+        });
         // Saving as UTF-8 must get a good file through, so a narrow gain does not count, nor does a small letter's wrong case.
         let is_excused = |gain: i8| self.is_unicode && (gain == 1 || (gain == 2 && bytes[at] >= 0xe0));
         let gains = others.map(|other| read - other).map(|gain| if is_excused(gain) { 0 } else { gain });
@@ -110,12 +113,12 @@ impl AccentTally {
         }
         match gains[0].max(gains[1]) {
             ..0 => self.right += 1,
-            WRONG_GAIN_MIN.. => self.add_wrong(line),
+            WRONG_GAIN_MIN.. => self.count_wrong_accent(line),
             _ => {}
         }
     }
 
-    fn add_wrong(&mut self, line: u32) {
+    fn count_wrong_accent(&mut self, line: u32) {
         self.wrong += 1;
         self.first_wrong.get_or_insert(line);
     }
@@ -128,7 +131,7 @@ impl AccentTally {
 }
 
 /// Returns the length of the UTF-8 character at `at` that was read as Windows-1252, as in "JoÃ£o", or 0 if there is none.
-fn doubled_bytes(bytes: &[u8], at: usize) -> usize {
+fn double_encoded_length(bytes: &[u8], at: usize) -> usize {
     match bytes[at..] {
         // A word in capitals may end so, as in “AMANHÃ” and “MAÇÃ”.
         [0xc3, 0x85 | 0x92 | 0x94 | 0xa0, ..] if matches!(bytes[..at], [.., b'A'..=b'Z' | 0xc7]) => 0,
@@ -145,49 +148,57 @@ pub(crate) mod tests {
     use encoding_rs::MACINTOSH;
     use oem_cp::code_table::ENCODING_TABLE_CP850;
 
-    pub(crate) fn dos(text: &str) -> Vec<u8> {
+    pub(crate) fn encode_dos(text: &str) -> Vec<u8> {
         oem_cp::encode_string_checked(text, &ENCODING_TABLE_CP850).unwrap()
     }
 
-    pub(crate) fn macintosh(text: &str) -> Vec<u8> {
+    pub(crate) fn encode_macintosh(text: &str) -> Vec<u8> {
         MACINTOSH.encode(text).0.into_owned()
     }
 
-    pub(crate) fn windows(text: &str) -> Vec<u8> {
+    pub(crate) fn encode_windows(text: &str) -> Vec<u8> {
         WINDOWS_1252.encode(text).0.into_owned()
     }
 
-    fn line_of(bytes: &[u8]) -> Option<u32> {
+    fn garbled_line_of(bytes: &[u8]) -> Option<u32> {
         first_garbled_line(Utf8Reader::new(bytes)).unwrap()
     }
 
     #[test]
-    fn one_accented_word_shows_a_misread_code_page() {
+    fn one_accented_word_suffices_to_detect_a_wrong_code_page() {
         let words = "João,não,José,Flávio,está bem,Já vem,Antônio,avô,Luís,saúde,próximo,você,lâmina,lesões,braço,volta à noite,\
                      às 9,é bom,Água,Ótimo,Érica,nº 5,1ª vez,38°C,JOÃO,NÃO,JOSÉ,FLÁVIO,LUÍS,SAÚDE,PRÓXIMO,VOCÊ,JÁ,SÓ,REGIÃO,MÃE,dígito,LESÕES,BRAÇO,ANTÔNIO,\
                      Úlcera,Júlia,período,Muñoz,SEBASTIÃO";
         for word in words.split(',') {
             for end in ["\n", "\r\n", "\r"] {
                 let text = format!("Paciente;Texto{end}1;sem acento{end}2;{word}{end}");
-                assert_eq!([line_of(&dos(&text)), line_of(&macintosh(&text))], [Some(3); 2], "{word}");
-                assert_eq!([line_of(&windows(&text)), line_of(text.as_bytes())], [None; 2], "{word}");
+                assert_eq!(
+                    [garbled_line_of(&encode_dos(&text)), garbled_line_of(&encode_macintosh(&text))],
+                    [Some(3); 2],
+                    "{word}"
+                );
+                assert_eq!(
+                    [garbled_line_of(&encode_windows(&text)), garbled_line_of(text.as_bytes())],
+                    [None; 2],
+                    "{word}"
+                );
             }
         }
     }
 
     #[test]
-    fn a_macintosh_umlaut_is_no_czech_consonant() {
-        assert_eq!(["Jörg", "Köhler", "Schröder"].map(|name| line_of(&macintosh(name))), [Some(1); 3]);
+    fn misread_macintosh_umlaut_is_detected_as_garbled() {
+        assert_eq!(["Jörg", "Köhler", "Schröder"].map(|name| garbled_line_of(&encode_macintosh(name))), [Some(1); 3]);
     }
 
     #[test]
-    fn a_sharp_s_of_ms_dos_is_no_accent() {
-        assert_eq!(line_of(&dos("Ana Weiß")), Some(1));
+    fn misread_dos_sharp_s_is_detected_as_garbled() {
+        assert_eq!(garbled_line_of(&encode_dos("Ana Weiß")), Some(1));
     }
 
     #[test]
-    fn a_macintosh_comparison_is_no_exponent() {
-        assert_eq!(["Dor ≥ 7", "Carga ≤ 5"].map(|text| line_of(&macintosh(text))), [Some(1); 2]);
+    fn misread_macintosh_comparison_sign_is_detected_as_garbled() {
+        assert_eq!(["Dor ≥ 7", "Carga ≤ 5"].map(|text| garbled_line_of(&encode_macintosh(text))), [Some(1); 2]);
     }
 
     #[test]
@@ -196,35 +207,42 @@ pub(crate) mod tests {
                      época,ética,êxito,Eloá,Iñaki,Zoë Lefèvre,Kjær,Lasègue,Sjögren,SJÖGREN,Behçet,Žofia,Ø 3 cm,§ 2,GONçALVES,JosÉ,\
                      Michèle,Weiß,Ötzi Özdemir,ENDEREÇO,JOãO,“AMANHÃ”,“MAÇÃ”,Botox® não,Botox™ não";
         for text in texts.split(',') {
-            let bytes = windows(&format!("1;{text}\n"));
-            assert_eq!((line_of(&bytes), crate::encoding::decode(&bytes)), (None, format!("1;{text}\n")), "{text}");
+            let bytes = encode_windows(&format!("1;{text}\n"));
+            assert_eq!(
+                (garbled_line_of(&bytes), crate::encoding::decode_sample(&bytes)),
+                (None, format!("1;{text}\n")),
+                "{text}"
+            );
         }
     }
 
     #[test]
     fn a_text_in_another_alphabet_is_garbled() {
-        assert_eq!(line_of(&encoding_rs::WINDOWS_1251.encode("Nome\nНаталья Иванова\nСергей Петров\n").0), Some(2));
+        assert_eq!(
+            garbled_line_of(&encoding_rs::WINDOWS_1251.encode("Nome\nНаталья Иванова\nСергей Петров\n").0),
+            Some(2)
+        );
     }
 
     #[test]
     fn a_mixed_text_is_garbled_but_one_with_a_rare_damaged_value_is_not() {
-        for other in [dos("João\n"), macintosh("Graça\n"), "João\n".into(), "Água\n".into()] {
-            let with = |rows| line_of(&[windows(&"José\n".repeat(rows)), other.clone()].concat());
+        for other in [encode_dos("João\n"), encode_macintosh("Graça\n"), "João\n".into(), "Água\n".into()] {
+            let with = |rows| garbled_line_of(&[encode_windows(&"José\n".repeat(rows)), other.clone()].concat());
             assert_eq!([with(3), with(30)], [Some(4), None], "{other:x?}");
         }
     }
 
     #[test]
     fn a_garbled_text_stays_garbled_when_it_is_saved_as_utf8() {
-        assert_eq!(line_of("\u{feff}Nome\nJoÆo Concei‡Æo\n".as_bytes()), Some(2));
+        assert_eq!(garbled_line_of("\u{feff}Nome\nJoÆo Concei‡Æo\n".as_bytes()), Some(2));
         for saved in ["ADM 90ø", "ADM 90¡", "Tomar « comprimido", "TàRAX", "n§ 2", "fratura de œmero", "Dor ³ 7"]
         {
-            assert_eq!(line_of(saved.as_bytes()), Some(1), "{saved}");
+            assert_eq!(garbled_line_of(saved.as_bytes()), Some(1), "{saved}");
         }
         for as_in_the_source in
             ["JoÃ£o â€“ CONCEIÃ‡ÃƒO", "Jo\u{fffd}o", "patient’s dor→febre", "Žofia Ærø 李", "dor—leve … LöF"]
         {
-            assert_eq!(line_of(as_in_the_source.as_bytes()), None, "{as_in_the_source}");
+            assert_eq!(garbled_line_of(as_in_the_source.as_bytes()), None, "{as_in_the_source}");
         }
     }
 }

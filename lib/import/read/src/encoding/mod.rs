@@ -105,7 +105,7 @@ fn guess_encoding(text: &[u8]) -> &'static Encoding {
 }
 
 /// Decodes a short sample, such as the beginning of a file, from any supported encoding.
-pub(crate) fn decode(bytes: &[u8]) -> String {
+pub(crate) fn decode_sample(bytes: &[u8]) -> String {
     let mut text = Vec::new();
     Utf8Reader::new(bytes).read_to_end(&mut text).expect("reading from memory does not fail");
     String::from_utf8_lossy(&text).into_owned()
@@ -123,7 +123,7 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::export::tests::seeded(48))]
+        #![proptest_config(crate::export::tests::seeded_config(48))]
 
         #[test]
         fn every_usual_encoding_gives_the_same_text_wherever_the_first_accent_stands(
@@ -140,14 +140,14 @@ mod tests {
                 utf16(&text, u16::to_le_bytes),
                 WINDOWS_1252.encode(&text).0.into_owned(),
             ] {
-                prop_assert!(decode(&bytes) == text, "{:x?}", &bytes[bytes.len().saturating_sub(70)..]);
+                prop_assert!(decode_sample(&bytes) == text, "{:x?}", &bytes[bytes.len().saturating_sub(70)..]);
             }
         }
     }
 
     #[test]
     fn typographic_signs_alone_select_windows_1252() {
-        assert_eq!(decode(b"D\x92Avila \x96 \x93ok\x94"), "D’Avila – “ok”");
+        assert_eq!(decode_sample(b"D\x92Avila \x96 \x93ok\x94"), "D’Avila – “ok”");
     }
 
     #[test]

@@ -32,7 +32,7 @@ impl CodePage {
     }
 
     /// Rates the byte at `at`, from 0 for a usual character to 4 for an impossible one.
-    pub(crate) fn rate(self, line: &[u8], at: usize) -> i8 {
+    pub(crate) fn rate_implausibility(self, line: &[u8], at: usize) -> i8 {
         let before = &line[..at];
         let after = &line[at + 1..];
         let decode = |byte: Option<&u8>| byte.map_or('\n', |byte| self.decode(*byte));
@@ -60,29 +60,31 @@ impl Neighbours<'_> {
             (' ', 'à', ' ' | 's' | 'q') | (' ', 'é', ' ') => USUAL,
             (' ', 'á' | 'ó' | 'ô' | 'ø', ' ') => RARE,
             (' ', _, ' ') => IMPOSSIBLE,
-            (' ', 'é', _) => rare_unless(letter == 'É' || self.precedes("p b d g tic tn ter. ra ri s.")),
+            (' ', 'é', _) => rare_unless(letter == 'É' || self.precedes_any("p b d g tic tn ter. ra ri s.")),
             (' ', 'ê', _) => rare_unless("xnm".contains(next)),
-            (' ', 'í', _) => rare_unless(self.precedes("nd ng nt ri ca co si sq ta go mp do li")),
+            (' ', 'í', _) => rare_unless(self.precedes_any("nd ng nt ri ca co si sq ta go mp do li")),
             (' ', 'ú', _) => rare_unless("lmntrv".contains(next)),
             (' ', 'ã' | 'õ' | 'ç', _) | ('a', 'ê', _) | (_, 'ú', 'u') | (_, 'á', 'a' | 'o') => ODD,
-            (_, 'á', 'e') => odd_unless(self.precedes("ez en")),
+            (_, 'á', 'e') => odd_unless(self.precedes_any("ez en")),
             (_, 'ä', 'e') => RARE,
-            (_, 'í', 'e') => odd_unless(self.precedes("eis")),
-            (_, 'í', 'n') => rare_unless(!self.precedes("nci")),
-            (_, 'á', ' ') => rare_unless(!self.follows("a e ei os es as is el or")),
+            (_, 'í', 'e') => odd_unless(self.precedes_any("eis")),
+            (_, 'í', 'n') => rare_unless(!self.precedes_any("nci")),
+            (_, 'á', ' ') => rare_unless(!self.follows_any("a e ei os es as is el or")),
             (_, 'í', ' ') => rare_unless("au".contains(previous)),
-            (_, 'í', 's') if self.precedes("s.") => rare_unless("aeou".contains(previous) && !self.follows("gu qu")),
+            (_, 'í', 's') if self.precedes_any("s.") => {
+                rare_unless("aeou".contains(previous) && !self.follows_any("gu qu"))
+            }
             (_, 'ô', ' ') => rare_unless("vblr".contains(previous)),
             (_, 'ú' | 'à', ' ') | ('a', 'é', _) => RARE,
             (_, 'ú', _) => {
-                rare_unless("ajln".contains(previous) || self.precedes("sc si st bl bi be vi rg ni nc lt pl do"))
+                rare_unless("ajln".contains(previous) || self.precedes_any("sc si st bl bi be vi rg ni nc lt pl do"))
             }
             (_, 'â', _) => rare_unless("mn".contains(next)),
             (_, 'ã', _) => odd_unless("oesiz ".contains(next)),
             (_, 'õ', _) => odd_unless(next == 'e'),
             // MS-DOS's "ÃO" is Windows's "ÇO", which few words have: "BRAÇO", "ENDEREÇO", "LOURENÇO".
             (_, 'ç', 'o') => {
-                rare_unless(self.follows("a u re me be vi osti li di ri mo co po ro mar for ter ber en an al"))
+                rare_unless(self.follows_any("a u re me be vi osti li di ri mo co po ro mar for ter ber en an al"))
             }
             (_, 'ç', _) => odd_unless("aeiounrlcp".contains(previous) && "auãõáâóôú".contains(next)),
             (_, 'á' | 'é' | 'ê' | 'í' | 'ó' | 'ô', _) => USUAL,
@@ -109,10 +111,10 @@ impl Neighbours<'_> {
         let follows_digit = self.previous.is_ascii_digit();
         match sign {
             '’' | '´' if begins_word => {
-                let is_elision = self.follows("d l t") && "aeiouháéó".contains(self.next);
-                rare_unless(self.next.is_uppercase() || is_elision || self.precedes("t.") || self.is_possessive())
+                let is_elision = self.follows_any("d l t") && "aeiouháéó".contains(self.next);
+                rare_unless(self.next.is_uppercase() || is_elision || self.precedes_any("t.") || self.is_possessive())
             }
-            '’' => rare_unless(!self.follows("a u")),
+            '’' => rare_unless(!self.follows_any("a u")),
             '\u{a0}' if ends_word => rare_unless(self.next.is_uppercase() || self.next.is_ascii_digit()),
             '\u{a0}' => rare_unless(follows_digit || !self.next.is_lowercase()),
             '–' | '—' => rare_unless(!ends_word && !begins_word),
@@ -125,11 +127,11 @@ impl Neighbours<'_> {
             '÷' => odd_unless(!begins_word),
             '”' | '±' | '×' | '≤' | '≥' | '®' => USUAL,
             '™' | '´' => RARE,
-            '²' | '³' => odd_unless(follows_digit || self.follows("m")),
+            '²' | '³' => odd_unless(follows_digit || self.follows_any("m")),
             '‘' | '“' | '•' | '©' => odd_unless(!ends_word),
             '«' | '»' | '¨' => ODD,
             _ if ends_word => IMPOSSIBLE,
-            'µ' => odd_unless(self.precedes("g. s. l. m. a. v. ui. mol")),
+            'µ' => odd_unless(self.precedes_any("g. s. l. m. a. v. ui. mol")),
             '·' => rare_unless(!begins_word && !matches!(self.before, [.., b'A'..=b'Z', b' '])),
             '¡' | '¿' if begins_word => RARE,
             _ if begins_word => IMPOSSIBLE,
@@ -142,13 +144,13 @@ impl Neighbours<'_> {
     }
 
     /// Whether one of `endings` stands before the character, in either case.
-    fn follows(&self, endings: &str) -> bool {
+    fn follows_any(&self, endings: &str) -> bool {
         let tail = |bytes: usize| &self.before[self.before.len().saturating_sub(bytes)..];
         endings.split(' ').any(|ending| tail(ending.len()).eq_ignore_ascii_case(ending.as_bytes()))
     }
 
     /// Whether one of `beginnings` stands after the character, in either case. A full stop stands for the end of the word.
-    fn precedes(&self, beginnings: &str) -> bool {
+    fn precedes_any(&self, beginnings: &str) -> bool {
         let at =
             |at: usize| self.after.get(at).filter(|it| it.is_ascii_alphabetic()).map_or(b'.', u8::to_ascii_lowercase);
         beginnings.split(' ').any(|beginning| beginning.bytes().enumerate().all(|(nth, byte)| at(nth) == byte))
@@ -156,12 +158,12 @@ impl Neighbours<'_> {
 
     /// Tells "Parkinson’s" from the misread "Lu’s" and "Tha’s".
     fn is_possessive(&self) -> bool {
-        self.precedes("s.") && !self.follows("u ha la pa ta")
+        self.precedes_any("s.") && !self.follows_any("u ha la pa ta")
     }
 
     /// Whether the character may end an abbreviation, as in "nº" and "nºs".
     fn may_abbreviate(&self) -> bool {
-        !is_letter(self.previous) || !self.next.is_lowercase() || self.precedes("s.")
+        !is_letter(self.previous) || !self.next.is_lowercase() || self.precedes_any("s.")
     }
 
     /// Whether the word has letters that Portuguese does not combine, as in "Schröder" and "Sjögren".

@@ -13,26 +13,27 @@ const SMALL_BYTES_MAX: u64 = 256 << 10;
 
 /// Gives each accompanying file the type [`FileType::Ignored`].
 pub(super) fn mark_ignored(files: &mut [InventoryFile]) {
-    let layouts = Layouts::detect(files);
+    let layouts = OwnLayoutFolders::detect(files);
     let reasons: Vec<Option<Fault>> =
         files.iter().map(|file| layouts.ignore_reason(file).or_else(|| standalone_ignore_reason(file))).collect();
     for (file, ignore_reason) in files.iter_mut().zip(reasons) {
-        file.shape = ignore_reason.map_or(file.shape, FileType::Ignored);
+        file.file_type = ignore_reason.map_or(file.file_type, FileType::Ignored);
     }
 }
 
 /// The folders that hold one of Plantão's own export layouts.
-struct Layouts<'a> {
+struct OwnLayoutFolders<'a> {
     standard: HashSet<&'a str>,
     extracts: HashSet<&'a str>,
 }
 
-impl<'a> Layouts<'a> {
+impl<'a> OwnLayoutFolders<'a> {
     fn detect(files: &'a [InventoryFile]) -> Self {
         let sources: HashMap<(&str, &str), &ByteSource> =
             files.iter().filter_map(|file| Some((split_last(&file.address.path), file.source.as_ref()?))).collect();
         let standard = sources.keys().filter(|(_, name)| layouts::standard_phase(name).is_some());
-        let is_extract = |folder: &&str| layouts::is_extract(&|name| sources.get(&(*folder, name)).copied().cloned());
+        let is_extract =
+            |folder: &&str| layouts::is_extract_output(&|name| sources.get(&(*folder, name)).copied().cloned());
         let with_index = sources.keys().filter(|(_, name)| *name == "index.ndjson").map(|(folder, _)| *folder);
         Self {
             standard: standard.map(|(folder, _)| *folder).collect(),
@@ -44,13 +45,14 @@ impl<'a> Layouts<'a> {
         let (folder, name) = split_last(&file.address.path);
         let is_in_extract = self.extracts.contains(folder);
         let holds_views = |(above, name)| self.extracts.contains(above) && layouts::is_folder_of_views(name);
-        let is_view = (is_in_extract && file.source.as_ref().is_some_and(|source| layouts::is_view(name, source)))
+        let is_view = (is_in_extract
+            && file.source.as_ref().is_some_and(|source| layouts::is_redundant_view(name, source)))
             || ancestors(&file.address.path).map(split_last).any(holds_views)
-            || (layouts::is_conflicting(name) && self.standard.contains(folder));
+            || (layouts::is_conflicting_bookings_file(name) && self.standard.contains(folder));
         if is_view {
             return Some(Fault::SecondView);
         }
-        (is_in_extract && file.shape == FileType::Refused(Fault::Empty)).then_some(Fault::NoClinicalData)
+        (is_in_extract && file.file_type == FileType::Refused(Fault::Empty)).then_some(Fault::NoClinicalData)
     }
 }
 
@@ -58,11 +60,12 @@ fn standalone_ignore_reason(file: &InventoryFile) -> Option<Fault> {
     let name = file.address.file_name();
     let small_text = || {
         let source = file.source.as_ref().filter(|source| source.bytes() <= SMALL_BYTES_MAX)?;
-        Some(encoding::decode(&source.head(SMALL_BYTES_MAX).ok()?))
+        Some(encoding::decode_sample(&source.read_head(SMALL_BYTES_MAX).ok()?))
     };
-    let is_companion = match file.shape {
+    let is_companion = match file.file_type {
         FileType::Json => {
-            layouts::standard_phase(name).is_none() && small_text().is_some_and(|text| recognise::is_bookkeeping(&text))
+            layouts::standard_phase(name).is_none()
+                && small_text().is_some_and(|text| recognise::is_export_metadata(&text))
         }
         FileType::Text if names::has_extension(name, "toml") => {
             small_text().is_some_and(|text| Corrections::parse(&text).is_ok())

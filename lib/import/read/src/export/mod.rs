@@ -18,7 +18,7 @@ use crate::media;
 use crate::outline::{PartOutline, ReadStatus};
 use crate::recognise::FileType;
 use crate::table::Corrections;
-use part::{Opener, Part, PartReader, ReadMeter};
+use part::{Part, PartReader, ReadMeter, SourceOpener};
 use paths::PathIndex;
 use plantao_fhir_read::FhirReader;
 use std::fs::File;
@@ -69,7 +69,11 @@ impl Export {
     /// One of `paths` cannot be read, or they hold too many files.
     pub fn open(paths: &[PathBuf], options: ExportOptions, on_read: &dyn Fn(u64)) -> Result<Self, OpenError> {
         let meter = ReadMeter::new(on_read);
-        survey::run(Inventory::from_paths(paths, &options.limits, &|bytes| meter.add(bytes))?, &options, &meter)
+        survey::survey_export(
+            Inventory::from_paths(paths, &options.limits, &|bytes| meter.add(bytes))?,
+            &options,
+            &meter,
+        )
     }
 
     /// Reads one open file, which a browser has uploaded under `name`.
@@ -77,7 +81,7 @@ impl Export {
     /// # Errors
     /// The file cannot be read, or it is an archive with too many files.
     pub fn from_upload(name: &str, file: File, options: ExportOptions) -> Result<Self, OpenError> {
-        survey::run(Inventory::from_upload(name, file, &options.limits)?, &options, &ReadMeter::silent())
+        survey::survey_export(Inventory::from_upload(name, file, &options.limits)?, &options, &ReadMeter::silent())
     }
 
     /// Returns the outline of every part, read or not. [`ExportPosition::part`](crate::ExportPosition::part) is an index into this slice.
@@ -85,14 +89,14 @@ impl Export {
         &self.outlines
     }
 
-    /// Returns the number of entries that [`Self::read_phase`] yields.
-    pub fn count(&self, phase: Phase) -> u64 {
+    /// Returns the number of entries that [`Self::read_back_phase`] yields.
+    pub fn entry_count(&self, phase: Phase) -> u64 {
         self.outlines.iter().map(|outline| u64::from(outline.entries[phase as usize])).sum()
     }
 
     /// Returns the newest modification time among the files that are read, in milliseconds since 1970, or 0 if none is read.
     pub fn exported_ms(&self) -> i64 {
-        let read = self.parts.iter().zip(&self.outlines).filter(|(_, outline)| outline.verdict == ReadStatus::Read);
+        let read = self.parts.iter().zip(&self.outlines).filter(|(_, outline)| outline.status == ReadStatus::Read);
         read.map(|(part, _)| part.modified_ms).max().unwrap_or_default()
     }
 
@@ -108,7 +112,7 @@ impl Export {
 
     /// Whether the export has rows that an earlier import refused. Such an export is not a complete one.
     pub fn has_refused_rows(&self) -> bool {
-        self.parts.iter().any(|part| matches!(&part.reading, PartReader::Table(it) if it.table.is_refused_rows_file()))
+        self.parts.iter().any(|part| matches!(&part.reader, PartReader::Table(it) if it.table.is_refused_rows_file()))
     }
 
     /// Visits the patients that a table names on the wanted lines, even if the table or those rows are not imported. For a FHIR
@@ -121,29 +125,29 @@ impl Export {
     ) {
         if let Some(Part {
             source: Some(source),
-            reading: PartReader::Table(listing) | PartReader::Unread(listing),
+            reader: PartReader::Table(listing) | PartReader::Unread(listing),
             ..
         }) = self.parts.get(part as usize)
         {
-            let opener = Opener { limits: &self.limits, meter: &ReadMeter::silent() };
+            let opener = SourceOpener { limits: &self.limits, meter: &ReadMeter::silent() };
             // Errors are ignored: the table is already reported, and a changed file names no patient.
             let _ = opener
                 .with_rows(source, listing.sheet, &mut |rows| listing.table.for_each_patient(rows, is_wanted, visit));
-        } else if let Some(Part { source: Some(source), reading: PartReader::Fhir(standard), .. }) =
+        } else if let Some(Part { source: Some(source), reader: PartReader::Fhir(standard), .. }) =
             self.parts.get(part as usize)
         {
             let mut sink = |_, entry: ExportEntry| entry.affected_patients.into_iter().try_for_each(&mut *visit);
             let meter = ReadMeter::silent();
             let limits = &self.limits;
-            let text = Opener { limits, meter: &meter }.text(source);
+            let text = SourceOpener { limits, meter: &meter }.open_text(source);
             let _ = text.and_then(|mut text| self.fhir.read(part, *standard, &mut text, &mut sink));
         }
     }
 
     /// For the output of `plantaod extract`, returns the part with the state that is carried over besides the items.
-    pub fn carried_part(&self) -> Option<u32> {
+    pub fn carried_state_part(&self) -> Option<u32> {
         let is_carried = |outline: &PartOutline| {
-            outline.verdict == ReadStatus::Ignored(Fault::SecondView.into())
+            outline.status == ReadStatus::Ignored(Fault::SecondView.into())
                 && outline.name.rsplit('/').next() == Some(CARRIED_FILE)
         };
         (0..).zip(&self.outlines).find(|(_, outline)| is_carried(outline)).map(|(part, _)| part)
@@ -163,8 +167,9 @@ impl Export {
             self.parts.get(part as usize).and_then(|part| part.source.as_ref()).ok_or(failed(Fault::NoFile))?;
         let meter = ReadMeter::silent();
         let mut line = Vec::new();
-        let mut text =
-            Opener { limits: &self.limits, meter: &meter }.text(source).map_err(|_| failed(Fault::Changed))?;
+        let mut text = SourceOpener { limits: &self.limits, meter: &meter }
+            .open_text(source)
+            .map_err(|_| failed(Fault::Changed))?;
         for number in 1.. {
             line.clear();
             match (&mut text).take(CARRIED_LINE_BYTES_MAX).read_until(b'\n', &mut line) {
@@ -182,7 +187,7 @@ impl Export {
     ///
     /// # Errors
     /// A file has changed or cannot be read any more. The parts after it were not read.
-    pub fn read(
+    pub fn read_phase(
         &self,
         phase: Phase,
         take: &mut dyn FnMut(ExportEntry) -> ControlFlow<()>,
@@ -208,7 +213,7 @@ impl Export {
     ///
     /// # Errors
     /// The file does not match its row, has changed, or is of a kind that a node rejects.
-    pub fn content(&self, attachment: &Attachment) -> Result<AttachmentContent, Fault> {
+    pub fn open_attachment(&self, attachment: &Attachment) -> Result<AttachmentContent, Fault> {
         let source = match &attachment.location {
             AttachmentLocation::Inline(bytes) => ByteSource::Open(FileWindow::from_memory(bytes.clone())),
             AttachmentLocation::Part(part) => {
@@ -218,7 +223,7 @@ impl Export {
         if attachment.bytes.is_some_and(|bytes| bytes != source.bytes()) {
             return Err(Fault::OtherFile);
         }
-        match media::open(&source)? {
+        match media::open_media(&source)? {
             (_, content) if attachment.sha256.is_some_and(|digest| digest != content.sha256) => Err(Fault::OtherFile),
             (FileType::Refused(Fault::ImageFormat), _) if !attachment.is_document => Err(Fault::ImageFormat),
             (_, content) => Ok(AttachmentContent {
@@ -231,7 +236,7 @@ impl Export {
     /// Returns the day in the file's name. WhatsApp removes the camera's date, and puts the day into the name.
     fn day_in_file_name(&self, location: &AttachmentLocation) -> Option<Moment> {
         let AttachmentLocation::Part(part) = location else { return None };
-        let PartReader::Attachment(loose) = &self.parts.get(*part as usize)?.reading else { return None };
+        let PartReader::Attachment(loose) = &self.parts.get(*part as usize)?.reader else { return None };
         Some(Moment::Local(loose.day?.at(12, 0, 0, 0)))
     }
 
@@ -239,30 +244,30 @@ impl Export {
     ///
     /// # Errors
     /// The part is not an imported table, its file has changed, or `out` fails.
-    pub fn write_refused(&self, part: u32, rows: &[(u32, String)], out: &mut dyn Write) -> io::Result<()> {
-        let Some(Part { source: Some(source), reading: PartReader::Table(listing), .. }) =
-            self.parts.get(part as usize)
+    pub fn write_refused_rows(&self, part: u32, rows: &[(u32, String)], out: &mut dyn Write) -> io::Result<()> {
+        let Some(Part { source: Some(source), reader: PartReader::Table(listing), .. }) = self.parts.get(part as usize)
         else {
             return Err(io::Error::new(io::ErrorKind::InvalidInput, "only the rows of a table can be written back"));
         };
-        let opener = Opener { limits: &self.limits, meter: &ReadMeter::silent() };
-        opener.with_rows(source, listing.sheet, &mut |all| listing.table.write_refused(all, rows, out))
+        let opener = SourceOpener { limits: &self.limits, meter: &ReadMeter::silent() };
+        opener.with_rows(source, listing.sheet, &mut |all| listing.table.write_refused_rows(all, rows, out))
     }
 
     /// Passes all entries of a part to `sink`. An error has the fault and its line number, or 0 for no line.
-    fn read_part(&self, part: u32, meter: &ReadMeter<'_>, sink: crate::Sink<'_>) -> Result<(), (Fault, u32)> {
-        let Part { source: Some(source), reading, .. } = &self.parts[part as usize] else {
+    fn read_part(&self, part: u32, meter: &ReadMeter<'_>, sink: crate::EntrySink<'_>) -> Result<(), (Fault, u32)> {
+        let Part { source: Some(source), reader: reading, .. } = &self.parts[part as usize] else {
             return Ok(());
         };
-        let opener = Opener { limits: &self.limits, meter };
+        let opener = SourceOpener { limits: &self.limits, meter };
         let whole_file = |failure| (fault_of(failure), 0);
         match reading {
             PartReader::Nothing | PartReader::Unread(_) => Ok(()),
-            PartReader::Fhir(standard) => {
-                self.fhir.read(part, *standard, &mut opener.text(source).map_err(whole_file)?, sink).map_err(whole_file)
-            }
+            PartReader::Fhir(standard) => self
+                .fhir
+                .read(part, *standard, &mut opener.open_text(source).map_err(whole_file)?, sink)
+                .map_err(whole_file),
             PartReader::Calendar { file_stem } => {
-                let mut text = opener.text(source).map_err(whole_file)?;
+                let mut text = opener.open_text(source).map_err(whole_file)?;
                 crate::calendar::read(part, file_stem, &mut text, sink).map_err(whole_file)?
             }
             PartReader::Table(listing) => {
@@ -272,7 +277,7 @@ impl Export {
                 opener.with_rows(source, listing.sheet, &mut read).map_err(whole_file)
             }
             PartReader::Attachment(attachment) => {
-                let _ = sink(Phase::Images, attachment.entry(part));
+                let _ = sink(Phase::Images, attachment.to_entry(part));
                 Ok(())
             }
         }

@@ -13,7 +13,7 @@ use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
 pub(super) struct Part {
     pub(super) source: Option<ByteSource>,
-    pub(super) reading: PartReader,
+    pub(super) reader: PartReader,
     pub(super) modified_ms: i64,
 }
 
@@ -29,7 +29,7 @@ pub(super) enum PartReader {
     Table(Box<TablePart>),
     /// A table that needs the user's attention. Only the patients that it names are read.
     Unread(Box<TablePart>),
-    Attachment(Box<UnlistedFile>),
+    Attachment(Box<FolderAttachment>),
 }
 
 /// A table that is read.
@@ -42,7 +42,7 @@ pub(super) struct TablePart {
 }
 
 /// An image or a document that no table names.
-pub(super) struct UnlistedFile {
+pub(super) struct FolderAttachment {
     pub(super) owners: Vec<PatientRef>,
     pub(super) kind: &'static str,
     pub(super) is_document: bool,
@@ -51,8 +51,8 @@ pub(super) struct UnlistedFile {
     pub(super) day: Option<jiff::civil::Date>,
 }
 
-impl UnlistedFile {
-    pub(super) fn entry(&self, part: u32) -> ExportEntry {
+impl FolderAttachment {
+    pub(super) fn to_entry(&self, part: u32) -> ExportEntry {
         let attachment = Attachment {
             id: String::new(),
             owner: AttachmentOwner::OneOf(self.owners.clone()),
@@ -73,21 +73,21 @@ impl UnlistedFile {
 
 /// Opens a source for one of the readers.
 #[derive(Clone, Copy)]
-pub(super) struct Opener<'a> {
+pub(super) struct SourceOpener<'a> {
     pub(super) limits: &'a ExportLimits,
     pub(super) meter: &'a ReadMeter<'a>,
 }
 
-impl<'a> Opener<'a> {
-    pub(super) fn text(self, source: &ByteSource) -> io::Result<Utf8Reader<Box<dyn Read + 'a>>> {
-        Ok(Utf8Reader::new(Box::new(MeteredReader { inner: source.stream()?, meter: self.meter })))
+impl<'a> SourceOpener<'a> {
+    pub(super) fn open_text(self, source: &ByteSource) -> io::Result<Utf8Reader<Box<dyn Read + 'a>>> {
+        Ok(Utf8Reader::new(Box::new(MeteredReader { inner: source.open_stream()?, meter: self.meter })))
     }
 
-    pub(super) fn workbook(
+    pub(super) fn open_workbook(
         self,
         source: &ByteSource,
     ) -> io::Result<Workbook<BufReader<MeteredReader<'a, FileWindow>>>> {
-        let file = BufReader::new(MeteredReader { inner: source.window()?, meter: self.meter });
+        let file = BufReader::new(MeteredReader { inner: source.open_window()?, meter: self.meter });
         Workbook::open(file, self.limits.workbook_bytes_max, self.limits.workbook_strings_bytes_max)
             .map_err(fault_error)
     }
@@ -100,11 +100,11 @@ impl<'a> Opener<'a> {
         read: &mut dyn FnMut(&mut dyn RowSource) -> io::Result<T>,
     ) -> io::Result<T> {
         let Some(sheet) = sheet else {
-            return read(&mut table::csv(&|| self.text(source)));
+            return read(&mut table::csv_rows(&|| self.open_text(source)));
         };
-        let outcome = read(&mut *self.workbook(source)?.rows(sheet));
+        let outcome = read(&mut *self.open_workbook(source)?.rows(sheet));
         // The workbook library reports every read error as damage, even if the cause is that the file has changed.
-        outcome.or_else(|failure| source.head(1).and(Err(failure)))
+        outcome.or_else(|failure| source.read_head(1).and(Err(failure)))
     }
 }
 

@@ -14,7 +14,7 @@ pub(super) struct PathIndex(Vec<IndexedPath>);
 
 struct IndexedPath {
     path: String,
-    root_at: usize,
+    root_offset: usize,
     folded: String,
     /// The index under which the file is read, or why it cannot be read.
     outcome: Result<usize, Fault>,
@@ -25,11 +25,11 @@ impl PathIndex {
     pub(super) fn build(files: &[InventoryFile], original: &dyn Fn(usize) -> usize) -> Self {
         let listed = |(index, InventoryFile { address, .. }): (usize, &InventoryFile)| IndexedPath {
             path: address.path.clone(),
-            root_at: address.root_at,
-            folded: fold(&address.path),
+            root_offset: address.root_offset,
+            folded: fold_case_and_accents(&address.path),
             outcome: match &files[original(index)] {
                 InventoryFile { source: Some(_), .. } => Ok(original(index)),
-                InventoryFile { shape: FileType::Refused(fault), .. } => Err(*fault),
+                InventoryFile { file_type: FileType::Refused(fault), .. } => Err(*fault),
                 _ => Err(Fault::NoFile),
             },
         };
@@ -41,9 +41,11 @@ impl PathIndex {
     /// Returns the index of the file that a row of `table` names as `written`, a path with `/` separators.
     pub(super) fn find(&self, table: &FileAddress, written: &str) -> Result<usize, Fault> {
         let is_absolute = names::is_absolute(written);
-        let as_written = self.find_exact(&join(if is_absolute { "" } else { table.folder() }, written));
+        let as_written = self.find_exact(&join_normalised(if is_absolute { "" } else { table.folder() }, written));
         let goes_up = written.split('/').any(|component| component == "..");
-        match as_written.or_else(|| if goes_up { None } else { self.find_by_suffix(table, &join("", written)) }) {
+        match as_written
+            .or_else(|| if goes_up { None } else { self.find_by_suffix(table, &join_normalised("", written)) })
+        {
             Some(file) => file.outcome,
             None if is_absolute || goes_up => Err(Fault::Outside),
             None => Err(Fault::NoFile),
@@ -53,8 +55,8 @@ impl PathIndex {
     /// Finds the only file whose path ends like `wanted`.
     fn find_by_suffix(&self, table: &FileAddress, wanted: &str) -> Option<&IndexedPath> {
         // Matches the written `1042/a.jpg` to `fotos/1042/a.jpg`.
-        let folded = fold(wanted);
-        if let Some(file) = only(self.ending_in(&folded)) {
+        let folded = fold_case_and_accents(wanted);
+        if let Some(file) = single_item(self.paths_ending_in(&folded)) {
             return Some(file);
         }
         // Matches the written `C:/Sistema/fotos/1042/a.jpg` to `fotos/1042/a.jpg`.
@@ -64,20 +66,20 @@ impl PathIndex {
             return Some(file);
         }
         // Only the file name matches, so the file must not be in a folder that may be a patient's.
-        only(self.ending_in(&fold(&format!("/{file_name}")))).filter(|file| {
-            let below = file.path.strip_prefix(table.folder()).unwrap_or(&file.path[file.root_at..]);
+        single_item(self.paths_ending_in(&fold_case_and_accents(&format!("/{file_name}")))).filter(|file| {
+            let below = file.path.strip_prefix(table.folder()).unwrap_or(&file.path[file.root_offset..]);
             !split_last(below).0.split('/').any(folders::may_name_patient)
         })
     }
 
     /// The file at exactly this path, or else the one that differs only in letter case and accents.
     fn find_exact(&self, path: &str) -> Option<&IndexedPath> {
-        let folded = fold(path);
-        let alike = || self.ending_in(&folded).take_while(|file| file.folded == folded);
-        only(alike().filter(|file| file.path == path)).or_else(|| only(alike()))
+        let folded = fold_case_and_accents(path);
+        let alike = || self.paths_ending_in(&folded).take_while(|file| file.folded == folded);
+        single_item(alike().filter(|file| file.path == path)).or_else(|| single_item(alike()))
     }
 
-    fn ending_in<'a>(&'a self, ending: &str) -> impl Iterator<Item = &'a IndexedPath> + use<'a> {
+    fn paths_ending_in<'a>(&'a self, ending: &str) -> impl Iterator<Item = &'a IndexedPath> + use<'a> {
         let rest = &self.0[self.0.partition_point(|file| compare_reversed(&file.folded, ending).is_lt())..];
         rest[..rest.partition_point(|file| file.folded.ends_with(ending))].iter()
     }
@@ -87,12 +89,12 @@ fn compare_reversed(a: &str, b: &str) -> Ordering {
     a.bytes().rev().cmp(b.bytes().rev())
 }
 
-fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
+fn single_item<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
     items.next().filter(|_| items.next().is_none())
 }
 
 /// Joins two paths, and resolves `.` and `..`.
-fn join(folder: &str, relative: &str) -> String {
+fn join_normalised(folder: &str, relative: &str) -> String {
     let mut components = Vec::new();
     for component in folder.split('/').chain(relative.split('/')) {
         match component {
@@ -105,13 +107,13 @@ fn join(folder: &str, relative: &str) -> String {
 }
 
 /// Removes letter case and accents, which file systems and archives do not preserve reliably.
-fn fold(path: &str) -> String {
+fn fold_case_and_accents(path: &str) -> String {
     let mut folded = String::with_capacity(path.len());
     for c in path.chars() {
         if c.is_ascii() {
             folded.push(c.to_ascii_lowercase());
         } else {
-            folded.push_str(&values::key(c.encode_utf8(&mut [0; 4])));
+            folded.push_str(&values::comparison_key(c.encode_utf8(&mut [0; 4])));
         }
     }
     folded

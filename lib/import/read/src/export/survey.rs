@@ -5,8 +5,8 @@
 //! ```
 //! The rows come before the other files, because a file that a row names is a patient's document, even if it is a table itself.
 
-use super::part::{Opener, Part, PartReader, ReadMeter, TablePart, UnlistedFile};
-use super::tables::{self, Sheet, unread};
+use super::part::{FolderAttachment, Part, PartReader, ReadMeter, SourceOpener, TablePart};
+use super::tables::{self, Sheet, unread_status};
 use super::{Export, ExportOptions, companions};
 use crate::encoding::garbled;
 use crate::fault::Fault;
@@ -21,26 +21,26 @@ use plantao_fhir_read::FhirReader;
 use std::collections::HashSet;
 use std::ops::ControlFlow;
 
-pub(super) fn run(
+pub(super) fn survey_export(
     mut inventory: Inventory<'_>,
     options: &ExportOptions,
     meter: &ReadMeter<'_>,
 ) -> Result<Export, OpenError> {
-    let opener = Opener { limits: &options.limits, meter };
+    let opener = SourceOpener { limits: &options.limits, meter };
     companions::mark_ignored(&mut inventory.files);
     let mut sheets: Vec<Vec<Sheet>> =
         inventory.files.iter_mut().map(|file| tables::survey_tables(file, opener, &options.corrections)).collect();
-    crate::table::share_numbering(sheets.iter_mut().flatten().filter_map(|sheet| sheet.survey.table.as_mut().ok()));
-    let (paths, listed) = tables::find_listed_files(&mut inventory, &sheets, opener)?;
+    crate::table::share_number_format(sheets.iter_mut().flatten().filter_map(|sheet| sheet.survey.table.as_mut().ok()));
+    let (paths, listed) = tables::find_files_named_by_rows(&mut inventory, &sheets, opener)?;
     sheets.resize_with(inventory.files.len(), Vec::new);
 
     let files = &inventory.files;
     let mut folders = FolderIndex::build(files);
     for (index, (file, sheets)) in files.iter().zip(&sheets).enumerate() {
         if listed.contains(&index) {
-            folders.add_listed(&file.address);
+            folders.mark_file_named_by_row(&file.address);
         } else if lists_many_patients(file, sheets) {
-            folders.add_patient_list(&file.address);
+            folders.mark_clinic_folder(&file.address);
         }
     }
     let export = Export {
@@ -57,17 +57,17 @@ pub(super) fn run(
     for (index, (file, sheets)) in files.iter().zip(sheets).enumerate() {
         parts.export.first_parts.push(parts.next_index());
         if listed.contains(&index) {
-            parts.push_listed(file);
+            parts.push_file_named_by_row(file);
         } else if ancestors(&file.address.path).any(|archive| listed_paths.contains(archive)) {
-            parts.push_verdict(file, ReadStatus::Ignored(Fault::SecondView.into()));
+            parts.push_with_status(file, ReadStatus::Ignored(Fault::SecondView.into()));
         } else {
             parts.push_file(file, sheets);
         }
     }
-    parts.count();
-    for name in inventory.late_files() {
-        let part = Part { source: None, reading: PartReader::Nothing, modified_ms: 0 };
-        parts.push(outline(&name, Format::Other, unread(Fault::Changed)), part);
+    parts.count_entries();
+    for name in inventory.files_added_since_listing() {
+        let part = Part { source: None, reader: PartReader::Nothing, modified_ms: 0 };
+        parts.push(new_outline(&name, Format::Other, unread_status(Fault::Changed)), part);
     }
     Ok(parts.export)
 }
@@ -84,7 +84,7 @@ struct PartCollector<'a> {
     export: Export,
     names: UniqueNames,
     folders: FolderIndex<'a>,
-    opener: Opener<'a>,
+    opener: SourceOpener<'a>,
 }
 
 impl PartCollector<'_> {
@@ -93,30 +93,31 @@ impl PartCollector<'_> {
         let has_columns =
             sheets.iter().any(|sheet| sheet.survey.layout.as_ref().is_some_and(|it| it.columns.len() > 1));
         let standard = layouts::standard_phase(file.address.file_name());
-        let may_be_fhir = match file.shape {
+        let may_be_fhir = match file.file_type {
             FileType::Json => true,
             FileType::Text | FileType::Unknown if !has_table => {
                 (standard.is_some() && !has_columns) || mentions_fhir(file)
             }
             _ => false,
         };
-        if (may_be_fhir || file.shape == FileType::Calendar)
+        if (may_be_fhir || file.file_type == FileType::Calendar)
             && let Some(line) = self.garbled_line(file)
         {
-            return self.push_verdict(file, ReadStatus::Unread(Fault::Garbled.into(), line));
+            return self.push_with_status(file, ReadStatus::Unread(Fault::Garbled.into(), line));
         }
         if may_be_fhir && self.push_fhir(file, standard) {
             return;
         }
-        match file.shape {
-            FileType::Ignored(fault) => self.push_verdict(file, ReadStatus::Ignored(fault.into())),
-            FileType::DicomDirectory => self.push_verdict(file, ReadStatus::Ignored(Fault::NoClinicalData.into())),
-            FileType::Archive => self.push_verdict(file, ReadStatus::Read),
+        match file.file_type {
+            FileType::Ignored(fault) => self.push_with_status(file, ReadStatus::Ignored(fault.into())),
+            FileType::DicomDirectory => self.push_with_status(file, ReadStatus::Ignored(Fault::NoClinicalData.into())),
+            FileType::Archive => self.push_with_status(file, ReadStatus::Read),
             FileType::Calendar => {
-                let file_stem = names::split_extension(names::without_gzip(file.address.file_name())).0.to_owned();
-                self.push_reading(
+                let file_stem =
+                    names::split_extension(names::without_gzip_extension(file.address.file_name())).0.to_owned();
+                self.push_with_reader(
                     file,
-                    outline(&file.address.name, Format::Calendar, ReadStatus::Read),
+                    new_outline(&file.address.name, Format::Calendar, ReadStatus::Read),
                     PartReader::Calendar { file_stem },
                 );
             }
@@ -126,14 +127,16 @@ impl PartCollector<'_> {
             }
             _ if has_table => self.push_sheets(file, sheets),
             FileType::Refused(fault) if !matches!(fault, Fault::Empty | Fault::ImageFormat) => {
-                self.push_verdict(file, unread(fault))
+                self.push_with_status(file, unread_status(fault))
             }
             _ if self.folders.is_viewer_file(file) => {
-                self.push_verdict(file, ReadStatus::Ignored(Fault::NoClinicalData.into()))
+                self.push_with_status(file, ReadStatus::Ignored(Fault::NoClinicalData.into()))
             }
-            FileType::Image | FileType::Dicom | FileType::Pdf => self.push_unlisted(file, self.folders.owners(file)),
-            FileType::Refused(fault) => self.push_verdict(file, unread(fault)),
-            FileType::Json | FileType::Program => self.push_verdict(file, unread(Fault::UnknownFormat)),
+            FileType::Image | FileType::Dicom | FileType::Pdf => {
+                self.push_folder_attachment(file, self.folders.candidate_owners(file))
+            }
+            FileType::Refused(fault) => self.push_with_status(file, unread_status(fault)),
+            FileType::Json | FileType::Program => self.push_with_status(file, unread_status(Fault::UnknownFormat)),
             FileType::Text | FileType::Workbook | FileType::Document(_) | FileType::Unknown => {
                 self.push_document(file, sheets)
             }
@@ -142,7 +145,7 @@ impl PartCollector<'_> {
 
     /// An error is ignored here, because it occurs again when the file is read.
     fn garbled_line(&self, file: &InventoryFile) -> Option<u32> {
-        self.opener.text(file.source.as_ref()?).and_then(garbled::first_garbled_line).ok()?
+        self.opener.open_text(file.source.as_ref()?).and_then(garbled::first_garbled_line).ok()?
     }
 
     /// Returns whether a part was added, which is the case if the file is FHIR or could not be read.
@@ -151,48 +154,50 @@ impl PartCollector<'_> {
             return false;
         };
         let part = self.next_index();
-        let mut outline = outline(&file.address.name, Format::Fhir, ReadStatus::Read);
+        let mut outline = new_outline(&file.address.name, Format::Fhir, ReadStatus::Read);
         let mut first_fault = None;
         let mut count = |phase: Phase, entry: ExportEntry| {
             if let Err(problem) = entry.item {
-                first_fault.get_or_insert(ReadStatus::Unread(problem, entry.place.line));
+                first_fault.get_or_insert(ReadStatus::Unread(problem, entry.position.line));
             }
-            count_one(&mut outline, phase)
+            count_entry(&mut outline, phase)
         };
         let surveyed = self
             .opener
-            .text(source)
+            .open_text(source)
             .and_then(|mut text| self.export.fhir.survey(part, standard, &mut text, &mut count));
-        let verdict = match surveyed {
-            Err(failure) => unread(fault_of(failure)),
+        let status = match surveyed {
+            Err(failure) => unread_status(fault_of(failure)),
             Ok(surveyed) if surveyed.resources > 0 || standard.is_some() => {
-                outline.passed_over = surveyed.passed_over;
+                outline.skipped_resources = surveyed.skipped_resources;
                 ReadStatus::Read
             }
-            Ok(_) if file.shape == FileType::Json && mentions_fhir(file) => first_fault.unwrap_or(unread(Fault::Empty)),
+            Ok(_) if file.file_type == FileType::Json && mentions_fhir(file) => {
+                first_fault.unwrap_or(unread_status(Fault::Empty))
+            }
             Ok(_) => return false,
         };
-        if verdict != ReadStatus::Read {
-            refuse(&mut outline, verdict);
+        if status != ReadStatus::Read {
+            discard_entries(&mut outline, status);
         }
-        self.push_reading(file, outline, PartReader::Fhir(standard));
+        self.push_with_reader(file, outline, PartReader::Fhir(standard));
         true
     }
 
     /// A file that no reader takes is kept as a document if it lies in a patient's folder.
     fn push_document(&mut self, file: &InventoryFile, sheets: Vec<Sheet>) {
         let owners = self.folders.owners_by_folder(file);
-        let is_table = matches!(file.shape, FileType::Workbook | FileType::Document(Fault::SpreadsheetFormat))
+        let is_table = matches!(file.file_type, FileType::Workbook | FileType::Document(Fault::SpreadsheetFormat))
             || names::has_extension(file.address.file_name(), "csv")
             || sheets.iter().any(|sheet| sheet.survey.layout.is_some());
         let is_understood = sheets.iter().any(|sheet| sheet.survey.layout.as_ref().is_some_and(|it| it.kind.is_some()));
         // A table may be about many patients, so a folder's number alone is too little evidence to put it into a chart.
         if !is_understood && (owners.names_a_person || (!is_table && owners.is_convincing)) {
-            return self.push_unlisted(file, owners.all);
+            return self.push_folder_attachment(file, owners.all);
         }
-        match file.shape {
-            FileType::Document(fault) if sheets.is_empty() => self.push_verdict(file, unread(fault)),
-            _ if sheets.is_empty() => self.push_verdict(file, unread(Fault::UnknownFormat)),
+        match file.file_type {
+            FileType::Document(fault) if sheets.is_empty() => self.push_with_status(file, unread_status(fault)),
+            _ if sheets.is_empty() => self.push_with_status(file, unread_status(Fault::UnknownFormat)),
             _ => self.push_sheets(file, sheets),
         }
     }
@@ -205,55 +210,59 @@ impl PartCollector<'_> {
                 (None, None) => Format::Other,
             };
             let listing = |table| Box::new(TablePart { table, sheet: index, address: file.address.clone() });
-            let (verdict, reading) = match survey.table {
+            let (status, reader) = match survey.table {
                 Ok(table) => (ReadStatus::Read, PartReader::Table(listing(table))),
                 Err(ReadStatus::Unread(problem, _))
                     if format == Format::Other && problem.fault == Fault::UnknownTable =>
                 {
-                    (unread(Fault::UnknownFormat), PartReader::Nothing)
+                    (unread_status(Fault::UnknownFormat), PartReader::Nothing)
                 }
-                Err(verdict) => (verdict, survey.unread.map(listing).map_or(PartReader::Nothing, PartReader::Unread)),
+                Err(status) => (status, survey.unread.map(listing).map_or(PartReader::Nothing, PartReader::Unread)),
             };
-            self.push_reading(
+            self.push_with_reader(
                 file,
-                PartOutline { table: survey.layout.map(Box::new), ..outline(&name, format, verdict) },
-                reading,
+                PartOutline { table: survey.layout.map(Box::new), ..new_outline(&name, format, status) },
+                reader,
             );
         }
     }
 
-    fn push_unlisted(&mut self, file: &InventoryFile, owners: Vec<PatientRef>) {
+    fn push_folder_attachment(&mut self, file: &InventoryFile, owners: Vec<PatientRef>) {
         if owners.is_empty() {
-            return self.push_verdict(file, unread(Fault::NoOwner));
+            return self.push_with_status(file, unread_status(Fault::NoOwner));
         }
-        let loose = UnlistedFile {
+        let loose = FolderAttachment {
             owners,
-            kind: folders::kind(&file.address),
-            day: folders::day(&file.address),
-            is_document: !matches!(file.shape, FileType::Image | FileType::Dicom),
-            name: values::single_line(names::without_gzip(file.address.file_name()), values::NAME_CHARS_MAX),
+            kind: folders::file_kind_from_path(&file.address),
+            day: folders::file_date_from_path(&file.address),
+            is_document: !matches!(file.file_type, FileType::Image | FileType::Dicom),
+            name: values::single_line(names::without_gzip_extension(file.address.file_name()), values::NAME_CHARS_MAX),
         };
-        let outline = outline(&file.address.name, file.shape.format(), ReadStatus::Read);
-        self.push_reading(file, outline, PartReader::Attachment(Box::new(loose)));
+        let outline = new_outline(&file.address.name, file.file_type.format(), ReadStatus::Read);
+        self.push_with_reader(file, outline, PartReader::Attachment(Box::new(loose)));
     }
 
     /// Adds a file that a row names. The file is not unpacked, because the row's size and digest refer to the stored bytes.
-    fn push_listed(&mut self, file: &InventoryFile) {
+    fn push_file_named_by_row(&mut self, file: &InventoryFile) {
         let source = file.source.as_ref().map(|source| source.as_stored().clone());
-        let part = Part { source, reading: PartReader::Nothing, modified_ms: file.modified_ms };
-        self.push(outline(&file.address.name, file.shape.format(), ReadStatus::Read), part);
+        let part = Part { source, reader: PartReader::Nothing, modified_ms: file.modified_ms };
+        self.push(new_outline(&file.address.name, file.file_type.format(), ReadStatus::Read), part);
     }
 
-    fn push_verdict(&mut self, file: &InventoryFile, verdict: ReadStatus) {
-        self.push_reading(file, outline(&file.address.name, file.shape.format(), verdict), PartReader::Nothing);
+    fn push_with_status(&mut self, file: &InventoryFile, status: ReadStatus) {
+        self.push_with_reader(
+            file,
+            new_outline(&file.address.name, file.file_type.format(), status),
+            PartReader::Nothing,
+        );
     }
 
-    fn push_reading(&mut self, file: &InventoryFile, outline: PartOutline, reading: PartReader) {
-        self.push(outline, Part { source: file.source.clone(), reading, modified_ms: file.modified_ms });
+    fn push_with_reader(&mut self, file: &InventoryFile, outline: PartOutline, reader: PartReader) {
+        self.push(outline, Part { source: file.source.clone(), reader, modified_ms: file.modified_ms });
     }
 
     fn push(&mut self, outline: PartOutline, part: Part) {
-        self.export.outlines.push(PartOutline { name: self.names.take(&outline.name), ..outline });
+        self.export.outlines.push(PartOutline { name: self.names.make_unique(&outline.name), ..outline });
         self.export.parts.push(part);
     }
 
@@ -262,16 +271,16 @@ impl PartCollector<'_> {
     }
 
     /// Counts the entries of all parts but FHIR, whose survey has counted them. A row may name any part, so this comes last.
-    fn count(&mut self) {
+    fn count_entries(&mut self) {
         for part in 0..self.next_index() {
-            if matches!(self.export.parts[part as usize].reading, PartReader::Nothing | PartReader::Fhir(_)) {
+            if matches!(self.export.parts[part as usize].reader, PartReader::Nothing | PartReader::Fhir(_)) {
                 continue;
             }
             let mut outline = self.export.outlines[part as usize].clone();
             let outcome =
-                self.export.read_part(part, self.opener.meter, &mut |phase, _| count_one(&mut outline, phase));
+                self.export.read_part(part, self.opener.meter, &mut |phase, _| count_entry(&mut outline, phase));
             if let Err((fault, line)) = outcome {
-                refuse(&mut outline, ReadStatus::Unread(fault.into(), line));
+                discard_entries(&mut outline, ReadStatus::Unread(fault.into(), line));
             }
             self.export.outlines[part as usize] = outline;
         }
@@ -280,22 +289,29 @@ impl PartCollector<'_> {
 
 /// Whether a resource occurs near the start of a file. The sample has room for one damaged line of maximum length before it.
 fn mentions_fhir(file: &InventoryFile) -> bool {
-    let head = file.source.as_ref().and_then(|source| source.head(2 * LINE_BYTES_MAX as u64).ok());
+    let head = file.source.as_ref().and_then(|source| source.read_head(2 * LINE_BYTES_MAX as u64).ok());
     let is_fhir = |text: String| {
         text.contains("\"resourceType\"") || (text.contains("\"reference\"") && text.contains("\"Patient/"))
     };
-    head.is_some_and(|head| is_fhir(encoding::decode(&head)))
+    head.is_some_and(|head| is_fhir(encoding::decode_sample(&head)))
 }
 
-fn outline(name: &str, format: Format, verdict: ReadStatus) -> PartOutline {
-    PartOutline { name: name.to_owned(), format, verdict, entries: Default::default(), passed_over: 0, table: None }
+fn new_outline(name: &str, format: Format, status: ReadStatus) -> PartOutline {
+    PartOutline {
+        name: name.to_owned(),
+        format,
+        status,
+        entries: Default::default(),
+        skipped_resources: 0,
+        table: None,
+    }
 }
 
-fn refuse(outline: &mut PartOutline, verdict: ReadStatus) {
-    (outline.verdict, outline.entries) = (verdict, Default::default());
+fn discard_entries(outline: &mut PartOutline, status: ReadStatus) {
+    (outline.status, outline.entries) = (status, Default::default());
 }
 
-fn count_one(outline: &mut PartOutline, phase: Phase) -> ControlFlow<()> {
+fn count_entry(outline: &mut PartOutline, phase: Phase) -> ControlFlow<()> {
     let count = &mut outline.entries[phase as usize];
     *count = count.saturating_add(1);
     ControlFlow::Continue(())

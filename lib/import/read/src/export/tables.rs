@@ -1,6 +1,6 @@
 //! Finds the tables of an export, and the files that their rows name.
 
-use super::part::Opener;
+use super::part::SourceOpener;
 use super::paths::PathIndex;
 use crate::fault::Fault;
 use crate::inventory::source::{ByteSource, fault_of};
@@ -21,25 +21,29 @@ pub(super) struct Sheet {
 }
 
 /// Returns the tables in a file. If the file cannot be read, this changes its type to the fault.
-pub(super) fn survey_tables(file: &mut InventoryFile, opener: Opener<'_>, corrections: &Corrections) -> Vec<Sheet> {
+pub(super) fn survey_tables(
+    file: &mut InventoryFile,
+    opener: SourceOpener<'_>,
+    corrections: &Corrections,
+) -> Vec<Sheet> {
     let Some(source) = &file.source else {
         return Vec::new();
     };
-    let sheets = match file.shape {
+    let sheets = match file.file_type {
         FileType::Text => survey_csv(&file.address.name, source, opener, corrections).map(|sheet| vec![sheet]),
         FileType::Workbook => survey_workbook(&file.address.name, source, opener, corrections),
         // A file that cannot be read as a workbook keeps its type, because it may still go into a chart as a document.
         FileType::Document(fault) if is_other_workbook(file, fault) => {
             let sheets = survey_workbook(&file.address.name, source, opener, corrections).map_err(fault_of);
             if let Err(fault @ (Fault::TooLarge | Fault::Encrypted)) = sheets {
-                file.shape = FileType::Document(fault);
+                file.file_type = FileType::Document(fault);
             }
             return sheets.ok().filter(|all| all.iter().any(|it| it.survey.layout.is_some())).unwrap_or_default();
         }
         _ => return Vec::new(),
     };
     sheets.unwrap_or_else(|failure| {
-        file.shape = FileType::Refused(fault_of(failure));
+        file.file_type = FileType::Refused(fault_of(failure));
         Vec::new()
     })
 }
@@ -49,17 +53,22 @@ fn is_other_workbook(file: &InventoryFile, fault: Fault) -> bool {
     let is_binary = || {
         file.source
             .as_ref()
-            .and_then(|it| it.head(2).ok())
+            .and_then(|it| it.read_head(2).ok())
             .is_some_and(|it| matches!(it[..], [b'P', b'K'] | [0xd0, 0xcf]))
     };
-    let is_named_so = names::has_extension(names::without_gzip(file.address.file_name()), "xls");
+    let is_named_so = names::has_extension(names::without_gzip_extension(file.address.file_name()), "xls");
     (is_named_so && fault != Fault::Encrypted) || (fault == Fault::SpreadsheetFormat && is_binary())
 }
 
-fn survey_csv(name: &str, source: &ByteSource, opener: Opener<'_>, corrections: &Corrections) -> io::Result<Sheet> {
-    let survey = opener.with_rows(source, None, &mut |rows| table::survey(name, rows, corrections))?;
+fn survey_csv(
+    name: &str,
+    source: &ByteSource,
+    opener: SourceOpener<'_>,
+    corrections: &Corrections,
+) -> io::Result<Sheet> {
+    let survey = opener.with_rows(source, None, &mut |rows| table::survey_table(name, rows, corrections))?;
     if names::has_extension(name, "txt") && survey.layout.as_ref().is_some_and(is_prose) {
-        let survey = TableSurvey::without_header(unread(Fault::UnknownFormat));
+        let survey = TableSurvey::without_header(unread_status(Fault::UnknownFormat));
         return Ok(Sheet { name: name.to_owned(), index: None, survey });
     }
     Ok(Sheet { name: name.to_owned(), index: None, survey })
@@ -73,33 +82,33 @@ fn is_prose(layout: &TableLayout) -> bool {
 fn survey_workbook(
     name: &str,
     source: &ByteSource,
-    opener: Opener<'_>,
+    opener: SourceOpener<'_>,
     corrections: &Corrections,
 ) -> io::Result<Vec<Sheet>> {
-    let mut workbook = opener.workbook(source)?;
+    let mut workbook = opener.open_workbook(source)?;
     let mut sheets = Vec::new();
     for (index, sheet) in workbook.sheets().into_iter().enumerate() {
         let name = format!("{name}#{}", sheet.name);
-        let survey = table::survey(&name, &mut *workbook.rows(index), corrections);
-        let survey = survey.unwrap_or_else(|failure| TableSurvey::without_header(unread(fault_of(failure))));
+        let survey = table::survey_table(&name, &mut *workbook.rows(index), corrections);
+        let survey = survey.unwrap_or_else(|failure| TableSurvey::without_header(unread_status(fault_of(failure))));
         sheets.push(Sheet { name, index: Some(index), survey });
     }
     Ok(sheets)
 }
 
 /// Returns the indices of the files that rows name. `sheets` has the tables of each file in the inventory.
-pub(super) fn find_listed_files(
+pub(super) fn find_files_named_by_rows(
     inventory: &mut Inventory<'_>,
     sheets: &[Vec<Sheet>],
-    opener: Opener<'_>,
+    opener: SourceOpener<'_>,
 ) -> Result<(PathIndex, BTreeSet<usize>), OpenError> {
     let all = sheets.iter().enumerate().flat_map(|(index, sheets)| sheets.iter().map(move |sheet| (index, sheet)));
-    let mut lists: Vec<(usize, &Sheet)> = all.filter(|(_, sheet)| sheet.names_files()).collect();
+    let mut lists: Vec<(usize, &Sheet)> = all.filter(|(_, sheet)| sheet.has_file_paths()).collect();
     if lists.is_empty() {
         return Ok(Default::default());
     }
     for (index, sheet) in &lists {
-        add_files_beside(inventory, *index, sheet, opener)?;
+        add_files_beside_table(inventory, *index, sheet, opener)?;
     }
 
     let paths = PathIndex::build(&inventory.files, &|index| inventory.original_index(index));
@@ -123,11 +132,11 @@ pub(super) fn find_listed_files(
 }
 
 /// If the user named a table without its folder, the files of its rows are not in the inventory yet.
-fn add_files_beside(
+fn add_files_beside_table(
     inventory: &mut Inventory<'_>,
     index: usize,
     sheet: &Sheet,
-    opener: Opener<'_>,
+    opener: SourceOpener<'_>,
 ) -> Result<(), OpenError> {
     let Some(folder) = inventory.folder_of_named_file(index) else {
         return Ok(());
@@ -138,12 +147,12 @@ fn add_files_beside(
         found.borrow_mut().insert(path.ok_or(Fault::NoFile)?);
         Ok(0)
     });
-    found.into_inner().iter().try_for_each(|path| inventory.add_beside(index, &folder, path))
+    found.into_inner().iter().try_for_each(|path| inventory.add_file_beside(index, &folder, path))
 }
 
 impl Sheet {
     /// iClinic packs the paths of images into the text of a record, in the column `eventblock_pack`.
-    fn names_files(&self) -> bool {
+    fn has_file_paths(&self) -> bool {
         let has_paths = |column: &Column| match column.meaning {
             Some(ColumnMeaning::Text) => column.title.to_ascii_lowercase().contains("pack"),
             meaning => meaning == Some(ColumnMeaning::File),
@@ -151,7 +160,7 @@ impl Sheet {
         self.survey.layout.as_ref().is_some_and(|layout| layout.columns.iter().any(has_paths))
     }
 
-    fn visit_paths(&self, file: &InventoryFile, opener: Opener<'_>, visit: FindFile) {
+    fn visit_paths(&self, file: &InventoryFile, opener: SourceOpener<'_>, visit: FindFile) {
         let (Some(source), Ok(table)) = (&file.source, &self.survey.table) else {
             return;
         };
@@ -162,6 +171,6 @@ impl Sheet {
     }
 }
 
-pub(super) fn unread(fault: Fault) -> ReadStatus {
+pub(super) fn unread_status(fault: Fault) -> ReadStatus {
     ReadStatus::Unread(fault.into(), 0)
 }

@@ -80,13 +80,13 @@ impl PathLabel {
         }
         // Reorders a name written as `Silva, Maria`.
         let text = text.split_once(',').map_or_else(|| text.to_owned(), |(family, given)| format!("{given} {family}"));
-        let tokens = tokens(&text);
+        let tokens = tokenize(&text);
         let has =
             |wanted: WordClass| tokens.iter().any(|token| matches!(token, Token::Known(_, word) if *word == wanted));
         if has(WordClass::Institution) {
             return Self::Neutral;
         }
-        match person(&tokens) {
+        match person_label(&tokens) {
             Some(Self::Person { who, .. }) if has(WordClass::Relative) && is_only_a_name(&who) => return Self::Word,
             Some(person) => return person,
             None => {}
@@ -119,9 +119,9 @@ impl PathLabel {
 }
 
 /// Returns the kind of file that a word in this name indicates.
-pub(super) fn kind(text: &str) -> Option<&'static str> {
-    let key = values::key(text);
-    let mut kinds = key.split(|c: char| !c.is_alphabetic()).filter_map(|word| match words::find(word) {
+pub(super) fn file_kind_in(text: &str) -> Option<&'static str> {
+    let key = values::comparison_key(text);
+    let mut kinds = key.split(|c: char| !c.is_alphabetic()).filter_map(|word| match words::classify_word(word) {
         Some(WordClass::Kind(kind)) => Some(kind),
         _ => None,
     });
@@ -132,8 +132,8 @@ pub(super) fn kind(text: &str) -> Option<&'static str> {
 }
 
 /// Returns the first complete date in a name that is neither in the future nor older than digital photography.
-pub(super) fn day(text: &str) -> Option<jiff::civil::Date> {
-    let days = tokens(text)
+pub(super) fn date_in(text: &str) -> Option<jiff::civil::Date> {
+    let days = tokenize(text)
         .into_iter()
         .filter_map(|token| if let Token::Time(day) = token { day?.parse().ok() } else { None });
     days.into_iter().find(|day: &jiff::civil::Date| day.year() >= 2000)
@@ -152,7 +152,7 @@ fn is_patient_id(text: &str) -> bool {
     is_uuid || (is_prefix && (1..=ID_DIGITS_MAX).contains(&(text.len() - prefix.len())))
 }
 
-fn person(tokens: &[Token<'_>]) -> Option<PathLabel> {
+fn person_label(tokens: &[Token<'_>]) -> Option<PathLabel> {
     let cpf = tokens.iter().find_map(|token| if let Token::Cpf(cpf) = token { Some(cpf.clone()) } else { None });
     let name = best_name(tokens).unwrap_or_default();
     let is_common = name.iter().any(Token::is_common_name);
@@ -211,7 +211,8 @@ impl<'a> Token<'a> {
         if word.contains(|c: char| c.is_numeric()) {
             return Self::Code;
         }
-        words::find(&values::key(word)).map_or(Self::Unknown(word), |known| Self::Known(word, known))
+        words::classify_word(&values::comparison_key(word))
+            .map_or(Self::Unknown(word), |known| Self::Known(word, known))
     }
 
     const fn number(&self) -> Option<&'a str> {
@@ -230,7 +231,7 @@ impl<'a> Token<'a> {
     }
 }
 
-fn tokens(text: &str) -> Vec<Token<'_>> {
+fn tokenize(text: &str) -> Vec<Token<'_>> {
     let is_in_word = |c: char| c.is_alphanumeric() || matches!(c, '\'' | '’' | '\u{300}'..='\u{36f}');
     let mut tokens = Vec::new();
     for phrase in text.split(" - ").flat_map(|phrase| phrase.split(['(', ')', '[', ']', '–'])) {
@@ -258,13 +259,13 @@ fn digit_token<'a>(groups: &[&'a str]) -> (Token<'a>, usize) {
         [11, ..] => 1,
         _ => 0,
     };
-    if let Some(cpf) = values::cpf(&groups[..cpf_groups].concat()).ok().filter(|cpf| !cpf.is_empty()) {
+    if let Some(cpf) = values::parse_cpf(&groups[..cpf_groups].concat()).ok().filter(|cpf| !cpf.is_empty()) {
         return (Token::Cpf(cpf), cpf_groups);
     }
     let first = groups[0];
     let day = |fields: &[&str]| {
-        let day = values::date(&fields.join("-"), DateOrder::DayFirst)?.to_string();
-        Some(Token::Time(values::birth_date(&day, DateOrder::DayFirst).ok()))
+        let day = values::parse_date(&fields.join("-"), DateOrder::DayFirst)?.to_string();
+        Some(Token::Time(values::parse_birth_date(&day, DateOrder::DayFirst).ok()))
     };
     let date = match lengths[..] {
         [1 | 2, 1 | 2, 4, ..] | [4, 1 | 2, 1 | 2, ..] => day(&groups[..3]).map(|token| (token, 3)),

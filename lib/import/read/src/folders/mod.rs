@@ -43,12 +43,12 @@ pub(crate) struct OwnerCandidates {
 impl<'a> FolderIndex<'a> {
     pub(crate) fn build(files: &'a [InventoryFile]) -> Self {
         let mut folders = Self::default();
-        for InventoryFile { address, shape, .. } in files {
+        for InventoryFile { address, file_type, .. } in files {
             let (folder, file_name) = split_last(&address.path);
-            if *shape == FileType::DicomDirectory {
+            if *file_type == FileType::DicomDirectory {
                 folders.discs.insert(folder);
             }
-            if *shape == FileType::Program {
+            if *file_type == FileType::Program {
                 folders.program_folders.insert(folder);
             }
             if matches!(label_of_file(file_name), PathLabel::Number(number) if is_counter(&number)) {
@@ -59,12 +59,12 @@ impl<'a> FolderIndex<'a> {
     }
 
     /// Notes a file with the data of many patients.
-    pub(crate) fn add_patient_list(&mut self, address: &'a FileAddress) {
+    pub(crate) fn mark_clinic_folder(&mut self, address: &'a FileAddress) {
         self.clinic_folders.extend(ancestors(&address.path));
     }
 
     /// Notes a file that a table names. Numbers in its neighbours' names then belong to the table, and identify no patient.
-    pub(crate) fn add_listed(&mut self, address: &'a FileAddress) {
+    pub(crate) fn mark_file_named_by_row(&mut self, address: &'a FileAddress) {
         self.with_counters.insert(address.folder());
     }
 
@@ -75,18 +75,18 @@ impl<'a> FolderIndex<'a> {
             return false;
         };
         let mut folders_inside = ancestors(path).take_while(|folder| folder.len() > disc.len());
-        file.shape == FileType::Program
+        file.file_type == FileType::Program
             || names::is_part_of_program(file.address.file_name())
-            || (file.shape != FileType::Dicom && folders_inside.any(|folder| self.program_folders.contains(folder)))
+            || (file.file_type != FileType::Dicom && folders_inside.any(|folder| self.program_folders.contains(folder)))
     }
 
     /// Returns the candidate patients of an image, a DICOM file or a PDF.
-    pub(crate) fn owners(&self, file: &InventoryFile) -> Vec<PatientRef> {
-        let header = || file.source.as_ref().filter(|_| file.shape == FileType::Dicom).and_then(media::patient_of);
+    pub(crate) fn candidate_owners(&self, file: &InventoryFile) -> Vec<PatientRef> {
+        let header = || file.source.as_ref().filter(|_| file.file_type == FileType::Dicom).and_then(media::patient_of);
         let mut found = self.owners_by_folder(file);
         if !self.is_named_by_disc(file, &file.address.path) {
             match label_of_file(file.address.file_name()) {
-                PathLabel::Person { who, .. } if found.is_convincing => found.add_rival(who),
+                PathLabel::Person { who, .. } if found.is_convincing => found.add_person_from_file_name(who),
                 PathLabel::Person { who, is_sure } => found.add_person(who, is_sure),
                 PathLabel::Number(number) if found.all.is_empty() && self.is_patient_number(file, &number) => {
                     found.add_number(&number);
@@ -102,10 +102,10 @@ impl<'a> FolderIndex<'a> {
 
     /// Returns the candidate patients that the enclosing folders suggest.
     pub(crate) fn owners_by_folder(&self, file: &InventoryFile) -> OwnerCandidates {
-        let labels = self.labels(file);
+        let labels = self.folder_labels(file);
         let mut found = OwnerCandidates::default();
         // `Davi Reis/filho` has the photographs of somebody else.
-        if RELATIVES.contains(&values::key(split_last(file.address.folder()).1).as_str()) {
+        if RELATIVES.contains(&values::comparison_key(split_last(file.address.folder()).1).as_str()) {
             return found;
         }
         for label in &labels {
@@ -118,9 +118,9 @@ impl<'a> FolderIndex<'a> {
                 );
             }
         }
-        if let Some(number) = only_number(&labels, &label_of_file(file.address.file_name()))
-            && !self.is_series(file, number)
-            && !is_inside_other_owner(&file.address, &labels)
+        if let Some(number) = unambiguous_patient_number(&labels, &label_of_file(file.address.file_name()))
+            && !self.may_be_dicom_series(file, number)
+            && !is_numbered_subfolder(&file.address, &labels)
         {
             found.add_number(number);
         }
@@ -128,8 +128,8 @@ impl<'a> FolderIndex<'a> {
     }
 
     /// Returns the labels of the enclosing folders that may be a patient's, from the user's path inwards.
-    fn labels(&self, file: &InventoryFile) -> Vec<PathLabel> {
-        let FileAddress { path, root_at, .. } = &file.address;
+    fn folder_labels(&self, file: &InventoryFile) -> Vec<PathLabel> {
+        let FileAddress { path, root_offset: root_at, .. } = &file.address;
         let may_be_patients = |folder: &&str| folder.len() > *root_at && !self.clinic_folders.contains(folder);
         let label = |folder: &str| {
             let name = split_last(folder).1;
@@ -153,12 +153,12 @@ impl<'a> FolderIndex<'a> {
     }
 
     fn is_named_by_disc(&self, file: &InventoryFile, path: &str) -> bool {
-        file.shape == FileType::Dicom && self.is_inside_disc(path)
+        file.file_type == FileType::Dicom && self.is_inside_disc(path)
     }
 
     /// Whether the number may be a DICOM series, whose folders devices number. A number around a whole CD is not a series.
-    fn is_series(&self, file: &InventoryFile, number: &Number) -> bool {
-        file.shape == FileType::Dicom
+    fn may_be_dicom_series(&self, file: &InventoryFile, number: &Number) -> bool {
+        file.file_type == FileType::Dicom
             && number.is_small()
             && !number.is_marked
             && !self.is_inside_disc(&file.address.path)
@@ -166,10 +166,10 @@ impl<'a> FolderIndex<'a> {
 
     /// Whether a file's name such as `1042.jpg` is the patient's number.
     fn is_patient_number(&self, file: &InventoryFile, number: &Number) -> bool {
-        let is_explained = self.labels(file).iter().any(|label| *label != PathLabel::Neutral)
+        let is_explained = self.folder_labels(file).iter().any(|label| *label != PathLabel::Neutral)
             || self.with_counters.contains(file.address.folder())
             || self.is_inside_disc(&file.address.path)
-            || file.shape == FileType::Dicom;
+            || file.file_type == FileType::Dicom;
         number.is_marked || !is_explained
     }
 }
@@ -190,10 +190,10 @@ impl OwnerCandidates {
 
     /// Adds the person in a file's name if it differs from the folder's: the file may be misfiled. If both are patients, the
     /// importer holds the file.
-    fn add_rival(&mut self, who: PatientRef) {
-        let name = values::key(&who.name);
+    fn add_person_from_file_name(&mut self, who: PatientRef) {
+        let name = values::comparison_key(&who.name);
         let has_name = |own: &PatientRef| {
-            let own = values::key(&own.name);
+            let own = values::comparison_key(&own.name);
             name.split(' ').all(|word| own.split(' ').any(|other| other == word))
         };
         if name.contains(' ') && self.all.iter().any(|own| !own.name.is_empty()) && !self.all.iter().any(has_name) {
@@ -207,7 +207,7 @@ impl OwnerCandidates {
 }
 
 /// Returns the number in the folder names, if it is the only one and no other part of the path could explain it.
-fn only_number<'a>(folders: &'a [PathLabel], file: &PathLabel) -> Option<&'a Number> {
+fn unambiguous_patient_number<'a>(folders: &'a [PathLabel], file: &PathLabel) -> Option<&'a Number> {
     let is_number = |label: &PathLabel| matches!(label, PathLabel::Number(_));
     let is_marked = |label: &PathLabel| matches!(label, PathLabel::Number(number) if number.is_marked);
     let at = folders.iter().position(is_marked).or_else(|| folders.iter().position(is_number))?;
@@ -239,9 +239,9 @@ fn only_number<'a>(folders: &'a [PathLabel], file: &PathLabel) -> Option<&'a Num
 
 /// Whether the user gave a numbered folder such as `Maria Silva/1` or `2024/3`. The parent folder can only rule the number out,
 /// and never identifies a patient: it may be the home directory of the user, who may be a patient too.
-fn is_inside_other_owner(address: &FileAddress, labels: &[PathLabel]) -> bool {
-    let above = split_last(address.path[..address.root_at].trim_end_matches('/')).1;
-    let root = address.path[address.root_at..].split('/').next().unwrap_or_default();
+fn is_numbered_subfolder(address: &FileAddress, labels: &[PathLabel]) -> bool {
+    let above = split_last(address.path[..address.root_offset].trim_end_matches('/')).1;
+    let root = address.path[address.root_offset..].split('/').next().unwrap_or_default();
     labels.first().is_some_and(|first| matches!(first, PathLabel::Number(_)) && *first == PathLabel::parse(root))
         && matches!(
             PathLabel::parse(above),
@@ -258,7 +258,7 @@ fn is_counter(number: &Number) -> bool {
 }
 
 fn label_of_file(file_name: &str) -> PathLabel {
-    match PathLabel::parse(names::split_extension(names::without_gzip(file_name)).0) {
+    match PathLabel::parse(names::split_extension(names::without_gzip_extension(file_name)).0) {
         // Programs name files by a UUID of their own, and cameras by numbers such as `P1010042`.
         PathLabel::Person { who, .. } if who.name.is_empty() && who.cpf.is_empty() => PathLabel::Neutral,
         other => other,
@@ -271,21 +271,21 @@ pub(crate) fn may_name_patient(folder_name: &str) -> bool {
 }
 
 /// Returns `before`, `after`, `term` or `exam`, from the innermost name that indicates a kind, or else the empty string.
-pub(crate) fn kind(address: &FileAddress) -> &'static str {
-    address.path[address.root_at..].rsplit('/').find_map(label::kind).unwrap_or_default()
+pub(crate) fn file_kind_from_path(address: &FileAddress) -> &'static str {
+    address.path[address.root_offset..].rsplit('/').find_map(label::file_kind_in).unwrap_or_default()
 }
 
 /// Returns a file's day, from its name or the innermost folder. A date beside a person's name is a birth date.
-pub(crate) fn day(address: &FileAddress) -> Option<jiff::civil::Date> {
-    let mut names = address.path[address.root_at..].rsplit('/');
-    let file = names.next().map(|name| names::split_extension(names::without_gzip(name)).0);
+pub(crate) fn file_date_from_path(address: &FileAddress) -> Option<jiff::civil::Date> {
+    let mut names = address.path[address.root_offset..].rsplit('/');
+    let file = names.next().map(|name| names::split_extension(names::without_gzip_extension(name)).0);
     file.into_iter()
         .chain(names)
         .filter(|name| !matches!(PathLabel::parse(name), PathLabel::Person { is_sure: true, .. }))
-        .find_map(label::day)
+        .find_map(label::date_in)
 }
 
 /// Whether a word is a frequent given name or surname in Brazil.
 pub fn is_common_name(word: &str) -> bool {
-    words::find(&values::key(word)) == Some(words::WordClass::CommonName)
+    words::classify_word(&values::comparison_key(word)) == Some(words::WordClass::CommonName)
 }

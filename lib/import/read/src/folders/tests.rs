@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests")]
 
-use crate::export::tests::{Folder, attachments, open, seeded};
+use crate::export::tests::{ExportFolder, attachments, open, seeded_config};
 use crate::media::tests::dicom_of;
 use crate::{AttachmentOwner, Export, PatientRef};
 use proptest::prelude::*;
@@ -23,7 +23,7 @@ fn owners(export: &Export) -> Vec<String> {
 }
 
 fn owner_of(path: &str, bytes: &[u8]) -> String {
-    owners(&Folder::with(&[(path, bytes)]).open()).concat()
+    owners(&ExportFolder::with(&[(path, bytes)]).open()).concat()
 }
 
 #[test]
@@ -98,7 +98,7 @@ fn an_ambiguous_number_identifies_no_patient() {
     for file in ["1.jpg", "0412.jpg", "IMG_1042.jpg", "P1010042.jpg", "20240315_102030.jpg", "2024/1042.jpg"] {
         assert_eq!(owner_of(file, JPEG), "", "{file}");
     }
-    assert_eq!(owners(&Folder::with(&[("99.jpg", JPEG), ("100.jpg", JPEG)]).open()), [""; 0]);
+    assert_eq!(owners(&ExportFolder::with(&[("99.jpg", JPEG), ("100.jpg", JPEG)]).open()), [""; 0]);
 }
 
 #[test]
@@ -108,7 +108,7 @@ fn series_numbers_on_a_cd_are_not_patients_and_the_dicom_header_is_the_last_reso
         assert_eq!(owner_of(path, &image), "JOAO SOUZA+1981-01-25", "{path}");
     }
     assert_eq!(owner_of("1/IM1", &dicom_of("Anonymous")), "");
-    let disc = Folder::with(&[("7/DICOMDIR", b"x"), ("7/4711/4712/IM1", &image)]);
+    let disc = ExportFolder::with(&[("7/DICOMDIR", b"x"), ("7/4711/4712/IM1", &image)]);
     assert_eq!(owners(&disc.open()), ["7"]);
     assert_eq!(
         owners(&open(&[&disc.path().join("7/DICOMDIR"), &disc.path().join("7/4711")])),
@@ -117,8 +117,8 @@ fn series_numbers_on_a_cd_are_not_patients_and_the_dicom_header_is_the_last_reso
 }
 
 #[test]
-fn the_folder_that_the_user_names_counts_unless_it_holds_the_clinics_patients() {
-    let folder = Folder::with(&[("Ana Lima/12/a.jpg", JPEG)]);
+fn root_folder_name_identifies_a_patient_unless_it_holds_a_patient_list() {
+    let folder = ExportFolder::with(&[("Ana Lima/12/a.jpg", JPEG)]);
     let root = folder.path().join("Ana Lima");
     assert_eq!(owners(&open(&[&root])), ["Ana Lima"]);
     assert_eq!(owners(&open(&[&root.join("12")])), [""; 0]);
@@ -127,7 +127,7 @@ fn the_folder_that_the_user_names_counts_unless_it_holds_the_clinics_patients() 
 }
 
 #[test]
-fn the_innermost_word_gives_the_kind() {
+fn image_kind_comes_from_the_innermost_name_in_the_path() {
     for (path, wanted) in [
         ("1042/Antes/a.jpg", "before"),
         ("1042/antes e depois/Pós1.jpg", "after"),
@@ -135,15 +135,15 @@ fn the_innermost_word_gives_the_kind() {
         ("exames/1042/termo assinado.jpg", "term"),
         ("exames/1042/a.jpg", "exam"),
     ] {
-        assert_eq!(attachments(&Folder::with(&[(path, JPEG)]).open()).remove(0).unwrap().kind, wanted, "{path}");
+        assert_eq!(attachments(&ExportFolder::with(&[(path, JPEG)]).open()).remove(0).unwrap().kind, wanted, "{path}");
     }
 }
 
 proptest! {
-    #![proptest_config(seeded(300))]
+    #![proptest_config(seeded_config(300))]
 
     #[test]
-    fn a_number_alone_never_competes_with_a_name_in_the_path(
+    fn bare_number_in_a_path_is_ignored_if_the_path_has_a_name(
         mut components in prop::collection::vec("[0-9]{1,8}|[0-9]{1,4}[ _-](antes|fotos|[0-9]{1,2})|fotos|antes", 0..4),
         name in "(Maria|João|Kauã) (Silva|dos Santos)",
         at in any::<prop::sample::Index>(),
@@ -154,6 +154,6 @@ proptest! {
 
     #[test]
     fn any_name_of_a_folder_is_read_without_a_panic(name in "[0-9a-cÇé\u{303}²٣ ._,()–-]{0,24}") {
-        let _ = (super::PathLabel::parse(&name), super::label::kind(&name));
+        let _ = (super::PathLabel::parse(&name), super::label::file_kind_in(&name));
     }
 }

@@ -77,6 +77,6 @@ static KNOWN: LazyLock<HashMap<&str, WordClass>> = LazyLock::new(|| {
     WORDS.iter().flat_map(|(meaning, words)| words.split_whitespace().map(|word| (word, *meaning))).collect()
 });
 
-pub(super) fn find(key: &str) -> Option<WordClass> {
+pub(super) fn classify_word(key: &str) -> Option<WordClass> {
     KNOWN.get(key).copied()
 }

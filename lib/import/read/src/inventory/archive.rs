@@ -1,7 +1,7 @@
 //! Lists the members of a ZIP archive, and measures a gzip file. A ZIP archive is judged by its directory alone, and
 //! [`ByteSource`] later holds each member to the size that the directory gives it.
 
-use super::source::{ByteSource, fault_of, from_zip};
+use super::source::{ByteSource, fault_of, zip_error_to_io};
 use crate::encoding::garbled;
 use crate::encoding::plausibility::CodePage;
 use crate::fault::Fault;
@@ -34,9 +34,9 @@ pub(super) struct ZipDirectory {
 
 impl ZipDirectory {
     pub(super) fn read(archive: ByteSource, limits: &ExportLimits) -> Result<Self, Fault> {
-        let damage = |failure| fault_of(from_zip(failure));
+        let damage = |failure| fault_of(zip_error_to_io(failure));
         // The library seeks before each entry, which empties the buffer, so the buffer need not hold more than one entry.
-        let reader = BufReader::with_capacity(512, archive.window().map_err(fault_of)?);
+        let reader = BufReader::with_capacity(512, archive.open_window().map_err(fault_of)?);
         // Unlike `ZipArchive`, `ZipIterable` knows the number of entries before it reads them, and keeps duplicate names.
         let mut directory = ZipIterable::try_new(reader, Config::default()).map_err(damage)?;
         if directory.len() > limits.archive_entries_max {
@@ -46,7 +46,7 @@ impl ZipDirectory {
         Ok(Self { entries: entries.collect::<Result<_, _>>().map_err(damage)?, archive: Arc::new(archive) })
     }
 
-    pub(super) fn has(&self, name: &str) -> bool {
+    pub(super) fn has_member(&self, name: &str) -> bool {
         self.entries.iter().any(|entry| entry.name_raw().eq_ignore_ascii_case(name.as_bytes()))
     }
 
@@ -56,7 +56,7 @@ impl ZipDirectory {
         *bytes_left = bytes_left.checked_sub(bytes).ok_or(Fault::TooLarge)?;
         self.entries.sort_by_key(OwnedZipFileEntry::header_start);
         let has_long_path = self.entries.iter().any(|entry| entry.name_raw().len() > PATH_BYTES_MAX);
-        if has_long_path || self.entries.windows(2).any(|pair| end_of(&pair[0]) > pair[1].header_start()) {
+        if has_long_path || self.entries.windows(2).any(|pair| member_end_offset(&pair[0]) > pair[1].header_start()) {
             return Err(Fault::Damaged);
         }
         let files = self.entries.into_iter().filter(|entry| !entry.is_dir());
@@ -67,7 +67,7 @@ impl ZipDirectory {
 }
 
 /// Returns the earliest offset at which the next member may begin. Overlapping members are a way to build a ZIP bomb.
-fn end_of(entry: &OwnedZipFileEntry) -> u64 {
+fn member_end_offset(entry: &OwnedZipFileEntry) -> u64 {
     entry.header_start().saturating_add(LOCAL_HEADER_BYTES).saturating_add(entry.compressed_size())
 }
 
@@ -85,7 +85,7 @@ impl ZipMember {
         let components: Vec<&str> = written.split('/').filter(|component| !matches!(*component, "" | ".")).collect();
         let source = if names::is_absolute(&written) || components.contains(&"..") || entry.is_symlink() {
             Err(FileType::Refused(Fault::Outside))
-        } else if components.iter().rev().skip(1).any(|folder| names::is_clutter_folder(folder)) {
+        } else if components.iter().rev().skip(1).any(|folder| names::is_system_folder(folder)) {
             Err(FileType::Ignored(Fault::NoClinicalData))
         } else if components.len() > limits.depth_max {
             Err(FileType::Refused(Fault::TooLarge))
@@ -106,7 +106,7 @@ impl ZipMember {
 /// Returns the content of a gzip file. The file does not state its size, so this expands it once, up to `bytes_left`.
 pub(super) fn gunzip(packed: &ByteSource, bytes_left: &mut u64, limits: &ExportLimits) -> Result<ByteSource, Fault> {
     let allowed = limits.expanded_bytes_allowed(packed.bytes()).min(*bytes_left);
-    let mut unpacked = MultiGzDecoder::new(CountingReader { inner: packed.stream().map_err(fault_of)?, bytes: 0 });
+    let mut unpacked = MultiGzDecoder::new(CountingReader { inner: packed.open_stream().map_err(fault_of)?, bytes: 0 });
     let mut buffer = vec![0; 64 << 10];
     let mut bytes = 0;
     loop {

@@ -21,7 +21,7 @@ pub(super) struct WalkState {
     /// The index of each file in the inventory, by its device and inode.
     files: HashMap<(u64, u64), usize>,
     /// The inventory index of each additional path to a file, with that file's device and inode.
-    repeats: Vec<(usize, (u64, u64))>,
+    duplicate_paths: Vec<(usize, (u64, u64))>,
     folders: Vec<(PathBuf, FileAddress, FileStamp)>,
 }
 
@@ -48,14 +48,14 @@ impl<'a> Inventory<'a> {
             let path = place.to_string_lossy().trim_end_matches('/').to_owned();
             let last = super::split_last(&path).1;
             let is_only_folder = paths.len() == 1 && metadata.is_dir();
-            let name = if is_only_folder { String::new() } else { root_names.take(last) };
-            let address = FileAddress { root_at: path.len() - last.len(), name, path };
-            inventory.visit(real, address, metadata, 0, on_read)?;
+            let name = if is_only_folder { String::new() } else { root_names.make_unique(last) };
+            let address = FileAddress { root_offset: path.len() - last.len(), name, path };
+            inventory.visit_path(real, address, metadata, 0, on_read)?;
         }
         Ok(inventory)
     }
 
-    fn visit(
+    fn visit_path(
         &mut self,
         path: &Path,
         address: FileAddress,
@@ -78,7 +78,7 @@ impl<'a> Inventory<'a> {
         } else {
             on_read(metadata.len().min(SAMPLE_BYTES));
             self.disk.files.insert(stamp.identity, self.files.len());
-            self.add_outermost(address, ByteSource::Disk { path: path.to_owned(), stamp }, &stamp)
+            self.add_top_level_file(address, ByteSource::Disk { path: path.to_owned(), stamp }, &stamp)
         }
     }
 
@@ -90,28 +90,28 @@ impl<'a> Inventory<'a> {
         depth: usize,
         on_read: &dyn Fn(u64),
     ) -> Result<(), OpenError> {
-        if depth > 0 && names::is_clutter_folder(address.file_name()) {
+        if depth > 0 && names::is_system_folder(address.file_name()) {
             return self.add_unread(address, FileType::Ignored(Fault::NoClinicalData));
         }
         // These folders hold a file per record, which can be millions of files.
-        if layouts::is_folder_of_views(address.file_name()) && path.parent().is_some_and(is_extract) {
+        if layouts::is_folder_of_views(address.file_name()) && path.parent().is_some_and(is_extract_output) {
             return self.add_unread(with_display_name(address), FileType::Ignored(Fault::SecondView));
         }
         if depth > self.limits.depth_max {
             return self.add_unread(address, FileType::Refused(Fault::TooLarge));
         }
-        let Ok(children) = self.children(path) else {
+        let Ok(children) = self.list_children(path) else {
             return self.add_unread(with_display_name(address), FileType::Refused(Fault::Unreadable));
         };
         if children.len() > self.limits.files_max as usize {
             return Err(OpenError::TooManyFiles { max: self.limits.files_max });
         }
-        self.count_one()?;
+        self.count_toward_file_limit()?;
         for child in children {
             let path = path.join(&child);
             let address = address.join(&child.to_string_lossy());
             match path.symlink_metadata() {
-                Ok(metadata) => self.visit(&path, address, &metadata, depth + 1, on_read)?,
+                Ok(metadata) => self.visit_path(&path, address, &metadata, depth + 1, on_read)?,
                 Err(_) => {
                     self.disk.paths.insert(path);
                     self.add_unread(address, FileType::Refused(Fault::Unreadable))?;
@@ -123,7 +123,7 @@ impl<'a> Inventory<'a> {
     }
 
     /// Returns the sorted names in a folder. Stops at one more than the export's file limit.
-    fn children(&self, folder: &Path) -> io::Result<Vec<OsString>> {
+    fn list_children(&self, folder: &Path) -> io::Result<Vec<OsString>> {
         let entries = fs::read_dir(folder)?.take(self.limits.files_max as usize + 1);
         let mut children = entries.map(|entry| Ok(entry?.file_name())).collect::<io::Result<Vec<_>>>()?;
         children.sort();
@@ -142,14 +142,14 @@ impl<'a> Inventory<'a> {
     }
 
     fn add_duplicate_path(&mut self, address: FileAddress, stamp: &FileStamp) -> Result<(), OpenError> {
-        self.disk.repeats.push((self.files.len(), stamp.identity));
+        self.disk.duplicate_paths.push((self.files.len(), stamp.identity));
         self.add_unread(address, FileType::Ignored(Fault::SecondView))
     }
 
     /// Returns the index under which the file at `index` is read. It differs if `index` is an additional path to the file.
     pub(crate) fn original_index(&self, index: usize) -> usize {
-        let repeat = self.disk.repeats.binary_search_by_key(&index, |(repeat, _)| *repeat).ok();
-        repeat.and_then(|at| self.disk.files.get(&self.disk.repeats[at].1)).copied().unwrap_or(index)
+        let repeat = self.disk.duplicate_paths.binary_search_by_key(&index, |(repeat, _)| *repeat).ok();
+        repeat.and_then(|at| self.disk.files.get(&self.disk.duplicate_paths[at].1)).copied().unwrap_or(index)
     }
 
     /// The folder of the file at `index`, if the user named that file itself.
@@ -159,23 +159,24 @@ impl<'a> Inventory<'a> {
     }
 
     /// Adds the file at `path`, which lies below the `folder` of the file at `index`.
-    pub(crate) fn add_beside(&mut self, index: usize, folder: &Path, path: &Path) -> Result<(), OpenError> {
+    pub(crate) fn add_file_beside(&mut self, index: usize, folder: &Path, path: &Path) -> Result<(), OpenError> {
         let (Ok(below), Ok(metadata)) = (path.strip_prefix(folder), path.metadata()) else { return Ok(()) };
         let named = &self.files[index].address;
-        let beside = FileAddress { path: named.folder().to_owned(), name: String::new(), root_at: named.root_at };
-        self.visit(path, beside.join(&below.to_string_lossy()), &metadata, 0, &|_| ())
+        let beside =
+            FileAddress { path: named.folder().to_owned(), name: String::new(), root_offset: named.root_offset };
+        self.visit_path(path, beside.join(&below.to_string_lossy()), &metadata, 0, &|_| ())
     }
 
     /// Returns the names of files that have appeared since their folder was listed, which means that the export was unfinished.
-    pub(crate) fn late_files(&self) -> Vec<String> {
+    pub(crate) fn files_added_since_listing(&self) -> Vec<String> {
         let mut late_files = Vec::new();
         for (folder, address, stamp) in &self.disk.folders {
             if folder.metadata().is_ok_and(|now| FileStamp::from_metadata(&now) == *stamp) {
                 continue;
             }
-            for child in self.children(folder).unwrap_or_default() {
+            for child in self.list_children(folder).unwrap_or_default() {
                 let name = child.to_string_lossy();
-                if !self.disk.paths.contains(&folder.join(&child)) && !names::is_clutter(&name) {
+                if !self.disk.paths.contains(&folder.join(&child)) && !names::is_system_file(&name) {
                     late_files.push(address.join(&name).name);
                 }
             }
@@ -205,8 +206,8 @@ fn with_display_name(address: FileAddress) -> FileAddress {
     if address.name.is_empty() { FileAddress { name: address.file_name().to_owned(), ..address } } else { address }
 }
 
-fn is_extract(folder: &Path) -> bool {
-    layouts::is_extract(&|name| {
+fn is_extract_output(folder: &Path) -> bool {
+    layouts::is_extract_output(&|name| {
         let path = folder.join(name);
         let metadata = path.symlink_metadata().ok().filter(Metadata::is_file)?;
         Some(ByteSource::Disk { path, stamp: FileStamp::from_metadata(&metadata) })

@@ -3,7 +3,7 @@
 
 use crate::inventory::source::ByteSource;
 use crate::item::Phase;
-use crate::recognise::names::without_gzip;
+use crate::recognise::names::without_gzip_extension;
 use crate::{encoding, values};
 use serde_json::Value;
 
@@ -15,31 +15,32 @@ const TABLES_FOR_PEOPLE: [(&str, &str); 2] = [
 
 /// The phase whose FHIR file has this name in the standard layout.
 pub(crate) fn standard_phase(file_name: &str) -> Option<Phase> {
-    let is_its_file = |phase: &Phase| phase.file().eq_ignore_ascii_case(without_gzip(file_name));
+    let is_its_file =
+        |phase: &Phase| phase.standard_file_name().eq_ignore_ascii_case(without_gzip_extension(file_name));
     Phase::ALL.into_iter().filter(|phase| *phase != Phase::Images).find(is_its_file)
 }
 
 /// Whether the file holds bookings that are meant to be refused. Only `submit_conflicting` sends them.
-pub(crate) fn is_conflicting(file_name: &str) -> bool {
+pub(crate) fn is_conflicting_bookings_file(file_name: &str) -> bool {
     file_name.ends_with("-conflicting.ndjson")
 }
 
 /// Whether a folder is the output of `extract`. `file` looks up a file in that folder by name.
-pub(crate) fn is_extract(file: &dyn Fn(&str) -> Option<ByteSource>) -> bool {
+pub(crate) fn is_extract_output(file: &dyn Fn(&str) -> Option<ByteSource>) -> bool {
     let Some(index) = file("index.ndjson").as_ref().and_then(first_line) else { return false };
     if index.is_empty() {
         // The cluster had no patients yet.
-        return file("pacientes.csv").is_some_and(|table| is_view("pacientes.csv", &table));
+        return file("pacientes.csv").is_some_and(|table| is_redundant_view("pacientes.csv", &table));
     }
     let has_fields =
         |line: Value| ["path", "patient", "kind", "version", "bytes"].iter().all(|key| line.get(key).is_some());
-    serde_json::from_str(&index).is_ok_and(has_fields) && file(Phase::Patients.file()).is_some()
+    serde_json::from_str(&index).is_ok_and(has_fields) && file(Phase::Patients.standard_file_name()).is_some()
 }
 
 /// Whether this file in the output of `extract` duplicates others or must not be imported. False for a clinic's own table.
-pub(crate) fn is_view(file_name: &str, source: &ByteSource) -> bool {
+pub(crate) fn is_redundant_view(file_name: &str, source: &ByteSource) -> bool {
     if let Some((_, titles)) = TABLES_FOR_PEOPLE.iter().find(|(name, _)| *name == file_name) {
-        return first_line(source).is_some_and(|line| values::key(&line).starts_with(titles));
+        return first_line(source).is_some_and(|line| values::comparison_key(&line).starts_with(titles));
     }
     let lists = ["index.ndjson", "versions.ndjson", "pending.ndjson", "held.ndjson", "withdrawn.csv"];
     lists.into_iter().chain(["trail.ndjson", "people.ndjson", CARRIED_FILE]).any(|list| list == file_name)
@@ -51,8 +52,8 @@ pub(crate) fn is_folder_of_views(name: &str) -> bool {
 }
 
 fn first_line(source: &ByteSource) -> Option<String> {
-    let head = source.head(4 << 10).ok()?;
-    Some(encoding::decode(&head).lines().next().unwrap_or_default().to_owned())
+    let head = source.read_head(4 << 10).ok()?;
+    Some(encoding::decode_sample(&head).lines().next().unwrap_or_default().to_owned())
 }
 
 /// See [`Export::carried_state_part`](crate::Export::carried_state_part).

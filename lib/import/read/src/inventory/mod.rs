@@ -10,7 +10,7 @@ use crate::fault::Fault;
 use crate::limits::ExportLimits;
 use crate::recognise::{self, FileType, names};
 use crate::values;
-use source::{ByteSource, FileStamp, FileWindow, Scratch, fault_of};
+use source::{ByteSource, FileStamp, FileWindow, ScratchSpace, fault_of};
 use std::collections::HashMap;
 use std::fs::File;
 use std::io;
@@ -25,7 +25,7 @@ pub(crate) struct FileAddress {
     /// The absolute path, so that files that the user gave one by one still share their folder.
     pub(crate) path: String,
     /// The offset in `path` of the file or folder that the user gave.
-    pub(crate) root_at: usize,
+    pub(crate) root_offset: usize,
     /// The display name: [`PartOutline::name`](crate::PartOutline::name).
     pub(crate) name: String,
 }
@@ -33,7 +33,7 @@ pub(crate) struct FileAddress {
 impl FileAddress {
     fn join(&self, below: &str) -> Self {
         let name = if self.name.is_empty() { below.to_owned() } else { format!("{}/{below}", self.name) };
-        Self { path: format!("{}/{below}", self.path), root_at: self.root_at, name }
+        Self { path: format!("{}/{below}", self.path), root_offset: self.root_offset, name }
     }
 
     pub(crate) fn folder(&self) -> &str {
@@ -61,7 +61,7 @@ pub(crate) struct InventoryFile {
     pub(crate) address: FileAddress,
     /// `None` if the file's bytes cannot be read.
     pub(crate) source: Option<ByteSource>,
-    pub(crate) shape: FileType,
+    pub(crate) file_type: FileType,
     /// The modification time of the file, or of the archive on disk that contains it.
     pub(crate) modified_ms: i64,
 }
@@ -72,7 +72,7 @@ pub(crate) struct Inventory<'a> {
     limits: &'a ExportLimits,
     /// The number of files and folders, including those that are not in `files`.
     count: u32,
-    scratch: Scratch,
+    scratch: ScratchSpace,
     disk: disk::WalkState,
 }
 
@@ -85,7 +85,7 @@ struct OutermostArchive {
 
 impl<'a> Inventory<'a> {
     fn new(limits: &'a ExportLimits) -> Self {
-        let scratch = Scratch::new(limits.memory_bytes_max);
+        let scratch = ScratchSpace::new(limits.memory_bytes_max);
         Self { files: Vec::new(), limits, count: 0, scratch, disk: disk::WalkState::default() }
     }
 
@@ -94,18 +94,23 @@ impl<'a> Inventory<'a> {
         let metadata = file.metadata().map_err(|source| OpenError::Path { path: name.into(), source })?;
         let stamp = FileStamp::from_metadata(&metadata);
         let mut inventory = Self::new(limits);
-        let address = FileAddress { path: format!("/{name}"), root_at: 1, name: name.to_owned() };
-        inventory.add_outermost(address, ByteSource::Open(FileWindow::from_file(file, stamp)), &stamp)?;
+        let address = FileAddress { path: format!("/{name}"), root_offset: 1, name: name.to_owned() };
+        inventory.add_top_level_file(address, ByteSource::Open(FileWindow::from_file(file, stamp)), &stamp)?;
         Ok(inventory)
     }
 
-    fn add_outermost(&mut self, address: FileAddress, source: ByteSource, stamp: &FileStamp) -> Result<(), OpenError> {
+    fn add_top_level_file(
+        &mut self,
+        address: FileAddress,
+        source: ByteSource,
+        stamp: &FileStamp,
+    ) -> Result<(), OpenError> {
         let bytes_left = self.limits.expanded_bytes_allowed(source.bytes());
-        self.add(address, source, &mut OutermostArchive { modified_ms: stamp.modified_ms(), bytes_left }, 0)
+        self.add_file(address, source, &mut OutermostArchive { modified_ms: stamp.modified_ms(), bytes_left }, 0)
     }
 
     /// Lists a file that lies inside `nesting` archives, and its members if it is an archive itself.
-    fn add(
+    fn add_file(
         &mut self,
         address: FileAddress,
         mut source: ByteSource,
@@ -113,48 +118,48 @@ impl<'a> Inventory<'a> {
         nesting: u8,
     ) -> Result<(), OpenError> {
         let mut members = Vec::new();
-        let shape = if names::is_clutter(address.file_name()) {
+        let file_type = if names::is_system_file(address.file_name()) {
             FileType::Ignored(Fault::NoClinicalData)
         } else if names::is_disc_index(address.file_name()) {
             FileType::DicomDirectory
         } else {
-            self.inspect(&mut source, outer, nesting, &mut members).unwrap_or_else(FileType::Refused)
+            self.detect_and_unpack(&mut source, outer, nesting, &mut members).unwrap_or_else(FileType::Refused)
         };
         let archive = address.clone();
-        self.push(InventoryFile { address, source: Some(source), shape, modified_ms: outer.modified_ms })?;
+        self.push(InventoryFile { address, source: Some(source), file_type, modified_ms: outer.modified_ms })?;
         for member in members {
             match member.source {
-                Ok(source) => self.add(archive.join(&member.path), source, outer, nesting + 1)?,
-                Err(shape) => self.add_unread(archive.join(&member.path), shape)?,
+                Ok(source) => self.add_file(archive.join(&member.path), source, outer, nesting + 1)?,
+                Err(file_type) => self.add_unread(archive.join(&member.path), file_type)?,
             }
         }
         Ok(())
     }
 
     /// Recognises a file, and replaces `source` with its decompressed form if it is gzip.
-    fn inspect(
+    fn detect_and_unpack(
         &mut self,
         source: &mut ByteSource,
         outer: &mut OutermostArchive,
         nesting: u8,
         members: &mut Vec<archive::ZipMember>,
     ) -> Result<FileType, Fault> {
-        let mut head = source.head(recognise::SAMPLE_BYTES).map_err(fault_of)?;
+        let mut head = source.read_head(recognise::SAMPLE_BYTES).map_err(fault_of)?;
         if recognise::is_gzip(&head) {
             *source = archive::gunzip(source, &mut outer.bytes_left, self.limits)?;
-            head = source.head(recognise::SAMPLE_BYTES).map_err(fault_of)?;
+            head = source.read_head(recognise::SAMPLE_BYTES).map_err(fault_of)?;
         }
-        let shape = recognise::detect_type(&head, source.bytes());
-        if shape != FileType::Archive {
-            return Ok(shape);
+        let file_type = recognise::detect_type(&head, source.bytes());
+        if file_type != FileType::Archive {
+            return Ok(file_type);
         }
         let seekable = match source {
             ByteSource::Disk { .. } | ByteSource::Open(_) => source.clone(),
             _ => ByteSource::Open(self.scratch.copy(source).map_err(fault_of)?),
         };
         let directory = archive::ZipDirectory::read(seekable, self.limits)?;
-        if let Some(shape) = recognise::office_type(&head, &|name| directory.has(name)) {
-            return Ok(shape);
+        if let Some(file_type) = recognise::office_type(&head, &|name| directory.has_member(name)) {
+            return Ok(file_type);
         }
         if nesting > 1 {
             return Err(Fault::TooLarge);
@@ -164,17 +169,17 @@ impl<'a> Inventory<'a> {
     }
 
     /// Lists an entry whose bytes are not read.
-    fn add_unread(&mut self, address: FileAddress, shape: FileType) -> Result<(), OpenError> {
-        self.push(InventoryFile { address, source: None, shape, modified_ms: 0 })
+    fn add_unread(&mut self, address: FileAddress, file_type: FileType) -> Result<(), OpenError> {
+        self.push(InventoryFile { address, source: None, file_type, modified_ms: 0 })
     }
 
     fn push(&mut self, found: InventoryFile) -> Result<(), OpenError> {
-        self.count_one()?;
+        self.count_toward_file_limit()?;
         self.files.push(found);
         Ok(())
     }
 
-    fn count_one(&mut self) -> Result<(), OpenError> {
+    fn count_toward_file_limit(&mut self) -> Result<(), OpenError> {
         self.count += 1;
         let max = self.limits.files_max;
         if self.count > max { Err(OpenError::TooManyFiles { max }) } else { Ok(()) }
@@ -189,7 +194,7 @@ pub(crate) struct UniqueNames {
 }
 
 impl UniqueNames {
-    pub(crate) fn take(&mut self, wanted: &str) -> String {
+    pub(crate) fn make_unique(&mut self, wanted: &str) -> String {
         let mut name = values::single_line(wanted, NAME_CHARS_MAX);
         while let Some(count) = self.taken.get_mut(&name) {
             *count += 1;

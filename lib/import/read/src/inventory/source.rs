@@ -100,18 +100,18 @@ impl ByteSource {
     }
 
     /// Reads the file's first bytes.
-    pub(crate) fn head(&self, bytes_max: u64) -> io::Result<Vec<u8>> {
+    pub(crate) fn read_head(&self, bytes_max: u64) -> io::Result<Vec<u8>> {
         let mut head = Vec::with_capacity(self.bytes().min(bytes_max) as usize);
-        self.stream()?.take(bytes_max).read_to_end(&mut head)?;
+        self.open_stream()?.take(bytes_max).read_to_end(&mut head)?;
         Ok(head)
     }
 
     /// Opens the file for sequential reading, which needs little memory.
-    pub(crate) fn stream(&self) -> io::Result<Box<dyn Read>> {
+    pub(crate) fn open_stream(&self) -> io::Result<Box<dyn Read>> {
         let (archive, entry) = match self {
-            Self::Disk { .. } | Self::Open(_) => return Ok(Box::new(self.window()?)),
+            Self::Disk { .. } | Self::Open(_) => return Ok(Box::new(self.open_window()?)),
             Self::Gzip { packed, bytes, .. } => {
-                return Ok(Box::new(MultiGzDecoder::new(packed.stream()?).take(*bytes)));
+                return Ok(Box::new(MultiGzDecoder::new(packed.open_stream()?).take(*bytes)));
             }
             Self::Member { archive, entry, .. } => (archive, &**entry),
         };
@@ -119,10 +119,11 @@ impl ByteSource {
             CompressionMethod::Stored => false,
             CompressionMethod::Deflated => true,
             // The library's readers borrow their archive, so a member with a rarer compression method is unpacked first.
-            _ => return Ok(Box::new(self.window()?)),
+            _ => return Ok(Box::new(self.open_window()?)),
         };
-        let mut archive = archive.window()?;
-        let start = entry.as_ref().with_reader(&mut archive, ZipReadOptions::new()).map_err(from_zip)?.data_start();
+        let mut archive = archive.open_window()?;
+        let start =
+            entry.as_ref().with_reader(&mut archive, ZipReadOptions::new()).map_err(zip_error_to_io)?.data_start();
         archive.seek(SeekFrom::Start(start.ok_or_else(|| fault_error(Fault::Damaged))?))?;
         let packed = archive.take(entry.compressed_size());
         Ok(if is_deflated {
@@ -133,7 +134,7 @@ impl ByteSource {
     }
 
     /// Opens the file for random access. A compressed file is unpacked first.
-    pub(crate) fn window(&self) -> io::Result<FileWindow> {
+    pub(crate) fn open_window(&self) -> io::Result<FileWindow> {
         match self {
             Self::Disk { path, stamp } => {
                 // Opening a pipe that has taken the file's place would wait for ever.
@@ -144,16 +145,16 @@ impl ByteSource {
             }
             Self::Open(window) => Ok(window.clone()),
             Self::Member { memory_bytes_max, .. } | Self::Gzip { memory_bytes_max, .. } => {
-                Scratch::new(*memory_bytes_max).copy(self)
+                ScratchSpace::new(*memory_bytes_max).copy(self)
             }
         }
     }
 
     fn write_to(&self, out: &mut dyn io::Write) -> io::Result<u64> {
-        let Self::Member { archive, entry, .. } = self else { return io::copy(&mut self.stream()?, out) };
-        let mut archive = archive.window()?;
+        let Self::Member { archive, entry, .. } = self else { return io::copy(&mut self.open_stream()?, out) };
+        let mut archive = archive.open_window()?;
         let entry = &**entry;
-        let member = entry.as_ref().with_reader(&mut archive, ZipReadOptions::new()).map_err(from_zip)?;
+        let member = entry.as_ref().with_reader(&mut archive, ZipReadOptions::new()).map_err(zip_error_to_io)?;
         io::copy(&mut VerifyingReader::new(member, entry), out)
     }
 }
@@ -201,7 +202,7 @@ impl FileWindow {
     }
 
     /// Returns a window on the first `bytes_max` bytes, positioned at the start.
-    pub(crate) fn first(&self, bytes_max: u64) -> Self {
+    pub(crate) fn prefix_window(&self, bytes_max: u64) -> Self {
         Self::new(self.backing.clone(), self.start, self.bytes.min(bytes_max))
     }
 
@@ -252,12 +253,12 @@ impl Seek for FileWindow {
 }
 
 /// Space for unpacked copies: memory up to a limit, then one anonymous temporary file for all of them.
-pub(crate) struct Scratch {
+pub(crate) struct ScratchSpace {
     memory_bytes_left: u64,
     file: Option<Arc<File>>,
 }
 
-impl Scratch {
+impl ScratchSpace {
     pub(crate) const fn new(memory_bytes_max: u64) -> Self {
         Self { memory_bytes_left: memory_bytes_max, file: None }
     }
@@ -317,7 +318,7 @@ pub(crate) fn fault_error(fault: Fault) -> io::Error {
     io::Error::other(fault)
 }
 
-pub(crate) fn from_zip(failure: zip::result::ZipError) -> io::Error {
+pub(crate) fn zip_error_to_io(failure: zip::result::ZipError) -> io::Error {
     match failure {
         zip::result::ZipError::Io(failure) => failure,
         _ => fault_error(Fault::Damaged),

@@ -29,19 +29,19 @@ const VALUE_BYTES_MAX: u64 = 1 << 10;
 const NO_NAMES: [&str; 6] = ["unknown", "desconhecido", "none", "no name", "noname", "sem nome"];
 
 pub(crate) fn patient_of(source: &ByteSource) -> Option<PatientRef> {
-    patient_in_header(source.stream().ok()?)
+    patient_in_header(source.open_stream().ok()?)
 }
 
 /// Returns the patient that a DICOM file's header names.
 pub fn patient_in_header(file: impl Read) -> Option<PatientRef> {
-    Header::read(file).patient()
+    DicomHeader::read(file).patient()
 }
 
 /// The values that were found, by their tags.
 #[derive(Default)]
-pub(super) struct Header(BTreeMap<u32, String>);
+pub(super) struct DicomHeader(BTreeMap<u32, String>);
 
-impl Header {
+impl DicomHeader {
     /// For a damaged file, returns the values that precede the damage.
     pub(super) fn read(file: impl Read) -> Self {
         let mut header = Self::default();
@@ -58,7 +58,7 @@ impl Header {
 
         let mut start: [u8; 8] = read_array(&mut file)?;
         while start.starts_with(&[2, 0]) {
-            let (tag, bytes) = Syntax::detect(&start).read_element(start, &mut file)?;
+            let (tag, bytes) = Syntax::detect(&start).read_tag_and_length(start, &mut file)?;
             self.take_value(tag, bytes, &mut file)?;
             start = read_array(&mut file)?;
         }
@@ -77,7 +77,7 @@ impl Header {
         let syntax = Syntax::detect(&start);
         let mut depth = 0_u32;
         loop {
-            let (tag, bytes) = syntax.read_element(start, elements)?;
+            let (tag, bytes) = syntax.read_tag_and_length(start, elements)?;
             if DELIMITERS.contains(&tag) {
                 depth = depth.saturating_sub(1);
             } else if depth == 0 && tag > BIRTH_DATE {
@@ -115,8 +115,9 @@ impl Header {
 
     pub(super) fn taken_at(&self) -> Option<Moment> {
         let offset = offset_minutes(self.text(ZONE_OFFSET));
-        let moment =
-            |day, time, offset| plausible_moment(date(day)?.to_datetime(time_of_day(time).unwrap_or_default()), offset);
+        let moment = |day, time, offset| {
+            plausible_moment(parse_date(day)?.to_datetime(parse_time(time).unwrap_or_default()), offset)
+        };
         let both = self.text(ACQUISITION_DATE_TIME);
         let (clock, own_offset) = both.split_at(both.find(['+', '-']).unwrap_or(both.len()));
         let acquired =
@@ -129,9 +130,9 @@ impl Header {
     pub(super) fn patient(&self) -> Option<PatientRef> {
         let number = self.text(PATIENT_ID);
         let has_eleven_digits = number.bytes().filter(u8::is_ascii_digit).count() == 11;
-        let cpf = values::cpf(number).ok().filter(|_| has_eleven_digits).unwrap_or_default();
-        let born = date(self.text(BIRTH_DATE)).map(|day| day.to_string()).unwrap_or_default();
-        let birth_date = values::birth_date(&born, DateOrder::DayFirst).unwrap_or_default();
+        let cpf = values::parse_cpf(number).ok().filter(|_| has_eleven_digits).unwrap_or_default();
+        let born = parse_date(self.text(BIRTH_DATE)).map(|day| day.to_string()).unwrap_or_default();
+        let birth_date = values::parse_birth_date(&born, DateOrder::DayFirst).unwrap_or_default();
         let name = person_name(self.text(PATIENT_NAME));
         (!name.is_empty() || !cpf.is_empty()).then(|| PatientRef { name, cpf, birth_date, ..PatientRef::default() })
     }
@@ -146,18 +147,18 @@ fn person_name(written: &str) -> String {
     let in_order = [1, 2, 0, 4].into_iter().filter_map(|at| fields.get(at));
     let words: Vec<&str> = in_order.flat_map(|field| field.split_whitespace()).collect();
     let name = values::single_line(&words.join(" "), values::NAME_CHARS_MAX);
-    let key = values::key(&name);
+    let key = values::comparison_key(&name);
     let is_anonymous = NO_NAMES.contains(&key.as_str()) || key.split(' ').any(|word| word.starts_with("anon"));
     if is_anonymous { String::new() } else { name }
 }
 
 /// Parses `20240315`, or `2024.03.15` as old devices write it.
-fn date(text: &str) -> Option<Date> {
+fn parse_date(text: &str) -> Option<Date> {
     Date::strptime("%Y%m%d", text.replace(['.', '-'], "")).ok()
 }
 
 /// Parses `10`, `1020`, `102030` or `102030.123`. Old devices write colons.
-fn time_of_day(text: &str) -> Option<Time> {
+fn parse_time(text: &str) -> Option<Time> {
     let digits = text.split('.').next()?.replace(':', "");
     Time::strptime("%H%M%S", format!("{digits:0<6}")).ok()
 }

@@ -14,16 +14,16 @@ const DATES: [(Tag, Tag); 2] =
     [(Tag::DateTimeOriginal, Tag::OffsetTimeOriginal), (Tag::DateTimeDigitized, Tag::OffsetTimeDigitized)];
 
 pub(super) fn taken_at(file: &FileWindow) -> Option<Moment> {
-    let mut reader = BufReader::new(file.first(SEARCHED_BYTES_MAX));
+    let mut reader = BufReader::new(file.prefix_window(SEARCHED_BYTES_MAX));
     // Many cameras write some field wrongly, which does not make their date wrong.
     let read = exif::Reader::new().continue_on_error(true).read_from_container(&mut reader);
     let fields = read.or_else(|failure| failure.distill_partial_result(|_| ())).ok()?;
-    DATES.into_iter().find_map(|(date, offset)| moment(&fields, date, offset))
+    DATES.into_iter().find_map(|(date, offset)| read_moment(&fields, date, offset))
 }
 
-fn moment(fields: &Exif, date: Tag, offset: Tag) -> Option<Moment> {
-    let mut at = exif::DateTime::from_ascii(text(fields, date)?).ok()?;
-    let offset = text(fields, offset).and_then(|offset| at.parse_offset(offset).ok()).and(at.offset);
+fn read_moment(fields: &Exif, date: Tag, offset: Tag) -> Option<Moment> {
+    let mut at = exif::DateTime::from_ascii(ascii_field(fields, date)?).ok()?;
+    let offset = ascii_field(fields, offset).and_then(|offset| at.parse_offset(offset).ok()).and(at.offset);
     let [month, day, hour, minute, second] = [at.month, at.day, at.hour, at.minute, at.second].map(u8::cast_signed);
     plausible_moment(
         DateTime::new(at.year.cast_signed(), month, day, hour, minute, second, 0).ok()?,
@@ -31,7 +31,7 @@ fn moment(fields: &Exif, date: Tag, offset: Tag) -> Option<Moment> {
     )
 }
 
-fn text(fields: &Exif, tag: Tag) -> Option<&[u8]> {
+fn ascii_field(fields: &Exif, tag: Tag) -> Option<&[u8]> {
     match &fields.get_field(tag, In::PRIMARY)?.value {
         Value::Ascii(texts) => texts.first().map(Vec::as_slice),
         _ => None,

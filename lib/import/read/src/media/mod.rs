@@ -29,10 +29,10 @@ const FILE_BYTES_MAX: u64 = 2 << 30;
 /// a node rejects, or the reason why the file cannot be read.
 pub fn read_image_file(name: &str, file: File) -> Result<AttachmentContent, Fault> {
     let stamp = FileStamp::from_metadata(&file.metadata().map_err(fault_of)?);
-    if names::is_clutter(name) || names::is_disc_index(name) {
+    if names::is_system_file(name) || names::is_disc_index(name) {
         return Err(Fault::NoClinicalData);
     }
-    match open(&ByteSource::Open(FileWindow::from_file(file, stamp)))? {
+    match open_media(&ByteSource::Open(FileWindow::from_file(file, stamp)))? {
         (FileType::DicomDirectory, _) => Err(Fault::NoClinicalData),
         (FileType::Refused(Fault::ImageFormat), _) => Err(Fault::ImageFormat),
         (_, content) => Ok(content),
@@ -40,29 +40,29 @@ pub fn read_image_file(name: &str, file: File) -> Result<AttachmentContent, Faul
 }
 
 /// Reads a whole file for its type, digest, date and patient.
-pub(crate) fn open(source: &ByteSource) -> Result<(FileType, AttachmentContent), Fault> {
+pub(crate) fn open_media(source: &ByteSource) -> Result<(FileType, AttachmentContent), Fault> {
     match source.bytes() {
         0 => Err(Fault::Empty),
-        1..=FILE_BYTES_MAX => read(source).map_err(fault_of),
+        1..=FILE_BYTES_MAX => read_media(source).map_err(fault_of),
         _ => Err(Fault::TooLarge),
     }
 }
 
-fn read(source: &ByteSource) -> io::Result<(FileType, AttachmentContent)> {
-    let window = source.window()?;
+fn read_media(source: &ByteSource) -> io::Result<(FileType, AttachmentContent)> {
+    let window = source.open_window()?;
     let bytes = window.length();
-    let head = ByteSource::Open(window.clone()).head(recognise::SAMPLE_BYTES)?;
+    let head = ByteSource::Open(window.clone()).read_head(recognise::SAMPLE_BYTES)?;
     let shape = recognise::detect_type(&head, bytes);
     let (taken_at, patient) = match shape {
         FileType::Image => (exif::taken_at(&window), None),
         FileType::Dicom => {
-            let header = dicom::Header::read(window.clone());
+            let header = dicom::DicomHeader::read(window.clone());
             (header.taken_at(), header.patient())
         }
         _ => (None, None),
     };
     // The digest comes last, because it fails if the file has changed. The readers above would treat that as a missing date.
-    let sha256 = digest(window.clone())?;
+    let sha256 = sha256_of(window.clone())?;
     let is_image = matches!(shape, FileType::Image | FileType::Dicom | FileType::DicomDirectory);
     Ok((
         shape,
@@ -78,7 +78,7 @@ fn read(source: &ByteSource) -> io::Result<(FileType, AttachmentContent)> {
     ))
 }
 
-fn digest(mut window: FileWindow) -> io::Result<[u8; 32]> {
+fn sha256_of(mut window: FileWindow) -> io::Result<[u8; 32]> {
     let mut digest = Sha256::new();
     let mut buffer = vec![0; window.length().min(256 << 10) as usize];
     loop {

@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 use super::*;
-use crate::export::tests::seeded;
+use crate::export::tests::seeded_config;
 use crate::item::PatientRef;
 use jiff::civil::datetime;
 use proptest::prelude::*;
@@ -13,7 +13,7 @@ const MORNING: Moment = Moment::Local(datetime(2024, 3, 15, 10, 20, 30, 0));
 /// The UTC instant of `MORNING` in Manaus.
 const MORNING_IN_UTC: Moment = Moment::Instant(1_710_512_430_000);
 
-fn examined(bytes: &[u8]) -> Result<AttachmentContent, Fault> {
+fn read_image_bytes(bytes: &[u8]) -> Result<AttachmentContent, Fault> {
     let mut file = tempfile::tempfile().unwrap();
     file.write_all(bytes).unwrap();
     read_image_file("x", file)
@@ -87,7 +87,7 @@ fn dicom_gives_its_date_and_patient_in_every_encoding() {
         deflated.write_all(&elements).unwrap();
         let deflated = with_preamble("1.2.840.10008.1.2.1.99", &deflated.finish().unwrap());
         for file in [with_preamble("1.2", &elements), deflated, elements] {
-            let content = examined(&file).unwrap();
+            let content = read_image_bytes(&file).unwrap();
             assert_eq!((content.is_image, content.taken), (true, Some(MORNING)), "{encoding:?}");
             assert_eq!(content.patient.as_ref(), Some(&wanted), "{encoding:?}");
         }
@@ -95,24 +95,28 @@ fn dicom_gives_its_date_and_patient_in_every_encoding() {
 }
 
 #[test]
-fn dicom_may_have_a_utc_offset_and_may_be_anonymous() {
+fn dicom_utc_offset_is_applied_and_anonymous_name_gives_no_patient() {
     let element = |tag, value: &str| Encoding::Explicit.element(tag, "LO", value.as_bytes());
     let study = [element(0x0008_0020, "2024.03.15"), element(0x0008_0030, "10:20:30"), element(0x0008_0201, "-0400")];
     for elements in [study.concat(), element(0x0008_002a, "20240315102030.5-0400")] {
-        assert_eq!(examined(&with_preamble("1.2", &elements)).unwrap().taken, Some(MORNING_IN_UTC));
+        assert_eq!(read_image_bytes(&with_preamble("1.2", &elements)).unwrap().taken, Some(MORNING_IN_UTC));
     }
     for name in ["", "^^^^", "Anonymized^Patient", "ANÔNIMO", "12345"] {
-        assert_eq!(examined(&dicom_of(name)).unwrap().patient, None, "{name}");
+        assert_eq!(read_image_bytes(&dicom_of(name)).unwrap().patient, None, "{name}");
     }
-    assert_eq!(examined(&dicom_of("SILVA^MARIA")).unwrap().patient.unwrap().cpf, "", "4711 is the device's own number");
+    assert_eq!(
+        read_image_bytes(&dicom_of("SILVA^MARIA")).unwrap().patient.unwrap().cpf,
+        "",
+        "4711 is the device's own number"
+    );
 }
 
 #[test]
 fn a_header_with_huge_lengths_or_endless_nesting_is_read_only_to_its_end() {
     let claim = [Encoding::Explicit.header(0x0010_0010, "UT", u32::MAX - 1), vec![b'A'; 100_000]].concat();
-    assert_eq!(examined(&with_preamble("1.2", &claim)).unwrap().patient.unwrap().name.len(), 300);
+    assert_eq!(read_image_bytes(&with_preamble("1.2", &claim)).unwrap().patient.unwrap().name.len(), 300);
     let nested = Encoding::Explicit.header(0x0008_1120, "SQ", u32::MAX).repeat(100_000);
-    assert_eq!(examined(&with_preamble("1.2", &nested)).unwrap().patient, None);
+    assert_eq!(read_image_bytes(&with_preamble("1.2", &nested)).unwrap().patient, None);
 }
 
 /// TIFF with the two fields of the camera's date.
@@ -159,7 +163,7 @@ fn a_picture_has_the_date_of_its_camera_unless_the_clock_was_never_set() {
         ("2999:03:15 10:20:30", "-04:00", None),
     ] {
         for (format, picture) in pictures(&tiff(date, offset)).iter().enumerate() {
-            let content = examined(picture).unwrap();
+            let content = read_image_bytes(picture).unwrap();
             assert_eq!((content.is_image, content.taken), (true, wanted), "{date} in format {format}");
             assert_eq!(content.sha256, <[u8; 32]>::from(Sha256::digest(picture)));
         }
@@ -169,14 +173,14 @@ fn a_picture_has_the_date_of_its_camera_unless_the_clock_was_never_set() {
 #[test]
 fn a_file_that_is_not_an_acceptable_image_is_reported() {
     let index = [[0; 128].as_slice(), b"DICM", &Encoding::Explicit.element(0x0002_0002, "UI", b"1.2.840.10008.1.3.10")];
-    assert_eq!(examined(&index.concat()).err(), Some(Fault::NoClinicalData));
-    assert_eq!(examined(b"GIF89a").err(), Some(Fault::ImageFormat));
-    assert_eq!(examined(b"").err(), Some(Fault::Empty));
-    assert!(!examined(b"%PDF-1.7").unwrap().is_image);
+    assert_eq!(read_image_bytes(&index.concat()).err(), Some(Fault::NoClinicalData));
+    assert_eq!(read_image_bytes(b"GIF89a").err(), Some(Fault::ImageFormat));
+    assert_eq!(read_image_bytes(b"").err(), Some(Fault::Empty));
+    assert!(!read_image_bytes(b"%PDF-1.7").unwrap().is_image);
 }
 
 proptest! {
-    #![proptest_config(seeded(500))]
+    #![proptest_config(seeded_config(500))]
 
     #[test]
     fn a_damaged_image_is_still_opened_whole(
@@ -189,7 +193,7 @@ proptest! {
             let at = at.index(file.len());
             file[at] = byte;
         }
-        let (_, content) = open(&ByteSource::Open(FileWindow::from_memory(file.clone().into()))).unwrap();
+        let (_, content) = open_media(&ByteSource::Open(FileWindow::from_memory(file.clone().into()))).unwrap();
         prop_assert_eq!(content.sha256, <[u8; 32]>::from(Sha256::digest(&file)));
     }
 }

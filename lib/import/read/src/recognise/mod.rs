@@ -3,7 +3,7 @@
 pub(crate) mod names;
 mod text;
 
-pub(crate) use text::is_bookkeeping;
+pub(crate) use text::is_export_metadata;
 
 use crate::fault::Fault;
 use crate::outline::Format;
@@ -91,7 +91,7 @@ fn picture_type(head: &[u8]) -> Option<FileType> {
     let is_other = starts_with_any(head, &OTHER_IMAGES)
         || has_bytes_at(head, 4, b"ftypavif")
         || has_bytes_at(head, 4, b"ftypavis");
-    match signatures::image_type(head) {
+    match signatures::detect_image_type(head) {
         Some(signatures::DICOM) if contains(&head[..head.len().min(256)], DICOMDIR_CLASS) => {
             Some(FileType::DicomDirectory)
         }
@@ -115,7 +115,7 @@ fn binary_type(head: &[u8]) -> Option<FileType> {
     } else if head.trim_ascii_start().starts_with(b"%PDF-") || has_bytes_at(head, 0, b"\xef\xbb\xbf%PDF-") {
         FileType::Pdf
     } else if has_bytes_at(head, 0, b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1") {
-        FileType::Document(compound_fault(head))
+        FileType::Document(compound_file_fault(head))
     } else if is_other_archive {
         FileType::Refused(Fault::ArchiveFormat)
     } else if is_database(head) {
@@ -132,7 +132,7 @@ fn is_tar(head: &[u8]) -> bool {
 }
 
 /// Classifies a compound file: the container of old office programs, which Excel also uses for a password-protected workbook.
-fn compound_fault(head: &[u8]) -> Fault {
+fn compound_file_fault(head: &[u8]) -> Fault {
     let has_stream = |name: &str| contains(head, &name.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>());
     if has_stream("EncryptedPackage") || has_stream("DataSpaces") {
         Fault::Encrypted

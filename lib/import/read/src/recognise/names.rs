@@ -3,7 +3,7 @@
 use crate::values;
 
 /// Whether file managers or office programs write a file of this name beside a user's files.
-pub(crate) fn is_clutter(file_name: &str) -> bool {
+pub(crate) fn is_system_file(file_name: &str) -> bool {
     const NAMES: [&str; 10] = [
         ".ds_store",
         ".plantao-refused",
@@ -27,7 +27,7 @@ pub(crate) fn is_disc_index(file_name: &str) -> bool {
 }
 
 /// Whether the folder belongs to an operating system or a tool. Files in the trash were deleted on purpose.
-pub(crate) fn is_clutter_folder(name: &str) -> bool {
+pub(crate) fn is_system_folder(name: &str) -> bool {
     const NAMES: [&str; 7] = [
         "__MACOSX",
         ".git",
@@ -42,7 +42,7 @@ pub(crate) fn is_clutter_folder(name: &str) -> bool {
 
 /// Whether the file describes the export itself. *Licença* is not matched, because the word also means a sick note.
 pub(crate) fn is_readme(file_name: &str) -> bool {
-    let stem = values::key(split_extension(file_name).0).replace(' ', "");
+    let stem = values::comparison_key(split_extension(file_name).0).replace(' ', "");
     ["readme", "leiame", "license", "licence", "copying"].contains(&stem.as_str())
 }
 
@@ -59,7 +59,7 @@ pub(crate) fn is_absolute(path: &str) -> bool {
 }
 
 pub(crate) fn has_extension(file_name: &str, ending: &str) -> bool {
-    split_extension(without_gzip(file_name)).1.eq_ignore_ascii_case(ending)
+    split_extension(without_gzip_extension(file_name)).1.eq_ignore_ascii_case(ending)
 }
 
 /// Splits a file name into its stem and extension. The `.2024` of `15.03.2024` is not an extension.
@@ -71,7 +71,7 @@ pub(crate) fn split_extension(file_name: &str) -> (&str, &str) {
     file_name.rsplit_once('.').filter(|(_, ending)| is_ending(ending)).unwrap_or((file_name, ""))
 }
 
-pub(crate) fn without_gzip(file_name: &str) -> &str {
+pub(crate) fn without_gzip_extension(file_name: &str) -> &str {
     let (stem, ending) = split_extension(file_name);
     if ending.eq_ignore_ascii_case("gz") { stem } else { file_name }
 }

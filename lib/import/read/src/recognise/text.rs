@@ -28,7 +28,7 @@ const LABEL_BYTES_MAX: usize = 80;
 
 /// `is_whole` says that `head` is all of the file.
 pub(super) fn text_type(head: &[u8], is_whole: bool) -> FileType {
-    let decoded = encoding::decode(head);
+    let decoded = encoding::decode_sample(head);
     let text = decoded.trim_start();
     if text.is_empty() && is_whole {
         return FileType::Refused(Fault::Empty);
@@ -92,14 +92,14 @@ fn is_list_of_checksums(text: &str, is_whole: bool) -> bool {
 }
 
 /// Whether a JSON text without FHIR only describes an export: its counts, or the manifest of Bulk Data.
-pub(crate) fn is_bookkeeping(text: &str) -> bool {
+pub(crate) fn is_export_metadata(text: &str) -> bool {
     let Ok(value @ Value::Object(_)) = serde_json::from_str(text) else { return false };
     let is_manifest = value.get("transactionTime").is_some() && value.get("output").is_some();
     is_manifest || is_impersonal(&value)
 }
 
 fn is_impersonal(value: &Value) -> bool {
-    let is_personal = |key: &str| PERSONAL_WORDS.iter().any(|word| values::key(key).contains(word));
+    let is_personal = |key: &str| PERSONAL_WORDS.iter().any(|word| values::comparison_key(key).contains(word));
     // `"patients": 28` is a count, but a CPF may be written as a number.
     let is_count = |value: &Value| value.as_u64().is_some_and(|number| number < 100_000_000);
     match value {

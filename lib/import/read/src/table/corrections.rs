@@ -15,7 +15,7 @@ mod printing;
 use crate::fault::Fault;
 use crate::item::BookingStatus;
 use crate::outline::{ColumnMeaning, PartOutline, ReadStatus, TableKind};
-use crate::values::{self, DateOrder, key};
+use crate::values::{self, DateOrder, comparison_key};
 use plantao_text::Phrase;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -116,10 +116,10 @@ impl Corrections {
             DeTable::parse(text).map_err(|error| (CorrectionsFault::Syntax, error.span().unwrap_or_default()))?;
         let mut corrections = Self::default();
         for (name, value) in file.get_ref() {
-            match (corrections.general.set(name.get_ref(), value), value.get_ref().as_table()) {
+            match (corrections.general.set_from_toml(name.get_ref(), value), value.get_ref().as_table()) {
                 (Err((CorrectionsFault::UnknownKey, _)), Some(settings)) => {
                     let section = corrections.sections.entry(name.get_ref().to_string()).or_default();
-                    settings.iter().try_for_each(|(name, value)| section.set(name.get_ref(), value))?;
+                    settings.iter().try_for_each(|(name, value)| section.set_from_toml(name.get_ref(), value))?;
                 }
                 (outcome, _) => outcome?,
             }
@@ -150,12 +150,12 @@ impl Corrections {
     }
 
     /// Sets how the notes on a part's cells are treated.
-    pub fn set_notes(&mut self, part_name: &str, answer: MarkAnswer) {
+    pub fn set_notes_answer(&mut self, part_name: &str, answer: MarkAnswer) {
         self.sections.entry(part_name.to_owned()).or_default().notes = Some(answer);
     }
 
     /// Sets how a part's struck-through rows are treated.
-    pub fn set_struck(&mut self, part_name: &str, answer: MarkAnswer) {
+    pub fn set_struck_rows_answer(&mut self, part_name: &str, answer: MarkAnswer) {
         self.sections.entry(part_name.to_owned()).or_default().struck = Some(answer);
     }
 
@@ -172,11 +172,11 @@ impl Corrections {
     pub fn for_next_export(&self, outlines: &[PartOutline]) -> Self {
         let mut sections = self.earlier.clone();
         // A reversed answer is not saved, because a later export may be too small to show that it is reversed.
-        let is_reversed = |outline: &PartOutline| matches!(&outline.verdict, ReadStatus::Unread(problem, _) if problem.fault == Fault::MostlyEnded);
+        let is_reversed = |outline: &PartOutline| matches!(&outline.status, ReadStatus::Unread(problem, _) if problem.fault == Fault::MostlyEnded);
         let outlines = outlines.iter().filter(|outline| !is_reversed(outline));
         for (name, layout) in outlines.filter_map(|outline| Some((&outline.name, outline.table.as_ref()?))) {
             let mut section = self.section_for(name);
-            let titles = layout.columns.iter().map(|column| key(&column.title)).enumerate();
+            let titles = layout.columns.iter().map(|column| comparison_key(&column.title)).enumerate();
             let titled = titles.filter_map(|(at, title)| Some((section.meaning(at, &title)?, title)));
             section.columns =
                 titled.filter(|(_, title)| !title.is_empty()).map(|(meaning, title)| (title, meaning)).collect();
@@ -197,11 +197,12 @@ impl Corrections {
     }
 
     /// Returns the sections that match no table, and the titles that set no column's meaning.
-    pub fn unused(&self, outlines: &[PartOutline]) -> Vec<String> {
+    pub fn unused_corrections(&self, outlines: &[PartOutline]) -> Vec<String> {
         let named = self.sections.iter().map(|(name, section)| (Some(name), section));
         let mut unused = Vec::new();
         for (name, section) in [(None, &self.general)].into_iter().chain(named) {
-            let parts = || outlines.iter().filter(|outline| name.is_none_or(|name| names_part(name, &outline.name)));
+            let parts =
+                || outlines.iter().filter(|outline| name.is_none_or(|name| section_matches_part(name, &outline.name)));
             if let Some(name) = name.filter(|_| parts().next().is_none()) {
                 unused.push(name.clone());
                 continue;
@@ -209,7 +210,9 @@ impl Corrections {
             for (title, meaning) in &section.columns {
                 let tables = parts().filter_map(|outline| outline.table.as_deref());
                 let mut columns = tables.flat_map(|layout| layout.columns.iter().enumerate());
-                if !columns.any(|(at, column)| names_column(title, at, &column.title) && column.meaning == *meaning) {
+                if !columns
+                    .any(|(at, column)| key_matches_column(title, at, &column.title) && column.meaning == *meaning)
+                {
                     unused.push(name.map_or_else(|| title.clone(), |name| format!("{name}: {title}")));
                 }
             }
@@ -219,7 +222,8 @@ impl Corrections {
 
     /// Merges all sections that apply to one part. A longer section name overrides a shorter one.
     pub(super) fn section_for(&self, part_name: &str) -> TableCorrections {
-        let mut matching: Vec<_> = self.sections.iter().filter(|(name, _)| names_part(name, part_name)).collect();
+        let mut matching: Vec<_> =
+            self.sections.iter().filter(|(name, _)| section_matches_part(name, part_name)).collect();
         matching.sort_by_key(|(name, _)| name.len());
         let pattern = values::name_pattern(part_name.rsplit('/').next().unwrap_or(part_name));
         let mut all = self.earlier.get(&pattern).cloned().unwrap_or_default();
@@ -237,7 +241,7 @@ impl Corrections {
 }
 
 /// Whether a section name matches a part by its path, file, workbook or sheet. A `*` in the name matches any number.
-fn names_part(name: &str, part_name: &str) -> bool {
+fn section_matches_part(name: &str, part_name: &str) -> bool {
     let spelled = if name.contains('*') { values::name_pattern } else { str::to_lowercase };
     let name = spelled(&name.replace('\\', "/"));
     let part = spelled(part_name);
@@ -246,10 +250,10 @@ fn names_part(name: &str, part_name: &str) -> bool {
     ends_so(&part) || part.rsplit_once('#').is_some_and(|(workbook, _)| ends_so(workbook))
 }
 
-fn names_column(name: &str, at: usize, title: &str) -> bool {
+fn key_matches_column(name: &str, at: usize, title: &str) -> bool {
     match name.strip_prefix('#').and_then(|number| number.parse::<usize>().ok()) {
         Some(number) => number == at + 1,
-        None => key(name) == key(title),
+        None => comparison_key(name) == comparison_key(title),
     }
 }
 
@@ -265,21 +269,21 @@ impl TableCorrections {
 
     /// `Some(None)` if the column is only to be kept.
     pub(super) fn meaning(&self, at: usize, title: &str) -> Option<Option<ColumnMeaning>> {
-        self.columns.iter().rev().find(|(name, _)| names_column(name, at, title)).map(|(_, meaning)| *meaning)
+        self.columns.iter().rev().find(|(name, _)| key_matches_column(name, at, title)).map(|(_, meaning)| *meaning)
     }
 
     /// Whether a correction names a column with this title.
     pub(super) fn has_title(&self, title: &str) -> bool {
-        self.columns.iter().any(|(name, _)| !name.starts_with('#') && key(name) == key(title))
+        self.columns.iter().any(|(name, _)| !name.starts_with('#') && comparison_key(name) == comparison_key(title))
     }
 
     pub(super) fn status(&self, word: &str) -> Option<BookingStatus> {
         self.statuses.get(word).copied()
     }
 
-    fn set(&mut self, name: &str, value: &Spanned<DeValue<'_>>) -> Result<(), FaultWithSpan> {
-        let word = word_of(value);
-        match (key(name).as_str(), value.get_ref().as_table()) {
+    fn set_from_toml(&mut self, name: &str, value: &Spanned<DeValue<'_>>) -> Result<(), FaultWithSpan> {
+        let word = normalised_word(value);
+        match (comparison_key(name).as_str(), value.get_ref().as_table()) {
             ("tipo" | "kind", None) if word == "ignorar" || word == "ignore" => self.is_ignored = true,
             ("tipo" | "kind", None) => {
                 let kind =
@@ -298,11 +302,11 @@ impl TableCorrections {
                 let minutes = minutes.filter(|minutes| (1..=BOOKING_MINUTES_MAX).contains(minutes));
                 self.minutes = Some(minutes.ok_or((CorrectionsFault::BadDuration, value.span()))?);
             }
-            ("anotacoes" | "notes", None) => self.notes = Some(mark_answer(value)?),
-            ("riscadas" | "struck", None) => self.struck = Some(mark_answer(value)?),
+            ("anotacoes" | "notes", None) => self.notes = Some(parse_mark_answer(value)?),
+            ("riscadas" | "struck", None) => self.struck = Some(parse_mark_answer(value)?),
             ("colunas" | "columns", Some(columns)) => {
                 for (title, value) in columns {
-                    let meaning = match word_of(value).as_str() {
+                    let meaning = match normalised_word(value).as_str() {
                         "guardar" | "keep" => None,
                         word => Some(
                             ColumnMeaning::from_name(word).ok_or((CorrectionsFault::UnknownMeaning, value.span()))?,
@@ -313,8 +317,8 @@ impl TableCorrections {
             }
             ("situacoes" | "statuses", Some(statuses)) => {
                 for (word, value) in statuses {
-                    let status =
-                        values::status(&word_of(value)).ok_or((CorrectionsFault::UnknownStatus, value.span()))?;
+                    let status = values::parse_status(&normalised_word(value))
+                        .ok_or((CorrectionsFault::UnknownStatus, value.span()))?;
                     self.statuses.insert(values::key_or_symbol(word.get_ref()), status);
                 }
             }
@@ -324,8 +328,8 @@ impl TableCorrections {
     }
 }
 
-fn mark_answer(value: &Spanned<DeValue<'_>>) -> Result<MarkAnswer, FaultWithSpan> {
-    match word_of(value).as_str() {
+fn parse_mark_answer(value: &Spanned<DeValue<'_>>) -> Result<MarkAnswer, FaultWithSpan> {
+    match normalised_word(value).as_str() {
         "importar" | "import" => Ok(MarkAnswer::Import),
         "ignorar" | "ignore" => Ok(MarkAnswer::Ignore),
         _ => Err((CorrectionsFault::UnknownKey, value.span())),
@@ -333,6 +337,6 @@ fn mark_answer(value: &Spanned<DeValue<'_>>) -> Result<MarkAnswer, FaultWithSpan
 }
 
 /// Returns a string value in normalised form, and the empty string for any other value.
-fn word_of(value: &Spanned<DeValue<'_>>) -> String {
-    key(value.get_ref().as_str().unwrap_or_default())
+fn normalised_word(value: &Spanned<DeValue<'_>>) -> String {
+    comparison_key(value.get_ref().as_str().unwrap_or_default())
 }

@@ -18,22 +18,22 @@ pub(crate) mod survey;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use columns::numbering::share_numbering;
+pub(crate) use columns::numbering::share_number_format;
 pub use corrections::{Corrections, CorrectionsError, CorrectionsFault, MarkAnswer};
 pub use entries::fields::chart_alias;
 pub use plantao_import_words::titles::is_chart_number;
 pub use source::cells::escape_formula;
-pub(crate) use source::csv_file::csv;
+pub(crate) use source::csv_file::csv_rows;
 pub(crate) use source::rows::RowSource;
 pub(crate) use source::workbook::Workbook;
-pub(crate) use survey::{TableSurvey, survey};
+pub(crate) use survey::{TableSurvey, survey_table};
 
-use crate::Sink;
+use crate::EntrySink;
 use crate::fault::Fault;
 use crate::item::{DirectoryRef, ExportEntry, ExportPosition, PatientRef, Phase};
 use crate::outline::{ColumnMeaning, TableKind};
 use columns::header::Heading;
-use columns::numbering::Numbering;
+use columns::numbering::PatientNumberFormat;
 use corrections::TableCorrections;
 use entries::fields::RowFields;
 use plantao_import_words::titles;
@@ -55,20 +55,20 @@ pub(crate) struct Table {
     header_line: u32,
     headings: Vec<Heading>,
     /// The indices of the columns that have a meaning, in an order that does not depend on their positions.
-    ranked: Vec<usize>,
+    ranked_columns: Vec<usize>,
     corrections: TableCorrections,
     /// The table lists patients, with a row for each visit.
     has_visits: bool,
     /// The prefix of the ids of the table's records.
     id_prefix: Option<&'static str>,
     /// How patient numbers are written: in this table if it lists patients, otherwise in the export's tables of patients.
-    numbering: Numbering,
-    /// The same as `open_line` in the table's [`TableLayout`](crate::TableLayout).
-    open_line: Option<u32>,
+    numbering: PatientNumberFormat,
+    /// The same as `unterminated_line` in the table's [`TableLayout`](crate::TableLayout).
+    unterminated_line: Option<u32>,
     /// The default professional for rows that name none.
     default_practitioner: Option<DirectoryRef>,
     /// The id column numbers the patients, not the bookings.
-    ids_number_patients: bool,
+    ids_are_patient_numbers: bool,
     /// The sex column uses H and M, for *homem* and *mulher*.
     has_h_for_men: bool,
     /// The export has no table of patients.
@@ -85,23 +85,23 @@ impl Table {
         corrections: TableCorrections,
         has_visits: bool,
     ) -> Self {
-        let mut ranked: Vec<usize> = (0..headings.len()).filter(|at| headings[*at].sense.is_some()).collect();
-        ranked.sort_by_key(|at| (headings[*at].sense.map(|sense| sense.rank), &headings[*at].key));
+        let mut ranked_columns: Vec<usize> = (0..headings.len()).filter(|at| headings[*at].sense.is_some()).collect();
+        ranked_columns.sort_by_key(|at| (headings[*at].sense.map(|sense| sense.rank), &headings[*at].key));
         Self {
             kind,
             header_line,
             headings,
-            ranked,
+            ranked_columns,
             corrections,
             has_visits,
             id_prefix: None,
-            open_line: None,
+            unterminated_line: None,
             default_practitioner: None,
-            ids_number_patients: false,
+            ids_are_patient_numbers: false,
             has_h_for_men: false,
             is_without_patients: false,
             defers_questions: false,
-            numbering: Numbering::default(),
+            numbering: PatientNumberFormat::default(),
         }
     }
 
@@ -109,7 +109,7 @@ impl Table {
         self.kind
     }
 
-    fn has(&self, meaning: ColumnMeaning) -> bool {
+    fn has_meaning(&self, meaning: ColumnMeaning) -> bool {
         self.headings.iter().any(|heading| heading.meaning() == Some(meaning))
     }
 
@@ -118,7 +118,7 @@ impl Table {
     }
 
     /// Passes the entries of all rows to the sink. One row may give several, such as a patient and an allergy.
-    pub(crate) fn read(&self, part: u32, rows: &mut dyn RowSource, files: FindFile, sink: Sink) -> io::Result<()> {
+    pub(crate) fn read(&self, part: u32, rows: &mut dyn RowSource, files: FindFile, sink: EntrySink) -> io::Result<()> {
         let phase = match self.kind {
             TableKind::Patients => Phase::Patients,
             TableKind::Practitioners => Phase::Practitioners,
@@ -129,24 +129,24 @@ impl Table {
         let mut visitors = entries::people::SeenPatients::default();
         let mut attached = HashMap::new();
         self.for_each_row(rows, &mut |row| {
-            let place = ExportPosition { part, line: row.line };
-            entries::files::claim(self, &row, files);
+            let position = ExportPosition { part, line: row.line };
+            entries::files::claim_file(self, &row, files);
             if row.marks.is_struck && self.corrections.struck == Some(MarkAnswer::Ignore) {
                 return ControlFlow::Continue(());
             }
-            let entries = RowFields::new(self, &row, place, files).and_then(|mut fields| {
+            let entries = RowFields::new(self, &row, position, files).and_then(|mut fields| {
                 match self.kind {
                     TableKind::Patients => entries::people::read_patient(&mut fields, &mut visitors),
                     TableKind::Practitioners => entries::people::read_practitioner(&mut fields),
-                    TableKind::Agenda => entries::agenda::read(&mut fields),
-                    TableKind::Records => entries::records::read(&mut fields),
-                    TableKind::Files => entries::files::read(&mut fields, &mut attached),
+                    TableKind::Agenda => entries::agenda::read_agenda_row(&mut fields),
+                    TableKind::Records => entries::records::read_record_row(&mut fields),
+                    TableKind::Files => entries::files::read_file_row(&mut fields, &mut attached),
                 }?;
                 Ok(fields.into_entries())
             });
             match entries {
                 Ok(entries) => entries.into_iter().try_for_each(|(phase, entry)| sink(phase, entry)),
-                Err(problem) => sink(phase, ExportEntry::new(place, Err(problem))),
+                Err(problem) => sink(phase, ExportEntry::new(position, Err(problem))),
             }
         })
     }
@@ -164,9 +164,10 @@ impl Table {
         visit: &mut dyn FnMut(PatientRef) -> ControlFlow<()>,
     ) -> io::Result<()> {
         self.for_each_row(rows, &mut |row| {
-            let place = ExportPosition { part: 0, line: row.line };
+            let position = ExportPosition { part: 0, line: row.line };
             let row = Row { fault: None, ..row };
-            let fields = is_wanted(row.line).then(|| RowFields::new(self, &row, place, &|_| Err(Fault::NoFile)).ok());
+            let fields =
+                is_wanted(row.line).then(|| RowFields::new(self, &row, position, &|_| Err(Fault::NoFile)).ok());
             let who = fields.flatten().and_then(|mut fields| fields.take_patient_ref().ok()?);
             who.map_or(ControlFlow::Continue(()), &mut *visit)
         })
@@ -181,17 +182,18 @@ impl Table {
         // A row waits for the next one, which may be the rest of its text.
         let mut waiting = None::<Row>;
         rows.visit_rows(&mut |mut row| {
-            let continues = self.may_continue(&row) && waiting.as_ref().is_some_and(|last| self.ends_in_text(last));
+            let continues =
+                self.may_continue_previous_row(&row) && waiting.as_ref().is_some_and(|last| self.ends_in_text(last));
             if row.line <= self.header_line
                 || row.is_empty()
                 || row.is_footer(continues)
-                || columns::header::is_repeated(&self.headings, &row)
+                || columns::header::is_repeated_header(&self.headings, &row)
             {
                 return ControlFlow::Continue(());
             }
             let is_full = row.cells.len() >= width;
-            let has_extra =
-                row.cells.iter().skip(self.headings.len()).any(|cell| !cell.trim().is_empty()) || self.is_cut(&row);
+            let has_extra = row.cells.iter().skip(self.headings.len()).any(|cell| !cell.trim().is_empty())
+                || self.is_text_cut_by_separator(&row);
             match origin {
                 RowOrigin::Text if has_extra => row.fault = row.fault.or(Some(Fault::ExtraValues)),
                 // Some programs omit empty trailing values, but then in all rows. If only the last row is short, it is truncated.
@@ -201,9 +203,9 @@ impl Table {
                 RowOrigin::Text => {}
                 RowOrigin::Sheet { counts_from_1904, .. } => {
                     if counts_from_1904 {
-                        self.count_days_from_1900(&mut row);
+                        self.convert_to_1900_epoch(&mut row);
                     }
-                    self.respell(&mut row);
+                    self.normalise_patient_number(&mut row);
                 }
             }
             are_rows_full = Some(is_full && are_rows_full != Some(false));
@@ -219,7 +221,7 @@ impl Table {
     }
 
     /// Some programs omit empty trailing values, so a short row is one of its own unless it lacks its date.
-    fn may_continue(&self, row: &Row) -> bool {
+    fn may_continue_previous_row(&self, row: &Row) -> bool {
         let date = self.headings.iter().position(|heading| heading.meaning() == Some(ColumnMeaning::Date));
         match row.continuation {
             Some(Continuation::LackingValues) => date.is_some_and(|column| {
@@ -230,7 +232,7 @@ impl Table {
     }
 
     /// Whether a separator without quotes has cut a row's clinical text, and pushed an empty value beyond the titles.
-    fn is_cut(&self, row: &Row) -> bool {
+    fn is_text_cut_by_separator(&self, row: &Row) -> bool {
         row.cells.len() > self.headings.len() && row.cut_at.is_some_and(|column| self.is_clinical_text(column))
     }
 
@@ -246,11 +248,11 @@ impl Table {
     }
 
     /// Converts dates from the 1904 epoch to the 1900 epoch. A date in a cell without a date format is a bare number of days.
-    fn count_days_from_1900(&self, row: &mut Row) {
+    fn convert_to_1900_epoch(&self, row: &mut Row) {
         for (heading, cell) in self.headings.iter().zip(&mut row.cells) {
-            let days = source::cells::number(cell).filter(|days| (2400.0..100_000.0).contains(days));
+            let days = source::cells::parse_number(cell).filter(|days| (2400.0..100_000.0).contains(days));
             if let Some(days) =
-                days.filter(|_| heading.meaning().is_some_and(ColumnMeaning::is_dated) || heading.names_date())
+                days.filter(|_| heading.meaning().is_some_and(ColumnMeaning::may_hold_dates) || heading.is_date_title())
             {
                 *cell = source::workbook::number_text(days + DAYS_FROM_1900_TO_1904);
             }

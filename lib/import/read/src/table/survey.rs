@@ -1,7 +1,7 @@
 //! The first pass over a table: its header, its kind, and whether its dates can be read without a guess.
 
 use super::columns::header::{ColumnMatching, HeaderScore, Heading};
-use super::columns::numbering::Numbering;
+use super::columns::numbering::PatientNumberFormat;
 use super::columns::questions::ColumnConventions;
 use super::columns::value_patterns::ColumnStats;
 use super::columns::{doubts, header, kind, questions};
@@ -28,13 +28,13 @@ pub(crate) struct TableSurvey {
 }
 
 impl TableSurvey {
-    pub(crate) const fn without_header(verdict: ReadStatus) -> Self {
-        Self { layout: None, table: Err(verdict), unread: None }
+    pub(crate) const fn without_header(status: ReadStatus) -> Self {
+        Self { layout: None, table: Err(status), unread: None }
     }
 }
 
 /// Reads the first rows, and then all rows. `name` is the name in the part's outline.
-pub(crate) fn survey(name: &str, rows: &mut dyn RowSource, corrections: &Corrections) -> io::Result<TableSurvey> {
+pub(crate) fn survey_table(name: &str, rows: &mut dyn RowSource, corrections: &Corrections) -> io::Result<TableSurvey> {
     let defers_questions = corrections.defers_questions;
     let corrections = corrections.section_for(name);
     let origin = rows.origin();
@@ -48,17 +48,17 @@ pub(crate) fn survey(name: &str, rows: &mut dyn RowSource, corrections: &Correct
         _ if let Some(line) = garbled => ReadStatus::Unread(Fault::Garbled.into(), line),
         _ => ReadStatus::Unread(fault.into(), line),
     };
-    let Some(mut at) = header::find(&first, &corrections) else {
+    let Some(mut at) = header::find_header_row(&first, &corrections) else {
         let fault = if first.is_empty() { Fault::Empty } else { Fault::UnknownTable };
         return Ok(TableSurvey::without_header(without_kind(fault, 0)));
     };
-    if header::is_data(&first[at]) {
+    if header::is_data_row(&first[at]) {
         at = insert_numbered_header(&mut first);
     }
     let mut samples = first.split_off(at + 1);
     let header = &first[at];
     let mut headings: Vec<Heading> = header.cells.iter().map(|cell| Heading::new(cell)).collect();
-    samples.retain(|row| !row.is_footer(false) && !header::is_repeated(&headings, row));
+    samples.retain(|row| !row.is_footer(false) && !header::is_repeated_header(&headings, row));
     let samples = &samples[..];
     let kind = match header.fault {
         Some(fault) => Err(fault),
@@ -75,11 +75,11 @@ pub(crate) fn survey(name: &str, rows: &mut dyn RowSource, corrections: &Correct
         Ok(kind) => kind,
         Err(fault) => {
             let layout = Some(build_layout(None, header.line, &headings, samples));
-            let verdict = without_kind(fault, header.line);
+            let status = without_kind(fault, header.line);
             return Ok(TableSurvey {
                 layout,
-                unread: as_records.filter(|_| matches!(verdict, ReadStatus::Unread(..))),
-                table: Err(verdict),
+                unread: as_records.filter(|_| matches!(status, ReadStatus::Unread(..))),
+                table: Err(status),
             });
         }
     };
@@ -120,18 +120,18 @@ pub(crate) fn survey(name: &str, rows: &mut dyn RowSource, corrections: &Correct
         .questions
         .table_problems
         .extend(layout.questions.is_kind_in_doubt.then(|| Problem::from(Fault::DoubtfulKind)));
-    let open_line = table.as_ref().ok().and_then(|table| table.open_line);
+    let open_line = table.as_ref().ok().and_then(|table| table.unterminated_line);
     let unread = as_records.filter(|_| {
         table.is_err()
             && (layout.questions.is_kind_in_doubt
                 || matches!(kind, TableKind::Patients | TableKind::Records | TableKind::Files))
     });
-    Ok(TableSurvey { layout: Some(TableLayout { open_line, ..layout }), table, unread })
+    Ok(TableSurvey { layout: Some(TableLayout { unterminated_line: open_line, ..layout }), table, unread })
 }
 
 /// Gives a table without titles the header "Coluna 1", "Coluna 2", … above its first data row, and returns the header's index.
 fn insert_numbered_header(rows: &mut Vec<Row>) -> usize {
-    let index = rows.iter().position(header::is_data).unwrap_or_default();
+    let index = rows.iter().position(header::is_data_row).unwrap_or_default();
     let width = rows.iter().map(|row| row.cells.len()).max().unwrap_or_default();
     let cells = (1..=width).map(|nth| format!("Coluna {nth}")).collect();
     let line = rows[index].line.saturating_sub(1);
@@ -152,7 +152,7 @@ fn first_rows(rows: &mut dyn RowSource) -> io::Result<Vec<Row>> {
 
 fn build_layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading], first: &[Row]) -> TableLayout {
     let mut columns = vec![ColumnStats::default(); headings.len()];
-    first.iter().for_each(|row| count(&mut columns, headings, row));
+    first.iter().for_each(|row| count_row_cells(&mut columns, headings, row));
     let is_shown =
         |heading: &Heading| heading.sense.is_some() || !(heading.title.is_empty() || heading.is_added_by_importer);
     let width = headings
@@ -164,7 +164,7 @@ fn build_layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading],
     TableLayout {
         kind,
         header_line,
-        open_line: None,
+        unterminated_line: None,
         questions: TableQuestions {
             samples: columns.into_iter().map(|it| it.samples).collect(),
             ..TableQuestions::default()
@@ -173,23 +173,27 @@ fn build_layout(kind: Option<TableKind>, header_line: u32, headings: &[Heading],
     }
 }
 
-fn count(columns: &mut [ColumnStats], headings: &[Heading], row: &Row) {
+fn count_row_cells(columns: &mut [ColumnStats], headings: &[Heading], row: &Row) {
     for (at, (census, heading)) in columns.iter_mut().zip(headings).enumerate() {
-        census.add(row.cells.get(at).map_or("", |cell| cell), heading.sense.is_none() && !heading.is_corrected);
+        census.count_cell(row.cells.get(at).map_or("", |cell| cell), heading.sense.is_none() && !heading.is_corrected);
     }
 }
 
 /// Returns the name of a column that this kind of table requires and that is missing.
 fn missing_column(kind: TableKind, matching: &ColumnMatching) -> Option<&'static str> {
     match kind {
-        TableKind::Patients | TableKind::Practitioners => (!matching.has(ColumnMeaning::Name)).then_some("name"),
+        TableKind::Patients | TableKind::Practitioners => {
+            (!matching.has_meaning(ColumnMeaning::Name)).then_some("name")
+        }
         _ if !matching.has_patient()
-            && !matching.has(ColumnMeaning::Block)
+            && !matching.has_meaning(ColumnMeaning::Block)
             && !header::is_calendar(&matching.headings) =>
         {
             Some("patient")
         }
-        TableKind::Agenda => (matching.count(&[ColumnMeaning::Date, ColumnMeaning::Start]) == 0).then_some("date"),
+        TableKind::Agenda => {
+            (matching.count_meanings(&[ColumnMeaning::Date, ColumnMeaning::Start]) == 0).then_some("date")
+        }
         TableKind::Records
             if matching
                 .headings
@@ -199,10 +203,10 @@ fn missing_column(kind: TableKind, matching: &ColumnMatching) -> Option<&'static
             None
         }
         TableKind::Records => {
-            (matching.count(&[ColumnMeaning::Text, ColumnMeaning::Service, ColumnMeaning::Allergies]) == 0)
+            (matching.count_meanings(&[ColumnMeaning::Text, ColumnMeaning::Service, ColumnMeaning::Allergies]) == 0)
                 .then_some("text")
         }
-        TableKind::Files => (!matching.has(ColumnMeaning::File)).then_some("file"),
+        TableKind::Files => (!matching.has_meaning(ColumnMeaning::File)).then_some("file"),
     }
 }
 
@@ -215,14 +219,14 @@ fn check_rows(
 ) -> io::Result<Option<(Problem, u32)>> {
     let mut conventions = ColumnConventions::default();
     let mut columns = vec![ColumnStats::default(); table.headings.len()];
-    let mut proofs = vec![DateOrderEvidence::default(); table.headings.len()];
+    let mut evidence = vec![DateOrderEvidence::default(); table.headings.len()];
     let mut width = table.headings.len();
     let mut second_header = None;
-    let mut numbering = Numbering::default();
+    let mut numbering = PatientNumberFormat::default();
     let mut open_line = None;
     table.for_each_row(rows, &mut |row| {
         if table.kind == TableKind::Patients {
-            numbering.add(table, &row);
+            numbering.observe_row(table, &row);
         }
         width = width.max(row.cells.len());
         open_line = row.is_unterminated.then_some(row.line);
@@ -232,9 +236,9 @@ fn check_rows(
         }
         if row.fault.is_none() {
             questions::add_row_questions(questions, table, &row);
-            conventions.add(table, &row);
-            count(&mut columns, &table.headings, &row);
-            proofs.iter_mut().zip(&row.cells).for_each(|(proofs, cell)| proofs.add(cell, row.line));
+            conventions.observe_row(table, &row);
+            count_row_cells(&mut columns, &table.headings, &row);
+            evidence.iter_mut().zip(&row.cells).for_each(|(evidence, cell)| evidence.observe_cell(cell, row.line));
         }
         ControlFlow::Continue(())
     })?;
@@ -243,25 +247,27 @@ fn check_rows(
         it.is_corrected && matches!(it.meaning(), Some(ColumnMeaning::Death | ColumnMeaning::Cancellation))
     };
     let reversed =
-        table.headings.iter().zip(&columns).position(|(it, census)| ends_row(it) && census.says_alive(&it.key));
-    let reversed = reversed.map(|at| (super::columns::doubts::problem(Fault::MostlyEnded, at), table.header_line));
+        table.headings.iter().zip(&columns).position(|(it, census)| ends_row(it) && census.yes_means_alive(&it.key));
+    let reversed =
+        reversed.map(|at| (super::columns::doubts::problem_in_column(Fault::MostlyEnded, at), table.header_line));
     questions.samples = columns.into_iter().map(|census| census.samples).collect();
-    (table.numbering, table.open_line) = (numbering, open_line);
-    (table.ids_number_patients, table.has_h_for_men) = (conventions.ids_number_patients(), conventions.has_h_for_men());
+    (table.numbering, table.unterminated_line) = (numbering, open_line);
+    (table.ids_are_patient_numbers, table.has_h_for_men) =
+        (conventions.ids_are_patient_numbers(), conventions.has_h_for_men());
     if rows.origin() != RowOrigin::Text {
         table.headings.resize(width, Heading::new(""));
     }
     // The rows of a second table would be read under the titles of the first.
     let second_table = second_header.map(|line| (Fault::SecondHeader.into(), line));
-    Ok(second_table.or(reversed).or_else(|| doubt_about_dates(table, &proofs)))
+    Ok(second_table.or(reversed).or_else(|| date_order_problem(table, &evidence)))
 }
 
 fn is_header(row: &Row, corrections: &TableCorrections) -> bool {
     let has_digit = row.cells.iter().any(|cell| cell.contains(|c: char| c.is_ascii_digit()));
     // A data row such as "Eva; Médico; Dentista" also has two known titles.
-    let begins_with_title = || row.filled().next().is_some_and(titles::is_known);
+    let begins_with_title = || row.filled_cells().next().is_some_and(titles::is_known_title);
     !has_digit
-        && row.filled().nth(1).is_some()
+        && row.filled_cells().nth(1).is_some()
         && begins_with_title()
         && HeaderScore::rate(row, corrections).is_certain()
 }
@@ -276,7 +282,7 @@ struct DateOrderEvidence {
 }
 
 impl DateOrderEvidence {
-    fn add(&mut self, cell: &str, line: u32) {
+    fn observe_cell(&mut self, cell: &str, line: u32) {
         let cell = cell.trim().trim_start_matches("=\"").trim_end_matches('"');
         // Checking the first two numbers avoids running the date parser on most cells.
         let mut numbers = cell.split(['/', '-', '.']).map(|number| number.parse::<u8>().ok());
@@ -289,19 +295,19 @@ impl DateOrderEvidence {
                 return;
             }
         };
-        if proof.is_none() && values::date_order(cell) == Some(order) {
+        if proof.is_none() && values::proven_date_order(cell) == Some(order) {
             *proof = Some(line);
         }
     }
 }
 
-fn doubt_about_dates(table: &Table, proofs: &[DateOrderEvidence]) -> Option<(Problem, u32)> {
+fn date_order_problem(table: &Table, evidence: &[DateOrderEvidence]) -> Option<(Problem, u32)> {
     let problem = |fault, at: usize, line| Some((Problem { fault, column: u16::try_from(at).ok() }, line));
-    let is_dated = |at: &usize| table.headings[*at].meaning().is_some_and(ColumnMeaning::is_dated);
-    let (dated, others): (Vec<usize>, Vec<usize>) = (0..proofs.len()).partition(is_dated);
+    let is_dated = |at: &usize| table.headings[*at].meaning().is_some_and(ColumnMeaning::may_hold_dates);
+    let (dated, others): (Vec<usize>, Vec<usize>) = (0..evidence.len()).partition(is_dated);
     let order = table.corrections.date_order();
     for &at in &dated {
-        match (proofs[at].day_first, proofs[at].month_first, order) {
+        match (evidence[at].day_first, evidence[at].month_first, order) {
             (Some(_), Some(line), DateOrder::DayFirst) | (Some(line), _, DateOrder::MonthFirst) => {
                 return problem(Fault::MixedDates, at, line);
             }
@@ -310,8 +316,8 @@ fn doubt_about_dates(table: &Table, proofs: &[DateOrderEvidence]) -> Option<(Pro
         }
     }
     // If the matched date columns prove no order, a column such as "Data de cadastro" shows how the program writes dates.
-    let is_open = dated.iter().any(|at| proofs[*at].is_ambiguous) && proofs.iter().all(|it| it.day_first.is_none());
-    let witness = others.into_iter().find_map(|at| Some((at, proofs[at].month_first?)));
+    let is_open = dated.iter().any(|at| evidence[*at].is_ambiguous) && evidence.iter().all(|it| it.day_first.is_none());
+    let witness = others.into_iter().find_map(|at| Some((at, evidence[at].month_first?)));
     let (at, line) = witness.filter(|_| is_open && order == DateOrder::DayFirst)?;
     problem(Fault::MonthFirst, at, line)
 }

@@ -4,7 +4,7 @@
 //!
 //! | the question | its function |
 //! |---|---|
-//! | a number or a CPF leads to this patient: is the item theirs? | [`weigh_reference`], then [`is_rival`] |
+//! | a number or a CPF leads to this patient: is the item theirs? | [`weigh_reference`], then [`is_competing_match`] |
 //! | a name fits these patients: whose is the item? | [`match_by_name`] |
 //! | a row of patients meets a stored one: are they one person? | [`compare_same_id`], [`compare_same_uuid`], [`compare_same_cpf`], [`is_correction`] |
 
@@ -24,29 +24,29 @@ pub(crate) struct Phones([u32; 3]);
 impl Phones {
     pub(super) fn from_values<'a>(written: impl IntoIterator<Item = &'a String>) -> Self {
         let mut phones = Self::default();
-        written.into_iter().for_each(|phone| phones.add(phone));
+        written.into_iter().for_each(|phone| phones.add_number(phone));
         phones
     }
 
-    pub(crate) fn add(&mut self, written: &str) {
+    pub(crate) fn add_number(&mut self, written: &str) {
         let digits: Vec<u32> = written.chars().rev().filter_map(|c| c.to_digit(10)).take(PHONE_DIGITS).collect();
         let number = digits.iter().rev().fold(0, |number, digit| number * 10 + digit);
-        if let Some(place) = self.0.iter_mut().find(|known| [0, number].contains(known)) {
-            *place = number;
+        if let Some(slot) = self.0.iter_mut().find(|known| [0, number].contains(known)) {
+            *slot = number;
         }
     }
 
-    fn all(self) -> impl Iterator<Item = u32> {
+    fn numbers(self) -> impl Iterator<Item = u32> {
         self.0.into_iter().filter(|number| *number != 0)
     }
 
     pub(crate) fn count(self) -> usize {
-        self.all().count()
+        self.numbers().count()
     }
 
     /// Whether the two sets share a number, or `None` if one of them is empty.
-    fn overlaps(self, other: Self) -> Option<bool> {
-        (self.count() > 0 && other.count() > 0).then(|| self.all().any(|number| other.0.contains(&number)))
+    fn shares_number(self, other: Self) -> Option<bool> {
+        (self.count() > 0 && other.count() > 0).then(|| self.numbers().any(|number| other.0.contains(&number)))
     }
 }
 
@@ -77,7 +77,7 @@ pub(crate) struct FieldMatches {
 }
 
 impl FieldMatches {
-    pub(super) fn contradicts(self) -> bool {
+    pub(super) fn has_contradiction(self) -> bool {
         self.name == Some(NameLikeness::Differs) || self.birth == Some(false) || self.cpf == Some(false)
     }
 
@@ -93,9 +93,9 @@ impl FieldMatches {
 
 impl PersonIdentity<'static> {
     fn new([civil, social]: [&str; 2], cpf: &str, birth_date: &str, phones: Phones) -> Self {
-        let mut names = names::normalize(civil);
+        let mut names = names::normalize_name(civil);
         if !social.is_empty() {
-            names = format!("{names}\n{}", names::normalize(social));
+            names = format!("{names}\n{}", names::normalize_name(social));
         }
         let cpf = cpf.parse().unwrap_or(0);
         let birth = birth_date.replace('-', "").parse().unwrap_or(0);
@@ -126,7 +126,7 @@ impl PersonIdentity<'_> {
     }
 
     /// Whether this name has at least two words, and all of them occur in the other's name.
-    pub(super) fn may_name(&self, other: &PersonIdentity<'_>) -> bool {
+    pub(super) fn name_words_occur_in(&self, other: &PersonIdentity<'_>) -> bool {
         self.name().contains(' ') && self.compare(other).name >= Some(NameLikeness::Shorter)
     }
 
@@ -153,7 +153,7 @@ impl PersonIdentity<'_> {
             name: likenesses.max().filter(|_| !self.name().is_empty()),
             birth: overlaps(ours.birth.into(), theirs.birth.into()),
             cpf: overlaps(ours.cpf, theirs.cpf),
-            phone: ours.phones.overlaps(theirs.phones),
+            phone: ours.phones.shares_number(theirs.phones),
         }
     }
 
@@ -168,7 +168,7 @@ impl PersonIdentity<'_> {
     }
 
     /// Whether a file's header may be about this person. No patient number backs the header, so a lone first name is not enough.
-    pub(crate) fn fits_header(&self, header: &PersonIdentity<'_>) -> bool {
+    pub(crate) fn matches_dicom_header(&self, header: &PersonIdentity<'_>) -> bool {
         let evidence = header.compare(self);
         let is_enough = evidence.name.is_none() || header.name().contains(' ') || evidence.is_confirmed();
         is_enough && weigh_reference(header, self) != ReferenceSupport::Against
@@ -179,8 +179,8 @@ impl PersonIdentity<'_> {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum ReferenceSupport {
     For,
-    /// The reference supports the patient, unless another patient [`is_rival`].
-    ForIfAlone,
+    /// The reference supports the patient, unless another patient [`is_competing_match`].
+    ForUnlessCompeting,
     Against,
 }
 
@@ -189,23 +189,23 @@ pub(super) fn weigh_reference(reference: &PersonIdentity<'_>, holder: &PersonIde
     let says = reference.numbers;
     let says_more = (says.birth != 0 && evidence.birth.is_none()) || (says.cpf != 0 && evidence.cpf.is_none());
     match evidence.name {
-        _ if evidence.contradicts() => ReferenceSupport::Against,
+        _ if evidence.has_contradiction() => ReferenceSupport::Against,
         // A son often has his father's name plus one word.
         Some(NameLikeness::Longer) if !evidence.is_confirmed() => ReferenceSupport::Against,
         Some(NameLikeness::Equal) if !says_more && evidence.phone != Some(false) => ReferenceSupport::For,
         None => ReferenceSupport::For,
-        Some(_) => ReferenceSupport::ForIfAlone,
+        Some(_) => ReferenceSupport::ForUnlessCompeting,
     }
 }
 
 /// Whether `other` fits a reference so well that its number may be mistyped.
-pub(super) fn is_rival(
+pub(super) fn is_competing_match(
     reference: &PersonIdentity<'_>,
     holder: &PersonIdentity<'_>,
     other: &PersonIdentity<'_>,
 ) -> bool {
     let (held, rival) = (reference.compare(holder), reference.compare(other));
-    if rival.contradicts() || !rival.has_whole_name() || (held.birth == Some(true) && rival.birth.is_none()) {
+    if rival.has_contradiction() || !rival.has_whole_name() || (held.birth == Some(true) && rival.birth.is_none()) {
         return false;
     }
     // Only the number can tell exact namesakes apart, however the reference spells their name.
@@ -238,7 +238,7 @@ pub(super) fn match_by_name(
     // Different valid CPFs mean two people. So do different telephones, if only a part of the name agrees.
     let may_be = |it: &FieldMatches| match it.cpf {
         Some(false) => it.has_whole_name() && it.birth == Some(true),
-        _ => it.has_whole_name() || it.is_confirmed() || (!it.contradicts() && it.phone != Some(false)),
+        _ => it.has_whole_name() || it.is_confirmed() || (!it.has_contradiction() && it.phone != Some(false)),
     };
     let all: Vec<(usize, FieldMatches)> =
         weighed().filter(|(_, it)| it.name > Some(NameLikeness::Differs) && may_be(it)).collect();
@@ -247,7 +247,7 @@ pub(super) fn match_by_name(
     let is_abbreviated = reference.name().contains('.');
     let rank = |it: &FieldMatches| {
         let is_exact = it.name == Some(NameLikeness::Equal) && !is_abbreviated;
-        (!it.contradicts(), it.is_confirmed(), it.has_whole_name(), is_exact)
+        (!it.has_contradiction(), it.is_confirmed(), it.has_whole_name(), is_exact)
     };
     let top = all.iter().map(|(_, it)| rank(it)).max();
     let mut best: Vec<_> = all.into_iter().filter(|(_, it)| Some(rank(it)) == top).collect();
@@ -261,12 +261,16 @@ pub(super) fn match_by_name(
     }
     let has_namesake = |patient: &PersonIdentity<'_>| {
         let own = patient.numbers.phones;
-        seen.all().filter(|phone| !own.0.contains(phone)).count() > usize::from(own.count() == 0)
+        seen.numbers().filter(|phone| !own.0.contains(phone)).count() > usize::from(own.count() == 0)
     };
     match best[..] {
         [] => NameMatch::Nobody,
-        [(at, it)] if it.is_confirmed() && !it.contradicts() && reference.name().contains(' ') => NameMatch::One(at),
-        [(at, it)] if it.has_whole_name() && !it.contradicts() && it.phone.unwrap_or(!has_namesake(&patients[at])) => {
+        [(at, it)] if it.is_confirmed() && !it.has_contradiction() && reference.name().contains(' ') => {
+            NameMatch::One(at)
+        }
+        [(at, it)]
+            if it.has_whole_name() && !it.has_contradiction() && it.phone.unwrap_or(!has_namesake(&patients[at])) =>
+        {
             NameMatch::One(at)
         }
         _ if best.iter().any(|(_, it)| it.has_whole_name() || it.is_confirmed() || it.phone == Some(true)) => {
@@ -317,7 +321,7 @@ pub(super) fn compare_same_id(ours: &PersonIdentity<'_>, theirs: &PersonIdentity
 pub(super) fn compare_same_uuid(ours: &PersonIdentity<'_>, theirs: &PersonIdentity<'_>) -> IdentityMatch {
     let evidence = ours.compare(theirs);
     let is_namesake = evidence.name == Some(NameLikeness::Equal) && ours.name().contains(' ');
-    let is_uncontested = is_namesake && !evidence.contradicts() && evidence.phone != Some(false);
+    let is_uncontested = is_namesake && !evidence.has_contradiction() && evidence.phone != Some(false);
     if is_uncontested || compare_same_id(ours, theirs) == IdentityMatch::Same {
         IdentityMatch::Same
     } else {
@@ -382,12 +386,12 @@ pub fn is_other_person(sent: &v1::Demographics, stored: &v1::Patient) -> bool {
         && compare_same_id(&ours, &theirs) == IdentityMatch::Other
 }
 
-pub(super) fn contradict(one: &str, other: &str) -> bool {
+pub(super) fn values_contradict(one: &str, other: &str) -> bool {
     !one.is_empty() && !other.is_empty() && one != other
 }
 
 /// Returns the FHIR names of the fields that differ. If the cluster has no document, documents are not compared.
-pub(super) fn differences(ours: &v1::Demographics, theirs: &v1::Demographics) -> Vec<&'static str> {
+pub(super) fn differing_fields(ours: &v1::Demographics, theirs: &v1::Demographics) -> Vec<&'static str> {
     let digits = |phone: &String| phone.chars().filter(char::is_ascii_digit).collect::<String>();
     let phones = |who: &v1::Demographics| who.phones.iter().map(digits).collect::<Vec<_>>();
     let all = [
@@ -403,7 +407,7 @@ pub(super) fn differences(ours: &v1::Demographics, theirs: &v1::Demographics) ->
     fields
 }
 
-pub(super) fn person(who: &v1::Demographics) -> PersonDetails {
+pub(super) fn person_details(who: &v1::Demographics) -> PersonDetails {
     PersonDetails {
         name: who.name.clone(),
         birth_date: who.birth_date.clone(),

@@ -4,14 +4,14 @@ const CPF: &str = "52998224725";
 const OTHER_CPF: &str = "11144477735";
 
 /// `name; birth date; CPF; telephone`, as far as they are known.
-fn who(text: &str) -> PersonIdentity<'static> {
+fn identity(text: &str) -> PersonIdentity<'static> {
     let part = |at| text.split(';').nth(at).unwrap_or_default().trim();
     PersonIdentity::new([part(0), ""], part(2), part(1), Phones::from_values([&part(3).to_owned()]))
 }
 
 #[test]
 fn patients_with_one_id_match_only_if_birth_date_or_cpf_confirms_the_name() {
-    let maria = who(&format!("Maria  José da Silva; 1980-02-29; {CPF}"));
+    let maria = identity(&format!("Maria  José da Silva; 1980-02-29; {CPF}"));
     for (other, agreement, why) in [
         (format!("Maria;; {CPF}"), IdentityMatch::Same, "CPF and first name"),
         (format!("Maria Prado; 1980-02-29; {CPF}"), IdentityMatch::Same, "she married"),
@@ -28,15 +28,15 @@ fn patients_with_one_id_match_only_if_birth_date_or_cpf_confirms_the_name() {
         (format!("Maria; 1990-01-01; {OTHER_CPF}"), IdentityMatch::Other, "a first name under another CPF"),
         ("João; 1990-01-01".into(), IdentityMatch::Other, "nothing"),
     ] {
-        let other = who(&other);
+        let other = identity(&other);
         assert_eq!([compare_same_id(&maria, &other), compare_same_id(&other, &maria)], [agreement; 2], "{why}");
     }
-    assert_eq!(compare_same_id(&who(""), &who("")), IdentityMatch::Other);
+    assert_eq!(compare_same_id(&identity(""), &identity("")), IdentityMatch::Other);
 }
 
 #[test]
 fn relatives_who_share_a_cpf_are_not_matched() {
-    let jose = who(&format!("José Lima; 1970-01-01; {CPF}"));
+    let jose = identity(&format!("José Lima; 1970-01-01; {CPF}"));
     for (other, agreement) in [
         ("JOSE DE LIMA; 1970-01-01", IdentityMatch::Same),
         ("Jose Lima;", IdentityMatch::Same),
@@ -45,14 +45,14 @@ fn relatives_who_share_a_cpf_are_not_matched() {
         ("João Lima; 1970-01-01", IdentityMatch::Perhaps),
         ("Ana Lima; 2015-03-03", IdentityMatch::Other),
     ] {
-        assert_eq!(compare_same_cpf(&jose, &who(&format!("{other}; {CPF}"))), agreement, "{other}");
+        assert_eq!(compare_same_cpf(&jose, &identity(&format!("{other}; {CPF}"))), agreement, "{other}");
     }
 }
 
 #[test]
-fn a_mistyped_birth_date_is_a_correction_and_a_namesake_is_not() {
-    let stored = who("João Batista; 1985-03-11;; (11) 98888-0101");
-    let corrected = |rest: &str| is_correction(&who(&format!("João Batista; {rest}")), &stored);
+fn mistyped_birth_date_counts_as_a_correction_but_a_namesake_does_not() {
+    let stored = identity("João Batista; 1985-03-11;; (11) 98888-0101");
+    let corrected = |rest: &str| is_correction(&identity(&format!("João Batista; {rest}")), &stored);
     assert!(corrected("1985-11-03") && corrected("1958-03-11") && corrected(";; 8888-0101"));
     assert!(corrected("1985-04-12;; 98888-0101") && !corrected("2019-03-14;; 98888-0101"));
     assert!(!corrected("2019-07-14") && !corrected("1985-04-12"));
@@ -61,9 +61,9 @@ fn a_mistyped_birth_date_is_a_correction_and_a_namesake_is_not() {
 
 #[test]
 fn a_patient_number_matches_only_if_nothing_contradicts_it() {
-    let holder = who("Maria Aparecida Souza; 1950-01-01;; 98888-0101");
-    let fits = |reference: &str, other: &str| match weigh_reference(&who(reference), &holder) {
-        ReferenceSupport::ForIfAlone => !is_rival(&who(reference), &holder, &who(other)),
+    let holder = identity("Maria Aparecida Souza; 1950-01-01;; 98888-0101");
+    let fits = |reference: &str, other: &str| match weigh_reference(&identity(reference), &holder) {
+        ReferenceSupport::ForUnlessCompeting => !is_competing_match(&identity(reference), &holder, &identity(other)),
         weight => weight == ReferenceSupport::For,
     };
     assert!(fits("", "") && fits("MARIA APARECIDA DE SOUZA", "Maria Aparecida Souza"));
@@ -75,9 +75,10 @@ fn a_patient_number_matches_only_if_nothing_contradicts_it() {
 }
 
 #[test]
-fn a_match_by_name_alone_is_held_on_any_difference() {
-    let patients = ["José da Silva;;; 98888-0101", "Ana Clara Reis; 2015-03-03", "Ana Luísa Reis; 2015-03-03"].map(who);
-    let chosen = |reference: &str| match_by_name(&who(reference), Phones::default(), &patients);
+fn name_match_is_uncertain_if_any_other_field_differs() {
+    let patients =
+        ["José da Silva;;; 98888-0101", "Ana Clara Reis; 2015-03-03", "Ana Luísa Reis; 2015-03-03"].map(identity);
+    let chosen = |reference: &str| match_by_name(&identity(reference), Phones::default(), &patients);
     assert_eq!(["JOSE SILVA", "José da Silva;;; (11) 9 8888-0101"].map(chosen), [NameMatch::One(0), NameMatch::One(0)]);
     assert_eq!(chosen("José da Silva;;; 97777-0202"), NameMatch::Doubt(vec![0]));
     assert_eq!(chosen("Ana C. Reis"), NameMatch::One(1));
@@ -85,15 +86,16 @@ fn a_match_by_name_alone_is_held_on_any_difference() {
     assert_eq!(chosen("Ana Reis; 2015-03-03"), NameMatch::Doubt(vec![1, 2]));
     assert_eq!(chosen("Ana Reis"), NameMatch::Partial(vec![1, 2]));
     assert_eq!(chosen("Rui Reis"), NameMatch::Nobody);
-    let with_cpf = [who(&format!("Rui Reis; 1990-01-01; {CPF}"))];
-    let other_cpf = |born| match_by_name(&who(&format!("Rui Reis; {born}; {OTHER_CPF}")), Phones::default(), &with_cpf);
+    let with_cpf = [identity(&format!("Rui Reis; 1990-01-01; {CPF}"))];
+    let other_cpf =
+        |born| match_by_name(&identity(&format!("Rui Reis; {born}; {OTHER_CPF}")), Phones::default(), &with_cpf);
     assert_eq!(["1990-01-01", ""].map(other_cpf), [NameMatch::Doubt(vec![0]), NameMatch::Nobody]);
-    let twins = [who("Ana Clara Reis; 2015-03-03"), who(&format!("Ana Cecília Reis; 2015-03-03; {CPF}"))];
-    let mistyped = who(&format!("Ana C. Reis; 2015-03-03; {OTHER_CPF}"));
+    let twins = [identity("Ana Clara Reis; 2015-03-03"), identity(&format!("Ana Cecília Reis; 2015-03-03; {CPF}"))];
+    let mistyped = identity(&format!("Ana C. Reis; 2015-03-03; {OTHER_CPF}"));
     assert_eq!(match_by_name(&mistyped, Phones::default(), &twins), NameMatch::Doubt(vec![0, 1]));
     let elsewhere = Phones::from_values([&"97777-0202".to_owned()]);
     assert_eq!(
-        match_by_name(&who("José da Silva"), elsewhere, &patients),
+        match_by_name(&identity("José da Silva"), elsewhere, &patients),
         NameMatch::Doubt(vec![0]),
         "the files have another José"
     );
@@ -101,7 +103,7 @@ fn a_match_by_name_alone_is_held_on_any_difference() {
 
 #[test]
 fn a_dicom_header_with_a_lone_first_name_or_other_details_does_not_match() {
-    let fits = |header| who("Maria José da Silva; 1980-02-29").fits_header(&who(header));
+    let fits = |header| identity("Maria José da Silva; 1980-02-29").matches_dicom_header(&identity(header));
     assert!(fits("MARIA SILVA") && fits("SILVA MARIA") && fits("Maria; 1980-02-29"));
     assert!(!fits("MARIA") && !fits("MARIA SOUZA") && !fits("MARIA SILVA; 1955-01-01"));
 }

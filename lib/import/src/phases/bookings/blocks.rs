@@ -5,7 +5,7 @@
 
 use crate::ImportRun;
 use crate::batches::HaltReason;
-use crate::client::{ImportClient, concurrently};
+use crate::client::{ImportClient, run_concurrently};
 use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
 use futures_util::FutureExt;
 use plantao_import_read::{Booking, BookingStatus, ExportPosition, Fault};
@@ -21,7 +21,7 @@ const BLOCKS_MAX: usize = 300;
 const COLLECTED_MAX: usize = 100_000;
 
 pub(crate) struct PendingBlock {
-    place: ExportPosition,
+    position: ExportPosition,
     resource: Id,
     is_cancelled: bool,
     start_ms: i64,
@@ -29,12 +29,17 @@ pub(crate) struct PendingBlock {
 }
 
 impl PendingBlock {
-    pub(crate) fn new(place: ExportPosition, (unit, resource): (Id, Id), block: v1::Block, is_cancelled: bool) -> Self {
+    pub(crate) fn new(
+        position: ExportPosition,
+        (unit, resource): (Id, Id),
+        block: v1::Block,
+        is_cancelled: bool,
+    ) -> Self {
         let kind = v1::ItemKind::Block.into();
         let id = block.id.clone();
         let start_ms = block.start_ms;
         let query = v1::ItemQuery { kind, id, unit_id: unit.to_wire(), block: Some(block), ..Default::default() };
-        Self { place, resource, is_cancelled, start_ms, query }
+        Self { position, resource, is_cancelled, start_ms, query }
     }
 }
 
@@ -42,37 +47,42 @@ impl ImportRun<'_> {
     pub(super) async fn collect_block(
         &mut self,
         blocks: &mut Vec<PendingBlock>,
-        place: ExportPosition,
+        position: ExportPosition,
         booking: &Booking,
     ) -> Result<(), ItemError> {
-        let unit = self.unit_of_booking(place, booking)?.ok_or(Fault::NoUnit)?;
-        let (start_ms, end_ms) = (self.instant(unit, booking.start), self.instant(unit, booking.end));
+        let unit = self.unit_of_booking(position, booking)?.ok_or(Fault::NoUnit)?;
+        let (start_ms, end_ms) = (self.utc_ms_in_unit(unit, booking.start), self.utc_ms_in_unit(unit, booking.end));
         if end_ms <= start_ms {
             return Err(Fault::BadLength.into());
         }
         if end_ms <= unix_ms(SystemTime::now()) || blocks.len() >= COLLECTED_MAX {
-            self.ledger.set_aside(place, Fault::BlockLeftOut);
+            self.ledger.report_set_aside(position, Fault::BlockLeftOut);
             return Ok(());
         }
-        let practitioner = self.practitioner_of(unit, booking.practitioner.as_ref()).await?;
+        let practitioner = self.resolve_practitioner(unit, booking.practitioner.as_ref()).await?;
         // A meeting has the same id in several calendars, so the label includes the professional.
-        let own = if booking.id.is_empty() { start_ms.to_string() } else { self.labels.qualify(&booking.id) };
+        let own = if booking.id.is_empty() { start_ms.to_string() } else { self.labels.qualify_label(&booking.id) };
         let id = id_for_label(LabelKind::Appointment, &format!("block {practitioner} {own}")).to_wire();
         let resource = Some(v1::Resource { kind: v1::ResourceKind::Practitioner.into(), id: practitioner.to_wire() });
         let block = v1::Block { id, resource, start_ms, end_ms, reason: booking.service.clone() };
-        blocks.push(PendingBlock::new(place, (unit, practitioner), block, booking.status == BookingStatus::Cancelled));
+        blocks.push(PendingBlock::new(
+            position,
+            (unit, practitioner),
+            block,
+            booking.status == BookingStatus::Cancelled,
+        ));
         Ok(())
     }
 
-    pub(crate) async fn blocks(&mut self, mut blocks: Vec<PendingBlock>) -> Result<(), HaltReason> {
-        blocks.sort_by_key(|block| (block.start_ms, block.place));
+    pub(crate) async fn import_blocks(&mut self, mut blocks: Vec<PendingBlock>) -> Result<(), HaltReason> {
+        blocks.sort_by_key(|block| (block.start_ms, block.position));
         let mut counts: HashMap<Id, usize> = HashMap::new();
         let mut ids = HashSet::new();
         blocks.retain(|block| {
             let count = counts.entry(block.resource).or_default();
             *count += 1;
             if *count > BLOCKS_MAX {
-                self.ledger.set_aside(block.place, Fault::BlockLeftOut);
+                self.ledger.report_set_aside(block.position, Fault::BlockLeftOut);
             } else if !ids.insert(block.query.id.clone()) {
                 self.ledger.count_change(TallyKind::Block, ItemChange::Unchanged);
             } else {
@@ -81,21 +91,21 @@ impl ImportRun<'_> {
             false
         });
         let client = self.client;
-        let findings = client.compare(blocks.iter().map(|block| block.query.clone()).collect()).await?;
-        let jobs = blocks.iter().zip(findings).map(|(block, finding)| write(client, block, finding).boxed());
-        for (block, outcome) in blocks.iter().zip(concurrently(jobs.collect(), crate::CONCURRENCY).await) {
+        let findings = client.compare_items(blocks.iter().map(|block| block.query.clone()).collect()).await?;
+        let jobs = blocks.iter().zip(findings).map(|(block, finding)| write_block(client, block, finding).boxed());
+        for (block, outcome) in blocks.iter().zip(run_concurrently(jobs.collect(), crate::CONCURRENCY).await) {
             let reasons = &mut self.ledger.report.block_reasons;
             let reason = block.query.block.as_ref().map(|it| &it.reason);
             let is_listed = matches!(outcome, Ok(ItemChange::New)) && reasons.len() < crate::ISSUES_MAX;
             reasons
                 .extend(reason.filter(|reason| is_listed && !reason.is_empty() && !reasons.contains(reason)).cloned());
-            self.ledger.count(TallyKind::Block, block.place, outcome);
+            self.ledger.count_outcome(TallyKind::Block, block.position, outcome);
         }
         Ok(())
     }
 }
 
-async fn write(client: &ImportClient, block: &PendingBlock, finding: v1::ItemFinding) -> ItemOutcome {
+async fn write_block(client: &ImportClient, block: &PendingBlock, finding: v1::ItemFinding) -> ItemOutcome {
     let mut id = finding.id.clone();
     match (finding.exists, block.is_cancelled) {
         _ if finding.is_denied => return Err(Fault::Denied.into()),
@@ -104,8 +114,8 @@ async fn write(client: &ImportClient, block: &PendingBlock, finding: v1::ItemFin
         (false, true) => return Ok(ItemChange::Unchanged),
         (false, false) => {}
         (true, _) => {
-            client.check_update(&finding, Vec::new())?;
-            id = client.retract(&block.query, &finding).await?;
+            client.check_update_allowed(&finding, Vec::new())?;
+            id = client.retract_item(&block.query, &finding).await?;
         }
     }
     if !block.is_cancelled {

@@ -3,7 +3,7 @@
 
 use super::BookingPhase;
 use crate::batches::HaltReason;
-use crate::client::{format_id, id_from};
+use crate::client::{format_id, parse_id};
 use crate::ledger::{ItemError, TallyKind};
 use crate::phases::bookings;
 use crate::{ImportRun, MissingBookings};
@@ -31,23 +31,23 @@ pub(crate) struct AgendaCoverage {
 }
 
 impl AgendaCoverage {
-    pub(crate) fn add(&mut self, unit: Id, practitioner: Id) {
+    pub(crate) fn add_practitioner(&mut self, unit: Id, practitioner: Id) {
         self.units.insert(unit);
         self.practitioners.insert(practitioner.to_wire());
     }
 
     /// Notes a held row. Its start counts even if it has an id, because its booking gets another id if that id was taken.
-    pub(crate) fn add_held(&mut self, id: Option<Id>, start_ms: i64) {
+    pub(crate) fn add_held_row(&mut self, id: Option<Id>, start_ms: i64) {
         self.held_ids.extend(id);
         self.held_starts.insert(start_ms);
     }
 }
 
 impl ImportRun<'_> {
-    pub(super) async fn handle_missing_bookings(&mut self, agenda: &mut BookingPhase) -> Result<(), HaltReason> {
-        let Some(place) = self.place_of_whole_agenda() else { return Ok(()) };
+    pub(super) async fn reconcile_missing_bookings(&mut self, agenda: &mut BookingPhase) -> Result<(), HaltReason> {
+        let Some(position) = self.complete_agenda_position() else { return Ok(()) };
         let (client, coverage) = (self.client, &self.coverage);
-        let has_unread_rows = coverage.has_unread_rows || self.history.has_cut_rows();
+        let has_unread_rows = coverage.has_unread_rows || self.history.has_truncated_rows();
         for unit in &coverage.units {
             let of = Some(Of::UnitId(unit.to_wire()));
             let from_ms = unix_ms(SystemTime::now());
@@ -60,7 +60,7 @@ impl ImportRun<'_> {
                     // A dry run still finds the bookings that it would have cancelled.
                     && !agenda.occupancy.has_vacated(&booking.id)
                     && coverage.practitioners.contains(&slot.practitioner_id)
-                    && !(self.claims.has(id)
+                    && !(self.id_claims.is_claimed(id)
                         || coverage.held_ids.contains(&id)
                         || coverage.held_starts.contains(&slot.start_ms))
             };
@@ -75,21 +75,24 @@ impl ImportRun<'_> {
                 let state = v1::AppointmentState::Cancelled.into();
                 let cancelled =
                     v1::Booking { patient_id: booking.patient_id, slot: booking.slot, state, ..Default::default() };
-                v1::ItemQuery { id: booking.id, ..bookings::query(*unit, cancelled) }
+                v1::ItemQuery { id: booking.id, ..bookings::booking_query(*unit, cancelled) }
             };
             let queries: Vec<v1::ItemQuery> = absent.into_iter().map(cancelling).collect();
-            for finding in client.compare(queries).await? {
-                if !finding.is_of_source || finding.is_changed_by_staff || self.claims.has(id_from(&finding.id)?) {
+            for finding in client.compare_items(queries).await? {
+                if !finding.is_of_source
+                    || finding.is_changed_by_staff
+                    || self.id_claims.is_claimed(parse_id(&finding.id)?)
+                {
                     continue;
                 }
                 if client.options.missing == MissingBookings::Cancel && !has_unread_rows {
                     agenda.occupancy.vacate(&finding.id);
-                    match bookings::cancel(client, &finding).await {
+                    match bookings::cancel_booking(client, &finding).await {
                         Ok(change) => self.ledger.count_change(TallyKind::Booking, change),
-                        Err(error) => self.ledger.add_issue(place, error),
+                        Err(error) => self.ledger.add_issue(position, error),
                     }
                 } else {
-                    self.ledger.add_issue(place, ItemError::ConflictsWith(Fault::Vanished, format_id(&finding.id)));
+                    self.ledger.add_issue(position, ItemError::ConflictsWith(Fault::Vanished, format_id(&finding.id)));
                 }
             }
         }
@@ -97,13 +100,13 @@ impl ImportRun<'_> {
     }
 
     /// Returns the first file of the agenda, if this import can tell which bookings have vanished.
-    fn place_of_whole_agenda(&self) -> Option<ExportPosition> {
+    fn complete_agenda_position(&self) -> Option<ExportPosition> {
         let options = &self.client.options;
         let outlines = self.export.outlines();
         let may_be_agenda = |kind: Option<TableKind>| kind == Some(TableKind::Agenda);
         let is_partial = self.export.has_refused_rows()
             || outlines.iter().any(|it| {
-                matches!(it.verdict, ReadStatus::Unread(..)) && may_be_agenda(it.table.as_ref().and_then(|it| it.kind))
+                matches!(it.status, ReadStatus::Unread(..)) && may_be_agenda(it.table.as_ref().and_then(|it| it.kind))
             });
         let is_asked = options.is_update && options.source.is_some() && options.missing != MissingBookings::Keep;
         let part = (0..).zip(outlines).find(|(_, outline)| outline.entries[Phase::Appointments as usize] > 0)?.0;

@@ -7,8 +7,8 @@ mod overlaps;
 mod swap;
 
 use crate::batches::{HaltReason, ItemWithDoubt};
-use crate::client::{ImportClient, concurrently, id_from};
-use crate::item_ids::{Candidate, IdentifiedItem};
+use crate::client::{ImportClient, parse_id, run_concurrently};
+use crate::item_ids::{IdentifiedItem, ItemCandidate};
 use crate::labels::{sha256, short_digest};
 use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
 use crate::matching::chart_lookup::LookupPurpose;
@@ -17,7 +17,7 @@ use crate::{ITEMS_AT_ONCE, ImportRun};
 use blocks::PendingBlock;
 use bytes::Bytes;
 use futures_util::FutureExt;
-use overlaps::Occupancy;
+use overlaps::SlotOccupancy;
 use plantao_import_read::{BookingStatus, Doubt, ExportPosition, Fault, Item, Phase};
 use plantao_import_words::columns::booking_details;
 use plantao_net::id::{Id, LabelKind, id_for_label};
@@ -40,7 +40,7 @@ pub(crate) type BookingItem = IdentifiedItem<Bytes>;
 #[derive(Default)]
 pub(crate) struct BookingPhase {
     /// Slots that this import has assigned, and that the cluster's last responses do not show.
-    pub(super) occupancy: Occupancy,
+    pub(super) occupancy: SlotOccupancy,
     pub(crate) waiting: Vec<BookingItem>,
     pub(crate) blocks: Vec<PendingBlock>,
     /// The parts whose table has lost its ids.
@@ -66,7 +66,7 @@ pub(super) struct MissingValues {
 
 impl BookingPhase {
     /// Notes an event's possible allergy once, because a series mentions the same allergy on each of its days.
-    fn note_possible_allergy(&mut self, place: ExportPosition, booking: &plantao_import_read::Booking) {
+    fn add_possible_allergy(&mut self, position: ExportPosition, booking: &plantao_import_read::Booking) {
         let document = booking.title.as_ref().and_then(|title| title.possible_allergy.clone());
         let (Some(document), Some(patient)) = (document, booking.patient.clone()) else { return };
         if self.mentioned.insert(short_digest(&[patient.name.as_bytes(), patient.phone.as_bytes(), &document])) {
@@ -84,7 +84,7 @@ impl BookingPhase {
                 visit: Some(plantao_import_read::VisitUnit { unit: booking.unit.clone() }),
             };
             let doubt = Doubt::Possible { problem: Fault::PossibleAllergy.into(), is_answered: false };
-            self.possible_allergies.push((place, Item::Record(record), Some(doubt)));
+            self.possible_allergies.push((position, Item::Record(record), Some(doubt)));
         }
     }
 }
@@ -98,41 +98,43 @@ impl BookingItem {
         self.booking().slot.unwrap_or_default()
     }
 
-    pub(super) fn holds_slot(&self) -> bool {
+    pub(super) fn occupies_slot(&self) -> bool {
         !matches!(self.booking().state(), AppointmentState::Cancelled | AppointmentState::NoShow)
     }
 
     /// Whether the booking needs a slot that it does not hold yet.
     pub(super) fn needs_slot(&self) -> bool {
-        self.holds_slot() && (self.finding.slot != Some(self.slot()) || !self.finding.holders.is_empty())
+        self.occupies_slot() && (self.finding.slot != Some(self.slot()) || !self.finding.holders.is_empty())
     }
 }
 
 impl ImportRun<'_> {
-    pub(crate) async fn bookings(&mut self) -> Result<(), HaltReason> {
+    pub(crate) async fn import_bookings(&mut self) -> Result<(), HaltReason> {
         let mut agenda = BookingPhase::default();
         let mut batches = self.begin_phase(Phase::Appointments);
-        while let Some(items) = self.next(&mut batches).await? {
+        while let Some(items) = self.next_items(&mut batches).await? {
             let mut candidates = self.booking_candidates(&mut agenda, items).await?;
             let findings = self.compare_candidates(&mut candidates).await?;
             let wanted = self.assign_ids(candidates, findings).await?;
-            let mut wanted = Box::pin(self.without_lost_columns(&mut agenda, wanted)).await;
-            for one in &mut wanted {
-                agenda.traits.extend(self.command_trait(one.place, &one.query.unit_id).map(|it| (it, true)));
-                if let Err(error) = self.cancel_displaced(&mut agenda, one).await {
-                    self.ledger.add_issue(one.place, error);
+            let mut wanted = Box::pin(self.refuse_rows_with_lost_columns(&mut agenda, wanted)).await;
+            for item in &mut wanted {
+                agenda
+                    .traits
+                    .extend(self.command_trait_digest(item.position, &item.query.unit_id).map(|it| (it, true)));
+                if let Err(error) = self.cancel_displaced(&mut agenda, item).await {
+                    self.ledger.add_issue(item.position, error);
                 }
             }
-            self.write_unblocked(&mut agenda, wanted).await?;
+            self.write_or_queue_bookings(&mut agenda, wanted).await?;
             Box::pin(self.import_late_records(std::mem::take(&mut agenda.possible_allergies))).await?;
             if agenda.waiting.len() >= WAITING_MAX {
                 Box::pin(self.resolve_overlaps(&mut agenda)).await?;
             }
         }
-        self.history.note_traits(std::mem::take(&mut agenda.traits));
-        Box::pin(self.handle_missing_bookings(&mut agenda)).await?;
+        self.history.update_traits(std::mem::take(&mut agenda.traits));
+        Box::pin(self.reconcile_missing_bookings(&mut agenda)).await?;
         Box::pin(self.resolve_overlaps(&mut agenda)).await?;
-        Box::pin(self.blocks(agenda.blocks)).await
+        Box::pin(self.import_blocks(agenda.blocks)).await
     }
 
     /// Returns the bookings of a batch, and adds its blocks to `agenda`.
@@ -140,37 +142,37 @@ impl ImportRun<'_> {
         &mut self,
         agenda: &mut BookingPhase,
         items: Vec<(ExportPosition, Item)>,
-    ) -> Result<Vec<Candidate<Bytes>>, HaltReason> {
-        let bookings = items
-            .into_iter()
-            .filter_map(|(place, item)| if let Item::Booking(booking) = item { Some((place, booking)) } else { None });
+    ) -> Result<Vec<ItemCandidate<Bytes>>, HaltReason> {
+        let bookings = items.into_iter().filter_map(|(position, item)| {
+            if let Item::Booking(booking) = item { Some((position, booking)) } else { None }
+        });
         let bookings: Vec<(ExportPosition, plantao_import_read::Booking)> = bookings.collect();
         self.resolve_labels(bookings.iter().filter_map(|(_, booking)| booking.patient.as_ref()).collect()).await?;
         let (mut candidates, mut released) = (Vec::new(), Vec::new());
         let blanks =
             |it: &plantao_import_read::Booking| MissingValues { status: it.lacks_status, unit: it.unit.is_none() };
-        agenda.blanks = bookings.iter().map(|(place, booking)| (*place, blanks(booking))).collect();
-        for (place, mut booking) in bookings {
-            let drafted = match Box::pin(self.read_title(&mut agenda.searched, place, &mut booking)).await {
+        agenda.blanks = bookings.iter().map(|(position, booking)| (*position, blanks(booking))).collect();
+        for (position, mut booking) in bookings {
+            let drafted = match Box::pin(self.resolve_event_title(&mut agenda.searched, position, &mut booking)).await {
                 Err(error) => Err(error),
                 Ok(()) => match &booking.patient {
                     Some(who) if self.is_placeholder_patient(who) && booking.service.is_empty() => Ok(()),
                     Some(who) if !self.is_placeholder_patient(who) => {
-                        self.booking_candidate(agenda, place, &booking).await.map(|candidate| {
+                        self.booking_candidate(agenda, position, &booking).await.map(|candidate| {
                             released.extend(
                                 (!booking.legacy_id.is_empty()).then(|| (candidates.len(), booking.legacy_id.clone())),
                             );
-                            agenda.note_possible_allergy(place, &booking);
+                            agenda.add_possible_allergy(position, &booking);
                             candidates.push(candidate);
                         })
                     }
-                    _ => self.collect_block(&mut agenda.blocks, place, &booking).await,
+                    _ => self.collect_block(&mut agenda.blocks, position, &booking).await,
                 },
             };
             if let Err(error) = drafted {
-                self.note_held_booking(&booking);
-                Box::pin(self.report_if_stored(place, &Item::Booking(booking), &error)).await;
-                self.ledger.count(TallyKind::Booking, place, Err(error));
+                self.track_held_booking(&booking);
+                Box::pin(self.report_if_stored(position, &Item::Booking(booking), &error)).await;
+                self.ledger.count_outcome(TallyKind::Booking, position, Err(error));
             }
         }
         self.keep_legacy_ids(&mut candidates, released).await?;
@@ -180,30 +182,30 @@ impl ImportRun<'_> {
     /// Early imports stored a patient's first booking under the patient's number. That booking keeps its id.
     async fn keep_legacy_ids(
         &self,
-        candidates: &mut [Candidate<Bytes>],
+        candidates: &mut [ItemCandidate<Bytes>],
         labels: Vec<(usize, String)>,
     ) -> Result<(), HaltReason> {
         let ids: Vec<(usize, Id)> =
             labels.into_iter().map(|(at, label)| (at, self.labels.item_id(LabelKind::Appointment, &label))).collect();
         let queries = ids.iter().map(|(at, id)| v1::ItemQuery { id: id.to_wire(), ..candidates[*at].query.clone() });
-        for ((at, id), finding) in ids.iter().zip(self.client.compare(queries.collect()).await?) {
-            let one = &mut candidates[*at];
+        for ((at, id), finding) in ids.iter().zip(self.client.compare_items(queries.collect()).await?) {
+            let item = &mut candidates[*at];
             let start_ms = finding.slot.map(|slot| slot.start_ms);
-            let wanted = one.query.booking.as_ref().and_then(|booking| booking.slot.as_ref());
-            if finding.patient_id == one.chart.patient.to_wire() && start_ms == wanted.map(|slot| slot.start_ms) {
-                one.id = *id;
+            let wanted = item.query.booking.as_ref().and_then(|booking| booking.slot.as_ref());
+            if finding.patient_id == item.chart.patient.to_wire() && start_ms == wanted.map(|slot| slot.start_ms) {
+                item.id = *id;
             }
         }
         Ok(())
     }
 
     /// Notes a row that is not imported, so that its booking does not count as vanished.
-    pub(crate) fn note_held_booking(&mut self, booking: &plantao_import_read::Booking) {
+    pub(crate) fn track_held_booking(&mut self, booking: &plantao_import_read::Booking) {
         let id = (!booking.id.is_empty()).then(|| self.labels.item_id(LabelKind::Appointment, &booking.id));
         let unit =
-            booking.unit.as_ref().and_then(|unit| self.directory.find_mentioned_unit(unit)).or(self.directory.default);
-        let start_ms = self.instant(unit.unwrap_or(Id::from_bytes([0; 16])), booking.start);
-        self.coverage.add_held(id, start_ms);
+            booking.unit.as_ref().and_then(|unit| self.directory.find_unit_by_ref(unit)).or(self.directory.default);
+        let start_ms = self.utc_ms_in_unit(unit.unwrap_or(Id::from_bytes([0; 16])), booking.start);
+        self.coverage.add_held_row(id, start_ms);
     }
 
     /// Databases write 0 for "no patient", but a list may also count its patients from 0.
@@ -214,38 +216,40 @@ impl ImportRun<'_> {
     async fn booking_candidate(
         &mut self,
         agenda: &mut BookingPhase,
-        place: ExportPosition,
+        position: ExportPosition,
         booking: &plantao_import_read::Booking,
-    ) -> Result<Candidate<Bytes>, ItemError> {
-        let state = state(booking.status);
-        let unit = self.unit_of_booking(place, booking)?;
+    ) -> Result<ItemCandidate<Bytes>, ItemError> {
+        let state = state_for_status(booking.status);
+        let unit = self.unit_of_booking(position, booking)?;
         // A refused row must not leave a patient behind, so the row is validated before its patient is registered.
         let clock = unit.unwrap_or(Id::from_bytes([0; 16]));
-        if !(1..=LENGTH_MS_MAX).contains(&(self.instant(clock, booking.end) - self.instant(clock, booking.start))) {
+        if !(1..=LENGTH_MS_MAX)
+            .contains(&(self.utc_ms_in_unit(clock, booking.end) - self.utc_ms_in_unit(clock, booking.start)))
+        {
             return Err(Fault::BadLength.into());
         }
         if let Some(unit) = unit.filter(|_| booking.practitioner.is_none()) {
-            self.practitioner_of(unit, None).await?;
+            self.resolve_practitioner(unit, None).await?;
         }
         let chart = self
             .resolve_chart(
-                place,
+                position,
                 booking.patient.as_ref().unwrap_or(&plantao_import_read::PatientRef::default()),
                 LookupPurpose::Booking(unit),
             )
             .await;
         let chart = match chart {
             Err(ItemError::Problem(problem))
-                if unit.is_none() && problem.fault == crate::matching::chart_lookup::UNKNOWN =>
+                if unit.is_none() && problem.fault == crate::matching::chart_lookup::UNKNOWN_PATIENT =>
             {
                 Err(Fault::NoUnit)?
             }
             chart => chart?,
         };
         let unit = unit.unwrap_or(chart.unit);
-        let practitioner = self.practitioner_of(unit, booking.practitioner.as_ref()).await?;
-        let room = self.room_of(unit, practitioner, booking.room.as_ref()).await?;
-        let (start_ms, end_ms) = (self.instant(unit, booking.start), self.instant(unit, booking.end));
+        let practitioner = self.resolve_practitioner(unit, booking.practitioner.as_ref()).await?;
+        let room = self.resolve_room(unit, practitioner, booking.room.as_ref()).await?;
+        let (start_ms, end_ms) = (self.utc_ms_in_unit(unit, booking.start), self.utc_ms_in_unit(unit, booking.end));
         let id = match booking.id.as_str() {
             "" => {
                 let label = format!("{} {practitioner} {start_ms}", chart.patient);
@@ -271,10 +275,10 @@ impl ImportRun<'_> {
             confirmed: booking.status == BookingStatus::Confirmed,
             service: booking.service.clone(),
         };
-        self.coverage.add(unit, practitioner);
+        self.coverage.add_practitioner(unit, practitioner);
         let details = sha256(booking_details(&booking.document).as_bytes());
-        Ok(Candidate {
-            place,
+        Ok(ItemCandidate {
+            position,
             kind: TallyKind::Booking,
             id,
             has_own_id: !booking.id.is_empty(),
@@ -282,50 +286,50 @@ impl ImportRun<'_> {
             chart,
             record_kind: String::new(),
             content: short_digest(&[&booking.document]),
-            query: v1::ItemQuery { details_sha256: details, ..query(unit, wanted) },
+            query: v1::ItemQuery { details_sha256: details, ..booking_query(unit, wanted) },
             item: booking.document.clone(),
         })
     }
 
     /// Cancels the old booking if the source gave its id to another patient, because a booking's patient cannot change.
-    async fn cancel_displaced(&self, agenda: &mut BookingPhase, one: &mut BookingItem) -> Result<(), ItemError> {
-        let Some(old) = one.displaced.take() else { return Ok(()) };
-        let booking = cancellation(self.client, &old).await?;
-        let cancelled = v1::ItemQuery { id: old.id.clone(), ..query(id_from(&old.unit_id)?, booking) };
+    async fn cancel_displaced(&self, agenda: &mut BookingPhase, item: &mut BookingItem) -> Result<(), ItemError> {
+        let Some(old) = item.displaced.take() else { return Ok(()) };
+        let booking = build_cancellation(self.client, &old).await?;
+        let cancelled = v1::ItemQuery { id: old.id.clone(), ..booking_query(parse_id(&old.unit_id)?, booking) };
         let finding = self.client.compare_one(cancelled.clone()).await?;
         if !finding.is_same {
             agenda.occupancy.vacate(&finding.id);
-            put(self.client, &finding, cancelled.booking, Bytes::new(), OverlapPolicy::Refuse).await?;
+            put_booking(self.client, &finding, cancelled.booking, Bytes::new(), OverlapPolicy::Refuse).await?;
         }
         Ok(())
     }
 
     /// Writes the bookings whose slots are free, and queues the others.
-    pub(super) async fn write_unblocked(
+    pub(super) async fn write_or_queue_bookings(
         &mut self,
         agenda: &mut BookingPhase,
         wanted: Vec<BookingItem>,
     ) -> Result<(), HaltReason> {
-        agenda.occupancy.refresh(self.client);
+        agenda.occupancy.reset(self.client);
         let mut free = Vec::new();
-        for one in wanted {
-            if one.finding.exists {
-                let is_moved = one.finding.slot != Some(one.slot());
+        for item in wanted {
+            if item.finding.exists {
+                let is_moved = item.finding.slot != Some(item.slot());
                 let fields = vec![if is_moved { "start" } else { "status" }];
-                let settled = match one.finding.is_same {
+                let settled = match item.finding.is_same {
                     true => Some(Ok(ItemChange::Unchanged)),
-                    false => self.client.check_update(&one.finding, fields).err().map(Err),
+                    false => self.client.check_update_allowed(&item.finding, fields).err().map(Err),
                 };
                 if let Some(outcome) = settled {
-                    self.ledger.count(TallyKind::Booking, one.place, outcome);
+                    self.ledger.count_outcome(TallyKind::Booking, item.position, outcome);
                     continue;
                 }
             }
-            if agenda.occupancy.is_free(&one) {
-                agenda.occupancy.occupy(&one);
-                free.push(one);
+            if agenda.occupancy.is_free(&item) {
+                agenda.occupancy.occupy(&item);
+                free.push(item);
             } else {
-                agenda.waiting.push(one);
+                agenda.waiting.push(item);
             }
         }
         self.write_bookings(free, OverlapPolicy::Refuse).await;
@@ -334,17 +338,17 @@ impl ImportRun<'_> {
 
     pub(super) async fn write_bookings(&mut self, wanted: Vec<BookingItem>, overlap: OverlapPolicy) {
         let client = self.client;
-        let write = |one: BookingItem| {
+        let write = |item: BookingItem| {
             async move {
-                let outcome = put(client, &one.finding, one.query.booking.clone(), one.item, overlap).await;
-                (one.place, client.ignore_concurrent_duplicate(outcome, &one.query).await)
+                let outcome = put_booking(client, &item.finding, item.query.booking.clone(), item.item, overlap).await;
+                (item.position, client.ignore_concurrent_duplicate(outcome, &item.query).await)
             }
             .boxed()
         };
-        for (place, outcome) in concurrently(wanted.into_iter().map(write).collect(), ITEMS_AT_ONCE).await {
+        for (position, outcome) in run_concurrently(wanted.into_iter().map(write).collect(), ITEMS_AT_ONCE).await {
             let is_written = matches!(outcome, Ok(ItemChange::New | ItemChange::Updated));
             self.ledger.report.encaixes += u64::from(is_written && overlap == OverlapPolicy::Encaixe);
-            self.ledger.count(TallyKind::Booking, place, outcome);
+            self.ledger.count_outcome(TallyKind::Booking, position, outcome);
         }
     }
 }
@@ -356,7 +360,7 @@ pub(super) enum OverlapPolicy {
     Encaixe,
 }
 
-pub(super) async fn put(
+pub(super) async fn put_booking(
     client: &ImportClient,
     finding: &v1::ItemFinding,
     booking: Option<v1::Booking>,
@@ -379,28 +383,29 @@ pub(super) async fn put(
 }
 
 /// Reads a booking from the cluster, with its service and its document.
-pub(crate) async fn stored(client: &ImportClient, id: &Bytes) -> Result<v1::Appointment, ItemError> {
+pub(crate) async fn read_stored_booking(client: &ImportClient, id: &Bytes) -> Result<v1::Appointment, ItemError> {
     let request = v1::GetAppointmentRequest { read: Some(client.read), appointment_id: id.clone(), content: true };
     Ok(client.call_cluster(client.cluster.get_appointment(request)).await?.appointment.unwrap_or_default())
 }
 
 /// Builds the cancellation of a stored booking, which keeps its service.
-async fn cancellation(client: &ImportClient, finding: &v1::ItemFinding) -> Result<v1::Booking, ItemError> {
-    Ok(cancelled(finding, stored(client, &finding.id).await?.service))
+async fn build_cancellation(client: &ImportClient, finding: &v1::ItemFinding) -> Result<v1::Booking, ItemError> {
+    Ok(cancelled_booking(finding, read_stored_booking(client, &finding.id).await?.service))
 }
 
 /// Cancels a booking, which keeps its document.
-pub(super) async fn cancel(client: &ImportClient, finding: &v1::ItemFinding) -> ItemOutcome {
-    put(client, finding, Some(cancellation(client, finding).await?), Bytes::new(), OverlapPolicy::Refuse).await
+pub(super) async fn cancel_booking(client: &ImportClient, finding: &v1::ItemFinding) -> ItemOutcome {
+    put_booking(client, finding, Some(build_cancellation(client, finding).await?), Bytes::new(), OverlapPolicy::Refuse)
+        .await
 }
 
 /// Builds a cancelled booking with the stored patient and slot.
-pub(super) fn cancelled(finding: &v1::ItemFinding, service: String) -> v1::Booking {
+pub(super) fn cancelled_booking(finding: &v1::ItemFinding, service: String) -> v1::Booking {
     let (patient_id, slot) = (finding.patient_id.clone(), finding.slot.clone());
     v1::Booking { patient_id, slot, state: AppointmentState::Cancelled.into(), confirmed: false, service }
 }
 
-pub(crate) fn query(unit: Id, booking: v1::Booking) -> v1::ItemQuery {
+pub(crate) fn booking_query(unit: Id, booking: v1::Booking) -> v1::ItemQuery {
     v1::ItemQuery {
         kind: v1::ItemKind::Appointment.into(),
         unit_id: unit.to_wire(),
@@ -410,7 +415,7 @@ pub(crate) fn query(unit: Id, booking: v1::Booking) -> v1::ItemQuery {
 }
 
 /// The state of a booking with this status.
-pub const fn state(status: BookingStatus) -> AppointmentState {
+pub const fn state_for_status(status: BookingStatus) -> AppointmentState {
     match status {
         BookingStatus::Booked | BookingStatus::Confirmed => AppointmentState::Booked,
         BookingStatus::Arrived => AppointmentState::Arrived,

@@ -23,7 +23,7 @@ const MINUTE_MS: i64 = 60_000;
 
 /// Slots that this import assigned or freed since the last response. A dry run writes nothing, so it keeps them all.
 #[derive(Default)]
-pub(crate) struct Occupancy {
+pub(crate) struct SlotOccupancy {
     /// Maps a resource and a start to the end. Minutes and hashes keep a million bookings small, and the node checks exactly.
     occupied: BTreeMap<([u8; 8], u32), u32>,
     /// Stored bookings that have left their slot.
@@ -32,17 +32,17 @@ pub(crate) struct Occupancy {
     leaving: Vec<Bytes>,
 }
 
-fn minute(ms: i64) -> u32 {
+fn minute_of(ms: i64) -> u32 {
     u32::try_from((ms - plantao_net::time::TIME_MS_MIN) / MINUTE_MS).unwrap_or(u32::MAX)
 }
 
-fn resource(id: &[u8]) -> [u8; 8] {
+fn resource_hash(id: &[u8]) -> [u8; 8] {
     std::array::from_fn(|at| id.iter().skip(at).step_by(8).fold(0, |folded, byte| folded ^ byte))
 }
 
-impl Occupancy {
+impl SlotOccupancy {
     /// Resets the state. Call this before using responses that are newer than every write so far.
-    pub(super) fn refresh(&mut self, client: &ImportClient) {
+    pub(super) fn reset(&mut self, client: &ImportClient) {
         if client.options.is_dry_run {
             self.vacated.extend(self.leaving.drain(..));
         } else {
@@ -58,40 +58,40 @@ impl Occupancy {
         self.vacated.contains(id)
     }
 
-    pub(super) fn occupy(&mut self, one: &BookingItem) {
-        let booking = one.booking();
-        let slot = one.slot();
-        if one.needs_slot() {
+    pub(super) fn occupy(&mut self, item: &BookingItem) {
+        let booking = item.booking();
+        let slot = item.slot();
+        if item.needs_slot() {
             for id in [&slot.practitioner_id, &slot.room_id, &booking.patient_id] {
-                let end = self.occupied.entry((resource(id), minute(slot.start_ms))).or_default();
-                *end = minute(slot.end_ms).max(*end);
+                let end = self.occupied.entry((resource_hash(id), minute_of(slot.start_ms))).or_default();
+                *end = minute_of(slot.end_ms).max(*end);
             }
         }
-        if one.finding.exists && (!one.holds_slot() || one.finding.slot != Some(slot)) {
-            self.leaving.push(one.finding.id.clone());
+        if item.finding.exists && (!item.occupies_slot() || item.finding.slot != Some(slot)) {
+            self.leaving.push(item.finding.id.clone());
         }
     }
 
-    pub(super) fn is_free(&self, one: &BookingItem) -> bool {
-        !one.needs_slot() || (self.holders(one).next().is_none() && !self.collides(one))
+    pub(super) fn is_free(&self, item: &BookingItem) -> bool {
+        !item.needs_slot() || (self.blocking_bookings(item).next().is_none() && !self.collides_with_import(item))
     }
 
     /// Whether this import has assigned a part of the slot.
-    fn collides(&self, one: &BookingItem) -> bool {
-        let slot = one.slot();
-        [&slot.practitioner_id, &slot.room_id, &one.booking().patient_id].iter().any(|id| self.is_held(id, &slot))
+    fn collides_with_import(&self, item: &BookingItem) -> bool {
+        let slot = item.slot();
+        [&slot.practitioner_id, &slot.room_id, &item.booking().patient_id].iter().any(|id| self.is_occupied(id, &slot))
     }
 
     /// Returns the stored bookings that block the slot.
-    fn holders<'a>(&'a self, one: &'a BookingItem) -> impl Iterator<Item = &'a v1::Holder> {
-        one.finding.holders.iter().filter(|holder| !self.vacated.contains(&holder.id))
+    fn blocking_bookings<'a>(&'a self, item: &'a BookingItem) -> impl Iterator<Item = &'a v1::Holder> {
+        item.finding.holders.iter().filter(|holder| !self.vacated.contains(&holder.id))
     }
 
-    fn is_held(&self, id: &[u8], slot: &v1::Slot) -> bool {
-        let id = resource(id);
-        let start = minute(slot.start_ms);
+    fn is_occupied(&self, id: &[u8], slot: &v1::Slot) -> bool {
+        let id = resource_hash(id);
+        let start = minute_of(slot.start_ms);
         let earliest = start.saturating_sub((LENGTH_MS_MAX / MINUTE_MS) as u32);
-        self.occupied.range((id, earliest)..(id, minute(slot.end_ms))).any(|(_, end)| *end > start)
+        self.occupied.range((id, earliest)..(id, minute_of(slot.end_ms))).any(|(_, end)| *end > start)
     }
 }
 
@@ -99,29 +99,29 @@ impl ImportRun<'_> {
     pub(super) async fn resolve_overlaps(&mut self, agenda: &mut BookingPhase) -> Result<(), HaltReason> {
         for _ in 0..ROUNDS_MAX {
             let before = agenda.waiting.len();
-            let waiting = self.compare_waiting(agenda).await?;
-            self.write_unblocked(agenda, waiting).await?;
+            let waiting = self.recompare_waiting(agenda).await?;
+            self.write_or_queue_bookings(agenda, waiting).await?;
             if agenda.waiting.len() == before {
                 break;
             }
         }
-        let waiting = self.compare_waiting(agenda).await?;
-        agenda.occupancy.refresh(self.client);
+        let waiting = self.recompare_waiting(agenda).await?;
+        agenda.occupancy.reset(self.client);
         let (cycles, rest) = split_cycles(&mut agenda.occupancy, waiting);
         agenda.waiting = rest;
         agenda.waiting.extend(Box::pin(self.swap_slots(cycles)).await);
-        let waiting = self.compare_waiting(agenda).await?;
-        self.write_unblocked(agenda, waiting).await?;
+        let waiting = self.recompare_waiting(agenda).await?;
+        self.write_or_queue_bookings(agenda, waiting).await?;
 
-        let waiting = self.compare_waiting(agenda).await?;
-        agenda.occupancy.refresh(self.client);
+        let waiting = self.recompare_waiting(agenda).await?;
+        agenda.occupancy.reset(self.client);
         let mut encaixes = Vec::new();
-        for one in waiting {
-            match self.obstacle(&agenda.occupancy, &one) {
-                Some(error) => self.ledger.count(TallyKind::Booking, one.place, Err(error)),
+        for item in waiting {
+            match self.blocking_error(&agenda.occupancy, &item) {
+                Some(error) => self.ledger.count_outcome(TallyKind::Booking, item.position, Err(error)),
                 None => {
-                    agenda.occupancy.occupy(&one);
-                    encaixes.push(one);
+                    agenda.occupancy.occupy(&item);
+                    encaixes.push(item);
                 }
             }
         }
@@ -132,70 +132,78 @@ impl ImportRun<'_> {
     }
 
     /// Takes the waiting bookings, and compares them again. Reports those that staff have changed meanwhile.
-    async fn compare_waiting(&mut self, agenda: &mut BookingPhase) -> Result<Vec<BookingItem>, HaltReason> {
+    async fn recompare_waiting(&mut self, agenda: &mut BookingPhase) -> Result<Vec<BookingItem>, HaltReason> {
         let waiting = std::mem::take(&mut agenda.waiting);
-        let findings = self.client.compare(waiting.iter().map(|one| one.query.clone()).collect()).await?;
+        let findings = self.client.compare_items(waiting.iter().map(|item| item.query.clone()).collect()).await?;
         let mut still = Vec::new();
-        for (one, finding) in waiting.into_iter().zip(findings) {
+        for (item, finding) in waiting.into_iter().zip(findings) {
             if finding.is_changed_by_staff && !finding.is_same {
-                self.ledger.count(
+                self.ledger.count_outcome(
                     TallyKind::Booking,
-                    one.place,
+                    item.position,
                     Err(ItemError::ConflictsWith(Fault::ChangedByStaff, format_id(&finding.id))),
                 );
             } else {
-                still.push(BookingItem { finding, ..one });
+                still.push(BookingItem { finding, ..item });
             }
         }
         Ok(still)
     }
 
     /// Why a booking cannot be written, not even as an *encaixe*.
-    fn obstacle(&self, occupancy: &Occupancy, one: &BookingItem) -> Option<ItemError> {
+    fn blocking_error(&self, occupancy: &SlotOccupancy, item: &BookingItem) -> Option<ItemError> {
         let about = |fault, holder: &v1::Holder| ItemError::ConflictsWith(fault, format_id(&holder.id));
         let is_ours = |holder: &v1::Holder| {
-            let is_in_files = Id::from_wire(&holder.id).is_ok_and(|id| self.claims.has(id));
+            let is_in_files = Id::from_wire(&holder.id).is_ok_and(|id| self.id_claims.is_claimed(id));
             holder.is_of_source && (is_in_files || self.client.options.source.is_some())
         };
-        if let Some(holder) = occupancy.holders(one).find(|holder| holder.resource() == ResourceKind::Patient) {
+        if let Some(holder) =
+            occupancy.blocking_bookings(item).find(|holder| holder.resource() == ResourceKind::Patient)
+        {
             return Some(about(Fault::PatientOverlap, holder));
         }
-        if occupancy.is_held(&one.booking().patient_id, &one.slot()) {
+        if occupancy.is_occupied(&item.booking().patient_id, &item.slot()) {
             return Some(Fault::PatientOverlap.into());
         }
-        if let Some(holder) = occupancy.holders(one).find(|holder| !is_ours(holder)) {
+        if let Some(holder) = occupancy.blocking_bookings(item).find(|holder| !is_ours(holder)) {
             return Some(about(Fault::SlotTaken, holder));
         }
         if self.client.options.allows_encaixes {
             return None;
         }
-        Some(occupancy.holders(one).next().map_or(Fault::Overlap.into(), |holder| about(Fault::Overlap, holder)))
+        Some(
+            occupancy
+                .blocking_bookings(item)
+                .next()
+                .map_or(Fault::Overlap.into(), |holder| about(Fault::Overlap, holder)),
+        )
     }
 }
 
 /// Separates the moves that are blocked only by other such moves, and assigns them their slots.
-fn split_cycles(occupancy: &mut Occupancy, waiting: Vec<BookingItem>) -> (Vec<BookingItem>, Vec<BookingItem>) {
-    let mut targets = Occupancy::default();
+fn split_cycles(occupancy: &mut SlotOccupancy, waiting: Vec<BookingItem>) -> (Vec<BookingItem>, Vec<BookingItem>) {
+    let mut targets = SlotOccupancy::default();
     let mut moving = HashSet::new();
-    for one in waiting.iter().filter(|one| one.finding.exists && one.finding.slot != Some(one.slot())) {
-        if !occupancy.collides(one) && !targets.collides(one) {
-            targets.occupy(one);
-            moving.insert(one.finding.id.clone());
+    for item in waiting.iter().filter(|item| item.finding.exists && item.finding.slot != Some(item.slot())) {
+        if !occupancy.collides_with_import(item) && !targets.collides_with_import(item) {
+            targets.occupy(item);
+            moving.insert(item.finding.id.clone());
         }
     }
     loop {
-        let is_stuck = |one: &&BookingItem| {
-            moving.contains(&one.finding.id) && occupancy.holders(one).any(|holder| !moving.contains(&holder.id))
+        let is_stuck = |item: &&BookingItem| {
+            moving.contains(&item.finding.id)
+                && occupancy.blocking_bookings(item).any(|holder| !moving.contains(&holder.id))
         };
         let stuck: Vec<&BookingItem> = waiting.iter().filter(is_stuck).collect();
         if stuck.is_empty() {
             break;
         }
-        for one in stuck {
-            moving.remove(&one.finding.id);
+        for item in stuck {
+            moving.remove(&item.finding.id);
         }
     }
-    let (cycles, rest): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|one| moving.contains(&one.finding.id));
-    cycles.iter().for_each(|one| occupancy.occupy(one));
+    let (cycles, rest): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|item| moving.contains(&item.finding.id));
+    cycles.iter().for_each(|item| occupancy.occupy(item));
     (cycles, rest)
 }

@@ -15,7 +15,7 @@ impl ImportRun<'_> {
     pub(super) async fn swap_slots(&mut self, cycles: Vec<BookingItem>) -> Vec<BookingItem> {
         let mut left = Vec::new();
         for group in independent_groups(cycles) {
-            let writes = writes_of(&group);
+            let writes = swap_writes(&group);
             if writes.len() <= BATCH_WRITES_MAX && self.write_atomically(writes).await.unwrap_or(false) {
                 group.iter().for_each(|_| self.ledger.count_change(TallyKind::Booking, ItemChange::Updated));
             } else {
@@ -35,14 +35,15 @@ impl ImportRun<'_> {
 /// Splits the bookings into groups, so that no booking holds a slot that another group wants.
 fn independent_groups(cycles: Vec<BookingItem>) -> Vec<Vec<BookingItem>> {
     let mut neighbours: HashMap<Bytes, Vec<Bytes>> = HashMap::new();
-    for (one, holder) in
-        cycles.iter().flat_map(|one| one.finding.holders.iter().map(move |holder| (&one.finding.id, &holder.id)))
+    for (item, holder) in
+        cycles.iter().flat_map(|item| item.finding.holders.iter().map(move |holder| (&item.finding.id, &holder.id)))
     {
-        neighbours.entry(one.clone()).or_default().push(holder.clone());
-        neighbours.entry(holder.clone()).or_default().push(one.clone());
+        neighbours.entry(item.clone()).or_default().push(holder.clone());
+        neighbours.entry(holder.clone()).or_default().push(item.clone());
     }
-    let order: Vec<Bytes> = cycles.iter().map(|one| one.finding.id.clone()).collect();
-    let mut rest: HashMap<Bytes, BookingItem> = cycles.into_iter().map(|one| (one.finding.id.clone(), one)).collect();
+    let order: Vec<Bytes> = cycles.iter().map(|item| item.finding.id.clone()).collect();
+    let mut rest: HashMap<Bytes, BookingItem> =
+        cycles.into_iter().map(|item| (item.finding.id.clone(), item)).collect();
     let group_from = |first: Bytes| {
         let mut group = Vec::new();
         let mut next = vec![first];
@@ -56,11 +57,11 @@ fn independent_groups(cycles: Vec<BookingItem>) -> Vec<Vec<BookingItem>> {
 }
 
 /// Returns a group's writes: first the cancellations of the blocking bookings, then all bookings as the source has them.
-fn writes_of(group: &[BookingItem]) -> Vec<v1::BatchWrite> {
+fn swap_writes(group: &[BookingItem]) -> Vec<v1::BatchWrite> {
     let in_the_way: HashSet<&Bytes> =
-        group.iter().flat_map(|one| &one.finding.holders).map(|holder| &holder.id).collect();
-    let put = |one: &BookingItem, seen_version, booking, document| {
-        let appointment_id = one.finding.id.clone();
+        group.iter().flat_map(|item| &item.finding.holders).map(|holder| &holder.id).collect();
+    let put = |item: &BookingItem, seen_version, booking, document| {
+        let appointment_id = item.finding.id.clone();
         let booking = Some(booking);
         let request = v1::PutAppointmentRequest {
             appointment_id,
@@ -72,13 +73,18 @@ fn writes_of(group: &[BookingItem]) -> Vec<v1::BatchWrite> {
         };
         v1::BatchWrite { write: Some(Write::PutAppointment(request)) }
     };
-    let parked = group.iter().filter(|one| in_the_way.contains(&one.finding.id));
-    let parking = parked.map(|one| {
-        put(one, one.finding.version, bookings::cancelled(&one.finding, one.booking().service), Bytes::new())
+    let parked = group.iter().filter(|item| in_the_way.contains(&item.finding.id));
+    let parking = parked.map(|item| {
+        put(
+            item,
+            item.finding.version,
+            bookings::cancelled_booking(&item.finding, item.booking().service),
+            Bytes::new(),
+        )
     });
-    let moving = group.iter().map(|one| {
-        let seen_version = one.finding.version + u32::from(in_the_way.contains(&one.finding.id));
-        put(one, seen_version, one.booking(), one.item.clone())
+    let moving = group.iter().map(|item| {
+        let seen_version = item.finding.version + u32::from(in_the_way.contains(&item.finding.id));
+        put(item, seen_version, item.booking(), item.item.clone())
     });
     parking.chain(moving).collect()
 }

@@ -28,12 +28,12 @@ impl InactiveEntry {
 
 impl ImportRun<'_> {
     pub(crate) async fn retire_inactive(&mut self) {
-        for (place, InactiveEntry { kind, id }) in std::mem::take(&mut self.inactive) {
+        for (position, InactiveEntry { kind, id }) in std::mem::take(&mut self.inactive) {
             let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.to_wire(), undo: false };
             match self.client.write(|cluster| cluster.retire_entry(request)).await {
                 Ok(_) => {}
-                Err(error) if error.refusal() == Some(code::STILL_BOOKED) => {}
-                Err(error) => self.ledger.add_issue(place, error),
+                Err(error) if error.refusal_code() == Some(code::STILL_BOOKED) => {}
+                Err(error) => self.ledger.add_issue(position, error),
             }
         }
     }

@@ -9,7 +9,7 @@ mod resolve;
 use crate::batches::{BatchReader, HaltReason};
 use crate::labels::is_uuid;
 use crate::ledger::{ItemChange, ItemError, ItemOutcome, TallyKind};
-use crate::matching::only;
+use crate::matching::single_item;
 use crate::{ImportError, ImportRun};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
@@ -17,11 +17,11 @@ use inactive::InactiveEntry;
 use plantao_client::error::Error;
 use plantao_fhir::zone::SourceZone;
 use plantao_fhir_read::referenced_id;
-use plantao_import_read::values::key;
+use plantao_import_read::values::comparison_key;
 use plantao_import_read::{DirectoryRef, ExportPosition, Fault, Item, Phase, Practitioner, Room, Unit};
-use plantao_net::id::{Id, LabelKind, id_of};
+use plantao_net::id::{Id, LabelKind, uuid_or_label_id};
 use plantao_proto::public::v1::{self, EntryKind};
-use resolve::bare_name;
+use resolve::normalised_name;
 use serde_json::Value;
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -49,8 +49,8 @@ impl DirectoryEntry {
     }
 
     /// Whether `name` is another professional's. A corrected name keeps the first name.
-    fn is_other_person(&self, name: &str) -> bool {
-        let first = |name: &str| bare_name(name).split(' ').next().map(str::to_owned);
+    fn names_other_person(&self, name: &str) -> bool {
+        let first = |name: &str| normalised_name(name).split(' ').next().map(str::to_owned);
         self.names().all(|known| first(known) != first(name))
     }
 }
@@ -89,18 +89,18 @@ pub(crate) const REMEMBERED_MAX: usize = 10_000;
 
 impl Directory {
     /// Matches a unit of an extract by its slug, even if a program registered the unit under an id of its own.
-    fn own_unit(&self, unit: &Unit) -> Option<Id> {
+    fn unit_by_extract_slug(&self, unit: &Unit) -> Option<Id> {
         let known = self.units.get(self.unit_labels.get(&unit.id)?)?;
         (unit.is_declared && known.names().any(|name| name == unit.name)).then_some(known.unit)
     }
 
     /// Notes a location that the files put into `unit`, if the cluster has a room with its id in another unit.
-    fn note_if_foreign(&mut self, room: &Room, unit: Id) {
+    fn mark_room_if_foreign(&mut self, room: &Room, unit: Id) {
         // A location that names no known unit may be the known room, so only a different name tells the two apart.
-        let names_unit = room.unit.as_ref().is_some_and(|unit| self.find_mentioned_unit(unit).is_some());
+        let names_unit = room.unit.as_ref().is_some_and(|unit| self.find_unit_by_ref(unit).is_some());
         let is_other =
             |known: &DirectoryEntry| known.unit != unit && (names_unit || known.names().all(|name| name != room.name));
-        if self.rooms.get(&id_of(LabelKind::Room, &room.id)).is_some_and(is_other) {
+        if self.rooms.get(&uuid_or_label_id(LabelKind::Room, &room.id)).is_some_and(is_other) {
             self.foreign_rooms.insert(room.id.clone());
         }
     }
@@ -127,7 +127,7 @@ impl ImportRun<'_> {
         let cluster = &self.client.cluster;
         let read = Some(self.client.read);
         let directory = &mut self.directory;
-        let id = crate::client::id_from;
+        let id = crate::client::parse_id;
         let mut page = v1::Page::default();
         loop {
             let answer = cluster.list_units(v1::ListUnitsRequest { read, page: Some(page.clone()) }).await?;
@@ -139,7 +139,7 @@ impl ImportRun<'_> {
                 directory.units.insert(unit, listed);
             }
             for zone in answer.zones {
-                directory.zones.extend(Some(id(&zone.unit_id)?).zip(SourceZone::named(&zone.name)));
+                directory.zones.extend(Some(id(&zone.unit_id)?).zip(SourceZone::from_iana_name(&zone.name)));
             }
             page.token = answer.next_page_token;
             if page.token.is_empty() {
@@ -165,19 +165,22 @@ impl ImportRun<'_> {
         self.check_chosen_unit().await?;
         let mut of_files = HashSet::new();
         let mut batches = self.begin_phase(Phase::Organizations);
-        while let Some(items) = self.next(&mut batches).await? {
-            for (place, item) in items {
+        while let Some(items) = self.next_items(&mut batches).await? {
+            for (position, item) in items {
                 let Item::Unit(unit) = item else { continue };
-                let id = self.directory.own_unit(&unit).unwrap_or_else(|| id_of(LabelKind::Unit, &unit.id));
+                let id = self
+                    .directory
+                    .unit_by_extract_slug(&unit)
+                    .unwrap_or_else(|| uuid_or_label_id(LabelKind::Unit, &unit.id));
                 let is_wanted =
                     self.client.options.unit.is_none() && self.directory.patient_organizations.contains(&unit.id);
                 if !(unit.is_declared || is_wanted || self.directory.units.contains_key(&id)) {
-                    self.ledger.count_skipped(place);
+                    self.ledger.count_skipped(position);
                     continue;
                 }
-                let listed = DirectoryEntry::new(id, slug(&unit, id), unit.name, unit.document);
-                let outcome = self.import_entry(place, EntryKind::Unit, id, listed).await;
-                self.ledger.count(TallyKind::Unit, place, outcome);
+                let listed = DirectoryEntry::new(id, unit_slug(&unit, id), unit.name, unit.document);
+                let outcome = self.import_entry(position, EntryKind::Unit, id, listed).await;
+                self.ledger.count_outcome(TallyKind::Unit, position, outcome);
                 if self.directory.units.contains_key(&id) {
                     self.directory.unit_labels.entry(unit.id).or_insert(id);
                     of_files.insert(id);
@@ -186,7 +189,7 @@ impl ImportRun<'_> {
         }
         let directory = &mut self.directory;
         let in_use = directory.units.iter().filter(|(_, unit)| !unit.is_retired).map(|(id, _)| *id);
-        let default = only(of_files).or(self.client.caller.own_unit).or(only(in_use));
+        let default = single_item(of_files).or(self.client.caller.own_unit).or(single_item(in_use));
         directory.chosen_unit = self.client.options.unit.as_deref().and_then(|text| directory.find_unit(text));
         directory.default = if self.client.options.unit.is_some() { directory.chosen_unit } else { default };
         Ok(())
@@ -198,8 +201,9 @@ impl ImportRun<'_> {
         if self.directory.find_unit(text).is_some() {
             return Ok(());
         }
-        let is_chosen = |unit: &Unit| unit.is_declared && (unit.id == *text || key(&unit.name) == key(text));
-        let mut batches = BatchReader::read(&self.export, Phase::Organizations);
+        let is_chosen =
+            |unit: &Unit| unit.is_declared && (unit.id == *text || comparison_key(&unit.name) == comparison_key(text));
+        let mut batches = BatchReader::spawn(&self.export, Phase::Organizations);
         while let Some(entries) = batches.next().await? {
             if entries.iter().any(|entry| matches!(&entry.item, Ok(Item::Unit(unit)) if is_chosen(unit))) {
                 return Ok(());
@@ -207,44 +211,46 @@ impl ImportRun<'_> {
         }
         let mut known: Vec<String> = self.directory.units.values().map(|unit| unit.label.clone()).collect();
         known.sort();
-        Err(HaltReason::Refused(ImportError::UnknownUnit { known }))
+        Err(HaltReason::InvalidOption(ImportError::UnknownUnit { known }))
     }
 
     pub(crate) async fn import_practitioners(&mut self) -> Result<(), HaltReason> {
         let mut batches = self.begin_phase(Phase::Practitioners);
-        while let Some(items) = self.next(&mut batches).await? {
-            for (place, item) in items {
+        while let Some(items) = self.next_items(&mut batches).await? {
+            for (position, item) in items {
                 let Item::Practitioner(practitioner) = item else { continue };
-                let outcome = self.practitioner(place, practitioner).await;
-                self.ledger.count(TallyKind::Practitioner, place, outcome);
+                let outcome = self.import_practitioner(position, practitioner).await;
+                self.ledger.count_outcome(TallyKind::Practitioner, position, outcome);
             }
         }
         Ok(())
     }
 
-    async fn practitioner(&mut self, place: ExportPosition, practitioner: Practitioner) -> ItemOutcome {
+    async fn import_practitioner(&mut self, position: ExportPosition, practitioner: Practitioner) -> ItemOutcome {
         let Practitioner { id: mention, name, unit, document } = practitioner;
         let text = match mention {
             DirectoryRef::Id(text) => text,
             DirectoryRef::Named { code, .. } => {
-                let unit = self.unit_of(place, unit.as_ref())?;
+                let unit = self.resolve_unit(position, unit.as_ref())?;
                 let named = self.find_or_register_entry(EntryKind::Practitioner, unit, &code, &name, document).await;
                 return named.map(|(_, change)| change);
             }
         };
-        let shared = id_of(LabelKind::Practitioner, &text);
+        let shared = uuid_or_label_id(LabelKind::Practitioner, &text);
         let own = self.practitioner_id(&text);
         // A professional who got a separate id in an earlier import keeps it when the name is corrected.
-        let is_displaced = self.directory.practitioners.get(&own).is_some_and(|listed| !listed.is_other_person(&name));
+        let is_displaced =
+            self.directory.practitioners.get(&own).is_some_and(|listed| !listed.names_other_person(&name));
         let id = if is_displaced { own } else { shared };
         // In the standard layout a professional's id begins with that of the unit.
         let begins = |unit: &str| text.strip_prefix(unit).is_some_and(|rest| rest.starts_with(['-', '.']));
         let labels = self.directory.unit_labels.iter().filter(|(label, _)| begins(label));
         let of_id = labels.max_by_key(|(label, _)| label.len()).map(|(_, unit)| *unit);
         // The ids of professionals are shared by all sources, and two programs may both have a professional 1.
-        let is_taken = self.directory.practitioners.get(&id).is_some_and(|listed| listed.is_other_person(&name));
-        if is_taken && self.client.options.source.is_some() && !is_uuid(&text) && !self.claims.has(id) {
-            let unit = of_id.filter(|_| unit.is_none()).map_or_else(|| self.unit_of(place, unit.as_ref()), Ok)?;
+        let is_taken = self.directory.practitioners.get(&id).is_some_and(|listed| listed.names_other_person(&name));
+        if is_taken && self.client.options.source.is_some() && !is_uuid(&text) && !self.id_claims.is_claimed(id) {
+            let unit =
+                of_id.filter(|_| unit.is_none()).map_or_else(|| self.resolve_unit(position, unit.as_ref()), Ok)?;
             let (own, change) =
                 self.find_or_register_entry(EntryKind::Practitioner, unit, &text, &name, document).await?;
             self.directory.displaced.insert(text, own);
@@ -253,10 +259,10 @@ impl ImportRun<'_> {
         let known = of_id.or(self.directory.practitioners.get(&id).map(|listed| listed.unit));
         let unit = match known {
             Some(known) if unit.is_none() => known,
-            _ => self.unit_of(place, unit.as_ref())?,
+            _ => self.resolve_unit(position, unit.as_ref())?,
         };
         self.import_entry(
-            place,
+            position,
             EntryKind::Practitioner,
             id,
             DirectoryEntry::new(unit, label_unless_uuid(text), name, document),
@@ -266,18 +272,18 @@ impl ImportRun<'_> {
 
     pub(crate) async fn import_rooms(&mut self) -> Result<(), HaltReason> {
         let mut batches = self.begin_phase(Phase::Locations);
-        while let Some(items) = self.next(&mut batches).await? {
-            for (place, item) in items {
+        while let Some(items) = self.next_items(&mut batches).await? {
+            for (position, item) in items {
                 let Item::Room(room) = item else { continue };
-                let is_ours = room.unit.as_ref().is_some_and(|unit| self.directory.find_mentioned_unit(unit).is_some());
+                let is_ours = room.unit.as_ref().is_some_and(|unit| self.directory.find_unit_by_ref(unit).is_some());
                 if room.is_declared || is_ours {
-                    let outcome = self.room(place, room).await;
-                    self.ledger.count(TallyKind::Room, place, outcome);
+                    let outcome = self.import_room(position, room).await;
+                    self.ledger.count_outcome(TallyKind::Room, position, outcome);
                     continue;
                 }
-                self.ledger.count_skipped(place);
+                self.ledger.count_skipped(position);
                 if let Some(unit) = self.directory.chosen_unit {
-                    self.directory.note_if_foreign(&room, unit);
+                    self.directory.mark_room_if_foreign(&room, unit);
                 }
                 if self.directory.spare_rooms.len() < REMEMBERED_MAX {
                     self.directory.spare_rooms.insert(room.id.clone(), room);
@@ -287,12 +293,12 @@ impl ImportRun<'_> {
         Ok(())
     }
 
-    async fn room(&mut self, place: ExportPosition, room: Room) -> ItemOutcome {
-        let id = id_of(LabelKind::Room, &room.id);
-        let unit = self.unit_of(place, room.unit.as_ref())?;
-        self.directory.note_if_foreign(&room, unit);
+    async fn import_room(&mut self, position: ExportPosition, room: Room) -> ItemOutcome {
+        let id = uuid_or_label_id(LabelKind::Room, &room.id);
+        let unit = self.resolve_unit(position, room.unit.as_ref())?;
+        self.directory.mark_room_if_foreign(&room, unit);
         self.import_entry(
-            place,
+            position,
             EntryKind::Room,
             id,
             DirectoryEntry::new(unit, label_unless_uuid(room.id), room.name, room.document),
@@ -303,18 +309,18 @@ impl ImportRun<'_> {
     /// Registers a line's entry, or compares it with the cluster's.
     async fn import_entry(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         kind: EntryKind,
         id: Id,
         ours: DirectoryEntry,
     ) -> ItemOutcome {
-        if let Some(outcome) = self.claims.claim_entry(id, place) {
+        if let Some(outcome) = self.id_claims.claim_directory_id(id, position) {
             return outcome;
         }
         let Some(theirs) = self.directory.entries_mut(kind).get(&id).cloned() else {
             let inactive = InactiveEntry::detect(kind, id, &ours.document);
-            let change = self.register(kind, id, ours).await?;
-            self.inactive.extend(inactive.filter(|_| change == ItemChange::New).map(|entry| (place, entry)));
+            let change = self.register_entry(kind, id, ours).await?;
+            self.inactive.extend(inactive.filter(|_| change == ItemChange::New).map(|entry| (position, entry)));
             return Ok(change);
         };
         let is_update = self.client.options.is_update;
@@ -329,7 +335,7 @@ impl ImportRun<'_> {
                 || matches_entry(kind, &ours, &theirs.document);
             return if is_same { Ok(ItemChange::Unchanged) } else { Err(ItemError::Different(vec!["other data"])) };
         }
-        if !is_update || (kind == EntryKind::Practitioner && theirs.is_other_person(&ours.name)) {
+        if !is_update || (kind == EntryKind::Practitioner && theirs.names_other_person(&ours.name)) {
             return Err(ItemError::Different(vec!["name"]));
         }
         if !theirs.former_names.is_empty() {
@@ -340,7 +346,7 @@ impl ImportRun<'_> {
         Ok(ItemChange::Updated)
     }
 
-    pub(crate) async fn register(&mut self, kind: EntryKind, id: Id, listed: DirectoryEntry) -> ItemOutcome {
+    pub(crate) async fn register_entry(&mut self, kind: EntryKind, id: Id, listed: DirectoryEntry) -> ItemOutcome {
         let client = self.client;
         if !client.caller.may_register_places {
             return Err(Fault::MayNotRegisterPlaces.into());
@@ -352,15 +358,19 @@ impl ImportRun<'_> {
             EntryKind::Practitioner => {
                 let practitioner = v1::Practitioner { id: wire, unit_id, name, label, document, ..Default::default() };
                 let request = v1::RegisterPractitionerRequest { header: None, practitioner: Some(practitioner) };
-                client.create(|cluster| cluster.register_practitioner(request)).await
+                client.create_item(|cluster| cluster.register_practitioner(request)).await
             }
             EntryKind::Room => {
                 let room = Some(v1::Room { id: wire, unit_id, name, label, document, ..Default::default() });
-                client.create(|cluster| cluster.register_room(v1::RegisterRoomRequest { header: None, room })).await
+                client
+                    .create_item(|cluster| cluster.register_room(v1::RegisterRoomRequest { header: None, room }))
+                    .await
             }
             EntryKind::Unit | EntryKind::Unspecified => {
                 let unit = Some(v1::Unit { id: wire, slug: label, name, document, ..Default::default() });
-                client.create(|cluster| cluster.register_unit(v1::RegisterUnitRequest { header: None, unit })).await
+                client
+                    .create_item(|cluster| cluster.register_unit(v1::RegisterUnitRequest { header: None, unit }))
+                    .await
             }
         };
         let new_places = &mut self.ledger.report.new_places;
@@ -380,12 +390,12 @@ pub(crate) fn label_unless_uuid(id: String) -> String {
 }
 
 /// Derives a unit's short name: the source's id if it is a valid slug, else a slug of the name, else the id's first digits.
-fn slug(unit: &Unit, id: Id) -> String {
+fn unit_slug(unit: &Unit, id: Id) -> String {
     let is_plain = |c: char| matches!(c, 'a'..='z' | '0'..='9' | '-');
     if (1..=32).contains(&unit.id.len()) && unit.id.chars().all(is_plain) {
         return unit.id.clone();
     }
-    let name = key(&unit.name);
+    let name = comparison_key(&unit.name);
     let words: Vec<&str> = name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
     let made: String = words.join("-").chars().take(32).collect();
     match made.trim_end_matches('-') {
@@ -400,9 +410,9 @@ fn matches_entry(kind: EntryKind, ours: &DirectoryEntry, stored: &[u8]) -> bool 
     let id = line["id"].as_str().unwrap_or_default();
     let unit = line["managingOrganization"]["reference"].as_str().and_then(|it| referenced_id(it, "Organization"));
     let resource = match kind {
-        EntryKind::Practitioner => plantao_fhir::practitioner(id, &ours.name, stored),
-        EntryKind::Room => plantao_fhir::location(id, unit.unwrap_or_default(), &ours.name, stored),
-        EntryKind::Unit | EntryKind::Unspecified => plantao_fhir::organization(id, &ours.name, stored),
+        EntryKind::Practitioner => plantao_fhir::practitioner_resource(id, &ours.name, stored),
+        EntryKind::Room => plantao_fhir::location_resource(id, unit.unwrap_or_default(), &ours.name, stored),
+        EntryKind::Unit | EntryKind::Unspecified => plantao_fhir::organization_resource(id, &ours.name, stored),
     };
     [None, Some(0)].into_iter().any(|retired_ms| plantao_fhir::with_retirement(resource.clone(), retired_ms) == line)
 }
@@ -412,17 +422,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_location_with_the_id_of_another_units_room_is_foreign() {
-        let [centro, jardins] = ["centro", "jardins"].map(|label| id_of(LabelKind::Unit, label));
+    fn location_with_the_id_of_another_units_room_is_marked_foreign() {
+        let [centro, jardins] = ["centro", "jardins"].map(|label| uuid_or_label_id(LabelKind::Unit, label));
         let is_foreign = |(id, name, unit): (&str, &str, Id)| {
             let mut directory = Directory::default();
             directory.rooms.insert(
-                id_of(LabelKind::Room, "1"),
+                uuid_or_label_id(LabelKind::Room, "1"),
                 DirectoryEntry::new(centro, "1".into(), "Laser".into(), Bytes::new()),
             );
             let room =
                 Room { id: id.into(), name: name.into(), unit: None, is_declared: false, document: Bytes::new() };
-            directory.note_if_foreign(&room, unit);
+            directory.mark_room_if_foreign(&room, unit);
             directory.foreign_rooms.contains(id)
         };
         let rooms = [("1", "Sala", jardins), ("1", "Sala", centro), ("1", "Laser", jardins), ("2", "Sala", jardins)];

@@ -5,12 +5,12 @@ use super::{Directory, DirectoryEntry, REMEMBERED_MAX, label_unless_uuid};
 use crate::ImportRun;
 use crate::labels::content_label;
 use crate::ledger::{ItemChange, ItemError, TallyKind};
-use crate::matching::only;
+use crate::matching::single_item;
 use bytes::Bytes;
 use plantao_client::error::Error;
-use plantao_import_read::values::{key, single_line};
+use plantao_import_read::values::{comparison_key, single_line};
 use plantao_import_read::{Booking, DirectoryRef, ExportPosition, Fault, Moment};
-use plantao_net::id::{Id, LabelKind, id_for_label, id_of};
+use plantao_net::id::{Id, LabelKind, id_for_label, uuid_or_label_id};
 use plantao_proto::public::v1::EntryKind;
 
 /// The longest name that a node accepts.
@@ -19,8 +19,8 @@ const NAME_CHARS_MAX: usize = 300;
 const TITLES: [&str; 8] = ["dr", "dra", "doutor", "doutora", "prof", "profa", "unidade", "clinica"];
 
 /// A name without case, accents and titles.
-pub(super) fn bare_name(name: &str) -> String {
-    let name = key(name);
+pub(super) fn normalised_name(name: &str) -> String {
+    let name = comparison_key(name);
     let rest: Vec<&str> = name.split(' ').skip_while(|word| TITLES.contains(word)).collect();
     if rest.is_empty() { name } else { rest.join(" ") }
 }
@@ -28,30 +28,30 @@ pub(super) fn bare_name(name: &str) -> String {
 impl Directory {
     /// Finds a unit by its short name, its id or its name.
     pub(super) fn find_unit(&self, text: &str) -> Option<Id> {
-        let by_id = Some(id_of(LabelKind::Unit, text)).filter(|id| self.units.contains_key(id));
+        let by_id = Some(uuid_or_label_id(LabelKind::Unit, text)).filter(|id| self.units.contains_key(id));
         self.unit_labels.get(text).copied().or(by_id).or_else(|| {
-            let name = bare_name(text);
+            let name = normalised_name(text);
             let fits = |unit: &&DirectoryEntry| {
-                unit.names().chain([unit.label.as_str()]).any(|known| bare_name(known) == name)
+                unit.names().chain([unit.label.as_str()]).any(|known| normalised_name(known) == name)
             };
-            only(self.units.values().filter(fits)).map(|unit| unit.unit)
+            single_item(self.units.values().filter(fits)).map(|unit| unit.unit)
         })
     }
 
-    pub(crate) fn find_mentioned_unit(&self, mention: &DirectoryRef) -> Option<Id> {
-        match mention {
+    pub(crate) fn find_unit_by_ref(&self, reference: &DirectoryRef) -> Option<Id> {
+        match reference {
             DirectoryRef::Id(text) => self.find_unit(text),
             DirectoryRef::Named { code, name } => self.find_unit(name).or_else(|| self.find_unit(code)),
         }
     }
 
     /// The professional or room with this number in the source, else with this name. A professional may work in any unit.
-    fn find(&self, kind: EntryKind, unit: Id, label: &str, name: &str) -> Result<Option<Id>, Fault> {
-        let name = bare_name(name);
+    fn find_entry(&self, kind: EntryKind, unit: Id, label: &str, name: &str) -> Result<Option<Id>, Fault> {
+        let name = normalised_name(name);
         let is_person = kind == EntryKind::Practitioner;
         let all = if is_person { &self.practitioners } else { &self.rooms };
         let has_name =
-            |listed: &DirectoryEntry| !name.is_empty() && listed.names().any(|known| bare_name(known) == name);
+            |listed: &DirectoryEntry| !name.is_empty() && listed.names().any(|known| normalised_name(known) == name);
         let here = || all.iter().filter(|(_, listed)| listed.unit == unit);
         // Another source may use the same number for somebody else.
         let is_numbered = |listed: &DirectoryEntry| {
@@ -62,40 +62,44 @@ impl Directory {
         }
         let may_be = |(id, listed): &(&Id, &DirectoryEntry)| {
             let known = self.codes.get(*id).unwrap_or(&listed.label);
-            has_name(listed) && !(is_person && listed.unit == unit && are_two_codes(label, known))
+            has_name(listed) && !(is_person && listed.unit == unit && are_different_source_codes(label, known))
         };
         let in_use: Vec<&DirectoryEntry> =
             here().filter(may_be).map(|(_, listed)| listed).filter(|it| !it.is_retired).collect();
-        if is_person && in_use.iter().any(|other| are_two_codes(&in_use[0].label, &other.label)) {
+        if is_person && in_use.iter().any(|other| are_different_source_codes(&in_use[0].label, &other.label)) {
             return Err(Fault::Missing { field: "practitioner_id" });
         }
         let named = here().filter(may_be).min_by_key(|(_, listed)| listed.is_retired);
-        Ok(named.or_else(|| only(all.iter().filter(may_be)).filter(|_| is_person)).map(|(id, _)| *id))
+        Ok(named.or_else(|| single_item(all.iter().filter(may_be)).filter(|_| is_person)).map(|(id, _)| *id))
     }
 }
 
 /// Whether these are two different codes of the same source, which means two people.
-fn are_two_codes(one: &str, other: &str) -> bool {
+fn are_different_source_codes(one: &str, other: &str) -> bool {
     let source = |label: &str| label.split_once(':').map(|(source, _)| source.to_owned());
     !one.is_empty() && !other.is_empty() && one != other && source(one) == source(other)
 }
 
 impl ImportRun<'_> {
     /// Resolves the unit that an item names. The caller's chosen unit replaces any unit that the cluster does not know.
-    pub(crate) fn unit_of(&mut self, place: ExportPosition, mention: Option<&DirectoryRef>) -> Result<Id, Fault> {
-        let Some(mention) = mention else { return self.directory.default.ok_or(Fault::NoUnit) };
-        if let Some(unit) = self.directory.find_mentioned_unit(mention) {
+    pub(crate) fn resolve_unit(
+        &mut self,
+        position: ExportPosition,
+        reference: Option<&DirectoryRef>,
+    ) -> Result<Id, Fault> {
+        let Some(reference) = reference else { return self.directory.default.ok_or(Fault::NoUnit) };
+        if let Some(unit) = self.directory.find_unit_by_ref(reference) {
             return Ok(unit);
         }
         let chosen = self.directory.chosen_unit.ok_or(Fault::UnknownUnit)?;
-        if matches!(mention, DirectoryRef::Named { .. }) {
-            self.ledger.set_aside(place, Fault::OtherUnit);
+        if matches!(reference, DirectoryRef::Named { .. }) {
+            self.ledger.report_set_aside(position, Fault::OtherUnit);
         }
         Ok(chosen)
     }
 
     /// Converts a moment in a unit's time zone to UTC milliseconds.
-    pub(crate) fn instant(&mut self, unit: Id, moment: Moment) -> i64 {
+    pub(crate) fn utc_ms_in_unit(&mut self, unit: Id, moment: Moment) -> i64 {
         if let Some(zone) = self.client.options.zone.as_ref().or_else(|| self.directory.zones.get(&unit)) {
             return zone.to_utc_ms(moment);
         }
@@ -109,10 +113,10 @@ impl ImportRun<'_> {
     }
 
     /// Returns a booking's unit: its room's, its own, the chosen one, or its professional's. `None` defers to its patient.
-    pub(crate) fn unit_of_booking(&mut self, place: ExportPosition, booking: &Booking) -> Result<Option<Id>, Fault> {
+    pub(crate) fn unit_of_booking(&mut self, position: ExportPosition, booking: &Booking) -> Result<Option<Id>, Fault> {
         let directory = &self.directory;
         if let Some(DirectoryRef::Id(text)) = &booking.room
-            && let Some(room) = directory.rooms.get(&id_of(LabelKind::Room, text))
+            && let Some(room) = directory.rooms.get(&uuid_or_label_id(LabelKind::Room, text))
         {
             if directory.foreign_rooms.contains(text) {
                 return Err(Fault::UnknownReference { field: "room" });
@@ -120,7 +124,7 @@ impl ImportRun<'_> {
             return Ok(Some(room.unit));
         }
         if booking.unit.is_some() {
-            return self.unit_of(place, booking.unit.as_ref()).map(Some);
+            return self.resolve_unit(position, booking.unit.as_ref()).map(Some);
         }
         let of_practitioner = match &booking.practitioner {
             Some(DirectoryRef::Id(text)) => directory.practitioners.get(&self.practitioner_id(text)).map(|it| it.unit),
@@ -131,18 +135,22 @@ impl ImportRun<'_> {
 
     /// Resolves a professional's FHIR id in this source. The label finds a displaced professional whom this export does not list.
     pub(crate) fn practitioner_id(&self, text: &str) -> Id {
-        let label = self.labels.qualify(text);
+        let label = self.labels.qualify_label(text);
         let labelled = || {
             let all = self.directory.practitioners.iter();
-            only(all.filter(|(_, listed)| label != text && listed.label == label)).map(|(id, _)| *id)
+            single_item(all.filter(|(_, listed)| label != text && listed.label == label)).map(|(id, _)| *id)
         };
         let displaced = self.directory.displaced.get(text).copied().or_else(labelled);
-        displaced.unwrap_or_else(|| id_of(LabelKind::Practitioner, text))
+        displaced.unwrap_or_else(|| uuid_or_label_id(LabelKind::Practitioner, text))
     }
 
-    pub(crate) async fn practitioner_of(&mut self, unit: Id, mention: Option<&DirectoryRef>) -> Result<Id, ItemError> {
+    pub(crate) async fn resolve_practitioner(
+        &mut self,
+        unit: Id,
+        reference: Option<&DirectoryRef>,
+    ) -> Result<Id, ItemError> {
         let field = "practitioner";
-        match mention {
+        match reference {
             Some(DirectoryRef::Id(text)) => {
                 let id = Some(self.practitioner_id(text));
                 Ok(id
@@ -155,24 +163,24 @@ impl ImportRun<'_> {
             None => {
                 let all = self.directory.practitioners.iter();
                 let here = all.filter(|(_, listed)| listed.unit == unit && !listed.is_retired);
-                Ok(*only(here).ok_or(Fault::Missing { field })?.0)
+                Ok(*single_item(here).ok_or(Fault::Missing { field })?.0)
             }
         }
     }
 
     /// Resolves a booking's room. Without one in the source, each professional gets their own, so that rooms never overlap.
-    pub(crate) async fn room_of(
+    pub(crate) async fn resolve_room(
         &mut self,
         unit: Id,
         practitioner: Id,
-        mention: Option<&DirectoryRef>,
+        reference: Option<&DirectoryRef>,
     ) -> Result<Id, ItemError> {
-        let (id, listed) = match mention {
+        let (id, listed) = match reference {
             Some(DirectoryRef::Named { code, name }) => {
                 return self.ensure_entry(EntryKind::Room, unit, code, name).await;
             }
             Some(DirectoryRef::Id(text)) => {
-                let id = id_of(LabelKind::Room, text);
+                let id = uuid_or_label_id(LabelKind::Room, text);
                 if self.directory.rooms.contains_key(&id) {
                     return Ok(id);
                 }
@@ -204,7 +212,7 @@ impl ImportRun<'_> {
                 )
             }
         };
-        let change = self.register(EntryKind::Room, id, listed).await?;
+        let change = self.register_entry(EntryKind::Room, id, listed).await?;
         self.ledger.count_change(TallyKind::Room, change);
         Ok(id)
     }
@@ -232,8 +240,8 @@ impl ImportRun<'_> {
         if let Some(id) = self.directory.resolved.get(&meaning(name)) {
             return Ok((*id, ItemChange::Unchanged));
         }
-        let label = if code.is_empty() { String::new() } else { self.labels.qualify(code) };
-        let (id, change) = match self.directory.find(kind, unit, &label, name)? {
+        let label = if code.is_empty() { String::new() } else { self.labels.qualify_label(code) };
+        let (id, change) = match self.directory.find_entry(kind, unit, &label, name)? {
             Some(id) => {
                 if !label.is_empty() && self.directory.codes.len() < REMEMBERED_MAX {
                     self.directory.codes.entry(id).or_insert(label);
@@ -242,11 +250,11 @@ impl ImportRun<'_> {
             }
             None => {
                 let id = self
-                    .id_of_entry(&[
+                    .derive_entry_id(&[
                         kind.as_str_name().as_bytes(),
                         unit.as_bytes(),
                         label.as_bytes(),
-                        bare_name(name).as_bytes(),
+                        normalised_name(name).as_bytes(),
                     ])
                     .await?;
                 let name = match (name, kind) {
@@ -254,7 +262,7 @@ impl ImportRun<'_> {
                     ("", _) => format!("Profissional {code}"),
                     _ => name.to_owned(),
                 };
-                (id, self.register(kind, id, DirectoryEntry::new(unit, label, name, document)).await?)
+                (id, self.register_entry(kind, id, DirectoryEntry::new(unit, label, name, document)).await?)
             }
         };
         if self.directory.resolved.len() < REMEMBERED_MAX {
@@ -268,7 +276,7 @@ impl ImportRun<'_> {
     }
 
     /// Derives an entry's id, so that two concurrent imports agree. An operator may not ask for secret ids, and gets a random id.
-    async fn id_of_entry(&self, parts: &[&[u8]]) -> Result<Id, ItemError> {
+    async fn derive_entry_id(&self, parts: &[&[u8]]) -> Result<Id, ItemError> {
         match self.client.secret_id(content_label("entry", parts)).await {
             Err(ItemError::Call(Error::Denied(_))) => Ok(Id::random().map_err(Error::Randomness)?),
             id => id,

@@ -11,8 +11,8 @@ mod write;
 
 use super::consents;
 use crate::batches::{HaltReason, ItemWithDoubt};
-use crate::client::{ImportClient, concurrently, format_id, id_from};
-use crate::item_ids::{Candidate, IdentifiedItem};
+use crate::client::{ImportClient, format_id, parse_id, run_concurrently};
+use crate::item_ids::{IdentifiedItem, ItemCandidate};
 use crate::labels::{content_label, sha256, short_digest};
 use crate::ledger::{ChartRef, ItemChange, ItemError, ItemOutcome, TallyKind};
 use crate::matching::chart_lookup::LookupPurpose;
@@ -48,9 +48,9 @@ enum ChartContent {
 }
 
 /// Returns an item's id in the source, its patient, and the document that identifies it.
-fn parts(item: &Item) -> Option<(&String, &PatientRef, &Bytes)> {
+fn identity_parts(item: &Item) -> Option<(&String, &PatientRef, &Bytes)> {
     match item {
-        Item::Record(record) => Some((&record.id, &record.patient, record.identity())),
+        Item::Record(record) => Some((&record.id, &record.patient, record.identifying_document())),
         Item::Consent(consent) => Some((&consent.id, &consent.patient, &consent.document)),
         _ => None,
     }
@@ -84,44 +84,44 @@ impl ImportRun<'_> {
         Box::pin(self.keep_legacy_documents(&mut candidates)).await?;
         let mut findings = self.compare_candidates(&mut candidates).await?;
         let differing = candidates.iter_mut().zip(&mut findings).filter(|(_, it)| it.version != 0 && !it.is_same);
-        let jobs = differing.map(|(one, finding)| recognise_own_export(self.client, one, finding).boxed()).collect();
-        concurrently(jobs, ITEMS_AT_ONCE).await;
+        let jobs = differing.map(|(entry, finding)| match_own_export(self.client, entry, finding).boxed()).collect();
+        run_concurrently(jobs, ITEMS_AT_ONCE).await;
         let (waiting, ready) =
-            self.assign_ids(candidates, findings).await?.into_iter().partition(|one| !one.finding.alike.is_empty());
+            self.assign_ids(candidates, findings).await?.into_iter().partition(|entry| !entry.finding.alike.is_empty());
         self.write_entries(ready).await?;
         Ok(waiting)
     }
 
     /// Gives a record its legacy document if the cluster stores that form, so that a repeated import changes nothing.
     /// A dry run lists those records, so that a clinician can compare them with the source.
-    async fn keep_legacy_documents(&mut self, candidates: &mut [Candidate<ChartItem>]) -> Result<(), HaltReason> {
+    async fn keep_legacy_documents(&mut self, candidates: &mut [ItemCandidate<ChartItem>]) -> Result<(), HaltReason> {
         let (mut asked, mut queries) = (Vec::new(), Vec::new());
-        for one in candidates {
+        for entry in candidates {
             let (Some(document), ChartContent::Record { request, .. }) =
-                (one.item.legacy_document.take(), &one.item.content)
+                (entry.item.legacy_document.take(), &entry.item.content)
             else {
                 continue;
             };
             let request = v1::AddRecordRequest { document, ..request.clone() };
             let sha256 = sha256(&request.document);
-            let nameless = one.query.nameless.as_ref().map(|_| nameless(&request));
-            let query = v1::ItemQuery { id: one.id.to_wire(), sha256, nameless, ..one.query.clone() };
-            queries.extend([query.clone(), v1::ItemQuery { id: one.second_query().id, ..query.clone() }]);
-            asked.push((one, query, request.document));
+            let nameless = entry.query.nameless.as_ref().map(|_| record_without_id(&request));
+            let query = v1::ItemQuery { id: entry.id.to_wire(), sha256, nameless, ..entry.query.clone() };
+            queries.extend([query.clone(), v1::ItemQuery { id: entry.alternative_id_query().id, ..query.clone() }]);
+            asked.push((entry, query, request.document));
         }
-        let findings = self.client.compare(queries).await?;
-        for ((one, query, document), findings) in asked.into_iter().zip(findings.chunks(2)) {
+        let findings = self.client.compare_items(queries).await?;
+        for ((entry, query, document), findings) in asked.into_iter().zip(findings.chunks(2)) {
             let stored = findings.iter().find(|it| it.exists && it.is_same);
             let is_known = |it: &v1::ItemFinding| it.is_dismissed || it.alike.iter().any(|other| other.has_essence);
-            if let ChartContent::Record { request, .. } = &mut one.item.content
+            if let ChartContent::Record { request, .. } = &mut entry.item.content
                 && (stored.is_some() || findings.iter().any(is_known))
             {
-                (request.document, one.content, one.query) = (document, short_digest(&[&query.sha256]), query);
+                (request.document, entry.content, entry.query) = (document, short_digest(&[&query.sha256]), query);
             }
             let is_listed = |it: &&v1::ItemFinding| !it.is_withdrawn && !it.is_changed_by_staff;
             if let Some(stored) = stored.filter(is_listed).filter(|_| self.client.options.is_dry_run) {
-                let ids = [id_from(&stored.id)?, one.chart.patient];
-                self.list_stored(one.place, Phase::Records, ids, Fault::FormattedText.number());
+                let ids = [parse_id(&stored.id)?, entry.chart.patient];
+                self.add_stored_in_doubt(entry.position, Phase::Records, ids, Fault::FormattedText.number());
             }
         }
         Ok(())
@@ -133,39 +133,47 @@ impl ImportRun<'_> {
         mut waiting: Vec<IdentifiedItem<ChartItem>>,
     ) -> Result<(), HaltReason> {
         let mut found = Vec::new();
-        for (at, one) in waiting.iter_mut().enumerate() {
-            let same =
-                one.finding.alike.iter().filter(|other| other.has_essence).filter_map(|it| Id::from_wire(&it.id).ok());
-            if let Some(id) = same.into_iter().find(|id| self.claims.claim_alike(*id, one.place)) {
-                one.query.id = id.to_wire();
+        for (at, entry) in waiting.iter_mut().enumerate() {
+            let same = entry
+                .finding
+                .alike
+                .iter()
+                .filter(|other| other.has_essence)
+                .filter_map(|it| Id::from_wire(&it.id).ok());
+            if let Some(id) = same.into_iter().find(|id| self.id_claims.claim_for_line_without_id(*id, entry.position))
+            {
+                entry.query.id = id.to_wire();
                 found.push(at);
             }
         }
-        let findings = self.client.compare(found.iter().map(|at| waiting[*at].query.clone()).collect()).await?;
+        let findings = self.client.compare_items(found.iter().map(|at| waiting[*at].query.clone()).collect()).await?;
         for (at, finding) in found.into_iter().zip(findings) {
             // The text is the same, so a difference in a kept cell is no reason to touch staff's work, or to ask for an update.
             let is_same = finding.is_same || finding.is_changed_by_staff || !self.client.options.is_update;
             waiting[at].finding = v1::ItemFinding { is_same, ..finding };
         }
         let mut ready = Vec::new();
-        for one in waiting {
-            let other =
-                one.finding.alike.iter().find(|other| Id::from_wire(&other.id).is_ok_and(|id| !self.claims.has(id)));
+        for entry in waiting {
+            let other = entry
+                .finding
+                .alike
+                .iter()
+                .find(|other| Id::from_wire(&other.id).is_ok_and(|id| !self.id_claims.is_claimed(id)));
             let is_dated_note =
-                one.query.nameless.as_ref().is_some_and(|it| it.kind == NOTE && it.authored_ms != TIME_MS_MIN);
-            match other.filter(|_| is_dated_note && self.client.options.is_update && one.item.doubt.is_none()) {
-                Some(_) if one.finding.is_dismissed => {
+                entry.query.nameless.as_ref().is_some_and(|it| it.kind == NOTE && it.authored_ms != TIME_MS_MIN);
+            match other.filter(|_| is_dated_note && self.client.options.is_update && entry.item.doubt.is_none()) {
+                Some(_) if entry.finding.is_dismissed => {
                     self.ledger.count_change(TallyKind::Record, ItemChange::Unchanged)
                 }
                 Some(other) => {
-                    self.ledger.count(
+                    self.ledger.count_outcome(
                         TallyKind::Record,
-                        one.place,
+                        entry.position,
                         Err(ItemError::ConflictsWith(Fault::SecondNote, format_id(&other.id))),
                     );
-                    self.hold_record(&one, HeldReason::OtherVersion)?;
+                    self.hold_record(&entry, HeldReason::OtherVersion)?;
                 }
-                None => ready.push(one),
+                None => ready.push(entry),
             }
         }
         self.write_entries(ready).await?;
@@ -175,23 +183,24 @@ impl ImportRun<'_> {
     async fn write_entries(&mut self, identified: Vec<IdentifiedItem<ChartItem>>) -> Result<(), HaltReason> {
         let client = self.client;
         let mut certain = Vec::new();
-        for one in identified {
-            if !self.hold_if_needed(&one)? {
-                certain.push(one);
+        for entry in identified {
+            if !self.hold_if_uncertain(&entry)? {
+                certain.push(entry);
             }
         }
         if let Some(expected) = &mut self.expected {
-            expected.extend(certain.iter().filter_map(expectation));
+            expected.extend(certain.iter().filter_map(expected_item));
             return Ok(());
         }
-        let jobs = certain.into_iter().map(|one| write(client, one).boxed()).collect();
-        for WriteResult { kind, place, chart, outcome, moved, is_rewritten } in concurrently(jobs, ITEMS_AT_ONCE).await
+        let jobs = certain.into_iter().map(|entry| write_chart_item(client, entry).boxed()).collect();
+        for WriteResult { kind, position, chart, outcome, moved, is_rewritten } in
+            run_concurrently(jobs, ITEMS_AT_ONCE).await
         {
             if let Some([from, patient, to]) = moved {
-                self.claims.note_move(from, patient, to);
+                self.id_claims.record_changed_id(from, patient, to);
             }
             if is_rewritten && outcome.is_ok() {
-                self.ledger.set_aside(place, Fault::Rewritten);
+                self.ledger.report_set_aside(position, Fault::Rewritten);
             }
             if kind == TallyKind::Record
                 && matches!(
@@ -199,44 +208,44 @@ impl ImportRun<'_> {
                     Err(ItemError::Call(_) | ItemError::Different(_) | ItemError::ConflictsWith(Fault::OtherRecord, _))
                 )
             {
-                self.mark_unread(place.part, &[chart]);
+                self.mark_charts_as_incomplete(position.part, &[chart]);
             }
-            self.ledger.count(kind, place, outcome);
+            self.ledger.count_outcome(kind, position, outcome);
         }
         Ok(())
     }
 
     /// Handles an entry that must not be written, and returns whether this entry is one.
-    fn hold_if_needed(&mut self, one: &IdentifiedItem<ChartItem>) -> Result<bool, HaltReason> {
-        let (ChartItem { chart, doubt, content, .. }, finding) = (&one.item, &one.finding);
+    fn hold_if_uncertain(&mut self, entry: &IdentifiedItem<ChartItem>) -> Result<bool, HaltReason> {
+        let (ChartItem { chart, doubt, content, .. }, finding) = (&entry.item, &entry.finding);
         let kind = if matches!(content, ChartContent::Consent(_)) { TallyKind::Consent } else { TallyKind::Record };
         match doubt {
             // A clinician has decided, and the row itself is already counted.
             Some(_) if finding.exists || finding.is_dismissed => {}
             Some(Doubt::Possible { problem, is_answered }) => {
-                self.hold_record(one, HeldReason::Meaning)?;
+                self.hold_record(entry, HeldReason::Meaning)?;
                 match is_answered {
-                    true => self.ledger.set_aside(one.place, *problem),
-                    false => self.ledger.add_issue(one.place, ItemError::Problem(*problem)),
+                    true => self.ledger.report_set_aside(entry.position, *problem),
+                    false => self.ledger.add_issue(entry.position, ItemError::Problem(*problem)),
                 }
             }
-            Some(_) => self.holds.clear(chart.patient, id_from(&finding.id)?),
+            Some(_) => self.holds.clear_held(chart.patient, parse_id(&finding.id)?),
             None if finding.is_dismissed => self.ledger.count_change(kind, ItemChange::Unchanged),
             None if finding.is_denied => {
-                if self.hold_record(one, HeldReason::Clinician)? {
+                if self.hold_record(entry, HeldReason::Clinician)? {
                     self.ledger.report.awaiting_clinician += 1;
                 } else {
-                    self.holds.mark(
-                        &self.labels.clinician_marker(kind, chart.patient),
+                    self.holds.mark_charts(
+                        &self.labels.clinician_marker_label(kind, chart.patient),
                         &[*chart],
                         HeldReason::Clinician,
                     );
                 }
-                self.ledger.count(kind, one.place, Err(Fault::Denied.into()));
+                self.ledger.count_outcome(kind, entry.position, Err(Fault::Denied.into()));
             }
             None => {
                 if !matches!(content, ChartContent::Record { is_entered_in_error: false, .. }) {
-                    self.holds.mark_obsolete(|| self.labels.clinician_marker(kind, chart.patient));
+                    self.holds.mark_obsolete(|| self.labels.clinician_marker_label(kind, chart.patient));
                 }
                 return Ok(false);
             }
@@ -245,52 +254,55 @@ impl ImportRun<'_> {
     }
 
     /// Holds a record for a clinician's approval. Returns `false` if the entry is not a record that can be approved.
-    fn hold_record(&mut self, one: &IdentifiedItem<ChartItem>, reason: HeldReason) -> Result<bool, HaltReason> {
-        let ChartContent::Record { request, is_entered_in_error: false, .. } = &one.item.content else {
+    fn hold_record(&mut self, entry: &IdentifiedItem<ChartItem>, reason: HeldReason) -> Result<bool, HaltReason> {
+        let ChartContent::Record { request, is_entered_in_error: false, .. } = &entry.item.content else {
             return Ok(false);
         };
         let (kind, document) = (request.kind.clone(), request.document.clone());
         let record = Some(v1::HeldRecord { kind, authored_ms: request.authored_ms, document });
-        let marker = holds::item(id_from(&one.finding.id)?, one.item.chart, reason);
-        self.holds.hold(v1::HeldItem { record, is_nameless: one.query.nameless.is_some(), ..marker });
+        let marker = holds::held_item(parse_id(&entry.finding.id)?, entry.item.chart, reason);
+        self.holds.hold_item(v1::HeldItem { record, is_nameless: entry.query.nameless.is_some(), ..marker });
         Ok(true)
     }
 
-    async fn chart_candidates(&mut self, items: Vec<ItemWithDoubt>) -> Result<Vec<Candidate<ChartItem>>, HaltReason> {
-        self.resolve_labels(items.iter().filter_map(|(_, item, _)| Some(parts(item)?.1)).collect()).await?;
+    async fn chart_candidates(
+        &mut self,
+        items: Vec<ItemWithDoubt>,
+    ) -> Result<Vec<ItemCandidate<ChartItem>>, HaltReason> {
+        self.resolve_labels(items.iter().filter_map(|(_, item, _)| Some(identity_parts(item)?.1)).collect()).await?;
         let (mut candidates, mut nameless) = (Vec::new(), Vec::new());
-        for (place, item, doubt) in items {
-            let Some((label, who, document)) = parts(&item) else { continue };
+        for (position, item, doubt) in items {
+            let Some((label, who, document)) = identity_parts(&item) else { continue };
             let kind = if matches!(item, Item::Consent(_)) { TallyKind::Consent } else { TallyKind::Record };
-            let found = self.resolve_chart(place, who, self.lookup_purpose(&item)).await;
+            let found = self.resolve_chart(position, who, self.lookup_purpose(&item)).await;
             // The marker must survive a correction, which usually changes the patient's number or adds a birth date.
             let marker = || match label.as_str() {
-                "" => self.labels.marker(
+                "" => self.labels.marker_label(
                     "nameless",
-                    &[&fingerprint(document), names::first_and_last(&names::normalize(&who.name)).0.as_bytes()],
+                    &[&fingerprint(document), names::first_and_last(&names::normalize_name(&who.name)).0.as_bytes()],
                 ),
-                label => self.labels.marker("entry", &[&[kind as u8], label.as_bytes()]),
+                label => self.labels.marker_label("entry", &[&[kind as u8], label.as_bytes()]),
             };
             match found {
                 Ok(chart) => {
                     self.holds.mark_obsolete(marker);
-                    self.holds.note_record_read(place.part, chart.patient);
+                    self.holds.track_readable_record(position.part, chart.patient);
                     // An entry without an id is identified by its content.
                     nameless.extend(
                         label.is_empty().then(|| content_label("entry", &[chart.patient.as_bytes(), document])),
                     );
-                    candidates.extend(self.chart_candidate(place, (chart, doubt), item));
+                    candidates.extend(self.chart_candidate(position, (chart, doubt), item));
                 }
                 Err(_) if doubt == Some(Doubt::Dismissed) => {}
                 Err(error) => {
-                    self.holds.mark_suspects(marker, &error);
-                    Box::pin(self.report_if_stored(place, &item, &error)).await;
-                    self.ledger.count(kind, place, Err(error));
+                    self.holds.mark_possible_charts(marker, &error);
+                    Box::pin(self.report_if_stored(position, &item, &error)).await;
+                    self.ledger.count_outcome(kind, position, Err(error));
                 }
             }
         }
         let ids = self.client.secret_ids(&nameless).await?;
-        for (candidate, id) in candidates.iter_mut().filter(|one| !one.has_own_id).zip(ids) {
+        for (candidate, id) in candidates.iter_mut().filter(|entry| !entry.has_own_id).zip(ids) {
             candidate.id = id;
         }
         Ok(candidates)
@@ -305,17 +317,17 @@ impl ImportRun<'_> {
         let unit = visit
             .unit
             .as_ref()
-            .map_or(directory.default, |unit| directory.find_mentioned_unit(unit).or(directory.chosen_unit));
+            .map_or(directory.default, |unit| directory.find_unit_by_ref(unit).or(directory.chosen_unit));
         unit.map_or(LookupPurpose::Chart, LookupPurpose::Visit)
     }
 
     fn chart_candidate(
         &mut self,
-        place: ExportPosition,
+        position: ExportPosition,
         (chart, doubt): (ChartRef, Option<Doubt>),
         item: Item,
-    ) -> Option<Candidate<ChartItem>> {
-        let (label, _, document) = parts(&item)?;
+    ) -> Option<ItemCandidate<ChartItem>> {
+        let (label, _, document) = identity_parts(&item)?;
         let has_own_id = !label.is_empty();
         let (document, legacy_document) = match &item {
             Item::Record(record) => (&record.document, record.legacy_document.clone()),
@@ -325,29 +337,26 @@ impl ImportRun<'_> {
         let (kind, id, record_kind, content) = match item {
             Item::Record(record) => {
                 let id = self.labels.item_id(LabelKind::Record, &record.id);
-                let unit = record
-                    .unit
-                    .as_ref()
-                    .and_then(|unit| self.directory.find_mentioned_unit(unit))
-                    .unwrap_or(chart.unit);
+                let unit =
+                    record.unit.as_ref().and_then(|unit| self.directory.find_unit_by_ref(unit)).unwrap_or(chart.unit);
                 query.unit_id = unit.to_wire();
                 let request = v1::AddRecordRequest {
                     patient_id: chart.patient.to_wire(),
                     unit_id: unit.to_wire(),
                     kind: record.kind.clone(),
                     // An undated record does not get the epoch, because a record may really have that date.
-                    authored_ms: record.authored.map_or(TIME_MS_MIN, |moment| self.instant(chart.unit, moment)),
+                    authored_ms: record.authored.map_or(TIME_MS_MIN, |moment| self.utc_ms_in_unit(chart.unit, moment)),
                     document: record.document,
                     ..Default::default()
                 };
                 query.set_kind(v1::ItemKind::Record);
                 query.patient_id = request.patient_id.clone();
-                let is_row = self.ledger.is_row(place);
+                let is_row = self.ledger.is_table_row(position);
                 if !has_own_id && (is_row || doubt.is_some()) {
-                    query.nameless = Some(nameless(&request));
+                    query.nameless = Some(record_without_id(&request));
                 }
                 let is_entered_in_error = record.is_entered_in_error;
-                let may_be_cut = self.ledger.is_open_line(place);
+                let may_be_cut = self.ledger.is_unterminated_line(position);
                 (
                     TallyKind::Record,
                     id,
@@ -358,14 +367,19 @@ impl ImportRun<'_> {
             Item::Consent(consent) => {
                 let id = self.labels.item_id(LabelKind::Consent, &consent.id);
                 query.set_kind(v1::ItemKind::Consent);
-                (TallyKind::Consent, id, String::new(), ChartContent::Consent(self.source_consent(id, chart, consent)))
+                (
+                    TallyKind::Consent,
+                    id,
+                    String::new(),
+                    ChartContent::Consent(self.build_source_consent(id, chart, consent)),
+                )
             }
             _ => return None,
         };
         let digest = short_digest(&[&query.sha256]);
         let item = ChartItem { chart, doubt, content, legacy_document };
-        Some(Candidate {
-            place,
+        Some(ItemCandidate {
+            position,
             kind,
             id,
             has_own_id,
@@ -380,26 +394,26 @@ impl ImportRun<'_> {
 }
 
 /// Treats an entry that this cluster itself exported as the stored item. If the stored item cannot be read, the entry differs.
-async fn recognise_own_export(client: &ImportClient, one: &mut Candidate<ChartItem>, finding: &mut v1::ItemFinding) {
-    let document = match &mut one.item.content {
+async fn match_own_export(client: &ImportClient, entry: &mut ItemCandidate<ChartItem>, finding: &mut v1::ItemFinding) {
+    let document = match &mut entry.item.content {
         ChartContent::Record { request, .. } => &mut request.document,
         ChartContent::Consent(stated) => &mut stated.request.document,
     };
     let Some(line) = ExportedResource::parse(document, &finding.id) else { return };
-    let stored = match one.kind {
-        TallyKind::Consent => line.matching_consent(client, finding).await,
-        _ => line.matching_record(client, finding).await,
+    let stored = match entry.kind {
+        TallyKind::Consent => line.matching_consent_document(client, finding).await,
+        _ => line.matching_record_document(client, finding).await,
     };
     let stored = stored.ok().flatten();
     finding.is_same = stored.is_some();
-    if let Some(own) = stored.or_else(|| line.unwrapped(&finding.record_kind)) {
-        one.record_kind.clone_from(&finding.record_kind);
-        one.query.sha256 = sha256(&own);
+    if let Some(own) = stored.or_else(|| line.unwrap_attachment(&finding.record_kind)) {
+        entry.record_kind.clone_from(&finding.record_kind);
+        entry.query.sha256 = sha256(&own);
         *document = own;
     }
 }
 
-fn nameless(request: &v1::AddRecordRequest) -> v1::NamelessRecord {
+fn record_without_id(request: &v1::AddRecordRequest) -> v1::NamelessRecord {
     v1::NamelessRecord {
         patient_id: request.patient_id.clone(),
         kind: request.kind.clone(),
@@ -408,18 +422,20 @@ fn nameless(request: &v1::AddRecordRequest) -> v1::NamelessRecord {
     }
 }
 
-fn expectation(one: &IdentifiedItem<ChartItem>) -> Option<ExpectedItem> {
-    let (kind, document) = match &one.item.content {
+fn expected_item(entry: &IdentifiedItem<ChartItem>) -> Option<ExpectedItem> {
+    let (kind, document) = match &entry.item.content {
         ChartContent::Record { request, is_entered_in_error: false, .. } => (TallyKind::Record, &request.document),
-        ChartContent::Consent(stated) if stated.is_stored() => (TallyKind::Consent, &stated.request.document),
+        ChartContent::Consent(stated) if stated.is_stored_as_consent() => {
+            (TallyKind::Consent, &stated.request.document)
+        }
         _ => return None,
     };
-    ExpectedItem::from_finding(kind, one.place, &one.finding, &one.query.sha256, document.len() as u64)
+    ExpectedItem::from_finding(kind, entry.position, &entry.finding, &entry.query.sha256, document.len() as u64)
 }
 
 struct WriteResult {
     kind: TallyKind,
-    place: ExportPosition,
+    position: ExportPosition,
     chart: ChartRef,
     outcome: ItemOutcome,
     /// For a replaced consent: its id in the source, its patient, and its id in the cluster.
@@ -428,8 +444,8 @@ struct WriteResult {
     is_rewritten: bool,
 }
 
-async fn write(client: &ImportClient, one: IdentifiedItem<ChartItem>) -> WriteResult {
-    let IdentifiedItem { place, query, finding, item, .. } = one;
+async fn write_chart_item(client: &ImportClient, entry: IdentifiedItem<ChartItem>) -> WriteResult {
+    let IdentifiedItem { position, query, finding, item, .. } = entry;
     let ChartItem { chart, content, .. } = item;
     match content {
         ChartContent::Record { request, is_entered_in_error, may_be_cut, is_row } => {
@@ -442,11 +458,12 @@ async fn write(client: &ImportClient, one: IdentifiedItem<ChartItem>) -> WriteRe
                 is_row,
                 is_rewritten: false,
             };
-            let outcome = if is_entered_in_error { record.withdraw().await } else { record.store().await };
+            let outcome =
+                if is_entered_in_error { record.withdraw_record().await } else { record.store_record().await };
             let outcome = client.ignore_concurrent_duplicate(outcome, &query).await;
             WriteResult {
                 kind: TallyKind::Record,
-                place,
+                position,
                 chart,
                 outcome,
                 moved: None,
@@ -455,9 +472,9 @@ async fn write(client: &ImportClient, one: IdentifiedItem<ChartItem>) -> WriteRe
         }
         ChartContent::Consent(mut stated) => {
             let outcome = Box::pin(stated.write(client, &query, &finding)).await;
-            let ids = [&query.id, &stated.request.patient_id, &stated.request.consent_id].map(|id| id_from(id).ok());
+            let ids = [&query.id, &stated.request.patient_id, &stated.request.consent_id].map(|id| parse_id(id).ok());
             let moved = if let [Some(from), Some(patient), Some(to)] = ids { Some([from, patient, to]) } else { None };
-            WriteResult { kind: TallyKind::Consent, place, chart, outcome, moved, is_rewritten: false }
+            WriteResult { kind: TallyKind::Consent, position, chart, outcome, moved, is_rewritten: false }
         }
     }
 }

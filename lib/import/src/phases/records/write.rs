@@ -26,10 +26,10 @@ pub(super) struct RecordWrite<'a> {
 }
 
 impl RecordWrite<'_> {
-    pub(crate) async fn store(&mut self) -> ItemOutcome {
+    pub(crate) async fn store_record(&mut self) -> ItemOutcome {
         let finding = self.finding;
         if !finding.exists {
-            return self.add(finding.id.clone()).await;
+            return self.add_record(finding.id.clone()).await;
         }
         // The source retracted the record earlier, and has it again.
         let is_revived = finding.is_withdrawn && !finding.is_changed_by_staff;
@@ -37,7 +37,7 @@ impl RecordWrite<'_> {
         if finding.is_same && !is_revived {
             return Ok(ItemChange::Unchanged);
         }
-        self.client.check_update(finding, Vec::new())?;
+        self.client.check_update_allowed(finding, Vec::new())?;
         if self.may_be_cut {
             check_not_truncated(&self.request.document, &self.read_stored().await?)?;
         }
@@ -49,7 +49,7 @@ impl RecordWrite<'_> {
             {
                 return Err(ItemError::ConflictsWith(Fault::OtherRecord, format_id(&finding.id)));
             }
-            self.add(self.client.retract(self.query, finding).await?).await?;
+            self.add_record(self.client.retract_item(self.query, finding).await?).await?;
             return Ok(ItemChange::Updated);
         }
         self.is_rewritten =
@@ -76,12 +76,12 @@ impl RecordWrite<'_> {
         Ok(self.client.call_cluster(self.client.cluster.get_record(request)).await?.document)
     }
 
-    async fn add(&self, record_id: Bytes) -> ItemOutcome {
+    async fn add_record(&self, record_id: Bytes) -> ItemOutcome {
         let request = v1::AddRecordRequest { record_id, ..self.request.clone() };
         self.client.create_batched(Write::AddRecord(request)).await
     }
 
-    pub(super) async fn withdraw(&self) -> ItemOutcome {
+    pub(super) async fn withdraw_record(&self) -> ItemOutcome {
         let finding = self.finding;
         if finding.is_withdrawn {
             return Ok(ItemChange::Unchanged);
@@ -112,7 +112,7 @@ impl RecordWrite<'_> {
 fn share_no_word(new: &[u8], read_stored: &[u8]) -> bool {
     let [new, read_stored] = [new, read_stored].map(|document| {
         let document: Value = serde_json::from_slice(document).unwrap_or_default();
-        let text = values::key(document["summary"].as_str().unwrap_or_default());
+        let text = values::comparison_key(document["summary"].as_str().unwrap_or_default());
         text.split(' ').filter(|word| word.len() >= WORD_BYTES_MIN).map(str::to_owned).collect::<HashSet<String>>()
     });
     !read_stored.is_empty() && new.is_disjoint(&read_stored)
@@ -122,7 +122,7 @@ fn share_no_word(new: &[u8], read_stored: &[u8]) -> bool {
 fn without_dates(document: &[u8]) -> Value {
     fn blank_dates(value: &mut Value) {
         match value {
-            Value::String(text) if values::moment(text, DateOrder::DayFirst).is_some() => text.clear(),
+            Value::String(text) if values::parse_moment(text, DateOrder::DayFirst).is_some() => text.clear(),
             Value::Array(all) => all.iter_mut().for_each(blank_dates),
             Value::Object(fields) => fields.values_mut().for_each(blank_dates),
             _ => {}

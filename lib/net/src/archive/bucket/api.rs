@@ -29,7 +29,7 @@ pub(super) enum CallError {
 
 impl CallError {
     /// Whether a retry is useless: the access key lacks a permission, or the provider does not implement the call.
-    pub(super) fn is_final(&self) -> bool {
+    pub(super) fn is_permanent(&self) -> bool {
         matches!(self, Self::Refused { status, .. } if *status == StatusCode::NOT_IMPLEMENTED
             || (status.is_client_error() && *status != StatusCode::TOO_MANY_REQUESTS))
     }
@@ -60,31 +60,32 @@ impl S3Api {
 
     /// Sends a GET request for the object `key`, or for the bucket if `key` is empty.
     pub(super) async fn get(&self, key: &str, query: &[(&str, &str)]) -> Result<String, CallError> {
-        self.call(Method::GET, &self.uri(key, query), Bytes::new()).await
+        self.send_with_retries(Method::GET, &self.uri(key, query), Bytes::new()).await
     }
 
     pub(super) async fn put(&self, key: &str, query: &[(&str, &str)], xml: String) -> Result<(), CallError> {
-        self.call(Method::PUT, &self.uri(key, query), xml.into()).await.map(drop)
+        self.send_with_retries(Method::PUT, &self.uri(key, query), xml.into()).await.map(drop)
     }
 
     fn uri(&self, key: &str, query: &[(&str, &str)]) -> String {
         let parts = key.split('/').filter(|part| !part.is_empty());
-        let path: String = parts.map(|part| format!("/{}", encode(part))).collect();
-        let query: Vec<String> = query.iter().map(|(name, value)| format!("{name}={}", encode(value))).collect();
+        let path: String = parts.map(|part| format!("/{}", percent_encode(part))).collect();
+        let query: Vec<String> =
+            query.iter().map(|(name, value)| format!("{name}={}", percent_encode(value))).collect();
         format!("{}{path}?{}", self.url, query.join("&"))
     }
 
-    async fn call(&self, method: Method, uri: &str, body: Bytes) -> Result<String, CallError> {
+    async fn send_with_retries(&self, method: Method, uri: &str, body: Bytes) -> Result<String, CallError> {
         let mut retries = 0;
         loop {
             let error = match self.send(method.clone(), uri, body.clone()).await {
                 Ok((status, answer)) if status.is_success() => return Ok(answer),
                 Ok((status, answer)) => {
-                    CallError::Refused { status, code: xml::label(&answer, "Code").unwrap_or_default() }
+                    CallError::Refused { status, code: xml::display_text(&answer, "Code").unwrap_or_default() }
                 }
                 Err(error) => CallError::Unanswered(error),
             };
-            if error.is_final() || retries == RETRIES_MAX {
+            if error.is_permanent() || retries == RETRIES_MAX {
                 return Err(error);
             }
             tokio::time::sleep(FIRST_RETRY_AFTER * (1 << retries)).await;
@@ -119,7 +120,7 @@ impl S3Api {
 }
 
 /// Percent-encodes everything but the unreserved characters of a URI, as the S3 signature requires.
-fn encode(text: &str) -> String {
+fn percent_encode(text: &str) -> String {
     const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
     utf8_percent_encode(text, RESERVED).to_string()
 }

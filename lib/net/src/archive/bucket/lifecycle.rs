@@ -8,7 +8,7 @@ use crate::archive::{BucketWarning, KEPT_DAYS_MIN};
 impl Bucket {
     pub(super) async fn check_lifecycle(&self) -> Vec<BucketWarning> {
         match self.api.get("", &[("lifecycle", "")]).await {
-            Ok(rules) => harmful_rules(&rules, &self.prefix),
+            Ok(rules) => lifecycle_warnings(&rules, &self.prefix),
             Err(error) if error.code_contains("NoSuchLifecycle") => Vec::new(),
             Err(error) => vec![BucketWarning::RulesUnread { why: error.to_string() }],
         }
@@ -16,7 +16,7 @@ impl Bucket {
 }
 
 /// `prefix` is the backup copy's key prefix in the bucket.
-fn harmful_rules(rules: &str, prefix: &str) -> Vec<BucketWarning> {
+fn lifecycle_warnings(rules: &str, prefix: &str) -> Vec<BucketWarning> {
     let (archive, images) = (format!("{prefix}archive/"), format!("{prefix}chunks/"));
     let mut warnings = Vec::new();
     for (nth, body) in xml::elements(rules, "Rule").enumerate() {
@@ -24,7 +24,7 @@ fn harmful_rules(rules: &str, prefix: &str) -> Vec<BucketWarning> {
         if xml::text(&body, "Status").as_deref() != Some("Enabled") || xml::text(&body, "Key").is_some() {
             continue;
         }
-        let rule = || xml::label(&body, "ID").map_or_else(|| format!("#{}", nth + 1), |id| format!("\"{id}\""));
+        let rule = || xml::display_text(&body, "ID").map_or_else(|| format!("#{}", nth + 1), |id| format!("\"{id}\""));
         let filter = xml::text(&body, "Prefix").unwrap_or_default();
         let covers = |folder: &str| folder.starts_with(&filter) || filter.starts_with(folder);
         let expires = xml::elements(&body, "Expiration")
@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     fn warnings(filter: &str, action: &str) -> Vec<BucketWarning> {
-        harmful_rules(&format!("<Rule><Status>Enabled</Status><Filter>{filter}</Filter>{action}</Rule>"), "rede/")
+        lifecycle_warnings(&format!("<Rule><Status>Enabled</Status><Filter>{filter}</Filter>{action}</Rule>"), "rede/")
     }
 
     fn noncurrent(days: u32) -> String {
@@ -93,6 +93,6 @@ mod tests {
         assert_eq!(warnings("<Prefix>rede/archive/</Prefix>", &format!("{markers}{}", noncurrent(30))), []);
         assert_eq!(warnings("<Prefix>rede-2/</Prefix>", &noncurrent(1)), []);
         assert_eq!(warnings("<Tag><Key>a</Key><Value>b</Value></Tag>", &noncurrent(1)), []);
-        assert_eq!(harmful_rules(&format!("<Rule><Status>Disabled</Status>{}</Rule>", noncurrent(1)), ""), []);
+        assert_eq!(lifecycle_warnings(&format!("<Rule><Status>Disabled</Status>{}</Rule>", noncurrent(1)), ""), []);
     }
 }

@@ -8,7 +8,7 @@
 //! and no progress record is needed.
 
 use super::api::CallError;
-use super::versions::Version;
+use super::versions::ObjectVersion;
 use super::{Bucket, xml};
 use crate::archive::{BucketWarning, DAY_MS, KEPT_DAYS_MIN};
 use crate::time::{format_rfc3339, parse_rfc3339};
@@ -24,35 +24,35 @@ const DEFAULT_RETENTION_DAYS_MIN: u32 = 60;
 const BATCH: usize = 16;
 
 /// The bucket's default retention, which applies to each new version.
-pub(super) struct DefaultLock {
+pub(super) struct DefaultRetention {
     /// The retention period, or 0 if the bucket has no default lock.
     pub(super) days: u32,
     mode: String,
 }
 
 /// The object key of a chunk or of a chunk list, and one version of that object.
-type Chunk = (String, Version);
+type ChunkVersion = (String, ObjectVersion);
 
 impl Bucket {
-    pub(super) async fn default_lock(&self) -> Result<DefaultLock, CallError> {
+    pub(super) async fn default_retention(&self) -> Result<DefaultRetention, CallError> {
         let answer = match self.api.get("", &[("object-lock", "")]).await {
             Err(error) if error.code_contains("ObjectLock") => String::new(),
             answer => answer?,
         };
         let number = |name| xml::number(&answer, name).unwrap_or(0);
-        let mode = xml::label(&answer, "Mode").unwrap_or_else(|| "?".to_owned()).to_uppercase();
-        Ok(DefaultLock { days: number("Days").max(number("Years").saturating_mul(365)), mode })
+        let mode = xml::display_text(&answer, "Mode").unwrap_or_else(|| "?".to_owned()).to_uppercase();
+        Ok(DefaultRetention { days: number("Days").max(number("Years").saturating_mul(365)), mode })
     }
 
     /// Keeps every image locked for at least 30 more days. Returns warnings about locks that are weak, short or not extended.
     pub(super) async fn extend_image_locks(&self, now_ms: i64) -> Vec<BucketWarning> {
         let not_renewed = |error: CallError| BucketWarning::LocksNotRenewed { why: error.to_string() };
-        let lock = match self.default_lock().await {
+        let lock = match self.default_retention().await {
             Ok(lock) => lock,
             Err(error) => return vec![not_renewed(error)],
         };
         let weak = (lock.mode != COMPLIANCE).then(|| BucketWarning::WeakLock { mode: lock.mode.clone() });
-        let images = match self.renew(&lock, goal_ms(now_ms)).await {
+        let images = match self.extend_chunk_locks(&lock, goal_ms(now_ms)).await {
             Ok(mode) => {
                 let mode = mode.filter(|mode| weak.is_none() && mode != COMPLIANCE);
                 mode.map(|mode| BucketWarning::WeakImageLocks { mode })
@@ -64,8 +64,8 @@ impl Bucket {
     }
 
     /// Extends the locks of all chunks to `goal_ms`, and returns the lock mode of the oldest chunk.
-    async fn renew(&self, lock: &DefaultLock, goal_ms: i64) -> Result<Option<String>, CallError> {
-        let mut chunks: Vec<Chunk> = Vec::new();
+    async fn extend_chunk_locks(&self, lock: &DefaultRetention, goal_ms: i64) -> Result<Option<String>, CallError> {
+        let mut chunks: Vec<ChunkVersion> = Vec::new();
         for (path, mut object_versions) in self.list_versions("chunks/").await? {
             // The oldest version is ours, and the newest may be our repair. The versions between are not worth paying for.
             let ends = [object_versions.versions.pop(), object_versions.versions.into_iter().next()];
@@ -100,32 +100,32 @@ impl Bucket {
         Ok(self.retention(&oldest).await?.map(|(mode, _)| mode))
     }
 
-    async fn is_locked(&self, chunk: &Chunk, goal_ms: i64) -> Result<bool, CallError> {
+    async fn is_locked(&self, chunk: &ChunkVersion, goal_ms: i64) -> Result<bool, CallError> {
         Ok(self.retention(chunk).await?.is_some_and(|(_, until_ms)| until_ms >= goal_ms))
     }
 
     /// Returns the mode and the expiry of a version's lock, or `None` if the version is not locked.
-    async fn retention(&self, (key, version): &Chunk) -> Result<Option<(String, i64)>, CallError> {
+    async fn retention(&self, (key, version): &ChunkVersion) -> Result<Option<(String, i64)>, CallError> {
         let answer = match self.api.get(key, &[("retention", ""), ("versionId", &version.id)]).await {
             Err(error) if error.code_contains("ObjectLock") => return Ok(None),
             answer => answer?,
         };
         let until_ms = xml::text(&answer, "RetainUntilDate").and_then(|date| parse_rfc3339(&date).ok());
-        Ok(xml::label(&answer, "Mode").zip(until_ms))
+        Ok(xml::display_text(&answer, "Mode").zip(until_ms))
     }
 
     /// Locks one version until `goal_ms`, unless it is already locked for longer.
-    async fn lock_until(&self, chunk: &Chunk, lock: &DefaultLock, goal_ms: i64) -> Result<(), CallError> {
-        let Err(refusal) = self.extend(chunk, &lock.mode, goal_ms).await else { return Ok(()) };
+    async fn lock_until(&self, chunk: &ChunkVersion, lock: &DefaultRetention, goal_ms: i64) -> Result<(), CallError> {
+        let Err(refusal) = self.put_retention(chunk, &lock.mode, goal_ms).await else { return Ok(()) };
         // S3 refuses to shorten a lock, and to change the mode of an unexpired lock.
         match self.retention(chunk).await? {
             Some((_, until_ms)) if until_ms >= goal_ms => Ok(()),
-            Some((mode, _)) if mode != lock.mode => self.extend(chunk, &mode, goal_ms).await,
+            Some((mode, _)) if mode != lock.mode => self.put_retention(chunk, &mode, goal_ms).await,
             _ => Err(refusal),
         }
     }
 
-    async fn extend(&self, (key, version): &Chunk, mode: &str, until_ms: i64) -> Result<(), CallError> {
+    async fn put_retention(&self, (key, version): &ChunkVersion, mode: &str, until_ms: i64) -> Result<(), CallError> {
         let until = format_rfc3339(until_ms).unwrap_or_default();
         let body = format!(
             "<Retention xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">\
@@ -147,7 +147,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn lock_target_date_is_at_least_a_month_ahead_and_advances_six_times_a_year() {
+    fn object_lock_date_is_at_least_30_days_ahead_and_advances_every_60_days() {
         let days = (20_000..20_360).map(|day| day * DAY_MS + 5);
         assert!(days.clone().all(|now_ms| (30 * DAY_MS..=90 * DAY_MS).contains(&(goal_ms(now_ms) - now_ms))));
         assert_eq!(days.map(goal_ms).collect::<BTreeSet<_>>().len(), 7);

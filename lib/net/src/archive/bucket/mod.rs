@@ -17,7 +17,7 @@ mod xml;
 use super::backend::{Backend, FileMetadata};
 use super::format::source::ArchiveSource;
 use super::format::sums::{Digest, sha256};
-use super::{BucketWarning, Error, FILE_BYTES_MAX, KEPT_DAYS_MIN, Unfit};
+use super::{BucketWarning, Error, FILE_BYTES_MAX, KEPT_DAYS_MIN, UnsuitableLocation};
 use api::{CallError, S3Api};
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
@@ -43,7 +43,7 @@ pub(super) struct Bucket {
     prefix: String,
     api: S3Api,
     is_claimed: AtomicBool,
-    findings: Mutex<versions::ReadProblems>,
+    read_problems: Mutex<versions::ReadProblems>,
 }
 
 impl Bucket {
@@ -53,7 +53,7 @@ impl Bucket {
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
         // Without access keys, `object_store` would ask a cloud's metadata service, which a clinic's server does not have.
         let (Some(key), Some(secret)) = (variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY")) else {
-            return Err(Error::Unfit { location: name, why: Unfit::NoCredentials });
+            return Err(Error::UnsuitableLocation { location: name, why: UnsuitableLocation::NoCredentials });
         };
         let region = variable("AWS_REGION").or_else(|| variable("AWS_DEFAULT_REGION")).unwrap_or("sa-east-1".into());
         let endpoint = variable("AWS_ENDPOINT_URL").or_else(|| variable("AWS_ENDPOINT"));
@@ -85,37 +85,37 @@ impl Bucket {
         }
         let store = builder.build().map_err(|error| invalid(error.into()))?;
         let api = S3Api::new(url, region, store.credentials().clone(), &options).map_err(invalid)?;
-        Ok(Self { store, name, prefix, api, is_claimed: AtomicBool::new(false), findings: Mutex::default() })
+        Ok(Self { store, name, prefix, api, is_claimed: AtomicBool::new(false), read_problems: Mutex::default() })
     }
 
     fn key(&self, path: &str) -> Result<Path, Error> {
-        Path::parse(format!("{}{path}", self.prefix)).map_err(|error| self.failed(path, error))
+        Path::parse(format!("{}{path}", self.prefix)).map_err(|error| self.io_error(path, error))
     }
 
-    fn failed(&self, path: &str, error: impl Into<BoxError>) -> Error {
+    fn io_error(&self, path: &str, error: impl Into<BoxError>) -> Error {
         let mut error: BoxError = error.into();
         // The error message of `object_store` contains the server's whole response.
         if matches!(error.downcast_ref(), Some(object_store::Error::PermissionDenied { .. })) {
-            let code = xml::label(&error.to_string(), "Code").unwrap_or_default();
+            let code = xml::display_text(&error.to_string(), "Code").unwrap_or_default();
             if code == "InvalidObjectState" {
-                return self.cold_storage();
+                return self.cold_storage_error();
             }
             error = CallError::Refused { status: http::StatusCode::FORBIDDEN, code }.into();
         }
         Error::Io { path: format!("{}/{path}", self.name), source: io::Error::other(error) }
     }
 
-    fn cold_storage(&self) -> Error {
-        Error::Unfit { location: self.name.clone(), why: Unfit::ColdStorage }
+    fn cold_storage_error(&self) -> Error {
+        Error::UnsuitableLocation { location: self.name.clone(), why: UnsuitableLocation::ColdStorage }
     }
 
     /// Downloads the given version of a file, or the current version if `version` is `None`.
     async fn get(&self, path: &str, version: Option<String>) -> Result<Option<Bytes>, Error> {
         match self.store.get_opts(&self.key(path)?, GetOptions { version, ..GetOptions::default() }).await {
             Ok(found) if found.meta.size > FILE_BYTES_MAX => Ok(None),
-            Ok(found) => found.bytes().await.map(Some).map_err(|error| self.failed(path, error)),
+            Ok(found) => found.bytes().await.map(Some).map_err(|error| self.io_error(path, error)),
             Err(object_store::Error::NotFound { .. }) => Ok(None),
-            Err(error) => Err(self.failed(path, error)),
+            Err(error) => Err(self.io_error(path, error)),
         }
     }
 }
@@ -125,18 +125,18 @@ impl ArchiveSource for Bucket {
     async fn read(&self, path: &str) -> Result<Option<Bytes>, Error> {
         let current = self.get(path, None).await?;
         if self.is_claimed.load(Ordering::Relaxed)
-            || current.as_ref().is_some_and(|bytes| versions::is_final(path, bytes))
+            || current.as_ref().is_some_and(|bytes| versions::can_trust_current_version(path, bytes))
         {
             return Ok(current);
         }
-        self.original(path, current, &|bytes| versions::matches_file_name(path, bytes) != Some(false)).await
+        self.read_genuine_version(path, current, &|bytes| versions::matches_file_name(path, bytes) != Some(false)).await
     }
 
     async fn read_verified(&self, path: &str, digest: &Digest) -> Result<Option<Bytes>, Error> {
         let is_good = |bytes: &Bytes| sha256(bytes) == *digest;
         let mut found = self.get(path, None).await?;
         if !self.is_claimed.load(Ordering::Relaxed) && !found.as_ref().is_some_and(is_good) {
-            found = self.original(path, found, &is_good).await?;
+            found = self.read_genuine_version(path, found, &is_good).await?;
         }
         Ok(found.filter(is_good))
     }
@@ -145,11 +145,11 @@ impl ArchiveSource for Bucket {
 #[tonic::async_trait]
 impl Backend for Bucket {
     async fn write(&self, path: &str, bytes: Bytes) -> Result<(), Error> {
-        self.store.put(&self.key(path)?, bytes.into()).await.map(drop).map_err(|error| self.failed(path, error))
+        self.store.put(&self.key(path)?, bytes.into()).await.map(drop).map_err(|error| self.io_error(path, error))
     }
 
     async fn remove(&self, path: &str) -> Result<(), Error> {
-        self.store.delete(&self.key(path)?).await.map_err(|error| self.failed(path, error))
+        self.store.delete(&self.key(path)?).await.map_err(|error| self.io_error(path, error))
     }
 
     async fn list(&self, folder: &str) -> Result<BTreeMap<String, FileMetadata>, Error> {
@@ -160,23 +160,27 @@ impl Backend for Bucket {
         }
         let mut found = BTreeMap::new();
         let mut objects = self.store.list(Some(&self.key(folder)?));
-        while let Some(object) = objects.try_next().await.map_err(|error| self.failed(folder, error))? {
+        while let Some(object) = objects.try_next().await.map_err(|error| self.io_error(folder, error))? {
             if let Some(path) = object.location.as_ref().strip_prefix(&self.prefix) {
                 let written_ms = object.last_modified.timestamp_millis();
                 found.insert(path.to_owned(), FileMetadata { bytes: object.size, written_ms });
             }
         }
         // If old versions are unreadable, an empty listing does not prove "no archive": a thief may have deleted the files.
-        let unread = self.findings().unread().filter(|_| found.is_empty() && folder == "archive");
+        let unread =
+            self.read_problems().unreadable_versions_warning().filter(|_| found.is_empty() && folder == "archive");
         match unread.filter(|_| !self.is_claimed.load(Ordering::Relaxed)) {
-            Some(unread) => Err(self.failed(folder, unread)),
+            Some(unread) => Err(self.io_error(folder, unread)),
             None => Ok(found),
         }
     }
 
-    async fn claim(&self) -> Result<Option<std::fs::File>, Error> {
-        if self.default_lock().await.map_err(|error| self.failed("", error))?.days < KEPT_DAYS_MIN {
-            return Err(Error::Unfit { location: self.name.clone(), why: Unfit::NoObjectLock });
+    async fn lock_for_writing(&self) -> Result<Option<std::fs::File>, Error> {
+        if self.default_retention().await.map_err(|error| self.io_error("", error))?.days < KEPT_DAYS_MIN {
+            return Err(Error::UnsuitableLocation {
+                location: self.name.clone(),
+                why: UnsuitableLocation::NoObjectLock,
+            });
         }
         self.is_claimed.store(true, Ordering::Relaxed);
         Ok(None)
@@ -187,10 +191,14 @@ impl Backend for Bucket {
         warnings.extend(self.extend_image_locks(now_ms).await);
         // `extend_image_locks` has already warned if the access key may not list versions.
         let files = self.list_versions_if_allowed("").await?.unwrap_or_default();
-        if files.values().any(versions::ObjectVersions::is_cold) { Err(self.cold_storage()) } else { Ok(warnings) }
+        if files.values().any(versions::ObjectVersions::is_cold) {
+            Err(self.cold_storage_error())
+        } else {
+            Ok(warnings)
+        }
     }
 
     fn read_warnings(&self) -> Vec<BucketWarning> {
-        self.findings().warnings()
+        self.read_problems().warnings()
     }
 }

@@ -11,7 +11,7 @@
 use super::api::CallError;
 use super::{Bucket, xml};
 use crate::archive::backend::FileMetadata;
-use crate::archive::format::catalog::split_head;
+use crate::archive::format::catalog::split_head_path;
 use crate::archive::format::chunk_count::ChunkCount;
 use crate::archive::format::name::parse_chunk_path;
 use crate::archive::format::sums::sha256;
@@ -32,7 +32,7 @@ const PRUNED_AFTER_MS: i64 = (KEPT_DAYS_MIN as i64 - 1) * DAY_MS;
 
 /// An object version that has content, unlike a delete marker.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct Version {
+pub(super) struct ObjectVersion {
     pub(super) id: String,
     pub(super) entry: FileMetadata,
     is_cold: bool,
@@ -42,7 +42,7 @@ pub(super) struct Version {
 #[derive(Default, Debug)]
 pub(super) struct ObjectVersions {
     /// The versions, newest first, as S3 lists them.
-    pub(super) versions: Vec<Version>,
+    pub(super) versions: Vec<ObjectVersion>,
     /// When the first delete marker was set.
     deleted_ms: Option<i64>,
     /// The current version is a delete marker.
@@ -74,27 +74,27 @@ impl ReadProblems {
     pub(super) fn warnings(&self) -> Vec<BucketWarning> {
         let files = self.recovered.len();
         let recovered = (files > 0).then_some(BucketWarning::EarlierVersionsRead { files });
-        recovered.into_iter().chain(self.unread()).collect()
+        recovered.into_iter().chain(self.unreadable_versions_warning()).collect()
     }
 
-    pub(super) fn unread(&self) -> Option<BucketWarning> {
+    pub(super) fn unreadable_versions_warning(&self) -> Option<BucketWarning> {
         self.refusal.clone().map(|why| BucketWarning::VersionsUnread { why })
     }
 }
 
 impl Bucket {
-    pub(super) fn findings(&self) -> MutexGuard<'_, ReadProblems> {
-        self.findings.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn read_problems(&self) -> MutexGuard<'_, ReadProblems> {
+        self.read_problems.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Lists a folder, including files that a thief deleted. Returns `None` if the server refuses to list versions.
     pub(super) async fn list_with_hidden(&self, folder: &str) -> Result<Option<BTreeMap<String, FileMetadata>>, Error> {
-        Ok(self.list_versions_if_allowed(&format!("{}/", folder.trim_end_matches('/'))).await?.map(unpruned))
+        Ok(self.list_versions_if_allowed(&format!("{}/", folder.trim_end_matches('/'))).await?.map(files_not_pruned))
     }
 
-    /// Returns the oldest version that passes `is_good`, or the newest such version if the file may change. Falls back to
+    /// Returns the oldest version that passes `is_chunk_intact`, or the newest such version if the file may change. Falls back to
     /// `current`, the result of a plain read.
-    pub(super) async fn original(
+    pub(super) async fn read_genuine_version(
         &self,
         path: &str,
         current: Option<Bytes>,
@@ -105,13 +105,13 @@ impl Bucket {
         if versions.len() == 1 && !is_hidden {
             return Ok(current);
         }
-        if never_changes(path) {
+        if is_immutable_file(path) {
             versions.reverse();
         }
         for version in versions.into_iter().take(TRIES_MAX) {
             let found = match self.get(path, Some(version.id)).await {
                 Err(error) if is_denied(&error) => {
-                    self.findings().refusal = Some("HTTP 403".to_owned());
+                    self.read_problems().refusal = Some("HTTP 403".to_owned());
                     break;
                 }
                 found => found?,
@@ -119,7 +119,7 @@ impl Bucket {
             if let Some(bytes) = found.filter(is_good) {
                 // A repair writes new chunk lists, so the hidden old lists would be reported for ever.
                 if current.as_ref() != Some(&bytes) && !path.starts_with("chunks/lists/") {
-                    self.findings().recovered.insert(path.to_owned());
+                    self.read_problems().recovered.insert(path.to_owned());
                 }
                 return Ok(Some(bytes));
             }
@@ -132,16 +132,16 @@ impl Bucket {
         &self,
         start: &str,
     ) -> Result<Option<BTreeMap<String, ObjectVersions>>, Error> {
-        if self.findings().refusal.is_some() {
+        if self.read_problems().refusal.is_some() {
             return Ok(None);
         }
         match self.list_versions(start).await {
             Ok(found) => Ok(Some(found)),
-            Err(error) if error.is_final() => {
-                self.findings().refusal = Some(error.to_string());
+            Err(error) if error.is_permanent() => {
+                self.read_problems().refusal = Some(error.to_string());
                 Ok(None)
             }
-            Err(error) => Err(self.failed(start, error)),
+            Err(error) => Err(self.io_error(start, error)),
         }
     }
 
@@ -155,7 +155,7 @@ impl Bucket {
             let markers = [("key-marker", after[0].as_str()), ("version-id-marker", after[1].as_str())];
             query.extend(markers.into_iter().filter(|(_, marker)| !marker.is_empty()));
             let page = self.api.get("", &query).await?;
-            read_page(&page, &self.prefix, &mut found);
+            parse_versions_page(&page, &self.prefix, &mut found);
             if xml::text(&page, "IsTruncated").as_deref() != Some("true") {
                 return Ok(found);
             }
@@ -171,10 +171,10 @@ impl Bucket {
 
 fn is_denied(error: &Error) -> bool {
     let Error::Io { source, .. } = error else { return false };
-    source.get_ref().and_then(|cause| cause.downcast_ref::<CallError>()).is_some_and(CallError::is_final)
+    source.get_ref().and_then(|cause| cause.downcast_ref::<CallError>()).is_some_and(CallError::is_permanent)
 }
 
-fn read_page(page: &str, prefix: &str, found: &mut BTreeMap<String, ObjectVersions>) {
+fn parse_versions_page(page: &str, prefix: &str, found: &mut BTreeMap<String, ObjectVersions>) {
     let path_and_time = |element: &str| {
         let path = xml::text(element, "Key")?.strip_prefix(prefix)?.to_owned();
         Some((path, parse_rfc3339(&xml::text(element, "LastModified")?).ok()?))
@@ -184,7 +184,8 @@ fn read_page(page: &str, prefix: &str, found: &mut BTreeMap<String, ObjectVersio
             continue;
         };
         let bytes = xml::text(&element, "Size").and_then(|size| size.parse().ok()).unwrap_or(0);
-        let version = Version { id, entry: FileMetadata { bytes, written_ms }, is_cold: names_cold_storage(&element) };
+        let version =
+            ObjectVersion { id, entry: FileMetadata { bytes, written_ms }, is_cold: names_cold_storage(&element) };
         found.entry(path).or_default().versions.push(version);
     }
     for element in xml::elements(page, "DeleteMarker") {
@@ -196,9 +197,9 @@ fn read_page(page: &str, prefix: &str, found: &mut BTreeMap<String, ObjectVersio
 }
 
 /// Returns the oldest version of each file, except for heads that pruning deleted.
-fn unpruned(list_versions: BTreeMap<String, ObjectVersions>) -> BTreeMap<String, FileMetadata> {
+fn files_not_pruned(list_versions: BTreeMap<String, ObjectVersions>) -> BTreeMap<String, FileMetadata> {
     let first = |object_versions: &ObjectVersions| Some(object_versions.versions.last()?.entry);
-    let heads = list_versions.iter().filter(|(path, _)| split_head(path).is_some());
+    let heads = list_versions.iter().filter(|(path, _)| split_head_path(path).is_some());
     let heads_ms: BTreeSet<i64> =
         heads.filter_map(|(_, object_versions)| Some(first(object_versions)?.written_ms)).collect();
     let listed = |(path, object_versions): (String, ObjectVersions)| {
@@ -208,14 +209,14 @@ fn unpruned(list_versions: BTreeMap<String, ObjectVersions>) -> BTreeMap<String,
         let was_due = younger_ms
             .zip(object_versions.deleted_ms)
             .is_some_and(|(younger_ms, deleted_ms)| *younger_ms <= deleted_ms);
-        let is_pruned = object_versions.is_hidden && was_due && split_head(&path).is_some();
+        let is_pruned = object_versions.is_hidden && was_due && split_head_path(&path).is_some();
         (!is_pruned).then_some((path, entry))
     };
     list_versions.into_iter().filter_map(listed).collect()
 }
 
 /// Two files may change: the copy's id, and the chunk count when a later run finds the missing chunks.
-fn never_changes(path: &str) -> bool {
+fn is_immutable_file(path: &str) -> bool {
     (path.starts_with("archive/") || path.starts_with("chunks/")) && !path.ends_with(".images")
 }
 
@@ -237,9 +238,9 @@ pub(super) fn matches_file_name(path: &str, bytes: &[u8]) -> Option<bool> {
 }
 
 /// Whether the current version can be used without checking earlier versions.
-pub(super) fn is_final(path: &str, bytes: &[u8]) -> bool {
+pub(super) fn can_trust_current_version(path: &str, bytes: &[u8]) -> bool {
     // The name of an encrypted file has only four bytes of its digest, which a thief could forge.
-    !path.ends_with(".plt") && matches_file_name(path, bytes).unwrap_or_else(|| !never_changes(path))
+    !path.ends_with(".plt") && matches_file_name(path, bytes).unwrap_or_else(|| !is_immutable_file(path))
 }
 
 #[cfg(test)]
@@ -266,8 +267,8 @@ mod tests {
             add("Version", *written, deleted.is_empty());
         }
         let mut found = BTreeMap::new();
-        read_page(&page, "rede/", &mut found);
-        unpruned(found).into_keys().map(|path| path.replace("archive/node-", "")).collect()
+        parse_versions_page(&page, "rede/", &mut found);
+        files_not_pruned(found).into_keys().map(|path| path.replace("archive/node-", "")).collect()
     }
 
     #[test]
@@ -291,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_head_is_listed_however_old_it_was_and_whatever_the_thief_adds_later() {
+    fn newest_deleted_head_is_listed_despite_its_age_or_later_forged_heads() {
         assert_eq!(seen(&[("1-aaaaaaaa/heads/0000000001-20261222T175501.250Z.sha256", 0, &[90])]).len(), 1);
         assert_eq!(
             seen(&[
@@ -318,9 +319,12 @@ mod tests {
         }
         let head = "archive/node-1-aaaaaaaa/heads/0000000001-20261222T175501.250Z.sha256";
         assert_eq!(matches_file_name(head, b"good"), None);
-        let is_final = [&list, &chunk, "copy.id", &log, head].map(|path| is_final(path, b"good"));
+        let is_final = [&list, &chunk, "copy.id", &log, head].map(|path| can_trust_current_version(path, b"good"));
         assert_eq!(is_final, [true, true, false, false, false]);
         let count = head.replace("sha256", "images");
-        assert!(super::is_final(&count, &ChunkCount::default().encode()) && !super::is_final(&count, b"bad"));
+        assert!(
+            super::can_trust_current_version(&count, &ChunkCount::default().encode())
+                && !super::can_trust_current_version(&count, b"bad")
+        );
     }
 }

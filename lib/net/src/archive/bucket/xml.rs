@@ -34,7 +34,7 @@ pub(super) fn number(xml: &str, name: &str) -> Option<u32> {
 }
 
 /// Returns the text of the first element `name` for display: truncated, and without control characters.
-pub(super) fn label(xml: &str, name: &str) -> Option<String> {
+pub(super) fn display_text(xml: &str, name: &str) -> Option<String> {
     const CHARACTERS_MAX: usize = 80;
     let label: String = text(xml, name)?.trim().chars().filter(|one| !one.is_control()).take(CHARACTERS_MAX).collect();
     (!label.is_empty()).then_some(label)
@@ -45,10 +45,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_element_is_found_with_attributes_and_inside_a_message() {
+    fn xml_element_is_found_despite_attributes_or_surrounding_text() {
         let message =
             r#"GET /?a=1&b=2 failed: <?xml version="1.0"?><Error><Code xmlns="s3">AccessDenied</Code></Error>"#;
-        assert_eq!(label(message, "Code").as_deref(), Some("AccessDenied"));
+        assert_eq!(display_text(message, "Code").as_deref(), Some("AccessDenied"));
     }
 
     #[test]
@@ -56,7 +56,7 @@ mod tests {
         let xml = "<R><KeyMarker>no</KeyMarker><Key>a&amp;b&#39;&#xe7;</Key><Key>c</Key><ID>\u{1b}x\n</ID><Key>open";
         assert_eq!(elements(xml, "Key").count(), 2);
         assert_eq!(text(xml, "Key").as_deref(), Some("a&b'ç"));
-        assert_eq!(label(xml, "ID").as_deref(), Some("x"));
+        assert_eq!(display_text(xml, "ID").as_deref(), Some("x"));
         assert_eq!((text("<Key>&#xffffffff;</Key>", "Key"), number(xml, "Days")), (None, None));
     }
 }

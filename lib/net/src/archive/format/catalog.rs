@@ -33,7 +33,7 @@ pub struct RestorablePeriod {
 }
 
 /// Returns the restorable periods of one timeline's files, oldest first. The last period lasts at least until `until_ms`.
-pub fn periods<'a>(files: impl IntoIterator<Item = &'a FileName>, until_ms: i64) -> Vec<RestorablePeriod> {
+pub fn restorable_periods<'a>(files: impl IntoIterator<Item = &'a FileName>, until_ms: i64) -> Vec<RestorablePeriod> {
     // Each file continues the state from one log index. Only a snapshot can begin a period.
     let mut steps: Vec<(u64, &FileName)> = Vec::new();
     for file in files {
@@ -79,7 +79,7 @@ pub struct Catalog {
     pub lost_lists: Vec<String>,
     /// The length of each file. Lists written by early releases have no lengths.
     lengths: BTreeMap<FileName, u64>,
-    /// Whether the disk or bucket has the marker file at [`Head::aside_path`].
+    /// Whether the disk or bucket has the marker file at [`Head::set_aside_marker_path`].
     pub(crate) is_set_aside: bool,
     /// The lists, the signature and the head, with their paths in the series, in write order.
     index: Vec<(String, Bytes)>,
@@ -99,28 +99,32 @@ impl Catalog {
         signer: &Signer,
     ) -> Self {
         let mut text = head.text();
-        for pair in periods(files.keys(), head.until_ms).windows(2) {
+        for pair in restorable_periods(files.keys(), head.until_ms).windows(2) {
             let [from, to] = [pair[0].to_ms, pair[1].from_ms].map(|ms| format_rfc3339(ms).unwrap_or_default());
             text.push_str(&format!("# gap {from} {to}\n"));
         }
-        text.extend(head.grant.files().map(|(path, bytes)| sums::line(&sha256(&bytes), path)));
+        text.extend(head.grant.files().map(|(path, bytes)| sums::checksum_line(&sha256(&bytes), path)));
         let mut index = Vec::new();
         let sorted: Vec<_> = files.iter().collect();
         let span = |name: &FileName| (name.kind, name.time_ms / LIST_SPAN_MS);
         let groups = sorted.chunk_by(|a, b| span(a.0) == span(b.0)).flat_map(|group| group.chunks(LIST_FILES_MAX));
         let of_files = groups.map(|group| {
-            let lines =
-                group.iter().map(|(name, digest)| sums::lines(digest, &name.path(digest), lengths.get(*name).copied()));
+            let lines = group.iter().map(|(name, digest)| {
+                sums::checksum_line_with_length(digest, &name.path(digest), lengths.get(*name).copied())
+            });
             lines.collect::<String>()
         });
         // `sha256sum` refuses a list that has only comments, so each erasure list also has a line for the grant file.
         let [(grant_path, grant), ..] = head.grant.files();
         let of_erasures = head.erased.chunks(LIST_FILES_MAX).map(|keys| {
-            keys.iter().map(ErasedKey::line).chain([sums::line(&sha256(&grant), grant_path)]).collect::<String>()
+            keys.iter()
+                .map(ErasedKey::line)
+                .chain([sums::checksum_line(&sha256(&grant), grant_path)])
+                .collect::<String>()
         });
         for list in of_files.chain(of_erasures) {
             let digest = sha256(list.as_bytes());
-            text.push_str(&sums::line(&digest, &sums::list_path(&digest)));
+            text.push_str(&sums::checksum_line(&digest, &sums::list_path(&digest)));
             index.push((sums::list_path(&digest), list.into()));
         }
         index.push((signature_path(&head.path()), signer.sign(text.as_bytes()).into()));
@@ -154,7 +158,7 @@ impl Catalog {
             is_set_aside: false,
             index: Vec::new(),
         };
-        for sums::ChecksumEntry { digest, path, .. } in sums::parse(&text).ok_or_else(damaged)? {
+        for sums::ChecksumEntry { digest, path, .. } in sums::parse_checksum_list(&text).ok_or_else(damaged)? {
             if path == sums::list_path(&digest) {
                 catalog.load_list(from, series, &digest).await?;
             }
@@ -167,7 +171,7 @@ impl Catalog {
         let path = sums::list_path(digest);
         for folder in FOLDERS {
             let Some(list) = from.read_verified(&format!("{series}/{folder}{path}"), digest).await? else { continue };
-            let Some(lines) = sums::parse(&list) else { break };
+            let Some(lines) = sums::parse_checksum_list(&list) else { break };
             for line in lines {
                 let Some(name) = FileName::parse(line.path) else { continue };
                 self.files.insert(name, line.digest);
@@ -186,17 +190,17 @@ impl Catalog {
     }
 
     /// Returns the periods that this catalog can restore.
-    pub fn periods(&self) -> Vec<RestorablePeriod> {
-        periods(self.files.keys(), self.head.until_ms)
+    pub fn restorable_periods(&self) -> Vec<RestorablePeriod> {
+        restorable_periods(self.files.keys(), self.head.until_ms)
     }
 
     /// Yields the path in the location and the digest of each encrypted file.
     pub fn content_files(&self) -> impl Iterator<Item = (String, Digest)> {
-        self.content_lengths().map(|(path, digest, _)| (path, digest))
+        self.content_files_with_lengths().map(|(path, digest, _)| (path, digest))
     }
 
     /// Like `content_files`, and also yields each file's length if its list has one.
-    pub(crate) fn content_lengths(&self) -> impl Iterator<Item = (String, Digest, Option<u64>)> {
+    pub(crate) fn content_files_with_lengths(&self) -> impl Iterator<Item = (String, Digest, Option<u64>)> {
         let series = self.head.series();
         self.files.iter().map(move |(name, digest)| {
             (format!("{series}/{}", name.path(digest)), *digest, self.lengths.get(name).copied())
@@ -228,7 +232,7 @@ impl Catalog {
     }
 
     /// Returns the paths that a restore of the newest state needs, without the history before the last snapshot.
-    pub fn newest_paths(&self) -> Vec<String> {
+    pub fn paths_for_latest_state(&self) -> Vec<String> {
         let snapshot = self.files.keys().rfind(|name| name.kind == FileKind::Snapshot).map_or(0, |name| name.last);
         let named = self.files.keys().zip(self.content_files());
         let needed = named.filter(|(name, _)| name.last >= snapshot || name.kind == FileKind::Keys);
@@ -247,7 +251,7 @@ fn signature_path(head: &str) -> String {
 }
 
 /// Splits a path into the folder of its series and the path within the series.
-pub(crate) fn split_series(path: &str) -> Option<(&str, &str)> {
+pub(crate) fn split_series_path(path: &str) -> Option<(&str, &str)> {
     let (name, within) = path.strip_prefix("archive/node-")?.split_once('/')?;
     let (node, key) = name.split_once('-')?;
     (node.parse::<u64>().is_ok() && from_hex::<4>(key).is_some())
@@ -255,8 +259,8 @@ pub(crate) fn split_series(path: &str) -> Option<(&str, &str)> {
 }
 
 /// Splits the path of a head or of its spare into the series and the head's path.
-pub(crate) fn split_head(path: &str) -> Option<(&str, &str)> {
-    let (series, path) = split_series(path)?;
+pub(crate) fn split_head_path(path: &str) -> Option<(&str, &str)> {
+    let (series, path) = split_series_path(path)?;
     let path = path.strip_prefix(SPARE).unwrap_or(path);
-    (Head::extension_of(path) == Some("sha256")).then_some((series, path))
+    (Head::head_file_extension(path) == Some("sha256")).then_some((series, path))
 }

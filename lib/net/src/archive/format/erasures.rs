@@ -10,7 +10,7 @@
 //! ```
 
 use super::signature::PublicKey;
-use super::sums::{field, from_hex};
+use super::sums::{from_hex, header_field};
 use crate::id::Id;
 use crate::time::{format_rfc3339, parse_rfc3339};
 use data_encoding::HEXLOWER;
@@ -78,15 +78,15 @@ impl ErasureList {
 
     /// Parses the file, even if a mail program or an editor changed its encoding or line ends. Does not verify the signature.
     pub fn parse(bytes: &[u8]) -> Option<Self> {
-        let text = text_file::decode(bytes)?;
+        let text = text_file::decode_unicode(bytes)?;
         let lines: Vec<&str> = text.split(['\r', '\n']).map(str::trim).filter(|line| !line.is_empty()).collect();
         let [FIRST_LINE, id, key, until, ref erased @ .., signature] = lines[..] else { return None };
         Some(Self {
-            cluster_id: field(id, "network-id")?.parse().ok()?,
-            cluster_key: PublicKey(from_hex(field(key, "network-key")?)?),
-            until_ms: parse_rfc3339(field(until, "until")?).ok()?,
+            cluster_id: header_field(id, "network-id")?.parse().ok()?,
+            cluster_key: PublicKey(from_hex(header_field(key, "network-key")?)?),
+            until_ms: parse_rfc3339(header_field(until, "until")?).ok()?,
             keys: erased.iter().map(|line| ErasedKey::parse(line)).collect::<Option<_>>()?,
-            signature: from_hex::<64>(field(signature, "signature")?)?.to_vec(),
+            signature: from_hex::<64>(header_field(signature, "signature")?)?.to_vec(),
         })
     }
 }

@@ -11,7 +11,7 @@ use super::erasures::ErasedKey;
 use super::lineage::{Fork, TimelineId};
 use super::name::compact_time;
 use super::signature::{PublicKey, Signer};
-use super::sums::{field, from_hex};
+use super::sums::{from_hex, header_field};
 use crate::id::Id;
 use crate::time::{format_rfc3339, parse_rfc3339};
 use data_encoding::HEXLOWER;
@@ -42,7 +42,7 @@ impl ArchiveGrant {
     }
 
     /// The folder of the series that a node writes with this key.
-    pub fn series_of(node: u64, node_key: &PublicKey) -> String {
+    pub fn series_folder(node: u64, node_key: &PublicKey) -> String {
         format!("archive/node-{node}-{}", HEXLOWER.encode(&node_key.0[..4]))
     }
 
@@ -80,14 +80,14 @@ impl SignedGrant {
     /// Parses the grant at the start of a head, and verifies its signature.
     pub fn parse(text: &str) -> Option<Self> {
         let grant = ArchiveGrant {
-            cluster: field(text, "network")?.parse::<crate::identity::Slug>().ok()?.to_string(),
-            cluster_id: field(text, "network-id")?.parse().ok()?,
-            cluster_key: PublicKey(from_hex(field(text, "network-key")?)?),
-            recipient: from_hex(field(text, "recipient")?)?,
-            node: field(text, "node")?.parse().ok()?,
-            node_key: PublicKey(from_hex(field(text, "node-key")?)?),
+            cluster: header_field(text, "network")?.parse::<crate::identity::Slug>().ok()?.to_string(),
+            cluster_id: header_field(text, "network-id")?.parse().ok()?,
+            cluster_key: PublicKey(from_hex(header_field(text, "network-key")?)?),
+            recipient: from_hex(header_field(text, "recipient")?)?,
+            node: header_field(text, "node")?.parse().ok()?,
+            node_key: PublicKey(from_hex(header_field(text, "node-key")?)?),
         };
-        let signature = from_hex::<64>(field(text, "grant-signature")?)?.to_vec();
+        let signature = from_hex::<64>(header_field(text, "grant-signature")?)?.to_vec();
         let is_signed = text.starts_with(FIRST_LINE) && grant.cluster_key.verifies(grant.text().as_bytes(), &signature);
         is_signed.then_some(Self { grant, signature })
     }
@@ -133,13 +133,13 @@ impl Head {
     }
 
     /// Returns the cluster's original key, which is the same in all heads of one cluster.
-    pub fn first_key(&self) -> PublicKey {
+    pub fn original_cluster_key(&self) -> PublicKey {
         self.former_keys.first().copied().unwrap_or(self.grant.cluster_key)
     }
 
     /// Returns the folder of the head's series.
     pub fn series(&self) -> String {
-        ArchiveGrant::series_of(self.grant.node, &self.grant.node_key)
+        ArchiveGrant::series_folder(self.grant.node, &self.grant.node_key)
     }
 
     /// Returns the head's path in its series. Newer heads sort later.
@@ -159,12 +159,12 @@ impl Head {
     }
 
     /// Returns the path of the marker file that sets this head aside. The marker does not affect later heads of the series.
-    pub(crate) fn aside_path(&self) -> String {
+    pub(crate) fn set_aside_marker_path(&self) -> String {
         format!("{}/{}", self.series(), self.path().replace(".sha256", ".aside"))
     }
 
     /// The extension of a head or of a file beside it, by its path in a series; `None` for any other path.
-    pub(crate) fn extension_of(path: &str) -> Option<&str> {
+    pub(crate) fn head_file_extension(path: &str) -> Option<&str> {
         let (name, extension) = path.strip_prefix("heads/")?.rsplit_once('.')?;
         let (sequence, time) = name.split_once('-')?;
         let until_ms = time.parse::<jiff::Timestamp>().ok()?.as_millisecond();
@@ -172,7 +172,7 @@ impl Head {
     }
 
     /// Parses the time from a head's path, which works even if the head is unreadable.
-    pub fn until_ms_of(path: &str) -> Option<i64> {
+    pub fn time_in_path(path: &str) -> Option<i64> {
         parse_rfc3339(path.strip_suffix(".sha256")?.rsplit('-').next()?).ok()
     }
 
@@ -182,7 +182,7 @@ impl Head {
             self.grant.text(),
             HEXLOWER.encode(&self.recovery_slot),
             self.incarnation,
-            self.lineage.iter().map(Fork::line).collect::<String>(),
+            self.lineage.iter().map(Fork::to_head_line).collect::<String>(),
             self.former_keys.iter().map(|key| format!("# former-key {key}\n")).collect::<String>(),
             self.images,
             self.sequence,
@@ -195,13 +195,16 @@ impl Head {
         let text = std::str::from_utf8(bytes).ok()?;
         Some(Self {
             grant: SignedGrant::parse(text).filter(|grant| grant.node_key.verifies(bytes, signature))?,
-            recovery_slot: HEXLOWER.decode(field(text, "recovery-slot")?.as_bytes()).ok()?,
-            incarnation: field(text, "incarnation")?.parse().ok()?,
+            recovery_slot: HEXLOWER.decode(header_field(text, "recovery-slot")?.as_bytes()).ok()?,
+            incarnation: header_field(text, "incarnation")?.parse().ok()?,
             lineage: text.lines().filter_map(Fork::parse).collect(),
-            images: field(text, "images").map_or(Some(0), |count| count.parse().ok())?,
-            sequence: field(text, "sequence")?.parse().ok()?,
-            until_ms: parse_rfc3339(field(text, "until")?).ok()?,
-            former_keys: text.lines().filter_map(|line| from_hex(field(line, "former-key")?).map(PublicKey)).collect(),
+            images: header_field(text, "images").map_or(Some(0), |count| count.parse().ok())?,
+            sequence: header_field(text, "sequence")?.parse().ok()?,
+            until_ms: parse_rfc3339(header_field(text, "until")?).ok()?,
+            former_keys: text
+                .lines()
+                .filter_map(|line| from_hex(header_field(line, "former-key")?).map(PublicKey))
+                .collect(),
             erased: Vec::new(),
         })
     }

@@ -15,14 +15,14 @@ pub struct TimelineId([u8; 6]);
 
 impl TimelineId {
     /// Derives an id from `bytes`. Every reader derives the same id from the same bytes.
-    pub fn of(bytes: &[u8]) -> Self {
+    pub fn derive_from(bytes: &[u8]) -> Self {
         let digest = sha256(&[b"plantao history ", bytes].concat());
         Self(std::array::from_fn(|at| digest[at]))
     }
 
     /// Returns the id of a cluster's first timeline.
     pub fn first(cluster: Id) -> Self {
-        Self::of(cluster.as_bytes())
+        Self::derive_from(cluster.as_bytes())
     }
 }
 
@@ -50,7 +50,7 @@ pub struct Fork {
 
 impl Fork {
     /// Formats the fork as a line of a head.
-    pub fn line(&self) -> String {
+    pub fn to_head_line(&self) -> String {
         let Self { timeline, incarnation, index, at_ms, parent_last_index } = self;
         let at = format_rfc3339(*at_ms).unwrap_or_default();
         let parent_last_index =
@@ -58,7 +58,7 @@ impl Fork {
         format!("# history {timeline} incarnation {incarnation} after {index} at {at}{parent_last_index}\n")
     }
 
-    /// The inverse of [`Self::line`]; `None` for every other line.
+    /// The inverse of [`Self::to_head_line`]; `None` for every other line.
     pub fn parse(line: &str) -> Option<Self> {
         let words: Vec<&str> = line.trim_end_matches('\n').split(' ').collect();
         let ["#", "history", timeline, "incarnation", incarnation, "after", index, "at", at, ref rest @ ..] = words[..]

@@ -14,13 +14,13 @@ pub fn sha256(bytes: &[u8]) -> Digest {
     Sha256::digest(bytes).into()
 }
 
-pub(crate) fn line(digest: &Digest, path: &str) -> String {
+pub(crate) fn checksum_line(digest: &Digest, path: &str) -> String {
     format!("{}  {path}\n", HEXLOWER.encode(digest))
 }
 
-/// As [`line`], after a comment with the file's length if that is known.
-pub(crate) fn lines(digest: &Digest, path: &str, bytes: Option<u64>) -> String {
-    bytes.map(|bytes| format!("{LENGTH}{bytes}\n")).unwrap_or_default() + &line(digest, path)
+/// As [`checksum_line`], after a comment with the file's length if that is known.
+pub(crate) fn checksum_line_with_length(digest: &Digest, path: &str, bytes: Option<u64>) -> String {
+    bytes.map(|bytes| format!("{LENGTH}{bytes}\n")).unwrap_or_default() + &checksum_line(digest, path)
 }
 
 /// One entry of a checksum list.
@@ -31,7 +31,7 @@ pub(crate) struct ChecksumEntry<'a> {
 }
 
 /// The files of a list; `None` if a line is malformed.
-pub(crate) fn parse(list: &[u8]) -> Option<Vec<ChecksumEntry<'_>>> {
+pub(crate) fn parse_checksum_list(list: &[u8]) -> Option<Vec<ChecksumEntry<'_>>> {
     let mut files = Vec::new();
     let mut bytes = None;
     for line in std::str::from_utf8(list).ok()?.lines() {
@@ -58,6 +58,6 @@ pub(crate) fn from_hex<const N: usize>(text: &str) -> Option<[u8; N]> {
     HEXLOWER.decode(text.as_bytes()).ok()?.try_into().ok()
 }
 
-pub(super) fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+pub(super) fn header_field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix("# ")?.strip_prefix(name)?.strip_prefix(' '))
 }

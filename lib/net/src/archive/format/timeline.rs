@@ -16,7 +16,7 @@
 //!
 //! A timeline that was set aside counts again once it writes a new head.
 
-use super::catalog::{Catalog, RestorablePeriod, periods};
+use super::catalog::{Catalog, RestorablePeriod, restorable_periods};
 use super::lineage::{Fork, TimelineId};
 use super::name::FileName;
 use std::cmp::Reverse;
@@ -51,7 +51,7 @@ impl Timeline {
 
     /// Returns the periods that this timeline can restore without its ancestors, oldest first.
     pub fn periods(&self) -> Vec<RestorablePeriod> {
-        periods(self.files(), self.until_ms())
+        restorable_periods(self.files(), self.until_ms())
     }
 
     /// Whether an operator has set this timeline aside on every disk or bucket that holds it.
@@ -91,12 +91,12 @@ impl Timeline {
     }
 
     /// Returns the fork at which this timeline's lineage leaves `ancestor`; `None` if `ancestor` is not an ancestor.
-    fn departure_from(&self, ancestor: &Self) -> Option<Departure> {
+    fn fork_point_from(&self, ancestor: &Self) -> Option<ForkPoint> {
         if ancestor.incarnation() >= self.incarnation() {
             return None;
         }
         if !self.has_stated_id {
-            return Some(Departure { index: None, known: None, at_ms: self.began_ms()? });
+            return Some(ForkPoint { index: None, parent_last_index: None, at_ms: self.began_ms()? });
         }
         let lineage = self.lineage();
         let next = lineage.iter().position(|fork| fork.incarnation > ancestor.incarnation())?;
@@ -105,31 +105,32 @@ impl Timeline {
             Some(own) if ancestor.has_stated_id => own.timeline == ancestor.id,
             Some(own) => own.incarnation == ancestor.incarnation() && own.at_ms <= ancestor.until_ms(),
         };
-        let Fork { index, parent_last_index: known, at_ms, .. } = lineage[next];
-        is_ancestor.then_some(Departure { index: Some(index), known, at_ms })
+        let Fork { index, parent_last_index, at_ms, .. } = lineage[next];
+        is_ancestor.then_some(ForkPoint { index: Some(index), parent_last_index, at_ms })
     }
 
     /// Whether `other` is an ancestor that got no further entries after this timeline forked from it.
     fn continues(&self, other: &Self) -> bool {
-        self.departure_from(other).is_some_and(|Departure { index, known, at_ms }| match known {
-            Some(known) => other.last_index() <= known,
+        self.fork_point_from(other).is_some_and(|ForkPoint { index, parent_last_index, at_ms }| match parent_last_index
+        {
+            Some(parent_last_index) => other.last_index() <= parent_last_index,
             None => Some(other.last_index()) <= index || other.until_ms() <= at_ms,
         })
     }
 }
 
 #[derive(Clone, Copy)]
-struct Departure {
+struct ForkPoint {
     /// The last shared entry, if the heads state it.
     index: Option<u64>,
     /// The ancestor's last entry that the restore knew of. See [`Fork::parent_last_index`].
-    known: Option<u64>,
+    parent_last_index: Option<u64>,
     at_ms: i64,
 }
 
 /// A time range that a copy cannot restore, between two restorable periods.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Gap {
+pub struct RestoreGap {
     /// The end of the period before the gap.
     pub from_ms: i64,
     /// The start of the period after the gap.
@@ -168,7 +169,8 @@ impl Timelines {
             match all.iter_mut().find(belongs) {
                 Some(timeline) => timeline.catalogs.push(catalog),
                 None => {
-                    let derived = || TimelineId::of(format!("{} {}", head.series(), head.incarnation).as_bytes());
+                    let derived =
+                        || TimelineId::derive_from(format!("{} {}", head.series(), head.incarnation).as_bytes());
                     let id = named.unwrap_or_else(derived);
                     all.push(Timeline { id, has_stated_id: named.is_some(), catalogs: vec![catalog] });
                 }
@@ -187,7 +189,7 @@ impl Timelines {
     }
 
     /// Returns the timelines that a restore can choose from: those that are not set aside, and that no other timeline continues.
-    pub fn branches(&self) -> Vec<&Timeline> {
+    pub fn restorable_branches(&self) -> Vec<&Timeline> {
         let is_all_aside = self.0.iter().all(Timeline::is_set_aside);
         let in_use: Vec<&Timeline> = self.0.iter().filter(|one| is_all_aside || !one.is_set_aside()).collect();
         in_use.iter().copied().filter(|one| !in_use.iter().any(|other| other.continues(one))).collect()
@@ -199,7 +201,7 @@ impl Timelines {
     /// No timeline matches, or more than one does.
     pub fn choose(&self, wanted: Option<&str>) -> Result<&Timeline, TimelineChoiceError> {
         let (found, why) = match wanted.map(str::to_lowercase) {
-            None => (self.branches(), TimelineChoiceError::Forked),
+            None => (self.restorable_branches(), TimelineChoiceError::Forked),
             Some(digits) => {
                 let matches = |one: &&Timeline| !digits.is_empty() && one.id.to_string().starts_with(&digits);
                 (self.0.iter().filter(matches).collect(), TimelineChoiceError::NoSuchId)
@@ -214,7 +216,7 @@ impl Timelines {
     }
 
     /// The timelines that `chosen` does not continue.
-    pub fn others(&self, chosen: &Timeline) -> Vec<&Timeline> {
+    pub fn not_continued_by(&self, chosen: &Timeline) -> Vec<&Timeline> {
         self.0.iter().filter(|one| one.id != chosen.id && !chosen.continues(one)).collect()
     }
 
@@ -222,7 +224,7 @@ impl Timelines {
     pub fn ancestry<'a>(&'a self, chosen: &'a Timeline) -> Vec<(&'a Timeline, Vec<RestorablePeriod>)> {
         let mut ancestry = vec![(chosen, chosen.periods())];
         for ancestor in &self.0 {
-            let Some(Departure { at_ms, .. }) = chosen.departure_from(ancestor) else { continue };
+            let Some(ForkPoint { at_ms, .. }) = chosen.fork_point_from(ancestor) else { continue };
             let before = ancestor.periods().into_iter().filter(|period| period.from_ms <= at_ms);
             ancestry.push((
                 ancestor,
@@ -246,16 +248,16 @@ impl Timelines {
     }
 
     /// Returns the gaps between the restorable periods. The downtime before a restore is no gap, because nothing changed then.
-    pub fn gaps(&self, chosen: &Timeline) -> Vec<Gap> {
+    pub fn gaps(&self, chosen: &Timeline) -> Vec<RestoreGap> {
         let mut gaps = Vec::new();
         for (timeline, periods) in self.ancestry(chosen) {
-            gaps.extend(periods.windows(2).map(|pair| Gap { from_ms: pair[0].to_ms, to_ms: pair[1].from_ms }));
-            if let (Some(Departure { index: Some(index), at_ms, .. }), Some(last)) =
-                (chosen.departure_from(timeline), periods.last())
+            gaps.extend(periods.windows(2).map(|pair| RestoreGap { from_ms: pair[0].to_ms, to_ms: pair[1].from_ms }));
+            if let (Some(ForkPoint { index: Some(index), at_ms, .. }), Some(last)) =
+                (chosen.fork_point_from(timeline), periods.last())
                 && last.last < index
             {
                 let next = self.periods(chosen).into_iter().find(|period| period.from_ms > last.to_ms);
-                gaps.push(Gap { from_ms: last.to_ms, to_ms: next.map_or(at_ms, |next| next.from_ms) });
+                gaps.push(RestoreGap { from_ms: last.to_ms, to_ms: next.map_or(at_ms, |next| next.from_ms) });
             }
         }
         gaps.sort_by_key(|gap| gap.from_ms);
@@ -263,7 +265,7 @@ impl Timelines {
     }
 
     /// Drops damaged files from the catalogs, so that the periods cover only restorable times.
-    pub(crate) fn forget_files(&mut self, damaged: &[String]) {
+    pub(crate) fn drop_damaged_files(&mut self, damaged: &[String]) {
         self.0.iter_mut().flat_map(|timeline| &mut timeline.catalogs).for_each(|catalog| catalog.forget_files(damaged));
     }
 }

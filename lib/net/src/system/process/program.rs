@@ -25,13 +25,13 @@ pub fn run_id() -> u64 {
 }
 
 /// Whether another file has been installed at the program's path.
-pub fn is_outdated() -> bool {
+pub fn is_binary_replaced() -> bool {
     let identity = |path: PathBuf| path.metadata().map(|file| (file.dev(), file.ino()));
-    matches!((identity(path()), identity("/proc/self/exe".into())), (Ok(installed), Ok(own)) if installed != own)
+    matches!((identity(installed_path()), identity("/proc/self/exe".into())), (Ok(installed), Ok(own)) if installed != own)
 }
 
 /// Reads the variables of a service's `EnvironmentFile`. Of two lines for one variable, the last one counts.
-pub fn read_variables(file: &Path) -> io::Result<BTreeMap<String, String>> {
+pub fn read_environment_file(file: &Path) -> io::Result<BTreeMap<String, String>> {
     let text = std::fs::read_to_string(file)?;
     let lines = text.lines().filter(|line| !line.trim_start().starts_with(['#', ';']));
     let variable = |(name, value): (&str, &str)| (name.trim().into(), value.trim().trim_matches(['"', '\'']).into());
@@ -42,7 +42,7 @@ pub fn read_variables(file: &Path) -> io::Result<BTreeMap<String, String>> {
 ///
 /// # Errors
 /// The installed program would not start. The text gives the reason.
-pub async fn check_start(changes: &BTreeMap<String, Option<String>>) -> Result<(), String> {
+pub async fn rehearse_start(changes: &BTreeMap<String, Option<String>>) -> Result<(), String> {
     let mut command = tokio::process::Command::from(command());
     for (name, value) in changes {
         match value {
@@ -58,35 +58,35 @@ pub async fn check_start(changes: &BTreeMap<String, Option<String>>) -> Result<(
         Ok(output) => Vec::from_iter(String::from_utf8_lossy(&output.stderr).split_whitespace()).join(" "),
         Err(error) => error.to_string(),
     };
-    Err(format!("{}: {why:.OBSTACLE_CHARS_MAX$}", path().display()))
+    Err(format!("{}: {why:.OBSTACLE_CHARS_MAX$}", installed_path().display()))
 }
 
 /// Remembers whether the last `--check` run (a *rehearsal*) found that this process would start again.
 #[derive(Default, Debug)]
-pub struct StartCheck {
+pub struct RehearsalStatus {
     has_failed: AtomicBool,
 }
 
-impl StartCheck {
+impl RehearsalStatus {
     /// Whether the last rehearsal has failed.
     pub fn has_failed(&self) -> bool {
         self.has_failed.load(Ordering::Relaxed)
     }
 
     /// Returns how long the next rehearsal may wait.
-    pub fn pause(&self) -> Duration {
+    pub fn check_interval(&self) -> Duration {
         if self.has_failed() { RECHECK_EVERY } else { CHECK_EVERY }
     }
 
     /// Keeps the result of a rehearsal. Returns its obstacle if the last one had none, so that the caller logs it once.
-    pub fn note<'a>(&self, result: &'a Result<(), String>) -> Option<&'a str> {
+    pub fn record_result<'a>(&self, result: &'a Result<(), String>) -> Option<&'a str> {
         let had_failed = self.has_failed.swap(result.is_err(), Ordering::Relaxed);
         result.as_ref().err().filter(|_| !had_failed).map(String::as_str)
     }
 }
 
 /// Disables core dumps, for a program that holds passwords. A size limit is not enough, because a crash handler may ignore it.
-pub fn forbid_dumps() {
+pub fn disable_core_dumps() {
     // The call fails only for an unknown value.
     #[cfg(target_os = "linux")]
     let _ = rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable);
@@ -98,13 +98,13 @@ pub fn exec_installed() -> io::Error {
 }
 
 fn command() -> Command {
-    let mut command = Command::new(path());
+    let mut command = Command::new(installed_path());
     command.args(std::env::args_os().skip(1));
     command
 }
 
 /// Returns the path by which this process was started. Linux appends " (deleted)" to its own path for a replaced binary.
-fn path() -> PathBuf {
+fn installed_path() -> PathBuf {
     let named = PathBuf::from(std::env::args_os().next().unwrap_or_default());
     let folders = std::env::var_os("PATH").filter(|_| named.components().count() == 1).unwrap_or_default();
     // Search `PATH` again, because its folder may be a symlink that an upgrade changes.

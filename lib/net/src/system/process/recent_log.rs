@@ -20,12 +20,12 @@ const SAVE_TIME_MAX: Duration = Duration::from_secs(1);
 static LINES: Mutex<VecDeque<String>> = Mutex::new(VecDeque::new());
 
 /// Adds each line of `text`.
-pub fn push(text: &str) {
+pub fn push_lines(text: &str) {
     append(&mut lines(), text);
 }
 
 /// The last `count` lines, oldest first.
-pub fn last(count: usize) -> Vec<String> {
+pub fn last_lines(count: usize) -> Vec<String> {
     let lines = lines();
     lines.iter().skip(lines.len().saturating_sub(count)).cloned().collect()
 }
@@ -50,7 +50,7 @@ pub fn save(directory: &Path) {
     let (done, waiting) = mpsc::channel();
     let write = move || -> io::Result<()> {
         let mut file = File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?;
-        file.write_all(last(LINES_MAX).join("\n").as_bytes())
+        file.write_all(last_lines(LINES_MAX).join("\n").as_bytes())
     };
     if std::thread::Builder::new().spawn(move || done.send(write())).is_ok() {
         let _ = waiting.recv_timeout(SAVE_TIME_MAX);

@@ -18,7 +18,7 @@ pub fn start() {
     let (Some(period), runtime) = (sd_notify::watchdog_enabled(), Handle::current()) else { return };
     std::thread::spawn(move || {
         loop {
-            if runs_tasks(&runtime, period / PINGS_PER_PERIOD) || waits_for_a_disk() {
+            if is_runtime_responsive(&runtime, period / PINGS_PER_PERIOD) || waits_for_a_disk() {
                 // Only systemd could be told about this error, and it notices the silence.
                 let _ = sd_notify::notify(&[NotifyState::Watchdog]);
             }
@@ -27,7 +27,7 @@ pub fn start() {
     });
 }
 
-fn runs_tasks(runtime: &Handle, time_max: Duration) -> bool {
+fn is_runtime_responsive(runtime: &Handle, time_max: Duration) -> bool {
     let (ran, has_run) = mpsc::channel();
     runtime.spawn(async move { ran.send(()) });
     has_run.recv_timeout(time_max).is_ok()
@@ -46,11 +46,11 @@ mod tests {
     #[test]
     fn blocked_runtime_does_not_ping_the_watchdog() {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).build().expect("a runtime");
-        assert!(runs_tasks(runtime.handle(), Duration::from_secs(60)));
+        assert!(is_runtime_responsive(runtime.handle(), Duration::from_secs(60)));
         let (unblock, blocked) = mpsc::channel::<()>();
         runtime.spawn(async move { blocked.recv() });
-        assert!(!runs_tasks(runtime.handle(), Duration::from_millis(50)));
+        assert!(!is_runtime_responsive(runtime.handle(), Duration::from_millis(50)));
         drop(unblock);
-        assert!(runs_tasks(runtime.handle(), Duration::from_secs(60)));
+        assert!(is_runtime_responsive(runtime.handle(), Duration::from_secs(60)));
     }
 }

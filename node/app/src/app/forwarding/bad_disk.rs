@@ -2,8 +2,8 @@
 //! so it forwards requests to another node, as a starting node does.
 
 use super::super::listeners::Handler;
-use super::SERVICES;
-use super::outbound::{ForwardTarget, RequestForwarder, find_target};
+use super::PUBLIC_PREFIX;
+use super::outbound::{ForwardTarget, RequestForwarder, track_forward_target};
 use plantao_node_raft::consensus::{Consensus, DiskFault, LocalIdentity};
 use plantao_node_raft::transport::PeerChannels;
 use plantao_proto::refusal::coded_status;
@@ -16,26 +16,26 @@ use tonic::Code;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The web app calls this method to learn why it cannot work, so a node with a bad disk still serves it.
-const CONDITION: &str = "/plantao.public.v1.ConditionService/GetCondition";
+const GET_CONDITION: &str = "/plantao.public.v1.ConditionService/GetCondition";
 
 /// While this node's disk is faulty, publishes in `target` another node that can serve requests.
-pub(in crate::app) async fn find_forward_target(
+pub(in crate::app) async fn find_target_while_disk_is_bad(
     consensus: Consensus,
     local_identity: LocalIdentity,
     channels: PeerChannels,
-    found: watch::Sender<ForwardTarget>,
+    target: watch::Sender<ForwardTarget>,
 ) {
-    let until = async |is_bad: bool| {
+    let wait_for_disk = async |is_bad: bool| {
         while consensus.disk_fault(local_identity.node).is_some() != is_bad {
             sleep(POLL_INTERVAL).await;
         }
     };
     loop {
-        found.send_replace(None);
-        until(true).await;
+        target.send_replace(None);
+        wait_for_disk(true).await;
         tokio::select! {
-            () = find_target(consensus.clone(), local_identity, channels.clone(), found.clone()) => {}
-            () = until(false) => {}
+            () = track_forward_target(consensus.clone(), local_identity, channels.clone(), target.clone()) => {}
+            () = wait_for_disk(false) => {}
         }
     }
 }
@@ -48,7 +48,7 @@ pub(in crate::app) fn forward_while_disk_is_bad(
 ) -> Handler {
     Arc::new(move |request| {
         let path = request.uri().path();
-        let fault = consensus.disk_fault(consensus.node()).filter(|_| path.starts_with(SERVICES));
+        let fault = consensus.disk_fault(consensus.node()).filter(|_| path.starts_with(PUBLIC_PREFIX));
         match fault {
             Some(_) if forwarder.has_target() => {
                 let forwarder = forwarder.clone();
@@ -56,7 +56,7 @@ pub(in crate::app) fn forward_while_disk_is_bad(
             }
             // On a full disk, the rest of the reserve still has room for the read audit.
             None | Some(DiskFault::Full) => local(request),
-            Some(_) if path == CONDITION => local(request),
+            Some(_) if path == GET_CONDITION => local(request),
             Some(fault) => {
                 let text =
                     format!("the disk of this node {}, and no other node can take the request", fault.describe());

@@ -1,7 +1,7 @@
 //! The receiving side of forwarding: serves the public services on the peer plane, for clients that called another node.
 
 use super::super::listeners::Handler;
-use super::{HEALTH, SERVICES, take_forwarding_headers};
+use super::{HEALTH_PREFIX, PUBLIC_PREFIX, take_forwarding_headers};
 use http::{Request, Response};
 use plantao_node_ops::telemetry::RequestMeter;
 use plantao_node_raft::consensus::Consensus;
@@ -52,24 +52,24 @@ impl ForwardedRequests {
     }
 
     /// Returns a handler that serves forwarded client requests and health checks, and passes all other requests to `others`.
-    pub(in crate::app) fn wrap(self, others: Handler) -> Handler {
+    pub(in crate::app) fn wrap_handler(self, others: Handler) -> Handler {
         Arc::new(move |request| {
             let path = request.uri().path();
-            if !path.starts_with(SERVICES) && !path.starts_with(HEALTH) {
+            if !path.starts_with(PUBLIC_PREFIX) && !path.starts_with(HEALTH_PREFIX) {
                 return others(request);
             }
             let forwarded = self.clone();
-            Box::pin(async move { forwarded.serve(request).await })
+            Box::pin(async move { forwarded.serve_forwarded(request).await })
         })
     }
 
-    async fn serve(&self, mut request: Request<Body>) -> Response<Body> {
-        let admitted = self.admit(&mut request);
+    async fn serve_forwarded(&self, mut request: Request<Body>) -> Response<Body> {
+        let admission = self.check_forwarding_node(&mut request);
         let Ok(_permit) = self.in_flight.try_acquire() else {
             return Status::resource_exhausted("too many client requests forwarded by other nodes; try another node")
                 .into_http();
         };
-        let answered = match admitted {
+        let result = match admission {
             Err(refusal) => return refusal.into_http(),
             Ok(None) => self.services.clone().call(request).await,
             Ok(Some(caller)) => {
@@ -77,7 +77,7 @@ impl ForwardedRequests {
                 self.public_layer.layer(self.meter.layer(self.services.clone())).call(request).await
             }
         };
-        match answered {
+        match result {
             Ok(response) => response,
             Err(never) => match never {},
         }
@@ -86,20 +86,20 @@ impl ForwardedRequests {
     /// Checks the forwarding node, and returns the client's identity from the forwarded certificates, or `None` for a health
     /// check.
     #[allow(clippy::result_large_err)]
-    fn admit(&self, request: &mut Request<Body>) -> Result<Option<PeerIdentity>, Status> {
+    fn check_forwarding_node(&self, request: &mut Request<Body>) -> Result<Option<PeerIdentity>, Status> {
         let (header, chain) = take_forwarding_headers(request.headers_mut());
         let node = request.extensions().get::<PeerIdentity>().cloned();
-        let mut asked = tonic::Request::new(());
+        let mut node_request = tonic::Request::new(());
         if let Some(node) = &node {
-            asked.extensions_mut().insert(node.clone());
+            node_request.extensions_mut().insert(node.clone());
         }
-        let from = self.authorizer.admit(CallerNode::from_request(&asked)?, header.as_ref())?;
-        if request.uri().path().starts_with(HEALTH) {
+        let sender = self.authorizer.authorize_call(CallerNode::from_request(&node_request)?, header.as_ref())?;
+        if request.uri().path().starts_with(HEALTH_PREFIX) {
             return Ok(None);
         }
-        if !self.consensus.member(from).is_some_and(|member| member.keyed) {
+        if !self.consensus.member(sender).is_some_and(|member| member.keyed) {
             return Err(Status::permission_denied(format!(
-                "node {from} has no root key, so it may not forward client requests; connect to another node"
+                "node {sender} has no root key, so it may not forward client requests; connect to another node"
             )));
         }
         let caller = node.and_then(|node| node.relayed_caller(chain).ok());

@@ -14,9 +14,9 @@ mod bad_disk;
 mod inbound;
 mod outbound;
 
-pub(super) use bad_disk::{find_forward_target, forward_while_disk_is_bad};
+pub(super) use bad_disk::{find_target_while_disk_is_bad, forward_while_disk_is_bad};
 pub(super) use inbound::ForwardedRequests;
-pub(super) use outbound::{RequestForwarder, describe_progress, find_target};
+pub(super) use outbound::{RequestForwarder, describe_start_progress, track_forward_target};
 
 use http::HeaderMap;
 use http::header::HeaderName;
@@ -27,14 +27,14 @@ use tonic::metadata::{MetadataMap, MetadataValue};
 const PEER_KEY: &str = "plantao-peer-bin";
 const CALLER_KEY: &str = "plantao-caller-bin";
 /// The path prefix of the requests that are forwarded.
-const SERVICES: &str = "/plantao.public.v1.";
+const PUBLIC_PREFIX: &str = "/plantao.public.v1.";
 /// The path prefix of the health service, which reports whether a node can serve requests.
-pub(super) const HEALTH: &str = "/grpc.health.v1.Health/";
+pub(super) const HEALTH_PREFIX: &str = "/grpc.health.v1.Health/";
 /// Limit on the total size of a caller's certificates, which must fit in a request's headers.
 const CHAIN_BYTES_MAX: usize = 8 << 10;
 
 /// Sets the header that names the forwarding and the receiving node, and removes any forwarding headers that a client forged.
-fn set_peer(headers: &mut HeaderMap, header: &PeerHeader) {
+fn set_peer_header(headers: &mut HeaderMap, header: &PeerHeader) {
     let mut metadata = MetadataMap::from_headers(std::mem::take(headers));
     metadata.remove_bin(CALLER_KEY);
     metadata.insert_bin(PEER_KEY, MetadataValue::from_bytes(&header.encode_to_vec()));
@@ -42,7 +42,7 @@ fn set_peer(headers: &mut HeaderMap, header: &PeerHeader) {
 }
 
 /// Adds the caller's certificates; `false` if they are too long.
-fn set_caller<'a>(headers: &mut HeaderMap, chain: impl Iterator<Item = &'a [u8]>) -> bool {
+fn set_caller_chain<'a>(headers: &mut HeaderMap, chain: impl Iterator<Item = &'a [u8]>) -> bool {
     let mut metadata = MetadataMap::from_headers(std::mem::take(headers));
     let mut bytes = 0;
     for certificate in chain {
@@ -53,7 +53,7 @@ fn set_caller<'a>(headers: &mut HeaderMap, chain: impl Iterator<Item = &'a [u8]>
     bytes > 0 && bytes <= CHAIN_BYTES_MAX
 }
 
-/// Removes and returns the headers that [`set_peer`] and [`set_caller`] added. Accepts arbitrary headers without a panic.
+/// Removes and returns the headers that [`set_peer_header`] and [`set_caller_chain`] added. Accepts arbitrary headers without a panic.
 fn take_forwarding_headers(headers: &mut HeaderMap) -> (Option<PeerHeader>, Vec<Vec<u8>>) {
     let metadata = MetadataMap::from_headers(std::mem::take(headers));
     let bytes = |value: &MetadataValue<_>| value.to_bytes().ok().map(|bytes| bytes.to_vec());
@@ -73,15 +73,15 @@ mod tests {
 
     /// Values that a client puts in the forwarding headers must not reach the node that trusts those headers.
     #[test]
-    fn forged_forwarding_headers_are_replaced_and_the_receiver_removes_them() {
+    fn forged_forwarding_headers_do_not_reach_the_receiving_node() {
         let header = PeerHeader { incarnation: 3, from_node_id: 1, to_node_id: 2, ..PeerHeader::default() };
         let forged = PeerHeader { from_node_id: 9, ..header.clone() };
         let mut headers = HeaderMap::new();
         headers.insert("te", "trailers".parse().unwrap());
-        set_peer(&mut headers, &forged);
-        assert!(set_caller(&mut headers, [b"forged".as_slice()].into_iter()));
-        set_peer(&mut headers, &header);
-        assert!(set_caller(&mut headers, [b"leaf".as_slice(), b"issuer"].into_iter()));
+        set_peer_header(&mut headers, &forged);
+        assert!(set_caller_chain(&mut headers, [b"forged".as_slice()].into_iter()));
+        set_peer_header(&mut headers, &header);
+        assert!(set_caller_chain(&mut headers, [b"leaf".as_slice(), b"issuer"].into_iter()));
         assert_eq!(take_forwarding_headers(&mut headers), (Some(header), vec![b"leaf".to_vec(), b"issuer".to_vec()]));
         assert_eq!(headers.len(), 1, "{headers:?}");
         assert_eq!(take_forwarding_headers(&mut headers), (None, Vec::new()));
@@ -90,7 +90,7 @@ mod tests {
     #[test]
     fn oversized_certificate_chain_is_not_forwarded() {
         let mut headers = HeaderMap::new();
-        assert!(!set_caller(&mut headers, std::iter::empty()));
-        assert!(!set_caller(&mut headers, [vec![0; CHAIN_BYTES_MAX + 1].as_slice()].into_iter()));
+        assert!(!set_caller_chain(&mut headers, std::iter::empty()));
+        assert!(!set_caller_chain(&mut headers, [vec![0; CHAIN_BYTES_MAX + 1].as_slice()].into_iter()));
     }
 }

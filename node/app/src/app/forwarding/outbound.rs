@@ -1,7 +1,7 @@
 //! The sending side of forwarding: finds a node that can serve requests, and forwards requests to it.
 
 use super::super::listeners::starting_status;
-use super::{SERVICES, set_caller, set_peer};
+use super::{PUBLIC_PREFIX, set_caller_chain, set_peer_header};
 use futures_util::future::join_all;
 use http::{Request, Response};
 use plantao_net::transport::ConnectError;
@@ -22,7 +22,7 @@ use tower::{Service as _, ServiceExt as _};
 /// Interval between searches for a node that can serve requests.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Timeout of the health check on another node.
-const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
+const HEALTH_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 /// Forwarded requests include images, so they use the lane for large transfers.
 const LANE: Lane = Lane::Bulk;
 
@@ -30,29 +30,29 @@ const LANE: Lane = Lane::Bulk;
 pub(in crate::app) type ForwardTarget = Option<(u64, String)>;
 
 /// Keeps `target_sender` set to a node that serves clients, preferring the leader. Never returns.
-pub(in crate::app) async fn find_target(
+pub(in crate::app) async fn track_forward_target(
     consensus: Consensus,
     local_identity: LocalIdentity,
     channels: PeerChannels,
-    found: watch::Sender<ForwardTarget>,
+    target_sender: watch::Sender<ForwardTarget>,
 ) {
     loop {
         let status = consensus.status();
         let others = status.members.iter().filter(|member| member.id != local_identity.node && member.member.keyed);
-        let asked = others.map(|member| {
+        let checks = others.map(|member| {
             let id = member.id;
             let address = member.member.peer_address.clone();
             let channels = channels.clone();
-            let time_max = ANSWER_TIME_MAX + consensus.round_trips().to_peer(id) * 2;
+            let time_max = HEALTH_CHECK_TIMEOUT + consensus.round_trips().to_peer(id) * 2;
             async move {
-                let serves = timeout(time_max, serves(id, &address, local_identity, &channels)).await;
+                let serves = timeout(time_max, is_serving(id, &address, local_identity, &channels)).await;
                 serves.unwrap_or(false).then_some((id, address))
             }
         });
-        let able: Vec<(u64, String)> = join_all(asked).await.into_iter().flatten().collect();
-        let leader = able.iter().find(|(id, _)| Some(*id) == status.leader);
-        let target = leader.or_else(|| able.first()).cloned();
-        found.send_if_modified(|known| {
+        let serving_nodes: Vec<(u64, String)> = join_all(checks).await.into_iter().flatten().collect();
+        let leader = serving_nodes.iter().find(|(id, _)| Some(*id) == status.leader);
+        let target = leader.or_else(|| serving_nodes.first()).cloned();
+        target_sender.send_if_modified(|known| {
             let is_new = *known != target;
             *known = target;
             is_new
@@ -61,13 +61,13 @@ pub(in crate::app) async fn find_target(
     }
 }
 
-async fn serves(id: u64, address: &str, local_identity: LocalIdentity, channels: &PeerChannels) -> bool {
+async fn is_serving(id: u64, address: &str, local_identity: LocalIdentity, channels: &PeerChannels) -> bool {
     let Ok(channel) = channels.channel(id, address, LANE) else { return false };
-    let mut question = tonic::Request::new(HealthCheckRequest::default());
+    let mut request = tonic::Request::new(HealthCheckRequest::default());
     let mut headers = http::HeaderMap::new();
-    set_peer(&mut headers, &local_identity.header(id));
-    *question.metadata_mut() = tonic::metadata::MetadataMap::from_headers(headers);
-    let answer = HealthClient::new(channel).check(question).await;
+    set_peer_header(&mut headers, &local_identity.header(id));
+    *request.metadata_mut() = tonic::metadata::MetadataMap::from_headers(headers);
+    let answer = HealthClient::new(channel).check(request).await;
     answer.is_ok_and(|answer| answer.into_inner().status() == ServingStatus::Serving)
 }
 
@@ -99,7 +99,7 @@ impl RequestForwarder {
         let why = if self.verification.is_verified() {
             "this node cannot serve now".to_owned()
         } else {
-            describe_progress(&self.verification)
+            describe_start_progress(&self.verification)
         };
         starting_status(format!("{why}, and no other node can take the request")).into_http()
     }
@@ -107,16 +107,16 @@ impl RequestForwarder {
     /// Forwards a request, and returns the other node's response or an error that says why there is none.
     pub(in crate::app) async fn forward(&self, mut request: Request<Body>) -> Response<Body> {
         let target = self.target.borrow().clone();
-        let Some((id, address)) = target.filter(|_| request.uri().path().starts_with(SERVICES)) else {
+        let Some((id, address)) = target.filter(|_| request.uri().path().starts_with(PUBLIC_PREFIX)) else {
             return self.no_target_response();
         };
         let Ok(channel) = self.channels.channel(id, &address, LANE) else {
             return self.no_target_response();
         };
-        set_peer(request.headers_mut(), &self.local_identity.header(id));
-        deadline::propagate(request.headers_mut());
+        set_peer_header(request.headers_mut(), &self.local_identity.header(id));
+        deadline::set_remaining_timeout(request.headers_mut());
         let caller = request.extensions_mut().remove::<PeerIdentity>();
-        if !caller.is_some_and(|caller| set_caller(request.headers_mut(), caller.presented_chain())) {
+        if !caller.is_some_and(|caller| set_caller_chain(request.headers_mut(), caller.presented_chain())) {
             return self.no_target_response();
         }
         let answer = async { channel.clone().ready_oneshot().await?.call(request).await };
@@ -138,7 +138,7 @@ fn failed_before_sending(error: &(dyn std::error::Error + 'static)) -> bool {
 }
 
 /// Describes the progress of this node's start, for use in refusals.
-pub(in crate::app) fn describe_progress(verification: &RowsVerification) -> String {
+pub(in crate::app) fn describe_start_progress(verification: &RowsVerification) -> String {
     let Some(verifying) = verification.progress() else { return "this node is starting".to_owned() };
     let left = verifying.remaining().map_or_else(String::new, |left| format!(", about {} s left", left.as_secs() + 1));
     format!("this node is still verifying its data after a start: {} % done{left}", verifying.percent())

@@ -8,16 +8,16 @@ use tokio::time::Instant;
 
 /// Each kind has its own allowance, so that refused deletions do not stop the next backup.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum RequestKind {
+pub(super) enum LimitedRequest {
     /// A list of keys, a new lock, or a script's report. A run of restic takes two or three.
     Run,
     /// A deletion that the rules will reject. The audit trail needs some of these attempts, but not all.
     RefusedDeletion,
 }
 
-impl RequestKind {
+impl LimitedRequest {
     /// Returns the burst size, and the time in which one request is replenished.
-    const fn rate(self) -> (u32, Duration) {
+    const fn burst_and_refill(self) -> (u32, Duration) {
         match self {
             Self::Run => (1_000, Duration::from_secs(10)),
             Self::RefusedDeletion => (10, Duration::from_secs(60)),
@@ -27,18 +27,18 @@ impl RequestKind {
 
 /// For each computer and kind of request, the time at which the allowance is full again.
 #[derive(Default)]
-pub(super) struct Allowances(Mutex<BTreeMap<(ComputerId, RequestKind), Instant>>);
+pub(super) struct RateLimits(Mutex<BTreeMap<(ComputerId, LimitedRequest), Instant>>);
 
-impl Allowances {
+impl RateLimits {
     /// Uses up one request of the allowance. Returns `false` if none is left.
-    pub(super) fn try_take(&self, computer: ComputerId, kind: RequestKind, now: Instant) -> bool {
-        let (burst, each) = kind.rate();
+    pub(super) fn try_take(&self, computer: ComputerId, kind: LimitedRequest, now: Instant) -> bool {
+        let (burst, each) = kind.burst_and_refill();
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        all.retain(|_, whole_at| *whole_at > now);
-        let whole_at = all.entry((computer, kind)).or_insert(now);
-        let is_left = *whole_at - now + each <= each * burst;
+        all.retain(|_, full_at| *full_at > now);
+        let full_at = all.entry((computer, kind)).or_insert(now);
+        let is_left = *full_at - now + each <= each * burst;
         if is_left {
-            *whole_at += each;
+            *full_at += each;
         }
         is_left
     }
@@ -49,14 +49,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_flood_limits_only_its_computer_and_kind_and_the_allowance_recovers() {
-        let (allowances, now) = (Allowances::default(), Instant::now());
+    fn rate_limit_is_per_computer_and_request_kind_and_refills() {
+        let (allowances, now) = (RateLimits::default(), Instant::now());
         let [flooding, other] = [1, 2].map(|nth| ComputerId::from_bytes([nth; 16]));
-        let taken = |at| (0..100).filter(|_| allowances.try_take(flooding, RequestKind::RefusedDeletion, at)).count();
+        let taken =
+            |at| (0..100).filter(|_| allowances.try_take(flooding, LimitedRequest::RefusedDeletion, at)).count();
         assert_eq!(taken(now), 10);
         assert!(
-            allowances.try_take(flooding, RequestKind::Run, now)
-                && allowances.try_take(other, RequestKind::RefusedDeletion, now)
+            allowances.try_take(flooding, LimitedRequest::Run, now)
+                && allowances.try_take(other, LimitedRequest::RefusedDeletion, now)
         );
         assert_eq!(taken(now + Duration::from_secs(150)), 2);
     }

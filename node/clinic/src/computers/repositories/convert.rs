@@ -1,7 +1,7 @@
 //! Converts the messages about restic repositories.
 
 use super::{RepositoryError, ResticAccess};
-use crate::grpc::convert::Checked;
+use crate::grpc::convert::ApiResult;
 use crate::pipeline::Error;
 use plantao_node_rules::security::computers::{FileKind, FileName, ResticServerRow};
 use plantao_node_rules::{ClusterTime, Rejection};
@@ -13,7 +13,7 @@ use tonic::{Code, Status};
 /// This limit exceeds every account name, and is short enough for a row's key.
 const USER_BYTES_MAX: usize = 64;
 
-pub(super) fn access(access: Option<v1::RepositoryAccess>) -> ResticAccess {
+pub(super) fn parse_access(access: Option<v1::RepositoryAccess>) -> ResticAccess {
     let v1::RepositoryAccess { repository, user, password, as_of_ms, reports, installation } =
         access.unwrap_or_default();
     let as_of = (as_of_ms != 0).then(|| ClusterTime::saturating_from_millis(as_of_ms));
@@ -23,18 +23,18 @@ pub(super) fn access(access: Option<v1::RepositoryAccess>) -> ResticAccess {
     ResticAccess { as_of, repository, user, password, reports, installation }
 }
 
-pub(super) fn snapshot_id_prefix(snapshot: &[u8]) -> Checked<&[u8]> {
+pub(super) fn parse_snapshot_prefix(snapshot: &[u8]) -> ApiResult<&[u8]> {
     let is_id = (4..=32).contains(&snapshot.len());
     is_id.then_some(snapshot).ok_or(Error::Invalid { field: "snapshot", why: Phrase("service-must-4-to-32-bytes") })
 }
 
-pub(super) fn server(
+pub(super) fn parse_server(
     v1::OfferRepositoriesRequest { address, ca_pem }: v1::OfferRepositoriesRequest,
 ) -> ResticServerRow {
     ResticServerRow { address, ca_pem }
 }
 
-pub(super) fn kind(kind: v1::RepositoryFileKind) -> Checked<FileKind> {
+pub(super) fn parse_file_kind(kind: v1::RepositoryFileKind) -> ApiResult<FileKind> {
     Ok(match kind {
         v1::RepositoryFileKind::Config => FileKind::Config,
         v1::RepositoryFileKind::Key => FileKind::Key,
@@ -48,9 +48,9 @@ pub(super) fn kind(kind: v1::RepositoryFileKind) -> Checked<FileKind> {
     })
 }
 
-pub(super) fn file(file: Option<v1::RepositoryFile>) -> Checked<FileName> {
+pub(super) fn parse_file_name(file: Option<v1::RepositoryFile>) -> ApiResult<FileName> {
     let file = file.unwrap_or_default();
-    match (kind(file.kind())?, <[u8; 32]>::try_from(&*file.name)) {
+    match (parse_file_kind(file.kind())?, <[u8; 32]>::try_from(&*file.name)) {
         (kind @ FileKind::Config, _) if file.name.is_empty() => Ok(FileName { kind, sha256: [0; 32] }),
         (kind, Ok(sha256)) if kind != FileKind::Config => Ok(FileName { kind, sha256 }),
         _ => Err(Error::Invalid { field: "file.name", why: Phrase("service-must-32-bytes-and-empty") }),
@@ -58,7 +58,7 @@ pub(super) fn file(file: Option<v1::RepositoryFile>) -> Checked<FileName> {
 }
 
 /// Converts an error to a status. The client library retries `Unavailable`, and no other code.
-pub(super) fn status(error: RepositoryError) -> Status {
+pub(super) fn error_to_status(error: RepositoryError) -> Status {
     let grpc = match error {
         RepositoryError::Storage(error) => return crate::images::service::to_status(error),
         RepositoryError::WrongPassword => Code::Unauthenticated,

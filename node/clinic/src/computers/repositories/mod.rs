@@ -22,7 +22,7 @@ use crate::computers::accounts::is_password_of;
 use crate::images::Images;
 use crate::pipeline;
 use crate::pipeline::Requests;
-use allowance::{Allowances, RequestKind};
+use allowance::{LimitedRequest, RateLimits};
 use bytes::Bytes;
 use plantao_node_rules::clinic::images::{CHUNK_BYTES, ChunkHolders, CopyCounts};
 use plantao_node_rules::rows::{KeyOwner, PAGE_ROWS_MAX, PartId};
@@ -67,7 +67,7 @@ pub struct Repositories {
     free_bytes_min: u64,
     /// One permit for each byte of the files that are being received.
     intake: Arc<Semaphore>,
-    allowances: Arc<Allowances>,
+    allowances: Arc<RateLimits>,
     runs: Arc<CurrentRuns>,
 }
 
@@ -82,9 +82,12 @@ impl Repositories {
     /// # Errors
     /// As `Calls::write`.
     pub async fn register_server(&self, server: ResticServerRow) -> Result<(), RepositoryError> {
-        let known = computers::rows::servers(self.requests().view())?;
+        let known = computers::rows::restic_servers(self.requests().view())?;
         if !known.iter().any(|(node, row)| *node == self.images.node() && *row == server) {
-            self.images.propose(Command::NoteBackupServer(NoteBackupServer(server))).await?.confirmed()?;
+            self.images
+                .propose_as_node(Command::NoteBackupServer(NoteBackupServer(server)))
+                .await?
+                .confirmed_version()?;
         }
         Ok(())
     }
@@ -93,19 +96,19 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn list(
+    pub async fn list_files(
         &self,
         access: &ResticAccess,
         kind: FileKind,
         after: Option<[u8; 32]>,
     ) -> Result<FileListing, RepositoryError> {
         self.catch_up_if_possible().await;
-        let computer = self.computer(access)?;
+        let computer = self.authenticate(access)?;
         let mut first_number = 0;
         if kind == FileKind::Key {
-            self.count_run(&computer)?;
+            self.check_run_rate(&computer)?;
             ComputerAccounts::new(self.requests()).audit_repository_open(&computer).await?;
-            first_number = computers::first_key_number(self.requests().view(), &computer)?;
+            first_number = computers::first_visible_key_number(self.requests().view(), &computer)?;
         }
         let page = computers::rows::files(self.requests().view(), (computer.id, kind), after, PAGE_ROWS_MAX)?;
         let next = page.last().filter(|_| page.len() == PAGE_ROWS_MAX).map(|(file, _)| file.sha256);
@@ -117,22 +120,22 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn read(
+    pub async fn read_file(
         &self,
         access: &ResticAccess,
         file: FileName,
         (offset, length): (u64, u64),
     ) -> Result<(u64, Bytes), RepositoryError> {
         // A restore reads each MiB with a call of its own, so only a refusal is worth a round trip to the leader.
-        let (computer, row) = match self.find(access, file) {
+        let (computer, row) = match self.find_file(access, file) {
             Ok(found) => found,
             Err(_) => {
                 self.catch_up_if_possible().await;
-                self.find(access, file)?
+                self.find_file(access, file)?
             }
         };
         if file.kind == FileKind::Config {
-            self.runs.begin(computer.id);
+            self.runs.begin_run(computer.id);
         }
         if length == 0 || offset >= row.bytes {
             return Ok((row.bytes, Bytes::new()));
@@ -147,8 +150,8 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn delete(&self, access: &ResticAccess, file: FileName) -> Result<(), RepositoryError> {
-        let computer = self.current_computer(access).await?;
+    pub async fn delete_file(&self, access: &ResticAccess, file: FileName) -> Result<(), RepositoryError> {
+        let computer = self.authenticate_writer(access).await?;
         let may_prune = computer.may_prune(self.requests().consensus().cluster_time()) && file.kind != FileKind::Config;
         // restic deletes the file after each failed upload. That is not an attack on the backups.
         let row = computers::rows::file(self.requests().view(), computer.id, file)?;
@@ -156,19 +159,22 @@ impl Repositories {
             return Ok(());
         }
         let is_allowed = may_prune || file.kind == FileKind::Lock;
-        if !is_allowed && !self.allowances.try_take(computer.id, RequestKind::RefusedDeletion, Instant::now()) {
+        if !is_allowed && !self.allowances.try_take(computer.id, LimitedRequest::RefusedDeletion, Instant::now()) {
             return Err(Rejection::AppendOnly.into());
         }
-        self.propose(&computer, Command::DeleteBackupFile(DeleteBackupFile { computer: computer.name.clone(), file }))
-            .await
+        self.propose_as_computer(
+            &computer,
+            Command::DeleteBackupFile(DeleteBackupFile { computer: computer.name.clone(), file }),
+        )
+        .await
     }
 
     fn requests(&self) -> &Requests {
         self.images.requests()
     }
 
-    fn count_run(&self, computer: &ComputerRow) -> Result<(), RepositoryError> {
-        if self.allowances.try_take(computer.id, RequestKind::Run, Instant::now()) {
+    fn check_run_rate(&self, computer: &ComputerRow) -> Result<(), RepositoryError> {
+        if self.allowances.try_take(computer.id, LimitedRequest::Run, Instant::now()) {
             Ok(())
         } else {
             Err(pipeline::Error::Busy.into())
@@ -183,14 +189,14 @@ impl Repositories {
     }
 
     /// Authenticates the computer that requests a change.
-    async fn current_computer(&self, access: &ResticAccess) -> Result<ComputerRow, RepositoryError> {
+    async fn authenticate_writer(&self, access: &ResticAccess) -> Result<ComputerRow, RepositoryError> {
         self.requests().catch_up_committed().await?;
-        let computer = self.computer(access)?;
+        let computer = self.authenticate(access)?;
         if access.as_of.is_some() { Err(RepositoryError::ReadOnly) } else { Ok(computer) }
     }
 
     /// Authenticates a computer. A caller with a wrong password learns only that the password is wrong.
-    fn computer(&self, access: &ResticAccess) -> Result<ComputerRow, RepositoryError> {
+    fn authenticate(&self, access: &ResticAccess) -> Result<ComputerRow, RepositoryError> {
         let view = self.requests().view();
         let row = computers::rows::computer(view, &access.user)?;
         let row = row.filter(|row| is_password_of(row, &access.password)).ok_or(RepositoryError::WrongPassword)?;
@@ -201,14 +207,19 @@ impl Repositories {
         Ok(row)
     }
 
-    fn find(&self, access: &ResticAccess, file: FileName) -> Result<(ComputerRow, FileRow), RepositoryError> {
-        let computer = self.computer(access)?;
+    fn find_file(&self, access: &ResticAccess, file: FileName) -> Result<(ComputerRow, FileRow), RepositoryError> {
+        let computer = self.authenticate(access)?;
         let row = computers::rows::file(self.requests().view(), computer.id, file)?;
         Ok((computer, row.filter(|row| row.is_visible(access.as_of)).ok_or(RepositoryError::NoSuchFile)?))
     }
 
     /// Reads and decrypts one chunk of a file. A small file is stored in its row, and counts as one chunk.
-    async fn read_chunk(&self, computer: &ComputerRow, row: &FileRow, place: u64) -> Result<Bytes, RepositoryError> {
+    async fn read_chunk(
+        &self,
+        computer: &ComputerRow,
+        row: &FileRow,
+        chunk_number: u64,
+    ) -> Result<Bytes, RepositoryError> {
         let requests = self.requests();
         let owner = KeyOwner::Unit(computer.unit);
         let key = requests.key_of_owner(owner).await?;
@@ -218,12 +229,12 @@ impl Repositories {
             }
             FileContent::Chunks(upload) => {
                 let part = rows::part(requests.view(), PartId { upload: *upload, part: 0 })?;
-                let entry = part.and_then(|part| part.chunks.get(usize::try_from(place).ok()?).copied());
+                let entry = part.and_then(|part| part.chunks.get(usize::try_from(chunk_number).ok()?).copied());
                 let chunk = entry.ok_or(RepositoryError::NoSuchFile)?.chunk;
                 // This node is listed as a holder only if it has the chunk. Otherwise a restore would store each fetched chunk
                 // here, and fill the disk past its reserve.
                 let is_here =
-                    self.images.chunks().store().is_some_and(|store| store.directory().held(&chunk).is_some());
+                    self.images.chunks().store().is_some_and(|store| store.directory().stored(&chunk).is_some());
                 let mut holders = self.other_holders(*upload)?;
                 holders.extend(is_here.then_some(self.images.node()));
                 Ok(self.images.fetch_and_decrypt(owner, &key, chunk, &holders).await?)
@@ -242,7 +253,7 @@ impl Repositories {
     }
 
     /// Proposes in the computer's name, and waits until restic's next request would see the change.
-    async fn propose(&self, computer: &ComputerRow, command: Command) -> Result<(), RepositoryError> {
+    async fn propose_as_computer(&self, computer: &ComputerRow, command: Command) -> Result<(), RepositoryError> {
         let written = self.requests().propose_once(computer.actor(), command).await?;
         self.images.requests().wait_applied(written.index).await?;
         match written.outcome {

@@ -6,7 +6,7 @@
 use super::{Repositories, RepositoryError, ResticAccess};
 use plantao_node_rules::security::computers::{
     ComputerRow, FileKind, FileName, NoteInstallation, ReportBackupComplete, ReportBackupFailure,
-    records_installations, snapshots,
+    can_record_installations, snapshots,
 };
 use plantao_node_rules::{Command, ComputerId};
 use std::collections::BTreeMap;
@@ -22,19 +22,19 @@ const REPORT_TIME_MAX: Duration = Duration::from_secs(10 * 60);
 pub(super) struct CurrentRuns(Mutex<BTreeMap<ComputerId, (FileName, Instant)>>);
 
 impl CurrentRuns {
-    pub(super) fn note_snapshot(&self, computer: ComputerId, snapshot: FileName) {
-        self.all().insert(computer, (snapshot, Instant::now()));
+    pub(super) fn set_snapshot(&self, computer: ComputerId, snapshot: FileName) {
+        self.lock_runs().insert(computer, (snapshot, Instant::now()));
     }
 
-    pub(super) fn begin(&self, computer: ComputerId) {
-        self.all().remove(&computer);
+    pub(super) fn begin_run(&self, computer: ComputerId) {
+        self.lock_runs().remove(&computer);
     }
 
-    fn snapshot(&self, computer: ComputerId) -> Option<FileName> {
-        self.all().get(&computer).filter(|(_, at)| at.elapsed() < REPORT_TIME_MAX).map(|(snapshot, _)| *snapshot)
+    fn current_snapshot(&self, computer: ComputerId) -> Option<FileName> {
+        self.lock_runs().get(&computer).filter(|(_, at)| at.elapsed() < REPORT_TIME_MAX).map(|(snapshot, _)| *snapshot)
     }
 
-    fn all(&self) -> MutexGuard<'_, BTreeMap<ComputerId, (FileName, Instant)>> {
+    fn lock_runs(&self) -> MutexGuard<'_, BTreeMap<ComputerId, (FileName, Instant)>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -45,28 +45,28 @@ impl Repositories {
     /// # Errors
     /// See [`RepositoryError`].
     pub async fn report_installation(&self, access: &ResticAccess) -> Result<(), RepositoryError> {
-        let computer = self.current_computer(access).await?;
-        self.count_run(&computer)?;
+        let computer = self.authenticate_writer(access).await?;
+        self.check_run_rate(&computer)?;
         self.adopt_installation(&computer, access).await
     }
 
     async fn adopt_installation(&self, computer: &ComputerRow, access: &ResticAccess) -> Result<(), RepositoryError> {
-        if access.installation.is_none() || !records_installations(self.requests().view())? {
+        if access.installation.is_none() || !can_record_installations(self.requests().view())? {
             return Ok(());
         }
         let note = NoteInstallation { computer: computer.name.clone(), installation: access.installation };
-        self.propose(computer, Command::NoteInstallation(note)).await
+        self.propose_as_computer(computer, Command::NoteInstallation(note)).await
     }
 
     /// Authenticates the reporting computer. A second installation's report is recorded as a second writer, and refused.
-    async fn reporting_computer(&self, access: &ResticAccess) -> Result<ComputerRow, RepositoryError> {
-        let computer = self.current_computer(access).await?;
-        self.count_run(&computer)?;
+    async fn authenticate_reporter(&self, access: &ResticAccess) -> Result<ComputerRow, RepositoryError> {
+        let computer = self.authenticate_writer(access).await?;
+        self.check_run_rate(&computer)?;
         if computer.installation.is_none() {
             self.adopt_installation(&computer, access).await?;
         } else if computer.installation != access.installation {
             let note = NoteInstallation { computer: computer.name.clone(), installation: None };
-            self.propose(&computer, Command::NoteInstallation(note)).await?;
+            self.propose_as_computer(&computer, Command::NoteInstallation(note)).await?;
             return Err(RepositoryError::SecondWriter);
         }
         Ok(computer)
@@ -77,22 +77,26 @@ impl Repositories {
     /// # Errors
     /// See [`RepositoryError`].
     pub async fn report_failure(&self, access: &ResticAccess) -> Result<(), RepositoryError> {
-        let computer = self.reporting_computer(access).await?;
-        let snapshot = self.runs.snapshot(computer.id).filter(|_| !access.reports);
+        let computer = self.authenticate_reporter(access).await?;
+        let snapshot = self.runs.current_snapshot(computer.id).filter(|_| !access.reports);
         let report = ReportBackupFailure { computer: computer.name.clone(), snapshot };
-        self.propose(&computer, Command::ReportBackupFailure(report)).await
+        self.propose_as_computer(&computer, Command::ReportBackupFailure(report)).await
     }
 
     /// Records that the snapshot whose id starts with these bytes is complete.
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn report_complete(&self, access: &ResticAccess, start: &[u8]) -> Result<(), RepositoryError> {
-        let computer = self.reporting_computer(access).await?;
+    pub async fn report_complete_snapshot(
+        &self,
+        access: &ResticAccess,
+        id_prefix: &[u8],
+    ) -> Result<(), RepositoryError> {
+        let computer = self.authenticate_reporter(access).await?;
         let all = snapshots(self.requests().view(), &computer, None)?;
-        let found = all.iter().find(|one| one.id.starts_with(start)).ok_or(RepositoryError::NoSuchFile)?;
+        let found = all.iter().find(|one| one.id.starts_with(id_prefix)).ok_or(RepositoryError::NoSuchFile)?;
         let snapshot = FileName { kind: FileKind::Snapshot, sha256: found.id };
         let report = ReportBackupComplete { computer: computer.name.clone(), snapshot };
-        self.propose(&computer, Command::ReportBackupComplete(report)).await
+        self.propose_as_computer(&computer, Command::ReportBackupComplete(report)).await
     }
 }

@@ -2,8 +2,10 @@
 //! account.
 
 use super::Repositories;
-use super::convert::{access, file, kind, server, snapshot_id_prefix, status};
-use crate::grpc::{caller, to_status};
+use super::convert::{
+    error_to_status, parse_access, parse_file_kind, parse_file_name, parse_server, parse_snapshot_prefix,
+};
+use crate::grpc::{caller_of, to_status};
 use crate::pipeline::Error;
 use bytes::Bytes;
 use plantao_proto::public::v1;
@@ -16,7 +18,7 @@ pub struct RepositoryServices(pub Repositories);
 
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 fn require_web_app<T>(request: Request<T>) -> Result<T, Status> {
-    caller(&request)?.check_is_web_app().map_err(to_status)?;
+    caller_of(&request)?.check_is_web_app().map_err(to_status)?;
     Ok(request.into_inner())
 }
 
@@ -25,7 +27,7 @@ impl rpc::public::RepositoryService for RepositoryServices {
         &self,
         request: Request<v1::OfferRepositoriesRequest>,
     ) -> Result<Response<v1::OfferRepositoriesResponse>, Status> {
-        self.0.register_server(server(require_web_app(request)?)).await.map_err(status)?;
+        self.0.register_server(parse_server(require_web_app(request)?)).await.map_err(error_to_status)?;
         Ok(Response::new(v1::OfferRepositoriesResponse {}))
     }
 
@@ -40,8 +42,8 @@ impl rpc::public::RepositoryService for RepositoryServices {
                 to_status(Error::Invalid { field: "page_token", why: Phrase("service-not-issued-by-cluster") })
             })?),
         };
-        let kind = kind(message.kind()).map_err(to_status)?;
-        let page = self.0.list(&access(message.access), kind, after).await.map_err(status)?;
+        let kind = parse_file_kind(message.kind()).map_err(to_status)?;
+        let page = self.0.list_files(&parse_access(message.access), kind, after).await.map_err(error_to_status)?;
         let listed = |(name, bytes): &([u8; 32], u64)| v1::ListedRepositoryFile {
             name: Bytes::copy_from_slice(name),
             bytes: *bytes,
@@ -57,9 +59,10 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::ReadRepositoryFileRequest>,
     ) -> Result<Response<v1::ReadRepositoryFileResponse>, Status> {
         let message = require_web_app(request)?;
-        let file = file(message.file).map_err(to_status)?;
+        let file = parse_file_name(message.file).map_err(to_status)?;
         let range = (message.offset, message.length);
-        let (bytes, data) = self.0.read(&access(message.access), file, range).await.map_err(status)?;
+        let (bytes, data) =
+            self.0.read_file(&parse_access(message.access), file, range).await.map_err(error_to_status)?;
         Ok(Response::new(v1::ReadRepositoryFileResponse { bytes, data }))
     }
 
@@ -68,7 +71,10 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::AdmitRepositoryFileRequest>,
     ) -> Result<Response<v1::AdmitRepositoryFileResponse>, Status> {
         let head = require_web_app(request)?;
-        self.0.admit(&access(head.access), file(head.file).map_err(to_status)?, head.bytes).await.map_err(status)?;
+        self.0
+            .admit_file(&parse_access(head.access), parse_file_name(head.file).map_err(to_status)?, head.bytes)
+            .await
+            .map_err(error_to_status)?;
         Ok(Response::new(v1::AdmitRepositoryFileResponse {}))
     }
 
@@ -79,13 +85,14 @@ impl rpc::public::RepositoryService for RepositoryServices {
         let mut messages = require_web_app(request)?;
         let first = messages.message().await?.unwrap_or_default();
         let head = first.head.unwrap_or_default();
-        let file = file(head.file).map_err(to_status)?;
-        let mut admitted = self.0.begin(&access(head.access), file, head.bytes).await.map_err(status)?;
-        admitted.push(first.data).map_err(status)?;
+        let file = parse_file_name(head.file).map_err(to_status)?;
+        let mut admitted =
+            self.0.begin_file(&parse_access(head.access), file, head.bytes).await.map_err(error_to_status)?;
+        admitted.push_piece(first.data).map_err(error_to_status)?;
         while let Some(message) = messages.message().await? {
-            admitted.push(message.data).map_err(status)?;
+            admitted.push_piece(message.data).map_err(error_to_status)?;
         }
-        self.0.store(admitted).await.map_err(status)?;
+        self.0.store_file(admitted).await.map_err(error_to_status)?;
         Ok(Response::new(v1::PutRepositoryFileResponse {}))
     }
 
@@ -94,7 +101,10 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::DeleteRepositoryFileRequest>,
     ) -> Result<Response<v1::DeleteRepositoryFileResponse>, Status> {
         let message = require_web_app(request)?;
-        self.0.delete(&access(message.access), file(message.file).map_err(to_status)?).await.map_err(status)?;
+        self.0
+            .delete_file(&parse_access(message.access), parse_file_name(message.file).map_err(to_status)?)
+            .await
+            .map_err(error_to_status)?;
         Ok(Response::new(v1::DeleteRepositoryFileResponse {}))
     }
 
@@ -102,7 +112,7 @@ impl rpc::public::RepositoryService for RepositoryServices {
         &self,
         request: Request<v1::ReportFailedBackupRequest>,
     ) -> Result<Response<v1::ReportFailedBackupResponse>, Status> {
-        self.0.report_failure(&access(require_web_app(request)?.access)).await.map_err(status)?;
+        self.0.report_failure(&parse_access(require_web_app(request)?.access)).await.map_err(error_to_status)?;
         Ok(Response::new(v1::ReportFailedBackupResponse {}))
     }
 
@@ -110,7 +120,7 @@ impl rpc::public::RepositoryService for RepositoryServices {
         &self,
         request: Request<v1::ReportInstallationRequest>,
     ) -> Result<Response<v1::ReportInstallationResponse>, Status> {
-        self.0.report_installation(&access(require_web_app(request)?.access)).await.map_err(status)?;
+        self.0.report_installation(&parse_access(require_web_app(request)?.access)).await.map_err(error_to_status)?;
         Ok(Response::new(v1::ReportInstallationResponse {}))
     }
 
@@ -119,8 +129,8 @@ impl rpc::public::RepositoryService for RepositoryServices {
         request: Request<v1::ReportCompleteBackupRequest>,
     ) -> Result<Response<v1::ReportCompleteBackupResponse>, Status> {
         let message = require_web_app(request)?;
-        let snapshot = snapshot_id_prefix(&message.snapshot).map_err(to_status)?;
-        self.0.report_complete(&access(message.access), snapshot).await.map_err(status)?;
+        let snapshot = parse_snapshot_prefix(&message.snapshot).map_err(to_status)?;
+        self.0.report_complete_snapshot(&parse_access(message.access), snapshot).await.map_err(error_to_status)?;
         Ok(Response::new(v1::ReportCompleteBackupResponse {}))
     }
 }

@@ -10,11 +10,11 @@ use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use plantao_node_base::entropy::random;
 use plantao_node_base::work;
-use plantao_node_rules::clinic::images::{BackupUpload, CHUNK_BYTES, ChunkEntry, Receipt, part_digest};
+use plantao_node_rules::clinic::images::{CHUNK_BYTES, ChunkEntry, Receipt, ResticFileUpload, part_digest};
 use plantao_node_rules::rows::KeyOwner;
 use plantao_node_rules::security::computers::{
     ComputerRow, FILE_BYTES_MAX, FileAdmission, FileKind, FileName, NewFileContent, SMALL_FILE_BYTES_MAX, SnapshotFlaw,
-    StoreBackupFile, admit_file,
+    StoreBackupFile, check_file_admission,
 };
 use plantao_node_rules::{Command, ImageId, Rejection, UploadId};
 use plantao_node_store::chunks::PutError;
@@ -43,9 +43,9 @@ impl IncomingFile {
     ///
     /// # Errors
     /// The piece has the wrong length.
-    pub fn push(&mut self, piece: Bytes) -> Result<(), RepositoryError> {
+    pub fn push_piece(&mut self, piece: Bytes) -> Result<(), RepositoryError> {
         if piece.is_empty() || piece.len() as u64 != self.missing_bytes().min(CHUNK_BYTES.into()) {
-            return Err(invalid("data", Phrase("request-must-1-mib")));
+            return Err(invalid_field("data", Phrase("request-must-1-mib")));
         }
         self.pieces.push(piece);
         Ok(())
@@ -56,7 +56,7 @@ impl IncomingFile {
     }
 }
 
-fn invalid(field: &'static str, why: Phrase) -> RepositoryError {
+fn invalid_field(field: &'static str, why: Phrase) -> RepositoryError {
     pipeline::Error::Invalid { field, why }.into()
 }
 
@@ -65,23 +65,23 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn admit(
+    pub async fn admit_file(
         &self,
         access: &ResticAccess,
         file: FileName,
         bytes: u64,
     ) -> Result<(ComputerRow, FileAdmission), RepositoryError> {
-        let computer = self.current_computer(access).await?;
+        let computer = self.authenticate_writer(access).await?;
         if file.kind.is_small() && !(1..=SMALL_FILE_BYTES_MAX).contains(&bytes) {
-            return Err(invalid("bytes", Phrase("request-config-key-and-lock-1")));
+            return Err(invalid_field("bytes", Phrase("request-config-key-and-lock-1")));
         } else if !(1..=FILE_BYTES_MAX).contains(&bytes) {
-            return Err(invalid("bytes", Phrase("request-file-1-byte-to-80")));
+            return Err(invalid_field("bytes", Phrase("request-file-1-byte-to-80")));
         }
-        let admission = admit_file(self.requests().view(), &computer, file, bytes)??;
+        let admission = check_file_admission(self.requests().view(), &computer, file, bytes)??;
         let needs_room = admission == FileAdmission::New && !file.kind.is_small();
         if needs_room && self.images.chunks().store().is_none() {
             return Err(Error::NoStore.into());
-        } else if needs_room && !self.images.chunks().has_free(self.free_bytes_min.saturating_add(bytes)) {
+        } else if needs_room && !self.images.chunks().has_free_bytes(self.free_bytes_min.saturating_add(bytes)) {
             return Err(RepositoryError::NoRoom);
         }
         Ok((computer, admission))
@@ -91,13 +91,13 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn begin(
+    pub async fn begin_file(
         &self,
         access: &ResticAccess,
         file: FileName,
         bytes: u64,
     ) -> Result<IncomingFile, RepositoryError> {
-        let (computer, admission) = self.admit(access, file, bytes).await?;
+        let (computer, admission) = self.admit_file(access, file, bytes).await?;
         let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
         let memory = Arc::clone(&self.intake).try_acquire_many_owned(permits).map_err(|_| Error::Busy)?;
         let awaits_report = access.reports && file.kind == FileKind::Snapshot;
@@ -109,17 +109,17 @@ impl Repositories {
     ///
     /// # Errors
     /// See [`RepositoryError`].
-    pub async fn store(&self, admitted: IncomingFile) -> Result<(), RepositoryError> {
+    pub async fn store_file(&self, incoming: IncomingFile) -> Result<(), RepositoryError> {
         // A separate task writes, or a sender that disconnects before the log entry would leave chunks outside the quota.
         let repositories = self.clone();
-        work::spawn(async move { repositories.write(admitted).await }).await.map_err(|_| Error::Busy)?
+        work::spawn(async move { repositories.write_file(incoming).await }).await.map_err(|_| Error::Busy)?
     }
 
-    async fn write(&self, admitted: IncomingFile) -> Result<(), RepositoryError> {
-        if admitted.missing_bytes() > 0 {
-            return Err(invalid("data", Phrase("request-ends-before-file")));
+    async fn write_file(&self, incoming: IncomingFile) -> Result<(), RepositoryError> {
+        if incoming.missing_bytes() > 0 {
+            return Err(invalid_field("data", Phrase("request-ends-before-file")));
         }
-        let IncomingFile { computer, file, bytes, admission, flaw, pieces, _memory } = admitted;
+        let IncomingFile { computer, file, bytes, admission, flaw, pieces, _memory } = incoming;
         if file.kind != FileKind::Config && sha256(pieces.clone()).await? != file.sha256 {
             return Err(RepositoryError::DigestMismatch);
         }
@@ -132,7 +132,7 @@ impl Repositories {
             FileAdmission::Known(row) if row.deleted_at.is_none() => return Ok(()),
             FileAdmission::Known(_) => NewFileContent::Known,
             FileAdmission::New if file.kind.is_small() => {
-                self.count_run(&computer)?;
+                self.check_run_rate(&computer)?;
                 NewFileContent::Small(ComputerAccounts::new(self.requests()).encrypt_small_file(
                     &key,
                     &computer,
@@ -142,9 +142,9 @@ impl Repositories {
             FileAdmission::New => NewFileContent::Chunks(self.write_chunks(&computer, &key, pieces).await?),
         };
         let command = StoreBackupFile { computer: computer.name.clone(), file, bytes, content, flaw };
-        self.propose(&computer, Command::StoreBackupFile(Box::new(command))).await?;
+        self.propose_as_computer(&computer, Command::StoreBackupFile(Box::new(command))).await?;
         if file.kind == FileKind::Snapshot {
-            self.runs.note_snapshot(computer.id, file);
+            self.runs.set_snapshot(computer.id, file);
         }
         Ok(())
     }
@@ -154,7 +154,7 @@ impl Repositories {
         computer: &ComputerRow,
         key: &Arc<DataKey>,
         pieces: Vec<Bytes>,
-    ) -> Result<BackupUpload, RepositoryError> {
+    ) -> Result<ResticFileUpload, RepositoryError> {
         let owner = KeyOwner::Unit(computer.unit);
         let writing = stream::iter(pieces).map(|piece| self.write_chunk(owner, Arc::clone(key), piece));
         let written: Vec<_> = writing.buffered(CHUNKS_AT_ONCE).try_collect().await?;
@@ -168,12 +168,12 @@ impl Repositories {
         let upload = UploadId::from_bytes(random(&*self.images.shared.parts.entropy));
         let node = self.images.node();
         let receipt = Receipt { upload, part: 0, node, incarnation, digest: part_digest(upload, 0, &chunks), gc_epoch };
-        let placement = placement::choose_nodes_with(
+        let placement = placement::choose_nodes_including(
             self.requests().view(),
             (ImageId::from_bytes(*upload.as_bytes()), node),
             |_| false,
         )?;
-        Ok(BackupUpload { upload, chunks, placement, receipt })
+        Ok(ResticFileUpload { upload, chunks, placement, receipt })
     }
 
     async fn write_chunk(

@@ -6,12 +6,13 @@ use plantao_node_rules::Rejection;
 use plantao_proto::public::v1;
 
 /// Adds both times and the cluster's clock to the rejection. Nothing was done, so the client may retry with a new deadline.
-pub(super) fn explain_clock(rejection: &Rejection, late: DeadlineTimes, wired: &mut v1::Rejection) {
-    let [limit, now] = [late.not_after, late.now]
+pub(super) fn explain_wrong_clock(rejection: &Rejection, times: DeadlineTimes, message: &mut v1::Rejection) {
+    let [limit, now] = [times.not_after, times.now]
         .map(|time| format_rfc3339(time.millis()).unwrap_or_else(|| time.millis().to_string()));
-    wired.message = format!("{rejection}: its time limit is {limit}, and the clocks of this cluster say {now}");
-    wired.help = "nothing was done: set the clock of the computer that sent the request, then send it again".to_owned();
-    wired.clock_ms = late.now.millis();
+    message.message = format!("{rejection}: its time limit is {limit}, and the clocks of this cluster say {now}");
+    message.help =
+        "nothing was done: set the clock of the computer that sent the request, then send it again".to_owned();
+    message.clock_ms = times.now.millis();
 }
 
 #[cfg(test)]
@@ -23,10 +24,14 @@ mod tests {
 
     #[test]
     fn rejection_caused_by_a_wrong_clock_names_both_times() {
-        let told = |late| {
-            let written =
-                WriteResult { outcome: Outcome::Rejected(Rejection::Expired), index: 7, late, is_provisional: false };
-            match super::super::outcome(written).unwrap().outcome.unwrap() {
+        let told = |times| {
+            let written = WriteResult {
+                outcome: Outcome::Rejected(Rejection::Expired),
+                index: 7,
+                wrong_clock: times,
+                is_provisional: false,
+            };
+            match super::super::outcome_to_wire(written).unwrap().outcome.unwrap() {
                 v1::write_outcome::Outcome::Rejection(rejection) => rejection,
                 other => panic!("{other:?}"),
             }

@@ -3,9 +3,10 @@
 use super::*;
 use crate::outbox::gaps::Gap;
 
-pub fn gaps(gaps: Vec<Gap>) -> Vec<v1::Gap> {
+pub fn gaps_to_wire(gaps: Vec<Gap>) -> Vec<v1::Gap> {
     let plain = |kind: v1::GapKind| v1::Gap { kind: kind.into(), ..v1::Gap::default() };
-    let of_unit = |kind, unit: UnitId, unit_name| v1::Gap { unit_id: wire(unit.as_bytes()), unit_name, ..plain(kind) };
+    let of_unit =
+        |kind, unit: UnitId, unit_name| v1::Gap { unit_id: id_to_wire(unit.as_bytes()), unit_name, ..plain(kind) };
     let gap = |gap| match gap {
         Gap::SilentUnit { unit, name, since } => {
             v1::Gap { since_ms: since.millis(), ..of_unit(v1::GapKind::SilentUnit, unit, name) }

@@ -23,14 +23,14 @@ const _: () = assert!(plantao_proto::limits::IMAGE_BYTES_MAX == clinic::images::
 const PAGE_MAX: u32 = 500;
 const PAGE_DEFAULT: u32 = 100;
 
-pub type Checked<T> = Result<T, Error>;
+pub type ApiResult<T> = Result<T, Error>;
 
-pub fn invalid<T>(field: &'static str, why: Phrase) -> Checked<T> {
+pub fn invalid<T>(field: &'static str, why: Phrase) -> ApiResult<T> {
     Err(Error::Invalid { field, why })
 }
 
 /// Converts an error to a status with its error code, its remedy, and whether the request is known to have had no effect.
-pub fn status(error: &Error) -> Status {
+pub fn error_to_status(error: &Error) -> Status {
     let grpc = match error {
         Error::Invalid { .. } | Error::TimeInFuture { .. } | Error::WrongRecoveryKey => Code::InvalidArgument,
         Error::PlanChanged => Code::Aborted,
@@ -49,11 +49,11 @@ pub fn status(error: &Error) -> Status {
 }
 
 /// Formats a rejection with its code and remedy, for a response that has room for only one sentence.
-pub fn refusal(rejection: &Rejection) -> Text {
+pub fn rejection_text(rejection: &Rejection) -> Text {
     Text::of(&format_args!("{rejection} (PLT-{}): {}", rejection.code(), code::fix(rejection.code())))
 }
 
-pub(crate) fn parse_id_bytes(field: &'static str, bytes: &[u8]) -> Checked<[u8; 16]> {
+pub(crate) fn parse_id_bytes(field: &'static str, bytes: &[u8]) -> ApiResult<[u8; 16]> {
     match <[u8; 16]>::try_from(bytes) {
         Ok(id) if id != [0; 16] => Ok(id),
         _ => invalid(field, Phrase("service-must-16-bytes")),
@@ -62,7 +62,7 @@ pub(crate) fn parse_id_bytes(field: &'static str, bytes: &[u8]) -> Checked<[u8; 
 
 macro_rules! ids {
     ($($function:ident -> $name:ident),* $(,)?) => {$(
-        pub fn $function(field: &'static str, bytes: &[u8]) -> Checked<$name> {
+        pub fn $function(field: &'static str, bytes: &[u8]) -> ApiResult<$name> {
             parse_id_bytes(field, bytes).map($name::from_bytes)
         }
     )*};
@@ -75,15 +75,15 @@ ids!(
 );
 
 /// Parses an optional field. Returns `None` if the field is empty.
-pub fn optional<T>(bytes: &[u8], parse: impl FnOnce(&[u8]) -> Checked<T>) -> Checked<Option<T>> {
+pub fn parse_optional<T>(bytes: &[u8], parse: impl FnOnce(&[u8]) -> ApiResult<T>) -> ApiResult<Option<T>> {
     if bytes.is_empty() { Ok(None) } else { parse(bytes).map(Some) }
 }
 
-pub fn wire(id: &[u8; 16]) -> Bytes {
+pub fn id_to_wire(id: &[u8; 16]) -> Bytes {
     Bytes::copy_from_slice(id)
 }
 
-pub fn time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
+pub fn parse_time(field: &'static str, millis: i64) -> ApiResult<ClusterTime> {
     match ClusterTime::from_millis(millis) {
         Some(time) => Ok(time),
         None => invalid(field, Phrase("service-lies-outside-years-1900")),
@@ -94,34 +94,34 @@ pub fn time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
 const YEAR_1970: std::ops::Range<i64> = 0..365 * DAY_MS;
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
-/// Parses a time that the cluster schedules or permits, and rejects 1970. Records may be that old, so they use [`time`].
-pub(crate) fn time_after_1970(field: &'static str, millis: i64) -> Checked<ClusterTime> {
+/// Parses a time that the cluster schedules or permits, and rejects 1970. Records may be that old, so they use [`parse_time`].
+pub(crate) fn parse_time_after_1970(field: &'static str, millis: i64) -> ApiResult<ClusterTime> {
     match millis {
         0 => invalid(field, Phrase("request-missing")),
         _ if YEAR_1970.contains(&millis) => invalid(field, Phrase("service-lies-in-1970")),
-        _ => time(field, millis),
+        _ => parse_time(field, millis),
     }
 }
 
 /// Parses a time soon after `now`. Accepts 1970 only if `now` is in 1970 too, as it is in simulations.
-pub fn upcoming_time(field: &'static str, millis: i64, now: ClusterTime) -> Checked<ClusterTime> {
-    if now.millis() < YEAR_1970.end { time(field, millis) } else { time_after_1970(field, millis) }
+pub fn parse_upcoming_time(field: &'static str, millis: i64, now: ClusterTime) -> ApiResult<ClusterTime> {
+    if now.millis() < YEAR_1970.end { parse_time(field, millis) } else { parse_time_after_1970(field, millis) }
 }
 
-/// Like [`time_after_1970`], but accepts the first day of 1970, which other products write for an unknown start date.
-pub(crate) fn start_time(field: &'static str, millis: i64) -> Checked<ClusterTime> {
-    if (0..DAY_MS).contains(&millis) { time(field, millis) } else { time_after_1970(field, millis) }
+/// Like [`parse_time_after_1970`], but accepts the first day of 1970, which other products write for an unknown start date.
+pub(crate) fn parse_start_time(field: &'static str, millis: i64) -> ApiResult<ClusterTime> {
+    if (0..DAY_MS).contains(&millis) { parse_time(field, millis) } else { parse_time_after_1970(field, millis) }
 }
 
-pub fn header(header: Option<&v1::RequestHeader>, now: ClusterTime) -> Checked<RequestHeader> {
+pub fn parse_header(header: Option<&v1::RequestHeader>, now: ClusterTime) -> ApiResult<RequestHeader> {
     let Some(header) = header else { return invalid("header", Phrase("request-missing")) };
     Ok(RequestHeader {
         request_id: request_id("header.request_id", &header.request_id)?,
-        not_after: upcoming_time("header.not_after_ms", header.not_after_ms, now)?,
+        not_after: parse_upcoming_time("header.not_after_ms", header.not_after_ms, now)?,
     })
 }
 
-pub fn consistency(read: Option<&v1::ReadOptions>) -> Checked<Consistency> {
+pub fn parse_consistency(read: Option<&v1::ReadOptions>) -> ApiResult<Consistency> {
     let Some(read) = read else { return Ok(Consistency::Linearizable) };
     match v1::Consistency::try_from(read.consistency) {
         Ok(v1::Consistency::Unspecified | v1::Consistency::Linearizable) => Ok(Consistency::Linearizable),
@@ -133,28 +133,28 @@ pub fn consistency(read: Option<&v1::ReadOptions>) -> Checked<Consistency> {
     }
 }
 
-pub fn as_of(reading: &ReadPosition, node: NodeId) -> Option<v1::AsOf> {
-    let consistency = match reading.consistency {
+pub fn position_to_wire(position: &ReadPosition, node: NodeId) -> Option<v1::AsOf> {
+    let consistency = match position.consistency {
         Consistency::Linearizable => v1::Consistency::Linearizable,
         Consistency::Local { .. } => v1::Consistency::Local,
     };
     Some(v1::AsOf {
-        index: reading.index,
-        time_ms: reading.time.millis(),
+        index: position.index,
+        time_ms: position.time.millis(),
         consistency: consistency.into(),
         node_id: node.0,
-        staleness_ms: reading.staleness_ms,
-        provisional: reading.is_provisional,
+        staleness_ms: position.staleness_ms,
+        provisional: position.is_provisional,
     })
 }
 
 /// Returns the requested page size and page token.
-pub fn page(page: Option<&v1::Page>) -> Checked<(usize, Bytes)> {
+pub fn parse_page(page: Option<&v1::Page>) -> ApiResult<(usize, Bytes)> {
     let Some(page) = page else { return Ok((PAGE_DEFAULT as usize, Bytes::new())) };
-    Ok((page_size(page.size)?, page.token.clone()))
+    Ok((parse_page_size(page.size)?, page.token.clone()))
 }
 
-pub(crate) fn page_size(size: u32) -> Checked<usize> {
+pub(crate) fn parse_page_size(size: u32) -> ApiResult<usize> {
     match size {
         0 => Ok(PAGE_DEFAULT as usize),
         1..=PAGE_MAX => Ok(size as usize),
@@ -168,7 +168,7 @@ pub fn next_page_token_of<T>(items: &[T], size: usize, token: impl Fn(&T) -> Byt
 }
 
 /// Parses a page token: a position in a list that is sorted by time and id.
-pub(crate) fn parse_page_token(token: &[u8]) -> Checked<Option<(ClusterTime, [u8; 16])>> {
+pub(crate) fn parse_page_token(token: &[u8]) -> ApiResult<Option<(ClusterTime, [u8; 16])>> {
     if token.is_empty() {
         return Ok(None);
     }
@@ -180,15 +180,15 @@ pub(crate) fn parse_page_token(token: &[u8]) -> Checked<Option<(ClusterTime, [u8
     Ok(Some((ClusterTime::from_key(*time), id)))
 }
 
-pub(crate) fn page_token(time: ClusterTime, id: &[u8; 16]) -> Bytes {
+pub(crate) fn encode_page_token(time: ClusterTime, id: &[u8; 16]) -> Bytes {
     let mut token = time.to_key().to_vec();
     token.extend_from_slice(id);
     token.into()
 }
 
 /// Converts the outcome of a write.
-pub fn outcome(written: WriteResult) -> Option<v1::WriteOutcome> {
-    outcome_comparing(written, None)
+pub fn outcome_to_wire(written: WriteResult) -> Option<v1::WriteOutcome> {
+    compared_outcome_to_wire(written, None)
 }
 
 /// Whether the write changed nothing, because the state was already as requested.
@@ -197,9 +197,12 @@ pub(crate) fn is_unchanged(written: &WriteResult) -> bool {
 }
 
 /// Converts the outcome of a write. `has_same_content` says whether the stored content equals the request's, if the two were compared.
-pub(crate) fn outcome_comparing(written: WriteResult, is_kept: Option<bool>) -> Option<v1::WriteOutcome> {
+pub(crate) fn compared_outcome_to_wire(
+    written: WriteResult,
+    has_same_content: Option<bool>,
+) -> Option<v1::WriteOutcome> {
     use v1::write_outcome::Outcome as Wire;
-    let kept_content = match is_kept {
+    let kept_content = match has_same_content {
         None => v1::KeptContent::Unspecified,
         Some(true) => v1::KeptContent::Same,
         Some(false) => v1::KeptContent::Different,
@@ -215,15 +218,15 @@ pub(crate) fn outcome_comparing(written: WriteResult, is_kept: Option<bool>) -> 
             unit_is_silent: false,
         }),
         Outcome::ConfirmedWithConflict { resource: held, holder } => Wire::Conflict(v1::Conflict {
-            resource: Some(resource(held)),
-            holder_appointment_id: wire(holder.as_bytes()),
+            resource: Some(resource_to_wire(held)),
+            holder_appointment_id: id_to_wire(holder.as_bytes()),
         }),
         // The request layer returns the outcomes of a batch one by one, never as a whole.
         Outcome::Batch(_) => return None,
         Outcome::Rejected(rejected) => {
-            let mut message = v1::Rejection { provisional: written.is_provisional, ..rejection(&rejected) };
-            if let Some(late) = written.late {
-                client_clock::explain_clock(&rejected, late, &mut message);
+            let mut message = v1::Rejection { provisional: written.is_provisional, ..rejection_to_wire(&rejected) };
+            if let Some(times) = written.wrong_clock {
+                client_clock::explain_wrong_clock(&rejected, times, &mut message);
             }
             Wire::Rejection(message)
         }
@@ -231,7 +234,7 @@ pub(crate) fn outcome_comparing(written: WriteResult, is_kept: Option<bool>) -> 
     Some(v1::WriteOutcome { outcome: Some(outcome), index: written.index })
 }
 
-pub(crate) fn rejection(rejection: &Rejection) -> v1::Rejection {
+pub(crate) fn rejection_to_wire(rejection: &Rejection) -> v1::Rejection {
     let text = Text::of(rejection);
     let mut message = v1::Rejection {
         code: rejection.code(),
@@ -242,40 +245,40 @@ pub(crate) fn rejection(rejection: &Rejection) -> v1::Rejection {
     };
     match rejection {
         Rejection::SlotTaken { resource: held, holder } => {
-            message.resource = Some(resource(*held));
-            message.holder_appointment_id = wire(holder.as_bytes());
+            message.resource = Some(resource_to_wire(*held));
+            message.holder_appointment_id = id_to_wire(holder.as_bytes());
         }
-        Rejection::StillBooked { first } => message.holder_appointment_id = wire(first.as_bytes()),
+        Rejection::StillBooked { first } => message.holder_appointment_id = id_to_wire(first.as_bytes()),
         Rejection::StaleVersion { current } => message.current_version = *current,
         Rejection::Duplicate { patient, .. }
         | Rejection::StillRetained { patient, .. }
         | Rejection::OnHold { patient }
         | Rejection::AlreadyRequested { patient }
-        | Rejection::HasPendingItem { patient } => message.existing_patient_id = wire(patient.as_bytes()),
+        | Rejection::HasPendingItem { patient } => message.existing_patient_id = id_to_wire(patient.as_bytes()),
         _ => {}
     }
     message
 }
 
-pub(crate) fn resource(resource: Resource) -> v1::Resource {
+pub(crate) fn resource_to_wire(resource: Resource) -> v1::Resource {
     let (kind, id) = match resource {
         Resource::Practitioner(id) => (v1::ResourceKind::Practitioner, *id.as_bytes()),
         Resource::Room(id) => (v1::ResourceKind::Room, *id.as_bytes()),
         Resource::Patient(id) => (v1::ResourceKind::Patient, *id.as_bytes()),
     };
-    v1::Resource { kind: kind.into(), id: wire(&id) }
+    v1::Resource { kind: kind.into(), id: id_to_wire(&id) }
 }
 
-pub fn interval(from_ms: i64, to_ms: i64) -> Checked<Interval> {
-    let interval = Interval { start: time("from_ms", from_ms)?, end: time("to_ms", to_ms)? };
+pub fn parse_interval(from_ms: i64, to_ms: i64) -> ApiResult<Interval> {
+    let interval = Interval { start: parse_time("from_ms", from_ms)?, end: parse_time("to_ms", to_ms)? };
     if interval.start < interval.end { Ok(interval) } else { invalid("to_ms", Phrase("service-not-after-from-ms")) }
 }
 
-pub fn order(newest_first: bool) -> Order {
+pub fn list_order(newest_first: bool) -> Order {
     if newest_first { Order::Descending } else { Order::Ascending }
 }
 
-pub fn role(role: Role) -> &'static str {
+pub fn role_name(role: Role) -> &'static str {
     match role {
         Role::Reception => "reception",
         Role::Clinician => "clinician",
@@ -299,24 +302,25 @@ mod tests {
 
     #[test]
     fn seconds_are_not_taken_for_milliseconds() {
-        let told = |checked: Checked<ClusterTime>| checked.map_err(|error| error.to_string());
+        let told = |checked: ApiResult<ClusterTime>| checked.map_err(|error| error.to_string());
         for seconds in [1, SECONDS, 4_102_444_800] {
-            let refused = told(time_after_1970("slot.start_ms", seconds)).expect_err("it lies in 1970");
+            let refused = told(parse_time_after_1970("slot.start_ms", seconds)).expect_err("it lies in 1970");
             assert!(refused.contains("slot.start_ms") && refused.contains("not seconds"), "{refused}");
         }
-        assert!(told(time_after_1970("slot.start_ms", 0)).is_err_and(|refused| refused.contains("missing")));
+        assert!(told(parse_time_after_1970("slot.start_ms", 0)).is_err_and(|refused| refused.contains("missing")));
         for good in [MILLIS, -1, YEAR_1970.end] {
-            assert_eq!(told(time_after_1970("slot.start_ms", good)).map(ClusterTime::millis), Ok(good));
+            assert_eq!(told(parse_time_after_1970("slot.start_ms", good)).map(ClusterTime::millis), Ok(good));
         }
-        let microseconds = told(time_after_1970("slot.start_ms", MILLIS * 1_000)).expect_err("the year 58,000");
+        let microseconds = told(parse_time_after_1970("slot.start_ms", MILLIS * 1_000)).expect_err("the year 58,000");
         assert!(microseconds.contains("milliseconds"), "{microseconds}");
-        assert!(time("authored_ms", SECONDS).is_ok(), "a record may be of 1970");
-        assert!(start_time("valid_from_ms", 0).is_ok() && start_time("valid_from_ms", SECONDS).is_err());
+        assert!(parse_time("authored_ms", SECONDS).is_ok(), "a record may be of 1970");
+        assert!(parse_start_time("valid_from_ms", 0).is_ok() && parse_start_time("valid_from_ms", SECONDS).is_err());
     }
 
     #[test]
     fn deadline_in_seconds_is_reported_as_wrong_unit_not_as_expired() {
-        let at = |millis| upcoming_time("header.not_after_ms", SECONDS, ClusterTime::saturating_from_millis(millis));
+        let at =
+            |millis| parse_upcoming_time("header.not_after_ms", SECONDS, ClusterTime::saturating_from_millis(millis));
         assert!(at(MILLIS).is_err());
         assert!(at(SECONDS - 60_000).is_ok(), "a simulated network lives in 1970");
         assert!(at(-60_000).is_ok(), "and its clocks may be slow");

@@ -22,7 +22,7 @@ use plantao_node_rules::{ClusterTime, NodeId};
 use plantao_node_store::chunks::bandwidth::calendar::{BandwidthCalendar, BandwidthCap, LinkCaps};
 use plantao_node_store::chunks::bandwidth::token_bucket::TokenBucket;
 use plantao_node_store::chunks::bandwidth::transfer_queue::TransferPriority;
-use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -50,7 +50,7 @@ type NameLookup = Box<dyn Fn(NodeId) -> Option<String> + Send + Sync>;
 
 struct Inner {
     caps: LinkCaps,
-    zone: Zone,
+    zone: CalendarZone,
     clock: SharedClock,
     name_of: NameLookup,
     /// One link for each node that was ever used, so the membership bounds the map.
@@ -75,7 +75,7 @@ struct LinkQueue {
 
 /// The links of this node. Cheap to clone; all clones share the budgets.
 #[derive(Clone)]
-pub struct Bandwidth(Arc<Inner>);
+pub struct BandwidthLimiter(Arc<Inner>);
 
 /// A permit to transfer one chunk over a link. Dropping it ends the transfer.
 pub struct TransferPermit {
@@ -83,9 +83,9 @@ pub struct TransferPermit {
     bytes: u64,
 }
 
-impl Bandwidth {
+impl BandwidthLimiter {
     /// Creates the links with the configured caps. Node names come from the Raft membership.
-    pub fn new(caps: LinkCaps, zone: Zone, clock: SharedClock, consensus: Consensus) -> Self {
+    pub fn new(caps: LinkCaps, zone: CalendarZone, clock: SharedClock, consensus: Consensus) -> Self {
         Self::with_name_lookup(
             caps,
             zone,
@@ -94,7 +94,7 @@ impl Bandwidth {
         )
     }
 
-    fn with_name_lookup(caps: LinkCaps, zone: Zone, clock: SharedClock, name_of: NameLookup) -> Self {
+    fn with_name_lookup(caps: LinkCaps, zone: CalendarZone, clock: SharedClock, name_of: NameLookup) -> Self {
         Self(Arc::new(Inner { caps, zone, clock, name_of, links: Mutex::default() }))
     }
 
@@ -142,7 +142,7 @@ impl Bandwidth {
                 link.queue().enqueue(lane, newest)
             }
         };
-        let waiter = Waiter { link: &link, rank };
+        let waiter = QueueGuard { link: &link, rank };
         loop {
             let changed = link.changed.notified();
             let minute = self.0.zone.minute_of_day(self.0.clock.now());
@@ -166,8 +166,8 @@ impl Bandwidth {
     }
 
     /// Charges the link for bytes that `node` has sent, paced by its own budget.
-    pub fn charge(&self, node: u64, bytes: u64) {
-        self.link(NodeId(node)).queue().bucket.spend(bytes);
+    pub fn charge_received(&self, node: u64, bytes: u64) {
+        self.link(NodeId(node)).queue().bucket.spend_bytes(bytes);
     }
 
     /// Whether the link has a cap at any hour. Bulk transfers then use small flow-control windows.
@@ -181,7 +181,7 @@ impl Bandwidth {
     }
 
     /// Returns the current minute of the day, in the calendars' time zone.
-    pub fn minute(&self) -> plantao_node_store::chunks::bandwidth::calendar::DayMinute {
+    pub fn minute_of_day(&self) -> plantao_node_store::chunks::bandwidth::calendar::DayMinute {
         self.0.zone.minute_of_day(self.0.clock.now())
     }
 
@@ -202,13 +202,13 @@ impl Link {
 impl LinkQueue {
     fn enqueue(&mut self, lane: TransferPriority, newest: ClusterTime) -> QueueRank {
         self.arrivals += 1;
-        let rank = (lane, lane.rank(newest), self.arrivals);
+        let rank = (lane, lane.rank_in_lane(newest), self.arrivals);
         self.waiting.insert(rank);
         rank
     }
 
     fn start_transfer(&mut self, bytes: u64, now: Instant) {
-        self.bucket.spend(bytes);
+        self.bucket.spend_bytes(bytes);
         if self.in_flight == 0 {
             self.busy_since = now;
         }
@@ -247,12 +247,12 @@ impl LinkQueue {
 }
 
 /// Removes a transfer from the queue when the transfer passes or is cancelled.
-struct Waiter<'a> {
+struct QueueGuard<'a> {
     link: &'a Link,
     rank: QueueRank,
 }
 
-impl Drop for Waiter<'_> {
+impl Drop for QueueGuard<'_> {
     fn drop(&mut self) {
         self.link.queue().waiting.remove(&self.rank);
         self.link.changed.notify_waiters();
@@ -278,32 +278,32 @@ mod tests {
     /// 2023-11-14 at 22:13 UTC.
     const NIGHT: i64 = 1_700_000_000_000;
 
-    fn links(caps: &str, clock: &Arc<ScriptedClock>) -> Bandwidth {
+    fn links(caps: &str, clock: &Arc<ScriptedClock>) -> BandwidthLimiter {
         let name = |node: NodeId| Some(if node == OFF_SITE { "cofre" } else { "jardins" }.to_owned());
-        let (caps, zone) = (LinkCaps::parse(caps).unwrap(), Zone::parse("UTC").unwrap());
-        Bandwidth::with_name_lookup(caps, zone, Arc::clone(clock) as SharedClock, Box::new(name))
+        let (caps, zone) = (LinkCaps::parse(caps).unwrap(), CalendarZone::parse("UTC").unwrap());
+        BandwidthLimiter::with_name_lookup(caps, zone, Arc::clone(clock) as SharedClock, Box::new(name))
     }
 
-    fn at(millis: i64) -> ClusterTime {
+    fn time_at(millis: i64) -> ClusterTime {
         ClusterTime::from_millis(millis).unwrap()
     }
 
     /// Ten chunks at 800 kbit/s, which is 100 kB/s: each waits for the one before.
     #[tokio::test]
-    async fn a_capped_link_passes_bytes_at_its_rate_and_an_open_one_at_once() {
+    async fn only_a_capped_link_delays_transfers() {
         let clock = Arc::new(ScriptedClock::new(NIGHT));
         let links = links("cofre = else 800 kbit/s", &clock);
         let started = Instant::now();
         for _ in 0..10 {
-            drop(links.acquire(OFF_SITE, 10_000, TransferPriority::Backlog, at(0)).await);
+            drop(links.acquire(OFF_SITE, 10_000, TransferPriority::Backlog, time_at(0)).await);
         }
         // 100,000 bytes less the burst and the last one.
         assert!(started.elapsed() >= Duration::from_millis(240), "{:?}", started.elapsed());
         // At the cap of the other link this would take hours.
         let free = async {
             [
-                links.acquire(UNIT, 1 << 30, TransferPriority::Backlog, at(0)).await,
-                links.acquire(UNIT, 1, TransferPriority::Fresh, at(0)).await,
+                links.acquire(UNIT, 1 << 30, TransferPriority::Backlog, time_at(0)).await,
+                links.acquire(UNIT, 1, TransferPriority::Fresh, time_at(0)).await,
             ]
         };
         let passes = tokio::time::timeout(Duration::from_secs(60), free).await.expect("an open link");
@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn awaited_transfers_pass_a_closed_link_and_the_others_pass_in_order() {
+    async fn urgent_transfers_bypass_a_zero_cap_and_others_queue_by_priority() {
         let clock = Arc::new(ScriptedClock::new(NIGHT));
         let links = links("cofre = 22:00-23:00 none, else unlimited", &clock);
         let (told, mut order) = mpsc::channel(8);
@@ -325,7 +325,7 @@ mod tests {
         let tasks = waiters.map(|(number, lane, taken)| {
             let (links, told) = (links.clone(), told.clone());
             tokio::spawn(async move {
-                let acquire = links.acquire(OFF_SITE, 1_000, lane, at(taken)).await;
+                let acquire = links.acquire(OFF_SITE, 1_000, lane, time_at(taken)).await;
                 told.send(number).await.unwrap();
                 drop(acquire);
             })
@@ -334,7 +334,7 @@ mod tests {
         while links.link(OFF_SITE).queue().waiting.len() < 4 {
             tokio::task::yield_now().await;
         }
-        drop(links.acquire(OFF_SITE, 1 << 20, TransferPriority::Awaited, at(0)).await);
+        drop(links.acquire(OFF_SITE, 1 << 20, TransferPriority::Awaited, time_at(0)).await);
         assert!(order.try_recv().is_err(), "the link is closed to what can wait");
         // Replace the zero cap with a finite rate, so that the transfers pass one by one.
         let link = links.link(OFF_SITE);
@@ -371,16 +371,18 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_cancelled_waiter_leaves_the_queue_and_the_calendar_reopens_the_link() {
+    async fn cancelled_transfer_does_not_block_the_queue_when_the_cap_lifts() {
         let clock = Arc::new(ScriptedClock::new(NIGHT));
         let links = links("cofre = 22:00-23:00 none, else unlimited", &clock);
-        let gave_up =
-            tokio::time::timeout(Duration::from_millis(50), links.acquire(OFF_SITE, 9, TransferPriority::Fresh, at(0)))
-                .await;
+        let gave_up = tokio::time::timeout(
+            Duration::from_millis(50),
+            links.acquire(OFF_SITE, 9, TransferPriority::Fresh, time_at(0)),
+        )
+        .await;
         assert!(gave_up.is_err() && links.link(OFF_SITE).queue().waiting.is_empty());
         let task = tokio::spawn({
             let links = links.clone();
-            async move { drop(links.acquire(OFF_SITE, 9, TransferPriority::Fresh, at(0)).await) }
+            async move { drop(links.acquire(OFF_SITE, 9, TransferPriority::Fresh, time_at(0)).await) }
         });
         clock.set(NIGHT + 3_600_000);
         links.link(OFF_SITE).changed.notify_waiters();

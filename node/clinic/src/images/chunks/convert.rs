@@ -5,7 +5,7 @@ use super::upload_notes::{ChunkNote, NOTES_MAX};
 use bytes::Bytes;
 use plantao_node_rules::{ChunkId, DiskId, StoreIncarnation, UploadId, ViewFault};
 use plantao_node_store::chunks::challenge::PossessionAnswer;
-use plantao_node_store::chunks::{GetError, PARTITIONS, PutError, SetDigest, StoredChunk};
+use plantao_node_store::chunks::{ChunkSetDigest, GetError, PARTITIONS, PutError, StoredChunk};
 use plantao_node_store::crypto::chunk_cipher::CHUNK_BYTES_MAX;
 use plantao_proto::peer::v1 as wire;
 use plantao_text::Phrase;
@@ -23,7 +23,7 @@ pub const LIST_MAX: usize = 4_096;
 /// A peer sent a malformed message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{0} is invalid")]
-pub struct Malformed(pub(crate) &'static str);
+pub struct MalformedMessage(pub(crate) &'static str);
 
 /// Where and when a chunk became durable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -76,7 +76,7 @@ pub enum ChunkRefusal {
 
 /// A summary of a node's chunks, partitioned by the first byte of their ids.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct HeldReport {
+pub struct ChunkInventory {
     /// The incarnation of the node's chunk directory.
     pub incarnation: StoreIncarnation,
     /// The disk that holds the directory.
@@ -84,19 +84,19 @@ pub struct HeldReport {
     /// The node's applied log index.
     pub applied_index: u64,
     /// One summary for each value of the first byte.
-    pub partitions: Vec<HeldPartition>,
+    pub partitions: Vec<PartitionSummary>,
     /// Bad copies found since the node started.
     pub bad: u64,
 }
 
 /// A summary of a node's chunks in one partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct HeldPartition {
+pub struct PartitionSummary {
     pub count: u64,
     /// Total stored size of the chunks.
     pub bytes: u64,
     /// Digest of the set of chunk ids.
-    pub digest: SetDigest,
+    pub digest: ChunkSetDigest,
     /// Time since the least recently verified chunk was verified; zero if there are no chunks.
     pub oldest_check_age: Duration,
 }
@@ -110,49 +110,49 @@ pub struct ListedChunk {
     pub check_age: Duration,
 }
 
-pub fn chunk_id(bytes: &[u8]) -> Result<ChunkId, Malformed> {
-    <[u8; 32]>::try_from(bytes).map(ChunkId::from_bytes).map_err(|_| Malformed("a chunk id"))
+pub fn parse_chunk_id(bytes: &[u8]) -> Result<ChunkId, MalformedMessage> {
+    <[u8; 32]>::try_from(bytes).map(ChunkId::from_bytes).map_err(|_| MalformedMessage("a chunk id"))
 }
 
-pub(crate) fn chunk_ids(ids: &[Bytes], most: usize) -> Result<Vec<ChunkId>, Malformed> {
-    if ids.len() > most {
-        return Err(Malformed("the number of chunk ids"));
+pub(crate) fn parse_chunk_ids(ids: &[Bytes], count_max: usize) -> Result<Vec<ChunkId>, MalformedMessage> {
+    if ids.len() > count_max {
+        return Err(MalformedMessage("the number of chunk ids"));
     }
-    ids.iter().map(|id| chunk_id(id)).collect()
+    ids.iter().map(|id| parse_chunk_id(id)).collect()
 }
 
-pub(crate) fn upload_id(bytes: &[u8]) -> Result<UploadId, Malformed> {
-    <[u8; 16]>::try_from(bytes).map(UploadId::from_bytes).map_err(|_| Malformed("an upload id"))
+pub(crate) fn parse_upload_id(bytes: &[u8]) -> Result<UploadId, MalformedMessage> {
+    <[u8; 16]>::try_from(bytes).map(UploadId::from_bytes).map_err(|_| MalformedMessage("an upload id"))
 }
 
-pub(crate) fn optional_upload(bytes: &[u8], sequence: u32) -> Result<Option<(UploadId, u32)>, Malformed> {
-    if bytes.is_empty() { Ok(None) } else { Ok(Some((upload_id(bytes)?, sequence))) }
+pub(crate) fn parse_upload_position(bytes: &[u8], sequence: u32) -> Result<Option<(UploadId, u32)>, MalformedMessage> {
+    if bytes.is_empty() { Ok(None) } else { Ok(Some((parse_upload_id(bytes)?, sequence))) }
 }
 
-fn incarnation(bytes: &[u8]) -> Result<StoreIncarnation, Malformed> {
-    <[u8; 16]>::try_from(bytes).map(StoreIncarnation::from_bytes).map_err(|_| Malformed("a store incarnation"))
+fn incarnation(bytes: &[u8]) -> Result<StoreIncarnation, MalformedMessage> {
+    <[u8; 16]>::try_from(bytes).map(StoreIncarnation::from_bytes).map_err(|_| MalformedMessage("a store incarnation"))
 }
 
-fn wire_id(id: &ChunkId) -> Bytes {
+fn id_to_wire(id: &ChunkId) -> Bytes {
     Bytes::copy_from_slice(id.as_bytes())
 }
 
-fn ms(time: Duration) -> u64 {
+fn as_millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
-pub(super) fn wire_receipt(receipt: ChunkReceipt) -> wire::ChunkReceipt {
+pub(super) fn receipt_to_wire(receipt: ChunkReceipt) -> wire::ChunkReceipt {
     wire::ChunkReceipt {
         store_incarnation: Bytes::copy_from_slice(receipt.incarnation.as_bytes()),
         gc_epoch: receipt.gc_epoch,
     }
 }
 
-fn receipt(receipt: &wire::ChunkReceipt) -> Result<ChunkReceipt, Malformed> {
+fn parse_receipt(receipt: &wire::ChunkReceipt) -> Result<ChunkReceipt, MalformedMessage> {
     Ok(ChunkReceipt { incarnation: incarnation(&receipt.store_incarnation)?, gc_epoch: receipt.gc_epoch })
 }
 
-fn wire_refusal(refusal: ChunkRefusal) -> i32 {
+fn refusal_to_wire(refusal: ChunkRefusal) -> i32 {
     match refusal {
         ChunkRefusal::NoStore => wire::ChunkRefusal::NoStore,
         ChunkRefusal::Full => wire::ChunkRefusal::Full,
@@ -165,7 +165,7 @@ fn wire_refusal(refusal: ChunkRefusal) -> i32 {
     .into()
 }
 
-fn refusal(value: i32) -> ChunkRefusal {
+fn parse_refusal(value: i32) -> ChunkRefusal {
     match wire::ChunkRefusal::try_from(value) {
         Ok(wire::ChunkRefusal::NoStore) => ChunkRefusal::NoStore,
         Ok(wire::ChunkRefusal::Full) => ChunkRefusal::Full,
@@ -190,11 +190,11 @@ pub(crate) fn put_refusal(error: &StoreChunkError) -> ChunkRefusal {
     }
 }
 
-pub(crate) fn wire_put(result: Result<ChunkReceipt, ChunkRefusal>) -> wire::PutChunkResponse {
+pub(crate) fn put_response(result: Result<ChunkReceipt, ChunkRefusal>) -> wire::PutChunkResponse {
     use wire::put_chunk_response::Result as Wire;
     let result = match result {
-        Ok(receipt) => Wire::Receipt(wire_receipt(receipt)),
-        Err(refusal) => Wire::Refusal(wire_refusal(refusal)),
+        Ok(receipt) => Wire::Receipt(receipt_to_wire(receipt)),
+        Err(refusal) => Wire::Refusal(refusal_to_wire(refusal)),
     };
     wire::PutChunkResponse { result: Some(result) }
 }
@@ -203,103 +203,108 @@ pub(super) fn put_request(
     header: PeerHeader,
     id: &ChunkId,
     sealed: Bytes,
-    of: Option<(UploadId, u32)>,
+    upload_position: Option<(UploadId, u32)>,
 ) -> wire::PutChunkRequest {
-    let upload_id = of.map(|(upload, _)| Bytes::copy_from_slice(upload.as_bytes())).unwrap_or_default();
-    let sequence = of.map_or(0, |(_, sequence)| sequence);
-    wire::PutChunkRequest { header: Some(header), chunk_id: wire_id(id), sealed, upload_id, sequence }
+    let upload_id = upload_position.map(|(upload, _)| Bytes::copy_from_slice(upload.as_bytes())).unwrap_or_default();
+    let sequence = upload_position.map_or(0, |(_, sequence)| sequence);
+    wire::PutChunkRequest { header: Some(header), chunk_id: id_to_wire(id), sealed, upload_id, sequence }
 }
 
-pub(super) fn parse_put(response: wire::PutChunkResponse) -> Result<Result<ChunkReceipt, ChunkRefusal>, Malformed> {
+pub(super) fn parse_put(
+    response: wire::PutChunkResponse,
+) -> Result<Result<ChunkReceipt, ChunkRefusal>, MalformedMessage> {
     use wire::put_chunk_response::Result as Wire;
     match response.result {
-        Some(Wire::Receipt(wired)) => Ok(Ok(receipt(&wired)?)),
-        Some(Wire::Refusal(value)) => Ok(Err(refusal(value))),
-        None => Err(Malformed("an answer about a chunk")),
+        Some(Wire::Receipt(wired)) => Ok(Ok(parse_receipt(&wired)?)),
+        Some(Wire::Refusal(value)) => Ok(Err(parse_refusal(value))),
+        None => Err(MalformedMessage("an answer about a chunk")),
     }
 }
 
 pub(super) fn get_request(header: PeerHeader, id: &ChunkId, can_wait: bool) -> wire::GetChunkRequest {
-    wire::GetChunkRequest { header: Some(header), chunk_id: wire_id(id), can_wait }
+    wire::GetChunkRequest { header: Some(header), chunk_id: id_to_wire(id), can_wait }
 }
 
-pub(crate) fn wire_get(result: Result<Option<Bytes>, GetError>) -> wire::GetChunkResponse {
+pub(crate) fn get_response(result: Result<Option<Bytes>, GetError>) -> wire::GetChunkResponse {
     use wire::get_chunk_response::Result as Wire;
     let result = match result {
         Ok(Some(sealed)) => Wire::Sealed(sealed),
-        Ok(None) => Wire::Refusal(wire_refusal(ChunkRefusal::Missing)),
-        Err(_) => Wire::Refusal(wire_refusal(ChunkRefusal::CheckFailed)),
+        Ok(None) => Wire::Refusal(refusal_to_wire(ChunkRefusal::Missing)),
+        Err(_) => Wire::Refusal(refusal_to_wire(ChunkRefusal::CheckFailed)),
     };
     wire::GetChunkResponse { result: Some(result) }
 }
 
-pub(super) fn parse_get(response: wire::GetChunkResponse) -> Result<Result<Bytes, ChunkRefusal>, Malformed> {
+pub(super) fn parse_get(response: wire::GetChunkResponse) -> Result<Result<Bytes, ChunkRefusal>, MalformedMessage> {
     use wire::get_chunk_response::Result as Wire;
     match response.result {
         Some(Wire::Sealed(sealed)) if !sealed.is_empty() && sealed.len() <= CHUNK_BYTES_MAX => Ok(Ok(sealed)),
-        Some(Wire::Refusal(value)) => Ok(Err(refusal(value))),
-        Some(Wire::Sealed(_)) | None => Err(Malformed("a chunk")),
+        Some(Wire::Refusal(value)) => Ok(Err(parse_refusal(value))),
+        Some(Wire::Sealed(_)) | None => Err(MalformedMessage("a chunk")),
     }
 }
 
 pub(super) fn have_request(header: PeerHeader, ids: &[ChunkId]) -> wire::HaveChunksRequest {
-    wire::HaveChunksRequest { header: Some(header), chunk_ids: ids.iter().map(wire_id).collect() }
+    wire::HaveChunksRequest { header: Some(header), chunk_ids: ids.iter().map(id_to_wire).collect() }
 }
 
-pub(crate) fn wire_have(stored: Vec<u32>, incarnation: StoreIncarnation) -> wire::HaveChunksResponse {
+pub(crate) fn have_response(stored: Vec<u32>, incarnation: StoreIncarnation) -> wire::HaveChunksResponse {
     wire::HaveChunksResponse { stored_bytes: stored, store_incarnation: Bytes::copy_from_slice(incarnation.as_bytes()) }
 }
 
-pub(super) fn parse_have(asked: usize, response: wire::HaveChunksResponse) -> Result<Vec<Option<u32>>, Malformed> {
-    if response.stored_bytes.len() != asked {
-        return Err(Malformed("the number of answers"));
+pub(super) fn parse_have(
+    id_count: usize,
+    response: wire::HaveChunksResponse,
+) -> Result<Vec<Option<u32>>, MalformedMessage> {
+    if response.stored_bytes.len() != id_count {
+        return Err(MalformedMessage("the number of answers"));
     }
     Ok(response.stored_bytes.into_iter().map(|bytes| (bytes > 0).then_some(bytes)).collect())
 }
 
 pub(super) fn verify_request(header: PeerHeader, ids: &[ChunkId]) -> wire::VerifyChunksRequest {
-    wire::VerifyChunksRequest { header: Some(header), chunk_ids: ids.iter().map(wire_id).collect() }
+    wire::VerifyChunksRequest { header: Some(header), chunk_ids: ids.iter().map(id_to_wire).collect() }
 }
 
-pub(crate) fn wire_verified(
-    asked: usize,
+pub(crate) fn verify_response(
+    id_count: usize,
     result: Result<(Vec<bool>, ChunkReceipt), StoreChunkError>,
 ) -> wire::VerifyChunksResponse {
     match result {
-        Ok((good, receipt)) => wire::VerifyChunksResponse { good, receipt: Some(wire_receipt(receipt)) },
-        Err(_) => wire::VerifyChunksResponse { good: vec![false; asked], receipt: None },
+        Ok((good, receipt)) => wire::VerifyChunksResponse { good, receipt: Some(receipt_to_wire(receipt)) },
+        Err(_) => wire::VerifyChunksResponse { good: vec![false; id_count], receipt: None },
     }
 }
 
 pub(super) fn parse_verify(
-    asked: usize,
+    id_count: usize,
     response: wire::VerifyChunksResponse,
-) -> Result<(Vec<bool>, Option<ChunkReceipt>), Malformed> {
-    if response.good.len() != asked {
-        return Err(Malformed("the number of answers"));
+) -> Result<(Vec<bool>, Option<ChunkReceipt>), MalformedMessage> {
+    if response.good.len() != id_count {
+        return Err(MalformedMessage("the number of answers"));
     }
-    Ok((response.good, response.receipt.as_ref().map(receipt).transpose()?))
+    Ok((response.good, response.receipt.as_ref().map(parse_receipt).transpose()?))
 }
 
 pub(super) fn challenge_request(header: PeerHeader, nonce: &[u8; 32], ids: &[ChunkId]) -> wire::ChallengeRequest {
     wire::ChallengeRequest {
         header: Some(header),
         nonce: Bytes::copy_from_slice(nonce),
-        chunk_ids: ids.iter().map(wire_id).collect(),
+        chunk_ids: ids.iter().map(id_to_wire).collect(),
     }
 }
 
-pub fn nonce(bytes: &[u8]) -> Result<[u8; 32], Malformed> {
-    bytes.try_into().map_err(|_| Malformed("a nonce"))
+pub fn parse_nonce(bytes: &[u8]) -> Result<[u8; 32], MalformedMessage> {
+    bytes.try_into().map_err(|_| MalformedMessage("a nonce"))
 }
 
-pub(crate) fn wire_challenged(answers: Vec<PossessionAnswer>) -> wire::ChallengeResponse {
+pub(crate) fn challenge_response(answers: Vec<PossessionAnswer>) -> wire::ChallengeResponse {
     use wire::challenge_response::possession::Answer;
     let answers = answers.into_iter().map(|answer| {
         let answer = match answer {
             PossessionAnswer::Proof(proof) => Answer::Proof(Bytes::copy_from_slice(&proof)),
-            PossessionAnswer::None => Answer::Refusal(wire_refusal(ChunkRefusal::Missing)),
-            PossessionAnswer::ReadFailed => Answer::Refusal(wire_refusal(ChunkRefusal::CheckFailed)),
+            PossessionAnswer::None => Answer::Refusal(refusal_to_wire(ChunkRefusal::Missing)),
+            PossessionAnswer::ReadFailed => Answer::Refusal(refusal_to_wire(ChunkRefusal::CheckFailed)),
         };
         wire::challenge_response::Possession { answer: Some(answer) }
     });
@@ -307,33 +312,33 @@ pub(crate) fn wire_challenged(answers: Vec<PossessionAnswer>) -> wire::Challenge
 }
 
 pub(super) fn parse_challenge(
-    asked: usize,
+    id_count: usize,
     response: wire::ChallengeResponse,
-) -> Result<Vec<PossessionAnswer>, Malformed> {
+) -> Result<Vec<PossessionAnswer>, MalformedMessage> {
     use wire::challenge_response::possession::Answer;
-    if response.answers.len() != asked {
-        return Err(Malformed("the number of answers"));
+    if response.answers.len() != id_count {
+        return Err(MalformedMessage("the number of answers"));
     }
     let answers = response.answers.into_iter().map(|possession| match possession.answer {
         Some(Answer::Proof(proof)) => {
-            <[u8; 32]>::try_from(&*proof).map(PossessionAnswer::Proof).map_err(|_| Malformed("a proof"))
+            <[u8; 32]>::try_from(&*proof).map(PossessionAnswer::Proof).map_err(|_| MalformedMessage("a proof"))
         }
-        Some(Answer::Refusal(value)) if refusal(value) == ChunkRefusal::Missing => Ok(PossessionAnswer::None),
+        Some(Answer::Refusal(value)) if parse_refusal(value) == ChunkRefusal::Missing => Ok(PossessionAnswer::None),
         Some(Answer::Refusal(_)) | None => Ok(PossessionAnswer::ReadFailed),
     });
     answers.collect()
 }
 
-pub(super) fn held_request(header: PeerHeader) -> wire::HeldRequest {
+pub(super) fn inventory_request(header: PeerHeader) -> wire::HeldRequest {
     wire::HeldRequest { header: Some(header) }
 }
 
-pub(crate) fn wire_held(report: &HeldReport) -> wire::HeldResponse {
+pub(crate) fn inventory_to_wire(report: &ChunkInventory) -> wire::HeldResponse {
     let partitions = report.partitions.iter().map(|partition| wire::held_response::Partition {
         count: partition.count,
         bytes: partition.bytes,
         digest: Bytes::copy_from_slice(&partition.digest.to_bytes()),
-        oldest_check_age_ms: ms(partition.oldest_check_age),
+        oldest_check_age_ms: as_millis(partition.oldest_check_age),
     });
     wire::HeldResponse {
         store_incarnation: Bytes::copy_from_slice(report.incarnation.as_bytes()),
@@ -344,21 +349,21 @@ pub(crate) fn wire_held(report: &HeldReport) -> wire::HeldResponse {
     }
 }
 
-pub(super) fn parse_held(response: wire::HeldResponse) -> Result<HeldReport, Malformed> {
+pub(super) fn parse_inventory(response: wire::HeldResponse) -> Result<ChunkInventory, MalformedMessage> {
     if response.partitions.len() != PARTITIONS {
-        return Err(Malformed("the number of partitions"));
+        return Err(MalformedMessage("the number of partitions"));
     }
-    let disk = <[u8; 32]>::try_from(&*response.disk_id).map_err(|_| Malformed("a disk id"))?;
+    let disk = <[u8; 32]>::try_from(&*response.disk_id).map_err(|_| MalformedMessage("a disk id"))?;
     let partitions = response.partitions.iter().map(|partition| {
-        let digest = <[u8; 32]>::try_from(&*partition.digest).map_err(|_| Malformed("a set digest"))?;
-        Ok(HeldPartition {
+        let digest = <[u8; 32]>::try_from(&*partition.digest).map_err(|_| MalformedMessage("a set digest"))?;
+        Ok(PartitionSummary {
             count: partition.count,
             bytes: partition.bytes,
-            digest: SetDigest::from_bytes(digest),
+            digest: ChunkSetDigest::from_bytes(digest),
             oldest_check_age: Duration::from_millis(partition.oldest_check_age_ms),
         })
     });
-    Ok(HeldReport {
+    Ok(ChunkInventory {
         incarnation: incarnation(&response.store_incarnation)?,
         disk: DiskId::from_bytes(disk),
         applied_index: response.applied_index,
@@ -376,7 +381,7 @@ pub(super) fn list_request(
     wire::ListHeldRequest {
         header: Some(header),
         partition: partition.map(u32::from),
-        after: after.map(wire_id).unwrap_or_default(),
+        after: after.map(id_to_wire).unwrap_or_default(),
         limit: u32::try_from(limit).unwrap_or(u32::MAX),
     }
 }
@@ -384,9 +389,9 @@ pub(super) fn list_request(
 /// A list request: the partition, the id to start after, and the limit.
 pub(crate) type ListQuery = (Option<u8>, Option<ChunkId>, usize);
 
-pub(crate) fn parse_list_query(request: &wire::ListHeldRequest) -> Result<ListQuery, Malformed> {
-    let partition = request.partition.map(u8::try_from).transpose().map_err(|_| Malformed("a partition"))?;
-    let after = if request.after.is_empty() { None } else { Some(chunk_id(&request.after)?) };
+pub(crate) fn parse_list_query(request: &wire::ListHeldRequest) -> Result<ListQuery, MalformedMessage> {
+    let partition = request.partition.map(u8::try_from).transpose().map_err(|_| MalformedMessage("a partition"))?;
+    let after = if request.after.is_empty() { None } else { Some(parse_chunk_id(&request.after)?) };
     let limit = match usize::try_from(request.limit) {
         Ok(limit) if (1..LIST_MAX).contains(&limit) => limit,
         _ => LIST_MAX,
@@ -395,7 +400,7 @@ pub(crate) fn parse_list_query(request: &wire::ListHeldRequest) -> Result<ListQu
 }
 
 /// Returns the requested page of chunks. `list` must return the chunks that follow a given id.
-pub fn page(
+pub fn page_of_chunks(
     partition: Option<u8>,
     after: Option<ChunkId>,
     limit: usize,
@@ -408,29 +413,29 @@ pub fn page(
         id[0] = byte;
         ChunkId::from_bytes(id)
     });
-    let mut parse_held = list(after.max(before).as_ref(), limit);
-    parse_held.retain(|parse_held| parse_held.id.as_bytes()[0] == partition);
-    parse_held
+    let mut held = list(after.max(before).as_ref(), limit);
+    held.retain(|held| held.id.as_bytes()[0] == partition);
+    held
 }
 
-pub(crate) fn wire_list(chunks: &[ListedChunk]) -> wire::ListHeldResponse {
-    let chunks = chunks.iter().map(|parse_held| wire::list_held_response::HeldChunk {
-        id: wire_id(&parse_held.id),
-        stored_bytes: parse_held.stored_bytes,
-        check_age_ms: ms(parse_held.check_age),
+pub(crate) fn list_response(chunks: &[ListedChunk]) -> wire::ListHeldResponse {
+    let chunks = chunks.iter().map(|held| wire::list_held_response::HeldChunk {
+        id: id_to_wire(&held.id),
+        stored_bytes: held.stored_bytes,
+        check_age_ms: as_millis(held.check_age),
     });
     wire::ListHeldResponse { chunks: chunks.collect() }
 }
 
-pub(super) fn parse_list(response: wire::ListHeldResponse) -> Result<Vec<ListedChunk>, Malformed> {
+pub(super) fn parse_list(response: wire::ListHeldResponse) -> Result<Vec<ListedChunk>, MalformedMessage> {
     if response.chunks.len() > LIST_MAX {
-        return Err(Malformed("the length of a list"));
+        return Err(MalformedMessage("the length of a list"));
     }
-    let chunks = response.chunks.iter().map(|parse_held| {
+    let chunks = response.chunks.iter().map(|held| {
         Ok(ListedChunk {
-            id: chunk_id(&parse_held.id)?,
-            stored_bytes: parse_held.stored_bytes,
-            check_age: Duration::from_millis(parse_held.check_age_ms),
+            id: parse_chunk_id(&held.id)?,
+            stored_bytes: held.stored_bytes,
+            check_age: Duration::from_millis(held.check_age_ms),
         })
     });
     chunks.collect()
@@ -440,24 +445,24 @@ pub(super) fn notes_request(header: PeerHeader, upload: UploadId) -> wire::Uploa
     wire::UploadNotesRequest { header: Some(header), upload_id: Bytes::copy_from_slice(upload.as_bytes()) }
 }
 
-pub(crate) fn wire_notes(parse_notes: &[ChunkNote]) -> wire::UploadNotesResponse {
-    let parse_notes = parse_notes.iter().map(|note| wire::upload_notes_response::Note {
+pub(crate) fn notes_response(notes: &[ChunkNote]) -> wire::UploadNotesResponse {
+    let notes = notes.iter().map(|note| wire::upload_notes_response::Note {
         sequence: note.sequence,
-        chunk_id: wire_id(&note.chunk),
+        chunk_id: id_to_wire(&note.chunk),
         stored_bytes: note.stored_bytes,
     });
-    wire::UploadNotesResponse { notes: parse_notes.collect() }
+    wire::UploadNotesResponse { notes: notes.collect() }
 }
 
-pub(super) fn parse_notes(response: wire::UploadNotesResponse) -> Result<Vec<ChunkNote>, Malformed> {
+pub(super) fn parse_notes(response: wire::UploadNotesResponse) -> Result<Vec<ChunkNote>, MalformedMessage> {
     if response.notes.len() > NOTES_MAX + 1 {
-        return Err(Malformed("the number of notes"));
+        return Err(MalformedMessage("the number of notes"));
     }
-    let parse_notes = response.notes.iter().map(|note| {
-        let chunk = chunk_id(&note.chunk_id)?;
+    let notes = response.notes.iter().map(|note| {
+        let chunk = parse_chunk_id(&note.chunk_id)?;
         Ok(ChunkNote { sequence: note.sequence, chunk, stored_bytes: note.stored_bytes })
     });
-    parse_notes.collect()
+    notes.collect()
 }
 
 #[cfg(test)]
@@ -484,9 +489,9 @@ mod tests {
         assert_eq!(parse_have(1, answer).unwrap(), [Some(1)]);
         assert!(parse_verify(1, wire::VerifyChunksResponse { good: vec![], receipt: None }).is_err());
         assert!(parse_challenge(1, wire::ChallengeResponse { answers: vec![] }).is_err());
-        assert!(parse_held(wire::HeldResponse::default()).is_err());
-        assert!(chunk_ids(&vec![Bytes::from_static(&[1; 32]); 3], 2).is_err());
-        assert!(chunk_ids(&[Bytes::from_static(&[1; 31])], 2).is_err());
+        assert!(parse_inventory(wire::HeldResponse::default()).is_err());
+        assert!(parse_chunk_ids(&vec![Bytes::from_static(&[1; 32]); 3], 2).is_err());
+        assert!(parse_chunk_ids(&[Bytes::from_static(&[1; 31])], 2).is_err());
         let note = wire::upload_notes_response::Note { sequence: 0, chunk_id: Bytes::new(), stored_bytes: 1 };
         assert!(parse_notes(wire::UploadNotesResponse { notes: vec![note] }).is_err());
         let question = wire::ListHeldRequest { partition: Some(256), ..Default::default() };
@@ -498,7 +503,7 @@ mod tests {
     #[test]
     fn messages_survive_a_round_trip() {
         let receipt = ChunkReceipt { incarnation: StoreIncarnation::from_bytes([3; 16]), gc_epoch: 9 };
-        assert_eq!(parse_put(wire_put(Ok(receipt))).unwrap(), Ok(receipt));
+        assert_eq!(parse_put(put_response(Ok(receipt))).unwrap(), Ok(receipt));
         for refusal in [
             ChunkRefusal::NoStore,
             ChunkRefusal::Full,
@@ -508,27 +513,27 @@ mod tests {
             ChunkRefusal::CheckFailed,
             ChunkRefusal::Busy,
         ] {
-            assert_eq!(parse_put(wire_put(Err(refusal))).unwrap(), Err(refusal));
+            assert_eq!(parse_put(put_response(Err(refusal))).unwrap(), Err(refusal));
         }
-        assert_eq!(parse_get(wire_get(Ok(Some(Bytes::from_static(b"x"))))).unwrap(), Ok(Bytes::from_static(b"x")));
-        assert_eq!(parse_get(wire_get(Ok(None))).unwrap(), Err(ChunkRefusal::Missing));
+        assert_eq!(parse_get(get_response(Ok(Some(Bytes::from_static(b"x"))))).unwrap(), Ok(Bytes::from_static(b"x")));
+        assert_eq!(parse_get(get_response(Ok(None))).unwrap(), Err(ChunkRefusal::Missing));
         let answers = vec![PossessionAnswer::Proof([4; 32]), PossessionAnswer::None, PossessionAnswer::ReadFailed];
-        assert_eq!(parse_challenge(3, wire_challenged(answers.clone())).unwrap(), answers);
+        assert_eq!(parse_challenge(3, challenge_response(answers.clone())).unwrap(), answers);
         let all = [ChunkNote { sequence: 3, chunk: ChunkId::from_bytes([5; 32]), stored_bytes: 200 }];
-        assert_eq!(parse_notes(wire_notes(&all)).unwrap(), all);
-        let partition = HeldPartition {
+        assert_eq!(parse_notes(notes_response(&all)).unwrap(), all);
+        let partition = PartitionSummary {
             count: 2,
             bytes: 300,
-            digest: SetDigest::from_bytes([6; 32]),
+            digest: ChunkSetDigest::from_bytes([6; 32]),
             oldest_check_age: Duration::from_millis(2_500),
         };
-        let told = HeldReport {
+        let told = ChunkInventory {
             incarnation: receipt.incarnation,
             disk: DiskId::from_bytes([7; 32]),
             applied_index: 11,
             partitions: vec![partition; PARTITIONS],
             bad: 1,
         };
-        assert_eq!(parse_held(wire_held(&told)).unwrap(), told);
+        assert_eq!(parse_inventory(inventory_to_wire(&told)).unwrap(), told);
     }
 }

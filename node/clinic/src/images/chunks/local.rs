@@ -6,7 +6,7 @@
 //! ```
 //! This module calls no other node and decrypts no chunk.
 
-use super::convert::{ChunkReceipt, HeldPartition, HeldReport, ListedChunk, StoreChunkError, page};
+use super::convert::{ChunkInventory, ChunkReceipt, ListedChunk, PartitionSummary, StoreChunkError, page_of_chunks};
 use super::upload_notes::{ChunkNote, UploadNotes};
 use bytes::Bytes;
 use plantao_node_raft::disk_space_monitor::free_bytes;
@@ -28,7 +28,7 @@ pub struct Inner {
     /// The path of a configured directory that the node waits for.
     missing_path: Mutex<Option<PathBuf>>,
     state: Arc<dyn StateStore>,
-    notes: UploadNotes,
+    upload_notes: UploadNotes,
     refused_at: Mutex<Option<Instant>>,
 }
 
@@ -40,15 +40,15 @@ impl LocalChunks {
     /// Creates the handle without a directory. Until the directory is open, the node serves everything except chunks.
     pub fn new(node: NodeId, state: Arc<dyn StateStore>) -> Self {
         let (store, missing_path, notes, refused_at) = Default::default();
-        Self(Arc::new(Inner { node, store, missing_path, state, notes, refused_at }))
+        Self(Arc::new(Inner { node, store, missing_path, state, upload_notes: notes, refused_at }))
     }
 
-    pub(crate) fn open(&self, store: ChunkStore) -> &ChunkStore {
+    pub(crate) fn set_store(&self, store: ChunkStore) -> &ChunkStore {
         self.0.store.get_or_init(|| store)
     }
 
     /// Returns the opened directory, even while it is missing from the disk.
-    pub(crate) fn opened(&self) -> Option<&ChunkStore> {
+    pub(crate) fn store_even_if_missing(&self) -> Option<&ChunkStore> {
         self.0.store.get()
     }
 
@@ -57,7 +57,7 @@ impl LocalChunks {
         self.0.missing_path.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    pub(super) fn set_missing(&self, path: Option<PathBuf>) {
+    pub(super) fn set_missing_path(&self, path: Option<PathBuf>) {
         *self.0.missing_path.lock().unwrap_or_else(PoisonError::into_inner) = path;
     }
 
@@ -67,7 +67,7 @@ impl LocalChunks {
 
     /// The directory, if there is one.
     pub fn store(&self) -> Option<&ChunkStore> {
-        self.opened().filter(|_| self.missing_path().is_none())
+        self.store_even_if_missing().filter(|_| self.missing_path().is_none())
     }
 
     pub fn state(&self) -> &Arc<dyn StateStore> {
@@ -75,8 +75,8 @@ impl LocalChunks {
     }
 
     /// Returns the notes on the chunks of open uploads.
-    pub fn notes(&self) -> &UploadNotes {
-        &self.0.notes
+    pub fn upload_notes(&self) -> &UploadNotes {
+        &self.0.upload_notes
     }
 
     /// Returns the directory's incarnation, if the state has it as this node's registered directory.
@@ -91,7 +91,7 @@ impl LocalChunks {
     }
 
     /// Whether the directory's disk has at least `bytes` free.
-    pub(crate) fn has_free(&self, bytes: u64) -> bool {
+    pub(crate) fn has_free_bytes(&self, bytes: u64) -> bool {
         self.store().and_then(|store| free_bytes(store.directory().path())).is_some_and(|free| free >= bytes)
     }
 
@@ -117,7 +117,7 @@ impl LocalChunks {
         &self,
         id: ChunkId,
         sealed: Bytes,
-        of: Option<(UploadId, u32)>,
+        upload_position: Option<(UploadId, u32)>,
     ) -> Result<ChunkReceipt, StoreChunkError> {
         let gc_epoch = images::gc_epoch(&*self.0.state).map_err(StoreChunkError::State)?;
         let (Some(incarnation), Some(store)) =
@@ -134,8 +134,8 @@ impl LocalChunks {
             // The directory was recreated meanwhile, and the new one is not registered yet.
             return Err(StoreChunkError::NoStore);
         }
-        if let Some((upload, sequence)) = of {
-            self.0.notes.note(upload, ChunkNote { sequence, chunk: id, stored_bytes: kept.bytes });
+        if let Some((upload, sequence)) = upload_position {
+            self.0.upload_notes.note(upload, ChunkNote { sequence, chunk: id, stored_bytes: kept.bytes });
         }
         Ok(ChunkReceipt { incarnation, gc_epoch })
     }
@@ -144,7 +144,7 @@ impl LocalChunks {
     ///
     /// # Errors
     /// The node has no registered directory, or the state cannot be read.
-    pub async fn verify(&self, ids: &[ChunkId]) -> Result<(Vec<bool>, ChunkReceipt), StoreChunkError> {
+    pub async fn verify_chunks(&self, ids: &[ChunkId]) -> Result<(Vec<bool>, ChunkReceipt), StoreChunkError> {
         let gc_epoch = images::gc_epoch(&*self.0.state).map_err(StoreChunkError::State)?;
         let (Some(incarnation), Some(store)) =
             (self.registered_incarnation().map_err(StoreChunkError::State)?, self.store())
@@ -164,28 +164,23 @@ impl LocalChunks {
     }
 
     /// Summarizes the chunks that this node holds, with ages as of `now`. Returns `None` if there is no readable directory.
-    pub async fn held_report(&self, now: ClusterTime) -> Option<HeldReport> {
+    pub async fn inventory(&self, now: ClusterTime) -> Option<ChunkInventory> {
         let store = self.store()?.clone();
         // The index is read before the directory, so the report covers every chunk that had to be held at that index.
         let applied_index = self.0.state.meta().applied.map_or(0, |entry| entry.index);
         let look = move || {
             let directory = store.directory();
             let partitions = (0..=u8::MAX).map(|number| {
-                let held_report = directory.partition(number);
-                let oldest_check_age = held_report.oldest_check.map_or(Duration::ZERO, |at| age(at, now));
-                HeldPartition {
-                    count: held_report.count,
-                    bytes: held_report.bytes,
-                    digest: held_report.digest,
-                    oldest_check_age,
-                }
+                let chunks = directory.partition_totals(number);
+                let oldest_check_age = chunks.oldest_check.map_or(Duration::ZERO, |at| age_at(at, now));
+                PartitionSummary { count: chunks.count, bytes: chunks.bytes, digest: chunks.digest, oldest_check_age }
             });
-            Some(HeldReport {
+            Some(ChunkInventory {
                 incarnation: directory.incarnation(),
                 disk: disk_identity::disk_id_of(directory.path()).ok()?,
                 applied_index,
                 partitions: partitions.collect(),
-                bad: directory.bad_count(),
+                bad: directory.bad_copy_count(),
             })
         };
         plantao_node_base::work::blocking(look).await.ok().flatten()
@@ -193,7 +188,7 @@ impl LocalChunks {
 
     /// Lists up to `limit` chunks of one partition, or of all, in id order after `after`, with ages as of `now`. Returns `None`
     /// if there is no directory.
-    pub fn list(
+    pub fn list_chunks(
         &self,
         partition: Option<u8>,
         after: Option<ChunkId>,
@@ -201,11 +196,11 @@ impl LocalChunks {
         now: ClusterTime,
     ) -> Option<Vec<ListedChunk>> {
         let directory = self.store()?.directory();
-        let held_report = page(partition, after, limit, |after, limit| directory.list(after, limit));
-        let listed = held_report.iter().map(|chunk| ListedChunk {
+        let chunks = page_of_chunks(partition, after, limit, |after, limit| directory.list(after, limit));
+        let listed = chunks.iter().map(|chunk| ListedChunk {
             id: chunk.id,
             stored_bytes: chunk.bytes,
-            check_age: age(chunk.checked_at, now),
+            check_age: age_at(chunk.checked_at, now),
         });
         Some(listed.collect())
     }
@@ -215,20 +210,20 @@ impl LocalChunks {
     /// # Errors
     /// The operating system failed to do the read, so the state of the copy is unknown.
     pub async fn get(&self, id: ChunkId) -> Result<Option<Bytes>, GetError> {
-        self.get_with(id, Bytes::from).await
+        self.get_and_map(id, Bytes::from).await
     }
 
     /// As [`Self::get`], and also calls `with` on the bytes, on the thread that read them.
     ///
     /// # Errors
     /// As [`Self::get`].
-    pub async fn get_with<T: Send + 'static>(
+    pub async fn get_and_map<T: Send + 'static>(
         &self,
         id: ChunkId,
         with: impl FnOnce(Vec<u8>) -> T + Send + 'static,
     ) -> Result<Option<T>, GetError> {
         let Some(store) = self.store() else { return Ok(None) };
-        match store.get_with(id, with).await {
+        match store.get_and_map(id, with).await {
             Ok(made) => Ok(Some(made)),
             Err(error) if error.needs_other_copy() => Ok(None),
             Err(error) => Err(error),
@@ -236,6 +231,6 @@ impl LocalChunks {
     }
 }
 
-fn age(at: ClusterTime, now: ClusterTime) -> Duration {
+fn age_at(at: ClusterTime, now: ClusterTime) -> Duration {
     Duration::from_millis(u64::try_from(now.millis().saturating_sub(at.millis())).unwrap_or(0))
 }

@@ -4,9 +4,9 @@
 //! The client checks the bytes of every received chunk against its id, whichever node sent them. The caller decides
 //! what an answer means for an image.
 
-use super::bandwidth::Bandwidth;
+use super::bandwidth::BandwidthLimiter;
 use super::convert;
-use super::convert::{ChunkReceipt, ChunkRefusal, HAVE_MAX, HeldReport, LIST_MAX, ListedChunk, Malformed};
+use super::convert::{ChunkInventory, ChunkReceipt, ChunkRefusal, HAVE_MAX, LIST_MAX, ListedChunk, MalformedMessage};
 use super::upload_notes::ChunkNote;
 use bytes::Bytes;
 use plantao_net::transport::MESSAGE_BYTES_MAX;
@@ -59,51 +59,51 @@ pub enum PeerError {
     Malformed {
         node: NodeId,
         #[source]
-        source: Malformed,
+        source: MalformedMessage,
     },
     /// The received bytes do not match the chunk id. They were corrupted on the node or in transit.
     #[error("node {node} sent other bytes than chunk {id}")]
     DigestMismatch { node: NodeId, id: ChunkId },
 }
 
-type Permits = Arc<Mutex<BTreeMap<(NodeId, bool), Arc<Semaphore>>>>;
+type PermitsByPeer = Arc<Mutex<BTreeMap<(NodeId, bool), Arc<Semaphore>>>>;
 
 /// A client for the chunks of other nodes. Cheap to clone.
 #[derive(Clone)]
 pub struct ChunkPeers {
-    us: LocalIdentity,
+    local_node: LocalIdentity,
     consensus: Consensus,
     channels: PeerChannels,
     /// One semaphore for puts and one for gets per node, so at most two for each member.
-    permits: Permits,
-    bandwidth: Bandwidth,
+    permits: PermitsByPeer,
+    bandwidth: BandwidthLimiter,
 }
 
 impl ChunkPeers {
-    /// Creates a client that calls as `us`. `bandwidth` says which links are capped, and so may have little data in flight.
-    pub fn new(us: LocalIdentity, consensus: Consensus, channels: PeerChannels, bandwidth: Bandwidth) -> Self {
-        Self { us, consensus, channels, permits: Arc::default(), bandwidth }
+    /// Creates a client that calls as `local_node`. `bandwidth` says which links are capped, and so may have little data in flight.
+    pub fn new(us: LocalIdentity, consensus: Consensus, channels: PeerChannels, bandwidth: BandwidthLimiter) -> Self {
+        Self { local_node: us, consensus, channels, permits: Arc::default(), bandwidth }
     }
 
     /// The bandwidth limits of the links. Callers must acquire a permit there before they move a chunk.
-    pub fn bandwidth(&self) -> &Bandwidth {
+    pub fn bandwidth(&self) -> &BandwidthLimiter {
         &self.bandwidth
     }
 
-    pub fn us(&self) -> NodeId {
-        NodeId(self.us.node)
+    pub fn local_node(&self) -> NodeId {
+        NodeId(self.local_node.node)
     }
 
     /// Whether the last calls to a node were answered. Returns `true` for a node about which nothing is known.
     pub fn is_reachable(&self, node: NodeId) -> bool {
         let now = std::time::Instant::now();
         let links = self.consensus.reachability().links(&[], now);
-        !links.iter().any(|link| link.from == self.us.node && link.to == node.0 && !link.reachable)
+        !links.iter().any(|link| link.from == self.local_node.node && link.to == node.0 && !link.reachable)
     }
 
     /// Whether a node is unreachable, or has just stopped answering. This is a reason to ask other nodes too, and may be wrong.
     pub(crate) fn is_silent(&self, node: NodeId) -> bool {
-        self.consensus.reachability().is_overdue(node.0, std::time::Instant::now()) || !self.is_reachable(node)
+        self.consensus.reachability().is_hello_overdue(node.0, std::time::Instant::now()) || !self.is_reachable(node)
     }
 
     /// Completes once a node is silent while `is_awaited` holds. A node that has only just returned gets a moment to answer.
@@ -116,15 +116,15 @@ impl ChunkPeers {
         }
     }
 
-    async fn permit(&self, node: NodeId, puts: bool) -> Option<OwnedSemaphorePermit> {
+    async fn acquire_permit(&self, node: NodeId, is_put: bool) -> Option<OwnedSemaphorePermit> {
         let semaphore = {
             let mut permits = self.permits.lock().unwrap_or_else(PoisonError::into_inner);
-            Arc::clone(permits.entry((node, puts)).or_insert_with(|| Arc::new(Semaphore::new(IN_FLIGHT_MAX))))
+            Arc::clone(permits.entry((node, is_put)).or_insert_with(|| Arc::new(Semaphore::new(IN_FLIGHT_MAX))))
         };
         semaphore.acquire_owned().await.ok()
     }
 
-    fn client(&self, node: NodeId) -> Result<(convert::Client, convert::PeerHeader), PeerError> {
+    fn client_for(&self, node: NodeId) -> Result<(convert::Client, convert::PeerHeader), PeerError> {
         let unreachable = PeerError::Unreachable { node };
         let member = self.consensus.member(node.0).ok_or_else(|| unreachable.clone())?;
         let lane = if self.bandwidth.is_capped(node) { Lane::Capped } else { Lane::Bulk };
@@ -132,7 +132,7 @@ impl ChunkPeers {
         let client = convert::Client::new(channel)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
-        Ok((client, self.us.header(node.0)))
+        Ok((client, self.local_node.header(node.0)))
     }
 
     /// Stores a chunk on another node; `upload_position` is the chunk's upload. At most [`IN_FLIGHT_MAX`] puts to one node run
@@ -146,12 +146,13 @@ impl ChunkPeers {
         node: NodeId,
         id: ChunkId,
         sealed: Bytes,
-        of: Option<(UploadId, u32)>,
+        upload_position: Option<(UploadId, u32)>,
     ) -> Result<ChunkReceipt, PeerError> {
-        let _permit = self.permit(node, true).await;
-        let (mut client, header) = self.client(node)?;
-        let request = convert::put_request(header, &id, sealed, of);
-        let answer = call(node, CHUNK_TIME_MAX, request, |request| async move { client.put_chunk(request).await });
+        let _permit = self.acquire_permit(node, true).await;
+        let (mut client, header) = self.client_for(node)?;
+        let request = convert::put_request(header, &id, sealed, upload_position);
+        let answer =
+            call_with_timeout(node, CHUNK_TIME_MAX, request, |request| async move { client.put_chunk(request).await });
         let kept = convert::parse_put(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
         kept.map_err(|refusal| PeerError::Refused { node, refusal })
     }
@@ -161,23 +162,30 @@ impl ChunkPeers {
     /// # Errors
     /// See [`PeerError`].
     pub async fn get(&self, node: NodeId, id: ChunkId) -> Result<Bytes, PeerError> {
-        let _permit = self.permit(node, false).await;
-        self.fetch(node, id, false, CHUNK_TIME_MAX).await
+        let _permit = self.acquire_permit(node, false).await;
+        self.fetch_chunk(node, id, false, CHUNK_TIME_MAX).await
     }
 
     /// Like [`Self::get`], for background work. The other node applies its bandwidth cap, which takes time. Call
-    /// [`super::Bandwidth::acquire`] on this node first.
+    /// [`super::BandwidthLimiter::acquire`] on this node first.
     ///
     /// # Errors
     /// See [`PeerError`].
     pub async fn get_in_background(&self, node: NodeId, id: ChunkId) -> Result<Bytes, PeerError> {
-        self.fetch(node, id, true, BACKGROUND_TIMEOUT).await
+        self.fetch_chunk(node, id, true, BACKGROUND_TIMEOUT).await
     }
 
-    async fn fetch(&self, node: NodeId, id: ChunkId, can_wait: bool, time_max: Duration) -> Result<Bytes, PeerError> {
-        let (mut client, header) = self.client(node)?;
+    async fn fetch_chunk(
+        &self,
+        node: NodeId,
+        id: ChunkId,
+        can_wait: bool,
+        time_max: Duration,
+    ) -> Result<Bytes, PeerError> {
+        let (mut client, header) = self.client_for(node)?;
         let request = convert::get_request(header, &id, can_wait);
-        let answer = call(node, time_max, request, |request| async move { client.get_chunk(request).await });
+        let answer =
+            call_with_timeout(node, time_max, request, |request| async move { client.get_chunk(request).await });
         let given = convert::parse_get(answer.await?).map_err(|source| PeerError::Malformed { node, source })?;
         let sealed = given.map_err(|refusal| PeerError::Refused { node, refusal })?;
         if chunk_id(&sealed) == id { Ok(sealed) } else { Err(PeerError::DigestMismatch { node, id }) }
@@ -187,11 +195,12 @@ impl ChunkPeers {
     ///
     /// # Errors
     /// See [`PeerError`].
-    pub async fn have(&self, node: NodeId, ids: &[ChunkId]) -> Result<Vec<Option<u32>>, PeerError> {
+    pub async fn stored_sizes(&self, node: NodeId, ids: &[ChunkId]) -> Result<Vec<Option<u32>>, PeerError> {
         let ids = ids.get(..HAVE_MAX).unwrap_or(ids);
-        let (mut client, header) = self.client(node)?;
+        let (mut client, header) = self.client_for(node)?;
         let request = convert::have_request(header, ids);
-        let answer = call(node, QUERY_TIMEOUT, request, |request| async move { client.have_chunks(request).await });
+        let answer =
+            call_with_timeout(node, QUERY_TIMEOUT, request, |request| async move { client.have_chunks(request).await });
         convert::parse_have(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
@@ -200,11 +209,21 @@ impl ChunkPeers {
     ///
     /// # Errors
     /// See [`PeerError`].
-    pub async fn verify(&self, node: NodeId, ids: &[ChunkId]) -> Result<(Vec<bool>, Option<ChunkReceipt>), PeerError> {
+    pub async fn verify_chunks(
+        &self,
+        node: NodeId,
+        ids: &[ChunkId],
+    ) -> Result<(Vec<bool>, Option<ChunkReceipt>), PeerError> {
         let ids = ids.get(..CHALLENGE_CHUNKS_MAX).unwrap_or(ids);
-        let (mut client, header) = self.client(node)?;
+        let (mut client, header) = self.client_for(node)?;
         let request = convert::verify_request(header, ids);
-        let answer = call(node, READ_TIME_MAX, request, |request| async move { client.verify_chunks(request).await });
+        let answer =
+            call_with_timeout(
+                node,
+                READ_TIME_MAX,
+                request,
+                |request| async move { client.verify_chunks(request).await },
+            );
         convert::parse_verify(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
@@ -220,9 +239,10 @@ impl ChunkPeers {
         ids: &[ChunkId],
     ) -> Result<Vec<PossessionAnswer>, PeerError> {
         let ids = ids.get(..CHALLENGE_CHUNKS_MAX).unwrap_or(ids);
-        let (mut client, header) = self.client(node)?;
+        let (mut client, header) = self.client_for(node)?;
         let request = convert::challenge_request(header, nonce, ids);
-        let answer = call(node, READ_TIME_MAX, request, |request| async move { client.challenge(request).await });
+        let answer =
+            call_with_timeout(node, READ_TIME_MAX, request, |request| async move { client.challenge(request).await });
         convert::parse_challenge(ids.len(), answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
@@ -230,27 +250,29 @@ impl ChunkPeers {
     ///
     /// # Errors
     /// See [`PeerError`].
-    pub async fn held(&self, node: NodeId) -> Result<HeldReport, PeerError> {
-        let (mut client, header) = self.client(node)?;
-        let request = convert::held_request(header);
-        let answer = call(node, QUERY_TIMEOUT, request, |request| async move { client.held(request).await });
-        convert::parse_held(answer.await?).map_err(|source| PeerError::Malformed { node, source })
+    pub async fn fetch_inventory(&self, node: NodeId) -> Result<ChunkInventory, PeerError> {
+        let (mut client, header) = self.client_for(node)?;
+        let request = convert::inventory_request(header);
+        let answer =
+            call_with_timeout(node, QUERY_TIMEOUT, request, |request| async move { client.held(request).await });
+        convert::parse_inventory(answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
     /// The chunks that a node says it holds, in order of their ids, after `after`, at most `limit` (and [`LIST_MAX`]).
     ///
     /// # Errors
     /// See [`PeerError`].
-    pub async fn list_held(
+    pub async fn list_chunks(
         &self,
         node: NodeId,
         partition: Option<u8>,
         after: Option<ChunkId>,
         limit: usize,
     ) -> Result<Vec<ListedChunk>, PeerError> {
-        let (mut client, header) = self.client(node)?;
+        let (mut client, header) = self.client_for(node)?;
         let request = convert::list_request(header, partition, after.as_ref(), limit.min(LIST_MAX));
-        let answer = call(node, QUERY_TIMEOUT, request, |request| async move { client.list_held(request).await });
+        let answer =
+            call_with_timeout(node, QUERY_TIMEOUT, request, |request| async move { client.list_held(request).await });
         convert::parse_list(answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 
@@ -258,27 +280,33 @@ impl ChunkPeers {
     ///
     /// # Errors
     /// See [`PeerError`].
-    pub async fn notes(&self, node: NodeId, upload: UploadId) -> Result<Vec<ChunkNote>, PeerError> {
-        let (mut client, header) = self.client(node)?;
+    pub async fn fetch_upload_notes(&self, node: NodeId, upload: UploadId) -> Result<Vec<ChunkNote>, PeerError> {
+        let (mut client, header) = self.client_for(node)?;
         let request = convert::notes_request(header, upload);
-        let answer = call(node, QUERY_TIMEOUT, request, |request| async move { client.upload_notes(request).await });
+        let answer =
+            call_with_timeout(
+                node,
+                QUERY_TIMEOUT,
+                request,
+                |request| async move { client.upload_notes(request).await },
+            );
         convert::parse_notes(answer.await?).map_err(|source| PeerError::Malformed { node, source })
     }
 }
 
 /// Makes one call, with a deadline that both sides know.
-async fn call<M, T, F>(
+async fn call_with_timeout<M, T, F>(
     node: NodeId,
     time_max: Duration,
     message: M,
-    ask: impl FnOnce(Request<M>) -> F,
+    send: impl FnOnce(Request<M>) -> F,
 ) -> Result<T, PeerError>
 where
     F: Future<Output = Result<Response<T>, Status>>,
 {
     let mut request = Request::new(message);
     request.set_timeout(time_max);
-    match timeout(time_max, ask(request)).await {
+    match timeout(time_max, send(request)).await {
         Ok(Ok(response)) => Ok(response.into_inner()),
         Ok(Err(status)) => Err(match status.code() {
             Code::PermissionDenied

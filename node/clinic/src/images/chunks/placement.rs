@@ -18,7 +18,7 @@ pub(crate) fn choose_nodes(
     image: ImageId,
     is_unreachable: impl Fn(&NodeId) -> bool,
 ) -> Result<Vec<NodeId>, ViewFault> {
-    let holders = ChunkHolders::read_staying(view)?;
+    let holders = ChunkHolders::read_non_leaving(view)?;
     let candidates: Vec<PlacementCandidate> = holders
         .0
         .into_iter()
@@ -44,7 +44,7 @@ pub(crate) fn choose_nodes(
 ///
 /// # Errors
 /// The state cannot be read.
-pub(crate) fn choose_nodes_with(
+pub(crate) fn choose_nodes_including(
     view: &dyn View,
     (file, holder): (ImageId, NodeId),
     is_unreachable: impl Fn(&NodeId) -> bool,
@@ -80,7 +80,7 @@ pub(crate) fn complete_placement(
     placement: &[NodeId],
 ) -> Result<Vec<NodeId>, ViewFault> {
     let mut further = choose_nodes(view, image, |_| false)?;
-    let holders = ChunkHolders::read_staying(view)?.0;
+    let holders = ChunkHolders::read_non_leaving(view)?.0;
     let copies = further.len();
     let is_off_site = |node: &NodeId| holders.get(node).is_some_and(|it| it.off_site);
     let sites = count_sites_and_media(&holders, further.iter()).0.min(SITES_MIN as usize);
@@ -138,7 +138,7 @@ fn pick_nodes(image: ImageId, candidates: &[PlacementCandidate]) -> Vec<NodeId> 
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::images::maintenance::testing::{Rows, at, incarnation, patient, upload};
+    use crate::images::maintenance::testing::{Rows, incarnation, patient, time_at, upload};
     use plantao_node_rules::clinic::consents::GrantConsent;
     use plantao_node_rules::clinic::directory::RegisterUnit;
     use plantao_node_rules::clinic::images::OpenUpload;
@@ -178,7 +178,7 @@ mod tests {
         let with = |nodes: &[(u8, bool)]| {
             let mut rows = Rows::default();
             for (node, keyed) in nodes {
-                rows.holder((*node).into(), &format!("site-{node}"), *keyed, incarnation(*node));
+                rows.add_holder((*node).into(), &format!("site-{node}"), *keyed, incarnation(*node));
             }
             rows.0
         };
@@ -201,13 +201,13 @@ mod tests {
     }
 
     #[test]
-    fn a_file_stays_on_the_node_that_took_it_and_keeps_its_off_site_copy() {
+    fn placement_includes_the_receiving_node_and_an_off_site_node() {
         let mut rows = Rows::default();
         for node in 1..=6 {
-            rows.holder(node.into(), &format!("site-{node}"), node != 6, incarnation(node));
+            rows.add_holder(node.into(), &format!("site-{node}"), node != 6, incarnation(node));
         }
         for holder in (1..=5).map(NodeId) {
-            let chosen = choose_nodes_with(&rows.0, (ImageId::from_bytes([7; 16]), holder), |_| false).unwrap();
+            let chosen = choose_nodes_including(&rows.0, (ImageId::from_bytes([7; 16]), holder), |_| false).unwrap();
             assert!(chosen.len() == 3 && chosen.contains(&holder) && chosen.contains(&NodeId(6)), "{chosen:?}");
         }
     }
@@ -216,7 +216,7 @@ mod tests {
     fn new_off_site_node_does_not_displace_a_unit() {
         let mut rows = Rows::default();
         for node in 1..=6 {
-            rows.holder(node.into(), &format!("site-{node}"), node != 6, incarnation(node));
+            rows.add_holder(node.into(), &format!("site-{node}"), node != 6, incarnation(node));
         }
         for (one, other) in (1..=5).flat_map(|one| (one + 1..=5).map(move |other| (one, other))) {
             let completed =
@@ -229,14 +229,14 @@ mod tests {
     const NOW: i64 = 1_795_435_200_000;
 
     /// Applies a command as a node would. `number` identifies the request.
-    fn decide(rows: &mut Rows, number: u8, role: Role, command: Command) -> Outcome {
+    fn apply_command(rows: &mut Rows, number: u8, role: Role, command: Command) -> Outcome {
         let envelope = Envelope {
             request_id: RequestId::from_bytes([number; 16]),
             content_tag: Tag([0; 32]),
             actor: Actor { id: ActorId::from_bytes([9; 16]), role, unit: None, via_program: None },
             via: NodeId(1),
-            not_after: at(NOW + Envelope::LIFETIME_MS),
-            proposed_at: at(NOW),
+            not_after: time_at(NOW + Envelope::LIFETIME_MS),
+            proposed_at: time_at(NOW),
             command,
         };
         let applied = plantao_node_rules::apply(&rows.0, LogId { term: 1, index: number.into() }, &envelope).unwrap();
@@ -245,7 +245,7 @@ mod tests {
     }
 
     /// A clinic with one patient, and three nodes that store images.
-    fn clinic() -> Rows {
+    fn clinic_rows() -> Rows {
         let (sealed, unit) = (|| Sealed(vec![1]), UnitId::from_bytes([1; 16]));
         let key = |n: u8| WrappedKey { key_id: KeyId::from_bytes([n; 16]), epoch: 1, frame: sealed() };
         let first_node = NodeDescription {
@@ -272,7 +272,7 @@ mod tests {
             patient: patient(1),
             unit,
             purposes: vec![Purpose::ClinicalImages],
-            valid_from: at(NOW),
+            valid_from: time_at(NOW),
             valid_until: None,
             content: sealed(),
         });
@@ -288,16 +288,16 @@ mod tests {
             (3, Role::Clinician, register),
             (4, Role::Clinician, grant),
         ] {
-            let outcome = decide(&mut rows, number, role, command);
+            let outcome = apply_command(&mut rows, number, role, command);
             assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{number}: {outcome:?}");
         }
         for (node, keyed) in [(1, true), (2, true), (3, false)] {
-            rows.holder(node.into(), &format!("site-{node}"), keyed, incarnation(node));
+            rows.add_holder(node.into(), &format!("site-{node}"), keyed, incarnation(node));
         }
         rows
     }
 
-    fn open(placement: &[NodeId]) -> Command {
+    fn open_upload_command(placement: &[NodeId]) -> Command {
         let image = NewImage {
             image: ImageId::from_bytes([7; 16]),
             patient: Some(patient(1)),
@@ -307,7 +307,7 @@ mod tests {
             kind: "before".to_owned(),
             media_type: MediaType::Jpeg,
             bytes: 1,
-            taken_at: at(NOW),
+            taken_at: time_at(NOW),
             content: Sealed(vec![1]),
             tokens: None,
         };
@@ -316,23 +316,27 @@ mod tests {
 
     /// Node 2 has rejoined as node 4, and the node that receives the upload has not applied that yet.
     #[test]
-    fn upload_placed_on_a_replaced_node_opens_on_its_successor_even_on_retry() {
+    fn upload_is_placed_again_if_a_chosen_node_was_replaced() {
         let image = ImageId::from_bytes([7; 16]);
-        let lagging = clinic();
+        let lagging = clinic_rows();
         let mut log = lagging.clone();
-        log.holder(4, "site-2", true, incarnation(4));
+        log.add_holder(4, "site-2", true, incarnation(4));
         let succeed = Command::SucceedMember(SucceedMember { old: NodeId(2), new: NodeId(4), keep_old: false });
-        assert!(matches!(decide(&mut log, 5, Role::Node, succeed), Outcome::Confirmed { changed: true, .. }));
+        assert!(matches!(apply_command(&mut log, 5, Role::Node, succeed), Outcome::Confirmed { changed: true, .. }));
 
         let outdated = choose_nodes(&lagging.0, image, |_| false).unwrap();
         assert_eq!(outdated, [1, 2, 3].map(NodeId));
-        let refused = decide(&mut log, 6, Role::Clinician, open(&outdated));
+        let refused = apply_command(&mut log, 6, Role::Clinician, open_upload_command(&outdated));
         assert!(is_placement_rejected(&refused), "{refused:?}");
         let chosen = choose_nodes(&log.0, image, |_| false).unwrap();
         assert_eq!(chosen, [1, 3, 4].map(NodeId));
-        assert_eq!(decide(&mut log, 6, Role::Clinician, open(&chosen)), refused, "the request has its answer");
+        assert_eq!(
+            apply_command(&mut log, 6, Role::Clinician, open_upload_command(&chosen)),
+            refused,
+            "the request has its answer"
+        );
         for (number, changed) in [(7, true), (8, false)] {
-            let opened = decide(&mut log, number, Role::Clinician, open(&chosen));
+            let opened = apply_command(&mut log, number, Role::Clinician, open_upload_command(&chosen));
             assert_eq!(opened, Outcome::Confirmed { version: 0, changed, node: None });
         }
         assert!(!is_placement_rejected(&Outcome::Rejected(Rejection::TooManyUploads)));

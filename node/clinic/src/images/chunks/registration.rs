@@ -13,7 +13,7 @@ use plantao_node_base::work::blocking;
 use plantao_node_rules::ops::members::RegisterStore;
 use plantao_node_rules::{Command, Outcome, Rejection, ViewFault, rows};
 use plantao_node_store::chunks::{
-    ChunkDirectory, ChunkStore, DirectoryOptions, FileObserver, OpenStoreError, disk_identity,
+    ChunkDirectory, ChunkDirectoryOptions, ChunkStore, FileObserver, OpenStoreError, disk_identity,
 };
 use plantao_text::Phrase;
 use std::sync::Arc;
@@ -32,7 +32,7 @@ pub struct DirectoryRegistration {
     pub requests: Requests,
     pub identity: Identity,
     pub chunks: LocalChunks,
-    pub options: DirectoryOptions,
+    pub options: ChunkDirectoryOptions,
     /// The settings name the path, so it lies outside the data directory.
     pub is_configured: bool,
     pub workers: usize,
@@ -66,9 +66,9 @@ impl From<ViewFault> for RegistrationError {
 impl DirectoryRegistration {
     /// Opens the directory before the node serves, if that needs no other node. Images never stop the agenda, so a failure only
     /// leaves the directory to [`Self::run`].
-    pub async fn open(&self) {
+    pub async fn open_at_start(&self) {
         let this = self.clone();
-        drop(blocking(move || this.is_present().then(|| this.open_directory())).await);
+        drop(blocking(move || this.is_directory_present().then(|| this.open_directory())).await);
     }
 
     /// Keeps the directory open and registered until the node stops.
@@ -95,19 +95,19 @@ impl DirectoryRegistration {
     async fn register_once(&self) -> Result<(), RegistrationError> {
         let view = self.requests.view();
         let node = self.chunks.node();
-        if !self.on_disk(|this| Ok(this.is_present())).await? {
+        if !self.run_blocking(|this| Ok(this.is_directory_present())).await? {
             if rows::store(view, node)?.is_none() {
                 // Rows that are being rebuilt may still lack the directory that this node had.
                 self.requests.catch_up_committed().await?;
             }
             if rows::store(view, node)?.is_some() {
-                self.chunks.set_missing(Some(self.options.path.clone()));
+                self.chunks.set_missing_path(Some(self.options.path.clone()));
                 return Err(RegistrationError::Missing);
             }
         }
-        let store = self.on_disk(Self::open_directory).await?;
+        let store = self.run_blocking(Self::open_directory).await?;
         let disk = self
-            .on_disk(|this| disk_identity::disk_id_of(&this.options.path).map_err(|_| RegistrationError::Inspect))
+            .run_blocking(|this| disk_identity::disk_id_of(&this.options.path).map_err(|_| RegistrationError::Inspect))
             .await?;
         let incarnation = store.directory().incarnation();
         let row = rows::store(view, node)?;
@@ -125,7 +125,7 @@ impl DirectoryRegistration {
             // Another directory was registered since, so this one's receipts are void. Repair reverifies its chunks.
             Outcome::Rejected(Rejection::StoreRefused) if !plantao_node_rules::layout::is_removed(view, node)? => {
                 warn!("a former chunk directory has returned, and is registered anew");
-                self.on_disk(move |_| Ok(store.directory().reset_incarnation()?)).await
+                self.run_blocking(move |_| Ok(store.directory().reset_incarnation()?)).await
             }
             Outcome::Rejected(rejection) => Err(RegistrationError::Refused(rejection)),
             _ => {
@@ -136,18 +136,18 @@ impl DirectoryRegistration {
     }
 
     /// Whether the directory may be opened without checking the rows. Blocks.
-    fn is_present(&self) -> bool {
+    fn is_directory_present(&self) -> bool {
         !self.is_configured || ChunkDirectory::is_chunk_directory(&self.options.path)
     }
 
     /// Opens the directory, or reads it again if it was missing. Blocks.
     fn open_directory(&self) -> Result<ChunkStore, RegistrationError> {
-        let store = match self.chunks.opened() {
+        let store = match self.chunks.store_even_if_missing() {
             Some(store) => store,
             None => {
                 let Self { options, clock, entropy, observer, .. } = self.clone();
                 let directory = ChunkDirectory::open_with_observer(options, clock, entropy, observer)?;
-                self.chunks.open(ChunkStore::new(Arc::new(directory), self.workers))
+                self.chunks.set_store(ChunkStore::new(Arc::new(directory), self.workers))
             }
         };
         let directory = store.directory();
@@ -155,11 +155,11 @@ impl DirectoryRegistration {
         if (self.chunks.missing_path().is_some() || !directory.is_intact()) && directory.reopen()? != before {
             warn!(path = %directory.path().display(), "the chunk directory was lost; a new one takes its place");
         }
-        self.chunks.set_missing(None);
+        self.chunks.set_missing_path(None);
         Ok(store.clone())
     }
 
-    async fn on_disk<T: Send + 'static>(
+    async fn run_blocking<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Self) -> Result<T, RegistrationError> + Send + 'static,
     ) -> Result<T, RegistrationError> {

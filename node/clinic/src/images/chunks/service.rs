@@ -2,8 +2,8 @@
 //! what the node stores and proves. This service has no keys.
 
 use crate::images::chunks::convert;
-use crate::images::chunks::convert::{ChunkRefusal, HAVE_MAX, Malformed};
-use crate::images::{Bandwidth, LocalChunks};
+use crate::images::chunks::convert::{ChunkRefusal, HAVE_MAX, MalformedMessage};
+use crate::images::{BandwidthLimiter, LocalChunks};
 use plantao_node_base::clock::SharedClock;
 use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
 use plantao_node_store::chunks::challenge::{self, CHALLENGE_CHUNKS_MAX};
@@ -22,25 +22,30 @@ pub struct PeerChunkService {
     authorizer: PeerAuthorizer,
     chunks: LocalChunks,
     clock: SharedClock,
-    bandwidth: Bandwidth,
+    bandwidth: BandwidthLimiter,
     in_flight: Arc<Semaphore>,
 }
 
 impl PeerChunkService {
-    pub fn new(authorizer: PeerAuthorizer, chunks: LocalChunks, clock: SharedClock, bandwidth: Bandwidth) -> Self {
+    pub fn new(
+        authorizer: PeerAuthorizer,
+        chunks: LocalChunks,
+        clock: SharedClock,
+        bandwidth: BandwidthLimiter,
+    ) -> Self {
         Self { authorizer, chunks, clock, bandwidth, in_flight: Arc::new(Semaphore::new(IN_FLIGHT_MAX)) }
     }
 }
 
-fn malformed(error: Malformed) -> Status {
+fn malformed_status(error: MalformedMessage) -> Status {
     Status::invalid_argument(format!("{error}; use nodes of the same version"))
 }
 
-fn no_store() -> Status {
+fn no_store_status() -> Status {
     Status::unavailable("this node has no chunk directory; check its log")
 }
 
-fn busy() -> Status {
+fn busy_status() -> Status {
     Status::resource_exhausted("too many chunks are under way; ask again after a short pause")
 }
 
@@ -51,15 +56,15 @@ impl ChunkService for PeerChunkService {
     ) -> Result<Response<wire::PutChunkResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let wire::PutChunkRequest { header, chunk_id, sealed, upload_id, sequence } = request.into_inner();
-        let from = self.authorizer.admit(caller, header.as_ref())?;
-        let id = convert::chunk_id(&chunk_id).map_err(malformed)?;
-        let of = convert::optional_upload(&upload_id, sequence).map_err(malformed)?;
+        let from = self.authorizer.authorize_call(caller, header.as_ref())?;
+        let id = convert::parse_chunk_id(&chunk_id).map_err(malformed_status)?;
+        let of = convert::parse_upload_position(&upload_id, sequence).map_err(malformed_status)?;
         let Ok(_permit) = self.in_flight.try_acquire() else {
-            return Ok(Response::new(convert::wire_put(Err(ChunkRefusal::Busy))));
+            return Ok(Response::new(convert::put_response(Err(ChunkRefusal::Busy))));
         };
-        self.bandwidth.charge(from, sealed.len() as u64);
+        self.bandwidth.charge_received(from, sealed.len() as u64);
         let kept = self.chunks.put(id, sealed, of).await;
-        Ok(Response::new(convert::wire_put(kept.map_err(|error| convert::put_refusal(&error)))))
+        Ok(Response::new(convert::put_response(kept.map_err(|error| convert::put_refusal(&error)))))
     }
 
     async fn get_chunk(
@@ -68,13 +73,13 @@ impl ChunkService for PeerChunkService {
     ) -> Result<Response<wire::GetChunkResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let wire::GetChunkRequest { header, chunk_id, can_wait } = request.into_inner();
-        let from = self.authorizer.admit(caller, header.as_ref())?;
-        let id = convert::chunk_id(&chunk_id).map_err(malformed)?;
-        let held = self.chunks.store().and_then(|store| store.directory().held(&id));
+        let from = self.authorizer.authorize_call(caller, header.as_ref())?;
+        let id = convert::parse_chunk_id(&chunk_id).map_err(malformed_status)?;
+        let held = self.chunks.store().and_then(|store| store.directory().stored(&id));
         let bytes = held.map_or(0, |held| u64::from(held.bytes));
-        let _transfer = self.bandwidth.acquire_to_serve(from, bytes, can_wait).await.ok_or_else(busy)?;
-        let _permit = self.in_flight.try_acquire().map_err(|_| busy())?;
-        Ok(Response::new(convert::wire_get(self.chunks.get(id).await)))
+        let _transfer = self.bandwidth.acquire_to_serve(from, bytes, can_wait).await.ok_or_else(busy_status)?;
+        let _permit = self.in_flight.try_acquire().map_err(|_| busy_status())?;
+        Ok(Response::new(convert::get_response(self.chunks.get(id).await)))
     }
 
     async fn have_chunks(
@@ -83,11 +88,11 @@ impl ChunkService for PeerChunkService {
     ) -> Result<Response<wire::HaveChunksResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let wire::HaveChunksRequest { header, chunk_ids } = request.into_inner();
-        self.authorizer.admit(caller, header.as_ref())?;
-        let ids = convert::chunk_ids(&chunk_ids, HAVE_MAX).map_err(malformed)?;
-        let directory = self.chunks.store().ok_or_else(no_store)?.directory();
-        let stored = ids.iter().map(|id| directory.held(id).map_or(0, |held| held.bytes)).collect();
-        Ok(Response::new(convert::wire_have(stored, directory.incarnation())))
+        self.authorizer.authorize_call(caller, header.as_ref())?;
+        let ids = convert::parse_chunk_ids(&chunk_ids, HAVE_MAX).map_err(malformed_status)?;
+        let directory = self.chunks.store().ok_or_else(no_store_status)?.directory();
+        let stored = ids.iter().map(|id| directory.stored(id).map_or(0, |held| held.bytes)).collect();
+        Ok(Response::new(convert::have_response(stored, directory.incarnation())))
     }
 
     async fn verify_chunks(
@@ -96,10 +101,10 @@ impl ChunkService for PeerChunkService {
     ) -> Result<Response<wire::VerifyChunksResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let wire::VerifyChunksRequest { header, chunk_ids } = request.into_inner();
-        self.authorizer.admit(caller, header.as_ref())?;
-        let ids = convert::chunk_ids(&chunk_ids, CHALLENGE_CHUNKS_MAX).map_err(malformed)?;
-        let _permit = self.in_flight.try_acquire().map_err(|_| busy())?;
-        Ok(Response::new(convert::wire_verified(ids.len(), self.chunks.verify(&ids).await)))
+        self.authorizer.authorize_call(caller, header.as_ref())?;
+        let ids = convert::parse_chunk_ids(&chunk_ids, CHALLENGE_CHUNKS_MAX).map_err(malformed_status)?;
+        let _permit = self.in_flight.try_acquire().map_err(|_| busy_status())?;
+        Ok(Response::new(convert::verify_response(ids.len(), self.chunks.verify_chunks(&ids).await)))
     }
 
     async fn challenge(
@@ -108,21 +113,21 @@ impl ChunkService for PeerChunkService {
     ) -> Result<Response<wire::ChallengeResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let wire::ChallengeRequest { header, nonce, chunk_ids } = request.into_inner();
-        self.authorizer.admit(caller, header.as_ref())?;
-        let nonce = convert::nonce(&nonce).map_err(malformed)?;
-        let ids = convert::chunk_ids(&chunk_ids, CHALLENGE_CHUNKS_MAX).map_err(malformed)?;
-        let store = self.chunks.store().ok_or_else(no_store)?;
-        let _permit = self.in_flight.try_acquire().map_err(|_| busy())?;
+        self.authorizer.authorize_call(caller, header.as_ref())?;
+        let nonce = convert::parse_nonce(&nonce).map_err(malformed_status)?;
+        let ids = convert::parse_chunk_ids(&chunk_ids, CHALLENGE_CHUNKS_MAX).map_err(malformed_status)?;
+        let store = self.chunks.store().ok_or_else(no_store_status)?;
+        let _permit = self.in_flight.try_acquire().map_err(|_| busy_status())?;
         let answers = challenge::answer_challenge(store, nonce, ids).await;
         let answers = answers.map_err(|error| Status::invalid_argument(format!("{error}; split the request")))?;
-        Ok(Response::new(convert::wire_challenged(answers)))
+        Ok(Response::new(convert::challenge_response(answers)))
     }
 
     async fn held(&self, request: Request<wire::HeldRequest>) -> Result<Response<wire::HeldResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
-        self.authorizer.admit(caller, request.get_ref().header.as_ref())?;
-        let report = self.chunks.held_report(self.clock.now()).await.ok_or_else(no_store)?;
-        Ok(Response::new(convert::wire_held(&report)))
+        self.authorizer.authorize_call(caller, request.get_ref().header.as_ref())?;
+        let report = self.chunks.inventory(self.clock.now()).await.ok_or_else(no_store_status)?;
+        Ok(Response::new(convert::inventory_to_wire(&report)))
     }
 
     async fn list_held(
@@ -131,10 +136,10 @@ impl ChunkService for PeerChunkService {
     ) -> Result<Response<wire::ListHeldResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let request = request.into_inner();
-        self.authorizer.admit(caller, request.header.as_ref())?;
-        let (partition, after, limit) = convert::parse_list_query(&request).map_err(malformed)?;
-        let listed = self.chunks.list(partition, after, limit, self.clock.now()).ok_or_else(no_store)?;
-        Ok(Response::new(convert::wire_list(&listed)))
+        self.authorizer.authorize_call(caller, request.header.as_ref())?;
+        let (partition, after, limit) = convert::parse_list_query(&request).map_err(malformed_status)?;
+        let listed = self.chunks.list_chunks(partition, after, limit, self.clock.now()).ok_or_else(no_store_status)?;
+        Ok(Response::new(convert::list_response(&listed)))
     }
 
     async fn upload_notes(
@@ -143,8 +148,8 @@ impl ChunkService for PeerChunkService {
     ) -> Result<Response<wire::UploadNotesResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
         let wire::UploadNotesRequest { header, upload_id } = request.into_inner();
-        self.authorizer.admit(caller, header.as_ref())?;
-        let upload = convert::upload_id(&upload_id).map_err(malformed)?;
-        Ok(Response::new(convert::wire_notes(&self.chunks.notes().of_upload(upload))))
+        self.authorizer.authorize_call(caller, header.as_ref())?;
+        let upload = convert::parse_upload_id(&upload_id).map_err(malformed_status)?;
+        Ok(Response::new(convert::notes_response(&self.chunks.upload_notes().chunks_of(upload))))
     }
 }

@@ -31,7 +31,7 @@ pub struct Inner {
 pub struct UploadNotes(Mutex<Inner>);
 
 impl UploadNotes {
-    fn inner(&self) -> MutexGuard<'_, Inner> {
+    fn lock(&self) -> MutexGuard<'_, Inner> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -40,7 +40,7 @@ impl UploadNotes {
         if usize::try_from(note.sequence).map_or(true, |sequence| sequence >= NOTES_MAX) {
             return;
         }
-        let mut inner = self.inner();
+        let mut inner = self.lock();
         if !inner.uploads.contains_key(&upload) {
             if inner.order.len() >= UPLOADS_MAX
                 && let Some(oldest) = inner.order.pop_front()
@@ -53,8 +53,8 @@ impl UploadNotes {
     }
 
     /// Returns the notes of an upload, in sequence order.
-    pub fn of_upload(&self, upload: UploadId) -> Vec<ChunkNote> {
-        let inner = self.inner();
+    pub fn chunks_of(&self, upload: UploadId) -> Vec<ChunkNote> {
+        let inner = self.lock();
         let notes = inner.uploads.get(&upload).into_iter().flatten();
         notes
             .map(|(sequence, (chunk, stored_bytes))| ChunkNote {
@@ -66,8 +66,8 @@ impl UploadNotes {
     }
 
     /// Drops the notes of an upload that has ended.
-    pub fn forget(&self, upload: UploadId) {
-        let mut inner = self.inner();
+    pub fn remove_upload(&self, upload: UploadId) {
+        let mut inner = self.lock();
         if inner.uploads.remove(&upload).is_some() {
             inner.order.retain(|other| *other != upload);
         }
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn notes_are_in_order_and_bounded() {
+    fn chunk_notes_are_sorted_by_sequence_and_limited_in_number() {
         let notes = UploadNotes::default();
         for sequence in [2, 0, 2, 1] {
             notes.note(upload(1), note(sequence, 7));
@@ -97,15 +97,15 @@ mod tests {
         notes.note(upload(1), note(1, 8));
         // No image has this many chunks, so the note is ignored.
         notes.note(upload(1), note(2_048, 7));
-        assert_eq!(notes.of_upload(upload(1)), [note(0, 7), note(1, 8), note(2, 7)]);
+        assert_eq!(notes.chunks_of(upload(1)), [note(0, 7), note(1, 8), note(2, 7)]);
         for n in 2..=256 {
             notes.note(upload(n), note(0, 1));
         }
-        assert_eq!(notes.of_upload(upload(1)).len(), 3);
+        assert_eq!(notes.chunks_of(upload(1)).len(), 3);
         notes.note(upload(257), note(0, 1));
-        assert!(notes.of_upload(upload(1)).is_empty() && !notes.of_upload(upload(2)).is_empty(), "the first goes");
-        notes.forget(upload(3));
+        assert!(notes.chunks_of(upload(1)).is_empty() && !notes.chunks_of(upload(2)).is_empty(), "the first goes");
+        notes.remove_upload(upload(3));
         notes.note(upload(258), note(0, 1));
-        assert!(!notes.of_upload(upload(2)).is_empty() && notes.of_upload(upload(3)).is_empty());
+        assert!(!notes.chunks_of(upload(2)).is_empty() && notes.chunks_of(upload(3)).is_empty());
     }
 }

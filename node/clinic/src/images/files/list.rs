@@ -30,7 +30,7 @@ pub enum FileOwner {
 /// A query for one page of files.
 #[derive(Clone, Copy)]
 pub struct FilesQuery {
-    pub of: FileOwner,
+    pub owner: FileOwner,
     /// Whether the list has the withdrawn files instead of those in use.
     pub withdrawn: bool,
     pub order: Order,
@@ -61,7 +61,7 @@ impl ListedFile {
 }
 
 /// A person sees the whole chart. A program with a certificate of one unit may open no file of another unit.
-fn is_closed_to_program(actor: &Actor, row: &ImageRow) -> bool {
+fn is_outside_programs_unit(actor: &Actor, row: &ImageRow) -> bool {
     actor.via_program.is_none()
         && check_access(actor, row.category().module(), Action::Read, Some(row.unit)) != AccessDecision::Allowed
 }
@@ -79,18 +79,18 @@ impl Files<'_> {
     /// # Errors
     /// See [`Error`].
     pub(crate) async fn files(&self, actor: &Actor, query: FilesQuery) -> Result<FilesPage, Error> {
-        let is_chart = matches!(query.of, FileOwner::Documents(_));
+        let is_chart = matches!(query.owner, FileOwner::Documents(_));
         // A professional who also works at reception keeps reception's view of a chart that is closed to them.
-        let is_closed = match query.of {
+        let is_closed = match query.owner {
             FileOwner::Documents(patient) if actor.via_program.is_some() => !self.has_chart_access(actor, patient)?,
             _ => false,
         };
         let fits =
             |role| !is_chart || (role == Role::Clinician && !is_closed) || images::is_limited_to_consent_forms(role);
-        let actor = &self.in_role(actor, fits)?;
+        let actor = &self.actor_in_role(actor, fits)?;
         let sees_consent_forms_only = is_chart && images::is_limited_to_consent_forms(actor.role);
-        self.begin_list(actor, query.of, sees_consent_forms_only).await?;
-        let found = self.page_of(query)?;
+        self.authorize_and_audit_list(actor, query.owner, sees_consent_forms_only).await?;
+        let found = self.page_of_rows(query)?;
         let last = found.last().filter(|_| found.len() == query.limit);
         let next = last.map(|(id, row)| ImageCursor { at: row.taken_at, image: *id });
 
@@ -100,13 +100,13 @@ impl Files<'_> {
         };
         let mut files = Vec::new();
         for (id, row) in found.into_iter().filter(|(_, row)| is_wanted(row)) {
-            if !sees_consent_forms_only && is_closed_to_program(actor, &row) {
+            if !sees_consent_forms_only && is_outside_programs_unit(actor, &row) {
                 files.push(ListedFile::without_content(id, row));
             } else if !sees_consent_forms_only || images::may_read_consent_form(actor, &row) {
                 let blocked_by = images::read_rejection(self.view(), &row, now)?;
-                files.push(self.list_entry(id, row, blocked_by).await?);
+                files.push(self.decrypt_listed_file(id, row, blocked_by).await?);
             } else if row.sent_by == actor.id {
-                files.push(self.list_entry(id, row, Some(Rejection::Denied)).await?);
+                files.push(self.decrypt_listed_file(id, row, Some(Rejection::Denied)).await?);
             }
         }
         self.fill_in_names(&mut files)?;
@@ -114,8 +114,13 @@ impl Files<'_> {
     }
 
     /// Checks the permission to list the files, and records the read in the audit trail.
-    async fn begin_list(&self, actor: &Actor, of: FileOwner, sees_consent_forms_only: bool) -> Result<(), Error> {
-        let (module, patient) = match of {
+    async fn authorize_and_audit_list(
+        &self,
+        actor: &Actor,
+        owner: FileOwner,
+        sees_consent_forms_only: bool,
+    ) -> Result<(), Error> {
+        let (module, patient) = match owner {
             FileOwner::Images(patient) => (Module::Images, patient),
             FileOwner::Documents(patient) if sees_consent_forms_only => (Module::Patients, patient),
             FileOwner::Documents(patient) => (Module::Documents, patient),
@@ -136,11 +141,11 @@ impl Files<'_> {
         self.audit_read(actor, object, Some(patient), Some(0)).await
     }
 
-    fn page_of(&self, query: FilesQuery) -> Result<Vec<(ImageId, ImageRow)>, Error> {
-        let FilesQuery { of, order, after, limit, .. } = query;
+    fn page_of_rows(&self, query: FilesQuery) -> Result<Vec<(ImageId, ImageRow)>, Error> {
+        let FilesQuery { owner, order, after, limit, .. } = query;
         let view = self.view();
         let place = |(id, row): &(ImageId, ImageRow)| (row.taken_at, *id);
-        Ok(match of {
+        Ok(match owner {
             FileOwner::Images(patient) => {
                 let list = |id| rows::images_of_patient(view, id, None, order, after, limit);
                 page_across_registrations(view, patient, (order, limit), list, place)?
@@ -153,7 +158,12 @@ impl Files<'_> {
         })
     }
 
-    async fn list_entry(&self, id: ImageId, row: ImageRow, blocked_by: Option<Rejection>) -> Result<ListedFile, Error> {
+    async fn decrypt_listed_file(
+        &self,
+        id: ImageId,
+        row: ImageRow,
+        blocked_by: Option<Rejection>,
+    ) -> Result<ListedFile, Error> {
         let key = self.key_of_owner(row.owner()).await?;
         let content = match row.category() {
             FileCategory::Images => None,

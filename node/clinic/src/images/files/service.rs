@@ -1,7 +1,7 @@
 //! Lists, withdraws and restores images and documents.
 
-use super::convert::{query, removal_draft, restoration_draft, wire_file, withdrawal_draft};
-use crate::grpc::convert::Checked;
+use super::convert::{file_to_wire, parse_query, removal_draft, restoration_draft, withdrawal_draft};
+use crate::grpc::convert::ApiResult;
 use crate::grpc::{PublicServices, convert, to_status};
 use crate::images::Files;
 use crate::writes;
@@ -18,14 +18,14 @@ writes! {
         &self,
         request: Request<v1::ListFilesRequest>,
     ) -> Result<Response<v1::ListFilesResponse>, Status> {
-        let (requests, (actor, reading)) = self.open_read(&request, request.get_ref().read.as_ref()).await?;
-        let query = query(request.get_ref()).map_err(to_status)?;
+        let (requests, (actor, position)) = self.begin_read_with_view(&request, request.get_ref().read.as_ref()).await?;
+        let query = parse_query(request.get_ref()).map_err(to_status)?;
         let page = Files::new(&requests).files(&actor, query).await.map_err(to_status)?;
-        let files = page.files.into_iter().map(|file| wire_file(file, &requests));
-        let next = page.next.map(|next| convert::page_token(next.at, next.image.as_bytes()));
+        let files = page.files.into_iter().map(|file| file_to_wire(file, &requests));
+        let next = page.next.map(|next| convert::encode_page_token(next.at, next.image.as_bytes()));
         Ok(Response::new(v1::ListFilesResponse {
-            as_of: convert::as_of(&reading, requests.node()),
-            files: files.collect::<Checked<_>>().map_err(to_status)?,
+            as_of: convert::position_to_wire(&position, requests.node()),
+            files: files.collect::<ApiResult<_>>().map_err(to_status)?,
             next_page_token: next.unwrap_or_default(),
         }))
     }

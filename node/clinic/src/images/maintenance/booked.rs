@@ -22,7 +22,7 @@ pub(super) fn uploads_of_booked_patients(
 ) -> Result<Vec<UploadId>, ViewFault> {
     let [start, end] =
         [-BEFORE_MS, AFTER_MS].map(|ms| ClusterTime::saturating_from_millis(now.millis().saturating_add(ms)));
-    let own = rows::served_unit(view, node)?;
+    let own = rows::declared_served_unit(view, node)?;
     let mut units = rows::units(view, None, PAGE_ROWS_MAX)?;
     units.sort_by_key(|(unit, _)| Some(*unit) != own);
     let (mut seen, mut found) = (BTreeSet::new(), Vec::new());
@@ -46,7 +46,8 @@ fn booked_patients(view: &dyn View, unit: UnitId, days: Interval) -> Result<Vec<
     let mut found = Vec::new();
     let mut after = None;
     while found.len() < BOOKINGS_MAX {
-        let page = rows::agenda(view, AgendaOwner::Unit(unit), days, AgendaFilter::Held, after, PAGE_ROWS_MAX)?;
+        let page =
+            rows::agenda_bookings(view, AgendaOwner::Unit(unit), days, AgendaFilter::Held, after, PAGE_ROWS_MAX)?;
         found.extend(page.iter().map(|(_, row)| row.patient));
         let Some((id, row)) = page.last().filter(|_| page.len() == PAGE_ROWS_MAX) else { break };
         after = Some(AgendaCursor { start: row.slot.interval.start, appointment: *id });

@@ -18,7 +18,7 @@ use crate::pipeline::{Consistency, Error};
 use plantao_node_rules::base::planted::{Bug, planted};
 use plantao_node_rules::clinic::images;
 use plantao_node_rules::clinic::images::{
-    ChunkEpoch, FinishGc, PART_CHUNKS_MAX, PutTombstones, UPLOAD_MS_MAX, may_unlink,
+    ChunkEpoch, FinishGc, PART_CHUNKS_MAX, PutTombstones, UPLOAD_MS_MAX, may_unlink_chunk,
 };
 use plantao_node_rules::rows::{PAGE_ROWS_MAX, StoreRef, TombstoneRow};
 use plantao_node_rules::{ChunkId, ClusterTime, Command, Outcome, View, ViewFault, rows};
@@ -55,7 +55,7 @@ struct EpochTimes(VecDeque<(u64, Instant)>);
 
 impl EpochTimes {
     /// Records that the state is at `epoch`. The caller must have read the epoch after `now`.
-    fn record(&mut self, epoch: u64, now: Instant) {
+    fn record_epoch(&mut self, epoch: u64, now: Instant) {
         match self.0.back_mut() {
             Some((latest, until)) if *latest == epoch => *until = now,
             _ => {
@@ -90,11 +90,11 @@ pub async fn collect_garbage(maintenance: ChunkMaintenance) {
     loop {
         let now = Instant::now();
         if let Ok(epoch) = images::gc_epoch(&**maintenance.chunks.state()) {
-            epochs.record(epoch, now);
+            epochs.record_epoch(epoch, now);
         }
         if now >= pass_at {
             pass_at = now + pass_every;
-            log_failure(unlink_due(&maintenance, &epochs).await);
+            log_failure(unlink_due_chunks(&maintenance, &epochs).await);
         }
         if now >= orphans_at {
             orphans_at = now + orphans_every;
@@ -104,8 +104,8 @@ pub async fn collect_garbage(maintenance: ChunkMaintenance) {
     }
 }
 
-fn log_failure(done: Result<(), Error>) {
-    match done {
+fn log_failure(result: Result<(), Error>) {
+    match result {
         // Nothing is deleted while the node is cut off or an election runs.
         Ok(()) | Err(Error::Unavailable { .. } | Error::Busy | Error::Unknown) => {}
         Err(error) => warn!(%error, "left-over chunks cannot be collected"),
@@ -148,32 +148,32 @@ fn due_tombstones(
     }
 }
 
-async fn unlink_due(maintenance: &ChunkMaintenance, epochs: &EpochTimes) -> Result<(), Error> {
+async fn unlink_due_chunks(maintenance: &ChunkMaintenance, epochs: &EpochTimes) -> Result<(), Error> {
     if rows::images_head(&**maintenance.chunks.state())?.tombstones == 0 {
         return Ok(());
     }
     let Some((own_store, store)) = registered_directory(maintenance).await? else { return Ok(()) };
-    let now = maintenance.requests.consensus().progress().time;
+    let now = maintenance.requests.consensus().applied_progress().time;
     let state = Arc::clone(maintenance.chunks.state());
-    let due_tombstones = due_tombstones(&*state, own_store, now, maintenance.options.delete_after)?;
+    let tombstones = due_tombstones(&*state, own_store, now, maintenance.options.delete_after)?;
     let mut finished = Vec::new();
-    for (chunk, row) in due_tombstones {
-        let what = ChunkEpoch { chunk, epoch: row.epoch };
-        if store.directory().held(&chunk).is_none() {
-            finished.push(what);
+    for (chunk, row) in tombstones {
+        let tombstone_id = ChunkEpoch { chunk, epoch: row.epoch };
+        if store.directory().stored(&chunk).is_none() {
+            finished.push(tombstone_id);
             continue;
         }
         let put_age_min = epochs.put_age_min(row.epoch, Instant::now());
         let consensus = maintenance.requests.consensus().clone();
         let has_leader = move || consensus.time_since_leader_contact().is_some_and(|age| age <= LEADER_CONTACT_MAX);
-        let unlink_guard = unlink_guard(what, put_age_min, Arc::clone(&state), has_leader);
+        let unlink_guard = unlink_guard(tombstone_id, put_age_min, Arc::clone(&state), has_leader);
         match store.remove(chunk, unlink_guard).await {
             Ok(RemovalOutcome::Removed { bytes }) => {
-                maintenance.counters.unlinked.fetch_add(1, Ordering::Relaxed);
+                maintenance.counters.unlinked_count.fetch_add(1, Ordering::Relaxed);
                 tracing::debug!(chunk = chunk_log_field(&chunk), bytes, epoch = row.epoch, "a chunk was unlinked");
-                finished.push(what);
+                finished.push(tombstone_id);
             }
-            Ok(RemovalOutcome::NotFound) => finished.push(what),
+            Ok(RemovalOutcome::NotFound) => finished.push(tombstone_id),
             Ok(RemovalOutcome::Kept) => {}
             Err(error) => {
                 warn!(error = format!("{:#}", anyhow::Error::new(error)), "a left-over chunk cannot be unlinked");
@@ -182,7 +182,7 @@ async fn unlink_due(maintenance: &ChunkMaintenance, epochs: &EpochTimes) -> Resu
     }
     for chunks in finished.chunks(PART_CHUNKS_MAX) {
         let command = Command::FinishGc(FinishGc { node: own_store.node, chunks: chunks.to_vec() });
-        if let Outcome::Rejected(rejection) = maintenance.propose(command).await? {
+        if let Outcome::Rejected(rejection) = maintenance.propose_as_node(command).await? {
             warn!(%rejection, "unlinked chunks were not taken note of");
         }
     }
@@ -194,7 +194,7 @@ async fn unlink_due(maintenance: &ChunkMaintenance, epochs: &EpochTimes) -> Resu
 
 /// Returns the final check before an unlink, which runs under the chunk's lock.
 fn unlink_guard<V: View + Send + Sync + ?Sized + 'static>(
-    what: ChunkEpoch,
+    tombstone_id: ChunkEpoch,
     put_age_min: Duration,
     state: Arc<V>,
     has_leader: impl FnOnce() -> bool + Send + 'static,
@@ -203,7 +203,7 @@ fn unlink_guard<V: View + Send + Sync + ?Sized + 'static>(
         // Each of the two checks protects a chunk that is referenced again, so the planted bug `NamedUnlinked` must disable both.
         let is_quiet =
             presence.time_since_receipt >= put_age_min || planted(Bug::EpochIgnored) || planted(Bug::NamedUnlinked);
-        has_leader() && is_quiet && may_unlink(&state, what).unwrap_or(false)
+        has_leader() && is_quiet && may_unlink_chunk(&state, tombstone_id).unwrap_or(false)
     }
 }
 
@@ -222,12 +222,12 @@ fn find_orphans(
         let Some(last) = page.last() else { return Ok(found) };
         after = Some(last.id);
         for held in &page {
-            if rows::is_referenced(view, held.id)? {
+            if rows::is_chunk_referenced(view, held.id)? {
                 continue;
             }
             let tombstone = rows::tombstone(view, held.id)?;
             let waits = tombstone.as_ref().is_some_and(|row| row.waiting.contains(&own_store));
-            let is_old = store.directory().written_at(&held.id).is_some_and(|at| at < written_before);
+            let is_old = store.directory().file_modified_at(&held.id).is_some_and(|at| at < written_before);
             if !waits && is_old {
                 found.push(ChunkEpoch { chunk: held.id, epoch: tombstone.map_or(0, |row| row.epoch) });
                 if found.len() >= ORPHANS_MAX {
@@ -246,10 +246,10 @@ async fn tombstone_orphans(maintenance: &ChunkMaintenance) -> Result<(), Error> 
     let state = Arc::clone(maintenance.chunks.state());
     // The scan can take a hundred thousand look-ups, so it must not run on a thread that serves requests.
     let looking = plantao_node_base::work::blocking(move || find_orphans(&*state, &store, own_store, written_before));
-    let find_orphans = looking.await.map_err(|_| Error::Unknown)??;
-    for chunks in find_orphans.chunks(PART_CHUNKS_MAX) {
+    let orphans = looking.await.map_err(|_| Error::Unknown)??;
+    for chunks in orphans.chunks(PART_CHUNKS_MAX) {
         let command = Command::PutTombstones(PutTombstones { node: own_store.node, chunks: chunks.to_vec() });
-        match maintenance.propose(command).await? {
+        match maintenance.propose_as_node(command).await? {
             Outcome::Rejected(rejection) => warn!(%rejection, "left-over chunks were not taken note of"),
             _ => info!(chunks = chunks.len(), "chunks that no image names are deleted after some days"),
         }

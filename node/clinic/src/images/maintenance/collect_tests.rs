@@ -1,26 +1,26 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
-use crate::images::maintenance::testing::{Rows, US, at, chunk, incarnation, patient, store, upload};
+use crate::images::maintenance::testing::{Rows, US, chunk, chunk_store, incarnation, patient, time_at, upload};
 use plantao_node_rules::NodeId;
 use plantao_node_rules::rows::{PartId, UploadState};
 
 const DAY: Duration = Duration::from_secs(86_400);
 
-fn us() -> StoreRef {
+fn own_store() -> StoreRef {
     StoreRef { node: US, incarnation: incarnation(1) }
 }
 
 #[test]
-fn put_age_limit_counts_from_the_last_sample_of_an_earlier_epoch() {
+fn minimum_chunk_age_for_unlink_counts_from_the_previous_gc_epoch() {
     let start = Instant::now();
     let second = |n| start + Duration::from_secs(n);
     let mut epochs = EpochTimes::default();
     assert_eq!(epochs.last_seen_before(3), None, "nothing is known of the time before the start");
-    epochs.record(2, second(0));
-    epochs.record(2, second(10));
-    epochs.record(4, second(11));
-    epochs.record(5, second(20));
+    epochs.record_epoch(2, second(0));
+    epochs.record_epoch(2, second(10));
+    epochs.record_epoch(4, second(11));
+    epochs.record_epoch(5, second(20));
     assert_eq!((epochs.last_seen_before(2), epochs.last_seen_before(3)), (None, Some(second(10))));
     assert_eq!(
         (epochs.last_seen_before(4), epochs.last_seen_before(5), epochs.last_seen_before(9)),
@@ -31,7 +31,7 @@ fn put_age_limit_counts_from_the_last_sample_of_an_earlier_epoch() {
     assert_eq!(epochs.put_age_min(2, second(100)), UPLOAD_TIME_MAX);
     assert_eq!(epochs.put_age_min(4, second(100_000_000)), UPLOAD_TIME_MAX, "no receipt counts for so long");
     for epoch in 6..20_000 {
-        epochs.record(epoch, second(epoch));
+        epochs.record_epoch(epoch, second(epoch));
     }
     assert_eq!(epochs.0.len(), EPOCHS_MAX);
 }
@@ -40,11 +40,11 @@ fn put_age_limit_counts_from_the_last_sample_of_an_earlier_epoch() {
 fn a_tombstone_is_due_after_its_delay_and_only_for_directories_it_waits_for() {
     let mut rows = Rows::default();
     let other = StoreRef { node: US, incarnation: incarnation(9) };
-    for (n, made, waiting) in [(1, 0, us()), (2, 86_400_000, us()), (3, 0, other)] {
-        rows.tombstone(chunk(n).0, 1, made, None, waiting);
+    for (n, made, waiting) in [(1, 0, own_store()), (2, 86_400_000, own_store()), (3, 0, other)] {
+        rows.add_tombstone(chunk(n).0, 1, made, None, waiting);
     }
     let due = |now| {
-        let found = due_tombstones(&rows.0, us(), at(now), DAY).unwrap();
+        let found = due_tombstones(&rows.0, own_store(), time_at(now), DAY).unwrap();
         found.into_iter().map(|(id, _)| id).collect::<Vec<_>>()
     };
     assert_eq!(due(86_399_999), []);
@@ -56,11 +56,11 @@ fn a_tombstone_is_due_after_its_delay_and_only_for_directories_it_waits_for() {
 #[tokio::test]
 async fn a_chunk_is_unlinked_only_if_every_precondition_holds() {
     let home = tempfile::tempdir().unwrap();
-    let store = store(home.path());
+    let store = chunk_store(home.path());
     let (id, bytes) = chunk(1);
     store.directory().put(id, &bytes).unwrap();
     let mut good = Rows::default();
-    good.tombstone(id, 5, 0, Some(patient(1)), us());
+    good.add_tombstone(id, 5, 0, Some(patient(1)), own_store());
     let what = ChunkEpoch { chunk: id, epoch: 5 };
     let try_with = async |rows: &Rows, quiet_min: Duration, is_led: bool| {
         let allows = unlink_guard(what, quiet_min, Arc::new(rows.0.clone()), move || is_led);
@@ -69,13 +69,13 @@ async fn a_chunk_is_unlinked_only_if_every_precondition_holds() {
     assert_eq!(try_with(&good, Duration::ZERO, false).await, RemovalOutcome::Kept, "cut off from the leader");
     assert_eq!(try_with(&good, DAY, true).await, RemovalOutcome::Kept, "it was put a moment ago");
     let mut later = good.clone();
-    later.tombstone(id, 6, 0, Some(patient(1)), us());
+    later.add_tombstone(id, 6, 0, Some(patient(1)), own_store());
     assert_eq!(try_with(&later, Duration::ZERO, true).await, RemovalOutcome::Kept, "another tombstone");
     let mut open = good.clone();
     open.upload(upload(3), patient(1), UploadState::Open, &[US]);
     assert_eq!(try_with(&open, Duration::ZERO, true).await, RemovalOutcome::Kept, "the patient has an open upload");
     let mut used = good.clone();
-    used.part(PartId { upload: upload(4), part: 0 }, &[id]);
+    used.add_part(PartId { upload: upload(4), part: 0 }, &[id]);
     assert_eq!(try_with(&used, Duration::ZERO, true).await, RemovalOutcome::Kept, "a part names it");
     assert_eq!(try_with(&Rows::default(), Duration::ZERO, true).await, RemovalOutcome::Kept, "no tombstone");
     assert_eq!(try_with(&good, Duration::ZERO, true).await, RemovalOutcome::Removed { bytes: 200 });
@@ -84,19 +84,19 @@ async fn a_chunk_is_unlinked_only_if_every_precondition_holds() {
 #[test]
 fn an_unreferenced_chunk_is_an_orphan_once_it_is_old_enough() {
     let home = tempfile::tempdir().unwrap();
-    let store = store(home.path());
+    let store = chunk_store(home.path());
     let mut rows = Rows::default();
     for n in 1..=5 {
         let (id, bytes) = chunk(n);
         store.directory().put(id, &bytes).unwrap();
     }
-    rows.image(1, 0, &[chunk(1).0], None);
-    rows.part(PartId { upload: upload(2), part: 0 }, &[chunk(2).0]);
+    rows.add_image(1, 0, &[chunk(1).0], None);
+    rows.add_part(PartId { upload: upload(2), part: 0 }, &[chunk(2).0]);
     // One tombstone waits for this directory. The other waits only for another node, because its chunk has since come back here.
-    rows.tombstone(chunk(3).0, 4, 0, None, us());
-    rows.tombstone(chunk(4).0, 4, 0, None, StoreRef { node: NodeId(2), incarnation: incarnation(2) });
-    let left_over = |before| find_orphans(&rows.0, &store, us(), before).unwrap();
-    assert!(left_over(at(0)).is_empty(), "an upload may still be under way");
+    rows.add_tombstone(chunk(3).0, 4, 0, None, own_store());
+    rows.add_tombstone(chunk(4).0, 4, 0, None, StoreRef { node: NodeId(2), incarnation: incarnation(2) });
+    let left_over = |before| find_orphans(&rows.0, &store, own_store(), before).unwrap();
+    assert!(left_over(time_at(0)).is_empty(), "an upload may still be under way");
     let mut expected = vec![ChunkEpoch { chunk: chunk(4).0, epoch: 4 }, ChunkEpoch { chunk: chunk(5).0, epoch: 0 }];
     expected.sort_by(|a, b| a.chunk.as_bytes().cmp(b.chunk.as_bytes()));
     assert_eq!(left_over(ClusterTime::MAX), expected);

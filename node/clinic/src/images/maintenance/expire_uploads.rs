@@ -37,23 +37,23 @@ pub async fn expire_uploads(maintenance: ChunkMaintenance) {
 }
 
 async fn expire_once(maintenance: &ChunkMaintenance) -> Result<(), Error> {
-    let progress = maintenance.requests.consensus().progress();
+    let progress = maintenance.requests.consensus().applied_progress();
     // The leader stamps the next entry with at least this time.
     let now = maintenance.requests.consensus().cluster_time();
     let state = maintenance.requests.state();
     if !rows::expired_uploads(&**state, now, 1)?.is_empty() {
-        maintenance.propose(Command::ExpireIntents(ExpireIntents)).await?;
+        maintenance.propose_as_node(Command::ExpireIntents(ExpireIntents)).await?;
         info!("uploads that nobody went on with were ended");
     } else if rows::images_head(&**state)?.tombstones > 0 {
         // Tombstones wait for days of cluster time, which stands still while nobody writes. This entry expires no upload and only
         // advances the time.
         let behind_ms = u64::try_from(now.millis().saturating_sub(progress.time.millis())).unwrap_or(0);
         if Duration::from_millis(behind_ms) >= STANDSTILL_MAX.min(maintenance.options.delete_after) {
-            maintenance.propose(Command::ExpireIntents(ExpireIntents)).await?;
+            maintenance.propose_as_node(Command::ExpireIntents(ExpireIntents)).await?;
         }
     }
     for (upload, part) in parts_to_drop(&**state)? {
-        match maintenance.propose(Command::DropPart(DropPart { upload, part })).await? {
+        match maintenance.propose_as_node(Command::DropPart(DropPart { upload, part })).await? {
             // Somebody began an upload for this patient meanwhile, so a later pass retries.
             Outcome::Rejected(Rejection::StillInUse | Rejection::Unknown { .. }) => {}
             Outcome::Rejected(rejection) => warn!(%rejection, "a part of an ended upload was not dropped"),
@@ -67,7 +67,7 @@ async fn expire_once(maintenance: &ChunkMaintenance) -> Result<(), Error> {
 fn parts_to_drop(view: &dyn View) -> Result<Vec<(UploadId, u32)>, ViewFault> {
     let mut found = Vec::new();
     for (upload, row) in rows::closed_uploads(view, CLOSED_MAX)? {
-        if rows::is_uploading(view, row.patient)? {
+        if rows::has_open_upload(view, row.patient)? {
             continue;
         }
         for (part, _) in rows::parts(view, upload, None, PAGE_ROWS_MAX)? {

@@ -44,28 +44,28 @@ pub(super) struct PeerBackoff(Arc<Mutex<BTreeMap<NodeId, (u32, Instant)>>>);
 
 impl PeerBackoff {
     fn is_backing_off(&self, node: NodeId, now: Instant) -> bool {
-        let failing = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        failing.get(&node).is_some_and(|(_, until)| now < *until)
+        let backoff_by_peer = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        backoff_by_peer.get(&node).is_some_and(|(_, until)| now < *until)
     }
 
     fn record_result(&self, node: NodeId, failed: bool, now: Instant) {
-        let mut failing = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut backoff_by_peer = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if failed {
-            let (times, until) = failing.entry(node).or_insert((0, now));
+            let (failures, until) = backoff_by_peer.entry(node).or_insert((0, now));
             // Concurrent fetches that fail together count as one failure.
             if now >= *until {
-                *until = now + backoff(*times, PAUSE_MIN, PAUSE_MAX);
-                *times = times.saturating_add(1);
+                *until = now + backoff(*failures, PAUSE_MIN, PAUSE_MAX);
+                *failures = failures.saturating_add(1);
             }
         } else {
-            failing.remove(&node);
+            backoff_by_peer.remove(&node);
         }
     }
 }
 
 /// Returns the backoff for a failure that follows `failures` earlier failures.
-pub(super) fn backoff(times: u32, first: Duration, longest: Duration) -> Duration {
-    first.saturating_mul(1_u32.checked_shl(times.min(16)).unwrap_or(u32::MAX)).min(longest)
+pub(super) fn backoff(failures: u32, first: Duration, longest: Duration) -> Duration {
+    first.saturating_mul(1_u32.checked_shl(failures.min(16)).unwrap_or(u32::MAX)).min(longest)
 }
 
 /// Where a chunk is to come from.
@@ -79,8 +79,8 @@ pub(super) enum ChunkSource {
 
 impl ChunkMaintenance {
     /// Chooses where to get a chunk from.
-    pub(super) fn choose_source(&self, failing: &PeerBackoff, id: ChunkId) -> Result<ChunkSource, FetchError> {
-        let here = self.chunks.store().and_then(|store| store.directory().held(&id));
+    pub(super) fn choose_source(&self, backoff_by_peer: &PeerBackoff, id: ChunkId) -> Result<ChunkSource, FetchError> {
+        let here = self.chunks.store().and_then(|store| store.directory().stored(&id));
         if here.is_some() {
             return Ok(ChunkSource::Local);
         }
@@ -88,8 +88,9 @@ impl ChunkMaintenance {
             wanted::candidate_holders(&**self.chunks.state(), self.chunks.node(), id)?.ok_or(FetchError::NotWanted)?;
         let now = Instant::now();
         let bandwidth = self.peers.bandwidth();
-        let minute = bandwidth.minute();
-        let mut usable: Vec<NodeId> = holders.into_iter().filter(|node| !failing.is_backing_off(*node, now)).collect();
+        let minute = bandwidth.minute_of_day();
+        let mut usable: Vec<NodeId> =
+            holders.into_iter().filter(|node| !backoff_by_peer.is_backing_off(*node, now)).collect();
         // Unreachable nodes, and nodes whose link has a zero cap at this hour, come last. The sort is stable.
         usable.sort_by_key(|node| {
             (bandwidth.calendar(*node).cap(minute) == BandwidthCap::Bits(0), !self.peers.is_reachable(*node))
@@ -101,20 +102,20 @@ impl ChunkMaintenance {
     /// Obtains one chunk for the local directory. A transfer from another node waits for its turn on that link.
     pub(super) async fn obtain_chunk(
         &self,
-        failing: &PeerBackoff,
+        backoff_by_peer: &PeerBackoff,
         chunk: QueuedChunk,
-        choose_source: ChunkSource,
+        source: ChunkSource,
     ) -> Result<ChunkReceipt, FetchError> {
         let QueuedChunk { id, bytes, lane, taken_at } = chunk;
-        let others = match choose_source {
+        let others = match source {
             ChunkSource::Peers { nodes, .. } => nodes,
             ChunkSource::Local => {
-                let (good, receipt) = self.chunks.verify(&[id]).await.map_err(FetchError::Store)?;
+                let (good, receipt) = self.chunks.verify_chunks(&[id]).await.map_err(FetchError::Store)?;
                 if good == [true] {
                     return Ok(receipt);
                 }
                 // The local copy was bad or gone, and the directory now knows that it is missing.
-                match self.choose_source(failing, id)? {
+                match self.choose_source(backoff_by_peer, id)? {
                     ChunkSource::Peers { nodes, .. } => nodes,
                     ChunkSource::Local => return Err(FetchError::NoAnswer),
                 }
@@ -127,7 +128,7 @@ impl ChunkMaintenance {
             drop(pass);
             match fetched {
                 Ok(sealed) => {
-                    failing.record_result(node, false, Instant::now());
+                    backoff_by_peer.record_result(node, false, Instant::now());
                     let length = sealed.len() as u64;
                     let receipt = self.chunks.put(id, sealed, None).await.map_err(FetchError::Store)?;
                     self.counters.fetched.fetch_add(1, Ordering::Relaxed);
@@ -138,7 +139,7 @@ impl ChunkMaintenance {
                 Err(PeerError::Refused { refusal: ChunkRefusal::Missing, .. } | PeerError::DigestMismatch { .. }) => {
                     answered = true;
                 }
-                Err(_) => failing.record_result(node, true, Instant::now()),
+                Err(_) => backoff_by_peer.record_result(node, true, Instant::now()),
             }
         }
         Err(if answered { FetchError::NoCopy } else { FetchError::NoAnswer })
@@ -151,20 +152,20 @@ mod tests {
 
     #[test]
     fn backoff_of_a_failing_node_grows_and_is_bounded() {
-        let (failing, node, start) = (PeerBackoff::default(), NodeId(2), Instant::now());
-        assert!(!failing.is_backing_off(node, start));
-        for (times, seconds) in [(0, 1), (1, 2), (2, 4), (6, 60), (40, 60)] {
-            assert_eq!(backoff(times, PAUSE_MIN, PAUSE_MAX), Duration::from_secs(seconds));
+        let (backoff_by_peer, node, start) = (PeerBackoff::default(), NodeId(2), Instant::now());
+        assert!(!backoff_by_peer.is_backing_off(node, start));
+        for (failures, seconds) in [(0, 1), (1, 2), (2, 4), (6, 60), (40, 60)] {
+            assert_eq!(backoff(failures, PAUSE_MIN, PAUSE_MAX), Duration::from_secs(seconds));
         }
-        failing.record_result(node, true, start);
-        failing.record_result(node, true, start);
-        assert!(!failing.is_backing_off(node, start + Duration::from_secs(1)), "two failures at once are one");
+        backoff_by_peer.record_result(node, true, start);
+        backoff_by_peer.record_result(node, true, start);
+        assert!(!backoff_by_peer.is_backing_off(node, start + Duration::from_secs(1)), "two failures at once are one");
         let start = start + Duration::from_secs(1);
-        failing.record_result(node, true, start);
-        assert!(failing.is_backing_off(node, start + Duration::from_millis(1_900)));
-        assert!(!failing.is_backing_off(node, start + Duration::from_secs(2)));
-        assert!(!failing.is_backing_off(NodeId(3), start));
-        failing.record_result(node, false, start);
-        assert!(!failing.is_backing_off(node, start));
+        backoff_by_peer.record_result(node, true, start);
+        assert!(backoff_by_peer.is_backing_off(node, start + Duration::from_millis(1_900)));
+        assert!(!backoff_by_peer.is_backing_off(node, start + Duration::from_secs(2)));
+        assert!(!backoff_by_peer.is_backing_off(NodeId(3), start));
+        backoff_by_peer.record_result(node, false, start);
+        assert!(!backoff_by_peer.is_backing_off(node, start));
     }
 }

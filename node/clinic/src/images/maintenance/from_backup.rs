@@ -63,7 +63,7 @@ impl ChunkMaintenance {
                 || CopyCounts::read_for(view, &holders, id)?.nodes.iter().all(|one| *one == node)
             {
                 let entries = rows::parts(view, id, None, PAGE_ROWS_MAX)?.into_iter().flat_map(|(_, part)| part.chunks);
-                let missing = entries.filter(|entry| directory.held(&entry.chunk).is_none());
+                let missing = entries.filter(|entry| directory.stored(&entry.chunk).is_none());
                 chunks.extend(missing.map(|entry| (entry.chunk, entry.stored_bytes)));
             }
             if chunks.len() >= PAGE_CHUNKS {
@@ -84,7 +84,7 @@ impl ChunkMaintenance {
     /// # Errors
     /// The chunk directory does not accept the chunk.
     pub async fn store_chunk_from_backup(&self, id: ChunkId, sealed: Bytes) -> Result<bool, Error> {
-        if !rows::is_referenced(self.requests.view(), id)? {
+        if !rows::is_chunk_referenced(self.requests.view(), id)? {
             return Ok(true);
         }
         match self.chunks.put(id, sealed, None).await {

@@ -35,10 +35,10 @@ pub use expire_uploads::expire_uploads;
 pub use from_backup::{MissingChunks, MissingCursor};
 pub use rebalance::rebalance_images;
 pub use reliance::{FilesAtRisk, UnverifiedCopies};
-pub use repair::repair;
-pub use report::{DirectoryState, ImagesReport, NodeCopies};
+pub use repair::run_repair;
+pub use report::{DirectoryFigures, ImagesReport, NodeCopies};
 pub use repositories::maintain_repositories;
-pub use scrubbing::scrub;
+pub use scrubbing::run_scrub;
 
 use super::{ChunkPeers, LocalChunks};
 use crate::pipeline::{Error, Requests, propose_as_node};
@@ -75,9 +75,9 @@ pub struct MaintenanceOptions {
 pub struct MaintenanceCounters {
     fetched: AtomicU64,
     fetched_bytes: AtomicU64,
-    receipts: AtomicU64,
-    without_source: AtomicU64,
-    unlinked: AtomicU64,
+    receipt_count: AtomicU64,
+    sourceless_chunk_count: AtomicU64,
+    unlinked_count: AtomicU64,
     bad_at: Mutex<Option<Instant>>,
 }
 
@@ -88,13 +88,13 @@ impl MaintenanceCounters {
     }
 
     /// The number of receipts that repair has issued for parts.
-    pub fn receipts(&self) -> u64 {
-        self.receipts.load(Ordering::Relaxed)
+    pub fn receipt_count(&self) -> u64 {
+        self.receipt_count.load(Ordering::Relaxed)
     }
 
     /// The number of missing chunks that no node could supply at the last attempt.
-    pub fn without_source(&self) -> u64 {
-        self.without_source.load(Ordering::Relaxed)
+    pub fn sourceless_chunk_count(&self) -> u64 {
+        self.sourceless_chunk_count.load(Ordering::Relaxed)
     }
 
     /// Whether a bad copy was found within the last day.
@@ -108,8 +108,8 @@ impl MaintenanceCounters {
     }
 
     /// Chunks that were unlinked under tombstones.
-    pub fn unlinked(&self) -> u64 {
-        self.unlinked.load(Ordering::Relaxed)
+    pub fn unlinked_count(&self) -> u64 {
+        self.unlinked_count.load(Ordering::Relaxed)
     }
 }
 
@@ -144,7 +144,7 @@ impl ChunkMaintenance {
         &self.chunks
     }
 
-    async fn propose(&self, command: Command) -> Result<Outcome, Error> {
+    async fn propose_as_node(&self, command: Command) -> Result<Outcome, Error> {
         propose_as_node(&self.requests, &self.identity, command).await.map(|written| written.outcome)
     }
 }

@@ -49,17 +49,17 @@ async fn rebalance_once(
     settled: Option<&BTreeSet<NodeId>>,
 ) -> Result<Option<BTreeSet<NodeId>>, Error> {
     let state = Arc::clone(maintenance.requests.state());
-    let live: BTreeSet<NodeId> = ChunkHolders::read_staying(&*state)?.0.into_keys().collect();
+    let live: BTreeSet<NodeId> = ChunkHolders::read_non_leaving(&*state)?.0.into_keys().collect();
     if settled == Some(&live) {
         return Ok(Some(live));
     }
     // The scan reads every image, so it must not run on a thread that serves requests.
-    let walk = plantao_node_base::work::blocking(move || under_replicated(&*state, PLACED_MAX));
+    let walk = plantao_node_base::work::blocking(move || find_under_replicated(&*state, PLACED_MAX));
     let found = walk.await.map_err(|_| Error::Unknown)??;
     let mut placed = 0;
     for (upload, placement) in &found {
         let command = Command::RePlace(RePlace { upload: *upload, placement: placement.clone() });
-        match maintenance.propose(command).await? {
+        match maintenance.propose_as_node(command).await? {
             Outcome::Rejected(rejection) => warn!(%rejection, "an image keeps too few places"),
             _ => placed += 1,
         }
@@ -71,8 +71,8 @@ async fn rebalance_once(
 }
 
 /// Returns up to `limit` images that are placed on fewer nodes than possible, each with its new placement.
-fn under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Vec<NodeId>)>, ViewFault> {
-    let holders = ChunkHolders::read_staying(view)?.0;
+fn find_under_replicated(view: &dyn View, limit: usize) -> Result<Vec<(UploadId, Vec<NodeId>)>, ViewFault> {
+    let holders = ChunkHolders::read_non_leaving(view)?.0;
     let most = usize::try_from(COPIES_WANTED).unwrap_or(usize::MAX).min(holders.len());
     let has_off_site = holders.values().any(|holder| holder.off_site);
     let sites_of = |holders: &[&ChunkHolder]| BTreeSet::from_iter(holders.iter().map(|holder| &holder.site)).len();
@@ -111,19 +111,19 @@ mod tests {
     #[test]
     fn an_image_placed_before_a_node_joined_is_under_replicated_until_placed_there() {
         let mut rows = Rows::default();
-        rows.holder(1, "centro", true, incarnation(1));
-        rows.holder(2, "jardins", true, incarnation(2));
-        rows.committed(1, &[NodeId(1), NodeId(2)]);
-        rows.committed(2, &[NodeId(1), NodeId(2)]);
-        assert_eq!(under_replicated(&rows.0, 9).unwrap(), []);
-        rows.holder(3, "cofre", false, incarnation(3));
-        let found = under_replicated(&rows.0, 9).unwrap();
+        rows.add_holder(1, "centro", true, incarnation(1));
+        rows.add_holder(2, "jardins", true, incarnation(2));
+        rows.add_committed_image(1, &[NodeId(1), NodeId(2)]);
+        rows.add_committed_image(2, &[NodeId(1), NodeId(2)]);
+        assert_eq!(find_under_replicated(&rows.0, 9).unwrap(), []);
+        rows.add_holder(3, "cofre", false, incarnation(3));
+        let found = find_under_replicated(&rows.0, 9).unwrap();
         assert_eq!(found.len(), 2);
         let all = vec![NodeId(1), NodeId(2), NodeId(3)];
         assert!(found.iter().all(|(_, placement)| *placement == all), "{found:?}");
-        assert_eq!(under_replicated(&rows.0, 1).unwrap().len(), 1);
-        rows.committed(1, &all);
-        rows.committed(2, &all);
-        assert_eq!(under_replicated(&rows.0, 9).unwrap(), []);
+        assert_eq!(find_under_replicated(&rows.0, 1).unwrap().len(), 1);
+        rows.add_committed_image(1, &all);
+        rows.add_committed_image(2, &all);
+        assert_eq!(find_under_replicated(&rows.0, 9).unwrap(), []);
     }
 }

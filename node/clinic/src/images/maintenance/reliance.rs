@@ -42,7 +42,7 @@ impl ChunkMaintenance {
         let has_directory = async |node: NodeId| {
             let is_there = match node == self.chunks.node() {
                 true => self.chunks.store().is_some(),
-                false => self.peers.have(node, &[]).await.is_ok(),
+                false => self.peers.stored_sizes(node, &[]).await.is_ok(),
             };
             is_there.then_some(node)
         };
@@ -58,8 +58,8 @@ impl ChunkMaintenance {
         let mut is_good = true;
         for batch in chunks.chunks(CHALLENGE_CHUNKS_MAX) {
             let answers = match node == self.chunks.node() {
-                true => self.chunks.verify(batch).await.ok().map(|(good, _)| good),
-                false => self.peers.verify(node, batch).await.ok().map(|(good, _)| good),
+                true => self.chunks.verify_chunks(batch).await.ok().map(|(good, _)| good),
+                false => self.peers.verify_chunks(node, batch).await.ok().map(|(good, _)| good),
             };
             let Some(answers) = answers else { return false };
             is_good &= !answers.contains(&false);
@@ -73,13 +73,13 @@ fn count_files_at_risk(
     nodes: &BTreeSet<NodeId>,
     answering: &BTreeSet<NodeId>,
 ) -> Result<(FilesAtRisk, UnverifiedCopies), ViewFault> {
-    let mut sites = layout::staying_sites(view)?;
+    let mut sites = layout::sites_of_staying_members(view)?;
     sites.retain(|node, _| !nodes.contains(node));
     let has_one_site = BTreeSet::from_iter(sites.values()).len() < SITES_MIN as usize;
     let with = ChunkHolders::read(view)?.filtered(|node| nodes.contains(node) || answering.contains(node));
     let without = with.filtered(|node| !nodes.contains(node));
     let staying = without.filtered(|node| sites.contains_key(node));
-    let backlogs = backlogs(view, &staying)?;
+    let backlogs = missing_files_by_node(view, &staying)?;
 
     let mut files_at_risk = FilesAtRisk::default();
     let mut unverified = UnverifiedCopies::new();
@@ -110,7 +110,10 @@ fn count_files_at_risk(
 }
 
 /// The files that are placed on each node and lack a receipt of its directory.
-fn backlogs(view: &dyn View, holders: &ChunkHolders) -> Result<BTreeMap<NodeId, BTreeSet<UploadId>>, ViewFault> {
+fn missing_files_by_node(
+    view: &dyn View,
+    holders: &ChunkHolders,
+) -> Result<BTreeMap<NodeId, BTreeSet<UploadId>>, ViewFault> {
     let mut backlogs = BTreeMap::new();
     for (node, holder) in &holders.0 {
         let backlog: &mut BTreeSet<UploadId> = backlogs.entry(*node).or_default();

@@ -10,11 +10,11 @@
 //! one incarnation, and the smallest deletion epoch that was read before any of its chunks was verified.
 
 use super::fetch::{ChunkSource, FetchError, PeerBackoff, backoff};
-use super::wanted::{self, CompareError, ListingBudget, WantedPart};
+use super::wanted::{self, CompareError, ListingBudget, MissingPart};
 use super::{ChunkMaintenance, booked, chunk_log_field};
 use crate::images::ChunkReceipt;
 use crate::pipeline::Error;
-use plantao_node_base::work::blocking_in;
+use plantao_node_base::work::spawn_blocking_in_set;
 use plantao_node_rules::clinic::images::{PutReceipts, RECEIPTS_MAX, Receipt};
 use plantao_node_rules::rows::{ChunkTotals, PartId, StoreRow};
 use plantao_node_rules::{ChunkId, ClusterTime, Command, Outcome, PartDigest, StoreIncarnation, ViewFault, rows};
@@ -62,31 +62,31 @@ const COMPARE_RETRY: Duration = Duration::from_secs(30);
 const COMPARISON_TTL: Duration = Duration::from_secs(24 * 3_600);
 
 /// A part that is being completed.
-struct PartWork {
+struct PartProgress {
     digest: PartDigest,
     remaining: BTreeSet<ChunkId>,
     incarnation: Option<StoreIncarnation>,
     epoch: u64,
 }
 
-enum RepairResult {
+enum RepairJobResult {
     Fetched {
         chunk: QueuedChunk,
         result: Result<ChunkReceipt, FetchError>,
         is_capped: bool,
     },
     Proposed(Vec<Receipt>, Result<Outcome, Error>),
-    Listed(Result<Vec<WantedPart>, ViewFault>),
+    Listed(Result<Vec<MissingPart>, ViewFault>),
     /// The lost chunks, with the directory's `departures` counter at the start of the comparison. The counter is `None` if the
     /// previous result was still valid or the comparison failed.
     Compared(Option<u64>, Result<Vec<(ChunkId, u32)>, CompareError>),
 }
 
-struct Repair {
+struct RepairTask {
     maintenance: ChunkMaintenance,
     registered: StoreIncarnation,
     lanes: TransferQueue,
-    parts: BTreeMap<PartId, PartWork>,
+    parts: BTreeMap<PartId, PartProgress>,
     /// The parts that wait for each chunk. No part waits for a chunk that had a receipt and was lost.
     parts_of: BTreeMap<ChunkId, BTreeSet<PartId>>,
     in_flight: BTreeSet<ChunkId>,
@@ -105,24 +105,24 @@ struct Repair {
     bad_seen: u64,
     /// Chunks that no node had at the last attempt.
     without_source: BTreeSet<ChunkId>,
-    jobs: JoinSet<RepairResult>,
+    jobs: JoinSet<RepairJobResult>,
 }
 
 /// Runs repair until the node stops. `findings` are bad copies that the scrub has set aside.
-pub async fn repair(maintenance: ChunkMaintenance, findings: &mut mpsc::Receiver<(ChunkId, ChunkFault)>) {
+pub async fn run_repair(maintenance: ChunkMaintenance, findings: &mut mpsc::Receiver<(ChunkId, ChunkFault)>) {
     let mut bad_seen = 0;
     loop {
         // Repair waits until the chunk directory is registered, which another task does.
         match maintenance.chunks.registered_incarnation() {
             Ok(Some(registered)) => {
-                bad_seen = Repair::new(maintenance.clone(), registered, bad_seen).run(findings).await;
+                bad_seen = RepairTask::new(maintenance.clone(), registered, bad_seen).run(findings).await;
             }
             Ok(None) | Err(_) => tokio::time::sleep(CHECK_INTERVAL).await,
         }
     }
 }
 
-impl Repair {
+impl RepairTask {
     fn new(maintenance: ChunkMaintenance, registered: StoreIncarnation, bad_seen: u64) -> Self {
         Self {
             maintenance,
@@ -165,8 +165,8 @@ impl Repair {
             self.start_jobs();
             self.send_receipts();
             tokio::select! {
-                Some(done) = self.jobs.join_next(), if !self.jobs.is_empty() => match done {
-                    Ok(done) => self.handle_result(done),
+                Some(result) = self.jobs.join_next(), if !self.jobs.is_empty() => match result {
+                    Ok(result) => self.handle_result(result),
                     // A job panicked, and the runtime has logged it. Repair starts over, because the rows show what is missing.
                     Err(_) => return self.bad_seen,
                 },
@@ -182,10 +182,11 @@ impl Repair {
         let Ok(Some(store)) = rows::live_store(&**state, self.maintenance.chunks.node()) else { return };
         let is_moved =
             self.listed.is_none_or(|(expected, at)| expected != store.expected || now >= at + RELIST_INTERVAL);
-        if store.expected != store.received && !self.listing && is_moved && self.queued_chunks() < WAITING_MAX / 2 {
+        if store.expected != store.received && !self.listing && is_moved && self.queued_chunk_count() < WAITING_MAX / 2
+        {
             self.start_listing(&store, now);
         }
-        let bad: u64 = self.maintenance.chunks.store().map_or(0, |store| store.directory().bad_count());
+        let bad: u64 = self.maintenance.chunks.store().map_or(0, |store| store.directory().bad_copy_count());
         if bad != self.bad_seen {
             // Another node serves the reader that found the bad copy. This node now lacks the chunk.
             self.bad_seen = bad;
@@ -197,7 +198,7 @@ impl Repair {
         }
     }
 
-    fn queued_chunks(&self) -> usize {
+    fn queued_chunk_count(&self) -> usize {
         let queued_chunks: u64 = self.lanes.backlog().chunks.iter().sum();
         usize::try_from(queued_chunks).unwrap_or(usize::MAX)
     }
@@ -209,14 +210,14 @@ impl Repair {
         if self.backoffs.len() > BACKOFF_PARTS_MAX {
             self.backoffs.clear();
         }
-        let resting = self.backoffs.iter().filter(|(_, (_, until))| now < *until).map(|(of, _)| *of);
+        let resting = self.backoffs.iter().filter(|(_, (_, until))| now < *until).map(|(part_id, _)| *part_id);
         let mut skip: BTreeSet<PartId> = resting.chain(self.parts.keys().copied()).collect();
         let state = Arc::clone(self.maintenance.chunks.state());
         let node = self.maintenance.chunks.node();
         let registered = self.registered;
         // Cluster time stands still while it is ahead of the clock, so the grace period would never end.
         let consensus = self.maintenance.requests.consensus();
-        let before = consensus.cluster_time().millis().saturating_add(if consensus.time_ahead().is_some() {
+        let before = consensus.cluster_time().millis().saturating_add(if consensus.cluster_time_ahead().is_some() {
             1
         } else {
             -GRACE_MS
@@ -225,12 +226,12 @@ impl Repair {
             usize::try_from(self.lanes.backlog().chunks[TransferPriority::Backup as usize]).unwrap_or(usize::MAX);
         let is_far_behind = store.expected.minus(store.received).chunks > FEW_CHUNKS;
         let mut room = ListingBudget {
-            images: WAITING_MAX.saturating_sub(self.queued_chunks()),
+            images: WAITING_MAX.saturating_sub(self.queued_chunk_count()),
             backups: if self.has_room_for_backups() { BACKUPS_WAITING_MAX.saturating_sub(backups) } else { 0 },
         };
-        blocking_in(&mut self.jobs, move || {
+        spawn_blocking_in_set(&mut self.jobs, move || {
             let before = ClusterTime::saturating_from_millis(before);
-            let mut start_listing = || {
+            let mut listing = || {
                 let booked =
                     if is_far_behind { booked::uploads_of_booked_patients(&*state, node, before)? } else { Vec::new() };
                 let mut parts = wanted::parts_without_receipt_of(
@@ -243,12 +244,12 @@ impl Repair {
                 parts.extend(wanted::parts_without_receipt(&*state, (node, registered), before, &skip, room)?);
                 Ok(parts)
             };
-            RepairResult::Listed(start_listing())
+            RepairJobResult::Listed(listing())
         });
     }
 
     fn has_room_for_backups(&self) -> bool {
-        self.maintenance.chunks.has_free(self.maintenance.options.backup_free_bytes_min)
+        self.maintenance.chunks.has_free_bytes(self.maintenance.options.backup_free_bytes_min)
     }
 
     fn start_comparison(&mut self, now: Instant) {
@@ -259,33 +260,33 @@ impl Repair {
         let node = self.maintenance.chunks.node();
         let registered = self.registered;
         let known = self.compared.filter(|(_, until)| now < *until).map(|(departures, _)| departures);
-        blocking_in(&mut self.jobs, move || {
+        spawn_blocking_in_set(&mut self.jobs, move || {
             if let Err(error) =
-                (0..=u8::MAX).try_for_each(|partition| store.directory().forget_vanished(partition).map(drop))
+                (0..=u8::MAX).try_for_each(|partition| store.directory().forget_vanished_files(partition).map(drop))
             {
-                return RepairResult::Compared(None, Err(CompareError::Names(error)));
+                return RepairJobResult::Compared(None, Err(CompareError::Names(error)));
             }
             let departures = store.directory().removal_count();
             let mut lost = Vec::new();
             if known == Some(departures) {
-                return RepairResult::Compared(None, Ok(lost));
+                return RepairJobResult::Compared(None, Ok(lost));
             }
             for partition in 0..=u8::MAX {
                 match wanted::lost_chunks(&*state, store.directory(), node, registered, partition) {
                     Ok(enqueue_bad_copy) => lost.extend(enqueue_bad_copy),
-                    Err(error) => return RepairResult::Compared(None, Err(error)),
+                    Err(error) => return RepairJobResult::Compared(None, Err(error)),
                 }
                 if lost.len() >= WAITING_MAX {
                     break;
                 }
             }
-            RepairResult::Compared(Some(departures), Ok(lost))
+            RepairJobResult::Compared(Some(departures), Ok(lost))
         });
     }
 
     /// Queues all chunks of a part.
-    fn enqueue_part(&mut self, part: WantedPart) {
-        let WantedPart { of, committed_at, row, is_backup, is_booked } = part;
+    fn enqueue_part(&mut self, part: MissingPart) {
+        let MissingPart { of: part_id, committed_at, row, is_backup, is_booked } = part;
         // Chunks of equal time keep the order of the listing.
         let taken_at = if is_booked { ClusterTime::MAX } else { committed_at };
         let age = self.maintenance.requests.consensus().cluster_time().millis().saturating_sub(taken_at.millis());
@@ -298,9 +299,9 @@ impl Repair {
         self.listed = self.listed.filter(|_| !is_backup);
         let sizes: BTreeMap<ChunkId, u32> = row.chunks.iter().map(|entry| (entry.chunk, entry.stored_bytes)).collect();
         let remaining = sizes.keys().copied().collect();
-        self.parts.insert(of, PartWork { digest: row.digest, remaining, incarnation: None, epoch: u64::MAX });
+        self.parts.insert(part_id, PartProgress { digest: row.digest, remaining, incarnation: None, epoch: u64::MAX });
         for (id, bytes) in sizes {
-            self.parts_of.entry(id).or_default().insert(of);
+            self.parts_of.entry(id).or_default().insert(part_id);
             if !self.in_flight.contains(&id) {
                 self.enqueue_chunk(QueuedChunk { id, bytes, lane, taken_at });
             }
@@ -310,8 +311,8 @@ impl Repair {
     fn enqueue_chunk(&mut self, chunk: QueuedChunk) {
         if let Some(QueuedChunk { id, .. }) = self.lanes.push(chunk) {
             // The full queue evicted its oldest chunk. A later listing finds its parts again; their other chunks stay queued.
-            for of in self.parts_of.remove(&id).unwrap_or_default() {
-                self.parts.remove(&of);
+            for part_id in self.parts_of.remove(&id).unwrap_or_default() {
+                self.parts.remove(&part_id);
             }
         }
     }
@@ -321,7 +322,7 @@ impl Repair {
         let state = self.maintenance.chunks.state();
         let node = self.maintenance.chunks.node();
         // A chunk is not fetched if no image refers to it, or if an open upload will send it again anyway.
-        if wanted::is_expected(&**state, node, id).unwrap_or(false) && !self.in_flight.contains(&id) {
+        if wanted::should_hold_chunk(&**state, node, id).unwrap_or(false) && !self.in_flight.contains(&id) {
             self.enqueue_urgent(id, 1 << 20);
         }
     }
@@ -338,13 +339,13 @@ impl Repair {
         while self.in_flight.len() < IN_FLIGHT_MAX && held_back.len() < SKIPPED_MAX {
             let Some(chunk) = self.lanes.pop() else { break };
             if chunk.lane == TransferPriority::Backup && !self.has_room_for_backups() {
-                self.on_fetched(chunk, Err(FetchError::NotWanted));
+                self.on_chunk_fetched(chunk, Err(FetchError::NotWanted));
                 continue;
             }
             let source = match self.maintenance.choose_source(&self.failing, chunk.id) {
                 Ok(source) => source,
                 Err(error) => {
-                    self.on_fetched(chunk, Err(error));
+                    self.on_chunk_fetched(chunk, Err(error));
                     continue;
                 }
             };
@@ -358,8 +359,8 @@ impl Repair {
             self.in_flight.insert(chunk.id);
             let (maintenance, failing) = (self.maintenance.clone(), self.failing.clone());
             self.jobs.spawn(async move {
-                let on_fetched = maintenance.obtain_chunk(&failing, chunk, source).await;
-                RepairResult::Fetched { chunk, result: on_fetched, is_capped }
+                let fetch_result = maintenance.obtain_chunk(&failing, chunk, source).await;
+                RepairJobResult::Fetched { chunk, result: fetch_result, is_capped }
             });
         }
         for chunk in held_back {
@@ -367,23 +368,23 @@ impl Repair {
         }
     }
 
-    fn handle_result(&mut self, done: RepairResult) {
-        match done {
-            RepairResult::Fetched { chunk, result: on_fetched, is_capped } => {
+    fn handle_result(&mut self, result: RepairJobResult) {
+        match result {
+            RepairJobResult::Fetched { chunk, result: on_fetched, is_capped } => {
                 self.in_flight.remove(&chunk.id);
                 if is_capped {
                     self.capped_in_flight = false;
                 }
-                self.on_fetched(chunk, on_fetched);
+                self.on_chunk_fetched(chunk, on_fetched);
             }
-            RepairResult::Proposed(receipts, on_proposed) => self.on_proposed(receipts, on_proposed),
-            RepairResult::Listed(listed) => {
+            RepairJobResult::Proposed(receipts, proposal) => self.on_receipts_proposed(receipts, proposal),
+            RepairJobResult::Listed(listed) => {
                 self.listing = false;
                 for part in listed.unwrap_or_default() {
                     self.enqueue_part(part);
                 }
             }
-            RepairResult::Compared(departures, compared) => {
+            RepairJobResult::Compared(departures, compared) => {
                 self.comparing = false;
                 if let Some(departures) = departures {
                     let is_whole = compared.as_ref().is_ok_and(Vec::is_empty);
@@ -395,7 +396,7 @@ impl Repair {
                             warn!(chunks = lost.len(), "chunks are gone from the chunk directory; they are fetched");
                         }
                         self.without_source.retain(|id| lost.iter().any(|(lost, _)| lost == id));
-                        self.publish_without_source();
+                        self.publish_sourceless_count();
                         for (id, bytes) in lost {
                             self.enqueue_urgent(id, bytes);
                         }
@@ -409,26 +410,26 @@ impl Repair {
         }
     }
 
-    fn publish_without_source(&self) {
-        self.maintenance.counters.without_source.store(self.without_source.len() as u64, Ordering::Relaxed);
+    fn publish_sourceless_count(&self) {
+        self.maintenance.counters.sourceless_chunk_count.store(self.without_source.len() as u64, Ordering::Relaxed);
     }
 
-    fn on_fetched(&mut self, chunk: QueuedChunk, on_fetched: Result<ChunkReceipt, FetchError>) {
+    fn on_chunk_fetched(&mut self, chunk: QueuedChunk, fetch_result: Result<ChunkReceipt, FetchError>) {
         let id = chunk.id;
         let queued_chunks = self.parts_of.remove(&id).unwrap_or_default();
-        match on_fetched {
+        match fetch_result {
             Ok(receipt) => {
                 self.without_source.remove(&id);
-                for of in queued_chunks {
-                    self.complete_chunk(of, id, receipt);
+                for part_id in queued_chunks {
+                    self.complete_chunk(part_id, id, receipt);
                 }
             }
             Err(error) => {
                 let is_lost = queued_chunks.is_empty();
-                for of in queued_chunks {
+                for part_id in queued_chunks {
                     // Back off once per part. If each of its chunks doubled the pause, one outage would cause the longest pause.
-                    if self.parts.remove(&of).is_some() {
-                        self.back_off(of);
+                    if self.parts.remove(&part_id).is_some() {
+                        self.back_off_part(part_id);
                     }
                 }
                 match error {
@@ -451,22 +452,22 @@ impl Repair {
                 }
             }
         }
-        self.publish_without_source();
+        self.publish_sourceless_count();
     }
 
-    fn back_off(&mut self, of: PartId) {
+    fn back_off_part(&mut self, part_id: PartId) {
         let now = Instant::now();
-        let (times, until) = self.backoffs.entry(of).or_insert((0, now));
+        let (times, until) = self.backoffs.entry(part_id).or_insert((0, now));
         *until = now + backoff(*times, RETRY_MIN, RETRY_MAX);
         *times = times.saturating_add(1);
     }
 
     /// Records that one more chunk of a part is stored, and queues the part's receipt after the last chunk.
-    fn complete_chunk(&mut self, of: PartId, id: ChunkId, receipt: ChunkReceipt) {
-        let Some(part) = self.parts.get_mut(&of) else { return };
+    fn complete_chunk(&mut self, part_id: PartId, id: ChunkId, receipt: ChunkReceipt) {
+        let Some(part) = self.parts.get_mut(&part_id) else { return };
         if part.incarnation.is_some_and(|incarnation| incarnation != receipt.incarnation) {
             // The directory was recreated between two chunks. A later listing finds the part again.
-            self.parts.remove(&of);
+            self.parts.remove(&part_id);
             return;
         }
         part.incarnation = Some(receipt.incarnation);
@@ -476,15 +477,15 @@ impl Repair {
             return;
         }
         let (digest, gc_epoch) = (part.digest, part.epoch);
-        self.parts.remove(&of);
+        self.parts.remove(&part_id);
         // The backoff keeps the part from being listed again before its receipt is committed and applied here.
-        self.back_off(of);
+        self.back_off_part(part_id);
         if self.receipts.is_empty() {
             self.receipts_since = Instant::now();
         }
         self.receipts.push(Receipt {
-            upload: of.upload,
-            part: of.part,
+            upload: part_id.upload,
+            part: part_id.part,
             node: self.maintenance.chunks.node(),
             incarnation: receipt.incarnation,
             digest,
@@ -505,25 +506,25 @@ impl Repair {
         let receipts: Vec<Receipt> = self.receipts.drain(..count).collect();
         let maintenance = self.maintenance.clone();
         self.jobs.spawn(async move {
-            let on_proposed =
-                maintenance.propose(Command::PutReceipts(PutReceipts { receipts: receipts.clone() })).await;
-            if on_proposed.is_err() {
+            let proposal =
+                maintenance.propose_as_node(Command::PutReceipts(PutReceipts { receipts: receipts.clone() })).await;
+            if proposal.is_err() {
                 // Most likely there is no leader, so pause before the retry.
                 tokio::time::sleep(CHECK_INTERVAL).await;
             }
-            RepairResult::Proposed(receipts, on_proposed)
+            RepairJobResult::Proposed(receipts, proposal)
         });
     }
 
-    fn on_proposed(&mut self, receipts: Vec<Receipt>, on_proposed: Result<Outcome, Error>) {
+    fn on_receipts_proposed(&mut self, receipts: Vec<Receipt>, proposal: Result<Outcome, Error>) {
         self.proposing = false;
-        match on_proposed {
+        match proposal {
             Ok(Outcome::Rejected(rejection)) => {
                 // The receipts were for a former directory or epoch. A later listing finds the parts and verifies them again.
                 info!(%rejection, receipts = receipts.len(), "receipts of repaired parts do not count");
             }
             Ok(_) => {
-                self.maintenance.counters.receipts.fetch_add(receipts.len() as u64, Ordering::Relaxed);
+                self.maintenance.counters.receipt_count.fetch_add(receipts.len() as u64, Ordering::Relaxed);
             }
             Err(error) => {
                 if !matches!(error, Error::Unavailable { .. } | Error::Busy | Error::Unknown) {

@@ -2,8 +2,8 @@
 //! its directory if the node answers at once.
 
 use super::ChunkMaintenance;
-use super::backlog::{Backlog, LinkRate, estimate_backlog};
-use crate::images::chunks::convert::HeldReport;
+use super::backlog::{ChunkBacklog, LinkRate, estimate_backlog};
+use crate::images::chunks::convert::ChunkInventory;
 use crate::pipeline::Error;
 use plantao_node_rules::rows::{ChunkTotals, ImagesHead, PAGE_ROWS_MAX};
 use plantao_node_rules::{NodeId, rows};
@@ -26,14 +26,14 @@ pub struct NodeCopies {
     /// The part of `expected` that has a receipt.
     pub received: ChunkTotals,
     /// The part of `expected` that has no receipt, and the time to fetch it, estimated from this node's view of the links.
-    pub backlog: Backlog,
+    pub backlog: ChunkBacklog,
     /// The node's own figures about its directory; `None` if it did not answer in time.
-    pub directory: Option<DirectoryState>,
+    pub directory: Option<DirectoryFigures>,
 }
 
 /// The figures that a node reports about its own chunk directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct DirectoryState {
+pub struct DirectoryFigures {
     pub chunks: u64,
     pub bytes: u64,
     /// Time since the least recently verified chunk was verified.
@@ -60,8 +60,8 @@ impl ChunkMaintenance {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub async fn report(&self) -> Result<ImagesReport, Error> {
-        let mut report = self.rows_report(|_| true)?;
+    pub async fn cluster_report(&self) -> Result<ImagesReport, Error> {
+        let mut report = self.report_from_rows(|_| true)?;
         // A hung node must not slow down the status of the others.
         let nodes = report
             .nodes
@@ -69,9 +69,9 @@ impl ChunkMaintenance {
             .map(|copies| copies.node)
             .filter(|node| self.requests.consensus().reachability().silent_for(node.0).is_none())
             .collect();
-        let mut query_directories = self.query_directories(nodes).await;
+        let mut directories = self.query_directories(nodes).await;
         for copies in &mut report.nodes {
-            copies.directory = query_directories.remove(&copies.node);
+            copies.directory = directories.remove(&copies.node);
         }
         Ok(report)
     }
@@ -80,11 +80,11 @@ impl ChunkMaintenance {
     ///
     /// # Errors
     /// The state cannot be read.
-    pub fn own_report(&self) -> Result<ImagesReport, Error> {
+    pub fn local_report(&self) -> Result<ImagesReport, Error> {
         let us = self.chunks.node();
-        let mut report = self.rows_report(|node| node == us)?;
+        let mut report = self.report_from_rows(|node| node == us)?;
         if let Some(own) = report.nodes.first_mut() {
-            own.directory = self.own_directory();
+            own.directory = self.local_directory_state();
         }
         Ok(report)
     }
@@ -94,11 +94,11 @@ impl ChunkMaintenance {
     /// # Errors
     /// The state cannot be read.
     pub fn time_to_next_site(&self) -> Result<Option<Duration>, Error> {
-        let behind = self.rows_report(|_| true)?.nodes.into_iter().filter(|node| node.backlog.amount.bytes > 0);
-        Ok(behind.filter_map(|node| node.backlog.time).min())
+        let behind = self.report_from_rows(|_| true)?.nodes.into_iter().filter(|node| node.backlog.amount.bytes > 0);
+        Ok(behind.filter_map(|node| node.backlog.estimated_time).min())
     }
 
-    fn rows_report(&self, wanted: impl Fn(NodeId) -> bool) -> Result<ImagesReport, Error> {
+    fn report_from_rows(&self, wanted: impl Fn(NodeId) -> bool) -> Result<ImagesReport, Error> {
         let state = &**self.chunks.state();
         let head = rows::images_head(state)?;
         let stores = plantao_node_rules::ops::members::rows::stores(state, None, PAGE_ROWS_MAX)?;
@@ -122,48 +122,48 @@ impl ChunkMaintenance {
                 medium: row.medium.clone(),
                 expected: row.expected,
                 received: row.received,
-                backlog: estimate_backlog(row, &over, bandwidth.minute()),
+                backlog: estimate_backlog(row, &over, bandwidth.minute_of_day()),
                 directory: None,
             }
         });
         let nodes = nodes.collect();
-        let without_source = self.counters.without_source();
+        let without_source = self.counters.sourceless_chunk_count();
         Ok(ImagesReport { head, nodes, has_directory: self.chunks.store().is_some(), without_source })
     }
 
     /// Returns the figures of this node's chunk directory.
-    pub fn own_directory(&self) -> Option<DirectoryState> {
+    pub fn local_directory_state(&self) -> Option<DirectoryFigures> {
         let counters = self.chunks.store()?.directory().stats();
         let now = self.requests.clock().now().millis();
-        let age = counters.held.oldest_check.map_or(0, |at| now.saturating_sub(at.millis()));
-        Some(DirectoryState {
-            chunks: counters.held.count,
-            bytes: counters.held.bytes,
+        let age = counters.stored.oldest_check.map_or(0, |at| now.saturating_sub(at.millis()));
+        Some(DirectoryFigures {
+            chunks: counters.stored.count,
+            bytes: counters.stored.bytes,
             oldest_check_age: Duration::from_millis(u64::try_from(age).unwrap_or(0)),
             bad: counters.bad.iter().sum(),
         })
     }
 
-    async fn query_directories(&self, nodes: Vec<NodeId>) -> BTreeMap<NodeId, DirectoryState> {
+    async fn query_directories(&self, nodes: Vec<NodeId>) -> BTreeMap<NodeId, DirectoryFigures> {
         let us = self.chunks.node();
         let mut asked = JoinSet::new();
         for node in nodes.into_iter().filter(|node| *node != us && self.peers.is_reachable(*node)) {
             let peers = self.peers.clone();
-            asked.spawn(async move { (node, timeout(ANSWER_TIME_MAX, peers.held(node)).await) });
+            asked.spawn(async move { (node, timeout(ANSWER_TIME_MAX, peers.fetch_inventory(node)).await) });
         }
-        let mut found: BTreeMap<NodeId, DirectoryState> =
-            self.own_directory().map(|own| (us, own)).into_iter().collect();
+        let mut found: BTreeMap<NodeId, DirectoryFigures> =
+            self.local_directory_state().map(|own| (us, own)).into_iter().collect();
         while let Some(answer) = asked.join_next().await {
             if let Ok((node, Ok(Ok(report)))) = answer {
-                found.insert(node, DirectoryState::from_report(&report));
+                found.insert(node, DirectoryFigures::from_report(&report));
             }
         }
         found
     }
 }
 
-impl DirectoryState {
-    fn from_report(report: &HeldReport) -> Self {
+impl DirectoryFigures {
+    fn from_report(report: &ChunkInventory) -> Self {
         let ages = report.partitions.iter().map(|partition| partition.oldest_check_age);
         Self {
             chunks: report.partitions.iter().map(|partition| partition.count).sum(),

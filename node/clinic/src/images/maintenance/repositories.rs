@@ -31,7 +31,7 @@ struct LostFileSearch {
 }
 
 impl LostFileSearch {
-    fn full() -> Self {
+    fn full_search() -> Self {
         Self { due: Instant::now(), from: Some(0) }
     }
 }
@@ -67,37 +67,39 @@ async fn maintain_once(
     for row in all {
         let computer = row.name.clone();
         if computers::is_expiry_due(view, &row, maintenance.requests.consensus().cluster_time())? {
-            maintenance.propose(Command::ExpireBackupFiles(ExpireBackupFiles { computer })).await?;
+            maintenance.propose_as_node(Command::ExpireBackupFiles(ExpireBackupFiles { computer })).await?;
             continue;
         }
         let Some(first) = computers::files_awaiting_copy(view, holders, row.id, 1)?.pop() else { continue };
         if computers::is_at_two_sites(view, holders, &first)? {
-            maintenance.propose(Command::NoteBackupCopied(NoteBackupCopied { computer })).await?;
+            maintenance.propose_as_node(Command::NoteBackupCopied(NoteBackupCopied { computer })).await?;
             continue;
         }
-        let search = searches.entry(row.id).or_insert_with(LostFileSearch::full);
+        let search = searches.entry(row.id).or_insert_with(LostFileSearch::full_search);
         // After a restore, the files may still be on the backup copy.
-        if Instant::now() >= search.due && !rows::awaits_images(view)? {
+        if Instant::now() >= search.due && !rows::awaits_image_restore(view)? {
             search.due = Instant::now() + SEARCH_INTERVAL;
-            search_page(maintenance, &row, first.number, search).await?;
+            search_next_page(maintenance, &row, first.number, search).await?;
         }
     }
     Ok(())
 }
 
-async fn search_page(
+async fn search_next_page(
     maintenance: &ChunkMaintenance,
     row: &ComputerRow,
     first: u64,
     search: &mut LostFileSearch,
 ) -> Result<(), Error> {
     let from = search.from.unwrap_or(0).max(first);
-    let files = computers::rows::arrivals(maintenance.requests.view(), row.id, from, LOST_FILES_MAX)?;
+    let files = computers::rows::file_arrivals(maintenance.requests.view(), row.id, from, LOST_FILES_MAX)?;
     let Some(numbers) = find_lost_files(maintenance, &files).await? else { return Ok(()) };
     let has_more = files.len() == LOST_FILES_MAX && (search.from.is_some() || !numbers.is_empty());
     if !numbers.is_empty() {
         warn!(computer = %row.id, files = numbers.len(), "no node has these files of a computer's backups");
-        maintenance.propose(Command::NoteBackupLost(NoteBackupLost { computer: row.name.clone(), numbers })).await?;
+        maintenance
+            .propose_as_node(Command::NoteBackupLost(NoteBackupLost { computer: row.name.clone(), numbers }))
+            .await?;
     }
     search.from = files.last().filter(|_| has_more).map(|last| last.number + 1);
     if has_more {
@@ -128,7 +130,7 @@ async fn find_lost_files(maintenance: &ChunkMaintenance, files: &[FileArrival]) 
     let mut missing: BTreeSet<ChunkId> = chunks_of.values().flatten().copied().collect();
     for node in nodes {
         for batch in Vec::from_iter(missing.iter().copied()).chunks(HAVE_MAX) {
-            let Some(held_chunks) = held_chunks(maintenance, node, batch).await else { return Ok(None) };
+            let Some(held_chunks) = chunks_on_node(maintenance, node, batch).await else { return Ok(None) };
             missing.retain(|chunk| !held_chunks.contains(chunk));
         }
     }
@@ -136,14 +138,15 @@ async fn find_lost_files(maintenance: &ChunkMaintenance, files: &[FileArrival]) 
     Ok(Some(chunks_of.into_keys().collect()))
 }
 
-async fn held_chunks(maintenance: &ChunkMaintenance, node: NodeId, chunks: &[ChunkId]) -> Option<BTreeSet<ChunkId>> {
+async fn chunks_on_node(maintenance: &ChunkMaintenance, node: NodeId, chunks: &[ChunkId]) -> Option<BTreeSet<ChunkId>> {
     if node == maintenance.chunks.node() {
         let directory = maintenance.chunks.store()?.directory();
-        return Some(chunks.iter().copied().filter(|chunk| directory.held(chunk).is_some()).collect());
+        return Some(chunks.iter().copied().filter(|chunk| directory.stored(chunk).is_some()).collect());
     }
     if !maintenance.peers.is_reachable(node) {
         return None;
     }
-    let answers = maintenance.peers.have(node, chunks).await.ok().filter(|answers| answers.len() == chunks.len())?;
+    let answers =
+        maintenance.peers.stored_sizes(node, chunks).await.ok().filter(|answers| answers.len() == chunks.len())?;
     Some(chunks.iter().zip(answers).filter_map(|(chunk, bytes)| bytes.map(|_| *chunk)).collect())
 }

@@ -18,7 +18,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 const FINDINGS_QUEUE_MAX: usize = 64;
 
 /// Rereads every stored chunk at the configured rate, until `stopping` is cancelled.
-pub async fn scrub(
+pub async fn run_scrub(
     maintenance: ChunkMaintenance,
     findings: mpsc::Sender<(ChunkId, ChunkFault)>,
     stopping: CancellationToken,

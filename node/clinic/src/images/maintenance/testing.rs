@@ -10,14 +10,14 @@ use plantao_node_rules::rows::{
     UploadRow, UploadState,
 };
 use plantao_node_rules::{rows, *};
-use plantao_node_store::chunks::{ChunkDirectory, ChunkStore, DirectoryOptions};
+use plantao_node_store::chunks::{ChunkDirectory, ChunkDirectoryOptions, ChunkStore};
 use plantao_node_store::crypto::chunk_id;
 use std::path::Path;
 use std::sync::Arc;
 
 pub(crate) const US: NodeId = NodeId(1);
 
-pub fn at(millis: i64) -> ClusterTime {
+pub fn time_at(millis: i64) -> ClusterTime {
     ClusterTime::from_millis(millis).unwrap()
 }
 
@@ -33,8 +33,8 @@ pub(crate) fn patient(n: u8) -> PatientId {
     PatientId::from_bytes([n; 16])
 }
 
-pub fn store(home: &Path) -> ChunkStore {
-    let options = DirectoryOptions { path: home.join("chunks"), reserve_bytes: 0 };
+pub fn chunk_store(home: &Path) -> ChunkStore {
+    let options = ChunkDirectoryOptions { path: home.join("chunks"), reserve_bytes: 0 };
     let directory = ChunkDirectory::open(options, Arc::new(SystemClock), Arc::new(SystemEntropy)).unwrap();
     ChunkStore::new(Arc::new(directory), 2)
 }
@@ -56,12 +56,12 @@ pub fn upload_row(id: UploadId, of: PatientId, state: UploadState, placement: &[
         kind: "before".to_owned(),
         media_type: MediaType::Jpeg,
         bytes: 1,
-        taken_at: at(0),
+        taken_at: time_at(0),
         content: command::Sealed::default(),
         placement: placement.to_vec(),
-        opened_at: at(0),
+        opened_at: time_at(0),
         opened_by: ActorId::default(),
-        lease_until: at(0),
+        lease_until: time_at(0),
         state,
     }
 }
@@ -76,7 +76,7 @@ impl Rows {
     }
 
     /// Adds a node with a registered chunk directory.
-    pub(crate) fn holder(&mut self, node: u64, site: &str, keyed: bool, directory: StoreIncarnation) {
+    pub(crate) fn add_holder(&mut self, node: u64, site: &str, keyed: bool, directory: StoreIncarnation) {
         let description = plantao_node_rules::cluster::NodeDescription {
             name: format!("node-{node}"),
             site: site.to_owned(),
@@ -86,17 +86,17 @@ impl Rows {
             keyed,
             voter: true,
         };
-        self.put(rows::node_key(NodeId(node)), &NodeRow { description, joined_at: at(0), root_handed: true });
+        self.put(rows::node_row_key(NodeId(node)), &NodeRow { description, joined_at: time_at(0), root_handed: true });
         let row = StoreRow {
             incarnation: directory,
             disk: DiskId::from_bytes([u8::try_from(node).unwrap(); 32]),
             medium: "ssd".to_owned(),
-            registered_at: at(0),
+            registered_at: time_at(0),
             retired_at: None,
             expected: ChunkTotals::default(),
             received: ChunkTotals::default(),
         };
-        self.put(rows::store_key(NodeId(node)), &row);
+        self.put(rows::store_row_key(NodeId(node)), &row);
     }
 
     pub(crate) fn upload(&mut self, id: UploadId, of: PatientId, state: UploadState, placement: &[NodeId]) {
@@ -107,47 +107,47 @@ impl Rows {
     }
 
     /// Adds a part of an upload with these chunks.
-    pub(crate) fn part(&mut self, of: PartId, chunks: &[ChunkId]) {
+    pub(crate) fn add_part(&mut self, of: PartId, chunks: &[ChunkId]) {
         let entries: Vec<ChunkEntry> =
             chunks.iter().map(|chunk| ChunkEntry { chunk: *chunk, stored_bytes: 200 }).collect();
         for chunk in chunks {
-            self.put(rows::chunk_key(*chunk, of), &ChunkRow { stored_bytes: 200 });
+            self.put(rows::chunk_reference_key(*chunk, of), &ChunkRow { stored_bytes: 200 });
         }
         let digest = part_digest(of.upload, of.part, &entries);
         self.put(rows::part_key(of), &PartRow { chunks: entries, digest, epoch: 0 });
     }
 
     /// Adds a committed image of one part that is placed on this node. `received` is the directory that gave a receipt, if any.
-    pub(crate) fn image(&mut self, n: u8, committed: i64, chunks: &[ChunkId], received: Option<StoreIncarnation>) {
+    pub(crate) fn add_image(&mut self, n: u8, committed: i64, chunks: &[ChunkId], received: Option<StoreIncarnation>) {
         let of = PartId { upload: upload(n), part: 0 };
-        self.upload(of.upload, patient(n), UploadState::Committed(at(committed)), &[US]);
-        self.part(of, chunks);
+        self.upload(of.upload, patient(n), UploadState::Committed(time_at(committed)), &[US]);
+        self.add_part(of, chunks);
         let row = ExpectedPartRow { chunks: u32::try_from(chunks.len()).unwrap(), bytes: 200, received };
-        self.put(rows::expected_key(US, at(committed), of), &row);
+        self.put(rows::expected_part_key(US, time_at(committed), of), &row);
         if let Some(incarnation) = received {
-            self.receipt(of, US, incarnation);
+            self.add_receipt(of, US, incarnation);
         }
     }
 
     /// Adds a file of a restic repository that this node should hold and lacks.
-    pub(crate) fn backup(&mut self, n: u8, committed: i64, chunks: &[ChunkId]) {
-        self.image(n, committed, chunks, None);
-        let row = upload_row(upload(n), patient(n), UploadState::Committed(at(committed)), &[US]);
+    pub(crate) fn add_backup_file(&mut self, n: u8, committed: i64, chunks: &[ChunkId]) {
+        self.add_image(n, committed, chunks, None);
+        let row = upload_row(upload(n), patient(n), UploadState::Committed(time_at(committed)), &[US]);
         self.put(rows::upload_key(upload(n)), &UploadRow { patient: None, media_type: MediaType::Backup, ..row });
     }
 
     /// Adds a committed image that is placed on these nodes, without its parts.
-    pub(crate) fn committed(&mut self, n: u8, placement: &[NodeId]) {
-        let row = upload_row(upload(n), patient(n), UploadState::Committed(at(1)), placement);
+    pub(crate) fn add_committed_image(&mut self, n: u8, placement: &[NodeId]) {
+        let row = upload_row(upload(n), patient(n), UploadState::Committed(time_at(1)), placement);
         self.put(rows::upload_key(upload(n)), &row);
-        self.put(rows::image_key(row.image), &ImageRow::of(upload(n), &row, at(1)));
+        self.put(rows::image_key(row.image), &ImageRow::from_upload(upload(n), &row, time_at(1)));
     }
 
-    pub(crate) fn receipt(&mut self, of: PartId, node: NodeId, incarnation: StoreIncarnation) {
-        self.put(rows::receipt_key(of, node), &ReceiptRow { incarnation, gc_epoch: 0, at: at(0) });
+    pub(crate) fn add_receipt(&mut self, of: PartId, node: NodeId, incarnation: StoreIncarnation) {
+        self.put(rows::receipt_key(of, node), &ReceiptRow { incarnation, gc_epoch: 0, at: time_at(0) });
     }
 
-    pub(crate) fn tombstone(
+    pub(crate) fn add_tombstone(
         &mut self,
         chunk: ChunkId,
         epoch: u64,
@@ -157,7 +157,7 @@ impl Rows {
     ) {
         self.put(
             rows::tombstone_key(chunk),
-            &TombstoneRow { epoch, at: at(made), patient: of, waiting: vec![waiting] },
+            &TombstoneRow { epoch, at: time_at(made), patient: of, waiting: vec![waiting] },
         );
     }
 }

@@ -16,7 +16,7 @@ const PARTS_OF_CHUNK_MAX: usize = 16;
 
 /// A part that this node should hold, and for which its directory has given no receipt.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct WantedPart {
+pub(super) struct MissingPart {
     pub(super) of: PartId,
     pub(super) committed_at: ClusterTime,
     pub(super) row: PartRow,
@@ -40,7 +40,7 @@ pub(super) fn parts_without_receipt(
     before: ClusterTime,
     skip: &BTreeSet<PartId>,
     mut budget: ListingBudget,
-) -> Result<Vec<WantedPart>, ViewFault> {
+) -> Result<Vec<MissingPart>, ViewFault> {
     let (mut found, mut after): (_, Option<ExpectedPartCursor>) = (Vec::new(), None);
     if planted(Bug::RepairForgets) {
         return Ok(found);
@@ -48,7 +48,7 @@ pub(super) fn parts_without_receipt(
     let mut take = |ExpectedPartCursor { committed_at, part_id: of }, is_backup| {
         let Some(row) = rows::part(view, of)? else { return Ok(0) };
         let chunks = row.chunks.len();
-        found.push(WantedPart { of, committed_at, row, is_backup, is_booked: false });
+        found.push(MissingPart { of, committed_at, row, is_backup, is_booked: false });
         Ok::<_, ViewFault>(chunks)
     };
     let mut oldest_backups = VecDeque::new();
@@ -89,7 +89,7 @@ pub(super) fn parts_without_receipt_of(
     (uploads, before): (&[UploadId], ClusterTime),
     skip: &mut BTreeSet<PartId>,
     budget: &mut ListingBudget,
-) -> Result<Vec<WantedPart>, ViewFault> {
+) -> Result<Vec<MissingPart>, ViewFault> {
     let mut found = Vec::new();
     for upload in uploads.iter().copied().filter(|_| !planted(Bug::RepairForgets)) {
         let state = rows::upload(view, upload)?.map(|row| row.state);
@@ -97,10 +97,10 @@ pub(super) fn parts_without_receipt_of(
         for (part, row) in rows::parts(view, upload, None, PAGE_ROWS_MAX)? {
             let of = PartId { upload, part };
             let is_missing =
-                rows::expected_row(view, node, committed_at, of)?.is_some_and(|it| it.received != Some(registered));
+                rows::expected_part(view, node, committed_at, of)?.is_some_and(|it| it.received != Some(registered));
             if is_missing && committed_at < before && skip.insert(of) {
                 budget.images = budget.images.saturating_sub(row.chunks.len());
-                found.push(WantedPart { of, committed_at, row, is_backup: false, is_booked: true });
+                found.push(MissingPart { of, committed_at, row, is_backup: false, is_booked: true });
             }
             if budget.images == 0 {
                 return Ok(found);
@@ -111,7 +111,7 @@ pub(super) fn parts_without_receipt_of(
 }
 
 /// Whether this node should hold a chunk, because a committed image that is placed here refers to it.
-pub(super) fn is_expected(view: &dyn View, node: NodeId, chunk: ChunkId) -> Result<bool, ViewFault> {
+pub(super) fn should_hold_chunk(view: &dyn View, node: NodeId, chunk: ChunkId) -> Result<bool, ViewFault> {
     for (of, _) in rows::parts_of_chunk(view, chunk, None, PAGE_ROWS_MAX)? {
         let row = rows::upload(view, of.upload)?;
         if row.is_some_and(|row| matches!(row.state, UploadState::Committed(_)) && row.placement.contains(&node)) {
@@ -143,7 +143,7 @@ pub(super) fn lost_chunks(
     let mut expected = ExpectedChunks::of_partition(node, partition);
     while let Some(page) = expected.next_page(view, PAGE_ROWS_MAX)? {
         for (chunk, bytes) in page {
-            if directory.held(&chunk).is_none() && has_receipt(view, node, registered, chunk)? {
+            if directory.stored(&chunk).is_none() && has_receipt(view, node, registered, chunk)? {
                 lost_chunks.push((chunk, bytes));
             }
         }

@@ -1,7 +1,7 @@
 #![allow(clippy::unwrap_used)]
 
 use super::*;
-use crate::images::maintenance::testing::{Rows, US, chunk, incarnation, patient, store, upload};
+use crate::images::maintenance::testing::{Rows, US, chunk, chunk_store, incarnation, patient, upload};
 use std::fs;
 
 const LATER: i64 = i64::MAX >> 16;
@@ -10,22 +10,22 @@ fn before(millis: i64) -> ClusterTime {
     ClusterTime::saturating_from_millis(millis)
 }
 
-fn numbers(found: &[WantedPart]) -> Vec<u8> {
+fn upload_numbers(found: &[MissingPart]) -> Vec<u8> {
     found.iter().map(|part| part.of.upload.as_bytes()[0]).collect()
 }
 
 #[test]
-fn parts_without_a_receipt_of_this_directory_are_wanted_newest_first() {
+fn parts_without_a_receipt_are_listed_for_repair_newest_first() {
     let mut rows = Rows::default();
     let ours = incarnation(7);
-    rows.image(1, 100, &[chunk(1).0], None);
-    rows.image(2, 200, &[chunk(2).0], Some(ours));
+    rows.add_image(1, 100, &[chunk(1).0], None);
+    rows.add_image(2, 200, &[chunk(2).0], Some(ours));
     // This receipt is from a directory that was lost.
-    rows.image(3, 300, &[chunk(3).0], Some(incarnation(6)));
-    rows.image(4, 400, &[chunk(4).0], None);
+    rows.add_image(3, 300, &[chunk(3).0], Some(incarnation(6)));
+    rows.add_image(4, 400, &[chunk(4).0], None);
     let list = |before_ms, skip: &[u8], images| {
         let skip = skip.iter().map(|n| PartId { upload: upload(*n), part: 0 }).collect();
-        numbers(
+        upload_numbers(
             &parts_without_receipt(&rows.0, (US, ours), before(before_ms), &skip, ListingBudget { images, backups: 9 })
                 .unwrap(),
         )
@@ -39,13 +39,13 @@ fn parts_without_a_receipt_of_this_directory_are_wanted_newest_first() {
 #[test]
 fn a_vanished_chunk_counts_as_lost_only_if_it_has_a_receipt() {
     let home = tempfile::tempdir().unwrap();
-    let store = store(home.path());
+    let store = chunk_store(home.path());
     let ours = incarnation(7);
     let mut rows = Rows::default();
     for n in 1..=4 {
         let (id, bytes) = chunk(n);
         let received = (n != 4).then_some(ours);
-        rows.image(n, i64::from(n), &[id], received);
+        rows.add_image(n, i64::from(n), &[id], received);
         if n < 3 {
             store.directory().put(id, &bytes).unwrap();
         }
@@ -58,50 +58,55 @@ fn a_vanished_chunk_counts_as_lost_only_if_it_has_a_receipt() {
     let name = chunk(1).0.to_string();
     fs::remove_file(home.path().join("chunks").join(&name[..2]).join(&name)).unwrap();
     let departures = store.directory().removal_count();
-    store.directory().forget_vanished(chunk(1).0.as_bytes()[0]).unwrap();
+    store.directory().forget_vanished_files(chunk(1).0.as_bytes()[0]).unwrap();
     assert!(store.directory().removal_count() > departures, "the next comparison must not be left out");
     let mut expected = vec![chunk(1).0, chunk(3).0];
     expected.sort_by(|a, b| a.as_bytes().cmp(b.as_bytes()));
     assert_eq!(all(), expected);
-    assert!(is_expected(&rows.0, US, chunk(1).0).unwrap());
-    assert!(!is_expected(&rows.0, NodeId(2), chunk(1).0).unwrap() && !is_expected(&rows.0, US, chunk(9).0).unwrap());
+    assert!(should_hold_chunk(&rows.0, US, chunk(1).0).unwrap());
+    assert!(
+        !should_hold_chunk(&rows.0, NodeId(2), chunk(1).0).unwrap()
+            && !should_hold_chunk(&rows.0, US, chunk(9).0).unwrap()
+    );
 }
 
 #[test]
-fn nodes_with_a_receipt_are_asked_first_and_deleted_chunks_are_not_fetched() {
+fn chunk_sources_put_receipt_holders_first_and_omit_deleted_chunks() {
     let mut rows = Rows::default();
-    rows.holder(1, "centro", true, incarnation(1));
-    rows.holder(2, "cofre", false, incarnation(2));
-    rows.holder(3, "jardins", true, incarnation(3));
-    rows.holder(4, "centro", true, incarnation(4));
-    rows.holder(5, "moema", true, incarnation(5));
+    rows.add_holder(1, "centro", true, incarnation(1));
+    rows.add_holder(2, "cofre", false, incarnation(2));
+    rows.add_holder(3, "jardins", true, incarnation(3));
+    rows.add_holder(4, "centro", true, incarnation(4));
+    rows.add_holder(5, "moema", true, incarnation(5));
     let id = chunk(1).0;
     let ask = |rows: &Rows| {
         candidate_holders(&rows.0, US, id).unwrap().map(|nodes| nodes.iter().map(|node| node.0).collect::<Vec<_>>())
     };
     assert_eq!(ask(&rows), None, "nothing names it");
-    rows.image(1, 100, &[id], None);
+    rows.add_image(1, 100, &[id], None);
     assert_eq!(ask(&rows), Some(vec![4, 3, 5, 2]), "the same site, then units");
     let of = PartId { upload: upload(1), part: 0 };
-    rows.receipt(of, NodeId(2), incarnation(2));
-    rows.receipt(of, NodeId(5), incarnation(5));
+    rows.add_receipt(of, NodeId(2), incarnation(2));
+    rows.add_receipt(of, NodeId(5), incarnation(5));
     // This receipt is from a directory that is gone.
-    rows.receipt(of, NodeId(3), incarnation(9));
+    rows.add_receipt(of, NodeId(3), incarnation(9));
     assert_eq!(ask(&rows), Some(vec![5, 2, 4, 3]));
     let us = rows::StoreRef { node: US, incarnation: incarnation(1) };
-    rows.tombstone(id, 1, 0, Some(patient(1)), us);
+    rows.add_tombstone(id, 1, 0, Some(patient(1)), us);
     assert_eq!(ask(&rows), None);
 }
 
 #[test]
-fn backups_are_wanted_after_all_images_and_oldest_first() {
+fn backup_files_are_repaired_after_images_and_oldest_first() {
     let mut rows = Rows::default();
-    rows.image(1, 100, &[chunk(1).0], None);
+    rows.add_image(1, 100, &[chunk(1).0], None);
     for n in 2..=5 {
-        rows.backup(n, i64::from(n) * 100, &[chunk(n).0]);
+        rows.add_backup_file(n, i64::from(n) * 100, &[chunk(n).0]);
     }
     let list = |room| {
-        numbers(&parts_without_receipt(&rows.0, (US, incarnation(7)), before(LATER), &BTreeSet::new(), room).unwrap())
+        upload_numbers(
+            &parts_without_receipt(&rows.0, (US, incarnation(7)), before(LATER), &BTreeSet::new(), room).unwrap(),
+        )
     };
     assert_eq!(
         list(ListingBudget { images: 2, backups: 2 }),
@@ -115,12 +120,12 @@ fn backups_are_wanted_after_all_images_and_oldest_first() {
 fn parts_of_booked_patients_are_listed_before_newer_ones() {
     let (mut rows, ours) = (Rows::default(), incarnation(7));
     for n in 1..=5 {
-        rows.image(n, i64::from(n), &[chunk(n).0], (n == 3).then_some(ours));
+        rows.add_image(n, i64::from(n), &[chunk(n).0], (n == 3).then_some(ours));
     }
     let (booked, mut skip) = ([2, 3, 1, 9].map(upload), BTreeSet::new());
     let mut room = ListingBudget { images: 3, backups: 0 };
     let first = parts_without_receipt_of(&rows.0, (US, ours), (&booked, before(LATER)), &mut skip, &mut room).unwrap();
     let rest = parts_without_receipt(&rows.0, (US, ours), before(LATER), &skip, room).unwrap();
-    assert_eq!((numbers(&first), numbers(&rest)), (vec![2, 1], vec![5]));
+    assert_eq!((upload_numbers(&first), upload_numbers(&rest)), (vec![2, 1], vec![5]));
     assert!(first.iter().all(|part| part.is_booked) && !rest[0].is_booked);
 }

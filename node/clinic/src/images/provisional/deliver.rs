@@ -51,12 +51,13 @@ impl Images {
     async fn process_waiting_file(&self, waiting: &Arc<QueuedEntry>) -> Result<(), Error> {
         let requests = self.requests();
         let entry = OutboxRequests::new(requests).with_unique_id(&waiting.entry)?;
-        let fate = || Ok::<_, Error>(rows::request_result(requests.view(), entry.origin.request)?.map(|row| row.state));
+        let fate =
+            || Ok::<_, Error>(rows::delivery_result(requests.view(), entry.origin.request)?.map(|row| row.state));
         if let (before @ (None | Some(DeliveryState::Resolved)), Some(file)) = (fate()?, entry.file())
             && Majority::new(requests).has_majority()
         {
-            let verdict = self.deliver_file(&entry, (FileParts::of(&waiting.entry, file), file), before).await?;
-            OutboxRequests::new(requests).note_delivery(self.identity(), &entry, verdict).await?;
+            let verdict = self.deliver_file(&entry, (FileParts::of_entry(&waiting.entry, file), file), before).await?;
+            OutboxRequests::new(requests).record_verdict(self.identity(), &entry, verdict).await?;
             if before.is_none() {
                 OutboxRequests::new(requests).count_delivered(&entry)?;
             }
@@ -83,24 +84,24 @@ impl Images {
         let hold = |code| Ok(OutboxRequests::new(requests).hold_as_pending(entry, code, None)?);
         requests.catch_up_committed().await?;
         let mut image = if is_approved {
-            OutboxRequests::new(requests).as_approved(&file.image)?
+            OutboxRequests::new(requests).with_valid_consent(&file.image)?
         } else {
-            OutboxRequests::new(requests).without_lost_visit(&file.image)?
+            OutboxRequests::new(requests).without_rejected_visit(&file.image)?
         };
         // The unit and the cluster may have used one id for different files. On approval, the unit's file gets a derived id.
         let own = ImageId::from_bytes(derived_id("beside", &[entry.origin.request.as_bytes()]));
         for id in [image.image, own] {
             image.image = id;
             let Some(row) = rows::image(view, id)? else { break };
-            match OutboxRequests::new(requests).is_same_file(&image, &row, &file.found.sha256) {
+            match OutboxRequests::new(requests).is_same_file(&image, &row, &file.digests.sha256) {
                 Ok(true) => return Ok(DeliveryVerdict::Confirmed(1)),
                 Ok(false) if is_approved && id != own => {}
                 Ok(false) => return hold(Rejection::Exists { what: ObjectKind::Image }.code()),
-                Err(error) if error.is_final() => return hold(error.code()),
+                Err(error) if error.is_permanent() => return hold(error.code()),
                 Err(error) => return Err(error.into()),
             }
         }
-        if let Some(rejection) = image.refusal(view, requests.consensus().cluster_time(), &entry.actor)? {
+        if let Some(rejection) = image.upload_rejection(view, requests.consensus().cluster_time(), &entry.actor)? {
             return hold(rejection.code());
         }
         if !is_approved && has_lost_access(view, &entry.actor, &entry.origin.certificate)? {
@@ -124,20 +125,20 @@ impl Images {
         let requests = self.requests();
         let entropy = &*self.shared.parts.entropy;
         let actor = entry.actor;
-        let upload =
-            rows::image_claim(requests.view(), image.image)?.unwrap_or_else(|| UploadId::from_bytes(random(entropy)));
-        let command = self.open_command(upload, image, &file.content).await?;
+        let upload = rows::upload_of_image(requests.view(), image.image)?
+            .unwrap_or_else(|| UploadId::from_bytes(random(entropy)));
+        let command = self.open_upload_command(upload, image, &file.content).await?;
         let intent = node_envelope(self.node(), actor, command, requests.consensus().cluster_time(), entropy);
         let written = self.propose_intent(Ok(intent)).await?.written;
         let opened = self.progress_after_intent(upload, &written).await?;
-        written.confirmed()?;
+        written.confirmed_version()?;
         let mut next = opened.map_or(0, |view| view.next);
-        while next < file.chunks() {
+        while next < file.chunk_count() {
             if !Majority::new(requests).has_majority() {
                 return Err(pipeline::Error::Unavailable { why: Phrase("request-node-cut-off-again") }.into());
             }
             let mut taking = self.receive(&actor, upload).await?;
-            while next < file.chunks()
+            while next < file.chunk_count()
                 && Instant::now() < taking.deadline()
                 && taking.receive(next, OutboxRequests::new(requests).read_part(&parts, next).await?).await?
             {
@@ -145,8 +146,8 @@ impl Images {
             }
             next = taking.wait_until_durable().await?.next;
         }
-        let sha256 = file.found.sha256.as_slice().try_into().map_err(|_| pipeline::Error::Damaged)?;
-        match self.finish(actor, upload, sha256, file.image.bytes).await? {
+        let sha256 = file.digests.sha256.as_slice().try_into().map_err(|_| pipeline::Error::Damaged)?;
+        match self.finish_upload(actor, upload, sha256, file.image.bytes).await? {
             FinishResult::Committed { .. } => Ok(()),
             FinishResult::Waiting(_) => {
                 Err(pipeline::Error::Unavailable { why: Phrase("request-no-second-site-file") }.into())

@@ -2,7 +2,7 @@
 
 use crate::calls::Calls;
 use crate::images::error::Error;
-use crate::images::uploads::session::{ingest_error, is_photograph_in_disguise};
+use crate::images::uploads::session::{ingest_error, is_photograph_sent_as_document};
 use crate::images::uploads::thumbnails::THUMBNAIL_TIME_MAX;
 use crate::images::{Images, NewUpload, content_type};
 use crate::outbox::{FileParts, OutboxRequests};
@@ -44,11 +44,11 @@ pub enum IntakeProgress {
 type Intake = Arc<tokio::sync::Mutex<Option<(Chunker, [u8; 32])>>>;
 
 #[derive(Default)]
-pub(in crate::images) struct Intakes(Mutex<BTreeMap<RequestId, Intake>>);
+pub(in crate::images) struct FileIntakes(Mutex<BTreeMap<RequestId, Intake>>);
 
-impl Intakes {
+impl FileIntakes {
     /// Returns a file's intake. At the limit, an idle file is evicted, and its sender must start again.
-    fn of(&self, request: RequestId) -> Result<Intake, Error> {
+    fn get_or_create(&self, request: RequestId) -> Result<Intake, Error> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if all.len() >= INTAKES_MAX && !all.contains_key(&request) {
             let idle = all.iter().find(|(_, intake)| Arc::strong_count(intake) == 1).map(|(request, _)| *request);
@@ -57,7 +57,7 @@ impl Intakes {
         Ok(Arc::clone(all.entry(request).or_default()))
     }
 
-    fn end(&self, request: RequestId) {
+    fn remove(&self, request: RequestId) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&request);
     }
 }
@@ -65,12 +65,12 @@ impl Intakes {
 impl Images {
     /// # Errors
     /// See [`Error`].
-    pub async fn receive_provisional(&self, caller: &Caller, chunk: FileChunk) -> Result<IntakeProgress, Error> {
+    pub async fn receive_into_outbox(&self, caller: &Caller, chunk: FileChunk) -> Result<IntakeProgress, Error> {
         let requests = self.requests().with_view_for(caller);
-        if !requests.is_local() {
+        if !requests.skips_leader() {
             return Ok(IntakeProgress::UploadInstead);
         }
-        let actor = Calls::new(&requests).caller(caller).await?;
+        let actor = Calls::new(&requests).identify_caller(caller).await?;
         let Some(actor) = OutboxRequests::new(&requests).provisional_file_actor(&actor, &chunk.file.image)? else {
             return Ok(IntakeProgress::UploadInstead);
         };
@@ -98,7 +98,7 @@ impl Images {
         let sha256 = <[u8; 32]>::try_from(content.sha256.as_slice())
             .map_err(|_| pipeline::Error::Invalid { field: "file.sha256", why: Phrase("request-missing") })?;
         check_chunk(&image, sequence, &data)?;
-        let intake = self.shared.waiting.of(request)?;
+        let intake = self.shared.waiting.get_or_create(request)?;
         let mut intake = intake.lock().await;
         let chunker = match intake.take().filter(|(_, declared)| *declared == sha256) {
             _ if sequence == 0 => {
@@ -109,29 +109,29 @@ impl Images {
                 };
                 Chunker::new(declared).map_err(|error| ingest_error(error, 0))?
             }
-            Some((chunker, _)) if sequence == OutboxRequests::new(requests).next_part(&parts) => chunker,
+            Some((chunker, _)) if sequence == OutboxRequests::new(requests).next_missing_part(&parts) => chunker,
             known => {
                 *intake = known;
                 return Ok(IntakeProgress::Next(if intake.is_some() {
-                    OutboxRequests::new(requests).next_part(&parts)
+                    OutboxRequests::new(requests).next_missing_part(&parts)
                 } else {
                     0
                 }));
             }
         };
-        let chunker = hash(chunker, data.clone()).await?.map_err(|error| ingest_error(error, sequence))?;
+        let chunker = hash_chunk(chunker, data.clone()).await?.map_err(|error| ingest_error(error, sequence))?;
         OutboxRequests::new(requests).write_part(&parts, sequence, &data).await?;
         if chunker.bytes() < image.bytes {
             *intake = Some((chunker, sha256));
             return Ok(IntakeProgress::Next(sequence + 1));
         }
-        self.shared.waiting.end(request);
+        self.shared.waiting.remove(request);
         let whole = chunker.finish(None).map_err(|error| ingest_error(error, sequence))?;
         let export_sha256 = whole.export_sha256.map(|digest| digest.to_vec()).unwrap_or_default();
         let found = ImageDigests { sha256: whole.sha256.to_vec(), export_sha256 };
-        let mut file = WaitingFile { image, content, found, thumbnail_bytes: None };
+        let mut file = WaitingFile { image, content, digests: found, thumbnail_bytes: None };
         if let Ok(Some(small)) = timeout(THUMBNAIL_TIME_MAX, self.thumbnail_of(requests, &parts, &file)).await {
-            OutboxRequests::new(requests).write_part(&parts, file.chunks(), &small).await?;
+            OutboxRequests::new(requests).write_part(&parts, file.chunk_count(), &small).await?;
             file.thumbnail_bytes = u32::try_from(small.len()).ok();
         }
         Ok(IntakeProgress::Answered(OutboxRequests::new(requests).enqueue_file(request, sender, file).await?))
@@ -143,9 +143,9 @@ impl Images {
         {
             return None;
         }
-        let mut making = self.thumbnailer().turn().await.ok()?.start().ok()?;
-        for number in 0..file.chunks() {
-            making.feed(&OutboxRequests::new(requests).read_part(parts, number).await.ok()?).await.ok()?;
+        let mut making = self.thumbnailer().acquire_permit().await.ok()?.spawn_process().ok()?;
+        for number in 0..file.chunk_count() {
+            making.write_image_bytes(&OutboxRequests::new(requests).read_part(parts, number).await.ok()?).await.ok()?;
         }
         Some(making.finish().await.ok()?.to_vec())
     }
@@ -156,13 +156,13 @@ fn check_chunk(image: &NewImage, sequence: u32, data: &[u8]) -> Result<(), Error
     if data.len() != expected {
         return Err(Error::ChunkLength { sequence, bytes: data.len(), expected });
     }
-    if sequence == 0 && is_photograph_in_disguise(image.category(), &image.kind, data) {
+    if sequence == 0 && is_photograph_sent_as_document(image.category(), &image.kind, data) {
         return Err(Error::Photograph);
     }
     Ok(())
 }
 
-async fn hash(mut chunker: Chunker, data: Bytes) -> Result<Result<Chunker, IngestError>, Error> {
+async fn hash_chunk(mut chunker: Chunker, data: Bytes) -> Result<Result<Chunker, IngestError>, Error> {
     let hashing = work::blocking(move || chunker.push(&data, |_| Ok::<_, IngestError>(())).map(|()| chunker));
     hashing.await.map_err(|_| Error::Busy)
 }

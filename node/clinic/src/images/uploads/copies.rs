@@ -63,8 +63,8 @@ pub(super) struct UploadCopies {
 }
 
 impl UploadCopies {
-    pub(crate) fn new(upload: UploadId, site_count: BTreeMap<NodeId, TargetSite>) -> Self {
-        let targets = site_count.into_iter().map(|(node, site)| (node, TargetNode::new(site))).collect();
+    pub(crate) fn new(upload: UploadId, sites: BTreeMap<NodeId, TargetSite>) -> Self {
+        let targets = sites.into_iter().map(|(node, site)| (node, TargetNode::new(site))).collect();
         let mut copies =
             Self { upload, entries: BTreeMap::new(), memory: BTreeMap::new(), targets, includes_off_site: false };
         copies.ensure_second_site();
@@ -72,7 +72,7 @@ impl UploadCopies {
     }
 
     /// Records the chunk at `position`. Returns `false` if a different chunk is already there.
-    pub(super) fn add(&mut self, position: u32, entry: ChunkEntry, bytes: Option<Bytes>) -> bool {
+    pub(super) fn add_chunk(&mut self, position: u32, entry: ChunkEntry, bytes: Option<Bytes>) -> bool {
         if let Some(before) = self.entries.get(&position) {
             return *before == entry;
         }
@@ -83,15 +83,15 @@ impl UploadCopies {
         true
     }
 
-    pub(crate) fn entry(&self, position: u32) -> Option<ChunkEntry> {
+    pub(crate) fn chunk_entry(&self, position: u32) -> Option<ChunkEntry> {
         self.entries.get(&position).copied()
     }
 
-    pub(super) fn has_room(&self) -> bool {
+    pub(super) fn has_buffer_room(&self) -> bool {
         self.memory.len() < MEMORY_CHUNKS_MAX
     }
 
-    pub(crate) fn nodes(&self) -> Vec<NodeId> {
+    pub(crate) fn target_nodes(&self) -> Vec<NodeId> {
         self.targets.keys().copied().collect()
     }
 
@@ -125,7 +125,7 @@ impl UploadCopies {
     }
 
     /// Returns up to `limit` chunks that the node claims to have and that are not verified yet.
-    pub(super) fn to_verify(&self, node: NodeId, limit: usize) -> Vec<(u32, ChunkId)> {
+    pub(super) fn chunks_to_verify(&self, node: NodeId, limit: usize) -> Vec<(u32, ChunkId)> {
         let Some(target) = self.targets.get(&node) else { return Vec::new() };
         if !self.is_receiving(target) {
             return Vec::new();
@@ -183,16 +183,16 @@ impl UploadCopies {
     /// Starts feeding off-site nodes if the other working nodes are not on two sites.
     fn ensure_second_site(&mut self) {
         let usable = |target: &&TargetNode| !target.site.is_off_site && !target.failing;
-        let site_count: BTreeSet<&str> =
+        let sites: BTreeSet<&str> =
             self.targets.values().filter(usable).map(|target| target.site.name.as_str()).collect();
-        if site_count.len() < SITES_MIN as usize {
+        if sites.len() < SITES_MIN as usize {
             self.includes_off_site = true;
         }
     }
 
     /// Starts feeding every node, once the client no longer waits for the acknowledgement. Nodes behind a capped link are
     /// dropped: they fetch their missing chunks themselves, because they know which image is the newest.
-    pub(super) fn send_to_all(&mut self) {
+    pub(super) fn enable_all_targets(&mut self) {
         let places = self.entries.len();
         self.targets.retain(|_, target| !target.site.is_capped || target.held.len() == places);
         self.includes_off_site = true;
@@ -208,9 +208,9 @@ impl UploadCopies {
     }
 
     /// Replaces the set of target nodes. Nodes that remain keep their progress.
-    pub(super) fn set_targets(&mut self, site_count: BTreeMap<NodeId, TargetSite>) {
-        self.targets.retain(|node, _| site_count.contains_key(node));
-        for (node, site) in site_count {
+    pub(super) fn set_targets(&mut self, sites: BTreeMap<NodeId, TargetSite>) {
+        self.targets.retain(|node, _| sites.contains_key(node));
+        for (node, site) in sites {
             self.targets.entry(node).or_insert_with(|| TargetNode::new(site));
         }
         self.ensure_second_site();
@@ -244,7 +244,7 @@ impl UploadCopies {
             holders.map(|target| target.site.name.as_str()).collect::<BTreeSet<_>>().len()
         };
         // Bounded by the nodes of a placement.
-        self.entries.keys().map(of).min().map_or(0, |site_count| u32::try_from(site_count).unwrap_or(u32::MAX))
+        self.entries.keys().map(of).min().map_or(0, |sites| u32::try_from(sites).unwrap_or(u32::MAX))
     }
 
     /// Whether the upload is waiting for an off-site copy as its second site.
@@ -254,7 +254,7 @@ impl UploadCopies {
     }
 
     /// Whether the upload counts on a node that still lacks a chunk.
-    pub(super) fn waits_for(&self, node: NodeId) -> bool {
+    pub(super) fn waits_for_node(&self, node: NodeId) -> bool {
         let lacks = |target: &TargetNode| target.held.len() < self.entries.len();
         self.targets.get(&node).is_some_and(|target| self.is_receiving(target) && !target.failing && lacks(target))
     }
@@ -270,10 +270,10 @@ impl UploadCopies {
     }
 
     /// Returns the parts of the manifest. Call it once all chunks are there.
-    pub(crate) fn parts(&self) -> Vec<ManifestPart> {
+    pub(crate) fn manifest_parts(&self) -> Vec<ManifestPart> {
         let mut parts: BTreeMap<u32, Vec<ChunkEntry>> = BTreeMap::new();
         for (position, entry) in &self.entries {
-            parts.entry(part_of(*position)).or_default().push(*entry);
+            parts.entry(part_number_of(*position)).or_default().push(*entry);
         }
         parts.into_iter().map(|(part, chunks)| ManifestPart { part, chunks }).collect()
     }
@@ -281,9 +281,9 @@ impl UploadCopies {
     /// Returns a receipt for each part and each node that holds the whole part.
     pub(crate) fn receipts(&self) -> Vec<Receipt> {
         let mut receipts = Vec::new();
-        for ManifestPart { part, chunks } in self.parts() {
+        for ManifestPart { part, chunks } in self.manifest_parts() {
             let digest = part_digest(self.upload, part, &chunks);
-            let places = || self.entries.keys().filter(|position| part_of(**position) == part);
+            let places = || self.entries.keys().filter(|position| part_number_of(**position) == part);
             for (node, target) in &self.targets {
                 let epochs: Option<Vec<u64>> = places().map(|position| target.held.get(position).copied()).collect();
                 let (Some(incarnation), Some(gc_epoch)) =
@@ -342,7 +342,7 @@ impl TargetNode {
 }
 
 /// Returns the part of the manifest that contains the chunk at `position`.
-fn part_of(position: u32) -> u32 {
+fn part_number_of(position: u32) -> u32 {
     if position == THUMBNAIL {
         return PART_OF_THUMBNAIL;
     }
@@ -366,15 +366,15 @@ mod tests {
             is_local,
             is_capped: false,
         };
-        let site_count = BTreeMap::from([
+        let sites = BTreeMap::from([
             (UNIT, site("centro", false, true)),
             (OTHER, site("jardins", false, false)),
             (OFF_SITE, site("cofre", true, false)),
         ]);
-        UploadCopies::new(UploadId::from_bytes([1; 16]), site_count)
+        UploadCopies::new(UploadId::from_bytes([1; 16]), sites)
     }
 
-    fn entry(byte: u8) -> ChunkEntry {
+    fn chunk_entry(byte: u8) -> ChunkEntry {
         ChunkEntry { chunk: ChunkId::from_bytes([byte; 32]), stored_bytes: 200 }
     }
 
@@ -395,9 +395,16 @@ mod tests {
     fn off_site_node_gets_chunks_only_after_two_units() {
         let mut copies = copies();
         for position in 0..3 {
-            assert!(copies.add(position, entry(u8::try_from(position).unwrap()), Some(Bytes::from_static(b"x"))));
+            assert!(copies.add_chunk(
+                position,
+                chunk_entry(u8::try_from(position).unwrap()),
+                Some(Bytes::from_static(b"x"))
+            ));
         }
-        assert!(copies.add(1, entry(1), None) && !copies.add(1, entry(9), None), "another chunk in its place");
+        assert!(
+            copies.add_chunk(1, chunk_entry(1), None) && !copies.add_chunk(1, chunk_entry(9), None),
+            "another chunk in its place"
+        );
         assert!(copies.next_job(OFF_SITE).is_none());
         assert_eq!((send(&mut copies, UNIT, 4), copies.site_count()), (3, 1));
         assert!(copies.is_durable_here() && !copies.waits_for_off_site());
@@ -407,7 +414,7 @@ mod tests {
         let receipts = copies.receipts();
         assert_eq!(receipts.iter().map(|r| (r.node, r.gc_epoch)).collect::<Vec<_>>(), [(UNIT, 4), (OTHER, 2)]);
         copies.mark_logged(&receipts);
-        copies.send_to_all();
+        copies.enable_all_targets();
         assert_eq!((send(&mut copies, OFF_SITE, 2), copies.is_complete()), (3, true));
         assert_eq!(copies.unlogged_receipts().len(), 1);
     }
@@ -415,7 +422,7 @@ mod tests {
     #[test]
     fn without_a_second_unit_the_off_site_node_is_waited_for() {
         let mut copies = copies();
-        copies.add(0, entry(0), Some(Bytes::from_static(b"x")));
+        copies.add_chunk(0, chunk_entry(0), Some(Bytes::from_static(b"x")));
         send(&mut copies, UNIT, 0);
         let job = copies.next_job(OTHER).unwrap();
         assert!(job.bytes.is_some());
@@ -434,8 +441,8 @@ mod tests {
     #[test]
     fn part_receipt_has_the_oldest_epoch_of_its_chunks() {
         let mut copies = copies();
-        copies.add(0, entry(0), None);
-        copies.add(1, entry(1), None);
+        copies.add_chunk(0, chunk_entry(0), None);
+        copies.add_chunk(1, chunk_entry(1), None);
         copies.record_receipt(OTHER, 0, receipt(7, 3));
         assert!(copies.receipts().is_empty(), "half of a part");
         copies.record_receipt(OTHER, 1, receipt(7, 9));
@@ -446,19 +453,20 @@ mod tests {
         assert_eq!(copies.receipts()[0].incarnation, StoreIncarnation::from_bytes([8; 16]));
         copies.invalidate_receipts();
         assert!(copies.receipts().is_empty() && copies.next_job(OTHER).is_none());
-        assert_eq!(copies.to_verify(OTHER, 16).len(), 2);
+        assert_eq!(copies.chunks_to_verify(OTHER, 16).len(), 2);
         copies.record_verification(OTHER, 0, Some(receipt(8, 10)));
         copies.record_verification(OTHER, 1, None);
         assert_eq!(copies.next_job(OTHER).unwrap().position, 1);
     }
 
     #[test]
-    fn a_thumbnail_is_a_part_of_its_own() {
+    fn thumbnail_gets_its_own_manifest_part() {
         let mut copies = copies();
         for position in [0, 511, 512, THUMBNAIL] {
-            copies.add(position, entry(1), None);
+            copies.add_chunk(position, chunk_entry(1), None);
         }
-        let parts: Vec<(u32, usize)> = copies.parts().iter().map(|part| (part.part, part.chunks.len())).collect();
+        let parts: Vec<(u32, usize)> =
+            copies.manifest_parts().iter().map(|part| (part.part, part.chunks.len())).collect();
         assert_eq!(parts, [(0, 2), (1, 1), (PART_OF_THUMBNAIL, 1)]);
     }
 
@@ -466,13 +474,13 @@ mod tests {
     fn buffered_chunks_are_bounded_until_other_nodes_accept_them() {
         let mut copies = copies();
         for position in 0..u32::try_from(MEMORY_CHUNKS_MAX).unwrap() {
-            copies.add(position, entry(u8::try_from(position).unwrap()), Some(Bytes::from_static(b"x")));
+            copies.add_chunk(position, chunk_entry(u8::try_from(position).unwrap()), Some(Bytes::from_static(b"x")));
         }
         send(&mut copies, UNIT, 0);
-        assert!(!copies.has_room(), "the other unit has none of them yet");
+        assert!(!copies.has_buffer_room(), "the other unit has none of them yet");
         copies.set_failing(OTHER, true);
-        assert!(!copies.has_room(), "the off-site node is fed now");
+        assert!(!copies.has_buffer_room(), "the off-site node is fed now");
         copies.set_failing(OFF_SITE, true);
-        assert!(copies.has_room(), "a node that comes back reads from the disk");
+        assert!(copies.has_buffer_room(), "a node that comes back reads from the disk");
     }
 }

@@ -10,7 +10,7 @@
 //! same when it is resumed.
 
 use super::copies::UploadCopies;
-use super::session::{Intake, UploadSession};
+use super::session::{UploadIntake, UploadSession};
 use crate::images::Images;
 use crate::images::error::Error;
 use plantao_node_base::work;
@@ -39,13 +39,13 @@ pub(super) enum RemoteSearch {
 
 impl Images {
     /// Returns the upload's session, and creates it if there is none.
-    pub(crate) async fn session(
+    pub(crate) async fn get_or_create_session(
         &self,
         upload: UploadId,
         row: UploadRow,
         is_fresh: bool,
     ) -> Result<Arc<UploadSession>, Error> {
-        if let Some(session) = self.known_session(upload) {
+        if let Some(session) = self.find_session(upload) {
             session.touch();
             return Ok(session);
         }
@@ -67,17 +67,17 @@ impl Images {
         let requests = self.requests();
         let key = requests.key_of_owner(row.owner()).await?;
         // The same bytes must give the same chunks, also when a key rotation comes between two tries.
-        let key = key.version_of(&row.content.0).map_or(key, Arc::new);
+        let key = key.version_for_frame(&row.content.0).map_or(key, Arc::new);
         let content = requests.decrypt_image_metadata(&key, row.owner(), row.image, &row.content)?;
         let declared = <[u8; 32]>::try_from(content.sha256.as_slice()).ok();
-        let sites = self.sites_of(&row.placement)?;
+        let sites = self.target_sites(&row.placement)?;
         let cluster = requests.keyring().cluster();
         Ok(Arc::new(UploadSession::new(upload, row, key, cluster, declared, sites, is_fresh)?))
     }
 
     /// Starts sending the session's chunks to the nodes of its placement, for as long as the session lives.
     pub(super) fn start_senders(&self, session: &Arc<UploadSession>) {
-        for node in session.with_copies(UploadCopies::nodes) {
+        for node in session.with_copies(UploadCopies::target_nodes) {
             if node != self.node() && self.peers().is_silent(node) {
                 session.update_copies(|copies| copies.set_failing(node, true));
             }
@@ -86,17 +86,17 @@ impl Images {
     }
 
     /// Recovers the chunks of an earlier attempt, and returns the session's intake. Cancel safe: a separate task does the work.
-    pub(super) async fn resumed_intake(
+    pub(super) async fn resume_and_lock_intake(
         &self,
         session: &Arc<UploadSession>,
         search: RemoteSearch,
-    ) -> Result<OwnedMutexGuard<Intake>, Error> {
+    ) -> Result<OwnedMutexGuard<UploadIntake>, Error> {
         let (images, session) = (self.clone(), Arc::clone(session));
         let resuming = work::spawn(async move {
             let waiting = timeout(PERMIT_TIMEOUT, Arc::clone(&session.intake).lock_owned());
             let mut intake = waiting.await.map_err(|_| Error::Busy)?;
             if !intake.is_resumed || (search == RemoteSearch::Again && intake.whole.is_none()) {
-                images.resume(&session, &mut intake).await;
+                images.reuse_earlier_chunks(&session, &mut intake).await;
             }
             Ok(intake)
         });
@@ -105,13 +105,13 @@ impl Images {
 
     /// Reuses the chunks that nodes received in an earlier attempt. It takes consecutive chunks, and stops at the first without a
     /// good copy or at the time limit.
-    async fn resume(&self, session: &Arc<UploadSession>, intake: &mut Intake) {
+    async fn reuse_earlier_chunks(&self, session: &Arc<UploadSession>, intake: &mut UploadIntake) {
         intake.is_resumed = true;
         let from = intake.next;
         let deadline = Instant::now() + RESUME_TIME_MAX;
         let mut known: BTreeMap<u32, ChunkId> = BTreeMap::new();
         let mut holders: BTreeMap<u32, BTreeSet<NodeId>> = BTreeMap::new();
-        for (node, notes) in self.notes_of(session).await {
+        for (node, notes) in self.collect_chunk_notes(session).await {
             for note in notes {
                 // If two notes disagree, the first is kept. Verifying its bytes decides whether the chunk is used.
                 if *known.entry(note.sequence).or_insert(note.chunk) == note.chunk {
@@ -124,11 +124,11 @@ impl Images {
         while let Some(id) = known.get(&intake.next).copied() {
             let sequence = intake.next;
             let nodes: Vec<NodeId> = holders.get(&sequence).into_iter().flatten().copied().collect();
-            let room = session.wait_until(deadline, UploadCopies::has_room).await;
+            let room = session.wait_until(deadline, UploadCopies::has_buffer_room).await;
             if !room || Instant::now() >= deadline {
                 break;
             }
-            let Ok(frame) = self.fetch(id, &self.sort_by_preference(nodes.clone())).await else { break };
+            let Ok(frame) = self.fetch_chunk(id, &self.sort_by_preference(nodes.clone())).await else { break };
             let key = Arc::clone(&session.key);
             let opening = move || {
                 let plaintext = decrypt_chunk(cluster, owner, &key, frame.to_vec()).ok()?;
@@ -150,12 +150,12 @@ impl Images {
     }
 
     /// Collects the upload's notes from this node and from the other nodes of its placement, except silent ones.
-    async fn notes_of(&self, session: &UploadSession) -> Vec<(NodeId, Vec<crate::images::ChunkNote>)> {
-        let mut notes = vec![(self.node(), self.chunks().notes().of_upload(session.upload))];
-        let others = session.with_copies(UploadCopies::nodes).into_iter().filter(|node| *node != self.node());
+    async fn collect_chunk_notes(&self, session: &UploadSession) -> Vec<(NodeId, Vec<crate::images::ChunkNote>)> {
+        let mut notes = vec![(self.node(), self.chunks().upload_notes().chunks_of(session.upload))];
+        let others = session.with_copies(UploadCopies::target_nodes).into_iter().filter(|node| *node != self.node());
         let asked = others.map(|node| async move {
             tokio::select! {
-                answer = self.peers().notes(node, session.upload) => Some((node, answer.ok()?)),
+                answer = self.peers().fetch_upload_notes(node, session.upload) => Some((node, answer.ok()?)),
                 () = self.peers().wait_for_silence(node, || true) => None,
             }
         });

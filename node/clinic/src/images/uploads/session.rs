@@ -45,7 +45,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(2);
 const KINDS_OF_PHOTOGRAPHED_FORMS: [&str; 3] = [CONSENT_FORM_KIND, "report", "contract"];
 
 /// The part of the image that has arrived.
-pub(crate) struct Intake {
+pub(crate) struct UploadIntake {
     /// `None` once the whole file has arrived, or after a refusal.
     chunker: Option<Chunker>,
     /// Set once the whole file has arrived and passed the checks that do not need the client's finish call.
@@ -71,13 +71,13 @@ pub(crate) struct UploadSession {
     pub(crate) row: UploadRow,
     pub(crate) key: Arc<DataKey>,
     cluster: ClusterId,
-    pub(crate) intake: Arc<tokio::sync::Mutex<Intake>>,
+    pub(crate) intake: Arc<tokio::sync::Mutex<UploadIntake>>,
     /// Incremented whenever a new call takes over the upload.
     pub(super) call_number: watch::Sender<u64>,
     copies: Mutex<UploadCopies>,
     changes: watch::Sender<u64>,
     times: Mutex<SessionTimes>,
-    fault: Mutex<Option<LocalFault>>,
+    local_fault: Mutex<Option<LocalFault>>,
     pub(crate) stop: CancellationToken,
 }
 
@@ -110,7 +110,7 @@ impl UploadSession {
             upload,
             key,
             cluster,
-            intake: Arc::new(tokio::sync::Mutex::new(Intake {
+            intake: Arc::new(tokio::sync::Mutex::new(UploadIntake {
                 chunker: Some(chunker),
                 whole: None,
                 next: 0,
@@ -121,7 +121,7 @@ impl UploadSession {
             copies: Mutex::new(UploadCopies::new(upload, sites)),
             changes: watch::Sender::new(0),
             times: Mutex::new(SessionTimes { touched: now, renewed: now, replaced: now, is_committed: false }),
-            fault: Mutex::new(None),
+            local_fault: Mutex::new(None),
             stop: CancellationToken::new(),
             row,
         })
@@ -133,13 +133,13 @@ impl UploadSession {
     }
 
     /// Calls `read` with the copies locked.
-    pub(super) fn with_copies<T>(&self, look: impl FnOnce(&UploadCopies) -> T) -> T {
-        look(&self.copies.lock().unwrap_or_else(PoisonError::into_inner))
+    pub(super) fn with_copies<T>(&self, read: impl FnOnce(&UploadCopies) -> T) -> T {
+        read(&self.copies.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Changes the copies, and wakes the tasks that wait for a change.
-    pub(super) fn update_copies<T>(&self, update_copies: impl FnOnce(&mut UploadCopies) -> T) -> T {
-        let done = update_copies(&mut self.copies.lock().unwrap_or_else(PoisonError::into_inner));
+    pub(super) fn update_copies<T>(&self, change: impl FnOnce(&mut UploadCopies) -> T) -> T {
+        let done = change(&mut self.copies.lock().unwrap_or_else(PoisonError::into_inner));
         self.changes.send_modify(|tick| *tick = tick.wrapping_add(1));
         done
     }
@@ -165,8 +165,8 @@ impl UploadSession {
         *self.times.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn update_times(&self, note: impl FnOnce(&mut SessionTimes)) {
-        note(&mut self.times.lock().unwrap_or_else(PoisonError::into_inner));
+    fn update_times(&self, update: impl FnOnce(&mut SessionTimes)) {
+        update(&mut self.times.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
     /// Resets the session's idle time.
@@ -187,7 +187,7 @@ impl UploadSession {
     }
 
     /// Returns `true` at most once per `every`. The caller should then renew the upload's lease.
-    pub(super) fn is_renewal_due(&self, every: Duration) -> bool {
+    pub(super) fn take_renewal_turn(&self, every: Duration) -> bool {
         let due = self.times().renewed.elapsed() >= every;
         if due {
             self.update_times(|times| times.renewed = Instant::now());
@@ -196,7 +196,7 @@ impl UploadSession {
     }
 
     /// Returns `true` at most once per `every`. The caller should then look for replacement nodes.
-    pub(super) fn is_placing_due(&self, every: Duration) -> bool {
+    pub(super) fn take_replacement_turn(&self, every: Duration) -> bool {
         let due = self.times().replaced.elapsed() >= every;
         if due {
             self.update_times(|times| times.replaced = Instant::now());
@@ -204,12 +204,12 @@ impl UploadSession {
         due
     }
 
-    pub(crate) fn fault(&self) -> Option<LocalFault> {
-        *self.fault.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn local_fault(&self) -> Option<LocalFault> {
+        *self.local_fault.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn set_fault(&self, fault: Option<LocalFault>) {
-        *self.fault.lock().unwrap_or_else(PoisonError::into_inner) = fault;
+    fn set_local_fault(&self, fault: Option<LocalFault>) {
+        *self.local_fault.lock().unwrap_or_else(PoisonError::into_inner) = fault;
     }
 
     /// Accepts one whole chunk. Returns `false` if the buffer had no room for it by the deadline. A repeated chunk is compared
@@ -219,7 +219,7 @@ impl UploadSession {
     /// See [`Error`].
     pub(super) async fn receive_chunk(
         &self,
-        intake: &mut Intake,
+        intake: &mut UploadIntake,
         sequence: u32,
         data: Bytes,
         deadline: Instant,
@@ -230,7 +230,7 @@ impl UploadSession {
         if data.is_empty() || data.len() != expected {
             return Err(Error::ChunkLength { sequence, bytes: data.len(), expected });
         }
-        if sequence == 0 && is_photograph_in_disguise(self.row.category(), &self.row.kind, &data) {
+        if sequence == 0 && is_photograph_sent_as_document(self.row.category(), &self.row.kind, &data) {
             return Err(Error::Photograph);
         }
         if sequence > intake.next {
@@ -242,18 +242,18 @@ impl UploadSession {
             let key = Arc::clone(&self.key);
             let sealing = move || encrypt_chunk(cluster, owner, &key, &data).id;
             let id = work::blocking(sealing).await.map_err(|_| Error::Busy)?;
-            let known = self.with_copies(|copies| copies.entry(sequence));
+            let known = self.with_copies(|copies| copies.chunk_entry(sequence));
             return if known.is_some_and(|entry| entry.chunk == id) {
                 Ok(true)
             } else {
                 Err(Error::ChunkDiffers { sequence })
             };
         }
-        if self.fault() == Some(LocalFault::Full) {
+        if self.local_fault() == Some(LocalFault::Full) {
             return Err(Error::Full);
         }
-        if !self.wait_until(deadline, UploadCopies::has_room).await {
-            return match self.fault() {
+        if !self.wait_until(deadline, UploadCopies::has_buffer_room).await {
+            return match self.local_fault() {
                 Some(LocalFault::Full) => Err(Error::Full),
                 Some(LocalFault::NoStore) => Err(Error::NoStore),
                 // The other nodes are slow to accept the buffered chunks. The client sends this chunk again in a later call.
@@ -261,27 +261,27 @@ impl UploadSession {
             };
         }
         let sealed = self.hash_and_encrypt(intake, sequence, data, true).await?.ok_or(Error::Busy)?;
-        self.put(intake, sequence, sealed);
+        self.accept_chunk(intake, sequence, sealed);
         Ok(true)
     }
 
     /// Reuses a chunk that some node already has. The chunk is hashed, but not encrypted again.
     pub(super) async fn reuse_chunk(
         &self,
-        intake: &mut Intake,
+        intake: &mut UploadIntake,
         sealed: EncryptedChunk,
         plaintext: Bytes,
     ) -> Result<(), Error> {
         let sequence = intake.next;
         self.hash_and_encrypt(intake, sequence, plaintext, false).await?;
-        self.put(intake, sequence, sealed);
+        self.accept_chunk(intake, sequence, sealed);
         Ok(())
     }
 
     /// Hashes one chunk and, if `encrypts` is set, encrypts it, on a blocking thread.
     async fn hash_and_encrypt(
         &self,
-        intake: &mut Intake,
+        intake: &mut UploadIntake,
         sequence: u32,
         data: Bytes,
         encrypts: bool,
@@ -292,16 +292,16 @@ impl UploadSession {
         let key = Arc::clone(&self.key);
         let work = move || {
             let mut sealed = None;
-            let hash_and_encrypt = chunker.push(&data, |chunk| {
+            let result = chunker.push(&data, |chunk| {
                 if encrypts {
                     sealed = Some(encrypt_chunk(cluster, owner, &key, chunk));
                 }
                 Ok::<_, IngestError>(())
             });
-            hash_and_encrypt.map(|()| (chunker, sealed))
+            result.map(|()| (chunker, sealed))
         };
-        let hash_and_encrypt = work::blocking(work).await.map_err(|_| Error::Busy)?;
-        let (chunker, sealed) = hash_and_encrypt.map_err(|error| ingest_error(error, sequence))?;
+        let result = work::blocking(work).await.map_err(|_| Error::Busy)?;
+        let (chunker, sealed) = result.map_err(|error| ingest_error(error, sequence))?;
         if chunker.bytes() == self.row.bytes {
             intake.whole = Some(chunker.finish(None).map_err(|error| ingest_error(error, sequence))?);
         } else {
@@ -310,18 +310,18 @@ impl UploadSession {
         Ok(sealed)
     }
 
-    fn put(&self, intake: &mut Intake, sequence: u32, sealed: EncryptedChunk) {
-        self.add(sequence, sealed);
+    fn accept_chunk(&self, intake: &mut UploadIntake, sequence: u32, sealed: EncryptedChunk) {
+        self.queue_chunk(sequence, sealed);
         intake.next = sequence + 1;
     }
 
     /// Queues an encrypted chunk for sending to every target node.
-    pub(super) fn add(&self, position: u32, sealed: EncryptedChunk) {
+    pub(super) fn queue_chunk(&self, position: u32, sealed: EncryptedChunk) {
         let EncryptedChunk { id, frame } = sealed;
         // At most 1 MiB and the frame.
         let stored_bytes = u32::try_from(frame.len()).unwrap_or(u32::MAX);
         self.update_copies(|copies| {
-            copies.add(position, ChunkEntry { chunk: id, stored_bytes }, Some(Bytes::from(frame)))
+            copies.add_chunk(position, ChunkEntry { chunk: id, stored_bytes }, Some(Bytes::from(frame)))
         });
     }
 
@@ -332,7 +332,7 @@ impl UploadSession {
             tokio::select! {
                 biased;
                 () = send_chunks_to(Arc::clone(&session), images.clone(), node) => {}
-                () = mark_while_silent(&session, &images, node), if node != images.node() => {}
+                () = mark_failing_while_silent(&session, &images, node), if node != images.node() => {}
             }
         });
     }
@@ -340,7 +340,7 @@ impl UploadSession {
 
 /// Whether a patient's document starts like a photograph, although its kind is not one that staff photograph from print. Scanners
 /// write TIFF and BMP, so those formats are allowed for every kind.
-pub(crate) fn is_photograph_in_disguise(category: FileCategory, kind: &str, first_chunk: &[u8]) -> bool {
+pub(crate) fn is_photograph_sent_as_document(category: FileCategory, kind: &str, first_chunk: &[u8]) -> bool {
     let is_picture =
         ContentType::sniff(first_chunk).is_some_and(|found| !matches!(found, ContentType::Tiff | ContentType::Bmp));
     category == FileCategory::Documents && !KINDS_OF_PHOTOGRAPHED_FORMS.contains(&kind) && is_picture
@@ -368,9 +368,9 @@ enum SendResult {
 
 /// Marks a node as failing long before its connection times out, so that the upload goes on with other nodes. The chunks in
 /// flight stay so, and the node's next receipt removes the mark. Never returns.
-async fn mark_while_silent(session: &UploadSession, images: &Images, node: NodeId) {
+async fn mark_failing_while_silent(session: &UploadSession, images: &Images, node: NodeId) {
     loop {
-        images.peers().wait_for_silence(node, || session.with_copies(|copies| copies.waits_for(node))).await;
+        images.peers().wait_for_silence(node, || session.with_copies(|copies| copies.waits_for_node(node))).await;
         session.update_copies(|copies| copies.set_failing(node, true));
     }
 }
@@ -382,7 +382,7 @@ async fn send_chunks_to(session: Arc<UploadSession>, images: Images, node: NodeI
     let mut pause = PAUSE_MIN;
     let mut not_before = Instant::now();
     loop {
-        let is_placed = session.with_copies(|copies| copies.nodes().contains(&node));
+        let is_placed = session.with_copies(|copies| copies.target_nodes().contains(&node));
         if !is_placed {
             return;
         }
@@ -392,7 +392,7 @@ async fn send_chunks_to(session: Arc<UploadSession>, images: Images, node: NodeI
                 && let Some(job) = session.take_job(node)
             {
                 let (session, images) = (Arc::clone(&session), images.clone());
-                in_flight.spawn(async move { send(&session, &images, node, is_local, job).await });
+                in_flight.spawn(async move { send_chunk(&session, &images, node, is_local, job).await });
             }
         }
         tokio::select! {
@@ -400,14 +400,14 @@ async fn send_chunks_to(session: Arc<UploadSession>, images: Images, node: NodeI
             Some(sent) = in_flight.join_next(), if !in_flight.is_empty() => match sent {
                 Ok(SendResult::Stored(position, receipt)) => {
                     if is_local {
-                        session.set_fault(None);
+                        session.set_local_fault(None);
                     }
                     pause = PAUSE_MIN;
                     session.update_copies(|copies| copies.record_receipt(node, position, receipt));
                 }
                 Ok(SendResult::Failed(position, fault)) => {
                     if is_local {
-                        session.set_fault(fault);
+                        session.set_local_fault(fault);
                     }
                     not_before = Instant::now() + pause;
                     pause = (pause * 2).min(PAUSE_MAX);
@@ -432,15 +432,15 @@ impl UploadSession {
 /// Makes a node verify the chunks that it claims to have, a few at a time.
 async fn verify_claimed_chunks(session: &Arc<UploadSession>, images: &Images, node: NodeId, is_local: bool) {
     loop {
-        let asked = session.with_copies(|copies| copies.to_verify(node, VERIFY_MAX));
+        let asked = session.with_copies(|copies| copies.chunks_to_verify(node, VERIFY_MAX));
         if asked.is_empty() {
             return;
         }
         let ids: Vec<_> = asked.iter().map(|(_, id)| *id).collect();
         let answer = if is_local {
-            images.chunks().verify(&ids).await.ok().map(|(good, receipt)| (good, Some(receipt)))
+            images.chunks().verify_chunks(&ids).await.ok().map(|(good, receipt)| (good, Some(receipt)))
         } else {
-            images.peers().verify(node, &ids).await.ok()
+            images.peers().verify_chunks(node, &ids).await.ok()
         };
         let (good, receipt) = answer.unwrap_or_else(|| (vec![false; ids.len()], None));
         session.update_copies(|copies| {
@@ -451,14 +451,20 @@ async fn verify_claimed_chunks(session: &Arc<UploadSession>, images: &Images, no
     }
 }
 
-async fn send(session: &Arc<UploadSession>, images: &Images, node: NodeId, is_local: bool, job: SendJob) -> SendResult {
+async fn send_chunk(
+    session: &Arc<UploadSession>,
+    images: &Images,
+    node: NodeId,
+    is_local: bool,
+    job: SendJob,
+) -> SendResult {
     let SendJob { position, id, bytes } = job;
     let bytes = match bytes {
         Some(bytes) => bytes,
         None => {
             let holders = session.with_copies(|copies| copies.holders_of(position));
             let others: Vec<NodeId> = holders.into_iter().filter(|holder| *holder != node).collect();
-            match images.fetch(id, &others).await {
+            match images.fetch_chunk(id, &others).await {
                 Ok(bytes) => bytes,
                 Err(_) => return SendResult::Failed(position, None),
             }

@@ -19,19 +19,19 @@ use plantao_node_rules::{Outcome, Overlay, UploadId, rows};
 use std::sync::Arc;
 
 /// An upload intent that was proposed and has no outcome yet.
-pub struct PendingIntent {
+pub struct PendingUploadIntent {
     images: Images,
     upload: UploadId,
     /// The task that proposes the intent. It continues if the client disconnects.
     writing: work::TaskHandle<Result<WriteResult, Error>>,
 }
 
-impl PendingIntent {
+impl PendingUploadIntent {
     /// Returns the intent's outcome and, if it was confirmed, the upload's progress.
     ///
     /// # Errors
     /// As [`Images::begin`].
-    pub async fn outcome(self) -> Result<(WriteResult, Option<UploadProgress>), Error> {
+    pub async fn wait_for_outcome(self) -> Result<(WriteResult, Option<UploadProgress>), Error> {
         let written = self.writing.await.map_err(|_| pipeline::Error::Unknown)??;
         let view = self.images.progress_after_intent(self.upload, &written).await?;
         Ok((written, view))
@@ -45,13 +45,13 @@ impl Images {
         &self,
         caller: &Caller,
         header: RequestHeader,
-        canonical: &[u8],
+        request_bytes: &[u8],
         begin: NewUpload,
-    ) -> (PendingIntent, Option<UploadSlot>) {
+    ) -> (PendingUploadIntent, Option<UploadSlot>) {
         let upload = begin.upload;
-        let intent = self.build_intent(caller, header, canonical, begin).await;
+        let intent = self.build_intent(caller, header, request_bytes, begin).await;
         let slot = match &intent {
-            Ok(intent) => self.early_slot(upload, intent).await,
+            Ok(intent) => self.slot_before_commit(upload, intent).await,
             Err(_) => None,
         };
         let images = self.clone();
@@ -61,7 +61,7 @@ impl Images {
             if let Some(session) = session {
                 // The session is dropped if the intent was rejected, has an unknown outcome, or was opened by another call,
                 // perhaps with another placement.
-                let is_opened = matches!(&answer, Ok(answer) if is_opened(&answer.written.outcome));
+                let is_opened = matches!(&answer, Ok(answer) if is_upload_opened(&answer.written.outcome));
                 if !is_opened || !matches!(images.insert_session(Arc::clone(&session)), Ok((_, true))) {
                     images.drop_session(&session);
                 } else if let Ok(IntentOutcome { moved_to: Some(nodes), .. }) = &answer {
@@ -70,19 +70,19 @@ impl Images {
             }
             answer.map(|answer| answer.written)
         });
-        (PendingIntent { images: self.clone(), upload, writing }, slot)
+        (PendingUploadIntent { images: self.clone(), upload, writing }, slot)
     }
 
     /// The right to send chunks before the intent is committed. `None` if this node's rows would reject the intent or
     /// already have it, or if the call would have to wait. Other calls do not see the session until the intent is
     /// committed.
-    async fn early_slot(&self, upload: UploadId, intent: &Envelope) -> Option<UploadSlot> {
-        if self.known_session(upload).is_some() {
+    async fn slot_before_commit(&self, upload: UploadId, intent: &Envelope) -> Option<UploadSlot> {
+        if self.find_session(upload).is_some() {
             return None;
         }
-        let permit = Arc::clone(self.intakes()).try_acquire_owned().ok()?;
+        let permit = Arc::clone(self.upload_permits()).try_acquire_owned().ok()?;
         let predicted = Files::new(self.requests()).dry_run(intent).ok()?;
-        if !is_opened(&predicted.outcome) {
+        if !is_upload_opened(&predicted.outcome) {
             return None;
         }
         let mut view = Overlay::new(&**self.requests().state());
@@ -95,6 +95,6 @@ impl Images {
     }
 }
 
-fn is_opened(outcome: &Outcome) -> bool {
+fn is_upload_opened(outcome: &Outcome) -> bool {
     matches!(outcome, Outcome::Confirmed { changed: true, .. })
 }

@@ -25,7 +25,7 @@ const REPLACE_AFTER_COMMIT_INTERVAL: Duration = Duration::from_secs(30);
 const AFTER_COMMIT_TIME_MAX: Duration = Duration::from_secs(15 * 60);
 
 impl Images {
-    pub(super) fn sites_of(&self, placement: &[NodeId]) -> Result<BTreeMap<NodeId, TargetSite>, Error> {
+    pub(super) fn target_sites(&self, placement: &[NodeId]) -> Result<BTreeMap<NodeId, TargetSite>, Error> {
         let holders = ChunkHolders::read(&**self.requests().state())?;
         let site = |node: &NodeId| {
             let holder = holders.0.get(node)?;
@@ -60,7 +60,7 @@ impl Images {
     /// Proposes replacements for the nodes that accept no chunks, if replacements exist.
     async fn replace_failing_nodes(&self, session: &Arc<UploadSession>, every: Duration) {
         let failing = session.with_copies(UploadCopies::failing);
-        if failing.is_empty() || !session.is_placing_due(every) {
+        if failing.is_empty() || !session.take_replacement_turn(every) {
             return;
         }
         let view = &**self.requests().state();
@@ -68,21 +68,21 @@ impl Images {
         let away = |node: &NodeId| failing.contains(node);
         let chosen = match away(&self.node()) {
             true => placement::choose_nodes(view, image, away),
-            false => placement::choose_nodes_with(view, (image, self.node()), away),
+            false => placement::choose_nodes_including(view, (image, self.node()), away),
         };
         let Ok(mut nodes) = chosen else { return };
-        let before: BTreeSet<NodeId> = session.with_copies(UploadCopies::nodes).into_iter().collect();
+        let before: BTreeSet<NodeId> = session.with_copies(UploadCopies::target_nodes).into_iter().collect();
         if nodes.iter().all(|node| before.contains(node)) {
             return;
         }
         // An unreachable off-site node stays in the placement. It gets its copy later, as for any other image.
-        if let Ok(sites) = self.sites_of(&before.iter().copied().collect::<Vec<_>>()) {
+        if let Ok(sites) = self.target_sites(&before.iter().copied().collect::<Vec<_>>()) {
             nodes.extend(sites.into_iter().filter(|(_, site)| site.is_off_site).map(|(node, _)| node));
         }
         nodes.sort_unstable();
         nodes.dedup();
         let command = Command::RePlace(RePlace { upload: session.upload, placement: nodes.clone() });
-        match self.propose(command).await {
+        match self.propose_as_node(command).await {
             Ok(WriteResult { outcome: Outcome::Confirmed { .. }, .. }) => self.set_target_nodes(session, &nodes),
             Ok(_) => {}
             Err(error) => tracing::debug!(%error, "an upload was not placed again"),
@@ -91,8 +91,8 @@ impl Images {
 
     /// Makes these nodes the only targets for the session's chunks.
     pub(super) fn set_target_nodes(&self, session: &Arc<UploadSession>, nodes: &[NodeId]) {
-        let Ok(sites) = self.sites_of(nodes) else { return };
-        let before = session.with_copies(UploadCopies::nodes);
+        let Ok(sites) = self.target_sites(nodes) else { return };
+        let before = session.with_copies(UploadCopies::target_nodes);
         let fresh: Vec<NodeId> = sites.keys().filter(|node| !before.contains(node)).copied().collect();
         session.update_copies(|copies| copies.set_targets(sites));
         for node in fresh {
@@ -104,7 +104,7 @@ impl Images {
 /// Sends the remaining copies of a committed image, and records their receipts in the log.
 pub(super) async fn replicate_remaining(images: Images, session: Arc<UploadSession>) {
     let deadline = Instant::now() + AFTER_COMMIT_TIME_MAX;
-    session.update_copies(UploadCopies::send_to_all);
+    session.update_copies(UploadCopies::enable_all_targets);
     loop {
         session.touch();
         let unlogged = |copies: &UploadCopies| !copies.unlogged_receipts().is_empty() || copies.is_complete();
@@ -121,7 +121,7 @@ pub(super) async fn replicate_remaining(images: Images, session: Arc<UploadSessi
         if receipts.is_empty() {
             break;
         }
-        match images.propose(Command::PutReceipts(PutReceipts { receipts: receipts.clone() })).await {
+        match images.propose_as_node(Command::PutReceipts(PutReceipts { receipts: receipts.clone() })).await {
             Ok(_) => session.update_copies(|copies| copies.mark_logged(&receipts)),
             Err(error) => {
                 tracing::debug!(%error, "receipts of further copies wait");

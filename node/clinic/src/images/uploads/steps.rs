@@ -12,7 +12,7 @@
 
 use super::copies::UploadCopies;
 use super::resume::{PERMIT_TIMEOUT, RemoteSearch};
-use super::session::{Intake, LocalFault, UploadSession};
+use super::session::{LocalFault, UploadIntake, UploadSession};
 use super::sites::replicate_remaining;
 use super::thumbnails::wait_for_thumbnail;
 use crate::calls::Calls;
@@ -111,7 +111,7 @@ pub struct UploadSlot {
     images: Images,
     session: Arc<UploadSession>,
     /// `None` while a chunk is being processed.
-    intake: Option<OwnedMutexGuard<Intake>>,
+    intake: Option<OwnedMutexGuard<UploadIntake>>,
     turn: watch::Receiver<u64>,
     _permit: OwnedSemaphorePermit,
     deadline: Instant,
@@ -128,14 +128,14 @@ impl UploadSlot {
         let session = Arc::clone(&self.session);
         let deadline = self.deadline;
         // A separate task does the work, so a disconnecting client cannot leave the running hash out of step with the chunks.
-        let new_slot = work::spawn(async move {
+        let slot = work::spawn(async move {
             let bytes = data.len();
             let taken = session.receive_chunk(&mut intake, sequence, data, deadline).await;
             match &taken {
                 Ok(true) => {
-                    metrics::image_bytes_in(bytes);
+                    metrics::count_image_bytes_in(bytes);
                     images.renew_lease(&session).await;
-                    images.derive_thumbnail(&session, &mut intake);
+                    images.start_thumbnail(&session, &mut intake);
                 }
                 Err(Error::TypeMismatch { .. } | Error::Photograph | Error::DigestMismatch) => {
                     images.drop_session(&session)
@@ -144,7 +144,7 @@ impl UploadSlot {
             }
             (intake, taken)
         });
-        let (intake, taken) = new_slot.await.map_err(|_| Error::Busy)?;
+        let (intake, taken) = slot.await.map_err(|_| Error::Busy)?;
         self.intake = Some(intake);
         taken
     }
@@ -159,7 +159,7 @@ impl UploadSlot {
     }
 
     /// Completes when a later call takes over the upload. Cancel safe.
-    pub async fn superseded(&mut self) {
+    pub async fn wait_until_superseded(&mut self) {
         if self.turn.changed().await.is_err() {
             std::future::pending::<()>().await;
         }
@@ -172,7 +172,7 @@ impl UploadSlot {
     pub async fn wait_until_durable(self) -> Result<UploadProgress, Error> {
         let deadline = Instant::now() + DURABILITY_TIMEOUT;
         let durable = self.session.wait_until(deadline, UploadCopies::is_durable_here).await;
-        match self.session.fault().filter(|_| !durable) {
+        match self.session.local_fault().filter(|_| !durable) {
             Some(LocalFault::Full) => Err(Error::Full),
             Some(LocalFault::NoStore) => Err(Error::NoStore),
             None => Ok(progress_of(&self.session, self.intake.map_or(0, |intake| intake.next))),
@@ -232,18 +232,18 @@ impl Images {
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub async fn begin(
+    pub async fn begin_upload(
         &self,
         caller: &Caller,
         header: RequestHeader,
-        canonical: &[u8],
+        request_bytes: &[u8],
         begin: NewUpload,
     ) -> Result<(WriteResult, Option<UploadProgress>), Error> {
         let upload = begin.upload;
-        let build_intent = self.build_intent(caller, header, canonical, begin).await;
-        let IntentOutcome { written, .. } = self.propose_intent(build_intent).await?;
-        let progress_of = self.progress_after_intent(upload, &written).await?;
-        Ok((written, progress_of))
+        let intent = self.build_intent(caller, header, request_bytes, begin).await;
+        let IntentOutcome { written, .. } = self.propose_intent(intent).await?;
+        let progress = self.progress_after_intent(upload, &written).await?;
+        Ok((written, progress))
     }
 
     /// Builds the request that opens an upload. It encrypts the image's metadata and chooses its nodes.
@@ -251,22 +251,22 @@ impl Images {
         &self,
         caller: &Caller,
         header: RequestHeader,
-        canonical: &[u8],
+        request_bytes: &[u8],
         begin: NewUpload,
     ) -> Result<Envelope, Error> {
-        let actor = Calls::new(self.requests()).caller(caller).await?;
-        let command = self.open_command(begin.upload, begin.image, &begin.content).await?;
-        let canonical = caller.canonical(canonical);
-        Ok(Files::new(self.requests()).envelope_for(
+        let actor = Calls::new(self.requests()).identify_caller(caller).await?;
+        let command = self.open_upload_command(begin.upload, begin.image, &begin.content).await?;
+        let request_bytes = caller.tagged_bytes(request_bytes);
+        Ok(Files::new(self.requests()).request_envelope(
             actor,
             header,
             "BeginUpload",
-            &canonical,
-            command.within_import(caller.import),
+            &request_bytes,
+            command.wrap_if_import_write(caller.import),
         )?)
     }
 
-    pub(crate) async fn open_command(
+    pub(crate) async fn open_upload_command(
         &self,
         upload: UploadId,
         mut image: NewImage,
@@ -274,7 +274,7 @@ impl Images {
     ) -> Result<Command, Error> {
         let key = self.requests().key_of_owner(image.owner()).await?;
         image.content = self.requests().encrypt_image_metadata(&key, image.owner(), image.image, content);
-        image.tokens = SearchTokens::new(self.requests()).tokens_of(content.document())?;
+        image.tokens = SearchTokens::new(self.requests()).document_tokens(content.document())?;
         let placement = self.choose_nodes(image.image)?;
         Ok(Command::OpenUpload(OpenUpload { upload, image, placement, lease_ms: LEASE_MS }))
     }
@@ -283,7 +283,7 @@ impl Images {
     fn choose_nodes(&self, image: ImageId) -> Result<Vec<NodeId>, Error> {
         let unreachable = |node: &NodeId| *node != self.node() && !self.peers().is_reachable(*node);
         let mut placement =
-            placement::choose_nodes_with(&**self.requests().state(), (image, self.node()), unreachable)?;
+            placement::choose_nodes_including(&**self.requests().state(), (image, self.node()), unreachable)?;
         if placement.is_empty() {
             // No directory is registered yet. The log will reject this placement, and the audit trail records the rejection.
             placement.push(self.node());
@@ -293,12 +293,12 @@ impl Images {
 
     /// Proposes the intent, unless building it failed. If the log rejects its placement, this node applies the log up to that
     /// entry and chooses again.
-    pub(crate) async fn propose_intent(&self, build_intent: Result<Envelope, Error>) -> Result<IntentOutcome, Error> {
-        let build_intent = match build_intent {
-            Ok(build_intent) => build_intent,
+    pub(crate) async fn propose_intent(&self, intent: Result<Envelope, Error>) -> Result<IntentOutcome, Error> {
+        let intent = match intent {
+            Ok(intent) => intent,
             Err(Error::Request(pipeline::Error::Erased)) => {
                 let refusal = Rejection::PatientErased;
-                let index = self.requests().consensus().progress().index;
+                let index = self.requests().consensus().applied_progress().index;
                 return Ok(IntentOutcome {
                     written: WriteResult::new(Outcome::Rejected(refusal), index),
                     moved_to: None,
@@ -306,11 +306,11 @@ impl Images {
             }
             Err(error) => return Ok(IntentOutcome { written: rejection_as_outcome(Err(error))?, moved_to: None }),
         };
-        let actor = build_intent.actor;
-        let mut command = build_intent.command.clone();
+        let actor = intent.actor;
+        let mut command = intent.command.clone();
         let requests = self.requests();
         let mut written =
-            rejection_as_outcome(Files::new(requests).write_request(build_intent).await.map_err(Error::from))?;
+            rejection_as_outcome(Files::new(requests).propose_request(intent).await.map_err(Error::from))?;
         let mut moved_to = None;
         for _ in 0..PLACEMENT_RETRIES_MAX {
             let Command::OpenUpload(OpenUpload { image, placement, .. }) = command.inner_mut() else { break };
@@ -345,9 +345,9 @@ impl Images {
         if row.state != UploadState::Open {
             return Ok(Some(ended_progress(upload, &row)));
         }
-        let session = self.session(upload, row, changed).await?;
+        let session = self.get_or_create_session(upload, row, changed).await?;
         // The search for an earlier attempt's chunks may take long. After a timeout, the client can query the status.
-        let resumed = timeout(BEGIN_TIME_MAX, self.resumed_intake(&session, RemoteSearch::Once)).await;
+        let resumed = timeout(BEGIN_TIME_MAX, self.resume_and_lock_intake(&session, RemoteSearch::Once)).await;
         let next = resumed.ok().transpose()?.map_or(0, |intake| intake.next);
         Ok(Some(progress_of(&session, next)))
     }
@@ -361,8 +361,8 @@ impl Images {
         if row.state != UploadState::Open {
             return Ok(ended_progress(upload, &row));
         }
-        let session = self.session(upload, row, false).await?;
-        let next = self.resumed_intake(&session, RemoteSearch::Again).await?.next;
+        let session = self.get_or_create_session(upload, row, false).await?;
+        let next = self.resume_and_lock_intake(&session, RemoteSearch::Again).await?.next;
         Ok(progress_of(&session, next))
     }
 
@@ -375,12 +375,12 @@ impl Images {
         if row.state != UploadState::Open {
             return Err(Error::Refused(Rejection::UploadClosed));
         }
-        let waiting = Arc::clone(self.intakes()).acquire_owned();
+        let waiting = Arc::clone(self.upload_permits()).acquire_owned();
         let Ok(Ok(permit)) = timeout(PERMIT_TIMEOUT, waiting).await else { return Err(Error::Busy) };
-        let session = self.session(upload, row, false).await?;
+        let session = self.get_or_create_session(upload, row, false).await?;
         session.call_number.send_modify(|turn| *turn += 1);
         let turn = session.call_number.subscribe();
-        let intake = self.resumed_intake(&session, RemoteSearch::Once).await?;
+        let intake = self.resume_and_lock_intake(&session, RemoteSearch::Once).await?;
         Ok(UploadSlot { turn, ..self.new_slot(session, intake, permit) })
     }
 
@@ -388,7 +388,7 @@ impl Images {
     pub(super) fn new_slot(
         &self,
         session: Arc<UploadSession>,
-        intake: OwnedMutexGuard<Intake>,
+        intake: OwnedMutexGuard<UploadIntake>,
         permit: OwnedSemaphorePermit,
     ) -> UploadSlot {
         let turn = session.call_number.subscribe();
@@ -400,7 +400,7 @@ impl Images {
     ///
     /// # Errors
     /// The content is not what was announced, chunks are missing, or it is not known whether the commit takes effect.
-    pub async fn finish(
+    pub async fn finish_upload(
         &self,
         actor: Actor,
         upload: UploadId,
@@ -415,14 +415,14 @@ impl Images {
             UploadState::Closed => return Ok(FinishResult::Rejected(Rejection::UploadClosed)),
             UploadState::Committed(_) => {
                 let outcome = Outcome::Confirmed { version: 1, changed: false, node: None };
-                let written = WriteResult::new(outcome, self.requests().consensus().progress().index);
+                let written = WriteResult::new(outcome, self.requests().consensus().applied_progress().index);
                 return self.committed_result(row.image, written, Some(sha256)).await;
             }
             UploadState::Open => {}
         }
-        let session = self.session(upload, row, false).await?;
-        let mut intake = self.resumed_intake(&session, RemoteSearch::Again).await?;
-        self.derive_thumbnail(&session, &mut intake);
+        let session = self.get_or_create_session(upload, row, false).await?;
+        let mut intake = self.resume_and_lock_intake(&session, RemoteSearch::Again).await?;
+        self.start_thumbnail(&session, &mut intake);
         let Some(whole) = intake.whole else {
             return Err(Error::Incomplete { next: intake.next, chunks: session.chunk_count() });
         };
@@ -431,19 +431,20 @@ impl Images {
         }
         let deadline = Instant::now() + FINISH_TIME_MAX;
         wait_for_thumbnail(&mut intake).await;
-        let found = ImageDigests {
+        let digests = ImageDigests {
             sha256: whole.sha256.to_vec(),
             export_sha256: whole.export_sha256.map(|digest| digest.to_vec()).unwrap_or_default(),
         };
-        let found = self.requests().encrypt_image_digests(&session.key, session.row.owner(), session.row.image, &found);
+        let digests =
+            self.requests().encrypt_image_digests(&session.key, session.row.owner(), session.row.image, &digests);
         loop {
             if !self.wait_for_two_sites(&session, deadline).await {
                 return Ok(FinishResult::Waiting(progress_of(&session, intake.next)));
             }
-            let written = self.commit(&session, actor, found.clone()).await?;
+            let written = self.commit_image(&session, actor, digests.clone()).await?;
             match &written.outcome {
                 Outcome::Rejected(Rejection::LeaseOver) => {
-                    self.propose(Command::RenewIntent(RenewIntent { upload, lease_ms: LEASE_MS })).await?;
+                    self.propose_as_node(Command::RenewIntent(RenewIntent { upload, lease_ms: LEASE_MS })).await?;
                 }
                 Outcome::Rejected(
                     Rejection::TooFewSites { .. } | Rejection::ReceiptRefused | Rejection::StoreRefused,
@@ -453,7 +454,7 @@ impl Images {
                     self.requests().wait_applied(written.index).await?;
                     session.mark_committed();
                     work::spawn(replicate_remaining(self.clone(), Arc::clone(&session)));
-                    metrics::image_committed();
+                    metrics::count_committed_image();
                     return self.committed_result(session.row.image, written, None).await;
                 }
             }
@@ -467,20 +468,20 @@ impl Images {
     ///
     /// # Errors
     /// As `Calls::write`.
-    pub async fn abandon(
+    pub async fn abandon_upload(
         &self,
         caller: &Caller,
         header: RequestHeader,
-        canonical: &[u8],
+        request_bytes: &[u8],
         upload: UploadId,
     ) -> Result<WriteResult, Error> {
         let requests = self.requests();
-        let actor = Calls::new(requests).caller(caller).await?;
+        let actor = Calls::new(requests).identify_caller(caller).await?;
         let command = Command::AbandonUpload(AbandonUpload { upload });
-        let request = Files::new(requests).envelope_for(actor, header, "AbandonUpload", canonical, command)?;
-        let written = Files::new(requests).write_request(request).await?;
+        let request = Files::new(requests).request_envelope(actor, header, "AbandonUpload", request_bytes, command)?;
+        let written = Files::new(requests).propose_request(request).await?;
         if matches!(written.outcome, Outcome::Confirmed { .. })
-            && let Some(session) = self.known_session(upload)
+            && let Some(session) = self.find_session(upload)
         {
             self.drop_session(&session);
         }
@@ -504,7 +505,7 @@ impl Images {
     }
 
     /// Proposes as this node, in its own name.
-    pub(crate) async fn propose(&self, command: Command) -> Result<WriteResult, Error> {
+    pub(crate) async fn propose_as_node(&self, command: Command) -> Result<WriteResult, Error> {
         Ok(propose_as_node(self.requests(), self.identity(), command).await?)
     }
 
@@ -520,50 +521,51 @@ impl Images {
             return Ok(FinishResult::Rejected(Rejection::FileWithdrawn));
         }
         let key = requests.key_of_owner(row.owner()).await?;
-        let found = requests.decrypt_image_digests(&key, id, &row)?;
-        if sha256.is_some_and(|said| said.as_slice() != found.sha256) {
+        let digests = requests.decrypt_image_digests(&key, id, &row)?;
+        if sha256.is_some_and(|said| said.as_slice() != digests.sha256) {
             return Err(Error::DigestMismatch);
         }
         // Return only the digest, which the client has just sent. Reading name and remarks would need an audit entry.
-        let content = ImageContent { sha256: found.sha256, ..ImageContent::default() };
-        let progress = requests.consensus().progress();
-        let reading = ReadPosition {
+        let content = ImageContent { sha256: digests.sha256, ..ImageContent::default() };
+        let progress = requests.consensus().applied_progress();
+        let position = ReadPosition {
             index: progress.index,
             time: progress.time,
             consistency: pipeline::Consistency::Linearizable,
             staleness_ms: 0,
             is_provisional: false,
         };
-        Ok(FinishResult::Committed { written, id, row: Box::new(row), content, reading })
+        Ok(FinishResult::Committed { written, id, row: Box::new(row), content, reading: position })
     }
 
     /// Renews the lease of an upload that makes progress.
     pub(super) async fn renew_lease(&self, session: &Arc<UploadSession>) {
         session.touch();
-        if session.is_renewal_due(RENEW_INTERVAL) {
+        if session.take_renewal_turn(RENEW_INTERVAL) {
             // A failure is harmless: the next chunk retries, and a commit renews an expired lease.
             let command = Command::RenewIntent(RenewIntent { upload: session.upload, lease_ms: LEASE_MS });
-            if let Err(error) = self.propose(command).await {
+            if let Err(error) = self.propose_as_node(command).await {
                 tracing::debug!(%error, "a lease was not renewed");
             }
         }
     }
 
     /// Proposes the commit with the available receipts. A small manifest goes in the same command.
-    async fn commit(
+    async fn commit_image(
         &self,
         session: &Arc<UploadSession>,
         actor: Actor,
-        found: plantao_node_rules::command::Sealed,
+        digests: plantao_node_rules::command::Sealed,
     ) -> Result<WriteResult, Error> {
         let upload = session.upload;
-        let (parts, receipts) = session.with_copies(|copies| (copies.parts(), copies.receipts()));
+        let (parts, receipts) = session.with_copies(|copies| (copies.manifest_parts(), copies.receipts()));
         let chunks: usize = parts.iter().map(|part| part.chunks.len()).sum();
         let parts = if chunks <= PART_CHUNKS_MAX {
             parts
         } else {
             for ManifestPart { part, chunks } in parts {
-                let written = self.propose(Command::PutManifestPart(PutManifestPart { upload, part, chunks })).await?;
+                let written =
+                    self.propose_as_node(Command::PutManifestPart(PutManifestPart { upload, part, chunks })).await?;
                 if matches!(written.outcome, Outcome::Rejected(_)) {
                     return Ok(written);
                 }
@@ -571,7 +573,7 @@ impl Images {
             Vec::new()
         };
         let command =
-            Command::CommitUpload(CommitUpload { upload, extracted: Some(found), parts, receipts: receipts.clone() });
+            Command::CommitUpload(CommitUpload { upload, extracted: Some(digests), parts, receipts: receipts.clone() });
         let written = self.requests().propose_once(actor, command).await?;
         if matches!(written.outcome, Outcome::Confirmed { .. }) {
             session.update_copies(|copies| copies.mark_logged(&receipts));

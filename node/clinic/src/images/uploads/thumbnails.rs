@@ -2,7 +2,7 @@
 //! chunk. `chunks::thumbnail` does the decoding and scaling.
 
 use super::copies::THUMBNAIL;
-use super::session::{Intake, UploadSession};
+use super::session::{UploadIntake, UploadSession};
 use crate::images::{Images, content_type};
 use plantao_node_base::work;
 use plantao_node_store::chunks::thumbnail::SOURCE_BYTES_MAX;
@@ -17,17 +17,17 @@ pub(crate) const THUMBNAIL_TIME_MAX: Duration = Duration::from_secs(8);
 
 impl Images {
     /// Starts making the thumbnail once the whole image has arrived.
-    pub(super) fn derive_thumbnail(&self, session: &Arc<UploadSession>, intake: &mut Intake) {
+    pub(super) fn start_thumbnail(&self, session: &Arc<UploadSession>, intake: &mut UploadIntake) {
         let thumbnail = session.row.bytes <= SOURCE_BYTES_MAX as u64;
         let decodes = self.thumbnailer().can_decode(content_type(session.row.media_type));
-        let is_there = session.with_copies(|copies| copies.entry(THUMBNAIL).is_some());
+        let is_there = session.with_copies(|copies| copies.chunk_entry(THUMBNAIL).is_some());
         if intake.whole.is_some() && intake.thumbnail.is_none() && thumbnail && decodes && !is_there {
             let (images, session) = (self.clone(), Arc::clone(session));
             intake.thumbnail = Some(work::spawn(async move {
                 if let Ok(Some(sealed)) = timeout(THUMBNAIL_TIME_MAX, make_thumbnail(&images, &session)).await
                     && !session.is_committed()
                 {
-                    session.add(THUMBNAIL, sealed);
+                    session.queue_chunk(THUMBNAIL, sealed);
                 }
             }));
         }
@@ -35,7 +35,7 @@ impl Images {
 }
 
 /// Waits for the upload's thumbnail task, if it has one.
-pub(super) async fn wait_for_thumbnail(intake: &mut Intake) {
+pub(super) async fn wait_for_thumbnail(intake: &mut UploadIntake) {
     if let Some(task) = intake.thumbnail.take() {
         // A failure is ignored, because the thumbnail is optional.
         let _ = task.await;
@@ -47,16 +47,16 @@ async fn make_thumbnail(images: &Images, session: &Arc<UploadSession>) -> Option
     let deadline = Instant::now() + THUMBNAIL_TIME_MAX;
     let cluster = images.requests().keyring().cluster();
     let owner = session.row.owner();
-    let mut making = images.thumbnailer().turn().await.ok()?.start().ok()?;
+    let mut making = images.thumbnailer().acquire_permit().await.ok()?.spawn_process().ok()?;
     for place in 0..session.chunk_count() {
         if !session.wait_until(deadline, |copies| !copies.holders_of(place).is_empty()).await {
             return None;
         }
-        let (entry, holders) = session.with_copies(|copies| (copies.entry(place), copies.holders_of(place)));
-        let frame = images.fetch(entry?.chunk, &holders).await.ok()?;
+        let (entry, holders) = session.with_copies(|copies| (copies.chunk_entry(place), copies.holders_of(place)));
+        let frame = images.fetch_chunk(entry?.chunk, &holders).await.ok()?;
         let key = Arc::clone(&session.key);
         let opening = move || decrypt_chunk(cluster, owner, &key, frame.into()).ok();
-        making.feed(&work::blocking(opening).await.ok()??).await.ok()?;
+        making.write_image_bytes(&work::blocking(opening).await.ok()??).await.ok()?;
     }
     let thumbnail = making.finish().await.ok()?;
     let key = Arc::clone(&session.key);

@@ -3,10 +3,10 @@
 use crate::grpc::convert::consent_id;
 use crate::grpc::convert::patient_id;
 use crate::grpc::convert::unit_id;
-use crate::grpc::convert::{Checked, invalid, start_time, time_after_1970, wire};
+use crate::grpc::convert::{ApiResult, id_to_wire, invalid, parse_start_time, parse_time_after_1970};
 use crate::grpc::validate::REASON_CHARS_MAX;
-use crate::grpc::validate::document;
-use crate::grpc::validate::line;
+use crate::grpc::validate::check_document;
+use crate::grpc::validate::check_line;
 use crate::pipeline::Draft;
 use crate::pipeline::Requests;
 use plantao_node_rules::clinic::audit::Object;
@@ -17,7 +17,7 @@ use plantao_proto::limits::DOCUMENT_BYTES_MAX;
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
-pub(crate) fn consent_draft(request: &v1::GrantConsentRequest) -> Checked<Draft> {
+pub(crate) fn consent_draft(request: &v1::GrantConsentRequest) -> ApiResult<Draft> {
     if request.purposes.len() > 8 {
         return invalid("purposes", Phrase("service-more-than-8"));
     }
@@ -35,25 +35,30 @@ pub(crate) fn consent_draft(request: &v1::GrantConsentRequest) -> Checked<Draft>
         id: consent_id("consent_id", &request.consent_id)?,
         patient: patient_id("patient_id", &request.patient_id)?,
         unit: unit_id("unit_id", &request.unit_id)?,
-        purposes: purposes.collect::<Checked<_>>()?,
-        valid_from: start_time("valid_from_ms", request.valid_from_ms)?,
+        purposes: purposes.collect::<ApiResult<_>>()?,
+        valid_from: parse_start_time("valid_from_ms", request.valid_from_ms)?,
         valid_until: match request.valid_until_ms {
             0 => None,
-            millis => Some(time_after_1970("valid_until_ms", millis)?),
+            millis => Some(parse_time_after_1970("valid_until_ms", millis)?),
         },
-        document: document("document", &request.document, 0, DOCUMENT_BYTES_MAX)?,
+        document: check_document("document", &request.document, 0, DOCUMENT_BYTES_MAX)?,
     })
 }
 
-pub(crate) fn revoke_consent_draft(request: &v1::RevokeConsentRequest) -> Checked<Draft> {
+pub(crate) fn revoke_consent_draft(request: &v1::RevokeConsentRequest) -> ApiResult<Draft> {
     Ok(Draft::RevokeConsent {
         id: consent_id("consent_id", &request.consent_id)?,
         seen_version: request.seen_version,
-        reason: line("reason", &request.reason, 0, REASON_CHARS_MAX)?,
+        reason: check_line("reason", &request.reason, 0, REASON_CHARS_MAX)?,
     })
 }
 
-pub(crate) fn consent(requests: &Requests, id: ConsentId, row: &rows::ConsentRow, document: Vec<u8>) -> v1::Consent {
+pub(crate) fn consent_to_wire(
+    requests: &Requests,
+    id: ConsentId,
+    row: &rows::ConsentRow,
+    document: Vec<u8>,
+) -> v1::Consent {
     let purposes = row.purposes.iter().map(|purpose| match purpose {
         Purpose::Treatment => v1::Purpose::Treatment.into(),
         Purpose::ClinicalImages => v1::Purpose::ClinicalImages.into(),
@@ -64,15 +69,15 @@ pub(crate) fn consent(requests: &Requests, id: ConsentId, row: &rows::ConsentRow
         Purpose::Privacy => v1::Purpose::Privacy.into(),
     });
     v1::Consent {
-        id: wire(id.as_bytes()),
-        patient_id: wire(row.patient.as_bytes()),
-        unit_id: wire(row.unit.as_bytes()),
+        id: id_to_wire(id.as_bytes()),
+        patient_id: id_to_wire(row.patient.as_bytes()),
+        unit_id: id_to_wire(row.unit.as_bytes()),
         purposes: purposes.collect(),
         valid_from_ms: row.valid_from.millis(),
         valid_until_ms: row.valid_until.map_or(0, ClusterTime::millis),
         revoked_ms: row.revoked_at.map_or(0, ClusterTime::millis),
         revoked: row.revoked_at.is_some(),
-        version: requests.shown_version(Object::Consent(id), row.version),
+        version: requests.version_for_client(Object::Consent(id), row.version),
         document: document.into(),
     }
 }

@@ -14,7 +14,11 @@ impl Consents<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub(crate) async fn consent(&self, actor: &Actor, id: ConsentId) -> Result<(rows::ConsentRow, Vec<u8>), Error> {
+    pub(crate) async fn read_consent(
+        &self,
+        actor: &Actor,
+        id: ConsentId,
+    ) -> Result<(rows::ConsentRow, Vec<u8>), Error> {
         let row = rows::consent(self.view(), id)?;
         let (unit, patient) = (row.as_ref().map(|row| row.unit), row.as_ref().map(|row| row.patient));
         self.authorize_read(actor, Module::Consents, unit, Object::Consent(id), patient).await?;
@@ -29,7 +33,7 @@ impl Consents<'_> {
     ///
     /// # Errors
     /// See [`Error`].
-    pub(crate) async fn consents(
+    pub(crate) async fn list_consents(
         &self,
         actor: &Actor,
         patient: PatientId,

@@ -41,7 +41,7 @@ impl PatientRegistry<'_> {
         self.authorize_read(actor, Module::Patients, None, Object::Many, None).await?;
         let _permit = self.acquire_permit()?;
         let all = match of {
-            Some(patient) => self.pairs_of(patient).await?,
+            Some(patient) => self.duplicate_pairs_of(patient).await?,
             None => self.undecided_pairs(skip.saturating_add(PAGE_PAIRS + 1)).await?,
         };
         let mut rest = all.into_iter().skip(skip);
@@ -49,30 +49,32 @@ impl PatientRegistry<'_> {
     }
 
     /// Returns a patient's pairs, undecided pairs first. The patient is the first of each pair.
-    pub(crate) async fn pairs_of(&self, patient: PatientId) -> Result<Vec<DuplicatePair>, Error> {
+    pub(crate) async fn duplicate_pairs_of(&self, patient: PatientId) -> Result<Vec<DuplicatePair>, Error> {
         let (mut criteria, mut pairs) = (Vec::new(), BTreeSet::new());
         for id in readable_registrations(self.view(), patient)? {
-            criteria.extend(self.traits_of(id)?.map(Criterion::ProbableDuplicate));
+            criteria.extend(self.search_traits_of(id)?.map(Criterion::ProbableDuplicate));
         }
         for other in self.find_matching(Criterion::Any(criteria), CANDIDATES_MAX).await? {
-            pairs.extend(self.pair(patient, other)?);
+            pairs.extend(self.resolve_pair(patient, other)?);
             tokio::task::consume_budget().await;
         }
         Ok(Vec::from_iter(pairs))
     }
 
     /// Sorts all patients by their keys, and compares those who share one.
-    async fn undecided_pairs(&self, most: usize) -> Result<Vec<DuplicatePair>, Error> {
+    async fn undecided_pairs(&self, count_max: usize) -> Result<Vec<DuplicatePair>, Error> {
         let (mut keys, mut pairs, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
         for from in (0..self.with_ready_table(SignatureTable::capacity).await?).step_by(SLOTS_PER_LOCK) {
-            keys.extend(self.with_ready_table(move |table| keys_from(table, from)).await?);
+            keys.extend(self.with_ready_table(move |table| likeness_keys_from(table, from)).await?);
         }
-        for turn in work::blocking(move || lock_batches(keys)).await.or(Err(Error::Damaged))? {
+        for turn in work::blocking(move || batches_of_shared_keys(keys)).await.or(Err(Error::Damaged))? {
             for [one, other] in self.with_ready_table(move |table| similar_pairs(table, &turn)).await? {
-                let Some(mut pair) = self.pair(one, other)?.filter(|pair| !pair.is_told_apart) else { continue };
+                let Some(mut pair) = self.resolve_pair(one, other)?.filter(|pair| !pair.is_told_apart) else {
+                    continue;
+                };
                 pair.ids.sort();
                 pairs.extend(seen.insert(pair).then_some(pair));
-                if pairs.len() == most {
+                if pairs.len() == count_max {
                     return Ok(pairs);
                 }
                 tokio::task::consume_budget().await;
@@ -82,39 +84,44 @@ impl PatientRegistry<'_> {
     }
 
     /// Looks up two similar registrations in the rows. Returns `None` if they are already merged, or cannot be merged.
-    fn pair(&self, one: PatientId, other: PatientId) -> Result<Option<DuplicatePair>, Error> {
+    fn resolve_pair(&self, one: PatientId, other: PatientId) -> Result<Option<DuplicatePair>, Error> {
         let view = self.view();
         let (ours, theirs) = (rows::merged_registrations(view, one)?, rows::merged_registrations(view, other)?);
         let ids = [ours.first().copied().unwrap_or(one), theirs.first().copied().unwrap_or(other)];
-        if ids[0] == ids[1] || is_erased_or_hidden(view, ids[1])? || (self.has_cpf(&ours)? && self.has_cpf(&theirs)?) {
+        if ids[0] == ids[1]
+            || is_erased_or_hidden(view, ids[1])?
+            || (self.any_has_cpf(&ours)? && self.any_has_cpf(&theirs)?)
+        {
             return Ok(None);
         }
         // Only the decision about the main registrations counts, because a person compared those and can revoke it.
         Ok(Some(DuplicatePair { is_told_apart: distinct_registrations(view, ids[0])?.contains(&ids[1]), ids }))
     }
 
-    fn has_cpf(&self, registrations: &[PatientId]) -> Result<bool, Error> {
-        let all = registrations.iter().map(|id| self.traits_of(*id)).collect::<Result<Vec<_>, _>>()?;
+    fn any_has_cpf(&self, registrations: &[PatientId]) -> Result<bool, Error> {
+        let all = registrations.iter().map(|id| self.search_traits_of(*id)).collect::<Result<Vec<_>, _>>()?;
         Ok(all.iter().flatten().any(|traits| traits.fields().has_cpf))
     }
 }
 
 /// The checksum of a likeness key, and the table slot of a patient who has that key.
-type Key = (u32, u32);
+type LikenessKey = (u32, u32);
 
-fn keys_from(table: &SignatureTable, from: u32) -> Vec<Key> {
+fn likeness_keys_from(table: &SignatureTable, from: u32) -> Vec<LikenessKey> {
     let hasher = BuildHasherDefault::<DefaultHasher>::new();
     let mut keys = Vec::new();
-    for (place, (_, traits)) in (from..).take(SLOTS_PER_LOCK).filter_map(|place| Some((place, table.at(place)?))) {
-        keys.extend(traits.fields().keys().map(|key| (hasher.hash_one(key) as u32, place)));
+    for (place, (_, traits)) in
+        (from..).take(SLOTS_PER_LOCK).filter_map(|place| Some((place, table.patient_at(place)?)))
+    {
+        keys.extend(traits.fields().likeness_keys().map(|key| (hasher.hash_one(key) as u32, place)));
     }
     keys
 }
 
 /// Sorts the keys that several patients share, and splits them into batches. No batch ends inside the group of one key.
-fn lock_batches(mut keys: Vec<Key>) -> Vec<Vec<Key>> {
+fn batches_of_shared_keys(mut keys: Vec<LikenessKey>) -> Vec<Vec<LikenessKey>> {
     keys.sort_unstable();
-    let mut lock_batches: Vec<Vec<Key>> = Vec::new();
+    let mut lock_batches: Vec<Vec<LikenessKey>> = Vec::new();
     for group in keys.chunk_by(|one, other| one.0 == other.0).filter(|group| group.len() > 1) {
         match lock_batches.last_mut().filter(|turn| turn.len() < SLOTS_PER_LOCK) {
             Some(turn) => turn.extend(group),
@@ -124,14 +131,14 @@ fn lock_batches(mut keys: Vec<Key>) -> Vec<Vec<Key>> {
     lock_batches
 }
 
-fn similar_pairs(table: &SignatureTable, keys: &[Key]) -> Vec<[PatientId; 2]> {
+fn similar_pairs(table: &SignatureTable, keys: &[LikenessKey]) -> Vec<[PatientId; 2]> {
     let mut pairs = Vec::new();
     for group in keys.chunk_by(|one, other| one.0 == other.0) {
         // The group is capped, but only a load test has a name that common.
-        let patients = group.iter().take(SLOTS_PER_LOCK).filter_map(|(_, place)| table.at(*place));
+        let patients = group.iter().take(SLOTS_PER_LOCK).filter_map(|(_, place)| table.patient_at(*place));
         let patients = Vec::from_iter(patients.map(|(id, traits)| (*id, traits.fields())));
         for (at, (id, one)) in patients.iter().enumerate() {
-            let earlier = patients[..at].iter().filter(|(_, other)| one.is_like(other));
+            let earlier = patients[..at].iter().filter(|(_, other)| one.is_probable_duplicate(other));
             pairs.extend(earlier.take(PAGE_PAIRS).map(|(other, _)| [*other, *id]));
         }
     }

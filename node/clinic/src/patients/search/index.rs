@@ -32,12 +32,12 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl IndexState {
     /// Does one step of indexing. Returns `true` if nothing was left to do up to this log index.
-    fn step(&mut self, requests: &Requests, index: u64) -> Result<bool, Error> {
+    fn index_next_batch(&mut self, requests: &Requests, index: u64) -> Result<bool, Error> {
         let view = requests.view();
         if self.changed.is_empty() {
             // The rows that the listing reads are at least as new as `index`.
             let from = *self.audit_trail.get_or_insert(AuditStart::Index(index.saturating_add(1)));
-            let entries = rows::audit(view, from, index.saturating_add(1), STEP_ITEMS)?;
+            let entries = rows::audit_entries(view, from, index.saturating_add(1), STEP_ITEMS)?;
             for (place, entry) in &entries {
                 self.audit_trail = Some(AuditStart::After(*place));
                 if matches!(entry.module, Module::Patients | Module::Privacy) && entry.action != Action::Read {
@@ -58,10 +58,10 @@ impl IndexState {
         }
         let ids = Vec::from_iter(self.changed.iter().copied().take(LISTING_STEP));
         for (id, traits) in ids.iter().copied().zip(PatientRegistry::new(requests).traits_of_all(&ids)?) {
-            if traits.is_none() && rows::is_hidden(view, id)? {
+            if traits.is_none() && rows::is_patient_hidden(view, id)? {
                 self.hidden.insert(id);
             }
-            self.table.set(id, traits);
+            self.table.set_traits(id, traits);
             self.changed.remove(&id);
         }
         Ok(false)
@@ -70,13 +70,13 @@ impl IndexState {
 
 impl PatientRegistry<'_> {
     /// Returns a patient's traits, or `None` for a patient whom no search may find.
-    pub(crate) fn traits_of(&self, id: PatientId) -> Result<Option<SearchTraits>, Error> {
+    pub(crate) fn search_traits_of(&self, id: PatientId) -> Result<Option<SearchTraits>, Error> {
         let Some(row) = rows::patient(self.view(), id)?.filter(|row| row.withdrawn_at.is_none()) else {
             return Ok(None);
         };
         match self.decrypt_patient(id, &row, row.version) {
             Err(Error::Erased) => Ok(None),
-            opened => Ok(Some(SearchTraits::of(&opened?.content))),
+            opened => Ok(Some(SearchTraits::from_demographics(&opened?.content))),
         }
     }
 
@@ -88,14 +88,18 @@ impl PatientRegistry<'_> {
         if self.keyring().is_sealed() {
             return Err(Error::Sealed);
         }
-        self.shared.index.began();
-        let index = self.consensus().progress().index;
+        self.shared.index.load_started_at();
+        let index = self.consensus().applied_progress().index;
         let mut read = read;
         let found = loop {
             let mut state = Arc::clone(&self.shared.index.state).lock_owned().await;
             let requests = self.without_forecast();
             let stepping = work::blocking(move || {
-                Ok::<_, Error>(if state.step(&requests, index)? { Ok(read(&state.table)) } else { Err(read) })
+                Ok::<_, Error>(if state.index_next_batch(&requests, index)? {
+                    Ok(read(&state.table))
+                } else {
+                    Err(read)
+                })
             });
             match stepping.await.unwrap_or(Err(Error::Damaged)) {
                 Ok(Err(unused)) => read = unused,
@@ -112,13 +116,14 @@ impl PatientRegistry<'_> {
         let provisional = self.provisional_patients();
         let mut found = Vec::new();
         for id in &provisional {
-            found.extend(self.traits_of(*id)?.filter(|traits| criterion.fits(traits)).map(|_| *id));
+            found.extend(self.search_traits_of(*id)?.filter(|traits| criterion.matches(traits)).map(|_| *id));
             tokio::task::consume_budget().await;
         }
         self.with_ready_table(move |table| {
-            let filter = criterion.filter();
-            let decided =
-                table.passing(&filter).filter(|(id, traits)| criterion.fits(traits) && !provisional.contains(id));
+            let filter = criterion.term_filter();
+            let decided = table
+                .patients_passing(&filter)
+                .filter(|(id, traits)| criterion.matches(traits) && !provisional.contains(id));
             found.into_iter().chain(decided.map(|(id, _)| id)).take(limit).collect()
         })
         .await
@@ -130,7 +135,7 @@ impl PatientRegistry<'_> {
         read: impl FnOnce(&SignatureTable) -> T + Send + 'static,
     ) -> Result<T, Error> {
         let searching = self.with_table(read);
-        match self.shared.index.awaited_until() {
+        match self.shared.index.search_wait_deadline() {
             Some(deadline) => timeout_at(deadline, searching).await.unwrap_or(Err(Error::Indexing)),
             None => searching.await,
         }
@@ -148,7 +153,7 @@ impl PatientRegistry<'_> {
 pub async fn index_patients(requests: Requests) {
     let (mut indexed, mut has_warned) = (None, false);
     loop {
-        let index = requests.consensus().progress().index;
+        let index = requests.consensus().applied_progress().index;
         if indexed != Some(index) {
             match PatientRegistry::new(&requests).with_table(|_| ()).await {
                 Ok(()) => (indexed, has_warned) = (Some(index), false),

@@ -17,35 +17,35 @@ impl PatientRegistry<'_> {
     /// `ids` must be sorted.
     pub(super) fn traits_of_all(&self, ids: &[PatientId]) -> Result<Vec<Option<IndexedTraits>>, Error> {
         if ids.len() <= STEP_ITEMS || plantao_net::system::work::is_inline() {
-            return ids.iter().map(|id| Ok(self.traits_of(*id)?.map(IndexedTraits::from))).collect();
+            return ids.iter().map(|id| Ok(self.search_traits_of(*id)?.map(IndexedTraits::from))).collect();
         }
         let threads = std::thread::available_parallelism().map_or(1, usize::from);
         std::thread::scope(|scope| {
             let runs = ids.chunks(ids.len().div_ceil(threads).max(STEP_ITEMS));
             let mut all = Vec::with_capacity(ids.len());
-            for run in Vec::from_iter(runs.map(|run| scope.spawn(|| self.traits_of_run(run)))) {
+            for run in Vec::from_iter(runs.map(|run| scope.spawn(|| self.traits_of_id_range(run)))) {
                 all.extend(run.join().map_err(|_| Error::Damaged)??);
             }
             Ok(all)
         })
     }
 
-    fn traits_of_run(&self, ids: &[PatientId]) -> Result<Vec<Option<IndexedTraits>>, Error> {
+    fn traits_of_id_range(&self, ids: &[PatientId]) -> Result<Vec<Option<IndexedTraits>>, Error> {
         let (Some(&first), Some(&last)) = (ids.first(), ids.last()) else { return Ok(Vec::new()) };
         let mut scanned = Vec::new();
         for [from, to] in [
-            [first, last].map(rows::patient_key),
-            [first, last].map(KeyOwner::Patient).map(rows::data_key_key),
+            [first, last].map(rows::patient_row_key),
+            [first, last].map(KeyOwner::Patient).map(rows::data_key_row_key),
             [rows::patient_version_key(first, 0), rows::patient_version_key(last, u32::MAX)],
         ] {
             let found =
-                self.view().range(&from, &rows::successor(&to), Order::Ascending, ids.len() * ROWS_OF_PATIENT)?;
+                self.view().range(&from, &rows::next_key(&to), Order::Ascending, ids.len() * ROWS_OF_PATIENT)?;
             scanned.extend(found);
         }
         let scanned = MemView::from_iter(scanned);
         let of = |id: &PatientId| match self.scanned_traits(&scanned, *id) {
-            Some(traits) if !rows::is_hidden(self.view(), *id)? => Ok(Some(traits)),
-            _ => self.traits_of(*id),
+            Some(traits) if !rows::is_patient_hidden(self.view(), *id)? => Ok(Some(traits)),
+            _ => self.search_traits_of(*id),
         };
         ids.iter().map(|id| Ok(of(id)?.map(IndexedTraits::from))).collect()
     }
@@ -55,12 +55,12 @@ impl PatientRegistry<'_> {
         let head = rows::patient(scanned, id).ok()?.filter(|head| head.withdrawn_at.is_none())?;
         let version = rows::patient_version(scanned, id, head.version).ok()??;
         let wrapped = rows::data_key(scanned, KeyOwner::Patient(id)).ok()?.filter(|key| !key.is_erased())?;
-        let key = self.keyring().uncached_key(KeyOwner::Patient(id), &wrapped).ok()?;
-        Some(SearchTraits::of(
+        let key = self.keyring().uncached_data_key(KeyOwner::Patient(id), &wrapped).ok()?;
+        Some(SearchTraits::from_demographics(
             &self
                 .decrypt_demographics_with(&key, id, head.version, &version.content)
                 .ok()?
-                .with_whole_name(head.version),
+                .with_name_suffix(head.version),
         ))
     }
 }

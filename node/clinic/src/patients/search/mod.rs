@@ -12,9 +12,9 @@ pub use index::index_patients;
 use super::PatientRegistry;
 use crate::pipeline::error::default_if_erased;
 use crate::pipeline::index::criterion::{Criterion, SearchTraits, Spelling};
-use crate::pipeline::index::names::Name;
+use crate::pipeline::index::names::FoldedName;
 use crate::pipeline::{DecryptedPatient, DemographicsContent, Error};
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_node_rules::clinic::audit::{Module, Object};
 use plantao_node_rules::clinic::imports::is_erased_or_hidden;
 use plantao_node_rules::{Actor, PatientId, Role, rows};
@@ -34,7 +34,7 @@ pub enum PatientSearch {
     CpfOrPhone(String),
     /// Words of the civil or the social name, in any order.
     Name(String),
-    /// Words as in [`PatientSearch::Name`], and a birth date. Either may be empty, and the date may lack its century. If no patient has
+    /// Words as in [`PatientSearch::FoldedName`], and a birth date. Either may be empty, and the date may lack its century. If no patient has
     /// the exact words, a typo or a particle such as "de" is tolerated.
     Typed { words: String, birth_date: String },
     /// Eight digits that may be a birth date or a telephone number.
@@ -69,63 +69,67 @@ impl PatientRegistry<'_> {
         &self,
         actor: &Actor,
         search: &PatientSearch,
-        most: usize,
+        count_max: usize,
     ) -> Result<PatientMatches, Error> {
         self.authorize_read(actor, Module::Patients, None, Object::Many, None).await?;
         let mut is_approximate = false;
         let mut found = match search {
-            PatientSearch::Cpf(cpf) => self.with_cpf(cpf)?,
-            PatientSearch::Phone(digits) => self.find(Criterion::Phone(digits.clone())).await?,
+            PatientSearch::Cpf(cpf) => self.find_by_cpf(cpf)?,
+            PatientSearch::Phone(digits) => self.find_in_index(Criterion::Phone(digits.clone())).await?,
             PatientSearch::CpfOrPhone(digits) => {
-                [self.with_cpf(digits)?, self.find(Criterion::Phone(digits.clone())).await?].concat()
+                [self.find_by_cpf(digits)?, self.find_in_index(Criterion::Phone(digits.clone())).await?].concat()
             }
             PatientSearch::BirthDateOrPhone { birth_date, digits } => {
                 let either = vec![Criterion::BirthDate(birth_date.clone()), Criterion::Phone(digits.clone())];
-                self.find(Criterion::Any(either)).await?
+                self.find_in_index(Criterion::Any(either)).await?
             }
-            PatientSearch::Email(address) => self.find(Criterion::Email(address.to_lowercase())).await?,
-            PatientSearch::Name(words) => self.with_words(words, "", Spelling::Exact).await?,
+            PatientSearch::Email(address) => self.find_in_index(Criterion::Email(address.to_lowercase())).await?,
+            PatientSearch::Name(words) => self.find_by_words(words, "", Spelling::Exact).await?,
             PatientSearch::Typed { words, birth_date } => {
-                let mut found = self.with_words(words, birth_date, Spelling::Exact).await?;
+                let mut found = self.find_by_words(words, birth_date, Spelling::Exact).await?;
                 if found.is_empty() {
-                    found = self.with_words(words, birth_date, Spelling::OneTypo).await?;
+                    found = self.find_by_words(words, birth_date, Spelling::OneTypo).await?;
                     is_approximate = !found.is_empty();
                 }
                 found
             }
-            PatientSearch::ProbableDuplicate(who) => {
-                [self.with_cpf(&who.cpf)?, self.find(Criterion::ProbableDuplicate(SearchTraits::of(who))).await?]
-                    .concat()
-            }
+            PatientSearch::ProbableDuplicate(who) => [
+                self.find_by_cpf(&who.cpf)?,
+                self.find_in_index(Criterion::ProbableDuplicate(SearchTraits::from_demographics(who))).await?,
+            ]
+            .concat(),
         };
-        if self.in_other_roles(actor)?.iter().chain([actor]).any(|actor| actor.role == Role::Dpo) {
+        if self.actors_in_other_roles(actor)?.iter().chain([actor]).any(|actor| actor.role == Role::Dpo) {
             let requests = self.requests.clone();
             let criterion = exact_criterion(search);
             let cpf = search.cpf().to_owned();
-            let withdrawn =
-                plantao_node_base::work::blocking(move || PatientRegistry::new(&requests).withdrawn(&criterion, &cpf));
+            let withdrawn = plantao_node_base::work::blocking(move || {
+                PatientRegistry::new(&requests).find_withdrawn(&criterion, &cpf)
+            });
             found.extend(withdrawn.await.map_err(|_| Error::Busy)??);
         }
         let view = self.view();
         let mut patients = Vec::<DecryptedPatient>::new();
-        for id in found.iter().take(most) {
+        for id in found.iter().take(count_max) {
             let main = rows::merged_registrations(view, *id)?.first().copied().unwrap_or(*id);
             // A hidden patient still has tokens, and may be in the index.
             let is_wanted = !is_erased_or_hidden(view, main)? && patients.iter().all(|one| one.id != main);
             if let Some(row) = rows::patient(view, main)?.filter(|_| is_wanted) {
                 self.audit_read(actor, Object::Patient(main), Some(main), Some(row.version)).await?;
                 patients.extend(default_if_erased(
-                    self.decrypt_with_duplicates(main, &row).map(|one| Some(one.shown_to(actor))),
+                    self.decrypt_with_duplicates(main, &row).map(|one| Some(one.without_hidden_columns(actor))),
                 )?);
             }
         }
-        patients.sort_by_cached_key(|one| fold(one.combined.as_ref().unwrap_or(&one.content).display_name()));
-        Ok(PatientMatches { patients, has_more: found.len() > most, is_approximate })
+        patients.sort_by_cached_key(|one| {
+            fold_case_and_accents(one.combined.as_ref().unwrap_or(&one.content).display_name())
+        });
+        Ok(PatientMatches { patients, has_more: found.len() > count_max, is_approximate })
     }
 
     /// Searches the patients of undone imports. They are in no index, but their data is stored, and the data protection officer
     /// is responsible for it. Blocks.
-    fn withdrawn(&self, criterion: &Criterion, cpf: &str) -> Result<Vec<PatientId>, Error> {
+    fn find_withdrawn(&self, criterion: &Criterion, cpf: &str) -> Result<Vec<PatientId>, Error> {
         let view = self.view();
         let mut found = Vec::new();
         let mut after = None;
@@ -137,36 +141,37 @@ impl PatientRegistry<'_> {
                 let Some(row) = rows::patient(view, id)?.filter(|row| row.withdrawn_at.is_some()) else { continue };
                 let who = default_if_erased(self.decrypt_patient(id, &row, row.version).map(|open| open.content))?;
                 found.extend(
-                    (criterion.fits(&SearchTraits::of(&who)) || !cpf.is_empty() && who.cpf == cpf).then_some(id),
+                    (criterion.matches(&SearchTraits::from_demographics(&who)) || !cpf.is_empty() && who.cpf == cpf)
+                        .then_some(id),
                 );
             }
         }
     }
 
-    async fn with_words(&self, words: &str, born: &str, spelling: Spelling) -> Result<Vec<PatientId>, Error> {
+    async fn find_by_words(&self, words: &str, born: &str, spelling: Spelling) -> Result<Vec<PatientId>, Error> {
         let typed = || match spelling {
-            Spelling::Exact => Name::new(words),
-            Spelling::OneTypo => Name::new(words).without_particles(),
+            Spelling::Exact => FoldedName::new(words),
+            Spelling::OneTypo => FoldedName::new(words).without_particles(),
         };
         // Punctuation alone would find everybody.
         if typed().words().next().is_none() && born.is_empty() {
             return Ok(Vec::new());
         }
         let with_date = |name| {
-            let born = (!born.is_empty()).then(|| born_on(born));
+            let born = (!born.is_empty()).then(|| birth_date_criterion(born));
             Criterion::All(born.into_iter().chain([name]).collect())
         };
-        let mut found = self.find(with_date(Criterion::Words(typed(), spelling))).await?;
+        let mut found = self.find_in_index(with_date(Criterion::Words(typed(), spelling))).await?;
         if found.len() <= SUGGESTED_MAX {
             return Ok(found);
         }
         // Exact matches of the whole name come first, because an Ana Lima has no further surname to narrow the search with.
-        let namesakes = self.find(with_date(Criterion::WholeName(typed()))).await?;
+        let namesakes = self.find_in_index(with_date(Criterion::WholeName(typed()))).await?;
         found.retain(|id| !namesakes.contains(id));
         Ok([namesakes, found].concat())
     }
 
-    pub(crate) fn with_cpf(&self, digits: &str) -> Result<Vec<PatientId>, Error> {
+    pub(crate) fn find_by_cpf(&self, digits: &str) -> Result<Vec<PatientId>, Error> {
         if digits.is_empty() {
             return Ok(Vec::new());
         }
@@ -175,7 +180,7 @@ impl PatientRegistry<'_> {
     }
 
     /// Finds one patient more than a response shows, to detect that there are more.
-    async fn find(&self, criterion: Criterion) -> Result<Vec<PatientId>, Error> {
+    async fn find_in_index(&self, criterion: Criterion) -> Result<Vec<PatientId>, Error> {
         self.find_matching(criterion, FOUND_MAX + 1).await
     }
 }
@@ -191,22 +196,22 @@ impl PatientSearch {
 
 /// Returns the criterion for everything in a search except a CPF, with no tolerance for typos.
 fn exact_criterion(search: &PatientSearch) -> Criterion {
-    let words = |words: &str| Criterion::Words(Name::new(words), Spelling::Exact);
+    let words = |words: &str| Criterion::Words(FoldedName::new(words), Spelling::Exact);
     match search {
         PatientSearch::Cpf(_) | PatientSearch::ProbableDuplicate(_) => Criterion::Any(Vec::new()),
         PatientSearch::Phone(digits) | PatientSearch::CpfOrPhone(digits) => Criterion::Phone(digits.clone()),
         PatientSearch::BirthDateOrPhone { birth_date, digits } => {
-            Criterion::Any(vec![born_on(birth_date), Criterion::Phone(digits.clone())])
+            Criterion::Any(vec![birth_date_criterion(birth_date), Criterion::Phone(digits.clone())])
         }
         PatientSearch::Email(address) => Criterion::Email(address.to_lowercase()),
         PatientSearch::Typed { words: typed, birth_date } if !birth_date.is_empty() => {
-            Criterion::All(vec![words(typed), born_on(birth_date)])
+            Criterion::All(vec![words(typed), birth_date_criterion(birth_date)])
         }
         PatientSearch::Name(typed) | PatientSearch::Typed { words: typed, .. } => words(typed),
     }
 }
 
-fn born_on(date: &str) -> Criterion {
+fn birth_date_criterion(date: &str) -> Criterion {
     let centuries: &[&str] = if date.len() == "85-03-14".len() { &["19", "20"] } else { &[""] };
     Criterion::Any(centuries.iter().map(|century| Criterion::BirthDate(format!("{century}{date}"))).collect())
 }

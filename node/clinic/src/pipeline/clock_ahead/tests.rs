@@ -26,7 +26,7 @@ fn request(number: u8) -> RequestId {
     RequestId::from_bytes([number + 1; 16])
 }
 
-fn wrapped() -> WrappedKey {
+fn wrapped_key() -> WrappedKey {
     WrappedKey { key_id: KeyId::from_bytes([1; 16]), epoch: 1, frame: Sealed(vec![1]) }
 }
 
@@ -40,7 +40,7 @@ fn register(number: u8, not_after: i64) -> Envelope {
     let command = Command::RegisterUnit(RegisterUnit {
         unit: UnitId::from_bytes([number + 1; 16]),
         slug: format!("unidade-{number}"),
-        key: wrapped(),
+        key: wrapped_key(),
         content: Sealed(vec![number]),
     });
     envelope(request(number), not_after, Role::Manager, command)
@@ -55,7 +55,7 @@ struct Rows {
 }
 
 impl Rows {
-    fn apply(&mut self, entry: &Envelope) -> plantao_node_rules::Applied {
+    fn apply(&mut self, entry: &Envelope) -> plantao_node_rules::ApplyOutput {
         self.time = self.time.max(entry.proposed_at.millis());
         self.index += 1;
         let entry = Envelope { proposed_at: time(self.time), ..entry.clone() };
@@ -99,8 +99,8 @@ impl ModelCluster {
             name: "rede".into(),
             recovery_slot: Sealed(vec![1]),
             epoch_key: Sealed(vec![1]),
-            search_key: wrapped(),
-            tag_key: wrapped(),
+            search_key: wrapped_key(),
+            tag_key: wrapped_key(),
             first_node,
             level: None,
         });
@@ -131,7 +131,7 @@ impl ModelCluster {
             TimestampInputs { clock_ms: self.now + self.clock_offset, last_ms, skew_max: Duration::from_secs(5) };
         entry.proposed_at = time(self.steady.next_timestamp(self.instant(), clocks, request_deadline(&entry)));
         let applied = self.nodes[0].apply(&entry);
-        if applied.audit.iter().any(|entry| is_decision(entry.refusal)) {
+        if applied.audit.iter().any(|entry| is_rules_decision(entry.refusal)) {
             *self.decided.entry(entry.request_id).or_default() += 1;
         }
         self.log.push(entry);
@@ -139,7 +139,7 @@ impl ModelCluster {
     }
 
     /// Applies the nodes' own entries, which purge expired outcomes.
-    fn fill(&mut self, count: u64) {
+    fn apply_filler_entries(&mut self, count: u64) {
         for _ in 0..count {
             self.fillers += 1;
             let mut id = [200; 16];
@@ -165,7 +165,7 @@ impl ModelCluster {
     fn receive(&mut self, node: usize, mut envelope: Envelope) -> Result<Envelope, Outcome> {
         let day = self.now + self.clock_offset + if node == 0 { 0 } else { 3_000 };
         let rows = &self.nodes[node];
-        let times = TimePair { cluster_time: time(rows.time), time_of_day: time(day) };
+        let times = ClusterAndWallTime { cluster_time: time(rows.time), time_of_day: time(day) };
         match translate_limit(&rows.view, times, envelope.request_id, envelope.not_after).unwrap() {
             LimitTranslation::Unchanged => {}
             LimitTranslation::NotAfter(limit) => envelope.not_after = limit,
@@ -173,7 +173,7 @@ impl ModelCluster {
             LimitTranslation::MaybeDecided => {
                 let (request, not_after, now) = (envelope.request_id, envelope.not_after, self.instant());
                 if self.caches[node].is_new(&rows.view, times, request, not_after, now).unwrap() {
-                    envelope.not_after = translated_limit(times);
+                    envelope.not_after = substitute_limit(times);
                 }
             }
         }
@@ -257,7 +257,7 @@ proptest! {
                     }
                 }
                 Step::Advance(ms) => world.advance(ms),
-                Step::Fill(count) => world.fill(count),
+                Step::Fill(count) => world.apply_filler_entries(count),
                 Step::CatchUp => world.catch_up(),
                 Step::Clocks(clock_offset, stops) => {
                     world.clock_offset = clock_offset;
@@ -271,7 +271,7 @@ proptest! {
         }
         world.clock_offset = 0;
         world.advance(10 * MINUTE);
-        world.fill(1);
+        world.apply_filler_entries(1);
         world.catch_up();
         for node in 0..2 {
             let outcome = world.send_now(node, 100 + u8::try_from(node).unwrap(), MINUTE);
@@ -286,7 +286,7 @@ fn cluster_that_was_ahead() -> ModelCluster {
     assert!(matches!(world.send_now(0, 1, 2 * MINUTE), Outcome::Confirmed { changed: true, .. }));
     world.restart();
     world.clock_offset = 8 * HOUR;
-    world.fill(100);
+    world.apply_filler_entries(100);
     world.advance(10_000);
     world.restart();
     world.clock_offset = 0;
@@ -295,7 +295,7 @@ fn cluster_that_was_ahead() -> ModelCluster {
 }
 
 #[test]
-fn writes_resume_and_old_requests_stay_deduplicated_after_clocks_ran_ahead() {
+fn clock_correction_allows_new_writes_but_no_duplicates() {
     let mut world = cluster_that_was_ahead();
     assert!(matches!(world.send_now(0, 2, MINUTE), Outcome::Confirmed { changed: true, .. }));
     let again = world.receive(0, register(1, START + 2 * MINUTE)).unwrap();
@@ -304,10 +304,10 @@ fn writes_resume_and_old_requests_stay_deduplicated_after_clocks_ran_ahead() {
 }
 
 #[test]
-fn with_a_long_audit_trail_a_request_is_new_only_if_it_was_sent_after_the_scan() {
+fn incomplete_audit_scan_admits_only_requests_sent_after_it() {
     let world = cluster_that_was_ahead();
     let rows = &world.nodes[0];
-    let times = TimePair { cluster_time: time(rows.time), time_of_day: time(world.now) };
+    let times = ClusterAndWallTime { cluster_time: time(rows.time), time_of_day: time(world.now) };
     let whole = DecidedRequests::read(&rows.view, times, world.instant(), ENTRIES_MAX).unwrap();
     let part = DecidedRequests::read(&rows.view, times, world.instant(), 1).unwrap();
     let not_after = time(world.now + MINUTE);
@@ -325,17 +325,17 @@ fn a_retry_gets_the_stored_outcome() {
     let first = world.send_now(0, 1, 2 * MINUTE);
     world.restart();
     world.clock_offset = 8 * HOUR;
-    world.fill(1);
+    world.apply_filler_entries(1);
     world.restart();
     world.clock_offset = 0;
     assert_eq!(world.receive(0, register(1, START + 2 * MINUTE)).unwrap_err(), first);
 }
 
 #[test]
-fn an_expired_or_too_distant_limit_is_not_translated() {
+fn expired_or_too_distant_request_deadline_stays_unchanged() {
     let world = cluster_that_was_ahead();
     let rows = &world.nodes[0];
-    let times = TimePair { cluster_time: time(rows.time), time_of_day: time(world.now) };
+    let times = ClusterAndWallTime { cluster_time: time(rows.time), time_of_day: time(world.now) };
     for left in [-1, 11 * MINUTE + 1, 9 * HOUR] {
         assert_eq!(
             translate_limit(&rows.view, times, request(3), time(world.now + left)).unwrap(),
@@ -343,7 +343,7 @@ fn an_expired_or_too_distant_limit_is_not_translated() {
             "{left}"
         );
     }
-    let close = TimePair { time_of_day: time(rows.time - AHEAD_MS_MIN + 1), ..times };
+    let close = ClusterAndWallTime { time_of_day: time(rows.time - AHEAD_MS_MIN + 1), ..times };
     assert_eq!(
         translate_limit(&rows.view, close, request(3), time(rows.time - 1)).unwrap(),
         LimitTranslation::Unchanged
@@ -356,7 +356,7 @@ fn a_late_retry_of_an_applied_request_is_recognized() {
     let mut world = ModelCluster::new();
     assert!(matches!(world.send_now(0, 1, MINUTE), Outcome::Confirmed { changed: true, .. }));
     world.advance(2 * MINUTE);
-    world.fill(50);
+    world.apply_filler_entries(50);
     let was_never_decided = |number| {
         crate::pipeline::client_clock::was_never_decided(&world.nodes[0].view, request(number), time(START + MINUTE))
             .unwrap()

@@ -18,7 +18,7 @@ pub struct FormerName {
 pub(crate) type FormerNames = Option<Vec<FormerName>>;
 
 /// Replaces `name`, and adds the old name to `former`. The first name is always kept, because an import may use it again.
-pub(crate) fn rename(name: &mut String, former: &mut FormerNames, new_name: String, now: ClusterTime) {
+pub(crate) fn rename_keeping_history(name: &mut String, former: &mut FormerNames, new_name: String, now: ClusterTime) {
     if *name == new_name {
         return;
     }
@@ -30,7 +30,7 @@ pub(crate) fn rename(name: &mut String, former: &mut FormerNames, new_name: Stri
 }
 
 /// Returns the former name that applied at `time`, or `None` if the current name did.
-pub(crate) fn name_at(former: &FormerNames, time: ClusterTime) -> Option<&str> {
+pub(crate) fn former_name_at(former: &FormerNames, time: ClusterTime) -> Option<&str> {
     former.iter().flatten().find(|one| time < one.until).map(|one| one.name.as_str())
 }
 
@@ -39,15 +39,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_name_and_the_latest_ones_are_kept() {
+    fn name_history_keeps_the_first_name_and_the_most_recent_ones() {
         let at = ClusterTime::saturating_from_millis;
         let (mut name, mut former) = ("0".to_owned(), None);
-        rename(&mut name, &mut former, "0".to_owned(), at(1));
+        rename_keeping_history(&mut name, &mut former, "0".to_owned(), at(1));
         assert!(former.is_none());
         for nth in 1..=20 {
-            rename(&mut name, &mut former, nth.to_string(), at(nth * 10));
+            rename_keeping_history(&mut name, &mut former, nth.to_string(), at(nth * 10));
         }
         assert_eq!((name.as_str(), former.as_ref().map(Vec::len)), ("20", Some(FORMER_NAMES_MAX)));
-        assert_eq!([5, 195, 200].map(|time| name_at(&former, at(time))), [Some("0"), Some("19"), None]);
+        assert_eq!([5, 195, 200].map(|time| former_name_at(&former, at(time))), [Some("0"), Some("19"), None]);
     }
 }

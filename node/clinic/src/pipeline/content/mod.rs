@@ -71,7 +71,7 @@ impl DemographicsContent {
     }
 
     /// Copies from `stored` the optional fields that this draft leaves out, so a program unaware of them does not remove them.
-    pub(crate) fn inherit(&mut self, stored: Self) {
+    pub(crate) fn inherit_omitted_fields(&mut self, stored: Self) {
         // The stored document is kept, because other programs find the patient by its identifiers.
         if self.document.is_empty() && documents::identifier_values(&stored.document).next().is_some() {
             self.document = stored.document;
@@ -82,7 +82,7 @@ impl DemographicsContent {
 
     /// Appends a name suffix that only the document has. It does so only in version 1, because staff may have removed the suffix
     /// on purpose later.
-    pub(crate) fn with_whole_name(self, version: u32) -> Self {
+    pub(crate) fn with_name_suffix(self, version: u32) -> Self {
         match plantao_client::clinical::missing_name_suffix(&self.name, &self.document) {
             Some(suffix) if version == 1 => Self { name: format!("{} {suffix}", self.name), ..self },
             _ => self,
@@ -90,13 +90,13 @@ impl DemographicsContent {
     }
 
     /// Turns empty optional fields into `None`.
-    pub(crate) fn drop_empty(&mut self) {
+    pub(crate) fn clear_empty_fields(&mut self) {
         self.social_name.take_if(|name| name.is_empty());
         self.death.take_if(|day| day.is_empty());
     }
 
     /// Fills this registration's missing fields from another registration of the same person.
-    pub fn fill_from(&mut self, other: Self) {
+    pub fn fill_missing_from(&mut self, other: Self) {
         self.death = self.death.take().or_else(|| other.day_of_death());
         for (ours, theirs) in
             [(&mut self.cpf, other.cpf), (&mut self.email, other.email), (&mut self.birth_date, other.birth_date)]

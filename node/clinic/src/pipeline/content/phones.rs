@@ -11,10 +11,10 @@ pub(crate) const LOCAL_DIGITS: usize = 8;
 
 /// Whether a search for `typed` finds `stored`: it is the same number, or its last digits. Both are ASCII digits.
 pub(crate) fn phone_matches(typed: &str, stored: &str) -> bool {
-    stored.ends_with(typed) || typed.ends_with(stored) || is_same(typed, stored)
+    stored.ends_with(typed) || typed.ends_with(stored) || is_same_number(typed, stored)
 }
 
-fn is_same(one: &str, other: &str) -> bool {
+fn is_same_number(one: &str, other: &str) -> bool {
     let (Some((area, number)), Some((other_area, other_number))) = (split_area_code(one), split_area_code(other))
     else {
         return false;
@@ -37,16 +37,17 @@ fn split_area_code(digits: &str) -> Option<(&str, &str)> {
 mod tests {
     use super::*;
 
-    fn forms(area: &str, number: &str) -> Vec<String> {
+    fn spellings(area: &str, number: &str) -> Vec<String> {
         let before = ["", "0", "021", "015", "55", "550", "55021", "0055", "002155"];
         before.iter().map(|before| format!("{before}{area}{number}")).chain([number.to_owned()]).collect()
     }
 
     #[test]
-    fn every_way_of_writing_a_number_finds_every_other() {
+    fn all_spellings_of_a_phone_number_match_each_other() {
         for area in ["11", "19", "55"] {
-            let mobile = [forms(area, "988887777"), forms(area, "88887777")].concat();
-            for all in [mobile, forms(area, "33334444"), forms(area, "55012345"), forms(area, "931112222")] {
+            let mobile = [spellings(area, "988887777"), spellings(area, "88887777")].concat();
+            for all in [mobile, spellings(area, "33334444"), spellings(area, "55012345"), spellings(area, "931112222")]
+            {
                 for (typed, stored) in all.iter().flat_map(|typed| all.iter().map(move |stored| (typed, stored))) {
                     assert!(phone_matches(typed, stored), "{typed} {stored}");
                 }
@@ -56,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn another_area_or_number_is_not_found() {
+    fn different_area_code_or_number_does_not_match() {
         for (typed, stored) in [
             ("021988887777", "5511988887777"),
             ("02121988887777", "11988887777"),

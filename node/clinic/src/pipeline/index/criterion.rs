@@ -1,9 +1,9 @@
 //! The searchable traits of a patient, and the criteria that a search compares them with.
 //!
 //! Each criterion also has a filter, which passes every patient who fits the criterion and few others. The filter only saves
-//! time, and [`Criterion::fits`] alone decides.
+//! time, and [`Criterion::matches`] alone decides.
 
-use super::names::{Name, TYPO_LETTERS_MIN};
+use super::names::{FoldedName, TYPO_LETTERS_MIN};
 use super::terms::{IndexTerm, TermFilter};
 use crate::pipeline::DemographicsContent;
 use crate::pipeline::content::documents::indexed_identifiers;
@@ -28,8 +28,8 @@ pub(crate) struct SearchFields<'a> {
 }
 
 impl SearchTraits {
-    pub(crate) fn of(who: &DemographicsContent) -> Self {
-        let [civil, social] = [&*who.name, who.social_name.as_deref().unwrap_or_default()].map(Name::new);
+    pub(crate) fn from_demographics(who: &DemographicsContent) -> Self {
+        let [civil, social] = [&*who.name, who.social_name.as_deref().unwrap_or_default()].map(FoldedName::new);
         let cpf = if who.cpf.is_empty() { "" } else { "cpf" };
         let phones = who.phones.join(" ");
         let values: String = indexed_identifiers(&who.document, &who.cpf).map(|value| value + "\t").collect();
@@ -49,14 +49,14 @@ impl SearchTraits {
     pub(crate) fn terms(&self) -> Vec<IndexTerm> {
         let fields = self.fields();
         let mut terms = Vec::with_capacity(128);
-        terms.extend([fields.birth_date, fields.email].into_iter().flat_map(IndexTerm::whole));
-        terms.extend(fields.phones().map(last_digits).flat_map(IndexTerm::whole));
-        terms.extend(fields.identifiers.split_terminator('\t').flat_map(IndexTerm::whole));
+        terms.extend([fields.birth_date, fields.email].into_iter().flat_map(IndexTerm::of_whole_text));
+        terms.extend(fields.phones().map(last_digits).flat_map(IndexTerm::of_whole_text));
+        terms.extend(fields.identifiers.split_terminator('\t').flat_map(IndexTerm::of_whole_text));
         for name in fields.names() {
-            terms.extend(IndexTerm::pieces(name.letters()));
-            terms.extend(IndexTerm::whole(&name.bare_letters()));
+            terms.extend(IndexTerm::ngrams(name.letters()));
+            terms.extend(IndexTerm::of_whole_text(&name.bare_letters()));
             for word in name.words() {
-                terms.extend(IndexTerm::pieces(std::iter::once(EDGE).chain(word.chars()).chain([EDGE])));
+                terms.extend(IndexTerm::ngrams(std::iter::once(EDGE).chain(word.chars()).chain([EDGE])));
             }
         }
         terms
@@ -67,9 +67,9 @@ impl SearchTraits {
 const EDGE: char = ' ';
 
 impl<'a> SearchFields<'a> {
-    pub(crate) fn names(&self) -> impl Iterator<Item = Name<'a>> + use<'a> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = FoldedName<'a>> + use<'a> {
         let social = Some(self.social_name).filter(|name| !name.is_empty());
-        [self.civil_name].into_iter().chain(social).map(Name::folded)
+        [self.civil_name].into_iter().chain(social).map(FoldedName::from_folded)
     }
 
     pub(crate) fn phones(&self) -> impl Iterator<Item = &'a str> + use<'a> {
@@ -90,9 +90,9 @@ pub(crate) enum Spelling {
 
 pub(crate) enum Criterion {
     /// Every word is in the civil or the social name.
-    Words(Name<'static>, Spelling),
+    Words(FoldedName<'static>, Spelling),
     /// The text is the whole civil or social name.
-    WholeName(Name<'static>),
+    WholeName(FoldedName<'static>),
     Phone(String),
     BirthDate(String),
     /// The birth date is in this range, including both ends.
@@ -107,12 +107,14 @@ pub(crate) enum Criterion {
 }
 
 impl Criterion {
-    pub(crate) fn fits(&self, traits: &SearchTraits) -> bool {
+    pub(crate) fn matches(&self, traits: &SearchTraits) -> bool {
         let one = traits.fields();
         match self {
-            Self::Words(typed, Spelling::Exact) => typed.words().all(|word| one.names().any(|name| name.has(word))),
+            Self::Words(typed, Spelling::Exact) => {
+                typed.words().all(|word| one.names().any(|name| name.contains(word)))
+            }
             Self::Words(typed, Spelling::OneTypo) => {
-                typed.words().all(|word| one.names().any(|name| name.nearly_has(word)))
+                typed.words().all(|word| one.names().any(|name| name.contains_with_typo(word)))
             }
             Self::WholeName(typed) => one.names().any(|name| name.is_same(typed)),
             Self::Phone(digits) => one.has_phone(digits),
@@ -120,19 +122,19 @@ impl Criterion {
             Self::BornBetween(first, last) => (first.as_str()..=last.as_str()).contains(&one.birth_date),
             Self::Identifier(value) => one.identifiers.split_terminator('\t').any(|own| own == value),
             Self::Email(address) => one.email == address,
-            Self::ProbableDuplicate(other) => one.is_like(&other.fields()),
-            Self::All(all) => all.iter().all(|criterion| criterion.fits(traits)),
-            Self::Any(all) => all.iter().any(|criterion| criterion.fits(traits)),
+            Self::ProbableDuplicate(other) => one.is_probable_duplicate(&other.fields()),
+            Self::All(all) => all.iter().all(|criterion| criterion.matches(traits)),
+            Self::Any(all) => all.iter().any(|criterion| criterion.matches(traits)),
         }
     }
 
-    pub(crate) fn filter(&self) -> TermFilter {
-        let whole = |text: &str| TermFilter::terms(IndexTerm::whole(text));
+    pub(crate) fn term_filter(&self) -> TermFilter {
+        let whole = |text: &str| TermFilter::all_of(IndexTerm::of_whole_text(text));
         match self {
             Self::Words(typed, spelling) => {
-                TermFilter::All(typed.words().map(|word| of_word(word, *spelling)).collect())
+                TermFilter::All(typed.words().map(|word| word_filter(word, *spelling)).collect())
             }
-            Self::WholeName(typed) => TermFilter::terms(IndexTerm::pieces(typed.letters())),
+            Self::WholeName(typed) => TermFilter::all_of(IndexTerm::ngrams(typed.letters())),
             Self::Phone(digits) if digits.len() < LAST_DIGITS => TermFilter::All(Vec::new()),
             // The second filter finds stored numbers that are shorter than `LAST_DIGITS`.
             Self::Phone(digits) => TermFilter::Any(vec![whole(last_digits(digits)), whole(last_digits(""))]),
@@ -141,14 +143,14 @@ impl Criterion {
             Self::ProbableDuplicate(other) => {
                 let other = other.fields();
                 let born = Some(other.birth_date).filter(|date| !date.is_empty()).map(whole);
-                let phones = other.local_numbers().map(last_digits).map(whole);
+                let phones = other.local_phone_numbers().map(last_digits).map(whole);
                 // A name alone counts only where a birth date is missing.
                 let undated = || if other.birth_date.is_empty() { TermFilter::All(Vec::new()) } else { whole("") };
                 let names = other.names().map(|name| TermFilter::All(vec![whole(&name.bare_letters()), undated()]));
                 TermFilter::Any(born.into_iter().chain(phones).chain(names).collect())
             }
-            Self::All(all) => TermFilter::All(all.iter().map(Self::filter).collect()),
-            Self::Any(all) => TermFilter::Any(all.iter().map(Self::filter).collect()),
+            Self::All(all) => TermFilter::All(all.iter().map(Self::term_filter).collect()),
+            Self::Any(all) => TermFilter::Any(all.iter().map(Self::term_filter).collect()),
         }
     }
 }
@@ -158,8 +160,8 @@ fn last_digits(phone: &str) -> &str {
 }
 
 /// Builds a typed word's filter. A typo spoils at most two neighbouring letters, so the letters around them still match.
-fn of_word(word: &str, spelling: Spelling) -> TermFilter {
-    let exact = TermFilter::terms(IndexTerm::pieces(word.chars()));
+fn word_filter(word: &str, spelling: Spelling) -> TermFilter {
+    let exact = TermFilter::all_of(IndexTerm::ngrams(word.chars()));
     let letters = Vec::from_iter(word.chars());
     if spelling == Spelling::Exact || letters.len() < TYPO_LETTERS_MIN {
         return exact;
@@ -167,7 +169,7 @@ fn of_word(word: &str, spelling: Spelling) -> TermFilter {
     let with_typo = |at: usize| {
         let before = std::iter::once(EDGE).chain(letters.iter().copied().take(at));
         let after = letters.iter().copied().skip(at + 2).chain([EDGE]);
-        TermFilter::terms(IndexTerm::pieces(before).chain(IndexTerm::pieces(after)))
+        TermFilter::all_of(IndexTerm::ngrams(before).chain(IndexTerm::ngrams(after)))
     };
     TermFilter::Any((0..letters.len()).map(with_typo).chain([exact]).collect())
 }
@@ -182,7 +184,7 @@ mod tests {
     use std::collections::{BTreeMap, BTreeSet};
 
     /// Generates people from few letters and digits, so that most searches find somebody.
-    fn person() -> impl Strategy<Value = DemographicsContent> {
+    fn any_person() -> impl Strategy<Value = DemographicsContent> {
         let name = || "[abcé]{1,5}([ '-][abcé]{1,5}){0,2}";
         let traits =
             (name(), proptest::option::of(name()), vec("(55)?(11)?9?[78]{2,8}", 0..3), "|199[01]-01-01", "|a@b");
@@ -199,47 +201,50 @@ mod tests {
     proptest! {
         #[test]
         fn index_search_equals_a_full_scan(
-            changes in vec((0..150_u8, proptest::option::weighted(0.8, person())), 0..250),
-            typed in person(),
+            changes in vec((0..150_u8, proptest::option::weighted(0.8, any_person())), 0..250),
+            typed in any_person(),
         ) {
             let (mut table, mut naive) = (SignatureTable::default(), BTreeMap::new());
             for (number, who) in changes {
                 let id = PatientId::from_bytes([number; 16]);
-                table.set(id, who.as_ref().map(|who| SearchTraits::of(who).into()));
-                naive.insert(id, who.as_ref().map(SearchTraits::of));
+                table.set_traits(id, who.as_ref().map(|who| SearchTraits::from_demographics(who).into()));
+                naive.insert(id, who.as_ref().map(SearchTraits::from_demographics));
             }
-            let words = |spelling| Criterion::Words(Name::new(&typed.name), spelling);
+            let words = |spelling| Criterion::Words(FoldedName::new(&typed.name), spelling);
             let mut criteria = Vec::from_iter(typed.phones.iter().cloned().map(Criterion::Phone));
             criteria.extend([
                 words(Spelling::Exact),
                 words(Spelling::OneTypo),
-                Criterion::WholeName(Name::new(&typed.name)),
+                Criterion::WholeName(FoldedName::new(&typed.name)),
                 Criterion::All(vec![words(Spelling::OneTypo), Criterion::BirthDate(typed.birth_date.clone())]),
                 Criterion::Any(vec![Criterion::Email(typed.email.clone()), words(Spelling::Exact)]),
-                Criterion::ProbableDuplicate(SearchTraits::of(&typed)),
+                Criterion::ProbableDuplicate(SearchTraits::from_demographics(&typed)),
             ]);
             for criterion in criteria {
-                let find_matching = naive.iter().filter(|(_, traits)| traits.as_ref().is_some_and(|it| criterion.fits(it)));
-                let found = table.passing(&criterion.filter()).filter(|(_, traits)| criterion.fits(traits)).map(|(id, _)| id).collect::<BTreeSet<_>>();
+                let find_matching = naive.iter().filter(|(_, traits)| traits.as_ref().is_some_and(|it| criterion.matches(it)));
+                let found = table.patients_passing(&criterion.term_filter()).filter(|(_, traits)| criterion.matches(traits)).map(|(id, _)| id).collect::<BTreeSet<_>>();
                 prop_assert_eq!(found, BTreeSet::from_iter(find_matching.map(|(id, _)| *id)));
             }
         }
     }
 
     #[test]
-    fn a_filter_leaves_few_patients_to_compare() {
+    fn term_filter_rejects_most_non_matching_patients() {
         let mut table = SignatureTable::default();
         for number in 0..10_000_u32 {
             let phones = vec![format!("119{:08}", number * 7_919)];
             let who = DemographicsContent { name: "Maria Silva Santos".to_owned(), phones, ..Default::default() };
-            table.set(PatientId::from_bytes(u128::from(number).to_be_bytes()), Some(SearchTraits::of(&who).into()));
+            table.set_traits(
+                PatientId::from_bytes(u128::from(number).to_be_bytes()),
+                Some(SearchTraits::from_demographics(&who).into()),
+            );
         }
         for criterion in
-            [Criterion::Phone("00007919".into()), Criterion::Words(Name::new("Zuleica"), Spelling::OneTypo)]
+            [Criterion::Phone("00007919".into()), Criterion::Words(FoldedName::new("Zuleica"), Spelling::OneTypo)]
         {
-            assert!(table.passing(&criterion.filter()).count() < 100);
+            assert!(table.patients_passing(&criterion.term_filter()).count() < 100);
         }
         let last = Criterion::Phone(format!("{:08}", 9_999 * 7_919));
-        assert!(table.passing(&last.filter()).any(|(id, _)| *id.as_bytes() == 9_999_u128.to_be_bytes()));
+        assert!(table.patients_passing(&last.term_filter()).any(|(id, _)| *id.as_bytes() == 9_999_u128.to_be_bytes()));
     }
 }

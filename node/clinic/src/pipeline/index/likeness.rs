@@ -8,22 +8,24 @@
 //! | are not both known | one name is part of the other and they share a telephone; or they share the whole name and one has no telephone |
 
 use super::criterion::SearchFields;
-use super::names::Name;
+use super::names::FoldedName;
 use crate::pipeline::content::phones::LOCAL_DIGITS;
 
 impl<'a> SearchFields<'a> {
     /// Whether two registrations are probably one person. No two patients share a CPF, so two with a CPF are different people.
-    pub(crate) fn is_like(&self, other: &Self) -> bool {
+    pub(crate) fn is_probable_duplicate(&self, other: &Self) -> bool {
         let is_dated = !self.birth_date.is_empty() && !other.birth_date.is_empty();
         if (self.has_cpf && other.has_cpf) || (is_dated && self.birth_date.get(..4) != other.birth_date.get(..4)) {
             return false;
         }
-        let shares_phone = self.local_numbers().any(|ours| other.local_numbers().any(|theirs| ours == theirs));
-        let lacks_phone = self.local_numbers().next().is_none() || other.local_numbers().next().is_none();
-        let are_alike = |ours: &Name<'a>, theirs: &Name<'a>| {
+        let shares_phone =
+            self.local_phone_numbers().any(|ours| other.local_phone_numbers().any(|theirs| ours == theirs));
+        let lacks_phone = self.local_phone_numbers().next().is_none() || other.local_phone_numbers().next().is_none();
+        let are_alike = |ours: &FoldedName<'a>, theirs: &FoldedName<'a>| {
             let is_whole = ours.bare_letters() == theirs.bare_letters();
             let is_part = || is_whole || ours.is_part_of(theirs) || theirs.is_part_of(ours);
-            let have_surnames = ours.later_words().next().is_some() && theirs.later_words().next().is_some();
+            let have_surnames =
+                ours.words_after_first().next().is_some() && theirs.words_after_first().next().is_some();
             match (is_dated, self.birth_date == other.birth_date, shares_phone) {
                 _ if !is_whole && ours.phonetic_first_name() != theirs.phonetic_first_name() => false,
                 (true, true, true) => is_part() || !ours.may_be_twin_of(theirs),
@@ -37,16 +39,16 @@ impl<'a> SearchFields<'a> {
     }
 
     /// Returns the likeness keys. Any two registrations that are alike share one of these texts.
-    pub(crate) fn keys(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn likeness_keys(&self) -> impl Iterator<Item = String> {
         self.names().flat_map(|name| {
             let first = name.phonetic_first_name();
-            let numbers = self.local_numbers().chain([self.birth_date]);
+            let numbers = self.local_phone_numbers().chain([self.birth_date]);
             numbers.filter(|it| !it.is_empty()).map(move |it| format!("{first}{it}")).chain([name.bare_letters()])
         })
     }
 
     /// Returns the patient's telephone numbers without area codes.
-    pub(crate) fn local_numbers(&self) -> impl Iterator<Item = &'a str> + use<'a> {
+    pub(crate) fn local_phone_numbers(&self) -> impl Iterator<Item = &'a str> + use<'a> {
         self.phones().filter_map(|phone| phone.get(phone.len().checked_sub(LOCAL_DIGITS)?..))
     }
 }
@@ -62,7 +64,7 @@ mod tests {
         let mut parts = line.split(';').map(str::to_owned);
         let [name, birth_date, phone, cpf] = [(); 4].map(|()| parts.next().unwrap_or_default());
         let phones = Vec::from_iter((!phone.is_empty()).then(|| format!("119{phone:0>8}")));
-        SearchTraits::of(&DemographicsContent { name, birth_date, phones, cpf, ..Default::default() })
+        SearchTraits::from_demographics(&DemographicsContent { name, birth_date, phones, cpf, ..Default::default() })
     }
 
     #[test]
@@ -83,14 +85,21 @@ mod tests {
         ] {
             let pair = [one, other].map(person);
             let [ours, theirs] = pair.each_ref().map(SearchTraits::fields);
-            assert_eq!([ours.is_like(&theirs), theirs.is_like(&ours)], [expected; 2], "{one} and {other}");
-            assert!(!expected || ours.keys().any(|key| theirs.keys().any(|it| it == key)), "{one} and {other}");
+            assert_eq!(
+                [ours.is_probable_duplicate(&theirs), theirs.is_probable_duplicate(&ours)],
+                [expected; 2],
+                "{one} and {other}"
+            );
+            assert!(
+                !expected || ours.likeness_keys().any(|key| theirs.likeness_keys().any(|it| it == key)),
+                "{one} and {other}"
+            );
         }
     }
 
     /// Half have no CPF, and a tenth no birth date or no telephone. The first words of each list are the most common.
     #[test]
-    fn at_most_25_of_5000_different_people_get_a_warning() {
+    fn at_most_25_of_5000_different_people_look_like_duplicates() {
         const FIRST: &str = "Maria Ana José João Antônio Francisco Carlos Paulo Pedro Lucas Luiz Marcos Gabriel Rafael \
             Francisca Daniel Marcelo Bruno Eduardo Felipe Raimundo Rodrigo Antônia Manoel Mateus André Adriana Juliana Márcia \
             Fernando Fernanda Patrícia Aline Fábio Sandra Camila Amanda Bruna Jéssica Letícia Júlia Luciana Vanessa Mariana \
@@ -128,10 +137,13 @@ mod tests {
         }
         let (mut groups, mut warned) = (BTreeMap::<String, Vec<usize>>::new(), BTreeSet::new());
         for (at, one) in people.iter().map(SearchTraits::fields).enumerate() {
-            for key in one.keys() {
+            for key in one.likeness_keys() {
                 let group = groups.entry(key).or_default();
                 warned.extend(
-                    group.iter().filter(|other| one.is_like(&people[**other].fields())).flat_map(|other| [at, *other]),
+                    group
+                        .iter()
+                        .filter(|other| one.is_probable_duplicate(&people[**other].fields()))
+                        .flat_map(|other| [at, *other]),
                 );
                 group.push(at);
             }

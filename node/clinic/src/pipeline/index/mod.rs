@@ -22,20 +22,20 @@ const INITIAL_LOAD_WAIT: Duration = Duration::from_secs(4);
 #[derive(Default)]
 pub(crate) struct SearchIndex {
     pub(crate) state: Arc<Mutex<IndexState>>,
-    pub(crate) began: OnceLock<Instant>,
+    pub(crate) load_started_at: OnceLock<Instant>,
     /// Whether the first listing is complete, or has failed.
     pub(crate) has_ended: AtomicBool,
 }
 
 impl SearchIndex {
     /// Returns when the first listing began, or now if it has not begun.
-    pub(crate) fn began(&self) -> Instant {
-        *self.began.get_or_init(Instant::now)
+    pub(crate) fn load_started_at(&self) -> Instant {
+        *self.load_started_at.get_or_init(Instant::now)
     }
 
     /// Returns until when a search may wait for the table; `None` means without limit.
-    pub(crate) fn awaited_until(&self) -> Option<Instant> {
-        (!self.has_ended.load(Ordering::Relaxed)).then(|| self.began() + INITIAL_LOAD_WAIT)
+    pub(crate) fn search_wait_deadline(&self) -> Option<Instant> {
+        (!self.has_ended.load(Ordering::Relaxed)).then(|| self.load_started_at() + INITIAL_LOAD_WAIT)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Compares names as people spell them: D'Ávila, Dávila and D Avila are one name, and so are Villas-Boas and Villas Boas.
 
 use plantao_client::clinical::NAME_SUFFIXES;
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use std::borrow::Cow;
 
 /// Below this length, one letter more or less makes another name: Ana, Ani, Ian.
@@ -10,13 +10,13 @@ pub(crate) const TYPO_LETTERS_MIN: usize = 4;
 const PARTICLES: [&str; 6] = ["da", "das", "de", "do", "dos", "e"];
 
 /// A name in lower case without accents, with one blank wherever it had blanks, apostrophes, hyphens, dots or commas.
-pub(crate) struct Name<'a>(Cow<'a, str>);
+pub(crate) struct FoldedName<'a>(Cow<'a, str>);
 
-impl<'a> Name<'a> {
+impl<'a> FoldedName<'a> {
     pub(crate) fn new(text: &str) -> Self {
         let is_gap = |c: char| c.is_whitespace() || "'’‘ʼ`´-‐‑–—.,".contains(c);
         Self(
-            fold(text)
+            fold_case_and_accents(text)
                 .split(is_gap)
                 .filter(|word| !word.is_empty())
                 .map(expand_abbreviation)
@@ -27,8 +27,8 @@ impl<'a> Name<'a> {
     }
 
     /// "Joana de Ávila" becomes "Joana Ávila".
-    pub(crate) fn without_particles(&self) -> Name<'static> {
-        Name(self.words().filter(|word| !PARTICLES.contains(word)).collect::<Vec<_>>().join(" ").into())
+    pub(crate) fn without_particles(&self) -> FoldedName<'static> {
+        FoldedName(self.words().filter(|word| !PARTICLES.contains(word)).collect::<Vec<_>>().join(" ").into())
     }
 
     /// Returns the name's letters without particles and blanks.
@@ -36,8 +36,8 @@ impl<'a> Name<'a> {
         self.words().filter(|word| !PARTICLES.contains(word)).collect()
     }
 
-    /// Wraps a text that [`Name::as_str`] returned.
-    pub(crate) fn folded(text: &'a str) -> Self {
+    /// Wraps a text that [`FoldedName::as_str`] returned.
+    pub(crate) fn from_folded(text: &'a str) -> Self {
         Self(text.into())
     }
 
@@ -56,15 +56,15 @@ impl<'a> Name<'a> {
 
     /// Whether `typed` is inside one word, or begins at a word and runs on into the next words. It must not begin in the middle
     /// of one word and end in another: "ana" does not find Maria Nunes.
-    pub(crate) fn has(&self, typed: &str) -> bool {
+    pub(crate) fn contains(&self, typed: &str) -> bool {
         let mut starts = [0].into_iter().chain(self.0.match_indices(' ').map(|(at, _)| at + 1));
         self.0.contains(typed) || starts.any(|at| begins_with(letters(&self.0[at..]), typed.chars()))
     }
 
-    /// As [`Name::has`], and forgives one missing, extra, wrong or swapped letter in a whole word.
-    pub(crate) fn nearly_has(&self, typed: &str) -> bool {
-        self.has(typed)
-            || (typed.chars().count() >= TYPO_LETTERS_MIN && self.words().any(|word| is_one_typo(word, typed)))
+    /// As [`FoldedName::contains`], and forgives one missing, extra, wrong or swapped letter in a whole word.
+    pub(crate) fn contains_with_typo(&self, typed: &str) -> bool {
+        self.contains(typed)
+            || (typed.chars().count() >= TYPO_LETTERS_MIN && self.words().any(|word| differs_by_one_typo(word, typed)))
     }
 
     pub(crate) fn is_same(&self, other: &Self) -> bool {
@@ -90,14 +90,15 @@ impl<'a> Name<'a> {
     pub(crate) fn is_part_of(&self, other: &Self) -> bool {
         let abbreviates = |short: &str, long: &str| short.len() == 1 && long.starts_with(short);
         let is_like = |ours: &str, theirs: &str| abbreviates(ours, theirs) || abbreviates(theirs, ours);
-        self.later_words().all(|ours| {
-            other.later_words().any(|theirs| is_like(ours, theirs)) || (ours.len() > 1 && other.nearly_has(ours))
+        self.words_after_first().all(|ours| {
+            other.words_after_first().any(|theirs| is_like(ours, theirs))
+                || (ours.len() > 1 && other.contains_with_typo(ours))
         })
     }
 
     /// Whether these may be twins: Maria Clara Reis and Maria Eduarda Reis differ in the second word, and share a later word.
     pub(crate) fn may_be_twin_of(&self, other: &Self) -> bool {
-        let (mut ours, mut theirs) = (self.later_words(), other.later_words());
+        let (mut ours, mut theirs) = (self.words_after_first(), other.words_after_first());
         ours.next() != theirs.next() && ours.any(|word| theirs.clone().any(|theirs| theirs == word))
     }
 
@@ -105,7 +106,7 @@ impl<'a> Name<'a> {
         self.words().next_back().filter(|word| NAME_SUFFIXES.contains(word))
     }
 
-    pub(crate) fn later_words(&self) -> impl Iterator<Item = &str> + Clone {
+    pub(crate) fn words_after_first(&self) -> impl Iterator<Item = &str> + Clone {
         self.words().skip(1).filter(|word| !PARTICLES.contains(word))
     }
 }
@@ -126,7 +127,7 @@ fn begins_with(mut whole: impl Iterator<Item = char>, mut part: impl Iterator<It
     part.all(|letter| whole.next() == Some(letter))
 }
 
-fn is_one_typo(word: &str, typed: &str) -> bool {
+fn differs_by_one_typo(word: &str, typed: &str) -> bool {
     let same: usize = word.chars().zip(typed.chars()).take_while(|(a, b)| a == b).map(|(a, _)| a.len_utf8()).sum();
     let (word, typed) = (&word[same..], &typed[same..]);
     let rest = |text, skipped| str::chars(text).skip(skipped);
@@ -137,10 +138,10 @@ fn is_one_typo(word: &str, typed: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::Name;
+    use super::FoldedName;
 
-    fn finds(typed: &str, stored: &str) -> bool {
-        Name::new(typed).words().all(|word| Name::new(stored).has(word))
+    fn search_matches(typed: &str, stored: &str) -> bool {
+        FoldedName::new(typed).words().all(|word| FoldedName::new(stored).contains(word))
     }
 
     #[test]
@@ -153,22 +154,22 @@ mod tests {
             &["Villas-Boas", "Villas Boas", "villasboas", "Villas–Bôas"],
         ] {
             for (typed, stored) in spellings.iter().flat_map(|one| spellings.iter().map(move |other| (one, other))) {
-                let [one, other] = [typed, stored].map(|surname| Name::new(&format!("Rita {surname}")));
-                assert!(finds(typed, &format!("Rita {stored} Reis")), "{typed} {stored}");
+                let [one, other] = [typed, stored].map(|surname| FoldedName::new(&format!("Rita {surname}")));
+                assert!(search_matches(typed, &format!("Rita {stored} Reis")), "{typed} {stored}");
                 assert!(one.is_same(&other));
             }
         }
-        assert!(!finds("ana", "Maria Nunes"));
+        assert!(!search_matches("ana", "Maria Nunes"));
     }
 
     #[test]
     fn one_typo_is_forgiven_and_two_are_not() {
-        let name = Name::new("Débora Lins Ana");
+        let name = FoldedName::new("Débora Lins Ana");
         for typed in ["debra", "deborah", "dabora", "deobra", "lims"] {
-            assert!(name.nearly_has(typed) && !name.has(typed), "{typed}");
+            assert!(name.contains_with_typo(typed) && !name.contains(typed), "{typed}");
         }
         for typed in ["dbra", "daborah", "ani", "密码密码"] {
-            assert!(!name.nearly_has(typed), "{typed}");
+            assert!(!name.contains_with_typo(typed), "{typed}");
         }
     }
 }

@@ -26,18 +26,18 @@ impl From<SearchTraits> for IndexedTraits {
     }
 }
 
-struct Block {
+struct PatientBlock {
     columns: Zeroizing<[Bits; COLUMNS]>,
     patients: [Option<(PatientId, SearchTraits)>; BLOCK_PATIENTS],
 }
 
 /// Returns the word and the bit for the patient in this slot of a block.
-const fn bit_of(at: usize) -> (usize, u64) {
+const fn word_and_bit(at: usize) -> (usize, u64) {
     (at / WORD_PATIENTS, 1 << (at % WORD_PATIENTS))
 }
 
 /// Returns the slots of a block whose bits are set.
-fn places(bits: Bits) -> impl Iterator<Item = usize> {
+fn slots(bits: Bits) -> impl Iterator<Item = usize> {
     bits.into_iter().enumerate().flat_map(|(word, mut left)| {
         std::iter::from_fn(move || {
             let bit = (left != 0).then(|| left.trailing_zeros())?;
@@ -50,53 +50,56 @@ fn places(bits: Bits) -> impl Iterator<Item = usize> {
 #[derive(Default)]
 pub(crate) struct SignatureTable {
     /// Boxed, because a vector that grows would leave copies of the columns that nothing wipes.
-    blocks: Vec<Box<Block>>,
-    places: BTreeMap<PatientId, u32>,
+    blocks: Vec<Box<PatientBlock>>,
+    slots: BTreeMap<PatientId, u32>,
     free: Vec<u32>,
 }
 
 impl SignatureTable {
     /// Replaces a patient's traits, or wipes them.
-    pub(crate) fn set(&mut self, id: PatientId, signed: Option<IndexedTraits>) {
-        if let Some(place) = self.places.remove(&id) {
+    pub(crate) fn set_traits(&mut self, id: PatientId, signed: Option<IndexedTraits>) {
+        if let Some(place) = self.slots.remove(&id) {
             let (block, at) = self.block_of(place);
-            let (word, bit) = bit_of(at);
+            let (word, bit) = word_and_bit(at);
             block.columns.iter_mut().for_each(|column| column[word] &= !bit);
             block.patients[at] = None;
             self.free.push(place);
         }
         let Some(IndexedTraits { traits, terms }) = signed else { return };
         // If no slot is free, the slots in use have no gaps, so their count is the next slot.
-        let place = self.free.pop().unwrap_or(self.places.len() as u32);
-        self.places.insert(id, place);
+        let place = self.free.pop().unwrap_or(self.slots.len() as u32);
+        self.slots.insert(id, place);
         let (block, at) = self.block_of(place);
-        let (word, bit) = bit_of(at);
+        let (word, bit) = word_and_bit(at);
         terms.into_iter().for_each(|term| block.columns[usize::from(term.0)][word] |= bit);
         block.patients[at] = Some((id, traits));
     }
 
     /// Every patient has a slot below this number.
     pub(crate) fn capacity(&self) -> u32 {
-        (self.places.len() + self.free.len()) as u32
+        (self.slots.len() + self.free.len()) as u32
     }
 
-    pub(crate) fn at(&self, place: u32) -> Option<&(PatientId, SearchTraits)> {
+    pub(crate) fn patient_at(&self, place: u32) -> Option<&(PatientId, SearchTraits)> {
         self.blocks.get(place as usize / BLOCK_PATIENTS)?.patients[place as usize % BLOCK_PATIENTS].as_ref()
     }
 
-    fn block_of(&mut self, place: u32) -> (&mut Block, usize) {
+    fn block_of(&mut self, place: u32) -> (&mut PatientBlock, usize) {
         let (number, at) = (place as usize / BLOCK_PATIENTS, place as usize % BLOCK_PATIENTS);
         if number == self.blocks.len() {
             let patients = [const { None }; BLOCK_PATIENTS];
-            self.blocks.push(Box::new(Block { columns: Zeroizing::new([NOBODY; COLUMNS]), patients }));
+            self.blocks.push(Box::new(PatientBlock { columns: Zeroizing::new([NOBODY; COLUMNS]), patients }));
         }
         (&mut self.blocks[number], at)
     }
 
-    pub(crate) fn passing<'a>(&'a self, filter: &'a TermFilter) -> impl Iterator<Item = (PatientId, &'a SearchTraits)> {
+    pub(crate) fn patients_passing<'a>(
+        &'a self,
+        filter: &'a TermFilter,
+    ) -> impl Iterator<Item = (PatientId, &'a SearchTraits)> {
         self.blocks.iter().flat_map(|block| {
-            let places = places(filter.apply(&block.columns, [u64::MAX; BLOCK_WORDS]));
-            places.filter_map(|at| block.patients[at].as_ref()).map(|(id, traits)| (*id, traits))
+            let slots = slots(filter.apply(&block.columns, [u64::MAX; BLOCK_WORDS]));
+            slots.filter_map(|at| block.patients[at].as_ref()).map(|(id, traits)| (*id, traits))
         })
     }
 }

@@ -16,23 +16,23 @@ pub(crate) struct IndexTerm(pub(super) u16);
 
 impl IndexTerm {
     /// One term for each two and each three neighbouring letters.
-    pub(crate) fn pieces(letters: impl Iterator<Item = char>) -> impl Iterator<Item = Self> {
+    pub(crate) fn ngrams(letters: impl Iterator<Item = char>) -> impl Iterator<Item = Self> {
         let windows = letters.scan([None; 3], |last, letter| {
             *last = [last[1], last[2], Some(letter)];
             Some(*last)
         });
         windows.flat_map(|last| {
-            let piece = |from: usize| last[from].map(|_| Self::of(0, last[from..].iter().flatten().copied()));
+            let piece = |from: usize| last[from].map(|_| Self::from_letters(0, last[from..].iter().flatten().copied()));
             [piece(0), piece(1)].into_iter().flatten()
         })
     }
 
     /// Returns the terms for a whole text. There are several, because a single term would let too many other patients pass.
-    pub(crate) fn whole(text: &str) -> impl Iterator<Item = Self> {
-        (1..=4).map(|seed| Self::of(seed, text.chars()))
+    pub(crate) fn of_whole_text(text: &str) -> impl Iterator<Item = Self> {
+        (1..=4).map(|seed| Self::from_letters(seed, text.chars()))
     }
 
-    fn of(seed: u64, letters: impl Iterator<Item = char>) -> Self {
+    fn from_letters(seed: u64, letters: impl Iterator<Item = char>) -> Self {
         let mix = |hash: u64, letter| (hash.rotate_left(29) ^ u64::from(letter)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         Self((letters.fold(seed, mix) >> (u64::BITS - COLUMNS.ilog2())) as u16)
     }
@@ -46,7 +46,7 @@ pub(crate) enum TermFilter {
 }
 
 impl TermFilter {
-    pub(crate) fn terms(terms: impl Iterator<Item = IndexTerm>) -> Self {
+    pub(crate) fn all_of(terms: impl Iterator<Item = IndexTerm>) -> Self {
         Self::All(terms.map(Self::Has).collect())
     }
 

@@ -10,7 +10,8 @@ impl Draft {
     /// Returns the draft's action, and the object that the audit trail names. It is `None` if the draft needs a majority.
     pub(crate) fn action_and_object(&self) -> Option<(OutboxAction, Object)> {
         let description = self.description();
-        let action = description.outbox.filter(|action| !matches!(self, Self::Plain(_)) || may_be_plain(*action));
+        let action =
+            description.outbox.filter(|action| !matches!(self, Self::Plain(_)) || needs_no_encryption(*action));
         action.zip(description.object)
     }
 
@@ -28,7 +29,7 @@ impl Draft {
             | Self::Room { .. }
             | Self::Patient { .. }
             | Self::AmendPatient { .. }
-            | Self::State { .. }
+            | Self::ChangeState { .. }
             | Self::BookingText { .. }
             | Self::Record { .. }
             | Self::AmendRecord { .. }
@@ -55,7 +56,7 @@ impl Draft {
         match self {
             Self::AmendPatient { seen_version, .. }
             | Self::Move { seen_version, .. }
-            | Self::State { seen_version, .. }
+            | Self::ChangeState { seen_version, .. }
             | Self::BookingText { seen_version, .. }
             | Self::AmendRecord { seen_version, .. }
             | Self::RevokeConsent { seen_version, .. } => *seen_version = version,
@@ -85,7 +86,7 @@ impl Draft {
 
 /// Whether an outbox accepts the action as a finished command. Other actions are encrypted at delivery, for the version that
 /// their object has then.
-const fn may_be_plain(action: OutboxAction) -> bool {
+const fn needs_no_encryption(action: OutboxAction) -> bool {
     match action {
         OutboxAction::AmendBooking | OutboxAction::EndAccess | OutboxAction::SignIn | OutboxAction::NoteName => true,
         OutboxAction::RegisterPatient
@@ -137,7 +138,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     /// Returns the draft that would produce this command, with empty content.
-    fn draft_of(command: Command) -> Draft {
+    fn draft_for_command(command: Command) -> Draft {
         let (reason, document, encaixe_reason) = (String::new(), Vec::new(), None);
         match command {
             Command::RegisterUnit(RegisterUnit { unit: id, slug, .. }) => {
@@ -163,7 +164,7 @@ mod tests {
             }
             Command::ChangeAppointmentState(ChangeAppointmentState {
                 appointment: id, seen_version, state, ..
-            }) => Draft::State { id, seen_version, state, reason },
+            }) => Draft::ChangeState { id, seen_version, state, reason },
             Command::AmendAppointment(amend) if let BookingAmendment::Text(_, kind) = amend.amendment => {
                 Draft::BookingText {
                     id: amend.appointment,
@@ -208,10 +209,10 @@ mod tests {
     }
 
     #[test]
-    fn each_draft_matches_its_command_and_an_outbox_can_change_its_version() {
+    fn draft_and_command_agree_on_action_object_and_version() {
         let mut sampled = BTreeSet::new();
         for command in sample_commands() {
-            let stored = minicbor::to_vec(draft_of(command.clone())).unwrap();
+            let stored = minicbor::to_vec(draft_for_command(command.clone())).unwrap();
             // A draft is stored as `[number, [fields…]]`.
             sampled.insert(minicbor::decode::<u8>(&stored[1..]).unwrap());
             let (mut draft, described) = (minicbor::decode::<Draft>(&stored).unwrap(), command.description());

@@ -7,7 +7,7 @@
 
 use crate::pipeline::content;
 use crate::pipeline::content::{ImageContent, ImageDigests};
-use crate::pipeline::frames::Binding;
+use crate::pipeline::frames::FrameBinding;
 use crate::pipeline::{Draft, Error, Requests};
 use minicbor::{Decode, Encode};
 use plantao_node_rules::clinic::audit::Object;
@@ -66,7 +66,7 @@ pub struct WaitingFile {
     #[n(1)]
     pub content: ImageContent,
     #[n(2)]
-    pub found: ImageDigests,
+    pub digests: ImageDigests,
     /// The size of the last part, if that is a thumbnail.
     #[n(3)]
     pub thumbnail_bytes: Option<u32>,
@@ -85,12 +85,12 @@ pub(crate) enum ProvisionalAnswer {
 }
 
 impl WaitingFile {
-    pub(crate) fn chunks(&self) -> u32 {
+    pub(crate) fn chunk_count(&self) -> u32 {
         u32::try_from(chunk_count(self.image.bytes)).unwrap_or(u32::MAX)
     }
 
-    pub(crate) fn parts(&self) -> u32 {
-        self.chunks().saturating_add(self.thumbnail_bytes.is_some().into())
+    pub(crate) fn part_count(&self) -> u32 {
+        self.chunk_count().saturating_add(self.thumbnail_bytes.is_some().into())
     }
 }
 
@@ -139,13 +139,13 @@ pub(crate) enum EntryDecryptError {
 impl Requests {
     pub(crate) fn encrypt_entry(&self, entry: &OutboxEntry) -> Result<Vec<u8>, Error> {
         let RequestOrigin { unit, request, .. } = entry.origin;
-        let frame = self.encrypt_step(KeyOwner::Unit(unit), entry)?;
+        let frame = self.encrypt_pending_step(KeyOwner::Unit(unit), entry)?;
         Ok([MAGIC.as_slice(), unit.as_bytes(), request.as_bytes(), &frame.0].concat())
     }
 
     pub(crate) fn decrypt_entry(&self, bytes: &[u8]) -> Result<Result<OutboxEntry, EntryDecryptError>, Error> {
-        let Some((unit, request, frame)) = split(bytes) else { return Ok(Err(EntryDecryptError::Damaged)) };
-        match self.decrypt_step(&PendingRequestRow {
+        let Some((unit, request, frame)) = split_entry_file(bytes) else { return Ok(Err(EntryDecryptError::Damaged)) };
+        match self.decrypt_pending_step(&PendingRequestRow {
             request,
             owner: KeyOwner::Unit(unit),
             content: Sealed(frame.to_vec()),
@@ -157,23 +157,23 @@ impl Requests {
         }
     }
 
-    pub(crate) fn encrypt_step(&self, owner: KeyOwner, entry: &OutboxEntry) -> Result<Sealed, Error> {
-        let key = self.key(owner)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
+    pub(crate) fn encrypt_pending_step(&self, owner: KeyOwner, entry: &OutboxEntry) -> Result<Sealed, Error> {
+        let key = self.data_key_of(owner)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         Ok(self.encrypt(&key, step_binding(owner, &entry.origin.request), &Zeroizing::new(content::encode(entry))))
     }
 
-    pub(crate) fn decrypt_step(&self, step: &PendingRequestRow) -> Result<OutboxEntry, Error> {
-        let key = self.key(step.owner)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
+    pub(crate) fn decrypt_pending_step(&self, step: &PendingRequestRow) -> Result<OutboxEntry, Error> {
+        let key = self.data_key_of(step.owner)?.ok_or(Error::NotFound(ObjectKind::Unit))?;
         content::decode(&self.decrypt(&key, step_binding(step.owner, &step.request), &step.content)?)
             .ok_or(Error::Damaged)
     }
 }
 
-pub(crate) fn step_binding(owner: KeyOwner, request: &RequestId) -> Binding<'_> {
-    Binding { owner: owner.into(), object: request.as_bytes(), version: 0, kind: Kind::Request }
+pub(crate) fn step_binding(owner: KeyOwner, request: &RequestId) -> FrameBinding<'_> {
+    FrameBinding { owner: owner.into(), object: request.as_bytes(), version: 0, kind: Kind::Request }
 }
 
-fn split(bytes: &[u8]) -> Option<(UnitId, RequestId, &[u8])> {
+fn split_entry_file(bytes: &[u8]) -> Option<(UnitId, RequestId, &[u8])> {
     let (unit, rest) = bytes.strip_prefix(MAGIC)?.split_first_chunk()?;
     let (request, frame) = rest.split_first_chunk()?;
     Some((UnitId::from_bytes(*unit), RequestId::from_bytes(*request), frame))
@@ -182,5 +182,6 @@ fn split(bytes: &[u8]) -> Option<(UnitId, RequestId, &[u8])> {
 /// Decodes arbitrary bytes as a request's file and as a decrypted entry, for fuzzing. Returns whether either succeeds.
 #[doc(hidden)]
 pub fn fuzz_decode(bytes: &[u8]) -> bool {
-    split(bytes).is_some() | content::decode::<OutboxEntry>(bytes).is_some_and(|entry| entry.action().is_some())
+    split_entry_file(bytes).is_some()
+        | content::decode::<OutboxEntry>(bytes).is_some_and(|entry| entry.action().is_some())
 }

@@ -9,12 +9,12 @@
 use super::entry::OutboxEntry;
 use crate::pipeline::provisional::majority::Majority;
 use crate::pipeline::{Caller, Error, Requests};
-use plantao_node_rules::base::view::{Order, Row, range_over};
+use plantao_node_rules::base::view::{Order, Row, range_with_changes};
 use plantao_node_rules::clinic::audit::Object;
 use plantao_node_rules::clinic::provisional::VERSION_MIN;
 use plantao_node_rules::rows::{DeliveryState, prefix};
 use plantao_node_rules::{
-    Changes, ClusterTime, Envelope, Outcome, PatientId, RequestId, View, ViewFault, predict, rows,
+    Changes, ClusterTime, Envelope, Outcome, PatientId, RequestId, View, ViewFault, predict_outcome, rows,
 };
 use plantao_node_store::storage::state::StateStore;
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,32 +46,32 @@ pub(crate) struct ForecastLayer {
 pub(crate) struct ForecastView {
     forecast: Arc<Forecast>,
     /// Whether the call skips the leader, because the node is cut off or requests are still waiting.
-    is_local: bool,
+    skips_leader: bool,
 }
 
 /// A view of changes on top of the rows at one log index.
-struct Overlay<'a> {
+struct OverlayView<'a> {
     changes: &'a Changes,
     base: &'a dyn View,
 }
 
-impl View for Overlay<'_> {
+impl View for OverlayView<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
         self.changes.get(key).map_or_else(|| self.base.get(key), |value| Ok(value.clone()))
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
-        range_over(self.changes, from..to, order, limit, |limit| self.base.range(from, to, order, limit))
+        range_with_changes(self.changes, from..to, order, limit, |limit| self.base.range(from, to, order, limit))
     }
 }
 
 impl View for Forecast {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
-        Overlay { changes: &self.layer().rows, base: &*self.committed }.get(key)
+        OverlayView { changes: &self.layer().rows, base: &*self.committed }.get(key)
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
-        Overlay { changes: &self.layer().rows, base: &*self.committed }.range(from, to, order, limit)
+        OverlayView { changes: &self.layer().rows, base: &*self.committed }.range(from, to, order, limit)
     }
 }
 
@@ -80,7 +80,7 @@ impl Forecast {
         self.layer.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn change(&self, change: impl FnOnce(&mut ForecastLayer)) {
+    pub(crate) fn update_layer(&self, change: impl FnOnce(&mut ForecastLayer)) {
         change(&mut self.layer.write().unwrap_or_else(PoisonError::into_inner));
     }
 
@@ -90,7 +90,7 @@ impl Forecast {
         let is_own = |key: &[u8]| {
             key.first().is_none_or(|first| !(prefix::REQUEST_RESULT..=prefix::PENDING_STEP).contains(first))
         };
-        self.change(|layer| {
+        self.update_layer(|layer| {
             layer.rows.extend(rows.into_iter().filter(|(key, _)| is_own(key)));
             (layer.has_requests, layer.time) = (true, layer.time.max(entry.origin.made_at));
             if let Outcome::Confirmed { version, changed, .. } = *outcome {
@@ -103,15 +103,15 @@ impl Forecast {
     }
 
     pub(crate) fn add_rows(&self, rows: Changes) {
-        self.change(|layer| layer.rows.extend(rows));
+        self.update_layer(|layer| layer.rows.extend(rows));
     }
 
-    pub(crate) fn request_that_made(&self, object: Object, version: u32) -> Option<RequestId> {
+    pub(crate) fn request_of_version(&self, object: Object, version: u32) -> Option<RequestId> {
         self.layer().version_origins.get(&(object, version)).map(|(_, request)| *request)
     }
 
     /// Whether the forecast shows provisional work. Held files do not count, because they appear in no list.
-    pub(crate) fn shows_work(&self) -> bool {
+    pub(crate) fn has_provisional_work(&self) -> bool {
         let layer = self.layer();
         layer.has_requests || layer.has_files
     }
@@ -133,7 +133,7 @@ impl Requests {
             Majority::new(self).is_cut_off() || forecast.as_ref().is_some_and(|forecast| forecast.has_requests());
         let is_local = has_work && self.outbox_state().is_ok_and(|(state, _)| state.can_accept());
         let forecast = forecast.or_else(|| is_local.then(|| self.empty_forecast()));
-        self.with_forecast_view(forecast.map(|forecast| ForecastView { forecast, is_local }))
+        self.with_forecast_view(forecast.map(|forecast| ForecastView { forecast, skips_leader: is_local }))
     }
 
     fn with_forecast_view(&self, forecast_view: Option<ForecastView>) -> Self {
@@ -147,7 +147,7 @@ impl Requests {
     }
 
     pub(crate) fn with_forecast(&self, forecast: &Arc<Forecast>) -> Self {
-        self.with_forecast_view(Some(ForecastView { forecast: Arc::clone(forecast), is_local: true }))
+        self.with_forecast_view(Some(ForecastView { forecast: Arc::clone(forecast), skips_leader: true }))
     }
 
     /// Returns a handle with a private, empty forecast, for encrypting one batch. It never contacts the leader.
@@ -158,7 +158,7 @@ impl Requests {
     /// Applies the envelope to a [`Self::scratch_forecast`], so that the batch's later writes see its changes. Returns the
     /// predicted outcome.
     pub(crate) fn apply_to_scratch(&self, envelope: &Envelope) -> Result<Outcome, Error> {
-        let (outcome, rows) = predict(self.view(), envelope)?;
+        let (outcome, rows) = predict_outcome(self.view(), envelope)?;
         if let (Some(forecast_view), Outcome::Confirmed { changed: true, .. }) = (&self.forecast_view, &outcome) {
             forecast_view.forecast.add_rows(rows);
         }
@@ -167,7 +167,7 @@ impl Requests {
 
     pub(crate) fn empty_forecast(&self) -> Arc<Forecast> {
         let committed = Arc::clone(self.state());
-        let index = self.consensus().progress().index;
+        let index = self.consensus().applied_progress().index;
         Arc::new(Forecast { committed, index, layer: RwLock::default() })
     }
 
@@ -186,7 +186,7 @@ impl Requests {
             return ClusterTime::default();
         };
         let layer = forecast_view.forecast.layer();
-        self.state().read(&mut |view, _| reader(&Overlay { changes: &layer.rows, base: view }));
+        self.state().read(&mut |view, _| reader(&OverlayView { changes: &layer.rows, base: view }));
         layer.time
     }
 
@@ -199,33 +199,33 @@ impl Requests {
     }
 
     /// Whether this handle answers without asking a leader.
-    pub(crate) fn is_local(&self) -> bool {
-        self.forecast_view.as_ref().is_some_and(|view| view.is_local)
+    pub(crate) fn skips_leader(&self) -> bool {
+        self.forecast_view.as_ref().is_some_and(|view| view.skips_leader)
     }
 
     /// Whether this handle's responses may include provisional work.
     pub(crate) fn is_provisional(&self) -> bool {
-        self.forecast_view.as_ref().is_some_and(|view| view.is_local || view.forecast.shows_work())
+        self.forecast_view.as_ref().is_some_and(|view| view.skips_leader || view.forecast.has_provisional_work())
     }
 
     /// Returns the version number that clients see. A provisional version has a separate number, because the forecast's version 2
     /// need not become the cluster's version 2.
-    pub fn shown_version(&self, object: Object, version: u32) -> u32 {
-        let request_that_made = self
+    pub fn version_for_client(&self, object: Object, version: u32) -> u32 {
+        let origin = self
             .forecast_view
             .as_ref()
             .and_then(|view| view.forecast.layer().version_origins.get(&(object, version)).copied());
-        request_that_made.map_or(version, |(position, _)| VERSION_MIN.saturating_add(position))
+        origin.map_or(version, |(position, _)| VERSION_MIN.saturating_add(position))
     }
 
     /// Returns the version that a provisional request resulted in: in this handle's forecast, or else in the cluster.
-    pub(crate) fn version_of(&self, request: RequestId) -> Result<Option<u32>, Error> {
+    pub(crate) fn version_made_by(&self, request: RequestId) -> Result<Option<u32>, Error> {
         if let Some(version) =
             self.forecast_view.as_ref().and_then(|view| view.forecast.layer().versions.get(&request).copied())
         {
             return Ok(Some(version));
         }
-        Ok(match rows::request_result(&**self.state(), request)?.map(|row| row.state) {
+        Ok(match rows::delivery_result(&**self.state(), request)?.map(|row| row.state) {
             Some(DeliveryState::Confirmed { version }) => Some(version),
             _ => None,
         })

@@ -37,7 +37,7 @@ impl MajorityContact {
         }
     }
 
-    fn waited(&self) -> Duration {
+    fn time_waiting(&self) -> Duration {
         self.waiting_since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 }
@@ -71,7 +71,7 @@ impl Majority<'_> {
     pub fn record_read_confirmed(&self, at: ClusterTime) {
         let has_work = self.outbox().queue().has_changes();
         let mut contact = self.outbox().contact();
-        if contact.waited() >= self.outbox().settings.after || (has_work && !contact.was_confirmed) {
+        if contact.time_waiting() >= self.outbox().settings.after || (has_work && !contact.was_confirmed) {
             contact.round = DeliveryRound { back_at: Some(at), ..DeliveryRound::default() };
         }
         (contact.waiting_since, contact.waited_before) = (None, Duration::ZERO);
@@ -84,7 +84,7 @@ impl Majority<'_> {
     /// Returns how long this node has run since a majority last confirmed a read, summed over restarts.
     pub fn uptime_since_confirmation(&self) -> Duration {
         let contact = self.outbox().contact();
-        contact.waited_before + contact.waited()
+        contact.waited_before + contact.time_waiting()
     }
 
     /// Returns the time since a majority last confirmed this node's rows, by the clock or by running time, whichever is longer.
@@ -103,27 +103,29 @@ impl Majority<'_> {
     pub fn is_date_unchecked(&self) -> bool {
         let was_confirmed = self.outbox().contact().was_confirmed;
         // If cluster time is ahead of clocks that agree, the clocks were once ahead, or all of them were reset.
-        let may_be_reset = || self.consensus().status().members.len() == 1 || self.consensus().clock_behind().is_some();
+        let may_be_reset =
+            || self.consensus().status().members.len() == 1 || self.consensus().local_clock_lag().is_some();
         !was_confirmed
-            || (self.consensus().time_ahead().is_some_and(|ahead| ahead.by >= SET_BACK_MIN) && may_be_reset())
+            || (self.consensus().cluster_time_ahead().is_some_and(|ahead| ahead.amount >= SET_BACK_MIN)
+                && may_be_reset())
     }
 
     pub(crate) fn confirmed_at(&self) -> ClusterTime {
         let confirmed_at = self.outbox().contact().confirmed_at;
-        confirmed_at.unwrap_or_default().max(self.consensus().progress().time)
+        confirmed_at.unwrap_or_default().max(self.consensus().applied_progress().time)
     }
 
     /// Returns the timestamp for provisional work. It is never before the last confirmation, even if the clock was reset.
-    pub(crate) fn outbox_time(&self) -> ClusterTime {
+    pub(crate) fn provisional_timestamp(&self) -> ClusterTime {
         self.consensus().cluster_time().max(self.confirmed_at())
     }
 
     /// Returns the time against which a request's time limit is checked. A clock that nobody has checked since the start may be
     /// days ahead, so the request has expired only if the last time that a majority agreed on says so too.
-    pub(crate) fn time_of_request(&self, not_after: ClusterTime) -> ClusterTime {
-        let now = self.outbox_time();
+    pub(crate) fn time_for_expiry_check(&self, not_after: ClusterTime) -> ClusterTime {
+        let now = self.provisional_timestamp();
         let was_confirmed = self.outbox().contact().was_confirmed;
-        let certain_ms = self.consensus().floor_ms().unwrap_or(i64::MIN).max(self.confirmed_at().millis());
+        let certain_ms = self.consensus().time_floor_ms().unwrap_or(i64::MIN).max(self.confirmed_at().millis());
         let is_clock_far_ahead = now.millis().saturating_sub(not_after.millis()) >= WRONG_BY_MS_MIN;
         if !was_confirmed && is_clock_far_ahead && not_after.millis() >= certain_ms { not_after } else { now }
     }
@@ -139,7 +141,8 @@ impl Majority<'_> {
     /// Whether a delivery is worth trying.
     pub(crate) fn has_majority(&self) -> bool {
         let contact = self.outbox().contact();
-        contact.was_confirmed && contact.waited() < CONFIRMED_WITHIN + self.consensus().round_trips().longest() * 3
+        contact.was_confirmed
+            && contact.time_waiting() < CONFIRMED_WITHIN + self.consensus().round_trips().longest() * 3
     }
 }
 

@@ -23,7 +23,7 @@ use tokio::sync::Notify;
 pub struct Outbox {
     pub(crate) settings: OutboxSettings,
     pub(crate) files: Arc<OutboxFiles>,
-    pub(crate) queue: Mutex<queue::Queue>,
+    pub(crate) queue: Mutex<queue::OutboxQueue>,
     pub(crate) contact: Mutex<majority::MajorityContact>,
     /// Held from a request's check until it is on disk and in the forecast, so that the next request is checked against it.
     pub(crate) accept_lock: tokio::sync::Mutex<()>,
@@ -47,7 +47,7 @@ impl Outbox {
         }
     }
 
-    pub(crate) fn queue(&self) -> MutexGuard<'_, queue::Queue> {
+    pub(crate) fn queue(&self) -> MutexGuard<'_, queue::OutboxQueue> {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -56,7 +56,7 @@ impl Outbox {
     }
 
     /// Runs blocking work on the files.
-    pub(crate) async fn on_disk<T: Send + 'static>(
+    pub(crate) async fn with_files_blocking<T: Send + 'static>(
         &self,
         work: impl FnOnce(&OutboxFiles) -> T + Send + 'static,
     ) -> Result<T, Error> {
@@ -78,6 +78,6 @@ pub(crate) fn derived_id(purpose: &str, from: &[&[u8]]) -> [u8; 16] {
     *digest.first_chunk().expect("a digest has 32 bytes")
 }
 
-pub(crate) fn derived_request(purpose: &str, from: &[&[u8]]) -> RequestId {
+pub(crate) fn derived_request_id(purpose: &str, from: &[&[u8]]) -> RequestId {
     RequestId::from_bytes(derived_id(purpose, from))
 }

@@ -42,7 +42,7 @@ impl QueuedEntry {
         (self.position, self.entry.origin.request)
     }
 
-    pub(crate) fn name(&self) -> OutboxFileName {
+    pub(crate) fn file_name(&self) -> OutboxFileName {
         OutboxFileName::Request { position: self.position, request: self.entry.origin.request }
     }
 
@@ -61,7 +61,7 @@ impl QueuedEntry {
 }
 
 #[derive(Default)]
-pub(crate) struct Queue {
+pub(crate) struct OutboxQueue {
     /// Until the files are loaded, the node accepts no provisional work, because it could not keep the order.
     pub(crate) is_loaded: bool,
     pub(crate) requests: BTreeMap<QueueKey, Arc<QueuedEntry>>,
@@ -86,7 +86,7 @@ pub(crate) struct Queue {
     mirror_tried_at: Option<Instant>,
 }
 
-impl Queue {
+impl OutboxQueue {
     pub(crate) fn is_full(&self, settings: &OutboxSettings) -> bool {
         self.changes >= settings.requests_max || self.change_bytes >= CHANGE_BYTES_MAX
     }
@@ -139,7 +139,7 @@ impl Queue {
     }
 
     /// Returns the requests and files after `position`, in the order in which they were made.
-    pub(crate) fn after(&self, position: Option<u32>) -> Vec<Arc<QueuedEntry>> {
+    pub(crate) fn entries_after(&self, position: Option<u32>) -> Vec<Arc<QueuedEntry>> {
         let from = (position.map_or(0, |position| position.saturating_add(1)), RequestId::default());
         let mut all: Vec<_> = self.requests.range(from..).chain(self.files.range(from..)).collect();
         all.sort_by_key(|(key, _)| **key);
@@ -147,7 +147,7 @@ impl Queue {
     }
 
     /// Returns `true` at most once per [`MIRROR_RETRY_INTERVAL`].
-    pub(crate) fn is_mirror_retry_due(&mut self) -> bool {
+    pub(crate) fn take_mirror_retry_turn(&mut self) -> bool {
         let is_due = self.mirror_tried_at.is_none_or(|at| at.elapsed() >= MIRROR_RETRY_INTERVAL);
         if is_due {
             self.mirror_tried_at = Some(Instant::now());
@@ -155,7 +155,7 @@ impl Queue {
         is_due
     }
 
-    pub(crate) fn sign_ins(&self) -> u32 {
+    pub(crate) fn sign_in_count(&self) -> u32 {
         u32::try_from(self.requests.len()).unwrap_or(u32::MAX) - self.changes
     }
 

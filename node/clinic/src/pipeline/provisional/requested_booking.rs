@@ -46,7 +46,7 @@ impl RequestedBooking {
                 self.details.is_confirmed &= self.slot.interval.start == slot.interval.start;
                 (self.slot, self.encaixe_reason, self.changed.slot) = (*slot, encaixe_reason.clone(), true);
             }
-            Draft::State { state, reason, .. } => {
+            Draft::ChangeState { state, reason, .. } => {
                 (self.state, self.state_reason, self.changed.state) = (*state, reason.clone(), true)
             }
             Draft::BookingText { .. } | Draft::Plain(..) => self.details.apply(draft, &mut self.changed.details),
@@ -77,7 +77,7 @@ impl RequestedBooking {
 
     /// Whether the wanted state is tied to its slot. An arrival, a no-show and a confirmation refer to one time, so they never
     /// follow a move that the cluster made meanwhile.
-    fn concerns_its_slot(&self) -> bool {
+    fn is_state_tied_to_slot(&self) -> bool {
         (self.changed.slot || self.changed.state || self.changed.details.confirmation)
             && self.state != AppointmentState::Cancelled
     }
@@ -99,7 +99,7 @@ impl RequestedBooking {
     }
 
     /// Returns the requests that turn the cluster's booking into this one. Their versions are filled in as they are sent.
-    pub(crate) fn drafts(self, item: RequestId, current: Option<&AppointmentRow>) -> Vec<Draft> {
+    pub(crate) fn into_drafts(self, item: RequestId, current: Option<&AppointmentRow>) -> Vec<Draft> {
         let is_live =
             current.is_some_and(|row| row.patient == self.patient && Occupancy::of(row.state) == Occupancy::Held);
         if !is_live && !self.holds_slot() {
@@ -121,7 +121,7 @@ impl RequestedBooking {
                 encaixe_reason,
                 document: self.document.clone(),
             });
-        } else if self.concerns_its_slot() {
+        } else if self.is_state_tied_to_slot() {
             drafts.push(Draft::Move { id, seen_version, slot, encaixe_reason });
         }
         let mut changed = self.changed.details;
@@ -132,10 +132,15 @@ impl RequestedBooking {
         changed.confirmation = self.changed.details.confirmation && self.state == AppointmentState::Booked;
         drafts.extend(self.details.into_drafts(id, seen_version, changed));
         if self.changed.state && self.state == AppointmentState::Closed {
-            drafts.push(Draft::State { id, seen_version, state: AppointmentState::Arrived, reason: String::new() });
+            drafts.push(Draft::ChangeState {
+                id,
+                seen_version,
+                state: AppointmentState::Arrived,
+                reason: String::new(),
+            });
         }
         if self.changed.state {
-            drafts.push(Draft::State { id, seen_version, state: self.state, reason: self.state_reason });
+            drafts.push(Draft::ChangeState { id, seen_version, state: self.state, reason: self.state_reason });
         }
         drafts
     }
@@ -165,10 +170,10 @@ impl Requests {
                 (Some(first), Some(row)) => {
                     let seen = rows::appointment_version(self.view(), id, first.seen_version().unwrap_or(row.version))?;
                     let seen = seen.unwrap_or_else(|| rows::AppointmentVersionRow::from_booking(&row));
-                    let document = default_if_erased(self.document_of(id, &row))?;
+                    let document = default_if_erased(self.booking_document(id, &row))?;
                     RequestedBooking {
                         state: seen.state,
-                        details: self.details_of(id, &row, &seen)?,
+                        details: self.booking_details(id, &row, &seen)?,
                         ..new(row.patient, seen.slot, document)
                     }
                 }
@@ -190,7 +195,7 @@ impl Requests {
             }
             let steps = rows::pending_requests(self.view(), item.id)?;
             let steps: Vec<OutboxEntry> =
-                default_if_erased(steps.iter().map(|step| self.decrypt_step(step)).collect())?;
+                default_if_erased(steps.iter().map(|step| self.decrypt_pending_step(step)).collect())?;
             if let Some(Draft::Book { slot, .. }) = steps.first().and_then(OutboxEntry::draft)
                 && slot.interval.start.millis().abs_diff(now) < reach_ms.unsigned_abs()
                 && self.requested_booking(id, &steps)?.is_some_and(|wanted| wanted.state != AppointmentState::Cancelled)

@@ -38,7 +38,7 @@ impl Requests {
         let named = settings.unit.as_deref().filter(|_| !self.keyring().is_sealed());
         let unit = match named {
             Some(slug) => rows::unit_by_slug(view, slug)?,
-            None => rows::home_unit(view, self.node())?,
+            None => rows::effective_served_unit(view, self.node())?,
         };
         let (is_loaded, is_full, has_requests) = {
             let queue = self.outbox().queue();
@@ -46,8 +46,8 @@ impl Requests {
         };
         // A peer that notices a restart late suspends this node for a moment. New writes must not overtake queued ones.
         let rollback_detector = self.consensus().rollback_detector();
-        let is_refused =
-            rollback_detector.suspension().is_some() && !(has_requests && rollback_detector.may_be_taken_for_a_clone());
+        let is_refused = rollback_detector.suspension().is_some()
+            && !(has_requests && rollback_detector.is_only_suspected_as_clone());
         let state = if Majority::new(self).accept_for_ms() == Some(0) {
             OutboxState::TurnedOff
         } else if unit.is_none() {
@@ -56,7 +56,7 @@ impl Requests {
             OutboxState::Sealed
         } else if is_refused || is_removed(view, self.node().0) {
             OutboxState::RolledBack
-        } else if Majority::new(self).phase() == OutagePhase::Overdue {
+        } else if Majority::new(self).outage_phase() == OutagePhase::Overdue {
             OutboxState::CutOffTooLong
         } else if is_full || (Majority::new(self).is_cut_off() && self.has_bad_disk()) {
             OutboxState::Full

@@ -40,7 +40,7 @@ impl Majority<'_> {
 
     /// Returns the time limit for a unit with this setting. By default a cluster's only unit has none, because no other unit can
     /// dismiss a person or book a slot.
-    pub fn limit_for(&self, accept_for_ms: Option<i64>) -> Option<i64> {
+    pub fn time_limit_for(&self, accept_for_ms: Option<i64>) -> Option<i64> {
         let units = || self.consensus().status().members.iter().filter(|one| one.member.keyed).count();
         accept_for_ms.or_else(|| (units() != 1).then_some(DEFAULT_LIMIT_MS))
     }
@@ -52,10 +52,10 @@ impl Majority<'_> {
     }
 
     pub(crate) fn limit_ms(&self) -> Option<i64> {
-        Some(self.limit_for(self.accept_for_ms())?.max(self.extended_ms().unwrap_or(0)))
+        Some(self.time_limit_for(self.accept_for_ms())?.max(self.extended_ms().unwrap_or(0)))
     }
 
-    pub(crate) fn phase(&self) -> OutagePhase {
+    pub(crate) fn outage_phase(&self) -> OutagePhase {
         let has_requests = !self.outbox().queue().requests.is_empty();
         // While requests are waiting, the node accepts new ones right from its start. So the limit must apply at once, or a
         // restart would gain time.
@@ -63,14 +63,14 @@ impl Majority<'_> {
         let is_past =
             |limit_ms: Option<i64>| limit_ms.is_some_and(|limit_ms| limit_ms > 0 && self.cut_off_ms() > limit_ms);
         match () {
-            () if !is_alone || !is_past(self.limit_for(self.accept_for_ms())) => OutagePhase::Usual,
+            () if !is_alone || !is_past(self.time_limit_for(self.accept_for_ms())) => OutagePhase::Usual,
             () if is_past(self.limit_ms()) => OutagePhase::Overdue,
             () => OutagePhase::Extended,
         }
     }
 
     /// Returns the time limit that an extension would grant now. A form that is sent twice extends only once.
-    pub(crate) fn next_limit_ms(&self) -> Option<i64> {
+    pub(crate) fn limit_if_extended_ms(&self) -> Option<i64> {
         let settings = &self.outbox().settings;
         let used_ms = self.cut_off_ms();
         let is_allowed = settings.may_extend.unwrap_or(settings.accept_for.is_none());
@@ -81,15 +81,20 @@ impl Majority<'_> {
         from_ms.map(|from_ms| (from_ms + DEFAULT_LIMIT_MS).min(millis(EXTENDED_MAX)))
     }
 
-    pub(crate) fn extension_by(&self, person: &PersonRow) -> Result<i64, Error> {
+    pub(crate) fn extension_granted_by(&self, person: &PersonRow) -> Result<i64, Error> {
         let is_here = self.home_unit()?.is_some_and(|home| person.units.is_empty() || person.units.contains(&home));
-        let may_extend = self.is_local() && is_here && person.duties().roles().contains(&Role::Manager);
-        self.next_limit_ms().filter(|_| may_extend).ok_or(Error::Denied)
+        let may_extend = self.skips_leader() && is_here && person.duties().roles().contains(&Role::Manager);
+        self.limit_if_extended_ms().filter(|_| may_extend).ok_or(Error::Denied)
     }
 
     /// Whether the patient is registered or treated in this node's home unit. A provisional booking does not count, because a
     /// dismissed person could have made it.
-    pub(crate) fn is_of_home_unit(&self, actor: &Actor, patient: PatientId, reach_ms: i64) -> Result<bool, Error> {
+    pub(crate) fn is_patient_of_home_unit(
+        &self,
+        actor: &Actor,
+        patient: PatientId,
+        reach_ms: i64,
+    ) -> Result<bool, Error> {
         let view = self.view();
         let unit = self.home_unit()?;
         for id in rows::merged_registrations(view, patient)? {
@@ -109,10 +114,10 @@ impl Majority<'_> {
     pub(crate) fn is_booked_today(&self, actor: &Actor, patient: PatientId) -> Result<bool, Error> {
         let home = self.home_unit()?.filter(|home| actor.unit.is_none_or(|own| own == *home));
         for id in rows::merged_registrations(self.view(), patient)? {
-            let all = rows::agenda(
+            let all = rows::agenda_bookings(
                 self.view(),
                 AgendaOwner::Patient(id),
-                self.today()?,
+                self.today_interval()?,
                 AgendaFilter::All,
                 None,
                 PAGE_ROWS_MAX,
@@ -127,10 +132,10 @@ impl Majority<'_> {
     /// Whether the expired time limit restricts this actor. It restricts sessions only: programs read with their certificates, as
     /// on any node without a majority.
     pub(crate) fn is_overdue_for(&self, actor: &Actor) -> bool {
-        actor.via_program.is_some_and(|through| !through.is_asserted) && self.phase() == OutagePhase::Overdue
+        actor.via_program.is_some_and(|through| !through.is_asserted) && self.outage_phase() == OutagePhase::Overdue
     }
 
-    pub(crate) fn stays_readable(
+    pub(crate) fn is_readable_when_overdue(
         &self,
         actor: &Actor,
         object: Object,
@@ -138,7 +143,7 @@ impl Majority<'_> {
     ) -> Result<bool, Error> {
         Ok(match (object, patient.filter(|_| actor.role == Role::Clinician)) {
             (Object::Agenda { unit, days, .. }, _) => {
-                let today = self.today()?;
+                let today = self.today_interval()?;
                 Some(unit) == self.home_unit()? && today.start <= days.start && days.end <= today.end
             }
             (Object::Record(id), _) if rows::record(self.view(), id)?.is_some_and(|row| row.kind != ALLERGY) => false,
@@ -149,7 +154,7 @@ impl Majority<'_> {
         })
     }
 
-    fn today(&self) -> Result<Interval, Error> {
+    fn today_interval(&self) -> Result<Interval, Error> {
         let now_ms = self.time_of_day()?.millis();
         let [start, end] =
             [now_ms - TODAY_WITHIN_MS, now_ms + TODAY_WITHIN_MS].map(ClusterTime::saturating_from_millis);

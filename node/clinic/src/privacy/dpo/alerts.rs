@@ -3,7 +3,7 @@
 //! Its counts live in memory. The rows hold a checkpoint, the position of the oldest entry that still counts, so the next leader
 //! reads from there and arrives at the same counts.
 
-use super::duties::{Duty, DutyKind, duties};
+use super::duties::{DutyKind, OfficerDuty, list_duties};
 use super::unusual_use::{AlertContext, HOUR_MS, UsageCounter};
 use crate::pipeline::{Error, Requests, propose_as_node};
 use crate::privacy::dpo::USE_NOTED_EVERY;
@@ -11,7 +11,7 @@ use plantao_messages::dpo as say;
 use plantao_net::identity::Identity;
 use plantao_node_base::work::blocking;
 use plantao_node_rules::base::{cbor, digest};
-use plantao_node_rules::ops::backup::active_mail;
+use plantao_node_rules::ops::backup::active_mail_settings;
 use plantao_node_rules::ops::gateway;
 use plantao_node_rules::ops::notices::{Notice, NoticeIncident, QueueNotice};
 use plantao_node_rules::ops::upgrade::{LEVEL_5, level_reached_at};
@@ -19,7 +19,7 @@ use plantao_node_rules::rows::PAGE_ROWS_MAX;
 use plantao_node_rules::security::dpo;
 use plantao_node_rules::security::dpo::{AlertKind, NewAlert, NoteUse, ProgramPeak, UnusualUse};
 use plantao_node_rules::{ClusterTime, Command, MatterId, rows};
-use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -43,7 +43,7 @@ pub struct AuditMonitor {
     pub requests: Requests,
     pub identity: Identity,
     /// The time zone for people and deadlines that belong to no unit.
-    pub zone: Zone,
+    pub zone: CalendarZone,
 }
 
 /// The current leader's progress through the audit trail, and its counts.
@@ -59,12 +59,12 @@ struct AuditProgress {
 impl AuditMonitor {
     pub async fn run(self) {
         let watch = async {
-            let mut reading = None;
+            let mut progress = None;
             loop {
                 sleep(POLL_INTERVAL).await;
                 // After a failure, reading restarts from the checkpoint, so an alert that was not raised is found again.
-                reading = self
-                    .run_once(reading)
+                progress = self
+                    .run_once(progress)
                     .await
                     .inspect_err(|error| debug!(%error, "the trail is read again"))
                     .unwrap_or(None);
@@ -73,7 +73,7 @@ impl AuditMonitor {
         let remind = async {
             loop {
                 sleep(REMIND_LOOK_EVERY).await;
-                if let Err(error) = self.remind().await {
+                if let Err(error) = self.send_reminder_if_due().await {
                     debug!(%error, "the reminder of deadlines is queued later");
                 }
             }
@@ -81,13 +81,13 @@ impl AuditMonitor {
         tokio::join!(watch, remind);
     }
 
-    async fn run_once(&self, reading: Option<AuditProgress>) -> Result<Option<AuditProgress>, Error> {
+    async fn run_once(&self, progress: Option<AuditProgress>) -> Result<Option<AuditProgress>, Error> {
         if !self.requests.consensus().is_leader() {
             return Ok(None);
         }
         let head = rows::audit_head(self.requests.view())?.sequence;
         let noted = dpo::alert_scan(self.requests.view())?.from;
-        let mut reading = reading.unwrap_or_else(|| {
+        let mut progress = progress.unwrap_or_else(|| {
             // An upgraded cluster has years of entries and no checkpoint yet, so start near the end.
             let next = if noted == 0 { head.saturating_sub(2 * LAG_MAX).max(1) } else { noted };
             AuditProgress {
@@ -97,50 +97,51 @@ impl AuditMonitor {
                 peaks_noted: Instant::now(),
             }
         });
-        let from = reading.counted.front().map_or(reading.next, |(_, sequence)| *sequence);
+        let from = progress.counted.front().map_or(progress.next, |(_, sequence)| *sequence);
         let mut found = Vec::new();
-        if reading.next <= head {
+        if progress.next <= head {
             let monitor = self.clone();
-            (reading, found) = blocking(move || monitor.read(reading)).await.map_err(|_| Error::Busy)??;
+            (progress, found) =
+                blocking(move || monitor.scan_new_entries(progress)).await.map_err(|_| Error::Busy)??;
         }
         for one in found {
-            if !dpo::is_raised(self.requests.view(), &one)?
+            if !dpo::is_alert_raised(self.requests.view(), &one)?
                 || dpo::alert_with_lower_count(self.requests.view(), &one)?.is_some()
             {
-                self.record_checkpoint(from, Vec::new(), Some(self.alert(one))).await?;
+                self.record_checkpoint(from, Vec::new(), Some(self.new_alert(one))).await?;
             }
         }
         let mut peaks = Vec::new();
-        if reading.peaks_noted.elapsed() >= PEAKS_EVERY {
-            (peaks, reading.peaks_noted) = (reading.tally.take_peaks(PEAKS_MAX), Instant::now());
+        if progress.peaks_noted.elapsed() >= PEAKS_EVERY {
+            (peaks, progress.peaks_noted) = (progress.tally.take_peaks(PEAKS_MAX), Instant::now());
         }
         if !peaks.is_empty() || from > noted + LAG_MAX {
             self.record_checkpoint(from, peaks, None).await?;
         }
-        Ok(Some(reading))
+        Ok(Some(progress))
     }
 
     /// Reads new audit entries, and returns the unusual uses among them. Blocks the thread.
-    fn read(&self, mut reading: AuditProgress) -> Result<(AuditProgress, Vec<UnusualUse>), Error> {
+    fn scan_new_entries(&self, mut progress: AuditProgress) -> Result<(AuditProgress, Vec<UnusualUse>), Error> {
         let view = self.requests.view();
         let now = self.requests.consensus().cluster_time();
-        let limits = AlertContext { view, settings: dpo::settings(view)?, zone: &self.zone, now };
+        let limits = AlertContext { view, settings: dpo::privacy_settings(view)?, zone: &self.zone, now };
         let since = level_reached_at(view, LEVEL_5)?.unwrap_or_default();
         let mut first = None;
-        let mut page = rows::audit_from_sequence(view, reading.next, PAGE_ROWS_MAX)?;
+        let mut page = rows::audit_from_sequence(view, progress.next, PAGE_ROWS_MAX)?;
         for _ in 0..PAGES_MAX {
             for (_, entry) in &page {
-                reading.next = entry.sequence + 1;
-                if entry.at >= since && reading.tally.add(entry, &limits)? {
+                progress.next = entry.sequence + 1;
+                if entry.at >= since && progress.tally.count_entry(entry, &limits)? {
                     first = first.or(Some(entry.sequence));
                 }
             }
             let Some((last, _)) = page.last().filter(|_| page.len() == PAGE_ROWS_MAX) else { break };
-            page = rows::audit(view, rows::AuditStart::After(*last), u64::MAX, PAGE_ROWS_MAX)?;
+            page = rows::audit_entries(view, rows::AuditStart::After(*last), u64::MAX, PAGE_ROWS_MAX)?;
         }
-        reading.counted.retain(|(at, _)| now.millis() - at.millis() <= HOUR_MS);
-        reading.counted.extend(first.map(|sequence| (now, sequence)));
-        let mut found = reading.tally.find_unusual_uses(&limits)?;
+        progress.counted.retain(|(at, _)| now.millis() - at.millis() <= HOUR_MS);
+        progress.counted.extend(first.map(|sequence| (now, sequence)));
+        let mut found = progress.tally.find_unusual_uses(&limits)?;
         if found.iter().any(|one| one.kind == AlertKind::TwoPlaces) {
             // Skip the alert near a use of the gateway. A short outage moves a browser to another unit and back, and sends its
             // own e-mail.
@@ -153,10 +154,10 @@ impl AuditMonitor {
             };
             found.retain(|one| one.kind != AlertKind::TwoPlaces || !is_near(one.at));
         }
-        Ok((reading, found))
+        Ok((progress, found))
     }
 
-    fn alert(&self, found: UnusualUse) -> NewAlert {
+    fn new_alert(&self, found: UnusualUse) -> NewAlert {
         let what = match found.kind {
             AlertKind::ManyCharts => say::MANY_CHARTS,
             AlertKind::ManyChartsByProgram => say::MANY_CHARTS_BY_PROGRAM,
@@ -166,11 +167,11 @@ impl AuditMonitor {
             AlertKind::RefusedReads => say::REFUSED_READS,
             AlertKind::TwoPlaces => say::TWO_PLACES,
         };
-        let moment = self.zone.local(found.at).strftime("%d/%m/%Y às %H:%M").to_string();
+        let moment = self.zone.local_time(found.at).strftime("%d/%m/%Y às %H:%M").to_string();
         // The id only has to differ between alerts. The rules recognise a repeated alert by its kind, actor and time.
         let digest = digest::of_bytes(&cbor::encode_row(&found));
         let id = MatterId::from_bytes(*digest.first_chunk().expect("a digest has 32 bytes"));
-        NewAlert { id, usage: found, mail: say::alert(what, &moment) }
+        NewAlert { id, usage: found, mail: say::alert_mail(what, &moment) }
     }
 
     async fn record_checkpoint(
@@ -179,24 +180,24 @@ impl AuditMonitor {
         peaks: Vec<ProgramPeak>,
         alert: Option<NewAlert>,
     ) -> Result<(), Error> {
-        self.submit(Command::NoteUse(NoteUse { from, peaks, alert })).await
+        self.propose_and_apply(Command::NoteUse(NoteUse { from, peaks, alert })).await
     }
 
     /// Sends one e-mail a day while a legal deadline runs, and one a week while only a recurring duty is due.
-    async fn remind(&self) -> Result<(), Error> {
+    async fn send_reminder_if_due(&self) -> Result<(), Error> {
         let view = self.requests.view();
         let now = self.requests.consensus().cluster_time();
-        if !self.requests.consensus().is_leader() || active_mail(view)?.server.is_empty() {
+        if !self.requests.consensus().is_leader() || active_mail_settings(view)?.server.is_empty() {
             return Ok(());
         }
-        let lines = Vec::from_iter(duties(view, &self.zone, now)?.iter().filter_map(reminder));
+        let lines = Vec::from_iter(list_duties(view, &self.zone, now)?.iter().filter_map(reminder_for));
         let (Some(days), seen) = (lines.iter().map(|(days, _)| *days).min(), rows::incident(view, REMINDER)?) else {
             return Ok(());
         };
         if seen.as_ref().is_some_and(|last| (now.millis() - last.since.millis()).abs() < days * 24 * HOUR_MS) {
             return Ok(());
         }
-        let (subject, body) = say::reminder(lines.iter().map(|(_, line)| line.as_str()));
+        let (subject, body) = say::reminder_mail(lines.iter().map(|(_, line)| line.as_str()));
         let notice = Notice { id: format!("{REMINDER}.{}", now.millis()), at: now, subject, body, ..Notice::default() };
         let incident = NoticeIncident {
             topic: REMINDER.to_owned(),
@@ -205,27 +206,27 @@ impl AuditMonitor {
             ended: Some(now),
             is_relapse: false,
         };
-        self.submit(Command::QueueNotice(QueueNotice { seen, incident, notice: Some(notice) })).await
+        self.propose_and_apply(Command::QueueNotice(QueueNotice { seen, incident, notice: Some(notice) })).await
     }
 
     /// Proposes `command`, and returns once this node has applied it.
-    async fn submit(&self, command: Command) -> Result<(), Error> {
+    async fn propose_and_apply(&self, command: Command) -> Result<(), Error> {
         let written = propose_as_node(&self.requests, &self.identity, command).await?;
-        self.requests.wait_until_applied(written).await?.confirmed().map(drop)
+        self.requests.wait_until_applied(written).await?.confirmed_version().map(drop)
     }
 }
 
 /// Returns the number of days between reminders of this duty, and the duty's line in the e-mail.
-fn reminder(duty: &Duty) -> Option<(i64, String)> {
+fn reminder_for(duty: &OfficerDuty) -> Option<(i64, String)> {
     let (day, left) = duty.deadline.filter(|_| duty.is_due)?;
     let (days, what) = match duty.kind {
-        DutyKind::IncidentNotices => (1, say::notices_owed(duty.number, duty.is_practice)),
-        DutyKind::IncidentSupplement => (1, say::supplement_owed(duty.number, duty.is_practice)),
-        DutyKind::IncidentDeclaration => (1, say::declaration_owed(duty.number, duty.is_practice)),
-        DutyKind::PatientCopy if left <= COPY_WARNING_DAYS => (1, say::copy_owed(duty.number)),
-        DutyKind::AccessReview => (7, say::REVIEW_OWED.to_owned()),
-        DutyKind::Practice => (7, say::PRACTICE_OWED.to_owned()),
+        DutyKind::IncidentNotices => (1, say::notices_reminder(duty.number, duty.is_practice)),
+        DutyKind::IncidentSupplement => (1, say::supplement_reminder(duty.number, duty.is_practice)),
+        DutyKind::IncidentDeclaration => (1, say::declaration_reminder(duty.number, duty.is_practice)),
+        DutyKind::PatientCopy if left <= COPY_WARNING_DAYS => (1, say::copy_reminder(duty.number)),
+        DutyKind::AccessReview => (7, say::REVIEW_REMINDER.to_owned()),
+        DutyKind::Practice => (7, say::EXERCISE_REMINDER.to_owned()),
         _ => return None,
     };
-    Some((days, say::deadline(&what, &day.strftime("%d/%m/%Y").to_string(), left)))
+    Some((days, say::deadline_line(&what, &day.strftime("%d/%m/%Y").to_string(), left)))
 }

@@ -36,7 +36,7 @@ fn good_friday(year: i16) -> Option<Date> {
 }
 
 /// Parses a holiday, either yearly as `MM-DD` or once as `YYYY-MM-DD`.
-pub(crate) fn holiday(text: &str) -> Option<Holiday> {
+pub(crate) fn parse_holiday(text: &str) -> Option<Holiday> {
     let is_yearly = text.len() == 5;
     // Parse a yearly holiday in a leap year, so that 29 February is valid.
     let date: Date = if is_yearly { format!("2000-{text}") } else { text.to_owned() }.parse().ok()?;
@@ -48,7 +48,7 @@ pub(crate) fn holiday(text: &str) -> Option<Holiday> {
 }
 
 /// Returns the age in whole years on `day`, or `None` without a valid date of birth before that day.
-pub fn age(birth_date: &str, day: Date) -> Option<i16> {
+pub fn age_on(birth_date: &str, day: Date) -> Option<i16> {
     let born = birth_date.parse::<Date>().ok().filter(|born| *born <= day)?;
     Some(day.year() - born.year() - i16::from((day.month(), day.day()) < (born.month(), born.day())))
 }
@@ -60,9 +60,13 @@ mod tests {
     use jiff::civil::date;
 
     #[test]
-    fn an_incident_known_on_19_april_2027_is_due_on_the_23rd() {
+    fn three_business_days_skip_a_national_holiday() {
         let due = |local: &[&str]| {
-            business_days_after(date(2027, 4, 19), 3, &Vec::from_iter(local.iter().map(|text| holiday(text).unwrap())))
+            business_days_after(
+                date(2027, 4, 19),
+                3,
+                &Vec::from_iter(local.iter().map(|text| parse_holiday(text).unwrap())),
+            )
         };
         assert_eq!(due(&[]), date(2027, 4, 23), "the 21st is Tiradentes");
         assert_eq!([due(&["04-23"]), due(&["2027-04-23"])], [date(2027, 4, 26); 2]);
@@ -77,14 +81,14 @@ mod tests {
     }
 
     #[test]
-    fn only_days_that_exist_are_holidays() {
-        assert_eq!(holiday("02-29"), Some(Holiday { year: None, month: 2, day: 29 }));
-        assert_eq!(["", "02-30", "25/01", "2027-02-29", "2027-01-25T10:00", "20270125"].map(holiday), [None; 6]);
+    fn holiday_on_a_nonexistent_date_is_rejected() {
+        assert_eq!(parse_holiday("02-29"), Some(Holiday { year: None, month: 2, day: 29 }));
+        assert_eq!(["", "02-30", "25/01", "2027-02-29", "2027-01-25T10:00", "20270125"].map(parse_holiday), [None; 6]);
     }
 
     #[test]
     fn an_age_changes_on_the_birthday() {
-        let on = |born| age(born, date(2027, 4, 19));
+        let on = |born| age_on(born, date(2027, 4, 19));
         assert_eq!(["2009-04-19", "2009-04-20", "2028-01-01", ""].map(on), [Some(18), Some(17), None, None]);
     }
 }

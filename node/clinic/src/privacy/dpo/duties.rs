@@ -10,7 +10,7 @@ use plantao_node_rules::security::dpo::{
     CopyRequestRow, IncidentRow, Matter, PrivacySettings, ResponseDecision, ReviewRow, matters,
 };
 use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
-use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 
 /// The deadlines for incidents come from Resolution CD/ANPD 15/2024, art. 6 and 9.
 const NOTICE_BUSINESS_DAYS: usize = 3;
@@ -37,7 +37,7 @@ pub(crate) enum DutyKind {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Duty {
+pub(crate) struct OfficerDuty {
     pub(crate) kind: DutyKind,
     pub(crate) number: u32,
     pub(crate) count: u32,
@@ -50,29 +50,29 @@ pub(crate) struct Duty {
 
 /// Turns the times of the rows into deadlines.
 pub(crate) struct DeadlineCalculator<'a> {
-    zone: &'a Zone,
+    zone: &'a CalendarZone,
     pub(crate) settings: PrivacySettings,
     /// The time from which the cluster can record a declaration.
     declares_since: Option<ClusterTime>,
 }
 
 impl<'a> DeadlineCalculator<'a> {
-    pub(crate) fn new(view: &dyn View, zone: &'a Zone) -> Result<Self, ViewFault> {
-        Ok(Self { zone, settings: dpo::settings(view)?, declares_since: level_reached_at(view, LEVEL_6)? })
+    pub(crate) fn new(view: &dyn View, zone: &'a CalendarZone) -> Result<Self, ViewFault> {
+        Ok(Self { zone, settings: dpo::privacy_settings(view)?, declares_since: level_reached_at(view, LEVEL_6)? })
     }
 
-    pub(crate) fn day(&self, time: ClusterTime) -> Date {
-        self.zone.local(time).date()
+    pub(crate) fn local_date(&self, time: ClusterTime) -> Date {
+        self.zone.local_time(time).date()
     }
 
     pub(crate) fn notices_deadline(&self, row: &IncidentRow) -> Date {
         let settings = row.settings_at_close.as_ref().unwrap_or(&self.settings);
         let days = NOTICE_BUSINESS_DAYS * if settings.is_small_business { 2 } else { 1 };
-        business_days_after(self.day(row.known_at), days, &settings.holidays)
+        business_days_after(self.local_date(row.known_at), days, &settings.holidays)
     }
 
     pub(crate) fn supplement_deadline(&self, row: &IncidentRow) -> Option<Date> {
-        let notified = self.day(row.owes_supplement_since()?);
+        let notified = self.local_date(row.owes_supplement_since()?);
         let days = SUPPLEMENT_BUSINESS_DAYS * if self.settings.is_small_business { 2 } else { 1 };
         Some(business_days_after(notified, days, &self.settings.holidays))
     }
@@ -87,18 +87,22 @@ impl<'a> DeadlineCalculator<'a> {
     }
 
     pub(crate) fn copy_deadline(&self, row: &CopyRequestRow) -> Date {
-        self.day(row.request.received_at).saturating_add(COPY_DAYS.days())
+        self.local_date(row.request.received_at).saturating_add(COPY_DAYS.days())
     }
 }
 
 /// Lists the officer's duties, most urgent first.
-pub(crate) fn duties(view: &dyn View, zone: &Zone, now: ClusterTime) -> Result<Vec<Duty>, ViewFault> {
+pub(crate) fn list_duties(
+    view: &dyn View,
+    zone: &CalendarZone,
+    now: ClusterTime,
+) -> Result<Vec<OfficerDuty>, ViewFault> {
     let Some(since) = level_reached_at(view, LEVEL_5)? else { return Ok(Vec::new()) };
     let deadlines = DeadlineCalculator::new(view, zone)?;
     let mut found = Vec::new();
     let duty = |kind, number, day: Option<Date>| {
-        let deadline = day.map(|day| (day, (day - deadlines.day(now)).get_days()));
-        Duty { kind, number, count: 0, deadline, is_due: true, is_practice: false }
+        let deadline = day.map(|day| (day, (day - deadlines.local_date(now)).get_days()));
+        OfficerDuty { kind, number, count: 0, deadline, is_due: true, is_practice: false }
     };
     let incidents = all_rows::<IncidentRow>(view)?;
     for row in incidents.iter().filter(|row| row.decided_at(ResponseDecision::Closed).is_none()) {
@@ -108,10 +112,10 @@ pub(crate) fn duties(view: &dyn View, zone: &Zone, now: ClusterTime) -> Result<V
             None if deadlines.declaration_deadline(row).is_some() => continue,
             None => (DutyKind::IncidentClosing, None),
         };
-        found.push(Duty { is_practice: row.opening.is_practice, ..duty(kind, row.number, day) });
+        found.push(OfficerDuty { is_practice: row.opening.is_practice, ..duty(kind, row.number, day) });
     }
     for (row, day) in incidents.iter().filter_map(|row| Some((row, deadlines.declaration_deadline(row)?))) {
-        found.push(Duty {
+        found.push(OfficerDuty {
             is_practice: row.opening.is_practice,
             ..duty(DutyKind::IncidentDeclaration, row.number, Some(day))
         });
@@ -128,16 +132,16 @@ pub(crate) fn duties(view: &dyn View, zone: &Zone, now: ClusterTime) -> Result<V
     for (kind, last, days) in
         [(DutyKind::AccessReview, reviewed, REVIEW_DAYS), (DutyKind::Practice, practised, PRACTICE_DAYS)]
     {
-        let day = deadlines.day(last.unwrap_or(since)).saturating_add(days.days());
-        found.push(Duty { is_due: day <= deadlines.day(now), ..duty(kind, 0, Some(day)) });
+        let day = deadlines.local_date(last.unwrap_or(since)).saturating_add(days.days());
+        found.push(OfficerDuty { is_due: day <= deadlines.local_date(now), ..duty(kind, 0, Some(day)) });
     }
     let unsettled = data_locations(view)?.iter().map(|place| u32::from(!place.is_compliant())).sum();
     for (kind, count) in [
         (DutyKind::Alerts, dpo::alert_scan(view)?.waiting),
         (DutyKind::Residency, unsettled),
-        (DutyKind::Statement, dpo::statement(view)?.map_or(STATEMENT_FIELDS, |row| row.missing)),
+        (DutyKind::Statement, dpo::inventory_statement(view)?.map_or(STATEMENT_FIELDS, |row| row.missing)),
     ] {
-        found.extend((count > 0).then(|| Duty { count, ..duty(kind, 0, None) }));
+        found.extend((count > 0).then(|| OfficerDuty { count, ..duty(kind, 0, None) }));
     }
     found.sort_by_key(|duty| (!duty.is_due, duty.deadline.map_or(i32::MAX, |(_, left)| left), duty.kind));
     Ok(found)

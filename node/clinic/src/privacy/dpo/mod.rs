@@ -13,15 +13,15 @@ pub(crate) mod statistics;
 mod unusual_use;
 
 pub use alerts::AuditMonitor;
-pub use calendar::age;
+pub use calendar::age_on;
 
 use plantao_node_rules::{UnitId, View, ViewFault, rows};
-use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 
 /// Returns the time zone of `unit`, or else this node's own.
-fn zone_of(view: &dyn View, unit: Option<UnitId>, own: &Zone) -> Result<Zone, ViewFault> {
+fn zone_of(view: &dyn View, unit: Option<UnitId>, own: &CalendarZone) -> Result<CalendarZone, ViewFault> {
     let name = unit.map(|unit| rows::unit_zone(view, unit)).transpose()?.flatten();
-    Ok(name.and_then(|name| Zone::parse(&name).ok()).unwrap_or_else(|| own.clone()))
+    Ok(name.and_then(|name| CalendarZone::parse(&name).ok()).unwrap_or_else(|| own.clone()))
 }
 
 pub const USE_NOTED_EVERY: std::time::Duration = std::time::Duration::from_secs(10 * 60);

@@ -1,6 +1,6 @@
 //! Yearly statistics that identify nobody. A cell with fewer than ten patients is left out, and no totals are given.
 
-use super::calendar::age;
+use super::calendar::age_on;
 use super::zone_of;
 use crate::pipeline::{Error, Requests};
 use crate::privacy::Privacy;
@@ -8,7 +8,7 @@ use crate::privacy::dpo_data::CountedKind;
 use jiff::civil::Date;
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
 use plantao_node_rules::{ClusterTime, Interval, rows};
-use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use std::collections::BTreeMap;
 
 const PATIENTS_MIN: u32 = 10;
@@ -26,7 +26,7 @@ pub(crate) struct StatisticsCell {
 /// Counts the items and the patients of each cell in `year`. Blocks the thread.
 pub(crate) fn yearly_statistics(
     requests: &Requests,
-    own: &Zone,
+    own: &CalendarZone,
     year: i16,
 ) -> Result<BTreeMap<StatisticsCell, (u32, u32)>, Error> {
     let view = requests.view();
@@ -40,15 +40,15 @@ pub(crate) fn yearly_statistics(
         ClusterTime::saturating_from_millis(midnight.map_or(0, |time| time.timestamp().as_millisecond()))
     };
     let mut cells = BTreeMap::<StatisticsCell, (u32, u32)>::new();
-    Privacy::new(requests).each_person_in(
+    Privacy::new(requests).for_each_person_in(
         Interval { start: edge(year - 1, 12, 31), end: edge(year + 1, 1, 2) },
         &mut |born, events| {
             let mut own = BTreeMap::<StatisticsCell, u32>::new();
             for (unit, at, what) in events {
                 let Some((slug, zone)) = units.get(&unit) else { continue };
-                let day = zone.local(at).date();
+                let day = zone.local_time(at).date();
                 if day.year() == year {
-                    let band = age(born, day).and_then(|age| BANDS.iter().find(|(first, _)| age >= *first));
+                    let band = age_on(born, day).and_then(|age| BANDS.iter().find(|(first, _)| age >= *first));
                     let band = band.map_or("", |(_, name)| name);
                     *own.entry(StatisticsCell { month: day.month(), unit: slug.clone(), band, what }).or_default() += 1;
                 }

@@ -9,9 +9,9 @@ use super::zone_of;
 use plantao_node_rules::clinic::audit::{Action, AuditEntry, Module, Object};
 use plantao_node_rules::clinic::people::LOCKOUT_MS;
 use plantao_node_rules::clinic::people::programs::program;
-use plantao_node_rules::security::dpo::{AlertKind, PrivacySettings, ProgramPeak, UnusualUse, peak_before};
+use plantao_node_rules::security::dpo::{AlertKind, PrivacySettings, ProgramPeak, UnusualUse, recent_peak_charts};
 use plantao_node_rules::{ActorId, ClusterTime, PatientId, View, ViewFault, rows};
-use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use std::collections::{BTreeMap, BTreeSet};
 
 const MINUTE_MS: i64 = 60_000;
@@ -22,7 +22,7 @@ const SHORT_MINUTES: i64 = 10;
 const PATIENTS_MAX: usize = 5_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Series(AlertKind, Option<ActorId>);
+struct CounterKey(AlertKind, Option<ActorId>);
 
 #[derive(Default)]
 struct MinuteCounts {
@@ -38,12 +38,12 @@ type ProgramUse = (ActorId, ClusterTime);
 
 #[derive(Default)]
 pub(super) struct UsageCounter {
-    minutes: BTreeMap<(Series, i64), MinuteCounts>,
+    minutes: BTreeMap<(CounterKey, i64), MinuteCounts>,
     /// The minutes whose preceding hour has gained entries since the last call of `find_unusual_uses`.
-    changed: BTreeSet<(Series, i64)>,
+    changed: BTreeSet<(CounterKey, i64)>,
     /// For each person: the current use of a web app, and the one before.
     web_app_uses: BTreeMap<ActorId, (ProgramUse, Option<ProgramUse>)>,
-    found: Vec<UnusualUse>,
+    unusual_uses: Vec<UnusualUse>,
     /// The most charts read in one hour, by program and day, since the last call of `take_peaks`.
     peaks: BTreeMap<(ActorId, u32), u32>,
 }
@@ -52,13 +52,13 @@ pub(super) struct UsageCounter {
 pub(super) struct AlertContext<'a> {
     pub(super) view: &'a dyn View,
     pub(super) settings: PrivacySettings,
-    pub(super) zone: &'a Zone,
+    pub(super) zone: &'a CalendarZone,
     pub(super) now: ClusterTime,
 }
 
 impl UsageCounter {
     /// Counts an audit entry, and returns whether it can be part of an unusual use.
-    pub(super) fn add(&mut self, entry: &AuditEntry, limits: &AlertContext<'_>) -> Result<bool, ViewFault> {
+    pub(super) fn count_entry(&mut self, entry: &AuditEntry, limits: &AlertContext<'_>) -> Result<bool, ViewFault> {
         let actor = entry.actor;
         let at = entry.made_at.unwrap_or(entry.at);
         if let Some(through) = actor.via_program {
@@ -71,24 +71,24 @@ impl UsageCounter {
             (Action::Read, _, 0)
                 if entry.patient.is_some() && actor.via_program.is_none() && (is_chart || has_secret()?) =>
             {
-                Series(AlertKind::ManyChartsByProgram, Some(actor.id))
+                CounterKey(AlertKind::ManyChartsByProgram, Some(actor.id))
             }
             (Action::Read, _, 0) if is_chart && entry.patient.is_some() => {
-                let hour = zone_of(limits.view, actor.unit, limits.zone)?.local(at).hour();
+                let hour = zone_of(limits.view, actor.unit, limits.zone)?.local_time(at).hour();
                 if limits.settings.is_night(hour.unsigned_abs()) {
-                    self.find(AlertKind::Night, actor.id, at);
+                    self.record_unusual_use(AlertKind::Night, actor.id, at);
                 }
-                Series(AlertKind::ManyCharts, Some(actor.id))
+                CounterKey(AlertKind::ManyCharts, Some(actor.id))
             }
-            (Action::Read, _, 1..) => Series(AlertKind::RefusedReads, Some(actor.id)),
+            (Action::Read, _, 1..) => CounterKey(AlertKind::RefusedReads, Some(actor.id)),
             (Action::SignIn, Object::Person(login), 1..) => {
                 let until = rows::person(limits.view, login)?.and_then(|row| row.access.locked_until);
                 // Further attempts at a locked login belong to its alert.
                 if until.is_some_and(|until| (1..=LOCKOUT_MS).contains(&(until.millis() - at.millis()))) {
-                    self.find(AlertKind::Lockout, login, at);
+                    self.record_unusual_use(AlertKind::Lockout, login, at);
                     return Ok(true);
                 }
-                Series(AlertKind::FailedSignIns, None)
+                CounterKey(AlertKind::FailedSignIns, None)
             }
             _ => return Ok(actor.via_program.is_some()),
         };
@@ -106,7 +106,7 @@ impl UsageCounter {
 
     /// Returns the unusual uses found since the last call.
     pub(super) fn find_unusual_uses(&mut self, limits: &AlertContext<'_>) -> Result<Vec<UnusualUse>, ViewFault> {
-        for (series @ Series(kind, actor), minute) in std::mem::take(&mut self.changed) {
+        for (series @ CounterKey(kind, actor), minute) in std::mem::take(&mut self.changed) {
             let last = |minutes: i64| {
                 self.minutes.range((series, minute + 1 - minutes)..=(series, minute)).map(|(_, one)| one)
             };
@@ -125,16 +125,19 @@ impl UsageCounter {
                     let day = u32::try_from(minute / (24 * 60)).unwrap_or(0);
                     let peak = self.peaks.entry((program, day)).or_default();
                     *peak = count.max(*peak);
-                    (count, settings.charts_per_hour.max(peak_before(limits.view, program, day)?.saturating_mul(3)))
+                    (
+                        count,
+                        settings.charts_per_hour.max(recent_peak_charts(limits.view, program, day)?.saturating_mul(3)),
+                    )
                 }
                 _ => (charts(), settings.charts_per_hour),
             };
-            self.found.extend((count > usual).then_some(UnusualUse { kind, actor, at, count }));
+            self.unusual_uses.extend((count > usual).then_some(UnusualUse { kind, actor, at, count }));
         }
         let is_recent = |time: ClusterTime| limits.now.millis() - time.millis() <= HOUR_MS;
         self.minutes.retain(|_, minute| is_recent(minute.seen));
         self.web_app_uses.retain(|_, ((_, at), _)| is_recent(*at));
-        Ok(std::mem::take(&mut self.found))
+        Ok(std::mem::take(&mut self.unusual_uses))
     }
 
     /// Removes and returns at most `limit` of the peaks that have grown.
@@ -154,17 +157,17 @@ impl UsageCounter {
         let is_unusual = current.0 != program && before.replace(*current).is_some_and(is_back);
         *current = (program, at);
         if is_unusual {
-            self.find(AlertKind::TwoPlaces, person, at);
+            self.record_unusual_use(AlertKind::TwoPlaces, person, at);
         }
     }
 
     /// Records an unusual use, at most once an hour per kind and actor, because reading one chart reads many records.
-    fn find(&mut self, kind: AlertKind, actor: ActorId, at: ClusterTime) {
+    fn record_unusual_use(&mut self, kind: AlertKind, actor: ActorId, at: ClusterTime) {
         let is_same = |last: &UnusualUse| {
             (last.kind, last.actor) == (kind, Some(actor)) && (at.millis() - last.at.millis()).abs() < HOUR_MS
         };
-        if !self.found.iter().any(is_same) {
-            self.found.push(UnusualUse { kind, actor: Some(actor), at, count: 1 });
+        if !self.unusual_uses.iter().any(is_same) {
+            self.unusual_uses.push(UnusualUse { kind, actor: Some(actor), at, count: 1 });
         }
     }
 }
@@ -180,7 +183,7 @@ mod tests {
     const MIDNIGHT_MS: i64 = 1_808_103_600_000;
 
     /// Builds the entry of a read through the web app numbered `web_app`. With 0, a program reads on its own behalf.
-    fn read(web_app: u8, patient: u8, minute: i64) -> AuditEntry {
+    fn read_entry(web_app: u8, patient: u8, minute: i64) -> AuditEntry {
         let through =
             (web_app > 0).then_some(ViaProgram { program: ActorId::from_bytes([web_app; 16]), is_asserted: false });
         AuditEntry {
@@ -203,13 +206,13 @@ mod tests {
     }
 
     /// Returns the alerts for `entries`, which all arrive at once, two days late.
-    fn found(entries: impl IntoIterator<Item = AuditEntry>) -> Vec<AlertKind> {
+    fn unusual_uses(entries: impl IntoIterator<Item = AuditEntry>) -> Vec<AlertKind> {
         let (view, zone, mut tally) =
-            (MemView::default(), Zone::parse("America/Sao_Paulo").unwrap(), UsageCounter::default());
+            (MemView::default(), CalendarZone::parse("America/Sao_Paulo").unwrap(), UsageCounter::default());
         let now = ClusterTime::saturating_from_millis(MIDNIGHT_MS + 48 * HOUR_MS);
         let limits = AlertContext { view: &view, settings: PrivacySettings::default(), zone: &zone, now };
         for entry in entries {
-            tally.add(&entry, &limits).unwrap();
+            tally.count_entry(&entry, &limits).unwrap();
         }
         Vec::from_iter(tally.find_unusual_uses(&limits).unwrap().iter().map(|one| one.kind).collect::<BTreeSet<_>>())
     }
@@ -217,28 +220,32 @@ mod tests {
     #[test]
     fn fifty_one_different_charts_in_an_hour_are_unusual() {
         let charts = |web_app, count: u8, minutes_apart: i64| {
-            (0..count).map(move |n| read(web_app, n, 600 + i64::from(n) * minutes_apart))
+            (0..count).map(move |n| read_entry(web_app, n, 600 + i64::from(n) * minutes_apart))
         };
-        assert_eq!(found(charts(1, 51, 1)), [AlertKind::ManyCharts]);
-        assert_eq!(found(charts(0, 51, 0)), [AlertKind::ManyChartsByProgram]);
-        assert_eq!(found(charts(1, 50, 0).chain(charts(1, 50, 0))), []);
-        assert_eq!(found(charts(1, 200, 2)), []);
+        assert_eq!(unusual_uses(charts(1, 51, 1)), [AlertKind::ManyCharts]);
+        assert_eq!(unusual_uses(charts(0, 51, 0)), [AlertKind::ManyChartsByProgram]);
+        assert_eq!(unusual_uses(charts(1, 50, 0).chain(charts(1, 50, 0))), []);
+        assert_eq!(unusual_uses(charts(1, 200, 2)), []);
         assert_eq!(
-            found(charts(1, 200, 0).map(|entry| AuditEntry { module: Module::Patients, ..entry })),
+            unusual_uses(charts(1, 200, 0).map(|entry| AuditEntry { module: Module::Patients, ..entry })),
             [],
             "searches"
         );
     }
 
     #[test]
-    fn reads_that_arrive_after_later_ones_still_add_up() {
+    fn reads_reported_out_of_order_still_raise_an_alert() {
         let (view, zone, mut tally) =
-            (MemView::default(), Zone::parse("America/Sao_Paulo").unwrap(), UsageCounter::default());
-        let limits =
-            AlertContext { view: &view, settings: PrivacySettings::default(), zone: &zone, now: read(1, 0, 602).at };
+            (MemView::default(), CalendarZone::parse("America/Sao_Paulo").unwrap(), UsageCounter::default());
+        let limits = AlertContext {
+            view: &view,
+            settings: PrivacySettings::default(),
+            zone: &zone,
+            now: read_entry(1, 0, 602).at,
+        };
         let counts = [(30..51, 601), (0..30, 600)].map(|(patients, minute)| {
             for patient in patients {
-                tally.add(&read(1, patient, minute), &limits).unwrap();
+                tally.count_entry(&read_entry(1, patient, minute), &limits).unwrap();
             }
             Vec::from_iter(tally.find_unusual_uses(&limits).unwrap().iter().map(|one| one.count))
         });
@@ -247,17 +254,18 @@ mod tests {
 
     #[test]
     fn night_alert_uses_the_time_of_the_read_and_applies_only_to_people() {
-        let at = |web_app, minute| found([read(web_app, 1, minute)]).contains(&AlertKind::Night);
+        let at = |web_app, minute| unusual_uses([read_entry(web_app, 1, minute)]).contains(&AlertKind::Night);
         assert_eq!([180, 359, 360, 1_319, 1_320].map(|minute| at(1, minute)), [true, true, false, false, true]);
         assert!(!at(0, 180));
     }
 
     #[test]
-    fn refusals_and_failed_sign_ins_count_within_ten_minutes() {
-        let refused =
-            |count, apart: i64| (0..count).map(move |n| AuditEntry { refusal: 1001, ..read(1, 1, 600 + n * apart) });
+    fn refusals_and_failed_sign_ins_raise_alerts_per_ten_minute_window() {
+        let refused = |count, apart: i64| {
+            (0..count).map(move |n| AuditEntry { refusal: 1001, ..read_entry(1, 1, 600 + n * apart) })
+        };
         assert_eq!(
-            [found(refused(19, 0)), found(refused(40, 1)), found(refused(20, 0))],
+            [unusual_uses(refused(19, 0)), unusual_uses(refused(40, 1)), unusual_uses(refused(20, 0))],
             [vec![], vec![], vec![AlertKind::RefusedReads]]
         );
         let failed = |count| {
@@ -267,13 +275,14 @@ mod tests {
                 ..entry
             })
         };
-        assert_eq!([found(failed(29)), found(failed(30))], [vec![], vec![AlertKind::FailedSignIns]]);
+        assert_eq!([unusual_uses(failed(29)), unusual_uses(failed(30))], [vec![], vec![AlertKind::FailedSignIns]]);
     }
 
     #[test]
-    fn two_places_alert_needs_a_return_to_the_first_web_app_within_minutes() {
-        let web_app_uses =
-            |pages: &[(u8, i64)]| found(pages.iter().map(|(web_app, minute)| read(*web_app, 1, 600 + minute)));
+    fn two_places_alert_needs_a_quick_return_to_the_first_web_app() {
+        let web_app_uses = |pages: &[(u8, i64)]| {
+            unusual_uses(pages.iter().map(|(web_app, minute)| read_entry(*web_app, 1, 600 + minute)))
+        };
         assert_eq!(web_app_uses(&[(1, 0), (2, 1), (1, 2)]), [AlertKind::TwoPlaces]);
         assert_eq!(web_app_uses(&[(1, 0), (2, 1), (2, 2), (1, 30)]), []);
     }

@@ -1,15 +1,15 @@
 //! Converts people, programs and the review of their access.
 
-use super::convert_duties::{name, text};
+use super::convert_duties::{actor_name, decrypt_text};
 use super::{PrivacyOfficerServices, json_time};
 use crate::directory::units;
-use crate::grpc::convert::{Checked, matter_id, role, wire};
-use crate::grpc::validate::{REASON_CHARS_MAX, line};
+use crate::grpc::convert::{ApiResult, id_to_wire, matter_id, role_name};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_line};
 use crate::pipeline::{Draft, Error};
 use crate::privacy::Privacy;
 use crate::privacy::dpo_data::ActorDescription;
 use plantao_messages::say;
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_node_rules::clinic::audit::Action;
 use plantao_node_rules::model::outcome::ObjectKind;
 use plantao_node_rules::security::dpo as rules;
@@ -20,11 +20,11 @@ use serde_json::{Value, json};
 
 const REVIEWS_LISTED: usize = 100;
 
-pub(super) async fn actors(
+pub(super) async fn list_actors(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     _: &v1::ListActorsRequest,
-) -> Checked<v1::ListActorsResponse> {
+) -> ApiResult<v1::ListActorsResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     Ok(v1::ListActorsResponse { as_of: None, actors: filter_visible_actors(services, actor, all_actors(services)?)?.0 })
 }
@@ -34,7 +34,7 @@ pub(super) fn filter_visible_actors(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     mut all: Vec<v1::KnownActor>,
-) -> Checked<(Vec<v1::KnownActor>, bool)> {
+) -> ApiResult<(Vec<v1::KnownActor>, bool)> {
     let view = services.requests().view();
     let count = all.len();
     let (roles, own) = match rows::person(view, actor.id)? {
@@ -42,7 +42,7 @@ pub(super) fn filter_visible_actors(
         None => (vec![actor.role], Vec::from_iter(actor.unit)),
     };
     if !own.is_empty() && roles.contains(&Role::Manager) && !roles.contains(&Role::Dpo) {
-        let own = own.into_iter().map(|unit| units::slug(view, unit)).collect::<Result<Vec<_>, _>>()?;
+        let own = own.into_iter().map(|unit| units::unit_slug(view, unit)).collect::<Result<Vec<_>, _>>()?;
         all.retain(|one| one.units.is_empty() || one.units.iter().any(|unit| own.contains(unit)));
     }
     let is_partial = all.len() < count;
@@ -50,22 +50,25 @@ pub(super) fn filter_visible_actors(
 }
 
 /// Lists all actors, including those who no longer have access.
-pub(super) fn all_actors(services: &PrivacyOfficerServices) -> Checked<Vec<v1::KnownActor>> {
+pub(super) fn all_actors(services: &PrivacyOfficerServices) -> ApiResult<Vec<v1::KnownActor>> {
     describe_actors(
         services,
         rules::grantees(services.requests().view(), services.requests().consensus().cluster_time())?,
     )
 }
 
-pub(super) fn actors_with_access(services: &PrivacyOfficerServices) -> Checked<Vec<v1::KnownActor>> {
+pub(super) fn actors_with_access(services: &PrivacyOfficerServices) -> ApiResult<Vec<v1::KnownActor>> {
     Ok(all_actors(services)?.into_iter().filter(|one| !one.ended).collect())
 }
 
-fn describe_actors(services: &PrivacyOfficerServices, grantees: Vec<(Grantee, bool)>) -> Checked<Vec<v1::KnownActor>> {
+fn describe_actors(
+    services: &PrivacyOfficerServices,
+    grantees: Vec<(Grantee, bool)>,
+) -> ApiResult<Vec<v1::KnownActor>> {
     let mut all = Vec::new();
     for (grantee, has_access) in grantees {
         let ActorDescription { id, login, name, roles, units } =
-            Privacy::new(services.requests()).describe_actor(&grantee, role)?;
+            Privacy::new(services.requests()).describe_actor(&grantee, role_name)?;
         let (program, idle_days, unreviewed) = match grantee {
             Grantee::Person { is_unreviewed, idle_days, .. } => (false, idle_days, is_unreviewed),
             Grantee::Program { idle_days, .. } => (true, idle_days, false),
@@ -74,7 +77,7 @@ fn describe_actors(services: &PrivacyOfficerServices, grantees: Vec<(Grantee, bo
         let country =
             if let Grantee::SecretHolder { country, .. } = &grantee { country.clone() } else { String::new() };
         let invited = has_access && matches!(grantee, Grantee::Person { is_invited: Some(true), .. });
-        let id = wire(id.as_bytes());
+        let id = id_to_wire(id.as_bytes());
         let roles = roles.into_iter().map(str::to_owned).collect();
         all.push(v1::KnownActor {
             id,
@@ -90,7 +93,7 @@ fn describe_actors(services: &PrivacyOfficerServices, grantees: Vec<(Grantee, bo
             country,
         });
     }
-    all.sort_by_cached_key(|one| (one.program, fold(&one.name)));
+    all.sort_by_cached_key(|one| (one.program, fold_case_and_accents(&one.name)));
     Ok(all)
 }
 
@@ -105,19 +108,19 @@ pub(super) fn actors_json(actors: &[v1::KnownActor]) -> Value {
     actors.iter().map(actor).collect()
 }
 
-pub(super) async fn review(
+pub(super) async fn get_access_review(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::GetAccessReviewRequest,
-) -> Checked<v1::GetAccessReviewResponse> {
+) -> ApiResult<v1::GetAccessReviewResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let view = services.requests().view();
     let head = |row: &ReviewRow| {
-        let signed_by = name(services, row.signed.by)?;
-        let remarks = text(services, row.review.id.as_bytes(), &row.review.remarks)?;
+        let signed_by = actor_name(services, row.signed.by)?;
+        let remarks = decrypt_text(services, row.review.id.as_bytes(), &row.review.remarks)?;
         Ok(v1::AccessReview { number: row.number, signed_ms: row.signed.at.millis(), signed_by, remarks })
     };
-    let reviews = rules::matters(view, None, REVIEWS_LISTED)?.iter().map(head).collect::<Checked<_>>()?;
+    let reviews = rules::matters(view, None, REVIEWS_LISTED)?.iter().map(head).collect::<ApiResult<_>>()?;
     if request.number == 0 {
         let (actors, partial) = filter_visible_actors(services, actor, actors_with_access(services)?)?;
         return Ok(v1::GetAccessReviewResponse { actors, partial, reviews, ..Default::default() });
@@ -133,21 +136,21 @@ pub(super) async fn review(
         "remarks": review.remarks, "actors": actors_json(&actors), "partial": partial,
         "limit": say!(plantao_messages::Lang::PtBr, "privacy-unused-certificates"),
     });
-    let report = services.sign("signed_access_review", report)?;
+    let report = services.sign_report("signed_access_review", report)?;
     Ok(v1::GetAccessReviewResponse { as_of: None, review: Some(review), actors, report, reviews, partial })
 }
 
-pub(super) async fn sign_draft(
+pub(super) async fn sign_review_draft(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::SignAccessReviewRequest,
-) -> Checked<Draft> {
+) -> ApiResult<Draft> {
     // A signed review lists everybody, so only a person who may see the whole list can sign it.
     if filter_visible_actors(services, actor, actors_with_access(services)?)?.1 {
         return Err(Error::Denied);
     }
     let id = matter_id("id", &request.id)?;
-    let remarks = line("remarks", &request.remarks, 0, REASON_CHARS_MAX)?;
+    let remarks = check_line("remarks", &request.remarks, 0, REASON_CHARS_MAX)?;
     let remarks = Privacy::new(services.requests()).encrypt_dpo_text(id.as_bytes(), remarks.as_bytes())?;
     Ok(Draft::Plain(Command::SignReview(rules::SignReview { id, remarks })))
 }

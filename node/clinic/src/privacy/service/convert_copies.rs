@@ -2,13 +2,13 @@
 
 use super::PrivacyOfficerServices;
 use super::convert_access::actors_with_access;
-use super::convert_duties::{name, page_of_rows, time_or_now};
+use super::convert_duties::{actor_name, page_of_rows, parse_time_or_now};
 use crate::agenda;
 use crate::agenda::convert::FromTexts;
 use crate::audit;
 use crate::grpc::convert;
-use crate::grpc::convert::{Checked, actor_id, invalid, matter_id, patient_id, role, wire};
-use crate::images::convert::wire_image_with_details;
+use crate::grpc::convert::{ApiResult, actor_id, id_to_wire, invalid, matter_id, patient_id, role_name};
+use crate::images::convert::detailed_image_to_wire;
 use crate::patients;
 use crate::pipeline::{Draft, Requests};
 use crate::privacy::Privacy;
@@ -27,22 +27,22 @@ use plantao_proto::public::v1::{self, copy_item::Item};
 use plantao_text::Phrase;
 use std::collections::BTreeMap;
 
-pub(super) async fn open_draft(
+pub(super) async fn open_request_draft(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::OpenCopyRequestRequest,
-) -> Checked<Draft> {
+) -> ApiResult<Draft> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Create).await?;
     let open = rules::OpenCopy {
         id: matter_id("id", &request.id)?,
         patient: patient_id("patient_id", &request.patient_id)?,
         clinician: actor_id("clinician_id", &request.clinician_id)?,
-        received_at: time_or_now(services, "received_ms", request.received_ms)?,
+        received_at: parse_time_or_now(services, "received_ms", request.received_ms)?,
     };
     // The clinician is checked here, because the rules cannot derive a certificate's actor id from its row.
     services.requests().catch_up_committed().await?;
     let is_named = |one: &v1::KnownActor| {
-        one.id == request.clinician_id && one.roles.iter().any(|own| own == role(Role::Clinician))
+        one.id == request.clinician_id && one.roles.iter().any(|own| own == role_name(Role::Clinician))
     };
     if !actors_with_access(services)?.iter().any(is_named) {
         return invalid("clinician_id", Phrase("service-not-active-clinician"));
@@ -50,33 +50,33 @@ pub(super) async fn open_draft(
     Ok(Draft::Plain(Command::OpenCopy(open)))
 }
 
-pub(super) async fn end_draft(
+pub(super) async fn end_request_draft(
     _: &PrivacyOfficerServices,
     _: &Actor,
     request: &v1::EndCopyRequestRequest,
-) -> Checked<Draft> {
+) -> ApiResult<Draft> {
     Ok(Draft::Plain(Command::EndCopy(rules::EndCopy { number: request.number, is_delivered: request.delivered })))
 }
 
-pub(super) async fn exported_draft(
+pub(super) async fn copy_exported_draft(
     _: &PrivacyOfficerServices,
     _: &Actor,
     request: &v1::NoteCopyExportedRequest,
-) -> Checked<Draft> {
+) -> ApiResult<Draft> {
     Ok(Draft::Plain(Command::NoteExported(rules::NoteExported(request.number))))
 }
 
-pub(super) async fn requests(
+pub(super) async fn list_copy_requests(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::ListCopyRequestsRequest,
-) -> Checked<v1::ListCopyRequestsResponse> {
+) -> ApiResult<v1::ListCopyRequestsResponse> {
     let requests = services.requests();
     let reviews = |role| scope(role, Module::Privacy, Action::Review) != RightScope::Nowhere;
-    let sees_all = reviews(requests.in_role(actor, reviews)?.role);
+    let sees_all = reviews(requests.actor_in_role(actor, reviews)?.role);
     let actor =
         Privacy::new(requests).authorize_privacy(actor, if sees_all { Action::Review } else { Action::Commit }).await?;
-    let keeps = |row: &CopyRequestRow| sees_all || row.permits(&actor, requests.consensus().cluster_time());
+    let keeps = |row: &CopyRequestRow| sees_all || row.permits_export(&actor, requests.consensus().cluster_time());
     let (found, next_page_token) = page_of_rows(requests.view(), request.page.as_ref(), keeps)?;
     let deadlines = DeadlineCalculator::new(requests.view(), &services.zone)?;
     let shown = |row: &CopyRequestRow| {
@@ -88,13 +88,13 @@ pub(super) async fn requests(
         };
         Ok(v1::CopyRequest {
             number: row.number,
-            patient_id: wire(row.request.patient.as_bytes()),
+            patient_id: id_to_wire(row.request.patient.as_bytes()),
             stage: stage.into(),
             received_ms: row.request.received_at.millis(),
             due_day: deadlines.copy_deadline(row).to_string(),
-            opened_by: name(services, row.opened.by)?,
-            clinician_id: wire(row.request.clinician.as_bytes()),
-            clinician: name(services, row.request.clinician)?,
+            opened_by: actor_name(services, row.opened.by)?,
+            clinician_id: id_to_wire(row.request.clinician.as_bytes()),
+            clinician: actor_name(services, row.request.clinician)?,
             permitted_until_ms: row.permitted_until().millis(),
             exported_ms: row.exported_at.map_or(0, ClusterTime::millis),
             ended_ms: row.ended.map_or(0, |(signed, _)| signed.at.millis()),
@@ -102,24 +102,24 @@ pub(super) async fn requests(
     };
     Ok(v1::ListCopyRequestsResponse {
         as_of: None,
-        requests: found.iter().map(shown).collect::<Checked<_>>()?,
+        requests: found.iter().map(shown).collect::<ApiResult<_>>()?,
         next_page_token,
     })
 }
 
-pub(super) async fn page_of_copy(
+pub(super) async fn read_copy_page(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::ReadCopyRequest,
-) -> Checked<v1::ReadCopyResponse> {
+) -> ApiResult<v1::ReadCopyResponse> {
     let Some(from) = CopyCursor::parse(&request.page_token) else {
         return invalid("page_token", Phrase("service-not-valid-token-of-list"));
     };
     let requests = services.requests();
-    let (found, next) = Privacy::new(requests).read_copy(actor, request.number, from).await?;
+    let (found, next) = Privacy::new(requests).read_patient_copy(actor, request.number, from).await?;
     let mut names = BTreeMap::new();
     let earlier =
-        found.iter().map(|item| Privacy::new(requests).earlier_versions(item)).collect::<Checked<Vec<_>>>()?;
+        found.iter().map(|item| Privacy::new(requests).earlier_versions(item)).collect::<ApiResult<Vec<_>>>()?;
     let of_earlier = earlier.iter().flatten().flat_map(|version| match version {
         EarlierVersion::Booking(row, _) => directory_entries_of_slot(&row.slot),
         EarlierVersion::Registration(..) => Vec::new(),
@@ -131,23 +131,23 @@ pub(super) async fn page_of_copy(
             DirectoryEntryId::Room(id) => *id.as_bytes(),
         };
         if let std::collections::btree_map::Entry::Vacant(unknown) = names.entry(id) {
-            unknown.insert(named_entry(requests, entry, &id)?);
+            unknown.insert(directory_name_to_wire(requests, entry, &id)?);
         }
     }
     let item = |(item, earlier): (_, Vec<_>)| {
         Ok(v1::CopyItem {
-            item: Some(wire_item(requests, item)?),
-            earlier: earlier.into_iter().map(wire_earlier).collect(),
+            item: Some(item_to_wire(requests, item)?),
+            earlier: earlier.into_iter().map(earlier_to_wire).collect(),
         })
     };
     let (gaps, denial) = Privacy::new(requests).copy_warnings(request.number).await?;
     Ok(v1::ReadCopyResponse {
         as_of: None,
-        items: found.into_iter().zip(earlier).map(item).collect::<Checked<_>>()?,
-        next_page_token: next.map(|next| next.token().into()).unwrap_or_default(),
+        items: found.into_iter().zip(earlier).map(item).collect::<ApiResult<_>>()?,
+        next_page_token: next.map(|next| next.page_token().into()).unwrap_or_default(),
         names: names.into_values().flatten().collect(),
-        gaps: convert::gaps(gaps),
-        denial: denial.map(records::convert::denial),
+        gaps: convert::gaps_to_wire(gaps),
+        denial: denial.map(records::convert::denial_to_wire),
     })
 }
 
@@ -170,7 +170,11 @@ fn directory_entries_of_slot(slot: &Slot) -> Vec<DirectoryEntryId> {
     ]
 }
 
-fn named_entry(requests: &Requests, entry: DirectoryEntryId, id: &[u8; 16]) -> Checked<Option<v1::NamedEntry>> {
+fn directory_name_to_wire(
+    requests: &Requests,
+    entry: DirectoryEntryId,
+    id: &[u8; 16],
+) -> ApiResult<Option<v1::NamedEntry>> {
     let view = requests.view();
     let (found, zone) = match entry {
         DirectoryEntryId::Unit(unit) => {
@@ -181,38 +185,38 @@ fn named_entry(requests: &Requests, entry: DirectoryEntryId, id: &[u8; 16]) -> C
     };
     let Some((unit, content)) = found else { return Ok(None) };
     let name = requests.decrypt_directory(unit, id, &content)?.name;
-    Ok(Some(v1::NamedEntry { id: wire(id), name, time_zone: zone.unwrap_or_default() }))
+    Ok(Some(v1::NamedEntry { id: id_to_wire(id), name, time_zone: zone.unwrap_or_default() }))
 }
 
-fn wire_item(requests: &Requests, item: CopyItem) -> Checked<Item> {
+fn item_to_wire(requests: &Requests, item: CopyItem) -> ApiResult<Item> {
     Ok(match item {
-        CopyItem::Patient(open) => Item::Patient(patients::convert::patient(requests, open)),
-        CopyItem::Access(access) => Item::Access(audit::convert::access(access)),
+        CopyItem::Patient(open) => Item::Patient(patients::convert::patient_to_wire(requests, open)),
+        CopyItem::Access(access) => Item::Access(audit::convert::access_to_wire(access)),
         CopyItem::Booking(id, row, document, texts) => {
             Item::Appointment(agenda::convert::appointment_with_content(requests, id, &row, document, texts))
         }
         CopyItem::Consent(id, row, document) => {
-            Item::Consent(patients::consents::convert::consent(requests, id, &row, document))
+            Item::Consent(patients::consents::convert::consent_to_wire(requests, id, &row, document))
         }
-        CopyItem::Record(record) => Item::Record(records::convert::chart_record(requests, record)),
+        CopyItem::Record(record) => Item::Record(records::convert::chart_record_to_wire(requests, record)),
         CopyItem::File(id, row, content) => {
-            let file = wire_image_with_details(id, &row, Some(&content), requests)?;
+            let file = detailed_image_to_wire(id, &row, Some(&content), requests)?;
             if row.category() == FileCategory::Images { Item::Image(file) } else { Item::Document(file) }
         }
     })
 }
 
-fn wire_earlier(version: EarlierVersion) -> v1::EarlierVersion {
+fn earlier_to_wire(version: EarlierVersion) -> v1::EarlierVersion {
     match version {
         EarlierVersion::Registration(at, content) => v1::EarlierVersion {
             written_ms: at.millis(),
-            demographics: Some(patients::convert::demographics(content)),
+            demographics: Some(patients::convert::demographics_to_wire(content)),
             ..Default::default()
         },
         EarlierVersion::Booking(row, texts) => v1::EarlierVersion {
             written_ms: row.at.millis(),
-            slot: Some(agenda::convert::wire_slot(&row.slot)),
-            state: agenda::convert::appointment_state(row.state).into(),
+            slot: Some(agenda::convert::slot_to_wire(&row.slot)),
+            state: agenda::convert::state_to_wire(row.state).into(),
             ..v1::EarlierVersion::from_texts(texts)
         },
     }

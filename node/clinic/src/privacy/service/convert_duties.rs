@@ -2,16 +2,16 @@
 
 use super::PrivacyOfficerServices;
 use crate::grpc::convert;
-use crate::grpc::convert::{Checked, copy_id, invalid, optional, wire};
-use crate::grpc::validate::{REASON_CHARS_MAX, line};
+use crate::grpc::convert::{ApiResult, copy_id, id_to_wire, invalid, parse_optional};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_line};
 use crate::pipeline::profiles::Profiles;
 use crate::pipeline::{Draft, Requests};
 use crate::privacy::Privacy;
-use crate::privacy::dpo::duties::{Duty, DutyKind, duties};
+use crate::privacy::dpo::duties::{DutyKind, OfficerDuty, list_duties};
 use crate::privacy::dpo::{calendar, residency};
 use bytes::Bytes;
 use plantao_node_rules::clinic::audit::Action;
-use plantao_node_rules::ops::backup::active_mail;
+use plantao_node_rules::ops::backup::active_mail_settings;
 use plantao_node_rules::security::dpo as rules;
 use plantao_node_rules::security::dpo::{AlertKind, AlertRow, Holiday, Matter, PrivacySettings};
 use plantao_node_rules::security::privacy::KeyHolder;
@@ -19,22 +19,26 @@ use plantao_node_rules::{Actor, ActorId, ClusterTime, Command, NodeId, Sealed, V
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
-pub(super) fn cluster_name(requests: &Requests) -> Checked<String> {
+pub(super) fn cluster_name(requests: &Requests) -> ApiResult<String> {
     Ok(rows::cluster(requests.view())?.map(|row| row.name).unwrap_or_default())
 }
 
 /// Returns the actor's name, or an empty string if the cluster has none.
-pub(super) fn name(services: &PrivacyOfficerServices, id: ActorId) -> Checked<String> {
+pub(super) fn actor_name(services: &PrivacyOfficerServices, id: ActorId) -> ApiResult<String> {
     Ok(Profiles::new(services.requests()).author_names([id].into_iter())?.remove(&id).unwrap_or_default())
 }
 
-pub(super) fn text(services: &PrivacyOfficerServices, object: &[u8; 16], sealed: &Sealed) -> Checked<String> {
+pub(super) fn decrypt_text(services: &PrivacyOfficerServices, object: &[u8; 16], sealed: &Sealed) -> ApiResult<String> {
     Ok(String::from_utf8_lossy(&Privacy::new(services.requests()).decrypt_dpo_text(object, sealed)?).into_owned())
 }
 
 /// Parses a time, where 0 means now. The rules clamp a future time to the present. A time far ahead is refused as a typing error
 /// that would postpone a deadline.
-pub(super) fn time_or_now(services: &PrivacyOfficerServices, field: &'static str, ms: i64) -> Checked<ClusterTime> {
+pub(super) fn parse_time_or_now(
+    services: &PrivacyOfficerServices,
+    field: &'static str,
+    ms: i64,
+) -> ApiResult<ClusterTime> {
     /// A caller may give today's date as today at noon, which can be in the future.
     const AHEAD_MS_MAX: i64 = 13 * 3_600_000;
     match ms {
@@ -42,23 +46,23 @@ pub(super) fn time_or_now(services: &PrivacyOfficerServices, field: &'static str
         _ if ms > services.requests().consensus().cluster_time().millis() + AHEAD_MS_MAX => {
             invalid(field, Phrase("service-lies-in-future"))
         }
-        _ => recent_time(field, ms),
+        _ => parse_recent_time(field, ms),
     }
 }
 
 /// Parses a time from 2018 on. An earlier year, such as 1926, is a typing error.
-pub(super) fn recent_time(field: &'static str, ms: i64) -> Checked<ClusterTime> {
+pub(super) fn parse_recent_time(field: &'static str, ms: i64) -> ApiResult<ClusterTime> {
     const YEAR_2018_MS: i64 = 1_514_764_800_000;
-    let time = convert::time_after_1970(field, ms)?;
+    let time = convert::parse_time_after_1970(field, ms)?;
     if ms < YEAR_2018_MS { invalid(field, Phrase("service-before-lgpd")) } else { Ok(time) }
 }
 
 /// Refuses an unknown country code. The rules only check for two capital letters, and have no list of countries.
-pub(crate) fn known_country(code: &str) -> Checked<String> {
+pub(crate) fn parse_country(code: &str) -> ApiResult<String> {
     if code.len() == 2 && code.bytes().all(|letter| letter.is_ascii_uppercase()) && !residency::is_country(code) {
         return invalid("country", Phrase("service-not-valid-country-code"));
     }
-    line("country", code, 0, 2)
+    check_line("country", code, 0, 2)
 }
 
 /// Returns one page of the rows that `filter` accepts, newest first, and the token of the next page.
@@ -66,12 +70,12 @@ pub(super) fn page_of_rows<T: Matter>(
     view: &dyn View,
     asked: Option<&v1::Page>,
     filter: impl Fn(&T) -> bool,
-) -> Checked<(Vec<T>, Bytes)> {
-    let (size, token) = convert::page(asked)?;
+) -> ApiResult<(Vec<T>, Bytes)> {
+    let (size, token) = convert::parse_page(asked)?;
     let number = |token: &[u8]| {
         token.try_into().map(u32::from_be_bytes).or(invalid("page.token", Phrase("service-not-valid-token-of-list")))
     };
-    let mut before = optional(&token, number)?;
+    let mut before = parse_optional(&token, number)?;
     let mut found = Vec::new();
     while found.len() < size {
         let page = rules::matters::<T>(view, before, rows::PAGE_ROWS_MAX)?;
@@ -84,22 +88,22 @@ pub(super) fn page_of_rows<T: Matter>(
     Ok((found, next))
 }
 
-pub(super) async fn overview(
+pub(super) async fn get_overview(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     _: &v1::GetDeskRequest,
-) -> Checked<v1::GetDeskResponse> {
+) -> ApiResult<v1::GetDeskResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Read).await?;
     let view = services.requests().view();
-    let set = rules::settings(view)?;
+    let set = rules::privacy_settings(view)?;
     let holiday = |Holiday { year, month, day }: &Holiday| {
         format!("{}{month:02}-{day:02}", year.map(|year| format!("{year:04}-")).unwrap_or_default())
     };
     Ok(v1::GetDeskResponse {
         as_of: None,
-        duties: duties(view, &services.zone, services.requests().consensus().cluster_time())?
+        duties: list_duties(view, &services.zone, services.requests().consensus().cluster_time())?
             .iter()
-            .map(duty)
+            .map(duty_to_wire)
             .collect(),
         settings: Some(v1::DeskSettings {
             charts_per_hour: set.charts_per_hour,
@@ -110,11 +114,11 @@ pub(super) async fn overview(
             small_business: set.is_small_business,
             holidays: set.holidays.iter().map(holiday).collect(),
         }),
-        sends_mail: !active_mail(view)?.server.is_empty(),
+        sends_mail: !active_mail_settings(view)?.server.is_empty(),
     })
 }
 
-fn duty(duty: &Duty) -> v1::Duty {
+fn duty_to_wire(duty: &OfficerDuty) -> v1::Duty {
     let kind = match duty.kind {
         DutyKind::IncidentNotices => v1::DutyKind::IncidentNotices,
         DutyKind::IncidentSupplement => v1::DutyKind::IncidentSupplement,
@@ -128,7 +132,7 @@ fn duty(duty: &Duty) -> v1::Duty {
         DutyKind::Statement => v1::DutyKind::Statement,
     };
     let (due_day, days_left) = duty.deadline.map(|(day, left)| (day.to_string(), left)).unwrap_or_default();
-    let Duty { number, count, is_due: due, is_practice: practice, .. } = *duty;
+    let OfficerDuty { number, count, is_due: due, is_practice: practice, .. } = *duty;
     v1::Duty { kind: kind.into(), number, count, due_day, days_left, due, practice }
 }
 
@@ -136,7 +140,7 @@ pub(super) async fn settings_draft(
     _: &PrivacyOfficerServices,
     _: &Actor,
     request: &v1::SetDeskSettingsRequest,
-) -> Checked<Draft> {
+) -> ApiResult<Draft> {
     let Some(set) = &request.settings else { return invalid("settings", Phrase("request-missing")) };
     let hour = |field, hour| {
         u8::try_from(hour).ok().filter(|hour| *hour < 24).map_or(invalid(field, Phrase("service-not-hour-from-0")), Ok)
@@ -145,7 +149,7 @@ pub(super) async fn settings_draft(
         if (5..=10_000).contains(&limit) { Ok(limit) } else { invalid(field, Phrase("service-must-from-5-to-10")) }
     };
     let holiday = |text: &String| {
-        calendar::holiday(text).map_or(invalid("holidays", Phrase("service-day-neither-mm-dd-nor")), Ok)
+        calendar::parse_holiday(text).map_or(invalid("holidays", Phrase("service-day-neither-mm-dd-nor")), Ok)
     };
     if set.holidays.len() > 50 {
         return invalid("holidays", Phrase("service-more-than-50"));
@@ -156,28 +160,28 @@ pub(super) async fn settings_draft(
         failed_sign_ins: limit("failed_sign_ins", set.failed_sign_ins)?,
         refused_reads: limit("refused_reads", set.refused_reads)?,
         is_small_business: set.small_business,
-        holidays: set.holidays.iter().map(holiday).collect::<Checked<_>>()?,
+        holidays: set.holidays.iter().map(holiday).collect::<ApiResult<_>>()?,
     }))))
 }
 
 /// Returns the object id to which an alert's encrypted explanation is bound.
-fn alert_object(number: u32) -> [u8; 16] {
+fn alert_object_id(number: u32) -> [u8; 16] {
     u128::from(number).to_be_bytes()
 }
 
-pub(super) async fn alerts(
+pub(super) async fn list_alerts(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::ListAlertsRequest,
-) -> Checked<v1::ListAlertsResponse> {
+) -> ApiResult<v1::ListAlertsResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let filter = |row: &AlertRow| !request.only_waiting || row.reviewed.is_none();
     let (found, next_page_token) = page_of_rows(services.requests().view(), request.page.as_ref(), filter)?;
-    let alerts = found.iter().map(|row| alert(services, row)).collect::<Checked<_>>()?;
+    let alerts = found.iter().map(|row| alert_to_wire(services, row)).collect::<ApiResult<_>>()?;
     Ok(v1::ListAlertsResponse { as_of: None, alerts, next_page_token })
 }
 
-fn alert(services: &PrivacyOfficerServices, row: &AlertRow) -> Checked<v1::Alert> {
+fn alert_to_wire(services: &PrivacyOfficerServices, row: &AlertRow) -> ApiResult<v1::Alert> {
     let kind = match row.usage.kind {
         AlertKind::ManyCharts | AlertKind::ManyChartsByProgram => v1::AlertKind::ManyCharts,
         AlertKind::Night => v1::AlertKind::Night,
@@ -191,44 +195,44 @@ fn alert(services: &PrivacyOfficerServices, row: &AlertRow) -> Checked<v1::Alert
     let incident = row.incident.unwrap_or(0);
     let mut alert = v1::Alert { number: row.number, kind: kind.into(), at_ms, count, incident, ..Default::default() };
     if let Some(id) = row.usage.actor {
-        (alert.actor_id, alert.actor) = (wire(id.as_bytes()), name(services, id)?);
+        (alert.actor_id, alert.actor) = (id_to_wire(id.as_bytes()), actor_name(services, id)?);
     }
     if let Some((signed, explanation)) = &row.reviewed {
-        (alert.reviewed_ms, alert.reviewed_by) = (signed.at.millis(), name(services, signed.by)?);
-        alert.explanation = text(services, &alert_object(row.number), explanation)?;
+        (alert.reviewed_ms, alert.reviewed_by) = (signed.at.millis(), actor_name(services, signed.by)?);
+        alert.explanation = decrypt_text(services, &alert_object_id(row.number), explanation)?;
     }
     Ok(alert)
 }
 
-pub(super) async fn review_draft(
+pub(super) async fn review_alert_draft(
     services: &PrivacyOfficerServices,
     _: &Actor,
     request: &v1::ReviewAlertRequest,
-) -> Checked<Draft> {
-    let explanation = line("explanation", &request.explanation, 1, REASON_CHARS_MAX)?;
+) -> ApiResult<Draft> {
+    let explanation = check_line("explanation", &request.explanation, 1, REASON_CHARS_MAX)?;
     let sealed =
-        Privacy::new(services.requests()).encrypt_dpo_text(&alert_object(request.number), explanation.as_bytes())?;
+        Privacy::new(services.requests()).encrypt_dpo_text(&alert_object_id(request.number), explanation.as_bytes())?;
     Ok(Draft::Plain(Command::ReviewAlert(rules::ReviewAlert(request.number, sealed))))
 }
 
-pub(super) async fn residency(
+pub(super) async fn get_residency(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     _: &v1::GetResidencyRequest,
-) -> Checked<v1::GetResidencyResponse> {
+) -> ApiResult<v1::GetResidencyResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Read).await?;
     let view = services.requests().view();
     let bases =
         rules::transfer_bases(view)?.into_iter().map(|(country, basis)| v1::TransferBasis { country, basis }).collect();
-    Ok(v1::GetResidencyResponse { as_of: None, places: residences(view)?, bases })
+    Ok(v1::GetResidencyResponse { as_of: None, places: locations_to_wire(view)?, bases })
 }
 
-pub(super) fn residences(view: &dyn View) -> Checked<Vec<v1::Residence>> {
+pub(super) fn locations_to_wire(view: &dyn View) -> ApiResult<Vec<v1::Residence>> {
     let residence = |place: residency::DataLocation| {
         let (kind, node_id, copy_id) = match place.holder {
             KeyHolder::Node(node) => (v1::PlaceKind::Node, node.0, Bytes::new()),
-            KeyHolder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, wire(copy.as_bytes())),
-            KeyHolder::Copy(copy) => (v1::PlaceKind::Disk, 0, wire(copy.as_bytes())),
+            KeyHolder::Copy(copy) if place.is_bucket => (v1::PlaceKind::Bucket, 0, id_to_wire(copy.as_bytes())),
+            KeyHolder::Copy(copy) => (v1::PlaceKind::Disk, 0, id_to_wire(copy.as_bytes())),
         };
         let confirmed_ms = place.confirmed_at.map_or(0, ClusterTime::millis);
         let basis = place.basis.unwrap_or_default();
@@ -245,17 +249,17 @@ pub(super) fn residences(view: &dyn View) -> Checked<Vec<v1::Residence>> {
     Ok(residency::data_locations(view)?.into_iter().map(residence).collect())
 }
 
-pub(super) async fn basis_draft(
+pub(super) async fn transfer_basis_draft(
     _: &PrivacyOfficerServices,
     _: &Actor,
     request: &v1::SetTransferBasisRequest,
-) -> Checked<Draft> {
+) -> ApiResult<Draft> {
     let Some(v1::TransferBasis { country, basis }) = &request.basis else {
         return invalid("basis", Phrase("request-missing"));
     };
-    let basis = line("basis", basis, 0, plantao_node_rules::model::limits::REASON_BYTES_MAX)?;
+    let basis = check_line("basis", basis, 0, plantao_node_rules::model::limits::REASON_BYTES_MAX)?;
     // Removing a basis works for any code, even one that is not a known country.
-    let country = if basis.is_empty() { line("country", country, 0, 2) } else { known_country(country) }?;
+    let country = if basis.is_empty() { check_line("country", country, 0, 2) } else { parse_country(country) }?;
     Ok(Draft::Plain(Command::SetTransferBasis(rules::SetTransferBasis { country, basis })))
 }
 
@@ -263,12 +267,12 @@ pub(super) async fn country_draft(
     _: &PrivacyOfficerServices,
     _: &Actor,
     request: &v1::DeclareCountryRequest,
-) -> Checked<Draft> {
+) -> ApiResult<Draft> {
     use v1::declare_country_request::Place;
     let holder = match &request.place {
         Some(Place::NodeId(node)) => KeyHolder::Node(NodeId(*node)),
         Some(Place::CopyId(copy)) => KeyHolder::Copy(copy_id("copy_id", copy)?),
         None => return invalid("place", Phrase("service-name-node-or-copy")),
     };
-    Ok(Draft::Plain(Command::DeclareCountry(rules::DeclareCountry(holder, known_country(&request.country)?))))
+    Ok(Draft::Plain(Command::DeclareCountry(rules::DeclareCountry(holder, parse_country(&request.country)?))))
 }

@@ -1,14 +1,14 @@
 //! Converts the file of an incident, and counts its patients.
 
-use super::convert_duties::{name, page_of_rows, recent_time, text, time_or_now};
+use super::convert_duties::{actor_name, decrypt_text, page_of_rows, parse_recent_time, parse_time_or_now};
 use super::{PrivacyOfficerServices, convert_letters, convert_theft};
 use crate::grpc::convert;
-use crate::grpc::convert::{Checked, actor_id, invalid, matter_id, optional, patient_id, wire};
-use crate::grpc::validate::line;
+use crate::grpc::convert::{ApiResult, actor_id, id_to_wire, invalid, matter_id, parse_optional, patient_id};
+use crate::grpc::validate::check_line;
 use crate::outbox::OutboxRequests;
 use crate::pipeline::{Draft, Error};
 use crate::privacy::Privacy;
-use crate::privacy::dpo::calendar::age;
+use crate::privacy::dpo::calendar::age_on;
 use crate::privacy::dpo::duties::DeadlineCalculator;
 use plantao_node_rules::clinic::audit::Action;
 use plantao_node_rules::model::outcome::ObjectKind;
@@ -53,28 +53,28 @@ const DECISIONS: [(ResponseDecision, IncidentDecision); 7] = [
     (ResponseDecision::Closed, IncidentDecision::Closed),
 ];
 
-fn to_wire<T: PartialEq, W: Copy + Into<i32>>(pairs: &[(T, W)], value: &T) -> i32 {
+fn enum_to_wire<T: PartialEq, W: Copy + Into<i32>>(pairs: &[(T, W)], value: &T) -> i32 {
     pairs.iter().find(|(one, _)| one == value).map_or(0, |(_, wire)| (*wire).into())
 }
 
-fn from_wire<T: Copy, W: Copy + Into<i32>>(pairs: &[(T, W)], value: i32) -> Checked<T> {
+fn parse_enum<T: Copy, W: Copy + Into<i32>>(pairs: &[(T, W)], value: i32) -> ApiResult<T> {
     pairs
         .iter()
         .find(|(_, wire)| (*wire).into() == value)
         .map_or(invalid("entry.step", Phrase("request-missing")), |(one, _)| Ok(*one))
 }
 
-pub(super) async fn open_draft(
+pub(super) async fn open_incident_draft(
     services: &PrivacyOfficerServices,
     _: &Actor,
     request: &v1::OpenIncidentRequest,
-) -> Checked<Draft> {
+) -> ApiResult<Draft> {
     let id = matter_id("id", &request.id)?;
-    let title = line("title", &request.title, 1, TITLE_CHARS_MAX)?;
+    let title = check_line("title", &request.title, 1, TITLE_CHARS_MAX)?;
     Ok(Draft::Plain(Command::OpenIncident(rules::OpenIncident {
         id,
         title: Privacy::new(services.requests()).encrypt_dpo_text(id.as_bytes(), title.as_bytes())?,
-        known_at: time_or_now(services, "known_ms", request.known_ms)?,
+        known_at: parse_time_or_now(services, "known_ms", request.known_ms)?,
         is_practice: request.practice,
         alert: Some(request.alert).filter(|alert| *alert != 0),
     })))
@@ -84,7 +84,7 @@ pub(super) async fn entry_draft(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::AddIncidentEntryRequest,
-) -> Checked<Draft> {
+) -> ApiResult<Draft> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Amend).await?;
     let (id, Some(v1::IncidentEntry { step: Some(step), text, done_ms, .. })) =
         (matter_id("id", &request.id)?, &request.entry)
@@ -92,30 +92,32 @@ pub(super) async fn entry_draft(
         return invalid("entry.step", Phrase("request-missing"));
     };
     let text = text.trim().replace("\r\n", "\n");
-    line("text", &text.replace(['\n', '\t'], " "), 0, TEXT_CHARS_MAX)?;
+    check_line("text", &text.replace(['\n', '\t'], " "), 0, TEXT_CHARS_MAX)?;
     if text.len() > rules::TEXT_BYTES_MAX {
         return invalid("text", Phrase("service-too-long"));
     }
     let step = match step {
-        incident_entry::Step::Phase(phase) => IncidentStep::Note(from_wire(&PHASES, *phase)?),
+        incident_entry::Step::Phase(phase) => IncidentStep::Note(parse_enum(&PHASES, *phase)?),
         incident_entry::Step::Decision(decision) if *done_ms != 0 => {
-            let at = time_or_now(services, "done_ms", *done_ms)?;
+            let at = parse_time_or_now(services, "done_ms", *done_ms)?;
             let known_at = incident_row(services, request.number)?.known_at;
-            if services.zone.local(at).date() < services.zone.local(known_at).date() {
+            if services.zone.local_time(at).date() < services.zone.local_time(known_at).date() {
                 return invalid("done_ms", Phrase("service-before-clinic-learnt-of-incident"));
             }
-            IncidentStep::Decided(from_wire(&DECISIONS, *decision)?, at.max(known_at))
+            IncidentStep::Decided(parse_enum(&DECISIONS, *decision)?, at.max(known_at))
         }
-        incident_entry::Step::Decision(decision) => IncidentStep::Decide(from_wire(&DECISIONS, *decision)?),
-        incident_entry::Step::KnownMs(ms) => IncidentStep::Known(time_or_now(services, "known_ms", *ms)?),
+        incident_entry::Step::Decision(decision) => IncidentStep::Decide(parse_enum(&DECISIONS, *decision)?),
+        incident_entry::Step::KnownMs(ms) => IncidentStep::Known(parse_time_or_now(services, "known_ms", *ms)?),
         incident_entry::Step::Scope(asked) => {
             // The scope must not extend into the future, or the list of affected patients would outgrow the recorded count.
             let to_ms = asked.to_ms.min(services.requests().consensus().cluster_time().millis() + 1);
-            let scope = scope(&v1::IncidentScope { to_ms, ..asked.clone() })?;
+            let scope = parse_scope(&v1::IncidentScope { to_ms, ..asked.clone() })?;
             tokio::time::sleep(READS_REACH_AUDIT_TRAIL).await;
             services.requests().catch_up_committed().await?;
             services
-                .scan(move |services| count(services, &scope).map(|counted| IncidentStep::Scope(scope, counted)))
+                .run_exclusive_scan(move |services| {
+                    count_affected(services, &scope).map(|counted| IncidentStep::Scope(scope, counted))
+                })
                 .await?
         }
     };
@@ -123,15 +125,15 @@ pub(super) async fn entry_draft(
     Ok(Draft::Plain(Command::AddIncidentEntry(rules::AddIncidentEntry { id, number: request.number, step, text })))
 }
 
-fn scope(asked: &v1::IncidentScope) -> Checked<AffectedScope> {
+fn parse_scope(asked: &v1::IncidentScope) -> ApiResult<AffectedScope> {
     let scope = match (asked.actor_ids.len(), asked.lost_place.is_empty()) {
         (1..=20, true) => AffectedScope::Actors {
-            ids: asked.actor_ids.iter().map(|id| actor_id("actor_ids", id)).collect::<Checked<_>>()?,
-            period: convert::interval(asked.from_ms, asked.to_ms)?,
+            ids: asked.actor_ids.iter().map(|id| actor_id("actor_ids", id)).collect::<ApiResult<_>>()?,
+            period: convert::parse_interval(asked.from_ms, asked.to_ms)?,
         },
         (0, false) => AffectedScope::Lost {
-            place: line("lost_place", &asked.lost_place, 1, TITLE_CHARS_MAX)?,
-            until: recent_time("to_ms", asked.to_ms)?,
+            place: check_line("lost_place", &asked.lost_place, 1, TITLE_CHARS_MAX)?,
+            until: parse_recent_time("to_ms", asked.to_ms)?,
             keys_lost: asked.keys_lost,
         },
         _ => return invalid("scope", Phrase("service-must-name-1-to-20")),
@@ -139,14 +141,14 @@ fn scope(asked: &v1::IncidentScope) -> Checked<AffectedScope> {
     Ok(scope)
 }
 
-/// Counts the patients that `scope` affects. Blocks the thread.
-fn count(services: &PrivacyOfficerServices, scope: &AffectedScope) -> Checked<AffectedCounts> {
+/// Counts the patients that `parse_scope` affects. Blocks the thread.
+fn count_affected(services: &PrivacyOfficerServices, scope: &AffectedScope) -> ApiResult<AffectedCounts> {
     let requests = services.requests();
     let mut counted = AffectedCounts::default();
-    let day = services.zone.local(scope.end().min(requests.consensus().cluster_time())).date();
+    let day = services.zone.local_time(scope.end().min(requests.consensus().cluster_time())).date();
     for patient in rules::affected_patients(requests.view(), scope)? {
         counted.patients += 1;
-        match age(&Privacy::new(requests).demographics_of(patient)?.birth_date, day) {
+        match age_on(&Privacy::new(requests).demographics_of(patient)?.birth_date, day) {
             None => counted.without_age += 1,
             Some(..ADULT_AGE) => counted.minors += 1,
             Some(ELDERLY_AGE..) => counted.elderly += 1,
@@ -160,39 +162,41 @@ fn count(services: &PrivacyOfficerServices, scope: &AffectedScope) -> Checked<Af
 pub(super) type AffectedCountCache = Arc<Mutex<BTreeMap<u32, (AffectedScope, u64, AffectedCounts)>>>;
 
 /// Recounts an open incident if the audit trail has news for it, since cut-off units report reads late. Blocks the thread.
-fn recount_incident(services: &PrivacyOfficerServices, number: u32, scope: AffectedScope) -> Checked<AffectedCounts> {
+fn recount_incident(services: &PrivacyOfficerServices, number: u32, scope: AffectedScope) -> ApiResult<AffectedCounts> {
     let view = services.requests().view();
     let counts = || services.counts.lock().unwrap_or_else(PoisonError::into_inner);
     let head = rows::audit_head(view)?.sequence;
     let known = counts().get(&number).cloned();
     let counted = match known {
-        Some((former, seen, counted)) if former == scope && !rules::may_affect_others(view, &scope, seen)? => counted,
-        _ => count(services, &scope)?,
+        Some((former, seen, counted)) if former == scope && !rules::may_be_outdated_since(view, &scope, seen)? => {
+            counted
+        }
+        _ => count_affected(services, &scope)?,
     };
     counts().insert(number, (scope, head, counted));
     Ok(counted)
 }
 
-pub(super) async fn incidents(
+pub(super) async fn list_incidents(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::ListIncidentsRequest,
-) -> Checked<v1::ListIncidentsResponse> {
+) -> ApiResult<v1::ListIncidentsResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let (found, next_page_token) = page_of_rows(services.requests().view(), request.page.as_ref(), |_| true)?;
-    let incidents = found.iter().map(|row| incident(services, row)).collect::<Checked<_>>()?;
+    let incidents = found.iter().map(|row| incident_to_wire(services, row)).collect::<ApiResult<_>>()?;
     Ok(v1::ListIncidentsResponse { as_of: None, incidents, next_page_token })
 }
 
-fn incident_row(services: &PrivacyOfficerServices, number: u32) -> Checked<IncidentRow> {
+fn incident_row(services: &PrivacyOfficerServices, number: u32) -> ApiResult<IncidentRow> {
     rules::matter(services.requests().view(), number)?.ok_or(Error::NotFound(ObjectKind::Matter))
 }
 
-pub(super) async fn incident_file(
+pub(super) async fn get_incident(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::GetIncidentRequest,
-) -> Checked<v1::GetIncidentResponse> {
+) -> ApiResult<v1::GetIncidentResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let mut row = incident_row(services, request.number)?;
     let is_open = row.decided_at(ResponseDecision::Closed).is_none();
@@ -200,23 +204,23 @@ pub(super) async fn incident_file(
     if let Some((scope @ AffectedScope::Actors { .. }, counted)) = row.scope.as_mut().filter(|_| is_open) {
         let number = request.number;
         let scope = scope.clone();
-        *counted = services.scan(move |services| recount_incident(services, number, scope)).await?;
+        *counted = services.run_exclusive_scan(move |services| recount_incident(services, number, scope)).await?;
         gaps = OutboxRequests::new(services.requests()).gaps_of_cluster(None)?;
     }
     let entries = rules::incident_entries(services.requests().view(), row.number)?;
-    let entries = entries.iter().map(|row| entry(services, row)).collect::<Checked<Vec<_>>>()?;
-    let incident = incident(services, &row)?;
-    let facts = convert_letters::facts(services, &incident, &entries)?;
-    let theft = convert_theft::theft(services, &incident)?;
-    let mut report = convert_letters::report(services, &row, &incident, &entries)?;
+    let entries = entries.iter().map(|row| entry_to_wire(services, row)).collect::<ApiResult<Vec<_>>>()?;
+    let incident = incident_to_wire(services, &row)?;
+    let facts = convert_letters::incident_facts(services, &incident, &entries)?;
+    let theft = convert_theft::theft_report(services, &incident)?;
+    let mut report = convert_letters::report_json(services, &row, &incident, &entries)?;
     report["door"] = theft.as_ref().map(convert_theft::gateway_json).into();
     Ok(v1::GetIncidentResponse {
         as_of: None,
-        report: services.sign("signed_incident", report)?,
+        report: services.sign_report("signed_incident", report)?,
         theft,
         authority_draft: [if gaps.is_empty() { "" } else { COUNT_IN_DOUBT }, &facts.regulator_draft()].concat(),
         patients_draft: facts.patients_draft(),
-        declaration_draft: convert_letters::declaration(services, &facts, &incident, &entries),
+        declaration_draft: convert_letters::declaration_text(services, &facts, &incident, &entries),
         missing: convert_letters::missing_phases(&incident, &entries).into_iter().map(Into::into).collect(),
         controller: facts.controller,
         officer: facts.officer,
@@ -225,24 +229,24 @@ pub(super) async fn incident_file(
     })
 }
 
-fn incident(services: &PrivacyOfficerServices, row: &IncidentRow) -> Checked<v1::Incident> {
+fn incident_to_wire(services: &PrivacyOfficerServices, row: &IncidentRow) -> ApiResult<v1::Incident> {
     let deadlines = DeadlineCalculator::new(services.requests().view(), &services.zone)?;
     let ms = |at: Option<ClusterTime>| at.map_or(0, ClusterTime::millis);
-    let (scope, affected) = row.scope.as_ref().map(|(scope, counted)| wire_scope(scope, *counted)).unzip();
+    let (scope, affected) = row.scope.as_ref().map(|(scope, counted)| scope_to_wire(scope, *counted)).unzip();
     Ok(v1::Incident {
         number: row.number,
-        title: text(services, row.opening.id.as_bytes(), &row.opening.title)?,
+        title: decrypt_text(services, row.opening.id.as_bytes(), &row.opening.title)?,
         practice: row.opening.is_practice,
         known_ms: row.known_at.millis(),
         due_day: deadlines.notices_deadline(row).to_string(),
-        phase: to_wire(&PHASES, &row.phase),
+        phase: enum_to_wire(&PHASES, &row.phase),
         authority_told_ms: ms(row.regulator_notified_at()),
         patients_told_ms: ms(row.decided_at(ResponseDecision::PatientsNotified)),
         closed_ms: ms(row.decided_at(ResponseDecision::Closed)),
         supplement_due_day: deadlines.supplement_deadline(row).map(|day| day.to_string()).unwrap_or_default(),
         declaration_due_day: deadlines.declaration_deadline(row).map(|day| day.to_string()).unwrap_or_default(),
         declared_ms: ms(row.decided_at(ResponseDecision::DeclarationSent)),
-        no_notice: row.is_without_notice(),
+        no_notice: row.has_decided_against_notices(),
         scope,
         affected,
         can_close: row.can_close(),
@@ -250,33 +254,33 @@ fn incident(services: &PrivacyOfficerServices, row: &IncidentRow) -> Checked<v1:
     })
 }
 
-fn entry(
+fn entry_to_wire(
     services: &PrivacyOfficerServices,
     IncidentEntryRow { entry, signed }: &IncidentEntryRow,
-) -> Checked<v1::IncidentEntry> {
+) -> ApiResult<v1::IncidentEntry> {
     let (step, affected) = match &entry.step {
-        IncidentStep::Note(phase) => (incident_entry::Step::Phase(to_wire(&PHASES, phase)), None),
+        IncidentStep::Note(phase) => (incident_entry::Step::Phase(enum_to_wire(&PHASES, phase)), None),
         IncidentStep::Decide(decision) | IncidentStep::Decided(decision, _) => {
-            (incident_entry::Step::Decision(to_wire(&DECISIONS, decision)), None)
+            (incident_entry::Step::Decision(enum_to_wire(&DECISIONS, decision)), None)
         }
         IncidentStep::Known(at) => (incident_entry::Step::KnownMs(signed.at.min(*at).millis()), None),
         IncidentStep::Scope(scope, counted) => {
-            let (scope, affected) = wire_scope(scope, *counted);
+            let (scope, affected) = scope_to_wire(scope, *counted);
             (incident_entry::Step::Scope(scope), Some(affected))
         }
     };
-    let text = text(services, entry.id.as_bytes(), &entry.text)?;
-    let by = name(services, signed.by)?;
+    let text = decrypt_text(services, entry.id.as_bytes(), &entry.text)?;
+    let by = actor_name(services, signed.by)?;
     let done_ms = if let IncidentStep::Decided(_, at) = entry.step { signed.at.min(at).millis() } else { 0 };
     Ok(v1::IncidentEntry { step: Some(step), text, done_ms, at_ms: signed.at.millis(), by, affected })
 }
 
-fn wire_scope(scope: &AffectedScope, counted: AffectedCounts) -> (v1::IncidentScope, v1::AffectedCount) {
+fn scope_to_wire(scope: &AffectedScope, counted: AffectedCounts) -> (v1::IncidentScope, v1::AffectedCount) {
     let mut shown = v1::IncidentScope { to_ms: scope.end().millis(), ..Default::default() };
     match scope {
         AffectedScope::Actors { ids, period } => {
             (shown.actor_ids, shown.from_ms) =
-                (ids.iter().map(|id| wire(id.as_bytes())).collect(), period.start.millis());
+                (ids.iter().map(|id| id_to_wire(id.as_bytes())).collect(), period.start.millis());
         }
         AffectedScope::Lost { place, keys_lost, .. } => {
             (shown.lost_place, shown.keys_lost) = (place.clone(), *keys_lost)
@@ -286,21 +290,21 @@ fn wire_scope(scope: &AffectedScope, counted: AffectedCounts) -> (v1::IncidentSc
     (shown, v1::AffectedCount { patients, minors, elderly, without_age })
 }
 
-pub(super) async fn affected(
+pub(super) async fn list_affected(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::ListAffectedRequest,
-) -> Checked<v1::ListAffectedResponse> {
+) -> ApiResult<v1::ListAffectedResponse> {
     let actor = Privacy::new(services.requests()).authorize_privacy(actor, Action::Amend).await?;
     let Some((scope, _)) = incident_row(services, request.number)?.scope else {
         return invalid("number", Phrase("service-incident-no-scope"));
     };
-    let after = optional(&request.page_token, |token| patient_id("page_token", token))?;
+    let after = parse_optional(&request.page_token, |token| patient_id("page_token", token))?;
     let _one = services.scans.acquire().await;
-    let (page, has_more) = Privacy::new(services.requests()).affected_page(&actor, scope, after).await?;
-    let next_page_token = page.last().filter(|_| has_more).map(|(id, _)| wire(id.as_bytes())).unwrap_or_default();
+    let (page, has_more) = Privacy::new(services.requests()).read_affected_patients(&actor, scope, after).await?;
+    let next_page_token = page.last().filter(|_| has_more).map(|(id, _)| id_to_wire(id.as_bytes())).unwrap_or_default();
     let patients = page.into_iter().map(|(id, who)| v1::AffectedPatient {
-        id: wire(id.as_bytes()),
+        id: id_to_wire(id.as_bytes()),
         name: who.display_name().to_owned(),
         civil_name: if who.display_name() == who.name { String::new() } else { who.name },
         birth_date: who.birth_date,

@@ -1,12 +1,12 @@
 //! Converts the inventory and the statistics, both of which count the whole clinic.
 
 use super::convert_access::{actors_json, actors_with_access, filter_visible_actors};
-use super::convert_duties::residences;
+use super::convert_duties::locations_to_wire;
 use super::convert_theft::unit_servers as unit_computers;
 use super::{PrivacyOfficerServices, json_enum_name, json_time};
-use crate::agenda::convert::appointment_state;
-use crate::grpc::convert::{Checked, invalid, role};
-use crate::grpc::validate::{REASON_CHARS_MAX, line};
+use crate::agenda::convert::state_to_wire;
+use crate::grpc::convert::{ApiResult, invalid, role_name};
+use crate::grpc::validate::{REASON_CHARS_MAX, check_line};
 use crate::pipeline::{Draft, Error, Requests, role_of};
 use crate::privacy::Privacy;
 use crate::privacy::dpo::statistics::yearly_statistics;
@@ -48,29 +48,29 @@ fn complete_statement(statement: v1::Statement) -> v1::Statement {
     v1::Statement { classes: CLASSES.map(class).into(), ..statement }
 }
 
-fn fields(statement: &v1::Statement) -> impl Iterator<Item = &String> {
+fn statement_fields(statement: &v1::Statement) -> impl Iterator<Item = &String> {
     let of_classes = statement.classes.iter().flat_map(|one| [&one.purpose, &one.legal_basis, &one.owner]);
     [&statement.controller, &statement.officer, &statement.processors].into_iter().chain(of_classes)
 }
 
 fn count_missing_fields(statement: &v1::Statement) -> u32 {
-    fields(statement).map(|text| u32::from(text.trim().is_empty())).sum()
+    statement_fields(statement).map(|text| u32::from(text.trim().is_empty())).sum()
 }
 
-pub(super) fn statement(services: &PrivacyOfficerServices) -> Checked<v1::Statement> {
+pub(super) fn statement_of(services: &PrivacyOfficerServices) -> ApiResult<v1::Statement> {
     read_statement(services.requests())
 }
 
 /// Returns the data controller's name, or else the cluster's. A statement that cannot be decrypted must not block anybody's work.
-pub(crate) fn clinic_name(requests: &Requests) -> Checked<String> {
+pub(crate) fn clinic_name(requests: &Requests) -> ApiResult<String> {
     match read_statement(requests) {
         Ok(stated) if !stated.controller.trim().is_empty() => Ok(stated.controller),
         _ => super::convert_duties::cluster_name(requests),
     }
 }
 
-fn read_statement(requests: &Requests) -> Checked<v1::Statement> {
-    let sealed = rules::statement(requests.view())?.map(|row| row.content).unwrap_or_default();
+fn read_statement(requests: &Requests) -> ApiResult<v1::Statement> {
+    let sealed = rules::inventory_statement(requests.view())?.map(|row| row.content).unwrap_or_default();
     let bytes = Privacy::new(requests).decrypt_dpo_text(STATEMENT, &sealed)?;
     v1::Statement::decode(bytes.as_slice()).map(complete_statement).map_err(|_| Error::Damaged)
 }
@@ -79,30 +79,33 @@ pub(super) async fn statement_draft(
     services: &PrivacyOfficerServices,
     _: &Actor,
     request: &v1::SetStatementRequest,
-) -> Checked<Draft> {
+) -> ApiResult<Draft> {
     let Some(statement) = request.statement.clone().map(complete_statement) else {
         return invalid("statement", Phrase("request-missing"));
     };
-    fields(&statement).try_for_each(|text| line("statement", text, 0, REASON_CHARS_MAX).map(drop))?;
+    statement_fields(&statement).try_for_each(|text| check_line("statement", text, 0, REASON_CHARS_MAX).map(drop))?;
     let content = Privacy::new(services.requests()).encrypt_dpo_text(STATEMENT, &statement.encode_to_vec())?;
     Ok(Draft::Plain(Command::SetStatement(SetStatement { content, missing: count_missing_fields(&statement) })))
 }
 
-pub(super) async fn inventory(
+pub(super) async fn get_inventory(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::GetInventoryRequest,
-) -> Checked<v1::GetInventoryResponse> {
+) -> ApiResult<v1::GetInventoryResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
-    let statement = statement(services)?;
+    let statement = statement_of(services)?;
     let missing = count_missing_fields(&statement);
     if request.only_statement {
         return Ok(v1::GetInventoryResponse { statement: Some(statement), missing, ..Default::default() });
     }
     let (actors, partial) = filter_visible_actors(services, actor, actors_with_access(services)?)?;
-    let places = residences(services.requests().view())?;
-    let classes =
-        classes(services, &actors, services.scan(|services| Ok(ItemCounts::of(services.requests().view())?)).await?)?;
+    let places = locations_to_wire(services.requests().view())?;
+    let classes = data_class_facts(
+        services,
+        &actors,
+        services.run_exclusive_scan(|services| Ok(ItemCounts::count_all(services.requests().view())?)).await?,
+    )?;
     let given = |text: &str| json!(Some(text).filter(|text| !text.trim().is_empty()));
     let class = |(facts, stated): (&v1::ClassFacts, &v1::ClassStatement)| {
         json!({
@@ -127,7 +130,7 @@ pub(super) async fn inventory(
         "actors": actors_json(&actors), "places": places.iter().map(place).collect::<Value>(),
         "computers": computers.iter().map(computer).collect::<Value>(),
     });
-    let report = services.sign("signed_inventory", report)?;
+    let report = services.sign_report("signed_inventory", report)?;
     Ok(v1::GetInventoryResponse {
         as_of: None,
         statement: Some(statement),
@@ -141,11 +144,11 @@ pub(super) async fn inventory(
     })
 }
 
-fn classes(
+fn data_class_facts(
     services: &PrivacyOfficerServices,
     actors: &[v1::KnownActor],
     counts: ItemCounts,
-) -> Checked<Vec<v1::ClassFacts>> {
+) -> ApiResult<Vec<v1::ClassFacts>> {
     let view = services.requests().view();
     let of_patients = say::patient_retention(rows::privacy_head(view)?.chart_years());
     let facts = |(class, module): (DataClass, Module)| {
@@ -166,14 +169,14 @@ fn classes(
         let action = if module == Module::Backups { Action::HandKey } else { Action::Read };
         let readers =
             Kind::ALL.into_iter().filter_map(role_of).filter(|one| scope(*one, module, action) != RightScope::Nowhere);
-        let roles = Vec::from_iter(readers.map(|one| role(one).to_owned()));
+        let roles = Vec::from_iter(readers.map(|one| role_name(one).to_owned()));
         let programs = actors.iter().filter(|one| one.program && one.roles.iter().any(|own| roles.contains(own)));
         let programs = programs.map(|one| one.name.clone()).collect();
         let of_consent_forms = Kind::ALL
             .into_iter()
             .filter_map(role_of)
             .filter(|one| class == DataClass::Files && is_limited_to_consent_forms(*one));
-        let consent_form_roles = of_consent_forms.map(|one| role(one).to_owned()).collect();
+        let consent_form_roles = of_consent_forms.map(|one| role_name(one).to_owned()).collect();
         let retention_english = say::retention_in_english(retention, rows::privacy_head(view)?.chart_years());
         Ok(v1::ClassFacts {
             class: class.into(),
@@ -188,19 +191,21 @@ fn classes(
     CLASSES.into_iter().map(facts).collect()
 }
 
-pub(super) async fn statistics(
+pub(super) async fn get_statistics(
     services: &PrivacyOfficerServices,
     actor: &Actor,
     request: &v1::GetStatisticsRequest,
-) -> Checked<v1::GetStatisticsResponse> {
+) -> ApiResult<v1::GetStatisticsResponse> {
     Privacy::new(services.requests()).authorize_privacy(actor, Action::Review).await?;
     let Some(year) = i16::try_from(request.year).ok().filter(|year| (1971..=2200).contains(year)) else {
         return invalid("year", Phrase("service-must-from-1971-to-2200"));
     };
-    let found = services.scan(move |services| yearly_statistics(services.requests(), &services.zone, year)).await?;
+    let found = services
+        .run_exclusive_scan(move |services| yearly_statistics(services.requests(), &services.zone, year))
+        .await?;
     let cells = found.into_iter().map(|(cell, (count, patients))| {
         let what = match cell.what {
-            CountedKind::Booking(state) => statistics_cell::What::BookingState(appointment_state(state).into()),
+            CountedKind::Booking(state) => statistics_cell::What::BookingState(state_to_wire(state).into()),
             CountedKind::Record(kind) => statistics_cell::What::RecordKind(kind),
         };
         let month = cell.month.unsigned_abs().into();

@@ -1,9 +1,9 @@
 //! Builds the parts of an incident's file that leave the clinic: the facts for its draft notices, and its signed report.
 
-use super::convert_duties::name;
-use super::convert_inventory::statement;
+use super::convert_duties::actor_name;
+use super::convert_inventory::statement_of;
 use super::{PrivacyOfficerServices, json_enum_name, json_time};
-use crate::grpc::convert::{Checked, actor_id};
+use crate::grpc::convert::{ApiResult, actor_id};
 use plantao_messages::dpo::IncidentFacts;
 use plantao_node_rules::ClusterTime;
 use plantao_node_rules::security::dpo as rules;
@@ -11,19 +11,19 @@ use plantao_node_rules::security::dpo::IncidentRow;
 use plantao_proto::public::v1::{self, IncidentDecision, IncidentPhase, incident_entry::Step};
 use serde_json::{Value, json};
 
-pub(super) fn facts(
+pub(super) fn incident_facts(
     services: &PrivacyOfficerServices,
     incident: &v1::Incident,
     entries: &[v1::IncidentEntry],
-) -> Checked<IncidentFacts> {
-    let local = |ms| services.zone.local(ClusterTime::saturating_from_millis(ms));
+) -> ApiResult<IncidentFacts> {
+    let local = |ms| services.zone.local_time(ClusterTime::saturating_from_millis(ms));
     let day = |ms| local(ms).strftime("%d/%m/%Y").to_string();
     let notes = |phases: &[IncidentPhase]| {
         let is_wanted =
             |one: &&v1::IncidentEntry| phases.iter().any(|phase| one.step == Some(Step::Phase((*phase).into())));
         Vec::from_iter(entries.iter().filter(is_wanted).map(|one| one.text.as_str())).join("\n")
     };
-    let v1::Statement { controller, officer, processors, .. } = statement(services)?;
+    let v1::Statement { controller, officer, processors, .. } = statement_of(services)?;
     let scope = incident.scope.as_ref();
     let notified_ms = [incident.authority_told_ms, incident.patients_told_ms];
     let last_ms = if notified_ms.contains(&0) {
@@ -38,7 +38,7 @@ pub(super) fn facts(
         controller,
         officer,
         processors,
-        is_small_business: rules::settings(services.requests().view())?.is_small_business,
+        is_small_business: rules::privacy_settings(services.requests().view())?.is_small_business,
         known_day: day(incident.known_ms),
         period: by_actors.map(|scope| format!("{} a {}", day(scope.from_ms), day(scope.to_ms - 1))).unwrap_or_default(),
         is_late: local(last_ms).date().to_string() > incident.due_day,
@@ -51,7 +51,7 @@ pub(super) fn facts(
 }
 
 /// Returns the declaration, which is empty until the patients have been notified.
-pub(super) fn declaration(
+pub(super) fn declaration_text(
     services: &PrivacyOfficerServices,
     facts: &IncidentFacts,
     incident: &v1::Incident,
@@ -59,7 +59,7 @@ pub(super) fn declaration(
 ) -> String {
     let notified = entries.iter().rfind(|one| one.step == Some(Step::Decision(IncidentDecision::PatientsTold.into())));
     let Some(notified) = notified.filter(|_| incident.patients_told_ms != 0) else { return String::new() };
-    let day = services.zone.local(ClusterTime::saturating_from_millis(incident.patients_told_ms));
+    let day = services.zone.local_time(ClusterTime::saturating_from_millis(incident.patients_told_ms));
     facts.declaration_draft(&day.strftime("%d/%m/%Y").to_string(), &notified.text)
 }
 
@@ -80,13 +80,13 @@ pub(super) fn missing_phases(incident: &v1::Incident, entries: &[v1::IncidentEnt
         .collect()
 }
 
-pub(super) fn report(
+pub(super) fn report_json(
     services: &PrivacyOfficerServices,
     row: &IncidentRow,
     incident: &v1::Incident,
     entries: &[v1::IncidentEntry],
-) -> Checked<Value> {
-    let v1::Statement { controller, officer, .. } = statement(services)?;
+) -> ApiResult<Value> {
+    let v1::Statement { controller, officer, .. } = statement_of(services)?;
     let given = |text: &str| json!(Some(text).filter(|text| !text.is_empty()));
     let missing = missing_phases(incident, entries)
         .into_iter()
@@ -95,16 +95,16 @@ pub(super) fn report(
         "controller": given(&controller), "officer": given(&officer), "missing": Vec::from_iter(missing),
         "declared_at": json_time(incident.declared_ms), "declaration_due_day": given(&incident.declaration_due_day),
         "number": incident.number, "title": incident.title, "practice": incident.practice, "alert": row.opening.alert,
-        "opened_at": json_time(row.opened.at.millis()), "opened_by": name(services, row.opened.by)?,
+        "opened_at": json_time(row.opened.at.millis()), "opened_by": actor_name(services, row.opened.by)?,
         "first_known_at": json_time(row.opening.known_at.min(row.opened.at).millis()), "known_at": json_time(incident.known_ms),
         "due_day": incident.due_day, "authority_told_at": json_time(incident.authority_told_ms),
         "patients_told_at": json_time(incident.patients_told_ms), "no_notice": incident.no_notice,
         "closed_at": json_time(incident.closed_ms),
-        "entries": entries.iter().map(|one| entry(services, one)).collect::<Checked<Vec<_>>>()?,
+        "entries": entries.iter().map(|one| entry_json(services, one)).collect::<ApiResult<Vec<_>>>()?,
     }))
 }
 
-fn entry(services: &PrivacyOfficerServices, entry: &v1::IncidentEntry) -> Checked<Value> {
+fn entry_json(services: &PrivacyOfficerServices, entry: &v1::IncidentEntry) -> ApiResult<Value> {
     let (kind, step) = match entry.step.as_ref().unwrap_or(&Step::Phase(0)) {
         Step::Phase(phase) => (
             "phase",
@@ -118,11 +118,11 @@ fn entry(services: &PrivacyOfficerServices, entry: &v1::IncidentEntry) -> Checke
         Step::Scope(scope) => {
             let actor = |id: &bytes::Bytes| {
                 let id = actor_id("actor_ids", id)?;
-                Ok(json!({ "id": id.to_string(), "name": name(services, id)? }))
+                Ok(json!({ "id": id.to_string(), "name": actor_name(services, id)? }))
             };
             let count = entry.affected.unwrap_or_default();
             let scope = json!({
-                "actors": scope.actor_ids.iter().map(actor).collect::<Checked<Vec<_>>>()?, "from": json_time(scope.from_ms),
+                "actors": scope.actor_ids.iter().map(actor).collect::<ApiResult<Vec<_>>>()?, "from": json_time(scope.from_ms),
                 "to": json_time(scope.to_ms), "lost_place": scope.lost_place, "keys_lost": scope.keys_lost,
                 "patients": count.patients, "minors": count.minors, "elderly": count.elderly, "without_age": count.without_age,
             });

@@ -1,9 +1,9 @@
 //! Reports what the rows say about a theft: which servers are locked, and who used the gateway. Only the unlock servers know
 //! whether a server was unlocked, so clients ask `LockService` for that.
 
-use super::convert_duties::name;
+use super::convert_duties::actor_name;
 use super::{PrivacyOfficerServices, json_time};
-use crate::grpc::convert::{Checked, wire};
+use crate::grpc::convert::{ApiResult, id_to_wire};
 use crate::privacy::dpo::USE_NOTED_EVERY;
 use plantao_node_rules::ops::gateway::rows::{GATEWAY_USES_MAX, GatewayUse, gateway_uses};
 use plantao_node_rules::ops::lock;
@@ -17,7 +17,7 @@ const LOOK_BACK_MS: i64 = 3 * DAY_MS;
 const GATEWAY_USES_SHOWN_MAX: usize = 200;
 
 /// Lists the units' servers that are in use.
-pub(super) fn unit_servers(view: &dyn View) -> Checked<Vec<v1::ComputerLock>> {
+pub(super) fn unit_servers(view: &dyn View) -> ApiResult<Vec<v1::ComputerLock>> {
     let server = |node: NodeId| {
         let state = match lock::rows::lock(view, node)? {
             None => LockState::NotLocked,
@@ -31,11 +31,11 @@ pub(super) fn unit_servers(view: &dyn View) -> Checked<Vec<v1::ComputerLock>> {
             ..Default::default()
         })
     };
-    layout::keyed_members(view)?.into_iter().map(server).collect()
+    layout::members_with_root_key(view)?.into_iter().map(server).collect()
 }
 
 /// Returns `None` unless the incident's scope names a lost place.
-pub(super) fn theft(services: &PrivacyOfficerServices, incident: &v1::Incident) -> Checked<Option<v1::Theft>> {
+pub(super) fn theft_report(services: &PrivacyOfficerServices, incident: &v1::Incident) -> ApiResult<Option<v1::Theft>> {
     let Some(scope) = incident.scope.as_ref().filter(|scope| !scope.lost_place.is_empty()) else { return Ok(None) };
     let view = services.requests().view();
     let since_ms = incident.known_ms.min(scope.to_ms - 1);
@@ -59,8 +59,8 @@ pub(super) fn theft(services: &PrivacyOfficerServices, incident: &v1::Incident) 
         visits: kept
             .into_iter()
             .take(GATEWAY_USES_SHOWN_MAX)
-            .map(|one| gateway_use(services, one))
-            .collect::<Checked<_>>()?,
+            .map(|one| gateway_use_to_wire(services, one))
+            .collect::<ApiResult<_>>()?,
     }))
 }
 
@@ -76,14 +76,14 @@ pub(super) fn gateway_json(theft: &v1::Theft) -> Value {
     json!({ "since": json_time(theft.visits_since_ms), "incomplete": theft.visits_incomplete, "visits": gateway_uses })
 }
 
-fn gateway_use(
+fn gateway_use_to_wire(
     services: &PrivacyOfficerServices,
     GatewayUse { browser, person, first_at, last_at }: GatewayUse,
-) -> Checked<v1::DoorVisit> {
+) -> ApiResult<v1::DoorVisit> {
     let [a, b, c, ..] = browser.id.0;
     Ok(v1::DoorVisit {
-        actor_id: person.map(|id| wire(id.as_bytes())).unwrap_or_default(),
-        person: person.map(|id| name(services, id)).transpose()?.unwrap_or_default(),
+        actor_id: person.map(|id| id_to_wire(id.as_bytes())).unwrap_or_default(),
+        person: person.map(|id| actor_name(services, id)).transpose()?.unwrap_or_default(),
         browser_code: format!("{a:02X}{b:02X}{c:02X}"),
         browser_kind: browser.kind,
         node_name: node_name(services.requests().view(), browser.node)?,
@@ -92,7 +92,7 @@ fn gateway_use(
     })
 }
 
-fn node_name(view: &dyn View, node: NodeId) -> Checked<String> {
+fn node_name(view: &dyn View, node: NodeId) -> ApiResult<String> {
     Ok(rows::node(view, node)?.map(|row| row.description.name).unwrap_or_default())
 }
 

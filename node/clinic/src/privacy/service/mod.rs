@@ -10,11 +10,11 @@ mod convert_theft;
 
 use super::Privacy;
 use crate::calls::Calls;
-use crate::grpc::convert::Checked;
-use crate::grpc::{PublicServices, caller, convert, to_status};
+use crate::grpc::convert::ApiResult;
+use crate::grpc::{PublicServices, caller_of, convert, to_status};
 use crate::pipeline::{Error, Requests};
 use plantao_node_base::work::blocking;
-use plantao_node_store::chunks::bandwidth::zone::Zone;
+use plantao_node_store::chunks::bandwidth::zone::CalendarZone;
 use plantao_proto::public::v1;
 use plantao_proto::rpc;
 use serde_json::{Value, json};
@@ -26,14 +26,14 @@ use tonic::{Request, Response, Status};
 pub struct PrivacyOfficerServices {
     common: PublicServices,
     /// Deadlines are counted in calendar days of this time zone.
-    zone: Zone,
+    zone: CalendarZone,
     /// Allows one scan of all patients at a time, so that reports leave a CPU core for the clinic's work.
     scans: Arc<Semaphore>,
     counts: convert_incidents::AffectedCountCache,
 }
 
 impl PrivacyOfficerServices {
-    pub fn new(common: PublicServices, zone: Zone) -> Self {
+    pub fn new(common: PublicServices, zone: CalendarZone) -> Self {
         Self { common, zone, scans: Arc::new(Semaphore::new(1)), counts: Arc::default() }
     }
 
@@ -42,13 +42,16 @@ impl PrivacyOfficerServices {
     }
 
     /// Runs `work` under the scan permit. `work` keeps the permit, because it continues if the caller disconnects.
-    async fn scan<T: Send + 'static>(&self, work: impl FnOnce(&Self) -> Checked<T> + Send + 'static) -> Checked<T> {
+    async fn run_exclusive_scan<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Self) -> ApiResult<T> + Send + 'static,
+    ) -> ApiResult<T> {
         let (permit, services) = (Arc::clone(&self.scans).acquire_owned().await, self.clone());
         blocking(move || (work(&services), permit).0).await.map_err(|_| Error::Busy)?
     }
 
     /// Adds the fields that every report has, and signs the report with the cluster's key.
-    fn sign(&self, kind: &str, mut report: Value) -> Checked<Option<v1::SignedReport>> {
+    fn sign_report(&self, kind: &str, mut report: Value) -> ApiResult<Option<v1::SignedReport>> {
         let keys = Privacy::new(self.requests()).signing_keys()?;
         let signer = keys.signer();
         report["schema_version"] = json!(1);
@@ -80,21 +83,21 @@ macro_rules! methods {
     ) => {
         impl rpc::public::OversightService for PrivacyOfficerServices {
             $(async fn $write(&self, request: Request<v1::$draft_request>) -> Result<Response<v1::$outcome>, Status> {
-                let who = caller(&request)?;
+                let who = caller_of(&request)?;
 let requests = self.requests();
 let message = request.get_ref();
                 let writing = async {
-                    let header = convert::header(message.header.as_ref(), requests.clock().now())?;
-                    let draft = $draft(self, &Calls::new(requests).caller(&who).await?, message).await?;
+                    let header = convert::parse_header(message.header.as_ref(), requests.clock().now())?;
+                    let draft = $draft(self, &Calls::new(requests).identify_caller(&who).await?, message).await?;
                     Calls::new(requests).write(&who, header, stringify!($write), &prost::Message::encode_to_vec(message), draft).await
                 };
-                Ok(Response::new(v1::$outcome { outcome: convert::outcome(writing.await.map_err(to_status)?) }))
+                Ok(Response::new(v1::$outcome { outcome: convert::outcome_to_wire(writing.await.map_err(to_status)?) }))
             })*
 
             $(async fn $read(&self, request: Request<v1::$request>) -> Result<Response<v1::$response>, Status> {
                 let (actor, reading) = self.common.begin_read(&request, request.get_ref().read.as_ref()).await?;
                 let answer = $answer(self, &actor, request.get_ref()).await.map_err(to_status)?;
-                Ok(Response::new(v1::$response { as_of: convert::as_of(&reading, self.requests().node()), ..answer }))
+                Ok(Response::new(v1::$response { as_of: convert::position_to_wire(&reading, self.requests().node()), ..answer }))
             })*
         }
     };
@@ -104,28 +107,28 @@ methods! {
     writes {
         set_desk_settings: SetDeskSettingsRequest -> SetDeskSettingsResponse, convert_duties::settings_draft;
         set_statement: SetStatementRequest -> SetStatementResponse, convert_inventory::statement_draft;
-        open_copy_request: OpenCopyRequestRequest -> OpenCopyRequestResponse, convert_copies::open_draft;
-        end_copy_request: EndCopyRequestRequest -> EndCopyRequestResponse, convert_copies::end_draft;
-        note_copy_exported: NoteCopyExportedRequest -> NoteCopyExportedResponse, convert_copies::exported_draft;
-        review_alert: ReviewAlertRequest -> ReviewAlertResponse, convert_duties::review_draft;
-        open_incident: OpenIncidentRequest -> OpenIncidentResponse, convert_incidents::open_draft;
+        open_copy_request: OpenCopyRequestRequest -> OpenCopyRequestResponse, convert_copies::open_request_draft;
+        end_copy_request: EndCopyRequestRequest -> EndCopyRequestResponse, convert_copies::end_request_draft;
+        note_copy_exported: NoteCopyExportedRequest -> NoteCopyExportedResponse, convert_copies::copy_exported_draft;
+        review_alert: ReviewAlertRequest -> ReviewAlertResponse, convert_duties::review_alert_draft;
+        open_incident: OpenIncidentRequest -> OpenIncidentResponse, convert_incidents::open_incident_draft;
         add_incident_entry: AddIncidentEntryRequest -> AddIncidentEntryResponse, convert_incidents::entry_draft;
-        sign_access_review: SignAccessReviewRequest -> SignAccessReviewResponse, convert_access::sign_draft;
-        set_transfer_basis: SetTransferBasisRequest -> SetTransferBasisResponse, convert_duties::basis_draft;
+        sign_access_review: SignAccessReviewRequest -> SignAccessReviewResponse, convert_access::sign_review_draft;
+        set_transfer_basis: SetTransferBasisRequest -> SetTransferBasisResponse, convert_duties::transfer_basis_draft;
         declare_country: DeclareCountryRequest -> DeclareCountryResponse, convert_duties::country_draft;
     }
     reads {
-        get_desk: GetDeskRequest -> GetDeskResponse, convert_duties::overview;
-        get_residency: GetResidencyRequest -> GetResidencyResponse, convert_duties::residency;
-        list_alerts: ListAlertsRequest -> ListAlertsResponse, convert_duties::alerts;
-        list_actors: ListActorsRequest -> ListActorsResponse, convert_access::actors;
-        get_access_review: GetAccessReviewRequest -> GetAccessReviewResponse, convert_access::review;
-        list_incidents: ListIncidentsRequest -> ListIncidentsResponse, convert_incidents::incidents;
-        get_incident: GetIncidentRequest -> GetIncidentResponse, convert_incidents::incident_file;
-        list_affected: ListAffectedRequest -> ListAffectedResponse, convert_incidents::affected;
-        get_inventory: GetInventoryRequest -> GetInventoryResponse, convert_inventory::inventory;
-        get_statistics: GetStatisticsRequest -> GetStatisticsResponse, convert_inventory::statistics;
-        list_copy_requests: ListCopyRequestsRequest -> ListCopyRequestsResponse, convert_copies::requests;
-        read_copy: ReadCopyRequest -> ReadCopyResponse, convert_copies::page_of_copy;
+        get_desk: GetDeskRequest -> GetDeskResponse, convert_duties::get_overview;
+        get_residency: GetResidencyRequest -> GetResidencyResponse, convert_duties::get_residency;
+        list_alerts: ListAlertsRequest -> ListAlertsResponse, convert_duties::list_alerts;
+        list_actors: ListActorsRequest -> ListActorsResponse, convert_access::list_actors;
+        get_access_review: GetAccessReviewRequest -> GetAccessReviewResponse, convert_access::get_access_review;
+        list_incidents: ListIncidentsRequest -> ListIncidentsResponse, convert_incidents::list_incidents;
+        get_incident: GetIncidentRequest -> GetIncidentResponse, convert_incidents::get_incident;
+        list_affected: ListAffectedRequest -> ListAffectedResponse, convert_incidents::list_affected;
+        get_inventory: GetInventoryRequest -> GetInventoryResponse, convert_inventory::get_inventory;
+        get_statistics: GetStatisticsRequest -> GetStatisticsResponse, convert_inventory::get_statistics;
+        list_copy_requests: ListCopyRequestsRequest -> ListCopyRequestsResponse, convert_copies::list_copy_requests;
+        read_copy: ReadCopyRequest -> ReadCopyResponse, convert_copies::read_copy_page;
     }
 }

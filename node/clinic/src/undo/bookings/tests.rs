@@ -29,7 +29,7 @@ fn time(ms: i64) -> ClusterTime {
     ClusterTime::from_millis(ms).unwrap()
 }
 
-fn wrapped() -> WrappedKey {
+fn wrapped_key() -> WrappedKey {
     WrappedKey { key_id: KeyId::from_bytes([1; 16]), epoch: 1, frame: Sealed(vec![1]) }
 }
 
@@ -51,15 +51,15 @@ impl Clinic {
             keyed: true,
             voter: true,
         };
-        clinic.done(
+        clinic.apply_confirmed(
             Role::Node,
             Command::CreateCluster(CreateCluster {
                 cluster_id: ClusterId::from_bytes([1; 16]),
                 name: "rede".into(),
                 recovery_slot: Sealed(vec![1]),
                 epoch_key: Sealed(vec![1]),
-                search_key: wrapped(),
-                tag_key: wrapped(),
+                search_key: wrapped_key(),
+                tag_key: wrapped_key(),
                 first_node,
                 level: Some(plantao_node_rules::ops::upgrade::LEVEL_NEWEST),
             }),
@@ -68,30 +68,38 @@ impl Clinic {
         for unit in [0_u8, 1] {
             let id = UnitId::from_bytes([unit + 1; 16]);
             let slug = format!("unidade-{unit}");
-            clinic.done(
+            clinic.apply_confirmed(
                 Role::Manager,
-                Command::RegisterUnit(RegisterUnit { unit: id, slug, key: wrapped(), content: content() }),
+                Command::RegisterUnit(RegisterUnit { unit: id, slug, key: wrapped_key(), content: content() }),
             );
             for who in [0, 1] {
                 let Slot { practitioner, room, .. } = slot(unit, who, 0);
                 let practitioner =
                     Command::RegisterPractitioner(RegisterPractitioner { practitioner, unit: id, content: content() });
-                clinic.done(Role::Manager, practitioner);
-                clinic.done(Role::Manager, Command::RegisterRoom(RegisterRoom { room, unit: id, content: content() }));
+                clinic.apply_confirmed(Role::Manager, practitioner);
+                clinic.apply_confirmed(
+                    Role::Manager,
+                    Command::RegisterRoom(RegisterRoom { room, unit: id, content: content() }),
+                );
             }
         }
         for nth in 0..PATIENTS {
             let (patient, unit) = (patient(nth), UnitId::from_bytes([1; 16]));
             let tokens = vec![Tag([nth + 1; 32])];
-            let register =
-                Command::RegisterPatient(RegisterPatient { patient, unit, key: wrapped(), tokens, content: content() });
-            clinic.done(Role::Manager, register);
+            let register = Command::RegisterPatient(RegisterPatient {
+                patient,
+                unit,
+                key: wrapped_key(),
+                tokens,
+                content: content(),
+            });
+            clinic.apply_confirmed(Role::Manager, register);
         }
         clinic
     }
 
     /// Advances the time by a minute, and applies the command.
-    fn ask(&mut self, by: u8, role: Role, command: Command) -> Outcome {
+    fn apply_command(&mut self, by: u8, role: Role, command: Command) -> Outcome {
         self.index += 1;
         let now = self.now();
         let mut request = [0; 16];
@@ -110,8 +118,8 @@ impl Clinic {
         applied.outcome
     }
 
-    fn done(&mut self, role: Role, command: Command) {
-        let outcome = self.ask(9, role, command);
+    fn apply_confirmed(&mut self, role: Role, command: Command) {
+        let outcome = self.apply_command(9, role, command);
         assert!(matches!(outcome, Outcome::Confirmed { .. }), "{outcome:?}");
     }
 
@@ -119,7 +127,7 @@ impl Clinic {
         time(START + i64::try_from(self.index).unwrap() * MINUTE)
     }
 
-    fn places(&self) -> BTreeMap<AppointmentId, BookingState> {
+    fn booking_states(&self) -> BTreeMap<AppointmentId, BookingState> {
         let row = |nth| {
             Some((appointment(nth), BookingState::from(&rows::appointment(&self.view, appointment(nth)).unwrap()?)))
         };
@@ -130,29 +138,29 @@ impl Clinic {
         let mut plan = UndoPlan::default();
         for object in changed_objects::changed_objects(&self.view, scope, since).unwrap() {
             let Object::Appointment(id) = object else { panic!("{object:?}") };
-            plan.items.extend(compare(&self.view, scope, since, id).unwrap().map(|(item, _)| item));
+            plan.items.extend(plan_booking(&self.view, scope, since, id).unwrap().map(|(item, _)| item));
         }
-        plan.items.sort_by_key(PlanItem::order);
+        plan.items.sort_by_key(PlanItem::sort_key);
         group_into_entries(&self.view, &mut plan).unwrap();
         plan
     }
 
     /// Applies the plan. Asserts that every entry is accepted, and that every restored booking is as planned.
-    fn follow(&mut self, plan: &UndoPlan, at: ClusterTime, restore: u8) {
+    fn apply_plan(&mut self, plan: &UndoPlan, at: ClusterTime, restore: u8) {
         for entry in &plan.entries {
             let items = entry.iter().filter_map(|at| booking_to_restore(&plan.items[*at])).collect();
             let (restore, unit) = (RestoreId::from_bytes([restore; 16]), UnitId::from_bytes([1; 16]));
             let command =
                 Command::ReturnAppointments(ReturnAppointments { restore, unit, reason: Sealed(vec![1]), at, items });
-            let outcome = self.ask(7, Role::Reception, command);
+            let outcome = self.apply_command(7, Role::Reception, command);
             assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{outcome:?}\n{plan:#?}");
         }
-        let places = self.places();
-        for item in plan.items.iter().filter(|item| item.is_to_do()) {
+        let places = self.booking_states();
+        for item in plan.items.iter().filter(|item| item.needs_write()) {
             let UndoSubject::Appointment { id, then, .. } = item.subject else { continue };
             match then {
                 Some(then) => assert_eq!(places[&id], then),
-                None => assert!(!places[&id].is_held()),
+                None => assert!(!places[&id].holds_slot()),
             }
         }
     }
@@ -220,7 +228,7 @@ impl Clinic {
                 Command::ChangeAppointmentState(ChangeAppointmentState { appointment: id, seen_version, state, reason })
             }
         };
-        self.ask(operation.by, Role::Manager, command);
+        self.apply_command(operation.by, Role::Manager, command);
     }
 }
 
@@ -234,17 +242,17 @@ proptest! {
     ) {
         let mut clinic = Clinic::new();
         before.iter().for_each(|operation| clinic.apply_operation(operation));
-        let (at, then) = (clinic.now(), clinic.places());
+        let (at, then) = (clinic.now(), clinic.booking_states());
         since.iter().for_each(|operation| clinic.apply_operation(operation));
         let module = Some(plantao_node_rules::clinic::audit::Module::Agenda);
         let scope = UndoScope { module, changed_by: by.map(|by| ActorId::from_bytes([by; 16])), cancel_new, ..UndoScope::default() };
         let plan = clinic.plan(&scope, at);
-        clinic.follow(&plan, at, 1);
+        clinic.apply_plan(&plan, at, 1);
         if by.is_none() && cancel_new {
             // No newer booking is in the way, so every booking must be back in its earlier state.
-            let now = clinic.places();
+            let now = clinic.booking_states();
             prop_assert!(then.iter().all(|(id, place)| now[id] == *place), "{:?}\n{:?}\n{:#?}", then, now, plan);
-            prop_assert!(now.iter().all(|(id, place)| then.contains_key(id) || !place.is_held()));
+            prop_assert!(now.iter().all(|(id, place)| then.contains_key(id) || !place.holds_slot()));
             prop_assert_eq!(clinic.plan(&scope, at).items, []);
         }
     }

@@ -6,11 +6,11 @@ use super::lineage;
 use super::mark::ArchiveMark;
 use super::peers::ArchivePeers;
 use super::retention::RetentionPolicy;
-use super::series::{Series, SeriesTarget};
+use super::series::{ArchiveSeries, SeriesTarget};
 use super::settings::ArchiveSettings;
 use super::writer::{ArchiveWriter, WriterInput};
 use plantao_net::archive::{
-    ArchiveGrant, ArchiveLocation, FileName, Head, PublicKey, RestorablePeriod, Signer, Survey,
+    ArchiveGrant, ArchiveLocation, FileName, Head, PublicKey, RestorablePeriod, SeriesListing, Signer,
 };
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_clinic::metrics;
@@ -30,13 +30,13 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
 
 /// Pause between two attempts to get the cluster's keys.
-const START_RETRY: Duration = Duration::from_millis(500);
+const START_RETRY_DELAY: Duration = Duration::from_millis(500);
 /// A flush waits this long for the leader. A unit that is cut off then archives the entries that it has.
 const LEADER_WAIT_MAX: Duration = Duration::from_secs(2);
 /// A loss of files is reported for one day, so a daily check of the warnings shows it once.
 const LOSS_SHOWN_MS: i64 = 86_400_000;
 /// Limit on the reports of damaged files that are queued for the next run.
-const DAMAGED_MAX: usize = 1024;
+const DAMAGE_REPORTS_MAX: usize = 1024;
 
 /// Whether the archive follows the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -140,7 +140,7 @@ impl Archiver {
         let ArchiverDependencies { requests, identity, log, snapshots, signer, peers, entropy } = parts;
         let state = if settings.enabled { ArchiveState::Starting } else { ArchiveState::Disabled };
         if settings.enabled {
-            snapshots.log_hold().keep_after(0);
+            snapshots.log_hold().keep_entries_after(0);
         }
         let status = ArchiveStatus {
             state,
@@ -182,14 +182,14 @@ impl Archiver {
     }
 
     /// Opens the archive's directory as an `ArchiveLocation`.
-    pub(crate) fn place(&self) -> Result<ArchiveLocation, plantao_net::archive::Error> {
-        ArchiveLocation::private(&self.0.target.directory)
+    pub(crate) fn open_location(&self) -> Result<ArchiveLocation, plantao_net::archive::Error> {
+        ArchiveLocation::open_private(&self.0.target.directory)
     }
 
     /// Returns the folder of this node's series within the archive's directory.
     pub(super) fn series_folder(&self) -> String {
         let rotations = rows::cluster_signing_keys(&*self.0.input.state).unwrap_or_default();
-        ArchiveGrant::series_of(self.0.identity.node.0, &self.signer_after(&rotations).public())
+        ArchiveGrant::series_folder(self.0.identity.node.0, &self.signer_after(&rotations).public())
     }
 
     /// Each key rotation gives the node a new signing key, and with it a new series.
@@ -199,38 +199,38 @@ impl Archiver {
     }
 
     /// Runs the archiver, and returns whether all key files are then from after key change number `key_changes`.
-    pub async fn has_fresh_keys(&self, key_changes: u64, wait_max: Duration) -> bool {
+    pub async fn refresh_key_files(&self, key_changes: u64, wait_max: Duration) -> bool {
         if self.0.status.borrow().state == ArchiveState::Disabled {
             // Nothing replaces the files of an archive that was turned off, so the operator must remove them.
-            let Ok(place) = self.place() else { return false };
-            return place.list("archive").await.is_ok_and(|files| files.keys().all(|path| !path.contains("/keys/")));
+            let Ok(location) = self.open_location() else { return false };
+            return location.list("archive").await.is_ok_and(|files| files.keys().all(|path| !path.contains("/keys/")));
         }
         self.run_now(wait_max).await && self.0.status.borrow().key_changes >= key_changes
     }
 
     /// Archives every entry that the cluster has committed. Returns whether that succeeded within `wait_max`.
     pub async fn flush(&self, wait_max: Duration) -> bool {
-        let asked_ms = self.0.requests.consensus().cluster_time().millis();
+        let requested_at_ms = self.0.requests.consensus().cluster_time().millis();
         if let Ok(Ok(_)) = timeout(LEADER_WAIT_MAX, self.0.requests.catch_up_committed()).await {
-            self.pending_input().complete_ms = Some(asked_ms);
+            self.pending_input().complete_ms = Some(requested_at_ms);
         }
         self.run_now(wait_max).await
     }
 
     /// Archives every entry that this node has applied. Returns whether that succeeded within `wait_max`.
     pub async fn run_now(&self, wait_max: Duration) -> bool {
-        let asked = Instant::now();
+        let requested_at = Instant::now();
         let mut status = self.0.status.subscribe();
         self.0.wake.notify_one();
         let result =
-            status.wait_for(|status| status.state == ArchiveState::Disabled || status.started_at >= Some(asked));
+            status.wait_for(|status| status.state == ArchiveState::Disabled || status.started_at >= Some(requested_at));
         matches!(timeout(wait_max, result).await, Ok(Ok(status)) if status.state == ArchiveState::Running)
     }
 
     /// Reports a missing or damaged file. The next run replaces the file, or records a gap.
     pub(super) fn report_damage(&self, name: FileName) {
         let mut pending_input = self.pending_input();
-        if pending_input.damaged.len() < DAMAGED_MAX {
+        if pending_input.damaged.len() < DAMAGE_REPORTS_MAX {
             pending_input.damaged.insert(name);
         }
     }
@@ -254,7 +254,7 @@ impl Archiver {
             }
             let state = self.publish_status(started_at, writer.as_ref(), result);
             tokio::select! {
-                () = sleep(if state == ArchiveState::Starting { START_RETRY } else { self.0.interval }) => {}
+                () = sleep(if state == ArchiveState::Starting { START_RETRY_DELAY } else { self.0.interval }) => {}
                 () = self.0.wake.notified() => {}
                 () = self.wait_for_key_change(writer.as_ref()), if state == ArchiveState::Running => {}
                 () = self.0.snapshots.log_hold().snapshot_waiting() => {}
@@ -267,9 +267,9 @@ impl Archiver {
         let state = Arc::clone(&self.0.input.state);
         let known = writer.map(|writer| writer.key_changes);
         async move {
-            sleep(START_RETRY).await;
+            sleep(START_RETRY_DELAY).await;
             while purge::requested(&*state).ok().is_none_or(|wake| Some(wake.key_changes) == known) {
-                sleep(START_RETRY).await;
+                sleep(START_RETRY_DELAY).await;
             }
         }
     }
@@ -282,23 +282,25 @@ impl Archiver {
             *writer = None;
         }
         if writer.is_none() {
-            *writer = self.open().await?;
+            *writer = self.open_writer().await?;
         }
         let Some(writer) = writer else { return Ok(()) };
         if writer.series.periods().is_empty() {
             // The log must keep the entries that follow the first snapshot until they are archived.
-            self.0.snapshots.log_hold().keep_after(0);
+            self.0.snapshots.log_hold().keep_entries_after(0);
         }
         if let Some(cluster) = rows::cluster(&*self.0.input.state).map_err(ArchiveWriteError::input)? {
             writer.series.set_lineage(lineage::lineage_of(&cluster, self.0.identity.incarnation));
         }
-        writer.series.set_images(rows::images_head(&*self.0.input.state).map_err(ArchiveWriteError::input)?.images);
+        writer
+            .series
+            .set_image_count(rows::images_head(&*self.0.input.state).map_err(ArchiveWriteError::input)?.images);
         let pending_input = std::mem::take(&mut *self.pending_input());
         for name in &pending_input.damaged {
-            writer.series.recheck(name).await?;
+            writer.series.verify_reported_file(name).await?;
         }
         writer.run(self.0.requests.clock().now().millis(), pending_input.complete_ms).await?;
-        self.set_mark(ArchiveMark { sequence: writer.series.head().sequence, ..self.mark() }).await;
+        self.save_mark(ArchiveMark { sequence: writer.series.head().sequence, ..self.mark() }).await;
         Ok(())
     }
 
@@ -306,7 +308,7 @@ impl Archiver {
         self.0.status.borrow().mark
     }
 
-    async fn set_mark(&self, mark: ArchiveMark) {
+    async fn save_mark(&self, mark: ArchiveMark) {
         if mark != self.mark() {
             mark.write(&self.0.target.directory).await;
             self.0.status.send_modify(|status| status.mark = mark);
@@ -315,30 +317,30 @@ impl Archiver {
 
     async fn record_lost_files(&self) {
         warn!(code = "PLT-2330", "files of the archive were deleted; the archive goes on from what is left");
-        self.set_mark(ArchiveMark { lost_at_ms: self.0.requests.clock().now().millis(), ..self.mark() }).await;
+        self.save_mark(ArchiveMark { lost_at_ms: self.0.requests.clock().now().millis(), ..self.mark() }).await;
     }
 
     /// Opens the archive for writing. Returns `None` until the node has the cluster's first rows and a grant.
-    async fn open(&self) -> Result<Option<ArchiveWriter>, ArchiveWriteError> {
+    async fn open_writer(&self) -> Result<Option<ArchiveWriter>, ArchiveWriteError> {
         let Inner { input, target, identity, peers, policy, .. } = &*self.0;
         // The order matters: if a rotation comes between the two reads, the first run notices it before it writes a head.
         let rotations = rows::cluster_signing_keys(&*input.state).map_err(ArchiveWriteError::input)?;
         let Some(recovery_slot) = rows::recovery_slot(&*input.state).map_err(ArchiveWriteError::input)? else {
             return Ok(None);
         };
-        let place = self.place()?;
+        let location = self.open_location()?;
         let target = SeriesTarget { signer: self.signer_after(&rotations), ..target.clone() };
-        let survey = Survey::of(&place).await?;
+        let survey = SeriesListing::read_from(&location).await?;
         let key = target.signer.public();
         // After a power cut the rows may be behind the archive until the node has applied its log again.
         if survey.catalogs.iter().any(|catalog| catalog.head.former_keys.len() > rotations.len()) {
             return Ok(None);
         }
         // A head that this node signed proves that it accepted the grant in it.
-        let known = survey.catalogs.iter().map(|catalog| &catalog.head.grant).find(|grant| grant.node_key == key);
-        let grant = match known {
+        let known_head = survey.catalogs.iter().map(|catalog| &catalog.head.grant).find(|grant| grant.node_key == key);
+        let grant = match known_head {
             Some(grant) => Some(grant.clone()),
-            None => peers.grant(key, rotations.len()).await,
+            None => peers.obtain_signing_grant(key, rotations.len()).await,
         };
         let is_current = |cluster_key: PublicKey| rotations.last().is_none_or(|last| last.after.0 == cluster_key.0);
         let Some(grant) = grant.filter(|grant| is_current(grant.cluster_key)) else { return Ok(None) };
@@ -359,7 +361,7 @@ impl Archiver {
             former_keys: rotations.iter().map(|row| PublicKey(row.before.0)).collect(),
             erased: Vec::new(),
         };
-        let mut series_folder = Series::open(target, place, head, &survey);
+        let mut series_folder = ArchiveSeries::open(target, location, head, &survey);
         series_folder.adopt_previous_series(&survey).await?;
         Ok(Some(ArchiveWriter::new(input.clone(), series_folder, *policy)))
     }
@@ -380,8 +382,8 @@ impl Archiver {
         };
         let periods = series_folder.map(|series_folder| series_folder.periods().to_vec()).unwrap_or_default();
         match periods.last().filter(|_| state == ArchiveState::Running) {
-            Some(period) => self.0.snapshots.log_hold().keep_after(period.last),
-            None => self.0.snapshots.log_hold().release(),
+            Some(period) => self.0.snapshots.log_hold().keep_entries_after(period.last),
+            None => self.0.snapshots.log_hold().release_all_entries(),
         }
         let bytes = series_folder.map_or(0, |series_folder| series_folder.files().values().sum());
         metrics::record_archive_run(matches!(state, ArchiveState::Paused | ArchiveState::Failing), bytes);
@@ -390,7 +392,7 @@ impl Archiver {
         let key_changes = writer.map_or(0, |writer| writer.key_changes);
         let started_at = Some(started_at);
         let mark = self.mark();
-        let before = self.0.status.send_replace(ArchiveStatus {
+        let previous = self.0.status.send_replace(ArchiveStatus {
             state,
             head,
             periods,
@@ -401,7 +403,7 @@ impl Archiver {
             mark,
         });
         match result {
-            _ if before.state == state => {}
+            _ if previous.state == state => {}
             Ok(()) => info!("the archive is up to date"),
             Err(error) => warn!(error = %plantao_text::error_chain_text(&error), "the archive stands still"),
         }

@@ -5,7 +5,7 @@ use minicbor::{Decode, Encode};
 use plantao_node_rules::base::view::Row;
 
 /// A file is closed at this size, which its last row or entry may exceed. It takes about 20 s over a link of 1 Mbit/s.
-pub(super) const CONTENT_BYTES: usize = 2 << 20;
+pub(super) const FILE_CONTENT_BYTES: usize = 2 << 20;
 
 /// Count and content digest of all rows at the last index of a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]

@@ -2,7 +2,7 @@
 
 use super::error::ReadError;
 use plantao_net::archive::{ErasedKey, ErasureList, PublicKey};
-use plantao_node_clinic::privacy::by_key;
+use plantao_node_clinic::privacy::erasure_times_by_key;
 use plantao_node_rules::{ClusterId, ClusterTime, KeyId};
 use std::collections::BTreeMap;
 
@@ -19,29 +19,34 @@ pub struct ErasureLists {
 
 impl ErasureLists {
     /// Adds a list that is complete up to `until_ms`.
-    pub fn add_verified(&mut self, keys: &[ErasedKey], until_ms: i64) {
-        self.verified.extend(by_key(keys));
+    pub fn add_verified_list(&mut self, keys: &[ErasedKey], until_ms: i64) {
+        self.verified.extend(erasure_times_by_key(keys));
         self.until_ms = self.until_ms.max(until_ms);
     }
 
-    pub(super) fn add_doubted(&mut self, keys: &[ErasedKey]) {
-        self.doubted.extend(by_key(keys));
+    pub(super) fn add_doubted_list(&mut self, keys: &[ErasedKey]) {
+        self.doubted.extend(erasure_times_by_key(keys));
     }
 
     /// Adds an erasure list from a file, and returns whether `cluster_key` has signed it.
     ///
     /// # Errors
     /// The file is not an erasure list of this cluster.
-    pub fn add_file(&mut self, file: &[u8], cluster: ClusterId, cluster_key: &PublicKey) -> Result<bool, ReadError> {
+    pub fn add_list_file(
+        &mut self,
+        file: &[u8],
+        cluster: ClusterId,
+        cluster_key: &PublicKey,
+    ) -> Result<bool, ReadError> {
         let list = ErasureList::parse(file).ok_or(ReadError::NoErasureList)?;
         if list.cluster_id.as_bytes() != cluster.as_bytes() {
             return Err(ReadError::ForeignErasureList);
         }
         let is_verified = list.is_signed_by(cluster_key);
         if is_verified {
-            self.add_verified(&list.keys, list.until_ms)
+            self.add_verified_list(&list.keys, list.until_ms)
         } else {
-            self.add_doubted(&list.keys)
+            self.add_doubted_list(&list.keys)
         }
         Ok(is_verified)
     }

@@ -29,7 +29,7 @@ impl ArchiveWriteError {
 #[derive(Clone, Copy, Debug)]
 pub struct RecoveryKeyLabel {
     pub(super) number: u32,
-    pub(super) made_ms: Option<i64>,
+    pub(super) created_at_ms: Option<i64>,
 }
 
 impl std::fmt::Display for RecoveryKeyLabel {
@@ -37,7 +37,7 @@ impl std::fmt::Display for RecoveryKeyLabel {
         write!(
             f,
             "{}",
-            text!("request-recovery-key-of-archive", number = self.number, made = self.made_ms.map(format_time))
+            text!("request-recovery-key-of-archive", number = self.number, made = self.created_at_ms.map(format_time))
         )
     }
 }

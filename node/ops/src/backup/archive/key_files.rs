@@ -34,12 +34,12 @@ pub(super) struct ArchivedKeys {
 pub(super) struct KeyRestoration {
     pub(super) changes: Changes,
     /// The number of patients and units whose key is neither in a key file nor on an erasure list.
-    pub(super) lost: u64,
+    pub(super) lost_key_count: u64,
 }
 
 impl ArchivedKeys {
     /// Stores the keys of patients and units, and returns the file's other rows.
-    pub(super) fn add(&mut self, file: RowsFile) -> Changes {
+    pub(super) fn add_key_file(&mut self, file: RowsFile) -> Changes {
         let mut others = Changes::new();
         for (row, value) in file.into_rows() {
             match (rows::data_key_owner(&row), codec::decode_row::<WrappedKey>(&value)) {
@@ -54,7 +54,7 @@ impl ArchivedKeys {
 
     /// Stores the cluster's own key rows from `set`, unless they are incomplete or an earlier set has supplied them.
     pub(super) fn add_cluster_keys(&mut self, set: &Changes) {
-        let ends = [rows::recovery_slot_key(), rows::data_key_key(KeyOwner::ContentTag)];
+        let ends = [rows::recovery_slot_key(), rows::data_key_row_key(KeyOwner::ContentTag)];
         let has_public_keys = set.keys().any(|row| row.first() == Some(&prefix::CLUSTER_KEYS));
         if self.cluster_keys.rows().is_empty() && has_public_keys && ends.iter().all(|row| set.contains_key(row)) {
             self.cluster_keys.write(set);
@@ -80,13 +80,13 @@ impl ArchivedKeys {
         view: &dyn View,
         (cluster, root): (ClusterId, &RootKey),
         lists: &ErasureLists,
-        at: ClusterTime,
+        now: ClusterTime,
     ) -> Result<KeyRestoration, ReadError> {
-        let (mut rows, mut lost, held) = (Overlay::new(view), 0, rows::key_rows(view)?);
+        let (mut rows, mut lost_key_count, held) = (Overlay::new(view), 0, rows::key_rows(view)?);
         let is_owned = |row: &[u8]| matches!(rows::data_key_owner(row), Some(KeyOwner::Patient(_) | KeyOwner::Unit(_)));
         let mut epoch = rows::cluster(view)?.map_or(1, |row| row.epoch);
         if self.cluster_keys.rows().is_empty() {
-            rows.write(Changes::from([(rows::data_key_key(KeyOwner::FormerEpoch), None)]));
+            rows.write(Changes::from([(rows::data_key_row_key(KeyOwner::FormerEpoch), None)]));
         } else {
             rows.write(held.iter().filter(|(row, _)| !is_owned(row)).map(|(row, _)| (row.clone(), None)).collect());
             rows.write(
@@ -94,7 +94,7 @@ impl ArchivedKeys {
             );
             epoch = self.epoch()?;
         }
-        rows.write(rotation::adjust_restored_keys(&rows, epoch, at)?);
+        rows.write(rotation::adjust_restored_keys(&rows, epoch, now)?);
         let keyring = keyring_with_root(cluster, root);
         plantao_node_clinic::pipeline::keys::install_keyring(&keyring, &rows)?;
         if keyring.is_sealed() {
@@ -104,14 +104,14 @@ impl ArchivedKeys {
         for (row, value) in held.into_iter().filter(|(row, _)| is_owned(row)) {
             let fault = || ViewFault::Row { prefix: prefix::DATA_KEY };
             let owner = rows::data_key_owner(&row).ok_or_else(fault)?;
-            let own = codec::decode_row::<WrappedKey>(&value).map_err(|_| fault())?;
-            let archived = self.frames.get(&own.key_id).map_or(&[][..], Vec::as_slice);
-            let is_listed = lists.verified.contains_key(&own.key_id);
-            let candidates = || std::iter::once(&own).chain(archived.iter().rev());
+            let current_key = codec::decode_row::<WrappedKey>(&value).map_err(|_| fault())?;
+            let archived = self.frames.get(&current_key.key_id).map_or(&[][..], Vec::as_slice);
+            let is_listed = lists.verified.contains_key(&current_key.key_id);
+            let candidates = || std::iter::once(&current_key).chain(archived.iter().rev());
             let whole = candidates().find(|key| keyring.can_unwrap(owner, key));
             // A backup from before an erasure has the patient's key but not the erasure tokens, so they are derived from the key.
             if let (KeyOwner::Patient(patient), Some(whole)) = (owner, whole)
-                && (is_listed || lists.doubted.contains_key(&own.key_id))
+                && (is_listed || lists.doubted.contains_key(&current_key.key_id))
                 && let Ok(key) = keyring.data_key(owner, whole)
                 && let Some(tokens) = missing_erasure_tokens(&keyring, view, patient, &key)?
             {
@@ -121,20 +121,20 @@ impl ArchivedKeys {
                 Some(key) => key.clone(),
                 None => {
                     // A key that is marked as erased but is on no erasure list is a loss that an earlier restore has accepted.
-                    lost += u64::from(!is_listed && !candidates().any(WrappedKey::is_erased));
-                    own.clone().erased()
+                    lost_key_count += u64::from(!is_listed && !candidates().any(WrappedKey::is_erased));
+                    current_key.clone().erased()
                 }
             };
-            if key != own {
+            if key != current_key {
                 rows.write(Changes::from([(row, Some(codec::encode_row(&key)))]));
             }
         }
-        Ok(KeyRestoration { changes: rows.into_changes(), lost })
+        Ok(KeyRestoration { changes: rows.into_changes(), lost_key_count })
     }
 }
 
 fn keyring_with_root(cluster: ClusterId, root: &RootKey) -> Keyring {
-    let keyring = Keyring::sealed(cluster, Arc::new(SystemEntropy));
-    keyring.add_root(RootKey::from_bytes(&root.to_bytes()));
+    let keyring = Keyring::without_root_key(cluster, Arc::new(SystemEntropy));
+    keyring.add_root_key(RootKey::from_bytes(&root.to_bytes()));
     keyring
 }

@@ -6,7 +6,7 @@
 use plantao_net::archive::{Fork, TimelineId};
 use plantao_node_rules::base::digest;
 use plantao_node_rules::command::Tag;
-use plantao_node_rules::ops::backup::reason_of_restore;
+use plantao_node_rules::ops::backup::restore_reason_tag;
 use plantao_node_rules::recovery::{ClusterRow, RecoveryRow};
 
 /// Returns the forks that led to `incarnation`. The list is empty until the node has applied the last of them.
@@ -22,22 +22,22 @@ fn fork_of(RecoveryRow { recovery, at, .. }: &RecoveryRow) -> Fork {
     let at_ms = at.millis();
     let unique = [&recovery.reason.0[..], &incarnation.to_be_bytes(), &index.to_be_bytes(), &at_ms.to_be_bytes()];
     Fork {
-        timeline: TimelineId::of(&unique.concat()),
+        timeline: TimelineId::derive_from(&unique.concat()),
         incarnation,
         index,
         at_ms,
-        parent_last_index: known_index(recovery.reason),
+        parent_last_index: index_in_restore_tag(recovery.reason),
     }
 }
 
 /// Returns the tag of a restore that read its parent timeline up to log index `known`. `random` makes the new timeline unique.
 pub fn tag_of_restore(known: u64, random: [u8; 8]) -> Tag {
     let bytes = [known.to_be_bytes(), random].concat();
-    reason_of_restore(std::array::from_fn(|at| bytes[at]))
+    restore_reason_tag(std::array::from_fn(|at| bytes[at]))
 }
 
 /// The inverse of [`tag_of_restore`]. Some stored restores share one fixed tag, which holds no index.
-fn known_index(tag: Tag) -> Option<u64> {
+fn index_in_restore_tag(tag: Tag) -> Option<u64> {
     let known = u64::from_be_bytes(std::array::from_fn(|at| tag.0[16 + at]));
     let is_ours = tag == tag_of_restore(known, std::array::from_fn(|at| tag.0[24 + at]));
     (is_ours && tag.0 != digest::of_bytes(b"restored from an archive")).then_some(known)

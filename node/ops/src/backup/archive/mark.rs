@@ -4,7 +4,7 @@ use plantao_node_base::work::blocking;
 use plantao_node_store::storage::fs::{read_bounded, write_durably};
 use std::path::Path;
 
-const FILE: &str = "archive.mark";
+const MARK_FILE: &str = "archive.mark";
 const BYTES_MAX: u64 = 64;
 
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -18,7 +18,7 @@ pub(super) struct ArchiveMark {
 impl ArchiveMark {
     /// A node that has never written a head has no mark.
     pub(super) async fn read(data_dir: &Path) -> Self {
-        let file = data_dir.join(FILE);
+        let file = data_dir.join(MARK_FILE);
         let read = move || {
             let text = String::from_utf8(read_bounded(&file, BYTES_MAX).ok()?).ok()?;
             let (sequence, lost_at_ms) = text.trim().split_once(' ')?;
@@ -29,7 +29,7 @@ impl ArchiveMark {
 
     /// Writes the mark. A failure must not stop the archive, and the next head repeats the write.
     pub(super) async fn write(self, data_dir: &Path) {
-        let file = data_dir.join(FILE);
+        let file = data_dir.join(MARK_FILE);
         let text = format!("{} {}\n", self.sequence, self.lost_at_ms);
         drop(blocking(move || write_durably(&file, text.as_bytes())).await);
     }

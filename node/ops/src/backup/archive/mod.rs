@@ -30,7 +30,7 @@ pub use erasures::ErasureLists;
 pub use error::{ReadError, RecoveryKeyLabel};
 pub use lineage::tag_of_restore;
 pub use peers::ArchivePeers;
-pub use replay::{ReplayResult, replay, scratch_state};
+pub use replay::{ReplayResult, create_scratch_store, replay};
 pub use sender::{ArchiveSender, PeerArchiveService, chunks_of_image, chunks_of_upload};
 pub use settings::ArchiveSettings;
 pub use sources::{ArchiveSecret, ArchiveSources, LossPolicy};

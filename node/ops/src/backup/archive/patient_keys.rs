@@ -16,13 +16,13 @@ use plantao_node_store::storage::state::digest;
 
 const MAGIC: &[u8; 4] = b"PLTK";
 
-pub(super) fn is_destroyable(row: &[u8]) -> bool {
+pub(super) fn holds_destroyable_key(row: &[u8]) -> bool {
     rows::data_key_owner(row).is_some_and(KeyOwner::is_destroyable)
 }
 
 /// If the row holds a destroyable key, replaces its value with a placeholder and returns the original value.
 pub(super) fn extract_key_from_row((key, value): &mut Row) -> Result<Option<Vec<u8>>, codec::DecodeError> {
-    if !is_destroyable(key) {
+    if !holds_destroyable_key(key) {
         return Ok(None);
     }
     let wrapped: WrappedKey = codec::decode_row(value)?;
@@ -30,7 +30,7 @@ pub(super) fn extract_key_from_row((key, value): &mut Row) -> Result<Option<Vec<
     if wrapped.is_erased() {
         return Ok(None);
     }
-    let placeholder = codec::encode_row(&placeholder(wrapped, key, value));
+    let placeholder = codec::encode_row(&key_placeholder(wrapped, key, value));
     Ok(Some(std::mem::replace(value, placeholder)))
 }
 
@@ -38,7 +38,7 @@ pub(super) fn extract_key_from_row((key, value): &mut Row) -> Result<Option<Vec<
 pub(super) fn extract_keys_from_envelope(bytes: &[u8]) -> Result<(Vec<u8>, Vec<Row>), codec::DecodeError> {
     let mut envelope = codec::decode_envelope(bytes)?;
     let mut carried = Vec::new();
-    for command in envelope.command.all_inner_mut() {
+    for command in envelope.command.inner_commands_mut() {
         match command {
             Command::RegisterPatient(RegisterPatient { patient, key, .. }) => {
                 carried.push((KeyOwner::Patient(*patient), key))
@@ -53,22 +53,22 @@ pub(super) fn extract_keys_from_envelope(bytes: &[u8]) -> Result<(Vec<u8>, Vec<R
     }
     let mut taken = Vec::new();
     for (owner, key) in carried.into_iter().filter(|(owner, _)| owner.is_destroyable()) {
-        let row = (rows::data_key_key(owner), codec::encode_row(key));
-        *key = placeholder(key.clone(), &row.0, &row.1);
+        let row = (rows::data_key_row_key(owner), codec::encode_row(key));
+        *key = key_placeholder(key.clone(), &row.0, &row.1);
         taken.push(row);
     }
     Ok((codec::encode_envelope(&envelope), taken))
 }
 
-fn placeholder(wrapped: WrappedKey, key: &[u8], value: &[u8]) -> WrappedKey {
-    WrappedKey { frame: Sealed([MAGIC.as_slice(), &digest::row(key, value)].concat()), ..wrapped }
+fn key_placeholder(wrapped: WrappedKey, key: &[u8], value: &[u8]) -> WrappedKey {
+    WrappedKey { frame: Sealed([MAGIC.as_slice(), &digest::row_digest(key, value)].concat()), ..wrapped }
 }
 
 /// Returns the change to the content digest if this placeholder row became its key again. Returns `None` for any other row.
-pub(super) fn digest_delta(key: &[u8], value: &[u8]) -> Option<[u8; 32]> {
-    let wrapped: WrappedKey = codec::decode_row(value).ok().filter(|_| is_destroyable(key))?;
+pub(super) fn placeholder_digest_delta(key: &[u8], value: &[u8]) -> Option<[u8; 32]> {
+    let wrapped: WrappedKey = codec::decode_row(value).ok().filter(|_| holds_destroyable_key(key))?;
     let mut gain: [u8; 32] = wrapped.frame.0.strip_prefix(MAGIC)?.try_into().ok()?;
-    digest::remove(&mut gain, key, value);
+    digest::remove_row(&mut gain, key, value);
     Some(gain)
 }
 
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn no_key_of_a_patient_stays_in_an_archived_batch() {
+    fn archived_batch_contains_no_patient_key() {
         let register = |n: u8| {
             Command::RegisterPatient(RegisterPatient {
                 patient: PatientId::from_bytes([n; 16]),
@@ -116,7 +116,7 @@ mod tests {
         };
         let parts = vec![
             BatchPart::write(envelope(register(1)), None),
-            BatchPart::write(envelope(register(2).within_import(Some(ImportId::default()))), None),
+            BatchPart::write(envelope(register(2).wrap_if_import_write(Some(ImportId::default()))), None),
             BatchPart::request(envelope(register(3))),
         ];
         let entry = codec::encode_envelope(&envelope(Command::Batch(Batch { grouping: BatchGrouping::Each, parts })));

@@ -43,7 +43,7 @@ impl ArchivePeers {
 
     /// Returns the grant for this node's key after `rotations` key rotations. A node with the root key signs the grant itself.
     /// Any other node gets it from the first unit that answers.
-    pub(super) async fn grant(&self, key: PublicKey, rotations: usize) -> Option<SignedGrant> {
+    pub(super) async fn obtain_signing_grant(&self, key: PublicKey, rotations: usize) -> Option<SignedGrant> {
         if let Some((grant, _)) =
             self.sign_grant(self.own_identity.node, key).filter(|(_, signed_after)| *signed_after as usize == rotations)
         {
@@ -81,7 +81,7 @@ impl ArchivePeers {
     /// Signs a grant for `node_key`. Also returns the number of rotations that led to the signing key.
     pub(super) fn sign_grant(&self, node: u64, node_key: PublicKey) -> Option<(SignedGrant, u32)> {
         let keys = Privacy::new(&self.requests).signing_keys().ok()?;
-        let rotations = Privacy::new(&self.requests).rotations_until(&keys.signer().public()).ok()?;
+        let rotations = Privacy::new(&self.requests).rotation_count_of(&keys.signer().public()).ok()?;
         let grant = ArchiveGrant {
             cluster: self.cluster_name.clone(),
             cluster_id: Id::from_bytes(*self.own_identity.cluster.as_bytes()),

@@ -49,7 +49,7 @@ pub struct ReplayResult {
 ///
 /// # Errors
 /// The directory cannot be used.
-pub fn scratch_state(
+pub fn create_scratch_store(
     directory: &Path,
     cluster: ClusterId,
 ) -> Result<Arc<dyn StateStore>, Box<dyn std::error::Error + Send + Sync>> {
@@ -138,7 +138,7 @@ struct Replay<'a> {
     at_ms: i64,
     /// The change to the content digest if every placeholder seen so far became its key again.
     digest_delta: [u8; 32],
-    /// The part of `digest_delta` that comes from placeholders which an erasure or a rotation has since replaced.
+    /// The part of `placeholder_digest_delta` that comes from placeholders which an erasure or a rotation has since replaced.
     replaced_delta: [u8; 32],
     unreadable: Vec<String>,
     files: u64,
@@ -146,7 +146,7 @@ struct Replay<'a> {
 }
 
 impl Replay<'_> {
-    fn read<T: for<'b> minicbor::Decode<'b, ()>>(
+    fn read_archive_file<T: for<'b> minicbor::Decode<'b, ()>>(
         &mut self,
         file: &ListedArchiveFile<'_>,
     ) -> Result<Option<T>, ReadError> {
@@ -160,7 +160,7 @@ impl Replay<'_> {
     fn install_snapshot(&mut self, catalogs: &[Catalog]) -> Result<(), ReadError> {
         let mut snapshots: Vec<Vec<ListedArchiveFile<'_>>> = Vec::new();
         for catalog in catalogs {
-            let parts: Vec<_> = ListedArchiveFile::all_of(catalog, FileKind::Snapshot)
+            let parts: Vec<_> = ListedArchiveFile::all_in_catalog(catalog, FileKind::Snapshot)
                 .filter(|part| part.name.time_ms <= self.at_ms)
                 .collect();
             snapshots.extend(parts.chunk_by(|a, b| a.name.last == b.name.last).map(<[_]>::to_vec));
@@ -168,7 +168,7 @@ impl Replay<'_> {
         snapshots.sort_by_key(|parts| std::cmp::Reverse(parts[0].name.last));
         for parts in snapshots {
             let last = parts[parts.len() - 1];
-            let Some(end) = self.read::<RowsFile>(&last)?.and_then(|file| file.end) else { continue };
+            let Some(end) = self.read_archive_file::<RowsFile>(&last)?.and_then(|file| file.end) else { continue };
             let meta = StateMeta {
                 applied: Some(EntryId { term: end.term, node: 0, index: last.name.last }),
                 rows: end.totals.rows,
@@ -178,12 +178,14 @@ impl Replay<'_> {
             };
             let store = self.store;
             let mut rows = SnapshotRows { replay: self, parts: parts.into_iter(), failure: None };
-            match (store.install(&meta, &mut rows), rows.failure) {
+            match (store.install_snapshot(&meta, &mut rows), rows.failure) {
                 (_, Some(failure)) => return Err(failure),
                 (Err(state::Error::SnapshotMismatch), None) => continue,
                 (installed, None) => installed?,
             }
-            for gain in rows::key_rows(&store)?.iter().filter_map(|(key, value)| patient_keys::digest_delta(key, value))
+            for gain in rows::key_rows(&store)?
+                .iter()
+                .filter_map(|(key, value)| patient_keys::placeholder_digest_delta(key, value))
             {
                 digest::merge(&mut self.digest_delta, &gain);
             }
@@ -195,12 +197,12 @@ impl Replay<'_> {
     /// Applies the log files. Returns whether the replay reached the requested time or the index `last`.
     fn apply_log(&mut self, catalogs: &[Catalog], last: u64) -> Result<bool, ReadError> {
         let mut files: Vec<ListedArchiveFile<'_>> =
-            catalogs.iter().flat_map(|one| ListedArchiveFile::all_of(one, FileKind::Log)).collect();
+            catalogs.iter().flat_map(|one| ListedArchiveFile::all_in_catalog(one, FileKind::Log)).collect();
         files.sort_by_key(|file| file.name.first);
         for file in files {
             if (file.name.first..=file.name.last).contains(&self.next_index())
-                && let Some(content) = self.read(&file)?
-                && !self.apply_file(file.name.first, &content)?
+                && let Some(content) = self.read_archive_file(&file)?
+                && !self.apply_log_file(file.name.first, &content)?
             {
                 return Ok(true);
             }
@@ -213,10 +215,10 @@ impl Replay<'_> {
     }
 
     /// Applies one log file. Returns whether none of its entries is after the requested time.
-    fn apply_file(&mut self, first: u64, file: &LogFile) -> Result<bool, ReadError> {
+    fn apply_log_file(&mut self, first: u64, file: &LogFile) -> Result<bool, ReadError> {
         let next = self.next_index();
         let new = (first..).zip(&file.entries).filter(|(index, _)| *index >= next);
-        let is_later = |envelope| codec::stamped_at(envelope).is_ok_and(|at| at.millis() > self.at_ms);
+        let is_later = |envelope| codec::envelope_timestamp(envelope).is_ok_and(|at| at.millis() > self.at_ms);
         let wanted: Vec<_> = new.clone().take_while(|(_, entry)| !is_later(&entry.envelope)).collect();
         for group in wanted.chunks(BATCH_ENTRIES_MAX) {
             let mut batch = StateBatch { last_time: self.store.meta().last_time, ..StateBatch::default() };
@@ -235,10 +237,10 @@ impl Replay<'_> {
                     .write(plantao_node_rules::apply(&overlay, LogId { term: entry.term, index }, &envelope)?.changes);
             }
             batch.changes = overlay.into_changes();
-            for (key, value) in batch.changes.iter().filter(|(key, _)| patient_keys::is_destroyable(key)) {
+            for (key, value) in batch.changes.iter().filter(|(key, _)| patient_keys::holds_destroyable_key(key)) {
                 for (sum, value) in [(&mut self.replaced_delta, &self.store.get(key)?), (&mut self.digest_delta, value)]
                 {
-                    let gain = value.as_ref().and_then(|value| patient_keys::digest_delta(key, value));
+                    let gain = value.as_ref().and_then(|value| patient_keys::placeholder_digest_delta(key, value));
                     digest::merge(sum, &gain.unwrap_or(digest::EMPTY));
                 }
             }
@@ -268,14 +270,14 @@ impl Replay<'_> {
         let keys = sources.archived_keys(if is_ancestor { catalogs } else { &[] })?;
         let erased = &sources.erasures().verified;
         let at = ClusterTime::saturating_from_millis(meta.last_time);
-        let found = keys.restore_keys(&self.store, (sources.cluster(), sources.root()), sources.erasures(), at)?;
-        if found.lost > 0 {
+        let found = keys.restore_keys(&self.store, (sources.cluster(), sources.root_key()), sources.erasures(), at)?;
+        if found.lost_key_count > 0 {
             sources.record_loss(keys.unreadable);
-            sources.record_loss([text!("request-keys-of-patients", lost = found.lost)]);
+            sources.record_loss([text!("request-keys-of-patients", lost = found.lost_key_count)]);
         }
         let mut rows = Overlay::new(self.store);
         rows.write(found.changes);
-        let (changes, erased) = privacy::erase_listed(&rows, erased)?;
+        let (changes, erased) = privacy::erase_listed_patients(&rows, erased)?;
         rows.write(changes);
         let applied = EntryId { index: self.next_index(), ..meta.applied.unwrap_or_default() };
         self.store.apply(StateBatch {
@@ -284,7 +286,7 @@ impl Replay<'_> {
             last_time: meta.last_time,
             ..StateBatch::default()
         })?;
-        Ok((erased, found.lost))
+        Ok((erased, found.lost_key_count))
     }
 }
 
@@ -298,7 +300,7 @@ struct SnapshotRows<'a, 'b, 'c> {
 impl RowSource for SnapshotRows<'_, '_, '_> {
     fn next_rows(&mut self) -> Result<Vec<Row>, state::Error> {
         let Some(part) = self.parts.next() else { return Ok(Vec::new()) };
-        let file = self.replay.read(&part).unwrap_or_else(|failure| {
+        let file = self.replay.read_archive_file(&part).unwrap_or_else(|failure| {
             self.failure = Some(failure);
             None
         });

@@ -9,7 +9,7 @@
 //! A large import causes a snapshot, to spare a restore its replay. So does an erasure, at most once a week, so that
 //! the patient's rows expire with the older snapshot.
 
-use plantao_net::archive::{DAY_MS, FileKind, FileName, KEPT_DAYS_MIN, periods};
+use plantao_net::archive::{DAY_MS, FileKind, FileName, KEPT_DAYS_MIN, restorable_periods};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A restore replays this many bytes of log entries within seconds.
@@ -32,7 +32,7 @@ pub(super) struct RetentionPolicy {
 
 /// Returns the time from which history is kept. Only days on which something was archived count, so a clock that jumps ahead by a
 /// year costs one day.
-pub(super) fn cutoff_ms(files: &FileSizes, days: u32, now_ms: i64) -> i64 {
+pub(super) fn retention_cutoff_ms(files: &FileSizes, days: u32, now_ms: i64) -> i64 {
     let active: BTreeSet<i64> = files.keys().map(|name| name.time_ms.div_euclid(DAY_MS)).collect();
     let by_activity = active.iter().rev().nth(days as usize).map_or(i64::MIN, |day| day * DAY_MS);
     by_activity.min(now_ms - i64::from(days) * DAY_MS)
@@ -66,20 +66,20 @@ pub(super) fn is_snapshot_worthwhile(files: &FileSizes, fresh_bytes: u64) -> boo
 pub(super) fn files_to_keep(files: &FileSizes, policy: RetentionPolicy, now_ms: i64) -> FileSizes {
     let is_too_large = |kept: &FileSizes| kept.values().sum::<u64>() > policy.bytes_max;
     let mut kept = files.clone();
-    expire(&mut kept, cutoff_ms(files, policy.days, now_ms));
+    drop_expired_files(&mut kept, retention_cutoff_ms(files, policy.days, now_ms));
     for index in intermediate_snapshots(&kept) {
         if is_too_large(&kept) {
             kept.retain(|name, _| (name.kind, name.last) != (FileKind::Snapshot, index));
         }
     }
     if is_too_large(&kept) {
-        expire(&mut kept, cutoff_ms(files, KEPT_DAYS_MIN, now_ms));
+        drop_expired_files(&mut kept, retention_cutoff_ms(files, KEPT_DAYS_MIN, now_ms));
     }
     kept
 }
 
 /// Removes the files before the base, which is the newest snapshot that is older than the cutoff.
-fn expire(files: &mut FileSizes, cutoff_ms: i64) {
+fn drop_expired_files(files: &mut FileSizes, cutoff_ms: i64) {
     let base = files.keys().rfind(|name| name.kind == FileKind::Snapshot && name.time_ms <= cutoff_ms);
     let Some(base) = base.map(|name| name.last) else { return };
     files.retain(|name, _| match name.kind {
@@ -95,7 +95,7 @@ fn intermediate_snapshots(files: &FileSizes) -> Vec<u64> {
     let mut all: BTreeSet<u64> =
         files.keys().filter(|name| name.kind == FileKind::Snapshot).map(|name| name.last).collect();
     all.pop_last();
-    let periods = periods(files.keys(), i64::MIN);
+    let periods = restorable_periods(files.keys(), i64::MIN);
     all.into_iter().skip(2).filter(|index| periods.iter().all(|period| period.first != *index)).collect()
 }
 
@@ -105,25 +105,25 @@ mod tests {
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
 
-    fn add(files: &mut FileSizes, kind: FileKind, day: u64) {
+    fn add_file(files: &mut FileSizes, kind: FileKind, day: u64) {
         let (first, bytes) = if kind == FileKind::Snapshot { (0, 100) } else { (day, 1) };
         files.insert(FileName { kind, first, last: day, time_ms: day as i64 * DAY_MS, part: 0 }, bytes);
     }
 
     /// The naive model: a day can be rebuilt from its snapshot, or from its entry and the day before.
-    fn rebuilds(files: &FileSizes, day: u64) -> bool {
+    fn can_rebuild_day(files: &FileSizes, day: u64) -> bool {
         let has = |kind| files.keys().any(|name| (name.kind, name.last) == (kind, day));
-        has(FileKind::Snapshot) || has(FileKind::Log) && rebuilds(files, day - 1)
+        has(FileKind::Snapshot) || has(FileKind::Log) && can_rebuild_day(files, day - 1)
     }
 
     #[test]
-    fn a_snapshot_comes_every_four_weeks_and_within_a_week_of_an_erasure() {
+    fn snapshot_is_due_every_four_weeks_and_within_a_week_of_an_erasure() {
         let days_with = |erasures: &[u64]| {
             let mut files = FileSizes::new();
             for day in 1..=60 {
                 let purged_ms = erasures.iter().rfind(|erased| **erased <= day).map(|day| *day as i64 * DAY_MS);
                 if is_snapshot_due(&files, day as i64 * DAY_MS, purged_ms) {
-                    add(&mut files, FileKind::Snapshot, day);
+                    add_file(&mut files, FileKind::Snapshot, day);
                 }
             }
             Vec::from_iter(files.keys().map(|name| name.last))
@@ -153,7 +153,7 @@ mod tests {
         #![proptest_config(ProptestConfig { cases: 40, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn thirty_days_are_kept_under_any_size_limit_and_the_rest_is_bounded(
+        fn retention_keeps_thirty_days_under_any_size_limit(
             bytes_max in 0..900_u64,
             days in 30..45_u32,
             period in prop::sample::select(vec![7, u64::from(SNAPSHOT_EVERY_DAYS)]),
@@ -163,13 +163,13 @@ mod tests {
             for today in 1..150 {
                 let is_new_period = today == 1 || gaps.contains(&today);
                 if !is_new_period {
-                    add(&mut files, FileKind::Log, today);
+                    add_file(&mut files, FileKind::Log, today);
                 }
                 if is_new_period || today % period == 0 {
-                    add(&mut files, FileKind::Snapshot, today);
+                    add_file(&mut files, FileKind::Snapshot, today);
                 }
                 files = files_to_keep(&files, RetentionPolicy { days, bytes_max }, today as i64 * DAY_MS);
-                prop_assert!((today.saturating_sub(30).max(1)..=today).all(|day| rebuilds(&files, day)), "day {today}");
+                prop_assert!((today.saturating_sub(30).max(1)..=today).all(|day| can_rebuild_day(&files, day)), "day {today}");
                 prop_assert!(files.keys().all(|name| name.last + 2 * u64::from(days) + period >= today), "day {today}");
                 prop_assert!(files.values().sum::<u64>() <= bytes_max || intermediate_snapshots(&files).is_empty());
             }
@@ -180,7 +180,7 @@ mod tests {
     fn a_clock_jump_of_ten_years_removes_no_recent_history() {
         let mut files = FileSizes::new();
         for day in (1..=29).chain([3650]) {
-            add(&mut files, FileKind::Snapshot, day);
+            add_file(&mut files, FileKind::Snapshot, day);
         }
         assert_eq!(files_to_keep(&files, RetentionPolicy { days: 30, bytes_max: u64::MAX }, 3650 * DAY_MS), files);
     }

@@ -39,7 +39,7 @@ impl ArchiveSender {
     }
 
     /// Streams a file in pieces, at the rate that `links.bulk` allows towards node `to`, or backup copies if `to` is `None`.
-    pub fn send(&self, path: String, to: Option<u64>) -> BoxStream<'static, Result<Bytes, Status>> {
+    pub fn stream_file(&self, path: String, to: Option<u64>) -> BoxStream<'static, Result<Bytes, Status>> {
         let (sender, bandwidth) = (self.clone(), self.images.peers().bandwidth().clone());
         let pieces = async move {
             let file = sender.read(&path).await.map_err(|error| Status::unavailable(error.to_string()))?;
@@ -69,7 +69,7 @@ impl ArchiveSender {
         let peers = self.images.peers();
         let members = self.images.requests().consensus().status().members;
         for node in members.into_iter().map(|member| NodeId(member.id)).collect::<Vec<_>>() {
-            if node != peers.us()
+            if node != peers.local_node()
                 && peers.is_reachable(node)
                 && let Ok(chunk) = peers.get_in_background(node, id).await
             {
@@ -92,7 +92,7 @@ impl ArchiveSource for ArchiveSender {
         // Only paths within the series are served, because the key slots are in the same directory.
         let within = path.strip_prefix(&self.archiver.series_folder()).and_then(|rest| rest.strip_prefix('/'));
         let Some(within) = within.filter(|within| !within.contains("..")) else { return Ok(None) };
-        let file = self.archiver.place()?.read(path).await?;
+        let file = self.archiver.open_location()?.read(path).await?;
         if let Some(name) = FileName::parse(within)
             && file.as_ref().is_none_or(|file| name.path(&sha256(file)) != within)
         {
@@ -139,7 +139,8 @@ impl ArchiveService for PeerArchiveService {
         &self,
         request: Request<wire::GetGrantRequest>,
     ) -> Result<Response<wire::GetGrantResponse>, Status> {
-        let node = self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let node =
+            self.authorizer.authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
         let key = request
             .get_ref()
             .node_key
@@ -157,7 +158,7 @@ impl ArchiveService for PeerArchiveService {
         &self,
         request: Request<wire::GetHeadRequest>,
     ) -> Result<Response<wire::GetHeadResponse>, Status> {
-        self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        self.authorizer.authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
         self.sender.archiver().flush(FLUSH_TIME_MAX).await;
         let head =
             self.sender.archiver().status().head.ok_or_else(|| Status::unavailable("this node has no archive"))?;
@@ -170,8 +171,9 @@ impl ArchiveService for PeerArchiveService {
         &self,
         request: Request<wire::ReadFileRequest>,
     ) -> Result<Response<Self::ReadFileStream>, Status> {
-        let node = self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
-        let pieces = self.sender.send(request.into_inner().path, Some(node));
+        let node =
+            self.authorizer.authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let pieces = self.sender.stream_file(request.into_inner().path, Some(node));
         Ok(Response::new(pieces.map_ok(|piece| wire::ReadFileResponse { piece }).boxed()))
     }
 }

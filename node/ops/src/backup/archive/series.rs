@@ -11,7 +11,7 @@ use super::retention::{self, FileSizes, RetentionPolicy};
 use minicbor::Encode;
 use plantao_net::archive::{
     ArchiveLocation, ArchiveSource as _, Catalog, Digest, ErasedKey, FileKind, FileName, Fork, Head, KEPT_DAYS_MIN,
-    RestorablePeriod, Signer, Survey, sha256,
+    RestorablePeriod, SeriesListing, Signer, sha256,
 };
 use plantao_node_base::entropy::SharedEntropy;
 use plantao_node_base::work::blocking;
@@ -37,15 +37,15 @@ pub(super) struct SeriesTarget {
 }
 
 /// A file that is on the disk and not yet part of the series.
-pub(super) struct UnlistedFile {
+pub(super) struct StagedFile {
     name: FileName,
     digest: Digest,
     bytes: u64,
 }
 
-pub(super) struct Series {
+pub(super) struct ArchiveSeries {
     target: SeriesTarget,
-    place: ArchiveLocation,
+    location: ArchiveLocation,
     head: Head,
     /// The files that the next head will list.
     digests: BTreeMap<FileName, Digest>,
@@ -59,9 +59,14 @@ pub(super) struct Series {
     dropped: Vec<String>,
 }
 
-impl Series {
+impl ArchiveSeries {
     /// Opens the series of `head`, and continues from the files that `survey` found.
-    pub(super) fn open(target: SeriesTarget, place: ArchiveLocation, mut head: Head, survey: &Survey) -> Self {
+    pub(super) fn open(
+        target: SeriesTarget,
+        location: ArchiveLocation,
+        mut head: Head,
+        survey: &SeriesListing,
+    ) -> Self {
         let folder = format!("{}/", head.series());
         let ours = || survey.entries.keys().filter_map(|path| Some((path, path.strip_prefix(&folder)?)));
         // Damaged heads count too, because the next head must sort last.
@@ -90,7 +95,7 @@ impl Series {
             periods: Vec::new(),
             dropped: Vec::new(),
             target,
-            place,
+            location,
             digests,
             sizes,
         };
@@ -108,7 +113,7 @@ impl Series {
 
     /// Takes over the snapshots and entries that this node archived before a key rotation. Once this series has a head, the
     /// former series is deleted, with its recovery slot and keys.
-    pub(super) async fn adopt_previous_series(&mut self, survey: &Survey) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn adopt_previous_series(&mut self, survey: &SeriesListing) -> Result<(), ArchiveWriteError> {
         let folder = format!("{}/", self.head.series());
         let rotations = self.head.former_keys.len();
         if rotations == 0 {
@@ -124,13 +129,13 @@ impl Series {
             let path = format!("{}/{}", former.head.series(), name.path(digest));
             let Some(entry) = survey.entries.get(&path) else { continue };
             links.push([path, self.path(name, digest)].map(|path| self.target.directory.join(path)));
-            files.push(UnlistedFile { name: *name, digest: *digest, bytes: entry.bytes });
+            files.push(StagedFile { name: *name, digest: *digest, bytes: entry.bytes });
         }
-        blocking(move || link_all(&links))
+        blocking(move || hard_link_or_copy_all(&links))
             .await
             .map_err(ArchiveWriteError::input)?
             .map_err(ArchiveWriteError::Input)?;
-        self.add(files);
+        self.add_files(files);
         Ok(())
     }
 
@@ -146,13 +151,13 @@ impl Series {
     }
 
     /// Sets the image count for the next head.
-    pub(super) fn set_images(&mut self, images: u64) {
+    pub(super) fn set_image_count(&mut self, images: u64) {
         self.is_changed |= self.head.images != images;
         self.head.images = images;
     }
 
     /// Sets the erasure list for the next head.
-    pub(super) fn set_erased(&mut self, erased: Vec<ErasedKey>) {
+    pub(super) fn set_erasure_list(&mut self, erased: Vec<ErasedKey>) {
         (self.head.erased, self.is_changed) = (erased, true);
     }
 
@@ -173,11 +178,11 @@ impl Series {
     }
 
     /// Encrypts and writes a file.
-    pub(super) async fn write(
+    pub(super) async fn write_encrypted_file(
         &self,
         name: FileName,
         content: impl Encode<()> + Send + 'static,
-    ) -> Result<UnlistedFile, ArchiveWriteError> {
+    ) -> Result<StagedFile, ArchiveWriteError> {
         let cluster = ClusterId::from_bytes(*self.head.grant.cluster_id.as_bytes());
         let recipient = self.head.grant.recipient;
         let entropy = self.target.entropy.clone();
@@ -191,13 +196,13 @@ impl Series {
         if !self.has_space(bytes).await {
             return Err(ArchiveWriteError::NoSpace);
         }
-        self.place.write(&self.path(&name, &digest), file.into()).await?;
-        Ok(UnlistedFile { name, digest, bytes })
+        self.location.write(&self.path(&name, &digest), file.into()).await?;
+        Ok(StagedFile { name, digest, bytes })
     }
 
     /// Adds a group of files that are only useful together.
-    pub(super) fn add(&mut self, files: impl IntoIterator<Item = UnlistedFile>) {
-        for UnlistedFile { name, digest, bytes } in files {
+    pub(super) fn add_files(&mut self, files: impl IntoIterator<Item = StagedFile>) {
+        for StagedFile { name, digest, bytes } in files {
             self.digests.insert(name, digest);
             self.sizes.insert(name, bytes);
             self.is_changed = true;
@@ -205,15 +210,15 @@ impl Series {
     }
 
     /// Deletes written files that will not be added to the series.
-    pub(super) async fn discard(&self, files: Vec<UnlistedFile>) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn discard_files(&self, files: Vec<StagedFile>) -> Result<(), ArchiveWriteError> {
         for file in files {
-            self.place.remove(&self.path(&file.name, &file.digest)).await?;
+            self.location.remove(&self.path(&file.name, &file.digest)).await?;
         }
         Ok(())
     }
 
-    /// Takes files off the lists. They stay on the disk until [`Self::delete_old_unlisted`] deletes them as old.
-    pub(super) fn unlist(&mut self, is_unlisted: impl Fn(&FileName) -> bool) {
+    /// Takes files off the lists. They stay on the disk until [`Self::delete_old_unlisted_files`] deletes them as old.
+    pub(super) fn unlist_files(&mut self, is_unlisted: impl Fn(&FileName) -> bool) {
         self.digests.retain(|name, _| !is_unlisted(name));
         self.sizes.retain(|name, _| !is_unlisted(name));
         self.is_changed = true;
@@ -232,9 +237,9 @@ impl Series {
     }
 
     /// Verifies a file that was reported as damaged. A report alone removes nothing, because remote callers can request any path.
-    pub(super) async fn recheck(&mut self, name: &FileName) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn verify_reported_file(&mut self, name: &FileName) -> Result<(), ArchiveWriteError> {
         if let Some(digest) = self.digests.get(name)
-            && self.place.read_verified(&self.path(name, digest), digest).await?.is_none()
+            && self.location.read_verified(&self.path(name, digest), digest).await?.is_none()
         {
             self.unlist_damaged(name);
         }
@@ -249,51 +254,54 @@ impl Series {
                 index = damaged.last,
                 "a file of the archive is missing or damaged"
             );
-            self.unlist(|name| name.kind == damaged.kind && (name.kind == FileKind::Keys || name.last == damaged.last));
+            self.unlist_files(|name| {
+                name.kind == damaged.kind && (name.kind == FileKind::Keys || name.last == damaged.last)
+            });
         }
     }
 
     /// Drops the files that the policy does not keep.
-    pub(super) fn prune(&mut self, policy: RetentionPolicy, now_ms: i64) {
+    pub(super) fn apply_retention(&mut self, policy: RetentionPolicy, now_ms: i64) {
         let kept = retention::files_to_keep(&self.sizes, policy, now_ms);
         let dropped = self.digests.iter().filter(|(name, _)| !kept.contains_key(name));
         let dropped: Vec<String> = dropped.map(|(name, digest)| self.path(name, digest)).collect();
         if !dropped.is_empty() {
             self.dropped.extend(dropped);
-            self.unlist(|name| !kept.contains_key(name));
+            self.unlist_files(|name| !kept.contains_key(name));
         }
     }
 
     /// Deletes unlisted files, mostly replaced key files, once they have been out of use for 30 days.
-    pub(super) async fn delete_old_unlisted(&self, now_ms: i64) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn delete_old_unlisted_files(&self, now_ms: i64) -> Result<(), ArchiveWriteError> {
         // A set of keys is in use until the next snapshot.
-        let cutoff_ms = retention::cutoff_ms(&self.sizes, KEPT_DAYS_MIN + retention::SNAPSHOT_EVERY_DAYS, now_ms);
+        let cutoff_ms =
+            retention::retention_cutoff_ms(&self.sizes, KEPT_DAYS_MIN + retention::SNAPSHOT_EVERY_DAYS, now_ms);
         let folder = self.head.series();
-        for path in self.place.list(&folder).await?.into_keys() {
+        for path in self.location.list(&folder).await?.into_keys() {
             let Some(name) = path.get(folder.len() + 1..).and_then(FileName::parse) else { continue };
             if name.time_ms < cutoff_ms && !self.sizes.contains_key(&name) {
-                self.place.remove(&path).await?;
+                self.location.remove(&path).await?;
             }
         }
         Ok(())
     }
 
     /// Deletes the key files up to `until_ms` that the last head does not list.
-    pub(super) async fn remove_unlisted_keys(&self, until_ms: i64) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn delete_unlisted_key_files(&self, until_ms: i64) -> Result<(), ArchiveWriteError> {
         let folder = self.head.series();
         let keys = self.digests.iter().filter(|(name, _)| name.kind == FileKind::Keys);
         let listed: BTreeSet<String> = keys.map(|(name, digest)| self.path(name, digest)).collect();
-        for path in self.place.list(&format!("{folder}/{}", FileKind::Keys.folder())).await?.into_keys() {
+        for path in self.location.list(&format!("{folder}/{}", FileKind::Keys.folder())).await?.into_keys() {
             let name = path.get(folder.len() + 1..).and_then(FileName::parse);
             if name.is_none_or(|name| name.time_ms <= until_ms) && !listed.contains(&path) {
-                self.place.remove(&path).await?;
+                self.location.remove(&path).await?;
             }
         }
         Ok(())
     }
 
     /// Writes a head if files changed, or if `until_ms` says that the series is complete up to a later time.
-    pub(super) async fn publish(&mut self, until_ms: Option<i64>) -> Result<(), ArchiveWriteError> {
+    pub(super) async fn publish_head(&mut self, until_ms: Option<i64>) -> Result<(), ArchiveWriteError> {
         if self.digests.is_empty() || !self.is_changed && until_ms <= Some(self.head.until_ms) {
             return Ok(());
         }
@@ -307,18 +315,18 @@ impl Series {
         let mut paths = BTreeSet::new();
         for (path, bytes) in catalog.index_files() {
             if self.indexes.back().is_none_or(|last| !last.contains(&path)) {
-                self.place.write(&path, bytes).await?;
+                self.location.write(&path, bytes).await?;
             }
             paths.insert(path);
         }
         self.indexes.push_back(paths);
-        (self.periods, self.head, self.is_changed) = (catalog.periods(), catalog.head, false);
+        (self.periods, self.head, self.is_changed) = (catalog.restorable_periods(), catalog.head, false);
         while self.indexes.len() > HEADS_KEPT {
             let oldest = self.indexes.pop_front().unwrap_or_default().into_iter();
             self.dropped.extend(oldest.filter(|path| self.indexes.iter().all(|kept| !kept.contains(path))));
         }
         for path in std::mem::take(&mut self.dropped) {
-            self.place.remove(&path).await?;
+            self.location.remove(&path).await?;
         }
         Ok(())
     }
@@ -329,7 +337,7 @@ impl Series {
 }
 
 /// Gives each file a second, durable name. A file system without hard links gets copies.
-fn link_all(links: &[[PathBuf; 2]]) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+fn hard_link_or_copy_all(links: &[[PathBuf; 2]]) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
     let folders: BTreeSet<_> = links.iter().filter_map(|[_, new]| new.parent()).collect();
     folders.iter().try_for_each(|folder| create_dir_durably(folder))?;
     for [old, new] in links {

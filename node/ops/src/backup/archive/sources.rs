@@ -10,12 +10,12 @@ use minicbor::Decode;
 use minicbor::bytes::ByteVec;
 use plantao_net::archive;
 use plantao_net::archive::{
-    ArchiveLocation, ArchiveSource as _, Catalog, FileKind, FileName, Head, RestorablePeriod, Survey, Timeline,
+    ArchiveLocation, ArchiveSource as _, Catalog, FileKind, FileName, Head, RestorablePeriod, SeriesListing, Timeline,
     TimelineChoiceError, Timelines, chunk_path, parse_chunk_path, sha256,
 };
 use plantao_node_rules::{Changes, ChunkId, ClusterId, CopyId};
 use plantao_node_store::crypto::archive_cipher::ArchiveKeys;
-use plantao_node_store::crypto::{RecoveryKey, RootKey, Slot, chunk_id};
+use plantao_node_store::crypto::{KeySlot, RecoveryKey, RootKey, chunk_id};
 use plantao_text::Text;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -42,18 +42,18 @@ pub enum LossPolicy {
 /// All readable archives of one cluster.
 pub struct ArchiveSources {
     runtime: Handle,
-    places: Vec<ArchiveLocation>,
+    locations: Vec<ArchiveLocation>,
     timelines: Timelines,
     /// The timeline to restore.
     chosen: Timeline,
-    root: RootKey,
+    root_key: RootKey,
     keys: ArchiveKeys,
     erasures: ErasureLists,
     /// The end time of the series that need the recovery key of a later rotation.
     rotated_until_ms: Option<i64>,
     newest_recovery_key: RecoveryKeyLabel,
     loss: LossPolicy,
-    damage: Mutex<DamageReport>,
+    damage_report: Mutex<DamageReport>,
 }
 
 #[derive(Default)]
@@ -84,25 +84,27 @@ impl ArchiveSources {
         loss: LossPolicy,
         wanted: Option<&str>,
     ) -> Result<Self, ReadError> {
-        let places = names.iter().map(|name| ArchiveLocation::open(name)).collect::<Result<Vec<_>, _>>()?;
+        let locations = names.iter().map(|name| ArchiveLocation::open(name)).collect::<Result<Vec<_>, _>>()?;
         let (mut found, mut damaged_heads) = (Vec::new(), Vec::new());
         let mut recovery_keys = BTreeMap::new();
-        for place in &places {
+        for place in &locations {
             recovery_keys.extend(runtime.block_on(place.label())?.recovery_keys);
-            let survey = runtime.block_on(Survey::of(place))?;
+            let survey = runtime.block_on(SeriesListing::read_from(place))?;
             found.extend(survey.catalogs.into_iter().map(|catalog| (place, catalog)));
             damaged_heads.extend(survey.damaged_heads.into_iter().map(|path| format!("{place}/{path}")));
         }
         found.sort_by_key(|(_, catalog)| std::cmp::Reverse((catalog.head.incarnation, catalog.head.until_ms)));
         let newest_head = match found.first() {
             Some((_, newest_head)) => &newest_head.head,
-            None if damaged_heads.is_empty() && places.len() == 1 => return Err(places[0].no_archive_error().into()),
+            None if damaged_heads.is_empty() && locations.len() == 1 => {
+                return Err(locations[0].no_archive_error().into());
+            }
             None if damaged_heads.is_empty() => return Err(archive::Error::Empty { location: names.join(", ") }.into()),
             None => return Err(ReadError::NoSnapshot(damaged_heads)),
         };
         let newest_recovery_key = RecoveryKeyLabel {
             number: newest_head.recovery_key_number(),
-            made_ms: recovery_keys.get(&newest_head.recovery_key_number()).copied(),
+            created_at_ms: recovery_keys.get(&newest_head.recovery_key_number()).copied(),
         };
         let root = match secret {
             ArchiveSecret::Root(root) => *root,
@@ -119,28 +121,31 @@ impl ArchiveSources {
         let SeriesByTrust { trusted, erasures, rotated_until_ms } = SeriesByTrust::new(found, keys.signer().public())?;
         let timelines = Timelines::from_catalogs(trusted);
         let chosen = timelines.choose(wanted).cloned().map_err(|why| match why {
-            TimelineChoiceError::Forked => ReadError::Forked(timelines.branches().into_iter().cloned().collect()),
+            TimelineChoiceError::Forked => {
+                ReadError::Forked(timelines.restorable_branches().into_iter().cloned().collect())
+            }
             TimelineChoiceError::NoSuchId => ReadError::NoSuchTimeline(timelines.all().to_vec()),
         })?;
         let damage = Mutex::new(DamageReport::new(&chosen.catalogs, damaged_heads));
         let mut sources = Self {
             runtime,
-            places,
+            locations,
             timelines,
             chosen,
-            root,
+            root_key: root,
             keys,
             erasures,
             rotated_until_ms,
             newest_recovery_key,
             loss,
-            damage,
+            damage_report: damage,
         };
         if !sources.newest_head().former_keys.is_empty() {
             // Files from before a rotation need secrets that only the key files have.
             let archived = sources.archived_keys(&[])?;
-            let keys =
-                archived.keyring(sources.cluster(), &sources.root)?.and_then(|ring| ring.all_archive_keys().ok());
+            let keys = archived
+                .keyring(sources.cluster(), &sources.root_key)?
+                .and_then(|ring| ring.archive_keys_of_all_epochs().ok());
             sources.keys = keys.ok_or(ReadError::NoKeys(archived.unreadable))?;
         }
         Ok(sources)
@@ -172,8 +177,8 @@ impl ArchiveSources {
     /// A location cannot be read.
     pub fn outboxes(&self) -> Result<Vec<(String, usize)>, ReadError> {
         let mut outboxes = Vec::new();
-        for place in &self.places {
-            let count = self.runtime.block_on(place.waiting_requests())?;
+        for place in &self.locations {
+            let count = self.runtime.block_on(place.count_outbox_requests())?;
             outboxes.extend((count > 0).then(|| (place.to_string(), count)));
         }
         Ok(outboxes)
@@ -191,7 +196,7 @@ impl ArchiveSources {
 
     /// Returns the timelines with entries that the restore leaves out.
     pub fn other_timelines(&self) -> Vec<&Timeline> {
-        self.timelines.others(&self.chosen)
+        self.timelines.not_continued_by(&self.chosen)
     }
 
     /// See [`Timelines::ancestors_end_ms`].
@@ -209,8 +214,8 @@ impl ArchiveSources {
     }
 
     /// Returns the cluster's root key.
-    pub fn root(&self) -> &RootKey {
-        &self.root
+    pub fn root_key(&self) -> &RootKey {
+        &self.root_key
     }
 
     /// Returns the timeline to restore and then its ancestors, each with the periods that it supplies.
@@ -220,21 +225,21 @@ impl ArchiveSources {
 
     /// Returns the files that were found damaged in some location, even if another location had them intact.
     pub fn damaged_files(&self) -> Vec<String> {
-        self.damage().damaged_files.iter().cloned().collect()
+        self.damage_report().damaged_files.iter().cloned().collect()
     }
 
     /// Returns the warnings that reads have raised so far about the locations that are buckets.
     pub fn bucket_warnings(&self) -> Vec<archive::BucketWarning> {
-        self.places.iter().flat_map(ArchiveLocation::read_warnings).collect()
+        self.locations.iter().flat_map(ArchiveLocation::read_warnings).collect()
     }
 
     /// Returns the id and name of each location that is a backup copy, and not a node's own archive.
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn copies(&self) -> Result<Vec<(CopyId, String)>, ReadError> {
+    pub fn backup_copies(&self) -> Result<Vec<(CopyId, String)>, ReadError> {
         let mut copies = Vec::new();
-        for place in &self.places {
+        for place in &self.locations {
             let id = self.runtime.block_on(place.copy_id())?;
             copies.extend(id.map(|id| (CopyId::from_bytes(*id.as_bytes()), place.to_string())));
         }
@@ -247,9 +252,9 @@ impl ArchiveSources {
     /// A location cannot be read.
     pub fn oldest_keys_ms(&self) -> Result<Vec<(CopyId, i64)>, ReadError> {
         let mut oldest = Vec::new();
-        for place in &self.places {
+        for place in &self.locations {
             let id = self.runtime.block_on(place.copy_id())?.map(|id| CopyId::from_bytes(*id.as_bytes()));
-            oldest.extend(id.zip(self.runtime.block_on(place.keys_from_ms())?));
+            oldest.extend(id.zip(self.runtime.block_on(place.oldest_key_file_ms())?));
         }
         Ok(oldest)
     }
@@ -260,9 +265,9 @@ impl ArchiveSources {
     /// A location cannot be read.
     pub fn last_updates_ms(&self) -> Result<Vec<(CopyId, i64)>, ReadError> {
         let mut updates = Vec::new();
-        for place in &self.places {
+        for place in &self.locations {
             let id = self.runtime.block_on(place.copy_id())?.map(|id| CopyId::from_bytes(*id.as_bytes()));
-            let catalogs = self.runtime.block_on(Survey::of(place))?.catalogs;
+            let catalogs = self.runtime.block_on(SeriesListing::read_from(place))?.catalogs;
             updates.extend(id.zip(catalogs.last().map(|newest_head| newest_head.head.until_ms)));
         }
         Ok(updates)
@@ -270,7 +275,9 @@ impl ArchiveSources {
 
     /// Records items that the restore needs and that no copy has.
     pub fn record_loss(&self, lost: impl IntoIterator<Item = impl Display>) {
-        self.damage().lost.extend(lost.into_iter().map(|item| Text::of(&item)).map(|item| (item.english(), item)));
+        self.damage_report()
+            .lost
+            .extend(lost.into_iter().map(|item| Text::of(&item)).map(|item| (item.english(), item)));
     }
 
     /// Returns the items that were recorded as lost so far.
@@ -278,7 +285,7 @@ impl ArchiveSources {
     /// # Errors
     /// Something was lost, and the caller does not accept a loss.
     pub fn check_loss(&self) -> Result<Vec<Text>, ReadError> {
-        let lost = Vec::from_iter(self.damage().lost.values().cloned());
+        let lost = Vec::from_iter(self.damage_report().lost.values().cloned());
         if lost.is_empty() || self.loss == LossPolicy::Accept { Ok(lost) } else { Err(ReadError::Loss(lost)) }
     }
 
@@ -286,7 +293,7 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn chunk(&self, id: ChunkId) -> Result<Option<Bytes>, ReadError> {
+    pub fn read_chunk(&self, id: ChunkId) -> Result<Option<Bytes>, ReadError> {
         self.read_first_intact(&chunk_path(id.as_bytes()), |bytes| chunk_id(bytes) == id)
     }
 
@@ -294,9 +301,9 @@ impl ArchiveSources {
     ///
     /// # Errors
     /// A location cannot be read.
-    pub fn listed_chunks(&self) -> Result<BTreeSet<ChunkId>, ReadError> {
+    pub fn chunks_with_files(&self) -> Result<BTreeSet<ChunkId>, ReadError> {
         let mut ids = BTreeSet::new();
-        for place in &self.places {
+        for place in &self.locations {
             let paths = self.runtime.block_on(place.list("chunks"))?.into_keys();
             ids.extend(paths.filter_map(|path| parse_chunk_path(&path)).map(ChunkId::from_bytes));
         }
@@ -309,7 +316,7 @@ impl ArchiveSources {
     /// A location cannot be read.
     pub fn chunks_in_lists(&self) -> Result<BTreeSet<ChunkId>, ReadError> {
         let mut ids = BTreeSet::new();
-        for place in &self.places {
+        for place in &self.locations {
             ids.extend(self.runtime.block_on(place.chunks_in_lists())?.into_iter().map(ChunkId::from_bytes));
         }
         Ok(ids)
@@ -322,7 +329,7 @@ impl ArchiveSources {
     pub fn revoked_certificates(&self) -> Result<Option<Vec<u8>>, ReadError> {
         let mut unreadable = Vec::new();
         let catalogs = self.ancestry().into_iter().flat_map(|(timeline, _)| &timeline.catalogs);
-        for file in catalogs.flat_map(|catalog| ListedArchiveFile::all_of(catalog, FileKind::Revoked)) {
+        for file in catalogs.flat_map(|catalog| ListedArchiveFile::all_in_catalog(catalog, FileKind::Revoked)) {
             match self.read::<ByteVec>(&file)? {
                 Some(list) => return Ok(Some(list.into())),
                 None => unreadable.push(file.path()),
@@ -336,12 +343,15 @@ impl ArchiveSources {
     /// intact catalog of each. Other catalogs only fill in for damaged files.
     pub(super) fn archived_keys(&self, ancestor: &[Catalog]) -> Result<ArchivedKeys, ReadError> {
         let mut keys = ArchivedKeys::default();
-        let is_whole = self.read_keys(&self.chosen.catalogs, &mut keys)? & self.read_keys(ancestor, &mut keys)?;
+        let is_whole =
+            self.read_key_files(&self.chosen.catalogs, &mut keys)? & self.read_key_files(ancestor, &mut keys)?;
         // Replaced key files need no signature: a key is used only if it decrypts and a verified row has its key id.
-        for place in self.places.iter().filter(|_| !is_whole && self.loss == LossPolicy::Accept) {
+        for place in self.locations.iter().filter(|_| !is_whole && self.loss == LossPolicy::Accept) {
             for path in self.runtime.block_on(place.list("archive"))?.keys().filter(|path| path.contains("/keys/")) {
-                if let Some(found) = self.runtime.block_on(place.read(path))?.and_then(|file| self.decode(&file)) {
-                    keys.add(found);
+                if let Some(found) =
+                    self.runtime.block_on(place.read(path))?.and_then(|file| self.decrypt_and_decode(&file))
+                {
+                    keys.add_key_file(found);
                 }
             }
         }
@@ -349,14 +359,16 @@ impl ArchiveSources {
     }
 
     /// Reads key files into `keys`. Returns `true` if one of the catalogs was intact, or if there are no catalogs.
-    fn read_keys(&self, catalogs: &[Catalog], keys: &mut ArchivedKeys) -> Result<bool, ReadError> {
+    fn read_key_files(&self, catalogs: &[Catalog], keys: &mut ArchivedKeys) -> Result<bool, ReadError> {
         for catalog in catalogs {
             let before = keys.unreadable.len();
             let mut cluster = Changes::new();
             keys.unreadable.extend(catalog.lost_lists.iter().cloned());
-            for file in ListedArchiveFile::all_of(catalog, FileKind::Keys) {
+            for file in ListedArchiveFile::all_in_catalog(catalog, FileKind::Keys) {
                 match self.read(&file)? {
-                    Some(found) => cluster.extend(keys.add(found).into_iter().filter(|_| file.name.first == 0)),
+                    Some(found) => {
+                        cluster.extend(keys.add_key_file(found).into_iter().filter(|_| file.name.first == 0))
+                    }
                     None => keys.unreadable.push(file.path()),
                 }
             }
@@ -374,26 +386,26 @@ impl ArchiveSources {
     pub(super) fn read<T: for<'b> Decode<'b, ()>>(&self, file: &ListedArchiveFile<'_>) -> Result<Option<T>, ReadError> {
         Ok(self
             .read_first_intact(&file.path(), |bytes| sha256(bytes) == *file.digest)?
-            .and_then(|bytes| self.decode(&bytes)))
+            .and_then(|bytes| self.decrypt_and_decode(&bytes)))
     }
 
-    fn decode<T: for<'b> Decode<'b, ()>>(&self, file: &[u8]) -> Option<T> {
+    fn decrypt_and_decode<T: for<'b> Decode<'b, ()>>(&self, file: &[u8]) -> Option<T> {
         minicbor::decode(&self.keys.decrypt_file(file)?).ok()
     }
 
     fn read_first_intact(&self, path: &str, is_good: impl Fn(&[u8]) -> bool) -> Result<Option<Bytes>, ReadError> {
-        for place in &self.places {
+        for place in &self.locations {
             match self.runtime.block_on(place.read(path))? {
                 Some(bytes) if is_good(&bytes) => return Ok(Some(bytes)),
-                Some(_) => drop(self.damage().damaged_files.insert(format!("{place}/{path}"))),
+                Some(_) => drop(self.damage_report().damaged_files.insert(format!("{place}/{path}"))),
                 None => {}
             }
         }
         Ok(None)
     }
 
-    fn damage(&self) -> MutexGuard<'_, DamageReport> {
-        self.damage.lock().unwrap_or_else(PoisonError::into_inner)
+    fn damage_report(&self) -> MutexGuard<'_, DamageReport> {
+        self.damage_report.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -407,24 +419,25 @@ struct SeriesByTrust {
 impl SeriesByTrust {
     /// A thief may have a former key. So a series that a former key signed is trusted only for a timeline that ended before the
     /// rotation, which only a restore to such a time reads. `found` must be non-empty, with its most recent catalog first.
-    fn new(found: Vec<(&ArchiveLocation, Catalog)>, key: archive::PublicKey) -> Result<Self, ReadError> {
-        let own = || found.iter().map(|(_, catalog)| &catalog.head).filter(|head| head.grant.cluster_key == key);
+    fn new(catalogs: Vec<(&ArchiveLocation, Catalog)>, key: archive::PublicKey) -> Result<Self, ReadError> {
+        let own = || catalogs.iter().map(|(_, catalog)| &catalog.head).filter(|head| head.grant.cluster_key == key);
         let newest_head = own().next().cloned();
         let since = own().map(|head| head.incarnation).min();
         let mut sorted = Self { trusted: Vec::new(), erasures: ErasureLists::default(), rotated_until_ms: None };
-        for (place, catalog) in found {
+        for (place, catalog) in catalogs {
             let head = &catalog.head;
-            let Some(newest_head) =
-                newest_head.as_ref().filter(|newest_head| newest_head.first_key() == head.first_key())
+            let Some(newest_head) = newest_head
+                .as_ref()
+                .filter(|newest_head| newest_head.original_cluster_key() == head.original_cluster_key())
             else {
                 return Err(ReadError::Foreign { series: format!("{place}/{}", head.series()) });
             };
             if head.grant.cluster_key == key {
-                sorted.erasures.add_verified(&head.erased, head.until_ms);
+                sorted.erasures.add_verified_list(&head.erased, head.until_ms);
                 sorted.trusted.push(catalog);
                 continue;
             }
-            sorted.erasures.add_doubted(&head.erased);
+            sorted.erasures.add_doubted_list(&head.erased);
             if head.former_keys.contains(&key) && head.until_ms > newest_head.until_ms {
                 sorted.rotated_until_ms = sorted.rotated_until_ms.max(Some(head.until_ms));
             } else if newest_head.former_keys.contains(&head.grant.cluster_key) && Some(head.incarnation) < since {
@@ -440,7 +453,7 @@ impl DamageReport {
     /// an older state.
     fn new(catalogs: &[Catalog], damaged_heads: Vec<String>) -> Self {
         let whole_ms = catalogs.iter().filter(|one| one.lost_lists.is_empty()).map(|one| one.head.until_ms).max();
-        let heads = damaged_heads.into_iter().map(|path| (Head::until_ms_of(&path).unwrap_or(i64::MAX), path));
+        let heads = damaged_heads.into_iter().map(|path| (Head::time_in_path(&path).unwrap_or(i64::MAX), path));
         let lists = catalogs.iter().flat_map(|one| one.lost_lists.iter().map(|path| (one.head.until_ms, path.clone())));
         let mut damage = Self::default();
         for (until_ms, path) in heads.chain(lists) {
@@ -461,7 +474,7 @@ pub(super) struct ListedArchiveFile<'a> {
 
 impl<'a> ListedArchiveFile<'a> {
     /// Returns the catalog's files of one kind, oldest first.
-    pub(super) fn all_of(catalog: &'a Catalog, kind: FileKind) -> impl Iterator<Item = Self> {
+    pub(super) fn all_in_catalog(catalog: &'a Catalog, kind: FileKind) -> impl Iterator<Item = Self> {
         let files = catalog.files.iter().filter(move |(name, _)| name.kind == kind);
         files.map(|(name, digest)| Self { name, digest, head: &catalog.head })
     }
@@ -481,5 +494,5 @@ fn open_recovery_slot<'a>(heads: impl Iterator<Item = &'a Head>, phrase: &Recove
         heads.map(|head| (cluster_of(head), head.recovery_slot.as_slice())).collect();
     slots
         .into_iter()
-        .find_map(|(cluster, slot)| Slot::decode(slot).ok()?.unwrap_with_recovery_key(cluster, phrase).ok())
+        .find_map(|(cluster, slot)| KeySlot::decode(slot).ok()?.unwrap_with_recovery_key(cluster, phrase).ok())
 }

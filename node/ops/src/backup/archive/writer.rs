@@ -6,17 +6,17 @@
 //!
 //! A run writes only the new keys, because a daily full set would be most of what a small cluster uploads.
 
-use super::content::{ArchivedEntry, CONTENT_BYTES, LogFile, RowTotals, RowsFile, SnapshotEnd};
+use super::content::{ArchivedEntry, FILE_CONTENT_BYTES, LogFile, RowTotals, RowsFile, SnapshotEnd};
 use super::error::ArchiveWriteError;
 use super::patient_keys;
 use super::retention::{RetentionPolicy, is_snapshot_due, is_snapshot_worthwhile};
-use super::series::{Series, UnlistedFile};
+use super::series::{ArchiveSeries, StagedFile};
 use minicbor::bytes::ByteVec;
-use plantao_net::archive::{FileKind, FileName, RestorablePeriod, periods};
+use plantao_net::archive::{FileKind, FileName, RestorablePeriod, restorable_periods};
 use plantao_net::transport::REVOCATION_BYTES_MAX;
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::privacy::erased_keys;
-use plantao_node_raft::consensus::log_store::proposal_of;
+use plantao_node_raft::consensus::log_store::proposal_in_payload;
 use plantao_node_rules::base::view::Row;
 use plantao_node_rules::codec;
 use plantao_node_rules::ops::purge;
@@ -31,7 +31,7 @@ use std::sync::Arc;
 use tokio::time::Instant;
 
 /// The number of keys that fill one file.
-const FILE_KEYS_MAX: usize = CONTENT_BYTES / 256;
+const FILE_KEYS_MAX: usize = FILE_CONTENT_BYTES / 256;
 /// After a failed snapshot, the next one waits this many times as long as the failed one took.
 const SNAPSHOT_BACKOFF: u32 = 20;
 
@@ -45,7 +45,7 @@ pub(super) struct WriterInput {
 
 pub(super) struct ArchiveWriter {
     input: WriterInput,
-    pub(super) series: Series,
+    pub(super) series: ArchiveSeries,
     policy: RetentionPolicy,
     /// The list of revoked certificates that this process archived last.
     revoked: Vec<u8>,
@@ -64,7 +64,7 @@ struct SnapshotBackoff {
 }
 
 impl ArchiveWriter {
-    pub(super) fn new(input: WriterInput, series: Series, policy: RetentionPolicy) -> Self {
+    pub(super) fn new(input: WriterInput, series: ArchiveSeries, policy: RetentionPolicy) -> Self {
         Self { input, series, policy, revoked: Vec::new(), backoff: None, key_changes: 0, has_replaced_keys: false }
     }
 
@@ -73,30 +73,30 @@ impl ArchiveWriter {
         // The key changes are read before the rows, so that the rows include them.
         let wanted = purge::requested(&*self.input.state).map_err(ArchiveWriteError::input)?;
         let stale_ms = (wanted.key_changes != self.key_changes).then_some(wanted.keys_changed_at.millis());
-        let written = self.write_all(now_ms, stale_ms, complete_ms).await;
+        let written = self.write_pending_files(now_ms, stale_ms, complete_ms).await;
         if matches!(written, Err(ArchiveWriteError::Rotated)) {
             return written;
         }
         let is_short_of_space = matches!(written, Err(ArchiveWriteError::NoSpace));
-        self.series.prune(
+        self.series.apply_retention(
             if is_short_of_space { RetentionPolicy { bytes_max: 0, ..self.policy } } else { self.policy },
             now_ms,
         );
         // Without keys, a head would look as if all patients were erased.
         if self.last_key_set().is_some() {
-            self.publish(complete_ms.filter(|_| written.is_ok())).await?;
+            self.publish_head(complete_ms.filter(|_| written.is_ok())).await?;
         }
         written?;
         let is_fresh = |set: &FileName| self.has_replaced_keys || Some(set.time_ms) > stale_ms;
         if let Some(stale_ms) = stale_ms.filter(|_| self.last_key_set().is_some_and(is_fresh)) {
-            self.series.remove_unlisted_keys(if self.has_replaced_keys { i64::MAX } else { stale_ms }).await?;
+            self.series.delete_unlisted_key_files(if self.has_replaced_keys { i64::MAX } else { stale_ms }).await?;
             self.key_changes = wanted.key_changes;
         }
         Ok(())
     }
 
     /// Writes the files of one run. A key set from `stale_ms` or earlier may hold a destroyed key, and is replaced.
-    async fn write_all(
+    async fn write_pending_files(
         &mut self,
         now_ms: i64,
         stale_ms: Option<i64>,
@@ -117,18 +117,18 @@ impl ArchiveWriter {
         let purged = purge::last_purge(&*self.input.state, NodeId(self.series.head().grant.node))
             .map_err(ArchiveWriteError::input)?;
         let purged_ms = (purged.number > 0 && !is_awaited).then(|| purged.at.millis());
-        let has_gap = self.last_period().is_none_or(|last_period| last_period.last < index_of(&meta));
+        let has_gap = self.last_period().is_none_or(|last_period| last_period.last < applied_index_of(&meta));
         if has_gap || is_worthwhile || is_snapshot_due(self.series.files(), meta.last_time, purged_ms) {
             if self.last_key_set().is_some() {
-                self.publish(None).await?;
+                self.publish_head(None).await?;
             }
             self.write_snapshot().await?;
-            self.series.delete_old_unlisted(now_ms).await?;
+            self.series.delete_old_unlisted_files(now_ms).await?;
         } else if self.last_key_set().is_none_or(|set| Some(set.time_ms) <= stale_ms) {
-            self.replace_keys().await?;
-            self.series.delete_old_unlisted(now_ms).await?;
+            self.replace_key_files().await?;
+            self.series.delete_old_unlisted_files(now_ms).await?;
         }
-        self.write_revoked(&meta).await
+        self.write_revocation_list(&meta).await
     }
 
     /// Fails if the keys were rotated. Call it after reading rows: no post-rotation data may be encrypted to the former key.
@@ -138,18 +138,18 @@ impl ArchiveWriter {
     }
 
     /// Publishes a head. The erasure list is read after the keys, so it names every key that the key files lack.
-    async fn publish(&mut self, until_ms: Option<i64>) -> Result<(), ArchiveWriteError> {
+    async fn publish_head(&mut self, until_ms: Option<i64>) -> Result<(), ArchiveWriteError> {
         let state = &*self.input.state;
         if rows::privacy_head(state).map_err(ArchiveWriteError::input)?.list_length
             > self.series.head().erased.len() as u64
         {
-            self.series.set_erased(erased_keys(state).map_err(ArchiveWriteError::input)?);
+            self.series.set_erasure_list(erased_keys(state).map_err(ArchiveWriteError::input)?);
         }
-        self.series.publish(until_ms).await
+        self.series.publish_head(until_ms).await
     }
 
     fn last_period(&self) -> Option<RestorablePeriod> {
-        periods(self.series.files().keys(), i64::MIN).pop()
+        restorable_periods(self.series.files().keys(), i64::MIN).pop()
     }
 
     fn last_key_set(&self) -> Option<&FileName> {
@@ -174,9 +174,9 @@ impl ArchiveWriter {
             time_ms = time_ms.max(stamped_ms);
             let name = FileName { kind: FileKind::Log, first, last, time_ms, part: 0 };
             let totals = (last == applied.index).then_some(RowTotals { rows: meta.rows, content: meta.content });
-            let mut files = if keys.is_empty() { Vec::new() } else { self.write_keys(name, keys).await? };
-            files.push(self.series.write(name, LogFile { entries, totals }).await?);
-            self.series.add(files);
+            let mut files = if keys.is_empty() { Vec::new() } else { self.write_key_files(name, keys).await? };
+            files.push(self.series.write_encrypted_file(name, LogFile { entries, totals }).await?);
+            self.series.add_files(files);
             first = last + 1;
         }
         Ok(())
@@ -185,13 +185,13 @@ impl ArchiveWriter {
     /// Reads the entries for one file. Returns no entries if the log does not have `first`.
     async fn read_entries(&self, first: u64, last: u64) -> Result<Vec<LogEntry>, ArchiveWriteError> {
         let entries =
-            self.input.log.read(first..last + 1, Some(CONTENT_BYTES)).await.map_err(ArchiveWriteError::input)?;
+            self.input.log.read(first..last + 1, Some(FILE_CONTENT_BYTES)).await.map_err(ArchiveWriteError::input)?;
         Ok(if entries.first().is_some_and(|entry| entry.id.index == first) { entries } else { Vec::new() })
     }
 
     async fn write_snapshot(&mut self) -> Result<(), ArchiveWriteError> {
-        let began = Instant::now();
-        if let Some(backoff) = self.backoff.filter(|backoff| began < backoff.retry_at) {
+        let started_at = Instant::now();
+        if let Some(backoff) = self.backoff.filter(|backoff| started_at < backoff.retry_at) {
             return Err(if backoff.lacked_space {
                 ArchiveWriteError::NoSpace
             } else {
@@ -199,25 +199,25 @@ impl ArchiveWriter {
             });
         }
         let mut parts = Vec::new();
-        let written = match self.write_rows(&mut parts).await {
+        let written = match self.write_snapshot_rows(&mut parts).await {
             // The keys are read after the rows, so they cover all patients in the snapshot.
-            Ok(()) => self.replace_keys().await,
+            Ok(()) => self.replace_key_files().await,
             failed => failed,
         };
         match &written {
-            Ok(()) => self.series.add(parts),
+            Ok(()) => self.series.add_files(parts),
             Err(error) => {
                 self.backoff = Some(SnapshotBackoff {
-                    retry_at: began + began.elapsed() * SNAPSHOT_BACKOFF,
+                    retry_at: started_at + started_at.elapsed() * SNAPSHOT_BACKOFF,
                     lacked_space: matches!(error, ArchiveWriteError::NoSpace),
                 });
-                self.series.discard(parts).await?;
+                self.series.discard_files(parts).await?;
             }
         }
         written
     }
 
-    async fn write_rows(&mut self, parts: &mut Vec<UnlistedFile>) -> Result<(), ArchiveWriteError> {
+    async fn write_snapshot_rows(&mut self, parts: &mut Vec<StagedFile>) -> Result<(), ArchiveWriteError> {
         let state = Arc::clone(&self.input.state);
         let frozen = blocking(move || state.freeze())
             .await
@@ -233,19 +233,19 @@ impl ArchiveWriter {
         for part in 0.. {
             let rows;
             (rows, view) =
-                blocking(move || (view.next_part(CONTENT_BYTES), view)).await.map_err(ArchiveWriteError::input)?;
+                blocking(move || (view.next_part(FILE_CONTENT_BYTES), view)).await.map_err(ArchiveWriteError::input)?;
             let mut rows = rows.map_err(ArchiveWriteError::input)?;
             for row in &mut rows {
                 if let Some(key) = patient_keys::extract_key_from_row(row).map_err(ArchiveWriteError::input)? {
-                    digest::remove(&mut totals.content, &row.0, &key);
-                    digest::add(&mut totals.content, &row.0, &row.1);
+                    digest::remove_row(&mut totals.content, &row.0, &key);
+                    digest::add_row(&mut totals.content, &row.0, &row.1);
                 }
             }
             rows_left = rows_left.saturating_sub(rows.len() as u64);
             let term = meta.applied.map_or(0, |entry| entry.term);
             let last_period = (rows_left == 0 || rows.is_empty()).then_some(SnapshotEnd { term, totals });
             let name = FileName { part, ..file_name_up_to(FileKind::Snapshot, &meta) };
-            parts.push(self.series.write(name, RowsFile::new(rows, last_period)).await?);
+            parts.push(self.series.write_encrypted_file(name, RowsFile::new(rows, last_period)).await?);
             if last_period.is_some() {
                 break;
             }
@@ -254,7 +254,7 @@ impl ArchiveWriter {
     }
 
     /// Replaces the key files with the keys that the rows currently have, so that an erased key leaves the archive.
-    async fn replace_keys(&mut self) -> Result<(), ArchiveWriteError> {
+    async fn replace_key_files(&mut self) -> Result<(), ArchiveWriteError> {
         let state = Arc::clone(&self.input.state);
         let name = file_name_up_to(FileKind::Keys, &self.input.state.meta());
         // After a power cut the rows are behind the archive until the node has applied its log again.
@@ -262,23 +262,23 @@ impl ArchiveWriter {
             return Ok(());
         }
         let is_rotated = !self.series.head().former_keys.is_empty();
-        let reading = blocking(move || key_set(&*state, is_rotated)).await.map_err(ArchiveWriteError::input)?;
+        let reading = blocking(move || read_key_set(&*state, is_rotated)).await.map_err(ArchiveWriteError::input)?;
         let keys = reading.map_err(ArchiveWriteError::input)?;
         self.check_not_rotated()?;
-        let files = self.write_keys(name, keys).await?;
-        self.series.unlist(|name| name.kind == FileKind::Keys);
-        self.series.add(files);
+        let files = self.write_key_files(name, keys).await?;
+        self.series.unlist_files(|name| name.kind == FileKind::Keys);
+        self.series.add_files(files);
         self.has_replaced_keys = true;
         Ok(())
     }
 
     /// Writes the keys to files. It writes one file even if there are no keys.
-    async fn write_keys(&self, name: FileName, mut keys: Vec<Row>) -> Result<Vec<UnlistedFile>, ArchiveWriteError> {
+    async fn write_key_files(&self, name: FileName, mut keys: Vec<Row>) -> Result<Vec<StagedFile>, ArchiveWriteError> {
         let mut files = Vec::new();
         for part in 0.. {
             let some = keys.split_off(keys.len().saturating_sub(FILE_KEYS_MAX));
             let name = FileName { kind: FileKind::Keys, part, ..name };
-            files.push(self.series.write(name, RowsFile::new(some, None)).await?);
+            files.push(self.series.write_encrypted_file(name, RowsFile::new(some, None)).await?);
             if keys.is_empty() {
                 break;
             }
@@ -287,7 +287,7 @@ impl ArchiveWriter {
     }
 
     /// Archives the revocation list, which no row holds. A restored cluster must not accept the certificate that did the damage.
-    async fn write_revoked(&mut self, meta: &StateMeta) -> Result<(), ArchiveWriteError> {
+    async fn write_revocation_list(&mut self, meta: &StateMeta) -> Result<(), ArchiveWriteError> {
         let path = self.input.revoked_file.clone();
         // Most clusters have no list, and the certificate reload already reports an unreadable one.
         let Ok(Ok(list)) = blocking(move || read_bounded(&path, REVOCATION_BYTES_MAX as u64)).await else {
@@ -295,9 +295,12 @@ impl ArchiveWriter {
         };
         let is_listed = self.series.files().keys().any(|name| name.kind == FileKind::Revoked);
         if list != self.revoked || !is_listed {
-            let file = self.series.write(file_name_up_to(FileKind::Revoked, meta), ByteVec::from(list.clone())).await?;
-            self.series.unlist(|name| name.kind == FileKind::Revoked);
-            self.series.add([file]);
+            let file = self
+                .series
+                .write_encrypted_file(file_name_up_to(FileKind::Revoked, meta), ByteVec::from(list.clone()))
+                .await?;
+            self.series.unlist_files(|name| name.kind == FileKind::Revoked);
+            self.series.add_files([file]);
             self.revoked = list;
         }
         Ok(())
@@ -306,7 +309,7 @@ impl ArchiveWriter {
 
 /// Reads the patients' keys, and after a key rotation every key row. The rows are read in pages, so the set is read again if a
 /// rotation ended meanwhile: it would lack the former epoch of its first keys.
-fn key_set(state: &dyn StateStore, is_rotated: bool) -> Result<Vec<Row>, plantao_node_rules::ViewFault> {
+fn read_key_set(state: &dyn StateStore, is_rotated: bool) -> Result<Vec<Row>, plantao_node_rules::ViewFault> {
     loop {
         let before = purge::requested(state)?;
         let mut keys = rows::key_rows(state)?;
@@ -319,13 +322,13 @@ fn key_set(state: &dyn StateStore, is_rotated: bool) -> Result<Vec<Row>, plantao
     }
 }
 
-fn index_of(meta: &StateMeta) -> u64 {
+fn applied_index_of(meta: &StateMeta) -> u64 {
     meta.applied.map_or(0, |entry| entry.index)
 }
 
 /// The name of a file that covers everything up to `meta`.
 fn file_name_up_to(kind: FileKind, meta: &StateMeta) -> FileName {
-    FileName { kind, first: 0, last: index_of(meta), time_ms: meta.last_time, part: 0 }
+    FileName { kind, first: 0, last: applied_index_of(meta), time_ms: meta.last_time, part: 0 }
 }
 
 /// Returns the entries without patients' keys, the rows of those keys, and the latest time of any entry.
@@ -335,8 +338,8 @@ fn split_keys_from_entries(log: &[LogEntry]) -> Result<(Vec<ArchivedEntry>, Vec<
     let mut time_ms = i64::MIN;
     for entry in log {
         let mut envelope = Vec::new();
-        if let Some(proposal) = proposal_of(&entry.payload).map_err(ArchiveWriteError::input)? {
-            time_ms = time_ms.max(codec::stamped_at(&proposal).map_err(ArchiveWriteError::input)?.millis());
+        if let Some(proposal) = proposal_in_payload(&entry.payload).map_err(ArchiveWriteError::input)? {
+            time_ms = time_ms.max(codec::envelope_timestamp(&proposal).map_err(ArchiveWriteError::input)?.millis());
             let taken;
             (envelope, taken) =
                 patient_keys::extract_keys_from_envelope(&proposal).map_err(ArchiveWriteError::input)?;

@@ -26,7 +26,7 @@ const FLUSH_TIME_MAX: Duration = Duration::from_secs(600);
 /// The backup from which the scenario `ransomware` restores.
 pub(super) enum BackupSource {
     /// A directory or a bucket that the node reads itself.
-    Place(String),
+    Location(String),
     Streamed(Box<BackupFileStream>),
 }
 
@@ -39,23 +39,23 @@ pub(super) struct Disaster<'a> {
 
 impl Disaster<'_> {
     /// Stages the surviving files. Returns their locations, and the time taken to fetch the samples' `chunks`.
-    pub(super) async fn prepare(
+    pub(super) async fn stage_surviving_files(
         &self,
         scenario: DrillScenario,
         backup: Option<BackupSource>,
         chunks: &[ChunkId],
     ) -> Result<(Vec<String>, Duration), DrillError> {
         match backup {
-            Some(BackupSource::Place(place)) => Ok((vec![place], Duration::ZERO)),
+            Some(BackupSource::Location(place)) => Ok((vec![place], Duration::ZERO)),
             Some(BackupSource::Streamed(handover)) => {
                 let ids = chunks.iter().map(|id| *id.as_bytes()).collect();
-                Ok((vec![self.stage.to_string()], handover.receive(&self.stage, ids).await?))
+                Ok((vec![self.stage.to_string()], handover.receive_files(&self.stage, ids).await?))
             }
             None => {
-                let places = self.stage_rows(scenario).await?;
-                let began = Instant::now();
+                let locations = self.stage_rows(scenario).await?;
+                let started_at = Instant::now();
                 self.stage_chunks(scenario, chunks).await?;
-                Ok((places, began.elapsed()))
+                Ok((locations, started_at.elapsed()))
             }
         }
     }
@@ -68,7 +68,7 @@ impl Disaster<'_> {
             DrillScenario::StorageFailure => {
                 let other = self.peers.first_peer_archive().await;
                 let (catalog, from) = other.ok_or(DrillError::Stopped(Phrase("drill-no-other-archive")))?;
-                self.fetch_newest(&catalog, &from).await?;
+                self.fetch_newest_files(&catalog, &from).await?;
                 Ok(vec![stage])
             }
             _ => {
@@ -77,7 +77,7 @@ impl Disaster<'_> {
                     self.stage_corrupt_snapshot(&Catalog::load(self.sender, &head.series(), &head.path()).await?)
                         .await?;
                 }
-                Ok(vec![stage, archiver.place()?.to_string()])
+                Ok(vec![stage, archiver.open_location()?.to_string()])
             }
         }
     }
@@ -99,10 +99,10 @@ impl Disaster<'_> {
     }
 
     /// Fetches only the files that the newest rows need, because a month of history would keep a slow link busy for days.
-    async fn fetch_newest(&self, catalog: &Catalog, from: &dyn ArchiveSource) -> Result<(), archive::Error> {
+    async fn fetch_newest_files(&self, catalog: &Catalog, from: &dyn ArchiveSource) -> Result<(), archive::Error> {
         // The head and lists come from the catalog, because the other node may have replaced its head meanwhile.
         let mut index = BTreeMap::from_iter(catalog.index_files());
-        for path in catalog.newest_paths() {
+        for path in catalog.paths_for_latest_state() {
             let file = if index.contains_key(&path) { index.remove(&path) } else { from.read(&path).await? };
             if let Some(file) = file {
                 self.stage.write(&path, file).await?;

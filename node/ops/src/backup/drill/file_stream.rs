@@ -22,13 +22,13 @@ pub struct BackupFileStream {
 }
 
 impl BackupFileStream {
-    /// Sends the drill's number to the backup. If the backup has disconnected, [`Self::receive`] notices that.
-    pub(super) fn announce(&self, number: u32) {
+    /// Sends the drill's number to the backup. If the backup has disconnected, [`Self::receive_files`] notices that.
+    pub(super) fn send_drill_number(&self, number: u32) {
         let _ = self.responses.send(RestoreOnTrialResponse { number, chunk_ids: Vec::new() });
     }
 
     /// Requests `chunks`, and stores all received files in `stage`. Returns the time taken by the chunks, which arrive last.
-    pub(super) async fn receive(
+    pub(super) async fn receive_files(
         mut self,
         stage: &ArchiveLocation,
         chunks: Vec<[u8; 32]>,

@@ -27,41 +27,41 @@ pub(super) struct FetchTimes {
 /// Compares the restored data with `live`, and returns each module's measures. Blocks, because it reads a row for every item.
 pub(super) fn measure_modules(
     live: &dyn View,
-    found: &RestoredSummary,
+    summary: &RestoredSummary,
     times: &FetchTimes,
 ) -> Result<Vec<DrillMeasurement>, DrillError> {
-    let (sequence, restored_digest) = found.trail;
+    let (sequence, restored_digest) = summary.trail;
     let entry = rows::audit_from_sequence(live, sequence, 1)?.pop();
     if entry.is_none_or(|(_, entry)| digest::of_bytes(&codec::encode_row(&entry)) != restored_digest) {
         return Err(DrillError::Failed(Phrase("drill-trail-differs").into()));
     }
-    if rows::awaits_images(live)? && found.counts.images > 0 && found.images.count == 0 {
+    if rows::awaits_image_restore(live)? && summary.counts.images > 0 && summary.images.count == 0 {
         return Err(DrillError::Failed(Phrase("drill-images-not-restored").into()));
     }
     // The counts are read first, so that every change they include is in the audit trail.
-    let counts = ItemCounts::of(live)?;
-    let missed = first_changes(live, found.last_index)?;
+    let counts = ItemCounts::count_all(live)?;
+    let missed = first_change_times_after(live, summary.last_index)?;
     // An erasure during the drill, or one whose rows are still being deleted, changes the counts without any loss of data.
     let is_erasing = rows::erasures(live, None, rows::PAGE_ROWS_MAX)?.iter().any(|row| match row.stage {
         ErasureProgress::Erased { at, purge } => purge.is_none() || at >= times.started_at,
         _ => false,
     });
-    let is_sample = found.sample_bytes < found.image_bytes;
-    let chunks_ms = u128::from(times.chunks_ms + found.chunks_ms) * u128::from(found.image_bytes);
+    let is_sample = summary.sample_bytes < summary.image_bytes;
+    let chunks_ms = u128::from(times.chunks_ms + summary.chunks_ms) * u128::from(summary.image_bytes);
     let chunks_ms =
-        chunks_ms.checked_div(found.sample_bytes.into()).map_or(0, |ms| u64::try_from(ms).unwrap_or(u64::MAX));
+        chunks_ms.checked_div(summary.sample_bytes.into()).map_or(0, |ms| u64::try_from(ms).unwrap_or(u64::MAX));
     let modules = [
-        (Module::Agenda, found.counts.bookings, counts.bookings, found.bookings),
-        (Module::Records, found.counts.records, counts.records, found.records),
-        (Module::Images, found.counts.images, counts.images, found.images),
+        (Module::Agenda, summary.counts.bookings, counts.bookings, summary.bookings),
+        (Module::Records, summary.counts.records, counts.records, summary.records),
+        (Module::Images, summary.counts.images, counts.images, summary.images),
     ];
-    let mut measure_modules = Vec::new();
+    let mut measurements = Vec::new();
     for (module, restored, live, served) in modules {
         let missed = missed.get(&module);
         if !is_erasing && (restored > live || restored < live && missed.is_none()) {
             return Err(DrillError::Failed(text!("drill-counts-differ", restored, live)));
         }
-        measure_modules.push(DrillMeasurement {
+        measurements.push(DrillMeasurement {
             module,
             restored,
             live,
@@ -73,18 +73,18 @@ pub(super) fn measure_modules(
         });
     }
     if let Some(live) = count_backup_files(live)? {
-        let missed = missed.get(&Module::Backups).filter(|_| found.backup_files < live);
-        measure_modules.push(DrillMeasurement {
+        let missed = missed.get(&Module::Backups).filter(|_| summary.backup_files < live);
+        measurements.push(DrillMeasurement {
             module: Module::Backups,
-            restored: found.backup_files,
+            restored: summary.backup_files,
             live,
-            compared: found.backups.count,
+            compared: summary.backups.count,
             rpo_ms: missed.map_or(0, |at| u64::try_from(times.started_at.millis() - at.millis()).unwrap_or(0)),
-            rto_ms: times.rows_ms + found.backups.after_ms,
+            rto_ms: times.rows_ms + summary.backups.after_ms,
             is_estimated: true,
         });
     }
-    Ok(measure_modules)
+    Ok(measurements)
 }
 
 /// Returns how many files restic has ever stored, or `None` if the cluster backs up no computers.
@@ -96,12 +96,12 @@ pub fn count_backup_files(view: &dyn View) -> Result<Option<u64>, ViewFault> {
 }
 
 /// Returns the time of each module's first change after log index `index`.
-fn first_changes(view: &dyn View, index: u64) -> Result<BTreeMap<Module, ClusterTime>, ViewFault> {
+fn first_change_times_after(view: &dyn View, index: u64) -> Result<BTreeMap<Module, ClusterTime>, ViewFault> {
     let end = rows::audit_head(view)?.index + 1;
     let mut from = AuditStart::Index(index + 1);
     let mut first = BTreeMap::new();
     loop {
-        let page = rows::audit(view, from, end, rows::PAGE_ROWS_MAX)?;
+        let page = rows::audit_entries(view, from, end, rows::PAGE_ROWS_MAX)?;
         let Some((last, _)) = page.last() else { return Ok(first) };
         from = AuditStart::After(*last);
         for (_, entry) in page {

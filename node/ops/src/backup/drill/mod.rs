@@ -19,9 +19,9 @@ mod settings;
 
 pub use file_stream::BackupFileStream;
 pub use measure::count_backup_files;
-pub use report::{module_name, signed_report};
+pub use report::{module_name, signed_drill_report};
 pub use runner::{DrillOptions, Drills};
-pub use samples::{BackupSample, Sample, Samples};
+pub use samples::{DrillSamples, SampledBackupFile, SampledVersion};
 pub use sandbox::{RestoredSummary, SandboxFailure, SandboxRequest, ServedSamples};
 pub use schedule::{DRILLS_READ_MAX, ScenarioResults};
 pub use settings::DrillSettings;

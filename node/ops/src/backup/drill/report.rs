@@ -15,7 +15,7 @@ use serde_json::json;
 ///
 /// # Errors
 /// No such drill has ended, or this node has no root key.
-pub fn signed_report(requests: &Requests, number: u32) -> Result<(String, Vec<u8>, PublicKey), Error> {
+pub fn signed_drill_report(requests: &Requests, number: u32) -> Result<(String, Vec<u8>, PublicKey), Error> {
     let view = requests.state();
     let keys = Privacy::new(requests).signing_keys()?;
     let found = rows::drill(view, number)?.and_then(|drill| Some((drill.end.clone()?, drill)));

@@ -2,7 +2,7 @@
 
 use super::disaster::{BackupSource, Disaster};
 use super::measure::FetchTimes;
-use super::samples::Samples;
+use super::samples::DrillSamples;
 use super::sandbox::SandboxRequest;
 use super::schedule::{DRILLS_READ_MAX, ScenarioResults};
 use super::{BackupFileStream, DrillError, DrillSettings, measure, sandbox};
@@ -13,7 +13,7 @@ use plantao_node_base::memory;
 use plantao_node_base::work::blocking;
 use plantao_node_clinic::images::Images;
 use plantao_node_clinic::pipeline::{Error, Requests};
-use plantao_node_clinic::plaintext::Plaintext;
+use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_raft::disk_space_monitor::free_bytes;
 use plantao_node_rules::ops::backup::{
     BeginDrill, DRILL_MS_MAX, DrillMeasurement, DrillResult, DrillScenario, DrillVerdict, EndDrill,
@@ -35,7 +35,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 const RESOURCE_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 const MEMORY_PERCENT_MIN: u64 = 10;
 /// Time limit of a drill. It expires well before the log lets the next drill begin.
-const TIME_MAX: Duration = Duration::from_millis(DRILL_MS_MAX as u64 * 3 / 4);
+const DRILL_TIME_MAX: Duration = Duration::from_millis(DRILL_MS_MAX as u64 * 3 / 4);
 
 /// A handle to the drill task. Cheap to clone.
 #[derive(Clone)]
@@ -102,31 +102,41 @@ impl Drills {
     ///
     /// # Errors
     /// This node has no root key or cannot reach the backup copy, or the rules reject the drill.
-    pub async fn start(&self, actor: Actor, scenario: DrillScenario, copy: Option<String>) -> Result<u32, Error> {
+    pub async fn start_drill(&self, actor: Actor, scenario: DrillScenario, copy: Option<String>) -> Result<u32, Error> {
         self.check_unsealed()?;
-        let copy = if scenario.reads_a_backup() { Some(self.reachable_copy(copy).await?) } else { None };
-        self.begin(actor, scenario, copy.map(BackupSource::Place)).await
+        let copy = if scenario.reads_a_backup() { Some(self.choose_reachable_copy(copy).await?) } else { None };
+        self.propose_drill(actor, scenario, copy.map(BackupSource::Location)).await
     }
 
     /// Begins the trial restore of a backup whose files arrive through the stream.
     ///
     /// # Errors
     /// This node has no root key, or the rules reject the drill.
-    pub async fn start_trial(&self, actor: Actor, handover: BackupFileStream) -> Result<(), Error> {
+    pub async fn start_trial_restore(&self, actor: Actor, file_stream: BackupFileStream) -> Result<(), Error> {
         self.check_unsealed()?;
-        self.begin(actor, DrillScenario::Ransomware, Some(BackupSource::Streamed(Box::new(handover)))).await.map(drop)
+        self.propose_drill(actor, DrillScenario::Ransomware, Some(BackupSource::Streamed(Box::new(file_stream))))
+            .await
+            .map(drop)
     }
 
     fn check_unsealed(&self) -> Result<(), Error> {
         if self.requests().keyring().is_sealed() { Err(Error::Sealed) } else { Ok(()) }
     }
 
-    async fn begin(&self, actor: Actor, scenario: DrillScenario, backup: Option<BackupSource>) -> Result<u32, Error> {
+    async fn propose_drill(
+        &self,
+        actor: Actor,
+        scenario: DrillScenario,
+        backup: Option<BackupSource>,
+    ) -> Result<u32, Error> {
         let mut current = self.0.current.lock().await;
-        let number =
-            self.requests().propose_once(actor, Command::BeginDrill(BeginDrill { scenario })).await?.confirmed()?;
-        if let Some(BackupSource::Streamed(handover)) = &backup {
-            handover.announce(number);
+        let number = self
+            .requests()
+            .propose_once(actor, Command::BeginDrill(BeginDrill { scenario }))
+            .await?
+            .confirmed_version()?;
+        if let Some(BackupSource::Streamed(file_stream)) = &backup {
+            file_stream.send_drill_number(number);
         }
         *current = Some(RunningDrill { number, scenario, backup });
         self.0.wake.notify_one();
@@ -134,10 +144,10 @@ impl Drills {
     }
 
     /// Chooses the backup copy and checks that it is reachable, so that an unplugged disk does not count as a failed drill.
-    async fn reachable_copy(&self, given: Option<String>) -> Result<String, Error> {
+    async fn choose_reachable_copy(&self, requested_copy: Option<String>) -> Result<String, Error> {
         let copies = rows::archive_copies(self.requests().state())?.into_iter().map(|(_, row)| row);
         let attached = copies.max_by_key(|row| row.backed_up_at).map(|row| row.content.location);
-        let copy = given.or_else(|| self.0.settings.copy.clone()).or(attached).ok_or(Error::NoBackupCopy)?;
+        let copy = requested_copy.or_else(|| self.0.settings.copy.clone()).or(attached).ok_or(Error::NoBackupCopy)?;
         let name = copy.clone();
         let place = blocking(move || ArchiveLocation::open(&name))
             .await
@@ -176,7 +186,7 @@ impl Drills {
     async fn start_due_drill(&self) -> Option<()> {
         let settings = &self.0.settings;
         let requests = self.requests();
-        let is_quiet_hour = self.0.images.peers().bandwidth().minute().minutes() / 60 == settings.hour;
+        let is_quiet_hour = self.0.images.peers().bandwidth().minute_of_day().minutes() / 60 == settings.hour;
         if !settings.monthly || !is_quiet_hour || self.0.sender.archiver().status().state != ArchiveState::Running {
             return None;
         }
@@ -196,7 +206,7 @@ impl Drills {
             };
             if is_possible
                 && ScenarioResults::from_drills(scenario, &drills).is_due(created_at, now)
-                && self.start(self.0.node, scenario, None).await.is_ok()
+                && self.start_drill(self.0.node, scenario, None).await.is_ok()
             {
                 return Some(());
             }
@@ -209,8 +219,8 @@ impl Drills {
         let mut child = None;
         let measures = tokio::select! {
             measures = self.restore_in_sandbox(current, &mut child) => measures,
-            why = self.wait_for_shortage() => Err(DrillError::Stopped(why)),
-            () = sleep(TIME_MAX) => Err(DrillError::Failed(Phrase("drill-timed-out").into())),
+            why = self.wait_for_resource_shortage() => Err(DrillError::Stopped(why)),
+            () = sleep(DRILL_TIME_MAX) => Err(DrillError::Failed(Phrase("drill-timed-out").into())),
         };
         if let Some(mut child) = child {
             // An error means that the child process has already exited.
@@ -227,7 +237,7 @@ impl Drills {
     ) -> Result<Vec<DrillMeasurement>, DrillError> {
         let requests = self.requests().clone();
         let scenario = current.scenario;
-        let directory = self.0.data.drill();
+        let directory = self.0.data.drill_dir();
         let started_at = requests.consensus().cluster_time();
         let images = self.0.images.clone();
         let stage = directory.join("stage");
@@ -235,31 +245,31 @@ impl Drills {
             let requests = images.requests();
             let store = images.chunks().store();
             let is_reachable = |id: &ChunkId| {
-                let is_held = || store.is_some_and(|store| store.directory().held(id).is_some());
+                let is_held = || store.is_some_and(|store| store.directory().stored(id).is_some());
                 rows::is_chunk_lost(requests.state(), *id).is_ok_and(|is_lost| !is_lost)
                     && (scenario != DrillScenario::NetworkLoss || is_held())
             };
-            let plain = Plaintext::new(requests.keyring(), requests.state())?;
+            let plain = RowDecryptor::new(requests.keyring(), requests.state())?;
             create_dir_durably(&stage)?;
             Ok::<_, DrillError>((
-                Samples::draw(&plain, started_at, is_reachable, &SystemEntropy)?,
-                ArchiveLocation::private(&stage)?,
+                DrillSamples::draw_random(&plain, started_at, is_reachable, &SystemEntropy)?,
+                ArchiveLocation::open_private(&stage)?,
             ))
         });
         let ((samples, chunks), stage) = preparing.await??;
 
         let disaster = Disaster { sender: &self.0.sender, peers: &self.0.peers, stage };
-        let began = Instant::now();
+        let started = Instant::now();
         let is_streamed = matches!(current.backup, Some(BackupSource::Streamed(_)));
-        let (places, chunks_time) = disaster.prepare(scenario, current.backup, &chunks).await?;
+        let (places, chunks_time) = disaster.stage_surviving_files(scenario, current.backup, &chunks).await?;
         let watch =
-            FetchTimes { started_at, rows_ms: millis(began.elapsed() - chunks_time), chunks_ms: millis(chunks_time) };
+            FetchTimes { started_at, rows_ms: millis(started.elapsed() - chunks_time), chunks_ms: millis(chunks_time) };
         let has_all_images = scenario.reads_a_backup();
         let undoes_a_day = scenario == DrillScenario::Deletion;
         let erased =
-            rows::erased_keys(requests.state())?.iter().map(|(key, at)| (*key.as_bytes(), at.millis())).collect();
+            rows::erasure_list(requests.state())?.iter().map(|(key, at)| (*key.as_bytes(), at.millis())).collect();
         let is_rotated = !rows::cluster_signing_keys(requests.state())?.is_empty();
-        let order = SandboxRequest {
+        let request = SandboxRequest {
             directory,
             places,
             samples,
@@ -269,21 +279,21 @@ impl Drills {
             erased,
             is_rotated,
         };
-        let found = sandbox::run_sandbox(&order, requests.keyring(), child).await?;
-        if scenario == DrillScenario::Corruption && found.damaged_files == 0 {
+        let restored = sandbox::run_sandbox(&request, requests.keyring(), child).await?;
+        if scenario == DrillScenario::Corruption && restored.damaged_files == 0 {
             return Err(DrillError::Failed(Phrase("drill-damage-unnoticed").into()));
         }
         // Another node's archive may be ahead of this node.
         requests.catch_up_committed().await.map_err(|_| DrillError::Stopped(Phrase("drill-no-leader")))?;
-        blocking(move || measure::measure_modules(requests.state(), &found, &watch)).await?
+        blocking(move || measure::measure_modules(requests.state(), &restored, &watch)).await?
     }
 
     /// Completes when disk space or memory runs short, and returns the reason.
-    async fn wait_for_shortage(&self) -> Phrase {
+    async fn wait_for_resource_shortage(&self) -> Phrase {
         loop {
             let directory = self.0.data.root().to_owned();
             let (disk, memory) =
-                blocking(move || (free_bytes(&directory), memory::free_percent())).await.unwrap_or_default();
+                blocking(move || (free_bytes(&directory), memory::free_memory_percent())).await.unwrap_or_default();
             if disk.is_some_and(|free| free < self.0.free_bytes_min) {
                 return Phrase("drill-needs-disk-space");
             }
@@ -295,7 +305,7 @@ impl Drills {
     }
 
     async fn remove_sandbox(&self) {
-        let directory = self.0.data.drill();
+        let directory = self.0.data.drill_dir();
         if let Ok(Err(error)) = blocking(move || std::fs::remove_dir_all(directory)).await
             && error.kind() != std::io::ErrorKind::NotFound
         {

@@ -5,7 +5,7 @@ use minicbor::Decode;
 use plantao_net::archive::{Digest, sha256};
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_clinic::pipeline::Error;
-use plantao_node_clinic::plaintext::Plaintext;
+use plantao_node_clinic::plaintext::RowDecryptor;
 use plantao_node_clinic::scan::scan_rows;
 use plantao_node_rules::clinic::images;
 use plantao_node_rules::rows::{AppointmentRow, ImageRow, RecordRow, prefix};
@@ -22,7 +22,7 @@ const IMAGE_BYTES: u64 = 64 << 20;
 
 /// One version of one item.
 #[derive(Clone, Copy, Serialize, Deserialize)]
-pub struct Sample {
+pub struct SampledVersion {
     pub id: [u8; 16],
     pub version: u32,
     /// Digest of the item's document or image.
@@ -31,49 +31,49 @@ pub struct Sample {
 
 /// One file of a computer's repository.
 #[derive(Clone, Serialize, Deserialize)]
-pub struct BackupSample {
+pub struct SampledBackupFile {
     pub computer: String,
     /// The file's number in the order of arrival.
     pub number: u64,
 }
 
 #[derive(Default, Serialize, Deserialize)]
-pub struct Samples {
-    pub bookings: Vec<Sample>,
-    pub records: Vec<Sample>,
-    pub images: Vec<Sample>,
-    pub backups: Vec<BackupSample>,
+pub struct DrillSamples {
+    pub bookings: Vec<SampledVersion>,
+    pub records: Vec<SampledVersion>,
+    pub images: Vec<SampledVersion>,
+    pub backups: Vec<SampledBackupFile>,
 }
 
-impl Samples {
+impl DrillSamples {
     /// Draws the samples, and also returns their chunks. A file is drawn only if `is_reachable` accepts all its chunks. Blocks.
-    pub(super) fn draw(
-        plain: &Plaintext<'_>,
+    pub(super) fn draw_random(
+        plain: &RowDecryptor<'_>,
         now: ClusterTime,
         is_reachable: impl Fn(&ChunkId) -> bool,
         entropy: &dyn Entropy,
     ) -> Result<(Self, Vec<ChunkId>), Error> {
         let (view, mut samples, mut chunks, mut bytes) = (plain.view(), Self::default(), Vec::new(), 0);
         for (id, row) in reservoir_sample::<AppointmentRow>(view, prefix::APPOINTMENT, entropy)? {
-            let (version, frame) = row.document_frame(row.document.as_ref());
+            let (version, frame) = row.document_ciphertext(row.document.as_ref());
             let document =
-                unless_erased(plain.decrypt_for_patient(row.patient, &id, version, Kind::Appointment, frame))?;
-            samples.bookings.extend(document.map(|document| Sample { id, version, sha256: sha256(&document) }));
+                none_if_erased(plain.decrypt_for_patient(row.patient, &id, version, Kind::Appointment, frame))?;
+            samples.bookings.extend(document.map(|document| SampledVersion { id, version, sha256: sha256(&document) }));
         }
         for (id, RecordRow { patient, version, .. }) in reservoir_sample(view, prefix::RECORD, entropy)? {
             let stored = rows::record_version(view, RecordId::from_bytes(id), version)?.ok_or(Error::Damaged)?;
             let document =
-                unless_erased(plain.decrypt_for_patient(patient, &id, version, Kind::Record, &stored.content))?;
-            samples.records.extend(document.map(|document| Sample { id, version, sha256: sha256(&document) }));
+                none_if_erased(plain.decrypt_for_patient(patient, &id, version, Kind::Record, &stored.content))?;
+            samples.records.extend(document.map(|document| SampledVersion { id, version, sha256: sha256(&document) }));
         }
         for (id, row) in reservoir_sample::<ImageRow>(view, prefix::IMAGE, entropy)? {
             let of_image = chunks_of_image(view, &row)?;
             if bytes < IMAGE_BYTES
                 && of_image.iter().all(&is_reachable)
                 && images::read_rejection(view, &row, now)?.is_none()
-                && let Some(image) = unless_erased(plain.image(ImageId::from_bytes(id), &row))?
+                && let Some(image) = none_if_erased(plain.decrypt_image_metadata(ImageId::from_bytes(id), &row))?
             {
-                samples.images.push(Sample {
+                samples.images.push(SampledVersion {
                     id,
                     version: 1,
                     sha256: image.sha256.try_into().map_err(|_| Error::Damaged)?,
@@ -86,7 +86,7 @@ impl Samples {
             for file in sample_backup_files(view, &computer, entropy)? {
                 let of_file = chunks_of_upload(view, file.upload)?;
                 if of_file.iter().all(&is_reachable) {
-                    samples.backups.push(BackupSample { computer: computer.name.clone(), number: file.number });
+                    samples.backups.push(SampledBackupFile { computer: computer.name.clone(), number: file.number });
                     chunks.extend(of_file);
                 }
             }
@@ -107,14 +107,14 @@ fn sample_backup_files(
     let mut files = Vec::new();
     for from in [0, u64::from_be_bytes(random(entropy)) % end.max(1)] {
         files.extend(
-            computers::rows::arrivals(view, computer.id, from, 1)?.into_iter().filter(|file| file.number < end),
+            computers::rows::file_arrivals(view, computer.id, from, 1)?.into_iter().filter(|file| file.number < end),
         );
     }
     files.dedup();
     Ok(files)
 }
 
-fn unless_erased<T>(opened: Result<T, Error>) -> Result<Option<T>, Error> {
+fn none_if_erased<T>(opened: Result<T, Error>) -> Result<Option<T>, Error> {
     match opened {
         Err(Error::Erased) => Ok(None),
         other => other.map(Some),

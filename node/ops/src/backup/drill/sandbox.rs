@@ -6,7 +6,7 @@
 //! ```
 
 use super::DrillError;
-use super::samples::Samples;
+use super::samples::DrillSamples;
 use plantao_node_clinic::scan::ItemCounts;
 use plantao_node_store::crypto::Keyring;
 use plantao_proto::refusal::{decode_text, encode_text, received_text};
@@ -22,7 +22,7 @@ use tokio::process::{Child, Command};
 pub struct SandboxRequest {
     pub directory: PathBuf,
     pub places: Vec<String>,
-    pub samples: Samples,
+    pub samples: DrillSamples,
     /// Whether the backup locations must have a file for each chunk of every image.
     pub has_all_images: bool,
     /// Whether the chunk lists suffice instead of the chunk files, because the backup verified the files and sent only the
@@ -80,7 +80,7 @@ impl From<Text> for SandboxFailure {
 
 /// Runs the sandbox. The child process stays in `slot`, so that a caller who drops this future can wait for it to exit.
 pub(super) async fn run_sandbox(
-    order: &SandboxRequest,
+    request: &SandboxRequest,
     keyring: &Keyring,
     slot: &mut Option<Child>,
 ) -> Result<RestoredSummary, DrillError> {
@@ -90,7 +90,7 @@ pub(super) async fn run_sandbox(
     let child = slot.insert(command.kill_on_drop(true).spawn()?);
     let (mut stdin, mut stdout) = child.stdin.take().zip(child.stdout.take()).expect("both were piped");
     stdin.write_all(&*keyring.export_root_key()?).await?;
-    stdin.write_all((serde_json::to_string(order)? + "\n").as_bytes()).await?;
+    stdin.write_all((serde_json::to_string(request)? + "\n").as_bytes()).await?;
     let mut answer = Vec::new();
     stdout.read_to_end(&mut answer).await?;
     match serde_json::from_slice::<Result<RestoredSummary, SandboxFailure>>(&answer) {

@@ -44,18 +44,18 @@ impl ScenarioResults {
 
     /// Whether the scenario's last drill failed, or none has succeeded recently.
     pub fn is_overdue(&self, now: ClusterTime) -> bool {
-        self.failed.is_some() || is_older(self.restored_at, OVERDUE_MS, now)
+        self.failed.is_some() || is_older_than(self.restored_at, OVERDUE_MS, now)
     }
 
     /// Whether a node should run the scenario in its next quiet hour.
     pub(super) fn is_due(&self, created_at: ClusterTime, now: ClusterTime) -> bool {
-        is_older(Some(created_at), FIRST_AFTER_MS, now)
-            && (self.failed.is_some() || is_older(self.restored_at, INTERVAL_MS, now))
-            && is_older(self.tried_at, RETRY_MS, now)
+        is_older_than(Some(created_at), FIRST_AFTER_MS, now)
+            && (self.failed.is_some() || is_older_than(self.restored_at, INTERVAL_MS, now))
+            && is_older_than(self.tried_at, RETRY_MS, now)
     }
 }
 
-fn is_older(time: Option<ClusterTime>, age_ms: i64, now: ClusterTime) -> bool {
+fn is_older_than(time: Option<ClusterTime>, age_ms: i64, now: ClusterTime) -> bool {
     time.is_none_or(|time| now.millis() - time.millis() >= age_ms)
 }
 
@@ -67,7 +67,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn a_scenario_runs_monthly_and_every_night_while_it_fails() {
+    fn drill_is_due_monthly_and_nightly_after_a_failure() {
         let (mut drills, mut nights, mut overdue) = (Vec::new(), Vec::new(), BTreeSet::new());
         for (night, minute) in (0..100).flat_map(|night| (0..60).map(move |minute| (night, minute))) {
             let now = ClusterTime::saturating_from_millis(night * DAY_MS + minute * 60_000);

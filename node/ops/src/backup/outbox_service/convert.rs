@@ -12,7 +12,7 @@ use plantao_proto::admin::v1;
 /// A response lists at most this number of outbox entries, and the same number of pending items.
 pub(super) const LISTED_MAX: usize = 1_000;
 
-pub(super) fn outbox(requests: &Requests, node: &NodeIdentity) -> Result<v1::GetOutboxResponse, Error> {
+pub(super) fn outbox_response(requests: &Requests, node: &NodeIdentity) -> Result<v1::GetOutboxResponse, Error> {
     let report = OutboxRequests::new(requests).outbox_report()?;
     let view = &**requests.state();
     let mirror = match report.mirror {
@@ -28,9 +28,9 @@ pub(super) fn outbox(requests: &Requests, node: &NodeIdentity) -> Result<v1::Get
     Ok(v1::GetOutboxResponse {
         node_id: node.node.0,
         node_name: node.name.clone(),
-        unit: report.unit.map(|unit| units::slug(view, unit)).transpose()?.unwrap_or_default(),
+        unit: report.unit.map(|unit| units::unit_slug(view, unit)).transpose()?.unwrap_or_default(),
         // The off-site node has no unit, which is no fault there, so it reports `Sealed` instead.
-        state: state(if node.keyed { report.state } else { OutboxState::Sealed }).into(),
+        state: outbox_state_to_wire(if node.keyed { report.state } else { OutboxState::Sealed }).into(),
         cut_off_since_ms: report.cut_off_since.map_or(0, ClusterTime::millis),
         waiting_elsewhere: elsewhere.map(|one| one.member.name).collect(),
         until_ms: report.until.filter(|_| report.state != OutboxState::CutOffTooLong).map_or(0, ClusterTime::millis),
@@ -39,13 +39,13 @@ pub(super) fn outbox(requests: &Requests, node: &NodeIdentity) -> Result<v1::Get
         file_bytes: report.file_bytes,
         sign_ins: report.sign_ins,
         held_files: report.held_files,
-        entries: OutboxRequests::new(requests).outbox_entries(LISTED_MAX).iter().map(entry).collect(),
+        entries: OutboxRequests::new(requests).outbox_entries(LISTED_MAX).iter().map(outbox_entry_to_wire).collect(),
         mirror: mirror.into(),
-        pending: items.iter().map(|item| pending(view, item)).collect::<Result<_, _>>()?,
+        pending: items.iter().map(|item| pending_item_to_wire(view, item)).collect::<Result<_, _>>()?,
     })
 }
 
-fn state(state: OutboxState) -> v1::OutboxState {
+fn outbox_state_to_wire(state: OutboxState) -> v1::OutboxState {
     match state {
         OutboxState::Ready => v1::OutboxState::Ready,
         OutboxState::Accepting => v1::OutboxState::Accepting,
@@ -58,7 +58,7 @@ fn state(state: OutboxState) -> v1::OutboxState {
     }
 }
 
-fn entry(listed: &EntrySummary) -> v1::OutboxEntry {
+fn outbox_entry_to_wire(listed: &EntrySummary) -> v1::OutboxEntry {
     v1::OutboxEntry {
         position: listed.position,
         request_id: listed.request.as_bytes().to_vec().into(),
@@ -69,10 +69,10 @@ fn entry(listed: &EntrySummary) -> v1::OutboxEntry {
     }
 }
 
-fn pending(view: &dyn View, item: &PendingRow) -> Result<v1::PendingSummary, Error> {
+fn pending_item_to_wire(view: &dyn View, item: &PendingRow) -> Result<v1::PendingSummary, Error> {
     Ok(v1::PendingSummary {
         id: item.id.as_bytes().to_vec().into(),
-        unit: units::slug(view, item.unit)?,
+        unit: units::unit_slug(view, item.unit)?,
         topic: item.topic.name().to_owned(),
         code: item.code,
         made_ms: item.made_at.millis(),
@@ -83,8 +83,8 @@ fn pending(view: &dyn View, item: &PendingRow) -> Result<v1::PendingSummary, Err
     })
 }
 
-pub(super) fn imported(imported: OutboxImportResult) -> v1::ImportOutboxResponse {
-    let (result, part_name) = match imported {
+pub(super) fn import_result_to_wire(import: OutboxImportResult) -> v1::ImportOutboxResponse {
+    let (result, part_name) = match import {
         OutboxImportResult::Taken => (v1::ImportResult::Taken, String::new()),
         OutboxImportResult::AlreadyWaiting => (v1::ImportResult::AlreadyWaiting, String::new()),
         OutboxImportResult::AlreadyDelivered => (v1::ImportResult::AlreadyDelivered, String::new()),

@@ -2,7 +2,7 @@
 
 mod convert;
 
-use plantao_node_clinic::grpc::convert::status;
+use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::transport::peer_identity;
@@ -29,7 +29,7 @@ impl OutboxServices {
 
 impl rpc::admin::OutboxService for OutboxServices {
     async fn get_outbox(&self, _: Request<v1::GetOutboxRequest>) -> Result<Response<v1::GetOutboxResponse>, Status> {
-        convert::outbox(&self.requests, &self.node).map(Response::new).map_err(|error| status(&error))
+        convert::outbox_response(&self.requests, &self.node).map(Response::new).map_err(|error| error_to_status(&error))
     }
 
     async fn export_outbox(
@@ -37,7 +37,9 @@ impl rpc::admin::OutboxService for OutboxServices {
         request: Request<v1::ExportOutboxRequest>,
     ) -> Result<Response<v1::ExportOutboxResponse>, Status> {
         if !self.is_local_socket {
-            self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
+            self.requests
+                .authorize_operator(&peer_identity(&request)?.identity)
+                .map_err(|error| error_to_status(&error))?;
         }
         let found = match OutboxFileName::parse(&request.get_ref().name) {
             Some(part @ OutboxFileName::Part { .. }) => Some((part, Vec::new())),
@@ -47,7 +49,7 @@ impl rpc::admin::OutboxService for OutboxServices {
         let content = OutboxRequests::new(&self.requests)
             .read_outbox_file(name)
             .await
-            .map_err(|error| status(&error))?
+            .map_err(|error| error_to_status(&error))?
             .unwrap_or_default()
             .into();
         let part_names = parts.iter().map(OutboxFileName::to_string).collect();
@@ -70,10 +72,14 @@ impl rpc::admin::OutboxService for OutboxServices {
         &self,
         request: Request<v1::ImportOutboxRequest>,
     ) -> Result<Response<v1::ImportOutboxResponse>, Status> {
-        self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
+        self.requests
+            .authorize_operator(&peer_identity(&request)?.identity)
+            .map_err(|error| error_to_status(&error))?;
         let v1::ImportOutboxRequest { request, part } = request.into_inner();
-        let imported =
-            OutboxRequests::new(&self.requests).import_request(request, part).await.map_err(|error| status(&error))?;
-        Ok(Response::new(convert::imported(imported)))
+        let imported = OutboxRequests::new(&self.requests)
+            .import_request(request, part)
+            .await
+            .map_err(|error| error_to_status(&error))?;
+        Ok(Response::new(convert::import_result_to_wire(imported)))
     }
 }

@@ -1,11 +1,11 @@
 //! Challenges nodes to prove that they hold chunks. All holders of a chunk get the same challenge. If at least two
 //! answer and all agree, their proof is accepted. Otherwise this node fetches the chunk and computes the proof itself.
 
-use super::copy_source::CopySource;
+use super::copy_source::ChunkHolderClient;
 use plantao_node_clinic::images::PeerError;
 use plantao_node_clinic::images::chunks::convert::ChunkRefusal;
 use plantao_node_rules::{ChunkId, NodeId};
-use plantao_node_store::chunks::challenge::{CHALLENGE_CHUNKS_MAX, PossessionAnswer, proof};
+use plantao_node_store::chunks::challenge::{CHALLENGE_CHUNKS_MAX, PossessionAnswer, possession_proof};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::sync::{Semaphore, mpsc};
@@ -20,7 +20,7 @@ const FETCHED_AT_ONCE: usize = 4;
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub(super) struct ChallengeResult {
     /// The number of chunks that the node was asked to prove.
-    pub(super) asked: u32,
+    pub(super) challenged_count: u32,
     /// The number of chunks that the node proved to have.
     pub(super) proved: u32,
     /// Chunks that the node listed, but then admitted to not having.
@@ -31,24 +31,24 @@ pub(super) struct ChallengeResult {
     pub(super) unanswered: u32,
 }
 
-type Answers = BTreeMap<ChunkId, BTreeMap<NodeId, PossessionAnswer>>;
+type AnswersByChunk = BTreeMap<ChunkId, BTreeMap<NodeId, PossessionAnswer>>;
 
 /// Challenges each node for its chunks. `on_progress` receives the number of answers so far.
-pub(super) async fn challenge(
-    copy_source: &Arc<dyn CopySource>,
+pub(super) async fn challenge_holders(
+    holder_client: &Arc<dyn ChunkHolderClient>,
     nonce: [u8; 32],
-    of: BTreeMap<NodeId, Vec<ChunkId>>,
+    chunks_by_node: BTreeMap<NodeId, Vec<ChunkId>>,
     on_progress: &(dyn Fn(u64) + Send + Sync),
 ) -> BTreeMap<NodeId, ChallengeResult> {
-    let places = Arc::new(Semaphore::new(HOLDERS_AT_ONCE));
+    let permits = Arc::new(Semaphore::new(HOLDERS_AT_ONCE));
     let (sender, mut heard) = mpsc::channel(HOLDERS_AT_ONCE);
     let mut asking = JoinSet::new();
-    for (node, ids) in of {
-        let (copy_source, places, sender) = (Arc::clone(copy_source), Arc::clone(&places), sender.clone());
+    for (node, ids) in chunks_by_node {
+        let (holder_client, permits, sender) = (Arc::clone(holder_client), Arc::clone(&permits), sender.clone());
         asking.spawn(async move {
-            let _place = places.acquire().await;
+            let _permit = permits.acquire().await;
             for batch in ids.chunks(CHALLENGE_CHUNKS_MAX) {
-                let answers = copy_source.challenge(node, &nonce, batch).await;
+                let answers = holder_client.challenge_possession(node, &nonce, batch).await;
                 let answers = answers.unwrap_or_else(|_| vec![PossessionAnswer::ReadFailed; batch.len()]);
                 let both: Vec<_> = batch.iter().copied().zip(answers).collect();
                 if sender.send((node, both)).await.is_err() {
@@ -58,7 +58,7 @@ pub(super) async fn challenge(
         });
     }
     drop(sender);
-    let mut answers = Answers::new();
+    let mut answers = AnswersByChunk::new();
     let mut count = 0;
     while let Some((node, batch)) = heard.recv().await {
         count += batch.len() as u64;
@@ -67,8 +67,8 @@ pub(super) async fn challenge(
         }
         on_progress(count);
     }
-    let reference_proofs = reference_proofs(copy_source, nonce, &answers).await;
-    judge_answers(&answers, &reference_proofs)
+    let reference_proofs = reference_proofs(holder_client, nonce, &answers).await;
+    judge_possession_answers(&answers, &reference_proofs)
 }
 
 /// The correct proof for a chunk, if it could be established.
@@ -83,26 +83,26 @@ enum ReferenceProof {
 
 /// Determines the correct proof of each chunk.
 async fn reference_proofs(
-    copy_source: &Arc<dyn CopySource>,
+    holder_client: &Arc<dyn ChunkHolderClient>,
     nonce: [u8; 32],
-    answers: &Answers,
+    answers: &AnswersByChunk,
 ) -> BTreeMap<ChunkId, ReferenceProof> {
     let mut reference_proofs = BTreeMap::new();
-    let places = Arc::new(Semaphore::new(FETCHED_AT_ONCE));
+    let permits = Arc::new(Semaphore::new(FETCHED_AT_ONCE));
     let mut fetching = JoinSet::new();
     for (id, of) in answers {
-        if let Some(agreed_proof) = agreed_proof(of) {
+        if let Some(agreed_proof) = agreed_possession_proof(of) {
             reference_proofs.insert(*id, ReferenceProof::Proof(agreed_proof));
             continue;
         }
         let claims = of.iter().filter(|(_, possession)| matches!(possession, PossessionAnswer::Proof(_)));
         let claims: Vec<NodeId> = claims.map(|(node, _)| *node).collect();
         let id = *id;
-        let copy_source = Arc::clone(copy_source);
-        let places = Arc::clone(&places);
+        let holder_client = Arc::clone(holder_client);
+        let permits = Arc::clone(&permits);
         fetching.spawn(async move {
-            let _place = places.acquire().await;
-            (id, proof_from_bytes(&*copy_source, &nonce, id, &claims).await)
+            let _permit = permits.acquire().await;
+            (id, fetch_and_compute_proof(&*holder_client, &nonce, id, &claims).await)
         });
     }
     while let Some(proof_from_bytes) = fetching.join_next().await {
@@ -112,8 +112,8 @@ async fn reference_proofs(
 }
 
 /// Returns the proof on which at least two nodes agree, if no node contradicts it.
-fn agreed_proof(of: &BTreeMap<NodeId, PossessionAnswer>) -> Option<[u8; 32]> {
-    let mut proofs = of.values().filter_map(|possession| match possession {
+fn agreed_possession_proof(answers: &BTreeMap<NodeId, PossessionAnswer>) -> Option<[u8; 32]> {
+    let mut proofs = answers.values().filter_map(|possession| match possession {
         PossessionAnswer::Proof(proof) => Some(*proof),
         PossessionAnswer::None | PossessionAnswer::ReadFailed => None,
     });
@@ -122,16 +122,16 @@ fn agreed_proof(of: &BTreeMap<NodeId, PossessionAnswer>) -> Option<[u8; 32]> {
 }
 
 /// Fetches the chunk from any node that claims it, and computes the proof from its bytes.
-async fn proof_from_bytes(
-    copy_source: &dyn CopySource,
+async fn fetch_and_compute_proof(
+    holder_client: &dyn ChunkHolderClient,
     nonce: &[u8; 32],
     id: ChunkId,
     claims: &[NodeId],
 ) -> ReferenceProof {
     let mut reference = ReferenceProof::NoBytes;
     for node in claims {
-        match copy_source.get(*node, id).await {
-            Ok(bytes) => return ReferenceProof::Proof(proof(nonce, &id, &bytes)),
+        match holder_client.fetch_chunk(*node, id).await {
+            Ok(bytes) => return ReferenceProof::Proof(possession_proof(nonce, &id, &bytes)),
             Err(
                 PeerError::Unreachable { .. }
                 | PeerError::Refused { refusal: ChunkRefusal::Busy | ChunkRefusal::CheckFailed, .. },
@@ -142,8 +142,8 @@ async fn proof_from_bytes(
     reference
 }
 
-fn judge_answers(
-    answers: &Answers,
+fn judge_possession_answers(
+    answers: &AnswersByChunk,
     reference_proofs: &BTreeMap<ChunkId, ReferenceProof>,
 ) -> BTreeMap<NodeId, ChallengeResult> {
     let mut judged: BTreeMap<NodeId, ChallengeResult> = BTreeMap::new();
@@ -151,7 +151,7 @@ fn judge_answers(
         let reference = reference_proofs.get(id).copied().unwrap_or(ReferenceProof::Unknown);
         for (node, possession) in of {
             let one = judged.entry(*node).or_default();
-            one.asked += 1;
+            one.challenged_count += 1;
             match (possession, reference) {
                 (PossessionAnswer::Proof(proof), ReferenceProof::Proof(reference)) if *proof == reference => {
                     one.proved += 1

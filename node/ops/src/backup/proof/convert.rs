@@ -16,7 +16,7 @@ const PAGE_DEFAULT: usize = 50;
 const PAGE_MAX: usize = 200;
 
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-fn id(field: &str, bytes: &[u8]) -> Result<[u8; 16], Status> {
+fn parse_id(field: &str, bytes: &[u8]) -> Result<[u8; 16], Status> {
     bytes.try_into().map_err(|_| Status::invalid_argument(format!("{field}: 16 bytes")))
 }
 
@@ -27,11 +27,11 @@ pub(super) fn parse_query(request: &wire::ListCopiesRequest) -> Result<CopiesQue
         0 => PAGE_DEFAULT,
         asked => asked.min(PAGE_MAX),
     };
-    let after = cursor(&request.page_token)?;
+    let after = parse_page_token(&request.page_token)?;
     let of = match &request.of {
-        Some(Of::ImageId(bytes)) => CopiesQuery::Image(ImageId::from_bytes(id("image_id", bytes)?)),
+        Some(Of::ImageId(bytes)) => CopiesQuery::Image(ImageId::from_bytes(parse_id("image_id", bytes)?)),
         Some(Of::PatientId(bytes)) => {
-            CopiesQuery::Patient(PatientId::from_bytes(id("patient_id", bytes)?), after, limit)
+            CopiesQuery::Patient(PatientId::from_bytes(parse_id("patient_id", bytes)?), after, limit)
         }
         Some(Of::Kind(kind)) if kind == "images" => CopiesQuery::Images(after.map(|after| after.image), limit),
         Some(Of::Kind(kind)) if kind == "state" => CopiesQuery::State,
@@ -43,7 +43,7 @@ pub(super) fn parse_query(request: &wire::ListCopiesRequest) -> Result<CopiesQue
 
 /// A page token is the time and the id of the last image.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-fn cursor(token: &[u8]) -> Result<Option<ImageCursor>, Status> {
+fn parse_page_token(token: &[u8]) -> Result<Option<ImageCursor>, Status> {
     if token.is_empty() {
         return Ok(None);
     }
@@ -53,7 +53,7 @@ fn cursor(token: &[u8]) -> Result<Option<ImageCursor>, Status> {
     Ok(Some(ImageCursor { at: ClusterTime::from_key(*at), image: ImageId::from_bytes(image) }))
 }
 
-fn token(next: &ImageCursor) -> Bytes {
+fn page_token(next: &ImageCursor) -> Bytes {
     [next.at.to_key().as_slice(), next.image.as_bytes()].concat().into()
 }
 
@@ -61,7 +61,7 @@ fn ms(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
-pub(super) fn progress(now: ProofProgress) -> wire::ProveResponse {
+pub(super) fn progress_to_wire(now: ProofProgress) -> wire::ProveResponse {
     let step = match now.step {
         ProofPhase::Expected => wire::ProofStep::Expected,
         ProofPhase::Held => wire::ProofStep::Held,
@@ -71,7 +71,7 @@ pub(super) fn progress(now: ProofProgress) -> wire::ProveResponse {
     wire::ProveResponse { part: Some(wire::prove_response::Part::Progress(progress)) }
 }
 
-fn verdict(verdict: ProofVerdict) -> i32 {
+fn verdict_to_wire(verdict: ProofVerdict) -> i32 {
     match verdict {
         ProofVerdict::Holds => wire::Verdict::Holds,
         ProofVerdict::HoldsSimulated => wire::Verdict::HoldsSimulated,
@@ -80,8 +80,8 @@ fn verdict(verdict: ProofVerdict) -> i32 {
     .into()
 }
 
-fn answer(answer: NodeResponse) -> i32 {
-    match answer {
+fn node_response_to_wire(response: NodeResponse) -> i32 {
+    match response {
         NodeResponse::Answered => wire::HolderAnswer::Answered,
         NodeResponse::Silent => wire::HolderAnswer::Silent,
         NodeResponse::NoStore => wire::HolderAnswer::NoStore,
@@ -90,7 +90,7 @@ fn answer(answer: NodeResponse) -> i32 {
     .into()
 }
 
-pub(super) fn proof(
+pub(super) fn proof_report_to_wire(
     report: &ProofReport,
     node: &NodeIdentity,
     options: ProofOptions,
@@ -107,27 +107,27 @@ pub(super) fn proof(
         linearizable: report.linearizable,
         challenge_chunks: u32::try_from(options.challenge_chunks).unwrap_or(u32::MAX),
         check_age_ms_max: ms(options.check_age_max),
-        verdict: verdict(report.verdict()),
-        holders: report.holders.iter().map(holder).collect(),
-        objects: report.objects.iter().map(objects).collect(),
-        findings: report.findings.iter().map(finding).collect(),
+        verdict: verdict_to_wire(report.verdict()),
+        holders: report.holders.iter().map(holder_to_wire).collect(),
+        objects: report.objects.iter().map(objects_report_to_wire).collect(),
+        findings: report.findings.iter().map(finding_to_wire).collect(),
         findings_total: report.findings_total,
         took_ms: ms(took),
     };
     wire::ProveResponse { part: Some(wire::prove_response::Part::Proof(proof)) }
 }
 
-fn holder(holder: &HolderReport) -> wire::ProofHolder {
+fn holder_to_wire(holder: &HolderReport) -> wire::ProofHolder {
     wire::ProofHolder {
-        node_id: holder.place.node.0,
+        node_id: holder.location.node.0,
         name: holder.name.clone(),
         site: holder.site.clone(),
         country: holder.country.clone(),
-        medium: holder.place.medium.clone(),
-        off_site: holder.place.off_site,
-        disk_id: Bytes::copy_from_slice(holder.place.disk.as_bytes()),
-        simulated_media: holder.place.simulated,
-        answer: answer(holder.answer),
+        medium: holder.location.medium.clone(),
+        off_site: holder.location.off_site,
+        disk_id: Bytes::copy_from_slice(holder.location.disk.as_bytes()),
+        simulated_media: holder.location.simulated,
+        answer: node_response_to_wire(holder.answer),
         expected_chunks: holder.expected_chunks,
         expected_bytes: holder.expected_bytes,
         lost_chunks: holder.lost_chunks,
@@ -144,23 +144,23 @@ fn holder(holder: &HolderReport) -> wire::ProofHolder {
     }
 }
 
-fn objects(of: &ObjectsReport) -> wire::ProofObjects {
+fn objects_report_to_wire(report: &ObjectsReport) -> wire::ProofObjects {
     // Without any objects there is no minimum, so report 0.
-    let least = |count| if of.objects == 0 { 0 } else { count };
+    let least = |count| if report.objects == 0 { 0 } else { count };
     wire::ProofObjects {
-        kind: of.kind.to_owned(),
-        objects: of.objects,
-        bytes: of.bytes,
-        copies_least: least(of.lowest_declared.copies),
-        media_least: least(of.lowest_declared.media),
-        off_site_least: least(of.lowest_declared.off_site),
-        without_three: of.lacking_three_copies,
-        without_two: of.lacking_two_media,
-        without_one: of.lacking_off_site,
+        kind: report.kind.to_owned(),
+        objects: report.objects,
+        bytes: report.bytes,
+        copies_least: least(report.lowest_declared.copies),
+        media_least: least(report.lowest_declared.media),
+        off_site_least: least(report.lowest_declared.off_site),
+        without_three: report.lacking_three_copies,
+        without_two: report.lacking_two_media,
+        without_one: report.lacking_off_site,
     }
 }
 
-fn finding(finding: &ProofFinding) -> wire::ProofFinding {
+fn finding_to_wire(finding: &ProofFinding) -> wire::ProofFinding {
     let kind = match finding.kind {
         FindingKind::Lost => wire::FindingKind::Lost,
         FindingKind::Awaited => wire::FindingKind::Awaited,
@@ -178,39 +178,39 @@ fn finding(finding: &ProofFinding) -> wire::ProofFinding {
     }
 }
 
-pub(super) fn copies(page: &CopiesPage) -> wire::ListCopiesResponse {
+pub(super) fn copies_page_to_wire(page: &CopiesPage) -> wire::ListCopiesResponse {
     wire::ListCopiesResponse {
         applied_index: page.applied_index,
-        objects: page.objects.iter().map(object).collect(),
-        next_page_token: page.next.as_ref().map(token).unwrap_or_default(),
+        objects: page.objects.iter().map(object_copies_to_wire).collect(),
+        next_page_token: page.next.as_ref().map(page_token).unwrap_or_default(),
     }
 }
 
-fn object(of: &ObjectCopies) -> wire::ObjectCopies {
+fn object_copies_to_wire(object: &ObjectCopies) -> wire::ObjectCopies {
     wire::ObjectCopies {
-        kind: if of.image.is_some() { "image" } else { "state" }.to_owned(),
-        id: of.image.map(|id| Bytes::copy_from_slice(id.as_bytes())).unwrap_or_default(),
-        bytes: of.bytes,
-        copies: of.copies.iter().map(copy).collect(),
-        three: of.safety.copies,
-        two: of.safety.media,
-        one: of.safety.off_site,
-        errors: of.errors,
-        verdict: verdict(of.verdict),
+        kind: if object.image.is_some() { "image" } else { "state" }.to_owned(),
+        id: object.image.map(|id| Bytes::copy_from_slice(id.as_bytes())).unwrap_or_default(),
+        bytes: object.bytes,
+        copies: object.copies.iter().map(copy_to_wire).collect(),
+        three: object.safety.copies,
+        two: object.safety.media,
+        one: object.safety.off_site,
+        errors: object.errors,
+        verdict: verdict_to_wire(object.verdict),
     }
 }
 
-fn copy(of: &ObjectCopy) -> wire::Copy {
+fn copy_to_wire(copy: &ObjectCopy) -> wire::Copy {
     wire::Copy {
-        node_id: of.place.node.0,
-        name: of.name.clone(),
-        site: of.site.clone(),
-        country: of.country.clone(),
-        medium: of.place.medium.clone(),
-        off_site: of.place.off_site,
-        answer: answer(of.answer),
-        chunks: of.chunks,
-        held: of.held,
-        check_age_ms: ms(of.check_age),
+        node_id: copy.location.node.0,
+        name: copy.name.clone(),
+        site: copy.site.clone(),
+        country: copy.country.clone(),
+        medium: copy.location.medium.clone(),
+        off_site: copy.location.off_site,
+        answer: node_response_to_wire(copy.answer),
+        chunks: copy.chunks,
+        held: copy.held,
+        check_age_ms: ms(copy.check_age),
     }
 }

@@ -1,12 +1,12 @@
 //! Lists the copies of single objects, as their holders report them now. Unlike a proof, it challenges no node.
 
-use super::copy_source::CopySource;
+use super::copy_source::ChunkHolderClient;
 use super::evidence::StateComparison;
-use super::prover::{KnownNodes, ProveError, Prover, state_places};
+use super::prover::{KnownNodes, ProveError, Prover, agreeing_state_locations};
 use super::report::NodeResponse;
 use super::safety::{CopyCounts, CopyLocation, ProofVerdict};
 use plantao_node_clinic::images::PeerError;
-use plantao_node_clinic::images::chunks::convert::{ChunkRefusal, HAVE_MAX, HeldReport};
+use plantao_node_clinic::images::chunks::convert::{ChunkInventory, ChunkRefusal, HAVE_MAX};
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::rows::{ImageCursor, ImageRow};
 use plantao_node_rules::{ChunkId, ImageId, NodeId, PatientId, StoreIncarnation, View, ViewFault, rows};
@@ -31,7 +31,7 @@ pub enum CopiesQuery {
 /// A copy of an object.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ObjectCopy {
-    pub place: CopyLocation,
+    pub location: CopyLocation,
     pub name: String,
     pub site: String,
     pub country: String,
@@ -96,8 +96,8 @@ fn image_to_list(view: &dyn View, id: ImageId, row: &ImageRow) -> Result<ImageTo
 
 type ImagePage = (Vec<ImageToList>, Option<ImageCursor>);
 
-fn find_images(view: &dyn View, of: CopiesQuery) -> Result<ImagePage, ViewFault> {
-    let (page, limit) = match of {
+fn find_images(view: &dyn View, query: CopiesQuery) -> Result<ImagePage, ViewFault> {
+    let (page, limit) = match query {
         CopiesQuery::State => return Ok((Vec::new(), None)),
         CopiesQuery::Image(id) => (rows::image(view, id)?.map(|row| (id, row)).into_iter().collect(), usize::MAX),
         CopiesQuery::Patient(patient, after, limit) => {
@@ -116,20 +116,20 @@ fn find_images(view: &dyn View, of: CopiesQuery) -> Result<ImagePage, ViewFault>
 }
 
 /// One node's report on the requested chunks.
-struct HeldChunks {
+struct HolderChunkReport {
     answer: NodeResponse,
-    held: Option<HeldReport>,
-    here: BTreeSet<ChunkId>,
+    held: Option<ChunkInventory>,
+    present: BTreeSet<ChunkId>,
 }
 
 async fn query_holder(
-    copy_source: &dyn CopySource,
+    holder_client: &dyn ChunkHolderClient,
     registered: Option<StoreIncarnation>,
     node: NodeId,
     ids: Vec<ChunkId>,
-) -> HeldChunks {
-    let nothing = |answer| HeldChunks { answer, held: None, here: BTreeSet::new() };
-    let held = match copy_source.held(node).await {
+) -> HolderChunkReport {
+    let nothing = |answer| HolderChunkReport { answer, held: None, present: BTreeSet::new() };
+    let held = match holder_client.holdings_summary(node).await {
         Ok(held) => held,
         Err(PeerError::Refused { refusal: ChunkRefusal::NoStore, .. }) => return nothing(NodeResponse::NoStore),
         Err(_) => return nothing(NodeResponse::Silent),
@@ -137,12 +137,14 @@ async fn query_holder(
     if registered != Some(held.incarnation) {
         return nothing(NodeResponse::NoStore);
     }
-    let mut here = BTreeSet::new();
+    let mut present = BTreeSet::new();
     for batch in ids.chunks(HAVE_MAX) {
-        let Ok(answers) = copy_source.have(node, batch).await else { return nothing(NodeResponse::Silent) };
-        here.extend(batch.iter().zip(answers).filter(|(_, bytes)| bytes.is_some()).map(|(id, _)| *id));
+        let Ok(answers) = holder_client.stored_chunk_sizes(node, batch).await else {
+            return nothing(NodeResponse::Silent);
+        };
+        present.extend(batch.iter().zip(answers).filter(|(_, bytes)| bytes.is_some()).map(|(id, _)| *id));
     }
-    HeldChunks { answer: NodeResponse::Answered, held: Some(held), here }
+    HolderChunkReport { answer: NodeResponse::Answered, held: Some(held), present }
 }
 
 impl Prover {
@@ -150,24 +152,24 @@ impl Prover {
     ///
     /// # Errors
     /// As [`Self::prove`].
-    pub async fn copies(&self, of: CopiesQuery) -> Result<CopiesPage, ProveError> {
-        list_copies(self, of).await
+    pub async fn copies(&self, query: CopiesQuery) -> Result<CopiesPage, ProveError> {
+        collect_copies(self, query).await
     }
 }
 
 /// Asks the holders of the objects.
-async fn list_copies(prover: &Prover, of: CopiesQuery) -> Result<CopiesPage, ProveError> {
+async fn collect_copies(prover: &Prover, query: CopiesQuery) -> Result<CopiesPage, ProveError> {
     let members = prover.evidence.members();
     let (state, all) = (Arc::clone(&prover.image_prover.state), members.clone());
     let look = move || {
         let applied_index = state.meta().applied.map_or(0, |entry| entry.index);
-        Ok::<_, ViewFault>((applied_index, KnownNodes::read(&*state, &all)?, find_images(&*state, of)?))
+        Ok::<_, ViewFault>((applied_index, KnownNodes::read(&*state, &all)?, find_images(&*state, query)?))
     };
     let looked = plantao_node_base::work::blocking(look).await.map_err(|_| ProveError::Interrupted)?;
     let (applied_index, facts, (wanted, next)) = looked?;
     // The state evidence is needed for the state's own copies, and also for the disks that nodes declare.
     let states = prover.evidence.compare_states(&members).await;
-    if of == CopiesQuery::State {
+    if query == CopiesQuery::State {
         return Ok(CopiesPage { applied_index, objects: vec![state_copies(&facts, &states)], next: None });
     }
     let mut asked: BTreeMap<NodeId, BTreeSet<ChunkId>> = BTreeMap::new();
@@ -179,79 +181,79 @@ async fn list_copies(prover: &Prover, of: CopiesQuery) -> Result<CopiesPage, Pro
     let mut asking = JoinSet::new();
     for (node, ids) in asked {
         let registered = facts.nodes.get(&node).and_then(|known| known.store.as_ref()).map(|store| store.incarnation);
-        let copy_source = Arc::clone(&prover.image_prover.copy_source);
-        asking.spawn(
-            async move { (node, query_holder(&*copy_source, registered, node, ids.into_iter().collect()).await) },
-        );
+        let holder_client = Arc::clone(&prover.image_prover.holder_client);
+        asking.spawn(async move {
+            (node, query_holder(&*holder_client, registered, node, ids.into_iter().collect()).await)
+        });
     }
-    let mut told = BTreeMap::new();
+    let mut reports = BTreeMap::new();
     while let Some(answer) = asking.join_next().await {
-        told.extend(answer.ok());
+        reports.extend(answer.ok());
     }
-    let objects = wanted.iter().map(|image| image_copies(&facts, &states, &told, image)).collect();
+    let objects = wanted.iter().map(|image| image_copies(&facts, &states, &reports, image)).collect();
     Ok(CopiesPage { applied_index, objects, next })
 }
 
 fn image_copies(
     facts: &KnownNodes,
     states: &StateComparison,
-    told: &BTreeMap<NodeId, HeldChunks>,
+    reports: &BTreeMap<NodeId, HolderChunkReport>,
     image: &ImageToList,
 ) -> ObjectCopies {
     let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     let copies = image.placement.iter().filter_map(|node| {
-        let told = told.get(node)?;
+        let reports = reports.get(node)?;
         let known = facts.nodes.get(node)?;
-        let oldest = |held: &HeldReport| {
+        let oldest = |held: &ChunkInventory| {
             let ages = image.chunks.iter().filter_map(|id| held.partitions.get(usize::from(partition_of(id))));
             ages.map(|part| part.oldest_check_age).max().unwrap_or_default()
         };
         Some(ObjectCopy {
-            place: facts.place(*node, told.held.as_ref(), states.last.get(node)),
+            location: facts.copy_location(*node, reports.held.as_ref(), states.last.get(node)),
             name: known.description.name.clone(),
             site: known.description.site.clone(),
             country: known.description.country.clone(),
-            answer: told.answer,
+            answer: reports.answer,
             chunks: number(image.chunks.len()),
-            held: number(image.chunks.intersection(&told.here).count()),
-            check_age: told.held.as_ref().map(oldest).unwrap_or_default(),
+            held: number(image.chunks.intersection(&reports.present).count()),
+            check_age: reports.held.as_ref().map(oldest).unwrap_or_default(),
         })
     });
     let copies = copies.collect();
-    judge_copies(Some(image.id), image.bytes, copies, |copy| copy.held == copy.chunks)
+    judge_object_copies(Some(image.id), image.bytes, copies, |copy| copy.held == copy.chunks)
 }
 
 fn state_copies(facts: &KnownNodes, states: &StateComparison) -> ObjectCopies {
     let whole: BTreeMap<NodeId, CopyLocation> =
-        state_places(facts, states).into_iter().map(|place| (place.node, place)).collect();
+        agreeing_state_locations(facts, states).into_iter().map(|location| (location.node, location)).collect();
     let copies = facts.nodes.iter().map(|(node, known)| {
-        let told = states.last.get(node);
+        let last_report = states.last.get(node);
         ObjectCopy {
-            place: whole.get(node).cloned().unwrap_or_else(|| facts.place(*node, None, told)),
+            location: whole.get(node).cloned().unwrap_or_else(|| facts.copy_location(*node, None, last_report)),
             name: known.description.name.clone(),
             site: known.description.site.clone(),
             country: known.description.country.clone(),
-            answer: match told {
+            answer: match last_report {
                 None => NodeResponse::Silent,
                 Some(_) if whole.contains_key(node) => NodeResponse::Answered,
                 Some(_) => NodeResponse::Refuted,
             },
             chunks: 0,
             held: 0,
-            check_age: told.map(|told| told.check_age).unwrap_or_default(),
+            check_age: last_report.map(|last_report| last_report.check_age).unwrap_or_default(),
         }
     });
-    judge_copies(None, 0, copies.collect(), |_| true)
+    judge_object_copies(None, 0, copies.collect(), |_| true)
 }
 
-fn judge_copies(
+fn judge_object_copies(
     image: Option<ImageId>,
     bytes: u64,
     copies: Vec<ObjectCopy>,
     is_whole: impl Fn(&ObjectCopy) -> bool,
 ) -> ObjectCopies {
     let whole = |copy: &&ObjectCopy| copy.answer == NodeResponse::Answered && is_whole(copy);
-    let places: Vec<&CopyLocation> = copies.iter().filter(whole).map(|copy| &copy.place).collect();
+    let places: Vec<&CopyLocation> = copies.iter().filter(whole).map(|copy| &copy.location).collect();
     let errors = u32::try_from(copies.len() - places.len()).unwrap_or(u32::MAX);
     let safety = CopyCounts::of(places.iter().copied(), true);
     let found = CopyCounts::of(places.iter().copied(), false);

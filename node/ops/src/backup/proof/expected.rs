@@ -2,8 +2,8 @@
 
 use plantao_node_rules::rows::PlacedChunks;
 use plantao_node_rules::{ChunkId, ImageId, NodeId, View, ViewFault, rows};
-use plantao_node_store::chunks::challenge::ChunkSample;
-use plantao_node_store::chunks::{PARTITIONS, SetDigest, partition_of};
+use plantao_node_store::chunks::challenge::ChunkSampler;
+use plantao_node_store::chunks::{ChunkSetDigest, PARTITIONS, partition_of};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Rows that are read at a time.
@@ -16,9 +16,9 @@ pub(super) struct ExpectedChunks {
     /// Total stored size of the chunks.
     pub(super) bytes: u64,
     /// A set digest of the chunk ids for each value of their first byte.
-    pub(super) digests: Box<[SetDigest]>,
+    pub(super) digests: Box<[ChunkSetDigest]>,
     /// A random sample of the chunks, for the challenge.
-    pub(super) sample: ChunkSample,
+    pub(super) sample: ChunkSampler,
 }
 
 /// Totals of the images that have the same placement.
@@ -36,7 +36,7 @@ pub(super) struct FilePlacement {
 }
 
 impl FilePlacement {
-    fn of(upload: &rows::UploadRow) -> Self {
+    fn of_upload(upload: &rows::UploadRow) -> Self {
         Self { is_backup: upload.is_backup(), nodes: upload.placement.clone() }
     }
 }
@@ -67,13 +67,13 @@ impl ExpectedCopies {
                     let of = expected.nodes.entry(*node).or_insert_with(|| ExpectedChunks {
                         chunks: 0,
                         bytes: 0,
-                        digests: vec![SetDigest::default(); PARTITIONS].into(),
-                        sample: ChunkSample::new(seed, sample_chunks),
+                        digests: vec![ChunkSetDigest::default(); PARTITIONS].into(),
+                        sample: ChunkSampler::new(seed, sample_chunks),
                     });
                     of.chunks += 1;
                     of.bytes += u64::from(chunk.stored_bytes);
-                    of.digests[usize::from(partition_of(&chunk.id))].add(&chunk.id);
-                    of.sample.offer(chunk.id);
+                    of.digests[usize::from(partition_of(&chunk.id))].add_chunk(&chunk.id);
+                    of.sample.offer_chunk(chunk.id);
                 }
             }
             on_progress(passed);
@@ -82,7 +82,7 @@ impl ExpectedCopies {
         loop {
             let page = rows::uploads(view, after, ROWS_MAX)?;
             for (_, upload) in page.iter().filter(|(_, upload)| upload.is_committed()) {
-                let amount = expected.placements.entry(FilePlacement::of(upload)).or_default();
+                let amount = expected.placements.entry(FilePlacement::of_upload(upload)).or_default();
                 amount.images += 1;
                 amount.bytes += upload.bytes;
             }
@@ -119,7 +119,7 @@ pub(super) struct MissingChunk {
 /// Looks up what a missing chunk belongs to.
 pub(super) fn describe_missing_chunk(view: &dyn View, node: NodeId, id: ChunkId) -> Result<MissingChunk, ViewFault> {
     let store = rows::live_store(view, node)?;
-    let mut describe_missing_chunk = MissingChunk { lost: false, images: Vec::new() };
+    let mut missing = MissingChunk { lost: false, images: Vec::new() };
     let mut after = None;
     loop {
         let page = rows::parts_of_chunk(view, id, after, ROWS_MAX)?;
@@ -130,14 +130,13 @@ pub(super) fn describe_missing_chunk(view: &dyn View, node: NodeId, id: ChunkId)
             }
             let part = rows::part(view, *of)?;
             if let (Some(receipt), Some(store), Some(part)) = (rows::receipt(view, *of, node)?, &store, part) {
-                describe_missing_chunk.lost |=
-                    receipt.incarnation == store.incarnation && receipt.gc_epoch >= part.epoch;
+                missing.lost |= receipt.incarnation == store.incarnation && receipt.gc_epoch >= part.epoch;
             }
-            describe_missing_chunk.images.push((upload.image, FilePlacement::of(&upload), upload.bytes));
+            missing.images.push((upload.image, FilePlacement::of_upload(&upload), upload.bytes));
         }
         match page.last() {
             Some((last, _)) if page.len() == ROWS_MAX => after = Some(*last),
-            _ => return Ok(describe_missing_chunk),
+            _ => return Ok(missing),
         }
     }
 }

@@ -24,8 +24,8 @@ mod safety;
 pub mod service;
 
 pub use copies::{CopiesPage, CopiesQuery, ObjectCopies, ObjectCopy};
-pub use copy_source::{ClusterCopySource, CopySource};
-pub use evidence::{EvidencePeers, OwnEvidence, StateEvidence};
+pub use copy_source::{ChunkHolderClient, ClusterChunkHolders};
+pub use evidence::{LocalStateEvidence, StateEvidence, StateEvidenceClient};
 pub use prover::{KnownNodes, ProofOptions, ProofPhase, ProofProgress, ProveError, Prover};
 pub use report::{FindingKind, HolderReport, NodeResponse, ObjectsReport, ProofFinding, ProofReport};
 pub use safety::{CopyCounts, CopyLocation, ProofVerdict};

@@ -1,13 +1,13 @@
 //! Compares what nodes should hold with what they report and prove, and builds the report.
 
-use super::challenge::{ChallengeResult, challenge};
-use super::copy_source::CopySource;
-use super::evidence::{EvidencePeers, StateComparison, StateEvidence};
+use super::challenge::{ChallengeResult, challenge_holders};
+use super::copy_source::ChunkHolderClient;
+use super::evidence::{StateComparison, StateEvidence, StateEvidenceClient};
 use super::expected::{self, ExpectedCopies, FilePlacement};
 use super::report::{FindingCollector, FindingKind, HolderReport, NodeResponse, ObjectsReport, ProofReport};
 use super::safety::CopyLocation;
 use plantao_node_clinic::images::PeerError;
-use plantao_node_clinic::images::chunks::convert::{ChunkRefusal, HeldReport};
+use plantao_node_clinic::images::chunks::convert::{ChunkInventory, ChunkRefusal};
 use plantao_node_rules::cluster::NodeDescription;
 use plantao_node_rules::rows::StoreRow;
 use plantao_node_rules::{ChunkId, DiskId, ImageId, NodeId, ViewFault, rows};
@@ -85,7 +85,12 @@ impl KnownNodes {
     }
 
     /// Returns the disk of a node's image copies. It is the disk reported in `held`, or else the registered disk.
-    pub(super) fn place(&self, node: NodeId, held: Option<&HeldReport>, state: Option<&StateEvidence>) -> CopyLocation {
+    pub(super) fn copy_location(
+        &self,
+        node: NodeId,
+        held: Option<&ChunkInventory>,
+        state: Option<&StateEvidence>,
+    ) -> CopyLocation {
         let known = self.nodes.get(&node);
         let store = known.and_then(|known| known.store.as_ref());
         let nowhere = DiskId::from_bytes([0; 32]);
@@ -106,14 +111,14 @@ impl KnownNodes {
 #[derive(Clone)]
 pub struct Prover {
     pub(super) image_prover: ImageProver,
-    pub(super) evidence: EvidencePeers,
+    pub(super) evidence: StateEvidenceClient,
 }
 
 /// The part of the prover that checks images.
 #[derive(Clone)]
 pub(super) struct ImageProver {
     pub(super) state: Arc<dyn StateStore>,
-    pub(super) copy_source: Arc<dyn CopySource>,
+    pub(super) holder_client: Arc<dyn ChunkHolderClient>,
     /// These nodes count as silent without being asked.
     pub(super) absent: BTreeSet<NodeId>,
 }
@@ -121,7 +126,7 @@ pub(super) struct ImageProver {
 /// A node's report on its chunks, and how it differs from what is expected.
 #[derive(Default)]
 struct HolderInventory {
-    held: Option<HeldReport>,
+    held: Option<ChunkInventory>,
     answer: Option<NodeResponse>,
     /// Chunks that the node should have and does not list.
     missing: BTreeSet<ChunkId>,
@@ -131,8 +136,12 @@ struct HolderInventory {
 }
 
 impl Prover {
-    pub fn new(state: Arc<dyn StateStore>, copy_source: Arc<dyn CopySource>, evidence: EvidencePeers) -> Self {
-        Self { image_prover: ImageProver { state, copy_source, absent: BTreeSet::new() }, evidence }
+    pub fn new(
+        state: Arc<dyn StateStore>,
+        holder_client: Arc<dyn ChunkHolderClient>,
+        evidence: StateEvidenceClient,
+    ) -> Self {
+        Self { image_prover: ImageProver { state, holder_client, absent: BTreeSet::new() }, evidence }
     }
 
     /// A prover whose proofs do not wait for these nodes, and count no copy on them.
@@ -146,7 +155,7 @@ impl Prover {
     ///
     /// # Errors
     /// See [`ProveError`]. A node that does not answer is a finding, not an error.
-    pub async fn prove(
+    pub async fn prove_copies(
         &self,
         options: ProofOptions,
         seed: [u8; 32],
@@ -170,23 +179,24 @@ impl ImageProver {
     ) -> Result<ProofReport, ProveError> {
         // The expectation is read before the nodes are asked, so every expected chunk was due before they answer.
         let (facts, expected, applied_index) =
-            self.expected(options, seed, members.clone(), on_progress.clone()).await?;
-        let mut inventories = self.inventories(&facts, &expected, &on_progress).await?;
-        self.challenge(expected_samples(&expected, &inventories), &mut inventories, seed, &on_progress).await;
+            self.read_expected_copies(options, seed, members.clone(), on_progress.clone()).await?;
+        let mut inventories = self.collect_inventories(&facts, &expected, &on_progress).await?;
+        self.challenge_and_record(expected_samples(&expected, &inventories), &mut inventories, seed, &on_progress)
+            .await;
 
         let mut findings = FindingCollector::default();
-        let short = self.incomplete_images(&mut inventories, &mut findings).await?;
+        let incomplete = self.incomplete_images(&mut inventories, &mut findings).await?;
         let holder_reports = holder_reports(&facts, &expected, &inventories, &states, options, &mut findings);
-        let places: BTreeMap<NodeId, CopyLocation> = holder_reports
+        let locations: BTreeMap<NodeId, CopyLocation> = holder_reports
             .iter()
             .filter(|holder| holder.answer == NodeResponse::Answered)
-            .map(|holder| (holder.place.node, holder.place.clone()))
+            .map(|holder| (holder.location.node, holder.location.clone()))
             .collect();
-        let [images, backups] = file_reports(&expected, &short, &places);
+        let [images, backups] = file_reports(&expected, &incomplete, &locations);
         let mut objects = vec![images, state_copies(&facts, &states)];
         objects.extend((backups.objects > 0).then_some(backups));
         for node in &members {
-            if !states.agree.contains(node) {
+            if !states.agreeing_nodes.contains(node) {
                 findings.add(FindingKind::State, *node, None, None);
             }
         }
@@ -202,7 +212,7 @@ impl ImageProver {
         })
     }
 
-    async fn expected(
+    async fn read_expected_copies(
         &self,
         options: ProofOptions,
         seed: [u8; 32],
@@ -213,15 +223,15 @@ impl ImageProver {
         let read = move || {
             let applied_index = state.meta().applied.map_or(0, |entry| entry.index);
             let facts = KnownNodes::read(&*state, &members)?;
-            let mut tell = |done| on_progress(ProofProgress { step: ProofPhase::Expected, done, total: 0 });
-            let expected = ExpectedCopies::read(&*state, seed, options.challenge_chunks, &mut tell)?;
+            let mut report_progress = |done| on_progress(ProofProgress { step: ProofPhase::Expected, done, total: 0 });
+            let expected = ExpectedCopies::read(&*state, seed, options.challenge_chunks, &mut report_progress)?;
             Ok((facts, expected, applied_index))
         };
         plantao_node_base::work::blocking(read).await.map_err(|_| ProveError::Interrupted)?
     }
 
     /// Collects the report of each node that should hold chunks, and finds the expected chunks that it does not list.
-    async fn inventories(
+    async fn collect_inventories(
         &self,
         facts: &KnownNodes,
         expected: &ExpectedCopies,
@@ -237,8 +247,8 @@ impl ImageProver {
         let total = nodes.len() as u64;
         let mut asking = JoinSet::new();
         for node in &nodes - &self.absent {
-            let copy_source = Arc::clone(&self.copy_source);
-            asking.spawn(async move { (node, copy_source.held(node).await) });
+            let holder_client = Arc::clone(&self.holder_client);
+            asking.spawn(async move { (node, holder_client.holdings_summary(node).await) });
         }
         let silent = || HolderInventory { answer: Some(NodeResponse::Silent), ..HolderInventory::default() };
         let mut inventories = BTreeMap::from_iter(nodes.intersection(&self.absent).map(|node| (*node, silent())));
@@ -247,7 +257,7 @@ impl ImageProver {
             let registered = facts.nodes.get(&node).and_then(|known| known.store.as_ref());
             let one = match (answer, registered) {
                 (Ok(held), Some(store)) if held.incarnation == store.incarnation => {
-                    self.compare(node, held, expected).await?
+                    self.find_missing_chunks(node, held, expected).await?
                 }
                 (Ok(_), _) | (Err(PeerError::Refused { refusal: ChunkRefusal::NoStore, .. }), _) => {
                     HolderInventory { answer: Some(NodeResponse::NoStore), ..HolderInventory::default() }
@@ -261,13 +271,13 @@ impl ImageProver {
     }
 
     /// Lists the partitions in which a node's chunks differ from the expected ones. Extra chunks are not a fault.
-    async fn compare(
+    async fn find_missing_chunks(
         &self,
         node: NodeId,
-        held: HeldReport,
+        held: ChunkInventory,
         expected: &ExpectedCopies,
     ) -> Result<HolderInventory, ProveError> {
-        let mut inventories = HolderInventory { answer: Some(NodeResponse::Answered), ..HolderInventory::default() };
+        let mut inventory = HolderInventory { answer: Some(NodeResponse::Answered), ..HolderInventory::default() };
         if let Some(of) = expected.nodes.get(&node) {
             for (partition, (should, has)) in (0..=u8::MAX).zip(of.digests.iter().zip(&held.partitions)) {
                 if *should == has.digest {
@@ -279,7 +289,7 @@ impl ImageProver {
                     plantao_node_base::work::blocking(read).await.map_err(|_| ProveError::Interrupted)??;
                 let mut after = None;
                 while !missing.is_empty() {
-                    let Ok(page) = self.copy_source.list(node, partition, after).await else {
+                    let Ok(page) = self.holder_client.list_chunks(node, partition, after).await else {
                         return Ok(HolderInventory {
                             answer: Some(NodeResponse::Silent),
                             ..HolderInventory::default()
@@ -294,23 +304,24 @@ impl ImageProver {
                         _ => break,
                     }
                 }
-                inventories.missing.extend(missing);
+                inventory.missing.extend(missing);
             }
         }
-        inventories.held = Some(held);
-        Ok(inventories)
+        inventory.held = Some(held);
+        Ok(inventory)
     }
 
-    async fn challenge(
+    async fn challenge_and_record(
         &self,
-        of: BTreeMap<NodeId, Vec<ChunkId>>,
+        chunks_by_node: BTreeMap<NodeId, Vec<ChunkId>>,
         inventories: &mut BTreeMap<NodeId, HolderInventory>,
         nonce: [u8; 32],
         on_progress: &(impl Fn(ProofProgress) + Send + Sync),
     ) {
-        let total = of.values().map(|ids| ids.len() as u64).sum();
-        let tell = |done| on_progress(ProofProgress { step: ProofPhase::Challenge, done, total });
-        for (node, challenged) in challenge(&self.copy_source, nonce, of, &tell).await {
+        let total = chunks_by_node.values().map(|ids| ids.len() as u64).sum();
+        let report_progress = |done| on_progress(ProofProgress { step: ProofPhase::Challenge, done, total });
+        for (node, challenged) in challenge_holders(&self.holder_client, nonce, chunks_by_node, &report_progress).await
+        {
             let Some(inventories) = inventories.get_mut(&node) else { continue };
             inventories.missing.extend(challenged.missing.iter().copied());
             if !challenged.refuted.is_empty() {
@@ -326,7 +337,7 @@ impl ImageProver {
         inventories: &mut BTreeMap<NodeId, HolderInventory>,
         findings: &mut FindingCollector,
     ) -> Result<BTreeMap<ImageId, IncompleteImage>, ProveError> {
-        let mut short: BTreeMap<ImageId, IncompleteImage> = BTreeMap::new();
+        let mut incomplete: BTreeMap<ImageId, IncompleteImage> = BTreeMap::new();
         for (node, one) in inventories {
             let node = *node;
             let missing = one.missing.clone();
@@ -341,7 +352,7 @@ impl ImageProver {
                 let image = gap.images.iter().find(|(_, placed, _)| !placed.is_backup).map(|(image, ..)| *image);
                 findings.add(kind, node, image, Some(id));
                 for (image, placement, bytes) in gap.images {
-                    let entry = short.entry(image).or_insert_with(|| IncompleteImage {
+                    let entry = incomplete.entry(image).or_insert_with(|| IncompleteImage {
                         placement,
                         bytes,
                         without_nodes: BTreeSet::new(),
@@ -353,7 +364,7 @@ impl ImageProver {
                 findings.add(FindingKind::Refuted, node, None, Some(*id));
             }
         }
-        Ok(short)
+        Ok(incomplete)
     }
 }
 
@@ -412,7 +423,7 @@ fn holder_reports(
         }
         let description = &known.description;
         holder_reports.push(HolderReport {
-            place: facts.place(*node, held, state),
+            location: facts.copy_location(*node, held, state),
             name: description.name.clone(),
             site: description.site.clone(),
             country: description.country.clone(),
@@ -425,11 +436,11 @@ fn holder_reports(
             held_bytes: partitions().map(|part| part.bytes).sum(),
             check_age,
             bad: held.map_or(0, |held| held.bad),
-            challenged: one.challenged.asked,
+            challenged: one.challenged.challenged_count,
             proved: one.challenged.proved,
             applied_index: state.map(|state| state.applied_index),
             state_check_age: state.map(|state| state.check_age).unwrap_or_default(),
-            state_agrees: states.agree.contains(node),
+            state_agrees: states.agreeing_nodes.contains(node),
         });
     }
     holder_reports
@@ -438,12 +449,12 @@ fn holder_reports(
 /// Builds the reports for images and backup files. Complete files are counted by placement, and incomplete files one by one.
 fn file_reports(
     expected: &ExpectedCopies,
-    short: &BTreeMap<ImageId, IncompleteImage>,
-    places: &BTreeMap<NodeId, CopyLocation>,
+    incomplete: &BTreeMap<ImageId, IncompleteImage>,
+    locations: &BTreeMap<NodeId, CopyLocation>,
 ) -> [ObjectsReport; 2] {
     let mut whole = expected.placements.clone();
     let mut reports = ["images", "backups"].map(ObjectsReport::new);
-    for image in short.values() {
+    for image in incomplete.values() {
         // An image that came after the placements were counted is not among them.
         if let Some(amount) = whole.get_mut(&image.placement) {
             amount.images = amount.images.saturating_sub(1);
@@ -451,11 +462,11 @@ fn file_reports(
         }
         let holding = image.placement.nodes.iter().filter(|node| !image.without_nodes.contains(*node));
         let report = &mut reports[usize::from(image.placement.is_backup)];
-        report.add(1, image.bytes, holding.filter_map(|node| places.get(node)));
+        report.add(1, image.bytes, holding.filter_map(|node| locations.get(node)));
     }
     for (placement, amount) in &whole {
         let report = &mut reports[usize::from(placement.is_backup)];
-        report.add(amount.images, amount.bytes, placement.nodes.iter().filter_map(|node| places.get(node)));
+        report.add(amount.images, amount.bytes, placement.nodes.iter().filter_map(|node| locations.get(node)));
     }
     reports
 }
@@ -463,15 +474,15 @@ fn file_reports(
 /// Builds the report for the replicated state. It counts as one object, with a copy on each node whose digests agree.
 fn state_copies(facts: &KnownNodes, states: &StateComparison) -> ObjectsReport {
     let mut report = ObjectsReport::new("state");
-    let places: Vec<CopyLocation> = state_places(facts, states);
+    let locations: Vec<CopyLocation> = agreeing_state_locations(facts, states);
     let rows = states.last.values().map(|state| state.rows).max().unwrap_or(1);
-    report.add(rows.max(1), 0, places.iter());
+    report.add(rows.max(1), 0, locations.iter());
     report
 }
 
 /// Returns the disks of the nodes whose state agrees with this node's.
-pub(super) fn state_places(facts: &KnownNodes, states: &StateComparison) -> Vec<CopyLocation> {
-    let agreeing = states.last.iter().filter(|(node, _)| states.agree.contains(node));
+pub(super) fn agreeing_state_locations(facts: &KnownNodes, states: &StateComparison) -> Vec<CopyLocation> {
+    let agreeing = states.last.iter().filter(|(node, _)| states.agreeing_nodes.contains(node));
     agreeing
         .map(|(node, state)| CopyLocation {
             node: *node,

@@ -4,13 +4,13 @@ use super::super::report::ProofFinding;
 use super::super::safety::ProofVerdict;
 use super::*;
 use bytes::Bytes;
-use plantao_node_clinic::images::chunks::convert::{HeldPartition, ListedChunk};
+use plantao_node_clinic::images::chunks::convert::{ListedChunk, PartitionSummary};
 use plantao_node_rules::base::view::Changes;
 use plantao_node_rules::clinic::images::ChunkEntry;
 use plantao_node_rules::rows::{ChunkRow, ImageRow, PartId, PartRow, ReceiptRow, UploadRow, UploadState};
 use plantao_node_rules::*;
-use plantao_node_store::chunks::challenge::{PossessionAnswer, proof};
-use plantao_node_store::chunks::{PARTITIONS, SetDigest, partition_of};
+use plantao_node_store::chunks::challenge::{PossessionAnswer, possession_proof};
+use plantao_node_store::chunks::{ChunkSetDigest, PARTITIONS, partition_of};
 use plantao_node_store::crypto::chunk_id;
 use plantao_node_store::storage::state::{EngineKind, EntryId, StateBatch};
 use plantao_node_store::storage::testing::TestStorage as StatePlace;
@@ -49,7 +49,7 @@ fn rows_of_images() -> Changes {
             voter: true,
         };
         let row = cluster::NodeRow { description, joined_at: at, root_handed: keyed };
-        put(rows::node_key(NodeId(node)), codec::encode_row(&row));
+        put(rows::node_row_key(NodeId(node)), codec::encode_row(&row));
         let store = StoreRow {
             incarnation: incarnation(node),
             disk: DiskId::from_bytes([u8::try_from(node).unwrap(); 32]),
@@ -59,7 +59,7 @@ fn rows_of_images() -> Changes {
             expected: rows::ChunkTotals::default(),
             received: rows::ChunkTotals::default(),
         };
-        put(rows::store_key(NodeId(node)), codec::encode_row(&store));
+        put(rows::store_row_key(NodeId(node)), codec::encode_row(&store));
     }
     for image in 1..=IMAGES {
         let upload = UploadId::from_bytes([image; 16]);
@@ -84,11 +84,11 @@ fn rows_of_images() -> Changes {
             state: UploadState::Committed(at),
         };
         put(rows::upload_key(upload), codec::encode_row(&row));
-        put(rows::image_key(row.image), codec::encode_row(&ImageRow::of(upload, &row, at)));
+        put(rows::image_key(row.image), codec::encode_row(&ImageRow::from_upload(upload, &row, at)));
         let chunks = vec![ChunkEntry { chunk, stored_bytes: 200 }];
         let part = PartRow { digest: clinic::images::part_digest(upload, 0, &chunks), chunks, epoch: 0 };
         put(rows::part_key(of), codec::encode_row(&part));
-        put(rows::chunk_key(chunk, of), codec::encode_row(&ChunkRow { stored_bytes: 200 }));
+        put(rows::chunk_reference_key(chunk, of), codec::encode_row(&ChunkRow { stored_bytes: 200 }));
         for (node, ..) in NODES.iter().filter(|(node, ..)| *node != 3 || image != IMAGES) {
             let row = ReceiptRow { incarnation: incarnation(*node), gc_epoch: 0, at };
             put(rows::receipt_key(of, NodeId(*node)), codec::encode_row(&row));
@@ -100,7 +100,7 @@ fn rows_of_images() -> Changes {
 /// A fake node's chunks, and the ways in which it lies about them.
 #[derive(Clone)]
 struct FakeNode {
-    here: BTreeMap<ChunkId, Vec<u8>>,
+    chunks: BTreeMap<ChunkId, Vec<u8>>,
     disk: u8,
     age: Duration,
     silent: bool,
@@ -114,74 +114,83 @@ struct FakeNode {
     incarnation: StoreIncarnation,
 }
 
-struct FakeCopySource(Mutex<BTreeMap<NodeId, FakeNode>>);
+struct FakeChunkHolders(Mutex<BTreeMap<NodeId, FakeNode>>);
 
-impl FakeCopySource {
-    fn of(&self, node: NodeId) -> Result<FakeNode, PeerError> {
+impl FakeChunkHolders {
+    fn reachable_node(&self, node: NodeId) -> Result<FakeNode, PeerError> {
         let change_node = self.0.lock().unwrap()[&node].clone();
         if change_node.silent { Err(PeerError::Unreachable { node }) } else { Ok(change_node) }
     }
 }
 
 #[tonic::async_trait]
-impl CopySource for FakeCopySource {
-    async fn held(&self, node: NodeId) -> Result<HeldReport, PeerError> {
-        let change_node = self.of(node)?;
-        let empty =
-            HeldPartition { count: 0, bytes: 0, digest: SetDigest::default(), oldest_check_age: Duration::ZERO };
+impl ChunkHolderClient for FakeChunkHolders {
+    async fn holdings_summary(&self, node: NodeId) -> Result<ChunkInventory, PeerError> {
+        let change_node = self.reachable_node(node)?;
+        let empty = PartitionSummary {
+            count: 0,
+            bytes: 0,
+            digest: ChunkSetDigest::default(),
+            oldest_check_age: Duration::ZERO,
+        };
         let mut partitions = vec![empty; PARTITIONS];
-        for id in change_node.here.keys().chain(&change_node.claims) {
+        for id in change_node.chunks.keys().chain(&change_node.claims) {
             let partition = &mut partitions[usize::from(partition_of(id))];
             partition.count += 1;
             partition.bytes += 200;
-            partition.digest.add(id);
+            partition.digest.add_chunk(id);
             partition.oldest_check_age = change_node.age;
         }
         let disk = DiskId::from_bytes([change_node.disk; 32]);
-        Ok(HeldReport { incarnation: change_node.incarnation, disk, applied_index: 1, partitions, bad: 0 })
+        Ok(ChunkInventory { incarnation: change_node.incarnation, disk, applied_index: 1, partitions, bad: 0 })
     }
 
-    async fn list(&self, node: NodeId, partition: u8, after: Option<ChunkId>) -> Result<Vec<ListedChunk>, PeerError> {
-        let change_node = self.of(node)?;
-        let all: BTreeSet<ChunkId> = change_node.here.keys().chain(&change_node.claims).copied().collect();
+    async fn list_chunks(
+        &self,
+        node: NodeId,
+        partition: u8,
+        after: Option<ChunkId>,
+    ) -> Result<Vec<ListedChunk>, PeerError> {
+        let change_node = self.reachable_node(node)?;
+        let all: BTreeSet<ChunkId> = change_node.chunks.keys().chain(&change_node.claims).copied().collect();
         let page = all.into_iter().filter(|id| partition_of(id) == partition && after.is_none_or(|after| *id > after));
         // Each page has one chunk, so the prover must join the pages.
         Ok(page.take(1).map(|id| ListedChunk { id, stored_bytes: 200, check_age: change_node.age }).collect())
     }
 
-    async fn challenge(
+    async fn challenge_possession(
         &self,
         node: NodeId,
         nonce: &[u8; 32],
         ids: &[ChunkId],
     ) -> Result<Vec<PossessionAnswer>, PeerError> {
-        let change_node = self.of(node)?;
+        let change_node = self.reachable_node(node)?;
         if change_node.proves_nothing {
             return Err(PeerError::Unreachable { node });
         }
-        let answers = ids.iter().map(|id| match change_node.here.get(id) {
+        let answers = ids.iter().map(|id| match change_node.chunks.get(id) {
             Some(_) if change_node.rotten.contains(id) => PossessionAnswer::None,
-            Some(bytes) => PossessionAnswer::Proof(proof(nonce, id, bytes)),
-            None => PossessionAnswer::Proof(proof(nonce, id, b"made up")),
+            Some(bytes) => PossessionAnswer::Proof(possession_proof(nonce, id, bytes)),
+            None => PossessionAnswer::Proof(possession_proof(nonce, id, b"made up")),
         });
         Ok(answers.collect())
     }
 
-    async fn get(&self, node: NodeId, id: ChunkId) -> Result<Bytes, PeerError> {
-        let bytes = self.of(node)?.here.get(&id).cloned();
+    async fn fetch_chunk(&self, node: NodeId, id: ChunkId) -> Result<Bytes, PeerError> {
+        let bytes = self.reachable_node(node)?.chunks.get(&id).cloned();
         bytes.map(Bytes::from).ok_or(PeerError::DigestMismatch { node, id })
     }
 
-    async fn have(&self, node: NodeId, ids: &[ChunkId]) -> Result<Vec<Option<u32>>, PeerError> {
-        let change_node = self.of(node)?;
-        Ok(ids.iter().map(|id| change_node.here.get(id).map(|_| 200)).collect())
+    async fn stored_chunk_sizes(&self, node: NodeId, ids: &[ChunkId]) -> Result<Vec<Option<u32>>, PeerError> {
+        let change_node = self.reachable_node(node)?;
+        Ok(ids.iter().map(|id| change_node.chunks.get(id).map(|_| 200)).collect())
     }
 }
 
 struct ProofFixture {
     _home: tempfile::TempDir,
     image_prover: ImageProver,
-    source: Arc<FakeCopySource>,
+    source: Arc<FakeChunkHolders>,
     simulated: bool,
     /// Nodes whose replicated state differs.
     diverged: BTreeSet<NodeId>,
@@ -196,11 +205,11 @@ impl ProofFixture {
         let batch =
             StateBatch { changes: rows_of_images(), applied, membership: None, chain: [0; 32], last_time: 1_000_000 };
         state.apply(batch).unwrap();
-        let here: BTreeMap<ChunkId, Vec<u8>> =
+        let chunks: BTreeMap<ChunkId, Vec<u8>> =
             (1..=IMAGES).map(|image| (chunk_id(&bytes_of(image)), bytes_of(image))).collect();
         let change_node = NODES.map(|(node, ..)| {
             let change_node = FakeNode {
-                here: here.clone(),
+                chunks: chunks.clone(),
                 disk: u8::try_from(node).unwrap(),
                 age: Duration::from_secs(60),
                 silent: false,
@@ -211,8 +220,8 @@ impl ProofFixture {
             };
             (NodeId(node), change_node)
         });
-        let source = Arc::new(FakeCopySource(Mutex::new(change_node.into_iter().collect())));
-        let image_prover = ImageProver { state, copy_source: source.clone(), absent: Default::default() };
+        let source = Arc::new(FakeChunkHolders(Mutex::new(change_node.into_iter().collect())));
+        let image_prover = ImageProver { state, holder_client: source.clone(), absent: Default::default() };
         Self { _home: home, image_prover, source, simulated: false, diverged: BTreeSet::new() }
     }
 
@@ -223,7 +232,7 @@ impl ProofFixture {
     async fn prove_images(&self) -> ProofReport {
         let members: BTreeSet<NodeId> = NODES.iter().map(|(node, ..)| NodeId(*node)).collect();
         let mut states = StateComparison {
-            agree: members.difference(&self.diverged).copied().collect(),
+            agreeing_nodes: members.difference(&self.diverged).copied().collect(),
             ..StateComparison::default()
         };
         for node in &members {
@@ -245,12 +254,12 @@ impl ProofFixture {
     }
 }
 
-fn kinds(report: &ProofReport) -> Vec<(FindingKind, u64)> {
+fn finding_kinds(report: &ProofReport) -> Vec<(FindingKind, u64)> {
     report.findings.iter().map(|finding| (finding.kind, finding.node.0)).collect()
 }
 
 #[tokio::test]
-async fn the_proof_holds_if_all_nodes_have_and_prove_their_chunks() {
+async fn three_two_one_holds_if_all_nodes_prove_their_chunks() {
     let world = ProofFixture::new();
     let report = world.prove_images().await;
     assert_eq!((report.verdict(), report.findings_total, report.applied_index), (ProofVerdict::Holds, 0, 7));
@@ -263,7 +272,7 @@ async fn the_proof_holds_if_all_nodes_have_and_prove_their_chunks() {
     assert_eq!((images.kind, images.objects, images.bytes), ("images", 40, 40 * 94));
     assert_eq!(images.lowest_declared, super::super::safety::CopyCounts { copies: 3, media: 2, off_site: 1 });
     // An extra chunk is not a fault.
-    world.change_node(2, |change_node| drop(change_node.here.insert(chunk_id(b"orphan"), b"orphan".to_vec())));
+    world.change_node(2, |change_node| drop(change_node.chunks.insert(chunk_id(b"orphan"), b"orphan".to_vec())));
     assert_eq!(world.prove_images().await.verdict(), ProofVerdict::Holds);
 }
 
@@ -283,8 +292,8 @@ async fn lost_chunks_are_reported_separately_from_chunks_never_received() {
     let world = ProofFixture::new();
     let (first, last) = (chunk_id(&bytes_of(1)), chunk_id(&bytes_of(IMAGES)));
     world.change_node(3, |change_node| {
-        change_node.here.remove(&first);
-        change_node.here.remove(&last);
+        change_node.chunks.remove(&first);
+        change_node.chunks.remove(&last);
     });
     let report = world.prove_images().await;
     let finding =
@@ -304,18 +313,19 @@ async fn lost_chunks_are_reported_separately_from_chunks_never_received() {
 async fn a_node_that_claims_chunks_it_lacks_is_refuted_and_counts_as_no_copy() {
     let world = ProofFixture::new();
     world.change_node(2, |change_node| {
-        change_node.claims = std::mem::take(&mut change_node.here).into_keys().collect();
+        change_node.claims = std::mem::take(&mut change_node.chunks).into_keys().collect();
     });
     let report = world.prove_images().await;
     let jardins = &report.holders[1];
     assert_eq!((jardins.answer, jardins.held_chunks, jardins.proved), (NodeResponse::Refuted, 40, 0));
-    assert_eq!(kinds(&report), [(FindingKind::Refuted, 2); 10]);
+    assert_eq!(finding_kinds(&report), [(FindingKind::Refuted, 2); 10]);
     assert_eq!(report.objects[0].lacking_three_copies, 40);
     assert_eq!(report.verdict(), ProofVerdict::DoesNotHold);
-    assert!(report.holders.iter().filter(|holder| holder.place.node.0 != 2).all(|holder| holder.proved == 10));
+    assert!(report.holders.iter().filter(|holder| holder.location.node.0 != 2).all(|holder| holder.proved == 10));
     // The lie is also caught if two of three nodes lie alike, and if no other node answers.
-    world
-        .change_node(1, |change_node| change_node.claims = std::mem::take(&mut change_node.here).into_keys().collect());
+    world.change_node(1, |change_node| {
+        change_node.claims = std::mem::take(&mut change_node.chunks).into_keys().collect()
+    });
     let report = world.prove_images().await;
     assert_eq!(report.holders.iter().map(|holder| holder.proved).collect::<Vec<_>>(), [0, 0, 10]);
     world.change_node(3, |change_node| change_node.silent = true);
@@ -326,43 +336,49 @@ async fn a_node_that_claims_chunks_it_lacks_is_refuted_and_counts_as_no_copy() {
 #[tokio::test]
 async fn bit_rot_an_overdue_check_and_a_silent_node_are_errors() {
     let world = ProofFixture::new();
-    world.change_node(1, |change_node| change_node.rotten = change_node.here.keys().copied().collect());
+    world.change_node(1, |change_node| change_node.rotten = change_node.chunks.keys().copied().collect());
     let report = world.prove_images().await;
-    assert_eq!(kinds(&report), [(FindingKind::Lost, 1); 10]);
+    assert_eq!(finding_kinds(&report), [(FindingKind::Lost, 1); 10]);
     assert_eq!((report.holders[0].answer, report.holders[0].lost_chunks), (NodeResponse::Answered, 10));
     assert_eq!(report.objects[0].lacking_three_copies, 10);
 
     let world = ProofFixture::new();
     world.change_node(2, |change_node| change_node.age = Duration::from_secs(3_601));
     let report = world.prove_images().await;
-    assert_eq!((report.verdict(), kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::Overdue, 2)]));
+    assert_eq!(
+        (report.verdict(), finding_kinds(&report)),
+        (ProofVerdict::DoesNotHold, vec![(FindingKind::Overdue, 2)])
+    );
 
     let world = ProofFixture::new();
     world.change_node(3, |change_node| change_node.silent = true);
     let report = world.prove_images().await;
-    assert_eq!((report.verdict(), kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::Silent, 3)]));
+    assert_eq!((report.verdict(), finding_kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::Silent, 3)]));
     assert_eq!((report.objects[0].lacking_three_copies, report.objects[0].lacking_off_site), (40, 40));
 }
 
 #[tokio::test]
-async fn an_unregistered_directory_a_diverged_state_and_a_missing_proof_are_errors() {
+async fn wrong_chunk_store_diverged_state_and_unanswered_challenge_are_errors() {
     // An unregistered directory may be an outdated copy of the registered one.
     let world = ProofFixture::new();
     world.change_node(2, |change_node| change_node.incarnation = incarnation(9));
     let report = world.prove_images().await;
-    assert_eq!((report.verdict(), kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::NoStore, 2)]));
+    assert_eq!(
+        (report.verdict(), finding_kinds(&report)),
+        (ProofVerdict::DoesNotHold, vec![(FindingKind::NoStore, 2)])
+    );
     assert_eq!((report.holders[1].answer, report.objects[0].lacking_three_copies), (NodeResponse::NoStore, 40));
 
     let mut world = ProofFixture::new();
     world.diverged.insert(NodeId(3));
     let report = world.prove_images().await;
-    assert_eq!((report.verdict(), kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::State, 3)]));
+    assert_eq!((report.verdict(), finding_kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::State, 3)]));
     let state = &report.objects[1];
     assert_eq!((state.kind, state.lowest_declared.copies, state.lowest_declared.off_site), ("state", 2, 0));
 
     let world = ProofFixture::new();
     world.change_node(1, |change_node| change_node.proves_nothing = true);
     let report = world.prove_images().await;
-    assert_eq!((report.verdict(), kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::Silent, 1)]));
+    assert_eq!((report.verdict(), finding_kinds(&report)), (ProofVerdict::DoesNotHold, vec![(FindingKind::Silent, 1)]));
     assert_eq!((report.holders[0].challenged, report.holders[0].proved), (10, 0));
 }

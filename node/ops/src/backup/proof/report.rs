@@ -51,7 +51,7 @@ pub struct ProofFinding {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct HolderReport {
     /// The disk that holds the node's copies.
-    pub place: CopyLocation,
+    pub location: CopyLocation,
     pub name: String,
     pub site: String,
     pub country: String,
@@ -118,15 +118,20 @@ impl ObjectsReport {
     }
 
     /// Adds `objects` objects whose copies are on these disks.
-    pub(super) fn add<'a>(&mut self, objects: u64, bytes: u64, places: impl Iterator<Item = &'a CopyLocation> + Clone) {
+    pub(super) fn add<'a>(
+        &mut self,
+        objects: u64,
+        bytes: u64,
+        locations: impl Iterator<Item = &'a CopyLocation> + Clone,
+    ) {
         if objects == 0 {
             return;
         }
-        let safety = CopyCounts::of(places.clone(), true);
+        let safety = CopyCounts::of(locations.clone(), true);
         self.objects += objects;
         self.bytes += bytes;
         self.lowest_declared = self.lowest_declared.min_each(safety);
-        self.lowest_detected = self.lowest_detected.min_each(CopyCounts::of(places, false));
+        self.lowest_detected = self.lowest_detected.min_each(CopyCounts::of(locations, false));
         self.lacking_three_copies += if safety.has_three_copies() { 0 } else { objects };
         self.lacking_two_media += if safety.has_two_media() { 0 } else { objects };
         self.lacking_off_site += if safety.has_off_site_copy() { 0 } else { objects };

@@ -4,11 +4,11 @@ use plantao_node_rules::{DiskId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The required number of copies.
-const COPIES: u32 = 3;
+const COPIES_MIN: u32 = 3;
 /// The required number of kinds of media.
-const MEDIA: u32 = 2;
+const MEDIA_MIN: u32 = 2;
 /// The required number of off-site copies.
-const OFF_SITE: u32 = 1;
+const OFF_SITE_MIN: u32 = 1;
 
 /// The node and disk that hold a copy.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -43,9 +43,9 @@ enum Disk {
 
 impl CopyCounts {
     /// Counts the copies at these places. If `declared` is set, simulated disks count as real, separate disks.
-    pub fn of<'a>(places: impl IntoIterator<Item = &'a CopyLocation>, declared: bool) -> Self {
+    pub fn of<'a>(locations: impl IntoIterator<Item = &'a CopyLocation>, declared: bool) -> Self {
         let mut disks: BTreeMap<Disk, &CopyLocation> = BTreeMap::new();
-        for place in places {
+        for place in locations {
             let disk = match place.simulated && declared {
                 true => Disk::Declared(place.node),
                 false => Disk::Detected(place.disk),
@@ -66,21 +66,21 @@ impl CopyCounts {
 
     /// Whether there are three copies.
     pub fn has_three_copies(self) -> bool {
-        self.copies >= COPIES
+        self.copies >= COPIES_MIN
     }
 
     /// Whether the copies are on two kinds of media.
     pub fn has_two_media(self) -> bool {
-        self.media >= MEDIA
+        self.media >= MEDIA_MIN
     }
 
     /// Whether one copy is off-site.
     pub fn has_off_site_copy(self) -> bool {
-        self.off_site >= OFF_SITE
+        self.off_site >= OFF_SITE_MIN
     }
 
     /// Whether all three parts of the 3-2-1 rule hold.
-    pub fn holds(self) -> bool {
+    pub fn satisfies_3_2_1(self) -> bool {
         self.has_three_copies() && self.has_two_media() && self.has_off_site_copy()
     }
 
@@ -109,9 +109,9 @@ pub enum ProofVerdict {
 impl ProofVerdict {
     /// Derives the verdict from the counts for detected disks, the counts for declared disks, and the number of errors.
     pub fn of(found: CopyCounts, declared: CopyCounts, errors: u64) -> Self {
-        if errors > 0 || !declared.holds() {
+        if errors > 0 || !declared.satisfies_3_2_1() {
             Self::DoesNotHold
-        } else if found.holds() {
+        } else if found.satisfies_3_2_1() {
             Self::Holds
         } else {
             Self::HoldsSimulated
@@ -123,43 +123,45 @@ impl ProofVerdict {
 mod tests {
     use super::*;
 
-    fn place(node: u64, disk: u8, medium: &str, off_site: bool) -> CopyLocation {
+    fn location(node: u64, disk: u8, medium: &str, off_site: bool) -> CopyLocation {
         let disk = DiskId::from_bytes([disk; 32]);
         CopyLocation { node: NodeId(node), disk, simulated: false, medium: medium.to_owned(), off_site }
     }
 
-    fn of(places: &[CopyLocation]) -> (u32, u32, u32) {
-        let CopyCounts { copies, media, off_site } = CopyCounts::of(places, true);
+    fn of(locations: &[CopyLocation]) -> (u32, u32, u32) {
+        let CopyCounts { copies, media, off_site } = CopyCounts::of(locations, true);
         (copies, media, off_site)
     }
 
     #[test]
     fn copies_on_one_disk_are_one_copy() {
-        let has_three_copies = [place(1, 1, "ssd", false), place(2, 2, "ssd", false), place(3, 3, "hdd", true)];
+        let has_three_copies =
+            [location(1, 1, "ssd", false), location(2, 2, "ssd", false), location(3, 3, "hdd", true)];
         assert_eq!(of(&has_three_copies), (3, 2, 1));
-        let shared = [place(1, 1, "ssd", false), place(2, 1, "hdd", false), place(3, 3, "hdd", true)];
+        let shared = [location(1, 1, "ssd", false), location(2, 1, "hdd", false), location(3, 3, "hdd", true)];
         assert_eq!(of(&shared), (2, 2, 1));
         // A copy that is declared off-site but is on a unit's disk is not off-site.
-        let nearby = [place(1, 1, "ssd", false), place(2, 2, "hdd", false), place(3, 1, "tape", true)];
+        let nearby = [location(1, 1, "ssd", false), location(2, 2, "hdd", false), location(3, 1, "tape", true)];
         assert_eq!(of(&nearby), (2, 2, 0));
         assert_eq!(of(&[has_three_copies[2].clone(), has_three_copies[2].clone()]), (1, 1, 1));
         assert_eq!(of(&[]), (0, 0, 0));
     }
 
     #[test]
-    fn simulated_media_give_only_the_simulated_verdict() {
-        let mut places = vec![place(1, 1, "ssd", false), place(2, 1, "ssd", false), place(3, 1, "hdd", true)];
-        let verdict = |places: &[CopyLocation], errors| {
-            ProofVerdict::of(CopyCounts::of(places, false), CopyCounts::of(places, true), errors)
+    fn rule_met_only_by_simulated_media_gets_the_simulated_verdict() {
+        let mut locations =
+            vec![location(1, 1, "ssd", false), location(2, 1, "ssd", false), location(3, 1, "hdd", true)];
+        let verdict = |locations: &[CopyLocation], errors| {
+            ProofVerdict::of(CopyCounts::of(locations, false), CopyCounts::of(locations, true), errors)
         };
-        assert_eq!(verdict(&places, 0), ProofVerdict::DoesNotHold);
-        places.iter_mut().for_each(|place| place.simulated = true);
-        assert_eq!(verdict(&places, 0), ProofVerdict::HoldsSimulated);
-        assert_eq!(verdict(&places, 1), ProofVerdict::DoesNotHold);
+        assert_eq!(verdict(&locations, 0), ProofVerdict::DoesNotHold);
+        locations.iter_mut().for_each(|place| place.simulated = true);
+        assert_eq!(verdict(&locations, 0), ProofVerdict::HoldsSimulated);
+        assert_eq!(verdict(&locations, 1), ProofVerdict::DoesNotHold);
         // A node that does not declare a simulated disk still counts with the shared, detected disk.
-        places[1].simulated = false;
-        assert_eq!(CopyCounts::of(&places, true).copies, 3, "a declared disk and the one found below it are two");
-        let real = [place(1, 1, "ssd", false), place(2, 2, "ssd", false), place(3, 3, "hdd", true)];
+        locations[1].simulated = false;
+        assert_eq!(CopyCounts::of(&locations, true).copies, 3, "a declared disk and the one found below it are two");
+        let real = [location(1, 1, "ssd", false), location(2, 2, "ssd", false), location(3, 3, "hdd", true)];
         assert_eq!(verdict(&real, 0), ProofVerdict::Holds);
         assert_eq!(verdict(&real[..2], 0), ProofVerdict::DoesNotHold);
         let alike: Vec<CopyLocation> =

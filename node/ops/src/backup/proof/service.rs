@@ -7,7 +7,7 @@ use super::{ProofOptions, ProofProgress, ProveError, Prover, convert};
 use futures_util::stream;
 use plantao_node_base::entropy::{SharedEntropy, random};
 use plantao_node_base::work;
-use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::{Consistency, Requests};
 use plantao_node_store::storage::metadata::identity::NodeIdentity;
 use plantao_proto::admin::v1;
@@ -50,7 +50,7 @@ impl ProofServices {
         Self { requests, node, entropy, prover, proofs, lists }
     }
 
-    async fn prove(
+    async fn stream_proof(
         self,
         options: ProofOptions,
         answers: mpsc::Sender<Result<v1::ProveResponse, Status>>,
@@ -66,11 +66,11 @@ impl ProofServices {
             let mut last = progress_receiver.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
             if last.is_none_or(|last| last.elapsed() >= PROGRESS_INTERVAL) {
                 *last = Some(Instant::now());
-                let _ = progress.try_send(Ok(convert::progress(now)));
+                let _ = progress.try_send(Ok(convert::progress_to_wire(now)));
             }
         });
         let proving =
-            self.prover.prove(options, random(&*self.entropy), linearizable, move |now| progress_receiver(now));
+            self.prover.prove_copies(options, random(&*self.entropy), linearizable, move |now| progress_receiver(now));
         let report = tokio::select! {
             report = proving => report,
             // The client has disconnected.
@@ -85,7 +85,7 @@ impl ProofServices {
                     took_ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
                     "3-2-1 was looked at"
                 );
-                Ok(convert::proof(&report, &self.node, options, made_at, took))
+                Ok(convert::proof_report_to_wire(&report, &self.node, options, made_at, took))
             }
             Err(error) => Err(to_status(error)),
         };
@@ -123,7 +123,7 @@ impl rpc::admin::ProofService for ProofServices {
         })?;
         let (sender, receiver) = mpsc::channel(PROGRESS_QUEUE_MAX);
         let options = ProofOptions { challenge_chunks, check_age_max };
-        work::spawn(self.clone().prove(options, sender, permit));
+        work::spawn(self.clone().stream_proof(options, sender, permit));
         let answers = stream::unfold(receiver, |mut receiver| async move {
             let answer = receiver.recv().await?;
             Some((answer, receiver))
@@ -145,6 +145,6 @@ impl rpc::admin::ProofService for ProofServices {
         {
             return Err(localized_status(tonic::Code::NotFound, text!("service-there-no-image", id)));
         }
-        Ok(Response::new(convert::copies(&page)))
+        Ok(Response::new(convert::copies_page_to_wire(&page)))
     }
 }

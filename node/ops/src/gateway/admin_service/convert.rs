@@ -1,9 +1,9 @@
 //! Converts an operator's request to open the gateway, and the gateway's state for `status`.
 
-use crate::gateway::{CertificateSource, FailoverProblem, FailoverReadiness, Gateway, OpenRequest};
+use crate::gateway::{CertificateSource, FailoverProblem, FailoverReadiness, Gateway, OpenGatewayRequest};
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::pipeline::Error;
-use plantao_node_clinic::pipeline::board::accepted_ids;
+use plantao_node_clinic::pipeline::board::accepted_risk_ids;
 use plantao_node_rules::ops::gateway::GatewayPorts;
 use plantao_proto::admin::v1;
 use plantao_text::Phrase;
@@ -11,7 +11,7 @@ use plantao_text::Phrase;
 const NAME_BYTES_MAX: usize = 253;
 const LABEL_BYTES_MAX: usize = 63;
 
-pub(super) fn open_request(request: v1::OpenDoorRequest) -> Result<OpenRequest, Error> {
+pub(super) fn parse_open_request(request: v1::OpenDoorRequest) -> Result<OpenGatewayRequest, Error> {
     let name = request.name.trim_end_matches('.').to_ascii_lowercase();
     if !is_dns_name(&name) {
         return Err(Error::Invalid { field: "name", why: Phrase("service-needs-dns-name-such") });
@@ -42,7 +42,7 @@ pub(super) fn open_request(request: v1::OpenDoorRequest) -> Result<OpenRequest, 
     } else {
         return Err(Error::Invalid { field: "acme_directory", why: Phrase("service-must-begin-with-https") });
     };
-    Ok(OpenRequest { name, ports, source })
+    Ok(OpenGatewayRequest { name, ports, source })
 }
 
 /// The name goes into an HTTP header and a script of the web app, so only DNS characters pass. An IP address has no CAA record.
@@ -57,11 +57,11 @@ fn is_dns_name(name: &str) -> bool {
 pub(crate) fn gateway(gateway: &Gateway) -> Result<v1::Door, Error> {
     let unit = |unit: FailoverReadiness| v1::DoorUnit {
         node_name: unit.name,
-        lack: unit.problem.map_or("", FailoverProblem::check_case).to_owned(),
+        lack: unit.problem.map_or("", FailoverProblem::doctor_case_name).to_owned(),
         browsers: u32::try_from(unit.browsers).unwrap_or(u32::MAX),
     };
-    let units = gateway.readiness()?.into_iter().map(unit).collect();
-    let is_accepted = accepted_ids(gateway.requests()).contains("door-closed");
+    let units = gateway.failover_readiness()?.into_iter().map(unit).collect();
+    let is_accepted = accepted_risk_ids(gateway.requests()).contains("door-closed");
     let Some(row) = gateway.row()? else {
         return Ok(v1::Door { units, risk_accepted: is_accepted, ..Default::default() });
     };

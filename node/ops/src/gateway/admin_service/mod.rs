@@ -2,9 +2,9 @@
 
 pub(crate) mod convert;
 
-use crate::gateway::{Gateway, OpenError};
+use crate::gateway::{Gateway, OpenGatewayError};
 use plantao_node_base::work;
-use plantao_node_clinic::grpc::convert::status;
+use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
 use plantao_proto::refusal::error_status;
@@ -15,16 +15,20 @@ use tonic::{Code, Request, Response, Status};
 
 impl rpc::admin::DoorService for Gateway {
     async fn open_door(&self, request: Request<v1::OpenDoorRequest>) -> Result<Response<v1::OpenDoorResponse>, Status> {
-        let operator = self.requests().operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
+        let operator = self
+            .requests()
+            .authorize_operator(&peer_identity(&request)?.identity)
+            .map_err(|error| error_to_status(&error))?;
         let this = self.clone();
-        let open_request = convert::open_request(request.into_inner()).map_err(|error| status(&error))?;
+        let open_request =
+            convert::parse_open_request(request.into_inner()).map_err(|error| error_to_status(&error))?;
         // Opening runs in its own task, because cancelling it halfway would leave the gateway without a certificate.
         let opening = work::spawn(async move { Box::pin(this.open_gateway(operator, open_request)).await });
         let opened = opening
             .await
             .map_err(|_| localized_status(tonic::Code::Internal, Phrase("service-command-interrupted")))?;
         let not_revoked = opened.map_err(to_status)?.unwrap_or_default();
-        let gateway = Some(convert::gateway(self).map_err(|error| status(&error))?);
+        let gateway = Some(convert::gateway(self).map_err(|error| error_to_status(&error))?);
         Ok(Response::new(v1::OpenDoorResponse { door: gateway, not_revoked }))
     }
 
@@ -32,22 +36,29 @@ impl rpc::admin::DoorService for Gateway {
         &self,
         request: Request<v1::CloseDoorRequest>,
     ) -> Result<Response<v1::CloseDoorResponse>, Status> {
-        let operator = self.requests().operator(&peer_identity(&request)?.identity).map_err(|error| status(&error))?;
-        self.close_gateway(operator).await.map_err(|error| status(&error))?;
-        Ok(Response::new(v1::CloseDoorResponse { door: Some(convert::gateway(self).map_err(|error| status(&error))?) }))
+        let operator = self
+            .requests()
+            .authorize_operator(&peer_identity(&request)?.identity)
+            .map_err(|error| error_to_status(&error))?;
+        self.close_gateway(operator).await.map_err(|error| error_to_status(&error))?;
+        Ok(Response::new(v1::CloseDoorResponse {
+            door: Some(convert::gateway(self).map_err(|error| error_to_status(&error))?),
+        }))
     }
 }
 
-fn to_status(obstacle: OpenError) -> Status {
+fn to_status(obstacle: OpenGatewayError) -> Status {
     let (code, help) = match &obstacle {
-        OpenError::Request(error) => return status(error),
-        OpenError::NoOffSiteNode => (code::GATEWAY_NEEDS_OFF_SITE, Phrase("service-start-off-site-node")),
-        OpenError::Name(_) => (code::GATEWAY_NAME_WRONG, Phrase("service-point-name-at-off-site")),
-        OpenError::Caa(_) => (code::GATEWAY_CAA_MISSING, Phrase("service-add-record")),
-        OpenError::Dns(_) => (code::GATEWAY_CAA_MISSING, Phrase("service-check-name-servers-of-unit")),
-        OpenError::Port(..) => (code::GATEWAY_SILENT, Phrase("service-check-name-leads-to-off")),
-        OpenError::CertificateAuthority(_) => (code::PUBLIC_CA_REFUSED, Phrase("service-fix-what-ca-reports")),
-        OpenError::Certificate(_) => (code::GATEWAY_CERTIFICATE_UNFIT, Phrase("service-give-valid-chain-for-name")),
+        OpenGatewayError::Request(error) => return error_to_status(error),
+        OpenGatewayError::NoOffSiteNode => (code::GATEWAY_NEEDS_OFF_SITE, Phrase("service-start-off-site-node")),
+        OpenGatewayError::Name(_) => (code::GATEWAY_NAME_WRONG, Phrase("service-point-name-at-off-site")),
+        OpenGatewayError::Caa(_) => (code::GATEWAY_CAA_MISSING, Phrase("service-add-record")),
+        OpenGatewayError::Dns(_) => (code::GATEWAY_CAA_MISSING, Phrase("service-check-name-servers-of-unit")),
+        OpenGatewayError::Port(..) => (code::GATEWAY_SILENT, Phrase("service-check-name-leads-to-off")),
+        OpenGatewayError::CertificateAuthority(_) => (code::PUBLIC_CA_REFUSED, Phrase("service-fix-what-ca-reports")),
+        OpenGatewayError::Certificate(_) => {
+            (code::GATEWAY_CERTIFICATE_UNFIT, Phrase("service-give-valid-chain-for-name"))
+        }
     };
     error_status(Code::FailedPrecondition, &obstacle, code, help, true)
 }

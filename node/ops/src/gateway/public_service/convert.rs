@@ -1,17 +1,17 @@
 //! Converts the gateway's state and its browsers to public API messages.
 
-use crate::gateway::{Admission, FailoverProblem, FailoverReadiness, Gateway};
+use crate::gateway::{BrowserAdmission, FailoverProblem, FailoverReadiness, Gateway};
 use plantao_messages::Lang;
 use plantao_node_clinic::pipeline::{Draft, Error};
 use plantao_node_rules::base::digest;
 use plantao_node_rules::command::Tag;
-use plantao_node_rules::ops::gateway::devices::{ExcuseDevice, GatewayEvidence, NoteDevice};
+use plantao_node_rules::ops::gateway::devices::{ExcuseDevice, GatewayReachEvidence, NoteDevice};
 use plantao_node_rules::ops::gateway::{Browser, BrowserStatus, JudgeBrowsers};
 use plantao_node_rules::{ActorId, ClusterTime, Command, NodeId, layout, rows};
 use plantao_proto::public::v1;
 use plantao_text::Phrase;
 
-pub(super) fn browser_id(bytes: &[u8]) -> Result<Tag, Error> {
+pub(super) fn parse_browser_id(bytes: &[u8]) -> Result<Tag, Error> {
     bytes.try_into().map(Tag).or(Err(Error::Invalid { field: "browser", why: Phrase("service-needs-32-bytes") }))
 }
 
@@ -39,10 +39,11 @@ pub(super) fn web_app_response(gateway: &Gateway, known_revision: u64) -> Result
     Ok(v1::ReportPageResponse { revision, door: gateway, now_ms, door_mark: gateway_mark })
 }
 
-pub(super) fn browser_check(gateway: &Gateway, browser: &[u8]) -> Result<v1::CheckBrowserResponse, Error> {
+pub(super) fn check_browser_response(gateway: &Gateway, browser: &[u8]) -> Result<v1::CheckBrowserResponse, Error> {
     let own = gateway.requests().node();
-    let known = gateway.browser(&browser_id(browser)?)?.is_some_and(|(browser, _)| browser.node == own);
-    let problem = gateway.readiness()?.into_iter().find(|unit| unit.node == own.0).and_then(|unit| unit.problem);
+    let known = gateway.browser(&parse_browser_id(browser)?)?.is_some_and(|(browser, _)| browser.node == own);
+    let problem =
+        gateway.failover_readiness()?.into_iter().find(|unit| unit.node == own.0).and_then(|unit| unit.problem);
     // Problems of the unit's other browsers do not count against this browser.
     Ok(v1::CheckBrowserResponse {
         known,
@@ -52,18 +53,22 @@ pub(super) fn browser_check(gateway: &Gateway, browser: &[u8]) -> Result<v1::Che
     })
 }
 
-pub(super) fn admission(gateway: &Gateway, admission: Admission) -> Result<v1::AdmitBrowserResponse, Error> {
+pub(super) fn admission_to_wire(
+    gateway: &Gateway,
+    admission: BrowserAdmission,
+) -> Result<v1::AdmitBrowserResponse, Error> {
     let only =
         |admission: v1::Admission| v1::AdmitBrowserResponse { admission: admission.into(), ..Default::default() };
     Ok(match admission {
-        Admission::Unknown => only(v1::Admission::Unspecified),
-        Admission::NotNeeded => only(v1::Admission::NotNeeded),
-        Admission::Suspended => only(v1::Admission::Suspended),
-        Admission::Granted(Browser { node, .. }) | Admission::WebAppMoved(Browser { node, .. }) => {
-            let has_moved = matches!(admission, Admission::WebAppMoved(_));
+        BrowserAdmission::Unknown => only(v1::Admission::Unspecified),
+        BrowserAdmission::NotNeeded => only(v1::Admission::NotNeeded),
+        BrowserAdmission::Suspended => only(v1::Admission::Suspended),
+        BrowserAdmission::Granted(Browser { node, .. }) | BrowserAdmission::WebAppMoved(Browser { node, .. }) => {
+            let has_moved = matches!(admission, BrowserAdmission::WebAppMoved(_));
             let view = &**gateway.requests().state();
             let node_name = node_name(gateway, node)?;
-            let served = rows::home_unit(view, node)?.map(|unit| rows::unit(view, unit)).transpose()?.flatten();
+            let served =
+                rows::effective_served_unit(view, node)?.map(|unit| rows::unit(view, unit)).transpose()?.flatten();
             v1::AdmitBrowserResponse {
                 unit: served.map_or_else(|| node_name.clone(), |unit| unit.slug),
                 node_removed: layout::is_removed(view, node)?,
@@ -75,7 +80,7 @@ pub(super) fn admission(gateway: &Gateway, admission: Admission) -> Result<v1::A
     })
 }
 
-pub(super) fn browser_list(gateway: &Gateway) -> Result<v1::ListBrowsersResponse, Error> {
+pub(super) fn list_browsers_response(gateway: &Gateway) -> Result<v1::ListBrowsersResponse, Error> {
     let unit = |unit: FailoverReadiness| v1::StaffedUnit { node_name: unit.name, lack: problem_name(unit.problem) };
     let browser = |(browser, standing): (Browser, BrowserStatus)| {
         Ok(v1::Browser {
@@ -87,13 +92,13 @@ pub(super) fn browser_list(gateway: &Gateway) -> Result<v1::ListBrowsersResponse
             suspended: standing == BrowserStatus::Suspended,
         })
     };
-    let units = gateway.readiness()?;
+    let units = gateway.failover_readiness()?;
     let devices = units.iter().flat_map(|unit| {
         unit.devices.iter().map(|(device, is_ready)| v1::Device {
             id: device.last_use.id.0.to_vec().into(),
             node_name: unit.name.clone(),
             kind: device.last_use.kind.clone(),
-            last_user: gateway.last_user(device, Lang::PtBr),
+            last_user: gateway.last_user_name(device, Lang::PtBr),
             ready: *is_ready,
             excused: device.is_excused,
         })
@@ -101,23 +106,23 @@ pub(super) fn browser_list(gateway: &Gateway) -> Result<v1::ListBrowsersResponse
     Ok(v1::ListBrowsersResponse {
         devices: devices.collect(),
         units: units.into_iter().map(unit).collect(),
-        browsers: gateway.browsers()?.into_iter().map(browser).collect::<Result<_, Error>>()?,
+        browsers: gateway.list_browsers_in_use()?.into_iter().map(browser).collect::<Result<_, Error>>()?,
     })
 }
 
-pub(super) fn judge_draft(request: &v1::JudgeBrowsersRequest) -> Result<Draft, Error> {
-    let browsers = request.browsers.iter().map(|bytes| browser_id(bytes)).collect::<Result<_, _>>()?;
+pub(super) fn judge_browsers_draft(request: &v1::JudgeBrowsersRequest) -> Result<Draft, Error> {
+    let browsers = request.browsers.iter().map(|bytes| parse_browser_id(bytes)).collect::<Result<_, _>>()?;
     Ok(Draft::Plain(Command::JudgeBrowsers(JudgeBrowsers { browsers, lifts_suspension: request.keep })))
 }
 
-pub(super) fn device(request: v1::NoteDeviceRequest, person: ActorId) -> Result<NoteDevice, Error> {
+pub(super) fn parse_device_evidence(request: v1::NoteDeviceRequest, person: ActorId) -> Result<NoteDevice, Error> {
     let v1::NoteDeviceRequest { device, kind, browser, door_mark: gateway_mark, page_mark: web_app_mark, .. } = request;
-    let browser = (!browser.is_empty()).then(|| browser_id(&browser)).transpose()?;
+    let browser = (!browser.is_empty()).then(|| parse_browser_id(&browser)).transpose()?;
     Ok(NoteDevice {
-        id: browser_id(&device)?,
+        id: parse_browser_id(&device)?,
         kind,
         person,
-        evidence: browser.map(|browser| GatewayEvidence {
+        evidence: browser.map(|browser| GatewayReachEvidence {
             browser,
             gateway_fingerprint: gateway_mark,
             web_app_fingerprint: web_app_mark,
@@ -125,9 +130,9 @@ pub(super) fn device(request: v1::NoteDeviceRequest, person: ActorId) -> Result<
     })
 }
 
-pub(super) fn excuse_draft(request: &v1::ExcuseDeviceRequest) -> Result<Draft, Error> {
+pub(super) fn excuse_device_draft(request: &v1::ExcuseDeviceRequest) -> Result<Draft, Error> {
     Ok(Draft::Plain(Command::ExcuseDevice(ExcuseDevice {
-        id: browser_id(&request.device)?,
+        id: parse_browser_id(&request.device)?,
         is_excused: request.excused,
     })))
 }
@@ -137,5 +142,5 @@ fn node_name(gateway: &Gateway, node: NodeId) -> Result<String, Error> {
 }
 
 fn problem_name(problem: Option<FailoverProblem>) -> String {
-    problem.map_or("", FailoverProblem::check_case).to_owned()
+    problem.map_or("", FailoverProblem::doctor_case_name).to_owned()
 }

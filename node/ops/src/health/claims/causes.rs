@@ -5,7 +5,7 @@ use plantao_messages::notices::ProblemNotice;
 use plantao_node_raft::consensus::DiskFault;
 
 fn silence_notice(it: &Finding) -> ProblemNotice {
-    ProblemNotice::silent(&it.subject, it.value("is_unit") == "true", it.value("spare") != "0")
+    ProblemNotice::silent_node(&it.subject, it.named_value("is_unit") == "true", it.named_value("spare") != "0")
 }
 
 kinds! {
@@ -147,8 +147,8 @@ kinds! {
 
 pub(crate) fn disk_finding(fault: DiskFault, name: &str) -> Finding {
     match fault {
-        DiskFault::Full => DISK_LOW.with([&name]),
-        DiskFault::Hangs => DISK_HANGS.with([&name]),
-        DiskFault::Refuses => DISK_REFUSES.with([&name]),
+        DiskFault::Full => DISK_LOW.finding_with([&name]),
+        DiskFault::Hangs => DISK_HANGS.finding_with([&name]),
+        DiskFault::Refuses => DISK_REFUSES.finding_with([&name]),
     }
 }

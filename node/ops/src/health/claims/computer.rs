@@ -4,7 +4,7 @@ use super::causes;
 use super::state::ClaimState::{self, Fails, Unknown};
 use crate::gateway::{FailoverProblem, FailoverReadiness};
 use crate::signals::finding::Finding;
-use crate::signals::self_checks::{Sign, Signs};
+use crate::signals::self_checks::{SelfCheckSigns, Sign};
 use crate::upgrade::level::LEVEL_NOT_SERVED;
 use plantao_messages::claims::Claim;
 use plantao_node_raft::consensus::DiskFault;
@@ -15,7 +15,7 @@ pub(super) struct ServerEvidence {
     pub(super) name: String,
     pub(super) is_unit: bool,
     /// `None` while the node is silent.
-    pub(super) signs: Option<Signs>,
+    pub(super) signs: Option<SelfCheckSigns>,
     /// The node's own report of why its last run or start failed.
     pub(super) failure: Option<Text>,
     /// A temporary relay answers in the node's place.
@@ -48,32 +48,35 @@ pub(super) struct ClusterEvidence {
 impl ServerEvidence {
     /// Whether the node counts towards the cluster's fault tolerance.
     pub(super) fn can_store(&self) -> bool {
-        self.has(Sign::CanStore) && !self.has(Sign::WouldNotStart) && !self.is_slow_voter && self.unsteady.is_none()
+        self.has_sign(Sign::CanStore)
+            && !self.has_sign(Sign::WouldNotStart)
+            && !self.is_slow_voter
+            && self.unsteady.is_none()
     }
 
     /// Whether the node can write patient data, which only a unit with the root key can.
     pub(super) fn can_serve_patients(&self) -> bool {
-        self.is_unit && self.can_store() && self.has(Sign::HasRootKey)
+        self.is_unit && self.can_store() && self.has_sign(Sign::HasRootKey)
     }
 
-    pub(super) fn judge_saving(&self, cluster: &ClusterEvidence) -> ClaimState {
+    pub(super) fn judge_can_save(&self, cluster: &ClusterEvidence) -> ClaimState {
         let name = &self.name;
-        let Some(signs) = self.signs else { return self.silence(cluster) };
+        let Some(signs) = self.signs else { return self.silent_claim_state(cluster) };
         if let Some(percent) = self.verified_percent.as_ref().filter(|_| self.disk.is_none()) {
-            return Unknown(causes::MEMBER_VERIFIES.with([name, percent]));
+            return Unknown(causes::MEMBER_VERIFIES.finding_with([name, percent]));
         }
         let is_current = signs.has(Sign::CanStore) && (signs.has(Sign::Confirmed) || !self.is_unit);
         let faults = [
-            signs.has(Sign::Unserved).then(|| LEVEL_NOT_SERVED.with([&cluster.level])),
+            signs.has(Sign::Unserved).then(|| LEVEL_NOT_SERVED.finding_with([&cluster.level])),
             self.disk.map(|fault| causes::disk_finding(fault, name)),
-            signs.has(Sign::LogDeleted).then(|| causes::LOG_DELETED.with([])),
+            signs.has(Sign::LogDeleted).then(|| causes::LOG_DELETED.finding_with([])),
             cluster.full_disks.clone(),
-            self.is_slow_voter.then(|| causes::SLOW_DISK.with([])),
-            (!is_current && !cluster.has_majority).then(|| causes::NO_MAJORITY.with([])),
-            (!is_current).then(|| causes::NOT_CURRENT.with([])),
-            self.is_sealed().then(|| causes::SEALED.with([])),
-            signs.has(Sign::RefusesImages).then(|| causes::REFUSES_IMAGES.with([])),
-            signs.has(Sign::WouldNotStart).then(|| causes::WOULD_NOT_START.with([])),
+            self.is_slow_voter.then(|| causes::SLOW_DISK.finding_with([])),
+            (!is_current && !cluster.has_majority).then(|| causes::NO_MAJORITY.finding_with([])),
+            (!is_current).then(|| causes::NOT_CURRENT.finding_with([])),
+            self.is_sealed().then(|| causes::SEALED.finding_with([])),
+            signs.has(Sign::RefusesImages).then(|| causes::REFUSES_IMAGES.finding_with([])),
+            signs.has(Sign::WouldNotStart).then(|| causes::WOULD_NOT_START.finding_with([])),
             self.unsteady.clone(),
         ];
         faults.into_iter().flatten().next().map_or(ClaimState::from_evidence(Claim::Saves, signs.age), Fails)
@@ -81,47 +84,51 @@ impl ServerEvidence {
 
     /// Whether the node is a unit that reports that it lacks the root key.
     pub(super) fn is_sealed(&self) -> bool {
-        self.is_unit && self.has(Sign::SelfChecked) && !self.has(Sign::HasRootKey)
+        self.is_unit && self.has_sign(Sign::SelfChecked) && !self.has_sign(Sign::HasRootKey)
     }
 
-    fn silence(&self, cluster: &ClusterEvidence) -> ClaimState {
+    fn silent_claim_state(&self, cluster: &ClusterEvidence) -> ClaimState {
         let name = &self.name;
         match &self.failure {
-            Some(why) => Fails(causes::CANNOT_RUN.with([name, why])),
-            None if self.has_temporary_relay => Fails(causes::HUB_STOOD_IN.with([name, &self.is_unit, &cluster.spare])),
-            None if cluster.has_majority => Fails(causes::MEMBER_SILENT.with([name, &self.is_unit, &cluster.spare])),
-            None => Unknown(causes::MEMBER_UNHEARD.with([name])),
+            Some(why) => Fails(causes::CANNOT_RUN.finding_with([name, why])),
+            None if self.has_temporary_relay => {
+                Fails(causes::HUB_STOOD_IN.finding_with([name, &self.is_unit, &cluster.spare]))
+            }
+            None if cluster.has_majority => {
+                Fails(causes::MEMBER_SILENT.finding_with([name, &self.is_unit, &cluster.spare]))
+            }
+            None => Unknown(causes::MEMBER_UNHEARD.finding_with([name])),
         }
     }
 
     pub(super) fn judge_reachability(&self) -> ClaimState {
         match self.attested_signs() {
-            Some(signs) if !signs.has(Sign::ExpectsWebApp) => Fails(causes::NO_PAGE.with([])),
-            Some(signs) if signs.has(Sign::WebAppFails) => Fails(causes::PAGE_FAULT.with([])),
+            Some(signs) if !signs.has(Sign::ExpectsWebApp) => Fails(causes::NO_PAGE.finding_with([])),
+            Some(signs) if signs.has(Sign::WebAppFails) => Fails(causes::PAGE_FAULT.finding_with([])),
             Some(signs) if signs.has(Sign::WebAppsReached) => ClaimState::from_evidence(Claim::Reached, signs.age),
-            Some(signs) if signs.has(Sign::WebAppUnchecked) => Unknown(causes::PAGE_UNCHECKED.with([])),
+            Some(signs) if signs.has(Sign::WebAppUnchecked) => Unknown(causes::PAGE_UNCHECKED.finding_with([])),
             _ => ClaimState::without_evidence(),
         }
     }
 
-    pub(super) fn judge_mail(&self, cluster: &ClusterEvidence) -> ClaimState {
+    pub(super) fn judge_can_send_mail(&self, cluster: &ClusterEvidence) -> ClaimState {
         match self.attested_signs() {
-            _ if !cluster.has_mail => Fails(causes::NO_MAIL.with([])),
-            _ if cluster.has_stuck_mail => Fails(causes::MAIL_FAILS.with([])),
-            Some(signs) if signs.has(Sign::MailFails) => Fails(causes::MAIL_FAILS.with([])),
-            Some(signs) if signs.has(Sign::MailRetried) => Unknown(causes::MAIL_RETRIED.with([])),
+            _ if !cluster.has_mail => Fails(causes::NO_MAIL.finding_with([])),
+            _ if cluster.has_stuck_mail => Fails(causes::MAIL_FAILS.finding_with([])),
+            Some(signs) if signs.has(Sign::MailFails) => Fails(causes::MAIL_FAILS.finding_with([])),
+            Some(signs) if signs.has(Sign::MailRetried) => Unknown(causes::MAIL_RETRIED.finding_with([])),
             Some(signs) if signs.has(Sign::MailAccepted) => {
-                ClaimState::from_evidence(Claim::Mail, signs.mail_age(cluster.now_ms))
+                ClaimState::from_evidence(Claim::Mail, signs.mail_accepted_age(cluster.now_ms))
             }
             _ => ClaimState::without_evidence(),
         }
     }
 
-    pub(super) fn has(&self, sign: Sign) -> bool {
+    pub(super) fn has_sign(&self, sign: Sign) -> bool {
         self.signs.is_some_and(|signs| signs.has(sign))
     }
 
-    fn attested_signs(&self) -> Option<Signs> {
+    fn attested_signs(&self) -> Option<SelfCheckSigns> {
         self.signs.filter(|signs| signs.has(Sign::SelfChecked))
     }
 }
@@ -132,18 +139,19 @@ pub(super) fn judge_failover(unit: &FailoverReadiness) -> ClaimState {
             .evidence_age
             .map_or_else(ClaimState::without_evidence, |age| ClaimState::from_evidence(Claim::GoesOn, age)),
         Some(lack @ (FailoverProblem::Gateway | FailoverProblem::SecondUnit)) => {
-            Fails(causes::NO_DOOR.with([&lack.check_case()]))
+            Fails(causes::NO_DOOR.finding_with([&lack.doctor_case_name()]))
         }
         Some(lack @ (FailoverProblem::OwnWebApp | FailoverProblem::Evidence)) => {
-            Unknown(causes::DOOR_LACKS.with([&lack.check_case()]))
+            Unknown(causes::DOOR_LACKS.finding_with([&lack.doctor_case_name()]))
         }
         Some(FailoverProblem::Device) => {
             let needed = || unit.devices.iter().filter(|(device, _)| !device.is_excused);
             Fails(
-                causes::BROWSERS_UNREADY.with([&needed().filter(|(_, is_ready)| *is_ready).count(), &needed().count()]),
+                causes::BROWSERS_UNREADY
+                    .finding_with([&needed().filter(|(_, is_ready)| *is_ready).count(), &needed().count()]),
             )
         }
-        Some(lack) => Fails(causes::DOOR_LACKS.with([&lack.check_case()])),
+        Some(lack) => Fails(causes::DOOR_LACKS.finding_with([&lack.doctor_case_name()])),
     }
 }
 
@@ -155,25 +163,25 @@ mod tests {
     const NOW_MS: i64 = 1_797_940_800_000;
     const NEEDED: [Sign; 4] = [Sign::SelfChecked, Sign::CanStore, Sign::Confirmed, Sign::HasRootKey];
 
-    fn claims_that_hold(signs: Signs) -> [bool; 3] {
+    fn claims_that_hold(signs: SelfCheckSigns) -> [bool; 3] {
         let cluster =
             ClusterEvidence { has_majority: true, has_mail: true, now_ms: NOW_MS, ..ClusterEvidence::default() };
         let unit = ServerEvidence { is_unit: true, signs: Some(signs), ..ServerEvidence::default() };
-        [unit.judge_saving(&cluster), unit.judge_reachability(), unit.judge_mail(&cluster)]
+        [unit.judge_can_save(&cluster), unit.judge_reachability(), unit.judge_can_send_mail(&cluster)]
             .map(|state| state.cause().is_none())
     }
 
     #[test]
-    fn absence_of_faults_is_no_evidence_for_a_claim() {
+    fn claim_needs_positive_evidence_to_hold() {
         for lacking in &NEEDED[1..] {
-            let signs = Signs::default().with(NEEDED.map(|sign| (sign, sign != *lacking)));
+            let signs = SelfCheckSigns::default().with(NEEDED.map(|sign| (sign, sign != *lacking)));
             assert_eq!(claims_that_hold(signs.with([(Sign::ExpectsWebApp, true)])), [false; 3], "{lacking:?}");
         }
     }
 
     #[test]
-    fn evidence_expires_with_age() {
-        let signs = Signs::default()
+    fn claim_stops_holding_when_its_evidence_is_too_old() {
+        let signs = SelfCheckSigns::default()
             .with(NEEDED.into_iter().chain([Sign::ExpectsWebApp, Sign::WebAppsReached]).map(|sign| (sign, true)));
         let after = |seconds, hours: i64| {
             let mut signs = signs.with_mail_accepted(NOW_MS - hours * 3_600_000);

@@ -1,9 +1,9 @@
 //! Judges the claim that something can be restored: each disk, bucket, backed-up computer and regular import.
 
 use super::state::ClaimState::{Fails, Unknown};
-use super::state::{ClaimState, JudgedClaim, duration};
+use super::state::{ClaimState, JudgedClaim, duration_from_ms};
 use crate::backup::copies;
-use crate::backup::copies::Backup;
+use crate::backup::copies::BackupCopy;
 use crate::computers::status;
 use crate::signals::import_sources;
 use plantao_messages::claims::Claim;
@@ -14,42 +14,44 @@ use plantao_node_rules::{ClusterTime, rows};
 pub(super) fn judge_restorability(requests: &Requests) -> Result<Vec<JudgedClaim>, Error> {
     let view = requests.view();
     let now = requests.consensus().cluster_time();
-    let whole_at = |at: ClusterTime| ClaimState::from_evidence(Claim::Restorable, duration(now.millis() - at.millis()));
+    let whole_at =
+        |at: ClusterTime| ClaimState::from_evidence(Claim::Restorable, duration_from_ms(now.millis() - at.millis()));
     let about = |name: &str, state| JudgedClaim::new(Claim::Restorable, 0, name, state);
-    let copies = Backup::all(view, now)?;
-    let mut judged = Vec::from_iter(copies.is_empty().then(|| about("", Fails(copies::NO_COPY.with([])))));
+    let copies = BackupCopy::read_all(view, now)?;
+    let mut judged = Vec::from_iter(copies.is_empty().then(|| about("", Fails(copies::NO_COPY.finding_with([])))));
     for copy in &copies {
         let name = copy.display_name(&copies);
-        let left_ms = copy.due_ms() - now.millis();
-        let since_backup = |state| JudgedClaim { lasting: duration(copy.age_ms()), ..about(&name, state) };
-        judged.push(match (copy.faults(&name).into_iter().next(), copy.recent_trial_age_ms()) {
+        let left_ms = copy.update_due_at_ms() - now.millis();
+        let since_backup = |state| JudgedClaim { lasting: duration_from_ms(copy.age_ms()), ..about(&name, state) };
+        judged.push(match (copy.fault_findings(&name).into_iter().next(), copy.recent_trial_restore_age_ms()) {
             (Some(fault), _) if copy.row.failure.is_some() => about(&name, Fails(fault)),
             (Some(fault), _) if copy.is_overdue() => {
-                JudgedClaim { lasting: duration(-left_ms), ..about(&name, Fails(fault)) }
+                JudgedClaim { lasting: duration_from_ms(-left_ms), ..about(&name, Fails(fault)) }
             }
             (Some(fault), _) => since_backup(Fails(fault)),
-            (None, None) => since_backup(Unknown(copy.untried_finding(&name))),
+            (None, None) => since_backup(Unknown(copy.untested_restore_finding(&name))),
             (None, Some(age_ms)) => JudgedClaim {
-                left: duration(left_ms),
-                read_age: copy.oldest_read_age_ms().map(duration),
-                ..about(&name, ClaimState::from_evidence(Claim::Restorable, duration(age_ms)))
+                time_left: duration_from_ms(left_ms),
+                read_age: copy.oldest_read_age_ms().map(duration_from_ms),
+                ..about(&name, ClaimState::from_evidence(Claim::Restorable, duration_from_ms(age_ms)))
             },
         });
     }
     for (row, standing) in status::backup_statuses(requests, computer_rows::computers(view)?)? {
         if standing.state != Backups::Removed {
-            let state = match (status::faults(requests, &row, standing)?.into_iter().next(), standing.last_protected) {
-                (Some(fault), _) => Fails(fault),
-                (None, Some(at)) => whole_at(at),
-                (None, None) => Fails(status::NEVER_PROTECTED.with([&row.name])),
-            };
+            let state =
+                match (status::backup_faults(requests, &row, standing)?.into_iter().next(), standing.last_protected) {
+                    (Some(fault), _) => Fails(fault),
+                    (None, Some(at)) => whole_at(at),
+                    (None, None) => Fails(status::NEVER_PROTECTED.finding_with([&row.name])),
+                };
             judged.push(about(&row.name, state));
         }
     }
-    let faults = import_sources::faults(requests)?;
+    let faults = import_sources::import_faults(requests)?;
     for (name, row) in rows::regular_sources(view)? {
         let fault = faults.iter().find(|fault| fault.subject == name).cloned();
-        judged.push(about(&name, fault.map_or_else(|| whole_at(row.last), Fails)));
+        judged.push(about(&name, fault.map_or_else(|| whole_at(row.last_export_at), Fails)));
     }
     Ok(judged)
 }

@@ -29,7 +29,7 @@ pub(super) struct AtRiskCount {
 }
 
 impl Claims {
-    pub(super) async fn count_files(&self) {
+    pub(super) async fn count_at_risk_files_forever(&self) {
         let mut rest = Duration::ZERO;
         loop {
             // A read error can be ignored here, because unreadable rows stop the node.
@@ -54,13 +54,13 @@ impl Claims {
         }
     }
 
-    pub(super) fn judge_two_sites(&self) -> Result<ClaimState, ViewFault> {
+    pub(super) fn judge_files_at_two_sites(&self) -> Result<ClaimState, ViewFault> {
         let sites =
             BTreeSet::from_iter(ChunkHolders::read(self.requests().view())?.0.into_values().map(|one| one.site));
         let holders = self.holders()?;
         Ok(match self.0.files.last().filter(|(_, count)| count.holders == holders) {
-            _ if sites.len() < SITES_MIN as usize => Fails(causes::ONE_SITE.with([])),
-            Some((_, count)) if count.at_risk > 0 => Fails(causes::FILES_AT_RISK.with([&count.at_risk])),
+            _ if sites.len() < SITES_MIN as usize => Fails(causes::ONE_SITE.finding_with([])),
+            Some((_, count)) if count.at_risk > 0 => Fails(causes::FILES_AT_RISK.finding_with([&count.at_risk])),
             Some((age, _)) => ClaimState::from_evidence(Claim::TwoSites, age),
             None => ClaimState::without_evidence(),
         })
@@ -80,10 +80,10 @@ impl Claims {
 fn at_risk(view: &dyn View, holders: &ChunkHolders) -> Result<usize, ViewFault> {
     let (mut count, mut after) = (0, None);
     loop {
-        let web_app = rows::uploads(view, after, PAGE_ROWS_MAX)?;
-        let Some((last, _)) = web_app.last() else { return Ok(count) };
+        let page = rows::uploads(view, after, PAGE_ROWS_MAX)?;
+        let Some((last, _)) = page.last() else { return Ok(count) };
         after = Some(*last);
-        for (upload, _) in web_app.iter().filter(|(_, row)| row.is_committed() && !row.is_backup()) {
+        for (upload, _) in page.iter().filter(|(_, row)| row.is_committed() && !row.is_backup()) {
             let is_at_risk = CopyCounts::read_for(view, holders, *upload)?.status(holders) == ImageStatus::AtRisk;
             count += usize::from(is_at_risk && !is_given_up(view, *upload)?);
         }

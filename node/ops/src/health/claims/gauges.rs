@@ -14,9 +14,10 @@ impl Claims {
         loop {
             let this = self.clone();
             // A read error can be ignored here, because unreadable rows stop the node.
-            let all =
-                plantao_node_base::work::blocking(move || this.all().unwrap_or_default()).await.unwrap_or_default();
-            let all = Vec::from_iter(all.iter().map(JudgedClaim::wire));
+            let all = plantao_node_base::work::blocking(move || this.judge_all().unwrap_or_default())
+                .await
+                .unwrap_or_default();
+            let all = Vec::from_iter(all.iter().map(JudgedClaim::to_wire));
             for name in Claim::ALL.iter().map(|claim| claim.name()) {
                 let being = |state| all.iter().filter(move |one| one.kind == name && one.status() == state);
                 for state in ["holds", "fails", "unknown", "limit"] {

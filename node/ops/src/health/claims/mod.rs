@@ -20,26 +20,26 @@ use crate::gateway::Gateway;
 use crate::signals::cached::Cached;
 use crate::signals::finding::Finding;
 use crate::signals::mail_check::MailCheck;
-use crate::signals::outages::Outages;
-use crate::signals::self_checks::{Sign, Signs};
-use crate::signals::web_apps::{Reachability, WebApps};
+use crate::signals::outages::OutageTracker;
+use crate::signals::self_checks::{SelfCheckSigns, Sign};
+use crate::signals::web_apps::{Reachability, WebAppMonitor};
 use crate::signals::{links, mail_check};
 use computer::{ClusterEvidence, ServerEvidence};
 use plantao_client::topology::{Topology, majority_site};
 use plantao_messages::claims::Claim;
-use plantao_net::system::process::program::StartCheck;
+use plantao_net::system::process::program::RehearsalStatus;
 use plantao_node_clinic::images::LocalChunks;
 use plantao_node_clinic::outbox::OutboxRequests;
-use plantao_node_clinic::pipeline::board::{is_done_since, time_before};
+use plantao_node_clinic::pipeline::board::{is_step_done_since, subtract_duration};
 use plantao_node_clinic::pipeline::provisional::state::OutboxState as Outbox;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_raft::consensus::{Consensus, Link, MemberStatus, RaftStatus};
-use plantao_node_rules::ops::backup::active_mail;
+use plantao_node_rules::ops::backup::active_mail_settings;
 use plantao_node_rules::ops::lock;
 use plantao_node_rules::ops::notices::Notice;
 use plantao_node_rules::{NodeId, rows};
 use plantao_text::Text;
-use state::duration;
+use state::duration_from_ms;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -55,14 +55,14 @@ const LAST_SIGNS_WITHIN: Duration = Duration::from_secs(2);
 /// The components that supply the evidence.
 pub struct ClaimParts {
     pub requests: Requests,
-    pub outages: Outages,
-    pub web_apps: WebApps,
-    pub mail: MailCheck,
+    pub outages: OutageTracker,
+    pub web_apps: WebAppMonitor,
+    pub mail_check: MailCheck,
     pub gateway: Gateway,
     pub chunks: LocalChunks,
     /// The folder of the Raft log.
     pub log: PathBuf,
-    pub start_check: Arc<StartCheck>,
+    pub start_check: Arc<RehearsalStatus>,
     /// The setting `notices.after`.
     pub after: Duration,
     /// Whether the settings keep this node's keys in the memory of a locked server.
@@ -72,7 +72,7 @@ pub struct ClaimParts {
 /// For each claim that does not hold: its cause, and when this node first saw that cause.
 type FailureOnsets = BTreeMap<(Claim, u64, String), (&'static str, Instant)>;
 
-pub struct Shared {
+pub struct ClaimsInner {
     parts: ClaimParts,
     onsets: Mutex<FailureOnsets>,
     files: Cached<files::AtRiskCount>,
@@ -82,45 +82,50 @@ pub struct Shared {
 
 /// Judges the cluster's claims. Cheap to clone.
 #[derive(Clone)]
-pub struct Claims(Arc<Shared>);
+pub struct Claims(Arc<ClaimsInner>);
 
 impl Claims {
     pub fn new(parts: ClaimParts) -> Self {
-        Self(Arc::new(Shared { parts, onsets: Mutex::default(), files: Cached::default(), failures: Mutex::default() }))
+        Self(Arc::new(ClaimsInner {
+            parts,
+            onsets: Mutex::default(),
+            files: Cached::default(),
+            failures: Mutex::default(),
+        }))
     }
 
     /// Collects evidence and judges the claims in the background. Never returns.
     pub async fn run(self) {
-        self.announce_unserved().await;
-        tokio::join!(self.collect_evidence(), self.judge_periodically(), self.count_files());
+        self.announce_unserved_format_level().await;
+        tokio::join!(self.collect_evidence(), self.judge_periodically(), self.count_at_risk_files_forever());
     }
 
-    pub(crate) fn mail(&self) -> &MailCheck {
-        &self.0.parts.mail
+    pub(crate) fn mail_check(&self) -> &MailCheck {
+        &self.0.parts.mail_check
     }
 
     /// Keeps a node's report of why it cannot run, until that node is heard again.
-    pub(crate) fn note_failure(&self, node: u64, why: Text) {
+    pub(crate) fn record_node_failure(&self, node: u64, why: Text) {
         self.0.failures.lock().unwrap_or_else(PoisonError::into_inner).insert(node, (Instant::now(), why));
     }
 
     /// Judges all claims, in the order in which reports show them.
-    pub(crate) fn all(&self) -> Result<Vec<JudgedClaim>, Error> {
+    pub(crate) fn judge_all(&self) -> Result<Vec<JudgedClaim>, Error> {
         let status = self.consensus().status();
         let mut judged = self.server_claims()?;
-        judged.push(JudgedClaim::new(Claim::Spare, 0, "", self.judge_spare(&status)?));
-        let units = self.0.parts.gateway.readiness()?.into_iter();
+        judged.push(JudgedClaim::new(Claim::Spare, 0, "", self.judge_fault_tolerance(&status)?));
+        let units = self.0.parts.gateway.failover_readiness()?.into_iter();
         judged.extend(
             units.map(|unit| JudgedClaim::new(Claim::GoesOn, unit.node, &unit.name, computer::judge_failover(&unit))),
         );
         judged.push(JudgedClaim::new(Claim::SameData, 0, "", self.judge_same_data(&status)));
-        judged.push(JudgedClaim::new(Claim::TwoSites, 0, "", self.judge_two_sites()?));
+        judged.push(JudgedClaim::new(Claim::TwoSites, 0, "", self.judge_files_at_two_sites()?));
         for unit in status.members.iter().filter(|member| member.member.keyed) {
             judged.push(JudgedClaim::new(Claim::Locked, unit.id, &unit.member.name, self.judge_lock(&status, unit)?));
         }
         judged.extend(copies::judge_restorability(self.requests())?);
         judged.sort_by_key(|one| one.claim);
-        Ok(self.add_durations(judged))
+        Ok(self.add_failure_durations(judged))
     }
 
     /// Returns the claims of [`Self::server_claims`] that are about this node.
@@ -129,7 +134,7 @@ impl Claims {
             .server_claims()?
             .iter()
             .filter(|one| one.node == self.consensus().node())
-            .map(JudgedClaim::wire)
+            .map(JudgedClaim::to_wire)
             .collect())
     }
 
@@ -138,31 +143,31 @@ impl Claims {
         let consensus = self.consensus();
         let status = self.consensus().status();
         let links = links::known_links(consensus, &status);
-        let servers = self.servers(&status, &links)?;
+        let servers = self.server_evidence(&status, &links)?;
         let is_somebody_silent = servers.iter().any(|(_, computer)| computer.signs.is_none());
         let cluster = ClusterEvidence {
-            has_majority: self.0.parts.outages.condition().is_confirmed
+            has_majority: self.0.parts.outages.availability().is_confirmed
                 || (status.leader.is_some() && !consensus.are_writes_stalled()),
-            full_disks: self.full_disks(&status),
+            full_disks: self.full_disks_finding(&status),
             spare: if is_somebody_silent { self.topology(&status, &links)?.fault_tolerance().unwrap_or(0) } else { 0 },
-            level: consensus.levels().reached(),
-            has_mail: !active_mail(self.requests().view())?.server.is_empty(),
+            level: consensus.levels().reached_level(),
+            has_mail: !active_mail_settings(self.requests().view())?.server.is_empty(),
             has_stuck_mail: self.has_stuck_mail()?,
             now_ms: consensus.cluster_time().millis(),
         };
         let mut judged = Vec::new();
         for (member, computer) in servers {
             let states = [
-                Some((Claim::Saves, computer.judge_saving(&cluster))),
+                Some((Claim::Saves, computer.judge_can_save(&cluster))),
                 computer.is_unit.then(|| (Claim::Reached, computer.judge_reachability())),
-                Some((Claim::Mail, computer.judge_mail(&cluster))),
+                Some((Claim::Mail, computer.judge_can_send_mail(&cluster))),
             ];
             for (claim, state) in states.into_iter().flatten() {
                 let one = JudgedClaim::new(claim, member.id, &member.member.name, state);
                 judged.push(if member.id == status.node { self.add_own_details(one)? } else { one });
             }
         }
-        Ok(self.add_durations(judged))
+        Ok(self.add_failure_durations(judged))
     }
 
     /// Whether the last contact of `node` with the mail server failed.
@@ -171,71 +176,72 @@ impl Claims {
     }
 
     /// Whether a majority has just confirmed a read of `node`.
-    pub(crate) fn is_confirmed(&self, node: u64) -> bool {
+    pub(crate) fn has_confirmed_read(&self, node: u64) -> bool {
         self.signs(&self.consensus().status(), node).is_some_and(|signs| signs.has(Sign::Confirmed))
     }
 
     /// Returns the first node that could send the queued notices.
-    pub(crate) fn first_sender(&self, status: &RaftStatus) -> Option<u64> {
-        let can_send = |signs: Signs| signs.has(Sign::MailAccepted) && signs.has(Sign::Confirmed);
+    pub(crate) fn first_mail_sender(&self, status: &RaftStatus) -> Option<u64> {
+        let can_send = |signs: SelfCheckSigns| signs.has(Sign::MailAccepted) && signs.has(Sign::Confirmed);
         status.members.iter().map(|one| one.id).find(|node| self.signs(status, *node).is_some_and(can_send))
     }
 
     /// Returns the members that do not count towards the cluster's fault tolerance.
-    pub(crate) fn unproved_members(&self, status: &RaftStatus) -> Result<BTreeSet<u64>, Error> {
-        let servers = self.servers(status, &links::known_links(self.consensus(), status))?;
+    pub(crate) fn members_without_evidence(&self, status: &RaftStatus) -> Result<BTreeSet<u64>, Error> {
+        let servers = self.server_evidence(status, &links::known_links(self.consensus(), status))?;
         Ok(servers.iter().filter(|(_, computer)| !computer.can_store()).map(|(member, _)| member.id).collect())
     }
 
     /// Returns the units that can write patient data.
     pub(crate) fn serving_units(&self, status: &RaftStatus) -> Result<BTreeSet<u64>, Error> {
-        let servers = self.servers(status, &links::known_links(self.consensus(), status))?;
+        let servers = self.server_evidence(status, &links::known_links(self.consensus(), status))?;
         Ok(servers.iter().filter(|(_, computer)| computer.can_serve_patients()).map(|(member, _)| member.id).collect())
     }
 
     /// Whether some unit answers, and has not reported that it cannot decrypt patient data.
     pub(crate) fn may_any_unit_decrypt(&self, status: &RaftStatus, links: &[Link]) -> Result<bool, Error> {
-        let may_open = |unit: &ServerEvidence| unit.signs.is_some() && !unit.is_sealed() && !unit.has(Sign::Unserved);
-        Ok(self.servers(status, links)?.iter().any(|(_, computer)| computer.is_unit && may_open(computer)))
+        let may_open =
+            |unit: &ServerEvidence| unit.signs.is_some() && !unit.is_sealed() && !unit.has_sign(Sign::Unserved);
+        Ok(self.server_evidence(status, links)?.iter().any(|(_, computer)| computer.is_unit && may_open(computer)))
     }
 
     /// Returns the topology in which only the voters with evidence count.
     pub(crate) fn topology(&self, status: &RaftStatus, links: &[Link]) -> Result<Topology, Error> {
-        let sites = self.requests().nodes()?.into_iter().map(|(node, row)| (node.0, row.description.site));
+        let sites = self.requests().all_nodes()?.into_iter().map(|(node, row)| (node.0, row.description.site));
         Ok(links::topology(self.consensus(), status, links)
             .with_sites(sites)
-            .with_unfit(self.unproved_members(status)?))
+            .with_storage_faults(self.members_without_evidence(status)?))
     }
 
     /// Returns how many more sites could fail if these were the voters.
-    pub(crate) fn spare_with(&self, voters: &BTreeSet<u64>) -> Result<usize, Error> {
+    pub(crate) fn spare_sites_with(&self, voters: &BTreeSet<u64>) -> Result<usize, Error> {
         let status = self.consensus().status();
         let topology = self.topology(&status, &links::known_links(self.consensus(), &status))?;
         Ok(topology.with_voters(voters.clone()).fault_tolerance().unwrap_or(0))
     }
 
     /// Returns a finding if full disks prevent all writes.
-    pub(crate) fn full_disks(&self, status: &RaftStatus) -> Option<Finding> {
+    pub(crate) fn full_disks_finding(&self, status: &RaftStatus) -> Option<Finding> {
         let voters = status.members.iter().filter(|member| member.voter).count();
         self.consensus()
             .low_disks_that_block_writes()
-            .map(|full| causes::DISKS_STOP_WRITES.with([&full.len(), &voters]))
+            .map(|full| causes::DISKS_STOP_WRITES.finding_with([&full.len(), &voters]))
     }
 
     /// Returns the site that holds a majority of the voters, if there is one.
-    pub(crate) fn crowded_site(&self, status: &RaftStatus) -> Result<Option<String>, Error> {
-        let mut voters = self.requests().nodes()?;
+    pub(crate) fn site_with_voter_majority(&self, status: &RaftStatus) -> Result<Option<String>, Error> {
+        let mut voters = self.requests().all_nodes()?;
         voters.retain(|(node, _)| status.member(node.0).is_some_and(|member| member.voter));
         Ok(majority_site(voters.iter().map(|(_, row)| row.description.site.as_str())).map(|(site, _)| site.to_owned()))
     }
 
     /// Returns the signs that a node has just reported, or `None` if it is silent.
-    pub(crate) fn signs(&self, status: &RaftStatus, node: u64) -> Option<Signs> {
-        let heard = Signs::reported_by(self.consensus(), status, node, SILENCE_MAX);
-        heard.or((node == status.node).then(Signs::default))
+    pub(crate) fn signs(&self, status: &RaftStatus, node: u64) -> Option<SelfCheckSigns> {
+        let heard = SelfCheckSigns::reported_by(self.consensus(), status, node, SILENCE_MAX);
+        heard.or((node == status.node).then(SelfCheckSigns::default))
     }
 
-    fn failure(&self, node: u64, signs: Option<Signs>) -> Option<Text> {
+    fn reported_failure(&self, node: u64, signs: Option<SelfCheckSigns>) -> Option<Text> {
         let mut failures = self.0.failures.lock().unwrap_or_else(PoisonError::into_inner);
         let (reported_at, why) = failures.get(&node)?.clone();
         if signs.is_some_and(|signs| signs.age + LAST_SIGNS_WITHIN < reported_at.elapsed()) {
@@ -244,7 +250,7 @@ impl Claims {
         Some(why)
     }
 
-    fn servers<'a>(
+    fn server_evidence<'a>(
         &self,
         status: &'a RaftStatus,
         links: &[Link],
@@ -260,7 +266,7 @@ impl Claims {
             ServerEvidence {
                 is_unit: member.member.keyed,
                 name: member.member.name.clone(),
-                failure: self.failure(member.id, signs),
+                failure: self.reported_failure(member.id, signs),
                 has_temporary_relay: consensus.is_temporary_relay(member.id),
                 verified_percent: consensus.verified_percent(member.id).map(|percent| percent.to_string()),
                 disk: consensus.disk_fault(member.id),
@@ -275,8 +281,8 @@ impl Claims {
     /// Whether a notice has waited too long. A mail server may accept every check, and refuse every message.
     /// A message from a time without a majority is only late.
     fn has_stuck_mail(&self) -> Result<bool, Error> {
-        let condition = self.0.parts.outages.condition();
-        let due = time_before(self.consensus().cluster_time(), mail_check::OUTAGE_TOLERANCE);
+        let condition = self.0.parts.outages.availability();
+        let due = subtract_duration(self.consensus().cluster_time(), mail_check::OUTAGE_TOLERANCE);
         let is_stuck =
             |notice: &Notice| notice.at < due && notice.former_mail.is_none() && notice.done_recipients.is_none();
         Ok(condition.is_confirmed
@@ -288,11 +294,12 @@ impl Claims {
     fn add_own_details(&self, mut own: JudgedClaim) -> Result<JudgedClaim, Error> {
         if own.state.is_due_to(&[&causes::NO_MAJORITY, &causes::NOT_CURRENT]) {
             let outbox = OutboxRequests::new(self.requests()).outbox_report()?;
-            own.lasting = self.0.parts.outages.condition().lasting;
+            own.lasting = self.0.parts.outages.availability().lasting;
             if outbox.state == Outbox::Accepting {
-                own.state = ClaimState::Fails(causes::PROVISIONAL.with([]));
-                own.left =
-                    duration(outbox.until.map_or(0, |until| until.millis() - self.consensus().cluster_time().millis()));
+                own.state = ClaimState::Fails(causes::PROVISIONAL.finding_with([]));
+                own.time_left = duration_from_ms(
+                    outbox.until.map_or(0, |until| until.millis() - self.consensus().cluster_time().millis()),
+                );
             }
         } else if own.claim == Claim::Reached {
             for (_, reach) in self.web_app_reachability() {
@@ -308,16 +315,16 @@ impl Claims {
         Ok(own)
     }
 
-    fn judge_spare(&self, status: &RaftStatus) -> Result<ClaimState, Error> {
+    fn judge_fault_tolerance(&self, status: &RaftStatus) -> Result<ClaimState, Error> {
         let consensus = self.consensus();
         let links = links::known_links(self.consensus(), status);
-        let servers = self.servers(status, &links)?;
+        let servers = self.server_evidence(status, &links)?;
         let topology = self.topology(status, &links)?;
         let voters = || servers.iter().filter(|(member, _)| member.voter).map(|(_, voter)| voter);
         if voters().count() < 3 {
-            return Ok(ClaimState::Fails(causes::FEW_VOTERS.with([])));
+            return Ok(ClaimState::Fails(causes::FEW_VOTERS.finding_with([])));
         } else if self.requests().leadership_policy()?.is_paused(consensus.cluster_time()) {
-            return Ok(ClaimState::Fails(causes::PAUSED.with([])));
+            return Ok(ClaimState::Fails(causes::PAUSED.finding_with([])));
         } else if status.leader.is_none() {
             return Ok(ClaimState::without_evidence());
         }
@@ -331,29 +338,37 @@ impl Claims {
         }
         // While nothing is broken, the layout is the cause.
         let is_whole = voters().all(ServerEvidence::can_store) && links.iter().all(|link| !link.is_cut);
-        let relay =
-            || topology.critical_relays().first().map(|relay| causes::ONE_HUB.with([&links::name(status, relay.node)]));
-        let layout = self.crowded_site(status)?.map(|site| causes::CROWDED_SITE.with([&site])).or_else(relay);
-        Ok(ClaimState::Fails(layout.filter(|_| is_whole).unwrap_or_else(|| causes::NO_SPARE.with([]))))
+        let relay = || {
+            topology
+                .critical_relays()
+                .first()
+                .map(|relay| causes::ONE_HUB.finding_with([&links::member_name(status, relay.node)]))
+        };
+        let layout = self
+            .site_with_voter_majority(status)?
+            .map(|site| causes::CROWDED_SITE.finding_with([&site]))
+            .or_else(relay);
+        Ok(ClaimState::Fails(layout.filter(|_| is_whole).unwrap_or_else(|| causes::NO_SPARE.finding_with([]))))
     }
 
     /// Each Hello compares the data of two nodes. Two learners exchange no Hello.
     fn judge_same_data(&self, status: &RaftStatus) -> ClaimState {
         let chains = self.consensus().digest_comparer();
-        let name = |node| links::name(status, node);
+        let name = |node| links::member_name(status, node);
         let is_suspended = self.consensus().rollback_detector().suspension().is_some();
-        if let Some(peer) = chains.undecided_peers().into_iter().find(|_| !is_suspended) {
+        if let Some(peer) = chains.peers_with_undecided_difference().into_iter().find(|_| !is_suspended) {
             return ClaimState::Fails(
-                causes::DATA_DIFFER.with([&name(status.node.min(peer)), &name(status.node.max(peer))]),
+                causes::DATA_DIFFER.finding_with([&name(status.node.min(peer)), &name(status.node.max(peer))]),
             );
         }
         let votes = status.member(status.node).is_some_and(|member| member.voter);
         let peers = status.members.iter().filter(|peer| peer.id != status.node && (votes || peer.voter));
         let is_fresh = |age: &Duration| age.as_millis() <= Claim::SameData.fresh_ms().into();
-        let ages = Vec::from_iter(peers.map(|peer| (peer.id, chains.time_since_match(peer.id).filter(is_fresh))));
+        let ages =
+            Vec::from_iter(peers.map(|peer| (peer.id, chains.time_since_digest_match(peer.id).filter(is_fresh))));
         let uncompared = Vec::from_iter(ages.iter().filter(|(_, age)| age.is_none()).map(|(peer, _)| name(*peer)));
         if !uncompared.is_empty() {
-            return ClaimState::Unknown(causes::UNCOMPARED.with([&uncompared.join(", ")]));
+            return ClaimState::Unknown(causes::UNCOMPARED.finding_with([&uncompared.join(", ")]));
         }
         ClaimState::from_evidence(Claim::SameData, ages.iter().filter_map(|(_, age)| *age).max().unwrap_or_default())
     }
@@ -363,21 +378,25 @@ impl Claims {
         let view = self.requests().view();
         let node = NodeId(unit.id);
         if lock::rows::lock(view, node)?.is_none() {
-            let unlocked = causes::UNLOCKED.with([&unit.member.name]).about(unit.id, &unit.member.name);
+            let unlocked = causes::UNLOCKED.finding_with([&unit.member.name]).about_subject(unit.id, &unit.member.name);
             let joined_at = rows::node(view, node)?.map(|row| row.joined_at).unwrap_or_default();
-            let is_encrypted = is_done_since(view, &unlocked.id(), joined_at)?;
-            return Ok(ClaimState::Fails(if is_encrypted { causes::DISK_ENCRYPTED.with([]) } else { unlocked }));
+            let is_encrypted = is_step_done_since(view, &unlocked.id(), joined_at)?;
+            return Ok(ClaimState::Fails(if is_encrypted {
+                causes::DISK_ENCRYPTED.finding_with([])
+            } else {
+                unlocked
+            }));
         }
         let is_in_memory = if unit.id == status.node { (self.0.parts.has_keys_in_memory)() } else { Some(true) };
         Ok(match (is_in_memory, self.signs(status, unit.id)) {
-            (Some(false), _) => ClaimState::Fails(causes::KEYS_ON_DISK.with([])),
+            (Some(false), _) => ClaimState::Fails(causes::KEYS_ON_DISK.finding_with([])),
             (Some(true), Some(signs)) => ClaimState::from_evidence(Claim::Locked, signs.age),
             _ => ClaimState::without_evidence(),
         })
     }
 
     /// Adds how long each claim has failed. `judged` must have all subjects of the kinds of claims in it.
-    fn add_durations(&self, mut judged: Vec<JudgedClaim>) -> Vec<JudgedClaim> {
+    fn add_failure_durations(&self, mut judged: Vec<JudgedClaim>) -> Vec<JudgedClaim> {
         let mut onsets = self.0.onsets.lock().unwrap_or_else(PoisonError::into_inner);
         let before = onsets.clone();
         onsets.retain(|(claim, ..), _| judged.iter().all(|one| one.claim != *claim));

@@ -26,7 +26,7 @@ impl ClaimState {
     }
 
     pub(super) fn without_evidence() -> Self {
-        Self::Unknown(causes::NO_NEWS.with([]))
+        Self::Unknown(causes::NO_NEWS.finding_with([]))
     }
 
     pub(crate) const fn cause(&self) -> Option<&Finding> {
@@ -37,7 +37,7 @@ impl ClaimState {
     }
 
     pub(crate) fn is_due_to(&self, causes: &[&FindingKind]) -> bool {
-        self.cause().is_some_and(|own| causes.iter().any(|cause| own.is(cause)))
+        self.cause().is_some_and(|own| causes.iter().any(|cause| own.is_of_kind(cause)))
     }
 }
 
@@ -52,7 +52,7 @@ pub(crate) struct JudgedClaim {
     /// How long the claim has not held.
     pub(crate) lasting: Duration,
     /// The time until this state ends by itself, or zero without a deadline.
-    pub(super) left: Duration,
+    pub(super) time_left: Duration,
     /// For a disk or a bucket, the time since its least recently verified file was read.
     pub(super) read_age: Option<Duration>,
 }
@@ -65,7 +65,7 @@ impl JudgedClaim {
             subject: subject.to_owned(),
             state,
             lasting: Duration::ZERO,
-            left: Duration::ZERO,
+            time_left: Duration::ZERO,
             read_age: None,
         }
     }
@@ -73,11 +73,11 @@ impl JudgedClaim {
     /// Returns why the claim does not hold. A cause that stops the whole cluster has no subject.
     pub(crate) fn finding(&self) -> Option<Finding> {
         let cause = Finding { lasting: self.lasting, ..self.state.cause()?.clone() };
-        let is_of_cluster = cause.is(&causes::DISKS_STOP_WRITES) || cause.is(&causes::NETWORK_FLAPS);
-        Some(if is_of_cluster { cause } else { cause.about(self.node, &self.subject) })
+        let is_of_cluster = cause.is_of_kind(&causes::DISKS_STOP_WRITES) || cause.is_of_kind(&causes::NETWORK_FLAPS);
+        Some(if is_of_cluster { cause } else { cause.about_subject(self.node, &self.subject) })
     }
 
-    pub(crate) fn wire(&self) -> Wire {
+    pub(crate) fn to_wire(&self) -> Wire {
         let (state, age) = match self.state {
             ClaimState::Holds(evidence) => (claim::State::Holds, evidence.age),
             ClaimState::Fails(_) => (claim::State::Fails, self.lasting),
@@ -97,7 +97,7 @@ impl JudgedClaim {
             subject: self.subject.clone(),
             state: state.into(),
             age_ms: millis(age),
-            left_ms: millis(self.left),
+            left_ms: millis(self.time_left),
             read_age_ms: self.read_age.map(millis),
             cause: cause.map_or("", |cause| cause.kind.name).to_owned(),
             values: cause.map(Finding::values).unwrap_or_default(),
@@ -113,6 +113,6 @@ fn millis(time: Duration) -> u64 {
 }
 
 /// Converts milliseconds. A negative number becomes zero.
-pub(super) fn duration(ms: i64) -> Duration {
+pub(super) fn duration_from_ms(ms: i64) -> Duration {
     Duration::from_millis(ms.try_into().unwrap_or(0))
 }

@@ -2,10 +2,10 @@
 //! has just started. A single outage, however long, does not count against a node that works now. Repeated outages do.
 
 use super::causes;
-use super::state::duration;
+use super::state::duration_from_ms;
 use crate::signals::finding::Finding;
-use plantao_node_clinic::pipeline::board::time_before;
-use plantao_node_rules::ops::notices::{NoticeIncident, Outage, stoppages};
+use plantao_node_clinic::pipeline::board::subtract_duration;
+use plantao_node_rules::ops::notices::{NoticeIncident, Outage, merge_outages};
 use plantao_node_rules::{ClusterTime, Interval, View, ViewFault, rows};
 use std::time::Duration;
 
@@ -28,21 +28,21 @@ pub(crate) struct RecentOutages {
 
 impl RecentOutages {
     pub(crate) fn read(view: &dyn View, now: ClusterTime, after: Duration) -> Result<Self, ViewFault> {
-        let outages = rows::outages(view, time_before(now, WINDOW))?;
+        let outages = rows::outages(view, subtract_duration(now, WINDOW))?;
         let incidents = if outages.is_empty() { Vec::new() } else { rows::incidents(view)? };
         let stoppages =
-            stoppages(&outages).into_iter().filter(|one| one.node.is_none()).map(|one| one.during).collect();
+            merge_outages(&outages).into_iter().filter(|one| one.node.is_none()).map(|one| one.during).collect();
         Ok(Self { outages, stoppages, incidents, now, after })
     }
 
     /// Returns a finding if `node` keeps failing. The finding ends once the node has worked for `notices.after`.
     pub(super) fn flapping_finding(&self, node: u64) -> Option<Finding> {
         let topic = format!("silent-{node}");
-        let closed = self.closed_at(|known| known == topic);
+        let closed = self.incident_closed_at(|known| known == topic);
         let own = || self.outages.iter().filter(|one| one.node.0 == node && Some(one.during.start) > closed);
         let starts = Vec::from_iter(own().filter(|one| one.was_stopped).map(|one| one.during));
         let alone = Vec::from_iter(
-            own().filter(|one| !one.is_part_of(&self.stoppages)).map(|one| one.during).filter(is_noticed),
+            own().filter(|one| !one.is_explained_by(&self.stoppages)).map(|one| one.during).filter(is_noticeable),
         );
         let all = self.open_stoppages();
         let found = [
@@ -50,9 +50,9 @@ impl RecentOutages {
             (self.weighted_downtime(&alone) > self.after, alone, causes::FLAPS),
             (self.weighted_downtime(&all) > self.after, all, causes::NETWORK_FLAPS),
         ];
-        let is_recent = |times: &[Interval]| times.iter().any(|one| one.end > time_before(self.now, self.after));
+        let is_recent = |times: &[Interval]| times.iter().any(|one| one.end > subtract_duration(self.now, self.after));
         let mut found = found.into_iter().filter(|(is_too_much, times, _)| *is_too_much && is_recent(times));
-        found.next().map(|(_, times, cause)| cause.with([&times.len()]))
+        found.next().map(|(_, times, cause)| cause.finding_with([&times.len()]))
     }
 
     /// Returns the time that the cluster's earlier stoppages add to an ongoing one.
@@ -63,25 +63,29 @@ impl RecentOutages {
     /// Returns the longest interval between the short stoppages of a flapping cluster.
     pub(crate) fn flapping_interval(&self) -> Duration {
         let mut short = self.open_stoppages();
-        short.retain(|one| duration(one.length_ms()) < self.after);
-        short.windows(2).map(|pair| duration(pair[1].start.millis() - pair[0].end.millis())).max().unwrap_or_default()
+        short.retain(|one| duration_from_ms(one.length_ms()) < self.after);
+        short
+            .windows(2)
+            .map(|pair| duration_from_ms(pair[1].start.millis() - pair[0].end.millis()))
+            .max()
+            .unwrap_or_default()
     }
 
     fn open_stoppages(&self) -> Vec<Interval> {
-        let closed = self.closed_at(|topic| topic.starts_with("alone-"));
-        self.stoppages.iter().copied().filter(is_noticed).filter(|one| Some(one.start) > closed).collect()
+        let closed = self.incident_closed_at(|topic| topic.starts_with("alone-"));
+        self.stoppages.iter().copied().filter(is_noticeable).filter(|one| Some(one.start) > closed).collect()
     }
 
-    fn closed_at(&self, is_topic: impl Fn(&str) -> bool) -> Option<ClusterTime> {
+    fn incident_closed_at(&self, is_topic: impl Fn(&str) -> bool) -> Option<ClusterTime> {
         self.incidents.iter().filter(|one| is_topic(&one.topic)).filter_map(|one| one.ended).max()
     }
 
     fn weighted_downtime(&self, times: &[Interval]) -> Duration {
-        capped_sum(times.iter().map(|one| duration(one.length_ms())), self.after)
+        capped_sum(times.iter().map(|one| duration_from_ms(one.length_ms())), self.after)
     }
 }
 
-fn is_noticed(outage: &Interval) -> bool {
+fn is_noticeable(outage: &Interval) -> bool {
     outage.length_ms() >= NOTICEABLE_MS
 }
 
@@ -96,7 +100,7 @@ mod tests {
     use plantao_node_rules::NodeId;
 
     /// Returns the finding for outages of these lengths in seconds, 20 seconds apart. A restart has a negative length.
-    fn cause(outages: &[i64], calm_seconds: i64) -> Option<&'static str> {
+    fn finding_for_outages(outages: &[i64], calm_seconds: i64) -> Option<&'static str> {
         let (mut second, time) = (0, |second| ClusterTime::saturating_from_millis(second * 1_000));
         let outages = Vec::from_iter(outages.iter().map(|length| {
             second += 20 + length.abs();
@@ -113,8 +117,18 @@ mod tests {
     }
 
     #[test]
-    fn node_with_many_recent_outages_is_unsteady_but_one_with_few_is_not() {
-        assert_eq!([cause(&[30; 3], 4), cause(&[-5; 5], 20)], [Some("FLAPS"), Some("RESTARTS")]);
-        assert_eq!([cause(&[30; 3], 46), cause(&[-400], 1), cause(&[-5, -5, 2, -5, 25], 1)], [None; 3]);
+    fn only_repeated_recent_outages_mark_a_node_as_flapping() {
+        assert_eq!(
+            [finding_for_outages(&[30; 3], 4), finding_for_outages(&[-5; 5], 20)],
+            [Some("FLAPS"), Some("RESTARTS")]
+        );
+        assert_eq!(
+            [
+                finding_for_outages(&[30; 3], 46),
+                finding_for_outages(&[-400], 1),
+                finding_for_outages(&[-5, -5, 2, -5, 25], 1)
+            ],
+            [None; 3]
+        );
     }
 }

@@ -2,7 +2,7 @@
 
 use super::Claims;
 use crate::signals::mail_check::MailStatus;
-use crate::signals::self_checks::{Sign, Signs};
+use crate::signals::self_checks::{SelfCheckSigns, Sign};
 use crate::signals::web_apps::Reachability;
 use crate::upgrade::level::unserved_level_finding;
 use plantao_node_base::work::blocking;
@@ -17,7 +17,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 const ANNOUNCE_EVERY: Duration = Duration::from_millis(200);
-const LOOK_AT_FOLDERS_EVERY: Duration = Duration::from_secs(3);
+const FOLDER_CHECK_INTERVAL: Duration = Duration::from_secs(3);
 /// A node counts as up to date for this long, which covers an election and a slow voter's lag during an import.
 const UP_TO_DATE_FOR: Duration = Duration::from_secs(6);
 
@@ -40,10 +40,10 @@ struct FolderFaults {
 
 impl Claims {
     /// Ends once the node serves its format level. Until then the other nodes must not take it for silent.
-    pub(super) async fn announce_unserved(&self) {
-        while !self.consensus().levels().is_served() {
+    pub(super) async fn announce_unserved_format_level(&self) {
+        while !self.consensus().levels().is_level_served() {
             if unserved_level_finding(self.consensus()).is_some() {
-                Signs::default().with([(Sign::Unserved, true)]).announce(self.consensus());
+                SelfCheckSigns::default().with([(Sign::Unserved, true)]).announce(self.consensus());
             }
             sleep(ANNOUNCE_EVERY).await;
         }
@@ -52,18 +52,23 @@ impl Claims {
     pub(super) async fn collect_evidence(&self) {
         let folders = FolderFaults::default();
         tokio::join!(
-            self.announce(&folders),
-            watch_log(&self.0.parts.log, &folders.is_log_deleted),
-            watch_chunks(&self.0.parts.chunks, &folders.are_chunks_unwritable)
+            self.announce_signs(&folders),
+            watch_log_folder(&self.0.parts.log, &folders.is_log_deleted),
+            watch_chunk_folder(&self.0.parts.chunks, &folders.are_chunks_unwritable)
         );
     }
 
-    async fn announce(&self, folders: &FolderFaults) {
+    async fn announce_signs(&self, folders: &FolderFaults) {
         let mut progress = ReplicationProgress::default();
         loop {
-            let signs =
-                self.0.parts.gateway.own_signs().with(self.storage_signs(&mut progress, folders)).with(self.web_apps());
-            let signs = match self.0.parts.mail.status(self.consensus().cluster_time().millis()) {
+            let signs = self
+                .0
+                .parts
+                .gateway
+                .own_gateway_signs()
+                .with(self.storage_signs(&mut progress, folders))
+                .with(self.web_apps());
+            let signs = match self.0.parts.mail_check.status(self.consensus().cluster_time().millis()) {
                 MailStatus::Accepted { at_ms } => signs.with_mail_accepted(at_ms),
                 other => signs.with([
                     (Sign::MailRetried, other == MailStatus::Retried),
@@ -79,14 +84,15 @@ impl Claims {
         let is_log_deleted = folders.is_log_deleted.load(Ordering::Relaxed);
         let consensus = self.consensus();
         let leader = self.consensus().status().leader;
-        if self.0.parts.outages.condition().is_confirmed {
+        if self.0.parts.outages.availability().is_confirmed {
             progress.confirmed_at = Some(Instant::now());
         }
         let reached =
-            progress.leader_index.take_if(|(index, _)| consensus.progress().index >= *index).map(|(_, at)| at);
+            progress.leader_index.take_if(|(index, _)| consensus.applied_progress().index >= *index).map(|(_, at)| at);
         progress.current_at = progress.current_at.max(reached).max(progress.confirmed_at);
-        progress.leader_index =
-            progress.leader_index.or_else(|| consensus.applied_by(leader.filter(|_| !consensus.are_writes_stalled())?));
+        progress.leader_index = progress
+            .leader_index
+            .or_else(|| consensus.last_reported_applied(leader.filter(|_| !consensus.are_writes_stalled())?));
         let is_fresh = |at: Option<Instant>| {
             at.is_some_and(|at| at.elapsed() <= UP_TO_DATE_FOR + consensus.round_trips().longest() * 2)
         };
@@ -153,7 +159,7 @@ impl Claims {
 }
 
 /// Detects a read-only folder, and its repair, without waiting for the next image.
-async fn watch_chunks(chunks: &LocalChunks, is_unwritable: &AtomicBool) {
+async fn watch_chunk_folder(chunks: &LocalChunks, is_unwritable: &AtomicBool) {
     loop {
         let folder = chunks.store().map(|store| store.directory().path().to_owned());
         if let Ok(answer) = blocking(move || folder.map(|folder| access(folder, Access::WRITE_OK))).await {
@@ -163,12 +169,12 @@ async fn watch_chunks(chunks: &LocalChunks, is_unwritable: &AtomicBool) {
                 chunks.clear_put_failure();
             }
         }
-        sleep(LOOK_AT_FOLDERS_EVERY).await;
+        sleep(FOLDER_CHECK_INTERVAL).await;
     }
 }
 
 /// Writes to an open file succeed after its deletion, and are lost at the next start. A later file does not bring them back.
-async fn watch_log(folder: &Path, is_deleted: &AtomicBool) {
+async fn watch_log_folder(folder: &Path, is_deleted: &AtomicBool) {
     let mut known = BTreeSet::new();
     loop {
         let folder = folder.to_owned();
@@ -187,6 +193,6 @@ async fn watch_log(folder: &Path, is_deleted: &AtomicBool) {
                 known = files;
             }
         }
-        sleep(LOOK_AT_FOLDERS_EVERY).await;
+        sleep(FOLDER_CHECK_INTERVAL).await;
     }
 }

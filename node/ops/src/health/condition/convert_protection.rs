@@ -1,17 +1,17 @@
 //! Builds the data for the *Proteção* screen: the to-do list, each site with its last 30 days, the links and the copies.
 
-use crate::backup::copies::Backup;
+use crate::backup::copies::BackupCopy;
 use crate::backup::proof;
 use crate::health::claims::causes;
-use crate::health::todo::{MemberFindings, Todo, TodoEntry, TodoReport};
+use crate::health::todo::{MemberFindings, TodoEntry, TodoList, TodoReport};
 use crate::signals::links;
 use crate::signals::outages::Availability;
 use plantao_messages::claims::Claim;
-use plantao_node_clinic::grpc::convert::Checked;
-use plantao_node_clinic::pipeline::board::time_before;
+use plantao_node_clinic::grpc::convert::ApiResult;
+use plantao_node_clinic::pipeline::board::subtract_duration;
 use plantao_node_raft::consensus::Link;
-use plantao_node_rules::ops::backup::{CopyKind, restored_at};
-use plantao_node_rules::ops::notices::{Outage, stoppages};
+use plantao_node_rules::ops::backup::{CopyKind, last_restored_at};
+use plantao_node_rules::ops::notices::{Outage, merge_outages};
 use plantao_node_rules::ops::upgrade::{LEVEL_4, level_reached_at};
 use plantao_node_rules::{ClusterTime, NodeId, rows};
 use plantao_proto::admin::v1::{TodoItem, Urgency};
@@ -23,13 +23,13 @@ use std::time::Duration;
 /// A peer's silence that this node noticed within this time of its own start may have begun much earlier.
 const STARTUP_SILENCE_WINDOW: Duration = Duration::from_secs(10);
 
-pub(super) fn protection(todo: &Todo, report: &TodoReport) -> Checked<v1::GetProtectionResponse> {
+pub(super) fn protection_response(todo: &TodoList, report: &TodoReport) -> ApiResult<v1::GetProtectionResponse> {
     let consensus = todo.requests.consensus();
     let facts = &report.facts;
     let now = consensus.cluster_time();
     let known = links::known_links(consensus, &consensus.status());
-    let backups = Backup::all(todo.requests.view(), now)?;
-    let lines = facts.lines().into_iter().map(|line| v1::ProtectionLine {
+    let backups = BackupCopy::read_all(todo.requests.view(), now)?;
+    let lines = facts.report_lines().into_iter().map(|line| v1::ProtectionLine {
         topic: line.topic.to_owned(),
         answer: line.answer,
         detail: line.detail,
@@ -38,16 +38,16 @@ pub(super) fn protection(todo: &Todo, report: &TodoReport) -> Checked<v1::GetPro
     });
     Ok(v1::GetProtectionResponse {
         lines: lines.collect(),
-        todo: report.items.iter().map(item).collect(),
-        stopped: report.has_stopped(),
+        todo: report.items.iter().map(todo_entry_to_wire).collect(),
+        stopped: report.has_work_stopped(),
         places: site_reports(todo, report, &known, now)?,
         links: link_pairs(&known),
-        backups: backups.iter().map(|one| backup(one, &backups)).collect(),
+        backups: backups.iter().map(|one| backup_copy_to_wire(one, &backups)).collect(),
         drill: facts.drill.map(|drill| v1::ProtectionDrill {
             ended_ms: now.millis() - drill.ms_ago,
             restored: drill.has_restored,
             of_backup: drill.is_of_backup,
-            recent_proof: drill.is_recent_proof(),
+            recent_proof: drill.is_recent_success(),
             rto_ms: drill.rto_ms.0,
             rto_goal_ms: drill.rto_ms.1,
             rpo_ms: drill.rpo_ms.0,
@@ -59,18 +59,18 @@ pub(super) fn protection(todo: &Todo, report: &TodoReport) -> Checked<v1::GetPro
     })
 }
 
-fn item(item: &TodoEntry) -> v1::ProtectionLine {
-    let urgency = match item.wire.urgency() {
-        _ if item.wire.accepted_until_ms != 0 => ProtectionUrgency::Accepted,
+fn todo_entry_to_wire(entry: &TodoEntry) -> v1::ProtectionLine {
+    let urgency = match entry.wire.urgency() {
+        _ if entry.wire.accepted_until_ms != 0 => ProtectionUrgency::Accepted,
         Urgency::Stopped | Urgency::Unconfirmed => ProtectionUrgency::Stopped,
         Urgency::Today | Urgency::Unspecified => ProtectionUrgency::Today,
         Urgency::Soon => ProtectionUrgency::Soon,
         Urgency::Risk => ProtectionUrgency::Risk,
         Urgency::Limit => ProtectionUrgency::Limit,
     };
-    let (topic, answer) = item.for_owner();
-    let task = item.kind.task;
-    let TodoItem { id, code, nodes, remedy, accepted_because: detail, .. } = item.wire.clone();
+    let (topic, answer) = entry.heading_and_details();
+    let task = entry.kind.task;
+    let TodoItem { id, code, nodes, remedy, accepted_because: detail, .. } = entry.wire.clone();
     let (button, link) = task.button.unwrap_or_default();
     v1::ProtectionLine {
         advice: if detail.is_empty() { remedy } else { String::new() },
@@ -89,23 +89,24 @@ fn item(item: &TodoEntry) -> v1::ProtectionLine {
 }
 
 fn site_reports(
-    todo: &Todo,
+    todo: &TodoList,
     report: &TodoReport,
     known: &[Link],
     now: ClusterTime,
-) -> Checked<Vec<v1::ProtectionPlace>> {
+) -> ApiResult<Vec<v1::ProtectionPlace>> {
     let view = todo.requests.view();
     let consensus = todo.requests.consensus();
-    let condition = todo.outages.condition();
+    let condition = todo.outages.availability();
     let status = consensus.status();
     let policy = todo.requests.leadership_policy()?;
-    let topology = todo.collector.about().claims.topology(&status, known)?;
+    let topology = todo.collector.components().claims.topology(&status, known)?;
     let leader = status.leader.filter(|_| condition.is_confirmed);
-    let has_successor = leader.is_some_and(|leader| topology.survives(leader)) && !policy.is_paused(now);
+    let has_successor = leader.is_some_and(|leader| topology.survives_loss_of(leader)) && !policy.is_paused(now);
     let outages = rows::outages(view, todo.protection.last_30_days().start)?;
-    let switched_off = stoppages(&Vec::from_iter(outages.iter().copied().filter(|one| one.was_stopped)));
+    let switched_off = merge_outages(&Vec::from_iter(outages.iter().copied().filter(|one| one.was_stopped)));
     let units_off = Vec::from_iter(switched_off.iter().map(|one| one.during));
-    let measured_since = level_reached_at(view, LEVEL_4)?.unwrap_or(now).max(restored_at(view)?.unwrap_or_default());
+    let measured_since =
+        level_reached_at(view, LEVEL_4)?.unwrap_or(now).max(last_restored_at(view)?.unwrap_or_default());
     let place = |heard: &MemberFindings| {
         let node = NodeId(heard.node);
         let leads = leader == Some(heard.node);
@@ -113,7 +114,7 @@ fn site_reports(
         let state = saves.map_or(State::Unspecified, |saves| state(saves, condition));
         let silence = known.iter().find(|link| (link.from, link.to, link.reachable) == (status.node, node.0, false));
         let is_seen_whole =
-            |link: &&Link| link.state_age + STARTUP_SILENCE_WINDOW < todo.collector.about().started.elapsed();
+            |link: &&Link| link.state_age + STARTUP_SILENCE_WINDOW < todo.collector.components().started_at.elapsed();
         let since = match state {
             State::Works => None,
             State::CutOff if node.0 == status.node => condition.confirmed_at,
@@ -121,13 +122,13 @@ fn site_reports(
                 let reported = rows::incident(view, &format!("silent-{}", node.0))?.filter(|row| row.ended.is_none());
                 silence
                     .filter(is_seen_whole)
-                    .map(|link| time_before(now, link.state_age))
+                    .map(|link| subtract_duration(now, link.state_age))
                     .or(reported.map(|row| row.since))
             }
         };
         // Nobody works at the off-site node, so the time that it spent waiting for the units does not count as its own outage.
         let is_own =
-            |one: &&Outage| one.node == node && (heard.is_unit || one.was_stopped || !one.is_part_of(&units_off));
+            |one: &&Outage| one.node == node && (heard.is_unit || one.was_stopped || !one.is_explained_by(&units_off));
         let (own, known_to) = outage_history(outages.iter().filter(is_own), state, since, now);
         let mut holders = report.proof.iter().flat_map(|proof| &proof.holders);
         Ok(v1::ProtectionPlace {
@@ -142,13 +143,13 @@ fn site_reports(
                 && heard.is_voter
                 && state == State::Works
                 && !policy.is_drained(node, now),
-            needed: state == State::Works && !topology.survives(node.0),
+            needed: state == State::Works && !topology.survives_loss_of(node.0),
             outages: own,
             known_from_ms: rows::node(view, node)?.map_or(now, |row| row.joined_at).max(measured_since).millis(),
             known_to_ms: known_to,
             copy: holders
-                .find(|one| one.place.node == node && one.answer == proof::NodeResponse::Answered)
-                .map(|one| copy(one, now)),
+                .find(|one| one.location.node == node && one.answer == proof::NodeResponse::Answered)
+                .map(|one| holder_to_wire(one, now)),
         })
     };
     report.members_findings.iter().map(place).collect()
@@ -191,13 +192,13 @@ fn outage_history<'a>(
     (all, known_to_ms)
 }
 
-fn copy(holder: &proof::HolderReport, now: ClusterTime) -> place::Copy {
+fn holder_to_wire(holder: &proof::HolderReport, now: ClusterTime) -> place::Copy {
     let unproved = u64::from(holder.challenged.saturating_sub(holder.proved));
     place::Copy {
         records_agree: holder.state_agrees,
         expected_chunks: holder.expected_chunks,
         missing_chunks: (holder.lost_chunks + holder.awaited_chunks).max(unproved),
-        checked_ms: time_before(now, holder.check_age.max(holder.state_check_age)).millis(),
+        checked_ms: subtract_duration(now, holder.check_age.max(holder.state_check_age)).millis(),
     }
 }
 
@@ -215,17 +216,17 @@ fn link_pairs(known: &[Link]) -> Vec<v1::ProtectionLink> {
     link_pairs.into_values().collect()
 }
 
-fn backup(one: &Backup, all: &[Backup]) -> v1::ProtectionBackup {
+fn backup_copy_to_wire(one: &BackupCopy, all: &[BackupCopy]) -> v1::ProtectionBackup {
     v1::ProtectionBackup {
         name: one.row.name().map_or_else(|| one.display_name(all), str::to_owned),
         bucket: one.kind() == Some(CopyKind::Bucket),
         folder: matches!(one.kind(), Some(CopyKind::Folder | CopyKind::Share)),
         updated_ms: one.row.backed_up_at.millis(),
-        due_ms: one.due_ms(),
+        due_ms: one.update_due_at_ms(),
         failed: one.row.failure.is_some(),
         plugged_in: one.is_plugged_in(),
         tried_ms: one
-            .recent_trial_age_ms()
+            .recent_trial_restore_age_ms()
             .and(one.row.checks.and_then(|checks| checks.trial_restore_at))
             .map_or(0, ClusterTime::millis),
         missing_chunks: one.row.content.missing_chunks,

@@ -1,12 +1,12 @@
 //! The public service that reports whether this node can work, and how well the data is protected.
 
-use crate::health::todo::{Todo, TodoReader};
+use crate::health::todo::{TodoList, TodoReader};
 use crate::signals::links;
-use crate::signals::outages::Outages;
-use crate::signals::web_apps::WebApps;
+use crate::signals::outages::OutageTracker;
+use crate::signals::web_apps::WebAppMonitor;
 use plantao_node_clinic::agenda::Agenda;
 use plantao_node_clinic::calls::Calls;
-use plantao_node_clinic::grpc::{caller, to_status};
+use plantao_node_clinic::grpc::{caller_of, to_status};
 use plantao_node_clinic::outbox::OutboxRequests;
 use plantao_node_clinic::people::convert::may_see_protection;
 use plantao_node_clinic::pipeline::provisional::majority::Majority;
@@ -22,10 +22,10 @@ use tonic::{Request, Response, Status};
 pub struct ConditionServices {
     pub requests: Requests,
     pub node: Arc<NodeIdentity>,
-    pub outages: Outages,
-    pub todo: Todo,
+    pub outages: OutageTracker,
+    pub todo: TodoList,
     /// `None` when serving calls that another node forwards, because the calling web app belongs to that node.
-    pub web_apps: Option<WebApps>,
+    pub web_apps: Option<WebAppMonitor>,
 }
 
 impl rpc::public::ConditionService for ConditionServices {
@@ -34,19 +34,19 @@ impl rpc::public::ConditionService for ConditionServices {
         request: Request<v1::GetConditionRequest>,
     ) -> Result<Response<v1::GetConditionResponse>, Status> {
         if let Some(web_apps) = self.web_apps.as_ref().filter(|_| !request.get_ref().page_address.is_empty()) {
-            let web_app = caller(&request)?;
+            let web_app = caller_of(&request)?;
             web_app.check_is_web_app().map_err(to_status)?;
             web_apps.record_call(&request.get_ref().page_address, &web_app.leaf.identity.to_string());
         }
-        let condition = self.outages.condition();
+        let condition = self.outages.availability();
         let consensus = self.requests.consensus();
         let others =
             consensus.status().members.into_iter().filter(|one| one.member.keyed && one.id != self.node.node.0);
         let after = request.get_ref().changes_after;
-        let index = consensus.progress().index;
-        let follows = (1..index).contains(&after) && caller(&request)?.check_is_web_app().is_ok();
+        let index = consensus.applied_progress().index;
+        let follows = (1..index).contains(&after) && caller_of(&request)?.check_is_web_app().is_ok();
         let mut outdated = follows
-            .then(|| Agenda::new(&self.requests).changed_pages(after, index))
+            .then(|| Agenda::new(&self.requests).stale_pages(after, index))
             .transpose()
             .map_err(to_status)?
             .unwrap_or_default();
@@ -57,20 +57,22 @@ impl rpc::public::ConditionService for ConditionServices {
         });
         let is_forwarded = self.web_apps.is_none();
         let own_disk = consensus.disk_fault(self.node.node.0);
-        let removed = !is_forwarded && self.todo.deadlines.locks.has_left();
-        let mut outbox = plantao_node_clinic::pending::convert::condition(&self.requests).map_err(to_status)?;
+        let removed = !is_forwarded && self.todo.deadlines.locks.knows_of_own_removal();
+        let mut outbox = plantao_node_clinic::pending::convert::outbox_condition(&self.requests).map_err(to_status)?;
         // A forwarded call comes from another unit, whose provisional work this node does not accept.
         outbox.iter_mut().for_each(|outbox| outbox.accepting &= !is_forwarded);
         for outbox in outbox.iter_mut().filter(|outbox| outbox.cut_off_since_ms != 0) {
-            outbox.cause = links::cause_of_outage(consensus, self.todo.collector.about().claims.mail().has_internet());
+            outbox.cause =
+                links::cause_of_outage(consensus, self.todo.collector.components().claims.mail_check().has_internet());
         }
-        let access = plantao_node_clinic::people::convert::condition(self.requests.view()).map_err(to_status)?;
+        let access =
+            plantao_node_clinic::people::convert::sign_in_condition(self.requests.view()).map_err(to_status)?;
         Ok(Response::new(v1::GetConditionResponse {
             router_is_outside: access.router_is_outside,
             manager_waits: access.manager_waits,
             staff_await_readmission: access.staff_await_readmission,
             // A node without the root key cannot read the names of units.
-            gaps: plantao_node_clinic::grpc::convert::gaps(
+            gaps: plantao_node_clinic::grpc::convert::gaps_to_wire(
                 OutboxRequests::new(&self.requests).gaps_of_cluster(None).unwrap_or_default(),
             ),
             index,
@@ -79,8 +81,8 @@ impl rpc::public::ConditionService for ConditionServices {
             own_disk_full: own_disk == Some(DiskFault::Full),
             own_disk_fails: own_disk.is_some_and(|fault| fault != DiskFault::Full),
             writes_stall: consensus.are_writes_stalled(),
-            slow_voter: consensus.slow_voter().unwrap_or_default(),
-            time_floor_ms: consensus.floor_ms().unwrap_or(0),
+            slow_voter: consensus.slow_voter_name().unwrap_or_default(),
+            time_floor_ms: consensus.time_floor_ms().unwrap_or(0),
             removed,
             date_unchecked: Majority::new(&self.requests).is_date_unchecked(),
             watches_pages: self.web_apps.is_some(),
@@ -104,7 +106,7 @@ impl rpc::public::ConditionService for ConditionServices {
             lasting_ms: u64::try_from(condition.lasting.as_millis()).unwrap_or(u64::MAX),
             unsealed: !removed && !self.requests.keyring().is_sealed(),
             disks_full: consensus.low_disks_that_block_writes().is_some(),
-            backup_disk: self.todo.protection.disk().get().into(),
+            backup_disk: self.todo.protection.disk().disk_state().into(),
             backup_progress: self.todo.protection.disk().progress(),
             contact: self.requests.support_contact().map_err(to_status)?,
             other_units: others
@@ -117,11 +119,11 @@ impl rpc::public::ConditionService for ConditionServices {
         &self,
         request: Request<v1::ReportAddressRequest>,
     ) -> Result<Response<v1::ReportAddressResponse>, Status> {
-        caller(&request)?.check_is_web_app().map_err(to_status)?;
+        caller_of(&request)?.check_is_web_app().map_err(to_status)?;
         let Some(web_apps) = &self.web_apps else { return Ok(Response::new(v1::ReportAddressResponse::default())) };
-        web_apps.note_address(request.into_inner());
+        web_apps.record_address_report(request.into_inner());
         Ok(Response::new(v1::ReportAddressResponse {
-            claims: self.todo.collector.about().claims.own_claims().map_err(to_status)?,
+            claims: self.todo.collector.components().claims.own_claims().map_err(to_status)?,
         }))
     }
 
@@ -129,12 +131,12 @@ impl rpc::public::ConditionService for ConditionServices {
         &self,
         request: Request<v1::GetProtectionRequest>,
     ) -> Result<Response<v1::GetProtectionResponse>, Status> {
-        let actor = Calls::new(&self.requests).caller(&caller(&request)?).await.map_err(to_status)?;
-        if !may_see_protection(self.requests.in_role(&actor, may_see_protection).map_err(to_status)?.role) {
+        let actor = Calls::new(&self.requests).identify_caller(&caller_of(&request)?).await.map_err(to_status)?;
+        if !may_see_protection(self.requests.actor_in_role(&actor, may_see_protection).map_err(to_status)?.role) {
             return Err(to_status(Error::Denied));
         }
         let report =
             self.todo.report(TodoReader::Owner, self.todo.protection.last_30_days()).await.map_err(to_status)?;
-        Ok(Response::new(super::convert_protection::protection(&self.todo, &report).map_err(to_status)?))
+        Ok(Response::new(super::convert_protection::protection_response(&self.todo, &report).map_err(to_status)?))
     }
 }

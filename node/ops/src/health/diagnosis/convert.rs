@@ -4,7 +4,7 @@ use super::events::StoredEvent;
 use super::observation::EventKind;
 use plantao_proto::admin::v1;
 
-pub(super) fn event(stored: &StoredEvent) -> v1::Event {
+pub(super) fn event_to_wire(stored: &StoredEvent) -> v1::Event {
     let event = &stored.event;
     let role = match (event.kind, event.voter) {
         (EventKind::MemberJoined | EventKind::MemberRole, true) => v1::NodeRole::Voter,
@@ -14,7 +14,7 @@ pub(super) fn event(stored: &StoredEvent) -> v1::Event {
     v1::Event {
         sequence: stored.sequence,
         at_ms: stored.at_ms,
-        kind: kind(event.kind).into(),
+        kind: event_kind_to_wire(event.kind).into(),
         node_id: event.node.0,
         node_name: event.node.1.clone(),
         other_node_id: event.other.0,
@@ -28,7 +28,7 @@ pub(super) fn event(stored: &StoredEvent) -> v1::Event {
     }
 }
 
-fn kind(kind: EventKind) -> v1::EventKind {
+fn event_kind_to_wire(kind: EventKind) -> v1::EventKind {
     match kind {
         EventKind::Started => v1::EventKind::Started,
         EventKind::LeaderChanged => v1::EventKind::LeaderChanged,

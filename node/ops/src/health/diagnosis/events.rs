@@ -2,7 +2,7 @@
 //! node numbers them from 1 again, and clients see that from its start time.
 
 use super::LogAges;
-use super::observation::{Event, EventKind, Observation, ObservedMember, changes};
+use super::observation::{Event, EventKind, Observation, ObservedMember, derive_events};
 use crate::health::about::NodeComponents;
 use crate::health::claims::causes::MEMBER_SILENT;
 use crate::health::findings::{FindingParts, Findings};
@@ -19,7 +19,7 @@ use tracing::{info, warn};
 /// The number of events that the ring keeps.
 pub(crate) const EVENTS_MAX: usize = 1_000;
 /// The interval between two observations.
-const PAUSE: Duration = Duration::from_secs(1);
+const OBSERVE_INTERVAL: Duration = Duration::from_secs(1);
 /// A node counts as silent after this long without an answer, so one lost answer raises no event.
 const SILENT_AFTER: Duration = Duration::from_secs(5);
 
@@ -78,14 +78,14 @@ impl EventRing {
     }
 
     /// Returns up to `limit` events that follow the given sequence number, oldest first.
-    pub(super) fn after(&self, after: u64, limit: usize) -> Vec<StoredEvent> {
+    pub(super) fn events_after(&self, sequence: u64, limit: usize) -> Vec<StoredEvent> {
         let events = self.0.events.lock().unwrap_or_else(PoisonError::into_inner);
-        let from = events.partition_point(|stored| stored.sequence <= after);
+        let from = events.partition_point(|stored| stored.sequence <= sequence);
         events.range(from..).take(limit).cloned().collect()
     }
 
     /// Returns the sequence number of the oldest event in the ring, or 0 if the ring is empty.
-    pub(super) fn first(&self) -> u64 {
+    pub(super) fn oldest_sequence(&self) -> u64 {
         let events = self.0.events.lock().unwrap_or_else(PoisonError::into_inner);
         events.front().map_or(0, |stored| stored.sequence)
     }
@@ -98,19 +98,20 @@ impl EventRing {
 
 /// Turns changes into events once a second, for as long as the node runs.
 pub async fn watch_events(findings: Findings, log_ages: LogAges, ring: EventRing) {
-    let FindingParts { requests, about, .. } = &*findings.parts;
-    let mut tick = tokio::time::interval(PAUSE);
+    let FindingParts { requests, components, .. } = &*findings.parts;
+    let mut tick = tokio::time::interval(OBSERVE_INTERVAL);
     tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         tick.tick().await;
         let before = ring.seen().clone();
         let last_leader = before.as_ref().and_then(|before| before.leader_last);
-        let now = observe(&findings, &log_ages, last_leader);
+        let now = observe_cluster(&findings, &log_ages, last_leader);
         let at_ms = requests.clock().now().millis();
         match &before {
-            None => ring.push(at_ms, Event { kind: EventKind::Started, node: own_node(about), ..Event::default() }),
-            Some(before) => changes(before, &now).into_iter().for_each(|event| {
-                log(&event);
+            None => ring
+                .push(at_ms, Event { kind: EventKind::Started, node: own_id_and_name(components), ..Event::default() }),
+            Some(before) => derive_events(before, &now).into_iter().for_each(|event| {
+                log_reachability_change(&event);
                 ring.push(at_ms, event);
             }),
         }
@@ -120,7 +121,7 @@ pub async fn watch_events(findings: Findings, log_ages: LogAges, ring: EventRing
 
 /// Logs one line when a node stops answering and one when it is back. No other code logs this, and a line for each
 /// failed call would be too many.
-fn log(event: &Event) {
+fn log_reachability_change(event: &Event) {
     match event.kind {
         EventKind::NodeSilent => warn!(node = event.node.0, "a node does not answer"),
         EventKind::NodeBack => info!(node = event.node.0, "a node answers again"),
@@ -128,15 +129,15 @@ fn log(event: &Event) {
     }
 }
 
-fn own_node(about: &NodeComponents) -> (u64, String) {
-    (about.node.node.0, about.node.name.clone())
+fn own_id_and_name(components: &NodeComponents) -> (u64, String) {
+    (components.node.node.0, components.node.name.clone())
 }
 
-fn observe(findings: &Findings, log_ages: &LogAges, leader_last: Option<u64>) -> Observation {
-    let FindingParts { requests, about, chunk_maintenance, .. } = &*findings.parts;
+fn observe_cluster(findings: &Findings, log_ages: &LogAges, leader_last: Option<u64>) -> Observation {
+    let FindingParts { requests, components, chunk_maintenance, .. } = &*findings.parts;
     let status = requests.consensus().status();
     let now = Instant::now();
-    log_ages.record(now, status.last_index);
+    log_ages.record_last_index(now, status.last_index);
     let voters: Vec<u64> = status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
     let links = requests.consensus().reachability().links(&voters, now);
     let silent = |link: &&Link| link.from == status.node && !link.reachable && link.state_age >= SILENT_AFTER;
@@ -147,8 +148,8 @@ fn observe(findings: &Findings, log_ages: &LogAges, leader_last: Option<u64>) ->
         ((code::EMERGENCY_ACCESS, at.millis().to_string()), text!("service-emergency-access-waits-for-review"))
     });
     // A read error can be ignored here, because unreadable rows stop the node.
-    let report = findings.recent().ok();
-    let faults = report.iter().flat_map(|report| findings.open_faults(report));
+    let report = findings.recent_report().ok();
+    let faults = report.iter().flat_map(|report| findings.unaccepted_faults(report));
     // A silent node has an event of its own, and each node reports itself.
     let is_news = |one: &&Finding| {
         let is_ours = match one.kind.scope {
@@ -170,9 +171,9 @@ fn observe(findings: &Findings, log_ages: &LogAges, leader_last: Option<u64>) ->
         members: status.members.iter().map(seen).collect(),
         silent: links.iter().filter(silent).map(|link| link.to).collect(),
         cut: links.iter().filter(|link| link.is_cut).map(|link| (link.from, link.to)).collect(),
-        sealed: about.node.keyed.then(|| requests.keyring().is_sealed()),
-        certificate_reloads: about.certificate.borrow().generation,
-        bad_copies: chunk_maintenance.own_directory().map_or(0, |directory| directory.bad),
+        sealed: components.node.keyed.then(|| requests.keyring().is_sealed()),
+        certificate_reloads: components.certificate.borrow().generation,
+        bad_copies: chunk_maintenance.local_directory_state().map_or(0, |directory| directory.bad),
         warnings: faults.filter(is_news).map(warning).chain(emergencies).collect(),
         sensitive: super::sensitive::recent_sensitive_changes(requests),
     }
@@ -189,17 +190,17 @@ mod tests {
     #[test]
     fn ring_keeps_last_thousand_events_and_sequence_keeps_rising() {
         let ring = EventRing::new(7);
-        assert_eq!((ring.first(), ring.after(0, 10)), (0, Vec::new()));
+        assert_eq!((ring.oldest_sequence(), ring.events_after(0, 10)), (0, Vec::new()));
         for count in 1..=1_250 {
             ring.push(0, event(count));
         }
-        assert_eq!((ring.first(), *ring.last().borrow(), ring.started_ms()), (251, 1_250, 7));
-        let all = ring.after(0, usize::MAX);
+        assert_eq!((ring.oldest_sequence(), *ring.last().borrow(), ring.started_ms()), (251, 1_250, 7));
+        let all = ring.events_after(0, usize::MAX);
         assert_eq!(all.len(), EVENTS_MAX);
         assert!(all.iter().all(|stored| stored.sequence == stored.event.count));
-        let page: Vec<u64> = ring.after(300, 2).iter().map(|stored| stored.sequence).collect();
+        let page: Vec<u64> = ring.events_after(300, 2).iter().map(|stored| stored.sequence).collect();
         assert_eq!(page, [301, 302]);
-        assert_eq!(ring.after(1_250, 5), []);
-        assert_eq!(ring.after(u64::MAX, 5), []);
+        assert_eq!(ring.events_after(1_250, 5), []);
+        assert_eq!(ring.events_after(u64::MAX, 5), []);
     }
 }

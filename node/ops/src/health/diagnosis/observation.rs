@@ -80,7 +80,7 @@ pub(super) struct Observation {
 }
 
 impl Observation {
-    fn named(&self, id: u64) -> (u64, String) {
+    fn id_and_name(&self, id: u64) -> (u64, String) {
         (id, self.members.get(&id).map_or_else(|| id.to_string(), |seen| seen.name.clone()))
     }
 
@@ -91,58 +91,59 @@ impl Observation {
 }
 
 /// Returns the events between two observations, in a fixed order.
-pub(super) fn changes(before: &Observation, now: &Observation) -> Vec<Event> {
+pub(super) fn derive_events(before: &Observation, now: &Observation) -> Vec<Event> {
     let mut events = Vec::new();
     let about = |kind, node| Event { kind, node, ..Event::default() };
     for (id, seen) in &now.members {
         match before.members.get(id) {
-            None => events.push(Event { voter: seen.voter, ..about(EventKind::MemberJoined, now.named(*id)) }),
+            None => events.push(Event { voter: seen.voter, ..about(EventKind::MemberJoined, now.id_and_name(*id)) }),
             Some(known) if known.voter != seen.voter => {
-                events.push(Event { voter: seen.voter, ..about(EventKind::MemberRole, now.named(*id)) });
+                events.push(Event { voter: seen.voter, ..about(EventKind::MemberRole, now.id_and_name(*id)) });
             }
             Some(_) => {}
         }
     }
     for id in before.members.keys().filter(|id| !now.members.contains_key(id)) {
-        events.push(about(EventKind::MemberLeft, before.named(*id)));
+        events.push(about(EventKind::MemberLeft, before.id_and_name(*id)));
     }
     match now.leader {
         Some(leader) if now.leader != before.leader || now.term != before.term => {
-            let other = before.leader_last.map(|id| before.named(id)).unwrap_or_default();
-            events.push(Event { other, term: now.term, ..about(EventKind::LeaderChanged, now.named(leader)) });
+            let other = before.leader_last.map(|id| before.id_and_name(id)).unwrap_or_default();
+            events.push(Event { other, term: now.term, ..about(EventKind::LeaderChanged, now.id_and_name(leader)) });
         }
         None if before.leader.is_some() => {
-            let other = before.leader.map(|id| before.named(id)).unwrap_or_default();
+            let other = before.leader.map(|id| before.id_and_name(id)).unwrap_or_default();
             events.push(Event { other, term: now.term, ..about(EventKind::LeaderLost, (0, String::new())) });
         }
         _ => {}
     }
     let stays = |id: &&u64| now.members.contains_key(*id);
-    events.extend(now.silent.difference(&before.silent).map(|id| about(EventKind::NodeSilent, now.named(*id))));
+    events.extend(now.silent.difference(&before.silent).map(|id| about(EventKind::NodeSilent, now.id_and_name(*id))));
     events.extend(
-        before.silent.difference(&now.silent).filter(stays).map(|id| about(EventKind::NodeBack, now.named(*id))),
+        before.silent.difference(&now.silent).filter(stays).map(|id| about(EventKind::NodeBack, now.id_and_name(*id))),
     );
-    let link = |kind, (from, to): &(u64, u64)| Event { other: now.named(*to), ..about(kind, now.named(*from)) };
+    let link =
+        |kind, (from, to): &(u64, u64)| Event { other: now.id_and_name(*to), ..about(kind, now.id_and_name(*from)) };
     events.extend(now.cut.difference(&before.cut).map(|ends| link(EventKind::LinkCut, ends)));
     events.extend(before.cut.difference(&now.cut).map(|ends| link(EventKind::LinkRestored, ends)));
     match (before.sealed, now.sealed) {
-        (Some(false), Some(true)) => events.push(about(EventKind::Sealed, now.named(now.own_node))),
-        (Some(true), Some(false)) => events.push(about(EventKind::Unsealed, now.named(now.own_node))),
+        (Some(false), Some(true)) => events.push(about(EventKind::Sealed, now.id_and_name(now.own_node))),
+        (Some(true), Some(false)) => events.push(about(EventKind::Unsealed, now.id_and_name(now.own_node))),
         _ => {}
     }
     if now.certificate_reloads > before.certificate_reloads {
-        events.push(about(EventKind::CertificateReloaded, now.named(now.own_node)));
+        events.push(about(EventKind::CertificateReloaded, now.id_and_name(now.own_node)));
     }
     if now.bad_copies > before.bad_copies {
         events.push(Event {
             count: now.bad_copies - before.bad_copies,
-            ..about(EventKind::CopiesBad, now.named(now.own_node))
+            ..about(EventKind::CopiesBad, now.id_and_name(now.own_node))
         });
     }
     let warning = |kind, code: u32, message: &Text| Event {
         code,
         message: message.clone(),
-        ..about(kind, now.named(now.own_node))
+        ..about(kind, now.id_and_name(now.own_node))
     };
     for (key, message) in now.warnings.iter().filter(|(key, _)| !before.warnings.contains_key(key)) {
         events.push(warning(EventKind::WarningRaised, key.0, message));
@@ -174,7 +175,7 @@ mod tests {
     }
 
     fn events_between(before: &Observation, now: &Observation) -> Vec<(EventKind, String, String)> {
-        changes(before, now).into_iter().map(|event| (event.kind, event.node.1, event.other.1)).collect()
+        derive_events(before, now).into_iter().map(|event| (event.kind, event.node.1, event.other.1)).collect()
     }
 
     fn one(kind: EventKind, node: &str, other: &str) -> Vec<(EventKind, String, String)> {

@@ -2,7 +2,7 @@
 //! `status`, because the cluster is healthy.
 
 use plantao_node_clinic::pipeline::Requests;
-use plantao_node_clinic::pipeline::board::time_before;
+use plantao_node_clinic::pipeline::board::subtract_duration;
 use plantao_node_rules::ops::notices::SensitiveKind;
 use plantao_node_rules::rows;
 use plantao_text::{Phrase, code};
@@ -15,9 +15,9 @@ const READ_MAX: usize = 100;
 
 /// Code and sentence of each recent change, by its number.
 pub(super) fn recent_sensitive_changes(requests: &Requests) -> BTreeMap<u64, (u32, Phrase)> {
-    let since = time_before(requests.consensus().cluster_time(), RECENT);
+    let since = subtract_duration(requests.consensus().cluster_time(), RECENT);
     let changes = rows::sensitive_changes(&**requests.state(), READ_MAX).unwrap_or_default();
-    let told = |kind| match kind {
+    let code_and_sentence = |kind| match kind {
         SensitiveKind::ManagerEnded => (code::MANAGER_ENDED, Phrase("service-access-of-manager-ended")),
         SensitiveKind::ManagerReset => {
             (code::MANAGER_RESET, Phrase("service-manager-password-and-authenticator-reset"))
@@ -56,5 +56,9 @@ pub(super) fn recent_sensitive_changes(requests: &Requests) -> BTreeMap<u64, (u3
         SensitiveKind::ProgramConfirmed => (code::PROGRAM_EVENT, Phrase("service-access-of-program-confirmed")),
         SensitiveKind::ProgramEnded => (code::PROGRAM_EVENT, Phrase("service-access-of-program-ended")),
     };
-    changes.into_iter().filter(|change| change.at >= since).map(|change| (change.number, told(change.kind))).collect()
+    changes
+        .into_iter()
+        .filter(|change| change.at >= since)
+        .map(|change| (change.number, code_and_sentence(change.kind)))
+        .collect()
 }

@@ -7,7 +7,7 @@ use crate::signals::finding::Finding;
 use crate::telemetry::RequestCounts;
 use plantao_messages::claims::Claim;
 use plantao_node_base::work;
-use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_raft::consensus::RaftRole;
 use plantao_proto::admin::v1;
 use plantao_proto::rpc;
@@ -55,10 +55,10 @@ impl HealthServices {
 
     fn event_source(&self) -> v1::EventsOf {
         v1::EventsOf {
-            node_id: self.parts.findings.parts.about.node.node.0,
-            node_name: self.parts.findings.parts.about.node.name.clone(),
+            node_id: self.parts.findings.parts.components.node.node.0,
+            node_name: self.parts.findings.parts.components.node.name.clone(),
             started_ms: self.parts.ring.started_ms(),
-            first_sequence: self.parts.ring.first(),
+            first_sequence: self.parts.ring.oldest_sequence(),
         }
     }
 
@@ -79,11 +79,11 @@ impl HealthServices {
         loop {
             last.mark_unchanged();
             loop {
-                let page = ring.after(sent_until, PAGE);
+                let page = ring.events_after(sent_until, PAGE);
                 let Some(newest) = page.last() else { break };
                 sent_until = newest.sequence;
                 for stored in &page {
-                    let event = v1::WatchEventsResponse { of: None, event: Some(convert::event(stored)) };
+                    let event = v1::WatchEventsResponse { of: None, event: Some(convert::event_to_wire(stored)) };
                     if answers.send(Ok(event)).await.is_err() {
                         return;
                     }
@@ -110,13 +110,13 @@ impl rpc::admin::HealthService for HealthServices {
         let status = self.parts.findings.parts.requests.consensus().status();
         let voter = status.member(status.node).is_some_and(|member| member.voter);
         let report = findings.report().map_err(|error| status_of(&error))?;
-        let mut faults = Vec::from_iter(findings.open_faults(&report).into_iter().map(Finding::wire));
+        let mut faults = Vec::from_iter(findings.unaccepted_faults(&report).into_iter().map(Finding::to_wire));
         faults.retain(|one| one.claim == Claim::Saves.name() && (one.node_id == status.node || one.stops_work()));
         let faults = v1::Warning::without_symptoms(&faults);
         let (public, admin) = &self.parts.request_counts;
         Ok(Response::new(v1::GetHealthResponse {
             node_id: status.node,
-            node_name: self.parts.findings.parts.about.node.name.clone(),
+            node_name: self.parts.findings.parts.components.node.name.clone(),
             healthy: faults.is_empty(),
             faults,
             role: node_role(status.role == RaftRole::Leader, voter, status.leader.is_some()).into(),
@@ -135,13 +135,13 @@ impl rpc::admin::HealthService for HealthServices {
         let started_at = Instant::now();
         parts.survey.refresh(false).await;
         let report = self.parts.findings.report().map_err(|error| status_of(&error))?;
-        let staff = parts.about.gateway.check_failover().map_err(|error| status_of(&error))?;
+        let staff = parts.components.gateway.check_failover().map_err(|error| status_of(&error))?;
         Ok(Response::new(v1::DiagnoseResponse {
-            node_id: parts.about.node.node.0,
-            node_name: parts.about.node.name.clone(),
+            node_id: parts.components.node.node.0,
+            node_name: parts.components.node.name.clone(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             now_ms: self.now_ms(),
-            checks: report.checks(parts.about.node.node.0, &staff),
+            checks: report.checks(parts.components.node.node.0, &staff),
             took_ms: u64::try_from(started_at.elapsed().as_millis()).unwrap_or(u64::MAX),
         }))
     }

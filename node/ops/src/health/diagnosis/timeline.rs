@@ -14,7 +14,7 @@ pub struct LogAges(Arc<Mutex<VecDeque<(Instant, u64)>>>);
 
 impl LogAges {
     /// Records that the log ends at `last_index` at the time `now`.
-    pub fn record(&self, now: Instant, last_index: u64) {
+    pub fn record_last_index(&self, now: Instant, last_index: u64) {
         let mut moments = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // An index that stays the same says nothing new, and an uncommitted tail may be taken back.
         while moments.back().is_some_and(|(_, index)| *index > last_index) {
@@ -30,7 +30,7 @@ impl LogAges {
     }
 
     /// How long ago the first entry after `index` was seen in the log; zero when there is none, or none was seen yet.
-    pub fn age_after(&self, index: u64, now: Instant) -> Duration {
+    pub fn age_of_entry_after(&self, index: u64, now: Instant) -> Duration {
         let moments = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let at = moments.partition_point(|(_, known)| *known <= index);
         moments.get(at).map_or(Duration::ZERO, |(seen, _)| now.saturating_duration_since(*seen))
@@ -45,26 +45,26 @@ mod tests {
     fn entry_age_counts_from_first_sample_that_includes_it() {
         let (log_ages, start) = (LogAges::default(), Instant::now());
         let at = |seconds| start + Duration::from_secs(seconds);
-        assert_eq!(log_ages.age_after(0, at(9)), Duration::ZERO);
+        assert_eq!(log_ages.age_of_entry_after(0, at(9)), Duration::ZERO);
         for (second, index) in [(0, 10), (1, 20), (2, 20), (3, 35)] {
-            log_ages.record(at(second), index);
+            log_ages.record_last_index(at(second), index);
         }
-        assert_eq!(log_ages.age_after(35, at(60)), Duration::ZERO);
-        assert_eq!(log_ages.age_after(34, at(60)), Duration::from_secs(57));
-        assert_eq!(log_ages.age_after(10, at(60)), Duration::from_secs(59));
-        assert_eq!(log_ages.age_after(0, at(60)), Duration::from_secs(60), "at least");
+        assert_eq!(log_ages.age_of_entry_after(35, at(60)), Duration::ZERO);
+        assert_eq!(log_ages.age_of_entry_after(34, at(60)), Duration::from_secs(57));
+        assert_eq!(log_ages.age_of_entry_after(10, at(60)), Duration::from_secs(59));
+        assert_eq!(log_ages.age_of_entry_after(0, at(60)), Duration::from_secs(60), "at least");
         // A tail that a new leader took back is no entry.
-        log_ages.record(at(4), 30);
-        assert_eq!(log_ages.age_after(30, at(60)), Duration::ZERO);
+        log_ages.record_last_index(at(4), 30);
+        assert_eq!(log_ages.age_of_entry_after(30, at(60)), Duration::ZERO);
     }
 
     #[test]
-    fn samples_cover_one_hour() {
+    fn log_age_samples_are_limited_to_one_hour() {
         let (log_ages, start) = (LogAges::default(), Instant::now());
         for second in 0..10_000_u64 {
-            log_ages.record(start + Duration::from_secs(second), second);
+            log_ages.record_last_index(start + Duration::from_secs(second), second);
         }
         let now = start + Duration::from_secs(10_000);
-        assert_eq!(log_ages.age_after(0, now), Duration::from_secs(3_600));
+        assert_eq!(log_ages.age_of_entry_after(0, now), Duration::from_secs(3_600));
     }
 }

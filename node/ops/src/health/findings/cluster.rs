@@ -75,12 +75,12 @@ kinds! {
     LINK_CUT(from, to, seconds, ends, hubs, caller, command): Fault(Today) => {
         code: code::LINK_CUT, check: "D13 cut", claim: Some(Saves), scope: Anyone,
         checksum_of: "{from}and{to}havenotreachedeachotherfors,thoughbothareup", mail: Sent, topic: "link-{ends}",
-        notice: Some(link_notice), task: tasks::NO_LINK,
+        notice: Some(cut_link_notice), task: tasks::NO_LINK,
     };
     LINK_HALF_CUT(from, to, seconds, ends, hubs, caller, command): Fault(Today) => {
         code: code::LINK_CUT, check: "D13 cut", claim: Some(Saves), scope: Anyone,
         checksum_of: "{from}hasnotreached{to}fors,thoughbothareup", mail: Sent, topic: "link-{ends}",
-        notice: Some(link_notice), task: tasks::NO_LINK,
+        notice: Some(cut_link_notice), task: tasks::NO_LINK,
     };
 
     CLOCK_OK(count, ms): Passed => { check: "D01 ok", scope: Leader };
@@ -110,7 +110,7 @@ kinds! {
     TWIN_REFUSED(name, first, second): Fault(Today) => { code: code::TWIN_RUNS, scope: Anyone, id: "twin-{name}" };
 }
 
-pub(super) fn check(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
+pub(super) fn check_cluster(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     for check in [
         check_stoppage,
         check_quorum,
@@ -122,114 +122,118 @@ pub(super) fn check(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
         check_clocks,
         check_identities,
     ] {
-        check(cluster, found);
+        check(cluster, findings);
     }
 }
 
 /// Finds why the clinic cannot work as usual.
-fn check_stoppage(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
-    found.extend(cluster.leader.is_none().then(|| NO_LEADER.with([])));
-    found.extend(cluster.full_disks.clone());
+fn check_stoppage(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
+    findings.extend(cluster.leader.is_none().then(|| NO_LEADER.finding_with([])));
+    findings.extend(cluster.full_disks.clone());
     let has_lasted = cluster.lasting >= ELECTION_TIME_MAX;
     let unconfirmed = if cluster.writes_stall && cluster.leader == Some(cluster.own_id) {
         let storing = cluster.voters().filter(|voter| voter.is_healthy).count();
-        return found.push(WRITES_STALL.with([&storing, &cluster.voters().count()]));
+        return findings.push(WRITES_STALL.finding_with([&storing, &cluster.voters().count()]));
     } else if let Some(relay) = cluster.lost_relay.filter(|_| cluster.leader.is_none()) {
-        HUB_LOST.with([&cluster.name_of(relay), &relay])
+        HUB_LOST.finding_with([&cluster.name_of(relay), &relay])
     } else if cluster.is_confirmed || !has_lasted || cluster.writes_stall {
-        return found
-            .extend((cluster.is_confirmed && has_lasted && !cluster.may_any_unit_decrypt).then(|| NO_UNIT.with([])));
+        return findings.extend(
+            (cluster.is_confirmed && has_lasted && !cluster.may_any_unit_decrypt).then(|| NO_UNIT.finding_with([])),
+        );
     } else if cluster.is_paused {
-        LEADERLESS_IN_PAUSE.with([])
+        LEADERLESS_IN_PAUSE.finding_with([])
     } else {
-        MAJORITY_LOST.with([&cluster.name_of(cluster.own_id)])
+        MAJORITY_LOST.finding_with([&cluster.name_of(cluster.own_id)])
     };
     let urgency = if cluster.refuses_provisional_work { Urgency::Stopped } else { Urgency::Unconfirmed };
-    found.push(Finding { severity: Severity::Fault(urgency), ..unconfirmed });
+    findings.push(Finding { severity: Severity::Fault(urgency), ..unconfirmed });
 }
 
-fn check_quorum(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
+fn check_quorum(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     let Some(leader) = cluster.leader.map(|leader| cluster.name_of(leader)) else { return };
     let voters = cluster.voters().count();
     let sound = cluster.voters().filter(|voter| voter.is_healthy).count();
     // During a cut, a relay is part of that fault and not of the layout.
     let relay = cluster.relays.first().filter(|_| cluster.links.iter().all(|link| !link.is_cut));
-    found.push(match relay.map(|relay| (cluster.name_of(relay.node), &relay.cut_off_nodes)) {
-        _ if sound < voters && sound <= voters / 2 + 1 => QUORUM_EDGE.with([&leader, &sound, &voters]),
-        None => QUORUM_OK.with([&leader, &sound, &voters]),
-        Some((name, None)) => ONE_HUB.with([&name]),
-        Some((name, Some(others))) => HUB_OF_SOME.with([&name, &names(cluster, others.iter().copied())]),
+    findings.push(match relay.map(|relay| (cluster.name_of(relay.node), &relay.cut_off_nodes)) {
+        _ if sound < voters && sound <= voters / 2 + 1 => QUORUM_EDGE.finding_with([&leader, &sound, &voters]),
+        None => QUORUM_OK.finding_with([&leader, &sound, &voters]),
+        Some((name, None)) => ONE_HUB.finding_with([&name]),
+        Some((name, Some(others))) => {
+            HUB_OF_SOME.finding_with([&name, &joined_member_names(cluster, others.iter().copied())])
+        }
     });
 }
 
-fn voters(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
+fn voters(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     let count = cluster.voters().count();
     let spare = cluster.spare.unwrap_or(0);
     let is_well = |voter: &MemberFacts| voter.is_healthy && voter.is_heard;
-    found.push(if cluster.voters().all(is_well) { VOTERS_OK } else { VOTERS_UNWELL }.with([&count, &spare]));
+    findings.push(if cluster.voters().all(is_well) { VOTERS_OK } else { VOTERS_UNWELL }.finding_with([&count, &spare]));
     let learner = cluster.members.iter().find(|member| !member.is_voter && member.is_heard);
     if count > 0 && count.is_multiple_of(2) && (count > 2 || learner.is_some()) {
-        found.push(EVEN_VOTERS.with([&count, &(count - 1), &learner.map_or("", |learner| &learner.name)]));
+        findings.push(EVEN_VOTERS.finding_with([&count, &(count - 1), &learner.map_or("", |learner| &learner.name)]));
     }
-    found.extend((count < 3).then(|| FEW_VOTERS.with([])));
-    let is_leaderless = found.iter().any(|one| one.is(&LEADERLESS_IN_PAUSE));
-    found.extend(cluster.is_paused.then(|| Finding { is_hidden: is_leaderless, ..PAUSED.with([]) }));
+    findings.extend((count < 3).then(|| FEW_VOTERS.finding_with([])));
+    let is_leaderless = findings.iter().any(|one| one.is_of_kind(&LEADERLESS_IN_PAUSE));
+    findings.extend(cluster.is_paused.then(|| Finding { is_hidden: is_leaderless, ..PAUSED.finding_with([]) }));
 }
 
-fn check_sites(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
+fn check_sites(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     let sites = BTreeSet::from_iter(cluster.voters().map(|voter| &voter.site));
     let media = Vec::from_iter(BTreeSet::from_iter(cluster.members.iter().map(|member| &member.medium)));
-    found.push(PLACES_OK.with([&sites.len(), &media.len()]));
-    found.extend(cluster.crowded_site.iter().map(|site| CROWDED_SITE.with([site])));
+    findings.push(PLACES_OK.finding_with([&sites.len(), &media.len()]));
+    findings.extend(cluster.crowded_site.iter().map(|site| CROWDED_SITE.finding_with([site])));
     if let ([medium], 3..) = (media.as_slice(), cluster.members.len()) {
-        found.push(ONE_MEDIUM.with([medium]));
+        findings.push(ONE_MEDIUM.finding_with([medium]));
     }
 }
 
-fn members(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
+fn members(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     for member in &cluster.members {
         let name = &member.name;
         let disk = member.disk.map(|fault| causes::disk_finding(fault, name));
-        let low =
-            (member.is_disk_low && disk.as_ref().is_none_or(|it| !it.is(&DISK_LOW))).then(|| DISK_LOW.with([name]));
-        let behind = member.lag.filter(|lag| *lag > LAG_MAX).map(|lag| MEMBER_BEHIND.with([name, &lag]));
-        let lapsed = member.has_lapsed_lease.then(|| LEASE_LAPSED.with([name]));
-        found.extend([disk, low, behind, lapsed].into_iter().flatten().map(|one| one.about(member.id, name)));
-        found.extend(member.has_failed_lookup.then(|| NAME_FAILS.with([&member.address, name])));
+        let low = (member.is_disk_low && disk.as_ref().is_none_or(|it| !it.is_of_kind(&DISK_LOW)))
+            .then(|| DISK_LOW.finding_with([name]));
+        let behind = member.lag.filter(|lag| *lag > LAG_MAX).map(|lag| MEMBER_BEHIND.finding_with([name, &lag]));
+        let lapsed = member.has_lapsed_lease.then(|| LEASE_LAPSED.finding_with([name]));
+        findings
+            .extend([disk, low, behind, lapsed].into_iter().flatten().map(|one| one.about_subject(member.id, name)));
+        findings.extend(member.has_failed_lookup.then(|| NAME_FAILS.finding_with([&member.address, name])));
     }
 }
 
-fn check_reachability(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
+fn check_reachability(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     let to_us = || cluster.links.iter().filter(|link| link.to == cluster.own_id);
     if to_us().count() == 0 && cluster.members.len() > 1 {
-        return found.push(REACHED_UNKNOWN.with([]));
+        return findings.push(REACHED_UNKNOWN.finding_with([]));
     }
-    found.push(REACHED_OK.with([&to_us().filter(|link| link.reachable).count()]));
+    findings.push(REACHED_OK.finding_with([&to_us().filter(|link| link.reachable).count()]));
     // The other direction works, so neither that node nor the link is down.
     let we_reach =
         |node| cluster.links.iter().any(|link| (link.from, link.to, link.reachable) == (cluster.own_id, node, true));
     let failing = to_us().filter(|link| !link.reachable && link.state_age >= ONE_WAY_AFTER && we_reach(link.from));
-    found.extend(failing.map(|link| REACHED_NOT.with([&cluster.name_of(link.from)])));
+    findings.extend(failing.map(|link| REACHED_NOT.finding_with([&cluster.name_of(link.from)])));
 }
 
-fn check_cut_links(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
-    found.push(LINKS_OK.with([]));
+fn check_cut_links(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
+    findings.push(LINKS_OK.finding_with([]));
     let is_heard = |node| cluster.member(node).is_some_and(|member| member.is_heard);
     // The last reports of a frozen node can make its links look cut.
     for (link, is_mutual) in
-        links::cut_pairs(&cluster.links).filter(|(link, _)| is_heard(link.from) && is_heard(link.to))
+        links::cut_link_pairs(&cluster.links).filter(|(link, _)| is_heard(link.from) && is_heard(link.to))
     {
         let (from, to) = (link.from, link.to);
         // Calling the address of a node behind NAT would test nothing.
         let is_called =
             |node| cluster.links.iter().any(|it| it.to == node && it.reachable && it.route == RouteKind::Direct);
         let (caller, called) = if is_mutual && !is_called(to) && is_called(from) { (to, from) } else { (from, to) };
-        let cut = if is_mutual { LINK_CUT } else { LINK_HALF_CUT }.with([
+        let cut = if is_mutual { LINK_CUT } else { LINK_HALF_CUT }.finding_with([
             &cluster.name_of(from),
             &cluster.name_of(to),
             &link.state_age.as_secs(),
             &format!("{}-{}", from.min(to), from.max(to)),
-            &names(cluster, cluster.relays.iter().map(|relay| relay.node)),
+            &joined_member_names(cluster, cluster.relays.iter().map(|relay| relay.node)),
             &cluster.name_of(caller),
             &listener_test_command(cluster.member(called).map_or("", |member| &member.address)),
         ]);
@@ -238,13 +242,13 @@ fn check_cut_links(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
             Some(own.from) == cluster.leader && !own.reachable && [[from, to], [to, from]].contains(&[own.from, own.to])
         };
         let stranded = cluster.links.iter().find(is_lost).map(|own| own.to);
-        found.push(stranded.map_or(cut.clone(), |node| cut.about(node, &cluster.name_of(node))));
+        findings.push(stranded.map_or(cut.clone(), |node| cut.about_subject(node, &cluster.name_of(node))));
     }
 }
 
-fn link_notice(cut: &Finding) -> ProblemNotice {
+fn cut_link_notice(cut: &Finding) -> ProblemNotice {
     let stranded = Some(cut.subject.as_str()).filter(|name| !name.is_empty());
-    ProblemNotice::cut_link([&cut.value("from"), &cut.value("to")], stranded, &cut.value("hubs"))
+    ProblemNotice::cut_link([&cut.named_value("from"), &cut.named_value("to")], stranded, &cut.named_value("hubs"))
 }
 
 /// Returns a command that tests a listener from another computer. Somebody will paste it, so it accepts only a plain address.
@@ -256,7 +260,7 @@ pub(super) fn listener_test_command(address: &str) -> String {
     }
 }
 
-fn check_clocks(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
+fn check_clocks(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     let limit = cluster.clock_skew_max;
     let mut widest = (cluster.members.len() <= 1).then_some(Duration::ZERO);
     for member in &cluster.members {
@@ -265,46 +269,55 @@ fn check_clocks(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
         let certain = Duration::from_millis(offset_ms.unsigned_abs()).saturating_sub(uncertainty);
         widest = widest.max(Some(certain));
         if certain > limit {
-            found.push(CLOCK_OFF.with([&member.name, &offset_ms, &limit.as_millis()]).about(member.id, &member.name));
+            findings.push(
+                CLOCK_OFF
+                    .finding_with([&member.name, &offset_ms, &limit.as_millis()])
+                    .about_subject(member.id, &member.name),
+            );
         } else if certain > (limit / 2).min(CLOCK_DRIFT_MAX) {
-            found.push(CLOCK_DRIFTS.with([&member.name, &offset_ms]).about(member.id, &member.name));
+            findings.push(CLOCK_DRIFTS.finding_with([&member.name, &offset_ms]).about_subject(member.id, &member.name));
         }
     }
     let count = 1 + cluster.members.iter().filter(|member| member.clock.is_some()).count();
-    found.push(widest.map_or(CLOCK_UNKNOWN.with([]), |widest| CLOCK_OK.with([&count, &widest.as_millis()])));
-    found.extend(cluster.time_ahead.map(|ahead| TIME_AHEAD.with([&ahead.by_text(), &ahead.until_text()])));
+    findings.push(
+        widest.map_or(CLOCK_UNKNOWN.finding_with([]), |widest| CLOCK_OK.finding_with([&count, &widest.as_millis()])),
+    );
+    findings
+        .extend(cluster.time_ahead.map(|ahead| TIME_AHEAD.finding_with([&ahead.amount_text(), &ahead.until_text()])));
 }
 
 /// Finds why this node takes no part in the cluster, and which peers it refuses. `consensus` decides both.
-fn check_identities(cluster: &ClusterFacts, found: &mut Vec<Finding>) {
+fn check_identities(cluster: &ClusterFacts, findings: &mut Vec<Finding>) {
     // Without a leader, the node `keep` has the entries that the rolled-back node `old` lacks.
     let rejoin = |old: u64, keep: u64| match cluster.leader.is_some() || cluster.peer_hears_leader {
         true => text!("service-add-again-as-new-member", old = cluster.name_of(old)),
         false => text!("service-start-nodes-switched-off", keep = cluster.name_of(keep), cluster = cluster.name),
     };
-    found.push(match &cluster.suspension {
-        None => IDENTITY_OK.with([]),
-        Some(Suspension::Twice { address }) => TWIN_RUNS.with([address]),
-        Some(Suspension::Outvoted) => OUTVOTED.with([]),
+    findings.push(match &cluster.suspension {
+        None => IDENTITY_OK.finding_with([]),
+        Some(Suspension::Twice { address }) => TWIN_RUNS.finding_with([address]),
+        Some(Suspension::Outvoted) => OUTVOTED.finding_with([]),
         Some(Suspension::RolledBack(rolled_back)) => {
             let remedy = rejoin(cluster.own_id, rolled_back.told_by);
             match rolled_back.lacks {
-                LostData::Start => OLD_COPY_STARTED.with([&remedy]),
-                LostData::Entries { had, has } => OLD_COPY_ENDS_EARLY.with([&has, &had, &remedy]),
-                LostData::Vote => OLD_COPY_LACKS_VOTE.with([&remedy]),
+                LostData::Start => OLD_COPY_STARTED.finding_with([&remedy]),
+                LostData::Entries { had, has } => OLD_COPY_ENDS_EARLY.finding_with([&has, &had, &remedy]),
+                LostData::Vote => OLD_COPY_LACKS_VOTE.finding_with([&remedy]),
             }
         }
     });
     for refused in &cluster.refused {
         let name = cluster.name_of(refused.node);
         let at = &refused.address;
-        found.push(match &refused.objection {
-            Objection::RolledBack(_) => OLD_COPY_REFUSED.with([&name, at, &rejoin(refused.node, cluster.own_id)]),
-            Objection::Twice { address } => TWIN_REFUSED.with([&name, &address, &at]),
+        findings.push(match &refused.objection {
+            Objection::RolledBack(_) => {
+                OLD_COPY_REFUSED.finding_with([&name, at, &rejoin(refused.node, cluster.own_id)])
+            }
+            Objection::Twice { address } => TWIN_REFUSED.finding_with([&name, &address, &at]),
         });
     }
 }
 
-fn names(cluster: &ClusterFacts, nodes: impl Iterator<Item = u64>) -> String {
+fn joined_member_names(cluster: &ClusterFacts, nodes: impl Iterator<Item = u64>) -> String {
     Vec::from_iter(nodes.map(|node| cluster.name_of(node))).join(", ")
 }

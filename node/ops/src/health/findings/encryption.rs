@@ -27,9 +27,9 @@ pub(super) enum Encryption {
 }
 
 /// Inspects the volumes of both directories. Equal results are listed once.
-pub(super) fn of_directories(data: &Path, chunks: &Path) -> Vec<(String, Encryption)> {
-    let mut found = vec![(data.display().to_string(), encryption(data))];
-    let of_chunks = encryption(chunks);
+pub(super) fn encryption_of_directories(data: &Path, chunks: &Path) -> Vec<(String, Encryption)> {
+    let mut found = vec![(data.display().to_string(), directory_encryption(data))];
+    let of_chunks = directory_encryption(chunks);
     if found[0].1 != of_chunks {
         found.push((chunks.display().to_string(), of_chunks));
     }
@@ -37,12 +37,12 @@ pub(super) fn of_directories(data: &Path, chunks: &Path) -> Vec<(String, Encrypt
 }
 
 /// The swap files and partitions that are not known to be encrypted. Keys in memory could end up on them.
-pub fn plain_swap() -> Vec<String> {
-    super::host::swap().into_iter().flatten().filter(|name| is_plain_swap(name)).collect()
+pub fn unencrypted_swap() -> Vec<String> {
+    super::host::persistent_swap_devices().into_iter().flatten().filter(|name| is_unencrypted_swap(name)).collect()
 }
 
-/// Like [`plain_swap`], for the swap that `/etc/fstab` turns on at boot.
-pub fn plain_swap_at_boot() -> Vec<String> {
+/// Like [`unencrypted_swap`], for the swap that `/etc/fstab` turns on at boot.
+pub fn unencrypted_swap_at_boot() -> Vec<String> {
     let path = |line: &str| {
         let [source, _, "swap", options, ..] = line.split_whitespace().collect::<Vec<_>>()[..] else { return None };
         let by_tag = source
@@ -61,18 +61,18 @@ pub fn plain_swap_at_boot() -> Vec<String> {
         let is_swap = facts.contains("ID_PART_ENTRY_TYPE=0657fd6d-") && facts.contains("ID_FS_TYPE=swap");
         (is_automatic && is_swap).then(|| format!("/dev/{}", device.file_name().display()))
     });
-    table.lines().filter_map(path).chain(found).filter(|name| is_plain_swap(name)).collect()
+    table.lines().filter_map(path).chain(found).filter(|name| is_unencrypted_swap(name)).collect()
 }
 
-fn is_plain_swap(name: &str) -> bool {
+fn is_unencrypted_swap(name: &str) -> bool {
     match fs::metadata(name).map(|found| found.rdev()) {
         Ok(device @ 1..) => !fs::canonicalize(format!("/sys/dev/block/{}:{}", major(device), minor(device)))
             .is_ok_and(|device| is_encrypted(&device, 0) == Some(true)),
-        _ => !matches!(encryption(Path::new(name)), Encryption::Encrypted(_)),
+        _ => !matches!(directory_encryption(Path::new(name)), Encryption::Encrypted(_)),
     }
 }
 
-fn encryption(directory: &Path) -> Encryption {
+fn directory_encryption(directory: &Path) -> Encryption {
     let flags = statx(CWD, directory, AtFlags::empty(), StatxFlags::BASIC_STATS);
     if flags.is_ok_and(|found| found.stx_attributes.contains(StatxAttributes::ENCRYPTED)) {
         return Encryption::Encrypted("fscrypt");
@@ -80,17 +80,17 @@ fn encryption(directory: &Path) -> Encryption {
     if let Err(error) = fs::metadata(directory) {
         return Encryption::Unknown(error.to_string());
     }
-    let Some(mount) = Mount::of(directory) else {
+    let Some(mount) = Mount::containing(directory) else {
         return Encryption::Unknown("/proc/self/mountinfo".to_owned());
     };
-    of_mount(&mount, Path::new("/sys"), |source| {
+    mount_encryption(&mount, Path::new("/sys"), |source| {
         let device = fs::metadata(source).ok()?.rdev();
         Some(format!("{}:{}", major(device), minor(device)))
     })
 }
 
 /// `sys` is where the system describes its devices; `device_of` gives the number of one that a mount names.
-fn of_mount(mount: &Mount, sys: &Path, device_of: impl Fn(&str) -> Option<String>) -> Encryption {
+fn mount_encryption(mount: &Mount, sys: &Path, device_of: impl Fn(&str) -> Option<String>) -> Encryption {
     if mount.kind == "ecryptfs" {
         return Encryption::Encrypted("eCryptfs");
     }
@@ -196,7 +196,7 @@ mod tests {
     #[test]
     fn volume_is_encrypted_only_if_every_device_below_it_is() {
         let system = fake_sysfs();
-        let look = |mount: &Mount| of_mount(mount, system.path(), |_| Some("253:0".to_owned()));
+        let look = |mount: &Mount| mount_encryption(mount, system.path(), |_| Some("253:0".to_owned()));
         assert_eq!(look(&mount("8:2", "ext4")), Encryption::Plain("/dev/sda2".to_owned()));
         assert_eq!(look(&mount("253:1", "xfs")), Encryption::Encrypted("dm-crypt"));
         assert_eq!(look(&mount("0:41", "btrfs")), Encryption::Encrypted("dm-crypt"));
@@ -211,12 +211,12 @@ mod tests {
     #[test]
     fn undetectable_encryption_is_reported_as_unknown() {
         let system = fake_sysfs();
-        let look = |mount: &Mount| of_mount(mount, system.path(), |_| None);
+        let look = |mount: &Mount| mount_encryption(mount, system.path(), |_| None);
         for mount in [mount("0:50", "overlay"), mount("0:41", "btrfs"), mount("7:0", "ext4"), mount("99:0", "ext4")] {
             assert!(matches!(look(&mount), Encryption::Unknown(_)), "{mount:?}");
         }
         let none = Path::new("/none/such");
-        let found = of_directories(none, none);
+        let found = encryption_of_directories(none, none);
         assert!(matches!(found.as_slice(), [(_, Encryption::Unknown(_))]), "{found:?}");
     }
 }

@@ -10,15 +10,15 @@ use crate::upgrade::level::unserved_level_finding;
 use plantao_client::topology::CriticalRelay;
 use plantao_net::transport::dns;
 use plantao_node_clinic::directory::units;
-use plantao_node_clinic::images::maintenance::DirectoryState;
+use plantao_node_clinic::images::maintenance::DirectoryFigures;
 use plantao_node_clinic::outbox::{MirrorState, OutboxRequests};
 use plantao_node_clinic::pipeline::Error;
 use plantao_node_clinic::pipeline::provisional::state::OutboxState;
 use plantao_node_raft::consensus::peer_memory::RefusedServer;
-use plantao_node_raft::consensus::raft_config::snapshot_distance;
-use plantao_node_raft::consensus::{DiskFault, Link, MemberStatus, RaftStatus, Suspension, TimeAhead};
+use plantao_node_raft::consensus::raft_config::entries_between_snapshots;
+use plantao_node_raft::consensus::{ClusterTimeAhead, DiskFault, Link, MemberStatus, RaftStatus, Suspension};
 use plantao_node_raft::transport::ReloadStatus;
-use plantao_node_rules::ops::certificates::{Lease, Validity};
+use plantao_node_rules::ops::certificates::{CertificateValidity, Lease};
 use plantao_node_rules::rows::PAGE_ROWS_MAX;
 use plantao_node_rules::{NodeId, View, ViewFault, rows};
 use std::collections::BTreeSet;
@@ -29,7 +29,7 @@ use std::time::{Duration, Instant};
 /// The state of this node.
 #[derive(Clone)]
 pub(super) struct NodeFacts {
-    pub(super) setup: Arc<CheckedSettings>,
+    pub(super) settings: Arc<CheckedSettings>,
     pub(super) now_seconds: i64,
     pub(super) is_alone: bool,
     pub(super) is_unit: bool,
@@ -57,7 +57,7 @@ pub(super) struct NodeFacts {
 #[derive(Clone, Default)]
 pub(super) struct ImageFacts {
     /// `None` if the node has no directory that it can use.
-    pub(super) directory: Option<DirectoryState>,
+    pub(super) directory: Option<DirectoryFigures>,
     /// The configured directory, if it is not there.
     pub(super) missing: Option<PathBuf>,
     pub(super) found_bad_lately: bool,
@@ -97,13 +97,13 @@ pub(super) struct ArchiveFacts {
 
 impl NodeFacts {
     pub(super) fn collect(parts: &FindingParts, status: &RaftStatus) -> Result<Self, Error> {
-        let FindingParts { requests, about, chunk_maintenance, survey, .. } = parts;
+        let FindingParts { requests, components, chunk_maintenance, survey, .. } = parts;
         let view = requests.view();
         let consensus = requests.consensus();
         let now_ms = requests.clock().now().millis();
         let outbox = OutboxRequests::new(requests).outbox_report()?;
-        let journal = *requests.journal().backlog().borrow();
-        let archive = about.archiver.status();
+        let journal = *requests.journal().progress().borrow();
+        let archive = components.archiver.status();
         let mut stores = plantao_node_rules::ops::members::rows::stores(view, None, PAGE_ROWS_MAX)?;
         stores.retain(|(_, row)| row.retired_at.is_none());
         let own_store = stores.iter().find(|(node, _)| node.0 == status.node).map(|(_, row)| row);
@@ -113,31 +113,31 @@ impl NodeFacts {
         // While its disk is bad, this node forwards its web app's calls, so it cannot tell whether the web app is silent.
         let hears_web_apps = consensus.disk_fault(status.node).is_none();
         Ok(Self {
-            setup: Arc::clone(&survey.setup),
+            settings: Arc::clone(&survey.settings),
             now_seconds: now_ms / 1_000,
             is_alone: status.members.len() <= 1,
-            is_unit: about.node.keyed,
+            is_unit: components.node.keyed,
             is_sealed: requests.keyring().is_sealed(),
             has_missed_rotation: crate::keys::has_missed_rotation(requests),
             unserved: unserved_level_finding(consensus),
-            certificate: about.certificate.borrow().clone(),
-            clock_behind: consensus.clock_behind(),
+            certificate: components.certificate.borrow().clone(),
+            clock_behind: consensus.local_clock_lag(),
             images: ImageFacts {
-                directory: chunk_maintenance.own_directory(),
+                directory: chunk_maintenance.local_directory_state(),
                 missing: chunk_maintenance.chunks().missing_path().map(|path| path.to_path_buf()),
                 found_bad_lately: chunk_maintenance.counters().found_bad_copy_recently(),
-                without_source: chunk_maintenance.counters().without_source(),
+                without_source: chunk_maintenance.counters().sourceless_chunk_count(),
                 registered_medium: own_store.map(|own| own.medium.clone()),
-                shared_with: shared.map(|(node, _)| links::name(status, node.0)).collect(),
+                shared_with: shared.map(|(node, _)| links::member_name(status, node.0)).collect(),
             },
             outbox: OutboxFacts {
                 state: outbox.state,
                 mirror: outbox.mirror,
                 requests: outbox.requests,
                 files: outbox.files,
-                home_unit: outbox.unit.map(|unit| units::slug(view, unit)).transpose()?.unwrap_or_default(),
+                home_unit: outbox.unit.map(|unit| units::unit_slug(view, unit)).transpose()?.unwrap_or_default(),
                 units_without_node: match outbox.state {
-                    OutboxState::NoUnit if about.node.keyed => units::without_other_node(view, status)?,
+                    OutboxState::NoUnit if components.node.keyed => units::units_without_other_node(view, status)?,
                     _ => Vec::new(),
                 },
             },
@@ -146,28 +146,28 @@ impl NodeFacts {
             log: LogFacts {
                 entries_since_snapshot: status.applied_index.saturating_sub(status.snapshot_index),
                 entries_kept: status.applied_index.saturating_sub(status.purged_index),
-                snapshot_distance: snapshot_distance(
-                    survey.setup.snapshot_entries,
-                    requests.state().count(),
+                snapshot_distance: entries_between_snapshots(
+                    survey.settings.snapshot_entries,
+                    requests.state().row_count(),
                     status.node,
                 ),
-                is_snapshot_damaged: about.snapshots.is_damaged(),
+                is_snapshot_damaged: components.snapshots.is_damaged(),
             },
             archive: ArchiveFacts {
                 state: archive.state,
                 has_lost_files: archive.has_lost_files(now_ms),
                 is_over_limit: archive.is_over_limit,
             },
-            web_apps: about.web_apps.states().len(),
-            silent_web_apps: if hears_web_apps { about.web_apps.silent() } else { Vec::new() },
-            unstartable_web_apps: about.web_apps.unstartable(),
-            failed_tasks: about
+            web_apps: components.web_apps.states().len(),
+            silent_web_apps: if hears_web_apps { components.web_apps.silent_addresses() } else { Vec::new() },
+            unstartable_web_apps: components.web_apps.unstartable_addresses(),
+            failed_tasks: components
                 .tasks
-                .failed_lately()
+                .recent_failures()
                 .into_iter()
                 .map(|(task, failed)| (task.name(), failed.times))
                 .collect(),
-            unreached_monitor: about.claims.mail().unreached_monitor(),
+            unreached_monitor: components.claims.mail_check().unreached_monitor(),
         })
     }
 }
@@ -196,7 +196,7 @@ pub(super) struct ClusterFacts {
     pub(super) full_disks: Option<Finding>,
     /// The silent node through which this one last reached another that is silent too.
     pub(super) lost_relay: Option<u64>,
-    pub(super) time_ahead: Option<TimeAhead>,
+    pub(super) time_ahead: Option<ClusterTimeAhead>,
     pub(super) clock_skew_max: Duration,
     /// Why this node takes no part in Raft.
     pub(super) suspension: Option<Suspension>,
@@ -229,16 +229,17 @@ pub(super) struct MemberFacts {
 
 impl ClusterFacts {
     pub(super) fn collect(
-        FindingParts { requests, about, outages, survey, .. }: &FindingParts,
+        FindingParts { requests, components, outages, survey, .. }: &FindingParts,
         status: &RaftStatus,
     ) -> Result<Self, Error> {
         let consensus = requests.consensus();
-        let claims = &about.claims;
-        let condition = outages.condition();
+        let claims = &components.claims;
+        let condition = outages.availability();
         let links = links::known_links(consensus, status);
-        let nodes = requests.nodes()?;
+        let nodes = requests.all_nodes()?;
         let ids = status.members.iter().map(|member| member.id);
-        let low_disks = BTreeSet::from_iter(consensus.disk_space().low_nodes(status.node, ids, Instant::now()));
+        let low_disks =
+            BTreeSet::from_iter(consensus.disk_space().nodes_low_on_space(status.node, ids, Instant::now()));
         let member = |one: &MemberStatus| {
             let description = nodes.iter().find(|(node, _)| node.0 == one.id).map(|(_, row)| &row.description);
             let signs = claims.signs(status, one.id);
@@ -251,38 +252,38 @@ impl ClusterFacts {
                 name: one.member.name.clone(),
                 address: one.member.peer_address.clone(),
                 site: description.map(|it| it.site.clone()).unwrap_or_default(),
-                medium: crate::members::medium(requests.view(), one.id)?,
+                medium: crate::members::declared_medium(requests.view(), one.id)?,
                 is_voter: one.voter,
                 is_heard: signs.is_some(),
-                is_healthy: answers && !consensus.cannot_store(one.id),
+                is_healthy: answers && !consensus.cannot_store_entries(one.id),
                 lag: one.matched.filter(|_| !keeps_up).map(|matched| status.last_index.saturating_sub(matched)),
                 disk: consensus.disk_fault(one.id),
                 is_disk_low: low_disks.contains(&one.id),
                 clock: one.clock.filter(|_| one.id != status.node).map(|clock| (clock.offset_ms, clock.uncertainty)),
-                has_failed_lookup: is_silent && dns::has_failed(&one.member.peer_address),
+                has_failed_lookup: is_silent && dns::has_lookup_failed(&one.member.peer_address),
                 has_lapsed_lease: is_silent && status.is_leader() && has_lapsed(requests.view(), NodeId(one.id))?,
             })
         };
         let takes_work =
             matches!(OutboxRequests::new(requests).outbox_report()?.state, OutboxState::Ready | OutboxState::Accepting);
         Ok(Self {
-            name: about.node.cluster_name.clone(),
+            name: components.node.cluster_name.clone(),
             own_id: status.node,
             leader: status.leader,
             members: status.members.iter().map(member).collect::<Result<_, _>>()?,
             relays: links::topology(consensus, status, &links).critical_relays(),
             spare: claims.topology(status, &links)?.fault_tolerance(),
-            crowded_site: claims.crowded_site(status)?,
+            crowded_site: claims.site_with_voter_majority(status)?,
             is_confirmed: condition.is_confirmed,
             lasting: condition.lasting,
-            refuses_provisional_work: about.node.keyed && !takes_work,
+            refuses_provisional_work: components.node.keyed && !takes_work,
             may_any_unit_decrypt: claims.may_any_unit_decrypt(status, &links)?,
             is_paused: requests.leadership_policy()?.is_paused(consensus.cluster_time()),
             writes_stall: consensus.are_writes_stalled(),
-            full_disks: claims.full_disks(status),
+            full_disks: claims.full_disks_finding(status),
             lost_relay: consensus.reachability().lost_relay(),
-            time_ahead: consensus.time_ahead(),
-            clock_skew_max: survey.setup.clock_skew_max,
+            time_ahead: consensus.cluster_time_ahead(),
+            clock_skew_max: survey.settings.clock_skew_max,
             suspension: consensus.rollback_detector().suspension(),
             peer_hears_leader: consensus.rollback_detector().peer_reports_leader(),
             refused: consensus.rollback_detector().refused_servers(),
@@ -311,5 +312,5 @@ fn has_lapsed(view: &dyn View, node: NodeId) -> Result<bool, ViewFault> {
     let mut own = rows::certificates(view)?;
     own.retain(|row| row.certificate.lease == Lease::Node && row.certificate.identity.ends_with(&ending));
     let validities = Vec::from_iter(own.iter().map(|row| row.validity(&clock)));
-    Ok(validities.contains(&Validity::Lapsed) && !validities.contains(&Validity::Valid))
+    Ok(validities.contains(&CertificateValidity::Lapsed) && !validities.contains(&CertificateValidity::Valid))
 }

@@ -80,7 +80,7 @@ pub(super) struct RootCertificates {
 }
 
 /// The file system below `path`.
-pub(super) fn volume(path: &Path) -> Result<Volume, String> {
+pub(super) fn inspect_volume(path: &Path) -> Result<Volume, String> {
     let statfs = |error: rustix::io::Errno| io::Error::from(error).to_string();
     let figures = rustix::fs::statvfs(path).map_err(statfs)?;
     // The number is signed on some architectures and not on others; its lower half is what the tables have.
@@ -89,7 +89,7 @@ pub(super) fn volume(path: &Path) -> Result<Volume, String> {
         available_bytes: plantao_node_raft::disk_space_monitor::usable_bytes(&figures),
         total_bytes: figures.f_blocks.saturating_mul(figures.f_frsize),
         read_only: figures.f_flag.contains(StatVfsMountFlags::RDONLY),
-        kind: kind_of(kind),
+        kind: volume_kind_of(kind),
     })
 }
 
@@ -125,14 +125,14 @@ impl DiskFault {
 
 /// Returns the fault that keeps a node from writing to `directory`, if the system reports one.
 pub fn disk_fault(directory: &Path) -> Option<DiskFault> {
-    let volume = volume(directory).ok()?;
+    let volume = inspect_volume(directory).ok()?;
     if volume.read_only {
         return Some(DiskFault::ReadOnly);
     }
     (volume.available_bytes < FULL_BYTES_MAX).then_some(DiskFault::Full)
 }
 
-fn kind_of(number: u64) -> VolumeKind {
+fn volume_kind_of(number: u64) -> VolumeKind {
     let named = |table: &[(u64, &'static str)]| table.iter().find(|(of, _)| *of == number).map(|(_, name)| *name);
     match (named(MEMORY_FILE_SYSTEMS), named(NETWORK_FILE_SYSTEMS)) {
         (Some(name), _) => VolumeKind::Memory(name),
@@ -142,7 +142,7 @@ fn kind_of(number: u64) -> VolumeKind {
 }
 
 /// How long a synced write takes in `directory`: the median of a few, to a file that is gone afterwards.
-pub(super) fn sync_time(directory: &Path) -> Result<Duration, String> {
+pub(super) fn measure_sync_latency(directory: &Path) -> Result<Duration, String> {
     let path = directory.join(format!(".sync-{}", std::process::id()));
     let measured = timed_syncs(&path);
     let removed = fs::remove_file(&path);
@@ -165,7 +165,7 @@ fn timed_syncs(path: &Path) -> io::Result<Vec<Duration>> {
 }
 
 /// Inspects the key source of each slot.
-pub(super) fn key_sources(slots: &[(&'static str, SlotSource)], data_dir: &Path) -> Vec<KeySource> {
+pub(super) fn inspect_key_sources(slots: &[(&'static str, SlotSource)], data_dir: &Path) -> Vec<KeySource> {
     let device = fs::metadata(data_dir).map(|found| found.dev()).ok();
     let credentials = std::env::var_os("CREDENTIALS_DIRECTORY").map(PathBuf::from);
     let look = |source: &SlotSource| {
@@ -182,7 +182,7 @@ pub(super) fn key_sources(slots: &[(&'static str, SlotSource)], data_dir: &Path)
         Some(KeyFile { mode: found.mode() & 0o7777, is_on_data_volume: Some(found.dev()) == device })
     };
     let is_in_key_store = |source: &SlotSource| match source {
-        SlotSource::PassphraseFile(path) | SlotSource::KeyFile(path) => KeyFolder::of(path).is_some(),
+        SlotSource::PassphraseFile(path) | SlotSource::KeyFile(path) => KeyFolder::of_key_file(path).is_some(),
         SlotSource::Process | SlotSource::Credential(_) => false,
     };
     slots
@@ -192,7 +192,7 @@ pub(super) fn key_sources(slots: &[(&'static str, SlotSource)], data_dir: &Path)
 }
 
 /// The roots of trust in a PEM file.
-pub(super) fn roots(path: &Path) -> Result<RootCertificates, String> {
+pub(super) fn read_root_certificates(path: &Path) -> Result<RootCertificates, String> {
     let size = fs::metadata(path).map_err(|error| error.to_string())?.len();
     if size > ROOTS_BYTES_MAX {
         return Err("larger than 1 MiB".to_owned());
@@ -209,7 +209,7 @@ pub(super) fn roots(path: &Path) -> Result<RootCertificates, String> {
 }
 
 /// Lists the swap that survives a power cut, which excludes zram. Returns `None` if unknown, as when systemd hides `/proc`.
-pub(super) fn swap() -> Option<Vec<String>> {
+pub(super) fn persistent_swap_devices() -> Option<Vec<String>> {
     read_proc("/proc/swaps").map(|text| parse_swaps(&text))
 }
 
@@ -219,12 +219,12 @@ fn parse_swaps(text: &str) -> Vec<String> {
 }
 
 /// Returns this process's limit on open files, or `None` if there is no limit.
-pub(super) fn files_max() -> Option<u64> {
+pub(super) fn open_files_limit() -> Option<u64> {
     getrlimit(Resource::Nofile).current
 }
 
 /// Whether a crash could leave keys in a file.
-pub(super) fn dumps_possible() -> bool {
+pub(super) fn are_core_dumps_possible() -> bool {
     // A crash handler behind a pipe ignores the size limit, but honours the dumpable flag.
     !matches!(dumpable_behavior(), Ok(DumpableBehavior::NotDumpable))
 }
@@ -237,20 +237,23 @@ mod tests {
     #[test]
     fn directory_reports_its_volume_and_sync_latency() {
         let home = tempfile::tempdir().unwrap();
-        let found = volume(home.path()).unwrap();
+        let found = inspect_volume(home.path()).unwrap();
         assert!(found.total_bytes > 0 && found.available_bytes <= found.total_bytes && !found.read_only);
-        assert!(sync_time(home.path()).unwrap() > Duration::ZERO);
+        assert!(measure_sync_latency(home.path()).unwrap() > Duration::ZERO);
         assert_eq!(fs::read_dir(home.path()).unwrap().count(), 0, "nothing is left behind");
-        assert!(volume(&home.path().join("none")).is_err() && sync_time(&home.path().join("none")).is_err());
+        assert!(
+            inspect_volume(&home.path().join("none")).is_err()
+                && measure_sync_latency(&home.path().join("none")).is_err()
+        );
     }
 
     #[test]
-    fn file_systems_are_known_by_their_number() {
-        assert_eq!(kind_of(0x0102_1994), VolumeKind::Memory("tmpfs"));
-        assert_eq!(kind_of(0x6969), VolumeKind::Network("nfs"));
-        assert_eq!(kind_of(0xef53), VolumeKind::Disk);
+    fn volume_kind_is_derived_from_the_statfs_magic_number() {
+        assert_eq!(volume_kind_of(0x0102_1994), VolumeKind::Memory("tmpfs"));
+        assert_eq!(volume_kind_of(0x6969), VolumeKind::Network("nfs"));
+        assert_eq!(volume_kind_of(0xef53), VolumeKind::Disk);
         if Path::new("/dev/shm").is_dir() && fs::read_to_string("/proc/mounts").unwrap().contains(" /dev/shm tmpfs ") {
-            assert_eq!(volume(Path::new("/dev/shm")).unwrap().kind, VolumeKind::Memory("tmpfs"));
+            assert_eq!(inspect_volume(Path::new("/dev/shm")).unwrap().kind, VolumeKind::Memory("tmpfs"));
         }
     }
 
@@ -262,7 +265,7 @@ mod tests {
         fs::set_permissions(&path, std::os::unix::fs::PermissionsExt::from_mode(0o640)).unwrap();
         let slots =
             [("storage", SlotSource::KeyFile(path)), ("root", SlotSource::PassphraseFile(home.path().join("none")))];
-        let found = key_sources(&slots, home.path());
+        let found = inspect_key_sources(&slots, home.path());
         assert_eq!(found[0].file, Some(KeyFile { mode: 0o640, is_on_data_volume: true }));
         assert_eq!(found[1].file, None);
     }
@@ -275,6 +278,6 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         let path = home.path().join("ca.crt");
         fs::write(&path, "no PEM").unwrap();
-        assert!(roots(&path).is_err() && roots(&home.path().join("none")).is_err());
+        assert!(read_root_certificates(&path).is_err() && read_root_certificates(&home.path().join("none")).is_err());
     }
 }

@@ -20,16 +20,16 @@ mod survey;
 #[cfg(test)]
 mod tests;
 
-pub use encryption::{plain_swap, plain_swap_at_boot};
+pub use encryption::{unencrypted_swap, unencrypted_swap_at_boot};
 pub use host::disk_fault;
 pub use survey::{CheckedSettings, ServerSurvey};
 
 use crate::health::about::NodeComponents;
 use crate::health::claims::JudgedClaim;
 use crate::signals::finding::{Finding, Scope, Severity, may_accept};
-use crate::signals::outages::Outages;
+use crate::signals::outages::OutageTracker;
 use plantao_node_clinic::images::maintenance::ChunkMaintenance;
-use plantao_node_clinic::pipeline::board::accepted_ids;
+use plantao_node_clinic::pipeline::board::accepted_risk_ids;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_proto::admin::v1::{Check, Warning};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -42,9 +42,9 @@ const REPORT_TTL: Duration = Duration::from_millis(900);
 /// The components that supply the facts.
 pub struct FindingParts {
     pub requests: Requests,
-    pub about: NodeComponents,
+    pub components: NodeComponents,
     pub chunk_maintenance: ChunkMaintenance,
-    pub outages: Outages,
+    pub outages: OutageTracker,
     pub survey: ServerSurvey,
     /// `notices.explanations`. Without them, the claims alone must notice each fault.
     pub has_explanations: bool,
@@ -73,14 +73,14 @@ impl Findings {
 
     /// Judges all claims, and makes all checks.
     pub(crate) fn report(&self) -> Result<Arc<FindingsReport>, Error> {
-        let about = &self.parts.about;
-        let claims = self.parts.about.claims.all()?;
+        let components = &self.parts.components;
+        let claims = self.parts.components.claims.judge_all()?;
         let mut all = if self.parts.has_explanations { self.checks()? } else { Vec::new() };
         for one in all.iter_mut().filter(|one| one.kind.scope == Scope::Unspecified && one.node == 0) {
-            (one.node, one.subject) = (about.node.node.0, about.node.name.clone());
+            (one.node, one.subject) = (components.node.node.0, components.node.name.clone());
         }
         for cause in claims.iter().filter_map(JudgedClaim::finding).filter(|cause| cause.urgency().is_some()) {
-            let is_same = |one: &&mut Finding| one.is(cause.kind) && one.subject == cause.subject;
+            let is_same = |one: &&mut Finding| one.is_of_kind(cause.kind) && one.subject == cause.subject;
             match all.iter_mut().find(is_same) {
                 Some(known) => known.lasting = cause.lasting,
                 None => all.push(cause),
@@ -92,42 +92,42 @@ impl Findings {
     }
 
     /// Returns a report of the last second.
-    pub(crate) fn recent(&self) -> Result<Arc<FindingsReport>, Error> {
+    pub(crate) fn recent_report(&self) -> Result<Arc<FindingsReport>, Error> {
         let last = self.last.lock().unwrap_or_else(PoisonError::into_inner).clone();
         last.filter(|(at, _)| at.elapsed() <= REPORT_TTL).map_or_else(|| self.report(), |(_, report)| Ok(report))
     }
 
     /// Returns the faults of a report that no operator has accepted.
-    pub(crate) fn open_faults<'a>(&self, report: &'a FindingsReport) -> Vec<&'a Finding> {
+    pub(crate) fn unaccepted_faults<'a>(&self, report: &'a FindingsReport) -> Vec<&'a Finding> {
         let faults = report.all.iter().filter(|one| one.is_fault() && !one.is_hidden);
         faults.filter(|one| !self.is_accepted(one)).collect()
     }
 
     pub(crate) fn is_accepted(&self, finding: &Finding) -> bool {
         finding.urgency().is_some_and(|urgency| may_accept(finding.kind, urgency))
-            && accepted_ids(&self.parts.requests).contains(&finding.id())
+            && accepted_risk_ids(&self.parts.requests).contains(&finding.id())
     }
 
     fn checks(&self) -> Result<Vec<Finding>, Error> {
-        let FindingParts { requests, about, survey, .. } = &*self.parts;
-        let mut found = Vec::new();
+        let FindingParts { requests, components, survey, .. } = &*self.parts;
+        let mut findings = Vec::new();
         let status = requests.consensus().status();
-        node::check(&facts::NodeFacts::collect(&self.parts, &status)?, &mut found);
-        cluster::check(&facts::ClusterFacts::collect(&self.parts, &status)?, &mut found);
-        if let Some(facts) = survey.facts(about.node.keyed, requests.clock().now().millis() / 1_000) {
-            server::check(&facts, &mut found);
+        node::check_node(&facts::NodeFacts::collect(&self.parts, &status)?, &mut findings);
+        cluster::check_cluster(&facts::ClusterFacts::collect(&self.parts, &status)?, &mut findings);
+        if let Some(facts) = survey.facts(components.node.keyed, requests.clock().now().millis() / 1_000) {
+            server::check_server(&facts, &mut findings);
         }
-        about.gateway.check(&status, &mut found);
-        about.locks.check(&status, &mut found)?;
-        records::check(requests, &mut found)?;
-        Ok(found)
+        components.gateway.check_open_gateway(&status, &mut findings);
+        components.locks.check_all_locks(&status, &mut findings)?;
+        records::check_replicated_state(requests, &mut findings)?;
+        Ok(findings)
     }
 }
 
 impl FindingsReport {
     /// Returns the findings that have a place in `todo`.
     pub(crate) fn todo_warnings(&self) -> impl Iterator<Item = Warning> {
-        self.all.iter().filter(|one| one.urgency().is_some() && !one.is_hidden).map(Finding::wire)
+        self.all.iter().filter(|one| one.urgency().is_some() && !one.is_hidden).map(Finding::to_wire)
     }
 
     /// Returns the results for `doctor` on `node`.

@@ -98,139 +98,153 @@ kinds! {
     };
 }
 
-pub(super) fn check(node: &NodeFacts, found: &mut Vec<Finding>) {
-    found.extend(node.unserved.clone());
-    found.extend(node.clock_behind.map(|behind| CLOCK_BEHIND.with([&(behind.as_secs() / 60)])));
-    found.extend([check_expiry(node), check_listener(node), check_journal(node), check_snapshot(node)]);
+pub(super) fn check_node(node: &NodeFacts, findings: &mut Vec<Finding>) {
+    findings.extend(node.unserved.clone());
+    findings.extend(node.clock_behind.map(|behind| CLOCK_BEHIND.finding_with([&(behind.as_secs() / 60)])));
+    findings.extend([
+        check_certificate_expiry(node),
+        check_peer_listen_address(node),
+        check_audit_journal(node),
+        check_snapshot(node),
+    ]);
     for check in [check_certificate_files, check_root_key, check_media, images, outbox, archive] {
-        check(node, found);
+        check(node, findings);
     }
-    found.extend(node.log.is_snapshot_damaged.then(|| SNAPSHOT_DAMAGED.with([])));
-    found.push(PAGES_OK.with([&node.web_apps]));
-    found.extend(node.silent_web_apps.iter().map(|address| PAGE_SILENT.with([address])));
-    found.extend(node.unstartable_web_apps.iter().map(|address| PAGE_WOULD_NOT_START.with([address])));
-    found.extend(node.failed_tasks.iter().map(|(task, count)| TASK_FAILED.with([task, count])));
-    found.extend(node.unreached_monitor.iter().map(|address| MONITOR_UNREACHED.with([address])));
+    findings.extend(node.log.is_snapshot_damaged.then(|| SNAPSHOT_DAMAGED.finding_with([])));
+    findings.push(PAGES_OK.finding_with([&node.web_apps]));
+    findings.extend(node.silent_web_apps.iter().map(|address| PAGE_SILENT.finding_with([address])));
+    findings.extend(node.unstartable_web_apps.iter().map(|address| PAGE_WOULD_NOT_START.finding_with([address])));
+    findings.extend(node.failed_tasks.iter().map(|(task, count)| TASK_FAILED.finding_with([task, count])));
+    findings.extend(node.unreached_monitor.iter().map(|address| MONITOR_UNREACHED.finding_with([address])));
 }
 
 /// The last third of a certificate's life is for renewing it. The limits are shares, because some certificates live only for days.
-fn check_expiry(NodeFacts { certificate, now_seconds, .. }: &NodeFacts) -> Finding {
+fn check_certificate_expiry(NodeFacts { certificate, now_seconds, .. }: &NodeFacts) -> Finding {
     let left = certificate.not_after.saturating_sub(*now_seconds);
     let days = left / DAY_SECONDS;
     let third = certificate.not_after.saturating_sub(certificate.renewal_due);
     match left {
-        ..0 => CERTIFICATE_EXPIRED.with([]),
-        _ if !certificate.is_renewal_due(*now_seconds) => CERTIFICATE_OK.with([&days]),
-        _ if left < third / 2 => CERTIFICATE_ENDS_SOON.with([&days]),
-        _ => CERTIFICATE_ENDS.with([&days]),
+        ..0 => CERTIFICATE_EXPIRED.finding_with([]),
+        _ if !certificate.is_renewal_due(*now_seconds) => CERTIFICATE_OK.finding_with([&days]),
+        _ if left < third / 2 => CERTIFICATE_ENDS_SOON.finding_with([&days]),
+        _ => CERTIFICATE_ENDS.finding_with([&days]),
     }
 }
 
-fn check_certificate_files(NodeFacts { certificate, .. }: &NodeFacts, found: &mut Vec<Finding>) {
-    found.push(certificate.failure.as_ref().map_or(RELOAD_OK.with([]), |why| CERTIFICATE_UNUSED.with([why])));
-    found.extend(certificate.revoked.then(|| CERTIFICATE_REVOKED.with([])));
-    found.extend(
-        certificate.list_failure.iter().map(|failure| REVOCATIONS_FAIL.with([&error_chain_text(failure.as_ref())])),
+fn check_certificate_files(NodeFacts { certificate, .. }: &NodeFacts, findings: &mut Vec<Finding>) {
+    findings.push(
+        certificate.failure.as_ref().map_or(RELOAD_OK.finding_with([]), |why| CERTIFICATE_UNUSED.finding_with([why])),
+    );
+    findings.extend(certificate.revoked.then(|| CERTIFICATE_REVOKED.finding_with([])));
+    findings.extend(
+        certificate
+            .list_failure
+            .iter()
+            .map(|failure| REVOCATIONS_FAIL.finding_with([&error_chain_text(failure.as_ref())])),
     );
 }
 
-fn check_listener(NodeFacts { setup, .. }: &NodeFacts) -> Finding {
+fn check_peer_listen_address(NodeFacts { settings: setup, .. }: &NodeFacts) -> Finding {
     let (listened, advertised) = (&setup.peer_listen, &setup.peer_address);
     let (host, port) = advertised.rsplit_once(':').unwrap_or((advertised, ""));
     let host = host.trim_matches(['[', ']']);
     if host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback()) {
-        LISTEN_OK.with([listened, advertised])
+        LISTEN_OK.finding_with([listened, advertised])
     } else if listened.ip().is_loopback() {
-        LISTEN_LOOPBACK.with([listened, advertised])
+        LISTEN_LOOPBACK.finding_with([listened, advertised])
     } else if port != listened.port().to_string() {
-        LISTEN_PORT.with([&listened.port(), &port])
+        LISTEN_PORT.finding_with([&listened.port(), &port])
     } else {
-        LISTEN_OK.with([listened, advertised])
+        LISTEN_OK.finding_with([listened, advertised])
     }
 }
 
-fn check_root_key(node: &NodeFacts, found: &mut Vec<Finding>) {
+fn check_root_key(node: &NodeFacts, findings: &mut Vec<Finding>) {
     match (node.is_unit, node.is_sealed) {
-        _ if node.has_missed_rotation => found.extend([MISSED_ROTATION.with([]), SEALED.with([]).hidden()]),
-        (true, true) => found.push(SEALED.with([])),
-        (true, false) => found.push(SEAL_OK.with([])),
-        (false, _) => found.push(SEAL_KEYLESS.with([])),
+        _ if node.has_missed_rotation => {
+            findings.extend([MISSED_ROTATION.finding_with([]), SEALED.finding_with([]).into_hidden()])
+        }
+        (true, true) => findings.push(SEALED.finding_with([])),
+        (true, false) => findings.push(SEAL_OK.finding_with([])),
+        (false, _) => findings.push(SEAL_KEYLESS.finding_with([])),
     }
 }
 
-fn check_media(NodeFacts { setup, images, .. }: &NodeFacts, found: &mut Vec<Finding>) {
+fn check_media(NodeFacts { settings: setup, images, .. }: &NodeFacts, findings: &mut Vec<Finding>) {
     // `plantao bench` asks for this result, and writes only where every node has it.
     if setup.simulated_media {
-        found.push(MEDIA_SIMULATED.with([]));
+        findings.push(MEDIA_SIMULATED.finding_with([]));
     } else {
-        found.extend(images.shared_with.iter().map(|name| MEDIA_SHARED.with([name])));
+        findings.extend(images.shared_with.iter().map(|name| MEDIA_SHARED.finding_with([name])));
     }
-    found.push(match &images.registered_medium {
-        None => MEDIA_UNKNOWN.with([]),
-        Some(registered) if *registered != setup.medium => MEDIA_OTHER.with([&setup.medium, registered]),
-        Some(_) => MEDIA_OK.with([]),
+    findings.push(match &images.registered_medium {
+        None => MEDIA_UNKNOWN.finding_with([]),
+        Some(registered) if *registered != setup.medium => MEDIA_OTHER.finding_with([&setup.medium, registered]),
+        Some(_) => MEDIA_OK.finding_with([]),
     });
 }
 
-fn images(NodeFacts { setup, images, .. }: &NodeFacts, found: &mut Vec<Finding>) {
-    found.push(match (&images.missing, images.directory) {
-        (Some(path), _) => CHUNK_DIRECTORY_MISSING.with([&path.display()]),
-        (None, None) => NO_CHUNK_DIRECTORY.with([]),
-        (None, Some(directory)) => CHUNKS_OK.with([&directory.chunks]),
+fn images(NodeFacts { settings: setup, images, .. }: &NodeFacts, findings: &mut Vec<Finding>) {
+    findings.push(match (&images.missing, images.directory) {
+        (Some(path), _) => CHUNK_DIRECTORY_MISSING.finding_with([&path.display()]),
+        (None, None) => NO_CHUNK_DIRECTORY.finding_with([]),
+        (None, Some(directory)) => CHUNKS_OK.finding_with([&directory.chunks]),
     });
     let days = |time: Duration| time.as_secs() / DAY_SECONDS.unsigned_abs();
     let oldest = images.directory.filter(|it| it.chunks > 0).map(|it| it.oldest_check_age).unwrap_or_default();
     let limit = setup.scrub_interval.saturating_mul(3) / 2;
-    found.push(if oldest > limit {
-        SCRUB_LATE.with([&days(oldest), &days(limit)])
+    findings.push(if oldest > limit {
+        SCRUB_LATE.finding_with([&days(oldest), &days(limit)])
     } else {
-        SCRUB_OK.with([&days(oldest)])
+        SCRUB_OK.finding_with([&days(oldest)])
     });
-    found.extend(images.found_bad_lately.then(|| BAD_CHUNKS.with([&images.directory.map_or(0, |it| it.bad)])));
-    found.extend((images.without_source > 0).then(|| CHUNKS_WITHOUT_SOURCE.with([&images.without_source])));
+    findings
+        .extend(images.found_bad_lately.then(|| BAD_CHUNKS.finding_with([&images.directory.map_or(0, |it| it.bad)])));
+    findings.extend((images.without_source > 0).then(|| CHUNKS_WITHOUT_SOURCE.finding_with([&images.without_source])));
 }
 
-fn check_journal(node: &NodeFacts) -> Finding {
+fn check_audit_journal(node: &NodeFacts) -> Finding {
     match node.journal_waiting {
-        _ if node.is_journal_broken => JOURNAL_BROKEN.with([]),
-        count @ ..=JOURNAL_WAITING_MAX => JOURNAL_OK.with([&count]),
-        count => JOURNAL_WAITS.with([&count]),
+        _ if node.is_journal_broken => JOURNAL_BROKEN.finding_with([]),
+        count @ ..=JOURNAL_WAITING_MAX => JOURNAL_OK.finding_with([&count]),
+        count => JOURNAL_WAITS.finding_with([&count]),
     }
 }
 
 fn check_snapshot(NodeFacts { log, .. }: &NodeFacts) -> Finding {
     if log.entries_since_snapshot > log.snapshot_distance.saturating_mul(2) {
-        return SNAPSHOT_LATE.with([&log.entries_since_snapshot, &log.snapshot_distance]);
+        return SNAPSHOT_LATE.finding_with([&log.entries_since_snapshot, &log.snapshot_distance]);
     }
-    SNAPSHOT_OK.with([&log.entries_since_snapshot, &log.entries_kept])
+    SNAPSHOT_OK.finding_with([&log.entries_since_snapshot, &log.entries_kept])
 }
 
-fn outbox(node: &NodeFacts, found: &mut Vec<Finding>) {
+fn outbox(node: &NodeFacts, findings: &mut Vec<Finding>) {
     let outbox = &node.outbox;
     // A node that is alone is never cut off, and a spare node is no fault while every unit has one.
     let is_needed = !node.is_alone && !outbox.units_without_node.is_empty();
-    found.push(match outbox.state {
-        OutboxState::Ready | OutboxState::Accepting => OUTBOX_OK.with([&outbox.home_unit]),
-        OutboxState::Full | OutboxState::CutOffTooLong => OUTBOX_CLOSED.with([]),
-        OutboxState::Sealed if !node.is_sealed => OUTBOX_UNREAD.with([]),
+    findings.push(match outbox.state {
+        OutboxState::Ready | OutboxState::Accepting => OUTBOX_OK.finding_with([&outbox.home_unit]),
+        OutboxState::Full | OutboxState::CutOffTooLong => OUTBOX_CLOSED.finding_with([]),
+        OutboxState::Sealed if !node.is_sealed => OUTBOX_UNREAD.finding_with([]),
         OutboxState::NoUnit if node.is_unit && is_needed => {
-            OUTBOX_NO_UNIT.with([&outbox.units_without_node.join(", ")])
+            OUTBOX_NO_UNIT.finding_with([&outbox.units_without_node.join(", ")])
         }
         OutboxState::NoUnit | OutboxState::TurnedOff | OutboxState::Sealed | OutboxState::RolledBack => {
-            OUTBOX_NONE.with([])
+            OUTBOX_NONE.finding_with([])
         }
     });
-    found.extend((outbox.mirror == MirrorState::Failing).then(|| MIRROR_FAILS.with([])));
-    found
-        .extend((outbox.requests + outbox.files > 0).then(|| UNDELIVERED_WORK.with([&outbox.requests, &outbox.files])));
+    findings.extend((outbox.mirror == MirrorState::Failing).then(|| MIRROR_FAILS.finding_with([])));
+    findings.extend(
+        (outbox.requests + outbox.files > 0).then(|| UNDELIVERED_WORK.finding_with([&outbox.requests, &outbox.files])),
+    );
 }
 
-fn archive(NodeFacts { archive, .. }: &NodeFacts, found: &mut Vec<Finding>) {
+fn archive(NodeFacts { archive, .. }: &NodeFacts, findings: &mut Vec<Finding>) {
     match archive.state {
-        Archive::Paused => found.push(ARCHIVE_PAUSED.with([])),
-        Archive::Failing => found.push(ARCHIVE_FAILS.with([])),
+        Archive::Paused => findings.push(ARCHIVE_PAUSED.finding_with([])),
+        Archive::Failing => findings.push(ARCHIVE_FAILS.finding_with([])),
         Archive::Starting | Archive::Running | Archive::Disabled => {}
     }
-    found.extend(archive.has_lost_files.then(|| ARCHIVE_LOST.with([])));
-    found.extend(archive.is_over_limit.then(|| ARCHIVE_TOO_LARGE.with([])));
+    findings.extend(archive.has_lost_files.then(|| ARCHIVE_LOST.finding_with([])));
+    findings.extend(archive.is_over_limit.then(|| ARCHIVE_TOO_LARGE.finding_with([])));
 }

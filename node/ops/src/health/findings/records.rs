@@ -1,16 +1,16 @@
 //! Finds the faults that the rows show: in backups, drills, keys, erasures, and work that waits for people.
 //! All nodes have the same rows, so only the leader looks.
 
-use crate::backup::copies::{Backup, HOUR_MS};
+use crate::backup::copies::{BackupCopy, HOUR_MS};
 use crate::backup::drill::{DRILLS_READ_MAX, ScenarioResults};
 use crate::computers::status;
-use crate::erasure::{exposed_people, is_list_unchecked};
+use crate::erasure::{is_erasure_list_unconfirmed, people_with_exposed_authenticator};
 use crate::signals::finding::{Finding, kinds};
 use crate::signals::{import_sources, mail_check};
 use plantao_node_clinic::directory::units;
 use plantao_node_clinic::people::People;
 use plantao_node_clinic::pipeline::{Error, Requests};
-use plantao_node_rules::ops::backup::{DrillScenario, active_mail};
+use plantao_node_rules::ops::backup::{DrillScenario, active_mail_settings};
 use plantao_node_rules::ops::purge;
 use plantao_node_rules::{ClusterTime, View, ViewFault, rows};
 
@@ -55,29 +55,31 @@ kinds! {
     };
     PENDING_ITEMS(unit, count): Fault(Today) => {
         code: code::PENDING_ITEMS, scope: Leader, checksum_of: "pendingitemsof{unit}waitforaperson:", mail: Sent,
-        topic: "network-pending-#", notice: Some(|it| ProblemNotice::pending_items(&it.value("unit"))), task: tasks::PENDING,
+        topic: "network-pending-#", notice: Some(|it| ProblemNotice::pending_items(&it.named_value("unit"))), task: tasks::PENDING,
     };
     EMERGENCIES(count): Task(Today) => {
-        scope: Leader, mail: Sent, topic: "network-emergency", notice: Some(|_| ProblemNotice::emergency()),
+        scope: Leader, mail: Sent, topic: "network-emergency", notice: Some(|_| ProblemNotice::emergency_access()),
         task: tasks::EMERGENCIES,
     };
 }
 
-pub(super) fn check(requests: &Requests, found: &mut Vec<Finding>) -> Result<(), Error> {
+pub(super) fn check_replicated_state(requests: &Requests, findings: &mut Vec<Finding>) -> Result<(), Error> {
     let view = requests.view();
     let now = requests.consensus().cluster_time();
-    found.extend(is_purge_overdue(requests)?.then(|| PURGE_OVERDUE.with([])));
+    findings.extend(is_purge_overdue(requests)?.then(|| PURGE_OVERDUE.finding_with([])));
     let emergencies = People::new(requests).unreviewed_emergencies()?.len();
-    found.extend((emergencies > 0).then(|| EMERGENCIES.with([&emergencies])));
+    findings.extend((emergencies > 0).then(|| EMERGENCIES.finding_with([&emergencies])));
     if !requests.consensus().is_leader() {
         return Ok(());
     }
-    check_keys(view, now, found)?;
-    check_backups(view, now, found)?;
-    status::check(requests, found)?;
-    found.extend(import_sources::faults(requests)?);
-    found.extend(units::with_pending_items(view)?.iter().map(|(unit, count)| PENDING_ITEMS.with([unit, count])));
-    found.extend(overdue_notices(requests).map(|count| NOTICES_WAIT.with([&count])));
+    check_keys(view, now, findings)?;
+    check_backups(view, now, findings)?;
+    status::check_computer_backups(requests, findings)?;
+    findings.extend(import_sources::import_faults(requests)?);
+    findings.extend(
+        units::pending_counts_by_unit(view)?.iter().map(|(unit, count)| PENDING_ITEMS.finding_with([unit, count])),
+    );
+    findings.extend(overdue_notices(requests).map(|count| NOTICES_WAIT.finding_with([&count])));
     Ok(())
 }
 
@@ -91,31 +93,31 @@ fn is_purge_overdue(requests: &Requests) -> Result<bool, ViewFault> {
     Ok(is_overdue && purge::last_purge(view, requests.node())?.number < wanted.requested)
 }
 
-fn check_keys(view: &dyn View, now: ClusterTime, found: &mut Vec<Finding>) -> Result<(), ViewFault> {
+fn check_keys(view: &dyn View, now: ClusterTime, findings: &mut Vec<Finding>) -> Result<(), ViewFault> {
     let checks = [
         (rows::rotation(view)?.is_some_and(|row| row.is_under_way()), ROTATION_RUNS),
         (rows::is_recovery_key_check_due(view, now)?, PAPER_UNCHECKED),
-        (is_list_unchecked(view)?, ERASURES_UNCHECKED),
-        (!exposed_people(view)?.is_empty(), OLD_AUTHENTICATORS),
+        (is_erasure_list_unconfirmed(view)?, ERASURES_UNCHECKED),
+        (!people_with_exposed_authenticator(view)?.is_empty(), OLD_AUTHENTICATORS),
     ];
-    found.extend(checks.into_iter().filter(|(is_so, _)| *is_so).map(|(_, kind)| kind.with([])));
+    findings.extend(checks.into_iter().filter(|(is_so, _)| *is_so).map(|(_, kind)| kind.finding_with([])));
     Ok(())
 }
 
-fn check_backups(view: &dyn View, now: ClusterTime, found: &mut Vec<Finding>) -> Result<(), Error> {
-    found.extend(rows::awaits_images(view)?.then(|| IMAGES_AWAITED.with([])));
-    let copies = Backup::all(view, now)?;
+fn check_backups(view: &dyn View, now: ClusterTime, findings: &mut Vec<Finding>) -> Result<(), Error> {
+    findings.extend(rows::awaits_image_restore(view)?.then(|| IMAGES_AWAITED.finding_with([])));
+    let copies = BackupCopy::read_all(view, now)?;
     for copy in &copies {
         let name = copy.display_name(&copies);
-        found.extend(copy.faults(&name));
-        found.extend(copy.plugged_too_long_ms().map(|ms| DISK_STAYS_PLUGGED.with([&name, &(ms / HOUR_MS)])));
+        findings.extend(copy.fault_findings(&name));
+        findings.extend(copy.plugged_too_long_ms().map(|ms| DISK_STAYS_PLUGGED.finding_with([&name, &(ms / HOUR_MS)])));
     }
     let drills = rows::drills(view, DRILLS_READ_MAX)?;
     for scenario in DrillScenario::ALL {
-        found.extend(
+        findings.extend(
             ScenarioResults::from_drills(scenario, &drills)
                 .failed
-                .map(|number| DRILL_FAILED.with([&number, &scenario.name()])),
+                .map(|number| DRILL_FAILED.finding_with([&number, &scenario.name()])),
         );
     }
     Ok(())
@@ -124,9 +126,11 @@ fn check_backups(view: &dyn View, now: ClusterTime, found: &mut Vec<Finding>) ->
 /// How many notices wait for the current mail server, if the oldest has waited too long.
 fn overdue_notices(requests: &Requests) -> Option<usize> {
     let view = &**requests.state();
-    let mut outbox =
-        active_mail(view).ok().filter(|mail| !mail.server.is_empty()).and_then(|_| rows::unsent_notices(view).ok())?;
+    let mut outbox = active_mail_settings(view)
+        .ok()
+        .filter(|mail| !mail.server.is_empty())
+        .and_then(|_| rows::unsent_notices(view).ok())?;
     // The usual reason to replace a server is that it is gone.
     outbox.retain(|notice| notice.former_mail.is_none());
-    mail_check::is_overdue(outbox.first()?, requests.consensus().cluster_time()).then_some(outbox.len())
+    mail_check::is_notice_overdue(outbox.first()?, requests.consensus().cluster_time()).then_some(outbox.len())
 }

@@ -4,7 +4,7 @@ use super::encryption::Encryption;
 use super::host::{Volume, VolumeKind};
 use super::survey::{HostFacts, LatencyProbes, ServerFacts};
 use crate::signals::finding::{Finding, kinds};
-use plantao_net::transport::dns::Lookup;
+use plantao_net::transport::dns::LookupStatus;
 use std::time::Duration;
 
 /// Free disk space below the first percentage needs attention, and below the second needs action.
@@ -83,23 +83,23 @@ kinds! {
     NAMES_FAIL(name): Task(Today) => { check: "D28 fail", task: tasks::ADDRESSES };
 }
 
-pub(super) fn check(facts: &ServerFacts, found: &mut Vec<Finding>) {
+pub(super) fn check_server(facts: &ServerFacts, findings: &mut Vec<Finding>) {
     let server = &facts.server;
-    found.extend([
-        check_space(server),
+    findings.extend([
+        check_data_disk_space(server),
         check_image_space(facts),
         check_mounts(server),
         check_disk(server),
         check_memory(server),
-        check_file_limit(server),
+        check_open_files_limit(server),
     ]);
-    roots(facts, found);
-    check_keys(facts, found);
-    check_key_leaks(server, found);
-    check_encryption(facts, found);
-    if let Some(trials) = &facts.trials {
-        found.extend(check_sync_latency(trials));
-        check_dns(trials, found);
+    roots(facts, findings);
+    check_key_files(facts, findings);
+    check_key_leaks(server, findings);
+    check_encryption(facts, findings);
+    if let Some(probes) = &facts.latency_probes {
+        findings.extend(check_sync_latency(probes));
+        check_dns(probes, findings);
     }
 }
 
@@ -108,10 +108,10 @@ fn format_bytes(bytes: u64) -> String {
     format!("{:.0}", bytesize::ByteSize(bytes).display().si())
 }
 
-fn check_space(server: &HostFacts) -> Finding {
+fn check_data_disk_space(server: &HostFacts) -> Finding {
     let (free, total) = match &server.data {
         Ok(volume) => (volume.available_bytes, volume.total_bytes),
-        Err(why) => return SPACE_UNKNOWN.with([why]),
+        Err(why) => return SPACE_UNKNOWN.finding_with([why]),
     };
     let percent = (u128::from(free) * 100 / u128::from(total.max(1))).try_into().unwrap_or(100);
     let kind = match percent {
@@ -120,13 +120,13 @@ fn check_space(server: &HostFacts) -> Finding {
         SPACE_OUT_PERCENT.. => SPACE_LOW,
         _ => SPACE_OUT,
     };
-    kind.with([&percent, &format_bytes(free)])
+    kind.finding_with([&percent, &format_bytes(free)])
 }
 
 fn check_image_space(facts: &ServerFacts) -> Finding {
     let (free, reserve) = match &facts.server.images {
         Ok(volume) => (volume.available_bytes, facts.image_reserve_bytes),
-        Err(why) => return IMAGE_SPACE_UNKNOWN.with([why]),
+        Err(why) => return IMAGE_SPACE_UNKNOWN.finding_with([why]),
     };
     let kind = if free <= reserve {
         IMAGE_SPACE_OUT
@@ -135,105 +135,109 @@ fn check_image_space(facts: &ServerFacts) -> Finding {
     } else {
         IMAGE_SPACE_OK
     };
-    kind.with([&format_bytes(free), &format_bytes(reserve)])
+    kind.finding_with([&format_bytes(free), &format_bytes(reserve)])
 }
 
 fn check_mounts(server: &HostFacts) -> Finding {
     let is_read_only = |volume: &Result<Volume, String>| volume.as_ref().is_ok_and(|volume| volume.read_only);
     if is_read_only(&server.data) {
-        MOUNT_READ_ONLY.with([&"data"])
+        MOUNT_READ_ONLY.finding_with([&"data"])
     } else if is_read_only(&server.images) {
-        MOUNT_READ_ONLY.with([&"image"])
+        MOUNT_READ_ONLY.finding_with([&"image"])
     } else {
-        MOUNT_OK.with([])
+        MOUNT_OK.finding_with([])
     }
 }
 
 fn check_disk(server: &HostFacts) -> Finding {
     match server.data.as_ref().map(|volume| &volume.kind) {
-        Ok(VolumeKind::Memory(system)) => DISK_MEMORY.with([system]),
-        Ok(VolumeKind::Network(system)) => DISK_NETWORK.with([system]),
-        Ok(VolumeKind::Disk) => DISK_OK.with([]),
-        Err(why) => DISK_UNKNOWN.with([why]),
+        Ok(VolumeKind::Memory(system)) => DISK_MEMORY.finding_with([system]),
+        Ok(VolumeKind::Network(system)) => DISK_NETWORK.finding_with([system]),
+        Ok(VolumeKind::Disk) => DISK_OK.finding_with([]),
+        Err(why) => DISK_UNKNOWN.finding_with([why]),
     }
 }
 
-fn check_sync_latency(trials: &LatencyProbes) -> Option<Finding> {
-    Some(match trials.sync.as_ref()? {
+fn check_sync_latency(probes: &LatencyProbes) -> Option<Finding> {
+    Some(match probes.sync.as_ref()? {
         Ok(took) => {
             let kind = if *took > SYNC_TIME_MAX { SYNC_SLOW } else { SYNC_OK };
-            kind.with([&format!("{:.1}", took.as_secs_f64() * 1_000.0)])
+            kind.finding_with([&format!("{:.1}", took.as_secs_f64() * 1_000.0)])
         }
-        Err(why) => SYNC_FAILED.with([why]),
+        Err(why) => SYNC_FAILED.finding_with([why]),
     })
 }
 
-fn check_dns(trials: &LatencyProbes, found: &mut Vec<Finding>) {
-    found.push(NAMES_OK.with([&trials.lookups.len()]));
-    found.extend(trials.lookups.iter().filter_map(|(name, lookup)| match lookup {
-        Lookup::Answered(took) if *took <= LOOKUP_TIME_MAX => None,
-        Lookup::Answered(_) | Lookup::Waiting(_) => Some(NAMES_SLOW.with([name])),
-        Lookup::Failed => Some(NAMES_FAIL.with([name])),
+fn check_dns(probes: &LatencyProbes, findings: &mut Vec<Finding>) {
+    findings.push(NAMES_OK.finding_with([&probes.lookups.len()]));
+    findings.extend(probes.lookups.iter().filter_map(|(name, lookup)| match lookup {
+        LookupStatus::Answered(took) if *took <= LOOKUP_TIME_MAX => None,
+        LookupStatus::Answered(_) | LookupStatus::Waiting(_) => Some(NAMES_SLOW.finding_with([name])),
+        LookupStatus::Failed => Some(NAMES_FAIL.finding_with([name])),
     }));
 }
 
-fn roots(facts: &ServerFacts, found: &mut Vec<Finding>) {
+fn roots(facts: &ServerFacts, findings: &mut Vec<Finding>) {
     let roots = match &facts.server.roots {
         Ok(roots) => roots,
-        Err(why) => return found.push(ROOTS_UNKNOWN.with([why])),
+        Err(why) => return findings.push(ROOTS_UNKNOWN.finding_with([why])),
     };
-    found.push(match roots.last_not_after.saturating_sub(facts.now_seconds).div_euclid(DAY_SECONDS) {
-        ..0 => ROOTS_OVER.with([]),
-        days @ 0..ROOT_DAYS_MIN => ROOTS_END.with([&days]),
-        days => ROOTS_OK.with([&roots.count, &days]),
+    findings.push(match roots.last_not_after.saturating_sub(facts.now_seconds).div_euclid(DAY_SECONDS) {
+        ..0 => ROOTS_OVER.finding_with([]),
+        days @ 0..ROOT_DAYS_MIN => ROOTS_END.finding_with([&days]),
+        days => ROOTS_OK.finding_with([&roots.count, &days]),
     });
-    found.extend((roots.count > 1).then(|| SEVERAL_ROOTS.with([])));
+    findings.extend((roots.count > 1).then(|| SEVERAL_ROOTS.finding_with([])));
 }
 
-fn check_keys(ServerFacts { server, is_unit, .. }: &ServerFacts, found: &mut Vec<Finding>) {
-    found.push(if server.is_locked() { KEYS_LOCKED.with([]) } else { KEYS_OK.with([&server.keys.len()]) });
+fn check_key_files(ServerFacts { server, is_unit, .. }: &ServerFacts, findings: &mut Vec<Finding>) {
+    findings.push(if server.is_locked() {
+        KEYS_LOCKED.finding_with([])
+    } else {
+        KEYS_OK.finding_with([&server.keys.len()])
+    });
     let with_data = if *is_unit { KEYS_WITH_DATA } else { OFF_SITE_KEY_WITH_DATA };
     // The off-site node reads no root key, whatever its settings say.
     for source in server.keys.iter().filter(|source| *is_unit || source.slot != "root") {
         let slot = &source.slot;
-        found.extend(match source.file {
-            None if source.is_in_key_store => Some(KEYS_CLOSED.with([slot])),
-            None => Some(KEYS_MISSING.with([slot])),
+        findings.extend(match source.file {
+            None if source.is_in_key_store => Some(KEYS_CLOSED.finding_with([slot])),
+            None => Some(KEYS_MISSING.finding_with([slot])),
             Some(file) if file.mode & 0o077 != 0 => {
-                Some(KEYS_EXPOSED.with([slot, &format!("{:03o}", file.mode & 0o777)]))
+                Some(KEYS_EXPOSED.finding_with([slot, &format!("{:03o}", file.mode & 0o777)]))
             }
-            Some(file) => (file.is_on_data_volume && !source.is_in_key_store).then(|| with_data.with([slot])),
+            Some(file) => (file.is_on_data_volume && !source.is_in_key_store).then(|| with_data.finding_with([slot])),
         });
     }
 }
 
 fn check_memory(server: &HostFacts) -> Finding {
     match (server.insufficient_memory_limit, server.memory_available) {
-        (Some(mebibytes), _) => MEMORY_SMALL.with([&mebibytes]),
-        (None, None) => MEMORY_UNKNOWN.with([]),
-        (None, Some(percent)) if percent < MEMORY_PERCENT_MIN => MEMORY_LOW.with([&percent]),
-        (None, Some(percent)) => MEMORY_OK.with([&percent]),
+        (Some(mebibytes), _) => MEMORY_SMALL.finding_with([&mebibytes]),
+        (None, None) => MEMORY_UNKNOWN.finding_with([]),
+        (None, Some(percent)) if percent < MEMORY_PERCENT_MIN => MEMORY_LOW.finding_with([&percent]),
+        (None, Some(percent)) => MEMORY_OK.finding_with([&percent]),
     }
 }
 
-fn check_file_limit(server: &HostFacts) -> Finding {
+fn check_open_files_limit(server: &HostFacts) -> Finding {
     match server.files_max {
-        Some(count @ ..FILES_MIN) => FILES_FEW.with([&count]),
-        Some(count) => FILES_OK.with([&count]),
-        None => FILES_OK.with([&"∞"]),
+        Some(count @ ..FILES_MIN) => FILES_FEW.finding_with([&count]),
+        Some(count) => FILES_OK.finding_with([&count]),
+        None => FILES_OK.finding_with([&"∞"]),
     }
 }
 
-fn check_key_leaks(server: &HostFacts, found: &mut Vec<Finding>) {
-    found.push(SECRETS_OK.with([]));
-    found.extend(server.dumps_possible.then(|| SECRETS_DUMPS.with([])));
-    found.extend(match &server.swap {
-        None => Some(SECRETS_UNKNOWN.with([])),
-        Some(devices) => (!devices.is_empty()).then(|| SECRETS_SWAP.with([&devices.join(", ")])),
+fn check_key_leaks(server: &HostFacts, findings: &mut Vec<Finding>) {
+    findings.push(SECRETS_OK.finding_with([]));
+    findings.extend(server.dumps_possible.then(|| SECRETS_DUMPS.finding_with([])));
+    findings.extend(match &server.swap {
+        None => Some(SECRETS_UNKNOWN.finding_with([])),
+        Some(devices) => (!devices.is_empty()).then(|| SECRETS_SWAP.finding_with([&devices.join(", ")])),
     });
 }
 
-fn check_encryption(ServerFacts { server, is_unit, .. }: &ServerFacts, found: &mut Vec<Finding>) {
+fn check_encryption(ServerFacts { server, is_unit, .. }: &ServerFacts, findings: &mut Vec<Finding>) {
     let plain = match is_unit {
         false => OFF_SITE_VOLUME_PLAIN,
         true if server.is_locked() => VOLUME_LOCKED,
@@ -243,9 +247,9 @@ fn check_encryption(ServerFacts { server, is_unit, .. }: &ServerFacts, found: &m
     for (directory, volume) in &server.encryption {
         match volume {
             Encryption::Encrypted(by) => encrypted_by = by,
-            Encryption::Plain(device) => found.push(plain.with([directory, device])),
-            Encryption::Unknown(why) => found.push(VOLUME_UNKNOWN.with([directory, why])),
+            Encryption::Plain(device) => findings.push(plain.finding_with([directory, device])),
+            Encryption::Unknown(why) => findings.push(VOLUME_UNKNOWN.finding_with([directory, why])),
         }
     }
-    found.push(VOLUME_OK.with([&encrypted_by]));
+    findings.push(VOLUME_OK.finding_with([&encrypted_by]));
 }

@@ -6,7 +6,7 @@ use super::{encryption, host};
 use crate::signals::cached::Cached;
 use futures_util::future::join_all;
 use plantao_net::transport::dns;
-use plantao_net::transport::dns::Lookup;
+use plantao_net::transport::dns::LookupStatus;
 use plantao_node_base::memory;
 use plantao_node_base::work::blocking;
 use plantao_node_raft::consensus::{Consensus, DiskFault};
@@ -94,14 +94,14 @@ pub(super) struct LatencyProbes {
     /// The time of a synced write. `None` if the disk is known to be faulty, so that a trial could hang.
     pub(super) sync: Option<Result<Duration, String>>,
     /// The other members' addresses that are names.
-    pub(super) lookups: Vec<(String, Lookup)>,
+    pub(super) lookups: Vec<(String, LookupStatus)>,
 }
 
 /// The inputs of the server's checks.
 #[derive(Clone, Debug)]
 pub(super) struct ServerFacts {
     pub(super) server: HostFacts,
-    pub(super) trials: Option<LatencyProbes>,
+    pub(super) latency_probes: Option<LatencyProbes>,
     pub(super) image_reserve_bytes: u64,
     pub(super) is_unit: bool,
     pub(super) now_seconds: i64,
@@ -110,23 +110,23 @@ pub(super) struct ServerFacts {
 /// Collects and caches the facts about this server. Cheap to clone.
 #[derive(Clone)]
 pub struct ServerSurvey {
-    pub(super) setup: Arc<CheckedSettings>,
+    pub(super) settings: Arc<CheckedSettings>,
     consensus: Consensus,
     server: Cached<HostFacts>,
-    trials: Cached<LatencyProbes>,
+    latency_probes: Cached<LatencyProbes>,
 }
 
 impl ServerSurvey {
-    pub fn new(setup: CheckedSettings, consensus: Consensus) -> Self {
-        Self { setup: Arc::new(setup), consensus, server: Cached::default(), trials: Cached::default() }
+    pub fn new(settings: CheckedSettings, consensus: Consensus) -> Self {
+        Self { settings: Arc::new(settings), consensus, server: Cached::default(), latency_probes: Cached::default() }
     }
 
     /// Refreshes the facts periodically. Never returns.
     pub async fn run(self) {
         loop {
             self.refresh_host_facts(POLL_INTERVAL / 2).await;
-            if let Some((_, trials)) = self.trials.last() {
-                let has_failed = matches!(trials.sync, Some(Err(_)));
+            if let Some((_, latency_probes)) = self.latency_probes.last() {
+                let has_failed = matches!(latency_probes.sync, Some(Err(_)));
                 self.run_latency_probes(if has_failed { POLL_INTERVAL } else { TRIALS_AGE_MAX }).await;
             }
             sleep(POLL_INTERVAL).await;
@@ -152,41 +152,48 @@ impl ServerSurvey {
 
     pub(super) fn facts(&self, is_unit: bool, now_seconds: i64) -> Option<ServerFacts> {
         let server = HostFacts::clone(&self.server.last()?.1);
-        let trials = self.trials.last().map(|(_, trials)| LatencyProbes::clone(&trials));
-        Some(ServerFacts { server, trials, image_reserve_bytes: self.setup.chunk_reserve_bytes, is_unit, now_seconds })
+        let latency_probes =
+            self.latency_probes.last().map(|(_, latency_probes)| LatencyProbes::clone(&latency_probes));
+        Some(ServerFacts {
+            server,
+            latency_probes,
+            image_reserve_bytes: self.settings.chunk_reserve_bytes,
+            is_unit,
+            now_seconds,
+        })
     }
 
     async fn refresh_host_facts(&self, age_max: Duration) {
-        let setup = Arc::clone(&self.setup);
+        let settings = Arc::clone(&self.settings);
         let look = move || HostFacts {
-            data: host::volume(&setup.data_dir),
-            images: host::volume(&setup.chunk_dir),
-            roots: host::roots(&setup.tls_roots),
-            keys: host::key_sources(&setup.slots, &setup.data_dir),
-            memory_available: memory::free_percent(),
-            insufficient_memory_limit: memory::insufficient_limit_mebibytes(),
-            files_max: host::files_max(),
-            swap: host::swap().map(|_| encryption::plain_swap()),
-            dumps_possible: host::dumps_possible(),
-            encryption: encryption::of_directories(&setup.data_dir, &setup.chunk_dir),
+            data: host::inspect_volume(&settings.data_dir),
+            images: host::inspect_volume(&settings.chunk_dir),
+            roots: host::read_root_certificates(&settings.tls_roots),
+            keys: host::inspect_key_sources(&settings.slots, &settings.data_dir),
+            memory_available: memory::free_memory_percent(),
+            insufficient_memory_limit: memory::too_low_memory_limit_mib(),
+            files_max: host::open_files_limit(),
+            swap: host::persistent_swap_devices().map(|_| encryption::unencrypted_swap()),
+            dumps_possible: host::are_core_dumps_possible(),
+            encryption: encryption::encryption_of_directories(&settings.data_dir, &settings.chunk_dir),
         };
         self.server.refresh(age_max, async move { blocking(look).await.ok() }).await;
     }
 
     async fn run_latency_probes(&self, age_max: Duration) {
-        let (consensus, directory) = (self.consensus.clone(), self.setup.data_dir.clone());
+        let (consensus, directory) = (self.consensus.clone(), self.settings.data_dir.clone());
         let trying = async move {
             let others = consensus.status().members.into_iter().filter(|member| member.id != consensus.node());
-            let lookups = join_all(others.map(|member| time_lookup(member.member.peer_address))).await;
+            let lookups = join_all(others.map(|member| time_dns_lookup(member.member.peer_address))).await;
             let is_sound = consensus.disk_fault(consensus.node()).is_none();
-            let sync = blocking(move || is_sound.then(|| host::sync_time(&directory))).await.ok()?;
+            let sync = blocking(move || is_sound.then(|| host::measure_sync_latency(&directory))).await.ok()?;
             Some(LatencyProbes { sync, lookups: lookups.into_iter().flatten().collect() })
         };
-        self.trials.refresh(age_max, trying).await;
+        self.latency_probes.refresh(age_max, trying).await;
     }
 }
 
-async fn time_lookup(address: String) -> Option<(String, Lookup)> {
-    let lookup = dns::time_lookup(&address, LOOKUP_TIME_MAX).await?;
+async fn time_dns_lookup(address: String) -> Option<(String, LookupStatus)> {
+    let lookup = dns::measure_lookup(&address, LOOKUP_TIME_MAX).await?;
     Some((address, lookup))
 }

@@ -9,11 +9,11 @@ use super::survey::{CheckedSettings, HostFacts, LatencyProbes, ServerFacts};
 use super::*;
 use crate::backup::archive;
 use plantao_client::topology::CriticalRelay;
-use plantao_net::transport::dns::Lookup;
-use plantao_node_clinic::images::maintenance::DirectoryState;
+use plantao_net::transport::dns::LookupStatus;
+use plantao_node_clinic::images::maintenance::DirectoryFigures;
 use plantao_node_clinic::outbox::MirrorState;
 use plantao_node_clinic::pipeline::provisional::state::OutboxState;
-use plantao_node_raft::consensus::{DiskFault, Link, Suspension, TimeAhead};
+use plantao_node_raft::consensus::{ClusterTimeAhead, DiskFault, Link, Suspension};
 use plantao_node_raft::transport::{ReloadStatus, RouteKind};
 use plantao_node_store::storage::metadata::starts::{LostData, RollbackEvidence};
 
@@ -24,7 +24,7 @@ const NOW: i64 = 1_795_282_327;
 type Fault<F> = (&'static str, fn(&mut F));
 
 #[track_caller]
-fn assert_found<F>(healthy: fn() -> F, check: fn(&F, &mut Vec<Finding>), faults: &[Fault<F>]) {
+fn assert_findings_per_fault<F>(healthy: fn() -> F, check: fn(&F, &mut Vec<Finding>), faults: &[Fault<F>]) {
     for (expected, change) in faults.iter().chain([&("", (|_| {}) as fn(&mut F))]) {
         let (mut facts, mut found) = (healthy(), Vec::new());
         change(&mut facts);
@@ -55,12 +55,12 @@ fn server() -> ServerFacts {
         dumps_possible: false,
         encryption: vec![("/var/lib/plantao".to_owned(), Encryption::Encrypted("dm-crypt"))],
     };
-    let lookups = vec![("cofre.example:7402".to_owned(), Lookup::Answered(Duration::from_millis(700)))];
+    let lookups = vec![("cofre.example:7402".to_owned(), LookupStatus::Answered(Duration::from_millis(700)))];
     let trials = Some(LatencyProbes { sync: Some(Ok(Duration::from_millis(2))), lookups });
-    ServerFacts { server, trials, image_reserve_bytes: GIB, is_unit: true, now_seconds: NOW }
+    ServerFacts { server, latency_probes: trials, image_reserve_bytes: GIB, is_unit: true, now_seconds: NOW }
 }
 
-fn plain_disk(it: &mut ServerFacts, is_in_key_store: bool) {
+fn use_unencrypted_disk(it: &mut ServerFacts, is_in_key_store: bool) {
     it.server.keys = key(0o600, true, is_in_key_store);
     it.server.encryption[0].1 = Encryption::Plain("/dev/sda2".to_owned());
 }
@@ -79,8 +79,8 @@ fn each_fault_of_the_server_is_found_and_nothing_else() {
         ("MOUNT_READ_ONLY", |it| it.server.images.as_mut().unwrap().read_only = true),
         ("DISK_MEMORY", |it| it.server.data.as_mut().unwrap().kind = VolumeKind::Memory("tmpfs")),
         ("DISK_NETWORK", |it| it.server.data.as_mut().unwrap().kind = VolumeKind::Network("nfs")),
-        ("SYNC_SLOW", |it| it.trials.as_mut().unwrap().sync = Some(Ok(Duration::from_millis(80)))),
-        ("SYNC_FAILED", |it| it.trials.as_mut().unwrap().sync = Some(Err("input/output error".to_owned()))),
+        ("SYNC_SLOW", |it| it.latency_probes.as_mut().unwrap().sync = Some(Ok(Duration::from_millis(80)))),
+        ("SYNC_FAILED", |it| it.latency_probes.as_mut().unwrap().sync = Some(Err("input/output error".to_owned()))),
         ("ROOTS_END", |it| it.server.roots.as_mut().unwrap().last_not_after = NOW + 10 * DAY_SECONDS),
         ("ROOTS_OVER", |it| it.server.roots.as_mut().unwrap().last_not_after = NOW - 1),
         ("SEVERAL_ROOTS", |it| it.server.roots.as_mut().unwrap().count = 2),
@@ -88,7 +88,7 @@ fn each_fault_of_the_server_is_found_and_nothing_else() {
         ("KEYS_MISSING", |it| it.server.keys[0].file = None),
         ("KEYS_CLOSED", |it| it.server.keys = vec![KeySource { slot: "root", file: None, is_in_key_store: true }]),
         ("KEYS_EXPOSED", |it| it.server.keys = key(0o644, false, false)),
-        ("KEYS_WITH_DATA VOLUME_PLAIN", |it| plain_disk(it, false)),
+        ("KEYS_WITH_DATA VOLUME_PLAIN", |it| use_unencrypted_disk(it, false)),
         ("VOLUME_UNKNOWN", |it| it.server.encryption[0].1 = Encryption::Unknown("zfs".to_owned())),
         ("MEMORY_LOW", |it| it.server.memory_available = Some(2)),
         ("MEMORY_SMALL", |it| it.server.insufficient_memory_limit = Some(150)),
@@ -97,18 +97,20 @@ fn each_fault_of_the_server_is_found_and_nothing_else() {
         ("SECRETS_SWAP", |it| it.server.swap = Some(vec!["/dev/sda2".to_owned()])),
         ("SECRETS_UNKNOWN", |it| it.server.swap = None),
         ("SECRETS_DUMPS", |it| it.server.dumps_possible = true),
-        ("NAMES_SLOW", |it| it.trials.as_mut().unwrap().lookups[0].1 = Lookup::Waiting(Duration::from_secs(2))),
-        ("NAMES_FAIL", |it| it.trials.as_mut().unwrap().lookups[0].1 = Lookup::Failed),
+        ("NAMES_SLOW", |it| {
+            it.latency_probes.as_mut().unwrap().lookups[0].1 = LookupStatus::Waiting(Duration::from_secs(2))
+        }),
+        ("NAMES_FAIL", |it| it.latency_probes.as_mut().unwrap().lookups[0].1 = LookupStatus::Failed),
     ];
-    assert_found(server, server::check, faults);
+    assert_findings_per_fault(server, server::check_server, faults);
 }
 
 #[test]
-fn a_locked_unit_and_an_off_site_node_on_plain_disks_have_only_limits() {
+fn unencrypted_disk_is_no_fault_on_locked_unit_or_off_site_node() {
     for is_unit in [true, false] {
         let (mut facts, mut found) = (ServerFacts { is_unit, ..server() }, Vec::new());
-        plain_disk(&mut facts, is_unit);
-        server::check(&facts, &mut found);
+        use_unencrypted_disk(&mut facts, is_unit);
+        server::check_server(&facts, &mut found);
         found.retain(|one| one.severity != Severity::Passed);
         assert!(!found.is_empty() && found.iter().all(|one| one.severity == Severity::Limit), "{found:?}");
     }
@@ -129,9 +131,9 @@ fn node() -> NodeFacts {
         tls_roots: "ca.crt".into(),
         slots: Vec::new(),
     };
-    let directory = DirectoryState { chunks: 12, bytes: 12, oldest_check_age: Duration::from_secs(86_400), bad: 0 };
+    let directory = DirectoryFigures { chunks: 12, bytes: 12, oldest_check_age: Duration::from_secs(86_400), bad: 0 };
     NodeFacts {
-        setup: Arc::new(setup),
+        settings: Arc::new(setup),
         now_seconds: NOW,
         is_alone: false,
         is_unit: true,
@@ -181,7 +183,7 @@ fn certificate(life_days: i64, left_days: i64) -> ReloadStatus {
 }
 
 fn setup(it: &mut NodeFacts) -> &mut CheckedSettings {
-    Arc::make_mut(&mut it.setup)
+    Arc::make_mut(&mut it.settings)
 }
 
 #[test]
@@ -217,12 +219,12 @@ fn each_fault_of_the_node_is_found_and_nothing_else() {
         ("UNDELIVERED_WORK", |it| it.outbox.files = 1),
         ("ARCHIVE_FAILS", |it| it.archive.state = archive::ArchiveState::Failing),
     ];
-    assert_found(node, node::check, faults);
+    assert_findings_per_fault(node, node::check_node, faults);
 }
 
 /// The finding must leave the operator time to renew, and must not come while there is plenty of time left.
 #[test]
-fn a_certificate_is_due_with_a_third_of_its_life_left() {
+fn certificate_renewal_is_due_with_a_third_of_its_lifetime_left() {
     let faults: &[Fault<NodeFacts>] = &[
         ("", |it| it.certificate = certificate(90, 31)),
         ("CERTIFICATE_ENDS", |it| it.certificate = certificate(90, 30)),
@@ -231,7 +233,7 @@ fn a_certificate_is_due_with_a_third_of_its_life_left() {
         ("", |it| it.certificate = certificate(6, 3)),
         ("CERTIFICATE_ENDS", |it| it.certificate = certificate(6, 2)),
     ];
-    assert_found(node, node::check, faults);
+    assert_findings_per_fault(node, node::check_node, faults);
     let shares = [91, 90, 45, 0, -1].map(|left_days| certificate(90, left_days).remaining_lifetime_share(NOW));
     assert_eq!(shares, [1.0, 1.0, 0.5, 0.0, 0.0]);
 }
@@ -267,7 +269,7 @@ fn cluster() -> ClusterFacts {
     }
 }
 
-fn cut(it: &mut ClusterFacts, links: &[usize]) {
+fn cut_links(it: &mut ClusterFacts, links: &[usize]) {
     links.iter().for_each(|at| (it.links[*at].reachable, it.links[*at].is_cut) = (false, true));
 }
 
@@ -298,14 +300,14 @@ fn each_fault_of_the_cluster_is_found_and_nothing_else() {
         ("MEMBER_BEHIND", |it| it.members[1].lag = Some(1_001)),
         ("REACHED_NOT", |it| it.links[2].reachable = false),
         ("REACHED_UNKNOWN", |it| it.links.retain(|link| link.to != 1)),
-        ("LINK_CUT", |it| cut(it, &[3, 5])),
-        ("LINK_HALF_CUT", |it| cut(it, &[3])),
+        ("LINK_CUT", |it| cut_links(it, &[3, 5])),
+        ("LINK_HALF_CUT", |it| cut_links(it, &[3])),
         ("CLOCK_OFF", |it| it.members[1].clock = Some((-3_600_000, Duration::ZERO))),
         ("CLOCK_DRIFTS", |it| it.members[1].clock = Some((5_400, Duration::from_millis(600)))),
         ("", |it| it.members[1].clock = Some((-1_500, Duration::from_millis(600)))),
         ("CLOCK_UNKNOWN", |it| it.members.iter_mut().for_each(|member| member.clock = None)),
         ("TIME_AHEAD", |it| {
-            it.time_ahead = Some(TimeAhead { by: Duration::from_secs(3_600), until: Default::default() })
+            it.time_ahead = Some(ClusterTimeAhead { amount: Duration::from_secs(3_600), until: Default::default() })
         }),
         ("OLD_COPY_LACKS_VOTE", |it| {
             it.suspension = Some(Suspension::RolledBack(RollbackEvidence { lacks: LostData::Vote, told_by: 2 }))
@@ -313,37 +315,37 @@ fn each_fault_of_the_cluster_is_found_and_nothing_else() {
         ("TWIN_RUNS", |it| it.suspension = Some(Suspension::Twice { address: "b:7402".to_owned() })),
         ("OUTVOTED", |it| it.suspension = Some(Suspension::Outvoted)),
     ];
-    assert_found(cluster, cluster::check, faults);
+    assert_findings_per_fault(cluster, cluster::check_cluster, faults);
 }
 
-fn found(change: fn(&mut ClusterFacts), kind: &crate::signals::finding::FindingKind) -> Option<Warning> {
+fn finding_after(change: fn(&mut ClusterFacts), kind: &crate::signals::finding::FindingKind) -> Option<Warning> {
     let (mut facts, mut found) = (cluster(), Vec::new());
     change(&mut facts);
-    cluster::check(&facts, &mut found);
-    found.iter().find(|one| one.is(kind)).map(Finding::wire)
+    cluster::check_cluster(&facts, &mut found);
+    found.iter().find(|one| one.is_of_kind(kind)).map(Finding::to_wire)
 }
 
 #[test]
-fn work_has_stopped_in_a_cut_off_unit_that_takes_no_provisional_work() {
+fn cut_off_unit_without_provisional_writes_reports_stopped_work() {
     use plantao_proto::admin::v1::Urgency;
-    let urgency = |change| found(change, &cluster::MAJORITY_LOST).unwrap().urgency();
+    let urgency = |change| finding_after(change, &cluster::MAJORITY_LOST).unwrap().urgency();
     assert_eq!(urgency(|it| _ = leaderless(it)), Urgency::Unconfirmed);
     assert_eq!(urgency(|it| leaderless(it).refuses_provisional_work = true), Urgency::Stopped);
 }
 
 #[test]
-fn a_cut_link_is_tested_towards_the_end_that_can_be_called_and_never_blamed_for_a_silent_node() {
+fn cut_link_finding_targets_the_callable_end_and_skips_silent_nodes() {
     let behind_nat = |it: &mut ClusterFacts| {
-        cut(it, &[0, 2]);
+        cut_links(it, &[0, 2]);
         it.links[5].route = RouteKind::Reverse;
     };
-    let link = found(behind_nat, &cluster::LINK_CUT).unwrap();
+    let link = finding_after(behind_nat, &cluster::LINK_CUT).unwrap();
     assert!(link.help.ends_with("on jardins: nc -vz 10.0.0.1 7402") && link.subject == "jardins", "{link:?}");
     let frozen = |it: &mut ClusterFacts| {
-        cut(it, &[0, 2]);
+        cut_links(it, &[0, 2]);
         it.members[1].is_heard = false;
     };
-    assert_eq!(found(frozen, &cluster::LINK_CUT), None);
+    assert_eq!(finding_after(frozen, &cluster::LINK_CUT), None);
 }
 
 #[test]
@@ -358,7 +360,10 @@ fn listener_test_command_accepts_only_a_plain_address() {
 fn passed_check_is_dropped_if_the_same_node_has_another_result() {
     use crate::health::claims::causes::DISK_HANGS;
     let shown = |hanging: u64| {
-        let all = [server::SYNC_OK.with([&1]).about(1, "centro"), DISK_HANGS.with([&"x"]).about(hanging, "x")];
+        let all = [
+            server::SYNC_OK.finding_with([&1]).about_subject(1, "centro"),
+            DISK_HANGS.finding_with([&"x"]).about_subject(hanging, "x"),
+        ];
         without_contradicted_passes(all.iter()).count()
     };
     assert_eq!([shown(1), shown(2)], [1, 2]);

@@ -1,15 +1,15 @@
 //! The tasks that ensure that only the right people reach the data: logins that wait, and secrets that outlive their holder.
 
-use super::duties::add_step;
+use super::duties::add_unticked_step;
 use crate::signals::finding::{Finding, kinds};
 use plantao_net::identity::{Identity, Kind};
 use plantao_node_clinic::pipeline::board::PostedFact;
 use plantao_node_clinic::pipeline::profiles::Profiles;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::clinic::people::programs::programs;
-use plantao_node_rules::clinic::people::{trusts_router, waiting_managers};
+use plantao_node_rules::clinic::people::{manager_invitation_waits, router_counts_as_inside};
 use plantao_node_rules::ops::backup::is_mail_held;
-use plantao_node_rules::rows::{CertificateRow, Validity};
+use plantao_node_rules::rows::{CertificateRow, CertificateValidity};
 use plantao_node_rules::{View, ViewFault, layout, rows};
 use plantao_text::{Text, text};
 
@@ -26,35 +26,36 @@ kinds! {
     };
 }
 
-pub(super) fn add_access_tasks(found: &mut Vec<Finding>, requests: &Requests) -> Result<(), Error> {
+pub(super) fn add_access_tasks(findings: &mut Vec<Finding>, requests: &Requests) -> Result<(), Error> {
     let view = requests.view();
     let now = requests.time_of_day()?;
-    add_orphaned_keys(found, view)?;
+    add_orphaned_keys(findings, view)?;
     let count = programs(view)?.iter().filter(|row| row.needs_new_secret(now)).count();
-    found.extend((count > 0).then(|| PROGRAM_SECRETS.with([&count])));
-    found.extend((!waiting_managers(view)?.is_empty()).then(|| MANAGER_WAITS.with([])));
-    found.extend(is_mail_held(view)?.then(|| REAL_CLUSTER.with([])));
+    findings.extend((count > 0).then(|| PROGRAM_SECRETS.finding_with([&count])));
+    findings.extend((!manager_invitation_waits(view)?.is_empty()).then(|| MANAGER_WAITS.finding_with([])));
+    findings.extend(is_mail_held(view)?.then(|| REAL_CLUSTER.finding_with([])));
     let people = rows::people(view)?;
     let count = people.iter().filter(|row| row.awaits_readmission()).count();
-    found.extend((count > 0).then(|| READMISSION.with([&count])));
-    let asks_nobody = !trusts_router(view)?;
+    findings.extend((count > 0).then(|| READMISSION.finding_with([&count])));
+    let asks_nobody = !router_counts_as_inside(view)?;
     for row in people.iter().filter(|row| !asks_nobody && row.ended_at.is_none()) {
         let Some((address, at)) = PostedFact::RouterUser(row.id).read(view)? else { continue };
         let name = Profiles::new(requests)
-            .profile(row)
+            .decrypt_profile(row)
             .map_or_else(|_| text!("claim-somebody"), |profile| Text::Literal(profile.name));
-        add_step(found, view, ROUTER_USER.with([&name, &address]), at)?;
+        add_unticked_step(findings, view, ROUTER_USER.finding_with([&name, &address]), at)?;
     }
     Ok(())
 }
 
 /// Adds the programs' keys that were made by an operator who no longer has a certificate. The operator's certificate on a server
 /// leaves with that server, whose own item covers a theft.
-fn add_orphaned_keys(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
+fn add_orphaned_keys(findings: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
     let all = rows::certificates(view)?;
     let clock = rows::lease_clock(view)?;
-    let staying = layout::staying_sites(view)?;
-    let (valid, ended): (Vec<_>, Vec<_>) = all.iter().partition(|row| row.validity(&clock) == Validity::Valid);
+    let staying = layout::sites_of_staying_members(view)?;
+    let (valid, ended): (Vec<_>, Vec<_>) =
+        all.iter().partition(|row| row.validity(&clock) == CertificateValidity::Valid);
     let mut gone = rows::every_node(view)?;
     gone.retain(|(node, _)| !staying.contains_key(node));
     let kind = |row: &CertificateRow| row.certificate.identity.parse::<Identity>().ok()?.kind();
@@ -70,7 +71,7 @@ fn add_orphaned_keys(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), Vi
         let is_portable = |row| kind(row).is_some_and(|kind| !matches!(kind, Kind::Web | Kind::Operator));
         for key in valid.iter().filter(|row| row.admitted_by == Some(actor) && is_portable(row)) {
             let serial = &key.certificate.serial;
-            found.push(ORPHANED_KEY.with([&short(key), &short(maker), serial, &format!("{serial:.8}")]));
+            findings.push(ORPHANED_KEY.finding_with([&short(key), &short(maker), serial, &format!("{serial:.8}")]));
         }
     }
     Ok(())

@@ -1,7 +1,7 @@
 //! The tasks that remain after a unit has moved or closed, and the inventory that the printed runbooks must match.
 
-use super::duties::add_step;
-use crate::backup::copies::Backup;
+use super::duties::add_unticked_step;
+use crate::backup::copies::BackupCopy;
 use crate::signals::finding::{Finding, kinds};
 use plantao_net::identity::{Identity, Kind};
 use plantao_node_clinic::pipeline::board::PostedFact;
@@ -25,7 +25,7 @@ kinds! {
     REPRINT(): Task(Soon) => { scope: Leader, id: plantao_messages::todo::RUNBOOKS, task: tasks::LISTED };
 }
 
-pub(super) fn add_move_tasks(found: &mut Vec<Finding>, requests: &Requests) -> Result<(), Error> {
+pub(super) fn add_move_tasks(findings: &mut Vec<Finding>, requests: &Requests) -> Result<(), Error> {
     let view = requests.view();
     let mut retired = rows::units(view, None, rows::PAGE_ROWS_MAX)?;
     retired.retain(|(_, row)| row.retired_at.is_some());
@@ -35,41 +35,46 @@ pub(super) fn add_move_tasks(found: &mut Vec<Finding>, requests: &Requests) -> R
     for (unit, row) in &retired {
         let slug = &row.slug;
         let count = people.iter().filter(|person| person.units.contains(unit)).count();
-        found.extend((count > 0).then(|| RETIRED_PEOPLE.with([slug, &count])));
-        add_step(found, view, RETIRED_THINGS.with([slug]), row.retired_at.unwrap_or_default())?;
+        findings.extend((count > 0).then(|| RETIRED_PEOPLE.finding_with([slug, &count])));
+        add_unticked_step(findings, view, RETIRED_THINGS.finding_with([slug]), row.retired_at.unwrap_or_default())?;
     }
     for one in requests.consensus().status().members {
         let node = NodeId(one.id);
         let name = &one.member.name;
-        let home = rows::home_unit(view, node)?;
+        let home = rows::effective_served_unit(view, node)?;
         if let Some((_, unit)) = retired.iter().find(|(id, _)| Some(*id) == home) {
-            found.push(RETIRED_SERVER.with([&unit.slug, name]).about(one.id, name));
+            findings.push(RETIRED_SERVER.finding_with([&unit.slug, name]).about_subject(one.id, name));
         }
         let (addresses, at) = PostedFact::WebAppAddress(node).read(view)?.unwrap_or_default();
         let Some((new, old)) = addresses.split_once(' ') else { continue };
-        add_step(found, view, MOVED_BROWSERS.with([name, &old, &new]).about(one.id, name), at)?;
+        add_unticked_step(
+            findings,
+            view,
+            MOVED_BROWSERS.finding_with([name, &old, &new]).about_subject(one.id, name),
+            at,
+        )?;
         for row in
             computers::rows::computers(view)?.iter().filter(|row| Some(row.unit) == home && row.removed_at.is_none())
         {
             if row.added_at < at && computers::snapshots(view, row, None)?.iter().all(|one| one.stored_at < at) {
-                found.push(MOVED_SCRIPT.with([&row.name]));
+                findings.push(MOVED_SCRIPT.finding_with([&row.name]));
             }
         }
     }
     if let Some((printed, _)) = PostedFact::PrintedRunbooks.read(view)?
-        && printed != checksum(requests)?
+        && printed != inventory_checksum(requests)?
     {
-        found.push(REPRINT.with([]));
+        findings.push(REPRINT.finding_with([]));
     }
     Ok(())
 }
 
-pub(crate) fn checksum(requests: &Requests) -> Result<String, Error> {
-    Ok(format!("{:08x}", crc32fast::hash(inventory(requests)?.concat().as_bytes())))
+pub(crate) fn inventory_checksum(requests: &Requests) -> Result<String, Error> {
+    Ok(format!("{:08x}", crc32fast::hash(runbook_inventory(requests)?.concat().as_bytes())))
 }
 
 /// Lists everything that has a holder, for the runbooks. The text is in Portuguese, and has no secret.
-pub(crate) fn inventory(requests: &Requests) -> Result<Vec<String>, Error> {
+pub(crate) fn runbook_inventory(requests: &Requests) -> Result<Vec<String>, Error> {
     let view = requests.view();
     let now = requests.consensus().cluster_time();
     let mut all = BTreeSet::new();
@@ -95,14 +100,14 @@ pub(crate) fn inventory(requests: &Requests) -> Result<Vec<String>, Error> {
                 .map(|_| format!("Objeto: código de desbloqueio de {name}, com todas as cópias")),
         );
     }
-    let copies = Backup::all(view, now)?;
+    let copies = BackupCopy::read_all(view, now)?;
     all.extend(copies.iter().map(|copy| format!("Objeto: backup {}", copy.display_name(&copies))));
     all.extend(
-        gateway::rows::gateway(view)?
+        gateway::rows::gateway_config(view)?
             .filter(|row| row.is_open)
             .map(|row| format!("Provedor: domínio e DNS de {}", row.name)),
     );
-    let mail = rows::mail(view)?;
+    let mail = rows::mail_settings(view)?;
     all.extend(
         (!mail.server.is_empty())
             .then(|| format!("Provedor: e-mail {} em {}, para {}", mail.from, mail.server, mail.to.join(", "))),

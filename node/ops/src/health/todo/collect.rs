@@ -4,7 +4,7 @@ use crate::health::about::NodeComponents;
 use crate::health::claims::JudgedClaim;
 use crate::health::claims::causes::MEMBER_SILENT;
 use crate::health::findings::Findings;
-use crate::processes::control::Processes;
+use crate::processes::control::ProcessControl;
 use crate::signals::finding::{Finding, kinds};
 use crate::signals::links;
 use futures_util::future::join_all;
@@ -41,7 +41,7 @@ pub struct FindingsCollector {
     pub authorizer: PeerAuthorizer,
     pub channels: PeerChannels,
     pub findings: Findings,
-    pub processes: Processes,
+    pub processes: ProcessControl,
 }
 
 /// One member, and its answer to the request for its findings.
@@ -64,51 +64,52 @@ pub(crate) enum FindingsAnswer {
 }
 
 impl MemberFindings {
-    pub(super) const fn found(&self) -> Option<&GetFindingsResponse> {
+    pub(super) const fn response(&self) -> Option<&GetFindingsResponse> {
         if let FindingsAnswer::Given(found) = &self.answer { Some(found) } else { None }
     }
 
     pub(super) const fn has_answered(&self) -> bool {
-        self.found().is_some()
+        self.response().is_some()
     }
 
     /// Returns the findings that follow from the member's answer or its absence. Silence is already the cause of a claim.
-    fn remarks(&self) -> Vec<Finding> {
+    fn findings_about_answer(&self) -> Vec<Finding> {
         let name = &self.name;
-        let remarks = match &self.answer {
-            FindingsAnswer::Given(found) => {
-                [found.unchecked.then(|| UNANSWERED.with([name])), found.outdated.then(|| OUTDATED.with([]))]
-            }
-            FindingsAnswer::Missing => [Some(UNANSWERED.with([name])), None],
-            FindingsAnswer::Awaited => [Some(AWAITED.with([name])), None],
+        let findings = match &self.answer {
+            FindingsAnswer::Given(found) => [
+                found.unchecked.then(|| UNANSWERED.finding_with([name])),
+                found.outdated.then(|| OUTDATED.finding_with([])),
+            ],
+            FindingsAnswer::Missing => [Some(UNANSWERED.finding_with([name])), None],
+            FindingsAnswer::Awaited => [Some(AWAITED.finding_with([name])), None],
             FindingsAnswer::Silent => [None, None],
         };
-        remarks.into_iter().flatten().map(|remark| remark.about(self.node, name)).collect()
+        findings.into_iter().flatten().map(|remark| remark.about_subject(self.node, name)).collect()
     }
 }
 
 /// Whether the silence reaches back to a recent start of this node, or to the recent return of another one. Either may be the
 /// relay that the silent node needs.
-fn is_reconnecting(silent: &Link, own: &[Link], uptime: Duration) -> bool {
+fn is_reconnecting(silent: &Link, own_links: &[Link], uptime: Duration) -> bool {
     /// A call takes this long to fail.
     const NOTICED_WITHIN: Duration = Duration::from_secs(5);
-    let mut starts = own.iter().filter(|link| link.reachable).map(|link| link.state_age).chain([uptime]);
+    let mut starts = own_links.iter().filter(|link| link.reachable).map(|link| link.state_age).chain([uptime]);
     !silent.reachable && starts.any(|ago| ago < RECONNECTS_WITHIN && ago <= silent.state_age + NOTICED_WITHIN)
 }
 
 impl FindingsCollector {
-    pub(crate) fn about(&self) -> &NodeComponents {
-        &self.findings.parts.about
+    pub(crate) fn components(&self) -> &NodeComponents {
+        &self.findings.parts.components
     }
 
-    pub(super) async fn query_all(&self, accepts_old_trials: bool) -> Vec<MemberFindings> {
+    pub(super) async fn query_all_members(&self, accepts_old_trials: bool) -> Vec<MemberFindings> {
         let members = self.consensus().status().members.into_iter();
         join_all(members.map(|member| self.query_member(member, accepts_old_trials))).await
     }
 
     /// Joins the members' findings, and adds what is missing from them.
-    pub(super) fn join(&self, members_findings: &[MemberFindings]) -> Result<Vec<Warning>, Error> {
-        let answers = || members_findings.iter().filter_map(|one| Some((one, one.found()?)));
+    pub(super) fn merge_findings(&self, members_findings: &[MemberFindings]) -> Result<Vec<Warning>, Error> {
+        let answers = || members_findings.iter().filter_map(|one| Some((one, one.response()?)));
         // A leader whose disk hangs does not learn of its successor, and finds that nothing is confirmed.
         let has_stopped =
             |found: &GetFindingsResponse| found.warnings.iter().chain(&found.others).any(Warning::stops_work);
@@ -119,20 +120,20 @@ impl FindingsCollector {
             let shown = found.warnings.iter().filter(|warning| !warning.help.is_empty());
             (one.node, one.name.as_str(), Vec::from_iter(shown.chain(&found.others).cloned()))
         });
-        let mut all = Warning::join(leader.unwrap_or_else(|| self.consensus().node()), reports);
+        let mut all = Warning::merge_reports(leader.unwrap_or_else(|| self.consensus().node()), reports);
         let is_awaited =
             |node| members_findings.iter().any(|one| one.node == node && matches!(one.answer, FindingsAnswer::Awaited));
         all.retain(|one| one.code != MEMBER_SILENT.code || !is_awaited(one.node_id));
-        let mut more = Vec::from_iter(members_findings.iter().flat_map(MemberFindings::remarks));
+        let mut more = Vec::from_iter(members_findings.iter().flat_map(MemberFindings::findings_about_answer));
         // Only a leader looks at backups, drills and keys.
-        if leader.is_none() && self.findings.parts.outages.condition().is_confirmed {
-            more.push(UNANSWERED.with([&self.about().node.name]));
+        if leader.is_none() && self.findings.parts.outages.availability().is_confirmed {
+            more.push(UNANSWERED.finding_with([&self.components().node.name]));
         }
-        let level = self.findings.parts.requests.level()?;
-        if members_findings.iter().all(|one| one.found().is_some_and(|found| found.format_level_max > level)) {
-            more.push(UNFINISHED_UPGRADE.with([]));
+        let level = self.findings.parts.requests.format_level()?;
+        if members_findings.iter().all(|one| one.response().is_some_and(|found| found.format_level_max > level)) {
+            more.push(UNFINISHED_UPGRADE.finding_with([]));
         }
-        all.extend(more.iter().map(Finding::wire));
+        all.extend(more.iter().map(Finding::to_wire));
         Ok(all)
     }
 
@@ -141,9 +142,9 @@ impl FindingsCollector {
         MemberStatus { id, member, voter, .. }: MemberStatus,
         accepts_old_trials: bool,
     ) -> MemberFindings {
-        let answer = match self.silence(id) {
+        let answer = match self.answer_if_silent(id) {
             _ if id == self.consensus().node() => {
-                self.own(accepts_old_trials).await.map_or(FindingsAnswer::Missing, FindingsAnswer::Given)
+                self.own_findings(accepts_old_trials).await.map_or(FindingsAnswer::Missing, FindingsAnswer::Given)
             }
             Some(silence) => silence,
             None => {
@@ -154,7 +155,7 @@ impl FindingsCollector {
                 };
                 match timeout(ANSWER_TIME_MAX, asking).await {
                     Ok(Some(found)) => FindingsAnswer::Given(found),
-                    _ => self.silence(id).unwrap_or(FindingsAnswer::Missing),
+                    _ => self.answer_if_silent(id).unwrap_or(FindingsAnswer::Missing),
                 }
             }
         };
@@ -162,19 +163,19 @@ impl FindingsCollector {
         MemberFindings { node: id, name: member.name, is_unit: member.keyed, is_voter: voter, has_hung_disk, answer }
     }
 
-    fn silence(&self, node: u64) -> Option<FindingsAnswer> {
+    fn answer_if_silent(&self, node: u64) -> Option<FindingsAnswer> {
         let consensus = self.consensus();
-        let mut own = links::known_links(consensus, &consensus.status());
-        own.retain(|link| link.from == consensus.node());
-        let silent = own.iter().find(|link| link.to == node && links::leads_to_down_node(consensus, link))?;
-        let is_awaited = is_reconnecting(silent, &own, self.about().started.elapsed());
+        let mut own_links = links::known_links(consensus, &consensus.status());
+        own_links.retain(|link| link.from == consensus.node());
+        let silent = own_links.iter().find(|link| link.to == node && links::leads_to_down_node(consensus, link))?;
+        let is_awaited = is_reconnecting(silent, &own_links, self.components().started_at.elapsed());
         Some(if is_awaited { FindingsAnswer::Awaited } else { FindingsAnswer::Silent })
     }
 
-    async fn own(&self, accepts_old_trials: bool) -> Result<GetFindingsResponse, Error> {
+    async fn own_findings(&self, accepts_old_trials: bool) -> Result<GetFindingsResponse, Error> {
         let (is_surveyed, processes) = tokio::join!(
             self.findings.parts.survey.refresh(accepts_old_trials),
-            timeout(PROCESSES_TIME_MAX, self.processes.all(0))
+            timeout(PROCESSES_TIME_MAX, self.processes.list_with_logs(0))
         );
         let report = self.findings.report()?;
         let (warnings, others) = report.todo_warnings().partition(|one| one.code != 0 && !one.is_task);
@@ -186,7 +187,7 @@ impl FindingsCollector {
                 .claims
                 .iter()
                 .filter(|one| one.node == self.consensus().node())
-                .map(JudgedClaim::wire)
+                .map(JudgedClaim::to_wire)
                 .collect(),
             format_level_max: self.consensus().levels().newest(),
             checks: Vec::new(),
@@ -218,8 +219,8 @@ impl rpc::peer::FindingService for FindingsCollector {
         &self,
         request: Request<GetFindingsRequest>,
     ) -> Result<Response<GetFindingsResponse>, Status> {
-        self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
-        let own = self.own(request.get_ref().accepts_old_trials).await;
+        self.authorizer.authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let own = self.own_findings(request.get_ref().accepts_old_trials).await;
         own.map(Response::new).map_err(|error| Status::unavailable(error.to_string()))
     }
 
@@ -227,7 +228,8 @@ impl rpc::peer::FindingService for FindingsCollector {
         &self,
         request: Request<ReportFailureRequest>,
     ) -> Result<Response<ReportFailureResponse>, Status> {
-        let caller = self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let caller =
+            self.authorizer.authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
         let mut report = request.into_inner();
         let is_first_hand = report.node_id == 0;
         if is_first_hand {
@@ -235,7 +237,9 @@ impl rpc::peer::FindingService for FindingsCollector {
         }
         if self.consensus().member(report.node_id).is_some() {
             let text = Box::new(report.text.as_ref().map(Text::from).unwrap_or_default());
-            self.about().claims.note_failure(report.node_id, Text::Received { text, english: report.message.clone() });
+            self.components()
+                .claims
+                .record_node_failure(report.node_id, Text::Received { text, english: report.message.clone() });
             if is_first_hand {
                 self.forward_failure(&report).await;
             }
@@ -250,7 +254,7 @@ mod tests {
     use plantao_node_raft::transport::RouteKind;
 
     #[test]
-    fn a_unit_gets_time_to_find_a_relay_that_has_just_started() {
+    fn silent_unit_counts_as_reconnecting_after_its_relay_starts() {
         let link = |reachable, seconds| Link {
             from: 1,
             to: 2,

@@ -8,7 +8,6 @@ use plantao_messages::Lang;
 use plantao_node_clinic::pipeline::{Error, Requests};
 use plantao_node_rules::ops::todo::todo_decisions;
 use plantao_proto::admin::v1::{TodoItem, Warning};
-use plantao_proto::imports::OPEN_QUESTIONS;
 use plantao_text::Phrase;
 
 /// One entry of the list.
@@ -20,31 +19,31 @@ pub(crate) struct TodoEntry {
 }
 
 /// Returns the list without symptoms, and with the most urgent item first.
-pub(super) fn items(lang: Lang, findings: &[Warning], requests: &Requests) -> Result<Vec<TodoEntry>, Error> {
-    let mut items: Vec<TodoEntry> = Vec::new();
+pub(super) fn todo_entries(lang: Lang, findings: &[Warning], requests: &Requests) -> Result<Vec<TodoEntry>, Error> {
+    let mut entries: Vec<TodoEntry> = Vec::new();
     for finding in &Warning::without_symptoms(findings) {
         let new = TodoEntry::new(lang, finding);
-        match items.iter_mut().find(|known| (&known.wire.id, &known.wire.what) == (&new.wire.id, &new.wire.what)) {
+        match entries.iter_mut().find(|known| (&known.wire.id, &known.wire.what) == (&new.wire.id, &new.wire.what)) {
             Some(known) => {
                 known.wire.nodes.extend(new.wire.nodes);
                 known.about.extend(new.about);
             }
-            None => items.push(new),
+            None => entries.push(new),
         }
     }
     let now = requests.consensus().cluster_time();
     for remark in todo_decisions(requests.view())? {
         let Some((reason, until)) = remark.acceptance(now) else { continue };
-        for item in items.iter_mut().filter(|item| item.wire.id == remark.id && item.wire.may_accept) {
+        for item in entries.iter_mut().filter(|item| item.wire.id == remark.id && item.wire.may_accept) {
             (item.wire.accepted_because, item.wire.accepted_until_ms) = (reason.to_owned(), until.millis());
         }
     }
-    let ids = Vec::from_iter(items.iter().map(|item| item.wire.id.clone()));
+    let ids = Vec::from_iter(entries.iter().map(|item| item.wire.id.clone()));
     // Items of one id stand together.
-    items.sort_by_cached_key(|TodoEntry { wire, .. }| {
+    entries.sort_by_cached_key(|TodoEntry { wire, .. }| {
         (wire.accepted_until_ms != 0, wire.urgency, ids.iter().position(|id| *id == wire.id))
     });
-    Ok(items)
+    Ok(entries)
 }
 
 impl TodoEntry {
@@ -74,7 +73,7 @@ impl TodoEntry {
     }
 
     /// Returns the item's heading, and what is wrong where.
-    pub(crate) fn for_owner(&self) -> (String, String) {
+    pub(crate) fn heading_and_details(&self) -> (String, String) {
         let heading = match self.wire.urgency() {
             _ if self.wire.accepted_until_ms != 0 => Phrase("todo-accepted"),
             Urgency::Stopped => Phrase("todo-stopped"),

@@ -1,8 +1,8 @@
 //! The tasks that follow from the rows: the routine, and what a rotation or an erasure has left to do.
 
-use crate::backup::copies::Backup;
+use crate::backup::copies::BackupCopy;
 use crate::backup::drill::DRILLS_READ_MAX;
-use crate::erasure::{ErasureReport, KeyLocationState, exposure_ended_at, left_at, rotated_at};
+use crate::erasure::{ErasureReport, KeyLocationState, epoch_began_at, exposure_ended_at, node_left_at};
 use crate::gateway::{FailoverProblem, Gateway};
 use crate::health::claims::causes::FEW_VOTERS;
 use crate::health::deadlines::Deadlines;
@@ -15,9 +15,9 @@ use plantao_messages::todo::CA_DRIVE as CA_DRIVE_ID;
 use plantao_net::archive::DAY_MS;
 use plantao_net::system::shell::shell_word;
 use plantao_node_clinic::pipeline::Error;
-use plantao_node_clinic::pipeline::board::is_done_since;
+use plantao_node_clinic::pipeline::board::is_step_done_since;
 use plantao_node_rules::clinic::people::programs::programs;
-use plantao_node_rules::ops::backup::{CopyKind, DrillVerdict, restored_at};
+use plantao_node_rules::ops::backup::{CopyKind, DrillVerdict, last_restored_at};
 use plantao_node_rules::ops::lock;
 use plantao_node_rules::ops::upgrade::{LEVEL_6, level_reached_at};
 use plantao_node_rules::security::privacy::{
@@ -85,7 +85,7 @@ kinds! {
 }
 
 /// Returns the finding about the proof of 3-2-1, given that all nodes answer. A proof that a node missed predates its return.
-pub(super) fn proof_finding<'a>(
+pub(super) fn copy_proof_finding<'a>(
     facts: &ProtectionFacts,
     mut found_kinds: impl Iterator<Item = &'a str>,
 ) -> Option<Finding> {
@@ -93,70 +93,74 @@ pub(super) fn proof_finding<'a>(
         facts.copies.as_ref().is_none_or(|copies| !copies.holds && copies.nodes.iter().all(|(_, answered)| *answered));
     let is_by_design = found_kinds.any(|kind| [FEW_VOTERS.name, MEDIA_SHARED.name, ONE_MEDIUM.name].contains(&kind));
     let severity = if is_by_design { Severity::Task(Urgency::Risk) } else { UNPROVED_COPIES.severity };
-    fails.then(|| Finding { severity, ..UNPROVED_COPIES.with([]) })
+    fails.then(|| Finding { severity, ..UNPROVED_COPIES.finding_with([]) })
 }
 
 pub(super) fn add_routine_tasks(
-    found: &mut Vec<Finding>,
+    findings: &mut Vec<Finding>,
     view: &dyn View,
     now: ClusterTime,
     facts: &ProtectionFacts,
 ) -> Result<(), Error> {
-    let copies = Backup::all(view, now)?;
-    add_backups(found, &copies, restored_at(view)?);
-    found.extend(drill(view, facts)?);
-    found
-        .extend(facts.people.filter(|people| people.reviews_due > 0).map(|people| REVIEWS.with([&people.reviews_due])));
-    found.extend(rows::units(view, None, 1)?.is_empty().then(|| NO_DIRECTORY.with([])));
-    found.extend(rows::mail(view)?.server.is_empty().then(|| NO_RECIPIENT.with([])));
+    let copies = BackupCopy::read_all(view, now)?;
+    add_backup_tasks(findings, &copies, last_restored_at(view)?);
+    findings.extend(drill_task(view, facts)?);
+    findings.extend(
+        facts.people.filter(|people| people.reviews_due > 0).map(|people| REVIEWS.finding_with([&people.reviews_due])),
+    );
+    findings.extend(rows::units(view, None, 1)?.is_empty().then(|| NO_DIRECTORY.finding_with([])));
+    findings.extend(rows::mail_settings(view)?.server.is_empty().then(|| NO_RECIPIENT.finding_with([])));
     if let Some(since) = level_reached_at(view, LEVEL_6)? {
-        add_manual_steps(found, view, since)?;
-        add_cancelled_erasures(found, view)?;
+        add_manual_steps(findings, view, since)?;
+        add_cancelled_erasure_tasks(findings, view)?;
     }
-    add_removed_units(found, view)?;
-    add_upgrade_decisions(found, view, now)?;
-    add_former_recovery_keys(found, view, &copies)?;
-    found.extend(rows::privacy_head(view)?.hiding.iter().map(|number| HIDDEN_PATIENTS.with([number])));
-    Ok(add_erasures(found, view, now, &copies)?)
+    add_removed_unit_tasks(findings, view)?;
+    add_upgrade_decisions(findings, view, now)?;
+    add_former_recovery_key_tasks(findings, view, &copies)?;
+    findings.extend(rows::privacy_head(view)?.hiding.iter().map(|number| HIDDEN_PATIENTS.finding_with([number])));
+    Ok(add_erasure_tasks(findings, view, now, &copies)?)
 }
 
 /// Adds the deadlines of the next week. A silent unit's deadlines wait for their last day, because most outages are short.
-pub(super) fn add_deadlines(
-    found: &mut Vec<Finding>,
+pub(super) fn add_deadline_tasks(
+    findings: &mut Vec<Finding>,
     deadlines: &Deadlines,
     lang: Lang,
     now: ClusterTime,
 ) -> Result<(), Error> {
-    let of_outage = deadlines.of_own_outbox(lang)?.into_iter().chain(deadlines.of_silent_units(lang)?);
+    let of_outage = deadlines.own_outbox_deadlines(lang)?.into_iter().chain(deadlines.all_silent_unit_deadlines(lang)?);
     let mut expired = 0;
     for (one, days) in
-        of_outage.map(|one| (one, 1)).chain(deadlines.of_credentials(lang)?.into_iter().map(|one| (one, 7)))
+        of_outage.map(|one| (one, 1)).chain(deadlines.credential_deadlines(lang)?.into_iter().map(|one| (one, 7)))
     {
         let topic = one.id.split('.').next().unwrap_or_default();
         let left_ms = one.at_ms - now.millis();
-        if (0..one.notice_ms * if one.notice_ms < DAY_MS { 1 } else { days }).contains(&left_ms) {
+        if (0..one.warning_lead_ms * if one.warning_lead_ms < DAY_MS { 1 } else { days }).contains(&left_ms) {
             let (what, rest) =
                 plantao_messages::deadlines::split_with_time(lang, &one.text, &deadlines.format_time(lang, one.at_ms));
-            found.push(DEADLINE.with([&topic, &what, &rest.replace('\n', " ")]));
+            findings.push(DEADLINE.finding_with([&topic, &what, &rest.replace('\n', " ")]));
         }
         expired += usize::from(topic.starts_with("certificate-") && (-MONTH_MS..0).contains(&left_ms));
     }
-    found.extend((expired > 0).then(|| CERTIFICATES_EXPIRED.with([&expired])));
+    findings.extend((expired > 0).then(|| CERTIFICATES_EXPIRED.finding_with([&expired])));
     Ok(())
 }
 
 /// Adds the gateway's setup tasks. Its other problems are faults, or end by themselves.
-pub(super) fn add_gateway(found: &mut Vec<Finding>, gateway: &Gateway, lang: Lang) -> Result<(), Error> {
-    for unit in gateway.readiness()?.iter().filter(|unit| unit.problem != Some(FailoverProblem::SecondUnit)) {
+pub(super) fn add_gateway_tasks(findings: &mut Vec<Finding>, gateway: &Gateway, lang: Lang) -> Result<(), Error> {
+    for unit in gateway.failover_readiness()?.iter().filter(|unit| unit.problem != Some(FailoverProblem::SecondUnit)) {
         for (device, _) in unit.devices.iter().filter(|(device, is_ready)| !is_ready && !device.is_excused) {
             let id = data_encoding::HEXLOWER.encode(&device.last_use.id.0[..3]);
-            let unready = UNREADY_BROWSER.with([&id, &gateway.last_user(device, lang), &device.last_use.kind]);
-            found.push(unready.about(unit.node, &unit.name));
+            let unready =
+                UNREADY_BROWSER.finding_with([&id, &gateway.last_user_name(device, lang), &device.last_use.kind]);
+            findings.push(unready.about_subject(unit.node, &unit.name));
         }
         match unit.problem {
-            Some(lack @ FailoverProblem::Gateway) => found.push(DOOR_CLOSED.with([&lack.check_case()])),
+            Some(lack @ FailoverProblem::Gateway) => {
+                findings.push(DOOR_CLOSED.finding_with([&lack.doctor_case_name()]))
+            }
             Some(lack @ FailoverProblem::Browser) => {
-                found.push(NO_BROWSER.with([&lack.check_case()]).about(unit.node, &unit.name))
+                findings.push(NO_BROWSER.finding_with([&lack.doctor_case_name()]).about_subject(unit.node, &unit.name))
             }
             _ => {}
         }
@@ -165,107 +169,111 @@ pub(super) fn add_gateway(found: &mut Vec<Finding>, gateway: &Gateway, lang: Lan
 }
 
 /// Adds the decisions that an upgrade must leave to a person, about a program or a source that is in use.
-fn add_upgrade_decisions(found: &mut Vec<Finding>, view: &dyn View, now: ClusterTime) -> Result<(), ViewFault> {
-    let count = programs(view)?.iter().filter(|row| row.has_access(now) && row.grant.awaits_allergies()).count();
-    found.extend((count > 0).then(|| PROGRAM_ALLERGIES.with([&count])));
+fn add_upgrade_decisions(findings: &mut Vec<Finding>, view: &dyn View, now: ClusterTime) -> Result<(), ViewFault> {
+    let count = programs(view)?.iter().filter(|row| row.has_access(now) && row.grant.awaits_allergy_decision()).count();
+    findings.extend((count > 0).then(|| PROGRAM_ALLERGIES.finding_with([&count])));
     for (source, memory) in rows::source_states(view)? {
         if memory.non_clinical_titles.iter().any(|title| title == OPEN_QUESTIONS) {
-            found.push(IMPORT_QUESTIONS.with([&source]));
+            findings.push(IMPORT_QUESTIONS.finding_with([&source]));
         }
     }
     Ok(())
 }
 
-fn add_backups(found: &mut Vec<Finding>, copies: &[Backup], restored_at: Option<ClusterTime>) {
+fn add_backup_tasks(findings: &mut Vec<Finding>, copies: &[BackupCopy], restored_at: Option<ClusterTime>) {
     // A bucket that fails is a fault, and so is a disk that stays in a unit's server.
-    let is_watched = |copy: &Backup| copy.kind() == Some(CopyKind::Bucket) || copy.plugged_into().is_some();
+    let is_watched = |copy: &BackupCopy| copy.kind() == Some(CopyKind::Bucket) || copy.plugged_into().is_some();
     if !copies.iter().any(|copy| copy.is_offline() || is_watched(copy)) {
-        found.push(if restored_at.is_some() { NO_BACKUP_SINCE_RESTORE } else { NO_BACKUP }.with([]));
+        findings.push(if restored_at.is_some() { NO_BACKUP_SINCE_RESTORE } else { NO_BACKUP }.finding_with([]));
     }
     for copy in copies.iter().filter(|copy| matches!(copy.kind(), Some(CopyKind::Disk | CopyKind::Bucket))) {
         let repairs = copy.row.checks.map(|checks| checks.repairs).filter(|repairs| *repairs > 1);
-        found.extend(repairs.map(|count| WORN_DISK.with([&copy.display_name(copies), &count, &copy.short_id()])));
+        findings.extend(
+            repairs.map(|count| WORN_DISK.finding_with([&copy.display_name(copies), &count, &copy.short_id()])),
+        );
     }
 }
 
 /// Returns the task to run a drill, if one is due. A failed drill is not a task, because it is reported as a fault.
-fn drill(view: &dyn View, facts: &ProtectionFacts) -> Result<Option<Finding>, ViewFault> {
-    let kind = match (facts.drill, last_rotation(view)?) {
+fn drill_task(view: &dyn View, facts: &ProtectionFacts) -> Result<Option<Finding>, ViewFault> {
+    let kind = match (facts.drill, last_key_rotation_at(view)?) {
         (None, _) => NO_DRILL,
-        (Some(drill), _) if drill.has_restored && !drill.is_recent_proof() => NO_DRILL,
+        (Some(drill), _) if drill.has_restored && !drill.is_recent_success() => NO_DRILL,
         (Some(drill), _) if drill.has_restored && drill.rto_ms.0 > drill.rto_ms.1 => SLOW_DRILL,
-        (_, Some(at)) if !has_drill_since(view, at)? => NO_DRILL_SINCE_ROTATION,
+        (_, Some(at)) if !has_successful_drill_since(view, at)? => NO_DRILL_SINCE_ROTATION,
         _ => return Ok(None),
     };
-    Ok(Some(kind.with([])))
+    Ok(Some(kind.finding_with([])))
 }
 
-fn last_rotation(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
-    rotated_at(view, rows::cluster(view)?.map_or(0, |row| row.epoch))
+fn last_key_rotation_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
+    epoch_began_at(view, rows::cluster(view)?.map_or(0, |row| row.epoch))
 }
 
 /// Adds a task for each removed unit, whose disk holds the root key until the keys are rotated or the disk is destroyed.
-fn add_removed_units(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
+fn add_removed_unit_tasks(findings: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
     let since = exposure_ended_at(view)?.unwrap_or(ClusterTime::MIN);
     for (node, row) in rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed) {
-        let Some(left_at) = left_at(view, node)?.filter(|at| *at > since) else { continue };
-        let is_stolen = rows::stolen_at(view, KeyHolder::Node(node))?.is_some();
+        let Some(left_at) = node_left_at(view, node)?.filter(|at| *at > since) else { continue };
+        let is_stolen = rows::declared_stolen_at(view, KeyHolder::Node(node))?.is_some();
         let was_locked = lock::rows::lock(view, node)?.is_some_and(|row| !row.lock.may_hold_old_keys);
         // The unlock servers' notes of its unlocks are in no backup.
-        let kind = if was_locked && restored_at(view)? < Some(left_at) { REMOVED_LOCKED_UNIT } else { REMOVED_UNIT };
-        let may_be_open = crate::lock::locked_at(view, node)?.is_none();
-        let removed = kind.with([&row.description.name, &is_stolen, &may_be_open, &node]);
-        let is_destroyed = !is_stolen && rows::destroyed_at(view, KeyHolder::Node(node))?.is_some();
-        if !is_destroyed && !(was_locked && is_done_since(view, &removed.id(), left_at)?) {
-            found.push(removed);
+        let kind =
+            if was_locked && last_restored_at(view)? < Some(left_at) { REMOVED_LOCKED_UNIT } else { REMOVED_UNIT };
+        let may_be_open = crate::lock::removed_node_locked_at(view, node)?.is_none();
+        let removed = kind.finding_with([&row.description.name, &is_stolen, &may_be_open, &node]);
+        let is_destroyed = !is_stolen && rows::declared_destroyed_at(view, KeyHolder::Node(node))?.is_some();
+        if !is_destroyed && !(was_locked && is_step_done_since(view, &removed.id(), left_at)?) {
+            findings.push(removed);
         }
     }
     // A restore gives the number of a node to a new server, and tracks the former one as a copy.
     for (copy, row) in rows::forgotten_copies(view)?.into_iter().filter(|(_, row)| row.backed_up_at > since) {
         let holder = KeyHolder::Copy(copy);
         if let Some(name) = row.content.location.strip_suffix(FORMER_SERVER_SUFFIX)
-            && (rows::stolen_at(view, holder)?.is_some() || rows::destroyed_at(view, holder)?.is_none())
+            && (rows::declared_stolen_at(view, holder)?.is_some()
+                || rows::declared_destroyed_at(view, holder)?.is_none())
         {
-            found.push(SERVER_BEFORE_RESTORE.with([&name, &copy, &format!("{:.8}", copy.to_string())]));
+            findings.push(SERVER_BEFORE_RESTORE.finding_with([&name, &copy, &format!("{:.8}", copy.to_string())]));
         }
     }
     Ok(())
 }
 
 /// Adds a step that has become due at `at`, unless an operator has ticked it off since.
-pub(super) fn add_step(
-    found: &mut Vec<Finding>,
+pub(super) fn add_unticked_step(
+    findings: &mut Vec<Finding>,
     view: &dyn View,
     step: Finding,
     at: ClusterTime,
 ) -> Result<(), ViewFault> {
-    if !is_done_since(view, &step.id(), at)? {
-        found.push(step);
+    if !is_step_done_since(view, &step.id(), at)? {
+        findings.push(step);
     }
     Ok(())
 }
 
 /// After a rotation or a restore, these steps happen on the operator's computer or at a provider. Nobody could tick them off
 /// before `since`.
-fn add_manual_steps(found: &mut Vec<Finding>, view: &dyn View, since: ClusterTime) -> Result<(), ViewFault> {
+fn add_manual_steps(findings: &mut Vec<Finding>, view: &dyn View, since: ClusterTime) -> Result<(), ViewFault> {
     let exposure_ended_at = exposure_ended_at(view)?;
-    let restored_at = restored_at(view)?;
+    let restored_at = last_restored_at(view)?;
     let steps = [
-        (CA_DRIVE, last_rotation(view)?),
+        (CA_DRIVE, last_key_rotation_at(view)?),
         (OTHER_SECRETS, exposure_ended_at),
         (NEW_CERTIFICATES, restored_at),
         (FORMER_KEYS, restored_at.filter(|at| exposure_ended_at < Some(*at))),
     ];
     for (step, at) in steps {
         if let Some(at) = at.filter(|at| *at >= since) {
-            add_step(found, view, step.with([]), at)?;
+            add_unticked_step(findings, view, step.finding_with([]), at)?;
         }
     }
     Ok(())
 }
 
 /// Nobody has decided against these erasures, so a patient's request is still open.
-fn add_cancelled_erasures(found: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
+fn add_cancelled_erasure_tasks(findings: &mut Vec<Finding>, view: &dyn View) -> Result<(), ViewFault> {
     let mut requested_later = BTreeSet::new();
     for row in rows::erasures(view, None, ERASURES_READ_MAX)? {
         let patients = row.patients.iter().map(|one| one.patient);
@@ -278,29 +286,33 @@ fn add_cancelled_erasures(found: &mut Vec<Finding>, view: &dyn View) -> Result<(
             } else {
                 Phrase("todo-by-changed-access")
             };
-            add_step(found, view, CANCELLED_ERASURE.with([&cause, &row.number]), at)?;
+            add_unticked_step(findings, view, CANCELLED_ERASURE.finding_with([&cause, &row.number]), at)?;
         }
         requested_later.extend(patients);
     }
     Ok(())
 }
 
-fn add_former_recovery_keys(found: &mut Vec<Finding>, view: &dyn View, copies: &[Backup]) -> Result<(), ViewFault> {
-    let rotated_at = last_rotation(view)?;
+fn add_former_recovery_key_tasks(
+    findings: &mut Vec<Finding>,
+    view: &dyn View,
+    copies: &[BackupCopy],
+) -> Result<(), ViewFault> {
+    let rotated_at = last_key_rotation_at(view)?;
     for copy in copies.iter().filter(|copy| Some(copy.row.content.period.end) < rotated_at) {
         let kind = if copy.predates_restore { UNKNOWN_RECOVERY_KEY } else { FORMER_RECOVERY_KEY };
-        found.push(kind.with([&copy.display_name(copies), &shell_word(copy.place()), &copy.short_id()]));
+        findings.push(kind.finding_with([&copy.display_name(copies), &shell_word(copy.location()), &copy.short_id()]));
     }
     Ok(())
 }
 
 /// Adds the tasks for the nodes and backup copies that may still hold erased keys. Only the latest erasure is examined, because a
 /// location without its keys has no keys of earlier erasures either.
-fn add_erasures(
-    found: &mut Vec<Finding>,
+fn add_erasure_tasks(
+    findings: &mut Vec<Finding>,
     view: &dyn View,
     now: ClusterTime,
-    copies: &[Backup],
+    copies: &[BackupCopy],
 ) -> Result<(), ViewFault> {
     let erased = rows::erasures(view, None, ERASURES_READ_MAX)?.into_iter().filter_map(|row| match row.stage {
         ErasureStage::Erased { at, .. } => Some((at, row)),
@@ -310,19 +322,21 @@ fn add_erasures(
     let Some((at, latest)) = erased.iter().max_by_key(|(at, _)| *at).cloned() else { return Ok(()) };
     let removable = erased.iter().map(|(at, _)| *at).filter(|at| now.millis() - at.millis() >= MONTH_MS).max();
     // Nobody can do anything while the old files of a copy wait for their time.
-    let waits = |copy: &Backup| {
+    let waits = |copy: &BackupCopy| {
         copy.row.backed_up_at > at && copy.row.medium.as_ref().and_then(|it| it.oldest_keys_at) >= removable
     };
-    let places = ErasureReport::build(view, latest)?.into_iter().flat_map(|report| report.places);
+    let places = ErasureReport::build(view, latest)?.into_iter().flat_map(|report| report.locations);
     for place in places.filter(|place| place.state == KeyLocationState::Waiting) {
-        found.push(match place.holder {
+        findings.push(match place.holder {
             // A member cleans itself, or reports a fault.
             KeyHolder::Node(_) if place.is_in_use => continue,
-            KeyHolder::Node(node) => ERASED_ON_REMOVED.with([&place.label, &node]),
+            KeyHolder::Node(node) => ERASED_ON_REMOVED.finding_with([&place.label, &node]),
             KeyHolder::Copy(id) => match copies.iter().find(|copy| copy.id == id) {
                 Some(copy) if waits(copy) => continue,
-                Some(copy) => ERASED_ON_COPY.with([&place.label, &shell_word(copy.place()), &copy.short_id()]),
-                None => ERASED_ON_UNTRACKED.with([&place.label, &id, &format!("{:.8}", id.to_string())]),
+                Some(copy) => {
+                    ERASED_ON_COPY.finding_with([&place.label, &shell_word(copy.location()), &copy.short_id()])
+                }
+                None => ERASED_ON_UNTRACKED.finding_with([&place.label, &id, &format!("{:.8}", id.to_string())]),
             },
         });
     }
@@ -330,7 +344,7 @@ fn add_erasures(
 }
 
 /// Whether a drill that began since then has brought the data back.
-pub(crate) fn has_drill_since(view: &dyn View, at: ClusterTime) -> Result<bool, ViewFault> {
+pub(crate) fn has_successful_drill_since(view: &dyn View, at: ClusterTime) -> Result<bool, ViewFault> {
     let later = rows::drills(view, DRILLS_READ_MAX)?.into_iter().filter(|drill| drill.started_at >= at);
     Ok(later
         .filter_map(|drill| drill.end)

@@ -17,8 +17,8 @@ pub mod table;
 pub use collect::FindingsCollector;
 pub(crate) use collect::{FindingsAnswer, MemberFindings};
 pub(crate) use convert::TodoEntry;
-pub(crate) use duties::has_drill_since;
-pub use table::table;
+pub(crate) use duties::has_successful_drill_since;
+pub use table::all_finding_kinds;
 
 use crate::backup::proof;
 use crate::health::claims::{JudgedClaim, Wire};
@@ -27,7 +27,7 @@ use crate::health::findings::cluster::ELECTION_TIME_MAX;
 use crate::health::protection::Protection;
 use crate::signals::cached::Cached;
 use crate::signals::finding::{Finding, Urgency};
-use crate::signals::outages::Outages;
+use crate::signals::outages::OutageTracker;
 use plantao_messages::claims::Claim;
 use plantao_messages::protection::{ProtectionFacts, ReportLine, UNKNOWN, todo_line};
 use plantao_messages::{Lang, claims};
@@ -46,10 +46,10 @@ const SCRAPED_PROOF_TIME_MAX: Duration = Duration::from_secs(1);
 const MAILED_ITEMS_MAX: usize = 20;
 
 #[derive(Clone)]
-pub struct Todo {
+pub struct TodoList {
     pub(crate) requests: Requests,
     pub protection: Protection,
-    pub(crate) outages: Outages,
+    pub(crate) outages: OutageTracker,
     pub collector: FindingsCollector,
     pub(crate) deadlines: Deadlines,
     /// The list as the last scrape has rendered it.
@@ -76,7 +76,7 @@ pub(crate) struct TodoReport {
     pub(crate) claims: Vec<Wire>,
 }
 
-impl Todo {
+impl TodoList {
     pub fn new(protection: Protection, collector: FindingsCollector, deadlines: Deadlines) -> Self {
         let (requests, outages) = (deadlines.requests.clone(), deadlines.outages.clone());
         Self { requests, protection, outages, collector, deadlines, scraped: Cached::default() }
@@ -88,8 +88,8 @@ impl Todo {
 
     /// `period` is the time whose stoppages the report counts.
     pub(crate) async fn report(&self, reader: TodoReader, period: Interval) -> Result<TodoReport, Error> {
-        self.await_election().await;
-        let members_findings = self.collector.query_all(reader == TodoReader::Prometheus).await;
+        self.wait_for_election_end().await;
+        let members_findings = self.collector.query_all_members(reader == TodoReader::Prometheus).await;
         let is_complete = members_findings.iter().all(|one| one.has_answered() && !one.has_hung_disk);
         let outcome = self.copy_proof_for(reader, &members_findings, is_complete).await;
         let has_proof_ended = outcome.is_some();
@@ -100,15 +100,15 @@ impl Todo {
             TodoReader::Prometheus => Lang::En,
         };
         let mut facts = self.protection.facts(period, proof.as_deref())?;
-        let mut findings = self.collector.join(&members_findings)?;
+        let mut findings = self.collector.merge_findings(&members_findings)?;
         let mut duties = Vec::from_iter(
             (is_complete && has_proof_ended)
-                .then(|| duties::proof_finding(&facts, findings.iter().map(|one| &*one.case)))
+                .then(|| duties::copy_proof_finding(&facts, findings.iter().map(|one| &*one.case)))
                 .flatten(),
         );
-        self.add_duties(lang, &facts, &mut duties)?;
-        findings.extend(duties.iter().map(Finding::wire));
-        let items = convert::items(lang, &findings, &self.requests)?;
+        self.add_row_based_tasks(lang, &facts, &mut duties)?;
+        findings.extend(duties.iter().map(Finding::to_wire));
+        let items = convert::todo_entries(lang, &findings, &self.requests)?;
         facts.certificates.ending = items.iter().filter(|item| item.is_about_a_certificate()).count();
         Ok(TodoReport { items, claims: self.claims(&members_findings)?, facts, members_findings, proof })
     }
@@ -124,37 +124,42 @@ impl Todo {
             .iter()
             .filter(|one| matches!(one.answer, FindingsAnswer::Silent))
             .map(|one| NodeId(one.node));
-        let proving = self.protection.prove(silent.collect(), reader == TodoReader::Prometheus);
+        let proving = self.protection.refresh_copy_proof(silent.collect(), reader == TodoReader::Prometheus);
         match reader {
             TodoReader::Prometheus if is_complete => timeout(SCRAPED_PROOF_TIME_MAX, proving).await.unwrap_or_default(),
             _ if is_complete => proving.await,
             TodoReader::Owner => timeout(PARTIAL_PROOF_TIME_MAX, proving).await.ok()?,
             _ => return None,
         }
-        self.protection.last_proof()
+        self.protection.last_copy_proof()
     }
 
-    fn add_duties(&self, lang: Lang, facts: &ProtectionFacts, found: &mut Vec<Finding>) -> Result<(), Error> {
+    fn add_row_based_tasks(
+        &self,
+        lang: Lang,
+        facts: &ProtectionFacts,
+        findings: &mut Vec<Finding>,
+    ) -> Result<(), Error> {
         let now = self.requests.consensus().cluster_time();
-        duties::add_routine_tasks(found, self.requests.view(), now, facts)?;
-        duties::add_deadlines(found, &self.deadlines, lang, now)?;
-        duties::add_gateway(found, &self.collector.about().gateway, lang)?;
-        access::add_access_tasks(found, &self.requests)?;
-        changes::add_move_tasks(found, &self.requests)
+        duties::add_routine_tasks(findings, self.requests.view(), now, facts)?;
+        duties::add_deadline_tasks(findings, &self.deadlines, lang, now)?;
+        duties::add_gateway_tasks(findings, &self.collector.components().gateway, lang)?;
+        access::add_access_tasks(findings, &self.requests)?;
+        changes::add_move_tasks(findings, &self.requests)
     }
 
     fn claims(&self, members_findings: &[MemberFindings]) -> Result<Vec<Wire>, Error> {
-        let mut all = Vec::from_iter(self.collector.findings.recent()?.claims.iter().map(JudgedClaim::wire));
-        for (node, found) in members_findings.iter().filter_map(|one| Some((one.node, one.found()?))) {
-            Wire::merge_own_claims(&mut all, node, &found.claims);
+        let mut all = Vec::from_iter(self.collector.findings.recent_report()?.claims.iter().map(JudgedClaim::to_wire));
+        for (node, findings) in members_findings.iter().filter_map(|one| Some((one.node, one.response()?))) {
+            Wire::merge_own_claims(&mut all, node, &findings.claims);
         }
         Ok(all)
     }
 
     /// Waits for a running election to end, so that an ordinary election raises no alarm.
-    async fn await_election(&self) {
+    async fn wait_for_election_end(&self) {
         let is_electing = || {
-            let condition = self.outages.condition();
+            let condition = self.outages.availability();
             !condition.is_confirmed && condition.lasting < ELECTION_TIME_MAX
         };
         let election = async {
@@ -168,30 +173,30 @@ impl Todo {
 
 impl TodoReport {
     /// Whether the clinic or one of its units cannot work as usual.
-    pub(crate) fn has_stopped(&self) -> bool {
+    pub(crate) fn has_work_stopped(&self) -> bool {
         self.items.iter().any(|item| matches!(item.wire.urgency(), Urgency::Stopped | Urgency::Unconfirmed))
     }
 
-    pub(crate) fn monthly_lines(self) -> Vec<ReportLine> {
+    pub(crate) fn monthly_report_lines(self) -> Vec<ReportLine> {
         let open = self.items.iter().filter(|item| item.is_open()).count();
         let told = self.items.iter().filter(|item| !item.names_a_person()).take(MAILED_ITEMS_MAX).map(|item| {
-            let (heading, what) = item.for_owner();
+            let (heading, what) = item.heading_and_details();
             format!("{heading}: {what:.200}. {}", item.wire.accepted_because)
         });
         std::iter::once(todo_line(open, told.collect()))
-            .chain(Claim::ALL.iter().filter_map(|claim| self.line_of(*claim)))
-            .chain(self.facts.lines())
+            .chain(Claim::ALL.iter().filter_map(|claim| self.claim_report_line(*claim)))
+            .chain(self.facts.report_lines())
             .collect()
     }
 
     /// Returns the report's line for a claim, which shows the subject in the worst state.
-    fn line_of(&self, claim: Claim) -> Option<ReportLine> {
+    fn claim_report_line(&self, claim: Claim) -> Option<ReportLine> {
         let rank = |one: &&Wire| {
             (["holds", "limit", "unknown", "fails"].iter().position(|state| *state == one.status()), one.age_ms)
         };
         let worst = self.claims.iter().filter(|one| one.kind == claim.name()).max_by_key(rank)?;
-        let why = Lang::PtBr.say(worst.why());
-        let said = claims::answer(Lang::PtBr, worst.status(), (worst.age_ms, worst.read_age_ms), 0, &why);
+        let why = Lang::PtBr.say(worst.cause_text());
+        let said = claims::answer_sentence(Lang::PtBr, worst.status(), (worst.age_ms, worst.read_age_ms), 0, &why);
         let detail = format!("{}{}{said}.", worst.subject, if worst.subject.is_empty() { "" } else { ": " });
         let (answer, detail, advice) = match worst.status() {
             "holds" => (said, String::new(), None),

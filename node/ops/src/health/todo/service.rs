@@ -1,9 +1,9 @@
 //! The admin service for the operator's to-do list.
 
-use crate::health::todo::{Todo, changes};
+use crate::health::todo::{TodoList, changes};
 use crate::operator::propose_for_operator;
 use plantao_messages::Lang;
-use plantao_node_clinic::grpc::convert::status;
+use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_node_clinic::pipeline::board::PostedFact;
 use plantao_node_rules::Command;
 use plantao_node_rules::ops::todo::{SettleTodo, TodoDecision, todo_decision};
@@ -11,13 +11,19 @@ use plantao_proto::admin::v1::{self, settle_todo_request as asked};
 use plantao_proto::rpc;
 use tonic::{Request, Response, Status};
 
-impl rpc::admin::TodoService for Todo {
+impl rpc::admin::TodoService for TodoList {
     async fn list_todo(&self, request: Request<v1::ListTodoRequest>) -> Result<Response<v1::ListTodoResponse>, Status> {
         let lang = if request.get_ref().portuguese { Lang::PtBr } else { Lang::En };
-        let inventory = changes::inventory(&self.requests).map_err(|error| status(&error))?;
+        let inventory = changes::runbook_inventory(&self.requests).map_err(|error| error_to_status(&error))?;
         Ok(Response::new(v1::ListTodoResponse {
             inventory,
-            items: self.items(lang).await.map_err(|error| status(&error))?.into_iter().map(|item| item.wire).collect(),
+            items: self
+                .items(lang)
+                .await
+                .map_err(|error| error_to_status(&error))?
+                .into_iter()
+                .map(|item| item.wire)
+                .collect(),
         }))
     }
 
@@ -29,8 +35,8 @@ impl rpc::admin::TodoService for Todo {
             asked::Decision::AcceptBecause(reason) => TodoDecision::Accepted(reason),
             asked::Decision::Done(_) => TodoDecision::Done,
         });
-        let former =
-            todo_decision(self.requests.view(), &request.get_ref().id).map_err(|fault| status(&fault.into()))?;
+        let former = todo_decision(self.requests.view(), &request.get_ref().id)
+            .map_err(|fault| error_to_status(&fault.into()))?;
         propose_for_operator(&self.requests, &request, |asked| {
             Ok(Command::SettleTodo(SettleTodo { id: asked.id.clone(), decision }))
         })
@@ -38,11 +44,11 @@ impl rpc::admin::TodoService for Todo {
         // Wait until this node has applied the change, because the caller reads the list next.
         let _ = self.requests.catch_up_committed().await;
         if request.get_ref().id == plantao_messages::todo::RUNBOOKS {
-            let printed = changes::checksum(&self.requests).map_err(|error| status(&error))?;
+            let printed = changes::inventory_checksum(&self.requests).map_err(|error| error_to_status(&error))?;
             PostedFact::PrintedRunbooks
                 .post(printed, &self.requests, &self.deadlines.locks.identity())
                 .await
-                .map_err(|error| status(&error))?;
+                .map_err(|error| error_to_status(&error))?;
         }
         Ok(Response::new(v1::SettleTodoResponse { was_decided: former.is_some() }))
     }

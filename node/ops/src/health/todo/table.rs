@@ -11,7 +11,7 @@ use crate::upgrade::level;
 use crate::{gateway, lock};
 
 /// Returns every kind.
-pub fn table() -> impl Iterator<Item = &'static FindingKind> {
+pub fn all_finding_kinds() -> impl Iterator<Item = &'static FindingKind> {
     const FILES: &[&[&FindingKind]] = &[
         claims::causes::KINDS,
         cluster::KINDS,
@@ -35,7 +35,7 @@ pub fn table() -> impl Iterator<Item = &'static FindingKind> {
 
 /// Returns the kind of this name. A kind of another version counts as a fault without special rules.
 pub(super) fn kind_named(name: &str) -> &'static FindingKind {
-    table().find(|kind| kind.name == name).unwrap_or(&FindingKind::PLAIN)
+    all_finding_kinds().find(|kind| kind.name == name).unwrap_or(&FindingKind::PLAIN)
 }
 
 #[cfg(test)]
@@ -47,9 +47,9 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn each_kind_has_a_name_of_its_own_and_its_sentences_in_both_languages() {
-        assert_eq!(BTreeSet::from_iter(table().map(|kind| kind.name)).len(), table().count());
-        for kind in table() {
+    fn each_finding_kind_has_a_unique_name_and_texts_in_both_languages() {
+        assert_eq!(BTreeSet::from_iter(all_finding_kinds().map(|kind| kind.name)).len(), all_finding_kinds().count());
+        for kind in all_finding_kinds() {
             let sample = |name: &&str| Text::Literal(if *name == "key" { "closed" } else { "7" }.to_owned());
             let [what, remedy] = kind.sentences(&Vec::from_iter(kind.values.iter().map(sample)));
             let needs_remedy = matches!(kind.severity, Severity::Fault(_) | Severity::Task(_) | Severity::Missing(_));
@@ -61,31 +61,34 @@ mod tests {
     }
 
     #[test]
-    fn kinds_with_one_code_have_one_severity() {
-        for kind in table().filter(|kind| kind.code != 0 && kind.name != "HUB_LOST") {
-            let mut others = table().filter(|other| other.code == kind.code && other.name != "HUB_LOST");
+    fn finding_kinds_that_share_a_code_share_a_severity() {
+        for kind in all_finding_kinds().filter(|kind| kind.code != 0 && kind.name != "HUB_LOST") {
+            let mut others = all_finding_kinds().filter(|other| other.code == kind.code && other.name != "HUB_LOST");
             assert!(others.all(|other| other.severity == kind.severity), "{}", kind.name);
         }
     }
 
     #[test]
     fn incident_topic_depends_on_names_but_not_on_counts() {
-        let overdue = |copy, days| copies::COPY_LATE.with([&copy, &days]).topic();
+        let overdue = |copy, days| copies::COPY_LATE.finding_with([&copy, &days]).topic();
         assert_eq!(overdue("usb1", 9), overdue("usb1", 10));
         assert_ne!(overdue("usb1", 9), overdue("usb2", 9));
     }
 
     #[test]
-    fn the_expiry_of_the_gateways_certificate_continues_the_incident_of_its_warning() {
+    fn expired_and_expiring_gateway_certificate_share_an_incident_topic() {
         use gateway::readiness::{DOOR_CERTIFICATE_ENDS, DOOR_CERTIFICATE_EXPIRED};
-        assert_eq!(DOOR_CERTIFICATE_EXPIRED.with([]).topic(), DOOR_CERTIFICATE_ENDS.with([&3]).topic());
+        assert_eq!(DOOR_CERTIFICATE_EXPIRED.finding_with([]).topic(), DOOR_CERTIFICATE_ENDS.finding_with([&3]).topic());
     }
 
     #[test]
     fn a_risk_that_was_accepted_under_version_0_3_0_keeps_its_id() {
         for (finding, released) in [
-            (status::QUOTA_NEARLY_USED.with([&"raio-x"]), "the backups of raio-x have used nine tenths of their quota"),
-            (lock::checks::OPERATORS_LOCKED_IN.with([]), "every operator's access is on a locked computer"),
+            (
+                status::QUOTA_NEARLY_USED.finding_with([&"raio-x"]),
+                "the backups of raio-x have used nine tenths of their quota",
+            ),
+            (lock::checks::OPERATORS_LOCKED_IN.finding_with([]), "every operator's access is on a locked computer"),
         ] {
             let checksum = crc32fast::hash(released.replace(' ', "").as_bytes()) >> 16;
             assert_eq!(finding.id(), format!("{}-{checksum:04x}", finding.kind.code));

@@ -9,7 +9,7 @@
 //!
 //! A member never calls its own loopback address for a remote caller.
 
-use plantao_net::transport::{ChannelOptions, ClientTls, Network, Target, channel};
+use plantao_net::transport::{ChannelOptions, ClientTls, ConnectTarget, Network, channel};
 use plantao_node_base::config::address;
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_proto::peer::v1::{CallBackRequest, CallBackResponse};
@@ -47,7 +47,7 @@ pub async fn request_call_back(
     listen: SocketAddr,
     peer_address: &str,
     tls: &ClientTls,
-    target: &Target,
+    target: &ConnectTarget,
     token: &str,
     entropy: &dyn Entropy,
 ) -> CallbackResult {

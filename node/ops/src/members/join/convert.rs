@@ -2,7 +2,7 @@
 
 use crate::members::peer_address;
 use plantao_node_base::config::{NodeSettings, address};
-use plantao_node_clinic::grpc::convert::{key_id, refusal, status};
+use plantao_node_clinic::grpc::convert::{error_to_status, key_id, rejection_text};
 use plantao_node_clinic::pipeline::{Requests, WriteResult};
 use plantao_node_raft::consensus::RaftStatus as Seen;
 use plantao_node_rules::cluster::{NODES_MAX, NodeDescription, NodeRow};
@@ -22,7 +22,7 @@ pub(crate) fn token_digest(token: &str) -> Tag {
 }
 
 /// Builds the request in which a new node describes itself and spends its token.
-pub fn request(node: &NodeSettings, level_max: u32, token: &str) -> v1::JoinRequest {
+pub fn join_request(node: &NodeSettings, level_max: u32, token: &str) -> v1::JoinRequest {
     v1::JoinRequest {
         token: token.to_owned(),
         name: node.name.clone(),
@@ -36,12 +36,12 @@ pub fn request(node: &NodeSettings, level_max: u32, token: &str) -> v1::JoinRequ
 
 /// Refuses a new node whose program cannot read the cluster's format level, before it uses up a node id.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-pub(crate) fn check_level(request: &v1::JoinRequest, level: u32) -> Result<(), Status> {
+pub(crate) fn check_format_level(request: &v1::JoinRequest, level: u32) -> Result<(), Status> {
     if request.format_max >= level {
         return Ok(());
     }
     let refused = Rejection::ProgramTooOld { needs: level };
-    let text = format!("{}; the nodes run plantaod {PROGRAM_VERSION}", refusal(&refused));
+    let text = format!("{}; the nodes run plantaod {PROGRAM_VERSION}", rejection_text(&refused));
     Err(coded_status(Code::FailedPrecondition, text, refused.code(), true))
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn check_node_id_available(nodes: &[(NodeId, NodeRow)]) -> Result<(),
     )))
 }
 
-fn slug(field: &str, text: &str) -> Result<String, Status> {
+fn parse_slug(field: &str, text: &str) -> Result<String, Status> {
     let fits = (1..=32).contains(&text.len())
         && text.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-');
     if fits {
@@ -70,7 +70,7 @@ fn slug(field: &str, text: &str) -> Result<String, Status> {
 /// Checks that `text` looks like an address at which other nodes can call a node.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
 pub(super) fn check_address(text: &str) -> Result<(), Status> {
-    address::check(text)
+    address::check_peer_address(text)
         .map_err(|fault| localized_status(Code::InvalidArgument, format_args!("node.peer_address: {fault}")))
 }
 
@@ -78,21 +78,21 @@ pub(super) fn check_address(text: &str) -> Result<(), Status> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub(super) fn is_unspent(rows_now: &dyn View, token: &str) -> Result<bool, ViewFault> {
-    Ok(rows::join_token(rows_now, &token_digest(token))?.is_some())
+pub(super) fn is_token_unspent(view: &dyn View, token: &str) -> Result<bool, ViewFault> {
+    Ok(rows::join_token(view, &token_digest(token))?.is_some())
 }
 
 /// Returns the node that this token replaces, if the token was issued for a replacement.
 ///
 /// # Errors
 /// The rows cannot be read.
-pub(super) fn replaced_node(rows_now: &dyn View, request: &v1::JoinRequest) -> Result<Option<u64>, ViewFault> {
-    let row = rows::join_token(rows_now, &token_digest(&request.token))?;
+pub(super) fn replaced_node(view: &dyn View, request: &v1::JoinRequest) -> Result<Option<u64>, ViewFault> {
+    let row = rows::join_token(view, &token_digest(&request.token))?;
     Ok(row.and_then(|row| row.replaces).map(|replaces| replaces.node.0))
 }
 
 /// Builds the error for a name that a running node already has.
-pub(super) fn name_in_use(name: &str, node: u64) -> Status {
+pub(super) fn name_in_use_error(name: &str, node: u64) -> Status {
     let help = code::fix(code::NAME_IN_USE);
     let text = format!(
         "node {node} already has the name {name} (PLT-{}), and the token is still valid: {help}",
@@ -103,17 +103,17 @@ pub(super) fn name_in_use(name: &str, node: u64) -> Status {
 
 /// Builds the command that spends a token. The token decides the node's role, whatever the node claims.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-pub(crate) fn redeem_command(request: &v1::JoinRequest) -> Result<Command, Status> {
+pub(crate) fn redeem_token_command(request: &v1::JoinRequest) -> Result<Command, Status> {
     let country = request.country.as_str();
     if country.len() != 2 || !country.bytes().all(|byte| byte.is_ascii_uppercase()) {
         return Err(Status::invalid_argument("country: two capital letters, as BR"));
     }
     check_address(&request.peer_address)?;
     let node = NodeDescription {
-        name: slug("name", &request.name)?,
-        site: slug("site", &request.site)?,
+        name: parse_slug("name", &request.name)?,
+        site: parse_slug("site", &request.site)?,
         country: country.to_string(),
-        medium: slug("medium", &request.medium)?,
+        medium: parse_slug("medium", &request.medium)?,
         peer_address: request.peer_address.clone(),
         keyed: true,
         voter: true,
@@ -127,10 +127,10 @@ pub(crate) fn redeem_command(request: &v1::JoinRequest) -> Result<Command, Statu
 
 /// Returns the node id that spending the token assigned.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-pub fn node_id(written: &WriteResult) -> Result<NodeId, Status> {
+pub fn assigned_node_id(written: &WriteResult) -> Result<NodeId, Status> {
     match &written.outcome {
         Outcome::Confirmed { node: Some(number), .. } => Ok(*number),
-        Outcome::Rejected(rejection) => Err(localized_status(Code::PermissionDenied, refusal(rejection))),
+        Outcome::Rejected(rejection) => Err(localized_status(Code::PermissionDenied, rejection_text(rejection))),
         _ => Err(Status::internal("the join has no number")),
     }
 }
@@ -174,7 +174,7 @@ pub(crate) fn join_response(
 }
 
 /// Returns the identity of the new node `name`, or `None` if the response names no cluster.
-pub fn identity(answer: v1::JoinResponse, name: &str) -> Option<NodeIdentity> {
+pub fn joined_identity(answer: v1::JoinResponse, name: &str) -> Option<NodeIdentity> {
     Some(NodeIdentity {
         cluster: ClusterId::from_bytes(answer.cluster_id.as_ref().try_into().ok()?),
         cluster_name: answer.cluster_name,
@@ -188,23 +188,28 @@ pub fn identity(answer: v1::JoinResponse, name: &str) -> Option<NodeIdentity> {
 
 /// Returns the root key of a rotation, if `node` may fetch it.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-pub(crate) fn rotated_root(requests: &Requests, node: u64, root_id: &[u8]) -> Result<bytes::Bytes, Status> {
-    let root = key_id("root_id", root_id).map_err(|error| status(&error))?;
-    if !crate::keys::may_fetch(&**requests.state(), NodeId(node), root).map_err(|fault| status(&fault.into()))? {
+pub(crate) fn rotated_root_key(requests: &Requests, node: u64, root_id: &[u8]) -> Result<bytes::Bytes, Status> {
+    let root = key_id("root_id", root_id).map_err(|error| error_to_status(&error))?;
+    if !crate::keys::may_fetch_root_key(&**requests.state(), NodeId(node), root)
+        .map_err(|fault| error_to_status(&fault.into()))?
+    {
         return Err(Status::permission_denied(
             "this unit does not need that root key, or has reported that it holds it",
         ));
     }
-    let key = requests.keyring().root_bytes(root).map_err(|_| Status::unavailable("this node lacks that root key"))?;
+    let key = requests
+        .keyring()
+        .export_root_key_by_id(root)
+        .map_err(|_| Status::unavailable("this node lacks that root key"))?;
     Ok(key.to_vec().into())
 }
 
 /// Builds the command that records the handover of the root key to `node`.
-pub(crate) fn note_root_handed(node: u64) -> Command {
+pub(crate) fn root_key_handover_command(node: u64) -> Command {
     Command::NoteRootHanded(NoteRootHanded { node: NodeId(node) })
 }
 
 /// Whether the write changed anything. Only the first record of a root key's handover does.
-pub fn changed(written: &WriteResult) -> bool {
+pub fn has_changed_state(written: &WriteResult) -> bool {
     matches!(written.outcome, Outcome::Confirmed { changed: true, .. })
 }

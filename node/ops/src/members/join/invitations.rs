@@ -31,19 +31,19 @@ use tonic::Status;
 const INVITATION_TTL: Duration = Duration::from_secs(10);
 /// Both the timeout of a call to a new server and the pause between calls. The server listens only while it needs a connection.
 const CALL_EVERY: Duration = Duration::from_secs(1);
-const OPEN_MAX: usize = 64;
+const INVITATIONS_MAX: usize = 64;
 const APPLICATION_BYTES_MAX: usize = 16 << 10;
 
 /// The open invitations of one node, by their key.
 #[derive(Clone)]
-pub struct Invitations {
+pub struct JoinInvitations {
     tls: Arc<TlsReloader>,
     /// The IP network over which this node calls new servers, and the peer port that then serves those connections.
     calls: Option<(Network, ConnectionSender)>,
-    open: Arc<Mutex<BTreeMap<Vec<u8>, Invitation>>>,
+    open_invitations: Arc<Mutex<BTreeMap<Vec<u8>, JoinInvitation>>>,
 }
 
-struct Invitation {
+struct JoinInvitation {
     expires_at: Instant,
     next_call: Instant,
     invite: InviteRequest,
@@ -52,16 +52,16 @@ struct Invitation {
     delivered: bool,
 }
 
-impl Invitation {
+impl JoinInvitation {
     fn applicant(&self) -> Option<Applicant> {
         applicant_of(self.application.as_ref()?)
     }
 }
 
-impl Invitations {
+impl JoinInvitations {
     #[must_use]
     pub fn new(tls: Arc<TlsReloader>) -> Self {
-        Self { tls, calls: None, open: Arc::default() }
+        Self { tls, calls: None, open_invitations: Arc::default() }
     }
 
     /// Enables calls to new servers that cannot call this node. `peer_port` serves those connections.
@@ -70,30 +70,32 @@ impl Invitations {
         Self { calls: Some((network, peer_port)), ..self }
     }
 
-    pub(super) fn host(&self) -> Identity {
+    pub(super) fn host_identity(&self) -> Identity {
         self.tls.identity()
     }
 
     pub(super) fn open_or_poll(&self, invite: InviteRequest) -> Result<InviteResponse, Status> {
         let key = Fingerprint::from_bytes(&invite.key).ok_or_else(|| Status::invalid_argument("key: 32 bytes"))?;
         if !invite.call_address.is_empty() {
-            address::check(&invite.call_address)
+            address::check_peer_address(&invite.call_address)
                 .map_err(|fault| localized_status(tonic::Code::InvalidArgument, fault))?;
         }
         let now = Instant::now();
-        let mut all = self.open();
+        let mut all = self.open_invitations();
         let expires_at = now + INVITATION_TTL;
         let mut open = match all.remove(&*invite.key) {
-            Some(open) => Invitation { expires_at, invite, ..open },
-            None if all.len() >= OPEN_MAX => return Err(Status::resource_exhausted("too many invitations are open")),
+            Some(open) => JoinInvitation { expires_at, invite, ..open },
+            None if all.len() >= INVITATIONS_MAX => {
+                return Err(Status::resource_exhausted("too many invitations are open"));
+            }
             None => {
-                Invitation { expires_at, next_call: now, invite, application: None, joined: None, delivered: false }
+                JoinInvitation { expires_at, next_call: now, invite, application: None, joined: None, delivered: false }
             }
         };
-        self.tls.server().admissions().invite(key, expires_at);
+        self.tls.server().admissions().admit_invited_key(key, expires_at);
         if !open.invite.call_address.is_empty() && !open.delivered && open.next_call <= now {
             open.next_call = now + CALL_EVERY;
-            self.dial(open.invite.call_address.clone());
+            self.call_new_server(open.invite.call_address.clone());
         }
         let node_fingerprint = self.tls.client().credentials().leaf().fingerprint.as_bytes().to_vec().into();
         let node = open.application.as_ref().and_then(|application| application.node.as_ref());
@@ -103,21 +105,21 @@ impl Invitations {
         Ok(answer)
     }
 
-    fn dial(&self, address: String) {
+    fn call_new_server(&self, address: String) {
         let Some((network, peer_port)) = self.calls.clone() else { return };
         plantao_node_base::work::spawn(async move {
             if let Ok(Ok(stream)) = timeout(CALL_EVERY, network.connect(&address, None)).await {
-                peer_port.accept(stream).await;
+                peer_port.accept_connection(stream).await;
             }
         });
     }
 
     pub(super) fn is_open(&self, key: &[u8]) -> bool {
-        self.open().contains_key(key)
+        self.open_invitations().contains_key(key)
     }
 
-    pub(super) fn apply(&self, key: &[u8], application: ApplyRequest) -> Result<ApplyResponse, Status> {
-        let mut all = self.open();
+    pub(super) fn submit_application(&self, key: &[u8], application: ApplyRequest) -> Result<ApplyResponse, Status> {
+        let mut all = self.open_invitations();
         let open = all.get_mut(key).ok_or_else(closed_error)?;
         let mut answer =
             ApplyResponse { keyed: open.invite.keyed, site: open.invite.site.clone(), ..ApplyResponse::default() };
@@ -140,19 +142,19 @@ impl Invitations {
     }
 
     /// Returns the applicant's join request, if the applicant is the one that the operator saw.
-    pub(super) fn confirmed_request(&self, key: &[u8], seen: Option<Applicant>) -> Result<JoinRequest, Status> {
-        let all = self.open();
+    pub(super) fn confirmed_join_request(&self, key: &[u8], seen: Option<Applicant>) -> Result<JoinRequest, Status> {
+        let all = self.open_invitations();
         let open = all.get(key).filter(|open| open.applicant() == seen && open.joined.is_none());
         open.and_then(|open| open.application.clone()?.node).ok_or_else(closed_error)
     }
 
-    pub(super) fn note_joined(&self, key: &[u8], joined: JoinResponse) -> Result<(), Status> {
-        self.open().get_mut(key).ok_or_else(closed_error)?.joined = Some(joined);
+    pub(super) fn record_join_response(&self, key: &[u8], joined: JoinResponse) -> Result<(), Status> {
+        self.open_invitations().get_mut(key).ok_or_else(closed_error)?.joined = Some(joined);
         Ok(())
     }
 
-    fn open(&self) -> MutexGuard<'_, BTreeMap<Vec<u8>, Invitation>> {
-        let mut all = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+    fn open_invitations(&self) -> MutexGuard<'_, BTreeMap<Vec<u8>, JoinInvitation>> {
+        let mut all = self.open_invitations.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|_, open| open.expires_at > Instant::now());
         all
     }

@@ -15,6 +15,6 @@ mod service;
 pub(crate) mod token;
 mod unseal;
 
-pub use invitations::Invitations;
+pub use invitations::JoinInvitations;
 pub use service::JoinServer;
 pub use unseal::{RootKeyPeers, RootSlotOptions, fetch_root_key};

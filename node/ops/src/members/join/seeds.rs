@@ -16,12 +16,12 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// This limit is far above any cluster's needs; it fits fifty nodes with long names.
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
-fn path(data: &DataDir) -> PathBuf {
+fn seeds_path(data: &DataDir) -> PathBuf {
     data.root().join("seeds")
 }
 
 /// Writes the seeds to their file, one node id and address per line.
-pub fn write(data: &DataDir, seeds: &[Seed]) -> Result<(), FsError> {
+pub fn write_seeds(data: &DataDir, seeds: &[Seed]) -> Result<(), FsError> {
     let mut text = String::new();
     for Seed { node_id, peer_address } in seeds {
         let line = format!("{node_id} {peer_address}\n");
@@ -29,7 +29,7 @@ pub fn write(data: &DataDir, seeds: &[Seed]) -> Result<(), FsError> {
             let _ = text.write_str(&line);
         }
     }
-    write_durably(&path(data), text.as_bytes())
+    write_durably(&seeds_path(data), text.as_bytes())
 }
 
 /// Keeps the file current. Never returns.
@@ -45,7 +45,7 @@ pub async fn save_continuously(data: DataDir, consensus: Consensus) {
         if !own.is_empty() && seeds != saved {
             let (data, new) = (data.clone(), seeds.clone());
             // Other tasks report a failing disk.
-            if let Ok(Ok(())) = blocking(move || write(&data, &new)).await {
+            if let Ok(Ok(())) = blocking(move || write_seeds(&data, &new)).await {
                 saved = seeds;
             }
         }
@@ -54,8 +54,8 @@ pub async fn save_continuously(data: DataDir, consensus: Consensus) {
 }
 
 /// Reads the addresses by node id. Without the file there are none, and this node waits for a member to call it.
-pub fn read(data: &DataDir) -> BTreeMap<u64, String> {
-    let text = read_bounded(&path(data), FILE_BYTES_MAX).unwrap_or_default();
+pub fn read_seeds(data: &DataDir) -> BTreeMap<u64, String> {
+    let text = read_bounded(&seeds_path(data), FILE_BYTES_MAX).unwrap_or_default();
     let text = String::from_utf8_lossy(&text);
     let seed = |line: &str| line.split_once(' ').and_then(|(node, at)| Some((node.parse().ok()?, at.to_owned())));
     text.lines().filter_map(seed).collect()
@@ -70,11 +70,14 @@ mod tests {
     fn seed_addresses_are_read_back() {
         let directory = tempfile::tempdir().unwrap();
         let data = DataDir::new(directory.path());
-        assert!(read(&data).is_empty());
+        assert!(read_seeds(&data).is_empty());
         let seed = |node_id, at: &str| Seed { node_id, peer_address: at.to_owned() };
-        write(&data, &[seed(1, "centro:7402"), seed(3, "[fd00::3]:7402")]).unwrap();
-        assert_eq!(read(&data), BTreeMap::from([(1, "centro:7402".to_owned()), (3, "[fd00::3]:7402".to_owned())]));
-        write(&data, &vec![seed(9, &"x".repeat(300)); 1000]).unwrap();
-        assert_eq!(read(&data).len(), 1);
+        write_seeds(&data, &[seed(1, "centro:7402"), seed(3, "[fd00::3]:7402")]).unwrap();
+        assert_eq!(
+            read_seeds(&data),
+            BTreeMap::from([(1, "centro:7402".to_owned()), (3, "[fd00::3]:7402".to_owned())])
+        );
+        write_seeds(&data, &vec![seed(9, &"x".repeat(300)); 1000]).unwrap();
+        assert_eq!(read_seeds(&data).len(), 1);
     }
 }

@@ -1,9 +1,9 @@
 //! The join service on the peer port, and the operator's side of invitations.
 
-use super::Invitations;
+use super::JoinInvitations;
 use super::{call_back, convert};
 use plantao_net::identity::{Identity, Slug};
-use plantao_node_clinic::grpc::convert::status;
+use plantao_node_clinic::grpc::convert::error_to_status;
 use plantao_node_clinic::pipeline::{Consistency, Requests, propose_as_node};
 use plantao_node_raft::consensus::Forwarder;
 use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
@@ -29,20 +29,20 @@ pub struct JoinServer {
     identity: Identity,
     /// Allows one call-back to a new node at a time.
     call_back_permit: Arc<Semaphore>,
-    invitations: Invitations,
+    invitations: JoinInvitations,
 }
 
 impl JoinServer {
     /// Refuses a name that a responding member has, because operators select nodes by name, as in `switchover --to`. The name of
     /// a node that is gone or being replaced may be reused.
-    async fn check_name(&self, message: &v1::JoinRequest) -> Result<(), Status> {
+    async fn check_name_available(&self, message: &v1::JoinRequest) -> Result<(), Status> {
         let rows = &**self.requests.state();
-        let replaced = convert::replaced_node(rows, message).map_err(|fault| status(&fault.into()))?;
+        let replaced = convert::replaced_node(rows, message).map_err(|fault| error_to_status(&fault.into()))?;
         let seen = self.requests.consensus().status();
         let namesakes = seen.members.iter().filter(|member| member.member.name == message.name);
         for member in namesakes.filter(|member| Some(member.id) != replaced) {
             if self.forwarder.is_responding(member.id).await {
-                return Err(convert::name_in_use(&message.name, member.id));
+                return Err(convert::name_in_use_error(&message.name, member.id));
             }
         }
         Ok(())
@@ -53,38 +53,39 @@ impl JoinServer {
         requests: Requests,
         forwarder: Forwarder,
         node: Arc<NodeIdentity>,
-        invitations: Invitations,
+        invitations: JoinInvitations,
     ) -> Self {
         Self {
             authorizer,
             requests,
             forwarder,
             node,
-            identity: invitations.host(),
+            identity: invitations.host_identity(),
             invitations,
             call_back_permit: Arc::new(Semaphore::new(1)),
         }
     }
 
     /// Spends the token, and assigns the node its id.
-    async fn redeem(&self, message: v1::JoinRequest) -> Result<v1::JoinResponse, Status> {
-        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| status(&e))?;
-        let level = self.requests.level().map_err(|e| status(&e))?;
-        convert::check_level(&message, level)?;
-        convert::check_node_id_available(&self.requests.nodes().map_err(|e| status(&e))?)?;
-        let command = convert::redeem_command(&message)?;
-        self.check_name(&message).await?;
-        let written = propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| status(&e))?;
-        let number = convert::node_id(&written)?.0;
+    async fn redeem_token(&self, message: v1::JoinRequest) -> Result<v1::JoinResponse, Status> {
+        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| error_to_status(&e))?;
+        let level = self.requests.format_level().map_err(|e| error_to_status(&e))?;
+        convert::check_format_level(&message, level)?;
+        convert::check_node_id_available(&self.requests.all_nodes().map_err(|e| error_to_status(&e))?)?;
+        let command = convert::redeem_token_command(&message)?;
+        self.check_name_available(&message).await?;
+        let written =
+            propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| error_to_status(&e))?;
+        let number = convert::assigned_node_id(&written)?.0;
         tracing::info!(node = number, "a node joins");
         self.join_response(number).await
     }
 
     /// Describes the cluster to the node that has got this id.
     async fn join_response(&self, number: u64) -> Result<v1::JoinResponse, Status> {
-        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| status(&e))?;
-        let nodes = self.requests.nodes().map_err(|e| status(&e))?;
-        let slot = convert::recovery_slot(&**self.requests.state()).map_err(|fault| status(&fault.into()))?;
+        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| error_to_status(&e))?;
+        let nodes = self.requests.all_nodes().map_err(|e| error_to_status(&e))?;
+        let slot = convert::recovery_slot(&**self.requests.state()).map_err(|fault| error_to_status(&fault.into()))?;
         convert::join_response(&self.node, number, &nodes, &self.requests.consensus().status(), slot)
     }
 
@@ -116,9 +117,10 @@ impl rpc::peer::JoinService for JoinServer {
             return Err(Status::invalid_argument("word: 32 bytes"));
         }
         convert::check_address(&peer_address)?;
-        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| status(&e))?;
+        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| error_to_status(&e))?;
         if !is_invited
-            && !convert::is_unspent(&**self.requests.state(), &token).map_err(|fault| status(&fault.into()))?
+            && !convert::is_token_unspent(&**self.requests.state(), &token)
+                .map_err(|fault| error_to_status(&fault.into()))?
         {
             return Err(localized_status(tonic::Code::FailedPrecondition, Phrase("service-token-unknown")));
         }
@@ -139,20 +141,20 @@ impl rpc::peer::JoinService for JoinServer {
                 message.name, message.name
             )));
         }
-        self.redeem(message).await.map(Response::new)
+        self.redeem_token(message).await.map(Response::new)
     }
 
     async fn apply(&self, request: Request<v1::ApplyRequest>) -> Result<Response<v1::ApplyResponse>, Status> {
         let key = peer_identity(&request)?.leaf.key;
         if let Some(node) = &request.get_ref().node {
-            let level = self.requests.level().map_err(|e| status(&e))?;
-            convert::check_level(node, level)?;
-            convert::redeem_command(node)?;
+            let level = self.requests.format_level().map_err(|e| error_to_status(&e))?;
+            convert::check_format_level(node, level)?;
+            convert::redeem_token_command(node)?;
         }
-        let answer = self.invitations.apply(key.as_bytes(), request.into_inner())?;
+        let answer = self.invitations.submit_application(key.as_bytes(), request.into_inner())?;
         let needs_recovery_key = answer.keyed && self.lacks_root_key();
         let now_ms = self.requests.clock().now().millis();
-        let format_level = self.requests.level().unwrap_or_default();
+        let format_level = self.requests.format_level().unwrap_or_default();
         Ok(Response::new(v1::ApplyResponse {
             needs_paper: needs_recovery_key,
             now_ms,
@@ -167,12 +169,13 @@ impl rpc::peer::JoinService for JoinServer {
         request: Request<v1::FetchRootKeyRequest>,
     ) -> Result<Response<v1::FetchRootKeyResponse>, Status> {
         let refused = |why: &'static str| Err(Status::permission_denied(why));
-        let caller = self.authorizer.admit(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
+        let caller =
+            self.authorizer.authorize_call(CallerNode::from_request(&request)?, request.get_ref().header.as_ref())?;
         if self.requests.keyring().is_sealed() {
             return Err(Status::unavailable("this node has no root key itself: ask another unit's node"));
         }
-        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| status(&e))?;
-        let nodes = self.requests.nodes().map_err(|e| status(&e))?;
+        self.requests.wait_for_consistency(Consistency::Linearizable).await.map_err(|e| error_to_status(&e))?;
+        let nodes = self.requests.all_nodes().map_err(|e| error_to_status(&e))?;
         let Some((_, row)) = nodes.into_iter().find(|(id, _)| id.0 == caller) else {
             return refused("this node is not known to the cluster");
         };
@@ -183,7 +186,7 @@ impl rpc::peer::JoinService for JoinServer {
             return refused("an off-site node never gets the root key");
         }
         if !request.get_ref().root_id.is_empty() {
-            let key = convert::rotated_root(&self.requests, caller, &request.get_ref().root_id)?;
+            let key = convert::rotated_root_key(&self.requests, caller, &request.get_ref().root_id)?;
             tracing::info!(node = caller, "the root key of a rotation was handed over");
             return Ok(Response::new(v1::FetchRootKeyResponse { root_key: key }));
         }
@@ -194,12 +197,13 @@ impl rpc::peer::JoinService for JoinServer {
             );
         }
         // Log the handover before sending the key. An unrecorded handover would be worse than having to type in the recovery key.
-        let command = convert::note_root_handed(caller);
-        let written = propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| status(&e))?;
-        if !convert::changed(&written) {
+        let command = convert::root_key_handover_command(caller);
+        let written =
+            propose_as_node(&self.requests, &self.identity, command).await.map_err(|e| error_to_status(&e))?;
+        if !convert::has_changed_state(&written) {
             return refused("this node has already received the root key, which is sent only once");
         }
-        self.requests.follow_rotations().map_err(|fault| status(&fault.into()))?;
+        self.requests.reload_keys_if_rotated().map_err(|fault| error_to_status(&fault.into()))?;
         let key = self
             .requests
             .keyring()
@@ -212,7 +216,7 @@ impl rpc::peer::JoinService for JoinServer {
 
 impl rpc::admin::InvitationService for JoinServer {
     async fn invite(&self, request: Request<admin::InviteRequest>) -> Result<Response<admin::InviteResponse>, Status> {
-        self.requests.operator(&peer_identity(&request)?.identity).map_err(|e| status(&e))?;
+        self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|e| error_to_status(&e))?;
         self.invitations.open_or_poll(request.into_inner()).map(Response::new)
     }
 
@@ -220,19 +224,20 @@ impl rpc::admin::InvitationService for JoinServer {
         &self,
         request: Request<admin::AcceptApplicantRequest>,
     ) -> Result<Response<admin::AcceptApplicantResponse>, Status> {
-        self.requests.operator(&peer_identity(&request)?.identity).map_err(|e| status(&e))?;
+        self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|e| error_to_status(&e))?;
         let admin::AcceptApplicantRequest { key, applicant, token, node, node_id } = request.into_inner();
         let joined = if node_id != 0 {
             self.join_response(node_id).await?
         } else if node.is_empty() {
-            let joined =
-                self.redeem(v1::JoinRequest { token, ..self.invitations.confirmed_request(&key, applicant)? }).await?;
-            self.invitations.note_joined(&key, joined.clone())?;
+            let joined = self
+                .redeem_token(v1::JoinRequest { token, ..self.invitations.confirmed_join_request(&key, applicant)? })
+                .await?;
+            self.invitations.record_join_response(&key, joined.clone())?;
             joined
         } else {
             let node =
                 v1::JoinRequest::decode(node).map_err(|_| Status::invalid_argument("node: not as it was sent"))?;
-            self.redeem(v1::JoinRequest { token, ..node }).await?
+            self.redeem_token(v1::JoinRequest { token, ..node }).await?
         };
         let node_id = joined.node_id;
         let needs_recovery_key = joined.keyed && self.lacks_root_key();

@@ -22,7 +22,7 @@ pub(crate) struct NewJoinToken {
 
 /// Generates the join token that an operator requests.
 #[allow(clippy::result_large_err, reason = "tonic's handlers return statuses by value")]
-pub(crate) fn join_token(
+pub(crate) fn generate_join_token(
     request: &admin::CreateJoinTokenRequest,
     now: ClusterTime,
     entropy: &dyn Entropy,

@@ -6,7 +6,7 @@ use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::consensus::LocalIdentity;
 use plantao_node_raft::transport::{Lane, PeerChannels};
 use plantao_node_store::crypto::slots::SlotOwner;
-use plantao_node_store::crypto::{Keyring, PassphraseCost, RootKey, Slot, SlotFile, SlotSecret};
+use plantao_node_store::crypto::{KeySlot, KeySlotFile, Keyring, PassphraseCost, RootKey, SlotSecret};
 use plantao_proto::peer::v1::FetchRootKeyRequest;
 use plantao_proto::rpc;
 use std::sync::Arc;
@@ -31,7 +31,7 @@ pub struct RootSlotOptions {
     /// Identifies the owner of the key slot.
     pub owner: SlotOwner,
     /// The file to which the slot is written.
-    pub slot: SlotFile,
+    pub slot: KeySlotFile,
     /// The secret that wraps the root key.
     pub secret: SlotSecret,
     /// The cost of stretching a passphrase.
@@ -41,7 +41,7 @@ pub struct RootSlotOptions {
 
 impl RootSlotOptions {
     fn store_root_key(&self, keyring: &Keyring, root: RootKey) -> anyhow::Result<()> {
-        self.slot.store(&Slot::wrap_root_key(&root, self.owner, &self.secret, self.cost, &*self.entropy)?)?;
+        self.slot.store(&KeySlot::wrap_root_key(&root, self.owner, &self.secret, self.cost, &*self.entropy)?)?;
         Ok(keyring.unseal(root)?)
     }
 }
@@ -54,11 +54,11 @@ pub async fn fetch_root_key(
     channels: PeerChannels,
     options: RootSlotOptions,
 ) {
-    RootKeyPeers { requests, local_identity, channels }.unseal(options).await;
+    RootKeyPeers { requests, local_identity, channels }.fetch_and_unseal(options).await;
 }
 
 impl RootKeyPeers {
-    async fn unseal(self, options: RootSlotOptions) {
+    async fn fetch_and_unseal(self, options: RootSlotOptions) {
         let consensus = self.requests.consensus();
         let mut has_logged = false;
         loop {
@@ -71,7 +71,7 @@ impl RootKeyPeers {
                 warn!("no other unit can hand over the root key: stop this node and run `plantaod unseal`");
                 has_logged = true;
             }
-            match self.fetch(&[]).await {
+            match self.fetch_from_units(&[]).await {
                 Ok(None) => {}
                 Ok(Some(root)) => {
                     return match options.store_root_key(self.requests.keyring(), root) {
@@ -87,16 +87,16 @@ impl RootKeyPeers {
     }
 
     /// Returns the fetcher for the task that follows key rotations, which retries even after a refusal.
-    pub fn for_rotations(self) -> FetchRootKey {
+    pub fn into_rotation_fetcher(self) -> FetchRootKey {
         Arc::new(move |id| {
             let peers = self.clone();
-            Box::pin(async move { peers.fetch(id.as_bytes()).await.ok().flatten() })
+            Box::pin(async move { peers.fetch_from_units(id.as_bytes()).await.ok().flatten() })
         })
     }
 
     /// Asks each unit once for the root key `root_id`, or for the current key if the id is empty. An error is a permanent
     /// refusal.
-    async fn fetch(&self, root_id: &[u8]) -> Result<Option<RootKey>, Status> {
+    async fn fetch_from_units(&self, root_id: &[u8]) -> Result<Option<RootKey>, Status> {
         let consensus = self.requests.consensus();
         let mut units = consensus.status().members;
         units.retain(|member| member.id != self.local_identity.node && member.member.keyed);

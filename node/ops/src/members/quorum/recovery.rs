@@ -19,7 +19,7 @@ use tokio::sync::mpsc;
 use tokio::time::sleep;
 
 /// How many times this node asks the other voters. A voter that answers once counts as alive.
-const ROUNDS: u32 = 3;
+const POLL_ROUNDS: u32 = 3;
 /// The pause between two rounds. Each round waits three seconds for slow voters.
 const PAUSE: Duration = Duration::from_secs(2);
 /// The limit on the reason, as in the offline command. The reason is one sentence, and its digest goes into the log.
@@ -29,7 +29,7 @@ pub const REASON_BYTES_MAX: usize = 400;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RecoveryOrder {
     /// The operator who asked. The new incarnation's audit trail begins with this actor.
-    pub by: ActorId,
+    pub operator: ActorId,
     /// The reason that the operator gave.
     pub reason: String,
 }
@@ -42,7 +42,7 @@ pub struct RecoveryRequest {
     /// The cluster's name, as the operator typed it.
     pub cluster: String,
     /// The caller, already verified to be an operator.
-    pub by: ActorId,
+    pub operator: ActorId,
     pub reason: String,
     /// A dry run: only report whether the recovery would be accepted.
     pub is_dry_run: bool,
@@ -140,7 +140,7 @@ impl QuorumRecoverer {
     ///
     /// # Errors
     /// See [`RecoveryRefusal`]. No recovery has started in that case.
-    pub async fn recover(&self, wanted: RecoveryRequest) -> Result<RecoveryPreview, RecoveryRefusal> {
+    pub async fn accept_recovery_request(&self, wanted: RecoveryRequest) -> Result<RecoveryPreview, RecoveryRefusal> {
         if wanted.node != self.local_identity.node || wanted.cluster != self.cluster {
             return Err(RecoveryRefusal::WrongTarget { node: self.local_identity.node, cluster: self.cluster.clone() });
         }
@@ -148,18 +148,18 @@ impl QuorumRecoverer {
             return Err(RequestError::Invalid { field: "reason", why: Phrase("service-must-say-why") }.into());
         }
         let mut applied_by_voter = BTreeMap::new();
-        for round in 0..if wanted.is_dry_run { 1 } else { ROUNDS } {
+        for round in 0..if wanted.is_dry_run { 1 } else { POLL_ROUNDS } {
             if round > 0 {
                 sleep(PAUSE).await;
             }
             self.poll_voters(&mut applied_by_voter).await?;
-            check(&self.requests.consensus().status(), &applied_by_voter)?;
+            check_majority_lost(&self.requests.consensus().status(), &applied_by_voter)?;
         }
         let status = self.requests.consensus().status();
-        let preview = self.preview(&status, &applied_by_voter)?;
+        let preview = self.preview_recovery(&status, &applied_by_voter)?;
         if !wanted.is_dry_run {
             self.orders
-                .try_send(RecoveryOrder { by: wanted.by, reason: wanted.reason })
+                .try_send(RecoveryOrder { operator: wanted.operator, reason: wanted.reason })
                 .map_err(|_| RecoveryRefusal::InProgress)?;
             tracing::warn!(
                 incarnation = preview.incarnation,
@@ -174,14 +174,15 @@ impl QuorumRecoverer {
         let consensus = self.requests.consensus();
         let voters = consensus.status().members.into_iter().filter(|member| member.voter);
         let addresses = voters.map(|member| (member.id, member.member.peer_address)).collect();
-        let told = fetch_versions(addresses, self.local_identity, consensus.levels().newest(), &self.channels).await;
+        let responses =
+            fetch_versions(addresses, self.local_identity, consensus.levels().newest(), &self.channels).await;
         // A suspended node does not vote, so its response does not count.
-        let votes = told.into_iter().filter(|(_, program)| !program.suspended);
+        let votes = responses.into_iter().filter(|(_, program)| !program.suspended);
         applied_by_voter.extend(votes.map(|(node, program)| (node, program.applied_index)));
         Ok(())
     }
 
-    fn preview(
+    fn preview_recovery(
         &self,
         status: &RaftStatus,
         applied_by_voter: &BTreeMap<u64, u64>,
@@ -201,14 +202,14 @@ impl QuorumRecoverer {
         Ok(RecoveryPreview {
             incarnation: incarnation.saturating_add(1),
             last_index: status.last_index,
-            last_write_ms: self.requests.consensus().progress().time.millis(),
+            last_write_ms: self.requests.consensus().applied_progress().time.millis(),
             voters: voters.collect(),
         })
     }
 }
 
 /// Fails if a majority may still exist, or if a responding voter has entries that this node lacks.
-fn check(status: &RaftStatus, applied_by_voter: &BTreeMap<u64, u64>) -> Result<(), RecoveryRefusal> {
+fn check_majority_lost(status: &RaftStatus, applied_by_voter: &BTreeMap<u64, u64>) -> Result<(), RecoveryRefusal> {
     let voters: Vec<_> = status.members.iter().filter(|member| member.voter).collect();
     let answering =
         voters.iter().filter(|voter| voter.id == status.node || applied_by_voter.contains_key(&voter.id)).count();
@@ -264,7 +265,7 @@ mod tests {
     fn recovery_is_refused_with_a_majority_or_when_another_voter_is_ahead() {
         let applied_by_voter = |nodes: &[(u64, u64)]| nodes.iter().copied().collect::<BTreeMap<u64, u64>>();
         let code = |status: &RaftStatus, nodes: &[(u64, u64)]| {
-            check(status, &applied_by_voter(nodes)).err().map(|error| error.code())
+            check_majority_lost(status, &applied_by_voter(nodes)).err().map(|error| error.code())
         };
         assert_eq!(code(&status(3, None), &[]), None);
         assert_eq!(code(&status(3, None), &[(4, 100)]), None, "a learner has no vote");

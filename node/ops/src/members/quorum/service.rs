@@ -3,7 +3,7 @@
 use crate::members::quorum::recovery::{
     QuorumRecoverer, RecoveryPreview, RecoveryRefusal, RecoveryRequest, VoterProgress,
 };
-use plantao_node_clinic::grpc::convert::status as status_of;
+use plantao_node_clinic::grpc::convert::error_to_status as status_of;
 use plantao_node_clinic::pipeline::Requests;
 use plantao_node_raft::transport::peer_identity;
 use plantao_proto::admin::v1;
@@ -31,12 +31,12 @@ fn to_status(refusal: &RecoveryRefusal) -> Status {
     }
 }
 
-fn wire_voter(of: VoterProgress) -> v1::recover_quorum_response::Voice {
+fn voter_to_wire(voter: VoterProgress) -> v1::recover_quorum_response::Voice {
     v1::recover_quorum_response::Voice {
-        node_id: of.node,
-        name: of.name,
-        answers: of.applied.is_some(),
-        applied_index: of.applied.unwrap_or_default(),
+        node_id: voter.node,
+        name: voter.name,
+        answers: voter.applied.is_some(),
+        applied_index: voter.applied.unwrap_or_default(),
     }
 }
 
@@ -45,17 +45,18 @@ impl rpc::admin::QuorumService for QuorumServices {
         &self,
         request: Request<v1::RecoverQuorumRequest>,
     ) -> Result<Response<v1::RecoverQuorumResponse>, Status> {
-        let actor = self.requests.operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
+        let actor =
+            self.requests.authorize_operator(&peer_identity(&request)?.identity).map_err(|error| status_of(&error))?;
         let v1::RecoverQuorumRequest { node_id, cluster_name, reason, dry_run } = request.into_inner();
         let wanted =
-            RecoveryRequest { node: node_id, cluster: cluster_name, by: actor.id, reason, is_dry_run: dry_run };
+            RecoveryRequest { node: node_id, cluster: cluster_name, operator: actor.id, reason, is_dry_run: dry_run };
         let RecoveryPreview { incarnation, last_index, last_write_ms, voters } =
-            self.recoverer.recover(wanted).await.map_err(|refusal| to_status(&refusal))?;
+            self.recoverer.accept_recovery_request(wanted).await.map_err(|refusal| to_status(&refusal))?;
         Ok(Response::new(v1::RecoverQuorumResponse {
             incarnation,
             last_log_index: last_index,
             last_write_ms,
-            voters: voters.into_iter().map(wire_voter).collect(),
+            voters: voters.into_iter().map(voter_to_wire).collect(),
         }))
     }
 }

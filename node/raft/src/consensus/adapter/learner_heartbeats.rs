@@ -17,13 +17,13 @@ impl LearnerHeartbeats {
     /// Replaces the set of learners. A promoted learner misses some heartbeats until the next call of this method. That may delay
     /// a read, but never confirms a read wrongly.
     pub(in crate::consensus) fn set_learners(&self, learners: impl Iterator<Item = u64>, now: Instant) {
-        let mut due = self.due();
+        let mut due = self.due_times();
         *due = learners.map(|learner| (learner, due.get(&learner).copied().unwrap_or(now))).collect();
     }
 
     /// Whether to send this heartbeat to `target`. `interval` is the time between regular heartbeats.
     pub(in crate::consensus) fn should_send(&self, target: u64, interval: Duration, now: Instant) -> bool {
-        match self.due().get_mut(&target) {
+        match self.due_times().get_mut(&target) {
             Some(due) if now < *due => false,
             Some(due) => {
                 // Less than the interval, so that no regular heartbeat of an idle leader is left out.
@@ -34,7 +34,7 @@ impl LearnerHeartbeats {
         }
     }
 
-    fn due(&self) -> MutexGuard<'_, BTreeMap<u64, Instant>> {
+    fn due_times(&self) -> MutexGuard<'_, BTreeMap<u64, Instant>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_voter_gets_every_heartbeat_and_a_learner_every_regular_one() {
+    fn learner_gets_only_regular_heartbeats_and_voter_gets_all() {
         let (heartbeats, start, interval) = (LearnerHeartbeats::default(), Instant::now(), Duration::from_millis(250));
         let sent = |target, second: u64, every_ms| {
             let times = (0..1_000).step_by(every_ms).map(|ms| start + Duration::from_millis(second * 1_000 + ms));

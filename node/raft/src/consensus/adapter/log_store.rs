@@ -76,7 +76,7 @@ pub enum DecodeEntryError {
     Membership(#[source] serde_json::Error),
 }
 
-pub(in crate::consensus) fn encode(payload: &EntryPayload) -> io::Result<Bytes> {
+pub(in crate::consensus) fn encode_payload(payload: &EntryPayload) -> io::Result<Bytes> {
     let proposal_bytes = if let EntryPayload::Normal(proposal) = payload { proposal.payload.len() } else { 0 };
     let mut bytes = BytesMut::with_capacity(2 + proposal_bytes);
     bytes.put_u8(VERSION);
@@ -98,15 +98,15 @@ pub(in crate::consensus) fn encode(payload: &EntryPayload) -> io::Result<Bytes> 
 ///
 /// # Errors
 /// The payload does not decode.
-pub fn proposal_of(payload: &Bytes) -> Result<Option<Bytes>, DecodeEntryError> {
-    Ok(match decode(payload)? {
+pub fn proposal_in_payload(payload: &Bytes) -> Result<Option<Bytes>, DecodeEntryError> {
+    Ok(match decode_payload(payload)? {
         EntryPayload::Normal(proposal) => Some(proposal.payload),
         EntryPayload::Blank | EntryPayload::Membership(_) => None,
     })
 }
 
 /// Decodes a payload, and never panics on any input. A proposal shares the input's bytes instead of copying them.
-pub(in crate::consensus) fn decode(bytes: &Bytes) -> Result<EntryPayload, DecodeEntryError> {
+pub(in crate::consensus) fn decode_payload(bytes: &Bytes) -> Result<EntryPayload, DecodeEntryError> {
     let &[version, kind, ref content @ ..] = bytes.as_ref() else {
         return Err(DecodeEntryError::Short);
     };
@@ -130,7 +130,7 @@ fn log_id(id: EntryId) -> LogId {
     LogId { leader_id: LeaderId { term: id.term, node_id: id.node }, index: id.index }
 }
 
-pub(in crate::consensus) fn ballot(vote: &Vote) -> StoredVote {
+pub(in crate::consensus) fn to_stored_vote(vote: &Vote) -> StoredVote {
     StoredVote { term: vote.leader_id.term, node: vote.leader_id.node_id, committed: vote.committed }
 }
 
@@ -146,7 +146,7 @@ fn io_error(error: WalError) -> io::Error {
 }
 
 fn decode_entry(entry: LogEntry) -> io::Result<Entry> {
-    let payload = decode(&entry.payload).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
+    let payload = decode_payload(&entry.payload).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
     Ok(Entry { log_id: log_id(entry.id), payload })
 }
 
@@ -165,18 +165,17 @@ fn to_range(range: &impl RangeBounds<u64>) -> Range<u64> {
 }
 
 impl LogStore {
-    async fn read(&self, range: Range<u64>, bytes_max: Option<usize>) -> io::Result<Vec<Entry>> {
+    async fn read_entries(&self, range: Range<u64>, bytes_max: Option<usize>) -> io::Result<Vec<Entry>> {
         let entries = self.log.read(range, bytes_max).await.map_err(io_error)?;
         entries.into_iter().map(decode_entry).collect()
     }
 
     /// Plants [`Bug::LastEntryDropped`]: acts like a log that mistakes its complete last entry for a torn write.
-    #[cfg(feature = "planted")]
-    async fn drop_last(&self) -> io::Result<()> {
+    async fn drop_last_entry(&self) -> io::Result<()> {
         let Some(last) = self.log.state().last else { return Ok(()) };
-        let before = self.log.read(last.index.saturating_sub(1)..last.index, None).await.map_err(io_error)?;
-        match before.last() {
-            Some(before) => self.log.truncate_after(Some(before.id)).await.map_err(io_error),
+        let previous = self.log.read(last.index.saturating_sub(1)..last.index, None).await.map_err(io_error)?;
+        match previous.last() {
+            Some(previous) => self.log.truncate_after(Some(previous.id)).await.map_err(io_error),
             None => Ok(()),
         }
     }
@@ -187,7 +186,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
     where
         R: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
-        self.read(to_range(&range), None).await
+        self.read_entries(to_range(&range), None).await
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
@@ -195,7 +194,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
-        self.read(start..end, Some(APPEND_BYTES_MAX)).await
+        self.read_entries(start..end, Some(APPEND_BYTES_MAX)).await
     }
 
     /// Reads the entries in pieces. openraft's default loads the whole backlog into memory before it applies the first entry.
@@ -205,7 +204,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
     {
         let store = self.clone();
         let pieces = stream::try_unfold((store, to_range(&range)), |(store, range)| async move {
-            let entries = store.read(range.clone(), Some(APPEND_BYTES_MAX)).await?;
+            let entries = store.read_entries(range.clone(), Some(APPEND_BYTES_MAX)).await?;
             let Some(last) = entries.last() else {
                 return Ok::<_, io::Error>(None);
             };
@@ -220,9 +219,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     type LogReader = Self;
 
     async fn get_log_state(&mut self) -> io::Result<LogState<TypeConfig>> {
-        #[cfg(feature = "planted")]
         if planted(Bug::LastEntryDropped) {
-            self.drop_last().await?;
+            self.drop_last_entry().await?;
         }
         let state = self.log.state();
         Ok(LogState { last_purged_log_id: state.purged.map(log_id), last_log_id: state.last.map(log_id) })
@@ -238,7 +236,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             return Ok(());
         }
         let _write = self.pacer.disk.begin_write();
-        self.log.save_vote(ballot(vote)).await.map_err(io_error)
+        self.log.save_vote(to_stored_vote(vote)).await.map_err(io_error)
     }
 
     /// Saves the commit index with the next sync of the log, so it never costs a sync of its own. The state syncs only at
@@ -262,22 +260,22 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     {
         let entries = entries
             .into_iter()
-            .map(|entry| Ok(LogEntry { id: entry_id(&entry.log_id), payload: encode(&entry.payload)? }))
+            .map(|entry| Ok(LogEntry { id: entry_id(&entry.log_id), payload: encode_payload(&entry.payload)? }))
             .collect::<io::Result<Vec<_>>>()?;
         let next_index = entries.last().map(|last| last.id.index + 1);
         if planted(Bug::AckBeforeFlush) {
-            let done = self.log.append(entries, |_| ()).await.map_err(io_error);
+            let result = self.log.append(entries, |_| ()).await.map_err(io_error);
             callback.io_completed(Ok(()));
-            return done;
+            return result;
         }
         let write = self.pacer.disk.begin_write();
-        let flushed = move |outcome: Result<(), WalError>| {
+        let on_flushed = move |outcome: Result<(), WalError>| {
             drop(write);
             callback.io_completed(outcome.map_err(io_error));
         };
-        self.log.append(entries, flushed).await.map_err(io_error)?;
+        self.log.append(entries, on_flushed).await.map_err(io_error)?;
         if let Some(next_index) = next_index {
-            self.pacer.note_appended(next_index);
+            self.pacer.record_log_growth(next_index);
         }
         Ok(())
     }
@@ -385,11 +383,11 @@ mod tests {
 
     /// Runs openraft's own test suite for log stores, about fifty cases.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn openrafts_own_suite_passes() {
+    async fn log_store_passes_openrafts_storage_suite() {
         Suite::test_all(TestStoreBuilder).await.unwrap();
     }
 
-    fn payloads() -> Vec<EntryPayload> {
+    fn sample_payloads() -> Vec<EntryPayload> {
         let members = BTreeMap::from([
             (1, Member { name: "centro".into(), peer_address: "127.0.0.1:1".into(), keyed: true }),
             (2, Member { name: "cofre".into(), peer_address: "127.0.0.1:2".into(), keyed: false }),
@@ -404,19 +402,19 @@ mod tests {
 
     #[test]
     fn payloads_survive_encoding_and_decoding() {
-        for payload in payloads() {
-            let bytes = encode(&payload).unwrap();
-            assert_eq!(decode(&bytes).unwrap(), payload);
+        for payload in sample_payloads() {
+            let bytes = encode_payload(&payload).unwrap();
+            assert_eq!(decode_payload(&bytes).unwrap(), payload);
         }
     }
 
     /// Authentication stops damaged payloads before they are decoded, but a payload of another version may reach the decoder.
     #[test]
     fn truncated_or_flipped_payloads_never_panic() {
-        for payload in payloads() {
-            let bytes = encode(&payload).unwrap();
+        for payload in sample_payloads() {
+            let bytes = encode_payload(&payload).unwrap();
             for length in 0..bytes.len() {
-                let decoded = decode(&bytes.slice(..length));
+                let decoded = decode_payload(&bytes.slice(..length));
                 let may_be_shorter = matches!(payload, EntryPayload::Normal(_)) && length >= 2;
                 assert_eq!(decoded.is_ok(), may_be_shorter, "{payload:?} cut to {length}");
             }
@@ -424,15 +422,15 @@ mod tests {
                 for bit in 0..8 {
                     let mut flipped = bytes.to_vec();
                     flipped[position] ^= 1 << bit;
-                    if let Ok(decoded) = decode(&flipped.into()) {
+                    if let Ok(decoded) = decode_payload(&flipped.into()) {
                         assert_ne!(decoded, payload);
                     }
                 }
             }
         }
-        assert!(matches!(decode(&Bytes::from_static(&[2, 0])), Err(DecodeEntryError::Version { version: 2 })));
-        assert!(matches!(decode(&Bytes::from_static(&[1, 9])), Err(DecodeEntryError::Kind { kind: 9 })));
-        assert!(matches!(decode(&Bytes::from_static(&[1, 0, 0])), Err(DecodeEntryError::NotBlank)));
+        assert!(matches!(decode_payload(&Bytes::from_static(&[2, 0])), Err(DecodeEntryError::Version { version: 2 })));
+        assert!(matches!(decode_payload(&Bytes::from_static(&[1, 9])), Err(DecodeEntryError::Kind { kind: 9 })));
+        assert!(matches!(decode_payload(&Bytes::from_static(&[1, 0, 0])), Err(DecodeEntryError::NotBlank)));
     }
 
     /// An append request must stay small however far the peer lags, and a stream must still return every entry.

@@ -84,7 +84,7 @@ pub async fn unapplied_membership(log: &RaftLog, applied: Option<EntryId>) -> Op
         && let Some(last) = entries.last()
     {
         next = last.id.index + 1;
-        newest = entries.iter().rev().find_map(|entry| membership_of(&entry.payload).ok()?).or(newest);
+        newest = entries.iter().rev().find_map(|entry| membership_in_payload(&entry.payload).ok()?).or(newest);
     }
     newest
 }
@@ -93,8 +93,8 @@ pub async fn unapplied_membership(log: &RaftLog, applied: Option<EntryId>) -> Op
 ///
 /// # Errors
 /// The payload does not decode.
-pub fn membership_of(payload: &Bytes) -> Result<Option<OfflineMembership>, DecodeEntryError> {
-    Ok(match log_store::decode(payload)? {
+pub fn membership_in_payload(payload: &Bytes) -> Result<Option<OfflineMembership>, DecodeEntryError> {
+    Ok(match log_store::decode_payload(payload)? {
         EntryPayload::Membership(membership) => Some(OfflineMembership::from_membership(&membership)),
         EntryPayload::Blank | EntryPayload::Normal(_) => None,
     })
@@ -105,14 +105,14 @@ pub fn membership_of(payload: &Bytes) -> Result<Option<OfflineMembership>, Decod
 /// # Errors
 /// Never for a member that was read from a membership.
 pub fn sole_voter_payload(node: u64, member: &Member) -> io::Result<Bytes> {
-    log_store::encode(&EntryPayload::Membership(sole_voter_membership(node, member)?))
+    log_store::encode_payload(&EntryPayload::Membership(sole_voter_membership(node, member)?))
 }
 
 /// Encodes, in the state's format, a membership whose only member is the node that wrote `entry`.
 ///
 /// # Errors
 /// As [`sole_voter_payload`].
-pub fn sole_voter_state(entry: EntryId, member: &Member) -> io::Result<Vec<u8>> {
+pub fn encode_sole_voter_membership(entry: EntryId, member: &Member) -> io::Result<Vec<u8>> {
     Ok(serde_json::to_vec(&StoredMembership::new(Some(log_id(entry)), sole_voter_membership(entry.node, member)?))?)
 }
 
@@ -125,7 +125,7 @@ fn sole_voter_membership(node: u64, member: &Member) -> io::Result<Membership> {
 /// # Errors
 /// Never: an envelope needs no encoding.
 pub fn proposal_payload(envelope: Bytes) -> io::Result<Bytes> {
-    log_store::encode(&EntryPayload::Normal(Proposal { payload: envelope }))
+    log_store::encode_payload(&EntryPayload::Normal(Proposal { payload: envelope }))
 }
 
 #[cfg(test)]
@@ -141,8 +141,9 @@ mod tests {
     fn quorum_needs_a_majority_of_each_configuration() {
         let nodes = (1..=4).map(|id| (id, member("centro"))).collect::<BTreeMap<_, _>>();
         let joint = vec![BTreeSet::from([1, 2, 3]), BTreeSet::from([1, 2, 4])];
-        let payload = log_store::encode(&EntryPayload::Membership(Membership::new(joint, nodes).unwrap())).unwrap();
-        let found = membership_of(&payload).unwrap().unwrap();
+        let payload =
+            log_store::encode_payload(&EntryPayload::Membership(Membership::new(joint, nodes).unwrap())).unwrap();
+        let found = membership_in_payload(&payload).unwrap().unwrap();
         assert_eq!(found.voters(), BTreeSet::from([1, 2, 3, 4]));
         for (kept, quorum) in
             [(&[1, 2][..], true), (&[1, 3], false), (&[1, 3, 4], true), (&[3, 4], false), (&[], false)]
@@ -153,13 +154,13 @@ mod tests {
     }
 
     #[test]
-    fn recovery_membership_has_one_voter_and_no_learner() {
-        let found = membership_of(&sole_voter_payload(3, &member("cofre")).unwrap()).unwrap().unwrap();
+    fn quorum_recovery_membership_has_one_voter_and_no_learner() {
+        let found = membership_in_payload(&sole_voter_payload(3, &member("cofre")).unwrap()).unwrap().unwrap();
         assert_eq!(found.members, [OfflineMember { id: 3, member: member("cofre"), voter: true }]);
         assert_eq!(found.configurations, [BTreeSet::from([3])]);
         assert!(found.is_quorum(&BTreeSet::from([3])));
-        assert_eq!(membership_of(&proposal_payload(Bytes::from_static(b"x")).unwrap()).unwrap(), None);
-        assert!(membership_of(&Bytes::from_static(&[1, 2, b'{'])).is_err());
+        assert_eq!(membership_in_payload(&proposal_payload(Bytes::from_static(b"x")).unwrap()).unwrap(), None);
+        assert!(membership_in_payload(&Bytes::from_static(&[1, 2, b'{'])).is_err());
         assert_eq!(membership_of_state(b"").unwrap(), None);
         assert!(membership_of_state(b"{").is_err());
     }

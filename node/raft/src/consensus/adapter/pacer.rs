@@ -45,7 +45,7 @@ pub struct ReplicationPacer {
     pub(in crate::consensus) round_trips: RoundTrips,
     /// The term in which this leader sends no appends, and the end of that silence.
     append_pause: Arc<Mutex<Option<(u64, Instant)>>>,
-    majority: Arc<OnceLock<MajorityCheck>>,
+    majority_check: Arc<OnceLock<MajorityCheck>>,
 }
 
 /// Asks openraft whether a majority has recently acknowledged this leader.
@@ -66,13 +66,14 @@ impl ReplicationPacer {
     pub(in crate::consensus) fn observe_raft(&self, raft: &Raft<StateMachineAdapter>, timers: Timers) {
         let metrics = raft.metrics();
         let age_max = timers.heartbeat() * 12 / 5;
-        let answers = move || metrics.borrow_watched().last_quorum_acked.is_some_and(|at| at.elapsed() <= age_max);
-        let _ = self.majority.set(MajorityCheck(Box::new(answers)));
+        let is_acknowledged =
+            move || metrics.borrow_watched().last_quorum_acked.is_some_and(|acked_at| acked_at.elapsed() <= age_max);
+        let _ = self.majority_check.set(MajorityCheck(Box::new(is_acknowledged)));
     }
 
     /// Whether this node leads, and a majority has answered one of its last two heartbeats.
-    pub(in crate::consensus) fn has_majority(&self) -> bool {
-        self.majority.get().is_some_and(|MajorityCheck(answers)| answers())
+    pub(in crate::consensus) fn has_recent_majority_ack(&self) -> bool {
+        self.majority_check.get().is_some_and(|MajorityCheck(is_acknowledged)| is_acknowledged())
     }
 
     pub(in crate::consensus) fn pause_appends(&self, term: u64, until: Instant) {
@@ -85,7 +86,7 @@ impl ReplicationPacer {
     }
 
     /// Records that the log has grown. `next_index` is the index after its last entry.
-    pub(in crate::consensus) fn note_appended(&self, next_index: u64) {
+    pub(in crate::consensus) fn record_log_growth(&self, next_index: u64) {
         self.state.send_modify(|state| state.next_index = next_index);
     }
 
@@ -103,18 +104,19 @@ impl ReplicationPacer {
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
     {
         let state = (requests, self.state.subscribe(), None::<PacerState>);
-        Box::pin(stream::unfold(state, |(mut requests, mut pace, sent)| async move {
-            if let Some(sent) = sent {
-                let due =
-                    |now: &PacerState| now.next_index > sent.next_index || now.commit_releases != sent.commit_releases;
+        Box::pin(stream::unfold(state, |(mut requests, mut state_changes, last_sent)| async move {
+            if let Some(last_sent) = last_sent {
+                let is_due = |now: &PacerState| {
+                    now.next_index > last_sent.next_index || now.commit_releases != last_sent.commit_releases
+                };
                 // The next request is also due after a timeout, or if the log was dropped.
-                let _ = timeout(COMMIT_DELAY_MAX, pace.wait_for(due)).await;
+                let _ = timeout(COMMIT_DELAY_MAX, state_changes.wait_for(is_due)).await;
             }
             let request = requests.next().await?;
-            let commit_releases = pace.borrow().commit_releases;
-            let sent =
+            let commit_releases = state_changes.borrow().commit_releases;
+            let last_sent =
                 request.entries.last().map(|last| PacerState { next_index: last.log_id.index + 1, commit_releases });
-            Some((request, (requests, pace, sent)))
+            Some((request, (requests, state_changes, last_sent)))
         }))
     }
 }
@@ -139,10 +141,10 @@ mod tests {
 
     #[tokio::test]
     async fn commit_index_waits_for_new_entries_a_reader_or_the_timeout() {
-        let pace = ReplicationPacer::default();
-        pace.note_appended(3);
+        let pacer = ReplicationPacer::default();
+        pacer.record_log_growth(3);
         let requests = [request(&[1, 2]), request(&[]), request(&[3]), request(&[]), request(&[4])];
-        let mut paced = pace.pace_requests(stream::iter(requests));
+        let mut paced = pacer.pace_requests(stream::iter(requests));
         assert_eq!(paced.next().await.unwrap().entries.len(), 2);
 
         // No further entries arrive, so the delay runs out.
@@ -152,14 +154,14 @@ mod tests {
 
         // The request that follows an empty request is not delayed.
         assert_eq!(paced.next().now_or_never().unwrap().unwrap().entries.len(), 1);
-        pace.note_appended(4);
+        pacer.record_log_growth(4);
         assert!(paced.next().now_or_never().is_none());
-        pace.release_commit_index();
+        pacer.release_commit_index();
         assert_eq!(paced.next().now_or_never().unwrap().unwrap().entries.len(), 0);
 
         assert_eq!(paced.next().now_or_never().unwrap().unwrap().entries.len(), 1);
         assert!(paced.next().now_or_never().is_none());
-        pace.note_appended(6);
+        pacer.record_log_growth(6);
         assert!(paced.next().now_or_never().unwrap().is_none());
     }
 }

@@ -78,7 +78,7 @@ const SNAPSHOT_STAGGER_QUARTERS: [u64; 3] = [2, 4, 3];
 ///
 /// # Panics
 /// Never: a test validates each combination.
-pub(crate) fn config(
+pub(crate) fn openraft_config(
     cluster_name: &str,
     timers: Timers,
     priority: ElectionPriority,
@@ -98,14 +98,14 @@ pub(crate) fn config(
 ///
 /// All nodes reach an index at the same moment. In a large state the distance therefore varies by `node`, so that the nodes do
 /// not all scan their rows at once while they acknowledge writes.
-pub fn snapshot_distance(snapshot_entries: u64, rows: u64, node: u64) -> u64 {
+pub fn entries_between_snapshots(snapshot_entries: u64, rows: u64, node: u64) -> u64 {
     let distance =
         (rows / ROWS_PER_ENTRY).clamp(snapshot_entries, snapshot_entries.saturating_mul(SNAPSHOT_DISTANCE_MAX));
     let quarters = SNAPSHOT_STAGGER_QUARTERS[(node % 3) as usize];
     snapshot_entries + (distance - snapshot_entries) / 4 * quarters
 }
 
-/// `snapshot_entries` is the minimum [`snapshot_distance`]. A quarter as many entries stay in the log after a snapshot.
+/// `snapshot_entries` is the minimum [`entries_between_snapshots`]. A quarter as many entries stay in the log after a snapshot.
 fn unvalidated_config(cluster_name: &str, timers: Timers, priority: ElectionPriority, snapshot_entries: u64) -> Config {
     let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
     let min = millis(timers.election_min());
@@ -178,12 +178,12 @@ mod tests {
     }
 
     #[test]
-    fn snapshot_distance_grows_with_rows_within_bounds() {
+    fn entries_between_snapshots_grow_with_rows_within_bounds() {
         let distances =
-            |node| [0, 8_000, 8_032, 24_000, 40_000, u64::MAX].map(|rows| snapshot_distance(1_000, rows, node));
+            |node| [0, 8_000, 8_032, 24_000, 40_000, u64::MAX].map(|rows| entries_between_snapshots(1_000, rows, node));
         assert_eq!(distances(1), [1_000, 1_000, 1_004, 3_000, 5_000, 5_000]);
         assert_eq!(distances(2), [1_000, 1_000, 1_003, 2_500, 4_000, 4_000], "another node has another turn");
         assert_eq!(distances(3), [1_000, 1_000, 1_002, 2_000, 3_000, 3_000]);
-        assert_eq!(snapshot_distance(u64::MAX, u64::MAX, 1), u64::MAX);
+        assert_eq!(entries_between_snapshots(u64::MAX, u64::MAX, 1), u64::MAX);
     }
 }

@@ -46,14 +46,14 @@ use plantao_node_store::storage::state::{
 /// Maximum number of entries in one group or batch. It is high enough to make the engine's cost per batch negligible.
 const GROUP_ENTRIES_MAX: usize = 512;
 /// A batch is written once its changes reach this size, however few entries it has.
-const GROUP_BYTES_MAX: usize = 4 * 1024 * 1024;
+const BATCH_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Capacity of the applier's queue. It is small because openraft and the snapshot builder each submit their jobs in sequence.
 const JOBS_MAX: usize = 4;
 /// A frozen view overflows if too many rows change during a snapshot. After this many overflows, applies wait for the snapshot.
 const FREEZES_MAX: usize = 3;
 /// First pause after a snapshot could not be written to disk. The pause doubles with each failure.
-const RETRY_AFTER: Duration = Duration::from_secs(5);
-const RETRY_AFTER_MAX: Duration = Duration::from_secs(3_600);
+const SNAPSHOT_RETRY_PAUSE: Duration = Duration::from_secs(5);
+const SNAPSHOT_RETRY_PAUSE_MAX: Duration = Duration::from_secs(3_600);
 
 /// How far this node has applied the log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
@@ -125,11 +125,17 @@ impl StateMachineAdapter {
         levels: Arc<FormatLevels>,
     ) -> io::Result<(Self, Applier)> {
         let (jobs, queue) = mpsc::channel(JOBS_MAX);
-        let (published, progress) = watch::channel(AppliedProgress::from_meta(&store.meta()));
-        let worker =
-            ApplierThread { machine, store: Arc::clone(&store), snapshots: Arc::clone(&snapshots), published, levels };
-        let worker =
-            QueueWorker::start("applier", queue, 1, move |jobs| jobs.drain(..).for_each(|job| worker.run(job)))?;
+        let (progress_sender, progress) = watch::channel(AppliedProgress::from_meta(&store.meta()));
+        let worker = ApplierThread {
+            machine,
+            store: Arc::clone(&store),
+            snapshots: Arc::clone(&snapshots),
+            progress_sender,
+            levels,
+        };
+        let worker = QueueWorker::start("applier", queue, 1, move |jobs| {
+            jobs.drain(..).for_each(|job| worker.run_one_job(job))
+        })?;
         let applier = Applier { progress, worker, snapshots: Arc::clone(&snapshots) };
         Ok((Self { jobs, store, snapshots }, applier))
     }
@@ -140,7 +146,7 @@ impl StateMachineAdapter {
         if verification.is_verified() {
             return Ok(());
         }
-        verification.wait().await.map_err(|untrusted| ApplyError::State(untrusted.into()))
+        verification.wait_until_verified().await.map_err(|untrusted| ApplyError::State(untrusted.into()))
     }
 }
 
@@ -157,7 +163,7 @@ struct ApplierThread {
     machine: &'static dyn StateMachine,
     store: Arc<dyn StateStore>,
     snapshots: Arc<SnapshotStore>,
-    published: watch::Sender<AppliedProgress>,
+    progress_sender: watch::Sender<AppliedProgress>,
     levels: Arc<FormatLevels>,
 }
 
@@ -169,12 +175,12 @@ struct AppliedBatch {
 
 impl ApplierThread {
     /// Runs a job. The job takes effect even if its requester no longer waits for the reply.
-    fn run(&self, job: ApplierJob) {
+    fn run_one_job(&self, job: ApplierJob) {
         match job {
             ApplierJob::Apply(group, reply) => drop(reply.send(self.apply(group))),
             ApplierJob::Freeze(reply) => drop(reply.send(self.store.freeze().map_err(ApplyError::State))),
-            ApplierJob::Build(reply) => drop(reply.send(self.build())),
-            ApplierJob::Install(snapshot, reply) => drop(reply.send(self.install(&snapshot))),
+            ApplierJob::Build(reply) => drop(reply.send(self.try_build_snapshot())),
+            ApplierJob::Install(snapshot, reply) => drop(reply.send(self.install_snapshot_rows(&snapshot))),
         }
     }
 
@@ -184,7 +190,7 @@ impl ApplierThread {
             let Some(AppliedBatch { batch, responses }) = self.build_batch(&mut entries)? else { break };
             self.store.apply(batch).map_err(ApplyError::State)?;
             // Publish first, so that a proposer that gets its answer also finds the rows and the progress.
-            self.publish();
+            self.publish_progress();
             for (responder, applied) in responses {
                 responder.send(applied);
             }
@@ -205,7 +211,7 @@ impl ApplierThread {
         let (mut applied, mut membership) = (None, None);
         let mut responses = Vec::new();
         let (mut count, mut bytes) = (0, 0);
-        while count < GROUP_ENTRIES_MAX && bytes < GROUP_BYTES_MAX {
+        while count < GROUP_ENTRIES_MAX && bytes < BATCH_BYTES_MAX {
             let Some((Entry { log_id, payload }, responder)) = entries.next() else { break };
             let index = log_id.index;
             if self.planted_skips_entry(index) {
@@ -238,7 +244,7 @@ impl ApplierThread {
                     outcome = effects.outcome;
                 }
             }
-            log_digest = digest::chain(&log_digest, position, &proposal, &outcome);
+            log_digest = digest::extend_chain(&log_digest, position, &proposal, &outcome);
             applied = Some(entry_id(&log_id));
             count += 1;
             if let Some(responder) = responder {
@@ -256,16 +262,16 @@ impl ApplierThread {
         planted(Bug::SnapshotSkipsOne) && snapshot_end().is_some_and(|last| last.index + 1 == index)
     }
 
-    fn publish(&self) {
-        self.published.send_replace(AppliedProgress::from_meta(&self.store.meta()));
+    fn publish_progress(&self) {
+        self.progress_sender.send_replace(AppliedProgress::from_meta(&self.store.meta()));
     }
 
-    fn build(&self) -> Result<Arc<VerifiedSnapshot>, ApplyError> {
+    fn try_build_snapshot(&self) -> Result<Arc<VerifiedSnapshot>, ApplyError> {
         let mut frozen = self.store.freeze().map_err(ApplyError::State)?;
         self.snapshots.build(&mut *frozen).map_err(ApplyError::Snapshot)
     }
 
-    fn install(&self, snapshot: &Arc<VerifiedSnapshot>) -> Result<(), ApplyError> {
+    fn install_snapshot_rows(&self, snapshot: &Arc<VerifiedSnapshot>) -> Result<(), ApplyError> {
         // Record the format level before the file and the rows. After a crash, that keeps out a program that cannot read them.
         let index = snapshot.meta().applied.map_or(0, |entry| entry.index);
         self.levels
@@ -275,21 +281,21 @@ impl ApplierThread {
             self.store_snapshot(snapshot).map_err(ApplyError::Snapshot)?;
         }
         if self.store.meta().applied < snapshot.meta().applied && !planted(Bug::InstallSkipped) {
-            let mut rows = snapshot.rows().map_err(ApplyError::Snapshot)?;
-            self.store.install(snapshot.meta(), &mut rows).map_err(ApplyError::State)?;
+            let mut rows = snapshot.row_source().map_err(ApplyError::Snapshot)?;
+            self.store.install_snapshot(snapshot.meta(), &mut rows).map_err(ApplyError::State)?;
         }
-        self.publish();
+        self.publish_progress();
         Ok(())
     }
 
     /// Stores a snapshot from elsewhere as a local file, encrypted with this node's key.
     fn store_snapshot(&self, snapshot: &Arc<VerifiedSnapshot>) -> Result<(), snapshot::Error> {
-        let mut receiver = self.snapshots.receive(*snapshot.id())?;
+        let mut receiver = self.snapshots.start_receiving(*snapshot.id())?;
         let mut parts = snapshot.reader(receiver.next_part())?;
         while let Some((number, part)) = parts.next_part()? {
             receiver.accept_part(number, &part)?;
         }
-        self.snapshots.adopt(receiver).map(drop)
+        self.snapshots.finish_and_make_current(receiver).map(drop)
     }
 }
 
@@ -305,7 +311,7 @@ fn size_in_bytes(changes: &Changes) -> usize {
 /// Reads the format level from a snapshot's rows. The rows are in key order, so the scan stops at the level's row.
 fn snapshot_format_level(snapshot: &Arc<VerifiedSnapshot>, schema: &RowSchema) -> Result<u32, ApplyError> {
     let level_key = (schema.level_key)();
-    let mut source = snapshot.rows().map_err(ApplyError::Snapshot)?;
+    let mut source = snapshot.row_source().map_err(ApplyError::Snapshot)?;
     let value = loop {
         let part = source.next_rows().map_err(ApplyError::State)?;
         if part.last().is_none_or(|(last, _)| *last >= level_key) {
@@ -324,7 +330,7 @@ pub(in crate::consensus) fn log_id(id: EntryId) -> LogId {
     LogId { leader_id: LeaderId { term: id.term, node_id: id.node }, index: id.index }
 }
 
-fn stored_membership(bytes: &[u8]) -> Result<StoredMembership, ApplyError> {
+fn decode_membership(bytes: &[u8]) -> Result<StoredMembership, ApplyError> {
     if bytes.is_empty() {
         return Ok(StoredMembership::default());
     }
@@ -333,10 +339,10 @@ fn stored_membership(bytes: &[u8]) -> Result<StoredMembership, ApplyError> {
 
 /// Builds openraft's snapshot metadata: the last entry and the membership.
 pub(in crate::consensus) fn snapshot_meta(meta: &StateMeta) -> Result<SnapshotMeta, ApplyError> {
-    Ok(SnapshotMeta { last_log_id: meta.applied.map(log_id), last_membership: stored_membership(&meta.membership)? })
+    Ok(SnapshotMeta { last_log_id: meta.applied.map(log_id), last_membership: decode_membership(&meta.membership)? })
 }
 
-fn with_meta(snapshot: Arc<VerifiedSnapshot>) -> Result<Snapshot<Arc<VerifiedSnapshot>>, ApplyError> {
+fn to_openraft_snapshot(snapshot: Arc<VerifiedSnapshot>) -> Result<Snapshot<Arc<VerifiedSnapshot>>, ApplyError> {
     Ok(Snapshot { meta: snapshot_meta(snapshot.meta())?, snapshot })
 }
 
@@ -346,7 +352,7 @@ impl RaftStateMachine<TypeConfig> for StateMachineAdapter {
 
     async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
         let meta = self.store.meta();
-        Ok((meta.applied.map(log_id), stored_membership(&meta.membership)?))
+        Ok((meta.applied.map(log_id), decode_membership(&meta.membership)?))
     }
 
     /// Reads the next group of entries while the applier works on the previous group.
@@ -356,17 +362,17 @@ impl RaftStateMachine<TypeConfig> for StateMachineAdapter {
     {
         self.wait_until_verified().await?;
         let mut groups = entries.ready_chunks(GROUP_ENTRIES_MAX);
-        let mut before: Option<oneshot::Receiver<Result<(), ApplyError>>> = None;
+        let mut previous_reply: Option<oneshot::Receiver<Result<(), ApplyError>>> = None;
         while let Some(group) = groups.next().await {
             let group = group.into_iter().collect::<io::Result<EntryGroup>>()?;
             let (reply, answer) = oneshot::channel();
             self.jobs.send(ApplierJob::Apply(group, reply)).await.map_err(|_| ApplyError::Stopped)?;
-            if let Some(before) = before.replace(answer) {
-                before.await.map_err(|_| ApplyError::Stopped)??;
+            if let Some(previous_reply) = previous_reply.replace(answer) {
+                previous_reply.await.map_err(|_| ApplyError::Stopped)??;
             }
         }
-        if let Some(before) = before {
-            before.await.map_err(|_| ApplyError::Stopped)??;
+        if let Some(previous_reply) = previous_reply {
+            previous_reply.await.map_err(|_| ApplyError::Stopped)??;
         }
         Ok(())
     }
@@ -390,7 +396,7 @@ impl RaftStateMachine<TypeConfig> for StateMachineAdapter {
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot<Arc<VerifiedSnapshot>>>> {
-        Ok(self.snapshots.current().map(with_meta).transpose()?)
+        Ok(self.snapshots.current().map(to_openraft_snapshot).transpose()?)
     }
 }
 
@@ -407,7 +413,7 @@ fn free_blocks(directory: &Path) -> Option<u64> {
 }
 
 /// Returns the snapshot's directory if the error is a full disk.
-fn full_directory(error: &snapshot::Error) -> Option<&Path> {
+fn directory_if_disk_full(error: &snapshot::Error) -> Option<&Path> {
     match error {
         snapshot::Error::File(FsError::Io { path, source, .. }) if source.kind() == io::ErrorKind::StorageFull => {
             path.parent()
@@ -419,37 +425,39 @@ fn full_directory(error: &snapshot::Error) -> Option<&Path> {
 impl SnapshotBuilder {
     /// Retries until a snapshot is built. openraft would stop the node after a failed snapshot, although rows and log are intact.
     async fn build_with_retries(&mut self) -> Result<Arc<VerifiedSnapshot>, ApplyError> {
-        let mut pause = RETRY_AFTER;
+        let mut pause = SNAPSHOT_RETRY_PAUSE;
         loop {
-            let error = match self.build().await {
+            let error = match self.try_build_snapshot().await {
                 Err(ApplyError::Snapshot(error @ (snapshot::Error::File(_) | snapshot::Error::Damaged { .. }))) => {
                     error
                 }
-                built => return built,
+                result => return result,
             };
-            self.store.health().map_err(ApplyError::State)?;
+            self.store.check_health().map_err(ApplyError::State)?;
             tracing::warn!(error = %plantao_text::error_chain_text(&error), "no snapshot was made, so the log grows");
             // A retry with no more free space would only fill the disk again, so wait until the free space has grown by a
             // quarter.
             let free_at_failure =
-                full_directory(&error).and_then(|directory| Some((directory, free_blocks(directory)?)));
+                directory_if_disk_full(&error).and_then(|directory| Some((directory, free_blocks(directory)?)));
             loop {
                 if tokio::time::timeout(pause, self.snapshots.wait_until_cancelled()).await.is_ok() {
                     return Err(ApplyError::Snapshot(snapshot::Error::Cancelled));
                 }
                 let may_fit = match free_at_failure {
-                    Some((directory, before)) => free_blocks(directory).is_none_or(|now| now > before + before / 4),
+                    Some((directory, blocks_then)) => {
+                        free_blocks(directory).is_none_or(|blocks_now| blocks_now > blocks_then + blocks_then / 4)
+                    }
                     None => true,
                 };
                 if may_fit {
                     break;
                 }
             }
-            pause = (pause * 2).min(RETRY_AFTER_MAX);
+            pause = (pause * 2).min(SNAPSHOT_RETRY_PAUSE_MAX);
         }
     }
 
-    async fn build(&mut self) -> Result<Arc<VerifiedSnapshot>, ApplyError> {
+    async fn try_build_snapshot(&mut self) -> Result<Arc<VerifiedSnapshot>, ApplyError> {
         for _ in 0..FREEZES_MAX {
             let frozen = match self.frozen.take() {
                 Some(frozen) => frozen?,
@@ -457,10 +465,10 @@ impl SnapshotBuilder {
             };
             let snapshots = Arc::clone(&self.snapshots);
             let mut throttled = ThrottledScan::new(frozen, plantao_node_base::work::sleep_blocking);
-            let built = plantao_node_base::work::blocking(move || snapshots.build(&mut throttled)).await;
-            match built.map_err(|_| ApplyError::Stopped)? {
+            let result = plantao_node_base::work::blocking(move || snapshots.build(&mut throttled)).await;
+            match result.map_err(|_| ApplyError::Stopped)? {
                 Err(snapshot::Error::State(state::Error::FreezeOverflow)) => {}
-                built => return built.map_err(ApplyError::Snapshot),
+                result => return result.map_err(ApplyError::Snapshot),
             }
         }
         run_job(&self.jobs, ApplierJob::Build).await
@@ -478,6 +486,6 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let checkpoint = plantao_node_base::work::blocking(move || store.checkpoint()).await;
         checkpoint.map_err(|_| ApplyError::Stopped)?.map_err(ApplyError::State)?;
         self.snapshots.log_hold().wait_until_released(snapshot.meta().applied.map_or(0, |entry| entry.index)).await;
-        Ok(with_meta(snapshot)?)
+        Ok(to_openraft_snapshot(snapshot)?)
     }
 }

@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn proposal_survives_serde_and_never_prints_its_bytes() {
+    fn proposal_round_trips_through_serde_and_debug_hides_its_bytes() {
         let proposal = Proposal { payload: Bytes::from_static(b"sealed\x00\xff") };
         let text = serde_json::to_string(&proposal).unwrap();
         assert_eq!(serde_json::from_str::<Proposal>(&text).unwrap(), proposal);

@@ -38,13 +38,13 @@ pub enum DiskSpace {
 
 impl DiskSpace {
     /// Classifies the free space. The previous state, `before`, provides hysteresis.
-    pub fn classify(free_bytes: u64, reserve_bytes: u64, before: Self) -> Self {
+    pub fn classify(free_bytes: u64, reserve_bytes: u64, previous: Self) -> Self {
         let with_hysteresis = |limit: u64, is_current: bool| {
             if is_current { limit.saturating_add(limit / HYSTERESIS_DIVISOR) } else { limit }
         };
-        if free_bytes < with_hysteresis(reserve_bytes / FULL_DIVISOR, before == Self::Full) {
+        if free_bytes < with_hysteresis(reserve_bytes / FULL_DIVISOR, previous == Self::Full) {
             Self::Full
-        } else if free_bytes < with_hysteresis(reserve_bytes, before != Self::Enough) {
+        } else if free_bytes < with_hysteresis(reserve_bytes, previous != Self::Enough) {
             Self::Low
         } else {
             Self::Enough
@@ -63,37 +63,38 @@ impl DiskSpace {
 /// The disk space of this node and of its peers. Cheap to clone.
 #[derive(Clone, Default)]
 pub struct DiskSpaceTable {
-    own: Arc<AtomicU8>,
+    local_space: Arc<AtomicU8>,
     peers: Arc<Mutex<BTreeMap<u64, (bool, Instant)>>>,
 }
 
 impl DiskSpaceTable {
     /// This node's last measured state. It is `Enough` until the first measurement.
-    pub fn own(&self) -> DiskSpace {
-        DiskSpace::from_u8(self.own.load(Ordering::Relaxed))
+    pub fn local_space(&self) -> DiskSpace {
+        DiskSpace::from_u8(self.local_space.load(Ordering::Relaxed))
     }
 
-    pub fn set_own(&self, space: DiskSpace) {
-        self.own.store(space as u8, Ordering::Relaxed);
+    pub fn set_local_space(&self, space: DiskSpace) {
+        self.local_space.store(space as u8, Ordering::Relaxed);
     }
 
     /// Records a peer's report of whether it is low on disk space.
-    pub(in crate::consensus) fn note_peer_report(&self, peer: u64, is_low: bool, now: Instant) {
+    pub(in crate::consensus) fn record_peer_space(&self, peer: u64, is_low: bool, now: Instant) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        peers.retain(|_, (_, at)| now.saturating_duration_since(*at) <= REPORT_TTL);
+        peers.retain(|_, (_, reported_at)| now.saturating_duration_since(*reported_at) <= REPORT_TTL);
         if peers.len() < MEMBERS_MAX || peers.contains_key(&peer) {
             peers.insert(peer, (is_low, now));
         }
     }
 
     /// Returns the `nodes` that are low on disk space. A peer without a recent report is not low.
-    pub fn low_nodes(&self, local_node: u64, nodes: impl Iterator<Item = u64>, now: Instant) -> Vec<u64> {
+    pub fn nodes_low_on_space(&self, local_node: u64, nodes: impl Iterator<Item = u64>, now: Instant) -> Vec<u64> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         let is_low = |node: &u64| {
             if *node == local_node {
-                return self.own() > DiskSpace::Enough;
+                return self.local_space() > DiskSpace::Enough;
             }
-            let report = peers.get(node).filter(|(_, at)| now.saturating_duration_since(*at) <= REPORT_TTL);
+            let report =
+                peers.get(node).filter(|(_, reported_at)| now.saturating_duration_since(*reported_at) <= REPORT_TTL);
             report.is_some_and(|(is_low, _)| *is_low)
         };
         nodes.filter(is_low).collect()
@@ -107,7 +108,7 @@ mod tests {
 
     #[test]
     fn low_and_full_disk_states_clear_only_ten_percent_above_their_limits() {
-        let classify = |free, before| DiskSpace::classify(free, 1_000, before);
+        let classify = |free, previous| DiskSpace::classify(free, 1_000, previous);
         assert_eq!(
             [1_000, 999, 250, 249, 0].map(|free| classify(free, DiskSpace::Enough)),
             [DiskSpace::Enough, DiskSpace::Low, DiskSpace::Low, DiskSpace::Full, DiskSpace::Full]
@@ -123,15 +124,15 @@ mod tests {
     #[test]
     fn peer_without_a_recent_report_does_not_count_as_low() {
         let (table, now) = (DiskSpaceTable::default(), Instant::now());
-        table.note_peer_report(2, true, now);
-        table.note_peer_report(3, false, now);
-        assert_eq!(table.low_nodes(1, [1, 2, 3, 4].into_iter(), now), [2]);
-        table.set_own(DiskSpace::Full);
-        assert_eq!(table.own(), DiskSpace::Full);
-        assert_eq!(table.low_nodes(1, [1, 2, 3, 4].into_iter(), now + REPORT_TTL), [1, 2]);
-        assert_eq!(table.low_nodes(1, [1, 2].into_iter(), now + REPORT_TTL * 2), [1]);
+        table.record_peer_space(2, true, now);
+        table.record_peer_space(3, false, now);
+        assert_eq!(table.nodes_low_on_space(1, [1, 2, 3, 4].into_iter(), now), [2]);
+        table.set_local_space(DiskSpace::Full);
+        assert_eq!(table.local_space(), DiskSpace::Full);
+        assert_eq!(table.nodes_low_on_space(1, [1, 2, 3, 4].into_iter(), now + REPORT_TTL), [1, 2]);
+        assert_eq!(table.nodes_low_on_space(1, [1, 2].into_iter(), now + REPORT_TTL * 2), [1]);
         for node in 0..2 * MEMBERS_MAX as u64 {
-            table.note_peer_report(node, true, now);
+            table.record_peer_space(node, true, now);
         }
         assert_eq!(table.peers.lock().unwrap().len(), MEMBERS_MAX);
     }

@@ -55,9 +55,9 @@ impl DiskTimer {
         self.state().has_probe_failed = has_probe_failed;
     }
 
-    pub(crate) fn note_probe(&self, took: Duration) {
+    pub(crate) fn record_probe_duration(&self, duration: Duration) {
         let mut state = self.state();
-        state.probes.push_front(took);
+        state.probes.push_front(duration);
         state.probes.truncate(PROBES_KEPT);
     }
 
@@ -74,7 +74,7 @@ impl DiskTimer {
 
     pub(crate) fn is_hanging(&self, now: Instant) -> bool {
         let mut state = self.state();
-        if state.writes_in_flight.first_key_value().is_some_and(|(_, began)| now >= *began + HANGS_AFTER) {
+        if state.writes_in_flight.first_key_value().is_some_and(|(_, started_at)| now >= *started_at + HANGS_AFTER) {
             state.hung_at = Some(now);
         }
         state.hung_at.is_some_and(|at| now < at + HEALTHY_AFTER)
@@ -99,7 +99,7 @@ mod tests {
     fn disk_counts_as_slow_until_under_a_third_of_recent_probes_are_slow() {
         let timer = DiskTimer::default();
         let after = |ms| {
-            timer.note_probe(Duration::from_millis(ms));
+            timer.record_probe_duration(Duration::from_millis(ms));
             timer.slow_sync_duration().as_millis()
         };
         assert_eq!([900, 0, 700, 0, 800, 0, 600].map(after), [900, 0, 0, 0, 0, 0, 600]);
@@ -107,10 +107,10 @@ mod tests {
     }
 
     #[test]
-    fn hang_is_reported_after_five_seconds_and_outlasts_its_write() {
+    fn disk_hang_is_reported_after_five_seconds_and_until_after_the_write_ends() {
         let timer = DiskTimer::default();
-        let (write, began) = (timer.begin_write(), Instant::now());
-        let hangs = |seconds| timer.is_hanging(began + Duration::from_secs(seconds));
+        let (write, started_at) = (timer.begin_write(), Instant::now());
+        let hangs = |seconds| timer.is_hanging(started_at + Duration::from_secs(seconds));
         drop(timer.begin_write());
         assert_eq!([hangs(1), hangs(6)], [false, true]);
         drop(write);

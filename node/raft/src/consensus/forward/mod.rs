@@ -35,7 +35,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status, Streaming};
 
 use super::convert::{self, LocalIdentity};
-use super::handle::{Consensus, NotApplied};
+use super::handle::{ApplyTimeout, Consensus};
 use super::read_index::{ReadIndexBatcher, ReadIndexError};
 use super::state_machine::AppliedProgress;
 use super::types::{ApplyResponse, ProposeError};
@@ -79,21 +79,21 @@ pub enum LinearizeError {
     NoIndex(#[source] ReadIndexError),
     /// This node is too far behind.
     #[error("this node has not caught up in time")]
-    Behind(#[source] NotApplied),
+    Behind(#[source] ApplyTimeout),
 }
 
 /// Routes this node's requests, and those that other nodes send through it, to the leader. Cheap to clone.
 #[derive(Clone)]
 pub struct Forwarder {
     router: LeaderRouter,
-    rounds: Arc<ReadIndexBatcher>,
+    read_index_batcher: Arc<ReadIndexBatcher>,
     entropy: SharedEntropy,
 }
 
 /// Tries each route to the leader once.
 #[derive(Clone)]
 struct LeaderRouter {
-    caller: PeerCaller,
+    peer_client: ForwardClient,
     /// One batcher for each called node.
     batchers: Arc<Mutex<BTreeMap<u64, Arc<ProposalBatcher>>>>,
     cut_link: Arc<Mutex<Option<CutLink>>>,
@@ -109,24 +109,24 @@ struct CutLink {
 
 /// The open calls that carry this node's own requests to one peer.
 #[derive(Default)]
-struct ForwardCalls {
+struct ForwardCallPools {
     proposals: CallPool<ProposalStream>,
     reads: CallPool<ReadIndexStream>,
 }
 
 /// Makes one call to one peer, without retries.
 #[derive(Clone)]
-struct PeerCaller {
+struct ForwardClient {
     consensus: Consensus,
     identity: LocalIdentity,
     channels: PeerChannels,
 }
 
-type Client = ForwardServiceClient<Channel>;
+type GrpcClient = ForwardServiceClient<Channel>;
 
 /// The streaming call that carries batches of proposals.
 #[derive(Clone)]
-struct ProposalStream(Client);
+struct ProposalStream(GrpcClient);
 
 impl StreamingMethod for ProposalStream {
     type Request = wire::ProposeManyRequest;
@@ -143,7 +143,7 @@ impl StreamingMethod for ProposalStream {
 
 /// The streaming call that carries ReadIndex requests.
 #[derive(Clone)]
-struct ReadIndexStream(Client);
+struct ReadIndexStream(GrpcClient);
 
 impl StreamingMethod for ReadIndexStream {
     type Request = wire::ReadIndexRequest;
@@ -183,26 +183,26 @@ enum RouteError {
 impl Forwarder {
     /// `identity` identifies this node, and `entropy` adds jitter to retries.
     pub fn new(consensus: Consensus, identity: LocalIdentity, channels: PeerChannels, entropy: SharedEntropy) -> Self {
-        let caller = PeerCaller { consensus, identity, channels };
-        let router = LeaderRouter { caller, batchers: Arc::default(), cut_link: Arc::default() };
-        let rounds = ReadIndexBatcher::start({
+        let peer_client = ForwardClient { consensus, identity, channels };
+        let router = LeaderRouter { peer_client, batchers: Arc::default(), cut_link: Arc::default() };
+        let read_index_batcher = ReadIndexBatcher::start({
             let router = router.clone();
             move || {
                 let router = router.clone();
-                Box::pin(async move { router.read(Instant::now() + READ_ROUND_TIMEOUT).await })
+                Box::pin(async move { router.fetch_read_index(Instant::now() + READ_ROUND_TIMEOUT).await })
             }
         });
-        Self { router, rounds: Arc::new(rounds), entropy }
+        Self { router, read_index_batcher: Arc::new(read_index_batcher), entropy }
     }
 
     /// The node's own Raft handle.
     pub fn consensus(&self) -> &Consensus {
-        &self.router.caller.consensus
+        &self.router.peer_client.consensus
     }
 
     /// Whether the member `node` responds now. This node itself always counts as responding.
     pub async fn is_responding(&self, node: u64) -> bool {
-        let PeerCaller { consensus, identity, channels } = &self.router.caller;
+        let ForwardClient { consensus, identity, channels } = &self.router.peer_client;
         let Some(member) = consensus.member(node) else { return false };
         let targets = vec![(node, member.peer_address)];
         node == identity.node
@@ -217,14 +217,14 @@ impl Forwarder {
     pub fn propose(&self, envelope: Bytes, deadline: Instant) -> BoxFuture<'_, Result<ApplyResponse, ForwardError>> {
         Box::pin(async move {
             // Validate locally, because a remote node's refusal could not be told apart from other failures.
-            self.router.caller.consensus.validate(&envelope).map_err(ForwardError::Malformed)?;
+            self.router.peer_client.consensus.validate_envelope(&envelope).map_err(ForwardError::Malformed)?;
             let mut leader_request = LeaderRequest::Propose(envelope);
             let mut may_be_proposed = false;
             let mut pause = PAUSE_MIN;
             loop {
-                match self.router.send(&leader_request, deadline).await {
+                match self.router.send_to_leader(&leader_request, deadline).await {
                     Ok(LeaderResponse::Applied(applied)) => {
-                        self.consensus().note_own_write(&applied);
+                        self.consensus().record_own_commit(&applied);
                         return Ok(applied);
                     }
                     Err(RouteError::Proposal(ProposeError::Malformed(error))) => {
@@ -265,7 +265,7 @@ impl Forwarder {
         }
         let LeaderRequest::Propose(envelope) = &leader_request else { return Ok(leader_request) };
         let id = RequestId::from_bytes(random(&*self.entropy));
-        let renamed = self.router.caller.consensus.machine().with_request_id(envelope, id);
+        let renamed = self.router.peer_client.consensus.state_machine().with_request_id(envelope, id);
         Ok(renamed.map_or(leader_request, |envelope| LeaderRequest::Propose(envelope.into())))
     }
 
@@ -278,7 +278,7 @@ impl Forwarder {
         Box::pin(async move {
             let mut pause = PAUSE_MIN;
             loop {
-                let error = match timeout_at(deadline, self.rounds.index()).await {
+                let error = match timeout_at(deadline, self.read_index_batcher.fetch_read_index()).await {
                     Ok(Ok(index)) => return Ok(index),
                     Ok(Err(error @ (ReadIndexError::Busy | ReadIndexError::Stopped))) => return Err(error),
                     Ok(Err(error)) => error,
@@ -295,17 +295,17 @@ impl Forwarder {
     ///
     /// # Errors
     /// See [`LinearizeError`].
-    pub async fn linearize(&self, deadline: Instant) -> Result<AppliedProgress, LinearizeError> {
+    pub async fn wait_until_linearizable(&self, deadline: Instant) -> Result<AppliedProgress, LinearizeError> {
         let index = self.read_index(deadline).await.map_err(LinearizeError::NoIndex)?;
-        let reached = self.router.caller.consensus.wait_applied(index, deadline).await;
-        reached.map_err(LinearizeError::Behind)
+        let progress = self.router.peer_client.consensus.wait_until_applied(index, deadline).await;
+        progress.map_err(LinearizeError::Behind)
     }
 
     /// Sleeps with exponential backoff, or returns `false` if the pause would reach the deadline. Half of each pause is random,
     /// so that callers do not all retry together.
     async fn back_off(&self, pause: &mut Duration, deadline: Instant) -> bool {
-        let [chance] = random::<1>(&*self.entropy);
-        let until = Instant::now() + *pause / 2 + *pause / 2 * u32::from(chance) / 256;
+        let [jitter] = random::<1>(&*self.entropy);
+        let until = Instant::now() + *pause / 2 + *pause / 2 * u32::from(jitter) / 256;
         if until >= deadline {
             return false;
         }
@@ -334,7 +334,7 @@ impl Forwarder {
     }
 
     /// Serves a ReadIndex request from node `from` that has already passed `hops` intermediate nodes.
-    pub async fn serve_read(&self, from: u64, hops: u32, deadline: Instant) -> Result<u64, ReadIndexError> {
+    pub async fn serve_read_index(&self, from: u64, hops: u32, deadline: Instant) -> Result<u64, ReadIndexError> {
         match self.router.serve_or_forward(from, &LeaderRequest::Read, hops, deadline).await {
             Ok(LeaderResponse::Index(index)) => {
                 // The caller will wait for this index, so send the commit index without delay.
@@ -350,8 +350,8 @@ impl Forwarder {
 }
 
 impl LeaderRouter {
-    async fn read(&self, deadline: Instant) -> Result<u64, ReadIndexError> {
-        match self.send(&LeaderRequest::Read, deadline).await {
+    async fn fetch_read_index(&self, deadline: Instant) -> Result<u64, ReadIndexError> {
+        match self.send_to_leader(&LeaderRequest::Read, deadline).await {
             Ok(LeaderResponse::Index(index)) => Ok(index),
             Err(RouteError::Read(error)) => Err(error),
             Ok(LeaderResponse::Applied(_)) | Err(RouteError::Proposal(_) | RouteError::Unanswered { .. }) => {
@@ -367,10 +367,10 @@ impl LeaderRouter {
     ) -> Result<LeaderResponse, RouteError> {
         match leader_request {
             LeaderRequest::Propose(envelope) => {
-                let applied = self.caller.consensus.propose(envelope.clone(), deadline).await;
+                let applied = self.peer_client.consensus.propose(envelope.clone(), deadline).await;
                 applied.map(LeaderResponse::Applied).map_err(RouteError::Proposal)
             }
-            LeaderRequest::Read => match timeout_at(deadline, self.caller.consensus.read_index()).await {
+            LeaderRequest::Read => match timeout_at(deadline, self.peer_client.consensus.read_index()).await {
                 Ok(index) => index.map(LeaderResponse::Index).map_err(RouteError::Read),
                 Err(_) => Err(RouteError::Read(ReadIndexError::NoQuorum)),
             },
@@ -378,23 +378,27 @@ impl LeaderRouter {
     }
 
     /// Sends the request to the current leader, and stops waiting as soon as the leader changes.
-    async fn send(&self, leader_request: &LeaderRequest, deadline: Instant) -> Result<LeaderResponse, RouteError> {
-        let leader = match self.caller.consensus.leader() {
+    async fn send_to_leader(
+        &self,
+        leader_request: &LeaderRequest,
+        deadline: Instant,
+    ) -> Result<LeaderResponse, RouteError> {
+        let leader = match self.peer_client.consensus.leader() {
             Some(leader) => leader,
             None => {
                 let wait_deadline = deadline.min(Instant::now() + PAUSE_MAX);
-                let leader = self.caller.consensus.wait_for_leader(wait_deadline).await;
+                let leader = self.peer_client.consensus.wait_for_leader(wait_deadline).await;
                 leader.ok_or(RouteError::Unanswered { may_have_arrived: false })?
             }
         };
-        if leader == self.caller.identity.node {
+        if leader == self.peer_client.identity.node {
             return self.serve_locally(leader_request, deadline).await;
         }
         tokio::select! {
             biased;
             answer = self.send_to_remote_leader(leader, leader_request, deadline) => answer,
             // The old leader may have appended the entry, and the new leader may still commit it.
-            Some(_) = self.caller.consensus.wait_for_other_leader(Some(leader)) => {
+            Some(_) = self.peer_client.consensus.wait_for_other_leader(Some(leader)) => {
                 Err(RouteError::Unanswered { may_have_arrived: true })
             }
         }
@@ -408,11 +412,14 @@ impl LeaderRouter {
         deadline: Instant,
     ) -> Result<LeaderResponse, RouteError> {
         // After this timeout, a leader that is only slow receives a duplicate, which is harmless.
-        let route_limit = self.caller.route_timeout();
+        let route_timeout = self.peer_client.route_timeout();
         let mut may_have_arrived = false;
         if !self.is_direct_link_cut(leader) {
-            match self.call(leader, leader_request, NOT_FORWARDED, deadline.min(Instant::now() + route_limit)).await {
-                Err(RouteError::Unanswered { may_have_arrived: lost }) => may_have_arrived = lost,
+            match self
+                .call_node(leader, leader_request, NOT_FORWARDED, deadline.min(Instant::now() + route_timeout))
+                .await
+            {
+                Err(RouteError::Unanswered { may_have_arrived: maybe_delivered }) => may_have_arrived = maybe_delivered,
                 answer => {
                     self.clear_cut_link();
                     return answer;
@@ -421,11 +428,18 @@ impl LeaderRouter {
             self.mark_link_cut(leader);
         }
         for via in self.intermediate_voters(leader) {
-            match self.call(via, leader_request, NOT_FORWARDED, deadline.min(Instant::now() + route_limit)).await {
-                Err(RouteError::Unanswered { may_have_arrived: lost }) => may_have_arrived |= lost,
+            match self.call_node(via, leader_request, NOT_FORWARDED, deadline.min(Instant::now() + route_timeout)).await
+            {
+                Err(RouteError::Unanswered { may_have_arrived: maybe_delivered }) => {
+                    may_have_arrived |= maybe_delivered
+                }
                 // This voter cannot reach the leader either, or the leader changed. Keep `may_have_arrived`: a copy may have arrived.
                 Err(RouteError::Proposal(ProposeError::NotLeader { .. })) => {}
                 Err(RouteError::Read(ReadIndexError::NotLeader { .. } | ReadIndexError::Unreachable)) => {}
+                // The leader refused only this copy, and may still commit the earlier one.
+                Err(RouteError::Proposal(ProposeError::Busy)) if may_have_arrived => {
+                    return Err(RouteError::Unanswered { may_have_arrived });
+                }
                 answer => return answer,
             }
         }
@@ -449,8 +463,8 @@ impl LeaderRouter {
             _ => None,
         };
         match leader {
-            Some(leader) if hops < HOPS_MAX && leader != from && leader != self.caller.identity.node => {
-                match self.call(leader, leader_request, hops + 1, deadline).await {
+            Some(leader) if hops < HOPS_MAX && leader != from && leader != self.peer_client.identity.node => {
+                match self.call_node(leader, leader_request, hops + 1, deadline).await {
                     // Return `NotLeader` with the leader that this node knows. The caller's next attempt finds out whether that
                     // leader is reachable.
                     Err(RouteError::Unanswered { may_have_arrived: false }) => answer,
@@ -476,12 +490,12 @@ impl LeaderRouter {
     }
 
     fn intermediate_voters(&self, leader: u64) -> Vec<u64> {
-        let status = self.caller.consensus.status();
+        let status = self.peer_client.consensus.status();
         let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
-        voters.filter(|voter| *voter != leader && *voter != self.caller.identity.node).collect()
+        voters.filter(|voter| *voter != leader && *voter != self.peer_client.identity.node).collect()
     }
 
-    async fn call(
+    async fn call_node(
         &self,
         node: u64,
         leader_request: &LeaderRequest,
@@ -491,91 +505,91 @@ impl LeaderRouter {
         match leader_request {
             // Only this node's own proposals are batched. Forwarded proposals are rare, and each has its own deadline.
             LeaderRequest::Propose(envelope) if hops == NOT_FORWARDED => {
-                let proposed = timeout_at(deadline, self.batcher(node).propose(envelope.clone())).await;
-                match proposed.unwrap_or(Err(NoResponse { may_have_arrived: true })) {
+                let result = timeout_at(deadline, self.proposal_batcher(node).propose(envelope.clone())).await;
+                match result.unwrap_or(Err(NoResponse { may_have_arrived: true })) {
                     Ok(answer) => answer.map(LeaderResponse::Applied).map_err(RouteError::Proposal),
                     Err(NoResponse { may_have_arrived }) => Err(RouteError::Unanswered { may_have_arrived }),
                 }
             }
             LeaderRequest::Read if hops == NOT_FORWARDED => {
-                let request_result = timeout_at(deadline, self.caller.read_index(node)).await;
+                let request_result = timeout_at(deadline, self.peer_client.read_index(node)).await;
                 request_result.unwrap_or(Err(RouteError::Unanswered { may_have_arrived: true }))
             }
-            leader_request => self.caller.call(node, leader_request, hops, deadline).await,
+            leader_request => self.peer_client.call_node(node, leader_request, hops, deadline).await,
         }
     }
 
     /// Returns the batcher for `node`. Batchers are never removed, but only members are called, so there are few.
-    fn batcher(&self, node: u64) -> Arc<ProposalBatcher> {
+    fn proposal_batcher(&self, node: u64) -> Arc<ProposalBatcher> {
         let mut batchers = self.batchers.lock().unwrap_or_else(PoisonError::into_inner);
         let batcher = batchers.entry(node).or_insert_with(|| {
-            let caller = self.caller.clone();
+            let peer_client = self.peer_client.clone();
             Arc::new(ProposalBatcher::start(move |envelopes| {
-                let caller = caller.clone();
-                Box::pin(async move { caller.propose_many(node, envelopes).await })
+                let peer_client = peer_client.clone();
+                Box::pin(async move { peer_client.propose_many(node, envelopes).await })
             }))
         });
         Arc::clone(batcher)
     }
 }
 
-impl PeerCaller {
+impl ForwardClient {
     /// Timeout of one route. The request and its response take one round trip, and the leader may need two more.
     fn route_timeout(&self) -> Duration {
         self.consensus.timers().election_max() * 2 + self.consensus.round_trips().longest() * 3
     }
 
-    fn client(&self, node: u64) -> Option<(Client, Arc<ForwardCalls>)> {
+    fn forward_client(&self, node: u64) -> Option<(GrpcClient, Arc<ForwardCallPools>)> {
         let member = self.consensus.member(node)?;
         let (channel, calls) = self.channels.channel_with_state(node, &member.peer_address, Lane::Forward).ok()?;
-        Some((Client::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX), calls))
+        Some((GrpcClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX), calls))
     }
 
     async fn propose_many(&self, node: u64, envelopes: Vec<Bytes>) -> BatchResult {
-        let (client, calls) = self.client(node).ok_or(NoResponse { may_have_arrived: false })?;
+        let (client, calls) = self.forward_client(node).ok_or(NoResponse { may_have_arrived: false })?;
         let request = wire::ProposeManyRequest { header: Some(self.identity.header(node)), envelopes };
         match timeout(self.route_timeout(), calls.proposals.send_request(ProposalStream(client), request)).await {
-            Ok(Ok(response)) => Ok(response.answers.into_iter().map(convert::propose_result).collect()),
+            Ok(Ok(response)) => Ok(response.answers.into_iter().map(convert::parse_propose_result).collect()),
             Ok(Err(status)) => Err(NoResponse { may_have_arrived: !was_never_proposed(&status) }),
             Err(_) => Err(NoResponse { may_have_arrived: true }),
         }
     }
 
     async fn read_index(&self, node: u64) -> Result<LeaderResponse, RouteError> {
-        let (client, calls) = self.client(node).ok_or(RouteError::Unanswered { may_have_arrived: false })?;
+        let (client, calls) = self.forward_client(node).ok_or(RouteError::Unanswered { may_have_arrived: false })?;
         let request = wire::ReadIndexRequest { header: Some(self.identity.header(node)), hops: NOT_FORWARDED };
         let response = calls.reads.send_request(ReadIndexStream(client), request).await.map_err(route_error)?;
-        convert::read_index_result(response).map(LeaderResponse::Index).map_err(RouteError::Read)
+        convert::parse_read_index_result(response).map(LeaderResponse::Index).map_err(RouteError::Read)
     }
 
-    async fn call(
+    async fn call_node(
         &self,
         node: u64,
         leader_request: &LeaderRequest,
         hops: u32,
         deadline: Instant,
     ) -> Result<LeaderResponse, RouteError> {
-        let (mut client, _) = self.client(node).ok_or(RouteError::Unanswered { may_have_arrived: false })?;
+        let (mut client, _) = self.forward_client(node).ok_or(RouteError::Unanswered { may_have_arrived: false })?;
         let header = Some(self.identity.header(node));
-        let left = deadline.saturating_duration_since(Instant::now());
+        let time_left = deadline.saturating_duration_since(Instant::now());
         match leader_request {
             LeaderRequest::Propose(envelope) => {
                 let envelope = envelope.clone();
                 let mut request = Request::new(wire::ProposeRequest { header, envelope, hops });
-                request.set_timeout(left);
+                request.set_timeout(time_left);
                 let response = timeout_at(deadline, client.propose(request)).await;
                 let response =
                     response.map_err(|_| RouteError::Unanswered { may_have_arrived: true })?.map_err(route_error)?;
-                let answer = convert::propose_result(response.into_inner());
+                let answer = convert::parse_propose_result(response.into_inner());
                 answer.map(LeaderResponse::Applied).map_err(RouteError::Proposal)
             }
             LeaderRequest::Read => {
                 let mut request = Request::new(wire::ReadIndexRequest { header, hops });
-                request.set_timeout(left);
+                request.set_timeout(time_left);
                 let response = timeout_at(deadline, client.read_index(request)).await;
                 let response =
                     response.map_err(|_| RouteError::Unanswered { may_have_arrived: true })?.map_err(route_error)?;
-                let answer = convert::read_index_result(response.into_inner());
+                let answer = convert::parse_read_index_result(response.into_inner());
                 answer.map(LeaderResponse::Index).map_err(RouteError::Read)
             }
         }
@@ -589,7 +603,7 @@ fn route_error(status: Status) -> RouteError {
 
 /// Whether a call that failed with `status` certainly proposed nothing, because it was refused on arrival or never sent.
 fn was_never_proposed(status: &Status) -> bool {
-    let refused = matches!(
+    let is_refused = matches!(
         status.code(),
         Code::FailedPrecondition
             | Code::PermissionDenied
@@ -604,5 +618,5 @@ fn was_never_proposed(status: &Status) -> bool {
         }
         cause = error.source();
     }
-    refused
+    is_refused
 }

@@ -50,8 +50,8 @@ pub(super) struct ProposalBatcher {
 impl ProposalBatcher {
     /// Starts the task that sends batches with `call`, which must have its own timeout. Must be called on a Tokio runtime.
     pub(crate) fn start(call: impl Fn(Vec<Bytes>) -> BoxFuture<'static, BatchResult> + Send + 'static) -> Self {
-        let (queue, waiting) = mpsc::channel(WAITING_MAX);
-        let task = work::spawn(run(call, waiting)).abort_handle();
+        let (queue, queued) = mpsc::channel(WAITING_MAX);
+        let task = work::spawn(send_batches(call, queued)).abort_handle();
         Self { queue, task }
     }
 
@@ -73,36 +73,36 @@ impl Drop for ProposalBatcher {
     }
 }
 
-async fn run(
+async fn send_batches(
     call: impl Fn(Vec<Bytes>) -> BoxFuture<'static, BatchResult>,
-    mut waiting: mpsc::Receiver<QueuedProposal>,
+    mut queued: mpsc::Receiver<QueuedProposal>,
 ) {
     let mut calls = FuturesUnordered::new();
     loop {
         let mut group = Vec::new();
         tokio::select! {
-            count = waiting.recv_many(&mut group, BATCH_PROPOSALS_MAX), if calls.len() < CALLS_MAX => {
+            count = queued.recv_many(&mut group, BATCH_PROPOSALS_MAX), if calls.len() < CALLS_MAX => {
                 if count == 0 {
                     return;
                 }
                 // A proposer that stopped waiting is already trying another route.
-                group.retain(|one| !one.reply.is_closed());
+                group.retain(|proposal| !proposal.reply.is_closed());
                 if group.is_empty() {
                     continue;
                 }
                 let (envelopes, replies): (Vec<_>, Vec<_>) =
-                    group.into_iter().map(|one| (one.envelope, one.reply)).unzip();
-                let called = call(envelopes);
+                    group.into_iter().map(|proposal| (proposal.envelope, proposal.reply)).unzip();
+                let batch_call = call(envelopes);
                 // A panic fails only this call's proposals; the task survives for later ones.
-                let called = AssertUnwindSafe(called).catch_unwind();
-                calls.push(async move { answer(called.await.unwrap_or(Err(NoResponse { may_have_arrived: true })), replies) });
+                let batch_call = AssertUnwindSafe(batch_call).catch_unwind();
+                calls.push(async move { deliver_results(batch_call.await.unwrap_or(Err(NoResponse { may_have_arrived: true })), replies) });
             }
             Some(()) = calls.next() => {}
         }
     }
 }
 
-fn answer(answers: BatchResult, replies: Vec<oneshot::Sender<Result<ProposalResult, NoResponse>>>) {
+fn deliver_results(answers: BatchResult, replies: Vec<oneshot::Sender<Result<ProposalResult, NoResponse>>>) {
     // If the numbers of answers and proposals differ, the outcome of every proposal is unknown.
     let answers = answers.and_then(|answers| {
         if answers.len() == replies.len() { Ok(answers) } else { Err(NoResponse { may_have_arrived: true }) }
@@ -114,9 +114,9 @@ fn answer(answers: BatchResult, replies: Vec<oneshot::Sender<Result<ProposalResu
                 let _ = reply.send(Ok(answer));
             }
         }
-        Err(lost) => {
+        Err(no_response) => {
             for reply in replies {
-                let _ = reply.send(Err(lost));
+                let _ = reply.send(Err(no_response));
             }
         }
     }
@@ -132,7 +132,7 @@ mod tests {
     type Groups = Arc<Mutex<Vec<Vec<Bytes>>>>;
 
     /// A fake node that echoes each proposal's bytes. Each call consumes one permit.
-    fn echo(gate: &Arc<Semaphore>) -> (Arc<ProposalBatcher>, Groups) {
+    fn echo_batcher(gate: &Arc<Semaphore>) -> (Arc<ProposalBatcher>, Groups) {
         let groups = Groups::default();
         let (seen, gate) = (Arc::clone(&groups), Arc::clone(gate));
         let batcher = ProposalBatcher::start(move |envelopes| {
@@ -156,7 +156,7 @@ mod tests {
     #[tokio::test]
     async fn queued_proposals_share_a_call_and_each_gets_its_own_answer() {
         let gate = Arc::new(Semaphore::new(0));
-        let (batcher, groups) = echo(&gate);
+        let (batcher, groups) = echo_batcher(&gate);
         let propose = |nth: usize| {
             let batcher = Arc::clone(&batcher);
             tokio::spawn(async move { batcher.propose(number(nth)).await })
@@ -188,7 +188,7 @@ mod tests {
     #[tokio::test]
     async fn cancelled_proposal_is_not_sent() {
         let gate = Arc::new(Semaphore::new(0));
-        let (batcher, groups) = echo(&gate);
+        let (batcher, groups) = echo_batcher(&gate);
         let propose = |nth: usize| {
             let batcher = Arc::clone(&batcher);
             tokio::spawn(async move { batcher.propose(number(nth)).await })

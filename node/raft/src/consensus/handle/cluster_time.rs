@@ -67,21 +67,21 @@ const AHEAD_MIN: Duration = Duration::from_secs(60);
 
 /// Describes how far cluster time is ahead of the clocks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct TimeAhead {
-    pub by: Duration,
+pub struct ClusterTimeAhead {
+    pub amount: Duration,
     /// Cluster time stands still at this value, and advances again once the clocks reach it.
     pub until: ClusterTime,
 }
 
-impl TimeAhead {
+impl ClusterTimeAhead {
     fn between(cluster_time: ClusterTime, clock: ClusterTime) -> Option<Self> {
-        let by = Duration::from_millis(u64::try_from(cluster_time.millis().saturating_sub(clock.millis())).ok()?);
-        (by >= AHEAD_MIN).then_some(Self { by, until: cluster_time })
+        let amount = Duration::from_millis(u64::try_from(cluster_time.millis().saturating_sub(clock.millis())).ok()?);
+        (amount >= AHEAD_MIN).then_some(Self { amount, until: cluster_time })
     }
 
-    /// Formats `by` to the minute, in units that all languages share.
-    pub fn by_text(&self) -> String {
-        let minutes = self.by.as_secs() / 60;
+    /// Formats `amount` to the minute, in units that all languages share.
+    pub fn amount_text(&self) -> String {
+        let minutes = self.amount.as_secs() / 60;
         match (minutes / 1_440, minutes / 60 % 24, minutes % 60) {
             (0, 0, minutes) => format!("{minutes} min"),
             (0, hours, minutes) => format!("{hours} h {minutes} min"),
@@ -127,19 +127,19 @@ impl Consensus {
     /// entries of an earlier leader may be later, so applying takes the maximum again.
     pub(in crate::consensus) fn next_timestamp(&self, deadline: RequestDeadline) -> ClusterTime {
         let clock_ms = self.corrected_clock_time().millis();
-        let last_ms = self.progress().time.millis().max(self.timekeeper.stamp_ms.load(Ordering::Relaxed));
+        let last_ms = self.applied_progress().time.millis().max(self.timekeeper.stamp_ms.load(Ordering::Relaxed));
         let clocks = TimestampInputs { clock_ms, last_ms, skew_max: self.skew_max };
-        let wanted = self.clocks.steady().next_timestamp(Instant::now(), clocks, deadline);
-        let before = self.timekeeper.stamp_ms.fetch_max(wanted, Ordering::Relaxed);
-        ClusterTime::saturating_from_millis(before.max(wanted))
+        let stamp_ms = self.clocks.steady_clock().next_timestamp(Instant::now(), clocks, deadline);
+        let previous_ms = self.timekeeper.stamp_ms.fetch_max(stamp_ms, Ordering::Relaxed);
+        ClusterTime::saturating_from_millis(previous_ms.max(stamp_ms))
     }
 
     /// Returns cluster time as a leader would stamp it now, and never before the last applied entry. This node dates its requests
     /// by it. Nothing is cached: a newly elected node must not stamp even one entry by a clock that is an hour ahead.
     pub fn cluster_time(&self) -> ClusterTime {
         let clock_ms = self.corrected_clock_time().millis();
-        let now = self.clocks.steady().cap(Instant::now(), clock_ms, self.skew_max);
-        ClusterTime::saturating_from_millis(now.max(self.progress().time.millis()))
+        let now = self.clocks.steady_clock().cap_wall_time(Instant::now(), clock_ms, self.skew_max);
+        ClusterTime::saturating_from_millis(now.max(self.applied_progress().time.millis()))
     }
 
     /// Returns the time of day: this node's clock, corrected if the other voters' clocks show that it is off. The result may
@@ -147,16 +147,17 @@ impl Consensus {
     pub fn corrected_clock_time(&self) -> ClusterTime {
         let verdict = self.clock_verdict();
         let now_ms = self.timekeeper.clock.now().millis().saturating_add(verdict.correction_ms());
-        let floor_ms = self.floor_after(now_ms).filter(|_| !self.is_agreed(&verdict));
+        let floor_ms = self.floor_far_ahead_of(now_ms).filter(|_| !self.majority_agrees_on_time(&verdict));
         ClusterTime::saturating_from_millis(floor_ms.unwrap_or(now_ms))
     }
 
     /// Returns the time of day if the clocks of a majority agree on it. The result does not follow a forward jump.
-    pub fn agreed_time(&self) -> Option<ClusterTime> {
-        self.is_agreed(&self.clock_verdict()).then(|| self.corrected_clock_time().min(self.cluster_time()))
+    pub fn majority_agreed_time(&self) -> Option<ClusterTime> {
+        self.majority_agrees_on_time(&self.clock_verdict())
+            .then(|| self.corrected_clock_time().min(self.cluster_time()))
     }
 
-    fn is_agreed(&self, verdict: &ClockVerdict) -> bool {
+    fn majority_agrees_on_time(&self, verdict: &ClockVerdict) -> bool {
         !matches!(verdict, ClockVerdict::Disputed { .. }) && self.knows_majority_of_clocks()
     }
 
@@ -166,24 +167,24 @@ impl Consensus {
     }
 
     /// The last time that a majority agreed on, plus the running time since.
-    pub fn floor_ms(&self) -> Option<i64> {
+    pub fn time_floor_ms(&self) -> Option<i64> {
         self.timekeeper.floor.get()?.get().map(unix_ms)
     }
 
     /// Returns a lower bound on how far this server's clock is behind, if the clock is clearly wrong.
-    pub fn clock_behind(&self) -> Option<Duration> {
+    pub fn local_clock_lag(&self) -> Option<Duration> {
         let now_ms = self.timekeeper.clock.now().millis();
-        self.floor_after(now_ms).map(|floor_ms| Duration::from_millis(floor_ms.abs_diff(now_ms)))
+        self.floor_far_ahead_of(now_ms).map(|floor_ms| Duration::from_millis(floor_ms.abs_diff(now_ms)))
     }
 
-    fn floor_after(&self, now_ms: i64) -> Option<i64> {
+    fn floor_far_ahead_of(&self, now_ms: i64) -> Option<i64> {
         let is_far = |floor_ms: &i64| Duration::from_millis(floor_ms.abs_diff(now_ms)) >= BEHIND_MIN;
-        self.floor_ms().filter(|floor_ms| *floor_ms > now_ms).filter(is_far)
+        self.time_floor_ms().filter(|floor_ms| *floor_ms > now_ms).filter(is_far)
     }
 
     /// Returns how far cluster time is ahead of the clocks, if that is enough to warn operators.
-    pub fn time_ahead(&self) -> Option<TimeAhead> {
-        TimeAhead::between(self.progress().time, self.corrected_clock_time())
+    pub fn cluster_time_ahead(&self) -> Option<ClusterTimeAhead> {
+        ClusterTimeAhead::between(self.applied_progress().time, self.corrected_clock_time())
     }
 
     /// Compares this node's clock with those of the other voters.
@@ -203,12 +204,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cluster_time_a_minute_ahead_is_reported_with_its_amount_and_end() {
+    fn cluster_time_ahead_of_clocks_is_reported_with_amount_and_catch_up_time() {
         let cluster_time = ClusterTime::saturating_from_millis;
         let time_ahead =
-            |ms: i64| TimeAhead::between(cluster_time(1_795_435_200_500), cluster_time(1_795_435_200_500 - ms));
+            |ms: i64| ClusterTimeAhead::between(cluster_time(1_795_435_200_500), cluster_time(1_795_435_200_500 - ms));
         assert_eq!([time_ahead(-5), time_ahead(0), time_ahead(59_999)], [None; 3]);
-        let amount_text = |ms| time_ahead(ms).map(|time_ahead| time_ahead.by_text()).unwrap_or_default();
+        let amount_text = |ms| time_ahead(ms).map(|time_ahead| time_ahead.amount_text()).unwrap_or_default();
         assert_eq!([60_000, 28_860_000, 30 * 86_400_000].map(amount_text), ["1 min", "8 h 1 min", "30 d 0 h"]);
         assert_eq!(
             time_ahead(60_000).map(|time_ahead| time_ahead.until_text()).as_deref(),

@@ -74,7 +74,7 @@ impl DiskFault {
 /// A peer's last report, and how well its applied index keeps up with this node's.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::consensus) struct FitnessReport {
-    at: Instant,
+    received_at: Instant,
     disk: Option<DiskFault>,
     votes_too_slowly: bool,
     are_writes_stalled: bool,
@@ -89,10 +89,10 @@ pub(in crate::consensus) struct FitnessReport {
 }
 
 impl FitnessReport {
-    fn next(before: Option<Self>, hello: &wire::HelloResponse, own_applied: u64, now: Instant) -> Self {
+    fn from_hello(previous: Option<Self>, hello: &wire::HelloResponse, own_applied: u64, now: Instant) -> Self {
         let applied = hello.applied_index;
         Self {
-            at: now,
+            received_at: now,
             disk: DiskFault::from_wire(hello.disk_fault()),
             votes_too_slowly: hello.votes_late,
             are_writes_stalled: hello.writes_stall,
@@ -100,23 +100,25 @@ impl FitnessReport {
             is_temporary_relay: hello.only_relays,
             is_low_on_memory: hello.low_on_memory,
             applied,
-            advanced_at: before.filter(|before| before.applied >= applied).map_or(now, |before| before.advanced_at),
-            catch_up_target: before
-                .map(|before| before.catch_up_target)
+            advanced_at: previous
+                .filter(|previous| previous.applied >= applied)
+                .map_or(now, |previous| previous.advanced_at),
+            catch_up_target: previous
+                .map(|previous| previous.catch_up_target)
                 .filter(|(catch_up_target, _)| applied < *catch_up_target)
                 .unwrap_or((own_applied, now)),
         }
     }
 
-    fn is_late(&self) -> bool {
-        self.at >= self.catch_up_target.1 + LATE_AFTER
+    fn applies_too_late(&self) -> bool {
+        self.received_at >= self.catch_up_target.1 + LATE_AFTER
     }
 
     fn should_delay_imports(&self) -> bool {
-        self.is_late()
+        self.applies_too_late()
             && self.disk.is_none()
             && !self.is_temporary_relay
-            && self.at < self.advanced_at + PROGRESS_WITHIN
+            && self.received_at < self.advanced_at + PROGRESS_WITHIN
     }
 }
 
@@ -129,18 +131,18 @@ struct FitnessState {
 
 /// The reports of the peers, and what `stalled_leader` found out about this node.
 #[derive(Default)]
-pub(in crate::consensus) struct LeaderFitness(Mutex<FitnessState>);
+pub(in crate::consensus) struct FitnessTracker(Mutex<FitnessState>);
 
-impl LeaderFitness {
+impl FitnessTracker {
     pub(in crate::consensus) fn peer_report(&self, peer: u64) -> Option<FitnessReport> {
-        self.state().peers.get(&peer).copied().filter(|report| report.at.elapsed() <= REPORT_TTL)
+        self.state().peers.get(&peer).copied().filter(|report| report.received_at.elapsed() <= REPORT_TTL)
     }
 
-    pub(crate) fn set_stalled(&self, is_stalled: bool) {
+    pub(crate) fn set_writes_stalled(&self, is_stalled: bool) {
         self.state().is_stalled = is_stalled;
     }
 
-    pub(crate) fn note_gave_up(&self) {
+    pub(crate) fn record_step_down(&self) {
         self.state().gave_up_at = Some(Instant::now());
     }
 
@@ -162,7 +164,7 @@ impl Consensus {
         }
         if self.disk_timer().is_hanging(Instant::now()) {
             Some(DiskFault::Hangs)
-        } else if self.disk_space().own() == DiskSpace::Full {
+        } else if self.disk_space().local_space() == DiskSpace::Full {
             Some(DiskFault::Full)
         } else {
             self.disk_timer().has_probe_failed().then_some(DiskFault::Refuses)
@@ -179,8 +181,8 @@ impl Consensus {
     }
 
     /// What a peer had applied when it last answered, and when that was.
-    pub fn applied_by(&self, peer: u64) -> Option<(u64, Instant)> {
-        self.fitness.peer_report(peer).map(|report| (report.applied, report.at))
+    pub fn last_reported_applied(&self, peer: u64) -> Option<(u64, Instant)> {
+        self.fitness.peer_report(peer).map(|report| (report.applied, report.received_at))
     }
 
     /// Whether a temporary relay responds under this node id, in place of a lost relay.
@@ -189,7 +191,7 @@ impl Consensus {
     }
 
     /// Whether `node` cannot store entries. Such a node may respond, but counts towards no majority.
-    pub fn cannot_store(&self, node: u64) -> bool {
+    pub fn cannot_store_entries(&self, node: u64) -> bool {
         self.disk_fault(node).is_some() || self.is_temporary_relay(node)
     }
 
@@ -203,46 +205,51 @@ impl Consensus {
         let voters = || status.members.iter().filter(|member| member.voter);
         // A lack of disk space is not a stall: clients are refused at once, and the nodes' own entries are still written.
         let lacks_disks = voters().any(|voter| self.disk_fault(voter.id).is_some())
-            && 2 * voters().filter(|voter| self.can_store(&status, voter)).count() <= voters().count()
+            && 2 * voters().filter(|voter| self.responds_with_healthy_disk(&status, voter)).count() <= voters().count()
             && self.low_disks_that_block_writes().is_none();
         lacks_disks || self.fitness.state().is_stalled
     }
 
     /// Whether a member responds to this leader and has a healthy disk.
-    pub(crate) fn can_store(&self, status: &RaftStatus, member: &MemberStatus) -> bool {
+    pub(crate) fn responds_with_healthy_disk(&self, status: &RaftStatus, member: &MemberStatus) -> bool {
         let silent_max = self.timers().election_max() * 2;
         let answers = member.id == status.node || member.silent_for.is_some_and(|silent| silent <= silent_max);
         answers && self.disk_fault(member.id).is_none()
     }
 
     /// Names a voter that makes progress but applies late. Imports wait for that voter, so that it stays able to take over.
-    pub fn slow_voter(&self) -> Option<String> {
+    pub fn slow_voter_name(&self) -> Option<String> {
         let is_slow = |id| self.fitness.peer_report(id).is_some_and(|report| report.should_delay_imports());
         self.status().members.into_iter().find(|member| member.voter && is_slow(member.id)).map(|slow| slow.member.name)
     }
 
     /// Whether this node or another one has nearly used up its memory.
-    pub fn is_any_low_on_memory(&self) -> bool {
-        let is_low = |report: &FitnessReport| report.is_low_on_memory && report.at.elapsed() <= REPORT_TTL;
+    pub fn is_any_node_low_on_memory(&self) -> bool {
+        let is_low = |report: &FitnessReport| report.is_low_on_memory && report.received_at.elapsed() <= REPORT_TTL;
         plantao_node_base::memory::is_memory_low() || self.fitness.state().peers.values().any(is_low)
     }
 
     /// Whether automatic leadership transfers should avoid this peer.
     pub(crate) fn is_unfit_to_lead(&self, peer: u64) -> bool {
         self.fitness.peer_report(peer).is_some_and(|report| {
-            report.disk.is_some() || report.votes_too_slowly || report.is_late() || report.gave_up_leadership
+            report.disk.is_some() || report.votes_too_slowly || report.applies_too_late() || report.gave_up_leadership
         })
     }
 
     /// Whether this node recently gave up the leadership because it could not complete a write.
     pub(crate) fn gave_up_leadership(&self) -> bool {
-        self.fitness.state().gave_up_at.is_some_and(|at| at.elapsed() < UNFIT_AFTER_STEP_DOWN)
+        self.fitness.state().gave_up_at.is_some_and(|step_down_time| step_down_time.elapsed() < UNFIT_AFTER_STEP_DOWN)
     }
 
-    pub(in crate::consensus) fn note_fitness(&self, peer: u64, hello: &wire::HelloResponse) {
-        let report = FitnessReport::next(self.fitness.peer_report(peer), hello, self.progress().index, Instant::now());
+    pub(in crate::consensus) fn record_fitness_report(&self, peer: u64, hello: &wire::HelloResponse) {
+        let report = FitnessReport::from_hello(
+            self.fitness.peer_report(peer),
+            hello,
+            self.applied_progress().index,
+            Instant::now(),
+        );
         let peers = &mut self.fitness.state().peers;
-        peers.retain(|_, report| report.at.elapsed() <= REPORT_TTL);
+        peers.retain(|_, report| report.received_at.elapsed() <= REPORT_TTL);
         peers.insert(peer, report);
     }
 }
@@ -256,7 +263,7 @@ mod tests {
         let (start, mut report) = (Instant::now(), None);
         let look = |second| {
             let hello = wire::HelloResponse { applied_index: peer_applied(second), ..Default::default() };
-            let next = FitnessReport::next(report, &hello, 100 * second, start + Duration::from_secs(second));
+            let next = FitnessReport::from_hello(report, &hello, 100 * second, start + Duration::from_secs(second));
             report.insert(next).should_delay_imports()
         };
         (0..seconds).map(look).collect()

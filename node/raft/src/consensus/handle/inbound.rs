@@ -67,17 +67,17 @@ pub enum InboundError {
     Stopped,
 }
 
-fn check_sender(from: u64, vote: &Vote) -> Result<(), InboundError> {
+fn check_vote_is_senders(from: u64, vote: &Vote) -> Result<(), InboundError> {
     let claimed = vote.leader_id.node_id;
     if claimed == from { Ok(()) } else { Err(InboundError::Impostor { from, claimed }) }
 }
 
-fn map_stopped<T>(result: Result<T, RaftError<TypeConfig, Infallible>>) -> Result<T, InboundError> {
+fn map_raft_stopped<T>(result: Result<T, RaftError<TypeConfig, Infallible>>) -> Result<T, InboundError> {
     result.map_err(|_| InboundError::Stopped)
 }
 
 /// Returns the progress that the caller reports in its header.
-fn caller_progress(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> {
+fn caller_position_report(header: Option<&wire::PeerHeader>) -> Option<wire::Standing> {
     header.and_then(|header| header.standing.clone())
 }
 
@@ -87,30 +87,41 @@ impl Consensus {
     }
 
     /// Refuses a caller that was rolled back or is a clone. Otherwise waits until the id of its current start is on disk.
-    async fn admit(&self, from: u64, progress: Option<wire::Standing>) -> Result<(), InboundError> {
+    async fn check_peer_not_rolled_back(
+        &self,
+        from: u64,
+        position_report: Option<wire::Standing>,
+    ) -> Result<(), InboundError> {
         let rollback_detector = &self.rollback_detector;
         rollback_detector
-            .admit_call(from, progress)
+            .check_request_report(from, position_report)
             .map_err(|objection| InboundError::SenderRefused { from, objection })?;
-        rollback_detector.save_start(from).await;
+        rollback_detector.save_peer_start(from).await;
         Ok(())
     }
 
     /// Refuses a candidate, or a leader that hands over, whose committed entries conflict with this node's. Following it would
     /// discard entries committed here. Also refuses a rolled-back caller.
-    async fn admit_candidate(&self, from: u64, progress: Option<wire::Standing>) -> Result<(), InboundError> {
+    async fn check_no_conflict_or_rollback(
+        &self,
+        from: u64,
+        position_report: Option<wire::Standing>,
+    ) -> Result<(), InboundError> {
         self.rollback_detector.check_not_suspended()?;
-        let held = progress.as_ref().and_then(|progress| progress.held).map(convert::stored_id);
+        let caller_committed = position_report
+            .as_ref()
+            .and_then(|position_report| position_report.held)
+            .map(convert::parse_stored_entry_id);
         let own_committed = self.rollback_detector.committed();
-        if self.rollback_detector.conflicts_with_committed(own_committed, held.into_iter()).await {
+        if self.rollback_detector.conflicts_with_committed(own_committed, caller_committed.into_iter()).await {
             return Err(InboundError::LogConflict { from });
         }
-        self.admit(from, progress).await
+        self.check_peer_not_rolled_back(from, position_report).await
     }
 
     /// Suspends this node if a current leader's entries, `entry_ids`, conflict with those committed here. A majority elected that
     /// leader, so the majority has lost this node's entries.
-    async fn check_leader(
+    async fn suspend_if_leader_conflicts(
         &self,
         from: u64,
         vote: &Vote,
@@ -134,13 +145,13 @@ impl Consensus {
     /// Withholds the commit index from openraft while the rows are unverified or the storage engine is far behind. openraft would
     /// queue every advance of the index, and stop storing entries and voting once that queue is full. Later heartbeats repeat the
     /// index. If the engine is behind, returns the entry that is committed here once the request succeeds.
-    pub(super) fn withhold_commit(&self, request: &mut AppendEntriesRequest<TypeConfig>) -> Option<LogId> {
-        if !self.is_verified() {
+    pub(super) fn withhold_commit_index(&self, request: &mut AppendEntriesRequest<TypeConfig>) -> Option<LogId> {
+        if !self.are_rows_verified() {
             request.leader_commit = None;
             return None;
         }
         let committed = self.raft.metrics().borrow_watched().local_committed.map_or(0, |id| id.index);
-        if committed.saturating_sub(self.progress().index) <= UNAPPLIED_MAX {
+        if committed.saturating_sub(self.applied_progress().index) <= UNAPPLIED_MAX {
             return None;
         }
         let matched = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id);
@@ -157,45 +168,45 @@ impl Consensus {
         request: wire::AppendRequest,
     ) -> Result<wire::AppendResponse, InboundError> {
         self.rollback_detector.check_not_suspended()?;
-        self.clocks.note_request(from, request.now_ms);
-        let leader_ms = request.network_ms;
+        self.clocks.record_request_time(from, request.now_ms);
+        let leader_steady_ms = request.network_ms;
         let received_at = tokio::time::Instant::now();
-        let progress = caller_progress(request.header.as_ref());
+        let position_report = caller_position_report(request.header.as_ref());
         let confirmed_commit = QuorumTracker::confirmed_commit_index(&request);
-        let mut request = convert::append_request(request)?;
+        let mut request = convert::parse_append_request(request)?;
         if planted(Bug::CommitOnArrival) {
             request.leader_commit = request.entries.last().map(|entry| entry.log_id).or(request.leader_commit);
         }
-        let withheld = self.withhold_commit(&mut request);
+        let withheld_commit = self.withhold_commit_index(&mut request);
 
         // Check the leader and its entries before openraft sees them.
-        check_sender(from, &request.vote)?;
+        check_vote_is_senders(from, &request.vote)?;
         let leader = request.vote.leader_id;
         let previous = request.prev_log_id.as_ref().into_iter();
         let entry_ids = previous.chain(request.entries.iter().map(|entry| &entry.log_id)).map(entry_id);
-        self.check_leader(from, &request.vote, entry_ids).await?;
-        self.admit(from, progress).await?;
+        self.suspend_if_leader_conflicts(from, &request.vote, entry_ids).await?;
+        self.check_peer_not_rolled_back(from, position_report).await?;
         // Heartbeats carry no entries, so they still pass on a full disk, and this node and the leader stay in contact.
-        if !request.entries.is_empty() && self.disk_space().own() == DiskSpace::Full {
-            self.heartbeat_delays.note_heartbeat(leader, tokio::time::Instant::now());
+        if !request.entries.is_empty() && self.disk_space().local_space() == DiskSpace::Full {
+            self.heartbeat_delays.record_heartbeat(leader, tokio::time::Instant::now());
             return Err(InboundError::DiskFull);
         }
 
-        let response = map_stopped(self.raft.append_entries(request).await)?;
+        let response = map_raft_stopped(self.raft.append_entries(request).await)?;
 
         // Record what the request has shown. A deposed leader's message does not count as a heartbeat.
-        if let (Ok(_), Some(committed)) = (&response, withheld) {
-            self.rollback_detector.note_committed(entry_id(&committed));
+        if let (Ok(_), Some(committed)) = (&response, withheld_commit) {
+            self.rollback_detector.record_withheld_commit(entry_id(&committed));
         }
         if !matches!(response, Err(AppendError::HigherVote(_))) {
-            self.heartbeat_delays.note_heartbeat(leader, tokio::time::Instant::now());
-            self.clocks.steady().adopt_from_leader(received_at, leader_ms);
+            self.heartbeat_delays.record_heartbeat(leader, tokio::time::Instant::now());
+            self.clocks.steady_clock().adopt_from_leader(received_at, leader_steady_ms);
             if let Some(commit_index) = confirmed_commit {
-                self.quorum_tracker.note_heartbeat(commit_index);
+                self.quorum_tracker.record_confirmed_commit(commit_index);
             }
         }
         let answer = convert::wire_append_response(&response, self.clocks.readings());
-        Ok(wire::AppendResponse { standing: self.rollback_detector.progress_report(), ..answer })
+        Ok(wire::AppendResponse { standing: self.rollback_detector.position_report(), ..answer })
     }
 
     /// Handles a vote request from node `from`. A fast failover's request is marked as a leadership transfer, so openraft ignores
@@ -205,8 +216,8 @@ impl Consensus {
     /// See [`InboundError`].
     pub async fn on_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
         let request = self.check_vote_request(from, request).await?;
-        let answer = convert::wire_vote_response(&map_stopped(self.raft.vote(request).await)?);
-        Ok(wire::VoteResponse { standing: self.rollback_detector.progress_report(), ..answer })
+        let answer = convert::wire_vote_response(&map_raft_stopped(self.raft.vote(request).await)?);
+        Ok(wire::VoteResponse { standing: self.rollback_detector.position_report(), ..answer })
     }
 
     /// Handles a pre-vote request from node `from`.
@@ -216,11 +227,11 @@ impl Consensus {
     pub async fn on_pre_vote(&self, from: u64, request: wire::VoteRequest) -> Result<wire::VoteResponse, InboundError> {
         let request = self.check_vote_request(from, request).await?;
         let candidate_last = request.last_log_id;
-        let mut answer = map_stopped(self.raft.pre_vote(request).await)?;
+        let mut answer = map_raft_stopped(self.raft.pre_vote(request).await)?;
         answer.vote_granted &= !self.outranks_off_site_candidate(from, candidate_last);
-        self.note_pre_vote(candidate_last, &answer);
+        self.mark_vacant_after_refused_pre_vote(candidate_last, &answer);
         Ok(wire::VoteResponse {
-            standing: self.rollback_detector.progress_report(),
+            standing: self.rollback_detector.position_report(),
             ..convert::wire_vote_response(&answer)
         })
     }
@@ -231,14 +242,14 @@ impl Consensus {
         from: u64,
         request: wire::VoteRequest,
     ) -> Result<openraft::raft::VoteRequest<TypeConfig>, InboundError> {
-        let progress = caller_progress(request.header.as_ref());
+        let position_report = caller_position_report(request.header.as_ref());
         // openraft needs to know which leader has handed over. The message does not say, so this node names its own leader.
-        let mut request = convert::vote_request(request, self.voted_for())?;
+        let mut request = convert::parse_vote_request(request, self.voted_for())?;
         if planted(Bug::VoteForShorterLog) {
             request.last_log_id = Some(LogId { leader_id: request.vote.leader_id, index: u64::MAX });
         }
-        check_sender(from, &request.vote)?;
-        self.admit_candidate(from, progress).await?;
+        check_vote_is_senders(from, &request.vote)?;
+        self.check_no_conflict_or_rollback(from, position_report).await?;
         Ok(request)
     }
 
@@ -251,22 +262,22 @@ impl Consensus {
         from: u64,
         request: wire::TransferLeaderRequest,
     ) -> Result<wire::TransferLeaderResponse, InboundError> {
-        let progress = caller_progress(request.header.as_ref());
-        let request = convert::transfer_request(request)?;
-        check_sender(from, request.from_leader())?;
-        self.admit_candidate(from, progress).await?;
+        let position_report = caller_position_report(request.header.as_ref());
+        let request = convert::parse_transfer_request(request)?;
+        check_vote_is_senders(from, request.from_leader())?;
+        self.check_no_conflict_or_rollback(from, position_report).await?;
         let term = request.from_leader().leader_id.term;
         let to = *request.to_node_id();
-        if to == self.node() && !self.is_verified() {
+        if to == self.node() && !self.are_rows_verified() {
             // This node refuses, but the leader has already given up its leadership.
-            self.note_handover(term);
+            self.record_leadership_given_up(term);
             return Err(InboundError::Verifying);
         }
         // Record the request first, because the new term may begin before openraft returns.
-        self.note_transfer(term, to);
+        self.record_transfer_request(term, to);
         let response = self.raft.handle_transfer_leader(request).await;
         if !matches!(response, Ok(Ok(()))) {
-            self.forget_transfer();
+            self.forget_transfer_request();
         }
         Ok(convert::wire_transfer_response(response.map_err(|_| InboundError::Stopped)?))
     }
@@ -275,16 +286,17 @@ impl Consensus {
     ///
     /// # Errors
     /// See [`InboundError`].
-    pub async fn check_snapshot(&self, from: u64, header: &wire::SnapshotHeader) -> Result<(), InboundError> {
+    pub async fn check_snapshot_header(&self, from: u64, header: &wire::SnapshotHeader) -> Result<(), InboundError> {
         self.rollback_detector.check_not_suspended()?;
         let vote = convert::vote(header.vote, "vote")?;
-        check_sender(from, &vote)?;
-        self.check_leader(from, &vote, header.last.map(convert::stored_id).into_iter()).await?;
-        self.admit(from, caller_progress(header.header.as_ref())).await?;
-        if !self.is_verified() {
+        check_vote_is_senders(from, &vote)?;
+        self.suspend_if_leader_conflicts(from, &vote, header.last.map(convert::parse_stored_entry_id).into_iter())
+            .await?;
+        self.check_peer_not_rolled_back(from, caller_position_report(header.header.as_ref())).await?;
+        if !self.are_rows_verified() {
             return Err(InboundError::Verifying);
         }
-        if self.disk_space().own() == DiskSpace::Full { Err(InboundError::DiskFull) } else { Ok(()) }
+        if self.disk_space().local_space() == DiskSpace::Full { Err(InboundError::DiskFull) } else { Ok(()) }
     }
 
     /// Installs a complete and verified snapshot from node `from`.
@@ -298,9 +310,9 @@ impl Consensus {
         snapshot: Arc<VerifiedSnapshot>,
     ) -> Result<wire::InstallSnapshotResponse, InboundError> {
         let vote = convert::vote(vote, "vote")?;
-        check_sender(from, &vote)?;
+        check_vote_is_senders(from, &vote)?;
         let meta = snapshot_meta(snapshot.meta()).map_err(InboundError::Snapshot)?;
-        let installed = self.raft.install_full_snapshot(vote, Snapshot { meta, snapshot }).await;
-        Ok(convert::wire_install_response(&installed.map_err(|_| InboundError::Stopped)?))
+        let result = self.raft.install_full_snapshot(vote, Snapshot { meta, snapshot }).await;
+        Ok(convert::wire_install_response(&result.map_err(|_| InboundError::Stopped)?))
     }
 }

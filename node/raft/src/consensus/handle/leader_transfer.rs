@@ -38,12 +38,12 @@ pub(in crate::consensus) struct TransferState {
 
 /// The instant of an event, and the term that it belongs to.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(in crate::consensus) struct TermInstant {
+pub(in crate::consensus) struct InstantInTerm {
     pub(in crate::consensus) term: u64,
     pub(in crate::consensus) at: Instant,
 }
 
-impl TermInstant {
+impl InstantInTerm {
     pub(in crate::consensus) fn now(term: u64) -> Self {
         Self { term, at: Instant::now() }
     }
@@ -53,16 +53,16 @@ impl TermInstant {
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub(in crate::consensus) struct LeadershipEndEvents {
     /// The leader asked this node to take over.
-    pub(in crate::consensus) asked_to_take_over: Option<TermInstant>,
+    pub(in crate::consensus) asked_to_take_over: Option<InstantInTerm>,
     /// This node led, and began to hand over.
-    pub(in crate::consensus) handover_began: Option<TermInstant>,
+    pub(in crate::consensus) handover_began: Option<InstantInTerm>,
     /// This node and a majority found that the leader had exited or fallen silent.
-    pub(in crate::consensus) leader_exit_found: Option<TermInstant>,
+    pub(in crate::consensus) leader_loss_detected: Option<InstantInTerm>,
 }
 
 impl TransferState {
     /// Records that the leader of `term` has given up the leadership.
-    pub(in crate::consensus) fn mark_vacant(&self, term: u64) {
+    pub(in crate::consensus) fn mark_leadership_vacant(&self, term: u64) {
         self.vacated_term.fetch_max(term, Ordering::Relaxed);
     }
 
@@ -106,7 +106,7 @@ impl Consensus {
     /// Marks this node as stopping, so that it starts no further election. It still votes.
     pub fn disable_elections_for_shutdown(&self) {
         self.transfers.is_stopping.store(true, Ordering::Relaxed);
-        self.set_elections(false);
+        self.set_elections_enabled(false);
     }
 
     pub(in crate::consensus) fn is_shutting_down(&self) -> bool {
@@ -114,30 +114,35 @@ impl Consensus {
     }
 
     /// Records that the leader of `term` asks `to` to take over. The leader sends this request to every voter.
-    pub(in crate::consensus) fn note_transfer(&self, term: u64, to: u64) {
-        self.transfers.mark_vacant(term);
+    pub(in crate::consensus) fn record_transfer_request(&self, term: u64, to: u64) {
+        self.transfers.mark_leadership_vacant(term);
         if to == self.node() {
-            self.transfers.update_end_events(|end_events| end_events.asked_to_take_over = Some(TermInstant::now(term)));
+            self.transfers
+                .update_end_events(|end_events| end_events.asked_to_take_over = Some(InstantInTerm::now(term)));
         }
     }
 
     /// Forgets that this node was asked to take over, after openraft has refused the request.
-    pub(in crate::consensus) fn forget_transfer(&self) {
+    pub(in crate::consensus) fn forget_transfer_request(&self) {
         self.transfers.update_end_events(|end_events| end_events.asked_to_take_over = None);
     }
 
     /// Records that the leader of `term` has given up the leadership, for example when the log announces a handover and that
     /// leader falls silent.
-    pub fn note_handover(&self, term: u64) {
-        self.transfers.mark_vacant(term);
+    pub fn record_leadership_given_up(&self, term: u64) {
+        self.transfers.mark_leadership_vacant(term);
     }
 
     /// Marks the leadership as vacant if no leader is heard and this node refused a pre-vote from a shorter log. During a pause,
     /// no node could be elected otherwise, because this node would never stand.
-    pub(in crate::consensus) fn note_pre_vote(&self, candidate_last: Option<LogId>, answer: &VoteResponse<TypeConfig>) {
-        let silent = || self.leader_heard_at().is_none_or(|heard| heard.elapsed() > self.timers().election_max());
+    pub(in crate::consensus) fn mark_vacant_after_refused_pre_vote(
+        &self,
+        candidate_last: Option<LogId>,
+        answer: &VoteResponse<TypeConfig>,
+    ) {
+        let silent = || self.leader_heard_at().is_none_or(|heard_at| heard_at.elapsed() > self.timers().election_max());
         if !answer.vote_granted && answer.last_log_id > candidate_last && !self.is_leader() && silent() {
-            self.transfers.mark_vacant(answer.vote.leader_id.term);
+            self.transfers.mark_leadership_vacant(answer.vote.leader_id.term);
         }
     }
 
@@ -155,12 +160,12 @@ impl Consensus {
         deadline: Instant,
     ) -> Result<(), TransferError> {
         let consensus = self.clone();
-        work::spawn(async move { consensus.watch_transfer(to, term).await });
+        work::spawn(async move { consensus.transfer_or_start_election(to, term).await });
         let node = self.node();
         let mut metrics = self.raft.metrics();
-        let taken_over = timeout_at(deadline, async {
+        let takeover = timeout_at(deadline, async {
             loop {
-                let (leader, now) = {
+                let (leader, current_term) = {
                     let metrics = metrics.borrow_watched();
                     (metrics.current_leader, metrics.current_term)
                 };
@@ -168,7 +173,7 @@ impl Consensus {
                     Some(leader) if leader == to => return Ok(()),
                     Some(leader) if leader != node => return Err(TransferError::NotLeader { leader: Some(leader) }),
                     // This node was elected again in a later term.
-                    Some(_) if now > term => return Err(TransferError::TimedOut { node: to }),
+                    Some(_) if current_term > term => return Err(TransferError::TimedOut { node: to }),
                     _ => {}
                 }
                 if metrics.changed().await.is_err() {
@@ -176,25 +181,25 @@ impl Consensus {
                 }
             }
         });
-        taken_over.await.unwrap_or(Err(TransferError::TimedOut { node: to }))
+        takeover.await.unwrap_or(Err(TransferError::TimedOut { node: to }))
     }
 
-    async fn watch_transfer(&self, to: u64, term: u64) {
-        self.transfers.mark_vacant(term);
-        self.transfers.update_end_events(|end_events| end_events.handover_began = Some(TermInstant::now(term)));
+    async fn transfer_or_start_election(&self, to: u64, term: u64) {
+        self.transfers.mark_leadership_vacant(term);
+        self.transfers.update_end_events(|end_events| end_events.handover_began = Some(InstantInTerm::now(term)));
         if self.raft.trigger().transfer_leader(to).await.is_err() {
             return;
         }
         let leads = |metrics: &Metrics| metrics.state == ServerState::Leader && metrics.current_term == term;
         let mut metrics = self.raft.metrics();
-        let given_up = timeout(self.handover_time_max(), async {
+        let leadership_end = timeout(self.handover_time_max(), async {
             while leads(&metrics.borrow_watched()) {
                 if metrics.changed().await.is_err() {
                     return;
                 }
             }
         });
-        if given_up.await.is_ok() || !leads(&metrics.borrow_watched()) {
+        if leadership_end.await.is_ok() || !leads(&metrics.borrow_watched()) {
             return;
         }
         tracing::warn!(node = to, term, "the node did not take over in time: an election follows");

@@ -130,7 +130,7 @@ impl Consensus {
         if to == status.node {
             return Ok(());
         }
-        self.check_candidate(&status, to)?;
+        self.check_successor(&status, to)?;
         self.transfer_and_wait(to, status.term, deadline).await
     }
 
@@ -143,7 +143,7 @@ impl Consensus {
         if !self.is_leader() {
             return Ok(());
         }
-        let to = self.responding_candidate(deadline).await.ok_or(TransferError::NoCandidate)?;
+        let to = self.best_responding_successor(deadline).await.ok_or(TransferError::NoCandidate)?;
         match self.transfer_leader(to, deadline).await {
             Err(TransferError::NotLeader { .. }) => Ok(()),
             result => result,
@@ -168,7 +168,7 @@ impl Consensus {
         if !status.is_leader() {
             return Err(TransferError::NotLeader { leader: status.leader });
         }
-        self.responding_candidate(deadline).await.ok_or(TransferError::NoCandidate)
+        self.best_responding_successor(deadline).await.ok_or(TransferError::NoCandidate)
     }
 
     /// Checks whether this leader could hand over to node `to` now, and changes nothing.
@@ -180,7 +180,7 @@ impl Consensus {
         if !status.is_leader() {
             return Err(TransferError::NotLeader { leader: status.leader });
         }
-        if to == status.node { Ok(()) } else { self.check_candidate(&status, to) }
+        if to == status.node { Ok(()) } else { self.check_successor(&status, to) }
     }
 
     /// Hands leadership to the best of `among` that could take over.
@@ -188,40 +188,41 @@ impl Consensus {
     /// # Errors
     /// See [`TransferError`]; `NoCandidate` when none of them could.
     pub async fn transfer_to_best_of(&self, among: &BTreeSet<u64>, deadline: Instant) -> Result<(), TransferError> {
-        let best = self.candidates(&self.status()).find(|id| among.contains(id)).ok_or(TransferError::NoCandidate)?;
+        let best =
+            self.ranked_successors(&self.status()).find(|id| among.contains(id)).ok_or(TransferError::NoCandidate)?;
         self.transfer_leader(best, deadline).await
     }
 
     /// Returns the best candidate that responds to a fresh heartbeat. A voter that has just stopped still looks alive by its last
     /// response, and a transfer to it would wait in vain.
-    async fn responding_candidate(&self, deadline: Instant) -> Option<u64> {
+    async fn best_responding_successor(&self, deadline: Instant) -> Option<u64> {
         let requested_at = Instant::now();
         let deadline = deadline.min(requested_at + self.timers().heartbeat() * 2);
-        let best = self.candidates(&self.status()).next()?;
+        let best = self.ranked_successors(&self.status()).next()?;
         self.raft.trigger().heartbeat().await.ok()?;
         let mut metrics = self.raft.metrics();
         loop {
             let status = self.status();
-            let fresh = |id: &u64| {
+            let has_responded = |id: &u64| {
                 let silent = status.member(*id).and_then(|member| member.silent_for);
                 silent.is_some_and(|silent| silent <= requested_at.elapsed())
             };
-            let answering = self.candidates(&status).find(fresh);
-            if answering == Some(best) {
-                return answering;
+            let responder = self.ranked_successors(&status).find(has_responded);
+            if responder == Some(best) {
+                return responder;
             }
             match timeout_at(deadline, metrics.changed()).await {
                 Ok(Ok(())) => {}
                 // Take the best voter that has responded, rather than wait longer.
-                Ok(Err(_)) | Err(_) => return answering,
+                Ok(Err(_)) | Err(_) => return responder,
             }
         }
     }
 
     /// Voters that could take over now, the best first.
-    pub(in crate::consensus) fn candidates(&self, status: &RaftStatus) -> impl Iterator<Item = u64> + use<> {
+    pub(in crate::consensus) fn ranked_successors(&self, status: &RaftStatus) -> impl Iterator<Item = u64> + use<> {
         let mut eligible: Vec<&MemberStatus> =
-            status.members.iter().filter(|member| self.check_candidate(status, member.id).is_ok()).collect();
+            status.members.iter().filter(|member| self.check_successor(status, member.id).is_ok()).collect();
         let leader_preference = self.leader_preference();
         eligible.sort_by_key(|member| {
             let drained = leader_preference.drained.contains(&member.id);
@@ -232,7 +233,7 @@ impl Consensus {
         eligible.into_iter().map(|member| member.id).collect::<Vec<_>>().into_iter()
     }
 
-    fn check_candidate(&self, status: &RaftStatus, node: u64) -> Result<(), TransferError> {
+    fn check_successor(&self, status: &RaftStatus, node: u64) -> Result<(), TransferError> {
         let member = status.member(node).filter(|member| member.voter && node != status.node);
         let member = member.ok_or(TransferError::NotVoter { node })?;
         let silent_max =
@@ -247,7 +248,7 @@ impl Consensus {
         if let Some(offset_ms) = excess_offset_ms(&self.clock_verdict(), node, offset, self.skew_max) {
             return Err(TransferError::ClockOff { node, offset_ms });
         }
-        match status.lag(node) {
+        match status.entries_behind(node) {
             Some(lag) if lag <= LAG_MAX => Ok(()),
             Some(lag) => Err(TransferError::Behind { node, lag }),
             None => Err(TransferError::Unreachable { node }),
@@ -259,11 +260,11 @@ impl Consensus {
     /// # Errors
     /// See [`MembershipChangeError`].
     pub async fn add_learner(&self, node: u64, member: Member, deadline: Instant) -> Result<(), MembershipChangeError> {
-        let _guard = self.begin_change()?;
+        let _guard = self.lock_membership_change()?;
         if let Some(known) = self.status().member(node) {
-            // Do not compare addresses: `set_address` may have changed the address since the node joined.
-            let same = (&known.member.name, known.member.keyed) == (&member.name, member.keyed);
-            return if same { Ok(()) } else { Err(MembershipChangeError::IdTaken { node }) };
+            // Do not compare addresses: `set_member_address` may have changed the address since the node joined.
+            let is_same_member = (&known.member.name, known.member.keyed) == (&member.name, member.keyed);
+            return if is_same_member { Ok(()) } else { Err(MembershipChangeError::IdTaken { node }) };
         }
         self.change_membership(ChangeMembers::AddNodes(BTreeMap::from([(node, member)])), KeepAsLearner::No, deadline)
             .await
@@ -273,13 +274,13 @@ impl Consensus {
     ///
     /// # Errors
     /// See [`MembershipChangeError`].
-    pub async fn set_address(
+    pub async fn set_member_address(
         &self,
         node: u64,
         address: String,
         deadline: Instant,
     ) -> Result<(), MembershipChangeError> {
-        let _guard = self.begin_change()?;
+        let _guard = self.lock_membership_change()?;
         let member = self.status().member(node).ok_or(MembershipChangeError::NotMember { node })?.member.clone();
         if member.peer_address == address {
             return Ok(());
@@ -293,14 +294,14 @@ impl Consensus {
     ///
     /// # Errors
     /// See [`MembershipChangeError`].
-    pub async fn promote(&self, node: u64, deadline: Instant) -> Result<(), MembershipChangeError> {
-        let _guard = self.begin_change()?;
+    pub async fn promote_learner(&self, node: u64, deadline: Instant) -> Result<(), MembershipChangeError> {
+        let _guard = self.lock_membership_change()?;
         let status = self.status();
         let member = status.member(node).ok_or(MembershipChangeError::NotMember { node })?;
         if member.voter {
             return Ok(());
         }
-        let lag = status.lag(node).unwrap_or(status.last_index);
+        let lag = status.entries_behind(node).unwrap_or(status.last_index);
         if lag > LAG_MAX {
             return Err(MembershipChangeError::Behind { node, lag });
         }
@@ -311,8 +312,8 @@ impl Consensus {
     ///
     /// # Errors
     /// See [`MembershipChangeError`].
-    pub async fn demote(&self, node: u64, deadline: Instant) -> Result<(), MembershipChangeError> {
-        let _guard = self.begin_change()?;
+    pub async fn demote_voter(&self, node: u64, deadline: Instant) -> Result<(), MembershipChangeError> {
+        let _guard = self.lock_membership_change()?;
         let status = self.status();
         let member = status.member(node).ok_or(MembershipChangeError::NotMember { node })?;
         if !member.voter {
@@ -333,17 +334,17 @@ impl Consensus {
         demoted: u64,
         deadline: Instant,
     ) -> Result<(), MembershipChangeError> {
-        let _guard = self.begin_change()?;
+        let _guard = self.lock_membership_change()?;
         let status = self.status();
         let member = status.member(promoted).ok_or(MembershipChangeError::NotMember { node: promoted })?;
-        let lag = status.lag(promoted).unwrap_or(status.last_index);
+        let lag = status.entries_behind(promoted).unwrap_or(status.last_index);
         if !member.voter && lag > LAG_MAX {
             return Err(MembershipChangeError::Behind { node: promoted, lag });
         }
         self.check_can_demote(&status, demoted)?;
         let voters = status.members.iter().filter(|member| member.voter).map(|member| member.id);
-        let after = voters.filter(|id| *id != demoted).chain([promoted]).collect();
-        self.change_membership(ChangeMembers::ReplaceAllVoters(after), KeepAsLearner::Yes, deadline).await
+        let new_voters = voters.filter(|id| *id != demoted).chain([promoted]).collect();
+        self.change_membership(ChangeMembers::ReplaceAllVoters(new_voters), KeepAsLearner::Yes, deadline).await
     }
 
     /// Finishes a joint change whose leader failed between the two entries; nothing else would propose the second entry. A leader
@@ -353,7 +354,7 @@ impl Consensus {
     /// See [`MembershipChangeError`]; `InProgress` while this leader makes a change itself.
     pub async fn finish_joint_change(&self, deadline: Instant) -> Result<bool, MembershipChangeError> {
         let _guard = self.membership_lock.try_lock().map_err(|_| MembershipChangeError::InProgress)?;
-        let goal: Option<BTreeSet<u64>> = {
+        let target_voters: Option<BTreeSet<u64>> = {
             let metrics = self.raft.metrics();
             let metrics = metrics.borrow_watched();
             let (effective, committed) = (&metrics.membership_config, &metrics.committed_membership_config);
@@ -361,10 +362,10 @@ impl Consensus {
             let is_joint_committed = joint.len() > 1 && effective.log_id() == committed.log_id();
             joint.last().filter(|_| is_joint_committed).cloned()
         };
-        let Some(goal) = goal.filter(|_| self.is_leader()) else { return Ok(false) };
-        if !goal.contains(&self.node()) {
-            let handed = self.transfer_to_best_of(&goal, deadline).await;
-            return handed.map(|()| true).map_err(|_| MembershipChangeError::IsLeader { node: self.node() });
+        let Some(target_voters) = target_voters.filter(|_| self.is_leader()) else { return Ok(false) };
+        if !target_voters.contains(&self.node()) {
+            let transfer_result = self.transfer_to_best_of(&target_voters, deadline).await;
+            return transfer_result.map(|()| true).map_err(|_| MembershipChangeError::IsLeader { node: self.node() });
         }
         // An empty change takes a joint membership to its target configuration.
         self.change_membership(ChangeMembers::AddVoterIds(BTreeSet::new()), KeepAsLearner::Yes, deadline)
@@ -384,8 +385,8 @@ impl Consensus {
     ///
     /// # Errors
     /// See [`MembershipChangeError`].
-    pub async fn remove(&self, node: u64, deadline: Instant) -> Result<(), MembershipChangeError> {
-        let _guard = self.begin_change()?;
+    pub async fn remove_member(&self, node: u64, deadline: Instant) -> Result<(), MembershipChangeError> {
+        let _guard = self.lock_membership_change()?;
         if node == self.node() {
             return Err(MembershipChangeError::IsLeader { node });
         }
@@ -404,7 +405,7 @@ impl Consensus {
         self.change_membership(ChangeMembers::RemoveNodes(BTreeSet::from([node])), KeepAsLearner::No, deadline).await
     }
 
-    fn begin_change(&self) -> Result<tokio::sync::MutexGuard<'_, ()>, MembershipChangeError> {
+    fn lock_membership_change(&self) -> Result<tokio::sync::MutexGuard<'_, ()>, MembershipChangeError> {
         let guard = self.membership_lock.try_lock().map_err(|_| MembershipChangeError::InProgress)?;
         let status = self.status();
         if !status.is_leader() {
@@ -426,8 +427,8 @@ impl Consensus {
         deadline: Instant,
     ) -> Result<(), MembershipChangeError> {
         let retain = retain == KeepAsLearner::Yes;
-        let changed = timeout_at(deadline, self.raft.change_membership(members, retain)).await;
-        match changed {
+        let result = timeout_at(deadline, self.raft.change_membership(members, retain)).await;
+        match result {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(RaftError::APIError(error))) => Err(match error {
                 ClientWriteError::ForwardToLeader(forward) => {

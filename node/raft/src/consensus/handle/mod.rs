@@ -23,12 +23,12 @@ use super::space::DiskSpaceTable;
 use crate::consensus::identity::digest_comparison::DigestComparer;
 use crate::consensus::links::heartbeat_delays::HeartbeatDelays;
 use cluster_time::Timekeeper;
-use fitness::LeaderFitness;
+use fitness::FitnessTracker;
 use leader_transfer::TransferState;
 use plantao_node_store::storage::metadata::level::FormatLevels;
 use plantao_node_types::cbor::DecodeError;
 use plantao_text::text;
-use row_verification::RowVerification;
+use row_verification::VerificationTracker;
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::sync::Arc;
@@ -98,7 +98,7 @@ pub struct ConsensusParts<L, N> {
     pub rollback_detector: RollbackDetector,
     pub log: L,
     pub network: N,
-    pub machine: &'static dyn StateMachine,
+    pub state_machine: &'static dyn StateMachine,
     pub store: Arc<dyn StateStore>,
     pub snapshots: Arc<SnapshotStore>,
     /// The format levels that this node reads and writes.
@@ -122,7 +122,7 @@ pub enum StartError {
 /// This node did not apply the log up to the wanted index in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("this node has applied the log up to {applied}, and did not reach {wanted} in time")]
-pub struct NotApplied {
+pub struct ApplyTimeout {
     /// The last index that this node has applied.
     pub applied: u64,
     /// The index that the caller waited for.
@@ -144,20 +144,21 @@ pub struct ConsensusState {
     pub(super) clocks: PeerClocks,
     reachability: Reachability,
     disk_space: DiskSpaceTable,
-    pub(super) fitness: LeaderFitness,
+    pub(super) fitness: FitnessTracker,
     pub(super) quorum_tracker: QuorumTracker,
     /// Until its rows are verified, this node applies nothing and must not lead.
-    pub(super) row_verification: RowVerification,
+    pub(super) row_verification: VerificationTracker,
     pub(super) pacer: ReplicationPacer,
-    /// Every Raft call asks the detector first, because a suspended node must not vote, acknowledge entries or lead.
+    /// Appends, votes, proposals and reads ask the detector first, because a suspended node must take no part in them.
     pub(super) rollback_detector: RollbackDetector,
     digest_comparer: DigestComparer,
     incarnations: NewestIncarnation,
-    /// Held from a membership change's checks to its commit, so that no other change invalidates those checks.
+    /// Held from a membership change's checks until it commits or its caller stops waiting, so that two changes do not
+    /// pass their checks at once.
     pub(super) membership_lock: Mutex<()>,
-    machine: &'static dyn StateMachine,
+    state_machine: &'static dyn StateMachine,
     applier: Applier,
-    read_rounds: ReadIndexBatcher,
+    read_index_batcher: ReadIndexBatcher,
     pub(super) timekeeper: Timekeeper,
     pub(super) skew_max: Duration,
     /// Each proposal holds one of [`IN_FLIGHT_MAX`] permits until openraft has finished with it.
@@ -166,7 +167,7 @@ pub struct ConsensusState {
     runtime: tokio::runtime::Handle,
     pub(super) heartbeat_delays: HeartbeatDelays,
     /// The latest entry that a leader has reported as committed in its answer to a write of this node.
-    pub(super) own_write: std::sync::Mutex<Option<LogId>>,
+    pub(super) last_own_commit: std::sync::Mutex<Option<LogId>>,
     pub(super) transfers: TransferState,
     pub(super) leader_preference: std::sync::RwLock<LeaderPreference>,
     /// A copy of openraft's setting, which fast failover and `stalled_leader` must obey too.
@@ -202,19 +203,20 @@ impl Consensus {
         N: RaftNetworkFactory<TypeConfig>,
         N::Network: NetSnapshot<TypeConfig, SnapshotData = Arc<VerifiedSnapshot>>,
     {
-        let row_verification = RowVerification::new(parts.store.verification());
-        let digest_comparer = DigestComparer::new(parts.node, parts.machine, &parts.store);
-        let (state_machine, applier) =
-            StateMachineAdapter::start(parts.machine, parts.store, parts.snapshots, Arc::clone(&parts.levels))
+        let row_verification = VerificationTracker::new(parts.store.verification());
+        let digest_comparer = DigestComparer::new(parts.node, parts.state_machine, &parts.store);
+        let (adapter, applier) =
+            StateMachineAdapter::start(parts.state_machine, parts.store, parts.snapshots, Arc::clone(&parts.levels))
                 .map_err(StartError::Thread)?;
-        let config = raft_config::config(&parts.cluster_name, parts.timers, parts.priority, parts.snapshot_entries);
-        let raft = Raft::new(parts.node, config, parts.network, parts.log, state_machine)
+        let config =
+            raft_config::openraft_config(&parts.cluster_name, parts.timers, parts.priority, parts.snapshot_entries);
+        let raft = Raft::new(parts.node, config, parts.network, parts.log, adapter)
             .await
             .map_err(|error| StartError::Raft(Box::new(error)))?;
         parts.rollback_detector.observe_raft(&raft);
         parts.pacer.observe_raft(&raft, parts.timers);
         let consensus = Self(Arc::new(ConsensusState {
-            read_rounds: ReadIndexBatcher::start_on_leader(
+            read_index_batcher: ReadIndexBatcher::start_on_leader(
                 raft.clone(),
                 parts.timers.election_max(),
                 parts.pacer.round_trips.clone(),
@@ -224,7 +226,7 @@ impl Consensus {
             clocks: parts.clocks,
             reachability: Reachability::new(parts.node),
             disk_space: parts.disk_space,
-            fitness: LeaderFitness::default(),
+            fitness: FitnessTracker::default(),
             quorum_tracker: QuorumTracker::default(),
             row_verification,
             pacer: parts.pacer,
@@ -232,22 +234,22 @@ impl Consensus {
             digest_comparer,
             incarnations: NewestIncarnation::new(),
             membership_lock: Mutex::default(),
-            machine: parts.machine,
+            state_machine: parts.state_machine,
             applier,
             timekeeper: Timekeeper::new(parts.clock),
             skew_max: parts.skew_max,
             in_flight: Arc::new(Semaphore::new(IN_FLIGHT_MAX)),
             runtime: tokio::runtime::Handle::current(),
             heartbeat_delays: HeartbeatDelays::new(parts.timers),
-            own_write: std::sync::Mutex::default(),
+            last_own_commit: std::sync::Mutex::default(),
             transfers: TransferState::default(),
             leader_preference: std::sync::RwLock::default(),
             elections_enabled: AtomicBool::new(true),
             levels: parts.levels,
         }));
-        if !consensus.is_verified() {
+        if !consensus.are_rows_verified() {
             // A leader must read and apply entries, which this node cannot do until its rows are verified.
-            consensus.set_elections(false);
+            consensus.set_elections_enabled(false);
         }
         Ok(consensus)
     }
@@ -260,7 +262,7 @@ impl Consensus {
     pub fn propose(&self, envelope: Bytes, deadline: Instant) -> BoxFuture<'_, Result<ApplyResponse, ProposeError>> {
         Box::pin(async move {
             let permit = Arc::clone(&self.in_flight).try_acquire_owned().map_err(|_| ProposeError::Busy)?;
-            let limit = self.validate(&envelope).map_err(ProposeError::Malformed)?;
+            let request_deadline = self.validate_envelope(&envelope).map_err(ProposeError::Malformed)?;
             // A suspended node must not propose: as the only voter, it would commit the entry by itself.
             self.rollback_detector.check_not_suspended().map_err(|_| ProposeError::NotLeader { leader: None })?;
             if let Err(forward) = self.raft.as_leader() {
@@ -271,7 +273,9 @@ impl Consensus {
             // undone.
             self.wait_for_peer_clocks().await;
             let mut payload = BytesMut::from(envelope);
-            self.machine.stamp(&mut payload, self.next_timestamp(limit)).map_err(ProposeError::Malformed)?;
+            self.state_machine
+                .stamp_proposal(&mut payload, self.next_timestamp(request_deadline))
+                .map_err(ProposeError::Malformed)?;
 
             let (responder, answer) = ProgressResponder::complete_only();
             let answer = InFlightProposal { answer: Some((answer, permit)), runtime: self.runtime.clone() };
@@ -285,8 +289,12 @@ impl Consensus {
                         // The proposer's node turns `committed` into a heartbeat in the name of the entry's leader
                         // (`wait_applied`). If a later leader committed the entry, the entry's leader could never have sent that
                         // heartbeat.
-                        let is_own = |id: &LogId| self.raft.metrics().borrow_watched().vote.leader_id == id.leader_id;
-                        Ok(ApplyResponse { committed: Some(response.log_id).filter(is_own), ..response.data })
+                        let is_from_current_leader =
+                            |id: &LogId| self.raft.metrics().borrow_watched().vote.leader_id == id.leader_id;
+                        Ok(ApplyResponse {
+                            committed: Some(response.log_id).filter(is_from_current_leader),
+                            ..response.data
+                        })
                     }
                     // openraft returns this error only before it appends the entry. Afterwards it returns `LogEntryDiscarded`.
                     Some(Err(ClientWriteError::ForwardToLeader(forward))) => {
@@ -335,13 +343,13 @@ impl Consensus {
 
     /// Sets whether this node starts an election when it hears no leader. Either way, it still votes and accepts a leadership
     /// transfer.
-    pub fn set_elections(&self, enabled: bool) {
+    pub fn set_elections_enabled(&self, enabled: bool) {
         let enabled = enabled && !self.is_shutting_down();
         self.raft.runtime_config().elect(enabled);
         self.elections_enabled.store(enabled, Ordering::Relaxed);
     }
 
-    /// Whether this node starts elections by itself. See `set_elections`.
+    /// Whether this node starts elections by itself. See `set_elections_enabled`.
     pub fn elections_enabled(&self) -> bool {
         self.elections_enabled.load(Ordering::Relaxed)
     }
@@ -354,7 +362,7 @@ impl Consensus {
         if self.is_shutting_down() {
             return Err(TransferError::Stopped);
         }
-        if !self.is_verified() {
+        if !self.are_rows_verified() {
             return Err(TransferError::Verifying { node: self.node() });
         }
         let with_pre_vote = true;
@@ -362,7 +370,7 @@ impl Consensus {
     }
 
     /// Begins a snapshot of this node's state, unless one is being made.
-    pub(super) async fn make_snapshot(&self) -> Result<(), RaftStopped> {
+    pub(super) async fn trigger_snapshot(&self) -> Result<(), RaftStopped> {
         self.raft.trigger().snapshot().await.map_err(|fatal| RaftStopped { reason: fatal.to_string() })
     }
 
@@ -377,7 +385,7 @@ impl Consensus {
             return Ok(true);
         }
         if status.snapshot_index < index {
-            self.make_snapshot().await?;
+            self.trigger_snapshot().await?;
         } else {
             self.raft.trigger().purge_log(index).await.map_err(|fatal| RaftStopped { reason: fatal.to_string() })?;
         }
@@ -389,7 +397,7 @@ impl Consensus {
         if self.is_leader() {
             return self.status().quorum_silent_for.or(Some(Duration::ZERO));
         }
-        self.leader_heard_at().map(|heard| heard.elapsed())
+        self.leader_heard_at().map(|heard_at| heard_at.elapsed())
     }
 
     /// Whether this node believes that it is the leader, and is not suspended as a rolled-back node or a clone (see
@@ -411,9 +419,10 @@ impl Consensus {
     /// Returns this node's view of the cluster.
     pub fn status(&self) -> RaftStatus {
         // This limit is longer than an election takes, so a successful election is not reported as time without a leader.
-        let silence = self.timers().leader_silence_max();
-        let contact = self.leader_heard_at().map(|heard| heard.elapsed());
-        let status = RaftStatus::from_metrics(&self.raft.metrics().borrow_watched(), &self.clocks, contact, silence);
+        let silence_max = self.timers().leader_silence_max();
+        let contact = self.leader_heard_at().map(|heard_at| heard_at.elapsed());
+        let status =
+            RaftStatus::from_metrics(&self.raft.metrics().borrow_watched(), &self.clocks, contact, silence_max);
         if self.rollback_detector.check_not_suspended().is_ok() { status } else { status.into_suspended() }
     }
 
@@ -442,7 +451,7 @@ impl Consensus {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let voters: Vec<u64> = metrics.membership_config.membership().voter_ids().collect();
-        let low = self.disk_space.low_nodes(metrics.id, voters.iter().copied(), std::time::Instant::now());
+        let low = self.disk_space.nodes_low_on_space(metrics.id, voters.iter().copied(), std::time::Instant::now());
         (!low.is_empty() && 2 * (voters.len() - low.len()) <= voters.len()).then_some(low)
     }
 
@@ -461,16 +470,16 @@ impl Consensus {
         &self.incarnations
     }
 
-    pub(crate) fn machine(&self) -> &'static dyn StateMachine {
-        self.machine
+    pub(crate) fn state_machine(&self) -> &'static dyn StateMachine {
+        self.state_machine
     }
 
     /// Refuses an envelope that a node could not apply, and returns the deadline of any other.
-    pub(super) fn validate(&self, envelope: &[u8]) -> Result<RequestDeadline, DecodeError> {
+    pub(super) fn validate_envelope(&self, envelope: &[u8]) -> Result<RequestDeadline, DecodeError> {
         if envelope.len() > PROPOSAL_BYTES_MAX {
             return Err(DecodeError::TooLong { bytes: envelope.len() });
         }
-        self.machine.validate(envelope)
+        self.state_machine.validate_proposal(envelope)
     }
 
     /// Returns the index that a linearizable read must wait for. This node must be the leader. Concurrent readers share a round
@@ -480,16 +489,16 @@ impl Consensus {
     /// See [`ReadIndexError`].
     pub async fn read_index(&self) -> Result<u64, ReadIndexError> {
         self.rollback_detector.check_not_suspended().map_err(|_| ReadIndexError::NotLeader { leader: None })?;
-        self.read_rounds.index().await
+        self.read_index_batcher.fetch_read_index().await
     }
 
     /// How far this node has applied the log.
-    pub fn progress(&self) -> AppliedProgress {
+    pub fn applied_progress(&self) -> AppliedProgress {
         *self.applier.progress().borrow()
     }
 
     /// Returns a receiver that changes with every applied batch. Watchers read the batch's effects from the audit rows.
-    pub fn watch_progress(&self) -> watch::Receiver<AppliedProgress> {
+    pub fn watch_applied_progress(&self) -> watch::Receiver<AppliedProgress> {
         self.applier.progress().clone()
     }
 
@@ -540,7 +549,7 @@ impl Consensus {
     /// Stops Raft and waits, with a timeout, until the applier thread has released the store. Transfer the leadership first, or
     /// the other nodes must wait for an election.
     pub async fn shutdown(&self) {
-        self.read_rounds.stop();
+        self.read_index_batcher.stop();
         if timeout(STOP_TIMEOUT, self.raft.shutdown()).await.is_err() {
             tracing::warn!("replication did not stop in time");
             return;
@@ -563,9 +572,9 @@ struct InFlightProposal {
 impl InFlightProposal {
     async fn wait(mut self) -> Option<WriteResult> {
         let (answer, _) = self.answer.as_mut()?;
-        let written = answer.await.ok();
+        let result = answer.await.ok();
         self.answer = None;
-        written
+        result
     }
 }
 

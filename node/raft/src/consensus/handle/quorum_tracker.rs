@@ -29,11 +29,11 @@ impl QuorumTracker {
         (request.has_majority && committed.term == vote.term).then_some(committed.index)
     }
 
-    pub(crate) fn note_heartbeat(&self, committed: u64) {
+    pub(crate) fn record_confirmed_commit(&self, committed: u64) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).heartbeat = Some((Instant::now(), committed));
     }
 
-    pub(crate) fn note_hello_response(&self, peer: u64, answer: &wire::HelloResponse) {
+    pub(crate) fn record_hello_response(&self, peer: u64, answer: &wire::HelloResponse) {
         if answer.leader_id == peer {
             self.0.lock().unwrap_or_else(PoisonError::into_inner).leader_hello = Some((peer, Instant::now()));
         }
@@ -42,18 +42,21 @@ impl QuorumTracker {
 
 impl Consensus {
     /// Whether a majority has just acknowledged the leader, and this node has applied every committed entry.
-    pub fn is_current_with_quorum(&self) -> bool {
+    pub fn could_serve_linearizable_read(&self) -> bool {
         if self.rollback_detector.check_not_suspended().is_err() {
             return false;
         }
         if self.is_leader() {
-            return self.pacer.has_majority() && self.progress().index >= self.status().committed_index;
+            return self.pacer.has_recent_majority_ack()
+                && self.applied_progress().index >= self.status().committed_index;
         }
         let QuorumEvidence { heartbeat, leader_hello } =
             *self.quorum_tracker.0.lock().unwrap_or_else(PoisonError::into_inner);
         let heard_within = self.timers().heartbeat() * 8 / 5;
-        heartbeat.is_some_and(|(at, committed)| at.elapsed() <= heard_within && self.progress().index >= committed)
-            && leader_hello
-                .is_some_and(|(leader, at)| at.elapsed() <= LEADER_HELLO_TTL && self.leader() == Some(leader))
+        heartbeat.is_some_and(|(received_at, committed)| {
+            received_at.elapsed() <= heard_within && self.applied_progress().index >= committed
+        }) && leader_hello.is_some_and(|(leader, received_at)| {
+            received_at.elapsed() <= LEADER_HELLO_TTL && self.leader() == Some(leader)
+        })
     }
 }

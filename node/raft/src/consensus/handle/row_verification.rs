@@ -14,20 +14,20 @@ const REPORT_TTL: Duration = Duration::from_secs(15);
 const NODES_MAX: usize = 64;
 
 /// The verification progress of this node and of its peers.
-pub(in crate::consensus) struct RowVerification {
-    own: RowsVerification,
+pub(in crate::consensus) struct VerificationTracker {
+    local: RowsVerification,
     /// The percentage of rows that each peer has verified, and when the peer reported it.
     peers: Mutex<BTreeMap<u64, (u32, Instant)>>,
 }
 
-impl RowVerification {
-    /// `own` is the verification state of this node's rows.
-    pub(in crate::consensus) fn new(own: RowsVerification) -> Self {
-        Self { own, peers: Mutex::default() }
+impl VerificationTracker {
+    /// `local` is the verification state of this node's rows.
+    pub(in crate::consensus) fn new(local: RowsVerification) -> Self {
+        Self { local, peers: Mutex::default() }
     }
 
     /// Records a peer's progress. `None` means that its rows are verified, or that its version verifies them before starting.
-    pub(in crate::consensus) fn note_peer_progress(&self, peer: u64, verified_percent: Option<u32>, now: Instant) {
+    pub(in crate::consensus) fn record_peer_percent(&self, peer: u64, verified_percent: Option<u32>, now: Instant) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         match verified_percent {
             None => drop(peers.remove(&peer)),
@@ -48,20 +48,20 @@ impl RowVerification {
 
 impl Consensus {
     /// Whether this node's rows are verified. Until then it applies nothing and does not lead.
-    pub(in crate::consensus) fn is_verified(&self) -> bool {
-        self.row_verification.own.is_verified()
+    pub(in crate::consensus) fn are_rows_verified(&self) -> bool {
+        self.row_verification.local.is_verified()
     }
 
     /// The percentage of rows that `node` has verified since it started. `None` if it has finished, or has no recent report.
     pub fn verified_percent(&self, node: u64) -> Option<u32> {
         if node == self.node() {
-            let verifying = self.row_verification.own.progress()?;
+            let verifying = self.row_verification.local.progress()?;
             return u32::try_from(verifying.percent()).ok();
         }
         self.row_verification.peer_percent(node, Instant::now())
     }
 
-    pub(in crate::consensus) fn row_verification(&self) -> &RowVerification {
+    pub(in crate::consensus) fn row_verification(&self) -> &VerificationTracker {
         &self.row_verification
     }
 }
@@ -72,15 +72,15 @@ mod tests {
 
     #[test]
     fn peer_counts_as_verifying_until_it_finishes_or_its_report_expires() {
-        let (row_verification, now) = (RowVerification::new(RowsVerification::verified()), Instant::now());
-        row_verification.note_peer_progress(2, Some(40), now);
-        row_verification.note_peer_progress(3, Some(4_000), now);
+        let (row_verification, now) = (VerificationTracker::new(RowsVerification::verified()), Instant::now());
+        row_verification.record_peer_percent(2, Some(40), now);
+        row_verification.record_peer_percent(3, Some(4_000), now);
         assert_eq!([1, 2, 3].map(|peer| row_verification.peer_percent(peer, now)), [None, Some(40), Some(100)]);
         assert_eq!(row_verification.peer_percent(2, now + REPORT_TTL * 2), None);
-        row_verification.note_peer_progress(2, None, now);
+        row_verification.record_peer_percent(2, None, now);
         assert_eq!(row_verification.peer_percent(2, now), None);
         for peer in 0..200 {
-            row_verification.note_peer_progress(peer, Some(1), now);
+            row_verification.record_peer_percent(peer, Some(1), now);
         }
         assert_eq!((0..200).filter(|peer| row_verification.peer_percent(*peer, now).is_some()).count(), NODES_MAX);
     }

@@ -11,11 +11,11 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::consensus::adapter::state_machine::AppliedProgress;
 use crate::consensus::adapter::types::{ApplyResponse, LogId, Vote};
-use crate::consensus::handle::{Consensus, NotApplied};
+use crate::consensus::handle::{ApplyTimeout, Consensus};
 
 impl Consensus {
-    pub(in crate::consensus) fn note_own_write(&self, applied: &ApplyResponse) {
-        let mut latest = self.own_write.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(in crate::consensus) fn record_own_commit(&self, applied: &ApplyResponse) {
+        let mut latest = self.last_own_commit.lock().unwrap_or_else(PoisonError::into_inner);
         *latest = applied.committed.max(*latest);
     }
 
@@ -23,15 +23,15 @@ impl Consensus {
     ///
     /// # Errors
     /// This node has not applied `index` by the `deadline`, or it has stopped.
-    pub async fn wait_applied(&self, index: u64, deadline: Instant) -> Result<AppliedProgress, NotApplied> {
-        let latest = *self.own_write.lock().unwrap_or_else(PoisonError::into_inner);
+    pub async fn wait_until_applied(&self, index: u64, deadline: Instant) -> Result<AppliedProgress, ApplyTimeout> {
+        let latest = *self.last_own_commit.lock().unwrap_or_else(PoisonError::into_inner);
         let commit_early = async {
             if let Some(entry) = latest.filter(|entry| entry.index >= index) {
-                self.commit_on_arrival(entry).await;
+                self.commit_once_in_log(entry).await;
             }
             std::future::pending().await
         };
-        let mut progress = self.watch_progress();
+        let mut progress = self.watch_applied_progress();
         let applied =
             async { progress.wait_for(|progress| progress.index >= index).await.ok().map(|reached| *reached) };
         let reached = tokio::select! {
@@ -39,19 +39,19 @@ impl Consensus {
             reached = timeout_at(deadline, applied) => reached.ok().flatten(),
             never = commit_early => never,
         };
-        reached.ok_or_else(|| NotApplied { applied: self.progress().index, wanted: index })
+        reached.ok_or_else(|| ApplyTimeout { applied: self.applied_progress().index, wanted: index })
     }
 
     /// Waits until `entry` is in the log, then passes openraft the heartbeat that the entry's leader is about to send. openraft
     /// refuses that heartbeat if there is a newer leader.
-    async fn commit_on_arrival(&self, entry: LogId) -> Option<()> {
+    async fn commit_once_in_log(&self, entry: LogId) -> Option<()> {
         let mut metrics = self.raft.data_metrics();
         while metrics.borrow_watched().last_log < Some(entry) {
             metrics.changed().await.ok()?;
         }
         // A log that ends with a later entry of the same leader holds this one too.
         let is_in_log = metrics.borrow_watched().last_log?.leader_id == entry.leader_id;
-        let may_apply = self.is_verified() && self.rollback_detector.check_not_suspended().is_ok();
+        let may_apply = self.are_rows_verified() && self.rollback_detector.check_not_suspended().is_ok();
         if is_in_log && may_apply && entry.leader_id.node_id != self.node() {
             let vote = Vote { leader_id: entry.leader_id, committed: true };
             let mut heartbeat = AppendEntriesRequest {
@@ -60,7 +60,7 @@ impl Consensus {
                 entries: Vec::new(),
                 leader_commit: Some(entry),
             };
-            if self.withhold_commit(&mut heartbeat).is_none() {
+            if self.withhold_commit_index(&mut heartbeat).is_none() {
                 self.raft.append_entries(heartbeat).await.ok()?.ok()?;
             }
         }

@@ -24,7 +24,7 @@ use crate::consensus::hello::call;
 use crate::consensus::hello::call::HelloPayload;
 use crate::consensus::hello::link_probe::hello_targets;
 use crate::consensus::identity::digest_comparison::DigestComparer;
-use crate::consensus::identity::incarnations::incarnation_in;
+use crate::consensus::identity::incarnations::incarnation_in_refusal;
 use crate::consensus::identity::rollback_detector::{HelloExchange, RollbackDetector};
 use crate::consensus::identity::suspension::Suspension;
 use crate::consensus::links::detours::DetourPlanner;
@@ -41,7 +41,7 @@ const START_TIME_MAX: Duration = Duration::from_secs(5);
 const STOP_TIME_MAX: Duration = Duration::from_millis(500);
 
 /// Everything that this node needs to send a Hello to each member.
-pub struct Announcement<'a> {
+pub struct HelloAnnouncer<'a> {
     /// The members' ids and addresses. The list may include this node.
     pub members: &'a [(u64, String)],
     pub identity: LocalIdentity,
@@ -68,54 +68,56 @@ struct HelloRound {
     reports: Vec<LinkReport>,
 }
 
-impl Announcement<'_> {
+impl HelloAnnouncer<'_> {
     /// Announces this start before Raft begins, and waits until the running `voters` have saved it. That takes one round trip and
     /// one disk write, unless a member is silent or disputes the start. Returns the newest incarnation that a member reported, if
     /// it is newer than this node's.
-    pub async fn start(&self, voters: &BTreeSet<u64>) -> Option<u32> {
+    pub async fn announce_start(&self, voters: &BTreeSet<u64>) -> Option<u32> {
         let deadline = Instant::now() + START_TIME_MAX;
-        let mut settled = BTreeSet::from([self.identity.node]);
+        let mut settled_members = BTreeSet::from([self.identity.node]);
         self.digest_comparer.set_voters(voters.clone(), |_| true);
         for rounds in 1.. {
-            let round = self.round(false, ROUND_TIME_MAX).await;
+            let round = self.send_hello_round(false, ROUND_TIME_MAX).await;
             if round.newer_incarnation.is_some() {
                 return round.newer_incarnation;
             }
-            let awaited = round.unconfirmed_voters(voters, &mut settled);
-            self.find_relays(round);
+            let awaited_voters = round.unconfirmed_voters(voters, &mut settled_members);
+            self.set_up_relays(round);
             match self.rollback_detector.suspension() {
                 // A member that is behind compares its chain in the second round.
-                None if awaited.is_empty() && (rounds > 1 || !self.digest_comparer.has_pending_comparison()) => break,
+                None if awaited_voters.is_empty() && (rounds > 1 || !self.digest_comparer.has_pending_comparison()) => {
+                    break;
+                }
                 Some(Suspension::RolledBack(_) | Suspension::Outvoted) => break,
                 // A peer that has not noticed the end of the previous start mistakes this start for a clone, so keep trying.
                 None | Some(Suspension::Twice { .. }) => {}
             }
             if Instant::now() + ROUND_PAUSE >= deadline {
-                tracing::warn!(voters = ?awaited, "not every voter confirmed this start; the leader passes it on");
+                tracing::warn!(voters = ?awaited_voters, "not every voter confirmed this start; the leader passes it on");
                 break;
             }
             sleep(ROUND_PAUSE).await;
         }
-        self.rollback_detector.save_peers().await;
+        self.rollback_detector.save_peer_histories().await;
         None
     }
 
     /// Sets up relays for the next round: members that responded forward to those that this node cannot call.
-    fn find_relays(&self, round: HelloRound) {
+    fn set_up_relays(&self, round: HelloRound) {
         let links = Reachability::new(self.identity.node);
         let now = std::time::Instant::now();
-        links.merge_reports(convert::link_reports(round.reports), now);
+        links.merge_reports(convert::parse_link_reports(round.reports), now);
         for member in round.must_save_start.into_keys() {
-            links.note_route(member, Some(self.channels.route(member, Lane::Forward)), now);
+            links.record_route(member, Some(self.channels.route(member, Lane::Forward)), now);
         }
         let members = self.members.iter().cloned().collect();
-        let map = DetourPlanner::new(self.identity.node).plan(&members, &links.links(&[], now), Instant::now());
+        let map = DetourPlanner::new(self.identity.node).plan_tunnels(&members, &links.links(&[], now), Instant::now());
         // The node accepts no calls yet, so a control connection would only keep its callers waiting.
-        self.channels.tunnels().set_map(TunnelMap { control_targets: BTreeSet::new(), ..map });
+        self.channels.tunnels().set_tunnel_map(TunnelMap { control_targets: BTreeSet::new(), ..map });
     }
 
     /// Sends one Hello to every member. `hears_leader` says whether this node hears a leader.
-    async fn round(&self, hears_leader: bool, time_max: Duration) -> HelloRound {
+    async fn send_hello_round(&self, hears_leader: bool, time_max: Duration) -> HelloRound {
         let Self { members, identity, newest_level, rollback_detector, digest_comparer, channels } = *self;
         let prepare = async |(id, _): &(u64, String)| {
             (*id, rollback_detector.prepare_hello_with_digest(digest_comparer, *id, hears_leader).await)
@@ -133,16 +135,17 @@ impl Announcement<'_> {
         for (responder, hello_response) in answers {
             match (hello_response, exchanges.remove(&responder)) {
                 (Ok(mut hello_response), Some(exchange)) => {
-                    round.note_response(
+                    round.record_response(
                         responder,
-                        exchange.progress_report.as_ref().is_some_and(|own_report| own_report.suspended),
+                        exchange.position_report.as_ref().is_some_and(|own_report| own_report.suspended),
                         &hello_response,
                     );
-                    rollback_detector.check_digest_verdict(digest_comparer, &exchange, &hello_response).await;
+                    rollback_detector.suspend_if_digest_outvoted(digest_comparer, &exchange, &hello_response).await;
                     rollback_detector.on_hello_response(exchange, &mut hello_response, hears_leader).await;
                 }
                 (Err(refusal), _) => {
-                    let newer = incarnation_in(&refusal).filter(|incarnation| *incarnation > identity.incarnation);
+                    let newer =
+                        incarnation_in_refusal(&refusal).filter(|incarnation| *incarnation > identity.incarnation);
                     round.newer_incarnation = round.newer_incarnation.max(newer);
                 }
                 (Ok(_), None) => {}
@@ -155,15 +158,16 @@ impl Announcement<'_> {
 impl HelloRound {
     /// Records the response of `responder`. `was_suspended` means that the request reported this node as suspended; a peer saves
     /// nothing from such a request.
-    fn note_response(&mut self, responder: u64, was_suspended: bool, hello_response: &HelloResponse) {
+    fn record_response(&mut self, responder: u64, was_suspended: bool, hello_response: &HelloResponse) {
         self.reports.extend(hello_response.links.iter().filter(|report| report.node_id == responder).cloned());
         // A member saves no starts if it is suspended, or if its version does not report starts.
-        let witness = hello_response.standing.as_ref().filter(|peer_report| !peer_report.suspended);
+        let active_report = hello_response.standing.as_ref().filter(|peer_report| !peer_report.suspended);
         self.must_save_start.insert(
             responder,
-            witness.is_some() && (was_suspended || hello_response.objection.is_some() || hello_response.start_unsaved),
+            active_report.is_some()
+                && (was_suspended || hello_response.objection.is_some() || hello_response.start_unsaved),
         );
-        if witness.is_some_and(|peer_report| peer_report.led) {
+        if active_report.is_some_and(|peer_report| peer_report.led) {
             let links = hello_response
                 .links
                 .iter()
@@ -174,13 +178,13 @@ impl HelloRound {
     }
 
     /// Returns the running voters that have not saved this start. `settled` remembers the finished members between rounds.
-    fn unconfirmed_voters(&self, voters: &BTreeSet<u64>, settled: &mut BTreeSet<u64>) -> Vec<u64> {
-        settled.retain(|member| !self.must_save_start.contains_key(member));
-        settled.extend(
+    fn unconfirmed_voters(&self, voters: &BTreeSet<u64>, settled_members: &mut BTreeSet<u64>) -> Vec<u64> {
+        settled_members.retain(|member| !self.must_save_start.contains_key(member));
+        settled_members.extend(
             self.must_save_start.iter().filter(|(_, must_save_start)| !**must_save_start).map(|(member, _)| *member),
         );
-        let runs = |voter: &u64| self.must_save_start.contains_key(voter) || self.reachable_nodes.contains(voter);
-        voters.difference(settled).copied().filter(runs).collect()
+        let is_running = |voter: &u64| self.must_save_start.contains_key(voter) || self.reachable_nodes.contains(voter);
+        voters.difference(settled_members).copied().filter(is_running).collect()
     }
 }
 
@@ -192,7 +196,7 @@ pub async fn announce_stop(consensus: &Consensus, identity: LocalIdentity, chann
     let address = |id| Some((id, status.member(id)?.member.peer_address.clone()));
     let members: Vec<(u64, String)> = hello_targets(&status).into_iter().filter_map(address).collect();
     let newest_level = consensus.levels().newest();
-    let announcement = Announcement {
+    let announcement = HelloAnnouncer {
         members: &members,
         identity,
         newest_level,
@@ -200,8 +204,8 @@ pub async fn announce_stop(consensus: &Consensus, identity: LocalIdentity, chann
         digest_comparer: consensus.digest_comparer(),
         channels,
     };
-    announcement.round(status.leader.is_some(), STOP_TIME_MAX).await;
-    rollback_detector.save_peers().await;
+    announcement.send_hello_round(status.leader.is_some(), STOP_TIME_MAX).await;
+    rollback_detector.save_peer_histories().await;
 }
 
 #[cfg(test)]
@@ -219,19 +223,19 @@ mod tests {
 
     /// Node 2 starts. Nodes 1 to 5 vote, and node 6 does not.
     fn unconfirmed_voters(rounds: &[&[(u64, HelloResponse)]]) -> Vec<u64> {
-        let (mut settled, mut awaited) = (BTreeSet::from([2]), Vec::new());
+        let (mut settled_members, mut awaited_voters) = (BTreeSet::from([2]), Vec::new());
         for answers in rounds {
             let mut round = HelloRound::default();
             for (responder, hello_response) in *answers {
-                round.note_response(*responder, false, hello_response);
+                round.record_response(*responder, false, hello_response);
             }
-            awaited = round.unconfirmed_voters(&(1..=5).collect(), &mut settled);
+            awaited_voters = round.unconfirmed_voters(&(1..=5).collect(), &mut settled_members);
         }
-        awaited
+        awaited_voters
     }
 
     #[test]
-    fn startup_waits_until_every_responding_voter_has_saved_the_new_start() {
+    fn startup_waits_until_each_responding_voter_has_saved_the_start_id() {
         let disputes = |responder| {
             (responder, HelloResponse { objection: Some(Objection::default()), ..hello_response(responder, &[]) })
         };
@@ -253,7 +257,7 @@ mod tests {
         }
         // A member saves nothing from a suspended caller.
         let mut round = HelloRound::default();
-        round.note_response(3, true, &hello_response(3, &[]));
+        round.record_response(3, true, &hello_response(3, &[]));
         assert_eq!(round.unconfirmed_voters(&BTreeSet::from([3]), &mut BTreeSet::new()), [3]);
     }
 

@@ -28,7 +28,7 @@ pub(in crate::consensus) struct HelloPayload {
     pub(in crate::consensus) progress_report: Option<Standing>,
     /// The caller's objection to the called node.
     pub(in crate::consensus) objection: Option<Objection>,
-    pub(in crate::consensus) chain: Option<ChainLink>,
+    pub(in crate::consensus) audit_digest: Option<ChainLink>,
 }
 
 impl HelloPayload {
@@ -36,9 +36,9 @@ impl HelloPayload {
     pub(in crate::consensus) fn from_exchange(exchange: &HelloExchange, links: Vec<LinkReport>) -> Self {
         Self {
             links,
-            progress_report: exchange.progress_report.clone(),
+            progress_report: exchange.position_report.clone(),
             objection: exchange.objection.clone(),
-            chain: exchange.chain.clone(),
+            audit_digest: exchange.audit_digest.clone(),
         }
     }
 }
@@ -51,11 +51,11 @@ impl StreamingMethod for HelloStream {
     type Response = HelloResponse;
     type CallState = (AbridgeState<HelloRequest>, AbridgeState<HelloResponse>);
 
-    fn abridge((sent, _): &mut Self::CallState, request: HelloRequest) -> HelloRequest {
+    fn abridge_request((sent, _): &mut Self::CallState, request: HelloRequest) -> HelloRequest {
         sent.abridge(request)
     }
 
-    fn restore((_, received): &mut Self::CallState, answer: HelloResponse) -> Result<HelloResponse, Status> {
+    fn restore_response((_, received): &mut Self::CallState, answer: HelloResponse) -> Result<HelloResponse, Status> {
         received.restore(answer)
     }
 
@@ -74,14 +74,14 @@ fn hello_request(
     payload: HelloPayload,
     channels: &PeerChannels,
 ) -> HelloRequest {
-    let HelloPayload { links, progress_report, objection, chain } = payload;
+    let HelloPayload { links, progress_report, objection, audit_digest } = payload;
     HelloRequest {
         header: Some(PeerHeader { standing: progress_report, ..identity.header(id) }),
         format_min: LEVEL_FIRST,
         format_max: newest_level,
         links,
         objection,
-        chain,
+        chain: audit_digest,
         round_trip_ms: channels.tunnels().round_trips().longest_own_ms(),
         steps: Vec::new(),
     }
@@ -133,7 +133,7 @@ pub(in crate::consensus) async fn send_hello_on_stream(
     Some(answer)
 }
 
-/// Sends a Hello to all `nodes` except this node, concurrently, and returns the responses that arrive within `time_max`.
+/// Sends a Hello to all `nodes` except this node, concurrently, and returns the responses that arrive within `seed_timeout`.
 pub(in crate::consensus) async fn send_hello_to_all(
     nodes: Vec<(u64, String)>,
     identity: LocalIdentity,

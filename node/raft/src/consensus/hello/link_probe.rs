@@ -40,7 +40,7 @@ pub(in crate::consensus) fn hello_targets(status: &RaftStatus) -> Vec<u64> {
 
 /// The addresses that this node has from its configuration and from joining.
 #[derive(Clone, Default, Debug)]
-pub struct PeerAddresses {
+pub struct ConfiguredAddresses {
     /// This node's advertised address.
     pub address: String,
     /// The members at the time of joining.
@@ -49,7 +49,7 @@ pub struct PeerAddresses {
     pub hints: Vec<String>,
 }
 
-impl PeerAddresses {
+impl ConfiguredAddresses {
     /// Returns the peers that `node` stays in touch with, and further addresses at which to search for them.
     ///
     /// A new node replays the memberships from before it joined. Those may lack the relay, or have a former address of it, and
@@ -62,11 +62,11 @@ impl PeerAddresses {
 }
 
 /// Sends Hellos to the peers and searches for silent peers, for as long as the node runs. The future may be dropped at any time.
-pub async fn watch_links(
+pub async fn monitor_peer_links(
     consensus: Consensus,
     identity: LocalIdentity,
     channels: PeerChannels,
-    addresses: PeerAddresses,
+    addresses: ConfiguredAddresses,
 ) {
     tokio::join!(
         keep_sending_hellos(consensus, identity, channels.clone(), addresses),
@@ -78,20 +78,20 @@ async fn keep_sending_hellos(
     consensus: Consensus,
     identity: LocalIdentity,
     channels: PeerChannels,
-    addresses: PeerAddresses,
+    addresses: ConfiguredAddresses,
 ) {
     let mut planner = DetourPlanner::new(identity.node);
     let mut calls: JoinSet<HelloOutcome> = JoinSet::new();
     let mut in_flight = BTreeSet::new();
     let mut routes = AddressBook::default();
     loop {
-        while let Some(ended) = calls.try_join_next() {
-            match ended {
-                Ok(HelloOutcome { peer, answered, found }) => {
+        while let Some(result) = calls.try_join_next() {
+            match result {
+                Ok(HelloOutcome { peer, has_answered, new_address }) => {
                     in_flight.remove(&peer);
-                    routes.note_response(peer, answered, Instant::now());
-                    if let Some(found) = found {
-                        routes.note_found_at(peer, found);
+                    routes.record_response(peer, has_answered, Instant::now());
+                    if let Some(new_address) = new_address {
+                        routes.record_found_address(peer, new_address);
                     }
                 }
                 // A Hello task panicked, and the error does not say which peer it was calling.
@@ -110,15 +110,15 @@ async fn keep_sending_hellos(
         routes.hints.clone_from(&hints);
         routes.set_members(&members);
         let links = consensus.reachability();
-        links.retain(&members.keys().copied().chain([status.node]).collect());
-        links.note_addresses(&addresses.address, routes.moved_addresses(), now);
-        let called_at: BTreeMap<u64, String> =
+        links.retain_members(&members.keys().copied().chain([status.node]).collect());
+        links.record_addresses(&addresses.address, routes.moved_addresses(), now);
+        let call_addresses: BTreeMap<u64, String> =
             members.keys().filter_map(|peer| Some((*peer, routes.address_in_use(*peer)?.to_owned()))).collect();
-        for (peer, at) in called_at.iter().filter(|(peer, _)| **peer != status.node) {
-            channels.set_address(*peer, at);
+        for (peer, current_address) in call_addresses.iter().filter(|(peer, _)| **peer != status.node) {
+            channels.set_node_address(*peer, current_address);
         }
         let known = links.links(&[], now);
-        let mut map = planner.plan(&called_at, &known, tokio::time::Instant::now());
+        let mut map = planner.plan_tunnels(&call_addresses, &known, tokio::time::Instant::now());
         if !known.iter().any(|link| link.from == status.node && link.is_direct()) {
             map.hints = hints;
         }
@@ -126,15 +126,21 @@ async fn keep_sending_hellos(
         let mut targets = &channels.tunnels().control_connected_nodes() | &map.control_targets;
         channels
             .tunnels()
-            .set_map(TunnelMap { is_suspended: consensus.rollback_detector().suspension().is_some(), ..map });
+            .set_tunnel_map(TunnelMap { is_suspended: consensus.rollback_detector().suspension().is_some(), ..map });
         targets.extend(if is_new { members.into_keys().collect() } else { hello_targets(&status) });
-        links.retain_own(&targets);
+        links.retain_called_peers(&targets);
         for peer in targets {
-            let Some(at) = routes.address_in_use(peer).map(str::to_owned) else { continue };
+            let Some(current_address) = routes.address_in_use(peer).map(str::to_owned) else { continue };
             // Each peer has at most one Hello in flight, so a slow peer delays no other peer.
             if in_flight.insert(peer) {
-                let other = routes.next_address_to_try(peer, links.advertised_address(peer, now), now);
-                calls.spawn(probe_peer(consensus.clone(), identity, channels.clone(), (peer, at), other));
+                let alternative_address = routes.next_address_to_try(peer, links.advertised_address(peer, now), now);
+                calls.spawn(probe_peer(
+                    consensus.clone(),
+                    identity,
+                    channels.clone(),
+                    (peer, current_address),
+                    alternative_address,
+                ));
             }
         }
         sleep(if consensus.knows_majority_of_clocks() { HELLO_INTERVAL } else { INITIAL_HELLO_INTERVAL }).await;
@@ -144,9 +150,9 @@ async fn keep_sending_hellos(
 /// The result of one Hello to one peer.
 struct HelloOutcome {
     peer: u64,
-    answered: bool,
+    has_answered: bool,
     /// A new address at which the peer was found, and is called from then on.
-    found: Option<String>,
+    new_address: Option<String>,
 }
 
 /// Sends a Hello to a peer's current address and, concurrently, to the `other` address where the peer may be.
@@ -154,8 +160,8 @@ async fn probe_peer(
     consensus: Consensus,
     identity: LocalIdentity,
     channels: PeerChannels,
-    (peer, at): (u64, String),
-    other: Option<String>,
+    (peer, current_address): (u64, String),
+    alternative_address: Option<String>,
 ) -> HelloOutcome {
     let links = consensus.reachability();
     let hears_leader = || consensus.status().leader.is_some();
@@ -163,62 +169,77 @@ async fn probe_peer(
         .rollback_detector()
         .prepare_hello_with_digest(consensus.digest_comparer(), peer, hears_leader())
         .await;
-    let sent = Instant::now();
+    let sent_at = Instant::now();
     let newest = consensus.levels().newest();
     let payload =
-        || HelloPayload::from_exchange(&exchange, convert::wire_link_reports(links.reports_for_peer(peer, sent)));
+        || HelloPayload::from_exchange(&exchange, convert::wire_link_reports(links.reports_for_peer(peer, sent_at)));
     let deadline = tokio::time::Instant::now() + CALL_TIME_MAX;
     let direct_channels = channels.direct_only();
-    let elsewhere = async {
-        let other = other?;
+    let alternative_hello = async {
+        let alternative_address = alternative_address?;
         let answer =
-            call::send_hello((peer, &other), identity, newest, payload(), &direct_channels, deadline).await?.ok()?;
-        Some((other, answer))
+            call::send_hello((peer, &alternative_address), identity, newest, payload(), &direct_channels, deadline)
+                .await?
+                .ok()?;
+        Some((alternative_address, answer))
     };
-    let here = async {
-        links.response_times().note_request(peer, sent.into());
-        let answer = call::send_hello_on_stream((peer, &at), identity, newest, payload(), &channels, deadline).await;
+    let current_hello = async {
+        links.response_times().record_hello_sent(peer, sent_at.into());
+        let answer =
+            call::send_hello_on_stream((peer, &current_address), identity, newest, payload(), &channels, deadline)
+                .await;
         if let Some(Ok(answer)) = &answer {
-            links.response_times().note_response(peer, Instant::now().into());
-            consensus.round_trips().note(peer, sent.elapsed());
-            consensus.round_trips().note_reported(peer, answer.round_trip_ms);
+            links.response_times().record_hello_answered(peer, Instant::now().into());
+            consensus.round_trips().record_round_trip(peer, sent_at.elapsed());
+            consensus.round_trips().record_reported_longest(peer, answer.round_trip_ms);
         }
         answer
     };
-    let (answer, elsewhere) = tokio::join!(here, elsewhere);
+    let (answer, alternative_hello) = tokio::join!(current_hello, alternative_hello);
     if let Some(Err(refusal)) = &answer {
-        consensus.incarnations().note_refusal(refusal);
+        consensus.incarnations().record_from_refusal(refusal);
     }
-    let (mut answer, found) = match elsewhere {
-        Some((found, there)) if is_not_suspended(&there) && should_switch_address(peer, answer.as_ref(), &found) => {
-            tracing::info!(node = peer, address = found, before = at, "a node is called at another address");
-            (Some(there), Some(found))
+    let (mut answer, new_address) = match alternative_hello {
+        Some((new_address, alternative_response))
+            if is_not_suspended(&alternative_response)
+                && should_switch_address(peer, answer.as_ref(), &new_address) =>
+        {
+            tracing::info!(
+                node = peer,
+                address = new_address,
+                before = current_address,
+                "a node is called at another address"
+            );
+            (Some(alternative_response), Some(new_address))
         }
         _ => (answer.and_then(Result::ok), None),
     };
     let mut is_trusted = false;
     if let Some(answer) = &mut answer {
         is_trusted = is_not_suspended(answer);
-        consensus.rollback_detector().check_digest_verdict(consensus.digest_comparer(), &exchange, answer).await;
+        consensus.rollback_detector().suspend_if_digest_outvoted(consensus.digest_comparer(), &exchange, answer).await;
         consensus.rollback_detector().on_hello_response(exchange, answer, hears_leader()).await;
     }
     let now = Instant::now();
-    let answered = answer.is_some();
-    let route = if found.is_some() { RouteKind::Direct } else { channels.route(peer, Lane::Forward) };
-    links.note_route(peer, answered.then_some(route), now);
+    let has_answered = answer.is_some();
+    let route = if new_address.is_some() { RouteKind::Direct } else { channels.route(peer, Lane::Forward) };
+    links.record_route(peer, has_answered.then_some(route), now);
     if let Some(answer) = answer {
-        consensus.quorum_tracker.note_hello_response(peer, &answer);
-        consensus.note_fitness(peer, &answer);
+        consensus.quorum_tracker.record_hello_response(peer, &answer);
+        consensus.record_fitness_report(peer, &answer);
         if is_trusted {
-            links.merge_reports(convert::link_reports(answer.links), consensus.round_trips().sent_at(peer, now));
+            links.merge_reports(
+                convert::parse_link_reports(answer.links),
+                consensus.round_trips().earliest_send_time(peer, now),
+            );
         }
-        consensus.disk_space().note_peer_report(peer, answer.low_on_room, now);
-        consensus.row_verification().note_peer_progress(peer, answer.verified_percent, now);
-        if sent.elapsed() <= CLOCK_TIME_MAX {
-            consensus.clocks().note_response(peer, answer.now_ms, sent);
+        consensus.disk_space().record_peer_space(peer, answer.low_on_room, now);
+        consensus.row_verification().record_peer_percent(peer, answer.verified_percent, now);
+        if sent_at.elapsed() <= CLOCK_TIME_MAX {
+            consensus.clocks().record_response_time(peer, answer.now_ms, sent_at);
         }
     }
-    HelloOutcome { peer, answered, found }
+    HelloOutcome { peer, has_answered, new_address }
 }
 
 /// Whether the responder is not suspended. A rolled-back copy responds with the node's certificate too, perhaps at the node's
@@ -227,14 +248,16 @@ fn is_not_suspended(answer: &HelloResponse) -> bool {
     !answer.standing.as_ref().is_some_and(|report| report.suspended)
 }
 
-/// Whether to switch to the address `found`, where the peer also responds. `answer` is the response from its current address.
-/// While the peer responds there, even with a refusal, the server at `found` may be a clone. The two are the same server only if
-/// the peer itself advertises `found`.
-fn should_switch_address(peer: u64, answer: Option<&Result<HelloResponse, tonic::Status>>, found: &str) -> bool {
+/// Whether to switch to the address `new_address`, where the peer also responds. `answer` is the response from its current address.
+/// While the peer responds there, even with a refusal, the server at `new_address` may be a clone. The two are the same server only if
+/// the peer itself advertises `new_address`.
+fn should_switch_address(peer: u64, answer: Option<&Result<HelloResponse, tonic::Status>>, new_address: &str) -> bool {
     match answer {
         None => true,
-        Some(Ok(here)) if !is_not_suspended(here) => true,
-        Some(Ok(here)) => here.links.iter().any(|report| report.node_id == peer && report.address == found),
+        Some(Ok(response)) if !is_not_suspended(response) => true,
+        Some(Ok(response)) => {
+            response.links.iter().any(|report| report.node_id == peer && report.address == new_address)
+        }
         // `Unavailable` means that nothing listens there, or that the certificate is another node's. Any other refusal comes from
         // the peer.
         Some(Err(refusal)) => refusal.code() == Code::Unavailable,
@@ -248,7 +271,8 @@ mod tests {
     #[test]
     fn a_new_node_keeps_its_relay_while_it_replays_earlier_memberships() {
         let members = |all: &[&str]| (1..).zip(all.iter().map(ToString::to_string)).collect::<BTreeMap<u64, _>>();
-        let addresses = PeerAddresses { seeds: members(&["unit:1", "relay:1"]), ..PeerAddresses::default() };
+        let addresses =
+            ConfiguredAddresses { seeds: members(&["unit:1", "relay:1"]), ..ConfiguredAddresses::default() };
         assert_eq!(addresses.peers_and_hints(3, members(&[])).0, addresses.seeds);
         assert_eq!(addresses.peers_and_hints(3, members(&["unit:1"])).0, addresses.seeds, "the founder was alone");
         assert!(addresses.peers_and_hints(3, members(&["unit:1", "former:1"])).1.contains(&"relay:1".to_owned()));
@@ -258,7 +282,7 @@ mod tests {
 
     // A clone runs at address x and advertises x. The original at address a does not advertise x.
     #[test]
-    fn peer_that_responds_at_its_old_address_is_moved_only_if_it_advertises_the_new_one() {
+    fn responding_peer_gets_a_new_address_only_if_it_advertises_that_address() {
         let says = |address: &str| {
             let report = |node_id, address: &str| plantao_proto::peer::v1::LinkReport {
                 node_id,

@@ -6,18 +6,18 @@ use plantao_proto::peer::v1 as wire;
 
 use super::peer_memory::Objection;
 use super::peer_progress::{DiskProgress, NodeStart, PeerProgress};
-use crate::consensus::convert::{stored_id, wire_stored_id};
+use crate::consensus::convert::{parse_stored_entry_id, wire_stored_entry_id};
 
 /// Addresses that peers report are truncated to this many characters.
 const ADDRESS_CHARS_MAX: usize = 256;
 
 pub(super) fn wire_peer_progress(progress: PeerProgress) -> wire::Standing {
-    let DiskProgress { last, committed_entry: held, vote } = progress.progress;
+    let DiskProgress { last, committed_entry, vote } = progress.progress;
     wire::Standing {
         starts: progress.starts,
         start_ids: progress.start_ids,
-        last: last.map(wire_stored_id),
-        held: held.map(wire_stored_id),
+        last: last.map(wire_stored_entry_id),
+        held: committed_entry.map(wire_stored_entry_id),
         vote: vote.map(|vote| wire::VoteState { term: vote.term, node_id: vote.node, committed: vote.committed }),
         suspended: progress.suspended,
         disputed: progress.disputed,
@@ -30,7 +30,11 @@ pub(super) fn wire_peer_progress(progress: PeerProgress) -> wire::Standing {
 pub(super) fn decode_peer_progress(mut report: wire::Standing) -> PeerProgress {
     report.start_ids.truncate(START_IDS_MAX);
     let vote = report.vote.map(|vote| StoredVote { term: vote.term, node: vote.node_id, committed: vote.committed });
-    let progress = DiskProgress { last: report.last.map(stored_id), committed_entry: report.held.map(stored_id), vote };
+    let progress = DiskProgress {
+        last: report.last.map(parse_stored_entry_id),
+        committed_entry: report.held.map(parse_stored_entry_id),
+        vote,
+    };
     let peer_address = report.peer_address.chars().take(ADDRESS_CHARS_MAX).collect();
     let wire::Standing { starts, start_ids, suspended, disputed, led, .. } = report;
     PeerProgress { starts, start_ids, progress, suspended, disputed, hears_leader: led, peer_address }
@@ -40,7 +44,7 @@ pub(super) fn wire_node_start(NodeStart { node, starts, start_id }: NodeStart) -
     wire::NodeStart { node_id: node, starts, start_id }
 }
 
-pub(super) fn node_start(report: &wire::NodeStart) -> NodeStart {
+pub(super) fn parse_node_start(report: &wire::NodeStart) -> NodeStart {
     NodeStart { node: report.node_id, starts: report.starts, start_id: report.start_id }
 }
 
@@ -56,7 +60,7 @@ pub(super) fn wire_objection(start_id: u32, objection: Objection) -> wire::Objec
 }
 
 /// Decodes an objection, and ignores a reason that only a newer version knows. The objector still refuses this node's messages.
-pub(super) fn objection(report: wire::Objection) -> Option<Objection> {
+pub(super) fn parse_objection(report: wire::Objection) -> Option<Objection> {
     use wire::objection::Reason;
     Some(match report.reason() {
         Reason::Start => Objection::RolledBack(LostData::Start),

@@ -28,7 +28,7 @@ const ALARM_AFTER: Duration = Duration::from_secs(5);
 
 /// Compares this node's chain of audit digests with those of its peers.
 pub struct DigestComparer {
-    own: LocalDigests,
+    local_digests: LocalDigests,
     peers: Mutex<PeerComparisons>,
 }
 
@@ -55,13 +55,13 @@ struct DigestDifference {
     index: u64,
     since: Instant,
     /// A majority of the peer's voters has the peer's digest at that index.
-    has_majority: bool,
+    has_majority_support: bool,
 }
 
 impl DigestComparer {
     pub fn new(node: u64, machine: &'static dyn StateMachine, rows: &Arc<dyn StateStore>) -> Self {
         Self {
-            own: LocalDigests::new(machine, rows),
+            local_digests: LocalDigests::new(machine, rows),
             peers: Mutex::new(PeerComparisons { node, ..PeerComparisons::default() }),
         }
     }
@@ -76,36 +76,43 @@ impl DigestComparer {
     /// Returns the index and digest to send in the next Hello to `peer`.
     pub(in crate::consensus) async fn next_digest_to_send(&self, peer: u64) -> Option<ChainLink> {
         let known = self.peers().results.get(&peer).copied().unwrap_or_default();
-        let applied = self.own.applied_index();
+        let applied = self.local_digests.applied_index();
         let index = known.difference.map(|it| it.index).or(known.behind_at).unwrap_or(applied).min(applied);
-        Some(ChainLink { index, digest: self.own.digest(index).await?.to_vec().into() })
+        Some(ChainLink { index, digest: self.local_digests.digest(index).await?.to_vec().into() })
     }
 
     /// Compares the digest in a Hello from `peer` with this node's digest at the same index.
     pub(crate) async fn compare_peer_digest(&self, peer: u64, theirs: Option<ChainLink>) -> ChainVerdict {
         let Some(ChainLink { index, digest }) = theirs else { return ChainVerdict::Unspecified };
-        if index > self.own.applied_index() {
+        if index > self.local_digests.applied_index() {
             return ChainVerdict::Behind;
         }
-        let Some(is_same) = self.own.matches_digest(index, &digest).await else { return ChainVerdict::Unspecified };
+        let Some(is_same) = self.local_digests.matches_digest(index, &digest).await else {
+            return ChainVerdict::Unspecified;
+        };
         let mut peers = self.peers();
-        peers.note_comparison(peer, index, is_same);
+        peers.record_comparison(peer, index, is_same);
         match is_same {
             true => ChainVerdict::Same,
-            false if peers.has_majority(index) => ChainVerdict::Outvoted,
+            false if peers.has_majority_support(index) => ChainVerdict::Outvoted,
             false => ChainVerdict::Differs,
         }
     }
 
     /// Records the verdict of `peer` on the digest at `index`. Returns whether this node must be suspended. A suspended peer
     /// serves no clients, so its verdict is ignored and its differences are forgotten.
-    pub(in crate::consensus) fn is_outvoted(&self, peer: u64, index: u64, response: &HelloResponse) -> bool {
+    pub(in crate::consensus) fn record_verdict_and_check_outvoted(
+        &self,
+        peer: u64,
+        index: u64,
+        response: &HelloResponse,
+    ) -> bool {
         let mut peers = self.peers();
         if response.standing.as_ref().is_some_and(|report| report.suspended) {
             peers.results.remove(&peer);
             return false;
         }
-        peers.note_verdict(peer, index, response.chain(), response.applied_index)
+        peers.record_verdict(peer, index, response.chain(), response.applied_index)
     }
 
     /// Whether a peer could not compare the last digest, because it was behind.
@@ -114,12 +121,12 @@ impl DigestComparer {
     }
 
     /// The peers whose data differ from this node's while no majority decides between the two.
-    pub fn undecided_peers(&self) -> Vec<u64> {
-        self.peers().undecided_peers()
+    pub fn peers_with_undecided_difference(&self) -> Vec<u64> {
+        self.peers().peers_with_undecided_difference()
     }
 
     /// Returns how long ago the data of `peer` last matched this node's.
-    pub fn time_since_match(&self, peer: u64) -> Option<Duration> {
+    pub fn time_since_digest_match(&self, peer: u64) -> Option<Duration> {
         Some(self.peers().results.get(&peer)?.last_match?.1.elapsed())
     }
 
@@ -129,7 +136,7 @@ impl DigestComparer {
 }
 
 impl PeerComparisons {
-    fn note_comparison(&mut self, peer: u64, index: u64, is_same: bool) -> &mut DigestComparison {
+    fn record_comparison(&mut self, peer: u64, index: u64, is_same: bool) -> &mut DigestComparison {
         let result = self.results.entry(peer).or_default();
         if is_same {
             result.last_match = Some((index, Instant::now()));
@@ -137,26 +144,26 @@ impl PeerComparisons {
             result.difference.take_if(|difference| difference.index <= index);
         } else if result.difference.is_none_or(|difference| index < difference.index) {
             result.last_match = None;
-            result.difference = Some(DigestDifference { index, since: Instant::now(), has_majority: false });
+            result.difference = Some(DigestDifference { index, since: Instant::now(), has_majority_support: false });
         }
         result
     }
 
-    fn note_verdict(&mut self, peer: u64, index: u64, verdict: ChainVerdict, applied: u64) -> bool {
+    fn record_verdict(&mut self, peer: u64, index: u64, verdict: ChainVerdict, applied: u64) -> bool {
         let result = match verdict {
             ChainVerdict::Unspecified => return false,
             ChainVerdict::Behind => self.results.entry(peer).or_default(),
-            _ => self.note_comparison(peer, index, verdict == ChainVerdict::Same),
+            _ => self.record_comparison(peer, index, verdict == ChainVerdict::Same),
         };
         result.behind_at = (verdict == ChainVerdict::Behind).then_some(applied);
         if let Some(difference) = &mut result.difference {
-            difference.has_majority = verdict == ChainVerdict::Outvoted;
+            difference.has_majority_support = verdict == ChainVerdict::Outvoted;
         }
-        verdict == ChainVerdict::Outvoted && !self.has_majority(index)
+        verdict == ChainVerdict::Outvoted && !self.has_majority_support(index)
     }
 
     /// Whether a majority of the voters has this node's chain up to `index`. A voter that is behind that index supports no side.
-    fn has_majority(&self, index: u64) -> bool {
+    fn has_majority_support(&self, index: u64) -> bool {
         let is_support = |(last_match, at): (u64, Instant)| last_match >= index && at.elapsed() <= AGREEMENT_TTL;
         let agrees = |voter: &&u64| {
             **voter == self.node
@@ -167,9 +174,10 @@ impl PeerComparisons {
 
     /// Returns the peers with a lasting difference where neither side has a majority, or both do. Both can, if they have changed
     /// their voters since they diverged.
-    fn undecided_peers(&self) -> Vec<u64> {
-        let is_undecided =
-            |it: DigestDifference| it.since.elapsed() >= ALARM_AFTER && it.has_majority == self.has_majority(it.index);
+    fn peers_with_undecided_difference(&self) -> Vec<u64> {
+        let is_undecided = |it: DigestDifference| {
+            it.since.elapsed() >= ALARM_AFTER && it.has_majority_support == self.has_majority_support(it.index)
+        };
         self.results.iter().filter(|(_, it)| it.difference.is_some_and(is_undecided)).map(|(peer, _)| *peer).collect()
     }
 }
@@ -184,36 +192,36 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_difference_without_a_majority_suspends_nobody_and_raises_the_alarm() {
+    async fn digest_mismatch_without_a_majority_raises_an_alarm_but_suspends_no_node() {
         let mut peers = comparisons_of_three_voters();
-        assert!(!peers.note_verdict(2, 50, Differs, 50));
-        assert!(!peers.note_verdict(3, 40, Same, 40));
-        assert!(!peers.has_majority(50), "node 3 is behind the difference");
-        assert!(peers.undecided_peers().is_empty(), "a majority may still form");
+        assert!(!peers.record_verdict(2, 50, Differs, 50));
+        assert!(!peers.record_verdict(3, 40, Same, 40));
+        assert!(!peers.has_majority_support(50), "node 3 is behind the difference");
+        assert!(peers.peers_with_undecided_difference().is_empty(), "a majority may still form");
         tokio::time::advance(ALARM_AFTER).await;
-        assert_eq!(peers.undecided_peers(), [2]);
-        peers.note_verdict(3, 60, Same, 60);
-        assert!(peers.has_majority(50) && peers.undecided_peers().is_empty());
+        assert_eq!(peers.peers_with_undecided_difference(), [2]);
+        peers.record_verdict(3, 60, Same, 60);
+        assert!(peers.has_majority_support(50) && peers.peers_with_undecided_difference().is_empty());
         tokio::time::advance(AGREEMENT_TTL * 2).await;
-        assert!(!peers.has_majority(50), "node 3 may have been rolled back since");
+        assert!(!peers.has_majority_support(50), "node 3 may have been rolled back since");
     }
 
     #[tokio::test(start_paused = true)]
     async fn node_is_outvoted_when_only_the_other_digest_has_a_majority() {
         let mut peers = comparisons_of_three_voters();
-        assert!(peers.note_verdict(2, 50, Outvoted, 70));
-        peers.note_verdict(3, 50, Same, 50);
-        assert!(!peers.note_verdict(2, 50, Outvoted, 70), "each side has a majority of its own voters");
+        assert!(peers.record_verdict(2, 50, Outvoted, 70));
+        peers.record_verdict(3, 50, Same, 50);
+        assert!(!peers.record_verdict(2, 50, Outvoted, 70), "each side has a majority of its own voters");
         tokio::time::advance(ALARM_AFTER).await;
-        assert_eq!(peers.undecided_peers(), [2]);
+        assert_eq!(peers.peers_with_undecided_difference(), [2]);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn lagging_or_non_comparing_peer_is_not_reported_as_different() {
+    async fn peer_that_lags_or_compares_no_digests_is_not_reported_as_diverged() {
         let mut peers = comparisons_of_three_voters();
-        assert!(!peers.note_verdict(2, 50, Behind, 20) && !peers.note_verdict(3, 50, Unspecified, 50));
+        assert!(!peers.record_verdict(2, 50, Behind, 20) && !peers.record_verdict(3, 50, Unspecified, 50));
         tokio::time::advance(ALARM_AFTER).await;
-        assert!(peers.undecided_peers().is_empty());
+        assert!(peers.peers_with_undecided_difference().is_empty());
         assert_eq!(peers.results[&2].behind_at, Some(20));
     }
 }

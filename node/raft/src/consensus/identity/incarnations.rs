@@ -28,7 +28,7 @@ impl NewestIncarnation {
     }
 
     /// Records a peer's incarnation. The peer's certificate and header must show that it belongs to this cluster.
-    pub fn note(&self, incarnation: u32) {
+    pub fn record_incarnation(&self, incarnation: u32) {
         self.0.send_if_modified(|known| {
             let is_newer = incarnation > *known;
             *known = incarnation.max(*known);
@@ -37,9 +37,9 @@ impl NewestIncarnation {
     }
 
     /// Records the incarnation in a peer's refusal, if the refusal carries one.
-    pub fn note_refusal(&self, refusal: &Status) {
-        if let Some(incarnation) = incarnation_in(refusal) {
-            self.note(incarnation);
+    pub fn record_from_refusal(&self, refusal: &Status) {
+        if let Some(incarnation) = incarnation_in_refusal(refusal) {
+            self.record_incarnation(incarnation);
         }
     }
 
@@ -56,11 +56,11 @@ impl Default for NewestIncarnation {
 }
 
 /// Adds the refusing node's incarnation to a refusal.
-pub fn attach_to_refusal(refusal: &mut Status, incarnation: u32) {
+pub fn attach_incarnation(refusal: &mut Status, incarnation: u32) {
     refusal.metadata_mut().insert(INCARNATION_METADATA_KEY, MetadataValue::from(incarnation));
 }
 
-pub(in crate::consensus) fn incarnation_in(refusal: &Status) -> Option<u32> {
+pub(in crate::consensus) fn incarnation_in_refusal(refusal: &Status) -> Option<u32> {
     refusal.metadata().get(INCARNATION_METADATA_KEY)?.to_str().ok()?.parse().ok()
 }
 
@@ -73,13 +73,13 @@ mod tests {
     fn refusal_carries_its_incarnation_and_the_newest_is_kept() {
         let heard = NewestIncarnation::new();
         let mut refusal = Status::failed_precondition("older");
-        heard.note_refusal(&refusal);
+        heard.record_from_refusal(&refusal);
         assert_eq!(*heard.watch().borrow(), 0);
-        attach_to_refusal(&mut refusal, 3);
-        heard.note_refusal(&refusal);
-        heard.note(2);
+        attach_incarnation(&mut refusal, 3);
+        heard.record_from_refusal(&refusal);
+        heard.record_incarnation(2);
         assert_eq!(*heard.watch().borrow(), 3);
         refusal.metadata_mut().insert(INCARNATION_METADATA_KEY, MetadataValue::from_static("-4"));
-        assert_eq!(incarnation_in(&refusal), None);
+        assert_eq!(incarnation_in_refusal(&refusal), None);
     }
 }

@@ -21,13 +21,18 @@ pub(super) struct LocalDigests {
     /// Weak, because a node that has stopped must release its files while handles of it still exist.
     rows: Weak<dyn StateStore>,
     /// Allows one read at a time, so that a hanging disk blocks only one thread.
-    reading: Arc<Semaphore>,
+    read_permit: Arc<Semaphore>,
     digests: Mutex<BTreeMap<u64, [u8; 32]>>,
 }
 
 impl LocalDigests {
     pub(crate) fn new(machine: &'static dyn StateMachine, rows: &Arc<dyn StateStore>) -> Self {
-        Self { machine, rows: Arc::downgrade(rows), reading: Arc::new(Semaphore::new(1)), digests: Mutex::default() }
+        Self {
+            machine,
+            rows: Arc::downgrade(rows),
+            read_permit: Arc::new(Semaphore::new(1)),
+            digests: Mutex::default(),
+        }
     }
 
     /// The last applied index, which is also the last index with a digest.
@@ -44,14 +49,14 @@ impl LocalDigests {
     pub(super) async fn digest(&self, index: u64) -> Option<[u8; 32]> {
         let digests = || self.digests.lock().unwrap_or_else(PoisonError::into_inner);
         let read = async {
-            let permit = Arc::clone(&self.reading).acquire_owned().await.ok()?;
+            let permit = Arc::clone(&self.read_permit).acquire_owned().await.ok()?;
             let rows = self.rows.upgrade().filter(|rows| rows.verification().is_verified())?;
             let machine = self.machine;
             blocking(move || (machine.digest_at(&*rows, index), permit).0).await.ok()?
         };
-        let known = digests().get(&index).copied();
-        if known.is_some() {
-            return known;
+        let cached = digests().get(&index).copied();
+        if cached.is_some() {
+            return cached;
         }
         let digest = timeout(READ_TIME_MAX, read).await.ok()??;
         let mut digests = digests();

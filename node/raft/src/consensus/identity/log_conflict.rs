@@ -43,7 +43,7 @@ fn reaches_commit_index(log: &RaftLog, committed: EntryId) -> bool {
 }
 
 /// Returns the id of the entry at `index`, if the log still has it and reaches `committed`.
-pub(in crate::consensus) async fn entry_at(log: &RaftLog, committed: EntryId, index: u64) -> Option<EntryId> {
+pub(in crate::consensus) async fn entry_id_at_index(log: &RaftLog, committed: EntryId, index: u64) -> Option<EntryId> {
     if !reaches_commit_index(log, committed) {
         return None;
     }
@@ -92,7 +92,7 @@ mod tests {
         assert!(!conflicts_with_committed(&log, after_snapshot, places).await, "what the log has was never committed");
         assert!(!conflicts_with_committed(&log, None, [id(9, 9, 0)].into_iter()).await);
         for (index, expected) in [(0, Some(id(1, 1, 0))), (14, Some(id(2, 2, 14))), (15, None)] {
-            assert_eq!(entry_at(&log, id(2, 2, 14), index).await, expected);
+            assert_eq!(entry_id_at_index(&log, id(2, 2, 14), index).await, expected);
         }
     }
 }

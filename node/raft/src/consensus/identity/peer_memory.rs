@@ -69,8 +69,8 @@ pub enum Objection {
 
 impl Objection {
     /// Whether the server lacks entries or a vote. Otherwise it may still be the real node, and a clone was merely heard first.
-    pub(in crate::consensus) fn is_certain(&self) -> bool {
-        matches!(self, Self::RolledBack(lost_data) if lost_data.is_certain())
+    pub(in crate::consensus) fn proves_rollback(&self) -> bool {
+        matches!(self, Self::RolledBack(lost_data) if lost_data.proves_data_loss())
     }
 }
 
@@ -113,7 +113,7 @@ impl PeerHistory {
         (report.progress.vote < self.vote).then_some(LostData::Vote)
     }
 
-    fn relate_start(&self, report: &PeerProgress) -> StartRelation {
+    fn classify_start(&self, report: &PeerProgress) -> StartRelation {
         let Some(since) = report.starts.checked_sub(self.starts) else { return StartRelation::Unrelated };
         let then = usize::try_from(since).ok().and_then(|since| report.start_ids.get(since));
         match (since, then) {
@@ -125,7 +125,7 @@ impl PeerHistory {
         }
     }
 
-    fn learn(&mut self, report: &PeerProgress) {
+    fn record_report(&mut self, report: &PeerProgress) {
         self.starts = report.starts;
         self.start_id = report.start_id();
         self.held = self.held.max(report.progress.committed_entry);
@@ -201,7 +201,7 @@ impl PeerState {
         {
             return Err(Objection::RolledBack(lost_data));
         }
-        let start = self.history.relate_start(report);
+        let start = self.history.classify_start(report);
         if start != StartRelation::Same && self.is_connected(now) {
             let address = if self.address.is_empty() { "?" } else { &self.address };
             return Err(Objection::Twice { address: address.to_owned() });
@@ -222,14 +222,14 @@ impl PeerState {
         Err(Objection::RolledBack(lost_data))
     }
 
-    fn learn(&mut self, report: &PeerProgress, connection: Option<&CallerConnection>, now: Instant) {
+    fn record_report(&mut self, report: &PeerProgress, connection: Option<&CallerConnection>, now: Instant) {
         // This start is accepted, so drop any earlier objection to it.
         self.refused.take_if(|refused| refused.start_id == report.start_id());
         if self.history.start_id != report.start_id() {
             self.reset_for_new_start();
         }
         self.since.get_or_insert(now);
-        self.history.learn(report);
+        self.history.record_report(report);
         self.heard_at = Some(now);
         if report.hears_leader {
             self.majority_backed_at = Some(now);
@@ -255,7 +255,7 @@ impl PeerState {
 
     /// Whether `start` precedes the accepted start, and may simply have ended. The leader then names it only because it has not
     /// noticed the restart yet, and going back would forget a start that this node has confirmed.
-    fn may_have_ended(&self, start: NodeStart, baseline: Instant) -> bool {
+    fn may_be_previous_start(&self, start: NodeStart, baseline: Instant) -> bool {
         let Some(since) = self.since.filter(|_| start.starts < self.history.starts) else { return false };
         let refused = self.refused.as_ref();
         let is_heard = refused.is_some_and(|refused| refused.start_id == start.start_id && refused.last >= since);
@@ -263,10 +263,10 @@ impl PeerState {
     }
 
     /// Adopts the start that the leader accepts. The leader was asked at `baseline`. Returns whether this replaced another start.
-    fn adopt_leader_choice(&mut self, start: NodeStart, baseline: Instant, now: Instant) -> bool {
+    fn adopt_leaders_accepted_start(&mut self, start: NodeStart, baseline: Instant, now: Instant) -> bool {
         let is_other = self.history.start_id != start.start_id;
         if is_other {
-            if self.since.is_some_and(|since| since > baseline) || self.may_have_ended(start, baseline) {
+            if self.since.is_some_and(|since| since > baseline) || self.may_be_previous_start(start, baseline) {
                 // The peer may have restarted since the leader was asked. The leader's next response will show that.
                 return false;
             }
@@ -279,7 +279,7 @@ impl PeerState {
         is_other
     }
 
-    fn refuse(
+    fn record_refusal(
         &mut self,
         report: &PeerProgress,
         connection: Option<&CallerConnection>,
@@ -292,7 +292,7 @@ impl PeerState {
             Some(refused) if refused.start_id == start_id => {
                 refused.last = now;
                 // Keep a certain objection, even if a later request shows only a missing start.
-                if !refused.objection.is_certain() || objection != Objection::RolledBack(LostData::Start) {
+                if !refused.objection.proves_rollback() || objection != Objection::RolledBack(LostData::Start) {
                     refused.objection = objection;
                 }
                 refused.address = address.unwrap_or_else(|| std::mem::take(&mut refused.address));
@@ -340,7 +340,7 @@ impl PeerMemory {
     /// Returns the history of `node`. Take it before a request, and pass it to [`Self::check_and_remember`] with the response.
     pub(in crate::consensus) fn peer_history(&self, node: u64) -> PeerHistory {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        peers.get(&node).map(|known| known.history).unwrap_or_default()
+        peers.get(&node).map(|peer_state| peer_state.history).unwrap_or_default()
     }
 
     /// Checks the progress that node `from` reports, and remembers it unless there is an objection. For a response, `baseline` is
@@ -363,27 +363,27 @@ impl PeerMemory {
                 return Ok(());
             }
             if peers.len() >= PEERS_MAX {
-                let oldest = peers.iter().min_by_key(|(_, known)| known.heard_at).map(|(node, _)| *node);
+                let oldest = peers.iter().min_by_key(|(_, peer_state)| peer_state.heard_at).map(|(node, _)| *node);
                 if let Some(oldest) = oldest {
                     peers.remove(&oldest);
                 }
             }
         }
-        let known = peers.entry(from).or_insert_with(|| {
-            let mut known = PeerState::default();
-            known.history.learn(report);
-            known
+        let peer_state = peers.entry(from).or_insert_with(|| {
+            let mut peer_state = PeerState::default();
+            peer_state.history.record_report(report);
+            peer_state
         });
-        if let Err(objection) = known.check_report(report, baseline, now) {
-            known.refuse(report, connection, objection.clone(), now);
+        if let Err(objection) = peer_state.check_report(report, baseline, now) {
+            peer_state.record_refusal(report, connection, objection.clone(), now);
             return Err(objection);
         }
         if report.suspended {
             return Ok(());
         }
-        let (start_id, vote) = (known.history.start_id, known.history.vote);
-        known.learn(report, connection, now);
-        if is_new || (start_id, vote) != (known.history.start_id, known.history.vote) {
+        let (start_id, vote) = (peer_state.history.start_id, peer_state.history.vote);
+        peer_state.record_report(report, connection, now);
+        if is_new || (start_id, vote) != (peer_state.history.start_id, peer_state.history.vote) {
             self.save_requests.send_modify(|count| *count += 1);
         }
         Ok(())
@@ -392,7 +392,7 @@ impl PeerMemory {
     /// Returns the accepted start of each connected peer.
     pub(in crate::consensus) fn connected_starts(&self, now: Instant) -> Vec<NodeStart> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        let connected_starts = peers.iter().filter(|(_, known)| known.is_connected(now));
+        let connected_starts = peers.iter().filter(|(_, peer_state)| peer_state.is_connected(now));
         let start = |(node, PeerState { history, .. }): (&u64, &PeerState)| NodeStart {
             node: *node,
             starts: history.starts,
@@ -402,7 +402,7 @@ impl PeerMemory {
     }
 
     /// Adopts the starts that the leader accepts, in place of any others. The leader was asked at `baseline`.
-    pub(in crate::consensus) fn adopt_leader_choice(
+    pub(in crate::consensus) fn adopt_leaders_accepted_start(
         &self,
         accepted_starts: &[NodeStart],
         baseline: Instant,
@@ -412,7 +412,7 @@ impl PeerMemory {
         let mut changed = false;
         for start in accepted_starts.iter().filter(|start| start.node != self.identity.node) {
             if peers.len() < PEERS_MAX || peers.contains_key(&start.node) {
-                changed |= peers.entry(start.node).or_default().adopt_leader_choice(*start, baseline, now);
+                changed |= peers.entry(start.node).or_default().adopt_leaders_accepted_start(*start, baseline, now);
             }
         }
         if changed {
@@ -422,22 +422,23 @@ impl PeerMemory {
 
     /// Replaces the history of node `from` with this start, which a majority accepts and which has all of this node's committed
     /// entries. Does nothing if the previous start is still connected and a majority accepts that start too.
-    pub(in crate::consensus) fn accept(&self, from: u64, report: &PeerProgress, now: Instant) {
+    pub(in crate::consensus) fn replace_peer_history(&self, from: u64, report: &PeerProgress, now: Instant) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) =
-            peers.get_mut(&from).filter(|known| !known.is_connected(now) || !known.is_backed_by_majority(now))
+        if let Some(peer_state) = peers
+            .get_mut(&from)
+            .filter(|peer_state| !peer_state.is_connected(now) || !peer_state.is_backed_by_majority(now))
         {
-            *known = PeerState::default();
-            known.learn(report, None, now);
+            *peer_state = PeerState::default();
+            peer_state.record_report(report, None, now);
             self.save_requests.send_modify(|count| *count += 1);
         }
     }
 
     /// Records that node `from` denies an entry that it had acknowledged to this leader.
-    pub(in crate::consensus) fn note_reverted(&self, from: u64, lost_data: LostData) {
+    pub(in crate::consensus) fn record_lost_entry(&self, from: u64, lost_data: LostData) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = peers.get_mut(&from) {
-            known.reverted = Some((known.history.start_id, lost_data));
+        if let Some(peer_state) = peers.get_mut(&from) {
+            peer_state.reverted = Some((peer_state.history.start_id, lost_data));
         }
     }
 
@@ -452,8 +453,8 @@ impl PeerMemory {
     /// Returns the running servers that this node refuses.
     pub fn refused(&self, now: Instant) -> Vec<RefusedServer> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        let running = peers.iter().filter_map(|(node, known)| {
-            let refused = known.refused.as_ref()?;
+        let running = peers.iter().filter_map(|(node, peer_state)| {
+            let refused = peer_state.refused.as_ref()?;
             let is_fresh = now.saturating_duration_since(refused.last) <= REFUSED_TTL;
             let is_lasting = refused.last.saturating_duration_since(refused.since) >= REFUSED_MIN;
             (is_fresh && is_lasting).then(|| RefusedServer {
@@ -477,11 +478,11 @@ impl PeerMemory {
         let record = file.content().filter(|record| record.belongs_to(self.identity));
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         for peer in record.into_iter().flat_map(|record| &record.peers).take(PEERS_MAX) {
-            let known = PeerState { history: peer.history(), save_state: SaveState::Done, ..PeerState::default() };
-            peers.insert(peer.node, known);
+            let peer_state = PeerState { history: peer.history(), save_state: SaveState::Done, ..PeerState::default() };
+            peers.insert(peer.node, peer_state);
         }
         drop(peers);
-        Ok(PeersFile(Arc::new(tokio::sync::Mutex::new(OpenFile { file, is_failing: false }))))
+        Ok(PeersFile(Arc::new(tokio::sync::Mutex::new(OpenPeersFile { file, is_failing: false }))))
     }
 
     /// Keeps the file up to date for as long as the node runs.
@@ -500,35 +501,38 @@ impl PeerMemory {
 
     /// Brings the file up to date. Cancel safe.
     pub(in crate::consensus) async fn save(&self, file: &PeersFile) {
-        self.write(Arc::clone(&file.0).lock_owned().await).await;
+        self.write_peers_file(Arc::clone(&file.0).lock_owned().await).await;
     }
 
     /// Brings the file up to date, unless a write of the start of `node` has already succeeded or failed.
-    pub(in crate::consensus) async fn save_start(&self, node: u64, file: &PeersFile) {
+    pub(in crate::consensus) async fn save_peer_start(&self, node: u64, file: &PeersFile) {
         let is_due = || {
             let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-            peers.get(&node).is_some_and(|known| known.save_state == SaveState::Due)
+            peers.get(&node).is_some_and(|peer_state| peer_state.save_state == SaveState::Due)
         };
         if is_due() {
             let open = Arc::clone(&file.0).lock_owned().await;
             if is_due() {
-                self.write(open).await;
+                self.write_peers_file(open).await;
             }
         }
     }
 
     /// Returns the id of the accepted start of `node`, if that start is saved in the file.
-    pub(in crate::consensus) fn saved_start(&self, node: u64) -> Option<u32> {
+    pub(in crate::consensus) fn saved_start_id(&self, node: u64) -> Option<u32> {
         let peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
-        peers.get(&node).filter(|known| known.save_state == SaveState::Done).map(|known| known.history.start_id)
+        peers
+            .get(&node)
+            .filter(|peer_state| peer_state.save_state == SaveState::Done)
+            .map(|peer_state| peer_state.history.start_id)
     }
 
     /// Writes the file. The blocking task owns the lock, so a hanging disk blocks only one thread, however many callers give up.
-    async fn write(&self, mut open: OwnedMutexGuard<OpenFile>) {
+    async fn write_peers_file(&self, mut open: OwnedMutexGuard<OpenPeersFile>) {
         let memory = self.clone();
         let record = self.record();
         if !open.is_failing && open.file.content() == Some(&record) {
-            return self.note_save_state(&record, SaveState::Done);
+            return self.set_save_state(&record, SaveState::Done);
         }
         let writing = plantao_node_base::work::blocking(move || {
             let written = open.file.write(record.clone());
@@ -536,18 +540,19 @@ impl PeerMemory {
                 tracing::warn!(%error, "what this node remembers of the others cannot be written");
             }
             open.is_failing = written.is_err();
-            memory.note_save_state(&record, if written.is_ok() { SaveState::Done } else { SaveState::Failed });
+            memory.set_save_state(&record, if written.is_ok() { SaveState::Done } else { SaveState::Failed });
         });
         // An error means that the runtime is shutting down.
         let _ = writing.await;
     }
 
-    fn note_save_state(&self, record: &PeersRecord, save_state: SaveState) {
+    fn set_save_state(&self, record: &PeersRecord, save_state: SaveState) {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         for peer in &record.peers {
-            let known = peers.get_mut(&peer.node).filter(|known| known.history.start_id == peer.start_id);
-            if let Some(known) = known.filter(|known| known.save_state != SaveState::Done) {
-                known.save_state = save_state;
+            let peer_state =
+                peers.get_mut(&peer.node).filter(|peer_state| peer_state.history.start_id == peer.start_id);
+            if let Some(peer_state) = peer_state.filter(|peer_state| peer_state.save_state != SaveState::Done) {
+                peer_state.save_state = save_state;
             }
         }
     }
@@ -558,17 +563,20 @@ impl PeerMemory {
             cluster: self.identity.cluster.to_string(),
             node: self.identity.node,
             incarnation: self.identity.incarnation,
-            peers: peers.iter().map(|(node, known)| StoredPeer::from_history(*node, &known.history)).collect(),
+            peers: peers
+                .iter()
+                .map(|(node, peer_state)| StoredPeer::from_history(*node, &peer_state.history))
+                .collect(),
         }
     }
 }
 
 /// The open file `peers`.
 #[derive(Clone, Debug)]
-pub struct PeersFile(Arc<tokio::sync::Mutex<OpenFile>>);
+pub struct PeersFile(Arc<tokio::sync::Mutex<OpenPeersFile>>);
 
 #[derive(Debug)]
-struct OpenFile {
+struct OpenPeersFile {
     file: TwoSlotFile<PeersRecord>,
     /// The last write failed, and the warning was already logged.
     is_failing: bool,

@@ -71,7 +71,7 @@ fn deliver_report(
     memory.check_and_remember(2, report, None, connection, now)
 }
 
-fn at(start: Instant, millis: u64) -> Instant {
+fn after_millis(start: Instant, millis: u64) -> Instant {
     start + Duration::from_millis(millis)
 }
 
@@ -110,16 +110,16 @@ fn restarts_and_reordered_messages_never_cause_a_refusal() {
             on_the_way.sort_by_key(|(arrives, _)| *arrives);
             while on_the_way.first().is_some_and(|(arrives, _)| *arrives <= now) {
                 let (_, report) = on_the_way.remove(0);
-                assert_eq!(deliver_report(&memory, &report, None, at(begin, now)), Ok(()), "seed {seed}");
+                assert_eq!(deliver_report(&memory, &report, None, after_millis(begin, now)), Ok(()), "seed {seed}");
             }
-            let answer = memory.check_and_remember(2, &disk.progress(), Some(&asked), None, at(begin, now));
+            let answer = memory.check_and_remember(2, &disk.progress(), Some(&asked), None, after_millis(begin, now));
             assert_eq!(answer, Ok(()), "seed {seed}");
         }
     }
 }
 
 #[test]
-fn rolled_back_peer_is_refused_in_every_later_start() {
+fn rolled_back_peer_stays_refused_after_it_restarts() {
     for seed in 0..500 {
         let (memory, mut random, now) = (PeerMemory::new(LOCAL_IDENTITY), Random(seed), Instant::now());
         let mut disk = disk();
@@ -169,7 +169,7 @@ fn process_restored_with_its_memory_is_refused_from_its_first_response() {
 }
 
 #[test]
-fn start_backed_by_a_majority_is_accepted_unless_the_connected_start_is_backed_too() {
+fn majority_backed_peer_replaces_the_connected_one_unless_that_is_backed_too() {
     let (memory, begin) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let (connection, is_open) = connection("10.0.0.2");
     let mut disk = disk();
@@ -177,39 +177,39 @@ fn start_backed_by_a_majority_is_accepted_unless_the_connected_start_is_backed_t
     disk.start(12);
     deliver_report(&memory, &PeerProgress { hears_leader: true, ..disk.progress() }, Some(&connection), begin).unwrap();
     copy.start(13);
-    memory.accept(2, &copy.progress(), begin);
+    memory.replace_peer_history(2, &copy.progress(), begin);
     assert!(deliver_report(&memory, &copy.progress(), None, begin).is_err());
     is_open.store(false, Ordering::Relaxed);
-    memory.accept(2, &copy.progress(), begin);
+    memory.replace_peer_history(2, &copy.progress(), begin);
     assert_eq!(deliver_report(&memory, &copy.progress(), None, begin), Ok(()));
     assert!(deliver_report(&memory, &disk.progress(), None, begin).is_err());
 }
 
 /// This node was just started, and heard the clone first.
 #[test]
-fn start_accepted_by_the_leader_replaces_the_start_heard_first() {
+fn peer_instance_accepted_by_the_leader_replaces_the_one_heard_first() {
     let (memory, begin) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let (connection, _open) = connection("10.0.0.9");
     let original = disk();
     let mut clone = original.clone();
     clone.start(21);
-    deliver_report(&memory, &clone.progress(), Some(&connection), at(begin, 1_000)).unwrap();
+    deliver_report(&memory, &clone.progress(), Some(&connection), after_millis(begin, 1_000)).unwrap();
     let words = [NodeStart { node: 2, starts: 1, start_id: 11 }];
-    memory.adopt_leader_choice(&words, at(begin, 900), at(begin, 1_100));
+    memory.adopt_leaders_accepted_start(&words, after_millis(begin, 900), after_millis(begin, 1_100));
     assert!(
-        deliver_report(&memory, &original.progress(), None, at(begin, 1_100)).is_err(),
+        deliver_report(&memory, &original.progress(), None, after_millis(begin, 1_100)).is_err(),
         "it may have started again since"
     );
-    memory.adopt_leader_choice(&words, at(begin, 1_200), at(begin, 1_300));
-    assert_eq!(deliver_report(&memory, &original.progress(), None, at(begin, 1_300)), Ok(()));
-    let refused = deliver_report(&memory, &clone.progress(), Some(&connection), at(begin, 1_400));
+    memory.adopt_leaders_accepted_start(&words, after_millis(begin, 1_200), after_millis(begin, 1_300));
+    assert_eq!(deliver_report(&memory, &original.progress(), None, after_millis(begin, 1_300)), Ok(()));
+    let refused = deliver_report(&memory, &clone.progress(), Some(&connection), after_millis(begin, 1_400));
     assert!(matches!(refused, Err(Objection::Twice { .. })), "{refused:?}");
-    let connected = memory.connected_starts(at(begin, 1_400));
+    let connected = memory.connected_starts(after_millis(begin, 1_400));
     assert_eq!(connected, words);
     // The original restarts before it has sent this node a Hello.
     let mut next = original.clone();
     next.start(12);
-    assert_eq!(deliver_report(&memory, &next.progress(), None, at(begin, 3_301)), Ok(()));
+    assert_eq!(deliver_report(&memory, &next.progress(), None, after_millis(begin, 3_301)), Ok(()));
 }
 
 #[test]
@@ -221,13 +221,18 @@ fn rolled_back_peer_is_refused_even_if_the_leader_accepts_it() {
     disk.write(20);
     deliver_report(&memory, &disk.progress(), None, begin).unwrap();
     copy.start(13);
-    memory.adopt_leader_choice(&[NodeStart { node: 2, starts: 2, start_id: 13 }], at(begin, 100), at(begin, 200));
-    let answer = memory.check_and_remember(2, &copy.progress(), Some(&memory.peer_history(2)), None, at(begin, 300));
+    memory.adopt_leaders_accepted_start(
+        &[NodeStart { node: 2, starts: 2, start_id: 13 }],
+        after_millis(begin, 100),
+        after_millis(begin, 200),
+    );
+    let answer =
+        memory.check_and_remember(2, &copy.progress(), Some(&memory.peer_history(2)), None, after_millis(begin, 300));
     assert!(matches!(answer, Err(Objection::RolledBack(LostData::Entries { .. }))), "{answer:?}");
 }
 
 #[test]
-fn connected_server_stays_and_its_running_clone_is_reported() {
+fn connected_peer_stays_accepted_and_its_running_clone_is_reported() {
     let (memory, begin) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let (first, is_open) = connection("10.0.0.2");
     let (second, _) = connection("10.0.0.9");
@@ -236,27 +241,27 @@ fn connected_server_stays_and_its_running_clone_is_reported() {
     for (id, mut clone) in [(21, disk.clone()), (22, PeerDisk { starts: 0, start_ids: Vec::new(), ..disk.clone() })] {
         clone.start(id);
         for second_of in 0..4 {
-            let now = at(begin, second_of * 1_000);
+            let now = after_millis(begin, second_of * 1_000);
             assert_eq!(deliver_report(&memory, &disk.progress(), Some(&first), now), Ok(()));
             let refused = deliver_report(&memory, &clone.progress(), Some(&second), now);
             assert_eq!(refused, Err(Objection::Twice { address: "b:7402 (calls from 10.0.0.2)".to_owned() }));
         }
-        let refused = memory.refused(at(begin, 3_000));
+        let refused = memory.refused(after_millis(begin, 3_000));
         assert_eq!(refused.len(), 1);
         assert_eq!((refused[0].node, refused[0].address.as_str()), (2, "b:7402 (calls from 10.0.0.9)"));
-        assert_eq!(memory.objection(2, at(begin, 3_000)).map(|(start, _)| start), Some(id));
-        assert_eq!(memory.refused(at(begin, 9_000)), [], "nobody runs any more");
+        assert_eq!(memory.objection(2, after_millis(begin, 3_000)).map(|(start, _)| start), Some(id));
+        assert_eq!(memory.refused(after_millis(begin, 9_000)), [], "nobody runs any more");
     }
     // A restart: the former process ended, and its connections with it.
     let mut next = disk.clone();
     next.start(23);
     is_open.store(false, Ordering::Relaxed);
-    assert_eq!(deliver_report(&memory, &next.progress(), Some(&second), at(begin, 3_010)), Ok(()));
+    assert_eq!(deliver_report(&memory, &next.progress(), Some(&second), after_millis(begin, 3_010)), Ok(()));
     assert!(
-        deliver_report(&memory, &disk.progress(), None, at(begin, 3_020)).is_err(),
+        deliver_report(&memory, &disk.progress(), None, after_millis(begin, 3_020)).is_err(),
         "a late message of the former process"
     );
-    assert_eq!(memory.refused(at(begin, 3_030)), [], "which is no second machine");
+    assert_eq!(memory.refused(after_millis(begin, 3_030)), [], "which is no second machine");
 }
 
 #[test]
@@ -266,17 +271,17 @@ fn restart_is_accepted_once_the_open_connection_has_been_silent_for_three_second
     let mut disk = disk();
     deliver_report(&memory, &disk.progress(), Some(&connection), begin).unwrap();
     disk.start(12);
-    assert!(deliver_report(&memory, &disk.progress(), None, at(begin, 2_900)).is_err());
-    assert_eq!(deliver_report(&memory, &disk.progress(), None, at(begin, 3_001)), Ok(()));
+    assert!(deliver_report(&memory, &disk.progress(), None, after_millis(begin, 2_900)).is_err());
+    assert_eq!(deliver_report(&memory, &disk.progress(), None, after_millis(begin, 3_001)), Ok(()));
 }
 
 #[test]
-fn peer_that_denies_an_acknowledged_entry_is_refused_in_every_later_start() {
+fn peer_that_denies_an_acknowledged_entry_stays_refused_after_it_restarts() {
     let (memory, now) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     let mut disk = disk();
     deliver_report(&memory, &disk.progress(), None, now).unwrap();
     let lacks = LostData::Entries { had: 9, has: 3 };
-    memory.note_reverted(2, lacks);
+    memory.record_lost_entry(2, lacks);
     for id in [12, 13] {
         assert_eq!(deliver_report(&memory, &disk.progress(), None, now), Err(Objection::RolledBack(lacks)));
         disk.start(id);
@@ -284,7 +289,7 @@ fn peer_that_denies_an_acknowledged_entry_is_refused_in_every_later_start() {
 }
 
 #[tokio::test]
-async fn saved_histories_survive_a_restart_but_not_a_new_incarnation() {
+async fn saved_peer_histories_survive_a_restart_but_not_a_new_incarnation() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("peers");
     let (memory, now) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
@@ -295,7 +300,7 @@ async fn saved_histories_survive_a_restart_but_not_a_new_incarnation() {
     disk.write(20);
     deliver_report(&memory, &disk.progress(), None, now).unwrap();
     let keeping = tokio::spawn(memory.clone().keep_saving(file));
-    while memory.saved_start(2) != Some(12) {
+    while memory.saved_start_id(2) != Some(12) {
         tokio::task::yield_now().await;
     }
     keeping.abort();
@@ -313,19 +318,22 @@ async fn saved_histories_survive_a_restart_but_not_a_new_incarnation() {
 }
 
 #[tokio::test]
-async fn failed_write_confirms_no_start_and_blocks_no_later_message() {
+async fn failed_save_of_a_peers_start_is_not_confirmed_but_blocks_no_message() {
     let directory = tempfile::tempdir().unwrap();
     let (memory, folder) = (PeerMemory::new(LOCAL_IDENTITY), directory.path().join("data"));
     let file = memory.load(&folder.join("peers")).unwrap();
     deliver_report(&memory, &disk().progress(), None, Instant::now()).unwrap();
-    memory.save_start(2, &file).await;
-    assert_eq!(memory.saved_start(2), None);
+    memory.save_peer_start(2, &file).await;
+    assert_eq!(memory.saved_start_id(2), None);
     let busy = file.0.lock().await;
-    assert!(futures_util::FutureExt::now_or_never(memory.save_start(2, &file)).is_some(), "only one message tries");
+    assert!(
+        futures_util::FutureExt::now_or_never(memory.save_peer_start(2, &file)).is_some(),
+        "only one message tries"
+    );
     drop(busy);
     std::fs::create_dir(&folder).unwrap();
     memory.save(&file).await;
-    assert_eq!(memory.saved_start(2), Some(11));
+    assert_eq!(memory.saved_start_id(2), Some(11));
 }
 
 /// The connection of the previous start still looks open to the leader.
@@ -335,11 +343,11 @@ fn stale_report_of_the_leader_does_not_undo_a_known_restart() {
     let mut disk = disk();
     deliver_report(&memory, &disk.progress(), None, begin).unwrap();
     disk.start(12);
-    deliver_report(&memory, &disk.progress(), None, at(begin, 100)).unwrap();
+    deliver_report(&memory, &disk.progress(), None, after_millis(begin, 100)).unwrap();
     let previous = [NodeStart { node: 2, starts: 1, start_id: 11 }];
-    memory.adopt_leader_choice(&previous, at(begin, 200), at(begin, 300));
+    memory.adopt_leaders_accepted_start(&previous, after_millis(begin, 200), after_millis(begin, 300));
     assert_eq!(memory.peer_history(2).start_id, 12);
-    memory.adopt_leader_choice(&previous, at(begin, 3_200), at(begin, 3_300));
+    memory.adopt_leaders_accepted_start(&previous, after_millis(begin, 3_200), after_millis(begin, 3_300));
     assert_eq!(memory.peer_history(2).start_id, 11, "the leader still hears it, so the later one is a clone");
 }
 
@@ -347,7 +355,7 @@ fn stale_report_of_the_leader_does_not_undo_a_known_restart() {
 fn forged_node_ids_cannot_fill_the_memory() {
     let (memory, begin) = (PeerMemory::new(LOCAL_IDENTITY), Instant::now());
     for node in 2..1_000 {
-        memory.check_and_remember(node, &disk().progress(), None, None, at(begin, node)).unwrap();
+        memory.check_and_remember(node, &disk().progress(), None, None, after_millis(begin, node)).unwrap();
     }
     assert_eq!(memory.record().peers.len(), PEERS_MAX);
 }
@@ -362,14 +370,14 @@ fn peer_that_is_still_heard_stays_accepted_after_its_hello_connection_closes() {
             .unwrap();
         is_open.store(false, Ordering::Relaxed);
         if is_still_heard {
-            deliver_report(&memory, &original.progress(), None, at(begin, 500)).unwrap();
+            deliver_report(&memory, &original.progress(), None, after_millis(begin, 500)).unwrap();
         }
         let mut later = original.clone();
         later.start(12);
-        let verdict = deliver_report(&memory, &later.progress(), Some(&connection("c").0), at(begin, 550));
+        let verdict = deliver_report(&memory, &later.progress(), Some(&connection("c").0), after_millis(begin, 550));
         assert_eq!(matches!(verdict, Err(Objection::Twice { .. })), is_still_heard, "{verdict:?}");
         assert_eq!(
-            deliver_report(&memory, &later.progress(), None, at(begin, 2_100)),
+            deliver_report(&memory, &later.progress(), None, after_millis(begin, 2_100)),
             Ok(()),
             "the original is silent"
         );

@@ -2,7 +2,7 @@
 
 use std::sync::{Mutex, OnceLock, PoisonError};
 
-use crate::consensus::adapter::log_store::{ballot, entry_id};
+use crate::consensus::adapter::log_store::{entry_id, to_stored_vote};
 use crate::consensus::adapter::state_machine::StateMachineAdapter;
 use crate::consensus::adapter::types::Raft;
 use plantao_node_store::storage::log::RaftLog;
@@ -66,7 +66,7 @@ impl DiskProgress {
 }
 
 /// Reads this node's current [`DiskProgress`].
-pub(in crate::consensus) struct OwnProgress {
+pub(in crate::consensus) struct LocalProgress {
     log: RaftLog,
     /// The progress that was on disk at the start.
     at_start: DiskProgress,
@@ -76,7 +76,7 @@ pub(in crate::consensus) struct OwnProgress {
     withheld: Mutex<Option<EntryId>>,
 }
 
-impl OwnProgress {
+impl LocalProgress {
     pub(in crate::consensus) fn new(log: RaftLog, at_start: DiskProgress) -> Self {
         Self {
             log,
@@ -94,7 +94,11 @@ impl OwnProgress {
         let committed = raft.watch_commit_progress();
         let read_progress = move || {
             let synced = log.get().and_then(|flushed| flushed.last_log_id);
-            (synced.as_ref().map(entry_id), vote.get().as_ref().map(ballot), committed.get().as_ref().map(entry_id))
+            (
+                synced.as_ref().map(entry_id),
+                vote.get().as_ref().map(to_stored_vote),
+                committed.get().as_ref().map(entry_id),
+            )
         };
         let _ = self.raft.set(Box::new(read_progress));
     }
@@ -103,7 +107,7 @@ impl OwnProgress {
         &self.log
     }
 
-    pub(in crate::consensus) fn note_committed(&self, committed: EntryId) {
+    pub(in crate::consensus) fn record_withheld_commit(&self, committed: EntryId) {
         self.log.save_committed(Some(committed));
         let mut withheld = self.withheld.lock().unwrap_or_else(PoisonError::into_inner);
         *withheld = Some(committed).max(*withheld);
@@ -122,7 +126,7 @@ impl OwnProgress {
             .max(self.at_start.committed_entry)
     }
 
-    pub(in crate::consensus) fn current(&self) -> DiskProgress {
+    pub(in crate::consensus) fn current_progress(&self) -> DiskProgress {
         let (synced, vote, committed) = self.raft.get().map_or((None, None, None), |read_progress| read_progress());
         let committed = committed.max(self.withheld());
         let mut committed_entry = self.committed_entry.lock().unwrap_or_else(PoisonError::into_inner);

@@ -18,13 +18,13 @@ use tokio::time::{Instant, timeout};
 
 use super::convert;
 use super::digest_comparison::DigestComparer;
-use super::log_conflict::{conflicts_with_committed, entry_at};
+use super::log_conflict::{conflicts_with_committed, entry_id_at_index};
 use super::peer_memory::{CallerConnection, Objection, PeerHistory, PeerMemory, PeersFile, RefusedServer};
-use super::peer_progress::{DiskProgress, NodeStart, OwnProgress, PeerProgress};
+use super::peer_progress::{DiskProgress, LocalProgress, NodeStart, PeerProgress};
 use super::suspension::{PeerVerdict, Suspension, SuspensionTracker};
 use crate::consensus::adapter::state_machine::StateMachineAdapter;
 use crate::consensus::adapter::types::Raft;
-use crate::consensus::convert::{LocalIdentity, stored_id, wire_stored_id};
+use crate::consensus::convert::{LocalIdentity, parse_stored_entry_id, wire_stored_entry_id};
 use plantao_node_base::entropy::{Entropy, random};
 use plantao_node_store::storage::fs::{DataDir, FsError};
 use plantao_node_store::storage::log::RaftLog;
@@ -51,7 +51,7 @@ pub struct DetectorState {
     starts: Option<(u64, Vec<u32>)>,
     /// This node's advertised address.
     address: String,
-    progress: OwnProgress,
+    progress: LocalProgress,
     peers: PeerMemory,
     /// The file that persists `peers`. A node without a data directory has none.
     file: Option<PeersFile>,
@@ -66,7 +66,7 @@ pub struct DetectorState {
 
 /// One recorded start of this node, and what the node has heard since. Raft may restart within it to rebuild the rows;
 /// peers do not see that as a new start.
-pub struct StartState {
+pub struct ResumableState {
     starts: Option<(u64, Vec<u32>)>,
     address: String,
     peers: PeerMemory,
@@ -83,7 +83,7 @@ const CONFIRM_TIME_MAX: Duration = Duration::from_millis(500);
 #[derive(Clone, Copy, Debug)]
 pub(in crate::consensus) struct RequestBaseline {
     node: u64,
-    known: PeerHistory,
+    peer_history: PeerHistory,
     /// The last entry that the peer had acknowledged to this leader.
     acknowledged: Option<EntryId>,
 }
@@ -91,11 +91,11 @@ pub(in crate::consensus) struct RequestBaseline {
 /// One Hello to one peer: what this node sends, and the baseline for the response.
 pub(in crate::consensus) struct HelloExchange {
     baseline: RequestBaseline,
-    sent: Instant,
-    held: Option<EntryId>,
-    pub(in crate::consensus) progress_report: Option<wire::Standing>,
+    sent_at: Instant,
+    own_committed: Option<EntryId>,
+    pub(in crate::consensus) position_report: Option<wire::Standing>,
     pub(in crate::consensus) objection: Option<wire::Objection>,
-    pub(in crate::consensus) chain: Option<wire::ChainLink>,
+    pub(in crate::consensus) audit_digest: Option<wire::ChainLink>,
 }
 
 /// This node is suspended, so it neither sends nor answers Raft calls.
@@ -125,13 +125,13 @@ impl RollbackDetector {
         applied: Option<state::EntryId>,
         entropy: &dyn Entropy,
     ) -> Result<Self, FsError> {
-        let starts = StartsFile::record_start(&data.starts(), identity, u32::from_be_bytes(random(entropy)))?;
+        let starts = StartsFile::record_start(&data.starts_file(), identity, u32::from_be_bytes(random(entropy)))?;
         let local_identity =
             LocalIdentity { cluster: identity.cluster, incarnation: identity.incarnation, node: identity.node.0 };
         let peers = PeerMemory::new(local_identity);
-        let file = peers.load(&data.peers())?;
+        let file = peers.load(&data.peers_file())?;
         let report = (starts.count(), starts.ids().to_vec());
-        let start_state = StartState {
+        let start_state = ResumableState {
             starts: Some(report),
             address: address.to_owned(),
             peers,
@@ -142,9 +142,9 @@ impl RollbackDetector {
     }
 
     /// Resumes after Raft restarts inside the same process. Peers do not see a new start.
-    pub fn resume(start_state: StartState, log: &RaftLog, applied: Option<state::EntryId>) -> Self {
-        let StartState { starts, address, peers, file, suspensions } = start_state;
-        let progress = OwnProgress::new(
+    pub fn resume(start_state: ResumableState, log: &RaftLog, applied: Option<state::EntryId>) -> Self {
+        let ResumableState { starts, address, peers, file, suspensions } = start_state;
+        let progress = LocalProgress::new(
             log.clone(),
             DiskProgress::at_start(log, applied.map(|id| EntryId { term: id.term, node: id.node, index: id.index })),
         );
@@ -162,9 +162,9 @@ impl RollbackDetector {
     }
 
     /// Returns the state of this start, for [`Self::resume`]. The value keeps neither Raft nor the log alive.
-    pub fn start_state(&self) -> StartState {
+    pub fn start_state(&self) -> ResumableState {
         let DetectorState { starts, address, peers, file, suspensions, .. } = &*self.0;
-        StartState {
+        ResumableState {
             starts: starts.clone(),
             address: address.clone(),
             peers: peers.clone(),
@@ -179,7 +179,7 @@ impl RollbackDetector {
         Self(Arc::new(DetectorState {
             starts: None,
             address: String::new(),
-            progress: OwnProgress::new(log.into(), DiskProgress::default()),
+            progress: LocalProgress::new(log.into(), DiskProgress::default()),
             peers: PeerMemory::new(identity),
             file: None,
             suspensions: SuspensionTracker::new(None),
@@ -198,7 +198,7 @@ impl RollbackDetector {
     }
 
     /// Saves the peers' progress to disk now.
-    pub(in crate::consensus) async fn save_peers(&self) {
+    pub(in crate::consensus) async fn save_peer_histories(&self) {
         if let Some(file) = &self.file {
             self.peers.save(file).await;
         }
@@ -206,17 +206,17 @@ impl RollbackDetector {
 
     /// Waits until the accepted start of `node` is on disk, or the write has failed. No message of that start may take effect
     /// earlier. Only the first messages of a start have to wait.
-    pub(in crate::consensus) async fn save_start(&self, node: u64) {
+    pub(in crate::consensus) async fn save_peer_start(&self, node: u64) {
         if let Some(file) = &self.file {
-            self.peers.save_start(node, file).await;
+            self.peers.save_peer_start(node, file).await;
         }
     }
 
     /// Waits briefly for this start of `node` to be saved, and returns whether it is, for the response to the node's Hello.
-    pub(crate) async fn confirm_start(&self, node: u64, start_id: Option<u32>) -> bool {
+    pub(crate) async fn confirm_start_saved(&self, node: u64, start_id: Option<u32>) -> bool {
         let Some(start_id) = start_id.filter(|_| self.file.is_some()) else { return true };
-        let _ = timeout(CONFIRM_TIME_MAX, self.save_start(node)).await;
-        self.peers.saved_start(node) == Some(start_id)
+        let _ = timeout(CONFIRM_TIME_MAX, self.save_peer_start(node)).await;
+        self.peers.saved_start_id(node) == Some(start_id)
     }
 
     /// Makes `raft` the source of this node's progress.
@@ -230,7 +230,7 @@ impl RollbackDetector {
     }
 
     /// Whether this node is suspended only because a peer may not have noticed its restart yet.
-    pub fn may_be_taken_for_a_clone(&self) -> bool {
+    pub fn is_only_suspected_as_clone(&self) -> bool {
         self.suspensions.is_disputed(Instant::now()) && matches!(self.suspension(), Some(Suspension::Twice { .. }))
     }
 
@@ -246,12 +246,12 @@ impl RollbackDetector {
     }
 
     /// Returns the progress report that this node attaches to every Raft request and response.
-    pub(in crate::consensus) fn progress_report(&self) -> Option<wire::Standing> {
+    pub(in crate::consensus) fn position_report(&self) -> Option<wire::Standing> {
         self.encode_progress(false, "")
     }
 
     /// Returns the progress report for a Hello, which adds this node's address and whether it hears a leader.
-    pub(crate) fn hello_report(&self, hears_leader: bool) -> Option<wire::Standing> {
+    pub(crate) fn hello_position_report(&self, hears_leader: bool) -> Option<wire::Standing> {
         self.encode_progress(hears_leader, &self.address)
     }
 
@@ -272,7 +272,7 @@ impl RollbackDetector {
         let (starts, start_ids) = self.starts.clone()?;
         let suspended = self.suspension().is_some();
         let disputed = self.suspensions.is_disputed(Instant::now());
-        let progress = self.progress.current();
+        let progress = self.progress.current_progress();
         let peer_address = address.to_owned();
         Some(convert::wire_peer_progress(PeerProgress {
             starts,
@@ -289,33 +289,42 @@ impl RollbackDetector {
     ///
     /// # Errors
     /// The caller is a rolled-back node or a clone.
-    pub(in crate::consensus) fn admit_call(&self, from: u64, report: Option<wire::Standing>) -> Result<(), Objection> {
+    pub(in crate::consensus) fn check_request_report(
+        &self,
+        from: u64,
+        report: Option<wire::Standing>,
+    ) -> Result<(), Objection> {
         let Some(report) = report.map(convert::decode_peer_progress) else { return Ok(()) };
         self.peers.check_and_remember(from, &report, None, None, Instant::now())
     }
 
     /// Captures what this node knows of `node`, before it sends a request under `vote`.
     pub(in crate::consensus) fn request_baseline(&self, node: u64, vote: Option<StoredVote>) -> RequestBaseline {
-        RequestBaseline { node, known: self.peers.peer_history(node), acknowledged: self.acknowledged(node, vote) }
+        RequestBaseline {
+            node,
+            peer_history: self.peers.peer_history(node),
+            acknowledged: self.acknowledged(node, vote),
+        }
     }
 
     /// Checks the progress report in a response against the baseline from before the request.
     ///
     /// # Errors
     /// The responder is a rolled-back node or a clone.
-    pub(in crate::consensus) fn admit_response(
+    pub(in crate::consensus) fn check_response_report(
         &self,
         baseline: &RequestBaseline,
         report: Option<wire::Standing>,
     ) -> Result<(), Objection> {
         let Some(report) = report.map(convert::decode_peer_progress) else { return Ok(()) };
-        self.peers.check_and_remember(baseline.node, &report, Some(&baseline.known), None, Instant::now())
+        self.peers.check_and_remember(baseline.node, &report, Some(&baseline.peer_history), None, Instant::now())
     }
 
     /// Prepares a Hello to `node`. `hears_leader` says whether this node hears a leader.
     pub(in crate::consensus) fn prepare_hello(&self, node: u64, hears_leader: bool) -> HelloExchange {
-        let progress_report = self.hello_report(hears_leader);
-        let held = progress_report.as_ref().and_then(|progress_report| progress_report.held).map(stored_id);
+        let position_report = self.hello_position_report(hears_leader);
+        let own_committed =
+            position_report.as_ref().and_then(|position_report| position_report.held).map(parse_stored_entry_id);
         let objection = self.peers.objection(node, Instant::now()).filter(|_| {
             let is_diverged = self.forked_peers.lock().unwrap_or_else(PoisonError::into_inner).contains(&node);
             self.check_not_suspended().is_ok() && (hears_leader || !is_diverged)
@@ -323,11 +332,11 @@ impl RollbackDetector {
         let objection = objection.map(|(start_id, objection)| convert::wire_objection(start_id, objection));
         HelloExchange {
             baseline: self.request_baseline(node, None),
-            sent: Instant::now(),
-            held,
-            progress_report,
+            sent_at: Instant::now(),
+            own_committed,
+            position_report,
             objection,
-            chain: None,
+            audit_digest: None,
         }
     }
 
@@ -339,23 +348,21 @@ impl RollbackDetector {
         node: u64,
         hears_leader: bool,
     ) -> HelloExchange {
-        let chain =
+        let audit_digest =
             if self.suspensions.is_permanent() { None } else { digest_comparer.next_digest_to_send(node).await };
-        HelloExchange { chain, ..self.prepare_hello(node, hears_leader) }
+        HelloExchange { audit_digest, ..self.prepare_hello(node, hears_leader) }
     }
 
     /// Suspends this node if the answer says that a majority has another chain.
-    pub(in crate::consensus) async fn check_digest_verdict(
+    pub(in crate::consensus) async fn suspend_if_digest_outvoted(
         &self,
         digest_comparer: &DigestComparer,
         exchange: &HelloExchange,
         answer: &wire::HelloResponse,
     ) {
-        if exchange
-            .chain
-            .as_ref()
-            .is_some_and(|link| digest_comparer.is_outvoted(exchange.baseline.node, link.index, answer))
-        {
+        if exchange.audit_digest.as_ref().is_some_and(|link| {
+            digest_comparer.record_verdict_and_check_outvoted(exchange.baseline.node, link.index, answer)
+        }) {
             self.suspend_as_outvoted().await;
         }
     }
@@ -370,13 +377,15 @@ impl RollbackDetector {
         hears_leader: bool,
     ) -> Option<wire::Objection> {
         let report = self.decode_report(report?, hears_leader);
-        self.note_leader_report(&report);
+        self.record_leader_report(&report);
         if peer_objection.is_some() {
             self.on_objection(from, peer_objection, &report, hears_leader).await;
         }
         // A suspended node objects to no peer. A node without a leader does not object to a peer with conflicting commits either:
         // a majority may have continued without this node, and this node's memory must not stop that majority.
-        if self.check_not_suspended().is_err() || (!hears_leader && self.is_forked(from, &report, None).await) {
+        if self.check_not_suspended().is_err()
+            || (!hears_leader && self.update_and_check_forked(from, &report, None).await)
+        {
             return None;
         }
         let objection = self.peers.check_and_remember(from, &report, None, Some(connection), Instant::now()).err()?;
@@ -386,11 +395,12 @@ impl RollbackDetector {
     /// Decodes a peer's report in a Hello. The leader decides disputes, so it does not treat a merely disputed peer as suspended.
     fn decode_report(&self, report: wire::Standing, hears_leader: bool) -> PeerProgress {
         let report = convert::decode_peer_progress(report);
-        let leads = hears_leader && self.progress.current().vote.is_some_and(|vote| vote.node == self.peers.node());
+        let leads =
+            hears_leader && self.progress.current_progress().vote.is_some_and(|vote| vote.node == self.peers.node());
         PeerProgress { suspended: report.suspended && !(report.disputed && leads), ..report }
     }
 
-    fn note_leader_report(&self, report: &PeerProgress) {
+    fn record_leader_report(&self, report: &PeerProgress) {
         if report.hears_leader && !report.suspended {
             *self.peer_heard_leader_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
         }
@@ -407,10 +417,11 @@ impl RollbackDetector {
         &self,
         caller: Option<&wire::Standing>,
     ) -> Option<wire::EntryId> {
-        let held = caller?.held.as_ref()?;
+        let caller_committed = caller?.held.as_ref()?;
         // An uncommitted entry may still be replaced, so it proves no conflict.
-        let ours = self.progress.current().committed_entry.filter(|ours| held.index <= ours.index)?;
-        entry_at(self.progress.log(), ours, held.index).await.map(wire_stored_id)
+        let ours =
+            self.progress.current_progress().committed_entry.filter(|ours| caller_committed.index <= ours.index)?;
+        entry_id_at_index(self.progress.log(), ours, caller_committed.index).await.map(wire_stored_entry_id)
     }
 
     /// Handles the response to a Hello, which has the peer's progress and any objection to this node.
@@ -425,17 +436,20 @@ impl RollbackDetector {
         let Some(report) = answer.standing.take().map(|report| self.decode_report(report, hears_leader)) else {
             return;
         };
-        self.note_leader_report(&report);
+        self.record_leader_report(&report);
         let accepted_starts =
             self.starts_accepted_by_leader(peer, &report, std::mem::take(&mut answer.works_with), now);
         self.on_objection(peer, answer.objection.take(), &report, hears_leader).await;
         if self.suspensions.is_permanent() {
             return;
         }
-        let peer_entry = answer.in_place.take().map(stored_id);
-        let committed_pair = exchange.held.zip(peer_entry).filter(|(held, theirs)| held.index == theirs.index);
+        let peer_entry = answer.in_place.take().map(parse_stored_entry_id);
+        let committed_pair = exchange
+            .own_committed
+            .zip(peer_entry)
+            .filter(|(own_committed, theirs)| own_committed.index == theirs.index);
         // Check for a conflict even if this node is refused as a clone, because it may hold the only copy of some entries.
-        if self.is_forked(peer, &report, committed_pair).await {
+        if self.update_and_check_forked(peer, &report, committed_pair).await {
             if report.hears_leader && !hears_leader {
                 self.suspend_as_outvoted().await;
             }
@@ -444,11 +458,12 @@ impl RollbackDetector {
         if self.check_not_suspended().is_err() {
             return;
         }
-        self.peers.adopt_leader_choice(&accepted_starts, exchange.sent, now);
-        let heard = self.peers.check_and_remember(peer, &report, Some(&exchange.baseline.known), None, now);
-        let has_all = committed_pair.is_some_and(|(held, theirs)| held == theirs);
-        if heard.is_err() && report.hears_leader && !hears_leader && has_all && !report.suspended {
-            self.peers.accept(peer, &report, now);
+        self.peers.adopt_leaders_accepted_start(&accepted_starts, exchange.sent_at, now);
+        let check_result =
+            self.peers.check_and_remember(peer, &report, Some(&exchange.baseline.peer_history), None, now);
+        let has_all = committed_pair.is_some_and(|(own_committed, theirs)| own_committed == theirs);
+        if check_result.is_err() && report.hears_leader && !hears_leader && has_all && !report.suspended {
+            self.peers.replace_peer_history(peer, &report, now);
         }
     }
 
@@ -462,27 +477,32 @@ impl RollbackDetector {
         now: Instant,
     ) -> Vec<NodeStart> {
         let leader = report.progress.vote.filter(|vote| vote.node == peer && !report.suspended && !starts.is_empty());
-        let Some(leader) = leader.filter(|leader| Some(*leader) >= self.progress.current().vote) else {
+        let Some(leader) = leader.filter(|leader| Some(*leader) >= self.progress.current_progress().vote) else {
             return Vec::new();
         };
-        let starts: Vec<NodeStart> = starts.iter().map(convert::node_start).collect();
+        let starts: Vec<NodeStart> = starts.iter().map(convert::parse_node_start).collect();
         let is_ours = |start: &NodeStart| {
             start.node == self.peers.node() && Some((start.starts, start.start_id)) == self.current_start()
         };
-        self.suspensions.note_leader_verdict(leader, starts.iter().any(is_ours), now);
+        self.suspensions.record_leader_verdict(leader, starts.iter().any(is_ours), now);
         starts
     }
 
     /// Whether the log of `node` has diverged from this node's. `committed_pair` has both nodes' committed entries at one index.
-    async fn is_forked(&self, node: u64, report: &PeerProgress, committed_pair: Option<(EntryId, EntryId)>) -> bool {
+    async fn update_and_check_forked(
+        &self,
+        node: u64,
+        report: &PeerProgress,
+        committed_pair: Option<(EntryId, EntryId)>,
+    ) -> bool {
         let is_diverged = committed_pair.is_some_and(|(ours, theirs)| ours != theirs)
             || self.conflicts_with_committed(self.committed(), report.progress.committed_entry.into_iter()).await;
-        let mut known = self.forked_peers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut forked_peers = self.forked_peers.lock().unwrap_or_else(PoisonError::into_inner);
         match (is_diverged, committed_pair) {
-            (true, _) => drop(known.insert(node)),
+            (true, _) => drop(forked_peers.insert(node)),
             // Only equal entries at the same index prove that a known conflict has ended.
-            (false, Some(_)) => drop(known.remove(&node)),
-            (false, None) => return known.contains(&node),
+            (false, Some(_)) => drop(forked_peers.remove(&node)),
+            (false, None) => return forked_peers.contains(&node),
         }
         is_diverged
     }
@@ -500,21 +520,25 @@ impl RollbackDetector {
         // An objection to an earlier start of this node is out of date.
         let objection =
             objection.filter(|objection| Some(objection.start_id) == ours && (report.hears_leader || !hears_leader));
-        let objection = objection.and_then(convert::objection);
-        let is_certain = objection.as_ref().is_some_and(Objection::is_certain);
+        let objection = objection.and_then(convert::parse_objection);
+        let is_certain = objection.as_ref().is_some_and(Objection::proves_rollback);
         let suspensions = self.suspensions.clone();
         let verdict = PeerVerdict { peer, objection, vote: report.progress.vote, hears_leader: report.hears_leader };
-        let note = move || suspensions.note_peer_verdict(verdict, Instant::now());
+        let record_verdict = move || suspensions.record_peer_verdict(verdict, Instant::now());
         // Only a certain objection is written to disk, so only that case can block.
-        let noted = if is_certain { plantao_node_base::work::blocking(note).await.unwrap_or(Ok(())) } else { note() };
-        if let Err(error) = noted {
+        let result = if is_certain {
+            plantao_node_base::work::blocking(record_verdict).await.unwrap_or(Ok(()))
+        } else {
+            record_verdict()
+        };
+        if let Err(error) = result {
             tracing::error!(%error, "the data directory cannot be marked as rolled back; the other nodes still refuse it");
         }
     }
 
     /// Records a committed entry whose commit is withheld from openraft.
-    pub(in crate::consensus) fn note_committed(&self, committed: EntryId) {
-        self.progress.note_committed(committed);
+    pub(in crate::consensus) fn record_withheld_commit(&self, committed: EntryId) {
+        self.progress.record_withheld_commit(committed);
     }
 
     /// The last entry that is committed here.
@@ -534,9 +558,9 @@ impl RollbackDetector {
     /// Suspends this node permanently, because a majority has other entries than those committed here.
     pub(in crate::consensus) async fn suspend_as_outvoted(&self) {
         let suspensions = self.suspensions.clone();
-        let noted =
+        let result =
             plantao_node_base::work::blocking(move || suspensions.suspend_as_outvoted()).await.unwrap_or(Ok(()));
-        if let Err(error) = noted {
+        if let Err(error) = result {
             tracing::error!(%error, "it cannot be written down that this disk is to be kept; the next start finds it out again");
         }
     }
@@ -547,18 +571,18 @@ impl RollbackDetector {
     }
 
     /// Records that follower `node` has acknowledged this leader's entries up to `last`.
-    pub(in crate::consensus) fn note_acknowledged(&self, node: u64, vote: StoredVote, last: Option<EntryId>) {
+    pub(in crate::consensus) fn record_acknowledged_entry(&self, node: u64, vote: StoredVote, last: Option<EntryId>) {
         let Some(last) = last else { return };
         let mut acknowledged = self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = acknowledged.entry(node).or_insert((vote, last));
-        *known = if known.0 == vote { (vote, known.1.max(last)) } else { (vote, last) };
+        let entry = acknowledged.entry(node).or_insert((vote, last));
+        *entry = if entry.0 == vote { (vote, entry.1.max(last)) } else { (vote, last) };
     }
 
     /// Checks a follower's claim that it lacks the entry `previous`. openraft panics if the follower had acknowledged it.
     ///
     /// # Errors
     /// The follower has acknowledged the entry to this leader.
-    pub(in crate::consensus) fn check_log_conflict(
+    pub(in crate::consensus) fn check_acknowledged_not_denied(
         &self,
         baseline: &RequestBaseline,
         vote: StoredVote,
@@ -571,7 +595,7 @@ impl RollbackDetector {
         // Only an acknowledgement from before the request proves a rollback. A later one may have overtaken this response.
         if let Some(had) = baseline.acknowledged.filter(|had| index <= had.index) {
             let lost_data = LostData::Entries { had: had.index, has: index.saturating_sub(1) };
-            self.peers.note_reverted(baseline.node, lost_data);
+            self.peers.record_lost_entry(baseline.node, lost_data);
         }
         Err(AcknowledgedEntryLost { node: baseline.node, index: last.index })
     }

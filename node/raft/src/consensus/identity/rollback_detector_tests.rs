@@ -53,7 +53,7 @@ fn start(directory: &Path, node: u64, start_id: u8, log: &RaftLog, progress: Dis
         panic!()
     };
     let mut inner = Arc::into_inner(rollback_detector.0).unwrap();
-    inner.progress = OwnProgress::new(log.clone(), progress);
+    inner.progress = LocalProgress::new(log.clone(), progress);
     RollbackDetector(Arc::new(inner))
 }
 
@@ -78,10 +78,10 @@ async fn hello(caller: TestNode<'_>, callee: TestNode<'_>) {
 async fn hello_over(connection: &CallerConnection, caller: TestNode<'_>, callee: TestNode<'_>) {
     let ((caller, from, is_led_here), (callee, to, is_led_there)) = (caller, callee);
     let exchange = caller.prepare_hello(to, is_led_here);
-    let (standing, objection) = (exchange.progress_report.clone(), exchange.objection.clone());
+    let (standing, objection) = (exchange.position_report.clone(), exchange.objection.clone());
     let in_place = callee.committed_entry_at_caller_index(standing.as_ref()).await;
     let objection = callee.on_hello(from, standing, objection, connection, is_led_there).await;
-    let standing = callee.hello_report(is_led_there);
+    let standing = callee.hello_position_report(is_led_there);
     let vote = standing.as_ref().and_then(|standing| standing.vote);
     let leads = is_led_there && vote.is_some_and(|vote| vote.node_id == to);
     let works_with = if leads { callee.accepted_starts() } else { Vec::new() };
@@ -91,25 +91,25 @@ async fn hello_over(connection: &CallerConnection, caller: TestNode<'_>, callee:
 
 fn is_denial_refused(rollback_detector: &RollbackDetector, baseline: &RequestBaseline, term: u64, index: u64) -> bool {
     let vote = StoredVote { term, node: 1, committed: true };
-    rollback_detector.check_log_conflict(baseline, vote, Some(id(term, 1, index))).is_err()
+    rollback_detector.check_acknowledged_not_denied(baseline, vote, Some(id(term, 1, index))).is_err()
 }
 
 #[tokio::test]
-async fn denial_of_an_entry_acknowledged_in_the_same_term_never_reaches_openraft() {
+async fn follower_that_denies_an_entry_it_acknowledged_in_this_term_is_refused() {
     let directory = tempfile::tempdir().unwrap();
     let log = log(directory.path()).await;
     let progress = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
     let centro = start(directory.path(), 1, 1, &log, progress);
     let jardins = start(directory.path(), 2, 2, &log, progress);
     let ballot = |term| StoredVote { term, node: 1, committed: true };
-    assert_eq!(centro.admit_call(2, jardins.progress_report()), Ok(()));
+    assert_eq!(centro.check_request_report(2, jardins.position_report()), Ok(()));
 
     let before = centro.request_baseline(2, Some(ballot(3)));
-    centro.note_acknowledged(2, ballot(3), Some(id(3, 1, 20)));
-    centro.note_acknowledged(2, ballot(3), Some(id(3, 1, 15)));
+    centro.record_acknowledged_entry(2, ballot(3), Some(id(3, 1, 20)));
+    centro.record_acknowledged_entry(2, ballot(3), Some(id(3, 1, 15)));
     assert!(is_denial_refused(&centro, &before, 3, 20), "openraft knows the acknowledgement by now");
     assert_eq!(
-        centro.admit_call(2, jardins.progress_report()),
+        centro.check_request_report(2, jardins.position_report()),
         Ok(()),
         "which came after the question: the follower lost nothing"
     );
@@ -118,7 +118,7 @@ async fn denial_of_an_entry_acknowledged_in_the_same_term_never_reaches_openraft
     assert!(!is_denial_refused(&centro, &centro.request_baseline(2, Some(ballot(4))), 4, 20), "another lead asks anew");
 
     assert!(is_denial_refused(&centro, &centro.request_baseline(2, Some(ballot(3))), 3, 20));
-    assert!(centro.admit_call(2, jardins.progress_report()).is_err(), "it had it when it was asked");
+    assert!(centro.check_request_report(2, jardins.position_report()).is_err(), "it had it when it was asked");
 }
 
 #[tokio::test]
@@ -136,11 +136,11 @@ async fn rolled_back_node_is_suspended_and_stays_so_after_a_restart() {
     let old = tempfile::tempdir().unwrap();
     let log = log_of(old.path(), (0..10).map(|index| id(1, 1, index))).await;
     let copy = start(directory.path(), 2, 3, &log, before);
-    let objection = centro.on_hello(2, copy.hello_report(false), None, &connection(), true).await;
+    let objection = centro.on_hello(2, copy.hello_position_report(false), None, &connection(), true).await;
     assert!(objection.is_some());
-    assert!(centro.admit_call(2, copy.progress_report()).is_err());
+    assert!(centro.check_request_report(2, copy.position_report()).is_err());
     let out_of_date = objection.map(|objection| wire::Objection { start_id: 99, ..objection });
-    assert_eq!(copy.on_hello(1, centro.hello_report(true), out_of_date, &connection(), false).await, None);
+    assert_eq!(copy.on_hello(1, centro.hello_position_report(true), out_of_date, &connection(), false).await, None);
     assert_eq!(copy.check_not_suspended(), Ok(()), "told to the start before this one");
     hello((&copy, 2, false), (&centro, 1, true)).await;
     assert_eq!(copy.check_not_suspended(), Err(NodeSuspended));
@@ -152,7 +152,7 @@ async fn rolled_back_node_is_suspended_and_stays_so_after_a_restart() {
     let lacks = LostData::Entries { had: 12, has: 9 };
     assert_eq!(restarted.suspension(), Some(Suspension::RolledBack(RollbackEvidence { lacks, told_by: 1 })));
     assert_eq!(
-        restarted.on_hello(1, centro.hello_report(true), None, &connection(), true).await,
+        restarted.on_hello(1, centro.hello_position_report(true), None, &connection(), true).await,
         None,
         "it has no say"
     );
@@ -170,7 +170,7 @@ async fn outvoted_node_is_suspended_and_does_not_block_the_majority() {
 
     let centro = start(directory.path(), 1, 1, &log, here);
     let jardins = start(directory.path(), 2, 2, &log, here);
-    assert_eq!(centro.admit_call(2, jardins.progress_report()), Ok(()));
+    assert_eq!(centro.check_request_report(2, jardins.position_report()), Ok(()));
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
     let old = start(directory.path(), 2, 3, &theirs, there);
     // For a moment the other side has no leader.
@@ -182,9 +182,12 @@ async fn outvoted_node_is_suspended_and_does_not_block_the_majority() {
 
     // After its restart, the other nodes may mistake `centro` for a rolled-back node.
     let restarted = start(directory.path(), 1, 4, &log, here);
-    let start_id = restarted.hello_report(false).unwrap().start_ids[0];
+    let start_id = restarted.hello_position_report(false).unwrap().start_ids[0];
     let objection = convert::wire_objection(start_id, Objection::RolledBack(LostData::Vote));
-    assert_eq!(restarted.on_hello(2, old.hello_report(true), Some(objection), &connection(), false).await, None);
+    assert_eq!(
+        restarted.on_hello(2, old.hello_position_report(true), Some(objection), &connection(), false).await,
+        None
+    );
     assert_eq!(restarted.suspension(), Some(Suspension::Outvoted), "the disk is still to be kept");
 }
 
@@ -201,20 +204,23 @@ async fn three_nodes_and_a_clone(directory: &Path) -> ([RollbackDetector; 3], Ro
 
 /// `cofre` was just started, and hears the clone of `jardins` before `jardins`.
 #[tokio::test]
-async fn node_that_heard_the_clone_first_adopts_the_leaders_choice_of_the_original() {
+async fn node_that_heard_a_clone_first_accepts_the_original_once_the_leader_does() {
     let directory = tempfile::tempdir().unwrap();
     let ([centro, jardins, cofre], clone) = three_nodes_and_a_clone(directory.path()).await;
     let (centro, jardins, cofre) = ((&centro, 1, true), (&jardins, 2, true), (&cofre, 3, true));
     let open = open_connection();
     hello_over(&open, jardins, centro).await;
     hello_over(&open, (&clone, 2, false), cofre).await;
-    assert!(cofre.0.admit_call(2, jardins.0.progress_report()).is_err(), "the clone is the connected one here");
+    assert!(
+        cofre.0.check_request_report(2, jardins.0.position_report()).is_err(),
+        "the clone is the connected one here"
+    );
     hello_over(&open, jardins, cofre).await;
     assert_eq!(jardins.0.suspension(), None, "the leader works with it, whatever a follower heard first");
 
     hello_over(&open, cofre, centro).await;
-    assert_eq!(cofre.0.admit_call(2, jardins.0.progress_report()), Ok(()));
-    assert!(matches!(cofre.0.admit_call(2, clone.progress_report()), Err(Objection::Twice { .. })));
+    assert_eq!(cofre.0.check_request_report(2, jardins.0.position_report()), Ok(()));
+    assert!(matches!(cofre.0.check_request_report(2, clone.position_report()), Err(Objection::Twice { .. })));
     hello_over(&open, (&clone, 2, false), cofre).await;
     assert_eq!((jardins.0.check_not_suspended(), clone.check_not_suspended()), (Ok(()), Err(NodeSuspended)));
 }
@@ -226,10 +232,10 @@ async fn node_without_a_leader_accepts_the_server_that_hears_a_leader() {
     let ([_, jardins, cofre], clone) = three_nodes_and_a_clone(directory.path()).await;
     let open = open_connection();
     hello_over(&open, (&clone, 2, false), (&cofre, 3, false)).await;
-    assert_eq!(cofre.admit_call(2, clone.progress_report()), Ok(()), "nothing speaks against it yet");
+    assert_eq!(cofre.check_request_report(2, clone.position_report()), Ok(()), "nothing speaks against it yet");
     hello_over(&open, (&cofre, 3, false), (&jardins, 2, true)).await;
-    assert_eq!(cofre.admit_call(2, jardins.progress_report()), Ok(()));
-    assert!(matches!(cofre.admit_call(2, clone.progress_report()), Err(Objection::Twice { .. })));
+    assert_eq!(cofre.check_request_report(2, jardins.position_report()), Ok(()));
+    assert!(matches!(cofre.check_request_report(2, clone.position_report()), Err(Objection::Twice { .. })));
 }
 
 /// After a power cut `centro` hears `jardins` first, and `cofre` the clone.
@@ -256,7 +262,7 @@ async fn original_and_clone_are_both_suspended_until_the_leader_accepts_one() {
 }
 
 #[tokio::test]
-async fn clone_heard_first_by_the_leader_stays_and_the_original_is_not_marked_rolled_back() {
+async fn leader_keeps_a_clone_heard_first_without_marking_the_original_rolled_back() {
     let directory = tempfile::tempdir().unwrap();
     let ([centro, jardins, cofre], clone) = three_nodes_and_a_clone(directory.path()).await;
     let open = open_connection();
@@ -267,10 +273,11 @@ async fn clone_heard_first_by_the_leader_stays_and_the_original_is_not_marked_ro
     hello_over(&open, (&clone, 2, true), (&cofre, 3, true)).await;
     assert_eq!((jardins.check_not_suspended(), clone.check_not_suspended()), (Err(NodeSuspended), Ok(())));
     assert!(
-        cofre.admit_call(2, jardins.progress_report()).is_err() && cofre.admit_call(2, clone.progress_report()).is_ok()
+        cofre.check_request_report(2, jardins.position_report()).is_err()
+            && cofre.check_request_report(2, clone.position_report()).is_ok()
     );
     let log = jardins.0.progress.log().clone();
-    let restarted = start(directory.path(), 2, 4, &log, jardins.0.progress.current());
+    let restarted = start(directory.path(), 2, 4, &log, jardins.0.progress.current_progress());
     assert_eq!(restarted.suspension(), None, "it has all that was acknowledged");
 }
 
@@ -289,7 +296,7 @@ async fn original_is_not_marked_rolled_back_because_a_clone_was_heard_first() {
         "it may lack something that nobody here knows of"
     );
     let log = jardins.0.progress.log().clone();
-    let restarted = start(directory.path(), 2, 4, &log, jardins.0.progress.current());
+    let restarted = start(directory.path(), 2, 4, &log, jardins.0.progress.current_progress());
     assert_eq!(restarted.suspension(), None, "nothing was written down");
 
     let open = open_connection();
@@ -310,7 +317,7 @@ async fn node_refused_as_a_clone_still_detects_that_the_majority_lost_its_entrie
     centro
         .0
         .suspensions
-        .note_peer_verdict(PeerVerdict { peer: 3, objection: twice, vote: None, hears_leader: true }, Instant::now())
+        .record_peer_verdict(PeerVerdict { peer: 3, objection: twice, vote: None, hears_leader: true }, Instant::now())
         .unwrap();
     assert_eq!(centro.check_not_suspended(), Err(NodeSuspended));
     hello((&centro, 1, false), (&jardins, 2, true)).await;
@@ -319,24 +326,24 @@ async fn node_refused_as_a_clone_still_detects_that_the_majority_lost_its_entrie
 
 /// `jardins` was rolled back while `centro` was down, but `cofre` had every entry. Nothing is lost, so all three nodes continue.
 #[tokio::test]
-async fn rolled_back_node_that_caught_up_with_a_majority_is_accepted_by_a_returning_node() {
+async fn returning_node_accepts_a_rolled_back_peer_that_has_caught_up() {
     let directory = tempfile::tempdir().unwrap();
     let log = log(directory.path()).await;
     let here = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
     let centro = start(directory.path(), 1, 1, &log, here);
     let jardins = start(directory.path(), 2, 2, &log, here);
-    assert_eq!(centro.admit_call(2, jardins.progress_report()), Ok(()));
+    assert_eq!(centro.check_request_report(2, jardins.position_report()), Ok(()));
     std::fs::remove_file(directory.path().join("node-2/starts")).unwrap();
     let copy = start(directory.path(), 2, 3, &log, here);
-    assert!(centro.admit_call(2, copy.progress_report()).is_err());
+    assert!(centro.check_request_report(2, copy.position_report()).is_err());
     hello((&centro, 1, false), (&copy, 2, true)).await;
     assert_eq!((centro.suspension(), copy.suspension()), (None, None));
-    assert_eq!(centro.admit_call(2, copy.progress_report()), Ok(()));
+    assert_eq!(centro.check_request_report(2, copy.position_report()), Ok(()));
 }
 
 /// No background task writes the file in this test, as if `cofre` were killed right after its response.
 #[tokio::test]
-async fn confirmed_start_exposes_a_rollback_after_the_peer_was_killed() {
+async fn peer_killed_after_confirming_a_start_still_detects_a_later_rollback() {
     let directory = tempfile::tempdir().unwrap();
     let log = log(directory.path()).await;
     let progress = DiskProgress { last: Some(id(2, 2, 14)), committed_entry: Some(id(2, 2, 12)), vote: None };
@@ -351,15 +358,15 @@ async fn confirmed_start_exposes_a_rollback_after_the_peer_was_killed() {
 
     let second = start(directory.path(), 2, 2, &log, progress);
     hello((&second, 2, false), (&cofre, 3, true)).await;
-    assert!(!cofre.confirm_start(2, start_id(&second)).await, "it takes the restart for another machine");
+    assert!(!cofre.confirm_start_saved(2, start_id(&second)).await, "it takes the restart for another machine");
     tokio::time::advance(Duration::from_millis(3_100)).await;
     hello((&second, 2, false), (&cofre, 3, true)).await;
-    assert!(cofre.confirm_start(2, start_id(&second)).await);
+    assert!(cofre.confirm_start_saved(2, start_id(&second)).await);
 
     let cofre = start(directory.path(), 3, 4, &log, progress);
     std::fs::write(&starts, copy).unwrap();
     let old = start(directory.path(), 2, 5, &log, progress);
-    assert_eq!(cofre.admit_call(2, old.progress_report()), Err(Objection::RolledBack(LostData::Start)));
+    assert_eq!(cofre.check_request_report(2, old.position_report()), Err(Objection::RolledBack(LostData::Start)));
 }
 
 #[tokio::test]
@@ -371,7 +378,7 @@ async fn reopening_the_log_does_not_count_as_a_new_start() {
     let jardins = start(directory.path(), 2, 2, &log, progress);
     hello((&jardins, 2, false), (&centro, 1, true)).await;
     let again = RollbackDetector::resume(jardins.start_state(), &log, None);
-    let start = |of: &RollbackDetector| of.progress_report().map(|told| (told.starts, told.start_ids));
+    let start = |of: &RollbackDetector| of.position_report().map(|told| (told.starts, told.start_ids));
     assert_eq!(start(&again), start(&jardins));
-    assert_eq!(centro.admit_call(2, again.progress_report()), Ok(()));
+    assert_eq!(centro.check_request_report(2, again.position_report()), Ok(()));
 }

@@ -122,7 +122,7 @@ impl SuspensionTracker {
     }
 
     /// Records whether the leader with this vote accepts this start. If it does, the disputes that it overrules end.
-    pub(in crate::consensus) fn note_leader_verdict(&self, vote: StoredVote, accepts_this_start: bool, now: Instant) {
+    pub(in crate::consensus) fn record_leader_verdict(&self, vote: StoredVote, accepts_this_start: bool, now: Instant) {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         state.leader = accepts_this_start.then_some((vote, now));
         if accepts_this_start {
@@ -134,10 +134,10 @@ impl SuspensionTracker {
     ///
     /// # Errors
     /// The mark cannot be written; the node is suspended all the same.
-    pub(in crate::consensus) fn note_peer_verdict(&self, verdict: PeerVerdict, now: Instant) -> Result<(), FsError> {
+    pub(in crate::consensus) fn record_peer_verdict(&self, verdict: PeerVerdict, now: Instant) -> Result<(), FsError> {
         let PeerVerdict { peer: by, objection, vote, hears_leader } = verdict;
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_certain = objection.as_ref().is_some_and(Objection::is_certain);
+        let is_certain = objection.as_ref().is_some_and(Objection::proves_rollback);
         let suspension = match objection {
             Some(Objection::Twice { address }) => Suspension::Twice { address },
             Some(Objection::RolledBack(lacks)) if is_certain => {
@@ -155,8 +155,8 @@ impl SuspensionTracker {
         let since = state
             .disputes
             .get(&by)
-            .filter(|before| hears_leader && is_recent(before.last, now))
-            .map(|before| before.since);
+            .filter(|previous| hears_leader && is_recent(previous.last, now))
+            .map(|previous| previous.since);
         let since = since.unwrap_or(now);
         if now.saturating_duration_since(since) >= CLONE_CONFIRMED_AFTER && state.permanent.is_none() {
             tracing::error!(
@@ -193,7 +193,7 @@ impl SuspensionTracker {
 impl SuspensionState {
     fn is_permanent(&self) -> bool {
         match &self.permanent {
-            Some(Suspension::RolledBack(evidence)) => evidence.lacks.is_certain(),
+            Some(Suspension::RolledBack(evidence)) => evidence.lacks.proves_data_loss(),
             Some(Suspension::Outvoted) => true,
             Some(Suspension::Twice { .. }) | None => false,
         }
@@ -234,31 +234,31 @@ mod tests {
     }
 
     #[test]
-    fn dispute_ends_when_withdrawn_unless_it_lasted_five_seconds_under_a_leader() {
+    fn clone_suspension_ends_when_withdrawn_unless_it_lasted_five_seconds() {
         let (node, start) = (SuspensionTracker::new(None), Instant::now());
         let at = |millis| start + Duration::from_millis(millis);
         let suspended = Some(Suspension::Twice { address: "b:7402".to_owned() });
-        node.note_peer_verdict(verdict_from(1, Some(clone_objection())), at(0)).unwrap();
+        node.record_peer_verdict(verdict_from(1, Some(clone_objection())), at(0)).unwrap();
         assert_eq!(node.suspension_at(at(100)), suspended);
         assert_eq!(node.suspension_at(at(3_100)), None, "the node that said it is silent");
-        node.note_peer_verdict(verdict_from(1, Some(clone_objection())), at(3_200)).unwrap();
-        node.note_peer_verdict(verdict_from(3, None), at(3_300)).unwrap();
+        node.record_peer_verdict(verdict_from(1, Some(clone_objection())), at(3_200)).unwrap();
+        node.record_peer_verdict(verdict_from(3, None), at(3_300)).unwrap();
         assert_eq!(node.suspension_at(at(3_300)), suspended, "another node does not hear the other machine");
-        node.note_peer_verdict(verdict_from(1, None), at(3_400)).unwrap();
+        node.record_peer_verdict(verdict_from(1, None), at(3_400)).unwrap();
         assert_eq!(node.suspension_at(at(3_400)), None);
         for second in 10..=16 {
-            node.note_peer_verdict(
+            node.record_peer_verdict(
                 PeerVerdict { hears_leader: false, ..verdict_from(1, Some(clone_objection())) },
                 at(second * 1_000),
             )
             .unwrap();
         }
-        node.note_peer_verdict(verdict_from(1, None), at(17_000)).unwrap();
+        node.record_peer_verdict(verdict_from(1, None), at(17_000)).unwrap();
         assert_eq!(node.suspension_at(at(17_000)), None, "nobody led who could have decided");
         for second in 20..=25 {
-            node.note_peer_verdict(verdict_from(1, Some(clone_objection())), at(second * 1_000)).unwrap();
+            node.record_peer_verdict(verdict_from(1, Some(clone_objection())), at(second * 1_000)).unwrap();
         }
-        node.note_peer_verdict(verdict_from(1, None), at(26_000)).unwrap();
+        node.record_peer_verdict(verdict_from(1, None), at(26_000)).unwrap();
         assert_eq!(node.suspension_at(at(60_000)), suspended, "an operator decides");
     }
 
@@ -268,27 +268,27 @@ mod tests {
         let (node, start) = (SuspensionTracker::new(None), Instant::now());
         let at = |millis| start + Duration::from_millis(millis);
         let evidence = || Some(Objection::RolledBack(LostData::Start));
-        node.note_peer_verdict(verdict_from(2, evidence()), at(0)).unwrap();
+        node.record_peer_verdict(verdict_from(2, evidence()), at(0)).unwrap();
         assert!(node.suspension_at(at(60_000)).is_some(), "who knows a later start is believed also when it is gone");
-        node.note_leader_verdict(vote(4, 1), true, at(60_000));
+        node.record_leader_verdict(vote(4, 1), true, at(60_000));
         assert_eq!(node.suspension_at(at(60_000)), None);
         for objection in [evidence(), Some(clone_objection())] {
-            node.note_peer_verdict(verdict_from(2, objection), at(60_100)).unwrap();
+            node.record_peer_verdict(verdict_from(2, objection), at(60_100)).unwrap();
             assert_eq!(node.suspension_at(at(60_100)), None);
         }
         let other = PeerVerdict { vote: Some(vote(5, 3)), ..verdict_from(3, Some(clone_objection())) };
-        node.note_peer_verdict(other, at(60_200)).unwrap();
+        node.record_peer_verdict(other, at(60_200)).unwrap();
         assert!(node.suspension_at(at(60_200)).is_some(), "a later leader may work with the other machine");
-        node.note_peer_verdict(verdict_from(3, None), at(60_300)).unwrap();
-        node.note_peer_verdict(verdict_from(1, Some(clone_objection())), at(60_400)).unwrap();
+        node.record_peer_verdict(verdict_from(3, None), at(60_300)).unwrap();
+        node.record_peer_verdict(verdict_from(1, Some(clone_objection())), at(60_400)).unwrap();
         assert!(node.suspension_at(at(60_400)).is_some(), "the leader itself says so");
-        node.note_leader_verdict(vote(4, 1), false, at(60_500));
-        node.note_peer_verdict(verdict_from(1, None), at(60_500)).unwrap();
-        node.note_peer_verdict(verdict_from(2, Some(clone_objection())), at(60_500)).unwrap();
+        node.record_leader_verdict(vote(4, 1), false, at(60_500));
+        node.record_peer_verdict(verdict_from(1, None), at(60_500)).unwrap();
+        node.record_peer_verdict(verdict_from(2, Some(clone_objection())), at(60_500)).unwrap();
         assert!(node.suspension_at(at(60_500)).is_some(), "the leader no longer works with it");
-        node.note_leader_verdict(vote(4, 1), true, at(61_000));
-        node.note_peer_verdict(verdict_from(2, Some(Objection::RolledBack(LostData::Vote))), at(61_000)).unwrap();
-        node.note_leader_verdict(vote(4, 1), true, at(62_000));
+        node.record_leader_verdict(vote(4, 1), true, at(61_000));
+        node.record_peer_verdict(verdict_from(2, Some(Objection::RolledBack(LostData::Vote))), at(61_000)).unwrap();
+        node.record_leader_verdict(vote(4, 1), true, at(62_000));
         assert!(
             matches!(node.suspension_at(at(62_000)), Some(Suspension::RolledBack(_))),
             "no leader gives back a vote"
@@ -298,14 +298,14 @@ mod tests {
     #[test]
     fn first_permanent_suspension_is_never_replaced() {
         let (node, now) = (SuspensionTracker::new(None), Instant::now());
-        node.note_peer_verdict(verdict_from(1, Some(Objection::RolledBack(LostData::Vote))), now).unwrap();
-        node.note_peer_verdict(verdict_from(1, None), now).unwrap();
+        node.record_peer_verdict(verdict_from(1, Some(Objection::RolledBack(LostData::Vote))), now).unwrap();
+        node.record_peer_verdict(verdict_from(1, None), now).unwrap();
         node.suspend_as_outvoted().unwrap();
         let expected = Suspension::RolledBack(RollbackEvidence { lacks: LostData::Vote, told_by: 1 });
         assert_eq!(node.suspension_at(now), Some(expected));
         let kept = SuspensionTracker::new(None);
         kept.suspend_as_outvoted().unwrap();
-        kept.note_peer_verdict(verdict_from(1, Some(Objection::RolledBack(LostData::Vote))), now).unwrap();
+        kept.record_peer_verdict(verdict_from(1, Some(Objection::RolledBack(LostData::Vote))), now).unwrap();
         assert_eq!(kept.suspension_at(now), Some(Suspension::Outvoted));
     }
 
@@ -313,7 +313,7 @@ mod tests {
     fn outvoted_suspension_replaces_a_suspension_as_a_clone() {
         let (node, start) = (SuspensionTracker::new(None), Instant::now());
         for second in 0..=5 {
-            node.note_peer_verdict(verdict_from(1, Some(clone_objection())), start + Duration::from_secs(second))
+            node.record_peer_verdict(verdict_from(1, Some(clone_objection())), start + Duration::from_secs(second))
                 .unwrap();
         }
         let now = start + Duration::from_secs(60);

@@ -32,7 +32,7 @@ use crate::consensus::adapter::types::{LogId, TypeConfig, Vote};
 use crate::consensus::convert;
 use crate::consensus::convert::LocalIdentity;
 use crate::consensus::handle::Consensus;
-use crate::consensus::handle::leader_transfer::TermInstant;
+use crate::consensus::handle::leader_transfer::InstantInTerm;
 use crate::consensus::handle::membership::LeaderPreference;
 use crate::consensus::links::heartbeat_delays::HeartbeatDeadline;
 use crate::transport::{Lane, PeerChannels};
@@ -56,26 +56,26 @@ const CONFIRMATIONS_MAX: usize = 4;
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct ElectionCandidate {
     node: u64,
-    last: Option<LogId>,
-    keyed: bool,
+    last_log_id: Option<LogId>,
+    holds_root_key: bool,
     may_lead: bool,
 }
 
 /// Returns how many nodes stand for election before `node`, or `None` if `node` must not stand. Nodes that got the same responses
 /// compute the same order.
-fn rank(
+fn election_rank(
     node: u64,
     voters_without_leader: &[ElectionCandidate],
-    voters: usize,
+    voter_count: usize,
     leader_preference: &LeaderPreference,
 ) -> Option<usize> {
-    let is_majority = |count: usize| 2 * count > voters;
+    let is_majority = |count: usize| 2 * count > voter_count;
     if !is_majority(voters_without_leader.len()) {
         return None;
     }
     // A voter never votes for a node whose log is behind its own.
     let can_win = |candidate: &&ElectionCandidate| {
-        is_majority(voters_without_leader.iter().filter(|other| other.last <= candidate.last).count())
+        is_majority(voters_without_leader.iter().filter(|other| other.last_log_id <= candidate.last_log_id).count())
     };
     let mut order: Vec<&ElectionCandidate> =
         voters_without_leader.iter().filter(|candidate| candidate.may_lead).filter(can_win).collect();
@@ -83,7 +83,7 @@ fn rank(
         let is_drained = leader_preference.drained.contains(&candidate.node);
         let is_preferred = leader_preference.preferred == Some(candidate.node);
         // `false` sorts first: undrained nodes, then the preferred node, then nodes with keys, then the newest log.
-        (is_drained, !is_preferred, !candidate.keyed, std::cmp::Reverse(candidate.last), candidate.node)
+        (is_drained, !is_preferred, !candidate.holds_root_key, std::cmp::Reverse(candidate.last_log_id), candidate.node)
     });
     order.iter().position(|candidate| candidate.node == node)
 }
@@ -94,7 +94,7 @@ pub struct FailoverState {
     identity: LocalIdentity,
     channels: PeerChannels,
     /// The number of open append calls from each node.
-    calls: Mutex<BTreeMap<u64, usize>>,
+    open_append_calls: Mutex<BTreeMap<u64, usize>>,
     confirm_permits: Semaphore,
     /// Notified when the leader's last append call ends.
     call_ended: Notify,
@@ -115,25 +115,25 @@ impl std::ops::Deref for FastFailover {
 }
 
 /// A call on which another node sends entries or heartbeats. Drop it when the call ends.
-pub struct AppendCall {
+pub struct AppendCallGuard {
     failover: FastFailover,
     from: u64,
 }
 
-impl Drop for AppendCall {
+impl Drop for AppendCallGuard {
     fn drop(&mut self) {
-        self.failover.end_call(self.from);
+        self.failover.end_append_call(self.from);
     }
 }
 
 impl FastFailover {
-    /// The new value responds to other voters at once, but starts elections only while [`Self::watch`] runs.
+    /// The new value responds to other voters at once, but starts elections only while [`Self::watch_leader`] runs.
     pub fn new(consensus: Consensus, identity: LocalIdentity, channels: PeerChannels) -> Self {
         Self(Arc::new(FailoverState {
             consensus,
             identity,
             channels,
-            calls: Mutex::default(),
+            open_append_calls: Mutex::default(),
             confirm_permits: Semaphore::new(CONFIRMATIONS_MAX),
             call_ended: Notify::new(),
             last_election_at: Mutex::default(),
@@ -141,26 +141,26 @@ impl FastFailover {
     }
 
     /// Checks the leader whenever its last call ends or its heartbeat is late. Runs for as long as the node does.
-    pub async fn watch(self) {
+    pub async fn watch_leader(self) {
         let consensus = &self.consensus;
         let timers = self.consensus.timers();
-        let followed = || Some(self.followed_leader(consensus.leader()?)?.0);
+        let followed_vote = || Some(self.followed_leader(consensus.leader()?)?.0);
         let late_at = || {
-            let heartbeat = self.heartbeat_deadline(&followed()?)?;
+            let heartbeat = self.heartbeat_deadline(&followed_vote()?)?;
             (heartbeat.heard_at.elapsed() < timers.leader_silence_max()).then_some(heartbeat.late_at)
         };
         loop {
             let now = Instant::now();
-            let next = match late_at() {
+            let next_check_at = match late_at() {
                 Some(at) if at > now => at,
                 // The heartbeat is already late, so check again soon.
                 Some(_) => now + timers.heartbeat() / 4,
                 None => now + timers.heartbeat(),
             };
-            let has_ended = timeout_at(next, self.call_ended.notified()).await.is_ok();
+            let has_call_ended = timeout_at(next_check_at, self.call_ended.notified()).await.is_ok();
             let is_late = late_at().is_some_and(|at| at <= Instant::now());
-            if let Some(vote) = followed()
-                && (has_ended || is_late)
+            if let Some(vote) = followed_vote()
+                && (has_call_ended || is_late)
             {
                 self.start_election_if_next(vote).await;
             }
@@ -179,24 +179,25 @@ impl FastFailover {
         let others =
             Vec::from_iter(voters.iter().copied().filter(|voter| ![self.identity.node, leader].contains(voter)));
         let Some(voters_without_leader) = self.voters_without_leader(&vote, &others).await else { return };
-        let Some(rank) = rank(self.identity.node, &voters_without_leader, voters.len(), &consensus.leader_preference())
+        let Some(rank) =
+            election_rank(self.identity.node, &voters_without_leader, voters.len(), &consensus.leader_preference())
         else {
             return;
         };
 
-        let found = TermInstant::now(vote.leader_id.term);
+        let detected_at = InstantInTerm::now(vote.leader_id.term);
         // Give each higher-ranked node time to connect and win.
         let wait_per_rank = consensus.timers().heartbeat() + consensus.round_trips().longest() * 4;
         sleep(wait_per_rank * u32::try_from(rank).unwrap_or(u32::MAX)).await;
         let was_just_heard =
             consensus.leader_heard_at().is_some_and(|at| at.elapsed() < consensus.timers().heartbeat());
-        let is_back = was_just_heard && self.has_call(leader);
-        if !self.still_leads(&vote) || is_back || !consensus.elections_enabled() {
+        let is_back = was_just_heard && self.has_append_call(leader);
+        if !self.still_follows(&vote) || is_back || !consensus.elections_enabled() {
             return;
         }
 
         *self.last_election_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
-        consensus.transfers.update_end_events(|ends| ends.leader_exit_found = Some(found));
+        consensus.transfers.update_end_events(|ends| ends.leader_loss_detected = Some(detected_at));
         let term = vote.leader_id.term;
         tracing::info!(node = leader, term, "a majority has lost the leader: this node stands for election");
         // openraft ignores the lease only in an election that the leader requested, so this node sends itself a transfer request
@@ -213,20 +214,20 @@ impl FastFailover {
     }
 
     /// Records that node `from` has opened an append call.
-    pub fn begin_call(&self, from: u64) -> AppendCall {
-        *self.calls.lock().unwrap_or_else(PoisonError::into_inner).entry(from).or_default() += 1;
-        AppendCall { failover: self.clone(), from }
+    pub fn begin_append_call(&self, from: u64) -> AppendCallGuard {
+        *self.open_append_calls.lock().unwrap_or_else(PoisonError::into_inner).entry(from).or_default() += 1;
+        AppendCallGuard { failover: self.clone(), from }
     }
 
-    fn end_call(&self, from: u64) {
+    fn end_append_call(&self, from: u64) {
         {
-            let mut calls = self.calls.lock().unwrap_or_else(PoisonError::into_inner);
-            match calls.get_mut(&from) {
+            let mut open_append_calls = self.open_append_calls.lock().unwrap_or_else(PoisonError::into_inner);
+            match open_append_calls.get_mut(&from) {
                 Some(open) if *open > 1 => {
                     *open -= 1;
                     return;
                 }
-                _ => drop(calls.remove(&from)),
+                _ => drop(open_append_calls.remove(&from)),
             }
         }
         if self.consensus.leader() == Some(from) {
@@ -234,8 +235,8 @@ impl FastFailover {
         }
     }
 
-    fn has_call(&self, from: u64) -> bool {
-        self.calls.lock().unwrap_or_else(PoisonError::into_inner).contains_key(&from)
+    fn has_append_call(&self, from: u64) -> bool {
+        self.open_append_calls.lock().unwrap_or_else(PoisonError::into_inner).contains_key(&from)
     }
 
     /// Returns the vote and the address of `leader`, if it is another node and this node follows it.
@@ -247,15 +248,15 @@ impl FastFailover {
         leads.then(|| (metrics.vote, address))
     }
 
-    fn still_leads(&self, vote: &Vote) -> bool {
+    fn still_follows(&self, vote: &Vote) -> bool {
         self.followed_leader(vote.leader_id.node_id).is_some_and(|(current_vote, _)| current_vote == *vote)
     }
 
     /// Whether the process of the leader with this vote has ended, as this node sees it.
-    async fn has_exited(&self, vote: &Vote) -> bool {
+    async fn has_leader_exited(&self, vote: &Vote) -> bool {
         let leader = vote.leader_id.node_id;
         let deadline = Instant::now() + CLOSE_TIMEOUT;
-        while self.has_call(leader) {
+        while self.has_append_call(leader) {
             if Instant::now() >= deadline {
                 return false;
             }
@@ -268,17 +269,18 @@ impl FastFailover {
                 return false;
             };
             if self.channels.refuses_connections(leader, &address, CONFIRM_TIMEOUT).await {
-                return !self.has_call(leader) && self.still_leads(vote);
+                return !self.has_append_call(leader) && self.still_follows(vote);
             }
         }
         false
     }
 
     /// Whether the next heartbeat of the leader with this vote is late, and a probe gets no answer either.
-    async fn is_silent(&self, vote: &Vote) -> bool {
+    async fn is_leader_silent(&self, vote: &Vote) -> bool {
         let consensus = &self.consensus;
         let leader = vote.leader_id.node_id;
-        let Some(HeartbeatDeadline { heard_at, late_at, probe_time }) = self.heartbeat_deadline(vote) else {
+        let Some(HeartbeatDeadline { heard_at, late_at, probe_timeout: probe_time }) = self.heartbeat_deadline(vote)
+        else {
             return false;
         };
         let is_unheard = || consensus.leader_heard_at() == Some(heard_at);
@@ -290,7 +292,7 @@ impl FastFailover {
         // A probe can fail at once. Wait out its timeout, because a heartbeat may still arrive. If this timer fires late, this
         // node was paused itself, and the silence proves nothing.
         sleep_until(deadline).await;
-        is_unheard() && deadline.elapsed() <= TIMER_DELAY_MAX && self.still_leads(vote)
+        is_unheard() && deadline.elapsed() <= TIMER_DELAY_MAX && self.still_follows(vote)
     }
 
     fn heartbeat_deadline(&self, vote: &Vote) -> Option<HeartbeatDeadline> {
@@ -301,8 +303,8 @@ impl FastFailover {
     async fn has_lost_leader(&self, vote: &Vote) -> bool {
         tokio::select! {
             biased;
-            true = self.has_exited(vote) => true,
-            true = self.is_silent(vote) => true,
+            true = self.has_leader_exited(vote) => true,
+            true = self.is_leader_silent(vote) => true,
             else => false,
         }
     }
@@ -314,14 +316,14 @@ impl FastFailover {
             return not_gone;
         };
         let is_active = self.consensus.rollback_detector().check_not_suspended().is_ok();
-        if !is_active || !self.still_leads(&vote) || !self.has_lost_leader(&vote).await {
+        if !is_active || !self.still_follows(&vote) || !self.has_lost_leader(&vote).await {
             return not_gone;
         }
-        let own = self.consensus.candidate();
+        let own_candidacy = self.consensus.candidate();
         wire::ConfirmLeaderGoneResponse {
             gone: true,
-            last: own.last.as_ref().map(convert::wire_log_id),
-            may_lead: own.may_lead,
+            last: own_candidacy.last_log_id.as_ref().map(convert::wire_log_id),
+            may_lead: own_candidacy.may_lead,
         }
     }
 
@@ -348,7 +350,7 @@ impl FastFailover {
     /// Returns the voters that have lost the leader, or `None` if this node has not. All voters check concurrently.
     async fn voters_without_leader(&self, vote: &Vote, others: &[u64]) -> Option<Vec<ElectionCandidate>> {
         let consensus = &self.consensus;
-        let probe_time = self.heartbeat_deadline(vote).map_or(Duration::ZERO, |heartbeat| heartbeat.probe_time);
+        let probe_time = self.heartbeat_deadline(vote).map_or(Duration::ZERO, |heartbeat| heartbeat.probe_timeout);
         let deadline = Instant::now() + CONFIRM_TIMEOUT + probe_time + consensus.round_trips().longest() * 3;
         // The `Hello` calls, sent every second, keep this lane connected, also between two followers.
         let witness = async |node: u64| {
@@ -356,13 +358,13 @@ impl FastFailover {
                 .ask_if_leader_gone(node, Lane::Forward, Some(vote), deadline)
                 .await
                 .filter(|answer| answer.gone)?;
-            let last = answer.last.map(convert::log_id);
-            let keyed = consensus.member(node)?.keyed;
-            Some(ElectionCandidate { node, last, keyed, may_lead: answer.may_lead })
+            let last_log_id = answer.last.map(convert::log_id);
+            let holds_root_key = consensus.member(node)?.keyed;
+            Some(ElectionCandidate { node, last_log_id, holds_root_key, may_lead: answer.may_lead })
         };
         // An `Err` makes `try_join` stop early, so the other voters are not awaited if this node still hears the leader.
-        let own = async { self.has_lost_leader(vote).await.then_some(()).ok_or(()) };
-        let ((), responses) = try_join(own, join_all(others.iter().copied().map(witness)).map(Ok)).await.ok()?;
+        let own_check = async { self.has_lost_leader(vote).await.then_some(()).ok_or(()) };
+        let ((), responses) = try_join(own_check, join_all(others.iter().copied().map(witness)).map(Ok)).await.ok()?;
         Some(responses.into_iter().flatten().chain([consensus.candidate()]).collect())
     }
 }
@@ -375,26 +377,32 @@ impl Consensus {
     /// Describes this node as a candidate for the next leader.
     fn candidate(&self) -> ElectionCandidate {
         let node = self.node();
-        let last = self.raft.data_metrics().borrow_watched().last_log;
-        let keyed = self.member(node).is_some_and(|member| member.keyed);
+        let last_log_id = self.raft.data_metrics().borrow_watched().last_log;
+        let holds_root_key = self.member(node).is_some_and(|member| member.keyed);
         let may_lead = self.elections_enabled()
-            && self.is_verified()
+            && self.are_rows_verified()
             && self.rollback_detector().check_not_suspended().is_ok()
             && self.voter_ids().contains(&node);
-        ElectionCandidate { node, last, keyed, may_lead }
+        ElectionCandidate { node, last_log_id, holds_root_key, may_lead }
     }
 
     /// Whether to refuse the pre-vote of the off-site node `from`, because this node is as good a candidate and its own timer is
     /// about to fire. The election timeouts alone cannot keep that order: the range of each `ElectionPriority` ends at the length
     /// of the lease, so the two ranges overlap.
-    pub(in crate::consensus) fn outranks_off_site_candidate(&self, from: u64, offered: Option<LogId>) -> bool {
-        let own = self.candidate();
-        let wait_per_rank = self.timers().leader_silence_max() + self.timers().heartbeat();
-        let is_better =
-            own.keyed && own.may_lead && own.last >= offered && !self.leader_preference().drained.contains(&own.node);
+    pub(in crate::consensus) fn outranks_off_site_candidate(
+        &self,
+        from: u64,
+        candidate_last_log_id: Option<LogId>,
+    ) -> bool {
+        let own_candidacy = self.candidate();
+        let priority_window = self.timers().leader_silence_max() + self.timers().heartbeat();
+        let is_better = own_candidacy.holds_root_key
+            && own_candidacy.may_lead
+            && own_candidacy.last_log_id >= candidate_last_log_id
+            && !self.leader_preference().drained.contains(&own_candidacy.node);
         is_better
             && self.member(from).is_some_and(|member| !member.keyed)
-            && self.leader_heard_at().is_some_and(|heard| heard.elapsed() < wait_per_rank)
+            && self.leader_heard_at().is_some_and(|heard_at| heard_at.elapsed() < priority_window)
     }
 }
 
@@ -403,9 +411,9 @@ mod tests {
     use super::*;
     use crate::consensus::adapter::types::LeaderId;
 
-    fn witness(node: u64, index: u64) -> ElectionCandidate {
-        let last = Some(LogId { leader_id: LeaderId { term: 3, node_id: 1 }, index });
-        ElectionCandidate { node, last, keyed: true, may_lead: true }
+    fn ask_voter(node: u64, index: u64) -> ElectionCandidate {
+        let last_log_id = Some(LogId { leader_id: LeaderId { term: 3, node_id: 1 }, index });
+        ElectionCandidate { node, last_log_id, holds_root_key: true, may_lead: true }
     }
 
     fn order(
@@ -414,7 +422,7 @@ mod tests {
         leader_preference: &LeaderPreference,
     ) -> Vec<u64> {
         let ranked = |one: &ElectionCandidate| {
-            Some((rank(one.node, voters_without_leader, voters, leader_preference)?, one.node))
+            Some((election_rank(one.node, voters_without_leader, voters, leader_preference)?, one.node))
         };
         let order: BTreeMap<usize, u64> = voters_without_leader.iter().filter_map(ranked).collect();
         order.into_values().collect()
@@ -423,25 +431,29 @@ mod tests {
     #[test]
     fn no_election_starts_before_a_majority_has_lost_the_leader() {
         let none = LeaderPreference::default();
-        assert_eq!(order(&[witness(2, 9)], 3, &none), [0; 0]);
-        assert_eq!(order(&[witness(2, 9)], 2, &none), [0; 0], "one of two is no majority");
-        assert_eq!(order(&[witness(2, 9), witness(3, 9)], 3, &none), [2, 3]);
-        assert_eq!(order(&[witness(2, 9), witness(3, 9)], 5, &none), [0; 0]);
-        assert_eq!(order(&[witness(2, 9), witness(3, 9), witness(4, 9)], 5, &none), [2, 3, 4]);
+        assert_eq!(order(&[ask_voter(2, 9)], 3, &none), [0; 0]);
+        assert_eq!(order(&[ask_voter(2, 9)], 2, &none), [0; 0], "one of two is no majority");
+        assert_eq!(order(&[ask_voter(2, 9), ask_voter(3, 9)], 3, &none), [2, 3]);
+        assert_eq!(order(&[ask_voter(2, 9), ask_voter(3, 9)], 5, &none), [0; 0]);
+        assert_eq!(order(&[ask_voter(2, 9), ask_voter(3, 9), ask_voter(4, 9)], 5, &none), [2, 3, 4]);
     }
 
     #[test]
     fn candidates_that_can_win_are_ranked_by_leader_preference() {
         let none = LeaderPreference::default();
-        let keyless = ElectionCandidate { keyed: false, ..witness(2, 9) };
-        assert_eq!(order(&[keyless.clone(), witness(3, 9)], 3, &none), [3, 2]);
-        assert_eq!(order(&[keyless.clone(), witness(3, 8)], 3, &none), [2], "nobody votes for a node that has less");
-        assert_eq!(order(&[witness(2, 7), witness(3, 9), witness(4, 8)], 5, &none), [3], "of five, three must vote");
-        let paused = ElectionCandidate { may_lead: false, ..witness(2, 9) };
-        assert_eq!(order(&[paused, witness(3, 9)], 3, &none), [3]);
+        let keyless = ElectionCandidate { holds_root_key: false, ..ask_voter(2, 9) };
+        assert_eq!(order(&[keyless.clone(), ask_voter(3, 9)], 3, &none), [3, 2]);
+        assert_eq!(order(&[keyless.clone(), ask_voter(3, 8)], 3, &none), [2], "nobody votes for a node that has less");
+        assert_eq!(
+            order(&[ask_voter(2, 7), ask_voter(3, 9), ask_voter(4, 8)], 5, &none),
+            [3],
+            "of five, three must vote"
+        );
+        let paused = ElectionCandidate { may_lead: false, ..ask_voter(2, 9) };
+        assert_eq!(order(&[paused, ask_voter(3, 9)], 3, &none), [3]);
         let leader_preference = LeaderPreference { preferred: Some(3), drained: BTreeSet::new() };
-        assert_eq!(order(&[witness(2, 9), witness(3, 9)], 3, &leader_preference), [3, 2]);
+        assert_eq!(order(&[ask_voter(2, 9), ask_voter(3, 9)], 3, &leader_preference), [3, 2]);
         let leader_preference = LeaderPreference { preferred: None, drained: BTreeSet::from([3]) };
-        assert_eq!(order(&[keyless, witness(3, 9)], 3, &leader_preference), [2, 3], "drained: after all others");
+        assert_eq!(order(&[keyless, ask_voter(3, 9)], 3, &leader_preference), [2, 3], "drained: after all others");
     }
 }

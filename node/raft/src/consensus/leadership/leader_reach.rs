@@ -29,18 +29,18 @@ pub(in crate::consensus) struct LinkComparison {
 
 /// Remembers when each node's link to each running member was last cut or relayed.
 #[derive(Default)]
-pub(in crate::consensus) struct LinkHistory(BTreeMap<(u64, u64), Instant>);
+pub(in crate::consensus) struct MissingLinkHistory(BTreeMap<(u64, u64), Instant>);
 
-impl LinkHistory {
+impl MissingLinkHistory {
     /// Records the missing links. Followers do this too, because a new leader must not hand the leadership straight back.
-    pub(in crate::consensus) fn note_missing_links(&mut self, links: &[Link], now: Instant) {
+    pub(in crate::consensus) fn record_missing_links(&mut self, links: &[Link], now: Instant) {
         let is_missing = |link: &&Link| link.is_cut || (link.route.relay().is_some() && link.state_age >= CUT_AFTER);
         self.0.extend(links.iter().filter(is_missing).map(|link| ((link.from, link.to), now)));
         self.0.retain(|_, lacked| now.duration_since(*lacked) < LINKS_STABLE_FOR);
     }
 
     /// Compares each other voter's links with the leader's. `status` must be the leader's status.
-    pub(in crate::consensus) fn compare(&self, status: &RaftStatus, links: &[Link]) -> LinkComparison {
+    pub(in crate::consensus) fn compare_with_leader(&self, status: &RaftStatus, links: &[Link]) -> LinkComparison {
         let links_from = |node: u64| links.iter().filter(move |link| link.from == node);
         let is_unheard = |link: &Link| {
             let silent_for = status.member(link.to).and_then(|member| member.silent_for);
@@ -50,17 +50,18 @@ impl LinkHistory {
             true => link.route.relay().is_some() && is_unheard(link),
             false => link.is_cut,
         };
-        let lost: BTreeSet<u64> = links_from(status.node).filter(is_lost).map(|link| link.to).collect();
-        let served = links_from(status.node).filter(|link| link.reachable && !lost.contains(&link.to));
-        let served: BTreeSet<u64> = served.map(|link| link.to).collect();
+        let lost_members: BTreeSet<u64> = links_from(status.node).filter(is_lost).map(|link| link.to).collect();
+        let served_members = links_from(status.node).filter(|link| link.reachable && !lost_members.contains(&link.to));
+        let served_members: BTreeSet<u64> = served_members.map(|link| link.to).collect();
         let mut comparison = LinkComparison::default();
         for voter in status.members.iter().filter(|member| member.voter && member.id != status.node) {
             let reached = || links_from(voter.id).filter(|link| link.reachable);
-            let regains = reached().any(|link| lost.contains(&link.to) && link.route.relay().is_none());
-            let loses = links_from(voter.id).any(|link| !link.reachable && served.contains(&link.to));
+            let regains = reached().any(|link| lost_members.contains(&link.to) && link.route.relay().is_none());
+            let loses = links_from(voter.id).any(|link| !link.reachable && served_members.contains(&link.to));
             let lacked = |from: u64, to: u64| self.0.contains_key(&(from, to));
-            let is_farther = served.iter().any(|member| lacked(voter.id, *member) && !lacked(status.node, *member));
-            if regains && reached().count() > served.len() {
+            let is_farther =
+                served_members.iter().any(|member| lacked(voter.id, *member) && !lacked(status.node, *member));
+            if regains && reached().count() > served_members.len() {
                 comparison.better.insert(voter.id);
             } else if loses || is_farther {
                 comparison.worse.insert(voter.id);

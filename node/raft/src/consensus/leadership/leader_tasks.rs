@@ -22,7 +22,7 @@ use plantao_node_types::leadership::LeaderChangeCause;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use super::leader_reach::{LinkComparison, LinkHistory};
+use super::leader_reach::{LinkComparison, MissingLinkHistory};
 use crate::consensus::handle::Consensus;
 use crate::consensus::status::RaftStatus;
 use crate::consensus::time::clock_skew::ClockVerdict;
@@ -128,7 +128,9 @@ fn choose_successor(
     match leader_preference.preferred {
         Some(preferred_node) if preferred_node == status.node => None,
         // Return the leadership to the preferred node once that node has caught up.
-        Some(preferred_node) if undrained().any(|id| id == preferred_node) && status.lag(preferred_node) == Some(0) => {
+        Some(preferred_node)
+            if undrained().any(|id| id == preferred_node) && status.entries_behind(preferred_node) == Some(0) =>
+        {
             Some((preferred_node, LeaderChangeCause::Preferred))
         }
         _ if keyed(status.node) => None,
@@ -170,9 +172,9 @@ impl<S: HandoverDriver> LeaderTasks<S> {
 
     /// Runs forever. The future may be dropped at any time.
     pub async fn run(mut self) {
-        let mut due: Option<PendingHandover> = None;
+        let mut pending_handover: Option<PendingHandover> = None;
         let mut not_before = Instant::now();
-        let mut history = LinkHistory::default();
+        let mut history = MissingLinkHistory::default();
         loop {
             sleep(TICK).await;
             let plan = self.driver.plan();
@@ -180,41 +182,45 @@ impl<S: HandoverDriver> LeaderTasks<S> {
             let voters: Vec<u64> =
                 status.members.iter().filter(|member| member.voter).map(|member| member.id).collect();
             let links = self.consensus.reachability().links(&voters, std::time::Instant::now());
-            history.note_missing_links(&links, Instant::now());
+            history.record_missing_links(&links, Instant::now());
             if !status.is_leader() {
-                due = None;
-                self.warn(None);
+                pending_handover = None;
+                self.set_clock_warning(None);
                 continue;
             }
             let verdict = self.consensus.clock_verdict();
-            self.warn(match verdict {
+            self.set_clock_warning(match verdict {
                 ClockVerdict::Agrees => None,
                 ClockVerdict::Off { offset_ms, .. } | ClockVerdict::Disputed { offset_ms } => {
                     Some(ClockWarning { offset_ms })
                 }
             });
-            let eligible = self.consensus.candidates(&status).filter(|id| self.consensus.disk_fault(*id).is_none());
+            let eligible =
+                self.consensus.ranked_successors(&status).filter(|id| self.consensus.disk_fault(*id).is_none());
             let (eligible, leader_preference): (Vec<u64>, _) = (eligible.collect(), self.consensus.leader_preference());
-            let mut unfit =
-                self.consensus.disk_space().low_nodes(status.node, voters.into_iter(), std::time::Instant::now());
+            let mut unfit = self.consensus.disk_space().nodes_low_on_space(
+                status.node,
+                voters.into_iter(),
+                std::time::Instant::now(),
+            );
             unfit.extend(eligible.iter().filter(|id| self.consensus.is_unfit_to_lead(**id)));
-            let mut links = history.compare(&status, &links);
+            let mut links = history.compare_with_leader(&status, &links);
             links.worse.extend(
                 eligible.iter().filter(|id| self.consensus.round_trips().to_peer(**id) > SUCCESSOR_ROUND_TRIP_MAX),
             );
             let options = SuccessorOptions { eligible: &eligible, unfit: &unfit, links: &links };
             let Some((to, cause)) = choose_successor(&status, &verdict, options, &leader_preference, &plan) else {
-                due = None;
+                pending_handover = None;
                 continue;
             };
             let now = Instant::now();
-            let unchanged = due.filter(|pending| pending.to == to && pending.cause == cause);
+            let unchanged = pending_handover.filter(|pending| pending.to == to && pending.cause == cause);
             let since = unchanged.map_or(now, |pending| pending.since);
-            due = Some(PendingHandover { to, cause, since });
+            pending_handover = Some(PendingHandover { to, cause, since });
             if now < since + hysteresis(cause, &leader_preference) || now < not_before {
                 continue;
             }
-            due = None;
+            pending_handover = None;
             let deadline = now + self.consensus.timers().election_max() * 2;
             match self.driver.hand_over(to, cause, deadline).await {
                 Ok(()) => tracing::info!(node = to, ?cause, "handed leadership over"),
@@ -227,7 +233,7 @@ impl<S: HandoverDriver> LeaderTasks<S> {
         }
     }
 
-    fn warn(&self, warning: Option<ClockWarning>) {
+    fn set_clock_warning(&self, warning: Option<ClockWarning>) {
         self.warning.send_if_modified(|current| {
             // Notify only when the warning appears or clears, because the offset always drifts by milliseconds.
             let has_changed = current.is_some() != warning.is_some();
@@ -330,11 +336,11 @@ mod tests {
     }
 
     #[test]
-    fn leadership_moves_to_the_voter_that_reaches_all_and_returns_a_minute_after_repair() {
-        let (start, mut history) = (Instant::now(), LinkHistory::default());
+    fn leadership_moves_to_a_better_linked_voter_until_a_minute_after_link_repair() {
+        let (start, mut history) = (Instant::now(), MissingLinkHistory::default());
         let mut next = |status: &RaftStatus, links: &[Link], seconds| {
-            history.note_missing_links(links, start + Duration::from_secs(seconds));
-            let options = SuccessorOptions { links: &history.compare(status, links), ..ALL_ELIGIBLE };
+            history.record_missing_links(links, start + Duration::from_secs(seconds));
+            let options = SuccessorOptions { links: &history.compare_with_leader(status, links), ..ALL_ELIGIBLE };
             choose_successor(
                 status,
                 &ClockVerdict::Agrees,

@@ -27,41 +27,44 @@ const RETRY_AFTER: Duration = Duration::from_secs(5);
 struct LeaderApplyProgress {
     term: u64,
     /// The last entry of the log when this leadership was first seen.
-    inherited: u64,
+    inherited_index: u64,
     applied: u64,
     /// Since when entries have waited without progress, and the last log index at that time.
     waiting: Option<(Instant, u64)>,
 }
 
 impl LeaderApplyProgress {
-    fn next(before: Option<Self>, term: u64, last: u64, applied: u64, now: Instant) -> Self {
-        let before = before.filter(|before| before.term == term);
-        let inherited = before.map_or(last, |before| before.inherited);
-        let has_progress = before.is_none_or(|before| applied > before.applied && applied >= inherited);
-        let waiting = before.and_then(|before| before.waiting).filter(|_| !has_progress).unwrap_or((now, last));
-        Self { term, inherited, applied, waiting: (applied < last).then_some(waiting) }
+    fn with_sample(previous: Option<Self>, term: u64, last: u64, applied: u64, now: Instant) -> Self {
+        let previous = previous.filter(|previous| previous.term == term);
+        let inherited_index = previous.map_or(last, |previous| previous.inherited_index);
+        let has_progress = previous.is_none_or(|previous| applied > previous.applied && applied >= inherited_index);
+        let waiting = previous.and_then(|previous| previous.waiting).filter(|_| !has_progress).unwrap_or((now, last));
+        Self { term, inherited_index, applied, waiting: (applied < last).then_some(waiting) }
     }
 
-    fn has_waited(&self, time: Duration, now: Instant) -> bool {
+    fn have_entries_waited(&self, time: Duration, now: Instant) -> bool {
         self.waiting.is_some_and(|(since, _)| now >= since + time)
     }
 }
 
 /// Watches for a stalled leadership for as long as the node runs. It is idle while the node does not lead.
 pub async fn watch_for_stalled_leader(consensus: Consensus) {
-    let mut before = None;
+    let mut previous = None;
     let mut not_before = Instant::now();
     loop {
         sleep(TICK).await;
         let status = consensus.status();
         let now = Instant::now();
-        let applied = consensus.progress().index;
-        before =
-            status.is_leader().then(|| LeaderApplyProgress::next(before, status.term, status.last_index, applied, now));
-        consensus.fitness.set_stalled(before.is_some_and(|watch| watch.has_waited(STALLED_AFTER, now)));
+        let applied = consensus.applied_progress().index;
+        previous = status
+            .is_leader()
+            .then(|| LeaderApplyProgress::with_sample(previous, status.term, status.last_index, applied, now));
+        consensus.fitness.set_writes_stalled(
+            previous.is_some_and(|apply_progress| apply_progress.have_entries_waited(STALLED_AFTER, now)),
+        );
         // An operator who pauses failover turns elections off.
-        if let Some(watch) = before.filter(|_| now >= not_before && consensus.elections_enabled())
-            && consensus.step_down_if_stalled(&status, &watch, now).await
+        if let Some(apply_progress) = previous.filter(|_| now >= not_before && consensus.elections_enabled())
+            && consensus.step_down_if_stalled(&status, &apply_progress, now).await
         {
             not_before = Instant::now() + RETRY_AFTER;
         }
@@ -70,28 +73,34 @@ pub async fn watch_for_stalled_leader(consensus: Consensus) {
 
 impl Consensus {
     /// Transfers the leadership or falls silent, if this leader is stalled or its disk is faulty. Returns whether it tried.
-    async fn step_down_if_stalled(&self, status: &RaftStatus, watch: &LeaderApplyProgress, now: Instant) -> bool {
+    async fn step_down_if_stalled(
+        &self,
+        status: &RaftStatus,
+        apply_progress: &LeaderApplyProgress,
+        now: Instant,
+    ) -> bool {
         let disk = self.disk_fault(status.node);
-        let is_stalled = watch.has_waited(STALLED_AFTER, now);
-        let is_behind =
-            watch.applied < watch.inherited.min(status.committed_index) && watch.has_waited(BEHIND_AFTER, now);
+        let is_stalled = apply_progress.have_entries_waited(STALLED_AFTER, now);
+        let is_behind = apply_progress.applied < apply_progress.inherited_index.min(status.committed_index)
+            && apply_progress.have_entries_waited(BEHIND_AFTER, now);
         if disk.is_none() && !is_stalled && !is_behind {
             return false;
         }
-        let waited_for = watch.waiting.map_or(0, |(_, last)| last);
+        let waited_for = apply_progress.waiting.map_or(0, |(_, last)| last);
         // A voter that is stuck at the same entry would do no better.
         let would_progress = |id: &u64| {
-            let has_applied_more = self.fitness.peer_report(*id).is_some_and(|peer| peer.applied > watch.applied);
+            let has_applied_more =
+                self.fitness.peer_report(*id).is_some_and(|peer| peer.applied > apply_progress.applied);
             self.disk_fault(*id).is_none() && (disk.is_some() || has_applied_more)
         };
         let has_log = |id: &u64| status.member(*id).is_some_and(|member| member.matched >= Some(waited_for));
         let cause =
             disk.map_or("its entries make no progress".to_owned(), |disk| format!("its disk {}", disk.describe()));
-        if let Some(to) = self.candidates(status).filter(would_progress).find(has_log) {
+        if let Some(to) = self.ranked_successors(status).filter(would_progress).find(has_log) {
             tracing::warn!(node = to, cause, "this leader hands over");
             // Peers see a disk fail and recover. For any other cause, this node must tell them that it is unfit to lead.
             if is_stalled && disk.is_none() {
-                self.fitness.note_gave_up();
+                self.fitness.record_step_down();
             }
             match self.transfer_leader(to, now + self.timers().election_max() * 2).await {
                 Ok(()) | Err(TransferError::NotLeader { .. } | TransferError::Stopped) => {}
@@ -100,13 +109,14 @@ impl Consensus {
             return true;
         }
         let voters = || status.members.iter().filter(|member| member.voter);
-        let others = voters().filter(|voter| voter.id != status.node && self.can_store(status, voter)).count();
+        let others =
+            voters().filter(|voter| voter.id != status.node && self.responds_with_healthy_disk(status, voter)).count();
         let commits_nothing = is_stalled && status.committed_index < waited_for;
         if !commits_nothing || 2 * others <= voters().count() {
             return false;
         }
         tracing::warn!(cause, "this leader falls silent, so that the others elect one of themselves");
-        self.fitness.note_gave_up();
+        self.fitness.record_step_down();
         // The silence must cover this leader's lease, a voter's election timeout, and the election itself.
         self.pacer.pause_appends(status.term, now + self.timers().election_max() * 4);
         true
@@ -119,16 +129,16 @@ mod tests {
 
     /// Whether a leader is stalled after these samples of its last and its applied index, taken one second apart.
     fn is_stalled(samples: impl IntoIterator<Item = (u64, u64)>) -> bool {
-        let (mut now, mut watch) = (Instant::now(), None);
+        let (mut now, mut apply_progress) = (Instant::now(), None);
         for (last, applied) in samples {
             now += Duration::from_secs(1);
-            watch = Some(LeaderApplyProgress::next(watch, 7, last, applied, now));
+            apply_progress = Some(LeaderApplyProgress::with_sample(apply_progress, 7, last, applied, now));
         }
-        watch.is_some_and(|watch| watch.has_waited(STALLED_AFTER, now))
+        apply_progress.is_some_and(|apply_progress| apply_progress.have_entries_waited(STALLED_AFTER, now))
     }
 
     #[test]
-    fn a_leader_is_stalled_only_while_entries_wait_and_none_of_its_own_is_applied() {
+    fn leader_counts_as_stalled_only_if_entries_wait_and_no_new_one_is_applied() {
         assert!(!is_stalled([(9, 9); 20]), "idle");
         assert!(!is_stalled((0..20).map(|second| (9 + 50 * second, 9 + second))), "overloaded");
         assert!(!is_stalled([(9, 9); 20].into_iter().chain([(10, 9); 5])));

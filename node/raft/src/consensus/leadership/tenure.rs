@@ -18,7 +18,7 @@ use openraft::async_runtime::WatchReceiver;
 use tokio::time::{Instant, sleep};
 
 use crate::consensus::adapter::types::Metrics;
-use crate::consensus::handle::leader_transfer::{LeadershipEndEvents, TermInstant};
+use crate::consensus::handle::leader_transfer::{InstantInTerm, LeadershipEndEvents};
 use crate::consensus::handle::{Consensus, METRICS_POLL_INTERVAL};
 
 /// A *tenure* is a term in which this node leads and has committed an entry. These are the facts of how it began.
@@ -77,8 +77,8 @@ impl TenureTracker {
         node: u64,
         observation: RaftObservation,
         now: Instant,
-        heard: Option<Instant>,
-        ends: LeadershipEndEvents,
+        heard_at: Option<Instant>,
+        end_events: LeadershipEndEvents,
     ) -> Option<Tenure> {
         if let Some(leader) = observation.leader.filter(|leader| *leader != node) {
             *self = Self { leader: Some((leader, observation.term)), candidate_since: None, ..*self };
@@ -88,24 +88,29 @@ impl TenureTracker {
         if !observation.is_leader || self.reported_term == Some(observation.term) {
             return None;
         }
-        let before = self.leader;
+        let previous_leader = self.leader;
         // A leader receives no messages from itself, so after its own term there is no last message to measure from.
-        let from_other = before.filter(|(leader, _)| *leader != node);
-        let is_of_last_term = |moment: &TermInstant| before.is_some_and(|(_, term)| term == moment.term);
-        let asked = ends.asked_to_take_over.filter(|asked| from_other.is_some() && is_of_last_term(asked));
-        let dead = ends.leader_exit_found.filter(is_of_last_term).map(|dead| dead.at);
-        let heard = heard.filter(|_| from_other.is_some());
-        let since = match asked {
-            Some(asked) => Some(asked.at),
-            None => heard.or(ends.handover_began.filter(is_of_last_term).map(|handover_began| handover_began.at)),
+        let from_other = previous_leader.filter(|(leader, _)| *leader != node);
+        let is_of_last_term = |moment: &InstantInTerm| previous_leader.is_some_and(|(_, term)| term == moment.term);
+        let takeover_request = end_events
+            .asked_to_take_over
+            .filter(|takeover_request| from_other.is_some() && is_of_last_term(takeover_request));
+        let loss_detected_at =
+            end_events.leader_loss_detected.filter(is_of_last_term).map(|loss_detected_at| loss_detected_at.at);
+        let heard_at = heard_at.filter(|_| from_other.is_some());
+        let since = match takeover_request {
+            Some(takeover_request) => Some(takeover_request.at),
+            None => {
+                heard_at.or(end_events.handover_began.filter(is_of_last_term).map(|handover_began| handover_began.at))
+            }
         };
         let tenure = Tenure {
             term: observation.term,
-            previous_leader: before.map(|(leader, _)| leader),
-            handed_over: asked.is_some(),
-            detection_time: heard
-                .filter(|_| asked.is_none())
-                .map(|heard| dead.or(self.candidate_since).unwrap_or(now).saturating_duration_since(heard)),
+            previous_leader: previous_leader.map(|(leader, _)| leader),
+            handed_over: takeover_request.is_some(),
+            detection_time: heard_at.filter(|_| takeover_request.is_none()).map(|heard_at| {
+                loss_detected_at.or(self.candidate_since).unwrap_or(now).saturating_duration_since(heard_at)
+            }),
             write_gap: since.map(|since| now.saturating_duration_since(since)),
         };
         *self = Self {
@@ -131,13 +136,13 @@ impl TenureWatcher {
     }
 
     /// The next term in which this node leads; `None` once Raft has stopped. Cancel safe.
-    pub async fn next(&mut self) -> Option<Tenure> {
+    pub async fn next_tenure(&mut self) -> Option<Tenure> {
         loop {
             let observation = RaftObservation::from_metrics(&self.metrics.borrow_watched());
-            let heard = self.consensus.leader_heard_at();
-            let ends = self.consensus.transfers.end_events();
+            let heard_at = self.consensus.leader_heard_at();
+            let end_events = self.consensus.transfers.end_events();
             let node = self.consensus.node();
-            if let Some(tenure) = self.tracker.observe(node, observation, Instant::now(), heard, ends) {
+            if let Some(tenure) = self.tracker.observe(node, observation, Instant::now(), heard_at, end_events) {
                 return Some(tenure);
             }
             self.metrics.changed().await.ok()?;
@@ -157,28 +162,28 @@ mod tests {
     const LEADER: RaftObservation = RaftObservation { term: 5, leader: Some(1), is_candidate: false, is_leader: true };
 
     const NO_EVENTS: LeadershipEndEvents =
-        LeadershipEndEvents { asked_to_take_over: None, handover_began: None, leader_exit_found: None };
+        LeadershipEndEvents { asked_to_take_over: None, handover_began: None, leader_loss_detected: None };
 
     fn after(start: Instant, ms: u64) -> Instant {
         start + Duration::from_millis(ms)
     }
 
     #[test]
-    fn an_election_is_measured_from_the_last_message() {
+    fn failover_is_timed_from_the_old_leaders_last_message() {
         let start = Instant::now();
-        let heard = Some(after(start, 100));
+        let heard_at = Some(after(start, 100));
         let mut tracker = TenureTracker::default();
-        assert_eq!(tracker.observe(1, FOLLOWER, after(start, 100), heard, NO_EVENTS), None);
-        assert_eq!(tracker.observe(1, CANDIDATE, after(start, 1_700), heard, NO_EVENTS), None);
+        assert_eq!(tracker.observe(1, FOLLOWER, after(start, 100), heard_at, NO_EVENTS), None);
+        assert_eq!(tracker.observe(1, CANDIDATE, after(start, 1_700), heard_at, NO_EVENTS), None);
         // A second election attempt does not move the detection time.
         assert_eq!(
-            tracker.observe(1, RaftObservation { term: 6, ..CANDIDATE }, after(start, 2_700), heard, NO_EVENTS),
+            tracker.observe(1, RaftObservation { term: 6, ..CANDIDATE }, after(start, 2_700), heard_at, NO_EVENTS),
             None
         );
         let is_leader = RaftObservation { term: 6, ..LEADER };
         let uncommitted = RaftObservation { is_leader: false, ..is_leader };
-        assert_eq!(tracker.observe(1, uncommitted, after(start, 2_750), heard, NO_EVENTS), None);
-        let tenure = tracker.observe(1, is_leader, after(start, 2_800), heard, NO_EVENTS);
+        assert_eq!(tracker.observe(1, uncommitted, after(start, 2_750), heard_at, NO_EVENTS), None);
+        let tenure = tracker.observe(1, is_leader, after(start, 2_800), heard_at, NO_EVENTS);
         let expected = Tenure {
             term: 6,
             previous_leader: Some(2),
@@ -187,24 +192,24 @@ mod tests {
             write_gap: Some(Duration::from_millis(2_700)),
         };
         assert_eq!(tenure, Some(expected));
-        assert_eq!(tracker.observe(1, is_leader, after(start, 2_900), heard, NO_EVENTS), None, "once");
+        assert_eq!(tracker.observe(1, is_leader, after(start, 2_900), heard_at, NO_EVENTS), None, "once");
         // The node is re-elected with no other leader in between, so there is no message to measure from.
-        let again = tracker.observe(1, RaftObservation { term: 9, ..LEADER }, after(start, 9_000), heard, NO_EVENTS);
+        let again = tracker.observe(1, RaftObservation { term: 9, ..LEADER }, after(start, 9_000), heard_at, NO_EVENTS);
         let expected =
             Tenure { term: 9, previous_leader: Some(1), handed_over: false, detection_time: None, write_gap: None };
         assert_eq!(again, Some(expected));
     }
 
     #[test]
-    fn a_handover_is_measured_from_its_request() {
+    fn handover_is_timed_from_the_request_to_take_over() {
         let start = Instant::now();
         let mut tracker = TenureTracker::default();
-        let asked = |term| LeadershipEndEvents {
-            asked_to_take_over: Some(TermInstant { term, at: after(start, 300) }),
+        let takeover_events = |term| LeadershipEndEvents {
+            asked_to_take_over: Some(InstantInTerm { term, at: after(start, 300) }),
             ..NO_EVENTS
         };
         tracker.observe(1, FOLLOWER, start, Some(start), NO_EVENTS);
-        let tenure = tracker.observe(1, LEADER, after(start, 340), Some(start), asked(4));
+        let tenure = tracker.observe(1, LEADER, after(start, 340), Some(start), takeover_events(4));
         let expected = Tenure {
             term: 5,
             previous_leader: Some(2),
@@ -216,8 +221,8 @@ mod tests {
 
         // The transfer request is from an older term, so this election is not a handover.
         let mut tracker = TenureTracker::default();
-        tracker.observe(1, FOLLOWER, start, Some(start), asked(3));
-        let tenure = tracker.observe(1, LEADER, after(start, 2_000), Some(start), asked(3));
+        tracker.observe(1, FOLLOWER, start, Some(start), takeover_events(3));
+        let tenure = tracker.observe(1, LEADER, after(start, 2_000), Some(start), takeover_events(3));
         assert_eq!(tenure.map(|tenure| (tenure.handed_over, tenure.detection_time.is_some())), Some((false, true)));
     }
 
@@ -226,7 +231,7 @@ mod tests {
     fn detection_time_ends_when_the_leaders_exit_is_found() {
         let start = Instant::now();
         let found = |term| LeadershipEndEvents {
-            leader_exit_found: Some(TermInstant { term, at: after(start, 30) }),
+            leader_loss_detected: Some(InstantInTerm { term, at: after(start, 30) }),
             ..NO_EVENTS
         };
         let mut tracker = TenureTracker::default();
@@ -247,14 +252,14 @@ mod tests {
     }
 
     #[test]
-    fn failed_handover_is_measured_from_its_start() {
+    fn failed_handover_is_timed_from_its_start() {
         let start = Instant::now();
         let mut tracker = TenureTracker::default();
         tracker.observe(1, RaftObservation { term: 4, ..LEADER }, start, None, NO_EVENTS);
-        let ends =
-            LeadershipEndEvents { handover_began: Some(TermInstant { term: 4, at: after(start, 500) }), ..NO_EVENTS };
-        tracker.observe(1, CANDIDATE, after(start, 1_800), None, ends);
-        let tenure = tracker.observe(1, RaftObservation { term: 6, ..LEADER }, after(start, 2_000), None, ends);
+        let end_events =
+            LeadershipEndEvents { handover_began: Some(InstantInTerm { term: 4, at: after(start, 500) }), ..NO_EVENTS };
+        tracker.observe(1, CANDIDATE, after(start, 1_800), None, end_events);
+        let tenure = tracker.observe(1, RaftObservation { term: 6, ..LEADER }, after(start, 2_000), None, end_events);
         let write_gap = Some(Duration::from_millis(1_500));
         let expected =
             Tenure { term: 6, previous_leader: Some(1), handed_over: false, detection_time: None, write_gap };

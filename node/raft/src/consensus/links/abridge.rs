@@ -5,7 +5,7 @@
 //! ```text
 //! steps = by how much each clock has moved | for each unchanged link report: node, age, by how much its links have aged
 //! ```
-//! An abridged message has only `steps`, and the link reports that have changed.
+//! An abridged message has only `abridged_steps`, and the link reports that have changed.
 
 use super::reachability::NODES_MAX;
 use plantao_proto::peer::v1::{AppendRequest, AppendResponse, HelloRequest, HelloResponse, LinkReport};
@@ -24,7 +24,7 @@ pub(crate) trait Abridgeable: Clone + Default + PartialEq + Send + 'static {
     /// Replaces the clocks, and returns the previous values.
     fn swap_clocks(&mut self, clocks: ClockFields) -> ClockFields;
 
-    fn steps(&mut self) -> &mut Vec<i64>;
+    fn abridged_steps(&mut self) -> &mut Vec<i64>;
 
     /// Replaces the link reports, and returns the previous reports.
     fn swap_links(&mut self, _links: Vec<LinkReport>) -> Vec<LinkReport> {
@@ -61,14 +61,15 @@ impl<M: Abridgeable> AbridgeState<M> {
         let clocks = rest.swap_clocks([0; 2]);
         let links = rest.swap_links(Vec::new());
         if !may_abridge || self.last.as_ref() != Some(&rest) {
-            self.remember(Some(rest), clocks, &links);
+            self.remember_message(Some(rest), clocks, &links);
             return message;
         }
-        let mut steps = Vec::from_iter(clocks.iter().zip(self.clocks).map(|(now, before)| now.wrapping_sub(before)));
+        let mut steps =
+            Vec::from_iter(clocks.iter().zip(self.clocks).map(|(now, previous)| now.wrapping_sub(previous)));
         let mut changed_reports = Vec::new();
         for report in links {
             let known = self.links.get_mut(&report.node_id);
-            match known.and_then(|known| Some((aged_by(known, &report)?, known))) {
+            match known.and_then(|known| Some((age_increase_ms(known, &report)?, known))) {
                 Some((by_ms, known)) => {
                     advance_age(known, report.age_ms, by_ms);
                     steps.extend([report.node_id.cast_signed(), report.age_ms.cast_signed(), by_ms]);
@@ -76,10 +77,10 @@ impl<M: Abridgeable> AbridgeState<M> {
                 None => changed_reports.push(report),
             }
         }
-        self.remember(None, clocks, &changed_reports);
+        self.remember_message(None, clocks, &changed_reports);
         let mut abridged = M::default();
         abridged.swap_links(changed_reports);
-        *abridged.steps() = steps;
+        *abridged.abridged_steps() = steps;
         abridged
     }
 
@@ -89,12 +90,12 @@ impl<M: Abridgeable> AbridgeState<M> {
     /// The message refers to data that this call has not carried. The call must end.
     #[allow(clippy::result_large_err)]
     pub(crate) fn restore(&mut self, mut message: M) -> Result<M, Status> {
-        let steps = take(message.steps());
+        let steps = take(message.abridged_steps());
         if steps.is_empty() {
             return Ok(self.abridge_if(message, false));
         }
         let unknown = || Status::invalid_argument("an abridged message refers to none before it");
-        let (moved, reports) = steps.split_first_chunk::<2>().ok_or_else(unknown)?;
+        let (clock_steps, reports) = steps.split_first_chunk::<2>().ok_or_else(unknown)?;
         let (reports, []) = reports.as_chunks::<3>() else { return Err(unknown()) };
         let mut whole = self.last.clone().filter(|_| reports.len() <= NODES_MAX + 1).ok_or_else(unknown)?;
         let mut links = Vec::with_capacity(reports.len());
@@ -103,16 +104,16 @@ impl<M: Abridgeable> AbridgeState<M> {
             advance_age(known, age_ms.cast_unsigned(), *by_ms);
             links.push(known.clone());
         }
-        let clocks = [0, 1].map(|at| self.clocks[at].wrapping_add(moved[at]));
+        let clocks = [0, 1].map(|at| self.clocks[at].wrapping_add(clock_steps[at]));
         let changed_reports = message.swap_links(Vec::new());
-        self.remember(None, clocks, &changed_reports);
+        self.remember_message(None, clocks, &changed_reports);
         links.extend(changed_reports);
         whole.swap_clocks(clocks);
         whole.swap_links(links);
         Ok(whole)
     }
 
-    fn remember(&mut self, rest: Option<M>, clocks: ClockFields, links: &[LinkReport]) {
+    fn remember_message(&mut self, rest: Option<M>, clocks: ClockFields, links: &[LinkReport]) {
         (self.last, self.clocks) = (rest.or(self.last.take()), clocks);
         for report in links {
             // Bound the map, because a call lasts for months while members come and go.
@@ -132,7 +133,7 @@ fn advance_age(report: &mut LinkReport, age_ms: u64, by_ms: i64) {
 }
 
 /// By how much the links of `known` have aged in `report`; `None` if anything else has changed.
-fn aged_by(known: &LinkReport, report: &LinkReport) -> Option<i64> {
+fn age_increase_ms(known: &LinkReport, report: &LinkReport) -> Option<i64> {
     let first = known.peers.first().zip(report.peers.first());
     let by_ms = first.map_or(0, |(known, now)| now.lasting_ms.wrapping_sub(known.lasting_ms).cast_signed());
     let mut aged = known.clone();
@@ -150,7 +151,7 @@ impl Abridgeable for AppendRequest {
         [replace(&mut self.now_ms, now_ms), replace(&mut self.network_ms, steady_ms)]
     }
 
-    fn steps(&mut self) -> &mut Vec<i64> {
+    fn abridged_steps(&mut self) -> &mut Vec<i64> {
         &mut self.steps
     }
 
@@ -164,7 +165,7 @@ impl Abridgeable for AppendResponse {
         [replace(&mut self.now_ms, now_ms), replace(&mut self.network_ms, steady_ms)]
     }
 
-    fn steps(&mut self) -> &mut Vec<i64> {
+    fn abridged_steps(&mut self) -> &mut Vec<i64> {
         &mut self.steps
     }
 }
@@ -174,7 +175,7 @@ impl Abridgeable for HelloRequest {
         [0, replace(&mut self.round_trip_ms, round_trip_ms as u32).into()]
     }
 
-    fn steps(&mut self) -> &mut Vec<i64> {
+    fn abridged_steps(&mut self) -> &mut Vec<i64> {
         &mut self.steps
     }
 
@@ -188,7 +189,7 @@ impl Abridgeable for HelloResponse {
         [replace(&mut self.now_ms, now_ms), replace(&mut self.round_trip_ms, round_trip_ms as u32).into()]
     }
 
-    fn steps(&mut self) -> &mut Vec<i64> {
+    fn abridged_steps(&mut self) -> &mut Vec<i64> {
         &mut self.steps
     }
 

@@ -29,7 +29,7 @@ struct PeerAddress {
     /// The advertised address that the peer had at the last attempt.
     last_advertised: Option<String>,
     silent_since: Option<Instant>,
-    tries: u32,
+    attempts: u32,
     not_before: Option<Instant>,
 }
 
@@ -42,7 +42,7 @@ impl PeerAddress {
             previous_address: None,
             last_advertised: None,
             silent_since: None,
-            tries: 0,
+            attempts: 0,
             not_before: None,
         }
     }
@@ -51,7 +51,7 @@ impl PeerAddress {
         let previous_address = std::mem::replace(&mut self.address_in_use, address);
         self.previous_address = Some(previous_address);
         self.silent_since = None;
-        self.tries = 0;
+        self.attempts = 0;
         self.not_before = None;
     }
 }
@@ -59,7 +59,7 @@ impl PeerAddress {
 /// The routes to all peers. The task that sends Hello owns them.
 #[derive(Default, Debug)]
 pub(in crate::consensus) struct AddressBook {
-    known: BTreeMap<u64, PeerAddress>,
+    peers: BTreeMap<u64, PeerAddress>,
     /// Further addresses, from the operator or from joining.
     pub(crate) hints: Vec<String>,
 }
@@ -67,9 +67,9 @@ pub(in crate::consensus) struct AddressBook {
 impl AddressBook {
     /// Updates the routes from the membership. A peer whose address has changed there is called at the new address.
     pub(in crate::consensus) fn set_members(&mut self, members: &BTreeMap<u64, String>) {
-        self.known.retain(|node, _| members.contains_key(node));
+        self.peers.retain(|node, _| members.contains_key(node));
         for (node, address) in members {
-            let route = self.known.entry(*node).or_insert_with(|| PeerAddress::new(address.clone()));
+            let route = self.peers.entry(*node).or_insert_with(|| PeerAddress::new(address.clone()));
             if route.member != *address {
                 route.member.clone_from(address);
                 if route.address_in_use != *address {
@@ -81,13 +81,13 @@ impl AddressBook {
 
     /// Returns the address at which this node calls `peer`.
     pub(in crate::consensus) fn address_in_use(&self, peer: u64) -> Option<&str> {
-        self.known.get(&peer).map(|route| route.address_in_use.as_str())
+        self.peers.get(&peer).map(|route| route.address_in_use.as_str())
     }
 
     /// The peers that answer at another address than the membership has.
     pub(in crate::consensus) fn moved_addresses(&self) -> BTreeMap<u64, String> {
         let moved_addresses =
-            self.known.iter().filter(|(_, route)| route.address_in_use != route.member && route.silent_since.is_none());
+            self.peers.iter().filter(|(_, route)| route.address_in_use != route.member && route.silent_since.is_none());
         moved_addresses.map(|(peer, route)| (*peer, route.address_in_use.clone())).collect()
     }
 
@@ -98,11 +98,11 @@ impl AddressBook {
         last_advertised: Option<String>,
         now: Instant,
     ) -> Option<String> {
-        let others: Vec<String> = self.known.values().map(|route| route.member.clone()).collect();
-        let route = self.known.get_mut(&peer)?;
+        let others: Vec<String> = self.peers.values().map(|route| route.member.clone()).collect();
+        let route = self.peers.get_mut(&peer)?;
         if last_advertised.is_some() && last_advertised != route.last_advertised {
             // Try a newly advertised address at once.
-            (route.tries, route.not_before) = (0, None);
+            (route.attempts, route.not_before) = (0, None);
             route.last_advertised.clone_from(&last_advertised);
         }
         if route.not_before.is_some_and(|not_before| now < not_before) {
@@ -118,23 +118,23 @@ impl AddressBook {
         let mut seen = std::collections::BTreeSet::from([route.address_in_use.clone()]);
         candidates.retain(|candidate| seen.insert(candidate.clone()));
         let count = u32::try_from(candidates.len()).unwrap_or(u32::MAX);
-        let candidate = candidates.into_iter().nth(usize::try_from(route.tries.checked_rem(count)?).ok()?);
-        let rounds = route.tries / count;
+        let candidate = candidates.into_iter().nth(usize::try_from(route.attempts.checked_rem(count)?).ok()?);
+        let rounds = route.attempts / count;
         route.not_before = Some(now + PAUSE.saturating_mul(1 << rounds.min(8)).min(PAUSE_MAX));
-        route.tries = route.tries.saturating_add(1);
+        route.attempts = route.attempts.saturating_add(1);
         candidate
     }
 
     /// Records whether `peer` responded at its current address.
-    pub(in crate::consensus) fn note_response(&mut self, peer: u64, answered: bool, now: Instant) {
-        if let Some(route) = self.known.get_mut(&peer) {
-            route.silent_since = if answered { None } else { route.silent_since.or(Some(now)) };
+    pub(in crate::consensus) fn record_response(&mut self, peer: u64, has_answered: bool, now: Instant) {
+        if let Some(route) = self.peers.get_mut(&peer) {
+            route.silent_since = if has_answered { None } else { route.silent_since.or(Some(now)) };
         }
     }
 
     /// Switches the calls to `peer` to the address where it was found.
-    pub(in crate::consensus) fn note_found_at(&mut self, peer: u64, address: String) {
-        if let Some(route) = self.known.get_mut(&peer).filter(|route| route.address_in_use != address) {
+    pub(in crate::consensus) fn record_found_address(&mut self, peer: u64, address: String) {
+        if let Some(route) = self.peers.get_mut(&peer).filter(|route| route.address_in_use != address) {
             route.switch_address(address);
         }
     }
@@ -146,7 +146,7 @@ pub(in crate::consensus) struct AddressObservation<'a> {
     /// Whether the reporting node reaches the member.
     pub(in crate::consensus) reachable: bool,
     /// How long `reachable` has had its current value.
-    pub(in crate::consensus) lasting: Duration,
+    pub(in crate::consensus) state_age: Duration,
     /// The address at which the member is reached, if it differs from the membership's address.
     pub(in crate::consensus) moved_addresses: Option<&'a str>,
 }
@@ -157,7 +157,7 @@ const LOST_AFTER: Duration = Duration::from_secs(10);
 /// Whether the membership should store `last_advertised` as a node's address. It should if the node is reached there, or if the
 /// change cuts nobody off. While any node still reaches it at the stored address, nothing changes: an address that only
 /// some nodes can call, such as one on the local network, would cut off the rest.
-pub(in crate::consensus) fn has_moved(
+pub(in crate::consensus) fn should_store_new_address(
     last_advertised: &str,
     calls_get_through: bool,
     reports: &[AddressObservation<'_>],
@@ -167,7 +167,7 @@ pub(in crate::consensus) fn has_moved(
     if reports.iter().any(|report| report.reachable && !is_reached_there(report)) {
         return false;
     }
-    let lost = |report: &AddressObservation<'_>| !report.reachable && report.lasting >= LOST_AFTER;
+    let lost = |report: &AddressObservation<'_>| !report.reachable && report.state_age >= LOST_AFTER;
     // A node behind NAT is never reached at its advertised address, and versions that try no other addresses never report one.
     reports.iter().any(is_reached_there) || (calls_get_through && !reports.is_empty() && reports.iter().all(lost))
 }
@@ -190,17 +190,17 @@ mod tests {
         routes.set_members(&members(["a:1", "b:1", "c:1"]));
         assert_eq!(routes.next_address_to_try(2, Some("b:1".to_owned()), start), None, "it is called there");
         let last_advertised = Some("x:1".to_owned());
-        let tries: Vec<u64> = (0..100)
+        let attempts: Vec<u64> = (0..100)
             .filter(|second| routes.next_address_to_try(2, last_advertised.clone(), start + seconds(*second)).is_some())
             .collect();
-        assert_eq!(tries, [0, 1, 3, 7, 15, 31, 61, 91]);
+        assert_eq!(attempts, [0, 1, 3, 7, 15, 31, 61, 91]);
         assert_eq!(
             routes.next_address_to_try(2, Some("y:1".to_owned()), start + seconds(92)).as_deref(),
             Some("y:1"),
             "news"
         );
         assert_eq!(routes.address_in_use(2), Some("b:1"), "nothing was found yet");
-        routes.note_found_at(2, "y:1".to_owned());
+        routes.record_found_address(2, "y:1".to_owned());
         assert_eq!(
             (routes.address_in_use(2), routes.moved_addresses()),
             (Some("y:1"), BTreeMap::from([(2, "y:1".to_owned())]))
@@ -220,15 +220,15 @@ mod tests {
     fn silent_node_is_searched_for_at_every_known_address() {
         let (mut routes, start) = (AddressBook::default(), Instant::now());
         routes.set_members(&members(["a:1", "b:1", "c:1"]));
-        routes.note_response(2, false, start);
+        routes.record_response(2, false, start);
         assert_eq!(routes.next_address_to_try(2, None, start + seconds(1)), None, "it may only be restarting");
         let candidates: Vec<_> =
             (2..5).filter_map(|second| routes.next_address_to_try(2, None, start + seconds(second))).collect();
         assert_eq!(candidates, ["a:1", "c:1", "a:1"]);
-        routes.note_response(2, true, start + seconds(5));
+        routes.record_response(2, true, start + seconds(5));
         assert_eq!(routes.next_address_to_try(2, None, start + seconds(90)), None, "it answers");
-        routes.note_found_at(2, "c:1".to_owned());
-        routes.note_response(2, false, start + seconds(90));
+        routes.record_found_address(2, "c:1".to_owned());
+        routes.record_response(2, false, start + seconds(90));
         let candidates: Vec<_> =
             (92..95).filter_map(|second| routes.next_address_to_try(2, None, start + seconds(second))).collect();
         assert_eq!(candidates, ["b:1", "a:1", "b:1"], "where it was comes first");
@@ -237,9 +237,9 @@ mod tests {
 
     #[test]
     fn stored_address_changes_only_if_no_peer_would_lose_the_node() {
-        let seen = |reachable, lasting, moved_addresses| AddressObservation {
+        let seen = |reachable, state_age, moved_addresses| AddressObservation {
             reachable,
-            lasting: seconds(lasting),
+            state_age: seconds(state_age),
             moved_addresses,
         };
         let (here, is_reached_there, gone) = (seen(true, 9, None), seen(true, 1, Some("x:1")), seen(false, 3, None));
@@ -252,12 +252,12 @@ mod tests {
             (vec![here], false),
             (vec![is_reached_there.clone(), seen(true, 9, Some("y:1"))], false),
         ] {
-            assert_eq!(has_moved("x:1", false, &reports), expected, "{reports:?}");
-            assert_eq!(has_moved("x:1", true, &reports), expected, "{reports:?}");
+            assert_eq!(should_store_new_address("x:1", false, &reports), expected, "{reports:?}");
+            assert_eq!(should_store_new_address("x:1", true, &reports), expected, "{reports:?}");
         }
         let lost = seen(false, 10, None);
-        assert!(has_moved("x:1", true, &[lost.clone(), lost.clone()]), "a leader that nobody can call");
-        assert!(!has_moved("x:1", true, &[lost.clone(), gone]));
-        assert!(!has_moved("x:1", false, &[lost]), "another node may be down");
+        assert!(should_store_new_address("x:1", true, &[lost.clone(), lost.clone()]), "a leader that nobody can call");
+        assert!(!should_store_new_address("x:1", true, &[lost.clone(), gone]));
+        assert!(!should_store_new_address("x:1", false, &[lost]), "another node may be down");
     }
 }

@@ -24,13 +24,13 @@ pub(in crate::consensus) trait StreamingMethod: Send {
     type CallState: Default + Send;
 
     /// Converts a request to the form that is sent over an open call.
-    fn abridge(_: &mut Self::CallState, request: Self::Request) -> Self::Request {
+    fn abridge_request(_: &mut Self::CallState, request: Self::Request) -> Self::Request {
         request
     }
 
     /// Rebuilds the full response from the form that was received over an open call.
     #[allow(clippy::result_large_err)]
-    fn restore(_: &mut Self::CallState, answer: Self::Response) -> Result<Self::Response, Status> {
+    fn restore_response(_: &mut Self::CallState, answer: Self::Response) -> Result<Self::Response, Status> {
         Ok(answer)
     }
 
@@ -49,11 +49,11 @@ struct OpenCall<M: StreamingMethod> {
 }
 
 impl<M: StreamingMethod> OpenCall<M> {
-    async fn begin(method: M, first: M::Request) -> Result<Self, Status> {
+    async fn open_with_request(method: M, first: M::Request) -> Result<Self, Status> {
         let (requests, queue) = mpsc::channel(1);
         let mut call_state = M::CallState::default();
         // Queue the first request before opening the call, so that it is sent with the call's headers.
-        requests.send(M::abridge(&mut call_state, first)).await.map_err(|_| call_ended_error())?;
+        requests.send(M::abridge_request(&mut call_state, first)).await.map_err(|_| call_ended_error())?;
         let responses = method.open_stream(ReceiverStream::new(queue)).await?.into_inner();
         Ok(Self { requests, responses, call_state })
     }
@@ -90,14 +90,14 @@ impl<M: StreamingMethod> CallPool<M> {
         let free = self.0.lock().unwrap_or_else(PoisonError::into_inner).pop();
         let mut call = match free.and_then(OpenCall::if_still_open) {
             Some(mut call) => {
-                let request = M::abridge(&mut call.call_state, request);
+                let request = M::abridge_request(&mut call.call_state, request);
                 call.requests.send(request).await.map_err(|_| call_ended_error())?;
                 call
             }
-            None => OpenCall::begin(method, request).await?,
+            None => OpenCall::open_with_request(method, request).await?,
         };
         let answer = call.responses.message().await?.ok_or_else(call_ended_error)?;
-        let answer = M::restore(&mut call.call_state, answer)?;
+        let answer = M::restore_response(&mut call.call_state, answer)?;
         self.0.lock().unwrap_or_else(PoisonError::into_inner).push(call);
         Ok(answer)
     }
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn requests_share_a_call_until_one_fails() {
+    async fn requests_reuse_one_streaming_call_until_a_request_fails() {
         let (peer, client) = serve();
         let appends = CallPool::<RaftClient>::default();
         for now_ms in 1..=20 {

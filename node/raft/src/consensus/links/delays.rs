@@ -18,18 +18,18 @@ const OUTAGE_MIN: Duration = Duration::from_secs(3);
 const PERIOD: Duration = Duration::from_secs(15 * 60);
 
 #[derive(Clone, Copy, Debug)]
-pub(in crate::consensus) struct UsualDelay {
+pub(in crate::consensus) struct RecentMaxDelay {
     period_began: Instant,
     /// The longest delay of this period, and that of the period before.
     longest: [Duration; 2],
 }
 
-impl UsualDelay {
+impl RecentMaxDelay {
     pub(in crate::consensus) const fn new(now: Instant) -> Self {
         Self { period_began: now, longest: [Duration::ZERO; 2] }
     }
 
-    pub(in crate::consensus) fn note(&mut self, delay: Duration, now: Instant) {
+    pub(in crate::consensus) fn record_delay(&mut self, delay: Duration, now: Instant) {
         if now - self.period_began >= PERIOD {
             (self.period_began, self.longest) = (now, [Duration::ZERO, self.longest[0]]);
         }
@@ -47,22 +47,23 @@ pub(crate) struct ResponseTimes(BTreeMap<u64, PeerResponseTime>);
 
 #[derive(Debug)]
 struct PeerResponseTime {
-    usual: UsualDelay,
+    usual: RecentMaxDelay,
     /// When this node sent the first Hello since the peer's last answer.
     awaited_since: Option<Instant>,
 }
 
 impl ResponseTimes {
-    pub(crate) fn note_request(&mut self, peer: u64, now: Instant) {
+    pub(crate) fn record_hello_sent(&mut self, peer: u64, now: Instant) {
         if let Some(peer) = self.0.get_mut(&peer) {
             peer.awaited_since.get_or_insert(now);
         }
     }
 
-    pub(crate) fn note_response(&mut self, peer: u64, now: Instant) {
-        let peer = self.0.entry(peer).or_insert(PeerResponseTime { usual: UsualDelay::new(now), awaited_since: None });
-        let waited = peer.awaited_since.take().map(|since| now - since).filter(|waited| *waited < OUTAGE_MIN);
-        peer.usual.note(waited.unwrap_or_default(), now);
+    pub(crate) fn record_hello_answered(&mut self, peer: u64, now: Instant) {
+        let peer =
+            self.0.entry(peer).or_insert(PeerResponseTime { usual: RecentMaxDelay::new(now), awaited_since: None });
+        let wait_time = peer.awaited_since.take().map(|since| now - since).filter(|wait_time| *wait_time < OUTAGE_MIN);
+        peer.usual.record_delay(wait_time.unwrap_or_default(), now);
     }
 
     /// Returns since when this node has waited for `peer`, if the link does not explain that wait.

@@ -30,7 +30,7 @@ impl DetourPlanner {
         Self { node, needed_at: None }
     }
 
-    pub(in crate::consensus) fn plan(
+    pub(in crate::consensus) fn plan_tunnels(
         &mut self,
         members: &BTreeMap<u64, String>,
         links: &[Link],
@@ -42,9 +42,9 @@ impl DetourPlanner {
         if links.iter().any(|link| (link.to == node && !link.is_direct()) || may_fail(link)) {
             self.needed_at = Some(now);
         }
-        let tried: Vec<&Link> = links.iter().filter(|link| link.from == node).collect();
+        let own_links: Vec<&Link> = links.iter().filter(|link| link.from == node).collect();
         let others = members.keys().copied().filter(|member| *member != node);
-        let listens_at = if !tried.is_empty() && tried.iter().all(|link| !link.is_direct()) {
+        let control_targets = if !own_links.is_empty() && own_links.iter().all(|link| !link.is_direct()) {
             // This node calls no peer directly, so it has few link reports or none. Any member may be the one that it can call.
             others.collect()
         } else if self.needed_at.is_some_and(|needed_at| now.duration_since(needed_at) < CONTROL_CONNECTION_TTL) {
@@ -54,15 +54,15 @@ impl DetourPlanner {
         };
         TunnelMap {
             members: members.clone(),
-            relays: relays(node, members, links),
-            control_targets: listens_at,
+            relays: relays_by_member(node, members, links),
+            control_targets,
             ..TunnelMap::default()
         }
     }
 }
 
 /// Returns, for each member, the relays through which `node` can reach it. Relays that `node` calls directly come first.
-fn relays(node: u64, members: &BTreeMap<u64, String>, links: &[Link]) -> BTreeMap<u64, Vec<u64>> {
+fn relays_by_member(node: u64, members: &BTreeMap<u64, String>, links: &[Link]) -> BTreeMap<u64, Vec<u64>> {
     let hops = || links.iter().filter(|link| link.reachable && link.route.relay().is_none());
     let mut first_hops: Vec<&Link> = hops().filter(|link| link.from == node).collect();
     first_hops.sort_by_key(|link| link.route);
@@ -104,12 +104,12 @@ pub(in crate::consensus) async fn keep_improving_routes(channels: &PeerChannels)
             searches.entry(*node).or_insert(RouteSearch { due: now, pause: PAUSE_MIN, successes: 0 });
         }
         let due = searches.iter_mut().filter(|(_, search)| search.due <= now);
-        join_all(due.map(|(node, search)| search.run(channels, *node, &detoured[node]))).await;
+        join_all(due.map(|(node, search)| search.try_better_route(channels, *node, &detoured[node]))).await;
     }
 }
 
 impl RouteSearch {
-    async fn run(&mut self, channels: &PeerChannels, node: u64, address: &str) {
+    async fn try_better_route(&mut self, channels: &PeerChannels, node: u64, address: &str) {
         if channels.answers_directly(node, address).await {
             self.successes += 1;
             if self.successes >= SUCCESSES_MIN {
@@ -147,19 +147,21 @@ mod tests {
     #[test]
     fn control_connections_go_only_to_callable_peers_and_only_while_needed() {
         let (mut planner, start) = (DetourPlanner::new(1), Instant::now());
-        let mut listens_at = |text, seconds| {
-            Vec::from_iter(planner.plan(&members(), &links(text), start + Duration::from_secs(seconds)).control_targets)
+        let mut control_targets = |text, seconds| {
+            Vec::from_iter(
+                planner.plan_tunnels(&members(), &links(text), start + Duration::from_secs(seconds)).control_targets,
+            )
         };
-        assert_eq!(listens_at("1>2 1>3 2>1 3>1", 0), [0_u64; 0]);
-        assert_eq!(listens_at("1x2 1>3 3x1 3<2 3>4", 1), [3, 4]);
-        assert_eq!(listens_at("1>2 1>3 2>1 3>1", 60), [2, 3], "the direct way may fail again");
-        assert_eq!(listens_at("1>2 1>3 2>1 3>1", 61), [0_u64; 0]);
-        assert_eq!(listens_at("1x2 1x3", 62), [2, 3, 4], "it is cut off");
+        assert_eq!(control_targets("1>2 1>3 2>1 3>1", 0), [0_u64; 0]);
+        assert_eq!(control_targets("1x2 1>3 3x1 3<2 3>4", 1), [3, 4]);
+        assert_eq!(control_targets("1>2 1>3 2>1 3>1", 60), [2, 3], "the direct way may fail again");
+        assert_eq!(control_targets("1>2 1>3 2>1 3>1", 61), [0_u64; 0]);
+        assert_eq!(control_targets("1x2 1x3", 62), [2, 3, 4], "it is cut off");
     }
 
     #[test]
-    fn a_relay_reaches_both_ends_without_a_further_relay() {
-        let relays_to_two = |text| relays(1, &members(), &links(text)).remove(&2).unwrap_or_default();
+    fn only_a_node_that_reaches_both_ends_without_a_relay_is_chosen_as_relay() {
+        let relays_to_two = |text| relays_by_member(1, &members(), &links(text)).remove(&2).unwrap_or_default();
         assert_eq!(relays_to_two("1>3 3<2 1x2"), [3]);
         assert_eq!(relays_to_two("1<3 3>2 1>4 4<2"), [4, 3]);
         assert_eq!(relays_to_two("1>3 3x2 1~4 4>2"), [0_u64; 0], "node 2 is down for 3, and 4 is behind a relay");

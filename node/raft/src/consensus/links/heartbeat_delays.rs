@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use crate::consensus::adapter::raft_config::Timers;
 use crate::consensus::adapter::types::LeaderId;
-use crate::consensus::links::delays::UsualDelay;
+use crate::consensus::links::delays::RecentMaxDelay;
 
 /// A probe's timeout on a low-latency link is this time plus the usual delay.
 const PROBE_TIME_MIN: Duration = Duration::from_millis(100);
@@ -24,13 +24,13 @@ const LEARNING_TIME: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, Debug)]
 struct LeaderLink {
-    first_heard: Instant,
-    delay: UsualDelay,
+    first_heard_at: Instant,
+    delay: RecentMaxDelay,
 }
 
 #[derive(Default, Debug)]
 struct HeartbeatHistory {
-    last: Option<(LeaderId, Instant)>,
+    last_heartbeat: Option<(LeaderId, Instant)>,
     links: BTreeMap<u64, LeaderLink>,
 }
 
@@ -40,7 +40,7 @@ pub(crate) struct HeartbeatDeadline {
     pub(crate) heard_at: Instant,
     pub(crate) late_at: Instant,
     /// The probe's timeout, before the link's round trips are added.
-    pub(crate) probe_time: Duration,
+    pub(crate) probe_timeout: Duration,
 }
 
 /// Records when this node last heard a leader, and the heartbeat delays on its link to each leader.
@@ -56,29 +56,31 @@ impl HeartbeatDelays {
     }
 
     /// Records that a message from `leader` has arrived.
-    pub(in crate::consensus) fn note_heartbeat(&self, leader: LeaderId, now: Instant) {
+    pub(in crate::consensus) fn record_heartbeat(&self, leader: LeaderId, now: Instant) {
         let mut history = self.history();
-        let before = history.last.replace((leader, now)).filter(|(former, _)| *former == leader);
+        let previous = history.last_heartbeat.replace((leader, now)).filter(|(former, _)| *former == leader);
         // A silence that outlasts the election timers is an outage, and says nothing about the link while it works.
-        let silence = before.map(|(_, at)| now - at).filter(|silence| *silence < self.timers.leader_silence_max());
-        let link =
-            history.links.entry(leader.node_id).or_insert(LeaderLink { first_heard: now, delay: UsualDelay::new(now) });
-        link.delay.note(silence.unwrap_or_default().saturating_sub(self.timers.heartbeat()), now);
+        let silence = previous.map(|(_, at)| now - at).filter(|silence| *silence < self.timers.leader_silence_max());
+        let link = history
+            .links
+            .entry(leader.node_id)
+            .or_insert(LeaderLink { first_heard_at: now, delay: RecentMaxDelay::new(now) });
+        link.delay.record_delay(silence.unwrap_or_default().saturating_sub(self.timers.heartbeat()), now);
     }
 
     /// When any leader was last heard; `None` if none was since this node started.
     pub(in crate::consensus) fn heard_at(&self) -> Option<Instant> {
-        self.history().last.map(|(_, at)| at)
+        self.history().last_heartbeat.map(|(_, at)| at)
     }
 
     /// Returns how long to wait for `leader`. `None` unless it was the last leader heard, over a link whose delays are known.
     pub(crate) fn heartbeat_deadline(&self, leader: LeaderId) -> Option<HeartbeatDeadline> {
         let history = self.history();
-        let (_, heard_at) = history.last.filter(|(last, _)| *last == leader)?;
-        let link = history.links.get(&leader.node_id).filter(|link| heard_at - link.first_heard >= LEARNING_TIME)?;
+        let (_, heard_at) = history.last_heartbeat.filter(|(last_leader, _)| *last_leader == leader)?;
+        let link = history.links.get(&leader.node_id).filter(|link| heard_at - link.first_heard_at >= LEARNING_TIME)?;
         let delay = link.delay.get();
         let late_at = heard_at + self.timers.heartbeat() + delay;
-        Some(HeartbeatDeadline { heard_at, late_at, probe_time: PROBE_TIME_MIN + delay })
+        Some(HeartbeatDeadline { heard_at, late_at, probe_timeout: PROBE_TIME_MIN + delay })
     }
 
     fn history(&self) -> MutexGuard<'_, HeartbeatHistory> {
@@ -106,16 +108,16 @@ mod tests {
         fn hear(&mut self, leader: LeaderId, count: u32, every_ms: u64) -> Option<u128> {
             for _ in 0..count {
                 self.now += Duration::from_millis(every_ms);
-                self.heartbeat_delays.note_heartbeat(leader, self.now);
+                self.heartbeat_delays.record_heartbeat(leader, self.now);
             }
             self.heartbeat_delays
                 .heartbeat_deadline(leader)
-                .map(|patience| (patience.late_at + patience.probe_time - self.now).as_millis())
+                .map(|patience| (patience.late_at + patience.probe_timeout - self.now).as_millis())
         }
     }
 
     #[test]
-    fn late_heartbeat_delays_suspicion_for_at_most_half_an_hour() {
+    fn late_heartbeat_extends_the_leader_timeout_for_at_most_half_an_hour() {
         let mut follower = Follower::new();
         assert_eq!(follower.hear(FIRST, 8, 250), None, "the link is not known yet");
         assert_eq!(follower.hear(FIRST, 1, 250), Some(450));

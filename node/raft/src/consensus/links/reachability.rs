@@ -23,7 +23,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::addresses::{AddressObservation, has_moved};
+use super::addresses::{AddressObservation, should_store_new_address};
 use super::delays::ResponseTimes;
 use crate::transport::RouteKind;
 use plantao_node_base::config::address;
@@ -60,11 +60,11 @@ struct StoredReport {
     address: Option<String>,
     peers: BTreeMap<u64, PeerReachability>,
     /// Peers that the reporting node reaches at an address other than the one in the membership.
-    elsewhere: BTreeMap<u64, String>,
+    moved_addresses: BTreeMap<u64, String>,
     /// Only in this node's own report: the peers whose last answer came through a relay, and that relay.
     last_relays: BTreeMap<u64, u64>,
     has_undelivered: bool,
-    offers: u32,
+    offer_flags: u32,
     /// Only in this node's own report. Offers expire unless they are renewed, so a hung task cannot keep them alive.
     offered_at: Instant,
 }
@@ -81,10 +81,10 @@ impl StoredReport {
             made_at,
             address: None,
             peers: BTreeMap::new(),
-            elsewhere: BTreeMap::new(),
+            moved_addresses: BTreeMap::new(),
             last_relays: BTreeMap::new(),
             has_undelivered: false,
-            offers: 0,
+            offer_flags: 0,
             offered_at: made_at,
         }
     }
@@ -103,11 +103,11 @@ pub struct LinkReport {
     /// The route to each peer that is reachable, but not directly.
     pub detours: BTreeMap<u64, RouteKind>,
     /// Peers that the node reaches at an address other than the one in the membership, each with that address.
-    pub elsewhere: Vec<(u64, String)>,
+    pub moved_addresses: Vec<(u64, String)>,
     /// The node's outbox holds work that has not been delivered to the cluster.
     pub has_undelivered: bool,
     /// Flags whose meaning the services above this crate define.
-    pub offers: u32,
+    pub offer_flags: u32,
 }
 
 /// One direction of a link, as the calling node reports it.
@@ -140,7 +140,7 @@ pub struct Reachability {
     /// Counts the Hellos to each peer.
     hello_counts: Arc<Mutex<BTreeMap<u64, u64>>>,
     /// The IP address from which each peer's last Hello came.
-    sources: Arc<Mutex<BTreeMap<u64, IpAddr>>>,
+    caller_ips: Arc<Mutex<BTreeMap<u64, IpAddr>>>,
     response_times: Arc<Mutex<ResponseTimes>>,
 }
 
@@ -151,41 +151,46 @@ impl Reachability {
             node,
             reports: Arc::default(),
             hello_counts: Arc::default(),
-            sources: Arc::default(),
+            caller_ips: Arc::default(),
             response_times: Arc::default(),
         }
     }
 
     /// Records whether `peer` responded to a direct call from this node.
-    pub fn note_direct_call(&self, peer: u64, reachable: bool, now: Instant) {
-        self.note_route(peer, reachable.then_some(RouteKind::Direct), now);
+    pub fn record_direct_call(&self, peer: u64, reachable: bool, now: Instant) {
+        self.record_route(peer, reachable.then_some(RouteKind::Direct), now);
     }
 
     /// Records the route over which `peer` responded to this node, or `None` if the call failed.
-    pub(in crate::consensus) fn note_route(&self, peer: u64, route: Option<RouteKind>, now: Instant) {
+    pub(in crate::consensus) fn record_route(&self, peer: u64, route: Option<RouteKind>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        let own = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
-        let known = own.peers.get(&peer);
-        if known.is_none_or(|known| known.route != route) && (known.is_some() || own.peers.len() < NODES_MAX) {
-            own.peers.insert(peer, PeerReachability { route, since: now });
+        let own_report = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
+        let known = own_report.peers.get(&peer);
+        if known.is_none_or(|known| known.route != route) && (known.is_some() || own_report.peers.len() < NODES_MAX) {
+            own_report.peers.insert(peer, PeerReachability { route, since: now });
             match route.map(RouteKind::relay) {
-                Some(Some(relay)) => drop(own.last_relays.insert(peer, relay)),
-                Some(None) => drop(own.last_relays.remove(&peer)),
+                Some(Some(relay)) => drop(own_report.last_relays.insert(peer, relay)),
+                Some(None) => drop(own_report.last_relays.remove(&peer)),
                 None => {}
             }
         }
     }
 
     /// Records this node's advertised address, and the peers that it reaches at an address other than the one in the membership.
-    pub(in crate::consensus) fn note_addresses(&self, own: &str, elsewhere: BTreeMap<u64, String>, now: Instant) {
+    pub(in crate::consensus) fn record_addresses(
+        &self,
+        own_address: &str,
+        moved_addresses: BTreeMap<u64, String>,
+        now: Instant,
+    ) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let report = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
-        report.address = Some(own.to_owned());
-        report.elsewhere = elsewhere;
+        report.address = Some(own_address.to_owned());
+        report.moved_addresses = moved_addresses;
     }
 
     /// Records whether this node's outbox holds work that has not been delivered to the cluster.
-    pub fn note_undelivered(&self, has_undelivered: bool, now: Instant) {
+    pub fn set_has_undelivered_work(&self, has_undelivered: bool, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         reports.entry(self.node).or_insert_with(|| StoredReport::new(now)).has_undelivered = has_undelivered;
     }
@@ -197,32 +202,32 @@ impl Reachability {
     }
 
     /// Sets or renews the offer flags in this node's report.
-    pub fn note_offers(&self, offers: u32, now: Instant) {
+    pub fn set_offer_flags(&self, offer_flags: u32, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        let own = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
-        (own.offers, own.offered_at) = (offers, now);
+        let own_report = reports.entry(self.node).or_insert_with(|| StoredReport::new(now));
+        (own_report.offer_flags, own_report.offered_at) = (offer_flags, now);
     }
 
     /// Returns a node's latest offer flags and their age.
-    pub fn offers(&self, node: u64, now: Instant) -> Option<(u32, Duration)> {
+    pub fn offer_flags(&self, node: u64, now: Instant) -> Option<(u32, Duration)> {
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let age = |report: &StoredReport| {
             now.saturating_duration_since(if node == self.node { report.offered_at } else { report.made_at })
         };
-        reports.get(&node).map(|report| (report.offers, age(report)))
+        reports.get(&node).map(|report| (report.offer_flags, age(report)))
     }
 
-    pub(crate) fn note_source(&self, peer: u64, source: IpAddr) {
-        self.sources.lock().unwrap_or_else(PoisonError::into_inner).insert(peer, source);
+    pub(crate) fn record_caller_ip(&self, peer: u64, source: IpAddr) {
+        self.caller_ips.lock().unwrap_or_else(PoisonError::into_inner).insert(peer, source);
     }
 
     /// The peers that call this node's address, each with the IP address from which its calls arrive.
-    pub fn sources(&self) -> BTreeMap<u64, IpAddr> {
-        let mut sources = self.sources.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    pub fn caller_ips(&self) -> BTreeMap<u64, IpAddr> {
+        let mut caller_ips = self.caller_ips.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         let route = |peer: &u64| reports.get(peer)?.peers.get(&self.node)?.route;
-        sources.retain(|peer, _| route(peer) == Some(RouteKind::Direct));
-        sources
+        caller_ips.retain(|peer, _| route(peer) == Some(RouteKind::Direct));
+        caller_ips
     }
 
     /// Returns the address that `node` advertises, unless its report has expired.
@@ -248,20 +253,20 @@ impl Reachability {
             let observations = others.filter_map(|(_, report)| {
                 let reach = report.peers.get(&node)?;
                 let state_age = now.saturating_duration_since(reach.since);
-                let elsewhere = report.elsewhere.get(&node).map(String::as_str).filter(|at| *at != known);
+                let moved_address = report.moved_addresses.get(&node).map(String::as_str).filter(|at| *at != known);
                 // A detour says nothing about an address.
                 Some(AddressObservation {
                     reachable: reach.route == Some(RouteKind::Direct),
-                    lasting: state_age,
-                    moved_addresses: elsewhere,
+                    state_age,
+                    moved_addresses: moved_address,
                 })
             });
             let is_us = node == self.node;
             let is_detoured = fresh_by_node
                 .values()
                 .any(|report| fresh(report) && report.peers.get(&node).is_some_and(|it| it.route.is_some()));
-            let moved =
-                (is_us && is_alone) || has_moved(advertised, is_us || is_detoured, &observations.collect::<Vec<_>>());
+            let moved = (is_us && is_alone)
+                || should_store_new_address(advertised, is_us || is_detoured, &observations.collect::<Vec<_>>());
             moved.then(|| (node, advertised.to_owned()))
         });
         moved.collect()
@@ -270,7 +275,7 @@ impl Reachability {
     /// Merges reports received from a peer. The newest report of each node wins, and this node's own report is never replaced.
     pub fn merge_reports(&self, link_report: Vec<LinkReport>, now: Instant) {
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
-        for LinkReport { node, age, address, peers, detours, elsewhere, has_undelivered, offers } in
+        for LinkReport { node, age, address, peers, detours, moved_addresses, has_undelivered, offer_flags } in
             link_report.into_iter().take(NODES_MAX)
         {
             let Some(made_at) = now.checked_sub(age).filter(|_| node != self.node && age <= REPORT_AGE_MAX) else {
@@ -285,12 +290,22 @@ impl Reachability {
                     let route = reachable.then(|| detours.get(&peer).copied().unwrap_or_default());
                     Some((peer, PeerReachability { route, since: made_at.checked_sub(state_age)? }))
                 });
-                let elsewhere = elsewhere.into_iter().take(NODES_MAX).filter(|(_, at)| address::check(at).is_ok());
-                let (peers, elsewhere) = (peers.collect(), elsewhere.collect());
-                let address = address.filter(|at| address::check(at).is_ok());
+                let moved_addresses = moved_addresses
+                    .into_iter()
+                    .take(NODES_MAX)
+                    .filter(|(_, at)| address::check_peer_address(at).is_ok());
+                let (peers, moved_addresses) = (peers.collect(), moved_addresses.collect());
+                let address = address.filter(|at| address::check_peer_address(at).is_ok());
                 reports.insert(
                     node,
-                    StoredReport { address, peers, elsewhere, has_undelivered, offers, ..StoredReport::new(made_at) },
+                    StoredReport {
+                        address,
+                        peers,
+                        moved_addresses,
+                        has_undelivered,
+                        offer_flags,
+                        ..StoredReport::new(made_at)
+                    },
                 );
             }
         }
@@ -339,30 +354,30 @@ impl Reachability {
                         (peer, reach.route.is_some(), report.made_at.saturating_duration_since(reach.since))
                     })
                     .collect(),
-                elsewhere: report.elsewhere.into_iter().collect(),
+                moved_addresses: report.moved_addresses.into_iter().collect(),
                 has_undelivered: report.has_undelivered,
-                offers: report.offers,
+                offer_flags: report.offer_flags,
             })
             .collect()
     }
 
     /// Forgets every node that is not in `members`.
-    pub fn retain(&self, members: &BTreeSet<u64>) {
-        self.sources.lock().unwrap_or_else(PoisonError::into_inner).retain(|node, _| members.contains(node));
+    pub fn retain_members(&self, members: &BTreeSet<u64>) {
+        self.caller_ips.lock().unwrap_or_else(PoisonError::into_inner).retain(|node, _| members.contains(node));
         let mut reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         reports.retain(|node, _| members.contains(node));
         for report in reports.values_mut() {
             report.peers.retain(|peer, _| members.contains(peer));
-            report.elsewhere.retain(|peer, _| members.contains(peer));
+            report.moved_addresses.retain(|peer, _| members.contains(peer));
             report.last_relays.retain(|peer, _| members.contains(peer));
         }
     }
 
     /// Removes the peers outside `targets` from this node's own report, because this node no longer calls them.
-    pub(in crate::consensus) fn retain_own(&self, targets: &BTreeSet<u64>) {
+    pub(in crate::consensus) fn retain_called_peers(&self, targets: &BTreeSet<u64>) {
         self.response_times().retain(targets);
-        if let Some(own) = self.reports.lock().unwrap_or_else(PoisonError::into_inner).get_mut(&self.node) {
-            own.peers.retain(|peer, _| targets.contains(peer));
+        if let Some(own_report) = self.reports.lock().unwrap_or_else(PoisonError::into_inner).get_mut(&self.node) {
+            own_report.peers.retain(|peer, _| targets.contains(peer));
         }
     }
 
@@ -373,7 +388,7 @@ impl Reachability {
     /// Whether the answer of `peer` to a Hello is later than the link explains, and no node has passed on a newer report of it.
     /// This is the earliest sign that a node has stopped, but a server that stalls for a second looks the same.
     #[must_use]
-    pub fn is_overdue(&self, peer: u64, now: Instant) -> bool {
+    pub fn is_hello_overdue(&self, peer: u64, now: Instant) -> bool {
         let Some(since) = self.response_times().overdue_since(peer, now.into()) else { return false };
         let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
         reports.get(&peer).is_none_or(|report| report.made_at <= since.into_std())
@@ -394,9 +409,9 @@ impl Reachability {
     /// Returns an unreachable relay through which this node last reached a peer that is also unreachable.
     #[must_use]
     pub fn lost_relay(&self) -> Option<u64> {
-        let own = self.fresh_reports(Instant::now()).remove(&self.node)?;
-        let is_silent = |node: &u64| own.peers.get(node).is_some_and(|reach| reach.route.is_none());
-        own.last_relays.iter().find(|(peer, relay)| is_silent(peer) && is_silent(relay)).map(|(_, relay)| *relay)
+        let own_report = self.fresh_reports(Instant::now()).remove(&self.node)?;
+        let is_silent = |node: &u64| own_report.peers.get(node).is_some_and(|reach| reach.route.is_none());
+        own_report.last_relays.iter().find(|(peer, relay)| is_silent(peer) && is_silent(relay)).map(|(_, relay)| *relay)
     }
 
     /// Returns every reported link, ordered by node id, and marks the cut ones. `voters` must list all voters.
@@ -442,10 +457,10 @@ impl Reachability {
     /// Returns the unexpired reports. This node's own report is dated `now`.
     fn fresh_reports(&self, now: Instant) -> BTreeMap<u64, StoredReport> {
         let mut fresh_by_node = self.reports.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        if let Some(own) = fresh_by_node.get_mut(&self.node) {
-            own.made_at = now;
-            if now > own.offered_at + REPORT_AGE_MAX {
-                own.offers = 0;
+        if let Some(own_report) = fresh_by_node.get_mut(&self.node) {
+            own_report.made_at = now;
+            if now > own_report.offered_at + REPORT_AGE_MAX {
+                own_report.offer_flags = 0;
             }
         }
         fresh_by_node.retain(|_, report| now.saturating_duration_since(report.made_at) <= REPORT_AGE_MAX);
@@ -475,8 +490,8 @@ mod tests {
             address: None,
             peers,
             detours: BTreeMap::new(),
-            elsewhere: Vec::new(),
-            offers: 0,
+            moved_addresses: Vec::new(),
+            offer_flags: 0,
             has_undelivered: false,
         }
     }
@@ -494,7 +509,7 @@ mod tests {
                     }
                     // A node that is down records no failed calls either.
                     if !(1..=3).all(|other| other == caller.node || down(caller.node, other)) {
-                        caller.note_direct_call(callee.node, answers, now);
+                        caller.record_direct_call(callee.node, answers, now);
                     }
                 }
             }
@@ -523,7 +538,7 @@ mod tests {
                         largest = largest.max(link_report.len());
                         to.merge_reports(link_report, now);
                     }
-                    caller.note_direct_call(callee.node, answers, now);
+                    caller.record_direct_call(callee.node, answers, now);
                 }
             }
             if (5..cut_at).contains(&second) {
@@ -570,13 +585,13 @@ mod tests {
     }
 
     #[test]
-    fn a_relayed_link_is_cut_only_if_one_of_its_ends_can_be_called() {
+    fn relayed_link_counts_as_cut_only_if_one_end_accepts_direct_calls() {
         for (from_relay, expected) in [(RouteKind::Reverse, vec![]), (RouteKind::Direct, vec![(1, 2), (2, 1)])] {
             let (nodes, start) = (three_nodes(), start());
-            nodes[0].note_route(2, Some(RouteKind::Relayed(3)), start);
-            nodes[1].note_route(1, Some(RouteKind::Relayed(3)), start);
-            nodes[2].note_route(1, Some(RouteKind::Reverse), start);
-            nodes[2].note_route(2, Some(from_relay), start);
+            nodes[0].record_route(2, Some(RouteKind::Relayed(3)), start);
+            nodes[1].record_route(1, Some(RouteKind::Relayed(3)), start);
+            nodes[2].record_route(1, Some(RouteKind::Reverse), start);
+            nodes[2].record_route(2, Some(from_relay), start);
             let now = start + CUT_AFTER;
             nodes[..2].iter().for_each(|unit| nodes[2].merge_reports(unit.all_reports(now), now));
             assert_eq!(is_cut(&nodes[2], now), expected);
@@ -600,7 +615,7 @@ mod tests {
     #[test]
     fn a_node_that_has_just_come_back_has_no_cut_link_yet() {
         let (links, failed) = (Reachability::new(1), start());
-        links.note_direct_call(2, false, failed);
+        links.record_direct_call(2, false, failed);
         for (running, expected) in [(0, None), (4, None), (5, Some(5))] {
             let now = failed + seconds(80 + running);
             links.merge_reports(vec![link_report(2, seconds(0), vec![(3, true, seconds(running))])], now);
@@ -616,17 +631,17 @@ mod tests {
         exchange_hellos(&nodes, start, 0, 10, &|_, _| false);
         for second in 10..60 {
             let now = start + seconds(second);
-            nodes[2].note_direct_call(1, false, now);
-            nodes[2].note_direct_call(2, false, now);
+            nodes[2].record_direct_call(1, false, now);
+            nodes[2].record_direct_call(2, false, now);
             assert_eq!(is_cut(&nodes[2], now), [], "at {second}");
         }
     }
 
     #[test]
-    fn cut_needs_a_peer_report_two_seconds_after_the_failure_and_a_majority() {
+    fn link_counts_as_cut_only_with_a_majority_and_a_later_report_from_the_peer() {
         let (links, failed) = (Reachability::new(1), start());
         let now = failed + seconds(6);
-        links.note_direct_call(2, false, failed);
+        links.record_direct_call(2, false, failed);
         let report = |age| vec![link_report(2, seconds(age), vec![(3, true, seconds(60))])];
         // The report's age may be too low by the duration of a call, so the report may predate the failure.
         links.merge_reports(report(5), now);
@@ -650,7 +665,7 @@ mod tests {
         assert_eq!(links.all_reports(now), [report(1, true)]);
         assert_eq!(links.all_reports(now + REPORT_AGE_MAX), [], "it is too old now");
         links.merge_reports(vec![report(16, true)], now);
-        links.retain(&BTreeSet::from([1, 2]));
+        links.retain_members(&BTreeSet::from([1, 2]));
         assert_eq!(links.links(&VOTERS, now), [], "3 was removed");
     }
 
@@ -659,16 +674,16 @@ mod tests {
         let (links, start) = (Reachability::new(1), start());
         let known = [(1, "a:1"), (2, "b:1"), (3, "c:1")];
         let moved_members = |now| links.moved_members(known.into_iter(), now);
-        let of_two = |reachable, elsewhere: &[(u64, &str)]| LinkReport {
+        let of_two = |reachable, moved_addresses: &[(u64, &str)]| LinkReport {
             address: Some("x:1".to_owned()),
-            elsewhere: elsewhere.iter().map(|(node, at)| (*node, (*at).to_owned())).collect(),
+            moved_addresses: moved_addresses.iter().map(|(node, at)| (*node, (*at).to_owned())).collect(),
             ..link_report(2, seconds(0), vec![(1, reachable, seconds(0))])
         };
-        links.note_addresses("a:1", BTreeMap::new(), start);
-        links.note_direct_call(2, true, start);
+        links.record_addresses("a:1", BTreeMap::new(), start);
+        links.record_direct_call(2, true, start);
         links.merge_reports(vec![of_two(true, &[])], start);
         assert!(moved_members(start).is_empty(), "it is reached where the membership says");
-        links.note_addresses("y:1", BTreeMap::from([(2, "x:1".to_owned())]), start);
+        links.record_addresses("y:1", BTreeMap::from([(2, "x:1".to_owned())]), start);
         assert_eq!(moved_members(start), BTreeMap::from([(2, "x:1".to_owned())]), "and 2 reaches this node as it was");
         links.merge_reports(vec![of_two(true, &[(1, "y:1")])], start + seconds(1));
         assert_eq!(moved_members(start + seconds(1)).get(&1).map(String::as_str), Some("y:1"));
@@ -682,9 +697,9 @@ mod tests {
     fn peer_is_overdue_only_after_twice_its_usual_delay_and_without_a_newer_report() {
         let (links, start) = (Reachability::new(1), start());
         let at = |ms| start + Duration::from_millis(ms);
-        let ask = |ms| links.response_times().note_request(2, at(ms).into());
-        let answer = |ms| links.response_times().note_response(2, at(ms).into());
-        let overdue = |times: [u64; 2]| times.map(|ms| links.is_overdue(2, at(ms)));
+        let ask = |ms| links.response_times().record_hello_sent(2, at(ms).into());
+        let answer = |ms| links.response_times().record_hello_answered(2, at(ms).into());
+        let overdue = |times: [u64; 2]| times.map(|ms| links.is_hello_overdue(2, at(ms)));
         ask(0);
         assert_eq!(overdue([200, 900]), [false, false], "the first call has to connect");
         answer(900);
@@ -711,7 +726,7 @@ mod tests {
             links.merge_reports(link_report.collect(), now);
         }
         for peer in 0..200 {
-            links.note_direct_call(peer, true, now);
+            links.record_direct_call(peer, true, now);
         }
         let link_report = links.all_reports(now);
         assert!(link_report.len() <= NODES_MAX + 1, "{} reports", link_report.len());

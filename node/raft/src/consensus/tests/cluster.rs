@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 
 use crate::consensus::raft_config::{ElectionPriority, Timers};
 use plantao_net::identity::Identity;
-use plantao_net::pki::{CertificateAuthority, CertificateTerms, Request as Wanted};
+use plantao_net::pki::{CertificateAuthority, CertificateTerms, LeafSpec as Wanted};
 use plantao_net::transport::{CredentialsPaths, TlsVersions};
 use plantao_node_store::storage::open_state;
 use plantao_node_store::storage::state::checkpoint::StateOwner;
@@ -27,7 +27,9 @@ use crate::consensus::log_store::LogStore;
 use crate::consensus::types::Member;
 use crate::consensus::*;
 use crate::peer::{PeerAuthorizer, PeerForwardService, PeerRaftService, PeerSuccessionService};
-use crate::transport::{Acceptor, AcceptorOptions, PeerChannels, Plane, PlaneLayer, ServerLimits, TlsReloader, server};
+use crate::transport::{
+    Acceptor, AcceptorOptions, PeerChannels, Plane, PlaneLayer, ServerLimits, TlsReloader, server_builder,
+};
 use plantao_node_base::clock::SystemClock;
 use plantao_node_base::entropy::SystemEntropy;
 use plantao_node_store::crypto::{StorageCipher, StorageKey};
@@ -153,16 +155,16 @@ impl TestCluster {
     async fn run(&self, node: u64, wal: Wal, acceptor: Acceptor) -> TestNode {
         let site = &self.persistent_nodes[&node];
         let clock = Arc::new(SystemClock);
-        let snapshots = Arc::new(SnapshotStore::open(&site.data.snapshots(), site.cipher.clone()).unwrap());
+        let snapshots = Arc::new(SnapshotStore::open(&site.data.snapshots_dir(), site.cipher.clone()).unwrap());
         let options = open_state::StateOptions {
-            dir: site.data.state(),
+            dir: site.data.state_dir(),
             owner: StateOwner { cluster: CLUSTER, incarnation: 1, node: NodeId(node) },
             engine: site.engine,
             cipher: site.cipher.clone(),
             schema: TEST_SCHEMA,
         };
         let store = open_state::open(&options, &snapshots).unwrap().store;
-        let channels = PeerChannels::new(site.tls.client()).with_routes(site.routes.clone());
+        let channels = PeerChannels::new(site.tls.client()).with_pinned_addresses(site.routes.clone());
         let (clocks, pace) = (clocks::PeerClocks::new(clock.clone()), ReplicationPacer::default());
         let rollback_detector = RollbackDetector::disabled(local_identity(node), wal.clone());
         let consensus = Consensus::start(ConsensusParts {
@@ -187,7 +189,7 @@ impl TestCluster {
             ),
             pacer: pace,
             rollback_detector,
-            machine: &NumberSet,
+            state_machine: &NumberSet,
             store: store.clone(),
             snapshots: snapshots.clone(),
             levels: super::levels(),
@@ -199,7 +201,7 @@ impl TestCluster {
         let gate = PeerAuthorizer::new(local_identity(node), consensus.clone());
         let raft = PeerRaftService::new(gate.clone(), consensus.clone(), snapshots.clone(), CancellationToken::new())
             .with_failover(succession.clone());
-        let watching = succession.clone().watch();
+        let watching = succession.clone().watch_leader();
         let succession = PeerSuccessionService::new(gate.clone(), succession);
         let forward = PeerForwardService::new(gate, forwarder.clone(), CancellationToken::new());
         let layer = PlaneLayer::new(Plane::Peer, site.tls.server(), clock);
@@ -211,7 +213,7 @@ impl TestCluster {
                 .with(peer::forward(forward))
                 .with(peer::succession(succession));
             // Only a server with a shutdown signal closes its connections when it is dropped, which `stop` relies on.
-            server(&ServerLimits::for_plane(Plane::Peer), layer)
+            server_builder(&ServerLimits::for_plane(Plane::Peer), layer)
                 .serve_with_incoming_shutdown(router, acceptor.incoming(), std::future::pending())
                 .await
                 .unwrap();
@@ -264,7 +266,7 @@ impl TestCluster {
     /// Whether a linearizable read on node `at` finds `number`.
     pub(super) async fn read(&self, at: u64, number: u32) -> bool {
         let node = &self.nodes[&at];
-        node.forwarder.linearize(deadline()).await.unwrap();
+        node.forwarder.wait_until_linearizable(deadline()).await.unwrap();
         node.store.get(&number_key(number)).unwrap().is_some()
     }
 
@@ -295,7 +297,7 @@ impl TestCluster {
                 return;
             }
             let consensus = &self.nodes[&leader].consensus;
-            if consensus.candidates(&consensus.status()).any(|able| able == node) {
+            if consensus.ranked_successors(&consensus.status()).any(|able| able == node) {
                 let _ = consensus.transfer_leader(node, Instant::now() + Duration::from_secs(5)).await;
             }
             assert!(Instant::now() < end, "not within the deadline: the lead of node {node}");
@@ -306,7 +308,7 @@ impl TestCluster {
     /// Disables elections and makes `node` the leader known to all, so that it leads until the test transfers leadership.
     pub(super) async fn make_leader_without_elections(&self, node: u64) {
         self.leader().await;
-        self.nodes.values().for_each(|node| node.consensus.set_elections(false));
+        self.nodes.values().for_each(|node| node.consensus.set_elections_enabled(false));
         self.settle_on_leader(node).await;
     }
 
@@ -316,7 +318,7 @@ impl TestCluster {
         loop {
             self.make_leader(node).await;
             let leader = &self.nodes[&node].consensus;
-            let ready = leader.candidates(&leader.status()).count();
+            let ready = leader.ranked_successors(&leader.status()).count();
             let is_known = self.nodes.values().all(|one| one.consensus.leader() == Some(node));
             if is_known && ready + 1 == self.nodes.len() {
                 return;
@@ -328,9 +330,9 @@ impl TestCluster {
 
     /// Waits until all running nodes have reached the highest applied index, and compares their digests.
     pub(super) async fn assert_replicas_equal(&self) {
-        let index = self.nodes.values().map(|node| node.consensus.progress().index).max().unwrap();
+        let index = self.nodes.values().map(|node| node.consensus.applied_progress().index).max().unwrap();
         for (id, node) in &self.nodes {
-            let reached = node.consensus.wait_applied(index, deadline()).await;
+            let reached = node.consensus.wait_until_applied(index, deadline()).await;
             assert!(reached.is_ok(), "node {id}: {reached:?} {:?}", node.consensus.status());
         }
         let figures = |node: &TestNode| {

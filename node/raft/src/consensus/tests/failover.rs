@@ -44,7 +44,7 @@ async fn wait_until_links_are_measured(cluster: &TestCluster) {
 
 /// A cut proxy still accepts connections, so the voters see only silence and no refused connection.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_silent_leader_is_replaced_by_a_unit_before_its_lease_is_over() {
+async fn silent_leader_is_replaced_by_a_units_node_before_its_lease_ends() {
     let mut attempts = Vec::new();
     // A busy machine makes the voters wait longer, so retry. The lease never ends early, so one fast takeover is proof.
     for _ in 0..10 {
@@ -81,7 +81,7 @@ async fn one_voter_cut_off_from_the_leader_does_not_unseat_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn unit_withholds_its_vote_from_the_off_site_node_until_its_own_timer_fires() {
+async fn units_node_refuses_the_off_site_nodes_pre_vote_until_its_own_timeout() {
     let cluster = TestCluster::start(&MIXED_ENGINES).await;
     cluster.settle_on_leader(1).await;
     let (unit, off_site) = (cluster.nodes[&2].consensus.clone(), cluster.nodes[&3].consensus.clone());
@@ -89,7 +89,7 @@ async fn unit_withholds_its_vote_from_the_off_site_node_until_its_own_timer_fire
     let longer = types::LogId { leader_id: types::LeaderId { term: u64::MAX, node_id: 1 }, index: u64::MAX };
     assert!(!unit.outranks_off_site_candidate(3, Some(longer)), "it could not win against a longer log");
     assert!(!unit.outranks_off_site_candidate(1, None) && !off_site.outranks_off_site_candidate(2, None));
-    unit.set_elections(false);
+    unit.set_elections_enabled(false);
     assert!(!unit.outranks_off_site_candidate(3, None), "it will not stand");
     drop((unit, off_site));
     cluster.stop_all().await;
@@ -105,7 +105,7 @@ async fn a_follower_applies_its_own_write_without_another_message_of_the_leader(
         let pace = &cluster.nodes[&1].consensus.pacer;
         let index = cluster.write(2, number).await;
         pace.pause_appends(cluster.term(), deadline());
-        cluster.nodes[&2].consensus.wait_applied(index, deadline()).await.unwrap();
+        cluster.nodes[&2].consensus.wait_until_applied(index, deadline()).await.unwrap();
         pace.pause_appends(0, Instant::now());
     }
     cluster.stop_all().await;
@@ -159,7 +159,7 @@ async fn failed_handover_ends_with_a_leader_even_when_elections_are_paused() {
         // The test machine stalled, and an election intervened.
         assert!(cluster.term() > term || matches!(ended, Err(TransferError::Unreachable { .. })), "{ended:?}");
         link.restore();
-        cluster.nodes.values().for_each(|node| node.consensus.set_elections(true));
+        cluster.nodes.values().for_each(|node| node.consensus.set_elections_enabled(true));
     }
     cluster.write(3, 1).await;
     link.restore();
@@ -175,7 +175,7 @@ async fn stopping_leader_does_not_campaign_after_its_handover_stalls() {
     let leader = cluster.nodes[&1].consensus.clone();
     leader.disable_elections_for_shutdown();
     // The leadership policy does the same once the leadership is open.
-    leader.set_elections(true);
+    leader.set_elections_enabled(true);
     link.cut();
     let patience = leader.timers().election_max() * 4;
     let ended = leader.transfer_and_wait(2, leader.status().term, Instant::now() + patience).await;

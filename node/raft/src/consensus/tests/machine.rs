@@ -28,11 +28,11 @@ fn decode(proposal: &[u8]) -> Result<(ClusterTime, u32), DecodeError> {
 }
 
 impl StateMachine for NumberSet {
-    fn validate(&self, proposal: &[u8]) -> Result<RequestDeadline, DecodeError> {
+    fn validate_proposal(&self, proposal: &[u8]) -> Result<RequestDeadline, DecodeError> {
         decode(proposal).map(|_| RequestDeadline { not_after_ms: 0, ahead_ms_max: 0, is_set_by_client: false })
     }
 
-    fn stamp(&self, proposal: &mut [u8], time: ClusterTime) -> Result<(), DecodeError> {
+    fn stamp_proposal(&self, proposal: &mut [u8], time: ClusterTime) -> Result<(), DecodeError> {
         proposal[..8].copy_from_slice(&time.millis().to_be_bytes());
         Ok(())
     }
@@ -50,7 +50,7 @@ impl StateMachine for NumberSet {
         None
     }
 
-    fn is_removed(&self, _: &dyn View, _: u64) -> bool {
+    fn is_node_removed(&self, _: &dyn View, _: u64) -> bool {
         false
     }
 

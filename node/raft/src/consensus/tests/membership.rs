@@ -25,8 +25,8 @@ async fn a_voter_with_a_slow_disk_is_the_last_choice_for_a_handover() {
     let consensus = &cluster.nodes[&leader].consensus;
     for (votes_late, order) in [(false, [keyed, offsite]), (true, [offsite, keyed])] {
         eventually("the order of the candidates", || {
-            consensus.note_fitness(keyed, &HelloResponse { votes_late, ..Default::default() });
-            consensus.candidates(&consensus.status()).eq(order)
+            consensus.record_fitness_report(keyed, &HelloResponse { votes_late, ..Default::default() });
+            consensus.ranked_successors(&consensus.status()).eq(order)
         })
         .await;
     }
@@ -38,22 +38,22 @@ async fn demoted_or_swapped_voter_stays_a_member() {
     let [leader, first, second] = [1, 2, 3];
     cluster.make_leader_without_elections(leader).await;
     let consensus = cluster.nodes[&leader].consensus.clone();
-    let refused = cluster.nodes[&first].consensus.demote(second, deadline()).await;
+    let refused = cluster.nodes[&first].consensus.demote_voter(second, deadline()).await;
     assert_eq!(refused, Err(MembershipChangeError::NotLeader { leader: Some(leader) }));
-    assert_eq!(consensus.demote(leader, deadline()).await, Err(MembershipChangeError::IsLeader { node: leader }));
-    assert_eq!(consensus.demote(9, deadline()).await, Err(MembershipChangeError::NotMember { node: 9 }));
+    assert_eq!(consensus.demote_voter(leader, deadline()).await, Err(MembershipChangeError::IsLeader { node: leader }));
+    assert_eq!(consensus.demote_voter(9, deadline()).await, Err(MembershipChangeError::NotMember { node: 9 }));
     assert_eq!(consensus.swap_voter(9, first, deadline()).await, Err(MembershipChangeError::NotMember { node: 9 }));
 
     eventually("a membership that stands", || !consensus.status().is_membership_changing).await;
-    consensus.demote(first, deadline()).await.unwrap();
+    consensus.demote_voter(first, deadline()).await.unwrap();
     eventually("the vote to be gone", || voters(&consensus).len() == 2 && !consensus.status().is_membership_changing)
         .await;
     assert!(consensus.status().member(first).is_some(), "it stays");
-    assert_eq!(consensus.demote(first, deadline()).await, Ok(()), "it has none");
+    assert_eq!(consensus.demote_voter(first, deadline()).await, Ok(()), "it has none");
     cluster.write(first, 1).await;
     cluster.assert_replicas_equal().await;
 
-    eventually("the learner to have caught up", || consensus.status().lag(first) == Some(0)).await;
+    eventually("the learner to have caught up", || consensus.status().entries_behind(first) == Some(0)).await;
     consensus.swap_voter(first, second, deadline()).await.unwrap();
     let mut wanted = vec![leader, first];
     wanted.sort_unstable();
@@ -65,7 +65,7 @@ async fn demoted_or_swapped_voter_stays_a_member() {
     cluster.write(second, 2).await;
     cluster.assert_replicas_equal().await;
 
-    consensus.demote(first, deadline()).await.unwrap();
+    consensus.demote_voter(first, deadline()).await.unwrap();
     eventually("one vote", || voters(&consensus) == [leader] && !consensus.status().is_membership_changing).await;
     assert_eq!(
         consensus.swap_voter(first, leader, deadline()).await,
@@ -76,7 +76,7 @@ async fn demoted_or_swapped_voter_stays_a_member() {
 
 /// An election during a membership change can produce a leader that is not a voter, and openraft lets it stay.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_without_a_vote_can_hand_over() {
+async fn leader_that_is_not_a_voter_can_transfer_leadership() {
     let cluster = TestCluster::start(&MIXED_ENGINES).await;
     cluster.make_leader_without_elections(1).await;
     let consensus = cluster.nodes[&1].consensus.clone();
@@ -91,7 +91,7 @@ async fn a_leader_without_a_vote_can_hand_over() {
         let _ = consensus.transfer_to_best_of(&BTreeSet::from([2, 3]), end).await;
         sleep(Duration::from_millis(10)).await;
     }
-    cluster.nodes.values().for_each(|node| node.consensus.set_elections(true));
+    cluster.nodes.values().for_each(|node| node.consensus.set_elections_enabled(true));
     cluster.write(2, 2).await;
     assert_ne!(cluster.leader().await, 1);
     cluster.stop_all().await;
@@ -173,7 +173,7 @@ async fn joint_membership_abandoned_by_a_failed_leader_is_finished_by_the_next()
     cluster.make_leader(DEMOTED_NODE).await;
     let consensus = cluster.nodes[&DEMOTED_NODE].consensus.clone();
     eventually("the joint membership on the next leader", || is_joint_committed(&consensus)).await;
-    let refused = consensus.demote(1, deadline()).await;
+    let refused = consensus.demote_voter(1, deadline()).await;
     assert!(refused.is_err(), "one change at a time");
     finish_joint_change(&cluster, &[1, 2, 3]).await;
     let leader = cluster.leader().await;
@@ -220,8 +220,8 @@ async fn nine_voters_shrink_to_three_and_grow_back() {
                 _ if status.is_membership_changing => drop(consensus.finish_joint_change(until).await),
                 is if is == votes => break,
                 true if leader == node => cluster.make_leader(1).await,
-                true => drop(consensus.demote(node, until).await),
-                false => drop(consensus.promote(node, until).await),
+                true => drop(consensus.demote_voter(node, until).await),
+                false => drop(consensus.promote_learner(node, until).await),
             }
             assert!(Instant::now() < end, "not within the deadline: {status:?}");
             sleep(Duration::from_millis(10)).await;

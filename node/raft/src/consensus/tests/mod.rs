@@ -36,7 +36,7 @@ use plantao_node_store::storage::wal::testing;
 const MIXED_ENGINES: [EngineKind; 3] = [EngineKind::Fjall, EngineKind::Fjall, EngineKind::Sled];
 
 fn levels() -> Arc<FormatLevels> {
-    Arc::new(FormatLevels::unmarked(LEVEL_NEWEST))
+    Arc::new(FormatLevels::without_directory(LEVEL_NEWEST))
 }
 
 struct TestStoreBuilder(EngineKind);
@@ -56,12 +56,12 @@ impl StoreBuilder<TypeConfig, LogStore, StateMachineAdapter, (TempDir, Applier)>
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn openrafts_own_suite_passes_on_fjall() {
+async fn fjall_state_machine_passes_openrafts_storage_suite() {
     Suite::test_all(TestStoreBuilder(EngineKind::Fjall)).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn openrafts_own_suite_passes_on_sled() {
+async fn sled_state_machine_passes_openrafts_storage_suite() {
     Suite::test_all(TestStoreBuilder(EngineKind::Sled)).await.unwrap();
 }
 
@@ -107,7 +107,7 @@ async fn acknowledged_writes_survive_leader_failure_and_replicas_match_on_both_e
 // A leader panics when a follower returns with fewer entries than it acknowledged. A process that outlived its Raft would serve
 // nothing, and nothing would restart it.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_panic_of_raft_ends_the_node_and_an_orderly_stop_does_not() {
+async fn raft_panic_is_a_fatal_error_and_an_orderly_stop_is_not() {
     let cluster = TestCluster::start(&MIXED_ENGINES).await;
     let leader = cluster.leader().await;
     let other = leader % 3 + 1;
@@ -138,13 +138,13 @@ async fn follower_behind_the_purged_log_gets_a_snapshot() {
     }
     for node in cluster.nodes.values() {
         let raft = &node.consensus.raft;
-        let index = cluster.nodes[&leader].consensus.progress().index;
-        node.consensus.wait_applied(index, deadline()).await.unwrap();
+        let index = cluster.nodes[&leader].consensus.applied_progress().index;
+        node.consensus.wait_until_applied(index, deadline()).await.unwrap();
         raft.trigger().snapshot().await.unwrap();
         eventually("a snapshot", || node.consensus.status().snapshot_index >= index).await;
         // An election in the meantime appends an entry, so the snapshot may be past `index`.
         assert!(node.snapshots.current().unwrap().meta().applied.unwrap().index >= index);
-        assert!(node.store.checkpointed().unwrap().index >= index, "purging waits for it");
+        assert!(node.store.last_checkpoint().unwrap().index >= index, "purging waits for it");
         raft.trigger().purge_log(index).await.unwrap();
         eventually("a purge", || node.consensus.status().purged_index >= index).await;
     }
@@ -164,9 +164,9 @@ async fn follower_behind_the_purged_log_gets_a_snapshot() {
 async fn failed_snapshot_write_keeps_the_node_running_and_is_retried() {
     let cluster = TestCluster::start(&MIXED_ENGINES).await;
     let leader = cluster.leader().await;
-    let (node, folder) = (&cluster.nodes[&leader], cluster.data(leader).snapshots());
+    let (node, folder) = (&cluster.nodes[&leader], cluster.data(leader).snapshots_dir());
     std::fs::remove_dir(&folder).unwrap();
-    node.consensus.make_snapshot().await.unwrap();
+    node.consensus.trigger_snapshot().await.unwrap();
     for number in 0..40 {
         cluster.write(leader, number).await;
     }
@@ -177,15 +177,15 @@ async fn failed_snapshot_write_keeps_the_node_running_and_is_retried() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn leader_is_current_with_quorum_only_while_a_majority_responds() {
+async fn leader_reports_reads_as_possible_only_while_a_majority_responds() {
     let mut cluster = TestCluster::start(&MIXED_ENGINES).await;
     let leader = cluster.leader().await;
     let consensus = cluster.nodes[&leader].consensus.clone();
-    eventually("assurance", || consensus.is_current_with_quorum()).await;
+    eventually("assurance", || consensus.could_serve_linearizable_read()).await;
     for node in (1..=3).filter(|node| *node != leader) {
         cluster.stop(node).await;
     }
-    eventually("its end", || !consensus.is_current_with_quorum()).await;
+    eventually("its end", || !consensus.could_serve_linearizable_read()).await;
     drop(consensus);
     cluster.stop_all().await;
 }
@@ -242,12 +242,12 @@ async fn leader_with_unreachable_followers_does_not_attempt_a_handover() {
     let mut calm = false;
     for _ in 0..20 {
         cluster.make_leader(1).await;
-        let ready = || alone.candidates(&alone.status()).count() == 2;
+        let ready = || alone.ranked_successors(&alone.status()).count() == 2;
         eventually("the others to be ready", || ready() || !alone.is_leader()).await;
         let term = alone.status().term;
         links.iter().for_each(proxy::Proxy::cut);
         // The followers still look alive by their last response.
-        let are_there = alone.is_leader() && alone.candidates(&alone.status()).next().is_some();
+        let are_there = alone.is_leader() && alone.ranked_successors(&alone.status()).next().is_some();
         let ended = alone.step_down(deadline()).await;
         // Retry if the test machine stalled for long enough that the followers held an election.
         calm = are_there && (alone.is_leader(), alone.status().term) == (true, term);
@@ -299,8 +299,8 @@ async fn a_repeated_request_is_applied_once_and_gets_the_same_answer() {
     let envelope = add_number(1);
     let first = cluster.nodes[&1].forwarder.propose(envelope.clone(), deadline()).await.unwrap();
     // Node 1 may lag if another node leads.
-    cluster.nodes[&1].consensus.wait_applied(first.index, deadline()).await.unwrap();
-    let rows = cluster.nodes[&1].store.count();
+    cluster.nodes[&1].consensus.wait_until_applied(first.index, deadline()).await.unwrap();
+    let rows = cluster.nodes[&1].store.row_count();
     for node in 1..=3 {
         let forwarder = &cluster.nodes[&node].forwarder;
         let again = forwarder.propose(envelope.clone(), deadline()).await.unwrap();
@@ -308,7 +308,7 @@ async fn a_repeated_request_is_applied_once_and_gets_the_same_answer() {
         assert!(again.index > first.index);
     }
     cluster.assert_replicas_equal().await;
-    assert_eq!(cluster.nodes[&1].store.count(), rows, "nothing was added");
+    assert_eq!(cluster.nodes[&1].store.row_count(), rows, "nothing was added");
     cluster.stop_all().await;
 }
 
@@ -362,6 +362,34 @@ async fn proposals_beyond_the_in_flight_limit_are_refused_at_once() {
         }
     }
     assert!(calm, "each time somebody was elected in between");
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn outcome_stays_unknown_if_a_busy_leader_refuses_only_the_second_copy() {
+    let (cluster, [to_2, to_3, direct]) =
+        TestCluster::start_with_proxies(&MIXED_ENGINES, [(1, 2), (1, 3), (2, 1)]).await;
+    cluster.make_leader_without_elections(1).await;
+    cluster.write(2, 1).await;
+    let in_flight = cluster.nodes[&1].consensus.in_flight.clone();
+    let other_permits = in_flight.acquire_many(u32::try_from(IN_FLIGHT_MAX - 1).unwrap()).await.unwrap();
+
+    // The first copy takes the last permit and cannot commit. The second copy then travels through node 3.
+    to_2.cut();
+    to_3.cut();
+    let limit = tokio::time::Instant::now() + std::time::Duration::from_secs(3);
+    let mut proposal = cluster.nodes[&2].forwarder.propose(add_number(2), limit);
+    let result = tokio::select! {
+        result = &mut proposal => result,
+        () = eventually("the first copy's arrival", || in_flight.available_permits() == 0) => {
+            direct.cut();
+            (&mut proposal).await
+        }
+    };
+    drop(proposal);
+    // On a stalled machine the leader may step down first, which ends the proposal in another way.
+    assert_ne!(result.err(), Some(ForwardError::Busy));
+    drop(other_permits);
     cluster.stop_all().await;
 }
 
@@ -449,13 +477,13 @@ async fn snapshot_of_an_unsupported_format_level_leaves_nothing_behind() {
         StateMachineAdapter::start(&NumberSet, Arc::clone(&store), Arc::clone(&snapshots), levels(LEVEL_NEWEST - 1))
             .unwrap();
     older.install_snapshot(&meta, Arc::clone(&snapshot)).await.unwrap_err();
-    assert_eq!((store.meta().applied, store.count()), (None, 0));
+    assert_eq!((store.meta().applied, store.row_count()), (None, 0));
     assert!(snapshots.current().is_none(), "the file is there");
     assert_eq!(std::fs::read(&identity).unwrap(), before);
 
     let (mut newer, _) =
         StateMachineAdapter::start(&NumberSet, Arc::clone(&store), snapshots, levels(LEVEL_NEWEST)).unwrap();
     newer.install_snapshot(&meta, snapshot).await.unwrap();
-    assert_eq!(store.count(), 257);
+    assert_eq!(store.row_count(), 257);
     assert_eq!(NodeIdentity::load(&identity).unwrap().level(), LEVEL_NEWEST);
 }

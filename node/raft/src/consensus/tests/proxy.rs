@@ -68,7 +68,7 @@ async fn forward(mut from: ReadHalf<'_>, mut to: WriteHalf<'_>, cut: watch::Rece
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn no_byte_passes_after_a_cut() {
+async fn cut_proxy_forwards_no_more_bytes() {
     let target = TcpListener::bind("127.0.0.1:0").await.unwrap();
     for _ in 0..500 {
         let proxy = Proxy::start(target.local_addr().unwrap());

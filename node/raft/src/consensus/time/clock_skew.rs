@@ -32,18 +32,19 @@ impl ClockVerdict {
 /// Compares this node's clock with the other voters'. `offsets` holds each known voter's clock minus this node's.
 pub(in crate::consensus) fn compare_clocks(voters: usize, offsets: &[(u64, i64)], skew_max: Duration) -> ClockVerdict {
     let majority = voters / 2 + 1;
-    let allowed = millis(skew_max);
-    let known: Vec<i64> = offsets.iter().map(|(_, offset)| *offset).chain([0]).collect();
-    let agreeing =
-        |with: i64| known.iter().filter(|offset| offset.saturating_sub(with).saturating_abs() <= allowed).count();
+    let skew_ms_max = millis(skew_max);
+    let known_offsets: Vec<i64> = offsets.iter().map(|(_, offset)| *offset).chain([0]).collect();
+    let count_agreeing = |with: i64| {
+        known_offsets.iter().filter(|offset| offset.saturating_sub(with).saturating_abs() <= skew_ms_max).count()
+    };
     // If fewer clocks than a majority are known, all of them must agree.
-    if agreeing(0) >= majority.min(known.len()) {
+    if count_agreeing(0) >= majority.min(known_offsets.len()) {
         return ClockVerdict::Agrees;
     }
     let correct_nodes: Vec<u64> =
-        offsets.iter().filter(|(_, at)| agreeing(*at) >= majority).map(|(id, _)| *id).collect();
+        offsets.iter().filter(|(_, at)| count_agreeing(*at) >= majority).map(|(id, _)| *id).collect();
     let mut reference_offsets: Vec<i64> = if correct_nodes.is_empty() {
-        known
+        known_offsets
     } else {
         offsets.iter().filter(|(id, _)| correct_nodes.contains(id)).map(|(_, offset)| *offset).collect()
     };

@@ -47,7 +47,7 @@ struct ClockSample {
     /// This node's clock when the reading arrived.
     local_ms: i64,
     uncertainty: Duration,
-    at: Instant,
+    received_at: Instant,
 }
 
 /// The latest clock reading of each peer. Cheap to clone.
@@ -58,12 +58,12 @@ struct ClockSample {
 pub struct PeerClocks {
     clock: SharedClock,
     table: Arc<Mutex<BTreeMap<u64, ClockSample>>>,
-    steady: SteadyClock,
+    steady_clock: SteadyClock,
 }
 
 impl PeerClocks {
     pub fn new(clock: SharedClock) -> Self {
-        Self { clock, table: Arc::default(), steady: SteadyClock::default() }
+        Self { clock, table: Arc::default(), steady_clock: SteadyClock::default() }
     }
 
     /// This node's time, as it is sent to others, in milliseconds UTC.
@@ -73,50 +73,50 @@ impl PeerClocks {
 
     /// Reads this node's own clocks, to send them to a peer.
     pub(in crate::consensus) fn readings(&self) -> ClockReadings {
-        ClockReadings { wall_ms: self.now_ms(), steady_ms: self.steady.to_wire(tokio::time::Instant::now()) }
+        ClockReadings { wall_ms: self.now_ms(), steady_ms: self.steady_clock.to_wire(tokio::time::Instant::now()) }
     }
 
     /// Returns the steady clock, which ignores jumps of the wall clocks.
-    pub(in crate::consensus) fn steady(&self) -> &SteadyClock {
-        &self.steady
+    pub(in crate::consensus) fn steady_clock(&self) -> &SteadyClock {
+        &self.steady_clock
     }
 
     /// Records the time in a peer's response. The peer read its clock at some point between `sent` and now.
-    pub fn note_response(&self, peer: u64, peer_ms: i64, sent: Instant) {
-        let uncertainty = sent.elapsed() / 2;
+    pub fn record_response_time(&self, peer: u64, peer_ms: i64, sent_at: Instant) {
+        let uncertainty = sent_at.elapsed() / 2;
         let halfway = i64::try_from(uncertainty.as_millis()).unwrap_or(i64::MAX);
-        self.note(peer, peer_ms.saturating_add(halfway), uncertainty);
+        self.record_sample(peer, peer_ms.saturating_add(halfway), uncertainty);
     }
 
     /// Records the time in a peer's request. The transit time is unknown, so the reading is used only if there is no recent one.
-    pub fn note_request(&self, peer: u64, peer_ms: i64) {
+    pub fn record_request_time(&self, peer: u64, peer_ms: i64) {
         let table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
-        let fresh = table.get(&peer).is_some_and(|known| known.at.elapsed() < SAMPLE_TTL / 6);
+        let is_fresh = table.get(&peer).is_some_and(|known| known.received_at.elapsed() < SAMPLE_TTL / 6);
         drop(table);
-        if !fresh {
-            self.note(peer, peer_ms, Duration::from_secs(1));
+        if !is_fresh {
+            self.record_sample(peer, peer_ms, Duration::from_secs(1));
         }
     }
 
-    fn note(&self, peer: u64, peer_ms: i64, uncertainty: Duration) {
+    fn record_sample(&self, peer: u64, peer_ms: i64, uncertainty: Duration) {
         let mut table = self.table.lock().unwrap_or_else(PoisonError::into_inner);
         if table.len() < MEMBERS_MAX || table.contains_key(&peer) {
             let local_ms = self.now_ms();
-            table.insert(peer, ClockSample { peer_ms, local_ms, uncertainty, at: Instant::now() });
+            table.insert(peer, ClockSample { peer_ms, local_ms, uncertainty, received_at: Instant::now() });
         }
     }
 
     /// Returns the current offset of a peer's clock, computed from its last reading, unless that reading has expired.
     pub fn get(&self, peer: u64) -> Option<PeerClock> {
         let sample = *self.table.lock().unwrap_or_else(PoisonError::into_inner).get(&peer)?;
-        let age = sample.at.elapsed();
+        let age = sample.received_at.elapsed();
         let elapsed_ms = i64::try_from(age.as_millis()).unwrap_or(i64::MAX);
         let local_ms =
             if planted(Bug::OwnJumpIgnored) { sample.local_ms.saturating_add(elapsed_ms) } else { self.now_ms() };
         (age <= SAMPLE_TTL).then(|| PeerClock {
             offset_ms: sample.peer_ms.saturating_add(elapsed_ms).saturating_sub(local_ms),
             uncertainty: sample.uncertainty,
-            measured_at: sample.at,
+            measured_at: sample.received_at,
         })
     }
 }
@@ -142,19 +142,19 @@ mod tests {
         let offset = |peer| clocks.get(peer).unwrap().offset_ms;
         let certain = |peer| clocks.get(peer).unwrap().certain_offset_ms();
         assert_eq!(clocks.get(2), None);
-        clocks.note_response(2, 1_007_000, Instant::now());
+        clocks.record_response_time(2, 1_007_000, Instant::now());
         assert!(is_offset_near(offset(2), 7_000, started_at), "{}", offset(2));
         // A message of unknown age does not replace a measurement.
-        clocks.note_request(2, 5);
+        clocks.record_request_time(2, 5);
         assert!(is_offset_near(offset(2), 7_000, started_at), "{}", offset(2));
-        clocks.note_request(3, 998_000);
+        clocks.record_request_time(3, 998_000);
         assert!(is_offset_near(offset(3), -2_000, started_at), "{}", offset(3));
         assert!(
             is_offset_near(certain(3), -1_000, started_at),
             "it may have been under way for a second: {}",
             certain(3)
         );
-        clocks.note_request(4, 1_000_500);
+        clocks.record_request_time(4, 1_000_500);
         assert!(is_offset_near(certain(4), 0, started_at), "{}", certain(4));
     }
 
@@ -165,7 +165,7 @@ mod tests {
         let started_at = Instant::now();
         let clock = Arc::new(ScriptedClock::new(1_000_000));
         let clocks = PeerClocks::new(clock.clone());
-        clocks.note_response(2, 1_000_000, Instant::now());
+        clocks.record_response_time(2, 1_000_000, Instant::now());
         for jump in [3_600_000, -3_600_000] {
             clock.set(1_000_000 + jump);
             let offset = clocks.get(2).unwrap().offset_ms;
@@ -177,7 +177,7 @@ mod tests {
     fn peer_clock_table_is_bounded() {
         let clocks = PeerClocks::new(Arc::new(ScriptedClock::new(0)));
         for peer in 0..1_000 {
-            clocks.note_response(peer, 0, Instant::now());
+            clocks.record_response_time(peer, 0, Instant::now());
         }
         assert!(clocks.get(0).is_some());
         assert!(clocks.get(999).is_none());

@@ -25,12 +25,12 @@ const READING_AGE_MS_MIN: i64 = 10_000;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct SteadyReading {
     ms: i64,
-    at: Instant,
+    read_at: Instant,
 }
 
 impl SteadyReading {
     fn age_ms(self, now: Instant) -> i64 {
-        i64::try_from(now.saturating_duration_since(self.at).as_millis()).unwrap_or(i64::MAX)
+        i64::try_from(now.saturating_duration_since(self.read_at).as_millis()).unwrap_or(i64::MAX)
     }
 
     fn read(self, now: Instant, clock_ms: i64) -> i64 {
@@ -53,19 +53,19 @@ pub struct TimestampInputs {
 }
 
 impl RequestDeadline {
-    fn left_ms(self, now_ms: i64) -> i64 {
+    fn remaining_ms(self, now_ms: i64) -> i64 {
         self.not_after_ms.saturating_sub(now_ms)
     }
 
     /// Whether a client whose clock shows `now_ms` could have set this deadline.
     fn is_plausible_at(self, now_ms: i64) -> bool {
-        self.is_set_by_client && (0..=self.ahead_ms_max).contains(&self.left_ms(now_ms))
+        self.is_set_by_client && (0..=self.ahead_ms_max).contains(&self.remaining_ms(now_ms))
     }
 
     /// If the deadline is too far ahead of `usual` to be accepted, returns the earliest of `clocks` after `usual` by which a
     /// client could have set it.
-    fn explained_by(self, usual_ms: i64, clocks: [i64; 2]) -> Option<i64> {
-        let is_too_far = self.left_ms(usual_ms) > self.ahead_ms_max;
+    fn clock_explaining_deadline(self, usual_ms: i64, clocks: [i64; 2]) -> Option<i64> {
+        let is_too_far = self.remaining_ms(usual_ms) > self.ahead_ms_max;
         clocks.into_iter().filter(|now| is_too_far && *now > usual_ms && self.is_plausible_at(*now)).min()
     }
 }
@@ -82,7 +82,7 @@ impl SteadyClock {
         let known = (*reading)?;
         let ms = known.read(now, clock_ms);
         if known.age_ms(now) >= READING_AGE_MS_MIN {
-            *reading = Some(SteadyReading { ms, at: now });
+            *reading = Some(SteadyReading { ms, read_at: now });
         }
         Some(ms)
     }
@@ -104,16 +104,16 @@ impl SteadyClock {
     pub(in crate::consensus) fn adopt_if_unset(&self, now: Instant, ms: i64) {
         let mut reading = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if ms != 0 {
-            reading.get_or_insert(SteadyReading { ms, at: now });
+            reading.get_or_insert(SteadyReading { ms, read_at: now });
         }
     }
 
     pub(crate) fn set(&self, now: Instant, ms: i64) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(SteadyReading { ms, at: now });
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(SteadyReading { ms, read_at: now });
     }
 
     /// Returns `clock_ms`, capped at the steady time plus `skew_max`.
-    pub(crate) fn cap(&self, now: Instant, clock_ms: i64, skew_max: Duration) -> i64 {
+    pub(crate) fn cap_wall_time(&self, now: Instant, clock_ms: i64, skew_max: Duration) -> i64 {
         // This cap would mask the bug that is planted in the comparison of clocks, so the bug is planted here too.
         if planted(Bug::OwnJumpIgnored) {
             return clock_ms;
@@ -131,17 +131,19 @@ impl SteadyClock {
             initial_ms
         });
         // Cluster time was ahead, the clocks have caught up, and a client's deadline agrees with them.
-        if clock_ms >= last_ms && deadline.left_ms(steady_ms) < 0 && deadline.is_plausible_at(clock_ms) {
+        if clock_ms >= last_ms && deadline.remaining_ms(steady_ms) < 0 && deadline.is_plausible_at(clock_ms) {
             self.set(now, clock_ms);
         }
-        let usual_ms = self.cap(now, clock_ms, skew_max).max(last_ms);
-        let Some(explained) = deadline.explained_by(usual_ms, [steady_ms, clock_ms]) else { return usual_ms };
+        let usual_ms = self.cap_wall_time(now, clock_ms, skew_max).max(last_ms);
+        let Some(explaining_ms) = deadline.clock_explaining_deadline(usual_ms, [steady_ms, clock_ms]) else {
+            return usual_ms;
+        };
         tracing::warn!(
-            by_ms = explained - usual_ms,
+            by_ms = explaining_ms - usual_ms,
             "cluster time was behind: a program's clock and this cluster's agree"
         );
-        self.set(now, explained);
-        explained
+        self.set(now, explaining_ms);
+        explaining_ms
     }
 }
 
@@ -161,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn clock_jump_moves_steady_time_by_a_thousandth_of_the_elapsed_time() {
+    fn steady_time_follows_a_clock_jump_by_at_most_one_ms_per_second() {
         for jump_ms in [3 * HOUR_MS, -24 * HOUR_MS] {
             let (steady, initial_ms) = (SteadyClock::default(), Instant::now());
             assert_eq!(steady.read(initial_ms, 7), None);
@@ -212,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn follower_adopts_the_leaders_steady_time_and_a_leader_a_followers_only_if_unset() {
+    fn leaders_steady_time_wins_unless_the_leader_has_none() {
         let (steady, initial_ms) = (SteadyClock::default(), Instant::now());
         steady.adopt_from_leader(initial_ms, 0);
         steady.adopt_if_unset(initial_ms, 0);

@@ -14,7 +14,7 @@ impl TestPki {
     }
 
     fn lists(&self) -> String {
-        self.ca.sign_lists(LIST_LIFETIME, SystemTime::now()).unwrap().pem
+        self.ca.sign_revocation_lists(LIST_LIFETIME, SystemTime::now()).unwrap().pem
     }
 
     fn roots(&self) -> Vec<CertificateDer<'static>> {
@@ -234,24 +234,24 @@ async fn node_installs_a_certificate_for_its_own_generated_key() {
     let served = serve(reloader.server(), Plane::Public).await;
     let client = pki.client("unit/centro/reception/b");
     let identity = reloader.identity();
-    let old = pki.ca.list().unwrap()[0].clone();
-    let request = reloader.request().unwrap();
+    let old = pki.ca.issued_certificates().unwrap()[0].clone();
+    let request = reloader.new_key_request().unwrap();
     assert!(!request.request_pem().contains("PRIVATE"));
     // Issue a second later, so that the new certificate outlasts the current one.
     let later = SystemTime::now() + Duration::from_secs(1);
     let wanted =
-        |identity: &Identity| pki::Request { identity: identity.clone(), ..pki::Request::from_record(&old).unwrap() };
+        |identity: &Identity| pki::LeafSpec { identity: identity.clone(), ..pki::LeafSpec::from_record(&old).unwrap() };
     let sign = |request: &str, identity: &Identity| pki.ca.sign_request(request, &wanted(identity), later);
     let answered = sign(request.request_pem(), &identity).unwrap();
     assert_eq!((&answered.record.names, &answered.record.identity), (&old.names, &old.identity));
     let before = files(&paths);
 
     // Each must be refused: another key, another node, a client's identity, no later expiry, another CA, and no certificate.
-    let other = reloader.request().unwrap();
+    let other = reloader.new_key_request().unwrap();
     let foreign = TestPki::new();
     foreign.issue("node/1");
     let of_foreign = foreign.ca.sign_request(request.request_pem(), &wanted(&identity), later).unwrap();
-    let refusals: [(&str, &plantao_net::pki::KeyRequest, &str); 4] = [
+    let refusals: [(&str, &plantao_net::pki::KeyWithCsr, &str); 4] = [
         ("KeyOfAnotherCertificate", &other, &answered.certificate_pem),
         ("NotSignedByRoots", &request, &of_foreign.certificate_pem),
         ("Empty", &request, "nada"),

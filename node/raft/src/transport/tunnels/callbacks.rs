@@ -19,7 +19,7 @@ const CONNECTIONS_PER_NODE_MAX: usize = 4;
 const QUEUED_MAX: usize = 256;
 
 /// The control connections that other nodes keep to this node, and the pending callbacks.
-pub(super) struct Callbacks(Mutex<CallbackState>);
+pub(super) struct CallbackRegistry(Mutex<CallbackState>);
 
 struct CallbackState {
     /// The control connections of each node, oldest first.
@@ -35,12 +35,12 @@ struct ControlConnection {
 }
 
 /// The handle that the task of one control connection holds. Dropping it ends the registration.
-pub(super) struct Registration {
+pub(super) struct ControlRegistration {
     pub(super) is_suspended: Arc<AtomicBool>,
     pub(super) requests: mpsc::Receiver<CallBack>,
 }
 
-impl Callbacks {
+impl CallbackRegistry {
     /// Tickets begin at a random number, so that a callback meant for this node's previous process matches no ticket.
     pub(super) fn new(first_ticket: u64) -> Self {
         Self(Mutex::new(CallbackState {
@@ -50,7 +50,7 @@ impl Callbacks {
         }))
     }
 
-    pub(super) fn register(&self, node: u64, process_id: u64) -> Registration {
+    pub(super) fn register_control_connection(&self, node: u64, process_id: u64) -> ControlRegistration {
         let is_suspended = Arc::<AtomicBool>::default();
         let (sender, requests) = mpsc::channel(QUEUED_MAX);
         let mut state = self.state();
@@ -59,14 +59,14 @@ impl Callbacks {
             listeners.remove(0);
         }
         listeners.push(ControlConnection { process_id, is_suspended: Arc::clone(&is_suspended), requests: sender });
-        Registration { is_suspended, requests }
+        ControlRegistration { is_suspended, requests }
     }
 
     pub(super) fn has_control_connection(&self, node: u64) -> bool {
         self.state().listeners.contains_key(&node)
     }
 
-    pub(super) fn nodes(&self) -> BTreeSet<u64> {
+    pub(super) fn connected_nodes(&self) -> BTreeSet<u64> {
         self.state().listeners.keys().copied().collect()
     }
 
@@ -129,17 +129,18 @@ mod tests {
     use futures_util::FutureExt as _;
 
     /// Returns the position of the control connection that receives a callback request for node 2.
-    fn requested_position(callbacks: &Callbacks, registrations: &mut [Registration]) -> Option<usize> {
+    fn requested_position(callbacks: &CallbackRegistry, registrations: &mut [ControlRegistration]) -> Option<usize> {
         drop(callbacks.request_callback(2, Port::Peer).now_or_never());
         registrations.iter_mut().position(|registration| registration.requests.try_recv().is_ok())
     }
 
     #[tokio::test]
-    async fn a_clone_gets_calls_only_if_the_first_server_is_suspended_or_gone() {
-        let callbacks = Callbacks::new(u64::MAX);
-        let mut connections = vec![callbacks.register(2, 7), callbacks.register(2, 8)];
+    async fn clone_gets_callbacks_only_if_the_first_server_is_suspended_or_gone() {
+        let callbacks = CallbackRegistry::new(u64::MAX);
+        let mut connections =
+            vec![callbacks.register_control_connection(2, 7), callbacks.register_control_connection(2, 8)];
         assert_eq!(requested_position(&callbacks, &mut connections), Some(0));
-        connections.push(callbacks.register(2, 7));
+        connections.push(callbacks.register_control_connection(2, 7));
         assert_eq!(requested_position(&callbacks, &mut connections), Some(2), "the first machine has connected again");
         connections.remove(0);
         connections.swap(0, 1);

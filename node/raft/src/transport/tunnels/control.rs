@@ -1,7 +1,7 @@
 //! Control connections. A node that accepts no incoming connections keeps one to each node that does, and calls back on request.
 
 use super::Tunnels;
-use super::callbacks::Registration;
+use super::callbacks::ControlRegistration;
 use super::targets::TunnelTargets;
 use plantao_net::transport::{ClientConnection, ConnectError, ExpectedServer, Socket, Stream, tunnel};
 use plantao_proto::peer::v1::control::CallBack;
@@ -53,14 +53,14 @@ impl Tunnels {
         let mut pause = PAUSE_MIN;
         loop {
             let connecting = async {
-                let mut connection = self.connect(&address).await?;
-                let listen = Purpose::Listen(Listen { process_id: self.process_id });
-                tunnel::request_tunnel(&mut connection, listen).await.map_err(ConnectError::Tcp)?;
+                let mut connection = self.connect_to_any_node(&address).await?;
+                let purpose = Purpose::Listen(Listen { process_id: self.process_id });
+                tunnel::request_tunnel(&mut connection, purpose).await.map_err(ConnectError::Tcp)?;
                 Ok::<_, ConnectError>(connection)
             };
-            self.tls.network().look_up(&address).await;
+            self.tls.network().wait_for_dns(&address).await;
             if let Ok(Ok(connection)) = timeout(self.detour_time_max(), connecting).await {
-                let Err(error) = self.listen(connection, &address, &targets).await;
+                let Err(error) = self.serve_callback_requests(connection, &address, &targets).await;
                 debug!(%error, address, "a control connection ended");
                 pause = PAUSE_MIN;
             }
@@ -70,12 +70,12 @@ impl Tunnels {
     }
 
     /// Accepts any node at `address`, because the node known there may have been replaced while this node was down.
-    async fn connect(&self, address: &str) -> Result<ClientConnection, ConnectError> {
+    async fn connect_to_any_node(&self, address: &str) -> Result<ClientConnection, ConnectError> {
         let stream = self.tls.network().connect(address, None).await.map_err(ConnectError::Tcp)?;
-        tunnel::secure(&self.tls, stream, ExpectedServer::AnyNode).await
+        tunnel::start_tunnel_tls(&self.tls, stream, ExpectedServer::AnyNode).await
     }
 
-    async fn listen(
+    async fn serve_callback_requests(
         &self,
         connection: ClientConnection,
         address: &str,
@@ -92,7 +92,7 @@ impl Tunnels {
         let requests = async {
             let mut calls = JoinSet::new();
             loop {
-                let request = receive(&mut incoming).await?.call_back;
+                let request = receive_control_message(&mut incoming).await?.call_back;
                 while calls.try_join_next().is_some() {}
                 if let Some(request) = request.filter(|_| calls.len() < CALLS_MAX) {
                     let call = self.clone().call_back(request, address.to_owned(), targets.clone());
@@ -101,24 +101,27 @@ impl Tunnels {
             }
         };
         tokio::select! {
-            ended = pings => ended,
-            ended = requests => ended,
+            result = pings => result,
+            result = requests => result,
         }
     }
 
     async fn call_back(self, request: CallBack, address: String, targets: TunnelTargets) -> Result<(), ConnectError> {
         let Some(target) = targets.for_port(request.port()) else { return Ok(()) };
-        let mut connection = self.connect(&address).await?;
+        let mut connection = self.connect_to_any_node(&address).await?;
         let answer = TunnelRequest { purpose: Some(Purpose::Answer(Answer { ticket: request.ticket })) };
         tunnel::send(&mut connection, &answer).await.map_err(ConnectError::Tcp)?;
-        target.accept(Stream::Foreign(Box::new(connection))).await;
+        target.accept_connection(Stream::Foreign(Box::new(connection))).await;
         Ok(())
     }
 }
 
 /// Serves the accepting end of a control connection: sends callback requests to the node for as long as its pings arrive.
-pub(super) async fn serve(connection: Box<dyn Socket>, registration: Registration) -> io::Result<Infallible> {
-    let Registration { is_suspended, mut requests } = registration;
+pub(super) async fn serve_control_connection(
+    connection: Box<dyn Socket>,
+    registration: ControlRegistration,
+) -> io::Result<Infallible> {
+    let ControlRegistration { is_suspended, mut requests } = registration;
     let (mut incoming, mut outgoing) = tokio::io::split(connection);
     let sending = async {
         loop {
@@ -133,15 +136,15 @@ pub(super) async fn serve(connection: Box<dyn Socket>, registration: Registratio
     };
     let pings = async {
         loop {
-            is_suspended.store(receive(&mut incoming).await?.suspended, Ordering::Relaxed);
+            is_suspended.store(receive_control_message(&mut incoming).await?.suspended, Ordering::Relaxed);
         }
     };
     tokio::select! {
-        ended = sending => ended,
-        ended = pings => ended,
+        result = sending => result,
+        result = pings => result,
     }
 }
 
-async fn receive(incoming: &mut (impl AsyncRead + Unpin)) -> io::Result<Control> {
+async fn receive_control_message(incoming: &mut (impl AsyncRead + Unpin)) -> io::Result<Control> {
     timeout(SILENCE_MAX, tunnel::receive(incoming)).await?
 }

@@ -22,10 +22,10 @@ pub use splice::splice;
 pub use targets::TunnelTargets;
 
 use super::RoundTrips;
-use callbacks::Callbacks;
+use callbacks::CallbackRegistry;
 use plantao_net::transport::{
-    BoxedFuture, ChannelOptions, ClientConnection, ClientTls, ConnectError, ExpectedServer, Stream, Target, race,
-    tunnel,
+    BoxedFuture, ChannelOptions, ClientConnection, ClientTls, ConnectError, ConnectTarget, ExpectedServer, Stream,
+    race_staggered, tunnel,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -101,7 +101,7 @@ pub struct TunnelsState {
     /// Distinguishes this process from another one with the same certificate.
     process_id: u64,
     map: watch::Sender<TunnelMap>,
-    callbacks: Callbacks,
+    callbacks: CallbackRegistry,
     /// The route of the latest connection to each member.
     latest_routes: Mutex<BTreeMap<u64, RouteKind>>,
     round_trips: RoundTrips,
@@ -117,7 +117,7 @@ impl Tunnels {
     /// Creates tunnels that connect only directly until they get a [`TunnelMap`]. `process_id` must be random.
     pub fn new(tls: ClientTls, process_id: u64) -> Self {
         let map = watch::Sender::default();
-        let callbacks = Callbacks::new(process_id);
+        let callbacks = CallbackRegistry::new(process_id);
         Self(Arc::new(TunnelsState {
             tls,
             process_id,
@@ -129,14 +129,14 @@ impl Tunnels {
     }
 
     /// Replaces the map, and forgets the routes to nodes that are no longer members.
-    pub fn set_map(&self, map: TunnelMap) {
+    pub fn set_tunnel_map(&self, map: TunnelMap) {
         self.latest_routes().retain(|node, _| map.members.contains_key(node));
         self.map.send_if_modified(|known| std::mem::replace(known, map) != *known);
     }
 
     /// The nodes that keep a control connection here.
     pub fn control_connected_nodes(&self) -> BTreeSet<u64> {
-        self.callbacks.nodes()
+        self.callbacks.connected_nodes()
     }
 
     pub fn round_trips(&self) -> &RoundTrips {
@@ -156,7 +156,7 @@ impl Tunnels {
         self.latest_routes().get(&node).copied().unwrap_or_default()
     }
 
-    pub(super) fn note_route(&self, node: u64, route: RouteKind) {
+    pub(super) fn record_route(&self, node: u64, route: RouteKind) {
         self.latest_routes().insert(node, route);
     }
 
@@ -170,7 +170,7 @@ impl Tunnels {
         address: &str,
         options: &ChannelOptions,
     ) -> Result<(ClientConnection, RouteKind), ConnectError> {
-        let target = Target { address: address.to_owned(), expected: ExpectedServer::Node(node) };
+        let target = ConnectTarget { address: address.to_owned(), expected: ExpectedServer::Node(node) };
         let connect_timeout = options.connect_timeout + self.round_trips.to_peer(node);
         let options = &ChannelOptions { connect_timeout, ..options.clone() };
         let direct = async { Ok((self.tls.dial(&target, options).await?, RouteKind::Direct)) };
@@ -178,12 +178,16 @@ impl Tunnels {
         let head_start =
             if self.route(node) == RouteKind::Direct { options.connect_timeout } else { DIRECT_HEAD_START };
         let (connection, route) =
-            first_of(vec![Box::pin(direct), Box::pin(self.detour(node, options))], head_start).await?;
-        self.note_route(node, route);
+            race_attempts(vec![Box::pin(direct), Box::pin(self.dial_over_detour(node, options))], head_start).await?;
+        self.record_route(node, route);
         Ok((connection, route))
     }
 
-    async fn detour(&self, node: u64, options: &ChannelOptions) -> Result<(ClientConnection, RouteKind), ConnectError> {
+    async fn dial_over_detour(
+        &self,
+        node: u64,
+        options: &ChannelOptions,
+    ) -> Result<(ClientConnection, RouteKind), ConnectError> {
         let mut relays = self.map.borrow().relays.get(&node).cloned().unwrap_or_default();
         let used = self.route(node).relay();
         relays.sort_by_key(|relay| Some(*relay) != used);
@@ -192,19 +196,19 @@ impl Tunnels {
         let attempt = |route: RouteKind| -> BoxedFuture<'_, _> {
             Box::pin(async move {
                 let stream = match route.relay() {
-                    Some(relay) => self.open_through(relay, node, Port::Peer, options.send_buffer_bytes).await?,
+                    Some(relay) => self.open_through_relay(relay, node, Port::Peer, options.send_buffer_bytes).await?,
                     None => self.callbacks.request_callback(node, Port::Peer).await.map_err(ConnectError::Tcp)?,
                 };
-                Ok((self.tls.secure(stream, ExpectedServer::Node(node)).await?, route))
+                Ok((self.tls.start_tls(stream, ExpectedServer::Node(node)).await?, route))
             })
         };
-        let connecting = first_of(routes.map(attempt).collect(), DETOUR_HEAD_START);
+        let connecting = race_attempts(routes.map(attempt).collect(), DETOUR_HEAD_START);
         let time_max = self.detour_time_max();
         timeout(time_max, connecting).await.map_err(|_| ConnectError::Timeout(time_max))?
     }
 
     /// A stream to `port` of `node` that `relay` opens. The two may be the same node.
-    async fn open_through(
+    async fn open_through_relay(
         &self,
         relay: u64,
         node: u64,
@@ -213,9 +217,10 @@ impl Tunnels {
     ) -> Result<Stream, ConnectError> {
         let stream = match self.needs_callback(relay) {
             true => self.callbacks.request_callback(relay, Port::Peer).await,
-            false => self.call(relay, send_buffer_bytes).await,
+            false => self.connect_without_tls(relay, send_buffer_bytes).await,
         };
-        let connection = tunnel::secure(&self.tls, stream.map_err(ConnectError::Tcp)?, ExpectedServer::Node(relay));
+        let connection =
+            tunnel::start_tunnel_tls(&self.tls, stream.map_err(ConnectError::Tcp)?, ExpectedServer::Node(relay));
         tunnel::open(connection.await?, node, port).await
     }
 
@@ -227,7 +232,7 @@ impl Tunnels {
         match self.needs_callback(node) {
             true => self.callbacks.request_callback(node, port).await.map_err(ConnectError::Tcp),
             // The member proves who it is and opens its own port, so no stranger at its address gets the caller's bytes.
-            false => self.open_through(node, node, port, None).await,
+            false => self.open_through_relay(node, node, port, None).await,
         }
     }
 
@@ -237,7 +242,7 @@ impl Tunnels {
     }
 
     /// Opens a connection without TLS to a member's address.
-    async fn call(&self, node: u64, send_buffer_bytes: Option<u32>) -> io::Result<Stream> {
+    async fn connect_without_tls(&self, node: u64, send_buffer_bytes: Option<u32>) -> io::Result<Stream> {
         let address = self.map.borrow().members.get(&node).cloned().ok_or(io::ErrorKind::NotFound)?;
         self.tls.network().connect(&address, send_buffer_bytes).await
     }
@@ -247,10 +252,10 @@ impl Tunnels {
     }
 }
 
-async fn first_of<T>(
+async fn race_attempts<T>(
     attempts: Vec<BoxedFuture<'_, Result<T, ConnectError>>>,
     head_start: Duration,
 ) -> Result<T, ConnectError> {
     let no_route = || ConnectError::Tcp(io::ErrorKind::HostUnreachable.into());
-    race(attempts, head_start).await.map_err(|error| error.unwrap_or_else(no_route))
+    race_staggered(attempts, head_start).await.map_err(|error| error.unwrap_or_else(no_route))
 }

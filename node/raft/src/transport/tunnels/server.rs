@@ -10,7 +10,7 @@
 //! The relay checks each caller's certificate and membership again every 2 s, and carries at most 2,048 tunnels, 384 of
 //! them for one caller.
 
-use super::super::acceptor::TunnelCall;
+use super::super::acceptor::TunnelConnection;
 use super::super::identity::PeerIdentity;
 use super::super::plane::PlaneLayer;
 use super::super::quota::Quotas;
@@ -38,11 +38,11 @@ const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
 impl Tunnels {
     /// Serves the `calls` of the peer port, which `layer` guards, and keeps this node's own control connections. Dropping the
     /// future closes all relayed connections.
-    pub async fn serve(self, mut calls: mpsc::Receiver<TunnelCall>, layer: PlaneLayer, targets: TunnelTargets) {
+    pub async fn serve(self, mut calls: mpsc::Receiver<TunnelConnection>, layer: PlaneLayer, targets: TunnelTargets) {
         let accepting = async {
             let callers = Quotas::new(TUNNELS_PER_CALLER_MAX);
             let mut open = JoinSet::new();
-            while let Some(TunnelCall { connection, caller }) = calls.recv().await {
+            while let Some(TunnelConnection { connection, caller }) = calls.recv().await {
                 while open.try_join_next().is_some() {}
                 let quota_permit =
                     Quotas::try_acquire(&callers, caller.identity.actor_id()).filter(|_| open.len() < TUNNELS_MAX);
@@ -80,8 +80,8 @@ impl TunnelSession {
         let request: TunnelRequest =
             timeout(self.tunnels.detour_time_max(), tunnel::receive(&mut connection)).await??;
         let purpose = request.purpose.ok_or(io::ErrorKind::InvalidData)?;
-        if let Err(refusal) = self.check(&purpose) {
-            return respond(&mut connection, refusal).await;
+        if let Err(refusal) = self.check_permission(&purpose) {
+            return send_tunnel_response(&mut connection, refusal).await;
         }
         let callbacks = &self.tunnels.callbacks;
         let node = self.caller.identity.node_id().unwrap_or_default();
@@ -89,8 +89,12 @@ impl TunnelSession {
             match purpose {
                 Purpose::Open(open) => self.open(open, connection).await,
                 Purpose::Listen(listen) => {
-                    respond(&mut connection, "").await?;
-                    let Err(error) = control::serve(connection, callbacks.register(node, listen.process_id)).await;
+                    send_tunnel_response(&mut connection, "").await?;
+                    let Err(error) = control::serve_control_connection(
+                        connection,
+                        callbacks.register_control_connection(node, listen.process_id),
+                    )
+                    .await;
                     Err(error)
                 }
                 Purpose::Answer(answer) => {
@@ -99,36 +103,36 @@ impl TunnelSession {
                 }
             }
         };
-        let withdrawn = async {
-            while self.check(&purpose).is_ok() {
+        let permission_lost = async {
+            while self.check_permission(&purpose).is_ok() {
                 sleep(RECHECK_INTERVAL).await;
             }
         };
         tokio::select! {
-            ended = serving => ended,
-            () = withdrawn => Err(io::ErrorKind::PermissionDenied.into()),
+            result = serving => result,
+            () = permission_lost => Err(io::ErrorKind::PermissionDenied.into()),
         }
     }
 
     async fn open(&self, open: Open, mut connection: Box<dyn Socket>) -> io::Result<()> {
         if Some(open.node_id) == self.own_node_id() {
             let Some(target) = self.targets.for_port(open.port()) else {
-                return respond(&mut connection, "that port is closed to other servers").await;
+                return send_tunnel_response(&mut connection, "that port is closed to other servers").await;
             };
-            respond(&mut connection, "").await?;
-            target.accept(Stream::Foreign(connection)).await;
+            send_tunnel_response(&mut connection, "").await?;
+            target.accept_connection(Stream::Foreign(connection)).await;
             return Ok(());
         }
         let Ok(Ok(far)) =
             timeout(self.tunnels.detour_time_max(), self.tunnels.open_to_port(open.node_id, open.port())).await
         else {
-            return respond(&mut connection, "the relay does not reach that node").await;
+            return send_tunnel_response(&mut connection, "the relay does not reach that node").await;
         };
-        respond(&mut connection, "").await?;
+        send_tunnel_response(&mut connection, "").await?;
         splice(Stream::Foreign(connection), far, || {}).await
     }
 
-    fn check(&self, purpose: &Purpose) -> Result<(), &'static str> {
+    fn check_permission(&self, purpose: &Purpose) -> Result<(), &'static str> {
         self.layer.check_certificate(&self.caller).map_err(|_| "the certificate is not valid any more")?;
         let map = self.tunnels.map.borrow();
         authorize(&self.caller.identity, purpose, self.own_node_id(), |node| map.members.contains_key(&node))
@@ -143,11 +147,11 @@ impl TunnelSession {
 fn authorize(
     caller: &Identity,
     purpose: &Purpose,
-    own: Option<u64>,
+    own_node: Option<u64>,
     is_member: impl Fn(u64) -> bool,
 ) -> Result<(), &'static str> {
     // Two units often have the same private address, so a node may call itself.
-    let is_peer = caller.node_id().is_some_and(|node| is_member(node) && Some(node) != own);
+    let is_peer = caller.node_id().is_some_and(|node| is_member(node) && Some(node) != own_node);
     let is_operator = caller.kind() == Some(Kind::Operator);
     let is_permitted = match purpose {
         Purpose::Listen(_) | Purpose::Answer(_) => is_peer,
@@ -155,8 +159,8 @@ fn authorize(
         Purpose::Open(open) if !is_member(open.node_id) => return Err("that node is not a member"),
         Purpose::Open(open) => match open.port() {
             Port::Peer => is_peer,
-            Port::Page => is_peer && Some(open.node_id) == own,
-            Port::Public | Port::Admin => is_operator || Some(open.node_id) == own,
+            Port::Page => is_peer && Some(open.node_id) == own_node,
+            Port::Public | Port::Admin => is_operator || Some(open.node_id) == own_node,
             Port::Unspecified => false,
         },
     };
@@ -164,7 +168,7 @@ fn authorize(
 }
 
 /// Sends the response to a tunnel request. An empty `refusal` grants the request.
-async fn respond(connection: &mut Box<dyn Socket>, refusal: &str) -> io::Result<()> {
+async fn send_tunnel_response(connection: &mut Box<dyn Socket>, refusal: &str) -> io::Result<()> {
     timeout(DETOUR_TIME_MIN, tunnel::send(connection, &TunnelResponse { refusal: refusal.to_owned() })).await?
 }
 

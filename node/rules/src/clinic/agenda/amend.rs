@@ -9,7 +9,7 @@ use crate::clinic::identifiers;
 use crate::clinic::identifiers::IdentifierTokens;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_7};
-use crate::model::limits::check_contents;
+use crate::model::limits::check_content_sizes;
 use crate::model::outcome::Rejection;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{AppointmentState, Sealed};
@@ -42,7 +42,7 @@ pub enum BookingAmendment {
 }
 
 impl Rule for AmendAppointment {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let row = rows::appointment(view, self.appointment)?;
         Ok(Right {
             unit: row.as_ref().map(|row| row.slot.unit),
@@ -51,7 +51,7 @@ impl Rule for AmendAppointment {
         })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         match self.amendment {
             BookingAmendment::Text(_, kind) => kind.level(),
             BookingAmendment::Confirmed(_) => LEVEL_5,
@@ -63,7 +63,7 @@ impl Rule for AmendAppointment {
         match &self.amendment {
             BookingAmendment::Text(text, _) => check_text(text),
             BookingAmendment::Confirmed(_) => Ok(()),
-            BookingAmendment::Document(text, _) => check_contents(&[text]),
+            BookingAmendment::Document(text, _) => check_content_sizes(&[text]),
         }
     }
 
@@ -71,7 +71,7 @@ impl Rule for AmendAppointment {
         let before = load_at_version(context.view, self.appointment, self.seen_version)?;
         let version = before.version.saturating_add(1);
         let mut after =
-            AppointmentRow { version, changed_at: context.at, changed_by: context.actor.id, ..before.clone() };
+            AppointmentRow { version, changed_at: context.now, changed_by: context.actor.id, ..before.clone() };
         let correction = |text: &Sealed| Correction { version, text: text.clone() };
         match &self.amendment {
             BookingAmendment::Text(text, kind) => after.corrections[*kind] = Some(correction(text)),
@@ -82,12 +82,12 @@ impl Rule for AmendAppointment {
             BookingAmendment::Confirmed(_) if before.state != AppointmentState::Booked => {
                 return Err(Rejection::InvalidTransition { from: before.state, to: AppointmentState::Booked }.into());
             }
-            BookingAmendment::Confirmed(is_confirmed) => after.confirmed_at = is_confirmed.then_some(context.at),
+            BookingAmendment::Confirmed(is_confirmed) => after.confirmed_at = is_confirmed.then_some(context.now),
         }
         let mut changes = rows::write_booking(context, self.appointment, Some(&before), &after)?;
         if let BookingAmendment::Document(_, tokens) = &self.amendment {
-            crate::clinic::patients::check_active(context.view, after.patient)?;
-            identifiers::add(&mut changes, after.patient, self.appointment.as_bytes(), tokens)?;
+            crate::clinic::patients::check_patient_active(context.view, after.patient)?;
+            identifiers::index_tokens(&mut changes, after.patient, self.appointment.as_bytes(), tokens)?;
         }
         Ok(Effects::changed(version, changes))
     }

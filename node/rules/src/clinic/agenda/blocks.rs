@@ -1,7 +1,7 @@
 //! Blocked time, such as a break, a holiday or a repair. All blocks of one professional or room share a row, so checking a
 //! booking costs two extra reads and no scan. An *encaixe* (deliberate overbooking) ignores blocks.
 
-use super::overlap::first_overlap;
+use super::overlap::first_overlapping_booking;
 use crate::base::id::{AppointmentId, RoomId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{View, ViewFault};
@@ -71,16 +71,16 @@ pub(super) fn room_blocks_key(id: RoomId) -> Vec<u8> {
 }
 
 /// Returns the blocked times of a professional or room that overlap `during`.
-pub fn blocks(view: &dyn View, resource: Resource, during: Interval) -> Result<Vec<Block>, ViewFault> {
-    let all = all_blocks(view, resource)?;
+pub fn overlapping_blocks(view: &dyn View, resource: Resource, during: Interval) -> Result<Vec<Block>, ViewFault> {
+    let all = resource_blocks(view, resource)?;
     Ok(all.into_iter().filter(|block| block.during.start < during.end && during.start < block.during.end).collect())
 }
 
 pub(crate) fn block(view: &dyn View, resource: Resource, id: AppointmentId) -> Result<Option<Block>, ViewFault> {
-    Ok(all_blocks(view, resource)?.into_iter().find(|block| block.id == id))
+    Ok(resource_blocks(view, resource)?.into_iter().find(|block| block.id == id))
 }
 
-fn all_blocks(view: &dyn View, resource: Resource) -> Result<Vec<Block>, ViewFault> {
+fn resource_blocks(view: &dyn View, resource: Resource) -> Result<Vec<Block>, ViewFault> {
     Ok(blocks_key(resource).map_or(Ok(None), |key| read(view, &key))?.unwrap_or_default())
 }
 
@@ -96,7 +96,7 @@ impl BlockTime {
 }
 
 impl Rule for BlockTime {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let object = match self.resource {
             Resource::Practitioner(id) => Object::Practitioner(id),
             Resource::Room(id) => Object::Room(id),
@@ -105,13 +105,13 @@ impl Rule for BlockTime {
         Ok(Right { unit: self.unit(view)?, ..Right::new(Module::Agenda, Action::Block, object) })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.keep_bookings.is_some() { LEVEL_5 } else { LEVEL_4 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.block.reason.0.len() <= REASON_BYTES_MAX, Field::Reason)?;
-        crate::model::limits::check_times(&[self.block.during.start, self.block.during.end])?;
+        crate::model::limits::check_time_range(&[self.block.during.start, self.block.during.end])?;
         if self.remove || self.block.during.start < self.block.during.end {
             Ok(())
         } else {
@@ -123,11 +123,11 @@ impl Rule for BlockTime {
         let key =
             self.unit(context.view)?.and(blocks_key(self.resource)).ok_or(Rejection::Invalid { field: Field::Id })?;
         let mut all: Vec<Block> = read(context.view, &key)?.unwrap_or_default();
-        let today = time_of_day(context.view, context.at)?;
+        let today = time_of_day(context.view, context.now)?;
         all.retain(|block| block.id != self.block.id && !block.is_outdated(today));
         if !self.remove {
             if self.keep_bookings != Some(true)
-                && let Some(booking) = first_overlap(context.view, self.resource, self.block.during, None)?
+                && let Some(booking) = first_overlapping_booking(context.view, self.resource, self.block.during, None)?
             {
                 return Err(Rejection::SlotTaken { resource: self.resource, holder: booking.appointment }.into());
             }

@@ -3,7 +3,7 @@
 use super::rows::{self, AppointmentRow, Occupancy};
 use super::slot::{self, Overlap, Slot};
 use super::texts::BookingTexts;
-use super::vacancy::{check_directory_entries, check_vacancy};
+use super::vacancy::{check_directory_entries, check_slot_is_free};
 use crate::base::id::{AppointmentId, PatientId};
 use crate::base::planted::{Bug, planted};
 use crate::base::view::{View, ViewFault};
@@ -11,7 +11,7 @@ use crate::clinic::identifiers::IdentifierTokens;
 use crate::clinic::{identifiers, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_7, LEVEL_8, level};
-use crate::model::limits::{check_contents, check_ids};
+use crate::model::limits::{check_content_sizes, check_not_nil};
 use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::{AppointmentState, Sealed};
@@ -38,7 +38,7 @@ pub struct Book {
 }
 
 impl Rule for Book {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right {
             unit: Some(self.slot.unit),
             patient: Some(self.patient),
@@ -46,38 +46,38 @@ impl Rule for Book {
         })
     }
 
-    fn level(&self) -> u32 {
-        identifiers::level(&self.tokens)
+    fn required_level(&self) -> u32 {
+        identifiers::level_for_tokens(&self.tokens)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.appointment.is_nil()])?;
-        check_contents(&[&self.content])?;
-        slot::check_slot(&self.slot, &self.overlap)
+        check_not_nil(&[self.appointment.is_nil()])?;
+        check_content_sizes(&[&self.content])?;
+        slot::check_slot_limits(&self.slot, &self.overlap)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (id, patient) = (self.appointment, self.patient);
         if let Some(row) = rows::appointment(context.view, id)? {
-            let same = row.patient == patient
+            let is_same = row.patient == patient
                 && row.slot == self.slot
                 && row.encaixe.is_some() == self.overlap.reason().is_some()
                 && Occupancy::of(row.state) == Occupancy::Held;
             let exists = Rejection::Exists { what: ObjectKind::Appointment };
-            return if same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
+            return if is_same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
         }
         check_directory_entries(context.view, &self.slot)?;
-        patients::check_active(context.view, patient)?;
-        check_vacancy(context.view, &self.slot, patient, &self.overlap, None)?;
+        patients::check_patient_active(context.view, patient)?;
+        check_slot_is_free(context.view, &self.slot, patient, &self.overlap, None)?;
         let row = AppointmentRow {
             patient,
             slot: self.slot,
             encaixe: self.overlap.reason().cloned(),
             state: AppointmentState::Booked,
             version: 1,
-            booked_at: context.at,
+            booked_at: context.now,
             booked_by: context.actor.id,
-            changed_at: context.at,
+            changed_at: context.now,
             changed_by: context.actor.id,
             content: self.content.clone(),
             state_reason: None,
@@ -86,7 +86,7 @@ impl Rule for Book {
             document: None,
         };
         let mut changes = rows::write_booking(context, id, None, &row)?;
-        identifiers::add(&mut changes, patient, id.as_bytes(), &self.tokens)?;
+        identifiers::index_tokens(&mut changes, patient, id.as_bytes(), &self.tokens)?;
         Ok(Effects::changed(row.version, changes))
     }
 }
@@ -106,7 +106,7 @@ pub struct MoveAppointment {
 }
 
 impl Rule for MoveAppointment {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let row = rows::appointment(view, self.appointment)?;
         Ok(Right {
             unit: Some(row.as_ref().map_or(self.slot.unit, |row| row.slot.unit)),
@@ -117,7 +117,7 @@ impl Rule for MoveAppointment {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        slot::check_slot(&self.slot, &self.overlap)
+        slot::check_slot_limits(&self.slot, &self.overlap)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -130,7 +130,7 @@ impl Rule for MoveAppointment {
             return Ok(Effects::unchanged(before.version));
         }
         check_directory_entries(context.view, &self.slot)?;
-        check_vacancy(context.view, &self.slot, before.patient, &self.overlap, Some(id))?;
+        check_slot_is_free(context.view, &self.slot, before.patient, &self.overlap, Some(id))?;
         // From format level 8 on, a move to another visit undoes the check-in.
         let is_other_visit = level(context.view)? >= LEVEL_8
             && !super::is_same_visit(before.slot.interval.start, self.slot.interval.start);
@@ -142,7 +142,7 @@ impl Rule for MoveAppointment {
             encaixe: self.overlap.reason().cloned(),
             confirmed_at: if keeps_time { before.confirmed_at } else { None },
             version: before.version.saturating_add(1),
-            changed_at: context.at,
+            changed_at: context.now,
             changed_by: context.actor.id,
             ..before.clone()
         };
@@ -167,7 +167,7 @@ pub struct ChangeAppointmentState {
 }
 
 impl Rule for ChangeAppointmentState {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let row = rows::appointment(view, self.appointment)?;
         Ok(Right {
             unit: row.as_ref().map(|row| row.slot.unit),
@@ -177,7 +177,7 @@ impl Rule for ChangeAppointmentState {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_contents(&[&self.reason])
+        check_content_sizes(&[&self.reason])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -190,7 +190,7 @@ impl Rule for ChangeAppointmentState {
         let takes_slot_again = match (before.state, state) {
             (AppointmentState::NoShow, AppointmentState::Booked) => level(context.view)? >= LEVEL_4,
             (AppointmentState::Cancelled, AppointmentState::Booked) if level(context.view)? >= LEVEL_7 => {
-                patients::check_active(context.view, before.patient)?;
+                patients::check_patient_active(context.view, before.patient)?;
                 true
             }
             _ => false,
@@ -199,7 +199,7 @@ impl Rule for ChangeAppointmentState {
         let encaixe = before.encaixe.clone().filter(|_| before.state != AppointmentState::Cancelled);
         if takes_slot_again {
             check_directory_entries(context.view, &before.slot)?;
-            check_vacancy(
+            check_slot_is_free(
                 context.view,
                 &before.slot,
                 before.patient,
@@ -214,7 +214,7 @@ impl Rule for ChangeAppointmentState {
             encaixe,
             state_reason: (!self.reason.0.is_empty()).then(|| self.reason.clone()),
             version: before.version.saturating_add(1),
-            changed_at: context.at,
+            changed_at: context.now,
             changed_by: context.actor.id,
             ..before.clone()
         };

@@ -31,12 +31,14 @@ pub(crate) use rights::scope;
 pub(crate) use unit_blocks::copy_unit_blocks;
 
 pub use amend::{AmendAppointment, BookingAmendment};
-pub use arrival::{check_in, is_same_visit};
-pub use blocks::{Block, BlockTime, blocks};
+pub use arrival::{check_in_version, is_same_visit};
+pub use blocks::{Block, BlockTime, overlapping_blocks};
 pub use commands::{Book, ChangeAppointmentState, MoveAppointment, is_allowed_transition};
-pub use overlap::first_overlap;
+pub use overlap::first_overlapping_booking;
 pub use put::PutAppointment;
 pub use restore::{ArchivedBookingVersion, BookingToRestore, RESTORE_BOOKINGS_MAX, RestoreTarget, ReturnAppointments};
 pub use slot::{LENGTH_MS_MAX, Overlap, Slot};
 pub use texts::{BookingTexts, TextKind};
-pub use vacancy::{SlotConflict, first_conflict, free_starts, is_retired, restore_conflicts, takes_slot};
+pub use vacancy::{
+    SlotConflict, booking_restore_conflicts, first_conflict, free_start_times, is_slot_retired, needs_free_slot,
+};

@@ -8,7 +8,7 @@ use crate::base::view::{View, ViewFault};
 use crate::model::outcome::Resource;
 
 /// Returns the resource's earliest held booking that overlaps `interval`, ignoring `except`. Ties go to the smaller id.
-pub fn first_overlap(
+pub fn first_overlapping_booking(
     view: &dyn View,
     resource: Resource,
     interval: Interval,
@@ -19,6 +19,6 @@ pub fn first_overlap(
         false => interval,
     };
     // Two entries are fetched, because the first may be `except`.
-    let first = rows::agenda_entries(view, resource.into(), Occupancy::Held, interval, None, 2)?;
+    let first = rows::agenda_index_entries(view, resource.into(), Occupancy::Held, interval, None, 2)?;
     Ok(first.into_iter().find(|entry| Some(entry.appointment) != except))
 }

@@ -4,14 +4,14 @@
 use super::rows::{self, AppointmentRow, Correction};
 use super::slot::{self, Overlap, Slot};
 use super::texts::{BookingTexts, check_text};
-use super::vacancy::{check_directory_entries, check_vacancy, takes_slot};
+use super::vacancy::{check_directory_entries, check_slot_is_free, needs_free_slot};
 use crate::base::id::{AppointmentId, PatientId};
 use crate::base::view::{View, ViewFault};
 use crate::clinic::identifiers::IdentifierTokens;
 use crate::clinic::{identifiers, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_7};
-use crate::model::limits::{check_contents, check_ids, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{AppointmentState, Sealed};
@@ -53,10 +53,12 @@ pub struct PutAppointment {
 }
 
 impl Rule for PutAppointment {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let row = rows::appointment(view, self.appointment)?;
         let action = match &row {
-            _ if self.overlap != Overlap::Refuse && self.kept_encaixe(row.as_ref()).is_none() => Action::Encaixe,
+            _ if self.overlap != Overlap::Refuse && self.retained_encaixe_reason(row.as_ref()).is_none() => {
+                Action::Encaixe
+            }
             Some(_) => Action::Restore,
             None => Action::Create,
         };
@@ -68,16 +70,20 @@ impl Rule for PutAppointment {
         })
     }
 
-    fn level(&self) -> u32 {
-        let own = if self.document.is_some() { LEVEL_7 } else { LEVEL_5 };
-        self.texts.present().map(|(kind, _)| kind.level()).fold(own, u32::max).max(identifiers::level(&self.tokens))
+    fn required_level(&self) -> u32 {
+        let document_level = if self.document.is_some() { LEVEL_7 } else { LEVEL_5 };
+        self.texts
+            .present()
+            .map(|(kind, _)| kind.level())
+            .fold(document_level, u32::max)
+            .max(identifiers::level_for_tokens(&self.tokens))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.appointment.is_nil()])?;
-        check_contents(&Vec::from_iter([&self.content].into_iter().chain(&self.document)))?;
+        check_not_nil(&[self.appointment.is_nil()])?;
+        check_content_sizes(&Vec::from_iter([&self.content].into_iter().chain(&self.document)))?;
         self.texts.present().try_for_each(|(_, text)| check_text(text))?;
-        slot::check_slot(&self.slot, &self.overlap)
+        slot::check_slot_limits(&self.slot, &self.overlap)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -99,13 +105,13 @@ impl Rule for PutAppointment {
             }
             Some(_) => {}
         }
-        let takes_slot = takes_slot(before.as_ref(), &self.slot, self.state);
+        let takes_slot = needs_free_slot(before.as_ref(), &self.slot, self.state);
         if takes_slot || before.as_ref().is_none_or(|row| row.slot != self.slot) {
             check_directory_entries(context.view, &self.slot)?;
         }
-        patients::check_active(context.view, self.patient)?;
+        patients::check_patient_active(context.view, self.patient)?;
         if takes_slot {
-            check_vacancy(
+            check_slot_is_free(
                 context.view,
                 &self.slot,
                 self.patient,
@@ -114,13 +120,13 @@ impl Rule for PutAppointment {
             )?;
         }
         let mut changes = rows::write_booking(context, id, before.as_ref(), &after)?;
-        identifiers::add(&mut changes, self.patient, id.as_bytes(), &self.tokens)?;
+        identifiers::index_tokens(&mut changes, self.patient, id.as_bytes(), &self.tokens)?;
         Ok(Effects::changed(after.version, changes))
     }
 }
 
 impl PutAppointment {
-    fn kept_encaixe<'a>(&self, before: Option<&'a AppointmentRow>) -> Option<&'a Sealed> {
+    fn retained_encaixe_reason<'a>(&self, before: Option<&'a AppointmentRow>) -> Option<&'a Sealed> {
         before.filter(|row| row.slot == self.slot)?.encaixe.as_ref()
     }
 
@@ -139,12 +145,12 @@ impl PutAppointment {
         AppointmentRow {
             patient: self.patient,
             slot: self.slot,
-            encaixe: self.kept_encaixe(before).or(self.overlap.reason()).cloned(),
+            encaixe: self.retained_encaixe_reason(before).or(self.overlap.reason()).cloned(),
             state: self.state,
             version,
-            booked_at: before.map_or(context.at, |row| row.booked_at),
+            booked_at: before.map_or(context.now, |row| row.booked_at),
             booked_by: before.map_or(context.actor.id, |row| row.booked_by),
-            changed_at: context.at,
+            changed_at: context.now,
             changed_by: context.actor.id,
             content: before.map_or(&self.content, |row| &row.content).clone(),
             document: correction(&self.document).or_else(|| before?.document.clone()),
@@ -154,7 +160,7 @@ impl PutAppointment {
             }),
             confirmed_at: self
                 .is_confirmed
-                .then(|| same_start_row.and_then(|row| row.confirmed_at).unwrap_or(context.at)),
+                .then(|| same_start_row.and_then(|row| row.confirmed_at).unwrap_or(context.now)),
         }
     }
 }

@@ -17,14 +17,14 @@ use super::rights::scope;
 use super::rows::{self, AppointmentRow, AppointmentVersionRow, Occupancy, RestoreRow};
 use super::slot::{self, Overlap, Slot};
 use super::texts::BookingTexts;
-use super::vacancy::{check_directory_entries, restore_conflicts};
+use super::vacancy::{booking_restore_conflicts, check_directory_entries};
 use crate::base::id::{AppointmentId, RestoreId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Overlay, View, ViewFault};
 use crate::clinic::{directory, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_3;
-use crate::model::limits::{check_contents, check_ids, check_times, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::put;
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
@@ -107,34 +107,34 @@ struct FreedBooking {
 
 impl Rule for ReturnAppointments {
     /// Checks only the command's unit. [`Self::decide`] checks the right in each booking's units.
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right { unit: Some(self.unit), ..Right::new(Module::Agenda, Action::Restore, Object::Many) })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_3
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let distinct: BTreeSet<_> = self.items.iter().map(|item| item.appointment).collect();
-        check_ids(&[self.restore.is_nil(), distinct.len() != self.items.len()])?;
+        check_not_nil(&[self.restore.is_nil(), distinct.len() != self.items.len()])?;
         require((1..=RESTORE_BOOKINGS_MAX).contains(&self.items.len()), Field::Size)?;
-        check_times(&[self.at])?;
-        check_contents(&[&self.reason])?;
+        check_time_range(&[self.at])?;
+        check_content_sizes(&[&self.reason])?;
         if self.reason.0.is_empty() {
             return Err(Rejection::ReasonMissing);
         }
         self.items.iter().try_for_each(|item| match &item.to {
             RestoreTarget::Archived(archived) => {
-                slot::check_slot(&archived.slot, &Overlap::from_reason(archived.encaixe.clone()))
+                slot::check_slot_limits(&archived.slot, &Overlap::from_reason(archived.encaixe.clone()))
             }
             RestoreTarget::Version(_) | RestoreTarget::Cancelled => Ok(()),
         })
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let restore = self.check_restore(context)?;
-        let mut after = Overlay::new(context.view);
+        let restore = self.new_restore_row(context)?;
+        let mut overlay = Overlay::new(context.view);
         let mut freed = Vec::new();
         for item in &self.items {
             let id = item.appointment;
@@ -152,14 +152,14 @@ impl Rule for ReturnAppointments {
                 && (&before.corrections, &before.document, before.confirmed_at)
                     == (&target.corrections, &target.document, target.confirmed_at);
             if !is_unchanged {
-                after.write(rows::free_slot(&after, id, &before)?);
+                overlay.write(rows::free_slot(&overlay, id, &before)?);
                 freed.push(FreedBooking { id, before, target });
             }
         }
         if freed.is_empty() {
             return Ok(Effects::unchanged(0));
         }
-        let mut about = Vec::new();
+        let mut affected = Vec::new();
         for FreedBooking { id, before, target } in freed {
             let row = AppointmentRow {
                 slot: target.slot,
@@ -170,44 +170,45 @@ impl Rule for ReturnAppointments {
                 document: target.document.clone(),
                 confirmed_at: target.confirmed_at,
                 version: before.version.saturating_add(1),
-                changed_at: context.at,
+                changed_at: context.now,
                 changed_by: context.actor.id,
                 ..before.clone()
             };
             if Occupancy::of(row.state) == Occupancy::Held {
-                check_directory_entries(&after, &row.slot)?;
-                patients::check_active(context.view, row.patient)?;
-                if let Some((resource, holder)) = restore_conflicts(&after, id, row.patient, &target)?.first().copied()
+                check_directory_entries(&overlay, &row.slot)?;
+                patients::check_patient_active(context.view, row.patient)?;
+                if let Some((resource, holder)) =
+                    booking_restore_conflicts(&overlay, id, row.patient, &target)?.first().copied()
                 {
                     return Err(Rejection::SlotTaken { resource, holder }.into());
                 }
             }
-            after.write(rows::take_slot(&after, id, &row)?);
+            overlay.write(rows::take_slot(&overlay, id, &row)?);
             let mut versions = Changes::new();
             rows::ensure_version_row(context.view, &mut versions, id, &before)?;
             let version =
-                AppointmentVersionRow { at: context.at, by: context.actor.id, restore: Some(self.restore), ..target };
+                AppointmentVersionRow { at: context.now, by: context.actor.id, restore: Some(self.restore), ..target };
             put(&mut versions, rows::appointment_version_key(id, row.version), &version);
-            after.write(versions);
+            overlay.write(versions);
             // When a booking moves between units, the screens of both units must be notified.
             for unit in BTreeSet::from([before.slot.unit, row.slot.unit]) {
                 let object = Object::Appointment(id);
                 let patient = Some(row.patient);
-                about.push(AffectedObject { object, patient, unit: Some(unit), version: Some(row.version) });
+                affected.push(AffectedObject { object, patient, unit: Some(unit), version: Some(row.version) });
             }
         }
-        let mut changes = after.into_changes();
+        let mut changes = overlay.into_changes();
         if let Some(restore) = restore {
             put(&mut changes, rows::restore_key(self.restore), &restore);
         }
-        Ok(Effects { affected: about, ..Effects::changed(0, changes) })
+        Ok(Effects { affected, ..Effects::changed(0, changes) })
     }
 }
 
 impl ReturnAppointments {
     /// Returns the row to store for a new restore, or `None` if this command continues one. Only the actor who began a restore
     /// can continue it.
-    fn check_restore(&self, context: &RuleContext<'_>) -> Result<Option<RestoreRow>, RuleError> {
+    fn new_restore_row(&self, context: &RuleContext<'_>) -> Result<Option<RestoreRow>, RuleError> {
         let by = context.actor.id;
         let to = self.at;
         let unit = self.unit;
@@ -217,7 +218,7 @@ impl ReturnAppointments {
             None if directory::rows::unit(context.view, unit)?.is_none() => {
                 Err(Rejection::Unknown { what: ObjectKind::Unit }.into())
             }
-            None => Ok(Some(RestoreRow { at: context.at, by, to, unit, reason: self.reason.clone() })),
+            None => Ok(Some(RestoreRow { at: context.now, by, to, unit, reason: self.reason.clone() })),
         }
     }
 }
@@ -226,7 +227,7 @@ impl ReturnAppointments {
 fn target_version(
     view: &dyn View,
     id: AppointmentId,
-    now: &AppointmentRow,
+    current: &AppointmentRow,
     to: &RestoreTarget,
 ) -> Result<AppointmentVersionRow, RuleError> {
     let (row, from_version) = match to {
@@ -240,13 +241,13 @@ fn target_version(
                 corrections: BookingTexts::default(),
                 document: None,
                 confirmed_at: None,
-                ..now.clone()
+                ..current.clone()
             };
             let row = AppointmentRow { version, slot, state, encaixe, state_reason: reason, ..unamended };
             (AppointmentVersionRow::from_booking(&row), Some(version))
         }
         RestoreTarget::Cancelled => {
-            let row = AppointmentRow { state: AppointmentState::Cancelled, state_reason: None, ..now.clone() };
+            let row = AppointmentRow { state: AppointmentState::Cancelled, state_reason: None, ..current.clone() };
             (AppointmentVersionRow::from_booking(&row), None)
         }
     };

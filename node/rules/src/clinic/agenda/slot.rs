@@ -2,7 +2,7 @@
 
 use crate::base::id::{PractitionerId, RoomId, UnitId};
 use crate::base::time::Interval;
-use crate::model::limits::check_contents;
+use crate::model::limits::check_content_sizes;
 use crate::model::outcome::Rejection;
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -54,7 +54,7 @@ impl Overlap {
 }
 
 /// Rejects an out-of-range, empty or overlong interval, and an encaixe without a reason.
-pub(super) fn check_slot(slot: &Slot, overlap: &Overlap) -> Result<(), Rejection> {
+pub(super) fn check_slot_limits(slot: &Slot, overlap: &Overlap) -> Result<(), Rejection> {
     let Interval { start, end } = slot.interval;
     if !start.is_valid() || !end.is_valid() {
         Err(Rejection::TimeOutOfRange)
@@ -65,7 +65,7 @@ pub(super) fn check_slot(slot: &Slot, overlap: &Overlap) -> Result<(), Rejection
     } else {
         match overlap.reason() {
             Some(reason) if reason.0.is_empty() => Err(Rejection::ReasonMissing),
-            Some(reason) => check_contents(&[reason]),
+            Some(reason) => check_content_sizes(&[reason]),
             None => Ok(()),
         }
     }

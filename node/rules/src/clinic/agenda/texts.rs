@@ -58,6 +58,7 @@ impl<T> BookingTexts<Option<T>> {
     }
 }
 
+#[allow(clippy::indexing_slicing, reason = "the array has one place for each kind")]
 impl<T> Index<TextKind> for BookingTexts<T> {
     type Output = T;
 
@@ -66,6 +67,7 @@ impl<T> Index<TextKind> for BookingTexts<T> {
     }
 }
 
+#[allow(clippy::indexing_slicing, reason = "the array has one place for each kind")]
 impl<T> IndexMut<TextKind> for BookingTexts<T> {
     fn index_mut(&mut self, kind: TextKind) -> &mut T {
         &mut self.0[kind as usize]

@@ -1,7 +1,7 @@
 //! A block of the whole unit, such as a holiday, is the same block in every room that is in use. A room that comes into use
 //! gets those blocks too, because otherwise it would open the unit on that day.
 
-use super::blocks::{BLOCKS_MAX, Block, blocks, room_blocks_key};
+use super::blocks::{BLOCKS_MAX, Block, overlapping_blocks, room_blocks_key};
 use crate::base::id::{RoomId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Changes, View, ViewFault};
@@ -9,24 +9,24 @@ use crate::clinic::directory;
 use crate::clinic::directory::rows::rooms;
 use crate::model::audit_entry::Object;
 use crate::model::level::{LEVEL_5, level};
-use crate::model::limits::{check_contents, check_ids};
+use crate::model::limits::{check_content_sizes, check_not_nil};
 use crate::model::outcome::{Rejection, Resource};
 use crate::model::row::{PAGE_ROWS_MAX, put, read};
 use crate::model::rule::{Right, Rule, RuleContext, RuleResult};
 
 /// Registers a room with the directory's rule, and copies the unit-wide blocks to the new room.
 impl Rule for directory::RegisterRoom {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(directory::right_in(self.unit, Object::Room(self.room)))
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(directory::create_right_in_unit(self.unit, Object::Room(self.room)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.room.is_nil()])?;
-        check_contents(&[&self.content])
+        check_not_nil(&[self.room.is_nil()])?;
+        check_content_sizes(&[&self.content])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let mut effects = self.register(context)?;
+        let mut effects = self.decide_registration(context)?;
         if effects.changed && level(context.view)? >= LEVEL_5 {
             copy_unit_blocks(context, self.unit, self.room, &mut effects.changes)?;
         }
@@ -41,11 +41,11 @@ pub(crate) fn copy_unit_blocks(
     room: RoomId,
     changes: &mut Changes,
 ) -> Result<(), ViewFault> {
-    let shared = unit_wide_blocks(context.view, unit, Interval { start: context.at, end: ClusterTime::MAX })?;
+    let shared = unit_wide_blocks(context.view, unit, Interval { start: context.now, end: ClusterTime::MAX })?;
     if !shared.is_empty() {
-        let mut own: Vec<Block> = read(context.view, &room_blocks_key(room))?.unwrap_or_default();
-        own.retain(|block| shared.iter().all(|other| other.id != block.id));
-        let all: Vec<Block> = shared.into_iter().chain(own).take(BLOCKS_MAX).collect();
+        let mut room_blocks: Vec<Block> = read(context.view, &room_blocks_key(room))?.unwrap_or_default();
+        room_blocks.retain(|block| shared.iter().all(|other| other.id != block.id));
+        let all: Vec<Block> = shared.into_iter().chain(room_blocks).take(BLOCKS_MAX).collect();
         put(changes, room_blocks_key(room), &all);
     }
     Ok(())
@@ -55,13 +55,13 @@ fn unit_wide_blocks(view: &dyn View, unit: UnitId, during: Interval) -> Result<V
     let mut in_use =
         rooms(view, Some(unit), None, PAGE_ROWS_MAX)?.into_iter().filter(|(_, row)| row.retired_at.is_none());
     let Some((first, _)) = in_use.next() else { return Ok(Vec::new()) };
-    let mut shared = blocks(view, Resource::Room(first), during)?;
+    let mut shared = overlapping_blocks(view, Resource::Room(first), during)?;
     for (room, _) in in_use {
         if shared.is_empty() {
             break;
         }
-        let here = blocks(view, Resource::Room(room), during)?;
-        shared.retain(|block| here.iter().any(|other| other.id == block.id));
+        let room_blocks = overlapping_blocks(view, Resource::Room(room), during)?;
+        shared.retain(|block| room_blocks.iter().any(|other| other.id == block.id));
     }
     Ok(shared)
 }

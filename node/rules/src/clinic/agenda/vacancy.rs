@@ -1,6 +1,6 @@
 //! Checks that a slot's unit, professional and room exist and are free.
 
-use super::overlap::first_overlap;
+use super::overlap::first_overlapping_booking;
 use super::rows::{self, AgendaCursor, AppointmentRow, AppointmentVersionRow, Occupancy};
 use super::slot::{Overlap, Slot};
 use crate::base::id::{AppointmentId, PatientId};
@@ -29,9 +29,9 @@ pub struct SlotConflict {
 }
 
 /// Whether the unit, the professional or the room of a slot was retired before the slot's end.
-pub fn is_retired(view: &dyn View, slot: &Slot) -> Result<bool, ViewFault> {
+pub fn is_slot_retired(view: &dyn View, slot: &Slot) -> Result<bool, ViewFault> {
     let entries = directory_entries(view, slot)?.map(|(_, entry)| entry);
-    Ok(entries.iter().flatten().any(|entry| is_retired_during(entry, slot)))
+    Ok(entries.iter().flatten().any(|entry| is_retired_before_end(entry, slot)))
 }
 
 /// Rejects an unknown or retired unit, professional or room, and a room of another unit.
@@ -41,7 +41,7 @@ pub(super) fn check_directory_entries(view: &dyn View, slot: &Slot) -> Result<()
         if matches!(place, DirectoryEntryId::Room(_)) && entry.unit != slot.unit {
             return Err(Rejection::WrongUnit.into());
         }
-        if is_retired_during(&entry, slot) {
+        if is_retired_before_end(&entry, slot) {
             return Err(Rejection::Retired { what: place.kind() }.into());
         }
     }
@@ -49,7 +49,7 @@ pub(super) fn check_directory_entries(view: &dyn View, slot: &Slot) -> Result<()
 }
 
 /// Slots that end before the retirement stay valid, so that the past can still be imported and corrected.
-fn is_retired_during(entry: &DirectoryEntry, slot: &Slot) -> bool {
+fn is_retired_before_end(entry: &DirectoryEntry, slot: &Slot) -> bool {
     entry.retired_at.is_some_and(|at| at < slot.interval.end)
 }
 
@@ -57,7 +57,7 @@ fn directory_entries(
     view: &dyn View,
     slot: &Slot,
 ) -> Result<[(DirectoryEntryId, Option<DirectoryEntry>); 3], ViewFault> {
-    let read = |place: DirectoryEntryId| place.read(view).map(|entry| (place, entry));
+    let read = |place: DirectoryEntryId| place.load_entry(view).map(|entry| (place, entry));
     Ok([
         read(DirectoryEntryId::Unit(slot.unit))?,
         read(DirectoryEntryId::Practitioner(slot.practitioner))?,
@@ -66,7 +66,7 @@ fn directory_entries(
 }
 
 /// Rejects the command if another booking or a block occupies the slot. `except` is the booking that is being changed.
-pub(super) fn check_vacancy(
+pub(super) fn check_slot_is_free(
     view: &dyn View,
     slot: &Slot,
     patient: PatientId,
@@ -103,8 +103,10 @@ pub fn first_conflict(
         if is_skipped {
             continue;
         }
-        let block = super::blocks(view, resource, slot.interval)?.first().map(|block| (block.id, block.during.end));
-        let booking = first_overlap(view, resource, slot.interval, except)?.map(|entry| (entry.appointment, entry.end));
+        let block =
+            super::overlapping_blocks(view, resource, slot.interval)?.first().map(|block| (block.id, block.during.end));
+        let booking = first_overlapping_booking(view, resource, slot.interval, except)?
+            .map(|entry| (entry.appointment, entry.end));
         if let Some((holder, until)) = booking.or(block) {
             return Ok(Some(SlotConflict { resource, holder, until }));
         }
@@ -116,7 +118,7 @@ pub fn first_conflict(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn free_starts(
+pub fn free_start_times(
     view: &dyn View,
     slot: &Slot,
     hours: Interval,
@@ -129,11 +131,11 @@ pub fn free_starts(
     let mut free = Vec::new();
     while start_ms + length_ms <= hours.end.millis() {
         let [start, end] = [start_ms, start_ms + length_ms].map(ClusterTime::saturating_from_millis);
-        let tried = Slot { interval: Interval { start, end }, ..*slot };
-        if is_retired(view, &tried)? {
+        let candidate = Slot { interval: Interval { start, end }, ..*slot };
+        if is_slot_retired(view, &candidate)? {
             break;
         }
-        start_ms = match first_conflict(view, &tried, patient, &Overlap::Refuse, except)? {
+        start_ms = match first_conflict(view, &candidate, patient, &Overlap::Refuse, except)? {
             Some(SlotConflict { until, .. }) => multiple_from(until.millis().max(start_ms + 1), MINUTE_MS),
             None => {
                 free.push(start);
@@ -155,16 +157,16 @@ const CONFLICTS_PAGE: usize = 64;
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn restore_conflicts(
+pub fn booking_restore_conflicts(
     view: &dyn View,
     id: AppointmentId,
     patient: PatientId,
     target: &AppointmentVersionRow,
 ) -> Result<Vec<(Resource, AppointmentId)>, ViewFault> {
     let Slot { practitioner, room, interval, .. } = target.slot;
-    let mut found = Vec::new();
+    let mut conflicts = Vec::new();
     let is_new_slot =
-        level(view)? >= LEVEL_8 && takes_slot(rows::appointment(view, id)?.as_ref(), &target.slot, target.state);
+        level(view)? >= LEVEL_8 && needs_free_slot(rows::appointment(view, id)?.as_ref(), &target.slot, target.state);
     let registrations = if is_new_slot { patients::rows::merged_registrations(view, patient)? } else { vec![patient] };
     let shared = [Resource::Practitioner(practitioner), Resource::Room(room)];
     for resource in shared.into_iter().chain(registrations.into_iter().map(Resource::Patient)) {
@@ -173,16 +175,18 @@ pub fn restore_conflicts(
             continue;
         }
         if is_new_slot {
-            found.extend(super::blocks(view, resource, interval)?.iter().map(|block| (resource, block.id)));
+            conflicts
+                .extend(super::overlapping_blocks(view, resource, interval)?.iter().map(|block| (resource, block.id)));
         }
         let mut after = None;
         loop {
-            let page = rows::agenda_entries(view, resource.into(), Occupancy::Held, interval, after, CONFLICTS_PAGE)?;
+            let page =
+                rows::agenda_index_entries(view, resource.into(), Occupancy::Held, interval, after, CONFLICTS_PAGE)?;
             for entry in page.iter().filter(|entry| entry.appointment != id) {
                 let is_encaixe =
                     || Ok(rows::appointment(view, entry.appointment)?.is_some_and(|row| row.encaixe.is_some()));
                 if !(is_shared && is_encaixe()?) {
-                    found.push((resource, entry.appointment));
+                    conflicts.push((resource, entry.appointment));
                 }
             }
             match page.last() {
@@ -193,11 +197,11 @@ pub fn restore_conflicts(
             }
         }
     }
-    Ok(found)
+    Ok(conflicts)
 }
 
 /// Whether the change makes the booking hold a slot that it does not hold yet. Only then must the slot be free.
-pub fn takes_slot(before: Option<&AppointmentRow>, slot: &Slot, state: AppointmentState) -> bool {
+pub fn needs_free_slot(before: Option<&AppointmentRow>, slot: &Slot, state: AppointmentState) -> bool {
     let holds_it = before.is_some_and(|row| row.slot == *slot && Occupancy::of(row.state) == Occupancy::Held);
     Occupancy::of(state) == Occupancy::Held && !holds_it
 }

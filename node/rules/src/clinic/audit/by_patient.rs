@@ -10,14 +10,14 @@
 //! One professional's week counts as the whole unit's week. The answer joins one person's agendas of one day, so that
 //! they do not bury the reads of the chart.
 
-use super::rows::{AuditPosition, audit_by_day_key, audit_by_patient_key, position_of_key, run_containing};
+use super::rows::{AuditPosition, audit_by_patient_key, opened_agenda_key, position_of_key, run_containing};
 use crate::base::id::PatientId;
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View, ViewFault};
 use crate::clinic::agenda::rows::{AgendaCursor, AgendaFilter, AgendaOwner};
 use crate::clinic::agenda::{Slot, rows as agenda};
 use crate::model::audit_entry::{AuditEntry, Object};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, successor};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, next_key};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
@@ -37,16 +37,17 @@ pub fn visit_patient_audit(
     first: AuditPosition,
     visit: &mut dyn FnMut(AuditEntry) -> ControlFlow<()>,
 ) -> Result<(), ViewFault> {
-    let slots = slots_of(view, registrations)?;
-    let own = registrations.iter().map(|id| [first, END].map(|position| audit_by_patient_key(*id, position)));
+    let slots = slot_history(view, registrations)?;
+    let patient_ranges =
+        registrations.iter().map(|id| [first, END].map(|position| audit_by_patient_key(*id, position)));
     // Maps each pending position to the index ranges that continue after it.
     let mut next = BTreeMap::new();
-    for [from, to] in own.chain(opened_agenda_ranges(view, &slots, first)?) {
-        read_marks(view, KeyRange { from, to }, &mut next)?;
+    for [from, to] in patient_ranges.chain(opened_agenda_ranges(view, &slots, first)?) {
+        scan_index_range(view, KeyRange { from, to }, &mut next)?;
     }
     let mut run = BTreeMap::new();
     while let Some((position, rests)) = next.pop_first() {
-        rests.into_iter().try_for_each(|rest| read_marks(view, rest, &mut next))?;
+        rests.into_iter().try_for_each(|rest| scan_index_range(view, rest, &mut next))?;
         if !run.contains_key(&position) {
             run = run_containing(view, position)?.into_iter().collect();
         }
@@ -65,7 +66,7 @@ pub fn visit_patient_audit(
 }
 
 /// Adds the positions of the range's first index rows to `next`, and queues the rest of the range at the last of them.
-fn read_marks(
+fn scan_index_range(
     view: &dyn View,
     range: KeyRange,
     next: &mut BTreeMap<AuditPosition, Vec<KeyRange>>,
@@ -75,20 +76,26 @@ fn read_marks(
         next.entry(position_of_key(mark)?).or_default();
     }
     if let Some((last, _)) = marks.get(INDEX_ROWS_PER_SCAN - 1) {
-        next.entry(position_of_key(last)?).or_default().push(KeyRange { from: successor(last), to: range.to });
+        next.entry(position_of_key(last)?).or_default().push(KeyRange { from: next_key(last), to: range.to });
     }
     Ok(())
 }
 
 /// Lists each slot that this person's bookings have had, with the period during which the booking had that slot.
-fn slots_of(view: &dyn View, registrations: &[PatientId]) -> Result<Vec<(Slot, Interval)>, ViewFault> {
+fn slot_history(view: &dyn View, registrations: &[PatientId]) -> Result<Vec<(Slot, Interval)>, ViewFault> {
     let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
     let mut slots = Vec::new();
     for patient in registrations {
         let mut after = None;
         loop {
-            let page =
-                agenda::agenda(view, AgendaOwner::Patient(*patient), ever, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
+            let page = agenda::agenda_bookings(
+                view,
+                AgendaOwner::Patient(*patient),
+                ever,
+                AgendaFilter::All,
+                after,
+                PAGE_ROWS_MAX,
+            )?;
             let Some((id, last)) = page.last() else { break };
             after = Some(AgendaCursor { start: last.slot.interval.start, appointment: *id });
             for (id, row) in &page {
@@ -115,13 +122,13 @@ fn opened_agenda_ranges(
         BTreeSet::from_iter(slots.iter().map(|(it, _)| (it.unit, it.interval.start, it.interval.end)))
     {
         let earliest = ClusterTime::saturating_from_millis(start.millis() - OPENED_AGENDA_MS_MAX);
-        let [mut from, to] = [earliest, end].map(|day| audit_by_day_key(unit, day, AuditPosition::default()));
+        let [mut from, to] = [earliest, end].map(|day| opened_agenda_key(unit, day, AuditPosition::default()));
         while let Some((mark, _)) = view.range(&from, &to, Order::Ascending, 1)?.pop() {
             let day =
                 mark.split_last_chunk::<{ size_of::<u64>() + size_of::<u16>() }>().map_or(&[][..], |(day, _)| day);
             let range = [first, END]
                 .map(|position| [day, &position.index.to_be_bytes(), &position.ordinal.to_be_bytes()].concat());
-            from = successor(&range[1]);
+            from = next_key(&range[1]);
             ranges.insert(range);
         }
     }

@@ -1,12 +1,12 @@
 //! The audit trail's hash chain: appending an entry, and verifying that no entry is missing or changed.
 
 use super::rows::{self, AuditHead, AuditPosition};
-use super::run::{HashedRun, RUN_ENTRIES_MAX, entry_digest};
+use super::run::{RUN_ENTRIES_MAX, RunWithDigests, entry_digest};
 use crate::base::planted::{Bug, planted};
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::AuditEntry;
 use crate::model::level::{LEVEL_6, level};
-use crate::model::row::{mark, put};
+use crate::model::row::{put, put_marker};
 use plantao_text::text;
 
 /// Returns the audit trail's digest after log entry `index`, which `view` must have applied. `None` if the entries around that
@@ -14,14 +14,14 @@ use plantao_text::text;
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn chain_at(view: &dyn View, index: u64) -> Result<Option<[u8; 32]>, ViewFault> {
+pub fn chain_digest_at(view: &dyn View, index: u64) -> Result<Option<[u8; 32]>, ViewFault> {
     let head = rows::audit_head(view)?;
     if head.index <= index {
         return Ok(Some(head.digest));
     }
     let next = AuditPosition { index: index + 1, ordinal: 0 };
-    let before = rows::audit_newest(view, Some(next), 1)?.pop().map(|(_, entry)| entry_digest(&entry));
-    let after = rows::audit(view, rows::AuditStart::Index(next.index), u64::MAX, 1)?.pop();
+    let before = rows::newest_audit_entries(view, Some(next), 1)?.pop().map(|(_, entry)| entry_digest(&entry));
+    let after = rows::audit_entries(view, rows::AuditStart::Index(next.index), u64::MAX, 1)?.pop();
     Ok(before.filter(|digest| after.is_some_and(|(_, entry)| entry.previous == *digest)))
 }
 
@@ -78,7 +78,7 @@ impl AuditAppender {
     }
 
     /// Appends an entry, and fills in its sequence, log index and previous digest.
-    pub(crate) fn add(&mut self, changes: &mut Changes, mut entry: AuditEntry) {
+    pub(crate) fn append_entry(&mut self, changes: &mut Changes, mut entry: AuditEntry) {
         // The count fits, because one command reports a limited number of reads.
         let ordinal = u16::try_from(self.entries.len()).unwrap_or(u16::MAX);
         let position = AuditPosition { index: self.index, ordinal };
@@ -96,10 +96,10 @@ impl AuditAppender {
             return;
         }
         if let Some(patient) = entry.patient {
-            mark(changes, rows::audit_by_patient_key(patient, position));
+            put_marker(changes, rows::audit_by_patient_key(patient, position));
         }
         if let crate::model::audit_entry::Object::Agenda { unit, days, .. } = entry.object {
-            mark(changes, rows::audit_by_day_key(unit, days.start, position));
+            put_marker(changes, rows::opened_agenda_key(unit, days.start, position));
         }
         self.entries.push(entry);
         self.digests.push(self.head.digest);
@@ -114,7 +114,7 @@ impl AuditAppender {
             put(
                 changes,
                 rows::audit_key(AuditPosition { index: self.index, ordinal }),
-                &HashedRun { entries, digests },
+                &RunWithDigests { entries, digests },
             );
         }
         put(changes, rows::audit_head_key(), &self.head);

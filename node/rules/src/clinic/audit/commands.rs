@@ -5,7 +5,7 @@ use crate::base::id::{JournalId, NodeId, PatientId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, AuditEntry, Module, Object};
-use crate::model::limits::{check_ids, check_times, require};
+use crate::model::limits::{check_not_nil, check_time_range, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::put;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -49,7 +49,7 @@ impl ReadNote {
             at: self.at,
             actor: self.actor,
             via,
-            module: module_of(self.object, self.patient),
+            module: module_of_object(self.object, self.patient),
             action: Action::Read,
             object: self.object,
             version: self.version.unwrap_or(0),
@@ -64,7 +64,7 @@ impl ReadNote {
 }
 
 /// Returns the module that the object belongs to.
-fn module_of(object: Object, patient: Option<PatientId>) -> Module {
+fn module_of_object(object: Object, patient: Option<PatientId>) -> Module {
     match object {
         Object::Cluster | Object::Node(_) => Module::Cluster,
         Object::Unit(_) | Object::Practitioner(_) | Object::Room(_) => Module::Directory,
@@ -100,14 +100,14 @@ pub struct NoteReads {
 }
 
 impl Rule for NoteReads {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Audit, Action::Create, Object::Node(self.node)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.journal.is_nil()])?;
+        check_not_nil(&[self.journal.is_nil()])?;
         require(self.reads.len() <= READS_MAX, Field::Reads)?;
-        self.reads.iter().try_for_each(|read| check_times(&[read.at]))
+        self.reads.iter().try_for_each(|read| check_time_range(&[read.at]))
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

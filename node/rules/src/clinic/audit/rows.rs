@@ -75,7 +75,7 @@ pub(super) fn position_of_key(key: &[u8]) -> Result<AuditPosition, ViewFault> {
     Ok(AuditPosition { index: u64::from_be_bytes(*index), ordinal: u16::from_be_bytes(*ordinal) })
 }
 
-pub(super) fn audit_by_day_key(unit: UnitId, start: ClusterTime, position: AuditPosition) -> Vec<u8> {
+pub(super) fn opened_agenda_key(unit: UnitId, start: ClusterTime, position: AuditPosition) -> Vec<u8> {
     key(
         prefix::AUDIT_BY_DAY,
         &[unit.as_bytes(), &start.to_key(), &position.index.to_be_bytes(), &position.ordinal.to_be_bytes()],
@@ -103,14 +103,14 @@ impl AuditPosition {
     }
 }
 
-fn entries_of(key: &[u8], value: &[u8]) -> Result<Vec<PositionedEntry>, ViewFault> {
+fn decode_run(key: &[u8], value: &[u8]) -> Result<Vec<PositionedEntry>, ViewFault> {
     let first = position_of_key(key)?;
     let AuditRun(entries) = decode(key, value)?;
     Ok((first.ordinal..=u16::MAX).map(|ordinal| AuditPosition { ordinal, ..first }).zip(entries).collect())
 }
 
 /// Returns the entries in `range` whose position passes `is_wanted`, at most `limit` (and [`PAGE_ROWS_MAX`]).
-fn entries_in(
+fn scan_entries(
     view: &dyn View,
     mut range: KeyRange,
     order: Order,
@@ -118,28 +118,28 @@ fn entries_in(
     is_wanted: &dyn Fn(AuditPosition) -> bool,
 ) -> Result<Vec<PositionedEntry>, ViewFault> {
     let limit = limit.min(PAGE_ROWS_MAX);
-    let mut found = Vec::new();
-    while found.len() < limit {
-        let rows_max = (limit - found.len()).min(RUNS_READ_MAX);
+    let mut matches = Vec::new();
+    while matches.len() < limit {
+        let rows_max = (limit - matches.len()).min(RUNS_READ_MAX);
         let rows = view.range(&range.from, &range.to, order, rows_max)?;
         let is_last_page = rows.len() < rows_max;
         for (key, value) in rows {
-            if found.len() >= limit {
+            if matches.len() >= limit {
                 break;
             }
-            let mut entries = entries_of(&key, &value)?;
+            let mut entries = decode_run(&key, &value)?;
             if order == Order::Descending {
                 entries.reverse();
             }
-            found.extend(entries.into_iter().filter(|(position, _)| is_wanted(*position)));
-            range = range.beyond(key, order);
+            matches.extend(entries.into_iter().filter(|(position, _)| is_wanted(*position)));
+            range = range.after_in_order(key, order);
         }
         if is_last_page {
             break;
         }
     }
-    found.truncate(limit);
-    Ok(found)
+    matches.truncate(limit);
+    Ok(matches)
 }
 
 /// Returns the entries from `first` on whose log index is below `index_end`.
@@ -151,20 +151,20 @@ fn entries_from(
 ) -> Result<Vec<PositionedEntry>, ViewFault> {
     let range =
         KeyRange { from: audit_key(first.run_start()), to: audit_key(AuditPosition { index: index_end, ordinal: 0 }) };
-    entries_in(view, range, Order::Ascending, limit, &|position| position >= first)
+    scan_entries(view, range, Order::Ascending, limit, &|position| position >= first)
 }
 
 /// Loads the entry that an index key points to. The key ends with the entry's position.
 fn indexed_entry(view: &dyn View, mark: &[u8]) -> Result<PositionedEntry, ViewFault> {
     let wanted = position_of_key(mark)?;
-    let found = run_containing(view, wanted)?.into_iter().find(|(position, _)| *position == wanted);
-    found.ok_or(ViewFault::Row { prefix: prefix_of(mark) })
+    let entry = run_containing(view, wanted)?.into_iter().find(|(position, _)| *position == wanted);
+    entry.ok_or(ViewFault::Row { prefix: prefix_of(mark) })
 }
 
 /// Returns all entries of the row that contains the position `wanted`.
 pub(super) fn run_containing(view: &dyn View, wanted: AuditPosition) -> Result<Vec<PositionedEntry>, ViewFault> {
     for key in [wanted, wanted.run_start()].map(audit_key) {
-        let run = view.get(&key)?.map(|value| entries_of(&key, &value)).transpose()?.unwrap_or_default();
+        let run = view.get(&key)?.map(|value| decode_run(&key, &value)).transpose()?.unwrap_or_default();
         if run.iter().any(|(position, _)| *position == wanted) {
             return Ok(run);
         }
@@ -173,7 +173,7 @@ pub(super) fn run_containing(view: &dyn View, wanted: AuditPosition) -> Result<V
 }
 
 /// Returns the audit trail in order, at most `limit` entries (and [`PAGE_ROWS_MAX`]) of log indexes below `index_end`.
-pub fn audit(
+pub fn audit_entries(
     view: &dyn View,
     from: AuditStart,
     index_end: u64,
@@ -190,7 +190,7 @@ pub fn audit(
 }
 
 /// Returns the last audit entries, newest first, before `before` if given, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn audit_newest(
+pub fn newest_audit_entries(
     view: &dyn View,
     before: Option<AuditPosition>,
     limit: usize,
@@ -199,7 +199,7 @@ pub fn audit_newest(
     if let Some(before) = before {
         range = range.before(audit_key(before));
     }
-    entries_in(view, range, Order::Descending, limit, &|position| before.is_none_or(|before| position < before))
+    scan_entries(view, range, Order::Descending, limit, &|position| before.is_none_or(|before| position < before))
 }
 
 /// Returns the position of the first entry with at least this sequence, or `None` past the end. Sequence and log index grow
@@ -215,12 +215,12 @@ pub fn position_of_sequence(view: &dyn View, sequence: u64) -> Result<Option<Aud
     while low < high {
         let middle = low + (high - low) / 2;
         // If the last entry up to `middle` is too early, so are all entries before it.
-        let last = audit_newest(view, Some(AuditPosition { index: middle + 1, ordinal: 0 }), 1)?;
-        let early = last.first().is_none_or(|(_, entry)| entry.sequence < sequence);
-        if early { low = middle + 1 } else { high = middle }
+        let last = newest_audit_entries(view, Some(AuditPosition { index: middle + 1, ordinal: 0 }), 1)?;
+        let is_too_early = last.first().is_none_or(|(_, entry)| entry.sequence < sequence);
+        if is_too_early { low = middle + 1 } else { high = middle }
     }
     // The entries of one log index have consecutive sequences.
-    let first = audit(view, AuditStart::Index(low), u64::MAX, 1)?;
+    let first = audit_entries(view, AuditStart::Index(low), u64::MAX, 1)?;
     Ok(first.first().map(|(position, entry)| {
         let ordinal = u16::try_from(sequence.saturating_sub(entry.sequence)).unwrap_or(u16::MAX);
         AuditPosition { index: position.index, ordinal }
@@ -248,8 +248,8 @@ pub fn audit_of_patient(
     if let Some(after) = after {
         range = range.after(&audit_by_patient_key(patient, after));
     }
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(mark, _)| indexed_entry(view, mark)).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter().map(|(mark, _)| indexed_entry(view, mark)).collect()
 }
 
 /// Like [`audit_of_patient`], but newest first, and starting before `before`.
@@ -263,8 +263,8 @@ pub(crate) fn latest_audit_of_patient(
     if let Some(before) = before {
         range = range.before(audit_by_patient_key(patient, before));
     }
-    let found = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(mark, _)| indexed_entry(view, mark)).collect()
+    let rows = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter().map(|(mark, _)| indexed_entry(view, mark)).collect()
 }
 
 /// Key of a journal's last sequence.
@@ -279,7 +279,7 @@ pub fn last_journal_sequence(view: &dyn View, node: NodeId, journal: JournalId) 
 
 /// Returns a log index below which no change has a time of `since` or later. The search relies on changes being ordered by time.
 /// It skips reads, because a node may report them days later.
-pub fn audit_index_at(view: &dyn View, since: ClusterTime) -> Result<u64, ViewFault> {
+pub fn log_index_at_time(view: &dyn View, since: ClusterTime) -> Result<u64, ViewFault> {
     /// After skipping this many log entries of reads, the search settles for an earlier index.
     const SKIPPED_READS_MAX: usize = 5_000;
     let mut low = 0;
@@ -288,7 +288,7 @@ pub fn audit_index_at(view: &dyn View, since: ClusterTime) -> Result<u64, ViewFa
         let middle = low + (high - low) / 2;
         let (mut next, mut is_earlier) = (middle, false);
         for _ in 0..SKIPPED_READS_MAX {
-            let Some((position, entry)) = audit(view, AuditStart::Index(next), high, 1)?.pop() else { break };
+            let Some((position, entry)) = audit_entries(view, AuditStart::Index(next), high, 1)?.pop() else { break };
             next = position.index.saturating_add(1);
             if entry.action != crate::model::audit_entry::Action::Read {
                 is_earlier = entry.at < since;

@@ -36,23 +36,25 @@ pub fn entry_digest(entry: &AuditEntry) -> [u8; 32] {
 }
 
 /// Predicts the entry that follows `entry`. A run stores only the fields that differ from this prediction.
-fn expected_after(entry: &AuditEntry, digest: [u8; 32]) -> AuditEntry {
+fn predicted_next_entry(entry: &AuditEntry, digest: [u8; 32]) -> AuditEntry {
     AuditEntry { sequence: entry.sequence.saturating_add(1), previous: digest, ..entry.clone() }
 }
 
 impl Encode<()> for AuditRun {
     fn encode<W: encode::Write>(&self, encoder: &mut Encoder<W>, (): &mut ()) -> Result<(), encode::Error<W::Error>> {
-        encoder.encode(HashedRun { entries: &self.0, digests: &Vec::from_iter(self.0.iter().map(entry_digest)) })?.ok()
+        encoder
+            .encode(RunWithDigests { entries: &self.0, digests: &Vec::from_iter(self.0.iter().map(entry_digest)) })?
+            .ok()
     }
 }
 
 /// A run to encode, with the entry digests that the caller has already computed for the chain.
-pub(super) struct HashedRun<'a> {
+pub(super) struct RunWithDigests<'a> {
     pub(super) entries: &'a [AuditEntry],
     pub(super) digests: &'a [[u8; 32]],
 }
 
-impl Encode<()> for HashedRun<'_> {
+impl Encode<()> for RunWithDigests<'_> {
     fn encode<W: encode::Write>(&self, encoder: &mut Encoder<W>, (): &mut ()) -> Result<(), encode::Error<W::Error>> {
         let Self { entries, digests } = *self;
         if entries.len() > 1 {
@@ -60,7 +62,7 @@ impl Encode<()> for HashedRun<'_> {
         }
         encoder.encode(entries.first())?;
         for ((before, digest), entry) in entries.iter().zip(digests).zip(entries.iter().skip(1)) {
-            let expected = expected_after(before, *digest);
+            let expected = predicted_next_entry(before, *digest);
             let mut mask = 0;
             macro_rules! compare {
                 ($field:ident, $bit:expr) => {
@@ -95,7 +97,7 @@ impl<'b> Decode<'b, ()> for AuditRun {
         let mut entry = decoder.decode::<AuditEntry>()?;
         for _ in 1..count {
             let mask = decoder.u16()?;
-            let mut next = expected_after(&entry, entry_digest(&entry));
+            let mut next = predicted_next_entry(&entry, entry_digest(&entry));
             macro_rules! read_field {
                 ($field:ident, $bit:expr) => {
                     if mask & $bit != 0 {

@@ -7,9 +7,9 @@ use crate::base::view::{Changes, View, ViewFault};
 use crate::clinic::{directory, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_6, LEVEL_7, LEVEL_FIRST, level};
-use crate::model::limits::{check_contents, check_ids, check_times, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{mark, put};
+use crate::model::row::{put, put_marker};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::Sealed;
@@ -19,7 +19,7 @@ use minicbor::{Decode, Encode};
 pub const PURPOSES_MAX: usize = 5;
 
 /// Whether a consent covers a purpose at an instant. The instants `valid_until` and `revoked_at` are not covered.
-pub fn covers(row: &ConsentRow, purpose: Purpose, at: ClusterTime) -> bool {
+pub fn covers_purpose_at(row: &ConsentRow, purpose: Purpose, at: ClusterTime) -> bool {
     row.purposes.contains(&purpose)
         && row.valid_from <= at
         && row.valid_until.is_none_or(|until| at < until)
@@ -31,9 +31,14 @@ pub fn covers(row: &ConsentRow, purpose: Purpose, at: ClusterTime) -> bool {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn covers_now(view: &dyn View, row: &ConsentRow, purpose: Purpose, at: ClusterTime) -> Result<bool, ViewFault> {
+pub fn covers_purpose_now(
+    view: &dyn View,
+    row: &ConsentRow,
+    purpose: Purpose,
+    at: ClusterTime,
+) -> Result<bool, ViewFault> {
     Ok(row.revoked_at.is_none_or(|revoked| at < revoked)
-        && covers(row, purpose, time_of_day(view, at)?.max(row.valid_from.min(at))))
+        && covers_purpose_at(row, purpose, time_of_day(view, at)?.max(row.valid_from.min(at))))
 }
 
 /// Creates a consent. A repeat that differs only in the encrypted document changes nothing, and is rejected if the consent was
@@ -61,7 +66,7 @@ pub struct GrantConsent {
 }
 
 impl Rule for GrantConsent {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right {
             unit: Some(self.unit),
             patient: Some(self.patient),
@@ -69,7 +74,7 @@ impl Rule for GrantConsent {
         })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.purposes.contains(&Purpose::Privacy) {
             LEVEL_7
         } else if self.purposes.contains(&Purpose::Publication) {
@@ -80,13 +85,13 @@ impl Rule for GrantConsent {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.consent.is_nil()])?;
-        let most = PURPOSES_MAX
+        check_not_nil(&[self.consent.is_nil()])?;
+        let purposes_max = PURPOSES_MAX
             + [Purpose::Publication, Purpose::Privacy].iter().filter(|it| self.purposes.contains(it)).count();
-        require((1..=most).contains(&self.purposes.len()), Field::Purposes)?;
-        check_times(&[self.valid_from, self.valid_until.unwrap_or_default()])?;
+        require((1..=purposes_max).contains(&self.purposes.len()), Field::Purposes)?;
+        check_time_range(&[self.valid_from, self.valid_until.unwrap_or_default()])?;
         require(self.valid_until.is_none_or(|until| until > self.valid_from), Field::ValidUntil)?;
-        check_contents(&[&self.content])
+        check_content_sizes(&[&self.content])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -96,12 +101,12 @@ impl Rule for GrantConsent {
         let valid_from = self.valid_from;
         let valid_until = self.valid_until;
         if let Some(row) = rows::consent(context.view, id)? {
-            let same = row.patient == patient
+            let is_same = row.patient == patient
                 && row.unit == unit
                 && row.purposes == self.purposes
                 && row.valid_from == valid_from
                 && row.valid_until == valid_until;
-            return match (same, row.revoked_at) {
+            return match (is_same, row.revoked_at) {
                 (true, None) => Ok(Effects::unchanged(row.version)),
                 (true, Some(_)) => Err(Rejection::Revoked.into()),
                 (false, _) => Err(Rejection::Exists { what: ObjectKind::Consent }.into()),
@@ -110,15 +115,15 @@ impl Rule for GrantConsent {
         if directory::rows::unit(context.view, unit)?.is_none() {
             return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
-        patients::check_active(context.view, patient)?;
+        patients::check_patient_active(context.view, patient)?;
         let purposes = self.purposes.clone();
         let row = ConsentRow { patient, unit, purposes, valid_from, valid_until, revoked_at: None, version: 1 };
-        let step =
-            ConsentVersionRow { at: context.at, by: context.actor.id, revokes: false, content: self.content.clone() };
+        let version_row =
+            ConsentVersionRow { at: context.now, by: context.actor.id, revokes: false, content: self.content.clone() };
         let mut changes = Changes::new();
         put(&mut changes, rows::consent_key(id), &row);
-        put(&mut changes, rows::consent_version_key(id, 1), &step);
-        mark(&mut changes, rows::consent_by_patient_key(patient, id));
+        put(&mut changes, rows::consent_version_key(id, 1), &version_row);
+        put_marker(&mut changes, rows::consent_by_patient_key(patient, id));
         Ok(Effects::changed(1, changes))
     }
 }
@@ -138,7 +143,7 @@ pub struct RevokeConsent {
 }
 
 impl Rule for RevokeConsent {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let row = rows::consent(view, self.consent)?;
         Ok(Right {
             unit: row.as_ref().map(|row| row.unit),
@@ -149,7 +154,7 @@ impl Rule for RevokeConsent {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_contents(&[&self.reason])
+        check_content_sizes(&[&self.reason])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -165,11 +170,11 @@ impl Rule for RevokeConsent {
             return Err(Rejection::StaleVersion { current: row.version }.into());
         }
         let next = row.version.saturating_add(1);
-        let step =
-            ConsentVersionRow { at: context.at, by: context.actor.id, revokes: true, content: self.reason.clone() };
+        let version_row =
+            ConsentVersionRow { at: context.now, by: context.actor.id, revokes: true, content: self.reason.clone() };
         let mut changes = Changes::new();
-        put(&mut changes, rows::consent_version_key(id, next), &step);
-        put(&mut changes, rows::consent_key(id), &ConsentRow { revoked_at: Some(context.at), version: next, ..row });
+        put(&mut changes, rows::consent_version_key(id, next), &version_row);
+        put(&mut changes, rows::consent_key(id), &ConsentRow { revoked_at: Some(context.now), version: next, ..row });
         Ok(Effects::changed(next, changes))
     }
 }

@@ -8,5 +8,5 @@ pub(crate) mod rows;
 pub use rights::may_record_revocation;
 pub(crate) use rights::scope;
 
-pub use commands::{GrantConsent, PURPOSES_MAX, RevokeConsent, covers, covers_now};
+pub use commands::{GrantConsent, PURPOSES_MAX, RevokeConsent, covers_purpose_at, covers_purpose_now};
 pub use objection::NoteObjection;

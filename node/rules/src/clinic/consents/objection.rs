@@ -22,7 +22,7 @@ pub struct NoteObjection {
 }
 
 impl Rule for NoteObjection {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right {
             unit: Some(self.unit),
             patient: Some(self.patient),
@@ -30,7 +30,7 @@ impl Rule for NoteObjection {
         })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -40,11 +40,11 @@ impl Rule for NoteObjection {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         directory::rows::unit(context.view, self.unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
-        patients::check_active(context.view, self.patient)?;
+        patients::check_patient_active(context.view, self.patient)?;
         let key = rows::objection_key(self.patient);
         if context.view.get(&key)?.is_some() {
             return Ok(Effects::unchanged(1));
         }
-        Ok(Effects::row(key, &ObjectionRow { at: context.at, by: context.actor.id, unit: self.unit }))
+        Ok(Effects::row(key, &ObjectionRow { at: context.now, by: context.actor.id, unit: self.unit }))
     }
 }

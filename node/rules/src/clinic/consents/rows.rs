@@ -12,7 +12,7 @@ use crate::base::id::{ActorId, ConsentId, PatientId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::clinic::patients::rows::merged_registrations;
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, key, last_id, prefix, prefix_of, read};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, key, prefix, prefix_of, read, trailing_id};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
 
@@ -115,24 +115,23 @@ pub fn consents_of_patient(
     if let Some(after) = after {
         range = range.after(&consent_by_patient_key(patient, after));
     }
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found
-        .iter()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter()
         .map(|(mark, _)| {
-            let id = ConsentId::from_bytes(last_id(mark)?);
+            let id = ConsentId::from_bytes(trailing_id(mark)?);
             let row = consent(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?;
             Ok((id, row))
         })
         .collect()
 }
 
-pub(crate) fn undone_key(id: ConsentId) -> Vec<u8> {
+pub(crate) fn import_undo_marker_key(id: ConsentId) -> Vec<u8> {
     key(prefix::CONSENT_UNDONE, &[id.as_bytes()])
 }
 
 /// Whether the consent was revoked by the undo of an import rather than by the patient.
-pub(crate) fn is_undone(view: &dyn View, id: ConsentId) -> Result<bool, ViewFault> {
-    Ok(view.get(&undone_key(id))?.is_some())
+pub(crate) fn is_revoked_by_undo(view: &dyn View, id: ConsentId) -> Result<bool, ViewFault> {
+    Ok(view.get(&import_undo_marker_key(id))?.is_some())
 }
 
 /// Records that another system has a consent of the patient that is refused, withdrawn, limited or not understood.

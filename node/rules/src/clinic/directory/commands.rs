@@ -5,9 +5,9 @@ use crate::base::id::{PractitionerId, RoomId, UnitId};
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_4;
-use crate::model::limits::{check_contents, check_ids, is_name, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, is_valid_name, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{mark, put};
+use crate::model::row::{put, put_marker};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::Sealed;
 use crate::ops::keys;
@@ -32,34 +32,34 @@ pub struct RegisterUnit {
 }
 
 impl Rule for RegisterUnit {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(right_in(self.unit, Object::Unit(self.unit)))
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(create_right_in_unit(self.unit, Object::Unit(self.unit)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.unit.is_nil(), self.key.key_id.is_nil()])?;
-        require(is_name(&self.slug), Field::Slug)?;
-        check_contents(&[&self.key.frame, &self.content])
+        check_not_nil(&[self.unit.is_nil(), self.key.key_id.is_nil()])?;
+        require(is_valid_name(&self.slug), Field::Slug)?;
+        check_content_sizes(&[&self.key.frame, &self.content])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = self.unit;
         if let Some(row) = rows::unit(context.view, id)? {
-            return unchanged_if(row.slug == self.slug, ObjectKind::Unit);
+            return unchanged_or_exists(row.slug == self.slug, ObjectKind::Unit);
         }
         if rows::unit_by_slug(context.view, &self.slug)?.is_some() {
             return Err(Rejection::Exists { what: ObjectKind::Unit }.into());
         }
-        keys::check_wrapped(context.view, &self.key)?;
+        keys::check_key_epoch(context.view, &self.key)?;
         let row = UnitRow {
             slug: self.slug.clone(),
-            registered_at: context.at,
+            registered_at: context.now,
             registered_by: context.actor.id,
             content: self.content.clone(),
             retired_at: None,
         };
         let mut changes = Changes::new();
-        put(&mut changes, rows::unit_key(id), &row);
+        put(&mut changes, rows::unit_row_key(id), &row);
         put(&mut changes, rows::unit_slug_key(&self.slug), &id);
         keys::store_data_key(context.view, &mut changes, KeyOwner::Unit(id), &self.key)?;
         Ok(Effects::changed(1, changes))
@@ -79,30 +79,30 @@ pub struct RegisterPractitioner {
 }
 
 impl Rule for RegisterPractitioner {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(right_in(self.unit, Object::Practitioner(self.practitioner)))
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(create_right_in_unit(self.unit, Object::Practitioner(self.practitioner)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.practitioner.is_nil()])?;
-        check_contents(&[&self.content])
+        check_not_nil(&[self.practitioner.is_nil()])?;
+        check_content_sizes(&[&self.content])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let (id, unit) = (self.practitioner, self.unit);
         if let Some(row) = rows::practitioner(context.view, id)? {
-            return unchanged_if(row.unit == unit, ObjectKind::Practitioner);
+            return unchanged_or_exists(row.unit == unit, ObjectKind::Practitioner);
         }
         if rows::unit(context.view, unit)?.is_none() {
             return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
-        let registered_at = context.at;
+        let registered_at = context.now;
         let registered_by = context.actor.id;
         let row =
             PractitionerRow { unit, registered_at, registered_by, content: self.content.clone(), retired_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::practitioner_key(id), &row);
-        mark(&mut changes, rows::practitioner_by_unit_key(unit, id));
+        put_marker(&mut changes, rows::practitioner_by_unit_key(unit, id));
         Ok(Effects::changed(1, changes))
     }
 }
@@ -120,20 +120,20 @@ pub struct RegisterRoom {
 
 impl RegisterRoom {
     /// Decides the directory's part of the command. The whole rule is in `agenda`, because a new room also gets blocks.
-    pub(crate) fn register(&self, context: &RuleContext<'_>) -> RuleResult {
+    pub(crate) fn decide_registration(&self, context: &RuleContext<'_>) -> RuleResult {
         let (id, unit) = (self.room, self.unit);
         if let Some(row) = rows::room(context.view, id)? {
-            return unchanged_if(row.unit == unit, ObjectKind::Room);
+            return unchanged_or_exists(row.unit == unit, ObjectKind::Room);
         }
         if rows::unit(context.view, unit)?.is_none() {
             return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
-        let registered_at = context.at;
+        let registered_at = context.now;
         let registered_by = context.actor.id;
         let row = RoomRow { unit, registered_at, registered_by, content: self.content.clone(), retired_at: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::room_key(id), &row);
-        mark(&mut changes, rows::room_by_unit_key(unit, id));
+        put_marker(&mut changes, rows::room_by_unit_key(unit, id));
         Ok(Effects::changed(1, changes))
     }
 }
@@ -143,11 +143,11 @@ impl RegisterRoom {
 pub struct SetUnitZone(#[n(0)] pub UnitId, #[n(1)] pub String);
 
 impl Rule for SetUnitZone {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right { action: Action::Amend, ..right_in(self.0, Object::Unit(self.0)) })
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right { action: Action::Amend, ..create_right_in_unit(self.0, Object::Unit(self.0)) })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_4
     }
 
@@ -163,10 +163,10 @@ impl Rule for SetUnitZone {
     }
 }
 
-pub(crate) fn right_in(unit: UnitId, object: Object) -> Right {
+pub(crate) fn create_right_in_unit(unit: UnitId, object: Object) -> Right {
     Right { unit: Some(unit), ..Right::new(Module::Directory, Action::Create, object) }
 }
 
-fn unchanged_if(same: bool, what: ObjectKind) -> RuleResult {
-    if same { Ok(Effects::unchanged(1)) } else { Err(Rejection::Exists { what }.into()) }
+fn unchanged_or_exists(is_same: bool, what: ObjectKind) -> RuleResult {
+    if is_same { Ok(Effects::unchanged(1)) } else { Err(Rejection::Exists { what }.into()) }
 }

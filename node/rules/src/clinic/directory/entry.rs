@@ -7,7 +7,7 @@ use crate::base::time::ClusterTime;
 use crate::base::view::{View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_5;
-use crate::model::limits::check_contents;
+use crate::model::limits::check_content_sizes;
 use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::Sealed;
@@ -57,7 +57,7 @@ impl DirectoryEntryId {
     }
 
     /// Loads the entry, if it is registered.
-    pub fn read(self, view: &dyn View) -> Result<Option<DirectoryEntry>, ViewFault> {
+    pub fn load_entry(self, view: &dyn View) -> Result<Option<DirectoryEntry>, ViewFault> {
         let entry = |unit, content, retired_at| DirectoryEntry { unit, content, retired_at };
         Ok(match self {
             Self::Unit(id) => rows::unit(view, id)?.map(|row| entry(id, row.content, row.retired_at)),
@@ -69,7 +69,7 @@ impl DirectoryEntryId {
     }
 
     /// Replaces the content and the retirement time. An entry never changes its unit.
-    pub(crate) fn write(
+    pub(crate) fn update_entry(
         self,
         view: &dyn View,
         DirectoryEntry { content, retired_at, .. }: DirectoryEntry,
@@ -78,7 +78,7 @@ impl DirectoryEntryId {
         Ok(match self {
             Self::Unit(id) => {
                 let row = rows::unit(view, id)?.ok_or(unknown)?;
-                Effects::row(rows::unit_key(id), &UnitRow { content, retired_at, ..row })
+                Effects::row(rows::unit_row_key(id), &UnitRow { content, retired_at, ..row })
             }
             Self::Practitioner(id) => {
                 let row = rows::practitioner(view, id)?.ok_or(unknown)?;
@@ -91,13 +91,16 @@ impl DirectoryEntryId {
         })
     }
 
-    pub(crate) fn right(self, view: &dyn View, action: Action) -> Result<Right, ViewFault> {
+    pub(crate) fn right_on_entry(self, view: &dyn View, action: Action) -> Result<Right, ViewFault> {
         let object = match self {
             Self::Unit(id) => Object::Unit(id),
             Self::Practitioner(id) => Object::Practitioner(id),
             Self::Room(id) => Object::Room(id),
         };
-        Ok(Right { unit: self.read(view)?.map(|entry| entry.unit), ..Right::new(Module::Directory, action, object) })
+        Ok(Right {
+            unit: self.load_entry(view)?.map(|entry| entry.unit),
+            ..Right::new(Module::Directory, action, object)
+        })
     }
 }
 
@@ -112,24 +115,24 @@ pub struct Rename {
 }
 
 impl Rule for Rename {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        self.entry.right(view, Action::Amend)
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        self.entry.right_on_entry(view, Action::Amend)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_contents(&[&self.content])
+        check_content_sizes(&[&self.content])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let entry = self.entry.read(context.view)?.ok_or(Rejection::Unknown { what: self.entry.kind() })?;
+        let entry = self.entry.load_entry(context.view)?.ok_or(Rejection::Unknown { what: self.entry.kind() })?;
         // If the name is already the requested one, the node sends the stored ciphertext unchanged.
         if entry.content == self.content {
             return Ok(Effects::unchanged(1));
         }
-        self.entry.write(context.view, DirectoryEntry { content: self.content.clone(), ..entry })
+        self.entry.update_entry(context.view, DirectoryEntry { content: self.content.clone(), ..entry })
     }
 }

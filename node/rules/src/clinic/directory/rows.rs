@@ -14,7 +14,9 @@
 use crate::base::id::{ActorId, PractitionerId, RoomId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, Prefix, RowsWithIds, decode, key, last_id, page_by_id, prefix, read};
+use crate::model::row::{
+    KeyRange, PAGE_ROWS_MAX, Prefix, RowsWithIds, decode, key, page_by_id, prefix, read, trailing_id,
+};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
 
@@ -70,12 +72,12 @@ pub struct RoomRow {
     pub retired_at: Option<ClusterTime>,
 }
 
-pub fn unit_key(id: UnitId) -> Vec<u8> {
+pub fn unit_row_key(id: UnitId) -> Vec<u8> {
     key(prefix::UNIT, &[id.as_bytes()])
 }
 
 pub fn unit(view: &dyn View, id: UnitId) -> Result<Option<UnitRow>, ViewFault> {
-    read(view, &unit_key(id))
+    read(view, &unit_row_key(id))
 }
 
 pub(super) fn unit_zone_key(id: UnitId) -> Vec<u8> {
@@ -98,8 +100,8 @@ pub fn unit_by_slug(view: &dyn View, slug: &str) -> Result<Option<UnitId>, ViewF
 
 /// Units in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn units(view: &dyn View, after: Option<UnitId>, limit: usize) -> Result<Vec<(UnitId, UnitRow)>, ViewFault> {
-    let found = page_by_id(view, prefix::UNIT, after.map(|id| *id.as_bytes()), limit)?;
-    found.into_iter().map(|(id, key, value)| Ok((UnitId::from_bytes(id), decode(&key, &value)?))).collect()
+    let rows = page_by_id(view, prefix::UNIT, after.map(|id| *id.as_bytes()), limit)?;
+    rows.into_iter().map(|(id, key, value)| Ok((UnitId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
 pub fn practitioner_key(id: PractitionerId) -> Vec<u8> {
@@ -123,8 +125,8 @@ pub fn practitioners(
     limit: usize,
 ) -> Result<Vec<(PractitionerId, PractitionerRow)>, ViewFault> {
     let after = after.map(|id| *id.as_bytes());
-    let found = PRACTITIONERS.page(view, unit_filter, after, limit)?;
-    found.into_iter().map(|(id, key, value)| Ok((PractitionerId::from_bytes(id), decode(&key, &value)?))).collect()
+    let rows = PRACTITIONERS.page(view, unit_filter, after, limit)?;
+    rows.into_iter().map(|(id, key, value)| Ok((PractitionerId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
 pub fn room_key(id: RoomId) -> Vec<u8> {
@@ -148,8 +150,8 @@ pub fn rooms(
     limit: usize,
 ) -> Result<Vec<(RoomId, RoomRow)>, ViewFault> {
     let after = after.map(|id| *id.as_bytes());
-    let found = ROOMS.page(view, unit_filter, after, limit)?;
-    found.into_iter().map(|(id, key, value)| Ok((RoomId::from_bytes(id), decode(&key, &value)?))).collect()
+    let rows = ROOMS.page(view, unit_filter, after, limit)?;
+    rows.into_iter().map(|(id, key, value)| Ok((RoomId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
 /// A table with keys `rows | id[16]`, and its index by unit with keys `marks | unit[16] | id[16]`.
@@ -176,11 +178,10 @@ impl UnitIndexedTable {
         if let Some(after) = after {
             range = range.after(&key(self.marks, &[unit.as_bytes(), &after]));
         }
-        let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-        found
-            .into_iter()
+        let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+        rows.into_iter()
             .map(|(mark, _)| {
-                let id = last_id(&mark)?;
+                let id = trailing_id(&mark)?;
                 let row = key(self.rows, &[&id]);
                 let value = view.get(&row)?.ok_or(ViewFault::Row { prefix: self.marks.byte() })?;
                 Ok((id, row, value))

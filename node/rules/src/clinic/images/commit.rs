@@ -2,21 +2,21 @@
 
 use super::category::FileCategory;
 use super::consent::check_consent;
-use super::limits::{PARTS_MAX, RECEIPTS_MAX, SITES_MIN, check_content};
+use super::limits::{PARTS_MAX, RECEIPTS_MAX, SITES_MIN, check_metadata_size};
 use super::manifest::{ManifestPart, PART_CHUNKS_MAX, PART_OF_THUMBNAIL, part_count};
 use super::placement::StoreAccounting;
 use super::receipts::{Receipt, put_receipts};
 use super::rights::right_on_upload;
 use super::rows::{self, ImageRow, PartId, PartRow, UploadRow, UploadState};
 use super::status;
-use super::upload::{check_patient, put_part};
+use super::upload::{check_owner_is_active, put_part};
 use crate::base::id::{ImageId, UploadId};
 use crate::base::planted::{Bug, planted};
 use crate::base::view::{Changes, Overlay, View, ViewFault};
 use crate::model::audit_entry::Action;
 use crate::model::limits::require;
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{delete, mark, put};
+use crate::model::row::{delete, put, put_marker};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -39,7 +39,7 @@ pub struct CommitUpload {
 }
 
 impl Rule for CommitUpload {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_upload(view, self.upload, Action::Commit)
     }
 
@@ -47,7 +47,7 @@ impl Rule for CommitUpload {
         let chunks: usize = self.parts.iter().map(|part| part.chunks.len()).sum();
         require(self.parts.len() <= PARTS_MAX && chunks <= PART_CHUNKS_MAX, Field::Chunks)?;
         require(self.receipts.len() <= RECEIPTS_MAX, Field::Receipts)?;
-        self.extracted.as_ref().map_or(Ok(()), check_content)
+        self.extracted.as_ref().map_or(Ok(()), check_metadata_size)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -60,17 +60,18 @@ impl Rule for CommitUpload {
         if matches!(row.state, UploadState::Committed(_)) {
             return Ok(Effects::unchanged(1));
         }
-        let mut before = Overlay::new(context.view);
+        let mut overlay = Overlay::new(context.view);
         for ManifestPart { part, chunks } in &self.parts {
-            let effects = put_part(&RuleContext { view: &before, ..*context }, id, *part, chunks)?;
-            before.write(effects.changes);
+            let effects = put_part(&RuleContext { view: &overlay, ..*context }, id, *part, chunks)?;
+            overlay.write(effects.changes);
         }
         if !receipts.is_empty() {
-            let effects = put_receipts(&RuleContext { view: &before, ..*context }, receipts)?;
-            before.write(effects.changes);
+            let effects = put_receipts(&RuleContext { view: &overlay, ..*context }, receipts)?;
+            overlay.write(effects.changes);
         }
-        let effects = commit(&RuleContext { view: &before, ..*context }, id, row, self.extracted.as_ref())?;
-        let mut changes = before.into_changes();
+        let effects =
+            commit_open_upload(&RuleContext { view: &overlay, ..*context }, id, row, self.extracted.as_ref())?;
+        let mut changes = overlay.into_changes();
         changes.extend(effects.changes);
         Ok(Effects { changes, ..effects })
     }
@@ -78,16 +79,21 @@ impl Rule for CommitUpload {
 
 /// Checks, in this order: the upload is open, its lease has not expired, the patient's consent still allows the image, and each
 /// part exists and has receipts from current stores on [`SITES_MIN`] sites.
-fn commit(context: &RuleContext<'_>, id: UploadId, row: UploadRow, extracted: Option<&Sealed>) -> RuleResult {
+fn commit_open_upload(
+    context: &RuleContext<'_>,
+    id: UploadId,
+    row: UploadRow,
+    extracted: Option<&Sealed>,
+) -> RuleResult {
     let view = context.view;
     if row.state != UploadState::Open {
         return Err(Rejection::UploadClosed.into());
     }
-    if context.at >= row.lease_until {
+    if context.now >= row.lease_until {
         return Err(Rejection::LeaseOver.into());
     }
-    check_patient(view, row.patient)?;
-    check_consent(view, context.at, row.category(), (row.patient, row.consent))?;
+    check_owner_is_active(view, row.patient)?;
+    check_consent(view, context.now, row.category(), (row.patient, row.consent))?;
 
     let mut changes = Changes::new();
     let mut accounting = StoreAccounting::new(view);
@@ -98,7 +104,7 @@ fn commit(context: &RuleContext<'_>, id: UploadId, row: UploadRow, extracted: Op
             return Err(Rejection::TooFewSites { part, sites: copies.sites }.into());
         }
         for node in &row.placement {
-            accounting.expect_part(&mut changes, *node, context.at, part_id, part_row)?;
+            accounting.expect_part(&mut changes, *node, context.now, part_id, part_row)?;
         }
         Ok(())
     };
@@ -110,7 +116,7 @@ fn commit(context: &RuleContext<'_>, id: UploadId, row: UploadRow, extracted: Op
     if let Some(part_row) = &thumbnail {
         expect_part(PART_OF_THUMBNAIL, part_row)?;
     }
-    accounting.write(&mut changes);
+    accounting.write_totals(&mut changes);
 
     let mut head = rows::images_head(view)?;
     head.open_uploads = head.open_uploads.saturating_sub(1);
@@ -119,7 +125,7 @@ fn commit(context: &RuleContext<'_>, id: UploadId, row: UploadRow, extracted: Op
     let image = ImageRow {
         thumbnail: thumbnail.is_some(),
         extracted: extracted.cloned(),
-        ..ImageRow::of(id, &row, context.at)
+        ..ImageRow::from_upload(id, &row, context.now)
     };
     put(&mut changes, rows::images_head_key(), &head);
     put(&mut changes, rows::image_key(row.image), &image);
@@ -128,7 +134,7 @@ fn commit(context: &RuleContext<'_>, id: UploadId, row: UploadRow, extracted: Op
     if let Some(patient) = row.patient {
         delete(&mut changes, rows::upload_by_patient_key(patient, id));
     }
-    let state = UploadState::Committed(context.at);
+    let state = UploadState::Committed(context.now);
     put(&mut changes, rows::upload_key(id), &UploadRow { state, content: Sealed::default(), ..row });
     Ok(Effects::changed(1, changes))
 }
@@ -137,10 +143,10 @@ fn commit(context: &RuleContext<'_>, id: UploadId, row: UploadRow, extracted: Op
 pub(super) fn add_to_indexes(changes: &mut Changes, id: ImageId, row: &ImageRow) {
     match row.patient {
         Some(patient) if row.category() == FileCategory::Images => {
-            mark(changes, rows::image_by_patient_key(patient, row.taken_at, id));
-            mark(changes, rows::image_by_unit_key(row.unit, row.committed_at, id));
+            put_marker(changes, rows::image_by_patient_key(patient, row.taken_at, id));
+            put_marker(changes, rows::image_by_unit_key(row.unit, row.committed_at, id));
         }
-        Some(patient) => mark(changes, rows::document_by_patient_key(patient, row.taken_at, id)),
-        None => mark(changes, rows::document_by_unit_key(row.unit, row.taken_at, id)),
+        Some(patient) => put_marker(changes, rows::document_by_patient_key(patient, row.taken_at, id)),
+        None => put_marker(changes, rows::document_by_unit_key(row.unit, row.taken_at, id)),
     }
 }

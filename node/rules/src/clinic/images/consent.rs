@@ -15,8 +15,10 @@ use super::rows::ImageRow;
 use crate::base::id::{ConsentId, PatientId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{View, ViewFault};
-use crate::clinic::consents::covers_now;
-use crate::clinic::consents::rows::{ConsentRow, Purpose, consent, consents_of_patient, has_objection, is_undone};
+use crate::clinic::consents::covers_purpose_now;
+use crate::clinic::consents::rows::{
+    ConsentRow, Purpose, consent, consents_of_patient, has_objection, is_revoked_by_undo,
+};
 use crate::clinic::patients::rows::merged_registrations;
 use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::row::PAGE_ROWS_MAX;
@@ -27,11 +29,11 @@ pub(super) fn check_consent(
     view: &dyn View,
     at: ClusterTime,
     category: FileCategory,
-    (patient, named): (Option<PatientId>, Option<ConsentId>),
+    (patient, consent_id): (Option<PatientId>, Option<ConsentId>),
 ) -> Result<(), RuleError> {
     let Some(patient) = patient else { return Ok(()) };
-    let Some(id) = named else {
-        let is_refused = category == FileCategory::Images && needs_consent(view, patient)?;
+    let Some(id) = consent_id else {
+        let is_refused = category == FileCategory::Images && import_needs_consent(view, patient)?;
         return if is_refused { Err(Rejection::NoImageConsent.into()) } else { Ok(()) };
     };
     let row = consent(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Consent })?;
@@ -45,13 +47,17 @@ pub(super) fn check_consent(
     if row.revoked_at.is_some() {
         return Err(Rejection::Revoked.into());
     }
-    if covers_now(view, &row, Purpose::ClinicalImages, at)? { Ok(()) } else { Err(Rejection::NoImageConsent.into()) }
+    if covers_purpose_now(view, &row, Purpose::ClinicalImages, at)? {
+        Ok(())
+    } else {
+        Err(Rejection::NoImageConsent.into())
+    }
 }
 
 /// Whether even an import needs a consent for this patient's images. Any revocation counts, because another system may have
 /// recorded the wrong purpose for a consent.
-pub fn needs_consent(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
-    Ok(has_objection(view, patient)? || has_revoked(view, patient, &|row| row.revoked_at.is_some())?)
+pub fn import_needs_consent(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
+    Ok(has_objection(view, patient)? || has_revoked_consent(view, patient, &|row| row.revoked_at.is_some())?)
 }
 
 /// Returns the rejection if the file is withdrawn, or if a revocation or objection blocks reading it at `at`. An expired consent
@@ -66,27 +72,29 @@ pub fn read_rejection(view: &dyn View, image: &ImageRow, at: ClusterTime) -> Res
         Some(linked) => consent(view, linked)?.is_none_or(|row| is_revoked(&row)),
         None => {
             let is_about_images = |row: &ConsentRow| is_revoked(row) && row.purposes.contains(&Purpose::ClinicalImages);
-            has_objection(view, patient)? || has_revoked(view, patient, &is_about_images)?
+            has_objection(view, patient)? || has_revoked_consent(view, patient, &is_about_images)?
         }
     };
-    if !is_blocked || any_consent(view, patient, &|_, row| covers_now(view, row, Purpose::ClinicalImages, at))? {
+    if !is_blocked
+        || any_consent_matches(view, patient, &|_, row| covers_purpose_now(view, row, Purpose::ClinicalImages, at))?
+    {
         return Ok(None);
     }
     Ok(Some(Rejection::Revoked))
 }
 
 /// A revocation by the undo of an import is not the patient's, and does not count.
-fn has_revoked(
+fn has_revoked_consent(
     view: &dyn View,
     patient: PatientId,
     predicate: &dyn Fn(&ConsentRow) -> bool,
 ) -> Result<bool, ViewFault> {
-    any_consent(view, patient, &|id, row| Ok(predicate(row) && !is_undone(view, id)?))
+    any_consent_matches(view, patient, &|id, row| Ok(predicate(row) && !is_revoked_by_undo(view, id)?))
 }
 
 type ConsentPredicate<'a> = &'a dyn Fn(ConsentId, &ConsentRow) -> Result<bool, ViewFault>;
 
-fn any_consent(view: &dyn View, patient: PatientId, test: ConsentPredicate<'_>) -> Result<bool, ViewFault> {
+fn any_consent_matches(view: &dyn View, patient: PatientId, test: ConsentPredicate<'_>) -> Result<bool, ViewFault> {
     for registration in merged_registrations(view, patient)? {
         let mut after = None;
         loop {

@@ -35,7 +35,7 @@ pub(crate) fn discard_upload(view: &dyn View, id: UploadId) -> Result<Changes, V
             accounting.forget_part(&mut changes, *node, at, PartId { upload: id, part })?;
         }
     }
-    accounting.write(&mut changes);
+    accounting.write_totals(&mut changes);
     // The head counts only open uploads and this one is committed, so a dummy head is passed.
     close_upload(view, id, upload, &mut ImagesHead::default(), &mut changes)?;
     Ok(changes)

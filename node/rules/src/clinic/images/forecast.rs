@@ -20,13 +20,18 @@ impl NewImage {
     ///
     /// # Errors
     /// The rows cannot be read.
-    pub fn refusal(&self, view: &dyn View, at: ClusterTime, actor: &Actor) -> Result<Option<Rejection>, ViewFault> {
-        let reach = match self.category() {
+    pub fn upload_rejection(
+        &self,
+        view: &dyn View,
+        at: ClusterTime,
+        actor: &Actor,
+    ) -> Result<Option<Rejection>, ViewFault> {
+        let right_scope = match self.category() {
             FileCategory::Images => scope(actor.role, Action::Create),
             FileCategory::Documents => document_scope(actor.role, Action::Create),
             FileCategory::UnitDocuments => unit_document_scope(actor.role, Action::Create),
         };
-        if !reach.covers(actor, Some(self.unit)) {
+        if !right_scope.covers(actor, Some(self.unit)) {
             return Ok(Some(Rejection::Denied));
         }
         // Only an import may omit the consent, and imports never write to an outbox.
@@ -68,15 +73,15 @@ impl ImageRow {
     }
 
     /// Returns the row that lets a reader open the file by its id, without listing the file.
-    pub fn unlisted_rows(&self, id: ImageId) -> Changes {
+    pub fn row_without_indexes(&self, id: ImageId) -> Changes {
         let mut changes = Changes::new();
         put(&mut changes, rows::image_key(id), self);
         changes
     }
 
     /// Returns the file's row together with its index rows, so that lists show it.
-    pub fn listed_rows(&self, id: ImageId) -> Changes {
-        let mut changes = self.unlisted_rows(id);
+    pub fn row_with_indexes(&self, id: ImageId) -> Changes {
+        let mut changes = self.row_without_indexes(id);
         add_to_indexes(&mut changes, id, self);
         changes
     }

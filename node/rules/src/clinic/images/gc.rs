@@ -39,12 +39,12 @@ pub fn gc_epoch(view: &dyn View) -> Result<u64, ViewFault> {
 ///
 /// # Errors
 /// The rows cannot be read: nothing is unlinked then.
-pub fn may_unlink(view: &dyn View, target: ChunkEpoch) -> Result<bool, ViewFault> {
+pub fn may_unlink_chunk(view: &dyn View, target: ChunkEpoch) -> Result<bool, ViewFault> {
     let Some(tombstone) = rows::tombstone(view, target.chunk)?.filter(|row| row.epoch == target.epoch) else {
         return Ok(false);
     };
-    let uploading = !planted(Bug::EpochIgnored) && rows::is_uploading(view, tombstone.patient)?;
-    Ok(planted(Bug::NamedUnlinked) || !uploading && !rows::is_referenced(view, target.chunk)?)
+    let uploading = !planted(Bug::EpochIgnored) && rows::has_open_upload(view, tombstone.patient)?;
+    Ok(planted(Bug::NamedUnlinked) || !uploading && !rows::is_chunk_referenced(view, target.chunk)?)
 }
 
 /// Collects the tombstones that one command creates. They all share one epoch.
@@ -63,7 +63,7 @@ impl TombstoneBatch {
         let stores = stores(context.view, None, PAGE_ROWS_MAX)?;
         let live = stores.into_iter().filter(|(_, row)| row.retired_at.is_none());
         let waiting = live.map(|(node, row)| StoreRef { node, incarnation: row.incarnation }).collect();
-        Ok(Self { at: context.at, patient, waiting, head, changes: Changes::new() })
+        Ok(Self { at: context.now, patient, waiting, head, changes: Changes::new() })
     }
 
     fn put_tombstone(&mut self, chunk: ChunkId, before: Option<&TombstoneRow>) {
@@ -91,7 +91,7 @@ pub struct DropPart {
 }
 
 impl Rule for DropPart {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_upload(view, self.upload, Action::Expire)
     }
 
@@ -103,7 +103,7 @@ impl Rule for DropPart {
         let id = self.upload;
         let view = context.view;
         let row = rows::upload(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Upload })?;
-        if row.state != UploadState::Closed || rows::is_uploading(view, row.patient)? {
+        if row.state != UploadState::Closed || rows::has_open_upload(view, row.patient)? {
             return Err(Rejection::StillInUse.into());
         }
         let item = PartId { upload: id, part: self.part };
@@ -111,10 +111,10 @@ impl Rule for DropPart {
         let mut batch = TombstoneBatch::new(context, row.patient)?;
         let chunks: BTreeSet<ChunkId> = part_row.chunks.iter().map(|entry| entry.chunk).collect();
         for chunk in chunks {
-            delete(&mut batch.changes, rows::chunk_key(chunk, item));
+            delete(&mut batch.changes, rows::chunk_reference_key(chunk, item));
             // Two references are fetched, because one may be this part itself.
-            let named_by = rows::parts_of_chunk(view, chunk, None, 2)?;
-            if named_by.iter().all(|(other, _)| *other == item) {
+            let references = rows::parts_of_chunk(view, chunk, None, 2)?;
+            if references.iter().all(|(other, _)| *other == item) {
                 // This part still referenced the chunk, so the chunk has no earlier tombstone.
                 batch.put_tombstone(chunk, None);
             }
@@ -145,12 +145,12 @@ pub struct PutTombstones {
 }
 
 impl Rule for PutTombstones {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(right_of_node(self.node))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_count(&self.chunks)
+        check_chunk_count(&self.chunks)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -159,7 +159,7 @@ impl Rule for PutTombstones {
         let distinct: BTreeMap<ChunkId, u64> = self.chunks.iter().map(|item| (item.chunk, item.epoch)).collect();
         for (chunk, seen) in distinct {
             let before = rows::tombstone(context.view, chunk)?;
-            if before.as_ref().map_or(0, |row| row.epoch) == seen && !rows::is_referenced(context.view, chunk)? {
+            if before.as_ref().map_or(0, |row| row.epoch) == seen && !rows::is_chunk_referenced(context.view, chunk)? {
                 batch.put_tombstone(chunk, before.as_ref());
             }
         }
@@ -179,12 +179,12 @@ pub struct FinishGc {
 }
 
 impl Rule for FinishGc {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(right_of_node(self.node))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_count(&self.chunks)
+        check_chunk_count(&self.chunks)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -224,7 +224,7 @@ fn right_of_node(node: NodeId) -> Right {
     Right::new(Module::Images, Action::NoteCopies, Object::Node(node))
 }
 
-fn check_count(chunks: &[ChunkEpoch]) -> Result<(), Rejection> {
+fn check_chunk_count(chunks: &[ChunkEpoch]) -> Result<(), Rejection> {
     require((1..=PART_CHUNKS_MAX).contains(&chunks.len()), Field::Chunks)
 }
 

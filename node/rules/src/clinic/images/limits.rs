@@ -27,15 +27,15 @@ pub const IMAGE_CONTENT_BYTES_MAX: usize = 4 * 1024;
 /// The most uploads that one `ExpireIntents` closes.
 pub(super) const EXPIRED_MAX: usize = 32;
 
-pub(super) fn check_content(content: &Sealed) -> Result<(), Rejection> {
+pub(super) fn check_metadata_size(content: &Sealed) -> Result<(), Rejection> {
     require(content.0.len() <= IMAGE_CONTENT_BYTES_MAX, Field::Content)
 }
 
 /// Checks only the list's length. The rule removes duplicates, and checks that the nodes span enough sites.
-pub(super) fn check_placement(nodes: &[NodeId]) -> Result<(), Rejection> {
+pub(super) fn check_placement_length(nodes: &[NodeId]) -> Result<(), Rejection> {
     require((1..=PLACEMENT_NODES_MAX).contains(&nodes.len()), Field::Placement)
 }
 
-pub(super) fn check_lease(lease_ms: u32) -> Result<(), Rejection> {
+pub(super) fn check_lease_length(lease_ms: u32) -> Result<(), Rejection> {
     require((LEASE_MS_MIN..=LEASE_MS_MAX).contains(&lease_ms), Field::Lease)
 }

@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn parts_and_chunks_add_up_to_the_size() {
+    fn part_and_chunk_sizes_add_up_to_the_image_size() {
         let mib = u64::from(CHUNK_BYTES);
         for bytes in [1, mib - 1, mib, mib + 1, 512 * mib - 1, 512 * mib, 512 * mib + 1, IMAGE_BYTES_MAX] {
             let parts = part_count(bytes);

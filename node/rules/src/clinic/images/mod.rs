@@ -32,18 +32,18 @@ mod upload;
 mod withdrawal;
 
 pub(crate) use erasure::{discard_upload, erase_file, erase_upload};
-pub(crate) use restic_file::store_backup;
+pub(crate) use restic_file::store_restic_file;
 pub(crate) use rights::{document_scope, scope, unit_document_scope};
 
 pub use category::{CONSENT_FORM_KIND, FileCategory};
 pub use commit::CommitUpload;
-pub use consent::{needs_consent, read_rejection};
-pub use gc::{ChunkEpoch, DropPart, FinishGc, PutTombstones, gc_epoch, may_unlink};
+pub use consent::{import_needs_consent, read_rejection};
+pub use gc::{ChunkEpoch, DropPart, FinishGc, PutTombstones, gc_epoch, may_unlink_chunk};
 pub use limits::*;
 pub use manifest::*;
 pub use placement::RePlace;
 pub use receipts::{PutReceipts, Receipt};
-pub use restic_file::BackupUpload;
+pub use restic_file::ResticFileUpload;
 pub use rights::{is_limited_to_consent_forms, may_read_consent_form};
 pub use status::{ChunkHolder, ChunkHolders, CopyCounts, ImageStatus};
 pub use upload::{AbandonUpload, ExpireIntents, NewImage, OpenUpload, PutManifestPart, RenewIntent};

@@ -1,7 +1,7 @@
 //! Tracks which nodes should hold an image, and how much each node should hold and does hold. The proposer chooses the nodes;
 //! this module only checks the minimum that every placement must meet.
 
-use super::limits::{SITES_MIN, check_placement};
+use super::limits::{SITES_MIN, check_placement_length};
 use super::rights::right_on_upload;
 use super::rows::{self, ExpectedPartRow, PartId, PartRow, UploadRow, UploadState};
 use crate::base::id::{NodeId, UploadId};
@@ -48,12 +48,12 @@ pub struct RePlace {
 }
 
 impl Rule for RePlace {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_upload(view, self.upload, Action::Amend)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_placement(&self.placement)
+        check_placement_length(&self.placement)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -80,7 +80,7 @@ impl Rule for RePlace {
                     accounting.expect_part(&mut changes, *node, at, part_id, &part_row)?;
                 }
             }
-            accounting.write(&mut changes);
+            accounting.write_totals(&mut changes);
         }
         put(&mut changes, rows::upload_key(id), &UploadRow { placement, ..row });
         Ok(Effects::changed(0, changes))
@@ -98,7 +98,7 @@ impl<'a> StoreAccounting<'a> {
         Self { view, stores: BTreeMap::new() }
     }
 
-    fn store(&mut self, node: NodeId) -> Result<Option<&mut StoreRow>, ViewFault> {
+    fn cached_store(&mut self, node: NodeId) -> Result<Option<&mut StoreRow>, ViewFault> {
         if !self.stores.contains_key(&node)
             && let Some(row) = members::rows::store(self.view, node)?
         {
@@ -120,21 +120,21 @@ impl<'a> StoreAccounting<'a> {
         // The count fits, because a part has at most 512 chunks.
         let chunks = u32::try_from(part.chunks.len()).unwrap_or(u32::MAX);
         let row = ExpectedPartRow { chunks, bytes: part.stored_bytes(), received };
-        put(changes, rows::expected_key(node, committed_at, part_id), &row);
-        self.tally(node, &row, ChunkTotals::plus)
+        put(changes, rows::expected_part_key(node, committed_at, part_id), &row);
+        self.update_totals(node, &row, ChunkTotals::plus)
     }
 
     /// Adds a row to, or subtracts it from, the store's expected and received totals.
-    fn tally(
+    fn update_totals(
         &mut self,
         node: NodeId,
         row: &ExpectedPartRow,
         change: fn(ChunkTotals, ChunkTotals) -> ChunkTotals,
     ) -> Result<(), ViewFault> {
-        let Some(store) = self.store(node)? else { return Ok(()) };
-        store.expected = change(store.expected, row.amount());
+        let Some(store) = self.cached_store(node)? else { return Ok(()) };
+        store.expected = change(store.expected, row.totals());
         if row.received == Some(store.incarnation) {
-            store.received = change(store.received, row.amount());
+            store.received = change(store.received, row.totals());
         }
         Ok(())
     }
@@ -147,9 +147,9 @@ impl<'a> StoreAccounting<'a> {
         committed_at: ClusterTime,
         part_id: PartId,
     ) -> Result<(), ViewFault> {
-        let Some(row) = rows::expected_row(self.view, node, committed_at, part_id)? else { return Ok(()) };
-        delete(changes, rows::expected_key(node, committed_at, part_id));
-        self.tally(node, &row, ChunkTotals::minus)
+        let Some(row) = rows::expected_part(self.view, node, committed_at, part_id)? else { return Ok(()) };
+        delete(changes, rows::expected_part_key(node, committed_at, part_id));
+        self.update_totals(node, &row, ChunkTotals::minus)
     }
 
     /// Records that a node's registered store has a part. Ignored if the part is not placed on that node.
@@ -160,20 +160,20 @@ impl<'a> StoreAccounting<'a> {
         committed_at: ClusterTime,
         part_id: PartId,
     ) -> Result<(), ViewFault> {
-        let Some(mut row) = rows::expected_row(self.view, node, committed_at, part_id)? else { return Ok(()) };
-        let Some(store) = self.store(node)? else { return Ok(()) };
+        let Some(mut row) = rows::expected_part(self.view, node, committed_at, part_id)? else { return Ok(()) };
+        let Some(store) = self.cached_store(node)? else { return Ok(()) };
         if row.received != Some(store.incarnation) {
             row.received = Some(store.incarnation);
-            store.received = store.received.plus(row.amount());
-            put(changes, rows::expected_key(node, committed_at, part_id), &row);
+            store.received = store.received.plus(row.totals());
+            put(changes, rows::expected_part_key(node, committed_at, part_id), &row);
         }
         Ok(())
     }
 
     /// Writes the stores' updated totals.
-    pub(super) fn write(self, changes: &mut Changes) {
+    pub(super) fn write_totals(self, changes: &mut Changes) {
         for (node, row) in self.stores {
-            put(changes, members::rows::store_key(node), &row);
+            put(changes, members::rows::store_row_key(node), &row);
         }
     }
 }

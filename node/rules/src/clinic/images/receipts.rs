@@ -48,7 +48,7 @@ pub struct PutReceipts {
 }
 
 impl Rule for PutReceipts {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         match self.receipts.first() {
             Some(first) if self.receipts.iter().all(|receipt| receipt.upload == first.upload) => {
                 right_on_upload(view, first.upload, Action::NoteCopies)
@@ -72,7 +72,7 @@ pub(super) fn put_receipts(context: &RuleContext<'_>, receipts: &[Receipt]) -> R
     let mut changes = Changes::new();
     let mut accounting = StoreAccounting::new(context.view);
     let mut seen = BTreeSet::new();
-    let (mut first_refusal, mut counted) = (None, false);
+    let (mut first_refusal, mut has_valid_receipt) = (None, false);
     for receipt in receipts {
         let part_id = PartId { upload: receipt.upload, part: receipt.part };
         if !seen.insert((part_id, receipt.node)) {
@@ -87,8 +87,8 @@ pub(super) fn put_receipts(context: &RuleContext<'_>, receipts: &[Receipt]) -> R
             Ok(UploadState::Committed(at)) => accounting.record_receipt(&mut changes, receipt.node, at, part_id)?,
             Ok(UploadState::Open | UploadState::Closed) => {}
         }
-        counted = true;
-        let row = ReceiptRow { incarnation: receipt.incarnation, gc_epoch: receipt.gc_epoch, at: context.at };
+        has_valid_receipt = true;
+        let row = ReceiptRow { incarnation: receipt.incarnation, gc_epoch: receipt.gc_epoch, at: context.now };
         let before = rows::receipt(context.view, part_id, receipt.node)?;
         let newer = before.is_none_or(|b| b.incarnation != row.incarnation || b.gc_epoch < row.gc_epoch);
         if newer {
@@ -96,10 +96,10 @@ pub(super) fn put_receipts(context: &RuleContext<'_>, receipts: &[Receipt]) -> R
         }
     }
     match first_refusal {
-        Some(rejection) if !counted => Err(rejection.into()),
+        Some(rejection) if !has_valid_receipt => Err(rejection.into()),
         _ if changes.is_empty() => Ok(Effects::unchanged(0)),
         _ => {
-            accounting.write(&mut changes);
+            accounting.write_totals(&mut changes);
             Ok(Effects::changed(0, changes))
         }
     }

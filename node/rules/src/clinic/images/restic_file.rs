@@ -1,7 +1,7 @@
 //! Stores the bytes of a restic file as an upload that is committed at once, on one site, and never becomes an image. Rows in
 //! `computers` reference the upload. Repair, the 3-2-1 proof and the archive treat its chunks like any others.
 
-use super::limits::check_placement;
+use super::limits::check_placement_length;
 use super::manifest::{ChunkEntry, MediaType, PART_CHUNKS_MAX};
 use super::placement::StoreAccounting;
 use super::receipts::{Receipt, put_receipts};
@@ -9,7 +9,7 @@ use super::rows::{self, PartId, UploadRow, UploadState};
 use super::upload::put_part;
 use crate::base::id::{ImageId, NodeId, UnitId, UploadId};
 use crate::base::view::{Changes, ViewFault};
-use crate::model::limits::{check_ids, require};
+use crate::model::limits::{check_not_nil, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{Edit, prefix};
 use crate::model::rule::{RuleContext, RuleError};
@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 
 /// The chunks of a restic file, which one node already has on disk. They form a single manifest part.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct BackupUpload {
+pub struct ResticFileUpload {
     /// Chosen at random.
     #[n(0)]
     pub upload: UploadId,
@@ -35,19 +35,19 @@ pub struct BackupUpload {
     pub receipt: Receipt,
 }
 
-impl BackupUpload {
+impl ResticFileUpload {
     pub(crate) fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.upload.is_nil()])?;
+        check_not_nil(&[self.upload.is_nil()])?;
         require(self.chunks.len() <= PART_CHUNKS_MAX, Field::Chunks)?;
         require((self.receipt.upload, self.receipt.part) == (self.upload, 0), Field::Receipts)?;
-        check_placement(&self.placement)
+        check_placement_length(&self.placement)
     }
 }
 
 /// Returns the rows of the upload, already committed.
-pub(crate) fn store_backup(
+pub(crate) fn store_restic_file(
     context: &RuleContext<'_>,
-    new: &BackupUpload,
+    new: &ResticFileUpload,
     unit: UnitId,
     bytes: u64,
 ) -> Result<Changes, RuleError> {
@@ -70,12 +70,12 @@ pub(crate) fn store_backup(
         kind: String::new(),
         media_type: MediaType::Backup,
         bytes,
-        taken_at: context.at,
+        taken_at: context.now,
         content: Sealed::default(),
         placement: placement.into_iter().collect(),
-        opened_at: context.at,
+        opened_at: context.now,
         opened_by: context.actor.id,
-        lease_until: context.at,
+        lease_until: context.now,
         state: UploadState::Open,
     };
     edit.put(rows::upload_key(id), &row);
@@ -87,11 +87,11 @@ pub(crate) fn store_backup(
     let mut accounting = StoreAccounting::new(&edit);
     let mut changes = Changes::new();
     for node in &row.placement {
-        accounting.expect_part(&mut changes, *node, context.at, part_id, &part)?;
+        accounting.expect_part(&mut changes, *node, context.now, part_id, &part)?;
     }
-    accounting.write(&mut changes);
+    accounting.write_totals(&mut changes);
     edit.write(changes);
-    row.state = UploadState::Committed(context.at);
+    row.state = UploadState::Committed(context.now);
     edit.put(rows::upload_key(id), &row);
     Ok(edit.into_changes())
 }

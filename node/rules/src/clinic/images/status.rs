@@ -56,7 +56,7 @@ impl ChunkHolders {
     }
 
     /// The holders that may take further files, because they are not leaving the cluster.
-    pub fn read_staying(view: &dyn View) -> Result<Self, ViewFault> {
+    pub fn read_non_leaving(view: &dyn View) -> Result<Self, ViewFault> {
         let leaving = members::layout::leaving_members(view)?;
         Ok(Self::read(view)?.filtered(|node| !leaving.contains_key(node)))
     }
@@ -99,14 +99,14 @@ fn count_copies(holders: &ChunkHolders, part: &PartRow, receipts: &[(NodeId, Rec
         let counts = holder.incarnation == receipt.incarnation && receipt.gc_epoch >= part.epoch;
         counts.then_some((*node, holder))
     });
-    let found: BTreeMap<NodeId, &ChunkHolder> = counting.collect();
+    let valid_holders: BTreeMap<NodeId, &ChunkHolder> = counting.collect();
     // The count fits, because at most one page of receipts is read.
     let number = |count_copies: usize| u32::try_from(count_copies).unwrap_or(u32::MAX);
     CopyCounts {
-        copies: number(found.len()),
-        sites: number(found.values().map(|holder| &holder.site).collect::<BTreeSet<_>>().len()),
-        off_site: found.values().any(|holder| holder.off_site),
-        nodes: found.into_keys().collect(),
+        copies: number(valid_holders.len()),
+        sites: number(valid_holders.values().map(|holder| &holder.site).collect::<BTreeSet<_>>().len()),
+        off_site: valid_holders.values().any(|holder| holder.off_site),
+        nodes: valid_holders.into_keys().collect(),
     }
 }
 
@@ -115,14 +115,14 @@ impl CopyCounts {
     pub fn read_for(view: &dyn View, holders: &ChunkHolders, upload: UploadId) -> Result<Self, ViewFault> {
         let mut weakest: Option<Self> = None;
         for (part, part_row) in rows::parts(view, upload, None, PAGE_ROWS_MAX)? {
-            let found = count_copies(holders, &part_row, &rows::receipts(view, PartId { upload, part })?);
+            let part_counts = count_copies(holders, &part_row, &rows::receipts(view, PartId { upload, part })?);
             weakest = Some(match weakest {
-                None => found,
+                None => part_counts,
                 Some(before) => Self {
-                    nodes: before.nodes.intersection(&found.nodes).copied().collect(),
-                    copies: before.copies.min(found.copies),
-                    sites: before.sites.min(found.sites),
-                    off_site: before.off_site && found.off_site,
+                    nodes: before.nodes.intersection(&part_counts.nodes).copied().collect(),
+                    copies: before.copies.min(part_counts.copies),
+                    sites: before.sites.min(part_counts.sites),
+                    off_site: before.off_site && part_counts.off_site,
                 },
             });
         }

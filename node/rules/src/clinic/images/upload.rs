@@ -5,7 +5,7 @@
 use super::category::{CONSENT_FORM_KIND, FileCategory, file_methods};
 use super::consent::check_consent;
 use super::limits::{
-    EXPIRED_MAX, IMAGE_CONTENT_BYTES_MAX, OPEN_UPLOADS_MAX, UPLOAD_MS_MAX, check_lease, check_placement,
+    EXPIRED_MAX, IMAGE_CONTENT_BYTES_MAX, OPEN_UPLOADS_MAX, UPLOAD_MS_MAX, check_lease_length, check_placement_length,
 };
 use super::manifest::{ChunkEntry, IMAGE_BYTES_MAX, MediaType, PART_CHUNKS_MAX, is_valid_part, part_digest};
 use super::placement;
@@ -19,9 +19,9 @@ use crate::clinic::identifiers::IdentifierTokens;
 use crate::clinic::{agenda, directory, identifiers, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_7, LEVEL_FIRST};
-use crate::model::limits::{check_contents, check_ids, check_times, is_kind, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, is_valid_kind, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{delete, mark, put};
+use crate::model::row::{delete, put, put_marker};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::Sealed;
 use crate::ops::keys::rows::KeyOwner;
@@ -76,8 +76,8 @@ impl NewImage {
     }
 
     pub(super) fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.image.is_nil()])?;
-        require(is_kind(&self.kind), Field::Kind)?;
+        check_not_nil(&[self.image.is_nil()])?;
+        require(is_valid_kind(&self.kind), Field::Kind)?;
         require(self.media_type != MediaType::Backup, Field::Kind)?;
         match self.category() {
             FileCategory::Images => require(self.patient.is_some(), Field::Id)?,
@@ -87,8 +87,8 @@ impl NewImage {
         }
         require(self.visit.is_none() || self.patient.is_some(), Field::Visit)?;
         require((1..=IMAGE_BYTES_MAX).contains(&self.bytes), Field::Size)?;
-        check_times(&[self.taken_at])?;
-        check_contents(&[&self.content])
+        check_time_range(&[self.taken_at])?;
+        check_content_sizes(&[&self.content])
     }
 }
 
@@ -128,12 +128,12 @@ pub struct OpenUpload {
 }
 
 impl Rule for OpenUpload {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let new = &self.image;
         Ok(right_on_file(new.category(), new.image, new.patient, new.unit, Action::Create))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         match self.image.media_type {
             _ if self.image.tokens.is_some() || self.image.content.0.len() > IMAGE_CONTENT_BYTES_MAX => LEVEL_7,
             _ if self.image.lacks_consent() => LEVEL_5,
@@ -143,10 +143,10 @@ impl Rule for OpenUpload {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.upload.is_nil()])?;
+        check_not_nil(&[self.upload.is_nil()])?;
         self.image.check_limits()?;
-        check_placement(&self.placement)?;
-        check_lease(self.lease_ms)
+        check_placement_length(&self.placement)?;
+        check_lease_length(self.lease_ms)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -166,10 +166,10 @@ impl Rule for OpenUpload {
                 },
             };
         }
-        if rows::image_claim(view, new.image)?.is_some() {
+        if rows::upload_of_image(view, new.image)?.is_some() {
             return Err(Rejection::Exists { what: ObjectKind::Image }.into());
         }
-        check_new_file(view, context.at, new)?;
+        check_new_file(view, context.now, new)?;
         let placement = placement::check_two_sites(view, &self.placement)?;
         let mut head = rows::images_head(view)?;
         if head.open_uploads >= OPEN_UPLOADS_MAX {
@@ -188,19 +188,19 @@ impl Rule for OpenUpload {
             taken_at: new.taken_at,
             content: new.content.clone(),
             placement,
-            opened_at: context.at,
+            opened_at: context.now,
             opened_by: context.actor.id,
-            lease_until: lease_end(context.at, self.lease_ms, context.at),
+            lease_until: lease_end(context.now, self.lease_ms, context.now),
             state: UploadState::Open,
         };
         let mut changes = Changes::new();
         put(&mut changes, rows::images_head_key(), &head);
         put(&mut changes, rows::upload_key(id), &row);
-        put(&mut changes, rows::image_claim_key(new.image), &id);
-        mark(&mut changes, rows::upload_lease_key(row.lease_until, id));
+        put(&mut changes, rows::image_reservation_key(new.image), &id);
+        put_marker(&mut changes, rows::upload_lease_key(row.lease_until, id));
         if let Some(patient) = new.patient {
-            mark(&mut changes, rows::upload_by_patient_key(patient, id));
-            identifiers::add(&mut changes, patient, new.image.as_bytes(), &new.tokens)?;
+            put_marker(&mut changes, rows::upload_by_patient_key(patient, id));
+            identifiers::index_tokens(&mut changes, patient, new.image.as_bytes(), &new.tokens)?;
         }
         Ok(Effects::changed(0, changes))
     }
@@ -217,24 +217,24 @@ pub struct RenewIntent {
 }
 
 impl Rule for RenewIntent {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_upload(view, self.upload, Action::Amend)
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_lease(self.lease_ms)
+        check_lease_length(self.lease_ms)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = self.upload;
         let row = load_open_upload(context.view, id)?;
-        let lease_until = lease_end(context.at, self.lease_ms, row.opened_at).max(row.lease_until);
+        let lease_until = lease_end(context.now, self.lease_ms, row.opened_at).max(row.lease_until);
         if lease_until == row.lease_until {
             return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
         delete(&mut changes, rows::upload_lease_key(row.lease_until, id));
-        mark(&mut changes, rows::upload_lease_key(lease_until, id));
+        put_marker(&mut changes, rows::upload_lease_key(lease_until, id));
         put(&mut changes, rows::upload_key(id), &UploadRow { lease_until, ..row });
         Ok(Effects::changed(0, changes))
     }
@@ -254,7 +254,7 @@ pub struct PutManifestPart {
 }
 
 impl Rule for PutManifestPart {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_upload(view, self.upload, Action::Amend)
     }
 
@@ -275,7 +275,7 @@ pub struct AbandonUpload {
 }
 
 impl Rule for AbandonUpload {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_upload(view, self.upload, Action::Discard)
     }
 
@@ -312,7 +312,7 @@ impl<C> Decode<'_, C> for ExpireIntents {
 }
 
 impl Rule for ExpireIntents {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Images, Action::Expire, Object::Many))
     }
 
@@ -321,15 +321,15 @@ impl Rule for ExpireIntents {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let expired = rows::expired_uploads(context.view, context.at, EXPIRED_MAX)?;
+        let expired = rows::expired_uploads(context.view, context.now, EXPIRED_MAX)?;
         if expired.is_empty() {
             return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
         let mut head = rows::images_head(context.view)?;
-        let mut about = Vec::new();
+        let mut affected = Vec::new();
         for (id, row) in expired {
-            about.push(AffectedObject {
+            affected.push(AffectedObject {
                 object: row.category().object(row.image),
                 patient: row.patient,
                 unit: Some(row.unit),
@@ -338,7 +338,7 @@ impl Rule for ExpireIntents {
             close_upload(context.view, id, row, &mut head, &mut changes)?;
         }
         put(&mut changes, rows::images_head_key(), &head);
-        Ok(Effects { affected: about, ..Effects::changed(0, changes) })
+        Ok(Effects { affected, ..Effects::changed(0, changes) })
     }
 }
 
@@ -347,7 +347,7 @@ pub(super) fn check_new_file(view: &dyn View, at: ClusterTime, new: &NewImage) -
     if directory::rows::unit(view, new.unit)?.is_none() {
         return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
     }
-    check_patient(view, new.patient)?;
+    check_owner_is_active(view, new.patient)?;
     if let Some((visit, patient)) = new.visit.zip(new.patient) {
         let row =
             agenda::rows::appointment(view, visit)?.ok_or(Rejection::Unknown { what: ObjectKind::Appointment })?;
@@ -358,8 +358,8 @@ pub(super) fn check_new_file(view: &dyn View, at: ClusterTime, new: &NewImage) -
     check_consent(view, at, new.category(), (new.patient, new.consent))
 }
 
-pub(super) fn check_patient(view: &dyn View, patient: Option<PatientId>) -> Result<(), RuleError> {
-    patient.map_or(Ok(()), |id| patients::check_active(view, id).map(drop))
+pub(super) fn check_owner_is_active(view: &dyn View, patient: Option<PatientId>) -> Result<(), RuleError> {
+    patient.map_or(Ok(()), |id| patients::check_patient_active(view, id).map(drop))
 }
 
 /// Loads an upload, and rejects the command unless the upload is open.
@@ -382,9 +382,9 @@ pub(super) fn put_part(context: &RuleContext<'_>, id: UploadId, part: u32, chunk
     }
     let distinct: BTreeMap<ChunkId, u32> = chunks.iter().map(|entry| (entry.chunk, entry.stored_bytes)).collect();
     let mut changes = Changes::new();
-    let head = end_tombstones(context.view, distinct.keys(), &mut changes)?;
+    let head = remove_tombstones(context.view, distinct.keys(), &mut changes)?;
     for (chunk, stored_bytes) in distinct {
-        put(&mut changes, rows::chunk_key(chunk, part_id), &ChunkRow { stored_bytes });
+        put(&mut changes, rows::chunk_reference_key(chunk, part_id), &ChunkRow { stored_bytes });
     }
     let part_row = PartRow { chunks: chunks.to_vec(), digest: part_digest(id, part, chunks), epoch: head.epoch_floor };
     put(&mut changes, rows::part_key(part_id), &part_row);
@@ -392,7 +392,7 @@ pub(super) fn put_part(context: &RuleContext<'_>, id: UploadId, part: u32, chunk
 }
 
 /// Deletes the tombstones of these chunks, and returns the head with the raised epoch floor.
-fn end_tombstones<'a>(
+fn remove_tombstones<'a>(
     view: &dyn View,
     chunks: impl Iterator<Item = &'a ChunkId>,
     changes: &mut Changes,
@@ -427,11 +427,11 @@ pub(super) fn close_upload(
     if let Some(patient) = row.patient {
         delete(changes, rows::upload_by_patient_key(patient, id));
     }
-    delete(changes, rows::image_claim_key(row.image));
+    delete(changes, rows::image_reservation_key(row.image));
     if rows::parts(view, id, None, 1)?.is_empty() {
         delete(changes, rows::upload_key(id));
     } else {
-        mark(changes, rows::upload_closed_key(id));
+        put_marker(changes, rows::upload_closed_key(id));
         let closed = UploadRow { state: UploadState::Closed, content: Sealed::default(), ..row };
         put(changes, rows::upload_key(id), &closed);
     }

@@ -1,10 +1,10 @@
 //! Withdraws and reinstates images and documents. Their bytes and copies are not touched.
 
 use super::category::FileCategory;
-use super::limits::check_content;
+use super::limits::check_metadata_size;
 use super::rights::right_on_image;
 use super::rows::{self, ImageRow, Withdrawal};
-use super::upload::check_patient;
+use super::upload::check_owner_is_active;
 use crate::base::id::ImageId;
 use crate::base::time::ClusterTime;
 use crate::base::view::{View, ViewFault};
@@ -39,18 +39,18 @@ pub struct WithdrawFile {
 }
 
 impl Rule for WithdrawFile {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_image(view, self.image, Action::Withdraw)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         match &self.reason {
             Some(reason) if reason.0.is_empty() => Err(Rejection::ReasonMissing),
-            Some(reason) => check_content(reason),
+            Some(reason) => check_metadata_size(reason),
             None => Ok(()),
         }
     }
@@ -66,7 +66,7 @@ impl Rule for WithdrawFile {
         if row.withdrawal.is_some() {
             return Ok(Effects::unchanged(1));
         }
-        let withdrawal = Some(Withdrawal { at: context.at, by: context.actor.id, reason: self.reason.clone() });
+        let withdrawal = Some(Withdrawal { at: context.now, by: context.actor.id, reason: self.reason.clone() });
         Ok(Effects::row(rows::image_key(self.image), &ImageRow { withdrawal, ..row }))
     }
 }
@@ -80,11 +80,11 @@ pub struct ReinstateFile {
 }
 
 impl Rule for ReinstateFile {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_image(view, self.image, Action::Restore)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -97,8 +97,8 @@ impl Rule for ReinstateFile {
         if row.withdrawal.is_none() {
             return Ok(Effects::unchanged(1));
         }
-        check_patient(context.view, row.patient)?;
-        if row.restorable_until().is_some_and(|until| context.at >= until) {
+        check_owner_is_active(context.view, row.patient)?;
+        if row.restorable_until().is_some_and(|until| context.now >= until) {
             return Err(Rejection::RemovedForGood.into());
         }
         Ok(Effects::row(rows::image_key(self.image), &ImageRow { withdrawal: None, ..row }))

@@ -2,7 +2,7 @@
 
 use super::labels;
 use super::rows::{self, ImportMark, ImportOrigin, ImportSubject, ItemCursor};
-use super::versions::{successor, version_and_mark};
+use super::versions::{successor_subject, version_and_mark};
 use crate::base::id::PatientId;
 use crate::base::view::{View as _, ViewFault};
 use crate::clinic::patients::rows::is_erased;
@@ -21,28 +21,28 @@ pub(crate) fn erase_import_items(
 ) -> Result<(), ViewFault> {
     let Some(newest) = rows::import_mark(edit, subject)? else { return Ok(()) };
     if !newest.is_superseded && !matches!(subject, ImportSubject::Patient(_)) {
-        edit.delete(rows::mark_key(subject));
+        edit.delete(rows::import_mark_key(subject));
     }
     if let Some(origin) = &newest.origin {
         sources.extend(origin.source.clone());
-        if edit.get(&rows::mark_key(subject))?.is_some() {
+        if edit.get(&rows::import_mark_key(subject))?.is_some() {
             let origin = Some(ImportOrigin { source_digests: Vec::new(), ..origin.clone() });
-            edit.put(rows::mark_key(subject), &ImportMark { origin, ..newest.clone() });
+            edit.put(rows::import_mark_key(subject), &ImportMark { origin, ..newest.clone() });
         }
     }
     let mut mark = Some(newest);
     while let Some(ImportMark { import: Some(import), item, .. }) = mark {
         sources.extend(rows::import(edit, import)?.map(|row| row.source));
-        let at = ItemCursor { stage: subject.stage(), number: item };
-        mark = rows::import_item(edit, import, at)?.and_then(|item| item.before);
-        edit.delete(rows::item_key(import, at));
+        let cursor = ItemCursor { undo_stage: subject.undo_stage(), number: item };
+        mark = rows::import_item(edit, import, cursor)?.and_then(|item| item.before);
+        edit.delete(rows::import_item_key(import, cursor));
     }
     Ok(())
 }
 
 /// Lets imports bring a label's erased patients again, under new ids. Returns whether that changed anything, or `None` if the
 /// label has no erased patient.
-pub(crate) fn release_label(edit: &mut Edit<'_>, label: PatientId) -> Result<Option<bool>, ViewFault> {
+pub(crate) fn release_erased_label(edit: &mut Edit<'_>, label: PatientId) -> Result<Option<bool>, ViewFault> {
     let notes = labels::stored_label_notes(edit, label)?;
     let mut is_new = None;
     if notes.iter().any(|(patient, _)| *patient == label) {
@@ -51,15 +51,15 @@ pub(crate) fn release_label(edit: &mut Edit<'_>, label: PatientId) -> Result<Opt
     }
     for patient in notes.iter().map(|(patient, _)| *patient).chain([label]) {
         if is_erased(edit, patient)? {
-            let now = version_and_mark(edit, ImportSubject::Patient(patient))?;
-            let mark = ImportMark { version: now.version, is_superseded: true, ..ImportMark::NONE };
-            edit.put(rows::mark_key(ImportSubject::Patient(patient)), &mark);
-            is_new = is_new.max(Some(!now.mark.is_superseded));
+            let current = version_and_mark(edit, ImportSubject::Patient(patient))?;
+            let mark = ImportMark { version: current.version, is_superseded: true, ..ImportMark::NONE };
+            edit.put(rows::import_mark_key(ImportSubject::Patient(patient)), &mark);
+            is_new = is_new.max(Some(!current.mark.is_superseded));
         }
     }
     // Other people who have had the label must still be found from the label's successor id.
     if is_erased(edit, label)? {
-        let next = PatientId::from_bytes(successor(ImportSubject::Patient(label)).id());
+        let next = PatientId::from_bytes(successor_subject(ImportSubject::Patient(label)).id());
         for (patient, import) in notes {
             if !is_erased(edit, patient)? {
                 edit.put(labels::label_note_key(next, patient), &import);

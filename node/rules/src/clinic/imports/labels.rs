@@ -5,16 +5,16 @@
 //! the data for that search, and an import without the patient table never has it. So the importer stores a note, which holds
 //! only ids.
 
-use super::held::{HeldKey, HeldReason, held};
+use super::held::{HeldItemKey, HeldReason, held_item};
 use super::rows::{self, ImportSubject};
 use crate::base::id::{ImportId, PatientId, RecordId};
 use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::clinic::{erasure_rows, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_5;
-use crate::model::limits::{check_ids, require};
+use crate::model::limits::{check_not_nil, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, decode, for_each_row, key, last_id, prefix, put};
+use crate::model::row::{Edit, KeyRange, decode, for_each_row, key, prefix, put, trailing_id};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -36,16 +36,16 @@ pub struct NoteLabel {
 }
 
 impl Rule for NoteLabel {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Patients, Action::Create, Object::Many))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.import.is_nil(), self.label.is_nil(), self.patient.is_nil()])?;
+        check_not_nil(&[self.import.is_nil(), self.label.is_nil(), self.patient.is_nil()])?;
         require(self.label != self.patient, Field::Patients)
     }
 
@@ -54,7 +54,7 @@ impl Rule for NoteLabel {
         if row.ok_or(Rejection::ImportClosed)?.author.id != context.actor.id {
             return Err(Rejection::Denied.into());
         }
-        patients::check_active(context.view, self.patient)?;
+        patients::check_patient_active(context.view, self.patient)?;
         let mut changes = Changes::new();
         if !live_label_notes(context.view, self.label)?.contains(&self.patient) {
             let others = stored_label_notes(context.view, self.label)?
@@ -69,7 +69,7 @@ impl Rule for NoteLabel {
 
 /// The registrations that a source's label has referred to.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct LabelTargets {
+pub struct LabelRegistrations {
     /// The registrations besides the label's own.
     pub others: Vec<PatientId>,
     /// The label's own registration is erased or hidden. Without an own registration: one of `others` is, or another cluster has
@@ -85,10 +85,10 @@ pub struct LabelTargets {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn label_targets(view: &dyn View, label: PatientId) -> Result<LabelTargets, ViewFault> {
+pub fn label_registrations(view: &dyn View, label: PatientId) -> Result<LabelRegistrations, ViewFault> {
     let others = live_label_notes(view, label)?;
-    let own = patients::rows::patient(view, label)?.map(|_| label);
-    let all: Vec<PatientId> = own.into_iter().chain(others.iter().copied()).collect();
+    let label_patient = patients::rows::patient(view, label)?.map(|_| label);
+    let all: Vec<PatientId> = label_patient.into_iter().chain(others.iter().copied()).collect();
     let mut visible = Vec::new();
     for id in &all {
         visible.extend((!is_erased_or_hidden(view, *id)?).then_some(*id));
@@ -100,11 +100,12 @@ pub fn label_targets(view: &dyn View, label: PatientId) -> Result<LabelTargets, 
         }
         _ => false,
     };
-    let is_erased_elsewhere = own.is_none() && view.get(&label_note_key(label, label))?.is_some();
-    let is_erased = own.map_or(visible.len() < all.len() || is_erased_elsewhere, |own| !visible.contains(&own));
-    let is_in_doubt = held(view, HeldKey { patient: label, item: RecordId::from_bytes(*label.as_bytes()) })?
+    let is_erased_elsewhere = label_patient.is_none() && view.get(&label_note_key(label, label))?.is_some();
+    let is_erased = label_patient
+        .map_or(visible.len() < all.len() || is_erased_elsewhere, |label_patient| !visible.contains(&label_patient));
+    let is_in_doubt = held_item(view, HeldItemKey { patient: label, item: RecordId::from_bytes(*label.as_bytes()) })?
         .is_some_and(|row| row.reason == HeldReason::Number);
-    Ok(LabelTargets { others, is_erased, is_shared, is_in_doubt })
+    Ok(LabelRegistrations { others, is_erased, is_shared, is_in_doubt })
 }
 
 /// Whether an erasure has destroyed the patient's key, or a doubted erasure forbids its use.
@@ -112,7 +113,7 @@ pub fn label_targets(view: &dyn View, label: PatientId) -> Result<LabelTargets, 
 /// # Errors
 /// The rows cannot be read.
 pub fn is_erased_or_hidden(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
-    Ok(patients::rows::is_erased(view, patient)? || erasure_rows::is_hidden(view, patient)?)
+    Ok(patients::rows::is_erased(view, patient)? || erasure_rows::is_patient_hidden(view, patient)?)
 }
 
 /// Lists the registrations that a label's notes lead to. Skips notes of undone imports, and undone or released registrations.
@@ -124,7 +125,7 @@ pub(super) fn live_label_notes(view: &dyn View, label: PatientId) -> Result<Vec<
         let is_undone = rows::import(view, import)?
             .and_then(|row| row.undone_at)
             .is_some_and(|undone_at| erased_at.is_none_or(|erased_at| undone_at < erased_at));
-        let is_void = (is_undone && !erasure_rows::is_hidden(view, patient)?)
+        let is_void = (is_undone && !erasure_rows::is_patient_hidden(view, patient)?)
             || rows::import_mark(view, ImportSubject::Patient(patient))?.is_some_and(|mark| mark.is_superseded);
         patients_of_label.extend((!is_void).then_some(patient));
     }
@@ -134,8 +135,8 @@ pub(super) fn live_label_notes(view: &dyn View, label: PatientId) -> Result<Vec<
 /// Lists all of a label's notes, each with the import that stored it.
 pub(super) fn stored_label_notes(view: &dyn View, label: PatientId) -> Result<Vec<(PatientId, ImportId)>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::IMPORT_LABEL, &[label.as_bytes()]));
-    let found = view.range(&range.from, &range.to, Order::Ascending, NOTES_MAX)?;
-    found.iter().map(|(key, value)| Ok((PatientId::from_bytes(last_id(key)?), decode(key, value)?))).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, NOTES_MAX)?;
+    rows.iter().map(|(key, value)| Ok((PatientId::from_bytes(trailing_id(key)?), decode(key, value)?))).collect()
 }
 
 pub(super) fn label_note_key(label: PatientId, patient: PatientId) -> Vec<u8> {
@@ -143,9 +144,9 @@ pub(super) fn label_note_key(label: PatientId, patient: PatientId) -> Vec<u8> {
 }
 
 /// Copies the notes that lead to erased patients from `newest` into rows that were restored to an earlier time.
-pub(crate) fn carry_label_notes(edit: &mut Edit<'_>, newest: &dyn View) -> Result<(), ViewFault> {
+pub(crate) fn copy_erased_label_notes(edit: &mut Edit<'_>, newest: &dyn View) -> Result<(), ViewFault> {
     for_each_row(newest, KeyRange::with_prefix(vec![prefix::IMPORT_LABEL.byte()]), &mut |key, value| {
-        if patients::rows::is_erased(newest, PatientId::from_bytes(last_id(key)?))? {
+        if patients::rows::is_erased(newest, PatientId::from_bytes(trailing_id(key)?))? {
             edit.put(key.to_vec(), &decode::<ImportId>(key, value)?);
         }
         Ok(())

@@ -11,9 +11,9 @@ use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_5;
-use crate::model::limits::{check_ids, check_times, require};
+use crate::model::limits::{check_not_nil, check_time_range, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{mark, put};
+use crate::model::row::{put, put_marker};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -47,17 +47,17 @@ pub struct NoteImport {
 }
 
 impl Rule for NoteImport {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Patients, Action::Create, Object::Many))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.import.is_nil()])?;
-        check_times(self.exported_at.as_slice())?;
+        check_not_nil(&[self.import.is_nil()])?;
+        check_time_range(self.exported_at.as_slice())?;
         let every_ms = self.every_ms.unwrap_or(0);
         require(is_source_name(&self.source) && (0..=EVERY_MS_MAX).contains(&every_ms), Field::Source)?;
         require(every_ms == 0 || !self.source.is_empty(), Field::Source)
@@ -71,12 +71,12 @@ impl Rule for NoteImport {
             Some(row) if row.is_finished => return Ok(Effects::unaudited(changes)),
             Some(row) => row,
             None => {
-                mark(&mut changes, rows::import_by_time_key(context.at, self.import));
+                put_marker(&mut changes, rows::import_by_time_key(context.now, self.import));
                 self.new_row(context)
             }
         };
         // An importer's clock that is ahead must not silence the warning about a source that has stopped.
-        row.exported_at = self.exported_at.map(|at| at.min(context.at)).or(row.exported_at);
+        row.exported_at = self.exported_at.map(|at| at.min(context.now)).or(row.exported_at);
         (row.is_finished, row.problems) = (self.is_finished, self.problems);
         sources::update_source(context, &row, self.every_ms, &mut changes)?;
         put(&mut changes, rows::import_key(self.import), &row);
@@ -90,7 +90,7 @@ impl NoteImport {
             source: self.source.clone(),
             is_update: self.is_update,
             author: context.actor,
-            started_at: context.at,
+            started_at: context.now,
             exported_at: None,
             is_finished: false,
             problems: 0,
@@ -108,11 +108,11 @@ impl NoteImport {
 pub struct BeginUndo(#[n(0)] pub ImportId);
 
 impl Rule for BeginUndo {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Patients, Action::Withdraw, Object::Many))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -125,7 +125,7 @@ impl Rule for BeginUndo {
         let row = row.ok_or(Rejection::Unknown { what: ObjectKind::Import })?;
         let mut changes = Changes::new();
         if row.undone_at.is_none() {
-            put(&mut changes, rows::import_key(self.0), &ImportRow { undone_at: Some(context.at), ..row });
+            put(&mut changes, rows::import_key(self.0), &ImportRow { undone_at: Some(context.now), ..row });
         }
         Ok(Effects::unaudited(changes))
     }

@@ -1,7 +1,7 @@
 //! Applies a command inside an import. The command's own rule decides, and the same log entry updates the import's marks and
 //! items.
 
-use super::held::{self, HeldKey};
+use super::held::{self, HeldItemKey};
 use super::rows::{self, ImportItem, ImportMark, ImportRow, ImportSubject, ItemCursor, MarkDetail};
 use super::versions::{VersionAndMark, block_version_and_mark, version_and_mark};
 use crate::base::id::ImportId;
@@ -9,7 +9,7 @@ use crate::base::view::{Overlay, View, ViewFault};
 use crate::clinic::agenda::BlockTime;
 use crate::clinic::{agenda, consents};
 use crate::model::outcome::{ObjectKind, Rejection};
-use crate::model::row::{delete, mark, put};
+use crate::model::row::{delete, put, put_marker};
 use crate::model::rule::{Effects, Rule, RuleContext, RuleError, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -54,13 +54,13 @@ impl ImportedCommand<'_> {
             return Err(Rejection::ImportClosed.into());
         }
         match (self.action, self.targets.as_slice()) {
-            (ImportAction::Undo, _) => self.undo(context),
-            (_, [target]) if row.author.id == context.actor.id => self.write(context, row, target),
+            (ImportAction::Undo, _) => self.decide_undo(context),
+            (_, [target]) if row.author.id == context.actor.id => self.decide_write(context, row, target),
             _ => Err(Rejection::Denied.into()),
         }
     }
 
-    fn write(&self, context: &RuleContext<'_>, mut row: ImportRow, target: &ImportTarget) -> RuleResult {
+    fn decide_write(&self, context: &RuleContext<'_>, mut row: ImportRow, target: &ImportTarget) -> RuleResult {
         let subject = target.subject;
         let is_retraction = self.action == ImportAction::Retract;
         let before = target.version_and_mark(context.view)?;
@@ -78,15 +78,15 @@ impl ImportedCommand<'_> {
             return Ok(effects);
         }
         let (version, detail) = match subject {
-            ImportSubject::File(_) => (1, Some(MarkDetail::Intent(context.at))),
+            ImportSubject::File(_) => (1, Some(MarkDetail::Intent(context.now))),
             ImportSubject::Merge(_) => (1, target.detail.clone()),
             ImportSubject::Block(_) => (before.version.saturating_add(1), target.detail.clone()),
             _ => (effects.version, None),
         };
         let continues_item =
             before.mark.import == Some(self.import) && (before.version == before.mark.version || is_open_upload);
-        let at = ItemCursor { stage: subject.stage(), number: before.mark.item };
-        let earlier = if continues_item { rows::import_item(context.view, self.import, at)? } else { None };
+        let cursor = ItemCursor { undo_stage: subject.undo_stage(), number: before.mark.item };
+        let earlier = if continues_item { rows::import_item(context.view, self.import, cursor)? } else { None };
         let item = match earlier {
             Some(earlier) => ImportItem { after: version, ..earlier },
             None => self.new_item(context.view, &mut row, subject, version, &before)?,
@@ -95,7 +95,7 @@ impl ImportedCommand<'_> {
             import: Some(self.import),
             item: item.number,
             version,
-            overridden_version: before.as_mark().overridden_version.filter(|_| !target.replaces_content),
+            overridden_version: before.to_current_mark().overridden_version.filter(|_| !target.replaces_content),
             is_superseded: is_retraction,
             detail,
             // The source's label must still lead to the patient.
@@ -103,13 +103,13 @@ impl ImportedCommand<'_> {
                 rows::ImportOrigin { source: Some(row.source.clone()), label: origin.label, ..Default::default() }
             }),
         };
-        let right = self.rule.right(context.view)?;
+        let right = self.rule.required_right(context.view)?;
         row.units.extend(right.unit.filter(|unit| !row.units.contains(unit)));
         if let (ImportSubject::Record(item), Some(patient)) = (subject, right.patient) {
-            effects.changes.extend(held::delete_held_item(context.view, HeldKey { patient, item })?);
+            effects.changes.extend(held::delete_held_item(context.view, HeldItemKey { patient, item })?);
         }
-        put(&mut effects.changes, rows::mark_key(subject), &mark);
-        put(&mut effects.changes, rows::item_key(self.import, item.cursor()), &item);
+        put(&mut effects.changes, rows::import_mark_key(subject), &mark);
+        put(&mut effects.changes, rows::import_item_key(self.import, item.cursor()), &item);
         put(&mut effects.changes, rows::import_key(self.import), &row);
         effects.changed |= is_retraction;
         Ok(effects)
@@ -121,7 +121,7 @@ impl ImportedCommand<'_> {
         view: &dyn View,
         row: &mut ImportRow,
         subject: ImportSubject,
-        after: u32,
+        new_version: u32,
         current: &VersionAndMark,
     ) -> Result<ImportItem, ViewFault> {
         let (before, is_counted) = match subject {
@@ -136,48 +136,48 @@ impl ImportedCommand<'_> {
         let count = if is_new { &mut row.created } else { &mut row.changed };
         *count = count.saturating_add(is_counted.into());
         row.items = row.items.saturating_add(1);
-        Ok(ImportItem { number: row.items, subject, before, after, is_counted })
+        Ok(ImportItem { number: row.items, subject, before, after: new_version, is_counted })
     }
 
-    fn undo(&self, context: &RuleContext<'_>) -> RuleResult {
+    fn decide_undo(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut items = Vec::new();
         for target in &self.targets {
-            let now = version_and_mark(context.view, target.subject)?;
-            let item = now.undoable_item(context.view, self.import, target.subject)?;
-            items.push((target, item.ok_or(Rejection::StaleVersion { current: now.version })?, now));
+            let current = version_and_mark(context.view, target.subject)?;
+            let item = current.undoable_item(context.view, self.import, target.subject)?;
+            items.push((target, item.ok_or(Rejection::StaleVersion { current: current.version })?, current));
         }
         let effects = match self.rule.decide(context) {
             // The import has already revoked the consent that it brought, so nothing is left to undo.
             Err(RuleError::Rejected(Rejection::Revoked)) => Effects::unchanged(0),
             result => result?,
         };
-        let mut after = Overlay::new(context.view);
-        after.write(effects.changes);
+        let mut overlay = Overlay::new(context.view);
+        overlay.write(effects.changes);
         for (target, item, before_undo) in items {
             let subject = item.subject;
-            let version = version_and_mark(&after, subject)?.version;
+            let version = version_and_mark(&overlay, subject)?.version;
             let detail = target.detail.clone().or(before_undo.mark.detail.clone());
             let mut changes = match (subject, &item.before) {
-                (ImportSubject::Booking(id), None) => agenda::rows::unlist_cancelled(&after, id)?,
+                (ImportSubject::Booking(id), None) => agenda::rows::remove_from_unit_agendas(&overlay, id)?,
                 _ => Default::default(),
             };
             if let (ImportSubject::Consent(id), true) = (subject, effects.changed) {
-                mark(&mut changes, consents::rows::undone_key(id));
+                put_marker(&mut changes, consents::rows::import_undo_marker_key(id));
             }
-            delete(&mut changes, rows::item_key(self.import, item.cursor()));
+            delete(&mut changes, rows::import_item_key(self.import, item.cursor()));
             match (subject, item.before) {
-                (ImportSubject::Merge(_), _) => delete(&mut changes, rows::mark_key(subject)),
+                (ImportSubject::Merge(_), _) => delete(&mut changes, rows::import_mark_key(subject)),
                 (_, Some(before)) => {
-                    put(&mut changes, rows::mark_key(subject), &ImportMark { version, detail, ..before })
+                    put(&mut changes, rows::import_mark_key(subject), &ImportMark { version, detail, ..before })
                 }
                 (_, None) => {
                     let mark = ImportMark { version, detail, is_superseded: true, ..before_undo.mark };
-                    put(&mut changes, rows::mark_key(subject), &mark);
+                    put(&mut changes, rows::import_mark_key(subject), &mark);
                 }
             }
-            after.write(changes);
+            overlay.write(changes);
         }
-        Ok(Effects { changed: true, changes: after.into_changes(), ..effects })
+        Ok(Effects { changed: true, changes: overlay.into_changes(), ..effects })
     }
 }
 
@@ -185,21 +185,25 @@ impl ImportTarget {
     /// Reads the target's version and mark. Rejects a block whose id an import has used for another professional or room, and the
     /// removal of an unknown block.
     fn version_and_mark(&self, view: &dyn View) -> Result<VersionAndMark, RuleError> {
-        let Some(MarkDetail::Block(asked)) = &self.detail else { return Ok(version_and_mark(view, self.subject)?) };
-        let found = block_version_and_mark(view, asked.block.id, asked.resource)?;
-        match &found.mark.detail {
-            Some(MarkDetail::Block(known)) if known.resource != asked.resource && !found.mark.is_superseded => {
+        let Some(MarkDetail::Block(block_command)) = &self.detail else {
+            return Ok(version_and_mark(view, self.subject)?);
+        };
+        let current = block_version_and_mark(view, block_command.block.id, block_command.resource)?;
+        match &current.mark.detail {
+            Some(MarkDetail::Block(known))
+                if known.resource != block_command.resource && !current.mark.is_superseded =>
+            {
                 Err(Rejection::Exists { what: ObjectKind::Appointment }.into())
             }
-            None if asked.remove => Err(Rejection::Unknown { what: ObjectKind::Appointment }.into()),
-            _ => Ok(found),
+            None if block_command.remove => Err(Rejection::Unknown { what: ObjectKind::Appointment }.into()),
+            _ => Ok(current),
         }
     }
 }
 
 /// Builds the mark that an undo will restore. A block has no versions, so the mark stores the block's current content.
 fn mark_before_write(view: &dyn View, current: &VersionAndMark) -> Result<ImportMark, ViewFault> {
-    let mut mark = current.as_mark();
+    let mut mark = current.to_current_mark();
     if let Some(MarkDetail::Block(written)) = &mut mark.detail {
         *written = match agenda::block(view, written.resource, written.block.id)? {
             Some(block) => BlockTime { block, remove: false, ..*written },

@@ -22,19 +22,19 @@ mod undo;
 mod versions;
 mod withdrawal;
 
-pub(crate) use erasure::{erase_import_items, release_label};
-pub(crate) use held::erase_held;
-pub(crate) use labels::carry_label_notes;
+pub(crate) use erasure::{erase_import_items, release_erased_label};
+pub(crate) use held::erase_held_items;
+pub(crate) use labels::copy_erased_label_notes;
 pub(crate) use marking::{ImportTarget, ImportedCommand};
-pub(crate) use origins::load_own_import;
+pub(crate) use origins::load_actors_import;
 
 pub use held::{HeldVerdict, HoldItem, SettleHeld};
-pub use labels::{LabelTargets, NoteLabel, is_erased_or_hidden, label_targets};
+pub use labels::{LabelRegistrations, NoteLabel, is_erased_or_hidden, label_registrations};
 pub use lifecycle::{BeginUndo, EVERY_MS_MAX, NoteImport};
 pub use marking::ImportAction;
 pub use origins::{NoteErasedLabel, NoteOrigin, all_label_notes, patient_of_label};
 pub use rows::{ImportOrigin, ImportSubject, MarkDetail};
 pub use source_state::{NoteSource, is_source_name};
-pub use undo::{KeepReason, UndoAction, UndoPlanner};
-pub use versions::{VersionAndMark, block_version_and_mark, current_subject, version_and_mark};
+pub use undo::{LeaveReason, UndoAction, UndoPlanner};
+pub use versions::{VersionAndMark, block_version_and_mark, follow_successors, version_and_mark};
 pub use withdrawal::WithdrawPatient;

@@ -15,9 +15,9 @@ use crate::base::view::{View, ViewFault};
 use crate::clinic::patients;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_6;
-use crate::model::limits::{check_ids, require};
+use crate::model::limits::{check_not_nil, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, for_each_row, last_id, prefix};
+use crate::model::row::{Edit, KeyRange, for_each_row, prefix, trailing_id};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
@@ -44,52 +44,56 @@ pub struct NoteOrigin {
 }
 
 impl Rule for NoteOrigin {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Patients, Action::Create, Object::Many))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        let ImportOrigin { source, source_digests: brought, label, .. } = &self.origin;
+        let ImportOrigin { source, source_digests: digests, label, .. } = &self.origin;
         require(source.as_deref().is_none_or(is_source_name), Field::Source)?;
-        require(brought.len() <= DIGESTS_MAX, Field::Content)?;
+        require(digests.len() <= DIGESTS_MAX, Field::Content)?;
         let may_have_label = matches!(self.subject, ImportSubject::Patient(patient) if Some(patient) != *label);
         require(label.is_none() || may_have_label, Field::Patients)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let import = load_own_import(context, self.import)?;
-        let now = version_and_mark(context.view, self.subject)?;
+        let import = load_actors_import(context, self.import)?;
+        let current = version_and_mark(context.view, self.subject)?;
         let mut edit = Edit::new(context.view);
         if self.is_superseded || self.origin.is_withdrawn {
-            if now.version == 0 && rows::import_mark(context.view, self.subject)?.is_none() {
+            if current.version == 0 && rows::import_mark(context.view, self.subject)?.is_none() {
                 let origin = Some(ImportOrigin { label: None, ..self.origin.clone() });
                 let is_superseded = self.is_superseded;
-                edit.put(rows::mark_key(self.subject), &ImportMark { origin, is_superseded, ..ImportMark::NONE });
+                edit.put(
+                    rows::import_mark_key(self.subject),
+                    &ImportMark { origin, is_superseded, ..ImportMark::NONE },
+                );
             }
             return Ok(Effects::unaudited(edit.into_changes()));
         }
         // An earlier, interrupted run of the same import source and author may have written the object.
-        let writer = now.mark.import.map(|id| rows::import(context.view, id)).transpose()?.flatten();
+        let writer = current.mark.import.map(|id| rows::import(context.view, id)).transpose()?.flatten();
         let is_ours = writer.is_some_and(|row| (row.author.id, &row.source) == (import.author.id, &import.source));
-        if !is_ours || now.mark.origin.is_some() || now.mark.is_superseded {
+        if !is_ours || current.mark.origin.is_some() || current.mark.is_superseded {
             return Ok(Effects::unaudited(edit.into_changes()));
         }
         let mut origin = self.origin.clone();
         if let (ImportSubject::Patient(patient), Some(label)) = (self.subject, origin.label) {
-            patients::check_active(context.view, patient)?;
+            patients::check_patient_active(context.view, patient)?;
             edit.put(label_note_key(label, patient), &self.import);
             // If the label already has its own patient here, it has referred to two people. The note records that, and the mark
             // gets no label.
             origin.label = origin.label.filter(|_| matches!(patients::rows::patient(context.view, label), Ok(None)));
         }
-        let overruled = now.mark.overridden_version.or(self.is_changed_by_staff.then_some(now.mark.version));
+        let overridden_version =
+            current.mark.overridden_version.or(self.is_changed_by_staff.then_some(current.mark.version));
         edit.put(
-            rows::mark_key(self.subject),
-            &ImportMark { origin: Some(origin), overridden_version: overruled, ..now.mark },
+            rows::import_mark_key(self.subject),
+            &ImportMark { origin: Some(origin), overridden_version, ..current.mark },
         );
         Ok(Effects::unaudited(edit.into_changes()))
     }
@@ -107,20 +111,20 @@ pub struct NoteErasedLabel {
 }
 
 impl Rule for NoteErasedLabel {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Patients, Action::Create, Object::Many))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.label.is_nil()])
+        check_not_nil(&[self.label.is_nil()])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        load_own_import(context, self.import)?;
+        load_actors_import(context, self.import)?;
         let mut edit = Edit::new(context.view);
         if patients::rows::patient(context.view, self.label)?.is_none()
             && stored_label_notes(context.view, self.label)?.is_empty()
@@ -131,7 +135,7 @@ impl Rule for NoteErasedLabel {
     }
 }
 
-pub(crate) fn load_own_import(context: &RuleContext<'_>, import: ImportId) -> Result<ImportRow, RuleError> {
+pub(crate) fn load_actors_import(context: &RuleContext<'_>, import: ImportId) -> Result<ImportRow, RuleError> {
     let row =
         rows::import(context.view, import)?.filter(|row| row.undone_at.is_none()).ok_or(Rejection::ImportClosed)?;
     if row.author.id == context.actor.id { Ok(row) } else { Err(Rejection::Denied.into()) }
@@ -158,8 +162,8 @@ pub fn patient_of_label(view: &dyn View, label: PatientId) -> Result<PatientId, 
 pub fn all_label_notes(view: &dyn View) -> Result<BTreeMap<PatientId, Vec<PatientId>>, ViewFault> {
     let mut notes: BTreeMap<PatientId, Vec<PatientId>> = BTreeMap::new();
     for_each_row(view, KeyRange::with_prefix(vec![prefix::IMPORT_LABEL.byte()]), &mut |key, _| {
-        let label = last_id(key.split_last_chunk::<16>().map_or(key, |(start, _)| start))?;
-        notes.entry(PatientId::from_bytes(label)).or_default().push(PatientId::from_bytes(last_id(key)?));
+        let label = trailing_id(key.split_last_chunk::<16>().map_or(key, |(start, _)| start))?;
+        notes.entry(PatientId::from_bytes(label)).or_default().push(PatientId::from_bytes(trailing_id(key)?));
         Ok(())
     })?;
     Ok(notes)

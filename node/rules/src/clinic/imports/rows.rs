@@ -14,7 +14,7 @@ use crate::base::id::{AppointmentId, ConsentId, ImageId, ImportId, PatientId, Re
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::clinic::agenda::BlockTime;
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_id, prefix, prefix_of, read};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, prefix_of, read, trailing_id};
 use crate::model::values::{Actor, Tag};
 use minicbor::{Decode, Encode};
 
@@ -101,7 +101,7 @@ impl ImportSubject {
     }
 
     /// Returns the subject's rank in an undo. An undo goes stage by stage, so that no object is withdrawn before its dependants.
-    pub const fn stage(self) -> u8 {
+    pub const fn undo_stage(self) -> u8 {
         match self {
             Self::File(_) => 0,
             Self::Booking(_) => 1,
@@ -217,15 +217,15 @@ pub struct ImportItem {
 impl ImportItem {
     /// Returns the item's position among the items of its import.
     pub const fn cursor(&self) -> ItemCursor {
-        ItemCursor { stage: self.subject.stage(), number: self.number }
+        ItemCursor { undo_stage: self.subject.undo_stage(), number: self.number }
     }
 }
 
 /// A pagination cursor for an import's items: the last item of the previous page.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ItemCursor {
-    /// See [`ImportSubject::stage`].
-    pub stage: u8,
+    /// See [`ImportSubject::undo_stage`].
+    pub undo_stage: u8,
     pub number: u64,
 }
 
@@ -251,32 +251,31 @@ pub fn imports(
     if let Some((started_at, id)) = after {
         range = range.before(import_by_time_key(started_at, id));
     }
-    let found = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
-    found
-        .iter()
+    let rows = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter()
         .map(|(mark, _)| {
-            let id = ImportId::from_bytes(last_id(mark)?);
+            let id = ImportId::from_bytes(trailing_id(mark)?);
             Ok((id, import(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?))
         })
         .collect()
 }
 
-pub(crate) fn mark_key(subject: ImportSubject) -> Vec<u8> {
-    key(prefix::IMPORT_MARK, &[&[subject.stage()], &subject.id()])
+pub(crate) fn import_mark_key(subject: ImportSubject) -> Vec<u8> {
+    key(prefix::IMPORT_MARK, &[&[subject.undo_stage()], &subject.id()])
 }
 
 /// Returns an object's stored mark. [`version_and_mark`](crate::clinic::imports::version_and_mark) compares it with the object's current state.
 pub fn import_mark(view: &dyn View, subject: ImportSubject) -> Result<Option<ImportMark>, ViewFault> {
-    read(view, &mark_key(subject))
+    read(view, &import_mark_key(subject))
 }
 
-pub(super) fn item_key(import: ImportId, at: ItemCursor) -> Vec<u8> {
-    key(prefix::IMPORT_ITEM, &[import.as_bytes(), &[at.stage], &(!at.number).to_be_bytes()])
+pub(super) fn import_item_key(import: ImportId, cursor: ItemCursor) -> Vec<u8> {
+    key(prefix::IMPORT_ITEM, &[import.as_bytes(), &[cursor.undo_stage], &(!cursor.number).to_be_bytes()])
 }
 
 /// Returns an item, unless it has been undone.
-pub fn import_item(view: &dyn View, import: ImportId, at: ItemCursor) -> Result<Option<ImportItem>, ViewFault> {
-    read(view, &item_key(import, at))
+pub fn import_item(view: &dyn View, import: ImportId, cursor: ItemCursor) -> Result<Option<ImportItem>, ViewFault> {
+    read(view, &import_item_key(import, cursor))
 }
 
 /// The items that are not undone, by stage and the newest first, beyond `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -288,8 +287,8 @@ pub fn import_items(
 ) -> Result<Vec<ImportItem>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::IMPORT_ITEM, &[import.as_bytes()]));
     if let Some(after) = after {
-        range = range.after(&item_key(import, after));
+        range = range.after(&import_item_key(import, after));
     }
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(key, value)| decode(key, value)).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter().map(|(key, value)| decode(key, value)).collect()
 }

@@ -11,7 +11,7 @@ use crate::base::id::UnitId;
 use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_6;
-use crate::model::limits::{check_contents, require};
+use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{KeyRange, decode, key, prefix, put, read};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -83,11 +83,11 @@ pub struct NoteSource {
 }
 
 impl Rule for NoteSource {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right { is_for_any_unit: true, ..Right::new(Module::Patients, Action::Amend, Object::Many) })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
@@ -98,7 +98,7 @@ impl Rule for NoteSource {
                 && titles.iter().all(|title| (1..=TITLE_BYTES_MAX).contains(&title.len()))
         };
         require(fit(&self.added_titles) && fit(&self.removed_titles), Field::Content)?;
-        self.notes.as_ref().map_or(Ok(()), |notes| check_contents(&[&notes.content]))
+        self.notes.as_ref().map_or(Ok(()), |notes| check_content_sizes(&[&notes.content]))
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -132,9 +132,9 @@ pub fn source_state(view: &dyn View, name: &str) -> Result<SourceState, ViewFaul
 /// Returns the stored state of all sources, ordered by name.
 pub fn source_states(view: &dyn View) -> Result<Vec<(String, SourceState)>, ViewFault> {
     let range = KeyRange::with_prefix(source_state_key(""));
-    let found = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
+    let rows = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
     let name = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
-    found.iter().map(|(key, value)| Ok((name(key), decode(key, value)?))).collect()
+    rows.iter().map(|(key, value)| Ok((name(key), decode(key, value)?))).collect()
 }
 
 /// Whether `name` consists of up to 32 letters, digits, hyphens and dots. It may be empty.

@@ -22,13 +22,13 @@ pub struct RegularSource {
     /// The expected interval between exports.
     pub every_ms: i64,
     /// The time of the newest completely imported export, or else when the source was first seen.
-    pub last: ClusterTime,
+    pub last_export_at: ClusterTime,
 }
 
 impl RegularSource {
     /// Allows half an interval of grace, because a nightly export does not end at the same minute each night.
     pub const fn is_late(&self, now: ClusterTime) -> bool {
-        now.millis().saturating_sub(self.last.millis()) > self.every_ms.saturating_add(self.every_ms / 2)
+        now.millis().saturating_sub(self.last_export_at.millis()) > self.every_ms.saturating_add(self.every_ms / 2)
     }
 }
 
@@ -51,15 +51,17 @@ pub struct StoredSource {
 }
 
 impl StoredSource {
-    fn last(&self) -> ClusterTime {
+    fn last_export_at(&self) -> ClusterTime {
         self.exported_at.unwrap_or(self.first_seen_at)
     }
 
-    fn regular(&self) -> Option<RegularSource> {
-        self.every_ms.filter(|every_ms| *every_ms > 0).map(|every_ms| RegularSource { every_ms, last: self.last() })
+    fn as_regular_source(&self) -> Option<RegularSource> {
+        self.every_ms
+            .filter(|every_ms| *every_ms > 0)
+            .map(|every_ms| RegularSource { every_ms, last_export_at: self.last_export_at() })
     }
 
-    fn count_update(&mut self, at: ClusterTime) {
+    fn count_daily_update(&mut self, at: ClusterTime) {
         let day = at.millis().saturating_add(ZONE_OFFSET_MS).div_euclid(DAY_MS);
         self.days_in_a_row = match day.saturating_sub(self.day) {
             0 => self.days_in_a_row.max(1),
@@ -75,7 +77,10 @@ impl StoredSource {
 
 /// The sources that are expected again, by name.
 pub fn regular_sources(view: &dyn View) -> Result<Vec<(String, RegularSource)>, ViewFault> {
-    Ok(stored_sources(view)?.into_iter().filter_map(|(name, source)| Some((name, source.regular()?))).collect())
+    Ok(stored_sources(view)?
+        .into_iter()
+        .filter_map(|(name, source)| Some((name, source.as_regular_source()?)))
+        .collect())
 }
 
 /// Updates the row of an import's source. An `every_ms` of `None` leaves the expected interval unchanged.
@@ -90,8 +95,8 @@ pub(super) fn update_source(
     }
     let mut source = match read(context.view, &source_key(&import.source))? {
         Some(source) => source,
-        None if evict_if_full(context.view, changes)? => {
-            StoredSource { first_seen_at: context.at, ..StoredSource::default() }
+        None if make_room_for_source(context.view, changes)? => {
+            StoredSource { first_seen_at: context.now, ..StoredSource::default() }
         }
         // The table of sources is full. The import may continue, but an interval is rejected, because nothing would watch the
         // source.
@@ -99,9 +104,9 @@ pub(super) fn update_source(
     };
     source.every_ms = every_ms.or(source.every_ms);
     if import.is_finished {
-        source.exported_at = source.exported_at.max(Some(import.exported_at.unwrap_or(context.at)));
+        source.exported_at = source.exported_at.max(Some(import.exported_at.unwrap_or(context.now)));
         if import.is_update {
-            source.count_update(context.at);
+            source.count_daily_update(context.now);
         }
     }
     put(changes, source_key(&import.source), &source);
@@ -109,12 +114,15 @@ pub(super) fn update_source(
 }
 
 /// Evicts the oldest irregular source if the table is full. Returns whether a new source fits.
-fn evict_if_full(view: &dyn View, changes: &mut Changes) -> Result<bool, ViewFault> {
+fn make_room_for_source(view: &dyn View, changes: &mut Changes) -> Result<bool, ViewFault> {
     let known = stored_sources(view)?;
     if known.len() < SOURCES_MAX {
         return Ok(true);
     }
-    let oldest = known.iter().filter(|(_, source)| source.regular().is_none()).min_by_key(|(_, source)| source.last());
+    let oldest = known
+        .iter()
+        .filter(|(_, source)| source.as_regular_source().is_none())
+        .min_by_key(|(_, source)| source.last_export_at());
     if let Some((name, _)) = oldest {
         delete(changes, source_key(name));
         if view.get(&source_state_key(name))?.is_some() {
@@ -130,7 +138,7 @@ fn source_key(name: &str) -> Vec<u8> {
 
 fn stored_sources(view: &dyn View) -> Result<Vec<(String, StoredSource)>, ViewFault> {
     let range = KeyRange::with_prefix(source_key(""));
-    let found = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
+    let rows = view.range(&range.from, &range.to, Order::Ascending, SOURCES_MAX)?;
     let name = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
-    found.iter().map(|(key, value)| Ok((name(key), decode(key, value)?))).collect()
+    rows.iter().map(|(key, value)| Ok((name(key), decode(key, value)?))).collect()
 }

@@ -33,7 +33,7 @@ const CPF_CHAIN_MAX: u32 = 16;
 pub enum UndoAction {
     /// The file never arrived, or the patient was erased, so there is nothing to undo.
     Nothing,
-    Leave(KeepReason),
+    Leave(LeaveReason),
     AbandonUpload(UploadId),
     WithdrawFile(ImageId),
     /// Restores the item's booking, and in the same log entry the bookings that must leave its old slot.
@@ -68,7 +68,7 @@ pub enum UndoAction {
 
 /// The reason why the undo leaves an item in place.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum KeepReason {
+pub enum LeaveReason {
     /// Staff or a later import changed the object, or added data to the patient that the undo does not remove.
     Changed,
     /// The consent is revoked, and a revocation is never undone.
@@ -103,31 +103,36 @@ impl UndoPlanner<'_> {
         if self.is_erased(item.subject)? {
             return Ok(UndoAction::Nothing);
         }
-        let now = version_and_mark(self.view, item.subject)?;
+        let current = version_and_mark(self.view, item.subject)?;
         let is_open =
-            now.undoable_item(self.view, self.import, item.subject)?.is_some_and(|open| open.number == item.number);
-        let seen = now.version;
+            current.undoable_item(self.view, self.import, item.subject)?.is_some_and(|open| open.number == item.number);
+        let seen = current.version;
         let to = item.before.as_ref().map(|before| before.version);
-        match (item.subject, now.mark.detail) {
-            (ImportSubject::File(_), _) if now.mark.import != Some(self.import) => Ok(UndoAction::Nothing),
-            (ImportSubject::File(id), _) if now.version == 0 => self.plan_upload(id),
+        match (item.subject, current.mark.detail) {
+            (ImportSubject::File(_), _) if current.mark.import != Some(self.import) => Ok(UndoAction::Nothing),
+            (ImportSubject::File(id), _) if current.version == 0 => self.plan_open_upload(id),
             // A consent changes only by its revocation.
-            (ImportSubject::Consent(_), _) if !is_open || to.is_some() => Ok(UndoAction::Leave(KeepReason::Revoked)),
-            _ if !is_open => Ok(UndoAction::Leave(KeepReason::Changed)),
-            (ImportSubject::File(id), _) => self.plan_file(id),
-            (ImportSubject::Booking(id), _) => self.plan_bookings(id),
-            (ImportSubject::Block(_), Some(MarkDetail::Block(written))) => self.plan_block(item, written),
-            (ImportSubject::Record(id), _) => self.plan_record(id, seen, to),
+            (ImportSubject::Consent(_), _) if !is_open || to.is_some() => Ok(UndoAction::Leave(LeaveReason::Revoked)),
+            _ if !is_open => Ok(UndoAction::Leave(LeaveReason::Changed)),
+            (ImportSubject::File(id), _) => self.plan_file_withdrawal(id),
+            (ImportSubject::Booking(id), _) => self.plan_booking_restore(id),
+            (ImportSubject::Block(_), Some(MarkDetail::Block(written))) => self.plan_block_undo(item, written),
+            (ImportSubject::Record(id), _) => self.plan_record_undo(id, seen, to),
             (ImportSubject::Consent(id), _) => {
                 let unit = consents::rows::consent(self.view, id)?.map(|row| row.unit);
-                Ok(self.if_allowed(Module::Consents, Action::Revoke, unit, UndoAction::RevokeConsent { id, seen }))
+                Ok(self.action_if_allowed(
+                    Module::Consents,
+                    Action::Revoke,
+                    unit,
+                    UndoAction::RevokeConsent { id, seen },
+                ))
             }
-            (ImportSubject::Merge(duplicate), Some(MarkDetail::Main(main))) => self.plan_merge(duplicate, main),
+            (ImportSubject::Merge(duplicate), Some(MarkDetail::Main(main))) => self.plan_separation(duplicate, main),
             (ImportSubject::Patient(id), _) => match to {
                 Some(to) => self.plan_changed_patient(item, UndoAction::RestorePatient { id, seen, to }, id, to, depth),
                 None => self.plan_new_patient(id),
             },
-            (ImportSubject::Block(_) | ImportSubject::Merge(_), _) => Ok(UndoAction::Leave(KeepReason::Changed)),
+            (ImportSubject::Block(_) | ImportSubject::Merge(_), _) => Ok(UndoAction::Leave(LeaveReason::Changed)),
         }
     }
 
@@ -149,8 +154,14 @@ impl UndoPlanner<'_> {
         patient.map_or(Ok(true), |patient| is_erased_or_hidden(view, patient))
     }
 
-    fn if_allowed(&self, module: Module, action: Action, unit: Option<UnitId>, undo_action: UndoAction) -> UndoAction {
-        if (self.has_right)(module, action, unit) { undo_action } else { UndoAction::Leave(KeepReason::Denied) }
+    fn action_if_allowed(
+        &self,
+        module: Module,
+        action: Action,
+        unit: Option<UnitId>,
+        undo_action: UndoAction,
+    ) -> UndoAction {
+        if (self.has_right)(module, action, unit) { undo_action } else { UndoAction::Leave(LeaveReason::Denied) }
     }
 
     fn undoable_item(&self, subject: ImportSubject) -> Result<Option<ImportItem>, ViewFault> {
@@ -158,47 +169,59 @@ impl UndoPlanner<'_> {
     }
 
     /// Plans to abandon an open upload, which could otherwise be committed after the undo.
-    fn plan_upload(&self, id: ImageId) -> PlanResult {
-        let Some(upload) = images::rows::image_claim(self.view, id)? else { return Ok(UndoAction::Nothing) };
+    fn plan_open_upload(&self, id: ImageId) -> PlanResult {
+        let Some(upload) = images::rows::upload_of_image(self.view, id)? else { return Ok(UndoAction::Nothing) };
         let Some(row) = images::rows::upload(self.view, upload)? else { return Ok(UndoAction::Nothing) };
-        Ok(self.if_allowed(row.category().module(), Action::Discard, Some(row.unit), UndoAction::AbandonUpload(upload)))
+        Ok(self.action_if_allowed(
+            row.category().module(),
+            Action::Discard,
+            Some(row.unit),
+            UndoAction::AbandonUpload(upload),
+        ))
     }
 
-    fn plan_file(&self, id: ImageId) -> PlanResult {
+    fn plan_file_withdrawal(&self, id: ImageId) -> PlanResult {
         let Some(row) = images::rows::image(self.view, id)? else { return Ok(UndoAction::Nothing) };
-        Ok(self.if_allowed(row.category().module(), Action::Withdraw, Some(row.unit), UndoAction::WithdrawFile(id)))
+        Ok(self.action_if_allowed(
+            row.category().module(),
+            Action::Withdraw,
+            Some(row.unit),
+            UndoAction::WithdrawFile(id),
+        ))
     }
 
     /// Collects the bookings that hold this booking's old slot, then those that hold their old slots, and so on. All must be
     /// restorable.
-    fn plan_bookings(&self, first: AppointmentId) -> PlanResult {
+    fn plan_booking_restore(&self, first: AppointmentId) -> PlanResult {
         let mut wanted = vec![first];
         let mut items = Vec::new();
         let mut unit = None;
         while let Some(id) = wanted.get(items.len()).copied() {
-            let leave = |why| Ok(UndoAction::Leave(if id == first { why } else { KeepReason::Taken }));
+            let leave = |why| Ok(UndoAction::Leave(if id == first { why } else { LeaveReason::Taken }));
             let row = agenda::rows::appointment(self.view, id)?;
             let Some((item, row)) = self.undoable_item(ImportSubject::Booking(id))?.zip(row) else {
-                return leave(KeepReason::Changed);
+                return leave(LeaveReason::Changed);
             };
             let version = item.before.map(|before| before.version);
-            let then = version.map(|to| agenda::rows::appointment_version(self.view, id, to)).transpose()?.flatten();
-            let units = [Some(row.slot.unit), then.as_ref().map(|then| then.slot.unit)];
+            let earlier = version.map(|to| agenda::rows::appointment_version(self.view, id, to)).transpose()?.flatten();
+            let units = [Some(row.slot.unit), earlier.as_ref().map(|earlier| earlier.slot.unit)];
             if !units.into_iter().flatten().all(|unit| (self.has_right)(Module::Agenda, Action::Restore, Some(unit))) {
-                return leave(KeepReason::Denied);
+                return leave(LeaveReason::Denied);
             }
-            if let Some(then) = then.filter(|then| Occupancy::of(then.state) == Occupancy::Held) {
-                if agenda::is_retired(self.view, &then.slot)? || patients::rows::is_withdrawn(self.view, row.patient)? {
-                    return leave(KeepReason::Taken);
+            if let Some(earlier) = earlier.filter(|earlier| Occupancy::of(earlier.state) == Occupancy::Held) {
+                if agenda::is_slot_retired(self.view, &earlier.slot)?
+                    || patients::rows::is_withdrawn(self.view, row.patient)?
+                {
+                    return leave(LeaveReason::Taken);
                 }
-                for (_, holder) in agenda::restore_conflicts(self.view, id, row.patient, &then)? {
+                for (_, holder) in agenda::booking_restore_conflicts(self.view, id, row.patient, &earlier)? {
                     if !wanted.contains(&holder) {
                         wanted.push(holder);
                     }
                 }
             }
             if wanted.len() > RESTORE_BOOKINGS_MAX {
-                return leave(KeepReason::Taken);
+                return leave(LeaveReason::Taken);
             }
             unit.get_or_insert(row.slot.unit);
             let to = version.map_or(RestoreTarget::Cancelled, RestoreTarget::Version);
@@ -207,40 +230,40 @@ impl UndoPlanner<'_> {
         Ok(UndoAction::ReturnBookings { unit: unit.unwrap_or_default(), items })
     }
 
-    fn plan_block(&self, item: &ImportItem, written: BlockTime) -> PlanResult {
+    fn plan_block_undo(&self, item: &ImportItem, written: BlockTime) -> PlanResult {
         let command = match item.before.as_ref().and_then(|before| before.detail.clone()) {
             // Bookings that were made meanwhile stay, as they do when a professional falls ill.
             Some(MarkDetail::Block(before)) => BlockTime { keep_bookings: Some(true), ..before },
             _ => BlockTime { remove: true, ..written },
         };
-        Ok(self.if_allowed(Module::Agenda, Action::Block, command.unit(self.view)?, UndoAction::Block(command)))
+        Ok(self.action_if_allowed(Module::Agenda, Action::Block, command.unit(self.view)?, UndoAction::Block(command)))
     }
 
-    fn plan_record(&self, id: RecordId, seen: u32, to: Option<u32>) -> PlanResult {
+    fn plan_record_undo(&self, id: RecordId, seen: u32, to: Option<u32>) -> PlanResult {
         let Some(row) = records::rows::record(self.view, id)? else {
-            return Ok(UndoAction::Leave(KeepReason::Changed));
+            return Ok(UndoAction::Leave(LeaveReason::Changed));
         };
         let (action, undo_action) = match to {
             None => (Action::Withdraw, UndoAction::WithdrawRecord { id, seen }),
             Some(_) if patients::rows::is_withdrawn(self.view, row.patient)? => {
-                return Ok(UndoAction::Leave(KeepReason::Changed));
+                return Ok(UndoAction::Leave(LeaveReason::Changed));
             }
             Some(to) => (Action::Amend, UndoAction::RestoreRecord { id, patient: row.patient, seen, to }),
         };
-        Ok(self.if_allowed(Module::Records, action, Some(row.unit), undo_action))
+        Ok(self.action_if_allowed(Module::Records, action, Some(row.unit), undo_action))
     }
 
-    fn plan_merge(&self, duplicate: PatientId, main: PatientId) -> PlanResult {
+    fn plan_separation(&self, duplicate: PatientId, main: PatientId) -> PlanResult {
         for id in [duplicate, main] {
-            if !(self.has_right)(Module::Patients, Action::Separate, self.unit_of(id)?) {
-                return Ok(UndoAction::Leave(KeepReason::Denied));
+            if !(self.has_right)(Module::Patients, Action::Separate, self.unit_of_patient(id)?) {
+                return Ok(UndoAction::Leave(LeaveReason::Denied));
             }
         }
         let mut staying = patients::rows::merged_registrations(self.view, main)?;
         staying.retain(|id| *id != duplicate);
         match patients::check_separable(self.view, duplicate, &staying) {
             Ok(()) => Ok(UndoAction::Separate(MergePatients { duplicate, main, undo: true })),
-            Err(RuleError::Rejected(_)) => Ok(UndoAction::Leave(KeepReason::Taken)),
+            Err(RuleError::Rejected(_)) => Ok(UndoAction::Leave(LeaveReason::Taken)),
             Err(RuleError::Fault(fault)) => Err(fault),
         }
     }
@@ -253,19 +276,26 @@ impl UndoPlanner<'_> {
             }
         }
         if !is_alone || !all_patient_objects_match(self.view, id, &|subject| self.is_gone_after_undo(subject))? {
-            return Ok(UndoAction::Leave(KeepReason::Changed));
+            return Ok(UndoAction::Leave(LeaveReason::Changed));
         }
-        Ok(self.if_allowed(Module::Patients, Action::Withdraw, self.unit_of(id)?, UndoAction::WithdrawPatient(id)))
+        Ok(self.action_if_allowed(
+            Module::Patients,
+            Action::Withdraw,
+            self.unit_of_patient(id)?,
+            UndoAction::WithdrawPatient(id),
+        ))
     }
 
     /// Whether the object will be permanently out of use after this undo.
     fn is_gone_after_undo(&self, subject: ImportSubject) -> Result<bool, ViewFault> {
-        let now = version_and_mark(self.view, subject)?;
-        if let (ImportSubject::File(id), 0) = (subject, now.version) {
-            return Ok(now.mark.import == Some(self.import) && !matches!(self.plan_upload(id)?, UndoAction::Leave(_)));
+        let current = version_and_mark(self.view, subject)?;
+        if let (ImportSubject::File(id), 0) = (subject, current.version) {
+            return Ok(
+                current.mark.import == Some(self.import) && !matches!(self.plan_open_upload(id)?, UndoAction::Leave(_))
+            );
         }
-        match now.undoable_item(self.view, self.import, subject)? {
-            _ if now.is_retired_by_import() => Ok(true),
+        match current.undoable_item(self.view, self.import, subject)? {
+            _ if current.is_retired_by_import() => Ok(true),
             Some(item) if item.before.is_none() => Ok(!matches!(self.plan(&item)?, UndoAction::Leave(_))),
             _ => Ok(false),
         }
@@ -279,35 +309,35 @@ impl UndoPlanner<'_> {
         to: u32,
         depth: u32,
     ) -> PlanResult {
-        if let Some(cpf) = self.cpf_of(id, to)? {
-            let own = patients::rows::merged_registrations(self.view, id)?;
+        if let Some(cpf) = self.cpf_token_at_version(id, to)? {
+            let registrations = patients::rows::merged_registrations(self.view, id)?;
             for (holder, token) in patients::rows::patients_by_token(self.view, &cpf, None, PAGE_ROWS_MAX)? {
-                if token.unique && !own.contains(&holder) && !self.frees_cpf(holder, cpf, item, depth)? {
-                    return Ok(UndoAction::Leave(KeepReason::Taken));
+                if token.unique && !registrations.contains(&holder) && !self.undo_frees_cpf(holder, cpf, item, depth)? {
+                    return Ok(UndoAction::Leave(LeaveReason::Taken));
                 }
             }
         }
-        Ok(self.if_allowed(Module::Patients, Action::Amend, None, undo_action))
+        Ok(self.action_if_allowed(Module::Patients, Action::Amend, None, undo_action))
     }
 
     /// Whether this undo frees `holder`'s CPF before it reaches the item `waiting`.
-    fn frees_cpf(&self, holder: PatientId, cpf: Tag, waiting: &ImportItem, depth: u32) -> Result<bool, ViewFault> {
+    fn undo_frees_cpf(&self, holder: PatientId, cpf: Tag, waiting: &ImportItem, depth: u32) -> Result<bool, ViewFault> {
         let item = self.undoable_item(ImportSubject::Patient(holder))?.filter(|item| item.number > waiting.number);
         let Some((item, depth)) = item.zip(depth.checked_sub(1)) else { return Ok(false) };
         Ok(match self.plan_with_depth(&item, depth)? {
             UndoAction::WithdrawPatient(_) => true,
-            UndoAction::RestorePatient { to, .. } => self.cpf_of(holder, to)? != Some(cpf),
+            UndoAction::RestorePatient { to, .. } => self.cpf_token_at_version(holder, to)? != Some(cpf),
             _ => false,
         })
     }
 
-    fn cpf_of(&self, id: PatientId, version: u32) -> Result<Option<Tag>, ViewFault> {
+    fn cpf_token_at_version(&self, id: PatientId, version: u32) -> Result<Option<Tag>, ViewFault> {
         let first =
             patients::rows::patient_version(self.view, id, version)?.and_then(|row| row.tokens.first().copied());
         Ok(first.filter(|token| *token != NO_TOKEN))
     }
 
-    fn unit_of(&self, id: PatientId) -> Result<Option<UnitId>, ViewFault> {
+    fn unit_of_patient(&self, id: PatientId) -> Result<Option<UnitId>, ViewFault> {
         Ok(patients::rows::patient(self.view, id)?.map(|row| row.unit))
     }
 }

@@ -45,10 +45,10 @@ impl VersionAndMark {
     }
 
     /// Returns an equivalent mark for the current version, which records any change by staff in `overridden_version`.
-    pub(super) fn as_mark(&self) -> ImportMark {
-        let overruled = self.is_changed_by_staff().then(|| self.imported_version());
+    pub(super) fn to_current_mark(&self) -> ImportMark {
+        let overridden_version = self.is_changed_by_staff().then(|| self.imported_version());
         let item = if self.version == self.mark.version { self.mark.item } else { 0 };
-        ImportMark { version: self.version, item, overridden_version: overruled, ..self.mark.clone() }
+        ImportMark { version: self.version, item, overridden_version, ..self.mark.clone() }
     }
 
     /// Returns the item of `import` that an undo would revert, or `None` if somebody has changed the object since.
@@ -61,7 +61,7 @@ impl VersionAndMark {
         if self.mark.import != Some(import) || self.version != self.mark.version {
             return Ok(None);
         }
-        rows::import_item(view, import, ItemCursor { stage: subject.stage(), number: self.mark.item })
+        rows::import_item(view, import, ItemCursor { undo_stage: subject.undo_stage(), number: self.mark.item })
     }
 }
 
@@ -102,25 +102,28 @@ pub fn block_version_and_mark(
         return Ok(marked);
     }
     let Some(block) = agenda::block(view, resource, id)? else { return Ok(marked) };
-    let found = BlockTime { resource, block, remove: false, keep_bookings: None };
-    Ok(VersionAndMark { version: 1, mark: ImportMark { detail: Some(MarkDetail::Block(found)), ..ImportMark::NONE } })
+    let block_command = BlockTime { resource, block, remove: false, keep_bookings: None };
+    Ok(VersionAndMark {
+        version: 1,
+        mark: ImportMark { detail: Some(MarkDetail::Block(block_command)), ..ImportMark::NONE },
+    })
 }
 
 /// Returns the subject that an import writes to: `subject` itself, or its first successor that is not superseded.
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn current_subject(view: &dyn View, mut subject: ImportSubject) -> Result<ImportSubject, ViewFault> {
+pub fn follow_successors(view: &dyn View, mut subject: ImportSubject) -> Result<ImportSubject, ViewFault> {
     for _ in 0..SUCCESSORS_MAX {
         if !rows::import_mark(view, subject)?.is_some_and(|mark| mark.is_superseded) {
             break;
         }
-        subject = successor(subject);
+        subject = successor_subject(subject);
     }
     Ok(subject)
 }
 
-pub(super) fn successor(subject: ImportSubject) -> ImportSubject {
+pub(super) fn successor_subject(subject: ImportSubject) -> ImportSubject {
     let digest = digest::of_bytes(&[&b"successor"[..], &subject.id()].concat());
     let id = digest.first_chunk().copied().unwrap_or_default();
     match subject {
@@ -135,7 +138,7 @@ pub(super) fn successor(subject: ImportSubject) -> ImportSubject {
 }
 
 fn file_version_and_mark(view: &dyn View, id: ImageId, mark: ImportMark) -> Result<VersionAndMark, ViewFault> {
-    let upload = match images::rows::image_claim(view, id)? {
+    let upload = match images::rows::upload_of_image(view, id)? {
         Some(upload) => images::rows::upload(view, upload)?,
         None => None,
     };

@@ -27,7 +27,7 @@ use minicbor::{Decode, Encode};
 pub struct WithdrawPatient(#[n(0)] pub PatientId);
 
 impl Rule for WithdrawPatient {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right {
             unit: patients::rows::patient(view, self.0)?.map(|row| row.unit),
             patient: Some(self.0),
@@ -35,7 +35,7 @@ impl Rule for WithdrawPatient {
         })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -46,7 +46,7 @@ impl Rule for WithdrawPatient {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         require(context.import.is_some(), Field::Kind)?;
         let view = context.view;
-        let row = patients::check_active(context.view, self.0)?;
+        let row = patients::check_patient_active(context.view, self.0)?;
         let is_alone = patients::rows::merged_registrations(view, self.0)?.len() == 1;
         if !is_alone
             || !all_patient_objects_match(view, self.0, &|subject| {
@@ -55,7 +55,7 @@ impl Rule for WithdrawPatient {
         {
             return Err(Rejection::StillInUse.into());
         }
-        Ok(Effects::changed(row.version, patients::withdraw(view, context.at, self.0, row)?))
+        Ok(Effects::changed(row.version, patients::withdraw_patient(view, context.now, self.0, row)?))
     }
 }
 
@@ -63,13 +63,13 @@ impl Rule for WithdrawPatient {
 pub(super) fn all_patient_objects_match(
     view: &dyn View,
     patient: PatientId,
-    fits: &dyn Fn(ImportSubject) -> Result<bool, ViewFault>,
+    is_match: &dyn Fn(ImportSubject) -> Result<bool, ViewFault>,
 ) -> Result<bool, ViewFault> {
     let order = Order::Ascending;
     let limit = PAGE_ROWS_MAX;
     let ever = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
     let bookings = |after| {
-        let page = agenda::agenda(view, AgendaOwner::Patient(patient), ever, AgendaFilter::All, after, limit)?;
+        let page = agenda::agenda_bookings(view, AgendaOwner::Patient(patient), ever, AgendaFilter::All, after, limit)?;
         let cursor =
             |appointment, row: agenda::AppointmentRow| AgendaCursor { start: row.slot.interval.start, appointment };
         Ok(page.into_iter().map(|(id, row)| (ImportSubject::Booking(id), cursor(id, row))).collect())
@@ -89,27 +89,33 @@ pub(super) fn all_patient_objects_match(
             .collect()
     };
     for (_, upload) in images::open_uploads_of_patient(view, patient, limit)? {
-        if !fits(ImportSubject::File(upload.image))? {
+        if !is_match(ImportSubject::File(upload.image))? {
             return Ok(false);
         }
     }
-    Ok(all_fit(bookings, fits)?
-        && all_fit(records, fits)?
-        && all_fit(consents, fits)?
-        && all_fit(|after| images::images_of_patient(view, patient, None, order, after, limit).map(files), fits)?
-        && all_fit(|after| images::documents_of_patient(view, patient, order, after, limit).map(files), fits)?)
+    Ok(all_pages_match(bookings, is_match)?
+        && all_pages_match(records, is_match)?
+        && all_pages_match(consents, is_match)?
+        && all_pages_match(
+            |after| images::images_of_patient(view, patient, None, order, after, limit).map(files),
+            is_match,
+        )?
+        && all_pages_match(
+            |after| images::documents_of_patient(view, patient, order, after, limit).map(files),
+            is_match,
+        )?)
 }
 
 /// Checks every entry of a paged list with `is_match`. Each entry comes with the cursor for the following entries.
-fn all_fit<C: Copy>(
+fn all_pages_match<C: Copy>(
     page: impl Fn(Option<C>) -> Result<Vec<(ImportSubject, C)>, ViewFault>,
-    fits: &dyn Fn(ImportSubject) -> Result<bool, ViewFault>,
+    is_match: &dyn Fn(ImportSubject) -> Result<bool, ViewFault>,
 ) -> Result<bool, ViewFault> {
     let mut after = None;
     loop {
         let entries = page(after)?;
         for (subject, cursor) in &entries {
-            if !fits(*subject)? {
+            if !is_match(*subject)? {
                 return Ok(false);
             }
             after = Some(*cursor);

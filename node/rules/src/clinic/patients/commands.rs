@@ -7,7 +7,7 @@ use crate::base::view::{Changes, View, ViewFault};
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_3, LEVEL_4, LEVEL_5, LEVEL_FIRST, level};
-use crate::model::limits::{NO_TOKEN, check_contents, check_ids, require};
+use crate::model::limits::{NO_TOKEN, check_content_sizes, check_not_nil, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
@@ -42,43 +42,43 @@ pub struct RegisterPatient {
 }
 
 impl Rule for RegisterPatient {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
-        Ok(Right { unit: Some(self.unit), ..right(Action::Create, self.patient) })
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+        Ok(Right { unit: Some(self.unit), ..right_on_patient(Action::Create, self.patient) })
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.patient.is_nil(), self.key.key_id.is_nil()])?;
+        check_not_nil(&[self.patient.is_nil(), self.key.key_id.is_nil()])?;
         require(self.tokens.len() <= TOKENS_MAX, Field::Tokens)?;
-        check_contents(&[&self.key.frame, &self.content])
+        check_content_sizes(&[&self.key.frame, &self.content])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        self.register(context, &self.tokens)
+        self.register_with_tokens(context, &self.tokens)
     }
 }
 
 impl RegisterPatient {
     /// Decides the command with these search tokens in place of its own.
-    pub(crate) fn register(&self, context: &RuleContext<'_>, tokens: &[Tag]) -> RuleResult {
+    pub(crate) fn register_with_tokens(&self, context: &RuleContext<'_>, tokens: &[Tag]) -> RuleResult {
         let (id, unit) = (self.patient, self.unit);
         if let Some(row) = rows::patient(context.view, id)? {
-            check_in_use(&row)?;
+            check_not_withdrawn(&row)?;
             let first = rows::patient_version(context.view, id, 1)?;
-            let same = row.unit == unit && first.is_some_and(|first| first.tokens == tokens);
+            let is_same = row.unit == unit && first.is_some_and(|first| first.tokens == tokens);
             let exists = Rejection::Exists { what: ObjectKind::Patient };
-            return if same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
+            return if is_same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
         }
         if directory::rows::unit(context.view, unit)?.is_none() {
             return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
-        keys::check_wrapped(context.view, &self.key)?;
-        check_unique(context.view, id, tokens)?;
-        let row = PatientRow { unit, version: 1, registered_at: context.at, withdrawn_at: None, erased_at: None };
+        keys::check_key_epoch(context.view, &self.key)?;
+        check_cpf_unique(context.view, id, tokens)?;
+        let row = PatientRow { unit, version: 1, registered_at: context.now, withdrawn_at: None, erased_at: None };
         let mut changes = Changes::new();
-        put(&mut changes, rows::patient_key(id), &row);
+        put(&mut changes, rows::patient_row_key(id), &row);
         put(&mut changes, rows::patient_version_key(id, 1), &version(context, tokens, &self.content));
         keys::store_data_key(context.view, &mut changes, KeyOwner::Patient(id), &self.key)?;
-        write_tokens(&mut changes, id, &[], tokens);
+        replace_search_tokens(&mut changes, id, &[], tokens);
         Ok(Effects::changed(1, changes))
     }
 }
@@ -103,48 +103,48 @@ pub struct AmendPatient {
 }
 
 impl Rule for AmendPatient {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let unit = rows::patient(view, self.patient)?.map(|row| row.unit);
-        Ok(Right { unit, is_for_any_unit: level(view)? >= LEVEL_4, ..right(Action::Amend, self.patient) })
+        Ok(Right { unit, is_for_any_unit: level(view)? >= LEVEL_4, ..right_on_patient(Action::Amend, self.patient) })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.reason.is_some() { LEVEL_3 } else { LEVEL_FIRST }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.tokens.len() <= TOKENS_MAX, Field::Tokens)?;
-        check_contents(&[&self.content])?;
-        self.reason.as_ref().map_or(Ok(()), |reason| check_contents(&[reason]))
+        check_content_sizes(&[&self.content])?;
+        self.reason.as_ref().map_or(Ok(()), |reason| check_content_sizes(&[reason]))
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let id = self.patient;
-        let row = check_active(context.view, id)?;
+        let row = check_patient_active(context.view, id)?;
         if row.version != self.seen_version {
             return Err(Rejection::StaleVersion { current: row.version }.into());
         }
-        check_unique(context.view, id, &self.tokens)?;
+        check_cpf_unique(context.view, id, &self.tokens)?;
         let before = rows::patient_version(context.view, id, row.version)?;
         let next = row.version.saturating_add(1);
         let mut changes = Changes::new();
-        put(&mut changes, rows::patient_key(id), &PatientRow { version: next, ..row });
+        put(&mut changes, rows::patient_row_key(id), &PatientRow { version: next, ..row });
         let version =
             PatientVersionRow { reason: self.reason.clone(), ..version(context, &self.tokens, &self.content) };
         put(&mut changes, rows::patient_version_key(id, next), &version);
-        write_tokens(&mut changes, id, before.as_ref().map_or(&[], |row| &row.tokens), &self.tokens);
+        replace_search_tokens(&mut changes, id, before.as_ref().map_or(&[], |row| &row.tokens), &self.tokens);
         Ok(Effects::changed(next, changes))
     }
 }
 
 /// Returns the patient's row, and rejects a patient who is unknown, withdrawn or erased.
-pub(crate) fn check_active(view: &dyn View, id: PatientId) -> Result<PatientRow, RuleError> {
+pub(crate) fn check_patient_active(view: &dyn View, id: PatientId) -> Result<PatientRow, RuleError> {
     let row = rows::patient(view, id)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?;
-    check_in_use(&row)?;
+    check_not_withdrawn(&row)?;
     Ok(row)
 }
 
-fn check_in_use(row: &PatientRow) -> Result<(), Rejection> {
+fn check_not_withdrawn(row: &PatientRow) -> Result<(), Rejection> {
     match (row.erased_at, row.withdrawn_at) {
         (Some(_), _) => Err(Rejection::PatientErased),
         (None, Some(_)) => Err(Rejection::PatientWithdrawn),
@@ -153,21 +153,26 @@ fn check_in_use(row: &PatientRow) -> Result<(), Rejection> {
 }
 
 /// Returns the changes that take a registration out of use. Its search tokens are deleted, which frees its CPF.
-pub(crate) fn withdraw(view: &dyn View, at: ClusterTime, id: PatientId, row: PatientRow) -> Result<Changes, ViewFault> {
+pub(crate) fn withdraw_patient(
+    view: &dyn View,
+    at: ClusterTime,
+    id: PatientId,
+    row: PatientRow,
+) -> Result<Changes, ViewFault> {
     let current = rows::patient_version(view, id, row.version)?;
     let mut changes = Changes::new();
-    write_tokens(&mut changes, id, current.as_ref().map_or(&[], |version| &version.tokens), &[]);
-    put(&mut changes, rows::patient_key(id), &PatientRow { withdrawn_at: Some(at), ..row });
+    replace_search_tokens(&mut changes, id, current.as_ref().map_or(&[], |version| &version.tokens), &[]);
+    put(&mut changes, rows::patient_row_key(id), &PatientRow { withdrawn_at: Some(at), ..row });
     Ok(changes)
 }
 
-fn right(action: Action, id: PatientId) -> Right {
+fn right_on_patient(action: Action, id: PatientId) -> Right {
     Right { patient: Some(id), ..Right::new(Module::Patients, action, Object::Patient(id)) }
 }
 
 fn version(context: &RuleContext<'_>, tokens: &[Tag], content: &Sealed) -> PatientVersionRow {
     PatientVersionRow {
-        at: context.at,
+        at: context.now,
         by: context.actor.id,
         tokens: tokens.to_vec(),
         content: content.clone(),
@@ -176,33 +181,34 @@ fn version(context: &RuleContext<'_>, tokens: &[Tag], content: &Sealed) -> Patie
 }
 
 /// Rejects the tokens if the first one, the CPF's, belongs to another person.
-fn check_unique(view: &dyn View, patient: PatientId, tokens: &[Tag]) -> Result<(), RuleError> {
+fn check_cpf_unique(view: &dyn View, patient: PatientId, tokens: &[Tag]) -> Result<(), RuleError> {
     let Some(token) = tokens.first().filter(|token| **token != NO_TOKEN) else { return Ok(()) };
     // From level 5 on, each of a person's merged registrations may hold the same CPF.
-    let own = if level(view)? >= LEVEL_5 { rows::merged_registrations(view, patient)? } else { vec![patient] };
+    let registrations =
+        if level(view)? >= LEVEL_5 { rows::merged_registrations(view, patient)? } else { vec![patient] };
     let mut after = None;
     loop {
-        let found = rows::patients_by_token(view, token, after, SCAN_ROWS)?;
-        for (holder, row) in &found {
-            if row.unique && !own.contains(holder) {
+        let rows = rows::patients_by_token(view, token, after, SCAN_ROWS)?;
+        for (holder, row) in &rows {
+            if row.unique && !registrations.contains(holder) {
                 return Err(Rejection::Duplicate { patient: *holder, token: *token }.into());
             }
         }
-        match found.last() {
-            Some((last, _)) if found.len() == SCAN_ROWS => after = Some(*last),
+        match rows.last() {
+            Some((last, _)) if rows.len() == SCAN_ROWS => after = Some(*last),
             _ => return Ok(()),
         }
     }
 }
 
-fn write_tokens(changes: &mut Changes, patient: PatientId, before: &[Tag], after: &[Tag]) {
+fn replace_search_tokens(changes: &mut Changes, patient: PatientId, before: &[Tag], after: &[Tag]) {
     for token in before {
         delete(changes, rows::patient_token_key(token, patient));
     }
     // Iterate backwards, so that the first token stays marked as unique even if it appears again later.
-    for (place, token) in after.iter().enumerate().rev() {
+    for (position, token) in after.iter().enumerate().rev() {
         if *token != NO_TOKEN {
-            let row = PatientTokenRow { unique: place == 0 };
+            let row = PatientTokenRow { unique: position == 0 };
             put(changes, rows::patient_token_key(token, patient), &row);
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! Registering a patient despite the form's warning sets no such mark, because that click causes most duplicates.
 
-use super::commands::check_active;
+use super::commands::check_patient_active;
 use crate::base::id::PatientId;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
@@ -29,12 +29,12 @@ pub struct TellApart {
 
 impl Rule for TellApart {
     /// Staff of any unit may decide, because whoever sees the patient can tell, wherever the two were registered.
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let right = Right::new(Module::Patients, Action::Review, Object::Patient(self.pair[1]));
         Ok(Right { is_for_any_unit: true, patient: Some(self.pair[0]), ..right })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_7
     }
 
@@ -45,9 +45,9 @@ impl Rule for TellApart {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let [one, other] = self.pair;
         let mut changes = Changes::new();
-        let mut about = Vec::new();
+        let mut affected = Vec::new();
         for (id, other) in [(one, other), (other, one)] {
-            let unit = check_active(context.view, id)?.unit;
+            let unit = check_patient_active(context.view, id)?.unit;
             let mut others = distinct_registrations(context.view, id)?;
             if others.contains(&other) != self.undo {
                 return Ok(Effects::unchanged(0));
@@ -55,23 +55,23 @@ impl Rule for TellApart {
             others.retain(|id| *id != other);
             others.extend((!self.undo).then_some(other));
             require(others.len() <= OTHERS_MAX, Field::Content)?;
-            put(&mut changes, distinct_key(id), &others);
-            about.push(AffectedObject {
+            put(&mut changes, distinct_registrations_key(id), &others);
+            affected.push(AffectedObject {
                 object: Object::Patient(other),
                 patient: Some(id),
                 unit: Some(unit),
                 version: None,
             });
         }
-        Ok(Effects { affected: about, ..Effects::changed(0, changes) })
+        Ok(Effects { affected, ..Effects::changed(0, changes) })
     }
 }
 
-pub(crate) fn distinct_key(id: PatientId) -> Vec<u8> {
+pub(crate) fn distinct_registrations_key(id: PatientId) -> Vec<u8> {
     key(prefix::TOLD_APART, &[id.as_bytes()])
 }
 
 /// Returns the registrations that somebody has marked as a different person from `id`.
 pub fn distinct_registrations(view: &dyn View, id: PatientId) -> Result<Vec<PatientId>, ViewFault> {
-    Ok(read(view, &distinct_key(id))?.unwrap_or_default())
+    Ok(read(view, &distinct_registrations_key(id))?.unwrap_or_default())
 }

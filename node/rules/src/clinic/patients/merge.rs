@@ -4,7 +4,7 @@
 //! they were about. So both charts warn until a professional writes in each. Two merged registrations cannot be
 //! separated while they hold the same CPF.
 
-use super::commands::check_active;
+use super::commands::check_patient_active;
 use super::rows;
 use crate::base::id::PatientId;
 use crate::base::view::{Changes, View, ViewFault};
@@ -35,7 +35,7 @@ pub struct MergePatients {
 }
 
 impl Rule for MergePatients {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let unit = |id| Ok(rows::patient(view, id)?.map(|row| row.unit));
         let right = Right::new(
             Module::Patients,
@@ -45,7 +45,7 @@ impl Rule for MergePatients {
         Ok(Right { unit: unit(self.duplicate)?, second_unit: unit(self.main)?, patient: Some(self.duplicate), ..right })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_4
     }
 
@@ -56,10 +56,10 @@ impl Rule for MergePatients {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut group = rows::merged_registrations(context.view, self.main)?;
         let mut changes = Changes::new();
-        let mut about = Vec::new();
+        let mut affected = Vec::new();
         for (id, other) in [(self.duplicate, self.main), (self.main, self.duplicate)] {
-            let row = check_active(context.view, id)?;
-            about.push(AffectedObject {
+            let row = check_patient_active(context.view, id)?;
+            affected.push(AffectedObject {
                 object: Object::Patient(other),
                 patient: Some(id),
                 unit: Some(row.unit),
@@ -80,15 +80,15 @@ impl Rule for MergePatients {
                 return Err(Rejection::NotOnePerson.into());
             }
             group.push(self.duplicate);
-            check_one_person(context.view, &group)?;
+            check_same_person(context.view, &group)?;
         }
         group.iter().for_each(|id| put(&mut changes, rows::merged_registrations_key(*id), &group));
-        Ok(Effects { affected: about, ..Effects::changed(0, changes) })
+        Ok(Effects { affected, ..Effects::changed(0, changes) })
     }
 }
 
 /// Rejects a group that is too large or has two different CPFs, which mean two people.
-fn check_one_person(view: &dyn View, group: &[PatientId]) -> Result<(), RuleError> {
+fn check_same_person(view: &dyn View, group: &[PatientId]) -> Result<(), RuleError> {
     let mut cpfs = Vec::new();
     for id in group {
         cpfs.extend(cpf_token(view, *id)?);

@@ -10,8 +10,8 @@ mod merge;
 mod rights;
 pub(crate) mod rows;
 
-pub(crate) use commands::{check_active, withdraw};
-pub(crate) use distinct::distinct_key;
+pub(crate) use commands::{check_patient_active, withdraw_patient};
+pub(crate) use distinct::distinct_registrations_key;
 pub(crate) use merge::check_separable;
 pub(crate) use rights::scope;
 

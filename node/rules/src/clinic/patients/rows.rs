@@ -10,7 +10,7 @@
 use crate::base::id::{ActorId, PatientId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_id, page_by_id, prefix, read};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, page_by_id, prefix, read, trailing_id};
 use crate::model::values::{Sealed, Tag};
 use minicbor::{Decode, Encode};
 
@@ -59,12 +59,12 @@ pub struct PatientTokenRow {
     pub unique: bool,
 }
 
-pub fn patient_key(id: PatientId) -> Vec<u8> {
+pub fn patient_row_key(id: PatientId) -> Vec<u8> {
     key(prefix::PATIENT, &[id.as_bytes()])
 }
 
 pub fn patient(view: &dyn View, id: PatientId) -> Result<Option<PatientRow>, ViewFault> {
-    read(view, &patient_key(id))
+    read(view, &patient_row_key(id))
 }
 
 /// Whether an erasure, or the undo of an import, took this registration out of use.
@@ -95,14 +95,14 @@ pub fn patients(
     let limit = limit.min(PAGE_ROWS_MAX);
     let mut page = Vec::new();
     while page.len() < limit {
-        let found = page_by_id(view, prefix::PATIENT, after.map(|id| *id.as_bytes()), limit)?;
-        for (id, key, value) in &found {
+        let rows = page_by_id(view, prefix::PATIENT, after.map(|id| *id.as_bytes()), limit)?;
+        for (id, key, value) in &rows {
             let id = PatientId::from_bytes(*id);
             let row = decode::<PatientRow>(key, value)?;
             page.extend(row.withdrawn_at.is_none().then_some((id, row)));
             after = Some(id);
         }
-        if found.len() < limit {
+        if rows.len() < limit {
             break;
         }
     }
@@ -112,8 +112,8 @@ pub fn patients(
 
 /// The ids of all registrations, withdrawn and erased ones too, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn all_patient_ids(view: &dyn View, after: Option<PatientId>, limit: usize) -> Result<Vec<PatientId>, ViewFault> {
-    let found = page_by_id(view, prefix::PATIENT, after.map(|id| *id.as_bytes()), limit)?;
-    Ok(found.into_iter().map(|(id, ..)| PatientId::from_bytes(id)).collect())
+    let rows = page_by_id(view, prefix::PATIENT, after.map(|id| *id.as_bytes()), limit)?;
+    Ok(rows.into_iter().map(|(id, ..)| PatientId::from_bytes(id)).collect())
 }
 
 pub fn patient_token_key(token: &Tag, id: PatientId) -> Vec<u8> {
@@ -131,8 +131,8 @@ pub fn patients_by_token(
     if let Some(after) = after {
         range = range.after(&patient_token_key(token, after));
     }
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(key, value)| Ok((PatientId::from_bytes(last_id(key)?), decode(key, value)?))).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter().map(|(key, value)| Ok((PatientId::from_bytes(trailing_id(key)?), decode(key, value)?))).collect()
 }
 
 pub(crate) fn merged_registrations_key(id: PatientId) -> Vec<u8> {

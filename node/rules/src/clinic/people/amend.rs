@@ -3,23 +3,23 @@
 //! New duties need the same approval as an invitation with those duties. Until a second person approves, they are only a
 //! proposal, and the person keeps the old duties.
 
-use super::approval::{OtherParty, check_another_person};
+use super::approval::{OtherParty, check_different_person};
 use super::duties::{Duties, DutiesProposal};
 use super::is_staff;
-use super::manage::{check_oversees, check_units, has_other_manager, is_only_manager, load_active_person};
+use super::manage::{check_oversees, check_units_exist, has_other_manager, is_only_manager, load_active_person};
 use super::rows::{self, Credentials, PersonRow, invitation_ticket};
-use super::takeover::{check_manager_agrees, needs_more_than_operator};
+use super::takeover::{check_manager_agrees, needs_manager_approval};
 use crate::base::id::{ActorId, PractitionerId};
 use crate::base::view::{View, ViewFault};
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_5;
-use crate::model::limits::check_contents;
+use crate::model::limits::check_content_sizes;
 use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::row::Edit;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Role, Sealed, Tag};
-use crate::ops::notices::{SensitiveKind, announce};
+use crate::ops::notices::{SensitiveKind, announce_change};
 use minicbor::{Decode, Encode};
 
 /// Changes a person. A part that is `None` stays as it is.
@@ -52,17 +52,17 @@ pub enum AgendaColumn {
 }
 
 impl Rule for AmendPerson {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::People, Action::ChangeState, Object::Person(self.id)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         self.duties.as_ref().map_or(Ok(()), Duties::check_limits)?;
-        check_contents(&Vec::from_iter(&self.profile))
+        check_content_sizes(&Vec::from_iter(&self.profile))
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -84,10 +84,10 @@ impl Rule for AmendPerson {
         let is_new = |duties: &Duties| !(duties.covers(&before.duties()) && before.duties().covers(duties));
         if let Some(duties) = self.duties.clone().filter(is_new) {
             check_oversees(context, &duties.units)?;
-            check_units(context.view, &duties.units)?;
+            check_units_exist(context.view, &duties.units)?;
             let proposal = DutiesProposal { duties, by: context.actor, invitation: self.invitation };
             if needs_no_second_person(context, &row, &proposal.duties)? {
-                return apply_duties(context, row, proposal);
+                return apply_new_duties(context, row, proposal);
             }
             row.proposal = Some(proposal);
         }
@@ -109,12 +109,12 @@ pub struct SettleDuties {
 }
 
 impl Rule for SettleDuties {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let action = if self.decline { Action::Discard } else { Action::Confirm };
         Ok(Right::new(Module::People, action, Object::Person(self.id)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -132,19 +132,23 @@ impl Rule for SettleDuties {
         check_oversees(context, &proposal.duties.units)?;
         // A clinic with one manager has nobody else who could answer what an operator proposes for that manager.
         if !is_only_manager(context.view, &row)? {
-            check_another_person(context, OtherParty::Login(row.id))?;
+            check_different_person(context, OtherParty::Login(row.id))?;
         }
-        check_another_person(context, OtherParty::Caller(proposal.by))?;
+        check_different_person(context, OtherParty::Caller(proposal.by))?;
         if row.role != proposal.duties.role {
             check_manager_agrees(context, proposal.by, proposal.duties.role)?;
         }
-        apply_duties(context, row, proposal)
+        apply_new_duties(context, row, proposal)
     }
 }
 
 /// Drops the proposals that `author` made. The author of a promotion holds its link, and could regain access once somebody
 /// confirms it.
-pub(crate) fn end_proposals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn drop_duty_proposals_by(
+    _: &RuleContext<'_>,
+    edit: &mut Edit<'_>,
+    author: ActorId,
+) -> Result<(), ViewFault> {
     for row in rows::people(edit)? {
         if row.proposal.as_ref().is_some_and(|proposal| proposal.by.id == author) {
             edit.put(rows::person_key(row.id), &PersonRow { proposal: None, ..row });
@@ -163,11 +167,11 @@ fn needs_no_second_person(context: &RuleContext<'_>, row: &PersonRow, duties: &D
     let becomes_manager = row.role != Role::Manager && duties.role == Role::Manager;
     let is_first = becomes_manager
         && !has_other_manager(context.view, row)?
-        && !needs_more_than_operator(context.view, duties.role)?;
+        && !needs_manager_approval(context.view, duties.role)?;
     Ok(is_first || (stays_staff && context.actor.role == Role::Manager))
 }
 
-fn apply_duties(
+fn apply_new_duties(
     context: &RuleContext<'_>,
     mut row: PersonRow,
     DutiesProposal { duties, by, invitation }: DutiesProposal,
@@ -177,7 +181,7 @@ fn apply_duties(
         row.access.sessions.retain(|session| session.has_second_factor);
         if !row.access.has_authenticator() {
             row.access = Credentials {
-                invitation: Some(invitation_ticket(invitation, context.at)),
+                invitation: Some(invitation_ticket(invitation, context.now)),
                 invited_by: (crate::model::level::level(context.view)? >= crate::model::level::LEVEL_7)
                     .then_some(by.id),
                 ..Credentials::default()
@@ -194,7 +198,7 @@ fn apply_duties(
     let row = PersonRow { role, other_roles, units, proposal: None, ..row };
     let mut effects = Effects::row(rows::person_key(row.id), &row);
     if let Some(announcement) = announcement {
-        announce(context, &mut effects.changes, announcement)?;
+        announce_change(context, &mut effects.changes, announcement)?;
     }
     Ok(effects)
 }

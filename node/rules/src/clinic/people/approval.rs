@@ -23,7 +23,7 @@ pub(crate) enum OtherParty {
 }
 
 /// Rejects the command if its actor is the same person as `party`.
-pub(crate) fn check_another_person(context: &RuleContext<'_>, party: OtherParty) -> Result<(), Rejection> {
+pub(crate) fn check_different_person(context: &RuleContext<'_>, party: OtherParty) -> Result<(), Rejection> {
     let holds_certificates = |actor: Actor| actor.via_program.is_none() || actor.role == Role::Operator;
     let is_same = match party {
         OtherParty::Login(id) => id == context.actor.id,
@@ -36,40 +36,40 @@ pub(crate) fn check_another_person(context: &RuleContext<'_>, party: OtherParty)
 
 /// Rejects a review of the actor's own conduct while another supervisor is `in_charge`. An owner who works alone may review
 /// herself, because the warning could otherwise never end.
-pub(crate) fn check_another_reviewer(
+pub(crate) fn check_different_reviewer(
     context: &RuleContext<'_>,
     reviewed: ActorId,
     in_charge: impl Fn(&PersonRow) -> bool,
 ) -> Result<(), RuleError> {
     let could_review = |row: &PersonRow| row.id != reviewed && has_any_role(row, SUPERVISORS) && in_charge(row);
-    match check_another_person(context, OtherParty::Login(reviewed)) {
+    match check_different_person(context, OtherParty::Login(reviewed)) {
         Err(refusal) if rows::people(context.view)?.iter().any(could_review) => Err(refusal.into()),
         _ => Ok(()),
     }
 }
 
 /// Whether a person has not left, and still has one of these roles.
-pub(crate) fn is_entitled(view: &dyn View, id: ActorId, roles: &[Role]) -> Result<bool, ViewFault> {
+pub(crate) fn still_has_role(view: &dyn View, id: ActorId, roles: &[Role]) -> Result<bool, ViewFault> {
     Ok(rows::person(view, id)?.is_some_and(|row| has_any_role(&row, roles)))
 }
 
 /// Refuses the second step if the first person is no longer entitled. A step by a certificate has no person to check.
-pub(crate) fn check_first_approver(view: &dyn View, first: &Actor) -> Result<(), RuleError> {
-    let has_lapsed = is_signed_in(first) && level(view)? >= LEVEL_6 && !is_entitled(view, first.id, &[first.role])?;
+pub(crate) fn check_approver_has_role(view: &dyn View, first: &Actor) -> Result<(), RuleError> {
+    let has_lapsed = is_signed_in(first) && level(view)? >= LEVEL_6 && !still_has_role(view, first.id, &[first.role])?;
     if has_lapsed { Err(Rejection::FirstApproverLeft.into()) } else { Ok(()) }
 }
 
 /// Refuses a person who is no longer entitled to their role. Also refuses a certificate, and a person whom a program
 /// names: one human can hold several of those.
-pub(crate) fn check_own_session(view: &dyn View, actor: &Actor) -> Result<(), RuleError> {
+pub(crate) fn check_signed_in_person(view: &dyn View, actor: &Actor) -> Result<(), RuleError> {
     if !is_signed_in(actor) {
         return Err(Rejection::NeedsOwnSession.into());
     }
-    if is_entitled(view, actor.id, &[actor.role])? { Ok(()) } else { Err(Rejection::Denied.into()) }
+    if still_has_role(view, actor.id, &[actor.role])? { Ok(()) } else { Err(Rejection::Denied.into()) }
 }
 
 pub(super) fn is_signed_in(actor: &Actor) -> bool {
-    actor.via_program.is_some_and(|through| !through.is_asserted)
+    actor.via_program.is_some_and(|via_program| !via_program.is_asserted)
 }
 
 fn has_any_role(row: &PersonRow, roles: &[Role]) -> bool {

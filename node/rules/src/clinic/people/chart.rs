@@ -1,6 +1,6 @@
 //! Decides who may open a patient's whole chart: a clinician whose unit treats the patient, or who has declared an emergency.
 
-use super::approval::check_another_reviewer;
+use super::approval::check_different_reviewer;
 use super::duties::includes_units;
 use super::manage::check_oversees;
 use super::rows::{self, EmergencyRow, add_ms};
@@ -8,12 +8,12 @@ use crate::base::id::{ActorId, AppointmentId, PatientId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View, ViewFault};
 use crate::clinic::agenda::rows::{AgendaFilter, AgendaOwner};
-use crate::clinic::agenda::{Slot, check_in, rows as agenda};
+use crate::clinic::agenda::{Slot, check_in_version, rows as agenda};
 use crate::clinic::patients::rows as patients;
 use crate::clinic::records::rows as records;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_5, level};
-use crate::model::limits::check_contents;
+use crate::model::limits::check_content_sizes;
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{PAGE_ROWS_MAX, read};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -37,27 +37,38 @@ pub fn may_open_chart(
     let now = time_of_day(view, now)?;
     let window = Interval { start: add_ms(now, -window_ms), end: add_ms(now, window_ms) };
     for id in &patients::merged_registrations(view, patient)? {
-        if has_booking(view, reader, *id, window)? || has_record(view, reader, *id, window)? {
+        if has_booking_in_window(view, reader, *id, window)? || has_record_in_window(view, reader, *id, window)? {
             return Ok(true);
         }
     }
-    has_emergency(view, reader, patient, at)
+    has_emergency_access(view, reader, patient, at)
 }
 
 /// Whether an emergency access of the reader opens this chart at this time.
-pub fn has_emergency(view: &dyn View, reader: &Actor, patient: PatientId, at: ClusterTime) -> Result<bool, ViewFault> {
+pub fn has_emergency_access(
+    view: &dyn View,
+    reader: &Actor,
+    patient: PatientId,
+    at: ClusterTime,
+) -> Result<bool, ViewFault> {
     let now = time_of_day(view, at)?;
     let registrations = patients::merged_registrations(view, patient)?;
     // An access that is dated far ahead, because the clocks were ahead at the time, counts as ended.
     let is_current = |row: &&EmergencyRow| now == at || row.at <= add_ms(now, EMERGENCY_MS);
-    Ok(rows::emergencies(view, add_ms(now, -EMERGENCY_MS))?
+    Ok(rows::emergency_accesses(view, add_ms(now, -EMERGENCY_MS))?
         .iter()
         .filter(is_current)
         .any(|row| row.actor.id == reader.id && registrations.contains(&row.patient)))
 }
 
-fn has_booking(view: &dyn View, reader: &Actor, patient: PatientId, window: Interval) -> Result<bool, ViewFault> {
-    let bookings = agenda::agenda(view, AgendaOwner::Patient(patient), window, AgendaFilter::All, None, PAGE_ROWS_MAX)?;
+fn has_booking_in_window(
+    view: &dyn View,
+    reader: &Actor,
+    patient: PatientId,
+    window: Interval,
+) -> Result<bool, ViewFault> {
+    let bookings =
+        agenda::agenda_bookings(view, AgendaOwner::Patient(patient), window, AgendaFilter::All, None, PAGE_ROWS_MAX)?;
     let is_near =
         |slot: Slot| is_readers_unit(reader, slot.unit) && (window.start..window.end).contains(&slot.interval.start);
     for (id, row) in &bookings {
@@ -68,7 +79,7 @@ fn has_booking(view: &dyn View, reader: &Actor, patient: PatientId, window: Inte
             return Ok(true);
         }
         if level(view)? >= LEVEL_5
-            && check_in(view, *id, row)?.is_some_and(|arrival| arrival.by != reader.id && is_near(arrival.slot))
+            && check_in_version(view, *id, row)?.is_some_and(|arrival| arrival.by != reader.id && is_near(arrival.slot))
         {
             return Ok(true);
         }
@@ -97,7 +108,12 @@ fn slot_set_by_others(
     Ok(chosen.filter(|_| !is_cancelled))
 }
 
-fn has_record(view: &dyn View, reader: &Actor, patient: PatientId, window: Interval) -> Result<bool, ViewFault> {
+fn has_record_in_window(
+    view: &dyn View,
+    reader: &Actor,
+    patient: PatientId,
+    window: Interval,
+) -> Result<bool, ViewFault> {
     for (id, row) in records::records_of_patient(view, patient, Some(window), Order::Descending, None, PAGE_ROWS_MAX)? {
         if row.withdrawn_in.is_none()
             && is_readers_unit(reader, row.unit)
@@ -119,7 +135,7 @@ fn is_readers_unit(reader: &Actor, unit: UnitId) -> bool {
 pub struct BreakGlass(#[n(0)] pub PatientId, #[n(1)] pub Sealed);
 
 impl Rule for BreakGlass {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let unit = patients::patient(view, self.0)?.map(|row| row.unit);
         Ok(Right {
             patient: Some(self.0),
@@ -128,12 +144,12 @@ impl Rule for BreakGlass {
         })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_contents(&[&self.1]) }
+        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_content_sizes(&[&self.1]) }
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -150,9 +166,9 @@ impl Rule for BreakGlass {
 /// Returns the start of a new emergency access. Two accesses in one millisecond need distinct keys, so the later one is shifted.
 fn unique_emergency_start(context: &RuleContext<'_>) -> Result<ClusterTime, ViewFault> {
     // An access that a cut-off unit delivers late keeps its original time, or it would open the chart again.
-    let start = time_of_day(context.view, context.made_at.unwrap_or(context.at))?;
-    let later = rows::emergencies(context.view, start)?;
-    let is_backdated = context.made_at.is_some() || start != context.at;
+    let start = time_of_day(context.view, context.made_at.unwrap_or(context.now))?;
+    let later = rows::emergency_accesses(context.view, start)?;
+    let is_backdated = context.made_at.is_some() || start != context.now;
     Ok(if is_backdated {
         later.iter().rev().fold(start, |at, other| if other.at == at { add_ms(at, 1) } else { at })
     } else {
@@ -165,11 +181,11 @@ fn unique_emergency_start(context: &RuleContext<'_>) -> Result<ClusterTime, View
 pub struct ReviewEmergency(#[n(0)] pub ClusterTime, #[n(1)] pub ActorId);
 
 impl Rule for ReviewEmergency {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::People, Action::Review, Object::Person(self.1)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_4
     }
 
@@ -182,7 +198,7 @@ impl Rule for ReviewEmergency {
         let row: EmergencyRow = read(context.view, &key)?.ok_or(Rejection::Invalid { field: Field::Id })?;
         check_oversees(context, row.actor.unit.as_slice())?;
         if level(context.view)? >= LEVEL_5 {
-            check_another_reviewer(context, row.actor.id, |other| {
+            check_different_reviewer(context, row.actor.id, |other| {
                 includes_units(&other.units, row.actor.unit.as_slice())
             })?;
         }

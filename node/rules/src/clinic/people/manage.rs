@@ -1,6 +1,6 @@
 //! Giving and ending access.
 
-use super::approval::{OtherParty, check_another_person, check_first_approver};
+use super::approval::{OtherParty, check_approver_has_role, check_different_person};
 use super::duties::{Duties, includes_units};
 use super::is_staff;
 use super::rows::{self, Credentials, PEOPLE_MAX, PersonRow, invitation_ticket};
@@ -10,7 +10,7 @@ use crate::base::view::{Changes, View, ViewFault};
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_5, LEVEL_7, LEVEL_8, level};
-use crate::model::limits::{check_contents, require};
+use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{Edit, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
@@ -42,29 +42,29 @@ pub struct InvitePerson {
 }
 
 impl Rule for InvitePerson {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::People, Action::Create, Object::Person(self.id)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.other_roles.is_some() { LEVEL_5 } else { LEVEL_4 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         let other_roles = self.other_roles.clone().unwrap_or_default();
         Duties { role: self.role, other_roles, units: self.units.clone() }.check_limits()?;
-        check_contents(&[&self.profile])
+        check_content_sizes(&[&self.profile])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         check_oversees(context, &self.units)?;
         let former = rows::person(context.view, self.id)?;
         match &former {
-            Some(row) if may_return(context.view, row)? => check_oversees(context, &row.units)?,
+            Some(row) if may_be_reinvited(context.view, row)? => check_oversees(context, &row.units)?,
             Some(_) => return Err(Rejection::Exists { what: ObjectKind::Person }.into()),
             None => {}
         }
-        check_units(context.view, &self.units)?;
+        check_units_exist(context.view, &self.units)?;
         require(former.is_some() || rows::people(context.view)?.len() < PEOPLE_MAX, Field::Content)?;
         let Self { id, role, units, profile, invitation, other_roles } = self.clone();
         let row = PersonRow {
@@ -73,7 +73,7 @@ impl Rule for InvitePerson {
             units,
             profile,
             first_approver: None,
-            reviewed_at: context.at,
+            reviewed_at: context.now,
             ended_at: None,
             access: Credentials::default(),
             other_roles,
@@ -82,7 +82,7 @@ impl Rule for InvitePerson {
             proposal: None,
             was_manager: None,
         };
-        save_invitation(context, &with_invitation(context, row, invitation)?, None)
+        save_invitation(context, &with_new_invitation(context, row, invitation)?, None)
     }
 }
 
@@ -122,7 +122,7 @@ impl AccessChange {
 }
 
 impl Rule for ManagePerson {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let action = match self.1 {
             AccessChange::Confirm | AccessChange::Vouch => Action::Confirm,
             AccessChange::Reset(_) => Action::Reset,
@@ -132,7 +132,7 @@ impl Rule for ManagePerson {
         Ok(Right::new(Module::People, action, Object::Person(self.0)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.1 == AccessChange::Vouch { LEVEL_8 } else { LEVEL_4 }
     }
 
@@ -142,53 +142,53 @@ impl Rule for ManagePerson {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = match rows::person(context.view, self.0)? {
-            Some(row) if matches!(self.1, AccessChange::Reset(_)) && may_return(context.view, &row)? => {
-                PersonRow { ended_at: None, reviewed_at: context.at, ..row }
+            Some(row) if matches!(self.1, AccessChange::Reset(_)) && may_be_reinvited(context.view, &row)? => {
+                PersonRow { ended_at: None, reviewed_at: context.now, ..row }
             }
             _ => load_active_person(context.view, self.0)?,
         };
         check_oversees(context, &row.units)?;
         if self.1 != AccessChange::Keep || !is_only_manager(context.view, &row)? {
-            check_another_person(context, OtherParty::Login(row.id))?;
+            check_different_person(context, OtherParty::Login(row.id))?;
         }
         let is_manager = row.role == Role::Manager;
         let (row, announcement) = match self.1 {
             AccessChange::Keep => {
-                return Ok(Effects::row(rows::person_key(row.id), &PersonRow { reviewed_at: context.at, ..row }));
+                return Ok(Effects::row(rows::person_key(row.id), &PersonRow { reviewed_at: context.now, ..row }));
             }
             AccessChange::Reset(invitation) => {
                 let announcement = is_manager.then_some(SensitiveKind::ManagerReset);
-                return save_invitation(context, &with_invitation(context, row, invitation)?, announcement);
+                return save_invitation(context, &with_new_invitation(context, row, invitation)?, announcement);
             }
             AccessChange::Confirm | AccessChange::Vouch => {
                 if let Some(first) = row.first_approver.filter(|_| self.1 == AccessChange::Confirm) {
                     takeover::check_manager_agrees(context, first, row.role)?;
-                    check_another_person(context, OtherParty::Caller(first))?;
-                    check_first_approver(context.view, &first)?;
+                    check_different_person(context, OtherParty::Caller(first))?;
+                    check_approver_has_role(context.view, &first)?;
                 }
                 let is_announced = is_manager && self.1 == AccessChange::Vouch && row.first_approver.is_some();
                 (PersonRow { first_approver: None, ..row }, is_announced.then_some(SensitiveKind::ManagerVouched))
             }
             AccessChange::End => (
-                PersonRow { ended_at: Some(context.at), access: Credentials::default(), proposal: None, ..row },
+                PersonRow { ended_at: Some(context.now), access: Credentials::default(), proposal: None, ..row },
                 is_manager.then_some(SensitiveKind::ManagerEnded),
             ),
         };
         let mut edit = Edit::new(context.view);
-        takeover::cancel_wait(&mut edit, row.id)?;
-        save(context, edit, &row, announcement)
+        takeover::cancel_invitation_wait(&mut edit, row.id)?;
+        save_person(context, edit, &row, announcement)
     }
 }
 
 /// Saves a person who has a new invitation link, and starts the link's waiting period if it needs one.
 fn save_invitation(context: &RuleContext<'_>, row: &PersonRow, announcement: Option<SensitiveKind>) -> RuleResult {
     let mut edit = Edit::new(context.view);
-    takeover::cancel_wait(&mut edit, row.id)?;
-    let waits = takeover::begin_wait(context, &mut edit, row)?;
-    save(context, edit, row, if waits { Some(SensitiveKind::ManagerWaits) } else { announcement })
+    takeover::cancel_invitation_wait(&mut edit, row.id)?;
+    let waits = takeover::start_invitation_wait(context, &mut edit, row)?;
+    save_person(context, edit, row, if waits { Some(SensitiveKind::ManagerWaits) } else { announcement })
 }
 
-fn save(
+fn save_person(
     context: &RuleContext<'_>,
     mut edit: Edit<'_>,
     row: &PersonRow,
@@ -200,16 +200,17 @@ fn save(
 }
 
 /// Cancels the unused invitations and resets that `author` made, because the author holds their links.
-pub(crate) fn end_invitations_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn cancel_invitations_by(
+    _: &RuleContext<'_>,
+    edit: &mut Edit<'_>,
+    author: ActorId,
+) -> Result<(), ViewFault> {
     for row in rows::people(edit)? {
         let link_holder = row.access.invited_by.or(row.first_approver.map(|first| first.id));
         if row.access.invitation.is_some() && link_holder == Some(author) {
-            takeover::cancel_wait(edit, row.id)?;
-            let awaits_second_to = row.first_approver.filter(|first| *first == RESTORE_APPROVER);
-            edit.put(
-                rows::person_key(row.id),
-                &PersonRow { first_approver: awaits_second_to, access: Credentials::default(), ..row },
-            );
+            takeover::cancel_invitation_wait(edit, row.id)?;
+            let first_approver = row.first_approver.filter(|first| *first == RESTORE_APPROVER);
+            edit.put(rows::person_key(row.id), &PersonRow { first_approver, access: Credentials::default(), ..row });
         }
     }
     Ok(())
@@ -220,20 +221,20 @@ pub(crate) fn end_invitations_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, autho
 pub struct NoteName(#[n(0)] pub ActorId, #[n(1)] pub Sealed);
 
 impl Rule for NoteName {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::People, Action::Amend, Object::Person(self.0)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_contents(&[&self.1])
+        check_content_sizes(&[&self.1])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        Ok(match rows::asserted_name(context.view, self.0)? {
+        Ok(match rows::program_asserted_name(context.view, self.0)? {
             Some(_) => Effects::unchanged(1),
             None => Effects::row(rows::asserted_name_key(self.0), &self.1),
         })
@@ -242,11 +243,11 @@ impl Rule for NoteName {
 
 /// Whether the actor's units include all of `units`, where an empty list means the whole cluster. A person whom a program merely
 /// asserts oversees nothing.
-pub fn oversees(view: &dyn View, actor: &Actor, units: &[UnitId]) -> Result<bool, ViewFault> {
+pub fn oversees_units(view: &dyn View, actor: &Actor, units: &[UnitId]) -> Result<bool, ViewFault> {
     let own = match actor.via_program {
         None => Some(Vec::from_iter(actor.unit)),
-        Some(through) => rows::person(view, actor.id)?
-            .filter(|row| !through.is_asserted && row.ended_at.is_none())
+        Some(via_program) => rows::person(view, actor.id)?
+            .filter(|row| !via_program.is_asserted && row.ended_at.is_none())
             .map(|row| row.units),
     };
     Ok(own.is_some_and(|own| includes_units(&own, units)))
@@ -266,10 +267,10 @@ pub(crate) fn sign_out_all(view: &dyn View, exposure: fn(&Credentials) -> Option
 }
 
 pub(super) fn check_oversees(context: &RuleContext<'_>, units: &[UnitId]) -> Result<(), RuleError> {
-    if oversees(context.view, &context.actor, units)? { Ok(()) } else { Err(Rejection::Denied.into()) }
+    if oversees_units(context.view, &context.actor, units)? { Ok(()) } else { Err(Rejection::Denied.into()) }
 }
 
-pub(super) fn check_units(view: &dyn View, units: &[UnitId]) -> Result<(), RuleError> {
+pub(super) fn check_units_exist(view: &dyn View, units: &[UnitId]) -> Result<(), RuleError> {
     for unit in units {
         directory::rows::unit(view, *unit)?.ok_or(Rejection::Unknown { what: ObjectKind::Unit })?;
     }
@@ -282,16 +283,16 @@ pub(super) fn load_active_person(view: &dyn View, id: ActorId) -> Result<PersonR
     Ok(row.ok_or(Rejection::Unknown { what: ObjectKind::Person })?)
 }
 
-fn may_return(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
+fn may_be_reinvited(view: &dyn View, row: &PersonRow) -> Result<bool, ViewFault> {
     Ok(row.ended_at.is_some() && level(view)? >= LEVEL_5)
 }
 
 /// Returns the row with a new invitation. The holder of the link can become this person, so a reset needs the same approval as an
 /// invitation.
-fn with_invitation(context: &RuleContext<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, ViewFault> {
+fn with_new_invitation(context: &RuleContext<'_>, row: PersonRow, digest: Tag) -> Result<PersonRow, ViewFault> {
     let is_enough = (is_staff(row.role) && context.actor.role == Role::Manager)
-        || (is_only_manager(context.view, &row)? && !takeover::needs_more_than_operator(context.view, row.role)?);
-    let invitation = Some(invitation_ticket(digest, context.at));
+        || (is_only_manager(context.view, &row)? && !takeover::needs_manager_approval(context.view, row.role)?);
+    let invitation = Some(invitation_ticket(digest, context.now));
     Ok(PersonRow {
         first_approver: (!is_enough).then_some(context.actor),
         access: Credentials {

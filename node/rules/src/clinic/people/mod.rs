@@ -21,20 +21,20 @@ pub(crate) mod rows;
 pub mod sign_in;
 mod takeover;
 
-pub(crate) use amend::end_proposals_by;
+pub(crate) use amend::drop_duty_proposals_by;
 pub(crate) use approval::{
-    OtherParty, SUPERVISORS, check_another_person, check_another_reviewer, check_first_approver, check_own_session,
-    is_entitled,
+    OtherParty, SUPERVISORS, check_approver_has_role, check_different_person, check_different_reviewer,
+    check_signed_in_person, still_has_role,
 };
 pub(crate) use duties::includes_units;
-pub(crate) use manage::{end_invitations_by, sign_out_all};
+pub(crate) use manage::{cancel_invitations_by, sign_out_all};
 pub(crate) use rights::scope;
-pub(crate) use takeover::{finish_waits, remember_manager};
+pub(crate) use takeover::{activate_due_invitations, mark_former_manager};
 
 pub use amend::{AgendaColumn, AmendPerson, SettleDuties};
-pub use chart::{BreakGlass, ReviewEmergency, has_emergency, may_open_chart};
+pub use chart::{BreakGlass, ReviewEmergency, has_emergency_access, may_open_chart};
 pub use duties::{Duties, DutiesProposal};
-pub use manage::{AccessChange, InvitePerson, ManagePerson, NoteName, oversees};
+pub use manage::{AccessChange, InvitePerson, ManagePerson, NoteName, oversees_units};
 pub use rights::is_staff;
-pub use sign_in::{AuthStep, Authenticate, LOCKOUT_MS, SecondFactor, trusts_router};
-pub use takeover::{await_readmission, waiting_managers};
+pub use sign_in::{AuthStep, Authenticate, LOCKOUT_MS, SecondFactor, router_counts_as_inside};
+pub use takeover::{manager_invitation_waits, require_readmission};

@@ -7,22 +7,22 @@
 //! ```
 //! A program's name is stored with the asserted names, so all code that looks up an actor's name finds it.
 
-use super::approval::{OtherParty, check_another_person, check_first_approver, check_own_session};
-use super::manage::{check_oversees, check_units};
+use super::approval::{OtherParty, check_approver_has_role, check_different_person, check_signed_in_person};
+use super::manage::{check_oversees, check_units_exist};
 use super::rows::{add_ms, asserted_name_key};
 use crate::base::id::{ActorId, UnitId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_6, LEVEL_7, LEVEL_8, level};
-use crate::model::limits::{check_contents, require};
+use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{Edit, KeyRange, key, prefix, put, read, read_range};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::{Actor, Role, Sealed, Tag};
 use crate::ops::members::countries::{check_transfer_basis, is_country};
-use crate::ops::notices::{SensitiveKind, announce};
+use crate::ops::notices::{SensitiveKind, announce_change};
 use minicbor::{Decode, Encode};
 
 /// The lifetime of an access token.
@@ -54,7 +54,7 @@ pub struct ProgramGrant {
 
 impl ProgramGrant {
     /// Whether the program reads one unit's charts, and nobody has decided whether it may read the other units' allergies.
-    pub fn awaits_allergies(self) -> bool {
+    pub fn awaits_allergy_decision(self) -> bool {
         self.role == Role::Integration && self.unit.is_some() && self.all_allergies.is_none()
     }
 
@@ -153,18 +153,18 @@ impl ProgramRow {
         Actor { id: self.id, role: self.grant.role, unit: self.grant.unit, via_program: None }
     }
 
-    fn confirm(self, context: &RuleContext<'_>, seen_version: u32) -> Result<Self, RuleError> {
+    fn confirm_proposal(self, context: &RuleContext<'_>, seen_version: u32) -> Result<Self, RuleError> {
         let waiting = self.proposal.filter(|_| self.version == seen_version);
         let ProposedGrant { grant, secret, by } = waiting.ok_or(Rejection::OtherProposal)?;
         check_oversees(context, grant.unit.as_slice())?;
-        check_another_person(context, OtherParty::Login(by.id))?;
-        check_first_approver(context.view, &by)?;
+        check_different_person(context, OtherParty::Login(by.id))?;
+        check_approver_has_role(context.view, &by)?;
         check_transfer_basis(context.view, &self.country)?;
         let row = Self { grant, proposal: None, ..self };
         if secret.is_none() {
             return Ok(row);
         }
-        let used_at = time_of_day(context.view, context.at)?;
+        let used_at = time_of_day(context.view, context.now)?;
         let seen_by = (level(context.view)? >= LEVEL_8).then_some(by.id);
         Ok(Self { secret, tokens: Vec::new(), used_at, seen_by, is_exposed: None, ..row })
     }
@@ -185,16 +185,20 @@ pub fn programs(view: &dyn View) -> Result<Vec<ProgramRow>, ViewFault> {
 
 /// Returns the changes that clear every program's secret in a restore. A backup cannot know which secrets leaked and were revoked
 /// after it was made.
-pub fn without_secrets(restored: &dyn View) -> Result<Changes, ViewFault> {
+pub fn clear_program_secrets(restored: &dyn View) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
-    for then in programs(restored)? {
-        let row = ProgramRow { secret: None, proposal: None, tokens: Vec::new(), ..then };
+    for restored_row in programs(restored)? {
+        let row = ProgramRow { secret: None, proposal: None, tokens: Vec::new(), ..restored_row };
         put(&mut changes, program_key(row.id), &row);
     }
     Ok(changes)
 }
 
-pub(crate) fn end_proposals_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn drop_grant_proposals_by(
+    _: &RuleContext<'_>,
+    edit: &mut Edit<'_>,
+    author: ActorId,
+) -> Result<(), ViewFault> {
     for row in programs(edit)?.into_iter().filter(|row| row.proposal.is_some_and(|requested| requested.by.id == author))
     {
         edit.put(program_key(row.id), &ProgramRow { proposal: None, ..row });
@@ -249,7 +253,7 @@ pub enum ProgramStep {
 }
 
 impl Rule for ManageProgram {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let action = match self.1 {
             ProgramStep::Register { .. } => Action::Create,
             ProgramStep::NewSecret(_) => Action::Reset,
@@ -261,13 +265,13 @@ impl Rule for ManageProgram {
         Ok(Right::new(Module::People, action, Object::Person(self.0)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.1.grant().is_some_and(|grant| grant.all_allergies.is_some()) { LEVEL_7 } else { LEVEL_6 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         if let ProgramStep::Register { name, country, .. } = &self.1 {
-            require(is_country(country), Field::Country).and(check_contents(&[name]))?;
+            require(is_country(country), Field::Country).and(check_content_sizes(&[name]))?;
         }
         require(
             self.1.grant().is_none_or(|grant| matches!(grant.role, Role::Integration | Role::Reception)),
@@ -278,7 +282,7 @@ impl Rule for ManageProgram {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         // A secret opens charts, which operators must not read. They may only take access away.
         if self.1 != ProgramStep::End {
-            check_own_session(context.view, &context.actor)?;
+            check_signed_in_person(context.view, &context.actor)?;
             if context.actor.role == Role::Operator {
                 return Err(Rejection::Denied.into());
             }
@@ -286,7 +290,7 @@ impl Rule for ManageProgram {
         let stored = program(context.view, self.0)?;
         for grant in stored.iter().map(|row| row.grant).chain(self.1.grant()) {
             check_oversees(context, grant.unit.as_slice())?;
-            check_units(context.view, grant.unit.as_slice())?;
+            check_units_exist(context.view, grant.unit.as_slice())?;
         }
         let version = stored.as_ref().map_or(1, |row| row.version.saturating_add(1));
         require(stored.is_some() || programs(context.view)?.len() < PROGRAMS_MAX, Field::Content)?;
@@ -301,7 +305,7 @@ impl Rule for ManageProgram {
             _ if row.proposal.is_some() => SensitiveKind::ProgramProposed,
             _ => return Ok(effects),
         };
-        announce(context, &mut effects.changes, announcement)?;
+        announce_change(context, &mut effects.changes, announcement)?;
         Ok(effects)
     }
 }
@@ -325,7 +329,7 @@ impl ManageProgram {
                     secret: None,
                     proposal,
                     tokens,
-                    used_at: context.at,
+                    used_at: context.now,
                     is_ended: false,
                     seen_by: None,
                     is_exposed: None,
@@ -344,7 +348,7 @@ impl ManageProgram {
                 let grant = row.grant.narrowed_by(requested);
                 ProgramRow { grant, proposal: propose(requested, None).filter(|_| grant != requested), ..row }
             }
-            (ProgramStep::Confirm(seen_version), Some(row)) => row.confirm(context, seen_version)?,
+            (ProgramStep::Confirm(seen_version), Some(row)) => row.confirm_proposal(context, seen_version)?,
             (ProgramStep::Decline, Some(row)) => ProgramRow { proposal: None, ..row },
             (ProgramStep::End, Some(row)) => {
                 ProgramRow { secret: None, proposal: None, tokens: Vec::new(), is_ended: true, ..row }
@@ -376,11 +380,11 @@ pub struct IssueToken {
 }
 
 impl Rule for IssueToken {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::People, Action::SignIn, Object::Person(self.program)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
@@ -389,7 +393,7 @@ impl Rule for IssueToken {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let now = time_of_day(context.view, context.at)?;
+        let now = time_of_day(context.view, context.now)?;
         let row = program(context.view, self.program)?.filter(|row| row.accepts_secret(self.secret, now));
         let mut row = ProgramRow { used_at: now, ..row.ok_or(Rejection::SignInRefused)? };
         row.tokens.retain(|(token, until)| now < *until && *token != self.token);

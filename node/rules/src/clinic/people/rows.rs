@@ -70,7 +70,7 @@ pub struct PersonRow {
 pub struct Credentials {
     /// Kept until the person uses the invitation.
     #[n(0)]
-    pub invitation: Option<Ticket>,
+    pub invitation: Option<ExpiringSecret>,
     /// The password's hash and the authenticator's key; empty before enrolment.
     #[n(1)]
     pub secrets: Sealed,
@@ -88,7 +88,7 @@ pub struct Credentials {
     pub locked_until: Option<ClusterTime>,
     /// Oldest first.
     #[n(6)]
-    pub sessions: Vec<Ticket>,
+    pub sessions: Vec<ExpiringSecret>,
     /// Set by a key rotation: the holder of the former keys may know the authenticator's key. Format level 5.
     #[n(7)]
     pub is_exposed: Option<bool>,
@@ -102,7 +102,7 @@ pub struct Credentials {
 
 /// A secret that somebody holds: an invitation or a session.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct Ticket {
+pub struct ExpiringSecret {
     #[n(0)]
     pub digest: Tag,
     /// The expiry, exclusive.
@@ -154,13 +154,13 @@ impl PersonRow {
 
     /// Returns the unexpired session with this digest.
     #[must_use]
-    pub fn session(&self, digest: &Tag, now: ClusterTime) -> Option<Ticket> {
+    pub fn session(&self, digest: &Tag, now: ClusterTime) -> Option<ExpiringSecret> {
         self.access.sessions.iter().find(|session| session.digest == *digest && now < session.until).copied()
     }
 
     /// Whether this invitation can be used now.
     #[must_use]
-    pub fn is_invited(&self, digest: &Tag, now: ClusterTime) -> bool {
+    pub fn accepts_invitation(&self, digest: &Tag, now: ClusterTime) -> bool {
         self.first_approver.is_none()
             && self.access.invitation.is_some_and(|ticket| ticket.digest == *digest && now < ticket.until)
     }
@@ -174,7 +174,7 @@ impl PersonRow {
     /// Returns this row for a cluster that is restored to the row's time. Only credentials that are valid in both this row and
     /// the `newest` row still work.
     #[must_use]
-    pub fn restored(self, newest: Self) -> Self {
+    pub fn merge_for_restore(self, newest: Self) -> Self {
         let keeps_duties = newest.duties().covers(&self.duties());
         let (restored_access, mut access) = (self.access, newest.access);
         access.sessions.retain(|session| restored_access.sessions.contains(session));
@@ -188,7 +188,7 @@ impl PersonRow {
 
     /// Whether the quarterly review is due.
     #[must_use]
-    pub fn is_review_due(&self, now: ClusterTime) -> bool {
+    pub fn is_quarterly_review_due(&self, now: ClusterTime) -> bool {
         self.ended_at.is_none() && now.millis() - self.reviewed_at.millis() > REVIEW_EVERY_MS
     }
 
@@ -196,7 +196,8 @@ impl PersonRow {
     /// out.
     #[must_use]
     pub fn needs_review(&self, now: ClusterTime, restored_at: Option<ClusterTime>) -> bool {
-        self.is_review_due(now) || (self.ended_at.is_none() && restored_at.is_some_and(|at| self.reviewed_at <= at))
+        self.is_quarterly_review_due(now)
+            || (self.ended_at.is_none() && restored_at.is_some_and(|at| self.reviewed_at <= at))
     }
 }
 
@@ -219,7 +220,7 @@ pub(super) fn emergency_key(at: ClusterTime, actor: ActorId) -> Vec<u8> {
 }
 
 /// The last thousand emergency accesses from `since` on, newest first.
-pub fn emergencies(view: &dyn View, since: ClusterTime) -> Result<Vec<EmergencyRow>, ViewFault> {
+pub fn emergency_accesses(view: &dyn View, since: ClusterTime) -> Result<Vec<EmergencyRow>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::EMERGENCY, &[])).after(&key(prefix::EMERGENCY, &[&since.to_key()]));
     read_range(view, range, Order::Descending, PAGE_ROWS_MAX)
 }
@@ -229,7 +230,7 @@ pub(super) fn asserted_name_key(id: ActorId) -> Vec<u8> {
 }
 
 /// The name that a program first gave for a person.
-pub fn asserted_name(view: &dyn View, id: ActorId) -> Result<Option<Sealed>, ViewFault> {
+pub fn program_asserted_name(view: &dyn View, id: ActorId) -> Result<Option<Sealed>, ViewFault> {
     read(view, &asserted_name_key(id))
 }
 
@@ -241,7 +242,7 @@ pub(super) fn failed_sign_ins_key(at: ClusterTime) -> Vec<u8> {
 pub fn failed_sign_ins(view: &dyn View, period: Interval) -> Result<u64, ViewFault> {
     let range = KeyRange {
         from: failed_sign_ins_key(period.start),
-        to: crate::model::row::successor(&failed_sign_ins_key(period.end)),
+        to: crate::model::row::next_key(&failed_sign_ins_key(period.end)),
     };
     Ok(read_range::<u32>(view, range, Order::Ascending, PAGE_ROWS_MAX)?.into_iter().map(u64::from).sum())
 }
@@ -250,6 +251,6 @@ pub(super) fn add_ms(time: ClusterTime, by_ms: i64) -> ClusterTime {
     ClusterTime::saturating_from_millis(time.millis().saturating_add(by_ms))
 }
 
-pub(super) fn invitation_ticket(invitation: Tag, now: ClusterTime) -> Ticket {
-    Ticket { digest: invitation, until: add_ms(now, INVITATION_MS), has_second_factor: false }
+pub(super) fn invitation_ticket(invitation: Tag, now: ClusterTime) -> ExpiringSecret {
+    ExpiringSecret { digest: invitation, until: add_ms(now, INVITATION_MS), has_second_factor: false }
 }

@@ -1,20 +1,20 @@
 //! Enrolling, signing in, changing one's password and signing out.
 
 use super::is_staff;
-use super::rows::{self, Credentials, PersonRow, Ticket, add_ms};
+use super::rows::{self, Credentials, ExpiringSecret, PersonRow, add_ms};
 use crate::base::digest;
 use crate::base::id::ActorId;
 use crate::base::time::ClusterTime;
 use crate::base::view::{View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, LEVEL_8, level};
-use crate::model::limits::{check_contents, require};
+use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::read;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::{Sealed, Tag};
-use crate::ops::notices::{SensitiveKind, announce};
+use crate::ops::notices::{SensitiveKind, announce_change};
 use minicbor::{Decode, Encode};
 
 const FAILURES_MAX: u32 = 10;
@@ -41,7 +41,7 @@ impl Authenticate {
     }
 
     /// For an attempt from outside, swaps the inside and outside counts of failures. A second call swaps them back.
-    fn swap_counts(&self, mut row: PersonRow) -> PersonRow {
+    fn swap_failure_counts(&self, mut row: PersonRow) -> PersonRow {
         if self.is_from_outside() {
             let access = &mut row.access;
             let other = access.outside_failures.unwrap_or_default();
@@ -64,7 +64,7 @@ impl Authenticate {
                 row.access.failures = 0;
                 row.access.locked_until = Some(add_ms(at, LOCKOUT_MS));
             }
-            effects.changes.extend(self.save(row).changes);
+            effects.changes.extend(self.save_person(row).changes);
         }
         Ok(Effects { refusal: Some(Rejection::SignInRefused), ..effects })
     }
@@ -73,8 +73,8 @@ impl Authenticate {
         self.2.is_some()
     }
 
-    fn save(&self, row: PersonRow) -> Effects {
-        Effects::row(rows::person_key(row.id), &self.swap_counts(row))
+    fn save_person(&self, row: PersonRow) -> Effects {
+        Effects::row(rows::person_key(row.id), &self.swap_failure_counts(row))
     }
 }
 
@@ -83,7 +83,7 @@ impl Authenticate {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn trusts_router(view: &dyn View) -> Result<bool, ViewFault> {
+pub fn router_counts_as_inside(view: &dyn View) -> Result<bool, ViewFault> {
     Ok(level(view)? < LEVEL_8)
 }
 
@@ -158,7 +158,7 @@ pub enum SecondFactor {
 }
 
 impl Rule for Authenticate {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let action = match self.1 {
             AuthStep::Enrol { .. } | AuthStep::ChangePassword { .. } => Action::Amend,
             AuthStep::SignIn { .. } | AuthStep::Fail => Action::SignIn,
@@ -168,7 +168,7 @@ impl Rule for Authenticate {
         Ok(Right::new(Module::People, action, Object::Person(self.0)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         match self.1 {
             _ if self.is_from_outside() => LEVEL_8,
             AuthStep::Extend { .. } => LEVEL_7,
@@ -181,9 +181,9 @@ impl Rule for Authenticate {
         match &self.1 {
             AuthStep::Enrol { secrets, recovery_codes, .. } => {
                 require(recovery_codes.len() <= RECOVERY_CODES_MAX, Field::Tokens)?;
-                check_contents(&[secrets])
+                check_content_sizes(&[secrets])
             }
-            AuthStep::ChangePassword { secrets, .. } => check_contents(&[secrets]),
+            AuthStep::ChangePassword { secrets, .. } => check_content_sizes(&[secrets]),
             AuthStep::SignIn { .. } | AuthStep::Extend { .. } | AuthStep::Fail | AuthStep::SignOut(_) => Ok(()),
         }
     }
@@ -193,24 +193,25 @@ impl Rule for Authenticate {
         if let AuthStep::Extend { checked, factor, session, .. } = *step {
             let mut effects = Self(*person, AuthStep::SignIn { checked, factor, session }, *outside).decide(context)?;
             if effects.refusal.is_none() {
-                announce(context, &mut effects.changes, SensitiveKind::WorkExtended)?;
+                announce_change(context, &mut effects.changes, SensitiveKind::WorkExtended)?;
             }
             return Ok(Effects { changed: true, ..effects });
         }
         // A session that began while its unit was cut off lasts no longer for being delivered late.
-        let at = time_of_day(context.view, context.made_at.unwrap_or(context.at))?;
-        let row = rows::person(context.view, *person)?.map(|row| self.swap_counts(row));
-        let is_noted = matches!(step, AuthStep::SignIn { .. }) && level(context.view)? >= LEVEL_6;
-        let signed_in_at = row.as_ref().and_then(|row| row.signed_in_at).max(is_noted.then_some(at));
+        let at = time_of_day(context.view, context.made_at.unwrap_or(context.now))?;
+        let row = rows::person(context.view, *person)?.map(|row| self.swap_failure_counts(row));
+        let records_sign_in_time = matches!(step, AuthStep::SignIn { .. }) && level(context.view)? >= LEVEL_6;
+        let signed_in_at = row.as_ref().and_then(|row| row.signed_in_at).max(records_sign_in_time.then_some(at));
         if context.made_at.is_some() && matches!(step, AuthStep::SignIn { .. }) {
-            let row = row
-                .and_then(|row| Some(PersonRow { access: step.access_after_delivery(&row, at)?, signed_in_at, ..row }));
-            return Ok(row.map_or(Effects::unchanged(1), |row| self.save(row)));
+            let row = row.and_then(|row| {
+                Some(PersonRow { access: step.credentials_after_delivery(&row, at)?, signed_in_at, ..row })
+            });
+            return Ok(row.map_or(Effects::unchanged(1), |row| self.save_person(row)));
         }
         if let Some(row) = &row
-            && let Some(access) = step.access_after(row, at)
+            && let Some(access) = step.credentials_after(row, at)
         {
-            return Ok(self.save(PersonRow { access, signed_in_at, ..row.clone() }));
+            return Ok(self.save_person(PersonRow { access, signed_in_at, ..row.clone() }));
         }
         Ok(self.record_failure(context.view, row, at)?)
     }
@@ -227,10 +228,10 @@ impl Credentials {
         self
     }
 
-    fn add_session(&mut self, session: Ticket, now: ClusterTime) {
+    fn add_session(&mut self, session: ExpiringSecret, now: ClusterTime) {
         self.sessions.retain(|running| now < running.until);
         let has_second_factor = session.has_second_factor && self.is_exposed.is_none();
-        self.sessions.push(Ticket { has_second_factor, ..session });
+        self.sessions.push(ExpiringSecret { has_second_factor, ..session });
         self.sessions.drain(..self.sessions.len().saturating_sub(SESSIONS_MAX));
     }
 }
@@ -238,7 +239,7 @@ impl Credentials {
 impl AuthStep {
     /// Returns the access after a sign-in that a cut-off unit accepted. The sign-in did happen, so it never counts as a failure.
     /// `None` ends its session, because the password or the access has changed.
-    fn access_after_delivery(&self, row: &PersonRow, made_at: ClusterTime) -> Option<Credentials> {
+    fn credentials_after_delivery(&self, row: &PersonRow, made_at: ClusterTime) -> Option<Credentials> {
         let Self::SignIn { checked, factor, session } = *self else { return None };
         let mut access = Credentials { failures: 0, ..row.access.clone() };
         if access.secrets.0.is_empty() || checked.0 != digest::of_bytes(&access.secrets.0) {
@@ -257,19 +258,22 @@ impl AuthStep {
                 row.access.recovery_codes.contains(&code)
             }
         };
-        access.add_session(Ticket { digest: session, until: add_ms(made_at, SESSION_MS), has_second_factor }, made_at);
+        access.add_session(
+            ExpiringSecret { digest: session, until: add_ms(made_at, SESSION_MS), has_second_factor },
+            made_at,
+        );
         Some(access)
     }
 
     /// Returns the person's access after this step, or `None` if the step is refused.
-    fn access_after(&self, row: &PersonRow, now: ClusterTime) -> Option<Credentials> {
+    fn credentials_after(&self, row: &PersonRow, now: ClusterTime) -> Option<Credentials> {
         let mut access = row.access.clone();
         let is_password_current = |checked: Tag| {
             let secrets = &row.access.secrets.0;
             !row.is_locked(now) && !secrets.is_empty() && checked.0 == digest::of_bytes(secrets)
         };
         match self.clone() {
-            Self::Enrol { invitation, secrets, recovery_codes, step } if row.is_invited(&invitation, now) => {
+            Self::Enrol { invitation, secrets, recovery_codes, step } if row.accepts_invitation(&invitation, now) => {
                 Some(Credentials { secrets, recovery_codes, last_totp_step: step, ..Credentials::default() })
             }
             Self::ChangePassword { checked, secrets, session } if is_password_current(checked) => {
@@ -287,7 +291,7 @@ impl AuthStep {
                     _ => return None,
                 }
                 access.add_session(
-                    Ticket {
+                    ExpiringSecret {
                         digest: session,
                         until: add_ms(now, SESSION_MS),
                         has_second_factor: factor != SecondFactor::None,

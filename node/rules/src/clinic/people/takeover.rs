@@ -16,7 +16,7 @@ use crate::base::id::ActorId;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::level::{LEVEL_8, level};
 use crate::model::outcome::Rejection;
-use crate::model::row::{Edit, KeyRange, decode, for_each_row, key, last_id, prefix};
+use crate::model::row::{Edit, KeyRange, decode, for_each_row, key, prefix, trailing_id};
 use crate::model::rule::{RuleContext, RuleError};
 use crate::model::values::{Actor, Role, ViaProgram};
 use crate::model::wait_clock;
@@ -34,7 +34,7 @@ pub(super) const RESTORE_APPROVER: Actor = {
 };
 
 /// Whether an invitation link for this role needs more than an operator's approval.
-pub(super) fn needs_more_than_operator(view: &dyn View, role: Role) -> Result<bool, ViewFault> {
+pub(super) fn needs_manager_approval(view: &dyn View, role: Role) -> Result<bool, ViewFault> {
     Ok(role == Role::Manager && level(view)? >= LEVEL_8 && rows::people(view)?.iter().any(has_been_manager))
 }
 
@@ -43,7 +43,7 @@ fn has_been_manager(row: &PersonRow) -> bool {
 }
 
 /// Records that the person was a manager. Otherwise an operator could end the only manager's access, and invite a "first" one.
-pub(crate) fn remember_manager(edit: &mut Edit<'_>, before: &PersonRow, after: &PersonRow) {
+pub(crate) fn mark_former_manager(edit: &mut Edit<'_>, before: &PersonRow, after: &PersonRow) {
     if has_been_manager(before) {
         edit.put(rows::person_key(after.id), &PersonRow { was_manager: Some(true), ..after.clone() });
     }
@@ -52,7 +52,7 @@ pub(crate) fn remember_manager(edit: &mut Edit<'_>, before: &PersonRow, after: &
 /// Refuses the confirmation of a login of this role, if it needs a manager and neither of the two people is one.
 pub(super) fn check_manager_agrees(context: &RuleContext<'_>, first: Actor, role: Role) -> Result<(), RuleError> {
     let is_needed =
-        needs_more_than_operator(context.view, role)? || first == RESTORE_APPROVER && level(context.view)? >= LEVEL_8;
+        needs_manager_approval(context.view, role)? || first == RESTORE_APPROVER && level(context.view)? >= LEVEL_8;
     if is_needed && !is_manager(&first) && !is_manager(&context.actor) {
         return Err(Rejection::NeedsManager.into());
     }
@@ -64,29 +64,38 @@ fn is_manager(actor: &Actor) -> bool {
 }
 
 /// Starts the waiting period of a new link if it needs one, and returns whether it does.
-pub(super) fn begin_wait(context: &RuleContext<'_>, edit: &mut Edit<'_>, row: &PersonRow) -> Result<bool, ViewFault> {
-    let could_confirm = |other: &PersonRow| other.id != row.id && other.role == Role::Manager && other.is_admitted();
+pub(super) fn start_invitation_wait(
+    context: &RuleContext<'_>,
+    edit: &mut Edit<'_>,
+    row: &PersonRow,
+) -> Result<bool, ViewFault> {
+    let could_confirm =
+        |other: &PersonRow| other.id != row.id && other.role == Role::Manager && other.is_enrolled_and_confirmed();
     let waits =
-        needs_more_than_operator(context.view, row.role)? && !rows::people(context.view)?.iter().any(could_confirm);
+        needs_manager_approval(context.view, row.role)? && !rows::people(context.view)?.iter().any(could_confirm);
     if waits {
-        edit.put(wait_key(row.id), &wait_clock::due_after(context.view, wait_clock::ANNOUNCED_DAYS)?);
+        edit.put(invitation_wait_key(row.id), &wait_clock::due_minute_after(context.view, wait_clock::ANNOUNCED_DAYS)?);
     }
     Ok(waits)
 }
 
-pub(super) fn cancel_wait(edit: &mut Edit<'_>, person: ActorId) -> Result<(), ViewFault> {
-    if edit.get(&wait_key(person))?.is_some() {
-        edit.delete(wait_key(person));
+pub(super) fn cancel_invitation_wait(edit: &mut Edit<'_>, person: ActorId) -> Result<(), ViewFault> {
+    if edit.get(&invitation_wait_key(person))?.is_some() {
+        edit.delete(invitation_wait_key(person));
     }
     Ok(())
 }
 
 /// Activates the links whose waiting period is over at this minute.
-pub(crate) fn finish_waits(context: &RuleContext<'_>, edit: &mut Edit<'_>, minute: u64) -> Result<(), ViewFault> {
-    for (person, _) in waiting_managers(context.view)?.into_iter().filter(|(_, due)| *due <= minute) {
-        edit.delete(wait_key(person));
+pub(crate) fn activate_due_invitations(
+    context: &RuleContext<'_>,
+    edit: &mut Edit<'_>,
+    minute: u64,
+) -> Result<(), ViewFault> {
+    for (person, _) in manager_invitation_waits(context.view)?.into_iter().filter(|(_, due)| *due <= minute) {
+        edit.delete(invitation_wait_key(person));
         let Some(row) = rows::person(context.view, person)?.filter(|row| row.role == Role::Manager) else { continue };
-        let invitation = row.access.invitation.map(|waiting| invitation_ticket(waiting.digest, context.at));
+        let invitation = row.access.invitation.map(|waiting| invitation_ticket(waiting.digest, context.now));
         let access = Credentials { invitation, ..row.access.clone() };
         edit.put(rows::person_key(person), &PersonRow { first_approver: None, access, ..row });
     }
@@ -97,20 +106,20 @@ pub(crate) fn finish_waits(context: &RuleContext<'_>, edit: &mut Edit<'_>, minut
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn waiting_managers(view: &dyn View) -> Result<Vec<(ActorId, u64)>, ViewFault> {
-    let mut found = Vec::new();
+pub fn manager_invitation_waits(view: &dyn View) -> Result<Vec<(ActorId, u64)>, ViewFault> {
+    let mut waits = Vec::new();
     for_each_row(
         view,
         KeyRange::with_prefix(wait_clock::wait_clock_key()).after(&wait_clock::wait_clock_key()),
         &mut |key, due| {
-            found.push((ActorId::from_bytes(last_id(key)?), decode(key, due)?));
+            waits.push((ActorId::from_bytes(trailing_id(key)?), decode(key, due)?));
             Ok(())
         },
     )?;
-    Ok(found)
+    Ok(waits)
 }
 
-fn wait_key(person: ActorId) -> Vec<u8> {
+fn invitation_wait_key(person: ActorId) -> Vec<u8> {
     key(prefix::WAIT_CLOCK, &[person.as_bytes()])
 }
 
@@ -119,14 +128,14 @@ fn wait_key(person: ActorId) -> Vec<u8> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn await_readmission(restored: &dyn View, manager: Option<ActorId>) -> Result<Changes, ViewFault> {
+pub fn require_readmission(restored: &dyn View, manager: Option<ActorId>) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(restored);
     for row in rows::people(restored)? {
-        cancel_wait(&mut edit, row.id)?;
+        cancel_invitation_wait(&mut edit, row.id)?;
         let first = row.first_approver.filter(|first| *first != RESTORE_APPROVER);
         let has_way_in = row.access.is_enrolled() || row.access.invitation.is_some();
-        let awaits_second_to = first.or((has_way_in && Some(row.id) != manager).then_some(RESTORE_APPROVER));
-        edit.put(rows::person_key(row.id), &PersonRow { first_approver: awaits_second_to, ..row });
+        let first_approver = first.or((has_way_in && Some(row.id) != manager).then_some(RESTORE_APPROVER));
+        edit.put(rows::person_key(row.id), &PersonRow { first_approver, ..row });
     }
     Ok(edit.into_changes())
 }
@@ -138,7 +147,7 @@ impl PersonRow {
         self.ended_at.is_none() && self.first_approver == Some(RESTORE_APPROVER)
     }
 
-    fn is_admitted(&self) -> bool {
+    fn is_enrolled_and_confirmed(&self) -> bool {
         self.access.is_enrolled() && self.first_approver.is_none()
     }
 }

@@ -11,7 +11,7 @@ use crate::base::view::{Changes, View, ViewFault};
 use crate::clinic::patients::{RegisterPatient, TOKENS_MAX};
 use crate::clinic::people;
 use crate::model::audit_entry::Object;
-use crate::model::limits::{NO_TOKEN, check_ids, require};
+use crate::model::limits::{NO_TOKEN, check_not_nil, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::put;
 use crate::model::rule::{Rule, RuleContext, RuleError, RuleResult};
@@ -44,13 +44,13 @@ pub struct RequestOrigin {
 
 impl RequestOrigin {
     pub(crate) fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.request.is_nil()])?;
+        check_not_nil(&[self.request.is_nil()])?;
         require(self.certificate.len() <= SERIAL_BYTES_MAX, Field::Id)
     }
 
-    pub(super) fn put_result(&self, changes: &mut Changes, at: ClusterTime, state: DeliveryState) {
+    pub(super) fn put_delivery_result(&self, changes: &mut Changes, at: ClusterTime, state: DeliveryState) {
         let row = DeliveryResultRow { tag: self.tag, made_at: self.made_at.min(at), decided_at: at, state };
-        put(changes, rows::result_key(self.request), &row);
+        put(changes, rows::delivery_result_key(self.request), &row);
     }
 
     /// Builds a pending item for this request alone.
@@ -60,7 +60,7 @@ impl RequestOrigin {
         topic: PendingItemTopic,
         object: Object,
     ) -> PendingRow {
-        let made_at = self.made_at.min(context.at);
+        let made_at = self.made_at.min(context.now);
         PendingRow {
             id: self.request,
             unit: self.unit,
@@ -68,7 +68,7 @@ impl RequestOrigin {
             code: 0,
             made_at,
             last_made_at: made_at,
-            opened_at: context.at,
+            opened_at: context.now,
             node: context.via,
             author: context.actor,
             patient: None,
@@ -102,7 +102,7 @@ pub(crate) struct Delivery<'a> {
 
 impl Delivery<'_> {
     pub(crate) fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        if rows::request_result(context.view, self.origin.request)?.is_some() {
+        if rows::delivery_result(context.view, self.origin.request)?.is_some() {
             return Err(Rejection::Delivered.into());
         }
         let has_left = self.lost_access_policy != Some(LostAccessPolicy::Records)
@@ -122,9 +122,9 @@ impl Delivery<'_> {
             // The rules cannot compare encrypted contents. The node compares them, and then records the result.
             None => return Ok(effects),
         };
-        self.origin.put_result(&mut effects.changes, context.at, state);
+        self.origin.put_delivery_result(&mut effects.changes, context.now, state);
         if has_left {
-            self.count_for_review(context, &mut effects.changes)?;
+            self.add_to_review_item(context, &mut effects.changes)?;
         }
         Ok(effects)
     }
@@ -138,15 +138,15 @@ impl Delivery<'_> {
         other: PatientId,
     ) -> RuleResult {
         let tokens: Vec<Tag> = [NO_TOKEN].iter().chain(&new.tokens).copied().take(TOKENS_MAX).collect();
-        let mut effects = new.register(context, &tokens)?;
+        let mut effects = new.register_with_tokens(context, &tokens)?;
         let item = self.origin.new_pending_item(context, PendingItemTopic::SameCpf, Object::Patient(new.patient));
         let item = PendingRow { patient: Some(new.patient), other_patient: Some(other), ..item };
-        rows::put_pending(&mut effects.changes, &item);
+        rows::put_pending_item(&mut effects.changes, &item);
         Ok(effects)
     }
 
     /// Counts this request in a review item. All additions by one author in one unit share one item.
-    fn count_for_review(&self, context: &RuleContext<'_>, changes: &mut Changes) -> Result<(), ViewFault> {
+    fn add_to_review_item(&self, context: &RuleContext<'_>, changes: &mut Changes) -> Result<(), ViewFault> {
         let hash =
             digest::of_bytes(&[b"review", &context.actor.id.as_bytes()[..], self.origin.unit.as_bytes()].concat());
         let id = RequestId::from_bytes(hash.first_chunk().copied().unwrap_or_default());
@@ -155,7 +155,7 @@ impl Delivery<'_> {
             Some(open) => PendingRow { count: open.count.saturating_add(1), last_made_at: new.made_at, ..open },
             None => PendingRow { id, code: Rejection::NeedsApproval.code(), ..new },
         };
-        rows::put_pending(changes, &item);
+        rows::put_pending_item(changes, &item);
         Ok(())
     }
 }
@@ -169,7 +169,7 @@ pub fn has_lost_access(view: &dyn View, actor: &Actor, certificate: &str) -> Res
     if certificates::rows::certificate(view, certificate)?.is_some_and(|row| row.revoked_at.is_some()) {
         return Ok(true);
     }
-    if actor.via_program.is_none_or(|through| through.is_asserted) {
+    if actor.via_program.is_none_or(|via_program| via_program.is_asserted) {
         return Ok(false);
     }
     let Some(person) = people::rows::person(view, actor.id)?.filter(|row| row.ended_at.is_none()) else {

@@ -25,7 +25,7 @@ pub struct Resolve {
 }
 
 impl Rule for Resolve {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let item = rows::pending_item(view, self.id)?;
         let action = if self.discard { Action::Discard } else { Action::Confirm };
         Ok(Right {
@@ -35,7 +35,7 @@ impl Rule for Resolve {
         })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -51,7 +51,7 @@ impl Rule for Resolve {
             return Err(Rejection::Denied.into());
         }
         let mut changes = Changes::new();
-        delete(&mut changes, rows::pending_key(item.id));
+        delete(&mut changes, rows::pending_item_key(item.id));
         delete(&mut changes, rows::pending_by_unit_key(item.unit, item.id));
         let mut requests = vec![item.id];
         for (number, step) in (1..).zip(rows::pending_requests(context.view, item.id)?) {
@@ -61,12 +61,12 @@ impl Rule for Resolve {
         let state = if self.discard { DeliveryState::Discarded } else { DeliveryState::Resolved };
         for request in requests {
             if let Some(row @ DeliveryResultRow { state: DeliveryState::Held { .. }, .. }) =
-                rows::request_result(context.view, request)?
+                rows::delivery_result(context.view, request)?
             {
                 put(
                     &mut changes,
-                    rows::result_key(request),
-                    &DeliveryResultRow { state, decided_at: context.at, ..row },
+                    rows::delivery_result_key(request),
+                    &DeliveryResultRow { state, decided_at: context.now, ..row },
                 );
             }
         }

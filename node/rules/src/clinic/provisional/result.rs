@@ -11,7 +11,7 @@ use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_5;
-use crate::model::limits::check_contents;
+use crate::model::limits::check_content_sizes;
 use crate::model::outcome::Rejection;
 use crate::model::row::put;
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
@@ -78,26 +78,26 @@ pub struct HeldRequest {
 }
 
 impl Rule for NoteDelivery {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let right = Right::new(Module::Pending, Action::Hold, Object::Pending(self.origin.request));
         Ok(Right { unit: Some(self.origin.unit), ..right })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         self.origin.check_limits()?;
         match &self.verdict {
-            DeliveryVerdict::Held(held) => check_contents(&[&held.content]),
+            DeliveryVerdict::Held(held) => check_content_sizes(&[&held.content]),
             DeliveryVerdict::Confirmed(_) | DeliveryVerdict::Refused(_) | DeliveryVerdict::Lost(..) => Ok(()),
         }
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        let earlier = rows::request_result(context.view, self.origin.request)?;
+        let earlier = rows::delivery_result(context.view, self.origin.request)?;
         if earlier.is_some_and(|row| !(self.is_after_approval && row.state == DeliveryState::Resolved)) {
             return Ok(Effects::unaudited(changes));
         }
@@ -110,13 +110,13 @@ impl Rule for NoteDelivery {
             }
             DeliveryVerdict::Lost(until, object) => (
                 PendingRow {
-                    last_made_at: (*until).min(context.at),
+                    last_made_at: (*until).min(context.now),
                     ..self.origin.new_pending_item(context, PendingItemTopic::Lost, *object)
                 },
                 0,
             ),
             DeliveryVerdict::Held(held) => {
-                let item = self.item_for(context, held)?;
+                let item = self.pending_item_for(context, held)?;
                 let step = PendingRequestRow {
                     request: self.origin.request,
                     owner: held.owner,
@@ -126,27 +126,27 @@ impl Rule for NoteDelivery {
                 (item, held.code)
             }
         };
-        rows::put_pending(&mut changes, &item);
-        self.origin.put_result(&mut changes, context.at, DeliveryState::Held { pending: item.id, code });
-        let about = AffectedObject {
+        rows::put_pending_item(&mut changes, &item);
+        self.origin.put_delivery_result(&mut changes, context.now, DeliveryState::Held { pending: item.id, code });
+        let affected = AffectedObject {
             object: Object::Pending(item.id),
             patient: item.patient,
             unit: Some(item.unit),
             version: None,
         };
-        Ok(Effects { affected: vec![about], ..Effects::changed(item.count, changes) })
+        Ok(Effects { affected: vec![affected], ..Effects::changed(item.count, changes) })
     }
 }
 
 impl NoteDelivery {
     fn record_result(&self, context: &RuleContext<'_>, state: DeliveryState) -> Effects {
         let mut changes = Changes::new();
-        self.origin.put_result(&mut changes, context.at, state);
+        self.origin.put_delivery_result(&mut changes, context.now, state);
         Effects::unaudited(changes)
     }
 
     /// Returns the pending item that includes this request: the one that it joins, or a new one.
-    fn item_for(&self, context: &RuleContext<'_>, held: &HeldRequest) -> Result<PendingRow, ViewFault> {
+    fn pending_item_for(&self, context: &RuleContext<'_>, held: &HeldRequest) -> Result<PendingRow, ViewFault> {
         let HeldRequest { topic, code, author, patient, object, .. } = *held;
         let new = PendingRow { code, author, patient, ..self.origin.new_pending_item(context, topic, object) };
         let open = held.joins.map(|id| rows::pending_item(context.view, id)).transpose()?.flatten();

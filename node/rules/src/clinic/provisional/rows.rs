@@ -12,7 +12,7 @@ use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::clinic::directory;
 use crate::model::audit_entry::Object;
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, key, last_id, mark, prefix, put, read, read_range};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, key, prefix, put, put_marker, read, read_range, trailing_id};
 use crate::model::values::{Actor, Sealed, Tag};
 use crate::ops::keys::rows::KeyOwner;
 use crate::ops::members;
@@ -169,16 +169,16 @@ pub struct PendingRequestRow {
     pub content: Sealed,
 }
 
-pub(super) fn result_key(request: RequestId) -> Vec<u8> {
+pub(super) fn delivery_result_key(request: RequestId) -> Vec<u8> {
     key(prefix::REQUEST_RESULT, &[request.as_bytes()])
 }
 
 /// Returns the result of a provisional request; `None` until the request is delivered.
-pub fn request_result(view: &dyn View, request: RequestId) -> Result<Option<DeliveryResultRow>, ViewFault> {
-    read(view, &result_key(request))
+pub fn delivery_result(view: &dyn View, request: RequestId) -> Result<Option<DeliveryResultRow>, ViewFault> {
+    read(view, &delivery_result_key(request))
 }
 
-pub(super) fn pending_key(id: RequestId) -> Vec<u8> {
+pub(super) fn pending_item_key(id: RequestId) -> Vec<u8> {
     key(prefix::PENDING, &[id.as_bytes()])
 }
 
@@ -187,7 +187,7 @@ pub(super) fn pending_by_unit_key(unit: UnitId, id: RequestId) -> Vec<u8> {
 }
 
 pub fn pending_item(view: &dyn View, id: RequestId) -> Result<Option<PendingRow>, ViewFault> {
-    read(view, &pending_key(id))
+    read(view, &pending_item_key(id))
 }
 
 /// The open items of one unit or of all, in the order of their ids, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -205,18 +205,18 @@ pub fn pending_items(
     if let Some(after) = after {
         range = range.after(&[start.as_slice(), after.as_bytes()].concat());
     }
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     // An item may be resolved between the two reads.
-    found.iter().filter_map(|(key, _)| item_at(view, key).transpose()).collect()
+    rows.iter().filter_map(|(key, _)| item_by_index_key(view, key).transpose()).collect()
 }
 
-fn item_at(view: &dyn View, key: &[u8]) -> Result<Option<PendingRow>, ViewFault> {
-    pending_item(view, RequestId::from_bytes(last_id(key)?))
+fn item_by_index_key(view: &dyn View, key: &[u8]) -> Result<Option<PendingRow>, ViewFault> {
+    pending_item(view, RequestId::from_bytes(trailing_id(key)?))
 }
 
-pub(super) fn put_pending(changes: &mut Changes, row: &PendingRow) {
-    put(changes, pending_key(row.id), row);
-    mark(changes, pending_by_unit_key(row.unit, row.id));
+pub(super) fn put_pending_item(changes: &mut Changes, row: &PendingRow) {
+    put(changes, pending_item_key(row.id), row);
+    put_marker(changes, pending_by_unit_key(row.unit, row.id));
 }
 
 pub(super) fn pending_request_key(id: RequestId, step: u32) -> Vec<u8> {
@@ -238,15 +238,15 @@ pub(super) fn served_unit_key(node: NodeId) -> Vec<u8> {
 }
 
 /// Returns the unit that a node has declared that it serves.
-pub fn served_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
+pub fn declared_served_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
     read(view, &served_unit_key(node))
 }
 
 /// Returns the unit whose provisional work a node accepts: the declared unit, or else the one named like the node's site, or else
 /// the one named like the node. An off-site node has none.
-pub fn home_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
+pub fn effective_served_unit(view: &dyn View, node: NodeId) -> Result<Option<UnitId>, ViewFault> {
     let Some(row) = members::rows::node(view, node)?.filter(|row| row.description.keyed) else { return Ok(None) };
-    if let Some(unit) = served_unit(view, node)? {
+    if let Some(unit) = declared_served_unit(view, node)? {
         return Ok(Some(unit));
     }
     match directory::rows::unit_by_slug(view, &row.description.site)? {

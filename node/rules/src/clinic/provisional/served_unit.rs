@@ -18,11 +18,11 @@ use minicbor::{Decode, Encode};
 pub struct ServeUnit(#[n(0)] pub Option<UnitId>);
 
 impl Rule for ServeUnit {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 

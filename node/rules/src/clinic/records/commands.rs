@@ -8,9 +8,9 @@ use crate::base::view::{Changes, View, ViewFault};
 use crate::clinic::{directory, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_7, LEVEL_FIRST};
-use crate::model::limits::{check_contents, check_ids, check_times, is_kind, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, is_valid_kind, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
-use crate::model::row::{delete, mark, put};
+use crate::model::row::{delete, put, put_marker};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -38,7 +38,7 @@ pub struct AddRecord {
 }
 
 impl Rule for AddRecord {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right {
             unit: Some(self.unit),
             patient: Some(self.patient),
@@ -56,18 +56,18 @@ impl Rule for AddRecord {
         let unit = self.unit;
         let authored_at = self.authored_at;
         if let Some(row) = rows::record(context.view, id)? {
-            let same =
+            let is_same =
                 row.patient == patient && row.unit == unit && row.kind == self.kind && row.authored_at == authored_at;
             let exists = Rejection::Exists { what: ObjectKind::Record };
-            return if same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
+            return if is_same { Ok(Effects::unchanged(row.version)) } else { Err(exists.into()) };
         }
         if directory::rows::unit(context.view, unit)?.is_none() {
             return Err(Rejection::Unknown { what: ObjectKind::Unit }.into());
         }
-        patients::check_active(context.view, patient)?;
+        patients::check_patient_active(context.view, patient)?;
         let row = RecordRow { patient, unit, kind: self.kind.clone(), authored_at, version: 1, withdrawn_in: None };
         let version = RecordVersionRow {
-            at: context.at,
+            at: context.now,
             by: context.actor.id,
             reason: None,
             content: self.content.clone(),
@@ -78,7 +78,7 @@ impl Rule for AddRecord {
         let mut changes = Changes::new();
         put(&mut changes, rows::record_key(id), &row);
         put(&mut changes, rows::record_version_key(id, 1), &version);
-        mark(&mut changes, rows::record_by_patient_key(patient, authored_at, id));
+        put_marker(&mut changes, rows::record_by_patient_key(patient, authored_at, id));
         Ok(Effects::changed(1, changes))
     }
 }
@@ -90,10 +90,10 @@ pub(crate) fn check_new_record(
     authored_at: ClusterTime,
     content: &Sealed,
 ) -> Result<(), Rejection> {
-    check_ids(&[id.is_nil()])?;
-    require(is_kind(kind), Field::Kind)?;
-    check_times(&[authored_at])?;
-    check_contents(&[content])
+    check_not_nil(&[id.is_nil()])?;
+    require(is_valid_kind(kind), Field::Kind)?;
+    check_time_range(&[authored_at])?;
+    check_content_sizes(&[content])
 }
 
 /// Corrects a record with a new version, which has an author and a reason. The old version stays.
@@ -116,11 +116,11 @@ pub struct AmendRecord {
 }
 
 impl Rule for AmendRecord {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_record(view, self.record, Action::Amend)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.authored_at.is_some() { LEVEL_7 } else { LEVEL_FIRST }
     }
 
@@ -130,7 +130,7 @@ impl Rule for AmendRecord {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = load_at_version(context.view, self.record, self.seen_version)?;
-        Ok(next_version(context, self.record, row, &self.reason, &self.content, self.authored_at))
+        Ok(write_next_version(context, self.record, row, &self.reason, &self.content, self.authored_at))
     }
 }
 
@@ -157,12 +157,12 @@ pub struct WithdrawRecord {
 }
 
 impl Rule for WithdrawRecord {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let action = if self.undo { Action::Amend } else { Action::Withdraw };
         right_on_record(view, self.record, action)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.authored_at.is_some() { LEVEL_7 } else { LEVEL_5 }
     }
 
@@ -175,10 +175,10 @@ impl Rule for WithdrawRecord {
         if row.withdrawn_in.is_none() == self.undo {
             return Ok(Effects::unchanged(row.version));
         }
-        patients::check_active(context.view, row.patient)?;
+        patients::check_patient_active(context.view, row.patient)?;
         let withdrawn_in = (!self.undo).then_some(row.version.saturating_add(1));
         let row = RecordRow { withdrawn_in, ..row };
-        Ok(next_version(context, self.record, row, &self.reason, &self.content, self.authored_at))
+        Ok(write_next_version(context, self.record, row, &self.reason, &self.content, self.authored_at))
     }
 }
 
@@ -192,8 +192,8 @@ fn right_on_record(view: &dyn View, id: RecordId, action: Action) -> Result<Righ
 }
 
 fn check_amendment(reason: &Sealed, content: &Sealed, authored_at: Option<ClusterTime>) -> Result<(), Rejection> {
-    check_times(authored_at.as_slice())?;
-    check_contents(&[reason, content])?;
+    check_time_range(authored_at.as_slice())?;
+    check_content_sizes(&[reason, content])?;
     if reason.0.is_empty() { Err(Rejection::ReasonMissing) } else { Ok(()) }
 }
 
@@ -206,7 +206,7 @@ fn load_at_version(view: &dyn View, id: RecordId, seen_version: u32) -> Result<R
     Ok(row)
 }
 
-fn next_version(
+fn write_next_version(
     context: &RuleContext<'_>,
     id: RecordId,
     row: RecordRow,
@@ -217,7 +217,7 @@ fn next_version(
     let next = row.version.saturating_add(1);
     let authored_at = authored_at.unwrap_or(row.authored_at);
     let version = RecordVersionRow {
-        at: context.at,
+        at: context.now,
         by: context.actor.id,
         reason: Some(reason.clone()),
         content: content.clone(),
@@ -228,7 +228,7 @@ fn next_version(
     let mut changes = Changes::new();
     if let Some(former) = version.former_date {
         delete(&mut changes, rows::record_by_patient_key(row.patient, former, id));
-        mark(&mut changes, rows::record_by_patient_key(row.patient, authored_at, id));
+        put_marker(&mut changes, rows::record_by_patient_key(row.patient, authored_at, id));
     }
     put(&mut changes, rows::record_version_key(id, next), &version);
     put(&mut changes, rows::record_key(id), &RecordRow { version: next, authored_at, ..row });

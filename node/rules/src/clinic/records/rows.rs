@@ -9,7 +9,7 @@
 use crate::base::id::{ActorId, PatientId, RecordId, UnitId};
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, for_each_patient_key, key, last_id, prefix, prefix_of, read};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, for_each_patient_key, key, prefix, prefix_of, read, trailing_id};
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
 use std::ops::RangeInclusive;
@@ -117,18 +117,18 @@ pub fn records_of_patient(
     }
     if let Some(RecordCursor { authored_at, record }) = after {
         let place = record_by_patient_key(patient, authored_at, record);
-        range = range.beyond(place, order);
+        range = range.after_in_order(place, order);
     }
-    let found = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
+    let rows = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
     let with_row = |mark: &[u8]| {
-        let id = RecordId::from_bytes(last_id(mark)?);
+        let id = RecordId::from_bytes(trailing_id(mark)?);
         Ok((id, record(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?))
     };
-    found.iter().map(|(mark, _)| with_row(mark)).collect()
+    rows.iter().map(|(mark, _)| with_row(mark)).collect()
 }
 
 /// Calls `visit` for every record of these patients. One pass costs far less than a search for each patient.
-pub fn each_record_of(
+pub fn for_each_patient_record(
     view: &dyn View,
     patients: &RangeInclusive<PatientId>,
     visit: &mut dyn FnMut(PatientId, RecordCursor),
@@ -136,7 +136,7 @@ pub fn each_record_of(
     for_each_patient_key(view, &[prefix::RECORD_BY_PATIENT.byte()], patients, |patient, mark| {
         let time = mark.split_last_chunk::<16>().and_then(|(start, _)| start.last_chunk());
         let authored_at = ClusterTime::from_key(*time.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?);
-        visit(patient, RecordCursor { authored_at, record: RecordId::from_bytes(last_id(mark)?) });
+        visit(patient, RecordCursor { authored_at, record: RecordId::from_bytes(trailing_id(mark)?) });
         Ok(())
     })
 }

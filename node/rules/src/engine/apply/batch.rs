@@ -1,6 +1,6 @@
 //! Decides the parts of a batch in order, each by the same steps as a command that comes alone.
 
-use super::{RequestAdmission, admit_request, answer_retry, audit_entry, decide_and_audit, store_outcome};
+use super::{RequestAdmission, admit_request, audit_entry, decide_and_audit, store_outcome, stored_outcome_for_retry};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Overlay, View, ViewFault};
 use crate::clinic::audit::AuditAppender;
@@ -12,48 +12,51 @@ use crate::model::values::Actor;
 
 const BATCH_BROKEN: PartOutcome = PartOutcome::Rejected(Rejection::BatchBroken);
 
-pub(super) fn decide(
+pub(super) fn decide_batch(
     view: &dyn View,
-    at: ClusterTime,
+    now: ClusterTime,
     envelope: &Envelope,
     batch: &Batch,
     trail: &mut AuditAppender,
     changes: &mut Changes,
 ) -> Result<Outcome, ViewFault> {
     if let Err(rejection) = level::check_level(view, batch)?.and_then(|()| batch.check_limits()) {
-        trail.add(changes, audit_entry(&batch.right(view)?, envelope, at, Err(&rejection)));
+        trail.append_entry(changes, audit_entry(&batch.required_right(view)?, envelope, now, Err(&rejection)));
         return Ok(Outcome::Rejected(rejection));
     }
-    let mut run =
-        BatchState { rows: Overlay::new(view), trail: trail.clone(), at, outer: envelope, outcomes: Vec::new() };
+    let mut state =
+        BatchState { rows: Overlay::new(view), trail: trail.clone(), now, outer: envelope, outcomes: Vec::new() };
     for part in &batch.parts {
-        let PartResult { part_outcome, stops_batch } = run.decide_part(part)?;
+        let PartResult { part_outcome, stops_batch } = state.decide_part(part)?;
         if let (PartOutcome::Rejected(rejection), BatchGrouping::AllOrNothing) = (&part_outcome, batch.grouping) {
             // The audit trail gets only this rejection, because the rest of the batch is discarded.
-            if let Some(refused) = run.envelope_of(part) {
-                trail.add(changes, audit_entry(&refused.command.right(&run.rows)?, &refused, at, Err(rejection)));
+            if let Some(refused) = state.envelope_of(part) {
+                trail.append_entry(
+                    changes,
+                    audit_entry(&refused.command.required_right(&state.rows)?, &refused, now, Err(rejection)),
+                );
             }
-            let mut outcomes = vec![BATCH_BROKEN; run.outcomes.len()];
+            let mut outcomes = vec![BATCH_BROKEN; state.outcomes.len()];
             outcomes.push(part_outcome);
             outcomes.resize(batch.parts.len(), BATCH_BROKEN);
             return Ok(Outcome::Batch(outcomes));
         }
-        run.outcomes.push(part_outcome);
+        state.outcomes.push(part_outcome);
         if stops_batch {
             break;
         }
     }
-    run.outcomes.resize(batch.parts.len(), BATCH_BROKEN);
-    *trail = run.trail;
-    changes.append(&mut run.rows.into_changes());
-    Ok(Outcome::Batch(run.outcomes))
+    state.outcomes.resize(batch.parts.len(), BATCH_BROKEN);
+    *trail = state.trail;
+    changes.append(&mut state.rows.into_changes());
+    Ok(Outcome::Batch(state.outcomes))
 }
 
 /// The state of a batch while its parts are decided.
 struct BatchState<'a> {
     rows: Overlay<'a, dyn View + 'a>,
     trail: AuditAppender,
-    at: ClusterTime,
+    now: ClusterTime,
     outer: &'a Envelope,
     outcomes: Vec<PartOutcome>,
 }
@@ -77,23 +80,25 @@ impl BatchState<'_> {
         let is_request = matches!(part, BatchPart::Request { .. });
         let mut changes = Changes::new();
         let mut stops_batch = false;
-        let admission = if is_request { admit_request(&self.rows, self.at, &envelope)? } else { RequestAdmission::New };
+        let admission =
+            if is_request { admit_request(&self.rows, self.now, &envelope)? } else { RequestAdmission::New };
         let outcome = match admission {
             RequestAdmission::New => {
-                let outcome = decide_and_audit(&self.rows, self.at, &envelope, &mut self.trail, &mut changes)?;
+                let outcome = decide_and_audit(&self.rows, self.now, &envelope, &mut self.trail, &mut changes)?;
                 if is_request {
                     store_outcome(&mut changes, &envelope, &outcome);
                 }
                 outcome
             }
-            RequestAdmission::Repeated(stored) => {
-                let repeated = answer_retry(&envelope, stored);
-                changes = repeated.changes;
-                repeated.outcome
+            RequestAdmission::Retry(stored) => {
+                let retry_output = stored_outcome_for_retry(&envelope, stored);
+                changes = retry_output.changes;
+                retry_output.outcome
             }
             RequestAdmission::Refused(rejection) => {
-                let right = envelope.command.right(&self.rows)?;
-                self.trail.add(&mut changes, audit_entry(&right, &envelope, self.at, Err(&rejection)));
+                let required_right = envelope.command.required_right(&self.rows)?;
+                self.trail
+                    .append_entry(&mut changes, audit_entry(&required_right, &envelope, self.now, Err(&rejection)));
                 stops_batch = true;
                 Outcome::Rejected(rejection)
             }

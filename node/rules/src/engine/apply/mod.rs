@@ -18,7 +18,7 @@ mod batch;
 use crate::base::id::{LogId, UnitId};
 use crate::base::planted::{Bug, planted};
 use crate::base::time::ClusterTime;
-use crate::base::view::{Changes, Overlay, View, ViewFault, merge};
+use crate::base::view::{Changes, Overlay, View, ViewFault, merge_changes};
 use crate::clinic::audit::AuditAppender;
 use crate::clinic::audit::rows::audit_head;
 use crate::command::{Command, Envelope};
@@ -28,19 +28,19 @@ use crate::engine::stored_outcomes::StoredOutcome;
 use crate::model::audit_entry::{Action, AuditEntry, Object};
 use crate::model::level;
 use crate::model::outcome::{Field, Outcome, Rejection};
-use crate::model::row::{delete, mark, put};
+use crate::model::row::{delete, put, put_marker};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleError, RuleResult};
 use crate::model::values::Actor;
 use crate::ops::members;
 
 /// The most stored outcomes that one purge deletes: twice as many as are added between two purges.
-const PURGED_MAX: usize = 64;
+const OUTCOMES_PER_PURGE_MAX: usize = 64;
 /// Outcomes are purged once per this many log entries, because the search costs as much as several row reads.
-const PURGE_EVERY: u64 = 32;
+const PURGE_INTERVAL_ENTRIES: u64 = 32;
 
 /// The result of applying one envelope.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Applied {
+pub struct ApplyOutput {
     pub outcome: Outcome,
     /// The rows to write, including the audit entry, the stored outcome and the audit trail's head.
     pub changes: Changes,
@@ -53,28 +53,28 @@ pub struct Applied {
 ///
 /// # Errors
 /// The rows cannot be read or trusted. There is no outcome then, and the node must stop applying.
-pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Applied, ViewFault> {
-    let has_cluster = view.get(&members::rows::cluster_key())?.is_some();
+pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<ApplyOutput, ViewFault> {
+    let has_cluster = view.get(&members::rows::cluster_row_key())?.is_some();
     if !has_cluster && !matches!(envelope.command, Command::CreateCluster(_)) {
-        return Ok(Applied::without_changes(Outcome::Rejected(Rejection::WrongClusterState)));
+        return Ok(ApplyOutput::without_changes(Outcome::Rejected(Rejection::WrongClusterState)));
     }
     let head = audit_head(view)?;
     // Cluster time never goes back, even if a new leader's clock is behind.
-    let at = head.last_time.map_or(envelope.proposed_at, |last| last.max(envelope.proposed_at));
+    let now = head.last_time.map_or(envelope.proposed_at, |last| last.max(envelope.proposed_at));
     let mut trail = AuditAppender::new(head, log_id.index);
     let mut changes = Changes::new();
 
-    let final_outcome = match admit_request(view, at, envelope)? {
-        RequestAdmission::Repeated(stored) => return Ok(answer_retry(envelope, stored)),
+    let final_outcome = match admit_request(view, now, envelope)? {
+        RequestAdmission::Retry(stored) => return Ok(stored_outcome_for_retry(envelope, stored)),
         RequestAdmission::Refused(rejection) => {
-            let right = envelope.command.right(view)?;
-            trail.add(&mut changes, audit_entry(&right, envelope, at, Err(&rejection)));
+            let required_right = envelope.command.required_right(view)?;
+            trail.append_entry(&mut changes, audit_entry(&required_right, envelope, now, Err(&rejection)));
             Outcome::Rejected(rejection)
         }
         RequestAdmission::New => {
             let outcome = match &envelope.command {
-                Command::Batch(batch) => batch::decide(view, at, envelope, batch, &mut trail, &mut changes)?,
-                _ => decide_and_audit(view, at, envelope, &mut trail, &mut changes)?,
+                Command::Batch(batch) => batch::decide_batch(view, now, envelope, batch, &mut trail, &mut changes)?,
+                _ => decide_and_audit(view, now, envelope, &mut trail, &mut changes)?,
             };
             store_outcome(&mut changes, envelope, &outcome);
             outcome
@@ -82,16 +82,16 @@ pub fn apply(view: &dyn View, log_id: LogId, envelope: &Envelope) -> Result<Appl
     };
     // A rejected `CreateCluster` writes nothing.
     if !has_cluster && matches!(final_outcome, Outcome::Rejected(_)) {
-        return Ok(Applied::without_changes(final_outcome));
+        return Ok(ApplyOutput::without_changes(final_outcome));
     }
 
-    let mut changes = purge_if_due(view, log_id.index, at, &envelope.command, &mut trail, changes)?;
-    trail.head().last_time = Some(at);
+    let mut changes = purge_if_due(view, log_id.index, now, &envelope.command, &mut trail, changes)?;
+    trail.head().last_time = Some(now);
     let audit = trail.finish(view, &mut changes)?;
-    Ok(Applied { outcome: final_outcome, changes, audit })
+    Ok(ApplyOutput { outcome: final_outcome, changes, audit })
 }
 
-impl Applied {
+impl ApplyOutput {
     fn without_changes(outcome: Outcome) -> Self {
         Self { outcome, changes: Changes::new(), audit: Vec::new() }
     }
@@ -100,27 +100,27 @@ impl Applied {
 /// The result of steps 2 to 5.
 enum RequestAdmission {
     New,
-    Repeated(StoredOutcome),
+    Retry(StoredOutcome),
     Refused(Rejection),
 }
 
 /// Runs steps 2 to 5 of the module comment: request validity, expiry, lifetime and retry detection.
-fn admit_request(view: &dyn View, at: ClusterTime, envelope: &Envelope) -> Result<RequestAdmission, ViewFault> {
+fn admit_request(view: &dyn View, now: ClusterTime, envelope: &Envelope) -> Result<RequestAdmission, ViewFault> {
     let Envelope { request_id, content_tag, not_after, .. } = envelope;
-    let ahead = not_after.millis().saturating_sub(at.millis());
+    let lifetime_ms = not_after.millis().saturating_sub(now.millis());
     Ok(if request_id.is_nil() {
         RequestAdmission::Refused(Rejection::Invalid { field: Field::Id })
-    } else if !not_after.is_valid() || !at.is_valid() {
+    } else if !not_after.is_valid() || !now.is_valid() {
         RequestAdmission::Refused(Rejection::TimeOutOfRange)
-    } else if at > *not_after && !planted(Bug::ExpiredApplied) {
+    } else if now > *not_after && !planted(Bug::ExpiredApplied) {
         RequestAdmission::Refused(Rejection::Expired)
-    } else if ahead > Envelope::AHEAD_MS_MAX {
+    } else if lifetime_ms > Envelope::AHEAD_MS_MAX {
         RequestAdmission::Refused(Rejection::LifetimeTooLong)
     } else {
         match stored_outcomes::outcome(view, *request_id)? {
             None => RequestAdmission::New,
             Some(_) if planted(Bug::RepeatRefused) => RequestAdmission::Refused(Rejection::RequestIdReused),
-            Some(stored) if stored.content_tag == *content_tag => RequestAdmission::Repeated(stored),
+            Some(stored) if stored.content_tag == *content_tag => RequestAdmission::Retry(stored),
             Some(_) => RequestAdmission::Refused(Rejection::RequestIdReused),
         }
     })
@@ -128,14 +128,14 @@ fn admit_request(view: &dyn View, at: ClusterTime, envelope: &Envelope) -> Resul
 
 /// Returns the stored outcome to a retry. A retry with a later `not_after` extends the outcome's life. Otherwise that retry, sent
 /// again after the original expiry, would be applied a second time.
-fn answer_retry(envelope: &Envelope, stored: StoredOutcome) -> Applied {
+fn stored_outcome_for_retry(envelope: &Envelope, stored: StoredOutcome) -> ApplyOutput {
     let outcome = stored.outcome.clone();
     let mut changes = Changes::new();
     if envelope.not_after > stored.not_after {
         delete(&mut changes, stored_outcomes::outcome_expiry_key(stored.not_after, envelope.request_id));
         store_outcome(&mut changes, envelope, &outcome);
     }
-    Applied { outcome, changes, audit: Vec::new() }
+    ApplyOutput { outcome, changes, audit: Vec::new() }
 }
 
 fn store_outcome(changes: &mut Changes, envelope: &Envelope, outcome: &Outcome) {
@@ -144,8 +144,8 @@ fn store_outcome(changes: &mut Changes, envelope: &Envelope, outcome: &Outcome) 
     }
     let Envelope { request_id, content_tag, not_after, .. } = envelope;
     let row = StoredOutcome { content_tag: *content_tag, not_after: *not_after, outcome: outcome.clone() };
-    put(changes, stored_outcomes::outcome_key(*request_id), &row);
-    mark(changes, stored_outcomes::outcome_expiry_key(*not_after, *request_id));
+    put(changes, stored_outcomes::stored_outcome_key(*request_id), &row);
+    put_marker(changes, stored_outcomes::outcome_expiry_key(*not_after, *request_id));
 }
 
 /// Returns `changes`, with the deletion of expired outcomes added if this log entry is due for a purge. A batch of requests always
@@ -153,19 +153,19 @@ fn store_outcome(changes: &mut Changes, envelope: &Envelope, outcome: &Outcome) 
 fn purge_if_due(
     view: &dyn View,
     log_index: u64,
-    at: ClusterTime,
+    now: ClusterTime,
     command: &Command,
     trail: &mut AuditAppender,
     changes: Changes,
 ) -> Result<Changes, ViewFault> {
     let requests = if let Command::Batch(batch) = command { batch.request_count() } else { 0 };
-    if !log_index.is_multiple_of(PURGE_EVERY) && requests == 0 {
+    if !log_index.is_multiple_of(PURGE_INTERVAL_ENTRIES) && requests == 0 {
         return Ok(changes);
     }
     // The purge must see this entry's changes: a part of a batch may just have extended an expired outcome.
     let mut rows = Overlay::new(view);
     rows.write(changes);
-    rows.write(purge_outcomes(&rows, at, trail, PURGED_MAX + 2 * requests)?);
+    rows.write(purge_outcomes(&rows, now, trail, OUTCOMES_PER_PURGE_MAX + 2 * requests)?);
     Ok(rows.into_changes())
 }
 
@@ -173,20 +173,20 @@ fn purge_if_due(
 /// the start would have to skip everything deleted so far.
 fn purge_outcomes(
     view: &dyn View,
-    at: ClusterTime,
+    now: ClusterTime,
     trail: &mut AuditAppender,
     limit: usize,
 ) -> Result<Changes, ViewFault> {
     let head = trail.head();
     let mut changes = Changes::new();
-    let (at, beyond) = match planted(Bug::OutcomePurgedEarly) {
+    let (now, cursor) = match planted(Bug::OutcomePurgedEarly) {
         // The planted bug purges too early, and always searches from the start so that it also finds outcomes behind the cursor.
-        true => (ClusterTime::saturating_from_millis(at.millis().saturating_add(Envelope::LIFETIME_MS)), None),
-        false => (at, head.purged_time.zip(head.purged_request)),
+        true => (ClusterTime::saturating_from_millis(now.millis().saturating_add(Envelope::LIFETIME_MS)), None),
+        false => (now, head.purged_time.zip(head.purged_request)),
     };
-    for (not_after, request) in stored_outcomes::expired_outcomes(view, beyond, at, limit)? {
+    for (not_after, request) in stored_outcomes::expired_outcomes(view, cursor, now, limit)? {
         delete(&mut changes, stored_outcomes::outcome_expiry_key(not_after, request));
-        delete(&mut changes, stored_outcomes::outcome_key(request));
+        delete(&mut changes, stored_outcomes::stored_outcome_key(request));
         head.purged_time = Some(not_after);
         head.purged_request = Some(request);
     }
@@ -196,45 +196,45 @@ fn purge_outcomes(
 /// Runs steps 6 and 7 (access, format level, limits and the command's rule), and adds the audit entries.
 fn decide_and_audit(
     view: &dyn View,
-    at: ClusterTime,
+    now: ClusterTime,
     envelope: &Envelope,
     trail: &mut AuditAppender,
     changes: &mut Changes,
 ) -> Result<Outcome, ViewFault> {
     // The required right also names the action and the object of the audit entry.
-    let mut right = envelope.command.right(view)?;
-    match check_and_decide(view, at, envelope, &right)? {
+    let mut required_right = envelope.command.required_right(view)?;
+    match check_and_decide(view, now, envelope, &required_right)? {
         Err(RuleError::Fault(fault)) => Err(fault),
         Err(RuleError::Rejected(rejection)) => {
-            trail.add(changes, audit_entry(&right, envelope, at, Err(&rejection)));
+            trail.append_entry(changes, audit_entry(&required_right, envelope, now, Err(&rejection)));
             Ok(Outcome::Rejected(rejection))
         }
         // This kind of rejection still writes rows, such as the count of failed sign-ins.
-        Ok(Effects { refusal: Some(rejection), changes: written, .. }) => {
-            merge(changes, written);
-            trail.add(changes, audit_entry(&right, envelope, at, Err(&rejection)));
+        Ok(Effects { refusal: Some(rejection), changes: rule_changes, .. }) => {
+            merge_changes(changes, rule_changes);
+            trail.append_entry(changes, audit_entry(&required_right, envelope, now, Err(&rejection)));
             Ok(Outcome::Rejected(rejection))
         }
-        Ok(Effects { version, changed, node, affected: about, reads, changes: written, refusal: None }) => {
-            merge(changes, written);
+        Ok(Effects { version, changed, node, affected, reads, changes: rule_changes, refusal: None }) => {
+            merge_changes(changes, rule_changes);
             if let Some(node) = node {
-                right.object = Object::Node(node);
+                required_right.object = Object::Node(node);
             }
-            let accepted = audit_entry(&right, envelope, at, Ok(version));
+            let accepted = audit_entry(&required_right, envelope, now, Ok(version));
             match reads {
                 // A node's report of reads is audited as those reads. Bookkeeping has an empty list, and gets no entry.
-                Some(reads) => reads.into_iter().for_each(|entry| trail.add(changes, entry)),
-                None if about.is_empty() => {
-                    trail.add(changes, accepted.clone());
+                Some(reads) => reads.into_iter().for_each(|entry| trail.append_entry(changes, entry)),
+                None if affected.is_empty() => {
+                    trail.append_entry(changes, accepted.clone());
                     // When a booking moves between units, the screens of both units must be notified.
-                    if right.second_unit.is_some() && right.second_unit != right.unit {
-                        trail.add(changes, AuditEntry { unit: right.second_unit, ..accepted });
+                    if required_right.second_unit.is_some() && required_right.second_unit != required_right.unit {
+                        trail.append_entry(changes, AuditEntry { unit: required_right.second_unit, ..accepted });
                     }
                 }
                 None => {
-                    for AffectedObject { object, patient, unit, version } in about {
+                    for AffectedObject { object, patient, unit, version } in affected {
                         let version = version.unwrap_or(accepted.version);
-                        trail.add(changes, AuditEntry { object, patient, unit, version, ..accepted.clone() });
+                        trail.append_entry(changes, AuditEntry { object, patient, unit, version, ..accepted.clone() });
                     }
                 }
             }
@@ -247,31 +247,31 @@ fn decide_and_audit(
 /// and pending actions that the command makes obsolete.
 fn check_and_decide(
     view: &dyn View,
-    at: ClusterTime,
+    now: ClusterTime,
     envelope: &Envelope,
-    right: &Right,
+    required_right: &Right,
 ) -> Result<RuleResult, ViewFault> {
     let Envelope { actor, via, ref command, .. } = *envelope;
-    Ok(if !has_right(view, &actor, right)? {
+    Ok(if !has_right(view, &actor, required_right)? {
         Err(Rejection::Denied.into())
     } else if let Err(rejection) = level::check_level(view, command)? {
         Err(rejection.into())
     } else if let Err(rejection) = command.check_limits() {
         Err(rejection.into())
     } else {
-        let context = RuleContext { view, at, actor, via, made_at: made_at(envelope, at), import: None };
+        let context = RuleContext { view, now, actor, via, made_at: capped_made_at(envelope, now), import: None };
         let mut result = command.decide(&context);
         if let Ok(effects @ Effects { refusal: None, .. }) = &mut result {
-            crate::security::privacy::cancel_overtaken_erasures(&context, right, effects)?;
-            crate::engine::lost_rights::cancel_pending_actions(&context, right, effects)?;
+            crate::security::privacy::cancel_outdated_erasures(&context, required_right, effects)?;
+            crate::engine::lost_rights::cancel_pending_actions(&context, required_right, effects)?;
         }
         result
     })
 }
 
 /// Returns when a cut-off unit accepted the command. That unit's clock is unchecked, so the time is capped at cluster time.
-fn made_at(envelope: &Envelope, at: ClusterTime) -> Option<ClusterTime> {
-    envelope.command.made_at().map(|made_at| made_at.min(at))
+fn capped_made_at(envelope: &Envelope, now: ClusterTime) -> Option<ClusterTime> {
+    envelope.command.made_at().map(|made_at| made_at.min(now))
 }
 
 /// Runs steps 2 to 5 at the envelope's own time. Returns the outcome if the request is a retry or is rejected before its rule.
@@ -281,7 +281,7 @@ fn made_at(envelope: &Envelope, at: ClusterTime) -> Option<ClusterTime> {
 pub fn outcome_before_rule(view: &dyn View, envelope: &Envelope) -> Result<Option<Outcome>, ViewFault> {
     Ok(match admit_request(view, envelope.proposed_at, envelope)? {
         RequestAdmission::New => None,
-        RequestAdmission::Repeated(stored) => Some(stored.outcome),
+        RequestAdmission::Retry(stored) => Some(stored.outcome),
         RequestAdmission::Refused(rejection) => Some(Outcome::Rejected(rejection)),
     })
 }
@@ -290,8 +290,8 @@ pub fn outcome_before_rule(view: &dyn View, envelope: &Envelope) -> Result<Optio
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn predict(view: &dyn View, envelope: &Envelope) -> Result<(Outcome, Changes), ViewFault> {
-    match check_and_decide(view, envelope.proposed_at, envelope, &envelope.command.right(view)?)? {
+pub fn predict_outcome(view: &dyn View, envelope: &Envelope) -> Result<(Outcome, Changes), ViewFault> {
+    match check_and_decide(view, envelope.proposed_at, envelope, &envelope.command.required_right(view)?)? {
         Err(RuleError::Fault(fault)) => Err(fault),
         Err(RuleError::Rejected(rejection)) => Ok((Outcome::Rejected(rejection), Changes::new())),
         Ok(Effects { refusal: Some(rejection), changes, .. }) => Ok((Outcome::Rejected(rejection), changes)),
@@ -306,50 +306,58 @@ pub fn predict(view: &dyn View, envelope: &Envelope) -> Result<(Outcome, Changes
 /// # Errors
 /// The rows cannot be read.
 pub fn stays_in_unit(view: &dyn View, command: &Command, unit: UnitId) -> Result<bool, ViewFault> {
-    let right = command.right(view)?;
-    let is_shared = right.is_for_any_unit || right.action == Action::Emergency;
-    Ok(is_shared || [right.unit, right.second_unit].into_iter().flatten().all(|touched| touched == unit))
+    let required_right = command.required_right(view)?;
+    let is_shared = required_right.is_for_any_unit || required_right.action == Action::Emergency;
+    Ok(is_shared
+        || [required_right.unit, required_right.second_unit].into_iter().flatten().all(|touched| touched == unit))
 }
 
 /// Whether the table of rights lets the envelope's actor send its command. The rule may still refuse it.
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn has_permission(view: &dyn View, envelope: &Envelope) -> Result<bool, ViewFault> {
-    has_right(view, &envelope.actor, &envelope.command.right(view)?)
+pub fn actor_has_right(view: &dyn View, envelope: &Envelope) -> Result<bool, ViewFault> {
+    has_right(view, &envelope.actor, &envelope.command.required_right(view)?)
 }
 
 /// Checks the actor's right. An unknown object has no unit and is checked against the actor's own, so only an actor who has the
 /// right learns from the rule that the object does not exist.
-fn has_right(view: &dyn View, actor: &Actor, right: &Right) -> Result<bool, ViewFault> {
-    let allowed =
-        |unit: Option<UnitId>| check_access(actor, right.module, right.action, unit) == AccessDecision::Allowed;
+fn has_right(view: &dyn View, actor: &Actor, required_right: &Right) -> Result<bool, ViewFault> {
+    let allowed = |unit: Option<UnitId>| {
+        check_access(actor, required_right.module, required_right.action, unit) == AccessDecision::Allowed
+    };
     // A patient may walk into any unit, so for an `is_for_any_unit` right, the actor's own unit is enough.
-    let unit = if right.is_for_any_unit { actor.unit } else { right.unit.or(actor.unit) };
-    if allowed(unit) && (right.second_unit.is_none() || allowed(right.second_unit)) {
+    let unit = if required_right.is_for_any_unit { actor.unit } else { required_right.unit.or(actor.unit) };
+    if allowed(unit) && (required_right.second_unit.is_none() || allowed(required_right.second_unit)) {
         return Ok(true);
     }
-    let is_revocation = right.module == crate::model::audit_entry::Module::Consents && right.action == Action::Revoke;
+    let is_revocation =
+        required_right.module == crate::model::audit_entry::Module::Consents && required_right.action == Action::Revoke;
     Ok(is_revocation && crate::clinic::consents::may_record_revocation(view, actor)?)
 }
 
 /// Builds the audit entry of a command. `AuditAppender::add` fills in its position in the chain.
-fn audit_entry(right: &Right, envelope: &Envelope, at: ClusterTime, result: Result<u32, &Rejection>) -> AuditEntry {
+fn audit_entry(
+    required_right: &Right,
+    envelope: &Envelope,
+    now: ClusterTime,
+    result: Result<u32, &Rejection>,
+) -> AuditEntry {
     AuditEntry {
         sequence: 0,
         index: 0,
-        at,
+        at: now,
         actor: envelope.actor,
         via: envelope.via,
-        module: right.module,
-        action: right.action,
-        object: right.object,
+        module: required_right.module,
+        action: required_right.action,
+        object: required_right.object,
         version: result.unwrap_or(0),
-        patient: right.patient,
-        unit: right.unit,
+        patient: required_right.patient,
+        unit: required_right.unit,
         request_id: Some(envelope.request_id),
         refusal: result.err().map_or(0, Rejection::code),
         previous: [0; 32],
-        made_at: made_at(envelope, at),
+        made_at: capped_made_at(envelope, now),
     }
 }

@@ -55,7 +55,7 @@ impl KeyRange {
 
     /// Narrows the range to the keys after `key`, which need not exist.
     pub fn after(mut self, key: &[u8]) -> Self {
-        let next = successor(key);
+        let next = next_key(key);
         if next > self.from {
             self.from = next;
         }
@@ -63,7 +63,7 @@ impl KeyRange {
     }
 
     /// Narrows the range to the keys that follow `position` when rows are read in `order`. `position` need not exist.
-    pub(crate) fn beyond(self, position: Vec<u8>, order: Order) -> Self {
+    pub(crate) fn after_in_order(self, position: Vec<u8>, order: Order) -> Self {
         match order {
             Order::Ascending => self.after(&position),
             Order::Descending => self.before(position),
@@ -86,7 +86,7 @@ impl KeyRange {
 }
 
 /// The smallest key after `key`.
-pub fn successor(key: &[u8]) -> Vec<u8> {
+pub fn next_key(key: &[u8]) -> Vec<u8> {
     let mut next = Vec::with_capacity(key.len() + 1);
     next.extend_from_slice(key);
     next.push(0);
@@ -128,13 +128,13 @@ pub(crate) fn decode<T: for<'b> Decode<'b, ()>>(key: &[u8], value: &[u8]) -> Res
 }
 
 /// Returns the node id at the end of a key.
-pub(crate) fn last_node(key: &[u8]) -> Result<NodeId, ViewFault> {
+pub(crate) fn trailing_node_id(key: &[u8]) -> Result<NodeId, ViewFault> {
     let id = key.last_chunk::<8>().ok_or(ViewFault::Row { prefix: prefix_of(key) })?;
     Ok(NodeId(u64::from_be_bytes(*id)))
 }
 
 /// The 16 bytes of an id at the end of a key.
-pub(crate) fn last_id(key: &[u8]) -> Result<[u8; 16], ViewFault> {
+pub(crate) fn trailing_id(key: &[u8]) -> Result<[u8; 16], ViewFault> {
     key.last_chunk::<16>().copied().ok_or(ViewFault::Row { prefix: prefix_of(key) })
 }
 
@@ -152,8 +152,8 @@ pub(crate) fn page_by_id(
     if let Some(after) = after {
         range = range.after(&key(prefix, &[&after]));
     }
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found.into_iter().map(|(key, value)| Ok((last_id(&key)?, key, value))).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    rows.into_iter().map(|(key, value)| Ok((trailing_id(&key)?, key, value))).collect()
 }
 
 pub(crate) fn put<T: Encode<()>>(changes: &mut Changes, key: Vec<u8>, value: &T) {
@@ -161,7 +161,7 @@ pub(crate) fn put<T: Encode<()>>(changes: &mut Changes, key: Vec<u8>, value: &T)
 }
 
 /// Puts a marker row, which has only a key. Its value is empty, so a store has nothing to encrypt or decrypt.
-pub(crate) fn mark(changes: &mut Changes, key: Vec<u8>) {
+pub(crate) fn put_marker(changes: &mut Changes, key: Vec<u8>) {
     changes.insert(key, Some(Vec::new()));
 }
 
@@ -196,7 +196,7 @@ pub(crate) fn for_each_patient_key(
 ) -> Result<(), ViewFault> {
     let [from, last] = [patients.start(), patients.end()].map(|id| [start, id.as_bytes()].concat());
     for_each_row(view, KeyRange { from, to: after_prefix(&last) }, &mut |key, _| {
-        visit(PatientId::from_bytes(last_id(key.get(..last.len()).unwrap_or_default())?), key)
+        visit(PatientId::from_bytes(trailing_id(key.get(..last.len()).unwrap_or_default())?), key)
     })
 }
 

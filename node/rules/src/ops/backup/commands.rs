@@ -5,7 +5,7 @@ use crate::base::id::CopyId;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_3, LEVEL_5, LEVEL_8, level};
-use crate::model::limits::{check_ids, check_times, require};
+use crate::model::limits::{check_not_nil, check_time_range, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -31,17 +31,17 @@ pub struct NoteCopy {
 }
 
 impl Rule for NoteCopy {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::NoteCopies, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_3
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.copy.is_nil()])?;
-        self.content.as_ref().map_or(Ok(()), check_content)
+        check_not_nil(&[self.copy.is_nil()])?;
+        self.content.as_ref().map_or(Ok(()), check_copy_content)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -58,14 +58,14 @@ impl Rule for NoteCopy {
                 }
             }
             (Some(_), None) if copies.len() >= COPIES_MAX => return Err(Rejection::TooManyCopies.into()),
-            (Some(content), _) => put(&mut changes, key, &CopyRow::new(content.clone(), context.at)),
+            (Some(content), _) => put(&mut changes, key, &CopyRow::new(content.clone(), context.now)),
         }
         Ok(Effects::changed(0, changes))
     }
 }
 
-pub(super) fn check_content(content: &CopyContent) -> Result<(), Rejection> {
-    check_times(&[content.period.start, content.period.end])?;
+pub(super) fn check_copy_content(content: &CopyContent) -> Result<(), Rejection> {
+    check_time_range(&[content.period.start, content.period.end])?;
     require(!content.location.is_empty(), Field::Content)?;
     check_path(&content.location)
 }
@@ -82,11 +82,11 @@ pub struct BeginDrill {
 }
 
 impl Rule for BeginDrill {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Drill, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_3
     }
 
@@ -96,13 +96,13 @@ impl Rule for BeginDrill {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let last = rows::drills(context.view, 1)?.pop();
-        if let Some(last) = last.as_ref().filter(|last| last.verdict(context.at).is_none())
+        if let Some(last) = last.as_ref().filter(|last| last.verdict(context.now).is_none())
             && !is_removed(context.view, last.node)?
         {
             return Err(Rejection::DrillUnderWay.into());
         }
         let number = last.map_or(1, |last| last.number.saturating_add(1));
-        let row = DrillRow { number, scenario: self.scenario, node: context.via, started_at: context.at, end: None };
+        let row = DrillRow { number, scenario: self.scenario, node: context.via, started_at: context.now, end: None };
         let mut changes = Changes::new();
         put(&mut changes, rows::drill_key(number), &row);
         Ok(Effects::changed(number, changes))
@@ -132,11 +132,11 @@ impl EndDrill {
 }
 
 impl Rule for EndDrill {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Drill, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.result.message.is_some() { LEVEL_8 } else { LEVEL_3 }
     }
 
@@ -156,7 +156,7 @@ impl Rule for EndDrill {
         put(
             &mut changes,
             rows::drill_key(self.number),
-            &DrillRow { end: Some((context.at, self.result.clone())), ..row },
+            &DrillRow { end: Some((context.now, self.result.clone())), ..row },
         );
         Ok(Effects::changed(self.number, changes))
     }

@@ -1,12 +1,12 @@
 //! A restore may leave the images and the computers' backups on the backup copy, so that the clinic can resume work sooner. Until
 //! an operator has restored those too, a chunk that no node has does not count as lost.
 
-use super::rows::{awaits_images, image_wait_key};
+use super::rows::{awaits_image_restore, image_wait_key};
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, level};
 use crate::model::outcome::Rejection;
-use crate::model::row::mark;
+use crate::model::row::put_marker;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -18,14 +18,14 @@ use minicbor::{Decode, Encode};
 pub fn begin_image_wait(view: &dyn View) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     if level(view)? >= LEVEL_5 {
-        mark(&mut changes, image_wait_key());
+        put_marker(&mut changes, image_wait_key());
     }
     Ok(changes)
 }
 
 /// Clears the wait for images. Restored rows need this too, because the cluster that wrote the archive may have been waiting.
 #[must_use]
-pub fn without_image_wait() -> Changes {
+pub fn clear_image_wait() -> Changes {
     Changes::from([(image_wait_key(), None)])
 }
 
@@ -34,11 +34,11 @@ pub fn without_image_wait() -> Changes {
 pub struct EndImageWait;
 
 impl Rule for EndImageWait {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -47,9 +47,9 @@ impl Rule for EndImageWait {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        if !awaits_images(context.view)? {
+        if !awaits_image_restore(context.view)? {
             return Ok(Effects::unchanged(0));
         }
-        Ok(Effects::changed(0, without_image_wait()))
+        Ok(Effects::changed(0, clear_image_wait()))
     }
 }

@@ -10,7 +10,7 @@ use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_6, level};
 use crate::model::limits::require;
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::mark;
+use crate::model::row::put_marker;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use minicbor::{Decode, Encode};
 
@@ -24,7 +24,7 @@ pub const LOST_CHUNKS_MAX: usize = 256;
 pub fn mark_chunks_lost(view: &dyn View, chunks: &[ChunkId]) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     if level(view)? >= LEVEL_6 {
-        chunks.iter().for_each(|chunk| mark(&mut changes, lost_chunk_key(*chunk)));
+        chunks.iter().for_each(|chunk| put_marker(&mut changes, lost_chunk_key(*chunk)));
     }
     Ok(changes)
 }
@@ -34,11 +34,11 @@ pub fn mark_chunks_lost(view: &dyn View, chunks: &[ChunkId]) -> Result<Changes, 
 pub struct GiveUpChunks(#[n(0)] pub Vec<ChunkId>);
 
 impl Rule for GiveUpChunks {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 

@@ -10,12 +10,14 @@ mod restore_marker;
 pub(crate) mod rows;
 
 pub use commands::{BeginDrill, EndDrill, LOCATION_BYTES_MAX, NoteCopy};
-pub use image_wait::{EndImageWait, begin_image_wait, without_image_wait};
+pub use image_wait::{EndImageWait, begin_image_wait, clear_image_wait};
 pub use lost_chunks::{GiveUpChunks, LOST_CHUNKS_MAX, mark_chunks_lost};
-pub use report::{COPY_NAME_BYTES_MAX, CopyCheck, CopyEvent, ReportCopy, TrialRestoreKey, records_checks};
-pub use restore::{FirstNode, REAL_CLUSTER, active_mail, hold_mail, is_mail_held, prepare_restore, without_mail};
-pub use restore_marker::{reason_of_restore, restored_at};
+pub use report::{COPY_NAME_BYTES_MAX, CopyCheck, CopyEvent, ReportCopy, TrialRestoreKey, can_record_checks};
+pub use restore::{
+    FirstRestoredNode, REAL_CLUSTER, active_mail_settings, disable_mail, hold_mail, is_mail_held, prepare_restore,
+};
+pub use restore_marker::{last_restored_at, restore_reason_tag};
 pub use rows::{
-    CopyChecks, CopyContent, CopyKind, CopyMedium, CopyRow, DRILL_MS_MAX, DrillMeasurement, DrillResult, DrillRow,
-    DrillScenario, DrillVerdict,
+    CopyCheckSummary, CopyContent, CopyKind, CopyMedium, CopyRow, DRILL_MS_MAX, DrillMeasurement, DrillResult,
+    DrillRow, DrillScenario, DrillVerdict,
 };

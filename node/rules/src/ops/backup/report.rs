@@ -1,13 +1,13 @@
 //! Events of a backup copy: an update, a check, a failed backup, or its disk being plugged in or unplugged.
 
-use super::commands::{check_content, check_path};
-use super::rows::{self, COPIES_MAX, CopyChecks, CopyContent, CopyMedium, CopyRow};
+use super::commands::{check_copy_content, check_path};
+use super::rows::{self, COPIES_MAX, CopyCheckSummary, CopyContent, CopyMedium, CopyRow};
 use crate::base::id::CopyId;
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6, LEVEL_8, level};
-use crate::model::limits::{check_ids, require};
+use crate::model::limits::{check_not_nil, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::put;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
@@ -80,18 +80,18 @@ pub enum TrialRestoreKey {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn records_checks(view: &dyn View) -> Result<bool, ViewFault> {
+pub fn can_record_checks(view: &dyn View) -> Result<bool, ViewFault> {
     Ok(level(view)? >= LEVEL_8)
 }
 
 impl Rule for ReportCopy {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         // Only nodes have the right `ChangeState`, and only operators have `NoteCopies`.
         let action = if self.is_unattended { Action::ChangeState } else { Action::NoteCopies };
         Ok(Right::new(Module::Cluster, action, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         match &self.event {
             CopyEvent::BackedUp(_, medium) if medium.name.is_some() || medium.recovery_key_number.is_some() => LEVEL_6,
             CopyEvent::Checked(_) | CopyEvent::Reconnected => LEVEL_8,
@@ -100,9 +100,9 @@ impl Rule for ReportCopy {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.copy.is_nil()])?;
+        check_not_nil(&[self.copy.is_nil()])?;
         let CopyEvent::BackedUp(content, medium) = &self.event else { return Ok(()) };
-        check_content(content)?;
+        check_copy_content(content)?;
         let fits = |name: &String| (1..=COPY_NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control);
         require(medium.name.as_ref().is_none_or(fits), Field::Content)?;
         [&medium.mount_point, &medium.volume, &medium.folder].into_iter().try_for_each(|path| check_path(path))
@@ -124,13 +124,13 @@ impl Rule for ReportCopy {
                 if check.has_used_recovery_key() && self.is_unattended {
                     return Err(Rejection::Denied.into());
                 }
-                CopyRow { checks: Some(check.added_to(row.checks.unwrap_or_default(), context.at)), ..row }
+                CopyRow { checks: Some(check.added_to(row.checks.unwrap_or_default(), context.now)), ..row }
             }
             (CopyEvent::Reconnected, Some(row)) => {
-                CopyRow { connected_since: row.connected_since.or(Some(context.at)), ..row }
+                CopyRow { connected_since: row.connected_since.or(Some(context.now)), ..row }
             }
             (CopyEvent::PluggedIn, Some(row)) if !is_here => {
-                CopyRow { plugged_into: Some(context.via), connected_since: Some(context.at), ..row }
+                CopyRow { plugged_into: Some(context.via), connected_since: Some(context.now), ..row }
             }
             (CopyEvent::Unplugged, Some(row)) if is_here => {
                 CopyRow { plugged_into: None, connected_since: None, ..row }
@@ -154,7 +154,7 @@ impl ReportCopy {
         medium: &CopyMedium,
     ) -> Result<CopyRow, RuleError> {
         let incarnation = cluster(context.view)?.map_or(0, |row| row.incarnation());
-        let allows = |row: &CopyRow| row.automatic_volume(incarnation) == Some(medium.volume.as_str());
+        let allows = |row: &CopyRow| row.auto_backup_volume(incarnation) == Some(medium.volume.as_str());
         // An unknown copy id is accepted on a clone of a confirmed disk, which has the same file system UUID.
         if self.is_unattended && !before.map_or_else(|| copies.iter().any(|(_, row)| allows(row)), allows) {
             return Err(Rejection::Denied.into());
@@ -171,17 +171,17 @@ impl ReportCopy {
             row.confirmed_incarnation == Some(incarnation)
                 && row.medium.as_ref().is_some_and(|it| it.recovery_key_number == medium.recovery_key_number)
         };
-        let untried = |checks| CopyChecks { trial_restore_at: None, recovery_key_trial_at: None, ..checks };
+        let untried = |checks| CopyCheckSummary { trial_restore_at: None, recovery_key_trial_at: None, ..checks };
         Ok(CopyRow {
             checks: before.and_then(|row| if is_continued(row) { row.checks } else { row.checks.map(untried) }),
             medium: Some(CopyMedium { name, ..medium.clone() }),
             confirmed_incarnation: Some(incarnation),
-            connected_since: still_connected.and_then(|row| row.connected_since).or(Some(context.at)),
+            connected_since: still_connected.and_then(|row| row.connected_since).or(Some(context.now)),
             plugged_into: self
                 .is_unattended
                 .then_some(context.via)
                 .or(still_connected.and_then(|row| row.plugged_into)),
-            ..CopyRow::new(content.clone(), context.at)
+            ..CopyRow::new(content.clone(), context.now)
         })
     }
 }
@@ -192,9 +192,9 @@ impl CopyCheck {
     }
 
     /// Returns the summary of a copy's checks, including this check.
-    fn added_to(&self, summary: CopyChecks, now: ClusterTime) -> CopyChecks {
+    fn added_to(&self, summary: CopyCheckSummary, now: ClusterTime) -> CopyCheckSummary {
         let read_ms = now.millis().saturating_sub_unsigned(self.oldest_read_age_ms);
-        CopyChecks {
+        CopyCheckSummary {
             read_since: ClusterTime::saturating_from_millis(read_ms).max(summary.read_since),
             trial_restore_at: self.trial.map(|_| now).or(summary.trial_restore_at),
             recovery_key_trial_at: self.has_used_recovery_key().then_some(now).or(summary.recovery_key_trial_at),

@@ -8,12 +8,12 @@ use crate::model::row::{PAGE_ROWS_MAX, delete, put};
 use crate::ops::leadership::rows::{handover_key, leadership_policy_key};
 use crate::ops::members::rows;
 use crate::ops::members::rows::{ClusterRow, LayoutRow, NodeDescription, NodeRow};
-use crate::ops::notices::rows::{MailSettings, mail, mail_key, notice_key, unsent_notices};
-use crate::ops::todo::{TodoDecision, TodoDecisionRow, done_at, todo_decision_key};
+use crate::ops::notices::rows::{MailSettings, mail_settings, mail_settings_key, notice_key, unsent_notices};
+use crate::ops::todo::{TodoDecision, TodoDecisionRow, step_done_at, todo_decision_key};
 
 /// The node with which a restored cluster starts.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct FirstNode {
+pub struct FirstRestoredNode {
     /// The id in the node's certificate. The node takes over that id, whatever became of its previous owner.
     pub node: NodeId,
     /// Taken from the node's configuration.
@@ -28,8 +28,12 @@ pub struct FirstNode {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn prepare_restore(view: &dyn View, mut cluster: ClusterRow, first: FirstNode) -> Result<Changes, ViewFault> {
-    let FirstNode { node, description, next_node, at } = first;
+pub fn prepare_restore(
+    view: &dyn View,
+    mut cluster: ClusterRow,
+    first: FirstRestoredNode,
+) -> Result<Changes, ViewFault> {
+    let FirstRestoredNode { node, description, next_node, at } = first;
     if cluster.dropped_by_recovery(node)
         && let Some(newest) = cluster.recoveries.as_mut().and_then(|recoveries| recoveries.last_mut())
     {
@@ -37,8 +41,8 @@ pub fn prepare_restore(view: &dyn View, mut cluster: ClusterRow, first: FirstNod
     }
     cluster.next_node = cluster.next_node.max(next_node).max(NodeId(node.0.saturating_add(1)));
     let mut changes = Changes::new();
-    put(&mut changes, rows::cluster_key(), &cluster);
-    put(&mut changes, rows::node_key(node), &NodeRow { description, joined_at: at, root_handed: true });
+    put(&mut changes, rows::cluster_row_key(), &cluster);
+    put(&mut changes, rows::node_row_key(node), &NodeRow { description, joined_at: at, root_handed: true });
     let version = rows::layout(view)?.version.saturating_add(1);
     put(&mut changes, rows::layout_key(), &LayoutRow { version, ..LayoutRow::default() });
     let tokens = rows::join_tokens(view, PAGE_ROWS_MAX)?.into_iter().map(|row| rows::join_token_key(&row.token));
@@ -59,7 +63,7 @@ const MAIL_HELD: &str = "mail-held";
 /// The rows cannot be read.
 pub fn hold_mail(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
-    let MailSettings { server, monitor, .. } = mail(view)?;
+    let MailSettings { server, monitor, .. } = mail_settings(view)?;
     if !server.is_empty() || monitor.is_some() {
         put(
             &mut changes,
@@ -76,15 +80,15 @@ pub fn hold_mail(view: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault>
 /// # Errors
 /// The rows cannot be read.
 pub fn is_mail_held(view: &dyn View) -> Result<bool, ViewFault> {
-    Ok(done_at(view, MAIL_HELD)?.is_some() && done_at(view, REAL_CLUSTER)?.is_none())
+    Ok(step_done_at(view, MAIL_HELD)?.is_some() && step_done_at(view, REAL_CLUSTER)?.is_none())
 }
 
 /// Returns the mail settings that nodes use. While mail is held, they name no mail server and no monitor.
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn active_mail(view: &dyn View) -> Result<MailSettings, ViewFault> {
-    let stored = mail(view)?;
+pub fn active_mail_settings(view: &dyn View) -> Result<MailSettings, ViewFault> {
+    let stored = mail_settings(view)?;
     Ok(if is_mail_held(view)? { MailSettings { contact: stored.contact, ..MailSettings::default() } } else { stored })
 }
 
@@ -93,12 +97,12 @@ pub fn active_mail(view: &dyn View) -> Result<MailSettings, ViewFault> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn without_mail(view: &dyn View) -> Result<Changes, ViewFault> {
+pub fn disable_mail(view: &dyn View) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
-    let MailSettings { server, contact, monitor, .. } = mail(view)?;
+    let MailSettings { server, contact, monitor, .. } = mail_settings(view)?;
     // A cluster below format level 4 must not get this row.
     if !server.is_empty() || monitor.is_some() {
-        put(&mut changes, mail_key(), &MailSettings { contact, ..MailSettings::default() });
+        put(&mut changes, mail_settings_key(), &MailSettings { contact, ..MailSettings::default() });
     }
     for notice in unsent_notices(view)? {
         delete(&mut changes, notice_key(notice.at, &notice.id));

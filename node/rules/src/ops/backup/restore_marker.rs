@@ -13,7 +13,7 @@ fn restore_marker() -> [u8; 16] {
 
 /// Builds the reason tag of the `Recovery` that starts a restored cluster. `random` makes the tag unique to this restore.
 #[must_use]
-pub fn reason_of_restore(random: [u8; 16]) -> Tag {
+pub fn restore_reason_tag(random: [u8; 16]) -> Tag {
     Tag([restore_marker(), random].as_flattened().try_into().expect("two halves make 32 bytes"))
 }
 
@@ -21,7 +21,7 @@ pub fn reason_of_restore(random: [u8; 16]) -> Tag {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn restored_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
+pub fn last_restored_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
     let recoveries = rows::cluster(view)?.and_then(|cluster| cluster.recoveries).unwrap_or_default();
     Ok(recoveries.iter().rfind(|row| row.recovery.reason.0.starts_with(&restore_marker())).map(|row| row.at))
 }

@@ -26,7 +26,7 @@ pub(super) fn image_wait_key() -> Vec<u8> {
 }
 
 /// Whether a restore has left the images on the backup copy, and no operator has restored them yet.
-pub fn awaits_images(view: &dyn View) -> Result<bool, ViewFault> {
+pub fn awaits_image_restore(view: &dyn View) -> Result<bool, ViewFault> {
     Ok(view.get(&image_wait_key())?.is_some())
 }
 
@@ -81,12 +81,12 @@ pub struct CopyRow {
     pub failure: Option<u32>,
     /// The results of the copy's checks, from format level 8 on.
     #[n(7)]
-    pub checks: Option<CopyChecks>,
+    pub checks: Option<CopyCheckSummary>,
 }
 
 /// Sums up those checks of a copy after which no damage remained.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct CopyChecks {
+pub struct CopyCheckSummary {
     /// Every file has been read from the medium since this time.
     #[n(0)]
     pub read_since: ClusterTime,
@@ -128,7 +128,7 @@ impl CopyRow {
     }
 
     /// Returns the file system's UUID, if plugging in the copy's disk starts a backup in this incarnation.
-    pub fn automatic_volume(&self, incarnation: u32) -> Option<&str> {
+    pub fn auto_backup_volume(&self, incarnation: u32) -> Option<&str> {
         let medium = self.medium.as_ref().filter(|_| self.confirmed_incarnation == Some(incarnation))?;
         Some(medium.volume.as_str()).filter(|volume| !volume.is_empty())
     }
@@ -318,8 +318,8 @@ pub fn archive_copy_key(id: CopyId) -> Vec<u8> {
 
 /// All copies that are in use.
 pub fn archive_copies(view: &dyn View) -> Result<Vec<(CopyId, CopyRow)>, ViewFault> {
-    let found = page_by_id(view, prefix::ARCHIVE_COPY, None, COPIES_MAX)?;
-    found.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
+    let rows = page_by_id(view, prefix::ARCHIVE_COPY, None, COPIES_MAX)?;
+    rows.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
 }
 
 pub(crate) fn forgotten_copy_key(id: CopyId) -> Vec<u8> {
@@ -328,8 +328,8 @@ pub(crate) fn forgotten_copy_key(id: CopyId) -> Vec<u8> {
 
 /// The copies that were taken out of use. They may still hold the keys of patients who are erased later.
 pub fn forgotten_copies(view: &dyn View) -> Result<Vec<(CopyId, CopyRow)>, ViewFault> {
-    let found = page_by_id(view, prefix::FORGOTTEN_COPY, None, PAGE_ROWS_MAX)?;
-    found.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
+    let rows = page_by_id(view, prefix::FORGOTTEN_COPY, None, PAGE_ROWS_MAX)?;
+    rows.iter().map(|(id, key, value)| Ok((CopyId::from_bytes(*id), decode(key, value)?))).collect()
 }
 
 pub fn drill_key(number: u32) -> Vec<u8> {
@@ -343,6 +343,6 @@ pub fn drill(view: &dyn View, number: u32) -> Result<Option<DrillRow>, ViewFault
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) drills, newest first.
 pub fn drills(view: &dyn View, limit: usize) -> Result<Vec<DrillRow>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::DRILL, &[]));
-    let found = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(key, value)| decode(key, value)).collect()
+    let rows = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter().map(|(key, value)| decode(key, value)).collect()
 }

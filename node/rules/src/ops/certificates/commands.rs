@@ -1,10 +1,10 @@
 //! Admitting, extending and revoking certificates.
 
-use super::rows::{self, CERTIFICATES_MAX, Certificate, CertificateRow, Lease, LeaseClock, Validity};
+use super::rows::{self, CERTIFICATES_MAX, Certificate, CertificateRow, CertificateValidity, Lease, LeaseClock};
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_7, level};
-use crate::model::limits::{check_times, require};
+use crate::model::limits::{check_time_range, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -21,11 +21,11 @@ const IDENTITY_BYTES_MAX: usize = 320;
 pub struct AdmitCertificate(#[n(0)] pub Certificate);
 
 impl Rule for AdmitCertificate {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Keys, Action::Create, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_4
     }
 
@@ -36,7 +36,7 @@ impl Rule for AdmitCertificate {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut table = CertificateTableEdit::open(context)?;
         let row = match rows::certificate(context.view, &self.0.serial)? {
-            Some(row) if row.has_ended(&table.before) => return Err(Rejection::CertificateEnded.into()),
+            Some(row) if row.is_permanently_invalid(&table.before) => return Err(Rejection::CertificateEnded.into()),
             Some(row) => row,
             None => CertificateRow {
                 admitted_by: (level(context.view)? >= LEVEL_7).then_some(context.actor.id),
@@ -53,11 +53,11 @@ impl Rule for AdmitCertificate {
 pub struct RevokeCertificates(#[n(0)] pub Vec<Certificate>);
 
 impl Rule for RevokeCertificates {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Keys, Action::Amend, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_4
     }
 
@@ -72,7 +72,7 @@ impl Rule for RevokeCertificates {
                 Some(row) => row,
                 None => table.new_row(certificate)?.ok_or(Rejection::TooManyCertificates)?,
             };
-            table.put(&CertificateRow { revoked_at: row.revoked_at.or(Some(context.at)), ..row });
+            table.put(&CertificateRow { revoked_at: row.revoked_at.or(Some(context.now)), ..row });
         }
         Ok(table.finish())
     }
@@ -83,11 +83,11 @@ impl Rule for RevokeCertificates {
 pub struct NoteCertificateUse(#[n(0)] pub Vec<Certificate>);
 
 impl Rule for NoteCertificateUse {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_4
     }
 
@@ -102,7 +102,7 @@ impl Rule for NoteCertificateUse {
             // row.
             let is_own = certificate.identity.ends_with(&format!("/node/{}", context.via));
             let row = match rows::certificate(context.view, &certificate.serial)? {
-                Some(row) => Some(row).filter(|row| row.validity(&table.before) == Validity::Valid),
+                Some(row) => Some(row).filter(|row| row.validity(&table.before) == CertificateValidity::Valid),
                 None if certificate.lease == Lease::None || is_own => table.new_row(certificate)?,
                 None => None,
             };
@@ -120,7 +120,7 @@ fn check_certificates(certificates: &[Certificate]) -> Result<(), Rejection> {
         require((1..=SERIAL_DIGITS_MAX).contains(&serial.len()), Field::Id)?;
         require(serial.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f')), Field::Id)?;
         require(identity.len() <= IDENTITY_BYTES_MAX && identity.bytes().all(|b| b.is_ascii_graphic()), Field::Slug)?;
-        check_times(&[*not_after])
+        check_time_range(&[*not_after])
     })
 }
 
@@ -136,7 +136,7 @@ struct CertificateTableEdit<'a> {
 impl<'a> CertificateTableEdit<'a> {
     fn open(context: &'a RuleContext<'a>) -> Result<Self, ViewFault> {
         let before = rows::lease_clock(context.view)?;
-        Ok(Self { context, before, clock: before.advanced(context.at), added: 0, changes: Changes::new() })
+        Ok(Self { context, before, clock: before.advanced_to(context.now), added: 0, changes: Changes::new() })
     }
 
     /// Builds a new row, or returns `None` if the table is full. Expired certificates of the same identity are deleted, so that
@@ -147,7 +147,7 @@ impl<'a> CertificateTableEdit<'a> {
             return Ok(None);
         }
         for old in all.iter().filter(|row| row.revoked_at.is_none()).map(|row| &row.certificate) {
-            if old.identity == certificate.identity && old.lease == Lease::None && old.not_after < self.context.at {
+            if old.identity == certificate.identity && old.lease == Lease::None && old.not_after < self.context.now {
                 delete(&mut self.changes, rows::certificate_key(&old.serial));
             }
         }

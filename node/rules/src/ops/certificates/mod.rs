@@ -14,4 +14,4 @@ mod commands;
 pub(crate) mod rows;
 
 pub use commands::{AdmitCertificate, BATCH_MAX, NoteCertificateUse, RevokeCertificates};
-pub use rows::{Certificate, CertificateRow, LEASE_DAYS, Lease, LeaseClock, Validity};
+pub use rows::{Certificate, CertificateRow, CertificateValidity, LEASE_DAYS, Lease, LeaseClock};

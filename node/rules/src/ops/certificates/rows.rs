@@ -71,7 +71,7 @@ pub struct CertificateRow {
 
 /// Whether nodes accept a certificate that has not expired.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Validity {
+pub enum CertificateValidity {
     Valid,
     Lapsed,
     Revoked,
@@ -93,21 +93,21 @@ impl CertificateRow {
     }
 
     #[must_use]
-    pub fn validity(&self, clock: &LeaseClock) -> Validity {
+    pub fn validity(&self, clock: &LeaseClock) -> CertificateValidity {
         match (self.revoked_at, self.days_left(clock)) {
-            (Some(_), _) => Validity::Revoked,
-            (None, Some(0)) => Validity::Lapsed,
-            (None, _) => Validity::Valid,
+            (Some(_), _) => CertificateValidity::Revoked,
+            (None, Some(0)) => CertificateValidity::Lapsed,
+            (None, _) => CertificateValidity::Valid,
         }
     }
 
     /// Whether the certificate can never become valid again.
     #[must_use]
-    pub fn has_ended(&self, clock: &LeaseClock) -> bool {
+    pub fn is_permanently_invalid(&self, clock: &LeaseClock) -> bool {
         match self.validity(clock) {
-            Validity::Valid => false,
-            Validity::Lapsed => self.certificate.lease == Lease::Node,
-            Validity::Revoked => true,
+            CertificateValidity::Valid => false,
+            CertificateValidity::Lapsed => self.certificate.lease == Lease::Node,
+            CertificateValidity::Revoked => true,
         }
     }
 }
@@ -129,7 +129,7 @@ pub struct LeaseClock {
 impl LeaseClock {
     /// Returns the clock after a certificate change at `now`.
     #[must_use]
-    pub fn advanced(self, now: ClusterTime) -> Self {
+    pub fn advanced_to(self, now: ClusterTime) -> Self {
         let days = self.since.map_or(0, |since| now.millis().saturating_sub(since.millis()).max(0) / DAY_MS);
         let days = u32::try_from(days).unwrap_or(u32::MAX).min(DAYS_PER_ENTRY_MAX);
         let since = self.since.filter(|_| days == 0).or(Some(now));

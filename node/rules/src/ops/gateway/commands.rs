@@ -7,14 +7,14 @@ use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_6, LEVEL_7, LEVEL_8, level};
-use crate::model::limits::{check_contents, check_reason, require};
+use crate::model::limits::{check_content_sizes, check_reason, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{delete, put, read};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::time_of_day::time_of_day;
 use crate::model::values::{Role, Sealed, Tag};
 use crate::ops::lock::rows::unlock_order;
-use crate::ops::notices::{SensitiveKind, announce};
+use crate::ops::notices::{SensitiveKind, announce_change};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
@@ -22,11 +22,11 @@ use std::collections::BTreeMap;
 const TEXT_BYTES_MAX: usize = 512;
 
 impl Rule for GatewayConfig {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
@@ -34,22 +34,22 @@ impl Rule for GatewayConfig {
         let is_single_line = |text: &&String| text.len() <= TEXT_BYTES_MAX && !text.chars().any(char::is_control);
         let texts = [&self.name, &self.account, &self.thumbprint, &self.caa_record];
         require(!self.name.is_empty() && texts.iter().all(is_single_line), Field::Content)?;
-        check_contents(&[&self.secrets])
+        check_content_sizes(&[&self.secrets])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        let former = rows::gateway(context.view)?.filter(|former| former.is_open);
+        let former = rows::gateway_config(context.view)?.filter(|former| former.is_open);
         if self.is_open && former.as_ref().is_none_or(|former| (&former.name, former.ports) != (&self.name, self.ports))
         {
-            announce(context, &mut changes, SensitiveKind::GatewayEnabled)?;
+            announce_change(context, &mut changes, SensitiveKind::GatewayEnabled)?;
         } else if !self.is_open && former.is_some() {
-            announce(context, &mut changes, SensitiveKind::GatewayDisabled)?;
+            announce_change(context, &mut changes, SensitiveKind::GatewayDisabled)?;
             for browser in rows::browsers(context.view)? {
-                delete(&mut changes, rows::browser_key(&browser.id));
+                delete(&mut changes, rows::browser_row_key(&browser.id));
             }
         }
-        put(&mut changes, rows::gateway_key(), self);
+        put(&mut changes, rows::gateway_config_key(), self);
         Ok(Effects::changed(0, changes))
     }
 }
@@ -72,29 +72,29 @@ pub struct RenewGateway {
 }
 
 impl Rule for RenewGateway {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(node_report_right())
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.thumbprint.is_some() { LEVEL_7 } else { LEVEL_6 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         self.thumbprint.as_deref().map_or(Ok(()), check_reason)?;
-        check_contents(&[&self.secrets])
+        check_content_sizes(&[&self.secrets])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let gateway =
-            rows::gateway(context.view)?.filter(|gateway| digest::of_bytes(&gateway.secrets.0) == self.seen.0);
+            rows::gateway_config(context.view)?.filter(|gateway| digest::of_bytes(&gateway.secrets.0) == self.seen.0);
         let renewed = gateway.map(|gateway| GatewayConfig {
             validity: Some(self.validity),
             secrets: self.secrets.clone(),
             thumbprint: self.thumbprint.clone().unwrap_or(gateway.thumbprint),
             ..gateway
         });
-        Ok(renewed.map_or(Effects::unchanged(1), |gateway| Effects::row(rows::gateway_key(), &gateway)))
+        Ok(renewed.map_or(Effects::unchanged(1), |gateway| Effects::row(rows::gateway_config_key(), &gateway)))
     }
 }
 
@@ -123,11 +123,11 @@ impl NoteBrowser {
 }
 
 impl Rule for NoteBrowser {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(node_report_right())
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.person.is_some() { LEVEL_8 } else { LEVEL_6 }
     }
 
@@ -137,8 +137,8 @@ impl Rule for NoteBrowser {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        if rows::gateway(context.view)?.is_some_and(|gateway| gateway.is_open) {
-            let now = time_of_day(context.view, context.at)?;
+        if rows::gateway_config(context.view)?.is_some_and(|gateway| gateway.is_open) {
+            let now = time_of_day(context.view, context.now)?;
             let known = rows::browser(context.view, &self.id)?;
             let used_gateway_at = known.as_ref().and_then(|known| known.used_gateway_at);
             let former = known.and_then(|known| known.people).unwrap_or_default();
@@ -147,8 +147,9 @@ impl Rule for NoteBrowser {
             let people = (!people.is_empty()).then_some(people);
             let others = rows::browsers(context.view)?.into_iter().filter(|other| other.id != self.id);
             let (lapsed, kept): (Vec<_>, Vec<_>) = others.partition(|other| other.has_lapsed(now));
-            for gone in lapsed.iter().chain(browser_to_evict(&kept, |other| (other.node, other.signed_in_at))) {
-                delete(&mut changes, rows::browser_key(&gone.id));
+            for stale_browser in lapsed.iter().chain(browser_to_evict(&kept, |other| (other.node, other.signed_in_at)))
+            {
+                delete(&mut changes, rows::browser_row_key(&stale_browser.id));
             }
             let id = self.id;
             let kind = self.kind.clone();
@@ -161,7 +162,7 @@ impl Rule for NoteBrowser {
                 confirmed_order: None,
                 people,
             };
-            put(&mut changes, rows::browser_key(&id), &browser);
+            put(&mut changes, rows::browser_row_key(&id), &browser);
         }
         Ok(Effects::unaudited(changes))
     }
@@ -191,11 +192,11 @@ pub struct NoteGatewayUse {
 }
 
 impl Rule for NoteGatewayUse {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(node_report_right())
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
@@ -204,7 +205,7 @@ impl Rule for NoteGatewayUse {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let now = time_of_day(context.view, context.at)?;
+        let now = time_of_day(context.view, context.now)?;
         let mut changes = Changes::new();
         // Check again, because the node decided from its own rows, which may lack a removal.
         let browser = rows::browser(context.view, &self.browser)?.ok_or(Rejection::Denied)?;
@@ -212,17 +213,17 @@ impl Rule for NoteGatewayUse {
             return Err(Rejection::Denied.into());
         }
         if self.is_first {
-            announce(context, &mut changes, SensitiveKind::GatewayUsed)?;
+            announce_change(context, &mut changes, SensitiveKind::GatewayUsed)?;
         }
         let seen = Browser { people: None, ..browser.clone() };
-        let mut visit = GatewayUse { browser: seen, person: self.person, first_at: now, last_at: now };
-        if let Some(earlier) = read::<GatewayUse>(context.view, &visit.key())? {
-            visit = GatewayUse { last_at: now.max(earlier.last_at), ..earlier };
+        let mut gateway_use = GatewayUse { browser: seen, person: self.person, first_at: now, last_at: now };
+        if let Some(earlier) = read::<GatewayUse>(context.view, &gateway_use.key())? {
+            gateway_use = GatewayUse { last_at: now.max(earlier.last_at), ..earlier };
         } else if let Some(oldest) = rows::gateway_uses(context.view)?.iter().nth_back(GATEWAY_USES_MAX - 1) {
             delete(&mut changes, oldest.key());
         }
-        put(&mut changes, visit.key(), &visit);
-        put(&mut changes, rows::browser_key(&self.browser), &Browser { used_gateway_at: Some(now), ..browser });
+        put(&mut changes, gateway_use.key(), &gateway_use);
+        put(&mut changes, rows::browser_row_key(&self.browser), &Browser { used_gateway_at: Some(now), ..browser });
         Ok(Effects::unaudited(changes))
     }
 }
@@ -239,7 +240,7 @@ pub struct JudgeBrowsers {
 }
 
 impl Rule for JudgeBrowsers {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(
             Module::People,
             if self.lifts_suspension { Action::Confirm } else { Action::Revoke },
@@ -247,7 +248,7 @@ impl Rule for JudgeBrowsers {
         ))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
@@ -257,16 +258,16 @@ impl Rule for JudgeBrowsers {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         check_is_manager(context)?;
-        let now = time_of_day(context.view, context.at)?;
+        let now = time_of_day(context.view, context.now)?;
         let mut changes = Changes::new();
         for id in &self.browsers {
             let Some(browser) = rows::browser(context.view, id)? else { continue };
             if !self.lifts_suspension {
-                delete(&mut changes, rows::browser_key(id));
+                delete(&mut changes, rows::browser_row_key(id));
             } else if browser.status(context.view, now)? == BrowserStatus::Suspended {
                 put(
                     &mut changes,
-                    rows::browser_key(id),
+                    rows::browser_row_key(id),
                     &Browser { confirmed_order: Some(unlock_order(context.view, browser.node)?), ..browser },
                 );
             }
@@ -277,7 +278,7 @@ impl Rule for JudgeBrowsers {
 
 /// Requires a manager who is signed in. The role alone is not enough, because an operator can issue a manager's certificate.
 pub(super) fn check_is_manager(context: &RuleContext<'_>) -> Result<(), Rejection> {
-    let is_signed_in = context.actor.via_program.is_some_and(|through| !through.is_asserted);
+    let is_signed_in = context.actor.via_program.is_some_and(|via_program| !via_program.is_asserted);
     if context.actor.role == Role::Manager && is_signed_in { Ok(()) } else { Err(Rejection::Denied) }
 }
 

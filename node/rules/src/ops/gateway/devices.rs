@@ -67,12 +67,12 @@ pub struct NoteDevice {
     pub person: ActorId,
     /// `None` if the device has no service worker, or the worker cannot reach the gateway.
     #[n(3)]
-    pub evidence: Option<GatewayEvidence>,
+    pub evidence: Option<GatewayReachEvidence>,
 }
 
 /// Evidence that a device's service worker has reached the gateway.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct GatewayEvidence {
+pub struct GatewayReachEvidence {
     /// The id of the `Browser` row that belongs to the service worker.
     #[n(0)]
     pub browser: Tag,
@@ -88,12 +88,17 @@ impl ClinicDevice {
     /// Whether the device was used on three of the last 14 days, or in the current shift.
     #[must_use]
     pub fn is_in_use(&self, now: ClusterTime) -> bool {
-        self.days_at(now).count_ones() >= REGULAR_DAYS_MIN || self.idle_ms(now) < SHIFT_MS
+        self.usage_day_bits(now).count_ones() >= REGULAR_DAYS_MIN || self.idle_ms(now) < SHIFT_MS
     }
 
     /// Whether the device could fail over: its evidence is recent and about this gateway, and the gateway would admit its
     /// browser.
-    pub fn is_ready(&self, view: &dyn View, gateway_fingerprint: u64, now: ClusterTime) -> Result<bool, ViewFault> {
+    pub fn is_ready_for_failover(
+        &self,
+        view: &dyn View,
+        gateway_fingerprint: u64,
+        now: ClusterTime,
+    ) -> Result<bool, ViewFault> {
         // Every browser on Apple's phones and tablets is Safari inside.
         let is_safari = ["Safari", "iPhone", "iPad"].iter().any(|word| self.last_use.kind.contains(word));
         let fresh_ms = if is_safari { SAFARI_KEEPS_MS } else { i64::from(WATCHED_DAYS) * DAY_MS };
@@ -107,7 +112,7 @@ impl ClinicDevice {
 
     /// Whether the device's evidence dates from when the web app of `node` had another address or root certificate.
     #[must_use]
-    pub fn predates(&self, node: NodeId, web_app_fingerprint: u64) -> bool {
+    pub fn has_outdated_evidence(&self, node: NodeId, web_app_fingerprint: u64) -> bool {
         self.node == node
             && self.last_use.evidence.is_some_and(|evidence| evidence.web_app_fingerprint != web_app_fingerprint)
     }
@@ -116,19 +121,19 @@ impl ClinicDevice {
         now.millis().saturating_sub(self.used_at.millis())
     }
 
-    fn days_at(&self, now: ClusterTime) -> u16 {
+    fn usage_day_bits(&self, now: ClusterTime) -> u16 {
         let day = |time: ClusterTime| time.millis().saturating_sub(DAY_BEGINS_MS).div_euclid(DAY_MS);
-        let passed = u32::try_from(day(now) - day(self.used_at)).unwrap_or(0);
-        self.days.unbounded_shl(passed) & ((1 << WATCHED_DAYS) - 1)
+        let elapsed_days = u32::try_from(day(now) - day(self.used_at)).unwrap_or(0);
+        self.days.unbounded_shl(elapsed_days) & ((1 << WATCHED_DAYS) - 1)
     }
 }
 
 impl Rule for NoteDevice {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(node_report_right())
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_7
     }
 
@@ -137,7 +142,7 @@ impl Rule for NoteDevice {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let now = time_of_day(context.view, context.at)?;
+        let now = time_of_day(context.view, context.now)?;
         let mut changes = Changes::new();
         let known = device(context.view, &self.id)?;
         if known.is_none() {
@@ -148,11 +153,13 @@ impl Rule for NoteDevice {
                 (other.node, other.last_use.person, &other.last_use.kind) == (context.via, self.person, &self.kind)
                     && other.last_use.evidence.is_some_and(|evidence| evidence.gateway_fingerprint == VOID_FINGERPRINT)
             });
-            for gone in old.iter().chain(former).chain(browser_to_evict(&kept, |other| (other.node, other.used_at))) {
-                delete(&mut changes, device_key(&gone.last_use.id));
+            for stale_device in
+                old.iter().chain(former).chain(browser_to_evict(&kept, |other| (other.node, other.used_at)))
+            {
+                delete(&mut changes, device_key(&stale_device.last_use.id));
             }
         }
-        let (days, is_excused) = known.map_or((0, false), |known| (known.days_at(now), known.is_excused));
+        let (days, is_excused) = known.map_or((0, false), |known| (known.usage_day_bits(now), known.is_excused));
         let row = ClinicDevice { last_use: self.clone(), node: context.via, used_at: now, days: days | 1, is_excused };
         put(&mut changes, device_key(&self.id), &row);
         Ok(Effects::unaudited(changes))
@@ -164,11 +171,11 @@ impl Rule for NoteDevice {
 pub struct NoteWebAppFingerprint(#[n(0)] pub u64);
 
 impl Rule for NoteWebAppFingerprint {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(node_report_right())
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_7
     }
 
@@ -178,8 +185,10 @@ impl Rule for NoteWebAppFingerprint {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        for mut device in devices(context.view)?.into_iter().filter(|device| device.predates(context.via, self.0)) {
-            device.last_use.evidence = device.last_use.evidence.map(|evidence| GatewayEvidence {
+        for mut device in
+            devices(context.view)?.into_iter().filter(|device| device.has_outdated_evidence(context.via, self.0))
+        {
+            device.last_use.evidence = device.last_use.evidence.map(|evidence| GatewayReachEvidence {
                 gateway_fingerprint: VOID_FINGERPRINT,
                 web_app_fingerprint: self.0,
                 ..evidence
@@ -202,11 +211,11 @@ pub struct ExcuseDevice {
 }
 
 impl Rule for ExcuseDevice {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::People, Action::Confirm, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_7
     }
 

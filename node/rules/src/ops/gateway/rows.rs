@@ -158,22 +158,22 @@ impl Browser {
     }
 }
 
-pub(super) fn gateway_key() -> Vec<u8> {
+pub(super) fn gateway_config_key() -> Vec<u8> {
     key(prefix::GATEWAY, &[])
 }
 
 /// Returns the gateway's settings, if an operator has ever configured it.
-pub fn gateway(view: &dyn View) -> Result<Option<GatewayConfig>, ViewFault> {
-    read(view, &gateway_key())
+pub fn gateway_config(view: &dyn View) -> Result<Option<GatewayConfig>, ViewFault> {
+    read(view, &gateway_config_key())
 }
 
-pub(super) fn browser_key(id: &Tag) -> Vec<u8> {
+pub(super) fn browser_row_key(id: &Tag) -> Vec<u8> {
     key(prefix::BROWSER, &[&id.0])
 }
 
 /// Returns a browser's row, even if the browser has lapsed.
 pub fn browser(view: &dyn View, id: &Tag) -> Result<Option<Browser>, ViewFault> {
-    read(view, &browser_key(id))
+    read(view, &browser_row_key(id))
 }
 
 /// Whether a person has signed in with this browser inside the clinic. Always true below format level 8, which does not record

@@ -5,4 +5,4 @@ pub(crate) mod rows;
 mod wrapped;
 
 pub(crate) use rights::scope;
-pub(crate) use wrapped::{check_wrapped, store_data_key};
+pub(crate) use wrapped::{check_key_epoch, store_data_key};

@@ -16,7 +16,7 @@ use minicbor::bytes::ByteVec;
 
 pub use plantao_node_types::keys::{ClusterSigningKeys, KeyOwner, WrappedKey};
 
-/// The prefix that [`data_key_key`] gives to the row keys of all patients' data keys.
+/// The prefix that [`data_key_row_key`] gives to the row keys of all patients' data keys.
 pub const PATIENT_KEYS: [u8; 2] = [prefix::DATA_KEY.byte(), 0];
 
 pub fn recovery_slot_key() -> Vec<u8> {
@@ -29,17 +29,17 @@ pub fn recovery_slot(view: &dyn View) -> Result<Option<Sealed>, ViewFault> {
 }
 
 /// Row key of an epoch's key-encryption key.
-pub fn epoch_key_key(epoch: u32) -> Vec<u8> {
+pub fn epoch_key_row_key(epoch: u32) -> Vec<u8> {
     key(prefix::EPOCH_KEY, &[&epoch.to_be_bytes()])
 }
 
 /// The key-encryption key of an epoch, wrapped by the root key.
 pub fn epoch_key(view: &dyn View, epoch: u32) -> Result<Option<Sealed>, ViewFault> {
-    read(view, &epoch_key_key(epoch))
+    read(view, &epoch_key_row_key(epoch))
 }
 
 /// Row key of a data key.
-pub fn data_key_key(owner: KeyOwner) -> Vec<u8> {
+pub fn data_key_row_key(owner: KeyOwner) -> Vec<u8> {
     let (kind, id) = match &owner {
         KeyOwner::Patient(id) => (0_u8, *id.as_bytes()),
         KeyOwner::Unit(id) => (1, *id.as_bytes()),
@@ -52,7 +52,7 @@ pub fn data_key_key(owner: KeyOwner) -> Vec<u8> {
     key(prefix::DATA_KEY, &[&[kind], &id])
 }
 
-/// The inverse of [`data_key_key`]; `None` for the key of any other row.
+/// The inverse of [`data_key_row_key`]; `None` for the key of any other row.
 pub fn data_key_owner(row: &[u8]) -> Option<KeyOwner> {
     let (kind, id) = row.strip_prefix(&[prefix::DATA_KEY.byte()])?.split_first()?;
     let id: [u8; 16] = id.try_into().ok()?;
@@ -71,35 +71,35 @@ pub fn data_key_owner(row: &[u8]) -> Option<KeyOwner> {
 
 /// The wrapped data key of a patient or unit, or one of the cluster's own.
 pub fn data_key(view: &dyn View, owner: KeyOwner) -> Result<Option<WrappedKey>, ViewFault> {
-    read(view, &data_key_key(owner))
+    read(view, &data_key_row_key(owner))
 }
 
 /// The data keys from the row `from` on, at most `limit` (and [`PAGE_ROWS_MAX`]). An empty `from` is the beginning.
 pub fn data_keys(view: &dyn View, from: &[u8], limit: usize) -> Result<Vec<(KeyOwner, WrappedKey)>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::DATA_KEY, &[]));
-    let found = view.range(from.max(&range.from), &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    let rows = view.range(from.max(&range.from), &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     let owner = |row: &[u8]| data_key_owner(row).ok_or(ViewFault::Row { prefix: prefix::DATA_KEY.byte() });
-    found.iter().map(|(row, value)| Ok((owner(row)?, decode(row, value)?))).collect()
+    rows.iter().map(|(row, value)| Ok((owner(row)?, decode(row, value)?))).collect()
 }
 
 /// The data keys that belong to no patient and no unit: two, and two more for each rotation.
 pub fn cluster_data_keys(view: &dyn View) -> Result<Vec<(KeyOwner, WrappedKey)>, ViewFault> {
-    data_keys(view, &data_key_key(KeyOwner::Search), PAGE_ROWS_MAX)
+    data_keys(view, &data_key_row_key(KeyOwner::Search), PAGE_ROWS_MAX)
 }
 
 /// Returns every row that holds a key, in order: about 200 bytes per patient.
 pub fn key_rows(view: &dyn View) -> Result<Vec<Row>, ViewFault> {
     let wrapped = KeyRange { from: recovery_slot_key(), to: vec![prefix::DATA_KEY.byte() + 1] };
-    let mut found = Vec::new();
+    let mut all_rows = Vec::new();
     for mut range in [wrapped, KeyRange::with_prefix(key(prefix::CLUSTER_KEYS, &[]))] {
         loop {
             let page = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
             let Some((last, _)) = page.last() else { break };
             range = range.after(last);
-            found.extend(page);
+            all_rows.extend(page);
         }
     }
-    Ok(found)
+    Ok(all_rows)
 }
 
 pub(crate) fn rewrap_cursor_key() -> Vec<u8> {

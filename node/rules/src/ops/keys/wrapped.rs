@@ -8,7 +8,7 @@ use crate::model::rule::RuleError;
 use minicbor::bytes::ByteVec;
 
 /// Rejects a data key that is wrapped under an unknown epoch, because nobody could ever unwrap it.
-pub(crate) fn check_wrapped(view: &dyn View, key: &WrappedKey) -> Result<(), RuleError> {
+pub(crate) fn check_key_epoch(view: &dyn View, key: &WrappedKey) -> Result<(), RuleError> {
     if key.frame.0.is_empty() || rows::epoch_key(view, key.epoch)?.is_none() && !is_of_former_epoch(view, key)? {
         return Err(Rejection::Invalid { field: Field::Content }.into());
     }
@@ -23,7 +23,7 @@ pub(crate) fn store_data_key(
     owner: KeyOwner,
     key: &WrappedKey,
 ) -> Result<(), ViewFault> {
-    let row = rows::data_key_key(owner);
+    let row = rows::data_key_row_key(owner);
     if rows::rewrap_cursor(view)?.is_some_and(|cursor| row < cursor) && is_of_former_epoch(view, key)? {
         put(changes, rows::rewrap_cursor_key(), &ByteVec::from(row.clone()));
     }

@@ -9,7 +9,7 @@ use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_8, LEVEL_FIRST};
-use crate::model::limits::{check_reason, check_times};
+use crate::model::limits::{check_reason, check_time_range};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{Edit, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
@@ -108,7 +108,7 @@ impl LeadershipPolicyChange {
 
 /// Records how a leader came to lead. Only the first report of each term is stored.
 impl Rule for LeaderChangeReport {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Node(self.to)))
     }
 
@@ -121,23 +121,23 @@ impl Rule for LeaderChangeReport {
             return Err(Rejection::Invalid { field: Field::Node }.into());
         }
         if let Some(row) = rows::leader_change(context.view, self.term)? {
-            let same = row.report.to == self.to;
-            return if same {
+            let is_same = row.report.to == self.to;
+            return if is_same {
                 Ok(Effects::unchanged(0))
             } else {
                 Err(Rejection::Invalid { field: Field::Node }.into())
             };
         }
-        let kept = rows::leader_changes(context.view, LEADER_CHANGES_MAX)?;
-        let full = kept.len() >= LEADER_CHANGES_MAX;
-        if full && kept.last().is_some_and(|oldest| self.term < oldest.report.term) {
+        let history = rows::leader_changes(context.view, LEADER_CHANGES_MAX)?;
+        let is_full = history.len() >= LEADER_CHANGES_MAX;
+        if is_full && history.last().is_some_and(|oldest| self.term < oldest.report.term) {
             return Ok(Effects::unchanged(0));
         }
         let mut changes = Changes::new();
-        if let Some(oldest) = kept.last().filter(|_| full) {
+        if let Some(oldest) = history.last().filter(|_| is_full) {
             delete(&mut changes, rows::leader_change_key(oldest.report.term));
         }
-        let mut row = LeaderChangeRow { report: *self, at: context.at, reason: String::new(), by: None };
+        let mut row = LeaderChangeRow { report: *self, at: context.now, reason: String::new(), by: None };
         if let Some(handover) = rows::handover(context.view)?.filter(|handover| handover.term < self.term) {
             // The handover's term is over, so its row is deleted even if the handover failed or named another node.
             delete(&mut changes, rows::handover_key());
@@ -175,7 +175,7 @@ pub struct BeginHandover {
 }
 
 impl Rule for BeginHandover {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Move, Object::Node(self.to)))
     }
 
@@ -187,8 +187,8 @@ impl Rule for BeginHandover {
         let to = self.to;
         let term = self.term;
         let cause = self.cause;
-        check_may_lead(context.view, to, context.at)?;
-        let row = HandoverRow { to, term, cause, reason: self.reason.clone(), by: context.actor.id, at: context.at };
+        check_may_lead(context.view, to, context.now)?;
+        let row = HandoverRow { to, term, cause, reason: self.reason.clone(), by: context.actor.id, at: context.now };
         let mut changes = Changes::new();
         put(&mut changes, rows::handover_key(), &row);
         Ok(Effects::changed(0, changes))
@@ -206,12 +206,12 @@ pub struct SetLeadershipPolicy {
 }
 
 impl Rule for SetLeadershipPolicy {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let object = self.change.node().map_or(Object::Cluster, Object::Node);
         Ok(Right::new(Module::Cluster, Action::Amend, object))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if matches!(self.change, LeadershipPolicyChange::StartNodeMaintenance { .. }) { LEVEL_8 } else { LEVEL_FIRST }
     }
 
@@ -220,15 +220,16 @@ impl Rule for SetLeadershipPolicy {
         match &self.change {
             LeadershipPolicyChange::Pause { until }
             | LeadershipPolicyChange::StartMaintenance { until }
-            | LeadershipPolicyChange::StartNodeMaintenance { until, .. } => check_times(&[*until]),
-            LeadershipPolicyChange::Schedule { at, .. } => check_times(&[*at]),
+            | LeadershipPolicyChange::StartNodeMaintenance { until, .. } => check_time_range(&[*until]),
+            LeadershipPolicyChange::Schedule { at, .. } => check_time_range(&[*at]),
             _ => Ok(()),
         }
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let before = rows::leadership_policy(context.view)?;
-        let after = changed_policy(context.view, context.at, &context.actor, &before, &self.change, &self.reason)?;
+        let after =
+            policy_after_change(context.view, context.now, &context.actor, &before, &self.change, &self.reason)?;
         if after == before {
             return Ok(Effects::unchanged(0));
         }
@@ -240,7 +241,7 @@ impl Rule for SetLeadershipPolicy {
 
 /// Cancels the author's schedule, pause and maintenance windows. Drains and the preferred leader stay: they have no author and no
 /// end.
-pub(crate) fn end_policy_changes_by(
+pub(crate) fn cancel_policy_changes_by(
     _: &RuleContext<'_>,
     edit: &mut Edit<'_>,
     author: ActorId,
@@ -272,7 +273,7 @@ fn is_keyed_node(view: &dyn View, node: NodeId) -> Result<bool, RuleError> {
     Ok(row.description.keyed)
 }
 
-fn changed_policy(
+fn policy_after_change(
     view: &dyn View,
     at: ClusterTime,
     actor: &Actor,
@@ -282,7 +283,7 @@ fn changed_policy(
 ) -> Result<LeadershipPolicy, RuleError> {
     let mut policy = before.clone();
     let pause = |until: ClusterTime| {
-        check_within(at, until, PAUSE_MS_MAX)?;
+        check_future_within(at, until, PAUSE_MS_MAX)?;
         Ok::<_, Rejection>(PauseWindow { since: at, until, reason: reason.to_owned(), by: actor.id })
     };
     match change {
@@ -313,7 +314,7 @@ fn changed_policy(
         }
         LeadershipPolicyChange::StartNodeMaintenance { node, until } => {
             is_keyed_node(view, *node)?;
-            if let Some(other) = before.maintained_node(at).filter(|other| other != node)
+            if let Some(other) = before.node_in_maintenance(at).filter(|other| other != node)
                 && !members::layout::is_removed(view, other)?
             {
                 return Err(Rejection::OtherMaintenance { node: other }.into());
@@ -324,7 +325,7 @@ fn changed_policy(
             if let Some(to) = to {
                 check_may_lead(view, *to, at)?;
             }
-            check_within(at, *time, SCHEDULE_MS_MAX)?;
+            check_future_within(at, *time, SCHEDULE_MS_MAX)?;
             if before.schedule.as_ref().is_some_and(|waiting| !waiting.is_missed(at)) {
                 return Err(Rejection::AlreadyScheduled.into());
             }
@@ -336,7 +337,7 @@ fn changed_policy(
 }
 
 /// Rejects a time that is not in the future, or is more than `ms_max` ahead.
-fn check_within(now: ClusterTime, time: ClusterTime, ms_max: i64) -> Result<(), Rejection> {
-    let ahead = time.millis().saturating_sub(now.millis());
-    if (1..=ms_max).contains(&ahead) { Ok(()) } else { Err(Rejection::TooFarAhead) }
+fn check_future_within(now: ClusterTime, time: ClusterTime, ms_max: i64) -> Result<(), Rejection> {
+    let ahead_ms = time.millis().saturating_sub(now.millis());
+    if (1..=ms_max).contains(&ahead_ms) { Ok(()) } else { Err(Rejection::TooFarAhead) }
 }

@@ -10,7 +10,7 @@
 mod commands;
 pub(crate) mod rows;
 
-pub(crate) use commands::end_policy_changes_by;
+pub(crate) use commands::cancel_policy_changes_by;
 
 pub use commands::{
     BeginHandover, DRAINED_MAX, LEADER_CHANGES_MAX, LeadershipPolicyChange, PAUSE_MS_MAX, SCHEDULE_MS_MAX,

@@ -183,18 +183,18 @@ impl LeadershipPolicy {
     }
 
     /// Whether the cluster is under maintenance at `at`.
-    pub fn is_maintained(&self, at: ClusterTime) -> bool {
+    pub fn is_in_maintenance(&self, at: ClusterTime) -> bool {
         self.maintenance.as_ref().is_some_and(|pause| pause.is_active(at))
     }
 
     /// Returns the node that is under maintenance at `at`.
-    pub fn maintained_node(&self, at: ClusterTime) -> Option<NodeId> {
+    pub fn node_in_maintenance(&self, at: ClusterTime) -> Option<NodeId> {
         self.node_maintenance.as_ref().filter(|it| it.window.is_active(at)).map(|it| it.node)
     }
 
     /// Returns the nodes that are drained at `at`, including the one under maintenance.
     pub fn drained_nodes(&self, at: ClusterTime) -> BTreeSet<NodeId> {
-        self.drained.iter().copied().chain(self.maintained_node(at)).collect()
+        self.drained.iter().copied().chain(self.node_in_maintenance(at)).collect()
     }
 
     pub fn is_drained(&self, node: NodeId, at: ClusterTime) -> bool {
@@ -214,8 +214,8 @@ pub fn leader_change(view: &dyn View, term: u64) -> Result<Option<LeaderChangeRo
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) leader changes, latest term first.
 pub fn leader_changes(view: &dyn View, limit: usize) -> Result<Vec<LeaderChangeRow>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::LEADERSHIP, &[]));
-    let found = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(key, value)| decode(key, value)).collect()
+    let rows = view.range(&range.from, &range.to, Order::Descending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter().map(|(key, value)| decode(key, value)).collect()
 }
 
 pub fn handover_key() -> Vec<u8> {

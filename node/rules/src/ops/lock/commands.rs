@@ -21,11 +21,11 @@ const IDENTITY_BYTES_MAX: usize = 256;
 pub struct NoteLock(#[n(0)] pub Option<LockReport>);
 
 impl Rule for NoteLock {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
@@ -38,14 +38,14 @@ impl Rule for NoteLock {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let Some(lock) = self.0.clone() else {
             let mut changes = Changes::new();
-            delete(&mut changes, rows::lock_key(context.via));
+            delete(&mut changes, rows::lock_row_key(context.via));
             return Ok(Effects::changed(0, changes));
         };
         // After a restore, a new server may have the node id of a stolen one.
-        let same = rows::lock(context.view, context.via)?.filter(|row| row.lock.key == lock.key);
+        let same_key_row = rows::lock(context.view, context.via)?.filter(|row| row.lock.key == lock.key);
         Ok(Effects::row(
-            rows::lock_key(context.via),
-            &LockRow { lock, order: same.map(|row| row.order).unwrap_or_default() },
+            rows::lock_row_key(context.via),
+            &LockRow { lock, order: same_key_row.map(|row| row.order).unwrap_or_default() },
         ))
     }
 }
@@ -64,7 +64,7 @@ pub struct OrderLock {
 }
 
 impl Rule for OrderLock {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let (module, action) = match self.by {
             Role::Manager => (Module::People, if self.order.blocks { Action::Revoke } else { Action::Confirm }),
             Role::Node => (Module::Cluster, Action::ChangeState),
@@ -73,7 +73,7 @@ impl Rule for OrderLock {
         Ok(Right::new(module, action, Object::Node(self.node)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
@@ -89,6 +89,6 @@ impl Rule for OrderLock {
         if row.order >= self.order {
             return Ok(Effects::unchanged(0));
         }
-        Ok(Effects::row(rows::lock_key(self.node), &LockRow { order: self.order, ..row }))
+        Ok(Effects::row(rows::lock_row_key(self.node), &LockRow { order: self.order, ..row }))
     }
 }

@@ -48,13 +48,13 @@ pub struct LockRow {
     pub order: UnlockOrder,
 }
 
-pub(super) fn lock_key(node: NodeId) -> Vec<u8> {
+pub(super) fn lock_row_key(node: NodeId) -> Vec<u8> {
     key(prefix::LOCK, &[&node.0.to_be_bytes()])
 }
 
 /// Returns `None` for a server that has no lock.
 pub fn lock(view: &dyn View, node: NodeId) -> Result<Option<LockRow>, ViewFault> {
-    read(view, &lock_key(node))
+    read(view, &lock_row_key(node))
 }
 
 /// Returns the latest order to block or allow this server.

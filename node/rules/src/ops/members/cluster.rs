@@ -11,12 +11,12 @@ use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level;
 use crate::model::level::{LEVEL_3, LEVEL_8, LEVEL_FIRST, LevelRow};
-use crate::model::limits::{check_contents, check_ids, check_times, is_name, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, check_time_range, is_valid_name, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{Edit, delete, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Sealed, Tag};
-use crate::ops::keys::rows::{KeyOwner, WrappedKey, data_key_key, epoch_key_key, recovery_slot_key};
+use crate::ops::keys::rows::{KeyOwner, WrappedKey, data_key_row_key, epoch_key_row_key, recovery_slot_key};
 use minicbor::{Decode, Encode};
 
 pub use super::rows::{ClusterRow, JoinTokenRow, NODES_MAX, NodeDescription, NodeRow};
@@ -55,11 +55,11 @@ pub struct CreateCluster {
 }
 
 impl Rule for CreateCluster {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Create, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         self.level.map_or(LEVEL_FIRST, |level| level.max(LEVEL_3))
     }
 
@@ -70,10 +70,10 @@ impl Rule for CreateCluster {
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.level.is_none_or(|level| level >= LEVEL_3), Field::Node)?;
-        check_ids(&[self.cluster_id.is_nil(), self.search_key.key_id.is_nil(), self.tag_key.key_id.is_nil()])?;
-        require(is_name(&self.name), Field::Slug)?;
-        check_contents(&[&self.recovery_slot, &self.epoch_key, &self.search_key.frame, &self.tag_key.frame])?;
-        check_description(&self.first_node)
+        check_not_nil(&[self.cluster_id.is_nil(), self.search_key.key_id.is_nil(), self.tag_key.key_id.is_nil()])?;
+        require(is_valid_name(&self.name), Field::Slug)?;
+        check_content_sizes(&[&self.recovery_slot, &self.epoch_key, &self.search_key.frame, &self.tag_key.frame])?;
+        check_node_description(&self.first_node)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -89,22 +89,22 @@ impl Rule for CreateCluster {
         let row = ClusterRow {
             cluster_id: self.cluster_id,
             name: self.name.clone(),
-            created_at: context.at,
+            created_at: context.now,
             next_node: NodeId(2),
             epoch: search_key.epoch,
             recoveries: None,
         };
         // The first node generated the root key, so it already has it.
-        let node = NodeRow { description: first_node.clone(), joined_at: context.at, root_handed: first_node.keyed };
+        let node = NodeRow { description: first_node.clone(), joined_at: context.now, root_handed: first_node.keyed };
         let mut changes = Changes::new();
-        put(&mut changes, rows::cluster_key(), &row);
+        put(&mut changes, rows::cluster_row_key(), &row);
         put(&mut changes, recovery_slot_key(), recovery_slot);
-        put(&mut changes, epoch_key_key(search_key.epoch), epoch_key);
-        put(&mut changes, data_key_key(KeyOwner::Search), search_key);
-        put(&mut changes, data_key_key(KeyOwner::ContentTag), tag_key);
-        put(&mut changes, rows::node_key(first), &node);
+        put(&mut changes, epoch_key_row_key(search_key.epoch), epoch_key);
+        put(&mut changes, data_key_row_key(KeyOwner::Search), search_key);
+        put(&mut changes, data_key_row_key(KeyOwner::ContentTag), tag_key);
+        put(&mut changes, rows::node_row_key(first), &node);
         if let Some(level) = self.level {
-            let row = LevelRow { level, raised_at: context.at, by: context.actor.id, reason: String::new() };
+            let row = LevelRow { level, raised_at: context.now, by: context.actor.id, reason: String::new() };
             put(&mut changes, level::level_key(), &row);
         }
         Ok(Effects { node: Some(first), ..Effects::changed(0, changes) })
@@ -129,12 +129,12 @@ pub struct CreateJoinToken {
 }
 
 impl Rule for CreateJoinToken {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_times(&[self.not_after])
+        check_time_range(&[self.not_after])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -142,21 +142,21 @@ impl Rule for CreateJoinToken {
         let not_after = self.not_after;
         let keyed = self.keyed;
         let voter = self.voter;
-        create_token(context, JoinTokenRow { token, not_after, keyed, voter, replaces: None, made_by: None })
+        create_join_token(context, JoinTokenRow { token, not_after, keyed, voter, replaces: None, made_by: None })
     }
 }
 
 /// Stores a join token, and deletes some expired ones.
-pub(super) fn create_token(context: &RuleContext<'_>, token: JoinTokenRow) -> RuleResult {
+pub(super) fn create_join_token(context: &RuleContext<'_>, token: JoinTokenRow) -> RuleResult {
     let token = JoinTokenRow { made_by: (level::level(context.view)? >= LEVEL_8).then_some(context.actor.id), ..token };
     if let Some(row) = rows::join_token(context.view, &token.token)? {
         return if row == token { Ok(Effects::unchanged(0)) } else { Err(Rejection::TokenRefused.into()) };
     }
-    if token.not_after < context.at {
+    if token.not_after < context.now {
         return Err(Rejection::TokenRefused.into());
     }
     let unspent = rows::join_tokens(context.view, TOKENS_MAX)?;
-    let outdated = unspent.iter().filter(|row| row.not_after < context.at).take(PURGED_TOKENS_MAX);
+    let outdated = unspent.iter().filter(|row| row.not_after < context.now).take(PURGED_TOKENS_MAX);
     let mut changes = Changes::new();
     for row in outdated {
         delete(&mut changes, rows::join_token_key(&row.token));
@@ -168,9 +168,13 @@ pub(super) fn create_token(context: &RuleContext<'_>, token: JoinTokenRow) -> Ru
     Ok(Effects::changed(0, changes))
 }
 
-pub(crate) fn end_join_tokens_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
-    let theirs = rows::join_tokens(edit, TOKENS_MAX)?.into_iter().filter(|row| row.made_by == Some(author));
-    theirs.for_each(|row| edit.delete(rows::join_token_key(&row.token)));
+pub(crate) fn revoke_join_tokens_by(
+    _: &RuleContext<'_>,
+    edit: &mut Edit<'_>,
+    author: ActorId,
+) -> Result<(), ViewFault> {
+    let authors_tokens = rows::join_tokens(edit, TOKENS_MAX)?.into_iter().filter(|row| row.made_by == Some(author));
+    authors_tokens.for_each(|row| edit.delete(rows::join_token_key(&row.token)));
     Ok(())
 }
 
@@ -190,23 +194,23 @@ pub struct RedeemJoinToken {
 }
 
 impl Rule for RedeemJoinToken {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Join, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.level.is_some() { 2 } else { LEVEL_FIRST }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_description(&self.node)
+        check_node_description(&self.node)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let Self { token, node, level } = self;
         let cluster = rows::cluster(context.view)?.ok_or(Rejection::WrongClusterState)?;
         let row = rows::join_token(context.view, token)?.ok_or(Rejection::TokenRefused)?;
-        if row.not_after < context.at {
+        if row.not_after < context.now {
             return Err(Rejection::TokenRefused.into());
         }
         let needs = level::level(context.view)?;
@@ -223,12 +227,12 @@ impl Rule for RedeemJoinToken {
             // The replacement is a learner until the leader reports that it has caught up.
             let role = DesiredRole::Learner;
             let replaces = Some(old);
-            let row = DesiredRoleRow { role, changed_at: context.at, by, reason, replaces };
+            let row = DesiredRoleRow { role, changed_at: context.now, by, reason, replaces };
             put(&mut changes, rows::desired_role_key(id), &row);
         }
         delete(&mut changes, rows::join_token_key(token));
-        put(&mut changes, rows::node_key(id), &NodeRow { description, joined_at: context.at, root_handed: false });
-        put(&mut changes, rows::cluster_key(), &ClusterRow { next_node, ..cluster });
+        put(&mut changes, rows::node_row_key(id), &NodeRow { description, joined_at: context.now, root_handed: false });
+        put(&mut changes, rows::cluster_row_key(), &ClusterRow { next_node, ..cluster });
         Ok(Effects { node: Some(id), ..Effects::changed(0, changes) })
     }
 }
@@ -242,7 +246,7 @@ pub struct NoteRootHanded {
 }
 
 impl Rule for NoteRootHanded {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Keys, Action::HandKey, Object::Node(self.node)))
     }
 
@@ -261,13 +265,13 @@ impl Rule for NoteRootHanded {
         }
         row.root_handed = true;
         let mut changes = Changes::new();
-        put(&mut changes, rows::node_key(id), &row);
+        put(&mut changes, rows::node_row_key(id), &row);
         Ok(Effects::changed(0, changes))
     }
 }
 
-fn check_description(node: &NodeDescription) -> Result<(), Rejection> {
-    let names = is_name(&node.name) && is_name(&node.site) && is_name(&node.medium);
+fn check_node_description(node: &NodeDescription) -> Result<(), Rejection> {
+    let names = is_valid_name(&node.name) && is_valid_name(&node.site) && is_valid_name(&node.medium);
     require(names && is_country(&node.country) && is_address(&node.peer_address), Field::Node)
 }
 

@@ -25,9 +25,9 @@ pub fn transfer_basis(view: &dyn View, country: &str) -> Result<Option<String>, 
 /// Each country that has a basis, with that basis.
 pub fn transfer_bases(view: &dyn View) -> Result<Vec<(String, String)>, ViewFault> {
     let range = KeyRange::with_prefix(transfer_basis_key(""));
-    let found = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
+    let rows = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
     let country = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
-    found.iter().map(|(key, value)| Ok((country(key), decode(key, value)?))).collect()
+    rows.iter().map(|(key, value)| Ok((country(key), decode(key, value)?))).collect()
 }
 
 pub(crate) fn is_country(text: &str) -> bool {

@@ -46,7 +46,7 @@ pub fn is_removed(view: &dyn View, node: NodeId) -> Result<bool, ViewFault> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn keyed_members(view: &dyn View) -> Result<BTreeSet<NodeId>, ViewFault> {
+pub fn members_with_root_key(view: &dyn View) -> Result<BTreeSet<NodeId>, ViewFault> {
     let effective_roles = effective_roles(view)?;
     let keyed = rows::every_node(view)?.into_iter().filter(|(_, row)| row.description.keyed).map(|(id, _)| id);
     Ok(keyed.filter(|id| effective_roles.get(id) != Some(&DesiredRole::Removed)).collect())
@@ -84,7 +84,7 @@ pub fn leaving_members(view: &dyn View) -> Result<BTreeMap<NodeId, ClusterTime>,
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn staying_sites(view: &dyn View) -> Result<BTreeMap<NodeId, String>, ViewFault> {
+pub fn sites_of_staying_members(view: &dyn View) -> Result<BTreeMap<NodeId, String>, ViewFault> {
     let effective_roles = effective_roles(view)?;
     let leaving_members = leaving_members(view)?;
     let stays =

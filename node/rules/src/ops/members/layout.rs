@@ -16,7 +16,7 @@
 //! Below format level 8 no member can be leaving, so a replacement takes its place only after the files are copied, and
 //! a removal that must wait is refused.
 
-use super::cluster::{self, create_token};
+use super::cluster::{self, create_join_token};
 use super::rows::{self, ChunkTotals, JoinTokenRow, NODES_MAX};
 use super::stores::retire_store;
 use crate::base::id::NodeId;
@@ -24,18 +24,18 @@ use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_7, LEVEL_8, LEVEL_FIRST, level};
-use crate::model::limits::{check_required_reason, check_times, require};
+use crate::model::limits::{check_required_reason, check_time_range, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::{delete, put};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::Tag;
-use crate::ops::notices::{SensitiveKind, announce};
+use crate::ops::notices::{SensitiveKind, announce_change};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
 pub use super::desired_roles::{
     DesiredRoles, MembershipPreview, VOTERS_SAFE_MIN, count_voters, departure_role, effective_roles, is_removed,
-    keyed_members, leaving_members, preview_changes, roles_after, staying_sites,
+    leaving_members, members_with_root_key, preview_changes, roles_after, sites_of_staying_members,
 };
 pub use super::rows::{DesiredRole, DesiredRoleRow, LayoutRow, MemberChange, Replacement};
 
@@ -60,11 +60,11 @@ pub struct ChangeMembers {
 }
 
 impl Rule for ChangeMembers {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.changes.iter().any(|change| change.to == DesiredRole::Leaving) { LEVEL_8 } else { LEVEL_FIRST }
     }
 
@@ -78,21 +78,21 @@ impl Rule for ChangeMembers {
         let is_staged = changes.is_empty();
         let MembershipPreview { layout, before, roles_after: wanted } =
             preview_changes(context.view, changes, self.version, self.allow_fewer_voters)??;
-        let decided: Vec<MemberChange> = wanted
+        let role_changes: Vec<MemberChange> = wanted
             .iter()
             .filter(|(node, to)| before.get(node) != Some(to))
             .map(|(node, to)| MemberChange { node: *node, to: *to })
             .collect();
-        if decided.is_empty() && !is_staged {
+        if role_changes.is_empty() && !is_staged {
             return Ok(Effects::unchanged(layout.version));
         }
         let mut rows_changed = Changes::new();
-        for change in &decided {
+        for change in &role_changes {
             set_desired_role(context, *change, &self.reason, &mut rows_changed)?;
         }
-        let staged = if is_staged { Vec::new() } else { effective_staged(&layout.staged, &wanted) };
-        let version = put_layout(&mut rows_changed, LayoutRow { staged, ..layout });
-        Ok(with_affected_nodes(Effects::changed(version, rows_changed), &decided))
+        let staged = if is_staged { Vec::new() } else { still_effective_changes(&layout.staged, &wanted) };
+        let version = put_next_layout_version(&mut rows_changed, LayoutRow { staged, ..layout });
+        Ok(with_affected_nodes(Effects::changed(version, rows_changed), &role_changes))
     }
 }
 
@@ -108,7 +108,7 @@ pub struct StageLayout {
 }
 
 impl Rule for StageLayout {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
 
@@ -122,16 +122,16 @@ impl Rule for StageLayout {
         if self.seen_version != layout.version {
             return Err(Rejection::StaleVersion { current: layout.version }.into());
         }
-        let now = effective_roles(context.view)?;
+        let current_roles = effective_roles(context.view)?;
         let mut staged: BTreeMap<NodeId, DesiredRole> = BTreeMap::new();
         if !changes.is_empty() {
             staged.extend(layout.staged.iter().map(|change| (change.node, change.to)));
             staged.extend(changes.iter().map(|change| (change.node, change.to)));
         }
         let staged: Vec<MemberChange> = staged.into_iter().map(|(node, to)| MemberChange { node, to }).collect();
-        let wanted = roles_after(&now, &staged)?;
+        let wanted = roles_after(&current_roles, &staged)?;
         let staged: Vec<MemberChange> =
-            staged.into_iter().filter(|change| now.get(&change.node) != wanted.get(&change.node)).collect();
+            staged.into_iter().filter(|change| current_roles.get(&change.node) != wanted.get(&change.node)).collect();
         if staged == layout.staged {
             return Ok(Effects::unchanged(layout.version));
         }
@@ -140,7 +140,7 @@ impl Rule for StageLayout {
         }
         let mut changed = Changes::new();
         let by = Some(context.actor.id);
-        let version = put_layout(&mut changed, LayoutRow { staged, staged_by: by, ..layout });
+        let version = put_next_layout_version(&mut changed, LayoutRow { staged, staged_by: by, ..layout });
         Ok(with_affected_nodes(Effects::changed(version, changed), changes))
     }
 }
@@ -163,12 +163,12 @@ pub struct PlanReplacement {
 }
 
 impl Rule for PlanReplacement {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Node(self.node)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_times(&[self.not_after])?;
+        check_time_range(&[self.not_after])?;
         check_required_reason(&self.reason)
     }
 
@@ -185,13 +185,13 @@ impl Rule for PlanReplacement {
         if under_way {
             return Err(Rejection::ReplacementUnderWay.into());
         }
-        let described =
+        let description =
             rows::node(context.view, node)?.ok_or(Rejection::Unknown { what: ObjectKind::Node })?.description;
         let replaces = Some(Replacement { node, by: context.actor.id, reason: self.reason.clone() });
-        let keyed = described.keyed;
+        let keyed = description.keyed;
         let voter = role == DesiredRole::Voter;
         let row = JoinTokenRow { token, not_after: self.not_after, keyed, voter, replaces, made_by: None };
-        let mut effects = create_token(context, row)?;
+        let mut effects = create_join_token(context, row)?;
         for old in rows::join_tokens(context.view, cluster::TOKENS_MAX)? {
             if old.token != token && old.replaces.as_ref().is_some_and(|replaces| replaces.node == node) {
                 delete(&mut effects.changes, rows::join_token_key(&old.token));
@@ -215,7 +215,7 @@ pub struct SucceedMember {
 }
 
 impl Rule for SucceedMember {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Node(self.old)))
     }
 
@@ -238,18 +238,19 @@ impl Rule for SucceedMember {
         }
         let old_role_after = if self.keep_old { DesiredRole::Learner } else { departure_role(context.view)? };
         let new_role_after = if old_role == DesiredRole::Voter { DesiredRole::Voter } else { new_role };
-        let decided = [MemberChange { node: new, to: new_role_after }, MemberChange { node: old, to: old_role_after }];
+        let role_changes =
+            [MemberChange { node: new, to: new_role_after }, MemberChange { node: old, to: old_role_after }];
         let reason = rows::desired_role(context.view, new)?.map(|row| row.reason).unwrap_or_default();
         let mut changed = Changes::new();
         if self.keep_old && old_role == DesiredRole::Voter && level(context.view)? >= LEVEL_7 {
-            announce(context, &mut changed, SensitiveKind::VoteMoved)?;
+            announce_change(context, &mut changed, SensitiveKind::VoteMoved)?;
         }
-        for change in decided {
+        for change in role_changes {
             set_desired_role(context, change, &reason, &mut changed)?;
         }
-        let staged = effective_staged(&layout.staged, &roles_after(&roles, &decided)?);
-        let version = put_layout(&mut changed, LayoutRow { staged, ..layout });
-        Ok(with_affected_nodes(Effects::changed(version, changed), &decided))
+        let staged = still_effective_changes(&layout.staged, &roles_after(&roles, &role_changes)?);
+        let version = put_next_layout_version(&mut changed, LayoutRow { staged, ..layout });
+        Ok(with_affected_nodes(Effects::changed(version, changed), &role_changes))
     }
 }
 
@@ -279,11 +280,11 @@ impl ReleaseMember {
 }
 
 impl Rule for ReleaseMember {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Node(self.node)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_8
     }
 
@@ -302,10 +303,10 @@ impl Rule for ReleaseMember {
         put_desired_role(
             context,
             self.node,
-            DesiredRoleRow { role: DesiredRole::Removed, changed_at: context.at, ..row },
+            DesiredRoleRow { role: DesiredRole::Removed, changed_at: context.now, ..row },
             &mut changes,
         )?;
-        let version = put_layout(&mut changes, layout);
+        let version = put_next_layout_version(&mut changes, layout);
         Ok(Effects::changed(version, changes))
     }
 }
@@ -319,7 +320,7 @@ fn set_desired_role(
     let before = rows::desired_role(context.view, change.node)?;
     let row = DesiredRoleRow {
         role: change.to,
-        changed_at: context.at,
+        changed_at: context.now,
         by: context.actor.id,
         reason: reason.to_owned(),
         replaces: before.and_then(|row| row.replaces),
@@ -344,14 +345,16 @@ fn put_desired_role(
 }
 
 /// Returns the staged changes that would still change a role.
-fn effective_staged(staged: &[MemberChange], now: &DesiredRoles) -> Vec<MemberChange> {
+fn still_effective_changes(staged: &[MemberChange], current_roles: &DesiredRoles) -> Vec<MemberChange> {
     let changes = |change: &&MemberChange| {
-        now.get(&change.node).is_some_and(|old_role| *old_role != DesiredRole::Removed && *old_role != change.to)
+        current_roles
+            .get(&change.node)
+            .is_some_and(|old_role| *old_role != DesiredRole::Removed && *old_role != change.to)
     };
     staged.iter().filter(changes).copied().collect()
 }
 
-fn put_layout(changes: &mut Changes, layout: LayoutRow) -> u32 {
+fn put_next_layout_version(changes: &mut Changes, layout: LayoutRow) -> u32 {
     let version = layout.version.saturating_add(1);
     put(changes, rows::layout_key(), &LayoutRow { version, ..layout });
     version

@@ -45,7 +45,7 @@ impl ClusterRow {
 /// rebuilt elsewhere.
 impl Rule for Recovery {
     /// A recovery counts as creating the cluster again. The audit trail records the incarnation as the version.
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Create, Object::Cluster))
     }
 
@@ -68,22 +68,22 @@ impl Rule for Recovery {
             }
         }
         let mut changes = Changes::new();
-        for (node, row) in stores_of_others(context.view, &self.kept)? {
+        for (node, row) in stores_of_dropped_nodes(context.view, &self.kept)? {
             retire_store(context, &mut changes, node, row);
         }
-        let row = RecoveryRow { recovery: self.clone(), at: context.at, next_node: cluster.next_node };
+        let row = RecoveryRow { recovery: self.clone(), at: context.now, next_node: cluster.next_node };
         let recoveries = cluster.recoveries.get_or_insert_default();
         if recoveries.len() >= RECOVERIES_MAX {
             recoveries.remove(0);
         }
         recoveries.push(row);
-        put(&mut changes, rows::cluster_key(), &cluster);
+        put(&mut changes, rows::cluster_row_key(), &cluster);
         Ok(Effects::changed(self.incarnation, changes))
     }
 }
 
 /// Returns the live chunk directories of the nodes that are not in `kept`.
-fn stores_of_others(view: &dyn View, kept: &[NodeId]) -> Result<Vec<(NodeId, StoreRow)>, ViewFault> {
+fn stores_of_dropped_nodes(view: &dyn View, kept: &[NodeId]) -> Result<Vec<(NodeId, StoreRow)>, ViewFault> {
     let mut stores = Vec::new();
     let mut after = None;
     loop {

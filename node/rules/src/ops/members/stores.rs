@@ -6,7 +6,7 @@ use super::rows::{self, ChunkTotals, StoreRow};
 use crate::base::id::{DiskId, NodeId, StoreIncarnation};
 use crate::base::view::{Changes, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
-use crate::model::limits::{check_ids, is_name, require};
+use crate::model::limits::{check_not_nil, is_valid_name, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::put;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -31,13 +31,13 @@ pub struct RegisterStore {
 }
 
 impl Rule for RegisterStore {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Images, Action::NoteCopies, Object::Node(self.node)))
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.incarnation.is_nil()])?;
-        require(is_name(&self.medium), Field::Medium)
+        check_not_nil(&[self.incarnation.is_nil()])?;
+        require(is_valid_name(&self.medium), Field::Medium)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -68,7 +68,7 @@ impl Rule for RegisterStore {
             }
             before => {
                 // A known incarnation is a directory that was lost earlier, or a copy of another node's directory.
-                if rows::store_incarnation(context.view, incarnation)?.is_some() {
+                if rows::node_of_store_incarnation(context.view, incarnation)?.is_some() {
                     return Err(Rejection::StoreRefused.into());
                 }
                 put(&mut changes, rows::store_incarnation_key(incarnation), &node);
@@ -76,14 +76,14 @@ impl Rule for RegisterStore {
                     incarnation,
                     disk,
                     medium: self.medium.clone(),
-                    registered_at: context.at,
+                    registered_at: context.now,
                     retired_at: None,
                     expected: before.map(|row| row.expected).unwrap_or_default(),
                     received: ChunkTotals::default(),
                 }
             }
         };
-        put(&mut changes, rows::store_key(node), &row);
+        put(&mut changes, rows::store_row_key(node), &row);
         Ok(Effects::changed(0, changes))
     }
 }
@@ -99,7 +99,7 @@ pub struct RetireStore {
 }
 
 impl Rule for RetireStore {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Node(self.node)))
     }
 
@@ -123,6 +123,6 @@ impl Rule for RetireStore {
 
 /// Marks the directory as retired, so that neither the directory nor its receipts count any more.
 pub(super) fn retire_store(context: &RuleContext<'_>, changes: &mut Changes, node: NodeId, row: StoreRow) {
-    let row = StoreRow { retired_at: Some(context.at), received: ChunkTotals::default(), ..row };
-    put(changes, rows::store_key(node), &row);
+    let row = StoreRow { retired_at: Some(context.now), received: ChunkTotals::default(), ..row };
+    put(changes, rows::store_row_key(node), &row);
 }

@@ -1,14 +1,14 @@
 //! Reporting outages, and filling and emptying the outbox.
 
-use super::outbox::enqueue;
+use super::outbox::enqueue_notices;
 use super::rows::{self, MailSettings, Notice, Outage};
-use super::{NoticeIncident, SensitiveKind, announce};
+use super::{NoticeIncident, SensitiveKind, announce_change};
 use crate::base::id::NodeId;
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_4, LEVEL_5, LEVEL_7};
-use crate::model::limits::{check_reason, check_times, require};
+use crate::model::limits::{check_reason, check_time_range, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{delete, prefix, put};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -19,16 +19,16 @@ const RECIPIENTS_MAX: usize = 20;
 const TEXT_BYTES_MAX: usize = 16 << 10;
 
 impl Rule for Outage {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_4
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_times(&[self.during.start, self.during.end])?;
+        check_time_range(&[self.during.start, self.during.end])?;
         if self.during.start < self.during.end { Ok(()) } else { Err(Rejection::EmptyInterval) }
     }
 
@@ -36,7 +36,7 @@ impl Rule for Outage {
         require(self.node == context.via, Field::Node)?;
         let mut changes = Changes::new();
         let kept =
-            rows::outage_key(ClusterTime::saturating_from_millis(context.at.millis() - OUTAGES_KEPT_MS), NodeId(0));
+            rows::outage_key(ClusterTime::saturating_from_millis(context.now.millis() - OUTAGES_KEPT_MS), NodeId(0));
         for (old, _) in context.view.range(&[prefix::OUTAGE.byte()], &kept, Order::Ascending, 2)? {
             delete(&mut changes, old);
         }
@@ -46,11 +46,11 @@ impl Rule for Outage {
 }
 
 impl Rule for MailSettings {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.monitor.is_some() { LEVEL_7 } else { LEVEL_4 }
     }
 
@@ -65,14 +65,14 @@ impl Rule for MailSettings {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
-        let mut former = Self { contact: self.contact.clone(), ..rows::mail(context.view)? };
+        let mut former = Self { contact: self.contact.clone(), ..rows::mail_settings(context.view)? };
         // Adding the first monitor cuts nobody off from notices, so it is not a sensitive change.
         former.monitor = former.monitor.or_else(|| self.monitor.clone());
         if !former.server.is_empty() && former != *self {
             let kind = if self.server.is_empty() { SensitiveKind::MailEnded } else { SensitiveKind::MailChanged };
-            announce(context, &mut changes, kind)?;
+            announce_change(context, &mut changes, kind)?;
         }
-        put(&mut changes, rows::mail_key(), self);
+        put(&mut changes, rows::mail_settings_key(), self);
         Ok(Effects::changed(0, changes))
     }
 }
@@ -92,11 +92,11 @@ pub struct QueueNotice {
 }
 
 impl Rule for QueueNotice {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         match &self.notice {
             None | Some(Notice { done_recipients: None, change: None, former_mail: None, .. }) => LEVEL_4,
             Some(_) => LEVEL_5,
@@ -123,7 +123,7 @@ impl Rule for QueueNotice {
         if rows::incident(context.view, &self.incident.topic)? == self.seen {
             put(&mut changes, rows::incident_key(&self.incident.topic), &self.incident);
             if let Some(notice) = &self.notice {
-                enqueue(context.view, &mut changes, std::slice::from_ref(notice))?;
+                enqueue_notices(context.view, &mut changes, std::slice::from_ref(notice))?;
             }
         }
         Ok(Effects::unaudited(changes))
@@ -135,11 +135,11 @@ impl Rule for QueueNotice {
 pub struct NoteSent(#[n(0)] pub ClusterTime, #[n(1)] pub String);
 
 impl Rule for NoteSent {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_4
     }
 
@@ -157,11 +157,11 @@ impl Rule for NoteSent {
 pub struct NoteServed(#[n(0)] pub ClusterTime, #[n(1)] pub String, #[n(2)] pub Vec<String>);
 
 impl Rule for NoteServed {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::ChangeState, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -173,7 +173,7 @@ impl Rule for NoteServed {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut changes = Changes::new();
         if let Some(notice) = rows::notice(context.view, self.0, &self.1)? {
-            let mut served = notice.mail(&rows::mail(context.view)?).to.clone();
+            let mut served = notice.mail_settings(&rows::mail_settings(context.view)?).to.clone();
             served.retain(|to| notice.is_done_for(to) || self.2.contains(to));
             put(&mut changes, rows::notice_key(self.0, &self.1), &Notice { done_recipients: Some(served), ..notice });
         }

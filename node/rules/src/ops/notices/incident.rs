@@ -36,7 +36,7 @@ pub enum TopicState<'a> {
 impl NoticeIncident {
     /// Returns the incident row that replaces `last`, if a notice is due. A failure and a recovery both count once they have lasted `delay_ms`.
     #[must_use]
-    pub fn next(
+    pub fn next_incident(
         topic: &str,
         last: Option<&Self>,
         state: TopicState<'_>,

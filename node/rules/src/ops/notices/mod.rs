@@ -14,8 +14,8 @@ mod sensitive;
 
 pub use commands::{NoteSent, NoteServed, QueueNotice};
 pub use incident::{NoticeIncident, TopicState};
-pub use outages::{Stoppage, stoppages};
-pub(crate) use outbox::queue_notice;
+pub use outages::{WriteStoppage, merge_outages};
+pub(crate) use outbox::queue_notice_if_mail_is_on;
 pub use rows::{MailSettings, MailTlsMode, Notice, Outage, Password};
 pub use sensitive::{SensitiveChange, SensitiveKind};
-pub(crate) use sensitive::{announce, announce_in_edit};
+pub(crate) use sensitive::{announce_change, announce_in_edit};

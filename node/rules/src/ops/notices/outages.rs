@@ -9,7 +9,7 @@ const SLACK_MS: i64 = 5_000;
 
 /// A period without writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Stoppage {
+pub struct WriteStoppage {
     pub during: Interval,
     /// The one node that was cut off; `None` if the whole cluster stopped.
     pub node: Option<NodeId>,
@@ -18,36 +18,36 @@ pub struct Stoppage {
 impl Outage {
     /// Whether one of these cluster-wide stoppages explains the node's outage.
     #[must_use]
-    pub fn is_part_of(&self, cluster_wide: &[Interval]) -> bool {
-        let own = self.during;
-        cluster_wide
-            .iter()
-            .any(|all| all.start < own.end && own.start < all.end && own.length_ms() <= all.length_ms() + SLACK_MS)
+    pub fn is_explained_by(&self, cluster_wide: &[Interval]) -> bool {
+        let during = self.during;
+        cluster_wide.iter().any(|all| {
+            all.start < during.end && during.start < all.end && during.length_ms() <= all.length_ms() + SLACK_MS
+        })
     }
 }
 
 /// Returns the stoppages, oldest first. The whole cluster counts as stopped while a majority of its voters cannot confirm a read.
 #[must_use]
-pub fn stoppages(outages: &[Outage]) -> Vec<Stoppage> {
+pub fn merge_outages(outages: &[Outage]) -> Vec<WriteStoppage> {
     let voters = outages.iter().filter_map(|outage| Some((outage.during, i64::from(outage.majority?))));
     let mut edges: Vec<_> =
         voters.flat_map(|(during, majority)| [(during.start, 1, majority), (during.end, -1, majority)]).collect();
     edges.sort_unstable();
     let mut cluster_wide = Vec::new();
     let mut silent = 0;
-    let mut began = None;
+    let mut start_time = None;
     for (at, step, majority) in edges {
         silent += step;
         if silent >= majority {
-            began.get_or_insert(at);
-        } else if let Some(start) = began.take() {
+            start_time.get_or_insert(at);
+        } else if let Some(start) = start_time.take() {
             cluster_wide.push(Interval { start, end: at });
         }
     }
-    let alone = outages.iter().filter(|outage| !outage.was_stopped && !outage.is_part_of(&cluster_wide));
-    let mut found: Vec<Stoppage> =
-        alone.map(|outage| Stoppage { during: outage.during, node: Some(outage.node) }).collect();
-    found.extend(cluster_wide.iter().map(|during| Stoppage { during: *during, node: None }));
-    found.sort_by_key(|stoppage| stoppage.during.start);
-    found
+    let alone = outages.iter().filter(|outage| !outage.was_stopped && !outage.is_explained_by(&cluster_wide));
+    let mut result: Vec<WriteStoppage> =
+        alone.map(|outage| WriteStoppage { during: outage.during, node: Some(outage.node) }).collect();
+    result.extend(cluster_wide.iter().map(|during| WriteStoppage { during: *during, node: None }));
+    result.sort_by_key(|stoppage| stoppage.during.start);
+    result
 }

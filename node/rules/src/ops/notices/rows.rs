@@ -103,7 +103,7 @@ pub struct Notice {
 impl Notice {
     /// Returns the settings with which this notice is sent.
     #[must_use]
-    pub fn mail<'a>(&'a self, current: &'a MailSettings) -> &'a MailSettings {
+    pub fn mail_settings<'a>(&'a self, current: &'a MailSettings) -> &'a MailSettings {
         self.former_mail.as_deref().unwrap_or(current)
     }
 
@@ -131,12 +131,12 @@ pub struct Outage {
     pub was_stopped: bool,
 }
 
-pub(crate) fn mail_key() -> Vec<u8> {
+pub(crate) fn mail_settings_key() -> Vec<u8> {
     key(prefix::MAIL, &[])
 }
 
-pub fn mail(view: &dyn View) -> Result<MailSettings, ViewFault> {
-    Ok(read(view, &mail_key())?.unwrap_or_default())
+pub fn mail_settings(view: &dyn View) -> Result<MailSettings, ViewFault> {
+    Ok(read(view, &mail_settings_key())?.unwrap_or_default())
 }
 
 pub(super) fn incident_key(topic: &str) -> Vec<u8> {

@@ -7,7 +7,7 @@
 //! A change of the mail settings is announced through the former server, because the new one may accept the message and
 //! discard it. Server and login change only together, so an operator cannot send the stored password to another server.
 
-use super::outbox::enqueue;
+use super::outbox::enqueue_notices;
 use super::rows::{self, Notice};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, ViewFault};
@@ -131,35 +131,39 @@ pub enum SensitiveKind {
     ManagerVouched,
 }
 
-/// Like [`announce`], but reads from and writes to `rows`, so it sees their pending changes.
+/// Like [`announce_change`], but reads from and writes to `rows`, so it sees their pending changes.
 pub(crate) fn announce_in_edit(
     context: &RuleContext<'_>,
     rows: &mut Edit<'_>,
     kind: SensitiveKind,
 ) -> Result<(), ViewFault> {
     let mut changes = Changes::new();
-    announce(&RuleContext { view: rows, ..*context }, &mut changes, kind)?;
+    announce_change(&RuleContext { view: rows, ..*context }, &mut changes, kind)?;
     rows.write(changes);
     Ok(())
 }
 
 /// Records the change, and queues its e-mail for the recipients that the rows have before this entry.
-pub(crate) fn announce(context: &RuleContext<'_>, changes: &mut Changes, kind: SensitiveKind) -> Result<(), ViewFault> {
+pub(crate) fn announce_change(
+    context: &RuleContext<'_>,
+    changes: &mut Changes,
+    kind: SensitiveKind,
+) -> Result<(), ViewFault> {
     if level(context.view)? < LEVEL_5 {
         return Ok(());
     }
     let number = rows::sensitive_changes(context.view, 1)?.first().map_or(1, |last| last.number.saturating_add(1));
-    let change = SensitiveChange { number, at: context.at, kind, by: context.actor.role };
+    let change = SensitiveChange { number, at: context.now, kind, by: context.actor.role };
     put(changes, rows::sensitive_change_key(number), &change);
     if number > CHANGES_KEPT {
         delete(changes, rows::sensitive_change_key(number - CHANGES_KEPT));
     }
-    let mail = rows::mail(context.view)?;
+    let mail = rows::mail_settings(context.view)?;
     if mail.server.is_empty() {
         return Ok(());
     }
-    let id = format!("change-{number}.{}", context.at.millis());
-    let mut notices = vec![Notice { id, at: context.at, change: Some(change), ..Notice::default() }];
+    let id = format!("change-{number}.{}", context.now.millis());
+    let mut notices = vec![Notice { id, at: context.now, change: Some(change), ..Notice::default() }];
     if matches!(kind, SensitiveKind::MailChanged | SensitiveKind::MailEnded) {
         // Waiting announcements are copied to the old recipients. Otherwise a quick change of the settings would divert them.
         let waiting = rows::unsent_notices(context.view)?.into_iter();
@@ -170,5 +174,5 @@ pub(crate) fn announce(context: &RuleContext<'_>, changes: &mut Changes, kind: S
             notice.former_mail = Some(Box::new(mail.clone()));
         }
     }
-    enqueue(context.view, changes, &notices)
+    enqueue_notices(context.view, changes, &notices)
 }

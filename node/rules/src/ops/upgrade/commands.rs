@@ -18,7 +18,7 @@ pub const PROGRAMS_MAX: usize = 256;
 
 /// The format levels that one node's binary supports.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
-pub struct NodeCapability {
+pub struct NodeLevelSupport {
     #[n(0)]
     pub node: NodeId,
     /// The newest level that the binary reads and writes.
@@ -30,9 +30,9 @@ pub struct NodeCapability {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn nodes_to_check(view: &dyn View) -> Result<Vec<NodeId>, ViewFault> {
-    let standings = layout::effective_roles(view)?;
-    Ok(standings.into_iter().filter(|(_, standing)| *standing != DesiredRole::Removed).map(|(node, _)| node).collect())
+pub fn nodes_needing_level_check(view: &dyn View) -> Result<Vec<NodeId>, ViewFault> {
+    let roles = layout::effective_roles(view)?;
+    Ok(roles.into_iter().filter(|(_, role)| *role != DesiredRole::Removed).map(|(node, _)| node).collect())
 }
 
 /// Raises the format level for good, if it is still `seen` and every node of the cluster was found to support the new one.
@@ -46,7 +46,7 @@ pub struct RaiseLevel {
     pub to: u32,
     /// The formats that each node's release supports: at most [`PROGRAMS_MAX`] entries.
     #[n(2)]
-    pub programs: Vec<NodeCapability>,
+    pub programs: Vec<NodeLevelSupport>,
     /// Plaintext of 1 to 200 bytes.
     #[n(3)]
     pub reason: String,
@@ -54,11 +54,11 @@ pub struct RaiseLevel {
 
 impl Rule for RaiseLevel {
     /// The audit trail records the new level as the version.
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Cluster, Action::Amend, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         self.to
     }
 
@@ -81,13 +81,13 @@ impl Rule for RaiseLevel {
         if seen != current {
             return Err(Rejection::StaleVersion { current }.into());
         }
-        for node in nodes_to_check(context.view)? {
+        for node in nodes_needing_level_check(context.view)? {
             let newest = self.programs.iter().find(|program| program.node == node).map_or(0, |program| program.newest);
             if newest < to {
                 return Err(Rejection::MemberTooOld { node, newest }.into());
             }
         }
-        let row = LevelRow { level: to, raised_at: context.at, by: context.actor.id, reason: self.reason.clone() };
+        let row = LevelRow { level: to, raised_at: context.now, by: context.actor.id, reason: self.reason.clone() };
         let mut changes = Changes::new();
         put(&mut changes, level::level_key(), &row);
         if let Some(former) = level::level_row(context.view)?.filter(|former| former.level >= LEVEL_5) {

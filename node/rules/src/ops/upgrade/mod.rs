@@ -10,6 +10,6 @@ mod commands;
 
 pub use crate::model::level::{
     LEVEL_4, LEVEL_5, LEVEL_6, LEVEL_7, LEVEL_FIRST, LEVEL_NEWEST, LEVEL_SERVED, LevelRow, NeedsFormatLevel,
-    check_level, level, level_needed, level_reached_at,
+    check_level, level, level_needed_to_read, level_reached_at,
 };
-pub use commands::{NodeCapability, PROGRAMS_MAX, RaiseLevel, nodes_to_check};
+pub use commands::{NodeLevelSupport, PROGRAMS_MAX, RaiseLevel, nodes_needing_level_check};

@@ -7,7 +7,7 @@ use crate::base::view::{Changes, View, ViewFault};
 use crate::clinic::directory;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_5;
-use crate::model::limits::{check_contents, check_ids, is_name, require};
+use crate::model::limits::{check_content_sizes, check_not_nil, is_valid_name, require};
 use crate::model::outcome::{Field, ObjectKind, Rejection};
 use crate::model::row::Edit;
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
@@ -42,7 +42,7 @@ pub(super) fn is_account_current(view: &dyn View, account: &BackupAccount) -> Re
 }
 
 /// Loads the computer's row, and checks that the command comes from that computer and that its account works.
-pub(super) fn authorized_computer(context: &RuleContext<'_>, computer: &str) -> Result<ComputerRow, RuleError> {
+pub(super) fn load_calling_computer(context: &RuleContext<'_>, computer: &str) -> Result<ComputerRow, RuleError> {
     let row = load_computer(context.view, computer)?;
     if context.actor != row.actor() {
         return Err(Rejection::Denied.into());
@@ -59,13 +59,14 @@ pub(super) fn authorized_computer(context: &RuleContext<'_>, computer: &str) -> 
 pub fn carry_over_accounts(restored: &dyn View, newest: &dyn View) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(restored);
     for restored_row in rows::computers(restored)? {
-        let account = match rows::computer(newest, &restored_row.name)?.filter(|now| now.id == restored_row.id) {
-            Some(now) if now.removed_at.is_none() => now.account,
-            // The computer was removed since. Its backups are restored, but its account works only after a renewal.
-            _ => BackupAccount { epoch: 0, ..restored_row.account.clone() },
-        };
+        let account =
+            match rows::computer(newest, &restored_row.name)?.filter(|newest_row| newest_row.id == restored_row.id) {
+                Some(newest_row) if newest_row.removed_at.is_none() => newest_row.account,
+                // The computer was removed since. Its backups are restored, but its account works only after a renewal.
+                _ => BackupAccount { epoch: 0, ..restored_row.account.clone() },
+            };
         edit.put(
-            rows::computer_key(&restored_row.name),
+            rows::computer_row_key(&restored_row.name),
             &ComputerRow { account, handover: None, pruning_until: None, ..restored_row },
         );
     }
@@ -74,7 +75,7 @@ pub fn carry_over_accounts(restored: &dyn View, newest: &dyn View) -> Result<Cha
 
 /// Writes a computer's row, unless it is unchanged.
 pub(super) fn save_computer(before: &ComputerRow, row: &ComputerRow) -> Effects {
-    if before == row { Effects::unchanged(1) } else { Effects::row(rows::computer_key(&row.name), row) }
+    if before == row { Effects::unchanged(1) } else { Effects::row(rows::computer_row_key(&row.name), row) }
 }
 
 fn check_quota_and_interval(quota_bytes: Option<u64>, interval_ms: Option<u64>) -> Result<(), Rejection> {
@@ -104,19 +105,19 @@ pub struct AddComputer {
 }
 
 impl Rule for AddComputer {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         let id = rows::computer(view, &self.computer)?.map_or(self.id, |row| row.id);
         Ok(Right { unit: Some(self.unit), ..Right::new(Module::Backups, Action::Create, Object::Computer(id)) })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        require(is_name(&self.computer), Field::Slug)?;
-        check_ids(&[self.id.is_nil()])?;
-        check_contents(&[&self.account.secrets])?;
+        require(is_valid_name(&self.computer), Field::Slug)?;
+        check_not_nil(&[self.id.is_nil()])?;
+        check_content_sizes(&[&self.account.secrets])?;
         check_quota_and_interval(Some(self.quota_bytes), Some(self.interval_ms))
     }
 
@@ -134,13 +135,13 @@ impl Rule for AddComputer {
             id: self.id,
             name: self.computer.clone(),
             unit: self.unit,
-            added_at: context.at,
+            added_at: context.now,
             account: self.account.clone(),
             quota_bytes: self.quota_bytes,
             interval_ms: self.interval_ms,
             ..ComputerRow::default()
         };
-        Ok(Effects::row(rows::computer_key(&row.name), &row))
+        Ok(Effects::row(rows::computer_row_key(&row.name), &row))
     }
 }
 
@@ -190,7 +191,7 @@ impl Rule for RenewAccount {
     computer_rule_basics!(Reset);
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_contents(&[&self.account.secrets])
+        check_content_sizes(&[&self.account.secrets])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -227,8 +228,8 @@ impl Rule for RemoveComputer {
             return Ok(Effects::unchanged(1));
         }
         let mut edit = Edit::new(context.view);
-        let row = ComputerRow { removed_at: Some(context.at), handover: None, pruning_until: None, ..row };
-        edit.put(rows::computer_key(&row.name), &row);
+        let row = ComputerRow { removed_at: Some(context.now), handover: None, pruning_until: None, ..row };
+        edit.put(rows::computer_row_key(&row.name), &row);
         announce_in_edit(context, &mut edit, SensitiveKind::ComputerRemoved)?;
         Ok(Effects::changed(1, edit.into_changes()))
     }

@@ -24,8 +24,9 @@ pub(super) fn copy_progress(
     holders: &ChunkHolders,
     computer: ComputerId,
 ) -> Result<CopyProgress, ViewFault> {
-    let counts = |store: &StoreRef| holders.0.get(&store.node).is_some_and(|now| now.incarnation == store.incarnation);
-    let row = read::<CopyProgress>(view, &rows::copied_key(computer))?;
+    let counts =
+        |store: &StoreRef| holders.0.get(&store.node).is_some_and(|holder| holder.incarnation == store.incarnation);
+    let row = read::<CopyProgress>(view, &rows::copy_progress_key(computer))?;
     Ok(row.filter(|row| row.stores.iter().all(counts)).unwrap_or_default())
 }
 
@@ -33,8 +34,8 @@ pub(super) fn copy_progress(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn copied_below(view: &dyn View, computer: ComputerId) -> Result<u64, ViewFault> {
-    Ok(read::<CopyProgress>(view, &rows::copied_key(computer))?.map_or(0, |row| row.below))
+pub fn replicated_file_number_end(view: &dyn View, computer: ComputerId) -> Result<u64, ViewFault> {
+    Ok(read::<CopyProgress>(view, &rows::copy_progress_key(computer))?.map_or(0, |row| row.below))
 }
 
 /// Lists up to `limit` files, starting with the first that is not known to be at two sites.
@@ -47,7 +48,7 @@ pub fn files_awaiting_copy(
     computer: ComputerId,
     limit: usize,
 ) -> Result<Vec<FileArrival>, ViewFault> {
-    rows::arrivals(view, computer, copy_progress(view, holders, computer)?.below, limit)
+    rows::file_arrivals(view, computer, copy_progress(view, holders, computer)?.below, limit)
 }
 
 /// Whether the file is at two sites, so that [`NoteBackupCopied`] would advance past it.
@@ -87,7 +88,7 @@ impl Rule for NoteBackupCopied {
         if let Some(FileArrival { number, arrived_bytes, .. }) = last {
             let stores = holders.0.iter().map(|(&node, holder)| StoreRef { node, incarnation: holder.incarnation });
             let row = CopyProgress { below: number.saturating_add(1), arrived_bytes, stores: stores.collect() };
-            edit.put(rows::copied_key(computer), &row);
+            edit.put(rows::copy_progress_key(computer), &row);
         }
         Ok(Effects::unaudited(edit.into_changes()))
     }
@@ -132,7 +133,7 @@ impl Rule for NoteBackupLost {
         if lost == 0 {
             return Ok(Effects::unchanged(0));
         }
-        edit.put(rows::computer_key(&computer.name), &computer);
+        edit.put(rows::computer_row_key(&computer.name), &computer);
         Ok(Effects::changed(lost, edit.into_changes()))
     }
 }

@@ -7,8 +7,8 @@
 //! So they also end the permission to prune, and restore what was deleted under it. If packs are deleted while no index
 //! file is, the index names missing data, and the computer *needs repair*.
 
-use super::accounts::authorized_computer;
-use super::files::{into_effects, quota_charge, reinstate, remove_from_deleted_index};
+use super::accounts::load_calling_computer;
+use super::files::{into_effects, quota_charge, remove_from_deleted_index, undelete_file};
 use super::rights::{computer_rule_basics, load_active_computer, load_computer};
 use super::rows::{self, ComputerRow, FileContent, FileKind, FileName, FileRow, PruneDeletions, RepositoryDamage};
 use super::snapshots::last_complete_snapshot;
@@ -53,20 +53,20 @@ impl Rule for AllowPruning {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut row = load_active_computer(context.view, &self.computer)?;
-        let until = ClusterTime::saturating_from_millis(context.at.millis().saturating_add(self.for_ms.into()));
-        if self.for_ms > 0 && !row.may_prune(context.at) && level(context.view)? >= LEVEL_7 {
-            if may_lack_data(context.view, &row)? {
+        let until = ClusterTime::saturating_from_millis(context.now.millis().saturating_add(self.for_ms.into()));
+        if self.for_ms > 0 && !row.may_prune(context.now) && level(context.view)? >= LEVEL_7 {
+            if may_have_pruned_needed_data(context.view, &row)? {
                 row.damage.get_or_insert(RepositoryDamage::default());
             }
-            row.pruning_since = Some(context.at);
+            row.pruning_since = Some(context.now);
         }
         row.pruning_until = (self.for_ms > 0).then_some(until);
         row.pruning_by = (self.for_ms > 0 && level(context.view)? >= LEVEL_8).then_some(context.actor.id);
         let mut edit = Edit::new(context.view);
         if self.for_ms > 0 && level(context.view)? >= LEVEL_6 {
             // Record missing packs as damage before `deletions` is reset: they stay missing whatever restic deletes next.
-            if row.missing_packs() > 0 {
-                row.damage.get_or_insert(RepositoryDamage { files: row.missing_packs(), replace_below: None });
+            if row.missing_pack_count() > 0 {
+                row.damage.get_or_insert(RepositoryDamage { files: row.missing_pack_count(), replace_below: None });
             }
             row.deletions = None;
             announce_in_edit(context, &mut edit, SensitiveKind::PruningAllowed)?;
@@ -74,23 +74,27 @@ impl Rule for AllowPruning {
         if let Some(damage) = row.damage.as_mut().filter(|_| self.for_ms > 0) {
             damage.replace_below = Some(row.next_number);
         }
-        end_repair(context.view, &mut row)?;
-        edit.put(rows::computer_key(&row.name), &row);
+        clear_damage_if_repaired(context.view, &mut row)?;
+        edit.put(rows::computer_row_key(&row.name), &row);
         Ok(Effects::changed(1, edit.into_changes()))
     }
 }
 
-pub(crate) fn end_pruning_by(context: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn cancel_pruning_by(
+    context: &RuleContext<'_>,
+    edit: &mut Edit<'_>,
+    author: ActorId,
+) -> Result<(), ViewFault> {
     for row in rows::computers(edit)? {
-        if row.pruning_by == Some(author) && row.may_prune(context.at) {
-            edit.put(rows::computer_key(&row.name), &ComputerRow { pruning_until: None, ..row });
+        if row.pruning_by == Some(author) && row.may_prune(context.now) {
+            edit.put(rows::computer_row_key(&row.name), &ComputerRow { pruning_until: None, ..row });
         }
     }
     Ok(())
 }
 
 /// Clears the damage once restic has deleted every index file that may reference a lost pack.
-fn end_repair(view: &dyn View, row: &mut ComputerRow) -> Result<(), ViewFault> {
+fn clear_damage_if_repaired(view: &dyn View, row: &mut ComputerRow) -> Result<(), ViewFault> {
     if let Some(below) = row.damage.and_then(|damage| damage.replace_below)
         && rows::undeleted_file_times(view, (row.id, FileKind::Index), 0..below, 1)?.is_empty()
     {
@@ -117,10 +121,10 @@ impl Rule for DeleteBackupFile {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let mut computer = authorized_computer(context, &self.computer)?;
+        let mut computer = load_calling_computer(context, &self.computer)?;
         let mut edit = Edit::new(context.view);
         let FileName { kind, .. } = self.file;
-        let is_pruning_without_permission = kind != FileKind::Lock && !computer.may_prune(context.at);
+        let is_pruning_without_permission = kind != FileKind::Lock && !computer.may_prune(context.now);
         if kind == FileKind::Config || is_pruning_without_permission {
             return Err(Rejection::AppendOnly.into());
         }
@@ -136,24 +140,24 @@ impl Rule for DeleteBackupFile {
                 && last_complete_snapshot(context.view, &computer, 0..u64::MAX)?
                     .is_some_and(|last| last.number == row.number)
             {
-                return refuse_and_undo(context, computer);
+                return refuse_and_undo_pruning(context, computer);
             }
-            note_deletion(context.view, &mut computer, kind, row.number)?;
+            track_pruned_file(context.view, &mut computer, kind, row.number)?;
         }
         computer.deleted_files = computer.deleted_files.saturating_add(1);
         computer.deleted_bytes = computer.deleted_bytes.saturating_add(quota_charge(kind, row.bytes));
         remove_from_in_use_index(&mut edit, &computer, kind, &row);
-        edit.put(rows::deleted_key(computer.id, context.at, row.number), &self.file);
-        edit.put(rows::file_key(computer.id, self.file), &FileRow { deleted_at: Some(context.at), ..row });
-        end_repair(&edit, &mut computer)?;
-        edit.put(rows::computer_key(&computer.name), &computer);
+        edit.put(rows::deleted_index_key(computer.id, context.now, row.number), &self.file);
+        edit.put(rows::file_row_key(computer.id, self.file), &FileRow { deleted_at: Some(context.now), ..row });
+        clear_damage_if_repaired(&edit, &mut computer)?;
+        edit.put(rows::computer_row_key(&computer.name), &computer);
         Ok(into_effects(kind, edit))
     }
 }
 
 /// Rejects the deletion of the last complete snapshot, and undoes the pruning. `restic forget --prune` would continue after a
 /// plain rejection, and delete that snapshot's data.
-fn refuse_and_undo(context: &RuleContext<'_>, mut computer: ComputerRow) -> RuleResult {
+fn refuse_and_undo_pruning(context: &RuleContext<'_>, mut computer: ComputerRow) -> RuleResult {
     if level(context.view)? < LEVEL_7 {
         return Err(Rejection::AppendOnly.into());
     }
@@ -166,16 +170,16 @@ fn refuse_and_undo(context: &RuleContext<'_>, mut computer: ComputerRow) -> Rule
 /// Undeletes the next batch of files. [`ExpireBackupFiles`] continues with the files that do not fit one log entry.
 fn continue_prune_undo(mut edit: Edit<'_>, mut computer: ComputerRow) -> RuleResult {
     if let Some(since) = computer.undoing_since
-        && (undelete(&mut edit, &mut computer, since)? as usize) < UNDELETED_FILES_MAX
+        && (undelete_files_since(&mut edit, &mut computer, since)? as usize) < UNDELETED_FILES_MAX
     {
         computer.undoing_since = None;
     }
-    edit.put(rows::computer_key(&computer.name), &computer);
+    edit.put(rows::computer_row_key(&computer.name), &computer);
     Ok(Effects::changed(0, edit.into_changes()))
 }
 
 /// Undeletes files newest first. restic deletes snapshots, then the index, then packs, so no snapshot returns before its data.
-fn undelete(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTime) -> Result<u32, ViewFault> {
+fn undelete_files_since(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTime) -> Result<u32, ViewFault> {
     let mut restored = 0;
     for file in rows::deleted_files_during(
         edit,
@@ -184,14 +188,14 @@ fn undelete(edit: &mut Edit<'_>, computer: &mut ComputerRow, since: ClusterTime)
         UNDELETED_FILES_MAX,
     )? {
         let row = rows::file(edit, computer.id, file)?;
-        reinstate(edit, computer, file, row.ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_DELETED.byte() })?);
+        undelete_file(edit, computer, file, row.ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_DELETED.byte() })?);
         restored += 1;
     }
     Ok(restored)
 }
 
 /// Whether restic has pruned below format level 7, at a time when it may have tried to forget the last complete snapshot.
-pub(super) fn may_lack_data(view: &dyn View, row: &ComputerRow) -> Result<bool, ViewFault> {
+pub(super) fn may_have_pruned_needed_data(view: &dyn View, row: &ComputerRow) -> Result<bool, ViewFault> {
     let is_unguarded = row.pruning_since.is_none() && row.deleted_files > 0;
     let Some(last) = last_complete_snapshot(view, row, 0..u64::MAX)?.filter(|_| is_unguarded) else { return Ok(false) };
     let later =
@@ -203,7 +207,12 @@ pub(super) fn may_lack_data(view: &dyn View, row: &ComputerRow) -> Result<bool, 
 }
 
 /// Tracks whether restic's index may reference a deleted pack.
-fn note_deletion(view: &dyn View, computer: &mut ComputerRow, kind: FileKind, number: u64) -> Result<(), ViewFault> {
+fn track_pruned_file(
+    view: &dyn View,
+    computer: &mut ComputerRow,
+    kind: FileKind,
+    number: u64,
+) -> Result<(), ViewFault> {
     match kind {
         FileKind::Index => computer.deletions = Some(PruneDeletions::Index),
         // A pack that arrived after the last index file is not in any index.
@@ -212,7 +221,7 @@ fn note_deletion(view: &dyn View, computer: &mut ComputerRow, kind: FileKind, nu
                 && !rows::undeleted_file_times(view, (computer.id, FileKind::Index), number..u64::MAX, 1)?
                     .is_empty() =>
         {
-            computer.deletions = Some(PruneDeletions::OnlyPacks(computer.missing_packs().saturating_add(1)));
+            computer.deletions = Some(PruneDeletions::OnlyPacks(computer.missing_pack_count().saturating_add(1)));
         }
         _ => {}
     }
@@ -221,7 +230,7 @@ fn note_deletion(view: &dyn View, computer: &mut ComputerRow, kind: FileKind, nu
 
 fn remove_from_in_use_index(edit: &mut Edit<'_>, computer: &ComputerRow, kind: FileKind, row: &FileRow) {
     if kind != FileKind::Pack {
-        edit.delete(rows::in_use_key(computer.id, kind, row.number));
+        edit.delete(rows::in_use_index_key(computer.id, kind, row.number));
     }
 }
 
@@ -234,7 +243,7 @@ pub(super) fn drop_file(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: F
     }
     remove_from_in_use_index(edit, computer, file.kind, &row);
     remove_from_deleted_index(edit, computer, file.kind, &row);
-    edit.delete(rows::file_key(computer.id, file));
+    edit.delete(rows::file_row_key(computer.id, file));
     computer.used_bytes = computer.used_bytes.saturating_sub(quota_charge(file.kind, row.bytes));
     Ok(())
 }
@@ -261,16 +270,16 @@ impl Rule for RestoreDeleted {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let before = load_computer(context.view, &self.computer)?;
         let mut edit = Edit::new(context.view);
-        let at = expiry_reference_time(context.view, context.at)?;
+        let at = expiry_reference_time(context.view, context.now)?;
         if is_past_restore_window(&before, at) {
             return Err(Rejection::Unknown { what: ObjectKind::Computer }.into());
         }
         let mut computer = ComputerRow { removed_at: None, pruning_until: None, ..before.clone() };
-        let restored = undelete(&mut edit, &mut computer, self.since.max(expired_before(at)))?;
+        let restored = undelete_files_since(&mut edit, &mut computer, self.since.max(restore_window_start(at)))?;
         if computer == before {
             return Ok(Effects::unchanged(0));
         }
-        edit.put(rows::computer_key(&computer.name), &computer);
+        edit.put(rows::computer_row_key(&computer.name), &computer);
         Ok(Effects::changed(restored, edit.into_changes()))
     }
 }
@@ -278,12 +287,12 @@ impl Rule for RestoreDeleted {
 /// Returns the time against which deleted files expire. It is zero for 30 days after a cluster restore, so that files restored
 /// from an old disk do not expire before an operator can undelete them.
 fn expiry_reference_time(view: &dyn View, at: ClusterTime) -> Result<ClusterTime, ViewFault> {
-    let is_recent = backup::restored_at(view)?.is_some_and(|restored| at < rows::restorable_until(restored));
+    let is_recent = backup::last_restored_at(view)?.is_some_and(|restored| at < rows::restorable_until(restored));
     Ok(if is_recent { ClusterTime::default() } else { at })
 }
 
 /// Returns the cut-off: files deleted before it can no longer be restored at `at`.
-fn expired_before(at: ClusterTime) -> ClusterTime {
+fn restore_window_start(at: ClusterTime) -> ClusterTime {
     ClusterTime::saturating_from_millis(at.millis().saturating_sub(RESTORABLE_MS - 1))
 }
 
@@ -301,18 +310,18 @@ fn expired_files(
         return rows::deleted_files_during(
             view,
             computer.id,
-            (ClusterTime::MIN..expired_before(at), Order::Ascending),
+            (ClusterTime::MIN..restore_window_start(at), Order::Ascending),
             limit,
         );
     }
-    let mut found = Vec::new();
+    let mut files = Vec::new();
     for kind in FileKind::ALL {
-        if found.len() < limit {
-            let page = rows::files(view, (computer.id, kind), None, limit - found.len())?;
-            found.extend(page.into_iter().map(|(file, _)| file));
+        if files.len() < limit {
+            let page = rows::files(view, (computer.id, kind), None, limit - files.len())?;
+            files.extend(page.into_iter().map(|(file, _)| file));
         }
     }
-    Ok(found)
+    Ok(files)
 }
 
 /// Whether [`ExpireBackupFiles`] would change anything at this time.
@@ -347,21 +356,22 @@ impl Rule for ExpireBackupFiles {
         if computer.undoing_since.is_some() {
             return continue_prune_undo(edit, computer);
         }
-        let at = expiry_reference_time(context.view, context.at)?;
+        let at = expiry_reference_time(context.view, context.now)?;
         let files = expired_files(context.view, &computer, at, EXPIRED_FILES_MAX)?;
-        if !files.is_empty() && level(context.view)? >= LEVEL_7 && may_lack_data(context.view, &computer)? {
+        if !files.is_empty() && level(context.view)? >= LEVEL_7 && may_have_pruned_needed_data(context.view, &computer)?
+        {
             computer.damage.get_or_insert(RepositoryDamage::default());
         }
         for file in &files {
             drop_file(&mut edit, &mut computer, *file)?;
         }
         if is_past_restore_window(&computer, at) && files.len() < EXPIRED_FILES_MAX {
-            edit.delete(rows::computer_key(&computer.name));
-            edit.delete(rows::copied_key(computer.id));
+            edit.delete(rows::computer_row_key(&computer.name));
+            edit.delete(rows::copy_progress_key(computer.id));
         } else if files.is_empty() {
             return Ok(Effects::unchanged(0));
         } else {
-            edit.put(rows::computer_key(&computer.name), &computer);
+            edit.put(rows::computer_row_key(&computer.name), &computer);
         }
         Ok(Effects::changed(0, edit.into_changes()))
     }

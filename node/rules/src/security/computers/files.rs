@@ -1,7 +1,7 @@
 //! Stores a file of a restic repository. The node has already checked the file's digest against its name, and has its chunks on
 //! disk.
 
-use super::accounts::authorized_computer;
+use super::accounts::load_calling_computer;
 use super::rights::right_on_computer;
 use super::rows::{
     self, ComputerRow, FileArrival, FileContent, FileKind, FileName, FileRow, PruneDeletions, RepositoryDamage,
@@ -9,10 +9,10 @@ use super::rows::{
 };
 use crate::base::view::{View, ViewFault};
 use crate::clinic::images;
-use crate::clinic::images::BackupUpload;
+use crate::clinic::images::ResticFileUpload;
 use crate::model::audit_entry::Action;
 use crate::model::level::{LEVEL_5, LEVEL_6};
-use crate::model::limits::{check_contents, require};
+use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{Edit, PAGE_ROWS_MAX};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -49,7 +49,7 @@ pub enum FileAdmission {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn admit_file(
+pub fn check_file_admission(
     view: &dyn View,
     computer: &ComputerRow,
     file: FileName,
@@ -58,13 +58,13 @@ pub fn admit_file(
     if let Some(row) = rows::file(view, computer.id, file)? {
         return Ok(Ok(FileAdmission::Known(row)));
     }
-    let most = match file.kind {
+    let count_max = match file.kind {
         FileKind::Key => Some(KEYS_MAX),
         FileKind::Lock => Some(LOCKS_MAX),
         _ => None,
     };
-    if let Some(most) = most
-        && rows::undeleted_file_times(view, (computer.id, file.kind), 0..u64::MAX, most)?.len() >= most
+    if let Some(count_max) = count_max
+        && rows::undeleted_file_times(view, (computer.id, file.kind), 0..u64::MAX, count_max)?.len() >= count_max
     {
         return Ok(Err(Rejection::TooManyKeysOrLocks));
     }
@@ -81,7 +81,7 @@ pub enum NewFileContent {
     Small(#[n(0)] Sealed),
     /// An upload of chunks, for all other kinds.
     #[n(1)]
-    Chunks(#[n(0)] BackupUpload),
+    Chunks(#[n(0)] ResticFileUpload),
     /// No bytes are sent, because the node found the name among the deleted files.
     #[n(2)]
     Known,
@@ -106,11 +106,11 @@ pub struct StoreBackupFile {
 }
 
 impl Rule for StoreBackupFile {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_computer(view, &self.computer, Action::Commit)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.flaw.is_some() { LEVEL_6 } else { LEVEL_5 }
     }
 
@@ -120,17 +120,17 @@ impl Rule for StoreBackupFile {
         require(self.file.kind != FileKind::Config || self.file.sha256 == [0; 32], Field::Id)?;
         require(self.flaw.is_none() || self.file.kind == FileKind::Snapshot, Field::Kind)?;
         match &self.content {
-            NewFileContent::Small(frame) => require(is_small, Field::Content).and(check_contents(&[frame])),
+            NewFileContent::Small(frame) => require(is_small, Field::Content).and(check_content_sizes(&[frame])),
             NewFileContent::Chunks(upload) => require(!is_small, Field::Content).and(upload.check_limits()),
             NewFileContent::Known => Ok(()),
         }
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let mut computer = authorized_computer(context, &self.computer)?;
+        let mut computer = load_calling_computer(context, &self.computer)?;
         let mut edit = Edit::new(context.view);
         let FileName { kind, .. } = self.file;
-        match admit_file(context.view, &computer, self.file, self.bytes)?? {
+        match check_file_admission(context.view, &computer, self.file, self.bytes)?? {
             // The config's name is not a digest, so the offered bytes may differ from the stored ones.
             FileAdmission::Known(_) if kind == FileKind::Config => return Err(Rejection::AppendOnly.into()),
             FileAdmission::Known(row) if row.deleted_at.is_none() => {
@@ -139,14 +139,14 @@ impl Rule for StoreBackupFile {
             _ if kind == FileKind::Key && !accepts_key_files(context, &computer)? => {
                 return Err(Rejection::AppendOnly.into());
             }
-            FileAdmission::Known(row) => reinstate(&mut edit, &mut computer, self.file, row),
+            FileAdmission::Known(row) => undelete_file(&mut edit, &mut computer, self.file, row),
             FileAdmission::New => {
                 let number = computer.next_number;
                 let content = match &self.content {
                     NewFileContent::Known => return Err(Rejection::WrongStage.into()),
                     NewFileContent::Small(frame) => FileContent::Small(frame.clone()),
                     NewFileContent::Chunks(new) => {
-                        edit.write(images::store_backup(context, new, computer.unit, self.bytes)?);
+                        edit.write(images::store_restic_file(context, new, computer.unit, self.bytes)?);
                         computer.arrived_bytes = computer.arrived_bytes.saturating_add(self.bytes);
                         let (upload, arrived_bytes) = (new.upload, computer.arrived_bytes);
                         let arrival = FileArrival { number, file: self.file, upload, arrived_bytes };
@@ -155,14 +155,14 @@ impl Rule for StoreBackupFile {
                     }
                 };
                 let Self { bytes, flaw, .. } = *self;
-                let row = FileRow { number, bytes, stored_at: context.at, content, deleted_at: None, flaw };
-                put_in_use(&mut edit, &computer, self.file, &row);
+                let row = FileRow { number, bytes, stored_at: context.now, content, deleted_at: None, flaw };
+                put_undeleted_file(&mut edit, &computer, self.file, &row);
                 computer.next_number = number.saturating_add(1);
                 computer.used_bytes = computer.used_bytes.saturating_add(quota_charge(kind, self.bytes));
                 computer.failed_at = computer.failed_at.filter(|_| kind != FileKind::Snapshot || flaw.is_some());
             }
         }
-        edit.put(rows::computer_key(&computer.name), &computer);
+        edit.put(rows::computer_row_key(&computer.name), &computer);
         Ok(into_effects(kind, edit))
     }
 }
@@ -170,7 +170,7 @@ impl Rule for StoreBackupFile {
 /// Whether a key file may be added. restic stops at the first key that it cannot parse, so one more key could hide every
 /// snapshot. `restic init` stores its key before the config, and any later key needs a pruning window.
 fn accepts_key_files(context: &RuleContext<'_>, computer: &ComputerRow) -> Result<bool, ViewFault> {
-    Ok(computer.may_prune(context.at)
+    Ok(computer.may_prune(context.now)
         || rows::undeleted_file_times(context.view, (computer.id, FileKind::Config), 0..u64::MAX, 1)?.is_empty())
 }
 
@@ -179,17 +179,17 @@ fn accepts_key_files(context: &RuleContext<'_>, computer: &ComputerRow) -> Resul
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn first_key_number(view: &dyn View, computer: &ComputerRow) -> Result<u64, ViewFault> {
+pub fn first_visible_key_number(view: &dyn View, computer: &ComputerRow) -> Result<u64, ViewFault> {
     let config = FileName { kind: FileKind::Config, sha256: [0; 32] };
     let Some(config) = rows::file(view, computer.id, config)? else { return Ok(u64::MAX) };
     let keys = rows::files(view, (computer.id, FileKind::Key), None, PAGE_ROWS_MAX)?;
     Ok(keys.iter().map(|(_, key)| key.number).filter(|number| *number < config.number).max().unwrap_or(0))
 }
 
-pub(super) fn put_in_use(edit: &mut Edit<'_>, computer: &ComputerRow, file: FileName, row: &FileRow) {
-    edit.put(rows::file_key(computer.id, file), row);
+pub(super) fn put_undeleted_file(edit: &mut Edit<'_>, computer: &ComputerRow, file: FileName, row: &FileRow) {
+    edit.put(rows::file_row_key(computer.id, file), row);
     if file.kind != FileKind::Pack {
-        edit.put(rows::in_use_key(computer.id, file.kind, row.number), &row.stored_at);
+        edit.put(rows::in_use_index_key(computer.id, file.kind, row.number), &row.stored_at);
     }
 }
 
@@ -208,19 +208,20 @@ pub(super) fn remove_from_deleted_index(
     row: &FileRow,
 ) {
     let Some(at) = row.deleted_at else { return };
-    edit.delete(rows::deleted_key(computer.id, at, row.number));
+    edit.delete(rows::deleted_index_key(computer.id, at, row.number));
     computer.deleted_files = computer.deleted_files.saturating_sub(1);
     computer.deleted_bytes = computer.deleted_bytes.saturating_sub(quota_charge(kind, row.bytes));
 }
 
 /// Makes a deleted file visible to restic again. An index file from before a repair marks the repository as damaged again.
-pub(super) fn reinstate(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName, row: FileRow) {
+pub(super) fn undelete_file(edit: &mut Edit<'_>, computer: &mut ComputerRow, file: FileName, row: FileRow) {
     if file.kind == FileKind::Index && row.number < computer.intact_index_from {
         computer.damage.get_or_insert(RepositoryDamage::default());
     }
-    if file.kind == FileKind::Pack && computer.missing_packs() > 0 {
-        computer.deletions = Some(computer.missing_packs() - 1).filter(|left| *left > 0).map(PruneDeletions::OnlyPacks);
+    if file.kind == FileKind::Pack && computer.missing_pack_count() > 0 {
+        computer.deletions =
+            Some(computer.missing_pack_count() - 1).filter(|left| *left > 0).map(PruneDeletions::OnlyPacks);
     }
     remove_from_deleted_index(edit, computer, file.kind, &row);
-    put_in_use(edit, computer, file, &FileRow { deleted_at: None, ..row });
+    put_undeleted_file(edit, computer, file, &FileRow { deleted_at: None, ..row });
 }

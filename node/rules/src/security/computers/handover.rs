@@ -17,7 +17,7 @@ use minicbor::{Decode, Encode};
 
 fn save_and_announce(context: &RuleContext<'_>, row: &ComputerRow, kind: SensitiveKind, version: u32) -> RuleResult {
     let mut edit = Edit::new(context.view);
-    edit.put(rows::computer_key(&row.name), row);
+    edit.put(rows::computer_row_key(&row.name), row);
     announce_in_edit(context, &mut edit, kind)?;
     Ok(Effects::changed(version, edit.into_changes()))
 }
@@ -39,11 +39,11 @@ impl Rule for AskHandover {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = load_active_computer(context.view, &self.computer)?;
-        if row.open_handover(context.at).is_some_and(|open| open.requested_by == context.actor.id) {
+        if row.unexpired_handover(context.now).is_some_and(|open| open.requested_by == context.actor.id) {
             return Ok(Effects::unchanged(row.handovers));
         }
         let handover =
-            Some(PasswordHandover { requested_by: context.actor.id, requested_at: context.at, confirmed_by: None });
+            Some(PasswordHandover { requested_by: context.actor.id, requested_at: context.now, confirmed_by: None });
         let row = ComputerRow { handovers: row.handovers.saturating_add(1), handover, ..row };
         save_and_announce(context, &row, SensitiveKind::HandoverAsked, row.handovers)
     }
@@ -63,11 +63,11 @@ pub struct DecideHandover {
 }
 
 impl Rule for DecideHandover {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_computer(view, &self.computer, if self.is_confirmed { Action::Confirm } else { Action::Discard })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -77,20 +77,20 @@ impl Rule for DecideHandover {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         if self.is_confirmed {
-            people::check_own_session(context.view, &context.actor)?;
+            people::check_signed_in_person(context.view, &context.actor)?;
         }
         let row = load_active_computer(context.view, &self.computer)?;
-        let open = row.open_handover(context.at).filter(|_| row.handovers == self.number);
+        let open = row.unexpired_handover(context.now).filter(|_| row.handovers == self.number);
         let open = open.ok_or(Rejection::WrongStage)?;
         let confirmed = PasswordHandover { confirmed_by: open.confirmed_by.or(Some(context.actor.id)), ..open };
         Ok(save_computer(&row, &ComputerRow { handover: self.is_confirmed.then_some(confirmed), ..row.clone() }))
     }
 }
 
-pub(crate) fn end_handovers_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn cancel_handovers_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
     for row in rows::computers(edit)? {
         if row.handover.is_some_and(|open| open.requested_by == author || open.confirmed_by == Some(author)) {
-            edit.put(rows::computer_key(&row.name), &ComputerRow { handover: None, ..row });
+            edit.put(rows::computer_row_key(&row.name), &ComputerRow { handover: None, ..row });
         }
     }
     Ok(())
@@ -118,7 +118,7 @@ impl Rule for CollectSecrets {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = load_active_computer(context.view, &self.computer)?;
         check_account(context.view, &row)??;
-        let own = row.open_handover(context.at).filter(|open| open.requested_by == context.actor.id);
+        let own = row.unexpired_handover(context.now).filter(|open| open.requested_by == context.actor.id);
         if own.is_none_or(|open| open.confirmed_by.is_none() && !self.is_trial) {
             return Err(Rejection::HandoverUnconfirmed.into());
         }

@@ -1,7 +1,7 @@
 //! Tracks which installation of the backup script makes a computer's backups. After a move to a new computer, the old one may
 //! keep backing up under the same name, and a restore must not return the old computer's files.
 
-use super::accounts::{authorized_computer, save_computer};
+use super::accounts::{load_calling_computer, save_computer};
 use super::rights::right_on_computer;
 use super::rows::ComputerRow;
 use crate::base::view::{View, ViewFault};
@@ -26,16 +26,16 @@ pub struct NoteInstallation {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn records_installations(view: &dyn View) -> Result<bool, ViewFault> {
+pub fn can_record_installations(view: &dyn View) -> Result<bool, ViewFault> {
     Ok(level(view)? >= LEVEL_8)
 }
 
 impl Rule for NoteInstallation {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_computer(view, &self.computer, if self.installation.is_some() { Action::Commit } else { Action::Hold })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_8
     }
 
@@ -44,9 +44,9 @@ impl Rule for NoteInstallation {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = authorized_computer(context, &self.computer)?;
+        let row = load_calling_computer(context, &self.computer)?;
         let installation = self.installation.or(row.installation);
-        let second_writer_at = self.installation.is_none().then_some(context.at);
+        let second_writer_at = self.installation.is_none().then_some(context.now);
         Ok(save_computer(&row, &ComputerRow { installation, second_writer_at, ..row.clone() }))
     }
 }

@@ -21,8 +21,8 @@ mod servers;
 pub mod snapshots;
 mod status;
 
-pub(crate) use deletion::end_pruning_by;
-pub(crate) use handover::end_handovers_by;
+pub(crate) use deletion::cancel_pruning_by;
+pub(crate) use handover::cancel_handovers_by;
 pub(crate) use rights::scope;
 
 pub use accounts::{
@@ -30,14 +30,15 @@ pub use accounts::{
     check_account,
 };
 pub use copies::{
-    LOST_FILES_MAX, NoteBackupCopied, NoteBackupLost, copied_below, files_awaiting_copy, is_at_two_sites,
+    LOST_FILES_MAX, NoteBackupCopied, NoteBackupLost, files_awaiting_copy, is_at_two_sites, replicated_file_number_end,
 };
 pub use deletion::{AllowPruning, DeleteBackupFile, ExpireBackupFiles, PRUNING_MS_MAX, RestoreDeleted, is_expiry_due};
 pub use files::{
-    FILE_BYTES_MAX, FileAdmission, NewFileContent, SMALL_FILE_BYTES_MAX, StoreBackupFile, admit_file, first_key_number,
+    FILE_BYTES_MAX, FileAdmission, NewFileContent, SMALL_FILE_BYTES_MAX, StoreBackupFile, check_file_admission,
+    first_visible_key_number,
 };
 pub use handover::{AskHandover, CollectSecrets, DecideHandover};
-pub use installation::{NoteInstallation, records_installations};
+pub use installation::{NoteInstallation, can_record_installations};
 pub use rows::{
     BackupAccount, ComputerRow, FileArrival, FileContent, FileKind, FileName, FileRow, PasswordHandover,
     ResticServerRow, SnapshotFlaw,

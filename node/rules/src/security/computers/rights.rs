@@ -46,14 +46,14 @@ pub(super) fn load_active_computer(view: &dyn View, computer: &str) -> Result<Co
 /// Implements `right` and `level` of [`Rule`](crate::model::rule::Rule) for a command with a `computer` field, given its action.
 macro_rules! computer_rule_basics {
     ($action:ident) => {
-        fn right(
+        fn required_right(
             &self,
             view: &dyn crate::base::view::View,
         ) -> Result<crate::model::rule::Right, crate::base::view::ViewFault> {
             super::rights::right_on_computer(view, &self.computer, crate::model::audit_entry::Action::$action)
         }
 
-        fn level(&self) -> u32 {
+        fn required_level(&self) -> u32 {
             crate::model::level::LEVEL_5
         }
     };

@@ -15,7 +15,7 @@ use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::clinic::images::RESTORABLE_MS;
 use crate::clinic::images::rows::StoreRef;
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_node, prefix, read, read_range};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read, read_range, trailing_node_id};
 use crate::model::values::{Actor, Role, Sealed, Tag};
 use minicbor::{Decode, Encode};
 use std::ops::Range;
@@ -130,7 +130,7 @@ impl ComputerRow {
     }
 
     /// Returns the number of deleted packs that the index may still reference.
-    pub const fn missing_packs(&self) -> u64 {
+    pub const fn missing_pack_count(&self) -> u64 {
         if let Some(PruneDeletions::OnlyPacks(count)) = self.deletions { count } else { 0 }
     }
 
@@ -140,7 +140,7 @@ impl ComputerRow {
     }
 
     /// The handover that can still be confirmed or collected.
-    pub fn open_handover(&self, at: ClusterTime) -> Option<PasswordHandover> {
+    pub fn unexpired_handover(&self, at: ClusterTime) -> Option<PasswordHandover> {
         self.handover.filter(|handover| at.millis().saturating_sub(handover.requested_at.millis()) < HANDOVER_MS)
     }
 }
@@ -323,13 +323,13 @@ pub struct ResticServerRow {
     pub ca_pem: String,
 }
 
-pub(super) fn computer_key(name: &str) -> Vec<u8> {
+pub(super) fn computer_row_key(name: &str) -> Vec<u8> {
     key(prefix::COMPUTER, &[name.as_bytes()])
 }
 
 /// Returns a computer's row, even if the computer was removed.
 pub fn computer(view: &dyn View, name: &str) -> Result<Option<ComputerRow>, ViewFault> {
-    read(view, &computer_key(name))
+    read(view, &computer_row_key(name))
 }
 
 /// All computers, by name.
@@ -337,13 +337,13 @@ pub fn computers(view: &dyn View) -> Result<Vec<ComputerRow>, ViewFault> {
     read_range(view, KeyRange::with_prefix(key(prefix::COMPUTER, &[])), Order::Ascending, PAGE_ROWS_MAX)
 }
 
-pub(super) fn file_key(computer: ComputerId, file: FileName) -> Vec<u8> {
+pub(super) fn file_row_key(computer: ComputerId, file: FileName) -> Vec<u8> {
     key(prefix::REPOSITORY_FILE, &[computer.as_bytes(), &[file.kind as u8], &file.sha256])
 }
 
 /// Returns a file's row, even if the file is deleted.
 pub fn file(view: &dyn View, computer: ComputerId, file: FileName) -> Result<Option<FileRow>, ViewFault> {
-    read(view, &file_key(computer, file))
+    read(view, &file_row_key(computer, file))
 }
 
 /// Files of one kind by name, deleted ones too, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
@@ -355,14 +355,14 @@ pub fn files(
 ) -> Result<Vec<(FileName, FileRow)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::REPOSITORY_FILE, &[computer.as_bytes(), &[kind as u8]]));
     if let Some(sha256) = after {
-        range = range.after(&file_key(computer, FileName { kind, sha256 }));
+        range = range.after(&file_row_key(computer, FileName { kind, sha256 }));
     }
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
     let named = |(key, value): &(Vec<u8>, Vec<u8>)| {
         let sha256 = *key.last_chunk().ok_or(ViewFault::Row { prefix: prefix::REPOSITORY_FILE.byte() })?;
         Ok((FileName { kind, sha256 }, decode(key, value)?))
     };
-    found.iter().map(named).collect()
+    rows.iter().map(named).collect()
 }
 
 pub(super) fn arrival_key(computer: ComputerId, number: u64) -> Vec<u8> {
@@ -370,12 +370,17 @@ pub(super) fn arrival_key(computer: ComputerId, number: u64) -> Vec<u8> {
 }
 
 /// Lists chunked files from number `from` on, including deleted ones, at most `limit` (and [`PAGE_ROWS_MAX`]).
-pub fn arrivals(view: &dyn View, computer: ComputerId, from: u64, limit: usize) -> Result<Vec<FileArrival>, ViewFault> {
+pub fn file_arrivals(
+    view: &dyn View,
+    computer: ComputerId,
+    from: u64,
+    limit: usize,
+) -> Result<Vec<FileArrival>, ViewFault> {
     let range = KeyRange { from: arrival_key(computer, from), to: arrival_key(computer, u64::MAX) };
     read_range(view, range, Order::Ascending, limit.min(PAGE_ROWS_MAX))
 }
 
-pub(super) fn deleted_key(computer: ComputerId, at: ClusterTime, number: u64) -> Vec<u8> {
+pub(super) fn deleted_index_key(computer: ComputerId, at: ClusterTime, number: u64) -> Vec<u8> {
     key(prefix::REPOSITORY_DELETED, &[computer.as_bytes(), &at.to_key(), &number.to_be_bytes()])
 }
 
@@ -386,11 +391,12 @@ pub(super) fn deleted_files_during(
     (during, order): (Range<ClusterTime>, Order),
     limit: usize,
 ) -> Result<Vec<FileName>, ViewFault> {
-    let range = KeyRange { from: deleted_key(computer, during.start, 0), to: deleted_key(computer, during.end, 0) };
+    let range =
+        KeyRange { from: deleted_index_key(computer, during.start, 0), to: deleted_index_key(computer, during.end, 0) };
     read_range(view, range, order, limit)
 }
 
-pub(super) fn in_use_key(computer: ComputerId, kind: FileKind, number: u64) -> Vec<u8> {
+pub(super) fn in_use_index_key(computer: ComputerId, kind: FileKind, number: u64) -> Vec<u8> {
     key(prefix::REPOSITORY_IN_USE, &[computer.as_bytes(), &[kind as u8], &number.to_be_bytes()])
 }
 
@@ -404,12 +410,12 @@ pub(super) fn undeleted_file_times(
     if numbers.is_empty() {
         return Ok(Vec::new());
     }
-    let [from, to] = [numbers.start, numbers.end].map(|number| in_use_key(computer, kind, number));
+    let [from, to] = [numbers.start, numbers.end].map(|number| in_use_index_key(computer, kind, number));
     read_range(view, KeyRange { from, to }, Order::Descending, limit)
 }
 
 /// Like [`undeleted_file_times`], but returns each file's `FileArrival` instead of its time. Works only for chunked kinds.
-pub(super) fn arrivals_in_use(
+pub(super) fn undeleted_file_arrivals(
     view: &dyn View,
     (computer, kind): (ComputerId, FileKind),
     numbers: Range<u64>,
@@ -418,7 +424,7 @@ pub(super) fn arrivals_in_use(
     if numbers.is_empty() {
         return Ok(Vec::new());
     }
-    let [from, to] = [numbers.start, numbers.end].map(|number| in_use_key(computer, kind, number));
+    let [from, to] = [numbers.start, numbers.end].map(|number| in_use_index_key(computer, kind, number));
     let fault = || ViewFault::Row { prefix: prefix::REPOSITORY_IN_USE.byte() };
     let arrival = |(key, _): &(Vec<u8>, Vec<u8>)| {
         let number = u64::from_be_bytes(*key.last_chunk().ok_or_else(fault)?);
@@ -427,17 +433,17 @@ pub(super) fn arrivals_in_use(
     view.range(&from, &to, Order::Descending, limit)?.iter().map(arrival).collect()
 }
 
-pub(super) fn copied_key(computer: ComputerId) -> Vec<u8> {
+pub(super) fn copy_progress_key(computer: ComputerId) -> Vec<u8> {
     key(prefix::REPOSITORY_COPIED, &[computer.as_bytes()])
 }
 
-pub(super) fn server_key(node: NodeId) -> Vec<u8> {
+pub(super) fn restic_server_key(node: NodeId) -> Vec<u8> {
     key(prefix::REPOSITORY_SERVER, &[&node.0.to_be_bytes()])
 }
 
 /// Returns the address of the web app that last connected to each node, including nodes that have left.
-pub fn servers(view: &dyn View) -> Result<Vec<(NodeId, ResticServerRow)>, ViewFault> {
+pub fn restic_servers(view: &dyn View) -> Result<Vec<(NodeId, ResticServerRow)>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::REPOSITORY_SERVER, &[]));
-    let found = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
-    found.iter().map(|(key, value)| Ok((last_node(key)?, decode(key, value)?))).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
+    rows.iter().map(|(key, value)| Ok((trailing_node_id(key)?, decode(key, value)?))).collect()
 }

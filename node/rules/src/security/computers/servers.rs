@@ -18,11 +18,11 @@ const PEM_BYTES_MAX: usize = 4 << 10;
 pub struct NoteBackupServer(#[n(0)] pub ResticServerRow);
 
 impl Rule for NoteBackupServer {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Backups, Action::NoteCopies, Object::Many))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -36,7 +36,7 @@ impl Rule for NoteBackupServer {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut edit = Edit::new(context.view);
-        edit.put(rows::server_key(context.via), &self.0);
+        edit.put(rows::restic_server_key(context.via), &self.0);
         Ok(Effects::unaudited(edit.into_changes()))
     }
 }

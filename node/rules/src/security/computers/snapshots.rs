@@ -9,7 +9,7 @@
 //! A script that reports sends its files to `/restic/NAME/reported/`, so a crash before its report leaves the snapshot
 //! incomplete.
 
-use super::accounts::{authorized_computer, save_computer};
+use super::accounts::{load_calling_computer, save_computer};
 use super::rights::right_on_computer;
 use super::rows::{self, ComputerRow, FileKind, FileName, FileRow, SnapshotFlaw};
 use crate::base::time::ClusterTime;
@@ -81,7 +81,8 @@ pub(super) fn last_complete_snapshot(
     mut numbers: Range<u64>,
 ) -> Result<Option<ResticSnapshot>, ViewFault> {
     let of_computer = (computer.id, FileKind::Snapshot);
-    while let page @ [.., oldest] = &rows::arrivals_in_use(view, of_computer, numbers.clone(), SNAPSHOTS_PER_SCAN)?[..]
+    while let page @ [.., oldest] =
+        &rows::undeleted_file_arrivals(view, of_computer, numbers.clone(), SNAPSHOTS_PER_SCAN)?[..]
     {
         for arrival in page {
             let Some(row) = rows::file(view, computer.id, arrival.file)? else { continue };
@@ -106,11 +107,11 @@ pub struct ReportBackupComplete {
 }
 
 impl Rule for ReportBackupComplete {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_computer(view, &self.computer, Action::Commit)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
@@ -119,13 +120,13 @@ impl Rule for ReportBackupComplete {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let computer = authorized_computer(context, &self.computer)?;
+        let computer = load_calling_computer(context, &self.computer)?;
         let mut edit = Edit::new(context.view);
         let row =
             rows::file(context.view, computer.id, self.snapshot)?.ok_or(Rejection::Invalid { field: Field::Id })?;
         if row.flaw == Some(SnapshotFlaw::Unreported) {
-            edit.put(rows::file_key(computer.id, self.snapshot), &FileRow { flaw: None, ..row });
-            edit.put(rows::computer_key(&computer.name), &ComputerRow { failed_at: None, ..computer.clone() });
+            edit.put(rows::file_row_key(computer.id, self.snapshot), &FileRow { flaw: None, ..row });
+            edit.put(rows::computer_row_key(&computer.name), &ComputerRow { failed_at: None, ..computer.clone() });
         }
         // No audit entry is needed, because storing the snapshot already made one.
         Ok(Effects::unaudited(edit.into_changes()))
@@ -144,11 +145,11 @@ pub struct ReportBackupFailure {
 }
 
 impl Rule for ReportBackupFailure {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_computer(view, &self.computer, Action::Hold)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.snapshot.is_some() { LEVEL_6 } else { LEVEL_5 }
     }
 
@@ -157,13 +158,13 @@ impl Rule for ReportBackupFailure {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = authorized_computer(context, &self.computer)?;
-        let failed = ComputerRow { failed_at: Some(context.at), ..row.clone() };
+        let row = load_calling_computer(context, &self.computer)?;
+        let failed = ComputerRow { failed_at: Some(context.now), ..row.clone() };
         let left = self.snapshot.map(|file| rows::file(context.view, row.id, file)).transpose()?.flatten();
         let Some((file, left)) = self.snapshot.zip(left) else { return Ok(save_computer(&row, &failed)) };
         let mut edit = Edit::new(context.view);
-        edit.put(rows::file_key(row.id, file), &FileRow { flaw: Some(SnapshotFlaw::Failed), ..left });
-        edit.put(rows::computer_key(&row.name), &failed);
+        edit.put(rows::file_row_key(row.id, file), &FileRow { flaw: Some(SnapshotFlaw::Failed), ..left });
+        edit.put(rows::computer_row_key(&row.name), &failed);
         Ok(Effects::changed(1, edit.into_changes()))
     }
 }

@@ -2,7 +2,7 @@
 
 use super::accounts::is_account_current;
 use super::copies::{copy_progress, files_awaiting_copy};
-use super::deletion::may_lack_data;
+use super::deletion::may_have_pruned_needed_data;
 use super::rows::{self, ComputerRow, FileKind};
 use super::snapshots::last_complete_snapshot;
 use crate::base::time::ClusterTime;
@@ -51,7 +51,8 @@ impl BackupStatus {
     ) -> Result<Self, ViewFault> {
         let copied = copy_progress(view, holders, row.id)?;
         let newest = |numbers| Ok::<_, ViewFault>(last_complete_snapshot(view, row, numbers)?.map(|one| one.stored_at));
-        let is_damaged = row.damage.is_some() || row.missing_packs() > 0 || may_lack_data(view, row)?;
+        let is_damaged =
+            row.damage.is_some() || row.missing_pack_count() > 0 || may_have_pruned_needed_data(view, row)?;
         let last_protected = if is_damaged { None } else { newest(row.repaired_from..copied.below)? };
         let state = if row.removed_at.is_some() {
             ComputerBackupState::Removed

@@ -8,11 +8,11 @@ use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{View, ViewFault};
 use crate::clinic::agenda::rows as agenda;
 use crate::clinic::agenda::rows::{AgendaCursor, AgendaFilter, AgendaOwner};
-use crate::clinic::audit::rows::audit_newest;
+use crate::clinic::audit::rows::newest_audit_entries;
 use crate::clinic::imports::is_erased_or_hidden;
 use crate::clinic::patients::rows as patients;
 use crate::model::audit_entry::{Action, AuditEntry, Object};
-use crate::model::limits::{check_required_reason, check_times, require};
+use crate::model::limits::{check_required_reason, check_time_range, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::PAGE_ROWS_MAX;
 use minicbor::{Decode, Encode};
@@ -77,7 +77,7 @@ impl AffectedScope {
     }
 
     pub(super) fn check_limits(&self) -> Result<(), Rejection> {
-        check_times(&[self.end()])?;
+        check_time_range(&[self.end()])?;
         match self {
             Self::Actors { ids, period } => {
                 require((1..=ACTORS_MAX).contains(&ids.len()), Field::Id)?;
@@ -96,7 +96,7 @@ impl AffectedScope {
 pub fn affected_patients(view: &dyn View, scope: &AffectedScope) -> Result<BTreeSet<PatientId>, ViewFault> {
     let registrations = match scope {
         AffectedScope::Actors { ids, period } => patients_touched_by(view, ids, *period)?,
-        AffectedScope::Lost { until, .. } => registered_before(view, *until)?,
+        AffectedScope::Lost { until, .. } => patients_registered_before(view, *until)?,
     };
     let mut people = BTreeSet::new();
     for id in registrations {
@@ -112,10 +112,10 @@ pub fn affected_patients(view: &dyn View, scope: &AffectedScope) -> Result<BTree
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn may_affect_others(view: &dyn View, scope: &AffectedScope, seen: u64) -> Result<bool, ViewFault> {
+pub fn may_be_outdated_since(view: &dyn View, scope: &AffectedScope, seen: u64) -> Result<bool, ViewFault> {
     let mut before = None;
     loop {
-        let page = audit_newest(view, before, PAGE_ROWS_MAX)?;
+        let page = newest_audit_entries(view, before, PAGE_ROWS_MAX)?;
         let Some((last, oldest)) = page.last() else { return Ok(false) };
         let may_matter = |entry: &AuditEntry| {
             let changes_people = matches!(entry.action, Action::Merge | Action::Separate | Action::Erase);
@@ -129,16 +129,16 @@ pub fn may_affect_others(view: &dyn View, scope: &AffectedScope, seen: u64) -> R
     }
 }
 
-fn registered_before(view: &dyn View, until: ClusterTime) -> Result<BTreeSet<PatientId>, ViewFault> {
-    let mut found = BTreeSet::new();
+fn patients_registered_before(view: &dyn View, until: ClusterTime) -> Result<BTreeSet<PatientId>, ViewFault> {
+    let mut patient_ids = BTreeSet::new();
     let mut after = None;
     loop {
         // The patients of an undone import are still stored.
         let page = patients::all_patient_ids(view, after, PAGE_ROWS_MAX)?;
-        let Some(last) = page.last() else { return Ok(found) };
+        let Some(last) = page.last() else { return Ok(patient_ids) };
         after = Some(*last);
         for id in page {
-            found.extend(patients::patient(view, id)?.filter(|row| row.registered_at < until).map(|_| id));
+            patient_ids.extend(patients::patient(view, id)?.filter(|row| row.registered_at < until).map(|_| id));
         }
     }
 }
@@ -149,12 +149,12 @@ fn patients_touched_by(view: &dyn View, ids: &[ActorId], period: Interval) -> Re
             ids.contains(&entry.actor.id) || entry.actor.via_program.is_some_and(|by| ids.contains(&by.program));
         is_named && entry.refusal == 0 && (period.start..period.end).contains(&entry.made_at.unwrap_or(entry.at))
     };
-    let mut found = BTreeSet::new();
-    let mut shown = OpenedAgendas::new();
+    let mut patient_ids = BTreeSet::new();
+    let mut opened_agendas = OpenedAgendas::new();
     let mut bookings = BTreeSet::new();
     let mut before = None;
     'trail: loop {
-        let page = audit_newest(view, before, PAGE_ROWS_MAX)?;
+        let page = newest_audit_entries(view, before, PAGE_ROWS_MAX)?;
         let Some((last, _)) = page.last() else { break };
         before = Some(*last);
         for (_, entry) in &page {
@@ -169,32 +169,33 @@ fn patients_touched_by(view: &dyn View, ids: &[ActorId], period: Interval) -> Re
                     bookings.insert(id);
                 }
                 Object::Agenda { unit, days, as_of } if is_theirs(entry) => {
-                    shown.entry(unit).or_default().insert((days, as_of));
+                    opened_agendas.entry(unit).or_default().insert((days, as_of));
                 }
                 _ => {}
             }
-            found.extend(entry.patient.filter(|_| is_theirs(entry)));
+            patient_ids.extend(entry.patient.filter(|_| is_theirs(entry)));
         }
     }
-    if !shown.is_empty() {
-        add_bookings_of_days(view, &shown, &mut bookings)?;
+    if !opened_agendas.is_empty() {
+        add_bookings_of_days(view, &opened_agendas, &mut bookings)?;
         for id in bookings {
-            found.extend(patient_if_shown(view, id, &shown)?);
+            patient_ids.extend(patient_if_shown(view, id, &opened_agendas)?);
         }
     }
-    Ok(found)
+    Ok(patient_ids)
 }
 
 fn add_bookings_of_days(
     view: &dyn View,
-    shown: &OpenedAgendas,
+    opened_agendas: &OpenedAgendas,
     bookings: &mut BTreeSet<AppointmentId>,
 ) -> Result<(), ViewFault> {
-    let days = shown.iter().flat_map(|(unit, all)| all.iter().map(|(days, _)| (*unit, *days)));
+    let days = opened_agendas.iter().flat_map(|(unit, all)| all.iter().map(|(days, _)| (*unit, *days)));
     for (unit, days) in days.collect::<BTreeSet<_>>() {
         let mut after = None;
         loop {
-            let page = agenda::agenda(view, AgendaOwner::Unit(unit), days, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
+            let page =
+                agenda::agenda_bookings(view, AgendaOwner::Unit(unit), days, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
             let Some((id, last)) = page.last() else { break };
             after = Some(AgendaCursor { start: last.slot.interval.start, appointment: *id });
             bookings.extend(page.iter().map(|(id, _)| *id));
@@ -204,13 +205,17 @@ fn add_bookings_of_days(
 }
 
 /// Returns the patient of a booking, if an opened agenda showed any version of the booking.
-fn patient_if_shown(view: &dyn View, id: AppointmentId, shown: &OpenedAgendas) -> Result<Option<PatientId>, ViewFault> {
+fn patient_if_shown(
+    view: &dyn View,
+    id: AppointmentId,
+    opened_agendas: &OpenedAgendas,
+) -> Result<Option<PatientId>, ViewFault> {
     let Some(row) = agenda::appointment(view, id)? else { return Ok(None) };
     let mut end = ClusterTime::MAX;
     for number in (1..=row.version).rev() {
         let Some(version) = agenda::appointment_version(view, id, number)? else { break };
         let current = version.made_at.unwrap_or(version.at)..end;
-        let mut opened = shown.get(&version.slot.unit).into_iter().flatten();
+        let mut opened = opened_agendas.get(&version.slot.unit).into_iter().flatten();
         if opened.any(|(days, as_of)| days.overlaps(&version.slot.interval) && current.contains(as_of)) {
             return Ok(Some(row.patient));
         }

@@ -1,14 +1,16 @@
 //! Alerts on unusual use. The leader finds such use in the audit trail. These rules ensure that each alert is raised only once,
 //! even if the next leader reads the same entries again.
 
-use super::matter::{Attribution, Matter, check_id, load_matter, matter_key, matters, right_on_matter, save_matter};
+use super::matter::{
+    Attribution, Matter, check_matter_id, load_matter, matter_key, matters, right_on_matter, save_matter,
+};
 use crate::base::id::{ActorId, MatterId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, Order, View, ViewFault};
-use crate::clinic::people::check_another_reviewer;
+use crate::clinic::people::check_different_reviewer;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6, level};
-use crate::model::limits::{check_contents, require};
+use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{Edit, KeyRange, key, prefix, read, read_range};
 use crate::model::rule::{AffectedObject, Effects, Right, Rule, RuleContext, RuleResult};
@@ -81,7 +83,7 @@ impl UnusualUse {
 }
 
 /// Whether an alert covers this use already.
-pub fn is_raised(view: &dyn View, usage: &UnusualUse) -> Result<bool, ViewFault> {
+pub fn is_alert_raised(view: &dyn View, usage: &UnusualUse) -> Result<bool, ViewFault> {
     let dedup_window_ms = usage.kind.dedup_window_ms();
     Ok(!view
         .range(&usage.dedup_key(-dedup_window_ms), &usage.dedup_key(dedup_window_ms), Order::Ascending, 1)?
@@ -170,7 +172,7 @@ fn peak_key(program: ActorId, day: u32) -> Vec<u8> {
 }
 
 /// Returns the number of charts in a program's busiest hour of the thirty days before `day`.
-pub fn peak_before(view: &dyn View, program: ActorId, day: u32) -> Result<u32, ViewFault> {
+pub fn recent_peak_charts(view: &dyn View, program: ActorId, day: u32) -> Result<u32, ViewFault> {
     let range = KeyRange { from: peak_key(program, day.saturating_sub(PEAK_DAYS)), to: peak_key(program, day) };
     Ok(read_range(view, range, Order::Ascending, PEAK_DAYS as usize)?.into_iter().max().unwrap_or(0))
 }
@@ -204,41 +206,46 @@ pub struct NoteUse {
 }
 
 impl Rule for NoteUse {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Audit, Action::Create, Object::Many))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.peaks.len() <= PEAKS_MAX, Field::Content)?;
         self.alert.as_ref().map_or(Ok(()), |NewAlert { id, mail, .. }| {
-            check_id(*id).and(require(mail.0.len() + mail.1.len() <= MAIL_BYTES_MAX, Field::Content))
+            check_matter_id(*id).and(require(mail.0.len() + mail.1.len() <= MAIL_BYTES_MAX, Field::Content))
         })
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut edit = Edit::new(context.view);
         let mut state = alert_scan(context.view)?;
-        let mut about = Vec::new();
+        let mut affected = Vec::new();
         state.from = state.from.max(self.from);
         for peak in &self.peaks {
             record_peak(&mut edit, *peak)?;
         }
         if let Some(NewAlert { id, usage, mail: (subject, body) }) = self.alert.clone()
-            && !is_raised(context.view, &usage)?
+            && !is_alert_raised(context.view, &usage)?
         {
             let number =
                 matters::<AlertRow>(context.view, None, 1)?.first().map_or(1, |row| row.number.saturating_add(1));
             edit.put(matter_key::<AlertRow>(number), &AlertRow { number, id, usage, reviewed: None, incident: None });
             edit.write(Changes::from([(usage.dedup_key(0), Some(Vec::new()))]));
             let notice =
-                Notice { id: format!("alert-{number}.{id}"), at: context.at, subject, body, ..Notice::default() };
-            edit.write(notices::queue_notice(context.view, notice)?);
+                Notice { id: format!("alert-{number}.{id}"), at: context.now, subject, body, ..Notice::default() };
+            edit.write(notices::queue_notice_if_mail_is_on(context.view, notice)?);
             state.waiting = state.waiting.saturating_add(1);
-            about.push(AffectedObject { object: Object::Alert(id), patient: None, unit: None, version: Some(number) });
+            affected.push(AffectedObject {
+                object: Object::Alert(id),
+                patient: None,
+                unit: None,
+                version: Some(number),
+            });
         }
         if let Some(NewAlert { usage, .. }) = &self.alert
             && let Some(mut row) = alert_with_lower_count(context.view, usage)?
@@ -248,10 +255,10 @@ impl Rule for NoteUse {
         }
         edit.put(alert_scan_key(), &state);
         let changes = edit.into_changes();
-        Ok(if about.is_empty() {
+        Ok(if affected.is_empty() {
             Effects::unaudited(changes)
         } else {
-            Effects { affected: about, ..Effects::changed(0, changes) }
+            Effects { affected, ..Effects::changed(0, changes) }
         })
     }
 }
@@ -272,16 +279,16 @@ fn record_peak(edit: &mut Edit<'_>, ProgramPeak { program, day, charts }: Progra
 pub struct ReviewAlert(#[n(0)] pub u32, #[n(1)] pub Sealed);
 
 impl Rule for ReviewAlert {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_matter::<AlertRow>(view, self.0, Action::Review)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_contents(&[&self.1]) }
+        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_content_sizes(&[&self.1]) }
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -297,7 +304,7 @@ impl Rule for ReviewAlert {
 /// Marks an alert as reviewed, and lowers the count of waiting alerts.
 pub(super) fn review_alert(context: &RuleContext<'_>, row: AlertRow, explanation: Sealed) -> RuleResult {
     if let Some(reviewed) = row.usage.actor {
-        check_another_reviewer(context, reviewed, |_| true)?;
+        check_different_reviewer(context, reviewed, |_| true)?;
     }
     let state = alert_scan(context.view)?;
     let mut effects =

@@ -1,7 +1,9 @@
 //! A patient asks for a copy of their data. The data protection officer cannot read charts, so the request names one clinician
 //! who may.
 
-use super::matter::{Attribution, Matter, check_id, load_matter, matter, next_number, right_on_matter, save_matter};
+use super::matter::{
+    Attribution, Matter, check_matter_id, load_matter, matter, next_matter_number, right_on_matter, save_matter,
+};
 use crate::base::id::{ActorId, MatterId, PatientId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{View, ViewFault};
@@ -10,7 +12,7 @@ use crate::clinic::patients::rows::patient;
 use crate::clinic::people::rows::person;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_5;
-use crate::model::limits::check_times;
+use crate::model::limits::check_time_range;
 use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Actor, Role};
@@ -58,7 +60,7 @@ impl CopyRequestRow {
 
     /// Whether this actor may read the whole copy now.
     #[must_use]
-    pub fn permits(&self, actor: &Actor, now: ClusterTime) -> bool {
+    pub fn permits_export(&self, actor: &Actor, now: ClusterTime) -> bool {
         let is_named = actor.id == self.request.clinician && actor.role == Role::Clinician;
         is_named && self.ended.is_none() && now < self.permitted_until()
     }
@@ -82,21 +84,21 @@ pub struct OpenCopy {
 }
 
 impl Rule for OpenCopy {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let right = Right::new(Module::Privacy, Action::Create, Object::CopyRequest(self.id));
         Ok(Right { patient: Some(self.patient), ..right })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_id(self.id).and(check_times(&[self.received_at]))
+        check_matter_id(self.id).and(check_time_range(&[self.received_at]))
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let number = match next_number::<CopyRequestRow>(context.view, Object::CopyRequest(self.id))? {
+        let number = match next_matter_number::<CopyRequestRow>(context.view, Object::CopyRequest(self.id))? {
             Ok(number) => number,
             Err(effects) => return Ok(effects),
         };
@@ -109,7 +111,7 @@ impl Rule for OpenCopy {
         {
             return Err(Rejection::NoClinician.into());
         }
-        let request = Self { received_at: self.received_at.min(context.at), ..*self };
+        let request = Self { received_at: self.received_at.min(context.now), ..*self };
         Ok(save_matter(&CopyRequestRow {
             number,
             request,
@@ -125,11 +127,11 @@ impl Rule for OpenCopy {
 pub struct NoteExported(#[n(0)] pub u32);
 
 impl Rule for NoteExported {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right(view, self.0, Action::Commit)
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on_copy_request(view, self.0, Action::Commit)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -138,8 +140,9 @@ impl Rule for NoteExported {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = matter::<CopyRequestRow>(context.view, self.0)?.filter(|row| row.permits(&context.actor, context.at));
-        Ok(save_matter(&CopyRequestRow { exported_at: Some(context.at), ..row.ok_or(Rejection::Denied)? }))
+        let row = matter::<CopyRequestRow>(context.view, self.0)?
+            .filter(|row| row.permits_export(&context.actor, context.now));
+        Ok(save_matter(&CopyRequestRow { exported_at: Some(context.now), ..row.ok_or(Rejection::Denied)? }))
     }
 }
 
@@ -154,11 +157,11 @@ pub struct EndCopy {
 }
 
 impl Rule for EndCopy {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
-        right(view, self.number, Action::Amend)
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+        right_on_copy_request(view, self.number, Action::Amend)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -180,7 +183,7 @@ impl Rule for EndCopy {
 }
 
 /// The right names the patient, so that the patient's own audit trail shows each step.
-fn right(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
+fn right_on_copy_request(view: &dyn View, number: u32, action: Action) -> Result<Right, ViewFault> {
     let patient = matter::<CopyRequestRow>(view, number)?.map(|row| row.request.patient);
     Ok(Right { patient, ..right_on_matter::<CopyRequestRow>(view, number, action)? })
 }

@@ -6,14 +6,16 @@
 
 use super::affected::AffectedScope;
 use super::alerts::{self, AlertRow};
-use super::matter::{Attribution, Matter, check_id, load_matter, next_number, right_on_matter, save_matter};
-use super::settings::{PrivacySettings, settings};
+use super::matter::{
+    Attribution, Matter, check_matter_id, load_matter, next_matter_number, right_on_matter, save_matter,
+};
+use super::settings::{PrivacySettings, privacy_settings};
 use crate::base::id::MatterId;
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6, level};
-use crate::model::limits::{check_times, require};
+use crate::model::limits::{check_time_range, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{KeyRange, key, prefix, put, read_range};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -170,7 +172,7 @@ impl IncidentRow {
 
     /// Whether the officer has decided against notices, and sent none since.
     #[must_use]
-    pub fn is_without_notice(&self) -> bool {
+    pub fn has_decided_against_notices(&self) -> bool {
         let has_notified =
             self.regulator_notified_at().or(self.decided_at(ResponseDecision::PatientsNotified)).is_some();
         self.decided_at(ResponseDecision::NoNotice).is_some() && !has_notified
@@ -179,7 +181,7 @@ impl IncidentRow {
     /// Whether the ANPD or the patients must still be notified.
     #[must_use]
     pub fn owes_notices(&self) -> bool {
-        !self.is_without_notice()
+        !self.has_decided_against_notices()
             && self.regulator_notified_at().and(self.decided_at(ResponseDecision::PatientsNotified)).is_none()
     }
 
@@ -206,7 +208,7 @@ impl IncidentRow {
 
     fn apply_step(&mut self, step: &IncidentStep, at: ClusterTime, level: u32) -> Result<(), Rejection> {
         let (step, at) = match *step {
-            IncidentStep::Decided(decision, then) => (&IncidentStep::Decide(decision), then.min(at)),
+            IncidentStep::Decided(decision, decided_at) => (&IncidentStep::Decide(decision), decided_at.min(at)),
             _ => (step, at),
         };
         let may_follow_closing =
@@ -300,23 +302,23 @@ pub struct OpenIncident {
 }
 
 impl Rule for OpenIncident {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Create, Object::Incident(self.id)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_id(self.id).and(check_times(&[self.known_at]))?;
+        check_matter_id(self.id).and(check_time_range(&[self.known_at]))?;
         // An exercise must not make a real alert look settled.
         require(!(self.is_practice && self.alert.is_some()), Field::Kind)?;
         require((1..=SEALED_BYTES_MAX).contains(&self.title.0.len()), Field::Content)
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let number = match next_number::<IncidentRow>(context.view, Object::Incident(self.id))? {
+        let number = match next_matter_number::<IncidentRow>(context.view, Object::Incident(self.id))? {
             Ok(number) => number,
             Err(effects) => return Ok(effects),
         };
@@ -324,7 +326,7 @@ impl Rule for OpenIncident {
             number,
             opening: self.clone(),
             opened: Attribution::from_context(context),
-            known_at: self.known_at.min(context.at),
+            known_at: self.known_at.min(context.now),
             phase: ResponsePhase::Identification,
             scope: None,
             decisions: Vec::new(),
@@ -364,11 +366,11 @@ pub struct AddIncidentEntry {
 }
 
 impl Rule for AddIncidentEntry {
-    fn right(&self, view: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, view: &dyn View) -> Result<Right, ViewFault> {
         right_on_matter::<IncidentRow>(view, self.number, Action::Amend)
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         match self.step {
             IncidentStep::Note(ResponsePhase::Assessment)
             | IncidentStep::Decide(ResponseDecision::DeclarationSent)
@@ -378,7 +380,7 @@ impl Rule for AddIncidentEntry {
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_id(self.id).and(require(self.text.0.len() <= SEALED_BYTES_MAX, Field::Content))?;
+        check_matter_id(self.id).and(require(self.text.0.len() <= SEALED_BYTES_MAX, Field::Content))?;
         match &self.step {
             IncidentStep::Note(_)
             | IncidentStep::Known(_)
@@ -389,7 +391,7 @@ impl Rule for AddIncidentEntry {
                 Err(Rejection::ReasonMissing)
             }
             IncidentStep::Decided(decision, at) => {
-                require(*decision != ResponseDecision::Closed, Field::Kind).and(check_times(&[*at]))
+                require(*decision != ResponseDecision::Closed, Field::Kind).and(check_time_range(&[*at]))
             }
             IncidentStep::Scope(scope, _) => scope.check_limits(),
             _ => Ok(()),
@@ -401,14 +403,14 @@ impl Rule for AddIncidentEntry {
         if incident_entries(context.view, self.number)?.iter().any(|kept| kept.entry.id == self.id) {
             return Ok(Effects::unchanged(self.number));
         }
-        row.apply_step(&self.step, context.at, level(context.view)?)?;
+        row.apply_step(&self.step, context.now, level(context.view)?)?;
         if self.step == IncidentStep::Decide(ResponseDecision::Closed) {
-            row.settings_at_close = Some(settings(context.view)?);
+            row.settings_at_close = Some(privacy_settings(context.view)?);
         }
         let mut effects = save_matter(&row);
         let entry = IncidentEntryRow { entry: self.clone(), signed: Attribution::from_context(context) };
-        let place = key(prefix::INCIDENT_ENTRY, &[&self.number.to_be_bytes(), &row.incident_entries.to_be_bytes()]);
-        put(&mut effects.changes, place, &entry);
+        let entry_key = key(prefix::INCIDENT_ENTRY, &[&self.number.to_be_bytes(), &row.incident_entries.to_be_bytes()]);
+        put(&mut effects.changes, entry_key, &entry);
         Ok(effects)
     }
 }

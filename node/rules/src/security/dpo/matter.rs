@@ -37,7 +37,7 @@ pub struct Attribution {
 
 impl Attribution {
     pub(super) fn from_context(context: &RuleContext<'_>) -> Self {
-        Self { by: context.actor.id, at: context.at }
+        Self { by: context.actor.id, at: context.now }
     }
 }
 
@@ -65,7 +65,10 @@ pub(super) fn load_matter<T: Matter>(view: &dyn View, number: u32) -> Result<T, 
 }
 
 /// Returns the number for a new row, or `Err` with the outcome to return if `object` already has a row.
-pub(super) fn next_number<T: Matter>(view: &dyn View, object: Object) -> Result<Result<u32, Effects>, ViewFault> {
+pub(super) fn next_matter_number<T: Matter>(
+    view: &dyn View,
+    object: Object,
+) -> Result<Result<u32, Effects>, ViewFault> {
     let newest = matters::<T>(view, None, REPEATS_SEARCHED)?;
     Ok(match newest.iter().find(|row| row.object() == object) {
         Some(row) => Err(Effects::unchanged(row.number())),
@@ -82,6 +85,6 @@ pub(super) fn right_on_matter<T: Matter>(view: &dyn View, number: u32, action: A
     Ok(Right::new(Module::Privacy, action, matter::<T>(view, number)?.map_or(Object::Many, |row| row.object())))
 }
 
-pub(super) fn check_id(id: MatterId) -> Result<(), Rejection> {
-    crate::model::limits::check_ids(&[id.is_nil()])
+pub(super) fn check_matter_id(id: MatterId) -> Result<(), Rejection> {
+    crate::model::limits::check_not_nil(&[id.is_nil()])
 }

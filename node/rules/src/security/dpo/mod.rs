@@ -26,10 +26,10 @@ mod residency;
 mod reviews;
 pub mod settings;
 
-pub use affected::{AffectedScope, affected_patients, may_affect_others};
+pub use affected::{AffectedScope, affected_patients, may_be_outdated_since};
 pub use alerts::{
     AlertKind, AlertRow, AlertScan, NewAlert, NoteUse, ProgramPeak, ReviewAlert, UnusualUse, alert_scan,
-    alert_with_lower_count, is_raised, peak_before,
+    alert_with_lower_count, is_alert_raised, recent_peak_charts,
 };
 pub use copies::{CopyRequestRow, EndCopy, NoteExported, OpenCopy};
 pub use incidents::{
@@ -37,8 +37,8 @@ pub use incidents::{
     ResponsePhase, TEXT_BYTES_MAX, incident_entries,
 };
 pub use matter::{Attribution, Matter, matter, matters};
-pub use residency::{DeclareCountry, Residence, SetTransferBasis, residence};
+pub use residency::{DeclareCountry, Residence, SetTransferBasis, confirmed_residence};
 pub use reviews::{Grantee, ReviewRow, SignReview, grantees, reviewed_grantees};
-pub use settings::{Holiday, PrivacySettings, SetPrivacySettings, SetStatement, settings, statement};
+pub use settings::{Holiday, PrivacySettings, SetPrivacySettings, SetStatement, inventory_statement, privacy_settings};
 
 pub use crate::ops::members::countries::{HOME_COUNTRY, transfer_bases, transfer_basis};

@@ -32,7 +32,7 @@ fn residence_key(holder: KeyHolder) -> Vec<u8> {
 }
 
 /// Returns `None` while nobody has confirmed the holder's country.
-pub fn residence(view: &dyn View, holder: KeyHolder) -> Result<Option<Residence>, ViewFault> {
+pub fn confirmed_residence(view: &dyn View, holder: KeyHolder) -> Result<Option<Residence>, ViewFault> {
     read(view, &residence_key(holder))
 }
 
@@ -41,12 +41,12 @@ pub fn residence(view: &dyn View, holder: KeyHolder) -> Result<Option<Residence>
 pub struct DeclareCountry(#[n(0)] pub KeyHolder, #[n(1)] pub String);
 
 impl Rule for DeclareCountry {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         let object = if let KeyHolder::Node(node) = self.0 { Object::Node(node) } else { Object::Cluster };
         Ok(Right::new(Module::Privacy, Action::Move, object))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -84,11 +84,11 @@ pub struct SetTransferBasis {
 }
 
 impl Rule for SetTransferBasis {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Move, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 

@@ -1,6 +1,6 @@
 //! The quarterly review of access. The rule itself records who has access, so a review cannot leave anybody out.
 
-use super::matter::{Attribution, Matter, check_id, next_number, save_matter};
+use super::matter::{Attribution, Matter, check_matter_id, next_matter_number, save_matter};
 use crate::base::id::{ActorId, MatterId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
@@ -9,13 +9,13 @@ use crate::clinic::people::rows::people;
 use crate::clinic::people::{Duties, programs};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6, level};
-use crate::model::limits::check_contents;
+use crate::model::limits::check_content_sizes;
 use crate::model::outcome::Rejection;
 use crate::model::row::{KeyRange, key, prefix, put, read_range};
 use crate::model::rule::{Right, Rule, RuleContext, RuleResult};
 use crate::model::values::Sealed;
-use crate::ops::backup::restored_at;
-use crate::ops::certificates::rows::{Lease, Validity, certificates, lease_clock};
+use crate::ops::backup::last_restored_at;
+use crate::ops::certificates::rows::{CertificateValidity, Lease, certificates, lease_clock};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
@@ -89,17 +89,17 @@ pub enum Grantee {
 
 /// Returns every person and program, each with whether it has access now. Nodes are not included.
 pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)>, ViewFault> {
-    let clock = lease_clock(view)?.advanced(now);
+    let clock = lease_clock(view)?.advanced_to(now);
     let mut programs = BTreeMap::<_, (bool, Option<u32>)>::new();
     for row in certificates(view)?.into_iter().filter(|row| row.certificate.identity.split('/').nth(3) == Some("unit"))
     {
-        let works = row.validity(&clock) == Validity::Valid && now < row.certificate.not_after;
+        let is_valid = row.validity(&clock) == CertificateValidity::Valid && now < row.certificate.not_after;
         let used_day = (row.certificate.lease == Lease::Program).then_some(row.used_day);
         let known = programs.entry(row.certificate.identity).or_default();
-        *known = (known.0 || works, known.1.max(used_day));
+        *known = (known.0 || is_valid, known.1.max(used_day));
     }
     let is_detailed = level(view)? >= LEVEL_6;
-    let restored_at = restored_at(view)?.filter(|_| is_detailed);
+    let restored_at = last_restored_at(view)?.filter(|_| is_detailed);
     let people = people(view)?.into_iter().map(|row| {
         let person = Grantee::Person {
             id: row.id,
@@ -112,8 +112,8 @@ pub fn grantees(view: &dyn View, now: ClusterTime) -> Result<Vec<(Grantee, bool)
         };
         (person, row.ended_at.is_none())
     });
-    let programs = programs.into_iter().map(|(identity, (works, used_day))| {
-        (Grantee::Program { identity, idle_days: used_day.map(|day| clock.day.saturating_sub(day)) }, works)
+    let programs = programs.into_iter().map(|(identity, (is_valid, used_day))| {
+        (Grantee::Program { identity, idle_days: used_day.map(|day| clock.day.saturating_sub(day)) }, is_valid)
     });
     let holders = programs::programs(view)?.into_iter().map(|row| {
         let idle_days = row.idle_days(now);
@@ -145,26 +145,26 @@ pub struct SignReview {
 }
 
 impl Rule for SignReview {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Review, Object::AccessReview(self.id)))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_id(self.id).and(check_contents(&[&self.remarks]))
+        check_matter_id(self.id).and(check_content_sizes(&[&self.remarks]))
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let number = match next_number::<ReviewRow>(context.view, Object::AccessReview(self.id))? {
+        let number = match next_matter_number::<ReviewRow>(context.view, Object::AccessReview(self.id))? {
             Ok(number) => number,
             Err(effects) => return Ok(effects),
         };
         let mut effects =
             save_matter(&ReviewRow { number, review: self.clone(), signed: Attribution::from_context(context) });
-        let current = grantees(context.view, context.at)?.into_iter().filter(|(_, has_access)| *has_access);
+        let current = grantees(context.view, context.now)?.into_iter().filter(|(_, has_access)| *has_access);
         for (place, (grantee, _)) in (0_u32..).zip(current) {
             put(&mut effects.changes, key(prefix::REVIEWED, &[&number.to_be_bytes(), &place.to_be_bytes()]), &grantee);
         }

@@ -3,7 +3,7 @@
 use crate::base::view::{View, ViewFault};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::LEVEL_5;
-use crate::model::limits::{check_contents, require};
+use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{key, prefix, read};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -74,12 +74,12 @@ impl PrivacySettings {
 }
 
 /// Returns the officer's settings, or the defaults if there are none.
-pub fn settings(view: &dyn View) -> Result<PrivacySettings, ViewFault> {
+pub fn privacy_settings(view: &dyn View) -> Result<PrivacySettings, ViewFault> {
     Ok(read(view, &key(prefix::DPO, &[&[0]]))?.unwrap_or_default())
 }
 
 /// Returns the officer's latest statement for the data inventory.
-pub fn statement(view: &dyn View) -> Result<Option<SetStatement>, ViewFault> {
+pub fn inventory_statement(view: &dyn View) -> Result<Option<SetStatement>, ViewFault> {
     read(view, &key(prefix::DPO, &[&[1]]))
 }
 
@@ -88,11 +88,11 @@ pub fn statement(view: &dyn View) -> Result<Option<SetStatement>, ViewFault> {
 pub struct SetPrivacySettings(#[n(0)] pub PrivacySettings);
 
 impl Rule for SetPrivacySettings {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Amend, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -120,16 +120,16 @@ pub struct SetStatement {
 }
 
 impl Rule for SetStatement {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Amend, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_contents(&[&self.content])
+        check_content_sizes(&[&self.content])
     }
 
     fn decide(&self, _: &RuleContext<'_>) -> RuleResult {

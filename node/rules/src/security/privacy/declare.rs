@@ -17,11 +17,11 @@ use minicbor::{Decode, Encode};
 pub struct DeclareDestroyed(#[n(0)] pub KeyHolder);
 
 impl Rule for DeclareDestroyed {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::NoteCopies, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -31,10 +31,10 @@ impl Rule for DeclareDestroyed {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         check_out_of_use(context.view, self.0)?;
-        if erasure_rows::destroyed_at(context.view, self.0)?.is_some() {
+        if erasure_rows::declared_destroyed_at(context.view, self.0)?.is_some() {
             return Ok(Effects::unchanged(1));
         }
-        Ok(Effects::row(erasure_rows::destroyed_key(self.0), &context.at))
+        Ok(Effects::row(erasure_rows::destruction_row_key(self.0), &context.now))
     }
 }
 
@@ -43,11 +43,11 @@ impl Rule for DeclareDestroyed {
 pub struct DeclareStolen(#[n(0)] pub KeyHolder);
 
 impl Rule for DeclareStolen {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::NoteCopies, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_6
     }
 
@@ -57,10 +57,10 @@ impl Rule for DeclareStolen {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         check_out_of_use(context.view, self.0)?;
-        if erasure_rows::stolen_at(context.view, self.0)?.is_some() {
+        if erasure_rows::declared_stolen_at(context.view, self.0)?.is_some() {
             return Ok(Effects::unchanged(1));
         }
-        Ok(Effects::row(erasure_rows::stolen_key(self.0), &context.at))
+        Ok(Effects::row(erasure_rows::theft_row_key(self.0), &context.now))
     }
 }
 

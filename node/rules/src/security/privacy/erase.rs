@@ -1,9 +1,9 @@
 //! Carries an erasure out, and records what follows it.
 
-use super::request::{after_cancellation, into_effects, save_erasure, select_targets};
+use super::request::{after_cancellation, check_erasure_targets, erasure_effects, save_erasure};
 use super::rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow, ErasureTarget};
-use super::sweep::{destroy_key, sweep_patient};
-use super::wait::undrained_units;
+use super::sweep::{delete_patient_objects, destroy_patient_key};
+use super::wait::units_without_drained_report;
 use crate::base::id::PatientId;
 use crate::base::planted::{Bug, planted};
 use crate::base::view::{View, ViewFault};
@@ -29,11 +29,11 @@ const SWEEP_OBJECTS_MAX: usize = 128;
 pub struct Erase(#[n(0)] pub u32);
 
 impl Rule for Erase {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -48,7 +48,7 @@ impl Rule for Erase {
             return Err(Rejection::WrongStage.into());
         };
         if wait_clock::current_minute(context.view)? < due
-            || !undrained_units(context.view, due, context.at)?.is_empty()
+            || !units_without_drained_report(context.view, due, context.now)?.is_empty()
         {
             return Err(Rejection::StillWaiting.into());
         }
@@ -57,7 +57,7 @@ impl Rule for Erase {
                 save_erasure(context, &after_cancellation(row, context, cause), Some(SensitiveKind::ErasureCancelled))?;
             return Ok(Effects { refusal: Some(Rejection::WrongStage), ..cancelled });
         }
-        erase(context, Edit::new(context.view), row)
+        destroy_patient_keys(context, Edit::new(context.view), row)
     }
 }
 
@@ -65,35 +65,40 @@ fn cancellation_cause(context: &RuleContext<'_>, row: &ErasureRow) -> Result<Opt
     let officer = row.requested_by;
     let manager = row.confirmed.map(|(manager, _)| manager);
     for (person, role) in [(officer, Role::Dpo), (manager, Role::Manager)] {
-        if !person.map_or(Ok(false), |person| people::is_entitled(context.view, person.id, &[role]))? {
+        if !person.map_or(Ok(false), |person| people::still_has_role(context.view, person.id, &[role]))? {
             return Ok(Some(CancellationCause::AccessChanged));
         }
     }
-    let mut left = BTreeSet::new();
+    let mut remaining_patients = BTreeSet::new();
     for ErasureTarget { patient, .. } in &row.patients {
         // An erasure list that was loaded meanwhile may have erased some of the patients.
-        left.extend((!patients::rows::is_erased(context.view, *patient)?).then_some(*patient));
+        remaining_patients.extend((!patients::rows::is_erased(context.view, *patient)?).then_some(*patient));
     }
-    match select_targets(context, row.basis, &Vec::from_iter(left.iter().copied())) {
+    match check_erasure_targets(context, row.basis, &Vec::from_iter(remaining_patients.iter().copied())) {
         // An erasure list names each registration separately, so it need not include the merged ones.
-        Ok(now) if row.basis == ErasureReason::Doubted || now.iter().all(|one| left.contains(&one.patient)) => Ok(None),
+        Ok(targets)
+            if row.basis == ErasureReason::Doubted
+                || targets.iter().all(|one| remaining_patients.contains(&one.patient)) =>
+        {
+            Ok(None)
+        }
         Err(RuleError::Fault(fault)) => Err(fault),
         Err(RuleError::Rejected(Rejection::OnHold { .. })) => Ok(Some(CancellationCause::Hold)),
         Ok(_) | Err(RuleError::Rejected(_)) => Ok(Some(CancellationCause::PatientChanged)),
     }
 }
 
-pub(super) fn erase(context: &RuleContext<'_>, mut edit: Edit<'_>, row: ErasureRow) -> RuleResult {
-    row.patients.iter().try_for_each(|one| destroy_key(&mut edit, one.patient, context.at))?;
+pub(super) fn destroy_patient_keys(context: &RuleContext<'_>, mut edit: Edit<'_>, row: ErasureRow) -> RuleResult {
+    row.patients.iter().try_for_each(|one| destroy_patient_key(&mut edit, one.patient, context.now))?;
     if planted(Bug::EraseTakesAnother)
         && let Some((other, _)) = patients::rows::patients(context.view, None, 1)?.pop()
     {
-        destroy_key(&mut edit, other, context.at)?;
+        destroy_patient_key(&mut edit, other, context.now)?;
     }
-    purge::note_key_change(&mut edit, context.at)?;
-    let row = ErasureRow { stage: ErasureProgress::Erased { at: context.at, purge: None }, ..row };
+    purge::record_key_change(&mut edit, context.now)?;
+    let row = ErasureRow { stage: ErasureProgress::Erased { at: context.now, purge: None }, ..row };
     row.save(&mut edit)?;
-    Ok(into_effects(&row, edit))
+    Ok(erasure_effects(&row, edit))
 }
 
 /// Deletes some rows of the erasure with this number. The entry that finds none left asks the nodes to purge.
@@ -101,11 +106,11 @@ pub(super) fn erase(context: &RuleContext<'_>, mut edit: Edit<'_>, row: ErasureR
 pub struct Sweep(#[n(0)] pub u32);
 
 impl Rule for Sweep {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -121,14 +126,14 @@ impl Rule for Sweep {
         };
         let mut sources = BTreeSet::from_iter(std::mem::take(&mut row.sources));
         let mut edit = Edit::new(context.view);
-        let mut room = SWEEP_OBJECTS_MAX;
+        let mut objects_left = SWEEP_OBJECTS_MAX;
         for one in &row.patients {
-            if room > 0 {
-                room -= sweep_patient(&mut edit, one.patient, room, &mut sources)?;
+            if objects_left > 0 {
+                objects_left -= delete_patient_objects(&mut edit, one.patient, objects_left, &mut sources)?;
             }
         }
         row.sources = sources.into_iter().collect();
-        if room > 0 {
+        if objects_left > 0 {
             row.stage = ErasureProgress::Erased { at, purge: Some(purge::request_purge(&mut edit)?) };
         }
         row.save(&mut edit)?;
@@ -141,11 +146,11 @@ impl Rule for Sweep {
 pub struct ReleasePatient(#[n(0)] pub PatientId);
 
 impl Rule for ReleasePatient {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right { patient: Some(self.0), ..Right::new(Module::Privacy, Action::Restore, Object::Patient(self.0)) })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -155,7 +160,7 @@ impl Rule for ReleasePatient {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let mut edit = Edit::new(context.view);
-        let is_new = imports::release_label(&mut edit, self.0)?.ok_or(Rejection::WrongStage)?;
+        let is_new = imports::release_erased_label(&mut edit, self.0)?.ok_or(Rejection::WrongStage)?;
         super::tokens::release_label_tokens(&mut edit, self.0)?;
         Ok(if is_new { Effects::changed(0, edit.into_changes()) } else { Effects::unchanged(0) })
     }

@@ -27,13 +27,13 @@ pub fn record_replaced_server(view: &dyn View, node: NodeId, at: ClusterTime) ->
     if level::level(view)? >= LEVEL_5
         && let Some(row) = members::node(view, node)?
     {
-        match erasure_rows::destroyed_at(view, KeyHolder::Node(node))? {
-            Some(_) => edit.delete(erasure_rows::destroyed_key(KeyHolder::Node(node))),
+        match erasure_rows::declared_destroyed_at(view, KeyHolder::Node(node))? {
+            Some(_) => edit.delete(erasure_rows::destruction_row_key(KeyHolder::Node(node))),
             None => record_former_server(&mut edit, view, node, &row, at)?,
         }
-        if let Some(stolen_at) = erasure_rows::stolen_at(view, KeyHolder::Node(node))? {
-            edit.delete(erasure_rows::stolen_key(KeyHolder::Node(node)));
-            edit.put(erasure_rows::stolen_key(KeyHolder::Copy(former_server_id(node, &row))), &stolen_at);
+        if let Some(stolen_at) = erasure_rows::declared_stolen_at(view, KeyHolder::Node(node))? {
+            edit.delete(erasure_rows::theft_row_key(KeyHolder::Node(node)));
+            edit.put(erasure_rows::theft_row_key(KeyHolder::Copy(former_server_id(node, &row))), &stolen_at);
         }
     }
     Ok(edit.into_changes())
@@ -67,7 +67,7 @@ pub fn record_source_copy(
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn note_oldest_keys(view: &dyn View, copy: CopyId, keys_from: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn record_oldest_keys_time(view: &dyn View, copy: CopyId, keys_from: ClusterTime) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(view);
     if let Some((_, mut row)) = archive_copies(view)?.into_iter().find(|(id, _)| *id == copy)
         && let Some(medium) = &mut row.medium
@@ -82,7 +82,7 @@ pub fn note_oldest_keys(view: &dyn View, copy: CopyId, keys_from: ClusterTime) -
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn note_last_update(view: &dyn View, copy: CopyId, at: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn record_last_copy_update(view: &dyn View, copy: CopyId, at: ClusterTime) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(view);
     if let Some((_, mut row)) = archive_copies(view)?.into_iter().find(|(id, row)| *id == copy && row.backed_up_at < at)
     {
@@ -93,13 +93,17 @@ pub fn note_last_update(view: &dyn View, copy: CopyId, at: ClusterTime) -> Resul
 }
 
 /// Records the servers and the copies that were added after the restored time.
-pub(super) fn note_later_holders(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> Result<(), ViewFault> {
+pub(super) fn record_later_key_holders(
+    edit: &mut Edit<'_>,
+    newest: &dyn View,
+    at: ClusterTime,
+) -> Result<(), ViewFault> {
     if level::level(edit)? < LEVEL_5 {
         return Ok(());
     }
     for (node, row) in members::every_node(newest)? {
-        let is_known = members::node(edit, node)?.is_some_and(|then| then.joined_at == row.joined_at);
-        if !is_known && erasure_rows::destroyed_at(newest, KeyHolder::Node(node))?.is_none() {
+        let is_known = members::node(edit, node)?.is_some_and(|restored_row| restored_row.joined_at == row.joined_at);
+        if !is_known && erasure_rows::declared_destroyed_at(newest, KeyHolder::Node(node))?.is_none() {
             record_former_server(edit, newest, node, &row, at)?;
         }
     }

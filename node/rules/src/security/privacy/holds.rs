@@ -9,7 +9,7 @@ use crate::clinic::people;
 use crate::clinic::people::{OtherParty, SUPERVISORS};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6, level};
-use crate::model::limits::check_contents;
+use crate::model::limits::check_content_sizes;
 use crate::model::outcome::{ObjectKind, Rejection};
 use crate::model::row::{Edit, KeyRange, decode, for_each_row, prefix};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
@@ -22,24 +22,24 @@ use minicbor::{Decode, Encode};
 pub struct SetHold(#[n(0)] pub PatientId, #[n(1)] pub Sealed);
 
 impl Rule for SetHold {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right { patient: Some(self.0), ..Right::new(Module::Privacy, Action::Block, Object::Patient(self.0)) })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_contents(&[&self.1]) }
+        if self.1.0.is_empty() { Err(Rejection::ReasonMissing) } else { check_content_sizes(&[&self.1]) }
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         if patient(context.view, self.0)?.ok_or(Rejection::Unknown { what: ObjectKind::Patient })?.erased_at.is_some() {
             return Err(Rejection::PatientErased.into());
         }
-        let row = HoldRow { at: context.at, by: context.actor, reason: self.1.clone(), lifted_by: None };
-        Ok(Effects::row(erasure_rows::hold_key(self.0), &row))
+        let row = HoldRow { at: context.now, by: context.actor, reason: self.1.clone(), lifted_by: None };
+        Ok(Effects::row(erasure_rows::legal_hold_key(self.0), &row))
     }
 }
 
@@ -48,11 +48,11 @@ impl Rule for SetHold {
 pub struct LiftHold(#[n(0)] pub PatientId);
 
 impl Rule for LiftHold {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right { patient: Some(self.0), ..Right::new(Module::Privacy, Action::Revoke, Object::Patient(self.0)) })
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -61,16 +61,16 @@ impl Rule for LiftHold {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        people::check_own_session(context.view, &context.actor)?;
-        let row = erasure_rows::hold(context.view, self.0)?.ok_or(Rejection::WrongStage)?;
+        people::check_signed_in_person(context.view, &context.actor)?;
+        let row = erasure_rows::legal_hold(context.view, self.0)?.ok_or(Rejection::WrongStage)?;
         let Some(first) = first_lift_approver(context.view, &row)? else {
             return Ok(Effects::row(
-                erasure_rows::hold_key(self.0),
+                erasure_rows::legal_hold_key(self.0),
                 &HoldRow { lifted_by: Some(context.actor), ..row },
             ));
         };
-        people::check_another_person(context, OtherParty::Login(first.id))?;
-        Ok(Effects::changed(2, Changes::from([(erasure_rows::hold_key(self.0), None)])))
+        people::check_different_person(context, OtherParty::Login(first.id))?;
+        Ok(Effects::changed(2, Changes::from([(erasure_rows::legal_hold_key(self.0), None)])))
     }
 }
 
@@ -81,10 +81,10 @@ impl Rule for LiftHold {
 /// The rows cannot be read.
 pub fn first_lift_approver(view: &dyn View, hold: &HoldRow) -> Result<Option<Actor>, ViewFault> {
     let Some(first) = hold.lifted_by else { return Ok(None) };
-    Ok((level(view)? < LEVEL_6 || people::is_entitled(view, first.id, SUPERVISORS)?).then_some(first))
+    Ok((level(view)? < LEVEL_6 || people::still_has_role(view, first.id, SUPERVISORS)?).then_some(first))
 }
 
-pub(crate) fn end_lift_approvals_by(
+pub(crate) fn drop_lift_approvals_by(
     context: &RuleContext<'_>,
     edit: &mut Edit<'_>,
     author: ActorId,

@@ -1,8 +1,8 @@
 //! The erasure list in a running cluster: signing it, and loading a list that is newer than a restored archive.
 
-use super::erase::erase;
-use super::request::{after_cancellation, into_effects};
-use super::retention::retention;
+use super::erase::destroy_patient_keys;
+use super::request::{after_cancellation, erasure_effects};
+use super::retention::retention_period;
 use super::rows::{
     CancellationCause, ErasureProgress, ErasureReason, ErasureRow, ErasureTarget, ListSignature, PrivacyHead,
 };
@@ -15,9 +15,9 @@ use crate::clinic::erasure_rows;
 use crate::clinic::patients::rows::is_erased;
 use crate::model::audit_entry::{Action, AuditEntry, Module, Object};
 use crate::model::level::LEVEL_5;
-use crate::model::limits::{check_times, require};
+use crate::model::limits::{check_time_range, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, for_each_row, last_id};
+use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, for_each_row, trailing_id};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::Role;
 use crate::ops::keys::rows::{KeyOwner, PATIENT_KEYS, WrappedKey, data_key};
@@ -56,7 +56,7 @@ pub fn resolve_list_entries(
         for_each_row(view, KeyRange::with_prefix(PATIENT_KEYS.to_vec()), &mut |row, value| {
             let key = decode::<WrappedKey>(row, value)?.key_id;
             if list.contains_key(&key) {
-                patients.insert(key, PatientId::from_bytes(last_id(row)?));
+                patients.insert(key, PatientId::from_bytes(trailing_id(row)?));
             }
             Ok(())
         })?;
@@ -68,25 +68,25 @@ pub fn resolve_list_entries(
 }
 
 /// The patients of these list entries who are not erased yet.
-pub(super) fn not_yet_erased(view: &dyn View, entries: &[ErasureListEntry]) -> Result<Vec<ErasureTarget>, ViewFault> {
-    let mut chosen = Vec::new();
+pub(super) fn unerased_targets(view: &dyn View, entries: &[ErasureListEntry]) -> Result<Vec<ErasureTarget>, ViewFault> {
+    let mut targets = Vec::new();
     for (patient, key) in entries.iter().filter_map(|list_entry| Some((list_entry.patient?, list_entry.key))) {
         if data_key(view, KeyOwner::Patient(patient))?.is_some_and(|own| own.key_id == key)
-            && let Some(period) = retention(view, patient)?
+            && let Some(period) = retention_period(view, patient)?
         {
-            chosen.push(ErasureTarget { patient, has_chart: period.has_chart, last_entry: period.last_entry });
+            targets.push(ErasureTarget { patient, has_chart: period.has_chart, last_entry: period.last_entry });
         }
     }
-    Ok(chosen)
+    Ok(targets)
 }
 
 /// The patients of these list entries who are neither erased nor hidden by a doubted erasure.
 pub(super) fn visible_targets(view: &dyn View, entries: &[ErasureListEntry]) -> Result<Vec<ErasureTarget>, ViewFault> {
-    let mut chosen = Vec::new();
-    for one in not_yet_erased(view, entries)? {
-        chosen.extend((!erasure_rows::is_hidden(view, one.patient)?).then_some(one));
+    let mut targets = Vec::new();
+    for one in unerased_targets(view, entries)? {
+        targets.extend((!erasure_rows::is_patient_hidden(view, one.patient)?).then_some(one));
     }
-    Ok(chosen)
+    Ok(targets)
 }
 
 /// Whether the cluster has written to this patient, or put them on hold, since it was restored. The two people who decided the
@@ -101,7 +101,7 @@ pub fn is_changed_since_restore(view: &dyn View, list_entry: &ErasureListEntry) 
     if is_erased(view, patient)? {
         return Ok(false);
     }
-    if erasure_rows::hold(view, patient)?.is_some_and(|hold| hold.at > restored_at) {
+    if erasure_rows::legal_hold(view, patient)?.is_some_and(|hold| hold.at > restored_at) {
         return Ok(true);
     }
     let is_change = |entry: &AuditEntry| {
@@ -132,17 +132,17 @@ pub struct LoadErasureList {
 }
 
 impl Rule for LoadErasureList {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Restore, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.entries.len() <= LIST_ENTRIES_MAX, Field::Patients)?;
-        self.entries.iter().try_for_each(|list_entry| check_times(&[list_entry.at]))
+        self.entries.iter().try_for_each(|list_entry| check_time_range(&[list_entry.at]))
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -161,7 +161,7 @@ impl Rule for LoadErasureList {
             add_to_erasure_list(&mut edit, list_entry.key, list_entry.at)?;
         }
         let patients = if self.is_verified {
-            not_yet_erased(context.view, &self.entries)?
+            unerased_targets(context.view, &self.entries)?
         } else {
             visible_targets(context.view, &self.entries)?
         };
@@ -185,12 +185,12 @@ fn erase_verified_patients(context: &RuleContext<'_>, mut edit: Edit<'_>, patien
                 patients.iter().any(|listed| listed.patient == one.patient) || is_erased(context.view, one.patient)?;
         }
         if is_settled {
-            let stage = ErasureProgress::Cancelled(context.at, CancellationCause::PatientChanged);
+            let stage = ErasureProgress::Cancelled(context.now, CancellationCause::PatientChanged);
             ErasureRow { stage, ..other }.save(&mut edit)?;
         }
     }
-    let row = ErasureRow::new(context.view, ErasureReason::Listed, patients, context.at)?;
-    erase(context, edit, ErasureRow { requested_by: Some(context.actor), ..row })
+    let row = ErasureRow::new(context.view, ErasureReason::Listed, patients, context.now)?;
+    destroy_patient_keys(context, edit, ErasureRow { requested_by: Some(context.actor), ..row })
 }
 
 /// Opens a doubted erasure, which hides the patients of an unverified list until two people decide.
@@ -203,10 +203,10 @@ fn hide_doubted_patients(context: &RuleContext<'_>, mut edit: Edit<'_>, patients
             after_cancellation(other, context, CancellationCause::Restore).save(&mut edit)?;
         }
     }
-    let row = ErasureRow::new(context.view, ErasureReason::Doubted, patients, context.at)?;
+    let row = ErasureRow::new(context.view, ErasureReason::Doubted, patients, context.now)?;
     row.save(&mut edit)?;
     announce_in_edit(context, &mut edit, SensitiveKind::ErasureRequested)?;
-    Ok(into_effects(&row, edit))
+    Ok(erasure_effects(&row, edit))
 }
 
 /// Stores a unit's signature of the current erasure list, and e-mails the list to the clinic.
@@ -214,16 +214,16 @@ fn hide_doubted_patients(context: &RuleContext<'_>, mut edit: Edit<'_>, patients
 pub struct SignErasureList(#[n(0)] pub ListSignature);
 
 impl Rule for SignErasureList {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_times(&[self.0.until])
+        check_time_range(&[self.0.until])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {

@@ -21,14 +21,14 @@ mod wait;
 
 use crate::clinic::erasure_rows as rows;
 
-pub(crate) use holds::end_lift_approvals_by;
-pub(crate) use request::{cancel_overtaken_erasures, end_cancellations_by, end_erasures_by};
+pub(crate) use holds::drop_lift_approvals_by;
+pub(crate) use request::{cancel_erasures_by, cancel_outdated_erasures, drop_cancel_approvals_by};
 pub(crate) use rights::scope;
 
 pub use declare::{DeclareDestroyed, DeclareStolen};
 pub use erase::{Erase, ReleasePatient, Sweep};
 pub use former_holders::{
-    FORMER_SERVER_SUFFIX, note_last_update, note_oldest_keys, record_replaced_server, record_source_copy,
+    FORMER_SERVER_SUFFIX, record_last_copy_update, record_oldest_keys_time, record_replaced_server, record_source_copy,
 };
 pub use holds::{LiftHold, SetHold, first_lift_approver};
 pub use list::{
@@ -36,11 +36,11 @@ pub use list::{
     resolve_list_entries,
 };
 pub use request::{CancelErasure, ConfirmErasure, PATIENTS_MAX, RequestErasure, WAIT_DAYS};
-pub use restore::{cancel_undecided_erasures, carry_over_privacy, erase_listed, hide_listed};
-pub use retention::{Retention, SetRetention, expired_retentions, retention};
+pub use restore::{cancel_undecided_erasures, carry_over_privacy_rows, erase_listed_patients, hide_listed_patients};
+pub use retention::{RetentionPeriod, SetRetention, expired_retentions, retention_period};
 pub use rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow, ErasureTarget, HoldRow, KeyHolder};
 pub use tokens::{
-    NoteErasureTokens, NoteForeignTokens, erased_tokens, foreign_erasure_keys, is_erased_person,
-    patients_with_erasure_token,
+    NoteErasureTokens, NoteForeignTokens, foreign_erasure_keys, matches_erased_patient, patients_with_erasure_token,
+    tokens_of_erased_patients,
 };
-pub use wait::{CountMinutes, DRAINED_REPORT_TTL_MS, NoteDrained, needs_wait_clock, undrained_units};
+pub use wait::{CountMinutes, DRAINED_REPORT_TTL_MS, NoteDrained, needs_wait_clock, units_without_drained_report};

@@ -1,6 +1,6 @@
 //! Asking for an erasure, confirming it, and everything that cancels it.
 
-use super::retention::retention;
+use super::retention::retention_period;
 use super::rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow, ErasureTarget};
 use crate::base::id::{ActorId, PatientId};
 use crate::base::view::{View, ViewFault};
@@ -40,11 +40,11 @@ pub struct RequestErasure {
 }
 
 impl Rule for RequestErasure {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Create, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -54,17 +54,17 @@ impl Rule for RequestErasure {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        people::check_own_session(context.view, &context.actor)?;
+        people::check_signed_in_person(context.view, &context.actor)?;
         if erasure_rows::privacy_head(context.view)?.open.len() >= OPEN_ERASURES_MAX {
             return Err(Rejection::TooManyErasures.into());
         }
-        let chosen = select_targets(context, self.basis, &self.patients)?;
-        for ErasureTarget { patient, .. } in &chosen {
+        let targets = check_erasure_targets(context, self.basis, &self.patients)?;
+        for ErasureTarget { patient, .. } in &targets {
             if erasure_rows::undecided_erasure_of(context.view, *patient)?.is_some() {
                 return Err(Rejection::AlreadyRequested { patient: *patient }.into());
             }
         }
-        let row = ErasureRow::new(context.view, self.basis, chosen, context.at)?;
+        let row = ErasureRow::new(context.view, self.basis, targets, context.now)?;
         save_erasure(
             context,
             &ErasureRow { requested_by: Some(context.actor), ..row },
@@ -79,11 +79,11 @@ impl Rule for RequestErasure {
 pub struct ConfirmErasure(#[n(0)] pub u32);
 
 impl Rule for ConfirmErasure {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Confirm, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -92,9 +92,9 @@ impl Rule for ConfirmErasure {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        people::check_own_session(context.view, &context.actor)?;
-        let mut row = load_undecided(context.view, self.0)?;
-        let has_role = |role| people::is_entitled(context.view, context.actor.id, &[role]);
+        people::check_signed_in_person(context.view, &context.actor)?;
+        let mut row = load_undecided_erasure(context.view, self.0)?;
+        let has_role = |role| people::still_has_role(context.view, context.actor.id, &[role]);
         match row.requested_by {
             _ if row.confirmed.is_some() => Ok(Effects::unchanged(row.number)),
             None if has_role(Role::Dpo)? => {
@@ -102,9 +102,9 @@ impl Rule for ConfirmErasure {
                 save_erasure(context, &row, Some(SensitiveKind::ErasureRequested))
             }
             Some(officer) if has_role(Role::Manager)? => {
-                people::check_another_person(context, OtherParty::Login(officer.id))?;
-                row.confirmed = Some((context.actor, context.at));
-                row.stage = ErasureProgress::Waiting(wait_clock::due_after(context.view, WAIT_DAYS)?);
+                people::check_different_person(context, OtherParty::Login(officer.id))?;
+                row.confirmed = Some((context.actor, context.now));
+                row.stage = ErasureProgress::Waiting(wait_clock::due_minute_after(context.view, WAIT_DAYS)?);
                 save_erasure(context, &row, Some(SensitiveKind::ErasureWaits))
             }
             _ => Err(Rejection::NeedsSecondPerson.into()),
@@ -117,11 +117,11 @@ impl Rule for ConfirmErasure {
 pub struct CancelErasure(#[n(0)] pub u32);
 
 impl Rule for CancelErasure {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Discard, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -130,9 +130,9 @@ impl Rule for CancelErasure {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        let row = load_undecided(context.view, self.0)?;
+        let row = load_undecided_erasure(context.view, self.0)?;
         if row.basis == ErasureReason::Doubted {
-            people::check_own_session(context.view, &context.actor)?;
+            people::check_signed_in_person(context.view, &context.actor)?;
             match row.cancelled_by {
                 None => {
                     return save_erasure(
@@ -141,10 +141,10 @@ impl Rule for CancelErasure {
                         None,
                     );
                 }
-                Some(first) => people::check_another_person(context, OtherParty::Login(first.id))?,
+                Some(first) => people::check_different_person(context, OtherParty::Login(first.id))?,
             }
         }
-        let stage = ErasureProgress::Cancelled(context.at, CancellationCause::Person);
+        let stage = ErasureProgress::Cancelled(context.now, CancellationCause::Person);
         save_erasure(
             context,
             &ErasureRow { cancelled_by: Some(context.actor), stage, ..row },
@@ -155,7 +155,7 @@ impl Rule for CancelErasure {
 
 /// Cancels undecided erasures whose patients another command has changed or put on hold. `apply` calls this after every
 /// successful command.
-pub(crate) fn cancel_overtaken_erasures(
+pub(crate) fn cancel_outdated_erasures(
     context: &RuleContext<'_>,
     right: &Right,
     effects: &mut Effects,
@@ -171,7 +171,7 @@ pub(crate) fn cancel_overtaken_erasures(
         return Ok(());
     }
     let mut numbers = BTreeSet::new();
-    for patient in right.patient.into_iter().chain(effects.affected.iter().filter_map(|about| about.patient)) {
+    for patient in right.patient.into_iter().chain(effects.affected.iter().filter_map(|affected| affected.patient)) {
         numbers.extend(erasure_rows::undecided_erasure_of(context.view, patient)?);
     }
     if numbers.is_empty() {
@@ -180,26 +180,30 @@ pub(crate) fn cancel_overtaken_erasures(
     let mut edit = Edit::new(context.view);
     edit.write(std::mem::take(&mut effects.changes));
     let overtaken = numbers.into_iter().filter_map(|number| erasure_rows::erasure(context.view, number).transpose());
-    cancel_all(context, &mut edit, overtaken.collect::<Result<_, _>>()?, cause)?;
+    cancel_erasures(context, &mut edit, overtaken.collect::<Result<_, _>>()?, cause)?;
     effects.changes = edit.into_changes();
     Ok(())
 }
 
-pub(crate) fn end_erasures_by(
+pub(crate) fn cancel_erasures_by(
     context: &RuleContext<'_>,
     edit: &mut Edit<'_>,
     author: ActorId,
 ) -> Result<(), ViewFault> {
-    let mut theirs = erasure_rows::open_erasures(edit)?;
-    theirs.retain(|row| {
+    let mut authors_erasures = erasure_rows::open_erasures(edit)?;
+    authors_erasures.retain(|row| {
         let mut people = row.requested_by.into_iter().chain(row.confirmed.map(|(manager, _)| manager));
         row.is_undecided() && people.any(|person| person.id == author)
     });
-    cancel_all(context, edit, theirs, CancellationCause::AccessChanged)
+    cancel_erasures(context, edit, authors_erasures, CancellationCause::AccessChanged)
 }
 
 /// Discards `author`'s agreement to cancel a doubted erasure, if it still awaits the second person.
-pub(crate) fn end_cancellations_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, author: ActorId) -> Result<(), ViewFault> {
+pub(crate) fn drop_cancel_approvals_by(
+    _: &RuleContext<'_>,
+    edit: &mut Edit<'_>,
+    author: ActorId,
+) -> Result<(), ViewFault> {
     for row in erasure_rows::open_erasures(edit)? {
         if row.is_undecided() && row.cancelled_by.is_some_and(|first| first.id == author) {
             ErasureRow { cancelled_by: None, ..row }.save(edit)?;
@@ -208,7 +212,7 @@ pub(crate) fn end_cancellations_by(_: &RuleContext<'_>, edit: &mut Edit<'_>, aut
     Ok(())
 }
 
-fn cancel_all(
+fn cancel_erasures(
     context: &RuleContext<'_>,
     edit: &mut Edit<'_>,
     all: Vec<ErasureRow>,
@@ -225,7 +229,7 @@ fn cancel_all(
 pub(super) fn after_cancellation(row: ErasureRow, context: &RuleContext<'_>, cause: CancellationCause) -> ErasureRow {
     match row.basis {
         ErasureReason::Doubted => reset_approvals(row),
-        _ => ErasureRow { stage: ErasureProgress::Cancelled(context.at, cause), ..row },
+        _ => ErasureRow { stage: ErasureProgress::Cancelled(context.now, cause), ..row },
     }
 }
 
@@ -234,18 +238,18 @@ pub(super) fn reset_approvals(row: ErasureRow) -> ErasureRow {
 }
 
 /// Returns every registration of these people, if the rules allow their erasure now.
-pub(super) fn select_targets(
+pub(super) fn check_erasure_targets(
     context: &RuleContext<'_>,
     basis: ErasureReason,
     people: &[PatientId],
 ) -> Result<Vec<ErasureTarget>, RuleError> {
-    let pending = with_pending_items(context.view)?;
-    let mut chosen = Vec::<ErasureTarget>::new();
+    let pending = patients_with_pending_items(context.view)?;
+    let mut targets = Vec::<ErasureTarget>::new();
     for &person in people {
-        if chosen.iter().any(|one| one.patient == person) {
+        if targets.iter().any(|one| one.patient == person) {
             continue;
         }
-        let Some(period) = retention(context.view, person)? else {
+        let Some(period) = retention_period(context.view, person)? else {
             let is_erased = patients::rows::is_erased(context.view, person)?;
             return Err(if is_erased {
                 Rejection::PatientErased
@@ -255,16 +259,16 @@ pub(super) fn select_targets(
             .into());
         };
         for &patient in &period.registrations {
-            if erasure_rows::hold(context.view, patient)?.is_some() {
+            if erasure_rows::legal_hold(context.view, patient)?.is_some() {
                 return Err(Rejection::OnHold { patient: person }.into());
             }
             if pending.contains(&patient) {
                 return Err(Rejection::HasPendingItem { patient: person }.into());
             }
-            chosen.push(ErasureTarget { patient, has_chart: period.has_chart, last_entry: period.last_entry });
+            targets.push(ErasureTarget { patient, has_chart: period.has_chart, last_entry: period.last_entry });
         }
         let is_bound = basis == ErasureReason::Expired || (basis == ErasureReason::Request && period.has_chart);
-        let now = time_of_day(context.view, context.at)?;
+        let now = time_of_day(context.view, context.now)?;
         if is_bound && now < period.until {
             return Err(Rejection::StillRetained { patient: person, until: period.until }.into());
         }
@@ -273,11 +277,11 @@ pub(super) fn select_targets(
             return Err(Rejection::StillBooked { first }.into());
         }
     }
-    Ok(chosen)
+    Ok(targets)
 }
 
 /// Returns the patients with a pending item. Such an item may hold a chart entry that nobody has seen yet.
-fn with_pending_items(view: &dyn View) -> Result<BTreeSet<PatientId>, ViewFault> {
+fn patients_with_pending_items(view: &dyn View) -> Result<BTreeSet<PatientId>, ViewFault> {
     let mut patients = BTreeSet::new();
     for_each_row(view, KeyRange::with_prefix(vec![prefix::PENDING.byte()]), &mut |key, value| {
         let item: PendingRow = decode(key, value)?;
@@ -287,7 +291,7 @@ fn with_pending_items(view: &dyn View) -> Result<BTreeSet<PatientId>, ViewFault>
     Ok(patients)
 }
 
-fn load_undecided(view: &dyn View, number: u32) -> Result<ErasureRow, RuleError> {
+fn load_undecided_erasure(view: &dyn View, number: u32) -> Result<ErasureRow, RuleError> {
     let row = erasure_rows::erasure(view, number)?.ok_or(Rejection::Unknown { what: ObjectKind::Erasure })?;
     if row.is_undecided() { Ok(row) } else { Err(Rejection::WrongStage.into()) }
 }
@@ -301,16 +305,19 @@ pub(super) fn save_erasure(
     let mut edit = Edit::new(context.view);
     row.save(&mut edit)?;
     announcement.map_or(Ok(()), |announcement| announce_in_edit(context, &mut edit, announcement))?;
-    Ok(into_effects(row, edit))
+    Ok(erasure_effects(row, edit))
 }
 
 /// Builds the result. Each patient's audit trail gets an entry, whose version is the erasure's number.
-pub(super) fn into_effects(row: &ErasureRow, edit: Edit<'_>) -> Effects {
-    let about = |ErasureTarget { patient, .. }: &ErasureTarget| AffectedObject {
+pub(super) fn erasure_effects(row: &ErasureRow, edit: Edit<'_>) -> Effects {
+    let affected = |ErasureTarget { patient, .. }: &ErasureTarget| AffectedObject {
         object: Object::Patient(*patient),
         patient: Some(*patient),
         unit: None,
         version: None,
     };
-    Effects { affected: row.patients.iter().map(about).collect(), ..Effects::changed(row.number, edit.into_changes()) }
+    Effects {
+        affected: row.patients.iter().map(affected).collect(),
+        ..Effects::changed(row.number, edit.into_changes())
+    }
 }

@@ -1,11 +1,11 @@
 //! The changes that keep a restore from bringing back an erased patient. They are not commands, because no node runs yet.
 
-use super::former_holders::note_later_holders;
+use super::former_holders::record_later_key_holders;
 use super::list::{resolve_list_entries, visible_targets};
 use super::request::reset_approvals;
 use super::rows::{CancellationCause, ErasureProgress, ErasureReason, ErasureRow, PrivacyHead};
-use super::sweep::{add_to_erasure_list, destroy_key, sweep_patient};
-use super::tokens::carry_tokens;
+use super::sweep::{add_to_erasure_list, delete_patient_objects, destroy_patient_key};
+use super::tokens::carry_over_erasure_tokens;
 use crate::base::id::{KeyId, PatientId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Changes, View, ViewFault};
@@ -15,8 +15,8 @@ use crate::clinic::imports::ImportSubject;
 use crate::clinic::patients::rows as patients;
 use crate::model::level;
 use crate::model::level::LEVEL_5;
-use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, for_each_row, key, last_id, prefix};
-use crate::ops::keys::rows::{KeyOwner, data_key_key};
+use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, decode, for_each_row, key, prefix, trailing_id};
+use crate::ops::keys::rows::{KeyOwner, data_key_row_key};
 use crate::ops::purge;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,7 +24,10 @@ use std::collections::{BTreeMap, BTreeSet};
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn erase_listed(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Result<(Changes, u64), ViewFault> {
+pub fn erase_listed_patients(
+    view: &dyn View,
+    list: &BTreeMap<KeyId, ClusterTime>,
+) -> Result<(Changes, u64), ViewFault> {
     let mut edit = Edit::new(view);
     let mut erased = 0;
     for entry in resolve_list_entries(view, list)? {
@@ -32,9 +35,9 @@ pub fn erase_listed(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Res
         add_to_erasure_list(&mut edit, entry.key, entry.at)?;
         let Some(patient) = entry.patient else { continue };
         erased += u64::from(!patients::is_erased(view, patient)?);
-        destroy_key(&mut edit, patient, entry.at)?;
+        destroy_patient_key(&mut edit, patient, entry.at)?;
         // The restored time may lie between the destruction of the key and the last sweep.
-        while sweep_patient(&mut edit, patient, PAGE_ROWS_MAX, &mut BTreeSet::new())? == PAGE_ROWS_MAX {}
+        while delete_patient_objects(&mut edit, patient, PAGE_ROWS_MAX, &mut BTreeSet::new())? == PAGE_ROWS_MAX {}
     }
     Ok((edit.into_changes(), erased))
 }
@@ -43,7 +46,7 @@ pub fn erase_listed(view: &dyn View, list: &BTreeMap<KeyId, ClusterTime>) -> Res
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn hide_listed(
+pub fn hide_listed_patients(
     view: &dyn View,
     list: &BTreeMap<KeyId, ClusterTime>,
     at: ClusterTime,
@@ -78,42 +81,42 @@ pub fn cancel_undecided_erasures(view: &dyn View, at: ClusterTime) -> Result<Cha
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn carry_over_privacy(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
+pub fn carry_over_privacy_rows(restored: &dyn View, newest: &dyn View, at: ClusterTime) -> Result<Changes, ViewFault> {
     let mut edit = Edit::new(restored);
-    let is_used =
-        newest.get(&erasure_rows::privacy_head_key())?.is_some() || !erasure_rows::holds(newest, None, 1)?.is_empty();
+    let is_used = newest.get(&erasure_rows::privacy_head_key())?.is_some()
+        || !erasure_rows::legal_holds(newest, None, 1)?.is_empty();
     if is_used {
         level::raise_restored_level(&mut edit, LEVEL_5, at)?;
     } else if level::level(restored)? < LEVEL_5 {
         return Ok(Changes::new());
     }
-    note_later_holders(&mut edit, newest, at)?;
+    record_later_key_holders(&mut edit, newest, at)?;
     let of_kind = |prefix| KeyRange::with_prefix(key(prefix, &[]));
     let copy = |edit: &mut Edit<'_>, key: Vec<u8>| {
         edit.write(Changes::from_iter(newest.get(&key)?.map(|value| (key, Some(value)))));
         Ok(())
     };
     for_each_row(newest, of_kind(prefix::HOLD), &mut |key, _| {
-        let is_there = patients::patient(restored, PatientId::from_bytes(last_id(key)?))?.is_some();
+        let is_there = patients::patient(restored, PatientId::from_bytes(trailing_id(key)?))?.is_some();
         if is_there { copy(&mut edit, key.to_vec()) } else { Ok(()) }
     })?;
     for_each_row(newest, of_kind(prefix::ERASURE), &mut |key, value| {
         decode::<ErasureRow>(key, value)?.save(&mut edit)
     })?;
     for_each_row(newest, of_kind(prefix::PATIENT), &mut |key, value| {
-        let id = PatientId::from_bytes(last_id(key)?);
+        let id = PatientId::from_bytes(trailing_id(key)?);
         if decode::<patients::PatientRow>(key, value)?.erased_at.is_some() && restored.get(key)?.is_none() {
             let stub = [
                 key.to_vec(),
-                data_key_key(KeyOwner::Patient(id)),
-                imports::rows::mark_key(ImportSubject::Patient(id)),
+                data_key_row_key(KeyOwner::Patient(id)),
+                imports::rows::import_mark_key(ImportSubject::Patient(id)),
             ];
             stub.into_iter().try_for_each(|key| copy(&mut edit, key))?;
         }
         Ok(())
     })?;
-    imports::carry_label_notes(&mut edit, newest)?;
-    carry_tokens(&mut edit, newest, at)?;
+    imports::copy_erased_label_notes(&mut edit, newest)?;
+    carry_over_erasure_tokens(&mut edit, newest, at)?;
     for prefix in [prefix::DESTROYED, prefix::FORGOTTEN_COPY] {
         for_each_row(newest, of_kind(prefix), &mut |key, _| copy(&mut edit, key.to_vec()))?;
     }

@@ -32,7 +32,7 @@ const CHART_YEARS_MAX: u16 = 100;
 
 /// The retention period of one person.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Retention {
+pub struct RetentionPeriod {
     /// All registrations of the person, the main one first.
     pub registrations: Vec<PatientId>,
     /// The person has a record, an image, a document or an attended booking.
@@ -49,7 +49,7 @@ pub struct Retention {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn retention(view: &dyn View, patient: PatientId) -> Result<Option<Retention>, ViewFault> {
+pub fn retention_period(view: &dyn View, patient: PatientId) -> Result<Option<RetentionPeriod>, ViewFault> {
     if patients::patient(view, patient)?.is_none_or(|row| row.erased_at.is_some()) {
         return Ok(None);
     }
@@ -72,7 +72,13 @@ pub fn retention(view: &dyn View, patient: PatientId) -> Result<Option<Retention
     let last_entry = latest.chart.or(latest.booking).or(latest.registration).unwrap_or_default();
     let years = if latest.chart.is_some() { erasure_rows::privacy_head(view)?.chart_years() } else { NO_CHART_YEARS };
     let until = years_after(last_entry, years).max(years_after(latest.booking.unwrap_or(last_entry), NO_CHART_YEARS));
-    Ok(Some(Retention { registrations, has_chart: latest.chart.is_some(), last_entry, until, last_held: latest.held }))
+    Ok(Some(RetentionPeriod {
+        registrations,
+        has_chart: latest.chart.is_some(),
+        last_entry,
+        until,
+        last_held: latest.last_held,
+    }))
 }
 
 /// Returns the expired retention periods of the main registrations in `page`, which must be sorted. A recent record or booking
@@ -80,31 +86,36 @@ pub fn retention(view: &dyn View, patient: PatientId) -> Result<Option<Retention
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn expired_retentions(view: &dyn View, page: &[PatientId], now: ClusterTime) -> Result<Vec<Retention>, ViewFault> {
+pub fn expired_retentions(
+    view: &dyn View,
+    page: &[PatientId],
+    now: ClusterTime,
+) -> Result<Vec<RetentionPeriod>, ViewFault> {
     let Some(range) = page.first().zip(page.last()).map(|(first, last)| *first..=*last) else { return Ok(Vec::new()) };
     let now = time_of_day(view, now)?;
     let mut recent = BTreeSet::new();
-    let mut found = Vec::new();
-    records::each_record_of(view, &range, &mut |patient, place| {
+    let mut periods = Vec::new();
+    records::for_each_patient_record(view, &range, &mut |patient, place| {
         recent.extend((years_after(place.authored_at, CHART_YEARS_MIN) > now).then_some(patient));
     })?;
-    agenda::each_booking_of(view, &range, &mut |patient, entry| {
+    agenda::for_each_patient_booking(view, &range, &mut |patient, entry| {
         recent.extend((years_after(entry.start, NO_CHART_YEARS) > now).then_some(patient));
     })?;
     for patient in page {
         if !recent.contains(patient) || patients::is_withdrawn(view, *patient)? {
-            let is_over = |period: &Retention| period.until <= now && period.registrations.first() == Some(patient);
-            found.extend(retention(view, *patient)?.filter(is_over));
+            let is_over =
+                |period: &RetentionPeriod| period.until <= now && period.registrations.first() == Some(patient);
+            periods.extend(retention_period(view, *patient)?.filter(is_over));
         }
     }
-    Ok(found)
+    Ok(periods)
 }
 
 #[derive(Default)]
 struct LatestActivity {
     registration: Option<ClusterTime>,
     booking: Option<ClusterTime>,
-    held: Option<(ClusterTime, AppointmentId)>,
+    last_held: Option<(ClusterTime, AppointmentId)>,
     chart: Option<ClusterTime>,
 }
 
@@ -112,13 +123,19 @@ impl LatestActivity {
     fn add_bookings(&mut self, view: &dyn View, patient: PatientId) -> Result<(), ViewFault> {
         let mut after = None;
         loop {
-            let page =
-                agenda::agenda(view, AgendaOwner::Patient(patient), ALL_TIME, AgendaFilter::All, after, PAGE_ROWS_MAX)?;
+            let page = agenda::agenda_bookings(
+                view,
+                AgendaOwner::Patient(patient),
+                ALL_TIME,
+                AgendaFilter::All,
+                after,
+                PAGE_ROWS_MAX,
+            )?;
             for (id, row) in &page {
                 let start = row.slot.interval.start;
                 self.booking = self.booking.max(Some(start));
                 if Occupancy::of(row.state) == Occupancy::Held {
-                    self.held = self.held.max(Some((start, *id)));
+                    self.last_held = self.last_held.max(Some((start, *id)));
                 }
                 if matches!(row.state, AppointmentState::Arrived | AppointmentState::Closed) {
                     self.chart = self.chart.max(Some(start));
@@ -137,8 +154,8 @@ impl LatestActivity {
         loop {
             let page = records::records_of_patient(view, patient, None, Order::Ascending, after, PAGE_ROWS_MAX)?;
             for (id, row) in &page {
-                self.chart = self.chart.max(if_dated(row.authored_at));
-                if row.version > 1 || if_dated(row.authored_at).is_none() {
+                self.chart = self.chart.max(nonzero_time(row.authored_at));
+                if row.version > 1 || nonzero_time(row.authored_at).is_none() {
                     self.chart = self.chart.max(records::record_version(view, *id, row.version)?.map(|last| last.at));
                 }
                 after = Some(RecordCursor { authored_at: row.authored_at, record: *id });
@@ -157,7 +174,7 @@ impl LatestActivity {
         loop {
             let page = list(after)?;
             for (id, row) in &page {
-                self.chart = self.chart.max(if_dated(row.taken_at).or(Some(row.committed_at)));
+                self.chart = self.chart.max(nonzero_time(row.taken_at).or(Some(row.committed_at)));
                 after = Some(ImageCursor { at: row.taken_at, image: *id });
             }
             if page.len() < PAGE_ROWS_MAX {
@@ -170,7 +187,7 @@ impl LatestActivity {
 pub(super) const ALL_TIME: Interval = Interval { start: ClusterTime::MIN, end: ClusterTime::MAX };
 
 /// Returns `None` for the time 0, which programs send for an item without a date.
-fn if_dated(time: ClusterTime) -> Option<ClusterTime> {
+fn nonzero_time(time: ClusterTime) -> Option<ClusterTime> {
     (time.millis() != 0).then_some(time)
 }
 
@@ -192,11 +209,11 @@ fn years_after(time: ClusterTime, years: u16) -> ClusterTime {
 pub struct SetRetention(#[n(0)] pub u16);
 
 impl Rule for SetRetention {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Amend, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 

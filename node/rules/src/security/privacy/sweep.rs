@@ -14,46 +14,48 @@ use crate::clinic::patients::rows::PatientRow;
 use crate::clinic::records::rows as records;
 use crate::clinic::{images, imports, patients};
 use crate::model::row::Edit;
-use crate::ops::keys::rows::{KeyOwner, data_key, data_key_key};
+use crate::ops::keys::rows::{KeyOwner, data_key, data_key_row_key};
 use std::collections::BTreeSet;
 
 /// Makes the patient unreadable and unfindable at once, and adds the key to the erasure list.
-pub(super) fn destroy_key(edit: &mut Edit<'_>, id: PatientId, at: ClusterTime) -> Result<(), ViewFault> {
+pub(super) fn destroy_patient_key(edit: &mut Edit<'_>, id: PatientId, at: ClusterTime) -> Result<(), ViewFault> {
     let Some(row) = patients::rows::patient(edit, id)?.filter(|row| row.erased_at.is_none()) else { return Ok(()) };
-    edit.write(patients::withdraw(edit, at, id, PatientRow { erased_at: Some(at), ..row })?);
-    edit.delete(erasure_rows::hold_key(id));
+    edit.write(patients::withdraw_patient(edit, at, id, PatientRow { erased_at: Some(at), ..row })?);
+    edit.delete(erasure_rows::legal_hold_key(id));
     if let Some(key) = data_key(edit, KeyOwner::Patient(id))? {
         add_to_erasure_list(edit, key.key_id, at)?;
-        edit.put(data_key_key(KeyOwner::Patient(id)), &key.erased());
+        edit.put(data_key_row_key(KeyOwner::Patient(id)), &key.erased());
     }
     Ok(())
 }
 
 /// Adds a key to the erasure list, unless it is there.
 pub(super) fn add_to_erasure_list(edit: &mut Edit<'_>, key: KeyId, at: ClusterTime) -> Result<(), ViewFault> {
-    if edit.get(&erasure_rows::erased_key_key(key))?.is_none() {
+    if edit.get(&erasure_rows::erasure_list_row_key(key))?.is_none() {
         let mut head = erasure_rows::privacy_head(edit)?;
         head.list_length = head.list_length.saturating_add(1);
         edit.put(erasure_rows::privacy_head_key(), &head);
-        edit.put(erasure_rows::erased_key_key(key), &at);
+        edit.put(erasure_rows::erasure_list_row_key(key), &at);
     }
     Ok(())
 }
 
 /// Deletes at most `limit` of the patient's objects, and returns their number. A number below `limit` means that nothing is left.
 /// Adds the names of the import sources that had brought the objects to `sources`.
-pub(super) fn sweep_patient(
+pub(super) fn delete_patient_objects(
     edit: &mut Edit<'_>,
     patient: PatientId,
     limit: usize,
     sources: &mut BTreeSet<String>,
 ) -> Result<usize, ViewFault> {
-    let held = imports::erase_held(edit, patient, limit, sources)?;
-    let held = held + crate::clinic::identifiers::erase(edit, patient, limit - held)?;
-    let limit = limit - held;
+    let side_rows = imports::erase_held_items(edit, patient, limit, sources)?;
+    let side_rows = side_rows + crate::clinic::identifiers::erase_tokens(edit, patient, limit - side_rows)?;
+    let limit = limit - side_rows;
     let mut deleted = Vec::new();
-    for (id, row) in agenda::agenda(edit, AgendaOwner::Patient(patient), ALL_TIME, AgendaFilter::All, None, limit)? {
-        edit.write(agenda::erase(edit, id, &row)?);
+    for (id, row) in
+        agenda::agenda_bookings(edit, AgendaOwner::Patient(patient), ALL_TIME, AgendaFilter::All, None, limit)?
+    {
+        edit.write(agenda::erase_booking(edit, id, &row)?);
         deleted.push(ImportSubject::Booking(id));
     }
     for (id, row) in records::records_of_patient(edit, patient, None, Order::Ascending, None, limit - deleted.len())? {
@@ -81,25 +83,25 @@ pub(super) fn sweep_patient(
     for (id, row) in consents::consents_of_patient(edit, patient, None, limit - deleted.len())? {
         (1..=row.version).for_each(|version| edit.delete(consents::consent_version_key(id, version)));
         edit.delete(consents::consent_by_patient_key(patient, id));
-        edit.delete(consents::undone_key(id));
+        edit.delete(consents::import_undo_marker_key(id));
         edit.delete(consents::consent_key(id));
         deleted.push(ImportSubject::Consent(id));
     }
     if deleted.len() < limit && patients::rows::patient_version(edit, patient, 1)?.is_some() {
         let versions = patients::rows::patient(edit, patient)?.map_or(0, |row| row.version);
         (1..=versions).for_each(|version| edit.delete(patients::rows::patient_version_key(patient, version)));
-        separate(edit, patient)?;
+        unlink_erased_patient(edit, patient)?;
         edit.delete(consents::objection_key(patient));
         imports::erase_import_items(edit, ImportSubject::Merge(patient), sources)?;
         deleted.push(ImportSubject::Patient(patient));
     }
     deleted.iter().try_for_each(|subject| imports::erase_import_items(edit, *subject, sources))?;
-    Ok(held + deleted.len())
+    Ok(side_rows + deleted.len())
 }
 
 /// Unlinks an erased registration from the others. An erasure list names each registration separately, so after a restore an
 /// erased one may be merged with some that stay.
-fn separate(edit: &mut Edit<'_>, erased: PatientId) -> Result<(), ViewFault> {
+fn unlink_erased_patient(edit: &mut Edit<'_>, erased: PatientId) -> Result<(), ViewFault> {
     let mut staying = Vec::new();
     for id in patients::rows::merged_registrations(edit, erased)? {
         staying.extend((!patients::rows::is_erased(edit, id)?).then_some(id));
@@ -109,11 +111,11 @@ fn separate(edit: &mut Edit<'_>, erased: PatientId) -> Result<(), ViewFault> {
     for other in patients::distinct_registrations(edit, erased)? {
         let mut others = patients::distinct_registrations(edit, other)?;
         others.retain(|id| *id != erased);
-        edit.put(patients::distinct_key(other), &others);
+        edit.put(patients::distinct_registrations_key(other), &others);
     }
     // Delete only a row that exists: below level 7, all versions of the binary must produce the same changes.
-    if edit.get(&patients::distinct_key(erased))?.is_some() {
-        edit.delete(patients::distinct_key(erased));
+    if edit.get(&patients::distinct_registrations_key(erased))?.is_some() {
+        edit.delete(patients::distinct_registrations_key(erased));
     }
     Ok(())
 }

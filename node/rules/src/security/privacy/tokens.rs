@@ -22,9 +22,11 @@ use crate::clinic::{imports, patients};
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level;
 use crate::model::level::{LEVEL_7, LEVEL_8};
-use crate::model::limits::{check_contents, require};
+use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
-use crate::model::row::{Edit, KeyRange, PAGE_ROWS_MAX, for_each_row, key, last_id, mark, prefix, put, read_range};
+use crate::model::row::{
+    Edit, KeyRange, PAGE_ROWS_MAX, for_each_row, key, prefix, put, put_marker, read_range, trailing_id,
+};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::model::values::{Sealed, Tag};
 use minicbor::{Decode, Encode};
@@ -62,17 +64,17 @@ impl NoteErasureTokens {
 
     fn rows(&self) -> Changes {
         let mut changes = Changes::new();
-        self.tokens.iter().for_each(|token| mark(&mut changes, token_key(*token, self.patient)));
+        self.tokens.iter().for_each(|token| put_marker(&mut changes, erasure_token_key(*token, self.patient)));
         changes
     }
 }
 
 impl Rule for NoteErasureTokens {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, if self.is_listed { Action::Restore } else { Action::Erase }, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_7
     }
 
@@ -81,7 +83,7 @@ impl Rule for NoteErasureTokens {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        patients::check_active(context.view, self.patient)?;
+        patients::check_patient_active(context.view, self.patient)?;
         Ok(Effects::unaudited(self.rows()))
     }
 }
@@ -101,21 +103,21 @@ pub struct NoteForeignTokens {
 }
 
 impl Rule for NoteForeignTokens {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Patients, Action::Create, Object::Many))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_8
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
         require(self.keys.len() <= FOREIGN_KEYS_MAX && self.tokens.len() <= PAGE_ROWS_MAX, Field::Tokens)?;
-        check_contents(&Vec::from_iter(self.keys.iter().map(|(_, key)| key)))
+        check_content_sizes(&Vec::from_iter(self.keys.iter().map(|(_, key)| key)))
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        imports::load_own_import(context, self.import)?;
+        imports::load_actors_import(context, self.import)?;
         let mut changes = Changes::new();
         let mut count = foreign_erasure_keys(context.view)?.len();
         for (Tag(digest), sealed) in &self.keys {
@@ -124,7 +126,7 @@ impl Rule for NoteForeignTokens {
             put(&mut changes, row, sealed);
         }
         require(count <= FOREIGN_KEYS_MAX, Field::Tokens)?;
-        self.tokens.iter().for_each(|token| mark(&mut changes, token_key(*token, FOREIGN_PATIENT)));
+        self.tokens.iter().for_each(|token| put_marker(&mut changes, erasure_token_key(*token, FOREIGN_PATIENT)));
         Ok(Effects::unaudited(changes))
     }
 }
@@ -142,10 +144,10 @@ pub fn foreign_erasure_keys(view: &dyn View) -> Result<Vec<Sealed>, ViewFault> {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn is_erased_person(view: &dyn View, tokens: &[Tag], label: Option<PatientId>) -> Result<bool, ViewFault> {
+pub fn matches_erased_patient(view: &dyn View, tokens: &[Tag], label: Option<PatientId>) -> Result<bool, ViewFault> {
     for token in tokens {
         for patient in patients_with_erasure_token(view, *token)? {
-            if is_erased(view, patient)? && !label.map_or(Ok(false), |label| is_released(view, patient, label))? {
+            if is_erased(view, patient)? && !label.map_or(Ok(false), |label| is_label_released(view, patient, label))? {
                 return Ok(true);
             }
         }
@@ -157,42 +159,42 @@ pub fn is_erased_person(view: &dyn View, tokens: &[Tag], label: Option<PatientId
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn erased_tokens(view: &dyn View) -> Result<Vec<Tag>, ViewFault> {
+pub fn tokens_of_erased_patients(view: &dyn View) -> Result<Vec<Tag>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::ERASURE_TOKEN, &[]));
-    let mut found = Vec::new();
+    let mut tokens = Vec::new();
     for_each_row(view, range.after_prefix(&key(prefix::ERASURE_TOKEN, &[&RELEASED.0])), &mut |key, _| {
-        if is_erased(view, PatientId::from_bytes(last_id(key)?))? {
-            found.extend(key.get(1..).and_then(<[u8]>::first_chunk).copied().map(Tag));
+        if is_erased(view, PatientId::from_bytes(trailing_id(key)?))? {
+            tokens.extend(key.get(1..).and_then(<[u8]>::first_chunk).copied().map(Tag));
         }
         Ok(())
     })?;
-    Ok(found)
+    Ok(tokens)
 }
 
 /// Lets imports register the person of this label, although they have the tokens of an erased patient.
 pub(super) fn release_label_tokens(edit: &mut Edit<'_>, label: PatientId) -> Result<(), ViewFault> {
     if level::level(edit)? >= LEVEL_8 {
         let mut changes = Changes::new();
-        mark(&mut changes, token_key(RELEASED, current_id(edit, label)?));
+        put_marker(&mut changes, erasure_token_key(RELEASED, current_patient_id(edit, label)?));
         edit.write(changes);
     }
     Ok(())
 }
 
 /// Whether the officer has released `label`. At every level, a release gives the erased registration's own label a new id.
-fn is_released(view: &dyn View, erased: PatientId, label: PatientId) -> Result<bool, ViewFault> {
-    Ok(current_id(view, erased)? == label || view.get(&token_key(RELEASED, label))?.is_some())
+fn is_label_released(view: &dyn View, erased: PatientId, label: PatientId) -> Result<bool, ViewFault> {
+    Ok(current_patient_id(view, erased)? == label || view.get(&erasure_token_key(RELEASED, label))?.is_some())
 }
 
-fn current_id(view: &dyn View, label: PatientId) -> Result<PatientId, ViewFault> {
-    Ok(PatientId::from_bytes(imports::current_subject(view, ImportSubject::Patient(label))?.id()))
+fn current_patient_id(view: &dyn View, label: PatientId) -> Result<PatientId, ViewFault> {
+    Ok(PatientId::from_bytes(imports::follow_successors(view, ImportSubject::Patient(label))?.id()))
 }
 
 fn is_erased(view: &dyn View, patient: PatientId) -> Result<bool, ViewFault> {
     Ok(patient == FOREIGN_PATIENT || imports::is_erased_or_hidden(view, patient)?)
 }
 
-fn token_key(Tag(token): Tag, patient: PatientId) -> Vec<u8> {
+fn erasure_token_key(Tag(token): Tag, patient: PatientId) -> Vec<u8> {
     key(prefix::ERASURE_TOKEN, &[&token, patient.as_bytes()])
 }
 
@@ -202,15 +204,19 @@ fn token_key(Tag(token): Tag, patient: PatientId) -> Vec<u8> {
 /// The rows cannot be read.
 pub fn patients_with_erasure_token(view: &dyn View, token: Tag) -> Result<Vec<PatientId>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::ERASURE_TOKEN, &[&token.0]));
-    let found = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
-    found.iter().map(|(key, _)| last_id(key).map(PatientId::from_bytes)).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
+    rows.iter().map(|(key, _)| trailing_id(key).map(PatientId::from_bytes)).collect()
 }
 
 /// Copies the `newest` tokens into rows that are restored to an earlier time.
-pub(super) fn carry_tokens(edit: &mut Edit<'_>, newest: &dyn View, at: ClusterTime) -> Result<(), ViewFault> {
+pub(super) fn carry_over_erasure_tokens(
+    edit: &mut Edit<'_>,
+    newest: &dyn View,
+    at: ClusterTime,
+) -> Result<(), ViewFault> {
     let mut changes = Changes::new();
     for_each_row(newest, KeyRange::with_prefix(key(prefix::ERASURE_TOKEN, &[])), &mut |key, _| {
-        mark(&mut changes, key.to_vec());
+        put_marker(&mut changes, key.to_vec());
         Ok(())
     })?;
     if !changes.is_empty() {

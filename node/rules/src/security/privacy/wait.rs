@@ -34,11 +34,11 @@ pub struct CountMinutes {
 }
 
 impl Rule for CountMinutes {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -53,7 +53,7 @@ impl Rule for CountMinutes {
         let mut edit = Edit::new(context.view);
         let now = self.seen.saturating_add(self.minutes);
         edit.put(wait_clock::wait_clock_key(), &now);
-        people::finish_waits(context, &mut edit, now)?;
+        people::activate_due_invitations(context, &mut edit, now)?;
         let mut announcements: Vec<_> = wait_deadlines(context.view)?
             .into_iter()
             .filter(|(due, _)| wait_clock::starts_new_day(*due, self.seen, now))
@@ -80,7 +80,8 @@ fn wait_deadlines(view: &dyn View) -> Result<Vec<(u64, SensitiveKind)>, ViewFaul
         _ => None,
     });
     let rotation = rotation::rows::rotation(view)?.filter(|row| row.stage == rotation::RotationStage::Proposed);
-    let managers = people::waiting_managers(view)?.into_iter().map(|(_, due)| (due, SensitiveKind::ManagerWaits));
+    let managers =
+        people::manager_invitation_waits(view)?.into_iter().map(|(_, due)| (due, SensitiveKind::ManagerWaits));
     Ok(erasures.chain(rotation.map(|row| (row.due_minute, SensitiveKind::RotationWaits))).chain(managers).collect())
 }
 
@@ -89,11 +90,11 @@ fn wait_deadlines(view: &dyn View) -> Result<Vec<(u64, SensitiveKind)>, ViewFaul
 pub struct NoteDrained(#[n(0)] pub u64);
 
 impl Rule for NoteDrained {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Privacy, Action::Erase, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -103,8 +104,8 @@ impl Rule for NoteDrained {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         require(self.0 <= wait_clock::current_minute(context.view)?, Field::Content)?;
-        let drained = OutboxDrained { minute: self.0, at: context.at };
-        Ok(Effects::unaudited(Effects::row(erasure_rows::drained_key(context.via), &drained).changes))
+        let drained = OutboxDrained { minute: self.0, at: context.now };
+        Ok(Effects::unaudited(Effects::row(erasure_rows::outbox_drained_key(context.via), &drained).changes))
     }
 }
 
@@ -113,13 +114,13 @@ impl Rule for NoteDrained {
 ///
 /// # Errors
 /// The rows cannot be read.
-pub fn undrained_units(view: &dyn View, due: u64, now: ClusterTime) -> Result<Vec<NodeId>, ViewFault> {
+pub fn units_without_drained_report(view: &dyn View, due: u64, now: ClusterTime) -> Result<Vec<NodeId>, ViewFault> {
     let counts = |report: OutboxDrained| {
         report.minute >= due && now.millis().saturating_sub(report.at.millis()) <= DRAINED_REPORT_TTL_MS
     };
     let mut units = Vec::new();
-    for unit in layout::keyed_members(view)? {
-        units.extend((!erasure_rows::outbox_drained(view, unit)?.is_some_and(counts)).then_some(unit));
+    for unit in layout::members_with_root_key(view)? {
+        units.extend((!erasure_rows::outbox_drained_report(view, unit)?.is_some_and(counts)).then_some(unit));
     }
     Ok(units)
 }

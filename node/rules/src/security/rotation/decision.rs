@@ -6,7 +6,7 @@ use crate::base::view::{View, ViewFault};
 use crate::clinic::people;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6};
-use crate::model::limits::{MEMBERS_MAX, check_contents, check_ids, require};
+use crate::model::limits::{MEMBERS_MAX, check_content_sizes, check_not_nil, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{Edit, PAGE_ROWS_MAX};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleError, RuleResult};
@@ -39,18 +39,18 @@ pub struct ProposeRotation {
 }
 
 impl Rule for ProposeRotation {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Keys, Action::Create, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         if self.cause == RotationCause::NotExposed { LEVEL_6 } else { LEVEL_5 }
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.root.is_nil()])?;
+        check_not_nil(&[self.root.is_nil()])?;
         require(self.units.len() <= MEMBERS_MAX, Field::Node)?;
-        check_contents(&[&self.recovery_slot])
+        check_content_sizes(&[&self.recovery_slot])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -59,7 +59,7 @@ impl Rule for ProposeRotation {
         if is_rewrapping || rows::rotation(context.view)?.is_some_and(|row| row.is_under_way()) {
             return Err(Rejection::RotationUnderWay.into());
         }
-        if self.units.iter().copied().collect::<BTreeSet<_>>() != layout::keyed_members(context.view)? {
+        if self.units.iter().copied().collect::<BTreeSet<_>>() != layout::members_with_root_key(context.view)? {
             return Err(Rejection::OtherUnits.into());
         }
         let epoch = cluster(context.view)?.map_or(0, |row| row.epoch).saturating_add(1);
@@ -70,7 +70,7 @@ impl Rule for ProposeRotation {
             recovery_slot: self.recovery_slot.clone(),
             cause: self.cause,
             proposed_by: context.actor,
-            proposed_at: context.at,
+            proposed_at: context.now,
             is_recovery_key_typed: false,
             confirmed_by: None,
             due_minute: 0,
@@ -94,11 +94,11 @@ pub struct NoteRecoveryKeyCheck {
 }
 
 impl Rule for NoteRecoveryKeyCheck {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Keys, Action::Amend, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -108,7 +108,7 @@ impl Rule for NoteRecoveryKeyCheck {
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         Ok(match self.proposed {
-            None => Effects::row(rows::recovery_key_checked_key(), &context.at),
+            None => Effects::row(rows::recovery_check_row_key(), &context.now),
             Some(root) => Effects::row(
                 rows::rotation_key(),
                 &RotationRow { is_recovery_key_typed: true, ..proposed(context.view, root)? },
@@ -122,11 +122,11 @@ impl Rule for NoteRecoveryKeyCheck {
 pub struct ConfirmRotation(#[n(0)] pub KeyId);
 
 impl Rule for ConfirmRotation {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Keys, Action::Confirm, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -135,7 +135,7 @@ impl Rule for ConfirmRotation {
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        people::check_own_session(context.view, &context.actor)?;
+        people::check_signed_in_person(context.view, &context.actor)?;
         let row = proposed(context.view, self.0)?;
         if !row.is_recovery_key_typed {
             return Err(Rejection::WrongStage.into());
@@ -143,11 +143,11 @@ impl Rule for ConfirmRotation {
         if row.confirmed_by.is_some() {
             return Ok(Effects::unchanged(row.epoch));
         }
-        people::check_first_approver(context.view, &row.proposed_by)?;
+        people::check_approver_has_role(context.view, &row.proposed_by)?;
         let mut edit = Edit::new(context.view);
         let mut due_minute = 0;
         if matches!(row.cause, RotationCause::RecoveryKeyLost | RotationCause::CaDriveLost) {
-            due_minute = wait_clock::due_after(context.view, wait_clock::ANNOUNCED_DAYS)?;
+            due_minute = wait_clock::due_minute_after(context.view, wait_clock::ANNOUNCED_DAYS)?;
             announce_in_edit(context, &mut edit, SensitiveKind::RotationWaits)?;
         }
         let row = RotationRow { confirmed_by: Some(context.actor), due_minute, ..row };
@@ -161,11 +161,11 @@ impl Rule for ConfirmRotation {
 pub struct CancelRotation(#[n(0)] pub KeyId);
 
 impl Rule for CancelRotation {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Keys, Action::Discard, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -176,26 +176,26 @@ impl Rule for CancelRotation {
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
         let row = proposed(context.view, self.0)?;
         let mut edit = Edit::new(context.view);
-        cancel(context, &mut edit, &row)?;
+        cancel_rotation(context, &mut edit, &row)?;
         Ok(Effects::changed(row.epoch, edit.into_changes()))
     }
 }
 
-fn cancel(context: &RuleContext<'_>, edit: &mut Edit<'_>, row: &RotationRow) -> Result<(), ViewFault> {
-    edit.put(rows::rotation_key(), &RotationRow { stage: RotationStage::Cancelled(context.at), ..row.clone() });
+fn cancel_rotation(context: &RuleContext<'_>, edit: &mut Edit<'_>, row: &RotationRow) -> Result<(), ViewFault> {
+    edit.put(rows::rotation_key(), &RotationRow { stage: RotationStage::Cancelled(context.now), ..row.clone() });
     announce_in_edit(context, edit, SensitiveKind::RotationCancelled)
 }
 
 /// Reacts to the end of `author`'s access. A rotation that they proposed is cancelled, because they know its recovery key. One
 /// that they confirmed waits for another manager.
-pub(crate) fn end_rotation_by(
+pub(crate) fn revoke_rotation_steps_by(
     context: &RuleContext<'_>,
     edit: &mut Edit<'_>,
     author: ActorId,
 ) -> Result<(), ViewFault> {
     let Some(row) = rows::rotation(edit)?.filter(|row| row.stage == RotationStage::Proposed) else { return Ok(()) };
     if row.proposed_by.id == author {
-        cancel(context, edit, &row)?;
+        cancel_rotation(context, edit, &row)?;
     } else if row.confirmed_by.is_some_and(|manager| manager.id == author) {
         edit.put(rows::rotation_key(), &RotationRow { confirmed_by: None, due_minute: 0, ..row });
     }
@@ -207,20 +207,20 @@ pub(crate) fn end_rotation_by(
 pub struct NoteRoot(#[n(0)] pub KeyId);
 
 impl Rule for NoteRoot {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Keys, Action::HandKey, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_ids(&[self.0.is_nil()])
+        check_not_nil(&[self.0.is_nil()])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
-        Ok(Effects { node: Some(context.via), ..Effects::row(rows::root_held_key(context.via), &self.0) })
+        Ok(Effects { node: Some(context.via), ..Effects::row(rows::root_key_report_key(context.via), &self.0) })
     }
 }
 

@@ -15,7 +15,7 @@ mod restore;
 pub(crate) mod rows;
 mod switch;
 
-pub(crate) use decision::end_rotation_by;
+pub(crate) use decision::revoke_rotation_steps_by;
 
 pub use decision::{CancelRotation, ConfirmRotation, NoteRecoveryKeyCheck, NoteRoot, ProposeRotation};
 pub use restore::adjust_restored_keys;

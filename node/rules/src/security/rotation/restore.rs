@@ -7,7 +7,7 @@ use crate::model::level::{LEVEL_5, raise_restored_level};
 use crate::model::row::Edit;
 use crate::ops::keys::rows as keys;
 use crate::ops::keys::rows::KeyOwner;
-use crate::ops::members::rows::{ClusterRow, cluster, cluster_key};
+use crate::ops::members::rows::{ClusterRow, cluster, cluster_row_key};
 use minicbor::bytes::ByteVec;
 
 /// Returns the changes that fit the rotation rows to `epoch`, the epoch of the keys in `view`. A rotation that has not switched
@@ -19,7 +19,7 @@ pub fn adjust_restored_keys(view: &dyn View, epoch: u32, at: ClusterTime) -> Res
     let mut edit = Edit::new(view);
     let Some(cluster_row) = cluster(view)? else { return Ok(Changes::new()) };
     if cluster_row.epoch != epoch {
-        edit.put(cluster_key(), &ClusterRow { epoch, ..cluster_row });
+        edit.put(cluster_row_key(), &ClusterRow { epoch, ..cluster_row });
         edit.delete(rows::rotation_key());
         raise_restored_level(&mut edit, LEVEL_5, at)?;
     }

@@ -127,25 +127,25 @@ pub fn first_unexposed_epoch(view: &dyn View, mut epoch: u32) -> Result<u32, Vie
     Ok(epoch)
 }
 
-pub(super) fn root_held_key(node: NodeId) -> Vec<u8> {
+pub(super) fn root_key_report_key(node: NodeId) -> Vec<u8> {
     key(prefix::ROOT_HELD, &[&node.0.to_be_bytes()])
 }
 
 /// The newest root key that a unit has reported; `None` before the first rotation.
-pub fn root_held(view: &dyn View, node: NodeId) -> Result<Option<KeyId>, ViewFault> {
-    read(view, &root_held_key(node))
+pub fn newest_root_key_of(view: &dyn View, node: NodeId) -> Result<Option<KeyId>, ViewFault> {
+    read(view, &root_key_report_key(node))
 }
 
-pub(super) fn recovery_key_checked_key() -> Vec<u8> {
+pub(super) fn recovery_check_row_key() -> Vec<u8> {
     key(prefix::RECOVERY_KEY_CHECKED, &[])
 }
 
 /// Returns when somebody last typed the current recovery key. The installation counts as the first time.
 pub fn recovery_key_checked_at(view: &dyn View) -> Result<Option<ClusterTime>, ViewFault> {
-    Ok(read(view, &recovery_key_checked_key())?.or(cluster(view)?.map(|row| row.created_at)))
+    Ok(read(view, &recovery_check_row_key())?.or(cluster(view)?.map(|row| row.created_at)))
 }
 
-pub(super) fn recovery_key_made_key(epoch: u32) -> Vec<u8> {
+pub(super) fn recovery_creation_row_key(epoch: u32) -> Vec<u8> {
     key(prefix::RECOVERY_KEY_CHECKED, &[&epoch.to_be_bytes()])
 }
 
@@ -155,7 +155,7 @@ pub fn recovery_key_made_at(view: &dyn View, number: u32) -> Result<Option<Clust
         return Ok(cluster(view)?.map(|row| row.created_at));
     }
     let latest = rotation(view)?.filter(|row| row.epoch == number && !matches!(row.stage, RotationStage::Cancelled(_)));
-    Ok(read(view, &recovery_key_made_key(number))?.or(latest.map(|row| row.proposed_at)))
+    Ok(read(view, &recovery_creation_row_key(number))?.or(latest.map(|row| row.proposed_at)))
 }
 
 /// Whether the operator should type the recovery key again.

@@ -7,13 +7,13 @@ use crate::base::view::{View, ViewFault};
 use crate::clinic::people;
 use crate::model::audit_entry::{Action, Module, Object};
 use crate::model::level::{LEVEL_5, LEVEL_6, level};
-use crate::model::limits::{check_contents, require};
+use crate::model::limits::{check_content_sizes, require};
 use crate::model::outcome::{Field, Rejection};
 use crate::model::row::{Edit, PAGE_ROWS_MAX};
 use crate::model::rule::{Effects, Right, Rule, RuleContext, RuleResult};
 use crate::ops::keys::rows as keys;
 use crate::ops::keys::rows::{KeyOwner, WrappedKey};
-use crate::ops::members::rows::{ClusterRow, cluster, cluster_key};
+use crate::ops::members::rows::{ClusterRow, cluster, cluster_row_key};
 use crate::ops::notices::{SensitiveKind, announce_in_edit};
 use crate::ops::purge;
 use minicbor::bytes::ByteVec;
@@ -25,16 +25,16 @@ pub use plantao_node_types::keys::SwitchKeys;
 pub const REWRAP_KEYS_MAX: usize = 256;
 
 impl Rule for SwitchKeys {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Keys, Action::HandKey, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
     fn check_limits(&self) -> Result<(), Rejection> {
-        check_contents(&[&self.epoch_key, &self.former_epoch.frame, &self.generation.frame, &self.archive.frame])
+        check_content_sizes(&[&self.epoch_key, &self.former_epoch.frame, &self.generation.frame, &self.archive.frame])
     }
 
     fn decide(&self, context: &RuleContext<'_>) -> RuleResult {
@@ -46,7 +46,7 @@ impl Rule for SwitchKeys {
         }
         let cluster_row = cluster(context.view)?.ok_or(Rejection::WrongClusterState)?;
         let (former, epoch) = (cluster_row.epoch, row.epoch);
-        require(rows::root_held(context.view, context.via)? == Some(self.root), Field::Node)?;
+        require(rows::newest_root_key_of(context.view, context.via)? == Some(self.root), Field::Node)?;
 
         let mut edit = Edit::new(context.view);
         for (owner, key) in [
@@ -55,29 +55,29 @@ impl Rule for SwitchKeys {
             (KeyOwner::Archive(former), &self.archive),
         ] {
             require(key.epoch == epoch, Field::Content)?;
-            edit.put(keys::data_key_key(owner), key);
+            edit.put(keys::data_key_row_key(owner), key);
         }
-        edit.put(cluster_key(), &ClusterRow { epoch, ..cluster_row });
+        edit.put(cluster_row_key(), &ClusterRow { epoch, ..cluster_row });
         edit.put(keys::recovery_slot_key(), &row.recovery_slot);
-        edit.delete(keys::epoch_key_key(former));
-        edit.put(keys::epoch_key_key(epoch), &self.epoch_key);
+        edit.delete(keys::epoch_key_row_key(former));
+        edit.put(keys::epoch_key_row_key(epoch), &self.epoch_key);
         edit.put(keys::cluster_signing_keys_key(epoch), &self.signing_keys);
         edit.put(keys::rewrap_cursor_key(), &ByteVec::from(Vec::new()));
-        edit.put(rows::recovery_key_checked_key(), &context.at);
+        edit.put(rows::recovery_check_row_key(), &context.now);
         if level(context.view)? >= LEVEL_6 {
-            edit.put(rows::recovery_key_made_key(epoch), &row.proposed_at);
+            edit.put(rows::recovery_creation_row_key(epoch), &row.proposed_at);
         }
         edit.put(
             rows::rotation_key(),
-            &RotationRow { stage: RotationStage::Switched { at: context.at, purge: None }, ..row },
+            &RotationRow { stage: RotationStage::Switched { at: context.now, purge: None }, ..row },
         );
         if row.cause == RotationCause::NotExposed {
-            edit.put(rows::unexposed_epoch_key(epoch), &context.at);
+            edit.put(rows::unexposed_epoch_key(epoch), &context.now);
             edit.write(people::sign_out_all(context.view, |access| access.is_exposed)?);
         } else {
             edit.write(people::sign_out_all(context.view, |access| access.has_authenticator().then_some(true))?);
         }
-        purge::note_key_change(&mut edit, context.at)?;
+        purge::record_key_change(&mut edit, context.now)?;
         announce_in_edit(context, &mut edit, SensitiveKind::KeysRotated)?;
         Ok(Effects::changed(epoch, edit.into_changes()))
     }
@@ -89,11 +89,11 @@ impl Rule for SwitchKeys {
 pub struct RewrapKeys(#[n(0)] pub Vec<(KeyOwner, WrappedKey)>);
 
 impl Rule for RewrapKeys {
-    fn right(&self, _: &dyn View) -> Result<Right, ViewFault> {
+    fn required_right(&self, _: &dyn View) -> Result<Right, ViewFault> {
         Ok(Right::new(Module::Keys, Action::HandKey, Object::Cluster))
     }
 
-    fn level(&self) -> u32 {
+    fn required_level(&self) -> u32 {
         LEVEL_5
     }
 
@@ -114,19 +114,19 @@ impl Rule for RewrapKeys {
             if keys::data_key(context.view, *owner)?
                 .is_some_and(|old| old.key_id == new.key_id && needs_rewrap(&old, epoch))
             {
-                edit.put(keys::data_key_key(*owner), new);
+                edit.put(keys::data_key_row_key(*owner), new);
             }
         }
 
         let page = keys::data_keys(&edit, &cursor, PAGE_ROWS_MAX)?;
         let more = page.last().filter(|_| page.len() == PAGE_ROWS_MAX);
         if let Some((next, _)) = page.iter().find(|(_, key)| needs_rewrap(key, epoch)).or(more) {
-            edit.put(keys::rewrap_cursor_key(), &ByteVec::from(keys::data_key_key(*next)));
+            edit.put(keys::rewrap_cursor_key(), &ByteVec::from(keys::data_key_row_key(*next)));
             return Ok(Effects::unaudited(edit.into_changes()));
         }
         edit.delete(keys::rewrap_cursor_key());
-        edit.delete(keys::data_key_key(KeyOwner::FormerEpoch));
-        purge::note_key_change(&mut edit, context.at)?;
+        edit.delete(keys::data_key_row_key(KeyOwner::FormerEpoch));
+        purge::record_key_change(&mut edit, context.now)?;
         let purge = Some(purge::request_purge(&mut edit)?);
         if let Some(row @ RotationRow { stage: RotationStage::Switched { at, .. }, .. }) = rows::rotation(context.view)?
         {

@@ -19,7 +19,7 @@ struct Booking {
 }
 
 impl Booking {
-    fn holds(&self) -> bool {
+    fn holds_slot(&self) -> bool {
         matches!(self.state, State::Booked | State::Arrived | State::Closed)
     }
 
@@ -37,7 +37,7 @@ impl Booking {
 struct AgendaModel(Vec<Booking>);
 
 impl AgendaModel {
-    fn check(slot: &Slot, overlap: &Overlap) -> Option<Rejection> {
+    fn check_limits(slot: &Slot, overlap: &Overlap) -> Option<Rejection> {
         let length = slot.interval.end.millis() - slot.interval.start.millis();
         if length <= 0 {
             Some(Rejection::EmptyInterval)
@@ -50,14 +50,14 @@ impl AgendaModel {
         }
     }
 
-    fn conflict(&self, own: AppointmentId, patient: PatientId, slot: &Slot, encaixe: bool) -> Option<Rejection> {
+    fn first_conflict(&self, own: AppointmentId, patient: PatientId, slot: &Slot, encaixe: bool) -> Option<Rejection> {
         if (slot.room == room(3)) != (slot.unit == unit(2)) {
             return Some(Rejection::WrongUnit);
         }
         let all = [Resource::Practitioner(slot.practitioner), Resource::Room(slot.room), Resource::Patient(patient)];
         let asked = if encaixe { &all[2..] } else { &all[..] };
         for resource in asked {
-            let mut holders: Vec<_> = self.0.iter().filter(|b| b.id != own && b.holds()).collect();
+            let mut holders: Vec<_> = self.0.iter().filter(|b| b.id != own && b.holds_slot()).collect();
             holders.retain(|b| b.occupies(*resource));
             holders.retain(|b| b.slot.interval.start < slot.interval.end && slot.interval.start < b.slot.interval.end);
             holders.sort_by_key(|b| (b.slot.interval.start, b.id));
@@ -72,15 +72,15 @@ impl AgendaModel {
         match command {
             Command::Book(Book { appointment, patient, slot, overlap, .. }) => {
                 let encaixe = *overlap != Overlap::Refuse;
-                if let Some(no) = Self::check(slot, overlap) {
+                if let Some(no) = Self::check_limits(slot, overlap) {
                     return rejected(no);
                 }
                 if let Some(b) = self.0.iter().find(|b| b.id == *appointment) {
-                    let same = b.patient == *patient && b.slot == *slot && b.encaixe == encaixe && b.holds();
+                    let same = b.patient == *patient && b.slot == *slot && b.encaixe == encaixe && b.holds_slot();
                     let exists = rejected(Rejection::Exists { what: ObjectKind::Appointment });
                     return if same { confirmed(b.version, false) } else { exists };
                 }
-                if let Some(no) = self.conflict(*appointment, *patient, slot, encaixe) {
+                if let Some(no) = self.first_conflict(*appointment, *patient, slot, encaixe) {
                     return rejected(no);
                 }
                 let (id, patient, slot) = (*appointment, *patient, *slot);
@@ -89,7 +89,7 @@ impl AgendaModel {
             }
             Command::MoveAppointment(MoveAppointment { appointment, seen_version, slot, overlap }) => {
                 let encaixe = *overlap != Overlap::Refuse;
-                if let Some(no) = Self::check(slot, overlap) {
+                if let Some(no) = Self::check_limits(slot, overlap) {
                     return rejected(no);
                 }
                 let Some(place) = self.0.iter().position(|b| b.id == *appointment) else {
@@ -105,7 +105,7 @@ impl AgendaModel {
                 if b.slot == *slot && b.encaixe == encaixe {
                     return confirmed(b.version, false);
                 }
-                if let Some(no) = self.conflict(b.id, b.patient, slot, encaixe) {
+                if let Some(no) = self.first_conflict(b.id, b.patient, slot, encaixe) {
                     return rejected(no);
                 }
                 self.0[place] = Booking { slot: *slot, encaixe, version: b.version + 1, ..b };
@@ -141,7 +141,7 @@ impl AgendaModel {
     fn assert_nobody_is_booked_twice(&self) {
         for (n, a) in self.0.iter().enumerate() {
             for b in &self.0[..n] {
-                if !a.holds() || !b.holds() || !a.slot.interval.overlaps(&b.slot.interval) {
+                if !a.holds_slot() || !b.holds_slot() || !a.slot.interval.overlaps(&b.slot.interval) {
                     continue;
                 }
                 assert_ne!(a.patient, b.patient, "{a:?} {b:?}");
@@ -151,9 +151,9 @@ impl AgendaModel {
         }
     }
 
-    fn listed(&self, of: AgendaOwner, interval: Interval, show: AgendaFilter) -> Vec<AppointmentId> {
+    fn expected_listing(&self, of: AgendaOwner, interval: Interval, show: AgendaFilter) -> Vec<AppointmentId> {
         let mut found: Vec<_> = self.0.iter().filter(|b| b.slot.interval.overlaps(&interval)).collect();
-        found.retain(|b| show == AgendaFilter::All || b.holds());
+        found.retain(|b| show == AgendaFilter::All || b.holds_slot());
         found.retain(|b| match of {
             AgendaOwner::Unit(id) => b.slot.unit == id,
             AgendaOwner::Practitioner(id) => b.slot.practitioner == id,
@@ -165,10 +165,10 @@ impl AgendaModel {
     }
 }
 
-fn paged(world: &World, of: AgendaOwner, interval: Interval, show: AgendaFilter) -> Vec<AppointmentId> {
+fn list_by_pages(world: &World, of: AgendaOwner, interval: Interval, show: AgendaFilter) -> Vec<AppointmentId> {
     let (mut all, mut after) = (Vec::new(), None);
     loop {
-        let page = rows::agenda(&world.rows, of, interval, show, after, 2).unwrap();
+        let page = rows::agenda_bookings(&world.rows, of, interval, show, after, 2).unwrap();
         let Some((id, row)) = page.last() else { return all };
         after = Some(AgendaCursor { start: row.slot.interval.start, appointment: *id });
         all.extend(page.iter().map(|(id, _)| *id));
@@ -186,7 +186,7 @@ proptest! {
             raw[0] %= 11;
             // Avoid nil ids, because the naive model does not check for them.
             raw[1] = 1 + raw[1] % 15;
-            let command = command_of(raw);
+            let command = random_command(raw);
             let expected = naive.decide(&command);
             let outcome = world.send(command.clone());
             prop_assert_eq!(outcome, expected, "{:?}", command);
@@ -209,7 +209,7 @@ proptest! {
             for of in agendas {
                 for interval in [hours(0, 100), hours(5, 6), hours(20, 30)] {
                     for show in [AgendaFilter::Held, AgendaFilter::All] {
-                        prop_assert_eq!(paged(&world, of, interval, show), naive.listed(of, interval, show));
+                        prop_assert_eq!(list_by_pages(&world, of, interval, show), naive.expected_listing(of, interval, show));
                     }
                 }
             }
@@ -251,7 +251,7 @@ fn rejection_names_the_taken_resource_and_its_holder_across_units() {
 /// The search reads one range per resource. It must find a booking of the maximum length that began a day earlier, and a booking
 /// behind more rows than one scan reads.
 #[test]
-fn overlap_search_finds_the_longest_booking_and_covers_the_busiest_day() {
+fn overlap_is_found_behind_a_day_long_booking_or_a_full_scan_page() {
     let mut world = World::new();
     world.send(book(1, 1, slot(1, 1, 1, hours(0, 24)), Overlap::Refuse));
     let last = Interval { start: time(START + 24 * HOUR - 1), end: time(START + 25 * HOUR) };

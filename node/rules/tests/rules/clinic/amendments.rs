@@ -18,7 +18,7 @@ fn amend(seen_version: u32, amendment: BookingAmendment) -> Command {
     Command::AmendAppointment(AmendAppointment { appointment: appointment(1), seen_version, amendment })
 }
 
-fn service(seen_version: u32, text: &str) -> Command {
+fn amend_service(seen_version: u32, text: &str) -> Command {
     amend(seen_version, BookingAmendment::Text(sealed(text), TextKind::Service))
 }
 
@@ -57,7 +57,7 @@ fn error_code(outcome: Outcome) -> u32 {
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    vec![booking(1, 1), service(1, "laser"), amend(2, BookingAmendment::Confirmed(true)), block(Some(true))]
+    vec![booking(1, 1), amend_service(1, "laser"), amend(2, BookingAmendment::Confirmed(true)), block(Some(true))]
 }
 
 #[test]
@@ -68,13 +68,13 @@ fn a_lower_level_refuses_corrections_and_blocks_over_bookings() {
 }
 
 #[test]
-fn service_and_confirmation_follow_moves_and_undo() {
+fn booking_service_and_confirmation_are_updated_by_moves_and_restores() {
     let mut world = World::at_level(5);
     // Each command with its code, the version that wrote the service, and the confirmation afterwards.
     let table = [
         (booking(1, 1), 0, None, false),
-        (service(1, "laser"), 0, Some(2), false),
-        (service(1, "peeling"), 1203, Some(2), false),
+        (amend_service(1, "laser"), 0, Some(2), false),
+        (amend_service(1, "peeling"), 1203, Some(2), false),
         (amend(2, BookingAmendment::Confirmed(true)), 0, Some(2), true),
         (move_to(3, 2, 1), 0, Some(2), true),
         (move_to(4, 2, 5), 0, Some(2), false),
@@ -82,7 +82,7 @@ fn service_and_confirmation_follow_moves_and_undo() {
         (restore_version(6, 1), 0, None, false),
         (state(1, 7, Cancelled), 0, None, false),
         (amend(8, BookingAmendment::Confirmed(true)), 1209, None, false),
-        (service(8, ""), 0, Some(9), false),
+        (amend_service(8, ""), 0, Some(9), false),
     ];
     for (line, (command, expected, service, is_confirmed)) in table.into_iter().enumerate() {
         assert_eq!(error_code(world.send(command)), expected, "line {line}");
@@ -91,7 +91,7 @@ fn service_and_confirmation_follow_moves_and_undo() {
         assert_eq!(row.confirmed_at.is_some(), is_confirmed, "line {line}");
     }
     for stranger in [actor_with_role(Role::Reception, Some(2)), actor_with_role(Role::Finance, Some(1))] {
-        assert_eq!(error_code(world.send_as(stranger, service(9, "laser"))), 1001);
+        assert_eq!(error_code(world.send_as(stranger, amend_service(9, "laser"))), 1001);
     }
 }
 
@@ -103,12 +103,12 @@ fn a_block_over_bookings_keeps_them_and_refuses_new_ones() {
 }
 
 #[test]
-fn only_a_check_in_by_another_person_opens_the_chart_of_the_readers_own_booking() {
+fn readers_own_booking_opens_a_chart_only_after_anothers_check_in() {
     let (mut world, reader, reception) =
         (World::at_level(5), signed_in(9, Role::Clinician), actor_with_role(Role::Reception, None));
     let table = [
         (reader, booking(1, 1), false),
-        (reception, service(1, "laser"), false),
+        (reception, amend_service(1, "laser"), false),
         (reader, state(1, 2, Arrived), false),
         (reception, state(1, 3, Closed), false),
         (reception, restore_version(4, 3), false),
@@ -130,21 +130,21 @@ fn only_a_check_in_by_another_person_opens_the_chart_of_the_readers_own_booking(
 }
 
 pub(crate) fn samples_of_level_7() -> Vec<Command> {
-    vec![booking(1, 9), document(1, "new")]
+    vec![booking(1, 9), amend_document(1, "new")]
 }
 
-fn document(seen_version: u32, text: &str) -> Command {
+fn amend_document(seen_version: u32, text: &str) -> Command {
     amend(seen_version, BookingAmendment::Document(sealed(text), Some(vec![tag(7)])))
 }
 
 #[test]
-fn corrected_document_needs_level_7_is_found_by_its_tokens_and_is_reverted_by_an_undo() {
+fn corrected_booking_document_is_searchable_and_revertible_from_level_7() {
     assert_eq!(
-        crate::security::erasure::clinic_at(6).send(document(1, "new")),
+        crate::security::erasure::clinic_at(6).send(amend_document(1, "new")),
         rejected(Rejection::LevelTooLow { needs: 7, level: 6 })
     );
     let mut world = crate::security::erasure::clinic_at(7);
-    for (version, command) in (1..).zip([booking(1, 9), document(1, "new"), move_to(2, 1, 11)]) {
+    for (version, command) in (1..).zip([booking(1, 9), amend_document(1, "new"), move_to(2, 1, 11)]) {
         assert_eq!(world.send(command), confirmed(version, true));
     }
     let corrected = |world: &World| rows::appointment(&world.rows, appointment(1)).unwrap().unwrap().document;

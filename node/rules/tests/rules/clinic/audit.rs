@@ -7,10 +7,10 @@ use plantao_node_rules::rows::AuditStart;
 use plantao_node_rules::{rows, *};
 use proptest::prelude::*;
 
-fn all(world: &World) -> Vec<clinic::audit::AuditEntry> {
+fn all_audit_entries(world: &World) -> Vec<clinic::audit::AuditEntry> {
     let (mut entries, mut from) = (Vec::new(), AuditStart::Index(0));
     loop {
-        let page = rows::audit(&world.rows, from, u64::MAX, 7).unwrap();
+        let page = rows::audit_entries(&world.rows, from, u64::MAX, 7).unwrap();
         let Some((place, _)) = page.last() else { return entries };
         from = AuditStart::After(*place);
         entries.extend(page.into_iter().map(|(_, entry)| entry));
@@ -26,12 +26,12 @@ proptest! {
         let mut told = Vec::new();
         for raw in raws {
             world.now += 1000;
-            let envelope = world.envelope(mixed_command_of(raw));
+            let envelope = world.envelope(random_mixed_command(raw));
             // Leave gaps in the log index, as blank entries do.
             world.index += u64::from(raw[6] % 3);
             told.extend(world.apply(&envelope).audit);
         }
-        let entries = all(&world);
+        let entries = all_audit_entries(&world);
         prop_assert_eq!(&entries[entries.len() - told.len()..], &told[..]);
         let head = rows::audit_head(&world.rows).unwrap();
         prop_assert_eq!(verify_chain(&entries, 0, [0; 32]), Ok((head.sequence, head.digest)));
@@ -41,7 +41,7 @@ proptest! {
             prop_assert_eq!(&page[0].1, entry);
         }
         prop_assert!(rows::audit_from_sequence(&world.rows, head.sequence + 1, 1).unwrap().is_empty());
-        let newest = rows::audit_newest(&world.rows, None, 3).unwrap();
+        let newest = rows::newest_audit_entries(&world.rows, None, 3).unwrap();
         prop_assert!(newest.iter().map(|(_, entry)| entry).eq(entries.iter().rev().take(3)));
         for n in 1..5 {
             let found = rows::audit_of_patient(&world.rows, patient(n), None, 1000).unwrap();
@@ -74,18 +74,18 @@ fn audit_entries_read_the_same_whether_or_not_they_share_a_row() {
         let stored =
             world.rows.rows().range(rows::audit_key(rows::AuditPosition { index: first, ordinal: 0 })..vec![0x71]);
         assert_eq!(stored.count(), rows_expected);
-        let (entries, head) = (all(&world), rows::audit_head(&world.rows).unwrap());
+        let (entries, head) = (all_audit_entries(&world), rows::audit_head(&world.rows).unwrap());
         assert_eq!(
             (&entries[before as usize..], verify_chain(&entries, 0, [0; 32])),
             (&told[..], Ok((head.sequence, head.digest)))
         );
-        let placed = rows::audit(&world.rows, AuditStart::Index(0), u64::MAX, 1_000).unwrap();
+        let placed = rows::audit_entries(&world.rows, AuditStart::Index(0), u64::MAX, 1_000).unwrap();
         for (at, (place, entry)) in placed.iter().enumerate() {
             assert_eq!(
                 rows::audit_from_sequence(&world.rows, entry.sequence, 40).unwrap(),
                 placed[at..placed.len().min(at + 40)]
             );
-            let newest = rows::audit_newest(&world.rows, Some(*place), 40).unwrap();
+            let newest = rows::newest_audit_entries(&world.rows, Some(*place), 40).unwrap();
             assert!(newest.iter().eq(placed[..at].iter().rev().take(40)));
         }
         let of_patient = rows::audit_of_patient(&world.rows, patient(2), None, 1_000).unwrap();
@@ -98,7 +98,7 @@ fn audit_entries_read_the_same_whether_or_not_they_share_a_row() {
 #[test]
 fn changed_missing_or_swapped_audit_entry_is_detected() {
     let world = World::new();
-    let entries = all(&world);
+    let entries = all_audit_entries(&world);
     let mut changed = entries.clone();
     changed[2].refusal = 1001;
     assert_eq!(verify_chain(&changed, 0, [0; 32]), Err(ChainFault::Broken { sequence: 4 }));

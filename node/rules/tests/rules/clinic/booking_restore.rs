@@ -1,6 +1,6 @@
 //! Versions of bookings, and returning bookings to earlier versions, from format level 3 on. A plain list is the model.
 
-use crate::formats::encoding::{print_rows, printed};
+use crate::formats::encoding::{golden_text, print_rows};
 use crate::world::*;
 use plantao_node_rules::clinic::agenda::{
     ArchivedBookingVersion, Book, BookingToRestore, ChangeAppointmentState, MoveAppointment, Overlap, RestoreTarget,
@@ -10,22 +10,22 @@ use plantao_node_rules::clinic::patients::AmendPatient;
 use plantao_node_rules::command::AppointmentState as State;
 use plantao_node_rules::model::outcome::{Field, ObjectKind, Resource};
 use plantao_node_rules::ops::upgrade;
-use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, NodeCapability, RaiseLevel};
+use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, NodeLevelSupport, RaiseLevel};
 use plantao_node_rules::rows::{AgendaOwner, AppointmentVersionRow, LengthClass, Occupancy, prefix};
 use plantao_node_rules::*;
 use proptest::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 
-fn to(n: u8, seen_version: u32, to: RestoreTarget) -> BookingToRestore {
-    BookingToRestore { appointment: appointment(n), seen_version, to }
+fn restore_item(n: u8, seen_version: u32, target: RestoreTarget) -> BookingToRestore {
+    BookingToRestore { appointment: appointment(n), seen_version, to: target }
 }
 
-fn to_version(n: u8, seen_version: u32, version: u32) -> BookingToRestore {
-    to(n, seen_version, RestoreTarget::Version(version))
+fn restore_to_version(n: u8, seen_version: u32, version: u32) -> BookingToRestore {
+    restore_item(n, seen_version, RestoreTarget::Version(version))
 }
 
 /// Builds the command as sent through unit 1.
-fn return_all(of: u8, items: Vec<BookingToRestore>) -> Command {
+fn restore_bookings(of: u8, items: Vec<BookingToRestore>) -> Command {
     Command::ReturnAppointments(ReturnAppointments {
         restore: restore(of),
         unit: unit(1),
@@ -48,34 +48,34 @@ fn version_of(world: &World, n: u8, version: u32) -> Option<AppointmentVersionRo
     rows::appointment_version(&world.rows, appointment(n), version).unwrap()
 }
 
-fn has_rows(world: &World, first: u8) -> bool {
+fn has_rows_with_prefix(world: &World, first: u8) -> bool {
     world.rows.rows().keys().any(|key| key[0] == first)
 }
 
 fn raise_to_3() -> Command {
-    let programs = vec![NodeCapability { node: NodeId(1), newest: 3 }];
+    let programs = vec![NodeLevelSupport { node: NodeId(1), newest: 3 }];
     Command::RaiseLevel(RaiseLevel { seen: 1, to: 3, programs, reason: "todos na versão nova".into() })
 }
 
-fn hour(at: i64) -> Slot {
+fn slot_at_hour(at: i64) -> Slot {
     slot(1, 1, 1, hours(at, at + 1))
 }
 
 /// Books 1 to 3 at 9, 10 and 11 h, then moves each to the time of another, so that none can return alone.
-fn rotated() -> World {
-    let mut world = World::with_versions();
+fn world_with_rotated_slots() -> World {
+    let mut world = World::with_booking_versions();
     for n in 1..=3 {
-        assert_eq!(world.send(book(n, n, hour(8 + i64::from(n)), Overlap::Refuse)), confirmed(1, true));
+        assert_eq!(world.send(book(n, n, slot_at_hour(8 + i64::from(n)), Overlap::Refuse)), confirmed(1, true));
     }
-    assert_eq!(world.send(move_to(1, 1, hour(15))), confirmed(2, true));
-    assert_eq!(world.send(move_to(2, 1, hour(9))), confirmed(2, true));
-    assert_eq!(world.send(move_to(3, 1, hour(10))), confirmed(2, true));
-    assert_eq!(world.send(move_to(1, 2, hour(11))), confirmed(3, true));
+    assert_eq!(world.send(move_to(1, 1, slot_at_hour(15))), confirmed(2, true));
+    assert_eq!(world.send(move_to(2, 1, slot_at_hour(9))), confirmed(2, true));
+    assert_eq!(world.send(move_to(3, 1, slot_at_hour(10))), confirmed(2, true));
+    assert_eq!(world.send(move_to(1, 2, slot_at_hour(11))), confirmed(3, true));
     world
 }
 
 fn restore_items() -> Vec<BookingToRestore> {
-    vec![to_version(1, 3, 1), to_version(2, 2, 1), to_version(3, 2, 1)]
+    vec![restore_to_version(1, 3, 1), restore_to_version(2, 2, 1), restore_to_version(3, 2, 1)]
 }
 
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -86,7 +86,7 @@ struct EarlierBooking {
 }
 
 impl EarlierBooking {
-    fn holds(&self) -> bool {
+    fn holds_slot(&self) -> bool {
         !matches!(self.state, State::Cancelled | State::NoShow)
     }
 }
@@ -97,7 +97,7 @@ struct VersionModel(BTreeMap<AppointmentId, (PatientId, Vec<EarlierBooking>)>);
 
 impl VersionModel {
     /// Updates the model with a command that succeeded.
-    fn follow(&mut self, command: &Command) {
+    fn apply_command(&mut self, command: &Command) {
         match command {
             Command::Book(Book { appointment, patient, slot, overlap, .. }) => {
                 let then = EarlierBooking { slot: *slot, encaixe: *overlap != Overlap::Refuse, state: State::Booked };
@@ -132,11 +132,11 @@ impl VersionModel {
     }
 
     /// Checks promise 2 of the design pair by pair.
-    fn is_sound(&self) -> bool {
+    fn has_no_double_booking(&self) -> bool {
         let now: Vec<_> = self.0.values().map(|(patient, versions)| (*patient, *versions.last().unwrap())).collect();
         now.iter().enumerate().all(|(n, (patient, a))| {
             now[..n].iter().all(|(other, b)| {
-                let meet = a.holds() && b.holds() && a.slot.interval.overlaps(&b.slot.interval);
+                let meet = a.holds_slot() && b.holds_slot() && a.slot.interval.overlaps(&b.slot.interval);
                 let share = a.slot.practitioner == b.slot.practitioner || a.slot.room == b.slot.room;
                 !meet || patient != other && (!share || a.encaixe || b.encaixe)
             })
@@ -144,7 +144,7 @@ impl VersionModel {
     }
 
     /// Returns the expected marker rows and counters of all agendas.
-    fn agendas(&self) -> (BTreeSet<Vec<u8>>, BTreeMap<Vec<u8>, u64>) {
+    fn expected_agenda_rows(&self) -> (BTreeSet<Vec<u8>>, BTreeMap<Vec<u8>, u64>) {
         let (mut marks, mut counts) = (BTreeSet::new(), BTreeMap::new());
         for (id, (patient, versions)) in &self.0 {
             let now = versions.last().unwrap();
@@ -157,7 +157,7 @@ impl VersionModel {
                 AgendaOwner::Patient(*patient),
             ] {
                 marks.insert(rows::agenda_key(of, occupancy, interval, *id));
-                if class.is_long() && now.holds() {
+                if class.is_long() && now.holds_slot() {
                     *counts.entry(rows::long_bookings_key(of, class)).or_default() += 1;
                 }
             }
@@ -165,7 +165,7 @@ impl VersionModel {
         (marks, counts)
     }
 
-    fn some_return(&self, raw: [u8; 8]) -> Command {
+    fn random_restore(&self, raw: [u8; 8]) -> Command {
         let known: Vec<_> = self.0.iter().collect();
         let mut items = BTreeMap::new();
         for pick in raw[1..].chunks(2).filter(|_| !known.is_empty()) {
@@ -174,7 +174,7 @@ impl VersionModel {
             let version = 1 + u32::from(pick.get(1).copied().unwrap_or(0)) % seen_version;
             items.insert(*id, BookingToRestore { appointment: *id, seen_version, to: RestoreTarget::Version(version) });
         }
-        return_all(1, items.into_values().collect())
+        restore_bookings(1, items.into_values().collect())
     }
 }
 
@@ -183,36 +183,36 @@ proptest! {
 
     #[test]
     fn every_booking_version_matches_the_model(raws in prop::collection::vec(any::<[u8; 8]>(), 1..120)) {
-        let mut world = World::with_versions();
+        let mut world = World::with_booking_versions();
         let mut memory = VersionModel::default();
         for mut raw in raws {
             raw[0] %= 15;
             raw[1] = 1 + raw[1] % 15;
             if raw[0] < 11 {
-                let command = command_of(raw);
+                let command = random_command(raw);
                 if matches!(world.send(command.clone()), Outcome::Confirmed { changed: true, .. }) {
-                    memory.follow(&command);
+                    memory.apply_command(&command);
                 }
                 continue;
             }
-            let command = memory.some_return(raw);
+            let command = memory.random_restore(raw);
             let mut next = memory.clone();
             if !memory.0.is_empty() {
-                next.follow(&command);
+                next.apply_command(&command);
             }
-            let rows = world.objects();
+            let rows = world.object_rows();
             match world.send(command.clone()) {
                 Outcome::Confirmed { .. } => {
-                    prop_assert!(next.is_sound(), "{:?}", command);
+                    prop_assert!(next.has_no_double_booking(), "{:?}", command);
                     memory = next;
                 }
                 refused => {
-                    prop_assert!(memory.0.is_empty() || !next.is_sound(), "{:?}: {:?}", command, refused);
-                    prop_assert_eq!(world.objects(), rows, "all or nothing");
+                    prop_assert!(memory.0.is_empty() || !next.has_no_double_booking(), "{:?}: {:?}", command, refused);
+                    prop_assert_eq!(world.object_rows(), rows, "all or nothing");
                 }
             }
         }
-        prop_assert!(memory.is_sound());
+        prop_assert!(memory.has_no_double_booking());
         for (id, (_, versions)) in &memory.0 {
             prop_assert_eq!(rows::appointment(&world.rows, *id).unwrap().unwrap().version as usize, versions.len());
             for (n, then) in versions.iter().enumerate() {
@@ -220,7 +220,7 @@ proptest! {
                 prop_assert_eq!(EarlierBooking { slot: row.slot, encaixe: row.encaixe.is_some(), state: row.state }, *then);
             }
         }
-        let (marks, counts) = memory.agendas();
+        let (marks, counts) = memory.expected_agenda_rows();
         let found = |first: u8| world.rows.rows().iter().filter(move |(key, _)| key[0] == first);
         prop_assert_eq!(found(prefix::AGENDA).map(|(key, _)| key.clone()).collect::<BTreeSet<_>>(), marks);
         let found: BTreeMap<Vec<u8>, u64> = found(prefix::LONG_BOOKINGS)
@@ -232,14 +232,14 @@ proptest! {
 
 #[test]
 fn bookings_with_swapped_slots_are_restored_in_one_entry() {
-    let mut world = rotated();
-    let alone = return_all(1, vec![to_version(1, 3, 1)]);
+    let mut world = world_with_rotated_slots();
+    let alone = restore_bookings(1, vec![restore_to_version(1, 3, 1)]);
     let taken = Rejection::SlotTaken { resource: Resource::Practitioner(practitioner(1)), holder: appointment(2) };
     assert_eq!(world.send(alone), rejected(taken));
-    assert_eq!(world.send(return_all(1, restore_items())), confirmed(0, true));
+    assert_eq!(world.send(restore_bookings(1, restore_items())), confirmed(0, true));
     for n in 1..=3 {
         let row = rows::appointment(&world.rows, appointment(n)).unwrap().unwrap();
-        assert_eq!(row.slot, hour(8 + i64::from(n)));
+        assert_eq!(row.slot, slot_at_hour(8 + i64::from(n)));
         let version = version_of(&world, n, row.version).unwrap();
         assert_eq!((version.restore, version.from_version), (Some(restore(1)), Some(1)));
     }
@@ -249,32 +249,32 @@ fn bookings_with_swapped_slots_are_restored_in_one_entry() {
 
 #[test]
 fn one_conflicting_booking_blocks_the_whole_restore() {
-    let mut world = rotated();
+    let mut world = world_with_rotated_slots();
     world.send(state(1, 3, State::Cancelled));
-    world.send(book(4, 4, hour(11), Overlap::Refuse));
-    let before = world.objects();
-    let items = vec![to_version(1, 4, 1), to_version(2, 2, 1), to_version(3, 2, 1)];
+    world.send(book(4, 4, slot_at_hour(11), Overlap::Refuse));
+    let before = world.object_rows();
+    let items = vec![restore_to_version(1, 4, 1), restore_to_version(2, 2, 1), restore_to_version(3, 2, 1)];
     let taken = Rejection::SlotTaken { resource: Resource::Practitioner(practitioner(1)), holder: appointment(4) };
-    assert_eq!(world.send(return_all(1, items)), rejected(taken));
-    assert_eq!(world.objects(), before);
+    assert_eq!(world.send(restore_bookings(1, items)), rejected(taken));
+    assert_eq!(world.object_rows(), before);
 }
 
 /// A return names the versions that its author saw, so the second of two concurrent restores finds nothing left to do.
 #[test]
 fn booking_is_not_restored_twice_or_over_an_unseen_change() {
-    let mut world = rotated();
-    assert_eq!(world.send(return_all(1, restore_items())), confirmed(0, true));
-    assert_eq!(world.send(return_all(2, restore_items())), rejected(Rejection::StaleVersion { current: 4 }));
-    let again = vec![to_version(1, 4, 1), to_version(2, 3, 1), to_version(3, 3, 1)];
-    let before = world.objects();
-    assert_eq!(world.send(return_all(3, again)), confirmed(0, false));
-    assert_eq!(world.objects(), before, "what is as it was gets no version, and the restore no row");
+    let mut world = world_with_rotated_slots();
+    assert_eq!(world.send(restore_bookings(1, restore_items())), confirmed(0, true));
+    assert_eq!(world.send(restore_bookings(2, restore_items())), rejected(Rejection::StaleVersion { current: 4 }));
+    let again = vec![restore_to_version(1, 4, 1), restore_to_version(2, 3, 1), restore_to_version(3, 3, 1)];
+    let before = world.object_rows();
+    assert_eq!(world.send(restore_bookings(3, again)), confirmed(0, false));
+    assert_eq!(world.object_rows(), before, "what is as it was gets no version, and the restore no row");
 }
 
 #[test]
 fn restoring_a_finished_booking_restores_its_earlier_reason() {
-    let mut world = World::with_versions();
-    world.send(book(1, 1, hour(9), Overlap::Refuse));
+    let mut world = World::with_booking_versions();
+    world.send(book(1, 1, slot_at_hour(9), Overlap::Refuse));
     let arrive = |seen_version, state, reason| {
         Command::ChangeAppointmentState(ChangeAppointmentState {
             appointment: appointment(1),
@@ -284,12 +284,12 @@ fn restoring_a_finished_booking_restores_its_earlier_reason() {
         })
     };
     world.send(arrive(1, State::Arrived, "early"));
-    world.send(move_to(1, 2, hour(10)));
+    world.send(move_to(1, 2, slot_at_hour(10)));
     world.send(arrive(3, State::Cancelled, "by mistake"));
     assert_eq!(version_of(&world, 1, 4).unwrap().reason_version, 4);
-    assert_eq!(world.send(return_all(1, vec![to_version(1, 4, 3)])), confirmed(0, true));
+    assert_eq!(world.send(restore_bookings(1, vec![restore_to_version(1, 4, 3)])), confirmed(0, true));
     let row = rows::appointment(&world.rows, appointment(1)).unwrap().unwrap();
-    assert_eq!((row.state, row.slot, row.state_reason), (State::Arrived, hour(10), Some(sealed("early"))));
+    assert_eq!((row.state, row.slot, row.state_reason), (State::Arrived, slot_at_hour(10), Some(sealed("early"))));
     let version = version_of(&world, 1, 5).unwrap();
     assert_eq!(version.reason_version, 2, "its frame opens as that of the version that wrote it");
     assert_eq!(world.send(state(1, 5, State::Closed)), confirmed(6, true), "and life goes on");
@@ -299,32 +299,32 @@ fn restoring_a_finished_booking_restores_its_earlier_reason() {
 /// The receptionist may not create an overbooking (encaixe). The booking that it overlaps returns beside it, in either order.
 #[test]
 fn overbooking_is_restored_without_the_right_to_create_one() {
-    let mut world = World::with_versions();
+    let mut world = World::with_booking_versions();
     let reception = actor_with_role(Role::Reception, Some(1));
-    world.send(book(1, 1, hour(9), Overlap::Refuse));
-    world.send(book(2, 2, hour(9), encaixe()));
-    assert_eq!(world.send_as(reception, book(3, 3, hour(9), encaixe())), rejected(Rejection::Denied));
-    world.send_as(reception, move_to(1, 1, hour(14)));
-    world.send_as(reception, move_to(2, 1, hour(15)));
+    world.send(book(1, 1, slot_at_hour(9), Overlap::Refuse));
+    world.send(book(2, 2, slot_at_hour(9), encaixe()));
+    assert_eq!(world.send_as(reception, book(3, 3, slot_at_hour(9), encaixe())), rejected(Rejection::Denied));
+    world.send_as(reception, move_to(1, 1, slot_at_hour(14)));
+    world.send_as(reception, move_to(2, 1, slot_at_hour(15)));
     let mut other = world.clone();
     for (world, first, second) in [(&mut world, 1, 2), (&mut other, 2, 1)] {
         for n in [first, second] {
-            let restore_items = return_all(n, vec![to_version(n, 2, 1)]);
+            let restore_items = restore_bookings(n, vec![restore_to_version(n, 2, 1)]);
             assert_eq!(world.send_as(reception, restore_items), confirmed(0, true));
         }
         let row = rows::appointment(&world.rows, appointment(2)).unwrap().unwrap();
-        assert_eq!((row.slot, row.encaixe), (hour(9), Some(sealed("why"))));
+        assert_eq!((row.slot, row.encaixe), (slot_at_hour(9), Some(sealed("why"))));
     }
 }
 
 #[test]
 fn restoring_a_booking_needs_the_right_in_its_current_and_earlier_unit() {
-    let mut world = World::with_versions();
-    world.send(book(1, 1, hour(9), Overlap::Refuse));
+    let mut world = World::with_booking_versions();
+    world.send(book(1, 1, slot_at_hour(9), Overlap::Refuse));
     world.send(move_to(1, 1, slot(2, 1, 3, hours(9, 10))));
-    world.send(move_to(1, 2, hour(9)));
+    world.send(move_to(1, 2, slot_at_hour(9)));
     let of = |n, seen, version, at| {
-        let mut command = return_all(n, vec![to_version(1, seen, version)]);
+        let mut command = restore_bookings(n, vec![restore_to_version(1, seen, version)]);
         if let Command::ReturnAppointments(ReturnAppointments { unit: through, .. }) = &mut command {
             *through = unit(at);
         }
@@ -346,8 +346,8 @@ fn restoring_a_booking_needs_the_right_in_its_current_and_earlier_unit() {
 
 #[test]
 fn audit_trail_names_each_restored_booking() {
-    let mut world = rotated();
-    let envelope = world.envelope(return_all(1, restore_items()));
+    let mut world = world_with_rotated_slots();
+    let envelope = world.envelope(restore_bookings(1, restore_items()));
     let audit = world.apply(&envelope).audit;
     let told: Vec<_> = audit.iter().map(|entry| (entry.action, entry.object, entry.version, entry.patient)).collect();
     let expected = [(1, 4), (2, 3), (3, 3)].map(|(n, version)| {
@@ -360,30 +360,30 @@ fn audit_trail_names_each_restored_booking() {
 #[test]
 fn first_change_after_a_level_raise_stores_the_previous_version() {
     let mut world = World::new();
-    world.send(book(1, 1, hour(9), Overlap::Refuse));
-    world.send(move_to(1, 1, hour(10)));
+    world.send(book(1, 1, slot_at_hour(9), Overlap::Refuse));
+    world.send(move_to(1, 1, slot_at_hour(10)));
     world.send(state(1, 2, State::Arrived));
-    assert!(!has_rows(&world, prefix::APPOINTMENT_VERSION), "older programs write none");
+    assert!(!has_rows_with_prefix(&world, prefix::APPOINTMENT_VERSION), "older programs write none");
     let early = Rejection::LevelTooLow { needs: 3, level: 1 };
-    assert_eq!(world.send(return_all(1, vec![to_version(1, 3, 3)])), rejected(early));
+    assert_eq!(world.send(restore_bookings(1, vec![restore_to_version(1, 3, 3)])), rejected(early));
     assert_eq!(world.send(raise_to_3()), confirmed(3, true));
     let now = version_of(&world, 1, 3).unwrap();
-    assert_eq!((now.slot, now.state), (hour(10), State::Arrived), "the current version needs no row");
+    assert_eq!((now.slot, now.state), (slot_at_hour(10), State::Arrived), "the current version needs no row");
     world.send(state(1, 3, State::NoShow));
     assert_eq!(version_of(&world, 1, 3).as_ref(), Some(&now));
     assert_eq!(version_of(&world, 1, 2), None, "it is in archives only");
-    assert_eq!(world.send(return_all(1, vec![to_version(1, 4, 3)])), confirmed(0, true));
+    assert_eq!(world.send(restore_bookings(1, vec![restore_to_version(1, 4, 3)])), confirmed(0, true));
     assert_eq!(
-        world.send(return_all(2, vec![to_version(1, 5, 2)])),
+        world.send(restore_bookings(2, vec![restore_to_version(1, 5, 2)])),
         rejected(Rejection::Unknown { what: ObjectKind::Appointment })
     );
 }
 
 #[test]
-fn restore_accepts_a_supplied_version_and_cancels_a_newer_booking() {
-    let mut world = World::with_versions();
-    world.send(book(1, 1, hour(9), Overlap::Refuse));
-    world.send(book(2, 2, hour(10), Overlap::Refuse));
+fn restore_accepts_an_archived_version_and_cancels_a_booking_made_later() {
+    let mut world = World::with_booking_versions();
+    world.send(book(1, 1, slot_at_hour(9), Overlap::Refuse));
+    world.send(book(2, 2, slot_at_hour(10), Overlap::Refuse));
     world.send(state(2, 1, State::Arrived));
     let given = |slot| {
         let reason = Some(sealed("ill"));
@@ -395,39 +395,39 @@ fn restore_accepts_a_supplied_version_and_cancels_a_newer_booking() {
             reason,
         }))
     };
-    let empty = return_all(1, vec![to(1, 1, given(slot(1, 1, 1, hours(9, 9))))]);
+    let empty = restore_bookings(1, vec![restore_item(1, 1, given(slot(1, 1, 1, hours(9, 9))))]);
     assert_eq!(world.send(empty), rejected(Rejection::EmptyInterval));
-    let elsewhere = return_all(1, vec![to(1, 1, given(slot(2, 1, 1, hours(9, 10))))]);
+    let elsewhere = restore_bookings(1, vec![restore_item(1, 1, given(slot(2, 1, 1, hours(9, 10))))]);
     assert_eq!(world.send(elsewhere), rejected(Rejection::WrongUnit));
-    let items = vec![to(1, 1, given(hour(10))), to(2, 2, RestoreTarget::Cancelled)];
-    assert_eq!(world.send(return_all(1, items)), confirmed(0, true));
+    let items = vec![restore_item(1, 1, given(slot_at_hour(10))), restore_item(2, 2, RestoreTarget::Cancelled)];
+    assert_eq!(world.send(restore_bookings(1, items)), confirmed(0, true));
     let (first, second) = (version_of(&world, 1, 2).unwrap(), version_of(&world, 2, 3).unwrap());
-    assert_eq!((first.slot, first.state, first.from_version), (hour(10), State::Closed, Some(7)));
+    assert_eq!((first.slot, first.state, first.from_version), (slot_at_hour(10), State::Closed, Some(7)));
     assert_eq!((first.reason, first.reason_version), (Some(sealed("ill")), 7));
-    assert_eq!((second.slot, second.state, second.from_version), (hour(10), State::Cancelled, None));
+    assert_eq!((second.slot, second.state, second.from_version), (slot_at_hour(10), State::Cancelled, None));
 }
 
 #[test]
-fn restore_belongs_to_one_caller_and_its_list_is_bounded() {
-    let mut world = rotated();
-    let first = return_all(1, vec![to_version(3, 2, 1)]);
+fn restore_by_another_caller_or_with_too_many_bookings_is_refused() {
+    let mut world = world_with_rotated_slots();
+    let first = restore_bookings(1, vec![restore_to_version(3, 2, 1)]);
     world.send(state(1, 3, State::Cancelled));
     assert_eq!(world.send(first), confirmed(0, true));
-    let next = || return_all(1, vec![to_version(2, 2, 1)]);
+    let next = || restore_bookings(1, vec![restore_to_version(2, 2, 1)]);
     let other = Actor { id: actor(2), ..actor_with_role(Role::Clinician, None) };
     assert_eq!(world.send_as(other, next()), rejected(Rejection::Invalid { field: Field::Id }));
     assert_eq!(world.send(next()), confirmed(0, true));
 
-    let twice = vec![to_version(1, 4, 1), to_version(1, 4, 2)];
-    assert_eq!(world.send(return_all(2, twice)), rejected(Rejection::Invalid { field: Field::Id }));
-    assert_eq!(world.send(return_all(2, vec![])), rejected(Rejection::Invalid { field: Field::Size }));
+    let twice = vec![restore_to_version(1, 4, 1), restore_to_version(1, 4, 2)];
+    assert_eq!(world.send(restore_bookings(2, twice)), rejected(Rejection::Invalid { field: Field::Id }));
+    assert_eq!(world.send(restore_bookings(2, vec![])), rejected(Rejection::Invalid { field: Field::Size }));
     let many = (0..=clinic::agenda::RESTORE_BOOKINGS_MAX as u64).map(|n| BookingToRestore {
         appointment: AppointmentId::from_bytes(*request(n).as_bytes()),
         seen_version: 1,
         to: RestoreTarget::Cancelled,
     });
-    assert_eq!(world.send(return_all(2, many.collect())), rejected(Rejection::Invalid { field: Field::Size }));
-    let mut silent = return_all(2, vec![to_version(1, 4, 1)]);
+    assert_eq!(world.send(restore_bookings(2, many.collect())), rejected(Rejection::Invalid { field: Field::Size }));
+    let mut silent = restore_bookings(2, vec![restore_to_version(1, 4, 1)]);
     if let Command::ReturnAppointments(ReturnAppointments { reason, .. }) = &mut silent {
         *reason = sealed("");
     }
@@ -436,12 +436,12 @@ fn restore_belongs_to_one_caller_and_its_list_is_bounded() {
 
 #[test]
 fn new_cluster_starts_at_the_newest_level_of_its_first_binary() {
-    let world = World::with_versions();
+    let world = World::with_booking_versions();
     assert_eq!(upgrade::level(&world.rows).unwrap(), 3);
     assert_eq!(upgrade::level(&World::new().rows).unwrap(), 1);
     // A binary of an older level would mistake the cluster for one at level 1.
-    assert_eq!(upgrade::level_needed(&create_cluster_at(LEVEL_NEWEST)), LEVEL_NEWEST);
-    assert_eq!(upgrade::level_needed(&create_cluster()), 1);
+    assert_eq!(upgrade::level_needed_to_read(&create_cluster_at(LEVEL_NEWEST)), LEVEL_NEWEST);
+    assert_eq!(upgrade::level_needed_to_read(&create_cluster()), 1);
     let early = World::empty().send(create_cluster_at(2));
     assert_eq!(early, rejected(Rejection::Invalid { field: Field::Node }));
 }
@@ -460,7 +460,7 @@ fn amend_patient_because(why: &str) -> Command {
 fn a_patient_is_amended_with_a_reason_from_level_3_on() {
     let early = Rejection::LevelTooLow { needs: 3, level: 1 };
     assert_eq!(World::new().send(amend_patient_because("undone")), rejected(early));
-    let mut world = World::with_versions();
+    let mut world = World::with_booking_versions();
     assert_eq!(world.send(amend_patient_because("undone")), confirmed(2, true));
     let row = rows::patient_version(&world.rows, patient(1), 2).unwrap().unwrap();
     assert_eq!(row.reason, Some(sealed("undone")));
@@ -470,7 +470,7 @@ fn a_patient_is_amended_with_a_reason_from_level_3_on() {
 pub(crate) fn samples() -> Vec<Command> {
     let given = ArchivedBookingVersion {
         version: 1,
-        slot: hour(30),
+        slot: slot_at_hour(30),
         state: State::Arrived,
         encaixe: Some(sealed("why")),
         reason: Some(sealed("early")),
@@ -478,16 +478,16 @@ pub(crate) fn samples() -> Vec<Command> {
     vec![
         create_cluster_at(3),
         amend_patient_because("undone"),
-        book(1, 1, hour(9), encaixe()),
-        move_to(1, 1, hour(12)),
-        book(2, 2, hour(10), Overlap::Refuse),
-        book(3, 3, hour(11), Overlap::Refuse),
-        return_all(
+        book(1, 1, slot_at_hour(9), encaixe()),
+        move_to(1, 1, slot_at_hour(12)),
+        book(2, 2, slot_at_hour(10), Overlap::Refuse),
+        book(3, 3, slot_at_hour(11), Overlap::Refuse),
+        restore_bookings(
             1,
             vec![
-                to_version(1, 2, 1),
-                to(2, 1, RestoreTarget::Archived(Box::new(given))),
-                to(3, 1, RestoreTarget::Cancelled),
+                restore_to_version(1, 2, 1),
+                restore_item(2, 1, RestoreTarget::Archived(Box::new(given))),
+                restore_item(3, 1, RestoreTarget::Cancelled),
             ],
         ),
     ]
@@ -496,8 +496,8 @@ pub(crate) fn samples() -> Vec<Command> {
 /// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
 fn booking_versions_decode_strictly_and_match_the_golden_file() {
-    let mut text = printed(samples(), vec![]);
-    let mut world = World::with_versions();
+    let mut text = golden_text(samples(), vec![]);
+    let mut world = World::with_booking_versions();
     for command in samples().into_iter().skip(1) {
         assert!(matches!(world.send(command.clone()), Outcome::Confirmed { changed: true, .. }), "{command:?}");
     }

@@ -7,7 +7,7 @@ use plantao_node_rules::clinic::records::AmendRecord;
 use plantao_node_rules::model::limits::NO_TOKEN;
 use plantao_node_rules::*;
 
-fn withdraw(seen_version: u32, reason: &str, undo: bool) -> Command {
+fn withdraw_record(seen_version: u32, reason: &str, undo: bool) -> Command {
     let (reason, content) = (sealed(reason), sealed("document"));
     Command::WithdrawRecord(clinic::records::WithdrawRecord {
         record: record(1),
@@ -20,7 +20,7 @@ fn withdraw(seen_version: u32, reason: &str, undo: bool) -> Command {
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    vec![add_record(1, 1, 1), withdraw(1, "wrong patient", false)]
+    vec![add_record(1, 1, 1), withdraw_record(1, "wrong patient", false)]
 }
 
 fn error_code(outcome: Outcome) -> u32 {
@@ -37,12 +37,12 @@ fn a_withdrawn_record_is_kept_and_returns_only_on_request() {
         actor_with_role(Role::Manager, None),
         actor_with_role(Role::Clinician, Some(2)),
     ] {
-        assert_eq!(world.send_as(stranger, withdraw(1, "why", false)), rejected(Rejection::Denied));
+        assert_eq!(world.send_as(stranger, withdraw_record(1, "why", false)), rejected(Rejection::Denied));
     }
-    assert_eq!(world.send(withdraw(1, "", false)), rejected(Rejection::ReasonMissing));
-    assert_eq!(world.send(withdraw(1, "why", true)), confirmed(1, false));
-    assert_eq!(world.send(withdraw(1, "why", false)), confirmed(2, true));
-    assert_eq!(world.send(withdraw(1, "why", true)), rejected(Rejection::StaleVersion { current: 2 }));
+    assert_eq!(world.send(withdraw_record(1, "", false)), rejected(Rejection::ReasonMissing));
+    assert_eq!(world.send(withdraw_record(1, "why", true)), confirmed(1, false));
+    assert_eq!(world.send(withdraw_record(1, "why", false)), confirmed(2, true));
+    assert_eq!(world.send(withdraw_record(1, "why", true)), rejected(Rejection::StaleVersion { current: 2 }));
     let (reason, content) = (sealed("typo"), sealed("corrected"));
     world.send(Command::AmendRecord(AmendRecord {
         record: record(1),
@@ -52,18 +52,18 @@ fn a_withdrawn_record_is_kept_and_returns_only_on_request() {
         authored_at: None,
     }));
     assert_eq!(withdrawn_in(&world), Some(2), "a correction does not bring it back");
-    assert_eq!(world.send(withdraw(3, "right patient", true)), confirmed(4, true));
+    assert_eq!(world.send(withdraw_record(3, "right patient", true)), confirmed(4, true));
     assert_eq!(withdrawn_in(&world), None);
     let versions = [1, 2, 3, 4].map(|n| rows::record_version(&world.rows, record(1), n).unwrap().unwrap().withdrawn_in);
     assert_eq!(versions, [None, Some(2), Some(2), None]);
 
     let mut older = World::at_level(4);
     older.send(add_record(1, 1, 1));
-    assert_eq!(older.send(withdraw(1, "why", false)), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+    assert_eq!(older.send(withdraw_record(1, "why", false)), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
 }
 
 #[test]
-fn a_cpf_is_shared_only_within_one_person() {
+fn only_merged_registrations_may_share_a_cpf() {
     let merge = |duplicate, undo| {
         Command::MergePatients(clinic::patients::MergePatients {
             duplicate: patient(duplicate),
@@ -108,8 +108,10 @@ fn both_charts_warn_of_a_wrong_merge_until_a_professional_reviews_them() {
     let merge = |undo| {
         Command::MergePatients(clinic::patients::MergePatients { duplicate: patient(8), main: patient(7), undo })
     };
-    let offline = |n: u8, whom| (Some(doctor), from_outbox(900 + u64::from(n), add_record(n, whom, 1)));
-    let (note, separate) = (|n, whom| (Some(doctor), add_record(n, whom, 1)), || (None, merge(true)));
+    let offline =
+        |n: u8, patient_number| (Some(doctor), from_outbox(900 + u64::from(n), add_record(n, patient_number, 1)));
+    let (note, separate) =
+        (|n, patient_number| (Some(doctor), add_record(n, patient_number, 1)), || (None, merge(true)));
     let warns_after = |steps: &[(Option<Actor>, Command)]| {
         let mut world = World::at_level(5);
         for command in [register_patient(7, 1, vec![]), register_patient(8, 1, vec![]), add_record(1, 7, 1)] {
@@ -130,7 +132,7 @@ fn both_charts_warn_of_a_wrong_merge_until_a_professional_reviews_them() {
     assert_eq!(warns_after(&[note(2, 7)]), [false, false]);
     assert_eq!(warns_after(&[note(2, 7), separate()]), [true, true]);
     assert_eq!(warns_after(&[(None, add_record(2, 7, 1)), separate()]), [true, true], "a program wrote");
-    assert_eq!(warns_after(&[(Some(doctor), withdraw(1, "denies it", false)), separate()]), [true, true]);
+    assert_eq!(warns_after(&[(Some(doctor), withdraw_record(1, "denies it", false)), separate()]), [true, true]);
     assert_eq!(warns_after(&[note(2, 7), separate(), note(3, 7)]), [false, true]);
     assert_eq!(warns_after(&[note(2, 7), separate(), (None, merge(false))]), [false, false]);
     let named = Actor { via_program: Some(command::ViaProgram { program: person(0), is_asserted: true }), ..doctor };
@@ -177,7 +179,7 @@ pub(crate) fn tell_apart(undo: bool) -> Command {
 
 #[test]
 fn registrations_stay_marked_as_distinct_until_an_undo_or_an_erasure() {
-    use crate::security::erasure::{clinic_at, destroy, send_all, sweep};
+    use crate::security::erasure::{clinic_at, erase_up_to_key_destruction, send_all, sweep};
     assert_eq!(clinic_at(6).send(tell_apart(false)), rejected(Rejection::LevelTooLow { needs: 7, level: 6 }));
     let others = |world: &World| {
         [1, 2].map(|n| clinic::patients::distinct_registrations(&world.rows, patient(n)).unwrap()).concat()
@@ -187,7 +189,7 @@ fn registrations_stay_marked_as_distinct_until_an_undo_or_an_erasure() {
     assert_eq!(others(&world), []);
     send_all(&mut world, [tell_apart(false)]);
     assert_eq!(others(&world), [patient(2), patient(1)]);
-    let number = destroy(&mut world, &[1]);
+    let number = erase_up_to_key_destruction(&mut world, &[1]);
     sweep(&mut world, number);
     assert_eq!(others(&world), []);
 }

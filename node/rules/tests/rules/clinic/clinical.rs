@@ -39,7 +39,7 @@ fn demographics_have_versions_and_a_repeated_registration_changes_nothing() {
     assert_eq!(rows::patient_version(view, patient(9), 2).unwrap().unwrap().content, sealed("new"));
     assert!(rows::patients_by_token(view, &tag(51), None, 9).unwrap().is_empty());
     assert_eq!(rows::patients_by_token(view, &tag(53), None, 9).unwrap()[0].0, patient(9));
-    assert_eq!(rows::data_key(view, KeyOwner::Patient(patient(9))).unwrap(), Some(wrapped(9)));
+    assert_eq!(rows::data_key(view, KeyOwner::Patient(patient(9))).unwrap(), Some(wrapped_key(9)));
 }
 
 #[test]
@@ -80,9 +80,10 @@ fn consent_covers_its_purposes_over_a_half_open_interval() {
     assert_eq!(world.send(grant(7, 1, 1)), confirmed(1, true));
     let row = rows::consent(&world.rows, consent(7)).unwrap().unwrap();
     let end = START + 1000 * HOUR;
-    let covers = |row: &rows::ConsentRow, at| clinic::consents::covers(row, Purpose::ClinicalImages, time(at));
+    let covers =
+        |row: &rows::ConsentRow, at| clinic::consents::covers_purpose_at(row, Purpose::ClinicalImages, time(at));
     assert_eq!([START - 1, START, end - 1, end].map(|at| covers(&row, at)), [false, true, true, false]);
-    assert!(!clinic::consents::covers(&row, Purpose::Research, time(START)));
+    assert!(!clinic::consents::covers_purpose_at(&row, Purpose::Research, time(START)));
     let revoked = rows::ConsentRow { revoked_at: Some(time(START + 5)), ..row };
     assert_eq!([START + 4, START + 5].map(|at| covers(&revoked, at)), [true, false]);
 }
@@ -138,22 +139,22 @@ proptest! {
 
     /// Checks against a model that maps each consent to (patient, whether revoked, version).
     #[test]
-    fn consent_is_granted_once_and_revoked_once(
+    fn consent_grants_and_revocations_match_the_model(
         steps in prop::collection::vec((any::<bool>(), 1_u8..5, 1_u8..4, 1_u32..3), 1..60),
     ) {
         let mut world = World::new();
         let mut naive: BTreeMap<u8, (u8, bool, u32)> = BTreeMap::new();
-        for (grants, n, whom, seen_version) in steps {
+        for (grants, n, patient_number, seen_version) in steps {
             let known = naive.get(&n).copied();
             let (command, expected) = if grants {
                 let expected = match known {
                     None => confirmed(1, true),
-                    Some((holder, false, version)) if holder == whom => confirmed(version, false),
-                    Some((holder, true, _)) if holder == whom => rejected(Rejection::Revoked),
+                    Some((holder, false, version)) if holder == patient_number => confirmed(version, false),
+                    Some((holder, true, _)) if holder == patient_number => rejected(Rejection::Revoked),
                     Some(_) => rejected(Rejection::Exists { what: ObjectKind::Consent }),
                 };
-                naive.entry(n).or_insert((whom, false, 1));
-                (grant(n, whom, 1), expected)
+                naive.entry(n).or_insert((patient_number, false, 1));
+                (grant(n, patient_number, 1), expected)
             } else {
                 let expected = match known {
                     None => rejected(Rejection::Unknown { what: ObjectKind::Consent }),
@@ -175,7 +176,7 @@ proptest! {
             prop_assert_eq!((row.patient, row.revoked_at.is_some(), row.version), (patient(holder), revoked, version));
             let first = rows::consent_version(&world.rows, consent(n), 1).unwrap().unwrap();
             prop_assert_eq!(first.content, sealed("signed"));
-            let covered = plantao_node_rules::clinic::consents::covers(&row, Purpose::Treatment, time(START + HOUR * 999));
+            let covered = plantao_node_rules::clinic::consents::covers_purpose_at(&row, Purpose::Treatment, time(START + HOUR * 999));
             prop_assert_eq!(covered, !revoked);
             let listed = rows::consents_of_patient(&world.rows, patient(holder), None, 9).unwrap();
             prop_assert!(listed.iter().any(|(id, _)| *id == consent(n)));

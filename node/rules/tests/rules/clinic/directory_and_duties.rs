@@ -21,7 +21,7 @@ fn retire(entry: DirectoryEntryId) -> Command {
     Command::Retire(Retire { entry, undo: false })
 }
 
-fn bring_back(entry: DirectoryEntryId) -> Command {
+fn undo_retirement(entry: DirectoryEntryId) -> Command {
     Command::Retire(Retire { entry, undo: true })
 }
 
@@ -46,15 +46,15 @@ fn amend(n: u8) -> AmendPerson {
     AmendPerson { id: person(n), profile: None, duties: None, invitation: tag(70), column: None }
 }
 
-pub(crate) fn assign(n: u8, roles: &[Role], units: &[u8]) -> Command {
+pub(crate) fn assign_duties(n: u8, roles: &[Role], units: &[u8]) -> Command {
     Command::AmendPerson(AmendPerson { duties: Some(duties(roles, units)), ..amend(n) })
 }
 
-pub(crate) fn settle(n: u8, roles: &[Role], units: &[u8], decline: bool) -> Command {
+pub(crate) fn settle_duties(n: u8, roles: &[Role], units: &[u8], decline: bool) -> Command {
     Command::SettleDuties(SettleDuties { id: person(n), duties: duties(roles, units), decline })
 }
 
-pub(crate) fn manage(n: u8, change: AccessChange) -> Command {
+pub(crate) fn manage_person(n: u8, change: AccessChange) -> Command {
     Command::ManagePerson(ManagePerson(person(n), change))
 }
 
@@ -75,16 +75,16 @@ fn enrol(n: u8, invitation: u8, code_step: u64) -> Command {
     )
 }
 
-fn checked(secrets: &str) -> Tag {
+fn secrets_digest(secrets: &str) -> Tag {
     Tag(base::digest::of_bytes(&sealed(secrets).0))
 }
 
 fn sign_in(n: u8, factor: SecondFactor, session: u8) -> Command {
-    step(n, AuthStep::SignIn { checked: checked("hash"), factor, session: tag(session) })
+    step(n, AuthStep::SignIn { checked: secrets_digest("hash"), factor, session: tag(session) })
 }
 
 fn change_password(n: u8, old: &str, session: u8) -> Command {
-    step(n, AuthStep::ChangePassword { checked: checked(old), secrets: sealed("novo"), session: tag(session) })
+    step(n, AuthStep::ChangePassword { checked: secrets_digest(old), secrets: sealed("novo"), session: tag(session) })
 }
 
 fn error_code(outcome: Outcome) -> u32 {
@@ -111,7 +111,7 @@ fn clinic() -> World {
     world
 }
 
-fn announced(world: &World) -> Vec<SensitiveKind> {
+fn announced_changes(world: &World) -> Vec<SensitiveKind> {
     rows::sensitive_changes(&world.rows, 100).unwrap().iter().rev().map(|change| change.kind).collect()
 }
 
@@ -127,8 +127,8 @@ pub(crate) fn samples() -> Vec<Command> {
         sign_in(1, SecondFactor::Code(6), 60),
         change_password(1, "hash", 60),
         Command::AmendPerson(AmendPerson { profile: Some(sealed("outro")), column, ..amend(1) }),
-        assign(1, &[Manager], &[1, 2]),
-        settle(1, &[Manager], &[1, 2], true),
+        assign_duties(1, &[Manager], &[1, 2]),
+        settle_duties(1, &[Manager], &[1, 2], true),
     ]
 }
 
@@ -152,9 +152,9 @@ fn directory_and_people_changes_need_level_5() {
     let mut world = World::at_level(4);
     let commands = [
         invite(2, &[Reception], &[1]),
-        manage(2, AccessChange::End),
+        manage_person(2, AccessChange::End),
         invite(2, &[Reception], &[1]),
-        manage(2, AccessChange::Reset(tag(2))),
+        manage_person(2, AccessChange::Reset(tag(2))),
     ];
     assert_eq!(commands.map(|command| error_code(world.send(command))), [0, 0, 1202, 1201]);
 }
@@ -211,7 +211,7 @@ fn retired_entry_keeps_its_history_and_accepts_no_future_booking() {
             (moved_here.clone(), 1230),
             (here(5, -5), 0),
             (state(1, 1, AppointmentState::Arrived), 0),
-            (bring_back(entry), 0),
+            (undo_retirement(entry), 0),
             (moved_here, 0),
         ];
         assert_error_codes(&mut world, table.map(|(command, expected)| (entitled_actor(&command), command, expected)));
@@ -225,13 +225,13 @@ fn manager_changes_staff_alone_and_only_within_their_own_units() {
         &mut world,
         [
             (owner, invite(3, &[Manager], &[1]), 0),
-            (signed_in(2, Reception), assign(2, &[Clinician], &[1]), 1001),
-            (local, assign(2, &[Reception], &[1, 2]), 1001),
-            (local, assign(1, &[Reception], &[1]), 1001),
-            (owner, assign(2, &[Reception], &[]), 1401),
-            (owner, assign(2, &[Reception], &[9]), 1201),
-            (owner, assign(2, &[Operator, Reception], &[1]), 1401),
-            (owner, assign(2, &[Finance, Reception], &[1, 2]), 0),
+            (signed_in(2, Reception), assign_duties(2, &[Clinician], &[1]), 1001),
+            (local, assign_duties(2, &[Reception], &[1, 2]), 1001),
+            (local, assign_duties(1, &[Reception], &[1]), 1001),
+            (owner, assign_duties(2, &[Reception], &[]), 1401),
+            (owner, assign_duties(2, &[Reception], &[9]), 1201),
+            (owner, assign_duties(2, &[Operator, Reception], &[1]), 1401),
+            (owner, assign_duties(2, &[Finance, Reception], &[1, 2]), 0),
             (local, Command::AmendPerson(AmendPerson { profile: Some(sealed("x")), ..amend(2) }), 1001),
             (
                 owner,
@@ -244,29 +244,32 @@ fn manager_changes_staff_alone_and_only_within_their_own_units() {
         ],
     );
     assert_eq!((row(&world, 2).duties(), row(&world, 2).proposal), (duties(&[Reception, Finance], &[1, 2]), None));
-    assert_eq!(world.send_as(owner, assign(2, &[Reception, Finance], &[2, 1])), confirmed(1, false));
-    assert_eq!(announced(&world), []);
+    assert_eq!(world.send_as(owner, assign_duties(2, &[Reception, Finance], &[2, 1])), confirmed(1, false));
+    assert_eq!(announced_changes(&world), []);
 }
 
 #[test]
 fn changing_ones_own_duties_needs_a_second_person_and_is_announced() {
     let (mut world, owner, operator) = (clinic(), signed_in(1, Manager), actor_with_role(Operator, None));
     let both = [Clinician, Manager];
-    assert_error_codes(&mut world, [(owner, assign(1, &both, &[]), 0), (owner, settle(1, &both, &[], false), 1802)]);
-    assert_eq!((row(&world, 1).duties(), announced(&world)), (duties(&[Manager], &[]), vec![]));
+    assert_error_codes(
+        &mut world,
+        [(owner, assign_duties(1, &both, &[]), 0), (owner, settle_duties(1, &both, &[], false), 1802)],
+    );
+    assert_eq!((row(&world, 1).duties(), announced_changes(&world)), (duties(&[Manager], &[]), vec![]));
     assert_error_codes(
         &mut world,
         [
-            (operator, settle(1, &[Manager, Reception], &[], false), 1810),
-            (owner, settle(1, &both, &[], true), 0),
-            (operator, settle(1, &both, &[], false), 1810),
-            (owner, assign(1, &both, &[]), 0),
-            (operator, settle(1, &both, &[], false), 0),
+            (operator, settle_duties(1, &[Manager, Reception], &[], false), 1810),
+            (owner, settle_duties(1, &both, &[], true), 0),
+            (operator, settle_duties(1, &both, &[], false), 1810),
+            (owner, assign_duties(1, &both, &[]), 0),
+            (operator, settle_duties(1, &both, &[], false), 0),
         ],
     );
     let after = row(&world, 1);
     assert_eq!((after.role, after.duties().roles_by_precedence()), (Manager, both.to_vec()));
-    assert_eq!(announced(&world), [SensitiveKind::OwnDutiesChanged]);
+    assert_eq!(announced_changes(&world), [SensitiveKind::OwnDutiesChanged]);
     let factors = [SecondFactor::None, SecondFactor::Code(6)];
     assert_eq!(
         factors.map(|factor| error_code(world.send(sign_in(1, factor, 60)))),
@@ -281,16 +284,16 @@ fn two_operators_count_as_one_person_and_nobody_confirms_their_own_promotion() {
     assert_error_codes(
         &mut world,
         [
-            (operator, assign(2, &[Clinician], &[1]), 0),
-            (actor_with_role(Manager, None), settle(2, &[Clinician], &[1], false), 1802),
-            (owner, settle(2, &[Clinician], &[1], false), 0),
+            (operator, assign_duties(2, &[Clinician], &[1]), 0),
+            (actor_with_role(Manager, None), settle_duties(2, &[Clinician], &[1], false), 1802),
+            (owner, settle_duties(2, &[Clinician], &[1], false), 0),
             (owner, invite(3, &[Dpo], &[]), 0),
-            (owner, assign(3, &[Dpo, Clinician], &[]), 0),
-            (signed_in(3, Dpo), settle(3, &[Dpo, Clinician], &[], false), 1802),
-            (owner, manage(3, AccessChange::End), 0),
-            (operator, settle(3, &[Dpo, Clinician], &[], false), 1201),
-            (operator, assign(1, &[Manager, Finance], &[]), 0),
-            (owner, settle(1, &[Manager, Finance], &[], false), 0),
+            (owner, assign_duties(3, &[Dpo, Clinician], &[]), 0),
+            (signed_in(3, Dpo), settle_duties(3, &[Dpo, Clinician], &[], false), 1802),
+            (owner, manage_person(3, AccessChange::End), 0),
+            (operator, settle_duties(3, &[Dpo, Clinician], &[], false), 1201),
+            (operator, assign_duties(1, &[Manager, Finance], &[]), 0),
+            (owner, settle_duties(1, &[Manager, Finance], &[], false), 0),
         ],
     );
 }
@@ -299,17 +302,18 @@ fn two_operators_count_as_one_person_and_nobody_confirms_their_own_promotion() {
 fn promoted_person_needs_a_second_factor() {
     let (owner, operator, node) =
         (signed_in(1, Manager), actor_with_role(Operator, None), actor_with_role(Role::Node, None));
-    let promote = |n| [(owner, assign(n, &[Manager], &[1]), 0), (operator, settle(n, &[Manager], &[1], false), 0)];
+    let promote =
+        |n| [(owner, assign_duties(n, &[Manager], &[1]), 0), (operator, settle_duties(n, &[Manager], &[1], false), 0)];
 
     let mut world = clinic();
     assert_error_codes(
         &mut world,
-        [(node, sign_in(2, SecondFactor::None, 60), 0), (owner, assign(2, &[Manager], &[1]), 0)],
+        [(node, sign_in(2, SecondFactor::None, 60), 0), (owner, assign_duties(2, &[Manager], &[1]), 0)],
     );
     assert_error_codes(&mut world, [(node, enrol(2, 70, 5), 1801), (node, sign_in(2, SecondFactor::Session, 60), 0)]);
     assert_error_codes(&mut world, promote(2));
     assert_error_codes(&mut world, [(node, sign_in(2, SecondFactor::Session, 60), 1801), (node, enrol(2, 70, 5), 0)]);
-    assert_eq!(announced(&world), [SensitiveKind::ManagerDutiesChanged]);
+    assert_eq!(announced_changes(&world), [SensitiveKind::ManagerDutiesChanged]);
 
     assert_error_codes(&mut world, [(owner, invite(3, &[Clinician], &[1]), 0), (node, enrol(3, 3, 5), 0)]);
     assert_error_codes(
@@ -344,11 +348,11 @@ fn a_person_who_left_comes_back_under_the_rules_of_an_invitation() {
         &mut world,
         [
             (owner, invite(2, &[Reception], &[1]), 1202),
-            (owner, manage(2, AccessChange::End), 0),
-            (owner, assign(2, &[Finance], &[1]), 1201),
-            (actor_with_role(Operator, None), manage(2, AccessChange::Reset(tag(8))), 0),
+            (owner, manage_person(2, AccessChange::End), 0),
+            (owner, assign_duties(2, &[Finance], &[1]), 1201),
+            (actor_with_role(Operator, None), manage_person(2, AccessChange::Reset(tag(8))), 0),
             (node, enrol(2, 8, 0), 1801),
-            (owner, manage(2, AccessChange::End), 0),
+            (owner, manage_person(2, AccessChange::End), 0),
             (actor_with_role(Manager, Some(2)), invite(2, &[Reception], &[2]), 1001),
             (owner, invite(2, &[Clinician], &[2]), 0),
             (node, sign_in(2, SecondFactor::None, 60), 1801),
@@ -361,10 +365,10 @@ fn a_person_who_left_comes_back_under_the_rules_of_an_invitation() {
 fn a_restore_gives_back_no_role_or_unit_that_was_taken_away() {
     let mut world = clinic();
     let first = row(&world, 2);
-    assert_eq!(error_code(world.send(assign(2, &[Reception, Clinician], &[1]))), 0);
+    assert_eq!(error_code(world.send(assign_duties(2, &[Reception, Clinician], &[1]))), 0);
     let wider = row(&world, 2);
-    assert_eq!(first.clone().restored(wider.clone()), first);
-    assert_eq!(wider.restored(first).access, Default::default());
+    assert_eq!(first.clone().merge_for_restore(wider.clone()), first);
+    assert_eq!(wider.merge_for_restore(first).access, Default::default());
 }
 
 #[test]
@@ -380,7 +384,9 @@ fn new_room_inherits_unit_wide_blocks() {
         })
     };
     let is_free = |world: &World, place, hour| {
-        clinic::agenda::blocks(&world.rows, Resource::Room(room(place)), hours(hour, hour + 1)).unwrap().is_empty()
+        clinic::agenda::overlapping_blocks(&world.rows, Resource::Room(room(place)), hours(hour, hour + 1))
+            .unwrap()
+            .is_empty()
     };
     for level in [4, 5] {
         let mut world = World::at_level(level);
@@ -400,7 +406,7 @@ fn new_room_inherits_unit_wide_blocks() {
     let others = rows::rooms(&world.rows, Some(unit(1)), None, 100).unwrap();
     let mut commands = vec![open_room(10), retire(DirectoryEntryId::Room(room(10)))];
     commands.extend((1..10).filter(|n| others.iter().any(|(id, _)| *id == room(*n))).map(|n| block(90, n, 10)));
-    for command in commands.into_iter().chain([bring_back(DirectoryEntryId::Room(room(10)))]) {
+    for command in commands.into_iter().chain([undo_retirement(DirectoryEntryId::Room(room(10)))]) {
         assert_eq!(error_code(world.send(command)), 0);
     }
     assert!(!is_free(&world, 10, 10));
@@ -413,7 +419,7 @@ fn nobody_reviews_their_own_emergency_access_while_somebody_else_can() {
     let review_own = |world: &mut World| {
         let glass = Command::BreakGlass(BreakGlass(patient(1), sealed("motivo")));
         assert_eq!(error_code(world.send_as(signed_in(1, Clinician), glass)), 0);
-        let at = rows::emergencies(&world.rows, time(0)).unwrap()[0].at;
+        let at = rows::emergency_accesses(&world.rows, time(0)).unwrap()[0].at;
         error_code(world.send_as(signed_in(1, Manager), Command::ReviewEmergency(ReviewEmergency(at, person(1)))))
     };
     assert_eq!(review_own(&mut world), 0);
@@ -424,8 +430,8 @@ fn nobody_reviews_their_own_emergency_access_while_somebody_else_can() {
 #[test]
 fn proposals_are_dropped_when_their_author_leaves() {
     let (mut world, operator) = (clinic(), actor_with_role(Operator, None));
-    assert_error_codes(&mut world, [(signed_in(1, Manager), assign(2, &[Manager], &[1]), 0)]);
+    assert_error_codes(&mut world, [(signed_in(1, Manager), assign_duties(2, &[Manager], &[1]), 0)]);
     assert!(row(&world, 2).proposal.is_some());
-    let confirm = (operator, settle(2, &[Manager], &[1], false), Rejection::OtherProposal.code());
-    assert_error_codes(&mut world, [(operator, manage(1, AccessChange::End), 0), confirm]);
+    let confirm = (operator, settle_duties(2, &[Manager], &[1], false), Rejection::OtherProposal.code());
+    assert_error_codes(&mut world, [(operator, manage_person(1, AccessChange::End), 0), confirm]);
 }

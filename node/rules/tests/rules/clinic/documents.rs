@@ -17,7 +17,7 @@ pub(crate) fn world_with_stores() -> World {
 }
 
 /// Opens the upload of document `n`: a report for patient 1, unless `change` makes it something else.
-fn open(n: u8, change: impl FnOnce(&mut NewImage)) -> Command {
+fn open_document(n: u8, change: impl FnOnce(&mut NewImage)) -> Command {
     let mut command = open_upload(n, n, 1);
     if let Command::OpenUpload(OpenUpload { image, .. }) = &mut command {
         (image.media_type, image.consent, image.kind) = (MediaType::Document, None, "report".into());
@@ -26,20 +26,20 @@ fn open(n: u8, change: impl FnOnce(&mut NewImage)) -> Command {
     command
 }
 
-fn of_unit(document: &mut NewImage) {
+fn make_unit_document(document: &mut NewImage) {
     document.patient = None;
 }
 
-fn consent_form(document: &mut NewImage) {
+fn make_consent_form(document: &mut NewImage) {
     (document.kind, document.consent) = ("term".into(), Some(consent(1)));
 }
 
 fn commit(n: u8) -> Command {
     let chunks = two_chunks(n, 100 + n);
-    commit_whole(n, chunks.clone(), vec![receipt(n, &chunks, 1, 1, 0), receipt(n, &chunks, 2, 2, 0)])
+    commit_with_parts(n, chunks.clone(), vec![receipt(n, &chunks, 1, 1, 0), receipt(n, &chunks, 2, 2, 0)])
 }
 
-fn store(world: &mut World, sender: Actor, n: u8, opening: Command) {
+fn store_document(world: &mut World, sender: Actor, n: u8, opening: Command) {
     assert_eq!(world.send_as(sender, opening), confirmed(0, true));
     assert_eq!(world.send_as(sender, commit(n)), confirmed(1, true));
 }
@@ -62,19 +62,25 @@ fn refusal_to_read(world: &World, n: u8) -> Option<Rejection> {
 
 /// Stores a document that belongs to no patient.
 pub(crate) fn store_for_unit(world: &mut World) {
-    store(world, actor_with_role(Role::Integration, None), 2, open(2, of_unit));
+    store_document(world, actor_with_role(Role::Integration, None), 2, open_document(2, make_unit_document));
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    vec![open(1, consent_form), commit(1), withdraw(1, Some("another patient")), reinstate(1), open(2, of_unit)]
+    vec![
+        open_document(1, make_consent_form),
+        commit(1),
+        withdraw(1, Some("another patient")),
+        reinstate(1),
+        open_document(2, make_unit_document),
+    ]
 }
 
 #[test]
-fn each_file_appears_only_in_its_own_lists_and_image_lists_show_no_document() {
+fn images_and_documents_appear_only_in_their_own_lists() {
     let (mut world, program) = (world_with_stores(), actor_with_role(Role::Integration, None));
-    store(&mut world, program, 1, open_upload(1, 1, 1));
-    store(&mut world, program, 2, open(2, |_| ()));
-    store(&mut world, program, 3, open(3, of_unit));
+    store_document(&mut world, program, 1, open_upload(1, 1, 1));
+    store_document(&mut world, program, 2, open_document(2, |_| ()));
+    store_document(&mut world, program, 3, open_document(3, make_unit_document));
     let (view, order) = (&world.rows, Order::Ascending);
     let lists = [
         (rows::images_of_patient(view, patient(1), None, order, None, 9), 1),
@@ -91,11 +97,14 @@ fn each_file_appears_only_in_its_own_lists_and_image_lists_show_no_document() {
 #[test]
 fn a_document_needs_two_sites_and_level_five() {
     let mut world = world_with_stores();
-    assert_eq!(world.send(open(1, |_| ())), confirmed(0, true));
+    assert_eq!(world.send(open_document(1, |_| ())), confirmed(0, true));
     let chunks = two_chunks(1, 101);
-    let one_site = commit_whole(1, chunks.clone(), vec![receipt(1, &chunks, 1, 1, 0), receipt(1, &chunks, 4, 4, 0)]);
+    let one_site =
+        commit_with_parts(1, chunks.clone(), vec![receipt(1, &chunks, 1, 1, 0), receipt(1, &chunks, 4, 4, 0)]);
     assert_eq!(world.send(one_site), rejected(Rejection::TooFewSites { part: 0, sites: 1 }));
-    for command in [open(1, |_| ()), open(1, of_unit), withdraw(1, Some("why")), reinstate(1)] {
+    for command in
+        [open_document(1, |_| ()), open_document(1, make_unit_document), withdraw(1, Some("why")), reinstate(1)]
+    {
         assert_eq!(image_world().send(command), rejected(Rejection::LevelTooLow { needs: 5, level: 1 }));
     }
 }
@@ -103,27 +112,28 @@ fn a_document_needs_two_sites_and_level_five() {
 #[test]
 fn only_a_consent_form_names_a_consent_and_it_outlives_the_revocation() {
     let mut world = world_with_stores();
-    let report = open(1, |document| document.consent = Some(consent(1)));
+    let report = open_document(1, |document| document.consent = Some(consent(1)));
     assert_eq!(world.send(report), rejected(Rejection::Invalid { field: Field::Kind }));
-    let of_another = open(1, |document| (document.kind, document.consent) = ("term".into(), Some(consent(2))));
+    let of_another = open_document(1, |document| (document.kind, document.consent) = ("term".into(), Some(consent(2))));
     assert_eq!(world.send(of_another), rejected(Rejection::NoImageConsent));
-    let image_without_consent = open(1, |document| document.media_type = MediaType::Jpeg);
+    let image_without_consent = open_document(1, |document| document.media_type = MediaType::Jpeg);
     assert_eq!(world.send(image_without_consent), rejected(Rejection::Invalid { field: Field::Id }));
 
     world.send(Command::RevokeConsent(RevokeConsent { consent: consent(1), seen_version: 1, reason: sealed("") }));
-    store(&mut world, actor_with_role(Role::Clinician, Some(1)), 1, open(1, consent_form));
+    store_document(&mut world, actor_with_role(Role::Clinician, Some(1)), 1, open_document(1, make_consent_form));
     assert_eq!(refusal_to_read(&world, 1), None);
 }
 
 #[test]
-fn reception_adds_documents_opens_only_consent_forms_and_withdraws_only_its_own() {
+fn reception_reads_only_consent_forms_and_withdraws_only_its_own_uploads() {
     let (mut world, reception) = (world_with_stores(), signed_in(1, Role::Reception));
-    store(&mut world, reception, 1, open(1, consent_form));
-    store(&mut world, reception, 2, open(2, |_| ()));
-    store(&mut world, signed_in(2, Role::Clinician), 3, open(3, |_| ()));
+    store_document(&mut world, reception, 1, open_document(1, make_consent_form));
+    store_document(&mut world, reception, 2, open_document(2, |_| ()));
+    store_document(&mut world, signed_in(2, Role::Clinician), 3, open_document(3, |_| ()));
     assert!(may_read_consent_form(&reception, &row(&world, 1)) && !may_read_consent_form(&reception, &row(&world, 2)));
     assert!(!may_read_consent_form(&actor_with_role(Role::Reception, Some(2)), &row(&world, 1)), "of another unit");
-    for command in [open_upload(4, 4, 1), open(4, of_unit), withdraw(3, Some("why")), reinstate(2)] {
+    for command in [open_upload(4, 4, 1), open_document(4, make_unit_document), withdraw(3, Some("why")), reinstate(2)]
+    {
         assert_eq!(world.send_as(reception, command), rejected(Rejection::Denied));
     }
     assert_eq!(world.send_as(reception, withdraw(2, Some("another patient"))), confirmed(1, true));
@@ -131,9 +141,9 @@ fn reception_adds_documents_opens_only_consent_forms_and_withdraws_only_its_own(
 
 #[test]
 fn a_patients_file_is_never_removed_but_withdrawn_with_a_reason() {
-    for opening in [open_upload(1, 1, 1), open(1, |_| ())] {
+    for opening in [open_upload(1, 1, 1), open_document(1, |_| ())] {
         let mut world = world_with_stores();
-        store(&mut world, actor_with_role(Role::Clinician, Some(1)), 1, opening.clone());
+        store_document(&mut world, actor_with_role(Role::Clinician, Some(1)), 1, opening.clone());
         assert_eq!(world.send(withdraw(1, None)), rejected(Rejection::PartOfChart));
         assert_eq!(world.send(withdraw(1, Some(""))), rejected(Rejection::ReasonMissing));
         assert_eq!(world.send(withdraw(1, Some("another patient"))), confirmed(1, true));
@@ -150,7 +160,7 @@ fn a_patients_file_is_never_removed_but_withdrawn_with_a_reason() {
 #[test]
 fn a_units_document_can_be_restored_for_thirty_days_after_each_removal() {
     let (mut world, manager) = (world_with_stores(), actor_with_role(Role::Manager, Some(1)));
-    store(&mut world, manager, 1, open(1, of_unit));
+    store_document(&mut world, manager, 1, open_document(1, make_unit_document));
     assert_eq!(
         world.send_as(actor_with_role(Role::Clinician, Some(1)), withdraw(1, None)),
         rejected(Rejection::Denied)

@@ -1,21 +1,22 @@
 //! Held import items, which a person must decide; the cluster's memory of an import's source; and the consents of level 6.
 
 use crate::clinic::imports::{import, note};
-use crate::security::erasure::{clinic_at, destroy, send_all, sweep};
+use crate::security::erasure::{clinic_at, erase_up_to_key_destruction, send_all, sweep};
 use crate::world::*;
 use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
 use plantao_node_rules::clinic::imports::{BeginUndo, HeldVerdict, HoldItem, NoteSource, SettleHeld};
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
 use plantao_node_rules::rows::{
-    HeldKey, HeldList, HeldReason, HeldRecord, HeldRow, ImportShortfall, NON_CLINICAL_TITLES_MAX, Purpose, SourceNotes,
+    HeldItemKey, HeldItemList, HeldReason, HeldRecord, HeldRow, ImportShortfall, NON_CLINICAL_TITLES_MAX, Purpose,
+    SourceNotes,
 };
 use plantao_node_rules::*;
 
-fn key(item: u8, whom: u8) -> HeldKey {
-    HeldKey { patient: patient(whom), item: record(item) }
+fn key(item: u8, patient_number: u8) -> HeldItemKey {
+    HeldItemKey { patient: patient(patient_number), item: record(item) }
 }
 
-fn holding(key: HeldKey, reason: HeldReason, text: Option<&str>) -> Command {
+fn hold_item(key: HeldItemKey, reason: HeldReason, text: Option<&str>) -> Command {
     let record = text.map(|text| HeldRecord {
         kind: "AllergyIntolerance".into(),
         authored_at: time(START),
@@ -27,11 +28,11 @@ fn holding(key: HeldKey, reason: HeldReason, text: Option<&str>) -> Command {
     })
 }
 
-fn settle(key: HeldKey, verdict: HeldVerdict) -> Command {
+fn settle_item(key: HeldItemKey, verdict: HeldVerdict) -> Command {
     Command::SettleHeld(SettleHeld { key, verdict })
 }
 
-fn opening(titles: impl IntoIterator<Item = String>) -> NoteSource {
+fn declare_non_clinical(titles: impl IntoIterator<Item = String>) -> NoteSource {
     NoteSource { source: "antigo".into(), added_titles: titles.into_iter().collect(), ..NoteSource::default() }
 }
 
@@ -48,31 +49,31 @@ pub(crate) fn samples() -> Vec<Command> {
     let shortfall = Some(ImportShortfall { problems: 3, stopped_tables: 1 });
     vec![
         Command::NoteImport(note(1)),
-        holding(key(1, 1), HeldReason::Identity, None),
-        holding(key(2, 1), HeldReason::Meaning, Some("látex")),
-        holding(key(3, 1), HeldReason::Clinician, Some("iodo")),
-        settle(key(1, 1), HeldVerdict::Cleared),
-        settle(key(2, 1), HeldVerdict::Dismissed),
-        settle(key(3, 1), HeldVerdict::Approved),
+        hold_item(key(1, 1), HeldReason::Identity, None),
+        hold_item(key(2, 1), HeldReason::Meaning, Some("látex")),
+        hold_item(key(3, 1), HeldReason::Clinician, Some("iodo")),
+        settle_item(key(1, 1), HeldVerdict::Cleared),
+        settle_item(key(2, 1), HeldVerdict::Dismissed),
+        settle_item(key(3, 1), HeldVerdict::Approved),
         Command::NoteSource(NoteSource {
             notes,
             shortfall,
             removed_titles: vec!["obs".into()],
-            ..opening(["bairro".into()])
+            ..declare_non_clinical(["bairro".into()])
         }),
         grant_for(Purpose::Publication),
     ]
 }
 
-fn importing() -> World {
+fn world_with_import() -> World {
     let mut world = clinic_at(6);
     send_all(&mut world, [Command::NoteImport(note(1))]);
     world
 }
 
-fn waiting(world: &World) -> [Vec<HeldKey>; 2] {
-    [HeldList::Markers, HeldList::Records].map(|shelf| {
-        let items = rows::waiting_items(&world.rows, shelf, Some("antigo"), &[], 10).unwrap();
+fn undecided_items(world: &World) -> [Vec<HeldItemKey>; 2] {
+    [HeldItemList::Markers, HeldItemList::Records].map(|shelf| {
+        let items = rows::undecided_held_items(&world.rows, shelf, Some("antigo"), &[], 10).unwrap();
         items.into_iter().map(|item| item.key).collect()
     })
 }
@@ -85,18 +86,18 @@ fn held_items_need_level_6() {
         let outcome = world.send(command.clone());
         assert!(matches!(outcome, Outcome::Rejected { .. }), "{command:?}: {outcome:?}");
     }
-    send_all(&mut importing(), samples().into_iter().skip(1));
+    send_all(&mut world_with_import(), samples().into_iter().skip(1));
 }
 
 #[test]
 fn only_a_clinician_decides_a_held_item_and_no_later_import_asks_again() {
-    let mut world = importing();
-    let holds = [2, 3].map(|item| holding(key(item, 1), HeldReason::Clinician, Some("iodo")));
+    let mut world = world_with_import();
+    let holds = [2, 3].map(|item| hold_item(key(item, 1), HeldReason::Clinician, Some("iodo")));
     for command in holds.clone() {
         assert_eq!(world.send_as(actor_with_role(Role::Manager, None), command), confirmed(0, true));
     }
-    assert_eq!(waiting(&world), [vec![], vec![key(2, 1), key(3, 1)]]);
-    let verdicts = [settle(key(2, 1), HeldVerdict::Dismissed), settle(key(3, 1), HeldVerdict::Approved)];
+    assert_eq!(undecided_items(&world), [vec![], vec![key(2, 1), key(3, 1)]]);
+    let verdicts = [settle_item(key(2, 1), HeldVerdict::Dismissed), settle_item(key(3, 1), HeldVerdict::Approved)];
     for stranger in [
         actor_with_role(Role::Manager, None),
         actor_with_role(Role::Reception, None),
@@ -109,51 +110,54 @@ fn only_a_clinician_decides_a_held_item_and_no_later_import_asks_again() {
     send_all(&mut world, verdicts);
     let is_record = |item| rows::record(&world.rows, record(item)).unwrap().is_some();
     assert_eq!([2, 3].map(is_record), [false, true]);
-    assert_eq!(rows::held(&world.rows, key(2, 1)).unwrap().unwrap().record, None, "what was dismissed is gone");
-    for command in holds.into_iter().chain([settle(key(2, 1), HeldVerdict::Cleared)]) {
+    assert_eq!(rows::held_item(&world.rows, key(2, 1)).unwrap().unwrap().record, None, "what was dismissed is gone");
+    for command in holds.into_iter().chain([settle_item(key(2, 1), HeldVerdict::Cleared)]) {
         assert_eq!(world.send(command), confirmed(0, false));
     }
-    assert_eq!(waiting(&world), [vec![], vec![]]);
+    assert_eq!(undecided_items(&world), [vec![], vec![]]);
 }
 
 #[test]
 fn held_item_of_an_uncertain_patient_has_no_content() {
-    let mut world = importing();
+    let mut world = world_with_import();
     for reason in [HeldReason::Identity, HeldReason::Number, HeldReason::Unread] {
-        let outcome = world.send(holding(key(1, 1), reason, Some("iodo")));
+        let outcome = world.send(hold_item(key(1, 1), reason, Some("iodo")));
         assert_eq!(outcome, rejected(Rejection::Invalid { field: Field::Kind }));
     }
-    send_all(&mut world, [1, 2].map(|whom| holding(key(1, whom), HeldReason::Identity, None)));
-    let approval = world.send(settle(key(1, 1), HeldVerdict::Approved));
+    send_all(&mut world, [1, 2].map(|patient_number| hold_item(key(1, patient_number), HeldReason::Identity, None)));
+    let approval = world.send(settle_item(key(1, 1), HeldVerdict::Approved));
     assert_eq!(approval, rejected(Rejection::Unknown { what: ObjectKind::Record }));
-    send_all(&mut world, [settle(key(1, 1), HeldVerdict::Cleared), Command::BeginUndo(BeginUndo(import(1)))]);
-    assert_eq!(waiting(&world), [vec![key(1, 2)], vec![]]);
-    assert_eq!(world.send(holding(key(4, 1), HeldReason::Identity, None)), rejected(Rejection::ImportClosed));
+    send_all(&mut world, [settle_item(key(1, 1), HeldVerdict::Cleared), Command::BeginUndo(BeginUndo(import(1)))]);
+    assert_eq!(undecided_items(&world), [vec![key(1, 2)], vec![]]);
+    assert_eq!(world.send(hold_item(key(4, 1), HeldReason::Identity, None)), rejected(Rejection::ImportClosed));
 }
 
 #[test]
 fn held_items_are_erased_with_their_patient() {
-    let mut world = importing();
-    send_all(&mut world, [1, 2].map(|whom| holding(key(whom, whom), HeldReason::Meaning, Some("látex"))));
-    send_all(&mut world, [holding(key(3, 1), HeldReason::Identity, None)]);
-    let number = destroy(&mut world, &[1]);
+    let mut world = world_with_import();
+    send_all(
+        &mut world,
+        [1, 2].map(|patient_number| hold_item(key(patient_number, patient_number), HeldReason::Meaning, Some("látex"))),
+    );
+    send_all(&mut world, [hold_item(key(3, 1), HeldReason::Identity, None)]);
+    let number = erase_up_to_key_destruction(&mut world, &[1]);
     sweep(&mut world, number);
-    assert_eq!(waiting(&world), [vec![], vec![key(2, 2)]]);
-    assert_eq!(rows::held_of_patient(&world.rows, patient(1), None, 10).unwrap(), []);
+    assert_eq!(undecided_items(&world), [vec![], vec![key(2, 2)]]);
+    assert_eq!(rows::held_items_of_patient(&world.rows, patient(1), None, 10).unwrap(), []);
 }
 
 #[test]
-fn source_state_update_is_partial_and_bounded() {
-    let mut world = importing();
+fn source_state_update_keeps_unset_fields_and_enforces_limits() {
+    let mut world = world_with_import();
     let shortfall = ImportShortfall { problems: 3, stopped_tables: 0 };
-    let first = NoteSource { shortfall: Some(shortfall), ..opening(["bairro".into(), "obs".into()]) };
+    let first = NoteSource { shortfall: Some(shortfall), ..declare_non_clinical(["bairro".into(), "obs".into()]) };
     send_all(
         &mut world,
-        [first, NoteSource { removed_titles: vec!["obs".into()], ..opening([]) }].map(Command::NoteSource),
+        [first, NoteSource { removed_titles: vec!["obs".into()], ..declare_non_clinical([]) }].map(Command::NoteSource),
     );
     let memory = rows::source_state(&world.rows, "antigo").unwrap();
     assert_eq!((memory.shortfall, memory.non_clinical_titles), (shortfall, vec!["bairro".to_owned()]));
-    let too_many = Command::NoteSource(opening((0..NON_CLINICAL_TITLES_MAX).map(|n| n.to_string())));
+    let too_many = Command::NoteSource(declare_non_clinical((0..NON_CLINICAL_TITLES_MAX).map(|n| n.to_string())));
     assert_eq!(world.send(too_many), rejected(Rejection::Invalid { field: Field::Content }));
 }
 

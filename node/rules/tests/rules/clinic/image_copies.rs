@@ -6,7 +6,7 @@ use crate::world::*;
 use plantao_node_rules::base::view::Order;
 use plantao_node_rules::clinic::images::{
     AbandonUpload, ChunkEntry, ChunkEpoch, ChunkHolders, CopyCounts, DropPart, ExpireIntents, FinishGc, PutTombstones,
-    RePlace, Receipt, gc_epoch, may_unlink,
+    RePlace, Receipt, gc_epoch, may_unlink_chunk,
 };
 use plantao_node_rules::rows::{ChunkTotals, ExpectedChunks, PartId, PartRow, StoreRow, UploadRow, UploadState};
 use plantao_node_rules::{rows, *};
@@ -72,7 +72,7 @@ impl ClusterModel {
     }
 
     /// A node writes the chunks of an upload, or finds them, and issues a receipt.
-    fn store(&mut self, node: usize, upload: u8) {
+    fn store_and_issue_receipt(&mut self, node: usize, upload: u8) {
         let epoch = gc_epoch(self.view(node)).unwrap();
         let chunks = chunks_of(upload);
         let Node { disk, receipt_epochs, directory, .. } = &mut self.nodes[node];
@@ -84,13 +84,13 @@ impl ClusterModel {
     }
 
     /// A node unlinks every chunk that its own state allows, without waiting for days.
-    fn unlink(&mut self, node: usize) {
+    fn unlink_allowed_chunks(&mut self, node: usize) {
         let view = self.view(node).clone();
         for (chunk, tombstone) in rows::tombstones(&view, None, 99).unwrap() {
             let what = ChunkEpoch { chunk, epoch: tombstone.epoch };
             let Node { disk, receipt_epochs, .. } = &mut self.nodes[node];
             let receipt_epochs = receipt_epochs.get(&chunk).is_some_and(|epoch| *epoch >= tombstone.epoch);
-            if !disk.contains(&chunk) || (!receipt_epochs && may_unlink(&view, what).unwrap()) {
+            if !disk.contains(&chunk) || (!receipt_epochs && may_unlink_chunk(&view, what).unwrap()) {
                 disk.remove(&chunk);
                 self.reports.push(Command::FinishGc(FinishGc { node: NodeId(NODES[node].into()), chunks: vec![what] }));
             }
@@ -100,7 +100,7 @@ impl ClusterModel {
     /// A node reports chunks that no part names.
     fn report_orphans(&mut self, node: usize) {
         let view = self.view(node);
-        let unnamed = self.nodes[node].disk.iter().filter(|chunk| !rows::is_referenced(view, **chunk).unwrap());
+        let unnamed = self.nodes[node].disk.iter().filter(|chunk| !rows::is_chunk_referenced(view, **chunk).unwrap());
         let epoch = |chunk| rows::tombstone(view, chunk).unwrap().map_or(0, |row| row.epoch);
         let chunks: Vec<_> = unnamed.map(|chunk| ChunkEpoch { chunk: *chunk, epoch: epoch(*chunk) }).collect();
         if !chunks.is_empty() {
@@ -109,7 +109,7 @@ impl ClusterModel {
     }
 
     /// Takes the next step of a node that receives an upload, using the oldest receipt that it finds.
-    fn advance(&mut self, node: usize, n: u8) {
+    fn advance_upload(&mut self, node: usize, n: u8) {
         let of = PartId { upload: upload(n), part: 0 };
         let id = NodeId(NODES[node].into());
         if rows::part(&self.world.rows, of).unwrap().is_none() {
@@ -119,9 +119,9 @@ impl ClusterModel {
         } else if self.receipts.len() % 4 == 3 {
             // Commit in one entry, with the receipts in flight, which may be too old.
             let mut all: Vec<_> = self.receipts.iter().filter(|r| r.upload == of.upload).copied().collect();
-            self.store(node, n);
+            self.store_and_issue_receipt(node, n);
             all.extend(self.receipts.last());
-            self.send(commit_whole(n, chunks_of(n), all));
+            self.send(commit_with_parts(n, chunks_of(n), all));
         } else {
             let mine = |receipt: &&Receipt| receipt.upload == of.upload && receipt.node == id;
             if let Some(receipt) = self.receipts.iter().find(mine).copied()
@@ -129,7 +129,7 @@ impl ClusterModel {
             {
                 return;
             }
-            self.store(node, n);
+            self.store_and_issue_receipt(node, n);
             let newest = self.receipts.last().copied();
             self.send(put_receipts(&newest.into_iter().collect::<Vec<_>>()));
         }
@@ -146,8 +146,8 @@ impl ClusterModel {
                 self.next_upload += 1;
                 self.send(open_upload(n, n, 1));
             }
-            2..=9 => self.advance(node, open),
-            10 | 11 => self.store(node, open),
+            2..=9 => self.advance_upload(node, open),
+            10 | 11 => self.store_and_issue_receipt(node, open),
             12 | 13 if !self.receipts.is_empty() => {
                 let newest = self.receipts.len() - 1;
                 let at = newest - usize::from(c) % self.receipts.len().min(6);
@@ -170,7 +170,7 @@ impl ClusterModel {
                 let step = 1 + usize::from(c) % 8;
                 self.nodes[node].applied = (self.nodes[node].applied + step).min(self.past.len() - 1);
             }
-            26 | 27 => self.unlink(node),
+            26 | 27 => self.unlink_allowed_chunks(node),
             28 => self.report_orphans(node),
             29 if !self.reports.is_empty() => {
                 let newest = self.reports.len() - 1;
@@ -195,7 +195,7 @@ impl ClusterModel {
         }
     }
 
-    fn check(&mut self) {
+    fn check_invariants(&mut self) {
         let view = self.world.rows.clone();
         let images = rows::images(&view, None, 999).unwrap();
         for (id, row) in &images {
@@ -218,7 +218,7 @@ impl ClusterModel {
         }
         self.committed = images.iter().map(|(id, _)| *id).collect();
         for (chunk, _) in rows::tombstones(&view, None, 999).unwrap() {
-            assert!(!rows::is_referenced(&view, chunk).unwrap(), "a chunk with a tombstone is named");
+            assert!(!rows::is_chunk_referenced(&view, chunk).unwrap(), "a chunk with a tombstone is named");
         }
     }
 }
@@ -307,7 +307,7 @@ proptest! {
                 break;
             }
             cluster.step(raw);
-            cluster.check();
+            cluster.check_invariants();
         }
         check_counters(&cluster.world.rows);
     }
@@ -321,15 +321,15 @@ fn a_receipt_from_before_an_unlink_does_not_count() {
         let mut cluster = ClusterModel::new();
         cluster.send(open_upload(1, 1, 1));
         cluster.send(put_part(1, chunks_of(1)));
-        cluster.store(0, 1);
+        cluster.store_and_issue_receipt(0, 1);
         cluster.send(Command::AbandonUpload(AbandonUpload { upload: upload(1) }));
         cluster.send(Command::DropPart(DropPart { upload: upload(1), part: 0 }));
         let buried = cluster.past.len() - 1;
         cluster.send(open_upload(3, 3, 1));
-        cluster.store(0, 3);
+        cluster.store_and_issue_receipt(0, 3);
         for node in 0..4 {
             cluster.nodes[node].applied = buried;
-            cluster.unlink(node);
+            cluster.unlink_allowed_chunks(node);
         }
         assert!(cluster.nodes[0].disk.is_empty());
         if finished {
@@ -342,10 +342,10 @@ fn a_receipt_from_before_an_unlink_does_not_count() {
         let early = cluster.receipts.pop().unwrap();
         assert_eq!(cluster.send(put_receipts(&[early])), rejected(Rejection::ReceiptRefused));
         // Once the node has applied the tombstone and written the chunks again, its receipt counts.
-        cluster.store(0, 3);
+        cluster.store_and_issue_receipt(0, 3);
         let later = cluster.receipts.pop().unwrap();
         assert_eq!(cluster.send(put_receipts(&[later])), confirmed(0, true));
-        cluster.unlink(0);
-        cluster.check();
+        cluster.unlink_allowed_chunks(0);
+        cluster.check_invariants();
     }
 }

@@ -6,7 +6,7 @@ use plantao_node_rules::clinic::audit::{Action, Module, Object};
 use plantao_node_rules::clinic::consents::{GrantConsent, RevokeConsent};
 use plantao_node_rules::clinic::images::{
     AbandonUpload, ChunkEpoch, ChunkHolders, CopyCounts, DropPart, ExpireIntents, FinishGc, ImageStatus, LEASE_MS_MAX,
-    OpenUpload, PutManifestPart, PutTombstones, RePlace, RenewIntent, UPLOAD_MS_MAX, gc_epoch, may_unlink,
+    OpenUpload, PutManifestPart, PutTombstones, RePlace, RenewIntent, UPLOAD_MS_MAX, gc_epoch, may_unlink_chunk,
     read_rejection,
 };
 use plantao_node_rules::ops::members::{RegisterStore, RetireStore};
@@ -22,9 +22,9 @@ fn send_all(world: &mut World, command: Command) {
 }
 
 /// Uploads image `n` of a patient, with receipts from these nodes before the commit.
-fn upload_image(world: &mut World, n: u8, whom: u8, nodes: &[u8]) {
+fn upload_image(world: &mut World, n: u8, patient_number: u8, nodes: &[u8]) {
     let chunks = two_chunks(n, 100 + n);
-    send_all(world, open_upload(n, n, whom));
+    send_all(world, open_upload(n, n, patient_number));
     send_all(world, put_part(n, chunks.clone()));
     let epoch = gc_epoch(&world.rows).unwrap();
     let receipts: Vec<_> = nodes.iter().map(|node| receipt(n, &chunks, *node, *node, epoch)).collect();
@@ -73,22 +73,22 @@ fn small_image_needs_only_two_log_entries() {
         send_all(world, open_upload(1, 1, 1));
         world.now += 5000;
     }
-    send_all(&mut short, commit_whole(1, chunks.clone(), receipts.clone()));
-    assert_eq!(short.send(commit_whole(1, chunks.clone(), receipts.clone())), confirmed(1, false));
+    send_all(&mut short, commit_with_parts(1, chunks.clone(), receipts.clone()));
+    assert_eq!(short.send(commit_with_parts(1, chunks.clone(), receipts.clone())), confirmed(1, false));
     long.now -= 2000;
     for command in [put_part(1, chunks), put_receipts(&receipts), commit_upload(1)] {
         send_all(&mut long, command);
     }
     // Compare all rows except the receipts, whose times differ.
     let rows_of = |world: &World| -> Vec<_> {
-        world.objects().into_iter().filter(|(key, _)| key[0] != rows::prefix::RECEIPT).collect()
+        world.object_rows().into_iter().filter(|(key, _)| key[0] != rows::prefix::RECEIPT).collect()
     };
     assert_eq!(rows_of(&short), rows_of(&long));
     assert_eq!(rows::receipts(&short.rows, FIRST).unwrap().len(), 2);
 }
 
 #[test]
-fn losing_a_directory_invalidates_its_receipts() {
+fn losing_a_chunk_directory_invalidates_its_receipts() {
     let mut world = image_world();
     upload_image(&mut world, 1, 1, &[1, 2]);
     let status = |world: &World| {
@@ -267,7 +267,7 @@ fn abandoned_upload_ends_when_its_lease_expires() {
 }
 
 #[test]
-fn unreferenced_chunk_gets_a_tombstone_that_a_new_reference_ends() {
+fn new_reference_removes_the_tombstone_of_an_unreferenced_chunk() {
     let mut world = image_world();
     let chunks = two_chunks(1, 101);
     upload_image(&mut world, 1, 1, &[1, 2]);
@@ -283,7 +283,7 @@ fn unreferenced_chunk_gets_a_tombstone_that_a_new_reference_ends() {
     let tombstone = rows::tombstone(&world.rows, chunk(50)).unwrap().unwrap();
     assert_eq!((tombstone.epoch, tombstone.patient, tombstone.waiting.len()), (1, Some(patient(1)), 4));
     let of = |n, epoch| ChunkEpoch { chunk: chunk(n), epoch };
-    let may = |world: &World, what| may_unlink(&world.rows, what).unwrap();
+    let may = |world: &World, what| may_unlink_chunk(&world.rows, what).unwrap();
     assert!(may(&world, of(50, 1)) && !may(&world, of(50, 2)) && !may(&world, of(1, 1)));
     send_all(&mut world, open_upload(3, 3, 1));
     assert!(!may(&world, of(50, 1)), "its patient has an open upload");
@@ -336,9 +336,9 @@ fn restarted_tombstone_keeps_its_patient() {
     send_all(&mut world, Command::PutTombstones(PutTombstones { node: NodeId(1), chunks: vec![of(1)] }));
     let tombstone = rows::tombstone(&world.rows, chunk(50)).unwrap().unwrap();
     assert_eq!((tombstone.epoch, tombstone.patient), (2, Some(patient(1))));
-    assert!(may_unlink(&world.rows, of(2)).unwrap());
+    assert!(may_unlink_chunk(&world.rows, of(2)).unwrap());
     send_all(&mut world, open_upload(2, 2, 1));
-    assert!(!may_unlink(&world.rows, of(2)).unwrap(), "its patient has an open upload");
+    assert!(!may_unlink_chunk(&world.rows, of(2)).unwrap(), "its patient has an open upload");
 }
 
 #[test]
@@ -418,7 +418,7 @@ fn a_revoked_consent_blocks_reading_until_there_is_another() {
 }
 
 #[test]
-fn clients_may_open_and_commit_uploads_and_only_nodes_send_other_image_commands() {
+fn clients_may_send_no_image_command_but_opening_and_committing() {
     let mut world = image_world();
     let denied = rejected(Rejection::Denied);
     let (clinician, other, program) = (

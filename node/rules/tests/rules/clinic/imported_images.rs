@@ -26,7 +26,7 @@ fn send_all(world: &mut World, command: Command) {
 }
 
 /// Patient 1 has consent 1, to treatment and to clinical images.
-fn importing() -> World {
+fn world_with_import() -> World {
     let mut world = world_with_stores();
     for import in [IMPORT, LATER_IMPORT] {
         let source = String::new();
@@ -44,7 +44,7 @@ fn importing() -> World {
     world
 }
 
-fn open(n: u8) -> Command {
+fn open_image_upload(n: u8) -> Command {
     let mut command = open_upload(n, n, 1);
     if let Command::OpenUpload(OpenUpload { image, .. }) = &mut command {
         image.consent = None;
@@ -54,15 +54,15 @@ fn open(n: u8) -> Command {
 
 /// Runs an upload up to, but not including, its commit.
 fn upload_in_import(world: &mut World, n: u8) {
-    send_all(world, open(n).within_import(Some(IMPORT)));
+    send_all(world, open_image_upload(n).wrap_if_import_write(Some(IMPORT)));
     let (chunks, epoch) = (two_chunks(n, 100 + n), gc_epoch(&world.rows).unwrap());
     world.send(put_part(n, chunks.clone()));
     world.send(put_receipts(&[1, 2].map(|node| receipt(n, &chunks, node, node, epoch))));
 }
 
 /// Returns a world in which image 1 is stored.
-fn with_photograph() -> World {
-    let mut world = importing();
+fn world_with_photograph() -> World {
+    let mut world = world_with_import();
     upload_in_import(&mut world, 1);
     send_all(&mut world, commit_upload(1));
     world
@@ -77,21 +77,24 @@ fn revoke(n: u8) -> Command {
     Command::RevokeConsent(RevokeConsent { consent: consent(n), seen_version: 1, reason: sealed("") })
 }
 
-fn object(whom: u8) -> Command {
-    Command::NoteObjection(NoteObjection { patient: patient(whom), unit: unit(1) })
+fn note_objection(patient_number: u8) -> Command {
+    Command::NoteObjection(NoteObjection { patient: patient(patient_number), unit: unit(1) })
 }
 
 #[test]
 fn only_an_import_stores_an_image_without_a_consent() {
-    let mut world = with_photograph();
+    let mut world = world_with_photograph();
     assert!(!is_read_blocked(&world));
-    assert_eq!(send(&mut world, open(2)), rejected(Rejection::Invalid { field: model::outcome::Field::Id }));
+    assert_eq!(
+        send(&mut world, open_image_upload(2)),
+        rejected(Rejection::Invalid { field: model::outcome::Field::Id })
+    );
 }
 
 #[test]
 fn revocation_or_objection_of_any_registration_blocks_the_upload() {
-    for refusal in [revoke(1), revoke(9), object(1), object(9)] {
-        let mut world = importing();
+    for refusal in [revoke(1), revoke(9), note_objection(1), note_objection(9)] {
+        let mut world = world_with_import();
         send_all(&mut world, register_patient(9, 1, vec![model::limits::NO_TOKEN]));
         send_all(&mut world, grant(9, 9, 1));
         let merge = clinic::patients::MergePatients { duplicate: patient(9), main: patient(1), undo: false };
@@ -99,13 +102,16 @@ fn revocation_or_objection_of_any_registration_blocks_the_upload() {
         upload_in_import(&mut world, 1);
         send_all(&mut world, refusal);
         assert_eq!(send(&mut world, commit_upload(1)), rejected(Rejection::NoImageConsent));
-        assert_eq!(send(&mut world, open(2).within_import(Some(IMPORT))), rejected(Rejection::NoImageConsent));
+        assert_eq!(
+            send(&mut world, open_image_upload(2).wrap_if_import_write(Some(IMPORT))),
+            rejected(Rejection::NoImageConsent)
+        );
     }
 }
 
 #[test]
 fn revoked_image_consent_blocks_the_image_until_there_is_another() {
-    let mut world = with_photograph();
+    let mut world = world_with_photograph();
     send_all(&mut world, revoke(1));
     assert!(is_read_blocked(&world));
     send_all(&mut world, grant(9, 1, 1));
@@ -114,7 +120,7 @@ fn revoked_image_consent_blocks_the_image_until_there_is_another() {
 
 #[test]
 fn objection_blocks_the_image_and_an_unrelated_revocation_does_not() {
-    let mut world = with_photograph();
+    let mut world = world_with_photograph();
     world.now = START + 2_000 * HOUR;
     let mut marketing = grant(8, 1, 1);
     if let Command::GrantConsent(GrantConsent { purposes, .. }) = &mut marketing {
@@ -123,19 +129,19 @@ fn objection_blocks_the_image_and_an_unrelated_revocation_does_not() {
     send_all(&mut world, marketing);
     send_all(&mut world, revoke(8));
     assert!(!is_read_blocked(&world), "consent 1 has only run out");
-    send_all(&mut world, object(1));
+    send_all(&mut world, note_objection(1));
     assert!(is_read_blocked(&world));
 }
 
 #[test]
 fn consent_revoked_by_an_undo_does_not_count_as_the_patients_refusal() {
-    let mut world = with_photograph();
+    let mut world = world_with_photograph();
     world.now = START + 2_000 * HOUR;
-    send_all(&mut world, grant(9, 1, 1).within_import(Some(LATER_IMPORT)));
+    send_all(&mut world, grant(9, 1, 1).wrap_if_import_write(Some(LATER_IMPORT)));
     send_all(&mut world, Command::BeginUndo(BeginUndo(LATER_IMPORT)));
-    send_all(&mut world, revoke(9).for_import(LATER_IMPORT, ImportAction::Undo));
+    send_all(&mut world, revoke(9).wrap_in_import(LATER_IMPORT, ImportAction::Undo));
     assert!(!is_read_blocked(&world));
-    send_all(&mut world, open(2).within_import(Some(IMPORT)));
+    send_all(&mut world, open_image_upload(2).wrap_if_import_write(Some(IMPORT)));
 }
 
 #[test]

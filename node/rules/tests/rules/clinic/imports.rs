@@ -4,13 +4,13 @@ use crate::clinic::documents::world_with_stores;
 use crate::security::erasure::send_all;
 use crate::world::*;
 use plantao_node_rules::clinic::agenda::{
-    Block, BlockTime, BookingTexts, Overlap, PutAppointment, ReturnAppointments, Slot, TextKind, blocks,
+    Block, BlockTime, BookingTexts, Overlap, PutAppointment, ReturnAppointments, Slot, TextKind, overlapping_blocks,
 };
 use plantao_node_rules::clinic::consents::{NoteObjection, RevokeConsent};
 use plantao_node_rules::clinic::images::AbandonUpload;
 use plantao_node_rules::clinic::imports::{
-    BeginUndo, ImportAction, ImportSubject, KeepReason, NoteImport, NoteLabel, UndoAction, UndoPlanner,
-    WithdrawPatient, current_subject, label_targets, version_and_mark,
+    BeginUndo, ImportAction, ImportSubject, LeaveReason, NoteImport, NoteLabel, UndoAction, UndoPlanner,
+    WithdrawPatient, follow_successors, label_registrations, version_and_mark,
 };
 use plantao_node_rules::clinic::patients::{AmendPatient, MergePatients};
 use plantao_node_rules::clinic::records::AmendRecord;
@@ -35,11 +35,11 @@ pub(crate) fn note(n: u8) -> NoteImport {
     NoteImport { import, source, is_update: true, exported_at: None, every_ms: None, is_finished: false, problems: 0 }
 }
 
-fn within(n: u8, command: Command) -> Command {
-    command.within_import(Some(import(n)))
+fn in_import(n: u8, command: Command) -> Command {
+    command.wrap_if_import_write(Some(import(n)))
 }
 
-fn putting(n: u8, seen_version: u32, slot: Slot, state: AppointmentState) -> PutAppointment {
+fn put_appointment(n: u8, seen_version: u32, slot: Slot, state: AppointmentState) -> PutAppointment {
     PutAppointment {
         appointment: appointment(n),
         seen_version,
@@ -57,7 +57,7 @@ fn putting(n: u8, seen_version: u32, slot: Slot, state: AppointmentState) -> Put
 
 /// Booking `n` belongs to patient `n`.
 fn put(n: u8, seen_version: u32, hour: i64, state: AppointmentState) -> Command {
-    Command::PutAppointment(putting(n, seen_version, at(hour), state))
+    Command::PutAppointment(put_appointment(n, seen_version, at(hour), state))
 }
 
 fn at(hour: i64) -> Slot {
@@ -104,7 +104,7 @@ fn merge(duplicate: u8, main: u8) -> Command {
 }
 
 /// Imports 1 to 3 are announced.
-fn importing() -> World {
+fn world_with_imports() -> World {
     let mut world = world_with_stores();
     send_all(&mut world, [1, 2, 3].map(|n| Command::NoteImport(note(n))));
     world
@@ -152,7 +152,7 @@ fn command_for(world: &World, undo_action: UndoAction) -> Option<Command> {
 
 /// Undoes an import, asserts that the result matches the dry run, and returns the objects that stay.
 #[track_caller]
-fn undo(world: &mut World, n: u8) -> Vec<(ImportSubject, KeepReason)> {
+fn undo(world: &mut World, n: u8) -> Vec<(ImportSubject, LeaveReason)> {
     let [foreseen, stays] = dry_run_and_undo(world, n);
     assert_eq!(stays, foreseen, "the dry run foresees it");
     stays
@@ -160,7 +160,7 @@ fn undo(world: &mut World, n: u8) -> Vec<(ImportSubject, KeepReason)> {
 
 /// Returns the objects that stay according to the dry run, and those that really stay.
 #[track_caller]
-fn dry_run_and_undo(world: &mut World, n: u8) -> [Vec<(ImportSubject, KeepReason)>; 2] {
+fn dry_run_and_undo(world: &mut World, n: u8) -> [Vec<(ImportSubject, LeaveReason)>; 2] {
     let import = import(n);
     let undo_action =
         |world: &World, item| UndoPlanner { view: &world.rows, import, has_right: &|_, _, _| true }.plan(item).unwrap();
@@ -181,12 +181,12 @@ fn dry_run_and_undo(world: &mut World, n: u8) -> [Vec<(ImportSubject, KeepReason
         let command = match undo_action {
             UndoAction::AbandonUpload(upload) => Some(Command::AbandonUpload(AbandonUpload { upload })),
             undo_action => {
-                command_for(world, undo_action).map(|command| command.for_import(import, ImportAction::Undo))
+                command_for(world, undo_action).map(|command| command.wrap_in_import(import, ImportAction::Undo))
             }
         };
         match command.map(|command| world.send(command)) {
             None | Some(Outcome::Confirmed { changed: true, .. }) => {}
-            Some(Outcome::Rejected(Rejection::SlotTaken { .. })) => stays.push((item.subject, KeepReason::Taken)),
+            Some(Outcome::Rejected(Rejection::SlotTaken { .. })) => stays.push((item.subject, LeaveReason::Taken)),
             Some(outcome) => panic!("{item:?}: {outcome:?}"),
         }
     }
@@ -205,46 +205,46 @@ fn slot_of(world: &World, n: u8) -> (Slot, AppointmentState) {
 pub(crate) fn samples() -> Vec<Command> {
     let finished = NoteImport { exported_at: Some(time(START)), every_ms: Some(DAY), is_finished: true, ..note(1) };
     let texts = BookingTexts::from_fn(|kind| (kind == TextKind::Service).then(|| sealed("service")));
-    let confirmed = PutAppointment { is_confirmed: true, texts, ..putting(1, 0, at(1), Booked) };
+    let confirmed = PutAppointment { is_confirmed: true, texts, ..put_appointment(1, 0, at(1), Booked) };
     vec![
         Command::NoteImport(note(1)),
-        within(1, register_patient(9, 1, vec![tag(9)])),
-        within(1, Command::PutAppointment(confirmed.clone())),
+        in_import(1, register_patient(9, 1, vec![tag(9)])),
+        in_import(1, Command::PutAppointment(confirmed.clone())),
         Command::PutAppointment(confirmed),
-        within(1, block(5, false)),
-        within(1, register_patient(8, 1, vec![])),
-        within(1, merge(8, 1)),
-        within(1, open_upload(1, 1, 1)),
-        revoke(consent(2), 1).for_import(import(1), ImportAction::Retract),
+        in_import(1, block(5, false)),
+        in_import(1, register_patient(8, 1, vec![])),
+        in_import(1, merge(8, 1)),
+        in_import(1, open_upload(1, 1, 1)),
+        revoke(consent(2), 1).wrap_in_import(import(1), ImportAction::Retract),
         Command::NoteObjection(NoteObjection { patient: patient(3), unit: unit(1) }),
         Command::NoteImport(finished),
         Command::BeginUndo(BeginUndo(import(1))),
         Command::WithdrawPatient(WithdrawPatient(patient(9))),
-        Command::WithdrawPatient(WithdrawPatient(patient(9))).for_import(import(1), ImportAction::Undo),
+        Command::WithdrawPatient(WithdrawPatient(patient(9))).wrap_in_import(import(1), ImportAction::Undo),
         Command::NoteImport(note(2)),
-        noting_label(2, 7, 1),
+        note_label(2, 7, 1),
     ]
 }
 
-fn noting_label(of: u8, label: u8, whom: u8) -> Command {
-    Command::NoteLabel(NoteLabel { import: import(of), label: patient(label), patient: patient(whom) })
+fn note_label(of: u8, label: u8, patient_number: u8) -> Command {
+    Command::NoteLabel(NoteLabel { import: import(of), label: patient(label), patient: patient(patient_number) })
 }
 
 #[test]
-fn label_remembers_its_patients_until_the_import_is_undone() {
-    let mut world = importing();
-    let is_shared = |world: &World, label| label_targets(&world.rows, patient(label)).unwrap().is_shared;
-    assert_eq!(world.send(noting_label(4, 1, 2)), rejected(Rejection::ImportClosed));
-    assert_eq!(world.send_as(signed_in(2, Role::Reception), noting_label(1, 1, 2)), rejected(Rejection::Denied));
-    assert_eq!(world.send(noting_label(1, 1, 1)), rejected(Rejection::Invalid { field: Field::Patients }));
-    assert_eq!(world.send(noting_label(1, 1, 9)), rejected(Rejection::Unknown { what: ObjectKind::Patient }));
+fn source_label_maps_to_its_patients_until_the_import_is_undone() {
+    let mut world = world_with_imports();
+    let is_shared = |world: &World, label| label_registrations(&world.rows, patient(label)).unwrap().is_shared;
+    assert_eq!(world.send(note_label(4, 1, 2)), rejected(Rejection::ImportClosed));
+    assert_eq!(world.send_as(signed_in(2, Role::Reception), note_label(1, 1, 2)), rejected(Rejection::Denied));
+    assert_eq!(world.send(note_label(1, 1, 1)), rejected(Rejection::Invalid { field: Field::Patients }));
+    assert_eq!(world.send(note_label(1, 1, 9)), rejected(Rejection::Unknown { what: ObjectKind::Patient }));
     send_all(&mut world, [register_patient(8, 1, vec![]), merge(8, 3)]);
-    send_all(&mut world, [noting_label(1, 1, 2), noting_label(1, 3, 8), noting_label(1, 7, 2)]);
+    send_all(&mut world, [note_label(1, 1, 2), note_label(1, 3, 8), note_label(1, 7, 2)]);
     assert_eq!([1, 3, 7].map(|label| is_shared(&world, label)), [true, false, false]);
-    assert_eq!(world.send(noting_label(2, 1, 2)), confirmed(0, false));
+    assert_eq!(world.send(note_label(2, 1, 2)), confirmed(0, false));
     send_all(&mut world, [Command::BeginUndo(BeginUndo(import(1)))]);
     assert!(!is_shared(&world, 1));
-    send_all(&mut world, [noting_label(2, 1, 2)]);
+    send_all(&mut world, [note_label(2, 1, 2)]);
     assert!(is_shared(&world, 1));
 }
 
@@ -252,12 +252,14 @@ fn label_remembers_its_patients_until_the_import_is_undone() {
 fn erased_patients_label_stays_blocked_across_a_restore_until_released() {
     let mut world = crate::security::erasure::clinic();
     let mut restored = world.clone();
-    let is_erased = |view: &dyn View| label_targets(view, patient(7)).unwrap().is_erased;
-    send_all(&mut world, [Command::NoteImport(note(1)), register_patient(8, 1, vec![]), noting_label(1, 7, 8)]);
+    let is_erased = |view: &dyn View| label_registrations(view, patient(7)).unwrap().is_erased;
+    send_all(&mut world, [Command::NoteImport(note(1)), register_patient(8, 1, vec![]), note_label(1, 7, 8)]);
     let release = Command::ReleasePatient(security::privacy::ReleasePatient(patient(7)));
     assert_eq!(world.send_as(crate::security::erasure::officer(), release.clone()), rejected(Rejection::WrongStage));
-    crate::security::erasure::destroy(&mut world, &[8]);
-    restored.rows.write(&security::privacy::carry_over_privacy(&restored.rows, &world.rows, time(world.now)).unwrap());
+    crate::security::erasure::erase_up_to_key_destruction(&mut world, &[8]);
+    restored
+        .rows
+        .write(&security::privacy::carry_over_privacy_rows(&restored.rows, &world.rows, time(world.now)).unwrap());
     assert!(is_erased(&world.rows) && is_erased(&restored.rows));
     assert_eq!(world.send_as(crate::security::erasure::officer(), release), confirmed(0, true));
     assert!(!is_erased(&world.rows));
@@ -266,7 +268,7 @@ fn erased_patients_label_stays_blocked_across_a_restore_until_released() {
 #[test]
 fn import_accepts_only_its_authors_writes_until_its_undo() {
     let mut world = world_with_stores();
-    let write = |n| within(1, add_record(n, 1, 1));
+    let write = |n| in_import(1, add_record(n, 1, 1));
     assert_eq!(world.send(write(1)), rejected(Rejection::ImportClosed));
     send_all(&mut world, [Command::NoteImport(note(1))]);
     assert_eq!(world.send_as(signed_in(2, Role::Clinician), write(1)), rejected(Rejection::Denied));
@@ -281,9 +283,9 @@ fn import_accepts_only_its_authors_writes_until_its_undo() {
     let (expected, applied) = (world.clone().apply(&plain), world.apply(&wrapped));
     assert_eq!((applied.outcome, applied.audit), (expected.outcome, expected.audit));
 
-    let before = world.objects();
-    assert_eq!((world.send(write(1)), world.objects()), (confirmed(1, false), before));
-    send_all(&mut world, [within(1, amend_record(1, 1)), within(1, amend_patient(patient(1), 1, vec![tag(1)]))]);
+    let before = world.object_rows();
+    assert_eq!((world.send(write(1)), world.object_rows()), (confirmed(1, false), before));
+    send_all(&mut world, [in_import(1, amend_record(1, 1)), in_import(1, amend_patient(patient(1), 1, vec![tag(1)]))]);
     let row = rows::import(&world.rows, import(1)).unwrap().unwrap();
     assert_eq!((row.created, row.changed), (1, 1), "an object counts once");
     send_all(&mut world, [Command::BeginUndo(BeginUndo(import(1)))]);
@@ -292,61 +294,64 @@ fn import_accepts_only_its_authors_writes_until_its_undo() {
 
 #[test]
 fn import_commands_are_refused_outside_an_import_and_wrappers_do_not_nest() {
-    let mut world = importing();
+    let mut world = world_with_imports();
     let invalid = rejected(Rejection::Invalid { field: Field::Kind });
     assert_eq!(world.send(put(1, 0, 1, Booked)), invalid);
     assert_eq!(world.send(Command::WithdrawPatient(WithdrawPatient(patient(4)))), invalid);
-    assert_eq!(world.send(add_record(1, 1, 1).for_import(import(1), ImportAction::Retract)), invalid);
-    let nested = world.envelope(within(1, add_record(1, 1, 1)).for_import(import(1), ImportAction::Write));
+    assert_eq!(world.send(add_record(1, 1, 1).wrap_in_import(import(1), ImportAction::Retract)), invalid);
+    let nested = world.envelope(in_import(1, add_record(1, 1, 1)).wrap_in_import(import(1), ImportAction::Write));
     assert!(codec::decode_envelope(&codec::encode_envelope(&nested)).is_err());
-    let too_early = World::newest().send(Command::NoteImport(note(1)));
+    let too_early = World::at_level_4().send(Command::NoteImport(note(1)));
     assert_eq!(too_early, rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
 }
 
 #[test]
 fn staff_change_stays_marked_after_a_withdrawal_and_its_undo() {
-    let (mut world, subject) = (importing(), ImportSubject::Record(record(1)));
-    send_all(&mut world, [within(1, add_record(1, 1, 1))]);
+    let (mut world, subject) = (world_with_imports(), ImportSubject::Record(record(1)));
+    send_all(&mut world, [in_import(1, add_record(1, 1, 1))]);
     assert!(!is_changed_by_staff(&world, subject));
-    send_all(&mut world, [amend_record(1, 1), within(2, withdraw_record(record(1), 2, false))]);
+    send_all(&mut world, [amend_record(1, 1), in_import(2, withdraw_record(record(1), 2, false))]);
     assert!(is_changed_by_staff(&world, subject));
     assert_eq!(undo(&mut world, 2), []);
     let now = version_and_mark(&world.rows, subject).unwrap();
     assert_eq!((now.version, now.imported_version(), now.is_changed_by_staff()), (4, 1, true));
-    assert_eq!(undo(&mut world, 1), [(subject, KeepReason::Changed)]);
+    assert_eq!(undo(&mut world, 1), [(subject, LeaveReason::Changed)]);
 }
 
 #[test]
 fn undo_stops_at_a_staff_change_between_two_imports() {
-    let mut world = importing();
-    send_all(&mut world, [add_record(1, 1, 1), amend_record(1, 1), within(1, withdraw_record(record(1), 2, false))]);
-    send_all(&mut world, [amend_record(1, 3), within(2, withdraw_record(record(1), 4, true))]);
+    let mut world = world_with_imports();
+    send_all(&mut world, [add_record(1, 1, 1), amend_record(1, 1), in_import(1, withdraw_record(record(1), 2, false))]);
+    send_all(&mut world, [amend_record(1, 3), in_import(2, withdraw_record(record(1), 4, true))]);
     assert_eq!(undo(&mut world, 2), []);
-    assert_eq!(undo(&mut world, 1), [(ImportSubject::Record(record(1)), KeepReason::Changed)]);
+    assert_eq!(undo(&mut world, 1), [(ImportSubject::Record(record(1)), LeaveReason::Changed)]);
 }
 
 #[test]
-fn imported_booking_may_have_any_state_and_needs_a_free_slot_only_to_hold_it() {
-    let mut world = importing();
+fn imported_booking_needs_a_free_slot_only_if_its_state_holds_the_slot() {
+    let mut world = world_with_imports();
     send_all(
         &mut world,
-        [put(1, 0, 1, Closed), put(2, 0, 1, Cancelled), put(3, 0, 1, NoShow)].map(|put| within(1, put)),
+        [put(1, 0, 1, Closed), put(2, 0, 1, Cancelled), put(3, 0, 1, NoShow)].map(|put| in_import(1, put)),
     );
     let taken = Rejection::SlotTaken { resource: Resource::Practitioner(practitioner(1)), holder: appointment(1) };
-    assert_eq!(world.send(within(1, put(2, 1, 1, Booked))), rejected(taken));
-    assert_eq!(world.send(within(2, put(1, 0, 1, Closed))), confirmed(1, false));
-    assert_eq!(world.send(within(2, put(1, 7, 2, Closed))), rejected(Rejection::StaleVersion { current: 1 }));
-    let of_another = PutAppointment { patient: patient(2), ..putting(1, 1, at(1), Closed) };
+    assert_eq!(world.send(in_import(1, put(2, 1, 1, Booked))), rejected(taken));
+    assert_eq!(world.send(in_import(2, put(1, 0, 1, Closed))), confirmed(1, false));
+    assert_eq!(world.send(in_import(2, put(1, 7, 2, Closed))), rejected(Rejection::StaleVersion { current: 1 }));
+    let of_another = PutAppointment { patient: patient(2), ..put_appointment(1, 1, at(1), Closed) };
     let exists = rejected(Rejection::Exists { what: ObjectKind::Appointment });
-    assert_eq!(world.send(within(2, Command::PutAppointment(of_another))), exists);
+    assert_eq!(world.send(in_import(2, Command::PutAppointment(of_another))), exists);
 
     let (program, denied) = (actor_with_role(Role::Integration, None), rejected(Rejection::Denied));
     let encaixe = |seen, hour, state| {
-        within(2, Command::PutAppointment(PutAppointment { overlap: encaixe(), ..putting(2, seen, at(hour), state) }))
+        in_import(
+            2,
+            Command::PutAppointment(PutAppointment { overlap: encaixe(), ..put_appointment(2, seen, at(hour), state) }),
+        )
     };
     assert_eq!(world.send_as(program, encaixe(1, 1, Booked)), denied);
     assert_eq!(world.send_as(actor_with_role(Role::Manager, None), encaixe(1, 1, Booked)), confirmed(2, true));
-    assert_eq!(world.send_as(program, within(2, put(2, 2, 1, Arrived))), confirmed(3, true));
+    assert_eq!(world.send_as(program, in_import(2, put(2, 2, 1, Arrived))), confirmed(3, true));
     assert!(rows::appointment(&world.rows, appointment(2)).unwrap().unwrap().encaixe.is_some(), "it kept its slot");
     assert_eq!(world.send_as(program, encaixe(3, 5, Booked)), denied, "another slot is another encaixe");
 }
@@ -356,7 +361,7 @@ fn a_booking_that_a_clinician_imports_opens_no_chart_to_them() {
     let (mut world, reader) = (world_with_stores(), signed_in(9, Role::Clinician));
     for command in [Command::NoteImport(note(1)), put(4, 0, -2, Booked), put(4, 1, -2, Arrived), put(4, 2, -2, Closed)]
     {
-        assert!(matches!(world.send_as(reader, within(1, command)), Outcome::Confirmed { .. }));
+        assert!(matches!(world.send_as(reader, in_import(1, command)), Outcome::Confirmed { .. }));
         assert!(!clinic::people::may_open_chart(&world.rows, &reader, patient(4), time(START), DAY).unwrap());
     }
     let colleague = signed_in(8, Role::Clinician);
@@ -365,21 +370,24 @@ fn a_booking_that_a_clinician_imports_opens_no_chart_to_them() {
 
 #[test]
 fn undo_withdraws_an_imported_patient_with_their_data_and_frees_the_cpf() {
-    let mut world = importing();
-    let booking = PutAppointment { patient: patient(9), ..putting(1, 0, at(1), Booked) };
+    let mut world = world_with_imports();
+    let booking = PutAppointment { patient: patient(9), ..put_appointment(1, 0, at(1), Booked) };
     let new = [register_patient(9, 1, vec![tag(9)]), add_record(1, 9, 1), grant(9, 9, 1), open_upload(1, 1, 9)];
     let more = [Command::PutAppointment(booking), block(5, false), register_patient(8, 1, vec![]), merge(8, 9)];
-    send_all(&mut world, new.into_iter().chain(more).map(|command| within(1, command)));
+    send_all(&mut world, new.into_iter().chain(more).map(|command| in_import(1, command)));
     assert_eq!(undo(&mut world, 1), []);
 
     let view = &world.rows;
     assert_eq!(rows::patients(view, None, 100).unwrap().len(), 4);
-    assert_eq!(rows::agenda(view, AgendaOwner::Unit(unit(1)), hours(0, 9), AgendaFilter::All, None, 9).unwrap(), []);
-    assert_eq!(blocks(view, Resource::Room(room(1)), hours(0, 9)).unwrap(), []);
+    assert_eq!(
+        rows::agenda_bookings(view, AgendaOwner::Unit(unit(1)), hours(0, 9), AgendaFilter::All, None, 9).unwrap(),
+        []
+    );
+    assert_eq!(overlapping_blocks(view, Resource::Room(room(1)), hours(0, 9)).unwrap(), []);
     for subject in
         [ImportSubject::Patient(patient(9)), ImportSubject::Record(record(1)), ImportSubject::Booking(appointment(1))]
     {
-        let next = current_subject(view, subject).unwrap();
+        let next = follow_successors(view, subject).unwrap();
         assert_eq!((next == subject, version_and_mark(view, next).unwrap().version), (false, 0));
     }
     for work in
@@ -387,63 +395,63 @@ fn undo_withdraws_an_imported_patient_with_their_data_and_frees_the_cpf() {
     {
         assert_eq!(world.send(work), rejected(Rejection::PatientWithdrawn));
     }
-    assert_eq!(world.send(within(2, add_record(1, 9, 1))), rejected(Rejection::Superseded));
+    assert_eq!(world.send(in_import(2, add_record(1, 9, 1))), rejected(Rejection::Superseded));
     send_all(&mut world, [register_patient(7, 1, vec![tag(9)])]);
     assert_eq!(undo(&mut world, 1), []);
 }
 
 #[test]
-fn later_changes_by_an_import_or_the_staff_stay_until_they_are_undone() {
-    let mut world = importing();
+fn undo_leaves_objects_that_staff_or_a_later_import_changed() {
+    let mut world = world_with_imports();
     let first = [register_patient(8, 1, vec![]), register_patient(9, 1, vec![]), add_record(1, 9, 1)];
-    send_all(&mut world, first.map(|command| within(1, command)));
-    send_all(&mut world, [within(2, amend_record(1, 1)), within(2, revoke(consent(1), 1)), add_record(2, 8, 1)]);
+    send_all(&mut world, first.map(|command| in_import(1, command)));
+    send_all(&mut world, [in_import(2, amend_record(1, 1)), in_import(2, revoke(consent(1), 1)), add_record(2, 8, 1)]);
     let [record, eight, nine] =
         [ImportSubject::Record(record(1)), ImportSubject::Patient(patient(8)), ImportSubject::Patient(patient(9))];
-    assert_eq!(undo(&mut world, 1), [record, nine, eight].map(|subject| (subject, KeepReason::Changed)));
-    assert_eq!(undo(&mut world, 2), [(ImportSubject::Consent(consent(1)), KeepReason::Revoked)]);
+    assert_eq!(undo(&mut world, 1), [record, nine, eight].map(|subject| (subject, LeaveReason::Changed)));
+    assert_eq!(undo(&mut world, 2), [(ImportSubject::Consent(consent(1)), LeaveReason::Revoked)]);
     assert!(!is_changed_by_staff(&world, record));
-    assert_eq!(undo(&mut world, 1), [(eight, KeepReason::Changed)]);
+    assert_eq!(undo(&mut world, 1), [(eight, LeaveReason::Changed)]);
 }
 
 #[test]
 fn undo_restores_swapped_slots_and_a_cpf_unless_they_were_taken() {
-    let mut world = importing();
+    let mut world = world_with_imports();
     send_all(&mut world, [1, 2, 3].map(|n| book(n, n, at(n.into()), Overlap::Refuse)));
     let swap = [put(1, 1, 1, Cancelled), put(2, 1, 1, Booked), put(1, 2, 2, Booked), put(3, 1, 7, Booked)];
     let cpfs = [amend_patient(patient(1), 1, vec![tag(11)]), register_patient(9, 1, vec![tag(1)])];
-    send_all(&mut world, swap.into_iter().chain(cpfs).map(|command| within(1, command)));
-    send_all(&mut world, [within(1, amend_patient(patient(2), 1, vec![tag(12)]))]);
+    send_all(&mut world, swap.into_iter().chain(cpfs).map(|command| in_import(1, command)));
+    send_all(&mut world, [in_import(1, amend_patient(patient(2), 1, vec![tag(12)]))]);
     send_all(&mut world, [book(4, 4, at(3), Overlap::Refuse), register_patient(8, 1, vec![tag(2)])]);
     let taken = [ImportSubject::Booking(appointment(3)), ImportSubject::Patient(patient(2))];
-    assert_eq!(undo(&mut world, 1), taken.map(|subject| (subject, KeepReason::Taken)));
+    assert_eq!(undo(&mut world, 1), taken.map(|subject| (subject, LeaveReason::Taken)));
     assert_eq!([1, 2, 3].map(|n| slot_of(&world, n)), [1, 2, 7].map(|hour| (at(hour), Booked)));
     assert_eq!(rows::patients_by_token(&world.rows, &tag(1), None, 9).unwrap()[0].0, patient(1));
     assert!(!is_changed_by_staff(&world, ImportSubject::Booking(appointment(1))), "the next import applies again");
 }
 
 #[test]
-fn retraction_supersedes_an_id_until_it_is_undone() {
-    let mut world = importing();
+fn imports_write_to_the_successor_of_a_retracted_id_until_the_undo() {
+    let mut world = world_with_imports();
     let subjects = [ImportSubject::Record(record(1)), ImportSubject::Block(appointment(90))];
-    send_all(&mut world, [within(1, add_record(1, 1, 1)), within(1, block(5, false))]);
+    send_all(&mut world, [in_import(1, add_record(1, 1, 1)), in_import(1, block(5, false))]);
     let retractions = [withdraw_record(record(1), 1, false), block(5, true)];
-    send_all(&mut world, retractions.clone().map(|command| command.for_import(import(2), ImportAction::Retract)));
+    send_all(&mut world, retractions.clone().map(|command| command.wrap_in_import(import(2), ImportAction::Retract)));
     for (subject, again) in subjects.into_iter().zip(retractions) {
-        assert_ne!(current_subject(&world.rows, subject).unwrap(), subject);
-        assert_eq!(world.send(again.for_import(import(2), ImportAction::Retract)), confirmed(2, false));
+        assert_ne!(follow_successors(&world.rows, subject).unwrap(), subject);
+        assert_eq!(world.send(again.wrap_in_import(import(2), ImportAction::Retract)), confirmed(2, false));
     }
     assert_eq!(undo(&mut world, 2), []);
     for subject in subjects {
-        assert_eq!(current_subject(&world.rows, subject).unwrap(), subject);
+        assert_eq!(follow_successors(&world.rows, subject).unwrap(), subject);
         assert!(!is_changed_by_staff(&world, subject));
     }
     send_all(&mut world, [block(6, false)]);
-    assert_eq!(undo(&mut world, 1), [(subjects[1], KeepReason::Changed)]);
+    assert_eq!(undo(&mut world, 1), [(subjects[1], LeaveReason::Changed)]);
 }
 
 #[test]
-fn updates_on_three_days_in_a_row_make_a_source_regular_until_somebody_ends_that() {
+fn source_is_expected_daily_after_updates_on_three_consecutive_days() {
     let (mut world, mut n) = (world_with_stores(), 0);
     let mut night = |world: &mut World, days, every_ms| {
         (world.now, n) = (world.now + days * DAY, n + 1);
@@ -455,7 +463,7 @@ fn updates_on_three_days_in_a_row_make_a_source_regular_until_somebody_ends_that
         assert_eq!(night(&mut world, days, None), []);
     }
     let (_, source) = night(&mut world, 1, None).remove(0);
-    assert_eq!((source.every_ms, source.last), (DAY, time(world.now)), "an export is never of the future");
+    assert_eq!((source.every_ms, source.last_export_at), (DAY, time(world.now)), "an export is never of the future");
     assert_eq!([36, 37].map(|hours| source.is_late(time(world.now + hours * HOUR))), [false, true]);
     for every_ms in [Some(0), None, None, None] {
         assert_eq!(night(&mut world, 1, every_ms), []);
@@ -477,7 +485,7 @@ fn full_source_table_never_evicts_a_regular_source() {
 }
 
 /// Generates a write to one of a few objects, with that object's current version.
-fn some_write(world: &World, [kind, n, other]: [u8; 3]) -> Command {
+fn random_write(world: &World, [kind, n, other]: [u8; 3]) -> Command {
     let version = |subject| version_and_mark(&world.rows, subject).unwrap().version;
     let (n, new) = (1 + n % 4, 5 + n % 3);
     match kind % 9 {
@@ -495,11 +503,11 @@ fn some_write(world: &World, [kind, n, other]: [u8; 3]) -> Command {
 }
 
 /// Each write belongs to import 1 to 3, or to the staff if the number is 0.
-fn after_writes(writes: impl IntoIterator<Item = (u8, [u8; 3])>) -> World {
-    let mut world = importing();
+fn world_after_writes(writes: impl IntoIterator<Item = (u8, [u8; 3])>) -> World {
+    let mut world = world_with_imports();
     for (by, raw) in writes {
-        let command = some_write(&world, raw);
-        world.send(if by == 0 { command } else { within(by, command) });
+        let command = random_write(&world, raw);
+        world.send(if by == 0 { command } else { in_import(by, command) });
     }
     world
 }
@@ -511,7 +519,7 @@ proptest! {
         order in Just(vec![1_u8, 2, 3]).prop_shuffle(),
     ) {
         let turns = [1, 0, 2, 0, 3, 0].into_iter().zip(writes);
-        let mut world = after_writes(turns.flat_map(|(by, writes)| writes.map(|raw| (by, raw))));
+        let mut world = world_after_writes(turns.flat_map(|(by, writes)| writes.map(|raw| (by, raw))));
         for n in order {
             undo(&mut world, n);
         }
@@ -524,10 +532,10 @@ proptest! {
         writes in prop::collection::vec((0_u8..4, any::<[u8; 3]>()), 40),
         order in Just(vec![1_u8, 2, 3]).prop_shuffle(),
     ) {
-        let mut world = after_writes(writes);
+        let mut world = world_after_writes(writes);
         for n in order {
             let [foreseen, mut stays] = dry_run_and_undo(&mut world, n);
-            stays.retain(|left| left.1 != KeepReason::Taken || foreseen.contains(left));
+            stays.retain(|left| left.1 != LeaveReason::Taken || foreseen.contains(left));
             prop_assert_eq!(stays, foreseen);
         }
     }

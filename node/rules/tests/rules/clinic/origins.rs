@@ -4,13 +4,13 @@ use crate::clinic::imports::{import, note};
 use crate::security::erasure::{clinic_at, send_all};
 use crate::world::*;
 use plantao_node_rules::clinic::imports::{
-    BeginUndo, ImportAction, ImportOrigin, ImportSubject, NoteErasedLabel, NoteOrigin, label_targets, patient_of_label,
-    version_and_mark,
+    BeginUndo, ImportAction, ImportOrigin, ImportSubject, NoteErasedLabel, NoteOrigin, label_registrations,
+    patient_of_label, version_and_mark,
 };
 use plantao_node_rules::security::privacy::ReleasePatient;
 use plantao_node_rules::*;
 
-fn origin(whom: u8, label: u8) -> Command {
+fn origin(patient_number: u8, label: u8) -> Command {
     let origin = ImportOrigin {
         source: Some("primeiro".into()),
         source_digests: vec![tag(3)],
@@ -19,7 +19,7 @@ fn origin(whom: u8, label: u8) -> Command {
     };
     Command::NoteOrigin(NoteOrigin {
         import: import(1),
-        subject: ImportSubject::Patient(patient(whom)),
+        subject: ImportSubject::Patient(patient(patient_number)),
         origin,
         is_changed_by_staff: true,
         is_superseded: false,
@@ -29,7 +29,7 @@ fn origin(whom: u8, label: u8) -> Command {
 pub(crate) fn samples() -> Vec<Command> {
     vec![
         Command::NoteImport(note(1)),
-        register_patient(20, 1, vec![tag(20)]).for_import(import(1), ImportAction::Write),
+        register_patient(20, 1, vec![tag(20)]).wrap_in_import(import(1), ImportAction::Write),
         origin(20, 21),
         Command::NoteErasedLabel(NoteErasedLabel { import: import(1), label: patient(22) }),
     ]
@@ -52,7 +52,7 @@ fn origin_label_maps_only_to_a_patient_that_the_caller_imported() {
 fn label_erased_in_another_cluster_outlasts_an_undo_and_ends_with_a_release() {
     let mut world = clinic_at(6);
     send_all(&mut world, samples().into_iter().chain([Command::BeginUndo(BeginUndo(import(1)))]));
-    assert!(label_targets(&world.rows, patient(22)).unwrap().is_erased);
+    assert!(label_registrations(&world.rows, patient(22)).unwrap().is_erased);
     send_all(&mut world, [Command::ReleasePatient(ReleasePatient(patient(22)))]);
-    assert!(!label_targets(&world.rows, patient(22)).unwrap().is_erased);
+    assert!(!label_registrations(&world.rows, patient(22)).unwrap().is_erased);
 }

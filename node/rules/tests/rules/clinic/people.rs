@@ -18,20 +18,23 @@ pub(crate) fn invite(n: u8, role: Role, units: &[u8]) -> Command {
     })
 }
 
-fn manage(n: u8, change: AccessChange) -> Command {
+fn manage_person(n: u8, change: AccessChange) -> Command {
     Command::ManagePerson(ManagePerson(person(n), change))
 }
 
-pub(crate) fn step(n: u8, step: AuthStep) -> Command {
+pub(crate) fn auth_step(n: u8, step: AuthStep) -> Command {
     Command::Authenticate(Authenticate(person(n), step, None))
 }
 
 pub(crate) fn enrol(n: u8) -> Command {
-    step(n, AuthStep::Enrol { invitation: tag(n), secrets: sealed("hash"), recovery_codes: vec![tag(50)], step: 5 })
+    auth_step(
+        n,
+        AuthStep::Enrol { invitation: tag(n), secrets: sealed("hash"), recovery_codes: vec![tag(50)], step: 5 },
+    )
 }
 
 pub(crate) fn sign_in(n: u8, factor: SecondFactor) -> Command {
-    step(n, AuthStep::SignIn { checked: Tag(base::digest::of_bytes(&sealed("hash").0)), factor, session: tag(60) })
+    auth_step(n, AuthStep::SignIn { checked: Tag(base::digest::of_bytes(&sealed("hash").0)), factor, session: tag(60) })
 }
 
 fn block(remove: bool) -> Command {
@@ -53,8 +56,8 @@ pub(crate) fn samples() -> Vec<Command> {
         invite(1, Role::Manager, &[1]),
         enrol(1),
         sign_in(1, SecondFactor::Code(6)),
-        step(1, AuthStep::Fail),
-        manage(1, AccessChange::Keep),
+        auth_step(1, AuthStep::Fail),
+        manage_person(1, AccessChange::Keep),
         Command::NoteName(NoteName(person(2), sealed("nome"))),
         Command::BreakGlass(BreakGlass(patient(1), sealed("motivo"))),
         Command::ReviewEmergency(ReviewEmergency(time(START), person(9))),
@@ -63,9 +66,9 @@ pub(crate) fn samples() -> Vec<Command> {
 }
 
 #[test]
-fn only_staff_of_the_managers_units_and_the_first_manager_need_no_second_person() {
+fn invitation_needs_a_second_person_except_for_own_staff_or_a_first_manager() {
     let (mut world, manager, operator, node) = (
-        World::newest(),
+        World::at_level_4(),
         signed_in(1, Role::Manager),
         actor_with_role(Role::Operator, None),
         actor_with_role(Role::Node, None),
@@ -81,34 +84,34 @@ fn only_staff_of_the_managers_units_and_the_first_manager_need_no_second_person(
         (node, enrol(2), 0),
         (signed_in(2, Role::Reception), invite(3, Role::Clinician, &[1]), 1001),
         (manager, invite(3, Role::Dpo, &[1]), 0),
-        (manager, manage(3, AccessChange::Confirm), 1802),
+        (manager, manage_person(3, AccessChange::Confirm), 1802),
         (node, enrol(3), 1801),
-        (operator, manage(3, AccessChange::Confirm), 0),
+        (operator, manage_person(3, AccessChange::Confirm), 0),
         (node, enrol(3), 0),
         (operator, invite(4, Role::Clinician, &[1]), 0),
-        (actor_with_role(Role::Manager, None), manage(4, AccessChange::Confirm), 1802),
+        (actor_with_role(Role::Manager, None), manage_person(4, AccessChange::Confirm), 1802),
         (manager, invite(5, Role::Operator, &[1]), 0),
-        (signed_in(5, Role::Operator), manage(4, AccessChange::Confirm), 1802),
+        (signed_in(5, Role::Operator), manage_person(4, AccessChange::Confirm), 1802),
         (node, enrol(4), 1801),
-        (manager, manage(2, AccessChange::Reset(tag(2))), 0),
+        (manager, manage_person(2, AccessChange::Reset(tag(2))), 0),
         (node, sign_in(2, SecondFactor::None), 1801),
-        (manager, manage(2, AccessChange::End), 0),
+        (manager, manage_person(2, AccessChange::End), 0),
         (node, enrol(2), 1801),
         (manager, invite(6, Role::Manager, &[1]), 0),
-        (operator, manage(6, AccessChange::Confirm), 0),
-        (operator, manage(6, AccessChange::Reset(tag(6))), 0),
-        (operator, manage(1, AccessChange::Reset(tag(1))), 0),
+        (operator, manage_person(6, AccessChange::Confirm), 0),
+        (operator, manage_person(6, AccessChange::Reset(tag(6))), 0),
+        (operator, manage_person(1, AccessChange::Reset(tag(1))), 0),
         (node, enrol(1), 1801),
     ];
     for (line, (actor, command, expected)) in table.into_iter().enumerate() {
         assert_eq!(error_code(world.send_as(actor, command)), expected, "line {line}");
     }
-    assert_eq!(error_code(World::with_versions().send(invite(1, Role::Manager, &[]))), 1731);
+    assert_eq!(error_code(World::with_booking_versions().send(invite(1, Role::Manager, &[]))), 1731);
 }
 
 #[test]
 fn second_factor_codes_work_once_and_ten_failures_lock_the_login() {
-    let mut world = World::newest();
+    let mut world = World::at_level_4();
     assert_eq!([invite(1, Role::Manager, &[]), enrol(1)].map(|command| error_code(world.send(command))), [0, 0]);
     let factors = [
         SecondFactor::None,
@@ -121,13 +124,14 @@ fn second_factor_codes_work_once_and_ten_failures_lock_the_login() {
     ];
     assert_eq!(factors.map(|factor| error_code(world.send(sign_in(1, factor)))), [1801, 1801, 0, 1801, 0, 1801, 0]);
     for (failures, minutes, expected) in [(9, 0, 0), (10, 0, 1801), (20, 14, 1801), (0, 1, 0)] {
-        (0..failures).for_each(|_| assert_eq!(error_code(world.send(step(1, AuthStep::Fail))), 1801));
+        (0..failures).for_each(|_| assert_eq!(error_code(world.send(auth_step(1, AuthStep::Fail))), 1801));
         world.now += minutes * 60_000;
         assert_eq!(error_code(world.send(sign_in(1, SecondFactor::Session))), expected, "{failures}");
     }
     world.now += 92 * 24 * HOUR;
-    let is_due = |world: &World| rows::person(&world.rows, person(1)).unwrap().unwrap().is_review_due(time(world.now));
-    assert!(is_due(&world) && error_code(world.send(manage(1, AccessChange::Keep))) == 0 && !is_due(&world));
+    let is_due =
+        |world: &World| rows::person(&world.rows, person(1)).unwrap().unwrap().is_quarterly_review_due(time(world.now));
+    assert!(is_due(&world) && error_code(world.send(manage_person(1, AccessChange::Keep))) == 0 && !is_due(&world));
     let row = rows::person(&world.rows, person(1)).unwrap().unwrap();
     let after_restore = |at_ms| row.needs_review(time(world.now), Some(time(at_ms)));
     assert!(after_restore(world.now + 1) && !after_restore(world.now - HOUR));
@@ -135,26 +139,32 @@ fn second_factor_codes_work_once_and_ten_failures_lock_the_login() {
 
 #[test]
 fn a_restore_revives_no_session_code_or_password() {
-    let mut world = World::newest();
+    let mut world = World::at_level_4();
     let mut after = |commands: &[Command]| {
         commands.iter().for_each(|command| assert_eq!(error_code(world.send(command.clone())), 0));
         rows::person(&world.rows, person(1)).unwrap().unwrap()
     };
     let then = after(&[invite(1, Role::Manager, &[]), enrol(1), sign_in(1, SecondFactor::Code(6))]);
-    assert_eq!(then.clone().restored(then.clone()), then);
+    assert_eq!(then.clone().merge_for_restore(then.clone()), then);
     let used = then
         .clone()
-        .restored(after(&[sign_in(1, SecondFactor::Recovery(tag(50))), step(1, AuthStep::SignOut(tag(60)))]))
+        .merge_for_restore(after(&[
+            sign_in(1, SecondFactor::Recovery(tag(50))),
+            auth_step(1, AuthStep::SignOut(tag(60))),
+        ]))
         .access;
     assert!(used.secrets == then.access.secrets && used.sessions.is_empty() && used.recovery_codes.is_empty());
-    assert_eq!(then.clone().restored(after(&[manage(1, AccessChange::Reset(tag(2)))])).access, Default::default());
-    assert!(then.restored(after(&[manage(1, AccessChange::End)])).ended_at.is_some());
+    assert_eq!(
+        then.clone().merge_for_restore(after(&[manage_person(1, AccessChange::Reset(tag(2)))])).access,
+        Default::default()
+    );
+    assert!(then.merge_for_restore(after(&[manage_person(1, AccessChange::End)])).ended_at.is_some());
 }
 
 #[test]
 fn readers_own_actions_open_no_chart_except_an_emergency() {
     let (mut world, reader, reception) =
-        (World::newest(), signed_in(9, Role::Clinician), actor_with_role(Role::Reception, None));
+        (World::at_level_4(), signed_in(9, Role::Clinician), actor_with_role(Role::Reception, None));
     let opens = |world: &World| may_open_chart(&world.rows, &reader, patient(1), time(world.now), 720 * HOUR).unwrap();
     let here = |n, hour| book(n, 1, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse);
     let moved = |n, seen_version, hour| {
@@ -187,8 +197,8 @@ fn readers_own_actions_open_no_chart_except_an_emergency() {
 }
 
 #[test]
-fn blocks_and_bookings_exclude_each_other() {
-    let (mut world, booking) = (World::newest(), book(1, 1, slot(1, 1, 1, hours(1, 2)), Overlap::Refuse));
+fn blocked_time_and_bookings_cannot_overlap() {
+    let (mut world, booking) = (World::at_level_4(), book(1, 1, slot(1, 1, 1, hours(1, 2)), Overlap::Refuse));
     assert_eq!(
         [block(false), booking.clone(), block(true), booking, block(false)]
             .map(|command| error_code(world.send(command))),

@@ -31,11 +31,11 @@ fn deliver(n: u64, command: Command) -> Command {
     Command::Deliver(Deliver { origin: origin(n), command: Box::new(command) })
 }
 
-fn noted(n: u64, verdict: DeliveryVerdict) -> Command {
+fn note_delivery(n: u64, verdict: DeliveryVerdict) -> Command {
     Command::NoteDelivery(NoteDelivery { origin: origin(n), verdict, is_after_approval: false })
 }
 
-fn held(topic: PendingItemTopic, error_code: u32, joins: Option<u64>) -> DeliveryVerdict {
+fn held_verdict(topic: PendingItemTopic, error_code: u32, joins: Option<u64>) -> DeliveryVerdict {
     DeliveryVerdict::Held(Box::new(HeldRequest {
         topic,
         code: error_code,
@@ -57,10 +57,10 @@ fn booking() -> Command {
 }
 
 fn delivery_state(world: &World, n: u64) -> Option<DeliveryState> {
-    rows::request_result(&world.rows, id_of(n)).unwrap().map(|row| row.state)
+    rows::delivery_result(&world.rows, id_of(n)).unwrap().map(|row| row.state)
 }
 
-fn items(world: &World) -> Vec<(PendingItemTopic, u32)> {
+fn pending_item_counts(world: &World) -> Vec<(PendingItemTopic, u32)> {
     let all = rows::pending_items(&world.rows, None, None, 100).unwrap();
     assert_eq!(all, rows::pending_items(&world.rows, Some(unit(1)), None, 100).unwrap());
     all.iter().map(|item| (item.topic, item.count)).collect()
@@ -83,10 +83,10 @@ pub(crate) fn samples() -> Vec<Command> {
         deliver(1, booking()),
         deliver(2, add_record(1, 1, 1)),
         deliver(3, register_patient(9, 1, vec![tag(1)])),
-        noted(4, held(PendingItemTopic::Booking, 1204, None)),
-        noted(5, DeliveryVerdict::Confirmed(2)),
-        noted(6, DeliveryVerdict::Refused(1801)),
-        noted(7, DeliveryVerdict::Lost(time(START), Object::Node(NodeId(2)))),
+        note_delivery(4, held_verdict(PendingItemTopic::Booking, 1204, None)),
+        note_delivery(5, DeliveryVerdict::Confirmed(2)),
+        note_delivery(6, DeliveryVerdict::Refused(1801)),
+        note_delivery(7, DeliveryVerdict::Lost(time(START), Object::Node(NodeId(2)))),
         resolve(4, 1, true),
         Command::ServeUnit(ServeUnit(Some(unit(2)))),
     ]
@@ -116,22 +116,28 @@ fn request_is_delivered_once_even_after_its_stored_outcome_expires() {
 
     world.now += 400 * 24 * HOUR;
     assert_eq!(world.send(deliver(1, amend(2))), rejected(Rejection::Delivered));
-    world.send(noted(1, held(PendingItemTopic::Chart, 1203, None)));
-    assert_eq!((delivery_state(&world, 1), items(&world)), (Some(DeliveryState::Confirmed { version: 2 }), vec![]));
+    world.send(note_delivery(1, held_verdict(PendingItemTopic::Chart, 1203, None)));
+    assert_eq!(
+        (delivery_state(&world, 1), pending_item_counts(&world)),
+        (Some(DeliveryState::Confirmed { version: 2 }), vec![])
+    );
 }
 
 #[test]
-fn first_request_in_the_log_wins_and_a_rejection_records_no_result_yet() {
+fn later_conflicting_delivery_is_rejected_without_a_recorded_result() {
     let mut world = World::at_level(5);
     world.send(book(2, 2, slot(1, 1, 2, hours(1, 2)), Overlap::Refuse));
-    let before = world.objects();
+    let before = world.object_rows();
     assert!(matches!(world.send(deliver(1, booking())), Outcome::Rejected(Rejection::SlotTaken { .. })));
-    assert_eq!(world.objects(), before);
+    assert_eq!(world.object_rows(), before);
 }
 
 #[test]
 fn delivery_needs_level_5_and_a_command_that_may_be_provisional() {
-    assert_eq!(World::newest().send(deliver(1, booking())), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+    assert_eq!(
+        World::at_level_4().send(deliver(1, booking())),
+        rejected(Rejection::LevelTooLow { needs: 5, level: 4 })
+    );
     let merge = Command::MergePatients(clinic::patients::MergePatients {
         duplicate: patient(1),
         main: patient(3),
@@ -162,22 +168,25 @@ fn patient_with_a_taken_cpf_is_registered_and_can_be_merged() {
     let merge = clinic::patients::MergePatients { duplicate: patient(9), main: patient(1), undo: false };
     assert_eq!(world.send(Command::MergePatients(merge)), confirmed(0, true));
     world.send_as(actor_with_role(Role::Manager, Some(1)), resolve(1, 1, false));
-    assert_eq!((delivery_state(&world, 1), items(&world)), (Some(DeliveryState::Confirmed { version: 1 }), vec![]));
+    assert_eq!(
+        (delivery_state(&world, 1), pending_item_counts(&world)),
+        (Some(DeliveryState::Confirmed { version: 1 }), vec![])
+    );
 }
 
 #[test]
-fn dismissed_authors_additions_apply_for_review_and_changes_wait_for_approval() {
+fn dismissed_authors_additions_are_applied_but_changes_need_approval() {
     let (mut world, author) = (World::at_level(5), signed_in(9, Role::Clinician));
     world.send(invite_clinician());
     assert_eq!(world.send_as(author, deliver(1, booking())), confirmed(1, true));
-    assert_eq!(items(&world), []);
+    assert_eq!(pending_item_counts(&world), []);
 
     world.send(Command::ManagePerson(ManagePerson(person(9), AccessChange::End)));
     let cancel = deliver(2, state(1, 1, AppointmentState::Cancelled));
     assert_eq!(world.send_as(author, cancel), rejected(Rejection::NeedsApproval));
     assert_eq!(world.send_as(author, deliver(3, add_record(1, 1, 1))), confirmed(1, true));
     assert_eq!(world.send_as(author, deliver(4, add_record(2, 1, 1))), confirmed(1, true));
-    assert_eq!(items(&world), [(PendingItemTopic::Review, 2)]);
+    assert_eq!(pending_item_counts(&world), [(PendingItemTopic::Review, 2)]);
 }
 
 #[test]
@@ -187,7 +196,8 @@ fn delivered_emergency_access_and_failed_sign_in_keep_their_original_time() {
     for n in 1..=2 {
         world.send_as(author, deliver(n, Command::BreakGlass(BreakGlass(patient(1), sealed("why")))));
     }
-    let times = Vec::from_iter(rows::emergencies(&world.rows, time(0)).unwrap().iter().map(|row| row.at.millis()));
+    let times =
+        Vec::from_iter(rows::emergency_accesses(&world.rows, time(0)).unwrap().iter().map(|row| row.at.millis()));
     assert_eq!(times, [MADE_AT + 1, MADE_AT]);
     assert!(!clinic::people::may_open_chart(&world.rows, &author, patient(1), time(world.now), HOUR).unwrap());
 
@@ -196,7 +206,10 @@ fn delivered_emergency_access_and_failed_sign_in_keep_their_original_time() {
     }
     let row = rows::person(&world.rows, person(9)).unwrap().unwrap();
     assert!(row.is_locked(time(MADE_AT)) && !row.is_locked(time(world.now)));
-    assert_eq!((delivery_state(&world, 3), items(&world)), (Some(DeliveryState::Refused { code: 1801 }), vec![]));
+    assert_eq!(
+        (delivery_state(&world, 3), pending_item_counts(&world)),
+        (Some(DeliveryState::Refused { code: 1801 }), vec![])
+    );
 }
 
 #[test]
@@ -224,10 +237,10 @@ fn delivered_sign_in_never_counts_as_a_failure() {
 #[test]
 fn dependent_requests_share_a_pending_item_and_a_stale_resolve_is_refused() {
     let mut world = World::at_level(5);
-    world.send(noted(1, held(PendingItemTopic::Booking, 1204, None)));
-    world.send(noted(2, held(PendingItemTopic::Booking, 1203, Some(1))));
+    world.send(note_delivery(1, held_verdict(PendingItemTopic::Booking, 1204, None)));
+    world.send(note_delivery(2, held_verdict(PendingItemTopic::Booking, 1203, Some(1))));
     assert_eq!(
-        (items(&world), delivery_state(&world, 2)),
+        (pending_item_counts(&world), delivery_state(&world, 2)),
         (vec![(PendingItemTopic::Booking, 2)], Some(DeliveryState::Held { pending: id_of(1), code: 1203 }))
     );
 
@@ -238,12 +251,15 @@ fn dependent_requests_share_a_pending_item_and_a_stale_resolve_is_refused() {
     );
     assert_eq!(world.send_as(actor_with_role(Role::Reception, Some(1)), resolve(1, 2, true)), confirmed(2, true));
     assert_eq!([delivery_state(&world, 1), delivery_state(&world, 2)], [Some(DeliveryState::Discarded); 2]);
-    assert_eq!((items(&world), rows::pending_requests(&world.rows, id_of(1)).unwrap()), (vec![], vec![]));
+    assert_eq!((pending_item_counts(&world), rows::pending_requests(&world.rows, id_of(1)).unwrap()), (vec![], vec![]));
 
     for n in 10..=10 + u64::from(PENDING_REQUESTS_MAX) {
-        world.send(noted(n, held(PendingItemTopic::Booking, 1203, Some(10))));
+        world.send(note_delivery(n, held_verdict(PendingItemTopic::Booking, 1203, Some(10))));
     }
-    assert_eq!(items(&world), [(PendingItemTopic::Booking, PENDING_REQUESTS_MAX), (PendingItemTopic::Booking, 1)]);
+    assert_eq!(
+        pending_item_counts(&world),
+        [(PendingItemTopic::Booking, PENDING_REQUESTS_MAX), (PendingItemTopic::Booking, 1)]
+    );
 }
 
 #[test]
@@ -263,7 +279,7 @@ fn pending_item_topic_decides_which_roles_resolve_it() {
     ];
     for (topic, error_code, apply, discard) in cases {
         let mut world = World::at_level(5);
-        world.send(noted(1, held(topic, error_code, None)));
+        world.send(note_delivery(1, held_verdict(topic, error_code, None)));
         for role in [Reception, Clinician, Finance, Manager, Operator, Auditor, Dpo, Integration, Node] {
             for (is_discard, allowed) in [(false, apply), (true, discard)] {
                 let outcome = world.clone().send_as(actor_with_role(role, Some(1)), resolve(1, 1, is_discard));
@@ -280,7 +296,7 @@ fn pending_item_topic_decides_which_roles_resolve_it() {
 #[test]
 fn served_unit_defaults_to_the_nodes_name_until_declared() {
     let mut world = World::at_level(5);
-    let home = |world: &World| rows::home_unit(&world.rows, NodeId(1)).unwrap();
+    let home = |world: &World| rows::effective_served_unit(&world.rows, NodeId(1)).unwrap();
     assert_eq!(home(&world), Some(unit(1)));
     world.send(Command::ServeUnit(ServeUnit(Some(unit(2)))));
     assert_eq!(home(&world), Some(unit(2)));

@@ -24,8 +24,8 @@ fn error_code(outcome: Outcome) -> u32 {
 fn amending_from_another_unit_and_reverting_a_no_show_need_level_4() {
     for (mut world, expected) in [
         (World::new(), [1001, 1209, 1209]),
-        (World::with_versions(), [1001, 1209, 1209]),
-        (World::newest(), [0, 1204, 0]),
+        (World::with_booking_versions(), [1001, 1209, 1209]),
+        (World::at_level_4(), [0, 1204, 0]),
     ] {
         world.send(register_patient(9, 1, vec![]));
         let amend = Command::AmendPatient(AmendPatient {
@@ -48,7 +48,7 @@ fn amending_from_another_unit_and_reverting_a_no_show_need_level_4() {
 
 #[test]
 fn merged_registrations_are_one_person_until_they_are_separated() {
-    let mut world = World::newest();
+    let mut world = World::at_level_4();
     for (n, cpf) in [(6, NO_TOKEN), (7, tag(77)), (8, NO_TOKEN), (9, tag(99))] {
         world.send(register_patient(n, 1, vec![cpf]));
     }

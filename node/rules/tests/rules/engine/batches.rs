@@ -1,6 +1,6 @@
 //! A batch does what its commands would do alone, or nothing at all.
 
-use crate::formats::encoding::{print_rows, printed};
+use crate::formats::encoding::{golden_text, print_rows};
 use crate::world::*;
 use plantao_node_rules::clinic::agenda::Overlap;
 use plantao_node_rules::clinic::audit::verify_chain;
@@ -12,11 +12,11 @@ use plantao_node_rules::rows::{AuditStart, prefix};
 use plantao_node_rules::{rows, *};
 use proptest::prelude::*;
 
-fn write(command: Command) -> BatchPart {
+fn write_part(command: Command) -> BatchPart {
     BatchPart::Write { role: Role::Clinician, builds_on: None, command: Box::new(command) }
 }
 
-fn building_on(base: u16, command: Command) -> BatchPart {
+fn dependent_write_part(base: u16, command: Command) -> BatchPart {
     BatchPart::Write { role: Role::Clinician, builds_on: Some(base), command: Box::new(command) }
 }
 
@@ -25,8 +25,11 @@ fn batch(grouping: BatchGrouping, parts: Vec<BatchPart>) -> Command {
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    let parts =
-        vec![write(add_record(1, 1, 1)), building_on(0, grant(1, 1, 1)), BatchPart::Refused(Rejection::PatientErased)];
+    let parts = vec![
+        write_part(add_record(1, 1, 1)),
+        dependent_write_part(0, grant(1, 1, 1)),
+        BatchPart::Refused(Rejection::PatientErased),
+    ];
     vec![batch(BatchGrouping::Each, parts), Command::EndImageWait(EndImageWait)]
 }
 
@@ -37,21 +40,21 @@ fn part_outcomes(outcome: Outcome) -> Vec<Outcome> {
 
 /// Verifies the whole audit chain, and returns the audit entries after a log index.
 fn audit_trail_after(world: &World, index: u64) -> Vec<clinic::audit::AuditEntry> {
-    let entries = rows::audit(&world.rows, AuditStart::Index(0), u64::MAX, 1_000).unwrap();
+    let entries = rows::audit_entries(&world.rows, AuditStart::Index(0), u64::MAX, 1_000).unwrap();
     let head = rows::audit_head(&world.rows).unwrap();
     assert_eq!(verify_chain(entries.iter().map(|(_, entry)| entry), 0, [0; 32]), Ok((head.sequence, head.digest)));
     entries.into_iter().map(|(_, entry)| entry).filter(|entry| entry.index > index).collect()
 }
 
 /// Uses few objects, so that commands often conflict.
-fn command_of([kind, n, whom, hour]: [u8; 4]) -> Command {
-    let (n, whom, hour) = (1 + n % 5, 1 + whom % 6, i64::from(hour % 4));
+fn command_of([kind, n, patient_number, hour]: [u8; 4]) -> Command {
+    let (n, patient_number, hour) = (1 + n % 5, 1 + patient_number % 6, i64::from(hour % 4));
     match kind % 5 {
-        0 => register_patient(whom, 1, vec![tag(100 + n)]),
-        1 => book(n, whom, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse),
+        0 => register_patient(patient_number, 1, vec![tag(100 + n)]),
+        1 => book(n, patient_number, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse),
         2 => state(n, 1, command::AppointmentState::Cancelled),
-        3 => add_record(n, whom, 1),
-        _ => grant(n, whom, 1),
+        3 => add_record(n, patient_number, 1),
+        _ => grant(n, patient_number, 1),
     }
 }
 
@@ -68,21 +71,21 @@ proptest! {
             let envelope = alone.envelope(command.clone());
             expected.push(alone.apply(&envelope).outcome);
         }
-        let parts = Vec::from_iter(commands.into_iter().map(write));
+        let parts = Vec::from_iter(commands.into_iter().map(write_part));
         let said = |world: &World| {
             let entries = audit_trail_after(world, before.index).into_iter();
             Vec::from_iter(entries.map(|entry| (entry.actor, entry.action, entry.object, entry.version, entry.refusal)))
         };
         prop_assert_eq!(&part_outcomes(each.send(batch(BatchGrouping::Each, parts.clone()))), &expected);
-        prop_assert_eq!((each.objects(), said(&each)), (alone.objects(), said(&alone)));
+        prop_assert_eq!((each.object_rows(), said(&each)), (alone.object_rows(), said(&alone)));
 
         let got = part_outcomes(atomic.send(batch(BatchGrouping::AllOrNothing, parts)));
         match expected.iter().position(|outcome| matches!(outcome, Outcome::Rejected(_))) {
-            None => prop_assert_eq!((got, atomic.objects(), said(&atomic)), (expected, alone.objects(), said(&alone))),
+            None => prop_assert_eq!((got, atomic.object_rows(), said(&atomic)), (expected, alone.object_rows(), said(&alone))),
             Some(first) => {
                 let mut only = vec![rejected(Rejection::BatchBroken); expected.len()];
                 only[first] = expected[first].clone();
-                prop_assert_eq!((got, atomic.objects(), said(&atomic)), (only, before.objects(), vec![said(&alone)[first]]));
+                prop_assert_eq!((got, atomic.object_rows(), said(&atomic)), (only, before.object_rows(), vec![said(&alone)[first]]));
             }
         }
     }
@@ -93,7 +96,7 @@ proptest! {
 pub(crate) fn batch_broken_rejection() -> Rejection {
     let mut world = World::at_level(5);
     let again = setup_commands().into_iter().find(|command| matches!(command, Command::RegisterPatient(_))).unwrap();
-    let parts = vec![write(again), building_on(0, add_record(1, 1, 1)), write(add_record(2, 1, 1))];
+    let parts = vec![write_part(again), dependent_write_part(0, add_record(1, 1, 1)), write_part(add_record(2, 1, 1))];
     let [first, Outcome::Rejected(second), third] = &part_outcomes(world.send(batch(BatchGrouping::Each, parts)))[..]
     else {
         panic!()
@@ -107,16 +110,16 @@ pub(crate) fn batch_broken_rejection() -> Rejection {
 fn batched_write_is_refused_if_the_write_it_depends_on_changed_nothing() {
     assert_eq!(batch_broken_rejection(), Rejection::BatchBroken);
     let parts = vec![
-        write(register_patient(9, 1, vec![tag(9)])),
-        building_on(0, add_record(1, 9, 1)),
-        building_on(2, grant(1, 9, 1)),
+        write_part(register_patient(9, 1, vec![tag(9)])),
+        dependent_write_part(0, add_record(1, 9, 1)),
+        dependent_write_part(2, grant(1, 9, 1)),
     ];
     let got = part_outcomes(World::at_level(5).send(batch(BatchGrouping::Each, parts)));
     assert_eq!(got, [confirmed(1, true), confirmed(1, true), rejected(Rejection::BatchBroken)]);
 }
 
 #[test]
-fn each_write_needs_its_own_right_and_a_repetition_gets_the_same_answers() {
+fn batch_checks_each_writes_right_and_a_retry_gets_the_same_outcomes() {
     let mut world = World::at_level(5);
     let as_reception =
         |command| BatchPart::Write { role: Role::Reception, builds_on: None, command: Box::new(command) };
@@ -131,7 +134,7 @@ fn each_write_needs_its_own_right_and_a_repetition_gets_the_same_answers() {
 }
 
 #[test]
-fn request_sent_in_a_batch_and_alone_applies_once_and_no_part_overtakes_an_expired_one() {
+fn batched_request_applies_once_and_an_expired_one_stops_the_batch() {
     let mut world = World::at_level(5);
     let booking = |n| book(n, n, slot(1, 1, 1, hours(n.into(), i64::from(n) + 1)), Overlap::Refuse);
     let [early, late, mut expired, last] = [1, 2, 3, 4].map(|n| world.envelope(booking(n)));
@@ -157,34 +160,34 @@ fn batch_accepts_only_clinic_commands_and_no_nested_batch() {
     let own = BatchPart::request(world.envelope(add_record(1, 1, 1)));
     for (grouping, parts) in [
         (BatchGrouping::Each, Vec::new()),
-        (BatchGrouping::Each, vec![write(add_record(1, 1, 1)); Batch::PARTS_MAX + 1]),
-        (BatchGrouping::Each, vec![write(add_record(1, 1, 1)), write(Command::ExpireIntents(ExpireIntents))]),
+        (BatchGrouping::Each, vec![write_part(add_record(1, 1, 1)); Batch::PARTS_MAX + 1]),
+        (BatchGrouping::Each, vec![write_part(add_record(1, 1, 1)), write_part(Command::ExpireIntents(ExpireIntents))]),
         (BatchGrouping::AllOrNothing, vec![own]),
     ] {
-        let before = world.objects();
-        assert_eq!((world.send(batch(grouping, parts)), world.objects()), (invalid.clone(), before));
+        let before = world.object_rows();
+        assert_eq!((world.send(batch(grouping, parts)), world.object_rows()), (invalid.clone(), before));
     }
-    let inner = batch(BatchGrouping::Each, vec![write(add_record(1, 1, 1))]);
-    let imported = inner.clone().for_import(ImportId::default(), clinic::imports::ImportAction::Write);
-    for nested in [batch(BatchGrouping::Each, vec![write(inner.clone())]), imported] {
+    let inner = batch(BatchGrouping::Each, vec![write_part(add_record(1, 1, 1))]);
+    let imported = inner.clone().wrap_in_import(ImportId::default(), clinic::imports::ImportAction::Write);
+    for nested in [batch(BatchGrouping::Each, vec![write_part(inner.clone())]), imported] {
         assert!(codec::decode_envelope(&codec::encode_envelope(&world.envelope(nested))).is_err());
     }
-    assert_eq!(World::newest().send(inner), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+    assert_eq!(World::at_level_4().send(inner), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
 }
 
 /// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
-fn batches_and_the_wait_for_images_decode_strictly_and_match_the_golden_file() {
+fn batch_and_image_wait_commands_match_the_golden_file() {
     let mut world = World::at_level(5);
     let own = BatchPart::request(world.envelope(add_record(2, 1, 1)));
     let parts = vec![
-        write(add_record(1, 1, 1)),
-        building_on(0, grant(1, 1, 1)),
+        write_part(add_record(1, 1, 1)),
+        dependent_write_part(0, grant(1, 1, 1)),
         BatchPart::Refused(Rejection::PatientErased),
         own,
     ];
     let commands = vec![batch(BatchGrouping::Each, parts), Command::EndImageWait(EndImageWait)];
-    let mut text = printed(commands.clone(), vec![Rejection::BatchBroken]);
+    let mut text = golden_text(commands.clone(), vec![Rejection::BatchBroken]);
     let outcome = world.send(commands[0].clone());
     assert_eq!(codec::decode_outcome(&codec::encode_outcome(&outcome)).unwrap(), outcome);
     world.rows.write(&begin_image_wait(&world.rows).unwrap());
@@ -193,5 +196,8 @@ fn batches_and_the_wait_for_images_decode_strictly_and_match_the_golden_file() {
 
     assert_eq!(world.send_as(actor_with_role(Role::Manager, None), commands[1].clone()), rejected(Rejection::Denied));
     assert_eq!([(); 2].map(|()| world.send(commands[1].clone())), [confirmed(0, true), confirmed(0, false)]);
-    assert!(!rows::awaits_images(&world.rows).unwrap() && begin_image_wait(&World::newest().rows).unwrap().is_empty());
+    assert!(
+        !rows::awaits_image_restore(&world.rows).unwrap()
+            && begin_image_wait(&World::at_level_4().rows).unwrap().is_empty()
+    );
 }

@@ -4,7 +4,7 @@
 //! The log is generated from seeds: valid commands, nonsense, repeated requests, jumps in time, and flipped bits.
 
 use crate::formats::released::cbor;
-use crate::formats::released::number;
+use crate::formats::released::variant_number;
 use crate::world::*;
 use plantao_node_rules::clinic::audit::NoteReads;
 use plantao_node_rules::clinic::directory::{RegisterPractitioner, RegisterRoom, RegisterUnit};
@@ -17,7 +17,7 @@ use plantao_node_rules::ops::leadership::{
 use plantao_node_rules::ops::members::{
     ChangeMembers, NoteRootHanded, PlanReplacement, RedeemJoinToken, RetireStore, StageLayout, SucceedMember,
 };
-use plantao_node_rules::ops::upgrade::{NodeCapability, RaiseLevel};
+use plantao_node_rules::ops::upgrade::{NodeLevelSupport, RaiseLevel};
 use plantao_node_rules::recovery::Recovery;
 use plantao_node_rules::*;
 use std::collections::BTreeSet;
@@ -108,7 +108,7 @@ fn cluster_command(rng: &mut SeededRng, now: i64) -> Command {
         12 => Command::RetireStore(RetireStore { node, incarnation: incarnation(n) }),
         13 => {
             let slug = rng.pick(&["centro", "moema", "lapa", "Lapa"]).into();
-            Command::RegisterUnit(RegisterUnit { unit: unit(n), slug, key: wrapped(n), content })
+            Command::RegisterUnit(RegisterUnit { unit: unit(n), slug, key: wrapped_key(n), content })
         }
         14 => Command::RegisterPractitioner(RegisterPractitioner {
             practitioner: practitioner(n),
@@ -130,14 +130,14 @@ fn cluster_command(rng: &mut SeededRng, now: i64) -> Command {
         }),
         _ if rng.is_one_in(2) => create_cluster(),
         _ => {
-            let programs = (1..9).map(|node| NodeCapability { node: NodeId(node), newest: 2 }).collect();
+            let programs = (1..9).map(|node| NodeLevelSupport { node: NodeId(node), newest: 2 }).collect();
             Command::RaiseLevel(RaiseLevel { seen: 1, to: 2, programs, reason })
         }
     }
 }
 
 /// Returns the envelope with one bit flipped, if the binaries that wrote the golden file would still decode it.
-fn flipped(rng: &mut SeededRng, envelope: &Envelope) -> Option<Envelope> {
+fn with_flipped_bit(rng: &mut SeededRng, envelope: &Envelope) -> Option<Envelope> {
     let mut bytes = encode_envelope(envelope);
     let bit = 72 + rng.below(bytes.len() as u64 * 8 - 72) as usize;
     bytes[bit / 8] ^= 1 << (bit % 8);
@@ -155,7 +155,7 @@ fn flipped(rng: &mut SeededRng, envelope: &Envelope) -> Option<Envelope> {
     })
 }
 
-fn entry(rng: &mut SeededRng, world: &mut World, before: &[Envelope]) -> Envelope {
+fn random_envelope(rng: &mut SeededRng, world: &mut World, before: &[Envelope]) -> Envelope {
     if !before.is_empty() && rng.is_one_in(12) {
         let again = rng.pick(before);
         let content_tag = if rng.is_one_in(3) { tag(2) } else { again.content_tag };
@@ -164,7 +164,7 @@ fn entry(rng: &mut SeededRng, world: &mut World, before: &[Envelope]) -> Envelop
     }
     let command = match rng.is_one_in(3) {
         true => cluster_command(rng, world.now),
-        false => mixed_command_of(rng.next().to_be_bytes()),
+        false => random_mixed_command(rng.next().to_be_bytes()),
     };
     let mut envelope = world.envelope(command);
     if rng.is_one_in(8) {
@@ -174,7 +174,7 @@ fn entry(rng: &mut SeededRng, world: &mut World, before: &[Envelope]) -> Envelop
     if rng.is_one_in(30) {
         envelope.not_after = time(world.now + rng.pick(&[-1, 20 * 60_000]));
     }
-    if rng.is_one_in(6) { flipped(rng, &envelope).unwrap_or(envelope) } else { envelope }
+    if rng.is_one_in(6) { with_flipped_bit(rng, &envelope).unwrap_or(envelope) } else { envelope }
 }
 
 /// To accept a change, replace the golden file with what the failing test prints. Only a new format level may bring a change, and
@@ -184,7 +184,7 @@ fn same_log_gives_the_golden_outcomes_and_rows() {
     let mut text = String::from(
         "log, codes of refusals that it reached, digest of all answers, changes and entries of the trail\n",
     );
-    let (mut codes, mut send_all) = (BTreeSet::new(), BTreeSet::new());
+    let (mut codes, mut applied) = (BTreeSet::new(), BTreeSet::new());
     for log in 0..LOGS {
         let mut rng = SeededRng(log);
         let mut world = image_world();
@@ -194,11 +194,15 @@ fn same_log_gives_the_golden_outcomes_and_rows() {
         for _ in 0..ENTRIES {
             world.now += rng.pick(&[0, 1000, 1000, 30_000, 120_000]);
             world.index += rng.below(2);
-            let envelope = entry(&mut rng, &mut world, &sent);
-            let Applied { outcome, changes, audit } = world.apply(&envelope);
+            let envelope = random_envelope(&mut rng, &mut world, &sent);
+            let ApplyOutput { outcome, changes, audit } = world.apply(&envelope);
             match &outcome {
-                Outcome::Rejected(rejection) => drop(reached.insert(rejection.code())),
-                Outcome::Confirmed { changed: true, .. } => drop(send_all.insert(number(&cbor(&envelope.command)))),
+                Outcome::Rejected(rejection) => {
+                    reached.insert(rejection.code());
+                }
+                Outcome::Confirmed { changed: true, .. } => {
+                    applied.insert(variant_number(&cbor(&envelope.command)));
+                }
                 _ => {}
             }
             let mut written = encode_outcome(&outcome);
@@ -208,7 +212,7 @@ fn same_log_gives_the_golden_outcomes_and_rows() {
             }
             audit.iter().for_each(|entry| written.extend(encode_row(entry)));
             let at = LogId { term: 1, index: world.index };
-            digest = base::digest::chain(&digest, at, &encode_envelope(&envelope), &written);
+            digest = base::digest::extend_chain(&digest, at, &encode_envelope(&envelope), &written);
             sent.push(envelope);
         }
         let hexadecimal: String = digest.iter().map(|byte| format!("{byte:02x}")).collect();
@@ -216,6 +220,6 @@ fn same_log_gives_the_golden_outcomes_and_rows() {
         codes.extend(reached);
     }
     assert!(codes.len() >= 35, "only these refusals are reached: {codes:?}");
-    assert!(send_all.len() >= 38, "only these commands are done: {send_all:?}");
+    assert!(applied.len() >= 38, "only these commands are done: {applied:?}");
     assert_eq!(text, include_str!("../../history.golden"), "the file now:\n{text}");
 }

@@ -72,7 +72,7 @@ fn populated_world() -> World {
 }
 
 #[test]
-fn every_refusal_is_reached_and_changes_no_object() {
+fn every_rejection_can_be_provoked_and_changes_no_object() {
     use Rejection::*;
     let at = |start, end| slot(1, 2, 2, hours(start, end));
     let refuse = || Overlap::Refuse;
@@ -183,7 +183,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
             Command::RegisterUnit(RegisterUnit {
                 unit: UnitId::default(),
                 slug: "a".into(),
-                key: wrapped(1),
+                key: wrapped_key(1),
                 content: sealed(""),
             }),
             invalid(Field::Id),
@@ -192,7 +192,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
             Command::RegisterUnit(RegisterUnit {
                 unit: unit(7),
                 slug: "A".into(),
-                key: wrapped(1),
+                key: wrapped_key(1),
                 content: sealed(""),
             }),
             invalid(Field::Slug),
@@ -207,7 +207,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
     let mut check = |world: &mut World, before: &World, outcome: Outcome, expected: &Rejection, what: &str| {
         assert_eq!(outcome, rejected(expected.clone()), "{what}");
         assert!(is_listed(expected));
-        assert_eq!(world.objects(), before.objects(), "{what}");
+        assert_eq!(world.object_rows(), before.object_rows(), "{what}");
         reached.insert(expected.code());
     };
     let mut base = populated_world();
@@ -249,13 +249,13 @@ fn every_refusal_is_reached_and_changes_no_object() {
         let outcome = world.apply(&envelope).outcome;
         check(&mut world, &base, outcome, &expected, "the envelope");
     }
-    let of_images = image_cases().into_iter().map(|(mut world, command, expected)| {
+    let of_images = image_rejection_cases().into_iter().map(|(mut world, command, expected)| {
         let before = world.clone();
         let what = format!("{command:?}");
         let outcome = world.send(command);
         assert_eq!(outcome, rejected(expected.clone()), "{what}");
         assert!(is_listed(&expected));
-        assert_eq!(world.objects(), before.objects(), "{what}");
+        assert_eq!(world.object_rows(), before.object_rows(), "{what}");
         expected.code()
     });
     reached.extend(of_images);
@@ -280,7 +280,7 @@ fn every_refusal_is_reached_and_changes_no_object() {
     reached.extend(
         [Rejection::NotOnePerson, Rejection::SignInRefused, Rejection::NeedsSecondPerson].iter().map(Rejection::code),
     );
-    reached.extend(crate::security::dpo::refused().iter().map(Rejection::code));
+    reached.extend(crate::security::dpo::provoke_rejections().iter().map(Rejection::code));
     assert_eq!(reached, ALL_CODES.iter().copied().collect());
 }
 
@@ -318,7 +318,7 @@ fn rights_are_checked_for_each_action_and_unit() {
 }
 
 /// Returns the rejections of image commands, each with a world and a command that provoke it.
-fn image_cases() -> Vec<(World, Command, Rejection)> {
+fn image_rejection_cases() -> Vec<(World, Command, Rejection)> {
     use Rejection::*;
     let invalid = |field| Invalid { field };
     let unknown = |what| Unknown { what };
@@ -463,15 +463,15 @@ fn image_cases() -> Vec<(World, Command, Rejection)> {
         ),
         (whole.clone(), commit_with(None, vec![], vec![good; 257]), invalid(Field::Receipts)),
         (whole.clone(), commit_with(None, vec![], vec![receipt(2, &chunks, 1, 1, 0)]), invalid(Field::Receipts)),
-        (closed.clone(), commit_whole(1, chunks.clone(), vec![]), UploadClosed),
+        (closed.clone(), commit_with_parts(1, chunks.clone(), vec![]), UploadClosed),
         // A rejected commit also discards the parts and receipts that it carries.
         (
             busy.clone(),
-            commit_whole(2, chunks.clone(), vec![receipt(2, &chunks, 1, 1, 0)]),
+            commit_with_parts(2, chunks.clone(), vec![receipt(2, &chunks, 1, 1, 0)]),
             TooFewSites { part: 0, sites: 1 },
         ),
-        (busy.clone(), commit_whole(2, chunks[..1].to_vec(), vec![]), invalid(Field::Chunks)),
-        (busy.clone(), commit_whole(2, chunks.clone(), vec![receipt(2, &chunks, 1, 9, 0)]), StoreRefused),
+        (busy.clone(), commit_with_parts(2, chunks[..1].to_vec(), vec![]), invalid(Field::Chunks)),
+        (busy.clone(), commit_with_parts(2, chunks.clone(), vec![receipt(2, &chunks, 1, 9, 0)]), StoreRefused),
         (committed.clone(), Command::AbandonUpload(AbandonUpload { upload: upload(1) }), UploadClosed),
         (whole, Command::DropPart(DropPart { upload: upload(1), part: 0 }), StillInUse),
         (committed, Command::DropPart(DropPart { upload: upload(1), part: 0 }), StillInUse),

@@ -60,7 +60,7 @@ proptest! {
     ) {
         let mut plain = image_world();
         let mut crowded = plain.clone();
-        let log: Vec<_> = raws.into_iter().map(|raw| plain.envelope(mixed_command_of(raw))).collect();
+        let log: Vec<_> = raws.into_iter().map(|raw| plain.envelope(random_mixed_command(raw))).collect();
         let mut arrivals: Vec<(usize, usize)> = (0..log.len()).map(|n| (n * 10, n)).collect();
         for (which, delay) in copies {
             let which = which.index(log.len());
@@ -71,7 +71,7 @@ proptest! {
         for (_, n) in arrivals {
             prop_assert_eq!(&crowded.apply(&log[n]).outcome, &outcomes[n]);
         }
-        prop_assert_eq!(plain.objects(), crowded.objects());
+        prop_assert_eq!(plain.object_rows(), crowded.object_rows());
     }
 }
 

@@ -1,7 +1,7 @@
 //! One sample of each command, sent alone, in a batch, from an outbox and in an import.
 
 use crate::formats::released::cbor;
-use crate::formats::released::{number, numbers, scenarios};
+use crate::formats::released::{scenarios, variant_number, variant_numbers};
 use crate::world::*;
 use plantao_node_rules::clinic::imports::ImportAction;
 use plantao_node_rules::model::outcome::Field;
@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 const IMPORT_ACTIONS: [ImportAction; 3] = [ImportAction::Write, ImportAction::Retract, ImportAction::Undo];
 
 /// Calls `check` for each sample, with the cluster just before it, raised to the newest level.
-fn each_sample(mut check: impl FnMut(&World, &Command)) {
+fn for_each_sample(mut check: impl FnMut(&World, &Command)) {
     let mut seen = BTreeSet::new();
     let level = LevelRow { level: LEVEL_NEWEST, raised_at: time(START), by: actor(1), reason: String::new() };
     for (world, commands) in scenarios() {
@@ -21,18 +21,18 @@ fn each_sample(mut check: impl FnMut(&World, &Command)) {
             let mut raised = world.clone();
             raised.rows.write(&Changes::from([(rows::level_key(), Some(codec::encode_row(&level)))]));
             check(&raised, &command);
-            if let Some(opposite) = opposite(command.clone()) {
+            if let Some(opposite) = with_opposite_flag(command.clone()) {
                 check(&raised, &opposite);
             }
-            seen.insert(number(&cbor(&command)));
+            seen.insert(variant_number(&cbor(&command)));
             world.send(command);
         }
     }
-    assert_eq!(seen, numbers::<Command>(), "each command needs a sample in `stories`");
+    assert_eq!(seen, variant_numbers::<Command>(), "each command needs a sample in `stories`");
 }
 
 /// The other form of a command whose paths depend on a field.
-fn opposite(mut command: Command) -> Option<Command> {
+fn with_opposite_flag(mut command: Command) -> Option<Command> {
     match &mut command {
         Command::MergePatients(merge) => merge.undo ^= true,
         Command::WithdrawRecord(withdraw) => withdraw.undo ^= true,
@@ -50,7 +50,7 @@ fn wrapped_outcome(world: &World, command: &Command, wrap: impl FnOnce(Command) 
     (outcome != rejected(Rejection::Invalid { field: Field::Kind })).then_some(outcome)
 }
 
-fn delivered(command: Command) -> Command {
+fn wrap_in_delivery(command: Command) -> Command {
     from_outbox(u64::MAX, command)
 }
 
@@ -58,7 +58,7 @@ fn accepted_import_actions(world: &World, command: &Command) -> Vec<ImportAction
     let import = ImportId::from_bytes([0xee; 16]);
     IMPORT_ACTIONS
         .into_iter()
-        .filter(|action| wrapped_outcome(world, command, |it| it.for_import(import, *action)).is_some())
+        .filter(|action| wrapped_outcome(world, command, |it| it.wrap_in_import(import, *action)).is_some())
         .collect()
 }
 
@@ -66,10 +66,10 @@ fn accepted_import_actions(world: &World, command: &Command) -> Vec<ImportAction
 #[test]
 fn allowed_wrappers_of_each_command_match_the_golden_file() {
     let mut lines = BTreeSet::new();
-    each_sample(|world, command| {
+    for_each_sample(|world, command| {
         let mut line: String = format!("{command:?}").chars().take_while(char::is_ascii_alphabetic).collect();
         line.extend(wrapped_outcome(world, command, in_batch).map(|_| " batch"));
-        let policy = wrapped_outcome(world, command, delivered).and(command.lost_access_policy());
+        let policy = wrapped_outcome(world, command, wrap_in_delivery).and(command.lost_access_policy());
         line.extend(policy.map(|policy| format!(" outbox:{policy:?}")));
         line.extend(accepted_import_actions(world, command).iter().map(|action| format!(" import:{action:?}")));
         lines.insert(line + "\n");
@@ -79,8 +79,8 @@ fn allowed_wrappers_of_each_command_match_the_golden_file() {
 }
 
 #[test]
-fn each_command_is_wrapped_as_its_description_says_and_gets_the_same_outcome_as_alone() {
-    each_sample(|world, command| {
+fn wrapped_command_gets_the_same_outcome_as_the_command_alone() {
+    for_each_sample(|world, command| {
         let (described, alone) = (command.description(), world.clone().send(command.clone()));
         let batched = wrapped_outcome(world, command, in_batch).map(|outcome| match outcome {
             Outcome::Batch(mut parts) => parts.remove(0).into(),
@@ -88,7 +88,7 @@ fn each_command_is_wrapped_as_its_description_says_and_gets_the_same_outcome_as_
         });
         assert_eq!(batched.as_ref(), described.fits_a_batch.then_some(&alone), "{command:?}");
         assert_eq!(
-            wrapped_outcome(world, command, delivered).as_ref(),
+            wrapped_outcome(world, command, wrap_in_delivery).as_ref(),
             described.outbox.and(Some(&alone)),
             "{command:?}"
         );
@@ -98,12 +98,12 @@ fn each_command_is_wrapped_as_its_description_says_and_gets_the_same_outcome_as_
 
 #[test]
 fn each_description_matches_the_audited_object_patient_and_version() {
-    each_sample(|world, command| {
+    for_each_sample(|world, command| {
         let (mut world, described) = (world.clone(), command.description());
         assert!(described.outbox.is_none() || described.object.is_some(), "{command:?}");
         let Some(object) = described.object else { return };
         let envelope = world.envelope(command.clone());
-        let Applied { outcome, audit, .. } = world.apply(&envelope);
+        let ApplyOutput { outcome, audit, .. } = world.apply(&envelope);
         let entry = audit.iter().find(|entry| entry.object == object).unwrap_or_else(|| panic!("{command:?}"));
         assert!(described.patient.is_none() || described.patient == entry.patient, "{command:?}");
         let before = described.seen_version.or(described.is_creation.then_some(0));

@@ -72,7 +72,7 @@ fn envelopes() -> Vec<Envelope> {
 }
 
 /// Returns the world after these commands. Only the first may be rejected, because it creates a cluster that already exists.
-fn after(mut world: World, commands: Vec<Command>) -> World {
+fn world_after(mut world: World, commands: Vec<Command>) -> World {
     for (n, command) in commands.into_iter().enumerate() {
         let outcome = world.send(command.clone());
         assert!(n == 0 || matches!(outcome, Outcome::Confirmed { .. }), "{command:?}: {outcome:?}");
@@ -144,7 +144,7 @@ pub(crate) fn is_value_of(kind: &RowKind, value: &[u8]) -> bool {
 /// Decodes rows that the rules wrote, each with the decoder of its prefix.
 #[test]
 fn rows_decode_strictly() {
-    let mut world = after(World::new(), samples());
+    let mut world = world_after(World::new(), samples());
     world.send(Command::CreateJoinToken(CreateJoinToken {
         token: tag(8),
         not_after: time(world.now + HOUR),
@@ -152,8 +152,8 @@ fn rows_decode_strictly() {
         voter: true,
     }));
     let mut seen = std::collections::BTreeSet::new();
-    let images = after(image_world(), image_samples());
-    let lead = after(two_nodes(), leadership_samples());
+    let images = world_after(image_world(), image_samples());
+    let lead = world_after(two_nodes(), leadership_samples());
     let of_images = images.rows.rows().iter().filter(|(key, _)| key[0] >= 0x80);
     let of_lead = lead.rows.rows().iter().filter(|(key, _)| is_leadership_row(key[0]));
     for (key, value) in world.rows.rows().iter().chain(of_images).chain(of_lead) {
@@ -168,15 +168,15 @@ fn leader_stamps_its_time_into_the_encoded_envelope() {
     let [envelope, ..] = &envelopes()[..] else { panic!() };
     let mut bytes = encode_envelope(envelope);
     for millis in [ClusterTime::MIN.millis(), -1, 0, START, ClusterTime::MAX.millis()] {
-        stamp(&mut bytes, time(millis)).unwrap();
-        assert_eq!(stamped_at(&bytes), Ok(time(millis)));
+        stamp_envelope(&mut bytes, time(millis)).unwrap();
+        assert_eq!(envelope_timestamp(&bytes), Ok(time(millis)));
         assert_eq!(decode_envelope(&bytes), Ok(Envelope { proposed_at: time(millis), ..envelope.clone() }));
     }
     bytes[1..9].copy_from_slice(&i64::MAX.to_be_bytes());
     assert_eq!(decode_envelope(&bytes), Err(DecodeError::Time));
-    assert_eq!(stamp(&mut bytes[..8], time(0)), Err(DecodeError::Truncated));
-    assert_eq!(stamp(&mut [], time(0)), Err(DecodeError::Truncated));
-    assert_eq!(stamp(&mut [2; 20], time(0)), Err(DecodeError::Version(2)));
+    assert_eq!(stamp_envelope(&mut bytes[..8], time(0)), Err(DecodeError::Truncated));
+    assert_eq!(stamp_envelope(&mut [], time(0)), Err(DecodeError::Truncated));
+    assert_eq!(stamp_envelope(&mut [2; 20], time(0)), Err(DecodeError::Version(2)));
 }
 
 #[test]
@@ -200,7 +200,7 @@ fn truncated_row(key: &[u8], value: &[u8]) -> Changes {
 /// A damaged row is a fault that stops the node. It never causes a panic, and no outcome is computed from it.
 #[test]
 fn damaged_rows_are_faults() {
-    let mut world = after(World::new(), samples());
+    let mut world = world_after(World::new(), samples());
     // The next entry deletes old stored outcomes.
     world.index += 32 - world.index % 32 - 1;
     let good = world.rows.rows().clone();
@@ -323,7 +323,7 @@ proptest! {
 }
 
 /// Prints the commands and rejections of one subject for its golden file, and asserts that each decodes strictly.
-pub(crate) fn printed(commands: Vec<Command>, refusals: Vec<Rejection>) -> String {
+pub(crate) fn golden_text(commands: Vec<Command>, refusals: Vec<Rejection>) -> String {
     let mut text = String::from(HEADING);
     let envelopes = envelopes_of(commands);
     print_envelopes(&mut text, &envelopes);
@@ -333,18 +333,18 @@ pub(crate) fn printed(commands: Vec<Command>, refusals: Vec<Rejection>) -> Strin
     for (n, rejection) in refusals.into_iter().enumerate() {
         let outcome = rejected(rejection);
         assert_strict_decoding(&encode_outcome(&outcome), &outcome, decode_outcome);
-        line(&mut text, &format!("outcome {n}"), &encode_outcome(&outcome));
+        push_golden_line(&mut text, &format!("outcome {n}"), &encode_outcome(&outcome));
     }
     text
 }
 
 fn print_envelopes(text: &mut String, envelopes: &[Envelope]) {
     for (n, envelope) in envelopes.iter().enumerate() {
-        line(text, &format!("envelope {n}"), &encode_envelope(envelope));
+        push_golden_line(text, &format!("envelope {n}"), &encode_envelope(envelope));
     }
 }
 
-fn line(text: &mut String, name: &str, bytes: &[u8]) {
+fn push_golden_line(text: &mut String, name: &str, bytes: &[u8]) {
     let _ = writeln!(text, "{name} {}", hexadecimal(bytes));
 }
 
@@ -355,7 +355,7 @@ fn hexadecimal(bytes: &[u8]) -> String {
 pub(crate) fn print_rows(text: &mut String, world: &World, keep: impl Fn(u8) -> bool) {
     for (key, value) in world.rows.rows() {
         if keep(key[0]) {
-            line(text, &format!("row {}", hexadecimal(key)), value);
+            push_golden_line(text, &format!("row {}", hexadecimal(key)), value);
         }
     }
 }
@@ -367,19 +367,19 @@ fn is_leadership_row(first: u8) -> bool {
 fn print_leadership() -> String {
     let mut text = String::from(HEADING);
     print_envelopes(&mut text, &envelopes_of(leadership_samples()));
-    print_rows(&mut text, &after(two_nodes(), leadership_samples()), is_leadership_row);
+    print_rows(&mut text, &world_after(two_nodes(), leadership_samples()), is_leadership_row);
     text
 }
 
 const HEADING: &str = "bytes of one of each, in hexadecimal; lines may only be added\n";
 
-fn print() -> String {
+fn print_core_formats() -> String {
     let mut text = String::from(HEADING);
     print_envelopes(&mut text, &envelopes());
     for (n, outcome) in outcomes().iter().enumerate() {
-        line(&mut text, &format!("outcome {n}"), &encode_outcome(outcome));
+        push_golden_line(&mut text, &format!("outcome {n}"), &encode_outcome(outcome));
     }
-    let world = after(World::new(), samples());
+    let world = world_after(World::new(), samples());
     let unprinted = [prefix::AUDIT, prefix::OUTCOME, prefix::OUTCOME_EXPIRY];
     print_rows(&mut text, &world, |first| !unprinted.contains(&first));
     text
@@ -388,14 +388,14 @@ fn print() -> String {
 fn print_images() -> String {
     let mut text = String::from(HEADING);
     print_envelopes(&mut text, &envelopes_of(image_samples()));
-    print_rows(&mut text, &after(image_world(), image_samples()), |first| first >= prefix::IMAGES_HEAD);
+    print_rows(&mut text, &world_after(image_world(), image_samples()), |first| first >= prefix::IMAGES_HEAD);
     text
 }
 
 /// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
 fn formats_match_the_golden_files() {
-    assert_eq!(print(), include_str!("../../formats.golden"), "the file now:\n{}", print());
+    assert_eq!(print_core_formats(), include_str!("../../formats.golden"), "the file now:\n{}", print_core_formats());
     assert_eq!(print_images(), include_str!("../../images.golden"), "the file now:\n{}", print_images());
     assert_eq!(print_leadership(), include_str!("../../lead.golden"), "the file now:\n{}", print_leadership());
 }

@@ -24,13 +24,13 @@ fn bytes_of(text: &str) -> Vec<u8> {
 }
 
 /// Returns the lines of the golden file whose first word is `kind`.
-fn golden(kind: &str) -> Vec<&'static str> {
+fn golden_lines(kind: &str) -> Vec<&'static str> {
     GOLDEN.lines().filter_map(|line| line.strip_prefix(kind)?.strip_prefix(' ')).collect()
 }
 
 /// Every command that is in the file.
-pub(crate) fn commands() -> Vec<Vec<u8>> {
-    golden("command").into_iter().map(bytes_of).collect()
+pub(crate) fn released_commands() -> Vec<Vec<u8>> {
+    golden_lines("command").into_iter().map(bytes_of).collect()
 }
 
 pub(crate) fn cbor<T: Encode<()>>(value: &T) -> Vec<u8> {
@@ -38,7 +38,7 @@ pub(crate) fn cbor<T: Encode<()>>(value: &T) -> Vec<u8> {
 }
 
 /// Returns the variant numbers up to 255 that an enum has. The decoder reports an unknown variant before it reads any field.
-pub(crate) fn numbers<T: for<'b> Decode<'b, ()>>() -> BTreeSet<u8> {
+pub(crate) fn variant_numbers<T: for<'b> Decode<'b, ()>>() -> BTreeSet<u8> {
     let is_known = |number: &u8| match minicbor::decode::<T>(&cbor(&(*number, [0_u8; 0]))) {
         Ok(_) => true,
         Err(fault) => !fault.is_unknown_variant(),
@@ -47,7 +47,7 @@ pub(crate) fn numbers<T: for<'b> Decode<'b, ()>>() -> BTreeSet<u8> {
 }
 
 /// The number at the start of `[number, [fields…]]`.
-pub(crate) fn number(bytes: &[u8]) -> u8 {
+pub(crate) fn variant_number(bytes: &[u8]) -> u8 {
     let mut decoder = minicbor::Decoder::new(bytes);
     assert_eq!(decoder.array().unwrap(), Some(2));
     decoder.u8().unwrap()
@@ -55,16 +55,16 @@ pub(crate) fn number(bytes: &[u8]) -> u8 {
 
 #[test]
 fn released_values_reencode_byte_for_byte() {
-    for line in golden("command") {
+    for line in golden_lines("command") {
         let bytes = bytes_of(line);
         let command: Command = minicbor::decode(&bytes).unwrap_or_else(|fault| panic!("{line}: {fault}"));
         assert_eq!(hexadecimal(&cbor(&command)), line, "{command:?}");
     }
-    for line in golden("outcome") {
+    for line in golden_lines("outcome") {
         let outcome = decode_outcome(&bytes_of(line)).unwrap_or_else(|fault| panic!("{line}: {fault}"));
         assert_eq!(hexadecimal(&encode_outcome(&outcome)), line, "{outcome:?}");
     }
-    for line in golden("row") {
+    for line in golden_lines("row") {
         let (prefix, value) = line.split_once(' ').unwrap();
         check_row(bytes_of(prefix)[0], &bytes_of(value));
     }
@@ -73,12 +73,12 @@ fn released_values_reencode_byte_for_byte() {
 /// Nobody can add a command or a rejection without a line in the golden file, or remove one.
 #[test]
 fn every_command_and_rejection_has_a_golden_line() {
-    assert_eq!(numbers::<Command>(), commands().iter().map(|bytes| number(bytes)).collect());
-    let outcomes: Vec<Vec<u8>> = golden("outcome").iter().map(|line| bytes_of(line)[1..].to_vec()).collect();
-    assert_eq!(numbers::<Outcome>(), outcomes.iter().map(|bytes| number(bytes)).collect());
+    assert_eq!(variant_numbers::<Command>(), released_commands().iter().map(|bytes| variant_number(bytes)).collect());
+    let outcomes: Vec<Vec<u8>> = golden_lines("outcome").iter().map(|line| bytes_of(line)[1..].to_vec()).collect();
+    assert_eq!(variant_numbers::<Outcome>(), outcomes.iter().map(|bytes| variant_number(bytes)).collect());
     // `[2, [rejection]]`
-    let refusals = outcomes.iter().filter(|bytes| number(bytes) == 2).map(|bytes| number(&bytes[3..]));
-    assert_eq!(numbers::<Rejection>(), refusals.collect());
+    let refusals = outcomes.iter().filter(|bytes| variant_number(bytes) == 2).map(|bytes| variant_number(&bytes[3..]));
+    assert_eq!(variant_numbers::<Rejection>(), refusals.collect());
 }
 
 /// Returns the samples up to level 6, each list with the cluster that accepts it. `replay.golden` freezes their effects.
@@ -91,15 +91,15 @@ fn released_scenarios() -> Vec<(World, Vec<Command>)> {
         (layout::world_with_voters(3), layout::samples()),
         (upgrade::three_node_world(), upgrade::samples_of_level()),
         (image_world(), recovery::samples()),
-        (World::with_versions(), booking_restore::samples()),
-        (World::with_versions(), crate::ops::backup::samples()),
-        (World::newest(), crate::ops::certificates::samples()),
-        (World::newest(), crate::ops::notices::samples()),
+        (World::with_booking_versions(), booking_restore::samples()),
+        (World::with_booking_versions(), crate::ops::backup::samples()),
+        (World::at_level_4(), crate::ops::certificates::samples()),
+        (World::at_level_4(), crate::ops::notices::samples()),
         (World::at_level(5), crate::ops::notices::samples_of_level_5()),
         (World::at_level(5), crate::clinic::chart::samples()),
-        (World::newest(), crate::clinic::reception::samples()),
+        (World::at_level_4(), crate::clinic::reception::samples()),
         (World::at_level(5), crate::clinic::amendments::samples()),
-        (World::newest(), crate::clinic::people::samples()),
+        (World::at_level_4(), crate::clinic::people::samples()),
         (World::at_level(5), crate::clinic::directory_and_duties::samples()),
         (World::at_level(5), crate::clinic::provisional::samples()),
         (crate::clinic::documents::world_with_stores(), crate::clinic::imports::samples()),
@@ -108,7 +108,7 @@ fn released_scenarios() -> Vec<(World, Vec<Command>)> {
         (crate::security::erasure::clinic(), crate::security::computers::samples()),
         (World::at_level(5), crate::engine::batches::samples()),
         (crate::security::erasure::clinic(), crate::security::dpo::samples()),
-        crate::ops::backup::reports(),
+        crate::ops::backup::copy_report_samples(),
         (World::at_level(6), crate::security::clock_ahead::samples()),
         (World::at_level(6), crate::clinic::held_items::samples()),
         (World::at_level(6), crate::clinic::origins::samples()),
@@ -133,11 +133,11 @@ pub(crate) fn scenarios() -> Vec<(World, Vec<Command>)> {
             (World::at_level(7), vec![crate::clinic::chart::tell_apart(false)]),
             (World::at_level(7), crate::clinic::amendments::samples_of_level_7()),
             (World::at_level(7), vec![crate::security::erasure::note_tokens(1)]),
-            layout::departure(),
+            layout::departure_samples(),
             leadership::node_maintenance(),
             crate::clinic::takeover::scenario(),
-            crate::ops::backup::checks(),
-            crate::security::computers::complete::installations(),
+            crate::ops::backup::copy_check_samples(),
+            crate::security::computers::complete::installation_samples(),
         ])
         .collect()
 }
@@ -159,7 +159,7 @@ fn released_commands_replay_to_the_same_outcomes_and_rows() {
 }
 
 /// Returns one golden line for every command, outcome and row, as this version encodes it.
-fn items() -> BTreeSet<String> {
+fn current_golden_lines() -> BTreeSet<String> {
     let mut items = BTreeSet::new();
     let mut rows: BTreeMap<(u8, usize), Vec<u8>> = BTreeMap::new();
     for (mut world, commands) in scenarios() {
@@ -187,7 +187,7 @@ fn items() -> BTreeSet<String> {
 /// The fuzzer uses these lines as its seed corpus too.
 #[test]
 fn every_kind_of_row_with_a_value_has_a_golden_line() {
-    let lines: Vec<Vec<u8>> = golden("row").iter().map(|line| bytes_of(&line.replace(' ', ""))).collect();
+    let lines: Vec<Vec<u8>> = golden_lines("row").iter().map(|line| bytes_of(&line.replace(' ', ""))).collect();
     for kind in rows::ROW_KINDS.iter().filter(|kind| !kind.is_mark) {
         let is_of_kind =
             |line: &Vec<u8>| line[0] == kind.prefix && crate::formats::encoding::is_value_of(kind, &line[1..]);
@@ -248,7 +248,7 @@ fn more_outcomes() -> Vec<Outcome> {
 #[test]
 fn every_current_encoding_is_in_the_golden_file() {
     let known: BTreeSet<&str> = GOLDEN.lines().collect();
-    let items = items();
+    let items = current_golden_lines();
     let missing: Vec<&str> = items.iter().map(String::as_str).filter(|line| !known.contains(line)).collect();
     assert!(missing.is_empty(), "add these lines:\n{}", missing.join("\n"));
 }

@@ -39,8 +39,8 @@ fn with_rare_rows() -> World {
         problems: 0,
     };
     let revoke = Command::RevokeConsent(RevokeConsent { consent: consent(9), seen_version: 1, reason: sealed("why") });
-    send_all(&mut world, [Command::NoteImport(begin), grant(9, 4, 1).within_import(Some(import))]);
-    send_all(&mut world, [Command::BeginUndo(BeginUndo(import)), revoke.for_import(import, ImportAction::Undo)]);
+    send_all(&mut world, [Command::NoteImport(begin), grant(9, 4, 1).wrap_if_import_write(Some(import))]);
+    send_all(&mut world, [Command::BeginUndo(BeginUndo(import)), revoke.wrap_in_import(import, ImportAction::Undo)]);
 
     let object = Object::Agenda { unit: unit(1), days: hours(0, 24), as_of: time(START) };
     let reads = vec![ReadNote { object, patient: None, ..note(1) }];

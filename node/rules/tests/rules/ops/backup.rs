@@ -1,6 +1,6 @@
 //! Copies, drills, and rows that a restore prepares.
 
-use crate::formats::encoding::{print_rows, printed};
+use crate::formats::encoding::{golden_text, print_rows};
 use crate::world::*;
 use plantao_node_rules::layout::DesiredRole;
 use plantao_node_rules::ops::backup::*;
@@ -32,22 +32,22 @@ fn result(verdict: DrillVerdict) -> DrillResult {
     DrillResult { verdict, finding, rpo_goal_ms: 6, rto_goal_ms: 7, measures, message: None }
 }
 
-fn end(number: u32, verdict: DrillVerdict) -> Command {
+fn end_drill(number: u32, verdict: DrillVerdict) -> Command {
     Command::EndDrill(EndDrill { number, result: result(verdict) })
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    vec![note_copy(1, Some("/media/cofre")), BEGIN, end(1, DrillVerdict::GoalMissed)]
+    vec![note_copy(1, Some("/media/cofre")), BEGIN, end_drill(1, DrillVerdict::GoalMissed)]
 }
 
 #[test]
 fn one_drill_runs_at_a_time_and_its_first_result_stays() {
-    let mut world = World::with_versions();
+    let mut world = World::with_booking_versions();
     assert_eq!(world.send_as(actor_with_role(Role::Manager, None), BEGIN), rejected(Rejection::Denied));
     assert_eq!(world.send(BEGIN), confirmed(1, true));
     assert_eq!(world.send(BEGIN), rejected(Rejection::DrillUnderWay));
-    assert_eq!(world.send(end(1, DrillVerdict::Failed)), confirmed(1, true));
-    assert_eq!(world.send(end(1, DrillVerdict::Passed)), confirmed(1, false));
+    assert_eq!(world.send(end_drill(1, DrillVerdict::Failed)), confirmed(1, true));
+    assert_eq!(world.send(end_drill(1, DrillVerdict::Passed)), confirmed(1, false));
     assert_eq!(rows::drill(&world.rows, 1).unwrap().unwrap().verdict(time(world.now)), Some(DrillVerdict::Failed));
     assert_eq!(world.send(BEGIN), confirmed(2, true));
     world.now += DRILL_MS_MAX + HOUR;
@@ -55,7 +55,7 @@ fn one_drill_runs_at_a_time_and_its_first_result_stays() {
 }
 
 #[test]
-fn drill_ends_with_any_finding_and_keeps_its_message_from_level_8() {
+fn drill_result_accepts_a_long_finding_and_stores_its_message_from_level_8() {
     for (level, bytes, is_kept) in [(7, 100, false), (8, 100, true), (8, 5_000, false)] {
         let mut world = World::at_level(level);
         assert_eq!(world.send(BEGIN), confirmed(1, true));
@@ -75,11 +75,11 @@ fn drill_ends_with_any_finding_and_keeps_its_message_from_level_8() {
 }
 
 #[test]
-fn copies_are_bounded_and_wait_for_their_format_level() {
+fn backup_copy_is_refused_beyond_the_limit_or_below_its_format_level() {
     for command in samples() {
         assert_eq!(World::new().send(command), rejected(Rejection::LevelTooLow { needs: 3, level: 1 }));
     }
-    let mut world = World::with_versions();
+    let mut world = World::with_booking_versions();
     for n in (1..=100).chain([1]) {
         assert_eq!(world.send(note_copy(n, Some("/d"))), confirmed(0, true));
     }
@@ -92,7 +92,7 @@ fn report(n: u8, event: CopyEvent, is_unattended: bool) -> Command {
     Command::ReportCopy(ReportCopy { copy: CopyId::from_bytes(id(0x1c, n)), event, is_unattended })
 }
 
-fn backed_up(volume: &str, connection: u64) -> CopyEvent {
+fn backed_up_event(volume: &str, connection: u64) -> CopyEvent {
     let content = CopyContent { location: "/media/cofre".into(), period: hours(0, 1), bytes: 7, missing_chunks: 0 };
     let (mount_point, volume, folder) = ("/media/cofre".into(), volume.into(), "/".into());
     let medium = CopyMedium {
@@ -116,27 +116,27 @@ fn at_level(level: u32) -> World {
 }
 
 #[test]
-fn only_an_operator_registers_a_disk_and_a_recovery_revokes_that() {
-    let by_hand = report(1, backed_up("1f", 1), false);
+fn only_an_operator_registers_a_backup_disk_and_must_again_after_a_recovery() {
+    let by_hand = report(1, backed_up_event("1f", 1), false);
     assert_eq!(at_level(4).send(by_hand.clone()), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
     let (mut world, denied) = (at_level(5), rejected(Rejection::Denied));
-    assert_eq!(world.send(report(1, backed_up("1f", 1), true)), denied);
+    assert_eq!(world.send(report(1, backed_up_event("1f", 1), true)), denied);
     assert_eq!(world.send_as(actor_with_role(Role::Node, None), by_hand.clone()), denied);
     assert_eq!(world.send(by_hand.clone()), confirmed(0, true));
-    assert_eq!(world.send(report(1, backed_up("1f", 2), true)), confirmed(0, true));
-    assert_eq!(world.send(report(2, backed_up("1f", 3), true)), confirmed(0, true), "a clone");
-    assert_eq!(world.send(report(1, backed_up("2e", 4), true)), denied);
+    assert_eq!(world.send(report(1, backed_up_event("1f", 2), true)), confirmed(0, true));
+    assert_eq!(world.send(report(2, backed_up_event("1f", 3), true)), confirmed(0, true), "a clone");
+    assert_eq!(world.send(report(1, backed_up_event("2e", 4), true)), denied);
 
     let (kept, dropped_voters) = (vec![NodeId(1)], vec![]);
     let recovery = Recovery { incarnation: 2, kept, last_term: 1, last_index: 1, dropped_voters, reason: tag(1) };
     assert_eq!(world.send(Command::NoteRecovery(recovery)), confirmed(2, true));
-    assert_eq!(world.send(report(1, backed_up("1f", 2), true)), denied);
+    assert_eq!(world.send(report(1, backed_up_event("1f", 2), true)), denied);
     world.send(by_hand);
-    assert_eq!(world.send(report(1, backed_up("1f", 2), true)), confirmed(0, true));
+    assert_eq!(world.send(report(1, backed_up_event("1f", 2), true)), confirmed(0, true));
 }
 
 #[test]
-fn copy_failure_lasts_until_a_success_and_connection_time_until_the_next_connection() {
+fn successful_backup_clears_the_failure_and_reconnecting_resets_the_time() {
     let mut world = at_level(5);
     let mut send = |event, is_unattended| {
         world.now += HOUR;
@@ -144,16 +144,16 @@ fn copy_failure_lasts_until_a_success_and_connection_time_until_the_next_connect
         let (_, row) = rows::archive_copies(&world.rows).unwrap().pop().unwrap();
         (row.failure, row.connected_since.map(|since| (world.now - since.millis()) / HOUR), row.plugged_into.is_some())
     };
-    assert_eq!(send(backed_up("1f", 1), false), (None, Some(0), false));
+    assert_eq!(send(backed_up_event("1f", 1), false), (None, Some(0), false));
     assert_eq!(send(CopyEvent::Failed(9080), false), (Some(9080), Some(1), false));
-    assert_eq!(send(backed_up("1f", 1), false), (None, Some(2), false));
-    assert_eq!(send(backed_up("1f", 2), false), (None, Some(0), false));
+    assert_eq!(send(backed_up_event("1f", 1), false), (None, Some(2), false));
+    assert_eq!(send(backed_up_event("1f", 2), false), (None, Some(0), false));
     assert_eq!(send(CopyEvent::PluggedIn, true), (None, Some(0), true));
-    assert_eq!(send(backed_up("1f", 3), true), (None, Some(1), true));
+    assert_eq!(send(backed_up_event("1f", 3), true), (None, Some(1), true));
     assert_eq!(send(CopyEvent::Unplugged, true), (None, None, false));
 }
 
-fn checked(hours_ago: u64, trial: TrialRestoreKey) -> CopyEvent {
+fn checked_event(hours_ago: u64, trial: TrialRestoreKey) -> CopyEvent {
     CopyEvent::Checked(CopyCheck {
         oldest_read_age_ms: hours_ago * HOUR as u64,
         trial: Some(trial),
@@ -161,14 +161,14 @@ fn checked(hours_ago: u64, trial: TrialRestoreKey) -> CopyEvent {
     })
 }
 
-pub(crate) fn checks() -> (World, Vec<Command>) {
-    let events = [backed_up("1f", 1), checked(5, TrialRestoreKey::RecoveryKey), CopyEvent::Reconnected];
+pub(crate) fn copy_check_samples() -> (World, Vec<Command>) {
+    let events = [backed_up_event("1f", 1), checked_event(5, TrialRestoreKey::RecoveryKey), CopyEvent::Reconnected];
     (at_level(8), events.map(|event| report(1, event, false)).into())
 }
 
 #[test]
 fn trial_restore_counts_from_level_8_until_the_recovery_key_changes() {
-    let (mut world, commands) = checks();
+    let (mut world, commands) = copy_check_samples();
     assert_eq!(at_level(7).send(commands[1].clone()), rejected(Rejection::LevelTooLow { needs: 8, level: 7 }));
     let mut send = |event, is_unattended| {
         world.now += HOUR;
@@ -181,12 +181,12 @@ fn trial_restore_counts_from_level_8_until_the_recovery_key_changes() {
             checks.recovery_key_trial_at.map(hours_ago),
         ))
     };
-    assert_eq!(send(backed_up("1f", 1), false), None);
-    assert_eq!(send(checked(0, TrialRestoreKey::RecoveryKey), true), None, "a service has no recovery key");
-    assert_eq!(send(checked(0, TrialRestoreKey::RecoveryKey), false), Some((0, Some(0), Some(0))));
-    assert_eq!(send(backed_up("1f", 2), true), Some((1, Some(1), Some(1))));
-    assert_eq!(send(checked(9, TrialRestoreKey::RootKey), true), Some((2, Some(0), Some(2))));
-    let CopyEvent::BackedUp(content, medium) = backed_up("1f", 3) else { unreachable!() };
+    assert_eq!(send(backed_up_event("1f", 1), false), None);
+    assert_eq!(send(checked_event(0, TrialRestoreKey::RecoveryKey), true), None, "a service has no recovery key");
+    assert_eq!(send(checked_event(0, TrialRestoreKey::RecoveryKey), false), Some((0, Some(0), Some(0))));
+    assert_eq!(send(backed_up_event("1f", 2), true), Some((1, Some(1), Some(1))));
+    assert_eq!(send(checked_event(9, TrialRestoreKey::RootKey), true), Some((2, Some(0), Some(2))));
+    let CopyEvent::BackedUp(content, medium) = backed_up_event("1f", 3) else { unreachable!() };
     assert_eq!(
         send(CopyEvent::BackedUp(content, CopyMedium { recovery_key_number: Some(2), ..medium }), true),
         Some((3, None, None))
@@ -194,15 +194,15 @@ fn trial_restore_counts_from_level_8_until_the_recovery_key_changes() {
     assert_eq!(rows::archive_copies(&world.rows).unwrap()[0].1.checks.unwrap().repairs, 2);
 }
 
-pub(crate) fn reports() -> (World, Vec<Command>) {
-    let events = [backed_up("1f", 1), CopyEvent::Unplugged, CopyEvent::PluggedIn, CopyEvent::Failed(9080)];
+pub(crate) fn copy_report_samples() -> (World, Vec<Command>) {
+    let events = [backed_up_event("1f", 1), CopyEvent::Unplugged, CopyEvent::PluggedIn, CopyEvent::Failed(9080)];
     (at_level(5), events.map(|event| report(1, event, false)).into())
 }
 
 #[test]
 fn copy_reports_decode_strictly_and_match_the_golden_file() {
-    let (mut world, commands) = reports();
-    let mut text = printed(commands.clone(), Vec::new());
+    let (mut world, commands) = copy_report_samples();
+    let mut text = golden_text(commands.clone(), Vec::new());
     for command in commands {
         world.send(command);
     }
@@ -221,8 +221,12 @@ fn restored_cluster_starts_with_any_node_id_and_no_old_join_token() {
             keyed: true,
             voter: true,
         }));
-        let first =
-            FirstNode { node, description: node_description("novo"), next_node: NodeId(6), at: time(world.now) };
+        let first = FirstRestoredNode {
+            node,
+            description: node_description("novo"),
+            next_node: NodeId(6),
+            at: time(world.now),
+        };
         let changes = prepare_restore(&world.rows, rows::cluster(&world.rows).unwrap().unwrap(), first).unwrap();
         world.rows.write(&changes);
         let recovery = Recovery {
@@ -247,8 +251,8 @@ fn restored_cluster_starts_with_any_node_id_and_no_old_join_token() {
 
 #[test]
 fn copies_and_drills_decode_strictly_and_match_the_golden_file() {
-    let mut text = printed(samples(), REFUSALS.into());
-    let mut world = World::with_versions();
+    let mut text = golden_text(samples(), REFUSALS.into());
+    let mut world = World::with_booking_versions();
     for command in samples() {
         assert!(matches!(world.send(command), Outcome::Confirmed { changed: true, .. }));
     }

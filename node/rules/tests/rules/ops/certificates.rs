@@ -1,6 +1,6 @@
 //! Leases of certificates.
 
-use crate::formats::encoding::{print_rows, printed};
+use crate::formats::encoding::{golden_text, print_rows};
 use crate::world::*;
 use plantao_node_rules::ops::certificates::*;
 use plantao_node_rules::rows::prefix;
@@ -22,7 +22,7 @@ fn admit(n: usize) -> Command {
     Command::AdmitCertificate(AdmitCertificate(certificate(n)))
 }
 
-fn used(n: usize) -> Command {
+fn note_use(n: usize) -> Command {
     Command::NoteCertificateUse(NoteCertificateUse(vec![certificate(n)]))
 }
 
@@ -31,30 +31,30 @@ fn revoke(n: usize) -> Command {
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    vec![admit(0), revoke(1), used(0)]
+    vec![admit(0), revoke(1), note_use(0)]
 }
 
-fn validities(world: &World) -> Vec<Validity> {
+fn validities(world: &World) -> Vec<CertificateValidity> {
     let clock = rows::lease_clock(&world.rows).unwrap();
     rows::certificates(&world.rows).unwrap().iter().map(|row| row.validity(&clock)).collect()
 }
 
-fn admitted() -> World {
-    let mut world = World::newest();
+fn world_with_certificates() -> World {
+    let mut world = World::at_level_4();
     (0..4).for_each(|n| assert_eq!(world.send(admit(n)), confirmed(0, true)));
     world
 }
 
 #[test]
 fn use_extends_a_certificate_lease_and_only_an_operator_restarts_it() {
-    use Validity::{Lapsed, Valid};
-    let mut world = admitted();
+    use CertificateValidity::{Lapsed, Valid};
+    let mut world = world_with_certificates();
     for day in 1..=LEASE_DAYS {
         assert_eq!(validities(&world), [Valid; 4], "before day {day}");
         world.now += 24 * HOUR;
-        world.send(used(0));
+        world.send(note_use(0));
     }
-    world.send(used(1));
+    world.send(note_use(1));
     assert_eq!(validities(&world), [Valid, Lapsed, Lapsed, Valid]);
     assert_eq!(world.send_as(actor_with_role(Role::Node, None), admit(1)), rejected(Rejection::Denied));
     assert_eq!(world.send(admit(2)), rejected(Rejection::CertificateEnded));
@@ -64,25 +64,25 @@ fn use_extends_a_certificate_lease_and_only_an_operator_restarts_it() {
 
 #[test]
 fn clock_jump_of_years_ends_no_certificate_lease() {
-    let mut world = admitted();
+    let mut world = world_with_certificates();
     world.now += 5 * 365 * 24 * HOUR;
-    (0..10).for_each(|_| assert_eq!(world.send(used(0)), confirmed(0, true)));
-    assert_eq!(validities(&world), [Validity::Valid; 4]);
+    (0..10).for_each(|_| assert_eq!(world.send(note_use(0)), confirmed(0, true)));
+    assert_eq!(validities(&world), [CertificateValidity::Valid; 4]);
 }
 
 #[test]
 fn use_does_not_admit_a_certificate_and_a_revocation_is_final() {
-    let mut world = World::newest();
-    for command in [used(0), used(2), revoke(1), used(1)] {
+    let mut world = World::at_level_4();
+    for command in [note_use(0), note_use(2), revoke(1), note_use(1)] {
         world.send(command);
     }
     assert_eq!(world.send(admit(1)), rejected(Rejection::CertificateEnded));
-    assert_eq!(validities(&world), [Validity::Revoked]);
+    assert_eq!(validities(&world), [CertificateValidity::Revoked]);
 }
 
 #[test]
 fn certificates_decode_strictly_and_match_the_golden_file() {
-    let (mut text, mut world) = (printed(samples(), REFUSALS.into()), World::newest());
+    let (mut text, mut world) = (golden_text(samples(), REFUSALS.into()), World::at_level_4());
     samples().into_iter().for_each(|command| assert_eq!(world.send(command), confirmed(0, true)));
     print_rows(&mut text, &world, |first| [prefix::LEASE_CLOCK, prefix::CERTIFICATE].contains(&first));
     assert_eq!(text, include_str!("../../certificates.golden"), "the file now:\n{text}");

@@ -15,7 +15,7 @@ fn redeem(n: u8) -> Command {
     Command::RedeemJoinToken(RedeemJoinToken { token: tag(n), node: node_description("novo"), level: None })
 }
 
-fn joined(node: u64) -> Outcome {
+fn joined_outcome(node: u64) -> Outcome {
     Outcome::Confirmed { version: 0, changed: true, node: Some(NodeId(node)) }
 }
 
@@ -31,14 +31,14 @@ fn commands_write_nothing_before_the_cluster_is_created() {
     }
     assert_eq!(world.send(bad), rejected(Rejection::Invalid { field: Field::Slug }));
     assert!(world.rows.rows().is_empty());
-    assert_eq!(world.send(create_cluster()), joined(1));
+    assert_eq!(world.send(create_cluster()), joined_outcome(1));
     assert_eq!(world.send(create_cluster()), rejected(Rejection::WrongClusterState));
     let view = &world.rows;
     assert_eq!(rows::cluster(view).unwrap().unwrap().next_node, NodeId(2));
     assert_eq!(rows::recovery_slot(view).unwrap(), Some(sealed("slot")));
     assert_eq!(rows::epoch_key(view, 1).unwrap(), Some(sealed("epoch")));
-    assert_eq!(rows::data_key(view, KeyOwner::Search).unwrap(), Some(wrapped(1)));
-    assert_eq!(rows::data_key(view, KeyOwner::ContentTag).unwrap(), Some(wrapped(2)));
+    assert_eq!(rows::data_key(view, KeyOwner::Search).unwrap(), Some(wrapped_key(1)));
+    assert_eq!(rows::data_key(view, KeyOwner::ContentTag).unwrap(), Some(wrapped_key(2)));
     assert!(rows::node(view, NodeId(1)).unwrap().unwrap().root_handed);
 }
 
@@ -51,9 +51,9 @@ fn join_token_admits_one_node_with_no_more_rights_than_it_grants() {
     assert_eq!(world.send(token(1, 1, true, false)), confirmed(0, false));
     assert_eq!(world.send(token(1, 2, true, true)), refused, "the same with another content");
     assert_eq!(world.send(token(2, 1, false, true)), confirmed(0, true));
-    assert_eq!(world.send(redeem(1)), joined(2));
+    assert_eq!(world.send(redeem(1)), joined_outcome(2));
     assert_eq!(world.send(redeem(1)), refused, "spent");
-    assert_eq!(world.send(redeem(2)), joined(3));
+    assert_eq!(world.send(redeem(2)), joined_outcome(3));
     let nodes = rows::nodes(&world.rows, Some(NodeId(1)), 9).unwrap();
     let rights: Vec<_> = nodes.iter().map(|(id, n)| (id.0, n.description.keyed, n.description.voter)).collect();
     assert_eq!(rights, [(2, true, false), (3, false, true)]);
@@ -90,7 +90,7 @@ fn repeated_directory_registration_changes_nothing() {
         Command::RegisterUnit(RegisterUnit {
             unit: unit(n),
             slug: slug.into(),
-            key: wrapped(n),
+            key: wrapped_key(n),
             content: sealed("sealed anew"),
         })
     };

@@ -1,10 +1,10 @@
 //! Which browsers count as in use, and for how long their evidence lasts.
 
-use crate::ops::gateway::{judge, note_browser, set};
+use crate::ops::gateway::{judge_browser, note_browser, set_gateway};
 use crate::security::erasure::clinic_at;
 use crate::world::*;
 use plantao_node_rules::ops::gateway::devices::{
-    ClinicDevice, ExcuseDevice, GatewayEvidence, NoteDevice, NoteWebAppFingerprint, device,
+    ClinicDevice, ExcuseDevice, GatewayReachEvidence, NoteDevice, NoteWebAppFingerprint, device,
 };
 use plantao_node_rules::*;
 
@@ -12,8 +12,9 @@ const DAY_MS: i64 = 86_400_000;
 const GATEWAY: u64 = 5;
 const WEB_APP: u64 = 6;
 
-fn used(kind: &str) -> Command {
-    let reach = Some(GatewayEvidence { browser: tag(1), gateway_fingerprint: GATEWAY, web_app_fingerprint: WEB_APP });
+fn note_device(kind: &str) -> Command {
+    let reach =
+        Some(GatewayReachEvidence { browser: tag(1), gateway_fingerprint: GATEWAY, web_app_fingerprint: WEB_APP });
     Command::NoteDevice(NoteDevice { id: tag(9), kind: kind.into(), person: ActorId::default(), evidence: reach })
 }
 
@@ -22,12 +23,12 @@ fn excuse() -> Command {
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    vec![used("Firefox"), Command::NoteWebAppFingerprint(NoteWebAppFingerprint(1)), excuse()]
+    vec![note_device("Firefox"), Command::NoteWebAppFingerprint(NoteWebAppFingerprint(1)), excuse()]
 }
 
-fn clinic_with(kind: &str) -> World {
+fn world_with_device(kind: &str) -> World {
     let mut world = clinic_at(7);
-    for command in [set(true), note_browser(tag(1)), used(kind)] {
+    for command in [set_gateway(true), note_browser(tag(1)), note_device(kind)] {
         world.send(command);
     }
     world
@@ -38,39 +39,39 @@ fn row(world: &World) -> ClinicDevice {
 }
 
 fn is_ready(world: &World, gateway: u64, days_later: i64) -> bool {
-    row(world).is_ready(&world.rows, gateway, time(world.now + days_later * DAY_MS)).unwrap()
+    row(world).is_ready_for_failover(&world.rows, gateway, time(world.now + days_later * DAY_MS)).unwrap()
 }
 
 #[test]
-fn device_is_in_use_for_one_shift_or_after_three_of_fourteen_days() {
-    let mut world = clinic_with("Firefox");
+fn device_counts_as_in_use_for_a_shift_or_if_used_on_3_of_14_days() {
+    let mut world = world_with_device("Firefox");
     let counts = |world: &World| [0, 1, 11, 12].map(|days| row(world).is_in_use(time(world.now + days * DAY_MS)));
     for _ in 0..2 {
         assert_eq!(counts(&world), [true, false, false, false]);
         world.now += DAY_MS;
-        world.send(used("Firefox"));
+        world.send(note_device("Firefox"));
     }
     assert_eq!(counts(&world), [true, true, true, false]);
 }
 
 #[test]
-fn readiness_evidence_ends_with_time_a_gateway_change_a_new_web_app_root_or_the_browser() {
-    let lasts = |kind| [6, 8, 15].map(|days| is_ready(&clinic_with(kind), GATEWAY, days));
+fn device_stops_being_failover_ready_once_its_evidence_is_outdated() {
+    let lasts = |kind| [6, 8, 15].map(|days| is_ready(&world_with_device(kind), GATEWAY, days));
     assert_eq!([lasts("Chrome, Windows"), lasts("Safari, iPhone")], [[true, true, false], [true, false, false]]);
-    assert!(!is_ready(&clinic_with("Firefox"), GATEWAY + 1, 0));
+    assert!(!is_ready(&world_with_device("Firefox"), GATEWAY + 1, 0));
     let mark = |mark| Command::NoteWebAppFingerprint(NoteWebAppFingerprint(mark));
-    for (command, stays) in [(mark(WEB_APP), true), (mark(WEB_APP + 1), false), (judge(1, false), false)] {
-        let mut world = clinic_with("Firefox");
+    for (command, stays) in [(mark(WEB_APP), true), (mark(WEB_APP + 1), false), (judge_browser(1, false), false)] {
+        let mut world = world_with_device("Firefox");
         world.send(command);
         assert_eq!(is_ready(&world, GATEWAY, 0), stays);
     }
 }
 
 #[test]
-fn only_a_manager_excuses_a_device_and_later_use_keeps_it_excused() {
-    let mut world = clinic_with("Firefox");
+fn only_a_manager_exempts_a_device_from_failover_and_later_use_keeps_that() {
+    let mut world = world_with_device("Firefox");
     assert_eq!(world.send_as(actor_with_role(Role::Manager, None), excuse()), rejected(Rejection::Denied));
     world.send(excuse());
-    world.send(used("Firefox"));
+    world.send(note_device("Firefox"));
     assert!(row(&world).is_excused);
 }

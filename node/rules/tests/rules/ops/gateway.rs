@@ -12,7 +12,7 @@ use plantao_node_rules::*;
 
 const DAY_MS: i64 = 86_400_000;
 
-pub(crate) fn set(is_open: bool) -> Command {
+pub(crate) fn set_gateway(is_open: bool) -> Command {
     Command::SetGateway(GatewayConfig {
         is_open,
         name: "porta.example".into(),
@@ -40,12 +40,18 @@ fn note_gateway_use(n: u8, is_first: bool) -> Command {
     Command::NoteGatewayUse(NoteGatewayUse { browser: tag(n), is_first, person: None })
 }
 
-pub(crate) fn judge(n: u8, keeps: bool) -> Command {
+pub(crate) fn judge_browser(n: u8, keeps: bool) -> Command {
     Command::JudgeBrowsers(JudgeBrowsers { browsers: vec![tag(n)], lifts_suspension: keeps })
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    vec![set(true), renew("first", "second"), note_browser(tag(1)), note_gateway_use(1, true), judge(1, false)]
+    vec![
+        set_gateway(true),
+        renew("first", "second"),
+        note_browser(tag(1)),
+        note_gateway_use(1, true),
+        judge_browser(1, false),
+    ]
 }
 
 fn note_browser_at(world: &mut World, node: u64, id: Tag) {
@@ -55,7 +61,7 @@ fn note_browser_at(world: &mut World, node: u64, id: Tag) {
 
 pub(crate) fn world_with_gateway() -> World {
     let mut world = clinic_at(6);
-    world.send(set(true));
+    world.send(set_gateway(true));
     world
 }
 
@@ -68,21 +74,21 @@ fn node_removal_suspends_its_browsers_until_a_signed_in_manager_confirms_them() 
     let mut world = world_with_gateway();
     note_browser_at(&mut world, 2, tag(1));
     note_browser_at(&mut world, 1, tag(2));
-    assert_eq!(world.send(judge(1, true)), confirmed(0, false), "nobody vouches for a browser in advance");
+    assert_eq!(world.send(judge_browser(1, true)), confirmed(0, false), "nobody vouches for a browser in advance");
     assert!(is_admitted(&mut world, 1) && !is_admitted(&mut world, 3));
     world.send(remove_node(2));
     assert!(!is_admitted(&mut world, 1) && is_admitted(&mut world, 2));
     for other in [actor_with_role(Role::Manager, None), actor_with_role(Role::Operator, None), officer()] {
-        assert_eq!(world.send_as(other, judge(1, true)), rejected(Rejection::Denied));
+        assert_eq!(world.send_as(other, judge_browser(1, true)), rejected(Rejection::Denied));
     }
-    world.send(judge(1, true));
+    world.send(judge_browser(1, true));
     assert!(is_admitted(&mut world, 1));
-    world.send(judge(1, false));
+    world.send(judge_browser(1, false));
     assert!(!is_admitted(&mut world, 1));
 }
 
 #[test]
-fn using_the_gateway_does_not_keep_a_browser_known_and_only_the_first_use_is_announced() {
+fn gateway_use_renews_no_browser_and_only_the_first_use_is_announced() {
     let mut world = world_with_gateway();
     note_browser_at(&mut world, 2, tag(1));
     world.now += 29 * DAY_MS;
@@ -98,29 +104,29 @@ fn using_the_gateway_does_not_keep_a_browser_known_and_only_the_first_use_is_ann
 }
 
 #[test]
-fn one_unit_cannot_evict_anothers_browsers_and_closing_the_gateway_forgets_all() {
+fn unit_cannot_evict_anothers_browsers_but_closing_the_gateway_deletes_all() {
     let mut world = world_with_gateway();
     note_browser_at(&mut world, 1, tag(1));
     for n in 0..BROWSERS_MAX + 5 {
         note_browser_at(&mut world, 2, Tag(base::digest::of_bytes(&n.to_be_bytes())));
     }
     assert!(browsers(&world.rows).unwrap().len() == BROWSERS_MAX && is_admitted(&mut world, 1));
-    world.send(set(false));
+    world.send(set_gateway(false));
     note_browser_at(&mut world, 1, tag(2));
     assert_eq!(browsers(&world.rows).unwrap(), []);
 }
 
 #[test]
-fn visits_are_kept_by_day_and_person_and_outlast_the_browser_and_the_gateway() {
+fn daily_gateway_use_rows_outlast_the_browser_and_the_gateway() {
     let (mut world, ana) = (world_with_gateway(), Some(officer().id));
     note_browser_at(&mut world, 2, tag(1));
     for (person, pause_ms) in [(None, 1), (ana, 1), (ana, DAY_MS), (ana, 1)] {
         world.send(Command::NoteGatewayUse(NoteGatewayUse { browser: tag(1), is_first: false, person }));
         world.now += pause_ms;
     }
-    world.send(judge(1, false));
+    world.send(judge_browser(1, false));
     assert!(!is_admitted(&mut world, 1));
-    world.send(set(false));
+    world.send(set_gateway(false));
     let kept =
         gateway_uses(&world.rows).unwrap().into_iter().map(|visit| (visit.person, visit.first_at < visit.last_at));
     assert_eq!(Vec::from_iter(kept), [(None, false), (ana, true), (ana, false)]);
@@ -131,5 +137,5 @@ fn stale_certificate_renewal_does_not_restore_replaced_secrets() {
     let mut world = world_with_gateway();
     world.send(renew("first", "second"));
     assert_eq!(world.send(renew("first", "third")), confirmed(1, false));
-    assert_eq!(ops::gateway::rows::gateway(&world.rows).unwrap().unwrap().secrets, sealed("second"));
+    assert_eq!(ops::gateway::rows::gateway_config(&world.rows).unwrap().unwrap().secrets, sealed("second"));
 }

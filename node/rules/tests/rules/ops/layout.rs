@@ -1,6 +1,6 @@
 //! The desired membership: decided, staged and rejected changes, and replacements.
 
-use crate::formats::encoding::{assert_strict_decoding, print_rows, printed};
+use crate::formats::encoding::{assert_strict_decoding, golden_text, print_rows};
 use crate::world::*;
 use plantao_node_rules::cluster::NODES_MAX;
 use plantao_node_rules::codec::*;
@@ -17,11 +17,11 @@ use plantao_node_rules::{rows, *};
 
 const REASON: &str = "troca de disco";
 
-fn to(node: u64, to: DesiredRole) -> MemberChange {
-    MemberChange { node: NodeId(node), to }
+fn role_change(node: u64, role: DesiredRole) -> MemberChange {
+    MemberChange { node: NodeId(node), to: role }
 }
 
-fn change(changes: &[MemberChange], version: u32) -> Command {
+fn change_members(changes: &[MemberChange], version: u32) -> Command {
     Command::ChangeMembers(ChangeMembers {
         changes: changes.to_vec(),
         version,
@@ -30,7 +30,7 @@ fn change(changes: &[MemberChange], version: u32) -> Command {
     })
 }
 
-fn allow(changes: &[MemberChange]) -> Command {
+fn change_allowing_few_voters(changes: &[MemberChange]) -> Command {
     Command::ChangeMembers(ChangeMembers {
         changes: changes.to_vec(),
         version: 0,
@@ -39,11 +39,11 @@ fn allow(changes: &[MemberChange]) -> Command {
     })
 }
 
-fn stage(seen_version: u32, changes: &[MemberChange]) -> Command {
+fn stage_changes(seen_version: u32, changes: &[MemberChange]) -> Command {
     Command::StageLayout(StageLayout { seen_version, changes: changes.to_vec() })
 }
 
-fn replace(token: u8, node: u64) -> Command {
+fn plan_replacement(token: u8, node: u64) -> Command {
     Command::PlanReplacement(PlanReplacement {
         token: tag(token),
         not_after: time(START + HOUR),
@@ -77,59 +77,70 @@ use DesiredRole::{Learner as L, Removed as R, Voter as V};
 fn desired_roles_apply_and_a_removal_is_final() {
     let mut world = world_with_voters(3);
     assert_eq!(current_roles(&world), [V, V, V, L]);
-    assert_eq!(world.send(change(&[to(4, V)], 0)), confirmed(1, true));
-    assert_eq!(world.send(change(&[to(4, V)], 0)), confirmed(1, false));
-    assert_eq!(world.send(change(&[to(1, L)], 0)), confirmed(2, true));
+    assert_eq!(world.send(change_members(&[role_change(4, V)], 0)), confirmed(1, true));
+    assert_eq!(world.send(change_members(&[role_change(4, V)], 0)), confirmed(1, false));
+    assert_eq!(world.send(change_members(&[role_change(1, L)], 0)), confirmed(2, true));
     assert_eq!(current_roles(&world), [L, V, V, V]);
     let row = rows::desired_role(&world.rows, NodeId(1)).unwrap().unwrap();
     assert_eq!((row.role, row.reason.as_str(), row.replaces), (L, REASON, None));
-    assert_eq!(world.send(change(&[to(1, R)], 0)), confirmed(3, true));
-    assert_eq!(world.send(change(&[to(1, V)], 0)), rejected(Rejection::NodeRemoved));
-    assert_eq!(world.send(change(&[to(9, V)], 0)), rejected(Rejection::Unknown { what: ObjectKind::Node }));
+    assert_eq!(world.send(change_members(&[role_change(1, R)], 0)), confirmed(3, true));
+    assert_eq!(world.send(change_members(&[role_change(1, V)], 0)), rejected(Rejection::NodeRemoved));
+    assert_eq!(
+        world.send(change_members(&[role_change(9, V)], 0)),
+        rejected(Rejection::Unknown { what: ObjectKind::Node })
+    );
     let few = rejected(Rejection::TooFewVoters { voters: 2 });
-    assert_eq!(world.send(change(&[to(2, L)], 0)), few);
-    assert_eq!(world.send(allow(&[to(2, L)])), confirmed(4, true));
-    assert_eq!(world.send(allow(&[to(3, L), to(4, L)])), rejected(Rejection::TooFewVoters { voters: 0 }), "never none");
-    assert_eq!(world.send(change(&[to(2, V)], 0)), confirmed(5, true), "more voters need no leave");
+    assert_eq!(world.send(change_members(&[role_change(2, L)], 0)), few);
+    assert_eq!(world.send(change_allowing_few_voters(&[role_change(2, L)])), confirmed(4, true));
+    assert_eq!(
+        world.send(change_allowing_few_voters(&[role_change(3, L), role_change(4, L)])),
+        rejected(Rejection::TooFewVoters { voters: 0 }),
+        "never none"
+    );
+    assert_eq!(world.send(change_members(&[role_change(2, V)], 0)), confirmed(5, true), "more voters need no leave");
 }
 
 #[test]
 fn staged_changes_apply_as_previewed_or_not_at_all() {
     let mut world = world_with_voters(3);
-    assert_eq!(world.send(change(&[], 0)), rejected(Rejection::NothingStaged));
-    assert_eq!(world.send(stage(0, &[to(4, V)])), confirmed(1, true));
+    assert_eq!(world.send(change_members(&[], 0)), rejected(Rejection::NothingStaged));
+    assert_eq!(world.send(stage_changes(0, &[role_change(4, V)])), confirmed(1, true));
     let stale = |current| rejected(Rejection::StaleVersion { current });
-    assert_eq!(world.send(stage(0, &[to(1, R)])), stale(1), "somebody else was faster");
-    assert_eq!(world.send(stage(1, &[to(1, R)])), confirmed(2, true), "beside what is staged");
-    assert_eq!(rows::layout(&world.rows).unwrap().staged, [to(1, R), to(4, V)]);
+    assert_eq!(world.send(stage_changes(0, &[role_change(1, R)])), stale(1), "somebody else was faster");
+    assert_eq!(world.send(stage_changes(1, &[role_change(1, R)])), confirmed(2, true), "beside what is staged");
+    assert_eq!(rows::layout(&world.rows).unwrap().staged, [role_change(1, R), role_change(4, V)]);
     assert_eq!(current_roles(&world), [V, V, V, L], "nothing happens before it is applied");
-    assert_eq!(world.send(change(&[], 1)), stale(2));
-    assert_eq!(world.send(stage(2, &[to(1, V)])), confirmed(3, true), "what is so already needs no change");
-    assert_eq!(rows::layout(&world.rows).unwrap().staged, [to(4, V)]);
-    assert_eq!(world.send(change(&[], 3)), confirmed(4, true));
+    assert_eq!(world.send(change_members(&[], 1)), stale(2));
+    assert_eq!(
+        world.send(stage_changes(2, &[role_change(1, V)])),
+        confirmed(3, true),
+        "what is so already needs no change"
+    );
+    assert_eq!(rows::layout(&world.rows).unwrap().staged, [role_change(4, V)]);
+    assert_eq!(world.send(change_members(&[], 3)), confirmed(4, true));
     assert_eq!(current_roles(&world), [V, V, V, V]);
     assert!(rows::layout(&world.rows).unwrap().staged.is_empty());
-    assert_eq!(world.send(stage(4, &[to(2, L)])), confirmed(5, true));
-    assert_eq!(world.send(stage(5, &[])), confirmed(6, true), "taken back");
-    assert_eq!(world.send(change(&[], 6)), rejected(Rejection::NothingStaged));
+    assert_eq!(world.send(stage_changes(4, &[role_change(2, L)])), confirmed(5, true));
+    assert_eq!(world.send(stage_changes(5, &[])), confirmed(6, true), "taken back");
+    assert_eq!(world.send(change_members(&[], 6)), rejected(Rejection::NothingStaged));
     // A staged change that is then made directly leaves the staged list, and an earlier preview becomes stale.
-    assert_eq!(world.send(stage(6, &[to(2, L)])), confirmed(7, true));
-    assert_eq!(world.send(change(&[to(2, R)], 0)), confirmed(8, true));
+    assert_eq!(world.send(stage_changes(6, &[role_change(2, L)])), confirmed(7, true));
+    assert_eq!(world.send(change_members(&[role_change(2, R)], 0)), confirmed(8, true));
     assert!(rows::layout(&world.rows).unwrap().staged.is_empty());
-    assert_eq!(world.send(change(&[], 7)), stale(8));
+    assert_eq!(world.send(change_members(&[], 7)), stale(8));
 }
 
 #[test]
-fn replacement_takes_over_when_the_leader_says_so_and_the_old_directory_is_retired() {
+fn replacement_node_takes_the_vote_and_the_old_chunk_store_is_retired() {
     let mut world = world_with_voters(3);
     assert_eq!(world.send(register_store(2, 2)), confirmed(0, true));
-    assert_eq!(world.send(replace(7, 2)), confirmed(0, true));
-    assert_eq!(world.send(replace(8, 2)), confirmed(0, true));
+    assert_eq!(world.send(plan_replacement(7, 2)), confirmed(0, true));
+    assert_eq!(world.send(plan_replacement(8, 2)), confirmed(0, true));
     assert_eq!(world.send(redeem(7)), rejected(Rejection::TokenRefused), "the later token is the one");
     assert!(matches!(world.send(redeem(8)), Outcome::Confirmed { node: Some(NodeId(5)), .. }));
     assert_eq!(current_roles(&world), [V, V, V, L, L], "a learner until it has caught up");
     assert_eq!(rows::desired_role(&world.rows, NodeId(5)).unwrap().unwrap().replaces, Some(NodeId(2)));
-    assert_eq!(world.send(replace(9, 2)), rejected(Rejection::ReplacementUnderWay));
+    assert_eq!(world.send(plan_replacement(9, 2)), rejected(Rejection::ReplacementUnderWay));
     let succeed = Command::SucceedMember(SucceedMember { old: NodeId(2), new: NodeId(5), keep_old: false });
     assert_eq!(world.send_as(actor_with_role(Role::Operator, None), succeed.clone()), rejected(Rejection::Denied));
     assert_eq!(world.send(succeed.clone()), confirmed(1, true));
@@ -137,7 +148,7 @@ fn replacement_takes_over_when_the_leader_says_so_and_the_old_directory_is_retir
     assert_eq!(world.send(succeed), confirmed(1, false));
     assert!(rows::store(&world.rows, NodeId(2)).unwrap().unwrap().retired_at.is_some());
     assert_eq!(world.send(register_store(2, 3)), rejected(Rejection::StoreRefused), "nor does a new one of it");
-    assert_eq!(world.send(replace(9, 2)), rejected(Rejection::NodeRemoved));
+    assert_eq!(world.send(plan_replacement(9, 2)), rejected(Rejection::NodeRemoved));
     // A voter that may come back keeps its node id and its directory.
     let substitution = Command::SucceedMember(SucceedMember { old: NodeId(3), new: NodeId(4), keep_old: true });
     assert_eq!(world.send(substitution), confirmed(2, true));
@@ -151,7 +162,7 @@ fn membership_change_needs_a_printable_reason() {
     let mut world = world_with_voters(3);
     let with = |reason: &str| {
         Command::ChangeMembers(ChangeMembers {
-            changes: vec![to(4, V)],
+            changes: vec![role_change(4, V)],
             version: 0,
             reason: reason.into(),
             allow_fewer_voters: false,
@@ -161,9 +172,9 @@ fn membership_change_needs_a_printable_reason() {
     for bad in ["a\u{1b}[2J".to_owned(), "x".repeat(201)] {
         assert!(matches!(world.send(with(&bad)), Outcome::Rejected(Rejection::Invalid { .. })));
     }
-    let many = vec![to(4, V); 51];
-    assert!(matches!(world.send(change(&many, 0)), Outcome::Rejected(Rejection::Invalid { .. })));
-    assert!(matches!(world.send(stage(0, &many)), Outcome::Rejected(Rejection::Invalid { .. })));
+    let many = vec![role_change(4, V); 51];
+    assert!(matches!(world.send(change_members(&many, 0)), Outcome::Rejected(Rejection::Invalid { .. })));
+    assert!(matches!(world.send(stage_changes(0, &many)), Outcome::Rejected(Rejection::Invalid { .. })));
     assert_eq!(world.send_as(actor_with_role(Role::Manager, Some(1)), with("ok")), rejected(Rejection::Denied));
     assert_eq!(current_roles(&world), [V, V, V, L]);
 }
@@ -171,10 +182,15 @@ fn membership_change_needs_a_printable_reason() {
 /// Returns one sample of each rejection that is specific to membership.
 pub(crate) fn refusals() -> Vec<Rejection> {
     let mut world = world_with_voters(3);
-    world.send(change(&[to(4, R)], 0));
-    world.send(replace(8, 2));
+    world.send(change_members(&[role_change(4, R)], 0));
+    world.send(plan_replacement(8, 2));
     world.send(redeem(8));
-    let cases = [change(&[to(1, L)], 0), change(&[to(4, V)], 0), change(&[], 1), replace(9, 2)];
+    let cases = [
+        change_members(&[role_change(1, L)], 0),
+        change_members(&[role_change(4, V)], 0),
+        change_members(&[], 1),
+        plan_replacement(9, 2),
+    ];
     let refused = cases.map(|command| match world.send(command) {
         Outcome::Rejected(rejection) => rejection,
         other => panic!("{other:?}"),
@@ -183,21 +199,24 @@ pub(crate) fn refusals() -> Vec<Rejection> {
 }
 
 /// Node 4 of a cluster at level 8 leaves.
-pub(crate) fn departure() -> (World, Vec<Command>) {
+pub(crate) fn departure_samples() -> (World, Vec<Command>) {
     let release = ReleaseMember { node: NodeId(4), version: 1, received: rows::ChunkTotals::default() };
-    (with_stores(World::at_level(8)), vec![change(&[to(4, DesiredRole::Leaving)], 0), Command::ReleaseMember(release)])
+    (
+        with_stores(World::at_level(8)),
+        vec![change_members(&[role_change(4, DesiredRole::Leaving)], 0), Command::ReleaseMember(release)],
+    )
 }
 
 #[test]
-fn a_member_that_is_leaving_keeps_its_store_until_a_current_count_releases_it() {
-    let (mut world, _) = departure();
+fn leaving_member_is_removed_only_after_an_up_to_date_count_of_its_files() {
+    let (mut world, _) = departure_samples();
     let release =
         |world: &World| Command::ReleaseMember(ReleaseMember::for_current_count(&world.rows, NodeId(4)).unwrap());
     assert_eq!(world.send(release(&world)), confirmed(0, false), "node 4 is not leaving");
-    assert_eq!(world.send(change(&[to(4, DesiredRole::Leaving)], 0)), confirmed(1, true));
+    assert_eq!(world.send(change_members(&[role_change(4, DesiredRole::Leaving)], 0)), confirmed(1, true));
     assert!(rows::live_store(&world.rows, NodeId(4)).unwrap().is_some());
     assert_eq!(
-        Vec::from_iter(clinic::images::ChunkHolders::read_staying(&world.rows).unwrap().0.into_keys()),
+        Vec::from_iter(clinic::images::ChunkHolders::read_non_leaving(&world.rows).unwrap().0.into_keys()),
         [1, 2, 3].map(NodeId)
     );
 
@@ -220,14 +239,14 @@ fn a_replaced_member_is_leaving_from_level_8_on_and_removed_below() {
     }
     let mut world = with_stores(World::at_level(7));
     let too_low = Rejection::LevelTooLow { needs: 8, level: 7 };
-    assert_eq!(world.send(change(&[to(4, DesiredRole::Leaving)], 0)), rejected(too_low));
+    assert_eq!(world.send(change_members(&[role_change(4, DesiredRole::Leaving)], 0)), rejected(too_low));
 }
 
 pub(crate) fn samples() -> Vec<Command> {
     vec![
-        stage(0, &[to(2, L)]),
-        change(&[to(4, V)], 1),
-        replace(8, 3),
+        stage_changes(0, &[role_change(2, L)]),
+        change_members(&[role_change(4, V)], 1),
+        plan_replacement(8, 3),
         Command::SucceedMember(SucceedMember { old: NodeId(3), new: NodeId(4), keep_old: true }),
     ]
 }
@@ -235,7 +254,7 @@ pub(crate) fn samples() -> Vec<Command> {
 /// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
 fn membership_commands_decode_strictly_and_match_the_golden_file() {
-    let mut text = printed(samples(), refusals());
+    let mut text = golden_text(samples(), refusals());
     let mut world = world_with_voters(3);
     for command in samples() {
         assert!(matches!(world.send(command.clone()), Outcome::Confirmed { .. }), "{command:?}");
@@ -268,6 +287,6 @@ fn node_with_the_highest_id_is_treated_like_the_first() {
     }
     assert_eq!(rows::every_node(&world.rows).unwrap().len(), NODES_MAX);
     assert_eq!(current_roles(&world).len(), NODES_MAX);
-    assert_eq!(world.send(change(&[to(last, V)], 0)), confirmed(1, true));
+    assert_eq!(world.send(change_members(&[role_change(last, V)], 0)), confirmed(1, true));
     assert_eq!(current_roles(&world).last(), Some(&V));
 }

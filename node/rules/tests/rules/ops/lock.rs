@@ -1,21 +1,21 @@
 //! The row of a locked server, and the effect of a block on its browsers.
 
-use crate::ops::gateway::{is_admitted, judge, note_browser, world_with_gateway};
+use crate::ops::gateway::{is_admitted, judge_browser, note_browser, world_with_gateway};
 use crate::world::*;
 use plantao_node_rules::ops::lock::{LockReport, NoteLock, OrderLock, UnlockOrder};
 use plantao_node_rules::*;
 
-fn note(key: u8) -> Command {
+fn note_lock(key: u8) -> Command {
     let (unlock_servers, operators) = (vec![NodeId(3)], vec!["spiffe://clinica/unit/all/operator/centro".into()]);
     Command::NoteLock(NoteLock(Some(LockReport { key: tag(key), may_hold_old_keys: true, unlock_servers, operators })))
 }
 
-fn order(serial: i64, blocks: bool) -> Command {
+fn order_lock(serial: i64, blocks: bool) -> Command {
     Command::OrderLock(OrderLock { node: NodeId(1), order: UnlockOrder { serial, blocks }, by: Role::Operator })
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    vec![note(1), order(5, true)]
+    vec![note_lock(1), order_lock(5, true)]
 }
 
 #[test]
@@ -23,15 +23,15 @@ fn blocking_a_server_suspends_its_browsers_until_unblocked_or_replaced() {
     let mut world = world_with_gateway();
     world.send(note_browser(tag(1)));
     let steps = [
-        (order(5, true), true),
-        (note(1), true),
-        (order(5, true), false),
-        (order(5, false), false),
-        (note(1), false),
-        (judge(1, true), true),
-        (order(6, false), true),
-        (order(7, true), false),
-        (note(2), true),
+        (order_lock(5, true), true),
+        (note_lock(1), true),
+        (order_lock(5, true), false),
+        (order_lock(5, false), false),
+        (note_lock(1), false),
+        (judge_browser(1, true), true),
+        (order_lock(6, false), true),
+        (order_lock(7, true), false),
+        (note_lock(2), true),
     ];
     for (nth, (command, may_enter)) in steps.into_iter().enumerate() {
         world.send(command);

@@ -13,7 +13,7 @@ fn outage(node: u64, during: Interval, was_stopped: bool) -> Outage {
     Outage { node: NodeId(node), during, majority: Some(2), was_stopped }
 }
 
-fn announce(topic: &str, id: &str) -> Command {
+fn queue_incident_notice(topic: &str, id: &str) -> Command {
     let incident =
         NoticeIncident { topic: topic.into(), title: "t".into(), since: time(START), ended: None, is_relapse: false };
     let notice =
@@ -32,8 +32,8 @@ pub(crate) fn samples() -> Vec<Command> {
     vec![
         Command::SetMail(mail),
         Command::NoteOutage(outage(1, seconds(0, 2), false)),
-        announce("x", "a"),
-        announce("y", "b"),
+        queue_incident_notice("x", "a"),
+        queue_incident_notice("y", "b"),
         sent,
     ]
 }
@@ -46,15 +46,15 @@ fn mail(to: &[&str]) -> MailSettings {
     }
 }
 
-fn served(to: &str) -> Command {
+fn note_served(to: &str) -> Command {
     Command::NoteServed(NoteServed(time(START), "a".into(), vec![to.into()]))
 }
 
 pub(crate) fn samples_of_level_5() -> Vec<Command> {
     vec![
         Command::SetMail(mail(&["a@b", "c@d"])),
-        announce("x", "a"),
-        served("a@b"),
+        queue_incident_notice("x", "a"),
+        note_served("a@b"),
         Command::SetMail(MailSettings::default()),
     ]
 }
@@ -62,19 +62,24 @@ pub(crate) fn samples_of_level_5() -> Vec<Command> {
 #[test]
 fn notice_records_its_served_recipients_while_others_wait() {
     let mut world = World::at_level(5);
-    for command in [Command::SetMail(mail(&["a", "b", "c"])), announce("x", "a"), served("c"), served("a"), served("z")]
-    {
+    for command in [
+        Command::SetMail(mail(&["a", "b", "c"])),
+        queue_incident_notice("x", "a"),
+        note_served("c"),
+        note_served("a"),
+        note_served("z"),
+    ] {
         assert_eq!(world.send(command), confirmed(0, true));
     }
     assert_eq!(
         rows::unsent_notices(&world.rows).unwrap()[0].done_recipients,
         Some(vec!["a".to_owned(), "c".to_owned()])
     );
-    assert_eq!(World::at_level(4).send(served("a")), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+    assert_eq!(World::at_level(4).send(note_served("a")), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
 }
 
 /// Returns the queued notices, each with its recipient, after an operator takes over a manager's login and diverts the mail.
-fn take_over(level: u32) -> Vec<(SensitiveKind, String)> {
+fn notices_after_takeover(level: u32) -> Vec<(SensitiveKind, String)> {
     let mut world = World::at_level(level);
     let invite = |n, role| {
         Command::InvitePerson(InvitePerson {
@@ -102,8 +107,8 @@ fn take_over(level: u32) -> Vec<(SensitiveKind, String)> {
         let outcome = world.send_as(actor_with_role(Role::Operator, None), command);
         assert!(matches!(outcome, Outcome::Confirmed { .. }), "{outcome:?}");
     }
-    let (current, outbox) = (rows::mail(&world.rows).unwrap(), rows::unsent_notices(&world.rows).unwrap());
-    outbox.iter().map(|notice| (notice.change.unwrap().kind, notice.mail(&current).to.concat())).collect()
+    let (current, outbox) = (rows::mail_settings(&world.rows).unwrap(), rows::unsent_notices(&world.rows).unwrap());
+    outbox.iter().map(|notice| (notice.change.unwrap().kind, notice.mail_settings(&current).to.concat())).collect()
 }
 
 #[test]
@@ -116,30 +121,30 @@ fn mail_settings_change_cannot_hide_a_takeover_from_former_recipients() {
         (ManagerReset, "dona"),
         (MailChanged, "dona"),
     ];
-    assert_eq!(take_over(5), expected.map(|(kind, to)| (kind, to.to_owned())));
-    assert_eq!(take_over(4), [], "older programs apply the same entries");
+    assert_eq!(notices_after_takeover(5), expected.map(|(kind, to)| (kind, to.to_owned())));
+    assert_eq!(notices_after_takeover(4), [], "older programs apply the same entries");
 }
 
 #[test]
-fn sensitive_changes_and_their_notices_are_bounded() {
+fn stored_sensitive_changes_and_their_notices_are_limited_in_number() {
     let mut world = World::at_level(5);
     for round in 0..520 {
         world.send(Command::SetMail(mail(&[&round.to_string()])));
     }
-    let count = |prefix| world.objects().iter().filter(|(key, _)| key[0] == prefix).count();
+    let count = |prefix| world.object_rows().iter().filter(|(key, _)| key[0] == prefix).count();
     assert_eq!([rows::prefix::NOTICE, rows::prefix::SENSITIVE_CHANGE].map(count), [500, 100]);
 }
 
 #[test]
 fn two_leaders_announce_an_incident_once() {
-    let mut world = World::newest();
+    let mut world = World::at_level_4();
     samples().into_iter().for_each(|command| assert_eq!(world.send(command), confirmed(0, true)));
-    assert_eq!(world.send(announce("x", "again")), confirmed(0, false));
+    assert_eq!(world.send(queue_incident_notice("x", "again")), confirmed(0, false));
     assert_eq!(rows::unsent_notices(&world.rows).unwrap().iter().map(|notice| &*notice.id).collect::<Vec<_>>(), ["b"]);
 }
 
 #[test]
-fn twenty_flaps_in_an_hour_cost_three_messages_at_most() {
+fn twenty_link_flaps_in_an_hour_send_at_most_three_notices() {
     for down in 1..180 {
         let (mut last, mut sent) = (None, Vec::new());
         for second in 0..3 * 3_600 {
@@ -150,7 +155,8 @@ fn twenty_flaps_in_an_hour_cost_three_messages_at_most() {
             } else {
                 TopicState::Healthy { since: end }
             };
-            if let Some(next) = NoticeIncident::next("x", last.as_ref(), turn, seconds(0, second).end, 45_000) {
+            if let Some(next) = NoticeIncident::next_incident("x", last.as_ref(), turn, seconds(0, second).end, 45_000)
+            {
                 last = Some(next);
                 sent.push(second);
             }
@@ -166,9 +172,12 @@ fn cluster_counts_as_stopped_only_while_a_majority_cannot_confirm_reads() {
         [outage(1, seconds(0, 500), true), outage(2, seconds(0, 2), false), outage(3, seconds(1, 3), false)];
     let cut_off = [outage(3, seconds(600, 700), false)];
     let restarted = [outage(2, seconds(800, 900), true)];
-    let found = stoppages(&[&dead_leader[..], &cut_off, &restarted].concat());
+    let found = merge_outages(&[&dead_leader[..], &cut_off, &restarted].concat());
     assert_eq!(
         found,
-        [Stoppage { during: seconds(0, 3), node: None }, Stoppage { during: seconds(600, 700), node: Some(NodeId(3)) }]
+        [
+            WriteStoppage { during: seconds(0, 3), node: None },
+            WriteStoppage { during: seconds(600, 700), node: Some(NodeId(3)) }
+        ]
     );
 }

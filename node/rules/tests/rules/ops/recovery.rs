@@ -18,12 +18,12 @@ fn recovery(incarnation: u32, kept: u64) -> Recovery {
     }
 }
 
-fn note(incarnation: u32, kept: u64) -> Command {
+fn note_recovery(incarnation: u32, kept: u64) -> Command {
     Command::NoteRecovery(recovery(incarnation, kept))
 }
 
 pub(crate) fn samples() -> Vec<Command> {
-    vec![note(2, 1)]
+    vec![note_recovery(2, 1)]
 }
 
 fn cluster_of(world: &World) -> cluster::ClusterRow {
@@ -35,7 +35,7 @@ fn recovery_removes_every_existing_node_that_it_does_not_keep() {
     let mut world = image_world();
     assert_eq!(cluster_of(&world).incarnation(), 1);
     assert!(!cluster_of(&world).dropped_by_recovery(NodeId(2)));
-    assert_eq!(world.send(note(2, 1)), confirmed(2, true));
+    assert_eq!(world.send(note_recovery(2, 1)), confirmed(2, true));
     let cluster = cluster_of(&world);
     assert_eq!((cluster.incarnation(), cluster.next_node), (2, NodeId(5)));
     let left: Vec<u64> = (1..8).filter(|node| cluster.dropped_by_recovery(NodeId(*node))).collect();
@@ -51,28 +51,28 @@ fn recovery_removes_every_existing_node_that_it_does_not_keep() {
 }
 
 #[test]
-fn incarnation_begins_only_once_and_only_with_existing_nodes() {
+fn recovery_with_a_used_incarnation_or_an_unknown_node_is_refused() {
     let mut world = image_world();
     let unknown = rejected(Rejection::Unknown { what: ObjectKind::Node });
     let nobody = Command::NoteRecovery(Recovery { kept: Vec::new(), ..recovery(2, 1) });
     assert_eq!(world.send(nobody), rejected(Rejection::Invalid { field: Field::Node }));
-    assert_eq!(world.send(note(2, 3)), rejected(Rejection::Invalid { field: Field::Node }), "said by node 1");
+    assert_eq!(world.send(note_recovery(2, 3)), rejected(Rejection::Invalid { field: Field::Node }), "said by node 1");
     let both = |kept: &[u64]| {
         Command::NoteRecovery(Recovery { kept: kept.iter().copied().map(NodeId).collect(), ..recovery(2, 1) })
     };
     assert_eq!(world.send(both(&[1, 9])), unknown);
-    assert_eq!(world.send(note(1, 1)), rejected(Rejection::WrongClusterState));
+    assert_eq!(world.send(note_recovery(1, 1)), rejected(Rejection::WrongClusterState));
     assert_eq!(world.send(both(&[1, 2])), confirmed(2, true));
-    assert_eq!(world.send(note(2, 1)), rejected(Rejection::WrongClusterState), "it began already");
+    assert_eq!(world.send(note_recovery(2, 1)), rejected(Rejection::WrongClusterState), "it began already");
     let gone = Command::NoteRecovery(Recovery { kept: vec![NodeId(1), NodeId(3)], ..recovery(3, 1) });
     assert_eq!(world.send(gone), unknown, "3 left with the first");
 }
 
 #[test]
-fn the_newest_recoveries_are_kept() {
+fn only_the_newest_quorum_recoveries_stay_in_the_cluster_row() {
     let mut world = image_world();
     for incarnation in 2..30 {
-        assert_eq!(world.send(note(incarnation, 1)), confirmed(incarnation, true));
+        assert_eq!(world.send(note_recovery(incarnation, 1)), confirmed(incarnation, true));
     }
     let kept = cluster_of(&world).recoveries.unwrap();
     assert_eq!(kept.len(), RECOVERIES_MAX);
@@ -83,10 +83,10 @@ fn the_newest_recoveries_are_kept() {
 #[test]
 fn recovery_is_audited_and_no_person_may_propose_it() {
     let mut world = image_world();
-    let mut envelope = world.envelope(note(2, 1));
+    let mut envelope = world.envelope(note_recovery(2, 1));
     envelope.actor = actor_with_role(Role::Operator, None);
     assert_eq!(world.apply(&envelope).outcome, rejected(Rejection::Denied));
-    let envelope = world.envelope(note(2, 1));
+    let envelope = world.envelope(note_recovery(2, 1));
     let audit = world.apply(&envelope).audit;
     assert_eq!(audit.len(), 1);
     assert_eq!((audit[0].module, audit[0].action), (clinic::audit::Module::Cluster, clinic::audit::Action::Create));
@@ -97,7 +97,7 @@ fn recovery_is_audited_and_no_person_may_propose_it() {
 #[test]
 fn recovery_encoding_is_frozen() {
     let mut world = image_world();
-    let envelope = world.envelope(note(2, 1));
+    let envelope = world.envelope(note_recovery(2, 1));
     let bytes = encode_envelope(&envelope);
     assert_eq!(decode_envelope(&bytes).unwrap(), envelope);
     for end in 0..bytes.len() {
@@ -106,7 +106,7 @@ fn recovery_encoding_is_frozen() {
     let frozen = "8218268186028101071a000e02bc8202035820";
     assert!(hex(&bytes).contains(frozen), "{}", hex(&bytes));
     world.apply(&envelope);
-    let row = world.rows.rows().get(&rows::cluster_key()).unwrap().clone();
+    let row = world.rows.rows().get(&rows::cluster_row_key()).unwrap().clone();
     let frozen = "818386028101071a000e02bc8202035820";
     assert!(hex(&row).contains(frozen), "{}", hex(&row));
 }

@@ -1,7 +1,7 @@
 //! Accepted risks, and steps that an operator has ticked off.
 
 use crate::world::*;
-use plantao_node_rules::ops::todo::{SettleTodo, TodoDecision, done_at, todo_decision, todo_decisions};
+use plantao_node_rules::ops::todo::{SettleTodo, TodoDecision, step_done_at, todo_decision, todo_decisions};
 use plantao_node_rules::*;
 
 fn settle(id: &str, decision: Option<TodoDecision>) -> Command {
@@ -24,7 +24,7 @@ fn accepted_risk_needs_a_reason_and_expires_but_a_done_step_stays() {
     let row = todo_decision(&world.rows, "d12-hub").unwrap().unwrap();
     let reason_after = |days: i64| row.acceptance(time(row.at.millis() + days * 86_400_000)).map(|(reason, _)| reason);
     assert_eq!([364, 365].map(reason_after), [Some("CGNAT"), None]);
-    assert_eq!(["d12-hub", "stick"].map(|id| done_at(&world.rows, id).unwrap().is_some()), [false, true]);
+    assert_eq!(["d12-hub", "stick"].map(|id| step_done_at(&world.rows, id).unwrap().is_some()), [false, true]);
     world.send(settle("d12-hub", None));
     assert_eq!(Vec::from_iter(todo_decisions(&world.rows).unwrap().into_iter().map(|row| row.id)), ["stick"]);
 }

@@ -1,13 +1,13 @@
 //! The format level: which nodes must support it before it rises, which commands need it, and the frozen encoding.
 
-use crate::formats::encoding::{assert_strict_decoding, print_rows, printed};
+use crate::formats::encoding::{assert_strict_decoding, golden_text, print_rows};
 use crate::formats::released;
 use crate::world::*;
 use plantao_node_rules::codec::*;
 use plantao_node_rules::layout::{DesiredRole, MemberChange};
 use plantao_node_rules::ops::members::{ChangeMembers, CreateJoinToken, RedeemJoinToken};
 use plantao_node_rules::ops::upgrade;
-use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, LevelRow, NodeCapability, PROGRAMS_MAX, RaiseLevel};
+use plantao_node_rules::ops::upgrade::{LEVEL_NEWEST, LevelRow, NodeLevelSupport, PROGRAMS_MAX, RaiseLevel};
 use plantao_node_rules::rows::prefix;
 use plantao_node_rules::*;
 
@@ -30,13 +30,13 @@ fn redeem(token: u8, level: Option<u32>) -> Command {
     Command::RedeemJoinToken(RedeemJoinToken { token: tag(token), node: node_description("novo"), level })
 }
 
-fn raise(seen: u32, to: u32, programs: &[(u64, u32)]) -> Command {
+fn raise_level(seen: u32, to: u32, programs: &[(u64, u32)]) -> Command {
     let programs =
-        programs.iter().map(|(node, newest)| NodeCapability { node: NodeId(*node), newest: *newest }).collect();
+        programs.iter().map(|(node, newest)| NodeLevelSupport { node: NodeId(*node), newest: *newest }).collect();
     Command::RaiseLevel(RaiseLevel { seen, to, programs, reason: "todos na versão nova".into() })
 }
 
-fn too_old(node: u64, newest: u32) -> Outcome {
+fn member_too_old_outcome(node: u64, newest: u32) -> Outcome {
     rejected(Rejection::MemberTooOld { node: NodeId(node), newest })
 }
 
@@ -49,21 +49,28 @@ fn token(world: &mut World, n: u8) {
 fn level_rises_once_every_remaining_node_supports_it_and_never_falls() {
     let mut world = three_node_world();
     assert_eq!(upgrade::level(&world.rows).unwrap(), 1);
-    assert_eq!(world.send(raise(1, 2, &[(1, 2)])), too_old(2, 0), "a learner that nobody asked");
-    assert_eq!(world.send(raise(1, 2, &[(1, 2), (2, 1)])), too_old(2, 1));
-    assert_eq!(world.send(raise(1, 2, &[(2, 2), (3, 2)])), too_old(1, 0), "one that was removed is none");
+    assert_eq!(world.send(raise_level(1, 2, &[(1, 2)])), member_too_old_outcome(2, 0), "a learner that nobody asked");
+    assert_eq!(world.send(raise_level(1, 2, &[(1, 2), (2, 1)])), member_too_old_outcome(2, 1));
+    assert_eq!(
+        world.send(raise_level(1, 2, &[(2, 2), (3, 2)])),
+        member_too_old_outcome(1, 0),
+        "one that was removed is none"
+    );
     // A node that joined meanwhile, and is not a member yet, was not asked either.
     token(&mut world, 8);
     assert!(matches!(world.send(redeem(8, None)), Outcome::Confirmed { node: Some(NodeId(4)), .. }));
-    assert_eq!(world.send(raise(1, 2, &[(1, 2), (2, 2)])), too_old(4, 0));
+    assert_eq!(world.send(raise_level(1, 2, &[(1, 2), (2, 2)])), member_too_old_outcome(4, 0));
     let all = [(1, 2), (2, 2), (4, 3)];
-    assert_eq!(world.send(raise(2, 2, &all)), rejected(Rejection::StaleVersion { current: 1 }));
-    assert_eq!(world.send_as(actor_with_role(Role::Manager, None), raise(1, 2, &all)), rejected(Rejection::Denied));
-    assert_eq!(world.send(raise(1, 2, &all)), confirmed(2, true));
+    assert_eq!(world.send(raise_level(2, 2, &all)), rejected(Rejection::StaleVersion { current: 1 }));
+    assert_eq!(
+        world.send_as(actor_with_role(Role::Manager, None), raise_level(1, 2, &all)),
+        rejected(Rejection::Denied)
+    );
+    assert_eq!(world.send(raise_level(1, 2, &all)), confirmed(2, true));
     let row = rows::level(&world.rows).unwrap().unwrap();
     assert_eq!((row.level, row.by, row.reason.as_str()), (2, actor(1), "todos na versão nova"));
-    assert_eq!(world.send(raise(1, 2, &all)), confirmed(2, false), "repeated");
-    assert_eq!(world.send(raise(2, 1, &all)), confirmed(2, false), "it never falls");
+    assert_eq!(world.send(raise_level(1, 2, &all)), confirmed(2, false), "repeated");
+    assert_eq!(world.send(raise_level(2, 1, &all)), confirmed(2, false), "it never falls");
     assert_eq!(upgrade::level(&world.rows).unwrap(), 2);
 }
 
@@ -74,8 +81,12 @@ fn newer_commands_need_the_level_and_older_binaries_cannot_join_afterwards() {
     let early = Rejection::LevelTooLow { needs: 2, level: 1 };
     assert_eq!(upgrade::check_level(&world.rows, &redeem(8, Some(2))).unwrap(), Err(early.clone()));
     assert_eq!(world.send(redeem(8, Some(2))), rejected(early));
-    assert_eq!(upgrade::check_level(&world.rows, &raise(1, 2, &[])).unwrap(), Ok(()), "or it could never be raised");
-    assert_eq!(world.send(raise(1, 2, &[(1, 2), (2, 2)])), confirmed(2, true));
+    assert_eq!(
+        upgrade::check_level(&world.rows, &raise_level(1, 2, &[])).unwrap(),
+        Ok(()),
+        "or it could never be raised"
+    );
+    assert_eq!(world.send(raise_level(1, 2, &[(1, 2), (2, 2)])), confirmed(2, true));
     let too_old = rejected(Rejection::ProgramTooOld { needs: 2 });
     assert_eq!(world.send(redeem(8, None)), too_old, "asked for before the level was raised, applied after it");
     assert_eq!(world.send(redeem(8, Some(1))), too_old);
@@ -86,7 +97,7 @@ fn newer_commands_need_the_level_and_older_binaries_cannot_join_afterwards() {
 #[test]
 fn raising_the_level_is_audited() {
     let mut world = three_node_world();
-    let envelope = world.envelope(raise(1, 2, &[(1, 2), (2, 2)]));
+    let envelope = world.envelope(raise_level(1, 2, &[(1, 2), (2, 2)]));
     let audit = world.apply(&envelope).audit;
     assert_eq!(audit.len(), 1);
     assert_eq!((audit[0].module, audit[0].action), (clinic::audit::Module::Cluster, clinic::audit::Action::Amend));
@@ -97,7 +108,7 @@ fn raising_the_level_is_audited() {
 fn raising_the_level_needs_a_reason_and_a_bounded_list() {
     let mut world = three_node_world();
     let with = |reason: &str, count: usize| {
-        let programs = vec![NodeCapability { node: NodeId(1), newest: 2 }; count];
+        let programs = vec![NodeLevelSupport { node: NodeId(1), newest: 2 }; count];
         Command::RaiseLevel(RaiseLevel { seen: 1, to: 2, programs, reason: reason.to_owned() })
     };
     assert_eq!(world.send(with(" ", 1)), rejected(Rejection::ReasonMissing));
@@ -109,9 +120,9 @@ fn raising_the_level_needs_a_reason_and_a_bounded_list() {
 #[test]
 fn no_command_needs_a_level_above_the_newest() {
     for command in samples_of_level() {
-        assert!(upgrade::level_needed(&command) <= LEVEL_NEWEST, "{command:?}");
+        assert!(upgrade::level_needed_to_read(&command) <= LEVEL_NEWEST, "{command:?}");
     }
-    assert_eq!(upgrade::level_needed(&raise(2, 3, &[])), 3, "a level that this program does not know");
+    assert_eq!(upgrade::level_needed_to_read(&raise_level(2, 3, &[])), 3, "a level that this program does not know");
 }
 
 /// The numbers in each line of `levels.golden` that begins with `kind`.
@@ -123,7 +134,7 @@ fn golden_levels(kind: &str) -> Vec<Vec<u32>> {
 /// A joining node writes its newest level into the log, and the cluster's older binaries must be able to read that entry.
 #[test]
 fn newer_binary_joins_without_a_newer_format() {
-    assert_eq!(upgrade::level_needed(&redeem(8, Some(LEVEL_NEWEST))), 2);
+    assert_eq!(upgrade::level_needed_to_read(&redeem(8, Some(LEVEL_NEWEST))), 2);
 }
 
 /// A binary stops at a command that was introduced after its level.
@@ -132,11 +143,14 @@ fn command_added_after_a_release_needs_a_higher_level() {
     let levels = golden_levels("commands");
     let frozen = levels.last().unwrap()[0];
     assert!(frozen + 1 >= LEVEL_NEWEST, "list the commands of level {} in levels.golden", frozen + 1);
-    for bytes in released::commands() {
-        let number = released::number(&bytes).into();
+    for bytes in released::released_commands() {
+        let number = released::variant_number(&bytes).into();
         let level = levels.iter().find(|line| line[1..].contains(&number)).map_or(frozen + 1, |line| line[0]);
         let command: Command = minicbor::decode(&bytes).unwrap();
-        assert!((level..=LEVEL_NEWEST).contains(&upgrade::level_needed(&command)), "{command:?} is of level {level}");
+        assert!(
+            (level..=LEVEL_NEWEST).contains(&upgrade::level_needed_to_read(&command)),
+            "{command:?} is of level {level}"
+        );
     }
 }
 
@@ -158,7 +172,7 @@ fn new_format_level_needs_a_new_release_version() {
 /// Raises the level of a cluster of up to four nodes.
 pub(crate) fn finalize(world: &mut World, to: u32) {
     let seen = upgrade::level(&world.rows).unwrap();
-    assert_eq!(world.send(raise(seen, to, &[1, 2, 3, 4].map(|node| (node, to)))), confirmed(to, true));
+    assert_eq!(world.send(raise_level(seen, to, &[1, 2, 3, 4].map(|node| (node, to)))), confirmed(to, true));
 }
 
 #[test]
@@ -183,14 +197,15 @@ fn a_later_upgrade_keeps_the_time_at_which_a_level_was_reached() {
 }
 
 pub(crate) fn samples_of_level() -> Vec<Command> {
-    vec![raise(1, 2, &[(1, 2), (2, 2)]), redeem(8, Some(2)), redeem(8, None)]
+    vec![raise_level(1, 2, &[(1, 2), (2, 2)]), redeem(8, Some(2)), redeem(8, None)]
 }
 
 /// Returns one sample of each rejection that is specific to format levels.
 pub(crate) fn refusals() -> Vec<Rejection> {
     let mut world = three_node_world();
     token(&mut world, 8);
-    let cases = [redeem(8, Some(2)), raise(1, 2, &[(1, 2)]), raise(1, 2, &[(1, 2), (2, 2)]), redeem(8, None)];
+    let cases =
+        [redeem(8, Some(2)), raise_level(1, 2, &[(1, 2)]), raise_level(1, 2, &[(1, 2), (2, 2)]), redeem(8, None)];
     let outcomes = cases.map(|command| world.send(command));
     let refused = outcomes.into_iter().filter_map(|outcome| match outcome {
         Outcome::Rejected(rejection) => Some(rejection),
@@ -202,9 +217,9 @@ pub(crate) fn refusals() -> Vec<Rejection> {
 /// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
 fn level_commands_decode_strictly_and_match_the_golden_file() {
-    let mut text = printed(samples_of_level(), refusals());
+    let mut text = golden_text(samples_of_level(), refusals());
     let mut world = three_node_world();
-    world.send(raise(1, 2, &[(1, 2), (2, 2)]));
+    world.send(raise_level(1, 2, &[(1, 2), (2, 2)]));
     print_rows(&mut text, &world, |first| first == prefix::LEVEL);
     let row = rows::level(&world.rows).unwrap().unwrap();
     assert_strict_decoding(&encode_row(&row), &row, decode_row::<LevelRow>);

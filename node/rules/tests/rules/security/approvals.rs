@@ -1,6 +1,6 @@
 //! Checks every two-person approval, from one table.
 
-use crate::clinic::directory_and_duties::{assign, invite, manage, settle};
+use crate::clinic::directory_and_duties::{assign_duties, invite, manage_person, settle_duties};
 use crate::ops::upgrade::finalize;
 use crate::security::erasure::{manager, officer, send_all};
 use crate::security::{computers, dpo, erasure, rotation};
@@ -33,9 +33,9 @@ struct Approval {
 fn clinic(level: u32) -> World {
     let mut world = computers::world_with_computer();
     let people = [invite(OWNER, &[Manager, Dpo, Clinician], &[]), invite(OPERATOR, &[Operator], &[])];
-    send_all(&mut world, people.into_iter().chain([erasure::hold(1), dpo::raise(1, OWNER, START)]));
+    send_all(&mut world, people.into_iter().chain([erasure::hold(1), dpo::raise_alert(1, OWNER, START)]));
     // Erasure 1 is a doubted erasure.
-    let (hidden, _) = privacy::hide_listed(&world.rows, &[(key(3), time(START))].into(), time(START)).unwrap();
+    let (hidden, _) = privacy::hide_listed_patients(&world.rows, &[(key(3), time(START))].into(), time(START)).unwrap();
     world.rows.write(&hidden);
     if level > 5 {
         finalize(&mut world, level);
@@ -43,7 +43,7 @@ fn clinic(level: u32) -> World {
     world
 }
 
-fn lift() -> Command {
+fn lift_hold() -> Command {
     Command::LiftHold(LiftHold(patient(1)))
 }
 
@@ -53,18 +53,23 @@ fn approvals(level: u32) -> Vec<Approval> {
     let review_glass = Command::ReviewEmergency(ReviewEmergency(time(clinic.now + 1000), person(OWNER)));
     let new_keys = vec![rotation::propose(2, RotationCause::Exposed), rotation::type_recovery_key(2)];
     let table = [
-        (Manager, vec![invite(9, &[Dpo], &[])], manage(9, AccessChange::Confirm), Some(6)),
-        (Manager, vec![manage(2, AccessChange::Reset(tag(9)))], manage(2, AccessChange::Confirm), Some(6)),
-        (Manager, vec![assign(2, &[Manager], &[])], settle(2, &[Manager], &[], false), Some(5)),
-        (Dpo, vec![lift()], lift(), Some(6)),
+        (Manager, vec![invite(9, &[Dpo], &[])], manage_person(9, AccessChange::Confirm), Some(6)),
+        (
+            Manager,
+            vec![manage_person(2, AccessChange::Reset(tag(9)))],
+            manage_person(2, AccessChange::Confirm),
+            Some(6),
+        ),
+        (Manager, vec![assign_duties(2, &[Manager], &[])], settle_duties(2, &[Manager], &[], false), Some(5)),
+        (Dpo, vec![lift_hold()], lift_hold(), Some(6)),
         (Dpo, vec![erasure::request_erasure(&[4], ErasureReason::Request)], erasure::confirm(2), Some(5)),
         (Dpo, vec![erasure::confirm(1)], erasure::confirm(1), Some(5)),
         (Dpo, vec![erasure::cancel(1)], erasure::cancel(1), None),
-        (Manager, vec![], manage(OWNER, AccessChange::Keep), Some(5)),
+        (Manager, vec![], manage_person(OWNER, AccessChange::Keep), Some(5)),
         (Clinician, vec![glass], review_glass, None),
         (Clinician, vec![], Command::ReviewAlert(ReviewAlert(1, sealed("motivo"))), None),
         (Operator, new_keys, rotation::confirm(2), Some(6)),
-        (Operator, vec![computers::request_handover()], computers::decide(1, true), None),
+        (Operator, vec![computers::request_handover()], computers::decide_handover(1, true), None),
     ];
     let begun = table.map(|(role, first_steps, second_step, lapses_from)| {
         let (mut world, first) = (clinic.clone(), signed_in(if role == Operator { OPERATOR } else { OWNER }, role));
@@ -104,7 +109,7 @@ fn dismissed_person_cannot_give_the_second_approval() {
 }
 
 #[test]
-fn dismissed_first_approvers_step_lapses_from_the_listed_level() {
+fn first_approval_lapses_when_its_author_is_dismissed() {
     for level in LEVELS {
         for Approval { mut world, first, second_step, lapses_from } in approvals(level) {
             let approved = world.clone().send_as(manager(), second_step.clone());
@@ -116,13 +121,16 @@ fn dismissed_first_approvers_step_lapses_from_the_listed_level() {
 }
 
 /// Returns each way in which `first` can lose the right, as commands that two other people send.
-fn losses(first: Actor) -> Vec<Vec<Command>> {
+fn ways_to_lose_the_right(first: Actor) -> Vec<Vec<Command>> {
     let n = if first.role == Operator { OPERATOR } else { OWNER };
-    vec![vec![manage(n, AccessChange::End)], vec![assign(n, &[Reception], &[1]), settle(n, &[Reception], &[1], false)]]
+    vec![
+        vec![manage_person(n, AccessChange::End)],
+        vec![assign_duties(n, &[Reception], &[1]), settle_duties(n, &[Reception], &[1], false)],
+    ]
 }
 
 #[test]
-fn from_level_8_every_first_step_ends_with_its_authors_right() {
+fn from_level_8_a_first_approval_is_cancelled_when_its_author_loses_the_right() {
     // Reviews have no first step that could lapse.
     let has_first_step = |approval: &Approval| {
         !matches!(
@@ -133,7 +141,7 @@ fn from_level_8_every_first_step_ends_with_its_authors_right() {
         )
     };
     for Approval { world, first, second_step, .. } in approvals(8).into_iter().filter(has_first_step) {
-        for loss in losses(first) {
+        for loss in ways_to_lose_the_right(first) {
             let mut lost = world.clone();
             for (by, command) in [1, 3].into_iter().zip(loss.clone()) {
                 assert_eq!(lost.send_as(signed_in(by, Manager), command), confirmed(1, true));
@@ -150,7 +158,7 @@ fn from_level_8_every_first_step_ends_with_its_authors_right() {
 }
 
 #[test]
-fn revoking_an_operator_ends_the_open_steps_of_that_operator_alone() {
+fn revoking_an_operator_cancels_only_that_operators_pending_actions() {
     let mut world = clinic(8);
     let certificate = |name: &str| rows::Certificate {
         serial: format!("{:x}", name.len()),
@@ -218,20 +226,23 @@ pub(crate) fn lapsed_invitation() -> Rejection {
     let (mut world, inviter) = (clinic(6), signed_in(OWNER, Manager));
     assert_eq!(world.send_as(inviter, invite(9, &[Dpo], &[])), confirmed(1, true));
     dismiss(&mut world, inviter);
-    assert_eq!(world.send_as(manager(), manage(9, AccessChange::Confirm)), rejected(Rejection::FirstApproverLeft));
+    assert_eq!(
+        world.send_as(manager(), manage_person(9, AccessChange::Confirm)),
+        rejected(Rejection::FirstApproverLeft)
+    );
     // Apply the remedy that the rejection's message names.
-    assert_eq!(world.send_as(manager(), manage(9, AccessChange::Reset(tag(8)))), confirmed(1, true));
-    assert_eq!(world.send_as(signed_in(3, Manager), manage(9, AccessChange::Confirm)), confirmed(1, true));
+    assert_eq!(world.send_as(manager(), manage_person(9, AccessChange::Reset(tag(8)))), confirmed(1, true));
+    assert_eq!(world.send_as(signed_in(3, Manager), manage_person(9, AccessChange::Confirm)), confirmed(1, true));
     Rejection::FirstApproverLeft
 }
 
 #[test]
-fn from_level_6_a_hold_shows_and_counts_only_an_entitled_persons_agreement() {
-    let (end, reset) = (manage(2, AccessChange::End), manage(2, AccessChange::Reset(tag(9))));
-    let becomes = |role| vec![assign(2, &[role], &[1]), settle(2, &[role], &[1], false)];
+fn from_level_6_lifting_a_hold_ignores_approvers_who_lost_their_role() {
+    let (end, reset) = (manage_person(2, AccessChange::End), manage_person(2, AccessChange::Reset(tag(9))));
+    let becomes = |role| vec![assign_duties(2, &[role], &[1]), settle_duties(2, &[role], &[1], false)];
     // Each case has the commands at level 5, the commands at level 6, and whether the officer's agreement counts afterwards.
     for (before, after, counts) in [
-        (vec![], vec![manage(OWNER, AccessChange::End)], true),
+        (vec![], vec![manage_person(OWNER, AccessChange::End)], true),
         (vec![], becomes(Manager), true),
         (vec![], becomes(Reception), false),
         (vec![], vec![reset.clone()], false),
@@ -240,10 +251,11 @@ fn from_level_6_a_hold_shows_and_counts_only_an_entitled_persons_agreement() {
         (vec![end], vec![invite(2, &[Dpo], &[])], false),
     ] {
         let shown = |world: &World| {
-            privacy::first_lift_approver(&world.rows, &rows::hold(&world.rows, patient(1)).unwrap().unwrap()).unwrap()
+            privacy::first_lift_approver(&world.rows, &rows::legal_hold(&world.rows, patient(1)).unwrap().unwrap())
+                .unwrap()
         };
         let (mut world, case) = (clinic(5), format!("{before:?}, then {after:?}"));
-        send_all(&mut world, [lift()].into_iter().chain(before));
+        send_all(&mut world, [lift_hold()].into_iter().chain(before));
         assert_eq!(shown(&world), Some(officer()), "{case}");
         finalize(&mut world, 6);
         for (by, command) in [1, 3].into_iter().zip(after) {
@@ -251,9 +263,9 @@ fn from_level_6_a_hold_shows_and_counts_only_an_entitled_persons_agreement() {
         }
         assert_eq!(shown(&world), counts.then(officer), "{case}");
         if !counts {
-            assert_eq!(world.send_as(signed_in(3, Dpo), lift()), confirmed(1, true), "{case}");
+            assert_eq!(world.send_as(signed_in(3, Dpo), lift_hold()), confirmed(1, true), "{case}");
         }
-        assert_eq!(world.send_as(manager(), lift()), confirmed(2, true), "{case}");
-        assert_eq!(rows::hold(&world.rows, patient(1)).unwrap(), None);
+        assert_eq!(world.send_as(manager(), lift_hold()), confirmed(2, true), "{case}");
+        assert_eq!(rows::legal_hold(&world.rows, patient(1)).unwrap(), None);
     }
 }

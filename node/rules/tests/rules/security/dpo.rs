@@ -25,7 +25,7 @@ fn open_copy(n: u8, clinician: ActorId) -> Command {
     Command::OpenCopy(OpenCopy { id: matter_id(n), patient: patient(1), clinician, received_at: ClusterTime::MAX })
 }
 
-pub(crate) fn raise(n: u8, who: u8, at: i64) -> Command {
+pub(crate) fn raise_alert(n: u8, who: u8, at: i64) -> Command {
     let found = UnusualUse { kind: AlertKind::ManyCharts, actor: Some(person(who)), at: time(at), count: 51 };
     let alert = Some(NewAlert { id: matter_id(n), usage: found, mail: ("assunto".into(), "texto".into()) });
     Command::NoteUse(NoteUse { from: 7, peaks: vec![ProgramPeak { program: actor(1), day: 100, charts: 9 }], alert })
@@ -40,18 +40,18 @@ fn entry(n: u8, step: IncidentStep) -> Command {
     Command::AddIncidentEntry(AddIncidentEntry { id: matter_id(n), number: 1, step, text: sealed("texto") })
 }
 
-fn lost() -> IncidentStep {
+fn lost_server_scope() -> IncidentStep {
     IncidentStep::Scope(
         AffectedScope::Lost { place: "cofre".into(), until: time(START), keys_lost: true },
         AffectedCounts::default(),
     )
 }
 
-fn declare(country: &str) -> Command {
+fn declare_country(country: &str) -> Command {
     Command::DeclareCountry(DeclareCountry(KeyHolder::Node(NodeId(1)), country.into()))
 }
 
-fn allow(country: &str, basis: &str) -> Command {
+fn set_transfer_basis(country: &str, basis: &str) -> Command {
     Command::SetTransferBasis(SetTransferBasis { country: country.into(), basis: basis.into() })
 }
 
@@ -64,7 +64,7 @@ pub(crate) fn samples() -> Vec<Command> {
         open_copy(1, actor(1)),
         Command::NoteExported(NoteExported(1)),
         Command::EndCopy(EndCopy { number: 1, is_delivered: true }),
-        raise(2, 9, START),
+        raise_alert(2, 9, START),
         Command::ReviewAlert(ReviewAlert(1, sealed("mutirão"))),
         open_incident(3, Some(1)),
         entry(4, IncidentStep::Note(ResponsePhase::Containment)),
@@ -72,21 +72,21 @@ pub(crate) fn samples() -> Vec<Command> {
             5,
             IncidentStep::Scope(AffectedScope::Actors { ids: vec![person(9)], period }, AffectedCounts::default()),
         ),
-        entry(6, lost()),
+        entry(6, lost_server_scope()),
         entry(7, IncidentStep::Known(time(START))),
         entry(8, IncidentStep::Decide(ResponseDecision::NoNotice)),
         Command::SignReview(SignReview { id: matter_id(9), remarks: sealed("ok") }),
-        allow("PT", "Resolução 32/2026"),
-        declare("PT"),
+        set_transfer_basis("PT", "Resolução 32/2026"),
+        declare_country("PT"),
     ]
 }
 
 /// Provokes each rejection that is specific to this area.
-pub(crate) fn refused() -> [Rejection; 3] {
+pub(crate) fn provoke_rejections() -> [Rejection; 3] {
     let mut world = clinic();
     send_all(&mut world, [open_incident(1, None)]);
     let commands =
-        [entry(2, IncidentStep::Decide(ResponseDecision::Closed)), declare("US"), open_copy(3, manager().id)];
+        [entry(2, IncidentStep::Decide(ResponseDecision::Closed)), declare_country("US"), open_copy(3, manager().id)];
     assert_eq!(commands.map(|command| world.send(command)), REFUSALS.map(rejected));
     REFUSALS
 }
@@ -114,7 +114,12 @@ fn an_alert_is_raised_once_and_reviewed_by_somebody_else() {
     // The next leader finds the first use again. A unit that was cut off reports the third use late.
     send_all(
         &mut world,
-        [raise(1, 2, START), raise(2, 2, START + 60_000), raise(3, 2, START - DAY), raise(4, 9, START)],
+        [
+            raise_alert(1, 2, START),
+            raise_alert(2, 2, START + 60_000),
+            raise_alert(3, 2, START - DAY),
+            raise_alert(4, 9, START),
+        ],
     );
     assert_eq!(alert_scan(&world.rows).unwrap(), AlertScan { from: 7, waiting: 3 });
     let review = Command::ReviewAlert(ReviewAlert(1, sealed("fui eu")));
@@ -124,7 +129,7 @@ fn an_alert_is_raised_once_and_reviewed_by_somebody_else() {
     assert_eq!(world.send_as(manager(), review), confirmed(1, true));
     assert_eq!(world.send_as(officer(), open_incident(6, Some(3))), confirmed(2, true));
     assert_eq!(alert_scan(&world.rows).unwrap().waiting, 1);
-    let peaks = [100, 101, 130, 131].map(|day| peak_before(&world.rows, actor(1), day).unwrap());
+    let peaks = [100, 101, 130, 131].map(|day| recent_peak_charts(&world.rows, actor(1), day).unwrap());
     assert_eq!(peaks, [0, 9, 9, 0]);
 }
 
@@ -138,8 +143,8 @@ fn incident_closes_only_when_no_notice_is_owed_and_then_accepts_only_notes() {
         (IncidentStep::Decide(SupplementSent), not_next.clone()),
         (IncidentStep::Decide(NoNotice), None),
         (IncidentStep::Decide(Closed), incomplete.clone()),
-        (lost(), None),
-        (lost(), None),
+        (lost_server_scope(), None),
+        (lost_server_scope(), None),
         (IncidentStep::Decide(Closed), incomplete.clone()),
         (IncidentStep::Decide(NoNotice), None),
         (IncidentStep::Decide(RegulatorNotifiedInPart), None),
@@ -149,7 +154,7 @@ fn incident_closes_only_when_no_notice_is_owed_and_then_accepts_only_notes() {
         (IncidentStep::Decide(Closed), incomplete.clone()),
         (IncidentStep::Decide(SupplementSent), None),
         (IncidentStep::Decide(Closed), None),
-        (lost(), incomplete),
+        (lost_server_scope(), incomplete),
         (IncidentStep::Note(ResponsePhase::Recovery), None),
     ] {
         n += 1;
@@ -178,10 +183,10 @@ fn wider_incident_scope_requires_a_new_notice_to_patients() {
         (misused(), scope(&[1, 2], 5, 10), true),
         (misused(), scope(&[1, 2], 6, 9), true),
         (misused(), scope(&[3], 5, 1), true),
-        (misused(), lost(), true),
-        (lost(), locked(), false),
+        (misused(), lost_server_scope(), true),
+        (lost_server_scope(), locked(), false),
         (locked(), locked(), false),
-        (locked(), lost(), true),
+        (locked(), lost_server_scope(), true),
     ] {
         let mut world = clinic();
         let told = [ResponseDecision::RegulatorNotified, ResponseDecision::PatientsNotified].map(IncidentStep::Decide);
@@ -201,7 +206,7 @@ fn alert_count_grows_while_the_use_continues() {
     for (level, count) in [(5, 51), (6, 137)] {
         let mut world = clinic_at(level);
         for (n, count) in [(1, 51), (2, 137), (3, 60)] {
-            let Command::NoteUse(mut noted) = raise(n, 2, START + i64::from(n) * 60_000) else { unreachable!() };
+            let Command::NoteUse(mut noted) = raise_alert(n, 2, START + i64::from(n) * 60_000) else { unreachable!() };
             noted.alert.as_mut().unwrap().usage.count = count;
             send_all(&mut world, [Command::NoteUse(noted)]);
         }
@@ -211,9 +216,9 @@ fn alert_count_grows_while_the_use_continues() {
 }
 
 #[test]
-fn first_incident_scope_reopens_notices_and_a_closed_incident_accepts_the_declaration() {
+fn first_incident_scope_reopens_notices_and_the_declaration_may_follow_closing() {
     use ResponseDecision::*;
-    let (mut world, IncidentStep::Scope(scope, _)) = (clinic_at(6), lost()) else { unreachable!() };
+    let (mut world, IncidentStep::Scope(scope, _)) = (clinic_at(6), lost_server_scope()) else { unreachable!() };
     let row = |world: &World| matter::<IncidentRow>(&world.rows, 1).unwrap().unwrap();
     send_all(
         &mut world,
@@ -305,11 +310,11 @@ fn node_abroad_joins_only_with_a_legal_transfer_basis() {
         world.send(Command::RedeemJoinToken(RedeemJoinToken { token: tag(n), node, level: Some(5) }))
     };
     let (mut world, no_basis) = (World::at_level(5), rejected(Rejection::NoTransferBasis));
-    send_all(&mut world, [allow("PT", "adequação")]);
+    send_all(&mut world, [set_transfer_basis("PT", "adequação")]);
     assert_eq!(join(&mut world, 1), no_basis);
-    send_all(&mut world, [allow("US", "cláusulas-padrão")]);
+    send_all(&mut world, [set_transfer_basis("US", "cláusulas-padrão")]);
     assert!(matches!(join(&mut world, 2), plantao_node_rules::Outcome::Confirmed { .. }));
-    send_all(&mut world, [allow("US", "")]);
-    assert_eq!([join(&mut world, 3), world.send(declare("US"))], [no_basis.clone(), no_basis.clone()]);
-    assert_ne!(join(&mut World::newest(), 1), no_basis, "a released network decides as before");
+    send_all(&mut world, [set_transfer_basis("US", "")]);
+    assert_eq!([join(&mut world, 3), world.send(declare_country("US"))], [no_basis.clone(), no_basis.clone()]);
+    assert_ne!(join(&mut World::at_level_4(), 1), no_basis, "a released network decides as before");
 }

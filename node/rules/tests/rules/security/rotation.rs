@@ -1,6 +1,8 @@
 //! Key rotation: who agrees to it, what the switch changes, and that the former epoch stays while any key needs it.
 
-use crate::security::erasure::{advance_wait_clock, clinic, destroy, manager, officer, send_all, send_via};
+use crate::security::erasure::{
+    advance_wait_clock, clinic, erase_up_to_key_destruction, manager, officer, send_all, send_via,
+};
 use crate::world::*;
 use plantao_node_rules::clinic::patients::RegisterPatient;
 use plantao_node_rules::clinic::people::{AuthStep, Authenticate, SecondFactor};
@@ -40,7 +42,7 @@ fn note_root(epoch: u8) -> Command {
 }
 
 fn switch(epoch: u8) -> Command {
-    let under_it = |n| WrappedKey { epoch: epoch.into(), ..wrapped(n) };
+    let under_it = |n| WrappedKey { epoch: epoch.into(), ..wrapped_key(n) };
     Command::SwitchKeys(Box::new(SwitchKeys {
         root: root(epoch),
         epoch_key: sealed("new epoch"),
@@ -64,7 +66,7 @@ fn epoch(world: &World) -> u32 {
 }
 
 /// Returns the batch of rewrapped keys that a unit would send now.
-fn batch(world: &World) -> Option<Vec<(KeyOwner, WrappedKey)>> {
+fn next_rewrap_batch(world: &World) -> Option<Vec<(KeyOwner, WrappedKey)>> {
     let anew = |(owner, key)| (owner, WrappedKey { epoch: epoch(world), frame: sealed("anew"), ..key });
     Some(keys_to_rewrap(&world.rows).unwrap()?.into_iter().map(anew).collect())
 }
@@ -72,7 +74,7 @@ fn batch(world: &World) -> Option<Vec<(KeyOwner, WrappedKey)>> {
 /// Rewraps all keys, and returns the number of log entries that this took.
 pub(crate) fn rewrap_all(world: &mut World) -> usize {
     let mut entries = 0;
-    while let Some(keys) = batch(world) {
+    while let Some(keys) = next_rewrap_batch(world) {
         send_all(world, [Command::RewrapKeys(RewrapKeys(keys))]);
         assert_no_key_is_lost(world);
         entries += 1;
@@ -117,7 +119,7 @@ fn register(n: u16, epoch: u32) -> Command {
 
 /// Returns one sample of every command, in an order in which each succeeds after [`clinic`]. The rewrapping has only begun.
 pub(crate) fn samples() -> Vec<Command> {
-    let first = (KeyOwner::Patient(patient(1)), WrappedKey { epoch: 2, ..wrapped(1) });
+    let first = (KeyOwner::Patient(patient(1)), WrappedKey { epoch: 2, ..wrapped_key(1) });
     let check = Command::NoteRecoveryKeyCheck(NoteRecoveryKeyCheck { proposed: None });
     let cancelled = [
         check,
@@ -131,7 +133,7 @@ pub(crate) fn samples() -> Vec<Command> {
 }
 
 #[test]
-fn switch_needs_the_typed_recovery_key_a_managers_session_and_a_unit_with_the_root_key() {
+fn key_switch_needs_the_recovery_key_a_manager_and_a_unit_with_the_new_key() {
     let (mut world, operator, node) =
         (clinic(), actor_with_role(Role::Operator, None), actor_with_role(Role::Node, None));
     let mut two_units = propose(2, RotationCause::Exposed);
@@ -172,7 +174,7 @@ fn switch_needs_the_typed_recovery_key_a_managers_session_and_a_unit_with_the_ro
 }
 
 #[test]
-fn rotation_after_a_loss_waits_three_days_in_which_three_roles_can_cancel() {
+fn rotation_after_a_key_loss_waits_three_days_and_can_be_cancelled() {
     for cause in [RotationCause::RecoveryKeyLost, RotationCause::CaDriveLost] {
         let mut world = clinic();
         send_all(&mut world, [propose(2, cause), type_recovery_key(2), note_root(2)]);
@@ -219,7 +221,7 @@ fn a_rotation_ends_join_tokens_sessions_invitations_and_the_trust_in_authenticat
 }
 
 #[test]
-fn replacing_only_the_recovery_key_keeps_the_trust_in_authenticators_and_never_restores_it() {
+fn replacing_only_the_recovery_key_leaves_authenticator_trust_unchanged() {
     assert!(matches!(clinic().send(propose(2, RotationCause::NotExposed)), Outcome::Rejected(_)), "level 5");
     let mut world = crate::security::erasure::clinic_at(6);
     let enrol = AuthStep::Enrol { invitation: tag(1), secrets: sealed("hash"), recovery_codes: vec![], step: 5 };
@@ -241,7 +243,7 @@ fn rewrap_finds_a_key_added_behind_its_cursor() {
     send_all(&mut world, (2..2_200).map(|n| register(n, 1)));
     switch_to(&mut world, 2);
     for _ in 0..8 {
-        let keys = batch(&world).unwrap();
+        let keys = next_rewrap_batch(&world).unwrap();
         send_all(&mut world, [Command::RewrapKeys(RewrapKeys(keys))]);
     }
     send_all(&mut world, [register(1, 1)]);
@@ -265,7 +267,7 @@ fn a_restore_cancels_a_proposal_and_finishes_a_rewrapping_before_the_next_rotati
     send_all(&mut world, [switch(2)]);
     let keys = rows::key_rows(&world.rows).unwrap().into_iter().map(|(key, value)| (key, Some(value)));
     world.rows = then.rows;
-    world.rows.write(&keys.chain([(rows::epoch_key_key(1), None)]).collect());
+    world.rows.write(&keys.chain([(rows::epoch_key_row_key(1), None)]).collect());
     world.rows.write(&security::rotation::adjust_restored_keys(&world.rows, 2, at).unwrap());
     assert_no_key_is_lost(&world);
     assert_eq!(world.send(propose(3, RotationCause::Exposed)), rejected(Rejection::RotationUnderWay));
@@ -280,13 +282,13 @@ proptest! {
 
     /// Batches arrive late, twice, incomplete or from the previous rotation, between late registrations and erasures.
     #[test]
-    fn the_former_epoch_stays_while_a_key_needs_it(steps in prop::collection::vec(any::<(u8, u8)>(), 0..60)) {
+    fn former_epoch_key_is_kept_until_every_data_key_is_rewrapped(steps in prop::collection::vec(any::<(u8, u8)>(), 0..60)) {
         let (mut world, mut batches, mut erased) = (clinic(), vec![Vec::new()], Vec::new());
         switch_to(&mut world, 2);
         for (kind, n) in steps {
             let now = epoch(&world);
             match kind % 8 {
-                0 | 1 => batches.extend(batch(&world)),
+                0 | 1 => batches.extend(next_rewrap_batch(&world)),
                 2..=4 => {
                     let mut keys = batches[batches.len() - 1 - usize::from(n % 3).min(batches.len() - 1)].clone();
                     if kind % 8 == 2 {
@@ -296,7 +298,7 @@ proptest! {
                 }
                 5 => drop(world.send(register(n.into(), now - u32::from(n % 4 != 0)))),
                 6 if !erased.contains(&(1 + n % 4)) => {
-                    destroy(&mut world, &[1 + n % 4]);
+                    erase_up_to_key_destruction(&mut world, &[1 + n % 4]);
                     erased.push(1 + n % 4);
                 }
                 _ if !has_former_epoch(&world) => switch_to(&mut world, u8::try_from(now + 1).unwrap()),

@@ -67,8 +67,8 @@ pub(crate) fn hours(start: i64, end: i64) -> Interval {
     Interval { start: time(START + start * HOUR), end: time(START + end * HOUR) }
 }
 
-pub(crate) fn slot(at: u8, actor_with_role: u8, place: u8, interval: Interval) -> Slot {
-    Slot { unit: unit(at), practitioner: practitioner(actor_with_role), room: room(place), interval }
+pub(crate) fn slot(unit_number: u8, practitioner_number: u8, room_number: u8, interval: Interval) -> Slot {
+    Slot { unit: unit(unit_number), practitioner: practitioner(practitioner_number), room: room(room_number), interval }
 }
 
 pub(crate) fn sealed(text: &str) -> Sealed {
@@ -79,7 +79,7 @@ pub(crate) fn encaixe() -> Overlap {
     Overlap::Encaixe { reason: sealed("why") }
 }
 
-pub(crate) fn wrapped(n: u8) -> WrappedKey {
+pub(crate) fn wrapped_key(n: u8) -> WrappedKey {
     WrappedKey { key_id: key(n), epoch: 1, frame: sealed("frame") }
 }
 
@@ -101,31 +101,38 @@ pub(crate) fn create_cluster() -> Command {
         name: "rede".into(),
         recovery_slot: sealed("slot"),
         epoch_key: sealed("epoch"),
-        search_key: wrapped(1),
-        tag_key: wrapped(2),
+        search_key: wrapped_key(1),
+        tag_key: wrapped_key(2),
         first_node: node_description("centro"),
         level: None,
     })
 }
 
 /// Returns the first command of a cluster that starts at this level.
-pub(crate) fn create_cluster_at(begins: u32) -> Command {
+pub(crate) fn create_cluster_at(start_level: u32) -> Command {
     let mut command = create_cluster();
     if let Command::CreateCluster(CreateCluster { level, .. }) = &mut command {
-        *level = Some(begins);
+        *level = Some(start_level);
     }
     command
 }
 
-pub(crate) fn book(n: u8, whom: u8, slot: Slot, overlap: Overlap) -> Command {
+pub(crate) fn book(n: u8, patient_number: u8, slot: Slot, overlap: Overlap) -> Command {
     let content = sealed("service");
-    Command::Book(Book { appointment: appointment(n), patient: patient(whom), slot, overlap, content, tokens: None })
+    Command::Book(Book {
+        appointment: appointment(n),
+        patient: patient(patient_number),
+        slot,
+        overlap,
+        content,
+        tokens: None,
+    })
 }
 
-pub(crate) fn add_record(n: u8, whom: u8, at: u8) -> Command {
+pub(crate) fn add_record(n: u8, patient_number: u8, at: u8) -> Command {
     Command::AddRecord(AddRecord {
         record: record(n),
-        patient: patient(whom),
+        patient: patient(patient_number),
         unit: unit(at),
         kind: "Observation".into(),
         authored_at: time(START + i64::from(n) * HOUR),
@@ -133,10 +140,10 @@ pub(crate) fn add_record(n: u8, whom: u8, at: u8) -> Command {
     })
 }
 
-pub(crate) fn grant(n: u8, whom: u8, at: u8) -> Command {
+pub(crate) fn grant(n: u8, patient_number: u8, at: u8) -> Command {
     Command::GrantConsent(GrantConsent {
         consent: consent(n),
-        patient: patient(whom),
+        patient: patient(patient_number),
         unit: unit(at),
         purposes: vec![Purpose::Treatment, Purpose::ClinicalImages],
         valid_from: time(START),
@@ -147,7 +154,13 @@ pub(crate) fn grant(n: u8, whom: u8, at: u8) -> Command {
 
 pub(crate) fn register_patient(n: u8, at: u8, tokens: Vec<Tag>) -> Command {
     let content = sealed("demographics");
-    Command::RegisterPatient(RegisterPatient { patient: patient(n), unit: unit(at), key: wrapped(n), tokens, content })
+    Command::RegisterPatient(RegisterPatient {
+        patient: patient(n),
+        unit: unit(at),
+        key: wrapped_key(n),
+        tokens,
+        content,
+    })
 }
 
 pub(crate) fn state(n: u8, seen_version: u32, state: AppointmentState) -> Command {
@@ -266,12 +279,12 @@ pub(crate) fn confirmed(version: u32, changed: bool) -> Outcome {
 }
 
 /// Returns the sending node. A command about one node's own state comes from that node.
-fn sender(command: &Command) -> NodeId {
+fn sending_node(command: &Command) -> NodeId {
     match command {
         Command::RegisterStore(RegisterStore { node, .. })
         | Command::PutTombstones(PutTombstones { node, .. })
         | Command::FinishGc(FinishGc { node, .. }) => *node,
-        Command::NoteLeadership(told) => told.to,
+        Command::NoteLeadership(report) => report.to,
         _ => NodeId(1),
     }
 }
@@ -297,11 +310,11 @@ impl World {
     }
 
     /// A cluster with its directory and patients, at a level that keeps versions of bookings.
-    pub(crate) fn with_versions() -> Self {
+    pub(crate) fn with_booking_versions() -> Self {
         Self::from_first_command(create_cluster_at(3))
     }
 
-    pub(crate) fn newest() -> Self {
+    pub(crate) fn at_level_4() -> Self {
         Self::from_first_command(create_cluster_at(4))
     }
 
@@ -325,14 +338,14 @@ impl World {
             request_id: request(number),
             content_tag: tag(1),
             actor: entitled_actor(&command),
-            via: sender(&command),
+            via: sending_node(&command),
             not_after: time(self.now + Envelope::LIFETIME_MS),
             proposed_at: time(self.now),
             command,
         }
     }
 
-    pub(crate) fn apply(&mut self, envelope: &Envelope) -> Applied {
+    pub(crate) fn apply(&mut self, envelope: &Envelope) -> ApplyOutput {
         self.index += 1;
         let applied = apply(&self.rows, LogId { term: 1, index: self.index }, envelope).unwrap();
         for (key, value) in applied.changes.iter().filter(|(key, _)| rows::is_never_overwritten(key)) {
@@ -368,7 +381,7 @@ impl World {
     }
 
     /// Returns the rows of objects, without stored outcomes, audit trail and journals.
-    pub(crate) fn objects(&self) -> Vec<(Vec<u8>, Vec<u8>)> {
+    pub(crate) fn object_rows(&self) -> Vec<(Vec<u8>, Vec<u8>)> {
         self.rows
             .rows()
             .iter()
@@ -385,7 +398,7 @@ pub(crate) fn setup_commands() -> Vec<Command> {
         commands.push(Command::RegisterUnit(RegisterUnit {
             unit: unit(n),
             slug: slug.into(),
-            key: wrapped(100 + n),
+            key: wrapped_key(100 + n),
             content,
         }));
     }
@@ -405,7 +418,7 @@ pub(crate) fn setup_commands() -> Vec<Command> {
 }
 
 /// Derives a command from random bytes. Most commands are valid, some are not. Small ids make them conflict.
-pub(crate) fn command_of(raw: [u8; 8]) -> Command {
+pub(crate) fn random_command(raw: [u8; 8]) -> Command {
     let [kind, a, b, c, d, e, f, g] = raw;
     let start = START + i64::from(d % 48) * HOUR / 2;
     let length = [HOUR / 2, HOUR, 2 * HOUR, 24 * HOUR, 0, 25 * HOUR, HOUR, HOUR][usize::from(e % 8)];
@@ -499,7 +512,7 @@ pub(crate) fn samples() -> Vec<Command> {
         Command::RegisterUnit(RegisterUnit {
             unit: unit(3),
             slug: "moema".into(),
-            key: wrapped(103),
+            key: wrapped_key(103),
             content: content.clone(),
         }),
         Command::RegisterPractitioner(RegisterPractitioner {

@@ -46,19 +46,19 @@ pub(crate) fn register_store(node: u8, directory: u8) -> Command {
 }
 
 /// Opens an upload of two chunks, the second of one byte, for one patient.
-pub(crate) fn open_upload(n: u8, becomes: u8, whom: u8) -> Command {
+pub(crate) fn open_upload(n: u8, image_number: u8, patient_number: u8) -> Command {
     Command::OpenUpload(OpenUpload {
         upload: upload(n),
         image: NewImage {
-            image: image(becomes),
-            patient: Some(patient(whom)),
+            image: image(image_number),
+            patient: Some(patient(patient_number)),
             unit: unit(1),
             visit: None,
-            consent: Some(consent(whom)),
+            consent: Some(consent(patient_number)),
             kind: "before".into(),
             media_type: MediaType::Jpeg,
             bytes: u64::from(CHUNK_BYTES) + 1,
-            taken_at: time(START + i64::from(becomes) * HOUR),
+            taken_at: time(START + i64::from(image_number) * HOUR),
             content: sealed("digest"),
             tokens: None,
         },
@@ -97,19 +97,21 @@ pub(crate) fn commit_upload(n: u8) -> Command {
 }
 
 /// Derives a command from random bytes, about images or anything else.
-pub(crate) fn mixed_command_of(raw: [u8; 8]) -> Command {
+pub(crate) fn random_mixed_command(raw: [u8; 8]) -> Command {
     let [kind, a, b, c, d, ..] = raw;
     let n = 1 + a % 6;
     let chunks = two_chunks(1 + n % 2, 11);
     let node = 1 + b % 4;
     let of = ChunkEpoch { chunk: chunk([1, 2, 11, 40][usize::from(c % 4)]), epoch: u64::from(d % 3) };
     match kind % 24 {
-        0..=7 => command_of([a, b, c, d, raw[4], raw[5], raw[6], raw[7]]),
+        0..=7 => random_command([a, b, c, d, raw[4], raw[5], raw[6], raw[7]]),
         8 | 9 => open_upload(n, 1 + a % 5, 1 + b % 3),
         10..=12 => put_part(n, chunks),
         13..=16 => put_receipts(&[receipt(n, &chunks, node, node, u64::from(d % 8 == 0))]),
         17 => commit_upload(n),
-        18 => commit_whole(n, chunks.clone(), vec![receipt(n, &chunks, 1, 1, 0), receipt(n, &chunks, node, node, 0)]),
+        18 => {
+            commit_with_parts(n, chunks.clone(), vec![receipt(n, &chunks, 1, 1, 0), receipt(n, &chunks, node, node, 0)])
+        }
         19 => Command::AbandonUpload(AbandonUpload { upload: upload(n) }),
         20 if c % 2 == 0 => Command::ExpireIntents(ExpireIntents),
         20 => Command::RenewIntent(RenewIntent { upload: upload(n), lease_ms: 600_000 }),
@@ -122,7 +124,7 @@ pub(crate) fn mixed_command_of(raw: [u8; 8]) -> Command {
 }
 
 /// Returns a commit that carries its own chunk list and receipts.
-pub(crate) fn commit_whole(n: u8, chunks: Vec<ChunkEntry>, receipts: Vec<Receipt>) -> Command {
+pub(crate) fn commit_with_parts(n: u8, chunks: Vec<ChunkEntry>, receipts: Vec<Receipt>) -> Command {
     Command::CommitUpload(CommitUpload {
         upload: upload(n),
         extracted: None,
@@ -175,7 +177,7 @@ pub(crate) fn image_samples() -> Vec<Command> {
         Command::AbandonUpload(AbandonUpload { upload: upload(3) }),
         open_upload(4, 4, 3),
         Command::ExpireIntents(ExpireIntents),
-        commit_whole(4, last.clone(), vec![receipt(4, &last, 1, 1, 2), receipt(4, &last, 2, 2, 2)]),
+        commit_with_parts(4, last.clone(), vec![receipt(4, &last, 1, 1, 2), receipt(4, &last, 2, 2, 2)]),
         open_upload(5, 5, 2),
     ]
 }

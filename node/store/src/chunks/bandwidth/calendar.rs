@@ -65,7 +65,7 @@ impl DayMinute {
         self.0
     }
 
-    fn after(self, minutes: u16) -> Self {
+    fn plus_minutes(self, minutes: u16) -> Self {
         Self((self.0 + minutes) % DAY_MINUTES)
     }
 }
@@ -85,8 +85,12 @@ struct CapWindow {
 }
 
 impl CapWindow {
-    fn contains(&self, at: DayMinute) -> bool {
-        if self.start < self.end { self.start <= at && at < self.end } else { self.start <= at || at < self.end }
+    fn contains(&self, minute_of_day: DayMinute) -> bool {
+        if self.start < self.end {
+            self.start <= minute_of_day && minute_of_day < self.end
+        } else {
+            self.start <= minute_of_day || minute_of_day < self.end
+        }
     }
 }
 
@@ -94,24 +98,24 @@ impl CapWindow {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BandwidthCalendar {
     windows: Vec<CapWindow>,
-    otherwise: BandwidthCap,
+    default_cap: BandwidthCap,
 }
 
 impl BandwidthCalendar {
     /// No cap at any hour.
-    pub const UNLIMITED: Self = Self { windows: Vec::new(), otherwise: BandwidthCap::Unlimited };
+    pub const UNLIMITED: Self = Self { windows: Vec::new(), default_cap: BandwidthCap::Unlimited };
 
     /// Parses a calendar in the grammar of the module comment.
     ///
     /// # Errors
     /// Returns all syntax errors, in the order of the text.
     pub fn parse(text: &str) -> Result<Self, Vec<CalendarError>> {
-        let (mut windows, mut otherwise, mut faults): (Vec<CapWindow>, Option<BandwidthCap>, _) =
+        let (mut windows, mut default_cap, mut faults): (Vec<CapWindow>, Option<BandwidthCap>, _) =
             (Vec::new(), None, Vec::new());
         for entry in text.split(',').map(str::trim) {
             match parse_entry(entry) {
                 Ok(CalendarEntry::Otherwise(cap)) => {
-                    if otherwise.replace(cap).is_some() {
+                    if default_cap.replace(cap).is_some() {
                         faults.push(CalendarError::TwoElse);
                     }
                 }
@@ -129,18 +133,18 @@ impl BandwidthCalendar {
             faults.push(CalendarError::TooMany { what: "windows", most: WINDOWS_MAX });
         }
         windows.sort_by_key(|window| window.start);
-        let calendar = Self { windows, otherwise: otherwise.unwrap_or(BandwidthCap::Unlimited) };
+        let calendar = Self { windows, default_cap: default_cap.unwrap_or(BandwidthCap::Unlimited) };
         if faults.is_empty() { Ok(calendar) } else { Err(faults) }
     }
 
-    pub fn cap(&self, at: DayMinute) -> BandwidthCap {
-        self.windows.iter().find(|window| window.contains(at)).map_or(self.otherwise, |window| window.cap)
+    pub fn cap(&self, minute_of_day: DayMinute) -> BandwidthCap {
+        self.windows.iter().find(|window| window.contains(minute_of_day)).map_or(self.default_cap, |window| window.cap)
     }
 
     /// Returns the time until the next window starts or ends, at most a day.
-    pub fn next_change(&self, at: DayMinute) -> Duration {
+    pub fn time_until_next_change(&self, minute_of_day: DayMinute) -> Duration {
         let bounds = self.windows.iter().flat_map(|window| [window.start, window.end]);
-        let minutes = bounds.map(|bound| match (bound.0 + DAY_MINUTES - at.0) % DAY_MINUTES {
+        let minutes = bounds.map(|bound| match (bound.0 + DAY_MINUTES - minute_of_day.0) % DAY_MINUTES {
             0 => DAY_MINUTES,
             minutes => minutes,
         });
@@ -149,10 +153,15 @@ impl BandwidthCalendar {
 
     /// Estimates how long a transfer of `bytes` takes if it starts at `at` on a link of `link_bytes_per_second`. Returns `None`
     /// if the transfer never ends or takes more than ten years.
-    pub fn transfer_time(&self, at: DayMinute, bytes: u64, link_bytes_per_second: u64) -> Option<Duration> {
+    pub fn estimate_transfer_time(
+        &self,
+        minute_of_day: DayMinute,
+        bytes: u64,
+        link_bytes_per_second: u64,
+    ) -> Option<Duration> {
         const LONGEST: Duration = Duration::from_secs(10 * 365 * 86_400);
-        let rate = |at| {
-            let cap = self.cap(at).bytes_per_second().unwrap_or(u64::MAX);
+        let rate = |minute_of_day| {
+            let cap = self.cap(minute_of_day).bytes_per_second().unwrap_or(u64::MAX);
             cap.min(link_bytes_per_second)
         };
         let per_day =
@@ -170,7 +179,7 @@ impl BandwidthCalendar {
             if rest == 0 {
                 break;
             }
-            let rate = rate(at.after(minute));
+            let rate = rate(minute_of_day.plus_minutes(minute));
             let whole = rate.saturating_mul(60);
             if rest < whole {
                 time += Duration::from_secs(rest.div_ceil(rate));
@@ -192,7 +201,7 @@ impl fmt::Display for BandwidthCalendar {
                 _ => write!(f, "{}-{} {}, ", window.start, window.end, window.cap)?,
             }
         }
-        write!(f, "else {}", self.otherwise)
+        write!(f, "else {}", self.default_cap)
     }
 }
 
@@ -234,7 +243,7 @@ impl LinkCaps {
                 if others.replace(calendar).is_some() {
                     faults.push(CalendarError::SameLink { link: link.to_owned() });
                 }
-            } else if !is_name(link) {
+            } else if !is_node_name(link) {
                 faults.push(CalendarError::Link { link: link.to_owned() });
             } else if named.iter().any(|(other, _)| other == link) {
                 faults.push(CalendarError::SameLink { link: link.to_owned() });
@@ -346,7 +355,7 @@ fn parse_rate(text: &str) -> Result<BandwidthCap, CalendarError> {
     }
 }
 
-fn is_name(text: &str) -> bool {
+fn is_node_name(text: &str) -> bool {
     let allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     (1..=32).contains(&text.len()) && text.bytes().all(allowed)
 }

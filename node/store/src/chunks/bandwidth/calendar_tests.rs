@@ -5,7 +5,7 @@ use proptest::prelude::*;
 
 const MBIT: BandwidthCap = BandwidthCap::Bits(1_000_000);
 
-fn at(hours: u16, minutes: u16) -> DayMinute {
+fn minute_at(hours: u16, minutes: u16) -> DayMinute {
     DayMinute::new(hours * 60 + minutes).unwrap()
 }
 
@@ -13,25 +13,25 @@ fn at(hours: u16, minutes: u16) -> DayMinute {
 fn a_calendar_for_a_slow_link_is_parsed() {
     let calendar = BandwidthCalendar::parse("07:00-20:00 1 Mbit/s, else unlimited").unwrap();
     for (time, cap) in [
-        (at(0, 0), BandwidthCap::Unlimited),
-        (at(6, 59), BandwidthCap::Unlimited),
-        (at(7, 0), MBIT),
-        (at(19, 59), MBIT),
-        (at(20, 0), BandwidthCap::Unlimited),
+        (minute_at(0, 0), BandwidthCap::Unlimited),
+        (minute_at(6, 59), BandwidthCap::Unlimited),
+        (minute_at(7, 0), MBIT),
+        (minute_at(19, 59), MBIT),
+        (minute_at(20, 0), BandwidthCap::Unlimited),
     ] {
         assert_eq!(calendar.cap(time), cap, "{time}");
     }
-    assert_eq!(calendar.next_change(at(6, 30)), Duration::from_secs(30 * 60));
-    assert_eq!(calendar.next_change(at(7, 0)), Duration::from_secs(13 * 3600));
-    assert_eq!(calendar.next_change(at(23, 0)), Duration::from_secs(8 * 3600));
-    assert_eq!(BandwidthCalendar::UNLIMITED.next_change(at(0, 0)), Duration::from_secs(86_400));
+    assert_eq!(calendar.time_until_next_change(minute_at(6, 30)), Duration::from_secs(30 * 60));
+    assert_eq!(calendar.time_until_next_change(minute_at(7, 0)), Duration::from_secs(13 * 3600));
+    assert_eq!(calendar.time_until_next_change(minute_at(23, 0)), Duration::from_secs(8 * 3600));
+    assert_eq!(BandwidthCalendar::UNLIMITED.time_until_next_change(minute_at(0, 0)), Duration::from_secs(86_400));
     assert_eq!(MBIT.bytes_per_second(), Some(125_000));
 
     let night = BandwidthCalendar::parse("22:00-06:00 none,06:00-22:00 500 kbit/s").unwrap();
-    assert_eq!(night.cap(at(23, 0)), BandwidthCap::Bits(0));
-    assert_eq!(night.cap(at(5, 59)), BandwidthCap::Bits(0));
+    assert_eq!(night.cap(minute_at(23, 0)), BandwidthCap::Bits(0));
+    assert_eq!(night.cap(minute_at(5, 59)), BandwidthCap::Bits(0));
     assert_eq!(
-        BandwidthCalendar::parse("00:00-24:00 2 Gbit/s").unwrap().cap(at(23, 59)),
+        BandwidthCalendar::parse("00:00-24:00 2 Gbit/s").unwrap().cap(minute_at(23, 59)),
         BandwidthCap::Bits(2_000_000_000)
     );
 }
@@ -72,10 +72,10 @@ fn parsing_reports_all_errors_at_once() {
 #[test]
 fn each_link_has_its_own_bandwidth_calendar() {
     let caps = LinkCaps::parse("cofre = 07:00-20:00 1 Mbit/s, else unlimited; * = else 20 Mbit/s").unwrap();
-    assert_eq!(caps.calendar_for("cofre").cap(at(8, 0)), MBIT);
-    assert_eq!(caps.calendar_for("jardins").cap(at(8, 0)), BandwidthCap::Bits(20_000_000));
+    assert_eq!(caps.calendar_for("cofre").cap(minute_at(8, 0)), MBIT);
+    assert_eq!(caps.calendar_for("jardins").cap(minute_at(8, 0)), BandwidthCap::Bits(20_000_000));
     assert_eq!(
-        LinkCaps::parse("else 5 Mbit/s").unwrap().calendar_for("any").cap(at(0, 0)),
+        LinkCaps::parse("else 5 Mbit/s").unwrap().calendar_for("any").cap(minute_at(0, 0)),
         BandwidthCap::Bits(5_000_000)
     );
     assert_eq!(LinkCaps::default().calendar_for("any"), &BandwidthCalendar::UNLIMITED);
@@ -97,17 +97,21 @@ fn the_transfer_estimate_follows_the_cap_of_each_hour() {
     let calendar = BandwidthCalendar::parse("07:00-20:00 1 Mbit/s, else 8 Mbit/s").unwrap();
     let link = 10_000_000;
     // The first hour runs at 1,000,000 bytes per second. The window then caps the rate at 125,000.
-    assert_eq!(calendar.transfer_time(at(6, 0), 3_600_000_000, link), Some(Duration::from_secs(3600)));
-    assert_eq!(calendar.transfer_time(at(6, 0), 3_600_125_000, link), Some(Duration::from_secs(3601)));
+    assert_eq!(calendar.estimate_transfer_time(minute_at(6, 0), 3_600_000_000, link), Some(Duration::from_secs(3600)));
+    assert_eq!(calendar.estimate_transfer_time(minute_at(6, 0), 3_600_125_000, link), Some(Duration::from_secs(3601)));
     // The link itself is slower than the cap.
-    assert_eq!(calendar.transfer_time(at(6, 0), 1_000_000, 1_000), Some(Duration::from_secs(1000)));
-    assert_eq!(calendar.transfer_time(at(6, 0), 0, 0), Some(Duration::ZERO));
-    assert_eq!(calendar.transfer_time(at(6, 0), 1, 0), None);
-    assert_eq!(BandwidthCalendar::parse("else none").unwrap().transfer_time(at(6, 0), 1, link), None);
-    assert_eq!(BandwidthCalendar::UNLIMITED.transfer_time(at(6, 0), u64::MAX, 1), None, "longer than anybody waits");
+    assert_eq!(calendar.estimate_transfer_time(minute_at(6, 0), 1_000_000, 1_000), Some(Duration::from_secs(1000)));
+    assert_eq!(calendar.estimate_transfer_time(minute_at(6, 0), 0, 0), Some(Duration::ZERO));
+    assert_eq!(calendar.estimate_transfer_time(minute_at(6, 0), 1, 0), None);
+    assert_eq!(BandwidthCalendar::parse("else none").unwrap().estimate_transfer_time(minute_at(6, 0), 1, link), None);
+    assert_eq!(
+        BandwidthCalendar::UNLIMITED.estimate_transfer_time(minute_at(6, 0), u64::MAX, 1),
+        None,
+        "longer than anybody waits"
+    );
     // 200 MB at 1 Mbit/s all day: 1,600 s.
     let thin = BandwidthCalendar::parse("else 1 Mbit/s").unwrap();
-    assert_eq!(thin.transfer_time(at(12, 0), 200_000_000, u64::MAX), Some(Duration::from_secs(1_600)));
+    assert_eq!(thin.estimate_transfer_time(minute_at(12, 0), 200_000_000, u64::MAX), Some(Duration::from_secs(1_600)));
 }
 
 proptest! {
@@ -142,11 +146,11 @@ proptest! {
     fn transfer_estimate_is_exact_to_the_second(start in 0..1_440_u16, bytes in 1..40_000_000_000_u64) {
         let calendar = BandwidthCalendar::parse("07:00-20:00 1 Mbit/s, 20:00-21:00 none, else 4 Mbit/s").unwrap();
         let start = DayMinute(start);
-        let expected = calendar.transfer_time(start, bytes, u64::MAX).unwrap().as_secs();
+        let expected = calendar.estimate_transfer_time(start, bytes, u64::MAX).unwrap().as_secs();
         let carried = |seconds: u64| -> u64 {
             (0..seconds).step_by(60).map(|second| {
                 let minute = u16::try_from(second / 60 % u64::from(DAY_MINUTES)).unwrap();
-                calendar.cap(start.after(minute)).bytes_per_second().unwrap() * (seconds - second).min(60)
+                calendar.cap(start.plus_minutes(minute)).bytes_per_second().unwrap() * (seconds - second).min(60)
             }).sum()
         };
         prop_assert!(carried(expected) >= bytes);

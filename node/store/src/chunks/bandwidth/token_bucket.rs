@@ -14,7 +14,7 @@ pub struct TokenBucket {
     refilled_at: Instant,
 }
 
-const MICRO: i128 = 1_000_000;
+const TOKENS_PER_BYTE: i128 = 1_000_000;
 /// Longest wait that the bucket returns at once, because the rate may change during the wait.
 const WAIT_MAX: Duration = Duration::from_secs(60);
 
@@ -22,7 +22,7 @@ impl TokenBucket {
     /// Creates a full bucket.
     pub fn new(rate: Option<u64>, burst: u64, now: Instant) -> Self {
         let burst = burst.max(1);
-        Self { rate, burst, tokens: i128::from(burst) * MICRO, refilled_at: now }
+        Self { rate, burst, tokens: i128::from(burst) * TOKENS_PER_BYTE, refilled_at: now }
     }
 
     /// Changes the rate. The bucket keeps its tokens, up to the burst.
@@ -32,7 +32,7 @@ impl TokenBucket {
     }
 
     /// Returns how long to wait before asking again, at most a minute. `None` means that the caller may send, and must then call
-    /// [`Self::spend`].
+    /// [`Self::spend_bytes`].
     pub fn wait_time(&mut self, now: Instant) -> Option<Duration> {
         self.refill(now);
         let rate = self.rate?;
@@ -44,21 +44,21 @@ impl TokenBucket {
         }
         // Wait until one whole byte is available. Round up, so that a caller that waits exactly this long does not wait
         // twice.
-        let micros = (MICRO - self.tokens).div_euclid(i128::from(rate)) + 1;
+        let micros = (TOKENS_PER_BYTE - self.tokens).div_euclid(i128::from(rate)) + 1;
         Some(Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX)).min(WAIT_MAX))
     }
 
     /// Charges a transfer to the bucket, whether or not the caller waited.
-    pub fn spend(&mut self, bytes: u64) {
+    pub fn spend_bytes(&mut self, bytes: u64) {
         if self.rate.is_some() {
-            self.tokens -= i128::from(bytes) * MICRO;
+            self.tokens -= i128::from(bytes) * TOKENS_PER_BYTE;
         }
     }
 
     fn refill(&mut self, now: Instant) {
         let elapsed = now.saturating_duration_since(self.refilled_at);
         self.refilled_at = self.refilled_at.max(now);
-        let full = i128::from(self.burst) * MICRO;
+        let full = i128::from(self.burst) * TOKENS_PER_BYTE;
         self.tokens = match self.rate {
             Some(rate) => {
                 let gained = i128::from(rate) * i128::try_from(elapsed.as_micros()).unwrap_or(i128::MAX >> 64);
@@ -95,7 +95,7 @@ mod tests {
                 // The bytes sent so far fit into the burst, the refill since the start, and one overdraft.
                 let allowed = burst as f64 + (now - start).as_secs_f64() * rate as f64 + 1_100_001.0;
                 prop_assert!((passed as f64) <= allowed, "{passed} > {allowed}");
-                bucket.spend(*size);
+                bucket.spend_bytes(*size);
                 passed += size;
             }
             let needed = passed.saturating_sub(burst) as f64 / rate as f64;
@@ -107,14 +107,14 @@ mod tests {
     fn rate_zero_blocks_and_no_rate_is_unlimited() {
         let start = Instant::now();
         let mut bucket = TokenBucket::new(Some(0), 1, start);
-        bucket.spend(1);
+        bucket.spend_bytes(1);
         let later = start + Duration::from_secs(86_400);
         assert_eq!(bucket.wait_time(later), Some(WAIT_MAX));
         bucket.set_rate(None, later);
-        bucket.spend(u64::MAX);
+        bucket.spend_bytes(u64::MAX);
         assert_eq!(bucket.wait_time(later), None);
         bucket.set_rate(Some(1_000), later);
-        bucket.spend(1_001);
+        bucket.spend_bytes(1_001);
         assert_eq!(bucket.wait_time(later), Some(Duration::from_millis(1_001) + Duration::from_micros(1)));
     }
 
@@ -122,7 +122,7 @@ mod tests {
     fn a_stopped_or_backward_clock_adds_no_tokens() {
         let start = Instant::now();
         let mut bucket = TokenBucket::new(Some(100), 100, start + Duration::from_secs(10));
-        bucket.spend(200);
+        bucket.spend_bytes(200);
         let wait_time = bucket.wait_time(start + Duration::from_secs(10)).unwrap();
         assert_eq!(bucket.wait_time(start), Some(wait_time));
         assert_eq!(bucket.wait_time(start + Duration::from_secs(10)), Some(wait_time));

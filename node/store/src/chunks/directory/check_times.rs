@@ -21,23 +21,23 @@ const ENTRIES_MAX: usize = 1 << 20;
 pub(super) const FILE_BYTES_MAX: u64 = (HEAD_BYTES + ENTRIES_MAX * ENTRY_BYTES + DIGEST_BYTES) as u64;
 
 /// Encodes a check file. Entries beyond the limit are left out, and their check times are lost at the next start.
-pub(crate) fn encode(partition: u8, entries: &[(ChunkId, UnixSeconds)]) -> Vec<u8> {
+pub(crate) fn encode_check_file(partition: u8, entries: &[(ChunkId, UnixSeconds)]) -> Vec<u8> {
     let entries = entries.get(..ENTRIES_MAX).unwrap_or(entries);
     let mut bytes = Vec::with_capacity(HEAD_BYTES + entries.len() * ENTRY_BYTES + DIGEST_BYTES);
     bytes.extend_from_slice(&MAGIC);
     bytes.push(partition);
     bytes.extend_from_slice(&u32::try_from(entries.len()).unwrap_or(u32::MAX).to_be_bytes());
-    for (id, checked) in entries {
+    for (id, checked_at) in entries {
         bytes.extend_from_slice(id.as_bytes());
-        bytes.extend_from_slice(&checked.0.to_be_bytes());
+        bytes.extend_from_slice(&checked_at.0.to_be_bytes());
     }
     let digest = blake3::hash(&bytes);
     bytes.extend_from_slice(digest.as_bytes());
     bytes
 }
 
-/// `None` unless these are exactly the bytes that [`encode`] makes for that partition.
-pub(crate) fn decode(partition: u8, bytes: &[u8]) -> Option<Vec<(ChunkId, UnixSeconds)>> {
+/// `None` unless these are exactly the bytes that [`encode_check_file`] makes for that partition.
+pub(crate) fn decode_check_file(partition: u8, bytes: &[u8]) -> Option<Vec<(ChunkId, UnixSeconds)>> {
     let (content, digest) = bytes.split_last_chunk::<DIGEST_BYTES>()?;
     if blake3::hash(content).as_bytes() != digest {
         return None;
@@ -50,7 +50,7 @@ pub(crate) fn decode(partition: u8, bytes: &[u8]) -> Option<Vec<(ChunkId, UnixSe
     let mut entries: Vec<(ChunkId, UnixSeconds)> = Vec::with_capacity(rest.len() / ENTRY_BYTES);
     while let Some((entry, tail)) = rest.split_first_chunk::<ENTRY_BYTES>() {
         let id = ChunkId::from_bytes(*entry.first_chunk()?);
-        let ascending = entries.last().is_none_or(|(before, _)| before.as_bytes() < id.as_bytes());
+        let ascending = entries.last().is_none_or(|(previous, _)| previous.as_bytes() < id.as_bytes());
         if !ascending || partition_of(&id) != partition {
             return None;
         }
@@ -61,8 +61,8 @@ pub(crate) fn decode(partition: u8, bytes: &[u8]) -> Option<Vec<(ChunkId, UnixSe
 }
 
 /// Decodes a check file and encodes it again, for `plantao_node::fuzzing`.
-pub fn reencode(partition: u8, bytes: &[u8]) -> Option<Vec<u8>> {
-    Some(encode(partition, &decode(partition, bytes)?))
+pub fn reencode_check_file(partition: u8, bytes: &[u8]) -> Option<Vec<u8>> {
+    Some(encode_check_file(partition, &decode_check_file(partition, bytes)?))
 }
 
 #[cfg(test)]
@@ -81,17 +81,17 @@ mod tests {
 
     #[test]
     fn a_check_file_round_trips_and_damage_is_rejected() {
-        let bytes = encode(7, &sample());
-        assert!(decode(7, &bytes).unwrap() == sample());
-        assert!(decode(7, &encode(7, &[])).unwrap().is_empty());
-        assert!(decode(8, &bytes).is_none(), "of another partition");
+        let bytes = encode_check_file(7, &sample());
+        assert!(decode_check_file(7, &bytes).unwrap() == sample());
+        assert!(decode_check_file(7, &encode_check_file(7, &[])).unwrap().is_empty());
+        assert!(decode_check_file(8, &bytes).is_none(), "of another partition");
         for length in 0..bytes.len() {
-            assert!(decode(7, &bytes[..length]).is_none(), "{length}");
+            assert!(decode_check_file(7, &bytes[..length]).is_none(), "{length}");
         }
         for bit in 0..bytes.len() * 8 {
             let mut flipped = bytes.clone();
             flipped[bit / 8] ^= 1 << (bit % 8);
-            assert!(decode(7, &flipped).is_none(), "bit {bit}");
+            assert!(decode_check_file(7, &flipped).is_none(), "bit {bit}");
         }
     }
 
@@ -100,10 +100,10 @@ mod tests {
     fn entries_out_of_order_or_of_another_partition_are_refused() {
         let mut swapped = sample();
         swapped.swap(0, 1);
-        assert!(decode(7, &encode(7, &swapped)).is_none());
+        assert!(decode_check_file(7, &encode_check_file(7, &swapped)).is_none());
         let mut twice = sample();
         twice[1] = twice[0];
-        assert!(decode(7, &encode(7, &twice)).is_none());
-        assert!(decode(8, &encode(8, &sample())).is_none());
+        assert!(decode_check_file(7, &encode_check_file(7, &twice)).is_none());
+        assert!(decode_check_file(8, &encode_check_file(8, &sample())).is_none());
     }
 }

@@ -24,18 +24,18 @@ fn bad_copy_count(directory: &ChunkDirectory) -> u64 {
 
 /// Asserts that the in-memory index matches the files on disk.
 fn assert_consistent(home: &Path, directory: &ChunkDirectory) {
-    assert_eq!(testing::names(&home.join("chunks/incoming")), Vec::<String>::new());
+    assert_eq!(testing::file_names(&home.join("chunks/incoming")), Vec::<String>::new());
     let mut on_disk: Vec<String> = Vec::new();
     for number in 0..=u8::MAX {
-        on_disk.extend(testing::names(&home.join(format!("chunks/{number:02x}"))));
+        on_disk.extend(testing::file_names(&home.join(format!("chunks/{number:02x}"))));
     }
     let held: Vec<String> = directory.list(None, usize::MAX).iter().map(|chunk| chunk.id.to_string()).collect();
     assert_eq!(held, on_disk);
-    assert_eq!(directory.stats().held.count, held.len() as u64);
+    assert_eq!(directory.stats().stored.count, held.len() as u64);
 }
 
 #[test]
-fn a_stored_chunk_is_readable_listed_and_private_to_its_user() {
+fn stored_chunk_is_readable_listed_and_has_owner_only_permissions() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
     assert!(directory.open_findings().is_new);
@@ -45,7 +45,7 @@ fn a_stored_chunk_is_readable_listed_and_private_to_its_user() {
     assert_eq!(receipt, expected);
     assert_eq!(directory.get(receipt.id).unwrap(), bytes(1));
     assert_eq!(directory.put(receipt.id, &bytes(1)).unwrap(), Receipt { already_stored: true, ..expected });
-    let path = testing::path_of(home.path(), &receipt.id);
+    let path = testing::chunk_path(home.path(), &receipt.id);
     assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
     assert_eq!(fs::metadata(path.parent().unwrap()).unwrap().permissions().mode() & 0o777, 0o700);
     let held = StoredChunk {
@@ -54,7 +54,7 @@ fn a_stored_chunk_is_readable_listed_and_private_to_its_user() {
         checked_at: plantao_node_types::ClusterTime::from_millis(testing::NOW).unwrap(),
     };
     assert_eq!(directory.list(None, 10), [held]);
-    assert_eq!(directory.held(&receipt.id), Some(held));
+    assert_eq!(directory.stored(&receipt.id), Some(held));
     let figures = directory.stats();
     assert_eq!((figures.written, figures.already_stored, figures.read), (1, 1, 1));
     assert_consistent(home.path(), &directory);
@@ -119,7 +119,7 @@ fn damaged_chunk_is_detected_quarantined_and_replaced() {
     }
     let finders: [(&str, DamageDetector); 3] = [
         ("get", |directory, id| fault_of(directory.get(id))),
-        ("check", |directory, id| fault_of(directory.check(id))),
+        ("check", |directory, id| fault_of(directory.verify_on_disk(id))),
         ("put", |directory, id| {
             let before = directory.stats().bad;
             assert!(!directory.put(id, &bytes(1)).unwrap().already_stored);
@@ -135,14 +135,14 @@ fn damaged_chunk_is_detected_quarantined_and_replaced() {
         for (finder, find) in finders {
             let name = format!("{damage}, found by {finder}");
             let (id, other) = (put(&directory, 1), put(&directory, 2));
-            let (bad_before, aside_before) = (bad_copy_count(&directory), testing::names(&quarantine).len());
-            inflict(&testing::path_of(home.path(), &id), &testing::path_of(home.path(), &other));
+            let (bad_before, aside_before) = (bad_copy_count(&directory), testing::file_names(&quarantine).len());
+            inflict(&testing::chunk_path(home.path(), &id), &testing::chunk_path(home.path(), &other));
             assert_eq!(find(&directory, id), Some(fault), "{name}");
             assert_eq!(bad_copy_count(&directory), bad_before + 1, "{name}");
-            assert_eq!(testing::names(&quarantine).len(), aside_before + 1, "{name}");
+            assert_eq!(testing::file_names(&quarantine).len(), aside_before + 1, "{name}");
             if finder != "put" {
                 assert!(directory.get(id).unwrap_err().needs_other_copy(), "{name}");
-                assert_eq!(directory.held(&id), None, "{name}");
+                assert_eq!(directory.stored(&id), None, "{name}");
                 assert!(!directory.put(id, &bytes(1)).unwrap().already_stored, "{name}");
             }
             assert_eq!(directory.get(id).unwrap(), bytes(1), "{name}");
@@ -151,7 +151,7 @@ fn damaged_chunk_is_detected_quarantined_and_replaced() {
         drop(directory);
         let directory = testing::open(home.path());
         assert_eq!(directory.get(chunk_id(&bytes(1))).unwrap(), bytes(1), "{damage}");
-        assert_eq!(directory.stats().held.count, 2, "{damage}");
+        assert_eq!(directory.stats().stored.count, 2, "{damage}");
     }
 }
 
@@ -211,7 +211,7 @@ fn a_full_disk_fails_only_the_current_put() {
 #[test]
 fn a_put_never_uses_the_reserved_disk_space() {
     let home = tempfile::tempdir().unwrap();
-    let options = DirectoryOptions { path: home.path().join("chunks"), reserve_bytes: u64::MAX };
+    let options = ChunkDirectoryOptions { path: home.path().join("chunks"), reserve_bytes: u64::MAX };
     let directory = ChunkDirectory::open(options, Arc::new(ScriptedClock::new(1)), Arc::new(SystemEntropy)).unwrap();
     match directory.put(chunk_id(&bytes(1)), &bytes(1)) {
         Err(PutError::Full { free_bytes, reserve_bytes: u64::MAX }) => assert!(free_bytes > 0),
@@ -314,7 +314,7 @@ fn an_interrupted_put_leaves_the_chunk_whole_or_absent() {
         let failed = directory.put(chunk_id(&bytes(1)), &bytes(1));
         assert!(failed.is_err(), "{call:?}");
         assert_consistent(home.path(), &directory);
-        assert_eq!(directory.stats().held.count, 0, "{call:?}");
+        assert_eq!(directory.stats().stored.count, 0, "{call:?}");
         if matches!(failed, Err(PutError::Sync(_))) {
             break;
         }
@@ -322,7 +322,7 @@ fn an_interrupted_put_leaves_the_chunk_whole_or_absent() {
 }
 
 #[test]
-fn opening_indexes_chunks_and_ignores_foreign_files() {
+fn opening_the_directory_indexes_chunks_and_ignores_foreign_files() {
     let home = tempfile::tempdir().unwrap();
     let (ids, incarnation) = {
         let directory = testing::open(home.path());
@@ -334,13 +334,13 @@ fn opening_indexes_chunks_and_ignores_foreign_files() {
     // A valid name in the wrong partition is foreign too, because no read would look there.
     fs::write(home.path().join("chunks/00").join("ff".repeat(32)), b"x").unwrap();
     let directory = testing::open(home.path());
-    assert_eq!(directory.open_findings(), OpenFindings { foreign_files: 4, ..OpenFindings::default() });
+    assert_eq!(directory.open_findings(), DirectoryScanReport { foreign_files: 4, ..DirectoryScanReport::default() });
     assert_eq!(directory.incarnation(), incarnation);
     let mut sorted = ids;
     sorted.sort();
     assert_eq!(directory.list(None, 100).iter().map(|chunk| chunk.id).collect::<Vec<_>>(), sorted);
     assert_eq!(directory.list(Some(&sorted[4]), 3).iter().map(|chunk| chunk.id).collect::<Vec<_>>(), sorted[5..8]);
-    assert_eq!(directory.stats().held.bytes, 200_000);
+    assert_eq!(directory.stats().stored.bytes, 200_000);
 }
 
 #[test]
@@ -367,7 +367,7 @@ fn a_lost_directory_is_reported_and_recreated_with_a_new_incarnation() {
         assert!(matches!(lost, Err(PutError::DirectoryLost)), "{lost:?}");
         assert!(directory.reopen().unwrap() != before);
         assert!(directory.is_intact());
-        assert_eq!(directory.stats().held.count, 0);
+        assert_eq!(directory.stats().stored.count, 0);
         let receipt = directory.put(id, &bytes(1)).unwrap();
         assert!(receipt.incarnation == directory.incarnation() && receipt.incarnation != before);
         assert_consistent(home.path(), &directory);
@@ -375,7 +375,7 @@ fn a_lost_directory_is_reported_and_recreated_with_a_new_incarnation() {
 }
 
 #[test]
-fn a_removal_rechecks_under_the_lock_and_frees_the_space() {
+fn removal_asks_its_caller_again_under_the_chunk_lock_and_frees_the_space() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
     let (id, other) = (put(&directory, 1), put(&directory, 2));
@@ -392,7 +392,7 @@ fn a_removal_rechecks_under_the_lock_and_frees_the_space() {
     assert_eq!(directory.remove(id, |_| panic!("there is nothing to ask about")).unwrap(), RemovalOutcome::NotFound);
     assert!(matches!(directory.get(id), Err(GetError::Missing { .. })));
     assert_eq!(directory.get(other).unwrap(), bytes(2));
-    fs::remove_file(testing::path_of(home.path(), &other)).unwrap();
+    fs::remove_file(testing::chunk_path(home.path(), &other)).unwrap();
     assert_eq!(directory.remove(other, |_| true).unwrap(), RemovalOutcome::NotFound);
     assert_consistent(home.path(), &directory);
 }
@@ -400,16 +400,16 @@ fn a_removal_rechecks_under_the_lock_and_frees_the_space() {
 /// A removal must see an earlier put, and a later put must write the chunk again. In either order, a receipt means that the chunk
 /// exists. The removal requires an hour without receipts, and each round starts with an older copy.
 #[test]
-fn a_put_and_a_removal_never_leave_a_receipt_without_its_chunk() {
+fn racing_put_and_removal_never_yield_a_receipt_for_a_deleted_chunk() {
     const HOLD: Duration = Duration::from_secs(3_600);
     let home = tempfile::tempdir().unwrap();
     let mut directory = testing::open(home.path());
-    directory.opened = Instant::now().checked_sub(2 * HOLD).unwrap();
+    directory.opened_at = Instant::now().checked_sub(2 * HOLD).unwrap();
     let id = chunk_id(&bytes(1));
     let mut removed = 0;
     for turn in 0..200 {
-        fs::write(testing::path_of(home.path(), &id), bytes(1)).unwrap();
-        directory.index.note_put(id, 10_000, UnixSeconds(0), 0);
+        fs::write(testing::chunk_path(home.path(), &id), bytes(1)).unwrap();
+        directory.index.record_put(id, 10_000, UnixSeconds(0), 0);
         std::thread::scope(|scope| {
             let putting = scope.spawn(|| directory.put(id, &bytes(1)).unwrap());
             // The put and the removal race, except in the last round, where the put always wins.
@@ -436,24 +436,24 @@ fn the_quarantine_is_bounded_and_never_deletes_a_directory() {
     for round in 0..rounds {
         let bytes = round.to_le_bytes();
         let id = chunk_id(&bytes);
-        fs::write(testing::path_of(home.path(), &id), b"rotten").unwrap();
+        fs::write(testing::chunk_path(home.path(), &id), b"rotten").unwrap();
         assert!(matches!(directory.get(id), Err(GetError::Quarantined { .. })));
     }
     assert_eq!(bad_copy_count(&directory), rounds);
-    assert_eq!(testing::names(&quarantine).len() as u64, QUARANTINE_COUNT_MAX);
+    assert_eq!(testing::file_names(&quarantine).len() as u64, QUARANTINE_COUNT_MAX);
     let id = put(&directory, 1);
-    let path = testing::path_of(home.path(), &id);
+    let path = testing::chunk_path(home.path(), &id);
     fs::remove_file(&path).unwrap();
     fs::create_dir(&path).unwrap();
     fs::write(path.join("somebody's"), b"file").unwrap();
     assert!(matches!(directory.get(id), Err(GetError::Quarantined { fault: ChunkFault::NotAFile, .. })));
-    assert_eq!(testing::names(&quarantine).len() as u64, QUARANTINE_COUNT_MAX + 1);
+    assert_eq!(testing::file_names(&quarantine).len() as u64, QUARANTINE_COUNT_MAX + 1);
     drop(directory);
     // The bound holds over restarts.
     let directory = testing::open(home.path());
-    fs::write(testing::path_of(home.path(), &chunk_id(b"one more")), b"rotten").unwrap();
+    fs::write(testing::chunk_path(home.path(), &chunk_id(b"one more")), b"rotten").unwrap();
     assert!(directory.get(chunk_id(b"one more")).is_err());
-    assert_eq!(testing::names(&quarantine).len() as u64, QUARANTINE_COUNT_MAX + 1);
+    assert_eq!(testing::file_names(&quarantine).len() as u64, QUARANTINE_COUNT_MAX + 1);
 }
 
 /// Eight threads put, read, check, corrupt and remove the same dozen chunks. No read returns wrong bytes, and at the end the
@@ -482,11 +482,11 @@ fn concurrent_operations_never_return_wrong_bytes() {
                                 read.fetch_add(1, Ordering::Relaxed);
                             }
                         }
-                        11..=12 => drop(directory.check(id)),
+                        11..=12 => drop(directory.verify_on_disk(id)),
                         13 => drop(directory.remove(id, |_| true).unwrap()),
                         _ => {
                             // Corrupt the file in place, as bit rot does, possibly during a read.
-                            if let Ok(file) = fs::OpenOptions::new().write(true).open(testing::path_of(home, &id)) {
+                            if let Ok(file) = fs::OpenOptions::new().write(true).open(testing::chunk_path(home, &id)) {
                                 std::os::unix::fs::FileExt::write_all_at(&file, b"rot", 5_000).unwrap();
                                 rotted.fetch_add(1, Ordering::Relaxed);
                             }
@@ -506,19 +506,19 @@ fn concurrent_operations_never_return_wrong_bytes() {
 
 /// The files are empty, because a start reads only names and sizes. `chaos many-chunks` measures the speed.
 #[test]
-fn a_start_finds_every_chunk_without_reading_it() {
+fn opening_the_directory_indexes_every_chunk_without_reading_it() {
     let home = tempfile::tempdir().unwrap();
     drop(testing::open(home.path()));
     for number in 0..5_000_u32 {
         let id = ChunkId::from_bytes(*blake3::hash(&number.to_le_bytes()).as_bytes());
-        fs::File::create(testing::path_of(home.path(), &id)).unwrap();
+        fs::File::create(testing::chunk_path(home.path(), &id)).unwrap();
     }
-    assert_eq!(testing::open(home.path()).stats().held.count, 5_000);
+    assert_eq!(testing::open(home.path()).stats().stored.count, 5_000);
 }
 
 /// A file that was deleted by hand may not be read for weeks. The index must drop it sooner.
 #[test]
-fn a_deleted_file_leaves_the_index_without_a_read() {
+fn chunk_file_deleted_by_hand_is_dropped_from_the_index_without_a_read() {
     let home = tempfile::tempdir().unwrap();
     let directory = testing::open(home.path());
     let ids: Vec<ChunkId> = (0..40_u8)
@@ -527,12 +527,12 @@ fn a_deleted_file_leaves_the_index_without_a_read() {
             directory.put(chunk_id(&bytes), &bytes).unwrap().id
         })
         .collect();
-    fs::remove_file(testing::path_of(home.path(), &ids[3])).unwrap();
-    fs::remove_file(testing::path_of(home.path(), &ids[9])).unwrap();
-    let vanished: usize = (0..=u8::MAX).map(|partition| directory.forget_vanished(partition).unwrap()).sum();
+    fs::remove_file(testing::chunk_path(home.path(), &ids[3])).unwrap();
+    fs::remove_file(testing::chunk_path(home.path(), &ids[9])).unwrap();
+    let vanished: usize = (0..=u8::MAX).map(|partition| directory.forget_vanished_files(partition).unwrap()).sum();
     assert_eq!(vanished, 2);
-    assert!(directory.held(&ids[3]).is_none() && directory.held(&ids[4]).is_some());
-    assert_eq!(directory.stats().held.count, 38);
-    assert!(directory.written_at(&ids[4]).unwrap() > ClusterTime::from_millis(1_700_000_000_000).unwrap());
-    assert_eq!(directory.written_at(&ids[3]), None);
+    assert!(directory.stored(&ids[3]).is_none() && directory.stored(&ids[4]).is_some());
+    assert_eq!(directory.stats().stored.count, 38);
+    assert!(directory.file_modified_at(&ids[4]).unwrap() > ClusterTime::from_millis(1_700_000_000_000).unwrap());
+    assert_eq!(directory.file_modified_at(&ids[3]), None);
 }

@@ -18,10 +18,10 @@ pub(super) struct GroupSync {
 
 #[derive(Default)]
 struct SyncState {
-    requested: u64,
-    done: u64,
-    running: bool,
-    broken: bool,
+    last_ticket: u64,
+    synced_ticket: u64,
+    is_running: bool,
+    has_failed: bool,
 }
 
 /// Why a rename may not be durable. A retry does not help, because the kernel may have dropped the pages.
@@ -35,30 +35,30 @@ pub(crate) enum SyncFailure {
 
 impl GroupSync {
     /// Returns when a run of `sync` that began after this call has succeeded.
-    pub(crate) fn run(&self, sync: impl Fn() -> io::Result<()>) -> Result<(), SyncFailure> {
+    pub(crate) fn join_or_start_sync(&self, sync: impl Fn() -> io::Result<()>) -> Result<(), SyncFailure> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        state.requested += 1;
-        let ticket = state.requested;
+        state.last_ticket += 1;
+        let ticket = state.last_ticket;
         loop {
-            if state.broken {
+            if state.has_failed {
                 return Err(SyncFailure::OtherSync);
             }
-            if state.done >= ticket {
+            if state.synced_ticket >= ticket {
                 return Ok(());
             }
-            if state.running {
+            if state.is_running {
                 state = self.sync_finished.wait(state).unwrap_or_else(PoisonError::into_inner);
                 continue;
             }
-            state.running = true;
-            let served = state.requested;
+            state.is_running = true;
+            let last_served = state.last_ticket;
             drop(state);
             let result = sync();
             state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-            state.running = false;
+            state.is_running = false;
             match result {
-                Ok(()) => state.done = served,
-                Err(_) => state.broken = true,
+                Ok(()) => state.synced_ticket = last_served,
+                Err(_) => state.has_failed = true,
             }
             self.sync_finished.notify_all();
             if let Err(source) = result {
@@ -92,7 +92,7 @@ mod tests {
                     held.lock().unwrap().recv().unwrap();
                     Ok(())
                 };
-                group.run(sync).unwrap();
+                group.join_or_start_sync(sync).unwrap();
             });
             first_runs.recv().unwrap();
             for _ in 0..7 {
@@ -101,10 +101,10 @@ mod tests {
                         runs.fetch_add(1, Ordering::SeqCst);
                         Ok(())
                     };
-                    group.run(sync).unwrap();
+                    group.join_or_start_sync(sync).unwrap();
                 });
             }
-            while group.state.lock().unwrap().requested < 8 {
+            while group.state.lock().unwrap().last_ticket < 8 {
                 std::thread::yield_now();
             }
             release.send(()).unwrap();
@@ -115,8 +115,8 @@ mod tests {
     #[test]
     fn after_a_failed_sync_every_caller_gets_an_error() {
         let group = GroupSync::default();
-        let failing = group.run(|| Err(io::Error::other("no disk")));
+        let failing = group.join_or_start_sync(|| Err(io::Error::other("no disk")));
         assert!(matches!(failing, Err(SyncFailure::OwnSync(_))));
-        assert!(matches!(group.run(|| Ok(())), Err(SyncFailure::OtherSync)));
+        assert!(matches!(group.join_or_start_sync(|| Ok(())), Err(SyncFailure::OtherSync)));
     }
 }

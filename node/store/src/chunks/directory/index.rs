@@ -7,7 +7,7 @@
 //! ```
 //! A hundred thousand chunks (100 GB) take 4.4 MB.
 
-use crate::chunks::set_digest::{PARTITIONS, SetDigest, partition_of};
+use crate::chunks::set_digest::{ChunkSetDigest, PARTITIONS, partition_of};
 use plantao_node_types::{ChunkId, ClusterTime};
 use std::ops::Bound;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -19,11 +19,11 @@ use std::time::Duration;
 pub(crate) struct UnixSeconds(pub(super) u32);
 
 impl UnixSeconds {
-    pub(crate) fn of(time: ClusterTime) -> Self {
+    pub(crate) fn from_cluster_time(time: ClusterTime) -> Self {
         Self(u32::try_from(time.millis().max(0) / 1000).unwrap_or(u32::MAX))
     }
 
-    fn time(self) -> ClusterTime {
+    fn to_cluster_time(self) -> ClusterTime {
         ClusterTime::saturating_from_millis(i64::from(self.0) * 1000)
     }
 }
@@ -44,7 +44,7 @@ pub struct ChunkTotals {
     pub count: u64,
     pub bytes: u64,
     /// Digest of the set of chunk ids.
-    pub digest: SetDigest,
+    pub digest: ChunkSetDigest,
     /// Time of the oldest check, or `None` if there are no copies.
     pub oldest_check: Option<ClusterTime>,
 }
@@ -53,14 +53,14 @@ pub struct ChunkTotals {
 pub(super) struct IndexEntry {
     pub(crate) id: ChunkId,
     pub(crate) bytes: u32,
-    pub(super) checked: UnixSeconds,
+    pub(super) checked_at: UnixSeconds,
     /// Time of the last put, in seconds since the store was opened. It is 0 for a copy that existed before.
-    put: u32,
+    put_at_uptime: u32,
 }
 
 impl IndexEntry {
     fn to_stored_chunk(self) -> StoredChunk {
-        StoredChunk { id: self.id, bytes: self.bytes, checked_at: self.checked.time() }
+        StoredChunk { id: self.id, bytes: self.bytes, checked_at: self.checked_at.to_cluster_time() }
     }
 }
 
@@ -68,22 +68,22 @@ impl IndexEntry {
 struct Partition {
     entries: Vec<IndexEntry>,
     bytes: u64,
-    digest: SetDigest,
+    digest: ChunkSetDigest,
     /// Whether the partition's check file is out of date.
-    unsaved: bool,
+    has_unsaved_checks: bool,
 }
 
 impl Partition {
-    fn find(&self, id: &ChunkId) -> Result<usize, usize> {
+    fn search_entry(&self, id: &ChunkId) -> Result<usize, usize> {
         self.entries.binary_search_by(|entry| entry.id.as_bytes().cmp(id.as_bytes()))
     }
 
-    fn summary(&self) -> ChunkTotals {
+    fn totals(&self) -> ChunkTotals {
         ChunkTotals {
             count: self.entries.len() as u64,
             bytes: self.bytes,
             digest: self.digest,
-            oldest_check: self.entries.iter().map(|entry| entry.checked).min().map(UnixSeconds::time),
+            oldest_check: self.entries.iter().map(|entry| entry.checked_at).min().map(UnixSeconds::to_cluster_time),
         }
     }
 }
@@ -99,63 +99,65 @@ impl ChunkIndex {
         Self { partitions: (0..PARTITIONS).map(|_| Mutex::default()).collect(), removal_count: AtomicU64::new(0) }
     }
 
-    fn partition(&self, number: u8) -> MutexGuard<'_, Partition> {
+    fn lock_partition(&self, number: u8) -> MutexGuard<'_, Partition> {
         self.partitions[usize::from(number)].lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn lock_partition_of(&self, id: &ChunkId) -> MutexGuard<'_, Partition> {
-        self.partition(partition_of(id))
+        self.lock_partition(partition_of(id))
     }
 
     /// Replaces a partition's entries when the directory is opened. All `entries` must belong to that partition.
-    pub(super) fn fill(&self, number: u8, mut entries: Vec<(ChunkId, u32, UnixSeconds)>) {
+    pub(super) fn fill_partition(&self, number: u8, mut entries: Vec<(ChunkId, u32, UnixSeconds)>) {
         entries.sort_unstable_by(|a, b| a.0.as_bytes().cmp(b.0.as_bytes()));
         entries.dedup_by(|a, b| a.0 == b.0);
-        let mut partition = self.partition(number);
-        partition.digest = SetDigest::from_ids(entries.iter().map(|(id, _, _)| id));
+        let mut partition = self.lock_partition(number);
+        partition.digest = ChunkSetDigest::from_ids(entries.iter().map(|(id, _, _)| id));
         partition.bytes = entries.iter().map(|(_, bytes, _)| u64::from(*bytes)).sum();
-        partition.entries =
-            entries.into_iter().map(|(id, bytes, checked)| IndexEntry { id, bytes, checked, put: 0 }).collect();
-        partition.unsaved = false;
+        partition.entries = entries
+            .into_iter()
+            .map(|(id, bytes, checked_at)| IndexEntry { id, bytes, checked_at, put_at_uptime: 0 })
+            .collect();
+        partition.has_unsaved_checks = false;
     }
 
-    /// Records that a put wrote or verified a copy, `put` seconds after the store was opened.
-    pub(super) fn note_put(&self, id: ChunkId, bytes: u32, checked: UnixSeconds, put: u32) {
+    /// Records that a put wrote or verified a copy, `put_at_uptime` seconds after the store was opened.
+    pub(super) fn record_put(&self, id: ChunkId, bytes: u32, checked_at: UnixSeconds, put_at_uptime: u32) {
         let mut partition = self.lock_partition_of(&id);
-        match partition.find(&id) {
-            Ok(at) => {
-                let entry = &mut partition.entries[at];
-                let before = std::mem::replace(entry, IndexEntry { id, bytes, checked, put });
-                partition.bytes = partition.bytes - u64::from(before.bytes) + u64::from(bytes);
+        match partition.search_entry(&id) {
+            Ok(position) => {
+                let entry = &mut partition.entries[position];
+                let previous = std::mem::replace(entry, IndexEntry { id, bytes, checked_at, put_at_uptime });
+                partition.bytes = partition.bytes - u64::from(previous.bytes) + u64::from(bytes);
             }
-            Err(at) => {
-                partition.entries.insert(at, IndexEntry { id, bytes, checked, put });
+            Err(position) => {
+                partition.entries.insert(position, IndexEntry { id, bytes, checked_at, put_at_uptime });
                 partition.bytes += u64::from(bytes);
-                partition.digest.add(&id);
+                partition.digest.add_chunk(&id);
             }
         }
     }
 
     /// Records that a check found a copy good. Adds the copy if the index lacks it, as after an operator copied it in.
-    pub(super) fn note_checked(&self, id: ChunkId, bytes: u32, checked: UnixSeconds) {
+    pub(super) fn record_check(&self, id: ChunkId, bytes: u32, checked_at: UnixSeconds) {
         let mut partition = self.lock_partition_of(&id);
-        partition.unsaved = true;
-        match partition.find(&id) {
-            Ok(at) => partition.entries[at].checked = checked,
+        partition.has_unsaved_checks = true;
+        match partition.search_entry(&id) {
+            Ok(position) => partition.entries[position].checked_at = checked_at,
             Err(_) => {
                 drop(partition);
-                self.note_put(id, bytes, checked, 0);
+                self.record_put(id, bytes, checked_at, 0);
             }
         }
     }
 
-    pub(super) fn forget(&self, id: &ChunkId) {
+    pub(super) fn remove_chunk(&self, id: &ChunkId) {
         let mut partition = self.lock_partition_of(id);
-        if let Ok(at) = partition.find(id) {
-            let entry = partition.entries.remove(at);
+        if let Ok(position) = partition.search_entry(id) {
+            let entry = partition.entries.remove(position);
             partition.bytes -= u64::from(entry.bytes);
-            partition.digest.remove(id);
-            partition.unsaved = true;
+            partition.digest.remove_chunk(id);
+            partition.has_unsaved_checks = true;
             self.removal_count.fetch_add(1, Ordering::Relaxed);
         }
     }
@@ -164,35 +166,35 @@ impl ChunkIndex {
         self.removal_count.load(Ordering::Relaxed)
     }
 
-    pub(super) fn forget_all(&self) {
+    pub(super) fn clear(&self) {
         self.removal_count.fetch_add(1, Ordering::Relaxed);
         for number in 0..=u8::MAX {
-            *self.partition(number) = Partition::default();
+            *self.lock_partition(number) = Partition::default();
         }
     }
 
     pub(crate) fn get(&self, id: &ChunkId) -> Option<StoredChunk> {
         let partition = self.lock_partition_of(id);
-        partition.find(id).ok().map(|at| partition.entries[at].to_stored_chunk())
+        partition.search_entry(id).ok().map(|position| partition.entries[position].to_stored_chunk())
     }
 
     /// Returns the time since the copy's last put, or else since the store was opened. `now` is in seconds since the opening.
     pub(super) fn time_since_put(&self, id: &ChunkId, now: u32) -> Option<Duration> {
         let partition = self.lock_partition_of(id);
-        let at = partition.find(id).ok()?;
-        Some(Duration::from_secs(u64::from(now.saturating_sub(partition.entries[at].put))))
+        let position = partition.search_entry(id).ok()?;
+        Some(Duration::from_secs(u64::from(now.saturating_sub(partition.entries[position].put_at_uptime))))
     }
 
     /// Returns at most `limit` copies in the order of their ids, starting after `after`.
-    pub(super) fn page(&self, after: Option<&ChunkId>, limit: usize) -> Vec<StoredChunk> {
+    pub(super) fn list_chunks(&self, after: Option<&ChunkId>, limit: usize) -> Vec<StoredChunk> {
         let mut page = Vec::with_capacity(limit.min(1024));
         let first = after.map_or(0, partition_of);
         for number in first..=u8::MAX {
-            let partition = self.partition(number);
+            let partition = self.lock_partition(number);
             let start = match after {
-                Some(after) if number == first => match partition.find(after) {
-                    Ok(at) => at + 1,
-                    Err(at) => at,
+                Some(after) if number == first => match partition.search_entry(after) {
+                    Ok(position) => position + 1,
+                    Err(position) => position,
                 },
                 _ => 0,
             };
@@ -205,18 +207,18 @@ impl ChunkIndex {
         page
     }
 
-    pub(super) fn ids_of(&self, number: u8) -> Vec<ChunkId> {
-        self.partition(number).entries.iter().map(|entry| entry.id).collect()
+    pub(super) fn ids_in_partition(&self, number: u8) -> Vec<ChunkId> {
+        self.lock_partition(number).entries.iter().map(|entry| entry.id).collect()
     }
 
-    pub(super) fn summary(&self, number: u8) -> ChunkTotals {
-        self.partition(number).summary()
+    pub(super) fn totals(&self, number: u8) -> ChunkTotals {
+        self.lock_partition(number).totals()
     }
 
-    pub(super) fn total(&self) -> ChunkTotals {
+    pub(super) fn all_totals(&self) -> ChunkTotals {
         let mut total = ChunkTotals::default();
         for number in 0..=u8::MAX {
-            let part = self.summary(number);
+            let part = self.totals(number);
             total.count += part.count;
             total.bytes += part.bytes;
             total.oldest_check = match (total.oldest_check, part.oldest_check) {
@@ -229,10 +231,10 @@ impl ChunkIndex {
     }
 
     /// Returns the partition with the oldest check, unless that check is later than `due`.
-    pub(crate) fn most_overdue(&self, due: UnixSeconds) -> Option<u8> {
+    pub(crate) fn most_overdue_partition(&self, due: UnixSeconds) -> Option<u8> {
         (0..=u8::MAX)
             .filter_map(|number| {
-                let oldest = self.partition(number).entries.iter().map(|entry| entry.checked).min()?;
+                let oldest = self.lock_partition(number).entries.iter().map(|entry| entry.checked_at).min()?;
                 (oldest <= due).then_some((oldest, number))
             })
             .min()
@@ -240,23 +242,23 @@ impl ChunkIndex {
     }
 
     /// The copies of a partition whose last check is not after `due`, in the order of their ids.
-    pub(super) fn overdue_of(&self, number: u8, due: UnixSeconds) -> Vec<ChunkId> {
-        let partition = self.partition(number);
-        partition.entries.iter().filter(|entry| entry.checked <= due).map(|entry| entry.id).collect()
+    pub(super) fn overdue_chunks(&self, number: u8, due: UnixSeconds) -> Vec<ChunkId> {
+        let partition = self.lock_partition(number);
+        partition.entries.iter().filter(|entry| entry.checked_at <= due).map(|entry| entry.id).collect()
     }
 
     /// Returns a partition's check times if its check file is out of date, and marks them as saved.
-    pub(super) fn take_unsaved(&self, number: u8) -> Option<Vec<(ChunkId, UnixSeconds)>> {
-        let mut partition = self.partition(number);
-        if !std::mem::take(&mut partition.unsaved) {
+    pub(super) fn take_unsaved_check_times(&self, number: u8) -> Option<Vec<(ChunkId, UnixSeconds)>> {
+        let mut partition = self.lock_partition(number);
+        if !std::mem::take(&mut partition.has_unsaved_checks) {
             return None;
         }
-        Some(partition.entries.iter().map(|entry| (entry.id, entry.checked)).collect())
+        Some(partition.entries.iter().map(|entry| (entry.id, entry.checked_at)).collect())
     }
 
     /// Marks the check file as out of date again, so that a failed write is retried.
-    pub(super) fn mark_unsaved(&self, number: u8) {
-        self.partition(number).unsaved = true;
+    pub(super) fn mark_check_times_unsaved(&self, number: u8) {
+        self.lock_partition(number).has_unsaved_checks = true;
     }
 }
 
@@ -284,7 +286,7 @@ mod tests {
         let any_id = (prop_oneof![Just(0), Just(7), Just(255)], 0..6_u8).prop_map(|(first, last)| id(first, last));
         let step = prop_oneof![
             (any_id.clone(), 1..2_000_u32).prop_map(|(id, bytes)| Operation::Put(id, bytes)),
-            (any_id.clone(), 0..2_000_u32).prop_map(|(id, at)| Operation::Check(id, at)),
+            (any_id.clone(), 0..2_000_u32).prop_map(|(id, checked_at)| Operation::Check(id, checked_at)),
             any_id.prop_map(Operation::Forget),
         ];
         proptest::collection::vec(step, 0..80)
@@ -299,29 +301,29 @@ mod tests {
             for step in steps {
                 match step {
                     Operation::Put(id, bytes) => {
-                        held.note_put(id, bytes, UnixSeconds(500), 3);
+                        held.record_put(id, bytes, UnixSeconds(500), 3);
                         model.insert(*id.as_bytes(), (bytes, 500));
                     }
-                    Operation::Check(id, at) => {
-                        held.note_checked(id, 9, UnixSeconds(at));
-                        model.entry(*id.as_bytes()).or_insert((9, at)).1 = at;
+                    Operation::Check(id, checked_at) => {
+                        held.record_check(id, 9, UnixSeconds(checked_at));
+                        model.entry(*id.as_bytes()).or_insert((9, checked_at)).1 = checked_at;
                     }
                     Operation::Forget(id) => {
-                        held.forget(&id);
+                        held.remove_chunk(&id);
                         model.remove(id.as_bytes());
                     }
                 }
             }
             let ids: Vec<ChunkId> = model.keys().map(|bytes| ChunkId::from_bytes(*bytes)).collect();
-            let total = held.total();
+            let total = held.all_totals();
             prop_assert_eq!(total.count, model.len() as u64);
             prop_assert_eq!(total.bytes, model.values().map(|(bytes, _)| u64::from(*bytes)).sum::<u64>());
-            prop_assert_eq!(total.digest, SetDigest::from_ids(&ids));
-            let oldest = model.values().map(|(_, at)| UnixSeconds(*at)).min();
-            prop_assert_eq!(total.oldest_check, oldest.map(UnixSeconds::time));
+            prop_assert_eq!(total.digest, ChunkSetDigest::from_ids(&ids));
+            let oldest = model.values().map(|(_, checked_at)| UnixSeconds(*checked_at)).min();
+            prop_assert_eq!(total.oldest_check, oldest.map(UnixSeconds::to_cluster_time));
             let (mut walked, mut after) = (Vec::new(), None);
             loop {
-                let page = held.page(after.as_ref(), limit);
+                let page = held.list_chunks(after.as_ref(), limit);
                 prop_assert!(page.len() <= limit);
                 let Some(last) = page.last() else { break };
                 after = Some(last.id);
@@ -330,12 +332,12 @@ mod tests {
             prop_assert!(walked == ids);
             for number in [0_u8, 7, 255, 9] {
                 let part: Vec<ChunkId> = ids.iter().copied().filter(|id| partition_of(id) == number).collect();
-                prop_assert_eq!(held.summary(number).digest, SetDigest::from_ids(&part));
+                prop_assert_eq!(held.totals(number).digest, ChunkSetDigest::from_ids(&part));
             }
             if let Some(oldest) = oldest {
-                let number = held.most_overdue(oldest).unwrap();
-                prop_assert!(!held.overdue_of(number, oldest).is_empty());
-                prop_assert!(oldest.0 == 0 || held.most_overdue(UnixSeconds(oldest.0 - 1)).is_none());
+                let number = held.most_overdue_partition(oldest).unwrap();
+                prop_assert!(!held.overdue_chunks(number, oldest).is_empty());
+                prop_assert!(oldest.0 == 0 || held.most_overdue_partition(UnixSeconds(oldest.0 - 1)).is_none());
             }
         }
     }
@@ -343,9 +345,9 @@ mod tests {
     #[test]
     fn an_existing_copy_counts_as_put_when_the_store_opened() {
         let held = ChunkIndex::new();
-        held.fill(7, vec![(id(7, 2), 10, UnixSeconds(5)), (id(7, 1), 11, UnixSeconds(4))]);
+        held.fill_partition(7, vec![(id(7, 2), 10, UnixSeconds(5)), (id(7, 1), 11, UnixSeconds(4))]);
         assert_eq!(held.time_since_put(&id(7, 1), 90), Some(Duration::from_secs(90)));
-        held.note_put(id(7, 1), 11, UnixSeconds(4), 80);
+        held.record_put(id(7, 1), 11, UnixSeconds(4), 80);
         assert_eq!(held.time_since_put(&id(7, 1), 90), Some(Duration::from_secs(10)));
         assert_eq!(held.time_since_put(&id(7, 3), 90), None);
     }
@@ -356,15 +358,15 @@ mod tests {
         let held = ChunkIndex::new();
         for number in 0..100_000_u32 {
             let id = ChunkId::from_bytes(*blake3::hash(&number.to_le_bytes()).as_bytes());
-            held.note_put(id, 1 << 20, UnixSeconds(number), 0);
+            held.record_put(id, 1 << 20, UnixSeconds(number), 0);
         }
         // Take the fastest of many runs, because other load on the machine only adds time.
         let once = || {
             let started = std::time::Instant::now();
-            let total = held.total();
+            let total = held.all_totals();
             assert_eq!((total.count, total.bytes), (100_000, 100_000 << 20));
-            assert_eq!(total.oldest_check, Some(UnixSeconds(0).time()));
-            assert!(held.most_overdue(UnixSeconds(0)).is_some());
+            assert_eq!(total.oldest_check, Some(UnixSeconds(0).to_cluster_time()));
+            assert!(held.most_overdue_partition(UnixSeconds(0)).is_some());
             started.elapsed()
         };
         let second = Duration::from_secs(1);

@@ -39,7 +39,7 @@ pub(super) struct DirectoryLayout {
 
 /// The findings of the scan that opens a chunk directory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct OpenFindings {
+pub struct DirectoryScanReport {
     /// Whether the directory got a new incarnation, because it is new or was damaged. Earlier receipts no longer count.
     pub is_new: bool,
     /// Files of an interrupted write that were removed.
@@ -54,7 +54,7 @@ pub struct OpenFindings {
 pub(super) struct PreparedDirectory {
     pub(crate) lock: DirectoryLock,
     pub(super) incarnation: StoreIncarnation,
-    pub(super) findings: OpenFindings,
+    pub(super) findings: DirectoryScanReport,
 }
 
 impl DirectoryLayout {
@@ -66,27 +66,27 @@ impl DirectoryLayout {
         &self.root
     }
 
-    pub(crate) fn partition(&self, number: u8) -> PathBuf {
+    pub(crate) fn partition_path(&self, number: u8) -> PathBuf {
         self.root.join(format!("{number:02x}"))
     }
 
-    pub(crate) fn chunk(&self, id: &ChunkId) -> PathBuf {
-        let mut path = self.partition(id.as_bytes()[0]);
+    pub(crate) fn chunk_path(&self, id: &ChunkId) -> PathBuf {
+        let mut path = self.partition_path(id.as_bytes()[0]);
         path.push(id.to_string());
         path
     }
 
-    pub(super) fn incoming(&self) -> PathBuf {
+    pub(super) fn incoming_path(&self) -> PathBuf {
         self.root.join("incoming")
     }
 
-    pub(super) fn quarantine(&self) -> PathBuf {
+    pub(super) fn quarantine_path(&self) -> PathBuf {
         self.root.join("quarantine")
     }
 
     /// Returns the number of quarantined copies, and a suffix number higher than any that their names use.
-    pub(super) fn quarantined(&self) -> (u64, u64) {
-        let Ok(entries) = fs::read_dir(self.quarantine()) else { return (0, 0) };
+    pub(super) fn scan_quarantine(&self) -> (u64, u64) {
+        let Ok(entries) = fs::read_dir(self.quarantine_path()) else { return (0, 0) };
         entries.filter_map(Result::ok).fold((0, 0), |(count, next), entry| {
             let name = entry.file_name();
             let number = name.to_str().and_then(|name| name.rsplit_once('-')?.1.parse::<u64>().ok());
@@ -94,7 +94,7 @@ impl DirectoryLayout {
         })
     }
 
-    pub(super) fn checks(&self, number: u8) -> PathBuf {
+    pub(super) fn check_file_path(&self, number: u8) -> PathBuf {
         self.root.join("checks").join(format!("{number:02x}"))
     }
 
@@ -102,17 +102,17 @@ impl DirectoryLayout {
         self.root.join("incarnation")
     }
 
-    fn start_empty(&self) -> PathBuf {
+    fn start_empty_path(&self) -> PathBuf {
         self.root.join("start-empty")
     }
 
     /// Whether a node has used the directory, or an operator has marked it for use with `start-empty`.
     pub(super) fn is_chunk_directory(&self) -> bool {
-        [self.incarnation_path(), self.partition(0), self.start_empty()].iter().any(|path| path.exists())
+        [self.incarnation_path(), self.partition_path(0), self.start_empty_path()].iter().any(|path| path.exists())
     }
 
-    /// Makes the next [`Self::prepare`] give the directory a new incarnation.
-    pub(super) fn forget_incarnation(&self) -> Result<(), FsError> {
+    /// Makes the next [`Self::lock_and_prepare`] give the directory a new incarnation.
+    pub(super) fn remove_incarnation_file(&self) -> Result<(), FsError> {
         fs::remove_file(self.incarnation_path()).map_err(|source| FsError::Io {
             operation: "remove",
             path: self.incarnation_path(),
@@ -121,8 +121,8 @@ impl DirectoryLayout {
     }
 
     /// Locks the directory, creates any missing parts, and reads or creates its incarnation.
-    pub(super) fn prepare(&self, entropy: &dyn Entropy) -> Result<PreparedDirectory, OpenStoreError> {
-        let mut findings = OpenFindings::default();
+    pub(super) fn lock_and_prepare(&self, entropy: &dyn Entropy) -> Result<PreparedDirectory, OpenStoreError> {
+        let mut findings = DirectoryScanReport::default();
         create_dir_durably(&self.root).map_err(OpenStoreError::Directory)?;
         let lock = DirectoryLock::acquire(&self.root.join("lock")).map_err(OpenStoreError::Lock)?;
         let incarnation = match self.read_incarnation()? {
@@ -136,19 +136,19 @@ impl DirectoryLayout {
                 incarnation
             }
         };
-        self.make_directories().map_err(OpenStoreError::Directory)?;
-        drop(fs::remove_file(self.start_empty()));
-        findings.leftovers = self.empty_incoming().map_err(OpenStoreError::Directory)?;
+        self.create_subdirectories().map_err(OpenStoreError::Directory)?;
+        drop(fs::remove_file(self.start_empty_path()));
+        findings.leftovers = self.delete_incoming_files().map_err(OpenStoreError::Directory)?;
         Ok(PreparedDirectory { lock, incarnation, findings })
     }
 
     /// Whether the directory still has this incarnation and all its partitions.
-    pub(super) fn is_intact_incarnation(&self, incarnation: StoreIncarnation) -> bool {
-        matches!(self.read_incarnation(), Ok(Some(here)) if here == incarnation) && self.has_all_partitions()
+    pub(super) fn is_intact_with_incarnation(&self, incarnation: StoreIncarnation) -> bool {
+        matches!(self.read_incarnation(), Ok(Some(stored)) if stored == incarnation) && self.has_all_partitions()
     }
 
     fn has_all_partitions(&self) -> bool {
-        (0..=u8::MAX).all(|number| self.partition(number).is_dir())
+        (0..=u8::MAX).all(|number| self.partition_path(number).is_dir())
     }
 
     /// Returns `None` if the incarnation file is missing or damaged. Receipts that cannot be attributed must not count.
@@ -161,29 +161,29 @@ impl DirectoryLayout {
         }
     }
 
-    fn make_directories(&self) -> Result<(), FsError> {
-        let partitions = (0..=u8::MAX).map(|number| self.partition(number));
-        let others = [self.incoming(), self.quarantine(), self.root.join("checks")];
-        let mut made = false;
+    fn create_subdirectories(&self) -> Result<(), FsError> {
+        let partitions = (0..=u8::MAX).map(|number| self.partition_path(number));
+        let others = [self.incoming_path(), self.quarantine_path(), self.root.join("checks")];
+        let mut has_created = false;
         for path in partitions.chain(others) {
             match DirBuilder::new().mode(0o700).create(&path) {
-                Ok(()) => made = true,
+                Ok(()) => has_created = true,
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists && path.is_dir() => {}
                 Err(source) => return Err(FsError::Io { operation: "create", path, source }),
             }
         }
         // One sync covers all new subdirectories. Without it, a power cut could lose a partition with its chunks.
-        if made { sync_dir(&self.root) } else { Ok(()) }
+        if has_created { sync_dir(&self.root) } else { Ok(()) }
     }
 
-    fn empty_incoming(&self) -> Result<u64, FsError> {
-        let path = self.incoming();
-        let failed = |operation| move |source| FsError::Io { operation, path: self.incoming(), source };
+    fn delete_incoming_files(&self) -> Result<u64, FsError> {
+        let path = self.incoming_path();
+        let to_error = |operation| move |source| FsError::Io { operation, path: self.incoming_path(), source };
         let mut removed = 0;
-        for entry in fs::read_dir(&path).map_err(failed("list"))? {
-            let entry = entry.map_err(failed("list"))?;
+        for entry in fs::read_dir(&path).map_err(to_error("list"))? {
+            let entry = entry.map_err(to_error("list"))?;
             if entry.file_type().is_ok_and(|kind| !kind.is_dir()) {
-                fs::remove_file(entry.path()).map_err(failed("empty"))?;
+                fs::remove_file(entry.path()).map_err(to_error("empty"))?;
                 removed += 1;
             }
         }
@@ -195,20 +195,20 @@ impl DirectoryLayout {
         &self,
         index: &ChunkIndex,
         now: UnixSeconds,
-        findings: &mut OpenFindings,
+        findings: &mut DirectoryScanReport,
     ) -> Result<(), OpenStoreError> {
         for number in 0..=u8::MAX {
-            let check_times = self.read_checks(number, findings);
+            let check_times = self.read_check_times(number, findings);
             let entries =
                 self.list_partition(number, &check_times, now, findings).map_err(OpenStoreError::Directory)?;
-            index.fill(number, entries);
+            index.fill_partition(number, entries);
         }
         Ok(())
     }
 
-    fn read_checks(&self, number: u8, findings: &mut OpenFindings) -> BTreeMap<ChunkId, UnixSeconds> {
-        match read_bounded(&self.checks(number), check_times::FILE_BYTES_MAX) {
-            Ok(bytes) => match check_times::decode(number, &bytes) {
+    fn read_check_times(&self, number: u8, findings: &mut DirectoryScanReport) -> BTreeMap<ChunkId, UnixSeconds> {
+        match read_bounded(&self.check_file_path(number), check_times::FILE_BYTES_MAX) {
+            Ok(bytes) => match check_times::decode_check_file(number, &bytes) {
                 Some(entries) => return entries.into_iter().collect(),
                 None => findings.unusable_check_files += 1,
             },
@@ -223,22 +223,22 @@ impl DirectoryLayout {
         number: u8,
         check_times: &BTreeMap<ChunkId, UnixSeconds>,
         now: UnixSeconds,
-        findings: &mut OpenFindings,
+        findings: &mut DirectoryScanReport,
     ) -> Result<Vec<(ChunkId, u32, UnixSeconds)>, FsError> {
-        let path = self.partition(number);
-        let failed = |source| FsError::Io { operation: "list", path: self.partition(number), source };
+        let path = self.partition_path(number);
+        let to_error = |source| FsError::Io { operation: "list", path: self.partition_path(number), source };
         let mut entries = Vec::new();
-        for entry in fs::read_dir(&path).map_err(failed)? {
-            let entry = entry.map_err(failed)?;
+        for entry in fs::read_dir(&path).map_err(to_error)? {
+            let entry = entry.map_err(to_error)?;
             let name = entry.file_name();
-            let Some(id) = name.to_str().and_then(id_of_name).filter(|id| id.as_bytes()[0] == number) else {
+            let Some(id) = name.to_str().and_then(parse_chunk_file_name).filter(|id| id.as_bytes()[0] == number) else {
                 findings.foreign_files += 1;
                 continue;
             };
             let metadata = match entry.metadata() {
                 Ok(metadata) => metadata,
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-                Err(source) => return Err(failed(source)),
+                Err(source) => return Err(to_error(source)),
             };
             // Entries that are not files are listed too. The first reader sets such an entry aside, and the chunk then
             // counts as missing.
@@ -254,7 +254,7 @@ impl DirectoryLayout {
 }
 
 /// Parses a chunk's file name. Only the form that the node writes is accepted: 64 lowercase hex digits.
-fn id_of_name(name: &str) -> Option<ChunkId> {
+fn parse_chunk_file_name(name: &str) -> Option<ChunkId> {
     let is_ours = name.len() == 64 && name.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'));
     if is_ours { name.parse().ok() } else { None }
 }
@@ -266,7 +266,7 @@ fn encode_incarnation(incarnation: StoreIncarnation) -> Vec<u8> {
 }
 
 /// Decodes an incarnation file and encodes it again, for `plantao_node::fuzzing`.
-pub fn reencode(bytes: &[u8]) -> Option<Vec<u8>> {
+pub fn reencode_incarnation(bytes: &[u8]) -> Option<Vec<u8>> {
     Some(encode_incarnation(decode_incarnation(bytes)?))
 }
 
@@ -307,28 +307,28 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let layout = DirectoryLayout::new(directory.path().join("chunks"));
         let prepare = || {
-            let prepared = layout.prepare(&SystemEntropy).unwrap();
+            let prepared = layout.lock_and_prepare(&SystemEntropy).unwrap();
             (prepared.incarnation, prepared.findings)
         };
         let (first, findings) = prepare();
-        assert!(findings.is_new && layout.is_intact_incarnation(first));
+        assert!(findings.is_new && layout.is_intact_with_incarnation(first));
         let (again, findings) = prepare();
         assert!(again == first && !findings.is_new);
 
         fs::write(layout.incarnation_path(), b"no incarnation").unwrap();
-        assert!(!layout.is_intact_incarnation(first));
+        assert!(!layout.is_intact_with_incarnation(first));
         let (second, findings) = prepare();
         assert!(second != first && findings.is_new);
 
         fs::remove_dir_all(layout.root()).unwrap();
-        assert!(!layout.is_intact_incarnation(second));
+        assert!(!layout.is_intact_with_incarnation(second));
         let (third, findings) = prepare();
         assert!(third != second && third != first && findings.is_new);
 
-        fs::remove_dir_all(layout.partition(0xa7)).unwrap();
-        assert!(!layout.is_intact_incarnation(third));
+        fs::remove_dir_all(layout.partition_path(0xa7)).unwrap();
+        assert!(!layout.is_intact_with_incarnation(third));
         let (fourth, findings) = prepare();
-        assert!(fourth != third && findings.is_new && layout.is_intact_incarnation(fourth));
+        assert!(fourth != third && findings.is_new && layout.is_intact_with_incarnation(fourth));
     }
 
     /// Two nodes that are given one directory by mistake would count one copy twice.
@@ -336,18 +336,18 @@ mod tests {
     fn a_second_node_cannot_open_the_same_directory() {
         let directory = tempfile::tempdir().unwrap();
         let layout = DirectoryLayout::new(directory.path().join("chunks"));
-        let first = layout.prepare(&SystemEntropy).unwrap();
-        assert!(matches!(layout.prepare(&SystemEntropy), Err(OpenStoreError::Lock(_))));
+        let first = layout.lock_and_prepare(&SystemEntropy).unwrap();
+        assert!(matches!(layout.lock_and_prepare(&SystemEntropy), Err(OpenStoreError::Lock(_))));
         drop(first);
-        layout.prepare(&SystemEntropy).unwrap();
+        layout.lock_and_prepare(&SystemEntropy).unwrap();
     }
 
     #[test]
     fn only_64_lowercase_hex_digits_name_a_chunk() {
         let name = "0f".repeat(32);
-        assert!(id_of_name(&name).is_some());
+        assert!(parse_chunk_file_name(&name).is_some());
         for bad in [name.to_uppercase(), name[2..].to_owned(), format!("{name}0"), format!("{}-", &name[1..])] {
-            assert!(id_of_name(&bad).is_none(), "{bad}");
+            assert!(parse_chunk_file_name(&bad).is_none(), "{bad}");
         }
     }
 }

@@ -16,8 +16,8 @@ pub(super) mod syscalls;
 
 use super::directory::group_sync::{GroupSync, SyncFailure};
 use super::directory::index::{ChunkIndex, ChunkTotals, StoredChunk, UnixSeconds};
-use super::directory::layout::{DirectoryLayout, OpenFindings, PreparedDirectory};
-use super::directory::syscalls::{ChunkSyscalls, FileObserver, ReadFailure, ReadSource, is_full};
+use super::directory::layout::{DirectoryLayout, DirectoryScanReport, PreparedDirectory};
+use super::directory::syscalls::{ChunkSyscalls, FileObserver, ReadFailure, ReadSource, is_disk_full};
 use super::error::{ChunkFault, GetError, OpenStoreError, PutError, RemoveError};
 use super::set_digest::{PARTITIONS, partition_of};
 use crate::crypto::chunk_cipher::{CHUNK_BYTES_MAX, chunk_id};
@@ -41,7 +41,7 @@ const STRIPES: usize = 128;
 
 /// The location of a chunk directory, and the disk space that it must leave free.
 #[derive(Clone, Debug)]
-pub struct DirectoryOptions {
+pub struct ChunkDirectoryOptions {
     /// The directory is created if it does not exist.
     pub path: PathBuf,
     /// Free space left for the Raft log and the database, which may share the disk. Images must never stop the agenda.
@@ -74,7 +74,7 @@ pub struct RemovalFacts {
 pub enum RemovalOutcome {
     /// The file is deleted, and the deletion is durable.
     Removed {
-        /// ChunkSyscalls space freed.
+        /// Disk space freed.
         bytes: u32,
     },
     /// The caller's final check, under the chunk's lock, refused the removal.
@@ -101,7 +101,7 @@ pub struct DirectoryStats {
     pub full: u64,
     /// Whether puts are refused because a sync failed.
     pub poisoned: bool,
-    pub held: ChunkTotals,
+    pub stored: ChunkTotals,
 }
 
 #[derive(Default)]
@@ -148,8 +148,8 @@ pub struct ChunkDirectory {
     disk: ChunkSyscalls,
     clock: SharedClock,
     entropy: SharedEntropy,
-    opened: Instant,
-    open_findings: OpenFindings,
+    opened_at: Instant,
+    open_findings: DirectoryScanReport,
     /// A put holds this lock shared, so that its receipt names the incarnation in which the chunk was written.
     instance: RwLock<DirectoryInstance>,
     /// The chunk locks. The comment of [`crate::chunks`] lists the races that they prevent.
@@ -168,29 +168,34 @@ impl ChunkDirectory {
     ///
     /// # Errors
     /// Fails if part of the directory cannot be created, read or listed. Bad chunks are only detected later, when read.
-    pub fn open(options: DirectoryOptions, clock: SharedClock, entropy: SharedEntropy) -> Result<Self, OpenStoreError> {
+    pub fn open(
+        options: ChunkDirectoryOptions,
+        clock: SharedClock,
+        entropy: SharedEntropy,
+    ) -> Result<Self, OpenStoreError> {
         Self::open_with_observer(options, clock, entropy, None)
     }
 
     /// As [`Self::open`], and reports every later change to `observer`.
     pub fn open_with_observer(
-        options: DirectoryOptions,
+        options: ChunkDirectoryOptions,
         clock: SharedClock,
         entropy: SharedEntropy,
         observer: Option<Arc<dyn FileObserver>>,
     ) -> Result<Self, OpenStoreError> {
         let layout = DirectoryLayout::new(options.path);
-        let PreparedDirectory { lock, incarnation, findings: mut open_findings } = layout.prepare(&*entropy)?;
+        let PreparedDirectory { lock, incarnation, findings: mut open_findings } =
+            layout.lock_and_prepare(&*entropy)?;
         let index = ChunkIndex::new();
-        layout.fill_index(&index, UnixSeconds::of(clock.now()), &mut open_findings)?;
-        let (quarantined, next_quarantine_number) = layout.quarantined();
+        layout.fill_index(&index, UnixSeconds::from_cluster_time(clock.now()), &mut open_findings)?;
+        let (quarantined, next_quarantine_number) = layout.scan_quarantine();
         Ok(Self {
             layout,
             reserve_bytes: options.reserve_bytes,
             disk: ChunkSyscalls::new(observer),
             clock,
             entropy,
-            opened: Instant::now(),
+            opened_at: Instant::now(),
             open_findings,
             instance: RwLock::new(DirectoryInstance::new(incarnation, lock)),
             stripes: (0..STRIPES).map(|_| Mutex::default()).collect(),
@@ -204,7 +209,7 @@ impl ChunkDirectory {
     }
 
     /// Returns the findings of the scan that opened the directory.
-    pub fn open_findings(&self) -> OpenFindings {
+    pub fn open_findings(&self) -> DirectoryScanReport {
         self.open_findings
     }
 
@@ -220,7 +225,7 @@ impl ChunkDirectory {
     /// Whether the directory still has its incarnation and all its partitions. Costs one small read and 256 name lookups.
     pub fn is_intact(&self) -> bool {
         let incarnation = self.read_instance().incarnation;
-        self.layout.is_intact_incarnation(incarnation)
+        self.layout.is_intact_with_incarnation(incarnation)
     }
 
     /// Whether `path` holds a chunk directory, or is marked to become one. A mount point without its disk is neither.
@@ -230,7 +235,7 @@ impl ChunkDirectory {
 
     /// Gives the directory a new incarnation, and keeps its chunks.
     pub fn reset_incarnation(&self) -> Result<(), OpenStoreError> {
-        self.layout.forget_incarnation().map_err(OpenStoreError::Directory)?;
+        self.layout.remove_incarnation_file().map_err(OpenStoreError::Directory)?;
         self.reopen().map(drop)
     }
 
@@ -244,12 +249,12 @@ impl ChunkDirectory {
         // Release the lock first: if only partitions were lost, the same lock file is about to be locked again.
         instance.lock = None;
         let PreparedDirectory { lock, incarnation, findings: mut open_findings } =
-            self.layout.prepare(&*self.entropy)?;
+            self.layout.lock_and_prepare(&*self.entropy)?;
         *instance = DirectoryInstance::new(incarnation, lock);
-        self.index.forget_all();
+        self.index.clear();
         // An operator may have restored chunks without the incarnation file. Index them; repair fetches the rest.
-        self.layout.fill_index(&self.index, UnixSeconds::of(self.clock.now()), &mut open_findings)?;
-        self.quarantined.store(self.layout.quarantined().0, Ordering::Relaxed);
+        self.layout.fill_index(&self.index, UnixSeconds::from_cluster_time(self.clock.now()), &mut open_findings)?;
+        self.quarantined.store(self.layout.scan_quarantine().0, Ordering::Relaxed);
         Ok(incarnation)
     }
 
@@ -274,7 +279,7 @@ impl ChunkDirectory {
         if already_stored {
             increment(&self.counters.already_stored);
         } else {
-            self.write(id, bytes)?;
+            self.write_new_copy(id, bytes)?;
             increment(&self.counters.written);
         }
         // Sync for an existing copy too: a process killed between rename and sync leaves a name that is only in the page cache.
@@ -291,25 +296,25 @@ impl ChunkDirectory {
         match self.inspect_copy(&id, ReadSource::Cached) {
             CopyState::Good(_) => {
                 // Record the put under the lock, so that a concurrent removal sees that a receipt is about to be issued.
-                self.index.note_put(id, length, self.now(), self.uptime());
+                self.index.record_put(id, length, self.now(), self.uptime_seconds());
                 Ok(true)
             }
             CopyState::Absent => Ok(false),
             CopyState::Bad(fault) => {
-                self.quarantine(&id, fault);
+                self.quarantine_copy(&id, fault);
                 Ok(false)
             }
             CopyState::TransientError(source) => Err(PutError::Write { operation: "look for", source }),
         }
     }
 
-    fn write(&self, id: ChunkId, bytes: &[u8]) -> Result<(), PutError> {
+    fn write_new_copy(&self, id: ChunkId, bytes: &[u8]) -> Result<(), PutError> {
         let free_bytes = self.disk.free_bytes(self.layout.root()).map_err(|source| self.write_error("size", source))?;
         if free_bytes < self.reserve_bytes.saturating_add(bytes.len() as u64) {
             increment(&self.counters.full);
             return Err(PutError::Full { free_bytes, reserve_bytes: self.reserve_bytes });
         }
-        let path = self.layout.incoming().join(self.next_incoming.fetch_add(1, Ordering::Relaxed).to_string());
+        let path = self.layout.incoming_path().join(self.next_incoming.fetch_add(1, Ordering::Relaxed).to_string());
         let mut file = self.disk.create(&path).map_err(|source| self.write_error("create", source))?;
         // From here on, the temporary file either becomes the chunk or is deleted.
         let incoming = IncomingFile(&path);
@@ -319,22 +324,22 @@ impl ChunkDirectory {
         }
         drop(file);
         let _lock = self.lock_chunk(&id);
-        let name = self.layout.chunk(&id);
+        let name = self.layout.chunk_path(&id);
         if let Err(source) = self.disk.rename(&path, &name) {
             // A directory in the chunk's place is the one thing that a rename does not replace.
             if !name.is_dir() {
                 return Err(self.write_error("name", source));
             }
-            self.quarantine(&id, ChunkFault::NotAFile);
+            self.quarantine_copy(&id, ChunkFault::NotAFile);
             self.disk.rename(&path, &name).map_err(|source| self.write_error("name", source))?;
         }
         std::mem::forget(incoming);
-        self.index.note_put(id, u32::try_from(bytes.len()).unwrap_or(u32::MAX), self.now(), self.uptime());
+        self.index.record_put(id, u32::try_from(bytes.len()).unwrap_or(u32::MAX), self.now(), self.uptime_seconds());
         Ok(())
     }
 
     fn write_error(&self, operation: &'static str, source: io::Error) -> PutError {
-        if is_full(&source) {
+        if is_disk_full(&source) {
             increment(&self.counters.full);
             let free_bytes = self.disk.free_bytes(self.layout.root()).unwrap_or(0);
             return PutError::Full { free_bytes, reserve_bytes: self.reserve_bytes };
@@ -348,7 +353,7 @@ impl ChunkDirectory {
     /// Classifies a failed sync. A full disk loses only this file, which is deleted. Any other failure may have dropped pages
     /// that still look written, so the directory refuses all further puts.
     fn sync_error(&self, source: io::Error) -> PutError {
-        if is_full(&source) {
+        if is_disk_full(&source) {
             return self.write_error("sync", source);
         }
         self.poisoned.store(true, Ordering::SeqCst);
@@ -358,16 +363,16 @@ impl ChunkDirectory {
     fn sync_partition(&self, instance: &DirectoryInstance, id: ChunkId) -> Result<(), DirectorySyncError> {
         let number = partition_of(&id);
         let Some(group) = instance.syncs.get(usize::from(number)) else { return Err(DirectorySyncError::Lost) };
-        let path = self.layout.partition(number);
+        let path = self.layout.partition_path(number);
         if planted(Bug::NameNotSynced) {
             return Ok(());
         }
-        match group.run(|| self.disk.sync_directory(&path)) {
+        match group.join_or_start_sync(|| self.disk.sync_directory(&path)) {
             Ok(()) => Ok(()),
             Err(SyncFailure::OwnSync(source)) if source.kind() == io::ErrorKind::NotFound => {
                 Err(DirectorySyncError::Lost)
             }
-            Err(SyncFailure::OtherSync) if !self.layout.is_intact_incarnation(instance.incarnation) => {
+            Err(SyncFailure::OtherSync) if !self.layout.is_intact_with_incarnation(instance.incarnation) => {
                 Err(DirectorySyncError::Lost)
             }
             Err(failure) => {
@@ -385,27 +390,27 @@ impl ChunkDirectory {
     /// # Errors
     /// See [`GetError`]. If [`GetError::needs_other_copy`] holds, the caller should ask another node.
     pub fn get(&self, id: ChunkId) -> Result<Vec<u8>, GetError> {
-        let bytes = self.fetch(id, ReadSource::Cached)?;
+        let bytes = self.read_verified(id, ReadSource::Cached)?;
         increment(&self.counters.read);
         Ok(bytes)
     }
 
     /// As [`Self::get`], but bypasses the page cache and records the time of the check.
-    pub fn check(&self, id: ChunkId) -> Result<Vec<u8>, GetError> {
+    pub fn verify_on_disk(&self, id: ChunkId) -> Result<Vec<u8>, GetError> {
         let bytes = match self.index.get(&id) {
-            Some(_) if planted(Bug::ScrubBlind) => fs::read(self.layout.chunk(&id)).unwrap_or_default(),
-            _ => self.fetch(id, ReadSource::Disk)?,
+            Some(_) if planted(Bug::ScrubBlind) => fs::read(self.layout.chunk_path(&id)).unwrap_or_default(),
+            _ => self.read_verified(id, ReadSource::Disk)?,
         };
         let _lock = self.lock_chunk(&id);
         // A chunk that was removed during the read must not return to the index.
-        if self.layout.chunk(&id).exists() {
-            self.index.note_checked(id, u32::try_from(bytes.len()).unwrap_or(u32::MAX), self.now());
+        if self.layout.chunk_path(&id).exists() {
+            self.index.record_check(id, u32::try_from(bytes.len()).unwrap_or(u32::MAX), self.now());
         }
         increment(&self.counters.scrubbed);
         Ok(bytes)
     }
 
-    fn fetch(&self, id: ChunkId, source: ReadSource) -> Result<Vec<u8>, GetError> {
+    fn read_verified(&self, id: ChunkId, source: ReadSource) -> Result<Vec<u8>, GetError> {
         match self.inspect_copy(&id, source) {
             CopyState::Good(bytes) => return Ok(bytes),
             CopyState::TransientError(source) => return Err(GetError::Read { id, source }),
@@ -417,11 +422,11 @@ impl ChunkDirectory {
             CopyState::Good(bytes) => Ok(bytes),
             CopyState::TransientError(source) => Err(GetError::Read { id, source }),
             CopyState::Absent => {
-                self.index.forget(&id);
+                self.index.remove_chunk(&id);
                 Err(GetError::Missing { id })
             }
             CopyState::Bad(fault) => {
-                self.quarantine(&id, fault);
+                self.quarantine_copy(&id, fault);
                 Err(GetError::Quarantined { id, fault })
             }
         }
@@ -439,22 +444,22 @@ impl ChunkDirectory {
             return Err(RemoveError::Poisoned);
         }
         let lock = self.lock_chunk(&id);
-        let time_since_receipt = self.index.time_since_put(&id, self.uptime());
+        let time_since_receipt = self.index.time_since_put(&id, self.uptime_seconds());
         let (Some(chunk), Some(time_since_receipt)) = (self.index.get(&id), time_since_receipt) else {
             return Ok(RemovalOutcome::NotFound);
         };
         if !may_remove(&RemovalFacts { chunk, time_since_receipt }) {
             return Ok(RemovalOutcome::Kept);
         }
-        match fs::remove_file(self.layout.chunk(&id)) {
+        match fs::remove_file(self.layout.chunk_path(&id)) {
             Ok(()) => {}
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                self.index.forget(&id);
+                self.index.remove_chunk(&id);
                 return Ok(RemovalOutcome::NotFound);
             }
             Err(source) => return Err(RemoveError::Remove { id, source }),
         }
-        self.index.forget(&id);
+        self.index.remove_chunk(&id);
         drop(lock);
         // Without this sync, a power cut could bring back a file that nothing refers to and that no cleanup would look for.
         self.sync_partition(&instance, id).map_err(|failure| match failure {
@@ -466,13 +471,13 @@ impl ChunkDirectory {
     }
 
     /// Looks up chunk `id` in the in-memory index, without reading its file.
-    pub fn held(&self, id: &ChunkId) -> Option<StoredChunk> {
+    pub fn stored(&self, id: &ChunkId) -> Option<StoredChunk> {
         self.index.get(id)
     }
 
     /// At most `limit` copies in the order of their ids, beginning after `after`.
     pub fn list(&self, after: Option<&ChunkId>, limit: usize) -> Vec<StoredChunk> {
-        self.index.page(after, limit)
+        self.index.list_chunks(after, limit)
     }
 
     /// Lists one partition, and drops from the index the copies whose files have vanished. Reads no chunk. Returns the number of
@@ -480,13 +485,13 @@ impl ChunkDirectory {
     ///
     /// # Errors
     /// Fails if the partition cannot be listed. The copies may still be good.
-    pub fn forget_vanished(&self, partition: u8) -> io::Result<usize> {
+    pub fn forget_vanished_files(&self, partition: u8) -> io::Result<usize> {
         // Read the index before the directory, so that a copy put in between is not mistaken for a vanished one.
-        let listed = self.index.ids_of(partition);
+        let listed = self.index.ids_in_partition(partition);
         if listed.is_empty() {
             return Ok(0);
         }
-        let path = self.layout.partition(partition);
+        let path = self.layout.partition_path(partition);
         let mut on_disk = std::collections::HashSet::with_capacity(listed.len());
         for entry in fs::read_dir(path)? {
             on_disk.extend(entry?.file_name().into_string());
@@ -495,8 +500,10 @@ impl ChunkDirectory {
         for id in listed.iter().filter(|id| !on_disk.contains(&id.to_string())) {
             let _lock = self.lock_chunk(id);
             // Check again under the lock: the copy may have been quarantined and put again since the listing.
-            if fs::symlink_metadata(self.layout.chunk(id)).is_err_and(|error| error.kind() == io::ErrorKind::NotFound) {
-                self.index.forget(id);
+            if fs::symlink_metadata(self.layout.chunk_path(id))
+                .is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
+            {
+                self.index.remove_chunk(id);
                 vanished += 1;
             }
         }
@@ -504,15 +511,15 @@ impl ChunkDirectory {
     }
 
     /// Returns the modification time of the chunk's file, or `None` if the file or its time is unavailable.
-    pub fn written_at(&self, id: &ChunkId) -> Option<ClusterTime> {
-        let modified = fs::symlink_metadata(self.layout.chunk(id)).ok()?.modified().ok()?;
+    pub fn file_modified_at(&self, id: &ChunkId) -> Option<ClusterTime> {
+        let modified = fs::symlink_metadata(self.layout.chunk_path(id)).ok()?.modified().ok()?;
         let since = modified.duration_since(std::time::UNIX_EPOCH).ok()?;
         Some(ClusterTime::saturating_from_millis(i64::try_from(since.as_millis()).ok()?))
     }
 
     /// Summarises the copies whose ids begin with the byte `partition`.
-    pub fn partition(&self, partition: u8) -> ChunkTotals {
-        self.index.summary(partition)
+    pub fn partition_totals(&self, partition: u8) -> ChunkTotals {
+        self.index.totals(partition)
     }
 
     pub fn stats(&self) -> DirectoryStats {
@@ -523,11 +530,11 @@ impl ChunkDirectory {
             already_stored: get(&counters.already_stored),
             read: get(&counters.read),
             scrubbed: get(&counters.scrubbed),
-            bad: std::array::from_fn(|at| get(&counters.bad[at])),
+            bad: std::array::from_fn(|position| get(&counters.bad[position])),
             removed: get(&counters.removed),
             full: get(&counters.full),
             poisoned: self.poisoned.load(Ordering::SeqCst),
-            held: self.index.total(),
+            stored: self.index.all_totals(),
         }
     }
 
@@ -537,30 +544,34 @@ impl ChunkDirectory {
     }
 
     /// Bad copies that were found since the start.
-    pub fn bad_count(&self) -> u64 {
+    pub fn bad_copy_count(&self) -> u64 {
         self.counters.bad.iter().map(|counter| counter.load(Ordering::Relaxed)).sum()
     }
 
     /// Returns the partition with the oldest check, and its copies last checked at least `age` ago. `None` if no copy is due.
-    pub(super) fn most_overdue(&self, age: Duration) -> Option<(u8, Vec<ChunkId>)> {
+    pub(super) fn most_overdue_chunks(&self, age: Duration) -> Option<(u8, Vec<ChunkId>)> {
         let age = u32::try_from(age.as_secs()).unwrap_or(u32::MAX);
         let due = UnixSeconds(self.now().0.checked_sub(age)?);
-        let partition = self.index.most_overdue(due)?;
-        Some((partition, self.index.overdue_of(partition, due)))
+        let partition = self.index.most_overdue_partition(due)?;
+        Some((partition, self.index.overdue_chunks(partition, due)))
     }
 
     /// Saves a partition's unsaved check times. A failure risks only those times, and the next call retries.
-    pub(super) fn save_checks(&self, partition: u8) -> bool {
-        let Some(entries) = self.index.take_unsaved(partition) else { return true };
-        let saved = write_durably(&self.layout.checks(partition), &check_times::encode(partition, &entries)).is_ok();
+    pub(super) fn save_check_times(&self, partition: u8) -> bool {
+        let Some(entries) = self.index.take_unsaved_check_times(partition) else { return true };
+        let saved = write_durably(
+            &self.layout.check_file_path(partition),
+            &check_times::encode_check_file(partition, &entries),
+        )
+        .is_ok();
         if !saved {
-            self.index.mark_unsaved(partition);
+            self.index.mark_check_times_unsaved(partition);
         }
         saved
     }
 
     fn inspect_copy(&self, id: &ChunkId, source: ReadSource) -> CopyState {
-        match self.disk.read(&self.layout.chunk(id), CHUNK_BYTES_MAX, source) {
+        match self.disk.read(&self.layout.chunk_path(id), CHUNK_BYTES_MAX, source) {
             Ok(bytes) if chunk_id(&bytes) == *id => CopyState::Good(bytes),
             Ok(_) => CopyState::Bad(ChunkFault::Digest),
             Err(ReadFailure::Absent) => CopyState::Absent,
@@ -573,11 +584,11 @@ impl ChunkDirectory {
 
     /// Quarantines a bad copy. The caller holds the chunk's lock. Nothing is synced: if a power cut brings the bad copy back, a
     /// read detects it again.
-    fn quarantine(&self, id: &ChunkId, fault: ChunkFault) {
-        let at = ChunkFault::ALL.iter().position(|other| *other == fault).unwrap_or_default();
-        increment(&self.counters.bad[at]);
-        self.index.forget(id);
-        let from = self.layout.chunk(id);
+    fn quarantine_copy(&self, id: &ChunkId, fault: ChunkFault) {
+        let position = ChunkFault::ALL.iter().position(|other| *other == fault).unwrap_or_default();
+        increment(&self.counters.bad[position]);
+        self.index.remove_chunk(id);
+        let from = self.layout.chunk_path(id);
         let number = self.quarantined.fetch_add(1, Ordering::Relaxed);
         let is_directory = fs::symlink_metadata(&from).is_ok_and(|metadata| metadata.is_dir());
         // A directory in a chunk's place may hold a user's files, so it is only moved and never deleted.
@@ -588,7 +599,7 @@ impl ChunkDirectory {
         // If the move fails, the bad copy stays until a put replaces it, and every read rejects it.
         let to = self
             .layout
-            .quarantine()
+            .quarantine_path()
             .join(format!("{id}-{}", self.next_quarantine_number.fetch_add(1, Ordering::Relaxed)));
         let _ = fs::rename(&from, to);
     }
@@ -605,11 +616,11 @@ impl ChunkDirectory {
     }
 
     fn now(&self) -> UnixSeconds {
-        UnixSeconds::of(self.clock.now())
+        UnixSeconds::from_cluster_time(self.clock.now())
     }
 
-    fn uptime(&self) -> u32 {
-        u32::try_from(self.opened.elapsed().as_secs()).unwrap_or(u32::MAX)
+    fn uptime_seconds(&self) -> u32 {
+        u32::try_from(self.opened_at.elapsed().as_secs()).unwrap_or(u32::MAX)
     }
 
     #[cfg(test)]

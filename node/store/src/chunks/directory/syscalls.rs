@@ -86,9 +86,9 @@ impl ChunkSyscalls {
         Ok(())
     }
 
-    fn notify_observer(&self, what: impl FnOnce(&dyn FileObserver)) {
+    fn notify_observer(&self, notify: impl FnOnce(&dyn FileObserver)) {
         if let Some(observer) = &self.observer {
-            what(&**observer);
+            notify(&**observer);
         }
     }
 
@@ -181,7 +181,7 @@ fn classify_read_error(error: io::Error) -> ReadFailure {
 }
 
 /// Whether the disk is full or the user's quota is exhausted.
-pub(super) fn is_full(error: &io::Error) -> bool {
+pub(super) fn is_disk_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 

@@ -6,7 +6,7 @@
 //! ```
 //! The child gets no key and no environment. It limits its own memory and CPU time before it reads a byte.
 
-use super::{ContentType, EDGE_PIXELS_MAX, SOURCE_BYTES_MAX, ThumbnailError, thumbnail, thumbnail_of_upright_png};
+use super::{ContentType, EDGE_PIXELS_MAX, SOURCE_BYTES_MAX, ThumbnailError, make_thumbnail, thumbnail_of_upright_png};
 use plantao_node_types::limits::THUMBNAIL_BYTES_MAX;
 use procfs_core::FromRead as _;
 use procfs_core::process::Status;
@@ -70,62 +70,66 @@ impl Thumbnailer {
     }
 
     /// Waits until no other thumbnail is being made. Cancel safe.
-    pub async fn turn(&self) -> Result<ThumbnailPermit, ThumbnailError> {
+    pub async fn acquire_permit(&self) -> Result<ThumbnailPermit, ThumbnailError> {
         let permits = self.permits.clone().ok_or(ThumbnailError::Stopped)?;
-        permits.acquire_owned().await.map(ThumbnailPermit).map_err(stopped)
+        permits.acquire_owned().await.map(ThumbnailPermit).map_err(to_stopped_error)
     }
 }
 
 impl ThumbnailPermit {
     /// Starts the child process.
-    pub fn start(self) -> Result<ThumbnailProcess, ThumbnailError> {
+    pub fn spawn_process(self) -> Result<ThumbnailProcess, ThumbnailError> {
         // Run this same executable, even if a package upgrade has replaced its file.
         let mut command = Command::new("/proc/self/exe");
         command.arg0("plantaod").arg("thumbnail").kill_on_drop(true);
         // By default the allocator maps a gigabyte at start, before the child can set its memory limit.
         command.env_clear().env("MIMALLOC_ARENA_RESERVE", "32MiB");
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-        Ok(ThumbnailProcess { child: command.spawn().map_err(stopped)?, _permit: self.0 })
+        Ok(ThumbnailProcess { child: command.spawn().map_err(to_stopped_error)?, _permit: self.0 })
     }
 }
 
 impl ThumbnailProcess {
     /// Passes on the next bytes of the image.
-    pub async fn feed(&mut self, piece: &[u8]) -> Result<(), ThumbnailError> {
-        self.child.stdin.as_mut().ok_or(ThumbnailError::Stopped)?.write_all(piece).await.map_err(stopped)
+    pub async fn write_image_bytes(&mut self, piece: &[u8]) -> Result<(), ThumbnailError> {
+        self.child.stdin.as_mut().ok_or(ThumbnailError::Stopped)?.write_all(piece).await.map_err(to_stopped_error)
     }
 
     /// Ends the image, and waits for its thumbnail.
     pub async fn finish(mut self) -> Result<Zeroizing<Vec<u8>>, ThumbnailError> {
         drop(self.child.stdin.take());
         let stdout = self.child.stdout.take().ok_or(ThumbnailError::Stopped)?;
-        let mut small = Zeroizing::new(Vec::new());
-        stdout.take(u64::from(THUMBNAIL_BYTES_MAX) + 1).read_to_end(&mut small).await.map_err(stopped)?;
-        if small.len() > THUMBNAIL_BYTES_MAX as usize {
+        let mut thumbnail_bytes = Zeroizing::new(Vec::new());
+        stdout
+            .take(u64::from(THUMBNAIL_BYTES_MAX) + 1)
+            .read_to_end(&mut thumbnail_bytes)
+            .await
+            .map_err(to_stopped_error)?;
+        if thumbnail_bytes.len() > THUMBNAIL_BYTES_MAX as usize {
             return Err(ThumbnailError::Encode);
         }
-        let is_made = self.child.wait().await.map_err(stopped)?.success() && !small.is_empty();
-        if is_made { Ok(small) } else { Err(ThumbnailError::Stopped) }
+        let has_succeeded = self.child.wait().await.map_err(to_stopped_error)?.success() && !thumbnail_bytes.is_empty();
+        if has_succeeded { Ok(thumbnail_bytes) } else { Err(ThumbnailError::Stopped) }
     }
 }
 
-fn stopped<E>(_: E) -> ThumbnailError {
+fn to_stopped_error<E>(_: E) -> ThumbnailError {
     ThumbnailError::Stopped
 }
 
 /// The child's side: reads an image from the standard input, and writes its thumbnail to the standard output.
-pub fn serve() -> io::Result<()> {
+pub fn run_thumbnail_child() -> io::Result<()> {
     limit_this_process()?;
     // Reserved at once, because a vector that doubles needs its old and its new memory together.
     let mut image = Vec::with_capacity(SOURCE_BYTES_MAX + 1);
     io::stdin().take(SOURCE_BYTES_MAX as u64 + 1).read_to_end(&mut image)?;
-    let made = match ContentType::sniff(&image) {
+    let result = match ContentType::sniff(&image) {
         Some(ContentType::Heic) => thumbnail_of_upright_png(&small_png_of_heic(&image)?),
-        Some(kind) => thumbnail(kind, &image),
+        Some(kind) => make_thumbnail(kind, &image),
         None => Err(ThumbnailError::Decode),
     };
     let mut stdout = io::stdout();
-    stdout.write_all(&made.map_err(io::Error::other)?)?;
+    stdout.write_all(&result.map_err(io::Error::other)?)?;
     stdout.flush()
 }
 

@@ -106,7 +106,7 @@ impl NodeIdentity {
         let bytes = read_bounded(path, BYTES_MAX).map_err(|source| {
             if source.is_not_found() { IdentityError::Absent } else { IdentityError::Read(source) }
         })?;
-        decode(&bytes)
+        decode_identity(&bytes)
     }
 
     /// Writes the identity file of a new directory.
@@ -138,7 +138,7 @@ impl NodeIdentity {
     ///
     /// # Errors
     /// See [`IdentityError`]; `Damaged` if the level does not increase, which is a bug in the caller.
-    pub fn mark_level(&self, path: &Path, level_mark: LevelMark) -> Result<Self, IdentityError> {
+    pub fn write_level_mark(&self, path: &Path, level_mark: LevelMark) -> Result<Self, IdentityError> {
         if level_mark.level <= self.level() {
             return Err(IdentityError::Damaged);
         }
@@ -148,7 +148,7 @@ impl NodeIdentity {
     }
 
     fn encode(&self) -> Vec<u8> {
-        let line = IdentityJson {
+        let stored = IdentityJson {
             format: if self.level_mark.is_some() { FORMAT } else { FORMAT_FIRST },
             cluster: self.cluster.to_string(),
             cluster_name: self.cluster_name.clone(),
@@ -159,17 +159,17 @@ impl NodeIdentity {
             level: self.level_mark.as_ref().map(|level_mark| level_mark.level),
             program: self.level_mark.as_ref().map(|level_mark| level_mark.program.clone()),
         };
-        let json = serde_json::to_string(&line).expect("texts and numbers are JSON");
+        let json = serde_json::to_string(&stored).expect("texts and numbers are JSON");
         format!("{json}\n{}\n", blake3::hash(json.as_bytes()).to_hex()).into_bytes()
     }
 }
 
 /// Decodes an identity file and encodes it again, for `plantao_node::fuzzing`.
-pub fn reencode(bytes: &[u8]) -> Option<Vec<u8>> {
-    Some(decode(bytes).ok()?.encode())
+pub fn reencode_identity_file(bytes: &[u8]) -> Option<Vec<u8>> {
+    Some(decode_identity(bytes).ok()?.encode())
 }
 
-fn decode(bytes: &[u8]) -> Result<NodeIdentity, IdentityError> {
+fn decode_identity(bytes: &[u8]) -> Result<NodeIdentity, IdentityError> {
     let text = std::str::from_utf8(bytes).map_err(|_| IdentityError::Damaged)?;
     let (json, digest) = text.split_once('\n').ok_or(IdentityError::Damaged)?;
     if digest != format!("{}\n", blake3::hash(json.as_bytes()).to_hex()) {
@@ -181,19 +181,19 @@ fn decode(bytes: &[u8]) -> Result<NodeIdentity, IdentityError> {
         Some(found) => return Err(IdentityError::Format { found }),
         None => return Err(IdentityError::Damaged),
     }
-    let line: IdentityJson = serde_json::from_str(json).map_err(|_| IdentityError::Damaged)?;
-    let level_mark = match (line.format, line.level, line.program) {
+    let stored: IdentityJson = serde_json::from_str(json).map_err(|_| IdentityError::Damaged)?;
+    let level_mark = match (stored.format, stored.level, stored.program) {
         (FORMAT_FIRST, None, None) => None,
         (FORMAT, Some(level), Some(program)) if level > LEVEL_FIRST => Some(LevelMark { level, program }),
         _ => return Err(IdentityError::Damaged),
     };
     Ok(NodeIdentity {
-        cluster: line.cluster.parse().map_err(|_| IdentityError::Damaged)?,
-        cluster_name: line.cluster_name,
-        node: NodeId(line.node),
-        name: line.name,
-        incarnation: line.incarnation,
-        keyed: line.keyed,
+        cluster: stored.cluster.parse().map_err(|_| IdentityError::Damaged)?,
+        cluster_name: stored.cluster_name,
+        node: NodeId(stored.node),
+        name: stored.name,
+        incarnation: stored.incarnation,
+        keyed: stored.keyed,
         level_mark,
     })
 }
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn an_incarnation_only_rises() {
+    fn identity_file_refuses_an_incarnation_that_is_not_higher() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("identity");
         identity().create(&path).unwrap();
@@ -237,35 +237,35 @@ mod tests {
     }
 
     #[test]
-    fn a_level_only_rises_and_stays_with_the_next_incarnation() {
+    fn level_mark_only_rises_and_survives_a_new_incarnation() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("identity");
         identity().create(&path).unwrap();
         let to = |level| LevelMark { level, program: "0.2.0".to_owned() };
-        assert!(identity().mark_level(&path, to(1)).is_err());
-        let next = identity().mark_level(&path, to(2)).unwrap();
+        assert!(identity().write_level_mark(&path, to(1)).is_err());
+        let next = identity().write_level_mark(&path, to(2)).unwrap();
         assert_eq!((NodeIdentity::load(&path).unwrap(), next.level(), identity().level()), (next.clone(), 2, 1));
         let next = next.begin_incarnation(&path, 2).unwrap();
         assert_eq!((NodeIdentity::load(&path).unwrap().level(), next.incarnation), (2, 2));
-        assert!(next.mark_level(&path, to(2)).is_err());
+        assert!(next.write_level_mark(&path, to(2)).is_err());
     }
 
     #[test]
-    fn every_truncation_and_flipped_bit_is_detected() {
+    fn truncated_or_bit_flipped_identity_file_is_reported_as_damaged() {
         let level_mark = Some(LevelMark { level: 2, program: "0.2.0".to_owned() });
         for good in [identity().encode(), NodeIdentity { level_mark, ..identity() }.encode()] {
-            damaged(&good);
+            assert_damage_is_detected(&good);
         }
     }
 
-    fn damaged(good: &[u8]) {
+    fn assert_damage_is_detected(good: &[u8]) {
         for end in 0..good.len() {
-            assert!(decode(&good[..end]).is_err(), "cut at {end}");
+            assert!(decode_identity(&good[..end]).is_err(), "cut at {end}");
         }
         for at in 0..good.len() * 8 {
             let mut bad = good.to_vec();
             bad[at / 8] ^= 1 << (at % 8);
-            assert!(decode(&bad).is_err(), "bit {at}");
+            assert!(decode_identity(&bad).is_err(), "bit {at}");
         }
     }
 }

@@ -52,8 +52,8 @@ impl LevelError {
 /// services share it.
 pub struct FormatLevels {
     newest: u32,
-    reached: AtomicU32,
-    /// Set once `reached` is at least [`LEVEL_SERVED`].
+    reached_level: AtomicU32,
+    /// Set once `reached_level` is at least [`LEVEL_SERVED`].
     served_flag: SetOnce<()>,
     identity_file: Option<(PathBuf, Mutex<NodeIdentity>)>,
 }
@@ -63,15 +63,15 @@ impl FormatLevels {
     pub fn for_directory(level_max: u32, path: PathBuf, identity: NodeIdentity) -> Self {
         Self {
             newest: level_max.min(LEVEL_NEWEST),
-            reached: identity.level().into(),
+            reached_level: identity.level().into(),
             served_flag: SetOnce::new_with((identity.level() >= LEVEL_SERVED).then_some(())),
             identity_file: Some((path, Mutex::new(identity))),
         }
     }
 
     /// Tracks the levels of a state machine that has no data directory, and so no identity file to mark.
-    pub fn unmarked(newest: u32) -> Self {
-        Self { newest, reached: LEVEL_FIRST.into(), served_flag: SetOnce::new(), identity_file: None }
+    pub fn without_directory(newest: u32) -> Self {
+        Self { newest, reached_level: LEVEL_FIRST.into(), served_flag: SetOnce::new(), identity_file: None }
     }
 
     /// The newest level that this node reads and writes.
@@ -80,17 +80,17 @@ impl FormatLevels {
     }
 
     /// The level that the directory is marked with.
-    pub fn reached(&self) -> u32 {
-        self.reached.load(Ordering::Acquire)
+    pub fn reached_level(&self) -> u32 {
+        self.reached_level.load(Ordering::Acquire)
     }
 
     /// Whether the cluster has committed a level that this program serves. The answer needs no disk.
-    pub fn is_served(&self) -> bool {
+    pub fn is_level_served(&self) -> bool {
         self.served_flag.initialized()
     }
 
-    /// Waits until [`Self::is_served`].
-    pub async fn served(&self) {
+    /// Waits until [`Self::is_level_served`].
+    pub async fn wait_until_level_served(&self) {
         self.served_flag.wait().await;
     }
 
@@ -98,7 +98,7 @@ impl FormatLevels {
     ///
     /// # Errors
     /// [`LevelError::ProgramTooOld`].
-    pub fn check(&self, level: u32) -> Result<(), LevelError> {
+    pub fn check_supported(&self, level: u32) -> Result<(), LevelError> {
         if level <= self.newest {
             return Ok(());
         }
@@ -110,8 +110,8 @@ impl FormatLevels {
     ///
     /// # Errors
     /// [`LevelError::ProgramTooOld`].
-    pub fn check_mark(&self) -> Result<(), LevelError> {
-        self.current_mark().map_or(Ok(()), |level_mark| self.check(level_mark.level))
+    pub fn check_marked_level(&self) -> Result<(), LevelError> {
+        self.current_mark().map_or(Ok(()), |level_mark| self.check_supported(level_mark.level))
     }
 
     /// Marks the directory with a level that a committed entry has reached. Programs without that level then refuse the
@@ -120,9 +120,9 @@ impl FormatLevels {
     /// # Errors
     /// See [`LevelError`]. After an error the node must apply no entry.
     pub fn mark_reached(&self, level: u32) -> Result<(), LevelError> {
-        self.check(level)?;
-        self.mark(level)?;
-        self.reached.fetch_max(level, Ordering::Release);
+        self.check_supported(level)?;
+        self.write_mark(level)?;
+        self.reached_level.fetch_max(level, Ordering::Release);
         if level >= LEVEL_SERVED {
             // The flag is already set if an earlier level set it.
             let _ = self.served_flag.set(());
@@ -130,12 +130,12 @@ impl FormatLevels {
         Ok(())
     }
 
-    fn mark(&self, level: u32) -> Result<(), LevelError> {
+    fn write_mark(&self, level: u32) -> Result<(), LevelError> {
         let Some((path, identity)) = &self.identity_file else { return Ok(()) };
         let mut identity = identity.lock().unwrap_or_else(PoisonError::into_inner);
         if level > identity.level() {
             let level_mark = LevelMark { level, program: PROGRAM_VERSION.to_owned() };
-            *identity = identity.mark_level(path, level_mark).map_err(LevelError::MarkNotWritten)?;
+            *identity = identity.write_level_mark(path, level_mark).map_err(LevelError::MarkNotWritten)?;
             tracing::info!(level, "this directory is marked with the cluster's format level; older programs refuse it");
         }
         Ok(())
@@ -175,8 +175,8 @@ mod tests {
         assert_eq!(std::fs::read(&path).unwrap(), before, "nothing is marked that cannot be read here");
         levels(u32::MAX).mark_reached(2).unwrap();
         assert_eq!((levels(2).newest(), levels(u32::MAX).newest()), (2, LEVEL_NEWEST));
-        levels(2).check_mark().unwrap();
-        let refused = levels(1).check_mark().unwrap_err();
+        levels(2).check_marked_level().unwrap();
+        let refused = levels(1).check_marked_level().unwrap_err();
         assert!(refused.to_string().contains(&format!("as plantaod {PROGRAM_VERSION} writes it")), "{refused}");
         // Programs that predate levels accept only format 1, whatever else the file says.
         assert!(std::fs::read_to_string(&path).unwrap().contains("\"format\":2"));

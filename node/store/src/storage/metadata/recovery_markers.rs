@@ -99,14 +99,14 @@ impl MarkerError {
 }
 
 /// Fails if a marker file forbids the node to run.
-pub fn check_markers(data: &DataDir) -> Result<(), MarkerError> {
-    check_superseded(data)?;
-    if pending_recovery(data)?.is_some() { Err(MarkerError::Unfinished) } else { Ok(()) }
+pub fn check_no_recovery_marker(data: &DataDir) -> Result<(), MarkerError> {
+    check_not_superseded(data)?;
+    if read_pending_recovery(data)?.is_some() { Err(MarkerError::Unfinished) } else { Ok(()) }
 }
 
 /// Fails if a quorum recovery has left this node out of the cluster.
-pub fn check_superseded(data: &DataDir) -> Result<(), MarkerError> {
-    match read::<Superseded>(&data.superseded(), "superseded")? {
+pub fn check_not_superseded(data: &DataDir) -> Result<(), MarkerError> {
+    match read_marker::<Superseded>(&data.superseded_marker(), "superseded")? {
         Some(Superseded { incarnation }) => Err(MarkerError::Superseded { incarnation }),
         None => Ok(()),
     }
@@ -117,54 +117,54 @@ pub fn check_superseded(data: &DataDir) -> Result<(), MarkerError> {
 /// # Errors
 /// The marker file cannot be written.
 pub fn mark_superseded(data: &DataDir, incarnation: u32) -> Result<(), MarkerError> {
-    write(&data.superseded(), &Superseded { incarnation })
+    write_marker(&data.superseded_marker(), &Superseded { incarnation })
 }
 
 /// Returns the unfinished quorum recovery, if there is one.
-pub fn pending_recovery(data: &DataDir) -> Result<Option<PendingRecovery>, MarkerError> {
-    read(&data.recovery(), "recovery")
+pub fn read_pending_recovery(data: &DataDir) -> Result<Option<PendingRecovery>, MarkerError> {
+    read_marker(&data.recovery_marker(), "recovery")
 }
 
 /// Durably records the start of a quorum recovery.
 ///
 /// # Errors
 /// The marker file cannot be written.
-pub fn begin_recovery(data: &DataDir, recovery: &PendingRecovery) -> Result<(), MarkerError> {
-    write(&data.recovery(), recovery)
+pub fn write_recovery_marker(data: &DataDir, recovery: &PendingRecovery) -> Result<(), MarkerError> {
+    write_marker(&data.recovery_marker(), recovery)
 }
 
 /// Removes the marker of a quorum recovery that has finished.
 ///
 /// # Errors
 /// The marker file cannot be removed.
-pub fn finish_recovery(data: &DataDir) -> Result<(), MarkerError> {
-    remove_durably(&data.recovery()).map_err(MarkerError::File)
+pub fn remove_recovery_marker(data: &DataDir) -> Result<(), MarkerError> {
+    remove_durably(&data.recovery_marker()).map_err(MarkerError::File)
 }
 
-fn write<T: Serialize>(path: &Path, content: &T) -> Result<(), MarkerError> {
-    write_durably(path, encode(content).as_bytes()).map_err(MarkerError::File)
+fn write_marker<T: Serialize>(path: &Path, content: &T) -> Result<(), MarkerError> {
+    write_durably(path, encode_marker(content).as_bytes()).map_err(MarkerError::File)
 }
 
-fn encode<T: Serialize>(content: &T) -> String {
+fn encode_marker<T: Serialize>(content: &T) -> String {
     let json = serde_json::to_string(&VersionedMarker { format: FORMAT, content }).expect("numbers and texts are JSON");
     format!("{json}\n{}\n", blake3::hash(json.as_bytes()).to_hex())
 }
 
 /// Decodes `bytes` as either marker and encodes it again, for `plantao_node::fuzzing`.
-pub fn reencode(bytes: &[u8]) -> Option<Vec<u8>> {
-    let recovery = || Some(encode(&decode::<PendingRecovery>(bytes)?).into_bytes());
-    recovery().or_else(|| Some(encode(&decode::<Superseded>(bytes)?).into_bytes()))
+pub fn reencode_marker(bytes: &[u8]) -> Option<Vec<u8>> {
+    let recovery = || Some(encode_marker(&decode_marker::<PendingRecovery>(bytes)?).into_bytes());
+    recovery().or_else(|| Some(encode_marker(&decode_marker::<Superseded>(bytes)?).into_bytes()))
 }
 
-fn read<T: DeserializeOwned>(path: &Path, file: &'static str) -> Result<Option<T>, MarkerError> {
+fn read_marker<T: DeserializeOwned>(path: &Path, file: &'static str) -> Result<Option<T>, MarkerError> {
     match read_bounded(path, BYTES_MAX) {
-        Ok(bytes) => decode(&bytes).map(Some).ok_or(MarkerError::Damaged { file }),
+        Ok(bytes) => decode_marker(&bytes).map(Some).ok_or(MarkerError::Damaged { file }),
         Err(error) if error.is_not_found() => Ok(None),
         Err(error) => Err(MarkerError::File(error)),
     }
 }
 
-fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
+fn decode_marker<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     let (json, digest) = std::str::from_utf8(bytes).ok()?.split_once('\n')?;
     let is_intact = digest == format!("{}\n", blake3::hash(json.as_bytes()).to_hex());
     let framed: VersionedMarker<T> = serde_json::from_str(json).ok().filter(|_| is_intact)?;
@@ -180,7 +180,7 @@ mod tests {
     fn a_directory_with_a_marker_is_refused_even_if_the_marker_is_damaged() {
         let dir = tempfile::tempdir().unwrap();
         let data = DataDir::new(dir.path());
-        check_markers(&data).unwrap();
+        check_no_recovery_marker(&data).unwrap();
         let recovery = PendingRecovery {
             cluster: "x".to_owned(),
             node: 3,
@@ -189,23 +189,23 @@ mod tests {
             term: 4,
             payloads: vec![vec![1, 2], vec![0xff]],
         };
-        begin_recovery(&data, &recovery).unwrap();
-        assert_eq!(pending_recovery(&data).unwrap().unwrap(), recovery);
-        assert!(matches!(check_markers(&data), Err(MarkerError::Unfinished)));
-        let good = std::fs::read(data.recovery()).unwrap();
+        write_recovery_marker(&data, &recovery).unwrap();
+        assert_eq!(read_pending_recovery(&data).unwrap().unwrap(), recovery);
+        assert!(matches!(check_no_recovery_marker(&data), Err(MarkerError::Unfinished)));
+        let good = std::fs::read(data.recovery_marker()).unwrap();
         for at in 0..good.len() * 8 {
             let mut bad = good.clone();
             bad[at / 8] ^= 1 << (at % 8);
-            assert!(decode::<PendingRecovery>(&bad).is_none(), "bit {at}");
+            assert!(decode_marker::<PendingRecovery>(&bad).is_none(), "bit {at}");
         }
         for end in 0..good.len() {
-            assert!(decode::<PendingRecovery>(&good[..end]).is_none(), "cut at {end}");
+            assert!(decode_marker::<PendingRecovery>(&good[..end]).is_none(), "cut at {end}");
         }
-        std::fs::write(data.recovery(), &good[..9]).unwrap();
-        assert!(matches!(check_markers(&data), Err(MarkerError::Damaged { file: "recovery" })));
-        finish_recovery(&data).unwrap();
-        check_markers(&data).unwrap();
+        std::fs::write(data.recovery_marker(), &good[..9]).unwrap();
+        assert!(matches!(check_no_recovery_marker(&data), Err(MarkerError::Damaged { file: "recovery" })));
+        remove_recovery_marker(&data).unwrap();
+        check_no_recovery_marker(&data).unwrap();
         mark_superseded(&data, 2).unwrap();
-        assert!(matches!(check_markers(&data), Err(MarkerError::Superseded { incarnation: 2 })));
+        assert!(matches!(check_no_recovery_marker(&data), Err(MarkerError::Superseded { incarnation: 2 })));
     }
 }

@@ -68,7 +68,7 @@ pub enum LostData {
 impl LostData {
     /// Whether entries or a vote were lost. A missing start alone may only mean that the peer heard another copy of the node
     /// first.
-    pub fn is_certain(self) -> bool {
+    pub fn proves_data_loss(self) -> bool {
         self != Self::Start
     }
 }
@@ -100,10 +100,12 @@ impl StartsFile {
     pub fn record_start(path: &Path, identity: &NodeIdentity, id: u32) -> Result<Self, FsError> {
         let mut file = TwoSlotFile::<StartsRecord>::open(path)?;
         let cluster = identity.cluster.to_string();
-        let before = file.content().filter(|before| {
-            before.cluster == cluster && before.node == identity.node.0 && before.incarnation == identity.incarnation
+        let previous = file.content().filter(|previous| {
+            previous.cluster == cluster
+                && previous.node == identity.node.0
+                && previous.incarnation == identity.incarnation
         });
-        let mut record = before.cloned().unwrap_or_else(|| StartsRecord {
+        let mut record = previous.cloned().unwrap_or_else(|| StartsRecord {
             cluster,
             node: identity.node.0,
             incarnation: identity.incarnation,

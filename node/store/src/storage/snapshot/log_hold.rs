@@ -9,34 +9,34 @@ use tokio::time::timeout;
 const WAIT_MAX: Duration = Duration::from_secs(30 * 60);
 
 /// Tracks the last archived log index. Without an archive, no entry is held back.
-pub struct LogHold {
-    archived: watch::Sender<u64>,
+pub struct ArchiveLogHold {
+    archived_index: watch::Sender<u64>,
     snapshot_waiting: Notify,
 }
 
-impl Default for LogHold {
+impl Default for ArchiveLogHold {
     fn default() -> Self {
-        Self { archived: watch::Sender::new(u64::MAX), snapshot_waiting: Notify::new() }
+        Self { archived_index: watch::Sender::new(u64::MAX), snapshot_waiting: Notify::new() }
     }
 }
 
-impl LogHold {
+impl ArchiveLogHold {
     /// Keeps the entries after `index` in the log.
-    pub fn keep_after(&self, index: u64) {
-        self.archived.send_replace(index);
+    pub fn keep_entries_after(&self, index: u64) {
+        self.archived_index.send_replace(index);
     }
 
     /// Allows all entries to be purged.
-    pub fn release(&self) {
-        self.keep_after(u64::MAX);
+    pub fn release_all_entries(&self) {
+        self.keep_entries_after(u64::MAX);
     }
 
     /// Waits until the entries up to `index` may be purged, but at most `WAIT_MAX`.
     pub async fn wait_until_released(&self, index: u64) {
-        let mut archived = self.archived.subscribe();
-        if *archived.borrow() < index {
+        let mut archived_index = self.archived_index.subscribe();
+        if *archived_index.borrow() < index {
             self.snapshot_waiting.notify_one();
-            drop(timeout(WAIT_MAX, archived.wait_for(|archived| *archived >= index)).await);
+            drop(timeout(WAIT_MAX, archived_index.wait_for(|archived_index| *archived_index >= index)).await);
         }
     }
 

@@ -10,16 +10,16 @@
 pub mod log_hold;
 
 use super::fs::{FsError, TEMPORARY_SUFFIX, create_dir_durably, rename_durably, sync_dir};
-use super::keyspaces::snapshot_context;
-use super::snapshot::log_hold::LogHold;
+use super::keyspaces::snapshot_part_context;
+use super::snapshot::log_hold::ArchiveLogHold;
 use super::state::meta::FieldReader;
 use super::state::row_cipher::RowCipher;
 use super::state::{Error as StateError, FrozenView, RowSource, StateMeta, StateStore};
 use super::threads::Parallelism;
 use super::wal::WalState;
 use parts::{
-    END, HEADER, PART_BYTES, PartVerifier, ROWS, decode_header, decode_rows, digest_part, end_part, header_part,
-    rows_part,
+    END_PART, HEADER_PART, PART_BYTES, PartVerifier, ROWS_PART, add_part_to_digest, decode_header, decode_rows,
+    encode_header_part, encode_rows_part, end_part,
 };
 use plantao_node_types::view::Row;
 use std::fs::{self, File, OpenOptions};
@@ -33,11 +33,11 @@ use tokio::sync::watch;
 mod parts;
 
 pub use parts::{PART_BYTES_MAX, PARTS_MAX, SnapshotId, snapshot_id};
-pub use parts::{parts_of, reencode};
+pub use parts::{encode_snapshot_parts, reencode_parts};
 
 const MAGIC: &[u8; 8] = b"PLTSNAP1";
 /// The file offset of the first frame.
-const FRAMES_AT: u64 = 24;
+const FIRST_FRAME_OFFSET: u64 = 24;
 /// The longest frame: a part plus the overhead of encryption.
 const FRAME_BYTES_MAX: usize = PART_BYTES_MAX + 1024;
 /// The file is synced after this many bytes. Syncing a gigabyte at once would stall a log on the same disk for a second.
@@ -73,7 +73,7 @@ pub enum Error {
     Cancelled,
 }
 
-fn failed<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> Error + 'a {
+fn file_error<'a>(operation: &'static str, path: &'a Path) -> impl Fn(io::Error) -> Error + 'a {
     move |source| Error::File(FsError::Io { operation, path: path.to_owned(), source })
 }
 
@@ -99,27 +99,31 @@ impl VerifiedSnapshot {
     /// Reads and verifies a whole file: each part decrypts under its own number, and the end part has the digest of all earlier
     /// parts. The rows were checked when the file was written, and are checked again when they are installed.
     fn verify(path: &Path, cipher: &Arc<dyn RowCipher>) -> Result<Self, Error> {
-        let file = File::open(path).map_err(failed("open", path))?;
+        let file = File::open(path).map_err(file_error("open", path))?;
         plantao_net::system::page_cache::drop_page_cache(&file);
-        let length = file.metadata().map_err(failed("read", path))?.len();
-        let id = read_id(&file).map_err(failed("read", path))?.ok_or(Error::Damaged { part: 0 })?;
-        let mut frames = FrameReader { file: &file, at: FRAMES_AT, next: 0 };
+        let length = file.metadata().map_err(file_error("read", path))?.len();
+        let id = read_snapshot_id(&file).map_err(file_error("read", path))?.ok_or(Error::Damaged { part: 0 })?;
+        let mut frames = FrameReader { file: &file, offset: FIRST_FRAME_OFFSET, next: 0 };
         let mut digest = blake3::Hasher::new();
         let mut header = None;
         let meta = loop {
             let number = frames.next;
             let damaged = Error::Damaged { part: number };
-            let Some(part) = frames.read(&id, &**cipher).map_err(failed("read", path))? else { return Err(damaged) };
+            let Some(part) = frames.read(&id, &**cipher).map_err(file_error("read", path))? else {
+                return Err(damaged);
+            };
             match (part.first(), &header) {
-                (Some(&HEADER), None) => header = Some(decode_header(&id, &part).ok_or(damaged)?),
-                (Some(&ROWS), Some(_)) => {}
-                (Some(&END), Some(meta)) if part == end_part(number - 1, meta.rows, &digest) => break meta.clone(),
+                (Some(&HEADER_PART), None) => header = Some(decode_header(&id, &part).ok_or(damaged)?),
+                (Some(&ROWS_PART), Some(_)) => {}
+                (Some(&END_PART), Some(meta)) if part == end_part(number - 1, meta.rows, &digest) => {
+                    break meta.clone();
+                }
                 _ => return Err(damaged),
             }
-            digest_part(&mut digest, &part);
+            add_part_to_digest(&mut digest, &part);
         };
         let parts = frames.next;
-        if frames.at != length {
+        if frames.offset != length {
             return Err(Error::Damaged { part: parts });
         }
         Ok(Self {
@@ -135,19 +139,19 @@ impl VerifiedSnapshot {
 
     /// Reads the header and the lengths of the other parts.
     fn read_header(path: &Path, cipher: &Arc<dyn RowCipher>) -> Result<Self, Error> {
-        let file = File::open(path).map_err(failed("open", path))?;
-        let length = file.metadata().map_err(failed("read", path))?.len();
-        let id = read_id(&file).map_err(failed("read", path))?.ok_or(Error::Damaged { part: 0 })?;
-        let mut frames = FrameReader { file: &file, at: FRAMES_AT, next: 0 };
-        let header = frames.read(&id, &**cipher).map_err(failed("read", path))?;
-        let header = header.filter(|part| part.first() == Some(&HEADER));
+        let file = File::open(path).map_err(file_error("open", path))?;
+        let length = file.metadata().map_err(file_error("read", path))?.len();
+        let id = read_snapshot_id(&file).map_err(file_error("read", path))?.ok_or(Error::Damaged { part: 0 })?;
+        let mut frames = FrameReader { file: &file, offset: FIRST_FRAME_OFFSET, next: 0 };
+        let header = frames.read(&id, &**cipher).map_err(file_error("read", path))?;
+        let header = header.filter(|part| part.first() == Some(&HEADER_PART));
         let meta = header.and_then(|part| decode_header(&id, &part)).ok_or(Error::Damaged { part: 0 })?;
-        while frames.at < length {
-            frames.skip().map_err(failed("read", path))?.ok_or(Error::Damaged { part: frames.next })?;
+        while frames.offset < length {
+            frames.skip().map_err(file_error("read", path))?.ok_or(Error::Damaged { part: frames.next })?;
         }
         let parts = frames.next;
         // A snapshot has at least a header and an end part.
-        if frames.at != length || parts < 2 {
+        if frames.offset != length || parts < 2 {
             return Err(Error::Damaged { part: parts });
         }
         Ok(Self {
@@ -182,48 +186,48 @@ impl VerifiedSnapshot {
     }
 
     /// Converts the result of reading a part, and marks the snapshot as damaged if the read failed.
-    fn note_read_result<T>(&self, read: io::Result<Option<T>>, part: u32) -> Result<T, Error> {
+    fn mark_damaged_if_failed<T>(&self, read: io::Result<Option<T>>, part: u32) -> Result<T, Error> {
         self.is_damaged.fetch_or(!matches!(read, Ok(Some(_))), Ordering::Relaxed);
-        read.map_err(failed("read", &self.path))?.ok_or(Error::Damaged { part })
+        read.map_err(file_error("read", &self.path))?.ok_or(Error::Damaged { part })
     }
 
     /// Returns a reader of the plaintext parts from number `first` on, for sending to a peer.
     pub fn reader(self: &Arc<Self>, first: u32) -> Result<SnapshotReader, Error> {
-        let mut frames = FrameReader { file: &self.file, at: FRAMES_AT, next: 0 };
+        let mut frames = FrameReader { file: &self.file, offset: FIRST_FRAME_OFFSET, next: 0 };
         while frames.next < first.min(self.parts) {
-            self.note_read_result(frames.skip(), frames.next)?;
+            self.mark_damaged_if_failed(frames.skip(), frames.next)?;
         }
-        Ok(SnapshotReader { at: frames.at, next: frames.next, snapshot: Arc::clone(self) })
+        Ok(SnapshotReader { offset: frames.offset, next: frames.next, snapshot: Arc::clone(self) })
     }
 
     /// Returns the snapshot's rows, for installing them in a state store.
-    pub fn rows(self: &Arc<Self>) -> Result<SnapshotRows, Error> {
+    pub fn row_source(self: &Arc<Self>) -> Result<SnapshotRows, Error> {
         Ok(SnapshotRows { reader: self.reader(1)? })
     }
 }
 
-fn read_id(file: &File) -> io::Result<Option<SnapshotId>> {
-    let mut head = [0; FRAMES_AT as usize];
+fn read_snapshot_id(file: &File) -> io::Result<Option<SnapshotId>> {
+    let mut head = [0; FIRST_FRAME_OFFSET as usize];
     match file.read_exact_at(&mut head, 0) {
         Ok(()) => {}
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
         Err(error) => return Err(error),
     }
     let mut reader = FieldReader(&head);
-    Ok((reader.take::<8>() == Some(*MAGIC)).then(|| reader.take()).flatten())
+    Ok((reader.take_array::<8>() == Some(*MAGIC)).then(|| reader.take_array()).flatten())
 }
 
 /// Iterates over the frames of a file. `Ok(None)` means that a frame is incomplete or fails to decrypt.
 struct FrameReader<'a> {
     file: &'a File,
-    at: u64,
+    offset: u64,
     next: u32,
 }
 
 impl FrameReader<'_> {
-    fn length(&self) -> io::Result<Option<usize>> {
+    fn next_frame_length(&self) -> io::Result<Option<usize>> {
         let mut length = [0; 4];
-        match self.file.read_exact_at(&mut length, self.at) {
+        match self.file.read_exact_at(&mut length, self.offset) {
             Ok(()) => Ok(Some(u32::from_be_bytes(length) as usize).filter(|length| *length <= FRAME_BYTES_MAX)),
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(None),
             Err(error) => Err(error),
@@ -231,24 +235,24 @@ impl FrameReader<'_> {
     }
 
     fn skip(&mut self) -> io::Result<Option<()>> {
-        let Some(length) = self.length()? else { return Ok(None) };
-        self.at += 4 + length as u64;
+        let Some(length) = self.next_frame_length()? else { return Ok(None) };
+        self.offset += 4 + length as u64;
         self.next += 1;
         Ok(Some(()))
     }
 
     fn read(&mut self, id: &SnapshotId, cipher: &dyn RowCipher) -> io::Result<Option<Vec<u8>>> {
-        let Some(length) = self.length()? else { return Ok(None) };
+        let Some(length) = self.next_frame_length()? else { return Ok(None) };
         let mut ciphertext = vec![0; length];
-        match self.file.read_exact_at(&mut ciphertext, self.at + 4) {
+        match self.file.read_exact_at(&mut ciphertext, self.offset + 4) {
             Ok(()) => {}
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
             Err(error) => return Err(error),
         }
-        let Ok(part) = cipher.decrypt(&snapshot_context(id, self.next), &ciphertext) else {
+        let Ok(part) = cipher.decrypt(&snapshot_part_context(id, self.next), &ciphertext) else {
             return Ok(None);
         };
-        self.at += 4 + length as u64;
+        self.offset += 4 + length as u64;
         self.next += 1;
         Ok(Some(part))
     }
@@ -257,7 +261,7 @@ impl FrameReader<'_> {
 /// Yields the plaintext parts of a snapshot, in order.
 pub struct SnapshotReader {
     snapshot: Arc<VerifiedSnapshot>,
-    at: u64,
+    offset: u64,
     next: u32,
 }
 
@@ -268,9 +272,10 @@ impl SnapshotReader {
         if number >= self.snapshot.parts {
             return Ok(None);
         }
-        let mut frames = FrameReader { file: &self.snapshot.file, at: self.at, next: number };
-        let part = self.snapshot.note_read_result(frames.read(&self.snapshot.id, &*self.snapshot.cipher), number)?;
-        (self.at, self.next) = (frames.at, frames.next);
+        let mut frames = FrameReader { file: &self.snapshot.file, offset: self.offset, next: number };
+        let part =
+            self.snapshot.mark_damaged_if_failed(frames.read(&self.snapshot.id, &*self.snapshot.cipher), number)?;
+        (self.offset, self.next) = (frames.offset, frames.next);
         Ok(Some((number, part)))
     }
 }
@@ -283,7 +288,7 @@ pub struct SnapshotRows {
 impl RowSource for SnapshotRows {
     fn next_rows(&mut self) -> Result<Vec<Row>, StateError> {
         while let Some((_, part)) = self.reader.next_part().map_err(|_| StateError::SnapshotMismatch)? {
-            if let Some((&ROWS, rows)) = part.split_first() {
+            if let Some((&ROWS_PART, rows)) = part.split_first() {
                 let rows = decode_rows(rows).ok_or(StateError::SnapshotMismatch)?;
                 if !rows.is_empty() {
                     return Ok(rows);
@@ -299,7 +304,7 @@ pub struct SnapshotReceiver {
     id: SnapshotId,
     path: PathBuf,
     file: File,
-    at: u64,
+    offset: u64,
     /// The file offset up to which the file is synced.
     synced: u64,
     verifier: PartVerifier,
@@ -322,22 +327,22 @@ impl SnapshotReceiver {
             .truncate(false)
             .mode(0o600)
             .open(&path)
-            .map_err(failed("open", &path))?;
+            .map_err(file_error("open", &path))?;
         let mut verifier = PartVerifier::default();
-        let mut at = FRAMES_AT;
-        if read_id(&file).map_err(failed("read", &path))? == Some(id) {
-            let mut frames = FrameReader { file: &file, at, next: 0 };
-            while let Some(part) = frames.read(&id, &*cipher).map_err(failed("read", &path))? {
+        let mut offset = FIRST_FRAME_OFFSET;
+        if read_snapshot_id(&file).map_err(file_error("read", &path))? == Some(id) {
+            let mut frames = FrameReader { file: &file, offset, next: 0 };
+            while let Some(part) = frames.read(&id, &*cipher).map_err(file_error("read", &path))? {
                 if verifier.accept_part(&id, &part).is_none() {
                     break;
                 }
-                at = frames.at;
+                offset = frames.offset;
             }
         } else {
-            file.write_all_at(&[MAGIC.as_slice(), &id].concat(), 0).map_err(failed("write", &path))?;
+            file.write_all_at(&[MAGIC.as_slice(), &id].concat(), 0).map_err(file_error("write", &path))?;
         }
-        file.set_len(at).map_err(failed("write", &path))?;
-        Ok(Self { id, path, file, at, synced: FRAMES_AT, verifier, cipher })
+        file.set_len(offset).map_err(file_error("write", &path))?;
+        Ok(Self { id, path, file, offset, synced: FIRST_FRAME_OFFSET, verifier, cipher })
     }
 
     pub fn id(&self) -> &SnapshotId {
@@ -354,10 +359,10 @@ impl SnapshotReceiver {
         self.verifier.is_complete
     }
 
-    fn restart(&mut self) -> Result<(), Error> {
-        self.file.set_len(FRAMES_AT).map_err(failed("write", &self.path))?;
+    fn discard_parts(&mut self) -> Result<(), Error> {
+        self.file.set_len(FIRST_FRAME_OFFSET).map_err(file_error("write", &self.path))?;
         self.verifier = PartVerifier::default();
-        (self.at, self.synced) = (FRAMES_AT, FRAMES_AT);
+        (self.offset, self.synced) = (FIRST_FRAME_OFFSET, FIRST_FRAME_OFFSET);
         Ok(())
     }
 
@@ -371,30 +376,30 @@ impl SnapshotReceiver {
         if number > expected {
             return Err(Error::OutOfOrder { expected, offered: number });
         }
-        let before = self.verifier.clone();
+        let previous = self.verifier.clone();
         if self.verifier.accept_part(&self.id, part).is_none() {
-            if part.first() == Some(&END) {
+            if part.first() == Some(&END_PART) {
                 // A refused end part means that some earlier part was altered, so the transfer must start over.
-                self.restart()?;
+                self.discard_parts()?;
             }
             return Err(Error::Damaged { part: number });
         }
-        let ciphertext = self.cipher.encrypt(&snapshot_context(&self.id, number), part);
+        let ciphertext = self.cipher.encrypt(&snapshot_part_context(&self.id, number), part);
         let mut frame = Vec::with_capacity(ciphertext.len() + 4);
         frame.extend_from_slice(&u32::try_from(ciphertext.len()).expect("bounded by PART_BYTES_MAX").to_be_bytes());
         frame.extend_from_slice(&ciphertext);
-        if let Err(source) = self.file.write_all_at(&frame, self.at) {
-            self.verifier = before;
-            return Err(failed("write", &self.path)(source));
+        if let Err(source) = self.file.write_all_at(&frame, self.offset) {
+            self.verifier = previous;
+            return Err(file_error("write", &self.path)(source));
         }
-        self.at += frame.len() as u64;
-        if self.at - self.synced >= SYNC_BYTES {
+        self.offset += frame.len() as u64;
+        if self.offset - self.synced >= SYNC_BYTES {
             if let Err(source) = self.file.sync_data() {
                 // A failed sync may have lost the written data, and a later sync would not report that.
-                self.restart()?;
-                return Err(failed("sync", &self.path)(source));
+                self.discard_parts()?;
+                return Err(file_error("sync", &self.path)(source));
             }
-            self.synced = self.at;
+            self.synced = self.offset;
         }
         Ok(())
     }
@@ -413,7 +418,7 @@ pub struct SnapshotStore {
     /// True while only the header of the current snapshot has been read.
     is_unverified: AtomicBool,
     damaged_file_count: AtomicUsize,
-    log_hold: LogHold,
+    log_hold: ArchiveLogHold,
 }
 
 impl SnapshotStore {
@@ -437,14 +442,14 @@ impl SnapshotStore {
             is_cancelled: watch::Sender::new(false),
             is_unverified: AtomicBool::new(true),
             damaged_file_count: AtomicUsize::new(0),
-            log_hold: LogHold::default(),
+            log_hold: ArchiveLogHold::default(),
         };
-        let newest = snapshots.newest(VerifiedSnapshot::read_header)?;
+        let newest = snapshots.find_newest_readable(VerifiedSnapshot::read_header)?;
         *snapshots.lock() = newest;
-        for path in snapshots.files(&format!(".building{TEMPORARY_SUFFIX}"))? {
-            fs::remove_file(&path).map_err(failed("remove", &path))?;
+        for path in snapshots.files_with_suffix(&format!(".building{TEMPORARY_SUFFIX}"))? {
+            fs::remove_file(&path).map_err(file_error("remove", &path))?;
         }
-        snapshots.prune()?;
+        snapshots.prune_old_files()?;
         Ok(snapshots)
     }
 
@@ -457,8 +462,8 @@ impl SnapshotStore {
     /// As [`SnapshotStore::verify_newest`], but a damaged file stays the current one until a new one is made. Raft stops a leader that is
     /// asked for a snapshot and has none.
     pub fn verify_newest_while_serving(&self) -> Result<(), Error> {
-        self.verify_newest_with(|before, verified| {
-            verified.or_else(|| before.inspect(|it| it.is_damaged.store(true, Ordering::Relaxed)))
+        self.verify_newest_with(|previous, verified| {
+            verified.or_else(|| previous.inspect(|it| it.is_damaged.store(true, Ordering::Relaxed)))
         })
     }
 
@@ -469,11 +474,11 @@ impl SnapshotStore {
 
     fn verify_newest_with(&self, choose: fn(CurrentSnapshot, CurrentSnapshot) -> CurrentSnapshot) -> Result<(), Error> {
         if self.is_unverified.load(Ordering::Acquire) {
-            let before = self.current();
-            let newest = self.newest(VerifiedSnapshot::verify);
+            let previous = self.current();
+            let newest = self.find_newest_readable(VerifiedSnapshot::verify);
             let mut current = self.lock();
-            if current.as_ref().map(Arc::as_ptr) == before.as_ref().map(Arc::as_ptr) {
-                *current = choose(before, newest?);
+            if current.as_ref().map(Arc::as_ptr) == previous.as_ref().map(Arc::as_ptr) {
+                *current = choose(previous, newest?);
             }
             self.is_unverified.store(false, Ordering::Release);
         }
@@ -481,13 +486,13 @@ impl SnapshotStore {
     }
 
     /// Returns the newest file that `read` accepts, and sets aside the newer, damaged files.
-    fn newest(
+    fn find_newest_readable(
         &self,
         read: fn(&Path, &Arc<dyn RowCipher>) -> Result<VerifiedSnapshot, Error>,
     ) -> Result<Option<Arc<VerifiedSnapshot>>, Error> {
-        for path in self.files(SUFFIX)?.into_iter().rev() {
+        for path in self.files_with_suffix(SUFFIX)?.into_iter().rev() {
             match read(&path, &self.cipher) {
-                Ok(found) => return Ok(Some(Arc::new(found))),
+                Ok(snapshot) => return Ok(Some(Arc::new(snapshot))),
                 Err(Error::Damaged { .. }) => {
                     let mut bad = path.clone().into_os_string();
                     bad.push(BAD_SUFFIX);
@@ -505,10 +510,10 @@ impl SnapshotStore {
     }
 
     /// Lists the files whose names end in `suffix`, oldest log index first.
-    fn files(&self, suffix: &str) -> Result<Vec<PathBuf>, Error> {
+    fn files_with_suffix(&self, suffix: &str) -> Result<Vec<PathBuf>, Error> {
         let mut files = Vec::new();
-        for entry in fs::read_dir(&self.dir).map_err(failed("list", &self.dir))? {
-            let path = entry.map_err(failed("list", &self.dir))?.path();
+        for entry in fs::read_dir(&self.dir).map_err(file_error("list", &self.dir))? {
+            let path = entry.map_err(file_error("list", &self.dir))?.path();
             if path.to_str().is_some_and(|name| name.ends_with(suffix)) {
                 files.push(path);
             }
@@ -517,11 +522,11 @@ impl SnapshotStore {
         Ok(files)
     }
 
-    fn prune(&self) -> Result<(), Error> {
+    fn prune_old_files(&self) -> Result<(), Error> {
         for suffix in [SUFFIX, BAD_SUFFIX] {
-            let files = self.files(suffix)?;
+            let files = self.files_with_suffix(suffix)?;
             for path in files.iter().take(files.len().saturating_sub(SNAPSHOTS_KEPT)) {
-                fs::remove_file(path).map_err(failed("remove", path))?;
+                fs::remove_file(path).map_err(file_error("remove", path))?;
             }
         }
         Ok(sync_dir(&self.dir)?)
@@ -531,12 +536,15 @@ impl SnapshotStore {
     ///
     /// # Errors
     /// A file cannot be removed.
-    pub fn remove_older(&self) -> Result<(), Error> {
+    pub fn remove_all_but_current(&self) -> Result<(), Error> {
         let Some(current) = self.current() else { return Ok(()) };
-        let older = self.files(SUFFIX)?.into_iter().filter(|path| *path < current.path);
+        let older = self.files_with_suffix(SUFFIX)?.into_iter().filter(|path| *path < current.path);
         // A transfer that is still running has to start again.
-        for path in older.chain(self.files(BAD_SUFFIX)?).chain(self.files(&format!(".receiving{TEMPORARY_SUFFIX}"))?) {
-            fs::remove_file(&path).map_err(failed("remove", &path))?;
+        for path in older
+            .chain(self.files_with_suffix(BAD_SUFFIX)?)
+            .chain(self.files_with_suffix(&format!(".receiving{TEMPORARY_SUFFIX}"))?)
+        {
+            fs::remove_file(&path).map_err(file_error("remove", &path))?;
         }
         Ok(sync_dir(&self.dir)?)
     }
@@ -554,11 +562,11 @@ impl SnapshotStore {
     /// Writes all rows of a frozen view to a file, syncs it, reads it back, and makes it the current snapshot. This reads every
     /// row, so call it on a dedicated thread.
     pub fn build(&self, frozen: &mut dyn FrozenView) -> Result<Arc<VerifiedSnapshot>, Error> {
-        self.build_with(frozen, Parallelism::One)
+        self.build_with_threads(frozen, Parallelism::One)
     }
 
     /// As [`SnapshotStore::build`]; with several threads, it writes a part while it reads the next one.
-    pub fn build_with(
+    pub fn build_with_threads(
         &self,
         frozen: &mut dyn FrozenView,
         threads: Parallelism,
@@ -568,19 +576,19 @@ impl SnapshotStore {
         if let Some(current) = self.current().filter(|current| current.id == id && !current.is_damaged()) {
             return Ok(current);
         }
-        let path = self.dir.join(format!("{}.building{TEMPORARY_SUFFIX}", hex(&id)));
-        let built = self.write(frozen, id, path.clone(), threads);
-        if built.is_err() {
+        let path = self.dir.join(format!("{}.building{TEMPORARY_SUFFIX}", id_to_hex(&id)));
+        let result = self.write_snapshot_file(frozen, id, path.clone(), threads);
+        if result.is_err() {
             // A leftover file would only use disk space until the next start removes it.
             let _ = fs::remove_file(&path);
         }
-        built
+        result
     }
 
     /// Aborts the running build at its next part and refuses later builds, so that a stopping node does not wait for a snapshot.
     pub fn cancel_builds(&self) {
         self.is_cancelled.send_replace(true);
-        self.log_hold.release();
+        self.log_hold.release_all_entries();
     }
 
     /// Waits until [`SnapshotStore::cancel_builds`] is called.
@@ -589,7 +597,7 @@ impl SnapshotStore {
     }
 
     /// Returns the hold that delays the purge of the log after a new snapshot, until the archive has the entries.
-    pub fn log_hold(&self) -> &LogHold {
+    pub fn log_hold(&self) -> &ArchiveLogHold {
         &self.log_hold
     }
 
@@ -614,7 +622,7 @@ impl SnapshotStore {
         Ok(Some(snapshot))
     }
 
-    fn write(
+    fn write_snapshot_file(
         &self,
         frozen: &mut dyn FrozenView,
         id: SnapshotId,
@@ -624,9 +632,9 @@ impl SnapshotStore {
         let mut writer = SnapshotReceiver::resume(path, id, Arc::clone(&self.cipher))?;
         // An earlier attempt may have left parts in the file. This build reads the rows from the beginning, so it discards them.
         if writer.next_part() > 0 {
-            writer.restart()?;
+            writer.discard_parts()?;
         }
-        writer.accept_part(0, &header_part(&id, frozen.meta()))?;
+        writer.accept_part(0, &encode_header_part(&id, frozen.meta()))?;
         let parts = std::iter::from_fn(|| {
             if *self.is_cancelled.borrow() {
                 return Some(Err(Error::Cancelled));
@@ -634,26 +642,26 @@ impl SnapshotStore {
             Some(frozen.next_part(PART_BYTES).map_err(Error::State))
                 .filter(|rows| !rows.as_ref().is_ok_and(Vec::is_empty))
         });
-        threads.pipeline(parts, |mut parts| {
-            (&mut parts).try_for_each(|rows| writer.accept_part(writer.next_part(), &rows_part(&rows?)))
+        threads.run_pipeline(parts, |mut parts| {
+            (&mut parts).try_for_each(|rows| writer.accept_part(writer.next_part(), &encode_rows_part(&rows?)))
         })?;
         let end = writer.verifier.end_part();
-        let ended = writer.accept_part(writer.next_part(), &end);
-        if matches!(ended, Err(Error::Damaged { .. })) {
+        let end_result = writer.accept_part(writer.next_part(), &end);
+        if matches!(end_result, Err(Error::Damaged { .. })) {
             // The rows do not match their meta. A start would miss that, because the stored bytes may still match their checksum.
-            frozen.report_mismatch();
+            frozen.report_digest_mismatch();
         }
-        ended?;
-        self.adopt(writer)
+        end_result?;
+        self.finish_and_make_current(writer)
     }
 
     /// Starts or resumes receiving a snapshot, and removes the partial files of other snapshots.
-    pub fn receive(&self, id: SnapshotId) -> Result<SnapshotReceiver, Error> {
+    pub fn start_receiving(&self, id: SnapshotId) -> Result<SnapshotReceiver, Error> {
         let suffix = format!(".receiving{TEMPORARY_SUFFIX}");
-        let path = self.dir.join(format!("{}{suffix}", hex(&id)));
-        for other in self.files(&suffix)? {
+        let path = self.dir.join(format!("{}{suffix}", id_to_hex(&id)));
+        for other in self.files_with_suffix(&suffix)? {
             if other != path {
-                fs::remove_file(&other).map_err(failed("remove", &other))?;
+                fs::remove_file(&other).map_err(file_error("remove", &other))?;
             }
         }
         SnapshotReceiver::resume(path, id, Arc::clone(&self.cipher))
@@ -661,12 +669,12 @@ impl SnapshotStore {
 
     /// Syncs a complete file, reads it back, and makes it the current snapshot unless the current one is newer. A file that
     /// cannot be synced or read back is removed.
-    pub fn adopt(&self, receiver: SnapshotReceiver) -> Result<Arc<VerifiedSnapshot>, Error> {
+    pub fn finish_and_make_current(&self, receiver: SnapshotReceiver) -> Result<Arc<VerifiedSnapshot>, Error> {
         let SnapshotReceiver { path, file, verifier, cipher, .. } = receiver;
         if !verifier.is_complete {
             return Err(Error::Incomplete { expected: verifier.next });
         }
-        let synced = file.sync_all().map_err(failed("sync", &path));
+        let synced = file.sync_all().map_err(file_error("sync", &path));
         let mut verified = match synced.and_then(|()| VerifiedSnapshot::verify(&path, &cipher)) {
             Ok(verified) => verified,
             Err(error) => {
@@ -675,7 +683,7 @@ impl SnapshotStore {
             }
         };
         let index = verified.meta.applied.map_or(0, |entry| entry.index);
-        let target = self.dir.join(format!("{index:020}-{}{SUFFIX}", hex(&verified.id)));
+        let target = self.dir.join(format!("{index:020}-{}{SUFFIX}", id_to_hex(&verified.id)));
         rename_durably(&path, &target)?;
         verified.path = target;
         let verified = Arc::new(verified);
@@ -685,11 +693,11 @@ impl SnapshotStore {
                 *current = Some(Arc::clone(&verified));
             }
         }
-        self.prune()?;
+        self.prune_old_files()?;
         Ok(verified)
     }
 }
 
-fn hex(id: &SnapshotId) -> String {
+fn id_to_hex(id: &SnapshotId) -> String {
     format!("{:032x}", u128::from_be_bytes(*id))
 }

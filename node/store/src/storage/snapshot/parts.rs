@@ -14,9 +14,9 @@ use crate::storage::state::{EntryId, StateMeta, digest, instance, meta};
 use plantao_node_types::view::Row;
 
 const VERSION: u8 = 1;
-pub(super) const HEADER: u8 = 0;
-pub(super) const ROWS: u8 = 1;
-pub(super) const END: u8 = 2;
+pub(super) const HEADER_PART: u8 = 0;
+pub(super) const ROWS_PART: u8 = 1;
+pub(super) const END_PART: u8 = 2;
 /// A part is filled until it holds this many bytes of keys and values. The last row may exceed the limit.
 pub(super) const PART_BYTES: usize = 512 * 1024;
 /// The longest plaintext part: `PART_BYTES` plus the longest row, with room to spare.
@@ -31,7 +31,7 @@ pub type SnapshotId = [u8; 16];
 pub fn snapshot_id(meta: &StateMeta) -> SnapshotId {
     let mut hasher = blake3::Hasher::new();
     hasher.update(b"plantao snapshot 1");
-    hasher.update(&meta::encode(meta));
+    hasher.update(&meta::encode_meta(meta));
     let mut id = [0; 16];
     id.copy_from_slice(&hasher.finalize().as_bytes()[..16]);
     id
@@ -59,23 +59,23 @@ impl PartVerifier {
         }
         let (kind, rest) = part.split_first()?;
         match (*kind, &self.meta) {
-            (HEADER, None) => self.meta = Some(decode_header(id, part)?),
-            (ROWS, Some(_)) if !rest.is_empty() => {
+            (HEADER_PART, None) => self.meta = Some(decode_header(id, part)?),
+            (ROWS_PART, Some(_)) if !rest.is_empty() => {
                 let mut last = self.last_key.clone();
                 let (mut rows, mut content) = (self.rows, self.content);
                 for (key, value) in decode_rows(rest)? {
                     if last.as_ref().is_some_and(|last| *last >= key)
-                        || instance::check_row(&key, Some(&value)).is_err()
+                        || instance::check_row_limits(&key, Some(&value)).is_err()
                     {
                         return None;
                     }
                     rows += 1;
-                    digest::add(&mut content, &key, &value);
+                    digest::add_row(&mut content, &key, &value);
                     last = Some(key);
                 }
                 (self.last_key, self.rows, self.content) = (last, rows, content);
             }
-            (END, Some(meta)) => {
+            (END_PART, Some(meta)) => {
                 let is_whole = meta.rows == self.rows && meta.content == self.content;
                 if !is_whole || part != self.end_part() {
                     return None;
@@ -84,7 +84,7 @@ impl PartVerifier {
             }
             _ => return None,
         }
-        digest_part(&mut self.digest, part);
+        add_part_to_digest(&mut self.digest, part);
         self.next += 1;
         Some(())
     }
@@ -94,7 +94,7 @@ impl PartVerifier {
     }
 }
 
-pub(super) fn digest_part(digest: &mut blake3::Hasher, part: &[u8]) {
+pub(super) fn add_part_to_digest(digest: &mut blake3::Hasher, part: &[u8]) {
     let length = u32::try_from(part.len()).expect("parts are at most PART_BYTES_MAX long");
     digest.update(&length.to_be_bytes());
     digest.update(part);
@@ -102,7 +102,7 @@ pub(super) fn digest_part(digest: &mut blake3::Hasher, part: &[u8]) {
 
 /// Builds the end part. `digest` covers the header and the `parts` parts with rows.
 pub(super) fn end_part(parts: u32, rows: u64, digest: &blake3::Hasher) -> Vec<u8> {
-    let mut part = vec![END];
+    let mut part = vec![END_PART];
     part.extend_from_slice(&parts.to_be_bytes());
     part.extend_from_slice(&rows.to_be_bytes());
     part.extend_from_slice(digest.finalize().as_bytes());
@@ -111,23 +111,23 @@ pub(super) fn end_part(parts: u32, rows: u64, digest: &blake3::Hasher) -> Vec<u8
 
 pub(super) fn decode_header(id: &SnapshotId, part: &[u8]) -> Option<StateMeta> {
     let mut reader = FieldReader(part);
-    if reader.take()? != [HEADER, VERSION] || reader.take()? != *id {
+    if reader.take_array()? != [HEADER_PART, VERSION] || reader.take_array()? != *id {
         return None;
     }
-    let meta = meta::decode(reader.slice(META_BYTES)?, reader.0)?;
+    let meta = meta::decode_meta(reader.take_slice(META_BYTES)?, reader.0)?;
     (snapshot_id(&meta) == *id).then_some(meta)
 }
 
-pub(super) fn header_part(id: &SnapshotId, meta: &StateMeta) -> Vec<u8> {
-    let mut part = vec![HEADER, VERSION];
+pub(super) fn encode_header_part(id: &SnapshotId, meta: &StateMeta) -> Vec<u8> {
+    let mut part = vec![HEADER_PART, VERSION];
     part.extend_from_slice(id);
-    part.extend_from_slice(&meta::encode(meta));
+    part.extend_from_slice(&meta::encode_meta(meta));
     part.extend_from_slice(&meta.membership);
     part
 }
 
-pub(super) fn rows_part(rows: &[Row]) -> Vec<u8> {
-    let mut part = vec![ROWS];
+pub(super) fn encode_rows_part(rows: &[Row]) -> Vec<u8> {
+    let mut part = vec![ROWS_PART];
     for (key, value) in rows {
         let key_length = u16::try_from(key.len()).expect("domain keys are at most KEY_BYTES_MAX long");
         let value_length = u32::try_from(value.len()).expect("values are at most ROW_BYTES_MAX long");
@@ -143,43 +143,43 @@ pub(super) fn decode_rows(bytes: &[u8]) -> Option<Vec<Row>> {
     let mut reader = FieldReader(bytes);
     let mut rows = Vec::new();
     while !reader.0.is_empty() {
-        let key_length = usize::from(u16::from_be_bytes(reader.take()?));
-        let value_length = u32::from_be_bytes(reader.take()?) as usize;
-        rows.push((reader.slice(key_length)?.to_vec(), reader.slice(value_length)?.to_vec()));
+        let key_length = usize::from(u16::from_be_bytes(reader.take_array()?));
+        let value_length = u32::from_be_bytes(reader.take_array()?) as usize;
+        rows.push((reader.take_slice(key_length)?.to_vec(), reader.take_slice(value_length)?.to_vec()));
     }
     Some(rows)
 }
 
 /// For `plantao_node::fuzzing`: accepts parts as a receiver would, up to the first refusal. Returns the accepted parts, decoded
 /// and encoded again, and whether the end part was among them.
-pub fn reencode(id: &SnapshotId, parts: &[&[u8]]) -> (Vec<Vec<u8>>, bool) {
+pub fn reencode_parts(id: &SnapshotId, parts: &[&[u8]]) -> (Vec<Vec<u8>>, bool) {
     let mut verifier = PartVerifier::default();
     let mut reencoded = Vec::new();
     for part in parts {
-        let before = verifier.clone();
+        let previous = verifier.clone();
         if verifier.accept_part(id, part).is_none() {
             break;
         }
         reencoded.push(match (part.first(), &verifier.meta) {
-            (Some(&HEADER), Some(meta)) => header_part(id, meta),
-            (Some(&ROWS), _) => rows_part(&part.get(1..).and_then(decode_rows).unwrap_or_default()),
-            _ => before.end_part(),
+            (Some(&HEADER_PART), Some(meta)) => encode_header_part(id, meta),
+            (Some(&ROWS_PART), _) => encode_rows_part(&part.get(1..).and_then(decode_rows).unwrap_or_default()),
+            _ => previous.end_part(),
         });
     }
     (reencoded, verifier.is_complete)
 }
 
 /// For `plantao_node::fuzzing`: the parts of a snapshot of these rows, and its id.
-pub fn parts_of(rows: &[Row], applied: EntryId) -> (SnapshotId, Vec<Vec<u8>>) {
+pub fn encode_snapshot_parts(rows: &[Row], applied: EntryId) -> (SnapshotId, Vec<Vec<u8>>) {
     let mut content = digest::EMPTY;
     for (key, value) in rows {
-        digest::add(&mut content, key, value);
+        digest::add_row(&mut content, key, value);
     }
     let meta = StateMeta { applied: Some(applied), rows: rows.len() as u64, content, ..StateMeta::default() };
     let id = snapshot_id(&meta);
     let mut verifier = PartVerifier::default();
-    let mut parts = vec![header_part(&id, &meta)];
-    parts.extend((!rows.is_empty()).then(|| rows_part(rows)));
+    let mut parts = vec![encode_header_part(&id, &meta)];
+    parts.extend((!rows.is_empty()).then(|| encode_rows_part(rows)));
     if parts.iter().all(|part| verifier.accept_part(&id, part).is_some()) {
         parts.push(verifier.end_part());
     }

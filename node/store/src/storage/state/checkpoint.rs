@@ -64,11 +64,11 @@ impl CheckpointFile {
     /// Creates or replaces the file.
     pub(crate) fn create(path: &Path, record: CheckpointRecord) -> Result<Self, FsError> {
         let mut bytes = vec![0; 2 * SLOT_BYTES];
-        let slot = encode(0, &record);
+        let slot = encode_slot(0, &record);
         bytes[..slot.len()].copy_from_slice(&slot);
         bytes[SLOT_BYTES..SLOT_BYTES + slot.len()].copy_from_slice(&slot);
         write_durably(path, &bytes)?;
-        Ok(Self { file: open(path)?, path: path.to_owned(), sequence: 0, record })
+        Ok(Self { file: open_read_write(path)?, path: path.to_owned(), sequence: 0, record })
     }
 
     /// Reads the file, taking the newer valid slot.
@@ -80,12 +80,15 @@ impl CheckpointFile {
             Err(error) => return Err(error),
         };
         let slots = [bytes.get(..SLOT_BYTES), bytes.get(SLOT_BYTES..)];
-        let newest = slots.into_iter().flatten().filter_map(decode).max_by_key(|(sequence, _)| *sequence);
+        let newest = slots.into_iter().flatten().filter_map(decode_slot).max_by_key(|(sequence, _)| *sequence);
         Ok(match newest {
             None => LoadedCheckpoint::Damaged,
-            Some((sequence, record)) => {
-                LoadedCheckpoint::Valid(Box::new(Self { file: open(path)?, path: path.to_owned(), sequence, record }))
-            }
+            Some((sequence, record)) => LoadedCheckpoint::Valid(Box::new(Self {
+                file: open_read_write(path)?,
+                path: path.to_owned(),
+                sequence,
+                record,
+            })),
         })
     }
 
@@ -98,7 +101,7 @@ impl CheckpointFile {
     pub(crate) fn write(&mut self, mut record: CheckpointRecord) -> Result<(), FsError> {
         record.meta.membership = Vec::new();
         let sequence = self.sequence.saturating_add(1);
-        let slot = encode(sequence, &record);
+        let slot = encode_slot(sequence, &record);
         for offset in [0, SLOT_BYTES as u64] {
             self.file.write_all_at(&slot, offset).map_err(io_error("write", &self.path))?;
             self.file.sync_all().map_err(io_error("sync", &self.path))?;
@@ -109,11 +112,11 @@ impl CheckpointFile {
     }
 }
 
-fn open(path: &Path) -> Result<File, FsError> {
+fn open_read_write(path: &Path) -> Result<File, FsError> {
     OpenOptions::new().read(true).write(true).open(path).map_err(io_error("open", path))
 }
 
-fn encode(sequence: u64, record: &CheckpointRecord) -> Vec<u8> {
+fn encode_slot(sequence: u64, record: &CheckpointRecord) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(SLOT_BYTES);
     bytes.extend_from_slice(MAGIC);
     bytes.extend_from_slice(&sequence.to_be_bytes());
@@ -125,7 +128,7 @@ fn encode(sequence: u64, record: &CheckpointRecord) -> Vec<u8> {
         EngineKind::Sled => 2,
     });
     bytes.extend_from_slice(&record.generation.to_be_bytes());
-    bytes.extend_from_slice(&meta::encode(&StateMeta { membership: Vec::new(), ..record.meta.clone() }));
+    bytes.extend_from_slice(&meta::encode_meta(&StateMeta { membership: Vec::new(), ..record.meta.clone() }));
     let digest = blake3::hash(&bytes);
     bytes.extend_from_slice(digest.as_bytes());
     bytes.resize(SLOT_BYTES, 0);
@@ -133,34 +136,34 @@ fn encode(sequence: u64, record: &CheckpointRecord) -> Vec<u8> {
 }
 
 /// Decodes one slot and encodes it again, for `plantao_node::fuzzing`.
-pub fn reencode(slot: &[u8]) -> Option<Vec<u8>> {
-    let (sequence, record) = decode(slot)?;
-    Some(encode(sequence, &record))
+pub fn reencode_checkpoint_slot(slot: &[u8]) -> Option<Vec<u8>> {
+    let (sequence, record) = decode_slot(slot)?;
+    Some(encode_slot(sequence, &record))
 }
 
-fn decode(slot: &[u8]) -> Option<(u64, CheckpointRecord)> {
+fn decode_slot(slot: &[u8]) -> Option<(u64, CheckpointRecord)> {
     let (body, rest) = slot.split_at_checked(BODY_BYTES)?;
     let (digest, padding) = rest.split_first_chunk::<32>()?;
     if *blake3::hash(body).as_bytes() != *digest || padding.iter().any(|byte| *byte != 0) {
         return None;
     }
     let mut reader = FieldReader(body);
-    if reader.take::<8>()? != *MAGIC {
+    if reader.take_array::<8>()? != *MAGIC {
         return None;
     }
-    let sequence = reader.u64()?;
+    let sequence = reader.take_u64()?;
     let owner = StateOwner {
-        cluster: ClusterId::from_bytes(reader.take()?),
-        incarnation: reader.u64()?,
-        node: NodeId(reader.u64()?),
+        cluster: ClusterId::from_bytes(reader.take_array()?),
+        incarnation: reader.take_u64()?,
+        node: NodeId(reader.take_u64()?),
     };
-    let engine = match reader.take::<1>()? {
+    let engine = match reader.take_array::<1>()? {
         [1] => EngineKind::Fjall,
         [2] => EngineKind::Sled,
         _ => return None,
     };
-    let generation = reader.u64()?;
-    let meta = meta::decode(reader.slice(META_BYTES)?, &[])?;
+    let generation = reader.take_u64()?;
+    let meta = meta::decode_meta(reader.take_slice(META_BYTES)?, &[])?;
     Some((sequence, CheckpointRecord { owner, engine, generation, meta }))
 }
 
@@ -189,7 +192,7 @@ mod tests {
 
     /// One corrupted byte must not bring back an older checkpoint, because the node would then not notice an older state.
     #[test]
-    fn one_flipped_bit_anywhere_still_gives_the_newest_record() {
+    fn checkpoint_file_with_any_flipped_bit_still_gives_the_newest_record() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("CHECKPOINT");
         let mut checkpoint = CheckpointFile::create(&path, record(1)).unwrap();
@@ -207,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn a_torn_write_leaves_the_old_record_or_the_new() {
+    fn torn_checkpoint_write_leaves_the_old_record_or_the_new() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("CHECKPOINT");
         let mut checkpoint = CheckpointFile::create(&path, record(1)).unwrap();

@@ -11,10 +11,10 @@
 //! is faster than BLAKE3 for short rows. The checksum cannot show that a bug stored a wrong content digest, but each
 //! snapshot decrypts all rows and does.
 
-use super::engine::{RawBatch, RawView, catch_panic};
+use super::engine::{RawBatch, RawRowView, catch_panic};
 use super::meta::FieldReader;
 use super::{Error, StateMeta, rows};
-use crate::storage::keyspaces::CHECKSUM;
+use crate::storage::keyspaces::CHECKSUM_KEY;
 use crate::storage::state::row_cipher::RowCipher;
 use plantao_node_types::schema::RowSchema;
 use siphasher::sip128::{Hasher128 as _, SipHasher13};
@@ -27,13 +27,13 @@ pub(crate) struct StoredRowsChecksum {
     schema: &'static RowSchema,
     /// The sum over all rows outside the history, and over the parts of all long rows.
     sum: u128,
-    history: u128,
+    history_sum: u128,
 }
 
 impl StoredRowsChecksum {
     /// Returns the checksum of an empty engine.
     pub(crate) fn new(cipher: &dyn RowCipher, schema: &'static RowSchema) -> Self {
-        Self { hasher_key: SipHasher13::new_with_key(&cipher.checksum_key()), schema, sum: 0, history: 0 }
+        Self { hasher_key: SipHasher13::new_with_key(&cipher.checksum_key()), schema, sum: 0, history_sum: 0 }
     }
 
     fn hash_row(&self, key: &[u8], stored: &[u8]) -> u128 {
@@ -44,46 +44,51 @@ impl StoredRowsChecksum {
         hasher.finish128().as_u128()
     }
 
-    pub(crate) fn add(&mut self, key: &[u8], stored: &[u8]) {
+    pub(crate) fn add_stored_row(&mut self, key: &[u8], stored: &[u8]) {
         self.add_to_sum(key, self.hash_row(key, stored));
     }
 
-    pub(crate) fn remove(&mut self, key: &[u8], stored: &[u8]) {
+    pub(crate) fn remove_stored_row(&mut self, key: &[u8], stored: &[u8]) {
         self.add_to_sum(key, self.hash_row(key, stored).wrapping_neg());
     }
 
-    fn add_to_sum(&mut self, key: &[u8], by: u128) {
-        let sum = if self.schema.is_history(key) { &mut self.history } else { &mut self.sum };
-        *sum = sum.wrapping_add(by);
+    fn add_to_sum(&mut self, key: &[u8], addend: u128) {
+        let sum = if self.schema.is_history(key) { &mut self.history_sum } else { &mut self.sum };
+        *sum = sum.wrapping_add(addend);
     }
 
     pub(super) const fn has_history(&self) -> bool {
-        self.history != 0
+        self.history_sum != 0
     }
 
     pub(super) const fn without_history(self) -> Self {
-        Self { history: 0, ..self }
+        Self { history_sum: 0, ..self }
     }
 
     /// Adds the rows that a batch puts. The caller subtracts the rows that the batch replaces.
     pub(crate) fn add_batch(&mut self, batch: &RawBatch) {
         for (key, stored) in batch {
             if let Some(stored) = stored {
-                self.add(key, stored);
+                self.add_stored_row(key, stored);
             }
         }
     }
 
     /// Subtracts a domain row and its parts, as the engine currently stores them. `length` is the length of the row's value.
-    pub(crate) fn remove_row(&mut self, raw: &dyn RawView, key: &[u8], length: usize) -> Result<(), Error> {
+    pub(crate) fn remove_row_and_parts(
+        &mut self,
+        raw: &dyn RawRowView,
+        key: &[u8],
+        length: usize,
+    ) -> Result<(), Error> {
         // An empty value is stored unencrypted, so its stored bytes are known without a read.
         if length == 0 {
-            self.remove(key, &[]);
+            self.remove_stored_row(key, &[]);
             return Ok(());
         }
         for key in rows::stored_keys(key, length) {
             if let Some(stored) = catch_panic("read", || raw.get(&key))? {
-                self.remove(&key, &stored);
+                self.remove_stored_row(&key, &stored);
             }
         }
         Ok(())
@@ -92,35 +97,35 @@ impl StoredRowsChecksum {
     /// Adds the rows that another checksum covers.
     pub(crate) fn merge(&mut self, other: &Self) {
         self.sum = self.sum.wrapping_add(other.sum);
-        self.history = self.history.wrapping_add(other.history);
+        self.history_sum = self.history_sum.wrapping_add(other.history_sum);
     }
 
     /// Adds the checksum row to `batch`. The row includes the content digest, which reveals later writes by a program without
     /// checksums.
-    pub(crate) fn put(&self, batch: &mut RawBatch, cipher: &dyn RowCipher, meta: &StateMeta) {
-        let value = [meta.content.as_slice(), &self.sum.to_be_bytes(), &self.history.to_be_bytes()].concat();
-        batch.push((CHECKSUM.to_vec(), Some(cipher.encrypt(CHECKSUM, &value))));
+    pub(crate) fn add_checksum_row(&self, batch: &mut RawBatch, cipher: &dyn RowCipher, meta: &StateMeta) {
+        let value = [meta.content.as_slice(), &self.sum.to_be_bytes(), &self.history_sum.to_be_bytes()].concat();
+        batch.push((CHECKSUM_KEY.to_vec(), Some(cipher.encrypt(CHECKSUM_KEY, &value))));
     }
 
     /// The checksum that was written with `meta`, if the engine has it.
-    pub(crate) fn read(
-        raw: &dyn RawView,
+    pub(crate) fn read_checksum_row(
+        raw: &dyn RawRowView,
         cipher: &dyn RowCipher,
         schema: &'static RowSchema,
         meta: &StateMeta,
     ) -> Result<Option<Self>, Error> {
-        let value = catch_panic("read", || raw.get(CHECKSUM))?
-            .and_then(|ciphertext| cipher.decrypt(CHECKSUM, &ciphertext).ok());
+        let value = catch_panic("read", || raw.get(CHECKSUM_KEY))?
+            .and_then(|ciphertext| cipher.decrypt(CHECKSUM_KEY, &ciphertext).ok());
         Ok(value.and_then(|value| {
             let mut sums = FieldReader(value.strip_prefix(&meta.content)?);
-            let [sum, history] = [sums.take()?, sums.take()?].map(u128::from_be_bytes);
-            Some(Self { sum, history, ..Self::new(cipher, schema) })
+            let [sum, history_sum] = [sums.take_array()?, sums.take_array()?].map(u128::from_be_bytes);
+            Some(Self { sum, history_sum, ..Self::new(cipher, schema) })
         }))
     }
 }
 
 impl PartialEq for StoredRowsChecksum {
     fn eq(&self, other: &Self) -> bool {
-        (self.sum, self.history) == (other.sum, other.history)
+        (self.sum, self.history_sum) == (other.sum, other.history_sum)
     }
 }

@@ -36,7 +36,7 @@ pub type RawBatch = Vec<(Vec<u8>, Option<Vec<u8>>)>;
 pub type RowVisitor<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> bool;
 
 /// Readable raw rows.
-pub trait RawView: Send + Sync {
+pub trait RawRowView: Send + Sync {
     /// The value of one key.
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError>;
 
@@ -45,7 +45,7 @@ pub trait RawView: Send + Sync {
 }
 
 /// One open engine directory.
-pub trait Engine: RawView {
+pub trait Engine: RawRowView {
     /// The size at which the write buffer is flushed to this engine.
     fn write_buffer_bytes_max(&self) -> usize {
         WRITE_BUFFER_BYTES
@@ -56,7 +56,7 @@ pub trait Engine: RawView {
 
     /// Fills a new directory that has no readers yet. Keys are unique, and sorted except for the parts of long rows. A crash may
     /// leave any subset of the rows.
-    fn load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
+    fn bulk_load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
         for batch in batches {
             self.write(batch)?;
             self.wait_for_back_pressure();
@@ -77,7 +77,7 @@ pub trait Engine: RawView {
     fn sync(&self) -> Result<(), EngineError>;
 
     /// Whether the engine's own threads still work.
-    fn health(&self) -> Result<(), EngineError>;
+    fn check_health(&self) -> Result<(), EngineError>;
 }
 
 /// Calls an engine, and converts a panic into an error.

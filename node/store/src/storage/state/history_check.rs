@@ -59,7 +59,7 @@ impl HistoryCheck {
 
     /// Starts the check. Call this before anything reads or writes the rows. All rows outside the history must be verified.
     pub(crate) fn begin(&self, instance: &Arc<EngineInstance>, cipher: &dyn RowCipher) -> Result<(), Error> {
-        let recent = (self.schema.recent_audit_trail)(&EngineView { instance, cipher })
+        let recent = (self.schema.gapless_audit_start)(&EngineView { instance, cipher })
             .map_err(|_| Error::Damaged { prefix: self.schema.audit_trail_kind })?;
         self.recent_from.get_or_init(|| recent);
         *self.lock() = Some(UncheckedHistory {
@@ -81,14 +81,14 @@ impl HistoryCheck {
     }
 
     /// Blocks until all history is checked. After an error the check stays pending.
-    pub(super) fn finish(&self) -> Result<(), Error> {
+    pub(super) fn run_to_end(&self) -> Result<(), Error> {
         while self.is_pending() {
-            self.step()?;
+            self.check_next_rows()?;
         }
         Ok(())
     }
 
-    fn step(&self) -> Result<(), Error> {
+    fn check_next_rows(&self) -> Result<(), Error> {
         let mut unchecked = self.lock();
         let Some(UncheckedHistory { instance, from, checksum }) = &mut *unchecked else { return Ok(()) };
         let kind = from[0];
@@ -99,7 +99,7 @@ impl HistoryCheck {
             instance.engine().range(&start, &[kind + 1], Order::Ascending, &mut |key, stored| {
                 is_ordered = key >= from.as_slice() && key[0] == kind;
                 if is_ordered {
-                    checksum.remove(key, stored);
+                    checksum.remove_stored_row(key, stored);
                     // The smallest key after `key`.
                     *from = [key, &[0]].concat();
                     bytes += key.len() + stored.len();
@@ -121,18 +121,18 @@ impl HistoryCheck {
     }
 
     /// Writes a batch to the engine between two steps of the check. While the check is pending, the batch must delete no history.
-    pub(super) fn write(&self, instance: &EngineInstance, batch: RawBatch) -> Result<(), Error> {
+    pub(super) fn write_between_steps(&self, instance: &EngineInstance, batch: RawBatch) -> Result<(), Error> {
         let mut unchecked = self.lock();
         if let Some(UncheckedHistory { from, checksum, .. }) = &mut *unchecked {
             for (key, stored) in batch.iter().filter(|(key, _)| self.schema.is_history(key) && key >= from) {
-                stored.iter().for_each(|stored| checksum.add(key, stored));
+                stored.iter().for_each(|stored| checksum.add_stored_row(key, stored));
             }
         }
         catch_panic("write", || instance.engine().write(batch))
     }
 
     /// Whether the engine may have lost a row with `from <= key < to` unnoticed.
-    pub(super) fn may_lack_rows(&self, from: &[u8], to: &[u8]) -> bool {
+    pub(super) fn may_lack_rows_in(&self, from: &[u8], to: &[u8]) -> bool {
         let overlaps = |kind: u8| {
             let recent = self.recent_from.get().filter(|_| kind == self.schema.audit_trail_kind);
             [kind].as_slice() < to && recent.map_or(from < [kind + 1].as_slice(), |recent| from < recent.as_slice())
@@ -148,10 +148,11 @@ struct EngineView<'a> {
 
 impl View for EngineView<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
-        rows::get(self.instance.engine(), self.cipher, key).map_err(rows::view_fault)
+        rows::get_row(self.instance.engine(), self.cipher, key).map_err(rows::to_view_fault)
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
-        rows::range(self.instance.engine(), self.cipher, (from, to), order, limit, usize::MAX).map_err(rows::view_fault)
+        rows::read_range(self.instance.engine(), self.cipher, (from, to), order, limit, usize::MAX)
+            .map_err(rows::to_view_fault)
     }
 }

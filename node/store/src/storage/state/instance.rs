@@ -4,7 +4,7 @@
 //! which spares its journal and its memtables. A rewrite in the background uses one thread, so that requests keep the others.
 
 use super::checksum::StoredRowsChecksum;
-use super::engine::{Engine, EngineError, RawBatch, RawView, catch_panic};
+use super::engine::{Engine, EngineError, RawBatch, RawRowView, catch_panic};
 use super::{EngineKind, Error, ROW_BYTES_MAX, RowSource, StateMeta, digest, meta, rows};
 use crate::storage::fs::{FsError, create_dir_durably, sync_dir};
 use crate::storage::keyspaces::{self, is_domain_key};
@@ -46,12 +46,12 @@ pub(crate) struct EngineInstance {
     dir: PathBuf,
     /// The checksum of the engine's rows. In a directory that existed at the start, it is valid only after verification.
     checksum: Mutex<StoredRowsChecksum>,
-    retired: AtomicBool,
+    is_retired: AtomicBool,
 }
 
 impl EngineInstance {
     pub(crate) fn open(
-        open: &EngineOpener,
+        open_engine: &EngineOpener,
         kind: EngineKind,
         dir: PathBuf,
         cipher: &dyn RowCipher,
@@ -59,7 +59,7 @@ impl EngineInstance {
     ) -> Result<Self, Error> {
         let started = Instant::now();
         let engine = loop {
-            match catch_panic("open", || open(kind, &dir)) {
+            match catch_panic("open", || open_engine(kind, &dir)) {
                 Err(Error::Busy) if started.elapsed() < BUSY_WAIT_MAX => thread::sleep(BUSY_STEP),
                 result => break result?,
             }
@@ -68,13 +68,13 @@ impl EngineInstance {
             engine: Some(engine),
             dir,
             checksum: Mutex::new(StoredRowsChecksum::new(cipher, schema)),
-            retired: AtomicBool::new(false),
+            is_retired: AtomicBool::new(false),
         })
     }
 
     /// Opens an empty engine in `dir`, after removing what that directory held.
     pub(crate) fn create(
-        open: &EngineOpener,
+        open_engine: &EngineOpener,
         kind: EngineKind,
         dir: PathBuf,
         cipher: &dyn RowCipher,
@@ -88,19 +88,19 @@ impl EngineInstance {
             })?;
         }
         create_dir_durably(&dir)?;
-        Self::open(open, kind, dir, cipher, schema)
+        Self::open(open_engine, kind, dir, cipher, schema)
     }
 
     /// Fills a newly created engine from `source`, and syncs it. The directory is removed after an error, and if the rows do not
     /// match the count and digest in `state`.
-    pub(crate) fn fill(
+    pub(crate) fn fill_from_rows(
         self,
         cipher: &dyn RowCipher,
-        state: &StateMeta,
+        meta: &StateMeta,
         source: &mut dyn RowSource,
         threads: Parallelism,
     ) -> Result<Self, Error> {
-        fill_engine(&self, cipher, state, source, threads).inspect_err(|_| self.retire())?;
+        fill_engine(&self, cipher, meta, source, threads).inspect_err(|_| self.mark_for_removal())?;
         Ok(self)
     }
 
@@ -117,8 +117,8 @@ impl EngineInstance {
     }
 
     /// Marks the directory for removal when its last reader drops the instance.
-    pub(crate) fn retire(&self) {
-        self.retired.store(true, Ordering::Release);
+    pub(crate) fn mark_for_removal(&self) {
+        self.is_retired.store(true, Ordering::Release);
     }
 }
 
@@ -127,7 +127,7 @@ impl Drop for EngineInstance {
         let engine = self.engine.take();
         // Closing flushes, and a damaged engine can panic there too.
         let _ = catch_unwind(AssertUnwindSafe(|| drop(engine)));
-        if self.retired.load(Ordering::Acquire) {
+        if self.is_retired.load(Ordering::Acquire) {
             // The next start removes anything that is left.
             let _ = fs::remove_dir_all(&self.dir);
         }
@@ -142,47 +142,47 @@ pub(crate) fn generation_dir(dir: &Path, generation: u64) -> PathBuf {
 pub(crate) const SET_ASIDE_PREFIX: &str = "bad-";
 
 /// Removes all set-aside directories.
-pub(crate) fn remove_set_aside(dir: &Path) -> Result<(), FsError> {
-    let failed = |source| FsError::Io { operation: "remove", path: dir.to_owned(), source };
-    for entry in fs::read_dir(dir).map_err(failed)? {
-        let entry = entry.map_err(failed)?;
+pub(crate) fn remove_set_aside_directories(dir: &Path) -> Result<(), FsError> {
+    let to_error = |source| FsError::Io { operation: "remove", path: dir.to_owned(), source };
+    for entry in fs::read_dir(dir).map_err(to_error)? {
+        let entry = entry.map_err(to_error)?;
         if entry.file_name().to_string_lossy().starts_with(SET_ASIDE_PREFIX) {
-            fs::remove_dir_all(entry.path()).map_err(failed)?;
+            fs::remove_dir_all(entry.path()).map_err(to_error)?;
         }
     }
     sync_dir(dir)
 }
 
 /// Adds the checksum row and the meta row to `batch`, and the membership row if `with_membership` is set.
-pub(crate) fn put_meta(
+pub(crate) fn add_meta_rows(
     batch: &mut RawBatch,
     cipher: &dyn RowCipher,
     state: &StateMeta,
     checksum: &StoredRowsChecksum,
     with_membership: bool,
 ) {
-    checksum.put(batch, cipher, state);
-    let key = keyspaces::META;
-    batch.push((key.to_vec(), Some(cipher.encrypt(key, &meta::encode(state)))));
+    checksum.add_checksum_row(batch, cipher, state);
+    let key = keyspaces::META_KEY;
+    batch.push((key.to_vec(), Some(cipher.encrypt(key, &meta::encode_meta(state)))));
     if with_membership {
-        let key = keyspaces::MEMBERSHIP;
+        let key = keyspaces::MEMBERSHIP_KEY;
         batch.push((key.to_vec(), Some(cipher.encrypt(key, &state.membership))));
     }
 }
 
 /// Reads the meta rows back.
-pub(crate) fn read_meta(raw: &dyn RawView, cipher: &dyn RowCipher) -> Result<StateMeta, Error> {
+pub(crate) fn read_meta(raw: &dyn RawRowView, cipher: &dyn RowCipher) -> Result<StateMeta, Error> {
     let row = |key: &[u8]| {
         let ciphertext =
             catch_panic("read", || raw.get(key))?.ok_or(Error::Damaged { prefix: keyspaces::META_PREFIX })?;
         cipher.decrypt(key, &ciphertext).map_err(|_| Error::Damaged { prefix: keyspaces::META_PREFIX })
     };
-    meta::decode(&row(keyspaces::META)?, &row(keyspaces::MEMBERSHIP)?)
+    meta::decode_meta(&row(keyspaces::META_KEY)?, &row(keyspaces::MEMBERSHIP_KEY)?)
         .ok_or(Error::Damaged { prefix: keyspaces::META_PREFIX })
 }
 
 /// Refuses a key outside the domain's range or an overlong value. No batch or snapshot may contain either.
-pub(crate) fn check_row(key: &[u8], value: Option<&[u8]>) -> Result<(), Error> {
+pub(crate) fn check_row_limits(key: &[u8], value: Option<&[u8]>) -> Result<(), Error> {
     if !is_domain_key(key) {
         return Err(Error::Key { first: key.first().copied().unwrap_or_default(), length: key.len() });
     }
@@ -196,32 +196,32 @@ pub(crate) fn check_row(key: &[u8], value: Option<&[u8]>) -> Result<(), Error> {
 fn fill_engine(
     instance: &EngineInstance,
     cipher: &dyn RowCipher,
-    state: &StateMeta,
+    meta: &StateMeta,
     source: &mut dyn RowSource,
     threads: Parallelism,
 ) -> Result<(), Error> {
     let engine = instance.engine();
     let mut checksum = *instance.checksum();
     let mut tally = RowTally::default();
-    let mut read = Ok(());
+    let mut read_result = Ok(());
     let parts = std::iter::from_fn(|| {
-        let rows = source.next_rows().and_then(|rows| tally.add(&rows).map(|()| rows));
-        rows.map_err(|error| read = Err(error)).ok().filter(|rows| !rows.is_empty())
+        let rows = source.next_rows().and_then(|rows| tally.add_rows(&rows).map(|()| rows));
+        rows.map_err(|error| read_result = Err(error)).ok().filter(|rows| !rows.is_empty())
     });
     let encrypt_part = |part: Vec<Row>| {
         let mut batch = RawBatch::with_capacity(part.len());
-        part.iter().for_each(|(key, value)| rows::put(&mut batch, cipher, key, Some(value), None));
+        part.iter().for_each(|(key, value)| rows::put_row(&mut batch, cipher, key, Some(value), None));
         checksum.add_batch(&batch);
         batch
     };
-    let load = |batches: &mut dyn Iterator<Item = RawBatch>| catch_panic("write", || engine.load(batches));
-    threads.pipeline(parts, |parts| threads.pipeline(parts.map(encrypt_part), load))?;
-    read?;
-    if tally.rows != state.rows || tally.content != state.content {
+    let load = |batches: &mut dyn Iterator<Item = RawBatch>| catch_panic("write", || engine.bulk_load(batches));
+    threads.run_pipeline(parts, |parts| threads.run_pipeline(parts.map(encrypt_part), load))?;
+    read_result?;
+    if tally.rows != meta.rows || tally.content != meta.content {
         return Err(Error::SnapshotMismatch);
     }
     let mut batch = RawBatch::new();
-    put_meta(&mut batch, cipher, state, &checksum, true);
+    add_meta_rows(&mut batch, cipher, meta, &checksum, true);
     *instance.checksum() = checksum;
     catch_panic("write", || engine.write(batch))?;
     catch_panic("sync", || engine.sync())?;
@@ -237,15 +237,15 @@ struct RowTally {
 }
 
 impl RowTally {
-    fn add(&mut self, rows: &[Row]) -> Result<(), Error> {
+    fn add_rows(&mut self, rows: &[Row]) -> Result<(), Error> {
         for (key, value) in rows {
-            check_row(key, Some(value))?;
+            check_row_limits(key, Some(value))?;
             if self.last_key >= *key {
                 return Err(Error::SnapshotMismatch);
             }
             self.last_key.clone_from(key);
             self.rows += 1;
-            digest::add(&mut self.content, key, value);
+            digest::add_row(&mut self.content, key, value);
         }
         Ok(())
     }

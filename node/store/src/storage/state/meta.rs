@@ -15,7 +15,7 @@ pub(crate) const META_BYTES: usize = 142;
 const VERSION: u8 = 1;
 
 /// Encodes the meta row. It contains only the length and hash of the membership.
-pub(crate) fn encode(meta: &StateMeta) -> Vec<u8> {
+pub(crate) fn encode_meta(meta: &StateMeta) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(META_BYTES);
     bytes.push(VERSION);
     let applied = meta.applied.unwrap_or_default();
@@ -33,31 +33,31 @@ pub(crate) fn encode(meta: &StateMeta) -> Vec<u8> {
     bytes
 }
 
-/// Decodes the output of [`encode`], together with the separately stored membership. Returns `None` if either is damaged.
-pub(crate) fn decode(bytes: &[u8], membership: &[u8]) -> Option<StateMeta> {
+/// Decodes the output of [`encode_meta`], together with the separately stored membership. Returns `None` if either is damaged.
+pub(crate) fn decode_meta(bytes: &[u8], membership: &[u8]) -> Option<StateMeta> {
     let mut reader = FieldReader(bytes);
-    if reader.take::<1>()? != [VERSION] {
+    if reader.take_array::<1>()? != [VERSION] {
         return None;
     }
-    let has_applied = match reader.take::<1>()? {
+    let has_applied = match reader.take_array::<1>()? {
         [0] => false,
         [1] => true,
         _ => return None,
     };
-    let entry = EntryId { term: reader.u64()?, node: reader.u64()?, index: reader.u64()? };
+    let entry = EntryId { term: reader.take_u64()?, node: reader.take_u64()?, index: reader.take_u64()? };
     if !has_applied && entry != EntryId::default() {
         return None;
     }
     let meta = StateMeta {
         applied: has_applied.then_some(entry),
-        chain: reader.take()?,
-        rows: reader.u64()?,
-        content: reader.take()?,
-        last_time: i64::from_be_bytes(reader.take()?),
+        chain: reader.take_array()?,
+        rows: reader.take_u64()?,
+        content: reader.take_array()?,
+        last_time: i64::from_be_bytes(reader.take_array()?),
         membership: membership.to_vec(),
     };
-    let length = u32::from_be_bytes(reader.take()?) as usize;
-    let digest: [u8; 32] = reader.take()?;
+    let length = u32::from_be_bytes(reader.take_array()?) as usize;
+    let digest: [u8; 32] = reader.take_array()?;
     let is_valid = reader.0.is_empty()
         && length == membership.len()
         && length <= MEMBERSHIP_BYTES_MAX
@@ -66,25 +66,25 @@ pub(crate) fn decode(bytes: &[u8], membership: &[u8]) -> Option<StateMeta> {
 }
 
 /// Decodes a meta row and encodes it again, for `plantao_node::fuzzing`.
-pub fn reencode(bytes: &[u8], membership: &[u8]) -> Option<Vec<u8>> {
-    Some(encode(&decode(bytes, membership)?))
+pub fn reencode_meta(bytes: &[u8], membership: &[u8]) -> Option<Vec<u8>> {
+    Some(encode_meta(&decode_meta(bytes, membership)?))
 }
 
 /// Reads fields from the front of a byte slice.
 pub(crate) struct FieldReader<'a>(pub(crate) &'a [u8]);
 
 impl<'a> FieldReader<'a> {
-    pub(crate) fn take<const N: usize>(&mut self) -> Option<[u8; N]> {
+    pub(crate) fn take_array<const N: usize>(&mut self) -> Option<[u8; N]> {
         let (field, rest) = self.0.split_first_chunk::<N>()?;
         self.0 = rest;
         Some(*field)
     }
 
-    pub(crate) fn u64(&mut self) -> Option<u64> {
-        Some(u64::from_be_bytes(self.take()?))
+    pub(crate) fn take_u64(&mut self) -> Option<u64> {
+        Some(u64::from_be_bytes(self.take_array()?))
     }
 
-    pub(crate) fn slice(&mut self, length: usize) -> Option<&'a [u8]> {
+    pub(crate) fn take_slice(&mut self, length: usize) -> Option<&'a [u8]> {
         let (field, rest) = self.0.split_at_checked(length)?;
         self.0 = rest;
         Some(field)
@@ -106,15 +106,15 @@ mod tests {
             content: [2; 32],
             last_time: -4,
         };
-        let bytes = encode(&meta);
+        let bytes = encode_meta(&meta);
         assert_eq!(bytes.len(), META_BYTES);
-        assert_eq!(decode(&bytes, b"members").unwrap(), meta);
-        assert_eq!(decode(&bytes, b"membeRs"), None);
+        assert_eq!(decode_meta(&bytes, b"members").unwrap(), meta);
+        assert_eq!(decode_meta(&bytes, b"membeRs"), None);
         for cut in 0..bytes.len() {
-            assert_eq!(decode(&bytes[..cut], b"members"), None);
+            assert_eq!(decode_meta(&bytes[..cut], b"members"), None);
         }
-        assert_eq!(decode(&[bytes.as_slice(), &[0]].concat(), b"members"), None);
+        assert_eq!(decode_meta(&[bytes.as_slice(), &[0]].concat(), b"members"), None);
         let empty = StateMeta::default();
-        assert_eq!(decode(&encode(&empty), b"").unwrap(), empty);
+        assert_eq!(decode_meta(&encode_meta(&empty), b"").unwrap(), empty);
     }
 }

@@ -180,7 +180,7 @@ pub trait StateStore: View + Send + Sync {
     /// Returns the schema with which the store was opened.
     fn schema(&self) -> &'static RowSchema;
 
-    /// Whether the rows are verified. Until they are, everything but [`StateStore::meta`] and [`StateStore::checkpointed`] is
+    /// Whether the rows are verified. Until they are, everything but [`StateStore::meta`] and [`StateStore::last_checkpoint`] is
     /// refused.
     fn verification(&self) -> RowsVerification {
         RowsVerification::verified()
@@ -191,7 +191,7 @@ pub trait StateStore: View + Send + Sync {
         Ok(())
     }
 
-    fn count(&self) -> u64 {
+    fn row_count(&self) -> u64 {
         self.meta().rows
     }
 
@@ -203,14 +203,14 @@ pub trait StateStore: View + Send + Sync {
     fn checkpoint(&self) -> Result<Arc<StateMeta>, Error>;
 
     /// The last durable checkpoint.
-    fn checkpointed(&self) -> Option<EntryId>;
+    fn last_checkpoint(&self) -> Option<EntryId>;
 
     /// Returns a view of all rows at the current index. The view does not change while applies continue.
     fn freeze(&self) -> Result<Box<dyn FrozenView>, Error>;
 
     /// Replaces everything by the rows of a verified snapshot. A crash at any point leaves the old rows or the new.
     /// Refuses (with `OutOfOrder`) a snapshot behind the applied index.
-    fn install(&self, meta: &StateMeta, rows: &mut dyn RowSource) -> Result<(), Error>;
+    fn install_snapshot(&self, meta: &StateMeta, rows: &mut dyn RowSource) -> Result<(), Error>;
 
     /// Copies the rows into a new directory while applies continue, and removes set-aside directories. This destroys overwritten
     /// and deleted values, which an engine keeps for an unknown time. Returns the path of the old directory, which is removed
@@ -218,13 +218,13 @@ pub trait StateStore: View + Send + Sync {
     ///
     /// # Errors
     /// [`Error::FreezeOverflow`] if too many rows change meanwhile, or `should_continue` returns false. The rows are then unchanged.
-    fn rewrite(&self, should_continue: &dyn Fn() -> bool) -> Result<std::path::PathBuf, Error>;
+    fn rewrite_to_new_directory(&self, should_continue: &dyn Fn() -> bool) -> Result<std::path::PathBuf, Error>;
 
-    /// Whether so many rows have changed that the engine needs a [`StateStore::rewrite`]. It reads file sizes from the disk.
+    /// Whether so many rows have changed that the engine needs a [`StateStore::rewrite_to_new_directory`]. It reads file sizes from the disk.
     fn needs_rewrite(&self) -> bool;
 
     /// `Ok` while the store works; `Poisoned` after a fault, including one in an engine's own threads.
-    fn health(&self) -> Result<(), Error>;
+    fn check_health(&self) -> Result<(), Error>;
 }
 
 /// A view of all rows at one log index. Another thread reads it once, from start to end, and may take any time.
@@ -239,11 +239,11 @@ pub trait FrozenView: Send + Sync {
     fn next_part(&mut self, bytes_max: usize) -> Result<Vec<Row>, Error>;
 
     /// Whether concurrent writes will soon overflow the view's undo buffer, so that the reader should stop throttling.
-    fn is_nearly_full(&self) -> bool;
+    fn is_undo_buffer_filling(&self) -> bool;
 
     /// Reports that the view's rows do not match the count or digest in its meta. The store stops, and the next start rebuilds
     /// it.
-    fn report_mismatch(&self);
+    fn report_digest_mismatch(&self);
 }
 
 /// Supplies rows in key order, in batches of bounded size.
@@ -260,7 +260,7 @@ pub mod digest {
     /// The digest of no rows.
     pub const EMPTY: [u8; 32] = [0; 32];
 
-    fn lanes(bytes: &[u8; 32]) -> [u64; 4] {
+    fn to_words(bytes: &[u8; 32]) -> [u64; 4] {
         let mut lanes = [0_u64; 4];
         for (lane, chunk) in lanes.iter_mut().zip(bytes.as_chunks().0) {
             *lane = u64::from_le_bytes(*chunk);
@@ -268,15 +268,15 @@ pub mod digest {
         lanes
     }
 
-    fn combine(sum: &mut [u8; 32], row: &[u8; 32], operation: fn(u64, u64) -> u64) {
-        let (left, right) = (lanes(sum), lanes(row));
+    fn combine_words(sum: &mut [u8; 32], row: &[u8; 32], operation: fn(u64, u64) -> u64) {
+        let (left, right) = (to_words(sum), to_words(row));
         for ((chunk, left), right) in sum.as_chunks_mut().0.iter_mut().zip(left).zip(right) {
             *chunk = operation(left, right).to_le_bytes();
         }
     }
 
     /// The digest of one row.
-    pub fn row(key: &[u8], value: &[u8]) -> [u8; 32] {
+    pub fn row_digest(key: &[u8], value: &[u8]) -> [u8; 32] {
         let length = u32::try_from(key.len()).expect("domain keys are at most KEY_BYTES_MAX long");
         let mut hasher = blake3::Hasher::new();
         hasher.update(&length.to_le_bytes());
@@ -286,17 +286,17 @@ pub mod digest {
     }
 
     /// Adds a row.
-    pub fn add(sum: &mut [u8; 32], key: &[u8], value: &[u8]) {
-        combine(sum, &row(key, value), u64::wrapping_add);
+    pub fn add_row(sum: &mut [u8; 32], key: &[u8], value: &[u8]) {
+        combine_words(sum, &row_digest(key, value), u64::wrapping_add);
     }
 
     /// Adds all rows of another sum.
     pub fn merge(sum: &mut [u8; 32], other: &[u8; 32]) {
-        combine(sum, other, u64::wrapping_add);
+        combine_words(sum, other, u64::wrapping_add);
     }
 
     /// Subtracts a row from the sum.
-    pub fn remove(sum: &mut [u8; 32], key: &[u8], value: &[u8]) {
-        combine(sum, &row(key, value), u64::wrapping_sub);
+    pub fn remove_row(sum: &mut [u8; 32], key: &[u8], value: &[u8]) {
+        combine_words(sum, &row_digest(key, value), u64::wrapping_sub);
     }
 }

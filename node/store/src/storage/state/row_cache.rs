@@ -20,7 +20,7 @@ const ROW_BYTES_MAX: usize = 2 * 1024;
 /// The overhead of one entry, estimated from the header sizes of the map and the value.
 const ENTRY_BYTES: usize = 96;
 /// The estimated number of typical rows that fit in the cache.
-const ROWS: usize = 32 * 1024;
+const EXPECTED_ROWS: usize = 32 * 1024;
 
 /// `None` for a key that the engine lacks.
 type CachedValue = Option<Arc<[u8]>>;
@@ -39,7 +39,7 @@ pub(super) struct RowCache(Cache<Vec<u8>, CachedValue, ByteWeighter, RandomState
 impl RowCache {
     pub(crate) fn new() -> Self {
         Self(Cache::with(
-            ROWS,
+            EXPECTED_ROWS,
             memory::scale_to_memory_limit(CACHE_BYTES),
             ByteWeighter,
             RandomState::default(),
@@ -60,7 +60,7 @@ impl RowCache {
     }
 
     /// Updates the cached rows that a write to the engine changes. New rows are not cached, because most are never read.
-    pub(super) fn write<'a>(&self, changes: impl IntoIterator<Item = (&'a Vec<u8>, &'a Option<Vec<u8>>)>) {
+    pub(super) fn apply_changes<'a>(&self, changes: impl IntoIterator<Item = (&'a Vec<u8>, &'a Option<Vec<u8>>)>) {
         for (key, value) in changes {
             if let (Some((_, Some(_))), Some(value)) = (self.0.remove(key), value) {
                 self.insert(key, Some(value));
@@ -90,15 +90,15 @@ mod tests {
         assert_eq!(cache.get(b"long"), None);
         let changes =
             [(b"a".to_vec(), None), (b"b".to_vec(), Some(b"2".to_vec())), (b"c".to_vec(), Some(b"3".to_vec()))];
-        cache.write(changes.iter().map(|(key, value)| (key, value)));
+        cache.apply_changes(changes.iter().map(|(key, value)| (key, value)));
         assert_eq!([&b"a"[..], b"b"].map(|key| cache.get(key)), [None, None], "what was there, and what was not");
         assert_eq!(cache.get(b"c"), None, "it was never read");
         cache.insert(b"b", Some(b"2"));
         let changed = [(b"b".to_vec(), Some(b"3".to_vec()))];
-        cache.write(changed.iter().map(|(key, value)| (key, value)));
+        cache.apply_changes(changed.iter().map(|(key, value)| (key, value)));
         assert_eq!(cache.get(b"b"), Some(Some(b"3".to_vec())));
         let grown = [(b"b".to_vec(), Some(vec![0; ROW_BYTES_MAX + 1]))];
-        cache.write(grown.iter().map(|(key, value)| (key, value)));
+        cache.apply_changes(grown.iter().map(|(key, value)| (key, value)));
         assert_eq!(cache.get(b"b"), None, "an older value must not stay");
         cache.insert(b"a", None);
         cache.insert(b"b", Some(b"4"));

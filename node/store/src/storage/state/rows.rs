@@ -8,7 +8,7 @@
 //! ```
 //! The digest in the head row prevents a part from an older version of the row from being accepted.
 
-use super::engine::{RawBatch, RawView, catch_panic};
+use super::engine::{RawBatch, RawRowView, catch_panic};
 use super::meta::FieldReader;
 use super::{Error, ROW_BYTES_MAX};
 use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, part_key};
@@ -23,7 +23,7 @@ pub(crate) const PART_BYTES: usize = 3840;
 const WHOLE: u8 = 0;
 const SPLIT: u8 = 1;
 
-fn damaged(key: &[u8]) -> Error {
+fn damaged_row_error(key: &[u8]) -> Error {
     Error::Damaged { prefix: key.first().copied().unwrap_or_default() }
 }
 
@@ -42,7 +42,7 @@ pub(super) fn stored_keys(key: &[u8], length: usize) -> impl Iterator<Item = Vec
 
 /// Adds the raw rows that store `value` to `batch`; `None` deletes the row. `old_length` is the length of the replaced value, and
 /// is needed to delete its surplus parts.
-pub(crate) fn put(
+pub(crate) fn put_row(
     batch: &mut RawBatch,
     cipher: &dyn RowCipher,
     key: &[u8],
@@ -80,7 +80,7 @@ pub(crate) fn put(
 
 /// Decrypts the stored bytes of one row, and reads its parts if it has any.
 pub(crate) fn decrypt_row(
-    raw: &dyn RawView,
+    raw: &dyn RawRowView,
     cipher: &dyn RowCipher,
     key: &[u8],
     stored: &[u8],
@@ -88,31 +88,35 @@ pub(crate) fn decrypt_row(
     if stored.is_empty() {
         return Ok(Vec::new());
     }
-    let mut plaintext = cipher.decrypt(key, stored).map_err(|_| damaged(key))?;
+    let mut plaintext = cipher.decrypt(key, stored).map_err(|_| damaged_row_error(key))?;
     match plaintext.pop() {
         Some(WHOLE) => return Ok(plaintext),
         Some(SPLIT) => {}
-        _ => return Err(damaged(key)),
+        _ => return Err(damaged_row_error(key)),
     }
     let mut head = FieldReader(&plaintext);
-    let (Some(length), Some(digest), true) = (head.take(), head.take::<32>(), head.0.is_empty()) else {
-        return Err(damaged(key));
+    let (Some(length), Some(digest), true) = (head.take_array(), head.take_array::<32>(), head.0.is_empty()) else {
+        return Err(damaged_row_error(key));
     };
     let length = u32::from_be_bytes(length) as usize;
     if length > ROW_BYTES_MAX {
-        return Err(damaged(key));
+        return Err(damaged_row_error(key));
     }
     let mut value = Vec::with_capacity(length);
     for number in 0..part_count(length) {
         let part = part_key(key, number);
-        let ciphertext = catch_panic("read", || raw.get(&part))?.ok_or_else(|| damaged(key))?;
-        value.extend_from_slice(&cipher.decrypt(&part, &ciphertext).map_err(|_| damaged(key))?);
+        let ciphertext = catch_panic("read", || raw.get(&part))?.ok_or_else(|| damaged_row_error(key))?;
+        value.extend_from_slice(&cipher.decrypt(&part, &ciphertext).map_err(|_| damaged_row_error(key))?);
     }
-    if value.len() != length || *blake3::hash(&value).as_bytes() != digest { Err(damaged(key)) } else { Ok(value) }
+    if value.len() != length || *blake3::hash(&value).as_bytes() != digest {
+        Err(damaged_row_error(key))
+    } else {
+        Ok(value)
+    }
 }
 
 /// Reads and decrypts one domain row.
-pub(crate) fn get(raw: &dyn RawView, cipher: &dyn RowCipher, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
+pub(crate) fn get_row(raw: &dyn RawRowView, cipher: &dyn RowCipher, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
     match catch_panic("read", || raw.get(key))? {
         None => Ok(None),
         Some(stored) => decrypt_row(raw, cipher, key, &stored).map(Some),
@@ -120,8 +124,8 @@ pub(crate) fn get(raw: &dyn RawView, cipher: &dyn RowCipher, key: &[u8]) -> Resu
 }
 
 /// Reads and decrypts the domain rows of a range, up to `limit` rows or `bytes_max` of keys and values.
-pub(crate) fn range(
-    raw: &dyn RawView,
+pub(crate) fn read_range(
+    raw: &dyn RawRowView,
     cipher: &dyn RowCipher,
     (from, to): (&[u8], &[u8]),
     order: Order,
@@ -153,7 +157,7 @@ pub(crate) fn range(
 }
 
 /// Converts a store error into the domain's error type.
-pub(crate) fn view_fault(error: Error) -> ViewFault {
+pub(crate) fn to_view_fault(error: Error) -> ViewFault {
     match error {
         Error::Damaged { prefix } => ViewFault::Row { prefix },
         other => ViewFault::Engine(Box::new(other)),

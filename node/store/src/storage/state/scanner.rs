@@ -8,7 +8,7 @@
 use super::checksum::StoredRowsChecksum;
 use super::engine::{Engine, catch_panic};
 use super::{Error, RowsVerification, StateMeta, digest, rows};
-use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, PART};
+use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, PART_PREFIX};
 use crate::storage::state::row_cipher::RowCipher;
 use plantao_net::system::work::is_inline;
 use plantao_node_types::schema::RowSchema;
@@ -30,22 +30,22 @@ pub(crate) struct ScanResult {
 }
 
 /// Reads every stored byte. The caller compares count and content digest with `meta`.
-pub(crate) fn scan(
+pub(crate) fn scan_rows(
     engine: &dyn Engine,
     cipher: &dyn RowCipher,
     schema: &'static RowSchema,
     meta: &StateMeta,
     verification: &RowsVerification,
 ) -> Result<ScanResult, Error> {
-    let scanner = |depth| Scanner { engine, cipher, schema, verification, depth };
-    if let Some(written) = StoredRowsChecksum::read(engine, cipher, schema, meta)? {
-        let found = scanner(ScanDepth::StoredBytes).scan()?;
-        if found.checksum == written && found.rows == meta.rows {
-            return Ok(ScanResult { content: meta.content, ..found });
+    let scanner = |depth| RowScanner { engine, cipher, schema, verification, depth };
+    if let Some(stored_checksum) = StoredRowsChecksum::read_checksum_row(engine, cipher, schema, meta)? {
+        let totals = scanner(ScanDepth::StoredBytes).scan_rows()?;
+        if totals.checksum == stored_checksum && totals.rows == meta.rows {
+            return Ok(ScanResult { content: meta.content, ..totals });
         }
         verification.reset_progress();
     }
-    scanner(ScanDepth::Values).scan()
+    scanner(ScanDepth::Values).scan_rows()
 }
 
 /// Reads all rows except the history. Returns the stored checksum if these rows match their part of it.
@@ -56,10 +56,12 @@ pub(crate) fn scan_without_history(
     meta: &StateMeta,
     verification: &RowsVerification,
 ) -> Result<Option<StoredRowsChecksum>, Error> {
-    let Some(written) = StoredRowsChecksum::read(engine, cipher, schema, meta)? else { return Ok(None) };
-    let found = Scanner { engine, cipher, schema, verification, depth: ScanDepth::WithoutHistory }.scan()?;
-    if found.checksum == written.without_history() {
-        return Ok(Some(written));
+    let Some(stored_checksum) = StoredRowsChecksum::read_checksum_row(engine, cipher, schema, meta)? else {
+        return Ok(None);
+    };
+    let totals = RowScanner { engine, cipher, schema, verification, depth: ScanDepth::WithoutHistory }.scan_rows()?;
+    if totals.checksum == stored_checksum.without_history() {
+        return Ok(Some(stored_checksum));
     }
     verification.reset_progress();
     Ok(None)
@@ -75,7 +77,7 @@ enum ScanDepth {
     Values,
 }
 
-struct Scanner<'a> {
+struct RowScanner<'a> {
     engine: &'a dyn Engine,
     cipher: &'a dyn RowCipher,
     schema: &'static RowSchema,
@@ -83,75 +85,76 @@ struct Scanner<'a> {
     depth: ScanDepth,
 }
 
-impl Scanner<'_> {
+impl RowScanner<'_> {
     /// Scans on several threads. Each thread takes one row kind at a time.
-    fn scan(&self) -> Result<ScanResult, Error> {
+    fn scan_rows(&self) -> Result<ScanResult, Error> {
         let next = AtomicUsize::new(0);
         let is_wanted = |kind: &u8| self.depth != ScanDepth::WithoutHistory || !self.schema.is_history(&[*kind]);
-        let kinds: Vec<u8> = (DOMAIN_FROM[0]..DOMAIN_TO[0]).chain([PART]).filter(is_wanted).collect();
+        let kinds: Vec<u8> = (DOMAIN_FROM[0]..DOMAIN_TO[0]).chain([PART_PREFIX]).filter(is_wanted).collect();
         let work = || {
-            let mut found = ScanResult {
+            let mut totals = ScanResult {
                 rows: 0,
                 content: digest::EMPTY,
                 checksum: StoredRowsChecksum::new(self.cipher, self.schema),
             };
             while let Some(kind) = kinds.get(next.fetch_add(1, Ordering::Relaxed)) {
-                if let Err(error) = self.scan_kind(*kind, &mut found) {
+                if let Err(error) = self.scan_kind(*kind, &mut totals) {
                     // Stop the other threads after their current kind.
                     next.store(kinds.len(), Ordering::Relaxed);
                     return Err(error);
                 }
             }
-            Ok(found)
+            Ok(totals)
         };
-        let helpers = scanner_threads().saturating_sub(1);
+        let helpers = scanner_thread_count().saturating_sub(1);
         thread::scope(|scope| {
-            let helping: Vec<_> = (0..helpers).map(|_| scope.spawn(work)).collect();
+            let helper_threads: Vec<_> = (0..helpers).map(|_| scope.spawn(work)).collect();
             let mut all = work()?;
-            for helper in helping {
-                let found = helper.join().map_err(|_| Error::Panicked { operation: "read" })??;
-                all.rows += found.rows;
-                digest::merge(&mut all.content, &found.content);
-                all.checksum.merge(&found.checksum);
+            for helper in helper_threads {
+                let totals = helper.join().map_err(|_| Error::Panicked { operation: "read" })??;
+                all.rows += totals.rows;
+                digest::merge(&mut all.content, &totals.content);
+                all.checksum.merge(&totals.checksum);
             }
             Ok(all)
         })
     }
 
-    fn scan_kind(&self, kind: u8, found: &mut ScanResult) -> Result<(), Error> {
+    fn scan_kind(&self, kind: u8, totals: &mut ScanResult) -> Result<(), Error> {
         let mut result = Ok(());
         let mut last = Vec::new();
-        let mut reported = found.rows;
+        let mut reported = totals.rows;
         catch_panic("read", || {
             self.engine.range(&[kind], &[kind + 1], Order::Ascending, &mut |key, stored| {
                 // A damaged engine has been seen to return a key twice, or keys out of order.
                 let follows = key > last.as_slice() && key.first() == Some(&kind);
-                result = if follows { self.scan_row(key, stored, found) } else { Err(Error::Damaged { prefix: kind }) };
+                result =
+                    if follows { self.scan_row(key, stored, totals) } else { Err(Error::Damaged { prefix: kind }) };
                 key.clone_into(&mut last);
-                if found.rows - reported == PROGRESS_REPORT_ROWS {
-                    self.verification.note_read(PROGRESS_REPORT_ROWS);
-                    reported = found.rows;
+                if totals.rows - reported == PROGRESS_REPORT_ROWS {
+                    self.verification.add_rows_read(PROGRESS_REPORT_ROWS);
+                    reported = totals.rows;
                 }
                 result.is_ok()
             })
         })?;
-        self.verification.note_read(found.rows - reported);
+        self.verification.add_rows_read(totals.rows - reported);
         result
     }
 
-    fn scan_row(&self, key: &[u8], stored: &[u8], found: &mut ScanResult) -> Result<(), Error> {
-        found.checksum.add(key, stored);
-        if key.first() == Some(&PART) {
+    fn scan_row(&self, key: &[u8], stored: &[u8], totals: &mut ScanResult) -> Result<(), Error> {
+        totals.checksum.add_stored_row(key, stored);
+        if key.first() == Some(&PART_PREFIX) {
             return Ok(());
         }
-        found.rows += 1;
+        totals.rows += 1;
         if self.depth == ScanDepth::Values {
-            digest::add(&mut found.content, key, &rows::decrypt_row(self.engine, self.cipher, key, stored)?);
+            digest::add_row(&mut totals.content, key, &rows::decrypt_row(self.engine, self.cipher, key, stored)?);
         }
         Ok(())
     }
 }
 
-fn scanner_threads() -> usize {
+fn scanner_thread_count() -> usize {
     if is_inline() { 1 } else { thread::available_parallelism().map_or(1, usize::from).min(SCANNERS_MAX) }
 }

@@ -28,19 +28,19 @@ impl FrozenView for ThrottledScan {
     }
 
     fn next_part(&mut self, bytes_max: usize) -> Result<Vec<Row>, Error> {
-        if let Some(last_request_at) = self.last_request_at.filter(|_| !self.view.is_nearly_full()) {
+        if let Some(last_request_at) = self.last_request_at.filter(|_| !self.view.is_undo_buffer_filling()) {
             (self.sleep)(last_request_at.elapsed() / 2);
         }
         self.last_request_at = Some(Instant::now());
         self.view.next_part(bytes_max)
     }
 
-    fn is_nearly_full(&self) -> bool {
-        self.view.is_nearly_full()
+    fn is_undo_buffer_filling(&self) -> bool {
+        self.view.is_undo_buffer_filling()
     }
 
-    fn report_mismatch(&self) {
-        self.view.report_mismatch();
+    fn report_digest_mismatch(&self) {
+        self.view.report_digest_mismatch();
     }
 }
 
@@ -53,7 +53,7 @@ mod tests {
 
     thread_local!(static RESTED: Cell<(u32, Duration)> = const { Cell::new((0, Duration::ZERO)) });
 
-    /// A slow view that reports `is_nearly_full` from its third part on.
+    /// A slow view that reports `is_undo_buffer_filling` from its third part on.
     struct SlowView(Arc<StateMeta>, u32);
 
     impl FrozenView for SlowView {
@@ -67,11 +67,11 @@ mod tests {
             Ok(Vec::new())
         }
 
-        fn is_nearly_full(&self) -> bool {
+        fn is_undo_buffer_filling(&self) -> bool {
             self.1 >= 3
         }
 
-        fn report_mismatch(&self) {}
+        fn report_digest_mismatch(&self) {}
     }
 
     #[test]

@@ -9,7 +9,7 @@
 //! Most new rows sort after all others of their kind and cost nothing. A patient's rows sort between others, and a busy cluster
 //! adds hundreds of thousands of them while a view of a million rows is read. So a new row costs only that digest.
 
-use super::engine::RawView;
+use super::engine::RawRowView;
 use super::{Error, rows};
 use crate::storage::keyspaces::{DOMAIN_FROM, DOMAIN_TO, TREE_RANGE_STARTS};
 use crate::storage::state::row_cipher::RowCipher;
@@ -35,17 +35,17 @@ pub(super) struct UndoBuffer {
     /// The old values of changed rows after `read_up_to`.
     old_values: BTreeMap<Box<[u8]>, Box<[u8]>>,
     /// The key digests of rows created since the freeze. A digest stays if its row is deleted before the view reaches it.
-    new: HashSet<KeyDigest>,
+    new_row_digests: HashSet<KeyDigest>,
     used_bytes: usize,
     used_bytes_max: usize,
-    overflowed: bool,
+    has_overflowed: bool,
 }
 
-fn bytes(key: &[u8], value: &[u8]) -> usize {
+fn row_bytes(key: &[u8], value: &[u8]) -> usize {
     key.len() + value.len()
 }
 
-fn mark(key: &[u8]) -> KeyDigest {
+fn key_digest(key: &[u8]) -> KeyDigest {
     let digest = blake3::hash(key);
     *digest.as_bytes().first_chunk().expect("a digest has 32 bytes")
 }
@@ -56,27 +56,27 @@ fn next_key(key: &[u8]) -> Vec<u8> {
 }
 
 /// Returns the start and end of each key range, limited to domain rows.
-fn bounds() -> impl Iterator<Item = (Vec<u8>, Vec<u8>)> {
+fn key_range_bounds() -> impl Iterator<Item = (Vec<u8>, Vec<u8>)> {
     let range_ends = TREE_RANGE_STARTS.iter().skip(1).map(|from| vec![*from]).chain([DOMAIN_TO.to_vec()]);
     TREE_RANGE_STARTS.iter().map(|from| vec![*from].max(DOMAIN_FROM.to_vec())).zip(range_ends)
 }
 
 impl UndoBuffer {
     /// Starts a view of the engine's current rows.
-    pub(super) fn begin(raw: &dyn RawView, cipher: &dyn RowCipher, used_bytes_max: usize) -> Result<Self, Error> {
+    pub(super) fn begin(raw: &dyn RawRowView, cipher: &dyn RowCipher, used_bytes_max: usize) -> Result<Self, Error> {
         let last = |(from, to): (Vec<u8>, Vec<u8>)| {
-            let row = rows::range(raw, cipher, (&from, &to), Order::Descending, 1, usize::MAX)?;
+            let row = rows::read_range(raw, cipher, (&from, &to), Order::Descending, 1, usize::MAX)?;
             Ok(row.into_iter().next().map(|(key, _)| key))
         };
-        let range_ends = bounds().map(last).collect::<Result<_, Error>>()?;
+        let range_ends = key_range_bounds().map(last).collect::<Result<_, Error>>()?;
         Ok(Self {
             range_ends,
             read_up_to: Vec::new(),
             old_values: BTreeMap::new(),
-            new: HashSet::new(),
+            new_row_digests: HashSet::new(),
             used_bytes: 0,
             used_bytes_max,
-            overflowed: false,
+            has_overflowed: false,
         })
     }
 
@@ -84,18 +84,19 @@ impl UndoBuffer {
     pub(super) fn save_old_value(&mut self, key: &[u8], old: Option<&[u8]>) {
         let range = TREE_RANGE_STARTS.partition_point(|from| [*from].as_slice() <= key).saturating_sub(1);
         let is_in_view = self.range_ends.get(range).and_then(Option::as_ref).is_some_and(|end| key <= end.as_slice());
-        if self.overflowed || !is_in_view || key <= self.read_up_to.as_slice() || self.old_values.contains_key(key) {
+        if self.has_overflowed || !is_in_view || key <= self.read_up_to.as_slice() || self.old_values.contains_key(key)
+        {
             return;
         }
-        let mark = mark(key);
+        let digest = key_digest(key);
         let Some(old) = old else {
-            if self.new.insert(mark) {
+            if self.new_row_digests.insert(digest) {
                 self.used_bytes += size_of::<KeyDigest>();
             }
             return self.enforce_limit();
         };
-        if !self.new.contains(&mark) {
-            self.used_bytes += bytes(key, old);
+        if !self.new_row_digests.contains(&digest) {
+            self.used_bytes += row_bytes(key, old);
             self.old_values.insert(key.into(), old.into());
             self.enforce_limit();
         }
@@ -104,9 +105,9 @@ impl UndoBuffer {
     /// Drops the buffer if it exceeds its limit. The reader then gets an error; an apply is never refused for a reader's sake.
     fn enforce_limit(&mut self) {
         if self.used_bytes > self.used_bytes_max {
-            (self.overflowed, self.used_bytes) = (true, 0);
+            (self.has_overflowed, self.used_bytes) = (true, 0);
             self.old_values.clear();
-            self.new = HashSet::new();
+            self.new_row_digests = HashSet::new();
         }
     }
 
@@ -116,15 +117,16 @@ impl UndoBuffer {
     }
 
     /// Returns the next rows as they were at the freeze, or an empty list at the end. No apply may write meanwhile.
-    pub(super) fn step(&mut self, raw: &dyn RawView, cipher: &dyn RowCipher) -> Result<Vec<Row>, Error> {
-        for (range, (from, _)) in bounds().enumerate() {
+    pub(super) fn read_next_rows(&mut self, raw: &dyn RawRowView, cipher: &dyn RowCipher) -> Result<Vec<Row>, Error> {
+        for (range, (from, _)) in key_range_bounds().enumerate() {
             while let Some(end) = self.range_ends[range].clone().filter(|end| *end > self.read_up_to) {
-                if self.overflowed {
+                if self.has_overflowed {
                     return Err(Error::FreezeOverflow);
                 }
                 let from = from.clone().max(next_key(&self.read_up_to));
-                let read = rows::range(raw, cipher, (&from, &next_key(&end)), Order::Ascending, STEP_ROWS, STEP_BYTES)?;
-                let read_bytes: usize = read.iter().map(|(key, value)| bytes(key, value)).sum();
+                let read =
+                    rows::read_range(raw, cipher, (&from, &next_key(&end)), Order::Ascending, STEP_ROWS, STEP_BYTES)?;
+                let read_bytes: usize = read.iter().map(|(key, value)| row_bytes(key, value)).sum();
                 let is_partial = read.len() == STEP_ROWS || read_bytes >= STEP_BYTES;
                 let last = read.last().map(|(key, _)| key.clone()).filter(|_| is_partial).unwrap_or(end);
                 let rows = self.undo_changes(read, last);
@@ -138,10 +140,10 @@ impl UndoBuffer {
 
     /// Undoes later changes in `read`, which holds all remaining rows up to `last`, and advances the view to `last`.
     fn undo_changes(&mut self, mut read: Vec<Row>, last: Vec<u8>) -> Vec<Row> {
-        if !self.new.is_empty() {
-            let marks = self.new.len();
-            read.retain(|(key, _)| !self.new.remove(&mark(key)));
-            self.used_bytes -= (marks - self.new.len()) * size_of::<KeyDigest>();
+        if !self.new_row_digests.is_empty() {
+            let marks = self.new_row_digests.len();
+            read.retain(|(key, _)| !self.new_row_digests.remove(&key_digest(key)));
+            self.used_bytes -= (marks - self.new_row_digests.len()) * size_of::<KeyDigest>();
         }
         let unread = self.old_values.split_off(next_key(&last).as_slice());
         let old_values = std::mem::replace(&mut self.old_values, unread);
@@ -151,7 +153,7 @@ impl UndoBuffer {
         }
         let mut rows: BTreeMap<_, _> = read.into_iter().collect();
         for (key, old) in old_values {
-            self.used_bytes = self.used_bytes.saturating_sub(bytes(&key, &old));
+            self.used_bytes = self.used_bytes.saturating_sub(row_bytes(&key, &old));
             rows.insert(key.into_vec(), old.into_vec());
         }
         rows.into_iter().collect()

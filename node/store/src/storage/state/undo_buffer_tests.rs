@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 #[derive(Default)]
 struct MemoryRows(BTreeMap<Vec<u8>, Vec<u8>>);
 
-impl RawView for MemoryRows {
+impl RawRowView for MemoryRows {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
         Ok(self.0.get(key).cloned())
     }
@@ -40,7 +40,7 @@ impl Table {
     }
 
     fn step(&self, undo_buffer: &mut UndoBuffer) -> Result<Vec<Row>, Error> {
-        undo_buffer.step(&self.raw, &*self.cipher)
+        undo_buffer.read_next_rows(&self.raw, &*self.cipher)
     }
 
     fn change(&mut self, key: &[u8], value: Option<&[u8]>, undo_buffer: Option<&mut UndoBuffer>) {
@@ -49,7 +49,7 @@ impl Table {
             undo_buffer.save_old_value(key, old.map(Vec::as_slice));
         }
         let mut batch = RawBatch::new();
-        rows::put(&mut batch, &*self.cipher, key, value, old.map(Vec::len));
+        rows::put_row(&mut batch, &*self.cipher, key, value, old.map(Vec::len));
         for (key, value) in batch {
             match value {
                 Some(value) => drop(self.raw.0.insert(key, value)),
@@ -109,7 +109,7 @@ fn a_frozen_view_is_unaffected_by_concurrent_changes() {
         assert!(seen == before, "seed {seed}");
         assert_eq!(
             (undo_buffer.old_values.len(), undo_buffer.used_bytes),
-            (0, undo_buffer.new.len() * size_of::<KeyDigest>())
+            (0, undo_buffer.new_row_digests.len() * size_of::<KeyDigest>())
         );
     }
 }
@@ -142,7 +142,7 @@ fn undo_buffer_keeps_only_rows_that_the_view_has_yet_to_read() {
 
 /// A patient's rows sort between others, and a busy cluster adds them faster than a view of a million rows is read.
 #[test]
-fn a_new_row_between_others_costs_only_a_key_digest() {
+fn undo_buffer_stores_only_a_key_digest_for_a_newly_inserted_row() {
     let mut table = Table::new();
     for n in 0..500 {
         table.change(&key(0x52, 2 * n), Some(&[1; 500]), None);
@@ -166,7 +166,7 @@ fn a_new_row_between_others_costs_only_a_key_digest() {
         seen.extend(rows);
     }
     assert!(seen == before);
-    assert_eq!((undo_buffer.used_bytes, undo_buffer.new.len()), (0, 0));
+    assert_eq!((undo_buffer.used_bytes, undo_buffer.new_row_digests.len()), (0, 0));
 }
 
 /// A reader that is too slow for the changes must lose its view; it must never block or fail an apply.

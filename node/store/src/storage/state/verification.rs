@@ -21,7 +21,7 @@ pub struct NotVerified;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct VerificationProgress {
     /// The number of rows read so far.
-    pub read: u64,
+    pub rows_read: u64,
     /// The total number of rows.
     pub rows: u64,
     pub elapsed: Duration,
@@ -29,13 +29,13 @@ pub struct VerificationProgress {
 
 impl VerificationProgress {
     pub fn percent(&self) -> u64 {
-        (u128::from(self.read) * 100 / u128::from(self.rows.max(1))).min(100) as u64
+        (u128::from(self.rows_read) * 100 / u128::from(self.rows.max(1))).min(100) as u64
     }
 
     /// Estimates the remaining time from the rate so far. `None` until a row has been read.
     pub fn remaining(&self) -> Option<Duration> {
-        let remaining = self.rows.saturating_sub(self.read);
-        (self.read > 0).then(|| self.elapsed.mul_f64(remaining as f64 / self.read as f64))
+        let remaining = self.rows.saturating_sub(self.rows_read);
+        (self.rows_read > 0).then(|| self.elapsed.mul_f64(remaining as f64 / self.rows_read as f64))
     }
 }
 
@@ -49,8 +49,8 @@ enum VerificationState {
 #[derive(Debug)]
 struct SharedVerification {
     rows: u64,
-    read: AtomicU64,
-    began: Instant,
+    rows_read: AtomicU64,
+    started_at: Instant,
     /// Mirrors `state` in an atomic, because every read of a row checks it.
     is_verified: AtomicBool,
     state: watch::Sender<VerificationState>,
@@ -64,7 +64,13 @@ impl RowsVerification {
     fn new(rows: u64, state: VerificationState) -> Self {
         let is_verified = AtomicBool::new(state == VerificationState::Verified);
         let state = watch::Sender::new(state);
-        Self(Arc::new(SharedVerification { rows, read: AtomicU64::new(0), began: Instant::now(), is_verified, state }))
+        Self(Arc::new(SharedVerification {
+            rows,
+            rows_read: AtomicU64::new(0),
+            started_at: Instant::now(),
+            is_verified,
+            state,
+        }))
     }
 
     /// Returns the state for rows that were verified, or written by this process.
@@ -78,13 +84,13 @@ impl RowsVerification {
     }
 
     /// Adds `rows` to the progress.
-    pub(crate) fn note_read(&self, rows: u64) {
-        self.0.read.fetch_add(rows, Ordering::Relaxed);
+    pub(crate) fn add_rows_read(&self, rows: u64) {
+        self.0.rows_read.fetch_add(rows, Ordering::Relaxed);
     }
 
     /// Resets the progress, because all rows are read a second time.
     pub(crate) fn reset_progress(&self) {
-        self.0.read.store(0, Ordering::Relaxed);
+        self.0.rows_read.store(0, Ordering::Relaxed);
     }
 
     /// Whether the rows may be read and written.
@@ -103,11 +109,11 @@ impl RowsVerification {
 
     /// Returns the progress of the verification, or `None` once it has ended.
     pub fn progress(&self) -> Option<VerificationProgress> {
-        let SharedVerification { rows, read, began, state, .. } = &*self.0;
+        let SharedVerification { rows, rows_read, started_at, state, .. } = &*self.0;
         (*state.borrow() == VerificationState::Pending).then(|| VerificationProgress {
-            read: read.load(Ordering::Relaxed).min(*rows),
+            rows_read: rows_read.load(Ordering::Relaxed).min(*rows),
             rows: *rows,
-            elapsed: began.elapsed(),
+            elapsed: started_at.elapsed(),
         })
     }
 
@@ -115,7 +121,7 @@ impl RowsVerification {
     ///
     /// # Errors
     /// The verification failed.
-    pub async fn wait(&self) -> Result<(), NotVerified> {
+    pub async fn wait_until_verified(&self) -> Result<(), NotVerified> {
         let mut state = self.0.state.subscribe();
         match state.wait_for(|state| *state != VerificationState::Pending).await.map(|state| *state) {
             Ok(VerificationState::Verified) => Ok(()),
@@ -131,25 +137,25 @@ mod tests {
 
     #[test]
     fn progress_reports_percentage_and_remaining_time() {
-        let progress = VerificationProgress { read: 0, rows: 1_000, elapsed: Duration::from_secs(3) };
+        let progress = VerificationProgress { rows_read: 0, rows: 1_000, elapsed: Duration::from_secs(3) };
         assert_eq!((progress.percent(), progress.remaining()), (0, None));
-        let progress = VerificationProgress { read: 250, ..progress };
+        let progress = VerificationProgress { rows_read: 250, ..progress };
         assert_eq!((progress.percent(), progress.remaining()), (25, Some(Duration::from_secs(9))));
-        let none = VerificationProgress { read: 0, rows: 0, elapsed: Duration::ZERO };
+        let none = VerificationProgress { rows_read: 0, rows: 0, elapsed: Duration::ZERO };
         assert_eq!((none.percent(), none.remaining()), (0, None));
     }
 
     #[tokio::test]
     async fn waiters_receive_the_result_of_the_verification() {
-        RowsVerification::verified().wait().await.unwrap();
+        RowsVerification::verified().wait_until_verified().await.unwrap();
         for good in [true, false] {
             let verification = RowsVerification::pending(7);
             let waiting = tokio::spawn({
                 let verification = verification.clone();
-                async move { verification.wait().await }
+                async move { verification.wait_until_verified().await }
             });
-            verification.note_read(3);
-            assert_eq!(verification.progress().map(|progress| (progress.read, progress.rows)), Some((3, 7)));
+            verification.add_rows_read(3);
+            assert_eq!(verification.progress().map(|progress| (progress.rows_read, progress.rows)), Some((3, 7)));
             if good {
                 verification.mark_verified()
             } else {

@@ -25,7 +25,7 @@ const WINDOWS_MAX: usize = 8;
 /// The overhead of one entry, estimated from the header sizes of the map and the values.
 const ENTRY_BYTES: usize = 128;
 /// The estimated number of typical windows that fit in the cache.
-const WINDOWS: usize = 4 * 1024;
+const EXPECTED_WINDOWS: usize = 4 * 1024;
 
 /// The keys of one window without their common prefix. They share one allocation, because each booking rebuilds three windows.
 #[derive(Clone, PartialEq, Eq)]
@@ -58,9 +58,9 @@ impl KeySuffixes {
 
     /// Returns a copy with `suffix` added or removed, or `None` in the same cases as [`Self::from_sorted`].
     fn with_change(&self, suffix: &[u8], is_put: bool) -> Option<Self> {
-        let (before, rest) =
+        let (head, rest) =
             self.sorted.split_at(self.iter().take_while(|other| *other < suffix).count() * self.suffix_bytes);
-        let sorted = [before, if is_put { suffix } else { &[] }, rest.strip_prefix(suffix).unwrap_or(rest)].concat();
+        let sorted = [head, if is_put { suffix } else { &[] }, rest.strip_prefix(suffix).unwrap_or(rest)].concat();
         let fits = !suffix.is_empty()
             && [0, suffix.len()].contains(&self.suffix_bytes)
             && sorted.len() <= KEYS_MAX * suffix.len();
@@ -77,15 +77,15 @@ impl Weighter<Vec<u8>, KeySuffixes> for ByteWeighter {
     }
 }
 
-pub(super) struct WindowCache {
+pub(super) struct KeyWindowCache {
     cached: Cache<Vec<u8>, KeySuffixes, ByteWeighter, RandomState>,
     window_bytes: fn(&[u8]) -> Option<usize>,
 }
 
-impl WindowCache {
+impl KeyWindowCache {
     pub(crate) fn new(window_bytes: fn(&[u8]) -> Option<usize>) -> Self {
         let cached = Cache::with(
-            WINDOWS,
+            EXPECTED_WINDOWS,
             memory::scale_to_memory_limit(CACHE_BYTES),
             ByteWeighter,
             RandomState::default(),
@@ -96,7 +96,7 @@ impl WindowCache {
 
     /// Answers a short range search from the cache, and fetches each missing window with `load`. Returns `None` if the cache
     /// cannot serve this range; the caller then asks the engine.
-    pub(super) fn range<E>(
+    pub(super) fn search_range<E>(
         &self,
         bounds: Range<&[u8]>,
         order: Order,
@@ -104,19 +104,19 @@ impl WindowCache {
         mut load: impl FnMut(Range<&[u8]>, usize) -> Result<Vec<Row>, E>,
     ) -> Option<Result<Vec<Row>, E>> {
         let mut rows = Vec::new();
-        for window in windows(&bounds, self.window_bytes)? {
+        for window in windows_in_range(&bounds, self.window_bytes)? {
             let suffixes = match self.cached.get(&window) {
                 Some(suffixes) => suffixes,
                 None => {
-                    let found = match load(&window..&next_window(&window)?, KEYS_MAX + 1) {
-                        Ok(found) => found,
+                    let window_rows = match load(&window..&next_window(&window)?, KEYS_MAX + 1) {
+                        Ok(window_rows) => window_rows,
                         Err(error) => return Some(Err(error)),
                     };
-                    if found.iter().any(|(_, value)| !value.is_empty()) {
+                    if window_rows.iter().any(|(_, value)| !value.is_empty()) {
                         return None;
                     }
                     let suffixes =
-                        KeySuffixes::from_sorted(found.iter().filter_map(|(key, _)| key.get(window.len()..)))?;
+                        KeySuffixes::from_sorted(window_rows.iter().filter_map(|(key, _)| key.get(window.len()..)))?;
                     self.cached.insert(window.clone(), suffixes.clone());
                     suffixes
                 }
@@ -138,7 +138,7 @@ impl WindowCache {
     }
 
     /// Applies `changes` to the windows that are cached.
-    pub(super) fn write<'a>(&self, changes: impl IntoIterator<Item = (&'a Vec<u8>, &'a Option<Vec<u8>>)>) {
+    pub(super) fn apply_changes<'a>(&self, changes: impl IntoIterator<Item = (&'a Vec<u8>, &'a Option<Vec<u8>>)>) {
         for (key, value) in changes {
             let Some((window, suffix)) = (self.window_bytes)(key).and_then(|bytes| key.split_at_checked(bytes)) else {
                 continue;
@@ -158,7 +158,7 @@ impl WindowCache {
 }
 
 /// Returns the windows that a range touches, in order, or `None` if they are too many.
-fn windows(bounds: &Range<&[u8]>, window_bytes: fn(&[u8]) -> Option<usize>) -> Option<Vec<Vec<u8>>> {
+fn windows_in_range(bounds: &Range<&[u8]>, window_bytes: fn(&[u8]) -> Option<usize>) -> Option<Vec<Vec<u8>>> {
     let window_of = |key: &[u8]| key.get(..window_bytes(key)?).map(<[u8]>::to_vec);
     let (mut window, last) = (window_of(bounds.start)?, window_of(bounds.end)?);
     if window.len() != last.len() || window > last {
@@ -217,7 +217,7 @@ mod tests {
 
     /// Searches the cache, or the engine if the cache declines. Returns the rows and the number of window loads.
     fn search(
-        cache: &WindowCache,
+        cache: &KeyWindowCache,
         engine: &MemView,
         bounds: Range<&[u8]>,
         order: Order,
@@ -228,7 +228,7 @@ mod tests {
             loads.set(loads.get() + 1);
             engine.range(window.start, window.end, Order::Ascending, limit)
         };
-        let rows = match cache.range(bounds.clone(), order, limit, load) {
+        let rows = match cache.search_range(bounds.clone(), order, limit, load) {
             Some(rows) => rows.unwrap(),
             None => engine.range(bounds.start, bounds.end, order, limit).unwrap(),
         };
@@ -236,8 +236,8 @@ mod tests {
     }
 
     #[test]
-    fn a_window_is_loaded_once_and_updated_by_writes() {
-        let (cache, mut engine) = (WindowCache::new(window_bytes), MemView::default());
+    fn cached_key_window_is_loaded_once_and_then_updated_by_writes() {
+        let (cache, mut engine) = (KeyWindowCache::new(window_bytes), MemView::default());
         let near = bound(1, 540)..bound(1, 615);
         let bounds = || near.start.as_slice()..near.end.as_slice();
         let (rows, loads) = search(&cache, &engine, bounds(), Order::Ascending, 9);
@@ -246,7 +246,7 @@ mod tests {
         for value in [Some(Vec::new()), None] {
             let changes = Changes::from([(key.clone(), value.clone())]);
             engine.write(&changes);
-            cache.write(&changes);
+            cache.apply_changes(&changes);
             let (rows, loads) = search(&cache, &engine, bounds(), Order::Ascending, 9);
             assert_eq!((rows.len(), loads), (usize::from(value.is_some()), 0));
         }
@@ -255,17 +255,17 @@ mod tests {
     }
 
     #[test]
-    fn crowded_windows_and_long_lists_are_left_to_the_engine_and_memory_is_bounded() {
-        let (cache, mut engine) = (WindowCache::new(window_bytes), MemView::default());
+    fn window_cache_declines_large_windows_and_ranges_and_stays_bounded() {
+        let (cache, mut engine) = (KeyWindowCache::new(window_bytes), MemView::default());
         let load = |_: Range<&[u8]>, limit| engine.range(&[0x41], &[0x42], Order::Ascending, limit);
         let month = bound(1, 0)..bound(1, 30 * 24 * 60);
-        assert!(cache.range(&month.start..&month.end, Order::Ascending, 9, load).is_none());
-        assert!(cache.range(&[0x41]..&[0x42], Order::Ascending, 9, load).is_none());
+        assert!(cache.search_range(&month.start..&month.end, Order::Ascending, 9, load).is_none());
+        assert!(cache.search_range(&[0x41]..&[0x42], Order::Ascending, 9, load).is_none());
         let crowd: Changes = (0..=KEYS_MAX as u32).map(|id| (booked(1, 600, id), Some(Vec::new()))).collect();
         let near = bound(1, 540)..bound(1, 615);
         assert!(search(&cache, &engine, &near.start..&near.end, Order::Ascending, 9).0.is_empty());
         engine.write(&crowd);
-        cache.write(&crowd);
+        cache.apply_changes(&crowd);
         let (rows, loads) = search(&cache, &engine, &near.start..&near.end, Order::Ascending, 1_000);
         assert_eq!((rows.len(), loads), (KEYS_MAX + 1, 1), "it was dropped, asked for, and not kept");
         for room in 0..100_000 {
@@ -312,7 +312,7 @@ mod tests {
         /// After any sequence of bookings, cancellations and searches, the cache returns the same rows as the engine.
         #[test]
         fn cached_searches_match_the_engine(steps in prop::collection::vec(steps(), 1..120)) {
-            let (cache, mut engine) = (WindowCache::new(window_bytes), MemView::default());
+            let (cache, mut engine) = (KeyWindowCache::new(window_bytes), MemView::default());
             let mut held: BTreeSet<Vec<u8>> = BTreeSet::new();
             for step in steps {
                 match step {
@@ -327,7 +327,7 @@ mod tests {
                             if value.is_some() { held.insert(key.clone()) } else { held.remove(key) };
                         }
                         engine.write(&changes);
-                        cache.write(&changes);
+                        cache.apply_changes(&changes);
                     }
                     Operation::Search { of, start_min, length_min, limit, order } => {
                         for lookback_min in [60, 240, 1_440] {

@@ -11,7 +11,7 @@
 //! the rest.
 
 use super::checksum::StoredRowsChecksum;
-use super::engine::{RawBatch, RawView, catch_panic};
+use super::engine::{RawBatch, RawRowView, catch_panic};
 use super::{Error, StateMeta, instance, rows};
 use crate::storage::state::row_cipher::RowCipher;
 use plantao_node_types::Changes;
@@ -24,9 +24,9 @@ use std::ops::Range;
 /// Applied rows that wait to be written to the engine. They are not encrypted yet.
 pub(super) struct WriteBuffer {
     /// Indexed by the first byte of the key. Every entry reads kinds that seldom change, and finds their maps empty.
-    kinds: Vec<KindBuffer>,
+    kinds: Vec<RowKindBuffer>,
     /// Lengths of the engine's values that the buffered rows replace.
-    replaced: BTreeMap<Vec<u8>, usize>,
+    replaced_lengths: BTreeMap<Vec<u8>, usize>,
     bytes: usize,
     /// Whether an entry was applied since the last flush, even one that changed no row.
     needs_flush: bool,
@@ -35,37 +35,37 @@ pub(super) struct WriteBuffer {
 }
 
 #[derive(Clone, Default)]
-struct KindBuffer {
+struct RowKindBuffer {
     rows: Changes,
     /// The rows of the last flush.
     last_flushed: Changes,
     /// An upper bound on the engine's keys; `None` while it is not known.
-    end: Option<Vec<u8>>,
+    highest_key: Option<Vec<u8>>,
     /// The engine's highest key of this kind before the last flush. A higher key is absent unless this buffer has it.
     highest_key_before_flush: Option<Vec<u8>>,
 }
 
-fn kind_of(key: &[u8]) -> usize {
+fn row_kind_of(key: &[u8]) -> usize {
     key.first().copied().unwrap_or_default().into()
 }
 
 /// Looks up `key`. A new highest key is ruled out with one comparison, which is cheaper than a search of the map.
-fn find<'a>(rows: &'a Changes, key: &[u8]) -> Option<&'a Option<Vec<u8>>> {
+fn find_change<'a>(rows: &'a Changes, key: &[u8]) -> Option<&'a Option<Vec<u8>>> {
     if key > rows.last_key_value()?.0.as_slice() { None } else { rows.get(key) }
 }
 
 impl Default for WriteBuffer {
     fn default() -> Self {
-        let kinds = vec![KindBuffer::default(); usize::from(u8::MAX) + 1];
-        Self { kinds, replaced: BTreeMap::new(), bytes: 0, needs_flush: false, has_membership: false }
+        let kinds = vec![RowKindBuffer::default(); usize::from(u8::MAX) + 1];
+        Self { kinds, replaced_lengths: BTreeMap::new(), bytes: 0, needs_flush: false, has_membership: false }
     }
 }
 
 impl WriteBuffer {
     /// Returns `Some(None)` if the row is known to be absent, and `None` if the buffer does not know.
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<&[u8]>> {
-        let kind = &self.kinds[kind_of(key)];
-        match find(&kind.rows, key).or_else(|| find(&kind.last_flushed, key)) {
+        let kind = &self.kinds[row_kind_of(key)];
+        match find_change(&kind.rows, key).or_else(|| find_change(&kind.last_flushed, key)) {
             Some(known) => Some(known.as_deref()),
             None => (key > kind.highest_key_before_flush.as_deref()?).then_some(None),
         }
@@ -77,9 +77,9 @@ impl WriteBuffer {
     }
 
     /// Returns a superset of the [`Self::rows`] in the range. Only the rare range over several kinds needs a copy.
-    pub(super) fn covering(&self, range: &Range<&[u8]>) -> Cow<'_, Changes> {
-        let first = kind_of(range.start);
-        let end = kind_of(range.end) + usize::from(range.end.len() > 1);
+    pub(super) fn changes_covering(&self, range: &Range<&[u8]>) -> Cow<'_, Changes> {
+        let first = row_kind_of(range.start);
+        let end = row_kind_of(range.end) + usize::from(range.end.len() > 1);
         match self.kinds.get(first..end).unwrap_or_default() {
             [kind] => Cow::Borrowed(&kind.rows),
             kinds => Cow::Owned(kinds.iter().flat_map(|kind| kind.rows.clone()).collect()),
@@ -89,18 +89,18 @@ impl WriteBuffer {
     /// Buffers a change. `old_length` is the length of the previous value, if there was one.
     pub(super) fn buffer_change(&mut self, key: Vec<u8>, value: Option<Vec<u8>>, old_length: Option<usize>) {
         self.bytes += value.as_ref().map_or(0, Vec::len);
-        match self.kinds[kind_of(&key)].rows.entry(key) {
-            Entry::Occupied(mut row) => self.bytes -= row.insert(value).map_or(0, |before| before.len()),
+        match self.kinds[row_kind_of(&key)].rows.entry(key) {
+            Entry::Occupied(mut row) => self.bytes -= row.insert(value).map_or(0, |previous| previous.len()),
             Entry::Vacant(row) => {
                 self.bytes += row.key().len();
-                self.replaced.extend(old_length.map(|length| (row.key().clone(), length)));
+                self.replaced_lengths.extend(old_length.map(|length| (row.key().clone(), length)));
                 row.insert(value);
             }
         }
     }
 
     /// Records that the meta has changed, so that a flush is due even if no row has.
-    pub(super) fn note_meta_change(&mut self, has_membership: bool) {
+    pub(super) fn mark_meta_changed(&mut self, has_membership: bool) {
         self.needs_flush = true;
         self.has_membership |= has_membership;
     }
@@ -118,36 +118,36 @@ impl WriteBuffer {
     /// Encrypts the buffered rows into a batch for the engine, updates `checksum`, and adds the meta and checksum rows.
     pub(super) fn encrypt_batch(
         &self,
-        raw: &dyn RawView,
+        raw: &dyn RawRowView,
         cipher: &dyn RowCipher,
         meta: &StateMeta,
         checksum: &mut StoredRowsChecksum,
     ) -> Result<RawBatch, Error> {
-        self.replaced.iter().try_for_each(|(key, length)| checksum.remove_row(raw, key, *length))?;
+        self.replaced_lengths.iter().try_for_each(|(key, length)| checksum.remove_row_and_parts(raw, key, *length))?;
         let mut writes = RawBatch::with_capacity(self.kinds.iter().map(|kind| kind.rows.len()).sum::<usize>() + 3);
-        let mut replaced = self.replaced.iter().peekable();
+        let mut replaced_lengths = self.replaced_lengths.iter().peekable();
         for (key, value) in self.rows() {
-            let old_length = replaced.next_if(|(old, _)| *old == key).map(|(_, length)| *length);
-            rows::put(&mut writes, cipher, key, value.as_deref(), old_length);
+            let old_length = replaced_lengths.next_if(|(old, _)| *old == key).map(|(_, length)| *length);
+            rows::put_row(&mut writes, cipher, key, value.as_deref(), old_length);
         }
         checksum.add_batch(&writes);
-        instance::put_meta(&mut writes, cipher, meta, checksum, self.has_membership);
+        instance::add_meta_rows(&mut writes, cipher, meta, checksum, self.has_membership);
         Ok(writes)
     }
 
     /// Looks up the engine's highest key for each buffered kind, where it is not known yet. Call this before the batch is
     /// written.
-    pub(super) fn load_highest_keys(&mut self, raw: &dyn RawView) -> Result<(), Error> {
+    pub(super) fn load_highest_keys(&mut self, raw: &dyn RawRowView) -> Result<(), Error> {
         for (byte, kind) in (0..u8::MAX).zip(&mut self.kinds) {
-            if kind.end.is_none() && !kind.rows.is_empty() {
-                let mut end = Vec::new();
+            if kind.highest_key.is_none() && !kind.rows.is_empty() {
+                let mut highest_key = Vec::new();
                 catch_panic("read", || {
                     raw.range(&[byte], &[byte + 1], Order::Descending, &mut |key, _| {
-                        end = key.to_vec();
+                        highest_key = key.to_vec();
                         false
                     })
                 })?;
-                kind.end = Some(end);
+                kind.highest_key = Some(highest_key);
             }
         }
         Ok(())
@@ -157,14 +157,14 @@ impl WriteBuffer {
     pub(super) fn mark_flushed(&mut self) {
         for kind in &mut self.kinds {
             kind.last_flushed = std::mem::take(&mut kind.rows);
-            kind.highest_key_before_flush.clone_from(&kind.end);
-            if let (Some(end), Some((last, _))) = (&mut kind.end, kind.last_flushed.last_key_value())
-                && *end < *last
+            kind.highest_key_before_flush.clone_from(&kind.highest_key);
+            if let (Some(highest_key), Some((last, _))) = (&mut kind.highest_key, kind.last_flushed.last_key_value())
+                && *highest_key < *last
             {
-                end.clone_from(last);
+                highest_key.clone_from(last);
             }
         }
-        self.replaced.clear();
+        self.replaced_lengths.clear();
         (self.bytes, self.needs_flush, self.has_membership) = (0, false, false);
     }
 }
@@ -183,7 +183,7 @@ mod tests {
     #[derive(Default)]
     struct MemoryRows(BTreeMap<Vec<u8>, Vec<u8>>);
 
-    impl RawView for MemoryRows {
+    impl RawRowView for MemoryRows {
         fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
             Ok(self.0.get(key).cloned())
         }
@@ -220,7 +220,7 @@ mod tests {
                     let old = model.get(&key).unwrap();
                     model.write(&Changes::from([(key.clone(), value.clone())]));
                     waiting.buffer_change(key, value, old.map(|old| old.len()));
-                    waiting.note_meta_change(false);
+                    waiting.mark_meta_changed(false);
                 }
                 // The first rounds give the engine existing rows, of which the buffer knows nothing.
                 if random.below(4) == 0 || round < 8 {
@@ -248,7 +248,11 @@ mod tests {
                             absent += usize::from(found.is_none());
                         }
                         None => {
-                            assert_eq!(rows::get(&raw, &*cipher, &key).unwrap(), truth, "seed {seed}, round {round}")
+                            assert_eq!(
+                                rows::get_row(&raw, &*cipher, &key).unwrap(),
+                                truth,
+                                "seed {seed}, round {round}"
+                            )
                         }
                     }
                 }

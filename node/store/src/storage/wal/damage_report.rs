@@ -41,8 +41,8 @@ pub(super) fn read_record_effects(
         let mut rest = bytes.as_slice();
         // Allocated but unwritten space reads as zeros, and ends the file.
         while rest.iter().any(|byte| *byte != 0) {
-            if let Some((step, length)) = read_record(rest, cipher) {
-                on_effect(step);
+            if let Some((effect, length)) = read_record(rest, cipher) {
+                on_effect(effect);
                 rest = rest.get(length..).unwrap_or_default();
                 continue;
             }
@@ -73,7 +73,7 @@ impl IndexRanges {
         &self.0
     }
 
-    fn add(&mut self, index: u64) {
+    fn add_index(&mut self, index: u64) {
         match self.0.last_mut() {
             Some(last) if last.end().checked_add(1) == Some(index) => *last = *last.start()..=index,
             _ => self.0.push(index..=index),
@@ -84,10 +84,10 @@ impl IndexRanges {
 impl fmt::Display for IndexRanges {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (n, range) in self.0.iter().take(RANGES_SHOWN_MAX).enumerate() {
-            let before = if n == 0 { "" } else { ", " };
+            let separator = if n == 0 { "" } else { ", " };
             match range.end() - range.start() {
-                0 => write!(f, "{before}{}", range.start())?,
-                _ => write!(f, "{before}{} to {}", range.start(), range.end())?,
+                0 => write!(f, "{separator}{}", range.start())?,
+                _ => write!(f, "{separator}{} to {}", range.start(), range.end())?,
             }
         }
         match self.0.len().checked_sub(RANGES_SHOWN_MAX) {
@@ -103,18 +103,18 @@ impl DamageReport {
     ///
     /// # Errors
     /// The files cannot be read.
-    pub fn read(directory: &Path, mark: Option<SyncedPosition>, cipher: &dyn PayloadCipher) -> io::Result<Self> {
+    pub fn read(directory: &Path, position: Option<SyncedPosition>, cipher: &dyn PayloadCipher) -> io::Result<Self> {
         let mut report = Self::default();
-        report.unread_bytes = read_record_effects(directory, cipher, &mut |step| report.apply_effect(step))?;
-        if let Some(mark) = mark {
-            report.note_last_entry(mark.last);
-            report.purged(mark.purged);
+        report.unread_bytes = read_record_effects(directory, cipher, &mut |effect| report.apply_effect(effect))?;
+        if let Some(position) = position {
+            report.extend_to_entry(position.last);
+            report.mark_purged(position.purged);
         }
         Ok(report)
     }
 
-    fn apply_effect(&mut self, step: RecordEffect) {
-        match step {
+    fn apply_effect(&mut self, effect: RecordEffect) {
+        match effect {
             RecordEffect::Append { first, end, entries } => {
                 self.intact.split_off(&first.index);
                 self.end = end;
@@ -122,24 +122,24 @@ impl DamageReport {
                     self.intact.extend((first.index..end).map(|index| (index, EntryId { index, ..first })));
                 }
             }
-            RecordEffect::TruncateAfter(keep) => {
-                self.end = keep.map_or(self.first, |id| id.index.saturating_add(1));
+            RecordEffect::TruncateAfter(last_kept) => {
+                self.end = last_kept.map_or(self.first, |id| id.index.saturating_add(1));
                 self.intact.split_off(&self.end);
             }
-            RecordEffect::PurgeUpTo(id) => self.purged(Some(id)),
+            RecordEffect::PurgeUpTo(id) => self.mark_purged(Some(id)),
             RecordEffect::Checkpoint { last, purged } => {
-                self.note_last_entry(last);
-                self.purged(purged);
+                self.extend_to_entry(last);
+                self.mark_purged(purged);
             }
             RecordEffect::Commit(_) | RecordEffect::Nothing => {}
         }
     }
 
-    fn note_last_entry(&mut self, last: Option<EntryId>) {
+    fn extend_to_entry(&mut self, last: Option<EntryId>) {
         self.end = self.end.max(last.map_or(0, |id| id.index.saturating_add(1)));
     }
 
-    fn purged(&mut self, upto: Option<EntryId>) {
+    fn mark_purged(&mut self, upto: Option<EntryId>) {
         let Some(next) = upto.map(|id| id.index.saturating_add(1)) else { return };
         self.first = self.first.max(next);
         self.end = self.end.max(self.first);
@@ -163,7 +163,7 @@ impl DamageReport {
             .into_iter()
             .flatten()
             .filter(|index| !self.intact.contains_key(index))
-            .for_each(|index| lost_entries.add(index));
+            .for_each(|index| lost_entries.add_index(index));
         lost_entries
     }
 

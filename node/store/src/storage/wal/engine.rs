@@ -1,4 +1,4 @@
-//! Wraps the log engine, `raft-log`, which handles files, syncs and the torn end that a crash leaves. `record` defines
+//! Wraps the log engine, `raft-log`, which handles files, syncs and the torn end that a crash leaves. `last_record_number` defines
 //! the records, and `spans` maps entries to them. All calls block; the writer thread makes them, and blocking tasks
 //! make the reads.
 //!
@@ -15,7 +15,7 @@ use raft_log::api::raft_log_writer::RaftLogWriter;
 use raft_log::codeq::{Decode, Encode};
 use raft_log::{DumpApi, RaftLogAction, WALRecord};
 
-use super::record::{EntryRun, RecordPosition, RecordSlice, damaged};
+use super::record::{EntryRun, RecordPosition, RecordSlice, invalid_data_error};
 use super::spans::RecordSpans;
 use super::{EntryId, LogEntry, PayloadCipher, StoredVote, WalOptions, WalState};
 
@@ -54,10 +54,10 @@ pub(super) struct LogEngine {
     file_bytes: usize,
 }
 
-type Outcome = Box<dyn FnOnce(io::Result<()>) + Send>;
+type FlushFn = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 /// A callback that the engine's thread calls once: with the result of a sync, or with an error if the engine stopped first.
-pub(super) struct FlushCallback(Option<Outcome>);
+pub(super) struct FlushCallback(Option<FlushFn>);
 
 impl FlushCallback {
     pub(super) fn new(outcome: impl FnOnce(io::Result<()>) + Send + 'static) -> Self {
@@ -115,8 +115,9 @@ impl LogEngine {
     /// Whether `directory` has any file of a log.
     pub(super) fn has_files(directory: &Path) -> io::Result<bool> {
         match std::fs::read_dir(directory) {
-            Ok(mut entries) => entries
-                .try_fold(false, |found, entry| Ok(found || entry?.file_name().to_string_lossy().ends_with(".wal"))),
+            Ok(mut entries) => entries.try_fold(false, |has_found, entry| {
+                Ok(has_found || entry?.file_name().to_string_lossy().ends_with(".wal"))
+            }),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
             Err(error) => Err(error),
         }
@@ -126,15 +127,15 @@ impl LogEngine {
         let state = self.log.log_state();
         WalState {
             vote: state.vote().copied(),
-            last: state.last().and_then(RecordPosition::last),
-            purged: state.purged().and_then(RecordPosition::last),
-            committed: state.committed().and_then(RecordPosition::last),
+            last: state.last().and_then(RecordPosition::last_entry_id),
+            purged: state.purged().and_then(RecordPosition::last_entry_id),
+            committed: state.committed().and_then(RecordPosition::last_entry_id),
         }
     }
 
     /// The id of the entry at `index`, if the log holds it.
     pub(super) fn id_at(&self, index: u64) -> Option<EntryId> {
-        self.spans.id(index)
+        self.spans.entry_id_at(index)
     }
 
     /// Whether the log holds every entry between the purged one and the last. The engine checks that records are consecutive, but
@@ -150,7 +151,7 @@ impl LogEngine {
         }
     }
 
-    fn record(&self) -> u64 {
+    fn last_record_number(&self) -> u64 {
         self.log.log_state().last().map_or(0, |position| position.record)
     }
 
@@ -162,50 +163,50 @@ impl LogEngine {
                 return Err(io::Error::new(io::ErrorKind::InvalidInput, "an entry does not follow the last one"));
             }
             let last = EntryId { index: first.index.saturating_add(u64::from(run.count).saturating_sub(1)), ..first };
-            let position = RecordPosition::new(self.record().saturating_add(1), Some(last));
+            let position = RecordPosition::new(self.last_record_number().saturating_add(1), Some(last));
             self.log.append([(position, run)])?;
-            self.spans.add(first, position.end, position.record);
+            self.spans.add_record(first, position.end, position.record);
         }
         Ok(())
     }
 
-    pub(super) fn save_vote(&mut self, ballot: StoredVote) -> io::Result<()> {
-        self.log.save_vote(ballot).map(drop)
+    pub(super) fn save_vote(&mut self, vote: StoredVote) -> io::Result<()> {
+        self.log.save_vote(vote).map(drop)
     }
 
     /// Records the commit index, and returns whether it wrote anything. The index is a hint that may overtake a queued truncation
     /// or append, so it is recorded only once the log holds exactly that entry.
-    pub(super) fn commit(&mut self, id: EntryId) -> io::Result<bool> {
+    pub(super) fn save_commit_index(&mut self, id: EntryId) -> io::Result<bool> {
         let state = self.state();
         if Some(id) <= state.committed || self.id_at(id.index) != Some(id) {
             return Ok(false);
         }
-        self.log.commit(RecordPosition::new(self.record(), Some(id))).map(|_| true)
+        self.log.commit(RecordPosition::new(self.last_record_number(), Some(id))).map(|_| true)
     }
 
     /// Removes the entries after `keep`, or all entries for `None`.
-    pub(super) fn truncate_after(&mut self, keep: Option<EntryId>) -> io::Result<()> {
+    pub(super) fn truncate_after(&mut self, last_kept: Option<EntryId>) -> io::Result<()> {
         let state = self.state();
-        if state.last <= keep {
+        if state.last <= last_kept {
             return Ok(());
         }
         // If the log begins after `keep`, all its entries are removed.
-        let keep = keep.filter(|id| self.id_at(id.index) == Some(*id)).max(state.purged);
-        let position = RecordPosition::new(self.record().saturating_add(1), keep);
+        let last_kept = last_kept.filter(|id| self.id_at(id.index) == Some(*id)).max(state.purged);
+        let position = RecordPosition::new(self.last_record_number().saturating_add(1), last_kept);
         self.log.append([(position, EntryRun::default())])?;
         self.spans.truncate_from(position.end);
         Ok(())
     }
 
     /// Pads the open file until the engine starts a new one. The engine closes only full files.
-    pub(super) fn close_file(&mut self) -> io::Result<()> {
+    pub(super) fn start_new_file(&mut self) -> io::Result<()> {
         loop {
-            let before = self.log.stat().open_chunk.size;
+            let size_before = self.log.stat().open_chunk.size;
             self.log.append([(
-                RecordPosition::new(self.record().saturating_add(1), self.state().last),
+                RecordPosition::new(self.last_record_number().saturating_add(1), self.state().last),
                 EntryRun::padding(),
             )])?;
-            if self.log.stat().open_chunk.size < before + EntryRun::padding().bytes() as u64 {
+            if self.log.stat().open_chunk.size < size_before + EntryRun::padding().bytes() as u64 {
                 return Ok(());
             }
         }
@@ -217,7 +218,7 @@ impl LogEngine {
         let (record, upto) = if Some(upto) >= state.last {
             self.spans = RecordSpans::default();
             // The purge takes a new record number, because nothing else records where an empty log continues.
-            (self.record().saturating_add(1), upto)
+            (self.last_record_number().saturating_add(1), upto)
         } else {
             let Some(freed) = self.spans.purge_through(upto.index) else { return Ok(()) };
             freed
@@ -226,12 +227,12 @@ impl LogEngine {
     }
 
     /// Passes the written records to the engine's thread, which syncs them and then calls `synced`.
-    pub(super) fn flush(&mut self, synced: FlushCallback) -> io::Result<()> {
-        self.log.flush(true, Some(synced)).map(drop)
+    pub(super) fn flush(&mut self, on_synced: FlushCallback) -> io::Result<()> {
+        self.log.flush(true, Some(on_synced)).map(drop)
     }
 
     /// Whether `bytes` more fit into the open file. An append that fills the file creates the next one, which may be slow.
-    pub(super) fn has_room(&self, bytes: usize) -> bool {
+    pub(super) fn open_file_has_room(&self, bytes: usize) -> bool {
         let open = self.log.stat().open_chunk.size;
         usize::try_from(open).is_ok_and(|open| open.saturating_add(bytes) < self.file_bytes)
     }
@@ -241,9 +242,9 @@ impl LogEngine {
     pub(super) fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<RecordSlice>> {
         let mut records = Vec::new();
         let mut bytes = 0;
-        for (record, first, requested) in self.spans.records(from, to) {
+        for (record, first, requested) in self.spans.records_in_range(from, to) {
             let read = self.log.read(record, record.saturating_add(1)).next();
-            let (_, run) = read.unwrap_or_else(|| Err(damaged("a record is gone")))?;
+            let (_, run) = read.unwrap_or_else(|| Err(invalid_data_error("a record is gone")))?;
             bytes += run.bytes();
             records.push(RecordSlice { first, run, requested });
             if bytes >= bytes_max {
@@ -268,9 +269,9 @@ fn read_record_spans(log: &raft_log::RaftLog<LogTypes>) -> io::Result<RecordSpan
         let WALRecord::Action(RaftLogAction::Append(position, EntryRun { count, .. })) = record else { return Ok(()) };
         match position.first_entry_id(count) {
             _ if Some(position.record) <= purged => {}
-            Some(first) if spans.accepts_next(first.index) => spans.add(first, position.end, position.record),
+            Some(first) if spans.accepts_next(first.index) => spans.add_record(first, position.end, position.record),
             None if count == 0 => spans.truncate_from(position.end),
-            _ => return Err(damaged("a record does not follow the one before it")),
+            _ => return Err(invalid_data_error("a record does not follow the one before it")),
         }
         Ok(())
     })?;
@@ -304,9 +305,9 @@ pub(super) fn read_record(bytes: &[u8], cipher: &dyn PayloadCipher) -> Option<(R
     }
     let mut rest = bytes;
     let record = raft_log::RaftLogRecord::<LogTypes>::decode(&mut rest).ok()?;
-    let step = match record {
+    let effect = match record {
         WALRecord::Action(RaftLogAction::Append(position, EntryRun { count: 0, .. })) => {
-            RecordEffect::TruncateAfter(position.last())
+            RecordEffect::TruncateAfter(position.last_entry_id())
         }
         WALRecord::Action(RaftLogAction::Append(position, run)) => {
             let first = position.first_entry_id(run.count)?;
@@ -314,17 +315,17 @@ pub(super) fn read_record(bytes: &[u8], cipher: &dyn PayloadCipher) -> Option<(R
         }
         // This is the engine's own truncation record, which we never write.
         WALRecord::Action(RaftLogAction::TruncateAfter(_)) => return None,
-        WALRecord::Action(RaftLogAction::PurgeUpto(position)) => RecordEffect::PurgeUpTo(position.last()?),
+        WALRecord::Action(RaftLogAction::PurgeUpto(position)) => RecordEffect::PurgeUpTo(position.last_entry_id()?),
         WALRecord::Action(RaftLogAction::Commit(position)) => {
-            position.last().map_or(RecordEffect::Nothing, RecordEffect::Commit)
+            position.last_entry_id().map_or(RecordEffect::Nothing, RecordEffect::Commit)
         }
         WALRecord::Action(RaftLogAction::SaveVote(_)) => RecordEffect::Nothing,
         WALRecord::Checkpoint(state) => RecordEffect::Checkpoint {
-            last: state.last().and_then(RecordPosition::last),
-            purged: state.purged().and_then(RecordPosition::last),
+            last: state.last().and_then(RecordPosition::last_entry_id),
+            purged: state.purged().and_then(RecordPosition::last_entry_id),
         },
     };
-    Some((step, bytes.len() - rest.len()))
+    Some((effect, bytes.len() - rest.len()))
 }
 
 /// The engine can store user data in its checkpoints. We store none.
@@ -339,6 +340,6 @@ impl Encode for NoUserData {
 
 impl Decode for NoUserData {
     fn decode<R: io::Read>(_reader: R) -> io::Result<Self> {
-        Err(damaged("a checkpoint carries what was never written"))
+        Err(invalid_data_error("a checkpoint carries what was never written"))
     }
 }

@@ -24,7 +24,7 @@ fn memory_cost(entry: &LogEntry) -> usize {
 pub(super) struct MemoryLog {
     state: WalState,
     /// The index of the first entry: the one after the purged entry, or the first that was appended to an empty log.
-    first: u64,
+    first_index: u64,
     /// A suffix of the log. Empty if the last entry is only on disk.
     cache: VecDeque<LogEntry>,
     cache_bytes: usize,
@@ -33,7 +33,7 @@ pub(super) struct MemoryLog {
     synced_end: u64,
     /// Each truncation raises this count. A sync that began before a truncation proves nothing about the entries that replaced
     /// the truncated ones.
-    epoch: u64,
+    truncation_count: u64,
 }
 
 /// Where a reader finds the requested entries.
@@ -43,22 +43,30 @@ pub(super) enum ReadPlan {
     /// These entries are in memory. More of the range may follow them.
     Cached(Vec<LogEntry>),
     /// The entries are on disk. The plan is valid only until the next truncation.
-    OnDisk { range: Range<u64>, epoch: u64 },
+    OnDisk { range: Range<u64>, truncation_count: u64 },
 }
 
 impl MemoryLog {
     pub(super) fn new(state: WalState, cache_bytes_max: usize) -> Self {
         let synced_end = state.next_index();
-        let first = state.purged.map_or(0, |id| id.index.saturating_add(1));
-        Self { state, first, cache: VecDeque::new(), cache_bytes: 0, cache_bytes_max, synced_end, epoch: 0 }
+        let first_index = state.purged.map_or(0, |id| id.index.saturating_add(1));
+        Self {
+            state,
+            first_index,
+            cache: VecDeque::new(),
+            cache_bytes: 0,
+            cache_bytes_max,
+            synced_end,
+            truncation_count: 0,
+        }
     }
 
     pub(super) fn state(&self) -> WalState {
         self.state
     }
 
-    pub(super) fn epoch(&self) -> u64 {
-        self.epoch
+    pub(super) fn truncation_count(&self) -> u64 {
+        self.truncation_count
     }
 
     /// Appends all of `entries` or none.
@@ -73,26 +81,26 @@ impl MemoryLog {
             last = Some(*id);
         }
         if let (None, Some(entry)) = (self.state.last, entries.first()) {
-            self.first = entry.id.index;
+            self.first_index = entry.id.index;
         }
         self.state.last = last;
         self.cache_bytes += entries.iter().map(memory_cost).sum::<usize>();
         self.cache.extend(entries.iter().cloned());
-        self.evict();
+        self.evict_synced_entries();
         Ok(())
     }
 
-    pub(super) fn truncate_after(&mut self, keep: Option<EntryId>) {
-        if self.state.last <= keep {
+    pub(super) fn truncate_after(&mut self, last_kept: Option<EntryId>) {
+        if self.state.last <= last_kept {
             return;
         }
-        let end = keep.map_or(0, |id| id.index.saturating_add(1));
+        let end = last_kept.map_or(0, |id| id.index.saturating_add(1));
         while let Some(entry) = self.cache.pop_back_if(|entry| entry.id.index >= end) {
             self.cache_bytes -= memory_cost(&entry);
         }
-        self.state.last = keep.max(self.state.purged);
+        self.state.last = last_kept.max(self.state.purged);
         self.synced_end = self.synced_end.min(end);
-        self.epoch += 1;
+        self.truncation_count += 1;
     }
 
     pub(super) fn purge(&mut self, upto: EntryId) {
@@ -101,14 +109,14 @@ impl MemoryLog {
         }
         self.state.purged = self.state.purged.max(Some(upto));
         self.state.last = self.state.last.max(Some(upto));
-        self.first = self.first.max(upto.index.saturating_add(1));
+        self.first_index = self.first_index.max(upto.index.saturating_add(1));
     }
 
-    pub(super) fn save_vote(&mut self, ballot: StoredVote) -> Result<(), WalError> {
-        if Some(ballot) < self.state.vote {
+    pub(super) fn save_vote(&mut self, vote: StoredVote) -> Result<(), WalError> {
+        if Some(vote) < self.state.vote {
             return Err(WalError::VoteGoesBack);
         }
-        self.state.vote = Some(ballot);
+        self.state.vote = Some(vote);
         Ok(())
     }
 
@@ -117,24 +125,24 @@ impl MemoryLog {
     }
 
     /// Records that the entries below `end` are synced, unless the log was truncated after they were queued.
-    pub(super) fn note_synced(&mut self, epoch: u64, end: u64) {
-        if epoch == self.epoch {
+    pub(super) fn mark_synced(&mut self, truncation_count: u64, end: u64) {
+        if truncation_count == self.truncation_count {
             self.synced_end = self.synced_end.max(end);
         }
-        self.evict();
+        self.evict_synced_entries();
     }
 
     /// Plans the read of the longest prefix of `range` that has one source. From memory it takes up to `bytes_max`, but at least
     /// one entry.
     pub(super) fn plan_read(&self, range: &Range<u64>, bytes_max: usize) -> ReadPlan {
-        let start = range.start.max(self.first);
+        let start = range.start.max(self.first_index);
         let end = range.end.min(self.state.next_index());
         if start >= end {
             return ReadPlan::Nothing;
         }
         let cached_from = self.cache.front().map_or(end, |entry| entry.id.index);
         if start < cached_from {
-            return ReadPlan::OnDisk { range: start..end.min(cached_from), epoch: self.epoch };
+            return ReadPlan::OnDisk { range: start..end.min(cached_from), truncation_count: self.truncation_count };
         }
         let mut bytes = 0;
         let mut entries = Vec::new();
@@ -149,7 +157,7 @@ impl MemoryLog {
         ReadPlan::Cached(entries)
     }
 
-    fn evict(&mut self) {
+    fn evict_synced_entries(&mut self) {
         while self.cache_bytes > self.cache_bytes_max {
             let synced_end = self.synced_end;
             let Some(entry) = self.cache.pop_front_if(|entry| entry.id.index < synced_end) else {
@@ -175,12 +183,12 @@ mod tests {
     fn a_sync_from_before_a_truncation_does_not_cover_later_entries() {
         let mut image = MemoryLog::new(WalState::default(), 0);
         image.append(&entries(1, 0..10)).unwrap();
-        let epoch = image.epoch();
+        let truncation_count = image.truncation_count();
         image.truncate_after(Some(EntryId { term: 1, node: 1, index: 4 }));
         image.append(&entries(2, 5..10)).unwrap();
-        image.note_synced(epoch, 10);
+        image.mark_synced(truncation_count, 10);
         assert!(matches!(image.plan_read(&(5..10), usize::MAX), ReadPlan::Cached(found) if found == entries(2, 5..10)));
-        image.note_synced(image.epoch(), 10);
+        image.mark_synced(image.truncation_count(), 10);
         assert!(matches!(image.plan_read(&(5..10), usize::MAX), ReadPlan::OnDisk { .. }));
     }
 }

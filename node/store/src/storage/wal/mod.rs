@@ -29,7 +29,7 @@ use bytes::Bytes;
 use plantao_node_base::memory;
 use tokio::sync::{Semaphore, mpsc, watch};
 
-pub use self::record::{encode_run, reencode};
+pub use self::record::{encode_run, reencode_log_values};
 use super::fs::{DataDir, create_dir_durably, sync_dir};
 use super::wal::payload_cipher::PayloadCipher;
 use super::wal::watermark::{LogIdentity, SyncedPosition, Watermark, WatermarkError};
@@ -38,7 +38,7 @@ use engine::{FlushCallback, LogEngine};
 pub use error::{OpenWalError, WalError, WatermarkField};
 use memory_log::{MemoryLog, ReadPlan};
 pub use salvage::SalvagedLog;
-use writer::{Completion, WalJob, WalShared, WatermarkWriter, Writer};
+use writer::{Completion, LogWriter, WalJob, WalShared, WatermarkWriter};
 
 mod damage_report;
 mod engine;
@@ -198,8 +198,8 @@ impl Wal {
         cipher: Arc<dyn PayloadCipher>,
         options: WalOptions,
     ) -> Result<Self, OpenWalError> {
-        let directory = data.log();
-        if data.watermark().exists() {
+        let directory = data.log_dir();
+        if data.watermark_file().exists() {
             return Err(OpenWalError::Exists { directory });
         }
         create_dir_durably(&directory).map_err(OpenWalError::File)?;
@@ -207,11 +207,11 @@ impl Wal {
         if engine.state() != WalState::default() {
             return Err(OpenWalError::Exists { directory });
         }
-        let (synced, outcome) = FlushCallback::with_receiver();
-        let flushed = engine.flush(synced).and_then(|()| outcome.recv().map_err(io::Error::other)?);
-        flushed.map_err(|source| OpenWalError::Io { directory: directory.clone(), source })?;
+        let (on_synced, outcome) = FlushCallback::with_receiver();
+        let result = engine.flush(on_synced).and_then(|()| outcome.recv().map_err(io::Error::other)?);
+        result.map_err(|source| OpenWalError::Io { directory: directory.clone(), source })?;
         sync_dir(&directory).map_err(OpenWalError::File)?;
-        let watermark = Watermark::create(&data.watermark(), identity).map_err(OpenWalError::Watermark)?;
+        let watermark = Watermark::create(&data.watermark_file(), identity).map_err(OpenWalError::Watermark)?;
         Self::start(directory, engine, watermark, cipher, options)
     }
 
@@ -227,14 +227,14 @@ impl Wal {
             open_and_verify(data, identity, cipher.as_ref(), &options).map_err(|refusal| match refusal {
                 // The survey of intact entries runs only after a failure, so that an intact log is read only once.
                 OpenWalError::Damaged { directory, source, .. } => {
-                    let mark = Watermark::open(&data.watermark()).ok().map(|watermark| watermark.position());
-                    let damage_report = DamageReport::read(&directory, mark, cipher.as_ref()).unwrap_or_default();
+                    let position = Watermark::open(&data.watermark_file()).ok().map(|watermark| watermark.position());
+                    let damage_report = DamageReport::read(&directory, position, cipher.as_ref()).unwrap_or_default();
                     OpenWalError::Damaged { directory, survey: Box::new(damage_report), source }
                 }
                 refusal => refusal,
             })?;
-        tail::rewrite_tail(&data.log(), watermark.position().last, cipher.as_ref()).map_err(OpenWalError::File)?;
-        Self::start(data.log(), engine, watermark, cipher, options)
+        tail::rewrite_tail(&data.log_dir(), watermark.position().last, cipher.as_ref()).map_err(OpenWalError::File)?;
+        Self::start(data.log_dir(), engine, watermark, cipher, options)
     }
 
     fn start(
@@ -253,7 +253,7 @@ impl Wal {
             unfinished_jobs: AtomicUsize::new(0),
             failure: watch::Sender::new(None),
         });
-        let writer = Writer::spawn(shared.clone(), queue, options.watermark_interval)
+        let writer = LogWriter::spawn(shared.clone(), queue, options.watermark_interval)
             .map_err(|source| OpenWalError::Io { directory, source })?;
         let unsynced_bytes_max = options.unsynced_bytes_max.clamp(1, Semaphore::MAX_PERMITS >> 1);
         Ok(Self(Arc::new(WalInner {
@@ -271,10 +271,10 @@ impl Wal {
     pub async fn append(
         &self,
         entries: Vec<LogEntry>,
-        synced: impl FnOnce(Result<(), WalError>) + Send + 'static,
+        on_synced: impl FnOnce(Result<(), WalError>) + Send + 'static,
     ) -> Result<(), WalError> {
         // `Completion` is created first, so that the callback runs on every return path.
-        let done = Completion::new(synced);
+        let completion = Completion::new(on_synced);
         let mut bytes = 0;
         for LogEntry { id, payload } in &entries {
             if payload.len() > PAYLOAD_BYTES_MAX {
@@ -285,22 +285,22 @@ impl Wal {
         }
         let permits = u32::try_from(bytes.min(self.0.unsynced_bytes_max)).unwrap_or(u32::MAX);
         let permit = self.0.unsynced.clone().acquire_many_owned(permits).await.map_err(|_| WalError::Closed)?;
-        self.enqueue(|memory_log| {
+        self.enqueue_job(|memory_log| {
             memory_log.append(&entries)?;
-            Ok(WalJob::Append { epoch: memory_log.epoch(), entries, permit, done })
+            Ok(WalJob::Append { truncation_count: memory_log.truncation_count(), entries, permit, completion })
         })
         .await
     }
 
     /// Saves the vote; returns after the sync of the log and of the watermark.
-    pub async fn save_vote(&self, ballot: StoredVote) -> Result<(), WalError> {
-        let (done, saved) = Completion::with_receiver();
-        self.enqueue(|memory_log| {
-            memory_log.save_vote(ballot)?;
-            Ok(WalJob::Vote { ballot, done })
+    pub async fn save_vote(&self, vote: StoredVote) -> Result<(), WalError> {
+        let (completion, receiver) = Completion::with_receiver();
+        self.enqueue_job(|memory_log| {
+            memory_log.save_vote(vote)?;
+            Ok(WalJob::Vote { vote, completion })
         })
         .await?;
-        saved.await.unwrap_or(Err(WalError::Closed))
+        receiver.await.unwrap_or(Err(WalError::Closed))
     }
 
     /// Records the commit index without waking the writer. It is written with the next sync, or with the watermark if no sync
@@ -310,10 +310,10 @@ impl Wal {
     }
 
     /// Removes the entries after `keep`, or all entries for `None`. The truncation is queued in order with other writes.
-    pub async fn truncate_after(&self, keep: Option<EntryId>) -> Result<(), WalError> {
-        self.enqueue(|memory_log| {
-            memory_log.truncate_after(keep);
-            Ok(WalJob::Truncate { keep })
+    pub async fn truncate_after(&self, last_kept: Option<EntryId>) -> Result<(), WalError> {
+        self.enqueue_job(|memory_log| {
+            memory_log.truncate_after(last_kept);
+            Ok(WalJob::Truncate { last_kept })
         })
         .await
     }
@@ -321,7 +321,7 @@ impl Wal {
     /// Removes the entries up to and including `upto`. If `upto` is beyond the last entry, the log continues after `upto`. The
     /// purge is queued in order with other writes, and files with only purged entries are deleted after the sync.
     pub async fn purge(&self, upto: EntryId) -> Result<(), WalError> {
-        self.enqueue(|memory_log| {
+        self.enqueue_job(|memory_log| {
             memory_log.purge(upto);
             Ok(WalJob::Purge { upto })
         })
@@ -329,10 +329,10 @@ impl Wal {
     }
 
     /// Starts a new log file, so that a purge up to any later entry deletes all current entries from the disk.
-    pub async fn close_file(&self) -> Result<(), WalError> {
-        let (done, closed) = Completion::with_receiver();
-        self.enqueue(|_| Ok(WalJob::CloseFile { done })).await?;
-        closed.await.unwrap_or(Err(WalError::Closed))
+    pub async fn start_new_file(&self) -> Result<(), WalError> {
+        let (completion, receiver) = Completion::with_receiver();
+        self.enqueue_job(|_| Ok(WalJob::CloseFile { completion })).await?;
+        receiver.await.unwrap_or(Err(WalError::Closed))
     }
 
     /// Returns the vote and the bounds of the log, including queued writes.
@@ -350,20 +350,21 @@ impl Wal {
         let mut entries: Vec<LogEntry> = Vec::new();
         let mut bytes = 0;
         loop {
-            shared.check()?;
+            shared.check_not_failed()?;
             let next = entries.last().map_or(range.start, |entry| entry.id.index + 1);
             let plan = shared.memory_log().plan_read(&(next..range.end), bytes_max.saturating_sub(bytes));
-            let (found, epoch) = match plan {
+            let (piece_entries, truncation_count) = match plan {
                 ReadPlan::Nothing => return Ok(entries),
-                ReadPlan::Cached(found) => (found, None),
-                ReadPlan::OnDisk { range, epoch } => {
+                ReadPlan::Cached(piece_entries) => (piece_entries, None),
+                ReadPlan::OnDisk { range, truncation_count } => {
                     let piece = bytes_max.saturating_sub(bytes).min(READ_PIECE_BYTES);
-                    (self.read_disk(range, piece).await?, Some(epoch))
+                    (self.read_from_disk(range, piece).await?, Some(truncation_count))
                 }
             };
             // A read from disk is valid only if no truncation or purge has hit these entries meanwhile.
-            let stale = epoch.is_some_and(|epoch| shared.memory_log().epoch() != epoch);
-            let first = found.first().map(|entry| entry.id.index);
+            let stale = truncation_count
+                .is_some_and(|truncation_count| shared.memory_log().truncation_count() != truncation_count);
+            let first = piece_entries.first().map(|entry| entry.id.index);
             let gap = first != Some(next) && !entries.is_empty();
             if stale || gap || first.is_none() {
                 attempts += 1;
@@ -375,7 +376,7 @@ impl Wal {
                 bytes = 0;
                 continue;
             }
-            for entry in found {
+            for entry in piece_entries {
                 // A piece may exceed `bytes_max`. The first entry is always returned.
                 if bytes.saturating_add(entry.payload.len()) > bytes_max && !entries.is_empty() {
                     return Ok(entries);
@@ -390,7 +391,7 @@ impl Wal {
     }
 
     /// Reads one piece of the log from disk, and decrypts it.
-    async fn read_disk(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<LogEntry>, WalError> {
+    async fn read_from_disk(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<LogEntry>, WalError> {
         let shared = self.0.shared.clone();
         let index = range.start;
         let read = move || {
@@ -404,7 +405,9 @@ impl Wal {
             let mut entries = Vec::new();
             for record in records {
                 let decrypted = record.decrypt(&*shared.cipher);
-                entries.extend(decrypted.map_err(|source| WalError::Decrypt { index: record.index(), source })?);
+                entries.extend(
+                    decrypted.map_err(|source| WalError::Decrypt { index: record.first_requested_index(), source })?,
+                );
             }
             Ok(entries)
         };
@@ -430,23 +433,26 @@ impl Wal {
 
     /// Syncs the queued writes, writes the watermark, and releases the files. Every later call fails.
     pub async fn close(&self) -> Result<(), WalError> {
-        let (done, closed) = Completion::with_receiver();
-        self.0.jobs.send(WalJob::Close { done }).await.map_err(|_| self.stopped())?;
-        closed.await.unwrap_or(Err(WalError::Closed))
+        let (completion, receiver) = Completion::with_receiver();
+        self.0.jobs.send(WalJob::Close { completion }).await.map_err(|_| self.stop_reason())?;
+        receiver.await.unwrap_or(Err(WalError::Closed))
     }
 
     /// Updates the memory log and queues the matching disk job under one lock, so that memory and disk see the same order.
-    async fn enqueue(&self, prepare: impl FnOnce(&mut MemoryLog) -> Result<WalJob, WalError>) -> Result<(), WalError> {
-        let queue_slot = self.0.jobs.reserve().await.map_err(|_| self.stopped())?;
+    async fn enqueue_job(
+        &self,
+        prepare: impl FnOnce(&mut MemoryLog) -> Result<WalJob, WalError>,
+    ) -> Result<(), WalError> {
+        let queue_slot = self.0.jobs.reserve().await.map_err(|_| self.stop_reason())?;
         let mut memory_log = self.0.shared.memory_log();
-        self.0.shared.check()?;
+        self.0.shared.check_not_failed()?;
         let job = prepare(&mut memory_log)?;
-        self.0.shared.submit(memory_log, job, queue_slot);
+        self.0.shared.submit_job(memory_log, job, queue_slot);
         Ok(())
     }
 
-    fn stopped(&self) -> WalError {
-        self.0.shared.check().err().unwrap_or(WalError::Closed)
+    fn stop_reason(&self) -> WalError {
+        self.0.shared.check_not_failed().err().unwrap_or(WalError::Closed)
     }
 }
 
@@ -457,10 +463,10 @@ fn open_and_verify(
     cipher: &dyn PayloadCipher,
     options: &WalOptions,
 ) -> Result<(LogEngine, Watermark), OpenWalError> {
-    let directory = data.log();
+    let directory = data.log_dir();
     let has_log =
         LogEngine::has_files(&directory).map_err(|source| OpenWalError::Io { directory: directory.clone(), source })?;
-    let watermark = match Watermark::open(&data.watermark()) {
+    let watermark = match Watermark::open(&data.watermark_file()) {
         Ok(watermark) => watermark,
         Err(WatermarkError::Missing { .. }) if !has_log => {
             return Err(OpenWalError::NeverCreated { directory });
@@ -497,11 +503,11 @@ fn check_storage_key(engine: &LogEngine, cipher: &dyn PayloadCipher, directory: 
     };
     let records = engine
         .read(last.index, last.index.saturating_add(1), usize::MAX)
-        .map_err(|source| damaged(directory, source))?;
+        .map_err(|source| damaged_log_error(directory, source))?;
     for record in records {
         record.decrypt(cipher).map_err(|source| OpenWalError::Decrypt {
             directory: directory.to_owned(),
-            index: record.index(),
+            index: record.first_requested_index(),
             source,
         })?;
     }
@@ -521,7 +527,7 @@ fn open_engine(directory: &Path, options: &WalOptions) -> Result<LogEngine, Open
     })
 }
 
-fn damaged(directory: &Path, source: io::Error) -> OpenWalError {
+fn damaged_log_error(directory: &Path, source: io::Error) -> OpenWalError {
     OpenWalError::Damaged { directory: directory.to_owned(), survey: Box::default(), source }
 }
 
@@ -532,7 +538,7 @@ fn check_watermark(
     identity: LogIdentity,
     directory: &Path,
 ) -> Result<(), OpenWalError> {
-    fn shown(value: Option<impl fmt::Display>) -> Option<String> {
+    fn to_text(value: Option<impl fmt::Display>) -> Option<String> {
         value.map(|value| value.to_string())
     }
     let behind = |what, mark, log| OpenWalError::BehindWatermark {
@@ -544,21 +550,21 @@ fn check_watermark(
     };
     let state = engine.state();
     if state.vote < mark.vote {
-        return Err(behind(WatermarkField::Vote, shown(mark.vote), shown(state.vote)));
+        return Err(behind(WatermarkField::Vote, to_text(mark.vote), to_text(state.vote)));
     }
     if state.purged < mark.purged {
-        return Err(behind(WatermarkField::PurgedEntry, shown(mark.purged), shown(state.purged)));
+        return Err(behind(WatermarkField::PurgedEntry, to_text(mark.purged), to_text(state.purged)));
     }
     if state.last < mark.last {
-        return Err(behind(WatermarkField::LastEntry, shown(mark.last), shown(state.last)));
+        return Err(behind(WatermarkField::LastEntry, to_text(mark.last), to_text(state.last)));
     }
     // The log must hold exactly the watermark's last entry, unless it was purged. A truncation lowers the watermark first.
     if let Some(last) = mark.last
         && state.purged.is_none_or(|purged| purged.index < last.index)
     {
-        let held = engine.id_at(last.index);
-        if held != Some(last) {
-            return Err(behind(WatermarkField::LastEntry, shown(mark.last), shown(held)));
+        let stored_id = engine.id_at(last.index);
+        if stored_id != Some(last) {
+            return Err(behind(WatermarkField::LastEntry, to_text(mark.last), to_text(stored_id)));
         }
     }
     Ok(())

@@ -44,13 +44,13 @@ pub(super) struct RecordPosition {
 }
 
 impl RecordPosition {
-    /// Returns the position of a record after which the log ends with `last`. `None` means an empty log.
+    /// Returns the position of a record after which the log ends with `last_entry_id`. `None` means an empty log.
     pub(super) fn new(record: u64, last: Option<EntryId>) -> Self {
         let EntryId { term, node, index } = last.unwrap_or_default();
         Self { record, term, node, end: last.map_or(0, |_| index.saturating_add(1)) }
     }
 
-    pub(super) fn last(&self) -> Option<EntryId> {
+    pub(super) fn last_entry_id(&self) -> Option<EntryId> {
         let index = self.end.checked_sub(1)?;
         Some(EntryId { term: self.term, node: self.node, index })
     }
@@ -132,7 +132,7 @@ impl EntryRun {
     }
 
     /// Encodes the tag, count and length, which the CRC covers.
-    fn head(count: u32, length: u32) -> [u8; 9] {
+    fn encode_head(count: u32, length: u32) -> [u8; 9] {
         let mut head = [TAG_RUN; 9];
         head[1..5].copy_from_slice(&count.to_be_bytes());
         head[5..].copy_from_slice(&length.to_be_bytes());
@@ -158,19 +158,19 @@ impl RecordSlice {
     }
 
     /// The index of the first requested entry.
-    pub(super) fn index(&self) -> u64 {
+    pub(super) fn first_requested_index(&self) -> u64 {
         self.requested.start
     }
 }
 
 /// For `plantao_node::fuzzing`: decodes a position, a vote and a run from the front of `bytes`, and encodes each again.
-pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
-    fn one<T: Decode + Encode>(bytes: &[u8]) -> Option<Vec<u8>> {
+pub fn reencode_log_values(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
+    fn reencode_as<T: Decode + Encode>(bytes: &[u8]) -> Option<Vec<u8>> {
         let mut encoded = Vec::new();
         T::decode(bytes).ok()?.encode(&mut encoded).ok()?;
         Some(encoded)
     }
-    [one::<RecordPosition>(bytes), one::<StoredVote>(bytes), one::<EntryRun>(bytes)]
+    [reencode_as::<RecordPosition>(bytes), reencode_as::<StoredVote>(bytes), reencode_as::<EntryRun>(bytes)]
 }
 
 /// For `plantao_node::fuzzing`: encodes ciphertext as an `EntryRun`. The result is empty if the ciphertext is too long.
@@ -181,14 +181,14 @@ pub fn encode_run(ciphertext: &[u8]) -> Vec<u8> {
     encoded
 }
 
-pub(super) fn damaged(what: &'static str) -> io::Error {
+pub(super) fn invalid_data_error(what: &'static str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, what)
 }
 
 fn read_tag(reader: &mut impl Read, expected: u8) -> io::Result<()> {
     let mut tag = [0];
     reader.read_exact(&mut tag)?;
-    if tag == [expected] { Ok(()) } else { Err(damaged("a value begins with the wrong tag")) }
+    if tag == [expected] { Ok(()) } else { Err(invalid_data_error("a value begins with the wrong tag")) }
 }
 
 fn read_u64(reader: &mut impl Read) -> io::Result<u64> {
@@ -242,7 +242,7 @@ impl Decode for StoredVote {
         match committed {
             [0] => Ok(Self { term, node, committed: false }),
             [1] => Ok(Self { term, node, committed: true }),
-            _ => Err(damaged("a vote is neither committed nor not")),
+            _ => Err(invalid_data_error("a vote is neither committed nor not")),
         }
     }
 }
@@ -253,7 +253,7 @@ impl Encode for EntryRun {
             .ok()
             .filter(|length| *length <= CIPHERTEXT_BYTES_MAX)
             .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, "a sealed run is too large"))?;
-        let head = Self::head(self.count, length);
+        let head = Self::encode_head(self.count, length);
         writer.write_all(&head)?;
         writer.write_all(&crc32fast::hash(&head).to_be_bytes())?;
         writer.write_all(&self.ciphertext)?;
@@ -266,8 +266,8 @@ impl Decode for EntryRun {
         read_tag(&mut reader, TAG_RUN)?;
         let (count, length) = (read_u32(&mut reader)?, read_u32(&mut reader)?);
         let check = read_u32(&mut reader)?;
-        if check != crc32fast::hash(&Self::head(count, length)) || length > CIPHERTEXT_BYTES_MAX {
-            return Err(damaged("count and length of a run fail their check"));
+        if check != crc32fast::hash(&Self::encode_head(count, length)) || length > CIPHERTEXT_BYTES_MAX {
+            return Err(invalid_data_error("count and length of a run fail their check"));
         }
         let mut bytes = vec![0; length as usize];
         reader.read_exact(&mut bytes)?;

@@ -25,13 +25,13 @@ impl SalvagedLog {
     /// The files cannot be read.
     pub fn read(
         directory: &Path,
-        mark: Option<SyncedPosition>,
+        position: Option<SyncedPosition>,
         from: u64,
         cipher: &dyn PayloadCipher,
     ) -> io::Result<Self> {
         let mut log = Self::default();
-        let after = |id: Option<EntryId>| id.map_or(0, |id| id.index.saturating_add(1));
-        read_record_effects(directory, cipher, &mut |step| match step {
+        let index_after = |id: Option<EntryId>| id.map_or(0, |id| id.index.saturating_add(1));
+        read_record_effects(directory, cipher, &mut |effect| match effect {
             RecordEffect::Append { first, end, entries } => {
                 log.truncate_from(first.index);
                 log.entries.extend(
@@ -43,14 +43,14 @@ impl SalvagedLog {
                 );
                 log.end = end;
             }
-            RecordEffect::TruncateAfter(keep) => log.truncate_from(after(keep)),
+            RecordEffect::TruncateAfter(last_kept) => log.truncate_from(index_after(last_kept)),
             RecordEffect::PurgeUpTo(id) | RecordEffect::Commit(id) => {
-                log.committed_end = log.committed_end.max(after(Some(id)))
+                log.committed_end = log.committed_end.max(index_after(Some(id)))
             }
-            RecordEffect::Checkpoint { purged, .. } => log.committed_end = log.committed_end.max(after(purged)),
+            RecordEffect::Checkpoint { purged, .. } => log.committed_end = log.committed_end.max(index_after(purged)),
             RecordEffect::Nothing => {}
         })?;
-        log.end = log.end.max(after(mark.and_then(|mark| mark.last)));
+        log.end = log.end.max(index_after(position.and_then(|position| position.last)));
         Ok(log)
     }
 

@@ -27,7 +27,7 @@ pub(super) struct RecordSpans {
 
 impl RecordSpans {
     /// Records that `record` holds the entries from `first` up to, but not including, `end`.
-    pub(super) fn add(&mut self, first: EntryId, end: u64, record: u64) {
+    pub(super) fn add_record(&mut self, first: EntryId, end: u64, record: u64) {
         self.spans.push_back(RecordSpan { first, record });
         self.end = end;
     }
@@ -44,12 +44,12 @@ impl RecordSpans {
     }
 
     /// Returns the id of the entry at `index`, if the log holds it.
-    pub(super) fn id(&self, index: u64) -> Option<EntryId> {
-        let span = self.spans.get(self.position(index)?)?;
+    pub(super) fn entry_id_at(&self, index: u64) -> Option<EntryId> {
+        let span = self.spans.get(self.span_index(index)?)?;
         Some(EntryId { index, ..span.first })
     }
 
-    fn position(&self, index: u64) -> Option<usize> {
+    fn span_index(&self, index: u64) -> Option<usize> {
         if index >= self.end {
             return None;
         }
@@ -58,8 +58,8 @@ impl RecordSpans {
 
     /// Returns the records that hold entries of `from..to`: each record's number, its first entry, and the requested indexes in
     /// it.
-    pub(super) fn records(&self, from: u64, to: u64) -> impl Iterator<Item = (u64, EntryId, Range<u64>)> {
-        let begin = self.position(from).unwrap_or_default();
+    pub(super) fn records_in_range(&self, from: u64, to: u64) -> impl Iterator<Item = (u64, EntryId, Range<u64>)> {
+        let begin = self.span_index(from).unwrap_or_default();
         let ends = self.spans.iter().skip(begin + 1).map(|next| next.first.index).chain([self.end]);
         let records = self.spans.iter().skip(begin).zip(ends);
         records
@@ -69,9 +69,9 @@ impl RecordSpans {
 
     /// Drops the records that have no entry after `index`. Returns the last dropped record number and the last dropped entry.
     pub(super) fn purge_through(&mut self, index: u64) -> Option<(u64, EntryId)> {
-        let first_kept = self.position(index.saturating_add(1))?;
+        let first_kept = self.span_index(index.saturating_add(1))?;
         let RecordSpan { first, record } = *self.spans.get(first_kept)?;
-        let last = self.id(first.index.checked_sub(1)?)?;
+        let last = self.entry_id_at(first.index.checked_sub(1)?)?;
         self.spans.drain(..first_kept);
         Some((record.checked_sub(1)?, last))
     }

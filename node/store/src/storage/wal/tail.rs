@@ -23,17 +23,18 @@ pub(super) fn rewrite_tail(
     synced: Option<EntryId>,
     cipher: &dyn PayloadCipher,
 ) -> Result<(), FsError> {
-    let failed = |source| FsError::Io { operation: "list", path: directory.to_owned(), source };
-    let mut ends = Vec::new();
-    for path in files(directory).map_err(failed)? {
-        let at = record_offset_of(synced, &read_bounded(&path, FILE_BYTES_MAX)?, cipher);
-        ends.push((path, at.unwrap_or_default()));
-        if at.is_some() {
+    let to_error = |source| FsError::Io { operation: "list", path: directory.to_owned(), source };
+    let mut tails = Vec::new();
+    for path in files_newest_first(directory).map_err(to_error)? {
+        let offset = record_offset_of(synced, &read_bounded(&path, FILE_BYTES_MAX)?, cipher);
+        tails.push((path, offset.unwrap_or_default()));
+        if offset.is_some() {
             break;
         }
     }
     // Write the oldest file first, so that a power cut leaves a shorter log and never a hole.
-    ends.iter()
+    tails
+        .iter()
         .rev()
         .try_for_each(|(path, from)| overwrite_in_place(path, *from as u64, &read_verified_tail(path, *from, cipher)?))
 }
@@ -43,11 +44,11 @@ fn record_offset_of(entry: Option<EntryId>, bytes: &[u8], cipher: &dyn PayloadCi
     let has_entry = |first: EntryId, end| {
         entry.is_some_and(|id| id == EntryId { index: id.index, ..first } && (first.index..end).contains(&id.index))
     };
-    let mut at = 0;
+    let mut offset = 0;
     loop {
-        match read_record(bytes.get(at..)?, cipher)? {
-            (RecordEffect::Append { first, end, .. }, _) if has_entry(first, end) => return Some(at),
-            (_, length) => at += length,
+        match read_record(bytes.get(offset..)?, cipher)? {
+            (RecordEffect::Append { first, end, .. }, _) if has_entry(first, end) => return Some(offset),
+            (_, length) => offset += length,
         }
     }
 }
@@ -57,7 +58,7 @@ fn read_verified_tail(path: &Path, from: usize, cipher: &dyn PayloadCipher) -> R
     for _ in 0..READS_MAX {
         let mut bytes = read_bounded(path, FILE_BYTES_MAX)?;
         let end = bytes.split_off(from.min(bytes.len()));
-        if is_intact(&end, cipher) {
+        if has_only_intact_records(&end, cipher) {
             return Ok(end);
         }
     }
@@ -67,7 +68,7 @@ fn read_verified_tail(path: &Path, from: usize, cipher: &dyn PayloadCipher) -> R
 }
 
 /// Whether `bytes` consists only of intact records. That holds after the engine has opened the log and dropped a torn end.
-fn is_intact(mut bytes: &[u8], cipher: &dyn PayloadCipher) -> bool {
+fn has_only_intact_records(mut bytes: &[u8], cipher: &dyn PayloadCipher) -> bool {
     while !bytes.is_empty() {
         match read_record(bytes, cipher) {
             Some((RecordEffect::Append { entries: None, .. }, _)) | None => return false,
@@ -78,7 +79,7 @@ fn is_intact(mut bytes: &[u8], cipher: &dyn PayloadCipher) -> bool {
 }
 
 /// Lists the log's files, newest first. Each file's name is its offset in the whole log.
-fn files(directory: &Path) -> io::Result<Vec<PathBuf>> {
+fn files_newest_first(directory: &Path) -> io::Result<Vec<PathBuf>> {
     let paths = std::fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
     let mut files: Vec<_> = paths.into_iter().filter(|path| path.extension().is_some_and(|end| end == "wal")).collect();
     files.sort_unstable_by(|a, b| b.cmp(a));

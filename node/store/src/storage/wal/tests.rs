@@ -36,7 +36,7 @@ fn open_with(directory: &Path, options: WalOptions) -> Result<Wal, OpenWalError>
     Wal::open(&DataDir::new(directory), identity(), cipher(), options)
 }
 
-fn ballot(term: u64) -> StoredVote {
+fn test_vote(term: u64) -> StoredVote {
     StoredVote { term, node: 1, committed: false }
 }
 
@@ -51,12 +51,12 @@ fn small_options() -> WalOptions {
 }
 
 /// Simulates a crash of the server by copying the files without closing the log.
-fn copy(from: &Path, to: &Path) {
+fn copy_as_after_crash(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for item in fs::read_dir(from).unwrap() {
         let item = item.unwrap();
         if item.file_type().unwrap().is_dir() {
-            copy(&item.path(), &to.join(item.file_name()));
+            copy_as_after_crash(&item.path(), &to.join(item.file_name()));
         } else {
             fs::copy(item.path(), to.join(item.file_name())).unwrap();
         }
@@ -70,7 +70,7 @@ fn fast_directory() -> tempfile::TempDir {
 }
 
 fn chunk_files(directory: &Path) -> Vec<PathBuf> {
-    let mut files: Vec<_> = fs::read_dir(DataDir::new(directory).log())
+    let mut files: Vec<_> = fs::read_dir(DataDir::new(directory).log_dir())
         .unwrap()
         .map(|item| item.unwrap().path())
         .filter(|path| path.extension().is_some_and(|extension| extension == "wal"))
@@ -94,12 +94,12 @@ async fn append_in_tens(wal: &Wal, count: u64) {
 
 /// Writes every kind of record: votes, appends, a truncation, a purge and a commit.
 async fn write_history(wal: &Wal, count: u64) -> (WalState, Vec<LogEntry>) {
-    wal.save_vote(ballot(1)).await.unwrap();
+    wal.save_vote(test_vote(1)).await.unwrap();
     // A purge frees only whole records, so the entries that are purged below get their own record.
     append(wal, (0..4).map(|index| entry(1, index)).collect()).await.unwrap();
     append(wal, (4..20).map(|index| entry(1, index)).collect()).await.unwrap();
     wal.truncate_after(Some(entry(1, 14).id)).await.unwrap();
-    wal.save_vote(ballot(2)).await.unwrap();
+    wal.save_vote(test_vote(2)).await.unwrap();
     for index in 15..count {
         append(wal, vec![entry(2, index)]).await.unwrap();
     }
@@ -111,12 +111,12 @@ async fn write_history(wal: &Wal, count: u64) -> (WalState, Vec<LogEntry>) {
 
 /// Entries reach the watermark within its interval without any other call.
 #[tokio::test]
-async fn the_watermark_catches_up_without_another_call() {
+async fn watermark_reaches_the_last_synced_entry_without_another_write() {
     let directory = tempfile::tempdir().unwrap();
     let wal = create(directory.path());
     append(&wal, vec![entry(1, 0), entry(1, 1)]).await.unwrap();
     let synced = Instant::now();
-    let path = DataDir::new(directory.path()).watermark();
+    let path = DataDir::new(directory.path()).watermark_file();
     while Watermark::open(&path).unwrap().position().last != Some(entry(1, 1).id) {
         assert!(synced.elapsed() < Duration::from_secs(30));
         tokio::task::yield_now().await;
@@ -133,7 +133,7 @@ async fn entries_stay_in_order_whichever_thread_writes_them() {
     let voter = wal.clone();
     let voting = tokio::spawn(async move {
         for term in 1..200 {
-            voter.save_vote(ballot(term)).await.unwrap();
+            voter.save_vote(test_vote(term)).await.unwrap();
         }
     });
     for index in (0..2_000).step_by(4) {
@@ -147,7 +147,7 @@ async fn entries_stay_in_order_whichever_thread_writes_them() {
     let wal = open_with(directory.path(), small_options()).unwrap();
     let entries = wal.read(0..u64::MAX, None).await.unwrap();
     assert_eq!(entries, (0..2_000).map(|index| entry(1, index)).collect::<Vec<_>>());
-    assert_eq!(wal.state().vote, Some(ballot(199)));
+    assert_eq!(wal.state().vote, Some(test_vote(199)));
 }
 
 /// The log's threads wait for each other at shutdown, so a callback that drops the last handle must not wait for them.
@@ -201,11 +201,11 @@ fn commit_index_is_saved_only_for_an_entry_in_the_log() {
     add(&mut engine, entry(1, 0));
     add(&mut engine, entry(3, 1));
     let committed = entry(2, 1).id;
-    assert!(!engine.commit(committed).unwrap());
+    assert!(!engine.save_commit_index(committed).unwrap());
     assert_eq!(engine.state().committed, None);
     engine.truncate_after(Some(entry(1, 0).id)).unwrap();
     add(&mut engine, entry(2, 1));
-    assert!(engine.commit(committed).unwrap());
+    assert!(engine.save_commit_index(committed).unwrap());
     assert_eq!(engine.state().committed, Some(committed));
 }
 
@@ -251,21 +251,21 @@ async fn invalid_appends_and_votes_are_refused_and_change_nothing() {
     let directory = tempfile::tempdir().unwrap();
     let wal = create(directory.path());
     append(&wal, vec![entry(2, 0), entry(2, 1)]).await.unwrap();
-    wal.save_vote(ballot(2)).await.unwrap();
+    wal.save_vote(test_vote(2)).await.unwrap();
     for entries in [vec![entry(2, 3)], vec![entry(2, 1)], vec![entry(2, 2), entry(2, 4)], vec![entry(1, 2)]] {
         assert!(matches!(append(&wal, entries).await, Err(WalError::OutOfOrder { .. })));
     }
     let large = LogEntry { payload: vec![0; PAYLOAD_BYTES_MAX + 1].into(), ..entry(2, 2) };
     assert!(matches!(append(&wal, vec![large]).await, Err(WalError::TooLarge { index: 2, .. })));
-    assert!(matches!(wal.save_vote(ballot(1)).await, Err(WalError::VoteGoesBack)));
+    assert!(matches!(wal.save_vote(test_vote(1)).await, Err(WalError::VoteGoesBack)));
     append(&wal, vec![LogEntry { payload: vec![0; PAYLOAD_BYTES_MAX].into(), ..entry(2, 2) }]).await.unwrap();
     assert_eq!(wal.state().last.unwrap().index, 2);
-    assert_eq!(wal.state().vote, Some(ballot(2)));
+    assert_eq!(wal.state().vote, Some(test_vote(2)));
 }
 
 /// Appends entries of 256 bytes one at a time, as 64 clients would. The rate is not asserted, because it depends on the load.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn throughput_is_printed() {
+async fn log_append_throughput_is_printed() {
     for clients in [1_u64, 64, 256] {
         let directory = tempfile::tempdir().unwrap();
         let wal = create(directory.path());
@@ -299,12 +299,12 @@ async fn throughput_is_printed() {
 }
 
 #[tokio::test]
-async fn a_purge_after_close_file_deletes_all_earlier_entries() {
+async fn purge_after_starting_a_new_file_deletes_all_earlier_entries() {
     let root = tempfile::tempdir().unwrap();
     let wal = create(root.path());
     append_in_tens(&wal, 20).await;
     let old = chunk_files(root.path());
-    wal.close_file().await.unwrap();
+    wal.start_new_file().await.unwrap();
     for index in 20..22 {
         append(&wal, vec![entry(1, index)]).await.unwrap();
     }

@@ -86,7 +86,7 @@ impl Watermark {
         }
         let mut bytes = vec![0; FILE_BYTES];
         if let Some(slot) = bytes.get_mut(..SLOT_BYTES) {
-            slot.copy_from_slice(&encode(identity, 0, &SyncedPosition::default()));
+            slot.copy_from_slice(&encode_slot(identity, 0, &SyncedPosition::default()));
         }
         write_durably(path, &bytes).map_err(WatermarkError::File)?;
         Self::open(path)
@@ -105,10 +105,10 @@ impl Watermark {
             Err(error) => return Err(WatermarkError::File(error)),
         };
         let slots = [decode_slot(&bytes, 0), decode_slot(&bytes, 1)];
-        let damaged_slot = slots.iter().position(|slot| matches!(slot, Slot::Damaged));
+        let damaged_slot = slots.iter().position(|slot| matches!(slot, SlotState::Damaged));
         let newest = slots
             .iter()
-            .filter_map(|slot| if let Slot::Valid(content) = slot { Some(content) } else { None })
+            .filter_map(|slot| if let SlotState::Valid(content) = slot { Some(content) } else { None })
             .max_by_key(|content| content.sequence);
         let Some(&SlotContent { identity, sequence, position }) = newest else {
             return Err(WatermarkError::Damaged { path: path.to_owned() });
@@ -141,7 +141,7 @@ impl Watermark {
     pub fn write(&mut self, position: SyncedPosition) -> Result<(), WatermarkError> {
         let sequence = self.sequence + 1;
         let offset = (sequence % 2) * SLOT_STRIDE as u64;
-        let slot = encode(self.identity, sequence, &position);
+        let slot = encode_slot(self.identity, sequence, &position);
         self.file
             .write_all_at(&slot, offset)
             .and_then(|()| self.file.sync_data())
@@ -158,13 +158,13 @@ struct SlotContent {
     position: SyncedPosition,
 }
 
-enum Slot {
+enum SlotState {
     Empty,
     Damaged,
     Valid(SlotContent),
 }
 
-fn encode(identity: LogIdentity, sequence: u64, position: &SyncedPosition) -> [u8; SLOT_BYTES] {
+fn encode_slot(identity: LogIdentity, sequence: u64, position: &SyncedPosition) -> [u8; SLOT_BYTES] {
     let mut bytes = Vec::with_capacity(SLOT_BYTES);
     bytes.extend_from_slice(&MAGIC);
     bytes.extend_from_slice(identity.cluster.as_bytes());
@@ -191,37 +191,37 @@ fn encode(identity: LogIdentity, sequence: u64, position: &SyncedPosition) -> [u
     bytes.try_into().expect("the fields add up to the size of a slot")
 }
 
-fn decode_slot(file: &[u8], slot: usize) -> Slot {
+fn decode_slot(file: &[u8], slot: usize) -> SlotState {
     let start = slot * SLOT_STRIDE;
     let Some(bytes) = file.get(start..start + SLOT_STRIDE) else {
-        return Slot::Damaged;
+        return SlotState::Damaged;
     };
     if bytes.iter().all(|byte| *byte == 0) {
-        return Slot::Empty;
+        return SlotState::Empty;
     }
-    let content = decode(bytes);
+    let content = decode_slot_content(bytes);
     // Only the canonical bytes count: a set bit in the padding, or in an absent field, is damage too.
     match content {
         Some(content)
-            if bytes.get(..SLOT_BYTES) == Some(&encode(content.identity, content.sequence, &content.position))
+            if bytes.get(..SLOT_BYTES) == Some(&encode_slot(content.identity, content.sequence, &content.position))
                 && bytes.iter().skip(SLOT_BYTES).all(|byte| *byte == 0)
                 && content.sequence % 2 == slot as u64 =>
         {
-            Slot::Valid(content)
+            SlotState::Valid(content)
         }
-        _ => Slot::Damaged,
+        _ => SlotState::Damaged,
     }
 }
 
 /// For `plantao_node::fuzzing`: decodes both slots of a file, and encodes the valid ones again.
-pub fn reencode(file: &[u8]) -> [Option<Vec<u8>>; 2] {
+pub fn reencode_watermark(file: &[u8]) -> [Option<Vec<u8>>; 2] {
     [0, 1].map(|slot| match decode_slot(file, slot) {
-        Slot::Valid(content) => Some(encode(content.identity, content.sequence, &content.position).to_vec()),
-        Slot::Empty | Slot::Damaged => None,
+        SlotState::Valid(content) => Some(encode_slot(content.identity, content.sequence, &content.position).to_vec()),
+        SlotState::Empty | SlotState::Damaged => None,
     })
 }
 
-fn decode(mut bytes: &[u8]) -> Option<SlotContent> {
+fn decode_slot_content(mut bytes: &[u8]) -> Option<SlotContent> {
     fn take<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
         let (head, rest) = bytes.split_first_chunk::<N>()?;
         *bytes = rest;
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_written_mark_is_read_back() {
+    fn last_written_watermark_position_is_read_back() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("watermark");
         let mut watermark = Watermark::create(&path, identity()).unwrap();
@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn a_truncated_or_missing_file_is_distinguished_from_a_new_one() {
+    fn truncated_or_missing_watermark_is_not_taken_for_a_new_one() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("watermark");
         assert!(matches!(Watermark::open(&path), Err(WatermarkError::Missing { .. })));
@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_slot_is_repaired_by_the_second_write() {
+    fn damaged_watermark_slot_is_repaired_within_two_writes() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("watermark");
         Watermark::create(&path, identity()).unwrap().write(position(3)).unwrap();

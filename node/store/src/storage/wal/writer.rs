@@ -37,7 +37,7 @@ const JOBS_PER_SYNC_MAX: usize = 4096;
 /// The caller's thread encrypts and writes an append of up to this size itself, which takes some microseconds.
 const INLINE_APPEND_BYTES_MAX: usize = 16 * 1024;
 /// An upper bound on a record's overhead for one entry: ids, checksums and encryption.
-const RECORD_BYTES: usize = 192;
+const RECORD_OVERHEAD_BYTES_MAX: usize = 192;
 
 thread_local! {
     /// True while callbacks run. A callback may drop the log's last handle, and the log's threads must not join each other.
@@ -68,33 +68,33 @@ impl WalShared {
         self.memory_log.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn check(&self) -> Result<(), WalError> {
+    pub(super) fn check_not_failed(&self) -> Result<(), WalError> {
         self.failure.borrow().clone().map_or(Ok(()), Err)
     }
 
     fn with_engine<T>(&self, act: impl FnOnce(&mut LogEngine) -> io::Result<T>) -> Result<T, WalError> {
         let mut engine = self.engine.write().unwrap_or_else(PoisonError::into_inner);
-        act(engine.as_mut().ok_or(WalError::Closed)?).map_err(failed)
+        act(engine.as_mut().ok_or(WalError::Closed)?).map_err(io_failure)
     }
 
     /// Writes and syncs the commit index. Every sync includes it, so this extra sync is needed only when the log goes idle.
-    fn write_committed(&self) -> Result<(), WalError> {
+    fn sync_commit_index(&self) -> Result<(), WalError> {
         let Some(committed) = self.memory_log().state().committed else { return Ok(()) };
-        let flushed = self.with_engine(|engine| {
-            if !engine.commit(committed)? {
+        let receiver = self.with_engine(|engine| {
+            if !engine.save_commit_index(committed)? {
                 return Ok(None);
             }
             let (synced, outcome) = FlushCallback::with_receiver();
             engine.flush(synced)?;
             Ok(Some(outcome))
         })?;
-        let Some(outcome) = flushed else { return Ok(()) };
-        outcome.recv().unwrap_or_else(|_| Err(io::Error::other("the log engine has stopped"))).map_err(failed)
+        let Some(outcome) = receiver else { return Ok(()) };
+        outcome.recv().unwrap_or_else(|_| Err(io::Error::other("the log engine has stopped"))).map_err(io_failure)
     }
 
     /// Submits a job that is already in the memory log. A small append that cannot block is written on this thread if no other
     /// job is in progress; any other job is queued. The memory log stays locked until no later job can overtake this one.
-    pub(super) fn submit(
+    pub(super) fn submit_job(
         self: &Arc<Self>,
         memory_log: MutexGuard<'_, MemoryLog>,
         job: WalJob,
@@ -105,9 +105,10 @@ impl WalShared {
             WalJob::Append { entries, .. } if is_alone => entries,
             _ => return queue.send(job),
         };
-        let bytes = entries.iter().map(|entry| entry.payload.len() + RECORD_BYTES).sum();
+        let bytes = entries.iter().map(|entry| entry.payload.len() + RECORD_OVERHEAD_BYTES_MAX).sum();
         let mut engine = if bytes <= INLINE_APPEND_BYTES_MAX { self.engine.try_write().ok() } else { None };
-        let Some(engine) = engine.as_mut().and_then(|engine| engine.as_mut()).filter(|it| it.has_room(bytes)) else {
+        let Some(engine) = engine.as_mut().and_then(|engine| engine.as_mut()).filter(|it| it.open_file_has_room(bytes))
+        else {
             return queue.send(job);
         };
         let committed = memory_log.state().committed;
@@ -119,16 +120,16 @@ impl WalShared {
     /// Writes an append job and the commit index on the caller's thread, and starts their sync.
     fn append_inline(self: &Arc<Self>, engine: &mut LogEngine, job: WalJob, committed: Option<EntryId>) {
         let entries = job.entries().unwrap_or_default();
-        let written = match committed {
-            Some(id) => engine.commit(id).map(drop),
+        let write_result = match committed {
+            Some(id) => engine.save_commit_index(id).map(drop),
             None => Ok(()),
         };
-        let written = written.and_then(|()| engine.append(EntryRun::encrypt(entries, &*self.cipher)));
+        let write_result = write_result.and_then(|()| engine.append(EntryRun::encrypt(entries, &*self.cipher)));
         let mut group = SyncGroup::default();
         group.add_job(job);
-        match written {
+        match write_result {
             Ok(()) => self.start_sync(engine, group, |_| ()),
-            Err(error) => drop(self.finish(group, Err(failed(error)))),
+            Err(error) => drop(self.complete_group(group, Err(io_failure(error)))),
         }
     }
 
@@ -140,25 +141,26 @@ impl WalShared {
         then: impl FnOnce(Result<(), WalError>) + Send + 'static,
     ) {
         let state = engine.state();
-        let mark = SyncedPosition { last: state.last, purged: state.purged, vote: state.vote };
+        let position = SyncedPosition { last: state.last, purged: state.purged, vote: state.vote };
         let shared = Arc::clone(self);
-        let synced =
-            FlushCallback::new(move |outcome| then(shared.finish(group, outcome.map(|()| mark).map_err(failed))));
+        let synced = FlushCallback::new(move |outcome| {
+            then(shared.complete_group(group, outcome.map(|()| position).map_err(io_failure)))
+        });
         // If the flush cannot be submitted, dropping `synced` reports the error through its callback.
         let _ = engine.flush(synced);
     }
 
     /// Completes a group after its sync or a failure: updates the watermark and the memory log, and calls the callbacks.
-    fn finish(&self, group: SyncGroup, synced: Result<SyncedPosition, WalError>) -> Result<(), WalError> {
+    fn complete_group(&self, group: SyncGroup, synced: Result<SyncedPosition, WalError>) -> Result<(), WalError> {
         // After a failure, no later sync counts as a success, because earlier data may be lost.
-        let outcome = self.check().and(synced).and_then(|mark| {
-            self.watermark_writer.note(mark);
+        let outcome = self.check_not_failed().and(synced).and_then(|position| {
+            self.watermark_writer.record_synced_position(position);
             // A node that forgot a vote could vote twice, so the watermark must have the vote before the caller learns of it.
             if group.has_vote {
                 self.watermark_writer.write_pending()?;
             }
-            if let Some(AppendEnd { epoch, end }) = group.appended {
-                self.memory_log().note_synced(epoch, end);
+            if let Some(AppendEnd { truncation_count, end }) = group.last_append {
+                self.memory_log().mark_synced(truncation_count, end);
             }
             Ok(())
         });
@@ -166,11 +168,11 @@ impl WalShared {
             self.poison(error);
         }
         self.unfinished_jobs.fetch_sub(group.jobs, Ordering::Relaxed);
-        let before = IN_CALLBACK.replace(true);
-        for (done, _permit) in group.waiting {
-            done.call(outcome.clone());
+        let was_in_callback = IN_CALLBACK.replace(true);
+        for (completion, _permit) in group.waiting {
+            completion.call(outcome.clone());
         }
-        IN_CALLBACK.set(before);
+        IN_CALLBACK.set(was_in_callback);
         outcome
     }
 
@@ -219,12 +221,12 @@ impl Drop for Completion {
 
 /// A change that the memory log already has, and that the writer must make on disk.
 pub(super) enum WalJob {
-    Append { entries: Vec<LogEntry>, epoch: u64, permit: OwnedSemaphorePermit, done: Completion },
-    Vote { ballot: StoredVote, done: Completion },
-    Truncate { keep: Option<EntryId> },
+    Append { entries: Vec<LogEntry>, truncation_count: u64, permit: OwnedSemaphorePermit, completion: Completion },
+    Vote { vote: StoredVote, completion: Completion },
+    Truncate { last_kept: Option<EntryId> },
     Purge { upto: EntryId },
-    CloseFile { done: Completion },
-    Close { done: Completion },
+    CloseFile { completion: Completion },
+    Close { completion: Completion },
 }
 
 impl WalJob {
@@ -243,16 +245,16 @@ pub(super) struct WatermarkWriter {
 
 #[derive(Default)]
 struct PendingWatermark {
-    mark: SyncedPosition,
+    position: SyncedPosition,
     /// Whether the position has changed since the file was last written.
-    dirty: bool,
+    is_dirty: bool,
     /// Set when the log closes, to end the watermark's thread.
-    closing: bool,
+    is_closing: bool,
 }
 
 impl WatermarkWriter {
     pub(super) fn new(watermark: Watermark) -> Self {
-        let pending = PendingWatermark { mark: watermark.position(), ..PendingWatermark::default() };
+        let pending = PendingWatermark { position: watermark.position(), ..PendingWatermark::default() };
         Self { file: Mutex::new(watermark), pending: Mutex::new(pending), wake: Condvar::new() }
     }
 
@@ -261,13 +263,13 @@ impl WatermarkWriter {
     }
 
     /// Records the log's synced position, which the watermark's thread will write soon.
-    fn note(&self, mark: SyncedPosition) {
+    fn record_synced_position(&self, position: SyncedPosition) {
         let mut pending = self.pending();
-        if pending.mark != mark {
-            pending.mark = mark;
+        if pending.position != position {
+            pending.position = position;
             // Wake the thread only at the first change. It then waits for its timer, because a wake-up per sync costs more than
             // the write.
-            if !std::mem::replace(&mut pending.dirty, true) {
+            if !std::mem::replace(&mut pending.is_dirty, true) {
                 self.wake.notify_one();
             }
         }
@@ -275,34 +277,34 @@ impl WatermarkWriter {
 
     /// Writes the pending position, if it has changed.
     fn write_pending(&self) -> Result<(), WalError> {
-        self.change(|_| ())
+        self.update_and_write(|_| ())
     }
 
-    /// Lowers the watermark to `keep` before the log is truncated. Its last entry stays if it is not beyond `keep`.
-    fn lower_to(&self, keep: Option<EntryId>) -> Result<(), WalError> {
-        self.change(|pending| {
-            if pending.mark.last > keep {
-                pending.mark.last = keep;
-                pending.dirty = true;
+    /// Lowers the watermark to `last_kept` before the log is truncated. Its last entry stays if it is not beyond `last_kept`.
+    fn lower_to(&self, last_kept: Option<EntryId>) -> Result<(), WalError> {
+        self.update_and_write(|pending| {
+            if pending.position.last > last_kept {
+                pending.position.last = last_kept;
+                pending.is_dirty = true;
             }
         })
     }
 
-    fn change(&self, change: impl FnOnce(&mut PendingWatermark)) -> Result<(), WalError> {
+    fn update_and_write(&self, update: impl FnOnce(&mut PendingWatermark)) -> Result<(), WalError> {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
-        let (mark, dirty) = {
+        let (position, is_dirty) = {
             let mut pending = self.pending();
-            change(&mut pending);
-            (pending.mark, std::mem::take(&mut pending.dirty))
+            update(&mut pending);
+            (pending.position, std::mem::take(&mut pending.is_dirty))
         };
-        if dirty {
-            file.write(mark).map_err(|error| WalError::Watermark { source: Arc::new(error) })?;
+        if is_dirty {
+            file.write(position).map_err(|error| WalError::Watermark { source: Arc::new(error) })?;
         }
         Ok(())
     }
 
     fn close(&self) {
-        self.pending().closing = true;
+        self.pending().is_closing = true;
         self.wake.notify_one();
     }
 
@@ -313,19 +315,20 @@ impl WatermarkWriter {
         let mut awaits_commit = true;
         loop {
             let pending = self.pending();
-            let pending = self.wake.wait_while(pending, |pending| !pending.dirty && !pending.closing && !awaits_commit);
+            let pending =
+                self.wake.wait_while(pending, |pending| !pending.is_dirty && !pending.is_closing && !awaits_commit);
             let pending = pending.unwrap_or_else(PoisonError::into_inner);
             // Further changes during the interval share one write.
-            let pending = self.wake.wait_timeout_while(pending, interval, |pending| !pending.closing);
+            let pending = self.wake.wait_timeout_while(pending, interval, |pending| !pending.is_closing);
             let (pending, _) = pending.unwrap_or_else(PoisonError::into_inner);
-            let closing = pending.closing;
+            let is_closing = pending.is_closing;
             drop(pending);
-            if closing || shared.check().is_err() {
+            if is_closing || shared.check_not_failed().is_err() {
                 return;
             }
             let state = shared.memory_log().state();
             awaits_commit = state.committed.map(|id| id.index) < state.last.map(|id| id.index);
-            if let Err(error) = self.write_pending().and_then(|()| shared.write_committed()) {
+            if let Err(error) = self.write_pending().and_then(|()| shared.sync_commit_index()) {
                 shared.poison(&error);
                 return;
             }
@@ -334,24 +337,24 @@ impl WatermarkWriter {
 }
 
 /// The thread that takes jobs from the queue, writes them in groups, and syncs each group once.
-pub(super) struct Writer {
+pub(super) struct LogWriter {
     shared: Arc<WalShared>,
     jobs: mpsc::Receiver<WalJob>,
 }
 
-impl Writer {
+impl LogWriter {
     /// Starts the writer thread and the watermark's thread, and returns the writer's handle. The writer releases the directory
     /// and ends after a `Close`, or when all senders of the queue are dropped.
     pub(super) fn spawn(
         shared: Arc<WalShared>,
         jobs: mpsc::Receiver<WalJob>,
-        mark_interval: Duration,
+        watermark_interval: Duration,
     ) -> io::Result<JoinHandle<()>> {
         let watermark_thread = {
             let shared = Arc::clone(&shared);
             std::thread::Builder::new()
                 .name("raft-log-mark".to_owned())
-                .spawn(move || shared.watermark_writer.run_watermark_thread(mark_interval, &shared))?
+                .spawn(move || shared.watermark_writer.run_watermark_thread(watermark_interval, &shared))?
         };
         let mut writer = Self { shared, jobs };
         std::thread::Builder::new().name("raft-log-write".to_owned()).spawn(move || writer.run(watermark_thread))
@@ -359,7 +362,7 @@ impl Writer {
 
     fn run(&mut self, watermark_thread: JoinHandle<()>) {
         // Encryption is another module's code. If it panics, the waiting callers must get an error.
-        let close = catch_unwind(AssertUnwindSafe(|| self.serve())).unwrap_or_else(|_| {
+        let close = catch_unwind(AssertUnwindSafe(|| self.serve_jobs())).unwrap_or_else(|_| {
             self.shared.poison(&WalError::Failed { source: Arc::new(io::Error::other("the writer panicked")) });
             None
         });
@@ -368,15 +371,15 @@ impl Writer {
         if watermark_thread.join().is_err() {
             tracing::error!("the watermark's thread panicked");
         }
-        let closed = self.shared.check().and_then(|()| self.shared.watermark_writer.write_pending());
+        let closed = self.shared.check_not_failed().and_then(|()| self.shared.watermark_writer.write_pending());
         if let Err(error) = &closed {
             self.shared.poison(error);
         }
         let engine = self.shared.engine.write().unwrap_or_else(PoisonError::into_inner).take();
         // Joins the engine's thread and releases its lock on the directory.
         drop(engine);
-        if let Some(done) = close {
-            done.call(closed);
+        if let Some(completion) = close {
+            completion.call(closed);
         }
         while let Ok(job) = self.jobs.try_recv() {
             drop(job);
@@ -384,7 +387,7 @@ impl Writer {
     }
 
     /// Processes jobs until the log is closed. Returns the callback of the `Close` job, if there was one.
-    fn serve(&mut self) -> Option<Completion> {
+    fn serve_jobs(&mut self) -> Option<Completion> {
         loop {
             let mut batch = vec![self.jobs.blocking_recv()?];
             while batch.len() < JOBS_PER_SYNC_MAX {
@@ -393,7 +396,7 @@ impl Writer {
                     Err(_) => break,
                 }
             }
-            let written = self.shared.check().and_then(|()| {
+            let write_result = self.shared.check_not_failed().and_then(|()| {
                 let mut parts = batch.chunk_by(|job, next| job.entries().is_some() && next.entries().is_some());
                 parts.try_for_each(|jobs| self.write_jobs(jobs))
             });
@@ -402,11 +405,11 @@ impl Writer {
             for job in batch {
                 close = group.add_job(job).or(close);
             }
-            let synced = match written {
+            let synced = match write_result {
                 Ok(()) => self.sync_and_wait(group),
-                Err(error) => self.shared.finish(group, Err(error)),
+                Err(error) => self.shared.complete_group(group, Err(error)),
             };
-            // `finish` has already reported any error and poisoned the log, so later jobs fail too.
+            // `complete_group` has already reported any error and poisoned the log, so later jobs fail too.
             drop(synced);
             if close.is_some() {
                 return close;
@@ -417,13 +420,13 @@ impl Writer {
     /// Writes one job, or a series of consecutive appends, into the engine's buffers.
     fn write_jobs(&self, jobs: &[WalJob]) -> Result<(), WalError> {
         match jobs {
-            [WalJob::Vote { ballot, .. }] => self.shared.with_engine(|engine| engine.save_vote(*ballot)),
-            [WalJob::Truncate { keep }] => {
-                self.shared.watermark_writer.lower_to(*keep)?;
-                self.shared.with_engine(|engine| engine.truncate_after(*keep))
+            [WalJob::Vote { vote, .. }] => self.shared.with_engine(|engine| engine.save_vote(*vote)),
+            [WalJob::Truncate { last_kept }] => {
+                self.shared.watermark_writer.lower_to(*last_kept)?;
+                self.shared.with_engine(|engine| engine.truncate_after(*last_kept))
             }
             [WalJob::Purge { upto }] => self.shared.with_engine(|engine| engine.purge(*upto)),
-            [WalJob::CloseFile { .. }] => self.shared.with_engine(LogEngine::close_file),
+            [WalJob::CloseFile { .. }] => self.shared.with_engine(LogEngine::start_new_file),
             [WalJob::Close { .. }] => Ok(()),
             appends => {
                 let entries = appends.iter().filter_map(WalJob::entries).flatten();
@@ -440,7 +443,7 @@ impl Writer {
         let (sender, outcome) = sync_channel(1);
         self.shared.with_engine(|engine| {
             if let Some(id) = committed {
-                engine.commit(id)?;
+                engine.save_commit_index(id)?;
             }
             self.shared.start_sync(engine, group, move |outcome| drop(sender.send(outcome)));
             Ok(())
@@ -456,13 +459,13 @@ struct SyncGroup {
     waiting: Vec<(Completion, Option<OwnedSemaphorePermit>)>,
     has_vote: bool,
     /// `None` if the group has no append, or if a truncation follows its last append.
-    appended: Option<AppendEnd>,
+    last_append: Option<AppendEnd>,
 }
 
 /// The index after an append, and how often the log had been truncated when the append was queued.
 #[derive(Clone, Copy)]
 struct AppendEnd {
-    epoch: u64,
+    truncation_count: u64,
     end: u64,
 }
 
@@ -472,24 +475,26 @@ impl SyncGroup {
         // A `Close` job is not counted in `unfinished_jobs`, because no write waits for it.
         self.jobs += usize::from(!matches!(job, WalJob::Close { .. }));
         match job {
-            WalJob::Append { entries, epoch, permit, done } => {
-                self.appended =
-                    entries.last().map(|last| AppendEnd { epoch, end: last.id.index + 1 }).or(self.appended);
-                self.waiting.push((done, Some(permit)));
+            WalJob::Append { entries, truncation_count, permit, completion } => {
+                self.last_append = entries
+                    .last()
+                    .map(|last| AppendEnd { truncation_count, end: last.id.index + 1 })
+                    .or(self.last_append);
+                self.waiting.push((completion, Some(permit)));
             }
-            WalJob::Vote { done, .. } => {
+            WalJob::Vote { completion, .. } => {
                 self.has_vote = true;
-                self.waiting.push((done, None));
+                self.waiting.push((completion, None));
             }
-            WalJob::Truncate { .. } => self.appended = None,
+            WalJob::Truncate { .. } => self.last_append = None,
             WalJob::Purge { .. } => {}
-            WalJob::CloseFile { done } => self.waiting.push((done, None)),
-            WalJob::Close { done } => return Some(done),
+            WalJob::CloseFile { completion } => self.waiting.push((completion, None)),
+            WalJob::Close { completion } => return Some(completion),
         }
         None
     }
 }
 
-fn failed(source: io::Error) -> WalError {
+fn io_failure(source: io::Error) -> WalError {
     WalError::Failed { source: Arc::new(source) }
 }

@@ -9,9 +9,9 @@
 mod periods;
 mod write;
 
-pub(super) use write::{OverlapPolicy, add, remove};
+pub(super) use write::{OverlapPolicy, add_blocks, remove_blocks};
 
-use super::occupancy::of_whole_unit;
+use super::occupancy::whole_unit_block_ids;
 use super::odd_day::OddDay;
 use super::{occupancy, odd_day};
 use crate::common::fields::{FormFields, id_text};
@@ -70,9 +70,9 @@ pub(super) struct ConflictingBooking {
 pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
     let fields = &mut req.http.fields;
     if !fields.has("novo") {
-        fields.suggest("dia", req.zone.today());
-        fields.suggest("modo", "horas");
-        (0..WEEKDAYS.len()).for_each(|weekday| fields.suggest("semana", weekday));
+        fields.set_if_empty("dia", req.zone.today());
+        fields.set_if_empty("modo", "horas");
+        (0..WEEKDAYS.len()).for_each(|weekday| fields.set_if_empty("semana", weekday));
     }
     fields.suggest_new_id()?;
     let fields = &req.http.fields;
@@ -81,17 +81,17 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
     let mut conflicting = Vec::new();
     let mut unseen = 0;
     if fields.has("id") {
-        let (blocks, series) = find(&req).await?;
+        let (blocks, series) = find_block_series(&req).await?;
         let reason = blocks[0].reason.clone();
-        let summary = describe(&req, &directory, &blocks);
+        let summary = describe_blocks(&req, &directory, &blocks);
         existing = Some(ExistingBlock { reason, summary, days: count_days(&series) });
     }
     let is_conflict = req.http.problem.as_ref().is_some_and(|problem| problem.status == StatusCode::CONFLICT);
-    let odd_day = odd_day_of(&req).and_then(|day| odd_day::of(&req, day)).filter(|_| req.http.problem.is_some());
+    let odd_day = find_odd_day(&req).and_then(|day| odd_day::detect(&req, day)).filter(|_| req.http.problem.is_some());
     let offers_to_keep = is_conflict && odd_day.as_ref().is_none_or(|day| day.is_confirmed) && existing.is_none();
     if offers_to_keep {
         let (seen, count) = overlapping_bookings(&req, &blocks_from_form(&req, &directory)?).await?;
-        (conflicting, unseen) = (name_bookings(&req, &seen).await?, count.saturating_sub(seen.len()));
+        (conflicting, unseen) = (describe_conflicting_bookings(&req, &seen).await?, count.saturating_sub(seen.len()));
     }
     let back = AgendaView::of(fields, fields.parsed("dia").unwrap_or_else(|_| req.zone.today())).href();
     req.page(
@@ -101,18 +101,19 @@ pub(crate) async fn form(mut req: StaffRequest) -> PageResult {
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
-    let change = async { if req.http.fields.has("id") { release(&req).await } else { block(&req).await } };
-    match req.change_with_majority(change).await {
+    let change =
+        async { if req.http.fields.has("id") { release_blocks(&req).await } else { add_blocks_from_form(&req).await } };
+    match req.run_majority_change(change).await {
         Err(problem) => form(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn block(req: &StaffRequest) -> Result<String, Problem> {
+async fn add_blocks_from_form(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    periods::days(fields)?;
-    if let Some(day) = odd_day_of(req) {
-        odd_day::check(req, day)?;
+    periods::first_and_last_day(fields)?;
+    if let Some(day) = find_odd_day(req) {
+        odd_day::check_day_confirmed(req, day)?;
     }
     let directory = Directory::of(req).await?;
     let blocks = blocks_from_form(req, &directory)?;
@@ -125,37 +126,40 @@ async fn block(req: &StaffRequest) -> Result<String, Problem> {
             "Nada foi alterado. Remarque esses pacientes antes, ou bloqueie agora e remarque depois.",
         ));
     }
-    add(req, &blocks, bookings).await?;
+    add_blocks(req, &blocks, bookings).await?;
 
     let mut view = AgendaView::of(fields, req.zone.day(blocks[0].start_ms));
     let is_one_room = directory.rooms.iter().any(|room| room.has_id(fields.get("de")));
     if fields.get("de") != WHOLE_UNIT && is_one_room != view.by_room {
-        view = view.turned();
+        view = view.with_other_grouping();
     }
-    let mut receipt = Receipt { action: "Bloqueado", detail: describe(req, &directory, &blocks), ..Receipt::default() };
+    let mut receipt =
+        Receipt { action: "Bloqueado", detail: describe_blocks(req, &directory, &blocks), ..Receipt::default() };
     if count > 0 {
         receipt.caveat = format!(
             "Falta remarcar ou cancelar {} nesse período. Cada unidade vê os seus em Pendências.",
             bookings_text(count)
         );
     }
-    view.confirm(req, Receipt { undo: Some(Undo::RemoveBlocks(blocks)), ..receipt })
+    view.url_with_receipt(req, Receipt { undo: Some(Undo::RemoveBlocks(blocks)), ..receipt })
 }
 
-async fn release(req: &StaffRequest) -> Result<String, Problem> {
+async fn release_blocks(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let (one_day, series) = find(req).await?;
+    let (one_day, series) = find_block_series(req).await?;
     let blocks = if fields.has("todos") { series } else { one_day };
-    let detail = describe(req, &Directory::of(req).await?, &blocks);
-    remove(req, &blocks).await?;
+    let detail = describe_blocks(req, &Directory::of(req).await?, &blocks);
+    remove_blocks(req, &blocks).await?;
     let receipt = Receipt { action: "Liberado", detail, undo: Some(Undo::AddBlocks(blocks)), ..Receipt::default() };
-    AgendaView::of(fields, fields.parsed("dia")?).confirm(req, receipt)
+    AgendaView::of(fields, fields.parsed("dia")?).url_with_receipt(req, receipt)
 }
 
 /// Returns the form's first or last day if it is probably a typo.
-fn odd_day_of(req: &StaffRequest) -> Option<Date> {
-    let (first, last) = periods::days(&req.http.fields).ok()?;
-    [first, last].into_iter().find(|day| odd_day::of(req, *day).is_some() || odd_day::check(req, *day).is_err())
+fn find_odd_day(req: &StaffRequest) -> Option<Date> {
+    let (first, last) = periods::first_and_last_day(&req.http.fields).ok()?;
+    [first, last]
+        .into_iter()
+        .find(|day| odd_day::detect(req, *day).is_some() || odd_day::check_day_confirmed(req, *day).is_err())
 }
 
 /// Returns the blocks that the form asks for, in time order. There is at least one.
@@ -184,12 +188,12 @@ fn blocks_from_form(req: &StaffRequest, directory: &Directory) -> Result<Vec<v1:
 }
 
 /// Returns the blocks with the id in the URL, of which there is at least one, and all blocks of their series.
-async fn find(req: &StaffRequest) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem> {
+async fn find_block_series(req: &StaffRequest) -> Result<(Vec<v1::Block>, Vec<v1::Block>), Problem> {
     let id = req.http.fields.id("id")?;
     let day = req.zone.days(req.http.fields.parsed("dia")?, 1)?;
     // The address may name any day of the week in which the block was shown.
     let reach_ms = (periods::DAYS_MAX as i64 + 7) * 86_400_000;
-    let mut series = occupancy::blocks(req, day.start - reach_ms..day.end + reach_ms).await?;
+    let mut series = occupancy::list_blocks(req, day.start - reach_ms..day.end + reach_ms).await?;
     let blocks: Vec<v1::Block> = series.iter().filter(|block| block.id == id).cloned().collect();
     let reason = &blocks.first().ok_or_else(Problem::not_found)?.reason;
     series.retain(|block| block.id.starts_with(&id[..id.len() - 1]) && block.reason == *reason);
@@ -212,13 +216,13 @@ async fn overlapping_bookings(
     let mut seen = here.appointments;
     for unit in req.units.iter().filter(|unit| unit.id != req.unit.id) {
         if seen.len() < count {
-            seen.extend(req.client_in(unit)?.list_blocked_bookings(request(unit)).await?.appointments);
+            seen.extend(req.client_in_unit(unit)?.list_blocked_bookings(request(unit)).await?.appointments);
         }
     }
     Ok((seen, count))
 }
 
-pub(super) async fn name_bookings(
+pub(super) async fn describe_conflicting_bookings(
     req: &StaffRequest,
     bookings: &[v1::Appointment],
 ) -> Result<Vec<ConflictingBooking>, Problem> {
@@ -227,7 +231,7 @@ pub(super) async fn name_bookings(
     }
     let mut directory = Directory::of(req).await?;
     let slots: Vec<&v1::Slot> = bookings.iter().filter_map(|booking| booking.slot.as_ref()).collect();
-    directory.add_guests(req, &slots).await?;
+    directory.add_guests_and_retired(req, &slots).await?;
     let shown = &bookings[..bookings.len().min(NAMES_MAX)];
     let patient_ids = shown.iter().map(|booking| booking.patient_id.clone()).collect();
     let patients = PatientList::read(req, patient_ids).await?;
@@ -235,15 +239,15 @@ pub(super) async fn name_bookings(
         id: id_text(&booking.id),
         patient: patients.name(&booking.patient_id),
         phones: patients.get(&booking.patient_id).map(|one| words::phones(&one.who.phones)).unwrap_or_default(),
-        place: booking_history::place(req, &directory, &booking.slot.clone().unwrap_or_default()),
+        place: booking_history::format_slot(req, &directory, &booking.slot.clone().unwrap_or_default()),
     });
     Ok(named.collect())
 }
 
 /// "Camila Duarte, 12:00–13:00 em 5 dias, de 21/12/2026 a 25/12/2026"
-fn describe(req: &StaffRequest, directory: &Directory, blocks: &[v1::Block]) -> String {
+fn describe_blocks(req: &StaffRequest, directory: &Directory, blocks: &[v1::Block]) -> String {
     let (Some(first), Some(last)) = (blocks.first(), blocks.last()) else { return String::new() };
-    let whose = if of_whole_unit(blocks, directory).contains(&first.id) {
+    let whose = if whole_unit_block_ids(blocks, directory).contains(&first.id) {
         "Toda a unidade"
     } else {
         directory.name(&first.resource.clone().unwrap_or_default().id)

@@ -11,7 +11,7 @@ use std::ops::Range;
 pub(super) const DAYS_MAX: usize = 184;
 
 /// Returns the form's first and last day.
-pub(super) fn days(fields: &FormFields) -> Result<(Date, Date), Problem> {
+pub(super) fn first_and_last_day(fields: &FormFields) -> Result<(Date, Date), Problem> {
     let first = fields.parsed("dia")?;
     let last = if fields.has("ultimo") { fields.parsed("ultimo")? } else { first };
     if last < first {
@@ -22,19 +22,22 @@ pub(super) fn days(fields: &FormFields) -> Result<(Date, Date), Problem> {
 
 /// Returns at least one period, in time order. Without `modo`, the block runs without a break from its start to its end.
 pub(super) fn periods_from_form(fields: &FormFields, zone: &Zone) -> Result<Vec<Range<i64>>, Problem> {
-    let (first, last) = days(fields)?;
+    let (first, last) = first_and_last_day(fields)?;
     let between = |first, last| -> Result<Range<i64>, Problem> {
-        let period = zone.instant(first, fields.parsed("hora")?)?..zone.instant(last, fields.parsed("fim")?)?;
+        let period =
+            zone.to_instant_ms(first, fields.parsed("hora")?)?..zone.to_instant_ms(last, fields.parsed("fim")?)?;
         if period.is_empty() { Err(Problem::invalid("O término precisa vir depois do início.")) } else { Ok(period) }
     };
     match fields.get("modo") {
         "inteiro" => Ok(std::iter::once(zone.days(first, 1)?.start..zone.days(last, 1)?.end).collect()),
-        "horas" if first != last => each_day(fields, first, last)?.into_iter().map(|day| between(day, day)).collect(),
+        "horas" if first != last => {
+            chosen_days(fields, first, last)?.into_iter().map(|day| between(day, day)).collect()
+        }
         _ => Ok(Vec::from([between(first, last)?])),
     }
 }
 
-fn each_day(fields: &FormFields, first: Date, last: Date) -> Result<Vec<Date>, Problem> {
+fn chosen_days(fields: &FormFields, first: Date, last: Date) -> Result<Vec<Date>, Problem> {
     let mut days: Vec<Date> =
         first.series(Span::new().days(1)).take_while(|day| *day <= last).take(DAYS_MAX + 1).collect();
     if days.len() > DAYS_MAX {
@@ -54,12 +57,12 @@ mod tests {
     /// The length of each period in hours, from Monday to the next Monday.
     fn hours(more: &str) -> Option<Vec<i64>> {
         let fields = FormFields::parse(b"", &format!("{more}&dia=2026-12-21&ultimo=2026-12-28&hora=12:00&fim=13:00"));
-        let periods = periods_from_form(&fields, &Zone::named("America/Manaus")).ok()?;
+        let periods = periods_from_form(&fields, &Zone::from_name("America/Manaus")).ok()?;
         Some(periods.iter().map(|period| (period.end - period.start) / 3_600_000).collect())
     }
 
     #[test]
-    fn lunch_blocks_one_hour_per_chosen_day_and_a_holiday_blocks_whole_days() {
+    fn daily_block_yields_one_period_per_day_and_holiday_covers_whole_days() {
         assert_eq!(hours("modo=horas&semana=0&semana=4"), Some(vec![1, 1, 1]));
         assert_eq!(hours("modo=inteiro"), Some(vec![8 * 24]));
         assert_eq!(hours(""), Some(vec![7 * 24 + 1]));

@@ -19,30 +19,30 @@ pub(in crate::pages) enum OverlapPolicy {
 }
 
 /// Adds the blocks. After a refusal, removes the blocks that were already added.
-pub(in crate::pages) async fn add(
+pub(in crate::pages) async fn add_blocks(
     req: &StaffRequest,
     blocks: &[v1::Block],
     bookings: OverlapPolicy,
 ) -> Result<(), Problem> {
     let request = v1::BlockTimeRequest { keep_bookings: bookings == OverlapPolicy::Keep, ..Default::default() };
-    let (added, failure) = send(req, blocks, &request).await;
+    let (added, failure) = write_blocks(req, blocks, &request).await;
     let Some((error, during)) = failure else { return Ok(()) };
-    if remove(req, &added).await.is_err() {
-        return Err(partly_applied());
+    if remove_blocks(req, &added).await.is_err() {
+        return Err(partly_applied_problem());
     }
-    Err(occupancy::explain_error(req, error, during).await)
+    Err(occupancy::explain_booking_error(req, error, during).await)
 }
 
-pub(in crate::pages) async fn remove(req: &StaffRequest, blocks: &[v1::Block]) -> Result<(), Problem> {
-    match send(req, blocks, &v1::BlockTimeRequest { remove: true, ..Default::default() }).await {
+pub(in crate::pages) async fn remove_blocks(req: &StaffRequest, blocks: &[v1::Block]) -> Result<(), Problem> {
+    match write_blocks(req, blocks, &v1::BlockTimeRequest { remove: true, ..Default::default() }).await {
         (_, None) => Ok(()),
         (removed, Some((error, _))) if removed.is_empty() => Err(error.into()),
-        _ => Err(partly_applied()),
+        _ => Err(partly_applied_problem()),
     }
 }
 
 /// Stops at the first failure. Returns the blocks that were written, and that failure with its block's time.
-async fn send(
+async fn write_blocks(
     req: &StaffRequest,
     blocks: &[v1::Block],
     request: &v1::BlockTimeRequest,
@@ -72,7 +72,7 @@ async fn send(
     (written, failure)
 }
 
-fn partly_applied() -> Problem {
+fn partly_applied_problem() -> Problem {
     Problem::new(
         StatusCode::SERVICE_UNAVAILABLE,
         "Só uma parte dos horários foi alterada.",

@@ -3,7 +3,7 @@
 use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::agenda_view::AgendaView;
-use crate::pages::shared::patient_bookings::{BookingLimits, BookingRow, PatientBookings, in_unit};
+use crate::pages::shared::patient_bookings::{BookingListLimits, BookingRow, PatientBookings, list_bookings_in_unit};
 use crate::pages::shared::units::UnitDirectory;
 use crate::pages::shared::{booking_history, patients, words};
 use crate::session::receipts::{Receipt, Undo, UndoStep};
@@ -43,18 +43,18 @@ impl CancelPage<'_> {
 }
 
 /// The form's key includes the start time, so that a booking which a colleague has moved meanwhile is not cancelled unseen.
-fn key(booking: &v1::Appointment) -> String {
+fn booking_form_key(booking: &v1::Appointment) -> String {
     format!("{}@{}", id_text(&booking.id), booking.slot.as_ref().map_or(0, |slot| slot.start_ms))
 }
 
 fn is_chosen(fields: &FormFields, booking: &v1::Appointment) -> bool {
-    let own = key(booking);
+    let own = booking_form_key(booking);
     fields.all("horario").any(|chosen| chosen == own)
 }
 
 pub(in crate::pages) async fn form(req: StaffRequest) -> PageResult {
-    let patient = patients::get(&req, req.http.fields.id("paciente")?).await?;
-    let wanted = BookingLimits { coming: SHOWN_MAX, past: 0, has_cancelled: false };
+    let patient = patients::read_patient(&req, req.http.fields.id("paciente")?).await?;
+    let wanted = BookingListLimits { coming: SHOWN_MAX, past: 0, has_cancelled: false };
     let PatientBookings { coming: mut rows, more_coming, .. } =
         PatientBookings::of(&req, &UnitDirectory::of(&req).await?, &patient.stored.id, wanted).await?;
     rows.retain(|row| row.booking.state() == AppointmentState::Booked);
@@ -67,16 +67,16 @@ pub(in crate::pages) async fn save(req: StaffRequest) -> PageResult {
     if req.http.fields.has("abrir") {
         return form(req).await;
     }
-    match req.change(cancel(&req)).await {
+    match req.run_change(cancel_chosen_bookings(&req)).await {
         Err(problem) => form(req.with_problem(problem)).await,
         done => done,
     }
 }
 
 /// Cancels the chosen bookings. A resubmitted form skips the bookings that are already cancelled.
-async fn cancel(req: &StaffRequest) -> Result<String, Problem> {
+async fn cancel_chosen_bookings(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let mut chosen = in_unit(req, &req.unit, &fields.id("paciente")?).await?;
+    let mut chosen = list_bookings_in_unit(req, &req.unit, &fields.id("paciente")?).await?;
     chosen.retain(|one| {
         is_chosen(fields, one) && matches!(one.state(), AppointmentState::Booked | AppointmentState::Cancelled)
     });
@@ -100,8 +100,8 @@ async fn cancel(req: &StaffRequest) -> Result<String, Problem> {
         match req.client.change_appointment_state(request).await {
             Ok(written) => steps.push(UndoStep {
                 booking: booking.id.clone(),
-                seen_version: req.note_write(written).version,
-                to: booking.version,
+                seen_version: req.track_write(written).version,
+                target_version: booking.version,
             }),
             Err(error) if steps.is_empty() => return Err(error.into()),
             Err(_) => {
@@ -119,9 +119,9 @@ async fn cancel(req: &StaffRequest) -> Result<String, Problem> {
     let receipt = Receipt {
         action: "Cancelado",
         booking: first.id.clone(),
-        detail: booking_history::time(req, &slot) + &more,
+        detail: booking_history::format_slot_time(req, &slot) + &more,
         undo: (!steps.is_empty()).then_some(Undo::Bookings(steps)),
         ..Receipt::default()
     };
-    AgendaView::of(fields, req.zone.day(slot.start_ms)).confirm(req, receipt)
+    AgendaView::of(fields, req.zone.day(slot.start_ms)).url_with_receipt(req, receipt)
 }

@@ -1,6 +1,6 @@
 //! The choices that a booking's form offers beyond the unit's directory: guest professionals, a room, and free times.
 
-use super::vacancy::{BookingSubject, Vacancy, is_free, nearest};
+use super::vacancy::{BookingSubject, DayVacancies, is_free, nearest_start_times};
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
 use crate::pages::agenda::occupancy;
@@ -11,7 +11,7 @@ use crate::session::staff_request::StaffRequest;
 use futures_util::TryStreamExt as _;
 use jiff::civil::{Date, Time};
 use plantao_client::services::LOCAL;
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_proto::public::v1;
 
 const NEAREST_MAX: usize = 3;
@@ -29,7 +29,7 @@ pub(in crate::pages) struct BookingChoices {
 
 impl BookingChoices {
     /// Computes the choices, and prefills the fields `profissional` and `sala`. Never picks one of several professionals.
-    pub(in crate::pages) async fn suggest(
+    pub(in crate::pages) async fn load_and_prefill(
         req: &mut StaffRequest,
         directory: &Directory,
         day: Date,
@@ -46,7 +46,7 @@ impl BookingChoices {
         let professional = everybody.find(|one| one.has_id(fields.get("profissional")));
         // An invalid year must not fail the page, or the person would lose the form.
         let (Some(professional), Ok(start_ms)) =
-            (professional, req.zone.instant(day, fields.parsed("hora").unwrap_or(Time::MIN)))
+            (professional, req.zone.to_instant_ms(day, fields.parsed("hora").unwrap_or(Time::MIN)))
         else {
             return Ok(choices);
         };
@@ -58,7 +58,7 @@ impl BookingChoices {
             start_ms,
             end_ms: start_ms + i64::from(fields.parsed::<u16>("minutos").unwrap_or(30)) * 60_000,
         };
-        let Ok(vacancy) = Vacancy::of(req, &wanted, subject).await else { return Ok(choices) };
+        let Ok(vacancy) = DayVacancies::fetch(req, &wanted, subject).await else { return Ok(choices) };
         let is_taken = vacancy.rooms.iter().any(|room| room.room_id == wanted.room_id && !is_free(room));
         // When a booking is moved, nobody has chosen its room, so a fully booked room must not hide the other rooms' free times.
         if fields.has("id") && vacancy.starts_ms(&wanted.room_id).is_empty() {
@@ -75,14 +75,17 @@ impl BookingChoices {
             let others = vacancy.rooms.iter().filter(|room| is_taken && is_free(room));
             choices.other_rooms =
                 others.map(|room| (id_text(&room.room_id), directory.name(&room.room_id).to_owned())).collect();
-            problem.fix = remedy(&choices.other_rooms, &clocks(nearest(starts_ms.clone(), start_ms, NEAREST_MAX)));
+            problem.fix = conflict_advice(
+                &choices.other_rooms,
+                &clocks(nearest_start_times(starts_ms.clone(), start_ms, NEAREST_MAX)),
+            );
         }
         choices.free = clocks(starts_ms);
         Ok(choices)
     }
 }
 
-fn remedy(rooms: &[(String, String)], times: &[String]) -> String {
+fn conflict_advice(rooms: &[(String, String)], times: &[String]) -> String {
     match (rooms.first(), times) {
         (Some((_, room)), _) => format!("Nada foi alterado. {room} está livre neste horário."),
         (None, []) => "Nada foi alterado. Escolha outro dia ou outro profissional.".to_owned(),
@@ -104,6 +107,6 @@ async fn guests(req: &StaffRequest) -> Result<Vec<DirectoryEntry>, Problem> {
             resource: v1::Resource { kind: v1::ResourceKind::Practitioner.into(), id: one.id },
         });
     }
-    guests.sort_by_cached_key(|entry| fold(&entry.name));
+    guests.sort_by_cached_key(|entry| fold_case_and_accents(&entry.name));
     Ok(guests)
 }

@@ -68,37 +68,38 @@ pub(crate) async fn form(req: StaffRequest) -> PageResult {
 }
 
 async fn show(mut req: StaffRequest, series: Option<BookingSeries>) -> PageResult {
-    let mut found = None;
+    let mut history = None;
     if req.http.fields.has("id") {
         let id = req.http.fields.id("id")?;
         if req.chooses_unit()
-            && let Some(slug) = other_unit(&req, &id).await
+            && let Some(slug) = find_owning_unit(&req, &id).await
         {
             return Ok(req.redirect(&format!("/agendamento?id={}&unidade={slug}", id_text(&id))).into_response());
         }
-        suggest_booking(found.insert(BookingHistory::read(&req, id, LOCAL).await?), &mut req);
+        prefill_from_booking(history.insert(BookingHistory::read(&req, id, LOCAL).await?), &mut req);
     }
     let follows_registration = req.http.fields.has("salvo");
-    suggest_rest(&mut req)?;
+    prefill_defaults(&mut req)?;
     let day: Date = req.http.fields.parsed("dia").unwrap_or_else(|_| req.zone.today());
     let mut directory = Directory::of(&req).await?;
-    let patient_id = found.as_ref().map_or_else(|| req.http.fields.id("paciente"), |one| Ok(one.patient_id.clone()))?;
-    let subject = BookingSubject { patient: patient_id, moved: req.http.fields.id("id").unwrap_or_default() };
-    let choices = BookingChoices::suggest(&mut req, &directory, day, &subject).await?;
-    let silent = SilentUnitWarning::about_form(&req).await;
-    let patient = patients::get(&req, subject.patient).await?;
+    let patient_id =
+        history.as_ref().map_or_else(|| req.http.fields.id("paciente"), |one| Ok(one.patient_id.clone()))?;
+    let subject = BookingSubject { patient: patient_id, ignored_booking: req.http.fields.id("id").unwrap_or_default() };
+    let choices = BookingChoices::load_and_prefill(&mut req, &directory, day, &subject).await?;
+    let silent = SilentUnitWarning::for_form(&req).await;
+    let patient = patients::read_patient(&req, subject.patient).await?;
     // The browser's Back button returns here after the booking, so a patient who has a booking no longer counts as new.
-    let is_new_patient =
-        follows_registration && patient_bookings::in_unit(&req, &req.unit, &patient.stored.id).await?.is_empty();
+    let is_new_patient = follows_registration
+        && patient_bookings::list_bookings_in_unit(&req, &req.unit, &patient.stored.id).await?.is_empty();
 
-    let own_day = found.as_ref().map(|one| req.zone.day(one.slot().start_ms));
+    let own_day = history.as_ref().map(|one| req.zone.day(one.slot().start_ms));
     let is_sent = req.http.head.method == Method::POST;
     let mut booking = None;
-    if let Some(found) = &found {
+    if let Some(history) = &history {
         // The form offers only what can be booked, but the history names whoever it was.
         let mut names = Directory::of(&req).await?;
-        names.add_guests(&req, &found.slots()).await?;
-        booking = Some(BookingView::of(found, &req, &names));
+        names.add_guests_and_retired(&req, &history.slots()).await?;
+        booking = Some(BookingView::of(history, &req, &names));
     }
     directory.professionals.sort_by_key(|entry| entry.resource.id != req.person.practitioner_id);
     let page = BookingPage {
@@ -109,7 +110,7 @@ async fn show(mut req: StaffRequest, series: Option<BookingSeries>) -> PageResul
         patient,
         booking,
         series,
-        odd_day: odd_day::of(&req, day).filter(|_| is_sent && own_day != Some(day)),
+        odd_day: odd_day::detect(&req, day).filter(|_| is_sent && own_day != Some(day)),
         silent,
         is_new_patient,
         back: AgendaView::of(&req.http.fields, own_day.unwrap_or(day)).href(),
@@ -118,22 +119,22 @@ async fn show(mut req: StaffRequest, series: Option<BookingSeries>) -> PageResul
 }
 
 pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
-    if let Err(problem) = Box::pin(crate::pages::shared::separation::check_form(&req)).await {
+    if let Err(problem) = Box::pin(crate::pages::shared::separation::check_not_separated(&req)).await {
         return form(req.with_problem(problem)).await;
     }
     // The buttons for free times only redisplay the form, and so does a warning about a silent unit.
-    if req.http.fields.has("livre") || req.http.fields.has("consultar") || silent_units::must_ask(&req).await {
+    if req.http.fields.has("livre") || req.http.fields.has("consultar") || silent_units::must_show_warning(&req).await {
         return form(req).await;
     }
     if let Some(room) = req.http.fields.find("outra_sala").map(str::to_owned) {
         req.http.fields.replace("sala", room);
     }
     let done = if req.http.fields.has("id") {
-        req.change(write::change(&req)).await
+        req.run_change(write::change_booking(&req)).await
     } else {
         match BookingSeries::plan(&req).await {
             Ok(series) if series.needs_preview(&req) => return show(req, Some(series)).await,
-            planned => req.change(async { write::book(&req, &planned?).await }).await,
+            planned => req.run_change(async { write::book_series(&req, &planned?).await }).await,
         }
     };
     match done {
@@ -149,28 +150,28 @@ pub(crate) async fn save(mut req: StaffRequest) -> PageResult {
 }
 
 /// Returns the booking's unit, if that is another of this person's units.
-async fn other_unit(req: &StaffRequest, id: &Bytes) -> Option<String> {
+async fn find_owning_unit(req: &StaffRequest, id: &Bytes) -> Option<String> {
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
     let mut answer = req.client.get_appointment(request.clone()).await;
     for unit in &req.units {
         if matches!(answer, Err(Error::Denied(_))) && unit.id != req.unit.id {
-            answer = req.client_in(unit).ok()?.get_appointment(request.clone()).await;
+            answer = req.client_in_unit(unit).ok()?.get_appointment(request.clone()).await;
         }
     }
     let own = answer.ok()?.appointment?.slot?.unit_id;
     req.units.iter().find(|unit| unit.id == own && own != req.unit.id).map(|unit| unit.slug.clone())
 }
 
-fn suggest_booking(found: &BookingHistory, req: &mut StaffRequest) {
-    let slot = found.slot();
-    let texts = write::text_inputs(&found.now);
+fn prefill_from_booking(history: &BookingHistory, req: &mut StaffRequest) {
+    let slot = history.slot();
+    let texts = write::text_inputs(&history.now);
     let fields = &mut req.http.fields;
     let is_stale = req.http.problem.as_ref().is_some_and(|problem| problem.code == Some(code::STALE_VERSION));
     // Delivery gives a provisional version another number, although nobody has changed the booking.
-    let is_delivered = |seen| is_provisional(seen) && !is_provisional(found.now.version) && !is_stale;
-    if fields.parsed::<u32>("versao").is_ok_and(|seen| seen != found.now.version && !is_delivered(seen)) {
+    let is_delivered = |seen| is_provisional(seen) && !is_provisional(history.now.version) && !is_stale;
+    if fields.parsed::<u32>("versao").is_ok_and(|seen| seen != history.now.version && !is_delivered(seen)) {
         BOOKING_FIELDS.into_iter().chain(texts.map(|(name, _)| name)).for_each(|name| fields.remove(name));
-        let what = format!("{} mudou este agendamento depois que você abriu", booking_history::author(&found.now));
+        let what = format!("{} mudou este agendamento depois que você abriu", booking_history::author(&history.now));
         let fix = "Veja abaixo como ele está agora, e repita a sua mudança se ela ainda fizer sentido.";
         // Do not replace an error with an unknown outcome: the new version may be this person's own write.
         if req.http.problem.as_ref().is_none_or(|problem| problem.status.is_client_error()) {
@@ -178,15 +179,15 @@ fn suggest_booking(found: &BookingHistory, req: &mut StaffRequest) {
             req.http.problem = Some(Problem { code, ..Problem::new(StatusCode::UNPROCESSABLE_ENTITY, &what, fix) });
         }
     }
-    fields.suggest("profissional", id_text(&slot.practitioner_id));
-    fields.suggest("sala", id_text(&slot.room_id));
-    fields.suggest("dia", req.zone.day(slot.start_ms));
-    fields.suggest("hora", req.zone.clock(slot.start_ms));
-    fields.suggest("minutos", (slot.end_ms - slot.start_ms) / 60_000);
-    texts.into_iter().for_each(|(name, text)| fields.suggest(name, text));
+    fields.set_if_empty("profissional", id_text(&slot.practitioner_id));
+    fields.set_if_empty("sala", id_text(&slot.room_id));
+    fields.set_if_empty("dia", req.zone.day(slot.start_ms));
+    fields.set_if_empty("hora", req.zone.clock(slot.start_ms));
+    fields.set_if_empty("minutos", (slot.end_ms - slot.start_ms) / 60_000);
+    texts.into_iter().for_each(|(name, text)| fields.set_if_empty(name, text));
 }
 
-fn suggest_rest(req: &mut StaffRequest) -> Result<(), Problem> {
+fn prefill_defaults(req: &mut StaffRequest) -> Result<(), Problem> {
     let fields = &mut req.http.fields;
     // "Dados salvos" would read as if the booking were made.
     fields.remove("salvo");
@@ -194,28 +195,28 @@ fn suggest_rest(req: &mut StaffRequest) -> Result<(), Problem> {
         let time = fields.get("livre").to_owned();
         fields.replace("hora", time);
     }
-    fields.suggest("dia", req.zone.today());
-    fields.suggest("minutos", 30);
-    fields.suggest("cada", 1);
+    fields.set_if_empty("dia", req.zone.today());
+    fields.set_if_empty("minutos", 30);
+    fields.set_if_empty("cada", 1);
     fields.suggest_new_id()
 }
 
 impl BookingView {
-    fn of(found: &BookingHistory, req: &StaffRequest, names: &Directory) -> Self {
-        let slot = found.slot();
-        let (patient, professional) = (id_text(&found.patient_id), id_text(&slot.practitioner_id));
+    fn of(history: &BookingHistory, req: &StaffRequest, names: &Directory) -> Self {
+        let slot = history.slot();
+        let (patient, professional) = (id_text(&history.patient_id), id_text(&slot.practitioner_id));
         Self {
-            now: found.now.clone(),
-            time: booking_history::time(req, &slot),
+            now: history.now.clone(),
+            time: booking_history::format_slot_time(req, &slot),
             place: booking_history::join_parts(&[
                 names.name(&slot.practitioner_id),
                 names.name(&slot.room_id),
                 &req.unit.name,
             ]),
-            waiting: found.arrived_ms().map(time::ago),
+            waiting: history.arrived_ms().map(time::format_age),
             is_ahead: req.zone.day(slot.start_ms) > req.zone.today(),
             return_visit: format!("/agendamento?paciente={patient}&profissional={professional}"),
-            lines: found.lines(req, names),
+            lines: history.version_rows(req, names),
         }
     }
 

@@ -3,7 +3,7 @@
 //! The ids of a series follow from the form's id, so a form that is sent again creates nothing twice. The form carries
 //! a digest of its preview, and the web app books only if it finds the same dates and rooms again.
 
-use super::vacancy::{BookingSubject, Vacancy, is_free, typed_slot};
+use super::vacancy::{BookingSubject, DayVacancies, is_free, slot_from_form};
 use crate::common::problem::Problem;
 use crate::pages::agenda::{occupancy, odd_day};
 use crate::pages::shared::directory::Directory;
@@ -51,7 +51,7 @@ impl BookingSeries {
         let mut sessions = Vec::new();
         for (nth, day) in (0..=u8::MAX).zip(days.iter().copied()) {
             let id = fields.nth_new_id(nth)?;
-            let slot = typed_slot(req, day)?;
+            let slot = slot_from_form(req, day)?;
             let (room, conflict, substitutes) = Default::default();
             let mut session = SeriesSession {
                 id,
@@ -66,7 +66,7 @@ impl BookingSeries {
                 is_encaixe: nth == 0 && fields.has("encaixe"),
             };
             if days.len() > 1 || !fields.has("sala") {
-                session.place(req, &directory, nth, days.len() > 1).await?;
+                session.assign_room(req, &directory, nth, days.len() > 1).await?;
             }
             shown += &format!(" {day} {}", if session.conflict.is_empty() { &session.room } else { "" });
             sessions.push(session);
@@ -94,7 +94,7 @@ impl SeriesSession {
     }
 
     /// Finds the room, and for a series the conflict and its substitutes.
-    async fn place(
+    async fn assign_room(
         &mut self,
         req: &StaffRequest,
         directory: &Directory,
@@ -103,24 +103,24 @@ impl SeriesSession {
     ) -> Result<(), Problem> {
         let fields = &req.http.fields;
         let chosen = self.slot.room_id.clone();
-        let subject = BookingSubject { patient: fields.id("paciente")?, moved: self.id.clone() };
-        let mut vacancy = Vacancy::of(req, &self.slot, &subject).await?;
-        let best = vacancy.room(&chosen)?;
+        let subject = BookingSubject { patient: fields.id("paciente")?, ignored_booking: self.id.clone() };
+        let mut vacancy = DayVacancies::fetch(req, &self.slot, &subject).await?;
+        let best = vacancy.choose_room(&chosen)?;
         if is_series && !is_free(best) {
             let during = self.slot.start_ms..self.slot.end_ms;
             self.conflict = occupancy::describe_conflict(req, best.busy(), best.holder_id.clone(), during).await;
             self.substitutes = vacancy.starts_ms(&Bytes::new()).into_iter().map(|ms| req.zone.clock(ms)).collect();
             self.is_skipped = !self.is_encaixe;
             if let Some(time) = fields.find(&self.field()).and_then(|time| time.parse().ok()) {
-                let start_ms = req.zone.instant(self.day, time)?;
+                let start_ms = req.zone.to_instant_ms(self.day, time)?;
                 (self.slot.start_ms, self.slot.end_ms) = (start_ms, start_ms + self.slot.end_ms - self.slot.start_ms);
-                (vacancy, self.is_skipped) = (Vacancy::of(req, &self.slot, &subject).await?, false);
+                (vacancy, self.is_skipped) = (DayVacancies::fetch(req, &self.slot, &subject).await?, false);
             }
         }
-        self.slot.room_id = vacancy.room(&chosen)?.room_id.clone();
-        self.exists = vacancy.own.is_some();
+        self.slot.room_id = vacancy.choose_room(&chosen)?.room_id.clone();
+        self.exists = vacancy.current_slot.is_some();
         // On a resubmission, a session stays as it was booked. Only the first session reveals whether the form was changed since.
-        match vacancy.own {
+        match vacancy.current_slot {
             Some(own) if nth > 0 => (self.slot, self.is_skipped) = (own, false),
             Some(own) => self.slot.room_id = own.room_id,
             None => {}
@@ -134,7 +134,7 @@ impl SeriesSession {
 fn session_days(req: &StaffRequest) -> Result<Vec<Date>, Problem> {
     let fields = &req.http.fields;
     let first: Date = fields.parsed("dia")?;
-    odd_day::check(req, first)?;
+    odd_day::check_day_confirmed(req, first)?;
     if !fields.has("vezes") {
         return Ok(vec![first]);
     }

@@ -13,37 +13,37 @@ use std::collections::BTreeSet;
 pub(in crate::pages) struct BookingSubject {
     pub(in crate::pages) patient: Bytes,
     /// The booking that is being moved or resubmitted, and must not conflict with itself. Empty for none.
-    pub(in crate::pages) moved: Bytes,
+    pub(in crate::pages) ignored_booking: Bytes,
 }
 
-pub(in crate::pages) struct Vacancy {
+pub(in crate::pages) struct DayVacancies {
     /// The rooms, best first.
     pub(super) rooms: Vec<v1::FreeRoom>,
-    /// The slot of [`BookingSubject::moved`], if that booking exists.
-    pub(super) own: Option<v1::Slot>,
+    /// The slot of [`BookingSubject::ignored_booking`], if that booking exists.
+    pub(super) current_slot: Option<v1::Slot>,
 }
 
-impl Vacancy {
+impl DayVacancies {
     /// Reads the free times on the day of `wanted`. The room in `wanted` is ignored.
-    pub(in crate::pages) async fn of(
+    pub(in crate::pages) async fn fetch(
         req: &StaffRequest,
         wanted: &v1::Slot,
         subject: &BookingSubject,
     ) -> Result<Self, Problem> {
         let day = req.zone.day(wanted.start_ms);
         let midnight_ms = req.zone.days(day, 1)?.start;
-        let hours = grid::hours_left(&req.zone, day);
+        let hours = grid::bookable_minutes(&req.zone, day);
         let [from_ms, to_ms] = [hours.start.min(hours.end), hours.end].map(|minute| midnight_ms + minute * 60_000);
         let request = v1::FindFreeTimesRequest {
             read: Some(LOCAL),
             slot: Some(wanted.clone()),
             patient_id: subject.patient.clone(),
-            appointment_id: subject.moved.clone(),
+            appointment_id: subject.ignored_booking.clone(),
             from_ms,
             to_ms,
         };
-        let v1::FindFreeTimesResponse { rooms, own, .. } = req.client.find_free_times(request).await?;
-        Ok(Self { rooms, own })
+        let v1::FindFreeTimesResponse { rooms, own: current_slot, .. } = req.client.find_free_times(request).await?;
+        Ok(Self { rooms, current_slot })
     }
 
     /// Returns the possible start times in this room, or in any room if the id is empty.
@@ -53,7 +53,7 @@ impl Vacancy {
     }
 
     /// The room for the wanted time: `preferred` if it is free or all are taken, and else the best one.
-    pub(super) fn room(&self, preferred: &Bytes) -> Result<&v1::FreeRoom, Problem> {
+    pub(super) fn choose_room(&self, preferred: &Bytes) -> Result<&v1::FreeRoom, Problem> {
         let best = self.rooms.iter().min_by_key(|room| (!is_free(room), room.room_id != preferred));
         best.ok_or_else(|| Problem::field("sala"))
     }
@@ -64,7 +64,7 @@ pub(super) fn is_free(room: &v1::FreeRoom) -> bool {
 }
 
 /// Gives a slot a room if the form has left that open. A booking that is moved keeps its own if it can.
-pub(in crate::pages) async fn with_room(
+pub(in crate::pages) async fn assign_room_if_missing(
     req: &StaffRequest,
     slot: v1::Slot,
     subject: &BookingSubject,
@@ -72,22 +72,22 @@ pub(in crate::pages) async fn with_room(
     if !slot.room_id.is_empty() {
         return Ok(slot);
     }
-    let vacancy = Vacancy::of(req, &slot, subject).await?;
-    let own = vacancy.own.clone().unwrap_or_default().room_id;
-    Ok(v1::Slot { room_id: vacancy.room(&own)?.room_id.clone(), ..slot })
+    let vacancy = DayVacancies::fetch(req, &slot, subject).await?;
+    let current_slot = vacancy.current_slot.clone().unwrap_or_default().room_id;
+    Ok(v1::Slot { room_id: vacancy.choose_room(&current_slot)?.room_id.clone(), ..slot })
 }
 
 /// Returns the `count` start times that are nearest to the wanted time, in time order.
-pub(in crate::pages) fn nearest(mut starts_ms: Vec<i64>, wanted_ms: i64, count: usize) -> Vec<i64> {
+pub(in crate::pages) fn nearest_start_times(mut starts_ms: Vec<i64>, wanted_ms: i64, count: usize) -> Vec<i64> {
     starts_ms.sort_by_key(|start| start.abs_diff(wanted_ms));
     starts_ms.truncate(count);
     starts_ms.sort_unstable();
     starts_ms
 }
 
-pub(in crate::pages) fn typed_slot(req: &StaffRequest, day: Date) -> Result<v1::Slot, Problem> {
+pub(in crate::pages) fn slot_from_form(req: &StaffRequest, day: Date) -> Result<v1::Slot, Problem> {
     let fields = &req.http.fields;
-    let start_ms = req.zone.instant(day, fields.parsed("hora")?)?;
+    let start_ms = req.zone.to_instant_ms(day, fields.parsed("hora")?)?;
     Ok(v1::Slot {
         unit_id: req.unit.id.clone(),
         practitioner_id: fields.id("profissional")?,

@@ -2,7 +2,7 @@
 //! Each returns the URL of the agenda, which then shows a receipt.
 
 use super::series::{BookingSeries, SeriesSession};
-use super::vacancy::{BookingSubject, typed_slot, with_room};
+use super::vacancy::{BookingSubject, assign_room_if_missing, slot_from_form};
 use crate::common::problem::Problem;
 use crate::pages::agenda::{occupancy, odd_day, undo};
 use crate::pages::shared::agenda_view::AgendaView;
@@ -14,7 +14,7 @@ use axum::http::StatusCode;
 use jiff::civil::Date;
 use plantao_client::Error;
 use plantao_client::error::CODE_SLOT_TAKEN;
-use plantao_client::services::{LOCAL, Written};
+use plantao_client::services::{LOCAL, WriteConfirmation};
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::amend_appointment_request::Amendment;
 use plantao_text::code;
@@ -24,9 +24,9 @@ const FIRST_VERSION: u32 = 1;
 
 /// Books each session whose time is free. A single booking is a series of one session.
 /// The bookings' ids derive from the form's id, so a resubmission books nothing twice.
-pub(super) async fn book(req: &StaffRequest, series: &BookingSeries) -> Result<String, Problem> {
+pub(super) async fn book_series(req: &StaffRequest, series: &BookingSeries) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    crate::pages::patients::death::check_booking(req).await?;
+    crate::pages::patients::death::check_deceased_booking(req).await?;
     let service = serde_json::json!({"resourceType": "Appointment", "description": fields.get("servico")});
     let document: Bytes = if fields.has("servico") { service.to_string().into() } else { Bytes::new() };
     let mut booked = Vec::new();
@@ -48,21 +48,25 @@ pub(super) async fn book(req: &StaffRequest, series: &BookingSeries) -> Result<S
         };
         match req.client.book(request).await {
             Ok(written) => {
-                let Written { version, is_provisional, changed, .. } = req.note_write(written);
+                let WriteConfirmation { version, is_provisional, changed, .. } = req.track_write(written);
                 if !changed && booked.is_empty() {
-                    check_repetition(req, id, &document).await?;
+                    check_resubmission(req, id, &document).await?;
                 }
                 // A resubmission returns the current version, but the undo must not cancel a booking that was changed since.
                 // Provisional versions have their own numbering.
                 let seen_version = if is_provisional { version } else { FIRST_VERSION };
-                undo_steps.push(UndoStep { booking: id.clone(), seen_version, to: UndoStep::BEFORE_CREATION });
+                undo_steps.push(UndoStep {
+                    booking: id.clone(),
+                    seen_version,
+                    target_version: UndoStep::BEFORE_CREATION,
+                });
                 booked.push(session);
             }
             Err(error) if error.code() == Some(CODE_SLOT_TAKEN) => {
-                conflicts.push((slot, occupancy::explain_error(req, error, slot.start_ms..slot.end_ms).await));
+                conflicts.push((slot, occupancy::explain_booking_error(req, error, slot.start_ms..slot.end_ms).await));
             }
             Err(error) if booked.is_empty() => return Err(error.into()),
-            Err(error) => return Err(interrupted(booked.len(), &error)),
+            Err(error) => return Err(series_interrupted_problem(booked.len(), &error)),
         }
     }
     let Some(first) = booked.first() else {
@@ -71,22 +75,22 @@ pub(super) async fn book(req: &StaffRequest, series: &BookingSeries) -> Result<S
     let receipt = Receipt {
         action: "Agendado",
         booking: first.id.clone(),
-        detail: booking_history::time(req, &first.slot) + describe_series(req, series, &booked).as_str(),
+        detail: booking_history::format_slot_time(req, &first.slot) + describe_series(req, series, &booked).as_str(),
         caveat: describe_conflicts(req, &conflicts),
         undo: Some(Undo::Bookings(undo_steps)),
         ..Receipt::default()
     };
-    AgendaView::of(fields, req.zone.day(first.slot.start_ms)).confirm(req, receipt)
+    AgendaView::of(fields, req.zone.day(first.slot.start_ms)).url_with_receipt(req, receipt)
 }
 
 /// Makes the change that the pressed button asks for: an undo, a new state, an amendment or a new time. Returns the next URL.
-pub(super) async fn change(req: &StaffRequest) -> Result<String, Problem> {
+pub(super) async fn change_booking(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let id = fields.id("id")?;
     let seen_version = fields.parsed("versao")?;
     if fields.has("voltar") {
-        let step = UndoStep { booking: id, seen_version, to: fields.parsed("voltar")? };
-        return undo::bookings(req, &[step]).await;
+        let step = UndoStep { booking: id, seen_version, target_version: fields.parsed("voltar")? };
+        return undo::undo_booking_steps(req, &[step]).await;
     }
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
     let v1::Appointment { slot, patient_id, .. } =
@@ -95,13 +99,14 @@ pub(super) async fn change(req: &StaffRequest) -> Result<String, Problem> {
 
     let ChangeAttempt { action, result } = if fields.has("passo") {
         change_state(req, id.clone(), seen_version).await?
-    } else if let Some((action, amendment)) = amendment(req) {
+    } else if let Some((action, amendment)) = amendment_from_form(req) {
         ChangeAttempt { action, result: amend(req, id.clone(), seen_version, amendment).await }
     } else {
-        slot = new_slot_from_form(req, &slot, &BookingSubject { patient: patient_id, moved: id.clone() }).await?;
+        slot = new_slot_from_form(req, &slot, &BookingSubject { patient: patient_id, ignored_booking: id.clone() })
+            .await?;
         reschedule(req, id.clone(), seen_version, slot.clone()).await
     };
-    let (version, changed) = match result.map(|written| req.note_write(written)) {
+    let (version, changed) = match result.map(|written| req.track_write(written)) {
         Ok(written) => (written.version, written.changed),
         Err(error)
             if error.code() == Some(code::STALE_VERSION)
@@ -109,23 +114,25 @@ pub(super) async fn change(req: &StaffRequest) -> Result<String, Problem> {
         {
             (seen_version + 1, false)
         }
-        Err(error) => return Err(occupancy::explain_error(req, error, slot.start_ms..slot.end_ms).await),
+        Err(error) => return Err(occupancy::explain_booking_error(req, error, slot.start_ms..slot.end_ms).await),
     };
     let receipt = Receipt {
         action: if changed { action } else { "Já estava assim" },
         booking: id.clone(),
-        detail: booking_history::time(req, &slot),
-        undo: changed.then(|| Undo::Bookings(vec![UndoStep { booking: id, seen_version: version, to: seen_version }])),
+        detail: booking_history::format_slot_time(req, &slot),
+        undo: changed.then(|| {
+            Undo::Bookings(vec![UndoStep { booking: id, seen_version: version, target_version: seen_version }])
+        }),
         ..Receipt::default()
     };
-    AgendaView::of(fields, req.zone.day(slot.start_ms)).confirm(req, receipt)
+    AgendaView::of(fields, req.zone.day(slot.start_ms)).url_with_receipt(req, receipt)
 }
 
 /// A change that was sent to the cluster.
 struct ChangeAttempt {
     /// The word with which the receipt reports the change.
     action: &'static str,
-    result: Result<Written, Error>,
+    result: Result<WriteConfirmation, Error>,
 }
 
 async fn change_state(req: &StaffRequest, appointment_id: Bytes, seen_version: u32) -> Result<ChangeAttempt, Problem> {
@@ -141,7 +148,7 @@ async fn amend(
     appointment_id: Bytes,
     seen_version: u32,
     amendment: Amendment,
-) -> Result<Written, Error> {
+) -> Result<WriteConfirmation, Error> {
     let request =
         v1::AmendAppointmentRequest { header: None, appointment_id, seen_version, amendment: Some(amendment) };
     req.client.amend_appointment(request).await
@@ -162,14 +169,14 @@ async fn new_slot_from_form(
 ) -> Result<v1::Slot, Problem> {
     let day: Date = req.http.fields.parsed("dia")?;
     if day != req.zone.day(current.start_ms) {
-        odd_day::check(req, day)?;
+        odd_day::check_day_confirmed(req, day)?;
     }
-    with_room(req, typed_slot(req, day)?, subject).await
+    assign_room_if_missing(req, slot_from_form(req, day)?, subject).await
 }
 
 /// Whether the only change since the form was shown is the one that the form asks for, as after a lost response.
 async fn was_already_applied(req: &StaffRequest, id: &Bytes, seen_version: u32, slot: &v1::Slot) -> bool {
-    req.catch_up().await;
+    req.wait_for_confirmed_writes().await;
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: false };
     let Ok(Some(current)) = req.client.get_appointment(request).await.map(|response| response.appointment) else {
         return false;
@@ -177,7 +184,7 @@ async fn was_already_applied(req: &StaffRequest, id: &Bytes, seen_version: u32, 
     let fields = &req.http.fields;
     let matches_form = match fields.parsed::<i32>("passo") {
         Ok(state) => current.state == state,
-        Err(_) => amendment(req).is_none() && current.slot.as_ref() == Some(slot),
+        Err(_) => amendment_from_form(req).is_none() && current.slot.as_ref() == Some(slot),
     };
     matches_form && seen_version.checked_add(1) == Some(current.version)
 }
@@ -187,7 +194,7 @@ pub(super) fn text_inputs(booking: &v1::AppointmentVersion) -> [(&'static str, &
     [("servico", &booking.service)]
 }
 
-fn amendment(req: &StaffRequest) -> Option<(&'static str, Amendment)> {
+fn amendment_from_form(req: &StaffRequest) -> Option<(&'static str, Amendment)> {
     let fields = &req.http.fields;
     match fields.get("corrigir") {
         "servico" => Some(("Serviço corrigido", Amendment::Service(fields.get("servico").to_owned()))),
@@ -198,14 +205,14 @@ fn amendment(req: &StaffRequest) -> Option<(&'static str, Amendment)> {
 }
 
 /// Checks that a resubmitted form has the same service. The service is encrypted, so the rules would treat any form as a retry.
-async fn check_repetition(req: &StaffRequest, id: &Bytes, document: &Bytes) -> Result<(), Problem> {
-    req.catch_up().await;
+async fn check_resubmission(req: &StaffRequest, id: &Bytes, document: &Bytes) -> Result<(), Problem> {
+    req.wait_for_confirmed_writes().await;
     let request = v1::GetAppointmentRequest { read: Some(LOCAL), appointment_id: id.clone(), content: true };
     let stored = req.client.get_appointment(request).await?.appointment.unwrap_or_default();
     if stored.document == document { Ok(()) } else { Err(Problem::id_in_use()) }
 }
 
-fn interrupted(booked_count: usize, error: &Error) -> Problem {
+fn series_interrupted_problem(booked_count: usize, error: &Error) -> Problem {
     let problem = Problem::new(
         StatusCode::SERVICE_UNAVAILABLE,
         &format!("A repetição parou no meio. Sessões já agendadas: {booked_count}"),

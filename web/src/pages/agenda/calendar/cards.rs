@@ -55,7 +55,7 @@ pub(super) struct CardContext<'a> {
 }
 
 /// Returns the cards by start time. `closures` are the ids of the blocks of the whole unit, which get one card each.
-pub(super) fn of(
+pub(super) fn build_cards(
     open: v1::OpenAgendaResponse,
     closures: &BTreeSet<Bytes>,
     context: &CardContext<'_>,
@@ -71,20 +71,20 @@ pub(super) fn of(
         }
     }
     cards.sort_by_key(|card| card.during.start);
-    if let Some(at) = next(&cards, time::now_ms()) {
+    if let Some(at) = next_patient_index(&cards, time::now_ms()) {
         cards[at].is_next = true;
     }
     cards
 }
 
 /// The first patient who waits in the clinic, or else the first whose time is not over.
-fn next(cards: &[AgendaCard], now_ms: i64) -> Option<usize> {
+fn next_patient_index(cards: &[AgendaCard], now_ms: i64) -> Option<usize> {
     let is_coming = |card: &AgendaCard| card.own_state == Some(Booked) && card.during.end > now_ms;
     cards.iter().position(|card| card.own_state == Some(Arrived)).or_else(|| cards.iter().position(is_coming))
 }
 
 impl AgendaCard {
-    pub(super) fn is_of(&self, entry: &DirectoryEntry) -> bool {
+    pub(super) fn belongs_to(&self, entry: &DirectoryEntry) -> bool {
         self.is_of_whole_unit || [&self.professional, &self.room].contains(&&entry.resource.id)
     }
 
@@ -105,7 +105,7 @@ impl AgendaCard {
         };
         let has_name = !item.patient_name.is_empty();
         let is_today = has_name && req.zone.day(slot.start_ms) == req.zone.today();
-        let own_state = (is_today && req.attends_for(&slot.practitioner_id)).then(|| booking.state());
+        let own_state = (is_today && req.may_attend_patients_of(&slot.practitioner_id)).then(|| booking.state());
         let is_awaited = is_today && booking.state() == Booked && req.can_book() && req.does_reception_work();
         let page = match own_state {
             Some(Booked | Arrived | Closed) => {
@@ -119,7 +119,7 @@ impl AgendaCard {
             check_in: is_awaited.then_some(booking.version),
             own_state,
             title: if has_name {
-                words::with_death(&item.patient_name, item.patient_has_died)
+                words::with_deceased_mark(&item.patient_name, item.patient_has_died)
             } else {
                 "Paciente".to_owned()
             },
@@ -138,7 +138,7 @@ impl AgendaCard {
             is_cancelled: booking.state() == Cancelled,
             is_held: !matches!(booking.state(), Cancelled | NoShow),
             is_provisional: is_provisional(booking.version),
-            ..Self::at(id, slot.start_ms..slot.end_ms, req)
+            ..Self::with_time_range(id, slot.start_ms..slot.end_ms, req)
         }
     }
 
@@ -159,11 +159,11 @@ impl AgendaCard {
             tone: "blocked",
             is_block: true,
             is_held: true,
-            ..Self::at(id, block.start_ms..block.end_ms, req)
+            ..Self::with_time_range(id, block.start_ms..block.end_ms, req)
         }
     }
 
-    fn at(id: String, during: Range<i64>, req: &StaffRequest) -> Self {
+    fn with_time_range(id: String, during: Range<i64>, req: &StaffRequest) -> Self {
         let day = |ms| req.zone.day(ms).strftime("%d/%m").to_string();
         let time = match (during.end - during.start) / 60_000 {
             ..time::DAY_MINUTES => req.zone.span(during.start, during.end),
@@ -179,9 +179,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_next_patient_waits_in_the_clinic_or_is_still_to_come() {
+    fn next_patient_is_the_first_checked_in_or_else_the_first_upcoming() {
         let cards = [(None, 9), (Some(Closed), 9), (Some(Booked), 4), (Some(Booked), 9), (Some(Arrived), 12)]
             .map(|(own_state, end)| AgendaCard { own_state, during: 0..end, ..AgendaCard::default() });
-        assert_eq!([5, 4, 3].map(|count| next(&cards[..count], 5)), [Some(4), Some(3), None]);
+        assert_eq!([5, 4, 3].map(|count| next_patient_index(&cards[..count], 5)), [Some(4), Some(3), None]);
     }
 }

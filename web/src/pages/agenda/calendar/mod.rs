@@ -68,49 +68,51 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     let _permit = app.agenda_permits.acquire().await;
     let fields = &req.http.fields;
     let day = if fields.has("dia") { fields.parsed("dia")? } else { req.zone.today() };
-    let mut view = AgendaView::of_agenda(fields, day);
+    let mut view = AgendaView::from_agenda_query(fields, day);
     // The menu opens a professional's own day. Every link of the agenda itself has the field `dia`.
     if req.is_clinician() && !req.does_reception_work() && fields.find("dia").is_none() && view.only.is_none() {
-        view = view.narrowed(&id_text(&req.person.practitioner_id));
+        view = view.filtered_to(&id_text(&req.person.practitioner_id));
     }
-    if req.http.cluster_view.is_overdue() {
+    if req.http.cluster_view.is_provisional_deadline_past() {
         view = AgendaView { day: req.zone.today(), is_week: false, ..view };
     }
     let mut read_agenda = read_agenda(&req, view).await?;
     // The banner already says that the unit is cut off, and a printout shows the age of the data.
     read_agenda.gaps.retain(|gap| gap.kind() != v1::GapKind::CutOff);
-    req.agenda_gaps = crate::session::gaps::for_staff(&req, &read_agenda.gaps);
-    let days = req.zone.days(view.first(), view.length())?;
+    req.agenda_gaps = crate::session::gaps::describe_gaps_for_staff(&req, &read_agenda.gaps);
+    let days = req.zone.days(view.first_day(), view.length_days())?;
     let undecided =
-        crate::pages::shared::pending_bookings::bookings(&req, |_, slot| days.contains(&slot.start_ms)).await;
+        crate::pages::shared::pending_bookings::list_pending_bookings(&req, |_, slot| days.contains(&slot.start_ms))
+            .await;
     req.agenda_days = Some(days);
     let mut directory = Directory::of(&req).await?;
-    let closures = crate::pages::agenda::occupancy::of_whole_unit(&read_agenda.blocks, &directory);
+    let closures = crate::pages::agenda::occupancy::whole_unit_block_ids(&read_agenda.blocks, &directory);
     let slots: Vec<_> = read_agenda.items.iter().filter_map(|item| item.appointment.as_ref()?.slot.as_ref()).collect();
-    directory.add_guests(&req, &slots).await?;
+    directory.add_guests_and_retired(&req, &slots).await?;
     // A professional's own column comes first.
     directory.professionals.sort_by_key(|entry| entry.resource.id != req.person.practitioner_id);
 
     let entries = if view.by_room { &directory.rooms } else { &directory.professionals };
     let chosen = entries.iter().find(|entry| entry.id == view.only_text()).or(entries.first().filter(|_| view.is_week));
-    view = view.narrowed(chosen.map_or("", |entry| &entry.id));
+    view = view.filtered_to(chosen.map_or("", |entry| &entry.id));
     let has_more = read_agenda.more;
-    let mut cards = cards::of(read_agenda, &closures, &cards::CardContext { req: &req, directory: &directory, view });
-    if req.http.cluster_view.is_overdue() {
+    let mut cards =
+        cards::build_cards(read_agenda, &closures, &cards::CardContext { req: &req, directory: &directory, view });
+    if req.http.cluster_view.is_provisional_deadline_past() {
         return Box::pin(sheet::show(&req, cards)).await;
     }
-    let receipt = agenda_view::receipt(&req).filter(|_| req.http.problem.is_none());
+    let receipt = agenda_view::requested_receipt(&req).filter(|_| req.http.problem.is_none());
     let changed_id = receipt.as_ref().map(|receipt| id_text(&receipt.booking)).unwrap_or_default();
     let changed = cards.iter().find(|card| card.id == changed_id).map(|card| (card.id.clone(), card.title.clone()));
-    cards.retain(|card| chosen.is_none_or(|entry| card.is_of(entry)));
+    cards.retain(|card| chosen.is_none_or(|entry| card.belongs_to(entry)));
 
     let column = |entry, day| AgendaColumn::of(entry, AgendaView { day, ..view }, &cards, &req);
     let columns: Vec<AgendaColumn<'_>> = match chosen {
-        Some(entry) if view.is_week => (0..7).map(|nth| column(entry, time::add_days(view.first(), nth))).collect(),
+        Some(entry) if view.is_week => (0..7).map(|nth| column(entry, time::add_days(view.first_day(), nth))).collect(),
         Some(entry) => vec![column(entry, day)],
         None => entries.iter().map(|entry| column(entry, day)).collect(),
     };
-    let hours = hours_of(&columns);
+    let hours = grid_hours(&columns);
     let changed = changed.unwrap_or_default();
     let agenda = Agenda {
         req: &req,
@@ -130,7 +132,7 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 
 /// Handles the button *Desfazer* of a receipt.
 pub(crate) async fn undo_last_change(req: StaffRequest) -> PageResult {
-    match req.change(undo::last_change(&req)).await {
+    match req.run_change(undo::undo_last_change(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
@@ -138,12 +140,12 @@ pub(crate) async fn undo_last_change(req: StaffRequest) -> PageResult {
 
 /// Reads the view's days from the node in one audited read.
 async fn read_agenda(req: &StaffRequest, view: AgendaView) -> Result<v1::OpenAgendaResponse, Problem> {
-    let Range { start: from_ms, end: to_ms } = req.zone.days(view.first(), view.length())?;
+    let Range { start: from_ms, end: to_ms } = req.zone.days(view.first_day(), view.length_days())?;
     let request = v1::OpenAgendaRequest { read: Some(LOCAL), unit_id: req.unit.id.clone(), from_ms, to_ms };
     Ok(req.client.open_agenda(request).await?)
 }
 
-fn hours_of(columns: &[AgendaColumn<'_>]) -> Range<i64> {
+fn grid_hours(columns: &[AgendaColumn<'_>]) -> Range<i64> {
     // A holiday must not stretch the grid over the night.
     let shown = columns.iter().flat_map(|column| &column.cards).filter(|(card, CardPosition { minutes, .. })| {
         !card.is_block || minutes.end <= HOURS.start * 60 || minutes.start >= HOURS.end * 60
@@ -155,7 +157,7 @@ fn hours_of(columns: &[AgendaColumn<'_>]) -> Range<i64> {
 
 impl<'a> Agenda<'a> {
     fn title(&self) -> String {
-        let day = self.req.zone.spoken(self.view.first());
+        let day = self.req.zone.spoken(self.view.first_day());
         match day.split_once(", ") {
             Some((_, date)) if self.view.is_week => format!("Semana de {date}"),
             _ => day,
@@ -164,7 +166,7 @@ impl<'a> Agenda<'a> {
 
     /// Returns the year for a printout. The title omits the current year, but a printout outlives that year.
     fn year_for_printout(&self) -> Option<i16> {
-        Some(self.view.first().year()).filter(|year| *year == self.req.zone.today().year())
+        Some(self.view.first_day().year()).filter(|year| *year == self.req.zone.today().year())
     }
 
     const fn arrival_step() -> i32 {
@@ -191,7 +193,7 @@ impl<'a> Agenda<'a> {
         }
     }
 
-    fn chip(&self, entry: &'a DirectoryEntry) -> &'a str {
+    fn filter_label(&self, entry: &'a DirectoryEntry) -> &'a str {
         if entry.resource.id == self.req.person.practitioner_id { "Meus pacientes" } else { &entry.name }
     }
 
@@ -221,7 +223,7 @@ impl<'a> Agenda<'a> {
                 .iter()
                 .filter(|(card, _)| card.is_held)
                 .map(|(card, _)| card.minutes(self.view.day, self.req));
-            for gap in grid::gaps(grid::hours_left(&self.req.zone, self.view.day), busy.collect()) {
+            for gap in grid::free_ranges(grid::bookable_minutes(&self.req.zone, self.view.day), busy.collect()) {
                 let (from, to) = (time::clock(gap.start), time::clock(gap.end));
                 let href = format!("{}&hora={from}", column.href_of_slot());
                 rows.push((gap.start, AgendaRow::Free { from, to, href }));
@@ -255,16 +257,20 @@ impl<'a> AgendaColumn<'a> {
     fn of(entry: &DirectoryEntry, view: AgendaView, all: &'a [AgendaCard], req: &StaffRequest) -> Self {
         let day: Date = view.day;
         let is_shown =
-            |card: &&AgendaCard| card.is_of(entry) && !card.is_cancelled && !card.minutes(day, req).is_empty();
+            |card: &&AgendaCard| card.belongs_to(entry) && !card.is_cancelled && !card.minutes(day, req).is_empty();
         let cards: Vec<&AgendaCard> = all.iter().filter(is_shown).collect();
         // In a professional's column, a room is chosen automatically. In a room's column, the form asks for the professional.
         let (professional, room) =
             if view.by_room { (String::new(), entry.id.clone()) } else { (entry.id.clone(), String::new()) };
         Self {
-            title: if view.is_week { time::in_week(day) } else { entry.name.clone() },
-            href: view.as_day().narrowed(&entry.id).href(),
+            title: if view.is_week { time::format_weekday_and_day(day) } else { entry.name.clone() },
+            href: view.as_day().filtered_to(&entry.id).href(),
             slot: [("dia", day.to_string()), ("profissional", professional), ("sala", room), ("vista", view.token())],
-            cards: cards.iter().copied().zip(grid::lay_out(cards.iter().map(|card| card.minutes(day, req)))).collect(),
+            cards: cards
+                .iter()
+                .copied()
+                .zip(grid::lay_out_cards(cards.iter().map(|card| card.minutes(day, req))))
+                .collect(),
             now: (day == req.zone.today()).then(|| req.zone.minute(day, time::now_ms())),
         }
     }

@@ -26,8 +26,11 @@ pub(super) async fn show(req: &StaffRequest, cards: Vec<AgendaCard>) -> PageResu
     let places = UnitDirectory::of(req).await?;
     let mut rows = Vec::new();
     for card in cards.into_iter().filter(|card| !card.is_cancelled) {
-        let lines =
-            if req.is_clinician() && !card.is_block { allergies(req, &places, &card).await } else { Ok(Vec::new()) };
+        let lines = if req.is_clinician() && !card.is_block {
+            allergy_lines(req, &places, &card).await
+        } else {
+            Ok(Vec::new())
+        };
         rows.push((
             card,
             lines.unwrap_or_else(|_| vec!["Não foi possível ler as alergias. Pergunte ao paciente.".to_owned()]),
@@ -36,17 +39,17 @@ pub(super) async fn show(req: &StaffRequest, cards: Vec<AgendaCard>) -> PageResu
     req.page("Agenda", &DaySheet { req, rows })
 }
 
-async fn allergies(req: &StaffRequest, places: &UnitDirectory, card: &AgendaCard) -> Result<Vec<String>, Problem> {
-    let patient = patients::get(req, card.patient.clone()).await?;
+async fn allergy_lines(req: &StaffRequest, places: &UnitDirectory, card: &AgendaCard) -> Result<Vec<String>, Problem> {
+    let patient = patients::read_patient(req, card.patient.clone()).await?;
     let patient_id = patient.stored.id.clone();
     let pinned_kinds = vec![ALLERGY.to_owned()];
     let request = v1::OpenChartRequest { read: Some(LOCAL), patient_id, pinned_kinds, ..Default::default() };
     let mut chart = req.client.open_chart(request).await?;
-    let held = HeldItems::of(req, places, &patient.id, &mut chart);
-    let kept = ImportedColumns::of(req, &patient, &PatientBookings::default()).await?;
+    let held_items = HeldItems::of(req, places, &patient.id, &mut chart);
+    let columns = ImportedColumns::of(req, &patient, &PatientBookings::default()).await?;
     let pinned =
         std::mem::take(&mut chart.pinned).into_iter().map(|record| RecordView::of(req, places, record)).collect();
-    let top = ChartAlerts::of(req, &chart, pinned, (&held, &kept));
+    let top = ChartAlerts::of(req, &chart, pinned, (&held_items, &columns));
     let named = |RecordView { summary, .. }: &RecordView| {
         let facts = summary.facts.iter().map(|fact| format!(" · {}{}", fact.label_prefix(), fact.value));
         format!("Alergia: {}{}", summary.title, String::from_iter(facts))
@@ -54,9 +57,9 @@ async fn allergies(req: &StaffRequest, places: &UnitDirectory, card: &AgendaCard
     let mut lines = Vec::from_iter(top.alerts.iter().map(|(_, entry)| named(entry)));
     lines.extend(top.possible_allergies.iter().map(|(text, _)| format!("Possível alergia: {text}")));
     lines.extend(top.answer.map(|answer| format!("{} · {}", answer.title, answer.detail)));
-    let unknown = [kept.marked(), kept.unexplained()].into_iter().filter(|text| !text.is_empty());
+    let unknown = [columns.marked_titles(), columns.unreviewed_texts()].into_iter().filter(|text| !text.is_empty());
     lines.extend(unknown.map(|text| format!("De outro programa: {text:.160}")));
-    if top.has_more || kept.may_be_clinical() || chart.gaps.iter().any(|gap| gap.kind() != GapKind::CutOff) {
+    if top.has_more || columns.may_be_clinical() || chart.gaps.iter().any(|gap| gap.kind() != GapKind::CutOff) {
         lines.push("Pode haver outras alergias. Confirme com o paciente.".to_owned());
     }
     Ok(lines)

@@ -1,10 +1,10 @@
 //! The card of a booking that could not be applied, with the free times to offer instead.
 
-use super::card::{APPLY, ConflictSide, Discard, PendingCard, PendingCase, Rebooking};
+use super::card::{APPLY, ConflictSide, DiscardOption, PendingCard, PendingCase, RebookingOptions};
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
 use crate::common::time;
-use crate::pages::agenda::booking::vacancy::{BookingSubject, Vacancy, nearest};
+use crate::pages::agenda::booking::vacancy::{BookingSubject, DayVacancies, nearest_start_times};
 use crate::pages::shared::directory::Directory;
 use crate::pages::shared::{booking_history, words};
 use crate::session::staff_request::StaffRequest;
@@ -17,13 +17,13 @@ use plantao_text::code;
 const SAME_DAY_MAX: usize = 2;
 const KEEPS_THE_OTHER: &str = "O que foi feito aqui é descartado, e isso não pode ser desfeito. O paciente continua com o agendamento confirmado.";
 
-pub(super) async fn card(case: &PendingCase<'_>) -> Result<PendingCard, Problem> {
+pub(super) async fn booking_card(case: &PendingCase<'_>) -> Result<PendingCard, Problem> {
     let PendingCase { req, content, .. } = *case;
     let wanted = content.wanted.clone().unwrap_or_default();
     let slot = wanted.slot.clone().unwrap_or_default();
     let mut names = Directory::of(req).await?;
     let current_slot = content.current.as_ref().and_then(|current| current.slot.as_ref());
-    names.add_guests(req, &Vec::from_iter(current_slot.into_iter().chain([&slot]))).await?;
+    names.add_guests_and_retired(req, &Vec::from_iter(current_slot.into_iter().chain([&slot]))).await?;
 
     // A booking that the unit cancelled needs no slot, so the slot's current holder is irrelevant.
     let needs_time = !matches!(wanted.state(), Cancelled | NoShow);
@@ -34,14 +34,14 @@ pub(super) async fn card(case: &PendingCase<'_>) -> Result<PendingCard, Problem>
     let is_taken = holder.is_some() && !is_booked_twice;
     // Another time would turn a visit that has taken place into one that is still to come.
     let is_over = wanted.state() == v1::AppointmentState::Closed;
-    let mut sides = vec![own_side(case, &wanted, &names)];
+    let mut sides = vec![provisional_side(case, &wanted, &names)];
     sides.extend(holder.map(|holder| holder_side(case, holder)));
     sides.extend(content.current.as_ref().map(|current| current_side(case, current, &names)));
     let mut card = PendingCard {
         title: title(case, holder, &slot, &names),
         subtitle: format!("{}, {}", req.zone.spoken(req.zone.day(slot.start_ms)), req.zone.clock(slot.start_ms)),
         sides,
-        discard: Some(discard(content)),
+        discard: Some(discard_option(content)),
         ..PendingCard::default()
     };
     let first_name = case.patient_name().split(' ').next().unwrap_or_default();
@@ -70,7 +70,7 @@ pub(super) async fn card(case: &PendingCase<'_>) -> Result<PendingCard, Problem>
         card.advice = format!(
             "{first_name} já tem um agendamento confirmado neste horário. Se é o mesmo atendimento, descarte este e {then}."
         );
-        card.discard = card.discard.map(|discard| Discard { consequence: KEEPS_THE_OTHER, ..discard });
+        card.discard = card.discard.map(|discard| DiscardOption { consequence: KEEPS_THE_OTHER, ..discard });
     } else if wanted.state() == Booked && content.phones.is_empty() {
         card.advice =
             format!("{first_name} não tem telefone no cadastro. Avise de outro jeito e ofereça outro horário:");
@@ -90,15 +90,19 @@ pub(super) async fn card(case: &PendingCase<'_>) -> Result<PendingCard, Problem>
         let fields = [
             ("profissional", id_text(&slot.practitioner_id)),
             ("sala", id_text(&slot.room_id)),
-            ("minutos", minutes(&slot).to_string()),
+            ("minutos", slot_minutes(&slot).to_string()),
         ];
         let times = if is_taken && !is_over {
             suggested_times(req, &slot, &booking_subject(content)).await?
         } else {
             Vec::new()
         };
-        card.rebooking =
-            Some(Rebooking { fields, times, offers_time: !is_over, offers_encaixe: is_taken && req.can_overbook() });
+        card.rebooking = Some(RebookingOptions {
+            fields,
+            times,
+            offers_time: !is_over,
+            offers_encaixe: is_taken && req.can_overbook(),
+        });
     }
     Ok(card)
 }
@@ -113,21 +117,21 @@ fn dropped_start_ms(wanted: &v1::Appointment, current: &v1::Appointment) -> Opti
 
 pub(super) fn booking_subject(content: &v1::PendingContent) -> BookingSubject {
     let moved = content.current.as_ref().map(|current| current.id.clone()).unwrap_or_default();
-    BookingSubject { patient: content.patient_id.clone(), moved }
+    BookingSubject { patient: content.patient_id.clone(), ignored_booking: moved }
 }
 
 /// Fills in the form for another time with all of the wanted slot but its hour.
-pub(super) fn suggest_fields(req: &mut StaffRequest, content: &v1::PendingContent) {
+pub(super) fn prefill_rebooking_form(req: &mut StaffRequest, content: &v1::PendingContent) {
     let slot = content.wanted.as_ref().and_then(|wanted| wanted.slot.clone()).unwrap_or_default();
     let fields = &mut req.http.fields;
     if fields.has("livre") {
         let time = fields.get("livre").to_owned();
         fields.replace("hora", time);
     }
-    fields.suggest("dia", req.zone.day(slot.start_ms).max(req.zone.today()));
-    fields.suggest("minutos", minutes(&slot));
-    fields.suggest("profissional", id_text(&slot.practitioner_id));
-    fields.suggest("sala", id_text(&slot.room_id));
+    fields.set_if_empty("dia", req.zone.day(slot.start_ms).max(req.zone.today()));
+    fields.set_if_empty("minutos", slot_minutes(&slot));
+    fields.set_if_empty("profissional", id_text(&slot.practitioner_id));
+    fields.set_if_empty("sala", id_text(&slot.room_id));
 }
 
 fn title(case: &PendingCase<'_>, holder: Option<&v1::SlotHolder>, slot: &v1::Slot, names: &Directory) -> String {
@@ -147,13 +151,13 @@ fn title(case: &PendingCase<'_>, holder: Option<&v1::SlotHolder>, slot: &v1::Slo
     }
 }
 
-fn own_side(case: &PendingCase<'_>, wanted: &v1::Appointment, names: &Directory) -> ConflictSide {
+fn provisional_side(case: &PendingCase<'_>, wanted: &v1::Appointment, names: &Directory) -> ConflictSide {
     let state = if wanted.state() == Booked { "" } else { words::state_label(wanted.state()) };
     let details = match case.content.current {
         Some(_) => vec![describe_booking(case.req, wanted, names), case.signature("alterado")],
         None => vec![booking_history::join_parts(&[&wanted.service, state, &case.signature("marcado")])],
     };
-    ConflictSide { details, ..case.own_side() }
+    ConflictSide { details, ..case.provisional_side() }
 }
 
 fn holder_side(case: &PendingCase<'_>, holder: &v1::SlotHolder) -> ConflictSide {
@@ -164,7 +168,8 @@ fn holder_side(case: &PendingCase<'_>, holder: &v1::SlotHolder) -> ConflictSide 
         "" => booking_history::join_parts(&["Outro atendimento", &holder.unit_name]),
         patient => patient.to_owned(),
     };
-    let booked = if holder.booked_ms == 0 { String::new() } else { format!("marcado {}", case.at(holder.booked_ms)) };
+    let booked =
+        if holder.booked_ms == 0 { String::new() } else { format!("marcado {}", case.format_time(holder.booked_ms)) };
     let details = vec![booking_history::join_parts(&[&case.req.zone.span(slot.start_ms, slot.end_ms), &booked])];
     ConflictSide { is_confirmed: true, name, details, ..ConflictSide::default() }
 }
@@ -176,26 +181,26 @@ fn current_side(case: &PendingCase<'_>, current: &v1::Appointment, names: &Direc
         href: format!("/agendamento?id={}", id_text(&current.id)),
         details: vec![
             describe_booking(case.req, current, names),
-            format!("última mudança {}", case.at(case.content.current_changed_ms)),
+            format!("última mudança {}", case.format_time(case.content.current_changed_ms)),
         ],
         ..ConflictSide::default()
     }
 }
 
 fn describe_booking(req: &StaffRequest, booking: &v1::Appointment, names: &Directory) -> String {
-    let place = booking_history::place(req, names, &booking.slot.clone().unwrap_or_default());
+    let place = booking_history::format_slot(req, names, &booking.slot.clone().unwrap_or_default());
     let state =
         if booking.confirmed && booking.state() == Booked { "Confirmou" } else { words::state_label(booking.state()) };
     booking_history::join_parts(&[&place, &booking.service, state])
 }
 
-const fn discard(content: &v1::PendingContent) -> Discard {
+const fn discard_option(content: &v1::PendingContent) -> DiscardOption {
     match content.current {
-        Some(_) => Discard {
+        Some(_) => DiscardOption {
             caption: "Manter como está na agenda",
             consequence: "A mudança feita aqui é descartada, e isso não pode ser desfeito. Avise o paciente do que ficou valendo.",
         },
-        None => Discard {
+        None => DiscardOption {
             caption: "Descartar",
             consequence: "O paciente fica sem este horário, e isso não pode ser desfeito. Avise-o antes, para que ele não venha à toa.",
         },
@@ -214,8 +219,13 @@ async fn suggested_times(
     for (day, count) in [(first, SAME_DAY_MAX), (next_working_day(first), 1)] {
         let shift_ms = req.zone.days(day, 1)?.start - req.zone.days(wanted_day, 1)?.start;
         let wanted = v1::Slot { start_ms: slot.start_ms + shift_ms, end_ms: slot.end_ms + shift_ms, ..slot.clone() };
-        let free = Vacancy::of(req, &wanted, subject).await.map(|day| day.starts_ms(&slot.room_id)).unwrap_or_default();
-        times.extend(nearest(free, wanted.start_ms, count).into_iter().map(|ms| (ms, req.zone.short_moment(ms))));
+        let free = DayVacancies::fetch(req, &wanted, subject)
+            .await
+            .map(|day| day.starts_ms(&slot.room_id))
+            .unwrap_or_default();
+        times.extend(
+            nearest_start_times(free, wanted.start_ms, count).into_iter().map(|ms| (ms, req.zone.short_moment(ms))),
+        );
     }
     Ok(times)
 }
@@ -229,7 +239,7 @@ fn next_working_day(day: Date) -> Date {
     time::add_days(day, days)
 }
 
-const fn minutes(slot: &v1::Slot) -> i64 {
+const fn slot_minutes(slot: &v1::Slot) -> i64 {
     (slot.end_ms - slot.start_ms) / 60_000
 }
 
@@ -251,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn the_suggested_times_are_the_nearest_on_either_side() {
-        assert_eq!(super::nearest(vec![480, 840, 960, 990, 1080], 900, 2), [840, 960]);
+    fn suggested_times_are_the_nearest_before_and_after_the_wanted_time() {
+        assert_eq!(super::nearest_start_times(vec![480, 840, 960, 990, 1080], 900, 2), [840, 960]);
     }
 }

@@ -25,15 +25,15 @@ pub(super) struct PendingCard {
     pub(super) advice: String,
     /// The value of `ver` and the caption of the button that applies the item as it is.
     pub(super) apply: Option<(&'static str, &'static str)>,
-    pub(super) rebooking: Option<Rebooking>,
-    pub(super) discard: Option<Discard>,
+    pub(super) rebooking: Option<RebookingOptions>,
+    pub(super) discard: Option<DiscardOption>,
     /// The address and caption of a page that helps to decide.
     pub(super) link: Option<(String, &'static str)>,
     /// A hint that names who can take the steps that this person cannot.
     pub(super) hint: &'static str,
 }
 
-pub(super) struct Discard {
+pub(super) struct DiscardOption {
     pub(super) caption: &'static str,
     /// The warning that the person reads before confirming.
     pub(super) consequence: &'static str,
@@ -83,7 +83,7 @@ impl ConflictSide {
 
 impl PendingCase<'_> {
     /// "às 10:31", or "em 4 dez, 10:31" on another day.
-    pub(super) fn at(&self, ms: i64) -> String {
+    pub(super) fn format_time(&self, ms: i64) -> String {
         let zone = &self.req.zone;
         if zone.day(ms) == zone.today() {
             format!("às {}", zone.clock(ms))
@@ -93,12 +93,12 @@ impl PendingCase<'_> {
     }
 
     pub(super) fn author(&self) -> String {
-        readable::author(&self.content.author_name)
+        readable::author_label(&self.content.author_name)
     }
 
     /// "marcado aqui às 10:31, por Júlia Prado"
     pub(super) fn signature(&self, action: &str) -> String {
-        format!("{action} aqui {}, por {}", self.at(self.item.made_ms), self.author())
+        format!("{action} aqui {}, por {}", self.format_time(self.item.made_ms), self.author())
     }
 
     pub(super) fn patient_name(&self) -> &str {
@@ -106,9 +106,12 @@ impl PendingCase<'_> {
     }
 
     /// The unit's side, with the patient and their telephones.
-    pub(super) fn own_side(&self) -> ConflictSide {
+    pub(super) fn provisional_side(&self) -> ConflictSide {
         ConflictSide {
-            name: crate::pages::shared::words::with_death(&self.content.patient_name, self.content.patient_has_died),
+            name: crate::pages::shared::words::with_deceased_mark(
+                &self.content.patient_name,
+                self.content.patient_has_died,
+            ),
             phones: self.content.phones.clone(),
             ..ConflictSide::default()
         }
@@ -123,12 +126,12 @@ impl PendingCase<'_> {
         if self.needs_approval() {
             return format!("{} perdeu o acesso enquanto a unidade estava sem internet.", self.author());
         }
-        let told = |code: codes::Code| format!("Motivo: {}.", code.what(Lang::PtBr).trim_end_matches('.'));
-        codes::find(self.item.code).map(told).unwrap_or_default()
+        let describe = |code: codes::Code| format!("Motivo: {}.", code.what(Lang::PtBr).trim_end_matches('.'));
+        codes::find_code(self.item.code).map(describe).unwrap_or_default()
     }
 }
 
-pub(super) struct Rebooking {
+pub(super) struct RebookingOptions {
     /// The hidden fields of the suggested times.
     pub(super) fields: [(&'static str, String); 3],
     /// The suggested times, each with its start in milliseconds and its caption.

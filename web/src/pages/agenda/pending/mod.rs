@@ -7,14 +7,14 @@ mod card;
 mod topics;
 
 use super::booking::choices::BookingChoices;
-use super::booking::vacancy::{typed_slot, with_room};
+use super::booking::vacancy::{assign_room_if_missing, slot_from_form};
 use super::odd_day::OddDay;
 use super::silent_units::SilentUnitWarning;
 use super::{blocks, occupancy, odd_day, silent_units};
 use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
 use crate::pages::shared::directory::Directory;
-use crate::pages::shared::pending_bookings::read;
+use crate::pages::shared::pending_bookings::read_pending_items;
 use crate::pages::shared::{agenda_view, booking_history, words};
 use crate::session::receipts::Receipt;
 use crate::session::staff_request::StaffRequest;
@@ -65,8 +65,8 @@ struct PendingItemPage<'a> {
 
 pub(crate) async fn list(req: StaffRequest) -> PageResult {
     let token = HEXLOWER.decode(req.http.fields.get("depois").as_bytes()).map_err(|_| Problem::not_found())?;
-    let found = read(&req, Bytes::new(), token.into()).await?;
-    let (own, others): (Vec<_>, Vec<_>) = found.items.iter().partition(|item| item.content.is_some());
+    let response = read_pending_items(&req, Bytes::new(), token.into()).await?;
+    let (own, others): (Vec<_>, Vec<_>) = response.items.iter().partition(|item| item.content.is_some());
     let mut cards = Vec::new();
     for item in own {
         cards.push(PendingCard::of(&req, item).await?);
@@ -74,13 +74,17 @@ pub(crate) async fn list(req: StaffRequest) -> PageResult {
     let is_elsewhere = |unit: &&v1::SessionUnit| unit.pending > 0 && unit.id != req.unit.id && req.works_in_a_unit();
     let page = PendingListPage {
         req: &req,
-        receipt: agenda_view::receipt(&req),
+        receipt: agenda_view::requested_receipt(&req),
         cards,
-        conflicting: blocks::name_bookings(&req, &crate::session::menu::blocked_bookings::list(&req).await?).await?,
+        conflicting: blocks::describe_conflicting_bookings(
+            &req,
+            &crate::session::menu::blocked_bookings::list_blocked_bookings(&req).await?,
+        )
+        .await?,
         for_others: others.len(),
         has_closed_charts: req.is_clinician() && others.iter().any(|item| matches!(item.topic(), Chart | File)),
         elsewhere: req.units.iter().filter(is_elsewhere).collect(),
-        later: HEXLOWER.encode(&found.next_page_token),
+        later: HEXLOWER.encode(&response.next_page_token),
     };
     req.page(TITLE, &page)
 }
@@ -90,10 +94,10 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     if !req.http.fields.has("id") {
         return list(req).await;
     }
-    let found = read(&req, req.http.fields.id("id")?, Bytes::new()).await?;
-    let Some(item) = found.items.first() else {
+    let response = read_pending_items(&req, req.http.fields.id("id")?, Bytes::new()).await?;
+    let Some(item) = response.items.first() else {
         // Keep an existing error: after an unknown outcome, the person must still be told that the outcome is unknown.
-        req.http.problem.get_or_insert_with(already_resolved);
+        req.http.problem.get_or_insert_with(already_resolved_problem);
         return list(req).await;
     };
     let content = item.content.as_ref().ok_or_else(Problem::denied)?;
@@ -102,18 +106,19 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     let (mut directory, mut choices) = (Directory::default(), BookingChoices::default());
     let (mut odd_day, mut silent) = (None, None);
     if form == card::OTHER_TIME {
-        booking::suggest_fields(&mut req, content);
+        booking::prefill_rebooking_form(&mut req, content);
         let day = req.http.fields.parsed("dia").unwrap_or_else(|_| req.zone.today());
         directory = Directory::of(&req).await?;
-        choices = BookingChoices::suggest(&mut req, &directory, day, &booking::booking_subject(content)).await?;
-        odd_day = odd_day::of(&req, day).filter(|_| req.http.head.method == Method::POST);
-        silent = SilentUnitWarning::about_form(&req).await;
+        choices =
+            BookingChoices::load_and_prefill(&mut req, &directory, day, &booking::booking_subject(content)).await?;
+        odd_day = odd_day::detect(&req, day).filter(|_| req.http.head.method == Method::POST);
+        silent = SilentUnitWarning::for_form(&req).await;
     }
     let page = PendingItemPage { req: &req, fields: &req.http.fields, card, form, directory, choices, odd_day, silent };
     req.page(TITLE, &page)
 }
 
-pub(crate) async fn resolve(mut req: StaffRequest) -> PageResult {
+pub(crate) async fn resolve_item(mut req: StaffRequest) -> PageResult {
     let fields = &mut req.http.fields;
     // A suggested time fills in the form for another time.
     if let Ok(start_ms) = fields.parsed::<i64>("inicio") {
@@ -122,19 +127,19 @@ pub(crate) async fn resolve(mut req: StaffRequest) -> PageResult {
         fields.replace("hora", req.zone.clock(start_ms));
     }
     let only_looks = fields.has("livre") || fields.has("consultar");
-    if only_looks || (fields.get("ver") == card::OTHER_TIME && silent_units::must_ask(&req).await) {
+    if only_looks || (fields.get("ver") == card::OTHER_TIME && silent_units::must_show_warning(&req).await) {
         return show(req).await;
     }
-    match req.change_with_majority(write(&req)).await {
+    match req.run_majority_change(apply_decision(&req)).await {
         Err(problem) => {
-            req.catch_up().await;
+            req.wait_for_confirmed_writes().await;
             show(req.with_problem(problem)).await
         }
         done => done,
     }
 }
 
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+async fn apply_decision(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let pending_id = fields.id("id")?;
     let seen_count = fields.parsed("versao")?;
@@ -143,12 +148,13 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
     match fields.get("ver") {
         card::OTHER_TIME => {
             let day = fields.parsed("dia")?;
-            odd_day::check(req, day)?;
-            let items = read(req, request.pending_id.clone(), Bytes::new()).await?.items;
-            let content = items.first().and_then(|item| item.content.as_ref()).ok_or_else(already_resolved)?;
-            let slot =
-                request.slot.insert(with_room(req, typed_slot(req, day)?, &booking::booking_subject(content)).await?);
-            detail = format!("o novo horário é {}", booking_history::time(req, slot));
+            odd_day::check_day_confirmed(req, day)?;
+            let items = read_pending_items(req, request.pending_id.clone(), Bytes::new()).await?.items;
+            let content = items.first().and_then(|item| item.content.as_ref()).ok_or_else(already_resolved_problem)?;
+            let slot = request.slot.insert(
+                assign_room_if_missing(req, slot_from_form(req, day)?, &booking::booking_subject(content)).await?,
+            );
+            detail = format!("o novo horário é {}", booking_history::format_slot_time(req, slot));
         }
         card::ENCAIXE if !fields.has("encaixe") => return Err(Problem::invalid("Falta o motivo do encaixe.")),
         card::ENCAIXE => {
@@ -167,14 +173,14 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
     let during = request.slot.as_ref().map_or(0..0, |slot| slot.start_ms..slot.end_ms);
     match client.resolve_pending(request).await {
         Ok(_) => {}
-        Err(error) if error.code() == Some(code::PENDING_CHANGED) => return Err(already_resolved()),
-        Err(error) => return Err(occupancy::explain_error(req, error, during).await),
+        Err(error) if error.code() == Some(code::PENDING_CHANGED) => return Err(already_resolved_problem()),
+        Err(error) => return Err(occupancy::explain_booking_error(req, error, during).await),
     }
     let receipt = Receipt { action: "Pendência resolvida", detail, ..Receipt::default() };
     Ok(format!("/pendencias?feito={}", agenda_view::store_receipt(req, receipt)?))
 }
 
-fn already_resolved() -> Problem {
+fn already_resolved_problem() -> Problem {
     Problem::new(
         StatusCode::CONFLICT,
         "Esta pendência já foi resolvida, ou mudou depois que você abriu.",
@@ -194,15 +200,15 @@ impl PendingCard {
     async fn of(req: &StaffRequest, item: &v1::Pending) -> Result<Self, Problem> {
         let case = PendingCase { req, item, content: item.content.as_ref().ok_or_else(Problem::denied)? };
         let mut card = match item.topic() {
-            PendingTopic::Booking => Box::pin(booking::card(&case)).await?,
-            PendingTopic::Patient => Box::pin(topics::patient(&case)).await,
-            PendingTopic::SameCpf => Box::pin(topics::same_cpf(&case)).await,
-            PendingTopic::Chart => Box::pin(topics::chart(&case)).await,
-            PendingTopic::File => Box::pin(topics::file(&case)).await,
-            PendingTopic::Access => Box::pin(topics::access(&case)).await,
-            PendingTopic::Review => topics::review(&case),
-            PendingTopic::Lost => topics::lost(&case),
-            PendingTopic::Unspecified => topics::unknown(&case),
+            PendingTopic::Booking => Box::pin(booking::booking_card(&case)).await?,
+            PendingTopic::Patient => Box::pin(topics::patient_card(&case)).await,
+            PendingTopic::SameCpf => Box::pin(topics::same_cpf_card(&case)).await,
+            PendingTopic::Chart => Box::pin(topics::chart_card(&case)).await,
+            PendingTopic::File => Box::pin(topics::file_card(&case)).await,
+            PendingTopic::Access => Box::pin(topics::access_card(&case)).await,
+            PendingTopic::Review => topics::review_card(&case),
+            PendingTopic::Lost => topics::lost_work_card(&case),
+            PendingTopic::Unspecified => topics::unknown_topic_card(&case),
         };
         (card.id, card.count) = (id_text(&item.id), item.count);
         card.apply = card.apply.filter(|_| item.may_apply);

@@ -2,7 +2,7 @@
 //!
 //! The cluster's version is read with the person's rights. If they may not read it, the card shows only the unit's version.
 
-use super::card::{APPLY, ConflictSide, Discard, MERGE, PendingCard, PendingCase};
+use super::card::{APPLY, ConflictSide, DiscardOption, MERGE, PendingCard, PendingCase};
 use crate::common::fields::id_text;
 use crate::pages::shared::{booking_history, patients, words};
 use axum::body::Bytes;
@@ -16,24 +16,24 @@ use plantao_proto::public::v1::{self, MediaType, PendingAction};
 use plantao_text::code;
 
 const ASK_FOR_A_MERGE: &str = "Se é a mesma pessoa, peça ao gestor que abra Pendências e junte os cadastros.";
-const KEEP_REGISTRATION: Discard = Discard {
+const KEEP_REGISTRATION: DiscardOption = DiscardOption {
     caption: "Manter o cadastro como está",
     consequence: "Os dados salvos aqui são descartados, e isso não pode ser desfeito. Anote antes o que quiser aproveitar.",
 };
 
-pub(super) async fn patient(case: &PendingCase<'_>) -> PendingCard {
+pub(super) async fn patient_card(case: &PendingCase<'_>) -> PendingCard {
     let content = case.content;
     let name = case.patient_name();
     let as_typed = || content.steps.iter().rev().find_map(|step| step.demographics.clone());
     let wanted = content.wanted_patient.clone().or_else(as_typed).unwrap_or_default();
-    let mut own = side_of(&wanted);
+    let mut own = demographics_side(&wanted);
     own.details.push(case.signature("salvo"));
     let mut sides = vec![own];
     sides.extend(registration_side(case, &content.patient_id).await);
     if !content.existing_patient_id.is_empty() {
         let other = registration_side(case, &content.existing_patient_id).await;
         sides.extend(other.map(|side| ConflictSide { label: Some("Já tem este CPF"), ..side }));
-        return cpf_of_another(case, sides);
+        return cpf_taken_card(case, sides);
     }
     let (title, advice) = match case.item.code {
         code::STALE_VERSION => {
@@ -57,7 +57,7 @@ pub(super) async fn patient(case: &PendingCase<'_>) -> PendingCard {
 }
 
 /// The rules refuse this correction for as long as the other patient has the CPF, so the card does not offer to apply it.
-fn cpf_of_another(case: &PendingCase<'_>, sides: Vec<ConflictSide>) -> PendingCard {
+fn cpf_taken_card(case: &PendingCase<'_>, sides: Vec<ConflictSide>) -> PendingCard {
     let [own, other] = [&case.content.patient_id, &case.content.existing_patient_id].map(|id| id_text(id));
     let may_merge = case.req.has_role(Kind::Manager);
     PendingCard {
@@ -65,7 +65,7 @@ fn cpf_of_another(case: &PendingCase<'_>, sides: Vec<ConflictSide>) -> PendingCa
         sides,
         advice: "É a mesma pessoa? Então junte os cadastros antes de fechar esta pendência.".to_owned(),
         link: may_merge.then(|| (format!("/juntar?id={other}&outro={own}"), "Juntar os cadastros…")),
-        discard: Some(Discard {
+        discard: Some(DiscardOption {
             caption: "São duas pessoas",
             consequence: "Os prontuários continuam separados, e um deixa de avisar sobre as alergias do outro. \
                           Os dados salvos aqui são descartados. Anote antes o que quiser aproveitar.",
@@ -75,13 +75,13 @@ fn cpf_of_another(case: &PendingCase<'_>, sides: Vec<ConflictSide>) -> PendingCa
     }
 }
 
-pub(super) async fn same_cpf(case: &PendingCase<'_>) -> PendingCard {
-    let mut own = registration_side(case, &case.content.patient_id).await.unwrap_or_else(|| case.own_side());
+pub(super) async fn same_cpf_card(case: &PendingCase<'_>) -> PendingCard {
+    let mut own = registration_side(case, &case.content.patient_id).await.unwrap_or_else(|| case.provisional_side());
     own.details.push(case.signature("cadastrado"));
     let mut sides = vec![ConflictSide { is_confirmed: false, label: Some("Feito sem internet"), ..own }];
     let existing = registration_side(case, &case.content.existing_patient_id).await;
     sides.extend(existing.map(|side| ConflictSide { label: Some("Já existia"), ..side }));
-    let discard = Discard {
+    let discard = DiscardOption {
         caption: "São duas pessoas",
         consequence: "Os dois cadastros continuam separados. Depois, corrija o CPF do cadastro que está errado.",
     };
@@ -97,7 +97,7 @@ pub(super) async fn same_cpf(case: &PendingCase<'_>) -> PendingCard {
     }
 }
 
-pub(super) async fn chart(case: &PendingCase<'_>) -> PendingCard {
+pub(super) async fn chart_card(case: &PendingCase<'_>) -> PendingCard {
     let content = case.content;
     let name = case.patient_name();
     let first = content.steps.first().cloned().unwrap_or_default();
@@ -115,7 +115,7 @@ pub(super) async fn chart(case: &PendingCase<'_>) -> PendingCard {
         href: format!("/prontuario?paciente={}", id_text(&content.patient_id)),
         texts: content.steps.iter().map(|step| describe_step(case, step, authored_ms, status_change)).collect(),
         details: vec![case.signature("salvo")],
-        ..case.own_side()
+        ..case.provisional_side()
     };
     let mut sides = vec![own];
     sides.extend(current.and_then(|found| record_side(case, found)));
@@ -130,7 +130,7 @@ pub(super) async fn chart(case: &PendingCase<'_>) -> PendingCard {
         ),
         _ => (format!("Um registro de {name} não entrou no prontuário"), case.reason(), "Pôr no prontuário"),
     };
-    let discard = Discard {
+    let discard = DiscardOption {
         caption: "Descartar",
         consequence: "O que foi escrito aqui não entra no prontuário, e isso não pode ser desfeito. Copie antes o que quiser aproveitar.",
     };
@@ -153,17 +153,17 @@ fn question_about_record(steps: &[v1::PendingStep], is_withdrawn: bool) -> &'sta
     }
 }
 
-pub(super) async fn file(case: &PendingCase<'_>) -> PendingCard {
+pub(super) async fn file_card(case: &PendingCase<'_>) -> PendingCard {
     let PendingCase { req, item, content } = *case;
     let file = content.steps.iter().find_map(|step| step.file.clone()).unwrap_or_default();
-    let size = plantao_messages::size(Lang::PtBr, file.bytes);
+    let size = plantao_messages::format_size(Lang::PtBr, file.bytes);
     let mut own = ConflictSide {
         texts: Vec::from_iter(Some(file.remarks.clone()).filter(|remarks| !remarks.is_empty())),
         details: vec![
             booking_history::join_parts(&[&file.name, &words::translate_audit_key(&file.kind), &size]),
             case.signature("salvo"),
         ],
-        ..case.own_side()
+        ..case.provisional_side()
     };
     let request = v1::GetImageRequest { read: Some(LOCAL), image_id: file.id.clone() };
     if item.node_id != req.http.cluster_view.node_id {
@@ -178,7 +178,8 @@ pub(super) async fn file(case: &PendingCase<'_>) -> PendingCard {
     let what = if file.media_type() == MediaType::Document { "Um documento" } else { "Uma foto" };
     let whose =
         if content.patient_id.is_empty() { "da unidade".to_owned() } else { format!("de {}", case.patient_name()) };
-    let discard = Discard { caption: "Descartar", consequence: "O arquivo é apagado, e isso não pode ser desfeito." };
+    let discard =
+        DiscardOption { caption: "Descartar", consequence: "O arquivo é apagado, e isso não pode ser desfeito." };
     let hint = match (item.may_apply, item.may_discard) {
         (true, false) => {
             "O arquivo só entra depois que o paciente assinar um novo termo. Só o encarregado de dados pode descartá-lo."
@@ -197,12 +198,14 @@ pub(super) async fn file(case: &PendingCase<'_>) -> PendingCard {
     }
 }
 
-pub(super) async fn access(case: &PendingCase<'_>) -> PendingCard {
+pub(super) async fn access_card(case: &PendingCase<'_>) -> PendingCard {
     let id = case.content.steps.first().map(|step| step.object_id.clone()).unwrap_or_default();
     let everybody = case.req.client.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await.unwrap_or_default();
     let name = everybody.people.into_iter().find(|one| one.id == id).map_or("uma pessoa".to_owned(), |one| one.name);
-    let discard =
-        Discard { caption: "Manter o acesso", consequence: "A pessoa continua podendo entrar, também nesta unidade." };
+    let discard = DiscardOption {
+        caption: "Manter o acesso",
+        consequence: "A pessoa continua podendo entrar, também nesta unidade.",
+    };
     PendingCard {
         title: format!("O acesso de {name} ainda não foi encerrado"),
         subtitle: case.signature("encerrado"),
@@ -213,7 +216,7 @@ pub(super) async fn access(case: &PendingCase<'_>) -> PendingCard {
     }
 }
 
-pub(super) fn review(case: &PendingCase<'_>) -> PendingCard {
+pub(super) fn review_card(case: &PendingCase<'_>) -> PendingCard {
     let entered = match case.item.count {
         1 => "Uma alteração entrou".to_owned(),
         count => format!("{count} alterações entraram"),
@@ -221,7 +224,7 @@ pub(super) fn review(case: &PendingCase<'_>) -> PendingCard {
     let changes = format!("/mudancas?dia={}", case.req.zone.day(case.item.made_ms));
     PendingCard {
         title: format!("{} trabalhou sem internet e já não tem esse acesso", case.author()),
-        subtitle: period(case),
+        subtitle: format_period(case),
         advice: format!("{entered} em nome dessa pessoa. Confira se está tudo certo."),
         link: case.req.offers_page("/pacientes").then_some((changes, "Ver o que foi feito")),
         apply: Some((APPLY, "Marcar como revisado")),
@@ -229,10 +232,10 @@ pub(super) fn review(case: &PendingCase<'_>) -> PendingCard {
     }
 }
 
-pub(super) fn lost(case: &PendingCase<'_>) -> PendingCard {
+pub(super) fn lost_work_card(case: &PendingCase<'_>) -> PendingCard {
     PendingCard {
         title: "Parte do trabalho feito sem internet pode ter se perdido".to_owned(),
-        subtitle: period(case),
+        subtitle: format_period(case),
         advice:
             "O computador da unidade foi trocado, ou um arquivo dele se danificou. Pergunte à TI se o disco foi salvo, \
                  e confira com a equipe a agenda e os prontuários desse período. Se a rede foi restaurada de um backup, \
@@ -244,22 +247,22 @@ pub(super) fn lost(case: &PendingCase<'_>) -> PendingCard {
 }
 
 /// Returns the card for a topic that only a newer release knows.
-pub(super) fn unknown(case: &PendingCase<'_>) -> PendingCard {
+pub(super) fn unknown_topic_card(case: &PendingCase<'_>) -> PendingCard {
     let advice = "Peça à TI que atualize esta página.".to_owned();
     PendingCard {
         title: "Uma pendência de um tipo novo".to_owned(),
-        subtitle: period(case),
+        subtitle: format_period(case),
         advice,
         ..PendingCard::default()
     }
 }
 
-fn period(case: &PendingCase<'_>) -> String {
+fn format_period(case: &PendingCase<'_>) -> String {
     let [first, last] = [case.item.made_ms, case.item.last_made_ms].map(|ms| case.req.zone.short_moment(ms));
     if first == last { first } else { format!("de {first} a {last}") }
 }
 
-fn side_of(who: &v1::Demographics) -> ConflictSide {
+fn demographics_side(who: &v1::Demographics) -> ConflictSide {
     let labelled = |label: &str, value: String| if value.is_empty() { value } else { format!("{label} {value}") };
     let civil_name = if who.name == display_name(who) { String::new() } else { who.name.clone() };
     let about = booking_history::join_parts(&[
@@ -267,7 +270,7 @@ fn side_of(who: &v1::Demographics) -> ConflictSide {
         &labelled("Nascimento:", words::birth_date(who)),
         &labelled("CPF", readable::format_cpf(&who.cpf)),
         &who.email,
-        &plantao_fhir::readable::death(who).unwrap_or_default(),
+        &plantao_fhir::readable::describe_death(who).unwrap_or_default(),
     ]);
     ConflictSide {
         name: display_name(who).to_owned(),
@@ -282,25 +285,30 @@ async fn registration_side(case: &PendingCase<'_>, id: &Bytes) -> Option<Conflic
     if id.is_empty() {
         return None;
     }
-    let found = patients::registration(case.req, id.clone(), 0).await.ok()?;
-    Some(ConflictSide { is_confirmed: true, href: format!("/paciente?id={}", found.id), ..side_of(&found.own()) })
+    let patient = patients::read_registration(case.req, id.clone(), 0).await.ok()?;
+    Some(ConflictSide {
+        is_confirmed: true,
+        href: format!("/paciente?id={}", patient.id),
+        ..demographics_side(&patient.own_demographics())
+    })
 }
 
-fn record_side(case: &PendingCase<'_>, found: v1::GetRecordResponse) -> Option<ConflictSide> {
-    let head = found.head?;
+fn record_side(case: &PendingCase<'_>, response: v1::GetRecordResponse) -> Option<ConflictSide> {
+    let head = response.head?;
     let state = if head.withdrawn { "Retirado do prontuário" } else { "" };
-    let signature = format!("salvo {}, por {}", case.at(head.written_ms), readable::author(&found.author_name));
+    let signature =
+        format!("salvo {}, por {}", case.format_time(head.written_ms), readable::author_label(&response.author_name));
     Some(ConflictSide {
         is_confirmed: true,
         name: "Como está no prontuário".to_owned(),
         href: format!("/registro?id={}", id_text(&head.id)),
         texts: vec![text_of(&RecordSummary::from_document(
             &head.kind,
-            &found.document,
+            &response.document,
             head.authored_ms,
             &case.req.zone,
         ))],
-        details: vec![booking_history::join_parts(&[state, &signature, &found.reason])],
+        details: vec![booking_history::join_parts(&[state, &signature, &response.reason])],
         ..ConflictSide::default()
     })
 }

@@ -1,16 +1,16 @@
 //! The link between a login and its column in the agenda.
 
-use super::everybody;
+use super::list_people;
 use crate::common::fields::id_text;
 use crate::common::problem::Problem;
-use crate::pages::management::unit::professionals;
+use crate::pages::management::unit::list_professionals;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use plantao_client::services::roles_of;
 use plantao_client::{Error, Id};
 use plantao_net::identity::Kind;
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_proto::public::v1;
 
 /// The special values of the field `coluna`, which otherwise holds a professional's id.
@@ -19,22 +19,22 @@ pub(super) const NONE: &str = "nenhuma";
 
 #[derive(Template)]
 #[template(path = "columns.html")]
-pub(super) struct Columns {
+pub(super) struct AgendaColumnChoices {
     /// Each option's form value, its caption, and whether it is selected.
     choices: Vec<(String, String, bool)>,
 }
 
-impl Columns {
+impl AgendaColumnChoices {
     pub(super) async fn new(req: &StaffRequest, chosen: &str) -> Result<Self, Error> {
         let mut known = Vec::new();
-        for one in professionals(req).await? {
+        for one in list_professionals(req).await? {
             let id = id_text(&one.id);
             let unit = req.units.iter().find(|unit| unit.id == one.unit_id);
             if id == chosen || (one.retired_ms == 0 && unit.is_some()) {
                 known.push((id, format!("{} · {}", one.name, unit.map_or("outra unidade", |unit| &unit.name))));
             }
         }
-        known.sort_by_cached_key(|(_, caption)| fold(caption));
+        known.sort_by_cached_key(|(_, caption)| fold_case_and_accents(caption));
         let fixed = [(BY_NAME, "A de mesmo nome, ou uma nova"), (NONE, "Nenhuma")];
         let all = fixed.map(|(value, caption)| (value.to_owned(), caption.to_owned())).into_iter().chain(known);
         Ok(Self { choices: all.map(|(value, caption)| (value.clone(), caption, value == chosen)).collect() })
@@ -42,12 +42,12 @@ impl Columns {
 }
 
 /// Gives an invited professional the column that the form chose. Other roles get none.
-pub(super) async fn link_invited(req: &StaffRequest, person: &v1::Person) -> Result<(), Problem> {
+pub(super) async fn link_invited_to_column(req: &StaffRequest, person: &v1::Person) -> Result<(), Problem> {
     let treats = roles_of(person).iter().any(|role| role == Kind::Clinician.as_str());
     if !treats || !req.http.fields.has("coluna") {
         return Ok(());
     }
-    if let Some(practitioner_id) = chosen(req, person, &person.name).await? {
+    if let Some(practitioner_id) = chosen_professional(req, person, &person.name).await? {
         let request = v1::AmendPersonRequest { person_id: person.id.clone(), practitioner_id, ..Default::default() };
         req.client.amend_person(request).await?;
     }
@@ -55,22 +55,29 @@ pub(super) async fn link_invited(req: &StaffRequest, person: &v1::Person) -> Res
 }
 
 /// Returns the professional that the field `coluna` selects. This may create a new professional called `name`.
-pub(super) async fn chosen(req: &StaffRequest, person: &v1::Person, name: &str) -> Result<Option<Bytes>, Problem> {
+pub(super) async fn chosen_professional(
+    req: &StaffRequest,
+    person: &v1::Person,
+    name: &str,
+) -> Result<Option<Bytes>, Problem> {
     match req.http.fields.get("coluna") {
         NONE => Ok(None),
-        BY_NAME => find_or_add(req, person, name).await.map(Some),
+        BY_NAME => find_or_add_professional(req, person, name).await.map(Some),
         _ => req.http.fields.id("coluna").map(Some),
     }
 }
 
-async fn find_or_add(req: &StaffRequest, person: &v1::Person, name: &str) -> Result<Bytes, Problem> {
+async fn find_or_add_professional(req: &StaffRequest, person: &v1::Person, name: &str) -> Result<Bytes, Problem> {
     let works_in = |unit: &Bytes| person.unit_ids.is_empty() || person.unit_ids.contains(unit);
-    let people = everybody(req).await?;
+    let people = list_people(req).await?;
     let is_taken = |id: &Bytes| people.iter().any(|other| other.id != person.id && other.practitioner_id == *id);
     let is_own = |one: &v1::Practitioner| {
-        one.retired_ms == 0 && works_in(&one.unit_id) && fold(&one.name) == fold(name) && !is_taken(&one.id)
+        one.retired_ms == 0
+            && works_in(&one.unit_id)
+            && fold_case_and_accents(&one.name) == fold_case_and_accents(name)
+            && !is_taken(&one.id)
     };
-    if let Some(own) = professionals(req).await?.into_iter().find(is_own) {
+    if let Some(own) = list_professionals(req).await?.into_iter().find(is_own) {
         return Ok(own.id);
     }
     let mut units = std::iter::once(&req.unit).chain(&req.units);
@@ -82,6 +89,8 @@ async fn find_or_add(req: &StaffRequest, person: &v1::Person, name: &str) -> Res
         name: name.to_owned(),
         ..Default::default()
     });
-    req.client_in(home)?.register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner }).await?;
+    req.client_in_unit(home)?
+        .register_practitioner(v1::RegisterPractitionerRequest { header: None, practitioner })
+        .await?;
     Ok(id)
 }

@@ -13,7 +13,7 @@ use plantao_proto::public::v1;
 const ROLES: [Kind; 7] =
     [Kind::Reception, Kind::Clinician, Kind::Finance, Kind::Manager, Kind::Dpo, Kind::Auditor, Kind::Operator];
 
-struct Choice {
+struct Checkbox {
     value: String,
     caption: String,
     is_ticked: bool,
@@ -22,19 +22,19 @@ struct Choice {
 #[derive(Template)]
 #[template(path = "duties.html")]
 pub(super) struct DutiesForm {
-    roles: Vec<Choice>,
-    units: Vec<Choice>,
+    roles: Vec<Checkbox>,
+    units: Vec<Checkbox>,
 }
 
 impl DutiesForm {
     pub(super) fn new(req: &StaffRequest, ticked: &v1::Duties) -> Self {
-        let roles = ROLES.map(Kind::as_str).map(|role| Choice {
+        let roles = ROLES.map(Kind::as_str).map(|role| Checkbox {
             value: role.to_owned(),
             caption: words::translate_audit_key(role).to_owned(),
             is_ticked: ticked.roles.iter().any(|own| own == role),
         });
         let offered = req.units.iter().filter(|unit| unit.retired_ms == 0 || ticked.unit_ids.contains(&unit.id));
-        let units = offered.map(|unit| Choice {
+        let units = offered.map(|unit| Checkbox {
             value: id_text(&unit.id),
             caption: unit.name.clone(),
             is_ticked: ticked.unit_ids.contains(&unit.id),
@@ -43,7 +43,7 @@ impl DutiesForm {
     }
 }
 
-pub(super) fn typed(fields: &FormFields) -> Result<v1::Duties, Problem> {
+pub(super) fn duties_from_form(fields: &FormFields) -> Result<v1::Duties, Problem> {
     let roles: Vec<String> = fields.all("perfil").map(str::to_owned).collect();
     if roles.is_empty() {
         return Err(Problem::invalid("Marque pelo menos um perfil."));
@@ -52,7 +52,7 @@ pub(super) fn typed(fields: &FormFields) -> Result<v1::Duties, Problem> {
     Ok(v1::Duties { roles, unit_ids: unit_ids.map_err(|_| Problem::field("unidades"))? })
 }
 
-pub(super) fn of(person: &v1::Person) -> v1::Duties {
+pub(super) fn duties_of(person: &v1::Person) -> v1::Duties {
     v1::Duties { roles: roles_of(person).to_vec(), unit_ids: person.unit_ids.clone() }
 }
 
@@ -69,6 +69,6 @@ pub(super) fn in_words(req: &StaffRequest, duties: &v1::Duties) -> String {
 }
 
 /// As [`in_words`], for the duties that the person holds.
-pub(super) fn held(req: &StaffRequest, person: &v1::Person) -> String {
-    in_words(req, &of(person))
+pub(super) fn describe_held_duties(req: &StaffRequest, person: &v1::Person) -> String {
+    in_words(req, &duties_of(person))
 }

@@ -11,10 +11,10 @@ use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::body::Bytes;
 use axum::http::StatusCode;
-use column::Columns;
+use column::AgendaColumnChoices;
 use duties::DutiesForm;
-use plantao_client::services::{Invited, LOCAL};
-use plantao_client::{Error, Written};
+use plantao_client::services::{InvitedPerson, LOCAL};
+use plantao_client::{Error, WriteConfirmation};
 use plantao_net::identity::Kind;
 use plantao_proto::public::v1;
 use plantao_proto::public::v1::{PersonChange, PersonState};
@@ -37,7 +37,7 @@ struct PeoplePage<'a> {
     /// The names of the programs whose secret a former manager may know.
     exposed_programs: Vec<String>,
     /// The choices of the invitation form. `None` if this person cannot invite.
-    invitation: Option<(DutiesForm, Columns)>,
+    invitation: Option<(DutiesForm, AgendaColumnChoices)>,
 }
 
 #[derive(Template)]
@@ -54,7 +54,7 @@ struct InvitationLinkPage<'a> {
 pub(crate) async fn list(req: StaffRequest) -> PageResult {
     let fields = &req.http.fields;
     let (ended, people): (Vec<_>, Vec<_>) =
-        everybody(&req).await?.into_iter().partition(|one| one.state() == PersonState::Ended);
+        list_people(&req).await?.into_iter().partition(|one| one.state() == PersonState::Ended);
     let exposed = exposed(&req).await;
     let programs = req.client.list_programs(v1::ListProgramsRequest { read: Some(LOCAL) }).await.unwrap_or_default();
     let exposed_programs =
@@ -62,17 +62,17 @@ pub(crate) async fn list(req: StaffRequest) -> PageResult {
     let emergencies = Vec::new();
     let invitation = None;
     let mut page = PeoplePage { req: &req, fields, people, ended, emergencies, exposed, exposed_programs, invitation };
-    if manages(&req) {
+    if may_manage(&req) {
         let usual = v1::Duties { roles: Vec::new(), unit_ids: vec![req.unit.id.clone()] };
-        let duties = if fields.has("usuario") { duties::typed(fields).unwrap_or(usual) } else { usual };
+        let duties = if fields.has("usuario") { duties::duties_from_form(fields).unwrap_or(usual) } else { usual };
         let chosen = if fields.has("coluna") { fields.get("coluna") } else { column::BY_NAME };
-        page.invitation = Some((DutiesForm::new(&req, &duties), Columns::new(&req, chosen).await?));
+        page.invitation = Some((DutiesForm::new(&req, &duties), AgendaColumnChoices::new(&req, chosen).await?));
     }
-    if page.reviews() {
+    if page.may_review() {
         let mut open = req.client.list_emergencies(v1::ListEmergenciesRequest { read: Some(LOCAL) }).await?.emergencies;
         open.retain(|one| !one.reviewed);
         for one in open.into_iter().take(EMERGENCIES_MAX) {
-            let name = patients::get(&req, one.patient_id.clone())
+            let name = patients::read_patient(&req, one.patient_id.clone())
                 .await
                 .map_or_else(|_| id_text(&one.patient_id), |patient| patient.name);
             page.emergencies.push((one, name));
@@ -84,10 +84,10 @@ pub(crate) async fn list(req: StaffRequest) -> PageResult {
 pub(crate) async fn change(req: StaffRequest) -> PageResult {
     let answer = match req.http.fields.get("acao") {
         "convidar" => invite(&req).await,
-        "redefinir" => reset(&req).await,
-        "readmitir" => req.change_with_majority(readmit(&req)).await,
-        "encerrar" => req.change(write(&req)).await,
-        _ => req.change_with_majority(write(&req)).await,
+        "redefinir" => reset_account(&req).await,
+        "readmitir" => req.run_majority_change(readmit_people(&req)).await,
+        "encerrar" => req.run_change(apply_people_action(&req)).await,
+        _ => req.run_majority_change(apply_people_action(&req)).await,
     };
     match answer {
         Err(problem) => list(req.with_problem(problem)).await,
@@ -95,7 +95,7 @@ pub(crate) async fn change(req: StaffRequest) -> PageResult {
     }
 }
 
-async fn everybody(req: &StaffRequest) -> Result<Vec<v1::Person>, Error> {
+async fn list_people(req: &StaffRequest) -> Result<Vec<v1::Person>, Error> {
     Ok(req.client.list_people(v1::ListPeopleRequest { read: Some(LOCAL) }).await?.people)
 }
 
@@ -105,13 +105,13 @@ async fn exposed(req: &StaffRequest) -> Vec<Bytes> {
     privacy.unwrap_or_default().keys.unwrap_or_default().exposed_person_ids
 }
 
-fn manages(req: &StaffRequest) -> bool {
+fn may_manage(req: &StaffRequest) -> bool {
     req.has_any_role(&[Kind::Manager, Kind::Operator]) && req.works_fully()
 }
 
 /// Whether this person can end somebody's access. A dismissal must not wait for the internet link.
-fn ends_access(req: &StaffRequest) -> bool {
-    manages(req) || (req.has_role(Kind::Manager) && req.can_write())
+fn may_end_access(req: &StaffRequest) -> bool {
+    may_manage(req) || (req.has_role(Kind::Manager) && req.can_write())
 }
 
 async fn invite(req: &StaffRequest) -> PageResult {
@@ -120,7 +120,7 @@ async fn invite(req: &StaffRequest) -> PageResult {
     let login = fields.get("usuario").to_lowercase();
     let name = fields.get("nome").to_owned();
     // Inviting a former login would reactivate that person, and give the newcomer the authorship of all that they wrote.
-    let people = everybody(req).await?;
+    let people = list_people(req).await?;
     if let Some(former) = people.iter().find(|one| one.login == login && one.state() == PersonState::Ended) {
         return Err(Problem::new(
             StatusCode::UNPROCESSABLE_ENTITY,
@@ -128,59 +128,59 @@ async fn invite(req: &StaffRequest) -> PageResult {
             "Se é a mesma pessoa, abra o nome dela em “Quem já saiu”. Se é outra, escolha outro usuário.",
         ));
     }
-    let v1::Duties { roles: mut other_roles, mut unit_ids } = duties::typed(fields)?;
+    let v1::Duties { roles: mut other_roles, mut unit_ids } = duties::duties_from_form(fields)?;
     // The form comes with a unit ticked, and an officer of one unit would give patients partial answers.
     if other_roles == [Kind::Dpo.as_str()] && fields.has("encarregado") && !fields.has("limitar") {
         unit_ids.clear();
     }
     let role = other_roles.pop().unwrap_or_default();
     let request = v1::InvitePersonRequest { login, name, role, other_roles, unit_ids, ..Default::default() };
-    let invited = req.client.invite(request).await.map_err(|error| match error.code() {
+    let invited = req.client.invite_with_new_secret(request).await.map_err(|error| match error.code() {
         Some(code::ALREADY_EXISTS) => Problem::invalid("Este usuário já é, ou já foi, de outra pessoa."),
         _ => error.into(),
     })?;
     // The invitation link is shown only once, so it must appear even if linking the column fails.
-    let column_problem = column::link_invited(req, &invited.person).await.err();
+    let column_problem = column::link_invited_to_column(req, &invited.person).await.err();
     req.page(
         "Pessoas",
         &InvitationLinkPage { column_problem, ..InvitationLinkPage::new(req, &invited.person, &invited.token) },
     )
 }
 
-async fn reset(req: &StaffRequest) -> PageResult {
+async fn reset_account(req: &StaffRequest) -> PageResult {
     req.require_majority()?;
-    let Invited { person, token } = req.client.reset(req.http.fields.parsed("id")?).await?;
+    let InvitedPerson { person, token } = req.client.reset_sign_in(req.http.fields.parsed("id")?).await?;
     req.page("Pessoas", &InvitationLinkPage::new(req, &person, &token))
 }
 
-async fn manage(req: &StaffRequest, person_id: Bytes, change: PersonChange) -> Result<Written, Error> {
+async fn change_person(req: &StaffRequest, person_id: Bytes, change: PersonChange) -> Result<WriteConfirmation, Error> {
     req.client.manage_person(v1::ManagePersonRequest { person_id, change: change.into(), ..Default::default() }).await
 }
 
 /// Confirms the ticked people after a restore, which also counts as their review.
-async fn readmit(req: &StaffRequest) -> Result<String, Problem> {
+async fn readmit_people(req: &StaffRequest) -> Result<String, Problem> {
     let ticked = Vec::from_iter(req.http.fields.all("pessoa"));
     if ticked.is_empty() {
         return Err(Problem::invalid("Marque quem ainda trabalha na clínica."));
     }
     let is_ticked = |person: &v1::Person| person.awaits_readmission && ticked.contains(&id_text(&person.id).as_str());
-    for person in everybody(req).await?.into_iter().filter(is_ticked) {
-        manage(req, person.id.clone(), PersonChange::Confirm).await?;
-        manage(req, person.id, PersonChange::Keep).await?;
+    for person in list_people(req).await?.into_iter().filter(is_ticked) {
+        change_person(req, person.id.clone(), PersonChange::Confirm).await?;
+        change_person(req, person.id, PersonChange::Keep).await?;
     }
     Ok("/pessoas?salvo=1".to_owned())
 }
 
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+async fn apply_people_action(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let id = req.http.fields.id("id")?;
-    let manage = |change| manage(req, id.clone(), change);
+    let manage = |change| change_person(req, id.clone(), change);
     match fields.get("acao") {
         "confirmar" => manage(PersonChange::Confirm).await?,
         "manter" => manage(PersonChange::Keep).await?,
-        "encerrar" => req.note_write(manage(PersonChange::End).await?),
+        "encerrar" => req.track_write(manage(PersonChange::End).await?),
         answer @ ("aceitar" | "recusar") => {
-            let duties = Some(duties::typed(fields)?);
+            let duties = Some(duties::duties_from_form(fields)?);
             let decline = answer == "recusar";
             req.client.settle_duties(v1::SettleDutiesRequest { header: None, person_id: id, duties, decline }).await?
         }
@@ -195,13 +195,13 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
 
 impl<'a> InvitationLinkPage<'a> {
     fn new(req: &StaffRequest, person: &'a v1::Person, token: &str) -> Self {
-        let link = format!("{}/convite/{token}", req.http.origin_for_others());
+        let link = format!("{}/convite/{token}", req.http.origin_for_links());
         Self { person, link, is_promotion: false, column_problem: None }
     }
 }
 
 impl PeoplePage<'_> {
-    fn reviews(&self) -> bool {
+    fn may_review(&self) -> bool {
         self.req.has_any_role(&[Kind::Manager, Kind::Dpo])
     }
 
@@ -209,7 +209,7 @@ impl PeoplePage<'_> {
         self.exposed.contains(&person.id)
     }
 
-    fn readmits(&self) -> bool {
+    fn may_readmit(&self) -> bool {
         self.req.has_role(Kind::Manager)
             && self.req.works_fully()
             && self.people.iter().any(|person| person.awaits_readmission)

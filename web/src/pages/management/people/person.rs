@@ -1,14 +1,14 @@
 //! The page of one person: their name, agenda column, roles and units, and the confirmation before their access ends.
 
-use super::column::{self, Columns};
+use super::column::{self, AgendaColumnChoices};
 use super::duties::{self, DutiesForm};
-use super::{InvitationLinkPage, ends_access, everybody, manages, state};
+use super::{InvitationLinkPage, list_people, may_end_access, may_manage, state};
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use axum::response::IntoResponse as _;
-use plantao_client::services::Amended;
+use plantao_client::services::AmendedPerson;
 use plantao_proto::public::v1::{self, PersonState};
 
 #[derive(Template)]
@@ -19,7 +19,7 @@ struct PersonForm<'a> {
     id: String,
     name: &'a str,
     /// The editable choices. `None` if the viewer may only read.
-    choices: Option<(DutiesForm, Columns)>,
+    choices: Option<(DutiesForm, AgendaColumnChoices)>,
     is_own: bool,
     may_end: bool,
 }
@@ -34,11 +34,11 @@ struct EndAccessPage<'a> {
 
 pub(in crate::pages) async fn form(req: StaffRequest) -> PageResult {
     let fields = &req.http.fields;
-    let person = &find(&req).await?;
+    let person = &find_person(&req).await?;
     let id = id_text(&person.id);
     let is_own = person.id == req.person.id;
-    let may_change = manages(&req) && person.state() != PersonState::Ended;
-    let may_end = ends_access(&req) && person.state() != PersonState::Ended && !is_own;
+    let may_change = may_manage(&req) && person.state() != PersonState::Ended;
+    let may_end = may_end_access(&req) && person.state() != PersonState::Ended && !is_own;
     if fields.get("ver") == "encerrar" && may_end {
         return req.page("Pessoas", &EndAccessPage { req: &req, person, id });
     }
@@ -46,46 +46,47 @@ pub(in crate::pages) async fn form(req: StaffRequest) -> PageResult {
     if may_change {
         // Prefill from the request only after a refusal, because a crafted link must not choose the values that a button saves.
         let was_refused = req.http.problem.is_some();
-        let ticked = duties::typed(fields).ok().filter(|_| was_refused).unwrap_or_else(|| duties::of(person));
+        let ticked =
+            duties::duties_from_form(fields).ok().filter(|_| was_refused).unwrap_or_else(|| duties::duties_of(person));
         let linked = id_text(&person.practitioner_id);
         let column = if linked.is_empty() { column::NONE } else { &linked };
-        choices = Some((DutiesForm::new(&req, &ticked), Columns::new(&req, column).await?));
+        choices = Some((DutiesForm::new(&req, &ticked), AgendaColumnChoices::new(&req, column).await?));
     }
     let name = if req.http.problem.is_some() && fields.has("nome") { fields.get("nome") } else { &person.name };
     req.page("Pessoas", &PersonForm { req: &req, person, id, name, choices, is_own, may_end })
 }
 
 pub(in crate::pages) async fn save(req: StaffRequest) -> PageResult {
-    match amend(&req).await {
+    match amend_person(&req).await {
         Err(problem) => form(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn find(req: &StaffRequest) -> Result<v1::Person, Problem> {
-    let people = everybody(req).await?;
+async fn find_person(req: &StaffRequest) -> Result<v1::Person, Problem> {
+    let people = list_people(req).await?;
     let id = req.http.fields.id("id")?;
     people.into_iter().find(|one| one.id == id).ok_or_else(Problem::not_found)
 }
 
-async fn amend(req: &StaffRequest) -> PageResult {
+async fn amend_person(req: &StaffRequest) -> PageResult {
     req.require_majority()?;
     let fields = &req.http.fields;
-    let before = find(req).await?;
+    let stored = find_person(req).await?;
     let mut request = v1::AmendPersonRequest::default();
     match fields.get("acao") {
-        "perfis" => request.duties = Some(duties::typed(fields)?),
+        "perfis" => request.duties = Some(duties::duties_from_form(fields)?),
         "nome" if !fields.has("nome") => return Err(Problem::field("nome")),
         "nome" => {
             fields.get("nome").clone_into(&mut request.name);
-            match column::chosen(req, &before, fields.get("nome")).await? {
+            match column::chosen_professional(req, &stored, fields.get("nome")).await? {
                 Some(id) => request.practitioner_id = id,
                 None => request.without_practitioner = true,
             }
         }
         _ => return Err(Problem::not_found()),
     }
-    let Amended { person, token } = req.client.amend(&before, request).await?;
+    let AmendedPerson { person, token } = req.client.amend_with_invitation(&stored, request).await?;
     if let Some(token) = token {
         return req.page(
             "Pessoas",
@@ -95,6 +96,6 @@ async fn amend(req: &StaffRequest) -> PageResult {
     // Do not say "saved" while the new roles await a second person's confirmation.
     let waits = fields.get("acao") == "perfis" && person.proposed.is_some();
     let next = format!("/pessoa?id={}{}", id_text(&person.id), if waits { "" } else { "&salvo=1" });
-    req.catch_up().await;
+    req.wait_for_confirmed_writes().await;
     Ok(req.redirect(&next).into_response())
 }

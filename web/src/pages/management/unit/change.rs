@@ -9,10 +9,10 @@ use axum::body::Bytes;
 use axum::http::StatusCode;
 use futures_util::TryStreamExt as _;
 use plantao_client::services::{LINEARIZABLE, LOCAL};
-use plantao_client::{Error, Written, id_for_label};
+use plantao_client::{Error, WriteConfirmation, id_for_label};
 use plantao_net::id::LabelKind;
 use plantao_net::identity::{Slug, WHOLE_CLUSTER};
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_proto::public::v1::list_appointments_request::Of;
 use plantao_proto::public::v1::{self, AppointmentState, EntryKind};
 use plantao_text::code;
@@ -23,19 +23,19 @@ const END_OF_TIME_MS: i64 = 253_402_300_799_000;
 const BOOKINGS_SHOWN_MAX: usize = 5;
 
 pub(crate) async fn change(req: StaffRequest) -> PageResult {
-    match req.change_with_majority(write(&req)).await {
+    match req.run_majority_change(apply_unit_action(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
 /// The professionals of all units.
-pub(crate) async fn professionals(req: &StaffRequest) -> Result<Vec<v1::Practitioner>, Error> {
+pub(crate) async fn list_professionals(req: &StaffRequest) -> Result<Vec<v1::Practitioner>, Error> {
     let request = v1::ListPractitionersRequest { read: Some(LOCAL), ..Default::default() };
     req.client.practitioners(request).try_collect().await
 }
 
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+async fn apply_unit_action(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
     let kind = match fields.get("tipo") {
         "unidade" => EntryKind::Unit,
@@ -46,9 +46,9 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
     let mut slug = req.unit.slug.clone();
     match fields.get("acao") {
         "adicionar" if kind == EntryKind::Unit => slug = add_unit(req).await?,
-        "adicionar" => add(req, kind).await?,
-        "salvar" => save(req, kind).await?,
-        "desativar" => retire(req, kind).await?,
+        "adicionar" => add_entry(req, kind).await?,
+        "salvar" => update_entry(req, kind).await?,
+        "desativar" => retire_entry(req, kind).await?,
         "reativar" => {
             let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: fields.id("id")?, undo: true };
             req.client.retire_entry(request).await?;
@@ -58,10 +58,10 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
     Ok(format!("/unidade?unidade={slug}&salvo=1"))
 }
 
-async fn add(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
+async fn add_entry(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
     let id = req.http.fields.id("novo")?;
     let unit_id = req.unit.id.clone();
-    let name = free_name(req, kind, &id).await?;
+    let name = unique_name_from_form(req, kind, &id).await?;
     let written = if kind == EntryKind::Room {
         let room = Some(v1::Room { id, unit_id, name, ..Default::default() });
         req.client.register_room(v1::RegisterRoomRequest { header: None, room }).await?
@@ -87,7 +87,7 @@ async fn add_unit(req: &StaffRequest) -> Result<String, Problem> {
     }
     let id = id_for_label(LabelKind::Unit, &slug).to_wire();
     let client = req.client_for_all_units()?;
-    let name = free_name(req, EntryKind::Unit, &id).await?;
+    let name = unique_name_from_form(req, EntryKind::Unit, &id).await?;
     let unit = Some(v1::Unit { id: id.clone(), slug: slug.clone(), name, ..Default::default() });
     match client.register_unit(v1::RegisterUnitRequest { header: None, unit }).await {
         Ok(written) if !was_ignored(&written) => {}
@@ -101,10 +101,10 @@ async fn add_unit(req: &StaffRequest) -> Result<String, Problem> {
     Ok(slug)
 }
 
-async fn save(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
+async fn update_entry(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
     let fields = &req.http.fields;
     let id = req.http.fields.id("id")?;
-    let name = free_name(req, kind, &id).await?;
+    let name = unique_name_from_form(req, kind, &id).await?;
     req.client.rename_entry(v1::RenameEntryRequest { header: None, kind: kind.into(), id: id.clone(), name }).await?;
     if kind == EntryKind::Unit && fields.has("fuso") && fields.get("fuso") != req.unit.time_zone {
         let zone = Some(v1::UnitZone { unit_id: id, name: fields.get("fuso").to_owned() });
@@ -113,20 +113,20 @@ async fn save(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
     Ok(())
 }
 
-async fn retire(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
+async fn retire_entry(req: &StaffRequest, kind: EntryKind) -> Result<(), Problem> {
     let id = req.http.fields.id("id")?;
     let request = v1::RetireEntryRequest { header: None, kind: kind.into(), id: id.clone(), undo: false };
     let Err(error) = req.client.retire_entry(request).await else { return Ok(()) };
     let is_booked = error.code() == Some(code::STILL_BOOKED);
     let mut problem = Problem::from(error);
-    if is_booked && let Some(times) = coming_bookings(req, kind, id).await {
+    if is_booked && let Some(times) = describe_future_bookings(req, kind, id).await {
         problem.what = format!("Ainda há agendamentos por vir: {times}.");
     }
     Err(problem)
 }
 
 /// Lists the times of the bookings that prevent a retirement, as far as this person may see them.
-async fn coming_bookings(req: &StaffRequest, kind: EntryKind, id: Bytes) -> Option<String> {
+async fn describe_future_bookings(req: &StaffRequest, kind: EntryKind, id: Bytes) -> Option<String> {
     let of = match kind {
         EntryKind::Practitioner => Of::PractitionerId(id),
         EntryKind::Room => Of::RoomId(id),
@@ -139,8 +139,9 @@ async fn coming_bookings(req: &StaffRequest, kind: EntryKind, id: Bytes) -> Opti
         to_ms: END_OF_TIME_MS,
         page: None,
     };
-    let found = req.client.list_appointments(request).await.ok()?.appointments;
-    let open = found.iter().filter(|one| matches!(one.state(), AppointmentState::Booked | AppointmentState::Arrived));
+    let bookings = req.client.list_appointments(request).await.ok()?.appointments;
+    let open =
+        bookings.iter().filter(|one| matches!(one.state(), AppointmentState::Booked | AppointmentState::Arrived));
     let mut times: Vec<String> = open.filter_map(|one| Some(req.zone.moment(one.slot.as_ref()?.start_ms))).collect();
     if times.len() > BOOKINGS_SHOWN_MAX {
         times.truncate(BOOKINGS_SHOWN_MAX);
@@ -150,12 +151,14 @@ async fn coming_bookings(req: &StaffRequest, kind: EntryKind, id: Bytes) -> Opti
 }
 
 /// Returns the typed name. Refuses a name that another entry of the kind has, because reception could not tell the two apart.
-async fn free_name(req: &StaffRequest, kind: EntryKind, id: &[u8]) -> Result<String, Problem> {
+async fn unique_name_from_form(req: &StaffRequest, kind: EntryKind, id: &[u8]) -> Result<String, Problem> {
     let name = req.http.fields.get("nome");
     if name.is_empty() {
         return Err(Problem::field("nome"));
     }
-    let is_namesake = |other: &str| fold(other).split_whitespace().eq(fold(name).split_whitespace());
+    let is_namesake = |other: &str| {
+        fold_case_and_accents(other).split_whitespace().eq(fold_case_and_accents(name).split_whitespace())
+    };
     let is_taken = if kind == EntryKind::Unit {
         req.units.iter().any(|unit| unit.id != id && unit.retired_ms == 0 && is_namesake(&unit.name))
     } else {
@@ -165,6 +168,6 @@ async fn free_name(req: &StaffRequest, kind: EntryKind, id: &[u8]) -> Result<Str
     if is_taken { Err(Problem::invalid("Este nome já está em uso.")) } else { Ok(name.to_owned()) }
 }
 
-fn was_ignored(written: &Written) -> bool {
-    !written.changed && written.kept_content == v1::KeptContent::Different
+fn was_ignored(written: &WriteConfirmation) -> bool {
+    !written.changed && written.content_match == v1::KeptContent::Different
 }

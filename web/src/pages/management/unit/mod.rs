@@ -2,7 +2,7 @@
 
 pub(crate) mod change;
 
-pub(crate) use change::{change, professionals};
+pub(crate) use change::{change, list_professionals};
 
 use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
@@ -11,7 +11,7 @@ use askama::Template;
 use futures_util::TryStreamExt as _;
 use plantao_client::services::LOCAL;
 use plantao_net::identity::Kind;
-use plantao_net::normalize::fold;
+use plantao_net::normalize::fold_case_and_accents;
 use plantao_net::time::ZONE_DEFAULT;
 use plantao_proto::public::v1::{self, EntryKind};
 
@@ -24,20 +24,20 @@ const ZONES: [(&str, &str); 4] = [
 ];
 
 /// A professional or a room.
-struct Entry {
+struct EntryRow {
     id: String,
     name: String,
     former_names: Vec<v1::FormerName>,
     retired_ms: i64,
 }
 
-struct Section {
+struct EntrySection {
     /// The value of the field `tipo`.
     kind: &'static str,
     title: &'static str,
     new_label: &'static str,
     add_label: &'static str,
-    entries: Vec<Entry>,
+    entries: Vec<EntryRow>,
 }
 
 #[derive(Template)]
@@ -45,7 +45,7 @@ struct Section {
 struct UnitPage<'a> {
     req: &'a StaffRequest,
     fields: &'a FormFields,
-    sections: [Section; 2],
+    sections: [EntrySection; 2],
     can_write: bool,
 }
 
@@ -55,14 +55,14 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     }
     req.http.fields.suggest_new_id()?;
     let sections = [
-        Section {
+        EntrySection {
             kind: "profissional",
             title: "Profissionais",
             new_label: "Nome do novo profissional",
             add_label: "Adicionar profissional",
             entries: entries(&req, EntryKind::Practitioner).await?,
         },
-        Section {
+        EntrySection {
             kind: "sala",
             title: "Salas",
             new_label: "Nome da nova sala",
@@ -75,18 +75,19 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
 }
 
 /// Returns the unit's professionals or rooms by name, with the retired ones last.
-async fn entries(req: &StaffRequest, kind: EntryKind) -> Result<Vec<Entry>, Problem> {
+async fn entries(req: &StaffRequest, kind: EntryKind) -> Result<Vec<EntryRow>, Problem> {
     let read = Some(LOCAL);
     let unit_id = req.unit.id.clone();
-    let entry = |id: &[u8], name, former_names, retired_ms| Entry { id: id_text(id), name, former_names, retired_ms };
-    let mut entries: Vec<Entry> = if kind == EntryKind::Room {
+    let entry =
+        |id: &[u8], name, former_names, retired_ms| EntryRow { id: id_text(id), name, former_names, retired_ms };
+    let mut entries: Vec<EntryRow> = if kind == EntryKind::Room {
         let rooms = req.client.rooms(v1::ListRoomsRequest { read, unit_id, page: None });
         rooms.map_ok(|one| entry(&one.id, one.name, one.former_names, one.retired_ms)).try_collect().await?
     } else {
         let all = req.client.practitioners(v1::ListPractitionersRequest { read, unit_id, page: None });
         all.map_ok(|one| entry(&one.id, one.name, one.former_names, one.retired_ms)).try_collect().await?
     };
-    entries.sort_by_cached_key(|entry| (entry.retired_ms != 0, fold(&entry.name)));
+    entries.sort_by_cached_key(|entry| (entry.retired_ms != 0, fold_case_and_accents(&entry.name)));
     Ok(entries)
 }
 
@@ -110,7 +111,7 @@ impl UnitPage<'_> {
         self.fields.get("id") == id
     }
 
-    fn since(&self, retired_ms: &i64) -> String {
+    fn retirement_date(&self, retired_ms: &i64) -> String {
         self.req.zone.day(*retired_ms).strftime("%d/%m/%Y").to_string()
     }
 

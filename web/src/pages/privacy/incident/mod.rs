@@ -6,8 +6,8 @@ mod write;
 use super::proof::SignedFiles;
 use super::words::number;
 use super::{
-    actors, acts_as_officer, alerts, change_as_officer, check_role, export_permit, freshest_read, incidents, page,
-    problem, spreadsheet,
+    actors, acts_as_officer, alerts, change_as_officer, check_role, csv_response, export_permit, freshest_read,
+    incidents, privacy_problem, render_page,
 };
 use crate::common::fields::{FormFields, id_text};
 use crate::common::problem::{PageResult, Problem};
@@ -50,25 +50,26 @@ struct Choice {
 pub(super) async fn show(mut req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let request = v1::GetIncidentRequest { read: freshest_read(&req), number: req.http.fields.parsed("id")? };
-    let mut answer = req.client.patiently().get_incident(request).await.map_err(problem)?;
+    let mut answer = req.client.with_scan_timeouts().get_incident(request).await.map_err(privacy_problem)?;
     let incident = answer.incident.take().unwrap_or_default();
     let is_officer = acts_as_officer(&req);
     let mut places = Vec::new();
     req.http.fields.suggest_new_id()?;
     if is_officer && incident.closed_ms == 0 {
-        suggest(&mut req, &incident).await?;
-        let known = req.client.get_residency(v1::GetResidencyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
+        prefill_forms(&mut req, &incident).await?;
+        let known =
+            req.client.get_residency(v1::GetResidencyRequest { read: Some(LOCAL) }).await.map_err(privacy_problem)?;
         places.extend(known.places.into_iter().map(|place| place.name));
     }
-    let actors = actors::all(&req).await?;
+    let actors = actors::list_actors(&req).await?;
     let mut findings = Vec::new();
     if let Some(theft) = &answer.theft {
-        let lost = theft::lost_servers(&req.client, theft).await;
-        findings = theft::findings(Lang::PtBr, theft, lost.as_deref(), &|ms| req.zone.moment(ms));
+        let lost = theft::fetch_lost_server_locks(&req.client, theft).await;
+        findings = theft::theft_findings(Lang::PtBr, theft, lost.as_deref(), &|ms| req.zone.moment(ms));
     }
     let file =
         IncidentPage { req: &req, fields: &req.http.fields, incident, answer, actors, places, findings, is_officer };
-    page(&req, incidents::PATH, &file)
+    render_page(&req, incidents::PATH, &file)
 }
 
 pub(super) async fn save(req: StaffRequest) -> PageResult {
@@ -79,18 +80,19 @@ pub(super) async fn save(req: StaffRequest) -> PageResult {
 }
 
 /// Downloads the contacts of the affected patients.
-pub(super) async fn affected(req: StaffRequest) -> PageResult {
+pub(super) async fn download_affected(req: StaffRequest) -> PageResult {
     let download = async {
-        if !lists_patients(&req) {
+        if !may_list_patients(&req) {
             return Err(Problem::denied());
         }
         req.require_majority()?;
         let number = req.http.fields.parsed("id")?;
         let _permit = export_permit(&req).await?;
-        let patients = plantao_privacy::list_affected_patients(&req.client_for_all_units()?.patiently(), number)
-            .await
-            .map_err(problem)?;
-        Ok(spreadsheet(&req, &format!("afetados-{number}"), spreadsheets::affected_patients_csv(&patients)))
+        let patients =
+            plantao_privacy::list_affected_patients(&req.client_for_all_units()?.with_scan_timeouts(), number)
+                .await
+                .map_err(privacy_problem)?;
+        Ok(csv_response(&req, &format!("afetados-{number}"), spreadsheets::affected_patients_csv(&patients)))
     };
     match download.await {
         Err(problem) => show(req.with_problem(problem)).await,
@@ -98,16 +100,16 @@ pub(super) async fn affected(req: StaffRequest) -> PageResult {
     }
 }
 
-fn lists_patients(req: &StaffRequest) -> bool {
+fn may_list_patients(req: &StaffRequest) -> bool {
     req.has_role(Kind::Dpo) && req.person.unit_ids.is_empty()
 }
 
 /// Prefills the forms with the incident's current scope, or else with the alert's.
-async fn suggest(req: &mut StaffRequest, incident: &v1::Incident) -> Result<(), Problem> {
+async fn prefill_forms(req: &mut StaffRequest, incident: &v1::Incident) -> Result<(), Problem> {
     let now = time::now_ms();
     let scope = incident.scope.clone().unwrap_or_default();
     let (actor_ids, from_ms, last_ms) = if scope.actor_ids.is_empty() {
-        let alert = if incident.alert == 0 { None } else { alerts::find(req, incident.alert).await? };
+        let alert = if incident.alert == 0 { None } else { alerts::find_alert(req, incident.alert).await? };
         let began_ms = alert.as_ref().map_or(incident.known_ms, |alert| alert.at_ms);
         (Vec::from_iter(alert.map(|alert| alert.actor_id)), began_ms - LOOK_BACK_MS, now)
     } else {
@@ -115,23 +117,23 @@ async fn suggest(req: &mut StaffRequest, incident: &v1::Incident) -> Result<(), 
     };
     let (zone, fields) = (&req.zone, &mut req.http.fields);
     if fields.get("acao") != "identidades" {
-        actor_ids.iter().for_each(|id| fields.suggest("quem", id_text(id)));
+        actor_ids.iter().for_each(|id| fields.set_if_empty("quem", id_text(id)));
     }
-    fields.suggest("de", zone.field_moment(from_ms));
-    fields.suggest("ate", zone.field_moment(last_ms));
-    fields.suggest("quando", zone.field_moment(incident.known_ms));
+    fields.set_if_empty("de", zone.datetime_local_value(from_ms));
+    fields.set_if_empty("ate", zone.datetime_local_value(last_ms));
+    fields.set_if_empty("quando", zone.datetime_local_value(incident.known_ms));
     if scope.lost_place.is_empty() {
-        fields.suggest("perdido", zone.field_moment(now));
+        fields.set_if_empty("perdido", zone.datetime_local_value(now));
     } else {
-        fields.suggest("perdido", zone.field_moment(scope.to_ms - 1));
-        fields.suggest("lugar", scope.lost_place);
-        fields.suggest("chaves", if scope.keys_lost { "sim" } else { "nao" });
+        fields.set_if_empty("perdido", zone.datetime_local_value(scope.to_ms - 1));
+        fields.set_if_empty("lugar", scope.lost_place);
+        fields.set_if_empty("chaves", if scope.keys_lost { "sim" } else { "nao" });
     }
     Ok(())
 }
 
 impl IncidentPage<'_> {
-    fn changes(&self) -> bool {
+    fn may_edit(&self) -> bool {
         self.is_officer && self.incident.closed_ms == 0
     }
 
@@ -170,7 +172,7 @@ impl IncidentPage<'_> {
 
     fn facts(&self) -> Vec<(&'static str, String)> {
         let (incident, zone) = (&self.incident, &self.req.zone);
-        let told = |ms| match ms {
+        let describe_notice = |ms| match ms {
             0 if incident.no_notice => "Dispensada: sem risco relevante".to_owned(),
             0 => "Ainda não".to_owned(),
             ms => zone.moment(ms),
@@ -185,8 +187,8 @@ impl IncidentPage<'_> {
                 0 => ("Fase", words::phase(incident.phase()).to_owned()),
                 ms => ("Encerrado em", zone.moment(ms)),
             },
-            ("Comunicação à ANPD", told(incident.authority_told_ms)),
-            ("Comunicação aos pacientes", told(incident.patients_told_ms)),
+            ("Comunicação à ANPD", describe_notice(incident.authority_told_ms)),
+            ("Comunicação aos pacientes", describe_notice(incident.patients_told_ms)),
         ];
         if !incident.supplement_due_day.is_empty() {
             facts.push(("Prazo para complementar", format_date(&incident.supplement_due_day)));
@@ -218,7 +220,7 @@ impl IncidentPage<'_> {
     }
 
     /// Returns the actors that the scope can name, with the ticked ones first.
-    fn suspects(&self) -> Vec<Choice> {
+    fn actor_choices(&self) -> Vec<Choice> {
         let choice = |actor: &v1::KnownActor| {
             let value = id_text(&actor.id);
             let about = if actor.program { "programa" } else { &actor.login };
@@ -280,7 +282,7 @@ impl IncidentPage<'_> {
     }
 
     fn lines(&self) -> Vec<words::EntryRow<'_>> {
-        self.answer.entries.iter().map(|entry| words::line(&self.req.zone, &self.actors, entry)).collect()
+        self.answer.entries.iter().map(|entry| words::entry_row(&self.req.zone, &self.actors, entry)).collect()
     }
 
     fn proof(&self) -> Option<SignedFiles> {

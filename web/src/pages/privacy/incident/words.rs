@@ -90,7 +90,7 @@ pub(super) fn scope(zone: &Zone, actors: &[v1::KnownActor], scope: &v1::Incident
     format!("Os pacientes vistos ou alterados por {}, de {} a {last}.", names.join(", "), zone.moment(scope.from_ms))
 }
 
-pub(super) fn line<'a>(zone: &Zone, actors: &[v1::KnownActor], entry: &'a v1::IncidentEntry) -> EntryRow<'a> {
+pub(super) fn entry_row<'a>(zone: &Zone, actors: &[v1::KnownActor], entry: &'a v1::IncidentEntry) -> EntryRow<'a> {
     let (title, value) = match &entry.step {
         Some(Step::Phase(number)) => (phase(IncidentPhase::try_from(*number).unwrap_or_default()), String::new()),
         Some(Step::Decision(number)) => {

@@ -3,7 +3,9 @@
 use crate::common::problem::Problem;
 use crate::common::time;
 use crate::pages::privacy::incidents::href;
-use crate::pages::privacy::{check_tick, problem, typed_moment, typed_past, typed_text};
+use crate::pages::privacy::{
+    check_acknowledged, check_text_length, past_time_from_form, privacy_problem, time_from_form,
+};
 use crate::session::staff_request::StaffRequest;
 use plantao_client::Id;
 use plantao_proto::public::v1::incident_entry::Step;
@@ -16,12 +18,12 @@ const MINUTE_MS: i64 = 60_000;
 
 pub(super) async fn add_entry(req: &StaffRequest) -> Result<String, Problem> {
     let fields = &req.http.fields;
-    let text = |caption, length_min| typed_text(fields.get("texto"), caption, length_min..=TEXT_MAX);
+    let text = |caption, length_min| check_text_length(fields.get("texto"), caption, length_min..=TEXT_MAX);
     // The forms of one page share the field `novo`, so each makes an id of its own from it.
     let (nth, step, text) = match fields.get("acao") {
         "anotar" => (0, Step::Phase(fields.parsed("fase")?), text("Anotação", 1)?),
-        "identidades" => (1, Step::Scope(of_actors(req)?), String::new()),
-        "perda" => (2, Step::Scope(of_lost_place(req)?), String::new()),
+        "identidades" => (1, Step::Scope(actor_scope_from_form(req)?), String::new()),
+        "perda" => (2, Step::Scope(theft_scope_from_form(req)?), String::new()),
         "decidir" => {
             let decision = fields.parsed("decisao").map_err(|_| Problem::invalid("Marque o que foi feito."))?;
             if decision == i32::from(IncidentDecision::NoNotice) && !fields.has("texto") {
@@ -29,48 +31,48 @@ pub(super) async fn add_entry(req: &StaffRequest) -> Result<String, Problem> {
             }
             (3, Step::Decision(decision), text("Detalhes", 0)?)
         }
-        "corrigir" => (4, Step::KnownMs(typed_past(req, "quando")?), text("Motivo da correção", 1)?),
+        "corrigir" => (4, Step::KnownMs(past_time_from_form(req, "quando")?), text("Motivo da correção", 1)?),
         "encerrar" => {
-            check_tick(req)?;
+            check_acknowledged(req)?;
             (5, Step::Decision(IncidentDecision::Closed.into()), text("Conclusão", 0)?)
         }
         _ => return Err(Problem::not_found()),
     };
-    let client = if matches!(step, Step::Scope(_)) { req.client.patiently() } else { req.client.clone() };
-    let done_ms = if fields.has("feito") { typed_past(req, "feito")? } else { 0 };
+    let client = if matches!(step, Step::Scope(_)) { req.client.with_scan_timeouts() } else { req.client.clone() };
+    let done_ms = if fields.has("feito") { past_time_from_form(req, "feito")? } else { 0 };
     let number = fields.parsed("id")?;
     let entry = v1::IncidentEntry { step: Some(step), text, done_ms, ..Default::default() };
     let request = v1::AddIncidentEntryRequest { header: None, id: fields.nth_new_id(nth)?, number, entry: Some(entry) };
-    client.add_incident_entry(request).await.map_err(problem)?;
+    client.add_incident_entry(request).await.map_err(privacy_problem)?;
     Ok(format!("{}&salvo=1", href(number)))
 }
 
-fn of_actors(req: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
+fn actor_scope_from_form(req: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
     let ids: Result<Vec<_>, _> = req.http.fields.all("quem").map(|id| id.parse().map(Id::to_wire)).collect();
     let actor_ids = ids.map_err(|_| Problem::field("quem"))?;
     if !(1..=ACTORS_MAX).contains(&actor_ids.len()) {
         return Err(Problem::invalid(&format!("Marque de 1 a {ACTORS_MAX} pessoas ou programas.")));
     }
-    let from_ms = typed_past(req, "de")?;
-    let to_ms = end(req, "ate")?;
+    let from_ms = past_time_from_form(req, "de")?;
+    let to_ms = scope_end_ms(req, "ate")?;
     if to_ms <= from_ms {
         return Err(Problem::invalid("O período termina antes de começar."));
     }
     Ok(v1::IncidentScope { actor_ids, from_ms, to_ms, ..Default::default() })
 }
 
-fn of_lost_place(req: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
+fn theft_scope_from_form(req: &StaffRequest) -> Result<v1::IncidentScope, Problem> {
     let fields = &req.http.fields;
-    let lost_place = typed_text(fields.get("lugar"), "O que foi perdido", 1..=100)?;
+    let lost_place = check_text_length(fields.get("lugar"), "O que foi perdido", 1..=100)?;
     let keys_lost = match fields.get("chaves") {
         "sim" => true,
         "nao" => false,
         _ => return Err(Problem::invalid("Responda se as chaves foram junto.")),
     };
-    Ok(v1::IncidentScope { lost_place, keys_lost, to_ms: end(req, "perdido")?, ..Default::default() })
+    Ok(v1::IncidentScope { lost_place, keys_lost, to_ms: scope_end_ms(req, "perdido")?, ..Default::default() })
 }
 
 /// Returns the scope's end, never in the future. A future end would later list more patients than the file has counted.
-fn end(req: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
-    Ok((typed_moment(req, name)? + MINUTE_MS).min(time::now_ms()))
+fn scope_end_ms(req: &StaffRequest, name: &'static str) -> Result<i64, Problem> {
+    Ok((time_from_form(req, name)? + MINUTE_MS).min(time::now_ms()))
 }

@@ -2,9 +2,12 @@
 
 use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
-use crate::pages::privacy::actors::Actors;
+use crate::pages::privacy::actors::ActorList;
 use crate::pages::privacy::proof::SignedFiles;
-use crate::pages::privacy::{change, check_role, check_tick, freshest_read, page, problem, typed_text, words};
+use crate::pages::privacy::{
+    check_acknowledged, check_role, check_text_length, freshest_read, privacy_problem, render_page, run_privacy_change,
+    words,
+};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_proto::public::v1;
@@ -16,7 +19,7 @@ pub(crate) const PATH: &str = "/privacidade/revisao";
 struct CurrentAccessPage<'a> {
     req: &'a StaffRequest,
     fields: &'a FormFields,
-    actors: Actors,
+    actors: ActorList,
     /// The number of people whose individual review on *Pessoas* is due.
     unreviewed: usize,
     reviews: Vec<v1::AccessReview>,
@@ -27,7 +30,7 @@ struct CurrentAccessPage<'a> {
 struct SignedReviewPage {
     number: u32,
     facts: Vec<(&'static str, String)>,
-    actors: Actors,
+    actors: ActorList,
     proof: Option<SignedFiles>,
 }
 
@@ -35,33 +38,33 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let number = if req.http.fields.has("id") { req.http.fields.parsed("id")? } else { 0 };
     let request = v1::GetAccessReviewRequest { read: freshest_read(&req), number };
-    let answer = req.client.get_access_review(request).await.map_err(problem)?;
-    let actors = Actors::new(&answer.actors, answer.partial);
+    let answer = req.client.get_access_review(request).await.map_err(privacy_problem)?;
+    let actors = ActorList::new(&answer.actors, answer.partial);
     let Some(review) = answer.review else {
         req.http.fields.suggest_new_id()?;
         let unreviewed = answer.actors.iter().filter(|one| one.unreviewed).count();
         let today =
             CurrentAccessPage { req: &req, fields: &req.http.fields, actors, unreviewed, reviews: answer.reviews };
-        return page(&req, PATH, &today);
+        return render_page(&req, PATH, &today);
     };
     let mut facts = vec![("Assinada por", review.signed_by), ("Assinada em", req.zone.moment(review.signed_ms))];
     facts.extend((!review.remarks.is_empty()).then_some(("Observações", review.remarks)));
     let proof = SignedFiles::of(&req, format!("revisao-{number}"), answer.report.as_ref());
-    page(&req, PATH, &SignedReviewPage { number, facts, actors, proof })
+    render_page(&req, PATH, &SignedReviewPage { number, facts, actors, proof })
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
-    match change(&req, sign(&req)).await {
+    match run_privacy_change(&req, sign_review(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn sign(req: &StaffRequest) -> Result<String, Problem> {
-    check_tick(req)?;
+async fn sign_review(req: &StaffRequest) -> Result<String, Problem> {
+    check_acknowledged(req)?;
     let fields = &req.http.fields;
-    let remarks = typed_text(fields.get("observacoes"), "Observações", 0..=500)?;
+    let remarks = check_text_length(fields.get("observacoes"), "Observações", 0..=500)?;
     let request = v1::SignAccessReviewRequest { header: None, id: fields.id("novo")?, remarks };
-    let written = req.client.sign_access_review(request).await.map_err(problem)?;
+    let written = req.client.sign_access_review(request).await.map_err(privacy_problem)?;
     Ok(format!("{PATH}?id={}", written.version))
 }

@@ -3,7 +3,7 @@
 use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
 use crate::common::time::Zone;
-use crate::pages::privacy::{acts_as_officer, change_as_officer, check_role, page, problem, words};
+use crate::pages::privacy::{acts_as_officer, change_as_officer, check_role, privacy_problem, render_page, words};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
@@ -19,7 +19,7 @@ const NODE: &str = "no-";
 
 #[derive(Template)]
 #[template(path = "privacy/countries.html")]
-struct Countries<'a> {
+struct CountriesPage<'a> {
     fields: &'a FormFields,
     lines: Vec<CountryRow>,
     bases: Vec<v1::TransferBasis>,
@@ -39,20 +39,21 @@ pub(crate) struct CountryRow {
 
 pub(crate) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
-    let answer = req.client.get_residency(v1::GetResidencyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
-    let lines = answer.places.iter().map(|place| line(&req.zone, place)).collect();
+    let answer =
+        req.client.get_residency(v1::GetResidencyRequest { read: Some(LOCAL) }).await.map_err(privacy_problem)?;
+    let lines = answer.places.iter().map(|place| country_row(&req.zone, place)).collect();
     let is_officer = acts_as_officer(&req);
-    page(&req, PATH, &Countries { fields: &req.http.fields, lines, bases: answer.bases, is_officer })
+    render_page(&req, PATH, &CountriesPage { fields: &req.http.fields, lines, bases: answer.bases, is_officer })
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
-    match change_as_officer(&req, write(&req)).await {
+    match change_as_officer(&req, save_country_or_basis(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+async fn save_country_or_basis(req: &StaffRequest) -> Result<String, Problem> {
     let (fields, client) = (&req.http.fields, &req.client);
     let set_basis = |country: String, basis: &str| {
         let basis = Some(v1::TransferBasis { country, basis: basis.to_owned() });
@@ -60,7 +61,7 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
     };
     match fields.get("acao") {
         "confirmar" => {
-            let place = Some(place(fields.get("lugar"))?);
+            let place = Some(parse_place(fields.get("lugar"))?);
             let country = country(fields.get("pais"))?;
             client.declare_country(v1::DeclareCountryRequest { header: None, place, country }).await
         }
@@ -77,11 +78,11 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
         "retirar" => set_basis(country(fields.get("pais"))?, "").await,
         _ => return Err(Problem::not_found()),
     }
-    .map_err(problem)?;
+    .map_err(privacy_problem)?;
     Ok(format!("{PATH}?salvo=1"))
 }
 
-fn place(key: &str) -> Result<Place, Problem> {
+fn parse_place(key: &str) -> Result<Place, Problem> {
     match key.strip_prefix(NODE) {
         Some(id) => id.parse().ok().map(Place::NodeId),
         None => HEXLOWER.decode(key.as_bytes()).ok().map(|id| Place::CopyId(id.into())),
@@ -96,7 +97,7 @@ fn country(typed: &str) -> Result<String, Problem> {
     Err(Problem::invalid("Escreva o país com duas letras, como BR, PT ou US."))
 }
 
-pub(crate) fn line(zone: &Zone, place: &v1::Residence) -> CountryRow {
+pub(crate) fn country_row(zone: &Zone, place: &v1::Residence) -> CountryRow {
     let (kind, key) = match place.kind() {
         PlaceKind::Node => ("computador da rede", format!("{NODE}{}", place.node_id)),
         PlaceKind::Disk => ("disco de backup", HEXLOWER.encode(&place.copy_id)),
@@ -124,8 +125,8 @@ pub(crate) fn line(zone: &Zone, place: &v1::Residence) -> CountryRow {
     }
 }
 
-impl Countries<'_> {
-    fn open(&self) -> usize {
+impl CountriesPage<'_> {
+    fn unconfirmed_count(&self) -> usize {
         self.lines.iter().filter(|line| line.state.1 != "good").count()
     }
 

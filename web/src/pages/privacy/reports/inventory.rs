@@ -3,34 +3,34 @@
 use super::countries;
 use crate::common::problem::PageResult;
 use crate::common::time;
-use crate::pages::privacy::actors::Actors;
+use crate::pages::privacy::actors::ActorList;
 use crate::pages::privacy::proof::SignedFiles;
-use crate::pages::privacy::{acts_as_officer, check_role, freshest_read, page, problem, words};
+use crate::pages::privacy::{acts_as_officer, check_role, freshest_read, privacy_problem, render_page, words};
 use crate::pages::shared::words::roles;
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_messages::Lang;
-use plantao_privacy::theft::describe_state;
+use plantao_privacy::theft::lock_state_texts;
 use plantao_proto::public::v1::{self, DataClass, LockState};
 
 pub(crate) const PATH: &str = "/privacidade/inventario";
 
 #[derive(Template)]
 #[template(path = "privacy/inventory.html")]
-struct Inventory {
+struct InventoryPage {
     missing: usize,
     issued: String,
-    /// The labels and values about the clinic. An empty value, here and in `Class`, is shown as missing.
+    /// The labels and values about the clinic. An empty value, here and in `DataClassRow`, is shown as missing.
     clinic: [(&'static str, String); 3],
-    classes: Vec<Class>,
+    classes: Vec<DataClassRow>,
     places: Vec<countries::CountryRow>,
     computers: Vec<v1::ComputerLock>,
-    actors: Actors,
+    actors: ActorList,
     proof: Option<SignedFiles>,
     is_officer: bool,
 }
 
-struct Class {
+struct DataClassRow {
     name: &'static str,
     count: String,
     facts: Vec<(&'static str, String)>,
@@ -39,33 +39,33 @@ struct Class {
 pub(crate) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let request = v1::GetInventoryRequest { read: freshest_read(&req), only_statement: false };
-    let answer = req.client.patiently().get_inventory(request).await.map_err(problem)?;
+    let answer = req.client.with_scan_timeouts().get_inventory(request).await.map_err(privacy_problem)?;
     let stated = answer.statement.unwrap_or_default();
-    let inventory = Inventory {
+    let inventory = InventoryPage {
         missing: answer.missing as usize,
         issued: req.zone.moment(time::now_ms()),
-        classes: answer.classes.iter().map(|facts| class(&stated.classes, facts)).collect(),
+        classes: answer.classes.iter().map(|facts| data_class_row(&stated.classes, facts)).collect(),
         clinic: [
             ("Controlador", stated.controller),
             ("Encarregado de dados", stated.officer),
             ("Operadores", stated.processors),
         ],
-        places: answer.places.iter().map(|place| countries::line(&req.zone, place)).collect(),
+        places: answer.places.iter().map(|place| countries::country_row(&req.zone, place)).collect(),
         computers: answer.computers,
-        actors: Actors::new(&answer.actors, answer.partial),
+        actors: ActorList::new(&answer.actors, answer.partial),
         proof: SignedFiles::of(&req, format!("inventario-{}", req.zone.today()), answer.report.as_ref()),
         is_officer: acts_as_officer(&req),
     };
-    page(&req, PATH, &inventory)
+    render_page(&req, PATH, &inventory)
 }
 
 /// Returns the CSS class, the name and the explanation of a server's lock.
 fn lock_of(computer: &v1::ComputerLock) -> (&'static str, String, String) {
-    let (word, meaning) = describe_state(Lang::PtBr, computer.state());
+    let (word, meaning) = lock_state_texts(Lang::PtBr, computer.state());
     (if computer.state() == LockState::Locked { "good" } else { "warn" }, word, meaning)
 }
 
-fn class(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> Class {
+fn data_class_row(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> DataClassRow {
     let stated = statements.iter().find(|one| one.class == known.class).cloned().unwrap_or_default();
     let or_none = |text: String| if text.is_empty() { "Nenhum".to_owned() } else { text };
     let of_terms = if known.term_roles.is_empty() {
@@ -73,8 +73,8 @@ fn class(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> Class {
     } else {
         format!(". Só os termos assinados: {}", roles(&known.term_roles))
     };
-    let (name, one, many) = names(known.class());
-    Class {
+    let (name, one, many) = data_class_names(known.class());
+    DataClassRow {
         name,
         count: format!("{} {}", words::number(known.count), if known.count == 1 { one } else { many }),
         facts: vec![
@@ -89,7 +89,7 @@ fn class(statements: &[v1::ClassStatement], known: &v1::ClassFacts) -> Class {
 }
 
 /// Returns the data class's name, and the singular and plural of the things that it counts.
-pub(crate) const fn names(class: DataClass) -> (&'static str, &'static str, &'static str) {
+pub(crate) const fn data_class_names(class: DataClass) -> (&'static str, &'static str, &'static str) {
     match class {
         DataClass::Patients => ("Cadastros de pacientes", "cadastro", "cadastros"),
         DataClass::Bookings => ("Agenda", "agendamento", "agendamentos"),

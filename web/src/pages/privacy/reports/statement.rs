@@ -3,7 +3,7 @@
 use super::inventory;
 use crate::common::fields::FormFields;
 use crate::common::problem::{PageResult, Problem};
-use crate::pages::privacy::{change_as_officer, freshest_read, page, problem, typed_text};
+use crate::pages::privacy::{change_as_officer, check_text_length, freshest_read, privacy_problem, render_page};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_net::identity::Kind;
@@ -14,7 +14,7 @@ const TEXT_MAX: usize = 500;
 
 #[derive(Template)]
 #[template(path = "privacy/statement.html")]
-struct Form<'a> {
+struct StatementForm<'a> {
     fields: &'a FormFields,
     /// Each data class's number, which is the suffix of its field names, and its name.
     classes: Vec<(i32, &'static str)>,
@@ -25,42 +25,42 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
     if !req.has_role(Kind::Dpo) {
         return inventory::show(req).await;
     }
-    let stated = current(&req).await?;
+    let stated = read_statement(&req).await?;
     let fields = &mut req.http.fields;
     let mut classes = Vec::new();
-    fields.suggest("controlador", stated.controller);
-    fields.suggest("encarregado", stated.officer);
-    fields.suggest("operadores", stated.processors);
+    fields.set_if_empty("controlador", stated.controller);
+    fields.set_if_empty("encarregado", stated.officer);
+    fields.set_if_empty("operadores", stated.processors);
     for one in stated.classes {
-        classes.push((one.class, inventory::names(one.class()).0));
+        classes.push((one.class, inventory::data_class_names(one.class()).0));
         for (name, text) in [("finalidade", one.purpose), ("base", one.legal_basis), ("responsavel", one.owner)] {
-            fields.suggest(&format!("{name}{}", one.class), text);
+            fields.set_if_empty(&format!("{name}{}", one.class), text);
         }
     }
-    page(&req, inventory::PATH, &Form { fields: &req.http.fields, classes })
+    render_page(&req, inventory::PATH, &StatementForm { fields: &req.http.fields, classes })
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
-    match change_as_officer(&req, write(&req)).await {
+    match change_as_officer(&req, save_statement(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
-async fn current(req: &StaffRequest) -> Result<v1::Statement, Problem> {
+async fn read_statement(req: &StaffRequest) -> Result<v1::Statement, Problem> {
     let request = v1::GetInventoryRequest { read: freshest_read(req), only_statement: true };
-    Ok(req.client.get_inventory(request).await.map_err(problem)?.statement.unwrap_or_default())
+    Ok(req.client.get_inventory(request).await.map_err(privacy_problem)?.statement.unwrap_or_default())
 }
 
 /// Saves the statement. A field that the form lacks keeps its stored text.
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+async fn save_statement(req: &StaffRequest) -> Result<String, Problem> {
     let take = |text: &mut String, name: &str, caption: &str| -> Result<(), Problem> {
         if let Some(typed) = req.http.fields.find(name) {
-            *text = typed_text(typed, caption, 0..=TEXT_MAX)?;
+            *text = check_text_length(typed, caption, 0..=TEXT_MAX)?;
         }
         Ok(())
     };
-    let mut stated = current(req).await?;
+    let mut stated = read_statement(req).await?;
     take(&mut stated.controller, "controlador", "Controlador")?;
     take(&mut stated.officer, "encarregado", "Encarregado de dados")?;
     take(&mut stated.processors, "operadores", "Operadores")?;
@@ -73,11 +73,11 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
     req.client
         .set_statement(v1::SetStatementRequest { header: None, statement: Some(stated) })
         .await
-        .map_err(problem)?;
+        .map_err(privacy_problem)?;
     Ok(format!("{}?salvo=1", inventory::PATH))
 }
 
-impl Form<'_> {
+impl StatementForm<'_> {
     fn value(&self, name: &str, class: &i32) -> &str {
         self.fields.find(&format!("{name}{class}")).unwrap_or_default()
     }

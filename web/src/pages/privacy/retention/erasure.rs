@@ -5,10 +5,12 @@ use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::pages::privacy::staff::StaffNames;
-use crate::pages::privacy::{change, check_role, check_tick, page, problem, requested_page, words};
+use crate::pages::privacy::{
+    check_acknowledged, check_role, privacy_problem, render_page, requested_page, run_privacy_change, words,
+};
 use crate::pages::shared::patient_list;
 use crate::pages::shared::patient_list::PatientList;
-use crate::session::menu::privacy_tasks::{erasure_awaits, is_open};
+use crate::session::menu::privacy_tasks::{erasure_awaits_person, is_open};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use data_encoding::HEXLOWER;
@@ -57,31 +59,31 @@ pub(crate) fn href(number: u32) -> String {
 pub(crate) async fn list(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let request = v1::ListErasuresRequest { read: Some(LOCAL), page: Some(requested_page(&req, PAGE_SIZE)?) };
-    let answer = req.client.list_erasures(request).await.map_err(problem)?;
+    let answer = req.client.list_erasures(request).await.map_err(privacy_problem)?;
     let next = HEXLOWER.encode(&answer.next_page_token);
-    page(&req, LIST_PATH, &ErasuresPage { req: &req, erasures: answer.erasures, next })
+    render_page(&req, LIST_PATH, &ErasuresPage { req: &req, erasures: answer.erasures, next })
 }
 
 pub(crate) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
-    let erasure = &find(&req, req.http.fields.parsed("id")?).await?;
+    let erasure = &find_erasure(&req, req.http.fields.parsed("id")?).await?;
     let staff = &StaffNames::read(&req).await?;
     let facts = facts(&req, staff, erasure);
     let lines = lines(&req, erasure).await?;
-    page(&req, LIST_PATH, &ErasurePage { req: &req, erasure, staff, facts, lines })
+    render_page(&req, LIST_PATH, &ErasurePage { req: &req, erasure, staff, facts, lines })
 }
 
 pub(crate) async fn save(req: StaffRequest) -> PageResult {
-    match change(&req, write(&req)).await {
+    match run_privacy_change(&req, confirm_or_cancel(&req)).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
 /// Finds an erasure by number. The node lists the newest first, so the search ends at the first lower number.
-pub(crate) async fn find(req: &StaffRequest, number: u32) -> Result<v1::Erasure, Problem> {
+pub(crate) async fn find_erasure(req: &StaffRequest, number: u32) -> Result<v1::Erasure, Problem> {
     let mut all = Box::pin(req.client.erasures(v1::ListErasuresRequest { read: Some(LOCAL), page: None }));
-    while let Some(one) = all.try_next().await.map_err(problem)?.filter(|one| one.number >= number) {
+    while let Some(one) = all.try_next().await.map_err(privacy_problem)?.filter(|one| one.number >= number) {
         if one.number == number {
             return Ok(one);
         }
@@ -133,26 +135,29 @@ async fn lines(req: &StaffRequest, erasure: &v1::Erasure) -> Result<Vec<ErasedPa
         line.keep_until_ms =
             Some(retention.until_ms).filter(|until_ms| retention.has_chart && *until_ms > time::now_ms());
     }
-    lines.sort_by_cached_key(|line| plantao_net::normalize::fold(&line.name));
+    lines.sort_by_cached_key(|line| plantao_net::normalize::fold_case_and_accents(&line.name));
     Ok(lines)
 }
 
 /// Confirms or cancels the erasure. A resubmitted form succeeds without repeating the step.
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+async fn confirm_or_cancel(req: &StaffRequest) -> Result<String, Problem> {
     let number = req.http.fields.parsed("id")?;
-    let before = find(req, number).await?;
+    let erasure = find_erasure(req, number).await?;
     let me = &req.person.id;
     match req.http.fields.get("acao") {
-        "assumir" if before.requested_by == me => {}
-        "assumir" if before.stage() != ErasureStage::AwaitsOfficer => {}
+        "assumir" if erasure.requested_by == me => {}
+        "assumir" if erasure.stage() != ErasureStage::AwaitsOfficer => {}
         "assumir" | "confirmar" => {
-            check_tick(req)?;
-            req.client.confirm_erasure(v1::ConfirmErasureRequest { header: None, number }).await.map_err(problem)?;
+            check_acknowledged(req)?;
+            req.client
+                .confirm_erasure(v1::ConfirmErasureRequest { header: None, number })
+                .await
+                .map_err(privacy_problem)?;
         }
-        "cancelar" if before.cancelled_by == me => {}
+        "cancelar" if erasure.cancelled_by == me => {}
         "cancelar" => match req.client.cancel_erasure(v1::CancelErasureRequest { header: None, number }).await {
-            Err(error) if error.code() != Some(code::NOT_THIS_STEP) || before.stage() != ErasureStage::Cancelled => {
-                return Err(problem(error));
+            Err(error) if error.code() != Some(code::NOT_THIS_STEP) || erasure.stage() != ErasureStage::Cancelled => {
+                return Err(privacy_problem(error));
             }
             _ => {}
         },
@@ -174,12 +179,12 @@ impl ErasurePage<'_> {
         self.req.works_fully() && self.req.has_role(Kind::Dpo) && self.erasure.stage() == ErasureStage::AwaitsOfficer
     }
 
-    fn confirms(&self) -> bool {
+    fn may_confirm(&self) -> bool {
         let awaits_manager = self.erasure.stage() == ErasureStage::AwaitsManager;
-        self.req.works_fully() && awaits_manager && erasure_awaits(self.req, self.erasure)
+        self.req.works_fully() && awaits_manager && erasure_awaits_person(self.req, self.erasure)
     }
 
-    fn cancels(&self) -> bool {
+    fn may_cancel(&self) -> bool {
         self.req.works_fully() && is_open(self.erasure) && self.erasure.cancelled_by != self.req.person.id
     }
 
@@ -192,7 +197,7 @@ impl ErasurePage<'_> {
         let erasure = self.erasure;
         match erasure.stage() {
             ErasureStage::AwaitsOfficer | ErasureStage::Unspecified => "Nada foi eliminado ainda.",
-            ErasureStage::AwaitsManager if self.confirms() => "Nada foi eliminado ainda. Confira a lista abaixo e decida no fim da página.",
+            ErasureStage::AwaitsManager if self.may_confirm() => "Nada foi eliminado ainda. Confira a lista abaixo e decida no fim da página.",
             ErasureStage::AwaitsManager => "Nada foi eliminado ainda. Um gestor que não fez o pedido precisa confirmá-lo nesta página.",
             ErasureStage::Waiting if erasure.minutes_left == 0 && !erasure.awaited_units.is_empty() => {
                 "Os sete dias passaram. A eliminação espera até que cada unidade envie o que salvou sem internet. \
@@ -203,7 +208,7 @@ impl ErasurePage<'_> {
             }
             ErasureStage::Erased => "Ninguém mais abre esses dados pelo Plantão. O relatório mostra quais cópias já estão limpas.",
             ErasureStage::Cancelled => {
-                return format!("{} Nada foi eliminado por este pedido.", words::why_cancelled(erasure.interruption(), &self.canceller()));
+                return format!("{} Nada foi eliminado por este pedido.", words::cancellation_reason(erasure.interruption(), &self.canceller()));
             }
         }
         .to_owned()

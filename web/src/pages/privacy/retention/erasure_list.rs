@@ -1,7 +1,9 @@
 //! *Lista de eliminações*: saving the signed list, and checking it after a restore.
 
 use crate::common::problem::{PageResult, Problem};
-use crate::pages::privacy::{acts_as_officer, change, check_role, check_tick, page, problem, refusal, words};
+use crate::pages::privacy::{
+    acts_as_officer, check_acknowledged, check_role, privacy_problem, refusal, render_page, run_privacy_change, words,
+};
 use crate::session::staff_request::StaffRequest;
 use crate::upload::{self, UnreadBody, Upload};
 use askama::Template;
@@ -27,15 +29,18 @@ struct ErasureListPage<'a> {
 }
 
 pub(crate) async fn show(req: StaffRequest) -> PageResult {
-    show_with(req, None).await
+    show_with_result(req, None).await
 }
 
 pub(crate) async fn download(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     // The node of a unit that is cut off may not know the latest erasures.
     req.require_majority()?;
-    let answer =
-        req.client.get_erasure_list(v1::GetErasureListRequest { read: Some(LINEARIZABLE) }).await.map_err(problem)?;
+    let answer = req
+        .client
+        .get_erasure_list(v1::GetErasureListRequest { read: Some(LINEARIZABLE) })
+        .await
+        .map_err(privacy_problem)?;
     let disposition = format!("attachment; filename=\"lista-de-eliminacoes-{}.txt\"", req.zone.today());
     let headers = [("content-type", "text/plain; charset=utf-8".to_owned()), ("content-disposition", disposition)];
     Ok((headers, answer.list).into_response())
@@ -43,63 +48,66 @@ pub(crate) async fn download(req: StaffRequest) -> PageResult {
 
 pub(crate) async fn confirm_none_is_newer(req: StaffRequest) -> PageResult {
     let confirm = async {
-        check_tick(&req)?;
-        req.client.load_erasure_list(v1::LoadErasureListRequest::default()).await.map_err(problem)?;
+        check_acknowledged(&req)?;
+        req.client.load_erasure_list(v1::LoadErasureListRequest::default()).await.map_err(privacy_problem)?;
         Ok(format!("{PATH}?salvo=1"))
     };
-    match change(&req, confirm).await {
+    match run_privacy_change(&req, confirm).await {
         Err(problem) => show(req.with_problem(problem)).await,
         done => done,
     }
 }
 
 /// Loads an uploaded list. The result is shown in the POST's own response, so that no link can fake a result.
-pub(crate) async fn receive(Upload(mut req, unread): Upload) -> PageResult {
-    match Box::pin(load(&mut req, unread)).await {
-        Ok(loaded) => show_with(req, Some(loaded)).await,
+pub(crate) async fn receive_upload(Upload(mut req, unread): Upload) -> PageResult {
+    match Box::pin(load_uploaded_list(&mut req, unread)).await {
+        Ok(loaded) => show_with_result(req, Some(loaded)).await,
         Err(problem) => show(req.with_problem(problem)).await,
     }
 }
 
-async fn show_with(req: StaffRequest, loaded: Option<v1::LoadErasureListResponse>) -> PageResult {
+async fn show_with_result(req: StaffRequest, loaded: Option<v1::LoadErasureListResponse>) -> PageResult {
     check_role(&req)?;
-    let privacy = req.client.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(problem)?;
-    page(&req, PATH, &ErasureListPage { req: &req, privacy, loaded, is_officer: acts_as_officer(&req) })
+    let privacy = req.client.get_privacy(v1::GetPrivacyRequest { read: Some(LOCAL) }).await.map_err(privacy_problem)?;
+    render_page(&req, PATH, &ErasureListPage { req: &req, privacy, loaded, is_officer: acts_as_officer(&req) })
 }
 
-async fn load(req: &mut StaffRequest, unread: UnreadBody) -> Result<v1::LoadErasureListResponse, Problem> {
+async fn load_uploaded_list(
+    req: &mut StaffRequest,
+    unread: UnreadBody,
+) -> Result<v1::LoadErasureListResponse, Problem> {
     if !req.has_role(Kind::Dpo) {
         return Err(Problem::denied());
     }
     req.require_majority()?;
     // The rest of the form is a few hundred bytes.
     if upload::announced_bytes(req).is_some_and(|bytes| bytes > FILE_BYTES_MAX + (64 << 10)) {
-        return Err(not_a_list());
+        return Err(invalid_list_problem());
     }
     let files = unread.read(req).await?;
-    check_tick(req)?;
-    let source = match files.of("arquivo")[..] {
+    check_acknowledged(req)?;
+    let source = match files.in_field("arquivo")[..] {
         // Refuse an empty file, because the node takes an empty list to mean that no newer list exists.
         [file] if (1..=FILE_BYTES_MAX).contains(&file.source.bytes()) => std::sync::Arc::clone(&file.source),
-        _ => return Err(not_a_list()),
+        _ => return Err(invalid_list_problem()),
     };
     let reading = tokio::task::spawn_blocking(move || source.read(0, source.bytes() as usize));
     let list: Bytes = reading.await.ok().and_then(Result::ok).ok_or_else(Problem::unavailable)?;
     let loaded =
         req.client.load_erasure_list(v1::LoadErasureListRequest { list }).await.map_err(|error| match error {
-            Error::Invalid(_) => not_a_list(),
+            Error::Invalid(_) => invalid_list_problem(),
             // The node loads a long list in several steps.
             Error::Unavailable(_) => {
                 Problem { fix: "Parte da lista pode ter sido aplicada. Envie-a de novo.".to_owned(), ..error.into() }
             }
-            _ => problem(error),
+            _ => privacy_problem(error),
         })?;
-    req.catch_up().await;
+    req.wait_for_confirmed_writes().await;
     req.http.app.privacy.clear();
     Ok(loaded)
 }
 
-fn not_a_list() -> Problem {
+fn invalid_list_problem() -> Problem {
     refusal(
         "Este arquivo não é uma lista de eliminações desta rede.",
         "Nada foi alterado. Escolha o anexo do e-mail, ou o arquivo baixado desta página, sem editá-lo.",

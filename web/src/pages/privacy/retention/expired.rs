@@ -2,7 +2,7 @@
 
 use crate::common::fields::id_text;
 use crate::common::problem::{PageResult, Problem};
-use crate::pages::privacy::{acts_as_officer, check_role, page, problem, requested_page, words};
+use crate::pages::privacy::{acts_as_officer, check_role, privacy_problem, render_page, requested_page, words};
 use crate::pages::shared::patient_list::{PatientList, name_and_birth};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
@@ -43,8 +43,11 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     let is_first_page = token.is_empty();
     for _ in 0..CALLS_MAX {
         let page = Some(v1::Page { size: (PEOPLE_MAX - retentions.len()) as u32, token });
-        let answer =
-            req.client.list_expired(v1::ListExpiredRequest { read: Some(LOCAL), page }).await.map_err(problem)?;
+        let answer = req
+            .client
+            .list_expired(v1::ListExpiredRequest { read: Some(LOCAL), page })
+            .await
+            .map_err(privacy_problem)?;
         retentions.extend(answer.expired);
         token = answer.next_page_token;
         if token.is_empty() || retentions.len() >= PEOPLE_MAX {
@@ -52,9 +55,9 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
         }
     }
     let mut lines = lines(&req, &retentions).await?;
-    lines.sort_by_cached_key(|line| plantao_net::normalize::fold(&line.name));
+    lines.sort_by_cached_key(|line| plantao_net::normalize::fold_case_and_accents(&line.name));
     let chooses = acts_as_officer(&req) && lines.iter().any(RetentionRow::is_free);
-    page(&req, PATH, &ExpiredPage { lines, chooses, next: HEXLOWER.encode(&token), is_first_page })
+    render_page(&req, PATH, &ExpiredPage { lines, chooses, next: HEXLOWER.encode(&token), is_first_page })
 }
 
 pub(crate) async fn lines(req: &StaffRequest, retentions: &[v1::Retention]) -> Result<Vec<RetentionRow>, Problem> {

@@ -3,7 +3,7 @@
 use crate::common::fields::id_text;
 use crate::common::problem::PageResult;
 use crate::pages::privacy::staff::StaffNames;
-use crate::pages::privacy::{check_role, page, problem, requested_page};
+use crate::pages::privacy::{check_role, privacy_problem, render_page, requested_page};
 use crate::pages::shared::patient_list;
 use crate::pages::shared::patient_list::PatientList;
 use crate::session::staff_request::StaffRequest;
@@ -18,7 +18,7 @@ const PAGE_SIZE: u32 = 50;
 
 #[derive(Template)]
 #[template(path = "privacy/holds.html")]
-struct Holds {
+struct HoldsPage {
     /// The holds, each with the patient's name.
     lines: Vec<(String, HoldRow)>,
     next: String,
@@ -38,16 +38,16 @@ pub(crate) struct HoldRow {
 pub(crate) async fn show(req: StaffRequest) -> PageResult {
     check_role(&req)?;
     let request = v1::ListHoldsRequest { read: Some(LOCAL), page: Some(requested_page(&req, PAGE_SIZE)?) };
-    let answer = req.client.list_holds(request).await.map_err(problem)?;
+    let answer = req.client.list_holds(request).await.map_err(privacy_problem)?;
     let patients = PatientList::read(&req, answer.holds.iter().map(|hold| hold.patient_id.clone()).collect()).await?;
     let staff = StaffNames::read(&req).await?;
     let named =
-        |hold: &v1::Hold| (patient_list::name_and_birth(&patients, &hold.patient_id).0, line(&req, &staff, hold));
+        |hold: &v1::Hold| (patient_list::name_and_birth(&patients, &hold.patient_id).0, hold_row(&req, &staff, hold));
     let lines = answer.holds.iter().map(named).collect();
-    page(&req, PATH, &Holds { lines, next: HEXLOWER.encode(&answer.next_page_token) })
+    render_page(&req, PATH, &HoldsPage { lines, next: HEXLOWER.encode(&answer.next_page_token) })
 }
 
-pub(crate) fn line(req: &StaffRequest, staff: &StaffNames, hold: &v1::Hold) -> HoldRow {
+pub(crate) fn hold_row(req: &StaffRequest, staff: &StaffNames, hold: &v1::Hold) -> HoldRow {
     HoldRow {
         id: id_text(&hold.patient_id),
         reason: hold.reason.clone(),

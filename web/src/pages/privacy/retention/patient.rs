@@ -7,7 +7,8 @@ use crate::common::problem::{PageResult, Problem};
 use crate::common::time;
 use crate::pages::privacy::staff::StaffNames;
 use crate::pages::privacy::{
-    acts_as_officer, change, change_as_officer, check_role, copies, page, problem, refusal, words,
+    acts_as_officer, change_as_officer, check_role, copies, privacy_problem, refusal, render_page, run_privacy_change,
+    words,
 };
 use crate::pages::shared::patient_list::PatientList;
 use crate::pages::shared::patients::PatientMatches;
@@ -26,7 +27,7 @@ pub(crate) const PATH: &str = "/privacidade/paciente";
 
 #[derive(Template)]
 #[template(path = "privacy/search.html")]
-struct Search<'a> {
+struct PatientSearchPage<'a> {
     fields: &'a FormFields,
     matches: PatientMatches,
     is_officer: bool,
@@ -66,7 +67,7 @@ pub(super) async fn fetch_retention(
     req: &StaffRequest,
     patient_id: Bytes,
 ) -> Result<v1::GetRetentionResponse, Problem> {
-    req.client.get_retention(v1::GetRetentionRequest { read: Some(LOCAL), patient_id }).await.map_err(problem)
+    req.client.get_retention(v1::GetRetentionRequest { read: Some(LOCAL), patient_id }).await.map_err(privacy_problem)
 }
 
 pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
@@ -75,24 +76,24 @@ pub(crate) async fn show(mut req: StaffRequest) -> PageResult {
         return search(req).await;
     }
     req.http.fields.suggest_new_id()?;
-    req.http.fields.suggest("recebido", req.zone.today());
-    let asked = req.http.fields.id("id")?;
+    req.http.fields.set_if_empty("recebido", req.zone.today());
+    let patient_id = req.http.fields.id("id")?;
     let is_officer = acts_as_officer(&req);
-    let answer = fetch_retention(&req, asked.clone()).await?;
+    let answer = fetch_retention(&req, patient_id.clone()).await?;
     let Some(period) = answer.retention else {
         let date = req.zone.date(answer.erased_ms);
-        return page(&req, PATH, &ErasedPatientPage { req: &req, id: id_text(&asked), date, is_officer });
+        return render_page(&req, PATH, &ErasedPatientPage { req: &req, id: id_text(&patient_id), date, is_officer });
     };
-    let main = period.patient_ids.first().cloned().unwrap_or(asked);
+    let main = period.patient_ids.first().cloned().unwrap_or(patient_id);
     let (name, about) = patient_list::name_and_birth(&PatientList::read(&req, [main.clone()].into()).await?, &main);
     let staff = StaffNames::read(&req).await?;
-    let holds = answer.holds.iter().map(|hold| holds::line(&req, &staff, hold)).collect();
+    let holds = answer.holds.iter().map(|hold| holds::hold_row(&req, &staff, hold)).collect();
     let reason = if req.http.problem.is_some() { req.http.fields.get("razao") } else { "" };
     // Errors are ignored, because the rest of this page is useful without the clinicians.
-    let clinicians = if is_officer { copies::clinicians(&req).await.ok() } else { None };
+    let clinicians = if is_officer { copies::list_clinicians(&req).await.ok() } else { None };
     let id = id_text(&main);
     let fields = &req.http.fields;
-    page(
+    render_page(
         &req,
         PATH,
         &RetentionPage { req: &req, id, name, about, retention: period, holds, reason, is_officer, fields, clinicians },
@@ -104,8 +105,8 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
         return show(req).await;
     }
     let answer = match req.http.fields.get("acao") {
-        "copia" => change_as_officer(&req, copies::open(&req)).await,
-        _ => change(&req, write(&req)).await,
+        "copia" => change_as_officer(&req, copies::open_copy_request(&req)).await,
+        _ => run_privacy_change(&req, apply_retention_action(&req)).await,
     };
     match answer {
         Err(problem) => show(req.with_problem(problem)).await,
@@ -118,14 +119,14 @@ async fn search(mut req: StaffRequest) -> PageResult {
     if let Ok(id) = req.http.fields.get("busca").parse::<Id>() {
         return Ok(req.redirect(&href(&id.to_wire())).into_response());
     }
-    let matches = patients::find_typed(&mut req).await?;
-    page(&req, PATH, &Search { fields: &req.http.fields, matches, is_officer: acts_as_officer(&req) })
+    let matches = patients::search_from_form(&mut req).await?;
+    render_page(&req, PATH, &PatientSearchPage { fields: &req.http.fields, matches, is_officer: acts_as_officer(&req) })
 }
 
-async fn write(req: &StaffRequest) -> Result<String, Problem> {
+async fn apply_retention_action(req: &StaffRequest) -> Result<String, Problem> {
     let (fields, client) = (&req.http.fields, &req.client);
     if fields.get("acao") == "liberar-numero" {
-        return release_label(req).await;
+        return release_erased_label(req).await;
     }
     let patient_id = fields.id("id")?;
     let next = href(&fields.id("id")?);
@@ -136,21 +137,21 @@ async fn write(req: &StaffRequest) -> Result<String, Problem> {
                 .set_hold(v1::SetHoldRequest { header: None, patient_id, reason: fields.get("razao").to_owned() })
                 .await
         }
-        "retirar" => return lift(req, fields.id("cadastro")?).await.map(|()| next),
+        "retirar" => return lift_hold(req, fields.id("cadastro")?).await.map(|()| next),
         "liberar" => client.release_patient(v1::ReleasePatientRequest { header: None, patient_id }).await,
         _ => return Err(Problem::not_found()),
     }
-    .map_err(problem)?;
+    .map_err(privacy_problem)?;
     Ok(format!("{next}&salvo=1"))
 }
 
 /// The officer knows a returning person by their number in the other program, because the name is gone.
-async fn release_label(req: &StaffRequest) -> Result<String, Problem> {
+async fn release_erased_label(req: &StaffRequest) -> Result<String, Problem> {
     let label = req.http.fields.get("numero");
     if label.is_empty() {
         return Err(Problem::field("número"));
     }
-    let found = req.client.patient_ids(&[label.to_owned()], LOCAL).await?.pop();
+    let found = req.client.patient_ids_for_labels(&[label.to_owned()], LOCAL).await?.pop();
     let patient_id = found.ok_or_else(Problem::not_found)?.to_wire();
     match req.client.release_patient(v1::ReleasePatientRequest { header: None, patient_id }).await {
         Ok(_) => Ok(format!("{PATH}?salvo=1")),
@@ -158,18 +159,18 @@ async fn release_label(req: &StaffRequest) -> Result<String, Problem> {
             "Nenhum paciente eliminado tinha este número, ou ele já foi liberado.",
             "Nada foi alterado. Digite o número como ele aparece no arquivo da importação.",
         )),
-        Err(error) => Err(problem(error)),
+        Err(error) => Err(privacy_problem(error)),
     }
 }
 
 /// Lifts a legal hold. A resubmitted form succeeds without repeating the step.
-async fn lift(req: &StaffRequest, patient_id: Bytes) -> Result<(), Problem> {
+async fn lift_hold(req: &StaffRequest, patient_id: Bytes) -> Result<(), Problem> {
     let holds = fetch_retention(req, patient_id.clone()).await?.holds;
     if holds.iter().any(|hold| hold.patient_id == patient_id && hold.lifted_by == req.person.id) {
         return Ok(());
     }
     match req.client.lift_hold(v1::LiftHoldRequest { header: None, patient_id }).await {
-        Err(error) if error.code() != Some(code::NOT_THIS_STEP) => Err(problem(error)),
+        Err(error) if error.code() != Some(code::NOT_THIS_STEP) => Err(privacy_problem(error)),
         _ => Ok(()),
     }
 }

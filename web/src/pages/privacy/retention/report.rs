@@ -6,7 +6,7 @@ use crate::common::problem::PageResult;
 use crate::common::time;
 use crate::pages::privacy::proof::SignedFiles;
 use crate::pages::privacy::staff::StaffNames;
-use crate::pages::privacy::{check_role, page, problem, words};
+use crate::pages::privacy::{check_role, privacy_problem, render_page, words};
 use crate::session::staff_request::StaffRequest;
 use askama::Template;
 use plantao_client::services::LINEARIZABLE;
@@ -26,15 +26,15 @@ pub(crate) async fn show(req: StaffRequest) -> PageResult {
     // Evidence must be complete, so it does not come from a node that is cut off.
     req.require_majority()?;
     let number = req.http.fields.parsed("id")?;
-    if erasure::find(&req, number).await?.stage() != ErasureStage::Erased {
+    if erasure::find_erasure(&req, number).await?.stage() != ErasureStage::Erased {
         return erasure::show(req).await;
     }
     let request = v1::GetErasureReportRequest { read: Some(LINEARIZABLE), number };
-    let answer = &req.client.get_erasure_report(request).await.map_err(problem)?;
+    let answer = &req.client.get_erasure_report(request).await.map_err(privacy_problem)?;
     let erasure = &answer.erasure.clone().unwrap_or_default();
     let mut facts = erasure::facts(&req, &StaffNames::read(&req).await?, erasure);
     facts.push(("Relatório emitido em", req.zone.moment(time::now_ms())));
-    page(&req, erasure::LIST_PATH, &ErasureReportPage { req: &req, erasure, answer, facts })
+    render_page(&req, erasure::LIST_PATH, &ErasureReportPage { req: &req, erasure, answer, facts })
 }
 
 impl ErasureReportPage<'_> {

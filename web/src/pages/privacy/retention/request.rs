@@ -3,7 +3,7 @@
 use super::expired::{PEOPLE_MAX, RetentionRow};
 use super::{erasure, expired, patient};
 use crate::common::problem::{PageResult, Problem};
-use crate::pages::privacy::{change, check_role, page, problem, refusal, words};
+use crate::pages::privacy::{check_role, privacy_problem, refusal, render_page, run_privacy_change, words};
 use crate::pages::shared::patient_list::READS_AT_ONCE;
 use crate::pages::shared::patients;
 use crate::session::staff_request::StaffRequest;
@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 
 #[derive(Template)]
 #[template(path = "privacy/request.html")]
-struct Review {
+struct ErasureReviewPage {
     lines: Vec<RetentionRow>,
     /// The value of the field `motivo`.
     reason: &'static str,
@@ -30,20 +30,20 @@ pub(crate) async fn save(req: StaffRequest) -> PageResult {
     if !req.has_role(Kind::Dpo) {
         return Err(Problem::denied());
     }
-    let ids = match chosen(&req) {
+    let ids = match chosen_patient_ids(&req) {
         Ok(ids) => ids,
         Err(problem) => return expired::show(req.with_problem(problem)).await,
     };
     if req.http.fields.get("acao") != "pedir" {
-        return review(req, &ids).await;
+        return show_review(req, &ids).await;
     }
-    match change(&req, request(&req, &ids)).await {
-        Err(problem) => review(req.with_problem(problem), &ids).await,
+    match run_privacy_change(&req, request_erasure(&req, &ids)).await {
+        Err(problem) => show_review(req.with_problem(problem), &ids).await,
         done => done,
     }
 }
 
-fn chosen(req: &StaffRequest) -> Result<Vec<Bytes>, Problem> {
+fn chosen_patient_ids(req: &StaffRequest) -> Result<Vec<Bytes>, Problem> {
     let fields = &req.http.fields;
     let field = if fields.get("acao") == "todos" { "listado" } else { "escolhido" };
     let ids: Result<BTreeSet<Bytes>, _> = fields.all(field).map(|id| id.parse().map(Id::to_wire)).collect();
@@ -62,44 +62,44 @@ fn basis(req: &StaffRequest) -> (&'static str, ErasureBasis) {
     }
 }
 
-async fn review(req: StaffRequest, ids: &[Bytes]) -> PageResult {
+async fn show_review(req: StaffRequest, ids: &[Bytes]) -> PageResult {
     let mut retentions = Vec::new();
     for some in ids.chunks(READS_AT_ONCE) {
         let answers = try_join_all(some.iter().map(|id| patient::fetch_retention(&req, id.clone()))).await?;
         retentions.extend(answers.into_iter().filter_map(|answer| answer.retention));
     }
     let mut lines = expired::lines(&req, &retentions).await?;
-    lines.sort_by_cached_key(|line| plantao_net::normalize::fold(&line.name));
+    lines.sort_by_cached_key(|line| plantao_net::normalize::fold_case_and_accents(&line.name));
     let (reason, basis) = basis(&req);
     let tab = if basis == ErasureBasis::Request { patient::PATH } else { expired::PATH };
-    page(&req, tab, &Review { lines, reason, basis: words::basis(basis) })
+    render_page(&req, tab, &ErasureReviewPage { lines, reason, basis: words::basis(basis) })
 }
 
-async fn request(req: &StaffRequest, ids: &[Bytes]) -> Result<String, Problem> {
+async fn request_erasure(req: &StaffRequest, ids: &[Bytes]) -> Result<String, Problem> {
     let request = v1::RequestErasureRequest { header: None, patient_ids: ids.to_vec(), basis: basis(req).1.into() };
     let error = match req.client.request_erasure(request).await {
         Ok(written) => return Ok(erasure::href(written.version)),
         Err(error) => error,
     };
     if error.code() == Some(code::ALREADY_REQUESTED)
-        && let Some(number) = same_request(req, ids).await
+        && let Some(number) = find_resubmitted_erasure(req, ids).await
     {
         return Ok(erasure::href(number));
     }
-    Err(explain(req, error).await)
+    Err(explain_refusal(req, error).await)
 }
 
 /// Finds the erasure that an earlier submission of this form opened.
-async fn same_request(req: &StaffRequest, ids: &[Bytes]) -> Option<u32> {
-    req.catch_up().await;
+async fn find_resubmitted_erasure(req: &StaffRequest, ids: &[Bytes]) -> Option<u32> {
+    req.wait_for_confirmed_writes().await;
     let number = patient::fetch_retention(req, ids.first()?.clone()).await.ok()?.retention?.erasure;
-    let open = erasure::find(req, number).await.ok()?;
+    let open = erasure::find_erasure(req, number).await.ok()?;
     let has_all = ids.iter().all(|id| open.patients.iter().any(|one| one.patient_id == id));
     (has_all && open.requested_by == req.person.id).then_some(number)
 }
 
 /// Words a refusal, naming the patient whom it concerns.
-async fn explain(req: &StaffRequest, error: Error) -> Problem {
+async fn explain_refusal(req: &StaffRequest, error: Error) -> Problem {
     let (what, fix) = match error.code() {
         Some(code::STILL_KEPT) => ("O prazo de guarda ainda não terminou", "Desmarque essa pessoa."),
         Some(code::LEGAL_HOLD) => ("Há um bloqueio legal", "Desmarque essa pessoa, ou retire antes o bloqueio."),
@@ -108,12 +108,12 @@ async fn explain(req: &StaffRequest, error: Error) -> Problem {
             ("Há uma pendência em aberto", "Desmarque essa pessoa, ou peça à unidade que resolva a pendência.")
         }
         Some(code::STILL_BOOKED) => ("Ainda há um agendamento por vir", "Peça à recepção que o cancele, e repita."),
-        _ => return problem(error),
+        _ => return privacy_problem(error),
     };
     let mut what = what.to_owned();
     if let Error::Refused(refused) = &error
         && let Some(id) = refused.existing_patient
-        && let Ok(found) = patients::get(req, id.to_wire()).await
+        && let Ok(found) = patients::read_patient(req, id.to_wire()).await
     {
         what = format!("{what} para {}", found.name);
     }

@@ -32,7 +32,7 @@ impl ForgedEntry {
     }
 }
 
-fn forge(entries: &[ForgedEntry]) -> Vec<u8> {
+fn forge_zip(entries: &[ForgedEntry]) -> Vec<u8> {
     let (mut archive, mut directory) = (Vec::new(), Vec::new());
     for entry in entries {
         let (start, fields) = (if entry.overlaps { 0 } else { archive.len() as u32 }, entry.fields());
@@ -49,16 +49,16 @@ fn forge(entries: &[ForgedEntry]) -> Vec<u8> {
     [archive, directory, end, numbers, locator, b"PK\x05\x06\0\0\0\0".to_vec(), vec![0xff; 12], vec![0; 2]].concat()
 }
 
-fn verdicts_of(name: &str, bytes: &[u8]) -> Vec<String> {
-    verdicts(&Folder::with(&[(name, bytes)]).open())
+fn read_statuses_of(name: &str, bytes: &[u8]) -> Vec<String> {
+    read_statuses(&ExportFolder::with(&[(name, bytes)]).open())
 }
 
 #[test]
-fn an_archive_is_read_like_a_folder_with_one_more_archive_inside() {
+fn zip_and_a_zip_nested_in_it_are_read_like_folders() {
     let third = zip(&[("x.ndjson", PATIENT.as_bytes())]);
     let inner = zip(&[("alergias.ndjson.gz", &gzip(ALLERGY.as_bytes())), ("mais.zip", &third)]);
     let outer = zip(&[("z/pacientes.csv", PATIENTS.as_bytes()), ("__MACOSX/z/a", b"x"), ("dentro.zip", &inner)]);
-    let folder = Folder::with(&[("a.zip", &outer)]);
+    let folder = ExportFolder::with(&[("a.zip", &outer)]);
     // With no memory to spare, the inner archive goes into a temporary file.
     for memory_bytes_max in [0, 1 << 20] {
         let export = folder.open_with(ExportLimits { memory_bytes_max, ..ExportLimits::default() }).unwrap();
@@ -70,7 +70,7 @@ fn an_archive_is_read_like_a_folder_with_one_more_archive_inside() {
             "a.zip/dentro.zip/mais.zip: unread TooLarge",
             "a.zip/z/pacientes.csv: 2",
         ];
-        assert_eq!(verdicts(&export), wanted);
+        assert_eq!(read_statuses(&export), wanted);
         assert_eq!((entries(&export, Phase::Patients).len(), entries(&export, Phase::Records).len()), (2, 1));
     }
 }
@@ -78,7 +78,7 @@ fn an_archive_is_read_like_a_folder_with_one_more_archive_inside() {
 #[test]
 fn members_with_escaping_paths_or_passwords_are_reported_and_the_others_are_read() {
     let patient = |name: &[u8]| ForgedEntry::stored(name, PATIENT.as_bytes());
-    let archive = forge(&[
+    let archive = forge_zip(&[
         patient(b"../a.ndjson"),
         patient(b"b\\..\\..\\b.ndjson"),
         patient(b"/etc/c.ndjson"),
@@ -105,22 +105,22 @@ fn members_with_escaping_paths_or_passwords_are_reported_and_the_others_are_read
         "a.zip/i .ndjson: 1",
         "a.zip/i .ndjson (2): 1",
     ];
-    assert_eq!(verdicts_of("a.zip", &archive), wanted);
+    assert_eq!(read_statuses_of("a.zip", &archive), wanted);
 }
 
 #[test]
 fn an_archive_of_100_000_entries_is_refused_as_a_whole() {
     let entries = vec![ForgedEntry::stored(b"a", b"x"); 100_000];
-    assert_eq!(verdicts_of("a.zip", &forge(&entries)), ["a.zip: unread TooLarge"]);
+    assert_eq!(read_statuses_of("a.zip", &forge_zip(&entries)), ["a.zip: unread TooLarge"]);
 }
 
 #[test]
-fn an_archive_that_claims_100_gb_or_shares_bytes_among_members_is_refused_by_its_directory() {
+fn zip_that_claims_100_gb_or_has_overlapping_members_is_refused() {
     let large = ForgedEntry { method: 8, bytes: 4_000_000_000, ..ForgedEntry::stored(b"a.csv", b"never read") };
-    assert_eq!(verdicts_of("a.zip", &forge(&vec![large; 25])), ["a.zip: unread TooLarge"]);
+    assert_eq!(read_statuses_of("a.zip", &forge_zip(&vec![large; 25])), ["a.zip: unread TooLarge"]);
     let first = ForgedEntry::stored(b"a.ndjson", PATIENT.as_bytes());
     let second = ForgedEntry { overlaps: true, ..first.clone() };
-    assert_eq!(verdicts_of("a.zip", &forge(&[first, second])), ["a.zip: unread Damaged"]);
+    assert_eq!(read_statuses_of("a.zip", &forge_zip(&[first, second])), ["a.zip: unread Damaged"]);
 }
 
 #[test]
@@ -129,33 +129,33 @@ fn a_member_that_expands_beyond_its_stated_size_or_fails_its_checksum_gives_no_e
     let honest = ForgedEntry::stored(b"a.ndjson", lines.as_bytes());
     let packed = gzip(lines.as_bytes());
     let deflated = ForgedEntry { method: 8, data: packed[10..packed.len() - 8].to_vec(), ..honest.clone() };
-    assert_eq!(verdicts_of("a.zip", &forge(std::slice::from_ref(&deflated)))[1], "a.zip/a.ndjson: 2000");
+    assert_eq!(read_statuses_of("a.zip", &forge_zip(std::slice::from_ref(&deflated)))[1], "a.zip/a.ndjson: 2000");
     for entry in [
         ForgedEntry { bytes: 100_000, ..deflated.clone() },
         ForgedEntry { bytes: deflated.bytes + 1, ..deflated },
         ForgedEntry { crc: honest.crc ^ 1, ..honest },
     ] {
-        assert_eq!(verdicts_of("a.zip", &forge(&[entry]))[1], "a.zip/a.ndjson: unread Damaged");
+        assert_eq!(read_statuses_of("a.zip", &forge_zip(&[entry]))[1], "a.zip/a.ndjson: unread Damaged");
     }
 }
 
 #[test]
-fn gzip_may_have_several_members_but_must_be_whole() {
+fn multi_member_gzip_is_read_and_truncated_gzip_is_refused() {
     let both = [gzip(format!("{PATIENT}\n").as_bytes()), gzip(ALLERGY.as_bytes())].concat();
-    assert_eq!(verdicts_of("a", &both), ["a: 2"]);
-    assert_eq!(verdicts_of("a", &both[..both.len() - 9]), ["a: unread Damaged"]);
-    assert_eq!(verdicts_of("a", &gzip(b"")), ["a: unread Empty"]);
-    assert_eq!(verdicts_of("a", &gzip(&both)), ["a: unread ArchiveFormat"]);
+    assert_eq!(read_statuses_of("a", &both), ["a: 2"]);
+    assert_eq!(read_statuses_of("a", &both[..both.len() - 9]), ["a: unread Damaged"]);
+    assert_eq!(read_statuses_of("a", &gzip(b"")), ["a: unread Empty"]);
+    assert_eq!(read_statuses_of("a", &gzip(&both)), ["a: unread ArchiveFormat"]);
 }
 
 #[test]
-fn gzip_bombs_stop_at_the_limit_and_share_it_inside_an_archive() {
+fn gzip_bombs_in_one_archive_share_one_expansion_limit() {
     let mebibyte = gzip(&vec![b'\n'; 1 << 20]);
     let limits = ExportLimits { expanded_bytes_free: 3 << 20, expansion_max: 10, ..ExportLimits::default() };
     let two = mebibyte.repeat(2);
     let folder =
-        Folder::with(&[("a.gz", &mebibyte.repeat(10_000)), ("b.zip", &zip(&[("1.gz", &two), ("2.gz", &two)]))]);
-    let verdicts = verdicts(&folder.open_with(limits).unwrap());
+        ExportFolder::with(&[("a.gz", &mebibyte.repeat(10_000)), ("b.zip", &zip(&[("1.gz", &two), ("2.gz", &two)]))]);
+    let verdicts = read_statuses(&folder.open_with(limits).unwrap());
     assert_eq!([&verdicts[0], &verdicts[3]], ["a.gz: unread TooLarge", "b.zip/2.gz: unread TooLarge"]);
     assert_ne!(verdicts[2], "b.zip/1.gz: unread TooLarge");
 }
@@ -163,10 +163,10 @@ fn gzip_bombs_stop_at_the_limit_and_share_it_inside_an_archive() {
 #[test]
 fn a_small_member_is_opened_in_memory_and_a_large_one_in_a_file() {
     let large = [JPEG, &[7; 2_000]].concat();
-    let folder = Folder::with(&[("a.zip", &zip(&[("1042/a.jpg", JPEG), ("1042/b.jpg", &large)]))]);
+    let folder = ExportFolder::with(&[("a.zip", &zip(&[("1042/a.jpg", JPEG), ("1042/b.jpg", &large)]))]);
     let export = folder.open_with(ExportLimits { memory_bytes_max: 1_000, ..ExportLimits::default() }).unwrap();
     let bodies: Vec<Body> =
-        attachments(&export).iter().flatten().map(|file| export.content(file).unwrap().body).collect();
+        attachments(&export).iter().flatten().map(|file| export.open_attachment(file).unwrap().body).collect();
     let [Body::Memory(small), Body::File(file)] = &bodies[..] else { panic!("{bodies:?}") };
     let mut copied = Vec::new();
     std::io::Read::read_to_end(&mut &*file, &mut copied).unwrap();
@@ -179,19 +179,19 @@ fn an_upload_is_read_without_a_path_and_progress_counts_up() {
     file.write_all(&zip(&[("p.csv", PATIENTS.as_bytes())])).unwrap();
     let options = ExportOptions { limits: ExportLimits::UPLOAD, ..ExportOptions::default() };
     let export = Export::from_upload("C:\\fakepath\\a.zip", file, options).unwrap();
-    assert_eq!(verdicts(&export), ["a.zip: 0", "a.zip/p.csv: 2"]);
+    assert_eq!(read_statuses(&export), ["a.zip: 0", "a.zip/p.csv: 2"]);
 
     let (lines, last, calls) = (patient_lines(3_000), Cell::new(0), Cell::new(0));
     let on_read = |bytes| {
         assert!(bytes >= last.replace(bytes));
         calls.set(calls.get() + 1);
     };
-    Export::open(&[Folder::with(&[("a", lines.as_bytes())]).path()], ExportOptions::default(), &on_read).unwrap();
+    Export::open(&[ExportFolder::with(&[("a", lines.as_bytes())]).path()], ExportOptions::default(), &on_read).unwrap();
     assert!(last.get() >= lines.len() as u64 && calls.get() > 3);
 }
 
 proptest! {
-    #![proptest_config(seeded(200))]
+    #![proptest_config(seeded_config(200))]
 
     #[test]
     fn damage_to_an_archive_never_changes_an_entry(damage in prop::collection::vec((any::<prop::sample::Index>(), 1..=255_u8), 1..4)) {
@@ -201,7 +201,7 @@ proptest! {
             let at = 4 + at.index(archive.len() - 4);
             archive[at] ^= bits;
         }
-        let folder = Folder::with(&[("a.zip", &archive)]);
+        let folder = ExportFolder::with(&[("a.zip", &archive)]);
         for entry in entries(&folder.open(), Phase::Patients) {
             prop_assert!(matches!(entry.item, Ok(Item::Patient(patient)) if patient.document == PATIENT.as_bytes()));
         }

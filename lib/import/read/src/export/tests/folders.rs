@@ -5,9 +5,9 @@ use std::cell::Cell;
 use std::os::unix::fs::{FileExt, symlink};
 
 #[test]
-fn links_and_sockets_are_listed_and_no_file_is_read_twice() {
+fn symlinks_and_sockets_are_reported_and_no_file_is_read_twice() {
     let (folder, other) =
-        (Folder::with(&[("b/p.csv", PATIENTS.as_bytes())]), Folder::with(&[("x", PATIENT.as_bytes())]));
+        (ExportFolder::with(&[("b/p.csv", PATIENTS.as_bytes())]), ExportFolder::with(&[("x", PATIENT.as_bytes())]));
     let root = folder.path();
     symlink("b/p.csv", root.join("a")).unwrap();
     symlink("..", root.join("b/up")).unwrap();
@@ -26,9 +26,9 @@ fn links_and_sockets_are_listed_and_no_file_is_read_twice() {
         "f: unread NoFile",
         "g: unread NoFile",
     ];
-    assert_eq!(verdicts(&folder.open()), wanted);
-    assert_eq!(open(&[&root.join("b/p.csv"), &root, &root.join("b/../b")]).count(Phase::Patients), 2);
-    assert_eq!(verdicts(&open(&[&root.join("d")])), ["d: 1"], "a link that the user names is followed");
+    assert_eq!(read_statuses(&folder.open()), wanted);
+    assert_eq!(open(&[&root.join("b/p.csv"), &root, &root.join("b/../b")]).entry_count(Phase::Patients), 2);
+    assert_eq!(read_statuses(&open(&[&root.join("d")])), ["d: 1"], "a link that the user names is followed");
     for path in [root.join("g"), root.join("nothing")] {
         assert!(matches!(Export::open(&[path], ExportOptions::default(), &|_| ()), Err(OpenError::Path { .. })));
     }
@@ -36,16 +36,16 @@ fn links_and_sockets_are_listed_and_no_file_is_read_twice() {
 
 #[test]
 fn parts_from_several_paths_get_unique_names() {
-    let [a, b] = [(); 2].map(|()| Folder::with(&[("p.csv", PATIENTS.as_bytes())]));
-    assert_eq!(verdicts(&open(&[&a.path(), &b.path()])), ["export/p.csv: 2", "export (2)/p.csv: 2"]);
-    assert_eq!(verdicts(&open(&[&a.path().join("p.csv"), &b.path().join("p.csv")])), ["p.csv: 2", "p.csv (2): 2"]);
+    let [a, b] = [(); 2].map(|()| ExportFolder::with(&[("p.csv", PATIENTS.as_bytes())]));
+    assert_eq!(read_statuses(&open(&[&a.path(), &b.path()])), ["export/p.csv: 2", "export (2)/p.csv: 2"]);
+    assert_eq!(read_statuses(&open(&[&a.path().join("p.csv"), &b.path().join("p.csv")])), ["p.csv: 2", "p.csv (2): 2"]);
 }
 
 #[test]
 fn depth_and_number_of_files_are_bounded() {
-    let folder = Folder::with(&[("a/b/c/p", PATIENT.as_bytes()), ("a/b/p", PATIENT.as_bytes())]);
+    let folder = ExportFolder::with(&[("a/b/c/p", PATIENT.as_bytes()), ("a/b/p", PATIENT.as_bytes())]);
     let shallow = folder.open_with(ExportLimits { depth_max: 2, ..ExportLimits::default() }).unwrap();
-    assert_eq!(verdicts(&shallow), ["a/b/c: unread TooLarge", "a/b/p: 1"]);
+    assert_eq!(read_statuses(&shallow), ["a/b/c: unread TooLarge", "a/b/p: 1"]);
     assert!(folder.open_with(ExportLimits { files_max: 6, ..ExportLimits::default() }).is_ok());
     let refused = folder.open_with(ExportLimits { files_max: 5, ..ExportLimits::default() });
     assert!(matches!(refused, Err(OpenError::TooManyFiles { max: 5 })));
@@ -54,14 +54,14 @@ fn depth_and_number_of_files_are_bounded() {
 #[test]
 fn no_entry_comes_from_a_file_that_changes_while_it_is_read() {
     let lines = patient_lines(5_000);
-    let folder = Folder::with(&[("a.ndjson", lines.as_bytes())]);
+    let folder = ExportFolder::with(&[("a.ndjson", lines.as_bytes())]);
     let file = std::fs::File::options().write(true).open(folder.path().join("a.ndjson")).unwrap();
     let long_ago = std::time::UNIX_EPOCH + std::time::Duration::from_secs(1_700_000_000);
     file.set_modified(long_ago).unwrap();
     let export = folder.open();
     assert_eq!(export.exported_ms(), 1_700_000_000_000);
     let mut seen = 0;
-    let outcome = export.read(Phase::Patients, &mut |entry| {
+    let outcome = export.read_phase(Phase::Patients, &mut |entry| {
         if seen == 0 {
             file.write_all_at(lines.replace("Helena", "Fulana").as_bytes(), 0).unwrap();
         }
@@ -75,20 +75,20 @@ fn no_entry_comes_from_a_file_that_changes_while_it_is_read() {
 
 #[test]
 fn a_file_replaced_or_removed_after_the_first_pass_is_not_read() {
-    let folder = Folder::with(&[("1042/a.jpg", JPEG), ("p.zip", &zip(&[("p.csv", PATIENTS.as_bytes())]))]);
+    let folder = ExportFolder::with(&[("1042/a.jpg", JPEG), ("p.zip", &zip(&[("p.csv", PATIENTS.as_bytes())]))]);
     let export = folder.open();
     let photo = attachments(&export).remove(0).unwrap();
     folder.write("new", JPEG);
     std::fs::rename(folder.path().join("new"), folder.path().join("1042/a.jpg")).unwrap();
     std::fs::remove_file(folder.path().join("p.zip")).unwrap();
-    assert_eq!(export.content(&photo).err(), Some(Fault::Changed));
-    let outcome = export.read(Phase::Patients, &mut |entry| panic!("{entry:?}"));
+    assert_eq!(export.open_attachment(&photo).err(), Some(Fault::Changed));
+    let outcome = export.read_phase(Phase::Patients, &mut |entry| panic!("{entry:?}"));
     assert_eq!(outcome, Err(PartInterrupted { part: 2, fault: Fault::Changed }));
 }
 
 #[test]
 fn files_that_grow_or_appear_during_the_first_pass_are_reported() {
-    let folder = Folder::with(&[("a", PATIENT.as_bytes()), ("b", PATIENT.as_bytes())]);
+    let folder = ExportFolder::with(&[("a", PATIENT.as_bytes()), ("b", PATIENT.as_bytes())]);
     std::fs::File::open(folder.path()).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
     let calls = Cell::new(0);
     let on_read = |_| {
@@ -99,14 +99,14 @@ fn files_that_grow_or_appear_during_the_first_pass_are_reported() {
         }
     };
     let export = Export::open(&[folder.path()], ExportOptions::default(), &on_read).unwrap();
-    assert_eq!(verdicts(&export), ["a: 1", "b: unread Changed", "c: unread Changed"]);
+    assert_eq!(read_statuses(&export), ["a: 1", "b: unread Changed", "c: unread Changed"]);
 }
 
 #[test]
 fn reading_stops_when_the_callback_breaks() {
-    let folder = Folder::with(&[("a", patient_lines(3).as_bytes()), ("b", PATIENTS.as_bytes())]);
+    let folder = ExportFolder::with(&[("a", patient_lines(3).as_bytes()), ("b", PATIENTS.as_bytes())]);
     let mut seen = 0;
-    let outcome = folder.open().read(Phase::Patients, &mut |_| {
+    let outcome = folder.open().read_phase(Phase::Patients, &mut |_| {
         seen += 1;
         ControlFlow::Break(())
     });
@@ -116,7 +116,7 @@ fn reading_stops_when_the_callback_breaks() {
 const VIEW_OF_PATIENTS: &str =
     "\u{feff}nome;cpf;nascimento;telefones;e-mail;unidade;id\n\"Helena Prado\";;;;;;\"p1\"\n";
 
-fn extract() -> Vec<(&'static str, &'static [u8])> {
+fn extract_output_files() -> Vec<(&'static str, &'static [u8])> {
     let agenda = "\u{feff}início;término;unidade;profissional;sala;paciente;telefones;situação;encaixe;id;fuso\n";
     let files = [
         ("agenda.csv", agenda),
@@ -137,8 +137,8 @@ fn extract() -> Vec<(&'static str, &'static [u8])> {
 }
 
 #[test]
-fn the_output_of_extract_is_read_once_however_it_is_named() {
-    let folder = Folder::with(&extract());
+fn extract_output_is_read_once_whichever_of_its_paths_are_given() {
+    let folder = ExportFolder::with(&extract_output_files());
     let wanted = [
         "agenda.csv: ignored SecondView",
         "appointments.ndjson: ignored NoClinicalData",
@@ -151,30 +151,30 @@ fn the_output_of_extract_is_read_once_however_it_is_named() {
         "withdrawn: ignored SecondView",
         "withdrawn.csv: ignored SecondView",
     ];
-    assert_eq!(verdicts(&folder.open()), wanted);
+    assert_eq!(read_statuses(&folder.open()), wanted);
 
     let each: Vec<PathBuf> = folder.path().read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
-    let packed = Folder::with(&[("a.zip", &zip(&extract()))]);
+    let packed = ExportFolder::with(&[("a.zip", &zip(&extract_output_files()))]);
     for export in [Export::open(&each, ExportOptions::default(), &|_| ()).unwrap(), packed.open()] {
-        assert_eq!((export.count(Phase::Patients), export.count(Phase::Images)), (1, 1));
-        assert!(!verdicts(&export).concat().contains("unread"));
+        assert_eq!((export.entry_count(Phase::Patients), export.entry_count(Phase::Images)), (1, 1));
+        assert!(!read_statuses(&export).concat().contains("unread"));
     }
 }
 
 #[test]
 fn a_clinics_own_table_is_never_ignored_as_a_duplicate_view() {
-    let folder = Folder::with(&extract());
+    let folder = ExportFolder::with(&extract_output_files());
     folder.write("pacientes.csv", PATIENTS.as_bytes());
-    assert!(verdicts(&folder.open()).contains(&"pacientes.csv: 2".to_owned()));
+    assert!(read_statuses(&folder.open()).contains(&"pacientes.csv: 2".to_owned()));
     let alone =
-        Folder::with(&[("pacientes.csv", VIEW_OF_PATIENTS.as_bytes()), ("patients.ndjson", PATIENT.as_bytes())]);
-    assert_eq!(verdicts(&alone.open()), ["pacientes.csv: 1", "patients.ndjson: 1"]);
+        ExportFolder::with(&[("pacientes.csv", VIEW_OF_PATIENTS.as_bytes()), ("patients.ndjson", PATIENT.as_bytes())]);
+    assert_eq!(read_statuses(&alone.open()), ["pacientes.csv: 1", "patients.ndjson: 1"]);
 }
 
 #[test]
 fn the_file_of_conflicting_bookings_is_ignored_only_in_a_standard_layout() {
-    let folder = Folder::with(&[("a-conflicting.ndjson", ALLERGY.as_bytes())]);
-    assert_eq!(verdicts(&folder.open()), ["a-conflicting.ndjson: 1"]);
+    let folder = ExportFolder::with(&[("a-conflicting.ndjson", ALLERGY.as_bytes())]);
+    assert_eq!(read_statuses(&folder.open()), ["a-conflicting.ndjson: 1"]);
     folder.write("patients.ndjson", PATIENT.as_bytes());
-    assert_eq!(verdicts(&folder.open())[0], "a-conflicting.ndjson: ignored SecondView");
+    assert_eq!(read_statuses(&folder.open())[0], "a-conflicting.ndjson: ignored SecondView");
 }

@@ -2,10 +2,10 @@
 
 use super::*;
 
-fn verdict(name: &str, bytes: &[u8]) -> (Format, String) {
-    let folder = Folder::with(&[(name, bytes)]);
+fn format_and_status(name: &str, bytes: &[u8]) -> (Format, String) {
+    let folder = ExportFolder::with(&[(name, bytes)]);
     let export = folder.open();
-    (export.outlines()[0].format, verdicts(&export)[0].rsplit_once(": ").unwrap().1.to_owned())
+    (export.outlines()[0].format, read_statuses(&export)[0].rsplit_once(": ").unwrap().1.to_owned())
 }
 
 #[test]
@@ -22,14 +22,14 @@ fn format_is_detected_by_content_and_not_by_file_name() {
             (PATIENTS.as_bytes(), Format::Csv, "2"),
             (calendar.as_bytes(), Format::Calendar, "1"),
         ] {
-            assert_eq!(verdict(name, bytes), (format, count.to_owned()), "{name}");
+            assert_eq!(format_and_status(name, bytes), (format, count.to_owned()), "{name}");
         }
     }
 }
 
 #[test]
 fn a_file_in_the_code_page_of_dos_or_macintosh_is_refused_whole() {
-    use crate::encoding::garbled::tests::{dos, macintosh, windows};
+    use crate::encoding::garbled::tests::{encode_dos, encode_macintosh, encode_windows};
     let calendar =
         "BEGIN:VCALENDAR\nBEGIN:VEVENT\nUID:1\nDTSTART:20261124T170000Z\nSUMMARY:João\nEND:VEVENT\nEND:VCALENDAR\n";
     for (name, text) in [
@@ -40,33 +40,36 @@ fn a_file_in_the_code_page_of_dos_or_macintosh_is_refused_whole() {
         ("a.ndjson", &PATIENT.replace("Helena", "Conceição")),
         ("a.ics", calendar),
     ] {
-        assert_eq!(verdict(name, &windows(text)), verdict(name, text.as_bytes()), "{name}");
-        assert!(verdict(name, &windows(text)).1.parse::<u32>().is_ok_and(|entries| entries > 0), "{name}");
-        for bytes in [dos(text), macintosh(text)] {
-            assert_eq!(verdict(name, &bytes).1, "unread Garbled", "{name}");
+        assert_eq!(format_and_status(name, &encode_windows(text)), format_and_status(name, text.as_bytes()), "{name}");
+        assert!(
+            format_and_status(name, &encode_windows(text)).1.parse::<u32>().is_ok_and(|entries| entries > 0),
+            "{name}"
+        );
+        for bytes in [encode_dos(text), encode_macintosh(text)] {
+            assert_eq!(format_and_status(name, &bytes).1, "unread Garbled", "{name}");
         }
     }
     // A document is stored as its bytes, and so is never garbled.
-    let folder = Folder::with(&[("1042 - Maria Silva/receita.txt", &dos("Não usar dipirona"))]);
-    assert_eq!(verdicts(&folder.open()), ["1042 - Maria Silva/receita.txt: 1"]);
+    let folder = ExportFolder::with(&[("1042 - Maria Silva/receita.txt", &encode_dos("Não usar dipirona"))]);
+    assert_eq!(read_statuses(&folder.open()), ["1042 - Maria Silva/receita.txt: 1"]);
 }
 
 #[test]
 fn a_damaged_first_line_does_not_hide_the_resources() {
     for first in [PATIENT[30..].to_owned(), PATIENT[..30].to_owned(), "\0".repeat(40_000), "a,b;c ".repeat(9_000)] {
-        let folder = Folder::with(&[("x", format!("{first}\n{PATIENT}\n").as_bytes())]);
+        let folder = ExportFolder::with(&[("x", format!("{first}\n{PATIENT}\n").as_bytes())]);
         let export = folder.open();
         let all: Vec<ExportEntry> = Phase::ALL.into_iter().flat_map(|phase| entries(&export, phase)).collect();
         let lines =
-            |is_ok| all.iter().filter(|entry| entry.item.is_ok() == is_ok).map(|entry| entry.place.line).collect();
+            |is_ok| all.iter().filter(|entry| entry.item.is_ok() == is_ok).map(|entry| entry.position.line).collect();
         assert_eq!((lines(false), lines(true)), (vec![1], vec![2]), "{:?}", &first[..9]);
     }
 }
 
 #[test]
-fn each_bad_line_of_a_standard_file_is_an_entry() {
-    assert_eq!(verdict("Patients.ndjson", b"nothing\nat\nall\n"), (Format::Fhir, "3".to_owned()));
-    assert_eq!(verdict("patients.ndjson", b"{\"id\":\"1\"}\n{}\n"), (Format::Fhir, "2".to_owned()));
+fn each_bad_line_of_a_standard_layout_file_yields_a_fault() {
+    assert_eq!(format_and_status("Patients.ndjson", b"nothing\nat\nall\n"), (Format::Fhir, "3".to_owned()));
+    assert_eq!(format_and_status("patients.ndjson", b"{\"id\":\"1\"}\n{}\n"), (Format::Fhir, "2".to_owned()));
 }
 
 #[test]
@@ -101,15 +104,21 @@ fn each_unread_file_gets_a_helpful_reason() {
         (b"%PDF-1.7", Fault::NoOwner),
     ];
     for (bytes, fault) in cases {
-        assert_eq!(verdict("x.xls", bytes).1, format!("unread {fault:?}"), "{:?}", String::from_utf8_lossy(bytes));
+        assert_eq!(
+            format_and_status("x.xls", bytes).1,
+            format!("unread {fault:?}"),
+            "{:?}",
+            String::from_utf8_lossy(bytes)
+        );
     }
-    assert!(verdict("notas.txt", "Maria tem alergia a dipirona.\n".as_bytes()).1.starts_with("unread"));
+    assert!(format_and_status("notas.txt", "Maria tem alergia a dipirona.\n".as_bytes()).1.starts_with("unread"));
 }
 
 #[test]
 fn files_that_only_accompany_an_export_are_ignored() {
     let checksums = format!("{}  a.csv\n{} *b c.csv\n", "ab".repeat(32), "0f".repeat(32));
-    let corrections = Corrections::default().to_toml(Folder::with(&[("p.csv", PATIENTS.as_bytes())]).open().outlines());
+    let corrections =
+        Corrections::default().to_toml(ExportFolder::with(&[("p.csv", PATIENTS.as_bytes())]).open().outlines());
     for (name, text) in [
         ("._a.csv", PATIENTS),
         ("~$a.xlsx", "x"),
@@ -125,16 +134,19 @@ fn files_that_only_accompany_an_export_are_ignored() {
         ("sums", &checksums),
         ("colunas.toml", &corrections),
     ] {
-        assert_eq!(verdict(name, text.as_bytes()).1, "ignored NoClinicalData", "{name}");
+        assert_eq!(format_and_status(name, text.as_bytes()).1, "ignored NoClinicalData", "{name}");
     }
 }
 
 #[test]
 fn refused_rows_can_be_written_only_for_a_table() {
-    let folder = Folder::with(&[("a", PATIENT.as_bytes()), ("b", &gzip(PATIENTS.as_bytes()))]);
+    let folder = ExportFolder::with(&[("a", PATIENT.as_bytes()), ("b", &gzip(PATIENTS.as_bytes()))]);
     let (export, rows, mut out) = (folder.open(), [(3, "sem CPF".to_owned())], Vec::new());
-    assert!(export.write_refused(0, &rows, &mut out).is_err() && export.write_refused(2, &rows, &mut out).is_err());
-    export.write_refused(1, &rows, &mut out).unwrap();
+    assert!(
+        export.write_refused_rows(0, &rows, &mut out).is_err()
+            && export.write_refused_rows(2, &rows, &mut out).is_err()
+    );
+    export.write_refused_rows(1, &rows, &mut out).unwrap();
     let written = String::from_utf8(out).unwrap();
     assert!(written.contains("João Souza") && written.contains("sem CPF") && !written.contains("Maria"), "{written}");
 }

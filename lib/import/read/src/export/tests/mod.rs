@@ -22,14 +22,14 @@ const PATIENTS: &str = "Código;Nome;Nascimento\n1042;Maria Silva;15/03/1985\n10
 const JPEG: &[u8] = b"\xff\xd8\xff\xe0\0\x02\xff\xd9";
 
 /// Fixes the seed, so that every host runs the same cases.
-pub(crate) fn seeded(cases: u32) -> Config {
+pub(crate) fn seeded_config(cases: u32) -> Config {
     Config { cases, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() }
 }
 
 /// A temporary folder whose name and whose parent's name suggest no patient.
-pub(crate) struct Folder(TempDir);
+pub(crate) struct ExportFolder(TempDir);
 
-impl Folder {
+impl ExportFolder {
     pub(crate) fn with(files: &[(&str, &[u8])]) -> Self {
         let folder = Self(tempfile::Builder::new().prefix("clinica ").tempdir().unwrap());
         std::fs::create_dir(folder.path()).unwrap();
@@ -64,8 +64,8 @@ pub(crate) fn open(paths: &[&Path]) -> Export {
 }
 
 /// Summarises each part, as in `a.csv: 2` (two entries), `b.gif: unread ImageFormat` or `README: ignored NoClinicalData`.
-fn verdicts(export: &Export) -> Vec<String> {
-    let describe = |outline: &PartOutline| match &outline.verdict {
+fn read_statuses(export: &Export) -> Vec<String> {
+    let describe = |outline: &PartOutline| match &outline.status {
         ReadStatus::Read => format!("{}: {}", outline.name, outline.entries.iter().sum::<u32>()),
         ReadStatus::Ignored(problem) => format!("{}: ignored {:?}", outline.name, problem.fault),
         ReadStatus::Unread(problem, _) => format!("{}: unread {:?}", outline.name, problem.fault),
@@ -75,11 +75,11 @@ fn verdicts(export: &Export) -> Vec<String> {
 
 fn entries(export: &Export, phase: Phase) -> Vec<ExportEntry> {
     let mut entries = Vec::new();
-    let outcome = export.read(phase, &mut |entry| {
+    let outcome = export.read_phase(phase, &mut |entry| {
         entries.push(entry);
         ControlFlow::Continue(())
     });
-    assert_eq!((outcome, entries.len() as u64), (Ok(()), export.count(phase)));
+    assert_eq!((outcome, entries.len() as u64), (Ok(()), export.entry_count(phase)));
     entries
 }
 

@@ -4,7 +4,7 @@ use crate::fault::Fault;
 use crate::item::ConsentAnswer;
 use crate::outline::TableKind;
 use crate::values;
-use crate::values::key;
+use crate::values::comparison_key;
 use plantao_import_words::titles;
 use plantao_import_words::titles::MeaningDetail;
 
@@ -23,8 +23,8 @@ const DATES: &str = "data. date. dt. validade.";
 const OTHER_SUBJECTS: &str = "qtd quant numero. total. count. id. url. link. arquivo caminho. file path. exame laudo";
 
 /// Decides how to read a column whose title is unknown but about photographs. `values` are the column's first values.
-pub(crate) fn detail_of(title: &str, values: &[String], kind: TableKind) -> Option<MeaningDetail> {
-    let title = key(&titles::without_camel_case(title));
+pub(crate) fn photo_column_detail(title: &str, values: &[String], kind: TableKind) -> Option<MeaningDetail> {
+    let title = comparison_key(&titles::without_camel_case(title));
     let words: Vec<String> = title.split(' ').map(|word| format!("{word}.")).collect();
     let has = |starts: &str| starts.split(' ').any(|start| words.iter().any(|word| word.starts_with(start)));
     // Databases write "AUTORIZAFOTO".
@@ -41,13 +41,14 @@ pub(crate) fn detail_of(title: &str, values: &[String], kind: TableKind) -> Opti
     if kind != TableKind::Patients || has(OTHER_SUBJECTS) {
         return None;
     }
-    let answers =
-        values.iter().filter(|value| answer_of(&key(value)) != ConsentAnswer::Doubtful(Fault::ConsentUnclear));
+    let answers = values
+        .iter()
+        .filter(|value| parse_consent_answer(&comparison_key(value)) != ConsentAnswer::Doubtful(Fault::ConsentUnclear));
     let has_answers = !has(DATES) && answers.count() * 2 >= values.len();
     if is_negated { Some(MeaningDetail::Negated) } else { has_answers.then_some(MeaningDetail::Weak) }
 }
 
-pub(crate) fn answer_of(words: &str) -> ConsentAnswer {
+pub(crate) fn parse_consent_answer(words: &str) -> ConsentAnswer {
     match (values::parse_flag(words), words) {
         (Some(true), _) | (_, "autorizado" | "autorizada" | "autoriza" | "autorizo" | "assinado" | "aceito") => {
             ConsentAnswer::Given

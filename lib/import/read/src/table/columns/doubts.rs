@@ -18,7 +18,7 @@ use crate::outline::{ColumnMeaning, TableKind};
 use crate::table::Table;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
-use crate::values::{self, key};
+use crate::values::{self, comparison_key};
 use plantao_import_words::titles::MeaningDetail;
 
 /// Words that mark a patient as deleted in the source.
@@ -43,11 +43,11 @@ pub(crate) fn mark_suspicious_by_name(part_name: &str, kind: TableKind, headings
     }
 }
 
-pub(crate) fn cell(row: &Row, column: usize) -> String {
-    row.cells.get(column).map(|cell| cells::clean(cell)).unwrap_or_default()
+pub(crate) fn cell_text(row: &Row, column: usize) -> String {
+    row.cells.get(column).map(|cell| cells::clean_cell(cell)).unwrap_or_default()
 }
 
-pub(crate) fn problem(fault: Fault, column: usize) -> Problem {
+pub(crate) fn problem_in_column(fault: Fault, column: usize) -> Problem {
     Problem { fault, column: u16::try_from(column).ok() }
 }
 
@@ -56,91 +56,100 @@ impl Table {
     pub(crate) fn doubts_about<'a>(&'a self, row: &'a Row) -> impl Iterator<Item = Problem> + 'a {
         let is_struck = row.marks.is_struck && self.corrections.struck.is_none();
         let of_columns = self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_added_by_importer);
-        let of_columns = of_columns.filter_map(move |(at, heading)| {
+        let of_columns = of_columns.filter_map(move |(column, heading)| {
             let fault = match heading.suspicion {
                 _ if heading.has_sense(ColumnMeaning::Status, MeaningDetail::Deleted)
-                    && self.is_neither_yes_nor_no(&cell(row, at)) =>
+                    && self.is_neither_yes_nor_no(&cell_text(row, column)) =>
                 {
                     Fault::MayBeCancelled
                 }
                 _ if heading.is_corrected => return None,
-                Some(Suspicion::Rival(chosen)) if self.differ(row, at, chosen) => Fault::RivalColumns,
-                Some(Suspicion::Cancellation) if cells::is_affirmative(&cell(row, at)) => Fault::MayBeCancelled,
+                Some(Suspicion::Rival(chosen)) if self.rival_values_differ(row, column, chosen) => Fault::RivalColumns,
+                Some(Suspicion::Cancellation) if cells::is_affirmative(&cell_text(row, column)) => {
+                    Fault::MayBeCancelled
+                }
                 None if self.kind == TableKind::Patients
                     && heading.sense.is_none()
-                    && marks_deleted_or_dead(heading, row, at) =>
+                    && marks_deleted_or_dead(heading, row, column) =>
                 {
                     Fault::MarkedPatient
                 }
                 Some(Suspicion::AfterAllergy)
                     if self.kind == TableKind::Patients
                         && !self.defers_questions
-                        && marks_deleted_or_dead(heading, row, at) =>
+                        && marks_deleted_or_dead(heading, row, column) =>
                 {
                     Fault::MarkedPatient
                 }
-                _ if heading.shape.is_some_and(|shape| self.may_cancel(shape, &cell(row, at))) => Fault::DoubtfulColumn,
-                _ if self.has_cancelling_word(heading, row, at) => Fault::MayBeCancelled,
+                _ if heading
+                    .value_pattern
+                    .is_some_and(|shape| self.may_cancel_booking(shape, &cell_text(row, column))) =>
+                {
+                    Fault::DoubtfulColumn
+                }
+                _ if self.has_cancelling_word(heading, row, column) => Fault::MayBeCancelled,
                 _ => return None,
             };
-            Some(problem(fault, at))
+            Some(problem_in_column(fault, column))
         });
         is_struck.then(|| Fault::StruckThrough.into()).into_iter().chain(of_columns)
     }
 
     /// Whether a free-text cell has a cancelling word. An agenda without a status column has its statuses in its remarks.
-    fn has_cancelling_word(&self, heading: &Heading, row: &Row, at: usize) -> bool {
+    fn has_cancelling_word(&self, heading: &Heading, row: &Row, column: usize) -> bool {
         let is_free = matches!(heading.meaning(), None | Some(ColumnMeaning::Remarks | ColumnMeaning::Service));
         let is_cancellation = |word: &str| {
-            crate::calendar::CANCELLING_WORDS.contains(&word) && values::status(word) == Some(BookingStatus::Cancelled)
+            crate::calendar::CANCELLING_WORDS.contains(&word)
+                && values::parse_status(word) == Some(BookingStatus::Cancelled)
         };
         self.kind == TableKind::Agenda
             && is_free
             && !self.defers_questions
-            && ![ColumnMeaning::Status, ColumnMeaning::Title].into_iter().any(|it| self.has(it))
-            && row.cells.get(at).is_some_and(|cell| key(cell).split(' ').any(is_cancellation))
+            && ![ColumnMeaning::Status, ColumnMeaning::Title].into_iter().any(|it| self.has_meaning(it))
+            && row.cells.get(column).is_some_and(|cell| comparison_key(cell).split(' ').any(is_cancellation))
     }
 
     fn is_neither_yes_nor_no(&self, cell: &str) -> bool {
-        let is_day = || values::date(cell, self.corrections.date_order()).is_some();
+        let is_day = || values::parse_date(cell, self.corrections.date_order()).is_some();
         self.kind == TableKind::Agenda && cells::is_affirmative(cell) && values::parse_flag(cell).is_none() && !is_day()
     }
 
     /// Whether a value in a kept column may cancel its booking. Under "Ativo", a no cancels it.
-    fn may_cancel(&self, shape: ValuePattern, cell: &str) -> bool {
-        match (shape == ValuePattern::Statuses).then(|| values::status(cell)).flatten() {
+    fn may_cancel_booking(&self, shape: ValuePattern, cell: &str) -> bool {
+        match (shape == ValuePattern::Statuses).then(|| values::parse_status(cell)).flatten() {
             _ if self.kind != TableKind::Agenda || shape == ValuePattern::Times => false,
             Some(BookingStatus::Cancelled) => true,
             Some(BookingStatus::Booked | BookingStatus::Confirmed) => false,
             _ => {
                 !self.defers_questions
-                    && !self.has(ColumnMeaning::Status)
+                    && !self.has_meaning(ColumnMeaning::Status)
                     && (cells::is_affirmative(cell) || values::parse_flag(cell).is_some())
             }
         }
     }
 
-    fn differ(&self, row: &Row, rival: usize, chosen: usize) -> bool {
-        let [one, other] = [rival, chosen].map(|at| cell(row, at));
+    fn rival_values_differ(&self, row: &Row, rival: usize, chosen: usize) -> bool {
+        let [one, other] = [rival, chosen].map(|column| cell_text(row, column));
         let order = self.corrections.date_order();
-        let (one_key, other_key) = (key(&one), key(&other));
+        let (one_key, other_key) = (comparison_key(&one), comparison_key(&other));
         if one_key.is_empty() || other_key.is_empty() || one_key == other_key {
             return false;
         }
-        let day = |text: &str| match values::moment(text, order)? {
+        let day = |text: &str| match values::parse_moment(text, order)? {
             Moment::Local(clock) => Some(clock.date()),
-            Moment::Instant(_) => values::date(text, order),
+            Moment::Instant(_) => values::parse_date(text, order),
         };
         let has_all = |whole: &str, part: &str| part.split(' ').all(|word| whole.split(' ').any(|it| it == word));
         match self.headings[chosen].meaning() {
             Some(ColumnMeaning::Date | ColumnMeaning::BirthDate) => day(&one) != day(&other),
             Some(ColumnMeaning::Start | ColumnMeaning::End) => {
-                values::time(&one).is_none_or(|it| Some(it) != values::time(&other))
+                values::parse_time(&one).is_none_or(|it| Some(it) != values::parse_time(&other))
             }
-            Some(ColumnMeaning::Cpf) => values::cpf(&one) != values::cpf(&other),
+            Some(ColumnMeaning::Cpf) => values::parse_cpf(&one) != values::parse_cpf(&other),
             // A number beside a word is the program's code for it.
             Some(ColumnMeaning::Status) => {
-                !cells::is_digits(&one) && values::status(&one).is_none_or(|it| Some(it) != values::status(&other))
+                !cells::is_digits(&one)
+                    && values::parse_status(&one).is_none_or(|it| Some(it) != values::parse_status(&other))
             }
             _ => !has_all(&one_key, &other_key) && !has_all(&other_key, &one_key),
         }
@@ -156,7 +165,7 @@ impl Table {
             .enumerate()
             .filter(|(_, (it, _))| it.sense.is_none() && !it.is_corrected);
         let mut names = Vec::new();
-        for (at, (_, cell)) in unknown.filter(|(_, (_, cell))| cell.len() <= values::NAME_CHARS_MAX) {
+        for (column, (_, cell)) in unknown.filter(|(_, (_, cell))| cell.len() <= values::NAME_CHARS_MAX) {
             let pieces =
                 cell.split(" - ").flat_map(|part| part.split(|c: char| !(c.is_alphabetic() || " .,'’-".contains(c))));
             let pieces = pieces.map(|piece| piece.trim_matches(|c: char| !c.is_alphabetic()));
@@ -164,24 +173,24 @@ impl Table {
                 pieces
                     .filter(|piece| piece.contains([' ', ',']))
                     .take(NAMES_IN_CELL_MAX)
-                    .map(|name| (at, name.to_owned())),
+                    .map(|name| (column, name.to_owned())),
             );
         }
         names
     }
 }
 
-fn marks_deleted_or_dead(heading: &Heading, row: &Row, at: usize) -> bool {
+fn marks_deleted_or_dead(heading: &Heading, row: &Row, column: usize) -> bool {
     let is_word = |word: &str| DELETED.contains(&word) || DEAD.contains(&word);
-    let value = row.cells.get(at).map_or("", |cell| cell.trim());
+    let value = row.cells.get(column).map_or("", |cell| cell.trim());
     let is_titled = heading.key.split(' ').count() <= 3 && heading.key.split(' ').any(is_word);
-    (is_titled && cells::is_affirmative(&cells::clean(value)))
-        || ((5..12).contains(&value.len()) && is_word(&key(value)))
+    (is_titled && cells::is_affirmative(&cells::clean_cell(value)))
+        || ((5..12).contains(&value.len()) && is_word(&comparison_key(value)))
 }
 
 /// Whether a cell in a death column records a death: by a mark, a word, or part of a date.
-pub(crate) fn records_death(cell: &str) -> bool {
-    (cells::is_mark(cell) && !cell.contains('?'))
+pub(crate) fn is_death_recorded(cell: &str) -> bool {
+    (cells::is_yes_or_symbol(cell) && !cell.contains('?'))
         || states_death(cell)
         || cell.matches(|c: char| c.is_ascii_digit()).count() >= 4
 }

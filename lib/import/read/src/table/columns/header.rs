@@ -6,7 +6,7 @@ use crate::table::corrections::TableCorrections;
 use crate::table::refused;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
-use crate::values::{self, key};
+use crate::values::{self, comparison_key};
 use plantao_import_words::titles;
 use plantao_import_words::titles::{MeaningDetail, TitleSense};
 
@@ -27,24 +27,24 @@ pub(crate) struct Heading {
     pub(crate) is_corrected: bool,
     pub(crate) suspicion: Option<Suspicion>,
     /// Set for a kept column whose values raise a question.
-    pub(super) shape: Option<super::value_patterns::ValuePattern>,
+    pub(super) value_pattern: Option<super::value_patterns::ValuePattern>,
     /// The meaning comes from the titles of address books. Released versions only kept such a column.
     pub(crate) is_from_address_book: bool,
 }
 
 impl Heading {
     pub(crate) fn new(cell: &str) -> Self {
-        let title = values::single_line(&cells::clean(cell), TITLE_CHARS_MAX);
-        let is_added_by_importer = refused::TITLES.iter().any(|ours| key(ours) == key(&title));
+        let title = values::single_line(&cells::clean_cell(cell), TITLE_CHARS_MAX);
+        let is_added_by_importer = refused::TITLES.iter().any(|ours| comparison_key(ours) == comparison_key(&title));
         Self {
-            key: key(&title),
-            label: titles::label(&title),
+            key: comparison_key(&title),
+            label: titles::display_label(&title),
             title,
             sense: None,
             is_added_by_importer,
             is_corrected: false,
             suspicion: None,
-            shape: None,
+            value_pattern: None,
             is_from_address_book: false,
         }
     }
@@ -54,24 +54,26 @@ impl Heading {
     }
 
     /// Whether the title announces dates, as "Data de cadastro" does.
-    pub(crate) fn names_date(&self) -> bool {
+    pub(crate) fn is_date_title(&self) -> bool {
         self.key.split(' ').any(|word| matches!(word, "data" | "date" | "dt"))
     }
 
     /// Converts a cell of this column to an allergy's text. Under "Alergia a dipirona", a tick alone would lose the substance.
     pub(crate) fn allergy_text(&self, cell: &str) -> String {
-        let needs_title = cells::is_unclear(cell) || (cells::is_mark(cell) && !titles::is_known(&self.title));
+        let needs_title =
+            cells::is_ambiguous_symbol(cell) || (cells::is_yes_or_symbol(cell) && !titles::is_known_title(&self.title));
         if needs_title { format!("{}: {cell}", self.label) } else { cell.to_owned() }
     }
 
     /// Returns the meaning, or `None` if only a correction made this an allergy column. A row's question must stay the same after
     /// that answer, so that the importer finds the question again and clears it.
     pub(super) fn meaning_before_allergy_answer(&self, kind: TableKind) -> Option<ColumnMeaning> {
-        let is_listed = || titles::sense(&self.title, kind).is_some_and(|it| it.meaning == ColumnMeaning::Allergies);
+        let is_listed =
+            || titles::title_sense(&self.title, kind).is_some_and(|it| it.meaning == ColumnMeaning::Allergies);
         self.meaning().filter(|meaning| *meaning != ColumnMeaning::Allergies || !self.is_corrected || is_listed())
     }
 
-    pub(crate) fn names_area_code(&self) -> bool {
+    pub(crate) fn is_area_code_title(&self) -> bool {
         self.key.contains("ddd") || matches!(self.key.as_str(), "codigo de area" | "area code")
     }
 
@@ -89,11 +91,11 @@ pub(crate) struct HeaderScore {
 
 impl HeaderScore {
     pub(crate) fn rate(row: &Row, corrections: &TableCorrections) -> Self {
-        let is_known = |cell: &&str| titles::is_known(cell.trim()) || corrections.has_title(cell);
-        let known = row.filled().filter(is_known).count();
-        let filled = row.filled().count();
+        let is_known = |cell: &&str| titles::is_known_title(cell.trim()) || corrections.has_title(cell);
+        let known = row.filled_cells().filter(is_known).count();
+        let filled = row.filled_cells().count();
         // One familiar word beside a date or a number is a value, or a line like "Data: 24/11/2026".
-        let has_value = row.filled().any(|cell| !cell.contains(char::is_alphabetic));
+        let has_value = row.filled_cells().any(|cell| !cell.contains(char::is_alphabetic));
         Self { known: if known == 1 && has_value { 0 } else { known }, filled }
     }
 
@@ -104,7 +106,7 @@ impl HeaderScore {
 }
 
 /// Returns the index of the header row. If no title is known, the header is the first of the widest rows.
-pub(crate) fn find(rows: &[Row], corrections: &TableCorrections) -> Option<usize> {
+pub(crate) fn find_header_row(rows: &[Row], corrections: &TableCorrections) -> Option<usize> {
     let mut best: Option<(usize, HeaderScore)> = None;
     for (at, row) in rows.iter().enumerate() {
         let likeness = HeaderScore::rate(row, corrections);
@@ -122,19 +124,21 @@ pub(crate) fn find(rows: &[Row], corrections: &TableCorrections) -> Option<usize
 }
 
 /// Whether the row has no known title, and has a date, a long number or an e-mail address. If so, the table has no header.
-pub(crate) fn is_data(row: &Row) -> bool {
+pub(crate) fn is_data_row(row: &Row) -> bool {
     let is_value = |cell: &str| {
         cell.contains('@') || !cell.contains(char::is_alphabetic) && cell.matches(char::is_numeric).count() >= 6
     };
-    row.fault.is_none() && row.filled().any(is_value) && !row.filled().any(|cell| titles::is_known(cell.trim()))
+    row.fault.is_none()
+        && row.filled_cells().any(is_value)
+        && !row.filled_cells().any(|cell| titles::is_known_title(cell.trim()))
 }
 
 /// Whether the row repeats the header, as printed reports do on each page.
-pub(crate) fn is_repeated(headings: &[Heading], row: &Row) -> bool {
+pub(crate) fn is_repeated_header(headings: &[Heading], row: &Row) -> bool {
     let titled =
         || headings.iter().enumerate().filter(|(_, heading)| !heading.key.is_empty() && !heading.is_added_by_importer);
     titled().next().is_some()
-        && titled().all(|(at, heading)| row.cells.get(at).is_some_and(|cell| key(cell) == heading.key))
+        && titled().all(|(at, heading)| row.cells.get(at).is_some_and(|cell| comparison_key(cell) == heading.key))
 }
 
 /// The columns with the meanings that they have in a table of one kind.
@@ -149,24 +153,24 @@ impl ColumnMatching {
         for (at, heading) in
             matching.headings.iter_mut().enumerate().filter(|(_, heading)| !heading.is_added_by_importer)
         {
-            heading.sense = sense_of(heading, &values_at(at, samples), kind);
+            heading.sense = sense_of(heading, &column_values(at, samples), kind);
         }
         match kind {
             TableKind::Files => matching.match_file_name_column(),
-            TableKind::Patients if is_address_book(headings) => matching.add_contacts(),
+            TableKind::Patients if is_address_book(headings) => matching.match_contact_columns(),
             TableKind::Agenda if is_calendar(headings) => matching.match_calendar_columns(),
             _ => {}
         }
         matching.apply_corrections(kind, corrections);
-        matching.drop_rivals();
+        matching.choose_among_rivals();
         if kind == TableKind::Patients && !matching.has_visits() {
-            matching.drop_visits();
+            matching.unmatch_visit_columns();
         }
         mark_suspicious(kind, &mut matching.headings);
         matching
     }
 
-    pub(crate) fn has(&self, meaning: ColumnMeaning) -> bool {
+    pub(crate) fn has_meaning(&self, meaning: ColumnMeaning) -> bool {
         self.headings.iter().any(|heading| heading.meaning() == Some(meaning))
     }
 
@@ -174,32 +178,32 @@ impl ColumnMatching {
         self.headings.iter().any(|heading| heading.has_sense(meaning, detail))
     }
 
-    pub(crate) fn count(&self, meanings: &[ColumnMeaning]) -> usize {
-        meanings.iter().filter(|meaning| self.has(**meaning)).count()
+    pub(crate) fn count_meanings(&self, meanings: &[ColumnMeaning]) -> usize {
+        meanings.iter().filter(|meaning| self.has_meaning(**meaning)).count()
     }
 
     pub(crate) fn has_patient(&self) -> bool {
-        self.count(&[ColumnMeaning::PatientId, ColumnMeaning::Name, ColumnMeaning::Cpf]) > 0
+        self.count_meanings(&[ColumnMeaning::PatientId, ColumnMeaning::Name, ColumnMeaning::Cpf]) > 0
     }
 
     /// Whether a table of patients has a row for each visit.
     pub(crate) fn has_visits(&self) -> bool {
         self.has_exactly(ColumnMeaning::Date, MeaningDetail::Plain)
             || (self.has_exactly(ColumnMeaning::Date, MeaningDetail::Weak)
-                && self.count(&[ColumnMeaning::Service, ColumnMeaning::Text]) > 0)
+                && self.count_meanings(&[ColumnMeaning::Service, ColumnMeaning::Text]) > 0)
     }
 
     /// Returns the samples' values in the first column with this meaning.
-    pub(crate) fn values(&self, meaning: ColumnMeaning, samples: &[Row]) -> Vec<String> {
+    pub(crate) fn sample_values(&self, meaning: ColumnMeaning, samples: &[Row]) -> Vec<String> {
         let at = self.headings.iter().position(|heading| heading.meaning() == Some(meaning));
-        at.map(|at| values_at(at, samples)).unwrap_or_default()
+        at.map(|at| column_values(at, samples)).unwrap_or_default()
     }
 
     /// Beside a column that names the patient, a column titled just "name" holds the file name.
     fn match_file_name_column(&mut self) {
         let is_patients = |heading: &Heading| {
             matches!(heading.meaning(), Some(ColumnMeaning::PatientId | ColumnMeaning::Name))
-                && titles::names_patient(&heading.title)
+                && titles::is_patient_title(&heading.title)
         };
         if self.headings.iter().any(is_patients) {
             for heading in self.headings.iter_mut().filter(|heading| heading.key == "name" || heading.key == "nome") {
@@ -209,9 +213,9 @@ impl ColumnMatching {
         }
     }
 
-    fn add_contacts(&mut self) {
+    fn match_contact_columns(&mut self) {
         for heading in self.headings.iter_mut().filter(|heading| heading.sense.is_none()) {
-            heading.sense = titles::sense_in_contacts(&heading.title);
+            heading.sense = titles::address_book_sense(&heading.title);
             heading.is_from_address_book = heading.sense.is_some();
         }
     }
@@ -239,7 +243,7 @@ impl ColumnMatching {
     }
 
     /// In a plain table of patients, "Data" and "Dentista" belong to the registration.
-    fn drop_visits(&mut self) {
+    fn unmatch_visit_columns(&mut self) {
         use ColumnMeaning::*;
         for heading in self.headings.iter_mut().filter(|heading| !heading.is_corrected) {
             if heading.has_sense(Date, MeaningDetail::Weak)
@@ -257,14 +261,14 @@ impl ColumnMatching {
     }
 
     /// Gives each meaning to its best column. Unless a correction chose that column, the other candidates become its rivals.
-    fn drop_rivals(&mut self) {
+    fn choose_among_rivals(&mut self) {
         let mut order: Vec<usize> = (0..self.headings.len()).collect();
         order.sort_by_key(|at| (!self.headings[*at].is_corrected, self.headings[*at].sense.map(|sense| sense.rank)));
         let mut taken: Vec<(ColumnMeaning, MeaningDetail, usize)> = Vec::new();
         for at in order {
             let Some(TitleSense { meaning, detail, .. }) = self.headings[at].sense else { continue };
             if let Some((.., chosen)) = taken.iter().find(|it| (it.0, it.1) == (meaning, detail)) {
-                let is_open = meaning.has_rivals() && !self.headings[*chosen].is_corrected;
+                let is_open = meaning.must_be_unambiguous() && !self.headings[*chosen].is_corrected;
                 (self.headings[at].sense, self.headings[at].suspicion) =
                     (None, is_open.then_some(Suspicion::Rival(*chosen)));
             } else if !meaning.is_repeatable() && detail != MeaningDetail::Deleted {
@@ -283,7 +287,7 @@ pub(super) fn is_address_book(headings: &[Heading]) -> bool {
 pub(crate) fn is_calendar(headings: &[Heading]) -> bool {
     let has = |keys: [&str; 2]| headings.iter().any(|heading| keys.contains(&heading.key.as_str()));
     let names_patient = |heading: &Heading| {
-        let sense = titles::sense(&heading.title, TableKind::Agenda);
+        let sense = titles::title_sense(&heading.title, TableKind::Agenda);
         sense
             .is_some_and(|it| matches!(it.meaning, ColumnMeaning::Name | ColumnMeaning::PatientId | ColumnMeaning::Cpf))
     };
@@ -296,14 +300,14 @@ pub(crate) fn is_calendar(headings: &[Heading]) -> bool {
 /// Returns the meaning of a title. Some titles are ambiguous, and the column's first values decide.
 fn sense_of(heading: &Heading, values: &[String], kind: TableKind) -> Option<TitleSense> {
     let most_are = |test: fn(&str) -> bool| values.iter().filter(|value| test(value)).count() * 2 > values.len();
-    let is_cpf = |value: &str| values::cpf(value).is_ok_and(|cpf| !cpf.is_empty());
-    let by_title = titles::sense(&heading.title, kind);
+    let is_cpf = |value: &str| values::parse_cpf(value).is_ok_and(|cpf| !cpf.is_empty());
+    let by_title = titles::title_sense(&heading.title, kind);
     let is_bare_patient = titles::PATIENT_WORDS.contains(&heading.key.as_str());
     let meaning = match by_title.map(|sense| sense.meaning) {
         _ if (is_bare_patient || heading.key == "documento" || heading.key == "document") && most_are(is_cpf) => {
             ColumnMeaning::Cpf
         }
-        Some(ColumnMeaning::Name) if is_bare_patient && most_are(is_code) => match kind {
+        Some(ColumnMeaning::Name) if is_bare_patient && most_are(looks_like_id) => match kind {
             TableKind::Patients => ColumnMeaning::Id,
             _ => ColumnMeaning::PatientId,
         },
@@ -315,11 +319,13 @@ fn sense_of(heading: &Heading, values: &[String], kind: TableKind) -> Option<Tit
         Some(ColumnMeaning::Phone) if by_title?.detail == MeaningDetail::Weak && most_are(has_no_digit) => return None,
         Some(ColumnMeaning::Date) if most_are(has_no_digit) => return None,
         // "DDD celular" is the whole number, or only its area code.
-        Some(ColumnMeaning::Phone) if heading.names_area_code() && most_are(|it| values::area_code(it).is_some()) => {
+        Some(ColumnMeaning::Phone)
+            if heading.is_area_code_title() && most_are(|it| values::parse_area_code(it).is_some()) =>
+        {
             return None;
         }
         None if ColumnMeaning::for_kind(kind).contains(&ColumnMeaning::ImageConsent) => {
-            let detail = consent::detail_of(&heading.title, values, kind)?;
+            let detail = consent::photo_column_detail(&heading.title, values, kind)?;
             return Some(TitleSense { meaning: ColumnMeaning::ImageConsent, detail, rank: usize::MAX });
         }
         _ => return by_title,
@@ -335,13 +341,13 @@ fn has_no_digit(text: &str) -> bool {
     !text.contains(|c: char| c.is_ascii_digit())
 }
 
-fn values_at(at: usize, samples: &[Row]) -> Vec<String> {
-    let values = samples.iter().filter_map(|row| row.cells.get(at)).map(|cell| cells::clean(cell));
+fn column_values(at: usize, samples: &[Row]) -> Vec<String> {
+    let values = samples.iter().filter_map(|row| row.cells.get(at)).map(|cell| cells::clean_cell(cell));
     values.filter(|value| !value.is_empty()).collect()
 }
 
 /// Whether a text is an id rather than a name.
-pub(crate) fn is_code(text: &str) -> bool {
+pub(crate) fn looks_like_id(text: &str) -> bool {
     !has_no_digit(text) && !text.contains(' ')
 }
 

@@ -8,7 +8,7 @@ use crate::outline::ColumnMeaning::*;
 use crate::outline::TableKind;
 use crate::table::corrections::TableCorrections;
 use crate::table::source::rows::Row;
-use crate::values::{self, key};
+use crate::values::{self, comparison_key};
 use jiff::civil::Time;
 use plantao_import_words::titles;
 use plantao_import_words::titles::MeaningDetail;
@@ -50,19 +50,19 @@ fn hint_from_name(part_name: &str) -> Option<NameHint> {
     let file = part_name.rsplit('/').next().unwrap_or_default();
     // The sheet's name takes precedence over the workbook's.
     file.rsplit('#')
-        .map(key)
+        .map(comparison_key)
         .find_map(|name| HINTS.iter().find(|(_, starts)| has_word(&name, starts)).map(|(hint, _)| *hint))
 }
 
 /// Whether the table's name suggests another kind, as which its rows would yield more data.
 pub(crate) fn name_suggests_other_kind(part_name: &str, kind: TableKind, matching: &ColumnMatching) -> bool {
-    let name = key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
+    let name = comparison_key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
     let is_named_so = HINTS.iter().any(|(hint, starts)| *hint == NameHint::Kind(kind) && has_word(&name, starts));
     match (hint_from_name(part_name), kind) {
         (_, TableKind::Agenda) if CANCELLATIONS.iter().any(|word| has_word(&name, word)) => {
-            matching.count(&[Status, Cancellation]) == 0
+            matching.count_meanings(&[Status, Cancellation]) == 0
         }
-        (_, TableKind::Patients) if DEAD.iter().any(|word| has_word(&name, word)) => !matching.has(Death),
+        (_, TableKind::Patients) if DEAD.iter().any(|word| has_word(&name, word)) => !matching.has_meaning(Death),
         _ if is_named_so || header::is_calendar(&matching.headings) || header::is_address_book(&matching.headings) => {
             false
         }
@@ -77,9 +77,9 @@ pub(crate) fn name_suggests_other_kind(part_name: &str, kind: TableKind, matchin
             false
         }
         (Some(NameHint::Kind(TableKind::Agenda)), TableKind::Patients) => true,
-        (Some(NameHint::Kind(TableKind::Agenda)), TableKind::Records) => !matching.has(Text),
+        (Some(NameHint::Kind(TableKind::Agenda)), TableKind::Records) => !matching.has_meaning(Text),
         (Some(NameHint::Kind(TableKind::Records)), TableKind::Patients) => {
-            matching.count(&[Text, Allergies]) == 0 && !values::is_allergy_title(&name)
+            matching.count_meanings(&[Text, Allergies]) == 0 && !values::is_allergy_title(&name)
         }
         (Some(NameHint::Kind(TableKind::Patients | TableKind::Records) | NameHint::Other), TableKind::Agenda) => true,
         _ => false,
@@ -100,22 +100,22 @@ pub(crate) fn detect_kind(
     let [patients, practitioners, agenda, records, files] =
         TableKind::ALL.map(|kind| ColumnMatching::new(kind, headings, samples, corrections));
     let evidence = KindEvidence { hint: hint_from_name(part_name), headings, samples, patients, agenda, records };
-    let is_named_so = evidence.is_named(TableKind::Records)
+    let is_named_so = evidence.name_suggests(TableKind::Records)
         && values::is_allergy_title(part_name.rsplit(['/', '#']).next().unwrap_or_default());
     let lists_allergies = is_named_so && evidence.records.has_patient();
     if header::is_calendar(headings) {
         Ok(TableKind::Agenda)
-    } else if header::is_address_book(headings) && evidence.patients.has(Name) {
+    } else if header::is_address_book(headings) && evidence.patients.has_meaning(Name) {
         Ok(TableKind::Patients)
     } else if evidence.looks_like_files(&files) {
         Ok(TableKind::Files)
-    } else if lists_allergies && !evidence.patients.has(Name) {
+    } else if lists_allergies && !evidence.patients.has_meaning(Name) {
         Ok(TableKind::Records)
     } else if evidence.looks_like_agenda() {
         Ok(TableKind::Agenda)
     } else if evidence.looks_like_business() {
         Err(if evidence.is_surely_not_clinical() { Fault::NoClinicalData } else { Fault::UnknownTable })
-    } else if practitioners.has(Name) && evidence.looks_like_practitioners() {
+    } else if practitioners.has_meaning(Name) && evidence.looks_like_practitioners() {
         Ok(TableKind::Practitioners)
     } else if evidence.looks_like_records() {
         Ok(TableKind::Records)
@@ -137,7 +137,7 @@ struct KindEvidence<'a> {
 }
 
 impl KindEvidence<'_> {
-    fn is_named(&self, kind: TableKind) -> bool {
+    fn name_suggests(&self, kind: TableKind) -> bool {
         self.hint == Some(NameHint::Kind(kind))
     }
 
@@ -145,13 +145,13 @@ impl KindEvidence<'_> {
         self.headings.iter().any(|it| it.key.split(' ').any(|word| words.split(' ').any(|known| known == word)))
     }
 
-    fn names_patient(&self) -> bool {
-        self.headings.iter().any(|heading| titles::names_patient(&heading.title))
+    fn has_patient_column(&self) -> bool {
+        self.headings.iter().any(|heading| titles::is_patient_title(&heading.title))
     }
 
     /// Counts the columns that only a patient registration needs.
-    fn contact_count(&self) -> usize {
-        self.patients.count(&[Phone, Email, Address, Sex, SocialName])
+    fn contact_column_count(&self) -> usize {
+        self.patients.count_meanings(&[Phone, Email, Address, Sex, SocialName])
             + usize::from(self.patients.has_exactly(ImageConsent, MeaningDetail::Plain))
     }
 
@@ -160,35 +160,46 @@ impl KindEvidence<'_> {
     }
 
     fn looks_like_files(&self, files: &ColumnMatching) -> bool {
-        let paths = files.values(File, self.samples);
+        let paths = files.sample_values(File, self.samples);
         let has_paths = self.samples.is_empty() || paths.iter().any(|path| path.contains(['.', '/', '\\']));
-        let is_mainly_other = self.contact_count() > 0 || self.has_clinical_text() || self.agenda.has(Status);
-        let is_listed = files.has(Sha256) || self.is_named(TableKind::Files) || (has_paths && !is_mainly_other);
-        files.has(File) && files.has_patient() && is_listed && self.hint != Some(NameHint::Business)
+        let is_mainly_other =
+            self.contact_column_count() > 0 || self.has_clinical_text() || self.agenda.has_meaning(Status);
+        let is_listed =
+            files.has_meaning(Sha256) || self.name_suggests(TableKind::Files) || (has_paths && !is_mainly_other);
+        files.has_meaning(File) && files.has_patient() && is_listed && self.hint != Some(NameHint::Business)
     }
 
     fn looks_like_agenda(&self) -> bool {
         let agenda = &self.agenda;
         let has_clock = |meaning| {
-            agenda.values(meaning, self.samples).iter().any(|value| match values::moment(value, Default::default()) {
-                Some(Moment::Local(clock)) => clock.time() != Time::midnight(),
-                moment => moment.is_some() || value.contains(':') && !value.contains("00:00"),
+            agenda.sample_values(meaning, self.samples).iter().any(|value| {
+                match values::parse_moment(value, Default::default()) {
+                    Some(Moment::Local(clock)) => clock.time() != Time::midnight(),
+                    moment => moment.is_some() || value.contains(':') && !value.contains("00:00"),
+                }
             })
         };
-        let has_time = agenda.has(Start) || has_clock(Date);
-        let planning_count = agenda.count(&[Practitioner, PractitionerId, Room, End, Duration, Block]);
+        let has_time = agenda.has_meaning(Start) || has_clock(Date);
+        let planning_count = agenda.count_meanings(&[Practitioner, PractitionerId, Room, End, Duration, Block]);
         match self.hint {
             _ if !agenda.has_patient() => false,
-            Some(NameHint::Kind(TableKind::Agenda)) => has_time || (agenda.has(Date) && !self.has_clinical_text()),
+            Some(NameHint::Kind(TableKind::Agenda)) => {
+                has_time || (agenda.has_meaning(Date) && !self.has_clinical_text())
+            }
             _ if !has_time || self.has_clinical_text() => false,
             Some(NameHint::Business) => false,
-            Some(NameHint::Kind(TableKind::Records)) if self.records.has(Text) => false,
+            Some(NameHint::Kind(TableKind::Records)) if self.records.has_meaning(Text) => false,
             Some(NameHint::Kind(TableKind::Patients) | NameHint::Other) => {
-                planning_count > 0 || (agenda.has(Date) && agenda.has(Start) && self.contact_count() == 0)
+                planning_count > 0
+                    || (agenda.has_meaning(Date) && agenda.has_meaning(Start) && self.contact_column_count() == 0)
             }
-            _ if self.has_business_title() => planning_count > 0 || agenda.has(Service),
+            _ if self.has_business_title() => planning_count > 0 || agenda.has_meaning(Service),
             // A form's timestamp or a date of entry does not make a list of patients an agenda.
-            _ => planning_count > 0 || (agenda.has(Date) && agenda.has(Start)) || self.contact_count() < 2,
+            _ => {
+                planning_count > 0
+                    || (agenda.has_meaning(Date) && agenda.has_meaning(Start))
+                    || self.contact_column_count() < 2
+            }
         }
     }
 
@@ -197,8 +208,8 @@ impl KindEvidence<'_> {
     }
 
     fn looks_like_business(&self) -> bool {
-        let is_clinical = self.has_clinical_text() || self.patients.count(&[BirthDate, Allergies]) > 0;
-        let lists_visits = self.records.count(&[Date, Service]) == 2 && !self.has_title_with(FINANCE_WORDS);
+        let is_clinical = self.has_clinical_text() || self.patients.count_meanings(&[BirthDate, Allergies]) > 0;
+        let lists_visits = self.records.count_meanings(&[Date, Service]) == 2 && !self.has_title_with(FINANCE_WORDS);
         match self.hint {
             _ if is_clinical || !self.has_business_title() => false,
             Some(NameHint::Business) => true,
@@ -211,58 +222,64 @@ impl KindEvidence<'_> {
     fn is_surely_not_clinical(&self) -> bool {
         let is_person = |cell: &str| {
             let has_name = || cell.trim().contains(' ') && cell.split(' ').take(4).any(crate::folders::is_common_name);
-            has_name() || (cell.contains('-') && values::cpf(cell).is_ok_and(|cpf| !cpf.is_empty()))
+            has_name() || (cell.contains('-') && values::parse_cpf(cell).is_ok_and(|cpf| !cpf.is_empty()))
         };
-        let has_people = self.samples.iter().any(|row| row.filled().any(is_person));
-        let may_name_patients = has_people || self.names_patient() || self.records.count(&[PatientId, Cpf]) > 0;
+        let has_people = self.samples.iter().any(|row| row.filled_cells().any(is_person));
+        let may_name_patients =
+            has_people || self.has_patient_column() || self.records.count_meanings(&[PatientId, Cpf]) > 0;
         let is_named_so = self.hint == Some(NameHint::Business);
-        let has_no_events = self.contact_count() == 0 && !self.records.has(Date);
+        let has_no_events = self.contact_column_count() == 0 && !self.records.has_meaning(Date);
         let is_stock = self.has_title_with(STOCK_WORDS) || !self.records.has_patient();
         !may_name_patients && (is_named_so || (has_no_events && is_stock))
     }
 
     fn looks_like_practitioners(&self) -> bool {
-        let has_only_council = self.has_title_with(COUNCIL_WORDS) && !self.is_named(TableKind::Patients);
-        let is_about_others = self.names_patient()
-            || self.records.has(Date)
-            || (self.patients.has(Name) && self.agenda.has(Practitioner));
-        (self.is_named(TableKind::Practitioners) || has_only_council) && !is_about_others
+        let has_only_council = self.has_title_with(COUNCIL_WORDS) && !self.name_suggests(TableKind::Patients);
+        let is_about_others = self.has_patient_column()
+            || self.records.has_meaning(Date)
+            || (self.patients.has_meaning(Name) && self.agenda.has_meaning(Practitioner));
+        (self.name_suggests(TableKind::Practitioners) || has_only_council) && !is_about_others
     }
 
     fn looks_like_records(&self) -> bool {
         let records = &self.records;
-        let is_chart = self.has_clinical_text() || self.is_named(TableKind::Records);
-        let is_registration =
-            self.contact_count() > 0 || self.is_named(TableKind::Patients) || (records.has(BirthDate) && !is_chart);
+        let is_chart = self.has_clinical_text() || self.name_suggests(TableKind::Records);
+        let is_registration = self.contact_column_count() > 0
+            || self.name_suggests(TableKind::Patients)
+            || (records.has_meaning(BirthDate) && !is_chart);
         if !records.has_patient()
-            || (is_registration && self.patients.has(Name))
+            || (is_registration && self.patients.has_meaning(Name))
             || self.hint == Some(NameHint::Business)
         {
             return false;
         }
-        let has_content = records.count(&[Text, Service, Allergies]) > 0;
-        let is_dated_entry =
-            records.has(Date) && has_content && (self.names_patient() || records.has(Cpf) || self.hint.is_none());
-        let is_about_known = !self.patients.has(Name) || !records.has(BirthDate);
+        let has_content = records.count_meanings(&[Text, Service, Allergies]) > 0;
+        let is_dated_entry = records.has_meaning(Date)
+            && has_content
+            && (self.has_patient_column() || records.has_meaning(Cpf) || self.hint.is_none());
+        let is_about_known = !self.patients.has_meaning(Name) || !records.has_meaning(BirthDate);
         let is_undated_entry = is_about_known
-            && (self.has_clinical_text() || (records.has(Allergies) && !self.patients.has(Name) && !is_registration));
-        is_dated_entry || is_undated_entry || (has_content && self.is_named(TableKind::Records) && is_about_known)
+            && (self.has_clinical_text()
+                || (records.has_meaning(Allergies) && !self.patients.has_meaning(Name) && !is_registration));
+        is_dated_entry || is_undated_entry || (has_content && self.name_suggests(TableKind::Records) && is_about_known)
     }
 
     fn looks_like_patients(&self) -> bool {
         let patients = &self.patients;
-        if !patients.has(Name) {
+        if !patients.has_meaning(Name) {
             return false;
         }
-        if self.names_patient() || self.is_named(TableKind::Patients) {
+        if self.has_patient_column() || self.name_suggests(TableKind::Patients) {
             return true;
         }
         if matches!(self.hint, Some(NameHint::Business | NameHint::Other)) || self.has_title_with(EMPLOYEE_WORDS) {
             return false;
         }
-        let names = patients.values(Name, self.samples);
+        let names = patients.sample_values(Name, self.samples);
         let is_full_name = |name: &&String| name.contains(' ') && !name.contains(|c: char| c.is_ascii_digit());
-        self.contact_count() + patients.count(&[Cpf, BirthDate, Insurance, Allergies, PatientId, Remarks]) > 0
+        self.contact_column_count()
+            + patients.count_meanings(&[Cpf, BirthDate, Insurance, Allergies, PatientId, Remarks])
+            > 0
             || patients.has_exactly(Name, MeaningDetail::LastName)
             || self.headings.iter().filter(|heading| !heading.is_added_by_importer).count() == 1
             || names.iter().filter(is_full_name).count() * 2 > names.len()

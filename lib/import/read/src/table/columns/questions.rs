@@ -10,7 +10,7 @@ use crate::outline::{ColumnMeaning, STATUSES_MAX, StatusWord, TableKind, TableQu
 use crate::table::Table;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
-use crate::values::{self, key, key_or_symbol};
+use crate::values::{self, comparison_key, key_or_symbol};
 use plantao_import_words::titles;
 use std::collections::HashMap;
 
@@ -21,15 +21,15 @@ const IDS_MAX: usize = 10_000;
 pub(crate) fn add_row_questions(questions: &mut TableQuestions, table: &Table, row: &Row) {
     questions.has_notes |= !row.marks.notes.is_empty();
     questions.has_struck_rows |= row.marks.is_struck;
-    let clues = table.clues(row);
+    let clues = table.allergy_clues(row);
     for clue in &clues {
         let Doubt::Possible { problem, is_answered: false } = clue.doubt else { continue };
         questions.columns.insert(clue.column);
         // Older stored answers may cover single cells, but lack the title of a mark, and never cover adverse reactions.
         let title = &table.headings[clue.column].key;
-        let cell = doubts::cell(row, clue.column);
+        let cell = doubts::cell_text(row, clue.column);
         let is_reaction = values::is_reaction_title(title) || values::mentions_reaction(&cell);
-        let is_new = || clues.len() > 1 || problem.column.is_none() || cells::is_mark(&cell) || is_reaction;
+        let is_new = || clues.len() > 1 || problem.column.is_none() || cells::is_yes_or_symbol(&cell) || is_reaction;
         if table.defers_questions && !questions.table_problems.contains(&problem) && is_new() {
             questions.table_problems.push(problem);
         }
@@ -40,10 +40,11 @@ pub(crate) fn add_row_questions(questions: &mut TableQuestions, table: &Table, r
             questions.columns.insert(chosen);
         }
     }
-    if table.kind != TableKind::Practitioners && value(table, row, ColumnMeaning::Name).is_none() {
+    if table.kind != TableKind::Practitioners && value_by_meaning(table, row, ColumnMeaning::Name).is_none() {
         questions.possible_names.extend(table.possible_names(row).into_iter().map(|(column, _)| column));
     }
-    let Some(written) = value(table, row, ColumnMeaning::Status).filter(|_| table.kind == TableKind::Agenda) else {
+    let Some(written) = value_by_meaning(table, row, ColumnMeaning::Status).filter(|_| table.kind == TableKind::Agenda)
+    else {
         return;
     };
     let word = values::single_line(&written, WORD_CHARS_MAX);
@@ -68,16 +69,16 @@ pub(crate) fn add_pattern_questions(questions: &mut TableQuestions, table: &mut 
         let is_asked = questions.columns.contains(&at) && table.kind != TableKind::Agenda;
         if is_about_patients && is_open && is_unsuspected && !is_asked {
             // "Estado" is a part of an address, or a status.
-            heading.shape = census
+            heading.value_pattern = census
                 .pattern(table.kind)
                 .filter(|shape| *shape == ValuePattern::Statuses || !titles::is_administrative(&heading.title));
         }
-        if heading.shape.is_some() {
+        if heading.value_pattern.is_some() {
             questions.columns.insert(at);
-            questions.table_problems.push(doubts::problem(Fault::DoubtfulColumn, at));
+            questions.table_problems.push(doubts::problem_in_column(Fault::DoubtfulColumn, at));
         }
     }
-    let has_shape = |shape| table.headings.iter().any(|heading| heading.shape == Some(shape));
+    let has_shape = |shape| table.headings.iter().any(|heading| heading.value_pattern == Some(shape));
     questions.is_kind_in_doubt |= match table.kind {
         _ if table.corrections.kind.is_some() => false,
         TableKind::Patients => has_shape(ValuePattern::Times) && has_shape(ValuePattern::Statuses),
@@ -88,15 +89,15 @@ pub(crate) fn add_pattern_questions(questions: &mut TableQuestions, table: &mut 
                 .iter()
                 .zip(columns)
                 .any(|(it, census)| it.meaning() == Some(ColumnMeaning::Start) && census.has_only_days())
-                && !table.has(ColumnMeaning::Date)
+                && !table.has_meaning(ColumnMeaning::Date)
         }
         _ => false,
     };
 }
 
-fn value(table: &Table, row: &Row, meaning: ColumnMeaning) -> Option<String> {
+fn value_by_meaning(table: &Table, row: &Row, meaning: ColumnMeaning) -> Option<String> {
     let column = table.headings.iter().position(|heading| heading.has_sense(meaning, titles::MeaningDetail::Plain))?;
-    Some(cells::clean(row.cells.get(column)?)).filter(|value| !value.is_empty())
+    Some(cells::clean_cell(row.cells.get(column)?)).filter(|value| !value.is_empty())
 }
 
 /// Detects two conventions that titles do not show: whether ids number the patients, and which letters stand for the sexes.
@@ -112,20 +113,22 @@ pub(crate) struct ColumnConventions {
 }
 
 impl ColumnConventions {
-    pub(crate) fn add(&mut self, table: &Table, row: &Row) {
-        let sex = value(table, row, ColumnMeaning::Sex).unwrap_or_default();
+    pub(crate) fn observe_row(&mut self, table: &Table, row: &Row) {
+        let sex = value_by_meaning(table, row, ColumnMeaning::Sex).unwrap_or_default();
         self.has_h |= sex.eq_ignore_ascii_case("h");
         self.has_f |= sex.eq_ignore_ascii_case("f");
         if table.kind != TableKind::Agenda || self.is_mixed || self.first_rows.len() >= IDS_MAX {
             return;
         }
-        let [Some(id), Some(name)] =
-            [ColumnMeaning::Id, ColumnMeaning::Name].map(|it| value(table, row, it).map(|it| key(&it)))
+        let [Some(id), Some(name)] = [ColumnMeaning::Id, ColumnMeaning::Name]
+            .map(|it| value_by_meaning(table, row, it).map(|it| comparison_key(&it)))
         else {
             return;
         };
-        let time: String =
-            [ColumnMeaning::Date, ColumnMeaning::Start].into_iter().filter_map(|it| value(table, row, it)).collect();
+        let time: String = [ColumnMeaning::Date, ColumnMeaning::Start]
+            .into_iter()
+            .filter_map(|it| value_by_meaning(table, row, it))
+            .collect();
         // Only a bare id title is ambiguous. "Código do agendamento", or a separate column of patient numbers, settles it.
         let is_bare = table
             .headings
@@ -133,12 +136,13 @@ impl ColumnConventions {
             .any(|it| it.meaning() == Some(ColumnMeaning::Id) && !it.key.contains(' ') && !it.is_corrected);
         let first = self.first_rows.entry(id.clone()).or_insert_with(|| (name.clone(), time.clone()));
         self.has_recurring_id |= first.1 != time;
-        self.is_mixed |= first.0 != name || !is_bare || value(table, row, ColumnMeaning::PatientId).is_some();
+        self.is_mixed |=
+            first.0 != name || !is_bare || value_by_meaning(table, row, ColumnMeaning::PatientId).is_some();
         self.is_mixed |= *self.ids.entry(name).or_insert_with(|| id.clone()) != id && !self.has_recurring_id;
     }
 
     /// Whether the ids number the patients: an id recurs at other times, and always with the same name.
-    pub(crate) const fn ids_number_patients(&self) -> bool {
+    pub(crate) const fn ids_are_patient_numbers(&self) -> bool {
         self.has_recurring_id && !self.is_mixed
     }
 

@@ -5,22 +5,22 @@ use crate::table::Table;
 use crate::values;
 
 /// Words in the patient or status column that mark a free slot.
-pub(crate) const FREE: [&str; 7] =
+pub(crate) const FREE_SLOT_WORDS: [&str; 7] =
     ["livre", "vago", "disponivel", "horario livre", "horario vago", "free", "available"];
 
 /// Prefixes in the patient or status column that mark a block.
-const BLOCKS: &str =
+const BLOCK_PREFIXES: &str =
     "bloqueio bloqueado bloqueada almoco intervalo reuniao feriado ferias folga indisponivel blocked lunch";
 
 /// Whether a word in the status column is a status, and not the mark of a block or a free slot.
 pub(crate) fn is_status_word(words: &str) -> bool {
-    !words.is_empty() && !names_block(words) && !FREE.contains(&words)
+    !words.is_empty() && !is_block_word(words) && !FREE_SLOT_WORDS.contains(&words)
 }
 
-pub(crate) fn names_block(words: &str) -> bool {
+pub(crate) fn is_block_word(words: &str) -> bool {
     let words = words.strip_prefix("horario ").or_else(|| words.strip_prefix("agenda ")).unwrap_or(words);
     let first = words.strip_prefix("de ").unwrap_or(words).split(' ').next();
-    BLOCKS.split(' ').any(|word| Some(word) == first)
+    BLOCK_PREFIXES.split(' ').any(|word| Some(word) == first)
 }
 
 pub(crate) fn status_of(table: &Table, text: &str) -> Option<BookingStatus> {
@@ -39,5 +39,5 @@ pub(crate) fn status_of(table: &Table, text: &str) -> Option<BookingStatus> {
         "checkout" => Some(BookingStatus::Closed),
         _ => None,
     };
-    table.corrections.status(&words).or_else(of_program).or_else(|| values::status(text))
+    table.corrections.status(&words).or_else(of_program).or_else(|| values::parse_status(text))
 }

@@ -7,7 +7,7 @@
 use crate::item::{BookingStatus, Moment};
 use crate::outline::TableKind;
 use crate::table::source::cells;
-use crate::values::{self, DateOrder, key};
+use crate::values::{self, DateOrder, comparison_key};
 use jiff::civil::Time;
 
 /// This many values of a column are classified. The others are only counted.
@@ -46,7 +46,7 @@ pub(crate) struct ColumnStats {
     letters: u32,
     statuses: u32,
     times: u32,
-    stamps: u32,
+    timestamps: u32,
     days: u32,
     deaths: u32,
     has_cancelled: bool,
@@ -54,11 +54,11 @@ pub(crate) struct ColumnStats {
 
 impl ColumnStats {
     /// Counts one cell. `is_unmatched` says that the column has no meaning, in which case all its rows are counted.
-    pub(crate) fn add(&mut self, cell: &str, is_kept: bool) {
-        if !is_kept && self.filled >= CLASSIFIED_MAX {
+    pub(crate) fn count_cell(&mut self, cell: &str, is_unmatched: bool) {
+        if !is_unmatched && self.filled >= CLASSIFIED_MAX {
             return;
         }
-        let value = cells::clean(cell);
+        let value = cells::clean_cell(cell);
         if self.samples.len() < SAMPLES_MAX && !value.is_empty() {
             let sample = values::single_line(&value, SAMPLE_CHARS_MAX);
             self.samples.extend((!self.samples.contains(&sample)).then_some(sample));
@@ -73,18 +73,18 @@ impl ColumnStats {
     }
 
     fn classify(&mut self, value: &str) {
-        if cells::is_mark(value) {
+        if cells::is_yes_or_symbol(value) {
             self.marks += 1;
         } else if value.len() == 1 {
             self.letters += u32::from(!cells::is_digits(value));
-        } else if let Some(status) = values::status(value) {
+        } else if let Some(status) = values::parse_status(value) {
             self.statuses += 1;
             self.has_cancelled |= status == BookingStatus::Cancelled;
         } else if let Some(time) = time_in(value) {
             *match time {
                 _ if time == Time::midnight() => &mut self.days,
                 _ if time.second() == 0 && time.minute() % 5 == 0 => &mut self.times,
-                _ => &mut self.stamps,
+                _ => &mut self.timestamps,
             } += 1;
         } else {
             self.deaths += u32::from(states_death(value));
@@ -103,7 +103,7 @@ impl ColumnStats {
             () if is_agenda && are_most(self.marks + self.letters) && !has_numbers => Some(ValuePattern::Marks),
             () if are_most(self.marks) && !is_constant && !has_numbers => Some(ValuePattern::Marks),
             () if are_most(self.times) => Some(ValuePattern::Times),
-            () if are_most(self.days + self.times + self.stamps) && self.filled < self.rows => {
+            () if are_most(self.days + self.times + self.timestamps) && self.filled < self.rows => {
                 Some(ValuePattern::Dates)
             }
             // Only deaths and dates may occur. Among other remarks, the answer `obito` would turn every date into a death.
@@ -116,7 +116,7 @@ impl ColumnStats {
 
     /// Whether a yes in this column means alive or active. A column with yes in every row may belong to a list of the dead, so
     /// only its title can tell.
-    pub(crate) fn says_alive(&self, title_key: &str) -> bool {
+    pub(crate) fn yes_means_alive(&self, title_key: &str) -> bool {
         let has = |stems: &[&str]| title_key.split(' ').any(|word| stems.iter().any(|stem| word.starts_with(stem)));
         let is_negated = title_key.split(' ').any(|word| word == "nao" || word == "sem");
         let is_titled = if has(&ENDED_STEMS) { is_negated } else { has(&ALIVE_STEMS) && !is_negated };
@@ -134,10 +134,12 @@ fn time_in(value: &str) -> Option<Time> {
     if !value.contains(['/', '-', ':', 'h', ' ']) && value.matches('.').count() != 2 {
         return None;
     }
-    match values::moment(value, DateOrder::DayFirst).or_else(|| values::moment(value, DateOrder::MonthFirst)) {
+    match values::parse_moment(value, DateOrder::DayFirst)
+        .or_else(|| values::parse_moment(value, DateOrder::MonthFirst))
+    {
         Some(Moment::Local(clock)) => Some(clock.time()),
         Some(Moment::Instant(ms)) => Some(Time::midnight().wrapping_add(jiff::SignedDuration::from_millis(ms))),
-        None => values::time(value).filter(|_| value.contains([':', 'h'])),
+        None => values::parse_time(value).filter(|_| value.contains([':', 'h'])),
     }
 }
 
@@ -145,7 +147,7 @@ pub(super) const DEAD: [&str; 4] = ["obito", "falecido", "falecida", "deceased"]
 
 /// Whether a cell states the patient's death. "Faleceu em março" does, but "Mãe faleceu" and "óbito do pai" do not.
 pub(super) fn states_death(cell: &str) -> bool {
-    let text = key(cell);
+    let text = comparison_key(cell);
     let mut words = text.split(' ').skip_while(|word| *word == "paciente");
     words.next().is_some_and(|word| word == "faleceu" || DEAD.contains(&word))
         && words.next().is_none_or(|word| matches!(word, "em" | "dia" | "no" | "ha") || cells::is_digits(word))

@@ -3,7 +3,7 @@
 use super::{Corrections, MarkAnswer, TableCorrections};
 use crate::item::BookingStatus;
 use crate::outline::{ColumnMeaning, PartOutline, TableKind, TableLayout};
-use crate::values::{DateOrder, key};
+use crate::values::{DateOrder, comparison_key};
 use std::fmt::Write;
 
 const QUESTION: &str = "# DECIDA, e tire o # do início da linha";
@@ -16,7 +16,7 @@ impl Corrections {
         for outline in outlines {
             if let Some(layout) = &outline.table {
                 // Writing to a string cannot fail.
-                let _ = self.section_for(&outline.name).write(&mut file, &outline.name, layout);
+                let _ = self.section_for(&outline.name).write_section(&mut file, &outline.name, layout);
             }
         }
         file
@@ -24,8 +24,8 @@ impl Corrections {
 }
 
 impl TableCorrections {
-    fn write(&self, file: &mut String, part_name: &str, layout: &TableLayout) -> std::fmt::Result {
-        let name = quoted(part_name);
+    fn write_section(&self, file: &mut String, part_name: &str, layout: &TableLayout) -> std::fmt::Result {
+        let name = toml_string(part_name);
         let TableLayout { kind, columns, questions, .. } = layout;
         let kind = kind.filter(|_| !questions.is_kind_in_doubt);
         writeln!(file, "\n[{name}]")?;
@@ -57,7 +57,7 @@ impl TableCorrections {
             .iter()
             .map(|meaning| meaning.portuguese_name());
         writeln!(file, "# {}", meanings.collect::<Vec<_>>().join(", "))?;
-        let keys: Vec<String> = columns.iter().map(|column| key(&column.title)).collect();
+        let keys: Vec<String> = columns.iter().map(|column| comparison_key(&column.title)).collect();
         for (at, column) in columns.iter().enumerate() {
             let is_unique =
                 !column.title.starts_with('#') && keys.iter().filter(|other| **other == keys[at]).count() == 1;
@@ -72,23 +72,23 @@ impl TableCorrections {
                 false => String::new(),
             };
             let meaning = column.meaning.map_or("guardar", ColumnMeaning::portuguese_name);
-            writeln!(file, "{comment}{} = \"{meaning}\"{question}", quoted(&title))?;
+            writeln!(file, "{comment}{} = \"{meaning}\"{question}", toml_string(&title))?;
         }
         let unknown: Vec<_> = questions.statuses.iter().filter(|it| it.status.is_none()).collect();
         if !self.statuses.is_empty() || !unknown.is_empty() {
             writeln!(file, "\n[{name}.situacoes]")?;
         }
         for it in unknown {
-            writeln!(file, "# {} = \"agendado\"  {QUESTION}", quoted(&it.word))?;
+            writeln!(file, "# {} = \"agendado\"  {QUESTION}", toml_string(&it.word))?;
         }
         self.statuses
             .iter()
-            .try_for_each(|(word, status)| writeln!(file, "{} = \"{}\"", quoted(word), status_word(*status)))
+            .try_for_each(|(word, status)| writeln!(file, "{} = \"{}\"", toml_string(word), status_word(*status)))
     }
 }
 
 /// A JSON string is a TOML string too, except that TOML also escapes DEL.
-fn quoted(text: &str) -> String {
+fn toml_string(text: &str) -> String {
     serde_json::Value::from(text).to_string().replace('\u{7f}', "\\u007f")
 }
 

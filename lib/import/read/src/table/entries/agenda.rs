@@ -7,9 +7,9 @@ use crate::calendar::{EventSubject, without_calendar_words};
 use crate::fault::{Fault, Problem};
 use crate::item::{Booking, BookingStatus, DirectoryRef, Item, Phase, VisitUnit};
 use crate::outline::ColumnMeaning;
-use crate::table::columns::statuses::{FREE, names_block, status_of};
+use crate::table::columns::statuses::{FREE_SLOT_WORDS, is_block_word, status_of};
 use crate::table::rich_text::packed;
-use crate::values::{self, SERVICE_CHARS_MAX, key};
+use crate::values::{self, SERVICE_CHARS_MAX, comparison_key};
 use crate::{APPOINTMENT_DOCUMENT_BYTES_MAX, document};
 use plantao_import_words::titles::MeaningDetail;
 use serde_json::{Value, json};
@@ -17,10 +17,10 @@ use serde_json::{Value, json};
 /// First words in the block column that mean "not blocked".
 const UNBLOCKED: [&str; 9] = ["nao", "n", "sem", "nenhum", "null", "normal", "aberto", "liberado", "desbloqueado"];
 
-pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
+pub(crate) fn read_agenda_row(fields: &mut RowFields) -> Result<(), Problem> {
     let mut id = fields.take_id(ColumnMeaning::Id)?;
     let mut legacy_id = String::new();
-    if fields.table.ids_number_patients {
+    if fields.table.ids_are_patient_numbers {
         std::mem::swap(&mut id, &mut legacy_id);
     }
     let event = take_event(fields);
@@ -30,17 +30,19 @@ pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
     let status_words = status.as_ref().map(|field| values::key_or_symbol(&field.text)).unwrap_or_default();
     // A row with an id, a CPF or a birth date is about a person, whatever their name.
     let bare_name = who.as_ref().filter(|who| who.id.is_empty() && who.cpf.is_empty() && who.birth_date.is_empty());
-    let name_words = bare_name.map(|who| key(&who.name)).unwrap_or_default();
-    if FREE.contains(&name_words.as_str()) || (who.is_none() && FREE.contains(&status_words.as_str())) {
+    let name_words = bare_name.map(|who| comparison_key(&who.name)).unwrap_or_default();
+    if FREE_SLOT_WORDS.contains(&name_words.as_str())
+        || (who.is_none() && FREE_SLOT_WORDS.contains(&status_words.as_str()))
+    {
         return Ok(());
     }
-    let (is_flagged, reason) = take_flag(fields, MeaningDetail::Plain);
-    let is_marked = is_flagged || names_block(&status_words) || names_block(&name_words);
+    let (is_flagged, reason) = take_block_flag(fields, MeaningDetail::Plain);
+    let is_marked = is_flagged || is_block_word(&status_words) || is_block_word(&name_words);
     let mut service = event.as_ref().map_or_else(|| take_service(fields), |event| event.service.clone());
-    if let Some(named) = who.take_if(|_| is_marked).filter(|_| service.is_empty() && names_block(&name_words)) {
+    if let Some(named) = who.take_if(|_| is_marked).filter(|_| service.is_empty() && is_block_word(&name_words)) {
         service = single_line(&named.name, SERVICE_CHARS_MAX);
     }
-    let status = match status.filter(|_| !names_block(&status_words)) {
+    let status = match status.filter(|_| !is_block_word(&status_words)) {
         _ if fields.take_is_deleted() => BookingStatus::Cancelled,
         Some(field) => status_of(fields.table, &field.text).unwrap_or_else(|| {
             fields.doubt = Some(field.problem(Fault::Status));
@@ -51,7 +53,7 @@ pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
     if status == BookingStatus::Cancelled {
         fields.doubt.take_if(|doubt| matches!(doubt.fault, Fault::MayBeCancelled | Fault::DoubtfulColumn));
     }
-    let is_all_day = take_flag(fields, MeaningDetail::AllDay).0 && who.is_none();
+    let is_all_day = take_block_flag(fields, MeaningDetail::AllDay).0 && who.is_none();
     let (start, end) = times::take_interval(fields, is_all_day)?;
     match &mut who {
         Some(who) if who.phone.is_empty() => who.phone = take_first_phone(fields),
@@ -69,7 +71,7 @@ pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
         && fields.table.corrections.status(&status_words).is_none()
         && values::is_outcome_in_future(status, start)
     {
-        let column = fields.missing(&[ColumnMeaning::Status], "status").column;
+        let column = fields.missing_value_problem(&[ColumnMeaning::Status], "status").column;
         fields.doubt.get_or_insert(Problem { fault: Fault::FutureStatus, column });
     }
     let mut booking = Booking {
@@ -77,8 +79,8 @@ pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
         legacy_id,
         title: event.as_ref().map(|event| Box::new(event.title.clone())),
         practitioner: fields.take_practitioner()?.or_else(|| fields.table.default_practitioner.clone()),
-        room: fields.take_mention(ColumnMeaning::Room),
-        unit: fields.take_mention(ColumnMeaning::Unit),
+        room: fields.take_directory_ref(ColumnMeaning::Room),
+        unit: fields.take_directory_ref(ColumnMeaning::Unit),
         patient: who.clone(),
         start,
         end,
@@ -93,7 +95,7 @@ pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
     let mut visit = if who.is_some() { ChartEntry::take_text(fields)? } else { ChartEntry::default() };
     let has_text = visit.has_content();
     (visit.authored, visit.author, visit.title) = (Some(start), booking.practitioner.clone(), booking.service.clone());
-    let objection = who.as_ref().and_then(|who| consent::take(fields, who));
+    let objection = who.as_ref().and_then(|who| consent::take_photo_consent(fields, who));
     let overflow = write_document(fields, &mut booking)?;
     fields.emit(Phase::Appointments, Ok(Item::Booking(booking)));
     objection.into_iter().for_each(|item| fields.emit(Phase::Records, Ok(item)));
@@ -101,7 +103,7 @@ pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
         fields::attach_text(fields, who, "Agendamento", Some(start), text);
     }
     if let Some(who) = who.filter(|_| has_text) {
-        visit.emit(fields, who, String::new());
+        visit.emit_record(fields, who, String::new());
     }
     Ok(())
 }
@@ -126,17 +128,18 @@ pub(crate) fn default_practitioner(part_name: &str, is_calendar: bool) -> Option
 }
 
 /// Returns whether the cell marks a block, and the reason if the cell has one instead of a yes or a no.
-fn take_flag(fields: &mut RowFields, detail: MeaningDetail) -> (bool, String) {
+fn take_block_flag(fields: &mut RowFields, detail: MeaningDetail) -> (bool, String) {
     let Some(field) = fields.take_exactly(ColumnMeaning::Block, detail) else { return (false, String::new()) };
     if let Some(flag) = values::parse_flag(&field.text) {
         return (flag, String::new());
     }
-    let words = key(&field.text);
-    let is_free = FREE.contains(&words.as_str()) || UNBLOCKED.contains(&words.split(' ').next().unwrap_or_default());
+    let words = comparison_key(&field.text);
+    let is_free =
+        FREE_SLOT_WORDS.contains(&words.as_str()) || UNBLOCKED.contains(&words.split(' ').next().unwrap_or_default());
     let is_reason = !is_free && words.contains(char::is_alphabetic);
     let reason = if is_reason { single_line(&field.text, SERVICE_CHARS_MAX) } else { String::new() };
     fields.put_back(field);
-    (names_block(&words), reason)
+    (is_block_word(&words), reason)
 }
 
 /// Returns the first telephone number. The cells stay in the document, with any further numbers.
@@ -151,7 +154,7 @@ fn take_first_phone(fields: &mut RowFields) -> String {
 fn take_service(fields: &mut RowFields) -> String {
     for detail in [MeaningDetail::Plain, MeaningDetail::Weak] {
         let Some(field) = fields.take_exactly(ColumnMeaning::Service, detail) else { continue };
-        let service = single_line(&packed::names(&field.text), SERVICE_CHARS_MAX);
+        let service = single_line(&packed::packed_names(&field.text), SERVICE_CHARS_MAX);
         if service != field.text {
             fields.put_back(field);
         }
@@ -164,13 +167,14 @@ fn take_service(fields: &mut RowFields) -> String {
 
 /// Writes the booking's document, and returns the text that did not fit into it.
 fn write_document(fields: &mut RowFields, booking: &mut Booking) -> Result<Option<String>, Problem> {
-    let mut kept = fields.take_rest(|_| true);
+    let mut extras = fields.take_rest(|_| true);
     let patient = booking.patient.as_ref();
     // The times are kept as text, because FHIR's `start` and `end` need a UTC offset.
-    kept.add("Início", document::moment_text(booking.start));
-    kept.add("Fim", document::moment_text(booking.end));
-    let others = [&booking.practitioner, &booking.room, &booking.unit].map(|it| document::reference(it.as_ref()));
-    let actors = patient.map(document::subject).into_iter().chain(others);
+    extras.add("Início", document::moment_text(booking.start));
+    extras.add("Fim", document::moment_text(booking.end));
+    let others =
+        [&booking.practitioner, &booking.room, &booking.unit].map(|it| document::directory_reference(it.as_ref()));
+    let actors = patient.map(document::patient_reference).into_iter().chain(others);
     let resource = json!({
         "resourceType": "Appointment",
         "status": match booking.status {
@@ -184,9 +188,9 @@ fn write_document(fields: &mut RowFields, booking: &mut Booking) -> Result<Optio
         "participant": actors.map(|actor| json!({ "actor": actor })).collect::<Value>(),
     });
     if booking.status == BookingStatus::Confirmed {
-        kept.add("Confirmado", "sim".to_owned());
+        extras.add("Confirmado", "sim".to_owned());
     }
-    let (document, overflow) = document::with_extra_columns(resource, &kept, APPOINTMENT_DOCUMENT_BYTES_MAX)?;
+    let (document, overflow) = document::with_extra_columns(resource, &extras, APPOINTMENT_DOCUMENT_BYTES_MAX)?;
     booking.document = document;
     Ok(overflow)
 }

@@ -6,9 +6,9 @@ use crate::document::ExtraColumns;
 use crate::fault::Fault;
 use crate::item::{Consent, ConsentAnswer, Item, Moment, PatientRef, Purpose};
 use crate::outline::{ColumnMeaning, TableKind};
-use crate::table::columns::consent::{answer_of, detail_of};
+use crate::table::columns::consent::{parse_consent_answer, photo_column_detail};
 use crate::table::source::cells;
-use crate::values::{self, DateOrder, ID_BYTES_MAX, key};
+use crate::values::{self, DateOrder, ID_BYTES_MAX, comparison_key};
 use plantao_fhir_read::PURPOSE_SYSTEM;
 use plantao_import_words::titles::MeaningDetail;
 use serde_json::{Value, json};
@@ -26,11 +26,11 @@ impl ConsentCell {
         // The cell may be "Sim, em 15/03/2024".
         let text = &field.text;
         let (words, date) = text.split_at(text.find(|c: char| c.is_ascii_digit()).unwrap_or(text.len()));
-        let date = values::moment(date.trim_end_matches([')', '.']), order);
-        let words = key(if date.is_some() { words } else { text });
+        let date = values::parse_moment(date.trim_end_matches([')', '.']), order);
+        let words = comparison_key(if date.is_some() { words } else { text });
         let words = words.trim_end_matches(" em").trim_end_matches(" on");
-        let is_picture = || [" jpg", " jpeg", " png"].iter().any(|ending| key(text).ends_with(ending));
-        let answer = match (detail, values::parse_flag(words), answer_of(words)) {
+        let is_picture = || [" jpg", " jpeg", " png"].iter().any(|ending| comparison_key(text).ends_with(ending));
+        let answer = match (detail, values::parse_flag(words), parse_consent_answer(words)) {
             (MeaningDetail::Plain, _, answer) => answer,
             (MeaningDetail::Negated, Some(false), _) => return None,
             (MeaningDetail::Negated, Some(true), _) => ConsentAnswer::Doubtful(Fault::ConsentRefused),
@@ -54,7 +54,7 @@ impl ConsentCell {
 }
 
 /// Returns the row's consent or objection. The cells stay in the row's own document too.
-pub(crate) fn take(fields: &mut RowFields, who: &PatientRef) -> Option<Item> {
+pub(crate) fn take_photo_consent(fields: &mut RowFields, who: &PatientRef) -> Option<Item> {
     let table = fields.table;
     let order = fields.date_order();
     let is_registration = table.kind == TableKind::Patients;
@@ -71,7 +71,7 @@ pub(crate) fn take(fields: &mut RowFields, who: &PatientRef) -> Option<Item> {
     // The consent date column applies only to the column with the known title.
     let is_known = heading.has_sense(ColumnMeaning::ImageConsent, MeaningDetail::Plain);
     let date_field = is_known.then(|| fields.take_exactly(ColumnMeaning::Date, MeaningDetail::Consent)).flatten();
-    let valid_from = date.or_else(|| values::moment(&date_field.as_ref()?.text, order));
+    let valid_from = date.or_else(|| values::parse_moment(&date_field.as_ref()?.text, order));
     match date_field {
         Some(date) if valid_from.is_none() && answer != ConsentAnswer::Given => fields.set_aside(date, Fault::BadDate),
         Some(date) => fields.put_back(date),
@@ -81,11 +81,11 @@ pub(crate) fn take(fields: &mut RowFields, who: &PatientRef) -> Option<Item> {
         fields.set_aside(field, Fault::ConsentUndated);
         return None;
     }
-    let mut kept = ExtraColumns::default();
-    kept.add(&heading.label, cells::canonical(&field.text, order));
+    let mut extras = ExtraColumns::default();
+    extras.add(&heading.label, cells::canonical_value(&field.text, order));
     let id = format!("{}-imagem", who.id);
     let id = if who.id.is_empty() || id.len() > ID_BYTES_MAX || !is_registration { String::new() } else { id };
-    let document = kept.append_to(&document::to_bytes(consent_resource(who, answer, valid_from)));
+    let document = extras.append_to(&document::serialize_without_empty(consent_resource(who, answer, valid_from)));
     let purposes = vec![Purpose::ClinicalImages];
     Some(Item::Consent(Consent {
         id,
@@ -101,11 +101,12 @@ pub(crate) fn take(fields: &mut RowFields, who: &PatientRef) -> Option<Item> {
 
 /// Finds the first refusal, such as "Não autoriza fotos", in a column of remarks.
 fn refusal_in_remarks(fields: &RowFields) -> Option<ConsentCell> {
-    let refuses = |sentence: &str| detail_of(sentence, &[], TableKind::Agenda) == Some(MeaningDetail::Negated);
+    let refuses =
+        |sentence: &str| photo_column_detail(sentence, &[], TableKind::Agenda) == Some(MeaningDetail::Negated);
     let remarks = fields.table.headings.iter().zip(&fields.row.cells).enumerate();
     let mut remarks = remarks.filter(|(_, (heading, _))| heading.meaning() == Some(ColumnMeaning::Remarks));
     let (column, (_, cell)) = remarks.find(|(_, (_, cell))| cell.split(['.', ';', ',', '\n']).any(refuses))?;
-    let field = Field { column, text: cells::clean(cell) };
+    let field = Field { column, text: cells::clean_cell(cell) };
     Some(ConsentCell { field, answer: ConsentAnswer::Doubtful(Fault::ConsentRefused), date: None })
 }
 
@@ -118,8 +119,8 @@ fn consent_resource(who: &PatientRef, answer: ConsentAnswer, date: Option<Moment
     json!({
         "resourceType": "Consent",
         "status": status,
-        "patient": document::subject(who),
-        "dateTime": date.map(document::date_time),
+        "patient": document::patient_reference(who),
+        "dateTime": date.map(document::fhir_date_time),
         "provision": { "type": rule, "purpose": [{ "system": PURPOSE_SYSTEM, "code": "clinical-images" }] },
     })
 }

@@ -1,14 +1,14 @@
 //! The values of one row, by meaning. A reader takes the values that it understands. All others are kept in the document, so a
 //! value that a reader overlooks is not lost.
 
-use crate::document::{ExtraColumns, attachment};
+use crate::document::{ExtraColumns, bare_attachment};
 use crate::fault::{Fault, Problem};
 use crate::item::{
     Attachment, AttachmentLocation, AttachmentOwner, ConsentAnswer, DirectoryRef, Doubt, ExportEntry, ExportPosition,
     Item, Moment, PatientRef, Phase, VisitUnit,
 };
 use crate::outline::{ColumnMeaning, TableKind};
-use crate::table::columns::header::is_code;
+use crate::table::columns::header::looks_like_id;
 use crate::table::rich_text::entities;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
@@ -34,7 +34,7 @@ pub(crate) struct RowFields<'a> {
     pub(crate) table: &'a Table,
     pub(crate) row: &'a Row,
     pub(crate) find_file: FindFile<'a>,
-    place: ExportPosition,
+    position: ExportPosition,
     /// One value per column. A value that has been taken is empty.
     values: Vec<String>,
     /// Problems that are attached to the next entry.
@@ -52,7 +52,7 @@ impl<'a> RowFields<'a> {
     pub(crate) fn new(
         table: &'a Table,
         row: &'a Row,
-        place: ExportPosition,
+        position: ExportPosition,
         find_file: FindFile<'a>,
     ) -> Result<Self, Problem> {
         if let Some(fault) = row.fault {
@@ -62,7 +62,7 @@ impl<'a> RowFields<'a> {
         let mut set_aside = Vec::new();
         for (column, heading) in table.headings.iter().enumerate() {
             let cell = row.cells.get(column).filter(|_| !heading.is_added_by_importer);
-            let mut value = cell.map(|cell| cells::clean(cell)).unwrap_or_default();
+            let mut value = cell.map(|cell| cells::clean_cell(cell)).unwrap_or_default();
             if cells::is_error(&value) {
                 let problem = Problem { fault: Fault::CellError, column: u16::try_from(column).ok() };
                 match heading.meaning() {
@@ -76,7 +76,18 @@ impl<'a> RowFields<'a> {
             values.push(value);
         }
         let doubt = table.doubts_about(row).next();
-        Ok(Self { table, row, find_file, place, values, set_aside, entries: Vec::new(), who: None, doubt, visit: None })
+        Ok(Self {
+            table,
+            row,
+            find_file,
+            position,
+            values,
+            set_aside,
+            entries: Vec::new(),
+            who: None,
+            doubt,
+            visit: None,
+        })
     }
 
     pub(crate) fn date_order(&self) -> DateOrder {
@@ -88,7 +99,7 @@ impl<'a> RowFields<'a> {
             let sense = self.table.headings[*at].sense;
             !self.values[*at].is_empty() && sense.is_some_and(|it| it.meaning == meaning && is_wanted(it.detail))
         };
-        let column = self.table.ranked.iter().copied().find(fits)?;
+        let column = self.table.ranked_columns.iter().copied().find(fits)?;
         Some(Field { column, text: std::mem::take(&mut self.values[column]) })
     }
 
@@ -121,20 +132,20 @@ impl<'a> RowFields<'a> {
     }
 
     /// Builds a `Missing` fault for the column that should have had a value.
-    pub(super) fn missing(&self, meanings: &[ColumnMeaning], field: &'static str) -> Problem {
+    pub(super) fn missing_value_problem(&self, meanings: &[ColumnMeaning], field: &'static str) -> Problem {
         let column_of =
             |meaning: &ColumnMeaning| self.table.headings.iter().position(|it| it.meaning() == Some(*meaning));
         let column = meanings.iter().find_map(column_of).and_then(|at| u16::try_from(at).ok());
         Problem { fault: Fault::Missing { field }, column }
     }
 
-    pub(super) fn missing_patient(&self) -> Problem {
-        self.missing(&[ColumnMeaning::Name, ColumnMeaning::PatientId, ColumnMeaning::Cpf], "patient")
+    pub(super) fn missing_patient_problem(&self) -> Problem {
+        self.missing_value_problem(&[ColumnMeaning::Name, ColumnMeaning::PatientId, ColumnMeaning::Cpf], "patient")
     }
 
     /// Takes all remaining values whose meaning `is_wanted` accepts.
     pub(super) fn take_rest(&mut self, is_wanted: impl Fn(Option<ColumnMeaning>) -> bool) -> ExtraColumns {
-        let mut kept = ExtraColumns::default();
+        let mut extras = ExtraColumns::default();
         let order = self.date_order();
         for (heading, value) in self.table.headings.iter().zip(&mut self.values) {
             if value.is_empty() || !is_wanted(heading.meaning()) {
@@ -143,12 +154,12 @@ impl<'a> RowFields<'a> {
             let value = std::mem::take(value);
             // A year of two digits stays as it is written, because its century would be a guess.
             let has_full_year = || value.split(|c: char| !c.is_ascii_digit()).any(|digits| digits.len() >= 4);
-            match (heading.names_date() && has_full_year()).then(|| values::moment(&value, order)).flatten() {
-                Some(Moment::Local(clock)) => kept.add(&heading.label, values::local_text(clock)),
-                _ => kept.add(&heading.label, cells::canonical(&value, order)),
+            match (heading.is_date_title() && has_full_year()).then(|| values::parse_moment(&value, order)).flatten() {
+                Some(Moment::Local(clock)) => extras.add(&heading.label, values::format_local_time(clock)),
+                _ => extras.add(&heading.label, cells::canonical_value(&value, order)),
             }
         }
-        kept
+        extras
     }
 
     pub(super) fn take_id(&mut self, meaning: ColumnMeaning) -> Result<String, Problem> {
@@ -157,10 +168,14 @@ impl<'a> RowFields<'a> {
 
     pub(super) fn id_of(&self, field: &Field) -> Result<String, Problem> {
         // A program that treated the id as a number writes "12.0" or "1.042". In a table with digests, these are FHIR ids.
-        let number = cells::whole_number(field.text.strip_suffix(".0").unwrap_or(&field.text));
+        let number = cells::whole_number_digits(field.text.strip_suffix(".0").unwrap_or(&field.text));
         let number = number.filter(|_| !self.table.has_titles(&["sha256"]));
         let id = values::single_line(number.as_deref().unwrap_or(&field.text), ID_BYTES_MAX + 1);
-        if id.len() > ID_BYTES_MAX || cells::is_rounded(&id) { Err(field.problem(Fault::BadId)) } else { Ok(id) }
+        if id.len() > ID_BYTES_MAX || cells::is_scientific_notation(&id) {
+            Err(field.problem(Fault::BadId))
+        } else {
+            Ok(id)
+        }
     }
 
     /// Takes the full name, which may be spread over several columns.
@@ -168,10 +183,10 @@ impl<'a> RowFields<'a> {
         let mut name = self.take_line(ColumnMeaning::Name, NAME_CHARS_MAX);
         let rest = [MeaningDetail::MiddleName, MeaningDetail::LastName]
             .map(|detail| self.take_exactly(ColumnMeaning::Name, detail));
-        let first = format!(" {} ", values::key(&name));
+        let first = format!(" {} ", values::comparison_key(&name));
         for part in rest.into_iter().flatten() {
             // "Nome" may be the full name already.
-            if !first.trim().contains(' ') || !first.contains(&format!(" {} ", values::key(&part.text))) {
+            if !first.trim().contains(' ') || !first.contains(&format!(" {} ", values::comparison_key(&part.text))) {
                 name = format!("{name} {}", part.text);
             }
         }
@@ -179,7 +194,7 @@ impl<'a> RowFields<'a> {
     }
 
     /// Takes a value and parses it with `read`. A value that does not parse is set aside.
-    pub(super) fn take_checked(
+    pub(super) fn take_parsed(
         &mut self,
         meaning: ColumnMeaning,
         read: impl Fn(&str) -> Result<String, Fault>,
@@ -194,11 +209,11 @@ impl<'a> RowFields<'a> {
     pub(super) fn take_birth_date(&mut self) -> String {
         let order = self.date_order();
         let is_yearless = self.yearless_birth_date().is_some();
-        self.take_checked(ColumnMeaning::BirthDate, |text| match text {
+        self.take_parsed(ColumnMeaning::BirthDate, |text| match text {
             // Outlook's empty date.
             "0/0/00" => Ok(String::new()),
             _ if is_yearless => Err(Fault::BadBirthDate),
-            _ => values::birth_date(text, order),
+            _ => values::parse_birth_date(text, order),
         })
     }
 
@@ -207,7 +222,11 @@ impl<'a> RowFields<'a> {
         let is_birth = |at: &&usize| {
             self.table.headings.get(**at).is_some_and(|it| it.meaning() == Some(ColumnMeaning::BirthDate))
         };
-        values::birth_date(self.row.cells.get(*self.row.marks.yearless.iter().find(is_birth)?)?, self.date_order()).ok()
+        values::parse_birth_date(
+            self.row.cells.get(*self.row.marks.yearless.iter().find(is_birth)?)?,
+            self.date_order(),
+        )
+        .ok()
     }
 
     /// Takes the telephone numbers of all columns. A cell with more than a number is also kept in the document.
@@ -231,10 +250,10 @@ impl<'a> RowFields<'a> {
 
     /// The numbers in a cell, as [`values::parse_phones`] gives them, with the row's area code where they lack one.
     pub(super) fn phones_of(&self, field: &Field) -> (Vec<String>, Option<Fault>) {
-        if cells::is_rounded(&field.text) {
+        if cells::is_scientific_notation(&field.text) {
             return (Vec::new(), Some(Fault::BadPhone));
         }
-        let (mut numbers, fault) = values::phones(&field.text);
+        let (mut numbers, fault) = values::parse_phones(&field.text);
         if let Some(code) = self.area_code_for(field.column) {
             numbers.iter_mut().for_each(|number| values::add_area_code(number, &code));
         }
@@ -244,13 +263,13 @@ impl<'a> RowFields<'a> {
     /// Returns the area code for a telephone column. Of several area code columns, each belongs to the column on its right.
     fn area_code_for(&self, phone: usize) -> Option<String> {
         let headings = &self.table.headings;
-        let is_code = |at: &usize| headings[*at].sense.is_none() && headings[*at].names_area_code();
+        let is_code = |at: &usize| headings[*at].sense.is_none() && headings[*at].is_area_code_title();
         let mut all = (0..headings.len()).filter(is_code);
         let column = match (all.next()?, all.next()) {
             (only, None) => only,
             _ => phone.checked_sub(1).filter(is_code)?,
         };
-        values::area_code(&cells::clean(self.row.cells.get(column)?)).map(str::to_owned)
+        values::parse_area_code(&cells::clean_cell(self.row.cells.get(column)?)).map(str::to_owned)
     }
 
     /// Takes the patient of a row in an agenda, a table of records or a list of files. Returns `None` if the row names nobody.
@@ -266,10 +285,10 @@ impl<'a> RowFields<'a> {
             }
         }
         let faults_before = self.set_aside.len();
-        who.cpf = self.take_checked(ColumnMeaning::Cpf, values::cpf);
+        who.cpf = self.take_parsed(ColumnMeaning::Cpf, values::parse_cpf);
         let bad_cpf = self.set_aside.get(faults_before).copied();
         who.birth_date = self.take_birth_date();
-        split_name(&mut who);
+        split_patient_cell(&mut who);
         if who.name.is_empty() {
             who.possible_names = self.table.possible_names(self.row);
         }
@@ -279,7 +298,7 @@ impl<'a> RowFields<'a> {
         }
     }
 
-    pub(super) fn take_mention(&mut self, meaning: ColumnMeaning) -> Option<DirectoryRef> {
+    pub(super) fn take_directory_ref(&mut self, meaning: ColumnMeaning) -> Option<DirectoryRef> {
         let name = self.take_line(meaning, NAME_CHARS_MAX);
         (!name.is_empty()).then(|| DirectoryRef::Named { code: String::new(), name })
     }
@@ -300,7 +319,7 @@ impl<'a> RowFields<'a> {
         while let Some(field) = self.take_exactly(ColumnMeaning::Status, MeaningDetail::Deleted) {
             // Some programs write the day of the deletion.
             is_deleted |= values::parse_flag(&field.text)
-                .unwrap_or_else(|| values::date(&field.text, self.date_order()).is_some());
+                .unwrap_or_else(|| values::parse_date(&field.text, self.date_order()).is_some());
         }
         let cancellations = self.take_all(ColumnMeaning::Cancellation);
         is_deleted |= cancellations.iter().any(|field| cells::is_affirmative(&field.text));
@@ -310,7 +329,7 @@ impl<'a> RowFields<'a> {
 
     pub(super) fn emit(&mut self, phase: Phase, item: Result<Item, Problem>) {
         let set_aside = std::mem::take(&mut self.set_aside);
-        self.entries.push((phase, ExportEntry { set_aside, ..ExportEntry::new(self.place, item) }));
+        self.entries.push((phase, ExportEntry { set_aside, ..ExportEntry::new(self.position, item) }));
     }
 
     /// Returns the reader's entries, followed by the row's possible allergies and notes.
@@ -318,7 +337,7 @@ impl<'a> RowFields<'a> {
         for (who, possible) in
             self.who.iter().flat_map(|who| self.table.possible_facts(self.row).into_iter().map(move |it| (who, it)))
         {
-            let entry = ExportEntry::new(self.place, Ok(possible.item(who)));
+            let entry = ExportEntry::new(self.position, Ok(possible.to_item(who)));
             if self.entries.iter().all(|(_, certain)| certain.item != entry.item) {
                 self.entries.push((Phase::Records, ExportEntry { doubt: possible.doubt, ..entry }));
             }
@@ -361,9 +380,9 @@ pub fn chart_alias(number: &str) -> String {
 }
 
 /// Splits a "Paciente" cell that holds a CPF, an id, or both id and name as in "12 - Ana Souza".
-fn split_name(who: &mut PatientRef) {
-    if is_code(&who.name) {
-        match values::cpf(&who.name) {
+fn split_patient_cell(who: &mut PatientRef) {
+    if looks_like_id(&who.name) {
+        match values::parse_cpf(&who.name) {
             Ok(cpf) if who.cpf.is_empty() && who.name.contains('-') => who.cpf = cpf,
             _ if who.id.is_empty() && who.name.len() <= ID_BYTES_MAX => who.id = who.name.clone(),
             _ => return,
@@ -380,7 +399,7 @@ fn split_name(who: &mut PatientRef) {
 
 /// Emits a text that is too large for a document as an attachment of the patient.
 pub(super) fn attach_text(fields: &mut RowFields, who: &PatientRef, name: &str, date: Option<Moment>, text: String) {
-    let plain = attachment(AttachmentOwner::Patient(who.clone()), AttachmentLocation::Inline(text.into()));
+    let plain = bare_attachment(AttachmentOwner::Patient(who.clone()), AttachmentLocation::Inline(text.into()));
     let attachment = Attachment { date, is_document: true, name: format!("{name}.txt"), ..plain };
     fields.emit(Phase::Images, Ok(Item::Attachment(attachment)));
 }

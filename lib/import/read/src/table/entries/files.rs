@@ -9,7 +9,7 @@ use crate::outline::ColumnMeaning;
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
 use crate::table::{FindFile, Table};
-use crate::values::{self, NAME_CHARS_MAX, key};
+use crate::values::{self, NAME_CHARS_MAX, comparison_key};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use std::collections::HashMap;
 
@@ -17,16 +17,18 @@ const REMARKS_CHARS_MAX: usize = 2000;
 const KIND_BYTES_MAX: usize = 64;
 
 /// Reads a row that names a file. `attached` maps each part that an earlier row named to that row's line.
-pub(crate) fn read(fields: &mut RowFields, attached: &mut HashMap<u32, u32>) -> Result<(), Problem> {
-    let path = fields.take(ColumnMeaning::File).ok_or_else(|| fields.missing(&[ColumnMeaning::File], "file"))?;
+pub(crate) fn read_file_row(fields: &mut RowFields, attached: &mut HashMap<u32, u32>) -> Result<(), Problem> {
+    let path =
+        fields.take(ColumnMeaning::File).ok_or_else(|| fields.missing_value_problem(&[ColumnMeaning::File], "file"))?;
     let is_document = fields.table.has_titles(&["path", "patient id", "unit", "kind", "sha256", "date"]);
     let owner = match (fields.take_patient_ref()?, fields.take(ColumnMeaning::Unit)) {
         (Some(who), _) => AttachmentOwner::Patient(who),
         (None, Some(unit)) if is_document => AttachmentOwner::Unit(DirectoryRef::Id(fields.id_of(&unit)?)),
-        (None, _) => return Err(fields.missing_patient()),
+        (None, _) => return Err(fields.missing_patient_problem()),
     };
-    let objection = if let AttachmentOwner::Patient(who) = &owner { consent::take(fields, who) } else { None };
-    let sha256 = fields.take(ColumnMeaning::Sha256).map(|field| digest(&field)).transpose()?;
+    let objection =
+        if let AttachmentOwner::Patient(who) = &owner { consent::take_photo_consent(fields, who) } else { None };
+    let sha256 = fields.take(ColumnMeaning::Sha256).map(|field| parse_sha256(&field)).transpose()?;
     let date = times::take_optional_moment(fields);
     // A row with a digest comes from a program. A bad date refuses it, because fixing the date would change the image's id.
     if let Some(field) = fields.take(ColumnMeaning::Date).filter(|_| sha256.is_some()) {
@@ -48,7 +50,8 @@ pub(crate) fn read(fields: &mut RowFields, attached: &mut HashMap<u32, u32>) -> 
         name: values::single_line(&take_verbatim(fields, ColumnMeaning::FileName).join(" "), NAME_CHARS_MAX),
         remarks: take_remarks(fields),
     };
-    let part = find(fields.find_file, as_written(fields.row, path.column)).map_err(|fault| path.problem(fault))?;
+    let part =
+        resolve_path(fields.find_file, raw_cell(fields.row, path.column)).map_err(|fault| path.problem(fault))?;
     if let Some(first) = attached.get(&part) {
         return Err(path.problem(Fault::Duplicate { first: u64::from(*first) }));
     }
@@ -60,15 +63,15 @@ pub(crate) fn read(fields: &mut RowFields, attached: &mut HashMap<u32, u32>) -> 
 }
 
 /// Claims the row's file before the row is validated, so that the file of a refused row is not imported as an unlisted file.
-pub(crate) fn claim(table: &Table, row: &Row, find_file: FindFile) {
+pub(crate) fn claim_file(table: &Table, row: &Row, find_file: FindFile) {
     let column = table.headings.iter().position(|heading| heading.meaning() == Some(ColumnMeaning::File));
-    if let Some(path) = column.map(|at| as_written(row, at)).filter(|path| !path.is_empty()) {
-        let _ = find(find_file, path);
+    if let Some(path) = column.map(|at| raw_cell(row, at)).filter(|path| !path.is_empty()) {
+        let _ = resolve_path(find_file, path);
     }
 }
 
 /// Resolves a path to a part. iClinic's paths omit the folder in which it keeps its files.
-pub(crate) fn find(find_file: FindFile, path: &str) -> Result<u32, Fault> {
+pub(crate) fn resolve_path(find_file: FindFile, path: &str) -> Result<u32, Fault> {
     let path = path.replace('\\', "/");
     match find_file(&path) {
         Err(Fault::NoFile) => find_file(&format!("attachment/{path}")).map_err(|_| Fault::NoFile),
@@ -76,25 +79,26 @@ pub(crate) fn find(find_file: FindFile, path: &str) -> Result<u32, Fault> {
     }
 }
 
-fn as_written(row: &Row, column: usize) -> &str {
+fn raw_cell(row: &Row, column: usize) -> &str {
     row.cells.get(column).map_or("", |cell| cells::unescape_formula(cell.trim()))
 }
 
 /// Takes the cells with this meaning exactly as typed, even a "-".
 fn take_verbatim<'a>(fields: &mut RowFields<'a>, meaning: ColumnMeaning) -> Vec<&'a str> {
     fields.take_all(meaning);
-    let columns = fields.table.ranked.iter().filter(|at| fields.table.headings[**at].meaning() == Some(meaning));
-    columns.map(|at| as_written(fields.row, *at)).filter(|cell| !cell.is_empty()).collect()
+    let columns =
+        fields.table.ranked_columns.iter().filter(|at| fields.table.headings[**at].meaning() == Some(meaning));
+    columns.map(|at| raw_cell(fields.row, *at)).filter(|cell| !cell.is_empty()).collect()
 }
 
 /// An attachment has no document, so its remarks keep the values of unknown columns.
 fn take_remarks(fields: &mut RowFields) -> String {
     let own: Vec<String> = take_verbatim(fields, ColumnMeaning::Remarks).into_iter().map(str::to_owned).collect();
-    let all: Vec<String> = own.into_iter().chain(fields.take_rest(|_| true).lines()).collect();
+    let all: Vec<String> = own.into_iter().chain(fields.take_rest(|_| true).labelled_lines()).collect();
     values::single_line(&all.join("; "), REMARKS_CHARS_MAX)
 }
 
-fn digest(field: &Field) -> Result<[u8; 32], Problem> {
+fn parse_sha256(field: &Field) -> Result<[u8; 32], Problem> {
     let bytes = HEXLOWER_PERMISSIVE.decode(field.text.as_bytes()).ok();
     bytes.and_then(|bytes| bytes.try_into().ok()).ok_or(field.problem(Fault::OtherFile))
 }
@@ -106,7 +110,7 @@ fn take_size(fields: &mut RowFields) -> Result<Option<u64>, Problem> {
         fields.put_back(field);
         return Ok(None);
     }
-    let digits = cells::canonical(&field.text, fields.date_order()).replace(['.', ',', ' ', '\u{a0}'], "");
+    let digits = cells::canonical_value(&field.text, fields.date_order()).replace(['.', ',', ' ', '\u{a0}'], "");
     digits.parse().map(Some).map_err(|_| field.problem(Fault::OtherFile))
 }
 
@@ -116,7 +120,7 @@ fn take_kind(fields: &mut RowFields) -> String {
     if is_plain && fields.table.headings[field.column].key == "kind" {
         return field.text;
     }
-    let words = key(&field.text);
+    let words = comparison_key(&field.text);
     match words.as_str() {
         "antes" | "pre" => "before".to_owned(),
         "depois" | "pos" => "after".to_owned(),

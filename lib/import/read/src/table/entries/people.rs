@@ -8,7 +8,7 @@ use crate::item::{DirectoryRef, Item, Patient, PatientRef, Phase, Practitioner};
 use crate::outline::ColumnMeaning;
 use crate::table::columns::doubts;
 use crate::table::source::cells;
-use crate::values::{self, NAME_CHARS_MAX, key};
+use crate::values::{self, NAME_CHARS_MAX, comparison_key};
 use crate::{DOCUMENT_BYTES_MAX, document};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -23,7 +23,7 @@ pub(crate) struct SeenPatients {
     facts: HashSet<[u8; 16]>,
 }
 
-fn digest(bytes: &[u8]) -> [u8; 16] {
+fn short_digest(bytes: &[u8]) -> [u8; 16] {
     let digest = Sha256::digest(bytes);
     std::array::from_fn(|at| digest[at])
 }
@@ -42,16 +42,16 @@ pub(crate) fn read_patient(fields: &mut RowFields, seen_patients: &mut SeenPatie
     };
     fields.who = Some(who.clone());
     let allergies = records::take_allergies(fields);
-    let consent = consent::take(fields, &who);
+    let consent = consent::take_photo_consent(fields, &who);
     let mut visit = records::ChartEntry::take(fields)?;
     let resource = patient_resource(fields, &patient);
     let has_visits = fields.table.has_visits;
     // In a row of a visit, a column that is not known may be about that visit.
     let is_visit = has_visits && visit.has_content_or_date();
-    let kept = fields.take_rest(|meaning| !is_visit || meaning.is_some_and(is_personal));
-    let (document, overflow) = document::with_extra_columns(resource, &kept, DOCUMENT_BYTES_MAX)?;
-    let details = has_visits.then(|| digest(&document));
-    let first_details = details.and_then(|details| seen_patients.first_details(&who, details));
+    let extras = fields.take_rest(|meaning| !is_visit || meaning.is_some_and(is_personal));
+    let (document, overflow) = document::with_extra_columns(resource, &extras, DOCUMENT_BYTES_MAX)?;
+    let details = has_visits.then(|| short_digest(&document));
+    let first_details = details.and_then(|details| seen_patients.get_or_insert_details(&who, details));
     if first_details.is_none() {
         patient.document = document;
         fields.emit(Phase::Patients, Ok(Item::Patient(patient)));
@@ -59,31 +59,31 @@ pub(crate) fn read_patient(fields: &mut RowFields, seen_patients: &mut SeenPatie
             fields::attach_text(fields, &who, "Cadastro", None, text);
         }
     } else if first_details != details {
-        visit.remarks = changed_details(&patient, &kept);
+        visit.remarks = changed_details(&patient, &extras);
     }
     let allergies =
-        allergies.iter().map(|text| records::ChartEntry::default().allergy(&who, text, &ExtraColumns::default()));
+        allergies.iter().map(|text| records::ChartEntry::default().allergy_item(&who, text, &ExtraColumns::default()));
     for item in allergies.chain(consent) {
-        if !has_visits || seen_patients.facts.insert(digest(format!("{item:?}").as_bytes())) {
+        if !has_visits || seen_patients.facts.insert(short_digest(format!("{item:?}").as_bytes())) {
             fields.emit(Phase::Records, Ok(item));
         }
     }
     if visit.has_content_or_date() {
-        visit.emit(fields, who, String::new());
+        visit.emit_record(fields, who, String::new());
     }
     Ok(())
 }
 
 impl SeenPatients {
     /// Returns the details from this patient's first row. If this is the first row, stores `details` and returns `None`.
-    fn first_details(&mut self, who: &PatientRef, details: [u8; 16]) -> Option<[u8; 16]> {
-        let name = key(&who.name);
+    fn get_or_insert_details(&mut self, who: &PatientRef, details: [u8; 16]) -> Option<[u8; 16]> {
+        let name = comparison_key(&who.name);
         let identity = match (who.id.as_str(), who.cpf.as_str(), who.birth_date.as_str()) {
             ("", "", "") => format!("{name}\nphone {}", who.phone),
             ("", cpf, birth_date) => format!("{name}\n{cpf} {birth_date}"),
             (id, ..) => format!("{name}\nid {id}"),
         };
-        let identity = digest(identity.as_bytes());
+        let identity = short_digest(identity.as_bytes());
         let first = self.patients.get(&identity).copied();
         self.patients.entry(identity).or_insert(details);
         first
@@ -96,9 +96,9 @@ fn is_personal(meaning: ColumnMeaning) -> bool {
 }
 
 /// Formats the patient's details from a later visit, for the record of that visit.
-fn changed_details(patient: &Patient, kept: &ExtraColumns) -> String {
+fn changed_details(patient: &Patient, extras: &ExtraColumns) -> String {
     let own = patient.phones.iter().chain([&patient.email]).filter(|value| !value.is_empty()).cloned();
-    own.chain(kept.lines()).collect::<Vec<_>>().join("; ")
+    own.chain(extras.labelled_lines()).collect::<Vec<_>>().join("; ")
 }
 
 fn take_patient(fields: &mut RowFields) -> Result<Patient, Problem> {
@@ -108,7 +108,7 @@ fn take_patient(fields: &mut RowFields) -> Result<Patient, Problem> {
         name.clone_from(&social_name);
     }
     if !name.contains(char::is_alphabetic) {
-        return Err(fields.missing(&[ColumnMeaning::Name], "name"));
+        return Err(fields.missing_value_problem(&[ColumnMeaning::Name], "name"));
     }
     let mut id = fields.take_id(ColumnMeaning::Id)?;
     let mut aliases = Vec::new();
@@ -122,7 +122,7 @@ fn take_patient(fields: &mut RowFields) -> Result<Patient, Problem> {
             id = number;
         }
     }
-    let cpf = fields.take_checked(ColumnMeaning::Cpf, values::cpf);
+    let cpf = fields.take_parsed(ColumnMeaning::Cpf, values::parse_cpf);
     let birth_date = fields.take_birth_date();
     let has_new_phones = fields.table.headings.iter().any(|it| it.is_from_address_book && it.key.starts_with("phone"));
     let without_phone = (has_new_phones && cpf.is_empty() && birth_date.is_empty()).then(String::new);
@@ -136,7 +136,7 @@ fn take_patient(fields: &mut RowFields) -> Result<Patient, Problem> {
         legacy_key: fields.yearless_birth_date().or(without_phone),
         phones: fields.take_phones(),
         email: take_email(fields),
-        unit: fields.take_mention(ColumnMeaning::Unit),
+        unit: fields.take_directory_ref(ColumnMeaning::Unit),
         document: Default::default(),
     })
 }
@@ -145,7 +145,7 @@ fn take_patient(fields: &mut RowFields) -> Result<Patient, Problem> {
 fn take_email(fields: &mut RowFields) -> String {
     let mut email = String::new();
     for field in fields.take_all(ColumnMeaning::Email) {
-        match values::email(&field.text) {
+        match values::parse_email(&field.text) {
             Err(fault) => fields.set_aside(field, fault),
             Ok(address) => {
                 if email.is_empty() {
@@ -168,10 +168,10 @@ fn patient_resource(fields: &mut RowFields, patient: &Patient) -> Value {
     // A column of states also has words for living patients, so only a date or a clear statement records a death.
     let day = death
         .as_ref()
-        .filter(|field| !cells::is_mark(&field.text))
-        .and_then(|field| values::birth_date(&field.text, fields.date_order()).ok());
+        .filter(|field| !cells::is_yes_or_symbol(&field.text))
+        .and_then(|field| values::parse_birth_date(&field.text, fields.date_order()).ok());
     let day = day.filter(|day| !day.is_empty());
-    let has_died = day.is_none() && death.as_ref().is_some_and(|field| doubts::records_death(&field.text));
+    let has_died = day.is_none() && death.as_ref().is_some_and(|field| doubts::is_death_recorded(&field.text));
     death.into_iter().filter(|_| day.is_none() && !has_died).for_each(|field| fields.put_back(field));
     json!({
         "resourceType": "Patient",
@@ -186,13 +186,13 @@ fn patient_resource(fields: &mut RowFields, patient: &Patient) -> Value {
         "gender": take_gender(fields),
         "telecom": phones.chain([contact("email", &patient.email)]).collect::<Value>(),
         "address": [{ "text": fields.take(ColumnMeaning::Address).map(|field| field.text) }],
-        "managingOrganization": document::reference(patient.unit.as_ref()),
+        "managingOrganization": document::directory_reference(patient.unit.as_ref()),
     })
 }
 
 fn take_gender(fields: &mut RowFields) -> Option<&'static str> {
     let field = fields.take(ColumnMeaning::Sex)?;
-    match key(&field.text).as_str() {
+    match comparison_key(&field.text).as_str() {
         "m" if fields.table.has_h_for_men => Some("female"),
         "h" => Some("male"),
         "f" | "fem" | "feminino" | "female" | "mulher" => Some("female"),
@@ -208,9 +208,9 @@ pub(crate) fn read_practitioner(fields: &mut RowFields) -> Result<(), Problem> {
     let code = fields.take_id(ColumnMeaning::Id)?;
     let name = fields.take_name();
     if name.is_empty() {
-        return Err(fields.missing(&[ColumnMeaning::Name], "name"));
+        return Err(fields.missing_value_problem(&[ColumnMeaning::Name], "name"));
     }
-    let unit = fields.take_mention(ColumnMeaning::Unit);
+    let unit = fields.take_directory_ref(ColumnMeaning::Unit);
     let resource =
         json!({ "resourceType": "Practitioner", "identifier": [{ "value": code }], "name": [{ "text": name }] });
     let (document, _) = document::with_extra_columns(resource, &fields.take_rest(|_| true), DOCUMENT_BYTES_MAX)?;

@@ -6,13 +6,13 @@ use crate::fault::{Fault, Problem};
 use crate::item::{Doubt, Item, PatientRef};
 use crate::outline::{ColumnMeaning, TableKind};
 use crate::table::Table;
-use crate::table::columns::doubts::{cell, problem};
+use crate::table::columns::doubts::{cell_text, problem_in_column};
 use crate::table::columns::header;
 use crate::table::columns::header::{Heading, REACTIONS, Suspicion};
 use crate::table::corrections::{MarkAnswer, TableCorrections};
 use crate::table::source::cells;
 use crate::table::source::rows::Row;
-use crate::values::{self, key};
+use crate::values::{self, comparison_key};
 
 /// The longest text that counts as a row's label, such as "Alergia medicamentosa".
 const LABEL_BYTES_MAX: usize = 24;
@@ -28,10 +28,10 @@ pub(super) struct PossibleFact {
 }
 
 impl PossibleFact {
-    pub(crate) fn item(&self, who: &PatientRef) -> Item {
+    pub(crate) fn to_item(&self, who: &PatientRef) -> Item {
         match self.is_allergy {
-            true => ChartEntry::default().allergy(who, &self.text, &ExtraColumns::default()),
-            false => ChartEntry::remark(who, &self.text),
+            true => ChartEntry::default().allergy_item(who, &self.text, &ExtraColumns::default()),
+            false => ChartEntry::cell_note_item(who, &self.text),
         }
     }
 }
@@ -44,15 +44,15 @@ impl Table {
         if matches!(self.kind, TableKind::Agenda | TableKind::Files) {
             let columns =
                 self.headings.iter().enumerate().filter(|(_, it)| it.meaning() == Some(ColumnMeaning::Allergies));
-            let values = columns.map(|(at, heading)| (heading, cell(row, at)));
-            let named = values.filter(|(_, text)| !values::denies_allergy(text) && !cells::is_unclear(text));
+            let values = columns.map(|(at, heading)| (heading, cell_text(row, at)));
+            let named = values.filter(|(_, text)| !values::denies_allergy(text) && !cells::is_ambiguous_symbol(text));
             all.extend(named.map(|(heading, text)| PossibleFact {
                 text: heading.allergy_text(&text),
                 is_allergy: true,
                 doubt: None,
             }));
         }
-        let clues = self.clues(row);
+        let clues = self.allergy_clues(row);
         let rank =
             |doubt: &Doubt| if let Doubt::Possible { is_answered, .. } = doubt { u8::from(*is_answered) } else { 2 };
         if let Some(doubt) = clues.iter().map(|clue| clue.doubt).min_by_key(rank) {
@@ -63,11 +63,11 @@ impl Table {
         all
     }
 
-    pub(crate) fn clues(&self, row: &Row) -> Vec<AllergyClue> {
+    pub(crate) fn allergy_clues(&self, row: &Row) -> Vec<AllergyClue> {
         let columns = self.headings.iter().enumerate().filter(|(_, heading)| !heading.is_added_by_importer);
         let clues = columns.filter_map(|(column, heading)| {
             let doubt = self.doubt_of_cell(row, column, heading)?;
-            let text = cell(row, column);
+            let text = cell_text(row, column);
             (!values::denies_allergy(&text)).then(|| AllergyClue { column, text: heading.allergy_text(&text), doubt })
         });
         clues.collect()
@@ -76,28 +76,29 @@ impl Table {
     fn doubt_of_cell(&self, row: &Row, at: usize, heading: &Heading) -> Option<Doubt> {
         let is_of_table = heading.suspicion == Some(Suspicion::InAllergyTable);
         let is_answered = heading.is_corrected;
-        let problem = if is_of_table { Fault::PossibleAllergy.into() } else { problem(Fault::PossibleAllergy, at) };
+        let problem =
+            if is_of_table { Fault::PossibleAllergy.into() } else { problem_in_column(Fault::PossibleAllergy, at) };
         let is_by_title = match heading.suspicion {
             Some(Suspicion::Allergy) => true,
             Some(Suspicion::InAllergyTable) => {
-                let text = cell(row, at);
-                text.len() <= NAME_WITH_DIGITS_BYTES_MAX || !header::is_code(&text)
+                let text = cell_text(row, at);
+                text.len() <= NAME_WITH_DIGITS_BYTES_MAX || !header::looks_like_id(&text)
             }
             Some(Suspicion::AfterAllergy) => {
-                let text = cell(row, at);
-                values::parse_flag(&cell(row, at.saturating_sub(1))) == Some(true)
+                let text = cell_text(row, at);
+                values::parse_flag(&cell_text(row, at.saturating_sub(1))) == Some(true)
                     && values::parse_flag(&text).is_none()
             }
             _ => false,
         };
         let describes_named_one =
-            || (is_of_table || REACTIONS.contains(&heading.key.as_str())) && self.has(ColumnMeaning::Allergies);
+            || (is_of_table || REACTIONS.contains(&heading.key.as_str())) && self.has_meaning(ColumnMeaning::Allergies);
         let is_possible = match heading.meaning() {
-            Some(ColumnMeaning::Allergies) if cells::is_unclear(&cell(row, at)) => true,
+            Some(ColumnMeaning::Allergies) if cells::is_ambiguous_symbol(&cell_text(row, at)) => true,
             _ if is_by_title && (is_answered || describes_named_one()) => return Some(Doubt::Dismissed),
             _ if is_by_title => true,
             Some(ColumnMeaning::Text) => {
-                row.cells.iter().enumerate().any(|(other, it)| other != at && self.labels_row(other, it))
+                row.cells.iter().enumerate().any(|(other, it)| other != at && self.labels_row_as_allergy(other, it))
             }
             // A chart already shows these columns, and every column of a record. The calendar reader checks titles itself.
             Some(ColumnMeaning::Allergies | ColumnMeaning::Title | ColumnMeaning::File | ColumnMeaning::FileName) => {
@@ -109,11 +110,11 @@ impl Table {
     }
 
     /// Whether a cell says that its whole row is about an allergy, as "Alergia" does under "Tipo".
-    fn labels_row(&self, at: usize, cell: &str) -> bool {
+    fn labels_row_as_allergy(&self, at: usize, cell: &str) -> bool {
         let meaning = self.headings.get(at).and_then(Heading::meaning);
         matches!(meaning, None | Some(ColumnMeaning::Title | ColumnMeaning::Service))
             && cell.len() < LABEL_BYTES_MAX
-            && matches!(key(cell).split(' ').next(), Some("alergia" | "alergias" | "allergy"))
+            && matches!(comparison_key(cell).split(' ').next(), Some("alergia" | "alergias" | "allergy"))
     }
 }
 
@@ -125,5 +126,5 @@ fn fact_from_note(note: &str, corrections: &TableCorrections) -> PossibleFact {
         Some(MarkAnswer::Import) => None,
         _ => Some(Doubt::Dismissed),
     };
-    PossibleFact { text: cells::clean(note), is_allergy, doubt }
+    PossibleFact { text: cells::clean_cell(note), is_allergy, doubt }
 }

@@ -11,7 +11,7 @@ use crate::outline::ColumnMeaning;
 use crate::table::columns::header::Heading;
 use crate::table::rich_text::{entities, packed};
 use crate::table::source::cells;
-use crate::values::{self, key};
+use crate::values::{self, comparison_key};
 use crate::{DOCUMENT_BYTES_MAX, document};
 use jiff::civil::Time;
 use plantao_import_words::titles::MeaningDetail;
@@ -27,19 +27,19 @@ const ID_PREFIXES: &str =
 /// of the table's name, else of its text column's title, so a date in the name of a nightly export changes no id.
 pub(crate) fn id_prefix(part_name: &str, headings: &[Heading]) -> Option<&'static str> {
     let sort_in = |words: &str| ID_PREFIXES.split(' ').find(|start| words.contains(start));
-    let name = key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
+    let name = comparison_key(part_name.rsplit(['/', '#']).next().unwrap_or_default());
     let texts = headings.iter().filter(|heading| heading.meaning() == Some(ColumnMeaning::Text));
     let by_title = || sort_in(&texts.min_by_key(|heading| heading.sense.map(|sense| sense.rank))?.key);
     if name.contains("evoluc") { None } else { sort_in(&name).or_else(by_title) }
 }
 
 /// Reads a row of a table of records.
-pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
+pub(crate) fn read_record_row(fields: &mut RowFields) -> Result<(), Problem> {
     let id = match (fields.table.id_prefix, fields.take_id(ColumnMeaning::Id)?) {
-        (Some(series), id) if !id.is_empty() => values::short_id(&format!("{series}-{id}")),
+        (Some(series), id) if !id.is_empty() => values::id_or_hash(&format!("{series}-{id}")),
         (_, id) => id,
     };
-    let who = fields.take_patient_ref()?.ok_or_else(|| fields.missing_patient())?;
+    let who = fields.take_patient_ref()?.ok_or_else(|| fields.missing_patient_problem())?;
     // Until a correction names the allergy column, a row of an allergy table is only a question. A note would outlast the answer.
     let is_open = |clue: &AllergyClue| {
         matches!(clue.doubt, Doubt::Possible { problem: Problem { column: None, .. }, is_answered: false })
@@ -49,7 +49,7 @@ pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
         .headings
         .iter()
         .any(|it| it.suspicion == Some(crate::table::columns::header::Suspicion::InAllergyTable));
-    if is_of_allergies && !fields.table.defers_questions && fields.table.clues(fields.row).iter().any(is_open) {
+    if is_of_allergies && !fields.table.defers_questions && fields.table.allergy_clues(fields.row).iter().any(is_open) {
         return Ok(());
     }
     // A list of visits and services has no clinical text. Like an agenda, it may be the clinic's only list of its patients.
@@ -64,20 +64,20 @@ pub(crate) fn read(fields: &mut RowFields) -> Result<(), Problem> {
     if !visit.has_content() && !has_allergy_column {
         // A note may be only a picture.
         return Err(if visit.text.is_empty() {
-            fields.missing(&[ColumnMeaning::Text], "text")
+            fields.missing_value_problem(&[ColumnMeaning::Text], "text")
         } else {
             Fault::FormattedText.into()
         });
     }
-    let objection = consent::take(fields, &who);
+    let objection = consent::take_photo_consent(fields, &who);
     // In a list of allergies, the other columns describe the reaction. Beside a text, they belong to the visit.
-    let (about, kept) = match visit.has_content() {
+    let (about, extras) = match visit.has_content() {
         true => (&ChartEntry::default(), ExtraColumns::default()),
         false => (&visit, fields.take_rest(|_| true)),
     };
-    let allergies: Vec<Item> = allergies.iter().map(|text| about.allergy(&who, text, &kept)).collect();
+    let allergies: Vec<Item> = allergies.iter().map(|text| about.allergy_item(&who, text, &extras)).collect();
     if visit.has_content() {
-        visit.emit(fields, who, id);
+        visit.emit_record(fields, who, id);
     }
     allergies.into_iter().chain(objection).for_each(|item| fields.emit(Phase::Records, Ok(item)));
     Ok(())
@@ -102,7 +102,7 @@ impl ChartEntry {
     pub(crate) fn take(fields: &mut RowFields) -> Result<Self, Problem> {
         let mut titles: Vec<String> =
             fields.take_all(ColumnMeaning::Title).into_iter().map(|field| field.text).collect();
-        titles.extend(fields.take(ColumnMeaning::Service).map(|field| packed::names(&field.text)));
+        titles.extend(fields.take(ColumnMeaning::Service).map(|field| packed::packed_names(&field.text)));
         titles.retain(|title| !title.is_empty());
         let mut visit = Self::take_text(fields)?;
         visit.title = titles.join(" · ");
@@ -117,7 +117,7 @@ impl ChartEntry {
         let mut images = Vec::new();
         for field in fields.take_all(ColumnMeaning::Text) {
             let heading = &fields.table.headings[field.column];
-            let mut plain = packed::text(&field.text, &mut images).map_err(|fault| field.problem(fault))?;
+            let mut plain = packed::cell_to_text(&field.text, &mut images).map_err(|fault| field.problem(fault))?;
             if plain.text == field.text {
                 plain.text.insert_str(0, cells::indent_of_columns(&fields.row.cells[field.column]));
             }
@@ -145,26 +145,26 @@ impl ChartEntry {
     }
 
     /// Emits the record with all remaining values of the row, and the images that it names.
-    pub(super) fn emit(self, fields: &mut RowFields, who: PatientRef, id: String) {
-        let mut kept = fields.take_rest(|_| true);
+    pub(super) fn emit_record(self, fields: &mut RowFields, who: PatientRef, id: String) {
+        let mut extras = fields.take_rest(|_| true);
         if let Some(Moment::Local(clock)) = self.authored
             && clock.time() != Time::midnight()
         {
-            kept.add("Hora", values::time_text(clock.time()));
+            extras.add("Hora", values::format_time_of_day(clock.time()));
         }
         if !self.remarks.is_empty() {
-            kept.add("Cadastro nesta data", self.remarks.clone());
+            extras.add("Cadastro nesta data", self.remarks.clone());
         }
         let document_of = |text: &str| {
-            document::to_bytes(json!({
+            document::serialize_without_empty(json!({
                 "resourceType": "ClinicalImpression",
                 "status": if self.is_deleted { "entered-in-error" } else { "completed" },
-                "subject": document::subject(&who),
-                "date": self.authored.map(document::date_time),
-                "assessor": document::reference(self.author.as_ref()),
+                "subject": document::patient_reference(&who),
+                "date": self.authored.map(document::fhir_date_time),
+                "assessor": document::directory_reference(self.author.as_ref()),
                 "code": { "text": self.title },
                 "summary": text,
-                "note": kept.notes(),
+                "note": extras.to_fhir_notes(),
             }))
         };
         let document = document_of(&self.text);
@@ -188,11 +188,12 @@ impl ChartEntry {
             // A file is identified by its bytes, so the right text would enter the chart beside the legacy text.
             fields.emit(Phase::Records, Err(Fault::FormattedText.into()));
         } else {
-            fields::attach_text(fields, &who, "Evolução", self.authored, self.plain_text(&kept));
+            fields::attach_text(fields, &who, "Evolução", self.authored, self.plain_text(&extras));
         }
         for path in self.images.iter().filter(|_| !self.is_deleted) {
-            let image = files::find(fields.find_file, path).map(|part| {
-                let plain = document::attachment(AttachmentOwner::Patient(who.clone()), AttachmentLocation::Part(part));
+            let image = files::resolve_path(fields.find_file, path).map(|part| {
+                let plain =
+                    document::bare_attachment(AttachmentOwner::Patient(who.clone()), AttachmentLocation::Part(part));
                 Item::Attachment(Attachment { date: self.authored, ..plain })
             });
             fields.emit(Phase::Images, image.map_err(Problem::from));
@@ -200,8 +201,8 @@ impl ChartEntry {
     }
 
     /// Builds an allergy record. It has no id, so a changed cell adds a record and never replaces one.
-    pub(super) fn allergy(&self, who: &PatientRef, text: &str, kept: &ExtraColumns) -> Item {
-        let document = document::allergy(who, text, self.authored, self.author.as_ref(), kept);
+    pub(super) fn allergy_item(&self, who: &PatientRef, text: &str, extras: &ExtraColumns) -> Item {
+        let document = document::allergy_document(who, text, self.authored, self.author.as_ref(), extras);
         let id = String::new();
         let kind = "AllergyIntolerance".to_owned();
         let patient = who.clone();
@@ -219,11 +220,11 @@ impl ChartEntry {
     }
 
     /// Converts a note on a cell to a record without a date.
-    pub(super) fn remark(who: &PatientRef, text: &str) -> Item {
-        let document = document::to_bytes(json!({
+    pub(super) fn cell_note_item(who: &PatientRef, text: &str) -> Item {
+        let document = document::serialize_without_empty(json!({
             "resourceType": "ClinicalImpression",
             "status": "completed",
-            "subject": document::subject(who),
+            "subject": document::patient_reference(who),
             "code": { "text": "Anotação na planilha" },
             "summary": text,
         }));
@@ -243,10 +244,11 @@ impl ChartEntry {
         })
     }
 
-    fn plain_text(&self, kept: &ExtraColumns) -> String {
-        let author =
-            document::reference(self.author.as_ref())["display"].as_str().map(|name| format!("Profissional: {name}"));
-        let head = [single_line(&self.title, TITLE_CHARS_MAX)].into_iter().chain(author).chain(kept.lines());
+    fn plain_text(&self, extras: &ExtraColumns) -> String {
+        let author = document::directory_reference(self.author.as_ref())["display"]
+            .as_str()
+            .map(|name| format!("Profissional: {name}"));
+        let head = [single_line(&self.title, TITLE_CHARS_MAX)].into_iter().chain(author).chain(extras.labelled_lines());
         format!("{}\n\n{}", head.collect::<Vec<_>>().join("\n"), self.text).trim().to_owned()
     }
 }
@@ -256,7 +258,7 @@ pub(super) fn take_allergies(fields: &mut RowFields) -> Vec<String> {
     let (denials, allergies): (Vec<_>, Vec<_>) = fields
         .take_all(ColumnMeaning::Allergies)
         .into_iter()
-        .partition(|field| values::denies_allergy(&field.text) || cells::is_unclear(&field.text));
+        .partition(|field| values::denies_allergy(&field.text) || cells::is_ambiguous_symbol(&field.text));
     denials.into_iter().for_each(|field| fields.put_back(field));
     allergies.iter().map(|field| fields.table.headings[field.column].allergy_text(&field.text)).collect()
 }

@@ -21,7 +21,7 @@ const ACCENTS: [(&str, char); 6] = [
 ];
 
 /// Decodes every entity. As in a browser, the numbers 128 to 159 mean the signs of Windows-1252, so `&#150;` is a dash.
-pub(crate) fn decode_all(text: &str) -> Cow<'_, str> {
+pub(crate) fn decode_all_entities(text: &str) -> Cow<'_, str> {
     let is_control = |it: char| ('\u{80}'..='\u{9f}').contains(&it);
     let sign = |it: char| WINDOWS_1252.decode_without_bom_handling(&[it as u8]).0.chars().next().unwrap_or(it);
     match html_escape::decode_html_entities(text) {
@@ -34,15 +34,15 @@ pub(crate) fn decode_all(text: &str) -> Cow<'_, str> {
 
 /// Decodes every entity in the values of a document. Returns `None` if it has none.
 pub(crate) fn decode_document(bytes: &[u8]) -> Option<Bytes> {
-    let Cow::Owned(_) = decode_all(str::from_utf8(bytes).ok()?) else { return None };
+    let Cow::Owned(_) = decode_all_entities(str::from_utf8(bytes).ok()?) else { return None };
     let mut resource = serde_json::from_slice(bytes).ok()?;
     decode_values(&mut resource);
-    Some(document::to_bytes(resource))
+    Some(document::serialize_without_empty(resource))
 }
 
 fn decode_values(value: &mut Value) {
     match value {
-        Value::String(text) => *text = decode_all(text).into_owned(),
+        Value::String(text) => *text = decode_all_entities(text).into_owned(),
         Value::Array(all) => all.iter_mut().for_each(decode_values),
         Value::Object(fields) => fields.values_mut().for_each(decode_values),
         _ => {}
@@ -50,11 +50,11 @@ fn decode_values(value: &mut Value) {
 }
 
 /// Decodes the entities of the [legacy text](crate::Record::legacy_document). Its result must never change.
-pub(crate) fn decode_basic(text: &str) -> String {
+pub(crate) fn decode_basic_entities(text: &str) -> String {
     let mut pieces = text.split('&');
     let mut plain = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
-        match piece.split_once(';').and_then(|(name, rest)| Some((entity(name)?, rest))) {
+        match piece.split_once(';').and_then(|(name, rest)| Some((decode_entity(name)?, rest))) {
             Some((decoded, rest)) => plain.extend([decoded.as_str(), rest]),
             None => plain.extend(["&", piece]),
         }
@@ -62,7 +62,7 @@ pub(crate) fn decode_basic(text: &str) -> String {
     crate::values::compose_accents(&plain)
 }
 
-fn entity(name: &str) -> Option<String> {
+fn decode_entity(name: &str) -> Option<String> {
     if let Some(number) = name.strip_prefix('#') {
         let code = number.strip_prefix(['x', 'X']).map_or_else(|| number.parse(), |hex| u32::from_str_radix(hex, 16));
         return char::from_u32(code.ok()?).map(String::from);

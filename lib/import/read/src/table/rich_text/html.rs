@@ -2,7 +2,7 @@
 
 use super::entities;
 use super::layout::{Grid, ListMarker};
-use super::plain::{PICTURE, TextVersion, lines};
+use super::plain::{PICTURE, TextVersion, join_lines};
 
 const BREAKING_TAGS: &str = "p br div li tr ul ol table h1 h2 h3 h4 h5 h6";
 /// Tags that are dropped. Others stay: striking a word out changes a text's meaning, and "<limite>" may not be a tag at all.
@@ -13,39 +13,39 @@ const EDITOR_TAGS: &str = "!doctype meta link o:p ![if ![endif] figure col colgr
 const HIDDEN_PARTS: [(&str, &str); 3] = [("!--", "-->"), ("head>", "</head>"), ("style", "</style>")];
 
 /// Returns the plain text. A cell without HTML stays as it is.
-pub(crate) fn text(cell: &str, reading: TextVersion) -> String {
+pub(crate) fn html_to_text(cell: &str, version: TextVersion) -> String {
     if !["</", "<br", "<BR", "<p>"].iter().any(|mark| cell.contains(mark)) {
         return cell.to_owned();
     }
-    let shown = if reading == TextVersion::Full { strip_hidden(cell) } else { cell.to_owned() };
+    let shown = if version == TextVersion::Full { strip_hidden(cell) } else { cell.to_owned() };
     let mut pieces = shown.split('<');
     let mut layout = HtmlLayout { is_file: cell.len() > crate::DOCUMENT_BYTES_MAX, ..HtmlLayout::default() };
     let mut plain = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
         let (tag, rest) = piece.split_once('>').unwrap_or_default();
-        if reading == TextVersion::Full && layout.handle_tag(&tag.to_ascii_lowercase(), &mut plain) {
+        if version == TextVersion::Full && layout.apply_layout_tag(&tag.to_ascii_lowercase(), &mut plain) {
             plain += if layout.awaits_text { rest.trim_start() } else { rest };
             layout.awaits_text &= rest.trim().is_empty();
             continue;
         }
         plain.extend(match piece {
-            _ if is_among(BREAKING_TAGS, tag) => ["\n", rest],
-            _ if is_among("td th", tag) => [" ", rest],
-            _ if is_among(SILENT_TAGS, tag) => ["", rest],
+            _ if is_tag_among(BREAKING_TAGS, tag) => ["\n", rest],
+            _ if is_tag_among("td th", tag) => [" ", rest],
+            _ if is_tag_among(SILENT_TAGS, tag) => ["", rest],
             _ => ["<", piece],
         });
     }
     layout.grid.end_row(&mut plain);
     // The source's own indentation shows nothing. Blanks that were typed may put a title above its column.
-    if reading == TextVersion::Full {
+    if version == TextVersion::Full {
         plain = Vec::from_iter(plain.lines().map(str::trim_ascii_start)).join("\n");
     }
-    let typed = entities::decode_basic(&plain);
-    let has_columns = reading == TextVersion::Full && typed.lines().any(|line| line.trim().contains("   "));
-    lines(typed.lines().map(|line| if has_columns { line.trim_end() } else { line.trim() }.to_owned()))
+    let typed = entities::decode_basic_entities(&plain);
+    let has_columns = version == TextVersion::Full && typed.lines().any(|line| line.trim().contains("   "));
+    join_lines(typed.lines().map(|line| if has_columns { line.trim_end() } else { line.trim() }.to_owned()))
 }
 
-fn is_among(names: &str, tag: &str) -> bool {
+fn is_tag_among(names: &str, tag: &str) -> bool {
     let name = tag.trim_start_matches('/').split([' ', '/']).next().unwrap_or_default();
     names.split(' ').any(|known| known.eq_ignore_ascii_case(name))
 }
@@ -92,7 +92,7 @@ struct List {
 
 impl HtmlLayout {
     /// Follows a tag in lower case. Returns `false` if the full text and the legacy text treat that tag alike.
-    fn handle_tag(&mut self, tag: &str, plain: &mut String) -> bool {
+    fn apply_layout_tag(&mut self, tag: &str, plain: &mut String) -> bool {
         match tag.split([' ', '\r', '\n']).next().unwrap_or_default() {
             "ol" | "ul" => self.lists.push(List::new(tag)),
             "/ol" | "/ul" => _ = self.lists.pop(),
@@ -117,8 +117,8 @@ impl HtmlLayout {
                 *plain += PICTURE;
                 return true;
             }
-            _ if is_among(EDITOR_TAGS, tag) => return true,
-            _ if self.awaits_text && (is_among("p div", tag) || is_among(SILENT_TAGS, tag)) => return true,
+            _ if is_tag_among(EDITOR_TAGS, tag) => return true,
+            _ if self.awaits_text && (is_tag_among("p div", tag) || is_tag_among(SILENT_TAGS, tag)) => return true,
             _ => {}
         }
         self.awaits_text = false;
@@ -144,7 +144,7 @@ impl List {
         let number = number_after(" value=", tag).unwrap_or(self.numbers[indent]);
         let is_counted = !matches!(marker, ListMarker::None | ListMarker::Bullet | ListMarker::Box { .. });
         self.numbers[indent] = number.saturating_add(is_counted.into());
-        marker.text(number, depth + indent)
+        marker.item_prefix(number, depth + indent)
     }
 }
 

@@ -92,7 +92,7 @@ pub(super) enum ListMarker {
 
 impl ListMarker {
     /// Returns the beginning of an item's line. A dash stands for each list around its own.
-    pub(crate) fn text(self, number: u32, depth: usize) -> String {
+    pub(crate) fn item_prefix(self, number: u32, depth: usize) -> String {
         const ONES: [&str; 10] = ["", "i", "ii", "iii", "iv", "v", "vi", "vii", "viii", "ix"];
         let mark = match (self, number) {
             (Self::Bullet, _) if depth == 0 => "• ".to_owned(),

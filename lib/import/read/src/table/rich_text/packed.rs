@@ -1,6 +1,6 @@
 //! Cells that hold JSON or HTML, as iClinic and other web programs export their lists and texts.
 
-use super::plain::{BULLETS, PlainText, TextVersion, chooses_symbols, lines};
+use super::plain::{BULLETS, PlainText, TextVersion, join_lines, selects_symbol_font};
 use super::{entities, html, rtf};
 use crate::encoding::garbled;
 use crate::fault::Fault;
@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 /// The keys of a packed block that hold only bookkeeping.
 const TECHNICAL: [&str; 6] = ["id", "pk", "kind", "ordering", "date_added", "tab"];
 
-fn unpack(cell: &str) -> Option<Value> {
+fn parse_packed_json(cell: &str) -> Option<Value> {
     let json = cell
         .strip_prefix("json::")
         .or_else(|| (cell.starts_with("[{") || cell.starts_with("{\"") || cell == "[]").then_some(cell))?;
@@ -17,8 +17,8 @@ fn unpack(cell: &str) -> Option<Value> {
 }
 
 /// The names in a packed list, or the cell itself.
-pub(crate) fn names(cell: &str) -> String {
-    let list = match unpack(cell) {
+pub(crate) fn packed_names(cell: &str) -> String {
+    let list = match parse_packed_json(cell) {
         None => return cell.to_owned(),
         Some(Value::Array(list)) => list,
         Some(one) => vec![one],
@@ -27,18 +27,20 @@ pub(crate) fn names(cell: &str) -> String {
 }
 
 /// Returns the cell as plain text. The paths of the images that it names are added to `images`.
-pub(crate) fn text(cell: &str, images: &mut Vec<String>) -> Result<PlainText, Fault> {
+pub(crate) fn cell_to_text(cell: &str, images: &mut Vec<String>) -> Result<PlainText, Fault> {
     if has_meaning_in_its_style(cell) {
         return Err(Fault::FormattedText);
     }
-    let plain = rtf::text(cell).unwrap_or_else(|| {
-        let packed = unpack(cell);
-        let read = |reading, images: &mut Vec<String>| {
-            packed.as_ref().map_or_else(|| html::text(cell, reading), |value| describe(value, reading, images))
+    let plain = rtf::rtf_to_text(cell).unwrap_or_else(|| {
+        let packed = parse_packed_json(cell);
+        let read = |version, images: &mut Vec<String>| {
+            packed
+                .as_ref()
+                .map_or_else(|| html::html_to_text(cell, version), |value| describe_json(value, version, images))
         };
         Ok(PlainText { text: read(TextVersion::Full, images), legacy_text: read(TextVersion::Legacy, &mut Vec::new()) })
     })?;
-    if garbled::has_garbled_escapes(cell, &entities::decode_all(&plain.text)) {
+    if garbled::has_garbled_escapes(cell, &entities::decode_all_entities(&plain.text)) {
         Err(Fault::FormattedText)
     } else {
         Ok(plain)
@@ -51,7 +53,7 @@ fn has_meaning_in_its_style(cell: &str) -> bool {
     let tags = Vec::from_iter(shown.split('<').skip(1).filter_map(|piece| piece.split_once('>')));
     let is_bullet = |at: usize| {
         let text = tags[at..].iter().take(3).map(|(_, content)| content.trim()).find(|text| !text.is_empty());
-        text.is_some_and(|text| entities::decode_all(text).trim().trim_start_matches(BULLETS).is_empty())
+        text.is_some_and(|text| entities::decode_all_entities(text).trim().trim_start_matches(BULLETS).is_empty())
     };
     cell.contains("line-through")
         || tags.iter().enumerate().any(|(at, (tag, content))| {
@@ -61,29 +63,29 @@ fn has_meaning_in_its_style(cell: &str) -> bool {
             let is_blank = *content == "&nbsp;" && tags.get(at + 1).is_some_and(|(next, _)| next.starts_with('/'));
             let is_hidden = (tag.contains("display:none") || tag.contains("visibility:hidden")) && !is_blank;
             let is_reversed = tag.starts_with("ol") && tag.contains("reversed");
-            is_raised || is_hidden || is_reversed || (chooses_symbols(&tag) && !is_bullet(at))
+            is_raised || is_hidden || is_reversed || (selects_symbol_font(&tag) && !is_bullet(at))
         })
 }
 
 /// The recursion is bounded, because the JSON parser limits the depth.
-fn describe(value: &Value, reading: TextVersion, images: &mut Vec<String>) -> String {
+fn describe_json(value: &Value, version: TextVersion, images: &mut Vec<String>) -> String {
     match value {
         Value::Null => String::new(),
-        Value::String(text) => html::text(text, reading),
-        Value::Array(all) => lines(all.iter().map(|one| describe(one, reading, images))),
-        Value::Object(block) => describe_block(block, reading, images),
+        Value::String(text) => html::html_to_text(text, version),
+        Value::Array(all) => join_lines(all.iter().map(|one| describe_json(one, version, images))),
+        Value::Object(block) => describe_block(block, version, images),
         other => other.to_string(),
     }
 }
 
-fn describe_block(block: &Map<String, Value>, reading: TextVersion, images: &mut Vec<String>) -> String {
+fn describe_block(block: &Map<String, Value>, version: TextVersion, images: &mut Vec<String>) -> String {
     let name = block.get("name").and_then(Value::as_str).filter(|_| block.contains_key("value"));
     let is_shown = |key: &str| !TECHNICAL.contains(&key) && (key != "name" || name.is_none());
     let mut fields: Vec<_> = block.iter().filter(|(key, _)| is_shown(key)).collect();
     fields.sort_by_key(|(key, _)| (*key != "value", *key));
-    lines(fields.into_iter().map(|(key, value)| {
+    join_lines(fields.into_iter().map(|(key, value)| {
         images.extend(value.as_str().filter(|path| key == "image" && !path.is_empty()).map(str::to_owned));
-        let text = describe(value, reading, images);
+        let text = describe_json(value, version, images);
         match (key.as_str(), name) {
             _ if text.is_empty() => text,
             ("value", Some(name)) => format!("{}: {text}", name.trim_end_matches([':', ' '])),

@@ -21,7 +21,7 @@ pub(crate) struct PlainText {
 }
 
 /// Whether an HTML tag in lower case chooses a font of symbols.
-pub(crate) fn chooses_symbols(tag: &str) -> bool {
+pub(crate) fn selects_symbol_font(tag: &str) -> bool {
     tag.contains("font") && (tag.contains("symbol") || tag.contains("wingdings"))
 }
 
@@ -30,6 +30,6 @@ pub(crate) fn is_exponent(before: &str, raised: &str) -> bool {
     before.ends_with(|it: char| it.is_ascii_digit()) && raised.starts_with(|it: char| it.is_ascii_digit() || it == '-')
 }
 
-pub(crate) fn lines(parts: impl Iterator<Item = String>) -> String {
+pub(crate) fn join_lines(parts: impl Iterator<Item = String>) -> String {
     parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n")
 }

@@ -9,9 +9,9 @@ use std::collections::{BTreeSet, VecDeque};
 /// The most table columns that Word allows.
 const COLUMNS_MAX: usize = 63;
 /// RTF groups that hold metadata and no document text.
-const TABLES: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", "*"];
+const METADATA_GROUPS: [&str; 6] = ["fonttbl", "colortbl", "stylesheet", "info", "pict", "*"];
 /// A text box, a formula, and the tick box or the choice of a form. Their content is within metadata.
-const UNREAD: [&str; 3] = ["shptxt", "mmath", "ffres"];
+const UNSUPPORTED_GROUPS: [&str; 3] = ["shptxt", "mmath", "ffres"];
 /// The control words that the [legacy text](crate::Record::legacy_document) leaves out.
 #[rustfmt::skip]
 const SIGNS: [(&str, char); 15] = [
@@ -22,7 +22,7 @@ const SIGNS: [(&str, char); 15] = [
 
 /// Follows the font of the text. In a font of symbols, "m" is "µ" and "³" is "≥".
 #[derive(Default)]
-struct Fonts {
+struct FontTracker {
     symbol_fonts: BTreeSet<i32>,
     /// In these fonts an escaped byte belongs to another code page, such as the Greek one.
     foreign: BTreeSet<i32>,
@@ -32,8 +32,8 @@ struct Fonts {
     outer: Vec<i32>,
 }
 
-impl Fonts {
-    fn handle_control_word(&mut self, word: &str, number: Option<i32>) {
+impl FontTracker {
+    fn apply_control_word(&mut self, word: &str, number: Option<i32>) {
         match (word, number) {
             ("deff", Some(font)) => (self.default, self.current) = (font, font),
             ("f", Some(font)) => self.current = font,
@@ -45,28 +45,28 @@ impl Fonts {
     }
 
     /// Spaces and the bullet of a list look the same in every font.
-    fn changes(&self, letter: char) -> bool {
+    fn changes_character(&self, letter: char) -> bool {
         self.symbol_fonts.contains(&self.current) && !letter.is_whitespace() && !BULLETS.contains(&letter)
     }
 }
 
 /// Returns the plain text, or `None` if the cell is not RTF. Fails if the plain text would say something else.
-pub(crate) fn text(cell: &str) -> Option<Result<PlainText, Fault>> {
+pub(crate) fn rtf_to_text(cell: &str) -> Option<Result<PlainText, Fault>> {
     let body = cell.strip_prefix("{\\rtf")?.trim_start_matches(|c: char| c.is_ascii_digit());
-    Some(read(body, TextVersion::Full).and_then(|(text, differs)| {
-        let legacy_text = if differs { read(body, TextVersion::Legacy)?.0 } else { text.clone() };
+    Some(convert_body(body, TextVersion::Full).and_then(|(text, differs)| {
+        let legacy_text = if differs { convert_body(body, TextVersion::Legacy)?.0 } else { text.clone() };
         Ok(PlainText { text, legacy_text })
     }))
 }
 
 /// Returns the plain text, and whether it has something that the legacy text leaves out.
-fn read(mut rest: &str, reading: TextVersion) -> Result<(String, bool), Fault> {
+fn convert_body(mut rest: &str, version: TextVersion) -> Result<(String, bool), Fault> {
     let mut plain = String::new();
     let mut differs = false;
     // `hidden_from` is the depth of the group that is being skipped. After `\u`, one character for older readers follows.
     let (mut depth, mut hidden_from, mut skips) = (1_usize, None, false);
     let (mut has_other_code_page, mut has_other_skip) = (false, false);
-    let (mut fonts, mut table) = (Fonts::default(), RtfTable::default());
+    let (mut fonts, mut table) = (FontTracker::default(), RtfTable::default());
     let has_typed_tabs = rest.contains('\t');
     // A writer repeats each number of a list as text, for readers that do not count.
     let has_list_texts = rest.contains("\\pntext") || rest.contains("\\listtext");
@@ -87,16 +87,16 @@ fn read(mut rest: &str, reading: TextVersion) -> Result<(String, bool), Fault> {
             }
             '\r' | '\n' => None,
             // Delphi ends a text with this character.
-            '\0' if reading == TextVersion::Full => {
+            '\0' if version == TextVersion::Full => {
                 differs = true;
                 None
             }
             '\\' => {
-                let (word, number) = control(&mut rest);
+                let (word, number) = take_control_word(&mut rest);
                 is_unicode = word == "u";
-                fonts.handle_control_word(word, number);
+                fonts.apply_control_word(word, number);
                 let is_shown = hidden_from.is_none_or(|from| word == "shppict" && from == depth);
-                hidden_from = hidden_from.or(TABLES.contains(&word).then_some(depth));
+                hidden_from = hidden_from.or(METADATA_GROUPS.contains(&word).then_some(depth));
                 has_other_code_page |=
                     matches!(word, "mac" | "pc" | "pca") || (word == "ansicpg" && !matches!(number, Some(0 | 1252)));
                 has_other_skip = if word == "uc" { number != Some(1) } else { has_other_skip };
@@ -113,19 +113,19 @@ fn read(mut rest: &str, reading: TextVersion) -> Result<(String, bool), Fault> {
                 // Word writes a sign such as "≥" as a field, whose instruction is metadata and whose result is empty.
                 let is_field = |name| word == "fldinst" && rest.trim_start_matches([' ', '{']).starts_with(name);
                 if ["SYMBOL", "FORMCHECKBOX", "FORMDROPDOWN"].into_iter().any(is_field)
-                    || UNREAD.contains(&word)
+                    || UNSUPPORTED_GROUPS.contains(&word)
                     || (!has_list_texts && (word == "pnlvlbody" || (word == "ls" && is_shown)))
                     || (misleads && hidden_from.is_none())
                 {
                     return Err(Fault::FormattedText);
                 }
-                if let Some(address) = link_address(word, rest).filter(|_| reading == TextVersion::Full) {
+                if let Some(address) = link_address(word, rest).filter(|_| version == TextVersion::Full) {
                     plain.extend(["<", address, "> "]);
                     differs = true;
                 }
-                if reading == TextVersion::Full
+                if version == TextVersion::Full
                     && is_shown
-                    && (add_sign(&mut plain, word) || table.handle_control_word(&mut plain, word, number))
+                    && (add_sign(&mut plain, word) || table.apply_control_word(&mut plain, word, number))
                 {
                     (differs, skips) = (true, false);
                     continue;
@@ -137,7 +137,7 @@ fn read(mut rest: &str, reading: TextVersion) -> Result<(String, bool), Fault> {
         if let Some(letter) = letter.filter(|_| hidden_from.is_none())
             && (!std::mem::replace(&mut skips, is_unicode) || is_unicode)
         {
-            if fonts.changes(letter) {
+            if fonts.changes_character(letter) {
                 return Err(Fault::FormattedText);
             }
             plain.push(letter);
@@ -148,7 +148,7 @@ fn read(mut rest: &str, reading: TextVersion) -> Result<(String, bool), Fault> {
     if !keeps_tabs && !has_typed_tabs {
         plain = plain.replace('\t', " ");
     }
-    let keeps_tabs = keeps_tabs && reading == TextVersion::Full;
+    let keeps_tabs = keeps_tabs && version == TextVersion::Full;
     let plain = plain.trim_end().trim_start_matches(|it: char| it.is_whitespace() && !(keeps_tabs && it == '\t'));
     // An export may have cut a long note off.
     if depth == 0 { Ok((plain.to_owned(), differs || keeps_tabs)) } else { Err(Fault::FormattedText) }
@@ -194,7 +194,7 @@ struct RtfTable {
 
 impl RtfTable {
     /// Returns whether a control word belongs to the grid, and so gives no letter.
-    fn handle_control_word(&mut self, plain: &mut String, word: &str, number: Option<i32>) -> bool {
+    fn apply_control_word(&mut self, plain: &mut String, word: &str, number: Option<i32>) -> bool {
         match word {
             "trowd" if !self.grid.is_in_row() => {
                 (self.borders, self.left) = (VecDeque::new(), None);
@@ -233,7 +233,7 @@ impl RtfTable {
 }
 
 /// Takes a control word with its number, or a control symbol.
-fn control<'a>(rest: &mut &'a str) -> (&'a str, Option<i32>) {
+fn take_control_word<'a>(rest: &mut &'a str) -> (&'a str, Option<i32>) {
     let letters = rest.find(|c: char| !c.is_ascii_alphabetic()).unwrap_or(rest.len());
     let (word, after) =
         rest.split_at(if letters == 0 { rest.chars().next().map_or(0, char::len_utf8) } else { letters });

@@ -1,7 +1,7 @@
 //! Cleans the text of a cell of the artefacts that the saving program added.
 
 use crate::item::Moment;
-use crate::values::{self, DateOrder, compose_accents, local_text, parse_flag, time_text};
+use crate::values::{self, DateOrder, compose_accents, format_local_time, format_time_of_day, parse_flag};
 
 /// The text that stands for a workbook cell with an error, or with a formula that has no result.
 pub(super) const ERROR: &str = "#VALUE!";
@@ -27,7 +27,7 @@ pub(crate) fn unescape_formula(cell: &str) -> &str {
 }
 
 /// Returns the cell's value: trimmed, with `\n` between its lines, and empty if the cell is a placeholder for no value.
-pub(crate) fn clean(cell: &str) -> String {
+pub(crate) fn clean_cell(cell: &str) -> String {
     let cell = unescape_formula(cell.trim()).trim();
     // Both forms keep a spreadsheet from dropping leading zeros.
     let as_formula = cell.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"'));
@@ -40,7 +40,7 @@ pub(crate) fn clean(cell: &str) -> String {
     }
 }
 
-/// Returns the blanks that [`clean`] takes from the first of several lines, if they put a title above its column.
+/// Returns the blanks that [`clean_cell`] takes from the first of several lines, if they put a title above its column.
 pub(crate) fn indent_of_columns(cell: &str) -> &str {
     let text = cell.trim();
     let is_wide = |blanks: &str| blanks.contains('\t') || blanks.contains("   ");
@@ -61,13 +61,13 @@ pub(crate) fn is_digits(text: &str) -> bool {
 }
 
 /// Whether a spreadsheet has rounded a long number to something like `1,23E+10`.
-pub(crate) fn is_rounded(cell: &str) -> bool {
+pub(crate) fn is_scientific_notation(cell: &str) -> bool {
     let Some((mantissa, exponent)) = cell.split_once("E+").or_else(|| cell.split_once("e+")) else { return false };
     is_digits(exponent) && mantissa.split([',', '.']).all(is_digits)
 }
 
 /// Parses a plain number, with a decimal comma or point.
-pub(crate) fn number(cell: &str) -> Option<f64> {
+pub(crate) fn parse_number(cell: &str) -> Option<f64> {
     cell.split([',', '.']).all(is_digits).then(|| cell.replace(',', ".").parse().ok())?
 }
 
@@ -78,17 +78,17 @@ pub(crate) fn is_affirmative(cell: &str) -> bool {
 }
 
 /// Whether a cell is a symbol or a yes, which means nothing without its column's title.
-pub(crate) fn is_mark(cell: &str) -> bool {
+pub(crate) fn is_yes_or_symbol(cell: &str) -> bool {
     values::is_symbol(cell) || parse_flag(cell) == Some(true)
 }
 
 /// Whether a cell is a symbol that may mean yes or no, such as a cross, a dot or a question mark.
-pub(crate) fn is_unclear(cell: &str) -> bool {
+pub(crate) fn is_ambiguous_symbol(cell: &str) -> bool {
     values::is_symbol(cell) && parse_flag(cell).is_none()
 }
 
 /// Normalises dates, times, numbers and booleans, which each program spells differently. Other texts are unchanged.
-pub(crate) fn canonical(value: &str, order: DateOrder) -> String {
+pub(crate) fn canonical_value(value: &str, order: DateOrder) -> String {
     let is_one_of = |words: [&str; 2]| words.iter().any(|word| word.eq_ignore_ascii_case(value));
     match value {
         _ if is_one_of(["true", "verdadeiro"]) => "sim".to_owned(),
@@ -106,12 +106,12 @@ fn canonical_number(value: &str) -> Option<String> {
     let (sign, whole) = whole.strip_prefix('-').map_or(("", whole), |whole| ("-", whole));
     // "1.000" may be a thousand, and "01.10" is a code.
     let is_ambiguous = fraction.len() == 3 || (whole.len() > 1 && whole.starts_with('0')) || whole.contains(point);
-    let whole = whole_number(whole).filter(|_| !is_ambiguous && is_digits(fraction))?;
+    let whole = whole_number_digits(whole).filter(|_| !is_ambiguous && is_digits(fraction))?;
     Some(format!("{sign}{whole},{}", fraction.trim_end_matches('0')).trim_end_matches(',').to_owned())
 }
 
 /// The digits of "1042", "1.042" or "1,042".
-pub(crate) fn whole_number(text: &str) -> Option<String> {
+pub(crate) fn whole_number_digits(text: &str) -> Option<String> {
     let mut groups = text.split([',', '.', '\u{a0}', '\u{202f}']);
     let first = groups.next().filter(|first| is_digits(first))?;
     let may_be_grouped = first.len() <= 3 && !first.starts_with('0');
@@ -126,8 +126,8 @@ fn canonical_date(value: &str, order: DateOrder) -> Option<String> {
     if parts().count() != 3 || !parts().all(is_digits) || !parts().any(|part| part.len() == 4) {
         return None;
     }
-    match values::moment(value, order)? {
-        Moment::Local(clock) => Some(local_text(clock)),
+    match values::parse_moment(value, order)? {
+        Moment::Local(clock) => Some(format_local_time(clock)),
         Moment::Instant(_) => None,
     }
 }
@@ -135,5 +135,5 @@ fn canonical_date(value: &str, order: DateOrder) -> Option<String> {
 fn canonical_time(value: &str) -> Option<String> {
     // "1:20" may be a dilution, so only a time with seconds is rewritten.
     let has_seconds = value.split(':').count() == 3 && value.split(':').all(is_digits);
-    has_seconds.then(|| values::time(value))?.map(time_text)
+    has_seconds.then(|| values::parse_time(value))?.map(format_time_of_day)
 }

@@ -1,4 +1,4 @@
-//! The rows of a CSV file. The crate `csv` splits a record into values. This module decides where a record ends, because that
+//! The rows of a CSV file. The crate `csv_rows` splits a record into values. This module decides where a record ends, because that
 //! crate silently lets a stray quote swallow the rest of the file, and does not count lines that end in CR.
 
 use super::rows::{COLUMNS_MAX, Continuation, Row, RowOrigin, RowSource};
@@ -22,15 +22,15 @@ const REREAD_BYTES_MAX: usize = 16 * LINE_BYTES_MAX;
 pub(crate) type Text<'a> = Utf8Reader<Box<dyn Read + 'a>>;
 
 /// Returns the rows of the text that `open` gives. Each pass calls `open` again.
-pub(crate) fn csv<'a>(open: &'a dyn Fn() -> io::Result<Text<'a>>) -> impl RowSource + 'a {
-    Csv { open }
+pub(crate) fn csv_rows<'a>(open: &'a dyn Fn() -> io::Result<Text<'a>>) -> impl RowSource + 'a {
+    CsvRows { open }
 }
 
-struct Csv<'a> {
+struct CsvRows<'a> {
     open: &'a dyn Fn() -> io::Result<Text<'a>>,
 }
 
-impl RowSource for Csv<'_> {
+impl RowSource for CsvRows<'_> {
     fn origin(&self) -> RowOrigin {
         RowOrigin::Text
     }
@@ -119,15 +119,17 @@ struct Dialect {
 
 impl Dialect {
     /// Picks the separator that gives a line the most known titles, and failing that the most values.
-    fn sniff(lines: &[Line], declared: Option<u8>) -> Self {
+    fn detect(lines: &[Line], declared: Option<u8>) -> Self {
         let mut best = (0, Self { separator: declared.unwrap_or(b';'), width: 0, is_spaced: false, is_padded: false });
         for line in lines {
             let text = String::from_utf8_lossy(&line.bytes);
             for separator in SEPARATORS.map(|usual| declared.unwrap_or(usual)) {
                 let text = text.trim_end_matches([char::from(separator), ' ']);
                 let cells: Vec<&str> = text.split(char::from(separator)).take(COLUMNS_MAX).collect();
-                let known =
-                    cells.iter().filter(|cell| !cell.contains([';', '\t', '|', ',']) && titles::is_known(cell)).count();
+                let known = cells
+                    .iter()
+                    .filter(|cell| !cell.contains([';', '\t', '|', ',']) && titles::is_known_title(cell))
+                    .count();
                 if (known, cells.len()) > (best.0, best.1.width) {
                     let is_spaced = cells.iter().skip(1).all(|cell| cell.starts_with(' '));
                     let is_padded = cells.iter().any(|cell| cell.starts_with(' '));
@@ -228,7 +230,7 @@ impl QuoteScanner {
         }
     }
 
-    fn is_whole(&self) -> bool {
+    fn is_record_complete(&self) -> bool {
         self.state != QuoteState::Quoted && !self.is_broken
     }
 }
@@ -261,11 +263,11 @@ impl<'a> RecordReader<'a> {
                 _ => first.push(line),
             }
         }
-        let dialect = Dialect::sniff(&first, declared);
+        let dialect = Dialect::detect(&first, declared);
         lines.put_back(first.into_iter());
         let mut builder = csv::ReaderBuilder::new();
         builder.has_headers(false).flexible(true).delimiter(dialect.separator).terminator(csv::Terminator::Any(b'\n'));
-        // The `csv` crate treats the start of its input specially, so a dummy record goes first.
+        // The `csv_rows` crate treats the start of its input specially, so a dummy record goes first.
         let mut splitter = builder.from_reader(VecDeque::from(*b"start\n"));
         let mut values = csv::ByteRecord::new();
         splitter.read_byte_record(&mut values)?;
@@ -275,7 +277,7 @@ impl<'a> RecordReader<'a> {
     fn next_row(&mut self) -> io::Result<Option<Row>> {
         let Some(first) = self.lines.next_line()? else { return Ok(None) };
         if let Some(fault) = first.fault {
-            return Ok(Some(self.refused(&first, fault)));
+            return Ok(Some(self.refused_row(&first, fault)));
         }
         let mut scan = QuoteScanner::start(&first.bytes, self.dialect.separator);
         let mut further = Vec::new();
@@ -288,22 +290,28 @@ impl<'a> RecordReader<'a> {
             further.push(line);
         }
         let is_piece = first.is_doubtful && scan.values < self.dialect.width;
-        if scan.is_whole() && !is_piece && !self.has_swallowed_rows(&first, &further, &scan) {
+        if scan.is_record_complete() && !is_piece && !self.has_swallowed_rows(&first, &further, &scan) {
             let is_unterminated = !further.last().unwrap_or(&first).is_terminated;
-            let continuation = self.follow_open_value(&first, &scan);
+            let continuation = self.detect_continuation(&first, &scan);
             let cut_at = scan.cut_at.filter(|_| !self.dialect.is_padded);
-            return Ok(Some(Row { line: first.number, is_unterminated, continuation, cut_at, ..self.split(scan)? }));
+            return Ok(Some(Row {
+                line: first.number,
+                is_unterminated,
+                continuation,
+                cut_at,
+                ..self.split_record(scan)?
+            }));
         }
         // If a later quote closes this one, the lines between may be rows or one multi-line text, so none of them is read.
-        let fault = scan.is_whole().then_some(Fault::OpenQuote);
+        let fault = scan.is_record_complete().then_some(Fault::OpenQuote);
         self.reread_bytes += scan.record.len() - scan.record.len().min(first.bytes.len());
         let doubtful = |line: Line| Line { is_doubtful: true, fault: line.fault.or(fault), ..line };
         self.lines.put_back(further.into_iter().map(doubtful));
-        Ok(Some(self.refused(&first, Fault::OpenQuote)))
+        Ok(Some(self.refused_row(&first, Fault::OpenQuote)))
     }
 
     /// Returns why a record may continue the last row, if it may.
-    fn follow_open_value(&mut self, first: &Line, scan: &QuoteScanner) -> Option<Continuation> {
+    fn detect_continuation(&mut self, first: &Line, scan: &QuoteScanner) -> Option<Continuation> {
         if scan.record.is_empty() {
             return None;
         }
@@ -335,21 +343,22 @@ impl<'a> RecordReader<'a> {
             return false;
         }
         let is_row = |line: &Line| {
-            let count =
-                self.dialect.count_values(entities::decode_all(&String::from_utf8_lossy(&line.bytes)).as_bytes());
+            let count = self
+                .dialect
+                .count_values(entities::decode_all_entities(&String::from_utf8_lossy(&line.bytes)).as_bytes());
             count == width || (count > width && count == first_count)
         };
         (first_count >= width || scan.values < width) && further.iter().any(is_row)
     }
 
-    fn split(&mut self, scan: QuoteScanner) -> io::Result<Row> {
+    fn split_record(&mut self, scan: QuoteScanner) -> io::Result<Row> {
         let mut row = self.split_once(scan)?;
         // Excel opens a file with another separator as one column, and saves each line in quotes.
         if let [line] = &row.cells[..] {
             let inner = QuoteScanner::start(line.as_bytes(), self.dialect.separator);
             if inner.values >= self.dialect.width.max(2)
                 && self.dialect.width > 1
-                && inner.is_whole()
+                && inner.is_record_complete()
                 && !line.contains('\n')
             {
                 row.cells = self.split_once(inner)?.cells;
@@ -368,16 +377,16 @@ impl<'a> RecordReader<'a> {
         };
         self.splitter.get_mut().extend(scan.record.iter().chain(b"\n"));
         self.splitter.read_byte_record(&mut self.values)?;
-        Ok(Row { cells: texts(self.values.iter()), fault, ..Row::default() })
+        Ok(Row { cells: decode_values(self.values.iter()), fault, ..Row::default() })
     }
 
     /// Splits the line with its quotes as plain characters, for the file of refused rows.
-    fn refused(&self, line: &Line, fault: Fault) -> Row {
-        let cells = texts(line.bytes.split(|byte| *byte == self.dialect.separator));
+    fn refused_row(&self, line: &Line, fault: Fault) -> Row {
+        let cells = decode_values(line.bytes.split(|byte| *byte == self.dialect.separator));
         Row { line: line.number, cells, fault: Some(fault), ..Row::default() }
     }
 }
 
-fn texts<'a>(values: impl Iterator<Item = &'a [u8]>) -> Vec<String> {
+fn decode_values<'a>(values: impl Iterator<Item = &'a [u8]>) -> Vec<String> {
     values.take(COLUMNS_MAX).map(|value| String::from_utf8_lossy(value).into_owned()).collect()
 }

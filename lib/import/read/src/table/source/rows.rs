@@ -2,7 +2,7 @@
 
 use super::cells;
 use crate::fault::Fault;
-use crate::values::key;
+use crate::values::comparison_key;
 use std::io;
 use std::ops::ControlFlow;
 
@@ -79,7 +79,7 @@ impl RowMarks {
         }
     }
 
-    pub(super) fn add_yearless(&mut self, column: usize) {
+    pub(super) fn add_yearless_column(&mut self, column: usize) {
         if self.yearless.len() < COLUMNS_MAX {
             self.yearless.push(column);
         }
@@ -95,21 +95,21 @@ const FOOTER_FILLERS: &str = "geral grand de do da of em on at as r dia paciente
 
 impl Row {
     /// Returns the cells that have a letter or a digit.
-    pub(crate) fn filled(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn filled_cells(&self) -> impl Iterator<Item = &str> {
         self.cells.iter().map(String::as_str).filter(|cell| cell.contains(char::is_alphanumeric))
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.filled().all(|cell| cells::is_null(cell.trim())) && self.fault != Some(Fault::TooLong)
+        self.filled_cells().all(|cell| cells::is_null(cell.trim())) && self.fault != Some(Fault::TooLong)
     }
 
     /// Whether the row is a total, a comment or a report's footer. If it `may_be_prose`, its first word is enough only beside a
     /// date.
     pub(crate) fn is_footer(&self, may_be_prose: bool) -> bool {
         let is_among = |words: &str, word: &str| words.split(' ').any(|known| known == word);
-        let Some(first) = self.filled().next() else { return false };
-        let is_alone = self.filled().nth(1).is_none();
-        let words = key(first);
+        let Some(first) = self.filled_cells().next() else { return false };
+        let is_alone = self.filled_cells().nth(1).is_none();
+        let words = comparison_key(first);
         if !words.split(' ').any(|word| is_among(FOOTER_WORDS, word)) {
             return is_alone && first.starts_with("# ");
         }
@@ -121,6 +121,6 @@ impl Row {
                 || is_among(FOOTER_FILLERS, word)
         };
         (is_alone && begins_so && (!may_be_prose || first.matches('/').count() == 2))
-            || self.filled().all(|cell| key(cell).split(' ').all(is_footer_word))
+            || self.filled_cells().all(|cell| comparison_key(cell).split(' ').all(is_footer_word))
     }
 }

@@ -4,7 +4,7 @@ use super::*;
 use crate::outline::{Format, PartOutline};
 
 /// Returns the table's kind, followed by the meaning of each column.
-fn matching(name: &str, text: &str) -> String {
+fn describe_matching(name: &str, text: &str) -> String {
     let layout = read_corrected(name, text, &Corrections::default()).layout.unwrap();
     let meanings = layout.columns.iter().map(|column| column.meaning.map_or("-", ColumnMeaning::name));
     format!("{}: {}", layout.kind.map_or("none", TableKind::name), meanings.collect::<Vec<_>>().join(" "))
@@ -48,27 +48,27 @@ fn a_column_is_matched_only_by_its_whole_title() {
         ("a.csv", "Nome;Quantidade;Preço", "none: - - -"),
         ("a.csv", "Data;Paciente;Celular Paciente;Descrição;Valor", "none: - - - - -"),
     ] {
-        assert_eq!(matching(name, text), expected, "{text}");
+        assert_eq!(describe_matching(name, text), expected, "{text}");
     }
 }
 
 #[test]
 fn a_table_is_skipped_silently_only_if_it_surely_has_no_clinical_data() {
     assert_eq!(read("Produto;Estoque\nLuva;3").entries, Err(ReadStatus::Ignored(Fault::NoClinicalData.into())));
-    assert_eq!(read("Paciente;Data;Valor\nAna;1/1/2024;3").entries, unread(Fault::UnknownTable, None, 1));
-    assert_eq!(read("Ana Souza;12\nBia Lima;13").entries, unread(Fault::UnknownTable, None, 1));
+    assert_eq!(read("Paciente;Data;Valor\nAna;1/1/2024;3").entries, unread_result(Fault::UnknownTable, None, 1));
+    assert_eq!(read("Ana Souza;12\nBia Lima;13").entries, unread_result(Fault::UnknownTable, None, 1));
 }
 
 #[test]
-fn dates_with_the_month_first_are_never_guessed() {
+fn table_with_month_first_dates_is_not_read_without_a_correction() {
     let table = |dates: [&str; 2]| format!("Nome;Nascimento\nAna;{}\nBia;{}\n", dates[0], dates[1]);
-    assert_eq!(read(&table(["15/03/1985", "03/15/1985"])).entries, unread(Fault::MixedDates, Some(1), 3));
+    assert_eq!(read(&table(["15/03/1985", "03/15/1985"])).entries, unread_result(Fault::MixedDates, Some(1), 3));
     let american = table(["03/04/85", "03/15/1985"]);
-    assert_eq!(read(&american).entries, unread(Fault::MonthFirst, Some(1), 3));
+    assert_eq!(read(&american).entries, unread_result(Fault::MonthFirst, Some(1), 3));
     let items = read_corrected("a.csv", &american, &Corrections::parse("datas = 'mês'").unwrap()).items();
     assert!(matches!(&items[0], Item::Patient(ana) if ana.birth_date == "1985-03-04"));
     let with_witness = "Nome;Nascimento;Cadastro\nAna;03/04/1985;12/31/2020\n";
-    assert_eq!(read(with_witness).entries, unread(Fault::MonthFirst, Some(2), 2));
+    assert_eq!(read(with_witness).entries, unread_result(Fault::MonthFirst, Some(2), 2));
 }
 
 fn outline(name: &str, layout: Option<TableLayout>) -> PartOutline {
@@ -76,15 +76,15 @@ fn outline(name: &str, layout: Option<TableLayout>) -> PartOutline {
     PartOutline {
         name: name.into(),
         format: Format::Csv,
-        verdict: ReadStatus::Read,
+        status: ReadStatus::Read,
         entries: [0; 7],
-        passed_over: 0,
+        skipped_resources: 0,
         table,
     }
 }
 
 #[test]
-fn corrections_overrule_titles_and_can_be_written_again() {
+fn corrections_override_titles_and_round_trip_through_toml() {
     let text = "Fulano;Nome;X;X;Hora;Status\nAna;Recepção;15/01/2027;a;14:00;3\n";
     let file = r##"
         duration = 45
@@ -98,10 +98,10 @@ fn corrections_overrule_titles_and_can_be_written_again() {
     let corrections = Corrections::parse(file).unwrap();
     let outcome = read_corrected("ontem/lista.csv", text, &corrections);
     let outlines = [outline("ontem/lista.csv", outcome.layout.clone())];
-    assert_eq!(corrections.unused(&outlines), ["LISTA.csv: Sumiu", "outra.csv"]);
+    assert_eq!(corrections.unused_corrections(&outlines), ["LISTA.csv: Sumiu", "outra.csv"]);
     let written = Corrections::parse(&corrections.to_toml(&outlines)).unwrap();
     assert_eq!(read_corrected("ontem/lista.csv", text, &written).entries, outcome.entries);
-    assert!(written.unused(&outlines).is_empty());
+    assert!(written.unused_corrections(&outlines).is_empty());
     assert_eq!(outcome.summary(), ["2 Ana, 15/01/2027 14:00 to 15/01/2027 14:45, NoShow"]);
     assert!(matches!(read_corrected("outra.csv", text, &corrections).entries, Err(ReadStatus::Ignored(_))));
 

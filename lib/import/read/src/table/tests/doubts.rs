@@ -6,7 +6,7 @@ const AGENDA: &str = "Data;Hora;Paciente;Profissional";
 const BOOKING: &str = "03/05/2077;09:00;Maria Silva;Ana Lima";
 
 /// Returns each entry's kind and its doubt.
-pub(super) fn doubts(outcome: Outcome) -> Vec<String> {
+pub(super) fn doubts(outcome: TableResult) -> Vec<String> {
     let told = |entry: ExportEntry| {
         let kind = match entry.item.unwrap() {
             Item::Patient(_) => "patient".to_owned(),
@@ -25,7 +25,7 @@ pub(super) fn doubts(outcome: Outcome) -> Vec<String> {
     outcome.entries.unwrap().into_iter().map(told).collect()
 }
 
-fn corrected(text: &str, corrections: &str) -> Vec<String> {
+fn doubts_after_corrections(text: &str, corrections: &str) -> Vec<String> {
     doubts(read_corrected("dados.csv", text, &Corrections::parse(corrections).unwrap()))
 }
 
@@ -53,7 +53,7 @@ fn a_possible_allergy_raises_a_question_and_a_denial_does_not() {
         assert_eq!(found[1..], ["AllergyIntolerance?"][..usize::from(is_question)], "{titles}: {values}");
     }
     let form = "Nome;Nascimento;Tem alergia a algo?\nMaria Silva;15/03/1985;Dipirona\n";
-    let answer = |meaning: &str| corrected(form, &format!("colunas = {{ \"#3\" = \"{meaning}\" }}"));
+    let answer = |meaning: &str| doubts_after_corrections(form, &format!("colunas = {{ \"#3\" = \"{meaning}\" }}"));
     assert_eq!(answer("alergias"), ["patient", "AllergyIntolerance"]);
     assert_eq!(answer("guardar"), ["patient", "no AllergyIntolerance"]);
 }
@@ -84,19 +84,19 @@ fn an_ambiguous_booking_row_is_held() {
     ] {
         let text = format!("{AGENDA};{titles}\n{BOOKING};{values}\n");
         assert_eq!(doubts(read(&text)), [format!("waits: {fault}")]);
-        assert_eq!(corrected(&text, correction), [answered], "{correction}");
+        assert_eq!(doubts_after_corrections(&text, correction), [answered], "{correction}");
     }
     assert_eq!(doubts(read(&format!("{AGENDA};Data da sessão\n{BOOKING};2077-05-03\n"))), ["Booked"], "they agree");
 }
 
 #[test]
-fn an_empty_hour_is_free_and_one_with_a_reason_is_blocked() {
+fn empty_agenda_row_is_a_free_slot_and_one_with_a_reason_is_a_block() {
     let text = format!("{AGENDA}\n{BOOKING}\n03/05/2077;10:00;;Ana Lima\n03/05/2077;12:00;Almoço;Ana Lima\n");
     assert_eq!(doubts(read(&text)), ["Booked", "block"]);
 }
 
 #[test]
-fn a_table_of_finances_that_names_patients_needs_attention() {
+fn finance_table_that_names_patients_is_reported_as_unread() {
     let verdict = |text: &str| read_corrected("financeiro.csv", text, &Corrections::default()).entries.unwrap_err();
     assert!(matches!(verdict("Produto;Quantidade;Valor\nGaze;3;10,00\n"), ReadStatus::Ignored(_)));
     assert!(matches!(verdict("Produto;Quantidade;Aplicado em\nToxina;3;Maria Silva\n"), ReadStatus::Unread(..)));
@@ -108,13 +108,14 @@ fn corrections_apply_to_the_next_export() {
     let given = Corrections::parse(&format!("[\"{name}\".situacoes]\nX = \"cancelado\"")).unwrap();
     let table = read_corrected(name, &text, &given).layout.map(Box::new);
     let (format, verdict, entries) = (crate::Format::Csv, ReadStatus::Read, Default::default());
-    let outline = crate::PartOutline { name: name.into(), format, verdict, entries, passed_over: 0, table };
+    let outline =
+        crate::PartOutline { name: name.into(), format, status: verdict, entries, skipped_resources: 0, table };
     let later = Corrections::default().layer_over(given.for_next_export(&[outline]));
     assert_eq!(doubts(read_corrected("agenda-2077-06.csv", &text, &later)), ["Cancelled"]);
     assert_eq!(doubts(read_corrected("outra.csv", &text, &later)), ["waits: Status"]);
 }
 
-fn questions(name: &str, text: &str, corrections: &Corrections) -> Vec<Fault> {
+fn table_questions(name: &str, text: &str, corrections: &Corrections) -> Vec<Fault> {
     read_corrected(name, text, corrections).layout.unwrap().questions.table_problems.iter().map(|it| it.fault).collect()
 }
 
@@ -135,8 +136,15 @@ fn unmapped_column_is_flagged_by_its_values() {
         ("01310-100", "", false),
     ] {
         let text = format!("Nome;Nascimento;Xpto\nMaria Silva;15/03/1985;{one}\nRui Lins;15/03/1986;{other}\n");
-        assert_eq!(questions("dados.csv", &text, &Corrections::default()).len(), usize::from(is_question), "{one}");
-        assert_eq!(questions("dados.csv", &text, &Corrections::parse("colunas = { Xpto = \"guardar\" }").unwrap()), []);
+        assert_eq!(
+            table_questions("dados.csv", &text, &Corrections::default()).len(),
+            usize::from(is_question),
+            "{one}"
+        );
+        assert_eq!(
+            table_questions("dados.csv", &text, &Corrections::parse("colunas = { Xpto = \"guardar\" }").unwrap()),
+            []
+        );
     }
 }
 
@@ -170,10 +178,17 @@ fn an_answer_that_would_mark_most_patients_as_dead_is_refused() {
         let row = |nth| format!("Maria Silva;15/03/19{nth};{}\n", if nth == 80 { rare } else { usual });
         let text = format!("Nome;Nascimento;{title}\n{}", String::from_iter((80..92).map(row)));
         let corrections = Corrections::parse(&format!("colunas = {{ '{title}' = 'obito' }}")).unwrap();
-        let Outcome { layout, entries } = read_corrected("dados.csv", &text, &corrections);
+        let TableResult { layout, entries } = read_corrected("dados.csv", &text, &corrections);
         let (is_read, verdict) = (entries.is_ok(), entries.err().unwrap_or(ReadStatus::Read));
         let (format, entries, table) = (crate::Format::Csv, Default::default(), layout.map(Box::new));
-        let outline = crate::PartOutline { name: "dados.csv".into(), format, verdict, entries, passed_over: 0, table };
+        let outline = crate::PartOutline {
+            name: "dados.csv".into(),
+            format,
+            status: verdict,
+            entries,
+            skipped_resources: 0,
+            table,
+        };
         assert_eq!(
             corrections.for_next_export(&[outline]) != Corrections::default(),
             is_read,

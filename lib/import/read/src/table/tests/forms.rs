@@ -88,7 +88,7 @@ impl SaveFormat {
         }
         if self.is_workbook() {
             let rows = grid.iter().map(|row| sheet_row(row)).collect();
-            return read_sheet(&workbook("", &[(r#"name="Plan1""#, rows)]), 0).items();
+            return read_sheet(&build_xlsx("", &[(r#"name="Plan1""#, rows)]), 0).items();
         }
         let separator = SEPARATORS[self.separator];
         let quote =
@@ -101,7 +101,7 @@ impl SaveFormat {
     }
 }
 
-fn form() -> impl Strategy<Value = SaveFormat> {
+fn any_save_format() -> impl Strategy<Value = SaveFormat> {
     (0..=SEPARATORS.len(), 0..3_usize, 0..4_usize, 0..9_usize, any::<[bool; 3]>()).prop_map(
         |(separator, line_end, spelling, first_column, [has_decorations, has_capitals, has_accents_apart])| {
             SaveFormat { separator, line_end, spelling, first_column, has_decorations, has_capitals, has_accents_apart }
@@ -110,7 +110,7 @@ fn form() -> impl Strategy<Value = SaveFormat> {
 }
 
 /// A row that fits all of [`HEADERS`].
-fn row() -> impl Strategy<Value = Vec<Value>> {
+fn any_row() -> impl Strategy<Value = Vec<Value>> {
     let day =
         || (1950..2020_i16, 1..=12_i8, 1..=28_i8).prop_map(|(year, month, day)| Value::Day(date(year, month, day)));
     let texts = ("(Ana|João) [A-Z][a-z]{2,6}", "(dor(, |; |\n| \"forte\" )mão){0,2}");
@@ -135,8 +135,8 @@ proptest! {
     #[test]
     fn every_save_format_of_a_table_gives_the_same_items(
         titles in prop::sample::select(&HEADERS[..]),
-        mut rows in prop::collection::vec(row(), 1..4),
-        form in form(),
+        mut rows in prop::collection::vec(any_row(), 1..4),
+        form in any_save_format(),
     ) {
         for row in &mut rows {
             row.truncate(titles.split(';').count());

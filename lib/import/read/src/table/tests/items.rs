@@ -37,15 +37,15 @@ fn an_allergy_reaches_the_chart_unless_it_is_denied() {
 }
 
 #[test]
-fn a_list_of_allergies_keeps_the_reaction() {
+fn allergy_table_row_keeps_its_reaction_column() {
     let items =
         read_corrected("alergias.csv", "Nome;Alergia;Reação\nAna;Látex;Edema\n", &Corrections::default()).items();
     assert!(matches!(&items[..], [Item::Record(allergy)] if text_of(&allergy.document).contains("Reação: Edema")));
 }
 
 #[test]
-fn a_number_has_one_spelling_unless_it_is_ambiguous() {
-    let canonical = |text| source::cells::canonical(text, Default::default());
+fn numeric_cell_is_normalised_unless_it_is_ambiguous() {
+    let canonical = |text| source::cells::canonical_value(text, Default::default());
     assert_eq!(["1.200,50", "1,200.5", "1200.50"].map(canonical), ["1200,5"; 3]);
     let others = ["1.000", "01.10", "1.200.50", "1:20", "15/03/55"];
     assert_eq!(others.map(canonical), others);
@@ -70,7 +70,7 @@ fn a_consent_without_a_date_is_reported() {
 }
 
 /// The answers of the consents in a table.
-fn answers(text: &str) -> Vec<ConsentAnswer> {
+fn consent_answers(text: &str) -> Vec<ConsentAnswer> {
     let answer = |item| if let Item::Consent(consent) = item { Some(consent.answer) } else { None };
     read(text).items().into_iter().filter_map(answer).collect()
 }
@@ -78,7 +78,7 @@ fn answers(text: &str) -> Vec<ConsentAnswer> {
 #[test]
 fn any_photograph_title_can_refuse_consent_but_only_a_known_one_grants_it() {
     let [refused, unclear] = [Fault::ConsentRefused, Fault::ConsentUnclear].map(ConsentAnswer::Doubtful);
-    let of = |title: &str, cell: &str| answers(&format!("Paciente;Nascimento;Celular;{title}\nAna;;;{cell}\n"));
+    let of = |title: &str, cell: &str| consent_answers(&format!("Paciente;Nascimento;Celular;{title}\nAna;;;{cell}\n"));
     for title in
         ["Consentimento fotos", "Pode fotografar", "Direito de imagem", "AUTORIZOUFOTO", "Foto no site", "Fotos?"]
     {
@@ -104,7 +104,7 @@ fn any_photograph_title_can_refuse_consent_but_only_a_known_one_grants_it() {
 #[test]
 fn a_refusal_of_photographs_is_read_in_every_kind_of_table() {
     for (titles, cells) in [("Data;Hora;Sala", "15/01/2027;14:00;1"), ("Anamnese", "Bem"), ("Arquivo", "1.jpg")] {
-        let of = |title| answers(&format!("Paciente;{titles};{title}\nAna;{cells};Não\n"));
+        let of = |title| consent_answers(&format!("Paciente;{titles};{title}\nAna;{cells};Não\n"));
         assert_eq!(of("Direito de imagem"), [ConsentAnswer::Doubtful(Fault::ConsentRefused)], "{titles}");
         assert_eq!(of("Tirou fotos"), [], "{titles}");
     }
@@ -140,15 +140,15 @@ fn patient_numbers_in_other_sheets_are_respelled_as_in_the_patient_table() {
     let found = |patients: [&str; 2], reference: &str| {
         let list = [["Prontuário", "Paciente"], [patients[0], "Ana"], [patients[1], "Bia"]].map(|row| sheet_row(&row));
         let notes = [["Prontuário", "Evolução"], [reference, "Bem"]].map(|row| sheet_row(&row));
-        let bytes = workbook("", &[(r#"name="Pacientes""#, list.concat()), (r#"name="Notas""#, notes.concat())]);
-        let folder = crate::export::tests::Folder::with(&[("clinica.xlsx", &bytes[..])]);
+        let bytes = build_xlsx("", &[(r#"name="Pacientes""#, list.concat()), (r#"name="Notas""#, notes.concat())]);
+        let folder = crate::export::tests::ExportFolder::with(&[("clinica.xlsx", &bytes[..])]);
         let mut id = String::new();
         let mut keep = |entry: ExportEntry| {
             let Ok(Item::Record(record)) = entry.item else { panic!("{entry:?}") };
             id = record.patient.id;
             ControlFlow::Continue(())
         };
-        folder.open().read(Phase::Records, &mut keep).unwrap();
+        folder.open().read_phase(Phase::Records, &mut keep).unwrap();
         id
     };
     assert_eq!(found([&number_cell(0, 1), &number_cell(0, 20)], "00001"), "1");
@@ -165,7 +165,7 @@ fn a_table_with_one_row_per_visit_yields_each_patient_once() {
 }
 
 #[test]
-fn a_booking_has_its_interval_however_it_is_written() {
+fn booking_start_and_end_are_read_from_every_notation() {
     let booked = "2 Ana, 15/01/2027 14:00 to 15/01/2027 14:45, Booked";
     for (titles, cells, expected) in [
         ("Data;Horário", "15/01/27;14:00 - 14:45", booked),
@@ -258,7 +258,7 @@ fn the_file_lists_that_extract_writes_keep_every_field() {
         consent: "c-1".into(),
         name: "-".into(),
         remarks: "=a,  b".into(),
-        ..crate::document::attachment(
+        ..crate::document::bare_attachment(
             AttachmentOwner::Patient(PatientRef { id: "007".into(), ..PatientRef::default() }),
             AttachmentLocation::Part(1),
         )
@@ -275,7 +275,7 @@ fn the_file_lists_that_extract_writes_keep_every_field() {
 }
 
 #[test]
-fn remarks_corrected_to_clinical_text_go_only_into_the_chart() {
+fn remarks_column_remapped_to_clinical_text_goes_only_into_the_chart() {
     let corrections = Corrections::parse("[\"pacientes.csv\".colunas]\n\"Observações\" = \"texto\"\n").unwrap();
     let items = read_corrected("pacientes.csv", "Nome;Celular;Observações\nAna;;Diabetes\n", &corrections).items();
     let [Item::Patient(ana), Item::Record(record)] = &items[..] else { panic!("{items:?}") };

@@ -17,7 +17,7 @@ use std::io::{Cursor, Read, Write};
 const CPF: &str = "46258753906";
 
 /// The layout and the entries of a table.
-struct Outcome {
+struct TableResult {
     layout: Option<TableLayout>,
     entries: Result<Vec<ExportEntry>, ReadStatus>,
 }
@@ -28,8 +28,8 @@ fn find_file(path: &str) -> Result<u32, Fault> {
     digit.filter(|_| !path.contains('\\')).ok_or(Fault::NoFile)
 }
 
-fn read_rows(name: &str, rows: &mut dyn RowSource, corrections: &Corrections) -> Outcome {
-    let TableSurvey { layout, table, .. } = survey(name, rows, corrections).unwrap();
+fn read_rows(name: &str, rows: &mut dyn RowSource, corrections: &Corrections) -> TableResult {
+    let TableSurvey { layout, table, .. } = survey_table(name, rows, corrections).unwrap();
     let entries = table.map(|table| {
         let mut entries = Vec::new();
         let mut sink = |_, entry| {
@@ -39,22 +39,22 @@ fn read_rows(name: &str, rows: &mut dyn RowSource, corrections: &Corrections) ->
         table.read(0, rows, &find_file, &mut sink).unwrap();
         entries
     });
-    Outcome { layout, entries }
+    TableResult { layout, entries }
 }
 
 fn with_csv<T>(text: &[u8], work: impl FnOnce(&mut dyn RowSource) -> T) -> T {
-    work(&mut csv(&|| Ok(crate::encoding::Utf8Reader::new(Box::new(text) as Box<dyn Read>))))
+    work(&mut csv_rows(&|| Ok(crate::encoding::Utf8Reader::new(Box::new(text) as Box<dyn Read>))))
 }
 
-fn read_corrected(name: &str, text: &str, corrections: &Corrections) -> Outcome {
+fn read_corrected(name: &str, text: &str, corrections: &Corrections) -> TableResult {
     with_csv(text.as_bytes(), |rows| read_rows(name, rows, corrections))
 }
 
-fn read(text: &str) -> Outcome {
+fn read(text: &str) -> TableResult {
     read_corrected("dados.csv", text, &Corrections::default())
 }
 
-impl Outcome {
+impl TableResult {
     fn items(self) -> Vec<Item> {
         self.entries.unwrap().into_iter().map(|entry| entry.item.unwrap()).collect()
     }
@@ -75,7 +75,7 @@ impl Outcome {
                 Ok(Item::Attachment(_)) => "Attachment".to_owned(),
                 Ok(other) => format!("{other:?}"),
             };
-            format!("{} {what}", entry.place.line)
+            format!("{} {what}", entry.position.line)
         };
         self.entries.unwrap().into_iter().map(told).collect()
     }
@@ -85,12 +85,12 @@ fn text_of(document: &[u8]) -> &str {
     std::str::from_utf8(document).unwrap()
 }
 
-fn unread(fault: Fault, column: Option<u16>, line: u32) -> Result<Vec<ExportEntry>, ReadStatus> {
+fn unread_result(fault: Fault, column: Option<u16>, line: u32) -> Result<Vec<ExportEntry>, ReadStatus> {
     Err(ReadStatus::Unread(Problem { fault, column }, line))
 }
 
 /// A workbook whose sheets are given by their attributes and their rows in XML. Style 1 is a date, 2 a time, and 3 is struck.
-fn workbook(properties: &str, sheets: &[(&str, String)]) -> Vec<u8> {
+fn build_xlsx(properties: &str, sheets: &[(&str, String)]) -> Vec<u8> {
     const RELATION: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
     let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
     let mut add = |name: &str, xml: String| {
@@ -131,7 +131,7 @@ fn number_cell(style: u8, number: impl std::fmt::Display) -> String {
     format!(r#"<c s="{style}"><v>{number}</v></c>"#)
 }
 
-fn read_sheet(bytes: &[u8], sheet: usize) -> Outcome {
+fn read_sheet(bytes: &[u8], sheet: usize) -> TableResult {
     let mut workbook = Workbook::open(Cursor::new(bytes), 1 << 20, 1 << 20).unwrap();
     let name = format!("clinica.xlsx#{}", workbook.sheets()[sheet].name);
     read_rows(&name, &mut *workbook.rows(sheet), &Corrections::default())

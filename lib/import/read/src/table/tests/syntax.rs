@@ -59,7 +59,7 @@ fn a_note_that_an_unquoted_separator_has_cut_is_refused() {
 }
 
 #[test]
-fn neither_a_quote_nor_a_line_grows_past_the_limit() {
+fn overlong_quoted_value_or_line_is_refused_at_the_size_limit() {
     let long = "x".repeat(LINE_BYTES_MAX * 2 / 3);
     let text = format!("Nome;Telefone\nAna;\"{long}\n{long}\n{long}\"\nBia;{long}{long}\nCid;\n");
     assert_eq!(read(&text).summary()[..2], ["2 OpenQuote", "3 OpenQuote"]);
@@ -77,14 +77,14 @@ fn a_shifted_truncated_or_non_utf8_row_is_refused() {
 }
 
 #[test]
-fn a_list_of_names_is_a_table() {
+fn single_column_of_names_is_read_as_a_table() {
     assert_eq!(read("Pacientes\nNome\nSouza, Ana\nBia Page").summary(), ["3 Souza, Ana", "4 Bia Page"]);
     assert_eq!(read("#TYPE System.Object\n\"Nome\"\n\"Ana\"\n").summary(), ["3 Ana"]);
 }
 
 #[test]
 fn a_second_table_is_not_read_under_the_titles_of_the_first() {
-    assert_eq!(read("Nome;CPF\nAna;\n\nData;Paciente\n").entries, unread(Fault::SecondHeader, None, 4));
+    assert_eq!(read("Nome;CPF\nAna;\n\nData;Paciente\n").entries, unread_result(Fault::SecondHeader, None, 4));
 }
 
 #[test]
@@ -101,8 +101,8 @@ fn refused_rows_reimport_as_the_same_items() {
     let refuse = |text: &str, lines: &[(u32, String)]| {
         with_csv(text.as_bytes(), |rows| {
             let (table, mut file) =
-                (survey("a.csv", rows, &Corrections::default()).unwrap().table.unwrap(), Vec::new());
-            table.write_refused(rows, lines, &mut file).unwrap();
+                (survey_table("a.csv", rows, &Corrections::default()).unwrap().table.unwrap(), Vec::new());
+            table.write_refused_rows(rows, lines, &mut file).unwrap();
             String::from_utf8(file).unwrap()
         })
     };
@@ -125,7 +125,7 @@ fn a_workbook_is_read_by_stored_values_in_either_epoch() {
             sheet_row(&[r#"<c t="e"><v>#REF!</v></c>"#, "14:30", "Cid"]),
         ];
         let when = "15/01/2027 14:30 to 15/01/2027 15:00, Booked";
-        let summary = read_sheet(&workbook(properties, &[(r#"name="Agenda""#, rows.concat())]), 0).summary();
+        let summary = read_sheet(&build_xlsx(properties, &[(r#"name="Agenda""#, rows.concat())]), 0).summary();
         assert_eq!(summary, [&format!("2 Ana, {when}"), &format!("3 Bia, {when}"), "4 CellError", "5 CellError"]);
     }
 }
@@ -133,15 +133,15 @@ fn a_workbook_is_read_by_stored_values_in_either_epoch() {
 #[test]
 fn a_hidden_sheet_is_reported_and_an_empty_sheet_is_ignored() {
     let rows = sheet_row(&["Nome"]) + &sheet_row(&["Ana"]);
-    let bytes = workbook("", &[(r#"name="Antigos" state="hidden""#, rows), (r#"name="Plan2""#, String::new())]);
-    assert_eq!(read_sheet(&bytes, 0).entries, unread(Fault::HiddenSheet, None, 0));
+    let bytes = build_xlsx("", &[(r#"name="Antigos" state="hidden""#, rows), (r#"name="Plan2""#, String::new())]);
+    assert_eq!(read_sheet(&bytes, 0).entries, unread_result(Fault::HiddenSheet, None, 0));
     assert_eq!(read_sheet(&bytes, 1).entries, Err(ReadStatus::Ignored(Fault::Empty.into())));
 }
 
 #[test]
 fn an_oversized_or_damaged_workbook_is_reported() {
     let open = |bytes: &[u8], bytes_max, held_max| Workbook::open(Cursor::new(bytes), bytes_max, held_max).err();
-    let bytes = workbook("", &[(r#"name="A""#, sheet_row(&["Nome"]).repeat(1000))]);
+    let bytes = build_xlsx("", &[(r#"name="A""#, sheet_row(&["Nome"]).repeat(1000))]);
     assert_eq!(open(&bytes, 1 << 20, 10_000), None);
     assert_eq!([open(&bytes, 10_000, 10_000), open(&bytes, 1 << 20, 100)], [Some(Fault::TooLarge); 2]);
     assert_eq!(open(&bytes[..bytes.len() / 2], 1 << 20, 1 << 20), Some(Fault::Damaged));
@@ -150,10 +150,10 @@ fn an_oversized_or_damaged_workbook_is_reported() {
     let directory = bytes.windows(4).position(|window| window == b"PK\x01\x02").unwrap();
     [22, directory + 24].into_iter().for_each(|at| lying[at..at + 4].copy_from_slice(&100_u32.to_le_bytes()));
     assert!(open(&lying, 10_000, 10_000).is_some());
-    let one_long_cell = workbook("", &[(r#"name="A""#, sheet_row(&["x".repeat(2 * LINE_BYTES_MAX)]))]);
+    let one_long_cell = build_xlsx("", &[(r#"name="A""#, sheet_row(&["x".repeat(2 * LINE_BYTES_MAX)]))]);
     assert_eq!(open(&one_long_cell, 1 << 30, 1 << 30), Some(Fault::TooLarge));
 
-    let bytes = workbook("", &[(r#"name="A""#, r#"<row><c t="s"><v>7</v></c></row>"#.to_owned())]);
+    let bytes = build_xlsx("", &[(r#"name="A""#, r#"<row><c t="s"><v>7</v></c></row>"#.to_owned())]);
     let mut damaged = Workbook::open(Cursor::new(bytes), 1 << 20, 1 << 20).unwrap();
     let error = damaged.rows(0).visit_rows(&mut |_| ControlFlow::Continue(())).unwrap_err();
     assert_eq!(error.downcast::<Fault>().unwrap(), Fault::Damaged);
@@ -171,7 +171,7 @@ proptest! {
         rows in "([\";,\r\n =é<>&-]|;|;|Ana|15/01/2027|14:30|0,5|1.jpg|json::\\[\\{|</p>|\u{feff}|9{1,6}){0,60}",
     ) {
         for entry in read(&format!("{header}\n{rows}")).entries.unwrap_or_default() {
-            prop_assert!((2..=rows.len() + 1).contains(&(entry.place.line as usize)));
+            prop_assert!((2..=rows.len() + 1).contains(&(entry.position.line as usize)));
         }
     }
 }

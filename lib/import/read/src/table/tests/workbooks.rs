@@ -5,7 +5,7 @@ use super::*;
 
 const BOOKING: &str = "2 João Conceição, 03/05/2077 09:30 to 03/05/2077 10:00, Booked";
 
-fn ods(styles: &str, rows: &str) -> Vec<u8> {
+fn build_ods(styles: &str, rows: &str) -> Vec<u8> {
     let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
     let header = ["Data", "Hora", "Paciente", "Profissional"].map(|title| ods_cell("", title)).concat();
     let content =
@@ -33,7 +33,7 @@ fn ods_booking(repeated: u32, patient: &str) -> String {
 #[test]
 fn each_format_gives_the_same_booking() {
     let empty = r#"<t:table-row t:number-rows-repeated="1048000"><t:table-cell t:number-columns-repeated="16384"/></t:table-row>"#;
-    let open = ods("", &(ods_booking(1, &ods_cell("", "João<t:s/>Conceição")) + empty));
+    let open = build_ods("", &(ods_booking(1, &ods_cell("", "João<t:s/>Conceição")) + empty));
     let page = "<html><style>td > p {}</style><TABLE><tr><th>Data<th>Hora<th colspan=2>Paciente<th>Profissional\
                 <tr><td>03/05/2077<td>09:30<td><b>Jo&atilde;o</b>\n Concei&#231;ão<td><td>Ana Lima</table>";
     for bytes in [include_bytes!("agenda.xls").as_slice(), &open, page.as_bytes()] {
@@ -43,40 +43,43 @@ fn each_format_gives_the_same_booking() {
 
 #[test]
 fn endless_row_repetition_fails_and_truncated_html_loses_its_last_row() {
-    let endless = ods("", &ods_booking(u32::MAX, &ods_cell("", "Maria Silva")));
+    let endless = build_ods("", &ods_booking(u32::MAX, &ods_cell("", "Maria Silva")));
     let mut workbook = Workbook::open(Cursor::new(endless), 1 << 20, 1 << 20).unwrap();
-    assert!(survey("a.ods#Agenda", &mut *workbook.rows(0), &Corrections::default()).is_err());
+    assert!(survey_table("a.ods#Agenda", &mut *workbook.rows(0), &Corrections::default()).is_err());
     let page = "<table><tr><td>Nome<td>Nascimento<td>Alergias<tr><td>Maria Silva<td>15/03/1985<td>dipi";
     assert_eq!(read_sheet(page.as_bytes(), 0).summary(), ["2 Truncated"]);
 }
 
 #[test]
-fn struck_text_and_notes_on_cells_are_questions() {
+fn struck_text_and_cell_notes_raise_questions() {
     let style = r#"<s:style s:name="x"><s:text-properties s:text-line-through-style="solid"/></s:style>"#;
     let noted =
         "<t:table-cell><o:annotation><t:p>Alérgica a iodo</t:p></o:annotation><t:p>Maria Silva</t:p></t:table-cell>";
     let rows = ods_booking(1, &ods_cell(r#"t:style-name="x""#, "João Souza")) + &ods_booking(1, noted);
-    assert_eq!(doubts(read_sheet(&ods(style, &rows), 0)), ["waits: StruckThrough", "Booked", "AllergyIntolerance?"]);
+    assert_eq!(
+        doubts(read_sheet(&build_ods(style, &rows), 0)),
+        ["waits: StruckThrough", "Booked", "AllergyIntolerance?"]
+    );
 
     let struck = r#"<c s="3" t="inlineStr"><is><t>João Souza</t></is></c>"#;
     let rows = [["Data", "Hora", "Paciente", "Profissional"], ["03/05/2077", "09:30", struck, "Ana Lima"]];
-    let bytes = workbook("", &[(r#"name="Agenda""#, rows.map(|row| sheet_row(&row)).concat())]);
+    let bytes = build_xlsx("", &[(r#"name="Agenda""#, rows.map(|row| sheet_row(&row)).concat())]);
     assert_eq!(doubts(read_sheet(&bytes, 0)), ["waits: StruckThrough"]);
 }
 
 #[test]
 fn a_note_in_rtf_is_stored_as_its_text() {
     let cell = r"{\rtf1\ansi{\fonttbl{\f0 Arial;}}\f0\fs20 Press\'e3o \b 12x8\b0\par Retorno\u8211?logo \{a\}}";
-    assert_eq!(rich_text::rtf::text(cell).unwrap().unwrap().text, "Pressão 12x8\nRetorno–logo {a}");
+    assert_eq!(rich_text::rtf::rtf_to_text(cell).unwrap().unwrap().text, "Pressão 12x8\nRetorno–logo {a}");
 }
 
 #[test]
 fn entities_are_decoded_and_the_legacy_text_is_kept() {
-    let summaries = |outcome: Outcome| {
+    let summaries = |outcome: TableResult| {
         let Item::Record(record) = outcome.items().remove(0) else { panic!("the row is a note") };
         let summary =
             |document: &[u8]| serde_json::from_slice::<serde_json::Value>(document).unwrap()["summary"].clone();
-        [summary(&record.document), summary(record.identity())]
+        [summary(&record.document), summary(record.identifying_document())]
     };
     for (cell, text, legacy_text) in [
         ("<p>N&atilde;o: dose &ge; 5&#150;10 &frac12;</p>", "Não: dose ≥ 5–10 ½", "Não: dose &ge; 5\u{96}10 &frac12;"),

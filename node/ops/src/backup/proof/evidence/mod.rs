@@ -19,7 +19,7 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time limit for polling the nodes until each has reported a log index that this node also reported.
 const COMPARE_TIME_MAX: Duration = Duration::from_secs(5);
 /// Pause between two rounds of polling.
-const PAUSE: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A node's report on its replicated state.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -43,7 +43,7 @@ pub struct StateEvidence {
 
 /// Produces this node's [`StateEvidence`]. Cheap to clone.
 #[derive(Clone)]
-pub struct OwnEvidence {
+pub struct LocalStateEvidence {
     state: Arc<dyn StateStore>,
     data_dir: Arc<PathBuf>,
     medium: Arc<str>,
@@ -51,7 +51,7 @@ pub struct OwnEvidence {
     started: Instant,
 }
 
-impl OwnEvidence {
+impl LocalStateEvidence {
     /// `started` is when the rows were verified.
     pub fn new(state: Arc<dyn StateStore>, data_dir: PathBuf, medium: &str, simulated: bool, started: Instant) -> Self {
         Self { state, data_dir: Arc::new(data_dir), medium: medium.into(), simulated, started }
@@ -76,9 +76,9 @@ impl OwnEvidence {
 
 /// Asks nodes about their state, this one included. Cheap to clone.
 #[derive(Clone)]
-pub struct EvidencePeers {
-    own: OwnEvidence,
-    us: LocalIdentity,
+pub struct StateEvidenceClient {
+    local: LocalStateEvidence,
+    local_identity: LocalIdentity,
     consensus: Consensus,
     channels: PeerChannels,
 }
@@ -89,15 +89,15 @@ pub(super) struct StateComparison {
     /// The last response of each node.
     pub(super) last: BTreeMap<NodeId, StateEvidence>,
     /// Nodes whose digests equal this node's at the same log index.
-    pub(super) agree: BTreeSet<NodeId>,
+    pub(super) agreeing_nodes: BTreeSet<NodeId>,
 }
 
 /// The content digest, the chain digest and the row count of one node.
-type Digests = ([u8; 32], [u8; 32], u64);
+type StateDigests = ([u8; 32], [u8; 32], u64);
 
 /// The digests that each node reported, by log index.
 #[derive(Default)]
-struct DigestsByIndex(BTreeMap<u64, BTreeMap<NodeId, Digests>>);
+struct DigestsByIndex(BTreeMap<u64, BTreeMap<NodeId, StateDigests>>);
 
 impl DigestsByIndex {
     fn record(&mut self, node: NodeId, evidence: &StateEvidence) {
@@ -115,10 +115,15 @@ impl DigestsByIndex {
     }
 }
 
-impl EvidencePeers {
-    /// Creates a client that calls as `us`.
-    pub fn new(own: OwnEvidence, us: LocalIdentity, consensus: Consensus, channels: PeerChannels) -> Self {
-        Self { own, us, consensus, channels }
+impl StateEvidenceClient {
+    /// Creates a client that calls as `local_identity`.
+    pub fn new(
+        local: LocalStateEvidence,
+        local_identity: LocalIdentity,
+        consensus: Consensus,
+        channels: PeerChannels,
+    ) -> Self {
+        Self { local, local_identity, consensus, channels }
     }
 
     /// The nodes that should have the state.
@@ -126,23 +131,24 @@ impl EvidencePeers {
         self.consensus.status().members.iter().map(|member| NodeId(member.id)).collect()
     }
 
-    async fn ask(&self, node: NodeId) -> Option<StateEvidence> {
-        if node.0 == self.us.node {
-            let own = self.own.clone();
-            return plantao_node_base::work::blocking(move || own.current()).await.ok().flatten();
+    async fn request_evidence(&self, node: NodeId) -> Option<StateEvidence> {
+        if node.0 == self.local_identity.node {
+            let local = self.local.clone();
+            return plantao_node_base::work::blocking(move || local.current()).await.ok().flatten();
         }
         let member = self.consensus.member(node.0)?;
         let channel = self.channels.channel(node.0, &member.peer_address, Lane::Bulk).ok()?;
-        service::ask(channel, self.us.header(node.0), QUERY_TIMEOUT).await
+        service::request_state_evidence(channel, self.local_identity.header(node.0), QUERY_TIMEOUT).await
     }
 
     /// Polls these nodes until each one that answers has reported a log index that this node also reported, or the time is up.
     pub(super) async fn compare_states(&self, nodes: &BTreeSet<NodeId>) -> StateComparison {
-        let us = NodeId(self.us.node);
+        let local_identity = NodeId(self.local_identity.node);
         let deadline = Instant::now() + COMPARE_TIME_MAX;
         let (mut digests, mut states) = (DigestsByIndex::default(), StateComparison::default());
         loop {
-            let answers = join_all(nodes.iter().map(|node| async move { (*node, self.ask(*node).await) })).await;
+            let answers =
+                join_all(nodes.iter().map(|node| async move { (*node, self.request_evidence(*node).await) })).await;
             states.last.clear();
             for (node, evidence) in answers {
                 if let Some(evidence) = evidence {
@@ -150,13 +156,17 @@ impl EvidencePeers {
                     states.last.insert(node, evidence);
                 }
             }
-            let open = states.last.keys().any(|node| digests.nodes_agree(us, *node).is_none());
+            let open = states.last.keys().any(|node| digests.nodes_agree(local_identity, *node).is_none());
             if !open || Instant::now() >= deadline {
-                states.agree =
-                    states.last.keys().copied().filter(|node| digests.nodes_agree(us, *node) == Some(true)).collect();
+                states.agreeing_nodes = states
+                    .last
+                    .keys()
+                    .copied()
+                    .filter(|node| digests.nodes_agree(local_identity, *node) == Some(true))
+                    .collect();
                 return states;
             }
-            sleep(PAUSE).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 }

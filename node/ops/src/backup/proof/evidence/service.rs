@@ -1,6 +1,6 @@
 //! `plantao.peer.v1.EvidenceService` on the wire.
 
-use super::{OwnEvidence, StateEvidence};
+use super::{LocalStateEvidence, StateEvidence};
 use bytes::Bytes;
 use plantao_node_raft::peer::{CallerNode, PeerAuthorizer};
 use plantao_node_rules::DiskId;
@@ -13,7 +13,11 @@ use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
 /// Requests a node's evidence. A malformed response counts as no response.
-pub(super) async fn ask(channel: Channel, header: wire::PeerHeader, time_max: Duration) -> Option<StateEvidence> {
+pub(super) async fn request_state_evidence(
+    channel: Channel,
+    header: wire::PeerHeader,
+    time_max: Duration,
+) -> Option<StateEvidence> {
     let mut request = Request::new(wire::StateEvidenceRequest { header: Some(header) });
     request.set_timeout(time_max);
     let answer = timeout(time_max, rpc::call(channel, request)).await.ok()?.ok()?;
@@ -34,13 +38,13 @@ pub(super) async fn ask(channel: Channel, header: wire::PeerHeader, time_max: Du
 #[derive(Clone)]
 pub struct PeerEvidenceService {
     authorizer: PeerAuthorizer,
-    own: OwnEvidence,
+    local: LocalStateEvidence,
 }
 
 impl PeerEvidenceService {
-    /// Creates a service that reports `own` to the peers that `authorizer` admits.
-    pub fn new(authorizer: PeerAuthorizer, own: OwnEvidence) -> Self {
-        Self { authorizer, own }
+    /// Creates a service that reports `local` to the peers that `authorizer` admits.
+    pub fn new(authorizer: PeerAuthorizer, local: LocalStateEvidence) -> Self {
+        Self { authorizer, local }
     }
 }
 
@@ -50,19 +54,20 @@ impl EvidenceService for PeerEvidenceService {
         request: Request<wire::StateEvidenceRequest>,
     ) -> Result<Response<wire::StateEvidenceResponse>, Status> {
         let caller = CallerNode::from_request(&request)?;
-        self.authorizer.admit(caller, request.get_ref().header.as_ref())?;
-        let own = self.own.clone();
-        let told = plantao_node_base::work::blocking(move || own.current()).await.ok().flatten();
-        let told = told.ok_or_else(|| Status::unavailable("the data directory cannot be examined; see its log"))?;
+        self.authorizer.authorize_call(caller, request.get_ref().header.as_ref())?;
+        let local = self.local.clone();
+        let evidence = plantao_node_base::work::blocking(move || local.current()).await.ok().flatten();
+        let evidence =
+            evidence.ok_or_else(|| Status::unavailable("the data directory cannot be examined; see its log"))?;
         Ok(Response::new(wire::StateEvidenceResponse {
-            applied_index: told.applied_index,
-            content: Bytes::copy_from_slice(&told.content),
-            chain: Bytes::copy_from_slice(&told.chain),
-            rows: told.rows,
-            disk_id: Bytes::copy_from_slice(told.disk.as_bytes()),
-            medium: told.medium,
-            simulated_media: told.simulated,
-            check_age_ms: u64::try_from(told.check_age.as_millis()).unwrap_or(u64::MAX),
+            applied_index: evidence.applied_index,
+            content: Bytes::copy_from_slice(&evidence.content),
+            chain: Bytes::copy_from_slice(&evidence.chain),
+            rows: evidence.rows,
+            disk_id: Bytes::copy_from_slice(evidence.disk.as_bytes()),
+            medium: evidence.medium,
+            simulated_media: evidence.simulated,
+            check_age_ms: u64::try_from(evidence.check_age.as_millis()).unwrap_or(u64::MAX),
         }))
     }
 }

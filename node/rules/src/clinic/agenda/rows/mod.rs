@@ -21,7 +21,7 @@ use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Changes, Order, View, ViewFault};
 use crate::model::outcome::Resource;
 use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, delete, for_each_patient_key, key, mark, prefix, prefix_of, put, read,
+    KeyRange, PAGE_ROWS_MAX, delete, for_each_patient_key, key, prefix, prefix_of, put, put_marker, read,
 };
 use crate::model::rule::RuleContext;
 use crate::model::values::{AppointmentState, Sealed};
@@ -79,7 +79,7 @@ pub struct AppointmentRow {
 impl AppointmentRow {
     /// Returns the version that a document's ciphertext is bound to, and the ciphertext. `corrected` is the wanted version's
     /// correction.
-    pub fn document_frame<'a>(&'a self, corrected: Option<&'a Correction>) -> (u32, &'a Sealed) {
+    pub fn document_ciphertext<'a>(&'a self, corrected: Option<&'a Correction>) -> (u32, &'a Sealed) {
         corrected.map_or((1, &self.content), |it| (it.version, &it.text))
     }
 }
@@ -113,7 +113,7 @@ impl Occupancy {
         }
     }
 
-    const fn byte(self) -> u8 {
+    const fn key_byte(self) -> u8 {
         match self {
             Self::Held => 0,
             Self::Freed => 1,
@@ -134,7 +134,7 @@ pub enum AgendaOwner {
 }
 
 impl AgendaOwner {
-    fn parts(&self) -> (u8, &[u8; 16]) {
+    fn key_parts(&self) -> (u8, &[u8; 16]) {
         match self {
             Self::Unit(id) => (0, id.as_bytes()),
             Self::Practitioner(id) => (1, id.as_bytes()),
@@ -190,13 +190,13 @@ impl LengthClass {
         }
     }
 
-    /// Whether bookings of this class are counted ([`long_bookings`]). They are rare, so a count of zero saves most searches a
+    /// Whether bookings of this class are counted ([`long_booking_count`]). They are rare, so a count of zero saves most searches a
     /// scan.
     pub const fn is_long(self) -> bool {
         !matches!(self, Self::Hour)
     }
 
-    const fn byte(self) -> u8 {
+    const fn key_byte(self) -> u8 {
         match self {
             Self::Hour => 0,
             Self::FourHours => 1,
@@ -215,11 +215,11 @@ pub fn appointment(view: &dyn View, id: AppointmentId) -> Result<Option<Appointm
 
 /// Builds an agenda index key up to the start time, with spare capacity for the rest of the key.
 fn agenda_prefix(agenda: AgendaOwner, occupancy: Occupancy, class: LengthClass, start: ClusterTime) -> Vec<u8> {
-    let (kind, owner) = agenda.parts();
+    let (kind, owner) = agenda.key_parts();
     let mut key = Vec::with_capacity(AGENDA_KEY_BYTES);
     key.extend([prefix::AGENDA.byte(), kind]);
     key.extend(owner);
-    key.extend([occupancy.byte(), class.byte()]);
+    key.extend([occupancy.key_byte(), class.key_byte()]);
     key.extend(start.to_key());
     key
 }
@@ -234,13 +234,13 @@ pub fn agenda_key(owner: AgendaOwner, occupancy: Occupancy, interval: Interval, 
 
 /// Key of the number of held bookings of a long class in an agenda.
 pub fn long_bookings_key(agenda: AgendaOwner, class: LengthClass) -> Vec<u8> {
-    let (kind, owner) = agenda.parts();
-    key(prefix::LONG_BOOKINGS, &[&[kind], owner, &[class.byte()]])
+    let (kind, owner) = agenda.key_parts();
+    key(prefix::LONG_BOOKINGS, &[&[kind], owner, &[class.key_byte()]])
 }
 
 /// Returns how many held bookings of a long class an agenda has. Every search reads this row, so it stays in memory, whereas even
 /// an empty range scan would cost the storage engine as much as many row reads.
-pub fn long_bookings(view: &dyn View, owner: AgendaOwner, class: LengthClass) -> Result<u64, ViewFault> {
+pub fn long_booking_count(view: &dyn View, owner: AgendaOwner, class: LengthClass) -> Result<u64, ViewFault> {
     Ok(read(view, &long_bookings_key(owner, class))?.unwrap_or(0))
 }
 
@@ -261,7 +261,7 @@ const WINDOW_BYTES: usize = 1 + 17 + 1 + 1 + 5;
 /// Returns the length of the prefix that identifies the key's *window*: a group of index rows that overlap searches read
 /// repeatedly, and that a store may therefore cache. `None` for rows that are not searched that way. Keys that share the prefix
 /// are in one window, and every row in a window is a marker (a key without a value).
-pub fn window_bytes(key: &[u8]) -> Option<usize> {
+pub fn window_prefix_bytes(key: &[u8]) -> Option<usize> {
     (prefix_of(key) == prefix::AGENDA.byte() && key.len() >= WINDOW_BYTES).then_some(WINDOW_BYTES)
 }
 
@@ -319,7 +319,7 @@ pub enum AgendaFilter {
 
 /// Returns the bookings that overlap `interval`, ordered by start and id, from the cursor `after` on. A page has at most `limit`
 /// (and [`PAGE_ROWS_MAX`]) bookings, and a shorter page is the last one.
-pub fn agenda(
+pub fn agenda_bookings(
     view: &dyn View,
     owner: AgendaOwner,
     interval: Interval,
@@ -330,7 +330,7 @@ pub fn agenda(
     let mut entries = Vec::new();
     for (occupancy, hidden_by) in [(Occupancy::Held, AgendaFilter::Freed), (Occupancy::Freed, AgendaFilter::Held)] {
         if filter != hidden_by {
-            entries.extend(agenda_entries(view, owner, occupancy, interval, after, limit)?);
+            entries.extend(agenda_index_entries(view, owner, occupancy, interval, after, limit)?);
         }
     }
     entries.sort_unstable();
@@ -341,19 +341,19 @@ pub fn agenda(
 }
 
 /// Calls `visit` for every booking of these patients. One pass costs far less than a search for each patient.
-pub fn each_booking_of(
+pub fn for_each_patient_booking(
     view: &dyn View,
     patients: &RangeInclusive<PatientId>,
     visit: &mut dyn FnMut(PatientId, AgendaEntry),
 ) -> Result<(), ViewFault> {
-    let start = [prefix::AGENDA.byte(), AgendaOwner::Patient(*patients.start()).parts().0];
+    let start = [prefix::AGENDA.byte(), AgendaOwner::Patient(*patients.start()).key_parts().0];
     for_each_patient_key(view, &start, patients, |patient, key| {
         AgendaEntry::from_key(key).map(|entry| visit(patient, entry))
     })
 }
 
-/// Like [`agenda`], but for one occupancy and without loading the bookings' rows.
-pub fn agenda_entries(
+/// Like [`agenda_bookings`], but for one occupancy and without loading the bookings' rows.
+pub fn agenda_index_entries(
     view: &dyn View,
     owner: AgendaOwner,
     occupancy: Occupancy,
@@ -365,7 +365,7 @@ pub fn agenda_entries(
     let mut entries = Vec::new();
     // The first `limit` entries overall are among the first `limit` entries of each class.
     for class in LengthClass::ALL {
-        if occupancy == Occupancy::Held && class.is_long() && long_bookings(view, owner, class)? == 0 {
+        if occupancy == Occupancy::Held && class.is_long() && long_booking_count(view, owner, class)? == 0 {
             continue;
         }
         let mut range = agenda_range(owner, occupancy, class, interval);
@@ -373,7 +373,7 @@ pub fn agenda_entries(
             let last = [&agenda_prefix(owner, occupancy, class, start)[..], appointment.as_bytes()].concat();
             range = range.after_prefix(&last);
         }
-        entries.extend(overlapping(view, range, interval, limit)?);
+        entries.extend(scan_overlapping(view, range, interval, limit)?);
     }
     entries.sort_unstable();
     entries.truncate(limit);
@@ -381,7 +381,7 @@ pub fn agenda_entries(
 }
 
 /// The first `limit` bookings of a range that end inside the interval or after it.
-fn overlapping(
+fn scan_overlapping(
     view: &dyn View,
     mut range: KeyRange,
     interval: Interval,
@@ -391,15 +391,15 @@ fn overlapping(
     // Bookings that end before the interval are skipped, so a page may take several scans.
     while entries.len() < limit {
         let scan = PAGE_ROWS_MAX.min(limit.max(SCAN_ROWS));
-        let found = view.range(&range.from, &range.to, Order::Ascending, scan)?;
-        for (key, _) in &found {
+        let rows = view.range(&range.from, &range.to, Order::Ascending, scan)?;
+        for (key, _) in &rows {
             let entry = AgendaEntry::from_key(key)?;
             if entry.end > interval.start && entries.len() < limit {
                 entries.push(entry);
             }
         }
-        match found.last() {
-            Some((last, _)) if found.len() == scan => range = range.after(last),
+        match rows.last() {
+            Some((last, _)) if rows.len() == scan => range = range.after(last),
             _ => break,
         }
     }
@@ -438,11 +438,11 @@ fn update_long_counters(
     let (old, new) =
         (before.map(long_booking_counters).unwrap_or_default(), after.map(long_booking_counters).unwrap_or_default());
     for &(owner, class) in old.symmetric_difference(&new) {
-        let held = long_bookings(view, owner, class)?;
-        let held = if new.contains(&(owner, class)) { held.saturating_add(1) } else { held.saturating_sub(1) };
-        match held {
+        let count = long_booking_count(view, owner, class)?;
+        let count = if new.contains(&(owner, class)) { count.saturating_add(1) } else { count.saturating_sub(1) };
+        match count {
             0 => delete(changes, long_bookings_key(owner, class)),
-            held => put(changes, long_bookings_key(owner, class), &held),
+            count => put(changes, long_bookings_key(owner, class), &count),
         }
     }
     Ok(())
@@ -463,12 +463,12 @@ pub(super) fn write_booking(
             delete(&mut changes, key);
         }
         for key in index_keys(id, after) {
-            mark(&mut changes, key);
+            put_marker(&mut changes, key);
         }
         update_long_counters(context.view, &mut changes, before, Some(after))?;
     }
     put(&mut changes, appointment_key(id), after);
-    versions::add_version(context, &mut changes, id, before, after)?;
+    versions::put_version_row(context, &mut changes, id, before, after)?;
     Ok(changes)
 }
 
@@ -483,7 +483,7 @@ pub(super) fn free_slot(view: &dyn View, id: AppointmentId, row: &AppointmentRow
 }
 
 /// Deletes a booking with its versions.
-pub(crate) fn erase(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> Result<Changes, ViewFault> {
+pub(crate) fn erase_booking(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> Result<Changes, ViewFault> {
     let mut changes = free_slot(view, id, row)?;
     delete(&mut changes, appointment_key(id));
     (1..=row.version).for_each(|version| delete(&mut changes, appointment_version_key(id, version)));
@@ -492,7 +492,7 @@ pub(crate) fn erase(view: &dyn View, id: AppointmentId, row: &AppointmentRow) ->
 
 /// Removes a cancelled booking from the agendas of its unit, professional and room. It stays in the patient's agenda, which the
 /// audit trail uses to find out who has seen the patient's name.
-pub(crate) fn unlist_cancelled(view: &dyn View, id: AppointmentId) -> Result<Changes, ViewFault> {
+pub(crate) fn remove_from_unit_agendas(view: &dyn View, id: AppointmentId) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     if let Some(row) = appointment(view, id)? {
         for owner in agenda_owners(&row).into_iter().filter(|owner| !matches!(owner, AgendaOwner::Patient(_))) {
@@ -506,7 +506,7 @@ pub(crate) fn unlist_cancelled(view: &dyn View, id: AppointmentId) -> Result<Cha
 pub(super) fn take_slot(view: &dyn View, id: AppointmentId, row: &AppointmentRow) -> Result<Changes, ViewFault> {
     let mut changes = Changes::new();
     for key in index_keys(id, row) {
-        mark(&mut changes, key);
+        put_marker(&mut changes, key);
     }
     update_long_counters(view, &mut changes, None, Some(row))?;
     put(&mut changes, appointment_key(id), row);

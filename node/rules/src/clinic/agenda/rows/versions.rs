@@ -129,7 +129,7 @@ pub fn restore(view: &dyn View, id: RestoreId) -> Result<Option<RestoreRow>, Vie
 }
 
 /// Adds the row of a booking's new version, if the cluster's format level stores versions.
-pub(super) fn add_version(
+pub(super) fn put_version_row(
     context: &RuleContext<'_>,
     changes: &mut Changes,
     id: AppointmentId,

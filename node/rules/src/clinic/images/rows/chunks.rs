@@ -10,7 +10,7 @@ use super::{PartId, UploadState, upload};
 use crate::base::id::{ChunkId, NodeId, PatientId, StoreIncarnation, UploadId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, prefix_of, read, successor};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, next_key, prefix, prefix_of, read};
 use crate::ops::members::rows::ChunkTotals;
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -66,13 +66,13 @@ pub struct ExpectedPartRow {
 
 impl ExpectedPartRow {
     /// Returns this part's contribution to a store's totals.
-    pub fn amount(&self) -> ChunkTotals {
+    pub fn totals(&self) -> ChunkTotals {
         ChunkTotals { parts: 1, chunks: u64::from(self.chunks), bytes: self.bytes }
     }
 }
 
 /// Key of the index row from a chunk to a part that references it.
-pub fn chunk_key(chunk: ChunkId, part_id: PartId) -> Vec<u8> {
+pub fn chunk_reference_key(chunk: ChunkId, part_id: PartId) -> Vec<u8> {
     key(prefix::CHUNK, &[chunk.as_bytes(), part_id.upload.as_bytes(), &part_id.part.to_be_bytes()])
 }
 
@@ -85,10 +85,10 @@ pub fn parts_of_chunk(
 ) -> Result<Vec<(PartId, ChunkRow)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::CHUNK, &[chunk.as_bytes()]));
     if let Some(after) = after {
-        range = range.after(&chunk_key(chunk, after));
+        range = range.after(&chunk_reference_key(chunk, after));
     }
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(key, value)| Ok((PartId::from_key_suffix(key)?, decode(key, value)?))).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter().map(|(key, value)| Ok((PartId::from_key_suffix(key)?, decode(key, value)?))).collect()
 }
 
 pub fn tombstone_key(chunk: ChunkId) -> Vec<u8> {
@@ -110,9 +110,8 @@ pub fn tombstones(
     if let Some(after) = after {
         range = range.after(&tombstone_key(after));
     }
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found
-        .iter()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter()
         .map(|(key, value)| {
             let chunk = key.last_chunk::<32>().ok_or(ViewFault::Row { prefix: prefix_of(key) })?;
             Ok((ChunkId::from_bytes(*chunk), decode(key, value)?))
@@ -121,20 +120,20 @@ pub fn tombstones(
 }
 
 /// Key of the row that says that a node should hold a part.
-pub fn expected_key(node: NodeId, committed_at: ClusterTime, part_id: PartId) -> Vec<u8> {
+pub fn expected_part_key(node: NodeId, committed_at: ClusterTime, part_id: PartId) -> Vec<u8> {
     let parts: [&[u8]; 4] =
         [&node.0.to_be_bytes(), &committed_at.to_key(), part_id.upload.as_bytes(), &part_id.part.to_be_bytes()];
     key(prefix::EXPECTED, &parts)
 }
 
 /// Returns the row of a part that a node should hold, or `None` if the node need not hold the part.
-pub fn expected_row(
+pub fn expected_part(
     view: &dyn View,
     node: NodeId,
     committed_at: ClusterTime,
     part_id: PartId,
 ) -> Result<Option<ExpectedPartRow>, ViewFault> {
-    read(view, &expected_key(node, committed_at, part_id))
+    read(view, &expected_part_key(node, committed_at, part_id))
 }
 
 /// A pagination cursor for the parts that a node should hold: the last part of the previous page.
@@ -156,12 +155,11 @@ pub fn expected_parts(
 ) -> Result<Vec<(ExpectedPartCursor, ExpectedPartRow)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::EXPECTED, &[&node.0.to_be_bytes()]));
     if let Some(ExpectedPartCursor { committed_at, part_id }) = after {
-        let place = expected_key(node, committed_at, part_id);
-        range = range.beyond(place, order);
+        let place = expected_part_key(node, committed_at, part_id);
+        range = range.after_in_order(place, order);
     }
-    let found = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
-    found
-        .iter()
+    let rows = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter()
         .map(|(key, value)| {
             let fault = || ViewFault::Row { prefix: prefix_of(key) };
             let part_id = PartId::from_key_suffix(key)?;
@@ -219,10 +217,10 @@ impl PlacedChunks {
             return Ok(self.last.take().map(|last| vec![last]));
         }
         let limit = rows_max.clamp(1, PAGE_ROWS_MAX);
-        let found = view.range(&self.range.from, &self.range.to, Order::Ascending, limit)?;
-        self.done = found.len() < limit;
+        let rows = view.range(&self.range.from, &self.range.to, Order::Ascending, limit)?;
+        self.done = rows.len() < limit;
         let mut page = Vec::new();
-        for (key, value) in &found {
+        for (key, value) in &rows {
             let fault = || ViewFault::Row { prefix: prefix_of(key) };
             let chunk = key.get(1..).and_then(<[u8]>::first_chunk::<32>).ok_or_else(fault)?;
             let id = ChunkId::from_bytes(*chunk);
@@ -243,8 +241,8 @@ impl PlacedChunks {
                 }
             }
         }
-        if let Some((key, _)) = found.last() {
-            self.range.from = successor(key);
+        if let Some((key, _)) = rows.last() {
+            self.range.from = next_key(key);
         }
         Ok(Some(page))
     }
@@ -286,12 +284,12 @@ impl ExpectedChunks {
     /// Returns the next chunks with their stored sizes. See [`PlacedChunks::next_page`].
     pub fn next_page(&mut self, view: &dyn View, rows_max: usize) -> Result<Option<Vec<(ChunkId, u32)>>, ViewFault> {
         let page = self.placed.next_page(view, rows_max)?;
-        let mine = |chunk: &PlacedChunk| chunk.nodes.contains(&self.node);
-        Ok(page.map(|page| page.iter().filter(|chunk| mine(chunk)).map(|c| (c.id, c.stored_bytes)).collect()))
+        let is_placed_here = |chunk: &PlacedChunk| chunk.nodes.contains(&self.node);
+        Ok(page.map(|page| page.iter().filter(|chunk| is_placed_here(chunk)).map(|c| (c.id, c.stored_bytes)).collect()))
     }
 }
 
 /// Whether any part references the chunk.
-pub fn is_referenced(view: &dyn View, chunk: ChunkId) -> Result<bool, ViewFault> {
+pub fn is_chunk_referenced(view: &dyn View, chunk: ChunkId) -> Result<bool, ViewFault> {
     Ok(!parts_of_chunk(view, chunk, None, 1)?.is_empty())
 }

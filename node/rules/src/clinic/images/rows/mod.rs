@@ -20,7 +20,7 @@ use crate::base::id::*;
 use crate::base::time::{ClusterTime, Interval};
 use crate::base::view::{Order, View, ViewFault};
 use crate::model::row::{
-    KeyRange, PAGE_ROWS_MAX, decode, key, last_id, last_node, page_by_id, prefix, prefix_of, read, successor,
+    KeyRange, PAGE_ROWS_MAX, decode, key, next_key, page_by_id, prefix, prefix_of, read, trailing_id, trailing_node_id,
 };
 use crate::model::values::Sealed;
 use minicbor::{Decode, Encode};
@@ -177,7 +177,7 @@ pub struct Withdrawal {
 
 impl ImageRow {
     /// Builds the image row for an upload, without a thumbnail or extracted metadata.
-    pub fn of(upload: UploadId, row: &UploadRow, committed_at: ClusterTime) -> Self {
+    pub fn from_upload(upload: UploadId, row: &UploadRow, committed_at: ClusterTime) -> Self {
         Self {
             upload,
             patient: row.patient,
@@ -245,7 +245,7 @@ impl PartId {
     fn from_key_suffix(key: &[u8]) -> Result<Self, ViewFault> {
         let fault = || ViewFault::Row { prefix: prefix_of(key) };
         let (rest, part) = key.split_last_chunk::<4>().ok_or_else(fault)?;
-        Ok(Self { upload: UploadId::from_bytes(last_id(rest)?), part: u32::from_be_bytes(*part) })
+        Ok(Self { upload: UploadId::from_bytes(trailing_id(rest)?), part: u32::from_be_bytes(*part) })
     }
 }
 
@@ -273,8 +273,8 @@ pub fn uploads(
     after: Option<UploadId>,
     limit: usize,
 ) -> Result<Vec<(UploadId, UploadRow)>, ViewFault> {
-    let extracted = page_by_id(view, prefix::UPLOAD, after.map(|id| *id.as_bytes()), limit)?;
-    extracted.into_iter().map(|(id, key, value)| Ok((UploadId::from_bytes(id), decode(&key, &value)?))).collect()
+    let rows = page_by_id(view, prefix::UPLOAD, after.map(|id| *id.as_bytes()), limit)?;
+    rows.into_iter().map(|(id, key, value)| Ok((UploadId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
 /// Key of an open upload's row in the index by lease expiry.
@@ -317,7 +317,7 @@ pub fn open_uploads_of_patient(
 
 /// Whether the patient has an open upload, which may reuse chunks of the patient's other uploads. Deletion of a unit's chunks
 /// does not wait like this: a unit's uploads may never pause, and receipt epochs alone keep a deletion safe.
-pub fn is_uploading(view: &dyn View, patient: Option<PatientId>) -> Result<bool, ViewFault> {
+pub fn has_open_upload(view: &dyn View, patient: Option<PatientId>) -> Result<bool, ViewFault> {
     patient.map_or(Ok(false), |patient| Ok(!open_uploads_of_patient(view, patient, 1)?.is_empty()))
 }
 
@@ -351,8 +351,8 @@ pub fn parts(
     if let Some(part) = after {
         range = range.after(&part_key(PartId { upload, part }));
     }
-    let extracted = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    extracted.iter().map(|(key, value)| Ok((PartId::from_key_suffix(key)?.part, decode(key, value)?))).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter().map(|(key, value)| Ok((PartId::from_key_suffix(key)?.part, decode(key, value)?))).collect()
 }
 
 pub fn receipt_key(part_id: PartId, node: NodeId) -> Vec<u8> {
@@ -367,8 +367,8 @@ pub fn receipt(view: &dyn View, part_id: PartId, node: NodeId) -> Result<Option<
 /// Receipts for a part in order of the nodes' numbers, at most [`PAGE_ROWS_MAX`].
 pub fn receipts(view: &dyn View, part_id: PartId) -> Result<Vec<(NodeId, ReceiptRow)>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::RECEIPT, &[part_id.upload.as_bytes(), &part_id.part.to_be_bytes()]));
-    let extracted = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
-    extracted.iter().map(|(key, value)| Ok((last_node(key)?, decode(key, value)?))).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, PAGE_ROWS_MAX)?;
+    rows.iter().map(|(key, value)| Ok((trailing_node_id(key)?, decode(key, value)?))).collect()
 }
 
 pub fn image_key(id: ImageId) -> Vec<u8> {
@@ -382,18 +382,18 @@ pub fn image(view: &dyn View, id: ImageId) -> Result<Option<ImageRow>, ViewFault
 
 /// Images in order of their id, after `after`, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn images(view: &dyn View, after: Option<ImageId>, limit: usize) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
-    let extracted = page_by_id(view, prefix::IMAGE, after.map(|id| *id.as_bytes()), limit)?;
-    extracted.into_iter().map(|(id, key, value)| Ok((ImageId::from_bytes(id), decode(&key, &value)?))).collect()
+    let rows = page_by_id(view, prefix::IMAGE, after.map(|id| *id.as_bytes()), limit)?;
+    rows.into_iter().map(|(id, key, value)| Ok((ImageId::from_bytes(id), decode(&key, &value)?))).collect()
 }
 
 /// Key of the row that reserves an image's id from the moment its upload is opened.
-pub fn image_claim_key(id: ImageId) -> Vec<u8> {
+pub fn image_reservation_key(id: ImageId) -> Vec<u8> {
     key(prefix::IMAGE_CLAIM, &[id.as_bytes()])
 }
 
 /// The upload that became this image or may become it.
-pub fn image_claim(view: &dyn View, id: ImageId) -> Result<Option<UploadId>, ViewFault> {
-    read(view, &image_claim_key(id))
+pub fn upload_of_image(view: &dyn View, id: ImageId) -> Result<Option<UploadId>, ViewFault> {
+    read(view, &image_reservation_key(id))
 }
 
 /// Key of an image's row in the index by patient.
@@ -481,13 +481,13 @@ fn images_by_time(
 ) -> Result<Vec<(ImageId, ImageRow)>, ViewFault> {
     let nil = ImageId::default();
     let last = mark_of(ClusterTime::MAX, ImageId::from_bytes([0xff; 16]));
-    let mut range = KeyRange { from: mark_of(ClusterTime::MIN, nil), to: successor(&last) };
+    let mut range = KeyRange { from: mark_of(ClusterTime::MIN, nil), to: next_key(&last) };
     if let Some(Interval { start, end }) = within {
         range = KeyRange { from: mark_of(start, nil), to: mark_of(end, nil) };
     }
     if let Some(ImageCursor { at, image }) = after {
         let place = mark_of(at, image);
-        range = range.beyond(place, order);
+        range = range.after_in_order(place, order);
     }
     rows_by_index(view, &range, order, limit, image)
 }
@@ -500,11 +500,10 @@ fn rows_by_index<I: IdFromBytes, T>(
     limit: usize,
     read: impl Fn(&dyn View, I) -> Result<Option<T>, ViewFault>,
 ) -> Result<Vec<(I, T)>, ViewFault> {
-    let extracted = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
-    extracted
-        .iter()
+    let rows = view.range(&range.from, &range.to, order, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter()
         .map(|(mark, _)| {
-            let id = I::from_16(last_id(mark)?);
+            let id = I::from_id_bytes(trailing_id(mark)?);
             Ok((id, read(view, id)?.ok_or(ViewFault::Row { prefix: prefix_of(mark) })?))
         })
         .collect()
@@ -512,17 +511,17 @@ fn rows_by_index<I: IdFromBytes, T>(
 
 /// An id type that can be read from the last 16 bytes of an index key.
 trait IdFromBytes: Copy {
-    fn from_16(bytes: [u8; 16]) -> Self;
+    fn from_id_bytes(bytes: [u8; 16]) -> Self;
 }
 
 impl IdFromBytes for UploadId {
-    fn from_16(bytes: [u8; 16]) -> Self {
+    fn from_id_bytes(bytes: [u8; 16]) -> Self {
         Self::from_bytes(bytes)
     }
 }
 
 impl IdFromBytes for ImageId {
-    fn from_16(bytes: [u8; 16]) -> Self {
+    fn from_id_bytes(bytes: [u8; 16]) -> Self {
         Self::from_bytes(bytes)
     }
 }

@@ -11,7 +11,7 @@ pub mod stores;
 use crate::base::id::{ActorId, ClusterId, NodeId};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_node, prefix, read};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read, trailing_node_id};
 use crate::model::values::Tag;
 use minicbor::{Decode, Encode};
 
@@ -204,32 +204,32 @@ pub struct LayoutRow {
     pub staged_by: Option<ActorId>,
 }
 
-pub fn cluster_key() -> Vec<u8> {
+pub fn cluster_row_key() -> Vec<u8> {
     key(prefix::CLUSTER, &[])
 }
 
 /// The cluster; `None` before it is created.
 pub fn cluster(view: &dyn View) -> Result<Option<ClusterRow>, ViewFault> {
-    read(view, &cluster_key())
+    read(view, &cluster_row_key())
 }
 
-pub fn node_key(id: NodeId) -> Vec<u8> {
+pub fn node_row_key(id: NodeId) -> Vec<u8> {
     key(prefix::NODE, &[&id.0.to_be_bytes()])
 }
 
 /// Returns a node that has ever joined. Raft's membership decides whether it is still a member.
 pub fn node(view: &dyn View, id: NodeId) -> Result<Option<NodeRow>, ViewFault> {
-    read(view, &node_key(id))
+    read(view, &node_row_key(id))
 }
 
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) nodes with ids above `after`, in id order.
 pub fn nodes(view: &dyn View, after: Option<NodeId>, limit: usize) -> Result<Vec<(NodeId, NodeRow)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::NODE, &[]));
     if let Some(after) = after {
-        range = range.after(&node_key(after));
+        range = range.after(&node_row_key(after));
     }
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(key, value)| Ok((last_node(key)?, decode(key, value)?))).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter().map(|(key, value)| Ok((trailing_node_id(key)?, decode(key, value)?))).collect()
 }
 
 /// Returns every node that ever joined, including those that left, in id order.
@@ -249,8 +249,8 @@ pub fn join_token(view: &dyn View, token: &Tag) -> Result<Option<JoinTokenRow>, 
 /// Join tokens that were not spent, in order of their digest, at most `limit` (and [`PAGE_ROWS_MAX`]).
 pub fn join_tokens(view: &dyn View, limit: usize) -> Result<Vec<JoinTokenRow>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::JOIN_TOKEN, &[]));
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(key, value)| decode(key, value)).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter().map(|(key, value)| decode(key, value)).collect()
 }
 
 pub fn desired_role_key(node: NodeId) -> Vec<u8> {
@@ -265,8 +265,8 @@ pub fn desired_role(view: &dyn View, node: NodeId) -> Result<Option<DesiredRoleR
 /// Returns at most `limit` (and [`PAGE_ROWS_MAX`]) decided roles, in node id order.
 pub fn desired_roles(view: &dyn View, limit: usize) -> Result<Vec<(NodeId, DesiredRoleRow)>, ViewFault> {
     let range = KeyRange::with_prefix(key(prefix::DESIRED_ROLE, &[]));
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(key, value)| Ok((last_node(key)?, decode(key, value)?))).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter().map(|(key, value)| Ok((trailing_node_id(key)?, decode(key, value)?))).collect()
 }
 
 pub fn layout_key() -> Vec<u8> {

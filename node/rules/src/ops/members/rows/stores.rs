@@ -8,7 +8,7 @@
 use crate::base::id::{DiskId, NodeId, StoreIncarnation};
 use crate::base::time::ClusterTime;
 use crate::base::view::{Order, View, ViewFault};
-use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, last_node, prefix, read};
+use crate::model::row::{KeyRange, PAGE_ROWS_MAX, decode, key, prefix, read, trailing_node_id};
 use minicbor::{Decode, Encode};
 
 /// Parts, chunks and bytes. A chunk that two parts name counts twice.
@@ -69,13 +69,13 @@ impl ChunkTotals {
     }
 }
 
-pub fn store_key(node: NodeId) -> Vec<u8> {
+pub fn store_row_key(node: NodeId) -> Vec<u8> {
     key(prefix::STORE, &[&node.0.to_be_bytes()])
 }
 
 /// The last chunk store that a node registered; it may be retired.
 pub fn store(view: &dyn View, node: NodeId) -> Result<Option<StoreRow>, ViewFault> {
-    read(view, &store_key(node))
+    read(view, &store_row_key(node))
 }
 
 /// The chunk store of a node, if it has one that is not retired.
@@ -87,10 +87,10 @@ pub fn live_store(view: &dyn View, node: NodeId) -> Result<Option<StoreRow>, Vie
 pub fn stores(view: &dyn View, after: Option<NodeId>, limit: usize) -> Result<Vec<(NodeId, StoreRow)>, ViewFault> {
     let mut range = KeyRange::with_prefix(key(prefix::STORE, &[]));
     if let Some(after) = after {
-        range = range.after(&store_key(after));
+        range = range.after(&store_row_key(after));
     }
-    let found = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
-    found.iter().map(|(key, value)| Ok((last_node(key)?, decode(key, value)?))).collect()
+    let rows = view.range(&range.from, &range.to, Order::Ascending, limit.min(PAGE_ROWS_MAX))?;
+    rows.iter().map(|(key, value)| Ok((trailing_node_id(key)?, decode(key, value)?))).collect()
 }
 
 /// The key of the permanent row that maps a directory's incarnation to its node.
@@ -99,6 +99,6 @@ pub fn store_incarnation_key(incarnation: StoreIncarnation) -> Vec<u8> {
 }
 
 /// The node that registered this directory, now or before.
-pub fn store_incarnation(view: &dyn View, incarnation: StoreIncarnation) -> Result<Option<NodeId>, ViewFault> {
+pub fn node_of_store_incarnation(view: &dyn View, incarnation: StoreIncarnation) -> Result<Option<NodeId>, ViewFault> {
     read(view, &store_incarnation_key(incarnation))
 }

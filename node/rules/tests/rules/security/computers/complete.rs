@@ -16,7 +16,7 @@ fn report_complete(serial: u16) -> Command {
     Command::ReportBackupComplete(ReportBackupComplete { computer: NAME.into(), snapshot: name(Snapshot, serial) })
 }
 
-fn fail(serial: u16) -> Command {
+fn report_failed_snapshot(serial: u16) -> Command {
     Command::ReportBackupFailure(ReportBackupFailure { computer: NAME.into(), snapshot: Some(name(Snapshot, serial)) })
 }
 
@@ -44,11 +44,11 @@ fn back_up(name: Option<&str>) -> Command {
 
 pub(crate) fn samples() -> Vec<Command> {
     vec![
-        add(NAME, id(18, 1)),
+        add_computer(NAME, id(18, 1)),
         unreported_snapshot(1),
         report_complete(1),
         store(Snapshot, 2),
-        fail(2),
+        report_failed_snapshot(2),
         back_up(Some("Azul")),
         Command::NoteCopy(NoteCopy { copy: disk(), content: None }),
         Command::DeclareStolen(DeclareStolen(KeyHolder::Copy(disk()))),
@@ -58,19 +58,19 @@ pub(crate) fn samples() -> Vec<Command> {
 
 fn world_at_level(level: u32) -> World {
     let mut world = clinic_at(level);
-    send_all(&mut world, [add(NAME, id(18, 1))]);
+    send_all(&mut world, [add_computer(NAME, id(18, 1))]);
     world
 }
 
-pub(crate) fn installations() -> (World, Vec<Command>) {
+pub(crate) fn installation_samples() -> (World, Vec<Command>) {
     let note = |installation| Command::NoteInstallation(NoteInstallation { computer: NAME.into(), installation });
     (world_at_level(8), vec![note(Some(7)), note(None)])
 }
 
 #[test]
-fn a_second_writer_is_noted_until_the_next_installation_and_a_renewal_ends_both() {
+fn second_writer_warning_lasts_until_a_new_installation_or_account_renewal() {
     let ((mut world, commands), state) =
-        (installations(), |row: ComputerRow| (row.installation, row.second_writer_at.is_some()));
+        (installation_samples(), |row: ComputerRow| (row.installation, row.second_writer_at.is_some()));
     assert_eq!(world_at_level(7).send(commands[0].clone()), rejected(Rejection::LevelTooLow { needs: 8, level: 7 }));
     send_all(&mut world, commands.clone());
     assert_eq!(state(row(&world)), (Some(7), true));
@@ -95,7 +95,17 @@ fn only_a_complete_snapshot_is_protected_and_pruning_keeps_the_last_one() {
     let mut world = world_at_level(6);
     store_and_copy(&mut world, &[(Snapshot, 1)]);
     let whole = backup_status(&world).last_protected;
-    send_all(&mut world, [unreported_snapshot(2), fetched(2), store(Snapshot, 3), fail(3), fetched(3), note_copied()]);
+    send_all(
+        &mut world,
+        [
+            unreported_snapshot(2),
+            second_site_receipt(2),
+            store(Snapshot, 3),
+            report_failed_snapshot(3),
+            second_site_receipt(3),
+            note_copied(),
+        ],
+    );
     assert!(
         whole.is_some() && backup_status(&world).last_protected == whole && backup_status(&world).last_backup > whole
     );
@@ -132,12 +142,12 @@ fn a_backup_that_an_earlier_version_may_have_pruned_is_not_protected() {
     store_and_copy(&mut world, &[(Pack, 1), (Index, 2), (Snapshot, 3)]);
     send_all(&mut world, [unreported_snapshot(4), allow_pruning(PRUNING_MS_MAX), delete(Index, 2), delete(Pack, 1)]);
     assert_eq!(backup_status(&world).state, ComputerBackupState::NeedsRepair);
-    send_all(&mut world, [undo(START)]);
+    send_all(&mut world, [restore_deleted(START)]);
     assert_eq!(backup_status(&world).state, ComputerBackupState::Protected);
 }
 
 #[test]
-fn below_level_6_a_failure_spoils_only_the_snapshot_of_its_own_run() {
+fn below_level_6_a_failure_marks_only_its_own_runs_snapshot_incomplete() {
     let mut world = world_at_level(5);
     store_and_copy(&mut world, &[(Snapshot, 1)]);
     let mut next_night = world.clone();
@@ -162,7 +172,7 @@ fn deleting_a_pack_that_an_index_still_names_leaves_nothing_protected() {
         [backup_status(&pruned).state, backup_status(&world).state],
         [ComputerBackupState::Protected, ComputerBackupState::NeedsRepair]
     );
-    send_all(&mut world, [undo(START)]);
+    send_all(&mut world, [restore_deleted(START)]);
     assert_eq!(backup_status(&world).state, ComputerBackupState::Protected);
 }
 
@@ -170,13 +180,13 @@ fn deleting_a_pack_that_an_index_still_names_leaves_nothing_protected() {
 fn key_file_of_an_interrupted_restic_init_stays_hidden() {
     let mut world = world_at_level(6);
     send_all(&mut world, [store(Key, 1)]);
-    assert_eq!(first_key_number(&world.rows, &row(&world)).unwrap(), u64::MAX);
+    assert_eq!(first_visible_key_number(&world.rows, &row(&world)).unwrap(), u64::MAX);
     send_all(&mut world, [store(Key, 2), store(Config, 3)]);
-    assert_eq!(first_key_number(&world.rows, &row(&world)).unwrap(), 1);
+    assert_eq!(first_visible_key_number(&world.rows, &row(&world)).unwrap(), 1);
 }
 
 #[test]
-fn disk_keeps_its_name_with_an_older_cli_and_cannot_be_declared_stolen_while_in_use() {
+fn backup_disk_in_use_keeps_its_name_and_cannot_be_declared_stolen() {
     let mut world = clinic_at(6);
     send_all(&mut world, [back_up(Some("Azul")), back_up(None)]);
     assert!(rows::archive_copies(&world.rows).unwrap()[0].1.label(disk()).starts_with("Azul (1c"));

@@ -3,12 +3,12 @@
 pub(crate) mod complete;
 pub(crate) mod model;
 
-use crate::formats::encoding::{check_row, print_rows, printed};
+use crate::formats::encoding::{check_row, golden_text, print_rows};
 use crate::security::erasure::{clinic, manager, send_all};
 use crate::world::*;
 use FileKind::{Config, Index, Key, Lock, Pack, Snapshot};
 use plantao_node_rules::clinic::images::{
-    AbandonUpload, BackupUpload, ChunkEntry, ChunkHolders, DropPart, FRAME_BYTES, OpenUpload, Receipt, part_digest,
+    AbandonUpload, ChunkEntry, ChunkHolders, DropPart, FRAME_BYTES, OpenUpload, Receipt, ResticFileUpload, part_digest,
 };
 use plantao_node_rules::model::outcome::{Field, ObjectKind};
 use plantao_node_rules::ops::notices::SensitiveKind;
@@ -27,7 +27,7 @@ fn account(version: u32, epoch: u32) -> BackupAccount {
     BackupAccount { version, epoch, digest: tag(7), secrets: sealed("passwords") }
 }
 
-fn add(name: &str, id: [u8; 16]) -> Command {
+fn add_computer(name: &str, id: [u8; 16]) -> Command {
     Command::AddComputer(AddComputer {
         computer: name.into(),
         id: ComputerId::from_bytes(id),
@@ -68,7 +68,7 @@ fn store_at(kind: FileKind, serial: u16, bytes: u32, store: (u8, u8)) -> StoreBa
     let content = if kind.is_small() {
         NewFileContent::Small(sealed("small"))
     } else {
-        NewFileContent::Chunks(BackupUpload {
+        NewFileContent::Chunks(ResticFileUpload {
             upload: upload_of(serial),
             chunks: chunks_of(serial, bytes),
             placement: PLACEMENT.map(|node| NodeId(node.into())).into(),
@@ -84,7 +84,7 @@ fn store(kind: FileKind, serial: u16) -> Command {
 }
 
 /// The other unit's node reports that it has fetched the file with this serial.
-fn fetched(serial: u16) -> Command {
+fn second_site_receipt(serial: u16) -> Command {
     put_receipts(&[receipt_of(serial, 100, (2, 2))])
 }
 
@@ -96,7 +96,7 @@ pub(crate) fn allow_pruning(for_ms: u32) -> Command {
     Command::AllowPruning(AllowPruning { computer: NAME.into(), for_ms })
 }
 
-fn undo(since: i64) -> Command {
+fn restore_deleted(since: i64) -> Command {
     Command::RestoreDeleted(RestoreDeleted { computer: NAME.into(), since: time(since) })
 }
 
@@ -132,11 +132,11 @@ pub(crate) fn request_handover() -> Command {
     Command::AskHandover(AskHandover { computer: NAME.into() })
 }
 
-pub(crate) fn decide(number: u32, is_confirmed: bool) -> Command {
+pub(crate) fn decide_handover(number: u32, is_confirmed: bool) -> Command {
     Command::DecideHandover(DecideHandover { computer: NAME.into(), number, is_confirmed })
 }
 
-fn collect(is_trial: bool) -> Command {
+fn collect_secrets(is_trial: bool) -> Command {
     Command::CollectSecrets(CollectSecrets { computer: NAME.into(), is_trial })
 }
 
@@ -147,7 +147,7 @@ fn note_server(address: &str, ca_pem: &str) -> Command {
 /// A [`clinic`] with the computer [`NAME`], whose repository is empty.
 pub(crate) fn world_with_computer() -> World {
     let mut world = clinic();
-    send_all(&mut world, [add(NAME, id(18, 1))]);
+    send_all(&mut world, [add_computer(NAME, id(18, 1))]);
     world
 }
 
@@ -163,15 +163,18 @@ fn backup_status(world: &World) -> BackupStatus {
 fn store_and_copy(world: &mut World, files: &[(FileKind, u16)]) {
     send_all(
         world,
-        files.iter().flat_map(|&(kind, serial)| [store(kind, serial), fetched(serial)]).chain([note_copied()]),
+        files
+            .iter()
+            .flat_map(|&(kind, serial)| [store(kind, serial), second_site_receipt(serial)])
+            .chain([note_copied()]),
     );
 }
 
 #[track_caller]
 fn assert_refused(world: &mut World, actor: Actor, command: Command, refusal: Rejection) {
-    let before = world.objects();
+    let before = world.object_rows();
     assert_eq!(world.send_as(actor, command.clone()), rejected(refusal), "{command:?}");
-    assert!(world.objects() == before, "a refusal changed rows: {command:?}");
+    assert!(world.object_rows() == before, "a refusal changed rows: {command:?}");
 }
 
 #[test]
@@ -181,7 +184,7 @@ fn a_snapshot_is_protected_once_every_earlier_file_is_on_a_second_site() {
     send_all(&mut world, [store(Pack, 1), store(Snapshot, 2)]);
     let arrived = Some(time(world.now));
     // Node 4 shares the site of node 1.
-    send_all(&mut world, [fetched(2), put_receipts(&[receipt_of(1, 100, (4, 4))])]);
+    send_all(&mut world, [second_site_receipt(2), put_receipts(&[receipt_of(1, 100, (4, 4))])]);
     assert_eq!(world.send(note_copied()), confirmed(0, false));
     let BackupStatus { state, last_backup, last_protected, waiting_bytes, .. } = backup_status(&world);
     assert_eq!(
@@ -189,7 +192,7 @@ fn a_snapshot_is_protected_once_every_earlier_file_is_on_a_second_site() {
         (ComputerBackupState::OnlyInUnit, arrived, None, 200)
     );
 
-    send_all(&mut world, [fetched(1), note_copied()]);
+    send_all(&mut world, [second_site_receipt(1), note_copied()]);
     let BackupStatus { state, last_protected, waiting_bytes, .. } = backup_status(&world);
     assert_eq!((state, last_protected, waiting_bytes), (ComputerBackupState::Protected, arrived, 0));
     world.now += 36 * HOUR - 10_000;
@@ -217,7 +220,7 @@ fn after_a_loss_only_snapshots_that_follow_the_repair_are_protected() {
     store_and_copy(&mut world, &[(Snapshot, 6)]);
     assert_eq!(backup_status(&world).state, ComputerBackupState::Protected);
 
-    send_all(&mut world, [undo(START)]);
+    send_all(&mut world, [restore_deleted(START)]);
     assert_eq!(backup_status(&world).state, ComputerBackupState::NeedsRepair, "the old index is back");
 }
 
@@ -231,10 +234,10 @@ fn a_deleted_file_stays_for_30_days_from_its_deletion_however_old_it_is() {
     // Each command comes a second after the one before.
     world.now += 30 * DAY - 2_001;
     assert_eq!(world.send(expire()), confirmed(0, false));
-    assert_eq!(world.send(undo(START)), confirmed(1, true));
+    assert_eq!(world.send(restore_deleted(START)), confirmed(1, true));
 
     later.now += 30 * DAY - 1_000;
-    assert_eq!(later.clone().send(undo(START)), confirmed(0, true), "it only ends the hour");
+    assert_eq!(later.clone().send(restore_deleted(START)), confirmed(0, true), "it only ends the hour");
     send_all(&mut later, [expire()]);
     assert_eq!(row(&later).used_bytes, 0);
 }
@@ -244,14 +247,14 @@ fn restored_cluster_keeps_deleted_files_for_another_30_days() {
     let mut world = world_with_computer();
     send_all(&mut world, [store(Pack, 1), allow_pruning(PRUNING_MS_MAX), delete(Pack, 1), remove()]);
     world.now += 90 * DAY;
-    let (kept, reason) = (vec![NodeId(1)], ops::backup::reason_of_restore([1; 16]));
+    let (kept, reason) = (vec![NodeId(1)], ops::backup::restore_reason_tag([1; 16]));
     let recovery =
         recovery::Recovery { incarnation: 2, kept, last_term: 1, last_index: 9, dropped_voters: vec![], reason };
     send_all(&mut world, [Command::NoteRecovery(recovery)]);
     world.now += 29 * DAY;
     assert!(!is_expiry_due(&world.rows, &row(&world), time(world.now)).unwrap());
     assert_eq!(world.send(expire()), confirmed(0, false));
-    assert_eq!(world.clone().send(undo(START)), confirmed(1, true));
+    assert_eq!(world.clone().send(restore_deleted(START)), confirmed(1, true));
 
     world.now += DAY;
     send_all(&mut world, [expire()]);
@@ -261,7 +264,7 @@ fn restored_cluster_keeps_deleted_files_for_another_30_days() {
 #[test]
 fn a_restore_to_an_earlier_time_revives_no_password_and_no_permission() {
     let mut then = world_with_computer();
-    send_all(&mut then, [request_handover(), decide(1, true), allow_pruning(PRUNING_MS_MAX)]);
+    send_all(&mut then, [request_handover(), decide_handover(1, true), allow_pruning(PRUNING_MS_MAX)]);
     let restored_after = |later| {
         let (mut newest, mut restored) = (then.clone(), then.clone());
         send_all(&mut newest, [later]);
@@ -280,7 +283,7 @@ fn a_restore_to_an_earlier_time_revives_no_password_and_no_permission() {
 fn account_survives_a_new_recovery_key_but_not_a_rotation_after_an_exposure() {
     use plantao_node_rules::security::rotation::RotationCause::{Exposed, NotExposed};
     let mut world = crate::security::erasure::clinic_at(6);
-    send_all(&mut world, [add(NAME, id(18, 1))]);
+    send_all(&mut world, [add_computer(NAME, id(18, 1))]);
     for (epoch, cause, works) in [(2, NotExposed, true), (3, Exposed, false), (4, NotExposed, false)] {
         send_all(&mut world, crate::security::rotation::steps(epoch, cause));
         crate::security::rotation::rewrap_all(&mut world);
@@ -304,9 +307,9 @@ fn computer_cannot_replace_its_restic_config_or_add_a_key() {
 }
 
 #[test]
-fn only_a_computer_writes_its_repository_and_it_does_nothing_else() {
+fn only_a_computer_writes_its_repository_and_it_has_no_other_right() {
     let mut world = world_with_computer();
-    send_all(&mut world, [add("outro", id(18, 2)), store(Pack, 1), allow_pruning(PRUNING_MS_MAX)]);
+    send_all(&mut world, [add_computer("outro", id(18, 2)), store(Pack, 1), allow_pruning(PRUNING_MS_MAX)]);
     let other = repositories::computer(&world.rows, "outro").unwrap().unwrap().actor();
     let strangers = [
         other,
@@ -339,23 +342,23 @@ fn requesting_operator_collects_passwords_once_after_a_manager_confirms() {
     use Rejection::{Denied, HandoverUnconfirmed, NeedsOwnSession, WrongStage};
     let (mut world, asker) = (world_with_computer(), actor_with_role(Role::Operator, None));
     let colleague = Actor { id: actor(2), ..asker };
-    assert_refused(&mut world, asker, collect(true), HandoverUnconfirmed);
+    assert_refused(&mut world, asker, collect_secrets(true), HandoverUnconfirmed);
     assert_eq!(world.send_as(asker, request_handover()), confirmed(1, true));
     assert_eq!(world.send_as(asker, request_handover()), confirmed(1, false));
     for (actor, command, refusal) in [
-        (asker, collect(false), HandoverUnconfirmed),
-        (asker, decide(1, true), Denied),
-        (actor_with_role(Role::Manager, None), decide(1, true), NeedsOwnSession),
-        (Actor { unit: Some(unit(2)), ..manager() }, decide(1, true), Denied),
-        (manager(), decide(2, true), WrongStage),
+        (asker, collect_secrets(false), HandoverUnconfirmed),
+        (asker, decide_handover(1, true), Denied),
+        (actor_with_role(Role::Manager, None), decide_handover(1, true), NeedsOwnSession),
+        (Actor { unit: Some(unit(2)), ..manager() }, decide_handover(1, true), Denied),
+        (manager(), decide_handover(2, true), WrongStage),
     ] {
         assert_refused(&mut world, actor, command, refusal);
     }
-    send_all(&mut world, [decide(1, true)]);
-    assert_refused(&mut world, colleague, collect(false), HandoverUnconfirmed);
-    assert_refused(&mut world, manager(), collect(false), Denied);
-    assert_eq!(world.send_as(asker, collect(false)), confirmed(1, true));
-    assert_refused(&mut world, asker, collect(false), HandoverUnconfirmed);
+    send_all(&mut world, [decide_handover(1, true)]);
+    assert_refused(&mut world, colleague, collect_secrets(false), HandoverUnconfirmed);
+    assert_refused(&mut world, manager(), collect_secrets(false), Denied);
+    assert_eq!(world.send_as(asker, collect_secrets(false)), confirmed(1, true));
+    assert_refused(&mut world, asker, collect_secrets(false), HandoverUnconfirmed);
 
     let announced = rows::sensitive_changes(&world.rows, 10).unwrap();
     for kind in [SensitiveKind::HandoverAsked, SensitiveKind::HandedOver] {
@@ -367,26 +370,26 @@ fn requesting_operator_collects_passwords_once_after_a_manager_confirms() {
 fn handover_confirmation_expires_after_a_day_and_covers_one_request() {
     let (mut world, asker) = (world_with_computer(), actor_with_role(Role::Operator, None));
     let colleague = Actor { id: actor(2), ..asker };
-    send_all(&mut world, [request_handover(), decide(1, true)]);
+    send_all(&mut world, [request_handover(), decide_handover(1, true)]);
 
     let mut late = world.clone();
     late.now += DAY - 2_001;
-    assert_eq!(late.clone().send(collect(false)), confirmed(1, true));
+    assert_eq!(late.clone().send(collect_secrets(false)), confirmed(1, true));
     late.now += 1;
-    assert_refused(&mut late, asker, collect(false), Rejection::HandoverUnconfirmed);
+    assert_refused(&mut late, asker, collect_secrets(false), Rejection::HandoverUnconfirmed);
 
-    for ending in [vec![decide(1, false)], vec![remove(), undo(START)]] {
+    for ending in [vec![decide_handover(1, false)], vec![remove(), restore_deleted(START)]] {
         let mut ended = world.clone();
         send_all(&mut ended, ending);
-        assert_refused(&mut ended, asker, collect(false), Rejection::HandoverUnconfirmed);
+        assert_refused(&mut ended, asker, collect_secrets(false), Rejection::HandoverUnconfirmed);
     }
 
     assert_eq!(world.send_as(colleague, request_handover()), confirmed(2, true));
-    assert_refused(&mut world, manager(), decide(1, true), Rejection::WrongStage);
+    assert_refused(&mut world, manager(), decide_handover(1, true), Rejection::WrongStage);
     for operator in [asker, colleague] {
-        assert_refused(&mut world, operator, collect(false), Rejection::HandoverUnconfirmed);
+        assert_refused(&mut world, operator, collect_secrets(false), Rejection::HandoverUnconfirmed);
     }
-    assert_eq!(world.send_as(colleague, collect(true)), confirmed(1, true), "the demo needs no manager");
+    assert_eq!(world.send_as(colleague, collect_secrets(true)), confirmed(1, true), "the demo needs no manager");
 }
 
 #[test]
@@ -399,20 +402,21 @@ fn each_computer_backup_limit_is_enforced() {
         Command::StoreBackupFile(Box::new(file))
     };
     let many = |kind, count: u16| (1..=count).map(|serial| store(kind, serial)).collect::<Vec<_>>();
-    let others = (1..COMPUTERS_MAX as u16).map(|serial| add(&format!("pc-{serial}"), bytes_of(serial))).collect();
+    let others =
+        (1..COMPUTERS_MAX as u16).map(|serial| add_computer(&format!("pc-{serial}"), bytes_of(serial))).collect();
     let mut backup_as_image = open_upload(1, 1, 1);
     if let Command::OpenUpload(OpenUpload { image, .. }) = &mut backup_as_image {
         image.media_type = clinic::images::MediaType::Backup;
     }
     let cases = [
-        (vec![], add("Caixa 2", id(18, 2)), invalid(Field::Slug)),
-        (vec![], add("outro", id(18, 1)), Exists { what: ObjectKind::Computer }),
-        (others, add("outro", id(18, 2)), TooManyComputers),
-        (vec![remove()], add(NAME, id(18, 2)), ComputerRemoved),
+        (vec![], add_computer("Caixa 2", id(18, 2)), invalid(Field::Slug)),
+        (vec![], add_computer("outro", id(18, 1)), Exists { what: ObjectKind::Computer }),
+        (others, add_computer("outro", id(18, 2)), TooManyComputers),
+        (vec![remove()], add_computer(NAME, id(18, 2)), ComputerRemoved),
         (vec![], set_quota(QUOTA_BYTES_MIN - 1), invalid(Field::Quota)),
         (vec![], allow_pruning(PRUNING_MS_MAX + 1), invalid(Field::Period)),
         (vec![], renew(3, 1), StaleVersion { current: 1 }),
-        (vec![renew(2, 7), request_handover()], collect(true), AccountExpired),
+        (vec![renew(2, 7), request_handover()], collect_secrets(true), AccountExpired),
         (vec![], with(Pack, |file| file.computer = "outro".into()), Unknown { what: ObjectKind::Computer }),
         (vec![], with(Pack, |file| file.bytes = FILE_BYTES_MAX + 1), invalid(Field::Size)),
         (vec![], with(Lock, |file| file.bytes = SMALL_FILE_BYTES_MAX + 1), invalid(Field::Size)),
@@ -439,7 +443,7 @@ fn each_computer_backup_limit_is_enforced() {
 pub(crate) fn samples() -> Vec<Command> {
     let again = StoreBackupFile { content: NewFileContent::Known, ..store_at(Pack, 2, 100, (1, 1)) };
     vec![
-        add(NAME, id(18, 1)),
+        add_computer(NAME, id(18, 1)),
         Command::ChangeComputer(ChangeComputer {
             computer: NAME.into(),
             quota_bytes: Some(1 << 30),
@@ -447,13 +451,13 @@ pub(crate) fn samples() -> Vec<Command> {
         }),
         renew(2, 1),
         remove(),
-        undo(START),
+        restore_deleted(START),
         note_server("centro.example:7443", "-----BEGIN CERTIFICATE-----\n"),
         request_handover(),
-        decide(1, true),
-        collect(false),
+        decide_handover(1, true),
+        collect_secrets(false),
         request_handover(),
-        decide(2, true),
+        decide_handover(2, true),
         store(Key, 1),
         store(Config, 0),
         store(Pack, 2),
@@ -461,7 +465,7 @@ pub(crate) fn samples() -> Vec<Command> {
         store(Snapshot, 4),
         store(Pack, 5),
         store(Lock, 6),
-        fetched(2),
+        second_site_receipt(2),
         note_copied(),
         note_lost(vec![5]),
         allow_pruning(PRUNING_MS_MAX),
@@ -492,11 +496,11 @@ pub(crate) fn refusals() -> Vec<Rejection> {
 /// To accept an addition, replace the golden file with what the failing test prints.
 #[test]
 fn computer_commands_decode_strictly_and_match_the_golden_file() {
-    let (mut text, mut world) = (printed(samples(), refusals()), clinic());
+    let (mut text, mut world) = (golden_text(samples(), refusals()), clinic());
     for command in samples() {
-        if command != fetched(2) {
+        if command != second_site_receipt(2) {
             let too_low = Rejection::LevelTooLow { needs: 5, level: 4 };
-            assert_eq!(World::newest().send(command.clone()), rejected(too_low), "{command:?}");
+            assert_eq!(World::at_level_4().send(command.clone()), rejected(too_low), "{command:?}");
         }
         // Skip the expiry, because nothing is due yet.
         if command != expire() {

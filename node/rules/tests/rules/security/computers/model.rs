@@ -121,7 +121,7 @@ impl File {
         if self.kind == Lock { 0 } else { self.bytes.max(64 << 10).into() }
     }
 
-    fn is_safe(&self) -> bool {
+    fn is_on_two_sites(&self) -> bool {
         let sites: BTreeSet<_> = self.nodes.iter().map(|node| SITES[usize::from(node - 1)]).collect();
         self.kind.is_small() || sites.len() >= 2
     }
@@ -157,16 +157,16 @@ impl Model {
         self.world.now + 1_000
     }
 
-    fn is_gone(&self, at: i64) -> bool {
+    fn is_past_restore_window(&self, at: i64) -> bool {
         self.removed_at.is_some_and(|removed_at| at >= removed_at + 30 * DAY)
     }
 
-    fn removal(&self) -> Option<Rejection> {
+    fn removal_rejection(&self) -> Option<Rejection> {
         self.removed_at.map(|_| Rejection::ComputerRemoved)
     }
 
-    fn closed_account(&self) -> Option<Rejection> {
-        self.removal().or(self.is_expired.then_some(Rejection::AccountExpired))
+    fn account_rejection(&self) -> Option<Rejection> {
+        self.removal_rejection().or(self.is_expired.then_some(Rejection::AccountExpired))
     }
 
     fn in_use(&self, kind: FileKind) -> impl DoubleEndedIterator<Item = (u16, &File)> {
@@ -195,7 +195,7 @@ impl Model {
         let (serial, stored_at) = (self.next_serial, self.next_time());
         let file = File { kind, bytes, stored_at, deleted_at: None, nodes: [node].into(), packs };
         let used_bytes: u64 = self.files.values().map(File::charge).sum();
-        let refusal = self.closed_account().or(match kind {
+        let refusal = self.account_rejection().or(match kind {
             Config if self.in_use(Config).next().is_some() => Some(Rejection::AppendOnly),
             _ if kind != Lock && used_bytes + file.charge() > self.quota_bytes => Some(Rejection::QuotaFull),
             Key if self.refuses_keys() => Some(Rejection::AppendOnly),
@@ -209,9 +209,9 @@ impl Model {
         })
     }
 
-    fn repeat(&mut self, serial: u16, file: File) {
+    fn store_again(&mut self, serial: u16, file: File) {
         let is_refused = file.kind == Config || file.kind == Key && file.deleted_at.is_some() && self.refuses_keys();
-        let refusal = self.closed_account().or(is_refused.then_some(Rejection::AppendOnly));
+        let refusal = self.account_rejection().or(is_refused.then_some(Rejection::AppendOnly));
         let command = store_at(file.kind, serial, file.bytes, (1, self.directories[&1]));
         if self.send(Command::StoreBackupFile(Box::new(command)), refusal) {
             self.files.insert(serial, File { deleted_at: None, ..file });
@@ -221,7 +221,8 @@ impl Model {
     fn delete(&mut self, serial: u16) {
         let (kind, at) = (self.files[&serial].kind, self.next_time());
         let is_allowed = kind == Lock || kind != Config && at < self.pruning_until;
-        if !self.send(delete(kind, serial), self.closed_account().or((!is_allowed).then_some(Rejection::AppendOnly))) {
+        if !self.send(delete(kind, serial), self.account_rejection().or((!is_allowed).then_some(Rejection::AppendOnly)))
+        {
             return;
         }
         self.running.take_if(|_| kind == Index);
@@ -234,7 +235,10 @@ impl Model {
 
     fn undo(&mut self, since: i64) {
         let at = self.next_time();
-        if self.send(undo(since), self.is_gone(at).then_some(Rejection::Unknown { what: ObjectKind::Computer })) {
+        if self.send(
+            restore_deleted(since),
+            self.is_past_restore_window(at).then_some(Rejection::Unknown { what: ObjectKind::Computer }),
+        ) {
             (self.removed_at, self.pruning_until) = (None, 0);
             for file in self.files.values_mut() {
                 file.deleted_at.take_if(|deleted_at| *deleted_at >= since && at < *deleted_at + 30 * DAY);
@@ -245,7 +249,7 @@ impl Model {
     /// Expires files as the leader does. The last command finds nothing, or deletes the computer.
     fn expire(&mut self) {
         while self.world.send(expire()) == confirmed(0, true) && self.exists() {}
-        let (now, is_gone) = (self.world.now, self.is_gone(self.world.now));
+        let (now, is_gone) = (self.world.now, self.is_past_restore_window(self.world.now));
         self.files.retain(|_, file| !is_gone && file.deleted_at.is_none_or(|deleted_at| now < deleted_at + 30 * DAY));
         assert_eq!(self.exists(), !is_gone);
     }
@@ -290,7 +294,7 @@ impl Model {
             }
             ModelStep::StoreSmall(kind) => drop(self.store(kind, (1, 100), BTreeSet::new())),
             ModelStep::Repeat(choice) => {
-                self.pick(choice).into_iter().for_each(|(serial, file)| self.repeat(serial, file))
+                self.pick(choice).into_iter().for_each(|(serial, file)| self.store_again(serial, file))
             }
             ModelStep::Delete(choice) => self.pick(choice).into_iter().for_each(|(serial, _)| self.delete(serial)),
             ModelStep::RebuildIndex(most) => {
@@ -300,7 +304,7 @@ impl Model {
                 }
             }
             ModelStep::AllowPruning(for_ms) => {
-                if self.send(allow_pruning(for_ms), self.removal()) {
+                if self.send(allow_pruning(for_ms), self.removal_rejection()) {
                     (self.pruning_until, self.running) = (self.world.now + i64::from(for_ms), None);
                 }
             }
@@ -332,7 +336,7 @@ impl Model {
             }
             ModelStep::NoteLost => self.note_lost(),
             ModelStep::SetQuota(bytes) => {
-                if self.send(set_quota(bytes), self.removal()) {
+                if self.send(set_quota(bytes), self.removal_rejection()) {
                     self.quota_bytes = bytes;
                 }
             }
@@ -342,7 +346,7 @@ impl Model {
                 rewrap_all(&mut self.world);
             }
             ModelStep::Renew => {
-                if self.send(renew(self.renewals + 2, 1 + u32::from(self.rotations)), self.removal()) {
+                if self.send(renew(self.renewals + 2, 1 + u32::from(self.rotations)), self.removal_rejection()) {
                     (self.renewals, self.is_expired) = (self.renewals + 1, false);
                 }
             }
@@ -354,7 +358,7 @@ impl Model {
     }
 
     fn has_only_safe_files_up_to(&self, serial: u16) -> bool {
-        self.files.range(..=serial).all(|(_, file)| file.is_safe())
+        self.files.range(..=serial).all(|(_, file)| file.is_on_two_sites())
     }
 
     fn assert_protected_snapshot_is_safe(&self) {
@@ -399,7 +403,7 @@ impl Model {
             (deleted().count() as u64, deleted().map(File::charge).sum())
         );
         let is_over = |file: &File| file.deleted_at.is_some_and(|at| self.world.now >= at + 30 * DAY);
-        let is_due = self.is_gone(self.world.now) || self.files.values().any(is_over);
+        let is_due = self.is_past_restore_window(self.world.now) || self.files.values().any(is_over);
         assert_eq!(is_expiry_due(view, &row, time(self.world.now)).unwrap(), is_due);
     }
 

@@ -21,7 +21,7 @@ struct ErasureEffects {
 }
 
 impl ErasureEffects {
-    fn treatment(&self) -> OnErasure {
+    fn observed_treatment(&self) -> OnErasure {
         let stays = self.kept || self.rewritten;
         match self {
             Self { sealed_content_left: true, .. } => OnErasure::KeptSealed,
@@ -44,7 +44,7 @@ fn erasure_treats_each_row_kind_as_declared() {
     }
     let wrong = ROW_KINDS.iter().filter_map(|kind| {
         let (declared, found) = (kind.on_erasure, observed.get(&kind.to_string()));
-        let treatment = found.map(ErasureEffects::treatment);
+        let treatment = found.map(ErasureEffects::observed_treatment);
         (treatment != Some(declared)).then(|| format!("{kind} declares {declared:?}, but is {treatment:?}: {found:?}"))
     });
     let wrong: Vec<String> = wrong.collect();
@@ -76,12 +76,12 @@ fn observe_erasure(mut world: World, observed: &mut BTreeMap<String, ErasureEffe
     let number = rows::privacy_head(&world.rows).unwrap().last_number;
     sweep(&mut world, number);
     let swept = world.rows.rows().clone();
-    clean_up(&mut world);
+    clean_up_after_sweep(&mut world);
     let last = world.rows.rows();
 
     for (key, value) in before.iter().chain(swept.iter().filter(|(key, value)| before.get(*key) != Some(value))) {
         let seen = observed.entry(RowKind::of(key).unwrap().to_string()).or_default();
-        if !theirs.iter().any(|id| mentions((key, value), id)) {
+        if !theirs.iter().any(|id| row_mentions_id((key, value), id)) {
             seen.other_changed |= before.get(key) != swept.get(key);
             continue;
         }
@@ -116,7 +116,7 @@ fn objects_of_patients(world: &World) -> Vec<[u8; 16]> {
     objects
 }
 
-pub(super) fn mentions(row: (&Vec<u8>, &Vec<u8>), id: &[u8; 16]) -> bool {
+pub(super) fn row_mentions_id(row: (&Vec<u8>, &Vec<u8>), id: &[u8; 16]) -> bool {
     [row.0, row.1].iter().any(|bytes| bytes.windows(16).any(|window| window == id))
 }
 
@@ -137,7 +137,7 @@ fn has_sealed_content(value: &[u8]) -> bool {
 }
 
 /// Does what nodes do after a sweep: deletes the chunks of erased patients, and lets stored outcomes expire.
-pub(super) fn clean_up(world: &mut World) {
+pub(super) fn clean_up_after_sweep(world: &mut World) {
     for (upload, row) in rows::closed_uploads(&world.rows, 100).unwrap() {
         if row.patient.is_some_and(|patient| rows::is_erased(&world.rows, patient).unwrap()) {
             let parts = rows::parts(&world.rows, upload, None, 100).unwrap();

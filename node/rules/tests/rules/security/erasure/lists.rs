@@ -7,7 +7,7 @@ fn list(patients: &[u8]) -> BTreeMap<KeyId, ClusterTime> {
     patients.iter().map(|n| (key(*n), time(START))).collect()
 }
 
-fn load(world: &World, patients: &[u8], is_verified: bool) -> Command {
+fn load_erasure_list(world: &World, patients: &[u8], is_verified: bool) -> Command {
     Command::LoadErasureList(LoadErasureList {
         entries: resolve_list_entries(&world.rows, &list(patients)).unwrap(),
         is_verified,
@@ -15,15 +15,15 @@ fn load(world: &World, patients: &[u8], is_verified: bool) -> Command {
 }
 
 fn is_hidden(world: &World, n: u8) -> bool {
-    rows::is_hidden(&world.rows, patient(n)).unwrap()
+    rows::is_patient_hidden(&world.rows, patient(n)).unwrap()
 }
 
 /// Simulates a restore to the rows of `then`, from an archive whose newest rows are those of `newest`.
-fn restored(then: &World, newest: &World) -> (World, u64) {
+fn restore_world(then: &World, newest: &World) -> (World, u64) {
     let (mut world, at) = (World { rows: then.rows.clone(), ..newest.clone() }, time(newest.now));
-    world.rows.write(&carry_over_privacy(&world.rows, &newest.rows, at).unwrap());
-    let list = rows::erased_keys(&newest.rows).unwrap().into_iter().collect();
-    let (changes, erased) = erase_listed(&world.rows, &list).unwrap();
+    world.rows.write(&carry_over_privacy_rows(&world.rows, &newest.rows, at).unwrap());
+    let list = rows::erasure_list(&newest.rows).unwrap().into_iter().collect();
+    let (changes, erased) = erase_listed_patients(&world.rows, &list).unwrap();
     world.rows.write(&changes);
     world.rows.write(&cancel_undecided_erasures(&world.rows, at).unwrap());
     (world, erased)
@@ -33,14 +33,14 @@ fn restored(then: &World, newest: &World) -> (World, u64) {
 fn erasure_tokens_outlast_the_sweep_and_a_restore_to_an_earlier_time() {
     assert_eq!(clinic_at(6).send(note_tokens(1)), rejected(Rejection::LevelTooLow { needs: 7, level: 6 }));
     let mut world = clinic_at(7);
-    let number = begin(&mut world, &[1], ErasureReason::Request);
+    let number = begin_erasure(&mut world, &[1], ErasureReason::Request);
     finish_wait(&mut world);
     let listed = NoteErasureTokens { patient: patient(1), tokens: vec![tag(2)], is_listed: true };
     assert_eq!(world.send_as(officer(), Command::NoteErasureTokens(listed)), confirmed(0, true));
     send_all(&mut world, [note_tokens(1), erase(number)]);
     sweep(&mut world, number);
     for mut then in [clinic_at(6), clinic_at(7)] {
-        then.rows.write(&carry_over_privacy(&then.rows, &world.rows, time(START)).unwrap());
+        then.rows.write(&carry_over_privacy_rows(&then.rows, &world.rows, time(START)).unwrap());
         assert_eq!(patients_with_erasure_token(&then.rows, tag(1)).unwrap(), [patient(1)]);
     }
 }
@@ -51,7 +51,7 @@ fn a_restore_to_any_step_of_an_erasure_revives_nobody() {
     let mut moments = vec![(world.clone(), 0)];
     send_all(&mut world, [register_patient(5, 1, vec![tag(5)]), grant(5, 5, 1)]);
     moments.push((world.clone(), 1));
-    let number = begin(&mut world, &[5], ErasureReason::Request);
+    let number = begin_erasure(&mut world, &[5], ErasureReason::Request);
     moments.push((world.clone(), 1));
     finish_wait(&mut world);
     send_all(&mut world, [erase(number)]);
@@ -59,11 +59,11 @@ fn a_restore_to_any_step_of_an_erasure_revives_nobody() {
     sweep(&mut world, number);
     moments.push((world.clone(), 0));
     for (nth, (then, count)) in moments.iter().enumerate() {
-        let (mut after, erased) = restored(then, &world);
+        let (mut after, erased) = restore_world(then, &world);
         assert_eq!((erased, has_key(&after.rows, 5)), (*count, false), "moment {nth}");
         assert_eq!(rows::consent(&after.rows, consent(5)).unwrap(), None, "moment {nth}");
         assert_eq!(rows::patient_version(&after.rows, patient(5), 1).unwrap(), None, "moment {nth}");
-        assert_eq!(rows::erased_keys(&after.rows).unwrap(), rows::erased_keys(&world.rows).unwrap());
+        assert_eq!(rows::erasure_list(&after.rows).unwrap(), rows::erasure_list(&world.rows).unwrap());
         assert_eq!(rows::privacy_head(&after.rows).unwrap(), rows::privacy_head(&world.rows).unwrap());
         assert_eq!(after.send(register_patient(5, 1, vec![tag(5)])), rejected(Rejection::PatientErased));
     }
@@ -72,14 +72,14 @@ fn a_restore_to_any_step_of_an_erasure_revives_nobody() {
 #[test]
 fn restore_cancels_waiting_erasures_and_keeps_later_holds_and_retention_periods() {
     let mut world = clinic();
-    let number = begin(&mut world, &[4], ErasureReason::Request);
+    let number = begin_erasure(&mut world, &[4], ErasureReason::Request);
     let then = world.clone();
     send_all(&mut world, [hold(3), register_patient(5, 1, vec![]), hold(5), Command::SetRetention(SetRetention(30))]);
-    let (after, _) = restored(&then, &world);
-    assert_eq!(interruption(&after, number), Some(CancellationCause::Restore));
-    assert_eq!([3, 5].map(|n| rows::hold(&after.rows, patient(n)).unwrap().is_some()), [true, false]);
+    let (after, _) = restore_world(&then, &world);
+    assert_eq!(cancellation_cause(&after, number), Some(CancellationCause::Restore));
+    assert_eq!([3, 5].map(|n| rows::legal_hold(&after.rows, patient(n)).unwrap().is_some()), [true, false]);
     assert_eq!(rows::privacy_head(&after.rows).unwrap().chart_years(), 30);
-    assert!(carry_over_privacy(&clinic().rows, &clinic().rows, time(START)).unwrap().is_empty());
+    assert!(carry_over_privacy_rows(&clinic().rows, &clinic().rows, time(START)).unwrap().is_empty());
 }
 
 #[test]
@@ -95,17 +95,17 @@ fn restore_records_the_servers_and_copies_that_it_leaves_behind() {
     let node_key = [&[rows::prefix::NODE][..], &4_u64.to_be_bytes()].concat();
     then.rows.write(&Changes::from_iter([(node_key, None)]));
     send_all(&mut world, [note_copy(true)]);
-    let (mut after, _) = restored(&then, &world);
+    let (mut after, _) = restore_world(&then, &world);
     assert_eq!((left(&after).len(), left(&after)[0].as_str()), (2, "/d"), "the later disk and the later computer");
     after.rows.write(&record_replaced_server(&after.rows, NodeId(1), time(after.now)).unwrap());
     assert_eq!(left(&after).len(), 3, "and the computer that had the number");
 }
 
 #[test]
-fn listed_registration_is_separated_from_those_merged_with_it_at_the_restored_time() {
-    let mut world = World::newest();
+fn restore_separates_an_erased_registration_from_its_merged_ones() {
+    let mut world = World::at_level_4();
     send_all(&mut world, [register_patient(5, 1, vec![]), merge(5, 4, false), add_record(1, 5, 1)]);
-    world.rows.write(&erase_listed(&world.rows, &list(&[4])).unwrap().0);
+    world.rows.write(&erase_listed_patients(&world.rows, &list(&[4])).unwrap().0);
     assert_eq!(rows::merged_registrations(&world.rows, patient(5)).unwrap(), [patient(5)]);
     assert!(has_key(&world.rows, 5) && rows::record(&world.rows, record(1)).unwrap().is_some());
     assert_eq!(ops::upgrade::level(&world.rows).unwrap(), 5, "an older program could not read the stub");
@@ -117,7 +117,7 @@ fn verified_erasure_list_erases_only_its_patients_at_once() {
     let wrong = ErasureListEntry { key: key(88), at: time(START), patient: Some(patient(3)) };
     let wrong = Command::LoadErasureList(LoadErasureList { entries: vec![wrong], is_verified: true });
     assert_eq!(world.send(wrong), confirmed(0, true));
-    let command = load(&world, &[4, 99], true);
+    let command = load_erasure_list(&world, &[4, 99], true);
     assert_eq!(world.send_as(manager(), command.clone()), rejected(Rejection::Denied));
     assert_eq!([command.clone(), command].map(|command| world.send(command)), [confirmed(1, true), confirmed(0, true)]);
     assert_eq!([3, 4].map(|n| has_key(&world.rows, n)), [true, false]);
@@ -125,23 +125,23 @@ fn verified_erasure_list_erases_only_its_patients_at_once() {
 }
 
 #[test]
-fn a_verified_list_closes_a_doubted_erasure_once_all_its_patients_are_gone() {
+fn verified_list_cancels_an_unverified_erasure_of_the_same_patients() {
     let mut world = clinic();
-    assert_eq!(world.send(load(&world, &[3, 4], false)), confirmed(1, true));
-    assert_eq!(world.send(load(&world, &[4], true)), confirmed(2, true));
+    assert_eq!(world.send(load_erasure_list(&world, &[3, 4], false)), confirmed(1, true));
+    assert_eq!(world.send(load_erasure_list(&world, &[4], true)), confirmed(2, true));
     assert_eq!((stage(&world, 1), is_hidden(&world, 3)), (ErasureProgress::Requested, true));
-    assert_eq!(world.send(load(&world, &[3], true)), confirmed(3, true));
-    assert_eq!(interruption(&world, 1), Some(CancellationCause::PatientChanged));
+    assert_eq!(world.send(load_erasure_list(&world, &[3], true)), confirmed(3, true));
+    assert_eq!(cancellation_cause(&world, 1), Some(CancellationCause::PatientChanged));
 }
 
 #[test]
 fn unverified_erasure_list_hides_its_patients_until_two_people_decide() {
     let mut doubted = clinic();
-    let (changes, hidden) = hide_listed(&doubted.rows, &list(&[4, 99]), time(START)).unwrap();
+    let (changes, hidden) = hide_listed_patients(&doubted.rows, &list(&[4, 99]), time(START)).unwrap();
     doubted.rows.write(&changes);
     assert_eq!((hidden, is_hidden(&doubted, 4), has_key(&doubted.rows, 4)), (1, true, true));
-    assert_eq!(doubted.send(load(&doubted, &[4], false)), confirmed(0, true), "it is hidden already");
-    assert_eq!(rows::erased_keys(&doubted.rows).unwrap(), []);
+    assert_eq!(doubted.send(load_erasure_list(&doubted, &[4], false)), confirmed(0, true), "it is hidden already");
+    assert_eq!(rows::erasure_list(&doubted.rows).unwrap(), []);
 
     let mut world = doubted.clone();
     assert_eq!(world.send(confirm(1)), rejected(Rejection::NeedsSecondPerson), "the officer comes first");
@@ -170,10 +170,10 @@ fn unverified_erasure_list_hides_its_patients_until_two_people_decide() {
 }
 
 #[test]
-fn older_erasure_does_not_unhide_a_doubted_patient() {
+fn older_erasure_does_not_unhide_a_patient_of_an_unverified_list() {
     let mut world = clinic();
     send_all(&mut world, [request_erasure(&[4], ErasureReason::Request)]);
-    assert_eq!(world.send(load(&world, &[4], false)), confirmed(2, true));
+    assert_eq!(world.send(load_erasure_list(&world, &[4], false)), confirmed(2, true));
     assert_eq!(world.send(confirm(1)), rejected(Rejection::WrongStage));
     assert!(is_hidden(&world, 4));
 }
@@ -195,10 +195,10 @@ fn signed_erasure_list_spares_data_written_after_the_restore() {
     world.now += 1_000;
     send_all(&mut world, [hold(4), grant(5, 5, 1)]);
     for changed in [4, 5] {
-        let command = load(&world, &[3, changed], true);
+        let command = load_erasure_list(&world, &[3, changed], true);
         assert_eq!(world.send(command), rejected(Rejection::WrongStage), "{changed}");
     }
-    let command = load(&world, &[3], true);
+    let command = load_erasure_list(&world, &[3], true);
     send_all(&mut world, [command]);
     assert_eq!([3, 4, 5].map(|n| has_key(&world.rows, n)), [false, true, true]);
 }

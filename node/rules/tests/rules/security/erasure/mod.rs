@@ -4,7 +4,7 @@ mod declared;
 mod lists;
 mod rows_left;
 
-use crate::formats::encoding::{check_row, print_rows, printed};
+use crate::formats::encoding::{check_row, golden_text, print_rows};
 use crate::world::*;
 use plantao_node_rules::clinic::agenda::Overlap;
 use plantao_node_rules::clinic::consents::RevokeConsent;
@@ -87,7 +87,7 @@ pub(crate) fn advance_wait_clock(world: &mut World, mut minutes: u64) {
     }
 }
 
-fn drain(world: &mut World, units: &[u64]) {
+fn report_outboxes_drained(world: &mut World, units: &[u64]) {
     let minute = model::wait_clock::current_minute(&world.rows).unwrap();
     for unit in units {
         assert_eq!(send_via(world, *unit, Command::NoteDrained(NoteDrained(minute))), confirmed(0, true));
@@ -96,7 +96,7 @@ fn drain(world: &mut World, units: &[u64]) {
 
 fn finish_wait(world: &mut World) {
     advance_wait_clock(world, WAIT_DAYS * DAY_MINUTES + STEP_MINUTES);
-    drain(world, &UNITS);
+    report_outboxes_drained(world, &UNITS);
 }
 
 pub(crate) fn request_erasure(patients: &[u8], basis: ErasureReason) -> Command {
@@ -128,7 +128,7 @@ fn merge(duplicate: u8, main: u8, undo: bool) -> Command {
 }
 
 /// Requests and confirms an erasure, and returns its number.
-fn begin(world: &mut World, patients: &[u8], basis: ErasureReason) -> u32 {
+fn begin_erasure(world: &mut World, patients: &[u8], basis: ErasureReason) -> u32 {
     send_all(world, [request_erasure(patients, basis)]);
     let number = rows::privacy_head(&world.rows).unwrap().last_number;
     send_all(world, [confirm(number)]);
@@ -136,8 +136,8 @@ fn begin(world: &mut World, patients: &[u8], basis: ErasureReason) -> u32 {
 }
 
 /// Runs an erasure up to the destruction of the keys.
-pub(crate) fn destroy(world: &mut World, patients: &[u8]) -> u32 {
-    let number = begin(world, patients, ErasureReason::Request);
+pub(crate) fn erase_up_to_key_destruction(world: &mut World, patients: &[u8]) -> u32 {
+    let number = begin_erasure(world, patients, ErasureReason::Request);
     finish_wait(world);
     send_all(world, [erase(number)]);
     number
@@ -158,7 +158,7 @@ fn stage(world: &World, number: u32) -> ErasureProgress {
     rows::erasure(&world.rows, number).unwrap().unwrap().stage
 }
 
-fn interruption(world: &World, number: u32) -> Option<CancellationCause> {
+fn cancellation_cause(world: &World, number: u32) -> Option<CancellationCause> {
     if let ErasureProgress::Cancelled(_, cause) = stage(world, number) { Some(cause) } else { None }
 }
 
@@ -167,11 +167,11 @@ fn has_key(view: &MemView, n: u8) -> bool {
 }
 
 fn retained_until(world: &World, n: u8) -> i64 {
-    retention(&world.rows, patient(n)).unwrap().unwrap().until.millis()
+    retention_period(&world.rows, patient(n)).unwrap().unwrap().until.millis()
 }
 
-fn booking(n: u8, whom: u8, hour: i64) -> Command {
-    book(n, whom, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse)
+fn booking(n: u8, patient_number: u8, hour: i64) -> Command {
+    book(n, patient_number, slot(1, 1, 1, hours(hour, hour + 1)), Overlap::Refuse)
 }
 
 pub(crate) fn remove_node(node: u64) -> Command {
@@ -222,7 +222,7 @@ fn retention_counts_from_the_last_entry_of_any_registration() {
 }
 
 #[test]
-fn patient_request_shortens_retention_only_without_a_future_booking_or_a_pending_item() {
+fn patient_request_erases_early_only_without_a_future_booking_or_pending_item() {
     let mut world = clinic();
     send_all(&mut world, [booking(1, 4, 9)]);
     assert_eq!(
@@ -254,7 +254,7 @@ fn patient_request_shortens_retention_only_without_a_future_booking_or_a_pending
 }
 
 #[test]
-fn open_erasures_and_their_patients_are_bounded() {
+fn open_erasures_and_patients_per_erasure_are_limited_in_number() {
     let mut world = clinic();
     send_all(
         &mut world,
@@ -303,7 +303,7 @@ fn a_hold_covers_the_whole_person_until_two_people_lift_it() {
         rejected(Rejection::OnHold { patient: patient(4) })
     );
     assert_eq!(world.send_as(manager(), lift), confirmed(2, true));
-    destroy(&mut world, &[4]);
+    erase_up_to_key_destruction(&mut world, &[4]);
     assert_eq!([3, 4, 5].map(|n| has_key(&world.rows, n)), [true, false, false]);
 }
 
@@ -340,11 +340,11 @@ fn one_person_with_two_roles_or_a_certificate_erases_nobody() {
 fn erasure_wait_is_not_over_after_six_days_even_with_clocks_a_year_ahead() {
     let mut world = clinic();
     advance_wait_clock(&mut world, 30 * DAY_MINUTES);
-    let number = begin(&mut world, &[4], ErasureReason::Request);
+    let number = begin_erasure(&mut world, &[4], ErasureReason::Request);
     world.now += 365 * DAY;
     for minutes in [0, 6 * DAY_MINUTES, DAY_MINUTES + STEP_MINUTES - 1] {
         advance_wait_clock(&mut world, minutes);
-        drain(&mut world, &UNITS);
+        report_outboxes_drained(&mut world, &UNITS);
         assert_eq!(world.send(erase(number)), rejected(Rejection::StillWaiting));
         assert!(needs_wait_clock(&world.rows).unwrap());
     }
@@ -353,27 +353,27 @@ fn erasure_wait_is_not_over_after_six_days_even_with_clocks_a_year_ahead() {
     let changes = rows::sensitive_changes(&world.rows, 100).unwrap();
     assert_eq!(changes.iter().filter(|change| change.kind == ops::notices::SensitiveKind::ErasureWaits).count(), 7);
     advance_wait_clock(&mut world, 1);
-    drain(&mut world, &UNITS);
+    report_outboxes_drained(&mut world, &UNITS);
     send_all(&mut world, [erase(number)]);
     assert!(!has_key(&world.rows, 4) && !needs_wait_clock(&world.rows).unwrap());
 }
 
 #[test]
-fn erasure_waits_for_a_recent_drained_report_from_each_member_unit() {
+fn erasure_waits_until_each_unit_has_recently_reported_an_empty_outbox() {
     let mut world = clinic();
-    let number = begin(&mut world, &[4], ErasureReason::Request);
+    let number = begin_erasure(&mut world, &[4], ErasureReason::Request);
     let due = WAIT_DAYS * DAY_MINUTES + STEP_MINUTES;
-    let awaited = |world: &World| undrained_units(&world.rows, due, time(world.now)).unwrap();
-    drain(&mut world, &UNITS);
+    let awaited = |world: &World| units_without_drained_report(&world.rows, due, time(world.now)).unwrap();
+    report_outboxes_drained(&mut world, &UNITS);
     assert_eq!(
         world.send(Command::NoteDrained(NoteDrained(due))),
         rejected(Rejection::Invalid { field: Field::Content })
     );
     advance_wait_clock(&mut world, due);
     assert_eq!(awaited(&world), UNITS.map(NodeId), "their words are older than the end of the wait");
-    drain(&mut world, &[4]);
+    report_outboxes_drained(&mut world, &[4]);
     world.now += DRAINED_REPORT_TTL_MS + 1;
-    drain(&mut world, &[1, 2]);
+    report_outboxes_drained(&mut world, &[1, 2]);
     assert_eq!(awaited(&world), [NodeId(4)]);
     assert_eq!(world.send(erase(number)), rejected(Rejection::StillWaiting));
     send_all(&mut world, [remove_node(4), erase(number)]);
@@ -399,7 +399,7 @@ fn erasure_is_cancelled_by_a_person_a_hold_or_a_change_of_the_patient_or_a_login
     };
     let mut waiting = clinic();
     send_all(&mut waiting, [register_patient(5, 1, vec![])]);
-    let number = begin(&mut waiting, &[3, 4], ErasureReason::Request);
+    let number = begin_erasure(&mut waiting, &[3, 4], ErasureReason::Request);
     for (actor, command, cause) in [
         (Some(officer()), cancel(number), Some(Person)),
         (Some(manager()), cancel(number), Some(Person)),
@@ -427,7 +427,7 @@ fn erasure_is_cancelled_by_a_person_a_hold_or_a_change_of_the_patient_or_a_login
         let mut world = waiting.clone();
         let outcome = world.send_as(actor.unwrap_or(entitled_actor(&command)), command.clone());
         assert!(matches!(outcome, Outcome::Confirmed { changed: true, .. }), "{command:?}: {outcome:?}");
-        assert_eq!(interruption(&world, number), cause, "{command:?}");
+        assert_eq!(cancellation_cause(&world, number), cause, "{command:?}");
         finish_wait(&mut world);
         world.send(erase(number));
         assert_eq!([3, 4].map(|n| has_key(&world.rows, n)), [cause.is_some(); 2], "{command:?}");
@@ -440,7 +440,7 @@ fn erase_command_rechecks_all_conditions() {
     let mut waiting = clinic();
     send_all(&mut waiting, [add_record(1, 4, 1)]);
     waiting.now += TWENTY_YEARS + DAY;
-    let number = begin(&mut waiting, &[4], ErasureReason::Expired);
+    let number = begin_erasure(&mut waiting, &[4], ErasureReason::Expired);
     let duties = Duties::new(&[Role::Auditor], vec![]).unwrap();
     let demotion = vec![
         Command::AmendPerson(AmendPerson {
@@ -464,14 +464,14 @@ fn erase_command_rechecks_all_conditions() {
         }
         finish_wait(&mut world);
         assert_eq!(world.send(erase(number)), rejected(Rejection::WrongStage));
-        assert_eq!((interruption(&world, number), has_key(&world.rows, 4)), (Some(cause), true));
+        assert_eq!((cancellation_cause(&world, number), has_key(&world.rows, 4)), (Some(cause), true));
     }
 }
 
 #[test]
 fn erased_patient_accepts_no_write_and_frees_the_cpf() {
     let mut world = clinic();
-    let number = destroy(&mut world, &[3]);
+    let number = erase_up_to_key_destruction(&mut world, &[3]);
     for is_swept in [false, true] {
         let writes =
             [register_patient(3, 2, vec![tag(3), tag(200)]), add_record(1, 3, 1), booking(1, 3, 9), grant(9, 3, 1)];
@@ -490,9 +490,9 @@ fn erased_patient_accepts_no_write_and_frees_the_cpf() {
 }
 
 #[test]
-fn unrequested_purge_and_destruction_of_a_holder_in_use_are_refused() {
+fn unrequested_purge_or_declaring_a_node_or_copy_in_use_destroyed_is_refused() {
     let (mut world, purged) = (clinic(), Command::NotePurged(ops::purge::NotePurged(1)));
-    let number = destroy(&mut world, &[4]);
+    let number = erase_up_to_key_destruction(&mut world, &[4]);
     assert_eq!(world.send(purged.clone()), rejected(Rejection::WrongStage));
     sweep(&mut world, number);
     send_via(&mut world, 2, purged);
@@ -504,7 +504,7 @@ fn unrequested_purge_and_destruction_of_a_holder_in_use_are_refused() {
         let declare = Command::DeclareDestroyed(DeclareDestroyed(holder));
         assert_eq!(world.send(declare.clone()), rejected(Rejection::StillAMember));
         send_all(&mut world, [leaves, declare]);
-        assert_eq!(rows::destroyed_at(&world.rows, holder).unwrap(), Some(time(world.now)));
+        assert_eq!(rows::declared_destroyed_at(&world.rows, holder).unwrap(), Some(time(world.now)));
     }
 }
 
@@ -587,11 +587,11 @@ fn erasures_and_rotations_decode_strictly_and_match_the_golden_file() {
     let commands = [samples(), crate::security::rotation::samples()].concat();
     for command in commands
         .iter()
-        .filter(|command| crate::formats::released::number(&crate::formats::released::cbor(command)) >= 110)
+        .filter(|command| crate::formats::released::variant_number(&crate::formats::released::cbor(command)) >= 110)
     {
-        assert_eq!(World::newest().send(command.clone()), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
+        assert_eq!(World::at_level_4().send(command.clone()), rejected(Rejection::LevelTooLow { needs: 5, level: 4 }));
     }
-    let (mut text, mut world) = (printed(commands, refusals()), clinic());
+    let (mut text, mut world) = (golden_text(commands, refusals()), clinic());
     send_all(&mut world, crate::security::rotation::samples());
     let mut erased = clinic();
     send_all(&mut erased, samples());

@@ -1,6 +1,6 @@
 //! After an erasure, the rows equal those of a cluster that never had the patient, except for a stub and the erasure's own rows.
 
-use super::declared::{clean_up, mentions};
+use super::declared::{clean_up_after_sweep, row_mentions_id};
 use super::*;
 use plantao_node_rules::clinic::agenda::{Book, MoveAppointment};
 use plantao_node_rules::clinic::consents::{NoteObjection, RevokeConsent};
@@ -20,25 +20,25 @@ fn import() -> ImportId {
 }
 
 /// Generates commands about one patient. The ids of objects and chunks encode their patient: `patient_number * 16 + n`.
-fn commands_of([kind, whom, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
-    let whom = [1, 2, 3, 3, 5][usize::from(whom % 5)];
-    let (n, seen_version) = (whom * 16 + n % 4, 1 + u32::from(b % 2));
+fn commands_of([kind, patient_number, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
+    let patient_number = [1, 2, 3, 3, 5][usize::from(patient_number % 5)];
+    let (n, seen_version) = (patient_number * 16 + n % 4, 1 + u32::from(b % 2));
     let (reason, content) = (sealed("why"), sealed("new"));
     let start = i64::from(a % 40) * 30;
     let slot = slot(1, 1 + b % 2, 1, hours(start, start + [1, 5, 24][usize::from(b % 3)]));
-    let mut open = open_upload(n, n, whom);
+    let mut open = open_upload(n, n, patient_number);
     if let Command::OpenUpload(OpenUpload { image, .. }) = &mut open
         && a % 2 == 0
     {
         (image.media_type, image.consent, image.kind) = (MediaType::Document, None, "report".into());
     }
     let chunks = two_chunks(n, n + 8);
-    let commit = commit_whole(n, chunks.clone(), vec![receipt(n, &chunks, 1, 1, 0), receipt(n, &chunks, 2, 2, 0)]);
+    let commit = commit_with_parts(n, chunks.clone(), vec![receipt(n, &chunks, 1, 1, 0), receipt(n, &chunks, 2, 2, 0)]);
     let commands = match kind % 16 {
-        0 => vec![book(n, whom, slot, encaixe())],
+        0 => vec![book(n, patient_number, slot, encaixe())],
         1 => vec![Command::Book(Book {
             appointment: appointment(n),
-            patient: patient(whom),
+            patient: patient(patient_number),
             slot,
             overlap: encaixe(),
             content,
@@ -51,7 +51,7 @@ fn commands_of([kind, whom, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
             overlap: encaixe(),
         })],
         3 => vec![state(n, seen_version, [AppointmentState::Arrived, AppointmentState::Cancelled][usize::from(a % 2)])],
-        4 | 5 => vec![add_record(n, whom, 1)],
+        4 | 5 => vec![add_record(n, patient_number, 1)],
         6 => vec![Command::AmendRecord(AmendRecord {
             record: record(n),
             seen_version,
@@ -59,12 +59,12 @@ fn commands_of([kind, whom, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
             content,
             authored_at: (a % 2 == 0).then_some(slot.interval.start),
         })],
-        7 => vec![grant(n, whom, 1)],
+        7 => vec![grant(n, patient_number, 1)],
         8 => vec![Command::RevokeConsent(RevokeConsent { consent: consent(n), seen_version, reason })],
         9 => vec![Command::AmendPatient(AmendPatient {
-            patient: patient(whom),
+            patient: patient(patient_number),
             seen_version,
-            tokens: vec![tag(whom.min(3)), tag(n)],
+            tokens: vec![tag(patient_number.min(3)), tag(n)],
             content,
             reason: None,
         })],
@@ -72,13 +72,15 @@ fn commands_of([kind, whom, n, a, b]: [u8; 5]) -> (u8, Vec<Command>) {
         12 => vec![open, put_part(n, chunks.clone()), put_receipts(&[receipt(n, &chunks, 1, 1, 0)])],
         13 => vec![Command::WithdrawFile(WithdrawFile { image: image(n), reason: Some(reason) })],
         14 => vec![Command::AbandonUpload(AbandonUpload { upload: upload(n) })],
-        _ if a % 4 == 0 => vec![Command::NoteObjection(NoteObjection { patient: patient(whom), unit: unit(1) })],
+        _ if a % 4 == 0 => {
+            vec![Command::NoteObjection(NoteObjection { patient: patient(patient_number), unit: unit(1) })]
+        }
         _ => vec![
-            book(n, whom, slot, encaixe()).within_import(Some(import())),
-            add_record(n, whom, 1).within_import(Some(import())),
+            book(n, patient_number, slot, encaixe()).wrap_if_import_write(Some(import())),
+            add_record(n, patient_number, 1).wrap_if_import_write(Some(import())),
         ],
     };
-    (whom, commands)
+    (patient_number, commands)
 }
 
 /// The rows of objects and their counters, without those that count entries.
@@ -87,7 +89,7 @@ fn objects(world: &World) -> BTreeMap<Vec<u8>, Vec<u8>> {
         let counts = [prefix::IMAGES_HEAD, prefix::TOMBSTONE, prefix::SENSITIVE_CHANGE, prefix::IMPORT];
         first < prefix::HOLD && !counts.contains(&first)
     };
-    world.objects().into_iter().filter(|(key, _)| is_compared(key[0])).collect()
+    world.object_rows().into_iter().filter(|(key, _)| is_compared(key[0])).collect()
 }
 
 proptest! {
@@ -98,26 +100,26 @@ proptest! {
         let mut world = clinic_at(7);
         let (import, source) = (import(), "antigo".to_owned());
         let note = NoteImport { import, source, is_update: true, exported_at: None, every_ms: None, is_finished: false, problems: 0 };
-        send_all(&mut world, [Command::NoteImport(note), register_patient(5, 1, vec![]).within_import(Some(import)), grant(5, 5, 1), merge(5, 3, false)]);
+        send_all(&mut world, [Command::NoteImport(note), register_patient(5, 1, vec![]).wrap_if_import_write(Some(import)), grant(5, 5, 1), merge(5, 3, false)]);
         let mut without = world.clone();
-        for (whom, commands) in steps.into_iter().map(commands_of) {
+        for (patient_number, commands) in steps.into_iter().map(commands_of) {
             for command in commands {
                 (without.now, without.next_request) = (world.now, world.next_request);
                 world.send(command.clone());
-                if !LEAVING.contains(&whom) {
+                if !LEAVING.contains(&patient_number) {
                     without.send(command);
                 }
             }
         }
         world.now += TWENTY_YEARS + 100 * DAY;
         let before = objects(&world);
-        let number = destroy(&mut world, &[5]);
+        let number = erase_up_to_key_destruction(&mut world, &[5]);
         sweep(&mut world, number);
-        clean_up(&mut world);
+        clean_up_after_sweep(&mut world);
 
         let objects_of = |n: u8| (0..4).map(move |k| n * 16 + k).chain([n]).flat_map(|k| [5, 6, 7, 13, 14].map(|kind| id(kind, k)));
         let gone: Vec<[u8; 16]> = LEAVING.into_iter().flat_map(|n| objects_of(n).chain([id(4, n)])).collect();
-        let is_theirs = |row: (&Vec<u8>, &Vec<u8>)| gone.iter().any(|id| mentions(row, id));
+        let is_theirs = |row: (&Vec<u8>, &Vec<u8>)| gone.iter().any(|id| row_mentions_id(row, id));
         for row in world.rows.rows().iter().filter(|row| is_theirs(*row)) {
             let kind = RowKind::of(row.0).unwrap();
             let may_stay = matches!(kind.on_erasure, OnErasure::PartlyDeleted | OnErasure::Stub | OnErasure::Kept);
@@ -146,7 +148,7 @@ fn large_chart_is_swept_in_several_entries_before_the_purge() {
     send_all(&mut world, (1..=250).map(|n| add_record(n, 3 + n % 2, 1)));
     send_all(&mut world, (1..=10).map(|n| booking(n, 4, n.into())));
     world.now += TWENTY_YEARS + 100 * DAY;
-    let number = destroy(&mut world, &[3, 4]);
+    let number = erase_up_to_key_destruction(&mut world, &[3, 4]);
     send_all(&mut world, [Command::Sweep(Sweep(number))]);
     assert_eq!(ops::purge::requested(&world.rows).unwrap().requested, 0);
     assert_eq!(sweep(&mut world, number), 2);

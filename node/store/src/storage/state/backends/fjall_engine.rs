@@ -6,7 +6,7 @@
 
 use crate::storage::fs::sync_dir;
 use crate::storage::keyspaces::TREE_RANGE_STARTS;
-use crate::storage::state::engine::{Engine, EngineError, RawBatch, RawView, RowVisitor};
+use crate::storage::state::engine::{Engine, EngineError, RawBatch, RawRowView, RowVisitor};
 use fjall::compaction::Leveled;
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode};
 use plantao_node_base::memory;
@@ -26,10 +26,10 @@ const MEMTABLE_BYTES: u64 = 2 * 1024 * 1024;
 const TABLE_BYTES: u64 = 4 * 1024 * 1024;
 /// The number of level-0 tables that triggers a compaction.
 const LEVEL0_TABLES_MAX: u8 = 8;
-/// The limit for all memtables together. Above it, the next write waits for the engine's thread, for at most `WAITS_MAX` steps.
+/// The limit for all memtables together. Above it, the next write waits for the engine's thread, for at most `BACK_PRESSURE_STEPS_MAX` steps.
 const MEMTABLES_BYTES_MAX: u64 = 32 * 1024 * 1024;
 const BACK_PRESSURE_STEP: Duration = Duration::from_millis(10);
-const WAITS_MAX: usize = 100;
+const BACK_PRESSURE_STEPS_MAX: usize = 100;
 /// The smallest journal limit that fjall accepts.
 const JOURNAL_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// The maximum number of open table files.
@@ -39,20 +39,20 @@ const FILES_MAX: usize = 256;
 const OLD_LAYOUT_TREE: &str = "rows";
 
 pub(crate) struct FjallEngine {
-    trees: Trees,
+    trees: KeyRangeTrees,
     database: Database,
 }
 
 /// The trees in key order, each with the lowest first byte of its keys.
 #[derive(Clone)]
-struct Trees(Arc<[(u8, Keyspace)]>);
+struct KeyRangeTrees(Arc<[(u8, Keyspace)]>);
 
-impl Trees {
+impl KeyRangeTrees {
     /// The tree of a key.
     fn tree_for(&self, key: &[u8]) -> &Keyspace {
         let first = key.first().copied().unwrap_or_default();
-        let after = self.0.partition_point(|(from, _)| *from <= first);
-        &self.0[after.saturating_sub(1)].1
+        let end = self.0.partition_point(|(from, _)| *from <= first);
+        &self.0[end.saturating_sub(1)].1
     }
 
     /// The trees that a range touches.
@@ -66,11 +66,11 @@ impl Trees {
 impl FjallEngine {
     /// Opens or creates the engine in `dir`.
     pub(crate) fn open(dir: &Path) -> Result<Self, EngineError> {
-        Self::open_with(dir, MEMTABLE_BYTES)
+        Self::open_with_memtable_size(dir, MEMTABLE_BYTES)
     }
 
     /// As [`FjallEngine::open`], with another memtable size, so that tests get table files from few rows.
-    pub(crate) fn open_with(dir: &Path, memtable_bytes: u64) -> Result<Self, EngineError> {
+    pub(crate) fn open_with_memtable_size(dir: &Path, memtable_bytes: u64) -> Result<Self, EngineError> {
         let database = Database::builder(dir)
             .cache_size(memory::scale_to_memory_limit(CACHE_BYTES))
             .max_journaling_size(JOURNAL_BYTES_MAX)
@@ -90,12 +90,12 @@ impl FjallEngine {
             || KeyspaceCreateOptions::default().max_memtable_size(memtable_bytes).compaction_strategy(strategy.clone());
         let tree = |from: &u8| Ok((*from, database.keyspace(&format!("rows-{from:02x}"), options)?));
         let trees = TREE_RANGE_STARTS.iter().map(tree).collect::<fjall::Result<_>>().map_err(EngineError::fault)?;
-        sync_trees(dir)?;
-        Ok(Self { trees: Trees(trees), database })
+        sync_tree_directories(dir)?;
+        Ok(Self { trees: KeyRangeTrees(trees), database })
     }
 
     /// The rows with `from <= key < to`.
-    pub(crate) fn rows<'a>(
+    pub(crate) fn rows_in_range<'a>(
         &'a self,
         from: &'a [u8],
         to: &'a [u8],
@@ -112,11 +112,11 @@ impl FjallEngine {
     /// Makes one durable table in each tree that the rows belong to.
     fn write_tables(&self, mut rows: RawBatch) -> fjall::Result<()> {
         rows.sort_by(|(left, _), (right, _)| left.cmp(right));
-        for of_tree in
+        for tree_rows in
             rows.chunk_by(|(left, _), (right, _)| std::ptr::eq(self.trees.tree_for(left), self.trees.tree_for(right)))
         {
-            let mut table = self.trees.tree_for(&of_tree[0].0).start_ingestion()?;
-            for (key, value) in of_tree {
+            let mut table = self.trees.tree_for(&tree_rows[0].0).start_ingestion()?;
+            for (key, value) in tree_rows {
                 if let Some(value) = value {
                     table.write(key, value)?;
                 }
@@ -128,7 +128,7 @@ impl FjallEngine {
 }
 
 /// Syncs the parent directories of the trees. fjall syncs only a tree's own directory, so a power cut could lose a whole tree.
-fn sync_trees(dir: &Path) -> Result<(), EngineError> {
+fn sync_tree_directories(dir: &Path) -> Result<(), EngineError> {
     for entry in fs::read_dir(dir).map_err(EngineError::fault)? {
         let path = entry.map_err(EngineError::fault)?.path();
         if path.is_dir() {
@@ -138,13 +138,13 @@ fn sync_trees(dir: &Path) -> Result<(), EngineError> {
     sync_dir(dir).map_err(EngineError::fault)
 }
 
-impl RawView for FjallEngine {
+impl RawRowView for FjallEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
         Ok(self.trees.tree_for(key).get(key).map_err(EngineError::fault)?.map(|value| value.to_vec()))
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
-        for row in self.rows(from, to, order) {
+        for row in self.rows_in_range(from, to, order) {
             let (key, value) = row?;
             if !visit(&key, &value) {
                 break;
@@ -168,7 +168,7 @@ impl Engine for FjallEngine {
     }
 
     /// Writes tables directly. Through the journal and the memtables, each row would reach the disk twice.
-    fn load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
+    fn bulk_load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
         let mut rows = RawBatch::new();
         let mut bytes = 0;
         for batch in batches {
@@ -184,7 +184,7 @@ impl Engine for FjallEngine {
 
     /// fjall throttles writes by its compaction backlog and not by its memory use, so this call bounds the memtables.
     fn wait_for_back_pressure(&self) {
-        for _ in 0..WAITS_MAX {
+        for _ in 0..BACK_PRESSURE_STEPS_MAX {
             if self.database.write_buffer_size() <= MEMTABLES_BYTES_MAX {
                 break;
             }
@@ -196,7 +196,7 @@ impl Engine for FjallEngine {
         self.database.persist(PersistMode::SyncAll).map_err(EngineError::fault)
     }
 
-    fn health(&self) -> Result<(), EngineError> {
+    fn check_health(&self) -> Result<(), EngineError> {
         // This is the only call that fails on a poisoned database and otherwise costs no disk write.
         self.database.persist(PersistMode::Buffer).map_err(EngineError::fault)
     }
@@ -207,7 +207,7 @@ impl Engine for FjallEngine {
 mod tests {
     use super::*;
 
-    fn visited(view: &dyn RawView, from: &[u8], to: &[u8], order: Order, limit: usize) -> Vec<Vec<u8>> {
+    fn visited_keys(view: &dyn RawRowView, from: &[u8], to: &[u8], order: Order, limit: usize) -> Vec<Vec<u8>> {
         let mut seen = Vec::new();
         let mut visit = |key: &[u8], _: &[u8]| {
             seen.push(key.to_vec());
@@ -237,9 +237,9 @@ mod tests {
             for limit in [1, 5, usize::MAX] {
                 let inside = left.iter().filter(|key| *key >= from && *key < to).cloned();
                 let ascending: Vec<_> = inside.clone().take(limit).collect();
-                assert_eq!(visited(&engine, from, to, Order::Ascending, limit), ascending, "{from:?} {to:?}");
+                assert_eq!(visited_keys(&engine, from, to, Order::Ascending, limit), ascending, "{from:?} {to:?}");
                 let descending: Vec<_> = inside.rev().take(limit).collect();
-                assert_eq!(visited(&engine, from, to, Order::Descending, limit), descending, "{from:?} {to:?}");
+                assert_eq!(visited_keys(&engine, from, to, Order::Descending, limit), descending, "{from:?} {to:?}");
             }
         }
     }
@@ -259,18 +259,18 @@ mod tests {
 
     /// Later writes override loaded rows, also when a start replays the journal.
     #[test]
-    fn loaded_rows_are_all_there_and_later_writes_replace_them() {
+    fn bulk_loaded_rows_are_readable_and_later_writes_replace_them() {
         let dir = tempfile::tempdir().unwrap();
         let key = |kind: u8, n: u32| [&[kind][..], &n.to_be_bytes()].concat();
         // Each batch has two rows: one with ascending keys across three trees, and one out of order, like the parts of long rows.
         let rows = |n: u32| [key(0x30 + (n / 100) as u8, n), key(0x01, !n)].map(|key| (key, Some(vec![1; 2_000])));
         let engine = FjallEngine::open(dir.path()).unwrap();
-        engine.load(&mut (0..3_300).map(|n| rows(n).to_vec())).unwrap();
+        engine.bulk_load(&mut (0..3_300).map(|n| rows(n).to_vec())).unwrap();
         engine.write(vec![(key(0x30, 0), Some(vec![2])), (key(0x30, 1), None)]).unwrap();
         engine.sync().unwrap();
         drop(engine);
         let engine = FjallEngine::open(dir.path()).unwrap();
-        assert_eq!(visited(&engine, &[0], &[0xF0], Order::Ascending, usize::MAX).len(), 6_599);
+        assert_eq!(visited_keys(&engine, &[0], &[0xF0], Order::Ascending, usize::MAX).len(), 6_599);
         assert_eq!([0, 1].map(|n| engine.get(&key(0x30, n)).unwrap()), [Some(vec![2]), None]);
         assert!((2..3_300).flat_map(rows).all(|(key, value)| engine.get(&key).unwrap() == value));
     }

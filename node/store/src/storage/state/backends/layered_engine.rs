@@ -13,12 +13,12 @@
 
 use super::fjall_engine::FjallEngine;
 use super::sled_base::SledBase;
-use crate::storage::state::engine::{Engine, EngineError, RawBatch, RawView, RowVisitor};
+use crate::storage::state::engine::{Engine, EngineError, RawBatch, RawRowView, RowVisitor};
 use plantao_node_types::view::Order;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-const LAYER: &str = "layer";
+const LAYER_DIRECTORY: &str = "layer";
 const PRESENT: u8 = 1;
 /// A rewrite is due when the layer reaches the size of the base divided by this number. Each row is then copied about five times.
 const REWRITE_RATIO: u64 = 4;
@@ -35,7 +35,7 @@ impl LayeredEngine {
     /// Opens or creates the engine in `dir`. A directory of an earlier version is a base without a layer.
     pub(crate) fn open(dir: &Path) -> Result<Self, EngineError> {
         let base = SledBase::open(dir)?;
-        Ok(Self { layer: FjallEngine::open(&dir.join(LAYER))?, base, dir: dir.to_owned() })
+        Ok(Self { layer: FjallEngine::open(&dir.join(LAYER_DIRECTORY))?, base, dir: dir.to_owned() })
     }
 }
 
@@ -44,7 +44,7 @@ fn decode_layer_value(layered: &[u8]) -> Option<&[u8]> {
     layered.split_last().map(|(_, value)| value)
 }
 
-impl RawView for LayeredEngine {
+impl RawRowView for LayeredEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
         match self.layer.get(key)? {
             Some(mut layered) => Ok(layered.pop().map(|_| layered)),
@@ -57,25 +57,25 @@ impl RawView for LayeredEngine {
             Order::Ascending => key > other,
             Order::Descending => key < other,
         };
-        let mut changes = self.layer.rows(from, to, order).peekable();
-        let mut is_wanted = true;
+        let mut changes = self.layer.rows_in_range(from, to, order).peekable();
+        let mut should_continue = true;
         self.base.range(from, to, order, &mut |key, value| {
             let mut is_replaced = false;
-            while is_wanted
+            while should_continue
                 && let Some(Ok((changed, layered))) =
                     changes.next_if(|change| change.as_ref().is_ok_and(|(changed, _)| !is_after(changed, key)))
             {
                 is_replaced = *changed == *key;
-                is_wanted = decode_layer_value(&layered).is_none_or(|value| visit(&changed, value));
+                should_continue = decode_layer_value(&layered).is_none_or(|value| visit(&changed, value));
             }
-            if is_wanted && matches!(changes.peek(), Some(Err(_))) {
+            if should_continue && matches!(changes.peek(), Some(Err(_))) {
                 return false;
             }
-            is_wanted = is_wanted && (is_replaced || visit(key, value));
-            is_wanted
+            should_continue = should_continue && (is_replaced || visit(key, value));
+            should_continue
         })?;
-        while is_wanted && let Some((changed, layered)) = changes.next().transpose()? {
-            is_wanted = decode_layer_value(&layered).is_none_or(|value| visit(&changed, value));
+        while should_continue && let Some((changed, layered)) = changes.next().transpose()? {
+            should_continue = decode_layer_value(&layered).is_none_or(|value| visit(&changed, value));
         }
         Ok(())
     }
@@ -86,14 +86,14 @@ impl Engine for LayeredEngine {
         for (key, value) in &mut batch {
             match value {
                 Some(value) => value.push(PRESENT),
-                None if self.base.may_have(key) => *value = Some(Vec::new()),
+                None if self.base.may_contain(key) => *value = Some(Vec::new()),
                 None => {}
             }
         }
         self.layer.write(batch)
     }
 
-    fn load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
+    fn bulk_load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
         self.base.load(batches)
     }
 
@@ -102,7 +102,7 @@ impl Engine for LayeredEngine {
     }
 
     fn needs_rewrite(&self) -> bool {
-        let layer = disk_usage_bytes(&self.dir.join(LAYER));
+        let layer = disk_usage_bytes(&self.dir.join(LAYER_DIRECTORY));
         layer >= LAYER_BYTES_MIN.max(disk_usage_bytes(&self.dir).saturating_sub(layer) / REWRITE_RATIO)
     }
 
@@ -112,21 +112,22 @@ impl Engine for LayeredEngine {
         self.layer.sync()
     }
 
-    fn health(&self) -> Result<(), EngineError> {
-        self.base.health()?;
-        self.layer.health()
+    fn check_health(&self) -> Result<(), EngineError> {
+        self.base.check_health()?;
+        self.layer.check_health()
     }
 }
 
 /// Returns the disk space that a file or a whole directory tree uses.
 pub fn disk_usage_bytes(path: &Path) -> u64 {
-    let own = path.symlink_metadata().map_or(0, |found| found.blocks() * 512);
-    own + std::fs::read_dir(path)
-        .into_iter()
-        .flatten()
-        .flatten()
-        .map(|entry| disk_usage_bytes(&entry.path()))
-        .sum::<u64>()
+    let entry_bytes = path.symlink_metadata().map_or(0, |metadata| metadata.blocks() * 512);
+    entry_bytes
+        + std::fs::read_dir(path)
+            .into_iter()
+            .flatten()
+            .flatten()
+            .map(|entry| disk_usage_bytes(&entry.path()))
+            .sum::<u64>()
 }
 
 #[cfg(test)]
@@ -150,7 +151,7 @@ mod tests {
         panic!("the directory stays in use");
     }
 
-    fn check(view: &dyn RawView, rows: &Rows, (from, to, limit): &(Vec<u8>, Vec<u8>, usize)) {
+    fn assert_matches_model(view: &dyn RawRowView, rows: &Rows, (from, to, limit): &(Vec<u8>, Vec<u8>, usize)) {
         assert_eq!(view.get(to).unwrap().as_ref(), rows.get(to));
         if from >= to {
             return;
@@ -189,9 +190,9 @@ mod tests {
             let dir = tempfile::tempdir().unwrap();
             let mut engine = LayeredEngine::open(dir.path()).unwrap();
             let loaded = Vec::from_iter(rows.clone().into_iter().map(|(key, value)| (key, Some(value))));
-            engine.load(&mut loaded.chunks(50).map(<[_]>::to_vec)).unwrap();
+            engine.bulk_load(&mut loaded.chunks(50).map(<[_]>::to_vec)).unwrap();
             for batch in batches {
-                ranges.iter().for_each(|range| check(&engine, &rows, range));
+                ranges.iter().for_each(|range| assert_matches_model(&engine, &rows, range));
                 for (key, value) in &batch {
                     match value {
                         Some(value) => drop(rows.insert(key.clone(), value.clone())),
@@ -203,8 +204,8 @@ mod tests {
             engine.sync().unwrap();
             drop(engine);
             engine = reopened(dir.path());
-            ranges.iter().for_each(|range| check(&engine, &rows, range));
-            check(&engine, &rows, &(vec![0], vec![0xF0], usize::MAX));
+            ranges.iter().for_each(|range| assert_matches_model(&engine, &rows, range));
+            assert_matches_model(&engine, &rows, &(vec![0], vec![0xF0], usize::MAX));
             assert!(rows.iter().all(|(key, value)| engine.get(key).unwrap().as_ref() == Some(value)));
         }
     }

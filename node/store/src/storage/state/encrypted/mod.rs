@@ -26,7 +26,7 @@ use super::history_check::HistoryCheck;
 use super::instance::{EngineInstance, EngineOpener};
 use super::row_cache::RowCache;
 use super::undo_buffer::{UNDO_BUFFER_BYTES_MAX, UndoBuffer};
-use super::window_cache::WindowCache;
+use super::window_cache::KeyWindowCache;
 use super::write_buffer::WriteBuffer;
 use super::{
     EngineKind, EntryId, Error, FrozenView, MEMBERSHIP_BYTES_MAX, NotVerified, RowSource, RowsVerification, StateBatch,
@@ -50,7 +50,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 /// If this file exists, the next start rebuilds the state, even if a scan would find nothing wrong.
-pub(crate) const DISTRUST: &str = "DISTRUST";
+pub(crate) const DISTRUST_FILE: &str = "DISTRUST";
 /// A reader waits this long for `live` on its own thread. `may_block` would start a thread for each waiting request, and each
 /// thread keeps a heap of its own.
 const READ_LOCK_TIMEOUT: Duration = Duration::from_millis(20);
@@ -60,11 +60,11 @@ pub(crate) struct StoreHealth {
     is_poisoned: AtomicBool,
     distrust_marker: PathBuf,
     verification: RowsVerification,
-    history: HistoryCheck,
+    history_check: HistoryCheck,
 }
 
 impl StoreHealth {
-    fn check(&self) -> Result<(), Error> {
+    fn check_usable(&self) -> Result<(), Error> {
         if self.is_poisoned.load(Ordering::Acquire) {
             return Err(Error::Poisoned);
         }
@@ -72,7 +72,11 @@ impl StoreHealth {
     }
 
     fn check_history(&self) -> Result<(), Error> {
-        if self.history.is_pending() { self.poison_if_fatal(may_block(|| self.history.finish())) } else { Ok(()) }
+        if self.history_check.is_pending() {
+            self.poison_if_fatal(may_block(|| self.history_check.run_to_end()))
+        } else {
+            Ok(())
+        }
     }
 
     /// Returns `result` unchanged, and poisons the store if it is a fatal error.
@@ -104,12 +108,18 @@ struct LiveState {
     /// The undo buffers of the frozen views of this engine instance.
     views: Vec<Weak<Mutex<UndoBuffer>>>,
     /// During a rewrite, the changed keys that still have to be copied to the new directory.
-    changed: Option<BTreeSet<Vec<u8>>>,
+    keys_to_recopy: Option<BTreeSet<Vec<u8>>>,
 }
 
 impl LiveState {
     fn new(instance: Arc<EngineInstance>, meta: StateMeta) -> Self {
-        Self { instance, meta: Arc::new(meta), write_buffer: WriteBuffer::default(), views: Vec::new(), changed: None }
+        Self {
+            instance,
+            meta: Arc::new(meta),
+            write_buffer: WriteBuffer::default(),
+            views: Vec::new(),
+            keys_to_recopy: None,
+        }
     }
 }
 
@@ -148,25 +158,25 @@ pub(crate) struct EncryptedState {
     kind: EngineKind,
     cipher: Arc<dyn RowCipher>,
     schema: &'static RowSchema,
-    open: EngineOpener,
-    poison: Arc<StoreHealth>,
+    open_engine: EngineOpener,
+    health: Arc<StoreHealth>,
     /// Held while the next directory is filled, by an installation or a rewrite.
-    generations: Mutex<()>,
+    generation_lock: Mutex<()>,
     /// Allows one checkpoint at a time. A second one waits here, and not while it holds `apply_lock`, so applies continue.
-    checkpoints: Mutex<()>,
+    checkpoint_lock: Mutex<()>,
     /// Allows one writer at a time, so that the old values which a batch has read stay current until it is stored.
-    applies: Mutex<()>,
-    checkpoint: Mutex<CheckpointFile>,
+    apply_lock: Mutex<()>,
+    checkpoint_file: Mutex<CheckpointFile>,
     live: Arc<RwLock<LiveState>>,
     /// Set after a reader has timed out on `live`, so that later readers enter `may_block` at once.
     is_write_slow: AtomicBool,
     /// The `meta` of `live`, changed under its exclusive lock.
-    published: Mutex<Arc<StateMeta>>,
+    published_meta: Mutex<Arc<StateMeta>>,
     /// Caches rows that were read from the engine. Readers fill it under the shared lock of `live`; writes need the exclusive
     /// lock.
     cache: RowCache,
     /// Caches the index rows that short range searches read, including rows in the write buffer.
-    windows: WindowCache,
+    windows: KeyWindowCache,
 }
 
 impl EncryptedState {
@@ -176,8 +186,8 @@ impl EncryptedState {
         kind: EngineKind,
         cipher: Arc<dyn RowCipher>,
         schema: &'static RowSchema,
-        open: EngineOpener,
-        checkpoint: CheckpointFile,
+        open_engine: EngineOpener,
+        checkpoint_file: CheckpointFile,
         OpenedEngine { instance, meta, verification }: OpenedEngine,
     ) -> Self {
         Self {
@@ -185,27 +195,27 @@ impl EncryptedState {
             kind,
             cipher,
             schema,
-            open,
-            poison: Arc::new(StoreHealth {
+            open_engine,
+            health: Arc::new(StoreHealth {
                 is_poisoned: AtomicBool::new(false),
-                distrust_marker: dir.join(DISTRUST),
+                distrust_marker: dir.join(DISTRUST_FILE),
                 verification,
-                history: HistoryCheck::new(schema),
+                history_check: HistoryCheck::new(schema),
             }),
-            generations: Mutex::default(),
-            checkpoints: Mutex::default(),
-            applies: Mutex::default(),
-            checkpoint: Mutex::new(checkpoint),
-            published: Mutex::new(Arc::new(meta.clone())),
+            generation_lock: Mutex::default(),
+            checkpoint_lock: Mutex::default(),
+            apply_lock: Mutex::default(),
+            checkpoint_file: Mutex::new(checkpoint_file),
+            published_meta: Mutex::new(Arc::new(meta.clone())),
             live: Arc::new(RwLock::new(LiveState::new(instance, meta))),
             is_write_slow: AtomicBool::new(false),
             cache: RowCache::new(),
-            windows: WindowCache::new(schema.window_bytes),
+            windows: KeyWindowCache::new(schema.window_prefix_len),
         }
     }
 
-    pub(crate) fn history(&self) -> &HistoryCheck {
-        &self.poison.history
+    pub(crate) fn history_check(&self) -> &HistoryCheck {
+        &self.health.history_check
     }
 
     fn read_live(&self) -> RwLockReadGuard<'_, LiveState> {
@@ -218,8 +228,8 @@ impl EncryptedState {
         })
     }
 
-    fn publish(&self, meta: &Arc<StateMeta>) {
-        *self.published.lock().unwrap_or_else(PoisonError::into_inner) = Arc::clone(meta);
+    fn publish_meta(&self, meta: &Arc<StateMeta>) {
+        *self.published_meta.lock().unwrap_or_else(PoisonError::into_inner) = Arc::clone(meta);
     }
 
     fn live_instance(&self) -> Arc<EngineInstance> {
@@ -233,7 +243,7 @@ impl EncryptedState {
 
     /// Computes the changes and the new meta of a batch. Only applies change rows, and they run one at a time, so the old values
     /// read here are still current when the changes are stored.
-    fn prepare(&self, live: &LiveState, batch: StateBatch) -> Result<PreparedBatch, Error> {
+    fn prepare_batch(&self, live: &LiveState, batch: StateBatch) -> Result<PreparedBatch, Error> {
         let meta = &live.meta;
         let applied = meta.applied.map(|entry| entry.index);
         if let Some(applied) = applied.filter(|applied| *applied >= batch.applied.index) {
@@ -243,7 +253,7 @@ impl EncryptedState {
             return Err(Error::TooLong { bytes: membership.len(), limit: MEMBERSHIP_BYTES_MAX });
         }
         for (key, value) in &batch.changes {
-            instance::check_row(key, value.as_deref())?;
+            instance::check_row_limits(key, value.as_deref())?;
         }
         let has_membership = batch.membership.is_some();
         let mut next = StateMeta {
@@ -258,19 +268,19 @@ impl EncryptedState {
             let old = if value.is_some() && (self.schema.is_never_overwritten)(&key) {
                 None
             } else {
-                self.current_value(live, &key)?
+                self.read_current_value(live, &key)?
             };
             if old == value {
                 continue;
             }
             if let Some(old) = &old {
                 next.rows = next.rows.checked_sub(1).ok_or(Error::Damaged { prefix: META_PREFIX })?;
-                digest::remove(&mut next.content, &key, old);
+                digest::remove_row(&mut next.content, &key, old);
             }
             if let Some(value) = &value {
                 next.rows += 1;
                 if !planted(Bug::DigestForgotten) {
-                    digest::add(&mut next.content, &key, value);
+                    digest::add_row(&mut next.content, &key, value);
                 }
             }
             changes.push(RowChange { key, value, old });
@@ -279,7 +289,7 @@ impl EncryptedState {
     }
 
     /// Returns the current value of a row, from memory if possible.
-    fn current_value(&self, live: &LiveState, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
+    fn read_current_value(&self, live: &LiveState, key: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         if let MemoryLookup::Hit(value) = self.look_up_in_memory(live, key) {
             return Ok(value);
         }
@@ -289,7 +299,7 @@ impl EncryptedState {
         {
             return Ok(None);
         }
-        rows::get(live.instance.engine(), &*self.cipher, key)
+        rows::get_row(live.instance.engine(), &*self.cipher, key)
     }
 
     /// Looks up a row in the write buffer, which has the newest values, and then in the cache.
@@ -310,17 +320,17 @@ impl EncryptedState {
             changes.iter().for_each(|RowChange { key, old, .. }| view.save_old_value(key, old.as_deref()));
         }
         if !planted(Bug::WindowCacheStale) {
-            self.windows.write(changes.iter().map(|RowChange { key, value, .. }| (key, value)));
+            self.windows.apply_changes(changes.iter().map(|RowChange { key, value, .. }| (key, value)));
         }
-        if let Some(changed) = &mut live.changed {
-            changed.extend(changes.iter().map(|change| change.key.clone()));
+        if let Some(keys_to_recopy) = &mut live.keys_to_recopy {
+            keys_to_recopy.extend(changes.iter().map(|change| change.key.clone()));
         }
         for RowChange { key, value, old } in changes {
             live.write_buffer.buffer_change(key, value, old.map(|old| old.len()));
         }
-        live.write_buffer.note_meta_change(has_membership);
+        live.write_buffer.mark_meta_changed(has_membership);
         live.meta = Arc::new(next);
-        self.publish(&live.meta);
+        self.publish_meta(&live.meta);
         live.write_buffer.bytes() >= live.instance.engine().write_buffer_bytes_max()
     }
 
@@ -331,7 +341,7 @@ impl EncryptedState {
             if !live.write_buffer.needs_flush() {
                 return Ok(());
             }
-            self.poison.poison_if_fatal(live.write_buffer.encrypt_batch(
+            self.health.poison_if_fatal(live.write_buffer.encrypt_batch(
                 live.instance.engine(),
                 &*self.cipher,
                 &live.meta,
@@ -340,12 +350,12 @@ impl EncryptedState {
         };
         let mut live = self.live.write();
         let LiveState { instance, write_buffer, .. } = &mut *live;
-        self.poison.poison_if_fatal(write_buffer.load_highest_keys(instance.engine()))?;
+        self.health.poison_if_fatal(write_buffer.load_highest_keys(instance.engine()))?;
         // The cache is updated first. That is safe, because a failed write poisons the store, so no unwritten row is read.
         if !planted(Bug::RowCacheStale) {
-            self.cache.write(write_buffer.rows());
+            self.cache.apply_changes(write_buffer.rows());
         }
-        self.poison.poison_if_fatal(self.history().write(instance, writes))?;
+        self.health.poison_if_fatal(self.history_check().write_between_steps(instance, writes))?;
         write_buffer.mark_flushed();
         let instance = Arc::clone(instance);
         drop(live);
@@ -355,8 +365,8 @@ impl EncryptedState {
     }
 
     fn replace_all_rows(&self, meta: &StateMeta, source: &mut dyn RowSource) -> Result<(), Error> {
-        let _generations = self.generations.lock().unwrap_or_else(PoisonError::into_inner);
-        let _applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
+        let _generation_guard = self.generation_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let _apply_guard = self.apply_lock.lock().unwrap_or_else(PoisonError::into_inner);
         let (_, current) = self.instance_and_meta();
         let index = |meta: &StateMeta| meta.applied.map(|entry| entry.index);
         if index(&current) > index(meta) {
@@ -367,17 +377,17 @@ impl EncryptedState {
         }
         let (generation, dir) = self.next_generation();
         // A failure while filling the new directory leaves the old rows untouched, so it does not poison the store.
-        let instance = self.create_engine(dir)?.fill(&*self.cipher, meta, source, Parallelism::Several)?;
+        let instance = self.create_engine(dir)?.fill_from_rows(&*self.cipher, meta, source, Parallelism::Several)?;
         self.switch_generation(generation, instance, meta)
     }
 
     fn create_engine(&self, dir: PathBuf) -> Result<EngineInstance, Error> {
-        EngineInstance::create(&self.open, self.kind, dir, &*self.cipher, self.schema)
+        EngineInstance::create(&self.open_engine, self.kind, dir, &*self.cipher, self.schema)
     }
 
     /// Returns the number and the path of the next engine directory. The caller holds `generation_lock`.
     fn next_generation(&self) -> (u64, PathBuf) {
-        let current = self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner).record().generation;
+        let current = self.checkpoint_file.lock().unwrap_or_else(PoisonError::into_inner).record().generation;
         let next = current.saturating_add(1);
         (next, instance::generation_dir(&self.dir, next))
     }
@@ -385,41 +395,41 @@ impl EncryptedState {
     /// Switches the state to a new directory that is already synced. The caller holds `generation_lock` and `apply_lock`.
     fn switch_generation(&self, generation: u64, instance: EngineInstance, meta: &StateMeta) -> Result<(), Error> {
         // This write is the commit point: a start before it opens the old directory, and a start after it the new one.
-        let mut checkpoint = self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut checkpoint_file = self.checkpoint_file.lock().unwrap_or_else(PoisonError::into_inner);
         let record =
-            CheckpointRecord { engine: self.kind, generation, meta: meta.clone(), ..checkpoint.record().clone() };
-        self.poison.poison_if_fatal(checkpoint.write(record).map_err(Error::File))?;
+            CheckpointRecord { engine: self.kind, generation, meta: meta.clone(), ..checkpoint_file.record().clone() };
+        self.health.poison_if_fatal(checkpoint_file.write(record).map_err(Error::File))?;
         let next = LiveState::new(Arc::new(instance), meta.clone());
         let previous = {
             let mut live = self.live.write();
             self.cache.clear();
             self.windows.clear();
-            self.publish(&next.meta);
+            self.publish_meta(&next.meta);
             std::mem::replace(&mut *live, next)
         };
-        previous.instance.retire();
+        previous.instance.mark_for_removal();
         Ok(())
     }
 }
 
 impl StateStore for EncryptedState {
     fn apply(&self, batch: StateBatch) -> Result<(), Error> {
-        self.poison.check()?;
+        self.health.check_usable()?;
         // The history check sums the stored history rows, so none may be deleted before it has ended.
         if batch.changes.iter().any(|(key, value)| value.is_none() && self.schema.is_history(key)) {
             self.check_history()?;
         }
-        let _applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
+        let _apply_guard = self.apply_lock.lock().unwrap_or_else(PoisonError::into_inner);
         let index = batch.applied.index;
-        let prepared = self.prepare(&self.live.read(), batch);
-        let mut prepared = self.poison.poison_if_fatal(prepared)?;
+        let prepared = self.prepare_batch(&self.live.read(), batch);
+        let mut prepared = self.health.poison_if_fatal(prepared)?;
         tear_batch_if_planted(index, &mut prepared.changes);
         let is_full = self.buffer_batch(prepared);
         if is_full { self.flush_write_buffer() } else { Ok(()) }
     }
 
     fn meta(&self) -> Arc<StateMeta> {
-        Arc::clone(&self.published.lock().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.published_meta.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     fn schema(&self) -> &'static RowSchema {
@@ -427,7 +437,7 @@ impl StateStore for EncryptedState {
     }
 
     fn verification(&self) -> RowsVerification {
-        self.poison.verification.clone()
+        self.health.verification.clone()
     }
 
     fn read(&self, reader: &mut dyn FnMut(&dyn View, &StateMeta)) {
@@ -436,64 +446,64 @@ impl StateStore for EncryptedState {
     }
 
     fn check_history(&self) -> Result<(), Error> {
-        self.poison.check()?;
-        self.poison.check_history()
+        self.health.check_usable()?;
+        self.health.check_history()
     }
 
     fn checkpoint(&self) -> Result<Arc<StateMeta>, Error> {
-        self.poison.check()?;
-        let _checkpoints = self.checkpoints.lock().unwrap_or_else(PoisonError::into_inner);
-        let applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut checkpoint = self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner);
+        self.health.check_usable()?;
+        let _checkpoint_guard = self.checkpoint_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let apply_guard = self.apply_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut checkpoint_file = self.checkpoint_file.lock().unwrap_or_else(PoisonError::into_inner);
         self.flush_write_buffer()?;
         let (instance, meta) = self.instance_and_meta();
-        drop(applies);
+        drop(apply_guard);
         if !planted(Bug::CheckpointUnsynced) {
-            self.poison.poison_if_fatal(catch_panic("sync", || instance.engine().sync()))?;
+            self.health.poison_if_fatal(catch_panic("sync", || instance.engine().sync()))?;
         }
-        let record = CheckpointRecord { meta: (*meta).clone(), ..checkpoint.record().clone() };
-        self.poison.poison_if_fatal(checkpoint.write(record).map_err(Error::File))?;
+        let record = CheckpointRecord { meta: (*meta).clone(), ..checkpoint_file.record().clone() };
+        self.health.poison_if_fatal(checkpoint_file.write(record).map_err(Error::File))?;
         Ok(meta)
     }
 
-    fn checkpointed(&self) -> Option<EntryId> {
-        may_block(|| self.checkpoint.lock().unwrap_or_else(PoisonError::into_inner).record().meta.applied)
+    fn last_checkpoint(&self) -> Option<EntryId> {
+        may_block(|| self.checkpoint_file.lock().unwrap_or_else(PoisonError::into_inner).record().meta.applied)
     }
 
     fn freeze(&self) -> Result<Box<dyn FrozenView>, Error> {
-        self.poison.check()?;
+        self.health.check_usable()?;
         // Block applies until the view is registered, or its undo buffer would miss a change.
-        let _applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
+        let _apply_guard = self.apply_lock.lock().unwrap_or_else(PoisonError::into_inner);
         self.flush_write_buffer()?;
         let (instance, meta) = self.instance_and_meta();
         let undo_buffer =
-            self.poison.poison_if_fatal(UndoBuffer::begin(instance.engine(), &*self.cipher, UNDO_BUFFER_BYTES_MAX))?;
+            self.health.poison_if_fatal(UndoBuffer::begin(instance.engine(), &*self.cipher, UNDO_BUFFER_BYTES_MAX))?;
         let undo_buffer = Arc::new(Mutex::new(undo_buffer));
         self.live.write().views.push(Arc::downgrade(&undo_buffer));
         let live = Arc::clone(&self.live);
         let cipher = Arc::clone(&self.cipher);
-        let poison = Arc::clone(&self.poison);
-        Ok(Box::new(FrozenState { undo_buffer, live, instance, meta, cipher, poison, read_ahead: VecDeque::new() }))
+        let health = Arc::clone(&self.health);
+        Ok(Box::new(FrozenStateView { undo_buffer, live, instance, meta, cipher, health, read_ahead: VecDeque::new() }))
     }
 
-    fn install(&self, meta: &StateMeta, rows: &mut dyn RowSource) -> Result<(), Error> {
+    fn install_snapshot(&self, meta: &StateMeta, rows: &mut dyn RowSource) -> Result<(), Error> {
         self.check_history()?;
         self.replace_all_rows(meta, rows)
     }
 
-    fn rewrite(&self, is_wanted: &dyn Fn() -> bool) -> Result<PathBuf, Error> {
-        self.poison.check()?;
+    fn rewrite_to_new_directory(&self, is_wanted: &dyn Fn() -> bool) -> Result<PathBuf, Error> {
+        self.health.check_usable()?;
         self.rewrite_rows(is_wanted)
     }
 
     fn needs_rewrite(&self) -> bool {
-        self.poison.check().is_ok() && self.live_instance().engine().needs_rewrite()
+        self.health.check_usable().is_ok() && self.live_instance().engine().needs_rewrite()
     }
 
-    fn health(&self) -> Result<(), Error> {
-        self.poison.check()?;
+    fn check_health(&self) -> Result<(), Error> {
+        self.health.check_usable()?;
         let instance = self.live_instance();
-        self.poison.poison_if_fatal(catch_panic("work", || instance.engine().health()))
+        self.health.poison_if_fatal(catch_panic("work", || instance.engine().check_health()))
     }
 }
 
@@ -507,39 +517,39 @@ fn tear_batch_if_planted(index: u64, changes: &mut Vec<RowChange>) {
 /// Flushes the write buffer, so that the next start has fewer entries to replay.
 impl Drop for EncryptedState {
     fn drop(&mut self) {
-        if self.poison.check().is_ok() {
+        if self.health.check_usable().is_ok() {
             let _ = self.flush_write_buffer();
         }
     }
 }
 
 /// A view of all rows at one index. It reads the engine, and undoes the changes that were made since the freeze.
-struct FrozenState {
+struct FrozenStateView {
     undo_buffer: Arc<Mutex<UndoBuffer>>,
     /// Held shared during each step, so that no apply writes meanwhile.
     live: Arc<RwLock<LiveState>>,
     instance: Arc<EngineInstance>,
     meta: Arc<StateMeta>,
     cipher: Arc<dyn RowCipher>,
-    poison: Arc<StoreHealth>,
+    health: Arc<StoreHealth>,
     /// Rows that the last step has read and `next_part` has not returned yet.
     read_ahead: VecDeque<Row>,
 }
 
-impl FrozenState {
+impl FrozenStateView {
     fn next_row(&mut self) -> Result<Option<Row>, Error> {
         if self.read_ahead.is_empty() {
-            self.poison.check_history()?;
+            self.health.check_history()?;
             let _live = self.live.read();
             let mut undo_buffer = self.undo_buffer.lock().unwrap_or_else(PoisonError::into_inner);
             self.read_ahead =
-                self.poison.poison_if_fatal(undo_buffer.step(self.instance.engine(), &*self.cipher))?.into();
+                self.health.poison_if_fatal(undo_buffer.read_next_rows(self.instance.engine(), &*self.cipher))?.into();
         }
         Ok(self.read_ahead.pop_front())
     }
 }
 
-impl FrozenView for FrozenState {
+impl FrozenView for FrozenStateView {
     fn meta(&self) -> &Arc<StateMeta> {
         &self.meta
     }
@@ -555,12 +565,12 @@ impl FrozenView for FrozenState {
         Ok(rows)
     }
 
-    fn is_nearly_full(&self) -> bool {
+    fn is_undo_buffer_filling(&self) -> bool {
         self.undo_buffer.lock().unwrap_or_else(PoisonError::into_inner).is_nearly_full()
     }
 
-    fn report_mismatch(&self) {
-        self.poison.mark_poisoned(&Error::Damaged { prefix: META_PREFIX });
+    fn report_digest_mismatch(&self) {
+        self.health.mark_poisoned(&Error::Damaged { prefix: META_PREFIX });
     }
 }
 

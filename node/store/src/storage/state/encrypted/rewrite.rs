@@ -23,26 +23,26 @@ const ROUNDS_MAX: usize = 8;
 
 impl EncryptedState {
     pub(super) fn rewrite_rows(&self, should_continue: &dyn Fn() -> bool) -> Result<PathBuf, Error> {
-        let _generations = self.generations.lock().unwrap_or_else(PoisonError::into_inner);
-        self.replace_changed(Some(BTreeSet::new()));
-        let rewritten = self.fill_and_swap(should_continue);
-        self.replace_changed(None);
-        instance::remove_set_aside(&self.dir)?;
-        rewritten
+        let _generation_guard = self.generation_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        self.swap_keys_to_recopy(Some(BTreeSet::new()));
+        let result = self.fill_and_switch_generation(should_continue);
+        self.swap_keys_to_recopy(None);
+        instance::remove_set_aside_directories(&self.dir)?;
+        result
     }
 
-    fn fill_and_swap(&self, should_continue: &dyn Fn() -> bool) -> Result<PathBuf, Error> {
+    fn fill_and_switch_generation(&self, should_continue: &dyn Fn() -> bool) -> Result<PathBuf, Error> {
         let (generation, dir) = self.next_generation();
         let instance = {
             let frozen = self.freeze()?;
             let meta = frozen.meta().clone();
             let mut scan = ThrottledScan::new(frozen, plantao_node_base::work::sleep_blocking);
             let mut source = CancellableRows { rows: FrozenRows::new(&mut scan, PART_BYTES), should_continue };
-            self.create_engine(dir)?.fill(&*self.cipher, &meta, &mut source, Parallelism::One)?
+            self.create_engine(dir)?.fill_from_rows(&*self.cipher, &meta, &mut source, Parallelism::One)?
         };
         // After an error here, the next rewrite or the next start removes the new directory.
         for _ in 0..ROUNDS_MAX {
-            if self.copy_changed(&instance)? <= LAST_ROUND_ROWS {
+            if self.copy_changed_rows(&instance)? <= LAST_ROUND_ROWS {
                 break;
             }
         }
@@ -50,34 +50,34 @@ impl EncryptedState {
 
         // Closing the old engine and deleting its files takes long, so this handle outlives the lock.
         let old = self.live_instance();
-        let applies = self.applies.lock().unwrap_or_else(PoisonError::into_inner);
+        let apply_guard = self.apply_lock.lock().unwrap_or_else(PoisonError::into_inner);
         // Frozen views of the old directory expect their rows in its engine.
         self.flush_write_buffer()?;
-        self.copy_changed(&instance)?;
+        self.copy_changed_rows(&instance)?;
         let meta = self.meta();
         let mut batch = RawBatch::new();
-        instance::put_meta(&mut batch, &*self.cipher, &meta, &instance.checksum(), true);
+        instance::add_meta_rows(&mut batch, &*self.cipher, &meta, &instance.checksum(), true);
         catch_panic("write", || instance.engine().write(batch))?;
         catch_panic("sync", || instance.engine().sync())?;
         self.switch_generation(generation, instance, &meta)?;
-        drop(applies);
+        drop(apply_guard);
         Ok(old.dir().to_owned())
     }
 
     /// Copies the rows that changed since the last round, and returns their number. Concurrent changes go into the next round.
-    fn copy_changed(&self, instance: &EngineInstance) -> Result<usize, Error> {
-        let keys = Vec::from_iter(self.replace_changed(Some(BTreeSet::new())));
+    fn copy_changed_rows(&self, instance: &EngineInstance) -> Result<usize, Error> {
+        let keys = Vec::from_iter(self.swap_keys_to_recopy(Some(BTreeSet::new())));
         for key_batch in keys.chunks(LAST_ROUND_ROWS) {
             let mut batch = RawBatch::new();
             for key in key_batch {
-                let value = self.poison.poison_if_fatal(self.current_value(&self.live.read(), key))?;
-                let old = rows::get(instance.engine(), &*self.cipher, key)?;
+                let value = self.health.poison_if_fatal(self.read_current_value(&self.live.read(), key))?;
+                let old = rows::get_row(instance.engine(), &*self.cipher, key)?;
                 if old != value {
                     let old_length = old.map(|old| old.len());
                     old_length
-                        .map(|length| instance.checksum().remove_row(instance.engine(), key, length))
+                        .map(|length| instance.checksum().remove_row_and_parts(instance.engine(), key, length))
                         .transpose()?;
-                    rows::put(&mut batch, &*self.cipher, key, value.as_deref(), old_length);
+                    rows::put_row(&mut batch, &*self.cipher, key, value.as_deref(), old_length);
                 }
             }
             instance.checksum().add_batch(&batch);
@@ -86,9 +86,9 @@ impl EncryptedState {
         Ok(keys.len())
     }
 
-    fn replace_changed(&self, next: Option<BTreeSet<Vec<u8>>>) -> BTreeSet<Vec<u8>> {
+    fn swap_keys_to_recopy(&self, next: Option<BTreeSet<Vec<u8>>>) -> BTreeSet<Vec<u8>> {
         let mut live = self.live.write();
-        std::mem::replace(&mut live.changed, next).unwrap_or_default()
+        std::mem::replace(&mut live.keys_to_recopy, next).unwrap_or_default()
     }
 }
 

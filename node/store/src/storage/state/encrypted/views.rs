@@ -1,9 +1,9 @@
 //! Reads rows, from memory where possible. A result that could lack a lost history row waits for the history check.
 
 use super::{EncryptedState, LiveState, MemoryLookup};
-use crate::storage::state::rows::{self, view_fault};
+use crate::storage::state::rows::{self, to_view_fault};
 use plantao_node_base::work::may_block;
-use plantao_node_types::view::{Order, Row, range_over};
+use plantao_node_types::view::{Order, Row, range_with_changes};
 use plantao_node_types::{View, ViewFault};
 use std::ops::Range;
 
@@ -26,29 +26,29 @@ pub(super) struct HistoryCheckedView<'a> {
 }
 
 impl HistoryCheckedView<'_> {
-    fn read<T>(&self, read: impl FnOnce(LockedView<'_>) -> T) -> T {
+    fn with_locked_view<T>(&self, read_rows: impl FnOnce(LockedView<'_>) -> T) -> T {
         match self.held_lock {
-            Some(live) => read(LockedView { live, store: self.store }),
-            None => read(LockedView { live: &self.store.read_live(), store: self.store }),
+            Some(live) => read_rows(LockedView { live, store: self.store }),
+            None => read_rows(LockedView { live: &self.store.read_live(), store: self.store }),
         }
     }
 }
 
 impl View for HistoryCheckedView<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
-        let value = self.read(|view| view.get(key))?;
+        let value = self.with_locked_view(|view| view.get(key))?;
         // An empty value is not authenticated, so it needs the check just as a missing row does.
         if self.store.schema.is_history(key) && value.as_ref().is_none_or(Vec::is_empty) {
-            self.store.poison.check_history().map_err(view_fault)?;
+            self.store.health.check_history().map_err(to_view_fault)?;
         }
         Ok(value)
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
-        let rows = self.read(|view| view.range(from, to, order, limit))?;
+        let rows = self.with_locked_view(|view| view.range(from, to, order, limit))?;
         let lowest = rows.last().filter(|_| order == Order::Descending && rows.len() == limit);
-        if self.store.history().may_lack_rows(lowest.map_or(from, |(key, _)| key), to) {
-            self.store.poison.check_history().map_err(view_fault)?;
+        if self.store.history_check().may_lack_rows_in(lowest.map_or(from, |(key, _)| key), to) {
+            self.store.health.check_history().map_err(to_view_fault)?;
         }
         Ok(rows)
     }
@@ -64,30 +64,30 @@ struct LockedView<'a> {
 impl View for LockedView<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, ViewFault> {
         let Self { live, store } = *self;
-        store.poison.check().map_err(view_fault)?;
+        store.health.check_usable().map_err(to_view_fault)?;
         if let MemoryLookup::Hit(value) = store.look_up_in_memory(live, key) {
             return Ok(value);
         }
-        let value = may_block(|| rows::get(live.instance.engine(), &*store.cipher, key));
-        let value = store.poison.poison_if_fatal(value).map_err(view_fault)?;
+        let value = may_block(|| rows::get_row(live.instance.engine(), &*store.cipher, key));
+        let value = store.health.poison_if_fatal(value).map_err(to_view_fault)?;
         store.cache.insert(key, value.as_deref());
         Ok(value)
     }
 
     fn range(&self, from: &[u8], to: &[u8], order: Order, limit: usize) -> Result<Vec<Row>, ViewFault> {
         let Self { live, store } = *self;
-        store.poison.check().map_err(view_fault)?;
-        let read = |range: Range<&[u8]>, order, limit| {
+        store.health.check_usable().map_err(to_view_fault)?;
+        let read_range = |range: Range<&[u8]>, order, limit| {
             let bounds = (range.start, range.end);
-            range_over(&live.write_buffer.covering(&range), range, order, limit, |limit| {
-                may_block(|| rows::range(live.instance.engine(), &*store.cipher, bounds, order, limit, usize::MAX))
+            range_with_changes(&live.write_buffer.changes_covering(&range), range, order, limit, |limit| {
+                may_block(|| rows::read_range(live.instance.engine(), &*store.cipher, bounds, order, limit, usize::MAX))
             })
         };
-        let load = |window: Range<&[u8]>, limit| read(window, Order::Ascending, limit);
-        let rows = match store.windows.range(from..to, order, limit, load) {
+        let load = |window: Range<&[u8]>, limit| read_range(window, Order::Ascending, limit);
+        let rows = match store.windows.search_range(from..to, order, limit, load) {
             Some(rows) => rows,
-            None => read(from..to, order, limit),
+            None => read_range(from..to, order, limit),
         };
-        store.poison.poison_if_fatal(rows).map_err(view_fault)
+        store.health.poison_if_fatal(rows).map_err(to_view_fault)
     }
 }

@@ -1,7 +1,7 @@
 //! A start verifies the rows by their checksum, and decrypts them only if that fails.
 
 use super::*;
-use crate::storage::keyspaces::CHECKSUM;
+use crate::storage::keyspaces::CHECKSUM_KEY;
 use crate::storage::open_state::RebuildReason;
 use crate::storage::state::encrypted::FrozenRows;
 use crate::storage::state::instance::default_engine_opener;
@@ -29,7 +29,7 @@ impl RowCipher for CountingCipher {
 }
 
 /// Opens the store, and returns it with the number of rows that the start decrypted.
-fn start(storage: &TestStorage) -> (Arc<dyn StateStore>, u64) {
+fn open_counting_decryptions(storage: &TestStorage) -> (Arc<dyn StateStore>, u64) {
     let cipher = Arc::new(CountingCipher(Arc::clone(&storage.cipher), AtomicU64::new(0)));
     let options = open_state::StateOptions { cipher: cipher.clone(), ..storage.options.clone() };
     let opened = open_state::open(&options, &storage.snapshots()).unwrap();
@@ -39,15 +39,15 @@ fn start(storage: &TestStorage) -> (Arc<dyn StateStore>, u64) {
 
 fn apply_random_batches(store: &dyn StateStore, random: &mut Random) {
     for _ in 0..40 {
-        store.apply(batch(index(&store.meta()) + 1, random.changes(300, 30))).unwrap();
+        store.apply(batch(applied_index(&store.meta()) + 1, random.changes(300, 30))).unwrap();
     }
 }
 
 #[test]
-fn a_start_decrypts_no_row_after_applies_an_installation_or_a_rewrite() {
+fn opening_the_state_verifies_by_checksum_and_decrypts_no_domain_row() {
     let install = |store: &dyn StateStore, _: &mut Random| {
         let mut frozen = store.freeze().unwrap();
-        store.install(&store.meta(), &mut FrozenRows::new(&mut *frozen, 50_000)).unwrap();
+        store.install_snapshot(&store.meta(), &mut FrozenRows::new(&mut *frozen, 50_000)).unwrap();
     };
     let rewrite = |store: &dyn StateStore, random: &mut Random| {
         let meanwhile = std::cell::Cell::new(Some(random));
@@ -55,7 +55,7 @@ fn a_start_decrypts_no_row_after_applies_an_installation_or_a_rewrite() {
             meanwhile.take().into_iter().for_each(|random| apply_random_batches(store, random));
             true
         };
-        store.rewrite(&is_wanted).unwrap();
+        store.rewrite_to_new_directory(&is_wanted).unwrap();
     };
     for engine in ENGINES {
         let (root, mut random) = (tempfile::tempdir().unwrap(), Random(51));
@@ -67,14 +67,14 @@ fn a_start_decrypts_no_row_after_applies_an_installation_or_a_rewrite() {
             step(&*store, &mut random);
             drop(store);
             let opened;
-            (store, opened) = start(&storage);
+            (store, opened) = open_counting_decryptions(&storage);
             assert_eq!(opened, OWN_ROWS, "{engine:?}, step {nth}");
         }
     }
 }
 
 #[test]
-fn rows_without_a_checksum_are_decrypted_once_and_then_get_one() {
+fn state_without_a_checksum_is_verified_by_decryption_and_then_gets_one() {
     for engine in ENGINES {
         let (root, mut random) = (tempfile::tempdir().unwrap(), Random(52));
         let storage = TestStorage::new(root.path(), engine);
@@ -82,19 +82,19 @@ fn rows_without_a_checksum_are_decrypted_once_and_then_get_one() {
         let raw = super::super::instance::EngineInstance::open(
             &default_engine_opener(),
             engine,
-            storage.generation(),
+            storage.generation_dir(),
             &*storage.cipher,
             TEST_SCHEMA,
         )
         .unwrap();
-        raw.engine().write(vec![(CHECKSUM.to_vec(), None)]).unwrap();
+        raw.engine().write(vec![(CHECKSUM_KEY.to_vec(), None)]).unwrap();
         raw.engine().sync().unwrap();
         drop(raw);
-        let (store, opened) = start(&storage);
+        let (store, opened) = open_counting_decryptions(&storage);
         assert!(opened > 100, "{engine:?}: {opened}");
         apply_random_batches(&*store, &mut random);
         drop(store);
-        assert_eq!(start(&storage).1, OWN_ROWS, "{engine:?}");
+        assert_eq!(open_counting_decryptions(&storage).1, OWN_ROWS, "{engine:?}");
     }
 }
 

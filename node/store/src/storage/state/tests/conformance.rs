@@ -5,11 +5,11 @@ use crate::storage::state::{Error, FrozenView};
 use plantao_node_types::view::{Order, Row};
 use plantao_node_types::{Overlay, View};
 
-fn check(store: &dyn StateStore, model: &MemView, at: u64) {
+fn assert_matches_model(store: &dyn StateStore, model: &MemView, log_index: u64) {
     let (count, content) = count_and_digest(model);
     let meta = store.meta();
-    assert_eq!((index(&meta), meta.rows, meta.content), (at, count, content));
-    assert_eq!(rows(store), model_rows(model));
+    assert_eq!((applied_index(&meta), meta.rows, meta.content), (log_index, count, content));
+    assert_eq!(all_rows(store), model_rows(model));
 }
 
 fn check_range(store: &dyn View, model: &MemView, random: &mut Random) {
@@ -29,14 +29,14 @@ fn check_range(store: &dyn View, model: &MemView, random: &mut Random) {
 /// A frozen view of each engine that is being read, and the rows that both must show.
 struct OpenFrozenViews {
     rows: Vec<Row>,
-    at: u64,
+    log_index: u64,
     views: Vec<(Box<dyn FrozenView>, Vec<Row>)>,
 }
 
 impl OpenFrozenViews {
-    fn new(stores: &[Arc<dyn StateStore>], model: &MemView, at: u64) -> Self {
+    fn new(stores: &[Arc<dyn StateStore>], model: &MemView, log_index: u64) -> Self {
         let views = stores.iter().map(|store| (store.freeze().unwrap(), Vec::new())).collect();
-        Self { rows: model_rows(model), at, views }
+        Self { rows: model_rows(model), log_index, views }
     }
 
     /// Reads one more part of each view, and returns whether all views have ended. An ended view must equal the rows at the
@@ -44,7 +44,7 @@ impl OpenFrozenViews {
     fn read_next_parts(&mut self, random: &mut Random) -> bool {
         let mut has_ended = true;
         for (view, seen) in &mut self.views {
-            assert_eq!(index(view.meta()), self.at);
+            assert_eq!(applied_index(view.meta()), self.log_index);
             let part = view.next_part(1 + random.below(60_000)).unwrap();
             if part.is_empty() {
                 assert_eq!(*seen, self.rows);
@@ -59,7 +59,7 @@ impl OpenFrozenViews {
 /// The store's main guarantee: across reopening, freezing, and sending or installing snapshots, both engines hold exactly the
 /// rows of the model, with the same digest at each index.
 #[test]
-fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
+fn both_engines_match_the_model_across_reopening_and_snapshots() {
     for seed in [1_u64, 20_26] {
         println!("seed {seed}");
         let mut random = Random(seed);
@@ -68,12 +68,12 @@ fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
         let mut stores: Vec<_> = places.iter().map(|storage| storage.open().0).collect();
         let mut model = MemView::default();
         let (mut held, mut whole): (Option<OpenFrozenViews>, usize) = (None, 0);
-        let mut at = 0;
+        let mut log_index = 0;
         for step in 0..160 {
-            at += 1 + random.below(3) as u64;
+            log_index += 1 + random.below(3) as u64;
             let changes = random.changes(90, 30);
             model.write(&changes);
-            let batch = batch(at, changes);
+            let batch = batch(log_index, changes);
             for store in &stores {
                 store.apply(batch.clone()).unwrap();
             }
@@ -94,11 +94,11 @@ fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
                 }
                 1 => {
                     for store in &stores {
-                        assert_eq!(index(&store.checkpoint().unwrap()), at);
-                        assert_eq!(store.checkpointed().unwrap().index, at);
+                        assert_eq!(applied_index(&store.checkpoint().unwrap()), log_index);
+                        assert_eq!(store.last_checkpoint().unwrap().index, log_index);
                     }
                 }
-                2..5 if held.is_none() => held = Some(OpenFrozenViews::new(&stores, &model, at)),
+                2..5 if held.is_none() => held = Some(OpenFrozenViews::new(&stores, &model, log_index)),
                 5 => {
                     // Each engine builds its own snapshot. The parts are the same, so either could resume the other's transfer.
                     let ids: Vec<_> = places
@@ -115,8 +115,8 @@ fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
                 }
                 6 => {
                     let built = places[1].snapshots().build(&mut *stores[1].freeze().unwrap()).unwrap();
-                    stores[0].install(built.meta(), &mut built.rows().unwrap()).unwrap();
-                    assert_eq!(stores[0].checkpointed().unwrap().index, at);
+                    stores[0].install_snapshot(built.meta(), &mut built.row_source().unwrap()).unwrap();
+                    assert_eq!(stores[0].last_checkpoint().unwrap().index, log_index);
                 }
                 _ => {}
             }
@@ -126,18 +126,18 @@ fn random_batches_with_reopening_snapshots_and_installation_equal_the_model() {
             }
             if step % 10 == 0 {
                 for store in &stores {
-                    check(&**store, &model, at);
+                    assert_matches_model(&**store, &model, log_index);
                 }
             }
         }
         held.take();
         assert!(whole > 0);
         for (storage, store) in places.iter().zip(stores) {
-            check(&*store, &model, at);
+            assert_matches_model(&*store, &model, log_index);
             drop(store);
             let (store, start) = storage.open();
             assert_eq!(start, StateOrigin::Verified);
-            check(&*store, &model, at);
+            assert_matches_model(&*store, &model, log_index);
         }
     }
 }
@@ -173,7 +173,7 @@ fn an_invalid_batch_is_refused_and_changes_nothing() {
         assert_eq!(start, StateOrigin::Verified);
         assert_eq!(store.get(&[0x11]).unwrap(), Some(longest));
         assert_eq!(store.meta().membership, membership);
-        assert_eq!(store.count(), 2);
+        assert_eq!(store.row_count(), 2);
     }
 }
 
@@ -218,7 +218,7 @@ fn reads_in_one_closure_see_one_log_index() {
 
 /// The speed is not asserted, because it depends on the machine's load.
 #[test]
-fn throughput_is_printed() {
+fn state_store_throughput_is_printed() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
         let store = TestStorage::new(dir.path(), kind).open().0;
@@ -232,7 +232,7 @@ fn throughput_is_printed() {
             store.apply(batch(n, changes)).unwrap();
         }
         let applied = started.elapsed();
-        let keys: Vec<_> = rows(&*store).into_iter().map(|(key, _)| key).collect();
+        let keys: Vec<_> = all_rows(&*store).into_iter().map(|(key, _)| key).collect();
         let started = std::time::Instant::now();
         for _ in 0..20_000 {
             let key = &keys[random.below(keys.len())];
@@ -252,7 +252,7 @@ fn throughput_is_printed() {
 
 /// The store does not look up the old value of a put-once row. Count and digest must still be right, also after deletes.
 #[test]
-fn put_once_rows_are_counted_without_a_lookup() {
+fn row_count_and_digest_stay_right_for_never_overwritten_rows() {
     for engine in ENGINES {
         let root = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(root.path(), engine);
@@ -260,19 +260,19 @@ fn put_once_rows_are_counted_without_a_lookup() {
         let mut model = MemView::default();
         let key = |number: u64| [&[0x61_u8], number.to_be_bytes().as_slice()].concat();
         assert!((TEST_SCHEMA.is_never_overwritten)(&key(1)));
-        for at in 1..=50_u64 {
-            let mut changes = Changes::from([(key(at), Some(at.to_be_bytes().to_vec()))]);
-            if at > 10 {
-                changes.insert(key(at - 10), None);
+        for log_index in 1..=50_u64 {
+            let mut changes = Changes::from([(key(log_index), Some(log_index.to_be_bytes().to_vec()))]);
+            if log_index > 10 {
+                changes.insert(key(log_index - 10), None);
             }
             model.write(&changes);
-            store.apply(batch(at, changes)).unwrap();
-            check(&*store, &model, at);
+            store.apply(batch(log_index, changes)).unwrap();
+            assert_matches_model(&*store, &model, log_index);
         }
         store.checkpoint().unwrap();
         drop(store);
         let (store, start) = storage.open();
         assert_eq!(start, StateOrigin::Verified);
-        check(&*store, &model, 50);
+        assert_matches_model(&*store, &model, 50);
     }
 }

@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 const CHILD: &str = "PLANTAO_TEST_STATE_CHILD";
 
-fn nth(n: u64) -> Changes {
+fn nth_batch_changes(n: u64) -> Changes {
     Random(n).changes(60, 12)
 }
 
@@ -24,22 +24,22 @@ fn child_process_that_applies_until_killed() {
     writeln!(say, "\nstart {:?}", opened.origin).unwrap();
     let store = opened.store;
     loop {
-        let n = index(&store.meta()) + 1;
-        store.apply(batch(n, nth(n))).unwrap();
+        let n = applied_index(&store.meta()) + 1;
+        store.apply(batch(n, nth_batch_changes(n))).unwrap();
         if n.is_multiple_of(3) {
             store.checkpoint().unwrap();
             writeln!(say, "durable {n}").unwrap();
         }
         if n.is_multiple_of(8) {
             let built = snapshots.build(&mut *store.freeze().unwrap()).unwrap();
-            store.install(built.meta(), &mut built.rows().unwrap()).unwrap();
+            store.install_snapshot(built.meta(), &mut built.row_source().unwrap()).unwrap();
             writeln!(say, "durable {n}").unwrap();
         }
     }
 }
 
 #[test]
-fn after_each_kill_the_state_is_a_prefix_not_behind_the_checkpoint() {
+fn killed_process_leaves_a_prefix_of_batches_including_the_checkpoint() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join(if kind == EngineKind::Sled { "sled" } else { "fjall" });
@@ -80,11 +80,11 @@ fn after_each_kill_the_state_is_a_prefix_not_behind_the_checkpoint() {
             let storage = TestStorage::new(&root, kind);
             let (store, start) = storage.open();
             assert_eq!(start, StateOrigin::Verified, "{kind:?} round {round}");
-            let at = index(&store.meta());
+            let at = applied_index(&store.meta());
             assert!(at >= durable, "{kind:?} round {round}: at {at}, durable {durable}");
             let mut model = MemView::default();
-            (1..=at).for_each(|n| model.write(&nth(n)));
-            assert_eq!(rows(&*store), model_rows(&model), "{kind:?} round {round}");
+            (1..=at).for_each(|n| model.write(&nth_batch_changes(n)));
+            assert_eq!(all_rows(&*store), model_rows(&model), "{kind:?} round {round}");
             assert_eq!((store.meta().rows, store.meta().content), count_and_digest(&model));
         }
         println!("{kind:?}: 12 kills, durable {durable}");

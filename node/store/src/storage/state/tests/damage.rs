@@ -20,7 +20,7 @@ fn child_process_that_opens_a_damaged_state() {
     let Some(root) = std::env::var_os(CHILD) else { return };
     let is_sled = std::env::var(CHILD_ENGINE).is_ok_and(|kind| kind == "Sled");
     let storage = TestStorage::new(Path::new(&root), if is_sled { EngineKind::Sled } else { EngineKind::Fjall });
-    open_state::open_with(&storage.options, &storage.snapshots(), small_engines()).unwrap();
+    open_state::open_with_engines(&storage.options, &storage.snapshots(), small_engines()).unwrap();
 }
 
 /// Counts the starts that abort before one succeeds. fjall panics on some damage to a tree's version file, and again while it
@@ -45,7 +45,7 @@ fn count_aborted_starts(root: &Path, kind: EngineKind) -> usize {
 fn small_engines() -> EngineOpener {
     Arc::new(|kind, dir| {
         Ok(match kind {
-            EngineKind::Fjall => Box::new(FjallEngine::open_with(dir, 40_000)?) as Box<dyn Engine>,
+            EngineKind::Fjall => Box::new(FjallEngine::open_with_memtable_size(dir, 40_000)?) as Box<dyn Engine>,
             EngineKind::Sled => Box::new(LayeredEngine::open(dir)?),
         })
     })
@@ -75,7 +75,7 @@ fn state_with_snapshot(root: &Path, kind: EngineKind) -> (TestStorage, MemView, 
             storage.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
             at_snapshot = model.clone();
             if kind == EngineKind::Sled {
-                store.rewrite(&|| true).unwrap();
+                store.rewrite_to_new_directory(&|| true).unwrap();
             }
         }
     }
@@ -83,7 +83,7 @@ fn state_with_snapshot(root: &Path, kind: EngineKind) -> (TestStorage, MemView, 
 }
 
 #[test]
-fn damage_to_any_file_gives_the_exact_rows_or_a_rebuild_and_never_fewer() {
+fn state_with_any_damaged_file_opens_with_exact_rows_or_is_rebuilt() {
     for kind in ENGINES {
         let original = tempfile::tempdir().unwrap();
         let (_, model, at_snapshot) = state_with_snapshot(original.path(), kind);
@@ -131,15 +131,16 @@ fn damage_to_any_file_gives_the_exact_rows_or_a_rebuild_and_never_fewer() {
                         let (store, start) = TestStorage::new(tried.path(), kind).open();
                         assert_eq!(start, StateOrigin::Verified);
                         assert!(
-                            (index(&store.meta()), rows(&*store)) == (40, model_rows(&at_snapshot)),
+                            (applied_index(&store.meta()), all_rows(&*store)) == (40, model_rows(&at_snapshot)),
                             "{file_kind} round {round}"
                         );
                         told.entry(file_kind.clone()).or_default()[1] += 1;
                         continue;
                     }
                 }
-                let opened = open_state::open_with(&storage.options, &storage.snapshots(), small_engines()).unwrap();
-                let found = (index(&opened.store.meta()), rows(&*opened.store));
+                let opened =
+                    open_state::open_with_engines(&storage.options, &storage.snapshots(), small_engines()).unwrap();
+                let found = (applied_index(&opened.store.meta()), all_rows(&*opened.store));
                 let counts = told.entry(file_kind.clone()).or_default();
                 match opened.origin {
                     StateOrigin::Verified => {

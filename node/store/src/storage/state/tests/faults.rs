@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::storage::open_state::RebuildReason;
-use crate::storage::state::engine::{Engine, EngineError, RawBatch, RawView, RowVisitor};
+use crate::storage::state::engine::{Engine, EngineError, RawBatch, RawRowView, RowVisitor};
 use crate::storage::state::{Error, instance};
 use plantao_node_types::view::Order;
 use std::sync::atomic::{AtomicBool, AtomicI64};
@@ -22,7 +22,7 @@ struct FaultyEngine {
     faults: Arc<Faults>,
 }
 
-impl RawView for FaultyEngine {
+impl RawRowView for FaultyEngine {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
         assert!(!self.faults.read_panics.load(Ordering::SeqCst), "injected panic");
         self.inner.get(key)
@@ -55,12 +55,12 @@ impl Engine for FaultyEngine {
         self.inner.sync()
     }
 
-    fn health(&self) -> Result<(), EngineError> {
-        self.inner.health()
+    fn check_health(&self) -> Result<(), EngineError> {
+        self.inner.check_health()
     }
 }
 
-fn faulty() -> (EngineOpener, Arc<Faults>) {
+fn faulty_engines() -> (EngineOpener, Arc<Faults>) {
     let faults = Arc::new(Faults { writes: AtomicI64::new(-1), ..Faults::default() });
     let (real, shared) = (instance::default_engine_opener(), Arc::clone(&faults));
     let open: EngineOpener = Arc::new(move |kind, dir| {
@@ -70,7 +70,7 @@ fn faulty() -> (EngineOpener, Arc<Faults>) {
 }
 
 /// Applies batches `from..=to`, the same for every store.
-fn fill_to(store: &dyn StateStore, model: &mut MemView, from: u64, to: u64) {
+fn apply_batches(store: &dyn StateStore, model: &mut MemView, from: u64, to: u64) {
     for n in from..=to {
         let changes = Random(n).changes(40, 12);
         model.write(&changes);
@@ -78,10 +78,10 @@ fn fill_to(store: &dyn StateStore, model: &mut MemView, from: u64, to: u64) {
     }
 }
 
-fn assert_matches_model(store: &dyn StateStore, model: &MemView, at: u64) {
-    assert_eq!(index(&store.meta()), at);
+fn assert_matches_model(store: &dyn StateStore, model: &MemView, log_index: u64) {
+    assert_eq!(applied_index(&store.meta()), log_index);
     assert_eq!((store.meta().rows, store.meta().content), count_and_digest(model));
-    assert_eq!(rows(store), model_rows(model));
+    assert_eq!(all_rows(store), model_rows(model));
 }
 
 #[test]
@@ -89,20 +89,20 @@ fn a_failed_sync_moves_no_checkpoint_and_stops_the_store() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(dir.path(), kind);
-        let (open, faults) = faulty();
+        let (open, faults) = faulty_engines();
         let store = storage.open_with(open);
         let mut model = MemView::default();
-        fill_to(&*store, &mut model, 1, 5);
+        apply_batches(&*store, &mut model, 1, 5);
         store.checkpoint().unwrap();
-        fill_to(&*store, &mut model, 6, 9);
+        apply_batches(&*store, &mut model, 6, 9);
         faults.sync_fails.store(true, Ordering::SeqCst);
         assert!(matches!(store.checkpoint(), Err(Error::Engine { operation: "sync", .. })));
         faults.sync_fails.store(false, Ordering::SeqCst);
-        assert_eq!(store.checkpointed().unwrap().index, 5);
+        assert_eq!(store.last_checkpoint().unwrap().index, 5);
         assert!(matches!(store.checkpoint(), Err(Error::Poisoned)));
         assert!(matches!(store.apply(batch(10, Changes::new())), Err(Error::Poisoned)));
         assert!(matches!(store.freeze().map(drop), Err(Error::Poisoned)));
-        assert!(matches!(store.health(), Err(Error::Poisoned)));
+        assert!(matches!(store.check_health(), Err(Error::Poisoned)));
         assert!(store.get(&[0x10]).is_err());
         store.read(&mut |view, _| assert!(view.get(&[0x10]).is_err()));
         drop(store);
@@ -118,18 +118,18 @@ fn engine_panic_causes_a_rebuild_from_the_snapshot() {
     for kind in ENGINES {
         let dir = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(dir.path(), kind);
-        let (open, faults) = faulty();
+        let (open, faults) = faulty_engines();
         let store = storage.open_with(open.clone());
         let mut model = MemView::default();
-        fill_to(&*store, &mut model, 1, 8);
-        store.health().unwrap();
+        apply_batches(&*store, &mut model, 1, 8);
+        store.check_health().unwrap();
         storage.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
         let (snapshot, mut model) = (model.clone(), model);
-        fill_to(&*store, &mut model, 9, 12);
+        apply_batches(&*store, &mut model, 9, 12);
         faults.write_panics.store(true, Ordering::SeqCst);
         let error = store.apply(batch(13, Random(13).changes(40, 12))).unwrap_err();
         assert!(matches!(error, Error::Panicked { operation: "write" }) && error.is_fatal());
-        assert!(matches!(store.health(), Err(Error::Poisoned)));
+        assert!(matches!(store.check_health(), Err(Error::Poisoned)));
         faults.write_panics.store(false, Ordering::SeqCst);
         drop(store);
 
@@ -140,13 +140,13 @@ fn engine_panic_causes_a_rebuild_from_the_snapshot() {
         assert_eq!(from.index, 8);
         assert_matches_model(&*store, &snapshot, 8);
         // The log replays the rest.
-        fill_to(&*store, &mut MemView::default(), 9, 12);
+        apply_batches(&*store, &mut MemView::default(), 9, 12);
         assert_matches_model(&*store, &model, 12);
         drop(store);
         assert_eq!(storage.open().1, StateOrigin::Verified);
 
         faults.read_panics.store(true, Ordering::SeqCst);
-        let opened = open_state::open_with(&storage.options, &storage.snapshots(), open.clone()).unwrap();
+        let opened = open_state::open_with_engines(&storage.options, &storage.snapshots(), open.clone()).unwrap();
         let StateOrigin::Rebuilt { reason: RebuildReason::Panicked, from: Some(_) } = opened.origin else { panic!() };
         faults.read_panics.store(false, Ordering::SeqCst);
         assert_matches_model(&*opened.store, &snapshot, 8);
@@ -177,14 +177,14 @@ fn an_installation_that_fails_at_any_write_leaves_the_old_rows() {
 
         let dir = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(dir.path(), kind);
-        let (open, faults) = faulty();
+        let (open, faults) = faulty_engines();
         let store = storage.open_with(open);
         let mut model = MemView::default();
-        fill_to(&*store, &mut model, 1, 6);
+        apply_batches(&*store, &mut model, 1, 6);
         let mut failures = 0;
         loop {
             faults.writes.store(failures, Ordering::SeqCst);
-            let result = store.install(snapshot.meta(), &mut snapshot.rows().unwrap());
+            let result = store.install_snapshot(snapshot.meta(), &mut snapshot.row_source().unwrap());
             faults.writes.store(-1, Ordering::SeqCst);
             if result.is_ok() {
                 break;
@@ -194,17 +194,17 @@ fn an_installation_that_fails_at_any_write_leaves_the_old_rows() {
         }
         assert!(failures > 1, "{failures}");
         assert_matches_model(&*store, &newer, 30);
-        let late = store.install(&StateMeta::default(), &mut instance::NoRows).unwrap_err();
+        let late = store.install_snapshot(&StateMeta::default(), &mut instance::NoRows).unwrap_err();
         assert!(matches!(late, Error::OutOfOrder { applied: 30, .. }));
         let wrong = StateMeta { rows: snapshot.meta().rows + 1, ..(**snapshot.meta()).clone() };
-        let late = store.install(&wrong, &mut snapshot.rows().unwrap()).unwrap_err();
+        let late = store.install_snapshot(&wrong, &mut snapshot.row_source().unwrap()).unwrap_err();
         assert!(matches!(late, Error::SnapshotMismatch));
         assert_matches_model(&*store, &newer, 30);
         drop(store);
         let (store, start) = storage.open();
         assert_eq!(start, StateOrigin::Verified);
         assert_matches_model(&*store, &newer, 30);
-        storage.generation();
+        storage.generation_dir();
     }
 }
 
@@ -248,7 +248,7 @@ fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
             let instance = instance::EngineInstance::open(
                 &instance::default_engine_opener(),
                 kind,
-                storage.generation(),
+                storage.generation_dir(),
                 &*storage.cipher,
                 TEST_SCHEMA,
             )
@@ -265,7 +265,7 @@ fn rows_that_were_lost_moved_or_rolled_back_are_found_at_the_start() {
             drop(instance);
             let (store, start) = storage.open();
             assert!(matches!(start, StateOrigin::Rebuilt { from: None, .. }), "{kind:?}: {what}: {start:?}");
-            assert_eq!(store.count(), 0);
+            assert_eq!(store.row_count(), 0);
         }
     }
 }
@@ -278,13 +278,13 @@ fn an_engine_rolled_back_before_the_checkpoint_is_set_aside() {
         let storage = TestStorage::new(dir.path(), kind);
         let mut model = MemView::default();
         let store = storage.open().0;
-        fill_to(&*store, &mut model, 1, 5);
+        apply_batches(&*store, &mut model, 1, 5);
         drop(store);
-        let generation = storage.generation();
+        let generation = storage.generation_dir();
         let old = dir.path().join("old");
         copy_tree(&generation, &old);
         let store = storage.open().0;
-        fill_to(&*store, &mut model, 6, 9);
+        apply_batches(&*store, &mut model, 6, 9);
         store.checkpoint().unwrap();
         drop(store);
         std::fs::remove_dir_all(&generation).unwrap();
@@ -302,7 +302,7 @@ fn another_clusters_or_nodes_directory_is_refused_and_left_alone() {
         let storage = TestStorage::new(dir.path(), kind);
         let mut model = MemView::default();
         let store = storage.open().0;
-        fill_to(&*store, &mut model, 1, 5);
+        apply_batches(&*store, &mut model, 1, 5);
         drop(store);
         let mut foreign = TestStorage::new(dir.path(), kind);
         foreign.options.owner.cluster = ClusterId::from_bytes([8; 16]);
@@ -321,13 +321,13 @@ fn another_clusters_or_nodes_directory_is_refused_and_left_alone() {
 }
 
 #[test]
-fn a_missing_or_endlessly_failing_directory_is_rebuilt_and_another_engine_converted() {
+fn unusable_directory_is_rebuilt_and_rows_of_another_engine_are_converted() {
     for (kind, other) in [(EngineKind::Fjall, EngineKind::Sled), (EngineKind::Sled, EngineKind::Fjall)] {
         let dir = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(dir.path(), kind);
         let mut model = MemView::default();
         let store = storage.open().0;
-        fill_to(&*store, &mut model, 1, 9);
+        apply_batches(&*store, &mut model, 1, 9);
         storage.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
         drop(store);
         let rebuilt = |reason: RebuildReason| {
@@ -335,7 +335,7 @@ fn a_missing_or_endlessly_failing_directory_is_rebuilt_and_another_engine_conver
             assert!(matches!(start, StateOrigin::Rebuilt { reason: found, from: Some(_) } if found == reason));
             assert_matches_model(&*store, &model, 9);
         };
-        std::fs::remove_dir_all(storage.generation()).unwrap();
+        std::fs::remove_dir_all(storage.generation_dir()).unwrap();
         rebuilt(RebuildReason::DirectoryMissing);
         std::fs::write(storage.options.dir.join("OPENING"), b"...").unwrap();
         rebuilt(RebuildReason::NeverOpened { attempts: 3 });
@@ -369,9 +369,9 @@ fn a_directory_that_is_open_elsewhere_is_refused_and_left_alone() {
         let dir = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(dir.path(), kind);
         let (store, mut model) = (storage.open().0, MemView::default());
-        fill_to(&*store, &mut model, 1, 4);
+        apply_batches(&*store, &mut model, 1, 4);
         assert!(matches!(storage.try_open().map(drop), Err(OpenStateError::Busy)));
-        fill_to(&*store, &mut model, 5, 8);
+        apply_batches(&*store, &mut model, 5, 8);
         drop(store);
         let (store, start) = storage.open();
         assert_eq!(start, StateOrigin::Verified);

@@ -1,7 +1,7 @@
 //! A start that defers the history check serves at once, and never reports a lost row as absent.
 
 use super::*;
-use crate::storage::open_state::{OpenedUnverified, RebuildReason};
+use crate::storage::open_state::{OpenOutcome, RebuildReason};
 use crate::storage::state::instance::{EngineInstance, default_engine_opener};
 use plantao_node_types::view::Order;
 
@@ -14,7 +14,7 @@ fn key(kind: u8, number: u64) -> Vec<u8> {
 
 fn add_records(store: &dyn StateStore, batches: u64) {
     for _ in 0..batches {
-        let next = index(&store.meta()) + 1;
+        let next = applied_index(&store.meta()) + 1;
         let keys = (next * 100..(next + 1) * 100).flat_map(|number| [HEAD, VERSION].map(|kind| key(kind, number)));
         store.apply(batch(next, keys.map(|key| (key, Some(vec![7; 900]))).collect())).unwrap();
     }
@@ -24,7 +24,7 @@ fn delete_row_from_engine(storage: &TestStorage, key: Vec<u8>) {
     let raw = EngineInstance::open(
         &default_engine_opener(),
         storage.options.engine,
-        storage.generation(),
+        storage.generation_dir(),
         &*storage.cipher,
         TEST_SCHEMA,
     )
@@ -34,12 +34,12 @@ fn delete_row_from_engine(storage: &TestStorage, key: Vec<u8>) {
 }
 
 fn start_with_deferred_history(storage: &TestStorage) -> open_state::OpenedState {
-    let Ok(OpenedUnverified::UnverifiedState(mut found)) =
+    let Ok(OpenOutcome::UnverifiedState(mut found)) =
         open_state::open_unverified(&storage.options, &storage.snapshots(), default_engine_opener())
     else {
         panic!("there are no rows to verify");
     };
-    found.defer_history();
+    found.defer_history_check();
     open_state::verify_or_rebuild(*found, &storage.snapshots(), default_engine_opener()).unwrap()
 }
 
@@ -86,7 +86,7 @@ fn every_call_that_depends_on_a_lost_history_row_fails() {
 }
 
 #[test]
-fn the_start_itself_detects_a_lost_row_outside_the_history() {
+fn deferred_history_check_still_detects_other_lost_rows_at_startup() {
     let root = tempfile::tempdir().unwrap();
     let storage = TestStorage::new(root.path(), EngineKind::Fjall);
     add_records(&*storage.open().0, 3);

@@ -17,7 +17,7 @@ fn on_each_engine(rows: &Rows, test: impl Fn(&dyn Engine)) {
     let dir = tempfile::tempdir().unwrap();
     let layered = LayeredEngine::open(&dir.path().join("sled")).unwrap();
     for engine in [&layered as &dyn Engine, &FjallEngine::open(&dir.path().join("fjall")).unwrap()] {
-        engine.load(&mut rows.iter().map(|(key, value)| vec![(key.clone(), Some(value.clone()))])).unwrap();
+        engine.bulk_load(&mut rows.iter().map(|(key, value)| vec![(key.clone(), Some(value.clone()))])).unwrap();
         test(engine);
     }
 }
@@ -47,7 +47,7 @@ fn key_with_a_run(random: &mut Random) -> Vec<u8> {
 }
 
 #[test]
-fn keys_with_long_runs_on_many_pages_equal_the_model() {
+fn engines_find_and_order_keys_with_long_runs_of_00_or_ff() {
     for seed in 1..=4 {
         println!("seed {seed}");
         let mut random = Random(seed + 100);
@@ -84,7 +84,7 @@ fn keys_with_long_runs_on_many_pages_equal_the_model() {
 
 /// With 45 items in each stage, one of sled's pages ends exactly between the stages.
 #[test]
-fn the_inverted_counters_of_an_import_are_read_backwards() {
+fn descending_range_reads_keys_that_end_in_ff_across_pages() {
     let row = |stage, item: u64| ([&[0xC3, stage][..], &(!item).to_be_bytes()].concat(), vec![stage; LONG_ROW_BYTES]);
     let rows = Rows::from_iter([1, 2].into_iter().flat_map(|stage| (0..45).map(move |item| row(stage, item))));
     on_each_engine(&rows, |engine| check_range(engine, &rows, &[0xC3], &[0xC4]));

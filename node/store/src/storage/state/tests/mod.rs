@@ -69,13 +69,13 @@ impl Random {
 pub(crate) fn count_and_digest(model: &MemView) -> (u64, [u8; 32]) {
     let mut content = digest::EMPTY;
     for (key, value) in model.rows() {
-        digest::add(&mut content, key, value);
+        digest::add_row(&mut content, key, value);
     }
     (model.rows().len() as u64, content)
 }
 
 /// All rows of a store.
-pub(crate) fn rows(store: &dyn StateStore) -> Vec<(Vec<u8>, Vec<u8>)> {
+pub(crate) fn all_rows(store: &dyn StateStore) -> Vec<(Vec<u8>, Vec<u8>)> {
     use plantao_node_types::view::Order;
     store.range(&[0x10], &[0xF0], Order::Ascending, usize::MAX).unwrap()
 }
@@ -84,7 +84,7 @@ pub(crate) fn model_rows(model: &MemView) -> Vec<(Vec<u8>, Vec<u8>)> {
     model.rows().iter().map(|(key, value)| (key.clone(), value.clone())).collect()
 }
 
-pub(crate) fn index(meta: &StateMeta) -> u64 {
+pub(crate) fn applied_index(meta: &StateMeta) -> u64 {
     meta.applied.map_or(0, |entry| entry.index)
 }
 

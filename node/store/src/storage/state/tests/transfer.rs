@@ -7,7 +7,7 @@ use crate::storage::wal::{EntryId, WalState};
 use plantao_node_types::view::Row;
 
 /// Builds a state and a snapshot of it that has several parts.
-fn source(root: &Path) -> (TestStorage, Arc<dyn StateStore>, Arc<VerifiedSnapshot>) {
+fn state_with_snapshot(root: &Path) -> (TestStorage, Arc<dyn StateStore>, Arc<VerifiedSnapshot>) {
     let storage = TestStorage::new(root, EngineKind::Fjall);
     let store = storage.open().0;
     for n in 1..=40 {
@@ -20,7 +20,7 @@ fn source(root: &Path) -> (TestStorage, Arc<dyn StateStore>, Arc<VerifiedSnapsho
     (storage, store, snapshot)
 }
 
-fn parts(snapshot: &Arc<VerifiedSnapshot>, first: u32) -> Vec<(u32, Vec<u8>)> {
+fn read_parts(snapshot: &Arc<VerifiedSnapshot>, first: u32) -> Vec<(u32, Vec<u8>)> {
     let mut reader = snapshot.reader(first).unwrap();
     std::iter::from_fn(|| reader.next_part().unwrap()).collect()
 }
@@ -34,19 +34,19 @@ fn receiver_storage(root: &Path, kind: EngineKind) -> TestStorage {
 }
 
 #[test]
-fn a_snapshot_is_sent_in_parts_resumed_and_installed_under_the_receivers_own_key() {
+fn interrupted_snapshot_transfer_resumes_and_installs_under_the_receivers_key() {
     let dirs = [(); 3].map(|()| tempfile::tempdir().unwrap());
-    let (_, from, snapshot) = source(dirs[0].path());
-    let all = parts(&snapshot, 0);
+    let (_, from, snapshot) = state_with_snapshot(dirs[0].path());
+    let all = read_parts(&snapshot, 0);
     assert_eq!(all.len(), snapshot.parts() as usize);
     assert!(all.iter().all(|(_, part)| part.len() <= PART_BYTES_MAX));
-    assert_eq!(parts(&snapshot, 3), all[3..]);
-    assert!(parts(&snapshot, 999).is_empty());
+    assert_eq!(read_parts(&snapshot, 3), all[3..]);
+    assert!(read_parts(&snapshot, 999).is_empty());
     for (kind, dir) in ENGINES.iter().zip(&dirs[1..]) {
         let storage = receiver_storage(dir.path(), *kind);
         let store = storage.open().0;
         let snapshots = storage.snapshots();
-        let mut receiver = snapshots.receive(*snapshot.id()).unwrap();
+        let mut receiver = snapshots.start_receiving(*snapshot.id()).unwrap();
         for (number, part) in &all[..3] {
             assert_eq!(receiver.next_part(), *number);
             receiver.accept_part(*number, part).unwrap();
@@ -63,21 +63,21 @@ fn a_snapshot_is_sent_in_parts_resumed_and_installed_under_the_receivers_own_key
         let name = std::fs::read_dir(dir.path().join("snapshots")).unwrap().next().unwrap().unwrap().path();
         let length = std::fs::metadata(&name).unwrap().len();
         std::fs::OpenOptions::new().write(true).open(&name).unwrap().set_len(length - 7).unwrap();
-        let mut receiver = snapshots.receive(*snapshot.id()).unwrap();
+        let mut receiver = snapshots.start_receiving(*snapshot.id()).unwrap();
         assert_eq!(receiver.next_part(), 2);
-        assert!(matches!(snapshots.adopt(receiver), Err(Error::Incomplete { expected: 2 })));
-        receiver = snapshots.receive(*snapshot.id()).unwrap();
-        for (number, part) in parts(&snapshot, receiver.next_part()) {
+        assert!(matches!(snapshots.finish_and_make_current(receiver), Err(Error::Incomplete { expected: 2 })));
+        receiver = snapshots.start_receiving(*snapshot.id()).unwrap();
+        for (number, part) in read_parts(&snapshot, receiver.next_part()) {
             receiver.accept_part(number, &part).unwrap();
         }
         assert!(receiver.is_complete());
         assert!(receiver.accept_part(all.len() as u32, &all[0].1).is_err());
-        let received = snapshots.adopt(receiver).unwrap();
+        let received = snapshots.finish_and_make_current(receiver).unwrap();
         assert_eq!(received.meta(), snapshot.meta());
-        assert_eq!(parts(&received, 0), all);
-        store.install(received.meta(), &mut received.rows().unwrap()).unwrap();
+        assert_eq!(read_parts(&received, 0), all);
+        store.install_snapshot(received.meta(), &mut received.row_source().unwrap()).unwrap();
         assert_eq!(store.meta(), from.meta());
-        assert_eq!(rows(&*store), rows(&*from));
+        assert_eq!(all_rows(&*store), all_rows(&*from));
         // On disk the snapshot is encrypted with the receiver's key, so the sender's key cannot decrypt it.
         let theirs = TestStorage::new(dir.path(), *kind).snapshots();
         assert!(theirs.current().is_none());
@@ -88,8 +88,8 @@ fn a_snapshot_is_sent_in_parts_resumed_and_installed_under_the_receivers_own_key
 #[test]
 fn a_snapshot_with_a_part_altered_in_transit_is_never_adopted() {
     let dirs = [(); 2].map(|()| tempfile::tempdir().unwrap());
-    let (_, _, snapshot) = source(dirs[0].path());
-    let all = parts(&snapshot, 0);
+    let (_, _, snapshot) = state_with_snapshot(dirs[0].path());
+    let all = read_parts(&snapshot, 0);
     let snapshots = receiver_storage(dirs[1].path(), EngineKind::Sled).snapshots();
     let mut random = Random(4);
     let send = |receiver: &mut SnapshotReceiver, parts: &[(u32, Vec<u8>)]| {
@@ -102,17 +102,17 @@ fn a_snapshot_with_a_part_altered_in_transit_is_never_adopted() {
         changed[part].1[at] ^= 1 << random.below(8);
         let mut other = *snapshot.id();
         other[0] ^= round as u8 + 1;
-        let mut receiver = snapshots.receive(other).unwrap();
+        let mut receiver = snapshots.start_receiving(other).unwrap();
         assert!(send(&mut receiver, &all[..1]).is_err(), "another snapshot's header");
-        let mut receiver = snapshots.receive(*snapshot.id()).unwrap();
+        let mut receiver = snapshots.start_receiving(*snapshot.id()).unwrap();
         assert_eq!(receiver.next_part(), 0);
         assert!(send(&mut receiver, &changed).is_err(), "part {part} byte {at}");
         assert!(!receiver.is_complete());
-        assert!(snapshots.adopt(receiver).is_err());
+        assert!(snapshots.finish_and_make_current(receiver).is_err());
     }
     for (number, part) in &all {
         for cut in [0, 1, part.len() / 2, part.len() - 1] {
-            let mut receiver = snapshots.receive(*snapshot.id()).unwrap();
+            let mut receiver = snapshots.start_receiving(*snapshot.id()).unwrap();
             let first = receiver.next_part() as usize;
             send(&mut receiver, &all[first..*number as usize]).unwrap();
             assert!(receiver.accept_part(*number, &part[..cut]).is_err(), "part {number} cut to {cut}");
@@ -123,7 +123,7 @@ fn a_snapshot_with_a_part_altered_in_transit_is_never_adopted() {
 #[test]
 fn only_the_newest_snapshot_file_is_kept_and_a_damaged_one_is_set_aside() {
     let dir = tempfile::tempdir().unwrap();
-    let (storage, store, first) = source(dir.path());
+    let (storage, store, first) = state_with_snapshot(dir.path());
     store.apply(batch(50, Random(50).changes(500, 60))).unwrap();
     let second = storage.snapshots().build(&mut *store.freeze().unwrap()).unwrap();
     let files = || {
@@ -163,15 +163,15 @@ fn only_the_newest_snapshot_file_is_kept_and_a_damaged_one_is_set_aside() {
         assert_eq!(files().len(), 1);
     }
     // An old handle can still read its snapshot after the file was removed.
-    assert_eq!(parts(&first, 0).len(), first.parts() as usize);
+    assert_eq!(read_parts(&first, 0).len(), first.parts() as usize);
 }
 
 #[test]
 fn a_snapshot_damaged_at_runtime_stays_current_until_it_is_built_again() {
     for is_found_by_a_transfer in [true, false] {
         let dir = tempfile::tempdir().unwrap();
-        let ((storage, store, sound), folder) = (source(dir.path()), dir.path().join("snapshots"));
-        let (whole, file) = (parts(&sound, 0), files_under(&folder).remove(0));
+        let ((storage, store, sound), folder) = (state_with_snapshot(dir.path()), dir.path().join("snapshots"));
+        let (whole, file) = (read_parts(&sound, 0), files_under(&folder).remove(0));
         let snapshots = SnapshotStore::open_unverified(&folder, Arc::clone(&storage.cipher)).unwrap();
         let mut bytes = std::fs::read(&file).unwrap();
         *bytes.last_mut().unwrap() ^= 1;
@@ -183,7 +183,7 @@ fn a_snapshot_damaged_at_runtime_stays_current_until_it_is_built_again() {
         }
         assert!(snapshots.is_damaged());
         snapshots.build(&mut *store.freeze().unwrap()).unwrap();
-        assert!(!snapshots.is_damaged() && parts(&snapshots.current().unwrap(), 0) == whole);
+        assert!(!snapshots.is_damaged() && read_parts(&snapshots.current().unwrap(), 0) == whole);
     }
 }
 
@@ -191,7 +191,7 @@ fn a_snapshot_damaged_at_runtime_stays_current_until_it_is_built_again() {
 struct MismatchedView(Box<dyn FrozenView>, Arc<StateMeta>);
 
 impl FrozenView for MismatchedView {
-    fn report_mismatch(&self) {}
+    fn report_digest_mismatch(&self) {}
 
     fn meta(&self) -> &Arc<StateMeta> {
         &self.1
@@ -201,8 +201,8 @@ impl FrozenView for MismatchedView {
         self.0.next_part(bytes_max)
     }
 
-    fn is_nearly_full(&self) -> bool {
-        self.0.is_nearly_full()
+    fn is_undo_buffer_filling(&self) -> bool {
+        self.0.is_undo_buffer_filling()
     }
 }
 
@@ -210,7 +210,7 @@ impl FrozenView for MismatchedView {
 #[test]
 fn rows_that_do_not_match_their_meta_never_become_a_snapshot() {
     let dir = tempfile::tempdir().unwrap();
-    let (storage, store, first) = source(dir.path());
+    let (storage, store, first) = state_with_snapshot(dir.path());
     store.apply(batch(50, Random(50).changes(100, 20))).unwrap();
     let meta = (*store.meta()).clone();
     let mut content = meta.content;
@@ -228,7 +228,7 @@ fn rows_that_do_not_match_their_meta_never_become_a_snapshot() {
 #[test]
 fn an_aborted_snapshot_leaves_no_file() {
     let dir = tempfile::tempdir().unwrap();
-    let (storage, store, first) = source(dir.path());
+    let (storage, store, first) = state_with_snapshot(dir.path());
     store.apply(batch(50, Random(50).changes(100, 20))).unwrap();
     let snapshots = storage.snapshots();
     snapshots.cancel_builds();
@@ -241,8 +241,8 @@ fn an_aborted_snapshot_leaves_no_file() {
 #[test]
 fn installing_a_snapshot_clears_the_row_cache() {
     let dirs = [(); 3].map(|()| tempfile::tempdir().unwrap());
-    let (_, from, snapshot) = source(dirs[0].path());
-    let theirs = rows(&*from);
+    let (_, from, snapshot) = state_with_snapshot(dirs[0].path());
+    let theirs = all_rows(&*from);
     let (changed, new, gone) = (&theirs[0].0, &theirs[1].0, &vec![0x10; 20]);
     assert_eq!(from.get(gone).unwrap(), None);
     for (kind, dir) in ENGINES.iter().zip(&dirs[1..]) {
@@ -251,13 +251,13 @@ fn installing_a_snapshot_clears_the_row_cache() {
         store.apply(batch(1, ours.into())).unwrap();
         let read = || [changed, gone, new].map(|key| store.get(key).unwrap());
         assert_eq!(read(), [Some(b"ours".to_vec()), Some(b"ours".to_vec()), None]);
-        store.install(snapshot.meta(), &mut snapshot.rows().unwrap()).unwrap();
+        store.install_snapshot(snapshot.meta(), &mut snapshot.row_source().unwrap()).unwrap();
         assert_eq!(read(), [Some(theirs[0].1.clone()), None, Some(theirs[1].1.clone())]);
     }
 }
 
 #[test]
-fn a_snapshot_is_built_if_the_log_ends_before_the_state_or_starts_after_the_snapshot() {
+fn snapshot_is_built_when_a_gap_separates_it_from_the_log() {
     for engine in ENGINES {
         let root = tempfile::tempdir().unwrap();
         let storage = TestStorage::new(root.path(), engine);
@@ -277,7 +277,7 @@ fn a_snapshot_is_built_if_the_log_ends_before_the_state_or_starts_after_the_snap
         assert_eq!(made(&log(None, 5)), None, "the log has all");
         assert_eq!(made(&log(None, 9)), None, "the log has more");
         assert_eq!(made(&log(None, 4)), Some(5));
-        assert_eq!(store.checkpointed().unwrap().index, 5);
+        assert_eq!(store.last_checkpoint().unwrap().index, 5);
         (6..=9).for_each(apply);
         assert_eq!(made(&log(Some(5), 9)), None, "the snapshot reaches to where the log begins");
         assert_eq!(made(&log(Some(7), 9)), Some(9));

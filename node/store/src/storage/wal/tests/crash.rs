@@ -15,7 +15,7 @@ async fn acknowledged_writes_survive_a_crash() {
     let (state, entries) = write_history(&wal, 100).await;
     assert_eq!(state.last.unwrap().index, 100);
     assert_eq!(entries.len(), 97);
-    copy(directory.path(), crashed.path());
+    copy_as_after_crash(directory.path(), crashed.path());
 
     let reopened = open(crashed.path()).unwrap();
     assert_eq!(reopened.state(), state);
@@ -33,13 +33,13 @@ async fn torn_last_record_is_dropped_and_appends_continue() {
     let wal = Wal::create(&DataDir::new(directory.path()), identity(), cipher(), small_options()).unwrap();
     append(&wal, (0..10).map(|index| entry(1, index)).collect()).await.unwrap();
     // Brings the watermark to entry 9.
-    wal.save_vote(ballot(1)).await.unwrap();
+    wal.save_vote(test_vote(1)).await.unwrap();
     let before = fs::metadata(&chunk_files(directory.path())[0]).unwrap().len();
     append(&wal, vec![entry(1, 10)]).await.unwrap();
     let after = fs::metadata(&chunk_files(directory.path())[0]).unwrap().len();
     for length in before..after {
         fs::remove_dir_all(crashed.path()).unwrap();
-        copy(directory.path(), crashed.path());
+        copy_as_after_crash(directory.path(), crashed.path());
         let [path] = chunk_files(crashed.path()).try_into().unwrap();
         fs::OpenOptions::new().write(true).open(&path).unwrap().set_len(length).unwrap();
         let reopened = open_with(crashed.path(), small_options()).unwrap();
@@ -58,20 +58,20 @@ async fn a_truncation_is_not_mistaken_for_data_loss() {
     let (directory, crashed) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let wal = Wal::create(&DataDir::new(directory.path()), identity(), cipher(), small_options()).unwrap();
     append(&wal, (0..10).map(|index| entry(2, index)).collect()).await.unwrap();
-    wal.save_vote(ballot(2)).await.unwrap();
-    copy(directory.path(), crashed.path());
+    wal.save_vote(test_vote(2)).await.unwrap();
+    copy_as_after_crash(directory.path(), crashed.path());
     wal.truncate_after(Some(entry(2, 4).id)).await.unwrap();
     // This append's sync covers the truncation, and does not write the watermark.
     append(&wal, vec![entry(3, 5)]).await.unwrap();
     let at_once = tempfile::tempdir().unwrap();
-    copy(directory.path(), at_once.path());
+    copy_as_after_crash(directory.path(), at_once.path());
     assert_eq!(open(at_once.path()).unwrap().state().last, Some(entry(3, 5).id));
     wal.truncate_after(Some(entry(2, 4).id)).await.unwrap();
     // The vote is synced after the truncation.
-    wal.save_vote(ballot(3)).await.unwrap();
+    wal.save_vote(test_vote(3)).await.unwrap();
 
     let after = tempfile::tempdir().unwrap();
-    copy(directory.path(), after.path());
+    copy_as_after_crash(directory.path(), after.path());
     let reopened = open(after.path()).unwrap();
     assert_eq!(reopened.state().last, Some(entry(2, 4).id));
     append(&reopened, vec![entry(3, 5)]).await.unwrap();
@@ -84,7 +84,7 @@ async fn a_truncation_is_not_mistaken_for_data_loss() {
     assert_eq!(open(after.path()).unwrap().state().last, Some(entry(4, 0).id));
 
     // Simulate a crash after the watermark was lowered and before the log was truncated. The log is then ahead.
-    let mut watermark = Watermark::open(&DataDir::new(crashed.path()).watermark()).unwrap();
+    let mut watermark = Watermark::open(&DataDir::new(crashed.path()).watermark_file()).unwrap();
     watermark.write(SyncedPosition { last: Some(entry(2, 4).id), ..watermark.position() }).unwrap();
     assert_eq!(open(crashed.path()).unwrap().state().last, Some(entry(2, 9).id));
 }
@@ -101,12 +101,12 @@ async fn a_purge_frees_files_and_survives_a_crash() {
     while chunk_files(directory.path()).len() >= files {
         assert!(started.elapsed() < Duration::from_secs(30));
         // Purged files are deleted after a sync, and saving a vote causes one.
-        wal.save_vote(ballot(1)).await.unwrap();
+        wal.save_vote(test_vote(1)).await.unwrap();
     }
     // The next sync begins only after all deletions, so the copy below cannot race with one.
-    wal.save_vote(ballot(1)).await.unwrap();
+    wal.save_vote(test_vote(1)).await.unwrap();
     assert!(wal.disk_bytes() < bytes);
-    copy(directory.path(), crashed.path());
+    copy_as_after_crash(directory.path(), crashed.path());
     let reopened = open_with(crashed.path(), small_options()).unwrap();
     assert_eq!(reopened.state(), wal.state());
     let expected: Vec<_> = (250..300).map(|index| entry(1, index)).collect();
@@ -123,8 +123,8 @@ async fn a_purge_frees_files_and_survives_a_crash() {
     assert_eq!(again.read(0..u64::MAX, None).await.unwrap(), vec![entry(6, 1001)]);
     drop(again);
     // The watermark remembers the purge too: a log from before it is behind.
-    fs::remove_dir_all(DataDir::new(crashed.path()).log()).unwrap();
-    copy(&DataDir::new(directory.path()).log(), &DataDir::new(crashed.path()).log());
+    fs::remove_dir_all(DataDir::new(crashed.path()).log_dir()).unwrap();
+    copy_as_after_crash(&DataDir::new(directory.path()).log_dir(), &DataDir::new(crashed.path()).log_dir());
     assert!(matches!(
         open_with(crashed.path(), small_options()),
         Err(OpenWalError::BehindWatermark { what: WatermarkField::PurgedEntry, .. })
@@ -177,15 +177,15 @@ async fn child_that_is_killed() {
         if round % 16 == 7 {
             // The vote's sync also covers and acknowledges the queued entries.
             term += 1;
-            wal.save_vote(ballot(term)).await.unwrap();
+            wal.save_vote(test_vote(term)).await.unwrap();
             println!("vote {term}");
         }
         if round % 32 == 21 && wal.state().next_index() > 10 {
-            let keep = wal.read(wal.state().next_index() - 4..u64::MAX, Some(1)).await.unwrap();
-            if let Some(keep) = keep.first() {
-                println!("cut {}", keep.id.index);
+            let last_kept = wal.read(wal.state().next_index() - 4..u64::MAX, Some(1)).await.unwrap();
+            if let Some(last_kept) = last_kept.first() {
+                println!("cut {}", last_kept.id.index);
                 cuts += 1;
-                wal.truncate_after(Some(keep.id)).await.unwrap();
+                wal.truncate_after(Some(last_kept.id)).await.unwrap();
             }
         }
         if round % 64 == 40 && wal.state().next_index() > 100 {
@@ -197,7 +197,7 @@ async fn child_that_is_killed() {
 
 /// Repeatedly kills a writing process. Every write that the process reported as acknowledged must survive.
 #[tokio::test]
-async fn nothing_acknowledged_is_lost_to_kill_9() {
+async fn acknowledged_log_writes_survive_kill_9() {
     let directory = tempfile::tempdir().unwrap();
     drop(create(directory.path()));
     // Maps the index of each acknowledged entry to its term, unless the entry was truncated since.
@@ -220,8 +220,8 @@ async fn nothing_acknowledged_is_lost_to_kill_9() {
                     }
                 }
                 ["vote", term] => vote = term.parse().unwrap(),
-                ["cut", keep] => {
-                    (cuts, kept) = (cuts + 1, keep.parse().unwrap());
+                ["cut", last_kept] => {
+                    (cuts, kept) = (cuts + 1, last_kept.parse().unwrap());
                     drop(acknowledged.split_off(&(kept + 1)));
                 }
                 _ => continue,
@@ -284,7 +284,7 @@ async fn child_whose_writes_fail() {
         assert!(matches!(wal.append(vec![entry(1, index)], count).await, Err(WalError::Failed { .. })));
     }
     assert_eq!(*called.lock().unwrap(), 3);
-    assert!(matches!(wal.save_vote(ballot(9)).await, Err(WalError::Failed { .. })));
+    assert!(matches!(wal.save_vote(test_vote(9)).await, Err(WalError::Failed { .. })));
     assert!(matches!(wal.truncate_after(None).await, Err(WalError::Failed { .. })));
     assert!(matches!(wal.purge(entry(1, 0).id).await, Err(WalError::Failed { .. })));
     assert!(matches!(wal.read(0..1, None).await, Err(WalError::Failed { .. })));

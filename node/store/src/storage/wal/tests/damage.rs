@@ -14,10 +14,10 @@ fn every_flipped_bit_in_the_log_is_detected() {
     let options = WalOptions { watermark_interval: Duration::from_secs(3600), ..WalOptions::default() };
     let wal = Wal::create(&DataDir::new(alive.path()), identity(), cipher(), options).unwrap();
     let (state, entries) = runtime.block_on(write_history(&wal, 75));
-    copy(alive.path(), directory.path());
+    copy_as_after_crash(alive.path(), directory.path());
 
     let data = DataDir::new(directory.path());
-    assert!(Watermark::open(&data.watermark()).unwrap().position().last.unwrap().index < 15);
+    assert!(Watermark::open(&data.watermark_file()).unwrap().position().last.unwrap().index < 15);
     let [path] = chunk_files(directory.path()).try_into().unwrap();
     let whole = fs::read(&path).unwrap();
     let key = TestPayloadCipher([9; 32]);
@@ -62,11 +62,11 @@ fn the_tail_rewrite_refuses_a_read_with_a_flipped_bit() {
         let mut flipped = whole.clone();
         flipped[position] ^= 4;
         fs::write(&path, &flipped).unwrap();
-        let refused = tail::rewrite_tail(&data.log(), None, cipher().as_ref()).unwrap_err();
+        let refused = tail::rewrite_tail(&data.log_dir(), None, cipher().as_ref()).unwrap_err();
         assert!(matches!(refused, FsError::Io { operation: "read", .. }), "{refused}");
     }
     fs::write(&path, &whole).unwrap();
-    tail::rewrite_tail(&data.log(), Some(entry(2, 40).id), cipher().as_ref()).unwrap();
+    tail::rewrite_tail(&data.log_dir(), Some(entry(2, 40).id), cipher().as_ref()).unwrap();
     assert!(fs::read(&path).unwrap() == whole);
 }
 
@@ -110,7 +110,7 @@ fn every_flipped_bit_is_detected_in_a_log_of_several_files() {
 }
 
 #[test]
-fn a_log_cut_at_any_byte_is_refused_unless_nothing_is_missing() {
+fn truncated_log_file_is_refused_unless_no_acknowledged_data_is_lost() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let directory = fast_directory();
     let data = DataDir::new(directory.path());
@@ -150,7 +150,7 @@ fn a_log_cut_at_any_byte_is_refused_unless_nothing_is_missing() {
 }
 
 #[tokio::test]
-async fn a_missing_file_is_refused_whichever_it_is() {
+async fn log_with_any_one_file_missing_refuses_to_open() {
     let (directory, damaged) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let wal = Wal::create(&DataDir::new(directory.path()), identity(), cipher(), small_options()).unwrap();
     append_in_tens(&wal, 900).await;
@@ -159,7 +159,7 @@ async fn a_missing_file_is_refused_whichever_it_is() {
     assert!(count > 3);
     for missing in 0..count {
         fs::remove_dir_all(damaged.path()).unwrap();
-        copy(directory.path(), damaged.path());
+        copy_as_after_crash(directory.path(), damaged.path());
         fs::remove_file(&chunk_files(damaged.path())[missing]).unwrap();
         let error = open_with(damaged.path(), small_options()).unwrap_err();
         let expected = match missing {
@@ -173,7 +173,7 @@ async fn a_missing_file_is_refused_whichever_it_is() {
 
 /// Covers each way in which a wiped or replaced disk can leave some files behind.
 #[tokio::test]
-async fn a_wiped_directory_is_refused_under_the_same_identity() {
+async fn node_with_a_wiped_log_directory_cannot_reopen_its_log() {
     let directory = tempfile::tempdir().unwrap();
     let data = DataDir::new(directory.path());
     assert!(matches!(open(directory.path()), Err(OpenWalError::NeverCreated { .. })));
@@ -190,13 +190,13 @@ async fn a_wiped_directory_is_refused_under_the_same_identity() {
     assert!(matches!(refused, Err(OpenWalError::Decrypt { index: 0, .. })));
 
     let moved = directory.path().join("moved");
-    fs::rename(data.watermark(), &moved).unwrap();
+    fs::rename(data.watermark_file(), &moved).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::NoWatermark { .. })));
     // `create` also refuses to replace a log that was used.
     assert!(matches!(Wal::create(&data, identity(), cipher(), small_options()), Err(OpenWalError::Exists { .. })));
-    fs::write(data.watermark(), vec![1; 8192]).unwrap();
+    fs::write(data.watermark_file(), vec![1; 8192]).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::NoWatermark { .. })));
-    fs::rename(&moved, data.watermark()).unwrap();
+    fs::rename(&moved, data.watermark_file()).unwrap();
     drop(open(directory.path()).unwrap());
 
     for file in chunk_files(directory.path()) {
@@ -205,9 +205,9 @@ async fn a_wiped_directory_is_refused_under_the_same_identity() {
     let error = open(directory.path()).unwrap_err();
     assert!(matches!(error, OpenWalError::LogMissing { .. }));
     assert!(error.to_string().contains("must never vote again under this id"), "{error}");
-    fs::remove_dir_all(data.log()).unwrap();
+    fs::remove_dir_all(data.log_dir()).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::LogMissing { .. })));
-    fs::remove_file(data.watermark()).unwrap();
+    fs::remove_file(data.watermark_file()).unwrap();
     assert!(matches!(open(directory.path()), Err(OpenWalError::NeverCreated { .. })));
 }
 
@@ -217,20 +217,20 @@ async fn a_rolled_back_log_is_refused() {
     let (directory, restored) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let wal = create(directory.path());
     append(&wal, (0..10).map(|index| entry(1, index)).collect()).await.unwrap();
-    wal.save_vote(ballot(3)).await.unwrap();
+    wal.save_vote(test_vote(3)).await.unwrap();
     let old = tempfile::tempdir().unwrap();
-    copy(directory.path(), old.path());
+    copy_as_after_crash(directory.path(), old.path());
 
     let restore = || {
         fs::remove_dir_all(restored.path()).unwrap();
-        copy(old.path(), restored.path());
-        let watermark = DataDir::new(directory.path()).watermark();
-        fs::copy(watermark, DataDir::new(restored.path()).watermark()).unwrap();
+        copy_as_after_crash(old.path(), restored.path());
+        let watermark = DataDir::new(directory.path()).watermark_file();
+        fs::copy(watermark, DataDir::new(restored.path()).watermark_file()).unwrap();
         open(restored.path())
     };
     drop(restore().unwrap());
     // The watermark has the vote as soon as `save_vote` returns, without a close.
-    wal.save_vote(ballot(4)).await.unwrap();
+    wal.save_vote(test_vote(4)).await.unwrap();
     let error = restore().unwrap_err();
     assert!(matches!(error, OpenWalError::BehindWatermark { what: WatermarkField::Vote, .. }), "{error:?}");
     assert!(error.to_string().contains("the vote was term 4, node 1, and is term 3, node 1"), "{error}");
@@ -238,7 +238,7 @@ async fn a_rolled_back_log_is_refused() {
 
     let (directory, old_path) = (directory.path(), old.path());
     fs::remove_dir_all(old_path).unwrap();
-    copy(directory, old_path);
+    copy_as_after_crash(directory, old_path);
     append(&wal, vec![entry(3, 10)]).await.unwrap();
     wal.close().await.unwrap();
     let error = restore().unwrap_err();

@@ -88,21 +88,21 @@ async fn run_operations(steps: &[Operation]) {
                 for entry in model.add(*count) {
                     wal.append(vec![entry], |synced| synced.unwrap()).await.unwrap();
                 }
-                wal.save_vote(ballot(model.term)).await.unwrap();
+                wal.save_vote(test_vote(model.term)).await.unwrap();
             }
             Operation::Truncate(count) => {
                 model.entries.truncate(model.entries.len().saturating_sub((*count).into()));
                 model.term += 1;
                 wal.truncate_after(model.last()).await.unwrap();
                 // The vote's sync covers the truncation.
-                wal.save_vote(ballot(model.term)).await.unwrap();
+                wal.save_vote(test_vote(model.term)).await.unwrap();
             }
             Operation::Purge(kept) => {
                 let count = model.entries.len().saturating_sub((*kept).into());
                 let Some(upto) = model.entries.drain(..count).next_back() else { continue };
                 model.purged = Some(upto.id);
                 wal.purge(upto.id).await.unwrap();
-                wal.save_vote(ballot(model.term)).await.unwrap();
+                wal.save_vote(test_vote(model.term)).await.unwrap();
             }
             Operation::PurgeBeyond(distance) => {
                 model.term += 1;
@@ -111,16 +111,16 @@ async fn run_operations(steps: &[Operation]) {
                 (model.purged, is_started) = (Some(upto), false);
                 model.entries.clear();
                 wal.purge(upto).await.unwrap();
-                wal.save_vote(ballot(model.term)).await.unwrap();
+                wal.save_vote(test_vote(model.term)).await.unwrap();
             }
             Operation::Commit(behind) => {
                 let index = model.entries.len().saturating_sub(1 + usize::from(*behind));
                 wal.save_committed(model.entries.get(index).map(|entry| entry.id));
             }
-            Operation::Vote => wal.save_vote(ballot(model.term)).await.unwrap(),
+            Operation::Vote => wal.save_vote(test_vote(model.term)).await.unwrap(),
             Operation::Crash => {
                 let crashed = fast_directory();
-                copy(directory.path(), crashed.path());
+                copy_as_after_crash(directory.path(), crashed.path());
                 drop(wal);
                 wal = open_with(crashed.path(), small_options()).unwrap();
                 (directory, is_started) = (crashed, true);

@@ -9,15 +9,15 @@ use crate::table::source::rows::{COLUMNS_MAX, Row, RowOrigin, RowSource};
 use std::io::{self, BufRead, Read, Seek};
 use std::ops::ControlFlow::{self, Continue};
 
-pub(crate) struct Html<R>(pub(super) R);
+pub(crate) struct HtmlWorkbook<R>(pub(super) R);
 
-impl<R: Read + Seek> Html<R> {
+impl<R: Read + Seek> HtmlWorkbook<R> {
     pub(super) fn rows(&mut self) -> impl RowSource + '_ {
-        Html(&mut self.0)
+        HtmlWorkbook(&mut self.0)
     }
 }
 
-impl<R: Read + Seek> RowSource for Html<R> {
+impl<R: Read + Seek> RowSource for HtmlWorkbook<R> {
     fn origin(&self) -> RowOrigin {
         RowOrigin::Sheet { is_hidden: false, counts_from_1904: false }
     }
@@ -35,7 +35,7 @@ impl<R: Read + Seek> RowSource for Html<R> {
         let mut piece = Vec::new();
         // Each piece is a tag without its `<`, and the text up to the next tag.
         while (&mut text).take(2 * LINE_BYTES_MAX as u64).read_until(b'<', &mut piece)? > 0 {
-            if page.take(&String::from_utf8_lossy(piece.strip_suffix(b"<").unwrap_or(&piece)), visit).is_break() {
+            if page.feed_piece(&String::from_utf8_lossy(piece.strip_suffix(b"<").unwrap_or(&piece)), visit).is_break() {
                 return Ok(());
             }
             if let Err(error) = str::from_utf8(&piece) {
@@ -64,10 +64,10 @@ struct HtmlTableParser {
 }
 
 impl HtmlTableParser {
-    fn take(&mut self, piece: &str, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> ControlFlow<()> {
+    fn feed_piece(&mut self, piece: &str, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> ControlFlow<()> {
         let is_tag = piece.starts_with(|c: char| c.is_ascii_alphabetic() || "/!?".contains(c));
         let Some((tag, text)) = piece.split_once('>').filter(|_| is_tag) else {
-            self.write(&format!("<{piece}"));
+            self.append_text(&format!("<{piece}"));
             return Continue(());
         };
         let tag = tag.to_ascii_lowercase();
@@ -83,17 +83,17 @@ impl HtmlTableParser {
             "sup" if self.cell.as_ref().is_some_and(|(cell, _)| plain::is_exponent(cell, text)) => {
                 self.row_builder.row.fault = Some(Fault::FormattedText);
             }
-            _ if self.cell.is_some() && plain::chooses_symbols(&tag) => {
+            _ if self.cell.is_some() && plain::selects_symbol_font(&tag) => {
                 self.row_builder.row.fault = Some(Fault::FormattedText)
             }
             _ => {}
         }
         self.row_builder.row.marks.is_struck |= tag.contains("line-through");
-        self.write(text);
+        self.append_text(text);
         Continue(())
     }
 
-    fn write(&mut self, text: &str) {
+    fn append_text(&mut self, text: &str) {
         if let Some((cell, _)) = self.cell.as_mut().filter(|(cell, _)| !self.is_code && cell.len() <= LINE_BYTES_MAX) {
             cell.push_str(&text.replace(['\r', '\n', '\t'], " "));
         }
@@ -119,8 +119,8 @@ impl HtmlTableParser {
         let Some((text, width)) = self.cell.take() else { return };
         let lines = text
             .lines()
-            .map(|line| entities::decode_basic(&line.split_ascii_whitespace().collect::<Vec<_>>().join(" ")));
-        self.row_builder.put(self.column, lines.collect::<Vec<_>>().join("\n"));
+            .map(|line| entities::decode_basic_entities(&line.split_ascii_whitespace().collect::<Vec<_>>().join(" ")));
+        self.row_builder.set_cell(self.column, lines.collect::<Vec<_>>().join("\n"));
         self.column = (self.column + width).min(COLUMNS_MAX);
     }
 

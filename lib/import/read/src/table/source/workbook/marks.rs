@@ -32,33 +32,35 @@ struct Styles {
 /// Reads the marks of all sheets, by sheet name.
 pub(super) fn read(archive: &mut ZipArchive<impl Read + Seek>) -> Result<HashMap<String, SheetMarks>, Fault> {
     let styles = Styles::read(archive)?;
-    let members = relations(archive, "xl/workbook.xml")?;
+    let members = read_relationships(archive, "xl/workbook.xml")?;
     let mut sheets = Vec::new();
-    xml::read(archive, "xl/workbook.xml", &mut |node| {
+    xml::visit_member(archive, "xl/workbook.xml", &mut |node| {
         if let Node::Open("sheet", sheet) = node {
-            sheets.extend(sheet.get("name").zip(sheet.get("id")));
+            sheets.extend(sheet.attribute("name").zip(sheet.attribute("id")));
         }
         Continue(())
     })?;
     let mut all = HashMap::new();
-    let mut room = MARKED_ROWS_MAX;
+    let mut rows_max = MARKED_ROWS_MAX;
     for (name, id) in sheets {
         let Some((_, member)) = members.get(&id) else { continue };
         let mut marks = SheetMarks::default();
         if !(styles.struck.is_empty() && styles.yearless.is_empty() && styles.struck_strings.is_empty()) {
-            marks.add_styled(archive, member, &styles, room)?;
+            marks.add_style_marks(archive, member, &styles, rows_max)?;
         }
-        for (_, notes) in relations(archive, member)?.into_values().filter(|(kind, _)| kind.ends_with("/comments")) {
-            marks.add_notes(archive, &notes, room)?;
+        for (_, notes) in
+            read_relationships(archive, member)?.into_values().filter(|(kind, _)| kind.ends_with("/comments"))
+        {
+            marks.add_notes(archive, &notes, rows_max)?;
         }
-        room = room.saturating_sub(marks.rows.len());
+        rows_max = rows_max.saturating_sub(marks.rows.len());
         all.insert(name, marks);
     }
     Ok(all)
 }
 
 /// The members that `member` refers to, each with its type, by id.
-fn relations(
+fn read_relationships(
     archive: &mut ZipArchive<impl Read + Seek>,
     member: &str,
 ) -> Result<HashMap<String, (String, String)>, Fault> {
@@ -69,17 +71,17 @@ fn relations(
         _ => format!("{folder}/{target}"),
     };
     let mut found = HashMap::new();
-    xml::read(archive, &format!("{folder}/_rels/{file}.rels"), &mut |node| {
+    xml::visit_member(archive, &format!("{folder}/_rels/{file}.rels"), &mut |node| {
         if let Node::Open("Relationship", it) = node {
-            found.extend(it.get("Id").zip(it.get("Type").zip(it.get("Target").map(resolved))));
+            found.extend(it.attribute("Id").zip(it.attribute("Type").zip(it.attribute("Target").map(resolved))));
         }
         Continue(())
     })?;
     Ok(found)
 }
 
-fn is_on(strike: &xml::Element<'_>) -> bool {
-    !matches!(strike.get("val").as_deref(), Some("0" | "false"))
+fn is_strike_enabled(strike: &xml::Element<'_>) -> bool {
+    !matches!(strike.attribute("val").as_deref(), Some("0" | "false"))
 }
 
 impl Styles {
@@ -89,17 +91,21 @@ impl Styles {
         let mut formats = HashSet::from([DAY_AND_MONTH]);
         let mut list = String::new();
         let mut count = 0_u32;
-        xml::read(archive, "xl/styles.xml", &mut |node| {
+        xml::visit_member(archive, "xl/styles.xml", &mut |node| {
             match (node, list.as_str()) {
                 (Node::Open(name @ ("fonts" | "cellXfs"), _), _) => (list, count) = (name.to_owned(), 0),
                 (Node::Close("fonts" | "cellXfs"), _) => list.clear(),
-                (Node::Open("numFmt", it), _) if it.get("formatCode").is_some_and(|code| lacks_year(&code)) => {
-                    formats.extend(it.number("numFmtId"));
+                (Node::Open("numFmt", it), _) if it.attribute("formatCode").is_some_and(|code| lacks_year(&code)) => {
+                    formats.extend(it.number_attribute("numFmtId"));
                 }
-                (Node::Open("strike", it), "fonts") if is_on(&it) => struck_fonts.extend([count]),
+                (Node::Open("strike", it), "fonts") if is_strike_enabled(&it) => struck_fonts.extend([count]),
                 (Node::Open("xf", it), "cellXfs") => {
-                    styles.struck.extend(it.number("fontId").filter(|id| struck_fonts.contains(id)).map(|_| count));
-                    styles.yearless.extend(it.number("numFmtId").filter(|id| formats.contains(id)).map(|_| count));
+                    styles
+                        .struck
+                        .extend(it.number_attribute("fontId").filter(|id| struck_fonts.contains(id)).map(|_| count));
+                    styles
+                        .yearless
+                        .extend(it.number_attribute("numFmtId").filter(|id| formats.contains(id)).map(|_| count));
                 }
                 (Node::Close("font" | "xf"), _) => count = count.saturating_add(1),
                 _ => {}
@@ -107,9 +113,9 @@ impl Styles {
             Continue(())
         })?;
         count = 0;
-        xml::read(archive, "xl/sharedStrings.xml", &mut |node| {
+        xml::visit_member(archive, "xl/sharedStrings.xml", &mut |node| {
             match node {
-                Node::Open("strike", it) if is_on(&it) => styles.struck_strings.extend([count]),
+                Node::Open("strike", it) if is_strike_enabled(&it) => styles.struck_strings.extend([count]),
                 Node::Close("si") => count = count.saturating_add(1),
                 _ => {}
             }
@@ -126,45 +132,54 @@ fn lacks_year(format: &str) -> bool {
 }
 
 /// Converts a cell reference such as `C2` to a zero-based column and a line number.
-fn position(reference: &str) -> Option<(usize, u32)> {
+fn parse_cell_reference(reference: &str) -> Option<(usize, u32)> {
     let (letters, digits) = reference.split_at(reference.find(|c: char| !c.is_ascii_uppercase())?);
     let column = letters.bytes().take(3).fold(0, |column, letter| column * 26 + usize::from(letter - b'A') + 1);
     Some((column.checked_sub(1)?, digits.split(':').next()?.parse().ok()?))
 }
 
 impl SheetMarks {
-    fn mark(&mut self, line: u32, room: usize, change: impl FnOnce(&mut RowMarks)) {
-        if self.rows.len() < room {
+    fn update_row_marks(&mut self, line: u32, rows_max: usize, change: impl FnOnce(&mut RowMarks)) {
+        if self.rows.len() < rows_max {
             change(self.rows.entry(line).or_default());
         } else {
             self.are_too_many = true;
         }
     }
 
-    fn add_styled(
+    fn add_style_marks(
         &mut self,
         archive: &mut ZipArchive<impl Read + Seek>,
         member: &str,
         styles: &Styles,
-        room: usize,
+        rows_max: usize,
     ) -> Result<(), Fault> {
         let (mut line, mut next_column, mut style, mut is_shared, mut is_value) = (0_u32, 0_usize, 0, false, false);
-        xml::read(archive, member, &mut |node| {
+        xml::visit_member(archive, member, &mut |node| {
             match node {
-                Node::Open("row", row) => (line, next_column) = (row.number("r").unwrap_or(line.saturating_add(1)), 0),
-                Node::Open("c", cell) => {
-                    next_column = cell.get("r").and_then(|it| position(&it)).map_or(next_column, |(at, _)| at) + 1;
-                    (style, is_shared) = (cell.number("s").unwrap_or(0), cell.get("t").as_deref() == Some("s"));
+                Node::Open("row", row) => {
+                    (line, next_column) = (row.number_attribute("r").unwrap_or(line.saturating_add(1)), 0)
                 }
-                Node::Open("strike", it) if is_on(&it) => self.mark(line, room, |marks| marks.is_struck = true),
+                Node::Open("c", cell) => {
+                    next_column =
+                        cell.attribute("r").and_then(|it| parse_cell_reference(&it)).map_or(next_column, |(at, _)| at)
+                            + 1;
+                    (style, is_shared) =
+                        (cell.number_attribute("s").unwrap_or(0), cell.attribute("t").as_deref() == Some("s"));
+                }
+                Node::Open("strike", it) if is_strike_enabled(&it) => {
+                    self.update_row_marks(line, rows_max, |marks| marks.is_struck = true)
+                }
                 Node::Open("v" | "t", _) => is_value = true,
                 Node::Text(value) if is_value => {
                     let has_struck_run = is_shared && value.parse().is_ok_and(|at| styles.struck_strings.contains(&at));
                     if styles.struck.contains(&style) || has_struck_run {
-                        self.mark(line, room, |marks| marks.is_struck = true);
+                        self.update_row_marks(line, rows_max, |marks| marks.is_struck = true);
                     }
                     if styles.yearless.contains(&style) {
-                        self.mark(line, room, |marks| marks.add_yearless(next_column.saturating_sub(1)));
+                        self.update_row_marks(line, rows_max, |marks| {
+                            marks.add_yearless_column(next_column.saturating_sub(1))
+                        });
                     }
                 }
                 Node::Close(_) => is_value = false,
@@ -178,19 +193,22 @@ impl SheetMarks {
         &mut self,
         archive: &mut ZipArchive<impl Read + Seek>,
         member: &str,
-        room: usize,
+        rows_max: usize,
     ) -> Result<(), Fault> {
         let mut line = None;
         let mut note = String::new();
         let mut is_text = false;
-        xml::read(archive, member, &mut |node| {
+        xml::visit_member(archive, member, &mut |node| {
             match node {
-                Node::Open("comment", it) => line = it.get("ref").and_then(|it| position(&it)).map(|(_, line)| line),
+                Node::Open("comment", it) => {
+                    line = it.attribute("ref").and_then(|it| parse_cell_reference(&it)).map(|(_, line)| line)
+                }
                 Node::Open(name, _) => is_text = name == "t",
                 Node::Text(text) if is_text => note.push_str(text),
                 Node::Close("comment") => {
                     let note = std::mem::take(&mut note);
-                    line.into_iter().for_each(|line| self.mark(line, room, |marks| marks.add_note(&note)));
+                    line.into_iter()
+                        .for_each(|line| self.update_row_marks(line, rows_max, |marks| marks.add_note(&note)));
                 }
                 Node::Close(_) => is_text = false,
                 Node::Text(_) => {}

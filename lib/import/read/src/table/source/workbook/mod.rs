@@ -24,7 +24,7 @@ pub(crate) enum Workbook<R> {
     Xlsx(Box<xlsx::Xlsx<R>>),
     Xls(Box<xls::Xls>),
     Ods(ods::Ods<R>),
-    Html(html::Html<R>),
+    Html(html::HtmlWorkbook<R>),
 }
 
 /// A sheet of a workbook.
@@ -41,22 +41,22 @@ impl<R: Read + Seek> Workbook<R> {
         Ok(match &magic {
             b"\xd0\xcf" => Self::Xls(Box::new(xls::Xls::open(file, held_bytes_max)?)),
             b"PK" => {
-                let mut archive = catch_damage(|| ZipArchive::new(file))?;
+                let mut archive = catch_library_failure(|| ZipArchive::new(file))?;
                 check_sizes(&mut archive, bytes_max, held_bytes_max)?;
                 match archive.index_for_name("content.xml") {
                     Some(_) => Self::Ods(ods::Ods::open(archive)?),
                     None => Self::Xlsx(Box::new(xlsx::Xlsx::open(archive)?)),
                 }
             }
-            _ => Self::Html(html::Html(file)),
+            _ => Self::Html(html::HtmlWorkbook(file)),
         })
     }
 
     pub(crate) fn sheets(&self) -> Vec<Sheet> {
         let names = match self {
-            Self::Xlsx(book) => book.names(),
-            Self::Xls(book) => book.names(),
-            Self::Ods(book) => book.names(),
+            Self::Xlsx(book) => book.sheet_names(),
+            Self::Xls(book) => book.sheet_names(),
+            Self::Ods(book) => book.sheet_names(),
             Self::Html(_) => vec!["1".to_owned()],
         };
         names.into_iter().map(|name| Sheet { name }).collect()
@@ -74,7 +74,7 @@ impl<R: Read + Seek> Workbook<R> {
     }
 }
 
-fn invalid(fault: Fault) -> io::Error {
+fn invalid_data_error(fault: Fault) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, fault)
 }
 
@@ -86,7 +86,7 @@ struct RowBuilder {
 }
 
 impl RowBuilder {
-    fn put(&mut self, column: usize, text: String) {
+    fn set_cell(&mut self, column: usize, text: String) {
         self.bytes = self.bytes.saturating_add(text.len());
         if column >= COLUMNS_MAX {
             self.row.fault = Some(Fault::ExtraValues);
@@ -105,7 +105,7 @@ impl RowBuilder {
 }
 
 /// Calls the workbook library. Both its errors and its panics mean that the file is damaged.
-fn catch_damage<T, E>(call: impl FnOnce() -> Result<T, E>) -> Result<T, Fault> {
+fn catch_library_failure<T, E>(call: impl FnOnce() -> Result<T, E>) -> Result<T, Fault> {
     catch_unwind(AssertUnwindSafe(call)).ok().and_then(Result::ok).ok_or(Fault::Damaged)
 }
 
@@ -132,7 +132,7 @@ fn check_sizes(archive: &mut ZipArchive<impl Read + Seek>, bytes_max: u64, held_
         let member = archive.by_index(index).map_err(|_| Fault::Damaged)?;
         let declared = member.size();
         let is_xml = member.name().is_ok_and(|name| name.ends_with(".xml"));
-        check_member(member, declared, is_xml)?;
+        check_member_size(member, declared, is_xml)?;
     }
     Ok(())
 }
@@ -143,7 +143,7 @@ fn is_kept_in_memory(name: &str) -> bool {
         || name.contains("comment")
 }
 
-fn check_member(mut member: impl Read, declared: u64, is_xml: bool) -> Result<(), Fault> {
+fn check_member_size(mut member: impl Read, declared: u64, is_xml: bool) -> Result<(), Fault> {
     let mut buffer = vec![0; 64 << 10];
     let (mut bytes, mut bytes_without_tag) = (0, 0);
     loop {

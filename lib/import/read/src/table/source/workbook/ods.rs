@@ -1,7 +1,7 @@
 //! The rows of an ODS workbook, streamed. `calamine` would expand a few repeated cells to gigabytes, and gives no notes.
 
 use super::xml::{self, Element, Node};
-use super::{RowBuilder, invalid, number_text};
+use super::{RowBuilder, invalid_data_error, number_text};
 use crate::LINE_BYTES_MAX;
 use crate::fault::Fault;
 use crate::table::source::cells;
@@ -31,20 +31,20 @@ impl<R: Read + Seek> Ods<R> {
         let mut hidden = HashSet::new();
         let mut style = None;
         let is_full = |sheets: usize, styles: usize| sheets > SHEETS_MAX || styles > STYLES_MAX;
-        xml::read(&mut archive, CONTENT, &mut |node| {
+        xml::visit_member(&mut archive, CONTENT, &mut |node| {
             match node {
-                Node::Open("style", it) => style = it.get("name"),
+                Node::Open("style", it) => style = it.attribute("name"),
                 Node::Open("text-properties", it)
-                    if it.get("text-line-through-style").is_some_and(|it| it != "none") =>
+                    if it.attribute("text-line-through-style").is_some_and(|it| it != "none") =>
                 {
                     struck_styles.extend(style.take());
                 }
-                Node::Open("table-properties", it) if it.get("display").as_deref() == Some("false") => {
+                Node::Open("table-properties", it) if it.attribute("display").as_deref() == Some("false") => {
                     hidden.extend(style.take());
                 }
                 Node::Open("table", it) => {
-                    let is_hidden = it.get("style-name").is_some_and(|name| hidden.contains(&name));
-                    sheets.push((it.get("name").unwrap_or_default(), is_hidden));
+                    let is_hidden = it.attribute("style-name").is_some_and(|name| hidden.contains(&name));
+                    sheets.push((it.attribute("name").unwrap_or_default(), is_hidden));
                 }
                 _ => {}
             }
@@ -56,7 +56,7 @@ impl<R: Read + Seek> Ods<R> {
         Ok(Self { archive, sheets, struck_styles })
     }
 
-    pub(super) fn names(&self) -> Vec<String> {
+    pub(super) fn sheet_names(&self) -> Vec<String> {
         self.sheets.iter().map(|(name, _)| name.clone()).collect()
     }
 
@@ -77,34 +77,34 @@ impl<R: Read + Seek> RowSource for SheetRows<'_, R> {
     }
 
     fn visit_rows(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
-        let mut begun = 0;
-        let mut sheet = Sheet::default();
-        xml::read(&mut self.book.archive, CONTENT, &mut |node| {
-            begun += usize::from(matches!(node, Node::Open("table", _)));
+        let mut sheets_begun = 0;
+        let mut sheet = SheetParser::default();
+        xml::visit_member(&mut self.book.archive, CONTENT, &mut |node| {
+            sheets_begun += usize::from(matches!(node, Node::Open("table", _)));
             match node {
-                _ if begun <= self.sheet => Continue(()),
+                _ if sheets_begun <= self.sheet => Continue(()),
                 Node::Close("table") => Break(()),
                 Node::Close("table-row") => sheet.end_row(visit),
                 node => {
-                    sheet.take(node, &self.book.struck_styles);
+                    sheet.feed_node(node, &self.book.struck_styles);
                     Continue(())
                 }
             }
         })
-        .map_err(invalid)?;
-        if sheet.repeated > REPEATED_MAX { Err(invalid(Fault::TooLarge)) } else { Ok(()) }
+        .map_err(invalid_data_error)?;
+        if sheet.repeated > REPEATED_MAX { Err(invalid_data_error(Fault::TooLarge)) } else { Ok(()) }
     }
 }
 
 /// The parser's state within a sheet.
 #[derive(Default)]
-struct Sheet {
+struct SheetParser {
     /// For each column, whether its default style strikes through.
     struck_columns: Vec<bool>,
     lines_before: u32,
     row_count: u32,
     repeated: u32,
-    filling: RowBuilder,
+    row_builder: RowBuilder,
     column: usize,
     cell: Cell,
 }
@@ -121,10 +121,10 @@ struct Cell {
     is_in_paragraph: bool,
 }
 
-impl Sheet {
-    fn take(&mut self, node: Node<'_>, struck_styles: &HashSet<String>) {
-        let strikes = |it: &Element<'_>, name| it.get(name).map(|style| struck_styles.contains(&style));
-        let count = |it: &Element<'_>| it.number("number-columns-repeated").unwrap_or(1) as usize;
+impl SheetParser {
+    fn feed_node(&mut self, node: Node<'_>, struck_styles: &HashSet<String>) {
+        let strikes = |it: &Element<'_>, name| it.attribute(name).map(|style| struck_styles.contains(&style));
+        let count = |it: &Element<'_>| it.number_attribute("number-columns-repeated").unwrap_or(1) as usize;
         let cell = &mut self.cell;
         match node {
             Node::Open("table-column", it) => {
@@ -132,7 +132,7 @@ impl Sheet {
                 self.struck_columns.resize(width, strikes(&it, "default-cell-style-name") == Some(true));
             }
             Node::Open("table-row", it) => {
-                (self.row_count, self.column) = (it.number("number-rows-repeated").unwrap_or(1), 0)
+                (self.row_count, self.column) = (it.number_attribute("number-rows-repeated").unwrap_or(1), 0)
             }
             Node::Open("table-cell" | "covered-table-cell", it) => {
                 let is_struck = strikes(&it, "style-name").or(self.struck_columns.get(self.column).copied());
@@ -147,12 +147,14 @@ impl Sheet {
             Node::Open("annotation", _) => cell.is_in_note = true,
             Node::Close("annotation") => cell.is_in_note = false,
             Node::Open("p", _) => cell.is_in_paragraph = true,
-            Node::Open("s", it) => cell.write(&" ".repeat(it.number("c").unwrap_or(1).min(100) as usize)),
-            Node::Open("tab", _) => cell.write("\t"),
-            Node::Open("line-break", _) => cell.write("\n"),
-            Node::Text(text) => cell.write(text),
+            Node::Open("s", it) => {
+                cell.append_text(&" ".repeat(it.number_attribute("c").unwrap_or(1).min(100) as usize))
+            }
+            Node::Open("tab", _) => cell.append_text("\t"),
+            Node::Open("line-break", _) => cell.append_text("\n"),
+            Node::Text(text) => cell.append_text(text),
             Node::Close("p") => {
-                cell.write("\n");
+                cell.append_text("\n");
                 cell.is_in_paragraph = false;
             }
             Node::Close("table-cell" | "covered-table-cell") => self.end_cell(),
@@ -163,12 +165,12 @@ impl Sheet {
     fn end_cell(&mut self) {
         let Cell { count, value, text, note, is_struck, .. } = std::mem::take(&mut self.cell);
         let text = value.unwrap_or_else(|| text.trim_end_matches('\n').to_owned());
-        self.filling.row.marks.add_note(&note);
+        self.row_builder.row.marks.add_note(&note);
         if !text.is_empty() {
-            self.filling.row.marks.is_struck |= is_struck;
+            self.row_builder.row.marks.is_struck |= is_struck;
             for column in (self.column..).take(count.min(COLUMNS_MAX + 1)) {
-                if self.filling.row.fault.is_none() {
-                    self.filling.put(column, text.clone());
+                if self.row_builder.row.fault.is_none() {
+                    self.row_builder.set_cell(column, text.clone());
                 }
             }
         }
@@ -177,7 +179,7 @@ impl Sheet {
 
     fn end_row(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> ControlFlow<()> {
         let first = self.lines_before.saturating_add(1);
-        let row = self.filling.finish(0);
+        let row = self.row_builder.finish(0);
         self.lines_before = self.lines_before.saturating_add(self.row_count);
         if row.cells.is_empty() && row.fault.is_none() {
             return Continue(());
@@ -192,7 +194,7 @@ impl Sheet {
 
 impl Cell {
     /// Appends text. An oversized text stops growing just past the limit, so that its row is refused.
-    fn write(&mut self, text: &str) {
+    fn append_text(&mut self, text: &str) {
         let written = if self.is_in_note { &mut self.note } else { &mut self.text };
         if self.is_in_paragraph && written.len() <= LINE_BYTES_MAX {
             written.push_str(text);
@@ -202,12 +204,13 @@ impl Cell {
 
 /// Formats the cell's value the same way as in an XLSX workbook.
 fn value_of(cell: &Element<'_>) -> Option<String> {
-    match cell.get("value-type")?.as_str() {
-        "float" | "percentage" | "currency" => Some(number_text(cell.get("value")?.parse().ok()?)),
-        "boolean" => Some(if cell.get("boolean-value")? == "true" { "VERDADEIRO" } else { "FALSO" }.to_owned()),
-        "date" => Some(cell.get("date-value")?.replace('T', " ").trim_end_matches(" 00:00:00").to_owned()),
+    match cell.attribute("value-type")?.as_str() {
+        "float" | "percentage" | "currency" => Some(number_text(cell.attribute("value")?.parse().ok()?)),
+        "boolean" => Some(if cell.attribute("boolean-value")? == "true" { "VERDADEIRO" } else { "FALSO" }.to_owned()),
+        "date" => Some(cell.attribute("date-value")?.replace('T', " ").trim_end_matches(" 00:00:00").to_owned()),
         "time" => {
-            let seconds = cell.get("time-value")?.parse::<jiff::SignedDuration>().ok()?.as_secs_f64().round() as u64;
+            let seconds =
+                cell.attribute("time-value")?.parse::<jiff::SignedDuration>().ok()?.as_secs_f64().round() as u64;
             Some(format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60))
         }
         "error" => Some(cells::ERROR.to_owned()),

@@ -1,6 +1,6 @@
 //! The rows of an XLS workbook. The library holds all sheets in memory.
 
-use super::{RowBuilder, catch_damage, invalid, text_of};
+use super::{RowBuilder, catch_library_failure, invalid_data_error, text_of};
 use crate::fault::Fault;
 use crate::table::source::rows::{Row, RowOrigin, RowSource};
 use calamine::{Data, DataRef, Range, Reader, SheetVisible, XlsError, XlsOptions};
@@ -25,7 +25,7 @@ impl Xls {
         let has_marks = has_notes_or_strikes(&bytes);
         let mut options = XlsOptions::default();
         options.max_cells = usize::try_from(held_bytes_max / CELL_BYTES).unwrap_or(usize::MAX);
-        match catch_damage(|| Ok::<_, Fault>(calamine::Xls::new_with_options(Cursor::new(bytes), options)))? {
+        match catch_library_failure(|| Ok::<_, Fault>(calamine::Xls::new_with_options(Cursor::new(bytes), options)))? {
             Ok(cells) => Ok(Self { cells, has_marks }),
             Err(XlsError::Password) => Err(Fault::Encrypted),
             Err(XlsError::CellLimitExceeded { .. }) => Err(Fault::TooLarge),
@@ -33,7 +33,7 @@ impl Xls {
         }
     }
 
-    pub(super) fn names(&self) -> Vec<String> {
+    pub(super) fn sheet_names(&self) -> Vec<String> {
         self.cells.sheet_names()
     }
 
@@ -41,7 +41,7 @@ impl Xls {
         let sheet = self.cells.sheets_metadata().get(sheet).cloned();
         let is_hidden = sheet.as_ref().is_some_and(|sheet| sheet.visible != SheetVisible::Visible);
         let origin = RowOrigin::Sheet { is_hidden, counts_from_1904: self.cells.has_1904_epoch() };
-        let cells = sheet.and_then(|sheet| catch_damage(|| self.cells.worksheet_range(&sheet.name)).ok());
+        let cells = sheet.and_then(|sheet| catch_library_failure(|| self.cells.worksheet_range(&sheet.name)).ok());
         SheetRows { cells, origin, has_marks: self.has_marks }
     }
 }
@@ -74,20 +74,20 @@ impl RowSource for SheetRows {
     }
 
     fn visit_rows(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
-        let cells = self.cells.as_ref().ok_or_else(|| invalid(Fault::Damaged))?;
+        let cells = self.cells.as_ref().ok_or_else(|| invalid_data_error(Fault::Damaged))?;
         let (top, left) = cells.start().unwrap_or_default();
         let _ = (top.saturating_add(1)..).zip(cells.rows()).try_for_each(|(line, values)| {
-            let mut filling = RowBuilder::default();
+            let mut row_builder = RowBuilder::default();
             for (column, value) in (left as usize..).zip(values).filter(|(_, value)| **value != Data::Empty) {
-                filling.put(column, text_of(borrowed(value)));
+                row_builder.set_cell(column, text_of(as_data_ref(value)));
             }
-            visit(filling.finish(line))
+            visit(row_builder.finish(line))
         });
         Ok(())
     }
 }
 
-fn borrowed(value: &Data) -> DataRef<'_> {
+fn as_data_ref(value: &Data) -> DataRef<'_> {
     match value {
         Data::Empty => DataRef::Empty,
         Data::String(text) | Data::DateTimeIso(text) | Data::DurationIso(text) => DataRef::SharedString(text),

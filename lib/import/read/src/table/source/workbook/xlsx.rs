@@ -3,7 +3,7 @@
 //! Merged cells are not filled, because a sheet lists them only at its end.
 
 use super::marks::{self, SheetMarks};
-use super::{RowBuilder, catch_damage, invalid, text_of};
+use super::{RowBuilder, catch_library_failure, invalid_data_error, text_of};
 use crate::fault::Fault;
 use crate::table::source::cells;
 use crate::table::source::rows::{Row, RowOrigin, RowSource};
@@ -24,10 +24,10 @@ impl<R: Read + Seek> Xlsx<R> {
         let marks = marks::read(&mut archive)?;
         let mut file = archive.into_inner();
         file.rewind().map_err(|_| Fault::Unreadable)?;
-        Ok(Self { cells: catch_damage(|| calamine::Xlsx::new(file))?, marks })
+        Ok(Self { cells: catch_library_failure(|| calamine::Xlsx::new(file))?, marks })
     }
 
-    pub(super) fn names(&self) -> Vec<String> {
+    pub(super) fn sheet_names(&self) -> Vec<String> {
         self.cells.sheet_names()
     }
 
@@ -55,35 +55,37 @@ impl<R: Read + Seek> RowSource for SheetRows<'_, R> {
     }
 
     fn visit_rows(&mut self, visit: &mut dyn FnMut(Row) -> ControlFlow<()>) -> io::Result<()> {
-        let sheet = self.sheet.as_ref().ok_or_else(|| invalid(Fault::Damaged))?;
+        let sheet = self.sheet.as_ref().ok_or_else(|| invalid_data_error(Fault::Damaged))?;
         if sheet.typ != SheetType::WorkSheet {
             return Ok(());
         }
         let (xlsx, marks) = (&mut *self.xlsx, self.marks);
-        let mut reader =
-            catch_damage(move || calamine::Xlsx::worksheet_cells_reader(xlsx, &sheet.name)).map_err(invalid)?;
-        let mut finish = |filling: &mut RowBuilder, line: u32| {
+        let mut reader = catch_library_failure(move || calamine::Xlsx::worksheet_cells_reader(xlsx, &sheet.name))
+            .map_err(invalid_data_error)?;
+        let mut finish = |row_builder: &mut RowBuilder, line: u32| {
             let marks = marks.and_then(|marks| marks.rows.get(&line)).cloned().unwrap_or_default();
-            visit(Row { marks, ..filling.finish(line) })
+            visit(Row { marks, ..row_builder.finish(line) })
         };
-        let mut filling = RowBuilder::default();
+        let mut row_builder = RowBuilder::default();
         let mut current = 0;
-        while let Some(cell) = catch_damage(|| reader.next_cell_with_formula_metadata()).map_err(invalid)? {
+        while let Some(cell) =
+            catch_library_failure(|| reader.next_cell_with_formula_metadata()).map_err(invalid_data_error)?
+        {
             let line = cell.pos.0.saturating_add(1);
             let column = cell.pos.1 as usize;
             if line < current {
-                return Err(invalid(Fault::Damaged));
+                return Err(invalid_data_error(Fault::Damaged));
             }
-            if line > current && finish(&mut filling, std::mem::replace(&mut current, line)).is_break() {
+            if line > current && finish(&mut row_builder, std::mem::replace(&mut current, line)).is_break() {
                 return Ok(());
             }
             match cell.value {
-                DataRef::Empty if cell.formula.is_some() => filling.put(column, cells::ERROR.to_owned()),
+                DataRef::Empty if cell.formula.is_some() => row_builder.set_cell(column, cells::ERROR.to_owned()),
                 DataRef::Empty => {}
-                value => filling.put(column, text_of(value)),
+                value => row_builder.set_cell(column, text_of(value)),
             }
         }
-        let _ = finish(&mut filling, current);
+        let _ = finish(&mut row_builder, current);
         Ok(())
     }
 }

@@ -16,30 +16,30 @@ pub(super) enum Node<'a> {
 pub(super) struct Element<'a>(&'a BytesStart<'a>);
 
 impl Element<'_> {
-    pub(super) fn get(&self, name: &str) -> Option<String> {
+    pub(super) fn attribute(&self, name: &str) -> Option<String> {
         let mut attributes = self.0.attributes();
         let found =
             attributes.with_checks(false).map_while(Result::ok).find(|it| it.key.local_name().as_ref() == name)?;
         Some(unescape(&found.value).ok()?.into_owned())
     }
 
-    pub(super) fn number(&self, name: &str) -> Option<u32> {
-        self.get(name)?.parse().ok()
+    pub(super) fn number_attribute(&self, name: &str) -> Option<u32> {
+        self.attribute(name)?.parse().ok()
     }
 }
 
 /// Visits nothing if the archive lacks the member.
-pub(super) fn read(
+pub(super) fn visit_member(
     archive: &mut ZipArchive<impl Read + Seek>,
     member: &str,
     visit: &mut dyn FnMut(Node<'_>) -> ControlFlow<()>,
 ) -> Result<(), Fault> {
     let Some(index) = archive.index_for_name(member) else { return Ok(()) };
     let mut member = archive.by_index(index).map_err(|_| Fault::Damaged)?;
-    stream(&mut member, visit)
+    visit_nodes(&mut member, visit)
 }
 
-fn stream(member: &mut dyn Read, visit: &mut dyn FnMut(Node<'_>) -> ControlFlow<()>) -> Result<(), Fault> {
+fn visit_nodes(member: &mut dyn Read, visit: &mut dyn FnMut(Node<'_>) -> ControlFlow<()>) -> Result<(), Fault> {
     let mut reader = quick_xml::Reader::from_reader(BufReader::new(member));
     let mut buffer = Vec::new();
     // The check of end tags would keep every open element in memory.

@@ -5,7 +5,7 @@
 //! bundle: (key length u16 BE | value length u32 BE | key | value)+        in key order, each key once
 //! ```
 
-use crate::storage::keyspaces::{KEY_BYTES_MAX, PART};
+use crate::storage::keyspaces::{KEY_BYTES_MAX, PART_PREFIX};
 use crate::storage::state::engine::EngineError;
 use std::cmp::Ordering;
 
@@ -15,28 +15,28 @@ const BUNDLE_BYTES: usize = 2 * 1024;
 const HEAD_BYTES: usize = 6;
 
 /// A bundle's key in sled, and the bundle's bytes.
-pub(super) type KeyedBundle = (Vec<u8>, Vec<u8>);
+pub(super) type KeyedRowBundle = (Vec<u8>, Vec<u8>);
 type RowRef<'a> = (&'a [u8], &'a [u8]);
 
-/// sled returned bytes that no [`Bundler`] wrote.
+/// sled returned bytes that no [`RowBundler`] wrote.
 #[derive(Debug, thiserror::Error)]
 #[error("rows that are kept together cannot be parsed")]
 struct MalformedBundle;
 
 /// The rows of a bundle, in order. An error is the last item.
-pub(super) fn rows(bundle: &[u8]) -> impl Iterator<Item = Result<RowRef<'_>, EngineError>> {
+pub(super) fn rows_in_bundle(bundle: &[u8]) -> impl Iterator<Item = Result<RowRef<'_>, EngineError>> {
     let mut rest = bundle;
     std::iter::from_fn(move || {
         if rest.is_empty() {
             return None;
         }
-        let row = split_row(rest);
-        rest = row.map_or(&[], |(_, after)| after);
+        let row = split_first_row(rest);
+        rest = row.map_or(&[], |(_, rest_bytes)| rest_bytes);
         Some(row.map(|(row, _)| row).ok_or_else(|| EngineError::fault(MalformedBundle)))
     })
 }
 
-fn split_row(bytes: &[u8]) -> Option<(RowRef<'_>, &[u8])> {
+fn split_first_row(bytes: &[u8]) -> Option<(RowRef<'_>, &[u8])> {
     let (key_length, bytes) = bytes.split_first_chunk()?;
     let (value_length, bytes) = bytes.split_first_chunk()?;
     let (key, bytes) = bytes.split_at_checked(usize::from(u16::from_be_bytes(*key_length)))?;
@@ -45,10 +45,10 @@ fn split_row(bytes: &[u8]) -> Option<(RowRef<'_>, &[u8])> {
 }
 
 /// Returns the value of `key` in a bundle.
-pub(super) fn find<'a>(bundle: &'a [u8], key: &[u8]) -> Result<Option<&'a [u8]>, EngineError> {
-    for row in rows(bundle) {
-        let (at, value) = row?;
-        match at.cmp(key) {
+pub(super) fn find_row<'a>(bundle: &'a [u8], key: &[u8]) -> Result<Option<&'a [u8]>, EngineError> {
+    for row in rows_in_bundle(bundle) {
+        let (row_key, value) = row?;
+        match row_key.cmp(key) {
             Ordering::Less => {}
             Ordering::Equal => return Ok(Some(value)),
             Ordering::Greater => break,
@@ -59,19 +59,19 @@ pub(super) fn find<'a>(bundle: &'a [u8], key: &[u8]) -> Result<Option<&'a [u8]>,
 
 /// Packs rows into bundles.
 #[derive(Default)]
-pub(super) struct Bundler {
-    closed: Vec<KeyedBundle>,
-    open: Option<KeyedBundle>,
+pub(super) struct RowBundler {
+    full_bundles: Vec<KeyedRowBundle>,
+    open_bundle: Option<KeyedRowBundle>,
     last_key: Vec<u8>,
 }
 
-impl Bundler {
+impl RowBundler {
     /// Adds a row. Rows must come in key order, except the parts of long rows, so each part gets its own bundle.
-    pub(super) fn add(&mut self, key: &[u8], value: &[u8]) -> Result<(), EngineError> {
-        let mut alone = (key.to_vec(), Vec::new());
-        if key.first() == Some(&PART) {
-            put(&mut alone.1, &(key, value));
-            self.closed.push(alone);
+    pub(super) fn add_row(&mut self, key: &[u8], value: &[u8]) -> Result<(), EngineError> {
+        let mut new_bundle = (key.to_vec(), Vec::new());
+        if key.first() == Some(&PART_PREFIX) {
+            append_row(&mut new_bundle.1, &(key, value));
+            self.full_bundles.push(new_bundle);
             return Ok(());
         }
         if key <= self.last_key.as_slice() {
@@ -79,22 +79,22 @@ impl Bundler {
         }
         key.clone_into(&mut self.last_key);
         let bytes = HEAD_BYTES + key.len() + value.len();
-        self.closed.extend(self.open.take_if(|(_, bundle)| bundle.len() + bytes > BUNDLE_BYTES));
-        put(&mut self.open.get_or_insert(alone).1, &(key, value));
+        self.full_bundles.extend(self.open_bundle.take_if(|(_, bundle)| bundle.len() + bytes > BUNDLE_BYTES));
+        append_row(&mut self.open_bundle.get_or_insert(new_bundle).1, &(key, value));
         Ok(())
     }
 
-    pub(super) fn take_full_bundles(&mut self) -> Vec<KeyedBundle> {
-        std::mem::take(&mut self.closed)
+    pub(super) fn take_full_bundles(&mut self) -> Vec<KeyedRowBundle> {
+        std::mem::take(&mut self.full_bundles)
     }
 
-    pub(super) fn finish(mut self) -> Vec<KeyedBundle> {
-        self.closed.extend(self.open);
-        self.closed
+    pub(super) fn finish(mut self) -> Vec<KeyedRowBundle> {
+        self.full_bundles.extend(self.open_bundle);
+        self.full_bundles
     }
 }
 
-fn put(bytes: &mut Vec<u8>, (key, value): &RowRef<'_>) {
+fn append_row(bytes: &mut Vec<u8>, (key, value): &RowRef<'_>) {
     debug_assert!(key.len() <= KEY_BYTES_MAX + 8, "the rails above bound keys");
     let key_length = u16::try_from(key.len()).expect("keys are at most KEY_BYTES_MAX long and a part's number");
     let value_length = u32::try_from(value.len()).expect("a stored value is a sealed part of PART_BYTES at most");
@@ -109,18 +109,18 @@ fn put(bytes: &mut Vec<u8>, (key, value): &RowRef<'_>) {
 mod tests {
     use super::*;
 
-    fn bundled(lengths: &[(u8, usize)]) -> Result<Vec<KeyedBundle>, EngineError> {
-        let mut bundler = Bundler::default();
-        lengths.iter().try_for_each(|(key, length)| bundler.add(&[*key], &vec![7; *length]))?;
+    fn bundled(lengths: &[(u8, usize)]) -> Result<Vec<KeyedRowBundle>, EngineError> {
+        let mut bundler = RowBundler::default();
+        lengths.iter().try_for_each(|(key, length)| bundler.add_row(&[*key], &vec![7; *length]))?;
         Ok(bundler.finish())
     }
 
     #[test]
     fn rows_share_bundles_except_parts_and_long_rows() {
-        let bundles = bundled(&[(16, 900), (PART, 9), (17, 900), (18, 900), (19, 4_000), (20, 0)]).unwrap();
-        let keys = |bundle: &[u8]| Vec::from_iter(rows(bundle).map(|row| row.unwrap().0[0]));
+        let bundles = bundled(&[(16, 900), (PART_PREFIX, 9), (17, 900), (18, 900), (19, 4_000), (20, 0)]).unwrap();
+        let keys = |bundle: &[u8]| Vec::from_iter(rows_in_bundle(bundle).map(|row| row.unwrap().0[0]));
         let found = Vec::from_iter(bundles.iter().map(|(_, bundle)| keys(bundle)));
-        assert_eq!(found, [vec![PART], vec![16, 17], vec![18], vec![19], vec![20]]);
+        assert_eq!(found, [vec![PART_PREFIX], vec![16, 17], vec![18], vec![19], vec![20]]);
         assert!(bundled(&[(17, 1), (16, 1)]).is_err());
     }
 
@@ -128,7 +128,7 @@ mod tests {
     fn a_truncated_bundle_is_an_error_rather_than_fewer_rows() {
         let held = bundled(&[(16, 3), (17, 3)]).unwrap().remove(0).1;
         for cut in (1..held.len()).filter(|cut| *cut != held.len() / 2) {
-            assert!(rows(&held[..cut]).any(|row| row.is_err()), "cut at {cut}");
+            assert!(rows_in_bundle(&held[..cut]).any(|row| row.is_err()), "cut at {cut}");
         }
     }
 }

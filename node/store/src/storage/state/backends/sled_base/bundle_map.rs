@@ -1,30 +1,36 @@
 //! Maps rows to bundles: it finds a row, and reads a range. `bundle` defines the content of one bundle.
 
-use super::bundle::{self, KeyedBundle};
+use super::bundle::{self, KeyedRowBundle};
 use crate::storage::state::engine::{EngineError, RowVisitor};
 use plantao_node_types::view::Order;
 
 /// An ordered map from keys to bundles.
-pub(super) trait BundleMap {
+pub(super) trait RowBundleMap {
     /// Visits `from <= key < to` in ascending order; `from` may be empty, and is at most `to`.
-    fn visit(&self, from: &[u8], to: &[u8], visit: RowVisitor<'_>) -> Result<(), EngineError>;
+    fn visit_bundles(&self, from: &[u8], to: &[u8], visit: RowVisitor<'_>) -> Result<(), EngineError>;
 
     /// The last bundle whose key is below `bound`, with its key.
-    fn last_below(&self, bound: &[u8]) -> Result<Option<KeyedBundle>, EngineError>;
+    fn last_bundle_below(&self, bound: &[u8]) -> Result<Option<KeyedRowBundle>, EngineError>;
 
     /// The last bundle whose key is not above `key`, with its key.
-    fn at(&self, key: &[u8]) -> Result<Option<KeyedBundle>, EngineError> {
-        self.last_below(&successor(key))
+    fn bundle_for_key(&self, key: &[u8]) -> Result<Option<KeyedRowBundle>, EngineError> {
+        self.last_bundle_below(&next_key(key))
     }
 
-    fn row(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
-        let Some((_, bundle)) = self.at(key)? else { return Ok(None) };
-        Ok(bundle::find(&bundle, key)?.map(<[u8]>::to_vec))
+    fn get_row(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
+        let Some((_, bundle)) = self.bundle_for_key(key)? else { return Ok(None) };
+        Ok(bundle::find_row(&bundle, key)?.map(<[u8]>::to_vec))
     }
 
-    fn rows(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
+    fn visit_rows_in_range(
+        &self,
+        from: &[u8],
+        to: &[u8],
+        order: Order,
+        visit: RowVisitor<'_>,
+    ) -> Result<(), EngineError> {
         let mut visit_rows = |bundle: &[u8]| {
-            let rows = bundle::rows(bundle).collect::<Result<Vec<_>, _>>()?;
+            let rows = bundle::rows_in_bundle(bundle).collect::<Result<Vec<_>, _>>()?;
             let mut inside = rows.into_iter().filter(|(key, _)| *key >= from && *key < to);
             Ok(match order {
                 Order::Ascending => inside.all(|(key, value)| visit(key, value)),
@@ -34,9 +40,9 @@ pub(super) trait BundleMap {
         match order {
             Order::Ascending => {
                 // The first rows of the range may be in a bundle whose key is below `from`.
-                let first = self.at(from)?.map_or_else(|| from.to_vec(), |(at, _)| at);
+                let first = self.bundle_for_key(from)?.map_or_else(|| from.to_vec(), |(bundle_key, _)| bundle_key);
                 let mut should_continue = Ok(true);
-                self.visit(&first, to, &mut |_, bundle| {
+                self.visit_bundles(&first, to, &mut |_, bundle| {
                     should_continue = visit_rows(bundle);
                     matches!(should_continue, Ok(true))
                 })?;
@@ -45,10 +51,10 @@ pub(super) trait BundleMap {
             Order::Descending => {
                 let mut bound = to.to_vec();
                 while from < bound.as_slice()
-                    && let Some((at, bundle)) = self.last_below(&bound)?
+                    && let Some((bundle_key, bundle)) = self.last_bundle_below(&bound)?
                     && visit_rows(&bundle)?
                 {
-                    bound = at;
+                    bound = bundle_key;
                 }
                 Ok(())
             }
@@ -57,6 +63,6 @@ pub(super) trait BundleMap {
 }
 
 /// The lowest key above `key`.
-fn successor(key: &[u8]) -> Vec<u8> {
+fn next_key(key: &[u8]) -> Vec<u8> {
     [key, &[0]].concat()
 }

@@ -13,9 +13,9 @@ const WORDS_MAX: usize = 2 << 20;
 /// With this many of a word's 64 bits set, about one absent key in fifty is a false positive.
 const BITS_SET_MAX: u64 = 24;
 
-pub(super) struct KeyFilter(Vec<u64>);
+pub(super) struct KeyBloomFilter(Vec<u64>);
 
-impl KeyFilter {
+impl KeyBloomFilter {
     /// Returns a filter of the maximum size, for an unknown number of keys. [`Self::shrink_to_fit`] frees the excess later.
     pub(super) fn with_max_size() -> Self {
         Self(vec![0; WORDS_MAX])
@@ -43,7 +43,7 @@ impl KeyFilter {
         self.0[word] |= bits;
     }
 
-    pub(super) fn may_have(&self, key: &[u8]) -> bool {
+    pub(super) fn may_contain(&self, key: &[u8]) -> bool {
         let (word, bits) = self.word_and_bits(key);
         self.0[word] & bits == bits
     }
@@ -52,8 +52,8 @@ impl KeyFilter {
     pub(super) fn shrink_to_fit(self) -> Self {
         let bits_set: u64 = self.0.iter().map(|word| u64::from(word.count_ones())).sum();
         let mut words = vec![0; (bits_set.div_ceil(BITS_SET_MAX) as usize).next_power_of_two().min(WORDS_MAX)];
-        for (at, word) in (0..words.len()).cycle().zip(self.0) {
-            words[at] |= word;
+        for (index, word) in (0..words.len()).cycle().zip(self.0) {
+            words[index] |= word;
         }
         Self(words)
     }
@@ -66,11 +66,11 @@ mod tests {
 
     #[test]
     fn stored_key_filter_has_no_false_negatives_and_few_false_positives() {
-        let (dir, mut filter) = (tempfile::tempdir().unwrap(), KeyFilter::with_max_size());
+        let (dir, mut filter) = (tempfile::tempdir().unwrap(), KeyBloomFilter::with_max_size());
         (0..10_000_u32).for_each(|key| filter.insert(&key.to_be_bytes()));
         filter.shrink_to_fit().write(&dir.path().join("filter")).unwrap();
-        let filter = KeyFilter::read(&dir.path().join("filter")).unwrap();
-        let passing = |keys: std::ops::Range<u32>| keys.filter(|key| filter.may_have(&key.to_be_bytes())).count();
+        let filter = KeyBloomFilter::read(&dir.path().join("filter")).unwrap();
+        let passing = |keys: std::ops::Range<u32>| keys.filter(|key| filter.may_contain(&key.to_be_bytes())).count();
         assert_eq!((passing(0..10_000), filter.0.len()), (10_000, 2_048));
         assert!(passing(10_000..20_000) < 300);
     }

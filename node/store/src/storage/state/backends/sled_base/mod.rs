@@ -8,10 +8,10 @@
 //!       └ sled::Tree   each bundle under the key that its first row had when it was made
 //! ```
 
-use crate::storage::state::engine::{EngineError, RawBatch, RawView, RowVisitor};
-use bundle::{Bundler, KeyedBundle};
-use bundle_map::BundleMap;
-use filter::KeyFilter;
+use crate::storage::state::engine::{EngineError, RawBatch, RawRowView, RowVisitor};
+use bundle::{KeyedRowBundle, RowBundler};
+use bundle_map::RowBundleMap;
+use filter::KeyBloomFilter;
 use plantao_node_base::memory;
 use plantao_node_types::view::Order;
 use seek_hints::SeekHints;
@@ -24,7 +24,7 @@ mod bundle_map;
 mod filter;
 mod seek_hints;
 
-const FILTER: &str = "filter";
+const FILTER_FILE: &str = "filter";
 /// The name of the tree of bundles. The earlier layout stored rows in sled's default tree.
 const TREE: &str = "bundles";
 /// The page cache; sled keeps one more page for each of its 256 lists. 20 MiB used as much CPU time and more memory.
@@ -40,7 +40,7 @@ pub(crate) struct SledBase {
     tree: sled::Tree,
     seek_hints: SeekHints,
     /// Empty in a directory that an earlier version wrote.
-    filter: OnceLock<KeyFilter>,
+    filter: OnceLock<KeyBloomFilter>,
     dir: PathBuf,
 }
 
@@ -62,30 +62,30 @@ impl SledBase {
             return Err(EngineError::EarlierLayout);
         }
         let tree = database.open_tree(TREE).map_err(EngineError::fault)?;
-        let filter = KeyFilter::read(&dir.join(FILTER)).map_or_else(OnceLock::new, OnceLock::from);
+        let filter = KeyBloomFilter::read(&dir.join(FILTER_FILE)).map_or_else(OnceLock::new, OnceLock::from);
         Ok(Self { database, tree, seek_hints: SeekHints::default(), filter, dir: dir.to_owned() })
     }
 
     /// Fills a new base, as [`Engine::load`](super::state::engine::Engine::load) describes.
     pub(crate) fn load(&self, batches: &mut dyn Iterator<Item = RawBatch>) -> Result<(), EngineError> {
-        let mut bundler = Bundler::default();
-        let mut filter = KeyFilter::with_max_size();
+        let mut bundler = RowBundler::default();
+        let mut filter = KeyBloomFilter::with_max_size();
         for batch in batches {
             for (key, value) in batch.iter().filter_map(|(key, value)| Some((key, value.as_ref()?))) {
                 filter.insert(key);
-                bundler.add(key, value)?;
+                bundler.add_row(key, value)?;
             }
-            self.insert(bundler.take_full_bundles())?;
+            self.insert_bundles(bundler.take_full_bundles())?;
         }
-        self.insert(bundler.finish())?;
+        self.insert_bundles(bundler.finish())?;
         let filter = filter.shrink_to_fit();
-        filter.write(&self.dir.join(FILTER)).map_err(EngineError::fault)?;
+        filter.write(&self.dir.join(FILTER_FILE)).map_err(EngineError::fault)?;
         self.filter.set(filter).map_err(|_| EngineError::fault(std::io::Error::other("the base was filled before")))
     }
 
-    fn insert(&self, bundles: Vec<KeyedBundle>) -> Result<(), EngineError> {
-        for some in bundles.chunks(BUNDLES_PER_COLLECTION) {
-            for (key, bundle) in some {
+    fn insert_bundles(&self, bundles: Vec<KeyedRowBundle>) -> Result<(), EngineError> {
+        for group in bundles.chunks(BUNDLES_PER_COLLECTION) {
+            for (key, bundle) in group {
                 self.tree.insert(key.as_slice(), bundle.as_slice()).map_err(EngineError::fault)?;
             }
             // Replaced pages wait for crossbeam's collector, which by itself frees only a little every 128 pins.
@@ -95,8 +95,8 @@ impl SledBase {
     }
 
     /// `false` if the base certainly lacks this key.
-    pub(crate) fn may_have(&self, key: &[u8]) -> bool {
-        self.filter.get().is_none_or(|filter| filter.may_have(key))
+    pub(crate) fn may_contain(&self, key: &[u8]) -> bool {
+        self.filter.get().is_none_or(|filter| filter.may_contain(key))
     }
 
     pub(crate) fn sync(&self) -> Result<(), EngineError> {
@@ -109,13 +109,13 @@ impl SledBase {
     }
 
     /// Checks only that sled can still read. The next flush reports a fault in sled's threads.
-    pub(crate) fn health(&self) -> Result<(), EngineError> {
+    pub(crate) fn check_health(&self) -> Result<(), EngineError> {
         self.tree.get([]).map(drop).map_err(EngineError::fault)
     }
 
     /// Iterates over the bundles with `from <= key < to`. The return type hides sled's backward iteration, which panics on some
     /// keys.
-    fn walk(
+    fn bundles_in_range(
         &self,
         from: &[u8],
         to: &[u8],
@@ -124,18 +124,18 @@ impl SledBase {
     }
 }
 
-impl BundleMap for SledBase {
-    fn last_below(&self, bound: &[u8]) -> Result<Option<KeyedBundle>, EngineError> {
-        let found = self.seek_hints.last_below(bound, |from, to| self.walk(from, to))?;
-        Ok(found.map(|(key, bundle)| (key.to_vec(), bundle.to_vec())))
+impl RowBundleMap for SledBase {
+    fn last_bundle_below(&self, bound: &[u8]) -> Result<Option<KeyedRowBundle>, EngineError> {
+        let entry = self.seek_hints.last_entry_below(bound, |from, to| self.bundles_in_range(from, to))?;
+        Ok(entry.map(|(key, bundle)| (key.to_vec(), bundle.to_vec())))
     }
 
-    fn visit(&self, from: &[u8], to: &[u8], visit: RowVisitor<'_>) -> Result<(), EngineError> {
-        for (walked, bundle) in self.walk(from, to).enumerate() {
+    fn visit_bundles(&self, from: &[u8], to: &[u8], visit: RowVisitor<'_>) -> Result<(), EngineError> {
+        for (count, bundle) in self.bundles_in_range(from, to).enumerate() {
             let (key, value) = bundle?;
             // sled evicts pages only when one of its 256 access lists reaches 64 reads. A scan reads each page once, so 16,384
             // pages, many times the cache size, would stay in memory until as many reads follow. The extra `get` prevents that.
-            if walked >= SHORT_WALK {
+            if count >= SHORT_WALK {
                 self.tree.get(&key).map_err(EngineError::fault)?;
             }
             if !visit(&key, &value) {
@@ -146,17 +146,17 @@ impl BundleMap for SledBase {
     }
 }
 
-impl RawView for SledBase {
+impl RawRowView for SledBase {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, EngineError> {
-        if self.may_have(key) { self.row(key) } else { Ok(None) }
+        if self.may_contain(key) { self.get_row(key) } else { Ok(None) }
     }
 
     /// Also checks each key against the filter, because a damaged filter would hide rows from `get`. A start scans the rows this
     /// way.
     fn range(&self, from: &[u8], to: &[u8], order: Order, visit: RowVisitor<'_>) -> Result<(), EngineError> {
         let mut is_known = true;
-        self.rows(from, to, order, &mut |key, value| {
-            is_known = self.may_have(key);
+        self.visit_rows_in_range(from, to, order, &mut |key, value| {
+            is_known = self.may_contain(key);
             is_known && visit(key, value)
         })?;
         if is_known { Ok(()) } else { Err(EngineError::fault(std::io::Error::other("the filter of keys is damaged"))) }

@@ -23,7 +23,7 @@ pub(super) struct SeekHints(Mutex<BTreeSet<Box<[u8]>>>);
 
 impl SeekHints {
     /// The last entry whose key is below `bound`. `walk(from, to)` gives the entries with `from <= key < to`, in order.
-    pub(super) fn last_below<K: AsRef<[u8]>, V, Walk: Iterator<Item = Result<(K, V), EngineError>>>(
+    pub(super) fn last_entry_below<K: AsRef<[u8]>, V, Walk: Iterator<Item = Result<(K, V), EngineError>>>(
         &self,
         bound: &[u8],
         walk: impl Fn(&[u8], &[u8]) -> Walk,
@@ -31,15 +31,15 @@ impl SeekHints {
         // No key lies between `to` and `bound`, and `found` is the highest entry seen below them.
         let mut from = self.nearest_hint_below(bound);
         let mut to = bound.to_vec();
-        let mut found = None;
+        let mut best = None;
         let mut is_near = true;
         loop {
             let mut steps = 0;
             for entry in walk(&from, &to).take(STEPS_MAX) {
-                found = Some(entry?);
+                best = Some(entry?);
                 steps += 1;
             }
-            let Some((key, _)) = &found else {
+            let Some((key, _)) = &best else {
                 if from.is_empty() {
                     return Ok(None);
                 }
@@ -50,17 +50,17 @@ impl SeekHints {
             };
             is_near &= steps <= STEPS_NEAR;
             if !is_near {
-                self.insert(key.as_ref());
+                self.add_hint(key.as_ref());
             }
             match steps {
                 0 => to = from,
                 STEPS_MAX => {}
-                _ => return Ok(found),
+                _ => return Ok(best),
             }
             // One step more in each round ends the search at the last key, which halving alone would only approach.
-            let Some(next) = walk(&[key.as_ref(), &[0]].concat(), &to).next().transpose()? else { return Ok(found) };
+            let Some(next) = walk(&[key.as_ref(), &[0]].concat(), &to).next().transpose()? else { return Ok(best) };
             from = midpoint_key(next.0.as_ref(), &to);
-            found = Some(next);
+            best = Some(next);
         }
     }
 
@@ -69,7 +69,7 @@ impl SeekHints {
         self.keys().range::<[u8], _>((Unbounded, Excluded(bound))).next_back().map_or_else(Vec::new, |key| key.to_vec())
     }
 
-    fn insert(&self, key: &[u8]) {
+    fn add_hint(&self, key: &[u8]) {
         let mut keys = self.keys();
         if keys.len() >= HINTS_MAX {
             *keys = std::mem::take(&mut *keys).into_iter().step_by(2).collect();
@@ -84,11 +84,11 @@ impl SeekHints {
 
 /// A key with `low <= key < high`, given `low < high`. It is their mean when both are read as fractions in base 256.
 fn midpoint_key(low: &[u8], high: &[u8]) -> Vec<u8> {
-    let digit = |key: &[u8], at: usize| u16::from(key.get(at).copied().unwrap_or(0));
+    let digit = |key: &[u8], index: usize| u16::from(key.get(index).copied().unwrap_or(0));
     let mut mean = vec![0; low.len().max(high.len()) + 1];
     let mut carry = 0;
-    for at in (0..mean.len()).rev() {
-        [carry, mean[at]] = (digit(low, at) + digit(high, at) + u16::from(carry)).to_be_bytes();
+    for index in (0..mean.len()).rev() {
+        [carry, mean[index]] = (digit(low, index) + digit(high, index) + u16::from(carry)).to_be_bytes();
     }
     for byte in &mut mean {
         (*byte, carry) = (carry << 7 | *byte >> 1, *byte & 1);
@@ -112,22 +112,22 @@ mod tests {
         let walk = |from: &[u8], to: &[u8]| {
             keys.range(from.to_vec()..to.to_vec()).inspect(|_| read.set(read.get() + 1)).map(|key| Ok((key, ())))
         };
-        (hints.last_below(bound, walk).unwrap().map(|(key, ())| key.clone()), read.get())
+        (hints.last_entry_below(bound, walk).unwrap().map(|(key, ())| key.clone()), read.get())
     }
 
     #[test]
-    fn search_reads_few_keys_and_only_one_when_repeated() {
+    fn backward_search_reads_few_keys_and_only_one_when_repeated() {
         let key = |number: u64| [&[0xC3, 1][..], &(!number).to_be_bytes()].concat();
         let (hints, keys) = (SeekHints::default(), (0..100_000).map(key).collect());
         for (bound, last) in [(vec![0xF0], key(0)), (key(31_415), key(31_416))] {
-            let (found, read) = search(&hints, &keys, &bound);
-            assert!(found.as_ref() == Some(&last) && read < 500, "{found:?} after {read} keys");
+            let (best, read) = search(&hints, &keys, &bound);
+            assert!(best.as_ref() == Some(&last) && read < 500, "{best:?} after {read} keys");
             assert_eq!(search(&hints, &keys, &bound), (Some(last), 1));
         }
     }
 
     #[test]
-    fn keys_that_differ_only_in_their_number_of_zeros_are_distinguished() {
+    fn search_distinguishes_keys_that_differ_only_in_trailing_zeros() {
         let keys = (1..200).map(|length| vec![0; length]).collect();
         assert_eq!(search(&SeekHints::default(), &keys, &[0; 150]).0, Some(vec![0; 149]));
         assert_eq!(search(&SeekHints::default(), &keys, &[1]).0, Some(vec![0; 199]));
@@ -137,7 +137,7 @@ mod tests {
     #[test]
     fn seek_hints_are_bounded() {
         let hints = SeekHints::default();
-        (0..=HINTS_MAX).for_each(|number| hints.insert(&number.to_be_bytes()));
+        (0..=HINTS_MAX).for_each(|number| hints.add_hint(&number.to_be_bytes()));
         assert_eq!(hints.keys().len(), HINTS_MAX / 2 + 1);
     }
 }
